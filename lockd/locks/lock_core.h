@@ -30,6 +30,7 @@
  *
  * Over is an incarnation that can never hold anything again, of which nothing runs any more:
  *   - it said goodbye: lockd says so only when it holds nothing;
+ *   - its power was proven off after its last heartbeat;
  *   - it is dead by lease (timing_peer.h, "gone": lease, watchdog and drain have passed);
  *   - a later one is in its slot, does not follow it without a gap (hb_core.h, Copies), and the time has
  *     passed in which its watchdog ends it (timing_peer.h, "ended"). That this is another boot of the
@@ -117,6 +118,7 @@ struct lock_peer {
 	uint32_t lease_ms, watchdog_ms, grain_ms;
 	mono_t changed_at; /* our first sight of its newest record */
 	int undead; /* DEAD, LEFT: it has written since, and may hold again what it is not to */
+	int is_off; /* its power was proven off after our first sight of its newest record */
 };
 
 /* What has become of a holder? */

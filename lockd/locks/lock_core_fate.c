@@ -54,6 +54,8 @@ static enum lock_fate fate_replaced(const struct lock_core *core, const struct l
 static enum lock_fate fate_seen(const struct lock_core *core, const struct lock_term *term,
 				const struct lock_peer *peer, mono_t *at)
 {
+	if (peer->is_off)
+		return LOCK_FATE_OVER;
 	switch (peer->state) {
 	case LOCK_PEER_DEAD:
 	case LOCK_PEER_LEFT:
