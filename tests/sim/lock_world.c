@@ -2,18 +2,16 @@
  *
  * lock_world.c - nodes with named locks, in simulated time; see lock_world.h.
  */
-#include "tests/sim/lock_world.h"
+#include "tests/sim/lock_world_parts.h"
 
-#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/rc.h"
 #include "base/timing_peer.h"
 
-enum { SUSPECT_MS = 300, JOIN_MS = 100, KILL_TAKES_MS = 20, HANG_MS = 4000, PILL_MS = 4 * BEAT_MS };
+enum { SUSPECT_MS = 300, JOIN_MS = 100, PILL_MS = 4 * BEAT_MS };
 
 /* ---- clocks, leases ---- */
 
@@ -29,104 +27,15 @@ static mono_t lease_of(const struct lw_world *world, const struct lw_node *node)
 	return mono_add_ms(clock_of(node, node->stamp_ms), world->config.lease_ms);
 }
 
-static int is_awake(const struct lw_world *world, const struct lw_node *node)
+int lw_is_awake(const struct lw_world *world, const struct lw_node *node)
 {
 	return node->state == LW_UP && sim_is_awake(&world->sim, &node->hardware);
-}
-
-static int is_frozen(const struct lw_world *world, const struct lw_node *node)
-{
-	return world->sim.now_ns < node->hardware.frozen_until_ns;
-}
-
-/* ---- processes ---- */
-
-static int runs_here(const struct lw_world *world, const struct lw_node *node)
-{
-	for (size_t i = 0; i < LW_PROCESSES; i++)
-		if (world->processes[i].is_alive && world->processes[i].machine == node->machine)
-			return 1;
-	return 0;
-}
-
-/* A machine that stood still cannot know at once that it did. */
-static int is_excused(const struct lw_world *world, unsigned node)
-{
-	int64_t thawed_ns = world->nodes[node - 1].hardware.frozen_until_ns;
-
-	return thawed_ns > 0 && world->sim.now_ns < thawed_ns + THAW_MS * MONO_NS_PER_MS;
-}
-
-static void holders_check(struct lw_world *world, const struct lw_process *one)
-{
-	for (size_t i = 0; i < LW_PROCESSES; i++) {
-		const struct lw_process *other = &world->processes[i];
-
-		if (other != one && other->is_alive && strcmp(other->name, one->name) == 0 &&
-		    !is_excused(world, one->node) && !is_excused(world, other->node))
-			sim_violated(&world->sim,
-				     "two holders of %s: node %u (term %" PRIu64
-				     ") and node %u (term %" PRIu64 ")",
-				     one->name, other->node, other->term, one->node, one->term);
-	}
-}
-
-static void process_start(struct lw_world *world, const struct lw_node *node, struct lw_ask *ask,
-			  const struct lock_action *action)
-{
-	size_t free_place = LW_PROCESSES;
-
-	for (size_t i = 0; i < LW_PROCESSES; i++)
-		if (!world->processes[i].is_alive)
-			free_place = i;
-	assert(free_place < LW_PROCESSES);
-	if (action->term <= world->last_term[action->slot] && !is_excused(world, node->node))
-		sim_violated(&world->sim, "term %" PRIu64 " of %s is not above %" PRIu64,
-			     action->term, ask->name, world->last_term[action->slot]);
-	if (world->last_term[action->slot] < action->term)
-		world->last_term[action->slot] = action->term;
-	for (size_t s = 0; s < LW_SLOTS; s++)
-		if (world->slots[s].last &&
-		    (strcmp(world->slots[s].terms[0].name, ask->name) == 0) != (s == action->slot))
-			sim_violated(&world->sim, "%s is in slot %zu and in slot %" PRIu32,
-				     ask->name, s, action->slot);
-	ask->process = (int)free_place;
-	ask->slot = action->slot;
-	ask->term = action->term;
-	world->processes[free_place] = (struct lw_process){
-		.is_alive = 1,
-		.node = node->node,
-		.machine = node->machine,
-		.term = action->term,
-		.ends_ms = sim_ms(&world->sim) + ask->run_ms,
-		.stuck = ask->stuck,
-	};
-	snprintf(world->processes[free_place].name, sizeof world->processes[free_place].name, "%s",
-		 ask->name);
-	holders_check(world, &world->processes[free_place]);
-	world->grants++;
-}
-
-static void process_ends(struct lw_world *world, int process, int64_t at_ms)
-{
-	struct lw_process *it;
-
-	if (process < 0)
-		return;
-	it = &world->processes[process];
-	if (it->is_alive && !it->stuck && at_ms < it->ends_ms)
-		it->ends_ms = at_ms;
-}
-
-static int process_runs(const struct lw_world *world, const struct lw_ask *ask)
-{
-	return ask->process >= 0 && world->processes[ask->process].is_alive;
 }
 
 static int rests(const struct lw_world *world, const struct lw_node *node)
 {
 	for (size_t i = 0; i < LW_ASKS; i++)
-		if (node->asks[i].is_old && process_runs(world, &node->asks[i]))
+		if (node->asks[i].is_old && lw_process_runs(world, &node->asks[i]))
 			return 1;
 	for (size_t i = 0; i < LOCK_JOBS_MAX; i++)
 		if (node->core.jobs[i].stage != LOCK_STAGE_NONE &&
@@ -154,43 +63,6 @@ static struct lw_ask *ask_of(struct lw_node *node, uint32_t job)
 	return NULL;
 }
 
-static void pend(struct lw_world *world, struct lw_node *node, const struct lock_action *action)
-{
-	struct lw_pending *pending = NULL;
-	int64_t effect = 1 + dice(world->faults.latency_ms + 1);
-
-	for (size_t i = 0; !pending && i < LW_QUEUE; i++)
-		if (!world->queue[i].in_use)
-			pending = &world->queue[i];
-	assert(pending);
-	*pending = (struct lw_pending){ .in_use = 1,
-					.node = node->node,
-					.incarnation = node->incarnation,
-					.boot = node->boot,
-					.slot = action->slot,
-					.token = action->token,
-					.term = action->term,
-					.effect_ms = sim_ms(&world->sim) + effect };
-	pending->answer_ms = pending->effect_ms + 1 + dice(world->faults.latency_ms + 1);
-	if (action->kind == LOCK_ACTION_READ)
-		return;
-	pending->is_claim = 1;
-	pending->value = *action->value;
-	/* A disk that is gone fails at once, or hangs. */
-	if (!node->disk_ok && dice(2)) {
-		pending->effect_ms += HANG_MS;
-		pending->answer_ms += HANG_MS;
-	}
-	if (action->value->kind == LOCK_HELD && node->has_watchdog &&
-	    node->renewed_ms > node->stamp_ms) {
-		/* Nothing may begin to rest now. */
-		pending->done = 1;
-		pending->outcome = LOCK_CLAIM_NOT_MADE;
-		pending->rc = RC_BUSY;
-		pending->answer_ms = sim_ms(&world->sim);
-	}
-}
-
 static void told(struct lw_world *world, struct lw_node *node, struct lw_ask *ask,
 		 const struct lock_action *action)
 {
@@ -204,7 +76,7 @@ static void told(struct lw_world *world, struct lw_node *node, struct lw_ask *as
 		sim_say(&world->sim, "n%u: %s: granted, term %" PRIu64, node->node, ask->name,
 			action->term);
 		ask->told_held = 1;
-		process_start(world, node, ask, action);
+		lw_process_start(world, node, ask, action);
 		break;
 	case LOCK_TOLD_LEASE:
 		sim_say(&world->sim, "n%u: %s: the lease is too short", node->node, ask->name);
@@ -224,21 +96,21 @@ static void action_do(struct lw_world *world, struct lw_node *node,
 	switch (action->kind) {
 	case LOCK_ACTION_READ:
 	case LOCK_ACTION_CLAIM:
-		pend(world, node, action);
+		lw_request(world, node, action);
 		break;
 	case LOCK_ACTION_END:
 		sim_say(&world->sim, "n%u: %s: ends (%s)", node->node, ask->name,
 			lock_why_word(action->why));
 		if (!ask->deaf)
-			process_ends(world, ask->process,
-				     sim_ms(&world->sim) + dice(KILL_TAKES_MS));
+			lw_process_ends(world, ask->process,
+					sim_ms(&world->sim) + dice(KILL_TAKES_MS));
 		break;
 	case LOCK_ACTION_KILL:
 		if (!action->is_ended)
 			sim_say(&world->sim, "n%u: %s: killed (%s)", node->node, ask->name,
 				lock_why_word(action->why));
 		ask->killing = 1;
-		process_ends(world, ask->process, sim_ms(&world->sim) + dice(KILL_TAKES_MS));
+		lw_process_ends(world, ask->process, sim_ms(&world->sim) + dice(KILL_TAKES_MS));
 		break;
 	case LOCK_ACTION_TELL:
 		told(world, node, ask, action);
@@ -249,7 +121,7 @@ static void action_do(struct lw_world *world, struct lw_node *node,
 			action->why == LOCK_WHY_NONE ? "" : lock_why_word(action->why));
 		world->lost += action->result == LOCK_DONE_LOST;
 		world->breaks += action->result == LOCK_DONE_BROKEN;
-		if (process_runs(world, ask))
+		if (lw_process_runs(world, ask))
 			sim_violated(&world->sim, "node %u says that %s is over, but it runs",
 				     node->node, ask->name);
 		ask->in_use = 0;
@@ -257,7 +129,7 @@ static void action_do(struct lw_world *world, struct lw_node *node,
 	}
 }
 
-static void step(struct lw_world *world, struct lw_node *node, struct lock_event *event)
+void lw_step(struct lw_world *world, struct lw_node *node, struct lock_event *event)
 {
 	struct lock_out *out = &world->out;
 
@@ -269,161 +141,6 @@ static void step(struct lw_world *world, struct lw_node *node, struct lock_event
 	lock_core_step(&node->core, event, out);
 	for (size_t i = 0; i < out->count; i++)
 		action_do(world, node, &out->actions[i]);
-}
-
-/* ---- the slots ---- */
-
-static int same(const struct lock_term *a, const struct lock_term *b)
-{
-	return a->kind == b->kind && a->node == b->node && a->incarnation == b->incarnation &&
-	       a->wall_s == b->wall_s && strcmp(a->command, b->command) == 0 &&
-	       strcmp(a->name, b->name) == 0;
-}
-
-static void decide(struct lw_world *world, uint32_t s, const struct lock_term *value)
-{
-	struct lw_slot *slot = &world->slots[s];
-
-	assert(slot->last < LW_TERMS);
-	slot->terms[slot->last++] = *value;
-	slot->shown = chance(world->faults.unshown) ? slot->last - 1 : slot->last;
-}
-
-/* Another's claim of that term, which was in doubt, is completed by ours. */
-static int other_wins(struct lw_world *world, const struct lw_pending *mine)
-{
-	for (size_t i = 0; i < LW_QUEUE; i++) {
-		struct lw_pending *other = &world->queue[i];
-
-		if (other->in_use && other->decides && other->slot == mine->slot &&
-		    other->term == mine->term && dice(2)) {
-			decide(world, other->slot, &other->value);
-			other->in_use = 0;
-			return 1;
-		}
-	}
-	return 0;
-}
-
-static void claim_effect(struct lw_world *world, struct lw_pending *p)
-{
-	struct lw_slot *slot = &world->slots[p->slot];
-	int fails = !p->decides && chance(world->faults.claim_lost);
-
-	p->outcome = LOCK_CLAIM_UNKNOWN;
-	p->rc = RC_TIMEOUT;
-	if (p->term > slot->last + 1) {
-		sim_violated(&world->sim,
-			     "node %u claims term %" PRIu64 " of slot %u, of which %" PRIu64
-			     " are decided",
-			     p->node, p->term, p->slot, slot->last);
-		return;
-	}
-	if (!p->decides && !world->nodes[p->node - 1].disk_ok)
-		return;
-	if (fails && chance(world->faults.claim_late)) {
-		/* Decided later, by whoever completes it. */
-		struct lw_pending late = *p;
-
-		late.decides = 1;
-		late.effect_ms = sim_ms(&world->sim) + dice(1500);
-		for (size_t i = 0; i < LW_QUEUE; i++)
-			if (!world->queue[i].in_use) {
-				world->queue[i] = late;
-				break;
-			}
-		return;
-	}
-	if (fails && dice(2))
-		return;
-	if (p->term == slot->last + 1 && (p->decides || !other_wins(world, p)))
-		decide(world, p->slot, &p->value);
-	if (p->decides)
-		return;
-	if (slot->shown < p->term)
-		slot->shown = p->term;
-	/* Of a term that was passed it may be impossible to tell. */
-	if (fails || (p->term < slot->last && dice(2)))
-		return;
-	p->said = slot->terms[p->term - 1];
-	p->said_term = p->term;
-	p->outcome = same(&p->said, &p->value) ? LOCK_CLAIM_GRANTED : LOCK_CLAIM_LOST;
-	p->rc = 0;
-}
-
-/* What a former life of the node has left half done is completed by its own look. */
-static void former_complete(struct lw_world *world, const struct lw_pending *look)
-{
-	for (size_t i = 0; i < LW_QUEUE; i++) {
-		struct lw_pending *old = &world->queue[i];
-
-		if (!old->in_use || !old->decides || old->slot != look->slot ||
-		    old->node != look->node || old->incarnation == look->incarnation)
-			continue;
-		if (old->term == world->slots[old->slot].last + 1)
-			decide(world, old->slot, &old->value);
-		old->in_use = 0;
-	}
-}
-
-static void read_effect(struct lw_world *world, struct lw_pending *p)
-{
-	struct lw_slot *slot = &world->slots[p->slot];
-
-	if (!world->nodes[p->node - 1].disk_ok || chance(world->faults.read_fails)) {
-		p->rc = RC_TIMEOUT;
-		return;
-	}
-	former_complete(world, p);
-	/* A look that finds only a choice completes it, sometimes later. */
-	if (slot->shown < slot->last && dice(2))
-		slot->shown = slot->last;
-	p->said_term = slot->shown;
-	if (p->said_term)
-		p->said = slot->terms[p->said_term - 1];
-}
-
-static void pending_answer(struct lw_world *world, struct lw_pending *p)
-{
-	struct lw_node *node = &world->nodes[p->node - 1];
-	struct lw_pending copy = *p;
-	struct lock_event event = { .kind = p->is_claim ? LOCK_EVENT_CLAIMED : LOCK_EVENT_READ,
-				    .token = p->token,
-				    .rc = p->rc,
-				    .outcome = p->outcome,
-				    .term = p->said_term };
-
-	if (node->boot == p->boot && node->state == LW_UP &&
-	    !sim_is_awake(&world->sim, &node->hardware))
-		return;
-	p->in_use = 0;
-	/* An incarnation that is over asks nothing any more. */
-	if (node->boot != copy.boot || node->incarnation != copy.incarnation ||
-	    node->state != LW_UP)
-		return;
-	event.told = copy.said_term ? &copy.said : NULL;
-	step(world, node, &event);
-}
-
-static void queue_run(struct lw_world *world)
-{
-	for (size_t i = 0; i < LW_QUEUE; i++) {
-		struct lw_pending *p = &world->queue[i];
-
-		if (!p->in_use)
-			continue;
-		if (!p->done && sim_ms(&world->sim) >= p->effect_ms) {
-			p->done = 1;
-			if (p->is_claim)
-				claim_effect(world, p);
-			else
-				read_effect(world, p);
-			if (p->decides)
-				p->in_use = 0;
-		}
-		if (p->in_use && p->done && sim_ms(&world->sim) >= p->answer_ms)
-			pending_answer(world, p);
-	}
 }
 
 /* ---- the heartbeat ---- */
@@ -497,7 +214,7 @@ static void adopt(struct lw_world *world, struct lw_node *node, struct lw_ask *a
 	sim_say(&world->sim, "n%u: %s: adopted, term %" PRIu64, node->node, ask->name, ask->term);
 	ask->is_old = 0;
 	ask->gone_due = !ask->has_client;
-	step(world, node, &event);
+	lw_step(world, node, &event);
 }
 
 static void join(struct lw_world *world, struct lw_node *node)
@@ -515,13 +232,13 @@ static void join(struct lw_world *world, struct lw_node *node)
 	event.incarnation = node->incarnation;
 	event.first = node->first;
 	sim_say(&world->sim, "n%u: active, incarnation %" PRIu32, node->node, node->incarnation);
-	step(world, node, &event);
+	lw_step(world, node, &event);
 	for (size_t i = 0; i < LW_ASKS; i++)
 		if (node->asks[i].is_old)
 			adopt(world, node, &node->asks[i]);
 }
 
-static void core_make(struct lw_world *world, struct lw_node *node)
+void lw_core_make(struct lw_world *world, struct lw_node *node)
 {
 	struct lock_config config = world->config;
 
@@ -540,182 +257,14 @@ static void core_make(struct lw_world *world, struct lw_node *node)
 	node->is_new = 1;
 }
 
-/* ---- what befalls them ---- */
-
-static void machine_end(struct lw_world *world, struct lw_node *node)
-{
-	for (size_t i = 0; i < LW_PROCESSES; i++)
-		if (world->processes[i].machine == node->machine)
-			world->processes[i].is_alive = 0;
-	node->state = LW_OFF;
-	node->lease_is_there = 0;
-	node->renewed_ms = -1;
-	node->hardware.paused_until_ns = node->hardware.frozen_until_ns = 0;
-	node->pill_ms = INT64_MAX;
-	memset(node->asks, 0, sizeof node->asks);
-}
-
-void lw_reset(struct lw_world *world, unsigned number)
-{
-	sim_say(&world->sim, "n%u is reset", number);
-	machine_end(world, &world->nodes[number - 1]);
-}
-
-void lw_boot(struct lw_world *world, unsigned number)
-{
-	struct lw_node *node = &world->nodes[number - 1];
-
-	if (node->state != LW_OFF)
-		return;
-	if (!node->machine)
-		node->machine = node->machine_id = ++world->machines;
-	node->boot = ++world->boots;
-	node->first = 0;
-	node->state = LW_IDLE;
-	lw_restart(world, number);
-}
-
-void lw_restart(struct lw_world *world, unsigned number)
-{
-	struct lw_node *node = &world->nodes[number - 1];
-
-	if (node->state != LW_IDLE)
-		return;
-	for (size_t i = 0; i < LW_ASKS; i++) {
-		struct lw_ask *ask = &node->asks[i];
-
-		/* Others it knows nothing of. */
-		ask->in_use = ask->is_old = ask->in_use && ask->told_held;
-		ask->killing = 0;
-		ask->job = ++node->next_job;
-		if (ask->in_use && !ask->has_client)
-			process_ends(world, ask->process, sim_ms(&world->sim) + KILL_TAKES_MS);
-	}
-	sim_say(&world->sim, "n%u: lockd starts", number);
-	node->state = LW_UP;
-	node->renewed_ms = node->has_watchdog ? sim_ms(&world->sim) : -1;
-	core_make(world, node);
-}
-
-void lw_kill(struct lw_world *world, unsigned number)
-{
-	struct lw_node *node = &world->nodes[number - 1];
-
-	if (node->state != LW_UP || is_frozen(world, node))
-		return;
-	sim_say(&world->sim, "n%u: lockd is killed", number);
-	node->state = LW_IDLE;
-	node->hardware.paused_until_ns = 0;
-	node->lease_is_there = 0;
-	/* What it has sent off lands soon, or never. */
-	for (size_t i = 0; i < LW_QUEUE; i++)
-		if (world->queue[i].in_use && world->queue[i].node == number &&
-		    world->queue[i].effect_ms > sim_ms(&world->sim) + world->config.drain_ms)
-			world->queue[i].effect_ms = sim_ms(&world->sim) + world->config.drain_ms;
-}
-
-static void machine_replace(struct lw_world *world, unsigned number, int is_clone)
-{
-	struct lw_node *node = &world->nodes[number - 1];
-
-	/* The old machine is cut off from the disks, but runs on until its watchdog resets it. As that
-	 * is later than what its successor relies on, it is the same as if it was a ghost: its
-	 * processes go when the time has come. */
-	if (node->state != LW_UP || is_frozen(world, node))
-		return;
-	sim_say(&world->sim, "n%u: %s takes its place", number,
-		is_clone ? "a clone" : "another machine");
-	for (size_t i = 0; i < LW_PROCESSES; i++)
-		if (world->processes[i].is_alive && world->processes[i].machine == node->machine) {
-			world->processes[i].stuck = 0;
-			process_ends(world, (int)i,
-				     node->stamp_ms + world->config.lease_ms +
-					     world->config.watchdog_ms + world->config.grain_ms);
-			world->processes[i].stuck = 1;
-		}
-	memset(node->asks, 0, sizeof node->asks);
-	node->state = LW_OFF;
-	node->machine = ++world->machines;
-	if (!is_clone)
-		node->machine_id = node->machine;
-	node->boot = ++world->boots;
-	node->first = 0;
-	node->lease_is_there = 0;
-	node->renewed_ms = -1;
-	node->hardware.paused_until_ns = 0;
-	node->state = LW_UP;
-	core_make(world, node);
-	/* The heartbeat waits for the old one's lease ("silent"). */
-	node->join_ms = sim_ms(&world->sim) +
-			timing_peer_silent_ms(world->config.lease_ms, 50, world->config.drift_ppm);
-}
-
-void lw_replace(struct lw_world *world, unsigned number)
-{
-	machine_replace(world, number, 0);
-}
-
-void lw_clone(struct lw_world *world, unsigned number)
-{
-	machine_replace(world, number, 1);
-}
-
-void lw_pause(struct lw_world *world, unsigned number, int64_t ms)
-{
-	if (is_frozen(world, &world->nodes[number - 1]))
-		return;
-	sim_say(&world->sim, "n%u: lockd stands still for %" PRId64 " ms", number, ms);
-	sim_pause(&world->sim, &world->nodes[number - 1].hardware, ms * MONO_NS_PER_MS);
-}
-
-/* All that is told by its clock comes so much later. */
-void lw_freeze(struct lw_world *world, unsigned number, int64_t ms)
-{
-	struct lw_node *node = &world->nodes[number - 1];
-
-	if (!is_awake(world, node))
-		return;
-	sim_say(&world->sim, "n%u: the machine stands still for %" PRId64 " ms, and its clock",
-		number, ms);
-	sim_freeze(&world->sim, &node->hardware, ms * MONO_NS_PER_MS);
-	node->join_ms += ms;
-	if (node->stamp_ms >= 0)
-		node->stamp_ms += ms;
-	if (node->renewed_ms >= 0)
-		node->renewed_ms += ms;
-	for (size_t i = 0; i < LW_PROCESSES; i++)
-		if (world->processes[i].is_alive && world->processes[i].machine == node->machine &&
-		    world->processes[i].ends_ms < INT64_MAX - ms)
-			world->processes[i].ends_ms += ms;
-}
-
-void lw_disk(struct lw_world *world, unsigned number, int ok)
-{
-	sim_say(&world->sim, "n%u: disk %s", number, ok ? "good" : "gone");
-	world->nodes[number - 1].disk_ok = ok;
-}
-
-void lw_watchdog_fails(struct lw_world *world, unsigned number)
-{
-	sim_say(&world->sim, "n%u: its watchdog fails", number);
-	world->nodes[number - 1].has_watchdog = 0;
-	world->nodes[number - 1].renewed_ms = -1;
-}
-
-void lw_stop(struct lw_world *world, unsigned number)
-{
-	if (!is_awake(world, &world->nodes[number - 1]))
-		return;
-	sim_say(&world->sim, "n%u: lockd is to stop", number);
-	world->nodes[number - 1].stopping = 1;
-}
+/* ---- what users ask for ---- */
 
 static int is_active(const struct lw_world *world, const struct lw_node *node)
 {
-	return is_awake(world, node) && node->lease_is_there && !node->stopping;
+	return lw_is_awake(world, node) && node->lease_is_there && !node->stopping;
 }
 
-static struct lw_ask *ask_new(struct lw_world *world, struct lw_node *node, const char *name)
+static struct lw_ask *ask_new(struct lw_node *node, const char *name)
 {
 	for (size_t i = 0; i < LW_ASKS; i++) {
 		struct lw_ask *ask = &node->asks[i];
@@ -726,7 +275,6 @@ static struct lw_ask *ask_new(struct lw_world *world, struct lw_node *node, cons
 		snprintf(ask->name, sizeof ask->name, "%s", name);
 		return ask;
 	}
-	(void)world;
 	return NULL;
 }
 
@@ -742,7 +290,7 @@ void lw_ask(struct lw_world *world, unsigned number, const char *name, int64_t w
 
 	if (!is_active(world, node) || !lock_core_has_room(&node->core))
 		return;
-	ask = ask_new(world, node, name);
+	ask = ask_new(node, name);
 	if (!ask)
 		return;
 	ask->has_client = 1;
@@ -752,7 +300,7 @@ void lw_ask(struct lw_world *world, unsigned number, const char *name, int64_t w
 	event.job = ask->job;
 	if (wait_ms >= 0)
 		event.wait_until = mono_add_ms(clock_of(node, sim_ms(&world->sim)), wait_ms);
-	step(world, node, &event);
+	lw_step(world, node, &event);
 }
 
 void lw_break(struct lw_world *world, unsigned number, const char *name, uint64_t confirmed)
@@ -765,12 +313,12 @@ void lw_break(struct lw_world *world, unsigned number, const char *name, uint64_
 
 	if (!is_active(world, node) || !lock_core_has_room(&node->core))
 		return;
-	ask = ask_new(world, node, name);
+	ask = ask_new(node, name);
 	if (!ask)
 		return;
 	ask->is_break = 1;
 	event.job = ask->job;
-	step(world, node, &event);
+	lw_step(world, node, &event);
 }
 
 void lw_vanish(struct lw_world *world, unsigned number, const char *name)
@@ -791,29 +339,6 @@ void lw_vanish(struct lw_world *world, unsigned number, const char *name)
 
 /* ---- time ---- */
 
-/* The place of one that has ended may be another's. */
-static void processes_forget(struct lw_world *world)
-{
-	for (unsigned i = 0; i < world->nodes_count; i++)
-		for (size_t a = 0; a < LW_ASKS; a++)
-			if (!process_runs(world, &world->nodes[i].asks[a]))
-				world->nodes[i].asks[a].process = -1;
-}
-
-static void processes_run(struct lw_world *world)
-{
-	for (size_t i = 0; i < LW_PROCESSES; i++) {
-		struct lw_process *process = &world->processes[i];
-
-		if (process->is_alive && sim_ms(&world->sim) >= process->ends_ms)
-			process->is_alive = 0;
-		if (process->is_alive &&
-		    world->nodes[process->node - 1].hardware.frozen_until_ns > 0)
-			holders_check(world, process);
-	}
-	processes_forget(world);
-}
-
 /* `lock run` sees that its command has ended, or that the lease is about to. */
 static void clients_run(struct lw_world *world, struct lw_node *node)
 {
@@ -821,26 +346,26 @@ static void clients_run(struct lw_world *world, struct lw_node *node)
 		struct lw_ask *ask = &node->asks[i];
 		struct lock_event event = { .kind = LOCK_EVENT_GONE, .job = ask->job };
 
-		if (ask->in_use && ask->gone_due && is_awake(world, node)) {
+		if (ask->in_use && ask->gone_due && lw_is_awake(world, node)) {
 			ask->gone_due = 0;
-			step(world, node, &event);
+			lw_step(world, node, &event);
 		}
 		if (!ask->in_use || !ask->told_held)
 			continue;
 		if (ask->has_client && !ask->deaf &&
 		    sim_ms(&world->sim) >=
 			    node->stamp_ms + world->config.lease_ms - world->config.kill_left_ms)
-			process_ends(world, ask->process, sim_ms(&world->sim));
-		if (!is_awake(world, node) || process_runs(world, ask))
+			lw_process_ends(world, ask->process, sim_ms(&world->sim));
+		if (!lw_is_awake(world, node) || lw_process_runs(world, ask))
 			continue;
 		if (ask->killing) {
 			event.kind = LOCK_EVENT_EMPTY;
 			ask->killing = 0;
-			step(world, node, &event);
+			lw_step(world, node, &event);
 		} else if (ask->has_client) {
 			event.kind = LOCK_EVENT_UNLOCK;
 			ask->has_client = 0;
-			step(world, node, &event);
+			lw_step(world, node, &event);
 		}
 	}
 }
@@ -849,7 +374,7 @@ static void watchdog_run(struct lw_world *world, struct lw_node *node)
 {
 	int64_t bound_ms = world->config.lease_ms + world->config.watchdog_ms +
 			   world->config.grain_ms;
-	int awake = is_awake(world, node);
+	int awake = lw_is_awake(world, node);
 
 	if (node->state == LW_OFF || node->renewed_ms < 0)
 		return;
@@ -863,18 +388,19 @@ static void watchdog_run(struct lw_world *world, struct lw_node *node)
 	if (sim_ms(&world->sim) < node->renewed_ms + bound_ms)
 		return;
 	sim_say(&world->sim, "n%u: its watchdog fires", node->node);
-	if (awake && world->sim.now_ns > node->hardware.paused_until_ns && !runs_here(world, node))
+	if (awake && world->sim.now_ns > node->hardware.paused_until_ns &&
+	    !lw_runs_here(world, node))
 		sim_violated(&world->sim, "node %u is reset, but nothing rested on its lease",
 			     node->node);
 	world->resets++;
-	machine_end(world, node);
+	lw_machine_end(world, node);
 }
 
 static void node_stop(struct lw_world *world, struct lw_node *node)
 {
 	struct lock_event event = { .kind = LOCK_EVENT_STOP };
 
-	step(world, node, &event);
+	lw_step(world, node, &event);
 	if (lock_core_is_busy(&node->core) || rests(world, node))
 		return;
 	sim_say(&world->sim, "n%u: goodbye", node->node);
@@ -894,18 +420,18 @@ static void old_run(struct lw_world *world, struct lw_node *node)
 		struct lw_ask *ask = &node->asks[i];
 
 		/* A stop does not wait to be active: the node has said no word yet. */
-		if (ask->is_old && node->stopping && !process_runs(world, ask))
+		if (ask->is_old && node->stopping && !lw_process_runs(world, ask))
 			ask->in_use = ask->is_old = 0;
-		if (!ask->is_old || !process_runs(world, ask))
+		if (!ask->is_old || !lw_process_runs(world, ask))
 			continue;
 		if (sim_ms(&world->sim) >= until_ms - world->config.kill_left_ms)
-			process_ends(world, ask->process, sim_ms(&world->sim) + KILL_TAKES_MS);
+			lw_process_ends(world, ask->process, sim_ms(&world->sim) + KILL_TAKES_MS);
 		if (sim_ms(&world->sim) < until_ms)
 			continue;
 		sim_say(&world->sim, "n%u: gives itself up: the command of %s does not end",
 			node->node, ask->name);
 		world->resets++;
-		machine_end(world, node);
+		lw_machine_end(world, node);
 		return;
 	}
 }
@@ -915,11 +441,11 @@ static void node_run(struct lw_world *world, struct lw_node *node)
 	struct lock_event tick = { .kind = LOCK_EVENT_TICK };
 	mono_t now = clock_of(node, sim_ms(&world->sim));
 
-	if (!is_awake(world, node))
+	if (!lw_is_awake(world, node))
 		return;
 	if (node->has_watchdog && sim_ms(&world->sim) >= node->pill_ms) {
 		sim_say(&world->sim, "n%u: a pill resets it", node->node);
-		machine_end(world, node);
+		lw_machine_end(world, node);
 		return;
 	}
 	old_run(world, node);
@@ -932,11 +458,11 @@ static void node_run(struct lw_world *world, struct lw_node *node)
 		node->join_ms = sim_ms(&world->sim) + JOIN_MS;
 	}
 	if (mono_reached(now, lock_core_deadline(&node->core)))
-		step(world, node, &tick);
+		lw_step(world, node, &tick);
 	if ((sim_ms(&world->sim) + 7 * node->node) % BEAT_MS == 0) {
 		if (node->lease_is_there && node->disk_ok)
 			beat(world, node);
-		step(world, node, &tick);
+		lw_step(world, node, &tick);
 		if (node->stopping)
 			node_stop(world, node);
 	}
@@ -948,11 +474,12 @@ static void node_run(struct lw_world *world, struct lw_node *node)
 void lw_run(struct lw_world *world, int64_t until_ms)
 {
 	while (sim_ms(&world->sim) < until_ms && !world->sim.violation[0]) {
-		sim_go(&world->sim, world->sim.now_ns + MONO_NS_PER_MS);
-		processes_run(world);
+		/* Processes end and watchdogs fire before the events of the same moment. */
+		world->sim.now_ns += MONO_NS_PER_MS;
+		lw_processes_run(world);
 		for (unsigned i = 0; i < world->nodes_count; i++)
 			watchdog_run(world, &world->nodes[i]);
-		queue_run(world);
+		sim_go(&world->sim, world->sim.now_ns);
 		for (unsigned i = 0; i < world->nodes_count; i++) {
 			node_run(world, &world->nodes[i]);
 			clients_run(world, &world->nodes[i]);
@@ -962,6 +489,7 @@ void lw_run(struct lw_world *world, int64_t until_ms)
 
 void lw_init(struct lw_world *world, unsigned nodes, uint64_t seed)
 {
+	sim_end(&world->sim);
 	memset(world, 0, sizeof *world);
 	world->nodes_count = nodes;
 	sim_begin(&world->sim);

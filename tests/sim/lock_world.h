@@ -31,7 +31,6 @@ enum {
 	LW_SLOTS = 8,
 	LW_ASKS = 64, /* of a node, alive at one time */
 	LW_PROCESSES = 256,
-	LW_QUEUE = 1024,
 	LW_TERMS = 4096,
 	BEAT_MS = 50,
 	THAW_MS = 2000,
@@ -91,21 +90,6 @@ struct lw_node {
 	unsigned stopping;
 };
 
-struct lw_pending {
-	int in_use, is_claim, done, decides;
-	unsigned node;
-	uint32_t incarnation, boot;
-	uint32_t slot;
-	uint64_t token, term;
-	struct lock_term value;
-	int64_t effect_ms, answer_ms;
-	/* The answer, made at effect_ms. */
-	enum lock_outcome outcome;
-	int rc;
-	uint64_t said_term;
-	struct lock_term said;
-};
-
 struct lw_slot {
 	uint64_t last;	/* decided */
 	uint64_t shown; /* as reads tell: last, or one less */
@@ -119,20 +103,20 @@ struct lw_faults {
 };
 
 struct lw_world {
-	struct sim sim;
+	struct sim sim; /* first: events find their world by it */
 	unsigned nodes_count;
 	struct lock_config config;
 	struct lw_faults faults;
 	struct lw_node nodes[LW_NODES];
 	struct lw_slot slots[LW_SLOTS];
 	struct lw_process processes[LW_PROCESSES];
-	struct lw_pending queue[LW_QUEUE];
 	uint32_t machines, boots;
 	uint64_t last_term[LW_SLOTS];
 	unsigned grants, breaks, lost, resets;
 	struct lock_out out;
 };
 
+/* `world` is zeroed, or an earlier world, whose events are freed. */
 void lw_init(struct lw_world *world, unsigned nodes, uint64_t seed);
 void lw_run(struct lw_world *world, int64_t until_ms);
 

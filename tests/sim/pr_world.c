@@ -34,17 +34,35 @@ static const char *key_word(uint64_t key)
 	return word;
 }
 
-static struct pr_world_event *event_add(struct pr_world *world, int64_t in_ms)
+struct pr_world_event {
+	struct sim_event event;
+	unsigned node, path;
+	uint64_t session; /* of the path when it was sent: commands of an older one are gone */
+	enum pr_fault fault;
+	struct pr_action send;
+	struct pr_event answer;
+	uint64_t keys[PR_MODEL_REGISTRATIONS_MAX];
+};
+
+static void on_command(struct sim *sim, struct sim_event *event);
+static void on_answer(struct sim *sim, struct sim_event *event);
+static void on_login(struct sim *sim, struct sim_event *event);
+
+static struct pr_world_event *event_add(struct pr_world *world, mono_t at, unsigned node,
+					unsigned path,
+					void (*happen)(struct sim *, struct sim_event *))
 {
-	for (size_t i = 0; i < WORLD_EVENTS_MAX; i++)
-		if (!world->events[i].used) {
-			memset(&world->events[i], 0, sizeof world->events[i]);
-			world->events[i].used = 1;
-			world->events[i].at = mono_add_ms(pr_world_now(world), in_ms);
-			return &world->events[i];
-		}
-	fail_msg("more is under way than the world holds");
-	return NULL;
+	struct pr_world_event *event = sim_at(&world->sim, at.ns, happen, sizeof *event);
+
+	event->node = node;
+	event->path = path;
+	event->session = world->nodes[node].session[path];
+	return event;
+}
+
+static mono_t in_ms(const struct pr_world *world, int64_t ms)
+{
+	return mono_add_ms(pr_world_now(world), ms);
 }
 
 /* ---- what a core wants ---- */
@@ -56,14 +74,10 @@ static void do_send(struct pr_world *world, unsigned node, const struct pr_actio
 {
 	struct pr_world_node *n = &world->nodes[node];
 	unsigned path = send->path;
-	struct pr_world_event *event = event_add(world, 1);
+	struct pr_world_event *event = event_add(world, in_ms(world, 1), node, path, on_command);
 
 	if (world->sent)
 		world->sent(world, node, send);
-	event->kind = WORLD_EXECUTE;
-	event->node = node;
-	event->path = path;
-	event->session = n->session[path];
 	event->send = *send;
 	if (n->is_cut[path]) {
 		event->fault = FAULT_LOST_BEFORE;
@@ -72,15 +86,11 @@ static void do_send(struct pr_world *world, unsigned node, const struct pr_actio
 		n->next_fault[path] = FAULT_NONE;
 	}
 	if (event->fault == FAULT_LATE)
-		event->at = mono_add_ms(pr_world_now(world), WORLD_LATE_MS);
+		sim_move(&world->sim, &event->event, in_ms(world, WORLD_LATE_MS).ns);
 	if (event->fault == FAULT_LATE || event->fault == FAULT_LOST_BEFORE) {
-		struct pr_world_event *nothing = event_add(world, 0);
+		struct pr_world_event *nothing = event_add(world, send->deadline, node, path,
+							   on_answer);
 
-		nothing->kind = WORLD_ANSWER;
-		nothing->at = send->deadline;
-		nothing->node = node;
-		nothing->path = path;
-		nothing->session = n->session[path];
 		nothing->answer.kind = PR_EVENT_ANSWER;
 		nothing->answer.token = send->token;
 		nothing->answer.reply.meaning = PR_MEANS_NO_ANSWER;
@@ -89,11 +99,7 @@ static void do_send(struct pr_world *world, unsigned node, const struct pr_actio
 
 static void do_recover(struct pr_world *world, unsigned node, unsigned path)
 {
-	struct pr_world_event *event = event_add(world, WORLD_RECOVER_MS);
-
-	event->kind = WORLD_UP;
-	event->node = node;
-	event->path = path;
+	event_add(world, in_ms(world, WORLD_RECOVER_MS), node, path, on_login);
 }
 
 static void do_finish(struct pr_world *world, unsigned node, const struct pr_action *action)
@@ -214,13 +220,10 @@ static void execute(struct pr_world *world, const struct pr_world_event *what)
 {
 	const struct pr_action *send = &what->send;
 	static struct pr_model_answer answer;
-	struct pr_world_event *back = event_add(world, 1);
+	struct pr_world_event *back = event_add(world, in_ms(world, 1), what->node, what->path,
+						on_answer);
 	char reply[96];
 
-	back->kind = WORLD_ANSWER;
-	back->node = what->node;
-	back->path = what->path;
-	back->session = what->session;
 	back->answer.kind = PR_EVENT_ANSWER;
 	back->answer.token = send->token;
 	if (what->fault == FAULT_BUSY || what->fault == FAULT_NOT_READY ||
@@ -228,7 +231,6 @@ static void execute(struct pr_world *world, const struct pr_world_event *what)
 		back->answer.reply.meaning = what->fault == FAULT_BUSY	      ? PR_MEANS_BUSY
 					     : what->fault == FAULT_NOT_READY ? PR_MEANS_NOT_READY
 									      : PR_MEANS_NOT_SENT;
-		back->used = what->fault != FAULT_LOST_BEFORE;
 	} else {
 		if (world->before)
 			world->before(world, what->node, what->path, send);
@@ -239,7 +241,7 @@ static void execute(struct pr_world *world, const struct pr_world_event *what)
 	}
 	if (what->fault == FAULT_LOST_AFTER) {
 		back->answer.reply.meaning = PR_MEANS_NO_ANSWER;
-		back->at = send->deadline;
+		sim_move(&world->sim, &back->event, send->deadline.ns);
 	} else if (what->fault == FAULT_ABORTED &&
 		   back->answer.reply.meaning != PR_MEANS_ATTENTION) {
 		/* An attention that was told cannot be told again. */
@@ -262,47 +264,51 @@ static void execute(struct pr_world *world, const struct pr_world_event *what)
 	else
 		sim_say(&world->sim, "%c/%u > %s: %s", 'a' + what->node, what->path,
 			pr_command_word(send->command), reply);
+	if (what->fault == FAULT_LOST_BEFORE)
+		sim_cancel(&world->sim, &back->event);
 }
 
 /* ---- time ---- */
 
-static void event_do(struct pr_world *world, struct pr_world_event *slot)
+static void on_command(struct sim *sim, struct sim_event *event)
 {
-	struct pr_world_event event = *slot;
-	struct pr_world_node *n = &world->nodes[event.node];
+	struct pr_world *world = (struct pr_world *)sim;
+	const struct pr_world_event *it = (struct pr_world_event *)event;
 
-	slot->used = 0;
-	switch (event.kind) {
-	case WORLD_EXECUTE:
-		/* A new session disposes of the commands of the old one. */
-		if (event.session == n->session[event.path])
-			execute(world, &event);
-		break;
-	case WORLD_ANSWER:
-		event.answer.keys = event.keys;
-		pr_world_tell(world, event.node, &event.answer);
-		break;
-	case WORLD_UP:
-		if (n->is_cut[event.path] || n->is_stuck[event.path])
-			break;
-		n->session[event.path]++;
-		sim_say(&world->sim, "%c/%u new session", 'a' + event.node, event.path);
-		pr_model_login(&world->model, n->nexus[event.path]);
-		pr_world_tell(world, event.node,
-			      &(struct pr_event){ .kind = PR_EVENT_PATH_UP, .path = event.path });
-		break;
-	}
+	/* A new session disposes of the commands of the old one. */
+	if (it->session == world->nodes[it->node].session[it->path])
+		execute(world, it);
+}
+
+static void on_answer(struct sim *sim, struct sim_event *event)
+{
+	struct pr_world_event *it = (struct pr_world_event *)event;
+
+	it->answer.keys = it->keys;
+	pr_world_tell((struct pr_world *)sim, it->node, &it->answer);
+}
+
+static void on_login(struct sim *sim, struct sim_event *event)
+{
+	struct pr_world *world = (struct pr_world *)sim;
+	const struct pr_world_event *it = (struct pr_world_event *)event;
+	struct pr_world_node *n = &world->nodes[it->node];
+
+	if (n->is_cut[it->path] || n->is_stuck[it->path])
+		return;
+	n->session[it->path]++;
+	sim_say(sim, "%c/%u new session", 'a' + it->node, it->path);
+	pr_model_login(&world->model, n->nexus[it->path]);
+	pr_world_tell(world, it->node,
+		      &(struct pr_event){ .kind = PR_EVENT_PATH_UP, .path = it->path });
 }
 
 int pr_world_turn(struct pr_world *world)
 {
-	struct pr_world_event *next = NULL;
+	int64_t next_ns = sim_next(&world->sim);
 	mono_t timer = MONO_NEVER;
 	unsigned node = 0;
 
-	for (size_t i = 0; i < WORLD_EVENTS_MAX; i++)
-		if (world->events[i].used && (!next || mono_before(world->events[i].at, next->at)))
-			next = &world->events[i];
 	for (unsigned i = 0; i < world->nodes_count; i++) {
 		mono_t at = pr_core_deadline(&world->nodes[i].core);
 
@@ -311,11 +317,10 @@ int pr_world_turn(struct pr_world *world)
 			node = i;
 		}
 	}
-	if (!next && mono_is_never(timer))
+	if (next_ns == SIM_NEVER && mono_is_never(timer))
 		return 0;
-	if (next && !mono_before(timer, next->at)) {
-		sim_go(&world->sim, next->at.ns);
-		event_do(world, next);
+	if (next_ns <= timer.ns) {
+		sim_step(&world->sim);
 		return 1;
 	}
 	sim_go(&world->sim, timer.ns);
@@ -337,9 +342,11 @@ void pr_world_boot(struct pr_world *world, unsigned node, unsigned incarnation)
 	struct pr_world_node *n = &world->nodes[node];
 
 	pr_core_init(&n->core, pr_world_key(node, incarnation), WORLD_IO_MS);
-	for (size_t i = 0; i < WORLD_EVENTS_MAX; i++)
-		if (world->events[i].used && world->events[i].node == node)
-			world->events[i].used = 0;
+	for (struct sim_event *event = world->sim.events, *next; event; event = next) {
+		next = event->next;
+		if (((struct pr_world_event *)event)->node == node)
+			sim_cancel(&world->sim, event);
+	}
 	for (unsigned p = 0; p < n->paths; p++) {
 		n->session[p]++;
 		n->next_fault[p] = FAULT_NONE;
@@ -352,6 +359,7 @@ void pr_world_boot(struct pr_world *world, unsigned node, unsigned incarnation)
 void pr_world_begin(struct pr_world *world, const struct pr_model_limits *limits, unsigned nodes,
 		    unsigned paths)
 {
+	sim_end(&world->sim);
 	memset(world, 0, sizeof *world);
 	sim_begin(&world->sim);
 	world->nodes_count = nodes;

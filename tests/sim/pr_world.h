@@ -26,7 +26,6 @@
 enum {
 	WORLD_NODES = 3,
 	WORLD_PATHS = 2,
-	WORLD_EVENTS_MAX = 64,
 	WORLD_IO_MS = 100,
 	WORLD_LATE_MS = 150,
 	WORLD_RECOVER_MS = 10,
@@ -42,18 +41,6 @@ enum pr_fault {
 	FAULT_ABORTED,
 	FAULT_NOT_SENT,
 	FAULTS
-};
-
-struct pr_world_event {
-	int used;
-	mono_t at;
-	enum { WORLD_EXECUTE, WORLD_ANSWER, WORLD_UP } kind;
-	unsigned node, path;
-	uint64_t session; /* of the path when it was sent: commands of an older one are gone */
-	enum pr_fault fault;
-	struct pr_action send;
-	struct pr_event answer;
-	uint64_t keys[PR_MODEL_REGISTRATIONS_MAX];
 };
 
 struct pr_world_node {
@@ -72,11 +59,10 @@ struct pr_world_node {
 };
 
 struct pr_world {
-	struct sim sim;
+	struct sim sim; /* first: events find their world by it */
 	struct pr_model model;
 	struct pr_world_node nodes[WORLD_NODES];
 	unsigned nodes_count;
-	struct pr_world_event events[WORLD_EVENTS_MAX];
 	/* When a command is sent, before it is executed, and after it was; may be NULL. */
 	void (*sent)(struct pr_world *world, unsigned node, const struct pr_action *send);
 	void (*before)(struct pr_world *world, unsigned node, unsigned path,
@@ -93,6 +79,7 @@ static inline mono_t pr_world_now(const struct pr_world *world)
 /* The key of a node: cluster 1, its number from 1 on, an incarnation. */
 uint64_t pr_world_key(unsigned node, unsigned incarnation);
 
+/* `world` is zeroed, or an earlier world, whose events are freed. */
 void pr_world_begin(struct pr_world *world, const struct pr_model_limits *limits, unsigned nodes,
 		    unsigned paths);
 

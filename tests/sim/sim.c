@@ -39,17 +39,49 @@ void sim_end(struct sim *sim)
 
 /* ---- events ---- */
 
+static void event_link(struct sim *sim, struct sim_event *event)
+{
+	struct sim_event **link = &sim->events;
+
+	while (*link && (*link)->at_ns <= event->at_ns)
+		link = &(*link)->next;
+	event->next = *link;
+	*link = event;
+}
+
+static void event_unlink(struct sim *sim, const struct sim_event *event)
+{
+	struct sim_event **link = &sim->events;
+
+	while (*link != event) {
+		assert(*link);
+		link = &(*link)->next;
+	}
+	*link = event->next;
+}
+
 void *sim_at(struct sim *sim, int64_t at_ns, void (*happen)(struct sim *, struct sim_event *),
 	     size_t bytes)
 {
-	struct sim_event **link = &sim->events, *event = calloc(1, bytes);
+	struct sim_event *event = calloc(1, bytes);
 
 	assert(event && bytes >= sizeof *event);
-	while (*link && (*link)->at_ns <= at_ns)
-		link = &(*link)->next;
-	*event = (struct sim_event){ .at_ns = at_ns, .happen = happen, .next = *link };
-	*link = event;
+	*event = (struct sim_event){ .at_ns = at_ns, .happen = happen };
+	event_link(sim, event);
 	return event;
+}
+
+void sim_move(struct sim *sim, struct sim_event *event, int64_t at_ns)
+{
+	event_unlink(sim, event);
+	event->at_ns = at_ns;
+	event_link(sim, event);
+}
+
+void sim_cancel(struct sim *sim, struct sim_event *event)
+{
+	event_unlink(sim, event);
+	free(event);
 }
 
 int64_t sim_next(const struct sim *sim)
@@ -57,17 +89,22 @@ int64_t sim_next(const struct sim *sim)
 	return sim->events ? sim->events->at_ns : SIM_NEVER;
 }
 
+void sim_step(struct sim *sim)
+{
+	struct sim_event *event = sim->events;
+
+	assert(event);
+	sim->events = event->next;
+	if (sim->now_ns < event->at_ns)
+		sim->now_ns = event->at_ns;
+	event->happen(sim, event);
+	free(event);
+}
+
 void sim_go(struct sim *sim, int64_t to_ns)
 {
-	while (sim->events && sim->events->at_ns <= to_ns) {
-		struct sim_event *event = sim->events;
-
-		sim->events = event->next;
-		if (sim->now_ns < event->at_ns)
-			sim->now_ns = event->at_ns;
-		event->happen(sim, event);
-		free(event);
-	}
+	while (sim->events && sim->events->at_ns <= to_ns)
+		sim_step(sim);
 	if (sim->now_ns < to_ns)
 		sim->now_ns = to_ns;
 }

@@ -64,8 +64,15 @@ static inline int64_t sim_earlier(int64_t a_ns, int64_t b_ns)
 void *sim_at(struct sim *sim, int64_t at_ns, void (*happen)(struct sim *, struct sim_event *),
 	     size_t bytes);
 
+/* For an event that has not begun to happen: it happens at another moment; it is freed and never happens. */
+void sim_move(struct sim *sim, struct sim_event *event, int64_t at_ns);
+void sim_cancel(struct sim *sim, struct sim_event *event);
+
 /* When the next one is due; SIM_NEVER: there is none. */
 int64_t sim_next(const struct sim *sim);
+
+/* Let time go on to the next event, and that one alone happen. There must be one. */
+void sim_step(struct sim *sim);
 
 /* Let time go on to a moment, and all happen that is due by then. It never goes back. */
 void sim_go(struct sim *sim, int64_t to_ns);

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lock_world_parts.h - what the files of the world of named locks ask of each other. Tests use lock_world.h.
+ */
+#ifndef HOLDFAST_TESTS_LOCK_WORLD_PARTS_H
+#define HOLDFAST_TESTS_LOCK_WORLD_PARTS_H
+
+#include "tests/sim/lock_world.h"
+
+enum { KILL_TAKES_MS = 20 };
+
+/* ---- lock_world.c ---- */
+
+/* Its lockd runs and does not stand still. */
+int lw_is_awake(const struct lw_world *world, const struct lw_node *node);
+
+/* Give a node the core of a lockd that has just started. */
+void lw_core_make(struct lw_world *world, struct lw_node *node);
+
+/* Fill in time, lease and peers, step the core, and carry out its actions. */
+void lw_step(struct lw_world *world, struct lw_node *node, struct lock_event *event);
+
+/* ---- lock_world_slots.c ---- */
+
+/* Send off a read or a claim. */
+void lw_request(struct lw_world *world, const struct lw_node *node,
+		const struct lock_action *action);
+
+/* What a node has sent off takes effect within the drain time. */
+void lw_requests_drain(struct lw_world *world, unsigned node);
+
+/* ---- lock_world_processes.c ---- */
+
+/* Start the command of a lock that was granted. */
+void lw_process_start(struct lw_world *world, const struct lw_node *node, struct lw_ask *ask,
+		      const struct lock_action *action);
+
+/* It ends by then, unless it is stuck. -1 is no process. */
+void lw_process_ends(struct lw_world *world, int process, int64_t at_ms);
+
+/* Does the command of this request run; does any on this machine? */
+int lw_process_runs(const struct lw_world *world, const struct lw_ask *ask);
+int lw_runs_here(const struct lw_world *world, const struct lw_node *node);
+
+/* End those whose time has come. */
+void lw_processes_run(struct lw_world *world);
+
+/* ---- lock_world_faults.c ---- */
+
+/* The machine is off, and all that ran on it is gone. */
+void lw_machine_end(struct lw_world *world, struct lw_node *node);
+
+#endif
