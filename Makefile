@@ -337,11 +337,11 @@ ifneq ($(VARIANT),plain)
 SUITES := $(SAN_SUITES)
 endif
 # The sanitizers add symbols of their own: layers are checked in the plain build.
-LAYERING := $(if $(filter plain,$(VARIANT)),tests/lint/layering tests/lint/layering.bats)
+LAYERING := $(if $(filter plain,$(VARIANT)),tests/lint/layering tests/lint/layering.bats tests/mutants/mutants.bats)
 
 # The targets below install what they need before anything is compiled, hence a second make.
 JOBS = $(if $(findstring -j,$(MAKEFLAGS)),,-j$(shell nproc))
-PREPARED := all test-programs install demo shell one quick check lint format fuzz drill bench lab compile_commands.json
+PREPARED := all test-programs install demo shell one quick check mutants lint format fuzz drill bench lab compile_commands.json
 
 # Two of them would build the same files at once.
 ifneq ($(filter $(PREPARED),$(MAKECMDGOALS)),)
@@ -358,7 +358,7 @@ $(PREPARED):
 DEPS := build demo test lint
 all install: DEPS := build
 demo shell: DEPS := build demo
-test-programs one quick check drill compile_commands.json: DEPS := build demo test
+test-programs one quick check mutants drill compile_commands.json: DEPS := build demo test
 format: DEPS := lint
 bench lab: DEPS := build demo test lab
 
@@ -389,6 +389,10 @@ run-quick: run-test-programs
 
 run-check: run-test-programs
 	@CC='$(CC)' tests/run $(B) $(SUITES) $(UNIT_TESTS) $(LAYERING)
+
+# M='PART...' chooses mutants by name, FIRST=N the first N of each list.
+run-mutants: run-test-programs
+	@tests/mutants/run $(B) $(if $(FIRST),--first $(FIRST)) $(M)
 
 # N faults, and SEED to repeat a run.
 N ?= 200
@@ -524,6 +528,7 @@ help:
 	@echo 'Before it goes in (.ci/run does all of it):'
 	@echo '  make check                  unit tests, command line and agent suites, layering'
 	@echo '  make check SAN=1            unit tests and some suites under ASan and UBSan, in build-san'
+	@echo '  make mutants [M=NAME]       harmful changes to the code, each of which a named test must catch'
 	@echo '  make lint                   clang-format, clang-tidy, cppcheck, shellcheck'
 	@echo '  make lab                    cases on real kernels in qemu (docs/lab.md); LAB=PATTERN chooses some'
 	@echo '  make drill                  PostgreSQL on two nodes, through N ($(N)) random kills, stops and cuts'
