@@ -11,4 +11,10 @@
 
 extern const struct command agent_commands[];
 
+/* Each is in the file of its name, and returns the exit status. */
+int agent_new_command(struct cli *cli);
+int agent_conform_command(struct cli *cli);
+
+extern const struct option_row agent_new_options[], agent_conform_options[];
+
 #endif

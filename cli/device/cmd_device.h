@@ -11,4 +11,10 @@
 
 extern const struct command device_commands[];
 
+/* Each is in the file of its name, and returns the exit status. */
+int device_check_command(struct cli *cli);
+int device_list_command(struct cli *cli);
+
+extern const struct option_row device_check_options[], device_list_options[];
+
 #endif

@@ -11,4 +11,8 @@
 
 extern const struct command key_commands[];
 
+/* Each is in the file of its name, and returns the exit status. */
+int key_new_command(struct cli *cli);
+int key_show_command(struct cli *cli);
+
 #endif

@@ -2,23 +2,19 @@
  *
  * cmd_lock.h - `holdfast lock`: the cluster lock and the named locks, through lockd.
  *
- * Caller: main.c. The subcommands are in lock_status.c, lock_claim.c (claim, record), lock_run.c and
- * lock_list.c (list, show, break).
+ * Caller: main.c. Each subcommand is in the file of its name.
  */
 #ifndef HOLDFAST_CLI_CMD_LOCK_H
 #define HOLDFAST_CLI_CMD_LOCK_H
 
 #include "cli/common/command.h"
 
-/* Kinds of rows that share lock_list_command(). */
-enum lock_view { LOCK_LIST, LOCK_SHOW };
-
 extern const struct command lock_commands[];
 
 /* Each beside the code that uses them. */
 extern const struct option_row lock_claim_options[], lock_run_options[];
 
-/* The names that lockd knows, for the shell; lock_list.c. */
+/* The names that lockd knows, for the shell; named.c. */
 void lock_names_complete(const struct cli *cli);
 
 int lock_status_command(struct cli *cli);
@@ -26,6 +22,7 @@ int lock_claim_command(struct cli *cli);
 int lock_record_command(struct cli *cli);
 int lock_run_command(struct cli *cli);
 int lock_list_command(struct cli *cli);
+int lock_show_command(struct cli *cli);
 int lock_break_command(struct cli *cli);
 
 /* 0, or CLI_EXIT_USAGE after a message: it is no lock's name. */

@@ -1,0 +1,126 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lock_break.c - `holdfast lock break`: free a lock whose holder is over.
+ *
+ * No option answers for the operator. Where nothing proves the holder's end, the lock's name has to
+ * be typed on a terminal.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "cli/common/ask.h"
+#include "cli/common/output.h"
+#include "cli/lock/cmd_lock.h"
+#include "cli/lock/named.h"
+#include "host/clock.h"
+#include "host/json.h"
+#include "lockd/client/lockd_client_io.h"
+
+static int break_ask(struct lockd_client *client, const char *name, const json_t *confirm,
+		     json_t **answer, struct err *err)
+{
+	json_t *fields;
+	char user[64];
+
+	lock_user(user, sizeof user);
+	fields = json_pack("{s:s, s:s}", "name", name, "by", user);
+	if (confirm) {
+		json_object_set_new(fields, "confirm", json_string(name));
+		json_object_set(fields, "term", json_object_get(confirm, "term"));
+	}
+	return lockd_client_call(client, "break", fields, mono_add_ms(clock_now(), NAMED_ANSWER_MS),
+				 NULL, NULL, answer, err);
+}
+
+static void holder_text(const json_t *answer, char *text, size_t size)
+{
+	const char *name = member_text(answer, "holder");
+
+	if (name[0])
+		snprintf(text, size, "%s (node %lld)", name, member_number(answer, "holder_node"));
+	else
+		snprintf(text, size, "node %lld", member_number(answer, "holder_node"));
+}
+
+/* 1: the operator vouches for it. */
+static int operator_vouches(const struct cli *cli, const char *name, const json_t *answer)
+{
+	char holder[NAMED_TEXT_BYTES], line[128];
+
+	holder_text(answer, holder, sizeof holder);
+	fprintf(stderr,
+		"Lock %s is held by %s, which is silent and publishes no watchdog:\n"
+		"nothing proves that its command has ended%s%s.\n"
+		"By breaking the lock you vouch that %s is switched off, or that nothing of that\n"
+		"command runs there any more and will not run again. If that is not so, two nodes\n"
+		"will do at the same time what this lock was to prevent.\n",
+		name, holder, member_text(answer, "command")[0] ? ": " : "",
+		member_text(answer, "command"), holder);
+	if (!ask_is_possible()) {
+		cli_warn(cli, "%s: not broken; run it on a terminal, it asks for the lock's name",
+			 name);
+		return 0;
+	}
+	if (ask_line("Type the name of the lock to break it: ", line, sizeof line) &&
+	    strcmp(line, name) == 0)
+		return 1;
+	cli_warn(cli, "%s: not broken: that is not its name", name);
+	return 0;
+}
+
+static int break_show(const struct cli *cli, const char *name, const json_t *answer)
+{
+	struct output out;
+
+	output_init(&out, cli);
+	if (strcmp(member_text(answer, "state"), "free") == 0) {
+		output_line(&out, STYLE_PLAIN, "%s: nobody holds it", name);
+	} else {
+		char holder[NAMED_TEXT_BYTES];
+
+		holder_text(answer, holder, sizeof holder);
+		output_line(&out, STYLE_GOOD, "%s: broken; its holder was %s", name, holder);
+	}
+	output_object(&out, json_deep_copy(answer));
+	return output_finish(&out, cli, CLI_EXIT_OK);
+}
+
+int lock_break_command(struct cli *cli)
+{
+	struct lockd_client *client = NULL;
+	json_t *answer = NULL, *confirm = NULL;
+	struct err err = { .rc = 0 };
+	const char *name;
+	int status, rc;
+
+	if (cli->args_count != 1)
+		return cli_usage(cli, "expected one NAME");
+	name = cli->args[0];
+	if (lock_name_check(cli, name))
+		return CLI_EXIT_USAGE;
+	rc = lockd_client_open(&client, NULL, mono_add_ms(clock_now(), NAMED_ANSWER_MS), &err);
+	if (rc == 0)
+		rc = break_ask(client, name, NULL, &answer, &err);
+	if (rc == 0 && strcmp(member_text(answer, "state"), "confirm") == 0) {
+		confirm = answer;
+		answer = NULL;
+		rc = operator_vouches(cli, name, confirm)
+			     ? break_ask(client, name, confirm, &answer, &err)
+			     : RC_CANCELLED;
+	}
+	/* Another holder than the one that was vouched for. */
+	if (rc == 0 && strcmp(member_text(answer, "state"), "confirm") == 0)
+		rc = err_set(&err, RC_STATE, "look again: holdfast lock list",
+			     "%s: not broken: it has another holder now", name);
+	if (rc) {
+		if (rc != RC_CANCELLED)
+			cli_fail(cli, &err);
+		status = CLI_EXIT_NOT;
+	} else {
+		status = break_show(cli, name, answer);
+	}
+	lockd_client_close(client);
+	json_decref(confirm);
+	json_decref(answer);
+	return status;
+}
