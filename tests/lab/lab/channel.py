@@ -87,12 +87,14 @@ class Job:
 class Channel:
     """One connection to a guest's command server, from power on to power off."""
 
+    # Shared by all, for the jobs of a restored guest still talk under their numbers.
+    _numbers = itertools.count(1)
+
     def __init__(self, guest: "Guest", wires: Wires, sock: socket.socket,
                  on_hello: Callable[[float, str], None]) -> None:
         self._guest = guest
         self._wires = wires
         self._on_hello = on_hello
-        self._numbers = itertools.count(1)
         self._jobs: dict[int, Job] = {}
         self._times: dict[str, tuple[float, float]] = {}
         self.wire = LineWire(wires, sock, self.line)

@@ -194,8 +194,8 @@ class Guest:
         """Whether there is a qemu."""
         return "on" if self._process and self._process.poll() is None else "off"
 
-    def power_on(self, who: str = "case") -> None:
-        """Start a qemu, if there is none."""
+    def power_on(self, who: str = "case", more: tuple[str, ...] = ()) -> None:
+        """Start a qemu, if there is none. more: further arguments for it."""
         with self.wires.changed:
             if self.power == "on":
                 return
@@ -203,7 +203,7 @@ class Guest:
             self.timeline(who, "power on")
             self._cut_by, self._shut_down, self._hardware_fired = None, False, None
             self._boot_console = len(self.console)
-            self._spawn()
+            self._spawn(more)
 
     def power_cut(self, who: str = "case") -> None:
         """Pull the plug; when this returns no qemu is left."""
@@ -226,6 +226,23 @@ class Guest:
         """Let them go on."""
         self.timeline("case", "resume")
         self.qmp("cont")
+
+    def snapshot(self) -> pathlib.Path:
+        """Pause, and save memory and devices."""
+        path = self.lab.folder / f"{self.name}.memory"
+        path.unlink(missing_ok=True)
+        self.pause()
+        self.qmp("migrate", uri=f"exec:cat >{path}.new && mv {path}.new {path}")
+        self.lab.until(lambda: self.qmp("query-status")["status"] == "postmigrate"
+                       and path.exists(), BOOT_SECONDS, f"the snapshot of {self.name}")
+        return path
+
+    def restore(self, snapshot: pathlib.Path) -> None:
+        """Power on with the memory of a snapshot, paused."""
+        self.power_on("from a snapshot", ("-S", "-incoming", f"exec:cat {snapshot}"))
+        self.lab.until(lambda: self.qmp("query-status")["status"] == "paused", BOOT_SECONDS,
+                       f"{self.name} to be restored")
+        self._up = True
 
     def freeze(self) -> None:
         """Stop all of qemu: to the guest, time jumps at the thaw."""
@@ -394,12 +411,13 @@ class Guest:
     def _reboot_action(self) -> str:
         return {"reboot": "reset", "stay-down": "shutdown"}[self.hardware.on_reset]
 
-    def _spawn(self) -> None:
+    def _spawn(self, more: tuple[str, ...]) -> None:
         pairs = {name: socket.socketpair() for name in ("console", "control", "mark", "qmp")}
         cables = {network: network.plug_in(self) for network in self.hardware.networks}
         theirs = {name: pair[1] for name, pair in pairs.items()}
         handed = [*theirs.values(), *cables.values()]
-        self._process = self.lab.spawn(f"{self.name}.qemu", self._arguments(theirs, cables),
+        self._process = self.lab.spawn(f"{self.name}.qemu",
+                                       [*self._arguments(theirs, cables), *more],
                                        pass_fds=[sock.fileno() for sock in handed])
         for sock in handed:
             sock.close()
