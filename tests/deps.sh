@@ -3,7 +3,7 @@
 #
 # deps.sh - see that the Debian packages of packages.txt are installed: deps.sh [SECTION...]
 #
-# SECTIONs are those of packages.txt; without any it is all of them.
+# SECTIONs are those of packages.txt; without any it is all of them but [unpacked].
 # Run by make before it builds anything. As root it installs what is missing; otherwise it prints
 # the one command that would, and fails. Needs nothing beyond a minimal Debian.
 set -eu
@@ -16,7 +16,8 @@ fi
 
 wanted=$(awk -v sections="$*" '
 	{ sub(/#.*/, "") }
-	/^\[/ { chosen = sections == "" || index(" " sections " ", " " substr($1, 2, length($1) - 2) " ") }
+	/^\[/ { chosen = (sections == "" && $1 != "[unpacked]") ||
+		index(" " sections " ", " " substr($1, 2, length($1) - 2) " ") }
 	NF && !/^\[/ && chosen { print $1 }
 ' packages.txt)
 # shellcheck disable=SC2086 # a list of words

@@ -6,20 +6,33 @@ outside. Reservations that are to survive (APTPL) lie on a second disk, written 
 it to whoever sets it up to read them back, so restore() does what targetcli would do.
 """
 
+import os
+import re
+
 from lab.storage import IQN
 
 TARGET = f"{IQN}:lio"
 CONFIGFS = "/sys/kernel/config/target"
 STORE = f"{CONFIGFS}/core/iblock_0/lun"
-PORTAL = f"{CONFIGFS}/iscsi/{TARGET}/tpgt_1"
 SERIAL = "lab0"
+# LIO makes it of the hexadecimal digits of the serial number.
+WWID = "36001405ab0".ljust(33, "0")
 
-# $1: initiator. An ACL of its own for each: with those that LIO makes up at login, registrations
-# would go with the session.
-ACL = f"""
-acl() {{
-    mkdir -p {PORTAL}/acls/$1 {PORTAL}/acls/$1/lun_0
-    ln -s {PORTAL}/lun/lun_0 {PORTAL}/acls/$1/lun_0/port
+# portal NUMBER ADDRESS INITIATOR...: a target port. An ACL for each initiator: with those that LIO
+# makes up at login, registrations would go with the session.
+PORTAL = f"""
+portal() {{
+    group={CONFIGFS}/iscsi/{TARGET}/tpgt_$1
+    mkdir -p {CONFIGFS}/iscsi $group/lun/lun_0 $group/np/$2
+    ln -s {STORE} $group/lun/lun_0/port
+    echo 0 >$group/attrib/authentication
+    echo 0 >$group/attrib/demo_mode_write_protect
+    shift 2
+    for name; do
+        mkdir -p $group/acls/$name/lun_0
+        ln -s $group/lun/lun_0 $group/acls/$name/lun_0/port
+    done
+    echo 1 >$group/enable
 }}
 """
 
@@ -37,25 +50,35 @@ done
 """
 
 
-class Lio:
-    """The target guest. names: initiators that may log in; size_mib: of its LUN."""
+def address(network, host=1):
+    """In one of Lio.networks; host 1 is the target."""
+    return f"10.0.{10 + network}.{host}"
 
-    def __init__(self, lab, names=("a", "b"), size_mib=16):
+
+class Lio:
+    """The target guest. names: initiators that may log in; size_mib: of its LUN; portals: how many
+    it has beside the one for the host, each at port 3261 in a network of its own."""
+
+    def __init__(self, lab, names=("a", "b"), size_mib=16, portals=0):
         self.lab = lab
         self.names = [name if name.startswith("iqn.") else f"{IQN}:{name}" for name in names]
         self.disk = lab.disk(size_mib)
         self.notes = lab.disk(8)
         lab.host(["mke2fs", "-q", "-t", "ext4", str(self.notes.path)])
+        self.networks = [lab.network(f"path{n}") for n in range(portals)]
         self.guest = lab.guest(
             "target", memory_mib=256, host_network=True, forwards=[3260],
             disks=[self.disk, self.notes],
+            networks={net: f"{address(n)}/24" for n, net in enumerate(self.networks)},
             modules=["crc32c_generic", "ext4", "target_core_iblock", "iscsi_target_mod"])
         self.offer()
 
     def offer(self):
         """Set it up, as after each boot: reservations first, then the door."""
-        acls = "".join(f"acl {name}\n" for name in self.names)
-        self.guest.run(f"""{ACL}
+        addresses = ["0.0.0.0:3260", *(f"{address(n)}:3261" for n in range(len(self.networks)))]
+        portals = "".join(f"portal {n} {where} {' '.join(self.names)}\n"
+                          for n, where in enumerate(addresses, 1))
+        self.guest.run(f"""{PORTAL}
             set -e
             mkdir -p /var/target {STORE}
             mount -t ext4 -o sync /dev/vdb /var/target
@@ -64,12 +87,7 @@ class Lio:
             echo {SERIAL} >{STORE}/wwn/vpd_unit_serial
             echo 1 >{STORE}/enable
             {RESTORE}
-            mkdir -p {CONFIGFS}/iscsi {PORTAL}/lun/lun_0 {PORTAL}/np/0.0.0.0:3260
-            ln -s {STORE} {PORTAL}/lun/lun_0/port
-            echo 0 >{PORTAL}/attrib/authentication
-            echo 0 >{PORTAL}/attrib/demo_mode_write_protect
-            {acls}
-            echo 1 >{PORTAL}/enable
+            {portals}
         """)
 
     def restart(self):
@@ -86,6 +104,17 @@ class Lio:
     def url(self):
         """For programs of the host."""
         return f"iscsi://127.0.0.1:{self.guest.forwarded(3260)}/{TARGET}/0"
+
+    def numbers(self, writers):
+        """What seqwrite's writers have on the medium, read behind the target's back."""
+        with open(self.disk.path, "rb") as medium:
+            return [int.from_bytes(os.pread(medium.fileno(), 8, 4096 * n), "little")
+                    for n in range(writers)]
+
+    def registrations(self):
+        """(initiator, key) of each, in order, as the target itself has them."""
+        listed = self.guest.run_quietly(f"cat {STORE}/pr/res_pr_registered_i_pts").out
+        return sorted(re.findall(rf"Node: {IQN}:(\w+)\S* Key: (0x\w+)", listed))
 
     def slow(self, iops):
         """So many reads and writes a second on the medium; 0: as fast as it goes."""

@@ -3,7 +3,6 @@
 
 import dataclasses
 import json
-import os
 import re
 
 import lio
@@ -242,13 +241,6 @@ def model_tgt_sg(lab):
                          "test_pr_targets", within=240, check=False))
 
 
-def numbers(path, writers):
-    """What seqwrite's writers have on the medium, read behind the target's back."""
-    with open(path, "rb") as medium:
-        return [int.from_bytes(os.pread(medium.fileno(), 8, 4096 * n), "little")
-                for n in range(writers)]
-
-
 class Writes:
     """A victim that writes without a pause, and what became of it."""
 
@@ -263,7 +255,7 @@ class Writes:
 
     def on_medium(self):
         """The numbers there."""
-        return numbers(self.target.disk.path, self.writers)
+        return self.target.numbers(self.writers)
 
     def end(self):
         """All writers have been refused: what was accepted of each."""

@@ -33,6 +33,8 @@ Lab (the argument of a case)
                                     initiator is another I_T nexus, also in one and the same guest
     lab.disk(size_mib=16, sector_bytes=512)  a plain shared Disk, a file on the host; guests see
                                     /dev/vdX
+    lab.unpacked(patterns)          for a guest's `files`: these files of the packages under
+                                    [unpacked] in packages.txt, with their libraries
     lab.bmc(guest)                  a Bmc: ipmi_sim whose chassis control starts and kills guest
     lab.note(text)                  a line in the timeline
     lab.check(truth, claim)         the claim in the timeline, or CaseFailed
@@ -109,6 +111,9 @@ Guest
     a.reset()                       the reset button
     a.power_button()                ACPI power button
     a.power_cut() / a.power_on()    pull the plug (SIGKILL to qemu) and put it back
+    a.snapshot() -> path            pause it, and save its memory and devices, but not its disks
+    a.restore(path)                 power on with that memory, paused. Another guest of the same
+                                    hardware becomes a clone. Jobs run on unheard; marks arrive
     a.qmp(command, **arguments)     any QMP command, its return value
     a.hang(slot=0) / a.unhang(slot=0)  the disk of that place in `disks` (no Lun) answers nothing
                                     any more, until it does again; other guests' paths to it do

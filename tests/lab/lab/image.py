@@ -37,6 +37,8 @@ MODULES = (
     "crc32c_generic",
     "target_core_mod", "target_core_file", "target_core_iblock", "tcm_loop", "iscsi_target_mod",
     "configfs",
+    # paths
+    "iscsi_tcp", "scsi_dh_alua", "dm-round-robin",
     # networks
     "virtio_net", "e1000", "af_packet", "ipv6",
 )

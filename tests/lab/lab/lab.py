@@ -17,6 +17,7 @@ from .kernel import Kernel
 from .network import Network
 from .storage import Disk, Lun, Tgtd, make_file
 from .timeline import Timeline
+from .unpacked import unpacked_files
 from .wires import Wires, now
 
 
@@ -84,6 +85,10 @@ class Lab:
         """A new plain disk."""
         self._disks += 1
         return Disk(make_file(self.folder / f"disk{self._disks}.img", size_mib), sector_bytes)
+
+    def unpacked(self, patterns: list[str]) -> dict[str, bytes]:
+        """Files of packages that are not installed, for a guest."""
+        return unpacked_files(self.image.parent / "unpacked", patterns)
 
     def bmc(self, guest: Guest) -> Bmc:
         """A BMC for a guest."""
