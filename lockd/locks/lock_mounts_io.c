@@ -121,19 +121,21 @@ static void mount_add(struct mounts *mounts, pid_t pid, const char *space, char 
 	octal_decode(mount->point);
 }
 
-static void space_read(struct mounts *mounts, pid_t pid, const char *space)
+/* Returns how many mounts the process sees, of any device. */
+static size_t space_read(struct mounts *mounts, pid_t pid, const char *space)
 {
 	char path[64], *line = NULL;
-	size_t room = 0;
+	size_t room = 0, count = 0;
 	FILE *file;
 
 	snprintf(path, sizeof path, "/proc/%d/mountinfo", (int)pid);
 	file = fopen(path, "re");
-	while (file && getline(&line, &room, file) > 0)
+	for (; file && getline(&line, &room, file) > 0; count++)
 		mount_add(mounts, pid, space, line);
 	free(line);
 	if (file)
 		fclose(file);
+	return count;
 }
 
 static void space_look(pid_t pid, void *context)
@@ -146,9 +148,9 @@ static void space_look(pid_t pid, void *context)
 	for (size_t i = 0; i < mounts->spaces_count; i++)
 		if (strcmp(mounts->spaces[i], space) == 0)
 			return;
-	if (mounts->spaces_count < SPACES_MAX)
+	/* A kernel thread, or a process in a chroot, may see no mount: then the next process is asked. */
+	if (space_read(mounts, pid, space) > 0 && mounts->spaces_count < SPACES_MAX)
 		snprintf(mounts->spaces[mounts->spaces_count++], TEXT_BYTES, "%s", space);
-	space_read(mounts, pid, space);
 }
 
 static void mounts_free(struct mounts *mounts)
@@ -342,7 +344,9 @@ void lock_mounts_end(const char *number, int signal, int deep)
 	int is_busy = 0;
 
 	mounts = (struct mounts){ .number = number };
-	space_of(1, own);
+	/* The machine's own namespace is never emptied of processes. Process 1 may refuse to tell it. */
+	if (space_of(1, own))
+		space_of(getpid(), own);
 	processes_each(space_look, &mounts);
 	/* The last is on top of the others. */
 	for (size_t i = mounts.count; i-- > 0;) {
