@@ -26,6 +26,12 @@ static int super_refuse(enum record_verdict verdict, const struct super_record *
 								     : "",
 			       RECORD_VERSION);
 	case RECORD_OLDER:
+		if (super->head.version == RECORD_VERSION)
+			return err_set(
+				err, RC_CONFIG,
+				"stop Holdfast on all nodes; holdfast pr clear removes its keys, "
+				"holdfast disk init --force prepares it anew",
+				"%s: prepared for the arbiter pr, which no longer exists", name);
 		return err_set(err, RC_CONFIG,
 			       "stop Holdfast on all nodes; holdfast disk init --force prepares it "
 			       "anew",
@@ -140,14 +146,12 @@ static int pair_check(const struct hb_area *a, const struct hb_area *b, const ch
 			       "%s and %s are both disk %u of cluster \"%s\"", name_a, name_b,
 			       x->disk_index, x->cluster_name);
 	if (x->nodes_max != y->nodes_max || x->disks_count != y->disks_count ||
-	    x->claim_window_ms != y->claim_window_ms || x->locks_max != y->locks_max ||
-	    x->arbiter != y->arbiter)
+	    x->claim_window_ms != y->claim_window_ms || x->locks_max != y->locks_max)
 		return err_set(err, RC_CONFIG, "holdfast disk init --force prepares them together",
 			       "%s and %s were prepared differently (%u and %u nodes, %u and %u "
-			       "disks, %u and %u locks, arbiters %s and %s)",
+			       "disks, %u and %u locks)",
 			       name_a, name_b, x->nodes_max, y->nodes_max, x->disks_count,
-			       y->disks_count, x->locks_max, y->locks_max,
-			       super_arbiter_word(x->arbiter), super_arbiter_word(y->arbiter));
+			       y->disks_count, x->locks_max, y->locks_max);
 	return 0;
 }
 

@@ -8,7 +8,12 @@
 
 #include "base/bytes.h"
 
-enum { SUPER_LOCKS_AT = 272 };
+enum {
+	SUPER_LOCKS_AT = 272,
+	/* Earlier programs set this reserved byte to 1 where reservations decided the cluster lock.
+	 * They did not follow Disk Paxos there, so such a disk is refused. */
+	SUPER_RETIRED_AT = 274,
+};
 
 static uint64_t round_up(uint64_t bytes)
 {
@@ -63,18 +68,6 @@ uint64_t disk_layout_lock_at(const struct disk_layout *layout, uint16_t lock, ui
 	       (uint64_t)(node - 1) * layout->arbiter_bytes;
 }
 
-const char *super_arbiter_word(unsigned arbiter)
-{
-	switch (arbiter) {
-	case SUPER_ARBITER_PR:
-		return "pr";
-	case SUPER_ARBITER_PAXOS:
-		return "paxos";
-	default:
-		return "?";
-	}
-}
-
 uint64_t disk_layout_doctor_at(const struct disk_layout *layout, uint16_t node)
 {
 	assert(node >= 1 && node <= layout->nodes_max);
@@ -116,7 +109,7 @@ static int tail_get(struct bytes_in *in, struct super_record *super)
 {
 	int is_good = 1;
 
-	bytes_get8(in); /* reserved */
+	bytes_get16(in); /* reserved */
 	for (size_t i = 0; i < DEVICE_NAMES; i++) {
 		bytes_get_block(in, super->devices[i], DEVICE_NAME_BYTES);
 		is_good &= device_ok(super->devices[i]);
@@ -139,6 +132,8 @@ enum record_verdict super_in(const uint8_t block[RECORD_BYTES], struct super_rec
 	verdict = record_in(block, &want, &super->head);
 	if (verdict != RECORD_OK)
 		return verdict;
+	if (block[SUPER_RETIRED_AT] == 1)
+		return RECORD_OLDER;
 	bytes_get_block(&in, super->cluster_name, CLUSTER_NAME_BYTES);
 	bytes_get_block(&in, super->disk_uuid, DISK_UUID_BYTES);
 	super->disk_index = bytes_get8(&in);
@@ -149,14 +144,12 @@ enum record_verdict super_in(const uint8_t block[RECORD_BYTES], struct super_rec
 	super->created_s = bytes_get64(&in);
 	bytes_get_block(&in, super->created_by, NODE_NAME_BYTES);
 	super->locks_max = bytes_get16(&more);
-	super->arbiter = bytes_get8(&more);
 	if (!tail_get(&more, super) || super->head.cluster == 0 ||
 	    !record_name_ok(super->cluster_name, CLUSTER_NAME_BYTES) ||
 	    !record_name_ok(super->created_by, NODE_NAME_BYTES) || super->disk_index < 1 ||
 	    super->disk_index > super->disks_count || super->disks_count > DISKS_MAX ||
 	    super->claim_window_ms < CLAIM_WINDOW_MIN_MS ||
 	    super->claim_window_ms > CLAIM_WINDOW_MAX_MS ||
-	    (super->arbiter != SUPER_ARBITER_PR && super->arbiter != SUPER_ARBITER_PAXOS) ||
 	    disk_layout_set(layout, super->sector_bytes, super->nodes_max, super->locks_max) ||
 	    !layout_matches(&in, layout)) {
 		memset(layout, 0, sizeof *layout);
@@ -197,8 +190,7 @@ void super_out(uint8_t block[RECORD_BYTES], const struct super_record *super)
 	bytes_put64(&out, layout.locks_at);
 	bytes_put32(&out, layout.sequence_bytes);
 	bytes_put16(&out, super->locks_max);
-	bytes_put8(&out, super->arbiter);
-	bytes_put8(&out, 0);
+	bytes_put16(&out, 0); /* reserved */
 	for (size_t i = 0; i < DEVICE_NAMES; i++) {
 		assert(device_ok(super->devices[i]));
 		bytes_put_block(&out, super->devices[i], DEVICE_NAME_BYTES);

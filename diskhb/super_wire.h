@@ -42,9 +42,6 @@ enum {
 	LOCKS_MAX = 1024,
 };
 
-/* Who decides between two halves of the cluster; see lockd/locks/arbiter.h. */
-enum super_arbiter { SUPER_ARBITER_PR = 1, SUPER_ARBITER_PAXOS = 2 };
-
 /* Where things lie, derived from three numbers. */
 struct disk_layout {
 	uint32_t sector_bytes;
@@ -67,7 +64,6 @@ struct super_record {
 	uint32_t claim_window_ms;
 	uint64_t created_s; /* wall clock, for humans; decides nothing (S6) */
 	char created_by[NODE_NAME_BYTES];
-	uint8_t arbiter; /* enum super_arbiter; the same on all disks of the cluster */
 	uint16_t locks_max;
 	/* What the device calls itself, on each kind of path to it; empty: nothing is known. */
 	char devices[DEVICE_NAMES][DEVICE_NAME_BYTES];
@@ -85,9 +81,6 @@ uint64_t disk_layout_claim_at(const struct disk_layout *layout, uint16_t node);
 uint64_t disk_layout_arbiter_at(const struct disk_layout *layout, uint16_t node);
 uint64_t disk_layout_lock_at(const struct disk_layout *layout, uint16_t lock, uint16_t node);
 uint64_t disk_layout_doctor_at(const struct disk_layout *layout, uint16_t node);
-
-/* "pr", "paxos"; static text; "?" for a number that is none. */
-const char *super_arbiter_word(unsigned arbiter);
 
 /* Any cluster is accepted, and any key: area_read() looks at the hash. What was found otherwise is judged as
  * record_in() does. */

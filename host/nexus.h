@@ -22,16 +22,13 @@ enum {
 	NEXUS_LUN_LOOKS_COUNT = 64,
 	NEXUS_DOCTOR = 128, /* holdfast disk doctor; one process has two, one after the other */
 	NEXUS_DOCTOR_COUNT = 32,
-	NEXUS_TRIAL = 160, /* holdfast disk init tries reservations with two at once */
-	NEXUS_TRIAL_PAIRS = 16,
 	NEXUS_DISK = 192, /* holdfast disk, for reading and writing */
 	NEXUS_DISK_COUNT = 64,
 };
 
 _Static_assert((int)NEXUS_LUN_CHANGES < (int)NEXUS_LUN_LOOKS &&
 		       (int)NEXUS_LUN_LOOKS + (int)NEXUS_LUN_LOOKS_COUNT <= (int)NEXUS_DOCTOR &&
-		       (int)NEXUS_DOCTOR + (int)NEXUS_DOCTOR_COUNT <= (int)NEXUS_TRIAL &&
-		       (int)NEXUS_TRIAL + 2 * (int)NEXUS_TRIAL_PAIRS <= (int)NEXUS_DISK &&
+		       (int)NEXUS_DOCTOR + (int)NEXUS_DOCTOR_COUNT <= (int)NEXUS_DISK &&
 		       (int)NEXUS_DISK + (int)NEXUS_DISK_COUNT <= UINT8_MAX + 1,
 	       "ranges are disjoint, and a byte");
 

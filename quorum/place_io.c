@@ -313,14 +313,6 @@ int place_io_is_idle(const struct place_io *place)
 	       !paxos_core_is_waiting(&place->core);
 }
 
-void place_io_cancel(struct place_io *place)
-{
-	struct paxos_event event = { .kind = PAXOS_EVENT_CANCEL };
-
-	place->has_answer = 0;
-	step(place, &event);
-}
-
 void place_io_area(struct place_io *place, unsigned disk, const struct hb_area *area)
 {
 	place->setup.areas[disk] = area;

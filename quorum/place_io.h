@@ -3,7 +3,7 @@
  * place_io.h - one sequence of decisions on real disks: runs a paxos_core, whose blocks become the
  * records of quorum/arbiter_wire.h.
  *
- * Callers: arbiter_paxos.c (the cluster lock), lock_io.c (each slot of the named locks). The
+ * Callers: claim_io.c (the cluster lock), lock_slot_io.c (each slot of the named locks). The
  * disks are the caller's: requests go out by `submit`, every answer whose token has the bits of
  * `token` comes in by place_io_answered(). One operation at a time; its answer comes by `done`, never
  * out of the call that asked. Everything runs on the thread of the loop.
@@ -72,9 +72,6 @@ void place_io_prepare(struct place_io *place, uint64_t epoch);
 /* Is no operation under way, and no request with a disk? Only then may it be freed and begun anew by the
  * same incarnation. */
 int place_io_is_idle(const struct place_io *place);
-
-/* done() is not called any more; what was begun may still be completed by others. */
-void place_io_cancel(struct place_io *place);
 
 /* A DISK_DONE or DISK_LATE of one of its tokens. */
 void place_io_answered(struct place_io *place, unsigned disk, const struct disk_answer *answer);

@@ -15,7 +15,6 @@
 #include "cli/common/output.h"
 #include "cli/disk/cmd_disk.h"
 #include "cli/disk/disk_alive.h"
-#include "cli/disk/disk_arbiter.h"
 #include "cli/disk/disk_probe.h"
 #include "diskhb/key_io.h"
 #include "host/machine.h"
@@ -29,7 +28,7 @@ enum {
 
 static struct {
 	const char *name, *force;
-	unsigned nodes, locks, arbiter, sector;
+	unsigned nodes, locks, sector;
 } given = { .nodes = NODES_DEFAULT, .locks = LOCKS_DEFAULT };
 
 const struct option_row disk_init_options[] = {
@@ -38,8 +37,6 @@ const struct option_row disk_init_options[] = {
 	  .most = NODES_MOST },
 	{ "locks", 0, "N", "room for named locks, 1 to 1024", .number = &given.locks, .least = 1,
 	  .most = 1024 },
-	{ "arbiter", 0, "KIND", "what decides the cluster lock: pr, paxos or auto",
-	  .choice = &given.arbiter, .words = "auto|pr|paxos" },
 	{ "force", 0, "NAME",
 	  "overwrite what is there, if that is it: \"ext4\", \"gpt\", the name of its cluster",
 	  .text = &given.force },
@@ -59,7 +56,6 @@ struct init {
 	struct record_seal seals[DISKS_MAX];
 	struct disk_layout layout;
 	uint64_t cluster;
-	struct disk_arbiter arbiter;
 };
 
 /* ---- may it be overwritten? ---- */
@@ -250,7 +246,6 @@ static void result_print(struct init *init, struct output *out)
 		object_put_integer(out, object, "nodes", super->nodes_max);
 		object_put_integer(out, object, "locks", super->locks_max);
 		object_put_integer(out, object, "sector_bytes", super->sector_bytes);
-		object_put_text(out, object, "arbiter", super_arbiter_word(super->arbiter));
 		object_put_text(out, object, "key", init->seals[d].is_keyed ? print : NULL);
 		object_put_text(out, object, "overwritten",
 				init->probes[d].is_empty ? NULL : init->probes[d].name);
@@ -260,8 +255,6 @@ static void result_print(struct init *init, struct output *out)
 		output_line(out, STYLE_FAINT,
 			    "sealed with the key of %s, fingerprint %s: every node needs that file",
 			    cluster_key_path(), print);
-	output_line(out, STYLE_FAINT, "arbiter %s: %s", super_arbiter_word(init->arbiter.kind),
-		    init->arbiter.why);
 }
 
 static int init_run(struct init *init, struct err *err)
@@ -277,11 +270,7 @@ static int init_run(struct init *init, struct err *err)
 	cluster_key_wipe(&key);
 	for (size_t d = 0; rc == 0 && d < init->session.count; d++)
 		rc = disk_check(init, d, err);
-	if (rc == 0)
-		rc = disk_arbiter_choose(&init->arbiter, given.arbiter, init->cli, &init->session,
-					 err);
 	for (size_t d = 0; rc == 0 && d < init->session.count; d++) {
-		init->supers[d].arbiter = (uint8_t)init->arbiter.kind;
 		init->supers[d].head.sequence = init->probes[d].is_ours
 							? init->probes[d].super.head.sequence + 1
 							: 1;

@@ -54,10 +54,10 @@ static void disk_print(struct show *show, const struct session_disk *disk)
 		    disk_name(disk->disk), super->disk_index, super->disks_count,
 		    super->cluster_name, id);
 	output_line(out, STYLE_FAINT,
-		    "  %u nodes, %u locks, arbiter %s, sectors of %u bytes, prepared %s by %s, "
+		    "  %u nodes, %u locks, sectors of %u bytes, prepared %s by %s, "
 		    "device %s",
-		    super->nodes_max, super->locks_max, super_arbiter_word(super->arbiter),
-		    super->sector_bytes, when, super->created_by, facts->id);
+		    super->nodes_max, super->locks_max, super->sector_bytes, when,
+		    super->created_by, facts->id);
 	if (area_has_key(&disk->area))
 		output_line(out, STYLE_FAINT, "  sealed with the key %s", key);
 	object_put_text(out, object, "kind", "disk");
@@ -69,7 +69,6 @@ static void disk_print(struct show *show, const struct session_disk *disk)
 	object_put_integer(out, object, "disks", super->disks_count);
 	object_put_integer(out, object, "nodes", super->nodes_max);
 	object_put_integer(out, object, "locks", super->locks_max);
-	object_put_text(out, object, "arbiter", super_arbiter_word(super->arbiter));
 	object_put_integer(out, object, "sector_bytes", super->sector_bytes);
 	object_put_integer(out, object, "claim_window_ms", super->claim_window_ms);
 	object_put_integer(out, object, "version", super->head.version);
@@ -197,7 +196,7 @@ static void nodes_print(struct show *show)
 	output_end(&show->out);
 }
 
-/* ---- the arbiter ---- */
+/* ---- the cluster lock ---- */
 
 static void decided_print(struct show *show)
 {

@@ -90,7 +90,7 @@ void doctor_times_find(struct doctor *doctor);
 /* Records of other nodes' doctors on the disk at hand. */
 void doctor_others(struct doctor *doctor);
 
-/* ---- doctor_pr.c: reservations and the arbiter that the superblock names ---- */
+/* ---- doctor_pr.c: reservations ---- */
 
 void doctor_pr(struct doctor *doctor);
 

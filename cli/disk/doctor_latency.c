@@ -157,16 +157,13 @@ static int place_check(struct rounds *rounds)
 	return -1;
 }
 
-/* The cluster's arbiter, or somebody else, keeps out who is not registered. The doctor does not
+/* A reservation keeps out who is not registered. The doctor does not
  * register: a key that comes back by itself is what S10 forbids. */
 static void reserved_tell(struct rounds *rounds)
 {
-	int is_arbiter = rounds->disk->disk->area.super.arbiter == SUPER_ARBITER_PR;
-
-	report_find(&rounds->doctor->report, "writes", is_arbiter ? REPORT_NOTE : REPORT_DOUBT,
-		    NULL, is_arbiter ? NULL : "see holdfast pr full-status",
-		    "not measured: the disk is reserved%s, and the doctor is not registered",
-		    is_arbiter ? " by the arbiter" : "");
+	report_find(&rounds->doctor->report, "writes", REPORT_DOUBT, NULL,
+		    "see holdfast pr full-status",
+		    "not measured: the disk is reserved, and the doctor is not registered");
 	rounds->place = 0;
 	rounds->is_told = 1;
 }

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * doctor_pr.c - what a disk can do with reservations, and whether the arbiter that its superblock
- * names can work on it; see doctor.h.
+ * doctor_pr.c - what a disk can do with reservations; see doctor.h.
  *
  * Only asked, never tried: nothing on the unit changes (reservations/pr_ability_io.h).
  */
-#include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "cli/disk/doctor.h"
@@ -45,61 +42,22 @@ static void ability_tell(struct doctor *doctor, const struct pr_ability *ability
 		    ability->missing[0] ? "; " : "", ability->missing);
 }
 
-/* Does it fit to what the superblock says? */
-static void arbiter_tell(struct doctor *doctor, const struct pr_ability *ability)
-{
-	const struct super_record *super = &doctor->at_hand->disk->area.super;
-	int can_pr = ability && ability->arbitrates != PR_ABILITY_NO;
-	json_t *members = json_object();
-
-	object_put_text(&doctor->report.out, members, "arbiter",
-			super_arbiter_word(super->arbiter));
-	if (super->arbiter == SUPER_ARBITER_PR && !can_pr)
-		report_find(&doctor->report, "arbiter", REPORT_UNFIT, members,
-			    "prepare the disks with --arbiter paxos, or use a target that has "
-			    "reservations",
-			    "the superblock names pr, which cannot work on it%s%s",
-			    ability && ability->missing[0] ? ": " : "",
-			    ability ? ability->missing : "");
-	else if (super->arbiter == SUPER_ARBITER_PR && ability->capabilities.persists == 0)
-		report_find(
-			&doctor->report, "arbiter", REPORT_DOUBT, members,
-			"have the target stay up, or prepare the disks with --arbiter paxos",
-			"pr, without APTPL: a target that loses its power forgets who was thrown "
-			"off");
-	else
-		report_find(&doctor->report, "arbiter", REPORT_GOOD, members, NULL, "%s%s",
-			    super_arbiter_word(super->arbiter),
-			    super->arbiter == SUPER_ARBITER_PAXOS && can_pr
-				    ? "; pr may work on it too"
-				    : "");
-}
-
 void doctor_pr(struct doctor *doctor)
 {
 	const struct pr_ability_options options = { .nexus = nexus_of_ability(),
 						    .timeout_ms = doctor_request_ms(doctor) };
 	struct doctor_disk *disk = doctor->at_hand;
-	struct pr_ability *ability = NULL;
+	struct pr_ability ability;
 	struct err err;
 
 	if (!disk_facts(disk->disk->disk)->has_scsi) {
 		report_find(&doctor->report, "reservations", REPORT_NOTE, NULL, NULL,
-			    "none: it takes no SCSI commands; the arbiter is paxos then");
-	} else {
-		report_progress(&doctor->report, "%s: reservations", doctor_name(disk));
-		ability = calloc(1, sizeof *ability);
-		if (!ability)
-			abort();
-		if (pr_ability_probe(disk->url, &options, ability, &err) == 0) {
-			ability_tell(doctor, ability);
-		} else {
-			report_err(&doctor->report, "reservations", REPORT_UNFIT, &err);
-			free(ability);
-			ability = NULL;
-		}
+			    "none: it takes no SCSI commands");
+		return;
 	}
-	if (disk->has_area)
-		arbiter_tell(doctor, ability);
-	free(ability);
+	report_progress(&doctor->report, "%s: reservations", doctor_name(disk));
+	if (pr_ability_probe(disk->url, &options, &ability, &err) == 0)
+		ability_tell(doctor, &ability);
+	else
+		report_err(&doctor->report, "reservations", REPORT_UNFIT, &err);
 }

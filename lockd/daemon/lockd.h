@@ -3,7 +3,7 @@
  * lockd.h - the daemon of the shared disks: its state, and what a part of it is.
  *
  * Callers: the files of lockd alone. lockd.c holds main; lockd_parts.c lists the parts. What the
- * daemon can do is made of parts: claims of the cluster lock, named locks, registrations. A part
+ * daemon can do is made of parts: claims of the cluster lock, named locks, messages. A part
  * is a file with a `struct lockd_part`: its ops for clients, its hooks, and the bit of the tokens by
  * which the answers of disks find it.
  *
@@ -28,7 +28,6 @@
 /* Whose answer is it? Bit 63 is the heartbeat's (HB_IO_TOKEN_BIT). */
 #define LOCKD_TOKEN_ARBITER (UINT64_C(1) << 62)
 #define LOCKD_TOKEN_LOCKS (UINT64_C(1) << 61)
-#define LOCKD_TOKEN_PR (UINT64_C(1) << 60)
 
 struct lockd;
 struct lockd_call;

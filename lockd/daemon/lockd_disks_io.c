@@ -16,7 +16,7 @@
 
 /* The superblock of a disk that is being opened. */
 #define TOKEN_OPEN (UINT64_C(1) << 59)
-#define TOKEN_PARTS (LOCKD_TOKEN_ARBITER | LOCKD_TOKEN_LOCKS | LOCKD_TOKEN_PR)
+#define TOKEN_PARTS (LOCKD_TOKEN_ARBITER | LOCKD_TOKEN_LOCKS)
 _Static_assert((HB_IO_TOKEN_MASK & (TOKEN_OPEN | TOKEN_PARTS)) == 0 && !(TOKEN_OPEN & TOKEN_PARTS),
 	       "whose answer it is, is told by these bits");
 
@@ -28,7 +28,7 @@ enum {
 	 * makes the target forget it. */
 	REINSTATE_AFTER_TIMEOUTS = 2,
 	/* Requests of parts that are not answered. Named locks ask as many as there are jobs, and must leave
-	 * room to the arbiter and the registrations, which ask one or two each; all of them to the
+	 * room to the cluster lock, which asks one at a time; all of them to the
 	 * heartbeat, whose round fails when it is refused. */
 	LOCKS_AT_ONCE = 8,
 	PARTS_AT_ONCE = 12,

@@ -3,17 +3,11 @@
  * lockd_parts.c - what lockd is made of. A new part is a line here, and one in lockd_parts.h.
  */
 #include "lockd/daemon/lockd_parts.h"
-#include "lockd/arbiter_pr/lockd_pr_io.h"
 
 #include <assert.h>
 
 const struct lockd_part *const lockd_parts[] = {
-	&lockd_show_part,
-	&lockd_mail_part,
-	&lockd_pr_part, /* before the claims, which look at its seats */
-	&lockd_claim_part,
-	&lockd_lock_part,
-	NULL,
+	&lockd_show_part, &lockd_mail_part, &lockd_claim_part, &lockd_lock_part, NULL,
 };
 
 _Static_assert(sizeof lockd_parts / sizeof lockd_parts[0] <= LOCKD_PARTS_MAX,

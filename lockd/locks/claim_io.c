@@ -2,28 +2,30 @@
  *
  * claim_io.c - the part of lockd that claims the cluster lock: ops `claim`, `record`, `prepare`.
  *
- * Callers: the list of parts. The arbiter is the one that the superblock names. It lives as long as an
- * incarnation of this node: with a new one, another begins, because its records carry the
- * incarnation. It does one operation at a time; those of other clients wait in line.
+ * Callers: the list of parts. Disk Paxos decides (quorum/paxos_core.h). It begins anew with each
+ * incarnation of this node, because its blocks carry the incarnation. It does one operation at a time;
+ * those of other clients wait in line.
+ *
+ * A value is the mask of the members that go on (bit n - 1 for node n), then bytes of the client's.
  */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "host/clock.h"
 #include "host/machine.h"
-#include "lockd/arbiter_pr/lockd_pr_io.h"
 #include "lockd/daemon/lockd.h"
 #include "lockd/daemon/lockd_parts.h"
-#include "lockd/locks/arbiter.h"
-
-/* NOLINTNEXTLINE(misc-redundant-expression): two names of one bit */
-_Static_assert(ARBITER_TOKEN_BIT == LOCKD_TOKEN_ARBITER, "one bit");
+#include "quorum/arbiter_wire.h"
+#include "quorum/place_io.h"
 
 enum {
 	TIMEOUT_MS = 10000,
 	TIMEOUT_MOST_MS = 3600000,
 	WAITING_MAX = 32,
+	MEMBERS_BYTES = 8,
+	TEXT_MAX = PAXOS_VALUE_MAX - MEMBERS_BYTES,
 };
 
 struct wait {
@@ -31,20 +33,19 @@ struct wait {
 	struct lockd_call *call; /* NULL: our own first look, or the client is gone */
 	int is_claim;
 	uint64_t epoch;
-	struct arbiter_value value;
+	struct paxos_value value;
 	mono_t deadline;
 };
 
 struct claims {
 	struct lockd *lockd;
-	const struct arbiter_ops *ops;
-	struct arbiter *arbiter; /* NULL: not active */
-	struct wait *line;	 /* the first is under way when is_busy */
+	struct place_io *paxos; /* NULL: not active */
+	struct wait *line;	/* the first is under way when is_busy */
 	int is_busy;
 	/* What was decided last, as far as it was told. */
 	uint64_t epoch, members;
 	uint16_t winner;
-	uint64_t told; /* the same by this arbiter, whose records say so */
+	uint64_t told; /* the same, as told to this incarnation */
 };
 
 static void go_on(struct claims *claims);
@@ -66,72 +67,93 @@ static void put_members(json_t *object, uint64_t members)
 	json_object_set_new(object, "members", array);
 }
 
-/* Text where it is text; always as hexadecimal digits too. */
-static void put_value(json_t *object, const struct arbiter_value *value)
+static uint64_t members_of(const struct paxos_value *value)
 {
-	char hex[2 * ARBITER_BYTES_MAX + 1] = "";
-	json_t *text = json_stringn((const char *)value->data, value->bytes);
+	struct bytes_in in = bytes_in(value->data, MEMBERS_BYTES);
 
-	for (size_t i = 0; i < value->bytes; i++)
-		snprintf(hex + 2 * i, 3, "%02x", value->data[i]);
+	return bytes_get64(&in);
+}
+
+/* Text where it is text; always as hexadecimal digits too. */
+static void put_value(json_t *object, const struct paxos_value *value)
+{
+	const uint8_t *data = value->data + MEMBERS_BYTES;
+	size_t bytes = (size_t)value->bytes - MEMBERS_BYTES;
+	char hex[2 * TEXT_MAX + 1] = "";
+	json_t *text = json_stringn((const char *)data, bytes);
+
+	for (size_t i = 0; i < bytes; i++)
+		snprintf(hex + 2 * i, 3, "%02x", data[i]);
+	put_members(object, members_of(value));
 	if (text)
 		json_object_set_new(object, "value", text);
 	json_object_set_new(object, "value_hex", json_string(hex));
 }
 
-static json_t *answer_json(const struct claims *claims, int is_claim,
-			   const struct arbiter_answer *answer)
+/* 0, or why nothing may be concluded from the answer. */
+static int answer_check(const struct paxos_answer *answer, struct err *err)
 {
-	int is_known = answer->winner != 0;
-	const char *outcome = is_claim || answer->outcome == ARBITER_UNKNOWN
-				      ? arbiter_outcome_word(answer->outcome)
-			      : is_known ? "decided"
-					 : "nothing";
-	json_t *object = json_pack("{s:s, s:s, s:I}", "outcome", outcome, "arbiter",
-				   claims->ops->name, "epoch", (json_int_t)answer->epoch);
-	json_t *cost = json_pack("{s:i, s:i, s:i, s:I}", "reads", (int)answer->cost.reads, "writes",
-				 (int)answer->cost.writes, "commands", (int)answer->cost.commands,
-				 "took_us", (json_int_t)(answer->cost.took_ns / 1000));
+	if (answer->why != PAXOS_WHY_NONE)
+		return place_io_error(answer, "cluster lock", err);
+	if (answer->value.node && answer->value.bytes < MEMBERS_BYTES)
+		return err_set(err, RC_PROTOCOL, "use the version of the other nodes",
+			       "cluster lock: the value of epoch %" PRIu64
+			       " makes no sense to this lockd",
+			       answer->epoch);
+	return 0;
+}
 
-	json_object_set_new(object, "cost", cost);
-	if (is_known) {
-		json_object_set_new(object, "winner", json_integer(answer->winner));
-		json_object_set_new(object, "winner_name",
-				    json_string(lockd_node_name(claims->lockd, answer->winner)));
-		put_members(object, answer->value.members);
-		put_value(object, &answer->value);
-	}
-	if (answer->outcome == ARBITER_UNKNOWN) {
-		const struct err *err = &answer->err;
-		char text[sizeof err->text + sizeof err->next + 2];
+static json_t *answer_json(const struct claims *claims, const struct paxos_answer *answer,
+			   const struct place_io_cost *cost)
+{
+	static const char *const words[] = {
+		[PAXOS_GRANTED] = "granted",
+		[PAXOS_LOST] = "lost",
+		[PAXOS_DECIDED] = "decided",
+		[PAXOS_NOTHING] = "nothing",
+	};
+	uint16_t winner = answer->value.node;
+	struct err err = { 0 };
+	int rc = answer_check(answer, &err);
+	json_t *object = json_pack(
+		"{s:s, s:I, s:{s:i, s:i, s:I}}", "outcome", rc ? "unknown" : words[answer->outcome],
+		"epoch", (json_int_t)answer->epoch, "cost", "reads", (int)cost->reads, "writes",
+		(int)cost->writes, "took_us", (json_int_t)(cost->took_ns / 1000));
 
-		snprintf(text, sizeof text, "%s%s%s", err->text, err->next[0] ? "; " : "",
-			 err->next);
-		json_object_set_new(object, "cause", json_string(rc_word(err->rc)));
+	if (rc) {
+		char text[sizeof err.text + sizeof err.next + 2];
+
+		snprintf(text, sizeof text, "%s; %s", err.text, err.next);
+		json_object_set_new(object, "cause", json_string(rc_word(rc)));
 		json_object_set_new(object, "why", json_string(text));
-		if (answer->claimant)
-			json_object_set_new(object, "claimant", json_integer(answer->claimant));
+	} else if (winner) {
+		json_object_set_new(object, "winner", json_integer(winner));
+		json_object_set_new(object, "winner_name",
+				    json_string(lockd_node_name(claims->lockd, winner)));
+		put_value(object, &answer->value);
 	}
 	return object;
 }
 
 /* What everybody should hear of: a decision that is newer than the last one told. */
-static void decision_tell(struct claims *claims, const struct arbiter_answer *answer)
+static void decision_tell(struct claims *claims, const struct paxos_answer *answer)
 {
 	json_t *event;
 
-	if (answer->winner != 0 && answer->epoch > claims->told)
+	if (answer->value.bytes < MEMBERS_BYTES)
+		return;
+	if (answer->epoch > claims->told)
 		claims->told = answer->epoch;
-	if (answer->winner == 0 || answer->epoch <= claims->epoch)
+	if (answer->epoch <= claims->epoch)
 		return;
 	claims->epoch = answer->epoch;
-	claims->winner = answer->winner;
-	claims->members = answer->value.members;
+	claims->winner = answer->value.node;
+	claims->members = members_of(&answer->value);
 	lockd_say(claims->lockd, LOCKD_INFO, "cluster lock: epoch %" PRIu64 " is node %u's",
-		  answer->epoch, answer->winner);
+		  answer->epoch, answer->value.node);
 	event = json_pack("{s:I, s:i}", "epoch", (json_int_t)answer->epoch, "winner",
-			  (int)answer->winner);
-	put_members(event, answer->value.members);
+			  (int)answer->value.node);
+	put_members(event, claims->members);
 	lockd_event(claims->lockd, LOCKD_TOPIC_ARBITER, event);
 }
 
@@ -144,14 +166,15 @@ static struct wait *wait_pop(struct claims *claims)
 	return wait;
 }
 
-static void answered(const struct arbiter_answer *answer, void *context)
+static void answered(const struct paxos_answer *answer, const struct place_io_cost *cost,
+		     void *context)
 {
 	struct claims *claims = context;
 	struct wait *wait = wait_pop(claims);
 
 	decision_tell(claims, answer);
 	if (wait->call)
-		lockd_call_ok(wait->call, answer_json(claims, wait->is_claim, answer));
+		lockd_call_ok(wait->call, answer_json(claims, answer, cost));
 	free(wait);
 	go_on(claims);
 }
@@ -179,17 +202,18 @@ static int epoch_is_far(const struct claims *claims, uint64_t epoch, struct err 
 }
 
 /* The disks were asked how far the epochs are. A claim that is near enough now is begun. */
-static void looked(const struct arbiter_answer *answer, void *context)
+static void looked(const struct paxos_answer *answer, const struct place_io_cost *cost,
+		   void *context)
 {
 	struct claims *claims = context;
 	const struct wait *wait = claims->line;
-	struct arbiter_answer unknown = *answer;
+	struct paxos_answer unknown = *answer;
 	struct err err = { 0 };
 
 	decision_tell(claims, answer);
-	if (answer->outcome == ARBITER_UNKNOWN) {
+	if (answer_check(answer, &err)) {
 		unknown.epoch = wait->epoch;
-		answered(&unknown, claims);
+		answered(&unknown, cost, claims);
 		return;
 	}
 	claims->is_busy = 0;
@@ -201,21 +225,20 @@ static void looked(const struct arbiter_answer *answer, void *context)
 /* The first in line, when nothing is under way. A claim whose client has gone is not begun. */
 static void go_on(struct claims *claims)
 {
-	while (!claims->is_busy && claims->line && claims->arbiter) {
+	while (!claims->is_busy && claims->line && claims->paxos) {
 		struct wait *wait = claims->line;
 		struct err err = { 0 };
 		int rc;
 
 		claims->is_busy = 1;
 		if (wait->is_claim && epoch_is_far(claims, wait->epoch, &err))
-			rc = claims->ops->record(claims->arbiter, wait->deadline, looked, claims,
-						 &err);
+			rc = place_io_look(claims->paxos, wait->deadline, looked, claims, &err);
 		else if (wait->is_claim)
-			rc = claims->ops->claim(claims->arbiter, wait->epoch, &wait->value,
-						wait->deadline, answered, claims, &err);
+			rc = place_io_claim(claims->paxos, wait->epoch, wait->value.data,
+					    wait->value.bytes, wait->deadline, answered, claims,
+					    &err);
 		else
-			rc = claims->ops->record(claims->arbiter, wait->deadline, answered, claims,
-						 &err);
+			rc = place_io_look(claims->paxos, wait->deadline, answered, claims, &err);
 		if (rc)
 			wait_fail(wait_pop(claims), &err);
 	}
@@ -223,7 +246,7 @@ static void go_on(struct claims *claims)
 
 /* ---- ops ---- */
 
-/* The client has gone. What is under way goes on: the arbiter is at it, and its outcome is worth
+/* The client has gone. What is under way goes on: its outcome is worth
  * knowing; what waits is not begun any more. */
 static void call_gone(struct lockd_call *call)
 {
@@ -290,10 +313,13 @@ static int members_read(const struct lockd_call *call, uint64_t *members, struct
 	return 0;
 }
 
-static int claim_read(const struct lockd_call *call, int64_t *epoch, struct arbiter_value *value,
+static int claim_read(const struct lockd_call *call, int64_t *epoch, struct paxos_value *value,
 		      int64_t *timeout_ms, struct err *err)
 {
+	struct bytes_out out = bytes_out(value->data, sizeof value->data);
+	uint16_t node = call->lockd->config.node;
 	const char *text = "";
+	uint64_t members = 0;
 	size_t length;
 	int rc = lockd_call_number(call, "epoch", 1, 1, INT64_MAX, epoch, err);
 
@@ -302,36 +328,39 @@ static int claim_read(const struct lockd_call *call, int64_t *epoch, struct arbi
 	if (rc == 0)
 		rc = lockd_call_text(call, "value", 0, &text, err);
 	if (rc == 0)
-		rc = members_read(call, &value->members, err);
+		rc = members_read(call, &members, err);
 	if (rc)
 		return rc;
 	length = strlen(text);
-	if (length > ARBITER_BYTES_MAX)
+	if (length > TEXT_MAX)
 		return err_set(err, RC_CONFIG, "store its digest",
-			       "value: %zu bytes are too long, %d can be stored", length,
-			       ARBITER_BYTES_MAX);
-	value->bytes = (uint16_t)length;
-	memcpy(value->data, text, length);
-	return arbiter_claim_check((uint64_t)*epoch, value, call->lockd->config.node, err);
+			       "value: %zu bytes are too long, %d can be stored", length, TEXT_MAX);
+	if (!(members >> (node - 1) & 1))
+		return err_set(err, RC_CONFIG, "add it to the members",
+			       "node %u claims for members that it is none of", node);
+	bytes_put64(&out, members);
+	bytes_put_block(&out, text, length);
+	value->bytes = (uint16_t)(MEMBERS_BYTES + length);
+	return 0;
 }
 
-static int arbiter_there(const struct claims *claims, struct err *err)
+static int ready_check(const struct claims *claims, struct err *err)
 {
-	if (claims->arbiter)
+	if (claims->paxos)
 		return 0;
-	return err_set(err, RC_STATE, "see its log", "cluster lock: this lockd has no arbiter");
+	return err_set(err, RC_STATE, "see its log", "cluster lock: this lockd cannot claim it");
 }
 
 static void claim_run(struct lockd_call *call)
 {
 	struct claims *claims = claims_of(call->lockd);
 	int64_t timeout_ms = TIMEOUT_MS, epoch = 0;
-	struct arbiter_value value = { 0 };
+	struct paxos_value value = { 0 };
 	struct wait *wait = NULL;
 	struct err err = { 0 };
 
 	if (claim_read(call, &epoch, &value, &timeout_ms, &err) == 0 &&
-	    arbiter_there(claims, &err) == 0)
+	    ready_check(claims, &err) == 0)
 		wait = wait_add(claims, call, timeout_ms, &err);
 	if (!wait) {
 		lockd_call_fail(call, &err);
@@ -351,7 +380,7 @@ static void record_run(struct lockd_call *call)
 	struct err err = { 0 };
 
 	if (lockd_call_number(call, "timeout_ms", 0, 1, TIMEOUT_MOST_MS, &timeout_ms, &err) == 0 &&
-	    arbiter_there(claims, &err) == 0)
+	    ready_check(claims, &err) == 0)
 		wait = wait_add(claims, call, timeout_ms, &err);
 	if (wait)
 		go_on(claims);
@@ -366,12 +395,12 @@ static void prepare_run(struct lockd_call *call)
 	struct err err = { 0 };
 
 	if (lockd_call_number(call, "epoch", 1, 1, INT64_MAX, &epoch, &err) ||
-	    arbiter_there(claims, &err) || epoch_is_far(claims, (uint64_t)epoch, &err)) {
+	    ready_check(claims, &err) || epoch_is_far(claims, (uint64_t)epoch, &err)) {
 		lockd_call_fail(call, &err);
 		return;
 	}
-	if (claims->ops->prepare && !claims->is_busy)
-		claims->ops->prepare(claims->arbiter, (uint64_t)epoch);
+	if (!claims->is_busy)
+		place_io_prepare(claims->paxos, (uint64_t)epoch);
 	lockd_call_ok(call, NULL);
 }
 
@@ -382,7 +411,7 @@ static const struct lockd_op ops[] = {
 	{ .name = NULL },
 };
 
-/* ---- the arbiter's life ---- */
+/* ---- incarnations ---- */
 
 static int submit(unsigned disk, const struct disk_request *request, void *context, struct err *err)
 {
@@ -391,13 +420,12 @@ static int submit(unsigned disk, const struct disk_request *request, void *conte
 	return lockd_submit(claims->lockd, disk, request, err);
 }
 
-static void arbiter_end(struct claims *claims, const char *why)
+static void incarnation_end(struct claims *claims, const char *why)
 {
 	struct err err;
 
-	if (claims->arbiter)
-		claims->ops->free(claims->arbiter);
-	claims->arbiter = NULL;
+	place_io_free(claims->paxos);
+	claims->paxos = NULL;
 	claims->is_busy = 0;
 	err_set(&err, RC_STATE, "claim again when it is active",
 		"cluster lock: %s, the outcome is not known", why);
@@ -409,19 +437,21 @@ static void arbiter_end(struct claims *claims, const char *why)
 	}
 }
 
-static void arbiter_begin(struct claims *claims, uint32_t incarnation)
+static void incarnation_begin(struct claims *claims, uint32_t incarnation)
 {
 	struct lockd *lockd = claims->lockd;
-	struct arbiter_setup setup = {
+	struct place_io_setup setup = {
 		.loop = &lockd->loop,
 		.node = lockd->config.node,
 		.incarnation = incarnation,
 		.nonce = lockd->config.nonce,
 		.disks = lockd->disks_count,
 		.io_timeout_ms = lockd->config.io_timeout_ms,
-		.seats = lockd_pr_seats(lockd),
+		.lock = PLACE_IO_CLUSTER,
+		.owns_next = 1,
+		.token = LOCKD_TOKEN_ARBITER,
 		.submit = submit,
-		.submit_context = claims,
+		.context = claims,
 	};
 	struct err err = { 0 };
 
@@ -430,8 +460,8 @@ static void arbiter_begin(struct claims *claims, uint32_t incarnation)
 	for (unsigned d = 0; d < lockd->disks_count; d++)
 		if (lockd->disks[d].is_known)
 			setup.areas[d] = &lockd->disks[d].area;
-	if (claims->ops->create(&setup, &claims->arbiter, &err)) {
-		claims->arbiter = NULL;
+	if (place_io_create(&setup, &claims->paxos, &err)) {
+		claims->paxos = NULL;
 		lockd_say(lockd, LOCKD_FAULT, "%s; %s", err.text, err.next);
 		return;
 	}
@@ -445,14 +475,9 @@ static int claim_begin(struct lockd *lockd, struct err *err)
 	struct claims *claims = calloc(1, sizeof *claims);
 
 	if (!claims)
-		abort();
+		return err_set(err, RC_INTERNAL, NULL, "no memory");
 	claims->lockd = lockd;
-	claims->ops = arbiter_ops_of(lockd->super.arbiter);
 	*lockd_data(lockd, &lockd_claim_part) = claims;
-	if (!claims->ops)
-		return err_set(err, RC_UNSUPPORTED, "use the version that prepared the disks",
-			       "the disks name an arbiter that this lockd does not know (%u)",
-			       lockd->super.arbiter);
 	return 0;
 }
 
@@ -461,39 +486,38 @@ static void claim_noted(struct lockd *lockd, const struct hb_note *note)
 	struct claims *claims = claims_of(lockd);
 
 	if (note->kind == HB_NOTE_ACTIVE) {
-		arbiter_end(claims, "this node has begun anew");
-		arbiter_begin(claims, (uint32_t)note->value);
-	} else if (!lockd->heart && claims->arbiter) {
-		arbiter_end(claims, "this node's lease has ended");
+		incarnation_end(claims, "this node has begun anew");
+		incarnation_begin(claims, (uint32_t)note->value);
+	} else if (!lockd->heart && claims->paxos) {
+		incarnation_end(claims, "this node's lease has ended");
 	}
 }
 
 static void claim_dying(struct lockd *lockd)
 {
-	arbiter_end(claims_of(lockd), "a pill is ending this node");
+	incarnation_end(claims_of(lockd), "a pill is ending this node");
 }
 
 static void claim_answered(struct lockd *lockd, unsigned d, const struct disk_answer *answer)
 {
 	struct claims *claims = claims_of(lockd);
 
-	if (claims->arbiter)
-		claims->ops->answered(claims->arbiter, d, answer);
+	if (claims->paxos)
+		place_io_answered(claims->paxos, d, answer);
 }
 
 static void claim_path(struct lockd *lockd, unsigned d, enum lockd_path what)
 {
 	struct claims *claims = claims_of(lockd);
 
-	if (claims && claims->arbiter && claims->ops->path)
-		claims->ops->path(claims->arbiter, d, (int)what, &lockd->disks[d].area);
+	if (claims && claims->paxos && what == LOCKD_PATH_OPENED)
+		place_io_area(claims->paxos, d, &lockd->disks[d].area);
 }
 
 static void claim_status(struct lockd *lockd, json_t *status)
 {
 	const struct claims *claims = claims_of(lockd);
-	json_t *object = json_pack("{s:s, s:b}", "kind", claims->ops->name, "ready",
-				   claims->arbiter != NULL);
+	json_t *object = json_pack("{s:b}", "ready", claims->paxos != NULL);
 
 	if (claims->winner) {
 		json_object_set_new(object, "epoch", json_integer((json_int_t)claims->epoch));
@@ -509,8 +533,7 @@ static void claim_end(struct lockd *lockd)
 
 	if (!claims)
 		return;
-	if (claims->arbiter)
-		claims->ops->free(claims->arbiter);
+	place_io_free(claims->paxos);
 	while (claims->line) {
 		struct wait *wait = claims->line;
 

@@ -9,7 +9,7 @@
  * ---- Terms ----
  *
  * A slot of the lock area is a sequence of decisions, the terms 1, 2, 3 ..., each decided once and for
- * ever by Disk Paxos among all nodes (arbiter.h, promises 1 to 5). A term says either "held by this
+ * ever by Disk Paxos among all nodes (quorum/paxos_core.h). A term says either "held by this
  * incarnation of that node" or "free" (released, or broken by an operator). The lock is what its last
  * decided term says. To acquire, to release and to break is to decide the next term.
  *

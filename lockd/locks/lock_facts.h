@@ -17,7 +17,7 @@
 enum {
 	LOCK_VALUE_VERSION = 1,
 	LOCK_VALUE_HEAD_BYTES = 64,
-	/* With the longest name, user and command: what an arbiter takes (ARBITER_BYTES_MAX). */
+	/* With the longest name, user and command: what Disk Paxos takes (PAXOS_VALUE_MAX). */
 	LOCK_VALUE_MAX = LOCK_VALUE_HEAD_BYTES + LOCK_NAME_MAX + LOCK_BY_MAX + LOCK_COMMAND_MAX,
 };
 

@@ -3,7 +3,7 @@
  * lock_slot_io.h - the slots of the lock area: read what a slot's last term says, claim its next.
  *
  * Callers: lock_io.c, lock_list_io.c. Each slot is a sequence of Disk Paxos of its own
- * (arbiter.h); one is at work for each slot at a time, the others wait.
+ * (paxos_core.h); one is at work for each slot at a time, the others wait.
  *
  * Ownership: lock_slots_open() allocates. An answer comes once for each request, from the loop, never
  * out of the call that asked; after lock_slots_forget() it does not come. What it points to is valid

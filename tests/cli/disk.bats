@@ -99,15 +99,17 @@ poke() { "$BATS_TEST_DIRNAME/../lockd/record.py" "$@"; }
 	[[ $stderr == *'"nowhere" is not a disk; name a path from the root (/...)'* ]]
 }
 
-@test "init: the arbiter is chosen, and stands on the disk" {
+@test "a disk that was prepared for the arbiter pr is refused, with the way out" {
 	make_disk a
-	run -0 holdfast disk init --name alpha --locks 3 "$folder/a"
-	[[ $output == *"arbiter paxos: $folder/a takes no SCSI commands, so it has no reservations"* ]]
-	holdfast disk show --json "$folder/a" | jq -e '.arbiter == "paxos" and .locks == 3'
-	refused 2 'no SCSI commands, so it has no reservations; --arbiter paxos works on every disk' \
-		holdfast disk init --name alpha --force alpha --arbiter pr "$folder/a"
-	run -0 holdfast disk init --name alpha --force alpha --arbiter paxos "$folder/a"
-	[[ $output == *'arbiter paxos: as asked for'* ]]
+	holdfast disk init --name alpha --locks 3 "$folder/a"
+	poke "$folder/a" 274 02 0
+	holdfast disk show --json "$folder/a" | jq -e '.locks == 3'
+	poke "$folder/a" 274 01 0
+	refused 2 'arbiter pr, which no longer exists; stop Holdfast on all nodes' \
+		holdfast disk show "$folder/a"
+	refused 2 'say --force older' holdfast disk init --name alpha "$folder/a"
+	holdfast disk init --name alpha --force older "$folder/a"
+	holdfast disk show "$folder/a"
 }
 
 @test "init of two and of three disks gives each its index" {
@@ -186,8 +188,6 @@ poke() { "$BATS_TEST_DIRNAME/../lockd/record.py" "$@"; }
 	refused 2 '--nodes' holdfast disk init --name a --nodes 1 "$folder/a"
 	refused 2 '--sector' holdfast disk init --name a --sector 1024 "$folder/a"
 	refused 2 '--locks' holdfast disk init --name a --locks 1025 "$folder/a"
-	refused 2 '--arbiter quorum: expected auto, pr or paxos' \
-		holdfast disk init --name a --arbiter quorum "$folder/a"
 }
 
 @test "init: one disk under two names" {

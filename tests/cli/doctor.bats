@@ -216,9 +216,8 @@ slot_of_this_machine() {
 	jq -es 'any(.check == "reservations" and .scsi and (.lacks | contains("PREEMPT AND ABORT")))' out
 	# Nothing was left on it.
 	holdfast pr keys --json "$url/1" | jq -e '.count == 0'
-	holdfast disk init --name alpha --arbiter paxos "$url/1" "$url/2" >/dev/null
+	holdfast disk init --name alpha "$url/1" "$url/2" >/dev/null
 	doctor 0 --node 1 "$url/1" "$url/2"
-	found good arbiter paxos
 	found good cluster 'both disks'
 	# Reserved: whoever is not registered can read, no more.
 	holdfast pr reserve "$url/1" --key 0x1 --register --nexus 9 --type we-ro >/dev/null
@@ -243,7 +242,7 @@ slot_of_this_machine() {
 	truncate -s 2M a
 	tgt_start doctor iqn.2026-11.test:doctor a
 	url=$tgt_url
-	holdfast disk init --name alpha --nodes 4 --arbiter paxos "$url/1" >/dev/null
+	holdfast disk init --name alpha --nodes 4 "$url/1" >/dev/null
 	# The file behind the target is the same disk by another name.
 	holdfast disk rebind --yes "$url/1" "$folder/a"
 	slot_of_this_machine a

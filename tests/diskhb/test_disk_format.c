@@ -72,7 +72,6 @@ static void super_set(union any_record *r)
 					  .claim_window_ms = 500,
 					  .created_s = 1700000000,
 					  .created_by = "node1.example",
-					  .arbiter = SUPER_ARBITER_PR,
 					  .locks_max = 64 };
 	for (uint8_t i = 0; i < 16; i++)
 		r->super.disk_uuid[i] = i;
@@ -91,7 +90,6 @@ static void super_4k_set(union any_record *r)
 	r->super.nodes_max = 64;
 	r->super.sector_bytes = 4096;
 	r->super.claim_window_ms = 60000;
-	r->super.arbiter = SUPER_ARBITER_PAXOS;
 	r->super.locks_max = 1000;
 }
 
@@ -545,9 +543,7 @@ static void values_that_cannot_be_are_refused(void **state)
 		{ get_super, golden_superblock, 268, 1 },  /* sequence_bytes */
 		{ get_super, golden_superblock, 272, 65 }, /* fits no longer to the places */
 		{ get_super, golden_superblock, 273, 5 },  /* locks_max */
-		{ get_super, golden_superblock, 274, 0 },  /* arbiter */
-		{ get_super, golden_superblock, 274, 3 },
-		{ get_arbiter, golden_arbiter, 44, 0 }, /* epoch, with a ballot */
+		{ get_arbiter, golden_arbiter, 44, 0 },	   /* epoch, with a ballot */
 		{ get_arbiter, golden_arbiter, 45,
 		  4 }, /* epoch, too far ahead of what was decided */
 		{ get_arbiter, golden_arbiter, 74, 1 },	 /* decided_epoch above 2 to the 48th */
@@ -721,7 +717,6 @@ static const struct field {
 	FIELD(8, arbiter_record, winner, 1),
 	FIELD(8, arbiter_record, value, 'z'),
 	FIELD(8, arbiter_record, decided, 'z'),
-	FIELD(0, super_record, arbiter, SUPER_ARBITER_PAXOS),
 	FIELD(0, super_record, devices[0], 'z'),
 	FIELD(0, super_record, devices[1], 'z'),
 	FIELD(0, super_record, devices[2], 'z'),

@@ -100,7 +100,7 @@ class Drill:
                        stdout=subprocess.DEVNULL)
         with open(f"{folder}/disk", "wb") as file:
             file.truncate(4 << 20)
-        subprocess.run([f"{BIN}/holdfast", "disk", "init", "--name", "drill", "--arbiter", "paxos", f"{folder}/disk"],
+        subprocess.run([f"{BIN}/holdfast", "disk", "init", "--name", "drill", f"{folder}/disk"],
                        check=True, stdout=subprocess.DEVNULL)
         self.nodes = [Node(self, 1), Node(self, 2)]
         self.kept = 0

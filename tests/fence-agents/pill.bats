@@ -34,7 +34,7 @@ teardown() {
 # prepare: the disks of the cluster
 prepare() {
 	truncate -s 2M "${disks[@]}"
-	holdfast disk init --name pills --nodes 4 --arbiter paxos "${disks[@]}" >/dev/null
+	holdfast disk init --name pills --nodes 4 "${disks[@]}" >/dev/null
 }
 
 # disk_words URL...: sets `words`

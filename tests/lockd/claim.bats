@@ -37,14 +37,14 @@ lock() { HOLDFAST_LOCKD_SOCKET=$dir/$1.sock holdfast lock "${@:2}"; }
 	[[ $output == lost:* ]]
 	run -0 lock b record --json
 	jq -e '.kind == "record" and .outcome == "decided" and .epoch == 1 and .winner == 1 and
-		.members == [1, 2] and .value == "the value" and .arbiter == "paxos"' <<<"$output"
+		.members == [1, 2] and .value == "the value"' <<<"$output"
 	holdfast disk show "$dir/disk1" | grep -F 'decided: epoch 1, for node 1'
 }
 
 @test "a free claim by the incumbent is one write and one read of each disk" {
 	nodes disk1 disk2 disk3
 	lock a claim --epoch 1
-	state_is a '.arbiter.epoch == 1 and .arbiter.winner == 1 and .arbiter.kind == "paxos"'
+	state_is a '.arbiter.epoch == 1 and .arbiter.winner == 1'
 	# The ballot of the next epoch is taken when the answer is out already.
 	epoch=1
 	cheap() {

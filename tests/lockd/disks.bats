@@ -192,7 +192,7 @@ target() {
 @test "one of three disks hangs: it is told, the node lives on the others, and it comes back" {
 	target
 	truncate -s 4M disk1 disk2
-	holdfast disk init --name alpha --arbiter paxos "$dir/disk1" "$dir/disk2" "$url"
+	holdfast disk init --name alpha "$dir/disk1" "$dir/disk2" "$url"
 	serve disk1 disk2 "$url"
 	daemon a 1
 	daemon b 2 --nexus 1
@@ -210,7 +210,7 @@ target() {
 
 @test "the only disk hangs: the lease is lost, nothing else; a new incarnation follows" {
 	target
-	holdfast disk init --name alpha --arbiter paxos "$url"
+	holdfast disk init --name alpha "$url"
 	serve "$url"
 	daemon a 1
 	kill -STOP "$tgt_pid"
@@ -223,7 +223,7 @@ target() {
 
 @test "an iSCSI session that breaks is begun anew" {
 	target
-	holdfast disk init --name alpha --arbiter paxos "$url"
+	holdfast disk init --name alpha "$url"
 	serve "$url"
 	daemon a 1
 	ask a '{"op":"subscribe","events":["disk"]}' events:4 >events &
@@ -241,7 +241,7 @@ target() {
 	local session
 	target
 	as_unit
-	holdfast disk init --name alpha --arbiter paxos "$url"
+	holdfast disk init --name alpha "$url"
 	serve "$url"
 	daemon a 1
 	session=$(pgrep -P "${pid[a]}" holdfast-iscsi)

@@ -50,7 +50,7 @@ cluster() {
 	local name=$1
 	shift
 	truncate -s 4M "${@/#/$dir/}"
-	holdfast disk init --name "$name" --arbiter paxos "${@/#/$dir/}" >"$dir/init.log"
+	holdfast disk init --name "$name" "${@/#/$dir/}" >"$dir/init.log"
 }
 
 # disks FILE...: what the daemons are told to serve from here on

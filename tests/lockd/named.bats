@@ -31,7 +31,7 @@ teardown() {
 # nodes [INIT OPTION...]: 1 (a) and 2 (b)
 nodes() {
 	truncate -s 4M "$dir/disk1"
-	holdfast disk init --name alpha --arbiter paxos "$@" "$dir/disk1" >init.log
+	holdfast disk init --name alpha "$@" "$dir/disk1" >init.log
 	serve disk1
 	daemon a 1
 	daemon b 2

@@ -70,9 +70,8 @@ static void parts_leave_room(void **state)
 			assert_int_equal(ask(LOCKD_TOKEN_LOCKS), 0);
 		assert_int_equal(ask(LOCKD_TOKEN_LOCKS), RC_BUSY);
 		for (; asked < PARTS_MOST; asked++)
-			assert_int_equal(ask(asked % 2 ? LOCKD_TOKEN_PR : LOCKD_TOKEN_ARBITER), 0);
+			assert_int_equal(ask(LOCKD_TOKEN_ARBITER), 0);
 		assert_int_equal(ask(LOCKD_TOKEN_LOCKS), RC_BUSY);
-		assert_int_equal(ask(LOCKD_TOKEN_PR), RC_BUSY);
 		assert_int_equal(ask(LOCKD_TOKEN_ARBITER), RC_BUSY);
 		for (; asked < DISK_QUEUE_MAX; asked++)
 			assert_int_equal(ask(HB_IO_TOKEN_BIT), 0);
@@ -93,7 +92,6 @@ static int begin(void **state)
 		.nodes_max = 4,
 		.locks_max = 4,
 		.sector_bytes = 512,
-		.arbiter = SUPER_ARBITER_PAXOS,
 		.claim_window_ms = CLAIM_WINDOW_DEFAULT_MS,
 	};
 	struct err err;

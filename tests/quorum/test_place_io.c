@@ -315,20 +315,6 @@ static void answer_for_a_former_life_is_ignored(void **state)
 	assert_int_equal(answer.outcome, PAXOS_GRANTED);
 }
 
-static void cancelled_claim_is_not_answered(void **state)
-{
-	struct err err;
-
-	(void)state;
-	place_make(1, 1);
-	assert_int_equal(claim(1, "mine", LONG_MS), 0);
-	place_io_cancel(place);
-	assert_int_equal(place_io_look(place, soon(LONG_MS), done, &answer, &err), 0);
-	run();
-	assert_int_equal(answers, 1);
-	assert_int_equal(answer.outcome, PAXOS_NOTHING);
-}
-
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
@@ -339,7 +325,6 @@ int main(void)
 		TEST(refused_requests_are_failures),
 		TEST(late_write_keeps_the_disk),
 		TEST(answer_for_a_former_life_is_ignored),
-		TEST(cancelled_claim_is_not_answered),
 	};
 
 	return cmocka_run_group_tests_name("place_io", tests, NULL, NULL);

@@ -48,8 +48,7 @@ void hb_world_init(struct world *world, unsigned disks, unsigned nodes_max, uint
 						     .nodes_max = (uint16_t)nodes_max,
 						     .sector_bytes = sector_bytes,
 						     .claim_window_ms = config->claim_window_ms,
-						     .created_by = "sim",
-						     .arbiter = SUPER_ARBITER_PAXOS };
+						     .created_by = "sim" };
 		super_out(area->block, &area->super);
 		mock_disk_init(&world->media[d], area->layout.end, sector_bytes);
 		memcpy(world->media[d].bytes, area->block, RECORD_BYTES);

@@ -4,7 +4,7 @@
  *
  * Callers: test_lock_core (scenarios) and test_lock_sim (seeds). The heartbeat is a simple truth: a
  * node with a good disk beats every BEAT_MS; others see that, and conclude from silence by the formulas
- * of timing_peer.h. The slots are registers that decide each term once, as arbiter.h promises: answers may be
+ * of timing_peer.h. The slots are registers that decide each term once, as paxos_core.h promises: answers may be
  * lost, claims may be decided late or be completed by others, decisions may not be told yet. A
  * machine has a watchdog of which the core knows nothing: it resets the machine as late as it may.
  * Each node has a clock of its own.

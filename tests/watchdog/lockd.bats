@@ -20,7 +20,7 @@ setup() {
 	device 0
 	devices_start
 	truncate -s 4M "$dir/disk"
-	holdfast disk init --name alpha --arbiter paxos "$dir/disk" >"$dir/init.log"
+	holdfast disk init --name alpha "$dir/disk" >"$dir/init.log"
 }
 
 teardown() {
@@ -87,7 +87,7 @@ petted_for() {
 	in_jail kill -KILL "$(cat "$dir/a.pid")"
 	mv "$dir/disk" "$dir/alpha"
 	truncate -s 4M "$dir/disk"
-	holdfast disk init --name beta --arbiter paxos "$dir/disk"
+	holdfast disk init --name beta "$dir/disk"
 	node b 1
 	until_true traced '^sysrq b$'
 }

@@ -23,7 +23,7 @@ setup() {
 	device 0
 	devices_start
 	truncate -s 4M "$dir/disk"
-	holdfast disk init --name alpha --arbiter paxos "$dir/disk" >"$dir/init.log"
+	holdfast disk init --name alpha "$dir/disk" >"$dir/init.log"
 	daemon --device /dev/watchdog0 --timeout 1
 	node a 1
 	node b 2 --watchdog off

@@ -29,12 +29,11 @@ from world import (HELPERS, Failed, Target, cpu_seconds, end_all, kill, make_fil
 RUNS = int(os.environ.get("RUNS", "20"))
 SECONDS = int(os.environ.get("SECONDS_IDLE", "30"))
 INTERVAL_MS = 250
-ARBITERS = ("pr", "paxos")
 DISK_MIB = 16
 ROUNDS = 200
 HEARTBEAT_S = 5
 QUIET_S, PAUSE_S = 0.2, 0.02  # after a claim: nothing more comes; between two claims
-COSTS = ("reads", "writes", "commands")
+COSTS = ("reads", "writes")
 WATCHDOGS = 16  # devices, one for each node of all measurements
 DATE = shutil.which("date")
 GOAL_KIB, GOAL_CPU, GOAL_COMMANDS = 8192, 0.003, 4
@@ -167,20 +166,19 @@ seen. The reset is that of the dead node's watchdogd, which has no real device h
 class Cluster:
     """One LUN and two nodes on it, with a counter in between or without."""
 
-    def __init__(self, folder: pathlib.Path, watchdogs: ours.Watchdogs, arbiter: str,
-                 counted: bool) -> None:
-        self.folder = folder / f"{arbiter}{'.counted' if counted else ''}"
+    def __init__(self, folder: pathlib.Path, watchdogs: ours.Watchdogs, counted: bool) -> None:
+        self.folder = folder / ("counted" if counted else "timed")
         self.folder.mkdir()
         # In memory: a round trip to the target is to be measured, not this machine's disk.
         self.memory = make_file(memory_folder() / "lun", DISK_MIB)
-        # The other unit is for the yardsticks: the first one soon takes no stranger's writes.
+        # The other unit is for the yardsticks.
         self.target = Target(self.folder, [self.memory, make_file(memory_folder() / "lun", 1)])
         self.counter = Counter(self.target.port) if counted else None
-        ours.init([self.target.url(1)], "--arbiter", arbiter)
+        ours.init([self.target.url(1)])
         path = self.target.url(1, self.counter.port if counted else 0)
         self.nodes = [ours.Node(self.folder, [path], number, watchdogs) for number in (1, 2)]
         for node in self.nodes:
-            node.join(may_claim=True)
+            node.join()
         self.clients = [node.client() for node in self.nodes]
         self.epoch = 0
 
@@ -204,7 +202,7 @@ class Cluster:
         return names
 
     def commands(self, mark: int) -> list[str]:
-        """What the arbiters had done at the target since then: what concerns their area, and all
+        """What the claims had done at the target since then: what concerns their area, and all
         that is neither read nor write. A flush belongs to the write before it."""
         raw = self.memory.read_bytes()[:512]
         first, = struct.unpack_from("<Q", raw, 236)
@@ -256,10 +254,9 @@ def count_heartbeat(cluster: Cluster) -> str:
     return ", ".join(f"{count[name] / intervals:.1f} {name}" for name in sorted(count))
 
 
-def count_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs,
-                 arbiter: str) -> tuple[list[list], str]:
+def count_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs) -> tuple[list[list], str]:
     """[what, outcome, commands before the answer, commands] of some claims; the heartbeat."""
-    cluster = Cluster(folder, watchdogs, arbiter, counted=True)
+    cluster = Cluster(folder, watchdogs, counted=True)
     rows = []
 
     def claim(what, node, members):
@@ -283,11 +280,10 @@ def count_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs,
     return rows, heartbeat
 
 
-def time_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs,
-                arbiter: str) -> list[float]:
+def time_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs) -> list[float]:
     """Medians of: round trip, write and read, an op without a disk, claim of the next epoch; the one
     claim by the other node when this one has died."""
-    cluster = Cluster(folder, watchdogs, arbiter, counted=False)
+    cluster = Cluster(folder, watchdogs, counted=False)
     try:
         trips = [round_trips(cluster.target.url(2))]
         took, hello = [], []
@@ -314,15 +310,12 @@ def time_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs,
 
 def show_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs) -> None:
     """The second table."""
-    rows, lines = [], []
-    for arbiter in ARBITERS:
-        trip, both, hello, claim, takeover = time_claims(folder, watchdogs, arbiter)
-        rows.append([arbiter, seconds(trip), seconds(both), seconds(hello), seconds(claim),
-                     times(claim, trip), times(claim, both), seconds(takeover)])
-        counted, heartbeat = count_claims(folder, watchdogs, arbiter)
-        for what, word, said, names in counted:
-            lines.append([f"{arbiter}: {what}", word, said, len(names), ", ".join(names)])
-        lines.append([f"{arbiter}: a heartbeat", "", "", "", heartbeat])
+    trip, both, hello, claim, takeover = time_claims(folder, watchdogs)
+    rows = [["", seconds(trip), seconds(both), seconds(hello), seconds(claim),
+             times(claim, trip), times(claim, both), seconds(takeover)]]
+    counted, heartbeat = count_claims(folder, watchdogs)
+    lines = [[what, word, said, len(names), ", ".join(names)] for what, word, said, names in counted]
+    lines.append(["a heartbeat", "", "", "", heartbeat])
     table(["Claim of the cluster lock, tgtd on loopback", "1 round trip", "write+read", "hello",
            "claim", "of 1", "of both", "takeover"], rows, [44, 14, 12, 10, 10, 8, 9, 10])
     table(["Commands for it", "outcome", "to answer", "in all"], lines, [50, 10, 11, 8])

@@ -102,13 +102,10 @@ class Node:
                             "--socket", self.socket, *options], self.folder / "lockd.log",
                            **self.environment)
 
-    def join(self, may_claim: bool = False) -> float:
-        """Wait until it is active, and registered where it needs that to claim; how long that took
-        from its start."""
+    def join(self) -> float:
+        """Wait until it is active; how long that took from its start."""
         def is_in():
-            status = client.ask("status")
-            return status.get("state") == "active" and not (may_claim and any(
-                unit["state"] != "registered" for unit in status.get("registrations", ())))
+            return client.ask("status").get("state") == "active"
 
         until(self.socket.exists, 60, "lockd listens")
         client = self.client()

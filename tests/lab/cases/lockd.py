@@ -7,7 +7,6 @@ What is computed: docs/lab.md, "Bounds of lockd".
 import json
 import re
 
-import lio
 import lockd
 from lab import case
 
@@ -322,7 +321,7 @@ def superblock_lost(lab):
         lab.check(medium.read(4096) == bytes(4096), "nothing was written over what is there now")
 
 
-def race(lab, nodes, epoch=1):
+def race(lab, nodes, epoch):
     """All claim an epoch at once, each for itself: the answers, by node."""
     jobs = [node.start_ask("claim", f"claim{node.number}", epoch=epoch, members=[node.number],
                            value=f"by {node.name}", timeout_ms=30000) for node in nodes]
@@ -334,91 +333,16 @@ def race(lab, nodes, epoch=1):
     return answers
 
 
-def one_winner(lab, nodes, answers):
-    """Exactly one is granted; nobody says otherwise. The winner."""
-    granted = [node for node, answer in zip(nodes, answers) if answer.get("outcome") == "granted"]
-    lab.check(len(granted) == 1, "one claim is granted")
-    winner = granted[0]
-    for node, answer in zip(nodes, answers):
-        if node is not winner:
-            lab.check(answer.get("outcome") != "lost" or answer["winner"] == winner.number,
-                      f"{node.name} is told of no other winner")
-    again = race(lab, [winner])[0]
-    lab.check(again.get("outcome") == "granted", "the same claim once more is granted once more")
-    record = winner.ask("record")
-    lab.check(record["winner"] == winner.number, f"the record says: {json.dumps(record)}")
-    return winner
-
-
-@case("two guests claim an epoch at once, reservations of a LUN of tgt decide: one wins, and the "
-      "loser's kernel is kept out", bound=240, guests=2)
-def claim_pr(lab):
-    lun = lab.lun()
-    nodes = [lockd.Node(lab, name, number, [lun], device="/dev/sda")
-             for number, name in enumerate(("a", "b"), 1)]
-    nodes[0].guest.run("holdfast disk init --name lab --nodes 4 --arbiter pr /dev/sda")
-    for node in nodes:
-        node.start()
-    nodes[0].wait_peer(nodes[1], "alive")
-    nodes[1].wait_peer(nodes[0], "alive")
-    winner = one_winner(lab, nodes, race(lab, nodes))
-    loser = nodes[2 - winner.number]
-    lab.check(loser.guest.run("dd if=/dev/zero of=/dev/sda bs=4096 seek=2048 count=1 oflag=direct",
-                              check=False).status != 0, "the loser cannot write to the LUN")
-    winner.guest.run("dd if=/dev/zero of=/dev/sda bs=4096 seek=2048 count=1 oflag=direct")
-    lab.note("the winner can")
-    # It can write no heartbeats either, so its lease ends; it comes back as somebody new.
-    loser.lockd.wait_line("lease lost")
-    let_in = winner.lockd.wait_line(f"node {loser.number} is let in", within=40)
-    loser.lockd.wait_line("registered with key", within=20, after=let_in.time)
-    lab.note("it is registered again only after the winner has let its next incarnation in")
-    answer = race(lab, [winner], epoch=2)[0]
-    lab.check(answer.get("outcome") == "granted", "the winner goes on to the next epoch")
-
-
 @case("two guests claim epochs at once, Disk Paxos on a plain disk decides: one wins each",
       bound=240, guests=2)
 def claim_paxos(lab):
     disk = lab.disk()
-    lockd.init(lab, disk, "--arbiter", "paxos")
+    lockd.init(lab, disk)
     nodes = lockd.pair(lab, [disk])
     for epoch in range(1, 6):
         answers = race(lab, nodes, epoch)
         granted = [answer.get("outcome") for answer in answers].count("granted")
         lab.check(granted == 1, f"epoch {epoch}: one claim is granted")
-
-
-@case("two nodes of one guest claim one after the other, reservations of a LUN of LIO decide",
-      bound=300, guests=2)
-def claim_pr_lio(lab):
-    """Not at once: LIO of Linux 6.1 hangs, with the whole machine, when two PREEMPTs cross."""
-    target = lio.Lio(lab, ("one", "two"))
-    first = lockd.Node(lab, "a", 1, [target.lun("one"), target.lun("two")])
-    second = first.twin(2)
-    for number, node in enumerate((first, second)):
-        node.device = "/dev/" + first.guest.run(
-            f"ls /sys/class/scsi_generic/sg{number}/device/block").out
-    first.guest.run(f"holdfast disk init --name lab --nodes 4 --arbiter pr {first.device}")
-    for node in (first, second):
-        node.start("--watchdog off", watchdog=None)
-    first.wait_peer(second, "alive")
-    second.wait_peer(first, "alive")
-    answer = race(lab, [first])[0]
-    lab.check(answer.get("outcome") == "granted", "the first claim is granted")
-    second.lockd.wait_line("lease lost")
-    lab.check(first.guest.run(f"dd if=/dev/zero of={second.device} bs=4096 seek=2048 count=1 "
-                              "oflag=direct", check=False).status != 0,
-              "the other cannot write to the LUN")
-    let_in = first.lockd.wait_line("node 2 is let in", within=40)
-    second.lockd.wait_line("registered with key", within=20, after=let_in.time)
-    answer = race(lab, [second])[0]
-    lab.check((answer.get("outcome"), answer.get("winner")) == ("lost", 1),
-              "the same epoch is lost to it, whatever it does")
-    answer = race(lab, [second], epoch=2)[0]
-    lab.check(answer.get("outcome") == "granted", "the next epoch is its own")
-    first.lockd.wait_line("lease lost")
-    record = second.ask("record")
-    lab.check((record["epoch"], record["winner"]) == (2, 2), "as the record says")
 
 
 @case("fence_pill on one guest resets the other; its success comes with proof", bound=240, guests=2)
