@@ -14,12 +14,10 @@ enum record_verdict doctor_in(const uint8_t block[RECORD_BYTES], const struct re
 	struct bytes_in in = bytes_in(block + RECORD_BODY_AT, RECORD_BODY_BYTES);
 	struct record_want here = *want;
 	enum record_verdict verdict;
-	struct record_head head;
 
 	memset(record, 0, sizeof *record);
 	here.magic = RECORD_DOCTOR;
-	verdict = record_in(block, &here, &head);
-	record->head = head;
+	verdict = record_in(block, &here, &record->head);
 	if (verdict != RECORD_OK)
 		return verdict;
 	bytes_get_block(&in, record->machine, MACHINE_ID_BYTES);
@@ -27,9 +25,7 @@ enum record_verdict doctor_in(const uint8_t block[RECORD_BYTES], const struct re
 	record->wall_s = bytes_get64(&in);
 	if (record_name_ok(record->name, NODE_NAME_BYTES))
 		return RECORD_OK;
-	memset(record, 0, sizeof *record);
-	record->head = head;
-	return RECORD_INVALID;
+	return record_refuse(record, sizeof *record);
 }
 
 void doctor_out(uint8_t block[RECORD_BYTES], const struct doctor_record *record, uint64_t offset)
@@ -42,7 +38,7 @@ void doctor_out(uint8_t block[RECORD_BYTES], const struct doctor_record *record,
 	head.version = RECORD_VERSION;
 	head.compat = 0;
 	head.incompat = 0;
-	head.place = (uint32_t)(offset / RECORD_BYTES);
+	head.position = (uint32_t)(offset / RECORD_BYTES);
 	bytes_put_block(&out, record->machine, MACHINE_ID_BYTES);
 	bytes_put_block(&out, record->name, NODE_NAME_BYTES);
 	bytes_put64(&out, record->wall_s);

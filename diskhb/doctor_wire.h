@@ -2,9 +2,9 @@
  *
  * doctor_wire.h - the record by which `holdfast disk doctor` tries the writes of a node.
  *
- * Caller: cli/doctor_write.c. Each node has a place of its own for it, of the size of a slot, so that
+ * Caller: cli/disk/doctor_latency.c. Each node has a block of its own for it, of the size of a slot, so that
  * trying a disk of a running cluster disturbs nobody: no sector has two writers, and nothing but
- * another doctor looks at these places.
+ * another doctor looks at these blocks.
  *
  * Pure: no I/O, no clock, no allocation.
  */
@@ -21,7 +21,7 @@ struct doctor_record {
 	uint64_t wall_s;	    /* for humans */
 };
 
-/* want: node, cluster, and the byte offset of the place; its magic is filled in. */
+/* want: node, cluster, and the byte offset of the block; its magic is filled in. */
 enum record_verdict doctor_in(const uint8_t block[RECORD_BYTES], const struct record_want *want,
 			      struct doctor_record *record);
 

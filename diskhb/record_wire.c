@@ -36,7 +36,7 @@ static int is_ours(uint32_t magic)
 {
 	static const uint32_t magics[] = { RECORD_SUPER, RECORD_HEARTBEAT, RECORD_OUTBOX,
 					   RECORD_ACKS,	 RECORD_MESSAGE,   RECORD_WORDS,
-					   RECORD_CLAIM, RECORD_ARBITER,   RECORD_DOCTOR };
+					   RECORD_CLAIM, RECORD_PAXOS,	   RECORD_DOCTOR };
 
 	for (size_t i = 0; i < sizeof magics / sizeof magics[0]; i++)
 		if (magics[i] == magic)
@@ -57,7 +57,7 @@ static void head_read(const uint8_t block[RECORD_BYTES], struct record_head *hea
 	head->sequence = bytes_get64(&in);
 	head->incarnation = bytes_get32(&in);
 	head->nonce = bytes_get32(&in);
-	head->place = bytes_get32(&in);
+	head->position = bytes_get32(&in);
 }
 
 static uint32_t crc_of(const uint8_t block[RECORD_BYTES])
@@ -67,10 +67,10 @@ static uint32_t crc_of(const uint8_t block[RECORD_BYTES])
 	return bytes_get32(&in);
 }
 
-enum record_verdict record_in(const uint8_t block[RECORD_BYTES], const struct record_want *want,
-			      struct record_head *head)
+static enum record_verdict judge(const uint8_t block[RECORD_BYTES], const struct record_want *want,
+				 struct record_head *head)
 {
-	struct record_head found;
+	struct record_head found = { 0 };
 
 	*head = (struct record_head){ 0 };
 	if (is_empty(block))
@@ -88,11 +88,27 @@ enum record_verdict record_in(const uint8_t block[RECORD_BYTES], const struct re
 	if (want->cluster != 0 && found.cluster != want->cluster)
 		return RECORD_ALIEN;
 	if (found.magic != want->magic || found.node != want->node ||
-	    found.place != want->offset / RECORD_BYTES)
+	    found.position != want->offset / RECORD_BYTES)
 		return RECORD_MISPLACED;
 	if (want->magic != RECORD_SUPER && !record_is_sealed(block, want->seal))
 		return RECORD_FORGED;
 	return RECORD_OK;
+}
+
+enum record_verdict record_in(const uint8_t block[RECORD_BYTES], const struct record_want *want,
+			      struct record_head *head)
+{
+	head->verdict = judge(block, want, head);
+	return head->verdict;
+}
+
+enum record_verdict record_refuse(void *record, size_t bytes)
+{
+	struct record_head *head = record;
+
+	memset(head + 1, 0, bytes - sizeof *head);
+	head->verdict = RECORD_INVALID;
+	return RECORD_INVALID;
 }
 
 int record_is_sealed(const uint8_t block[RECORD_BYTES], const struct record_seal *seal)
@@ -113,7 +129,7 @@ void record_out(uint8_t block[RECORD_BYTES], const struct record_head *head)
 	bytes_put64(&out, head->sequence);
 	bytes_put32(&out, head->incarnation);
 	bytes_put32(&out, head->nonce);
-	bytes_put32(&out, head->place);
+	bytes_put32(&out, head->position);
 	assert(out.at == out.end);
 	record_seal_make(head->seal, block, RECORD_SEAL_AT, block + RECORD_SEAL_AT);
 	out = bytes_out(block + RECORD_CRC_AT, RECORD_BYTES - RECORD_CRC_AT);

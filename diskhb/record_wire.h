@@ -2,7 +2,7 @@
  *
  * record_wire.h - what every record on a shared disk has in common: 512 bytes, header, keyed hash, checksum.
  *
- * Callers: the codecs of the records (super_wire, slot_wire, arbiter_wire). The bytes are described
+ * Callers: the codecs of the records (super_wire, slot_wire, paxos_wire). The bytes are described
  * in docs/format-disk.md; a test holds the two together.
  *
  * A record is 512 bytes because that is what every disk writes whole or not at all. It stands
@@ -51,7 +51,7 @@ enum {
 #define RECORD_MESSAGE RECORD_MAGIC('H', 'F', 'm', 's')
 #define RECORD_WORDS RECORD_MAGIC('H', 'F', 'l', 'w')
 #define RECORD_CLAIM RECORD_MAGIC('H', 'F', 'c', 'l')
-#define RECORD_ARBITER RECORD_MAGIC('H', 'F', 'a', 'r')
+#define RECORD_PAXOS RECORD_MAGIC('H', 'F', 'a', 'r')
 #define RECORD_DOCTOR RECORD_MAGIC('H', 'F', 'd', 'r')
 
 /* Feature bits that this program knows. An unknown bit of `compat` may be passed over by who does
@@ -59,8 +59,8 @@ enum {
 enum { RECORD_COMPAT_KNOWN = 0, RECORD_INCOMPAT_KNOWN = 0 };
 
 enum record_verdict {
-	RECORD_OK,
 	RECORD_EMPTY,	  /* 512 zeros: never written */
+	RECORD_OK,	  /* all that follow are faults */
 	RECORD_FOREIGN,	  /* no record of ours */
 	RECORD_TORN,	  /* its checksum does not fit: damaged, or read while it was written */
 	RECORD_NEWER,	  /* a version, or a feature, that this program does not know */
@@ -80,12 +80,13 @@ struct record_head {
 	uint64_t cluster;     /* drawn at random by `holdfast disk init` */
 	uint64_t sequence;    /* grows with each write of this record by one incarnation */
 	uint32_t incarnation; /* of the node; grows with each of its starts */
-	uint32_t nonce; /* random for each incarnation: tells two machines with one id apart */
-	uint32_t place; /* byte offset on the disk divided by 512 */
+	uint32_t nonce;	   /* random for each incarnation: tells two machines with one id apart */
+	uint32_t position; /* byte offset on the disk divided by 512 */
+	enum record_verdict verdict;	/* what its decoder returned; not on the disk */
 	const struct record_seal *seal; /* to write it with; not on the disk. NULL: no key */
 };
 
-/* What a record must be at a place. */
+/* What a record must be at an offset. */
 struct record_want {
 	uint32_t magic;
 	uint16_t node;
@@ -97,11 +98,16 @@ struct record_want {
 /* "damaged (its checksum does not fit)"; static text. */
 const char *record_verdict_text(enum record_verdict verdict);
 
-/* Read the header and judge the record. *head is filled from RECORD_NEWER on, else zeroed. */
+/* Read the header and judge the record. Of one that is empty, foreign or torn, *head has the verdict
+ * alone. */
 enum record_verdict record_in(const uint8_t block[RECORD_BYTES], const struct record_want *want,
 			      struct record_head *head);
 
-/* The same for the keyed hash alone. record_in() asks it of all but the superblock, which has to be read
+/* For a decoder that has found a value that cannot be. Zeroes all behind the header, with which the decoded
+ * record of `bytes` begins. Returns RECORD_INVALID. */
+enum record_verdict record_refuse(void *record, size_t bytes);
+
+/* Does the keyed hash fit? record_in() asks it of all but the superblock, which has to be read
  * before it is known whether there is a key. */
 int record_is_sealed(const uint8_t block[RECORD_BYTES], const struct record_seal *seal);
 

@@ -6,7 +6,7 @@
  * the seal of a disk; key_io.c, which reads the cluster's key.
  *
  * The hash is BLAKE2b with a key of the disk's own, which follows from the cluster's key, the id of the cluster
- * and the index of the disk. A record names its kind, its node and its place on the disk. So a record is good in one place of one
+ * and the index of the disk. A record names its kind, its node and its offset on the disk. So a record is good at one offset of one
  * disk only, and nobody without the cluster's key can make one. What a seal does not prove is that the record
  * is the newest: whoever can write the disk can put an old one back.
  *
@@ -32,7 +32,7 @@ struct cluster_key {
 
 /* Of one disk. */
 struct record_seal {
-	int is_keyed; /* 0: records have no hash, zeros are in its place */
+	int is_keyed; /* 0: records have zeros for a hash */
 	uint8_t key[CLUSTER_KEY_BYTES];
 };
 

@@ -10,7 +10,7 @@
 
 static uint64_t slot_at(uint16_t node)
 {
-	return (uint64_t)4096 * node; /* the superblock takes the place of slot 0 */
+	return (uint64_t)4096 * node; /* the superblock lies where slot 0 would */
 }
 
 /* Judge the header of the record at `at` of the slot. */
@@ -36,7 +36,7 @@ static void slot_record_out(uint8_t block[RECORD_BYTES], const struct record_hea
 	head.version = RECORD_VERSION;
 	head.compat = 0;
 	head.incompat = 0;
-	head.place = (uint32_t)(offset / RECORD_BYTES);
+	head.position = (uint32_t)(offset / RECORD_BYTES);
 	record_out(block, &head);
 }
 
@@ -44,15 +44,6 @@ static struct bytes_out body_of(uint8_t block[RECORD_BYTES])
 {
 	return bytes_out(block + RECORD_BODY_AT, RECORD_BODY_BYTES);
 }
-
-/* A record that is whole and ours, but says what cannot be: only its header is kept. */
-#define RECORD_REFUSE(record)                                                                      \
-	do {                                                                                       \
-		struct record_head kept = (record)->head;                                          \
-		memset((record), 0, sizeof *(record));                                             \
-		(record)->head = kept;                                                             \
-		return RECORD_INVALID;                                                             \
-	} while (0)
 
 /* ---- heartbeat ---- */
 
@@ -107,7 +98,7 @@ enum record_verdict heartbeat_in(const uint8_t block[RECORD_BYTES], const struct
 	record->seen = bytes_get64(&in);
 	record->first = bytes_get32(&in);
 	if (!heartbeat_ok(record))
-		RECORD_REFUSE(record);
+		return record_refuse(record, sizeof *record);
 	return RECORD_OK;
 }
 
@@ -164,7 +155,7 @@ enum record_verdict outbox_in(const uint8_t block[RECORD_BYTES], const struct re
 		pill->id = bytes_get16(&in);
 		pill->kind = bytes_get8(&in);
 		if (!pill_ok(pill))
-			RECORD_REFUSE(record);
+			return record_refuse(record, sizeof *record);
 	}
 	return RECORD_OK;
 }
@@ -208,7 +199,7 @@ enum record_verdict acks_in(const uint8_t block[RECORD_BYTES], const struct reco
 		ack->id = bytes_get16(&in);
 		ack->result = bytes_get8(&in);
 		if (!ack_ok(ack))
-			RECORD_REFUSE(record);
+			return record_refuse(record, sizeof *record);
 	}
 	return RECORD_OK;
 }
@@ -256,7 +247,7 @@ enum record_verdict message_in(const uint8_t block[RECORD_BYTES], const struct r
 	bytes_get_block(&in, record->text, SLOT_MESSAGE_BYTES);
 	if (!text_ok(record->text, record->bytes, SLOT_MESSAGE_BYTES) ||
 	    (record->id == 0 && record->bytes != 0))
-		RECORD_REFUSE(record);
+		return record_refuse(record, sizeof *record);
 	return RECORD_OK;
 }
 
@@ -300,7 +291,7 @@ enum record_verdict words_in(const uint8_t block[RECORD_BYTES], const struct rec
 	bytes_get16(&in); /* reserved */
 	bytes_get_block(&in, record->text, SLOT_WORDS_BYTES);
 	if (!words_ok(record))
-		RECORD_REFUSE(record);
+		return record_refuse(record, sizeof *record);
 	return RECORD_OK;
 }
 
@@ -338,7 +329,7 @@ enum record_verdict claim_in(const uint8_t block[RECORD_BYTES], const struct rec
 	bytes_get_block(&in, record->name, NODE_NAME_BYTES);
 	record->wall_s = bytes_get64(&in);
 	if (!incarnation_ok(&record->head) || !record_name_ok(record->name, NODE_NAME_BYTES))
-		RECORD_REFUSE(record);
+		return record_refuse(record, sizeof *record);
 	return RECORD_OK;
 }
 

@@ -141,7 +141,7 @@ struct claim_record {
 };
 
 /* Each judges the record of `want->node` in `want->cluster`; `block` are the 512 bytes that lie at
- * its place (want->magic and want->offset are filled in). Everything but the header is zeroed when
+ * its offset (want->magic and want->offset are filled in). Everything but the header is zeroed when
  * the verdict is not RECORD_OK. */
 enum record_verdict heartbeat_in(const uint8_t block[RECORD_BYTES], const struct record_want *want,
 				 struct heartbeat_record *record);

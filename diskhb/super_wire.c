@@ -74,7 +74,7 @@ uint64_t disk_layout_doctor_at(const struct disk_layout *layout, uint16_t node)
 	return layout->doctor_at + (uint64_t)(node - 1) * SLOT_BYTES;
 }
 
-/* The places are stored so that other programs need not derive them, and must be the derived ones. */
+/* The offsets are stored so that other programs need not derive them, and must be the derived ones. */
 static int layout_matches(struct bytes_in *in, const struct disk_layout *layout)
 {
 	int same = bytes_get32(in) == SLOT_BYTES;
@@ -123,7 +123,7 @@ enum record_verdict super_in(const uint8_t block[RECORD_BYTES], struct super_rec
 {
 	const struct record_want want = { .magic = RECORD_SUPER };
 	struct bytes_in in = bytes_in(block + RECORD_BODY_AT, RECORD_BODY_BYTES);
-	/* What the places follow from stands behind them. */
+	/* What the offsets follow from stands behind them. */
 	struct bytes_in more = bytes_in(block + SUPER_LOCKS_AT, RECORD_SEAL_AT - SUPER_LOCKS_AT);
 	enum record_verdict verdict;
 
@@ -133,7 +133,7 @@ enum record_verdict super_in(const uint8_t block[RECORD_BYTES], struct super_rec
 	if (verdict != RECORD_OK)
 		return verdict;
 	if (block[SUPER_RETIRED_AT] == 1)
-		return RECORD_OLDER;
+		return super->head.verdict = RECORD_OLDER;
 	bytes_get_block(&in, super->cluster_name, CLUSTER_NAME_BYTES);
 	bytes_get_block(&in, super->disk_uuid, DISK_UUID_BYTES);
 	super->disk_index = bytes_get8(&in);
@@ -153,7 +153,7 @@ enum record_verdict super_in(const uint8_t block[RECORD_BYTES], struct super_rec
 	    disk_layout_set(layout, super->sector_bytes, super->nodes_max, super->locks_max) ||
 	    !layout_matches(&in, layout)) {
 		memset(layout, 0, sizeof *layout);
-		return RECORD_INVALID;
+		return super->head.verdict = RECORD_INVALID;
 	}
 	return RECORD_OK;
 }
@@ -169,7 +169,7 @@ void super_out(uint8_t block[RECORD_BYTES], const struct super_record *super)
 	assert(!no_layout);
 	head.magic = RECORD_SUPER;
 	head.version = RECORD_VERSION;
-	head.place = 0;
+	head.position = 0;
 	bytes_put_block(&out, super->cluster_name, CLUSTER_NAME_BYTES);
 	bytes_put_block(&out, super->disk_uuid, DISK_UUID_BYTES);
 	bytes_put8(&out, super->disk_index);

@@ -7,7 +7,7 @@
  *	0		superblock: one record, the rest of 4 KiB is zero
  *	4 KiB		slots: 4 KiB for each node
  *	then		claims: one sector for each node
- *	then		arbiter: a place of one sector for each node
+ *	then		arbiter: a block of one sector for each node
  *	then		named locks: for each lock what the arbiter has
  *	then		doctor: 4 KiB for each node, in which `holdfast disk doctor` tries its writes
  *
@@ -16,7 +16,7 @@
  * 4096 bytes, so the stride of claims and of the arbiter depends on it, and a disk must be used
  * with the sector size that it was initialised with.
  *
- * Superblock, slots and claims are read by one request of at most 516 KiB, the places of the arbiter or
+ * Superblock, slots and claims are read by one request of at most 516 KiB, the blocks of the arbiter or
  * of one lock by one of at most 256 KiB.
  *
  * Pure: no I/O, no clock, no allocation.
@@ -48,8 +48,8 @@ struct disk_layout {
 	uint16_t nodes_max;
 	uint16_t locks_max;
 	uint32_t claim_bytes;	 /* stride of the claims */
-	uint32_t arbiter_bytes;	 /* stride of the nodes' places, in the arbiter and in each lock */
-	uint32_t sequence_bytes; /* of the arbiter, and of each lock: the places of all nodes */
+	uint32_t arbiter_bytes;	 /* stride of the nodes' blocks, in the arbiter and in each lock */
+	uint32_t sequence_bytes; /* of the arbiter, and of each lock: the blocks of all nodes */
 	uint64_t claims_at, arbiter_at, locks_at, doctor_at, end;
 };
 
@@ -87,7 +87,7 @@ uint64_t disk_layout_doctor_at(const struct disk_layout *layout, uint16_t node);
 enum record_verdict super_in(const uint8_t block[RECORD_BYTES], struct super_record *super,
 			     struct disk_layout *layout);
 
-/* The places in the record are those of its layout. Magic, version and place of the header are
+/* The offsets in the record are those of its layout. Magic, version and position of the header are
  * filled in. */
 void super_out(uint8_t block[RECORD_BYTES], const struct super_record *super);
 

@@ -23,7 +23,7 @@ enum {
 
 static uint64_t ballot_above(const struct paxos_core *core, uint64_t ballot)
 {
-	return (ballot / PAXOS_NODES_MAX + 1) * PAXOS_NODES_MAX + core->config.node - 1u;
+	return (ballot / NODES_MAX + 1) * NODES_MAX + core->config.node - 1u;
 }
 
 /* xorshift64*; the pauses of two nodes must differ, no more. */
@@ -49,8 +49,8 @@ static void pause_begin(struct paxos_core *core)
 /* Our block has changed, and what comes next needs it on the disks. */
 static void block_changed(struct paxos_core *core)
 {
-	core->own.sequence++;
-	core->needs = core->own.sequence;
+	core->own.head.sequence++;
+	core->needs = core->own.head.sequence;
 }
 
 static void round_begin(struct paxos_core *core, enum paxos_stage stage)
@@ -76,6 +76,16 @@ int paxos_value_same(const struct paxos_value *a, const struct paxos_value *b)
 
 /* ---- the end of an operation ---- */
 
+/* May the value of the claim stand in a block, so that somebody can still decide it? */
+static int may_be_decided(const struct paxos_core *core)
+{
+	return core->made || !core->recovered ||
+	       (core->own.epoch == core->epoch && core->own.bal &&
+		paxos_value_same(&core->own.value, &core->value)) ||
+	       (core->target == core->epoch && core->best_bal &&
+		paxos_value_same(&core->best, &core->value));
+}
+
 void paxos_answer(struct paxos_core *core, enum paxos_outcome outcome, enum paxos_why why)
 {
 	struct paxos_answer *answer = &core->answer;
@@ -83,11 +93,8 @@ void paxos_answer(struct paxos_core *core, enum paxos_outcome outcome, enum paxo
 	assert(core->op != PAXOS_OP_NONE && !core->answered);
 	answer->outcome = outcome;
 	answer->why = why;
-	answer->made = core->made || !core->recovered ||
-		       (core->own.epoch == core->epoch && core->own.bal &&
-			paxos_value_same(&core->own.value, &core->value)) ||
-		       (core->target == core->epoch && core->best_bal &&
-			paxos_value_same(&core->best, &core->value));
+	if (outcome == PAXOS_UNKNOWN && core->op == PAXOS_OP_CLAIM && !may_be_decided(core))
+		answer->outcome = PAXOS_NOT_MADE;
 	core->op = PAXOS_OP_NONE;
 	core->stage = PAXOS_STAGE_IDLE;
 	core->answered = 1;
@@ -166,7 +173,7 @@ static void phase1_begin(struct paxos_core *core)
 		own->value = (struct paxos_value){ 0 };
 	}
 	floor = own->mbal > core->highest ? own->mbal : core->highest;
-	if (floor >= UINT64_MAX - 2 * PAXOS_NODES_MAX) {
+	if (floor >= UINT64_MAX - 2 * NODES_MAX) {
 		core->stage = PAXOS_STAGE_IDLE;
 		if (core->op != PAXOS_OP_NONE)
 			paxos_answer(core, PAXOS_UNKNOWN, PAXOS_WHY_NUMBERS);
@@ -382,7 +389,7 @@ static void requests_out(struct paxos_core *core, struct paxos_out *out)
 		};
 		if (disk->is_write) {
 			action->block = &core->own;
-			disk->writing = disk->tried = core->own.sequence;
+			disk->writing = disk->tried = core->own.head.sequence;
 		} else {
 			disk->reading = core->round;
 		}
@@ -484,14 +491,14 @@ static void request_done(struct paxos_core *core, const struct paxos_event *even
 
 void paxos_core_init(struct paxos_core *core, const struct paxos_config *config)
 {
-	assert(config->disks >= 1 && config->disks <= PAXOS_DISKS_MAX && config->node >= 1 &&
-	       config->node <= config->nodes_max && config->nodes_max <= PAXOS_NODES_MAX &&
+	assert(config->disks >= 1 && config->disks <= DISKS_MAX && config->node >= 1 &&
+	       config->node <= config->nodes_max && config->nodes_max <= NODES_MAX &&
 	       config->retry_ms > 0);
 	*core = (struct paxos_core){ .config = *config, .quorum = config->disks / 2 + 1 };
 	core->random = config->seed ? config->seed : config->node;
-	core->own.sight = PAXOS_SIGHT_GOOD;
-	core->own.incarnation = config->incarnation;
-	core->own.nonce = config->nonce;
+	core->own.head.verdict = RECORD_OK;
+	core->own.head.incarnation = config->incarnation;
+	core->own.head.nonce = config->nonce;
 }
 
 void paxos_core_step(struct paxos_core *core, const struct paxos_event *event,

@@ -3,7 +3,7 @@
  * paxos_core.h - decides one value for each epoch on one to three disks, by Disk Paxos (Gafni and
  * Lamport). No safety rests on time.
  *
- * Callers: place_io.c, for the cluster lock and for each named lock; the simulator of the tests. A step
+ * Callers: paxos_io.c, for the cluster lock and for each named lock; the simulator of the tests. A step
  * function: no clock, no I/O, no allocation.
  *
  * ---- What is on a disk ----
@@ -99,38 +99,9 @@
 #include <stdint.h>
 
 #include "base/mono.h"
+#include "quorum/paxos_wire.h"
 
-enum {
-	PAXOS_NODES_MAX = 64,
-	PAXOS_DISKS_MAX = 3,
-	PAXOS_VALUE_MAX = 200,
-	PAXOS_ACTIONS_MAX = PAXOS_DISKS_MAX + 2,
-};
-
-struct paxos_value {
-	uint16_t node; /* that it comes from; 0: no value */
-	uint16_t bytes;
-	uint8_t data[PAXOS_VALUE_MAX];
-};
-
-enum paxos_sight {
-	PAXOS_SIGHT_NONE, /* never written */
-	PAXOS_SIGHT_GOOD,
-	PAXOS_SIGHT_DAMAGED, /* torn, misplaced, of another cluster, or no record at all */
-	PAXOS_SIGHT_NEWER,   /* of a format that this program does not know */
-	PAXOS_SIGHT_FORGED,  /* not written with the cluster's key */
-};
-
-/* A node's block, as read or to be written. */
-struct paxos_block {
-	uint8_t sight; /* what follows is of PAXOS_SIGHT_GOOD only */
-	uint32_t incarnation, nonce;
-	uint64_t sequence;
-	uint64_t epoch, mbal, bal;
-	struct paxos_value value;
-	uint64_t decided_epoch, decided_ballot;
-	struct paxos_value decided;
-};
+enum { PAXOS_ACTIONS_MAX = DISKS_MAX + 2 };
 
 struct paxos_config {
 	uint16_t node, nodes_max;
@@ -170,14 +141,6 @@ struct paxos_event {
 	mono_t deadline;     /* CLAIM, LOOK; not never */
 };
 
-enum paxos_outcome {
-	PAXOS_GRANTED = 1, /* CLAIM: our value, all bytes of it, is decided */
-	PAXOS_LOST,	   /* CLAIM: another value is, of `winner` */
-	PAXOS_DECIDED,	   /* LOOK: the last decision */
-	PAXOS_NOTHING,	   /* LOOK: nothing was decided yet */
-	PAXOS_UNKNOWN,
-};
-
 enum paxos_why {
 	PAXOS_WHY_NONE,
 	PAXOS_WHY_DISKS,      /* too few disks answered; rc, disk: of one of them */
@@ -197,11 +160,10 @@ struct paxos_answer {
 	uint64_t
 		epoch; /* of the claim; of the decision looked for; UNKNOWN: see PAXOS_WHY_PASSED */
 	struct paxos_value value; /* GRANTED, LOST, DECIDED; .node is the winner */
-	enum paxos_why why;
+	enum paxos_why why;	  /* UNKNOWN, NOT_MADE; PAXOS_WHY_NONE with all others */
 	unsigned disk;
 	uint16_t node;
 	int rc;
-	int made; /* UNKNOWN, of a claim: its value may have been chosen, and may be decided later */
 };
 
 enum paxos_action_kind {
@@ -237,7 +199,7 @@ struct paxos_disk {
 	uint64_t written;   /* what it has: 0 unknown */
 	uint64_t reading;   /* round of the read under way */
 	uint64_t done;	    /* round whose read counted */
-	int own_seen;	    /* our block was read from it in this life */
+	int own_seen;	    /* our block was read from it in this incarnation */
 	int lied;	    /* it showed our block otherwise than it was written */
 	mono_t again;	    /* not before */
 	enum paxos_why why; /* why its last read or write did not count */
@@ -261,7 +223,7 @@ struct paxos_core {
 	unsigned quorum;
 	uint64_t random;
 	uint64_t next_token;
-	struct paxos_disk disks[PAXOS_DISKS_MAX];
+	struct paxos_disk disks[DISKS_MAX];
 	struct paxos_block own; /* as it should be on every disk */
 	int recovered;		/* own is what the disks had */
 	enum paxos_why broken;	/* DUPLICATE or CONFLICT: no more writes */

@@ -9,8 +9,8 @@
 /* Ballots carry their owner: anything else was not written by this protocol. */
 static int ballots_ok(const struct paxos_block *block, uint16_t node)
 {
-	return (block->mbal == 0 || block->mbal % PAXOS_NODES_MAX == node - 1u) &&
-	       (block->bal == 0 || block->bal % PAXOS_NODES_MAX == node - 1u) &&
+	return (block->mbal == 0 || block->mbal % NODES_MAX == node - 1u) &&
+	       (block->bal == 0 || block->bal % NODES_MAX == node - 1u) &&
 	       block->bal <= block->mbal && (block->bal == 0) == (block->value.node == 0);
 }
 
@@ -29,7 +29,7 @@ static void learn_decided(struct paxos_core *core, const struct paxos_block *blo
 	own->decided_ballot = block->decided_ballot;
 	own->decided = block->decided;
 	/* Goes out with the next write; none is made for it. */
-	own->sequence++;
+	own->head.sequence++;
 }
 
 /* A block of another node. */
@@ -57,11 +57,11 @@ static void recover(struct paxos_core *core, struct paxos_disk *disk,
 	struct paxos_block *own = &core->own;
 	unsigned seen = 0;
 
-	if (found->sight != PAXOS_SIGHT_NONE &&
-	    (found->sight != PAXOS_SIGHT_GOOD || !ballots_ok(found, core->config.node)))
+	if (found->head.verdict != RECORD_EMPTY &&
+	    (found->head.verdict != RECORD_OK || !ballots_ok(found, core->config.node)))
 		return;
 	disk->own_seen = 1;
-	if (found->sight == PAXOS_SIGHT_GOOD) {
+	if (found->head.verdict == RECORD_OK) {
 		learn_decided(core, found);
 		if (found->epoch > own->epoch ||
 		    (found->epoch == own->epoch &&
@@ -72,45 +72,46 @@ static void recover(struct paxos_core *core, struct paxos_disk *disk,
 			own->bal = found->bal;
 			own->value = found->value;
 		}
-		if (found->sequence > own->sequence)
-			own->sequence = found->sequence;
+		if (found->head.sequence > own->head.sequence)
+			own->head.sequence = found->head.sequence;
 	}
 	for (unsigned d = 0; d < core->config.disks; d++)
 		seen += (unsigned)core->disks[d].own_seen;
 	if (seen < core->quorum)
 		return;
 	core->recovered = 1;
-	own->sequence++;
-	core->needs = own->sequence;
+	own->head.sequence++;
+	core->needs = own->head.sequence;
 }
 
 /* Does the read show our block as this disk was last given it? */
 static int own_is_shown(struct paxos_core *core, struct paxos_disk *disk,
 			const struct paxos_block *found)
 {
-	int is_ours = found->sight == PAXOS_SIGHT_GOOD &&
-		      found->incarnation == core->config.incarnation &&
-		      found->nonce == core->config.nonce;
+	int is_ours = found->head.verdict == RECORD_OK &&
+		      found->head.incarnation == core->config.incarnation &&
+		      found->head.nonce == core->config.nonce;
 
-	if (found->sight == PAXOS_SIGHT_GOOD && !is_ours &&
-	    found->incarnation >= core->config.incarnation) {
+	if (found->head.verdict == RECORD_OK && !is_ours &&
+	    found->head.incarnation >= core->config.incarnation) {
 		core->broken = PAXOS_WHY_DUPLICATE;
 		return 0;
 	}
-	if (is_ours && found->sequence >= disk->written && found->sequence <= disk->tried) {
+	if (is_ours && found->head.sequence >= disk->written &&
+	    found->head.sequence <= disk->tried) {
 		disk->written =
-			found->sequence; /* one that was said to have failed may have landed */
+			found->head.sequence; /* one that was said to have failed may have landed */
 		return 1;
 	}
-	if (is_ours && found->sequence > disk->tried) {
+	if (is_ours && found->head.sequence > disk->tried) {
 		/* Of an earlier core of this very incarnation, on a disk that was not needed then. */
-		if (found->sequence >= core->own.sequence) {
-			core->own.sequence = found->sequence + 1;
-			core->needs = core->own.sequence;
+		if (found->head.sequence >= core->own.head.sequence) {
+			core->own.head.sequence = found->head.sequence + 1;
+			core->needs = core->own.head.sequence;
 		}
 		return 1;
 	}
-	if (disk->written == 0 && found->sight <= PAXOS_SIGHT_GOOD)
+	if (disk->written == 0 && found->head.verdict <= RECORD_OK)
 		return 1; /* nothing of ours has arrived there yet */
 	disk->written = 0;
 	disk->lied = core->recovered;
@@ -128,15 +129,15 @@ void paxos_read_done(struct paxos_core *core, const struct paxos_event *event)
 	for (uint16_t n = 1; n <= core->config.nodes_max; n++) {
 		const struct paxos_block *block = &event->blocks[n - 1];
 
-		if (block->sight > PAXOS_SIGHT_GOOD ||
-		    (block->sight == PAXOS_SIGHT_GOOD && !ballots_ok(block, n))) {
-			disk->why = block->sight == PAXOS_SIGHT_NEWER	 ? PAXOS_WHY_NEWER
-				    : block->sight == PAXOS_SIGHT_FORGED ? PAXOS_WHY_FORGED
-									 : PAXOS_WHY_DAMAGED;
+		if (block->head.verdict > RECORD_OK ||
+		    (block->head.verdict == RECORD_OK && !ballots_ok(block, n))) {
+			disk->why = block->head.verdict == RECORD_NEWER	   ? PAXOS_WHY_NEWER
+				    : block->head.verdict == RECORD_FORGED ? PAXOS_WHY_FORGED
+									   : PAXOS_WHY_DAMAGED;
 			disk->why_node = n;
 			continue;
 		}
-		if (block->sight != PAXOS_SIGHT_GOOD)
+		if (block->head.verdict != RECORD_OK)
 			continue;
 		if (core->op == PAXOS_OP_CLAIM && block->decided_epoch == core->epoch)
 			told = block;

@@ -12,7 +12,7 @@
 #include "cli/disk/cmd_disk.h"
 #include "cli/disk/disk_session.h"
 #include "diskhb/area.h"
-#include "quorum/arbiter_wire.h"
+#include "quorum/paxos_wire.h"
 
 enum { NUMBER_BYTES = 24 };
 
@@ -200,7 +200,7 @@ static void nodes_print(struct show *show)
 
 static void decided_print(struct show *show)
 {
-	struct arbiter_record newest = { 0 };
+	struct paxos_block newest = { 0 };
 	struct output *out = &show->out;
 	json_t *object;
 
@@ -214,9 +214,9 @@ static void decided_print(struct show *show)
 							  .cluster = disk->area.super.head.cluster,
 							  .seal = &disk->area.seal,
 							  .offset = at };
-			struct arbiter_record record;
-			enum record_verdict verdict = arbiter_in(show->bytes[d] + at, &want,
-								 &record);
+			struct paxos_block record;
+			enum record_verdict verdict = paxos_block_in(show->bytes[d] + at, &want,
+								     &record);
 
 			if (verdict == RECORD_OK && record.decided_epoch > newest.decided_epoch)
 				newest = record;
@@ -228,10 +228,10 @@ static void decided_print(struct show *show)
 		return;
 	object = json_object();
 	output_line(out, STYLE_PLAIN, "decided: epoch %" PRIu64 ", for node %u",
-		    newest.decided_epoch, newest.winner);
+		    newest.decided_epoch, newest.decided.node);
 	object_put_text(out, object, "kind", "decided");
 	object_put_integer(out, object, "epoch", (long long)newest.decided_epoch);
-	object_put_integer(out, object, "node", newest.winner);
+	object_put_integer(out, object, "node", newest.decided.node);
 	output_object(out, object);
 }
 

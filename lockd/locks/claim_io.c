@@ -17,8 +17,7 @@
 #include "host/machine.h"
 #include "lockd/daemon/lockd.h"
 #include "lockd/daemon/lockd_parts.h"
-#include "quorum/arbiter_wire.h"
-#include "quorum/place_io.h"
+#include "quorum/paxos_io.h"
 
 enum {
 	TIMEOUT_MS = 10000,
@@ -39,7 +38,7 @@ struct wait {
 
 struct claims {
 	struct lockd *lockd;
-	struct place_io *paxos; /* NULL: not active */
+	struct paxos_io *paxos; /* NULL: not active */
 	struct wait *line;	/* the first is under way when is_busy */
 	int is_busy;
 	/* What was decided last, as far as it was told. */
@@ -94,7 +93,7 @@ static void put_value(json_t *object, const struct paxos_value *value)
 static int answer_check(const struct paxos_answer *answer, struct err *err)
 {
 	if (answer->why != PAXOS_WHY_NONE)
-		return place_io_error(answer, "cluster lock", err);
+		return paxos_io_error(answer, "cluster lock", err);
 	if (answer->value.node && answer->value.bytes < MEMBERS_BYTES)
 		return err_set(err, RC_PROTOCOL, "use the version of the other nodes",
 			       "cluster lock: the value of epoch %" PRIu64
@@ -104,7 +103,7 @@ static int answer_check(const struct paxos_answer *answer, struct err *err)
 }
 
 static json_t *answer_json(const struct claims *claims, const struct paxos_answer *answer,
-			   const struct place_io_cost *cost)
+			   const struct paxos_io_cost *cost)
 {
 	static const char *const words[] = {
 		[PAXOS_GRANTED] = "granted",
@@ -166,7 +165,7 @@ static struct wait *wait_pop(struct claims *claims)
 	return wait;
 }
 
-static void answered(const struct paxos_answer *answer, const struct place_io_cost *cost,
+static void answered(const struct paxos_answer *answer, const struct paxos_io_cost *cost,
 		     void *context)
 {
 	struct claims *claims = context;
@@ -190,7 +189,7 @@ static int epoch_is_far(const struct claims *claims, uint64_t epoch, struct err 
 {
 	char next[80], last[64] = "nothing was decided yet";
 
-	if (arbiter_epoch_ok(epoch, claims->told))
+	if (paxos_epoch_ok(epoch, claims->told))
 		return 0;
 	if (claims->told)
 		snprintf(last, sizeof last, "epoch %" PRIu64 " was decided last", claims->told);
@@ -198,11 +197,11 @@ static int epoch_is_far(const struct claims *claims, uint64_t epoch, struct err 
 	return err_set(err, RC_CONFIG, next,
 		       "cluster lock: epoch %" PRIu64
 		       " is too far ahead: %s, and a claim goes %d further at most",
-		       epoch, last, ARBITER_STEP_MAX);
+		       epoch, last, PAXOS_STEP_MAX);
 }
 
 /* The disks were asked how far the epochs are. A claim that is near enough now is begun. */
-static void looked(const struct paxos_answer *answer, const struct place_io_cost *cost,
+static void looked(const struct paxos_answer *answer, const struct paxos_io_cost *cost,
 		   void *context)
 {
 	struct claims *claims = context;
@@ -232,13 +231,13 @@ static void go_on(struct claims *claims)
 
 		claims->is_busy = 1;
 		if (wait->is_claim && epoch_is_far(claims, wait->epoch, &err))
-			rc = place_io_look(claims->paxos, wait->deadline, looked, claims, &err);
+			rc = paxos_io_look(claims->paxos, wait->deadline, looked, claims, &err);
 		else if (wait->is_claim)
-			rc = place_io_claim(claims->paxos, wait->epoch, wait->value.data,
+			rc = paxos_io_claim(claims->paxos, wait->epoch, wait->value.data,
 					    wait->value.bytes, wait->deadline, answered, claims,
 					    &err);
 		else
-			rc = place_io_look(claims->paxos, wait->deadline, answered, claims, &err);
+			rc = paxos_io_look(claims->paxos, wait->deadline, answered, claims, &err);
 		if (rc)
 			wait_fail(wait_pop(claims), &err);
 	}
@@ -400,7 +399,7 @@ static void prepare_run(struct lockd_call *call)
 		return;
 	}
 	if (!claims->is_busy)
-		place_io_prepare(claims->paxos, (uint64_t)epoch);
+		paxos_io_prepare(claims->paxos, (uint64_t)epoch);
 	lockd_call_ok(call, NULL);
 }
 
@@ -424,7 +423,7 @@ static void incarnation_end(struct claims *claims, const char *why)
 {
 	struct err err;
 
-	place_io_free(claims->paxos);
+	paxos_io_free(claims->paxos);
 	claims->paxos = NULL;
 	claims->is_busy = 0;
 	err_set(&err, RC_STATE, "claim again when it is active",
@@ -440,14 +439,14 @@ static void incarnation_end(struct claims *claims, const char *why)
 static void incarnation_begin(struct claims *claims, uint32_t incarnation)
 {
 	struct lockd *lockd = claims->lockd;
-	struct place_io_setup setup = {
+	struct paxos_io_setup setup = {
 		.loop = &lockd->loop,
 		.node = lockd->config.node,
 		.incarnation = incarnation,
 		.nonce = lockd->config.nonce,
 		.disks = lockd->disks_count,
 		.io_timeout_ms = lockd->config.io_timeout_ms,
-		.lock = PLACE_IO_CLUSTER,
+		.lock = PAXOS_IO_CLUSTER,
 		.owns_next = 1,
 		.token = LOCKD_TOKEN_ARBITER,
 		.submit = submit,
@@ -460,7 +459,7 @@ static void incarnation_begin(struct claims *claims, uint32_t incarnation)
 	for (unsigned d = 0; d < lockd->disks_count; d++)
 		if (lockd->disks[d].is_known)
 			setup.areas[d] = &lockd->disks[d].area;
-	if (place_io_create(&setup, &claims->paxos, &err)) {
+	if (paxos_io_create(&setup, &claims->paxos, &err)) {
 		claims->paxos = NULL;
 		lockd_say(lockd, LOCKD_FAULT, "%s; %s", err.text, err.next);
 		return;
@@ -503,7 +502,7 @@ static void claim_answered(struct lockd *lockd, unsigned d, const struct disk_an
 	struct claims *claims = claims_of(lockd);
 
 	if (claims->paxos)
-		place_io_answered(claims->paxos, d, answer);
+		paxos_io_answered(claims->paxos, d, answer);
 }
 
 static void claim_path(struct lockd *lockd, unsigned d, enum lockd_path what)
@@ -511,7 +510,7 @@ static void claim_path(struct lockd *lockd, unsigned d, enum lockd_path what)
 	struct claims *claims = claims_of(lockd);
 
 	if (claims && claims->paxos && what == LOCKD_PATH_OPENED)
-		place_io_area(claims->paxos, d, &lockd->disks[d].area);
+		paxos_io_area(claims->paxos, d, &lockd->disks[d].area);
 }
 
 static void claim_status(struct lockd *lockd, json_t *status)
@@ -533,7 +532,7 @@ static void claim_end(struct lockd *lockd)
 
 	if (!claims)
 		return;
-	place_io_free(claims->paxos);
+	paxos_io_free(claims->paxos);
 	while (claims->line) {
 		struct wait *wait = claims->line;
 

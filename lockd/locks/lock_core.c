@@ -238,13 +238,13 @@ static void claim_take(struct lock_core *core, const struct lock_event *event, s
 	if (job->stage != LOCK_STAGE_CLAIM && job->stage != LOCK_STAGE_RELEASING)
 		return;
 	switch (event->outcome) {
-	case LOCK_CLAIM_GRANTED:
+	case PAXOS_GRANTED:
 		if (job->is_release)
 			lock_job_lost(core, job, out);
 		else
 			lock_job_granted(core, job, out);
 		return;
-	case LOCK_CLAIM_LOST:
+	case PAXOS_LOST:
 		lock_slot_wake(core, job->slot);
 		if (job->is_release) {
 			lock_job_lost(core, job, out);
@@ -253,10 +253,10 @@ static void claim_take(struct lock_core *core, const struct lock_event *event, s
 		job->in_doubt = 0;
 		lock_job_judge(core, job, out, event->peers, job->term, event->told);
 		return;
-	case LOCK_CLAIM_UNKNOWN:
-		job->in_doubt = !job->is_release;
+	case PAXOS_NOT_MADE:
 		break;
-	case LOCK_CLAIM_NOT_MADE:
+	default:
+		job->in_doubt = !job->is_release;
 		break;
 	}
 	lock_slot_wake(core, job->slot);

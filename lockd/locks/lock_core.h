@@ -72,6 +72,7 @@
 #include <stdint.h>
 
 #include "base/mono.h"
+#include "quorum/paxos_wire.h"
 
 enum {
 	LOCK_NODES_MAX = 64,
@@ -157,13 +158,6 @@ enum lock_event_kind {
 	LOCK_EVENT_DROP,    /* this node is about to be reset: kill all, give nothing back */
 };
 
-enum lock_outcome {
-	LOCK_CLAIM_GRANTED = 1,
-	LOCK_CLAIM_LOST,     /* told is what was decided instead */
-	LOCK_CLAIM_UNKNOWN,  /* it may be decided later */
-	LOCK_CLAIM_NOT_MADE, /* nothing was written */
-};
-
 struct lock_event {
 	enum lock_event_kind kind;
 	mono_t now;
@@ -183,7 +177,7 @@ struct lock_event {
 	int rc;			      /* READ: 0, or why nothing is known */
 	uint64_t term;		      /* READ: the last that is decided; 0: none */
 	const struct lock_term *told; /* READ: of that term; CLAIMED, LOST: of the one claimed */
-	enum lock_outcome outcome;    /* CLAIMED */
+	enum paxos_outcome outcome;   /* CLAIMED */
 };
 
 enum lock_action_kind {

@@ -313,7 +313,7 @@ static void step_once(struct lockd_locks *locks, struct lock_event *event)
 /* One thing that came up meanwhile. */
 static int step_pending(struct lockd_locks *locks)
 {
-	struct lock_event event = { .kind = LOCK_EVENT_CLAIMED, .outcome = LOCK_CLAIM_NOT_MADE };
+	struct lock_event event = { .kind = LOCK_EVENT_CLAIMED, .outcome = PAXOS_NOT_MADE };
 
 	if (locks->refusals) {
 		struct lock_refusal *refusal = locks->refusals;

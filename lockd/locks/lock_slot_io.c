@@ -3,7 +3,7 @@
  * lock_slot_io.c - the slots of the lock area; see lock_slot_io.h.
  *
  * A slot that was used is kept, because a sequence must not be begun anew by one incarnation while a
- * write of it may still land (place_io.h). Those that are idle for longest go when there are many.
+ * write of it may still land (paxos_io.h). Those that are idle for longest go when there are many.
  */
 #include "lockd/locks/lock_slot_io.h"
 
@@ -13,7 +13,7 @@
 #include "host/clock.h"
 #include "host/machine.h"
 #include "lockd/locks/lock_facts.h"
-#include "quorum/place_io.h"
+#include "quorum/paxos_io.h"
 
 enum {
 	SLOTS_KEPT = 96,
@@ -37,7 +37,7 @@ struct slot {
 	struct slot *next; /* in the order of their use, the latest first */
 	struct lock_slots *slots;
 	uint32_t number, instance;
-	struct place_io *place;
+	struct paxos_io *paxos;
 	/* The first is under way if is_busy; after it is popped that lasts until it is answered. */
 	struct request *queue;
 	int is_busy;
@@ -84,11 +84,11 @@ static int unreadable(const struct slot *slot, struct err *err)
 		       "lock slot %u: its value makes no sense to this lockd", slot->number);
 }
 
-static void place_done(const struct paxos_answer *said, const struct place_io_cost *cost,
+static void paxos_done(const struct paxos_answer *said, const struct paxos_io_cost *cost,
 		       void *context)
 {
 	struct slot *slot = context;
-	struct lock_slot_answer answer = { .outcome = LOCK_CLAIM_UNKNOWN };
+	struct lock_slot_answer answer = { .outcome = said->outcome };
 	struct lock_term term;
 	char what[32];
 	struct err err;
@@ -97,26 +97,23 @@ static void place_done(const struct paxos_answer *said, const struct place_io_co
 	snprintf(what, sizeof what, "lock slot %u", slot->number);
 	switch (said->outcome) {
 	case PAXOS_NOTHING:
-		break;
 	case PAXOS_GRANTED:
-		answer.outcome = LOCK_CLAIM_GRANTED;
 		break;
 	case PAXOS_LOST:
 	case PAXOS_DECIDED:
 		if (lock_value_in(said->value.data, said->value.bytes, &term)) {
+			answer.outcome = PAXOS_UNKNOWN;
 			answer.rc = unreadable(slot, &err);
 			answer.err = &err;
 			break;
 		}
-		answer.outcome = LOCK_CLAIM_LOST;
 		answer.term = said->epoch;
 		answer.told = &term;
 		break;
 	case PAXOS_UNKNOWN:
-		answer.rc = place_io_error(said, what, &err);
+	case PAXOS_NOT_MADE:
+		answer.rc = paxos_io_error(said, what, &err);
 		answer.err = &err;
-		if (!said->made)
-			answer.outcome = LOCK_CLAIM_NOT_MADE;
 		break;
 	}
 	request_answer(slot, &answer);
@@ -131,10 +128,10 @@ static int submit(unsigned disk, const struct disk_request *request, void *conte
 	return lockd_submit(slot->slots->lockd, disk, request, err);
 }
 
-static int place_open(struct slot *slot, struct err *err)
+static int paxos_open(struct slot *slot, struct err *err)
 {
 	const struct lockd *lockd = slot->slots->lockd;
-	struct place_io_setup setup = {
+	struct paxos_io_setup setup = {
 		.loop = &slot->slots->lockd->loop,
 		.lock = (int)slot->number,
 		.node = lockd->config.node,
@@ -143,7 +140,7 @@ static int place_open(struct slot *slot, struct err *err)
 		.disks = lockd->disks_count,
 		.io_timeout_ms = lockd->config.io_timeout_ms,
 		.owns_next = 1,
-		.token = LOCKD_TOKEN_LOCKS | (uint64_t)slot->instance << PLACE_IO_TOKEN_BITS,
+		.token = LOCKD_TOKEN_LOCKS | (uint64_t)slot->instance << PAXOS_IO_TOKEN_BITS,
 		.submit = submit,
 		.context = slot,
 	};
@@ -152,7 +149,7 @@ static int place_open(struct slot *slot, struct err *err)
 	for (unsigned d = 0; d < lockd->disks_count; d++)
 		if (lockd->disks[d].is_known)
 			setup.areas[d] = &lockd->disks[d].area;
-	return place_io_create(&setup, &slot->place, err);
+	return paxos_io_create(&setup, &slot->paxos, err);
 }
 
 static int request_start(struct slot *slot, struct err *err)
@@ -161,18 +158,18 @@ static int request_start(struct slot *slot, struct err *err)
 	uint32_t io_timeout_ms = slot->slots->lockd->config.io_timeout_ms;
 	int rc = 0;
 
-	if (!slot->place)
-		rc = place_open(slot, err);
+	if (!slot->paxos)
+		rc = paxos_open(slot, err);
 	if (rc)
 		return rc;
 	if (request->is_claim)
-		return place_io_claim(
-			slot->place, request->term, request->value, request->value_bytes,
+		return paxos_io_claim(
+			slot->paxos, request->term, request->value, request->value_bytes,
 			mono_add_ms(clock_now(), (int64_t)CLAIM_TIMEOUTS * io_timeout_ms),
-			place_done, slot, err);
-	return place_io_look(slot->place,
+			paxos_done, slot, err);
+	return paxos_io_look(slot->paxos,
 			     mono_add_ms(clock_now(), (int64_t)READ_TIMEOUTS * io_timeout_ms),
-			     place_done, slot, err);
+			     paxos_done, slot, err);
 }
 
 /* The first of the queue, if none is under way. */
@@ -206,7 +203,7 @@ static void refused_fired(struct boot_timer *timer)
 	{
 		struct request copy = *slot->queue;
 		struct lock_slot_answer answer = { .rc = copy.rc,
-						   .outcome = LOCK_CLAIM_NOT_MADE,
+						   .outcome = PAXOS_NOT_MADE,
 						   .err = &copy.err };
 
 		request_answer(slot, &answer);
@@ -217,7 +214,7 @@ static void slot_free(struct slot *slot)
 {
 	while (slot->queue)
 		request_pop(slot);
-	place_io_free(slot->place);
+	paxos_io_free(slot->paxos);
 	free(slot);
 }
 
@@ -225,13 +222,13 @@ static void slot_free(struct slot *slot)
 static void slots_thin(struct lock_slots *slots)
 {
 	struct slot **link = &slots->first;
-	unsigned place = 0;
+	unsigned rank = 0;
 
 	while (*link) {
 		struct slot *slot = *link;
 
-		if (++place <= SLOTS_KEPT || slot->is_busy || slot->queue ||
-		    (slot->place && !place_io_is_idle(slot->place))) {
+		if (++rank <= SLOTS_KEPT || slot->is_busy || slot->queue ||
+		    (slot->paxos && !paxos_io_is_idle(slot->paxos))) {
 			link = &slot->next;
 			continue;
 		}
@@ -315,11 +312,11 @@ void lock_slots_forget(struct lock_slots *slots, const void *context)
 
 void lock_slots_answered(struct lock_slots *slots, unsigned d, const struct disk_answer *answer)
 {
-	uint32_t instance = (uint32_t)((answer->token & ~LOCKD_TOKEN_LOCKS) >> PLACE_IO_TOKEN_BITS);
+	uint32_t instance = (uint32_t)((answer->token & ~LOCKD_TOKEN_LOCKS) >> PAXOS_IO_TOKEN_BITS);
 
 	for (struct slot *slot = slots->first; slot; slot = slot->next)
-		if (slot->instance == instance && slot->place) {
-			place_io_answered(slot->place, d, answer);
+		if (slot->instance == instance && slot->paxos) {
+			paxos_io_answered(slot->paxos, d, answer);
 			return;
 		}
 }
@@ -329,8 +326,8 @@ void lock_slots_path(struct lock_slots *slots, unsigned d, int what)
 	if (what != LOCKD_PATH_OPENED)
 		return;
 	for (struct slot *slot = slots->first; slot; slot = slot->next)
-		if (slot->place)
-			place_io_area(slot->place, d, &slots->lockd->disks[d].area);
+		if (slot->paxos)
+			paxos_io_area(slot->paxos, d, &slots->lockd->disks[d].area);
 }
 
 /* ---- life ---- */

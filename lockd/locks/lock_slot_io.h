@@ -19,7 +19,7 @@ struct lock_slots;
 
 struct lock_slot_answer {
 	int rc; /* read: 0, or why it is not known; claim: of UNKNOWN, NOT_MADE */
-	enum lock_outcome outcome;    /* claim */
+	enum paxos_outcome outcome;   /* claim */
 	uint64_t term;		      /* read: the last term that is decided, 0: none */
 	const struct lock_term *told; /* what it says; claim, LOST: what was decided; NULL: none */
 	const struct err *err;	      /* of an rc */

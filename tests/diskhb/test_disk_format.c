@@ -19,7 +19,7 @@
 #include "diskhb/doctor_wire.h"
 #include "diskhb/slot_wire.h"
 #include "diskhb/super_wire.h"
-#include "quorum/arbiter_wire.h"
+#include "quorum/paxos_wire.h"
 #include "tests/sim/disk_golden.h"
 
 #define CLUSTER UINT64_C(0x1122334455667788)
@@ -46,7 +46,7 @@ union any_record {
 	struct message_record message;
 	struct words_record words;
 	struct claim_record claim;
-	struct arbiter_record arbiter;
+	struct paxos_block arbiter;
 	struct doctor_record doctor;
 };
 
@@ -146,18 +146,18 @@ static void claim_set(union any_record *r)
 
 static void arbiter_set(union any_record *r)
 {
-	r->arbiter = (struct arbiter_record){ .head = head,
-					      .epoch = 9,
-					      .mbal = 35,
-					      .bal = 19,
-					      .proposer = 5,
-					      .value_bytes = 3,
-					      .decided_epoch = 8,
-					      .decided_ballot = 67,
-					      .winner = 3,
-					      .decided_bytes = 2 };
-	memcpy(r->arbiter.value, "yes", 3);
-	memcpy(r->arbiter.decided, "no", 2);
+	r->arbiter = (struct paxos_block){ .head = head,
+					   .epoch = 9,
+					   .mbal = 35,
+					   .bal = 19,
+					   .value.node = 5,
+					   .value.bytes = 3,
+					   .decided_epoch = 8,
+					   .decided_ballot = 67,
+					   .decided.node = 3,
+					   .decided.bytes = 2 };
+	memcpy(r->arbiter.value.data, "yes", 3);
+	memcpy(r->arbiter.decided.data, "no", 2);
 }
 
 static void doctor_set(union any_record *r)
@@ -222,7 +222,7 @@ static enum record_verdict get_claim(const uint8_t *block, union any_record *r)
 
 static enum record_verdict get_arbiter(const uint8_t *block, union any_record *r)
 {
-	return arbiter_in(block, &want_arbiter, &r->arbiter);
+	return paxos_block_in(block, &want_arbiter, &r->arbiter);
 }
 
 static enum record_verdict get_doctor(const uint8_t *block, union any_record *r)
@@ -267,7 +267,7 @@ static void put_claim(uint8_t *block, const union any_record *r)
 
 static void put_arbiter(uint8_t *block, const union any_record *r)
 {
-	arbiter_out(block, &r->arbiter, ARBITER_AT);
+	paxos_block_out(block, &r->arbiter, &want_arbiter);
 }
 
 static void put_doctor(uint8_t *block, const union any_record *r)
@@ -404,7 +404,7 @@ static void what_is_wrong_with_a_record_is_told_apart(void **state)
 		seal(block);
 		EXPECT(RECORD_MISPLACED);
 		memcpy(block, golden, sizeof block);
-		block[40] ^= 1; /* place */
+		block[40] ^= 1; /* position */
 		seal(block);
 		EXPECT(RECORD_MISPLACED);
 		memcpy(block, golden, sizeof block);
@@ -488,7 +488,7 @@ static void who_has_not_the_key_writes_no_record(void **state)
 	assert_int_equal(outbox_judge(block, &second), RECORD_FORGED);
 	assert_int_equal(outbox_judge(block, &other), RECORD_FORGED);
 	assert_int_equal(outbox_judge(block, NULL), RECORD_FORGED);
-	/* Each byte counts, also of what no field uses. Kind, node and place are judged before the hash. */
+	/* Each byte counts, also of what no field uses. Kind, node and position are judged before the hash. */
 	for (size_t at = 24; at < RECORD_CRC_AT; at++) {
 		memcpy(changed, block, sizeof changed);
 		changed[at] ^= 1;
@@ -514,9 +514,9 @@ static void values_that_cannot_be_are_refused(void **state)
 		{ get_super, golden_superblock, 125, 4 },  /* disks_count */
 		{ get_super, golden_superblock, 126, 1 },  /* nodes_max */
 		{ get_super, golden_superblock, 126, 65 },
-		{ get_super, golden_superblock, 126, 17 },   /* fits no longer to the places */
+		{ get_super, golden_superblock, 126, 17 },   /* fits no longer to the offsets */
 		{ get_super, golden_superblock, 129, 4 },    /* 1024 */
-		{ get_super, golden_superblock, 129, 16 },   /* 4096, with places of 512 */
+		{ get_super, golden_superblock, 129, 16 },   /* 4096, with offsets of 512 */
 		{ get_super, golden_superblock, 132, 0 },    /* 256 ms is a window */
 		{ get_super, golden_superblock, 135, 1 },    /* claim_window_ms */
 		{ get_super, golden_superblock, 229, 0 },    /* claims_at */
@@ -541,7 +541,7 @@ static void values_that_cannot_be_are_refused(void **state)
 		{ get_super, golden_superblock, 237, 1 },  /* arbiter_at */
 		{ get_super, golden_superblock, 260, 1 },  /* locks_at */
 		{ get_super, golden_superblock, 268, 1 },  /* sequence_bytes */
-		{ get_super, golden_superblock, 272, 65 }, /* fits no longer to the places */
+		{ get_super, golden_superblock, 272, 65 }, /* fits no longer to the offsets */
 		{ get_super, golden_superblock, 273, 5 },  /* locks_max */
 		{ get_arbiter, golden_arbiter, 44, 0 },	   /* epoch, with a ballot */
 		{ get_arbiter, golden_arbiter, 45,
@@ -708,15 +708,15 @@ static const struct field {
 	FIELD(7, claim_record, boot, 0xff),
 	FIELD(7, claim_record, name, 'z'),
 	FIELD(7, claim_record, wall_s, 0xff),
-	FIELD(8, arbiter_record, epoch, 0xff),
-	FIELD(8, arbiter_record, mbal, 0xff),
-	FIELD(8, arbiter_record, bal, 0x12),
-	FIELD(8, arbiter_record, decided_epoch, 0xff),
-	FIELD(8, arbiter_record, decided_ballot, 0xff),
-	FIELD(8, arbiter_record, proposer, 1),
-	FIELD(8, arbiter_record, winner, 1),
-	FIELD(8, arbiter_record, value, 'z'),
-	FIELD(8, arbiter_record, decided, 'z'),
+	FIELD(8, paxos_block, epoch, 0xff),
+	FIELD(8, paxos_block, mbal, 0xff),
+	FIELD(8, paxos_block, bal, 0x12),
+	FIELD(8, paxos_block, decided_epoch, 0xff),
+	FIELD(8, paxos_block, decided_ballot, 0xff),
+	FIELD(8, paxos_block, value.node, 1),
+	FIELD(8, paxos_block, decided.node, 1),
+	FIELD(8, paxos_block, value.data, 'z'),
+	FIELD(8, paxos_block, decided.data, 'z'),
 	FIELD(0, super_record, devices[0], 'z'),
 	FIELD(0, super_record, devices[1], 'z'),
 	FIELD(0, super_record, devices[2], 'z'),
@@ -769,7 +769,7 @@ static void header_is_as_documented(void **state)
 #define PART(name)                                                                                 \
 	{ #name, offsetof(struct record_head, name), sizeof((struct record_head *)0)->name }
 		PART(magic),   PART(version),  PART(node),	  PART(compat), PART(incompat),
-		PART(cluster), PART(sequence), PART(incarnation), PART(nonce),	PART(place),
+		PART(cluster), PART(sequence), PART(incarnation), PART(nonce),	PART(position),
 #undef PART
 	};
 	const char *heading = "Header of every record";
@@ -839,8 +839,8 @@ static void derived_fields_are_where_the_document_says(void **state)
 	DERIVED("Last words", "bytes", 19);
 	arbiter_set(&record);
 	put_arbiter(block, &record);
-	DERIVED("Arbiter", "value_bytes", 3);
-	DERIVED("Arbiter", "decided_bytes", 2);
+	DERIVED("Arbiter", "value.bytes", 3);
+	DERIVED("Arbiter", "decided.bytes", 2);
 #undef DERIVED
 	for (size_t i = 0; i < rows_count; i++)
 		if (!rows[i].met)

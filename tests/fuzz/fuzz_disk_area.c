@@ -57,7 +57,7 @@ static void piece_lay(const struct hb_area *area, const uint8_t *piece, size_t l
 				    .sequence = piece[1] >> 4,
 				    .incarnation = 1 + (piece[0] >> 6),
 				    .nonce = 1 + (piece[0] >> 4 & 3),
-				    .place = (uint32_t)(at / RECORD_BYTES) };
+				    .position = (uint32_t)(at / RECORD_BYTES) };
 
 	memset(bytes + at, 0, RECORD_BYTES);
 	memcpy(bytes + at + RECORD_BODY_AT, piece + PIECE_HEAD, length - PIECE_HEAD);

@@ -17,7 +17,7 @@
 #include "diskhb/doctor_wire.h"
 #include "diskhb/slot_wire.h"
 #include "diskhb/super_wire.h"
-#include "quorum/arbiter_wire.h"
+#include "quorum/paxos_wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -36,12 +36,12 @@ static struct record_want want_of(const uint8_t block[RECORD_BYTES], uint64_t of
 	return want;
 }
 
-/* Set node, place and cluster so that the record is where it is wanted, and hash and checksum of a cluster
+/* Set node, position and cluster so that the record is where it is wanted, and hash and checksum of a cluster
  * without a key. */
 static void fit(uint8_t block[RECORD_BYTES], uint32_t magic, const struct record_want *want,
 		uint64_t offset)
 {
-	uint32_t place = (uint32_t)(offset / RECORD_BYTES), crc;
+	uint32_t position = (uint32_t)(offset / RECORD_BYTES), crc;
 
 	memset(block + 4, 0, RECORD_BODY_AT - 4);
 	block[4] = RECORD_VERSION;
@@ -50,7 +50,7 @@ static void fit(uint8_t block[RECORD_BYTES], uint32_t magic, const struct record
 	block[32] = 1;
 	for (size_t i = 0; i < 4; i++) {
 		block[i] = (uint8_t)(magic >> (8 * i));
-		block[40 + i] = (uint8_t)(place >> (8 * i));
+		block[40 + i] = (uint8_t)(position >> (8 * i));
 	}
 	memset(block + RECORD_SEAL_AT, 0, SEAL_BYTES);
 	crc = crc32c(block, RECORD_CRC_AT);
@@ -148,8 +148,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		      claim_out(again, &first, 81920));
 		break;
 	case 7:
-		CHECK(arbiter_record, RECORD_ARBITER, UINT64_C(81920), arbiter_in,
-		      arbiter_out(again, &first, 81920));
+		CHECK(paxos_block, RECORD_PAXOS, UINT64_C(81920), paxos_block_in,
+		      paxos_block_out(again, &first, &want));
 		break;
 	default:
 		CHECK(doctor_record, RECORD_DOCTOR, UINT64_C(81920), doctor_in,

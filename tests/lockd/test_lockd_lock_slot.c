@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * test_lockd_lock_slot.c - the slots of the lock area over places that are faked here: how long a slot is
+ * test_lockd_lock_slot.c - the slots of the lock area over sequences that are faked here: how long a slot is
  * kept, while its answers make those who get them ask for more.
  *
  * LINK: host base lockd/locks/lock_slot_io.c lockd/locks/lock_facts.c lockd/locks/lock_core.c lockd/locks/lock_core_job.c lockd/locks/lock_core_fate.c
@@ -14,18 +14,18 @@
 #include <cmocka.h>
 
 #include "lockd/locks/lock_slot_io.h"
-#include "quorum/place_io.h"
+#include "quorum/paxos_io.h"
 
-enum { PLACES_MAX = 512, SLOTS = 97 }; /* one more than are kept */
+enum { SEQUENCES_MAX = 512, SLOTS = 97 }; /* one more than are kept */
 
-struct place_io {
+struct paxos_io {
 	int number, is_freed, is_asked, is_in_done;
-	place_io_done *done;
+	paxos_io_done *done;
 	void *context;
 };
 
-static struct place_io places[PLACES_MAX];
-static size_t places_count;
+static struct paxos_io sequences[SEQUENCES_MAX];
+static size_t sequences_count;
 static struct lockd lockd = { .disks_count = 1 };
 static struct lock_slots *slots;
 static unsigned answers, asked_in_done;
@@ -37,81 +37,81 @@ int lockd_submit(struct lockd *of, unsigned d, const struct disk_request *reques
 	return -1;
 }
 
-int place_io_create(const struct place_io_setup *setup, struct place_io **place, struct err *err)
+int paxos_io_create(const struct paxos_io_setup *setup, struct paxos_io **sequence, struct err *err)
 {
 	(void)err;
-	assert_true(places_count < PLACES_MAX);
-	*place = &places[places_count++];
-	**place = (struct place_io){ .number = setup->lock };
+	assert_true(sequences_count < SEQUENCES_MAX);
+	*sequence = &sequences[sequences_count++];
+	**sequence = (struct paxos_io){ .number = setup->lock };
 	return 0;
 }
 
-int place_io_look(struct place_io *place, mono_t deadline, place_io_done *done, void *context,
+int paxos_io_look(struct paxos_io *sequence, mono_t deadline, paxos_io_done *done, void *context,
 		  struct err *err)
 {
 	(void)deadline, (void)err;
-	assert_false(place->is_freed || place->is_asked);
-	place->is_asked = 1;
-	place->done = done;
-	place->context = context;
+	assert_false(sequence->is_freed || sequence->is_asked);
+	sequence->is_asked = 1;
+	sequence->done = done;
+	sequence->context = context;
 	return 0;
 }
 
-int place_io_claim(struct place_io *place, uint64_t epoch, const void *value, size_t bytes,
-		   mono_t deadline, place_io_done *done, void *context, struct err *err)
+int paxos_io_claim(struct paxos_io *sequence, uint64_t epoch, const void *value, size_t bytes,
+		   mono_t deadline, paxos_io_done *done, void *context, struct err *err)
 {
 	(void)epoch, (void)value, (void)bytes;
-	return place_io_look(place, deadline, done, context, err);
+	return paxos_io_look(sequence, deadline, done, context, err);
 }
 
-int place_io_is_idle(const struct place_io *place)
+int paxos_io_is_idle(const struct paxos_io *sequence)
 {
-	return !place->is_asked;
+	return !sequence->is_asked;
 }
 
-void place_io_free(struct place_io *place)
+void paxos_io_free(struct paxos_io *sequence)
 {
-	if (!place)
+	if (!sequence)
 		return;
-	assert_false(place->is_in_done);
-	place->is_freed = 1;
+	assert_false(sequence->is_in_done);
+	sequence->is_freed = 1;
 }
 
-void place_io_answered(struct place_io *place, unsigned d, const struct disk_answer *answer)
+void paxos_io_answered(struct paxos_io *sequence, unsigned d, const struct disk_answer *answer)
 {
-	(void)place, (void)d, (void)answer;
+	(void)sequence, (void)d, (void)answer;
 }
 
-void place_io_area(struct place_io *place, unsigned disk, const struct hb_area *area)
+void paxos_io_area(struct paxos_io *sequence, unsigned disk, const struct hb_area *area)
 {
-	(void)place, (void)disk, (void)area;
+	(void)sequence, (void)disk, (void)area;
 }
 
-int place_io_error(const struct paxos_answer *answer, const char *what, struct err *err)
+int paxos_io_error(const struct paxos_answer *answer, const char *what, struct err *err)
 {
 	(void)answer, (void)what;
 	return err_set(err, RC_TIMEOUT, NULL, "late");
 }
 
-static struct place_io *place_of(int number)
+static struct paxos_io *sequence_of(int number)
 {
-	for (size_t i = 0; i < places_count; i++)
-		if (places[i].number == number && !places[i].is_freed)
-			return &places[i];
+	for (size_t i = 0; i < sequences_count; i++)
+		if (sequences[i].number == number && !sequences[i].is_freed)
+			return &sequences[i];
 	return NULL;
 }
 
 static void answer(int number)
 {
 	const struct paxos_answer nothing = { .outcome = PAXOS_NOTHING };
-	const struct place_io_cost cost = { 0 };
-	struct place_io *place = place_of(number);
+	const struct paxos_io_cost cost = { 0 };
+	struct paxos_io *sequence = sequence_of(number);
 
-	assert_true(place && place->is_asked);
-	place->is_asked = 0;
-	place->is_in_done = 1;
-	place->done(&nothing, &cost, place->context);
-	place->is_in_done = 0;
+	assert_true(sequence && sequence->is_asked);
+	sequence->is_asked = 0;
+	sequence->is_in_done = 1;
+	sequence->done(&nothing, &cost, sequence->context);
+	sequence->is_in_done = 0;
 }
 
 static void plain(uint64_t token, const struct lock_slot_answer *said, void *context)
@@ -131,7 +131,7 @@ static void asking(uint64_t token, const struct lock_slot_answer *said, void *co
 static int begin(void **state)
 {
 	(void)state;
-	places_count = answers = 0;
+	sequences_count = answers = 0;
 	lockd.loop = (uv_loop_t){ 0 };
 	assert_int_equal(uv_loop_init(&lockd.loop), 0);
 	slots = lock_slots_open(&lockd);
@@ -158,13 +158,13 @@ static void a_slot_stays_until_its_answer_is_given(void **state)
 		lock_slot_read(slots, number, 0, plain, NULL);
 	answer(0);
 	assert_int_equal(answers, 1);
-	assert_non_null(place_of(0));
+	assert_non_null(sequence_of(0));
 	for (int number = 1; number <= SLOTS; number++)
 		answer(number);
 	assert_int_equal(answers, SLOTS + 1);
 	/* And goes with the next look. */
 	lock_slot_read(slots, SLOTS, 0, plain, NULL);
-	assert_null(place_of(0));
+	assert_null(sequence_of(0));
 	answer(SLOTS);
 }
 
@@ -178,7 +178,7 @@ static void a_slot_asked_out_of_its_answer_goes_on(void **state)
 	answer(8);
 	answer(7);
 	assert_int_equal(answers, 3);
-	assert_false(place_of(7)->is_asked);
+	assert_false(sequence_of(7)->is_asked);
 }
 
 int main(void)

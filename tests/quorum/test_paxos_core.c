@@ -27,7 +27,7 @@
 #include <cmocka.h>
 
 #include "base/rc.h"
-#include "quorum/arbiter_wire.h"
+#include "quorum/paxos_wire.h"
 #include "tests/sim/golden.h"
 #include "tests/sim/paxos_world.h"
 
@@ -118,12 +118,12 @@ static void twin(uint16_t n)
 {
 	uint64_t at = disk_layout_arbiter_at(&world.layout, n);
 	uint8_t *bytes = world.media[0].bytes + at;
-	struct arbiter_record record;
+	struct paxos_block record;
 	const struct record_want want = { .node = n, .cluster = 99, .offset = at };
 
-	assert_int_equal(arbiter_in(bytes, &want, &record), RECORD_OK);
+	assert_int_equal(paxos_block_in(bytes, &want, &record), RECORD_OK);
 	record.head.nonce++;
-	arbiter_out(bytes, &record, at);
+	paxos_block_out(bytes, &record, &want);
 }
 
 /* The words of a statement; those that are missing are empty. */

@@ -41,7 +41,7 @@ struct flight {
 
 struct machine {
 	struct paxos_core core;
-	struct flight flights[PAXOS_DISKS_MAX];
+	struct flight flights[DISKS_MAX];
 	int is_up;
 	uint32_t incarnation, values;
 	uint64_t epoch;				     /* to be claimed next */
@@ -49,7 +49,7 @@ struct machine {
 };
 
 struct state {
-	struct paxos_block media[PAXOS_DISKS_MAX][CLAIMERS];
+	struct paxos_block media[DISKS_MAX][CLAIMERS];
 	struct machine machines[CLAIMERS];
 	struct paxos_value told[EPOCHS]; /* by epoch */
 };
@@ -109,9 +109,9 @@ static void put_value(struct key *key, const struct paxos_value *value)
 
 static void put_block(struct key *key, const struct paxos_block *block)
 {
-	PUT(key, block->sight);
-	PUT(key, block->incarnation);
-	PUT(key, block->sequence);
+	PUT(key, block->head.verdict);
+	PUT(key, block->head.incarnation);
+	PUT(key, block->head.sequence);
 	PUT(key, block->epoch);
 	PUT(key, block->mbal);
 	PUT(key, block->bal);
@@ -196,7 +196,7 @@ static int by_value(const void *a, const void *b)
 static uint64_t fingerprint(const struct state *state)
 {
 	static struct key key;
-	uint64_t hashes[PAXOS_DISKS_MAX] = { 0 }, hash;
+	uint64_t hashes[DISKS_MAX] = { 0 }, hash;
 
 	for (unsigned d = 0; d < disks; d++) {
 		key.count = 0;

@@ -119,6 +119,7 @@ static void count(const struct claimer *c)
 		met.nothing++;
 		break;
 	case PAXOS_UNKNOWN:
+	case PAXOS_NOT_MADE:
 		met.passed += c->last.why == PAXOS_WHY_PASSED;
 		met.collisions += c->last.why == PAXOS_WHY_COLLISIONS;
 		met.disks += c->last.why == PAXOS_WHY_DISKS;

@@ -24,7 +24,7 @@ struct request {
 	struct lock_term value;
 	int64_t answer_ms;
 	/* The answer, made when it takes effect. */
-	enum lock_outcome outcome;
+	enum paxos_outcome outcome;
 	int rc;
 	uint64_t said_term;
 	struct lock_term said;
@@ -87,7 +87,7 @@ static void claim_effect(struct lw_world *world, struct request *p)
 	struct lw_slot *slot = &world->slots[p->slot];
 	int fails = !p->decides && chance(world->faults.claim_lost);
 
-	p->outcome = LOCK_CLAIM_UNKNOWN;
+	p->outcome = PAXOS_UNKNOWN;
 	p->rc = RC_TIMEOUT;
 	if (p->term > slot->last + 1) {
 		sim_violated(&world->sim,
@@ -116,7 +116,7 @@ static void claim_effect(struct lw_world *world, struct request *p)
 		return;
 	p->said = slot->terms[p->term - 1];
 	p->said_term = p->term;
-	p->outcome = same(&p->said, &p->value) ? LOCK_CLAIM_GRANTED : LOCK_CLAIM_LOST;
+	p->outcome = same(&p->said, &p->value) ? PAXOS_GRANTED : PAXOS_LOST;
 	p->rc = 0;
 }
 
@@ -210,7 +210,7 @@ void lw_request(struct lw_world *world, const struct lw_node *node,
 	if (request.value.kind == LOCK_HELD && node->has_watchdog &&
 	    node->renewed_ms > node->stamp_ms) {
 		/* Nothing may begin to rest now. */
-		request.outcome = LOCK_CLAIM_NOT_MADE;
+		request.outcome = PAXOS_NOT_MADE;
 		request.rc = RC_BUSY;
 		request_at(world, &request, sim_ms(&world->sim) + 1, request_answer);
 		return;

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "base/rc.h"
-#include "quorum/place_io.h"
+#include "quorum/paxos_wire.h"
 
 enum { CLUSTER = 99, LATENCY_MS = 5 };
 
@@ -52,24 +52,24 @@ static void answer_check(struct paxos_world *world, struct claimer *c,
 
 	if (!c->is_claim && !c->is_look)
 		sim_violated(&world->sim, "n%u is answered, and did not ask", c->node);
-	if (answer->outcome == PAXOS_UNKNOWN)
+	if (answer->why != PAXOS_WHY_NONE)
 		sim_say(&world->sim, "n%u: unknown: %s%s", c->node, paxos_why_text(answer->why),
-			answer->made ? "; may be decided yet" : "");
+			c->is_claim && answer->outcome == PAXOS_UNKNOWN ? "; may be decided yet"
+									: "");
 	else if (answer->outcome == PAXOS_NOTHING)
 		sim_say(&world->sim, "n%u: nothing was decided yet", c->node);
 	else
 		sim_say(&world->sim, "n%u: %s %" PRIu64 " %.*s", c->node, words[answer->outcome],
 			answer->epoch, answer->value.bytes, answer->value.data);
-	if (c->is_claim && answer->outcome == PAXOS_UNKNOWN && !answer->made &&
-	    world->unmade_count < UNMADE_MAX)
+	if (answer->outcome == PAXOS_NOT_MADE && world->unmade_count < UNMADE_MAX)
 		world->unmade[world->unmade_count++] = c->value;
-	if (c->is_claim && answer->outcome != PAXOS_UNKNOWN && answer->epoch != c->epoch)
+	if (c->is_claim && answer->why == PAXOS_WHY_NONE && answer->epoch != c->epoch)
 		sim_violated(&world->sim, "n%u is answered about another epoch", c->node);
 	if (answer->outcome == PAXOS_GRANTED && !(c->is_claim && same(&answer->value, &c->value)))
 		sim_violated(&world->sim, "n%u is granted what it did not ask for", c->node);
 	if (answer->outcome == PAXOS_LOST && !(c->is_claim && !same(&answer->value, &c->value)))
 		sim_violated(&world->sim, "n%u has lost with its own value", c->node);
-	if (answer->outcome == PAXOS_UNKNOWN && answer->why == PAXOS_WHY_CONFLICT)
+	if (answer->why == PAXOS_WHY_CONFLICT)
 		sim_violated(&world->sim, "n%u has found two decisions", c->node);
 	if (answer->outcome <= PAXOS_DECIDED)
 		decided(world, answer->epoch, &answer->value, "an answer");
@@ -95,10 +95,11 @@ void paxos_world_inspect(struct paxos_world *world)
 			uint64_t at = disk_layout_arbiter_at(&world->layout, n);
 			struct paxos_block block;
 
-			place_block_in(&block, world->media[d].bytes + at,
+			paxos_block_in(world->media[d].bytes + at,
 				       &(struct record_want){
-					       .node = n, .cluster = CLUSTER, .offset = at });
-			if (block.sight == PAXOS_SIGHT_GOOD && block.decided_epoch)
+					       .node = n, .cluster = CLUSTER, .offset = at },
+				       &block);
+			if (block.head.verdict == RECORD_OK && block.decided_epoch)
 				decided(world, block.decided_epoch, &block.decided, "a record");
 		}
 }
@@ -129,7 +130,7 @@ static void request_out(struct paxos_world *world, struct claimer *c,
 	};
 	mock_request_begin(request, world->sim.now_ns, &fate);
 	if (is_write)
-		place_block_out(request->data, action->block,
+		paxos_block_out(request->data, action->block,
 				&(struct record_want){ .node = c->node,
 						       .cluster = CLUSTER,
 						       .offset = request->offset });
@@ -142,7 +143,7 @@ static void request_out(struct paxos_world *world, struct claimer *c,
 
 static void request_answer(struct paxos_world *world, struct claimer *c, unsigned d)
 {
-	static struct paxos_block blocks[PAXOS_NODES_MAX];
+	static struct paxos_block blocks[NODES_MAX];
 	struct mock_request *request = &c->requests[d];
 	enum mock_answer answer = mock_request_answer(request, world->sim.now_ns);
 	struct paxos_event event = {
@@ -162,9 +163,10 @@ static void request_answer(struct paxos_world *world, struct claimer *c, unsigne
 		for (uint16_t n = 1; n <= world->layout.nodes_max; n++) {
 			uint64_t at = disk_layout_arbiter_at(&world->layout, n);
 
-			place_block_in(&blocks[n - 1], request->data + (at - request->offset),
+			paxos_block_in(request->data + (at - request->offset),
 				       &(struct record_want){
-					       .node = n, .cluster = CLUSTER, .offset = at });
+					       .node = n, .cluster = CLUSTER, .offset = at },
+				       &blocks[n - 1]);
 		}
 	if (answer != MOCK_TIMED_OUT)
 		mock_request_drop(request);

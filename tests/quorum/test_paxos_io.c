@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * test_place_io.c - one sequence of decisions over disks that are arrays here: where its records lie, that
+ * test_paxos_io.c - one sequence of decisions over disks that are arrays here: where its records lie, that
  * answers never come out of the call that asked, and what it makes of requests that are refused, late,
- * or of another life.
+ * or of another incarnation.
  *
  * LINK: quorum diskhb disk host base
  */
@@ -16,8 +16,8 @@
 #include <cmocka.h>
 
 #include "host/clock.h"
-#include "quorum/arbiter_wire.h"
-#include "quorum/place_io.h"
+#include "quorum/paxos_io.h"
+#include "quorum/paxos_wire.h"
 
 enum {
 	NODES = 3,
@@ -30,7 +30,7 @@ enum {
 	QUEUE_MAX = 64,
 };
 
-#define TOKEN (UINT64_C(5) << PLACE_IO_TOKEN_BITS)
+#define TOKEN (UINT64_C(5) << PAXOS_IO_TOKEN_BITS)
 
 struct sent {
 	unsigned disk;
@@ -39,14 +39,14 @@ struct sent {
 };
 
 static uv_loop_t loop;
-static struct place_io *place;
+static struct paxos_io *paxos;
 static struct hb_area areas[DISKS];
 static uint8_t *media[DISKS];
 static struct sent queue[QUEUE_MAX];
 static size_t queue_count;
 static int refuses[DISKS];
 static struct paxos_answer answer;
-static struct place_io_cost cost;
+static struct paxos_io_cost cost;
 static unsigned answers;
 
 /* Disk 2 has sectors of 4096 bytes, the others of 512. */
@@ -63,7 +63,7 @@ static int submit(unsigned disk, const struct disk_request *request, void *conte
 	if (refuses[disk])
 		return err_set(err, RC_UNREACHABLE, NULL, "refused");
 	assert_true(queue_count < QUEUE_MAX);
-	assert_int_equal(request->token & ~((UINT64_C(1) << PLACE_IO_TOKEN_BITS) - 1), TOKEN);
+	assert_int_equal(request->token & ~((UINT64_C(1) << PAXOS_IO_TOKEN_BITS) - 1), TOKEN);
 	sent->disk = disk;
 	sent->request = *request;
 	if (request->op == DISK_WRITE) {
@@ -74,7 +74,7 @@ static int submit(unsigned disk, const struct disk_request *request, void *conte
 	return 0;
 }
 
-static void done(const struct paxos_answer *said, const struct place_io_cost *what, void *context)
+static void done(const struct paxos_answer *said, const struct paxos_io_cost *what, void *context)
 {
 	assert_ptr_equal(context, &answer);
 	answer = *said;
@@ -108,7 +108,7 @@ static void reply(const struct sent *sent, enum disk_answer_kind kind, int rc, i
 		said.data = media[sent->disk] + at;
 		said.bytes = request->bytes;
 	}
-	place_io_answered(place, sent->disk, &said);
+	paxos_io_answered(paxos, sent->disk, &said);
 }
 
 /* Answer what is asked, and turn the loop, until the operation is answered. */
@@ -128,9 +128,9 @@ static void run(void)
 	}
 }
 
-static void place_make(unsigned disks, uint32_t incarnation)
+static void paxos_make(unsigned disks, uint32_t incarnation)
 {
-	struct place_io_setup setup = { .loop = &loop,
+	struct paxos_io_setup setup = { .loop = &loop,
 					.lock = LOCK,
 					.node = NODE,
 					.incarnation = incarnation,
@@ -144,7 +144,7 @@ static void place_make(unsigned disks, uint32_t incarnation)
 					.submit = submit };
 	struct err err;
 
-	assert_int_equal(place_io_create(&setup, &place, &err), 0);
+	assert_int_equal(paxos_io_create(&setup, &paxos, &err), 0);
 }
 
 static int set_up(void **state)
@@ -165,7 +165,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
 	(void)state;
-	place_io_free(place);
+	paxos_io_free(paxos);
 	uv_run(&loop, UV_RUN_DEFAULT);
 	assert_int_equal(uv_loop_close(&loop), 0);
 	for (unsigned d = 0; d < DISKS; d++)
@@ -182,7 +182,7 @@ static int claim(uint64_t epoch, const char *text, int64_t ms)
 {
 	struct err err;
 
-	return place_io_claim(place, epoch, text, strlen(text), soon(ms), done, &answer, &err);
+	return paxos_io_claim(paxos, epoch, text, strlen(text), soon(ms), done, &answer, &err);
 }
 
 /* The record of the node on a disk must say that it has chosen this. */
@@ -190,19 +190,19 @@ static void expect_chosen(unsigned d, uint64_t epoch, const char *text)
 {
 	uint64_t at = disk_layout_lock_at(&areas[d].layout, LOCK, NODE);
 	const struct record_want want = { .node = NODE, .cluster = 77, .offset = at };
-	struct arbiter_record record;
+	struct paxos_block record;
 
-	assert_int_equal(arbiter_in(media[d] + at, &want, &record), RECORD_OK);
+	assert_int_equal(paxos_block_in(media[d] + at, &want, &record), RECORD_OK);
 	assert_int_equal(record.epoch, epoch);
-	assert_int_equal(record.value_bytes, strlen(text));
-	assert_memory_equal(record.value, text, strlen(text));
-	assert_int_equal(record.proposer, NODE);
+	assert_int_equal(record.value.bytes, strlen(text));
+	assert_memory_equal(record.value.data, text, strlen(text));
+	assert_int_equal(record.value.node, NODE);
 }
 
-static void claim_lies_in_the_places_of_its_lock(void **state)
+static void claim_lies_in_the_blocks_of_its_lock(void **state)
 {
 	(void)state;
-	place_make(3, 1);
+	paxos_make(3, 1);
 	assert_int_equal(claim(4, "mine", LONG_MS), 0);
 	assert_int_equal(answers, 0);
 	run();
@@ -210,7 +210,7 @@ static void claim_lies_in_the_places_of_its_lock(void **state)
 	assert_int_equal(answer.epoch, 4);
 	for (unsigned d = 0; d < 2; d++)
 		expect_chosen(d, 4, "mine");
-	/* Nothing but the place of this node in this lock was written. */
+	/* Nothing but the paxos of this node in this lock was written. */
 	for (unsigned d = 0; d < DISKS; d++) {
 		uint64_t own = disk_layout_lock_at(&areas[d].layout, LOCK, NODE);
 
@@ -225,13 +225,13 @@ static void known_answer_waits_for_the_loop(void **state)
 	struct err err;
 
 	(void)state;
-	place_make(1, 1);
+	paxos_make(1, 1);
 	assert_int_equal(claim(1, "mine", LONG_MS), 0);
 	run();
 	assert_int_equal(claim(1, "other", LONG_MS), 0);
 	assert_int_equal(answers, 1);
 	/* It is known, and yet another one cannot be asked for. */
-	assert_int_equal(place_io_look(place, soon(LONG_MS), done, &answer, &err), RC_BUSY);
+	assert_int_equal(paxos_io_look(paxos, soon(LONG_MS), done, &answer, &err), RC_BUSY);
 	run();
 	assert_int_equal(answer.outcome, PAXOS_LOST);
 	assert_int_equal(cost.reads + cost.writes, 0);
@@ -243,10 +243,10 @@ static void nonsense_is_not_claimed(void **state)
 	struct err err;
 
 	(void)state;
-	place_make(1, 1);
+	paxos_make(1, 1);
 	assert_int_equal(claim(0, "x", LONG_MS), RC_CONFIG);
 	assert_int_equal(claim(1, "", LONG_MS), RC_CONFIG);
-	assert_int_equal(place_io_claim(place, 1, longest, sizeof longest, soon(LONG_MS), done,
+	assert_int_equal(paxos_io_claim(paxos, 1, longest, sizeof longest, soon(LONG_MS), done,
 					&answer, &err),
 			 RC_CONFIG);
 	assert_int_equal(queue_count, 0);
@@ -257,13 +257,13 @@ static void refused_requests_are_failures(void **state)
 	struct err err = { 0 };
 
 	(void)state;
-	place_make(3, 1);
+	paxos_make(3, 1);
 	refuses[0] = refuses[2] = 1;
 	assert_int_equal(claim(1, "mine", IO_TIMEOUT_MS), 0);
 	run();
 	assert_int_equal(answer.outcome, PAXOS_UNKNOWN);
 	assert_int_equal(answer.why, PAXOS_WHY_DISKS);
-	assert_int_equal(place_io_error(&answer, "lock x", &err), RC_UNREACHABLE);
+	assert_int_equal(paxos_io_error(&answer, "lock x", &err), RC_UNREACHABLE);
 	assert_non_null(strstr(err.text, "lock x: too few disks answered in time (disk "));
 	refuses[2] = 0;
 	assert_int_equal(claim(1, "mine", LONG_MS), 0);
@@ -277,7 +277,7 @@ static void late_write_keeps_the_disk(void **state)
 	struct sent read, write;
 
 	(void)state;
-	place_make(1, 1);
+	paxos_make(1, 1);
 	assert_int_equal(claim(1, "mine", LONG_MS), 0);
 	read = pop(0);
 	assert_int_equal(read.request.op, DISK_READ);
@@ -286,7 +286,7 @@ static void late_write_keeps_the_disk(void **state)
 	assert_int_equal(write.request.op, DISK_WRITE);
 	reply(&write, DISK_DONE, RC_TIMEOUT, 1);
 	assert_int_equal(queue_count, 0);
-	/* Of another life, or of nobody: not looked at. */
+	/* Of another incarnation, or of nobody: not looked at. */
 	write.request.token++;
 	reply(&write, DISK_LATE, 0, 0);
 	assert_int_equal(queue_count, 0);
@@ -302,11 +302,11 @@ static void answer_for_a_former_life_is_ignored(void **state)
 	struct sent old;
 
 	(void)state;
-	place_make(1, 1);
+	paxos_make(1, 1);
 	assert_int_equal(claim(1, "mine", LONG_MS), 0);
 	old = pop(0);
-	place_io_free(place);
-	place_make(1, 2);
+	paxos_io_free(paxos);
+	paxos_make(1, 2);
 	assert_int_equal(claim(1, "again", LONG_MS), 0);
 	assert_int_equal(queue_count, 1);
 	reply(&old, DISK_DONE, 0, 0);
@@ -319,7 +319,7 @@ int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 	const struct CMUnitTest tests[] = {
-		TEST(claim_lies_in_the_places_of_its_lock),
+		TEST(claim_lies_in_the_blocks_of_its_lock),
 		TEST(known_answer_waits_for_the_loop),
 		TEST(nonsense_is_not_claimed),
 		TEST(refused_requests_are_failures),
@@ -327,5 +327,5 @@ int main(void)
 		TEST(answer_for_a_former_life_is_ignored),
 	};
 
-	return cmocka_run_group_tests_name("place_io", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("paxos_io", tests, NULL, NULL);
 }
