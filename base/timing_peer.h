@@ -75,7 +75,7 @@
  *
  * Two kinds of nodes do not keep to K3:
  *  - One that publishes W = 0. Nothing of the above but `silent` is applied to it.
- *  - One whose lease may end without a reset (HB_FLAG_SURVIVES). `pill` is not applied to it. `gone`
+ *  - One whose lease may end without a reset (SLOT_FLAG_SURVIVES). `pill` is not applied to it. `gone`
  *    says only that its lease is over, with all that rested on it.
  *
  * ---- claim: two machines want one slot (proof in diskhb/hb_core.h) ----

@@ -10,7 +10,7 @@
 #define HOLDFAST_AREA_H
 
 #include "base/err.h"
-#include "diskhb/hb_facts.h"
+#include "diskhb/area_wire.h"
 
 /* Fill *area from the first record of the disk `name`, which has `sectors` sectors of `sector_bytes`.
  * 0; or why it is not to be used: RC_CONFIG. Nothing may be written to a disk that is refused. */

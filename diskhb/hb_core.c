@@ -10,23 +10,21 @@
 #include "base/timing_peer.h"
 #include "diskhb/hb_core_parts.h"
 
-/* No record here has a timeout so long, so that sums stay far from their limits. */
-enum { TIMEOUT_MAX_MS = 86400000, CLAIM_WINDOW_LEAST_MS = 50 };
-
 /* ---- init ---- */
 
 static int config_check(const struct hb_config *c, struct err *err)
 {
 	const char *next = "correct the configuration";
 
-	if (c->disks < 1 || c->disks > HB_DISKS_MAX)
+	if (c->disks < 1 || c->disks > DISKS_MAX)
 		return err_set(err, RC_CONFIG, next, "%u disks: expected 1 to %d", c->disks,
-			       HB_DISKS_MAX);
-	if (c->nodes_max < 1 || c->nodes_max > HB_NODES_MAX)
+			       DISKS_MAX);
+	if (c->nodes_max < 1 || c->nodes_max > NODES_MAX)
 		return err_set(err, RC_CONFIG, next, "%u nodes: expected 1 to %d", c->nodes_max,
-			       HB_NODES_MAX);
-	if (c->interval_ms < 1 || c->io_timeout_ms < 1 || c->interval_ms > TIMEOUT_MAX_MS ||
-	    c->io_timeout_ms > TIMEOUT_MAX_MS || c->member_timeout_ms > TIMEOUT_MAX_MS)
+			       NODES_MAX);
+	if (c->interval_ms < 1 || c->io_timeout_ms < 1 || c->interval_ms > RECORD_TIMEOUT_MAX_MS ||
+	    c->io_timeout_ms > RECORD_TIMEOUT_MAX_MS ||
+	    c->member_timeout_ms > RECORD_TIMEOUT_MAX_MS)
 		return err_set(err, RC_CONFIG, next,
 			       "a timeout of the disk heartbeat is out of range");
 	if (c->member_timeout_ms <= c->interval_ms)
@@ -38,10 +36,10 @@ static int config_check(const struct hb_config *c, struct err *err)
 	if (c->node < 1 || c->node > c->nodes_max)
 		return err_set(err, RC_CONFIG, "use an id that the disk has a slot for",
 			       "node id %u: the disk has slots 1 to %u", c->node, c->nodes_max);
-	if (c->lease_ms > TIMEOUT_MAX_MS || c->watchdog_ms > TIMEOUT_MAX_MS ||
-	    c->grain_ms > TIMEOUT_MAX_MS || c->drain_ms > TIMEOUT_MAX_MS ||
-	    c->drift_ppm > TIMING_DRIFT_PPM_MAX || c->claim_window_ms < CLAIM_WINDOW_LEAST_MS ||
-	    c->claim_window_ms > TIMEOUT_MAX_MS)
+	if (c->lease_ms > RECORD_TIMEOUT_MAX_MS || c->watchdog_ms > RECORD_TIMEOUT_MAX_MS ||
+	    c->grain_ms > RECORD_TIMEOUT_MAX_MS || c->drain_ms > RECORD_TIMEOUT_MAX_MS ||
+	    c->drift_ppm > TIMING_DRIFT_PPM_MAX || c->claim_window_ms < CLAIM_WINDOW_MIN_MS ||
+	    c->claim_window_ms > RECORD_TIMEOUT_MAX_MS)
 		return err_set(err, RC_CONFIG, next,
 			       "a timeout of the disk heartbeat is out of range");
 	/* A round that takes all of its time must still be credited by a next one within the lease. */
@@ -57,8 +55,32 @@ static void disk_reset(struct hb_disk *disk)
 {
 	*disk = (struct hb_disk){ 0 };
 	disk->read_at = disk->round_at = disk->pending_at = disk->good_at = MOMENT_NONE;
-	for (size_t i = 0; i < HB_NODES_MAX; i++)
+	for (size_t i = 0; i < NODES_MAX; i++)
 		disk->clear_at[i] = MOMENT_NONE;
+}
+
+/* What our heartbeats and claims say of the configuration. */
+static void records_init(struct hb_core *core, const struct hb_config *c)
+{
+	struct heartbeat_record *beat = &core->slot.beat;
+	struct claim_record *claim = &core->claim;
+
+	*beat = (struct heartbeat_record){
+		.head = { .node = c->node, .nonce = c->nonce },
+		.flags = c->flags,
+		.interval_ms = c->interval_ms,
+		.io_timeout_ms = c->io_timeout_ms,
+		.lease_ms = c->lease_ms,
+		.watchdog_ms = c->watchdog_ms,
+		.grain_ms = c->grain_ms,
+	};
+	memcpy(beat->machine, c->machine, sizeof beat->machine);
+	memcpy(beat->boot, c->boot, sizeof beat->boot);
+	memcpy(beat->name, c->name, sizeof beat->name);
+	claim->head = beat->head;
+	memcpy(claim->machine, c->machine, sizeof claim->machine);
+	memcpy(claim->boot, c->boot, sizeof claim->boot);
+	memcpy(claim->name, c->name, sizeof claim->name);
 }
 
 int hb_core_init(struct hb_core *core, const struct hb_config *config, mono_t now, struct err *err)
@@ -70,6 +92,7 @@ int hb_core_init(struct hb_core *core, const struct hb_config *config, mono_t no
 	assert(config->observer || (config->nonce && config->name[0]));
 	memset(core, 0, sizeof *core);
 	core->config = *config;
+	records_init(core, config);
 	core->stage = config->observer ? HB_STAGE_OBSERVE : HB_STAGE_WATCH;
 	core->now = now;
 	core->quorum = config->disks / 2 + 1;
@@ -79,7 +102,7 @@ int hb_core_init(struct hb_core *core, const struct hb_config *config, mono_t no
 	core->holder_changed_at = core->claims_changed_at = MOMENT_NONE;
 	core->decided_at = core->claim_at = MOMENT_NONE;
 	core->wait_until = core->join_until = core->die_at = MONO_NEVER;
-	for (size_t i = 0; i < HB_DISKS_MAX; i++)
+	for (size_t i = 0; i < DISKS_MAX; i++)
 		disk_reset(&core->disks[i]);
 	return 0;
 }
@@ -120,10 +143,10 @@ mono_t hb_moment_of_quorum(const struct hb_core *core, const mono_t *moments)
 {
 	mono_t best = MOMENT_NONE;
 
-	for (unsigned i = 0; i < HB_DISKS_MAX; i++) {
+	for (unsigned i = 0; i < DISKS_MAX; i++) {
 		unsigned count = 0;
 
-		for (unsigned j = 0; j < HB_DISKS_MAX; j++)
+		for (unsigned j = 0; j < DISKS_MAX; j++)
 			count += mono_reached(moments[j], moments[i]);
 		if (count >= core->quorum && mono_before(best, moments[i]))
 			best = moments[i];
@@ -133,18 +156,18 @@ mono_t hb_moment_of_quorum(const struct hb_core *core, const mono_t *moments)
 
 mono_t hb_reads_of_quorum(const struct hb_core *core)
 {
-	mono_t moments[HB_DISKS_MAX];
+	mono_t moments[DISKS_MAX];
 
-	for (unsigned d = 0; d < HB_DISKS_MAX; d++)
+	for (unsigned d = 0; d < DISKS_MAX; d++)
 		moments[d] = core->disks[d].read_at;
 	return hb_moment_of_quorum(core, moments);
 }
 
 static mono_t lease_from(const struct hb_core *core)
 {
-	mono_t moments[HB_DISKS_MAX];
+	mono_t moments[DISKS_MAX];
 
-	for (unsigned d = 0; d < HB_DISKS_MAX; d++)
+	for (unsigned d = 0; d < DISKS_MAX; d++)
 		moments[d] = core->disks[d].good_at;
 	return hb_moment_of_quorum(core, moments);
 }
@@ -161,12 +184,12 @@ mono_t hb_core_lease_until(const struct hb_core *core)
 
 uint32_t hb_core_incarnation(const struct hb_core *core)
 {
-	return core->stage >= HB_STAGE_CLAIM ? core->slot.incarnation : 0;
+	return core->stage >= HB_STAGE_CLAIM ? core->slot.beat.head.incarnation : 0;
 }
 
 const struct hb_peer *hb_core_peer(const struct hb_core *core, uint16_t node)
 {
-	assert(node >= 1 && node <= HB_NODES_MAX);
+	assert(node >= 1 && node <= NODES_MAX);
 	return &core->peers[node - 1];
 }
 
@@ -222,18 +245,19 @@ void hb_slot_write(struct hb_core *core, struct hb_out *out, unsigned d)
 	struct hb_disk *disk = &core->disks[d];
 
 	if (!core->sequence_taken)
-		core->slot.sequence++;
+		core->slot.beat.head.sequence++;
 	core->sequence_taken = 1;
-	core->slot.stamp = disk->writing_at = core->now;
-	core->slot.state = core->stage == HB_STAGE_JOIN	   ? HB_SLOT_JOINING
-			   : core->stage == HB_STAGE_LEAVE ? HB_SLOT_LEFT
-			   : core->stage == HB_STAGE_DYING ? HB_SLOT_DYING
-							   : HB_SLOT_ACTIVE;
-	core->slot.seen = 0;
-	for (size_t i = 0; i < HB_NODES_MAX; i++)
+	disk->writing_at = core->now;
+	core->slot.beat.stamp_ns = (uint64_t)core->now.ns;
+	core->slot.beat.state = core->stage == HB_STAGE_JOIN	? SLOT_JOINING
+				: core->stage == HB_STAGE_LEAVE ? SLOT_LEFT
+				: core->stage == HB_STAGE_DYING ? SLOT_DYING
+								: SLOT_ACTIVE;
+	core->slot.beat.seen = 0;
+	for (size_t i = 0; i < NODES_MAX; i++)
 		if (core->peers[i].state == HB_PEER_ALIVE)
-			core->slot.seen |= UINT64_C(1) << i;
-	disk->writing = core->slot.sequence;
+			core->slot.beat.seen |= UINT64_C(1) << i;
+	disk->writing = core->slot.beat.head.sequence;
 	hb_request_add(core, out, HB_ACTION_WRITE_SLOT, d, core->config.io_timeout_ms)->slot =
 		&core->slot;
 }
@@ -241,29 +265,32 @@ void hb_slot_write(struct hb_core *core, struct hb_out *out, unsigned d)
 /* ---- rounds ---- */
 
 /* What a read shows of our own slot. Returns whether the read counts. */
-static int own_look(struct hb_core *core, struct hb_out *out, unsigned d, const struct hb_seen *own)
+static int own_look(struct hb_core *core, struct hb_out *out, unsigned d,
+		    const struct heartbeat_record *own)
 {
 	struct hb_disk *disk = &core->disks[d];
-	int mine = own->sight == HB_SIGHT_GOOD && own->incarnation == core->slot.incarnation &&
-		   own->nonce == core->config.nonce;
+	int mine = own->head.verdict == RECORD_OK &&
+		   own->head.incarnation == core->slot.beat.head.incarnation &&
+		   own->head.nonce == core->config.nonce;
 	struct hb_note *note;
 
-	if (own->sight == HB_SIGHT_NEWER ||
-	    (own->sight == HB_SIGHT_GOOD && !mine && own->incarnation >= core->slot.incarnation)) {
+	if (own->head.verdict == RECORD_NEWER ||
+	    (own->head.verdict == RECORD_OK && !mine &&
+	     own->head.incarnation >= core->slot.beat.head.incarnation)) {
 		if (core->stage == HB_STAGE_LEAVE) {
 			/* The goodbye was heard: the slot has a new owner. */
-			hb_core_end(core, out, HB_NOTE_LEFT, core->slot.incarnation);
+			hb_core_end(core, out, HB_NOTE_LEFT, core->slot.beat.head.incarnation);
 			return 0;
 		}
 		note = hb_note_add(out, HB_NOTE_SLOT_TAKEN, d);
 		note->node = core->config.node;
 		note->text = own->name;
-		note->text_bytes = strnlen(own->name, HB_NAME_BYTES);
+		note->text_bytes = strnlen(own->name, NODE_NAME_BYTES);
 		core->stage = HB_STAGE_ENDED;
 		return 0;
 	}
-	if (disk->written == 0 || (mine && own->sequence >= disk->written)) {
-		if (mine && moment_is(disk->pending_at) && own->sequence >= disk->pending) {
+	if (disk->written == 0 || (mine && own->head.sequence >= disk->written)) {
+		if (mine && moment_is(disk->pending_at) && own->head.sequence >= disk->pending) {
 			disk->good_at = disk->pending_at;
 			disk_recovers(core, out, d);
 		}
@@ -273,7 +300,7 @@ static int own_look(struct hb_core *core, struct hb_out *out, unsigned d, const 
 	disk->pending_at = MOMENT_NONE;
 	if (!disk->stale) {
 		note = hb_note_add(out, HB_NOTE_DISK_STALE, d);
-		note->value = mine ? (int64_t)own->sequence : 0;
+		note->value = mine ? (int64_t)own->head.sequence : 0;
 	}
 	disk->failed = disk->stale = 1;
 	return 0;
@@ -285,14 +312,14 @@ static void credit_look(struct hb_core *core, struct hb_out *out)
 	if (core->stage == HB_STAGE_JOIN && moment_is(lease_from(core))) {
 		core->stage = HB_STAGE_ACTIVE;
 		core->join_until = MONO_NEVER;
-		hb_note_add(out, HB_NOTE_ACTIVE, 0)->value = core->slot.incarnation;
+		hb_note_add(out, HB_NOTE_ACTIVE, 0)->value = core->slot.beat.head.incarnation;
 	} else if (core->stage == HB_STAGE_LEAVE) {
 		unsigned left = 0;
 
 		for (unsigned d = 0; d < core->config.disks; d++)
 			left += core->disks[d].left != 0;
 		if (left >= core->quorum)
-			hb_core_end(core, out, HB_NOTE_LEFT, core->slot.incarnation);
+			hb_core_end(core, out, HB_NOTE_LEFT, core->slot.beat.head.incarnation);
 	}
 }
 
@@ -301,7 +328,7 @@ static void round_read(struct hb_core *core, struct hb_out *out, unsigned d,
 {
 	struct hb_disk *disk = &core->disks[d];
 	const struct hb_view *view = event->view;
-	const struct hb_seen *own = &view->nodes[core->config.node - 1];
+	const struct heartbeat_record *own = &view->slots[core->config.node - 1].beat;
 	mono_t good_before = disk->good_at;
 	int counts = own_look(core, out, d, own);
 
@@ -316,12 +343,12 @@ static void round_read(struct hb_core *core, struct hb_out *out, unsigned d,
 	/* A pill that ends us stops the renewal before this read can bring one. */
 	for (uint16_t node = 1; node <= core->config.nodes_max; node++)
 		if (node != core->config.node)
-			hb_peer_look(core, out, d, node, &view->nodes[node - 1], counts);
+			hb_peer_look(core, out, d, node, &view->slots[node - 1], counts);
 	disk->ever_read = 1;
 	if (core->stage == HB_STAGE_DYING)
 		disk->good_at = good_before;
-	if (core->stage == HB_STAGE_LEAVE && own->state == HB_SLOT_LEFT &&
-	    own->incarnation == core->slot.incarnation && counts)
+	if (core->stage == HB_STAGE_LEAVE && own->state == SLOT_LEFT &&
+	    own->head.incarnation == core->slot.beat.head.incarnation && counts)
 		disk->left = 1;
 	credit_look(core, out);
 	if (core->stage == HB_STAGE_ENDED)
@@ -338,7 +365,7 @@ static void observe_read(struct hb_core *core, struct hb_out *out, unsigned d,
 	disk->read_at = event->submitted_at;
 	for (uint16_t node = 1; node <= core->config.nodes_max; node++)
 		if (node != core->config.node)
-			hb_peer_look(core, out, d, node, &event->view->nodes[node - 1], 1);
+			hb_peer_look(core, out, d, node, &event->view->slots[node - 1], 1);
 	disk->ever_read = 1;
 	if (!disk->write_failed)
 		disk_recovers(core, out, d);
@@ -349,7 +376,7 @@ static void watch_read(struct hb_core *core, struct hb_out *out, unsigned d,
 {
 	struct hb_disk *disk = &core->disks[d];
 
-	hb_holder_look(core, disk, &event->view->nodes[core->config.node - 1]);
+	hb_holder_look(core, disk, event->view);
 	hb_claim_look(core, disk, event->view);
 	hb_inherit_look(core, event->view);
 	observe_read(core, out, d, event);
@@ -360,24 +387,27 @@ static void watch_read(struct hb_core *core, struct hb_out *out, unsigned d,
 static int is_sentenced(const struct hb_core *core, const struct hb_view *view)
 {
 	const struct hb_config *c = &core->config;
-	const struct hb_seen *own = &view->nodes[c->node - 1];
+	const struct heartbeat_record *own = &view->slots[c->node - 1].beat;
 
-	return own->sight == HB_SIGHT_GOOD && own->state == HB_SLOT_DYING &&
-	       own->nonce != c->nonce && memcmp(own->machine, c->machine, HB_ID_BYTES) == 0 &&
-	       memcmp(own->boot, c->boot, HB_ID_BYTES) == 0;
+	return own->head.verdict == RECORD_OK && own->state == SLOT_DYING &&
+	       own->head.nonce != c->nonce &&
+	       memcmp(own->machine, c->machine, MACHINE_ID_BYTES) == 0 &&
+	       memcmp(own->boot, c->boot, MACHINE_ID_BYTES) == 0;
 }
 
 /* Does our slot show a record that bears our nonce and that we never wrote to this disk? */
 static int is_copied(const struct hb_core *core, unsigned d, const struct hb_view *view)
 {
-	const struct hb_seen *own = &view->nodes[core->config.node - 1];
+	const struct heartbeat_record *own = &view->slots[core->config.node - 1].beat;
 	const struct hb_disk *disk = &core->disks[d];
 
-	if (own->sight != HB_SIGHT_GOOD || own->nonce != core->config.nonce ||
-	    own->incarnation < core->slot.incarnation)
+	if (own->head.verdict != RECORD_OK || own->head.nonce != core->config.nonce ||
+	    own->head.incarnation < core->slot.beat.head.incarnation)
 		return 0;
-	return own->incarnation > core->slot.incarnation || own->sequence > disk->writing ||
-	       (own->sequence == disk->writing && own->stamp_ns != (uint64_t)disk->writing_at.ns);
+	return own->head.incarnation > core->slot.beat.head.incarnation ||
+	       own->head.sequence > disk->writing ||
+	       (own->head.sequence == disk->writing &&
+		own->stamp_ns != (uint64_t)disk->writing_at.ns);
 }
 
 static void read_good(struct hb_core *core, struct hb_out *out, unsigned d,
@@ -389,7 +419,7 @@ static void read_good(struct hb_core *core, struct hb_out *out, unsigned d,
 		return;
 	}
 	if (!core->config.observer && is_copied(core, d, event->view)) {
-		hb_core_end(core, out, HB_NOTE_COPY, core->slot.incarnation);
+		hb_core_end(core, out, HB_NOTE_COPY, core->slot.beat.head.incarnation);
 		return;
 	}
 	switch (core->stage) {
@@ -529,7 +559,7 @@ static void lease_look(struct hb_core *core, struct hb_out *out)
 		   mono_reached(core->now, hb_core_lease_until(core))) {
 		if (core->stage == HB_STAGE_DYING && !mono_is_never(core->die_at))
 			hb_die(core, out);
-		hb_core_end(core, out, HB_NOTE_LEASE_LOST, core->slot.incarnation);
+		hb_core_end(core, out, HB_NOTE_LEASE_LOST, core->slot.beat.head.incarnation);
 	}
 }
 
@@ -588,8 +618,12 @@ void hb_core_step(struct hb_core *core, const struct hb_event *event, struct hb_
 		hb_withdraw(core, event, out);
 		break;
 	case HB_EVENT_PUBLISH:
-		core->slot.epoch = event->epoch;
-		core->slot.reach = event->reach;
+		core->slot.beat.epoch = event->epoch;
+		core->slot.beat.reach = event->reach;
+		break;
+	case HB_EVENT_WATCHDOG:
+		core->slot.beat.watchdog_ms = event->watchdog_ms;
+		core->slot.beat.grain_ms = event->grain_ms;
 		break;
 	case HB_EVENT_LEAVE:
 		leave(core, out);

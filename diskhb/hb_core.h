@@ -4,7 +4,7 @@
  * lease, the states of the other nodes, and the mailbox.
  *
  * Callers: hb_io.c, which turns actions into requests, and the simulator of the tests. Records are
- * encoded and decoded by hb_facts.c; the core sees what they say.
+ * encoded and decoded by area_wire.c.
  *
  * ---- A round ----
  *
@@ -102,7 +102,7 @@
  * One for each addressee at a time. Delivered: q disks, on which the last write was without
  * error, show it in our own slot. From then on it is either acted on, or the addressee's
  * watchdog fires by the formula `pill`; not so where the addressee publishes no watchdog, or that
- * the end of its lease does not reset it (HB_FLAG_SURVIVES): there a pill has no deadline.
+ * the end of its lease does not reset it (SLOT_FLAG_SURVIVES): there a pill has no deadline.
  * A disk that shows our slot as it was before (a late write of our predecessor) does not count any
  * more: what rests on it is delivered anew, and its deadline counts from there.
  * Acknowledged: the addressee says so in its slot. A pill stays until it is acknowledged,
@@ -125,40 +125,14 @@
 
 #include "base/err.h"
 #include "base/mono.h"
+#include "diskhb/area_wire.h"
 
 enum {
-	HB_NODES_MAX = 64,
-	HB_DISKS_MAX = 3,
-	HB_NAME_BYTES = 64,
-	HB_ID_BYTES = 16,
-	HB_TEXT_BYTES = 444,
 	/* A read tells of at most six things for each node (forged, record bad, peer, pill, ack, die), and a
 	 * step that ends everything of one more. */
-	HB_ACTIONS_MAX = 7 * HB_NODES_MAX + 16,
+	HB_ACTIONS_MAX = 7 * NODES_MAX + 16,
 	HB_FORGED_EVERY_MS = 60000,
 };
-
-enum hb_pill_kind {
-	HB_PILL_NONE,
-	HB_PILL_TEST,
-	HB_PILL_MESSAGE,
-	HB_PILL_CRASH,
-	HB_PILL_RESET,
-	HB_PILL_OFF,
-	HB_PILL_KINDS,
-};
-
-enum hb_slot_state { HB_SLOT_JOINING = 1, HB_SLOT_ACTIVE, HB_SLOT_LEFT, HB_SLOT_DYING };
-
-/* hb_config.flags, hb_seen.flags */
-enum {
-	HB_FLAG_LINK_TEST = 1,
-	/* The end of the lease ends what rests on it, but resets the machine only if that will not
-	 * end: dead by lease says nothing of the machine, and a pill for it does not expire. */
-	HB_FLAG_SURVIVES = 2,
-};
-
-enum hb_ack_result { HB_ACK_NONE, HB_ACK_ACCEPTED, HB_ACK_REFUSED };
 
 /* What the process before this one wrote last, as remembered by this boot's memory alone. */
 struct hb_former {
@@ -172,8 +146,8 @@ struct hb_config {
 	int observer;  /* read only: no slot, no mail; peers are never concluded dead */
 	uint16_t nodes_max;
 	unsigned disks; /* 1..3 */
-	char name[HB_NAME_BYTES];
-	uint8_t machine[HB_ID_BYTES], boot[HB_ID_BYTES];
+	char name[NODE_NAME_BYTES];
+	uint8_t machine[MACHINE_ID_BYTES], boot[MACHINE_ID_BYTES];
 	uint32_t nonce;	      /* random, not 0 */
 	uint32_t incarnation; /* at least this one */
 	/* The caller holds a lock of this machine that this process would hold too, and has ended all
@@ -188,74 +162,8 @@ struct hb_config {
 	uint32_t drain_ms;	    /* D */
 	uint32_t drift_ppm;	    /* rho */
 	uint32_t claim_window_ms;   /* of the superblock */
-	uint32_t accepts;	    /* bit of each hb_pill_kind that the caller can act on */
-	uint8_t flags;		    /* as published */
-};
-
-/* ---- what a read showed ---- */
-
-enum hb_sight {
-	HB_SIGHT_NONE, /* never written */
-	HB_SIGHT_GOOD,
-	HB_SIGHT_DAMAGED, /* torn, misplaced, of another cluster, or no record at all */
-	HB_SIGHT_NEWER,	  /* of a format that this program does not know */
-};
-
-struct hb_pill {
-	uint32_t incarnation;
-	uint16_t id;
-	uint8_t kind;
-};
-
-struct hb_ack {
-	uint32_t incarnation;
-	uint16_t id;
-	uint8_t result;
-};
-
-struct hb_seen {
-	uint8_t sight; /* of the heartbeat; the next lines belong to it */
-	uint8_t state, flags;
-	uint32_t incarnation, nonce;
-	uint64_t sequence;
-	uint32_t interval_ms, io_timeout_ms, lease_ms, watchdog_ms, grain_ms;
-	uint64_t epoch, reach, seen;
-	uint64_t stamp_ns;
-	uint32_t first;
-	uint8_t machine[HB_ID_BYTES], boot[HB_ID_BYTES];
-	char name[HB_NAME_BYTES];
-	uint32_t print; /* checksum of the bytes, where they are damaged */
-	int is_forged; /* a record of the slot, or the slot's claim, was not written with the cluster's key */
-
-	uint8_t outbox_sight;
-	uint32_t outbox_incarnation;
-	struct hb_pill pill; /* for us */
-
-	uint8_t acks_sight;
-	uint32_t acks_incarnation, acks_nonce;
-	struct hb_ack ack; /* to us */
-
-	uint16_t message_id, message_bytes; /* 0: none readable */
-	const char *message;
-};
-
-struct hb_view {
-	int super_same; /* the superblock is the one that the disk was opened with */
-	struct hb_seen nodes[HB_NODES_MAX]; /* of node i + 1; our own among them */
-
-	uint32_t own_incarnation; /* the largest of any good record in our own slot */
-	/* Our own slot's mail. */
-	uint8_t outbox_sight;
-	uint32_t outbox_incarnation, outbox_nonce;
-	uint64_t outbox_sequence;
-	struct hb_pill outbox[HB_NODES_MAX];
-
-	/* Our slot's claim; only where HB_ACTION_READ asked for claims. */
-	uint8_t claim_sight;
-	uint32_t claim_incarnation, claim_nonce;
-	uint64_t claim_attempt;
-	uint32_t claim_print;
-	char claim_name[HB_NAME_BYTES];
+	uint32_t accepts;	    /* bit of each slot_pill_kind that the caller can act on */
+	uint8_t flags;		    /* enum slot_flags */
 };
 
 /* ---- events ---- */
@@ -267,8 +175,9 @@ enum hb_event_kind {
 	HB_EVENT_LATE,	     /* a request that was answered as outstanding has now ended */
 	HB_EVENT_SEND,	     /* post a pill */
 	HB_EVENT_WITHDRAW, /* take back what `request` posted; only the one `to` that node, if not 0 */
-	HB_EVENT_PUBLISH, /* epoch and reach for the next heartbeats */
-	HB_EVENT_LEAVE,	  /* say goodbye; nothing of this node needs its lease any more, for
+	HB_EVENT_PUBLISH,  /* epoch and reach for the next heartbeats */
+	HB_EVENT_WATCHDOG, /* another W and g for the next heartbeats */
+	HB_EVENT_LEAVE,	   /* say goodbye; nothing of this node needs its lease any more, for
 				the first write of it that lands frees slot and peers */
 };
 
@@ -286,27 +195,16 @@ struct hb_event {
 	uint64_t request; /* SEND: not 0, which is that of all that was taken over; echoed in
 			     HB_NOTE_MAIL */
 	uint16_t to;
-	enum hb_pill_kind pill;
-	const char *text; /* HB_PILL_MESSAGE */
+	enum slot_pill_kind pill;
+	const char *text; /* SLOT_PILL_MESSAGE */
 	size_t text_bytes;
 	/* PUBLISH */
 	uint64_t epoch, reach;
+	/* WATCHDOG */
+	uint32_t watchdog_ms, grain_ms;
 };
 
 /* ---- actions ---- */
-
-/* What a write of the slot holds, beside what the configuration says. */
-struct hb_slot {
-	uint8_t state;
-	uint32_t incarnation, first;
-	uint64_t sequence; /* grows with every write */
-	mono_t stamp;
-	uint64_t epoch, reach, seen;
-	struct hb_pill pills[HB_NODES_MAX];
-	struct hb_ack acks[HB_NODES_MAX];
-	uint16_t message_id, message_bytes;
-	char message[HB_TEXT_BYTES];
-};
 
 enum hb_action_kind {
 	HB_ACTION_READ,	       /* superblock and slots */
@@ -332,7 +230,7 @@ enum hb_note_kind {
 	HB_NOTE_DISK_FREED,  /* the request that blocked it has ended */
 	HB_NOTE_DISK_STALE, /* it showed our slot older than it had confirmed; value: sequence shown */
 	HB_NOTE_DISK_CHANGED,  /* its superblock is another one; it is not written any more */
-	HB_NOTE_RECORD_BAD,    /* node, value: enum hb_sight */
+	HB_NOTE_RECORD_BAD,    /* node, value: enum record_verdict */
 	HB_NOTE_RECORD_FORGED, /* node; told again only after HB_FORGED_EVERY_MS */
 	/* Of a peer. */
 	HB_NOTE_PEER,	     /* state, was; value: incarnation */
@@ -377,7 +275,7 @@ struct hb_note {
 	int rc;
 	int64_t value;
 	enum hb_peer_state state, was;
-	enum hb_pill_kind pill;
+	enum slot_pill_kind pill;
 	uint64_t request;
 	enum hb_mail mail;
 	const char *text; /* valid during the step's actions only */
@@ -389,9 +287,8 @@ struct hb_action {
 	unsigned disk;
 	uint64_t token;
 	mono_t deadline;
-	const struct hb_slot *slot; /* WRITE_SLOT: valid until the next step */
-	uint32_t incarnation;	    /* WRITE_CLAIM */
-	uint64_t attempt;	    /* WRITE_CLAIM */
+	const struct hb_slot *slot;	  /* WRITE_SLOT: valid until the next step */
+	const struct claim_record *claim; /* WRITE_CLAIM: as long */
 	struct hb_note note;
 };
 
@@ -417,11 +314,11 @@ enum hb_stage {
 
 struct hb_peer {
 	enum hb_peer_state state;
-	struct hb_seen last; /* its newest heartbeat */
-	mono_t changed_at;   /* our first sight of it */
-	int duplicate;	     /* told */
-	int undead;	     /* told */
-	int ordered;	     /* it was sent a reset for that */
+	struct heartbeat_record last; /* its newest heartbeat */
+	mono_t changed_at;	      /* our first sight of it */
+	int duplicate;		      /* told */
+	int undead;		      /* told */
+	int ordered;		      /* it was sent a reset for that */
 };
 
 enum hb_path { HB_PATH_IDLE, HB_PATH_READ, HB_PATH_WRITE, HB_PATH_STUCK };
@@ -445,20 +342,17 @@ struct hb_disk {
 	mono_t good_at; /* stamp of the last credited round; ns < 0: none */
 	/* Claiming. */
 	int claimed, checked, mine;
-	int left;	   /* it shows our goodbye */
-	uint8_t own_sight; /* what its last read showed of our slot */
-	uint32_t own_incarnation, own_nonce, own_print;
-	uint64_t own_sequence;
+	int left; /* it shows our goodbye */
+	struct record_head own,
+		claim; /* of our slot's heartbeat and claim, as it showed them last */
+	uint32_t own_print, claim_print;
 	unsigned own_changes;
-	uint8_t claim_sight;
-	uint32_t claim_incarnation, claim_nonce, claim_print;
-	uint64_t claim_attempt;
 	/* What it last showed of each peer, and when it was last read clearly. */
-	uint8_t sights[HB_NODES_MAX];
-	uint32_t nonces[HB_NODES_MAX];
-	uint64_t sequences[HB_NODES_MAX];
-	mono_t clear_at[HB_NODES_MAX];
-	mono_t forged_again[HB_NODES_MAX]; /* when it may be told of next; ns 0: at once */
+	uint8_t verdicts[NODES_MAX];
+	uint32_t nonces[NODES_MAX];
+	uint64_t sequences[NODES_MAX];
+	mono_t clear_at[NODES_MAX];
+	mono_t forged_again[NODES_MAX]; /* when it may be told of next; ns 0: at once */
 };
 
 struct hb_letter {
@@ -466,7 +360,7 @@ struct hb_letter {
 	uint64_t request;
 	int delivered, expired;
 	mono_t expires;
-	uint8_t on_disk[HB_DISKS_MAX];
+	uint8_t on_disk[DISKS_MAX];
 };
 
 /* The caller provides the memory; the fields are the core's. */
@@ -477,26 +371,24 @@ struct hb_core {
 	unsigned quorum;
 	uint64_t next_token;
 	mono_t next_round;
-	struct hb_disk disks[HB_DISKS_MAX];
-	struct hb_peer peers[HB_NODES_MAX];
-	struct hb_slot slot;
-	int sequence_taken; /* in this step; all writes of a step say the same */
-	struct hb_letter letters[HB_NODES_MAX];
+	struct hb_disk disks[DISKS_MAX];
+	struct hb_peer peers[NODES_MAX];
+	struct hb_slot slot; /* ours, as it is to be written */
+	int sequence_taken;  /* in this step; all writes of a step say the same */
+	struct hb_letter letters[NODES_MAX];
 	uint16_t next_id;
 	/* Claiming. */
-	uint32_t highest; /* incarnation seen in our slot */
-	uint64_t attempt;
-	struct hb_seen holder;	  /* the newest heartbeat in our slot that is not ours */
-	mono_t holder_changed_at; /* ns < 0: no holder to wait for */
-	int follows;		  /* the holder is the former process */
-	mono_t claims_changed_at; /* ns < 0: no unfinished claim */
+	uint32_t highest;		/* incarnation seen in our slot */
+	struct claim_record claim;	/* our latest attempt */
+	struct heartbeat_record holder; /* the newest heartbeat in our slot that is not ours */
+	mono_t holder_changed_at;	/* ns < 0: no holder to wait for */
+	int follows;			/* the holder is the former process */
+	mono_t claims_changed_at;	/* ns < 0: no unfinished claim */
 	mono_t decided_at, claim_at, wait_until, join_until;
 	int told_watching, told_void;
-	struct hb_pill inherited[HB_NODES_MAX];
-	uint32_t inherited_incarnation;
-	uint64_t inherited_sequence;
+	struct outbox_record inherited; /* the newest of a former incarnation */
 	/* Dying. */
-	enum hb_pill_kind pill;
+	enum slot_pill_kind pill;
 	uint16_t pill_from;
 	uint64_t pill_sequence; /* first slot that holds the ack */
 	mono_t die_at;

@@ -9,52 +9,62 @@
 #include "base/timing_peer.h"
 #include "diskhb/hb_core_parts.h"
 
+static int is_damaged(enum record_verdict verdict)
+{
+	return verdict > RECORD_OK && verdict != RECORD_NEWER;
+}
+
+/* Are they of one write? */
+static int head_same(const struct record_head *a, const struct record_head *b)
+{
+	return a->verdict == b->verdict && a->incarnation == b->incarnation &&
+	       a->nonce == b->nonce && a->sequence == b->sequence;
+}
+
 /* Did the process before this one write it, on this very boot? */
-static int is_formers(const struct hb_config *c, const struct hb_seen *own)
+static int is_formers(const struct hb_config *c, const struct heartbeat_record *own)
 {
 	const struct hb_former *former = &c->former;
 
-	return former->incarnation != 0 && own->incarnation == former->incarnation &&
-	       own->nonce == former->nonce && own->sequence <= former->sequence &&
-	       memcmp(own->machine, c->machine, HB_ID_BYTES) == 0 &&
-	       memcmp(own->boot, c->boot, HB_ID_BYTES) == 0;
+	return former->incarnation != 0 && own->head.incarnation == former->incarnation &&
+	       own->head.nonce == former->nonce && own->head.sequence <= former->sequence &&
+	       memcmp(own->machine, c->machine, MACHINE_ID_BYTES) == 0 &&
+	       memcmp(own->boot, c->boot, MACHINE_ID_BYTES) == 0;
 }
 
-static void holder_found(struct hb_core *core, const struct hb_seen *own)
+static void holder_found(struct hb_core *core, const struct heartbeat_record *own)
 {
 	const struct hb_config *c = &core->config;
-	int is_ours = own->nonce == c->nonce; /* of a join that was void */
+	int is_ours = own->head.nonce == c->nonce; /* of a join that was void */
 
 	if (!is_ours)
 		core->follows = is_formers(c, own);
 	core->holder = *own;
-	core->holder.message = NULL;
 	core->holder_changed_at = core->now;
-	if (own->state == HB_SLOT_LEFT || is_ours || core->follows)
+	if (own->state == SLOT_LEFT || is_ours || core->follows)
 		core->holder_changed_at = MOMENT_NONE;
 }
 
 /* The heartbeat in our slot, which is not ours yet. */
-void hb_holder_look(struct hb_core *core, struct hb_disk *disk, const struct hb_seen *own)
+void hb_holder_look(struct hb_core *core, struct hb_disk *disk, const struct hb_view *view)
 {
-	const struct hb_seen *holder = &core->holder;
-	int same = disk->own_sight == own->sight &&
-		   (own->sight == HB_SIGHT_GOOD ? disk->own_incarnation == own->incarnation &&
-							  disk->own_nonce == own->nonce &&
-							  disk->own_sequence == own->sequence
-						: disk->own_print == own->print);
+	const struct heartbeat_record *holder = &core->holder;
+	const struct heartbeat_record *own = &view->slots[core->config.node - 1].beat;
+	int same = head_same(&disk->own, &own->head) && disk->own_print == view->beat_print;
 
-	if (own->sight == HB_SIGHT_GOOD) {
-		if (own->incarnation > core->highest)
-			core->highest = own->incarnation;
-		if (disk->ever_read && !same && own->state != HB_SLOT_LEFT &&
-		    own->nonce != core->config.nonce)
+	if (own->head.verdict == RECORD_OK) {
+		if (own->head.incarnation > core->highest)
+			core->highest = own->head.incarnation;
+		if (disk->ever_read && !same && own->state != SLOT_LEFT &&
+		    own->head.nonce != core->config.nonce)
 			disk->own_changes++;
-		if (holder->sight != HB_SIGHT_GOOD || own->incarnation > holder->incarnation ||
-		    (own->incarnation == holder->incarnation &&
-		     (own->nonce != holder->nonce || own->sequence > holder->sequence)))
+		if (holder->head.verdict != RECORD_OK ||
+		    own->head.incarnation > holder->head.incarnation ||
+		    (own->head.incarnation == holder->head.incarnation &&
+		     (own->head.nonce != holder->head.nonce ||
+		      own->head.sequence > holder->head.sequence)))
 			holder_found(core, own);
-	} else if (own->sight == HB_SIGHT_DAMAGED && !(disk->ever_read && same)) {
+	} else if (is_damaged(own->head.verdict) && !(disk->ever_read && same)) {
 		/* Whose it was, and what it promised, is not known: the lease is taken for ours. */
 		if (core->holder.lease_ms < core->config.lease_ms)
 			core->holder.lease_ms = core->config.lease_ms;
@@ -62,42 +72,33 @@ void hb_holder_look(struct hb_core *core, struct hb_disk *disk, const struct hb_
 			core->holder.io_timeout_ms = core->config.io_timeout_ms;
 		core->holder_changed_at = core->now;
 	}
-	disk->own_sight = own->sight;
-	disk->own_incarnation = own->incarnation;
-	disk->own_nonce = own->nonce;
-	disk->own_sequence = own->sequence;
-	disk->own_print = own->print;
+	disk->own = own->head;
+	disk->own_print = view->beat_print;
 }
 
 /* A claim that may still become a heartbeat, for all that this disk shows. */
 static int claim_is_open(const struct hb_core *core, const struct hb_disk *disk)
 {
-	const struct hb_seen *holder = &core->holder;
+	const struct heartbeat_record *holder = &core->holder;
 
-	if (disk->claim_sight == HB_SIGHT_NONE)
+	if (disk->claim.verdict == RECORD_EMPTY)
 		return 0;
-	if (disk->claim_sight != HB_SIGHT_GOOD || holder->sight != HB_SIGHT_GOOD)
+	if (disk->claim.verdict != RECORD_OK || holder->head.verdict != RECORD_OK)
 		return 1;
-	return disk->claim_incarnation > holder->incarnation ||
-	       (disk->claim_incarnation == holder->incarnation &&
-		disk->claim_nonce != holder->nonce);
+	return disk->claim.incarnation > holder->head.incarnation ||
+	       (disk->claim.incarnation == holder->head.incarnation &&
+		disk->claim.nonce != holder->head.nonce);
 }
 
 void hb_claim_look(struct hb_core *core, struct hb_disk *disk, const struct hb_view *view)
 {
-	int same = disk->claim_sight == view->claim_sight &&
-		   disk->claim_incarnation == view->claim_incarnation &&
-		   disk->claim_nonce == view->claim_nonce &&
-		   disk->claim_attempt == view->claim_attempt &&
+	int same = head_same(&disk->claim, &view->claim.head) &&
 		   disk->claim_print == view->claim_print;
 
-	disk->claim_sight = view->claim_sight;
-	disk->claim_incarnation = view->claim_incarnation;
-	disk->claim_nonce = view->claim_nonce;
-	disk->claim_attempt = view->claim_attempt;
+	disk->claim = view->claim.head;
 	disk->claim_print = view->claim_print;
-	if (view->claim_sight == HB_SIGHT_GOOD && view->claim_incarnation > core->highest)
-		core->highest = view->claim_incarnation;
+	if (view->claim.head.verdict == RECORD_OK && view->claim.head.incarnation > core->highest)
+		core->highest = view->claim.head.incarnation;
 	if (!(same && disk->ever_read))
 		core->claims_changed_at = core->now;
 }
@@ -112,32 +113,27 @@ static void highest_raise(struct hb_core *core, uint32_t incarnation)
 /* Where our own records are damaged, others may still know by which incarnation we wrote last. */
 static void highest_look(struct hb_core *core, const struct hb_view *view)
 {
-	highest_raise(core, view->own_incarnation);
-	if (view->outbox_sight == HB_SIGHT_GOOD)
-		highest_raise(core, view->outbox_incarnation);
-	for (unsigned i = 0; i < core->config.nodes_max; i++) {
-		const struct hb_seen *seen = &view->nodes[i];
+	unsigned own = core->config.node - 1u;
 
-		if (i + 1 == core->config.node)
-			continue;
-		if (seen->outbox_sight == HB_SIGHT_GOOD)
-			highest_raise(core, seen->pill.incarnation);
-		if (seen->acks_sight == HB_SIGHT_GOOD)
-			highest_raise(core, seen->ack.incarnation);
+	highest_raise(core, view->own_incarnation);
+	for (unsigned i = 0; i < core->config.nodes_max; i++) {
+		/* Zeros where the record is not good. */
+		highest_raise(core, view->slots[i].outbox.pills[own].incarnation);
+		highest_raise(core, view->slots[i].acks.acks[own].incarnation);
 	}
 }
 
 void hb_inherit_look(struct hb_core *core, const struct hb_view *view)
 {
+	const struct outbox_record *found = &view->slots[core->config.node - 1].outbox;
+	const struct record_head *known = &core->inherited.head;
+
 	highest_look(core, view);
-	if (view->outbox_sight != HB_SIGHT_GOOD ||
-	    view->outbox_incarnation < core->inherited_incarnation ||
-	    (view->outbox_incarnation == core->inherited_incarnation &&
-	     view->outbox_sequence <= core->inherited_sequence))
+	if (found->head.verdict != RECORD_OK || found->head.incarnation < known->incarnation ||
+	    (found->head.incarnation == known->incarnation &&
+	     found->head.sequence <= known->sequence))
 		return;
-	core->inherited_incarnation = view->outbox_incarnation;
-	core->inherited_sequence = view->outbox_sequence;
-	memcpy(core->inherited, view->outbox, sizeof core->inherited);
+	core->inherited = *found;
 }
 
 /* From when on reads may decide that the slot is free; a moment in the past when nothing hinders. */
@@ -179,12 +175,14 @@ static void claim_start(struct hb_core *core, struct hb_out *out)
 
 	core->stage = HB_STAGE_CLAIM;
 	core->claim_at = core->now;
-	core->attempt++;
-	core->slot.incarnation = core->highest + 1 > core->config.incarnation
-					 ? core->highest + 1
-					 : core->config.incarnation;
-	core->slot.first = core->follows ? core->config.former.first : core->slot.incarnation;
-	core->slot.sequence = 0;
+	core->claim.head.sequence++;
+	core->slot.beat.head.incarnation = core->highest + 1 > core->config.incarnation
+						   ? core->highest + 1
+						   : core->config.incarnation;
+	core->slot.beat.first = core->follows ? core->config.former.first
+					      : core->slot.beat.head.incarnation;
+	core->slot.beat.head.sequence = 0;
+	core->claim.head.incarnation = core->slot.beat.head.incarnation;
 	for (unsigned d = 0; d < core->config.disks; d++) {
 		struct hb_disk *disk = &core->disks[d];
 		struct hb_action *action;
@@ -196,8 +194,7 @@ static void claim_start(struct hb_core *core, struct hb_out *out)
 			continue;
 		action = hb_request_add(core, out, HB_ACTION_WRITE_CLAIM, d,
 					core->config.io_timeout_ms);
-		action->incarnation = core->slot.incarnation;
-		action->attempt = core->attempt;
+		action->claim = &core->claim;
 		open++;
 	}
 	if (open == 0)
@@ -212,8 +209,8 @@ void hb_claim_decide(struct hb_core *core, struct hb_out *out)
 	struct hb_note *note;
 
 	for (unsigned d = 0; d < core->config.disks; d++) {
-		if (core->disks[d].own_sight == HB_SIGHT_NEWER ||
-		    core->disks[d].claim_sight == HB_SIGHT_NEWER) {
+		if (core->disks[d].own.verdict == RECORD_NEWER ||
+		    core->disks[d].claim.verdict == RECORD_NEWER) {
 			hb_core_end(core, out, HB_NOTE_REFUSED, HB_REFUSED_NEWER);
 			return;
 		}
@@ -245,7 +242,7 @@ void hb_claim_decide(struct hb_core *core, struct hb_out *out)
 	note = hb_note_add(out, HB_NOTE_WATCHING, 0);
 	note->value = mono_left_ms(core->now, free_at);
 	note->text = core->holder.name;
-	note->text_bytes = strnlen(core->holder.name, HB_NAME_BYTES);
+	note->text_bytes = strnlen(core->holder.name, NODE_NAME_BYTES);
 }
 
 void hb_claim_written(struct hb_core *core, struct hb_out *out, unsigned d, int rc, mono_t ended_at)
@@ -280,8 +277,8 @@ static void join_start(struct hb_core *core, struct hb_out *out)
 	core->stage = HB_STAGE_JOIN;
 	core->next_round = core->now;
 	/* If it comes to nothing, the next attempt is another incarnation, whatever the disks show. */
-	if (core->highest < core->slot.incarnation)
-		core->highest = core->slot.incarnation;
+	if (core->highest < core->slot.beat.head.incarnation)
+		core->highest = core->slot.beat.head.incarnation;
 	hb_letters_inherit(core);
 	for (unsigned d = 0; d < core->config.disks; d++) {
 		struct hb_disk *disk = &core->disks[d];
@@ -306,7 +303,7 @@ void hb_check_decide(struct hb_core *core, struct hb_out *out)
 		mine += core->disks[d].mine != 0;
 		open += core->disks[d].path == HB_PATH_READ;
 		foreign += core->disks[d].checked && !core->disks[d].mine &&
-			   core->disks[d].claim_sight != HB_SIGHT_NONE;
+			   core->disks[d].claim.verdict != RECORD_EMPTY;
 	}
 	if (mine >= core->quorum &&
 	    mono_before(core->now, mono_add_ms(core->claim_at,
@@ -332,23 +329,23 @@ void hb_check_start(struct hb_core *core, struct hb_out *out)
 void hb_check_read(struct hb_core *core, struct hb_out *out, unsigned d, const struct hb_view *view)
 {
 	struct hb_disk *disk = &core->disks[d];
-	const struct hb_seen *own = &view->nodes[core->config.node - 1];
+	const struct heartbeat_record *own = &view->slots[core->config.node - 1].beat;
 	mono_t before = core->holder_changed_at;
 
-	if (own->sight == HB_SIGHT_DAMAGED &&
-	    (disk->own_sight != HB_SIGHT_DAMAGED || disk->own_print != own->print))
+	if (is_damaged(own->head.verdict) &&
+	    (!head_same(&disk->own, &own->head) || disk->own_print != view->beat_print))
 		return; /* this disk says nothing; the next WATCH looks at it anew */
-	hb_holder_look(core, disk, own);
+	hb_holder_look(core, disk, view);
 	hb_claim_look(core, disk, view);
 	hb_inherit_look(core, view);
 	/* Somebody wrote a heartbeat after the read that found the slot free. */
-	if (own->sight == HB_SIGHT_NEWER || core->holder_changed_at.ns > before.ns) {
+	if (own->head.verdict == RECORD_NEWER || core->holder_changed_at.ns > before.ns) {
 		hb_core_end(core, out, HB_NOTE_REFUSED, HB_REFUSED_ALIVE);
 		return;
 	}
 	disk->checked = 1;
-	disk->mine = view->claim_sight == HB_SIGHT_GOOD &&
-		     view->claim_incarnation == core->slot.incarnation &&
-		     view->claim_nonce == core->config.nonce &&
-		     view->claim_attempt == core->attempt;
+	disk->mine = view->claim.head.verdict == RECORD_OK &&
+		     view->claim.head.incarnation == core->slot.beat.head.incarnation &&
+		     view->claim.head.nonce == core->config.nonce &&
+		     view->claim.head.sequence == core->claim.head.sequence;
 }

@@ -18,30 +18,30 @@ static void letter_note(struct hb_core *core, struct hb_out *out, uint16_t to, e
 	note->node = to;
 	note->mail = mail;
 	note->request = core->letters[to - 1].request;
-	note->pill = (enum hb_pill_kind)core->slot.pills[to - 1].kind;
+	note->pill = (enum slot_pill_kind)core->slot.outbox.pills[to - 1].kind;
 }
 
 static void letter_end(struct hb_core *core, struct hb_out *out, uint16_t to, enum hb_mail mail)
 {
 	letter_note(core, out, to, mail);
 	core->letters[to - 1] = (struct hb_letter){ 0 };
-	core->slot.pills[to - 1] = (struct hb_pill){ 0 };
+	core->slot.outbox.pills[to - 1] = (struct slot_pill){ 0 };
 }
 
 static int message_pending(const struct hb_core *core)
 {
-	for (size_t i = 0; i < HB_NODES_MAX; i++)
-		if (core->slot.pills[i].kind == HB_PILL_MESSAGE)
+	for (size_t i = 0; i < NODES_MAX; i++)
+		if (core->slot.outbox.pills[i].kind == SLOT_PILL_MESSAGE)
 			return 1;
 	return 0;
 }
 
-static void letter_post(struct hb_core *core, uint16_t to, enum hb_pill_kind kind,
+static void letter_post(struct hb_core *core, uint16_t to, enum slot_pill_kind kind,
 			uint32_t incarnation, uint16_t id, uint64_t request)
 {
-	core->slot.pills[to - 1] = (struct hb_pill){ .incarnation = incarnation,
-						     .id = id,
-						     .kind = (uint8_t)kind };
+	core->slot.outbox.pills[to - 1] = (struct slot_pill){ .incarnation = incarnation,
+							      .id = id,
+							      .kind = (uint8_t)kind };
 	core->letters[to - 1] = (struct hb_letter){ .in_use = 1,
 						    .request = request,
 						    .expires = MONO_NEVER };
@@ -58,13 +58,15 @@ static uint16_t letter_id(struct hb_core *core)
 
 void hb_letters_inherit(struct hb_core *core)
 {
-	memset(core->slot.pills, 0, sizeof core->slot.pills);
-	memset(core->slot.acks, 0, sizeof core->slot.acks);
+	memset(core->slot.outbox.pills, 0, sizeof core->slot.outbox.pills);
+	memset(&core->slot.acks, 0, sizeof core->slot.acks);
 	memset(core->letters, 0, sizeof core->letters);
 	for (uint16_t to = 1; to <= core->config.nodes_max; to++)
-		if (core->inherited[to - 1].kind >= HB_PILL_CRASH && to != core->config.node)
-			letter_post(core, to, (enum hb_pill_kind)core->inherited[to - 1].kind,
-				    core->inherited[to - 1].incarnation, letter_id(core), 0);
+		if (core->inherited.pills[to - 1].kind >= SLOT_PILL_CRASH &&
+		    to != core->config.node)
+			letter_post(core, to,
+				    (enum slot_pill_kind)core->inherited.pills[to - 1].kind,
+				    core->inherited.pills[to - 1].incarnation, letter_id(core), 0);
 }
 
 /* Why a pill cannot be posted; 0 when it can. A stronger pill replaces a weaker one. */
@@ -75,18 +77,18 @@ static int send_refused(const struct hb_core *core, const struct hb_event *event
 	if (core->stage != HB_STAGE_ACTIVE)
 		return RC_STATE;
 	if (event->to < 1 || event->to > core->config.nodes_max || event->to == core->config.node ||
-	    event->pill <= HB_PILL_NONE || event->pill >= HB_PILL_KINDS ||
-	    event->text_bytes > HB_TEXT_BYTES)
+	    event->pill <= SLOT_PILL_NONE || event->pill >= SLOT_PILL_KINDS ||
+	    event->text_bytes > SLOT_MESSAGE_BYTES)
 		return RC_CONFIG;
 	peer = &core->peers[event->to - 1];
 	if (peer->state == HB_PEER_NEVER || peer->state == HB_PEER_LEFT)
 		return RC_STATE;
 	if (core->letters[event->to - 1].in_use &&
-	    core->slot.pills[event->to - 1].kind >= (uint8_t)event->pill)
+	    core->slot.outbox.pills[event->to - 1].kind >= (uint8_t)event->pill)
 		return RC_BUSY;
-	if (event->pill == HB_PILL_MESSAGE && message_pending(core) &&
-	    (event->text_bytes != core->slot.message_bytes ||
-	     memcmp(event->text, core->slot.message, event->text_bytes) != 0))
+	if (event->pill == SLOT_PILL_MESSAGE && message_pending(core) &&
+	    (event->text_bytes != core->slot.message.bytes ||
+	     memcmp(event->text, core->slot.message.text, event->text_bytes) != 0))
 		return RC_BUSY;
 	return 0;
 }
@@ -108,19 +110,19 @@ void hb_send(struct hb_core *core, const struct hb_event *event, struct hb_out *
 	}
 	if (core->letters[event->to - 1].in_use)
 		letter_end(core, out, event->to, HB_MAIL_WITHDRAWN);
-	if (event->pill == HB_PILL_MESSAGE && message_pending(core)) {
-		id = core->slot.message_id; /* the same text to one more */
+	if (event->pill == SLOT_PILL_MESSAGE && message_pending(core)) {
+		id = core->slot.message.id; /* the same text to one more */
 	} else {
 		id = letter_id(core);
-		if (event->pill == HB_PILL_MESSAGE) {
-			memset(core->slot.message, 0, sizeof core->slot.message);
-			memcpy(core->slot.message, event->text, event->text_bytes);
-			core->slot.message_id = id;
-			core->slot.message_bytes = (uint16_t)event->text_bytes;
+		if (event->pill == SLOT_PILL_MESSAGE) {
+			memset(core->slot.message.text, 0, sizeof core->slot.message.text);
+			memcpy(core->slot.message.text, event->text, event->text_bytes);
+			core->slot.message.id = id;
+			core->slot.message.bytes = (uint16_t)event->text_bytes;
 		}
 	}
-	letter_post(core, event->to, event->pill, core->peers[event->to - 1].last.incarnation, id,
-		    event->request);
+	letter_post(core, event->to, event->pill, core->peers[event->to - 1].last.head.incarnation,
+		    id, event->request);
 	letter_note(core, out, event->to, HB_MAIL_POSTED);
 }
 
@@ -133,12 +135,12 @@ void hb_undead_reset(struct hb_core *core, struct hb_out *out, uint16_t to)
 		return;
 	peer->ordered = 1;
 	if (core->letters[to - 1].in_use) {
-		if (core->slot.pills[to - 1].kind >= HB_PILL_CRASH &&
-		    core->slot.pills[to - 1].incarnation == peer->last.incarnation)
+		if (core->slot.outbox.pills[to - 1].kind >= SLOT_PILL_CRASH &&
+		    core->slot.outbox.pills[to - 1].incarnation == peer->last.head.incarnation)
 			return;
 		letter_end(core, out, to, HB_MAIL_WITHDRAWN);
 	}
-	letter_post(core, to, HB_PILL_RESET, peer->last.incarnation, letter_id(core), 0);
+	letter_post(core, to, SLOT_PILL_RESET, peer->last.head.incarnation, letter_id(core), 0);
 	letter_note(core, out, to, HB_MAIL_POSTED);
 }
 
@@ -172,17 +174,18 @@ void hb_letters_hidden(struct hb_core *core, unsigned d)
 void hb_letters_check(struct hb_core *core, struct hb_out *out, unsigned d,
 		      const struct hb_view *view)
 {
+	const struct outbox_record *outbox = &view->slots[core->config.node - 1].outbox;
 	const struct hb_disk *disk = &core->disks[d];
 
-	if (view->outbox_sight != HB_SIGHT_GOOD || disk->write_failed ||
-	    view->outbox_incarnation != core->slot.incarnation ||
-	    view->outbox_nonce != core->config.nonce || view->outbox_sequence < disk->written)
+	if (outbox->head.verdict != RECORD_OK || disk->write_failed ||
+	    outbox->head.incarnation != core->slot.beat.head.incarnation ||
+	    outbox->head.nonce != core->config.nonce || outbox->head.sequence < disk->written)
 		return;
 	for (uint16_t to = 1; to <= core->config.nodes_max; to++) {
 		struct hb_letter *letter = &core->letters[to - 1];
-		const struct hb_pill *pill = &core->slot.pills[to - 1];
-		const struct hb_pill *shown = &view->outbox[to - 1];
-		const struct hb_seen *reader = &core->peers[to - 1].last;
+		const struct slot_pill *pill = &core->slot.outbox.pills[to - 1];
+		const struct slot_pill *shown = &outbox->pills[to - 1];
+		const struct heartbeat_record *reader = &core->peers[to - 1].last;
 
 		if (!letter->in_use || letter->delivered ||
 		    shown->incarnation != pill->incarnation || shown->id != pill->id ||
@@ -192,8 +195,9 @@ void hb_letters_check(struct hb_core *core, struct hb_out *out, unsigned d,
 		if (!is_on_quorum(core, letter))
 			continue;
 		letter->delivered = 1;
-		if (pill->kind >= HB_PILL_CRASH && reader->watchdog_ms > 0 &&
-		    !(reader->flags & HB_FLAG_SURVIVES) && reader->incarnation == pill->incarnation)
+		if (pill->kind >= SLOT_PILL_CRASH && reader->watchdog_ms > 0 &&
+		    !(reader->flags & SLOT_FLAG_SURVIVES) &&
+		    reader->head.incarnation == pill->incarnation)
 			letter->expires = mono_add_ms(
 				core->now,
 				timing_pill_ms(reader->lease_ms, reader->watchdog_ms,
@@ -216,16 +220,17 @@ void hb_letters_expire(struct hb_core *core, struct hb_out *out)
 }
 
 void hb_letter_acked(struct hb_core *core, struct hb_out *out, uint16_t from,
-		     const struct hb_seen *seen)
+		     const struct hb_slot *theirs)
 {
-	const struct hb_pill *pill = &core->slot.pills[from - 1];
+	const struct slot_pill *pill = &core->slot.outbox.pills[from - 1];
+	const struct slot_ack *ack = &theirs->acks.acks[core->config.node - 1];
 
-	if (!core->letters[from - 1].in_use || seen->acks_sight != HB_SIGHT_GOOD ||
-	    seen->acks_incarnation != pill->incarnation || seen->ack.result == HB_ACK_NONE ||
-	    seen->ack.incarnation != core->slot.incarnation || seen->ack.id != pill->id)
+	if (!core->letters[from - 1].in_use || theirs->acks.head.verdict != RECORD_OK ||
+	    theirs->acks.head.incarnation != pill->incarnation || ack->result == SLOT_ACK_NONE ||
+	    ack->incarnation != core->slot.beat.head.incarnation || ack->id != pill->id)
 		return;
 	letter_end(core, out, from,
-		   seen->ack.result == HB_ACK_ACCEPTED ? HB_MAIL_ACCEPTED : HB_MAIL_DECLINED);
+		   ack->result == SLOT_ACK_ACCEPTED ? HB_MAIL_ACCEPTED : HB_MAIL_DECLINED);
 }
 
 /* The incarnation that the letter was for is no more. */
@@ -234,7 +239,7 @@ void hb_letter_moot(struct hb_core *core, struct hb_out *out, uint16_t to)
 	const struct hb_peer *peer = &core->peers[to - 1];
 
 	if (core->letters[to - 1].in_use &&
-	    (peer->last.incarnation > core->slot.pills[to - 1].incarnation ||
+	    (peer->last.head.incarnation > core->slot.outbox.pills[to - 1].incarnation ||
 	     peer->state == HB_PEER_LEFT))
 		letter_end(core, out, to, HB_MAIL_GONE);
 }
@@ -242,46 +247,48 @@ void hb_letter_moot(struct hb_core *core, struct hb_out *out, uint16_t to)
 /* ---- mail: of others to us ---- */
 
 /* Is pill `id` of this sender newer than the one last answered? Numbers wrap. */
-static int pill_is_new(const struct hb_ack *ack, uint32_t incarnation, uint16_t id)
+static int pill_is_new(const struct slot_ack *ack, uint32_t incarnation, uint16_t id)
 {
-	if (ack->result == HB_ACK_NONE || incarnation > ack->incarnation)
+	if (ack->result == SLOT_ACK_NONE || incarnation > ack->incarnation)
 		return 1;
 	return incarnation == ack->incarnation && (int16_t)(uint16_t)(id - ack->id) > 0;
 }
 
 void hb_pill_take(struct hb_core *core, struct hb_out *out, uint16_t from,
-		  const struct hb_seen *seen)
+		  const struct hb_slot *theirs)
 {
-	const struct hb_pill *pill = &seen->pill;
-	struct hb_ack *ack = &core->slot.acks[from - 1];
+	const struct slot_pill *pill = &theirs->outbox.pills[core->config.node - 1];
+	struct slot_ack *ack = &core->slot.acks.acks[from - 1];
 	int accepted = core->config.accepts >> pill->kind & 1;
 	struct hb_note *note;
 
-	if (seen->outbox_sight != HB_SIGHT_GOOD || pill->kind == HB_PILL_NONE ||
-	    pill->incarnation != core->slot.incarnation ||
-	    seen->outbox_incarnation < core->peers[from - 1].last.incarnation ||
-	    !pill_is_new(ack, seen->outbox_incarnation, pill->id))
+	if (theirs->outbox.head.verdict != RECORD_OK || pill->kind == SLOT_PILL_NONE ||
+	    pill->incarnation != core->slot.beat.head.incarnation ||
+	    theirs->outbox.head.incarnation < core->peers[from - 1].last.head.incarnation ||
+	    !pill_is_new(ack, theirs->outbox.head.incarnation, pill->id))
 		return;
 	/* Its text is a record of its own, and may come with the next read. */
-	if (pill->kind == HB_PILL_MESSAGE && seen->message_id != pill->id)
+	if (pill->kind == SLOT_PILL_MESSAGE &&
+	    (theirs->message.id != pill->id ||
+	     theirs->message.head.incarnation != theirs->outbox.head.incarnation))
 		return;
-	*ack = (struct hb_ack){ .incarnation = seen->outbox_incarnation,
-				.id = pill->id,
-				.result = accepted ? HB_ACK_ACCEPTED : HB_ACK_REFUSED };
+	*ack = (struct slot_ack){ .incarnation = theirs->outbox.head.incarnation,
+				  .id = pill->id,
+				  .result = accepted ? SLOT_ACK_ACCEPTED : SLOT_ACK_REFUSED };
 	note = hb_note_add(out, HB_NOTE_PILL, 0);
 	note->node = from;
-	note->pill = (enum hb_pill_kind)pill->kind;
+	note->pill = (enum slot_pill_kind)pill->kind;
 	note->rc = accepted ? 0 : RC_UNSUPPORTED;
-	if (pill->kind == HB_PILL_MESSAGE) {
-		note->text = seen->message;
-		note->text_bytes = seen->message_bytes;
+	if (pill->kind == SLOT_PILL_MESSAGE) {
+		note->text = theirs->message.text;
+		note->text_bytes = theirs->message.bytes;
 	}
-	if (!accepted || pill->kind < HB_PILL_CRASH || core->stage == HB_STAGE_DYING)
+	if (!accepted || pill->kind < SLOT_PILL_CRASH || core->stage == HB_STAGE_DYING)
 		return;
 	core->stage = HB_STAGE_DYING;
-	core->pill = (enum hb_pill_kind)pill->kind;
+	core->pill = (enum slot_pill_kind)pill->kind;
 	core->pill_from = from;
-	core->pill_sequence = core->slot.sequence + 1;
+	core->pill_sequence = core->slot.beat.head.sequence + 1;
 	core->die_at = mono_add_ms(core->now, (int64_t)core->config.interval_ms +
 						      2 * (int64_t)core->config.io_timeout_ms);
 }

@@ -35,10 +35,10 @@ void hb_letters_check(struct hb_core *core, struct hb_out *out, unsigned d,
 void hb_letters_hidden(struct hb_core *core, unsigned d);
 void hb_letters_expire(struct hb_core *core, struct hb_out *out);
 void hb_letter_acked(struct hb_core *core, struct hb_out *out, uint16_t from,
-		     const struct hb_seen *seen);
+		     const struct hb_slot *theirs);
 void hb_letter_moot(struct hb_core *core, struct hb_out *out, uint16_t to);
 void hb_pill_take(struct hb_core *core, struct hb_out *out, uint16_t from,
-		  const struct hb_seen *seen);
+		  const struct hb_slot *theirs);
 void hb_die(struct hb_core *core, struct hb_out *out);
 void hb_withdraw(struct hb_core *core, const struct hb_event *event, struct hb_out *out);
 void hb_letters_inherit(struct hb_core *core);
@@ -46,7 +46,7 @@ void hb_undead_reset(struct hb_core *core, struct hb_out *out, uint16_t to);
 
 /* hb_core_peer.c */
 void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t node,
-		  const struct hb_seen *seen, int counts);
+		  const struct hb_slot *theirs, int counts);
 void hb_forged_look(struct hb_core *core, struct hb_out *out, unsigned d,
 		    const struct hb_view *view);
 mono_t hb_peer_dead_at(const struct hb_core *core, const struct hb_peer *peer);
@@ -54,7 +54,7 @@ mono_t hb_peer_suspect_at(const struct hb_core *core, const struct hb_peer *peer
 void hb_peers_age(struct hb_core *core, struct hb_out *out);
 
 /* hb_core_claim.c */
-void hb_holder_look(struct hb_core *core, struct hb_disk *disk, const struct hb_seen *own);
+void hb_holder_look(struct hb_core *core, struct hb_disk *disk, const struct hb_view *view);
 void hb_claim_look(struct hb_core *core, struct hb_disk *disk, const struct hb_view *view);
 void hb_inherit_look(struct hb_core *core, const struct hb_view *view);
 void hb_claim_void(struct hb_core *core, struct hb_out *out, int rc);

@@ -22,7 +22,7 @@ static void peer_becomes(struct hb_core *core, struct hb_out *out, uint16_t node
 	note->node = node;
 	note->was = peer->state;
 	note->state = state;
-	note->value = peer->last.incarnation;
+	note->value = peer->last.head.incarnation;
 	peer->state = state;
 	hb_letter_moot(core, out, node);
 }
@@ -30,20 +30,20 @@ static void peer_becomes(struct hb_core *core, struct hb_out *out, uint16_t node
 /* A heartbeat that is newer than the newest. `changed` means that this disk showed another one
  * before: only then somebody is known to have written it since we look. */
 static void peer_writes(struct hb_core *core, struct hb_out *out, uint16_t node,
-			const struct hb_seen *seen, int changed)
+			const struct heartbeat_record *seen, int changed)
 {
 	struct hb_peer *peer = &core->peers[node - 1];
-	int restarted = peer->state != HB_PEER_NEVER && seen->incarnation != peer->last.incarnation;
+	int restarted = peer->state != HB_PEER_NEVER &&
+			seen->head.incarnation != peer->last.head.incarnation;
 	int final = peer->state == HB_PEER_DEAD || peer->state == HB_PEER_LEFT;
 	enum hb_peer_state state = changed ? HB_PEER_ALIVE : HB_PEER_SUSPECT;
 
 	peer->last = *seen;
-	peer->last.message = NULL;
 	peer->changed_at = core->now;
 	if (restarted)
 		peer->undead = peer->duplicate = peer->ordered = 0;
 	if (final && !restarted) {
-		if (peer->state == HB_PEER_LEFT && seen->state == HB_SLOT_LEFT)
+		if (peer->state == HB_PEER_LEFT && seen->state == SLOT_LEFT)
 			return; /* the same goodbye, on one disk more */
 		/* An old incarnation never counts as alive again. */
 		if (!peer->undead)
@@ -52,52 +52,61 @@ static void peer_writes(struct hb_core *core, struct hb_out *out, uint16_t node,
 		hb_undead_reset(core, out, node);
 		return;
 	}
-	if (seen->state == HB_SLOT_LEFT)
+	if (seen->state == SLOT_LEFT)
 		state = HB_PEER_LEFT;
 	else if (!changed && !restarted && peer->state == HB_PEER_ALIVE)
 		state = HB_PEER_ALIVE; /* news from a disk that was away */
 	peer_becomes(core, out, node, state, restarted);
 }
 
-void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t node,
-		  const struct hb_seen *seen, int counts)
+static int is_forged(const struct hb_slot *slot)
 {
+	return slot->beat.head.verdict == RECORD_FORGED ||
+	       slot->outbox.head.verdict == RECORD_FORGED ||
+	       slot->acks.head.verdict == RECORD_FORGED ||
+	       slot->message.head.verdict == RECORD_FORGED;
+}
+
+void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t node,
+		  const struct hb_slot *theirs, int counts)
+{
+	const struct heartbeat_record *seen = &theirs->beat;
 	struct hb_disk *disk = &core->disks[d];
 	struct hb_peer *peer = &core->peers[node - 1];
 
-	if (seen->sight >= HB_SIGHT_DAMAGED && !seen->is_forged &&
-	    disk->sights[node - 1] != seen->sight) {
+	if (seen->head.verdict > RECORD_OK && !is_forged(theirs) &&
+	    disk->verdicts[node - 1] != seen->head.verdict) {
 		struct hb_note *note = hb_note_add(out, HB_NOTE_RECORD_BAD, d);
 
 		note->node = node;
-		note->value = seen->sight;
+		note->value = seen->head.verdict;
 	}
-	disk->sights[node - 1] = seen->sight;
-	if (counts && seen->sight <= HB_SIGHT_GOOD)
+	disk->verdicts[node - 1] = (uint8_t)seen->head.verdict;
+	if (counts && seen->head.verdict <= RECORD_OK)
 		disk->clear_at[node - 1] = disk->read_at;
-	if (seen->sight == HB_SIGHT_GOOD) {
+	if (seen->head.verdict == RECORD_OK) {
 		int known = peer->state != HB_PEER_NEVER;
-		int same = known && seen->incarnation == peer->last.incarnation &&
-			   seen->nonce == peer->last.nonce;
+		int same = known && seen->head.incarnation == peer->last.head.incarnation &&
+			   seen->head.nonce == peer->last.head.nonce;
 
-		if (!known || seen->incarnation > peer->last.incarnation ||
-		    (same && seen->sequence > peer->last.sequence)) {
+		if (!known || seen->head.incarnation > peer->last.head.incarnation ||
+		    (same && seen->head.sequence > peer->last.head.sequence)) {
 			peer_writes(core, out, node, seen, disk->ever_read);
-		} else if (!same && seen->incarnation == peer->last.incarnation) {
+		} else if (!same && seen->head.incarnation == peer->last.head.incarnation) {
 			if (!peer->duplicate)
 				hb_note_add(out, HB_NOTE_PEER_DUPLICATE, d)->node = node;
 			peer->duplicate = 1;
 			/* Whichever of the two wrote it: somebody lives. */
-			if (disk->ever_read && (seen->nonce != disk->nonces[node - 1] ||
-						seen->sequence != disk->sequences[node - 1]))
+			if (disk->ever_read && (seen->head.nonce != disk->nonces[node - 1] ||
+						seen->head.sequence != disk->sequences[node - 1]))
 				peer_writes(core, out, node, seen, 1);
 		}
-		disk->nonces[node - 1] = seen->nonce;
-		disk->sequences[node - 1] = seen->sequence;
+		disk->nonces[node - 1] = seen->head.nonce;
+		disk->sequences[node - 1] = seen->head.sequence;
 	}
 	if (hb_in_rounds(core)) {
-		hb_letter_acked(core, out, node, seen);
-		hb_pill_take(core, out, node, seen);
+		hb_letter_acked(core, out, node, theirs);
+		hb_pill_take(core, out, node, theirs);
 	}
 }
 
@@ -109,7 +118,10 @@ void hb_forged_look(struct hb_core *core, struct hb_out *out, unsigned d,
 	struct hb_disk *disk = &core->disks[d];
 
 	for (uint16_t node = 1; node <= core->config.nodes_max; node++) {
-		if (!view->nodes[node - 1].is_forged ||
+		int in_claim = node == core->config.node &&
+			       view->claim.head.verdict == RECORD_FORGED;
+
+		if (!(in_claim || is_forged(&view->slots[node - 1])) ||
 		    !mono_reached(core->now, disk->forged_again[node - 1]))
 			continue;
 		disk->forged_again[node - 1] = mono_add_ms(core->now, HB_FORGED_EVERY_MS);
@@ -120,7 +132,7 @@ void hb_forged_look(struct hb_core *core, struct hb_out *out, unsigned d,
 /* From when on the peer counts as dead, reads permitting. */
 mono_t hb_peer_dead_at(const struct hb_core *core, const struct hb_peer *peer)
 {
-	const struct hb_seen *last = &peer->last;
+	const struct heartbeat_record *last = &peer->last;
 
 	if (core->config.observer || peer->state != HB_PEER_SUSPECT || last->watchdog_ms == 0)
 		return MONO_NEVER;
@@ -140,9 +152,9 @@ mono_t hb_peer_suspect_at(const struct hb_core *core, const struct hb_peer *peer
 static int peer_silent(const struct hb_core *core, uint16_t node)
 {
 	const struct hb_peer *peer = &core->peers[node - 1];
-	mono_t moments[HB_DISKS_MAX];
+	mono_t moments[DISKS_MAX];
 
-	for (unsigned d = 0; d < HB_DISKS_MAX; d++)
+	for (unsigned d = 0; d < DISKS_MAX; d++)
 		moments[d] = core->disks[d].clear_at[node - 1];
 	return mono_reached(
 		hb_moment_of_quorum(core, moments),

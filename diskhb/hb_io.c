@@ -21,14 +21,13 @@ _Static_assert((GENERATION_MASK & ~HB_IO_TOKEN_MASK) == 0 && !(GENERATION_MASK &
 struct hb_io {
 	struct boot_timer timer;
 	struct hb_core core;
-	struct hb_config config;
-	struct hb_io_disk disks[HB_DISKS_MAX];
-	uint64_t generation; /* in the tokens: late answers may come from before this one */
-	int reads_claims[HB_DISKS_MAX]; /* the read under way */
-	int is_write[HB_DISKS_MAX];
+	struct hb_io_disk disks[DISKS_MAX];
+	uint64_t generation;	     /* in the tokens: late answers may come from before this one */
+	int reads_claims[DISKS_MAX]; /* the read under way */
+	int is_write[DISKS_MAX];
 	/* Requests that were refused at once: their answer waits for the end of the step. */
-	int refused_rc[HB_DISKS_MAX];
-	uint64_t refused_token[HB_DISKS_MAX];
+	int refused_rc[DISKS_MAX];
+	uint64_t refused_token[DISKS_MAX];
 	struct words words;
 	struct hb_former *last;
 	hb_io_noted *noted;
@@ -36,8 +35,7 @@ struct hb_io {
 	int stepping;
 	struct hb_view view;
 	struct hb_out out;
-	uint8_t slot[SLOT_BYTES];
-	uint8_t claim[SLOT_BYTES];
+	uint8_t bytes[SLOT_BYTES]; /* of a write */
 };
 
 static uint64_t wall_s(void)
@@ -58,10 +56,10 @@ void hb_io_say(struct hb_io *io, const char *text)
 static void last_keep(struct hb_io *io, const struct hb_slot *slot)
 {
 	if (io->last)
-		*io->last = (struct hb_former){ .incarnation = slot->incarnation,
-						.nonce = io->config.nonce,
-						.first = slot->first,
-						.sequence = slot->sequence };
+		*io->last = (struct hb_former){ .incarnation = slot->beat.head.incarnation,
+						.nonce = io->core.config.nonce,
+						.first = slot->beat.first,
+						.sequence = slot->beat.head.sequence };
 }
 
 static void request_submit(struct hb_io *io, const struct hb_action *action)
@@ -89,21 +87,19 @@ static void request_submit(struct hb_io *io, const struct hb_action *action)
 		break;
 	case HB_ACTION_WRITE_SLOT:
 		last_keep(io, action->slot);
-		hb_facts_slot(disk->area, &io->config, action->slot, &io->words, wall_s(),
-			      io->slot);
+		hb_slot_out(disk->area, action->slot, io->words.records, wall_s(), io->bytes);
 		request.op = DISK_WRITE;
-		request.sector = disk_layout_slot_at(io->config.node) / layout->sector_bytes;
+		request.sector = disk_layout_slot_at(io->core.config.node) / layout->sector_bytes;
 		request.bytes = SLOT_BYTES;
-		request.data = io->slot;
+		request.data = io->bytes;
 		break;
 	default:
-		hb_facts_claim(disk->area, &io->config, action->incarnation, action->attempt,
-			       wall_s(), io->claim);
+		hb_claim_out(disk->area, action->claim, wall_s(), io->bytes);
 		request.op = DISK_WRITE;
-		request.sector = disk_layout_claim_at(layout, io->config.node) /
+		request.sector = disk_layout_claim_at(layout, io->core.config.node) /
 				 layout->sector_bytes;
 		request.bytes = layout->claim_bytes;
-		request.data = io->claim;
+		request.data = io->bytes;
 		break;
 	}
 	io->refused_rc[action->disk] = disk_submit(disk->disk, &request, &err);
@@ -132,7 +128,7 @@ static void step(struct hb_io *io, struct hb_event *event)
 	assert(!io->stepping);
 	io->stepping = 1;
 	step_once(io, event);
-	for (unsigned d = 0; d < io->config.disks; d++)
+	for (unsigned d = 0; d < io->core.config.disks; d++)
 		while (io->refused_rc[d]) {
 			mono_t now = clock_now();
 			struct hb_event refused = {
@@ -161,10 +157,10 @@ static void words_look(struct hb_io *io, unsigned d, const uint8_t *bytes)
 {
 	struct words found;
 
-	if (io->core.stage > HB_STAGE_CHECK || io->config.observer)
+	if (io->core.stage > HB_STAGE_CHECK || io->core.config.observer)
 		return;
-	hb_facts_words(io->disks[d].area, bytes + disk_layout_slot_at(io->config.node),
-		       io->config.node, &found);
+	words_take(&found, io->disks[d].area, bytes + disk_layout_slot_at(io->core.config.node),
+		   io->core.config.node);
 	if (found.next_line > io->words.next_line)
 		io->words = found;
 }
@@ -191,8 +187,8 @@ int hb_io_answer(struct hb_io *io, unsigned d, const struct disk_answer *answer)
 		if (answer->rc == 0) {
 			assert(answer->bytes ==
 			       hb_area_bytes(io->disks[d].area, io->reads_claims[d]));
-			hb_facts_view(io->disks[d].area, answer->data, io->config.node,
-				      io->reads_claims[d], &io->view);
+			hb_view_in(io->disks[d].area, answer->data, io->core.config.node,
+				   io->reads_claims[d], &io->view);
 			words_look(io, d, answer->data);
 			event.view = &io->view;
 		}
@@ -208,18 +204,21 @@ static void timer_fired(struct boot_timer *timer)
 	step(timer->data, &tick);
 }
 
-/* ---- life ---- */
+/* ---- creating and freeing ---- */
 
 void hb_io_disk_set(struct hb_io *io, unsigned d, const struct hb_io_disk *disk)
 {
-	assert(d < io->config.disks && !io->stepping);
+	assert(d < io->core.config.disks && !io->stepping);
 	io->disks[d] = *disk;
 }
 
 void hb_io_watchdog_set(struct hb_io *io, uint32_t watchdog_ms, uint32_t grain_ms)
 {
-	io->config.watchdog_ms = watchdog_ms;
-	io->config.grain_ms = grain_ms;
+	struct hb_event event = { .kind = HB_EVENT_WATCHDOG,
+				  .watchdog_ms = watchdog_ms,
+				  .grain_ms = grain_ms };
+
+	step(io, &event);
 }
 
 const struct hb_core *hb_io_core(const struct hb_io *io)
@@ -237,7 +236,6 @@ int hb_io_create(uv_loop_t *loop, const struct hb_config *config, const struct h
 
 	if (!made)
 		return err_set(err, RC_INTERNAL, NULL, "no memory");
-	made->config = *config;
 	memcpy(made->disks, disks, config->disks * sizeof disks[0]);
 	made->last = last;
 	made->noted = noted;

@@ -20,7 +20,7 @@
 
 #include "base/err.h"
 #include "diskhb/hb_core.h"
-#include "diskhb/hb_facts.h"
+#include "diskhb/words.h"
 #include "host/disk.h"
 
 /* Tokens of the heartbeat have this bit; those of others on the same disk must not. */

@@ -114,7 +114,7 @@ static void disk_text(const struct hb_note *note, char *text, size_t size)
 		return;
 	default:
 		snprintf(text, size, "disk %u: the heartbeat of node %u is %s", disk, note->node,
-			 note->value == HB_SIGHT_NEWER ? "of a newer format" : "damaged");
+			 note->value == RECORD_NEWER ? "of a newer format" : "damaged");
 		return;
 	}
 }

@@ -2,7 +2,7 @@
  *
  * slot_wire.h - the records of a node's slot, and its claim.
  *
- * Callers: hb_facts, words, `holdfast disk`. A slot is 4 KiB, eight records, all written by its
+ * Callers: area_wire, hb_core, `holdfast disk`. A slot is 4 KiB, eight records, all written by its
  * owner alone and by one request:
  *
  *	0	heartbeat	who, since when, in which state, how long its word is good
@@ -72,9 +72,11 @@ enum slot_ack_result {
 	SLOT_ACK_RESULTS,
 };
 
-/* To add a field: here, and behind the last one in heartbeat_in() and heartbeat_out() (slot_wire.c). Nodes of
- * before write zero there, so 0 has to mean "not told". hb_facts.c passes it to and from the core.
- * docs/format-disk.md and tests/diskhb/test_disk_format.c have the list of all fields. */
+/* To add a field:
+ *  1. Declare it here. Older nodes write zero there, so 0 must mean "not told".
+ *  2. Put it behind the last one in heartbeat_in() and heartbeat_out().
+ *  3. Set it in hb_core's slot.beat. Other nodes find it in hb_peer.last.
+ *  4. List it in docs/format-disk.md and tests/diskhb/test_disk_format.c. */
 struct heartbeat_record {
 	struct record_head head;
 	uint8_t machine[MACHINE_ID_BYTES];

@@ -2,7 +2,7 @@
  *
  * super_wire.h - the superblock: whose disk it is, and where everything on it lies.
  *
- * Callers: hb_facts, the shell of the heartbeat, `holdfast disk`.
+ * Callers: area_wire, the shell of the heartbeat, `holdfast disk`.
  *
  *	0		superblock: one record, the rest of 4 KiB is zero
  *	4 KiB		slots: 4 KiB for each node

@@ -25,15 +25,18 @@ static uint64_t lines_of(const struct words_record *record)
 	return count;
 }
 
-void words_take(struct words *words, const struct words_record *records,
-		const enum record_verdict *verdicts)
+unsigned words_take(struct words *words, const struct hb_area *area, const uint8_t slot[SLOT_BYTES],
+		    uint16_t node)
 {
+	struct words_record records[SLOT_WORDS_RECORDS];
+	unsigned good = hb_words_in(area, slot, node, records);
+
 	words_init(words);
 	for (unsigned i = 0; i < SLOT_WORDS_RECORDS; i++) {
 		uint64_t end = records[i].line + lines_of(&records[i]);
 
 		/* A number near the end of all numbers is none of ours. */
-		if (verdicts[i] != RECORD_OK || records[i].line == 0 || end > UINT64_MAX / 2)
+		if (records[i].line == 0 || end > UINT64_MAX / 2)
 			continue;
 		words->records[i] = records[i];
 		if (end > words->next_line) {
@@ -41,6 +44,7 @@ void words_take(struct words *words, const struct words_record *records,
 			words->current = i;
 		}
 	}
+	return good;
 }
 
 void words_add(struct words *words, uint64_t wall_s, uint64_t boot_ms, const char *text)

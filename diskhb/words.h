@@ -16,7 +16,7 @@
 #ifndef HOLDFAST_WORDS_H
 #define HOLDFAST_WORDS_H
 
-#include "diskhb/slot_wire.h"
+#include "diskhb/area_wire.h"
 
 enum { WORDS_LINE_MAX = 200 }; /* bytes with stamps and newline; longer text is cut */
 
@@ -28,9 +28,9 @@ struct words {
 
 void words_init(struct words *words);
 
-/* Take over what a slot holds. verdicts[i] belongs to records[i]; those not good are left out. */
-void words_take(struct words *words, const struct words_record *records,
-		const enum record_verdict *verdicts);
+/* Take over what the slot of `node` holds. Returns how many records were good; the others are left out. */
+unsigned words_take(struct words *words, const struct hb_area *area, const uint8_t slot[SLOT_BYTES],
+		    uint16_t node);
 
 /* Add a line. Control characters in it become blanks. */
 void words_add(struct words *words, uint64_t wall_s, uint64_t boot_ms, const char *text);

@@ -20,7 +20,7 @@
 #include <uv.h>
 
 #include "base/err.h"
-#include "diskhb/hb_facts.h"
+#include "diskhb/area_wire.h"
 #include "host/disk.h"
 #include "quorum/paxos_core.h"
 

@@ -146,7 +146,7 @@ static int disk_begin(struct disk_session *session, size_t d, const char *url, i
 /* One logical unit by two names would count as two disks; two by one name are not to be told apart. */
 static int identities_check(const struct disk_session *session, struct err *err)
 {
-	struct disk_known known[HB_DISKS_MAX];
+	struct disk_known known[DISKS_MAX];
 
 	for (size_t i = 0; i < session->count; i++)
 		known[i] = (struct disk_known){ disk_name(session->disks[i].disk),

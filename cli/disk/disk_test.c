@@ -171,7 +171,7 @@ static void call(struct link_test *test)
 		struct hb_event event = { .kind = HB_EVENT_SEND,
 					  .request = (uint64_t)test->heard + 1,
 					  .to = node,
-					  .pill = HB_PILL_TEST };
+					  .pill = SLOT_PILL_TEST };
 
 		if (peer->state != HB_PEER_ALIVE || !(peer->last.flags & SLOT_FLAG_LINK_TEST))
 			continue;
@@ -248,7 +248,7 @@ static int config_make(const struct link_test *test, struct hb_config *config, s
 				      .member_timeout_ms = SUSPECT_MS,
 				      .lease_ms = LEASE_MS,
 				      .claim_window_ms = super->claim_window_ms,
-				      .accepts = 1U << HB_PILL_TEST,
+				      .accepts = 1U << SLOT_PILL_TEST,
 				      .flags = SLOT_FLAG_LINK_TEST };
 	machine_name(config->name, sizeof config->name);
 	do {

@@ -62,7 +62,7 @@ static void node_tell(struct watch *watch, uint16_t node, const struct hb_peer *
 
 	if (peer->state == HB_PEER_ALIVE)
 		snprintf(line + length, size - length, "  %u %s %" PRIu64, node, peer->last.name,
-			 peer->last.sequence);
+			 peer->last.head.sequence);
 	else
 		snprintf(line + length, size - length, "  %u %s %s %" PRId64 " s", node,
 			 peer->last.name, hb_peer_state_word(peer->state), silent_ms / 1000);
@@ -70,8 +70,8 @@ static void node_tell(struct watch *watch, uint16_t node, const struct hb_peer *
 	object_put_integer(&watch->out, object, "node", node);
 	object_put_text(&watch->out, object, "name", peer->last.name);
 	object_put_text(&watch->out, object, "state", hb_peer_state_word(peer->state));
-	object_put_integer(&watch->out, object, "incarnation", peer->last.incarnation);
-	object_put_integer(&watch->out, object, "sequence", (long long)peer->last.sequence);
+	object_put_integer(&watch->out, object, "incarnation", peer->last.head.incarnation);
+	object_put_integer(&watch->out, object, "sequence", (long long)peer->last.head.sequence);
 	object_put_integer(&watch->out, object, "unchanged_ms", (long long)silent_ms);
 	output_object(&watch->out, object);
 }

@@ -57,7 +57,7 @@ static void lines_look(const struct session_disk *disk, const uint8_t *bytes, ui
 	struct heartbeat_record beat;
 	struct words words;
 
-	if (hb_facts_words(&disk->area, slot, node, &words) == 0 ||
+	if (words_take(&words, &disk->area, slot, node) == 0 ||
 	    (lines->found && words.next_line <= lines->words.next_line))
 		return;
 	lines->words = words;

@@ -193,7 +193,7 @@ struct lockd {
 	struct disk_layout layout;
 	struct cluster_key key; /* for disks that come later */
 	unsigned disks_count;
-	struct lockd_disk disks[HB_DISKS_MAX];
+	struct lockd_disk disks[DISKS_MAX];
 	struct hb_config config;   /* of the heartbeat: node, name, machine, timeouts */
 	struct hb_io *heart;	   /* NULL: not begun, or ended */
 	int is_active;		   /* has slot and lease */

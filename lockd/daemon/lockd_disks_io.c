@@ -58,7 +58,7 @@ struct door {
 };
 
 struct lockd_doors {
-	struct door doors[HB_DISKS_MAX];
+	struct door doors[DISKS_MAX];
 	int is_starting;
 };
 
@@ -67,13 +67,13 @@ struct lockd_doors {
 static int cluster_judge(struct door *door, const struct hb_area *area, struct err *err)
 {
 	const struct lockd *lockd = door->lockd;
-	const struct hb_area *areas[HB_DISKS_MAX + 1] = { area };
-	const char *names[HB_DISKS_MAX + 1] = { disk_name(door->disk) };
-	struct disk_known known[HB_DISKS_MAX + 1] = { { names[0], disk_facts(door->disk) } };
+	const struct hb_area *areas[DISKS_MAX + 1] = { area };
+	const char *names[DISKS_MAX + 1] = { disk_name(door->disk) };
+	struct disk_known known[DISKS_MAX + 1] = { { names[0], disk_facts(door->disk) } };
 	size_t count = 1;
 	int rc;
 
-	for (unsigned d = 0; d < HB_DISKS_MAX; d++) {
+	for (unsigned d = 0; d < DISKS_MAX; d++) {
 		const struct lockd_disk *other = &lockd->disks[d];
 
 		if (!other->disk)
@@ -142,7 +142,7 @@ static void door_accept(struct door *door, const struct hb_area *area)
 	struct lockd_disk *slot = &lockd->disks[d];
 	const struct hb_io_disk heart_disk = { .disk = door->disk, .area = &slot->area };
 
-	assert(d < HB_DISKS_MAX && !slot->disk);
+	assert(d < DISKS_MAX && !slot->disk);
 	slot->disk = door->disk;
 	slot->area = *area;
 	slot->is_known = 1;
@@ -375,7 +375,7 @@ int lockd_disks_open(struct lockd *lockd, struct err *err)
 	if (!lockd->doors)
 		abort();
 	lockd->doors->is_starting = 1;
-	for (unsigned d = 0; d < HB_DISKS_MAX; d++)
+	for (unsigned d = 0; d < DISKS_MAX; d++)
 		lockd->disks[d] = (struct lockd_disk){ .lockd = lockd, .index = d };
 	for (unsigned i = 0; i < count; i++) {
 		struct door *door = &lockd->doors->doors[i];

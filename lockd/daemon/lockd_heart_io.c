@@ -26,7 +26,7 @@ struct note {
 	struct note *next;
 	struct hb_note note;
 	char line[WORDS_LINE_MAX];
-	char text[HB_TEXT_BYTES + 1];
+	char text[SLOT_MESSAGE_BYTES + 1];
 };
 
 struct lockd_heart {
@@ -68,7 +68,7 @@ static int config_make(struct lockd *lockd, struct err *err)
 		.claim_window_ms = lockd->super.claim_window_ms,
 		.accepts = lockd_watch_accepts(lockd),
 		.flags = options->watchdog && options->expiry == LOCKD_EXPIRY_LOCKS
-				 ? HB_FLAG_SURVIVES
+				 ? SLOT_FLAG_SURVIVES
 				 : 0,
 	};
 	if (options->name)
@@ -85,7 +85,7 @@ static void noted(const struct hb_note *note, void *context);
 
 static int heart_start(struct lockd *lockd, struct err *err)
 {
-	struct hb_io_disk disks[HB_DISKS_MAX] = { 0 };
+	struct hb_io_disk disks[DISKS_MAX] = { 0 };
 	int rc = config_make(lockd, err);
 
 	for (unsigned d = 0; d < lockd->disks_count; d++)
@@ -235,10 +235,10 @@ static void pill_noted(struct lockd *lockd, const struct hb_note *note, const ch
 				   lockd_node_name(lockd, note->node), "pill",
 				   slot_pill_word(note->pill), "accepted", note->rc == 0);
 
-	if (note->pill == HB_PILL_MESSAGE)
+	if (note->pill == SLOT_PILL_MESSAGE)
 		json_object_set_new(fields, "text", json_string(text));
 	lockd_event(lockd, LOCKD_TOPIC_PILL, fields);
-	if (note->pill >= HB_PILL_CRASH && note->rc == 0)
+	if (note->pill >= SLOT_PILL_CRASH && note->rc == 0)
 		lockd->is_dying = 1;
 }
 
@@ -333,7 +333,7 @@ static enum lockd_weight note_weight(const struct hb_note *note)
 		return note->state == HB_PEER_SUSPECT || note->state == HB_PEER_DEAD ? LOCKD_WARN
 										     : LOCKD_INFO;
 	case HB_NOTE_PILL:
-		return note->pill >= HB_PILL_CRASH ? LOCKD_WARN : LOCKD_INFO;
+		return note->pill >= SLOT_PILL_CRASH ? LOCKD_WARN : LOCKD_INFO;
 	default:
 		return LOCKD_INFO;
 	}
@@ -447,7 +447,7 @@ const char *lockd_node_name(const struct lockd *lockd, uint16_t node)
 {
 	if (node == lockd->config.node)
 		return lockd->config.name;
-	if (!lockd->heart || node < 1 || node > HB_NODES_MAX)
+	if (!lockd->heart || node < 1 || node > NODES_MAX)
 		return "";
 	return hb_core_peer(hb_io_core(lockd->heart), node)->last.name;
 }

@@ -38,7 +38,7 @@ struct wait {
 	uint64_t request;
 	uint16_t to;
 	uint32_t incarnation; /* of it, that the letter is for */
-	enum hb_pill_kind pill;
+	enum slot_pill_kind pill;
 	mono_t posted_at, deadline;
 };
 
@@ -54,7 +54,7 @@ static struct mail *mail_of(struct lockd *lockd)
 
 /* ---- waits ---- */
 
-static struct wait *wait_add(struct lockd *lockd, uint16_t to, enum hb_pill_kind pill,
+static struct wait *wait_add(struct lockd *lockd, uint16_t to, enum slot_pill_kind pill,
 			     int64_t timeout_ms)
 {
 	struct wait *wait = calloc(1, sizeof *wait);
@@ -94,7 +94,7 @@ static int is_waited_for(const struct mail *mail, uint64_t request, const struct
 static void wait_abandon(struct lockd *lockd, struct wait *wait)
 {
 	struct hb_event withdraw = { .kind = HB_EVENT_WITHDRAW, .request = wait->request };
-	int is_harmless = wait->pill < HB_PILL_CRASH &&
+	int is_harmless = wait->pill < SLOT_PILL_CRASH &&
 			  !is_waited_for(mail_of(lockd), wait->request, wait);
 
 	wait_remove(mail_of(lockd), wait);
@@ -181,7 +181,7 @@ static void probe_run(struct lockd_call *call)
 
 		if (node == lockd->config.node || hb_core_peer(core, node)->state != HB_PEER_ALIVE)
 			continue;
-		wait = wait_add(lockd, node, HB_PILL_TEST, timeout_ms);
+		wait = wait_add(lockd, node, SLOT_PILL_TEST, timeout_ms);
 		wait->probe = probe;
 		probe->waiting++;
 		event_send(lockd, wait, NULL);
@@ -198,7 +198,7 @@ static void send_fail(struct lockd *lockd, struct wait *wait, int rc, const char
 		      const char *text)
 {
 	struct lockd_call *call = wait->call;
-	char name[HB_NAME_BYTES];
+	char name[NODE_NAME_BYTES];
 	struct err err;
 
 	snprintf(name, sizeof name, "%s", lockd_node_name(lockd, wait->to));
@@ -250,7 +250,7 @@ static json_t *letter_json(const struct lockd *lockd, struct wait *wait)
 
 	/* One that was delivered and answered in the same round has ended when that is told. */
 	if (letter->in_use)
-		wait->incarnation = core->slot.pills[wait->to - 1].incarnation;
+		wait->incarnation = core->slot.outbox.pills[wait->to - 1].incarnation;
 	fields = json_pack("{s:i, s:I, s:I}", "to", (int)wait->to, "incarnation",
 			   (json_int_t)wait->incarnation, "request", (json_int_t)wait->request);
 	/* By when it has acted or is reset, whatever it says; where that can be known. */
@@ -346,7 +346,7 @@ static void mail_lease(struct lockd *lockd, mono_t now, mono_t until)
 		if (!mono_reached(now, wait->deadline))
 			continue;
 		/* Both end the wait; the first takes the letter back if nobody else wants it. */
-		if (wait->pill < HB_PILL_CRASH &&
+		if (wait->pill < SLOT_PILL_CRASH &&
 		    !is_waited_for(mail_of(lockd), wait->request, wait)) {
 			struct hb_event withdraw = { .kind = HB_EVENT_WITHDRAW,
 						     .request = wait->request };
@@ -357,20 +357,21 @@ static void mail_lease(struct lockd *lockd, mono_t now, mono_t until)
 			return;
 		}
 		wait_fail(lockd, wait, RC_TIMEOUT,
-			  wait->pill >= HB_PILL_CRASH ? "it stays posted, and may still be acted on"
-						      : NULL,
+			  wait->pill >= SLOT_PILL_CRASH
+				  ? "it stays posted, and may still be acted on"
+				  : NULL,
 			  "no answer in time");
 	}
 }
 
 /* ---- ops ---- */
 
-static int pill_read(const struct lockd_call *call, enum hb_pill_kind *pill, struct err *err)
+static int pill_read(const struct lockd_call *call, enum slot_pill_kind *pill, struct err *err)
 {
 	const char *word = NULL;
 	int rc = lockd_call_text(call, "pill", 1, &word, err);
 
-	for (*pill = HB_PILL_TEST; rc == 0 && *pill < HB_PILL_KINDS; (*pill)++)
+	for (*pill = SLOT_PILL_TEST; rc == 0 && *pill < SLOT_PILL_KINDS; (*pill)++)
 		if (strcmp(word, slot_pill_word(*pill)) == 0)
 			return 0;
 	return rc ? rc
@@ -380,7 +381,7 @@ static int pill_read(const struct lockd_call *call, enum hb_pill_kind *pill, str
 
 struct send {
 	uint16_t to;
-	enum hb_pill_kind pill;
+	enum slot_pill_kind pill;
 	const char *text;
 	int64_t timeout_ms;
 };
@@ -393,7 +394,8 @@ static int send_read(const struct lockd_call *call, struct send *send, struct er
 	if (rc == 0)
 		rc = pill_read(call, &send->pill, err);
 	if (rc == 0)
-		rc = lockd_call_text(call, "text", send->pill == HB_PILL_MESSAGE, &send->text, err);
+		rc = lockd_call_text(call, "text", send->pill == SLOT_PILL_MESSAGE, &send->text,
+				     err);
 	if (rc == 0)
 		rc = lockd_call_number(call, "timeout_ms", 0, 1, TIMEOUT_MOST_MS, &send->timeout_ms,
 				       err);
@@ -401,11 +403,11 @@ static int send_read(const struct lockd_call *call, struct send *send, struct er
 		return rc;
 	if (send->to == call->lockd->config.node)
 		return err_set(err, RC_CONFIG, NULL, "request: \"to\" is this node itself");
-	if (send->text && send->pill != HB_PILL_MESSAGE)
+	if (send->text && send->pill != SLOT_PILL_MESSAGE)
 		return err_set(err, RC_CONFIG, NULL, "request: only a message has a \"text\"");
-	if (send->text && strlen(send->text) > HB_TEXT_BYTES)
+	if (send->text && strlen(send->text) > SLOT_MESSAGE_BYTES)
 		return err_set(err, RC_CONFIG, NULL, "request: \"text\" is longer than %d bytes",
-			       HB_TEXT_BYTES);
+			       SLOT_MESSAGE_BYTES);
 	return 0;
 }
 
@@ -416,8 +418,8 @@ static int letter_join(struct lockd *lockd, struct wait *wait)
 	const struct hb_core *core = hb_io_core(lockd->heart);
 	const struct hb_letter *letter = &core->letters[wait->to - 1];
 
-	if (wait->pill < HB_PILL_CRASH || !letter->in_use ||
-	    core->slot.pills[wait->to - 1].kind != (uint8_t)wait->pill)
+	if (wait->pill < SLOT_PILL_CRASH || !letter->in_use ||
+	    core->slot.outbox.pills[wait->to - 1].kind != (uint8_t)wait->pill)
 		return 0;
 	wait->request = letter->request;
 	lockd_call_progress(wait->call, "posted", letter_json(lockd, wait));
@@ -443,7 +445,7 @@ static void send_run(struct lockd_call *call)
 	wait->call = call;
 	call->data = wait;
 	call->gone = call_gone;
-	if (send.pill >= HB_PILL_CRASH)
+	if (send.pill >= SLOT_PILL_CRASH)
 		lockd_say(lockd, LOCKD_WARN, "process %d sends node %u a %s pill", call->pid,
 			  send.to, slot_pill_word(send.pill));
 	if (!letter_join(lockd, wait))
@@ -473,7 +475,7 @@ static void withdraw_run(struct lockd_call *call)
 	withdraw.request = letter->request;
 	withdraw.to = to;
 	lockd_say(lockd, LOCKD_INFO, "process %d takes back the %s pill to node %u", call->pid,
-		  slot_pill_word(core->slot.pills[to - 1].kind), to);
+		  slot_pill_word(core->slot.outbox.pills[to - 1].kind), to);
 	lockd_call_ok(call, json_pack("{s:b}", "delivered", letter->delivered));
 	lockd_heart_event(lockd, &withdraw);
 }

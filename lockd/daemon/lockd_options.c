@@ -33,9 +33,9 @@ static struct lockd_options given;
 static const struct option_row rows[] = {
 	{ "disk", 0, "URL",
 	  "a disk of the cluster: a path or iscsi://host/iqn/lun; all of them, in any order",
-	  .list = given.disks, .count = &given.disks_count, .most = HB_DISKS_MAX },
+	  .list = given.disks, .count = &given.disks_count, .most = DISKS_MAX },
 	{ "node", 0, "N", "this node's number, its slot on the disks", .number = &given.node,
-	  .least = 1, .most = HB_NODES_MAX },
+	  .least = 1, .most = NODES_MAX },
 	{ "name", 0, "NAME", "this node's name; default: the host's", .text = &given.name },
 	{ "expiry", 0, "locks|node",
 	  "the end of the lease resets this machine only when a lock that rested on it could not "
@@ -103,7 +103,7 @@ static int name_check(const char *name, struct err *err)
 {
 	size_t length = strlen(name);
 
-	if (length > 0 && length < HB_NAME_BYTES && strspn(name, "._-") == 0 &&
+	if (length > 0 && length < NODE_NAME_BYTES && strspn(name, "._-") == 0 &&
 	    strspn(name, "0123456789") < length &&
 	    strspn(name, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-") ==
 		    length)
@@ -111,7 +111,7 @@ static int name_check(const char *name, struct err *err)
 	return err_set(err, RC_CONFIG, NULL,
 		       "--name: \"%.*s\" is no name: at most %d of a-z A-Z 0-9 . _ -, a letter or "
 		       "digit first, and not a number",
-		       HB_NAME_BYTES, name, HB_NAME_BYTES - 1);
+		       NODE_NAME_BYTES, name, NODE_NAME_BYTES - 1);
 }
 
 static int path_check(const char *name, const char *path, size_t most, struct err *err)

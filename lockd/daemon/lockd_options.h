@@ -35,7 +35,7 @@ enum lockd_expiry {
 };
 
 struct lockd_options {
-	const char *disks[HB_DISKS_MAX];
+	const char *disks[DISKS_MAX];
 	unsigned disks_count;
 	unsigned node;	  /* 0: not given */
 	const char *name; /* NULL: the host's */

@@ -51,7 +51,7 @@ static void put_timing(const struct lockd *lockd, json_t *object)
 		object, "dead_ms",
 		json_integer(timing_peer_gone_ms(c->lease_ms, c->watchdog_ms, c->grain_ms,
 						 c->drain_ms, c->drift_ppm)));
-	if (!(c->flags & HB_FLAG_SURVIVES))
+	if (!(c->flags & SLOT_FLAG_SURVIVES))
 		json_object_set_new(object, "pill_ms",
 				    json_integer(timing_pill_ms(c->lease_ms, c->watchdog_ms,
 								c->grain_ms, c->drift_ppm)));
@@ -75,10 +75,10 @@ static json_t *lease_json(const struct lockd *lockd)
 static void put_end(const struct lockd *lockd, const struct hb_peer *peer, json_t *object)
 {
 	const struct hb_config *c = &lockd->config;
-	const struct hb_seen *last = &peer->last;
-	char machine[2 * HB_ID_BYTES + 1], boot[2 * HB_ID_BYTES + 1];
+	const struct heartbeat_record *last = &peer->last;
+	char machine[2 * MACHINE_ID_BYTES + 1], boot[2 * MACHINE_ID_BYTES + 1];
 
-	for (size_t i = 0; i < HB_ID_BYTES; i++) {
+	for (size_t i = 0; i < MACHINE_ID_BYTES; i++) {
 		snprintf(machine + 2 * i, 3, "%02x", last->machine[i]);
 		snprintf(boot + 2 * i, 3, "%02x", last->boot[i]);
 	}
@@ -98,7 +98,7 @@ static json_t *peer_json(const struct lockd *lockd, uint16_t node, const struct 
 {
 	json_t *object = json_pack("{s:i, s:s, s:s, s:I}", "node", (int)node, "name",
 				   peer->last.name, "state", hb_peer_state_word(peer->state),
-				   "incarnation", (json_int_t)peer->last.incarnation);
+				   "incarnation", (json_int_t)peer->last.head.incarnation);
 	int64_t silent_ms = mono_diff_ms(peer->changed_at, clock_now());
 
 	json_object_set_new(object, "unchanged_ms", json_integer(silent_ms));
@@ -106,9 +106,10 @@ static json_t *peer_json(const struct lockd *lockd, uint16_t node, const struct 
 	json_object_set_new(object, "lease_ms", json_integer(peer->last.lease_ms));
 	json_object_set_new(object, "watchdog_ms", json_integer(peer->last.watchdog_ms));
 	json_object_set_new(object, "epoch", json_integer((json_int_t)peer->last.epoch));
-	json_object_set_new(object, "survives", json_boolean(peer->last.flags & HB_FLAG_SURVIVES));
+	json_object_set_new(object, "survives",
+			    json_boolean(peer->last.flags & SLOT_FLAG_SURVIVES));
 	json_object_set_new(object, "link_test",
-			    json_boolean(peer->last.flags & HB_FLAG_LINK_TEST));
+			    json_boolean(peer->last.flags & SLOT_FLAG_LINK_TEST));
 	json_object_set_new(object, "sees_us",
 			    json_boolean(peer->last.seen >> (lockd->config.node - 1) & 1));
 	put_end(lockd, peer, object);

@@ -126,15 +126,15 @@ uint32_t lockd_watch_device_ms(const struct lockd *lockd)
 /* A machine that is switched off, or crashes, was reset as far as anybody relies on it. */
 uint32_t lockd_watch_accepts(const struct lockd *lockd)
 {
-	uint32_t accepts = 1U << HB_PILL_TEST | 1U << HB_PILL_MESSAGE;
+	uint32_t accepts = 1U << SLOT_PILL_TEST | 1U << SLOT_PILL_MESSAGE;
 
 	if (!lockd->watch->client)
 		return accepts;
-	accepts |= 1U << HB_PILL_RESET;
+	accepts |= 1U << SLOT_PILL_RESET;
 	if (lockd->watch->expiry == WATCH_EXPIRY_OFF)
-		accepts |= 1U << HB_PILL_OFF;
+		accepts |= 1U << SLOT_PILL_OFF;
 	if (lockd->watch->expiry == WATCH_EXPIRY_CRASH)
-		accepts |= 1U << HB_PILL_CRASH;
+		accepts |= 1U << SLOT_PILL_CRASH;
 	return accepts;
 }
 

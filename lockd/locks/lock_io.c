@@ -69,7 +69,7 @@ void lock_peers_look(struct lockd_locks *locks)
 		struct lock_peer *fact = &locks->peers[node - 1];
 
 		*fact = (struct lock_peer){ .state = state_of(peer->state),
-					    .incarnation = peer->last.incarnation,
+					    .incarnation = peer->last.head.incarnation,
 					    .first = peer->last.first,
 					    .lease_ms = peer->last.lease_ms,
 					    .watchdog_ms = peer->last.watchdog_ms,
@@ -632,7 +632,7 @@ static void part_noted(struct lockd *lockd, const struct hb_note *note)
 	lock_slots_join(locks->slots, (uint32_t)note->value, lockd->config.nonce);
 	event.incarnation = (uint32_t)note->value;
 	if (lockd->heart)
-		event.first = hb_io_core(lockd->heart)->slot.first;
+		event.first = hb_io_core(lockd->heart)->slot.beat.first;
 	lock_step(locks, &event);
 	lock_old_join(locks);
 }

@@ -42,7 +42,7 @@ struct mood {
 	struct mock_fault read_fault, write_fault;
 };
 
-static struct mood moods[MACHINES_MAX][HB_DISKS_MAX];
+static struct mood moods[MACHINES_MAX][DISKS_MAX];
 
 static struct mock_fate fate_by_mood(struct world *world, struct machine *machine, unsigned disk,
 				     int is_write)
@@ -107,7 +107,7 @@ static struct machine *machine_named(const char *name)
 		if (world.machines[i].node == node && rank-- == 0)
 			return &world.machines[i];
 	machine = machine_add(&world, node);
-	for (unsigned d = 0; d < HB_DISKS_MAX; d++)
+	for (unsigned d = 0; d < DISKS_MAX; d++)
 		mood_reset(&moods[machine - world.machines][d]);
 	return machine;
 }
@@ -166,9 +166,9 @@ static void mail_send(char **words)
 				  .request = request + 1,
 				  .to = (uint16_t)number(words[1] + 1) };
 
-	for (int i = 0; i < HB_PILL_KINDS; i++)
+	for (int i = 0; i < SLOT_PILL_KINDS; i++)
 		if (strcmp(word(words[2]), kinds[i]) == 0)
-			event.pill = (enum hb_pill_kind)i;
+			event.pill = (enum slot_pill_kind)i;
 	event.text = words[3];
 	event.text_bytes = words[3] ? strlen(words[3]) : 0;
 	request++;
@@ -190,16 +190,15 @@ static void forge(char **words)
 {
 	unsigned d = (unsigned)number(words[0]) - 1;
 	struct machine *machine = machine_named(words[1]);
-	struct hb_config forged = machine->config;
 	struct hb_slot slot = machine->core.slot;
 
-	slot.state = HB_SLOT_ACTIVE;
-	slot.sequence = (uint64_t)number(words[2]);
-	forged.nonce = (uint32_t)number(words[3]);
+	slot.beat.state = SLOT_ACTIVE;
+	slot.beat.head.sequence = (uint64_t)number(words[2]);
+	slot.beat.head.nonce = (uint32_t)number(words[3]);
 	if (words[4])
-		slot.incarnation = (uint32_t)number(words[4]);
-	hb_facts_slot(&world.areas[d], &forged, &slot, &machine->words, 0,
-		      world.media[d].bytes + disk_layout_slot_at(machine->node));
+		slot.beat.head.incarnation = (uint32_t)number(words[4]);
+	hb_slot_out(&world.areas[d], &slot, machine->words.records, 0,
+		    world.media[d].bytes + disk_layout_slot_at(machine->node));
 }
 
 /* What happens at a moment. */
@@ -260,7 +259,7 @@ static void setting(char **words)
 	else if (strcmp(what, "accepts") == 0)
 		config.accepts = (uint32_t)value;
 	else if (strcmp(what, "survives") == 0)
-		config.flags = value ? HB_FLAG_SURVIVES : 0;
+		config.flags = value ? SLOT_FLAG_SURVIVES : 0;
 	else if (strcmp(what, "io-timeout") == 0)
 		config.io_timeout_ms = (uint32_t)value;
 	else {
@@ -313,11 +312,11 @@ static void scenario_plays(void **state)
 /* One read and one write per disk and interval, for any number of nodes. */
 static void requests_do_not_grow_with_the_nodes(void **state)
 {
-	static const uint16_t counts[] = { 2, 3, 4, 8, 16, 33, HB_NODES_MAX };
+	static const uint16_t counts[] = { 2, 3, 4, 8, 16, 33, NODES_MAX };
 
 	(void)state;
 	for (size_t c = 0; c < sizeof counts / sizeof counts[0]; c++)
-		for (unsigned n = 1; n <= HB_DISKS_MAX; n++) {
+		for (unsigned n = 1; n <= DISKS_MAX; n++) {
 			enum { FROM_MS = 2500, INTERVALS = 4 };
 			uint16_t count = counts[c];
 			uint64_t reads, writes;
@@ -330,7 +329,7 @@ static void requests_do_not_grow_with_the_nodes(void **state)
 			for (uint16_t node = 1; node <= count; node++) {
 				struct machine *machine = machine_add(&world, node);
 
-				for (unsigned d = 0; d < HB_DISKS_MAX; d++)
+				for (unsigned d = 0; d < DISKS_MAX; d++)
 					mood_reset(&moods[machine - world.machines][d]);
 				machine_start(&world, machine);
 			}
@@ -370,13 +369,12 @@ static void other_completions_are_passed_over(void **state)
 	assert_int_equal(out.count, 1);
 	assert_int_equal(out.actions[0].kind, HB_ACTION_READ);
 	token = out.actions[0].token;
-	view.nodes[0] = (struct hb_seen){ .sight = HB_SIGHT_GOOD,
-					  .state = HB_SLOT_ACTIVE,
-					  .incarnation = 1,
-					  .nonce = 1,
-					  .sequence = 1,
-					  .lease_ms = 1,
-					  .io_timeout_ms = 1 };
+	view.slots[0].beat = (struct heartbeat_record){
+		.head = { .verdict = RECORD_OK, .incarnation = 1, .nonce = 1, .sequence = 1 },
+		.state = SLOT_ACTIVE,
+		.lease_ms = 1,
+		.io_timeout_ms = 1
+	};
 	event = (struct hb_event){ .kind = HB_EVENT_READ_DONE, .token = token + 1, .view = &view };
 	hb_core_step(&core, &event, &out);
 	assert_int_equal(out.count, 0);

@@ -39,7 +39,7 @@ static struct {
 	int healed;
 } weather;
 
-static enum path_mood moods[MACHINES_MAX][HB_DISKS_MAX];
+static enum path_mood moods[MACHINES_MAX][DISKS_MAX];
 
 static int64_t latency_ns(enum path_mood mood)
 {
@@ -107,8 +107,9 @@ static void weather_choose(void)
 static void send_something(struct machine *machine)
 {
 	static uint64_t request;
-	static const enum hb_pill_kind kinds[] = { HB_PILL_TEST,  HB_PILL_TEST,	 HB_PILL_MESSAGE,
-						   HB_PILL_RESET, HB_PILL_CRASH, HB_PILL_OFF };
+	static const enum slot_pill_kind kinds[] = { SLOT_PILL_TEST,	SLOT_PILL_TEST,
+						     SLOT_PILL_MESSAGE, SLOT_PILL_RESET,
+						     SLOT_PILL_CRASH,	SLOT_PILL_OFF };
 	struct hb_event event = { .kind = HB_EVENT_SEND,
 				  .request = request + 1,
 				  .to = (uint16_t)between(1, world.nodes_max),
@@ -202,7 +203,7 @@ static void world_choose(uint64_t seed)
 			machine->hardware.zero_ns += between(0, 1000000) * MONO_NS_PER_MS;
 			/* Some lose their lease and live on. */
 			if ((seed + node) % 4 == 0)
-				machine->config.flags = HB_FLAG_SURVIVES;
+				machine->config.flags = SLOT_FLAG_SURVIVES;
 			if (chance(800))
 				machine_start(&world, machine);
 		}

@@ -14,7 +14,8 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "diskhb/hb_facts.h"
+#include "diskhb/hb_core.h"
+#include "diskhb/words.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -120,14 +121,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		piece_lay(&area, data, length);
 		data += length;
 		size -= length;
-		hb_facts_view(&area, bytes, 2, 1, &view);
+		hb_view_in(&area, bytes, 2, 1, &view);
 		now = mono_add_ms(now, 100);
 		core_feed(&core, now);
 	}
 	for (uint16_t node = 1; node <= area.layout.nodes_max; node++) {
 		uint64_t before = 0;
 
-		hb_facts_words(&area, bytes + disk_layout_slot_at(node), node, &words);
+		words_take(&words, &area, bytes + disk_layout_slot_at(node), node);
 		while (words_next(&words, before, &line)) {
 			assert(line.number > before);
 			before = line.number;

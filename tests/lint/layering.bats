@@ -107,6 +107,16 @@ layering() {
 	[[ $output == *'diskhb/b_core.c:2: a core may include base/, diskhb/b_core.h and *_wire.h, not "diskhb/a_core.h"'* ]]
 }
 
+@test "a core may use a codec, so that a record is declared once" {
+	plant diskhb/a_wire.h 'int a_in(void);'
+	plant diskhb/a_wire.c '#include "diskhb/a_wire.h"' 'int a_in(void) { return 1; }'
+	plant diskhb/a_core.c '#include "diskhb/a_wire.h"' 'int a_step(void);' \
+		'int a_step(void) { return a_in(); }'
+	build
+	layering cores link pure
+	[ "$status" -eq 0 ]
+}
+
 @test "the files of one core may use each other, and nothing else" {
 	plant diskhb/a_core.h
 	plant diskhb/a_core_parts.h

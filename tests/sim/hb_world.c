@@ -59,7 +59,7 @@ void hb_world_free(struct world *world)
 {
 	sim_end(&world->sim);
 	for (size_t i = 0; i < world->machines_count; i++)
-		for (unsigned d = 0; d < HB_DISKS_MAX; d++)
+		for (unsigned d = 0; d < DISKS_MAX; d++)
 			mock_request_drop(&world->machines[i].requests[d].io);
 	for (unsigned d = 0; d < world->disks; d++)
 		mock_disk_free(&world->media[d]);
@@ -127,7 +127,7 @@ static const struct machine *incarnation_lives(const struct world *world, uint16
 		if (machine->state == MACHINE_RUNNING && !machine->left &&
 		    machine->joined == incarnation && machine->lease_until.ns >= 0 &&
 		    /* Where the lease's end resets nothing, dead is what rested on it. */
-		    !(machine->config.flags & HB_FLAG_SURVIVES &&
+		    !(machine->config.flags & SLOT_FLAG_SURVIVES &&
 		      mono_reached(sim_clock(&machine->hardware, world->sim.now_ns),
 				   machine->lease_until)))
 			return machine;
@@ -142,7 +142,7 @@ static void dead_check(struct world *world, const struct machine *observer,
 
 	assert(world->told_dead_count < TOLD_MAX);
 	world->told_dead[world->told_dead_count].nonce =
-		hb_core_peer(&observer->core, note->node)->last.nonce;
+		hb_core_peer(&observer->core, note->node)->last.head.nonce;
 	world->told_dead[world->told_dead_count++].incarnation = (uint32_t)note->value;
 	if (machine)
 		sim_violated(&world->sim, "n%u holds node %u for dead, but machine %u lives",
@@ -160,7 +160,7 @@ static void dead_check(struct world *world, const struct machine *observer,
 
 /* Does this disk show a pill of that kind in the sender's outbox, for that reader? */
 static int pill_lies(const struct world *world, const struct machine *sender, unsigned d,
-		     uint16_t to, const struct hb_pill *pill)
+		     uint16_t to, const struct slot_pill *pill)
 {
 	const struct record_want want = { .node = sender->node,
 					  .cluster = world->areas[d].super.head.cluster,
@@ -169,14 +169,14 @@ static int pill_lies(const struct world *world, const struct machine *sender, un
 
 	return outbox_in(world->media[d].bytes + disk_layout_slot_at(sender->node) + SLOT_OUTBOX_AT,
 			 &want, &outbox) == RECORD_OK &&
-	       outbox.head.incarnation == sender->core.slot.incarnation &&
+	       outbox.head.incarnation == sender->core.slot.beat.head.incarnation &&
 	       outbox.pills[to - 1].id == pill->id && outbox.pills[to - 1].kind == pill->kind &&
 	       outbox.pills[to - 1].incarnation == pill->incarnation;
 }
 
 static void mail_check(struct world *world, struct machine *sender, const struct hb_note *note)
 {
-	const struct hb_pill *pill = &sender->posted[note->node - 1];
+	const struct slot_pill *pill = &sender->posted[note->node - 1];
 	unsigned lies = 0;
 
 	if (note->mail == HB_MAIL_DELIVERED && !world->misdirects) {
@@ -218,7 +218,7 @@ static void request_start(struct world *world, struct machine *machine,
 						.deadline_ns = sim_clock_reaches(
 							&machine->hardware, action->deadline) },
 					.with_claims = action->kind == HB_ACTION_READ_CLAIMS,
-					.incarnation = machine->core.slot.incarnation };
+					.incarnation = machine->core.slot.beat.head.incarnation };
 	switch (action->kind) {
 	case HB_ACTION_READ:
 	case HB_ACTION_READ_CLAIMS:
@@ -226,11 +226,13 @@ static void request_start(struct world *world, struct machine *machine,
 		machine->reads++;
 		break;
 	case HB_ACTION_WRITE_SLOT:
-		machine->joined = action->slot->incarnation;
-		machine->former = (struct hb_former){ .incarnation = action->slot->incarnation,
-						      .nonce = machine->config.nonce,
-						      .first = action->slot->first,
-						      .sequence = action->slot->sequence };
+		machine->joined = action->slot->beat.head.incarnation;
+		machine->former = (struct hb_former){
+			.incarnation = action->slot->beat.head.incarnation,
+			.nonce = machine->config.nonce,
+			.first = action->slot->beat.first,
+			.sequence = action->slot->beat.head.sequence
+		};
 		request->io.is_write = 1;
 		request->io.bytes = SLOT_BYTES;
 		request->io.offset = disk_layout_slot_at(machine->node);
@@ -244,15 +246,13 @@ static void request_start(struct world *world, struct machine *machine,
 	}
 	fate = world->fate(world, machine, action->disk, request->io.is_write);
 	mock_request_begin(&request->io, world->sim.now_ns, &fate);
-	for (size_t i = 0; i < HB_NODES_MAX && is_slot; i++)
-		if (action->slot->pills[i].kind)
-			machine->posted[i] = action->slot->pills[i];
+	for (size_t i = 0; i < NODES_MAX && is_slot; i++)
+		if (action->slot->outbox.pills[i].kind)
+			machine->posted[i] = action->slot->outbox.pills[i];
 	if (is_slot)
-		hb_facts_slot(area, &machine->config, action->slot, &machine->words, 0,
-			      request->io.data);
+		hb_slot_out(area, action->slot, machine->words.records, 0, request->io.data);
 	else if (request->io.is_write)
-		hb_facts_claim(area, &machine->config, action->incarnation, action->attempt, 0,
-			       request->io.data);
+		hb_claim_out(area, action->claim, 0, request->io.data);
 	if (world->io_in_trace)
 		sim_say(&world->sim, "%s %s disk %u", called(world, machine),
 			!request->io.is_write ? "reads"
@@ -302,7 +302,7 @@ static void lease_take(struct machine *machine)
 	if (until.ns <= machine->lease_until.ns)
 		return;
 	machine->lease_until = until;
-	if (machine->config.watchdog_ms > 0 && !(machine->config.flags & HB_FLAG_SURVIVES))
+	if (machine->config.watchdog_ms > 0 && !(machine->config.flags & SLOT_FLAG_SURVIVES))
 		machine->hardware.reset_at_ns = sim_clock_reaches(
 			&machine->hardware,
 			mono_add_ms(until, (int64_t)machine->config.watchdog_ms +
@@ -348,8 +348,8 @@ static void process_begin(struct world *world, struct machine *machine)
 	machine->config.node = machine->node;
 	snprintf(machine->config.name, sizeof machine->config.name, "n%u-%u", machine->node,
 		 machine->machine_id);
-	memset(machine->config.machine, machine->machine_id, HB_ID_BYTES);
-	memset(machine->config.boot, (int)machine->boots, HB_ID_BYTES);
+	memset(machine->config.machine, machine->machine_id, MACHINE_ID_BYTES);
+	memset(machine->config.boot, (int)machine->boots, MACHINE_ID_BYTES);
 	machine->config.boot[0] = machine->machine_id;
 	machine->config.nonce = world->nonces++;
 	machine->config.former = machine->former;
@@ -488,8 +488,8 @@ static void request_answer(struct world *world, struct machine *machine, unsigne
 	if (answer == MOCK_NO_ANSWER)
 		return;
 	if (event.kind == HB_EVENT_READ_DONE && event.rc == 0) {
-		hb_facts_view(&world->areas[d], request->io.data, machine->node,
-			      request->with_claims, &view);
+		hb_view_in(&world->areas[d], request->io.data, machine->node, request->with_claims,
+			   &view);
 		event.view = &view;
 	}
 	if (answer != MOCK_TIMED_OUT)

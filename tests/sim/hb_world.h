@@ -25,7 +25,8 @@
 #ifndef HOLDFAST_TESTS_HB_WORLD_H
 #define HOLDFAST_TESTS_HB_WORLD_H
 
-#include "diskhb/hb_facts.h"
+#include "diskhb/hb_core.h"
+#include "diskhb/words.h"
 #include "tests/sim/mock_disk.h"
 
 enum {
@@ -64,17 +65,17 @@ struct machine {
 	struct hb_former former;     /* in the memory of this boot, the same */
 	uint32_t joined; /* incarnation whose heartbeats it has written; 0: none that holds */
 	int acted;	 /* on a pill */
-	struct hb_pill posted[HB_NODES_MAX]; /* as last written to a disk, or posted */
-	int left;			     /* said goodbye; its watchdog is let go */
-	struct hb_request requests[HB_DISKS_MAX];
+	struct slot_pill posted[NODES_MAX]; /* as last written to a disk, or posted */
+	int left;			    /* said goodbye; its watchdog is let go */
+	struct hb_request requests[DISKS_MAX];
 	uint64_t reads, writes;
 };
 
 struct world {
 	struct sim sim;
 	unsigned disks, nodes_max;
-	struct mock_disk media[HB_DISKS_MAX];
-	struct hb_area areas[HB_DISKS_MAX];
+	struct mock_disk media[DISKS_MAX];
+	struct hb_area areas[DISKS_MAX];
 	struct machine machines[MACHINES_MAX];
 	size_t machines_count;
 	struct hb_config config; /* what all machines have in common */
