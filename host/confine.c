@@ -21,6 +21,7 @@
 #include <unistd.h>
 
 #include <linux/audit.h>
+#include <linux/capability.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
 
@@ -95,9 +96,6 @@ static struct sock_filter filter[] = {
 	BPF_JUMP(BPF_JMP | BPF_JGE | BPF_K, 0x40000000, 0, 1),
 	REFUSE(ENOSYS),
 #endif
-	/* other programs */
-	NO(execve),
-	NO(execveat),
 	/* other processes */
 	NO(ptrace),
 	NO(process_vm_readv),
@@ -157,12 +155,14 @@ static int filter_set(struct sock_filter *program, size_t length)
 		       : 0;
 }
 
-/* All confined processes have one user, and must not end one another. What is left is abort(), and to look at
- * limits of its own. */
-static int signals_refuse(void)
+/* No other programs. And all confined processes have one user, and must not end one another. What is left is
+ * abort(), and to look at limits of its own. */
+static int others_refuse(void)
 {
-	struct sock_filter signals[] = {
+	struct sock_filter others[] = {
 		LOAD(nr),
+		NO(execve),
+		NO(execveat),
 		NO(kill),
 		NO(tkill),
 		NO(pidfd_send_signal),
@@ -183,7 +183,7 @@ static int signals_refuse(void)
 		RETURN(SECCOMP_RET_ALLOW),
 	};
 
-	return filter_set(signals, sizeof signals / sizeof signals[0]);
+	return filter_set(others, sizeof others / sizeof others[0]);
 }
 
 int confine_late_writes(void)
@@ -200,11 +200,14 @@ int confine_late_writes(void)
 
 static int calls_refuse(void)
 {
-	int error = signals_refuse();
-
-	return error ? error : filter_set(filter, sizeof filter / sizeof filter[0]);
+	return filter_set(filter, sizeof filter / sizeof filter[0]);
 }
 #else
+static int others_refuse(void)
+{
+	return ENOSYS;
+}
+
 static int calls_refuse(void)
 {
 	return ENOSYS;
@@ -242,5 +245,27 @@ int confine_network(void)
 	/* The change of user has set it to what the kernel's settings say. */
 	prctl(PR_SET_DUMPABLE, 0, 0, 0, 0);
 	refused = calls_refuse();
+	if (refused == 0)
+		refused = others_refuse();
 	return error ? error : refused;
+}
+
+int confine_disks(void)
+{
+	/* The last four are to find, confine and end the process of an iSCSI session. */
+	const unsigned needed = 1u << CAP_SYS_RAWIO | 1u << CAP_DAC_READ_SEARCH | 1u << CAP_SETUID |
+				1u << CAP_SETGID | 1u << CAP_KILL;
+	struct __user_cap_header_struct head = { .version = _LINUX_CAPABILITY_VERSION_3 };
+	struct __user_cap_data_struct had[2] = { 0 }, kept[2] = { 0 };
+
+#ifdef CONFINE_IS_TRACED
+	return 0;
+#endif
+	/* Without it root would get all capabilities back with the next program. */
+	if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) || syscall(__NR_capget, &head, had))
+		return errno;
+	kept[0].permitted = had[0].permitted & needed;
+	kept[0].effective = had[0].effective & needed;
+	kept[0].inheritable = had[0].inheritable & needed;
+	return syscall(__NR_capset, &head, kept) ? errno : calls_refuse();
 }

@@ -26,6 +26,11 @@ void confine_memory(size_t bytes);
  * build with AddressSanitizer it does nothing: that traces its own process at the end. */
 int confine_network(void);
 
+/* For who commands disks, before it begins a thread. It stays the user that it is, since devices, lockd's socket and
+ * its own files are root's. Of the capabilities it keeps those for SG_IO and for the processes of iSCSI sessions.
+ * The system calls go as above, except those that run a program or send a signal. Returns as above. */
+int confine_disks(void);
+
 /* For this process and all that it starts: io_uring_setup() fails as where the kernel has none. The kernel ends
  * its writes after the process has ended, when nobody can tell any more that they are to come. Returns 0, or an
  * errno; it needs CAP_SYS_ADMIN. */

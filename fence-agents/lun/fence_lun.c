@@ -19,6 +19,7 @@
 #include "fence-agents/lun/lun_session.h"
 #include "fence-agents/sdk/agent.h"
 #include "host/clock.h"
+#include "host/confine.h"
 #include "host/machine.h"
 
 static const struct fence_option options[] = {
@@ -331,8 +332,11 @@ static const struct fence_agent agent = {
 
 int main(int argc, char **argv)
 {
-	int status = fence_agent_main(&agent, argc, argv);
+	int status;
 
+	/* Where it fails, fencing with all privileges is better than no fencing. */
+	(void)confine_disks();
+	status = fence_agent_main(&agent, argc, argv);
 	/* URLs may hold passwords. */
 	if (the_lun.conf.devices)
 		fence_wipe(the_lun.conf.devices, the_lun.conf.devices_bytes);

@@ -542,3 +542,16 @@ time.sleep(600)' >silent 3>&- &
 	[ "$status" -eq 0 ]
 	jq -es '.[-1] | .conforms and .passed > 20' <<<"$output"
 }
+
+@test "the agent gives up what it does not need before it reads its options" {
+	[[ $HOLDFAST_BIN != */build-san/bin ]] || skip "the sanitizers trace their own process"
+	mkfifo silent
+	fence_lun <>silent 3>&- &
+	pids+=($!)
+	# DAC_READ_SEARCH, KILL, SETGID, SETUID, SYS_RAWIO, as far as this shell has them.
+	local left
+	left=$(printf %016x $((0x$(awk '/^CapEff/ { print $2 }' /proc/$$/status) & 0x200e4)))
+	wait_for grep -E "^CapPrm:.$left" "/proc/$!/status"
+	wait_for grep -E '^Seccomp:.2' "/proc/$!/status"
+	grep -E '^NoNewPrivs:.1' "/proc/$!/status"
+}
