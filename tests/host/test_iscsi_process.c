@@ -12,11 +12,13 @@
 #include <cmocka.h>
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "host/clock.h"
 #include "tests/sim/disk_world.h"
@@ -188,7 +190,104 @@ static void test_has_no_rights(void **state)
 	assert_int_equal(session_pid(), 0);
 }
 
+/* Does any memory that the process can write hold this text? */
+static int memory_has(pid_t pid, const char *text)
+{
+	static char maps[65536];
+	char path[64], *rest = maps;
+	int fd, found = 0;
+
+	proc_read(pid, "maps", maps, sizeof maps);
+	snprintf(path, sizeof path, "/proc/%d/mem", (int)pid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	assert_true(fd >= 0);
+	for (char *line; (line = strsep(&rest, "\n")) && *line;) {
+		size_t from = strtoul(line, &line, 16), bytes = strtoul(line + 1, &line, 16) - from;
+		char *memory;
+
+		if (strncmp(line, " rw", 3) != 0)
+			continue;
+		memory = malloc(bytes);
+		assert_int_equal(pread(fd, memory, bytes, (off_t)from), bytes);
+		found |= memmem(memory, bytes, text, strlen(text)) != NULL;
+		free(memory);
+	}
+	close(fd);
+	return found;
+}
+
+static void test_forgets_passwords(void **state)
+{
+	struct disk_world world;
+	struct err err = { 0 };
+	char path[128], url[200];
+	int fd;
+
+	(void)state;
+	NEED_TGT();
+	if (IS_SANITIZED)
+		skip();
+	tgt_admin(&tgt, "--op new --mode target --tid 2 -T " TGT_TARGET ":chap");
+	tgt_admin(&tgt, "--op new --mode logicalunit --tid 2 --lun 1 -b %s/lun1", tgt.folder);
+	tgt_admin(&tgt, "--op bind --mode target --tid 2 -I ALL");
+	tgt_admin(&tgt, "--op new --mode account --user hannah --password our-swordfish");
+	tgt_admin(&tgt, "--op bind --mode account --tid 2 --user hannah");
+	tgt_admin(&tgt, "--op new --mode account --user box --password its-swordfish");
+	tgt_admin(&tgt, "--op bind --mode account --tid 2 --user box --outgoing");
+	snprintf(path, sizeof path, "%s/chap", tgt.folder);
+	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	assert_true(dprintf(fd, "CHAP * hannah our-swordfish box its-swordfish\n") > 0);
+	close(fd);
+	setenv("HOLDFAST_CHAP_FILE", path, 1);
+	snprintf(url, sizeof url, "iscsi://hannah@127.0.0.1:%d/" TGT_TARGET ":chap/1", tgt.port);
+	world_init(&world);
+	if (world_open(&world, url, NULL, &err) != 0)
+		fail_msg("not open: %s", err.text);
+	assert_int_equal(world_read(&world, 0, 512)->answer.rc, 0);
+	assert_true(memory_has(session_pid(), TGT_TARGET));
+	assert_false(memory_has(session_pid(), "swordfish"));
+	world_end(&world);
+}
+
 /* ---- when it fails ---- */
+
+/* How many sockets of this kernel lead to the target, and could still send? */
+static unsigned connections_count(void)
+{
+	FILE *file = fopen("/proc/net/tcp", "re");
+	char line[256], remote[32], phase[8], target[32];
+	unsigned count = 0;
+
+	assert_non_null(file);
+	snprintf(target, sizeof target, "0100007F:%04X", (unsigned)tgt.port);
+	while (fgets(line, sizeof line, file))
+		count += sscanf(line, "%*s %*s %31s %7s", remote, phase) == 2 &&
+			 strcmp(remote, target) == 0 && strcmp(phase, "06") != 0; /* TIME_WAIT */
+	fclose(file);
+	return count;
+}
+
+/* A connection that outlives its process would deliver a write when the network is back, at any later time. */
+static void test_connection_ends_with_it(void **state)
+{
+	mono_t give_up = in_ms(WAIT_MS);
+	struct disk_world world;
+	unsigned left;
+
+	(void)state;
+	NEED_TGT();
+	open_lun(&world);
+	assert_true(connections_count() > 0);
+	kill(tgt.pid, SIGSTOP);
+	write_stuck(&world, 0x55);
+	kill(session_pid(), SIGKILL);
+	while (session_pid() != 0)
+		assert_true(mono_before(clock_now(), give_up));
+	left = connections_count();
+	kill(tgt.pid, SIGCONT);
+	world_end(&world);
+	assert_int_equal(left, 0);
+}
 
 static void test_killed_while_idle(void **state)
 {
@@ -334,6 +433,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_has_no_rights),
+		cmocka_unit_test(test_connection_ends_with_it),
+		cmocka_unit_test(test_forgets_passwords),
 		cmocka_unit_test(test_killed_while_idle),
 		cmocka_unit_test(test_killed_under_a_write),
 		cmocka_unit_test(test_stopped),

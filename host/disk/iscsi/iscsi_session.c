@@ -301,6 +301,13 @@ static int login_with_redirects(struct iscsi_session *session)
 	return lose(session, RC_PROTOCOL, NULL, "the target sends us from portal to portal");
 }
 
+/* A session logs in once. libiscsi pads what it is given with zeros, but leaves the old bytes for an empty text. */
+static void passwords_forget(struct iscsi_context *context)
+{
+	iscsi_set_initiator_username_pwd(context, NOBODY, NOBODY);
+	iscsi_set_target_username_pwd(context, NOBODY, NOBODY);
+}
+
 struct iscsi_session *iscsi_session_open(const struct iscsi_start *start, int disk_fd,
 					 struct err *err)
 {
@@ -320,8 +327,10 @@ struct iscsi_session *iscsi_session_open(const struct iscsi_start *start, int di
 		rc = login_with_redirects(session);
 	}
 	session->start = NULL;
-	if (rc == 0)
+	if (rc == 0) {
+		passwords_forget(session->context);
 		return session;
+	}
 	*err = session->lost;
 	free(session);
 	return NULL;
