@@ -15,6 +15,11 @@
 
 #define CLUSTER_KEY_PATH "/etc/holdfast/key"
 
+/* What everybody says of a cluster without a key, behind its name; and the next step. */
+#define CLUSTER_KEY_NONE                                                                           \
+	"has no key: whoever can write its disks can take its locks and reset its nodes"
+#define CLUSTER_KEY_NONE_NEXT "see holdfast-key(8)"
+
 /* Read the key of `path`. NULL: of $HOLDFAST_KEY_FILE, or else of CLUSTER_KEY_PATH, where no file means no key
  * (key->is_set is 0). 0, or RC_CONFIG. */
 int cluster_key_read(const char *path, struct cluster_key *key, struct err *err);

@@ -5,6 +5,7 @@
 #include "cli/disk/disk_alive.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "diskhb/slot_wire.h"
 #include "host/clock.h"
@@ -75,4 +76,35 @@ int disk_alive_check(struct session_disk *disk, const struct super_record *super
 	return err_set(err, RC_CONFIG, "stop Holdfast on all nodes first",
 		       "%s: node %u of cluster \"%s\" is writing heartbeats to it",
 		       disk_name(disk->disk), changed, super->cluster_name);
+}
+
+int disk_stopped_check(struct session_disk *disk, const struct super_record *super,
+		       const struct cluster_key *key, struct err *err)
+{
+	static const uint8_t no_key[CLUSTER_KEY_PRINT_BYTES];
+	struct record_seal seal = { 0 };
+
+	if (memcmp(super->key_print, no_key, sizeof no_key) != 0)
+		record_seal_set(&seal, key, super->head.cluster, super->disk_index);
+	for (uint16_t n = 1; n <= super->nodes_max; n++) {
+		const struct record_want want = { .node = n,
+						  .cluster = super->head.cluster,
+						  .seal = &seal };
+		uint8_t slot[SLOT_BYTES];
+		struct heartbeat_record beat;
+		int rc = session_io(disk, DISK_READ, disk_layout_slot_at(n), slot, sizeof slot,
+				    err);
+
+		if (rc)
+			return rc;
+		if (heartbeat_in(slot, &want, &beat) != RECORD_EMPTY && beat.state != SLOT_LEFT &&
+		    !(beat.flags & SLOT_FLAG_LINK_TEST))
+			return err_set(err, RC_CONFIG,
+				       "start and stop lockd there; or say --yes if you know that "
+				       "nothing does",
+				       "%s: node %u of cluster \"%s\" is not known to have "
+				       "stopped, and commands may still run under its locks",
+				       disk_name(disk->disk), n, super->cluster_name);
+	}
+	return 0;
 }

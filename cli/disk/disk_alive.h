@@ -14,4 +14,9 @@
 int disk_alive_check(struct session_disk *disk, const struct super_record *super,
 		     const struct disk_layout *layout, struct err *err);
 
+/* 0: every node that has used the disk said goodbye, so nothing runs under a lock of that cluster (S11). RC_CONFIG:
+ * one did not, or its heartbeat cannot be read with `key`. Silence proves less: commands outlive a killed lockd. */
+int disk_stopped_check(struct session_disk *disk, const struct super_record *super,
+		       const struct cluster_key *key, struct err *err);
+
 #endif

@@ -12,6 +12,7 @@
 #include "cli/disk/cmd_disk.h"
 #include "cli/disk/doctor.h"
 #include "diskhb/area.h"
+#include "diskhb/key_io.h"
 #include "host/clock.h"
 #include "host/machine.h"
 
@@ -163,6 +164,9 @@ static void set_tell(struct doctor *doctor)
 					 : "all three disks",
 			    areas[0]->super.cluster_name,
 			    count == 2 ? "; two disks survive the loss of neither" : "");
+	if (!area_has_key(areas[0]))
+		report_find(&doctor->report, "key", REPORT_NOTE, NULL, CLUSTER_KEY_NONE_NEXT,
+			    "cluster \"%s\" " CLUSTER_KEY_NONE, areas[0]->super.cluster_name);
 }
 
 /* What all latencies are compared with, before the first of them. */

@@ -28,6 +28,7 @@ enum {
 
 static struct {
 	const char *name, *force;
+	int vouched;
 	unsigned nodes, locks, sector;
 } given = { .nodes = NODES_DEFAULT, .locks = LOCKS_DEFAULT };
 
@@ -43,6 +44,9 @@ const struct option_row disk_init_options[] = {
 	{ "sector", 0, "BYTES",
 	  "sectors of a plain file: 512 (default) or 4096; a device knows its own",
 	  .number = &given.sector, .least = 512, .most = 4096 },
+	{ "yes", 'y', NULL,
+	  "vouch that nothing runs on nodes of the old cluster that did not stop in order",
+	  .flag = &given.vouched },
 	{ .rows = options_timeout },
 	{ .rows = options_output },
 	{ 0 },
@@ -73,7 +77,7 @@ static int is_forced(const char *force, const char *name)
 	return 0;
 }
 
-static int disk_check(struct init *init, size_t d, struct err *err)
+static int disk_check(struct init *init, size_t d, const struct cluster_key *key, struct err *err)
 {
 	struct session_disk *disk = &init->session.disks[d];
 	const struct disk_facts *facts = disk_facts(disk->disk);
@@ -102,7 +106,10 @@ static int disk_check(struct init *init, size_t d, struct err *err)
 	if (!is_forced(given.force, probe->name))
 		return err_set(err, RC_CONFIG, next, "%s: holds %s", disk_name(disk->disk),
 			       probe->text);
-	return probe->is_ours ? disk_alive_check(disk, &probe->super, &probe->layout, err) : 0;
+	if (!probe->is_ours)
+		return 0;
+	rc = disk_alive_check(disk, &probe->super, &probe->layout, err);
+	return rc || given.vouched ? rc : disk_stopped_check(disk, &probe->super, key, err);
 }
 
 /* ---- writing ---- */
@@ -255,6 +262,10 @@ static void result_print(struct init *init, struct output *out)
 		output_line(out, STYLE_FAINT,
 			    "sealed with the key of %s, fingerprint %s: every node needs that file",
 			    cluster_key_path(), print);
+	else
+		output_line(out, STYLE_BAD,
+			    "WARNING: cluster \"%s\" " CLUSTER_KEY_NONE "; " CLUSTER_KEY_NONE_NEXT,
+			    given.name);
 }
 
 static int init_run(struct init *init, struct err *err)
@@ -267,9 +278,9 @@ static int init_run(struct init *init, struct err *err)
 	if (rc)
 		return rc;
 	supers_fill(init, &key);
-	cluster_key_wipe(&key);
 	for (size_t d = 0; rc == 0 && d < init->session.count; d++)
-		rc = disk_check(init, d, err);
+		rc = disk_check(init, d, &key, err);
+	cluster_key_wipe(&key);
 	for (size_t d = 0; rc == 0 && d < init->session.count; d++) {
 		init->supers[d].head.sequence = init->probes[d].is_ours
 							? init->probes[d].super.head.sequence + 1

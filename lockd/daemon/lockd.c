@@ -150,6 +150,10 @@ static int serve(void)
 		lockd_log(LOCKD_INFO, "node %u (%s) of cluster \"%s\", %u disk(s), at %s",
 			  lockd.config.node, lockd.config.name, lockd.super.cluster_name,
 			  lockd.disks_count, lockd.options.socket);
+		if (!lockd.key.is_set)
+			lockd_log(LOCKD_WARN,
+				  "cluster \"%s\" " CLUSTER_KEY_NONE "; " CLUSTER_KEY_NONE_NEXT,
+				  lockd.super.cluster_name);
 		while (!lockd.is_ended)
 			uv_run(&lockd.loop, UV_RUN_ONCE);
 		status = lockd.exit_status;

@@ -138,8 +138,11 @@ static void status(struct lockd_call *call)
 {
 	struct lockd *lockd = call->lockd;
 	json_t *answer = json_object();
+	char key[CLUSTER_KEY_PRINT_TEXT_BYTES];
 
 	put_cluster(lockd, answer);
+	cluster_key_print_text(lockd->super.key_print, key);
+	json_object_set_new(answer, "key", lockd->key.is_set ? json_string(key) : json_null());
 	json_object_set_new(answer, "state", json_string(lockd_stage_word(lockd)));
 	json_object_set_new(answer, "stopping", json_boolean(lockd->is_stopping));
 	json_object_set_new(

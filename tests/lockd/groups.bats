@@ -371,3 +371,35 @@ not_taken() {
 	daemon a 1
 	until_true eval '! in_hierarchy test -e "/mnt/$group"'
 }
+
+@test "all are killed: init --force is refused while the command may run" {
+	daemon a 1
+	hold
+	killed "${pid[a]}" "$runner"
+	cp disk1 copy
+	run -2 holdfast disk init --name beta --force alpha "$dir/disk1"
+	[[ $output == *'node 1 of cluster "alpha" is not known to have stopped'*'--yes'* ]]
+	cmp disk1 copy
+	holdfast disk init --name beta --force alpha --yes "$dir/copy"
+	daemon a 1
+	stop a
+	is_over "$(cat backend1)"
+	holdfast disk init --name beta --force alpha "$dir/disk1"
+}
+
+@test "the number of a lock run that has ended is another process's: the command is not kept for it" {
+	timing+=(--lease 100s)
+	daemon a 1
+	hold
+	killed "${pid[a]}" "$runner"
+	# As if this shell, which began at another time, had got that number.
+	in_hierarchy python3 - "/mnt/$(group_of "$(cat backend1)")" "$runner" $$ <<-'PY'
+		import os, sys
+		group, was, now = sys.argv[1:]
+		note = os.getxattr(group, "user.holdfast.lock").decode()
+		assert f'"client":{was},' in note
+		os.setxattr(group, "user.holdfast.lock", note.replace(f'"client":{was},', f'"client":{now},').encode())
+	PY
+	daemon a 1
+	until_true is_over "$(cat backend1)"
+}

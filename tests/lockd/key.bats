@@ -116,3 +116,32 @@ forge() { "$here/forge.py" "$dir/disk1" "$@"; }
 	unkeyed
 	refused 2 'was prepared without a key' late 1 --key "$dir/key"
 }
+
+@test "without a key init, lockd and the doctor say what that means; with one they do not" {
+	local warning='has no key: whoever can write its disks can take its locks and reset its nodes'
+	unkeyed
+	daemon a 1
+	grep -F "$warning" init.log
+	logged a "$warning"
+	state_is a '.key == null and has("key")'
+	run holdfast disk doctor "$dir/disk1"
+	[[ $output == *"$warning"* ]]
+	stop a
+	rm disk1 a.log
+	export HOLDFAST_KEY_FILE=$dir/key
+	keyed
+	daemon a 1
+	state_is a ".key == $(holdfast disk show --json "$dir/disk1" | jq -s '.[0].key') and .key != null"
+	holdfast disk doctor "$dir/disk1" >doctor.log || true
+	run ! grep -F "$warning" init.log a.log doctor.log
+}
+
+@test "init --force sees the goodbye in a sealed heartbeat, and cannot with another key" {
+	keyed
+	daemon a 1
+	stop a
+	holdfast key new "$dir/other"
+	HOLDFAST_KEY_FILE=$dir/other run -2 holdfast disk init --name beta --force alpha "$dir/disk1"
+	[[ $output == *'node 1 of cluster "alpha" is not known to have stopped'* ]]
+	holdfast disk init --name beta --force alpha "$dir/disk1"
+}

@@ -108,7 +108,7 @@ sees() { state_is "$1" ".peers | any(.node == $2 and .state == \"$3\")"; }
 
 logged() { grep -qF -- "$2" "$dir/$1.log"; }
 
-is_over() { ! grep -qs '^State:[[:space:]]*[^Z]' "/proc/$1/status"; }
+is_over() { ! grep -qs '^State:[[:space:]][^Z]' "/proc/$1/status"; }
 
 # ends NAME STATUS: its end
 ends() {
