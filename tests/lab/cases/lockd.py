@@ -380,3 +380,27 @@ def stood_still(lab):
     last = work.marks(a)[-1]
     lab.measure("resumption to the last work of a", last - resumed, bound=15)
     lab.until(lambda: work.marks(b)[-1] > down.time + 1, 20, "b to go on")
+
+
+@case("a second guest is restored from the memory of one that runs on under a lock: the copy ends, the original "
+      "keeps slot and lock", bound=300, guests=2)
+def restored(lab):
+    disk = lab.disk()
+    lockd.init(lab, disk)
+    a = lockd.Node(lab, "a", 1, [disk])
+    a.start(watchdog="--timeout 2 --standstill-clock none")
+    command = Work.run(a, Work.LOOP, "")
+    a.guest.wait_mark("at work")
+    incarnation = a.ask("status")["incarnation"]
+    memory = a.guest.snapshot()
+    a.guest.resume()
+    written = a.ask("status")["disks"][0]["requests"]
+    lab.until(lambda: a.ask("status")["disks"][0]["requests"] > written + 10, 30, "further heartbeats")
+    copy = lockd.Node(lab, "b", 1, [disk], power="off").guest
+    copy.restore(memory)
+    resumed = lab.now()
+    copy.resume()
+    down = copy.wait_down(by=RESET, within=30)
+    lab.measure("resumption of the copy to its reset", down.time - resumed, bound=15)
+    a.guest.wait_mark("at work", after=down.time + lockd.LEASE_MS / 1000)
+    lab.check(command.status is None and a.ask("status")["incarnation"] == incarnation, "the original goes on")

@@ -1,0 +1,64 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The units as they are installed, under a real systemd: what they take away leaves what the daemons need."""
+
+import pathlib
+
+import lockd
+from lab import case
+
+SOURCE = pathlib.Path(__file__).parents[3]
+UNITS = "/etc/systemd/system"
+# The kernel makes an array without mdadm: a mirror of one disk, with no superblock.
+ARRAY = """echo md0 >/sys/module/md_mod/parameters/new_array; cd /sys/block/md0/md
+echo none >metadata_version; echo raid1 >level; echo 1 >raid_disks; cat /sys/block/vda/dev >new_dev
+echo 0 >dev-vda/slot; echo 8192 >component_size; echo active >array_state; cd /"""
+VOLUME = "dmsetup --noudevsync create data --table '0 8192 linear /dev/md0 0'"
+
+
+def machine(lab):
+    """A guest in which both units run. Its lock disk is a LUN; /dev/vda is for data."""
+    files = {f"{UNITS}/{name}.target": "[Unit]\nDefaultDependencies=no\n"
+             for name in ("lab", "sysinit", "basic")}
+    for unit in ("lockd/daemon/lockd.service.in", "watchdog/watchdogd.service.in"):
+        files[f"{UNITS}/{(SOURCE / unit).stem}"] = (SOURCE / unit).read_text().replace("@SBINDIR@", "/usr/sbin")
+    # There is no journal.
+    files[f"{UNITS}/service.d/log.conf"] = "[Service]\nStandardOutput=append:/run/log.txt\n"
+    files["/etc/default/watchdogd"] = 'WATCHDOGD_OPTIONS="--timeout 10"\n'
+    files["/etc/default/lockd"] = 'LOCKD_OPTIONS="--node 1 --disk /dev/sg0 --expiry node --lease 20s"\n'
+    node = lockd.Node(lab, "a", 1, [lab.lun(), lab.disk()], files=files, memory_mib=320,
+                      programs=["systemd", "systemctl", "dmsetup"])
+    a = node.guest
+    a.run("mkdir -p /var/tmp /etc/holdfast; chmod 755 /; module dm_mod && module raid1 && module ext4")
+    a.run("holdfast key new && holdfast disk init --name lab --nodes 2 --locks 4 /dev/sg0")
+    lab.until(lambda: a.run_quietly("systemctl is-active lab.target").status == 0, 60, "systemd")
+    a.start("touch /run/log.txt; exec tail -f /run/log.txt >/dev/mark", name="log")
+    a.run("systemctl start lockd", within=90)
+    return node
+
+
+@case("under systemd: a lock on a LUN, an array and a volume that its command leaves behind, a restart of lockd "
+      "under a command, and an orderly stop", bound=300)
+def serve(lab):
+    a = machine(lab).guest
+    a.run("grep '^Seccomp:.2' /proc/$(pidof lockd)/status")
+    a.put("/tmp/service", f"set -e\n{ARRAY}\n{VOLUME}\nmke2fs /dev/dm-0; mount -t ext4 /dev/dm-0 /mnt\n"
+                          "echo mounted; exec sleep 1000")
+    command = a.start("exec holdfast lock run --device /dev/vda db -- sh /tmp/service", name="command")
+    command.wait_line("mounted", within=60)
+    a.run("kill -KILL $(pidof lockd)")
+    a.wait_mark("lock db: taken over from a former lockd")
+    a.run("systemctl start lockd", within=60)
+    lab.check(command.status is None, "the command goes on under the lockd that systemd started anew")
+    a.run(f"kill -KILL {command.pid}")
+    a.run("holdfast lock run --wait 40 db -- sh -c '! ls /sys/block/vda/holders | grep .'", within=60)
+    a.wait_mark("volume data: removed")
+    a.wait_mark("array md0: stopped")
+    a.run("systemctl stop lockd watchdogd", within=60)
+    a.run("grep -x inactive /sys/class/watchdog/watchdog0/state")
+
+
+@case("under systemd: lockd stands still, and watchdogd resets the machine itself", bound=200)
+def reset(lab):
+    node = machine(lab)
+    node.kill("STOP")
+    node.guest.wait_down(by=("sysrq", "reboot"), within=60)
