@@ -61,7 +61,7 @@ setup() {
 	local root=$PWD tree=$BATS_TEST_TMPDIR/tree
 	mkdir -p "$tree/build"
 	tar --exclude='./build*' --exclude=./.git -cf - . | tar -xf - -C "$tree"
-	cp -a "$HOLDFAST_BUILD/." "$tree/build"
+	cp -a "$HOLDFAST_BUILD"/{obj,lib,bin,man,tests,.flags,.sources} "$tree/build"
 	cd "$tree"
 	sed -n '/^```sh$/,/^```$/{/^```/!p}' CONTRIBUTING.md >commands
 	[ -s commands ]

@@ -11,7 +11,8 @@ setup_file() {
 
 # make, told the same as the make that runs the tests (SAN=1, CC=...).
 make_in_tree() {
-	MAKEFLAGS=${HOLDFAST_MAKEFLAGS:-} make -s -C "$BATS_TEST_DIRNAME/../.." DESTDIR="$root" \
+	# One at a time: installations share a staging folder in the build.
+	MAKEFLAGS=${HOLDFAST_MAKEFLAGS:-} flock "$HOLDFAST_BUILD" make -s -C "$BATS_TEST_DIRNAME/../.." DESTDIR="$root" \
 		PREFIX=/usr/local "$@" >"$BATS_FILE_TMPDIR/make.log" 2>&1 || {
 		cat "$BATS_FILE_TMPDIR/make.log"
 		return 1

@@ -88,7 +88,8 @@ free_on_b() {
 
 @test "all are killed: the next lockd knows the devices too" {
 	hold
-	kill -KILL "${pid[a]}" "$runner"
+	crash a
+	kill -KILL "$runner"
 	daemon a 1
 	free_on_b
 	logged a "$dir/point: unmounted"

@@ -86,7 +86,9 @@ poke() { "$here/record.py" "$@"; }
 	refused 2 'cluster "alpha" has 3 disk(s), 2 given' a 1
 	serve disk4 disk1
 	refused 2 'name' b 1
-	serve disk1 disk2 disk4
+	# Of three disks as well: the answer must not depend on which disk is read first.
+	cluster gamma disk7 disk8 disk9
+	serve disk1 disk2 disk7
 	refused 2 'is of cluster' c 1
 	ln disk1 disk5
 	serve disk1 disk2 disk5

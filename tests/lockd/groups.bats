@@ -239,7 +239,7 @@ silent_fuse() {
 		'trap "" TERM; echo $$ >backend1; echo $$ >backend2; while :; do sleep 0.05; done' 2>run.err 3>&- &
 	others+=($!)
 	until_true test -s backend2
-	kill -KILL "${pid[a]}"
+	crash a
 	daemon a 1 --lease 2s
 	taken_over
 }
@@ -320,7 +320,7 @@ silent_fuse() {
 	both
 	hold
 	for _ in 1 2; do
-		kill -KILL "${pid[a]}"
+		crash a
 		daemon a 1
 		until_true state_is a '.locks.held == 1'
 		HOLDFAST_LOCKD_SOCKET=$dir/b.sock run -120 holdfast lock run --wait 0 "$mine" -- true
@@ -356,7 +356,7 @@ not_taken() {
 	not_taken
 	# Nor what a has from a former one, and whose `lock run` has not come back yet.
 	kill -STOP "$runner"
-	kill -KILL "${pid[a]}"
+	crash a
 	daemon a 1
 	logged a "lock $mine: taken over from a former lockd"
 	not_taken

@@ -120,6 +120,12 @@ ends() {
 	[ "$status" -eq "$2" ]
 }
 
+# crash NAME: kill it and wait, for until it is gone its successor is refused
+crash() {
+	kill -KILL "${pid[$1]}"
+	wait "${pid[$1]}" || true
+}
+
 stop() {
 	kill -TERM "${pid[$1]}"
 	ends "$1" 0

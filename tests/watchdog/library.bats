@@ -14,7 +14,8 @@ load jail.bash
 
 setup_file() {
 	export root=$BATS_FILE_TMPDIR/root
-	MAKEFLAGS=${HOLDFAST_MAKEFLAGS:-} make -s -C "$BATS_TEST_DIRNAME/../.." DESTDIR="$root" \
+	# One at a time: installations share a staging folder in the build.
+	MAKEFLAGS=${HOLDFAST_MAKEFLAGS:-} flock "$HOLDFAST_BUILD" make -s -C "$BATS_TEST_DIRNAME/../.." DESTDIR="$root" \
 		PREFIX=/usr/local install >"$BATS_FILE_TMPDIR/make.log" 2>&1 || {
 		cat "$BATS_FILE_TMPDIR/make.log"
 		return 1
