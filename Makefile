@@ -335,6 +335,8 @@ SAN_SUITES := $(patsubst %,tests/%.bats,lockd/lockd lockd/named lockd/claim watc
 	fence-agents/ipmi fence-agents/pdu_faults fence-agents/sdk)
 ifneq ($(VARIANT),plain)
 SUITES := $(SAN_SUITES)
+# The plain build plays all seeds of the simulators.
+export RUNS ?= 25%
 endif
 # The sanitizers add symbols of their own: layers are checked in the plain build.
 LAYERING := $(if $(filter plain,$(VARIANT)),tests/lint/layering tests/lint/layering.bats tests/mutants/mutants.bats)

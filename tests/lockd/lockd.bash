@@ -40,8 +40,9 @@ source "$BATS_TEST_DIRNAME/../lockd/control.bash"
 until_true() {
 	local tries=0
 	until "$@"; do
-		[ $((tries += 1)) -lt 1500 ] || { echo "never true: $*"; tail -n 20 ./*.log; return 1; }
-		sleep 0.02
+		[ $((tries += 1)) -lt 500 ] || { echo "never true: $*"; tail -n 20 ./*.log; return 1; }
+		# A try may start python and jq: a long wait must not keep a processor busy.
+		if [ "$tries" -lt 5 ]; then sleep 0.02; else sleep 0.1; fi
 	done
 }
 

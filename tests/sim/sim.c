@@ -196,10 +196,15 @@ static const char *seed_wanted(void)
 unsigned sim_runs(unsigned runs)
 {
 	const char *number = getenv("RUNS");
+	unsigned count;
+	char *unit;
 
 	if (seed_wanted())
 		return 1;
-	return number && number[0] ? (unsigned)strtoul(number, NULL, 10) : runs;
+	if (!number || !number[0])
+		return runs;
+	count = (unsigned)strtoul(number, &unit, 10);
+	return *unit == '%' ? (runs * count + 99) / 100 : count;
 }
 
 static _Noreturn void give_up(const struct sim *sim)

@@ -12,7 +12,7 @@
  *	}
  *
  * Disks are in mock_disk.h, a network is in net.h. sim_play() runs a world from seeds: SEED=17 plays
- * that one alone and prints its trace, RUNS=1000 plays so many.
+ * that one alone and prints its trace, RUNS=1000 plays so many, RUNS=25% that share of the usual number.
  */
 #ifndef HOLDFAST_TESTS_SIM_H
 #define HOLDFAST_TESTS_SIM_H

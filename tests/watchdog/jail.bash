@@ -42,8 +42,9 @@ in_jail() { "$here/jail.sh" --enter "$jail" "$@" 3>&-; }
 until_true() {
 	local tries=0
 	until "$@"; do
-		[ $((tries += 1)) -lt 1500 ] || { echo "never true: $*"; return 1; }
-		sleep 0.02
+		[ $((tries += 1)) -lt 500 ] || { echo "never true: $*"; return 1; }
+		# A try may start python and jq: a long wait must not keep a processor busy.
+		if [ "$tries" -lt 5 ]; then sleep 0.02; else sleep 0.1; fi
 	done
 }
 
