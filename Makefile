@@ -350,7 +350,7 @@ ifneq ($(filter $(PREPARED),$(MAKECMDGOALS)),)
 .NOTPARALLEL:
 endif
 
-.PHONY: $(PREPARED) $(PREPARED:%=run-%) suite-programs deps uninstall stage picture clean help FORCE
+.PHONY: $(PREPARED) $(PREPARED:%=run-%) suite-programs fuzz-programs deps uninstall stage picture clean help FORCE
 
 $(PREPARED):
 	@tests/deps.sh $(DEPS)
@@ -433,8 +433,10 @@ FOLDER_PACKAGES_tests/fuzz := jansson libuv
 $(foreach t,$(FUZZ_SOURCES),$(eval $(call fuzz_program,$t,$(call linked_by,$t))))
 endif
 
-run-fuzz:
+fuzz-programs:
 	+@$(MAKE) --no-print-directory FUZZ_BUILD=1 SAN= CC=clang B=build-fuzz $(FUZZ_PROGRAMS)
+
+run-fuzz: fuzz-programs
 	@FUZZ_SECONDS=$(FUZZ_SECONDS) tests/fuzz/run build-fuzz $(FUZZ_PROGRAMS)
 
 # ---- install -------------------------------------------------------------------------------------
