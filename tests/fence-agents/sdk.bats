@@ -200,8 +200,16 @@ plug_state() { awk -v n="$1" '$1 == n { print $2 }' "$store"; }
 	wait "$pid" || true
 	kill "$feeder"
 	grep -q 'stopped by a signal while reading the options' "$dir/err"
-	run --separate-stderr bash -c "(echo action=status; echo 'state_file=$store'; echo plug=1;
-		echo action_timeout=0.2; echo json=1; sleep 0.6) | '$agent'"
+	# The end of the input is late, counted from when the agent has read the rest.
+	run --separate-stderr "$agent" < <(
+		printf '%s\n' action=status "state_file=$store" plug=1 action_timeout=0.2 json=1
+		timeout 30 python3 - <<-'PY'
+			import fcntl, termios, time
+			while any(fcntl.ioctl(1, termios.FIONREAD, bytes(4))):
+			    time.sleep(0.01)
+			time.sleep(0.3)
+		PY
+	)
 	[ "$status" -eq 1 ] && [ "$(json .cause)" = timeout ]
 }
 

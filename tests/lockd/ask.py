@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # ask.py - a client of lockd that is no friend of it: ask.py SOCKET REQUEST...

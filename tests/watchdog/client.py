@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # client.py - a client of watchdogd that can misbehave: client.py SOCKET MODE [ARGUMENT]...

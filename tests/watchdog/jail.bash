@@ -155,9 +155,11 @@ traced() { grep -qE -- "$1" "$dir/trace"; }
 
 has_reset() { grep -q '^reset ' "$dir/pets"; }
 
-# The last line of the file device is a reset, and it stays so for several pet intervals: no pet
-# came after it.
+# untouched_for MS: the file device has seen neither a pet nor a reset for so long.
+untouched_for() { [ $(($(date +%s%3N) - $(date -r "$dir/pets" +%s%3N))) -ge "$1" ]; }
+
+# The file device is left alone until its timeout of 1 s is over, and its last line is its only reset.
 reset_is_last() {
-	sleep 1
+	until_true untouched_for 1000
 	[[ $(tail -n 1 "$dir/pets") == "reset "* ]] && [ "$(grep -c '^reset ' "$dir/pets")" -eq 1 ]
 }

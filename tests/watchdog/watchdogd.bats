@@ -171,7 +171,7 @@ teardown() { jail_end; }
 	PYTHON
 	others+=($!)
 	until_true test -e "$socket.full"
-	until_true eval '[[ $("$here/client.py" "$socket" keep db 60000 50 & sleep 0.3; kill $!) == terms* ]]'
+	until_true eval '[[ $(timeout 30 "$here/client.py" "$socket" keep db 60000 50 | head -1) == terms* ]]'
 	pets_go_on
 }
 
@@ -224,7 +224,9 @@ teardown() { jail_end; }
 	signal_daemon STOP
 	until_true eval 'grep -q "^State:.T" <(in_jail cat "/proc/$(daemon_pid)/status")'
 	count=$(pets)
-	sleep 1
+	# The deadline counts from a renewal that was read before this moment.
+	touch "$dir/pets"
+	until_true untouched_for 800
 	signal_daemon CONT
 	until_true has_reset
 	[ "$(pets)" -eq "$count" ]
@@ -237,7 +239,7 @@ teardown() { jail_end; }
 	pets_go_on
 	signal_daemon STOP
 	until_true eval 'grep -q "^State:.T" <(in_jail cat "/proc/$(daemon_pid)/status")'
-	sleep 1
+	until_true untouched_for 1500
 	signal_daemon CONT
 	pets_go_on 6
 	run ! has_reset
