@@ -92,6 +92,26 @@ static void test_facts(void **state)
 	world_end(&world);
 }
 
+/* Only a power cut would show a write that was answered from a cache. So the kernel is asked. */
+static void test_writes_are_synchronous(void **state)
+{
+	struct disk_world world;
+	struct stat file, other;
+	int flags = 0;
+
+	(void)state;
+	make_file("sync", FILE_BYTES);
+	open_file(&world, NULL);
+	assert_int_equal(stat(path, &file), 0);
+	for (int fd = 0; fd < FD_SETSIZE; fd++)
+		if (fstat(fd, &other) == 0 && other.st_dev == file.st_dev &&
+		    other.st_ino == file.st_ino)
+			flags = fcntl(fd, F_GETFL);
+	assert_true(flags & O_DSYNC);
+	assert_int_equal((flags & O_DIRECT) != 0, disk_facts(world.disk)->is_direct);
+	world_end(&world);
+}
+
 static void test_write_read_back(void **state)
 {
 	static uint8_t data[FILE_BYTES], seen[FILE_BYTES];
@@ -578,6 +598,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_facts),
+		cmocka_unit_test(test_writes_are_synchronous),
 		cmocka_unit_test(test_write_read_back),
 		cmocka_unit_test(test_sectors_of_4096),
 		cmocka_unit_test(test_what_is_no_disk),

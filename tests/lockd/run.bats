@@ -17,7 +17,14 @@ setup() {
 	needs_groups
 }
 
-teardown() { lockd_teardown; }
+# A real lockd would take the command's control group away.
+teardown() {
+	local group
+	lockd_teardown
+	rm -f deaf.sh
+	group=$(grep -osm1 'lock\.[0-9a-f]\{16\}' asked) || return 0
+	until_true in_hierarchy find /mnt /sys/fs/cgroup -type d -path "*/$group*" -delete
+}
 
 # says LINE...: a lockd that answers with these lines; see says.py. What it was asked is in $dir/asked.
 says() {
@@ -44,6 +51,43 @@ granted() {
 	HOLDFAST_LOCKD_SOCKET=$dir/said.sock holdfast lock run x -- touch "$dir/begun" 2>"$dir/run.err" 3>&- &
 	others+=("$!")
 	until_true test -e "$dir/begun"
+}
+
+lease() { echo '{"progress":"lease","until_ns":'"$1"'}'; }
+
+# deaf [&]: the command notes SIGTERM and goes on, and notes SIGUSR1 and ends; with & it is a leftover
+deaf() {
+	cat >deaf.sh <<-'SH'
+		trap ': >term' TERM
+		trap ': >alive; exit' USR1
+		echo $$ >deaf.pid
+		while [ -e deaf.sh ]; do sleep 0.01; done
+	SH
+	holdfast lock run x -- sh -c "sh deaf.sh ${1:-;} until [ -s deaf.pid ]; do sleep 0.01; done" 3>&- &
+	runner=$!
+	others+=("$runner")
+}
+
+# deaf_ends: lock run asks for the release, and the command is over by then
+deaf_ends() {
+	until_true grep -q unlock asked
+	is_over "$(cat deaf.pid)"
+}
+
+@test "what a command has left behind gets no grace beyond the lease" {
+	says "$(granted 'now(60000)')" after:term "$(lease 'now(0)')" read:told
+	deaf '&'
+	until_true test -e told
+	# lock run acts on the lease before it passes a signal on.
+	kill -USR1 "$runner"
+	deaf_ends
+	[ ! -e alive ]
+}
+
+@test "a command that heeds no SIGTERM is killed within the lease, though lockd says nothing more" {
+	says "$(granted 'now(60000)')" after:deaf.pid "$(lease 'now(900)')"
+	deaf
+	deaf_ends
 }
 
 @test "the command has no io_uring, whose writes would land after its end" {

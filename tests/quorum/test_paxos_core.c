@@ -11,6 +11,7 @@
  *						       done at once, and heard of later
  *	wipe D nN                                      damage the node's block
  *	twin nN                                        another machine has written its block on disk 1
+ *	former nN                                      a late write of its former core lands on disk 1
  *	end
  * and before them "disks N", "claimers N", "plain" (no epoch is begun beforehand), "requests".
  *
@@ -113,8 +114,20 @@ static int say_once(unsigned n, unsigned d, const char *word, int ms)
 	return 0;
 }
 
-/* The node's block on disk 1 as a machine would write it that is configured as this node. */
-static void twin(uint16_t n)
+static void as_twin(struct paxos_block *block)
+{
+	block->head.nonce++;
+}
+
+static void as_former(struct paxos_block *block)
+{
+	block->head.sequence += 100;
+	block->mbal = 0;
+	block->epoch = 0;
+}
+
+/* Change the node's block on disk 1. */
+static void rewrite(uint16_t n, void (*change)(struct paxos_block *block))
 {
 	uint64_t at = disk_layout_arbiter_at(&world.layout, n);
 	uint8_t *bytes = world.media[0].bytes + at;
@@ -122,7 +135,7 @@ static void twin(uint16_t n)
 	const struct record_want want = { .node = n, .cluster = 99, .offset = at };
 
 	assert_int_equal(paxos_block_in(bytes, &want, &record), RECORD_OK);
-	record.head.nonce++;
+	change(&record);
 	paxos_block_out(bytes, &record, &want);
 }
 
@@ -177,7 +190,9 @@ static int say_node(const struct words *words)
 	else if (strcmp(verb, "cancel") == 0)
 		claimer_cancel(&world, n);
 	else if (strcmp(verb, "twin") == 0)
-		twin(n);
+		rewrite(n, as_twin);
+	else if (strcmp(verb, "former") == 0)
+		rewrite(n, as_former);
 	else
 		return 0;
 	return 1;

@@ -20,6 +20,7 @@
  *					that path; "lose" in place of a command: the unit loses its information
  *	attention PATH KIND		seen by another command of that path
  *	pester PATH COUNT		so many unit attentions that mean nothing wait for it
+ *	truncate COUNT			READ KEYS returns no more keys than that
  *	power, reset			of the target
  *	state				say what is on the unit
  * Keys are written a1: node a, incarnation 1; - is none.
@@ -242,6 +243,8 @@ static void statement(const char *line)
 		before(words, copy);
 	} else if (strcmp(words[0], "run") == 0) {
 		pr_world_run(&world);
+	} else if (strcmp(words[0], "truncate") == 0) {
+		world.keys_max = number(words[1]);
 	} else if (strcmp(words[0], "hurry") == 0) {
 		job_ms = number(words[1]);
 	} else if (strcmp(words[0], "stick") == 0) {

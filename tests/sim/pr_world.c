@@ -235,6 +235,9 @@ static void execute(struct pr_world *world, const struct pr_world_event *what)
 		if (world->before)
 			world->before(world, what->node, what->path, send);
 		model_do(world, what->node, what->path, send, &answer);
+		if (send->command == PR_READ_KEYS && world->keys_max &&
+		    answer.bytes > 8 + 8 * world->keys_max)
+			answer.bytes = 8 + 8 * world->keys_max;
 		answer_read(back, send, &answer);
 		if (world->after)
 			world->after(world, what->node, what->path, send, &back->answer.reply);

@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * test_lockd_watch.c - what lockd renews at watchdogd, and when a lock may rest on that (S4, S8).
+ *
+ * The test owns the clock and the lease, and stands in for the client of watchdogd.
+ *
+ * LINK: diskhb watch lockd/daemon/lockd_watch_io.c pkg:jansson
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "host/clock.h"
+#include "lockd/daemon/lockd_watch_io.h"
+#include "watchdog/client/watch_link_io.h"
+#include "watchdog/client/watch_since_io.h"
+
+enum { LEASE_MS = 10000, OLD_MS = 5000 /* a heartbeat is overdue, and the lease still lasts */ };
+
+struct holdfast_watchdog {
+	int64_t since_ns; /* of the last renewal */
+	int refuses;
+};
+
+static struct holdfast_watchdog client;
+static struct lockd lockd;
+static mono_t stamp; /* of the last heartbeat */
+
+/* ---- the rest of lockd ---- */
+
+mono_t lockd_lease_until(const struct lockd *of)
+{
+	return mono_add_ms(stamp, of->options.lease_ms);
+}
+
+void lockd_log(enum lockd_weight weight, const char *fmt, ...)
+{
+	(void)weight, (void)fmt;
+}
+
+void lockd_say(struct lockd *of, enum lockd_weight weight, const char *fmt, ...)
+{
+	(void)of, (void)weight, (void)fmt;
+}
+
+void lockd_event(struct lockd *of, enum lockd_topic topic, json_t *fields)
+{
+	(void)of, (void)topic;
+	json_decref(fields);
+}
+
+/* ---- a watchdogd that has no other client ---- */
+
+int64_t watch_until_ns(uint32_t ms)
+{
+	return ms;
+}
+
+int watch_link_open(struct watch_link *link, int64_t until_ns)
+{
+	(void)link, (void)until_ns;
+	return 0;
+}
+
+int watch_link_send(struct watch_link *link, const struct watch_packet *packet, int64_t until_ns)
+{
+	(void)link, (void)packet, (void)until_ns;
+	return 0;
+}
+
+int watch_link_receive(struct watch_link *link, struct watch_packet *packet, int64_t until_ns)
+{
+	(void)link, (void)until_ns;
+	*packet = (struct watch_packet){ .type = WATCH_STATUS, .status = { .clients = 0 } };
+	return 0;
+}
+
+int watch_link_refused(struct watch_link *link, const struct watch_packet *packet)
+{
+	(void)link, (void)packet;
+	return -1;
+}
+
+void watch_link_close(struct watch_link *link)
+{
+	(void)link;
+}
+
+int watch_open_since(const char *name, uint32_t deadline_ms, int64_t since_ns,
+		     struct holdfast_watchdog **watchdog, struct holdfast_watchdog_terms *terms)
+{
+	(void)name, (void)deadline_ms;
+	client = (struct holdfast_watchdog){ .since_ns = since_ns };
+	*watchdog = &client;
+	terms->proof = HOLDFAST_WATCHDOG_PROOF_HARDWARE;
+	return 0;
+}
+
+int holdfast_watchdog_open(const char *name, uint32_t deadline_ms,
+			   struct holdfast_watchdog **watchdog,
+			   struct holdfast_watchdog_terms *terms)
+{
+	return watch_open_since(name, deadline_ms, 0, watchdog, terms);
+}
+
+int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns,
+			    struct holdfast_watchdog_terms *terms)
+{
+	(void)terms;
+	if (watchdog->refuses)
+		return -1;
+	watchdog->since_ns = since_ns;
+	return 0;
+}
+
+int holdfast_watchdog_close(struct holdfast_watchdog *watchdog)
+{
+	(void)watchdog;
+	return 0;
+}
+
+/* ---- tests ---- */
+
+static int begin(void **state)
+{
+	struct err err = { 0 };
+
+	(void)state;
+	lockd.options = (struct lockd_options){ .watchdog = 1,
+						.expiry = LOCKD_EXPIRY_LOCKS,
+						.interval_ms = 100,
+						.io_timeout_ms = 500,
+						.lease_ms = LEASE_MS };
+	assert_int_equal(lockd_watch_open(&lockd, &err), 0);
+	stamp = clock_now();
+	lockd_watch_look(&lockd, stamp);
+	assert_true(lockd_watch_may_rest(&lockd, stamp));
+	return 0;
+}
+
+static int end(void **state)
+{
+	(void)state;
+	lockd.resting = 0;
+	lockd_watch_close(&lockd);
+	return 0;
+}
+
+/* Peers count from the heartbeat. The reset would come later than they believe. */
+static void no_lock_after_a_renewal_beyond_the_lease(void **state)
+{
+	const mono_t later = mono_add_ms(stamp, OLD_MS);
+
+	(void)state;
+	lockd_watch_look(&lockd, later);
+	assert_true(client.since_ns == later.ns);
+	assert_false(lockd_watch_may_rest(&lockd, stamp));
+	assert_true(lockd_watch_may_rest(&lockd, later));
+}
+
+static void a_holder_renews_from_its_heartbeat(void **state)
+{
+	(void)state;
+	lockd.resting = 1;
+	lockd_watch_look(&lockd, mono_add_ms(stamp, OLD_MS));
+	lockd_watch_look(&lockd, mono_add_ms(stamp, LEASE_MS));
+	assert_true(client.since_ns == stamp.ns);
+}
+
+static void no_lock_while_renewals_are_refused(void **state)
+{
+	(void)state;
+	client.refuses = 1;
+	lockd_watch_look(&lockd, stamp);
+	assert_false(lockd_watch_may_rest(&lockd, stamp));
+	client.refuses = 0;
+	lockd_watch_look(&lockd, stamp);
+	assert_true(lockd_watch_may_rest(&lockd, stamp));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(no_lock_after_a_renewal_beyond_the_lease, begin,
+						end),
+		cmocka_unit_test_setup_teardown(a_holder_renews_from_its_heartbeat, begin, end),
+		cmocka_unit_test_setup_teardown(no_lock_while_renewals_are_refused, begin, end),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
