@@ -28,7 +28,7 @@ struct hb_io {
 	/* Requests that were refused at once: their answer waits for the end of the step. */
 	int refused_rc[DISKS_MAX];
 	uint64_t refused_token[DISKS_MAX];
-	struct words words;
+	struct words *words;
 	struct hb_former *last;
 	hb_io_noted *noted;
 	void *context;
@@ -45,9 +45,9 @@ static uint64_t wall_s(void)
 	return now > 0 ? (uint64_t)now : 0;
 }
 
-void hb_io_say(struct hb_io *io, const char *text)
+void hb_io_say(struct words *words, const char *text)
 {
-	words_add(&io->words, wall_s(), (uint64_t)(clock_now().ns / MONO_NS_PER_MS), text);
+	words_add(words, wall_s(), (uint64_t)(clock_now().ns / MONO_NS_PER_MS), text);
 }
 
 /* ---- requests ---- */
@@ -86,8 +86,9 @@ static void request_submit(struct hb_io *io, const struct hb_action *action)
 		request.bytes = hb_area_bytes(disk->area, io->reads_claims[action->disk]);
 		break;
 	case HB_ACTION_WRITE_SLOT:
+		io->words->unwritten = io->words->next_line;
 		last_keep(io, action->slot);
-		hb_slot_out(disk->area, action->slot, io->words.records, wall_s(), io->bytes);
+		hb_slot_out(disk->area, action->slot, io->words->records, wall_s(), io->bytes);
 		request.op = DISK_WRITE;
 		request.sector = disk_layout_slot_at(io->core.config.node) / layout->sector_bytes;
 		request.bytes = SLOT_BYTES;
@@ -114,7 +115,8 @@ static void step_once(struct hb_io *io, struct hb_event *event)
 	/* Said first: the slot that is written now shall have it, for it may be the last one. */
 	for (size_t i = 0; i < io->out.count; i++)
 		if (io->out.actions[i].kind == HB_ACTION_NOTE)
-			hb_io_say(io, hb_note_text(&io->out.actions[i].note, text, sizeof text));
+			hb_io_say(io->words,
+				  hb_note_text(&io->out.actions[i].note, text, sizeof text));
 	for (size_t i = 0; i < io->out.count; i++)
 		if (io->out.actions[i].kind != HB_ACTION_NOTE)
 			request_submit(io, &io->out.actions[i]);
@@ -152,7 +154,7 @@ void hb_io_event(struct hb_io *io, struct hb_event *event)
 	step(io, event);
 }
 
-/* What the slot's former life has said goes on. */
+/* Keep what former incarnations have said. */
 static void words_look(struct hb_io *io, unsigned d, const uint8_t *bytes)
 {
 	struct words found;
@@ -161,8 +163,7 @@ static void words_look(struct hb_io *io, unsigned d, const uint8_t *bytes)
 		return;
 	words_take(&found, io->disks[d].area, bytes + disk_layout_slot_at(io->core.config.node),
 		   io->core.config.node);
-	if (found.next_line > io->words.next_line)
-		io->words = found;
+	words_follow(io->words, &found);
 }
 
 int hb_io_answer(struct hb_io *io, unsigned d, const struct disk_answer *answer)
@@ -227,8 +228,8 @@ const struct hb_core *hb_io_core(const struct hb_io *io)
 }
 
 int hb_io_create(uv_loop_t *loop, const struct hb_config *config, const struct hb_io_disk *disks,
-		 struct hb_former *last, hb_io_noted *noted, void *context, struct hb_io **io,
-		 struct err *err)
+		 struct hb_former *last, struct words *words, hb_io_noted *noted, void *context,
+		 struct hb_io **io, struct err *err)
 {
 	static uint64_t generations;
 	struct hb_io *made = calloc(1, sizeof *made);
@@ -242,7 +243,7 @@ int hb_io_create(uv_loop_t *loop, const struct hb_config *config, const struct h
 	made->context = context;
 	generations += GENERATION_ONE;
 	made->generation = generations & GENERATION_MASK;
-	words_init(&made->words);
+	made->words = words;
 	rc = hb_core_init(&made->core, config, clock_now(), err);
 	if (rc == 0 && boot_timer_init(&made->timer, loop, timer_fired, made))
 		rc = err_set(err, RC_INTERNAL, NULL, "no timer");

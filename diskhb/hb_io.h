@@ -7,9 +7,10 @@
  * its own. One core each; everything on the thread of the loop.
  *
  * Last words: every note of the core is a line; the owner adds its own with hb_io_say(). They are written
- * with the next heartbeat.
+ * with the next heartbeat. They are the owner's and outlast an incarnation, so that what was said during
+ * an outage is written once a disk is back.
  *
- * Ownership: hb_io_create() allocates, hb_io_free() frees; disks and areas outlive it. After
+ * Ownership: hb_io_create() allocates, hb_io_free() frees; disks, areas and words outlive it. After
  * hb_io_free() answers may still come and must not be handed in, but to a heartbeat that follows
  * on the same disks: it passes them over.
  */
@@ -41,8 +42,8 @@ struct hb_io_disk {
 /* config->disks of them, in the order of their index in the cluster. Begins at once. `last` is kept to
  * what was written last, for the process that follows this one (struct hb_former); NULL: nobody wants it. */
 int hb_io_create(uv_loop_t *loop, const struct hb_config *config, const struct hb_io_disk *disks,
-		 struct hb_former *last, hb_io_noted *noted, void *context, struct hb_io **io,
-		 struct err *err);
+		 struct hb_former *last, struct words *words, hb_io_noted *noted, void *context,
+		 struct hb_io **io, struct err *err);
 
 /* An answer of disk `d`. 1: it was ours. */
 int hb_io_answer(struct hb_io *io, unsigned d, const struct disk_answer *answer);
@@ -57,8 +58,8 @@ void hb_io_disk_set(struct hb_io *io, unsigned d, const struct hb_io_disk *disk)
  * published with the next heartbeat. */
 void hb_io_watchdog_set(struct hb_io *io, uint32_t watchdog_ms, uint32_t grain_ms);
 
-/* A line for the last words. */
-void hb_io_say(struct hb_io *io, const char *text);
+/* Add a line to the last words, with the time of now. */
+void hb_io_say(struct words *words, const char *text);
 
 const struct hb_core *hb_io_core(const struct hb_io *io);
 

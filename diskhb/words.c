@@ -13,7 +13,7 @@
 void words_init(struct words *words)
 {
 	memset(words, 0, sizeof *words);
-	words->next_line = 1;
+	words->next_line = words->unwritten = 1;
 }
 
 static uint64_t lines_of(const struct words_record *record)
@@ -113,4 +113,21 @@ int words_next(const struct words *words, uint64_t after, struct words_line *lin
 		}
 	}
 	return found;
+}
+
+void words_follow(struct words *words, const struct words *slot)
+{
+	const struct words ours = *words;
+	struct words_line line = { .number = ours.unwritten - 1 };
+
+	if (slot->next_line <= ours.unwritten)
+		return;
+	*words = *slot;
+	words->unwritten = slot->next_line;
+	while (words_next(&ours, line.number, &line)) {
+		char text[WORDS_LINE_MAX];
+
+		snprintf(text, sizeof text, "%.*s", (int)line.bytes, line.text);
+		words_add(words, line.wall_s, line.boot_ms, text);
+	}
 }

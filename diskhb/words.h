@@ -24,6 +24,7 @@ struct words {
 	struct words_record records[SLOT_WORDS_RECORDS];
 	unsigned current;
 	uint64_t next_line; /* number of the next one */
+	uint64_t unwritten; /* number of the first line that was never handed to a disk */
 };
 
 void words_init(struct words *words);
@@ -31,6 +32,9 @@ void words_init(struct words *words);
 /* Take over what the slot of `node` holds. Returns how many records were good; the others are left out. */
 unsigned words_take(struct words *words, const struct hb_area *area, const uint8_t slot[SLOT_BYTES],
 		    uint16_t node);
+
+/* If the slot has lines that we do not know, take them over, and put our unwritten lines behind them. */
+void words_follow(struct words *words, const struct words *slot);
 
 /* Add a line. Control characters in it become blanks. */
 void words_add(struct words *words, uint64_t wall_s, uint64_t boot_ms, const char *text);

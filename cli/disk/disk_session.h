@@ -39,6 +39,7 @@ struct disk_session {
 	struct session_disk disks[DISKS_MAX];	 /* as named */
 	struct session_disk *ordered[DISKS_MAX]; /* by their index in the cluster */
 	struct hb_io *io;			 /* NULL: no heartbeat */
+	struct words words;			 /* of that heartbeat */
 	int takes_copies; /* after session_open(): superblocks may be those of other devices */
 	mono_t reinstated_at;
 };

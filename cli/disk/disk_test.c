@@ -277,9 +277,10 @@ static int test_begin(struct link_test *test, struct err *err)
 	rc = slot_check(test, err);
 	if (rc == 0)
 		rc = config_make(test, &config, err);
+	words_init(&test->session.words);
 	if (rc == 0)
-		rc = hb_io_create(&test->session.loop, &config, &hb_disk, NULL, noted, test,
-				  &test->session.io, err);
+		rc = hb_io_create(&test->session.loop, &config, &hb_disk, NULL,
+				  &test->session.words, noted, test, &test->session.io, err);
 	if (rc == 0 && boot_timer_init(&test->alarm, &test->session.loop, alarm_fired, test))
 		rc = err_set(err, RC_INTERNAL, NULL, "no timer");
 	return rc;

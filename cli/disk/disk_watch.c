@@ -137,8 +137,9 @@ static int watch_begin(struct watch *watch, struct err *err)
 	for (size_t d = 0; d < watch->session.count; d++)
 		disks[d] = (struct hb_io_disk){ .disk = watch->session.ordered[d]->disk,
 						.area = &watch->session.ordered[d]->area };
-	return hb_io_create(&watch->session.loop, &config, disks, NULL, noted, watch,
-			    &watch->session.io, err);
+	words_init(&watch->session.words);
+	return hb_io_create(&watch->session.loop, &config, disks, NULL, &watch->session.words,
+			    noted, watch, &watch->session.io, err);
 }
 
 static int watch_run(struct watch *watch, struct err *err)

@@ -142,6 +142,7 @@ static int serve(void)
 	struct err err = { 0 };
 	int status;
 
+	words_init(&lockd.words);
 	signals_watch();
 	lockd_harden(lockd.options.priority);
 	if (begin(&err)) {

@@ -196,6 +196,7 @@ struct lockd {
 	struct lockd_disk disks[DISKS_MAX];
 	struct hb_config config;   /* of the heartbeat: node, name, machine, timeouts */
 	struct hb_io *heart;	   /* NULL: not begun, or ended */
+	struct words words;	   /* the last words, of all incarnations */
 	int is_active;		   /* has slot and lease */
 	int is_dying;		   /* a pill that ends this node was accepted */
 	int is_stopping;	   /* an orderly stop is under way */

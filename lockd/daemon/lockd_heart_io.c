@@ -93,7 +93,7 @@ static int heart_start(struct lockd *lockd, struct err *err)
 						.area = &lockd->disks[d].area };
 	if (rc == 0)
 		rc = hb_io_create(&lockd->loop, &lockd->config, disks, lockd_state_last(lockd),
-				  noted, lockd->heart_shell, &lockd->heart, err);
+				  &lockd->words, noted, lockd->heart_shell, &lockd->heart, err);
 	return rc;
 }
 

@@ -82,8 +82,7 @@ void lockd_say(struct lockd *lockd, enum lockd_weight weight, const char *fmt, .
 	text_format(text, fmt, ap);
 	va_end(ap);
 	line_log(weight, text);
-	if (lockd->heart)
-		hb_io_say(lockd->heart, text);
+	hb_io_say(&lockd->words, text);
 }
 
 /* ---- systemd ---- */

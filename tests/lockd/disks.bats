@@ -210,7 +210,7 @@ target() {
 	state_is a '.incarnation == 1'
 }
 
-@test "the only disk hangs: the lease is lost, nothing else; a new incarnation follows" {
+@test "the only disk hangs: the lease is lost, nothing else; a new incarnation follows and tells why" {
 	target
 	holdfast disk init --name alpha "$url"
 	serve "$url"
@@ -221,6 +221,10 @@ target() {
 	kill -CONT "$tgt_pid"
 	until_true is_active a
 	state_is a '.incarnation == 2'
+	# What it said while it could not write stands behind what it had written, once.
+	run -0 holdfast disk lastwords "$url"
+	[[ $output == *'incarnation 1'*'disk 1'*'lease lost'* ]]
+	[ "$(grep -c 'lease lost' <<<"$output")" -eq 1 ]
 }
 
 @test "an iSCSI session that breaks is begun anew" {
