@@ -3,32 +3,49 @@
 #
 # shared_disk.sh - lockd measured beside sanlock and sbd, each of them in the same run.
 #
-#	1. claims of the cluster lock on tgtd: the commands for it, counted between lockd and the target,
-#	   and the time as a multiple of one TEST UNIT READY
-#	2. resident memory of lockd, and its processor time when nothing happens
-#	3. join, lock, and takeover from a dead node on a fresh disk, beside sanlock
-#	4. what a node asks of its disk by the second, beside sbd and sanlock: in a guest of the lab,
-#	   where all three have a watchdog of their own and the disk's own statistics count
+# tests/bench/shared_disk.sh [PART...], after `make run-test-programs`; all parts if none is named:
 #
-# 1 to 3 run on this machine, in a jail (tests/watchdog/jail.sh) where nothing can reset it; the
+#	claims	claims of the cluster lock on tgtd: their commands, counted between lockd and the target,
+#		and their time as a multiple of one write and one read
+#	idle	resident memory of lockd, and its processor time when nothing happens
+#	locks	join, lock, and takeover from a dead node on a fresh disk, beside sanlock
+#	guest	what a node asks of its disk by the second, beside sbd and sanlock: in a guest of the lab,
+#		where all three have a watchdog of their own and the disk's own statistics count
+#
+# The first three run on this machine, in a jail (tests/watchdog/jail.sh) where nothing can reset it; the
 # devices of watchdogd are files there. sanlock and sbd are measured where they are installed. They
 # are not in packages.txt: where there is a systemd, installing them may start what takes the
 # machine's own watchdog. Ten minutes, most of it waiting: for sanlock's takeover, and for peace.
 set -eu
-bin=${HOLDFAST_BIN:?}
-export HOLDFAST_BUILD=${HOLDFAST_BUILD:-${bin%/bin}}
+cd "$(dirname "$0")/../.."
+export HOLDFAST_BIN=${HOLDFAST_BIN:-$PWD/build/bin}
+export HOLDFAST_BUILD=${HOLDFAST_BUILD:-${HOLDFAST_BIN%/bin}}
+[ $# -gt 0 ] || set -- claims idle locks guest
+here=()
+for part; do
+	case $part in
+	claims | idle | locks) here+=("$part") ;;
+	guest) ;;
+	*)
+		echo "shared_disk.sh: no part \"$part\"; there are claims, idle, locks and guest" >&2
+		exit 2
+		;;
+	esac
+done
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 status=0
 
-if [ "$(id -u)" -eq 0 ]; then
+if [ ${#here[@]} -gt 0 ] && [ "$(id -u)" -eq 0 ]; then
 	mkdir "$dir/jail" "$dir/work"
-	tests/watchdog/jail.sh "$dir/jail" tests/bench/shared_disk/measure.py "$dir/work" || status=1
-else
-	echo "1 to 3 are not measured: tgtd wants root."
+	tests/watchdog/jail.sh "$dir/jail" tests/bench/shared_disk/measure.py "$dir/work" "${here[@]}" ||
+		status=1
+elif [ ${#here[@]} -gt 0 ]; then
+	echo "${here[*]}: not measured, tgtd wants root."
 	echo
 fi
 
+[[ " $* " == *" guest "* ]] || exit "$status"
 if tests/lab/run tests/bench/shared_disk/cost.py >"$dir/log" 2>&1; then
 	jq -r '
 		def fixed: . * 100 | round / 100;

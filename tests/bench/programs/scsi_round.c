@@ -7,6 +7,9 @@
  * between. Prints the three medians in microseconds: the least that such a command can take here,
  * the yardsticks for those of lockd. What it writes is what it has read there, at the LUN's end.
  *
+ * Then, for each line of its input, it does one write and one read and prints their time. So the caller can
+ * time them in turn with something else, after the same pauses.
+ *
  * LINK: base pkg:libiscsi
  */
 #include <iscsi/iscsi.h>
@@ -85,18 +88,36 @@ static int unit_learn(struct unit *unit)
 	return unit->block_bytes ? 0 : -1;
 }
 
+/* Microseconds that it took, or -1. */
+static double timed(struct unit *unit, struct scsi_task *(*command)(struct unit *unit))
+{
+	double start = now_us();
+	struct scsi_task *task = command(unit);
+	double took = task && task->status == SCSI_STATUS_GOOD ? now_us() - start : -1;
+
+	scsi_free_scsi_task(task);
+	return took;
+}
+
+static int on_demand(struct unit *unit)
+{
+	while (fflush(stdout) == 0 && getchar() == '\n') {
+		double write_us = timed(unit, write_one), read_us = timed(unit, read_all);
+
+		if (write_us < 0 || read_us < 0)
+			return -1;
+		printf("%.1f\n", write_us + read_us);
+	}
+	return 0;
+}
+
 /* Prints the median of `count` commands. */
 static int rounds(struct unit *unit, struct scsi_task *(*command)(struct unit *unit), double *took,
 		  int count)
 {
 	for (int i = 0; i < count; i++) {
-		double start = now_us();
-		struct scsi_task *task = command(unit);
-		int is_good = task && task->status == SCSI_STATUS_GOOD;
-
-		took[i] = now_us() - start;
-		scsi_free_scsi_task(task);
-		if (!is_good)
+		took[i] = timed(unit, command);
+		if (took[i] < 0)
 			return -1;
 	}
 	qsort(took, (size_t)count, sizeof *took, compare);
@@ -135,7 +156,7 @@ int main(int argc, char **argv)
 	unit.iscsi = iscsi;
 	unit.lun = url->lun;
 	if (unit_learn(&unit) == 0 && rounds(&unit, ready, took, count) == 0 &&
-	    rounds(&unit, write_one, took, count) == 0 && rounds(&unit, read_all, took, count) == 0)
+	    rounds(&unit, write_one, took, count) == 0 && rounds(&unit, read_all, took, count) == 0 && on_demand(&unit) == 0)
 		status = 0;
 	else
 		fprintf(stderr, "scsi_round: %s: %s\n", argv[1], iscsi_get_error(iscsi));

@@ -1,18 +1,15 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""measure.py FOLDER - what shared_disk.sh measures on this machine itself.
+"""measure.py FOLDER PART... - the parts of shared_disk.sh that run on this machine itself.
 
-    1. join and lock on a fresh disk, and takeover from a dead node, beside sanlock
-    2. claims of the cluster lock on a tgtd of its own: commands, time beside a TEST UNIT READY
-    3. memory and idle processor time of lockd, beside sanlock
-
-To be run in tests/watchdog/jail.sh. RUNS (20) of whatever is quick, SECONDS (30) of idleness.
+To be run in tests/watchdog/jail.sh. RUNS (20) of whatever is quick, SECONDS_IDLE (30).
 """
 
 import os
 import pathlib
 import shutil
 import struct
+import subprocess
 import sys
 import threading
 import time
@@ -22,9 +19,9 @@ sys.dont_write_bytecode = True  # nothing generated in the source folders
 import ours  # noqa: E402
 import sanlock  # noqa: E402
 from count_iscsi import Counter  # noqa: E402
-from world import (HELPERS, Failed, Target, cpu_seconds, end_all, kill, make_file,  # noqa: E402
-                   median, memory_folder, now, resident_kib, run, seconds, table,
-                   ticks_seconds, times, until)
+from world import (HELPERS, Failed, Target, children, effort, end_all, kill,  # noqa: E402
+                   make_file, median, memory_folder, now, resident_kib, run, seconds, table,
+                   times, until)
 
 RUNS = int(os.environ.get("RUNS", "20"))
 SECONDS = int(os.environ.get("SECONDS_IDLE", "30"))
@@ -36,7 +33,7 @@ QUIET_S, PAUSE_S = 0.2, 0.02  # after a claim: nothing more comes; between two c
 COSTS = ("reads", "writes")
 WATCHDOGS = 16  # devices, one for each node of all measurements
 DATE = shutil.which("date")
-GOAL_KIB, GOAL_CPU, GOAL_COMMANDS = 8192, 0.003, 4
+GOAL_KIB, GOAL_CPU, GOAL_COMMANDS, GOAL_TIMES = 4096, 0.003, 4, 3
 
 
 def until_it_runs(run_locked) -> float:
@@ -46,7 +43,7 @@ def until_it_runs(run_locked) -> float:
     return float(said.strip().splitlines()[-1]) - begin
 
 
-# ---- 1. join and lock ----------------------------------------------------------------------------
+# ---- join and lock -------------------------------------------------------------------------------
 
 
 class Sanlock:
@@ -160,7 +157,7 @@ seen. The reset is that of the dead node's watchdogd, which has no real device h
 """)
 
 
-# ---- 2. claims -----------------------------------------------------------------------------------
+# ---- claims --------------------------------------------------------------------------------------
 
 
 class Cluster:
@@ -238,9 +235,28 @@ def outcome(answer: dict) -> str:
     return f"{word}: {answer['why']}" if "why" in answer else word
 
 
-def round_trips(url: str) -> list[float]:
-    """One TEST UNIT READY, one write and one read, by libiscsi alone."""
-    return [float(line) / 1e6 for line in run([HELPERS / "scsi_round", url, ROUNDS])[1].split()]
+class Yardstick:
+    """Commands by libiscsi alone: tests/bench/programs/scsi_round.c."""
+
+    def __init__(self, url: str) -> None:
+        self._child = subprocess.Popen([HELPERS / "scsi_round", url, str(ROUNDS)], text=True,
+                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.ready_s = self._next()
+        self.both_s = self._next() + self._next()
+
+    def _next(self) -> float:
+        if not (line := self._child.stdout.readline()):
+            raise Failed("scsi_round has ended")
+        return float(line) / 1e6
+
+    def both(self) -> float:
+        """One write and one read, now."""
+        print(file=self._child.stdin, flush=True)
+        return self._next()
+
+    def end(self) -> None:
+        """Log out."""
+        self._child.communicate()
 
 
 def count_heartbeat(cluster: Cluster) -> str:
@@ -280,59 +296,68 @@ def count_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs) -> tuple[list[
     return rows, heartbeat
 
 
-def time_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs) -> list[float]:
-    """Medians of: round trip, write and read, an op without a disk, claim of the next epoch; the one
-    claim by the other node when this one has died."""
+def granted(cluster: Cluster, node: int, members: list[int]) -> tuple[float, float]:
+    """The time of a claim: for the client, and inside lockd."""
+    answer, lasted = cluster.claim(node, members)
+    if outcome(answer) != "granted":
+        raise Failed(f"claim of node {node}: {outcome(answer)}")
+    return lasted, answer["cost"]["took_us"] / 1e6
+
+
+def time_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs) -> list[list]:
+    """Rows: what, its time, and that as a multiple of both yardsticks."""
     cluster = Cluster(folder, watchdogs, counted=False)
     try:
-        trips = [round_trips(cluster.target.url(2))]
-        took, hello = [], []
-        for _ in range(1 + 5 * RUNS):
-            answer, lasted = cluster.claim(1, [1, 2])
-            if outcome(answer) != "granted":
-                raise Failed(f"claim: {outcome(answer)}")
-            took.append(lasted)
+        yardstick = Yardstick(cluster.target.url(2))
+        granted(cluster, 1, [1, 2])
+        samples = []
+        for _ in range(5 * RUNS):
+            time.sleep(PAUSE_S)
+            both = yardstick.both()
+            time.sleep(PAUSE_S)
+            claim, inside = granted(cluster, 1, [1, 2])
             time.sleep(PAUSE_S)
             begin = now()
             cluster.clients[0].ask("hello")
-            hello.append(now() - begin)
-            time.sleep(PAUSE_S)
-        trips.append(round_trips(cluster.target.url(2)))
+            samples.append((both, claim, inside, now() - begin))
+        yardstick.end()
         cluster.nodes[0].die()
-        answer, takeover = cluster.claim(2, [2])
-        if outcome(answer) != "granted":
-            raise Failed(f"claim by the other node: {outcome(answer)}")
+        takeover, _ = granted(cluster, 2, [2])
     finally:
         cluster.end()
-    ready, write, read = (sum(both) / 2 for both in zip(*trips))
-    return [ready, write + read, median(hello), median(took[1:]), takeover]
+    both, claim, inside, hello = (median(list(column)) for column in zip(*samples))
+    return [[what, seconds(took), times(took, both), times(took, yardstick.both_s)]
+            for what, took in (("TEST UNIT READY, back to back", yardstick.ready_s),
+                               ("write+read, back to back", yardstick.both_s),
+                               ("write+read, after a pause", both),
+                               ("the incumbent's claim, after a pause", claim),
+                               ("  of that, Disk Paxos inside lockd", inside),
+                               ("a request that needs no disk, after a pause", hello),
+                               ("one claim by the other node", takeover))]
 
 
 def show_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs) -> None:
-    """The second table."""
-    trip, both, hello, claim, takeover = time_claims(folder, watchdogs)
-    rows = [["", seconds(trip), seconds(both), seconds(hello), seconds(claim),
-             times(claim, trip), times(claim, both), seconds(takeover)]]
+    """Their time, and their commands."""
+    rows = time_claims(folder, watchdogs)
     counted, heartbeat = count_claims(folder, watchdogs)
     lines = [[what, word, said, len(names), ", ".join(names)] for what, word, said, names in counted]
     lines.append(["a heartbeat", "", "", "", heartbeat])
-    table(["Claim of the cluster lock, tgtd on loopback", "1 round trip", "write+read", "hello",
-           "claim", "of 1", "of both", "takeover"], rows, [44, 14, 12, 10, 10, 8, 9, 10])
+    table(["Claim of the cluster lock, tgtd on loopback", "time", "of paused", "of back to back"],
+          rows, [46, 10, 11, 17])
     table(["Commands for it", "outcome", "to answer", "in all"], lines, [50, 10, 11, 8])
-    print(f"""Round trip: TEST UNIT READY; write+read: a block with FUA and 8 KiB; both by libiscsi alone,
-{ROUNDS} before and {ROUNDS} after. Claim: next epoch, same node, from the request to lockd's answer on
-its socket, median of {5 * RUNS}; hello: a request that needs no disk. Takeover: a claim by the
-other node when the first has died, which waits for no proof of that. Commands in all are counted
-between lockd and tgtd, of {RUNS} epochs the most; those before the answer are lockd's own word. The
-goal is {GOAL_COMMANDS}. sanlock has nothing like it.
+    print(f"""Write+read: a block with FUA and 8 KiB, by libiscsi alone. A claim is timed from the request to
+lockd's answer on its socket. What is timed after a pause ({PAUSE_S * 1000:.0f} ms) is timed in turn, {5 * RUNS} times,
+and meets cold caches as a real claim does. The goal is {GOAL_TIMES} times a write and a read. Commands in
+all are counted between lockd and tgtd, of {RUNS} epochs the most; those before the answer are lockd's
+own word. The goal is {GOAL_COMMANDS}. sanlock has nothing like it.
 """)
 
 
-# ---- 3. memory and idleness ----------------------------------------------------------------------
+# ---- memory and idleness -------------------------------------------------------------------------
 
 
 def show_idle(folder: pathlib.Path, watchdogs: ours.Watchdogs, peer: Sanlock | None) -> None:
-    """The third table: all of them at the same time, on one machine."""
+    """All of them at the same time, on one machine."""
     disks = [make_file(folder / f"idle{number}.disk", DISK_MIB) for number in range(5)]
     target = Target(folder, [disks[4]])
     options = ("--interval", INTERVAL_MS)
@@ -347,21 +372,20 @@ def show_idle(folder: pathlib.Path, watchdogs: ours.Watchdogs, peer: Sanlock | N
     for node in nodes.values():
         node.join()
     watched = {what: node.lockd.pid for what, node in nodes.items()}
+    watched["  and its holdfast-iscsi"], = children(watched["lockd, one iSCSI LUN"])
     if peer:
         watched["sanlock, one file"] = peer.hosts[1].daemon.pid
     time.sleep(5)
-    before = {what: (cpu_seconds(pid), ticks_seconds(pid), now())
-              for what, pid in watched.items()}
+    before = {what: (*effort(pid), now()) for what, pid in watched.items()}
     time.sleep(SECONDS)
     rows = []
     for what, pid in watched.items():
-        cpu, ticks, begin = before[what]
-        took, memory = now() - begin, resident_kib(pid)
+        cpu, runs, took = (new - old for new, old in zip((*effort(pid), now()), before[what]))
+        memory = resident_kib(pid)
         rows.append([what, memory["VmRSS"], memory["RssAnon"], memory["Pss"], memory["VmLck"],
-                     f"{(cpu_seconds(pid) - cpu) / took:.3%}",
-                     f"{(ticks_seconds(pid) - ticks) / took:.3%}"])
+                     f"{cpu / took:.3%}", f"{runs / took:.0f}"])
     table([f"Idle for {SECONDS} s, in KiB and of one core", "resident", "anonymous", "share",
-           "locked", "processor", "by ticks"], rows, [34, 10, 11, 9, 9, 11, 10])
+           "locked", "processor", "wakes/s"], rows, [34, 10, 11, 9, 9, 11, 10])
     print(f"""The goals for lockd at {INTERVAL_MS} ms are {GOAL_KIB} KiB resident and under {GOAL_CPU:.1%} of a
 core. sanlock renews every 20 s, and has locked none of its memory here.
 """)
@@ -376,30 +400,33 @@ core. sanlock renews every 20 s, and has locked none of its memory here.
 def main() -> int:
     """0, or 1 when something could not be measured."""
     folder = pathlib.Path(sys.argv[1]).resolve()
+    parts = sys.argv[2:]
     status, peer = 0, None
     try:
         watchdogs = ours.Watchdogs(folder, WATCHDOGS)
-        kinds = [lambda: until_it_runs(lambda *words: run(words))]
-        if sanlock.is_installed():
-            peer = Sanlock(folder)
-        else:
+        if not sanlock.is_installed():
             print("sanlock is not installed: nothing to compare with.\n")
-        pair = Pair(folder, watchdogs)
-        kinds += [pair.acquire, *([peer.acquire] if peer else [])]
-        acquired = acquire(kinds)
-        if peer:
-            peer.die()
-        pair.take_over()
-        for part in (lambda: show_claims(folder, watchdogs),
-                     lambda: show_idle(folder, watchdogs, peer)):
+        elif parts != ["claims"]:
+            peer = Sanlock(folder)
+        if "locks" in parts:
+            pair = Pair(folder, watchdogs)
+            acquired = acquire([lambda: until_it_runs(lambda *words: run(words)), pair.acquire,
+                                *([peer.acquire] if peer else [])])
+            if peer:
+                peer.die()
+            pair.take_over()
+        for name, part in (("claims", lambda: show_claims(folder, watchdogs)),
+                           ("idle", lambda: show_idle(folder, watchdogs, peer))):
             try:
-                part()
+                if name in parts:
+                    part()
             except Failed as fault:
                 print(f"not measured: {fault}\n")
                 status = 1
-        if peer:
-            peer.end()
-        show_join_and_lock(pair, peer, acquired)
+        if "locks" in parts:
+            if peer:
+                peer.end()
+            show_join_and_lock(pair, peer, acquired)
     except Failed as fault:
         print(f"not measured: {fault}\n")
         status = 1

@@ -172,17 +172,16 @@ def resident_kib(pid: int) -> dict[str, int]:
     return found
 
 
-def cpu_seconds(pid: int) -> float:
-    """Time of all its threads on a processor. schedstat counts nanoseconds, stat only ticks of
-    10 ms; threads that ended meanwhile are missing in the former, and are none in what is idle."""
-    return sum(int(path.read_text().split()[0])
-               for path in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")) / 1e9
+def children(pid: int) -> list[int]:
+    """The processes that it has started."""
+    return [int(word) for word in run(["ps", "-o", "pid=", "--ppid", pid], check=False)[1].split()]
 
 
-def ticks_seconds(pid: int) -> float:
-    """The same by /proc/PID/stat, in ticks."""
-    fields = pathlib.Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
+def effort(pid: int) -> tuple[float, int]:
+    """Of all its threads: seconds on a processor, and how often one got a processor."""
+    threads = [path.read_text().split()
+               for path in pathlib.Path(f"/proc/{pid}/task").glob("*/schedstat")]
+    return sum(int(words[0]) for words in threads) / 1e9, sum(int(words[2]) for words in threads)
 
 
 def seconds(value: float | None) -> str:
