@@ -140,7 +140,7 @@ $(eval $(call library,snmpdev,fence-agents/snmp,base,))
 $(eval $(call library,reservations,reservations,disk host base,libuv -lsgutils2))
 $(eval $(call library,diskhb,diskhb,disk host base,libuv libsodium))
 $(eval $(call library,quorum,quorum,diskhb disk host base,libuv))
-$(eval $(call library,lockd,lockd/daemon lockd/locks,reservations quorum diskhb disk watch host base,jansson libuv))
+$(eval $(call library,lockd,lockd/daemon lockd/guard lockd/locks,reservations quorum diskhb disk watch host base,jansson libuv))
 $(eval $(call library,lockdclient,lockd/client,host base,jansson))
 $(eval $(call library,watch,watchdog/client,,))
 

@@ -15,44 +15,6 @@ enum {
 	WAIT_MAX_MS = 500,
 };
 
-static const char *const outcome_words[PR_OUTCOMES] = {
-#define X(sym, word) [PR_##sym] = (word),
-	PR_OUTCOME_LIST(X)
-#undef X
-};
-
-static const char *const cause_texts[PR_CAUSES] = {
-#define X(sym, word, meaning) [PR_CAUSE_##sym] = (meaning),
-	PR_CAUSE_LIST(X)
-#undef X
-};
-
-const char *pr_outcome_word(enum pr_outcome outcome)
-{
-	return (unsigned)outcome < PR_OUTCOMES ? outcome_words[outcome] : "unknown";
-}
-
-const char *pr_cause_text(enum pr_cause cause)
-{
-	return (unsigned)cause < PR_CAUSES ? cause_texts[cause] : "unknown";
-}
-
-void pr_core_init(struct pr_core *core, uint64_t key, int64_t io_timeout_ms)
-{
-	assert(key != 0 && io_timeout_ms > 0);
-	memset(core, 0, sizeof *core);
-	core->key = key;
-	core->io_timeout_ms = io_timeout_ms;
-	core->has_abort = -1;
-	core->command.again_at = MONO_NEVER;
-}
-
-void pr_core_resume(struct pr_core *core, uint64_t key, int64_t io_timeout_ms)
-{
-	pr_core_init(core, key, io_timeout_ms);
-	core->is_joined = core->was_ever_in = 1;
-}
-
 /* ---- actions ---- */
 
 static struct pr_action *action_add(struct pr_actions *actions, enum pr_action_kind kind)
@@ -118,9 +80,8 @@ void pr_core_send(struct pr_core *core, unsigned path, enum pr_purpose purpose,
 
 static int holds(const struct pr_core *core)
 {
-	/* With by_status a look at the reservation was spared, not made. */
-	return !(core->job.kind == PR_JOB_VERIFY && core->job.by_status) && core->held_fresh &&
-	       core->keys_fresh && core->is_held && pr_core_count(core, core->key) > 0 &&
+	return core->held_fresh && core->keys_fresh && core->is_held &&
+	       pr_core_count(core, core->key) > 0 &&
 	       (pr_type_is_all_registrants(core->held_type) || core->holder == core->key);
 }
 
@@ -130,6 +91,7 @@ static void result_fill(const struct pr_core *core, enum pr_outcome outcome, enu
 	*result = (struct pr_result){
 		.outcome = outcome,
 		.cause = cause,
+		.is_read = core->keys_fresh && core->held_fresh && !core->keys_cut,
 		.generation = core->generation,
 		.is_held = core->is_held,
 		.holder = core->holder,
@@ -142,6 +104,9 @@ static void result_fill(const struct pr_core *core, enum pr_outcome outcome, enu
 	for (unsigned i = 0; i < PR_PATHS_MAX; i++) {
 		if (core->paths[i].registration == PR_PATH_IN && core->paths[i].is_up)
 			result->registered |= UINT32_C(1) << i;
+		else if (pr_path_is_usable(&core->paths[i]) &&
+			 (core->paths[i].registration != PR_PATH_UNSURE || !core->is_joined))
+			result->outside |= UINT32_C(1) << i;
 		if (core->paths[i].doubt != 0)
 			result->in_doubt |= UINT32_C(1) << i;
 	}
@@ -489,7 +454,7 @@ static void job_begin(struct pr_core *core, const struct pr_event *event,
 			      .deadline = event->deadline,
 			      .admission = event->admission,
 			      .aptpl = event->aptpl,
-			      .by_status = event->by_status,
+			      .is_rejoin = event->is_rejoin,
 			      .type = event->type,
 			      .victim = event->victim,
 			      .was_joined = core->is_joined,
@@ -517,6 +482,7 @@ static void job_begin(struct pr_core *core, const struct pr_event *event,
 	}
 	core->wants_verify |= core->job.is_own;
 	core->job = job;
+	core->aptpl = job.aptpl;
 	if (job.admission > core->admission)
 		core->admission = job.admission;
 	core->keys_fresh = core->held_fresh = 0;
@@ -535,6 +501,7 @@ static void verify_begin(struct pr_core *core, mono_t now, struct pr_actions *ac
 	const struct pr_event verify = { .kind = PR_EVENT_JOB,
 					 .now = now,
 					 .job = PR_JOB_VERIFY,
+					 .aptpl = core->aptpl,
 					 .deadline = mono_add_ms(now, 8 * core->io_timeout_ms) };
 
 	core->wants_verify = 0;

@@ -2,7 +2,7 @@
  *
  * pr_core.h - decides which reservation commands go to one disk, and what came of them.
  *
- * Callers: pr_io.c in lockd, one core for each disk; fence_lun. A step function: events in, actions out.
+ * Callers: pr_io.c for lockd's guard, one core for each disk; fence_lun. A step function: events in, actions out.
  * The caller sends the commands (reservations/pr_cdb_wire), reads the answers (reservations/pr_sense_wire) and keeps
  * the time. A disk is reached by several paths. A path is one I_T nexus, and each has a registration of
  * its own.
@@ -54,7 +54,7 @@
 #include <stdint.h>
 
 #include "base/mono.h"
-#include "reservations/pr_wire.h"
+#include "reservations/pr_cdb_wire.h"
 
 enum {
 	PR_PATHS_MAX = 8,
@@ -129,12 +129,13 @@ struct pr_result {
 	enum pr_outcome outcome;
 	enum pr_cause cause;
 	/* What was read last. */
+	int is_read; /* all keys and the reservation, after the last change of this job */
 	uint32_t generation;
 	int is_held;
 	uint64_t holder; /* 0: nobody, or all registrants */
 	uint8_t type;
-	/* Does our key hold it (or is registered, with an all-registrants type)? Read, not assumed. An
-	 * arbiter asks this, and not the outcome alone: preempting a key that held nothing gives
+	/* Does our key hold it (or is registered, with an all-registrants type)? Read, not assumed. 
+	 * Preempting a key that held nothing gives
 	 * nothing. With Write Exclusive and Exclusive Access only the path that took it may use
 	 * the unit, and a session that is gone may be the one: choose a type for registrants. */
 	int holds;
@@ -143,6 +144,7 @@ struct pr_result {
 	uint32_t
 		registered; /* paths known to carry our key (bit n, path n); after a conflict or a new
 				session that is asked anew first */
+	uint32_t outside;   /* usable paths that are known not to carry it */
 	uint32_t in_doubt;	 /* paths on which a command may act yet */
 	enum pr_meaning meaning; /* of the last answer to a command of this job */
 };
@@ -168,12 +170,10 @@ struct pr_event {
 	uint64_t job_token;
 	mono_t deadline;    /* JOIN: not after the end of the admission */
 	uint64_t admission; /* JOIN */
-	int aptpl;	    /* JOIN */
+	int aptpl;	    /* in each REGISTER, for the last one counts (SPC-4, 5.7.5) */
 	uint8_t type;	    /* RESERVE, PREEMPT */
 	uint64_t victim;    /* PREEMPT */
-	/* RESERVE, PREEMPT: a status of GOOD is enough, nothing is read back; `holds` is then not told.
-	 * VERIFY: read the keys alone. For whom each command counts, and who knows what it proves. */
-	int by_status;
+	int is_rejoin;	    /* JOIN: register a path only just after our key was read on the disk */
 	/* ANSWER: */
 	uint64_t token;
 	struct pr_reply reply;
@@ -269,7 +269,7 @@ struct pr_job {
 	uint64_t token;
 	mono_t deadline;
 	uint64_t admission, victim;
-	int aptpl, by_status;
+	int aptpl, is_rejoin;
 	uint8_t type;
 	unsigned retries;
 	int has_changed_anything; /* a PERSISTENT RESERVE OUT was sent */
@@ -290,6 +290,7 @@ struct pr_core {
 		spent_admission; /* the highest that was stated; that is no good any more */
 	int has_abort;		 /* -1: not known yet */
 	int wants_verify;
+	int aptpl; /* of the last job */
 	struct pr_job job;
 	/* The command under way; one at a time. */
 	struct {
@@ -318,6 +319,18 @@ void pr_core_init(struct pr_core *core, uint64_t key, int64_t io_timeout_ms);
 /* The same for a key that an earlier process of this incarnation has registered. It counts as joined until
  * the disk says otherwise, and each path is asked first (R4). */
 void pr_core_resume(struct pr_core *core, uint64_t key, int64_t io_timeout_ms);
+
+/* Go on with another key, as after pr_core_init() or, with is_registered, pr_core_resume(). Paths stay up. No
+ * job of the caller's may be under way. */
+void pr_core_rekey(struct pr_core *core, uint64_t key, int is_registered);
+
+/* The PERSISTENT RESERVE OUT that a PR_ACTION_SEND asks for. */
+struct pr_out pr_action_out(const struct pr_action *send);
+
+/* Complete a PR_EVENT_ANSWER, whose reply is set, with the data that `command` has read. The event points into
+ * *keys afterwards. Data that makes no sense turns the reply into PR_MEANS_FAILED. */
+void pr_event_read(struct pr_event *event, enum pr_command command, const uint8_t *data,
+		   size_t bytes, struct pr_keys *keys);
 
 /* actions is emptied first. */
 void pr_core_step(struct pr_core *core, const struct pr_event *event, struct pr_actions *actions);

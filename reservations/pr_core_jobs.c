@@ -67,7 +67,7 @@ static void send(struct pr_core *core, int path, enum pr_purpose purpose, enum p
 		.key = key,
 		.service_key = service_key,
 		.type = (uint8_t)type,
-		.aptpl = command == PR_REGISTER && service_key != 0 && core->job.aptpl,
+		.aptpl = command == PR_REGISTER && core->job.aptpl,
 	};
 
 	pr_core_send(core, (unsigned)path, purpose, &what, now, actions);
@@ -233,6 +233,8 @@ static void job_join(struct pr_core *core, mono_t now, struct pr_actions *action
 		if (!pr_path_is_usable(p) || p->registration != PR_PATH_OUT)
 			continue;
 		if (!p->is_entered) {
+			if (core->job.is_rejoin && look_for_us(core, now, actions))
+				return;
 			send(core, i, PR_FOR_ENTERING, PR_REGISTER, 0, core->key, 0, now, actions);
 			return;
 		}
@@ -262,7 +264,6 @@ static void job_verify(struct pr_core *core, mono_t now, struct pr_actions *acti
 		ask(core, path, now, actions);
 		return;
 	}
-	core->held_fresh |= core->job.by_status; /* the keys are enough */
 	if (core->is_joined ? look_for_us(core, now, actions) : look(core, now, actions))
 		return;
 	if (!core->is_joined || path_find(core, PR_PATH_IN) != NOWHERE)
@@ -300,10 +301,6 @@ static void job_reserve(struct pr_core *core, mono_t now, struct pr_actions *act
 {
 	int path;
 
-	if (core->job.by_status && core->job.is_done) {
-		pr_core_finish(core, PR_DONE, PR_CAUSE_NONE, actions);
-		return;
-	}
 	if (was_tried(core)) {
 		if (look_for_us(core, now, actions))
 			return;
@@ -402,11 +399,6 @@ static void job_preempt(struct pr_core *core, mono_t now, struct pr_actions *act
 {
 	int path;
 
-	if (core->job.by_status && core->job.is_done) {
-		pr_core_finish(core, PR_DONE, core->job.aborted ? PR_CAUSE_NONE : PR_CAUSE_NO_ABORT,
-			       actions);
-		return;
-	}
 	if (was_tried(core) && (look_for_us(core, now, actions) || preempt_judge(core, actions)))
 		return;
 	if (gave_up(core, actions))

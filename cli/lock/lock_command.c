@@ -23,7 +23,7 @@
 struct begin {
 	uint64_t term;
 	unsigned node;
-	char name[128];
+	char name[128], key[32];
 };
 
 /* ---- the child ---- */
@@ -74,7 +74,9 @@ static void __attribute__((noreturn)) child_run(const struct lock_command *comma
 	setrlimit(RLIMIT_CORE, &command->cli->core_limit);
 	if (setenv("HOLDFAST_LOCK_NAME", begin.name, 1) ||
 	    variable_set("HOLDFAST_LOCK_TERM", begin.term) ||
-	    variable_set("HOLDFAST_LOCK_NODE", begin.node))
+	    variable_set("HOLDFAST_LOCK_NODE", begin.node) ||
+	    (begin.key[0] ? setenv("HOLDFAST_LOCK_KEY", begin.key, 1)
+			  : unsetenv("HOLDFAST_LOCK_KEY")))
 		_exit(LOCK_EXIT_FAILED);
 	sigprocmask(SIG_SETMASK, &command->mask_before, NULL);
 	execvp(command->argv[0], command->argv);
@@ -163,11 +165,12 @@ static void terminal_take(struct lock_command *command)
 /* ---- while it runs ---- */
 
 void lock_command_start(struct lock_command *command, const char *name, uint64_t term,
-			unsigned node)
+			unsigned node, const char *key)
 {
 	struct begin begin = { .term = term, .node = node };
 
 	snprintf(begin.name, sizeof begin.name, "%s", name);
+	snprintf(begin.key, sizeof begin.key, "%s", key);
 	terminal_give(command);
 	command->is_begun = 1;
 	/* Less than a pipe holds: whole, or the command is gone, which its end tells. */

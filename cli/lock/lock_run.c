@@ -56,6 +56,7 @@ struct run {
 	const char *name;
 	struct lock_command command;
 	struct lockd_client *client;
+	json_t *status; /* of lockd; the names of the data disks point into it */
 	int signals, linked;
 	int is_back; /* lockd was asked to go on, and has not said yes yet */
 	enum phase phase;
@@ -71,14 +72,6 @@ struct run {
 static const int forwarded[] = { SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2 };
 /* Blocked: a signal of the terminal that stops would stop the one who watches the lease. */
 static const int held_back[] = { SIGCHLD, SIGCONT, SIGTSTP, SIGTTIN, SIGTTOU };
-
-static void say(const struct run *run, const char *text)
-{
-	char clean[512];
-
-	text_clean(clean, sizeof clean, text, strlen(text));
-	cli_warn(run->cli, "%s: %s", run->name, clean);
-}
 
 /* ---- ending the command ---- */
 
@@ -115,23 +108,24 @@ static void link_lost(struct run *run, const char *why)
 	run->linked = 0;
 	switch (run->phase) {
 	case PHASE_WAIT:
-		say(run, why);
+		lock_run_say(run->cli, why);
 		run->exit = LOCK_EXIT_NO_LOCKD;
 		run->phase = PHASE_OVER;
 		break;
 	case PHASE_RUN:
 		if (run->command.group[0]) {
-			say(run, "lockd is gone; the command goes on while the lease lasts");
+			lock_run_say(run->cli,
+				     "lockd is gone; the command goes on while the lease lasts");
 			run->again_at = mono_add_ms(clock_now(), AGAIN_MS);
 			break;
 		}
-		say(run, "lockd is gone; the command is ended before the lease is");
+		lock_run_say(run->cli, "lockd is gone; the command is ended before the lease is");
 		run_end(run, LOCK_EXIT_NO_LOCKD, MONO_NEVER);
 		break;
 	case PHASE_UNLOCK:
-		say(run,
-		    "the command has ended, but lockd is gone: the lock stays this node's until "
-		    "its lease is over");
+		lock_run_say(run->cli, "the command has ended, but lockd is gone: the lock stays "
+				       "this node's until "
+				       "its lease is over");
 		run->phase = PHASE_OVER;
 		break;
 	case PHASE_END:
@@ -143,40 +137,6 @@ static void link_lost(struct run *run, const char *why)
 
 /* ---- what lockd says ---- */
 
-static void told_waiting(const struct run *run, const json_t *object)
-{
-	char text[400], limit[64] = "";
-	const char *fate = member_text(object, "fate"), *holder = member_text(object, "holder"),
-		   *tail;
-	char number[24];
-
-	/* Nobody here has seen it yet. */
-	if (!holder[0]) {
-		snprintf(number, sizeof number, "%lld", member_number(object, "holder_node"));
-		holder = number;
-	}
-	if (strcmp(fate, "pending") == 0) {
-		snprintf(limit, sizeof limit, ", whose lease ends in at most %lld s",
-			 (member_number(object, "in_ms") + 999) / 1000);
-		tail = limit;
-	} else if (strcmp(fate, "unprovable") == 0) {
-		tail = ", which is silent and has no watchdog: see \"holdfast lock break\"";
-	} else {
-		tail = "";
-	}
-	snprintf(text, sizeof text, "waiting; held by node %s%s", holder, tail);
-	say(run, text);
-}
-
-static void told_disk(const struct run *run, const json_t *object)
-{
-	char text[128];
-
-	snprintf(text, sizeof text, "waiting; the shared disks do not answer (%s)",
-		 member_text(object, "cause"));
-	say(run, text);
-}
-
 static void told_granted(struct run *run, const json_t *object)
 {
 	run->lease_until.ns = member_number(object, "until_ns");
@@ -184,15 +144,17 @@ static void told_granted(struct run *run, const json_t *object)
 	run->kill_left_ms = member_number(object, "kill_left_ms");
 	/* S6: it may have been said long ago. What was never begun needs no end. */
 	if (mono_reached(clock_now(), lease_end_less(run, run->term_left_ms))) {
-		say(run,
-		    "got, but the lease was over when this was read; the command is not begun");
+		lock_run_say(
+			run->cli,
+			"got, but the lease was over when this was read; the command is not begun");
 		run->exit = LOCK_EXIT_LOST;
 		run->phase = PHASE_OVER;
 		return;
 	}
 	run->phase = PHASE_RUN;
+	lock_run_say_proof(run->cli, object);
 	lock_command_start(&run->command, run->name, (uint64_t)member_number(object, "term"),
-			   (unsigned)member_number(object, "node"));
+			   (unsigned)member_number(object, "node"), member_text(object, "key"));
 }
 
 /* lockd ends what is left; this waits for as long as it says so. */
@@ -204,7 +166,7 @@ static void told_left(struct run *run, const char *text)
 		return;
 	run->give_up = mono_add_ms(clock_now(), UNLOCK_MS);
 	snprintf(line, sizeof line, "the lock is not free yet: %s", text);
-	say(run, line);
+	lock_run_say(run->cli, line);
 }
 
 static void progress_take(struct run *run, const json_t *object)
@@ -213,17 +175,13 @@ static void progress_take(struct run *run, const json_t *object)
 
 	if (run->phase == PHASE_WAIT && strcmp(word, "granted") == 0) {
 		told_granted(run, object);
-	} else if (run->phase == PHASE_WAIT && strcmp(word, "waiting") == 0) {
-		told_waiting(run, object);
-	} else if (run->phase == PHASE_WAIT && strcmp(word, "disk") == 0) {
-		told_disk(run, object);
-	} else if (run->phase == PHASE_WAIT && strcmp(word, "not-ready") == 0) {
-		say(run, "waiting; the lease of this node is too short at this moment");
+	} else if (run->phase == PHASE_WAIT) {
+		lock_run_say_waiting(run->cli, word, object);
 	} else if (strcmp(word, "left") == 0) {
 		told_left(run, member_text(object, "text"));
 	} else if (strcmp(word, "lease") == 0) {
 		if (run->is_back)
-			say(run, "lockd is back, and the lock still held");
+			lock_run_say(run->cli, "lockd is back, and the lock still held");
 		run->is_back = 0;
 		run->lease_until.ns = member_number(object, "until_ns");
 	} else if (strcmp(word, "end") == 0 && run->phase == PHASE_RUN) {
@@ -231,7 +189,7 @@ static void progress_take(struct run *run, const json_t *object)
 
 		snprintf(text, sizeof text, "the command is ended: %s",
 			 member_text(object, "text"));
-		say(run, text);
+		lock_run_say(run->cli, text);
 		run_end(run, LOCK_EXIT_LOST, MONO_NEVER);
 	}
 }
@@ -252,7 +210,7 @@ static int is_not_active_yet(struct run *run, const json_t *object)
 		snprintf(run->stage, sizeof run->stage, "%s", stage);
 		snprintf(text, sizeof text, "waiting; this node is not active on its disks (%s)",
 			 run->stage);
-		say(run, text);
+		lock_run_say(run->cli, text);
 	}
 	return 1;
 }
@@ -266,7 +224,7 @@ static void lock_over(struct run *run, const json_t *object)
 	if (is_not_active_yet(run, object))
 		return;
 	if (!fine)
-		say(run, member_text(object, "error"));
+		lock_run_say(run->cli, member_text(object, "error"));
 	switch (run->phase) {
 	case PHASE_WAIT:
 		run->exit = LOCK_EXIT_NOT_GOT;
@@ -278,6 +236,9 @@ static void lock_over(struct run *run, const json_t *object)
 		run_kill(run);
 		break;
 	case PHASE_UNLOCK:
+		/* lockd has killed it, or its last writes may have been refused. */
+		if (!fine && !run->exit)
+			run->exit = LOCK_EXIT_LOST;
 		run->phase = PHASE_OVER;
 		break;
 	case PHASE_KILL:
@@ -348,7 +309,7 @@ static void signals_read(struct run *run)
 static void command_look(struct run *run)
 {
 	if (lock_command_look(&run->command))
-		say(run, "a command that holds a lock is not suspended");
+		lock_run_say(run->cli, "a command that holds a lock is not suspended");
 	if (!run->command.has_ended || run->phase > PHASE_RUN)
 		return;
 	if (run->phase == PHASE_WAIT) {
@@ -460,7 +421,9 @@ static void run_look(struct run *run)
 	if (run->phase == PHASE_WAIT && mono_reached(now, run->again_at))
 		ask_again(run);
 	if (run->phase == PHASE_RUN && mono_reached(now, lease_end_less(run, run->term_left_ms))) {
-		say(run, run->linked ? "the command is ended: lockd has not told of a renewed lease"
+		lock_run_say(run->cli,
+			     run->linked
+				     ? "the command is ended: lockd has not told of a renewed lease"
 				     : "the command is ended: no lockd has come back in time");
 		run_end(run, run->linked ? LOCK_EXIT_LOST : LOCK_EXIT_NO_LOCKD, MONO_NEVER);
 	}
@@ -478,7 +441,9 @@ static void run_look(struct run *run)
 		else
 			lock_command_kill(&run->command);
 	} else if (run->phase == PHASE_UNLOCK && mono_reached(now, run->give_up)) {
-		say(run, "the command has ended, but lockd does not say that the lock is released");
+		lock_run_say(
+			run->cli,
+			"the command has ended, but lockd does not say that the lock is released");
 		run->phase = PHASE_OVER;
 	}
 }
@@ -509,7 +474,7 @@ static void run_loop(struct run *run)
 		};
 
 		if (poll(fds, 2, wait_ms(run)) < 0 && errno != EINTR) {
-			say(run, strerror(errno));
+			lock_run_say(run->cli, strerror(errno));
 			run_end(run, LOCK_EXIT_FAILED, clock_now());
 		}
 		/* The lease first: what else there is may be late (S6). */
@@ -541,6 +506,42 @@ const struct option_row lock_run_options[] = {
 	{ 0 },
 };
 
+static int device_add(const char *path, struct err *err)
+{
+	for (unsigned i = 0; i < lock_run_given.devices_count; i++)
+		if (strcmp(lock_run_given.devices[i], path) == 0)
+			return 0;
+	if (lock_run_given.devices_count == LOCK_DEVICES_MAX)
+		return err_set(err, RC_CONFIG, "leave the lock's data disks out of --device",
+			       "%s: is one more than %d devices", path, LOCK_DEVICES_MAX);
+	lock_run_given.devices[lock_run_given.devices_count++] = path;
+	return 0;
+}
+
+/* The data disks of the lock count as --device. A lockd that does not answer here refuses the request that lacks them. */
+static int data_disks_add(struct run *run, struct err *err)
+{
+	const mono_t until = mono_add_ms(clock_now(), CONNECT_MS);
+	struct lockd_client *client = NULL;
+	const json_t *guard, *path;
+	struct err ignored;
+	size_t i, d;
+
+	if (lockd_client_open(&client, NULL, until, &ignored) == 0)
+		lockd_client_call(client, "status", NULL, until, NULL, NULL, &run->status,
+				  &ignored);
+	lockd_client_close(client);
+	json_array_foreach (json_object_get(run->status, "guards"), i, guard) {
+		if (strcmp(member_text(guard, "lock"), run->name) != 0)
+			continue;
+		json_array_foreach (json_object_get(guard, "devices"), d, path) {
+			if (json_is_string(path) && device_add(json_string_value(path), err))
+				return err->rc;
+		}
+	}
+	return 0;
+}
+
 /* What is in use before would be taken from others at the end. */
 static int devices_check(struct err *err)
 {
@@ -560,7 +561,7 @@ static int devices_check(struct err *err)
 
 static int run_begin(struct run *run, struct err *err)
 {
-	if (devices_check(err))
+	if (data_disks_add(run, err) || devices_check(err))
 		return LOCK_EXIT_FAILED;
 	if (signals_begin(run, err) || lock_command_fork(&run->command, err))
 		return LOCK_EXIT_FAILED;
@@ -607,6 +608,7 @@ int lock_run_command(struct cli *cli)
 		status = run.exit ? run.exit : run.command.status;
 	}
 	lockd_client_close(run.client);
+	json_decref(run.status);
 	if (run.signals >= 0)
 		close(run.signals);
 	cli->exit_status = status;

@@ -8,6 +8,7 @@
 #ifndef HOLDFAST_CLI_LOCK_RUN_H
 #define HOLDFAST_CLI_LOCK_RUN_H
 
+#include <jansson.h>
 #include <signal.h>
 #include <stdint.h>
 #include <sys/types.h>
@@ -55,10 +56,10 @@ extern struct lock_run_given {
  * are blocked already; mask_before is what they were. 0, or *err. */
 int lock_command_fork(struct lock_command *command, struct err *err);
 
-/* Open the gate: it runs, with the lock's name, term and node in its environment, and has the
- * terminal if this process had it. */
+/* Open the gate: it runs, with the lock's name, term, node and reservation key ("": none) in its
+ * environment, and has the terminal if this process had it. */
 void lock_command_start(struct lock_command *command, const char *name, uint64_t term,
-			unsigned node);
+			unsigned node, const char *key);
 
 /* It is not to run at all. */
 void lock_command_abandon(struct lock_command *command);
@@ -78,5 +79,15 @@ void lock_command_resume(struct lock_command *command);
 
 /* 1 when no process of it is left; then the terminal is this process's again. */
 int lock_command_is_gone(struct lock_command *command);
+
+/* ---- lock_run_say.c: lines on stderr, about the lock that cli->args[0] names ---- */
+
+void lock_run_say(const struct cli *cli, const char *text);
+
+/* A progress line of lockd that comes before the lock is got. */
+void lock_run_say_waiting(const struct cli *cli, const char *word, const json_t *object);
+
+/* What proves that the former holder has ended; nothing after an orderly release. */
+void lock_run_say_proof(const struct cli *cli, const json_t *granted);
 
 #endif

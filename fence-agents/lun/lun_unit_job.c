@@ -27,26 +27,8 @@ static void answer_event(struct run *run, const struct pr_action *sent)
 	struct pr_event event = { .kind = PR_EVENT_ANSWER,
 				  .token = sent->token,
 				  .reply = run->answer.reply };
-	const struct pr_client_answer *answer = &run->answer;
-	struct pr_reservation held;
-	struct err ignored;
-	int rc = 0;
 
-	if (answer->reply.meaning == PR_MEANS_GOOD && sent->command == PR_READ_KEYS) {
-		rc = pr_keys_in(answer->data, answer->bytes, &run->keys, &ignored);
-		event.generation = run->keys.generation;
-		event.keys = run->keys.key;
-		event.keys_count = run->keys.count;
-		event.keys_cut = run->keys.total > run->keys.count;
-	} else if (answer->reply.meaning == PR_MEANS_GOOD && sent->command == PR_READ_RESERVATION) {
-		rc = pr_reservation_in(answer->data, answer->bytes, &held, &ignored);
-		event.generation = held.generation;
-		event.is_held = held.is_held;
-		event.holder = held.key;
-		event.held_type = held.type;
-	}
-	if (rc)
-		event.reply.meaning = PR_MEANS_FAILED; /* an answer that makes no sense */
+	pr_event_read(&event, sent->command, run->answer.data, run->answer.bytes, &run->keys);
 	event_add(run, &event);
 }
 
@@ -59,11 +41,7 @@ static void command_run(struct run *run, const struct pr_action *action)
 
 	*answer = (struct pr_client_answer){ .reply = { .meaning = PR_MEANS_NOT_SENT } };
 	if (left_ms > 0) {
-		const struct pr_out out = { .command = action->command,
-					    .type = action->type,
-					    .key = action->key,
-					    .service_key = action->service_key,
-					    .aptpl = action->aptpl };
+		const struct pr_out out = pr_action_out(action);
 
 		pr_client_set_timeout(path->client, left_ms < unit->io_timeout_ms
 							    ? left_ms

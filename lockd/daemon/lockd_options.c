@@ -11,6 +11,7 @@
 #include "base/timing_peer.h"
 #include "base/watch.h"
 #include "diskhb/key_io.h"
+#include "host/disk/iscsi_url.h"
 #include "host/nexus.h"
 
 enum { INTERVAL_LEAST_MS = 20, TIMEOUT_MOST_MS = 3600000, SOCKET_PATH_MOST = 107 };
@@ -29,11 +30,15 @@ static const struct lockd_options defaults = {
 };
 
 static struct lockd_options given;
+static const char *guards_given[LOCKD_GUARDS_MAX];
 
 static const struct option_row rows[] = {
 	{ "disk", 0, "URL",
 	  "a disk of the cluster: a path or iscsi://host/iqn/lun; all of them, in any order",
 	  .list = given.disks, .count = &given.disks_count, .most = DISKS_MAX },
+	{ "guard", 0, "LOCK=URL",
+	  "a data disk of a lock: only the lock's holder can write to it; repeat it for each",
+	  .list = guards_given, .count = &given.guards_count, .most = LOCKD_GUARDS_MAX },
 	{ "node", 0, "N", "this node's number, its slot on the disks", .number = &given.node,
 	  .least = 1, .most = NODES_MAX },
 	{ "name", 0, "NAME", "this node's name; default: the host's", .text = &given.name },
@@ -123,6 +128,36 @@ static int path_check(const char *name, const char *path, size_t most, struct er
 		       most);
 }
 
+/* Messages count the options: a wrong one may hold a password. */
+static int guard_read(struct lockd_options *options, unsigned i, struct err *err)
+{
+	struct lockd_guard_option *guard = &options->guards[i];
+	const size_t length = strcspn(guards_given[i], "=");
+	struct iscsi_lun lun;
+
+	if (length <= LOCK_NAME_MAX && guards_given[i][length] == '=')
+		memcpy(guard->lock, guards_given[i], length);
+	guard->url = guards_given[i] + length + 1;
+	if (!lock_name_ok(guard->lock) || (guard->url[0] != '/' && !iscsi_url_is(guard->url)))
+		return err_set(err, RC_CONFIG,
+			       "write it as db=/dev/disk/by-id/... or db=iscsi://host/iqn/lun",
+			       "--guard number %u: is not LOCK=URL", i + 1);
+	if (iscsi_url_is(guard->url) && iscsi_url_parse(guard->url, "--guard", &lun, err))
+		return err->rc;
+	for (unsigned d = 0; d < options->disks_count; d++)
+		if (strcmp(guard->url, options->disks[d]) == 0)
+			return err_set(
+				err, RC_CONFIG, "give the data a disk of its own",
+				"--guard number %u: names a lock disk, which every node must write",
+				i + 1);
+	for (unsigned j = 0; j < i; j++)
+		if (strcmp(guard->url, options->guards[j].url) == 0)
+			return err_set(err, RC_CONFIG, "a disk belongs to one lock; name it once",
+				       "--guard number %u: names the disk of number %u", i + 1,
+				       j + 1);
+	return 0;
+}
+
 static int options_judge(const struct lockd_options *options, struct err *err)
 {
 	if (options->disks_count == 0)
@@ -161,6 +196,9 @@ int lockd_options_parse(struct lockd_options *options, int argc, char **argv, st
 	if (words > 0)
 		return err_set(err, RC_CONFIG, "see --help", "unexpected argument \"%.64s\"",
 			       argv[1]);
+	for (unsigned i = 0; i < options->guards_count; i++)
+		if (guard_read(options, i, err))
+			return err->rc;
 	return options_judge(options, err);
 }
 

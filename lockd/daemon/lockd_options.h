@@ -13,6 +13,7 @@
 
 #include "base/err.h"
 #include "diskhb/hb_core.h"
+#include "lockd/locks/lock_term_wire.h"
 
 #define LOCKD_SOCKET_PATH "/run/holdfast/lockd.sock"
 #define LOCKD_RUN_DIR "/run/holdfast"
@@ -25,7 +26,8 @@ enum {
 	LOCKD_LEASE_MS = 10000,
 	LOCKD_DRAIN_MS = 2000,
 	LOCKD_DRIFT_PPM = 1000,
-	LOCKD_PRIORITY = 50, /* below watchdogd's */
+	LOCKD_GUARDS_MAX = 16, /* data disks, of all locks together */
+	LOCKD_PRIORITY = 50,   /* below watchdogd's */
 };
 
 /* What the end of the lease does to the machine. */
@@ -34,9 +36,17 @@ enum lockd_expiry {
 	LOCKD_EXPIRY_NODE,  /* resets it */
 };
 
+/* One --guard. */
+struct lockd_guard_option {
+	char lock[LOCK_NAME_MAX + 1];
+	const char *url;
+};
+
 struct lockd_options {
 	const char *disks[DISKS_MAX];
 	unsigned disks_count;
+	struct lockd_guard_option guards[LOCKD_GUARDS_MAX];
+	unsigned guards_count;
 	unsigned node;	  /* 0: not given */
 	const char *name; /* NULL: the host's */
 	const char *socket;

@@ -16,7 +16,8 @@ static const mono_t before_all = { INT64_MIN };
 void lock_core_init(struct lock_core *core, const struct lock_config *config, mono_t now)
 {
 	assert(config->slots > 0 && config->slots <= LOCK_SLOTS_MAX);
-	assert(config->nodes_max <= LOCK_NODES_MAX);
+	assert(config->nodes_max <= NODES_MAX);
+	assert(config->steady_ms <= config->lease_ms);
 	memset(core, 0, sizeof *core);
 	core->config = *config;
 	core->now = now;
@@ -69,7 +70,8 @@ int lock_core_job_rests(const struct lock_core *core, uint32_t id)
 {
 	const struct lock_job *job = job_look(core, id);
 
-	return job && (lock_has_process(job) || (job->stage == LOCK_STAGE_CLAIM && !job->is_break));
+	return job && (lock_has_process(job) || job->stage == LOCK_STAGE_GUARD ||
+		       (job->stage == LOCK_STAGE_CLAIM && !job->is_break));
 }
 
 /* ---- events ---- */
@@ -107,7 +109,8 @@ static void job_begin(struct lock_core *core, const struct lock_event *event)
 	if (!job->is_break)
 		job->wait_until = event->wait_until;
 	job->value.kind = job->is_break ? LOCK_BROKEN : LOCK_HELD;
-	job->value.wall_s = event->wall_s;
+	job->guard = event->guard;
+	job->victim = event->victim;
 	snprintf(job->value.name, sizeof job->value.name, "%s", event->name);
 	text_put(job->value.by, sizeof job->value.by, event->by);
 	text_put(job->value.command, sizeof job->value.command,
@@ -124,6 +127,7 @@ static void job_adopt(struct lock_core *core, const struct lock_event *event, st
 	assert(!job_find(core, event->job));
 	job = job_new(core, event->job);
 	job->value = *event->told;
+	job->guard = event->guard;
 	job->slot = event->slot;
 	job->term = event->term;
 	job->stage = LOCK_STAGE_HELD;
@@ -131,6 +135,8 @@ static void job_adopt(struct lock_core *core, const struct lock_event *event, st
 	/* Others may have counted it out. */
 	if (!lock_term_is_ours(core, event->told))
 		lock_job_kill(job, out, LOCK_WHY_LEASE);
+	else if (job->guard && core->guards[job->guard - 1].is_barred)
+		lock_job_kill(job, out, LOCK_WHY_GUARD);
 }
 
 /* Nobody wants it any more, for a reason that is the node's or the client's. */
@@ -163,8 +169,12 @@ static void job_drop(struct lock_core *core, struct lock_job *job, struct lock_o
 		job->again = mono_add_ms(core->now, LOCK_STOP_GRACE_MS);
 		lock_action_add(out, LOCK_ACTION_END, job);
 		return;
+	case LOCK_STAGE_GUARD:
+		lock_job_abandon(core, job, out, why);
+		return;
 	case LOCK_STAGE_NONE:
 	case LOCK_STAGE_KILL:
+	case LOCK_STAGE_UNGUARD:
 	case LOCK_STAGE_RELEASING:
 		return;
 	}
@@ -192,7 +202,9 @@ static void core_join(struct lock_core *core, const struct lock_event *event, st
 		if (lock_has_process(job)) {
 			if (job->stage != LOCK_STAGE_KILL)
 				lock_job_kill(job, out, LOCK_WHY_LEASE);
-		} else if (job->stage != LOCK_STAGE_NONE) {
+		} else if (job->stage == LOCK_STAGE_GUARD) {
+			lock_job_abandon(core, job, out, LOCK_WHY_LEASE);
+		} else if (job->stage != LOCK_STAGE_NONE && job->stage != LOCK_STAGE_UNGUARD) {
 			job->is_looked_at = 0;
 			if (job->stage == LOCK_STAGE_CLAIM)
 				job->in_doubt = 1;
@@ -318,20 +330,45 @@ static void sweep_take(struct lock_core *core, const struct lock_event *event, s
 		job->slot = core->sweep_slot;
 		job->term = event->term;
 		job->unwanted = 1;
+		job->is_unsettled = said->guard != 0;
 		lock_job_release(core, job, out);
 	}
 	core->sweep_slot++;
 }
 
-/* No process is left. */
-static void empty_take(struct lock_core *core, struct lock_job *job, struct lock_out *out)
+/* An event about one job that is there. */
+static void job_event_take(struct lock_core *core, const struct lock_event *event,
+			   struct lock_job *job, struct lock_out *out)
 {
-	if (job->stage != LOCK_STAGE_KILL)
-		return;
-	if (job->why == LOCK_WHY_BROKEN || job->why == LOCK_WHY_TAKEN || core->dropping)
-		lock_job_lost(core, job, out);
-	else
-		lock_job_release(core, job, out);
+	switch (event->kind) {
+	case LOCK_EVENT_UNLOCK:
+		if (job->stage == LOCK_STAGE_HELD || job->stage == LOCK_STAGE_ENDING)
+			lock_job_kill(job, out, LOCK_WHY_NONE)->is_ended = 1;
+		break;
+	case LOCK_EVENT_GONE:
+		job_drop(core, job, out, LOCK_WHY_GONE);
+		break;
+	case LOCK_EVENT_EMPTY:
+		if (job->stage == LOCK_STAGE_KILL)
+			lock_job_unguard(core, job, out);
+		break;
+	case LOCK_EVENT_READ:
+		read_take(core, event, job, out);
+		break;
+	case LOCK_EVENT_CLAIMED:
+		claim_take(core, event, job, out);
+		break;
+	case LOCK_EVENT_GUARDED:
+		lock_job_guarded(core, job, out, event->rc);
+		break;
+	case LOCK_EVENT_UNGUARDED:
+		assert(job->stage == LOCK_STAGE_UNGUARD);
+		job->is_unsettled |= event->rc != 0;
+		lock_job_unguarded(core, job, out);
+		break;
+	default:
+		break;
+	}
 }
 
 static void event_take(struct lock_core *core, const struct lock_event *event, struct lock_out *out)
@@ -360,26 +397,6 @@ static void event_take(struct lock_core *core, const struct lock_event *event, s
 	case LOCK_EVENT_ADOPT:
 		job_adopt(core, event, out);
 		break;
-	case LOCK_EVENT_UNLOCK:
-		if (job && (job->stage == LOCK_STAGE_HELD || job->stage == LOCK_STAGE_ENDING))
-			lock_job_kill(job, out, LOCK_WHY_NONE)->is_ended = 1;
-		break;
-	case LOCK_EVENT_GONE:
-		if (job)
-			job_drop(core, job, out, LOCK_WHY_GONE);
-		break;
-	case LOCK_EVENT_EMPTY:
-		if (job)
-			empty_take(core, job, out);
-		break;
-	case LOCK_EVENT_READ:
-		if (job)
-			read_take(core, event, job, out);
-		break;
-	case LOCK_EVENT_CLAIMED:
-		if (job)
-			claim_take(core, event, job, out);
-		break;
 	case LOCK_EVENT_STOP:
 		core->stopping = 1;
 		all_drop(core, out, LOCK_WHY_STOP);
@@ -387,6 +404,10 @@ static void event_take(struct lock_core *core, const struct lock_event *event, s
 	case LOCK_EVENT_DROP:
 		core->dropping = 1;
 		all_drop(core, out, LOCK_WHY_DYING);
+		break;
+	default:
+		if (job)
+			job_event_take(core, event, job, out);
 		break;
 	}
 }
@@ -434,6 +455,10 @@ static void job_age(struct lock_core *core, struct lock_job *job, struct lock_ou
 			lock_slot_wake(core, job->slot);
 		}
 		return;
+	case LOCK_STAGE_GUARD:
+		if (!lock_lease_is_good(core))
+			lock_job_abandon(core, job, out, LOCK_WHY_LEASE);
+		return;
 	case LOCK_STAGE_SEEK:
 		if (job->is_release && is_over) {
 			/* A stop ends the incarnation, and all that it held. */
@@ -456,6 +481,7 @@ static void job_age(struct lock_core *core, struct lock_job *job, struct lock_ou
 		return;
 	case LOCK_STAGE_NONE:
 	case LOCK_STAGE_READ:
+	case LOCK_STAGE_UNGUARD:
 	case LOCK_STAGE_RELEASING:
 		return;
 	}
@@ -488,7 +514,13 @@ void lock_core_step(struct lock_core *core, const struct lock_event *event, stru
 	out->count = 0;
 	if (mono_before(core->now, event->now))
 		core->now = event->now;
+	/* By the lease of before this event: a gap ends with the renewal that follows it. */
+	if (mono_before(lock_lease_less(core, core->config.lease_ms - core->config.steady_ms),
+			core->now))
+		core->steady_from = core->now;
 	core->lease_until = event->lease_until;
+	core->guards = event->guards;
+	core->wall_s = event->wall_s;
 	core->config.watchdog_ms = event->watchdog_ms;
 	core->config.grain_ms = event->grain_ms;
 	lock_peers_see(core, event->peers);
@@ -517,7 +549,8 @@ mono_t lock_core_deadline(const struct lock_core *core)
 			first = mono_min(first, lock_lease_less(core, core->config.kill_left_ms));
 			first = mono_min(first, job->again);
 			first = mono_min(first, job->look_at);
-		} else if (job->stage == LOCK_STAGE_CLAIM && !job->is_break) {
+		} else if (job->stage == LOCK_STAGE_GUARD ||
+			   (job->stage == LOCK_STAGE_CLAIM && !job->is_break)) {
 			first = mono_min(first, lock_lease_less(core, core->config.term_left_ms));
 		} else if (job->stage == LOCK_STAGE_SEEK) {
 			first = mono_min(first, job->again);

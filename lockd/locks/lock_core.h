@@ -1,67 +1,63 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lock_core.h - named locks as a pure step function: which slot a name has, who holds it, and what
- * has to happen before somebody else may.
+ * lock_core.h - decides who holds a named lock, when its command must end, and what must be proven before
+ * the next node may have it.
  *
- * Callers: lock_io.c, and the simulator of the tests. The bytes of a term are made and read by
- * lock_facts.c.
+ * Callers: lock_io.c, and the simulator of the tests. Each request of a client is a job.
  *
  * ---- Terms ----
  *
- * A slot of the lock area is a sequence of decisions, the terms 1, 2, 3 ..., each decided once and for
- * ever by Disk Paxos among all nodes (quorum/paxos_core.h). A term says either "held by this
- * incarnation of that node" or "free" (released, or broken by an operator). The lock is what its last
- * decided term says. To acquire, to release and to break is to decide the next term.
+ * A slot of the lock area is a sequence of decisions, the terms 1, 2, 3 ... Disk Paxos decides each of them
+ * once (quorum/paxos_core.h). A term says "held by this incarnation of that node", or "free": released, or
+ * broken by an operator. The last decided term is the state of the lock. To acquire, to release and to break
+ * is to decide the next term.
  *
- * A name's slot: from crc32c(name) % slots on, the first that is bound to it. A slot is bound to the
- * name of its term 1, for ever. Whoever passes a slot has seen that it is bound to another
- * name, which never changes; whoever finds one unbound decides its term 1, and goes on when that
- * was decided for another name. So two nodes never use two slots for one name.
+ * Term 1 binds a slot to a name for ever. The search for a name begins at crc32c(name) % slots. It passes slots
+ * that are bound to other names, and claims term 1 of the first that is not bound. So all nodes find the same slot.
  *
  * ---- Never two holders ----
  *
- * Term t + 1 is proposed only by a node that knows term t, and only
- *   1 when t is free;
- *   2 by the holder of t, to release it, once no process of its command is left;
- *   3 when the holder of t is over: see below.
- * A holder begins when it is told that its term is decided, with a valid lease, and ends before the
- * lease does, or is reset (below). Since t + 1 is decided once, at most one of those who saw t free
- * holds it. In case 3 nothing of the former holder runs any more.
+ *  1. Only a node that knows term t proposes term t + 1.
+ *  2. It does so when t is free, when it holds t and its command has ended, or when the holder of t is over.
+ *  3. Term t + 1 is decided once, so at most one of those nodes gets it.
+ *  4. That node starts its command after the decision, and ends it before its lease ends, or is reset.
  *
- * Over is an incarnation that can never hold anything again, of which nothing runs any more:
- *   - it said goodbye: lockd says so only when it holds nothing;
- *   - its power was proven off after its last heartbeat;
- *   - it is dead by lease (timing_peer.h, "gone": lease, watchdog and drain have passed);
- *   - a later one is in its slot, does not follow it without a gap (hb_core.h, Copies), and the time has
- *     passed in which its watchdog ends it (timing_peer.h, "ended"). That this is another boot of the
- *     same machine shortens nothing: a clone has the machine's id, and the machine may run on without
- *     its disks.
- * A holder without a watchdog (W = 0) is never over by time: only an operator can vouch for it.
- * An incarnation that was over and writes again (it stood still with its clock) is not over before it has been
- * silent for that long once more.
+ * An incarnation is over when nothing of it runs any more. Each of these proves it:
+ *  - It said goodbye. lockd does so only when it holds nothing.
+ *  - Its power was proven off after its last heartbeat.
+ *  - It was silent until its watchdog must have reset it (timing_peer.h, "gone"). If it writes again, it was
+ *    paused with its clock, and the wait begins anew.
+ *  - An incarnation that does not follow it has its slot, and its watchdog must have reset it (timing_peer.h,
+ *    "ended"). Another boot of the same machine shortens nothing, because a clone looks the same (S12).
+ * Time proves nothing of a holder without a watchdog. An operator can vouch for it.
  *
- * All incarnations of one boot are one holder: a lockd that follows another adopts what runs, and
- * releases what does not. It learns of commands from their control groups (lock_run_io.h), and of
- * all others by a look at every slot, after the lease that its predecessor may have had.
+ * All incarnations of one boot are one holder. A new lockd adopts the commands that still run (lock_run_io.h). It
+ * looks at every slot once, and releases the terms that no command runs under.
+ *
+ * ---- A lock with data disks ----
+ *
+ * Such a lock has a guard (lockd/guard/guard_core.h). The guard takes the disks between the decision and the start
+ * of the command, and gives them back between its end and the release.
+ *
+ * If the holder guards the same disks as we do, and all of them reserve, we do not wait until it is over. We claim
+ * the next term after a silence of member_timeout_ms, and the ejection is the proof (S5). That timeout protects
+ * no data; it only spares healthy nodes. So silence counts only while our own heartbeats are steady: after an outage
+ * of the lock disk, every node looks silent.
  *
  * ---- The lease ----
  *
- * A lock rests on the heartbeat's lease, until no process of its command is left. The end of the
- * command begins early: SIGTERM when the lease has no more than term_left_ms, SIGKILL when it has
- * kill_left_ms. If it has no process left then, nothing rests on the lease. If it has, the watchdog is
- * not renewed beyond the lease, and the machine is reset.
+ * A lock rests on the heartbeat's lease until no process of its command is left. The command gets SIGTERM when
+ * term_left_ms of the lease remain, and SIGKILL at kill_left_ms. If a process outlives the lease, the watchdog is
+ * not renewed, and the machine is reset.
  *
- * A lease is only as good as the clock. A machine that stood still together with its clock (a paused guest, a
- * restored one) finds its lease as fresh as before, though others have concluded from its silence and have
- * taken over. So a holder reads its slot anew every look_ms, for as long as it holds: a later term ends its
- * command, whatever its lease says (S6).
+ * A machine that was paused with its clock finds its lease as fresh as before, though another node has taken over.
+ * So a holder reads its slot every look_ms. A later term ends its command, whatever the lease says (S6).
  *
  * ---- In doubt ----
  *
- * A claim whose outcome is unknown may be decided later. Its job repeats the same claim until it is
- * known, even when nobody waits for it any more, and then releases what nobody wants. Until then no
- * other job of this node claims in that slot. A stop waits for no claim that is in doubt: nothing runs
- * under it, and a node that has said goodbye holds nothing.
+ * A claim whose outcome is unknown may be decided later. Its job repeats the same claim until the outcome is
+ * known, and releases the term if nobody wants it any more. Meanwhile no other job of this node claims in that
+ * slot. A stop does not wait for such a claim, because a node that has said goodbye holds nothing.
  *
  * Ownership: memory is the caller's, no allocation. Facts and out are used during the step only.
  */
@@ -72,35 +68,15 @@
 #include <stdint.h>
 
 #include "base/mono.h"
+#include "lockd/locks/lock_term_wire.h"
 #include "quorum/paxos_wire.h"
 
 enum {
-	LOCK_NODES_MAX = 64,
-	LOCK_ID_BYTES = 16,
-	LOCK_NAME_MAX = 63,
-	LOCK_BY_MAX = 24,
-	LOCK_COMMAND_MAX = 49,
 	LOCK_SLOTS_MAX = 1024,
 	LOCK_JOBS_MAX = 64,
 	LOCK_ACTIONS_MAX = 6 * LOCK_JOBS_MAX,
 	LOCK_STOP_GRACE_MS = 5000, /* for commands, when lockd stops */
 	LOCK_BREAK_TRIES = 8,	   /* of a break whose outcome stays unknown */
-};
-
-enum lock_kind { LOCK_HELD = 1, LOCK_RELEASED, LOCK_BROKEN, LOCK_KINDS };
-
-/* What a term says. Of LOCK_HELD: the holder. Of the others: who released or broke it. */
-struct lock_term {
-	uint8_t kind;
-	uint8_t vouched; /* LOCK_BROKEN: the holder was not proven to be over */
-	uint16_t node;
-	uint32_t incarnation;
-	uint8_t machine[LOCK_ID_BYTES], boot[LOCK_ID_BYTES];
-	uint32_t lease_ms, watchdog_ms, grain_ms; /* L, W, g of that incarnation */
-	uint64_t wall_s;			  /* for humans */
-	char name[LOCK_NAME_MAX + 1];
-	char by[LOCK_BY_MAX + 1];	    /* the user */
-	char command[LOCK_COMMAND_MAX + 1]; /* LOCK_HELD: its beginning, for humans */
 };
 
 /* ---- what is known of the nodes, as the heartbeat tells it ---- */
@@ -131,12 +107,21 @@ enum lock_fate {
 	LOCK_FATE_OVER,
 };
 
+/* ---- what is known of the data disks of a lock ---- */
+
+struct lock_guard_facts {
+	int is_ready;  /* every disk answers */
+	int is_barred; /* this node must not have them: it was ejected, or they are wrongly named */
+	uint32_t digest; /* as in struct lock_term */
+};
+
 /* ---- the core ---- */
 
 struct lock_config {
 	uint16_t node, nodes_max;
-	uint8_t machine[LOCK_ID_BYTES], boot[LOCK_ID_BYTES];
 	uint32_t lease_ms, watchdog_ms, grain_ms, drain_ms, drift_ppm;
+	uint32_t member_timeout_ms;
+	uint32_t steady_ms; /* our heartbeats are steady while the lease was renewed within this */
 	uint32_t slots;
 	uint32_t term_left_ms, kill_left_ms;
 	uint32_t poll_ms; /* how often a lock that is held elsewhere is looked at */
@@ -154,21 +139,26 @@ enum lock_event_kind {
 	LOCK_EVENT_EMPTY,   /* job: no process is left */
 	LOCK_EVENT_READ,    /* answer to LOCK_ACTION_READ */
 	LOCK_EVENT_CLAIMED, /* answer to LOCK_ACTION_CLAIM */
-	LOCK_EVENT_STOP,    /* an orderly stop: give all back */
-	LOCK_EVENT_DROP,    /* this node is about to be reset: kill all, give nothing back */
+	LOCK_EVENT_GUARDED, /* job: the data disks are ours; with an rc they are not, or no longer */
+	LOCK_EVENT_UNGUARDED, /* job: they are given back; with an rc our writes may be under way */
+	LOCK_EVENT_STOP,      /* an orderly stop: give all back */
+	LOCK_EVENT_DROP,      /* this node is about to be reset: kill all, give nothing back */
 };
 
 struct lock_event {
 	enum lock_event_kind kind;
 	mono_t now;
-	mono_t lease_until;		/* in every event: our lease */
-	const struct lock_peer *peers;	/* in every event: of node i + 1 */
-	uint32_t watchdog_ms, grain_ms; /* in every event: what this node publishes now */
-	uint32_t incarnation, first;	/* JOINED */
+	mono_t lease_until;		       /* in every event: our lease */
+	const struct lock_peer *peers;	       /* in every event: of node i + 1 */
+	uint32_t watchdog_ms, grain_ms;	       /* in every event: what this node publishes now */
+	const struct lock_guard_facts *guards; /* in every event: of guard i + 1 */
+	uint64_t wall_s;		       /* in every event; for humans */
+	uint32_t incarnation, first;	       /* JOINED */
 	uint32_t job;
 	/* ACQUIRE, BREAK */
 	const char *name, *by, *command;
-	uint64_t wall_s;
+	unsigned guard;	 /* ACQUIRE, ADOPT: the number of the lock's guard; 0: it has none */
+	uint16_t victim; /* ACQUIRE, not 0: run nothing; only eject this node from the data disks */
 	mono_t wait_until;  /* ACQUIRE: MONO_NEVER to wait for ever */
 	uint64_t confirmed; /* BREAK: the term whose holder the operator vouches for; 0: none */
 	uint32_t slot;	    /* ADOPT */
@@ -185,8 +175,10 @@ enum lock_action_kind {
 	LOCK_ACTION_CLAIM, /* slot, term, value */
 	LOCK_ACTION_END,   /* job: ask its command to end (why) */
 	LOCK_ACTION_KILL,  /* job: kill what is left of it until nothing is; then EVENT_EMPTY */
-	LOCK_ACTION_TELL,  /* job: progress */
-	LOCK_ACTION_DONE,  /* job: over, its id is free; result */
+	LOCK_ACTION_GUARD, /* job: take the data disks; term, is_unsettled, holder: the one before */
+	LOCK_ACTION_UNGUARD, /* job: give them back */
+	LOCK_ACTION_TELL,    /* job: progress */
+	LOCK_ACTION_DONE,    /* job: over, its id is free; result */
 };
 
 enum lock_why {
@@ -197,13 +189,15 @@ enum lock_why {
 	LOCK_WHY_DYING,	 /* this node is about to be reset */
 	LOCK_WHY_GONE,	 /* who asked for it has vanished */
 	LOCK_WHY_TAKEN,	 /* another node holds it, or has held it since */
+	LOCK_WHY_GUARD,	 /* the data disks cannot be had, or are lost; the guard knows why */
 };
 
 enum lock_told {
 	LOCK_TOLD_WAITING, /* holder, fate, at */
 	LOCK_TOLD_LEASE,   /* our own lease is too short at this moment */
 	LOCK_TOLD_DISK,	   /* the disks do not answer; rc */
-	LOCK_TOLD_GRANTED, /* term */
+	LOCK_TOLD_GRANTED, /* term, proof */
+	LOCK_TOLD_GUARD,   /* a data disk does not answer */
 };
 
 enum lock_result {
@@ -214,8 +208,8 @@ enum lock_result {
 	LOCK_DONE_DROPPED, /* never held; why */
 	LOCK_DONE_BROKEN,  /* BREAK: done; holder: who held it */
 	LOCK_DONE_ABSENT,  /* BREAK: no lock of that name */
-	LOCK_DONE_FREE,	   /* BREAK: nobody holds it */
-	LOCK_DONE_REFUSED, /* BREAK: its holder lives; holder, fate, at */
+	LOCK_DONE_FREE,	   /* BREAK: nobody holds it; with a victim: another node does */
+	LOCK_DONE_REFUSED, /* BREAK: its holder lives; with a victim: that guards other disks */
 	LOCK_DONE_CONFIRM, /* BREAK: cannot be proven; ask the operator; holder */
 	LOCK_DONE_UNKNOWN, /* BREAK: disks do not answer; rc */
 };
@@ -231,7 +225,9 @@ struct lock_action {
 	enum lock_fate fate;		/* of the holder */
 	mono_t at;			/* LOCK_FATE_PENDING: when it is over */
 	enum lock_why why;
-	int is_ended; /* KILL: who runs the command says that nothing of it is left */
+	int is_ended;	  /* KILL: who runs the command says that nothing of it is left */
+	int is_unsettled; /* GUARD: a former holder may still write */
+	enum lock_proof proof;
 	enum lock_told told;
 	enum lock_result result;
 	int rc;
@@ -245,14 +241,16 @@ struct lock_out {
 /* ---- the state; the caller provides the memory, the fields are the core's ---- */
 
 enum lock_stage {
-	LOCK_STAGE_NONE,  /* the place is free */
+	LOCK_STAGE_NONE,  /* no job */
 	LOCK_STAGE_SEEK,  /* its slot is to be read at `again` */
 	LOCK_STAGE_READ,  /* its slot is being read */
 	LOCK_STAGE_CLAIM, /* its term is being claimed */
+	LOCK_STAGE_GUARD, /* its term is decided; the data disks are being taken */
 	LOCK_STAGE_HELD,
 	LOCK_STAGE_ENDING,    /* its command was asked to end */
 	LOCK_STAGE_KILL,      /* its command is being killed, or looked for */
-	LOCK_STAGE_RELEASING, /* no process is left; the free term is being claimed */
+	LOCK_STAGE_UNGUARD,   /* no process is left; the data disks are being given back */
+	LOCK_STAGE_RELEASING, /* the free term is being claimed */
 };
 
 struct lock_job {
@@ -260,6 +258,9 @@ struct lock_job {
 	uint32_t id;
 	uint64_t order;
 	int is_break;
+	unsigned guard;
+	uint16_t victim;
+	int is_unsettled; /* writes to the data disks may be under way that no guard has ended */
 	uint64_t confirmed;
 	int unwanted;	  /* nobody waits for it any more; it has been told DONE */
 	int in_doubt;	  /* the claim of `term` with `value` may be decided yet */
@@ -285,6 +286,9 @@ struct lock_core {
 	uint32_t incarnation, first; /* 0: none yet */
 	mono_t joined_at;
 	mono_t now, lease_until;
+	mono_t steady_from; /* the end of the last gap in our heartbeats */
+	uint64_t wall_s;
+	const struct lock_guard_facts *guards; /* during a step */
 	uint64_t next_token, next_order;
 	int stopping, dropping;
 	mono_t began_at;
@@ -294,14 +298,14 @@ struct lock_core {
 	mono_t sweep_at;
 	struct lock_job jobs[LOCK_JOBS_MAX];
 	/* Our first sight of the incarnation that each node shows. */
-	uint32_t seen[LOCK_NODES_MAX];
-	mono_t seen_at[LOCK_NODES_MAX];
+	uint32_t seen[NODES_MAX];
+	mono_t seen_at[NODES_MAX];
 };
 
 void lock_core_init(struct lock_core *core, const struct lock_config *config, mono_t now);
 
-/* One event in, all that follows from it out; out is emptied first. ACQUIRE and BREAK need a free
- * place, lock_core_has_room(), and an id that no job ever had. */
+/* One event in, all that follows from it out; out is emptied first. ACQUIRE and BREAK need
+ * lock_core_has_room(), and an id that no job ever had. */
 void lock_core_step(struct lock_core *core, const struct lock_event *event, struct lock_out *out);
 
 /* The moment of the next TICK; MONO_NEVER while there is nothing to do. */
@@ -323,9 +327,6 @@ int lock_core_is_busy(const struct lock_core *core);
  * heard of it, MONO_NEVER where that is not known. */
 enum lock_fate lock_core_fate(const struct lock_core *core, const struct lock_term *term,
 			      const struct lock_peer *peers, mono_t *at);
-
-/* Is it a lock's name: 1 to 63 of letters, digits and any of . - _ : / @ ? */
-int lock_name_ok(const char *name);
 
 /* Where the search for a name begins. */
 uint32_t lock_name_slot(const char *name, uint32_t slots);

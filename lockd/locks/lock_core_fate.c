@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lock_core_fate.c - names of locks, and what has become of a holder; see lock_core.h.
+ * lock_core_fate.c - what has become of a holder, and by which proof; see lock_core.h.
  */
 #include <string.h>
 
@@ -104,13 +104,33 @@ enum lock_fate lock_core_fate(const struct lock_core *core, const struct lock_te
 	return LOCK_FATE_ALIVE;
 }
 
-int lock_name_ok(const char *name)
+enum lock_proof lock_proof_of(const struct lock_core *core, const struct lock_term *term,
+			      const struct lock_peer *peers)
 {
-	static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
-				      "0123456789.-_:/@";
-	size_t length = strlen(name);
+	const struct lock_peer *peer = &peers[term->node - 1];
 
-	return length > 0 && length <= LOCK_NAME_MAX && strspn(name, letters) == length;
+	if (lock_term_is_ours(core, term))
+		return LOCK_PROOF_RELEASE;
+	if (term->node == core->config.node || !is_followed(term, peer->incarnation, peer->first))
+		return LOCK_PROOF_WATCHDOG;
+	if (peer->state == LOCK_PEER_LEFT && !peer->undead)
+		return LOCK_PROOF_RELEASE;
+	return peer->is_off ? LOCK_PROOF_POWER : LOCK_PROOF_WATCHDOG;
+}
+
+mono_t lock_eject_at(const struct lock_core *core, const struct lock_term *term,
+		     const struct lock_peer *peers)
+{
+	const struct lock_peer *peer = &peers[term->node - 1];
+	mono_t silent_from = core->steady_from;
+
+	/* Another incarnation has its slot, or its heartbeats were never to be seen. */
+	if (term->node == core->config.node || term->node > core->config.nodes_max ||
+	    !is_followed(term, peer->incarnation, peer->first))
+		return core->now;
+	if (mono_before(silent_from, peer->changed_at))
+		silent_from = peer->changed_at;
+	return mono_add_ms(silent_from, core->config.member_timeout_ms);
 }
 
 uint32_t lock_name_slot(const char *name, uint32_t slots)
@@ -121,7 +141,7 @@ uint32_t lock_name_slot(const char *name, uint32_t slots)
 const char *lock_why_word(enum lock_why why)
 {
 	static const char *const words[] = { "none",  "lease", "broken", "stop",
-					     "dying", "gone",  "taken" };
+					     "dying", "gone",  "taken",	 "guard" };
 
 	return (size_t)why < sizeof words / sizeof words[0] ? words[why] : "?";
 }

@@ -13,6 +13,21 @@ int lock_has_process(const struct lock_job *job)
 	       job->stage == LOCK_STAGE_KILL;
 }
 
+/* Is its term decided, and its release not yet begun? */
+static int has_term(const struct lock_job *job)
+{
+	return lock_has_process(job) || job->stage == LOCK_STAGE_GUARD ||
+	       job->stage == LOCK_STAGE_UNGUARD;
+}
+
+static const struct lock_guard_facts *guard_of(const struct lock_core *core,
+					       const struct lock_job *job)
+{
+	static const struct lock_guard_facts none = { .is_ready = 1 };
+
+	return job->guard ? &core->guards[job->guard - 1] : &none;
+}
+
 /* ---- the lease ---- */
 
 mono_t lock_lease_less(const struct lock_core *core, uint32_t ms)
@@ -42,6 +57,7 @@ struct lock_action *lock_action_add(struct lock_out *out, enum lock_action_kind 
 					.slot = job->slot,
 					.term = job->term,
 					.why = job->why,
+					.proof = job->value.proof,
 					.at = MONO_NEVER };
 	return action;
 }
@@ -141,15 +157,15 @@ int lock_term_is_held_here(const struct lock_core *core, uint32_t slot, uint64_t
 		const struct lock_job *other = &core->jobs[i];
 
 		if (other->slot == slot && other->term == term &&
-		    (lock_has_process(other) || other->stage == LOCK_STAGE_RELEASING ||
+		    (has_term(other) || other->stage == LOCK_STAGE_RELEASING ||
 		     (other->stage != LOCK_STAGE_NONE && other->is_release)))
 			return 1;
 	}
 	return 0;
 }
 
-/* When is that over which a former lockd of this boot held, and of which nobody has told this one? Its `lock run`
- * has ended it with the lease of then, which `said` has and which may have been a longer one. */
+/* A former lockd of this boot held `said`, and this one knows no command of it. When has that command surely ended?
+ * Its `lock run` ends it within the lease of then, which may be longer than ours. */
 mono_t lock_leftovers_over_at(const struct lock_core *core, const struct lock_term *said)
 {
 	const uint32_t own = core->config.lease_ms;
@@ -157,8 +173,7 @@ mono_t lock_leftovers_over_at(const struct lock_core *core, const struct lock_te
 	return mono_add_ms(core->began_at, said->lease_ms > own ? said->lease_ms : own);
 }
 
-/* `term` is free for this node, so that what it still runs under earlier ones was taken over, and has to end
- * first. Is there any? */
+/* This node is about to claim `term`. What it still runs under earlier terms must end first. Is there any? */
 static int slot_clear(struct lock_core *core, const struct lock_job *job, struct lock_out *out,
 		      uint64_t term)
 {
@@ -167,11 +182,11 @@ static int slot_clear(struct lock_core *core, const struct lock_job *job, struct
 	for (size_t i = 0; i < LOCK_JOBS_MAX; i++) {
 		struct lock_job *other = &core->jobs[i];
 
-		if (other == job || other->slot != job->slot || !lock_has_process(other) ||
+		if (other == job || other->slot != job->slot || !has_term(other) ||
 		    other->term >= term)
 			continue;
 		is_busy = 1;
-		if (other->stage != LOCK_STAGE_KILL) {
+		if (lock_has_process(other) && other->stage != LOCK_STAGE_KILL) {
 			other->why = LOCK_WHY_TAKEN;
 			lock_job_kill(other, out, LOCK_WHY_TAKEN);
 		}
@@ -198,8 +213,7 @@ static void job_sign(const struct lock_core *core, struct lock_job *job)
 {
 	job->value.node = core->config.node;
 	job->value.incarnation = core->incarnation;
-	memcpy(job->value.machine, core->config.machine, LOCK_ID_BYTES);
-	memcpy(job->value.boot, core->config.boot, LOCK_ID_BYTES);
+	job->value.wall_s = core->wall_s;
 	job->value.lease_ms = core->config.lease_ms;
 	job->value.watchdog_ms = core->config.watchdog_ms;
 	job->value.grain_ms = core->config.grain_ms;
@@ -222,7 +236,13 @@ static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_
 		lock_job_seek(core, job, core->config.poll_ms);
 		return;
 	}
+	if (!guard_of(core, job)->is_ready) {
+		lock_job_tell(job, out, LOCK_TOLD_GUARD, 0);
+		lock_job_seek(core, job, core->config.poll_ms);
+		return;
+	}
 	job->term = term;
+	job->value.guard = guard_of(core, job)->digest;
 	job_sign(core, job);
 	job_submit(core, job, out);
 }
@@ -234,6 +254,7 @@ void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_
 	job->is_release = 1;
 	job->in_doubt = 0;
 	job->value.kind = LOCK_RELEASED;
+	job->value.is_unsettled = job->is_unsettled != 0;
 	job_sign(core, job);
 	if (!mono_reached(core->now, core->lease_until)) {
 		job_submit(core, job, out);
@@ -258,28 +279,96 @@ void lock_job_lost(struct lock_core *core, struct lock_job *job, struct lock_out
 	job_end(core, job, out, job->why == LOCK_WHY_NONE ? LOCK_DONE_RELEASED : LOCK_DONE_LOST);
 }
 
+/* ---- between the decision and the command ---- */
+
+void lock_job_unguarded(struct lock_core *core, struct lock_job *job, struct lock_out *out)
+{
+	if (job->why == LOCK_WHY_BROKEN || job->why == LOCK_WHY_TAKEN || core->dropping)
+		lock_job_lost(core, job, out);
+	else
+		lock_job_release(core, job, out);
+}
+
+/* Nothing runs under its term. A node that is about to be reset leaves its key for the next holder to eject. */
+void lock_job_unguard(struct lock_core *core, struct lock_job *job, struct lock_out *out)
+{
+	if (!job->guard || core->dropping) {
+		lock_job_unguarded(core, job, out);
+		return;
+	}
+	job->stage = LOCK_STAGE_UNGUARD;
+	lock_action_add(out, LOCK_ACTION_UNGUARD, job);
+}
+
+/* Its term is decided, and its command is not to start. */
+void lock_job_abandon(struct lock_core *core, struct lock_job *job, struct lock_out *out,
+		      enum lock_why why)
+{
+	if (job->why == LOCK_WHY_NONE)
+		job->why = why;
+	lock_job_done(job, out, LOCK_DONE_DROPPED, 0);
+	if (job->stage == LOCK_STAGE_GUARD)
+		lock_job_unguard(core, job, out);
+	else
+		lock_job_release(core, job, out);
+}
+
+/* Why a job whose term is decided may not go on; LOCK_WHY_NONE: it may. */
+static enum lock_why hindrance(const struct lock_core *core, const struct lock_job *job)
+{
+	if (core->dropping)
+		return LOCK_WHY_DYING;
+	if (core->stopping)
+		return LOCK_WHY_STOP;
+	if (job->unwanted || !lock_lease_is_good(core) || !lock_term_is_ours(core, &job->value))
+		return LOCK_WHY_LEASE;
+	return LOCK_WHY_NONE;
+}
+
+static void job_start(struct lock_core *core, struct lock_job *job, struct lock_out *out)
+{
+	job->is_unsettled = 0;
+	if (job->victim) {
+		lock_job_unguard(core, job, out);
+		return;
+	}
+	job->stage = LOCK_STAGE_HELD;
+	job->look_at = mono_add_ms(core->now, core->config.look_ms);
+	lock_slot_wake(core, job->slot);
+	lock_job_tell(job, out, LOCK_TOLD_GRANTED, 0);
+}
+
+void lock_job_guarded(struct lock_core *core, struct lock_job *job, struct lock_out *out, int rc)
+{
+	if (rc && (job->stage == LOCK_STAGE_HELD || job->stage == LOCK_STAGE_ENDING))
+		lock_job_kill(job, out, LOCK_WHY_GUARD);
+	/* A command that ended by itself has lost its lock too, if its last writes were refused. */
+	if (rc && job->why == LOCK_WHY_NONE)
+		job->why = LOCK_WHY_GUARD;
+	if (job->stage != LOCK_STAGE_GUARD)
+		return;
+	if (rc || hindrance(core, job))
+		lock_job_abandon(core, job, out, hindrance(core, job));
+	else
+		job_start(core, job, out);
+}
+
 void lock_job_granted(struct lock_core *core, struct lock_job *job, struct lock_out *out)
 {
 	job->in_doubt = 0;
 	if (job->is_break) {
 		job_end(core, job, out, LOCK_DONE_BROKEN);
-		return;
+	} else if (hindrance(core, job)) {
+		lock_job_abandon(core, job, out, hindrance(core, job));
+	} else if (job->guard) {
+		struct lock_action *action = lock_action_add(out, LOCK_ACTION_GUARD, job);
+
+		job->stage = LOCK_STAGE_GUARD;
+		action->is_unsettled = job->is_unsettled;
+		holder_add(action, job);
+	} else {
+		job_start(core, job, out);
 	}
-	job->stage = LOCK_STAGE_HELD;
-	job->look_at = mono_add_ms(core->now, core->config.look_ms);
-	if (job->unwanted || core->stopping || core->dropping || !lock_lease_is_good(core) ||
-	    !lock_term_is_ours(core, &job->value)) {
-		/* Nothing runs under it yet. */
-		if (job->why == LOCK_WHY_NONE)
-			job->why = core->dropping   ? LOCK_WHY_DYING
-				   : core->stopping ? LOCK_WHY_STOP
-						    : LOCK_WHY_LEASE;
-		lock_job_done(job, out, LOCK_DONE_DROPPED, 0);
-		lock_job_release(core, job, out);
-		return;
-	}
-	lock_slot_wake(core, job->slot);
-	lock_job_tell(job, out, LOCK_TOLD_GRANTED, 0);
 }
 
 /* ---- what a slot says ---- */
@@ -298,13 +387,12 @@ static void job_next_slot(struct lock_core *core, struct lock_job *job, struct l
 static void break_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 			uint64_t term)
 {
-	job->value.vouched = 0;
 	switch (job->fate) {
 	case LOCK_FATE_OVER:
 		job_claim(core, job, out, term + 1);
 		break;
 	case LOCK_FATE_UNPROVABLE:
-		job->value.vouched = 1;
+		job->value.proof = LOCK_PROOF_OPERATOR;
 		if (job->confirmed == term) {
 			job_claim(core, job, out, term + 1);
 			break;
@@ -328,19 +416,81 @@ static void job_wait(struct lock_core *core, struct lock_job *job, struct lock_o
 	}
 	lock_job_seek(core, job, core->config.poll_ms);
 	job->again = mono_min(job->again, job->wait_until);
+	if (job->value.proof == LOCK_PROOF_RESERVATION)
+		job->again = mono_min(job->again, job->at);
+}
+
+/* Would taking our data disks keep whoever wrote under `said` from writing? */
+static int can_eject(const struct lock_core *core, const struct lock_job *job,
+		     const struct lock_term *said)
+{
+	return said->guard != 0 && said->guard == guard_of(core, job)->digest;
+}
+
+/* What has become of the holder, when it will be over, and by which proof. */
+static void holder_judge(const struct lock_core *core, struct lock_job *job,
+			 const struct lock_peer *peers, const struct lock_term *said)
+{
+	job->holder = *said;
+	job->is_unsettled = 1;
+	job->fate = lock_core_fate(core, said, peers, &job->at);
+	job->value.proof = job->fate == LOCK_FATE_OVER || job->fate == LOCK_FATE_OURS
+				   ? lock_proof_of(core, said, peers)
+				   : LOCK_PROOF_WATCHDOG;
+	if (!can_eject(core, job, said) || job->fate == LOCK_FATE_OURS)
+		return;
+	job->value.proof = LOCK_PROOF_RESERVATION;
+	if (job->fate == LOCK_FATE_ALIVE || job->fate == LOCK_FATE_OVER)
+		return;
+	job->at = lock_eject_at(core, said, peers);
+	job->fate = mono_reached(core->now, job->at) ? LOCK_FATE_OVER : LOCK_FATE_PENDING;
+}
+
+/* A fencer wants the victim off the disks, alive or not. */
+static void victim_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
+			 uint64_t term)
+{
+	if (job->holder.node != job->victim)
+		job_end(core, job, out, LOCK_DONE_FREE);
+	else if (can_eject(core, job, &job->holder))
+		job_claim(core, job, out, term + 1);
+	else
+		job_end(core, job, out, LOCK_DONE_REFUSED);
+}
+
+/* Nobody holds it. `said` is NULL where nobody ever did. */
+static void free_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
+		       uint64_t term, const struct lock_term *said)
+{
+	const int was_released = !said || (said->kind == LOCK_RELEASED && !said->is_unsettled);
+
+	job->holder.kind = 0;
+	if (job->is_break) {
+		job_end(core, job, out, said ? LOCK_DONE_FREE : LOCK_DONE_ABSENT);
+		return;
+	}
+	job->is_unsettled = !was_released || job->victim;
+	if (was_released)
+		job->value.proof = LOCK_PROOF_RELEASE;
+	else
+		job->value.proof = can_eject(core, job, said) ? LOCK_PROOF_RESERVATION
+							      : said->proof;
+	job_claim(core, job, out, term + 1);
 }
 
 static void held_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		       const struct lock_peer *peers, uint64_t term, const struct lock_term *said)
 {
 	enum lock_fate was = job->fate;
-	mono_t at, was_at = job->at;
+	mono_t was_at = job->at;
 	int same = job->holder.kind && job->holder.node == said->node &&
 		   job->holder.incarnation == said->incarnation;
 
-	job->fate = lock_core_fate(core, said, peers, &at);
-	job->holder = *said;
-	job->at = at;
+	holder_judge(core, job, peers, said);
+	if (job->victim) {
+		victim_judge(core, job, out, term);
+		return;
+	}
 	if (job->is_break) {
 		break_judge(core, job, out, term);
 		return;
@@ -352,7 +502,7 @@ static void held_judge(struct lock_core *core, struct lock_job *job, struct lock
 		job_claim(core, job, out, term + 1);
 		return;
 	}
-	if (!same || was != job->fate || was_at.ns != at.ns || job->told != LOCK_TOLD_WAITING)
+	if (!same || was != job->fate || was_at.ns != job->at.ns || job->told != LOCK_TOLD_WAITING)
 		lock_job_tell(job, out, LOCK_TOLD_WAITING, 0);
 	job_wait(core, job, out);
 }
@@ -378,18 +528,18 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 		return;
 	}
 	job->in_doubt = 0;
+	if (guard_of(core, job)->is_barred) {
+		job->why = LOCK_WHY_GUARD;
+		lock_job_done(job, out, LOCK_DONE_DROPPED, 0);
+	}
 	if (job->unwanted)
 		lock_job_free(core, job);
-	else if (term == 0 && job->is_break)
-		job_end(core, job, out, LOCK_DONE_ABSENT);
 	else if (term == 0)
-		job_claim(core, job, out, 1);
+		free_judge(core, job, out, 0, NULL);
 	else if (strcmp(said->name, job->value.name) != 0)
 		job_next_slot(core, job, out);
 	else if (said->kind == LOCK_HELD)
 		held_judge(core, job, out, peers, term, said);
-	else if (job->is_break)
-		job_end(core, job, out, LOCK_DONE_FREE);
 	else
-		job_claim(core, job, out, term + 1);
+		free_judge(core, job, out, term, said);
 }

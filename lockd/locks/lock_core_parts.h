@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
  * lock_core_parts.h - what the files of the locks' core share: lock_core.c takes events and time,
- * lock_core_job.c leads one job to its lock and back, lock_core_fate.c has names, and what has become of a
+ * lock_core_job.c leads one job to its lock and back, lock_core_fate.c has what has become of a
  * holder.
  *
  * Callers: these files.
@@ -28,6 +28,11 @@ mono_t lock_leftovers_over_at(const struct lock_core *core, const struct lock_te
 void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_out *out);
 struct lock_action *lock_job_kill(struct lock_job *job, struct lock_out *out, enum lock_why why);
 void lock_job_lost(struct lock_core *core, struct lock_job *job, struct lock_out *out);
+void lock_job_unguard(struct lock_core *core, struct lock_job *job, struct lock_out *out);
+void lock_job_unguarded(struct lock_core *core, struct lock_job *job, struct lock_out *out);
+void lock_job_abandon(struct lock_core *core, struct lock_job *job, struct lock_out *out,
+		      enum lock_why why);
+void lock_job_guarded(struct lock_core *core, struct lock_job *job, struct lock_out *out, int rc);
 void lock_job_granted(struct lock_core *core, struct lock_job *job, struct lock_out *out);
 void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		    const struct lock_peer *peers, uint64_t term, const struct lock_term *said);
@@ -39,5 +44,13 @@ void lock_peers_see(struct lock_core *core, const struct lock_peer *peers);
 
 /* Is it a term of this boot of this machine? */
 int lock_term_is_ours(const struct lock_core *core, const struct lock_term *term);
+
+/* By what the holder of a term is over. */
+enum lock_proof lock_proof_of(const struct lock_core *core, const struct lock_term *term,
+			      const struct lock_peer *peers);
+
+/* From when on a holder that is silent or replaced may be ejected. */
+mono_t lock_eject_at(const struct lock_core *core, const struct lock_term *term,
+		     const struct lock_peer *peers);
 
 #endif

@@ -1,12 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lock_io.c - the part of lockd that holds named locks: ops lock, unlock, locks and break.
+ * lock_io.c - the part of lockd that holds named locks.
  *
  * Callers: the list of parts. It runs lock_core: actions become requests to the slots of the lock
  * area, signals to a lock's command and lines to clients; answers become events.
- *
- * The op "lock" is answered when the lock is held no more; what comes before are progress lines. Its
- * connection is the sign of life of `holdfast lock run`: when it ends, lockd kills the command.
  *
  * A lock rests on the lease (lockd_rest_begin) from before its term is claimed until no process of its
  * command is left. What runs under the locks of a former lockd of this boot is taken over
@@ -17,6 +14,7 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <time.h>
 
 #include "base/text.h"
@@ -99,22 +97,13 @@ struct lock_ask *lock_ask_make(struct lockd_locks *locks, const char *name)
 	ask->locks = locks;
 	ask->id = ++locks->next_id;
 	snprintf(ask->name, sizeof ask->name, "%s", name);
+	ask->guard = lock_guard_find(locks, name);
 	ask->next = locks->asks;
 	locks->asks = ask;
 	return ask;
 }
 
-static void call_gone(struct lockd_call *call);
-
-void lock_ask_attach(struct lock_ask *ask, struct lockd_call *call)
-{
-	ask->call = call;
-	ask->peer = call->peer;
-	call->data = ask;
-	call->gone = call_gone;
-}
-
-static void ask_free(struct lockd_locks *locks, struct lock_ask *ask)
+void lock_ask_free(struct lockd_locks *locks, struct lock_ask *ask)
 {
 	struct lock_ask **link = &locks->asks;
 
@@ -142,7 +131,7 @@ static void asks_settle(struct lockd_locks *locks)
 		}
 		if (lock_core_stage(&locks->core, ask->id) == LOCK_STAGE_NONE && !ask->call &&
 		    !ask->unlock)
-			ask_free(locks, ask);
+			lock_ask_free(locks, ask);
 	}
 }
 
@@ -172,18 +161,6 @@ static void claim_done(uint64_t token, const struct lock_slot_answer *answer, vo
 	lock_step(context, &event);
 }
 
-static void claim_refuse(struct lockd_locks *locks, uint64_t token, int rc)
-{
-	struct lock_refusal *refusal = calloc(1, sizeof *refusal);
-
-	if (!refusal)
-		abort();
-	refusal->token = token;
-	refusal->rc = rc;
-	refusal->next = locks->refusals;
-	locks->refusals = refusal;
-}
-
 static void claim_do(struct lockd_locks *locks, const struct lock_action *action)
 {
 	struct lock_ask *ask = ask_find(locks, action->job);
@@ -194,7 +171,10 @@ static void claim_do(struct lockd_locks *locks, const struct lock_action *action
 
 		if (rc) {
 			ask->disk = err;
-			claim_refuse(locks, action->token, rc);
+			lock_step_later(locks, &(struct lock_event){ .kind = LOCK_EVENT_CLAIMED,
+								     .outcome = PAXOS_NOT_MADE,
+								     .token = action->token,
+								     .rc = rc });
 			return;
 		}
 		ask->is_resting = 1;
@@ -256,6 +236,13 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 				  lock_why_word(action->why));
 		lock_run_end(ask->run);
 		break;
+	case LOCK_ACTION_GUARD:
+		lock_say_ejecting(ask, action);
+		lock_guard_take(ask, action);
+		break;
+	case LOCK_ACTION_UNGUARD:
+		lock_guard_release(ask->guard);
+		break;
 	case LOCK_ACTION_TELL:
 		if (action->told == LOCK_TOLD_GRANTED && granted(ask, action))
 			break;
@@ -302,26 +289,35 @@ static void step_once(struct lockd_locks *locks, struct lock_event *event)
 	event->now = clock_now();
 	event->lease_until = lockd_lease_until(locks->lockd);
 	event->peers = locks->peers;
+	event->guards = locks->guard_facts;
+	event->wall_s = (uint64_t)time(NULL);
 	event->watchdog_ms = locks->lockd->config.watchdog_ms;
 	event->grain_ms = locks->lockd->config.grain_ms;
 	lock_peers_look(locks);
+	if (locks->asks)
+		lock_guards_look(locks);
 	lock_core_step(&locks->core, event, &locks->out);
 	for (size_t i = 0; i < locks->out.count; i++)
 		action_do(locks, &locks->out.actions[i]);
 }
 
+static struct lock_event later_pop(struct lockd_locks *locks)
+{
+	struct lock_later *later = locks->later;
+	const struct lock_event event = later->event;
+
+	locks->later = later->next;
+	free(later);
+	return event;
+}
+
 /* One thing that came up meanwhile. */
 static int step_pending(struct lockd_locks *locks)
 {
-	struct lock_event event = { .kind = LOCK_EVENT_CLAIMED, .outcome = PAXOS_NOT_MADE };
+	struct lock_event event = { .kind = LOCK_EVENT_TICK };
 
-	if (locks->refusals) {
-		struct lock_refusal *refusal = locks->refusals;
-
-		event.token = refusal->token;
-		event.rc = refusal->rc;
-		locks->refusals = refusal->next;
-		free(refusal);
+	if (locks->later) {
+		event = later_pop(locks);
 		step_once(locks, &event);
 		return 1;
 	}
@@ -362,6 +358,19 @@ void lock_step(struct lockd_locks *locks, struct lock_event *event)
 	timer_set(locks);
 }
 
+void lock_step_later(struct lockd_locks *locks, const struct lock_event *event)
+{
+	struct lock_later **link = &locks->later;
+
+	while (*link)
+		link = &(*link)->next;
+	*link = calloc(1, sizeof **link);
+	if (!*link)
+		abort();
+	(*link)->event = *event;
+	boot_timer_set(&locks->timer, clock_now());
+}
+
 static void tick(struct lockd_locks *locks)
 {
 	struct lock_event event = { .kind = LOCK_EVENT_TICK };
@@ -375,22 +384,6 @@ static void timer_fired(struct boot_timer *timer)
 
 	/* What is due may hang on a lease that has just ended (S6). */
 	tick(locks);
-}
-
-/* ---- ops ---- */
-
-static void call_gone(struct lockd_call *call)
-{
-	struct lock_ask *ask = call->data;
-
-	if (call == ask->unlock) {
-		ask->unlock = NULL;
-		return;
-	}
-	ask->call = NULL;
-	ask->is_gone = 1;
-	if (!ask->locks->is_stepping)
-		tick(ask->locks);
 }
 
 void lock_ask_left(void *context, const char *left)
@@ -413,161 +406,6 @@ void lock_ask_left(void *context, const char *left)
 		tick(ask->locks);
 }
 
-static int name_read(const struct lockd_call *call, const char **name, struct err *err)
-{
-	int rc = lockd_call_text(call, "name", 1, name, err);
-
-	if (rc)
-		return rc;
-	if (!lock_name_ok(*name))
-		return err_set(err, RC_CONFIG, "use 1 to 63 letters, digits and . - _ : / @",
-			       "request: \"name\" is no lock's name");
-	return 0;
-}
-
-static int ask_is_there(const struct lockd_locks *locks, const struct lockd_call *call,
-			const char *name)
-{
-	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
-		if (ask->peer == call->peer && ask->call && strcmp(ask->name, name) == 0)
-			return 1;
-	return 0;
-}
-
-static int lock_begin(struct lockd_call *call, const char **name, int64_t *wait_ms, struct err *err)
-{
-	struct lockd_locks *locks = lockd_locks_of(call->lockd);
-
-	if (name_read(call, name, err) ||
-	    lockd_call_number(call, "wait_ms", 0, 0, INT32_MAX, wait_ms, err))
-		return err->rc;
-	if (call->lockd->is_stopping || call->lockd->is_dying)
-		return err_set(err, RC_STATE, NULL, "lock %s: lockd is stopping", *name);
-	if (ask_is_there(locks, call, *name))
-		return err_set(err, RC_CONFIG, "unlock it first",
-			       "lock %s: this connection has asked for it already", *name);
-	if (!lock_core_has_room(&locks->core))
-		return err_set(err, RC_BUSY, "end some of them",
-			       "lock %s: this node has %d locks or waits for them", *name,
-			       LOCK_JOBS_MAX);
-	return 0;
-}
-
-/* What will run under it. */
-static int run_read(struct lockd_call *call, struct lock_ask *ask, struct err *err)
-{
-	struct lock_run_setup setup = { .name = ask->name,
-					.client = call->pid,
-					.devices = json_object_get(call->request, "devices") };
-	int64_t leader = 0;
-
-	if (lockd_call_number(call, "pid", 1, 2, INT32_MAX, &leader, err) ||
-	    lockd_call_text(call, "group", 0, &setup.group, err))
-		return err->rc;
-	setup.leader = (pid_t)leader;
-	return lock_run_open(call->lockd, &setup, lock_ask_left, ask, &ask->run, err);
-}
-
-static void lock_ask_run(struct lockd_call *call)
-{
-	struct lockd_locks *locks = lockd_locks_of(call->lockd);
-	struct lock_event event = { .kind = LOCK_EVENT_ACQUIRE, .wait_until = MONO_NEVER };
-	const char *name = "";
-	int64_t wait_ms = -1;
-	struct lock_ask *ask;
-	struct err err;
-
-	if (lock_begin(call, &name, &wait_ms, &err)) {
-		lockd_call_fail(call, &err);
-		return;
-	}
-	ask = lock_ask_make(locks, name);
-	lock_ask_attach(ask, call);
-	if (run_read(call, ask, &err)) {
-		ask->call = NULL;
-		call->gone = NULL;
-		ask_free(locks, ask);
-		lockd_call_fail(call, &err);
-		return;
-	}
-	event.job = ask->id;
-	event.name = name;
-	event.by = member_text(call->request, "by");
-	event.command = member_text(call->request, "command");
-	event.wall_s = (uint64_t)time(NULL);
-	if (wait_ms >= 0)
-		event.wait_until = mono_add_ms(clock_now(), wait_ms);
-	lock_step(locks, &event);
-}
-
-static void unlock_run(struct lockd_call *call)
-{
-	struct lockd_locks *locks = lockd_locks_of(call->lockd);
-	struct lock_event event = { .kind = LOCK_EVENT_UNLOCK };
-	struct lock_ask *ask = locks->asks;
-	const char *name = "";
-	struct err err;
-
-	if (name_read(call, &name, &err)) {
-		lockd_call_fail(call, &err);
-		return;
-	}
-	while (ask && !(ask->peer == call->peer && ask->call && strcmp(ask->name, name) == 0))
-		ask = ask->next;
-	if (!ask || !ask->is_held || ask->unlock) {
-		err_set(&err, RC_STATE, NULL, "lock %s: is not held by this connection", name);
-		lockd_call_fail(call, &err);
-		return;
-	}
-	ask->unlock = call;
-	call->data = ask;
-	call->gone = call_gone;
-	event.job = ask->id;
-	lock_step(locks, &event);
-}
-
-static void break_run(struct lockd_call *call)
-{
-	struct lockd_locks *locks = lockd_locks_of(call->lockd);
-	struct lock_event event = { .kind = LOCK_EVENT_BREAK };
-	const char *name = "", *confirm = NULL;
-	int64_t term = 0;
-	struct lock_ask *ask;
-	struct err err = { .rc = 0 };
-
-	if (name_read(call, &name, &err) == 0 &&
-	    lockd_call_text(call, "confirm", 0, &confirm, &err) == 0 &&
-	    lockd_call_number(call, "term", confirm != NULL, 1, INT64_MAX, &term, &err) == 0) {
-		if (confirm && strcmp(confirm, name) != 0)
-			err_set(&err, RC_CONFIG, "type the name of the lock",
-				"lock %s: \"%s\" is not its name", name, confirm);
-		else if (!lock_core_has_room(&locks->core))
-			err_set(&err, RC_BUSY, "try again", "lock %s: too many locks at work",
-				name);
-	}
-	if (err.rc) {
-		lockd_call_fail(call, &err);
-		return;
-	}
-	ask = lock_ask_make(locks, name);
-	lock_ask_attach(ask, call);
-	event.job = ask->id;
-	event.name = name;
-	event.by = member_text(call->request, "by");
-	event.wall_s = (uint64_t)time(NULL);
-	event.confirmed = confirm ? (uint64_t)term : 0;
-	lock_step(locks, &event);
-}
-
-static const struct lockd_op ops[] = {
-	{ .name = "lock", .run = lock_ask_run, .needs_active = 1 },
-	{ .name = "resume", .run = lock_resume_run },
-	{ .name = "unlock", .run = unlock_run },
-	{ .name = "locks", .run = lock_list_run, .needs_active = 1 },
-	{ .name = "break", .run = break_run, .needs_active = 1 },
-	{ .name = NULL },
-};
-
 /* ---- hooks ---- */
 
 static int part_begin(struct lockd *lockd, struct err *err)
@@ -583,7 +421,7 @@ static int part_begin(struct lockd *lockd, struct err *err)
 	}
 	locks->slots = lock_slots_open(lockd);
 	*lockd_data(lockd, &lockd_lock_part) = locks;
-	return lock_old_find(locks, err);
+	return lock_guards_open(locks, err) ? err->rc : lock_old_find(locks, err);
 }
 
 static void core_begin(struct lockd_locks *locks)
@@ -598,14 +436,15 @@ static void core_begin(struct lockd_locks *locks)
 		.grain_ms = heart->grain_ms,
 		.drain_ms = heart->drain_ms,
 		.drift_ppm = heart->drift_ppm,
+		.member_timeout_ms = heart->member_timeout_ms,
+		.steady_ms = MIN(MAX(heart->member_timeout_ms / 2, 3 * heart->interval_ms),
+				 heart->lease_ms),
 		.slots = lockd->super.locks_max,
 		.term_left_ms = heart->lease_ms / TERM_PART,
 		.kill_left_ms = heart->lease_ms / LOCK_KILL_PART,
 		.poll_ms = POLL_MS,
 	};
 
-	memcpy(config.machine, heart->machine, LOCK_ID_BYTES);
-	memcpy(config.boot, heart->boot, LOCK_ID_BYTES);
 	lock_core_init(&locks->core, &config, clock_now());
 	locks->is_core_there = 1;
 }
@@ -635,6 +474,7 @@ static void part_noted(struct lockd *lockd, const struct hb_note *note)
 		event.first = hb_io_core(lockd->heart)->slot.beat.first;
 	lock_step(locks, &event);
 	lock_old_join(locks);
+	lock_guards_sweep(locks);
 }
 
 static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
@@ -690,7 +530,7 @@ static int part_stop(struct lockd *lockd)
 
 static void part_status(struct lockd *lockd, json_t *status)
 {
-	const struct lockd_locks *locks = lockd_locks_of(lockd);
+	struct lockd_locks *locks = lockd_locks_of(lockd);
 	int held = 0, waiting = 0;
 
 	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next) {
@@ -701,6 +541,7 @@ static void part_status(struct lockd *lockd, json_t *status)
 	}
 	json_object_set_new(status, "locks",
 			    json_pack("{s:i, s:i}", "held", held, "asked", waiting));
+	json_object_set_new(status, "guards", lock_guards_json(locks));
 }
 
 static void part_answered(struct lockd *lockd, unsigned d, const struct disk_answer *answer)
@@ -736,12 +577,9 @@ static void part_end(struct lockd *lockd)
 		free(ask);
 	}
 	lock_lists_end(locks);
-	while (locks->refusals) {
-		struct lock_refusal *refusal = locks->refusals;
-
-		locks->refusals = refusal->next;
-		free(refusal);
-	}
+	while (locks->later)
+		later_pop(locks);
+	lock_guards_close(locks);
 	lock_slots_close(locks->slots);
 	*lockd_data(lockd, &lockd_lock_part) = NULL;
 	boot_timer_close(&locks->timer, timer_closed);
@@ -750,7 +588,7 @@ static void part_end(struct lockd *lockd)
 const struct lockd_part lockd_lock_part = {
 	.name = "locks",
 	.token_bit = LOCKD_TOKEN_LOCKS,
-	.ops = ops,
+	.ops = lock_ops,
 	.begin = part_begin,
 	.answered = part_answered,
 	.path = part_path,

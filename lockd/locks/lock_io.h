@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
  * lock_io.h - what the files of lockd's part for named locks share: lock_io.c runs the core,
- * lock_say_io.c has what clients are told, lock_list_io.c the list, lock_old_io.c what a
- * former lockd has left.
+ * lock_ops_io.c takes requests, lock_say_io.c has what clients are told, lock_list_io.c the list,
+ * lock_guard_io.c the data disks, lock_old_io.c what a former lockd has left.
  *
  * Callers: these files.
  */
@@ -10,6 +10,7 @@
 #define HOLDFAST_LOCKD_LOCK_IO_H
 
 #include "lockd/daemon/lockd.h"
+#include "lockd/guard/guard_io.h"
 #include "lockd/locks/lock_core.h"
 #include "lockd/locks/lock_run_io.h"
 #include "lockd/locks/lock_slot_io.h"
@@ -17,6 +18,17 @@
 enum { LOCK_KILL_PART = 6 }; /* of the lease is left when a command is killed */
 
 struct lock_list;
+
+/* The guard of a lock, and the job that it serves. */
+struct lock_guard {
+	struct lockd_locks *locks;
+	struct guard *guard;
+	uint32_t job; /* 0: none */
+	uint32_t slot;
+	uint64_t term;
+	struct err why;	  /* of LOCK_WHY_GUARD */
+	unsigned missing; /* of LOCK_TOLD_GUARD: a disk that does not answer */
+};
 
 /* A job of the core, and who asked for it. */
 struct lock_ask {
@@ -27,7 +39,9 @@ struct lock_ask {
 	struct lockd_call *unlock; /* NULL: none */
 	struct lockd_peer *peer;   /* of the call, to find it by; not looked into */
 	char name[LOCK_NAME_MAX + 1];
-	struct lock_run *run; /* NULL: of a break */
+	struct lock_run *run;	  /* NULL: of a break or an ejection */
+	struct lock_guard *guard; /* NULL: none */
+	enum lock_told told;	  /* last */
 	int is_held, is_resting, is_over;
 	int is_old;	       /* of a former lockd; the core does not know it yet */
 	int is_adopted;	       /* it was */
@@ -37,23 +51,25 @@ struct lock_ask {
 	struct err disk;       /* the last error of the disks */
 };
 
-/* An answer that the core is still to be told. */
-struct lock_refusal {
-	struct lock_refusal *next;
-	uint64_t token;
-	int rc;
+/* An event that the core is still to be told. */
+struct lock_later {
+	struct lock_later *next;
+	struct lock_event event;
 };
 
 struct lockd_locks {
 	struct lockd *lockd;
 	struct lock_core core;
 	int is_core_there; /* from the first incarnation on */
-	struct lock_peer peers[LOCK_NODES_MAX];
+	struct lock_peer peers[NODES_MAX];
 	struct lock_out out;
 	struct lock_slots *slots;
 	struct lock_ask *asks;
 	struct lock_list *lists;
-	struct lock_refusal *refusals;
+	struct lock_later *later; /* the oldest first */
+	struct lock_guard *guards;
+	struct lock_guard_facts guard_facts[LOCKD_GUARDS_MAX];
+	unsigned guards_count;
 	struct boot_timer timer;
 	uint32_t next_id;
 	int is_stepping;
@@ -68,6 +84,7 @@ void lock_put_holder(const struct lockd_locks *locks, json_t *object,
 
 /* Progress. */
 void lock_say_told(struct lock_ask *ask, const struct lock_action *action);
+void lock_say_ejecting(struct lock_ask *ask, const struct lock_action *action);
 void lock_say_end(struct lock_ask *ask, const struct lock_action *action);
 void lock_say_left(struct lock_ask *ask, const char *left);
 void lock_say_lease(struct lock_ask *ask, mono_t until);
@@ -95,11 +112,37 @@ void lock_old_end(struct lockd_locks *locks);
 /* The op: a `lock run` comes back to its lock. */
 void lock_resume_run(struct lockd_call *call);
 
+/* ---- lock_guard_io.c ---- */
+
+int lock_guards_open(struct lockd_locks *locks, struct err *err);
+void lock_guards_close(struct lockd_locks *locks);
+/* NULL: that lock has no data disks. */
+struct lock_guard *lock_guard_find(struct lockd_locks *locks, const char *name);
+/* As the core counts them. */
+unsigned lock_guard_number(const struct lock_ask *ask);
+/* Bring locks->guard_facts up to date. */
+void lock_guards_look(struct lockd_locks *locks);
+/* LOCK_ACTION_GUARD, LOCK_ACTION_UNGUARD. */
+void lock_guard_take(struct lock_ask *ask, const struct lock_action *action);
+void lock_guard_release(struct lock_guard *link);
+/* The command of a former lockd keeps its disks. Disks without a command are given back. */
+void lock_guard_adopt(struct lock_ask *ask);
+void lock_guards_sweep(struct lockd_locks *locks);
+/* "guards" of the status; a new reference. */
+json_t *lock_guards_json(struct lockd_locks *locks);
+
+/* ---- lock_ops_io.c ---- */
+
+extern const struct lockd_op lock_ops[];
+void lock_ask_attach(struct lock_ask *ask, struct lockd_call *call);
+
 /* ---- lock_io.c ---- */
 
 struct lock_ask *lock_ask_make(struct lockd_locks *locks, const char *name);
-void lock_ask_attach(struct lock_ask *ask, struct lockd_call *call);
+void lock_ask_free(struct lockd_locks *locks, struct lock_ask *ask);
 void lock_step(struct lockd_locks *locks, struct lock_event *event);
+/* From anywhere, also inside a step: the core hears of it when it can. */
+void lock_step_later(struct lockd_locks *locks, const struct lock_event *event);
 /* What is left of what ran under it; a lock_run_over. */
 void lock_ask_left(void *ask, const char *left);
 

@@ -61,9 +61,13 @@ static json_t *term_json(struct lock_list *list, uint64_t term, const struct loc
 
 		fate = lock_core_fate(&locks->core, said, locks->peers, &at);
 		lock_put_holder(locks, object, said, fate, at);
+		json_object_set_new(object, "guarded", json_boolean(said->guard));
 	} else if (said->kind == LOCK_BROKEN) {
-		json_object_set_new(object, "vouched", json_boolean(said->vouched));
+		json_object_set_new(object, "vouched",
+				    json_boolean(said->proof == LOCK_PROOF_OPERATOR));
 	}
+	if (said->kind != LOCK_RELEASED)
+		json_object_set_new(object, "proof", json_string(lock_proof_word(said->proof)));
 	return object;
 }
 

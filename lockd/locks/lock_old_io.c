@@ -76,6 +76,8 @@ static void old_adopt(struct lockd_locks *locks, struct lock_ask *ask)
 
 	memcpy(term.name, ask->note.name, sizeof term.name);
 	memcpy(term.by, ask->note.by, sizeof term.by);
+	lock_guard_adopt(ask);
+	event.guard = lock_guard_number(ask);
 	ask->is_old = 0;
 	/* What has ended already is seen to be so, and released. */
 	ask->is_gone = !ask->is_resting;

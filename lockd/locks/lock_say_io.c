@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "host/clock.h"
+#include "lockd/guard/guard_say_io.h"
 #include "lockd/locks/lock_io.h"
 
 /* "b (node 2)", or "node 2" where its name is not known. */
@@ -38,11 +39,41 @@ void lock_put_holder(const struct lockd_locks *locks, json_t *object,
 
 /* ---- progress ---- */
 
+/* Does the holder guard other data disks than this node, so that only time can prove its end? */
+static int guards_differ(const struct lock_ask *ask, const struct lock_term *holder)
+{
+	const unsigned number = lock_guard_number(ask);
+
+	if (number && !ask->locks->guard_facts[number - 1].is_ready)
+		return 0;
+	return holder->guard != (number ? ask->locks->guard_facts[number - 1].digest : 0);
+}
+
+static void proof_put(const struct lock_ask *ask, json_t *fields, enum lock_proof proof)
+{
+	char key[PR_KEY_TEXT_BYTES];
+
+	json_object_set_new(fields, "proof", json_string(lock_proof_word(proof)));
+	if (!ask->guard)
+		return;
+	json_object_set_new(fields, "disks", guard_proofs_json(ask->guard->guard));
+	json_object_set_new(fields, "key",
+			    json_string(pr_key_text(ask->guard->guard->core.memory.key, key)));
+}
+
+void lock_say_ejecting(struct lock_ask *ask, const struct lock_action *action)
+{
+	if (ask->call && action->is_unsettled)
+		lockd_call_progress(ask->call, "ejecting", json_object());
+}
+
 void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 {
 	const struct lockd_locks *locks = ask->locks;
 	json_t *fields = json_object();
+	struct err err;
 
+	ask->told = action->told;
 	if (!ask->call) {
 		json_decref(fields);
 		return;
@@ -51,6 +82,9 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 	case LOCK_TOLD_WAITING:
 		if (action->holder)
 			lock_put_holder(locks, fields, action->holder, action->fate, action->at);
+		if (action->holder && guards_differ(ask, action->holder))
+			json_object_set_new(fields, "guards_differ", json_true());
+		json_object_set_new(fields, "proof", json_string(lock_proof_word(action->proof)));
 		lockd_call_progress(ask->call, "waiting", fields);
 		break;
 	case LOCK_TOLD_LEASE:
@@ -60,7 +94,13 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 		json_object_set_new(fields, "cause", json_string(rc_word(action->rc)));
 		lockd_call_progress(ask->call, "disk", fields);
 		break;
+	case LOCK_TOLD_GUARD:
+		guard_absence_explain(ask->guard->guard, ask->guard->missing, &err);
+		json_object_set_new(fields, "text", json_string(err.text));
+		lockd_call_progress(ask->call, "data-disk", fields);
+		break;
 	case LOCK_TOLD_GRANTED:
+		proof_put(ask, fields, action->proof);
 		json_object_update_new(
 			fields,
 			json_pack("{s:I, s:i, s:I, s:i, s:i}", "term", (json_int_t)action->term,
@@ -83,6 +123,7 @@ static const char *why_text(enum lock_why why)
 		[LOCK_WHY_DYING] = "this node is about to be reset",
 		[LOCK_WHY_GONE] = "who asked for it is gone",
 		[LOCK_WHY_TAKEN] = "another node has taken it over: this machine stood still",
+		[LOCK_WHY_GUARD] = "its data disks are not this node's",
 	};
 
 	return texts[why];
@@ -116,6 +157,14 @@ static void timeout_text(const struct lock_ask *ask, const struct lock_action *a
 {
 	char holder[128];
 
+	if (ask->told == LOCK_TOLD_GUARD) {
+		struct err why;
+
+		guard_absence_explain(ask->guard->guard, ask->guard->missing, &why);
+		err_set(err, RC_UNREACHABLE, why.next, "lock %s: not got: data disk %s", ask->name,
+			why.text);
+		return;
+	}
 	if (!action->holder) {
 		err_set(err, RC_BUSY, "see holdfast lock status",
 			"lock %s: not got in time: the disks or the lease of this node were not "
@@ -127,8 +176,11 @@ static void timeout_text(const struct lock_ask *ask, const struct lock_action *a
 	holder_name(ask->locks, action->holder, holder, sizeof holder);
 	if (action->fate == LOCK_FATE_PENDING)
 		err_set(err, RC_BUSY, "wait longer",
-			"lock %s: held by %s, whose lease ends in at most %" PRId64 " ms",
-			ask->name, holder, mono_left_ms(clock_now(), action->at));
+			"lock %s: held by %s, %s in at most %" PRId64 " ms", ask->name, holder,
+			action->proof == LOCK_PROOF_RESERVATION
+				? "which is silent and can be ejected"
+				: "whose lease ends",
+			mono_left_ms(clock_now(), action->at));
 	else if (action->fate == LOCK_FATE_UNPROVABLE)
 		err_set(err, RC_BUSY, "make sure that it is off, then use \"holdfast lock break\"",
 			"lock %s: held by %s, which is silent and has no watchdog", ask->name,
@@ -144,7 +196,11 @@ static void refused_text(const struct lock_ask *ask, const struct lock_action *a
 	char holder[128];
 
 	holder_name(ask->locks, action->holder, holder, sizeof holder);
-	if (action->fate == LOCK_FATE_PENDING)
+	if (ask->call && strcmp(ask->call->op, "eject") == 0)
+		err_set(err, RC_CONFIG, "give every node the same --guard",
+			"lock %s: its holder %s guards other disks, or disks without reservations",
+			ask->name, holder);
+	else if (action->fate == LOCK_FATE_PENDING)
 		err_set(err, RC_STATE, "try again then; whoever waits for it gets it by itself",
 			"lock %s: not broken: its holder %s is silent, and is proven over in "
 			"%" PRId64 " ms",
@@ -160,6 +216,15 @@ static void refused_text(const struct lock_ask *ask, const struct lock_action *a
 static void failure_text(const struct lock_ask *ask, const struct lock_action *action,
 			 struct err *err)
 {
+	const int is_lost = action->result == LOCK_DONE_LOST;
+
+	/* An ejection is told whatever ended the command, because it outlasts it. */
+	if (ask->guard && (action->why == LOCK_WHY_GUARD ||
+			   (is_lost && ask->guard->guard->core.memory.is_ejected))) {
+		err_set(err, ask->guard->why.rc, ask->guard->why.next, "lock %s: %s: %s", ask->name,
+			is_lost ? "lost" : "not got", ask->guard->why.text);
+		return;
+	}
 	switch (action->result) {
 	case LOCK_DONE_TIMEOUT:
 		timeout_text(ask, action, err);
@@ -167,7 +232,7 @@ static void failure_text(const struct lock_ask *ask, const struct lock_action *a
 	case LOCK_DONE_FULL:
 		err_set(err, RC_CONFIG,
 			"use a name that is there, or disks initialised with more --locks",
-			"lock %s: each of the %u places for locks belongs to another name",
+			"lock %s: each of the %u slots for locks belongs to another name",
 			ask->name, ask->locks->core.config.slots);
 		break;
 	case LOCK_DONE_ABSENT:
@@ -199,14 +264,20 @@ static json_t *success(const struct lock_ask *ask, const struct lock_action *act
 
 	switch (action->result) {
 	case LOCK_DONE_RELEASED:
-		return json_pack("{s:s, s:s}", "name", ask->name, "state", "released");
+		fields = json_pack("{s:s, s:s}", "name", ask->name, "state",
+				   ask->run ? "released" : "ejected");
+		if (!ask->run)
+			proof_put(ask, fields, LOCK_PROOF_RESERVATION);
+		return fields;
 	case LOCK_DONE_FREE:
-		return json_pack("{s:s, s:s}", "name", ask->name, "state", "free");
+		return json_pack("{s:s, s:s}", "name", ask->name, "state",
+				 action->holder ? "held" : "free");
 	case LOCK_DONE_BROKEN:
 	case LOCK_DONE_CONFIRM:
 		fields = json_pack("{s:s, s:s, s:I}", "name", ask->name, "state",
 				   action->result == LOCK_DONE_BROKEN ? "broken" : "confirm",
 				   "term", (json_int_t)action->term);
+		json_object_set_new(fields, "proof", json_string(lock_proof_word(action->proof)));
 		lock_put_holder(ask->locks, fields, action->holder, action->fate, action->at);
 		return fields;
 	default:

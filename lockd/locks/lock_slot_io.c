@@ -12,7 +12,7 @@
 
 #include "host/clock.h"
 #include "host/machine.h"
-#include "lockd/locks/lock_facts.h"
+#include "lockd/locks/lock_term_wire.h"
 #include "quorum/paxos_io.h"
 
 enum {

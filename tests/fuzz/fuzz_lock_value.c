@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base/text.h"
-#include "lockd/locks/lock_facts.h"
+#include "lockd/locks/lock_term_wire.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -10,6 +10,9 @@ in_hierarchy() {
 # needs_groups: for tests of `lock run`
 needs_groups() { in_hierarchy true 2>/dev/null || skip "no hierarchy of control groups can be made here"; }
 
+# group_of PROCESS: in the hierarchy "holdfast"; empty: it is in none
+group_of() { sed -n 's|^[0-9]*:name=holdfast:/\(.*\)/all$|\1|p' "/proc/$1/cgroup"; }
+
 # groups_clean FOLDER: end what killed lockds have left of the clusters whose disks are files there
 groups_clean() {
 	in_hierarchy python3 - "$1" 2>/dev/null <<-'PY' || true

@@ -41,9 +41,6 @@ hold() {
 	until_true eval '[ -s backend1 ] && [ -s backend2 ]'
 }
 
-# group_of PROCESS: in the hierarchy "holdfast"; empty: it is in none
-group_of() { sed -n 's|^[0-9]*:name=holdfast:/\(.*\)/all$|\1|p' "/proc/$1/cgroup"; }
-
 # noted FILTER: of what lockd has noted on the command's group
 noted() {
 	in_hierarchy python3 -c 'import os, sys; print(os.getxattr(sys.argv[1], "user.holdfast.lock").decode())' \

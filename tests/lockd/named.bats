@@ -128,7 +128,7 @@ ran() {
 	lock_start a run x -- sh -c 'echo $$ >"$PID_FILE"; exec sleep 60'
 	until_true began
 	run -120 lock b run x --wait 0 -- touch ran
-	[[ $output == *"x: lock x: held by a (node 1); wait longer"* ]]
+	[[ $output == *"x: held by a (node 1); wait longer"* ]]
 	run -120 lock b run --wait 0.3 x -- touch ran
 	[[ $output == *"x: waiting; held by node a"* ]]
 	run -120 lock a run --wait 0.3 x -- touch ran
@@ -251,11 +251,11 @@ ran() {
 	until_true sees b 1 left
 }
 
-@test "every place is bound to a name: another name is refused, those are not" {
+@test "every slot is bound to a name: another name is refused, those are not" {
 	nodes --locks 3
 	for name in one two three; do lock a run "$name" -- true; done
 	run -120 lock b run four -- true
-	[[ $output == *"each of the 3 places for locks belongs to another name; use a name that is there"* ]]
+	[[ $output == *"each of the 3 slots for locks belongs to another name; use a name that is there"* ]]
 	lock b run three -- true
 	run -1 lock b break four
 	[[ $output == *"there is no lock of that name"* ]]

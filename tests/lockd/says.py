@@ -9,6 +9,7 @@
 # only prints what the client sends, until that ends. "after:FILE" waits for that file; "read:FILE" makes
 # it once the client has read all that was said.
 import fcntl
+# only prints what the client sends, until that ends. Clients that ask for the status get an empty one.
 import json
 import os
 import re
@@ -34,9 +35,13 @@ server = socket.socket(socket.AF_UNIX)
 server.bind(sys.argv[1] + "~")
 server.listen(1)
 os.rename(sys.argv[1] + "~", sys.argv[1])
-peer = server.accept()[0]
-lines = peer.makefile("r")
-request = lines.readline()
+while True:
+    peer = server.accept()[0]
+    lines = peer.makefile("r")
+    request = lines.readline()
+    if json.loads(request)["op"] != "status":
+        break
+    peer.sendall(b'{"v":1,"id":%d,"ok":true}\n' % json.loads(request)["id"])
 print(request, end="", flush=True)
 for text in sys.argv[2:]:
     if text == "next":

@@ -19,7 +19,7 @@
 
 #include <cmocka.h>
 
-#include "lockd/locks/lock_facts.h"
+#include "lockd/locks/lock_term_wire.h"
 #include "tests/sim/golden.h"
 #include "tests/sim/lock_world.h"
 
@@ -137,15 +137,11 @@ static void names(void **state)
 
 /* By the table of docs/format-disk.md. */
 static const uint8_t golden[] = {
-	0x01, 0x01, 0x02, 0x00, 0x07, 0x00, 0x00, 0x00, /* version, kind, node, incarnation */
-	0xa0, 0xa1, 0xa2, 0xa3, 0xa4, 0xa5, 0xa6, 0xa7, /* machine */
-	0xa8, 0xa9, 0xaa, 0xab, 0xac, 0xad, 0xae, 0xaf, 0xb0, 0xb1, 0xb2, 0xb3,
-	0xb4, 0xb5, 0xb6, 0xb7,							/* boot */
-	0xb8, 0xb9, 0xba, 0xbb, 0xbc, 0xbd, 0xbe, 0xbf, 0x10, 0x27, 0x00, 0x00, /* lease 10000 */
-	0xd0, 0x07, 0x00, 0x00,							/* watchdog 2000 */
-	0xe8, 0x03, 0x00, 0x00,							/* grain 1000 */
+	0x02, 0x01, 0x02, 0x00, 0x07, 0x00, 0x00, 0x00, /* version, kind, node, incarnation */
+	0x10, 0x27, 0x00, 0x00, 0xd0, 0x07, 0x00, 0x00, /* lease 10000, watchdog 2000 */
+	0xe8, 0x03, 0x00, 0x00, 0xa1, 0xa2, 0xa3, 0xa4, /* grain 1000, guard */
 	0x15, 0xcd, 0x5b, 0x07, 0x00, 0x00, 0x00, 0x00, /* wall clock 123456789 */
-	0x02, 0x04, 0x03, 0x00,				/* lengths, vouched */
+	0x02, 0x04, 0x03, 0x03, 0x01,			/* lengths, proof, is_unsettled */
 	'd',  'b',  'r',  'o',	'o',  't',  'p',  'g',	'1',
 };
 
@@ -157,15 +153,14 @@ static struct lock_term term_golden(void)
 				  .lease_ms = 10000,
 				  .watchdog_ms = 2000,
 				  .grain_ms = 1000,
+				  .guard = 0xa4a3a2a1,
+				  .proof = LOCK_PROOF_POWER,
+				  .is_unsettled = 1,
 				  .wall_s = 123456789,
 				  .name = "db",
 				  .by = "root",
 				  .command = "pg1" };
 
-	for (unsigned i = 0; i < LOCK_ID_BYTES; i++) {
-		term.machine[i] = (uint8_t)(0xa0 + i);
-		term.boot[i] = (uint8_t)(0xb0 + i);
-	}
 	return term;
 }
 
@@ -195,9 +190,9 @@ static void bad_bytes(void **state)
 		size_t at;
 		uint8_t byte;
 	} bad[] = {
-		{ 0, 2 },     { 1, 0 },	  { 1, 4 },	{ 2, 0 },    { 2, 65 },	  { 4, 0 },
-		{ 60, 3 },    { 61, 25 }, { 62, 4 },	{ 63, 2 },   { 64, ' ' }, { 64, 0 },
-		{ 66, '\n' }, { 70, 0 },  { 70, 0xff }, { 60, 255 },
+		{ 0, 3 },  { 1, 0 },	 { 1, 4 },  { 2, 0 },	  { 2, 65 },   { 4, 0 },
+		{ 32, 3 }, { 33, 25 },	 { 34, 4 }, { 35, 5 },	  { 36, 2 },   { 37, ' ' },
+		{ 37, 0 }, { 39, '\n' }, { 43, 0 }, { 43, 0xff }, { 32, 255 },
 	};
 	struct lock_term term;
 
@@ -222,7 +217,7 @@ int main(void)
 		cmocka_unit_test(bytes),
 		cmocka_unit_test(bad_bytes),
 	};
-	int failed = cmocka_run_group_tests_name("lock_facts", tests, NULL, NULL);
+	int failed = cmocka_run_group_tests_name("lock_term_wire", tests, NULL, NULL);
 
 	return golden_run("lock_core", "tests/lockd/lock_core.traces", play) || failed;
 }

@@ -3,7 +3,7 @@
  * test_lockd_lock_io.c - lockd's part for named locks, with the daemon and the slots faked: what comes out of
  * the daemon while the part is at work, what of it a new beginning ends, how often those who wait look.
  *
- * LINK: diskhb host base lockd/locks/lock_io.c lockd/locks/lock_say_io.c lockd/locks/lock_list_io.c lockd/locks/lock_old_io.c lockd/locks/lock_core.c lockd/locks/lock_core_job.c lockd/locks/lock_core_fate.c pkg:jansson
+ * LINK: lockd
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -133,6 +133,14 @@ int lockd_call_number(const struct lockd_call *call, const char *member, int req
 	(void)required, (void)least, (void)most, (void)err;
 	if (number)
 		*value = json_integer_value(number);
+	return 0;
+}
+
+int lockd_call_node(const struct lockd_call *call, const char *member, uint16_t *node,
+		    struct err *err)
+{
+	(void)err;
+	*node = (uint16_t)json_integer_value(json_object_get(call->request, member));
 	return 0;
 }
 

@@ -78,6 +78,7 @@ static void told(struct lw_world *world, struct lw_node *node, struct lw_ask *as
 		ask->told_held = 1;
 		lw_process_start(world, node, ask, action);
 		break;
+	case LOCK_TOLD_GUARD:
 	case LOCK_TOLD_LEASE:
 		sim_say(&world->sim, "n%u: %s: the lease is too short", node->node, ask->name);
 		break;
@@ -112,6 +113,10 @@ static void action_do(struct lw_world *world, struct lw_node *node,
 		ask->killing = 1;
 		lw_process_ends(world, ask->process, sim_ms(&world->sim) + dice(KILL_TAKES_MS));
 		break;
+	case LOCK_ACTION_GUARD:
+	case LOCK_ACTION_UNGUARD:
+		sim_violated(&world->sim, "no lock here has data disks");
+		break;
 	case LOCK_ACTION_TELL:
 		told(world, node, ask, action);
 		break;
@@ -136,6 +141,7 @@ void lw_step(struct lw_world *world, struct lw_node *node, struct lock_event *ev
 	event->now = clock_of(node, sim_ms(&world->sim));
 	event->lease_until = lease_of(world, node);
 	event->peers = node->peers;
+	event->wall_s = (uint64_t)sim_ms(&world->sim);
 	event->watchdog_ms = node->has_watchdog ? world->config.watchdog_ms : 0;
 	event->grain_ms = world->config.grain_ms;
 	lock_core_step(&node->core, event, out);
@@ -244,8 +250,6 @@ void lw_core_make(struct lw_world *world, struct lw_node *node)
 
 	config.node = (uint16_t)node->node;
 	config.watchdog_ms = node->has_watchdog ? config.watchdog_ms : 0;
-	memcpy(config.machine, &node->machine_id, sizeof node->machine_id);
-	memcpy(config.boot, &node->boot, sizeof node->boot);
 	memset(node->peers, 0, sizeof node->peers);
 	memset(node->seen_sequence, 0, sizeof node->seen_sequence);
 	lock_core_init(&node->core, &config, clock_of(node, sim_ms(&world->sim)));
@@ -284,8 +288,7 @@ void lw_ask(struct lw_world *world, unsigned number, const char *name, int64_t w
 	struct lw_node *node = &world->nodes[number - 1];
 	struct lock_event event = { .kind = LOCK_EVENT_ACQUIRE,
 				    .name = name,
-				    .wait_until = MONO_NEVER,
-				    .wall_s = (uint64_t)sim_ms(&world->sim) };
+				    .wait_until = MONO_NEVER };
 	struct lw_ask *ask;
 
 	if (!is_active(world, node) || !lock_core_has_room(&node->core))

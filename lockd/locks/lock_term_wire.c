@@ -1,13 +1,30 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lock_facts.c - a lock's term as bytes; see lock_facts.h.
+ * lock_term_wire.c - a lock's term as bytes; see lock_term_wire.h.
  */
-#include "lockd/locks/lock_facts.h"
+#include "lockd/locks/lock_term_wire.h"
 
 #include <string.h>
 
 #include "base/bytes.h"
 #include "base/text.h"
+
+int lock_name_ok(const char *name)
+{
+	static const char letters[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz"
+				      "0123456789.-_:/@";
+	size_t length = strlen(name);
+
+	return length > 0 && length <= LOCK_NAME_MAX && strspn(name, letters) == length;
+}
+
+const char *lock_proof_word(enum lock_proof proof)
+{
+	static const char *const words[LOCK_PROOFS] = { "release", "reservation", "watchdog",
+							"power", "operator" };
+
+	return (unsigned)proof < LOCK_PROOFS ? words[proof] : "?";
+}
 
 uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *term)
 {
@@ -18,16 +35,16 @@ uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *t
 	bytes_put8(&out, term->kind);
 	bytes_put16(&out, term->node);
 	bytes_put32(&out, term->incarnation);
-	bytes_put_block(&out, term->machine, LOCK_ID_BYTES);
-	bytes_put_block(&out, term->boot, LOCK_ID_BYTES);
 	bytes_put32(&out, term->lease_ms);
 	bytes_put32(&out, term->watchdog_ms);
 	bytes_put32(&out, term->grain_ms);
+	bytes_put32(&out, term->guard);
 	bytes_put64(&out, term->wall_s);
 	bytes_put8(&out, (uint8_t)name);
 	bytes_put8(&out, (uint8_t)by);
 	bytes_put8(&out, (uint8_t)command);
-	bytes_put8(&out, term->vouched);
+	bytes_put8(&out, term->proof);
+	bytes_put8(&out, term->is_unsettled);
 	bytes_put_block(&out, term->name, name);
 	bytes_put_block(&out, term->by, by);
 	bytes_put_block(&out, term->command, command);
@@ -58,25 +75,26 @@ static int value_get(struct bytes_in *in, struct lock_term *term)
 	term->kind = bytes_get8(in);
 	term->node = bytes_get16(in);
 	term->incarnation = bytes_get32(in);
-	bytes_get_block(in, term->machine, LOCK_ID_BYTES);
-	bytes_get_block(in, term->boot, LOCK_ID_BYTES);
 	term->lease_ms = bytes_get32(in);
 	term->watchdog_ms = bytes_get32(in);
 	term->grain_ms = bytes_get32(in);
+	term->guard = bytes_get32(in);
 	term->wall_s = bytes_get64(in);
 	name = bytes_get8(in);
 	by = bytes_get8(in);
 	command = bytes_get8(in);
-	term->vouched = bytes_get8(in);
+	term->proof = bytes_get8(in);
+	term->is_unsettled = bytes_get8(in);
 	if (name > LOCK_NAME_MAX || by > LOCK_BY_MAX || command > LOCK_COMMAND_MAX ||
 	    bytes_left(in) != name + by + command)
 		return -1;
 	text_get(in, term->name, name);
 	text_get(in, term->by, by);
 	text_get(in, term->command, command);
-	if (term->kind == 0 || term->kind >= LOCK_KINDS || term->vouched > 1)
+	if (term->kind == 0 || term->kind >= LOCK_KINDS || term->proof >= LOCK_PROOFS ||
+	    term->is_unsettled > 1)
 		return -1;
-	if (term->node == 0 || term->node > LOCK_NODES_MAX || term->incarnation == 0)
+	if (term->node == 0 || term->node > NODES_MAX || term->incarnation == 0)
 		return -1;
 	if (strlen(term->name) != name || !lock_name_ok(term->name))
 		return -1;

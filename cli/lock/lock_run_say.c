@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lock_run_say.c - what `holdfast lock run` tells on stderr until its command starts; see lock_run.h.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "base/text.h"
+#include "cli/lock/lock_run.h"
+#include "host/json.h"
+
+enum { LINE_BYTES = 640 };
+
+struct phrase {
+	const char *word, *text;
+};
+
+static const struct phrase lock_proofs[] = {
+	{ "reservation", "reservation, the former holder is ejected from the data disks" },
+	{ "watchdog", "time, the former holder's watchdog must have ended it" },
+	{ "power", "the former holder's power was read as off" },
+	{ "operator", "an operator's word" },
+	{ 0 },
+};
+
+static const struct phrase disk_proofs[] = {
+	{ "aborted", "reserved; writes under way were aborted" },
+	{ "drained", "reserved; writes under way were waited for" },
+	{ "none", "has no reservations, and keeps no other node from writing" },
+	{ 0 },
+};
+
+/* NULL: nothing worth a line. */
+static const char *phrase_find(const struct phrase *phrases, const json_t *object)
+{
+	while (phrases->word && strcmp(phrases->word, member_text(object, "proof")) != 0)
+		phrases++;
+	return phrases->text;
+}
+
+void lock_run_say(const struct cli *cli, const char *text)
+{
+	char clean[LINE_BYTES], prefix[80];
+	const int length = snprintf(prefix, sizeof prefix, "lock %s: ", cli->args[0]);
+
+	/* lockd's sentences begin with the name too. */
+	if (strncmp(text, prefix, (size_t)length) == 0)
+		text += length;
+	text_clean(clean, sizeof clean, text, strlen(text));
+	cli_warn(cli, "%s: %s", cli->args[0], clean);
+}
+
+static void holder_text(const json_t *object, char text[LINE_BYTES])
+{
+	const char *fate = member_text(object, "fate"), *holder = member_text(object, "holder");
+	const int ejects = strcmp(member_text(object, "proof"), "reservation") == 0;
+	char number[24], tail[96] = "";
+
+	snprintf(number, sizeof number, "%lld", member_number(object, "holder_node"));
+	if (strcmp(fate, "pending") == 0)
+		snprintf(tail, sizeof tail, ", %s in at most %lld s",
+			 ejects ? "which is silent and will be ejected" : "whose lease ends",
+			 (member_number(object, "in_ms") + 999) / 1000);
+	else if (strcmp(fate, "unprovable") == 0)
+		snprintf(tail, sizeof tail,
+			 ", which is silent and has no watchdog: see \"holdfast lock break\"");
+	snprintf(text, LINE_BYTES, "waiting; held by node %s%s%s", holder[0] ? holder : number,
+		 tail,
+		 member_is_true(object, "guards_differ")
+			 ? "; it guards other data disks than this node, so it cannot be ejected: "
+			   "give every lockd the same --guard"
+			 : "");
+}
+
+void lock_run_say_waiting(const struct cli *cli, const char *word, const json_t *object)
+{
+	char text[LINE_BYTES];
+
+	if (strcmp(word, "waiting") == 0)
+		holder_text(object, text);
+	else if (strcmp(word, "disk") == 0)
+		snprintf(text, sizeof text, "waiting; the shared disks do not answer (%s)",
+			 member_text(object, "cause"));
+	else if (strcmp(word, "data-disk") == 0)
+		snprintf(text, sizeof text, "waiting for its data disk %s",
+			 member_text(object, "text"));
+	else if (strcmp(word, "not-ready") == 0)
+		snprintf(text, sizeof text,
+			 "waiting; the lease of this node is too short at this moment");
+	else if (strcmp(word, "ejecting") == 0)
+		snprintf(text, sizeof text,
+			 "decided; taking the data disks from the former holder");
+	else
+		return;
+	lock_run_say(cli, text);
+}
+
+void lock_run_say_proof(const struct cli *cli, const json_t *granted)
+{
+	const json_t *disks = json_object_get(granted, "disks");
+	const char *proof = phrase_find(lock_proofs, granted);
+	char text[LINE_BYTES];
+
+	for (size_t i = 0; i < json_array_size(disks); i++) {
+		const json_t *disk = json_array_get(disks, i);
+		const char *what = phrase_find(disk_proofs, disk);
+
+		if (!what)
+			continue;
+		snprintf(text, sizeof text, "%s: %s", member_text(disk, "disk"), what);
+		lock_run_say(cli, text);
+	}
+	if (proof)
+		cli_warn(cli, "%s: taken over; proof: %s", cli->args[0], proof);
+}

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * guard_core.h - enforces one named lock on its data disks: only the holder has a key on them (S5, S10).
+ *
+ * Callers: guard_io.c, and the simulator of the tests. Disk Paxos decides who holds the lock (lock_core.h). This
+ * core only makes the disks follow. It asks for jobs, one at a time for each disk and on all disks at once;
+ * reservations/pr_core turns them into commands. The reservation is Write Exclusive, Registrants Only, so that
+ * every path of the holder may write.
+ *
+ * ---- The one rule ----
+ *
+ *	Look at the disk. Then read the lock's term. If the term is still ours, make one change.
+ *
+ * The changes are, in this order: register, reserve, eject a key. The command starts by the same rule, when the
+ * look at every disk shows our reservation and no other key. The holder keeps to the rule every interval: it
+ * ejects keys that came late, and registers paths that came back.
+ *
+ * ---- Why no earlier holder writes after the command has started ----
+ *
+ *  1. A node starts its command only after it has registered and then read its term as the newest.
+ *  2. So whoever started under an earlier term was registered before our term was decided.
+ *  3. We look after that decision, so we see its key and eject it.
+ *  4. Its writes under way end with PREEMPT AND ABORT, or within the drain.
+ *  5. It does not register again, because it finds our reservation at its next look.
+ *
+ * A winner that was paused harms nothing:
+ *  1. If it had registered, its successor ejected it, and the disk refuses all its changes.
+ *  2. If it registers late, it reads the newer term before its next change, and unregisters.
+ *
+ * One gap remains, because no SCSI command registers a path only if another is registered. A holder with several
+ * paths may be paused between its look and the REGISTER of a returning path, and be ejected meanwhile. That path
+ * can then write until either node has looked again. A holder with one path never registers a second time.
+ *
+ * ---- Dirty and ejected (S10) ----
+ *
+ * A machine is dirty from before the command starts until its caches are written and a later look shows our
+ * reservation on every disk. If a dirty machine loses a disk, it is ejected: it may hold old data in memory, and
+ * takes the lock no more until it has rebooted. Both facts outlive lockd (struct guard_memory).
+ *
+ * ---- A disk is left as it was found ----
+ *
+ * A reservation ends with its holder's key, and then everybody may write, also a machine that was ejected and wakes
+ * up later. So the key goes at a release only if the disk was found unreserved after an orderly release. Otherwise
+ * it stays until the next holder takes the reservation over.
+ *
+ * Ownership: the caller's struct, no allocation. A sight is used during the step only.
+ */
+#ifndef HOLDFAST_GUARD_CORE_H
+#define HOLDFAST_GUARD_CORE_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/mono.h"
+#include "reservations/pr_wire.h"
+
+enum {
+	GUARD_DISKS_MAX = 16, /* of one lock */
+	GUARD_ACTIONS_MAX = GUARD_DISKS_MAX + 4,
+	GUARD_TYPE = PR_TYPE_WRITE_EXCLUSIVE_RO,
+};
+
+struct guard_config {
+	unsigned disks;	      /* 1..GUARD_DISKS_MAX */
+	uint32_t interval_ms; /* between two looks, and before what failed is tried again */
+	uint32_t drain_ms;    /* how long a write may land after its key was ejected */
+	uint32_t patience_ms; /* for a take beside its drain, and for a release */
+};
+
+/* What the next lockd of this boot must know. Zeros: a machine that has just booted. */
+struct guard_memory {
+	uint64_t key;
+	uint32_t found_open; /* bit d: disk d was found unreserved, and is to be left so */
+	uint8_t is_dirty, is_ejected;
+};
+
+/* Every job ends with a look. */
+enum guard_job {
+	GUARD_JOB_NONE,
+	GUARD_JOB_LOOK,
+	GUARD_JOB_REGISTER, /* on every path that is up */
+	GUARD_JOB_RESERVE,
+	GUARD_JOB_EJECT, /* a key; its reservation becomes ours */
+	GUARD_JOB_UNREGISTER,
+};
+
+/* What a disk showed at the end of a job. */
+struct guard_sight {
+	int cannot_reserve; /* then nothing else is told */
+	uint8_t type;	    /* of the reservation; PR_TYPE_NONE: there is none */
+	uint64_t holder;
+	const uint64_t *keys; /* all that are registered */
+	size_t keys_count;
+	unsigned paths_in, paths_out; /* paths that are up: with our key, and without */
+	int has_one_path;	      /* and the data goes through it */
+	int has_aborted;	      /* EJECT: by PREEMPT AND ABORT */
+};
+
+enum guard_term { GUARD_TERM_UNKNOWN, GUARD_TERM_OURS, GUARD_TERM_NEWER };
+
+enum guard_event_kind {
+	GUARD_EVENT_TICK,
+	GUARD_EVENT_TAKE,    /* our term is decided; answered by TAKEN, FAILED or EJECTED */
+	GUARD_EVENT_RELEASE, /* nothing runs, and the caches are written; answered by RELEASED */
+	GUARD_EVENT_DONE,    /* answer to GUARD_ACTION_JOB */
+	GUARD_EVENT_TERM,    /* answer to GUARD_ACTION_READ_TERM */
+};
+
+struct guard_event {
+	enum guard_event_kind kind;
+	mono_t now;
+	/* TAKE */
+	uint64_t key;
+	int is_unsettled; /* a former holder may still write */
+	uint16_t former;  /* the node that holds the term before ours; 0: none does */
+	/* DONE */
+	unsigned disk;
+	const struct guard_sight *sight; /* NULL: the disk could not be read */
+	/* TERM */
+	uint64_t token;
+	enum guard_term term;
+};
+
+enum guard_action_kind {
+	GUARD_ACTION_JOB,	/* disk, job, key: the one to eject */
+	GUARD_ACTION_READ_TERM, /* token; the read must begin after this action */
+	GUARD_ACTION_REMEMBER,	/* keep core->memory, before the actions that follow */
+	GUARD_ACTION_TAKEN,	/* the command may start */
+	GUARD_ACTION_FAILED,	/* it may not: failure, disk, key */
+	GUARD_ACTION_EJECTED,	/* disk, key: who has it now; the command must end */
+	GUARD_ACTION_RELEASED,	/* is_clean: nothing of this machine is left to be written */
+};
+
+enum guard_failure {
+	GUARD_FAILED_NEWER,   /* another node has a newer term */
+	GUARD_FAILED_FOREIGN, /* the disk has a key that is none of this cluster's guards */
+	GUARD_FAILED_DISK,    /* the disk did not become ours in time */
+	GUARD_FAILED_TERM,    /* the term could not be read in time */
+};
+
+struct guard_action {
+	enum guard_action_kind kind;
+	unsigned disk;
+	enum guard_job job;
+	uint64_t key, token;
+	enum guard_failure failure;
+	int is_clean;
+};
+
+struct guard_out {
+	struct guard_action actions[GUARD_ACTIONS_MAX];
+	size_t count;
+};
+
+/* ---- the state; the caller provides the memory and may read it ---- */
+
+enum guard_stage { GUARD_STANDBY, GUARD_TAKING, GUARD_HELD, GUARD_RELEASING };
+
+/* Why no write of a former holder lands on a disk any more. */
+enum guard_proof {
+	GUARD_PROOF_NONE,     /* the disk cannot reserve */
+	GUARD_PROOF_RESERVED, /* none was under way */
+	GUARD_PROOF_ABORTED,  /* PREEMPT AND ABORT ended them */
+	GUARD_PROOF_DRAINED,  /* the drain has passed */
+};
+
+struct guard_disk {
+	enum guard_job job; /* under way */
+	int is_outdated;    /* that job began in an earlier stage, so its sight does not count */
+	int is_seen;	    /* what follows is from a sight that counts */
+	enum guard_job next;
+	uint64_t victim; /* of `next` */
+	int victim_holds;
+	uint64_t term_token; /* the first read of the term that began after the sight */
+	mono_t look_at;
+	mono_t drained_at; /* MONO_NEVER: the disk is not ours alone yet */
+	enum guard_proof proof;
+};
+
+struct guard_core {
+	struct guard_config config;
+	struct guard_memory memory;
+	enum guard_stage stage;
+	mono_t now;
+	mono_t answer_by; /* of the take or the release; MONO_NEVER: no answer is owed */
+	int is_unsettled;
+	uint16_t former;
+	uint64_t term_asked, term_ours; /* tokens: of the last read, of the last that was ours */
+	int is_reading_term;
+	struct guard_disk disks[GUARD_DISKS_MAX];
+};
+
+/* A dirty machine begins as GUARD_HELD. */
+void guard_core_init(struct guard_core *core, const struct guard_config *config,
+		     const struct guard_memory *memory);
+
+/* One event in, all that follows from it out; out is emptied first. Each TAKE is followed by a RELEASE and its
+ * answer before the next one. */
+void guard_core_step(struct guard_core *core, const struct guard_event *event,
+		     struct guard_out *out);
+
+/* The moment of the next TICK; MONO_NEVER while there is nothing to wait for. */
+mono_t guard_core_deadline(const struct guard_core *core);
+
+#endif

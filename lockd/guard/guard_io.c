@@ -1,0 +1,216 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * guard_io.c - the guard of one lock on real disks; see guard_io.h.
+ */
+#include "lockd/guard/guard_io.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "host/clock.h"
+
+_Static_assert((int)LOCKD_GUARDS_MAX <= (int)GUARD_DISKS_MAX, "one lock may have all disks");
+
+/* In I/O timeouts. A job outlasts a path that hangs; a take or a release outlasts that job. */
+enum { JOB_TIMEOUTS = 2, PATIENCE_TIMEOUTS = 4, PATIENCE_LEAST_MS = 3000 };
+
+static const struct {
+	enum pr_job_kind kind;
+	const char *doing;
+} jobs[] = {
+	[GUARD_JOB_LOOK] = { PR_JOB_VERIFY, "reading the keys" },
+	[GUARD_JOB_REGISTER] = { PR_JOB_JOIN, "registering" },
+	[GUARD_JOB_RESERVE] = { PR_JOB_RESERVE, "reserving" },
+	[GUARD_JOB_EJECT] = { PR_JOB_PREEMPT, "ejecting a key" },
+	[GUARD_JOB_UNREGISTER] = { PR_JOB_LEAVE, "unregistering" },
+};
+
+uint32_t guard_key_cluster(const struct lockd *lockd)
+{
+	const uint32_t half = (uint32_t)(lockd->super.head.cluster >> 32);
+
+	return half ? half : 1;
+}
+
+/* ---- actions ---- */
+
+static void job_begin(struct guard *guard, const struct guard_action *action)
+{
+	const struct guard_memory *memory = &guard->core.memory;
+	const struct pr_io_job job = {
+		.kind = jobs[action->job].kind,
+		.deadline = mono_add_ms(guard->core.now,
+					JOB_TIMEOUTS *
+						(int64_t)guard->lockd->options.io_timeout_ms),
+		.key = memory->key,
+		.is_registered = memory->is_dirty,
+		.type = GUARD_TYPE,
+		.victim = action->key,
+	};
+
+	pr_io_job(guard->units[action->disk].io, &job);
+}
+
+static void remember(struct guard *guard)
+{
+	struct err *err = &guard->file_failure;
+
+	err->rc = guard_memory_keep(&guard->file, &guard->core.memory, err);
+	if (err->rc)
+		lockd_log(LOCKD_FAULT, "lock %s: %s; %s", guard->lock, err->text, err->next);
+}
+
+/* Returns the token of a read of the term that was refused; 0: none. */
+static uint64_t step_once(struct guard *guard, struct guard_event *event)
+{
+	struct guard_out out;
+	uint64_t refused = 0;
+
+	event->now = clock_now();
+	guard_core_step(&guard->core, event, &out);
+	for (size_t i = 0; i < out.count; i++) {
+		const struct guard_action *action = &out.actions[i];
+
+		if (action->kind == GUARD_ACTION_JOB)
+			job_begin(guard, action);
+		else if (action->kind == GUARD_ACTION_REMEMBER)
+			remember(guard);
+		else if (action->kind != GUARD_ACTION_READ_TERM)
+			guard->hooks->told(guard->context, action);
+		else if (guard->hooks->read_term(guard->context, action->token))
+			refused = action->token;
+	}
+	return refused;
+}
+
+void guard_step(struct guard *guard, struct guard_event *event)
+{
+	uint64_t refused = step_once(guard, event);
+
+	while (refused)
+		refused = step_once(guard, &(struct guard_event){ .kind = GUARD_EVENT_TERM,
+								  .token = refused,
+								  .term = GUARD_TERM_UNKNOWN });
+	boot_timer_set(&guard->timer, guard_core_deadline(&guard->core));
+}
+
+static void timer_fired(struct boot_timer *timer)
+{
+	guard_step(timer->data, &(struct guard_event){ .kind = GUARD_EVENT_TICK });
+}
+
+/* ---- answers of the disks ---- */
+
+static void result_note(struct guard_unit *unit, const struct guard_disk *disk,
+			const struct pr_result *result)
+{
+	const struct pr_facts *facts = pr_io_facts(unit->io);
+	char key[PR_KEY_TEXT_BYTES];
+
+	/* A key that is gone is no fault of the disk. A good look hides no change that failed. */
+	if (result->outcome != PR_DONE && result->outcome != PR_EJECTED && facts->reserves != 0)
+		err_set(&unit->failure, RC_UNREACHABLE, "see holdfast pr keys", "%s: %s: %s (%s)",
+			facts->name, jobs[disk->job].doing, pr_cause_text(result->cause),
+			pr_meaning_text(result->meaning));
+	else if (disk->job != GUARD_JOB_LOOK || disk->next == GUARD_JOB_NONE)
+		unit->failure.rc = 0;
+	if (disk->job == GUARD_JOB_EJECT && result->outcome == PR_DONE)
+		lockd_say(unit->guard->lockd, LOCKD_INFO, "lock %s: ejected key %s from %s",
+			  unit->guard->lock, pr_key_text(disk->victim, key), facts->name);
+}
+
+static void job_done(const struct pr_result *result, const struct pr_core *engine, void *context)
+{
+	struct guard_unit *unit = context;
+	struct guard *guard = unit->guard;
+	const struct pr_facts *facts = pr_io_facts(unit->io);
+	const unsigned d = (unsigned)(unit - guard->units);
+	const struct guard_sight sight = {
+		.cannot_reserve = facts->reserves == 0,
+		.type = result->type,
+		.holder = result->holder,
+		.keys = engine->keys,
+		.keys_count = engine->keys_count,
+		.paths_in = (unsigned)__builtin_popcount(result->registered),
+		.paths_out = (unsigned)__builtin_popcount(result->outside),
+		.has_one_path = !facts->is_session && !facts->map[0],
+		.has_aborted = result->aborted,
+	};
+	struct guard_event event = { .kind = GUARD_EVENT_DONE, .disk = d };
+
+	if (sight.cannot_reserve || result->is_read)
+		event.sight = &sight;
+	result_note(unit, &guard->core.disks[d], result);
+	guard_step(guard, &event);
+}
+
+/* ---- open and close ---- */
+
+static int units_open(struct guard *guard, struct err *err)
+{
+	const struct lockd_options *options = &guard->lockd->options;
+
+	for (unsigned i = 0; i < options->guards_count; i++) {
+		const struct pr_address address = { .loop = &guard->lockd->loop,
+						    .url = options->guards[i].url,
+						    .nexus = (uint8_t)options->nexus,
+						    .io_timeout_ms = options->io_timeout_ms };
+		struct guard_unit *unit;
+
+		if (strcmp(options->guards[i].lock, guard->lock) != 0)
+			continue;
+		unit = &guard->units[guard->units_count++];
+		unit->guard = guard;
+		unit->url = address.url;
+		if (pr_io_open(&address, job_done, unit, &unit->io, err))
+			return err->rc;
+	}
+	return 0;
+}
+
+int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *hooks,
+	       void *context, struct guard **guard, struct err *err)
+{
+	const struct lockd_options *options = &lockd->options;
+	struct guard *made = calloc(1,
+				    sizeof *made + options->guards_count * sizeof made->units[0]);
+	struct guard_config config = { .interval_ms = options->interval_ms,
+				       .drain_ms = options->drain_ms,
+				       .patience_ms = PATIENCE_TIMEOUTS * options->io_timeout_ms };
+	struct guard_memory memory;
+
+	if (!made || boot_timer_init(&made->timer, &lockd->loop, timer_fired, made)) {
+		free(made);
+		return err_set(err, RC_INTERNAL, "check the limit of open files", "no timer");
+	}
+	made->lockd = lockd;
+	made->lock = lock;
+	made->hooks = hooks;
+	made->context = context;
+	if (guard_memory_open(&made->file, lockd, lock, &memory, err) || units_open(made, err)) {
+		guard_close(made);
+		return err->rc;
+	}
+	config.disks = made->units_count;
+	if (config.patience_ms < PATIENCE_LEAST_MS)
+		config.patience_ms = PATIENCE_LEAST_MS;
+	guard_core_init(&made->core, &config, &memory);
+	boot_timer_set(&made->timer, guard_core_deadline(&made->core));
+	*guard = made;
+	return 0;
+}
+
+static void timer_closed(struct boot_timer *timer)
+{
+	free(timer->data);
+}
+
+void guard_close(struct guard *guard)
+{
+	for (unsigned d = 0; d < guard->units_count; d++)
+		pr_io_close(guard->units[d].io);
+	if (guard->file.fd >= 0)
+		close(guard->file.fd);
+	boot_timer_close(&guard->timer, timer_closed);
+}

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * guard_io.h - the guard of one lock on real disks: runs guard_core over a reservations/pr_io for each data disk.
+ *
+ * Caller: lockd/locks/lock_guard_io.c, once for each lock that --guard names. guard_say_io.h puts a guard's state
+ * into words.
+ *
+ * Ownership: guard_open() allocates, guard_close() frees. Keys stay on the disks then. The hooks may be called out
+ * of any call here, and must not call back.
+ */
+#ifndef HOLDFAST_GUARD_IO_H
+#define HOLDFAST_GUARD_IO_H
+
+#include "lockd/daemon/lockd.h"
+#include "lockd/guard/guard_core.h"
+#include "lockd/guard/guard_memory_io.h"
+#include "reservations/pr_io.h"
+
+struct guard_hooks {
+	/* Read the lock's term, and answer by GUARD_EVENT_TERM. Returns 0, or an error: then no answer comes. */
+	int (*read_term)(void *context, uint64_t token);
+	/* TAKEN, FAILED, EJECTED or RELEASED. */
+	void (*told)(void *context, const struct guard_action *action);
+};
+
+struct guard_unit {
+	struct guard *guard;
+	const char *url;
+	struct pr_io *io;
+	struct err failure; /* of the last change that was tried; rc 0: none */
+	struct err clash;   /* the owner notes here that the disk serves something else too */
+};
+
+struct guard {
+	struct lockd *lockd;
+	const char *lock;
+	const struct guard_hooks *hooks;
+	void *context;
+	struct guard_core core;
+	struct guard_file file;
+	struct err file_failure; /* rc 0: the file says what core.memory does */
+	struct boot_timer timer;
+	unsigned units_count;
+	struct guard_unit units[]; /* in the order of the options */
+};
+
+/* For all disks that lockd's options name for `lock`, which outlives the guard. Returns at once: a disk that is
+ * missing is tried again. 0, or RC_INTERNAL. */
+int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *hooks,
+	       void *context, struct guard **guard, struct err *err);
+
+/* TAKE, RELEASE or TERM; the time is filled in. */
+void guard_step(struct guard *guard, struct guard_event *event);
+
+/* The upper half of every key of this cluster; not 0. */
+uint32_t guard_key_cluster(const struct lockd *lockd);
+
+void guard_close(struct guard *guard);
+
+#endif

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * guard_memory_io.c - what a guard remembers until the machine reboots; see guard_memory_io.h.
+ *
+ * The file: boot id (16 bytes), key (8), found_open (4), is_dirty (1), is_ejected (1), CRC-32C of these (4).
+ */
+#include "lockd/guard/guard_memory_io.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/bytes.h"
+#include "base/crc32c.h"
+#include "host/file.h"
+#include "host/machine.h"
+
+enum { BODY_BYTES = 30, FILE_BYTES = BODY_BYTES + 4 };
+
+static void memory_out(uint8_t bytes[FILE_BYTES], const struct guard_file *file,
+		       const struct guard_memory *memory)
+{
+	struct bytes_out out = bytes_out(bytes, FILE_BYTES);
+
+	bytes_put_block(&out, file->boot, MACHINE_BYTES);
+	bytes_put64(&out, memory->key);
+	bytes_put32(&out, memory->found_open);
+	bytes_put8(&out, memory->is_dirty);
+	bytes_put8(&out, memory->is_ejected);
+	bytes_put32(&out, crc32c(bytes, BODY_BYTES));
+}
+
+/* 0, or -1: damaged. */
+static int memory_read(const struct guard_file *file, struct guard_memory *memory)
+{
+	uint8_t bytes[FILE_BYTES], boot[MACHINE_BYTES];
+	struct bytes_in in;
+
+	if (pread(file->fd, bytes, FILE_BYTES, 0) != FILE_BYTES)
+		return -1;
+	in = bytes_in(bytes, FILE_BYTES);
+	bytes_get_block(&in, boot, MACHINE_BYTES);
+	memory->key = bytes_get64(&in);
+	memory->found_open = bytes_get32(&in);
+	memory->is_dirty = bytes_get8(&in);
+	memory->is_ejected = bytes_get8(&in);
+	if (bytes_get32(&in) != crc32c(bytes, BODY_BYTES))
+		return -1;
+	if (memcmp(boot, file->boot, MACHINE_BYTES) != 0)
+		*memory = (struct guard_memory){ 0 };
+	return 0;
+}
+
+int guard_memory_keep(const struct guard_file *file, const struct guard_memory *memory,
+		      struct err *err)
+{
+	uint8_t bytes[FILE_BYTES];
+
+	memory_out(bytes, file, memory);
+	if (pwrite(file->fd, bytes, FILE_BYTES, 0) == FILE_BYTES)
+		return 0;
+	return err_set(err, RC_INTERNAL, "check lockd's --run-dir",
+		       "the state of its data disks cannot be noted: %s", strerror(errno));
+}
+
+int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const char *lock,
+		      struct guard_memory *memory, struct err *err)
+{
+	uint8_t machine[MACHINE_BYTES], bytes[FILE_BYTES];
+	char path[PATH_MAX];
+
+	file->fd = -1;
+	*memory = (struct guard_memory){ 0 };
+	if (machine_identify(machine, file->boot, err))
+		return err->rc;
+	snprintf(path, sizeof path, "%s/lockd-%016" PRIx64 "-%u.%s.guard", lockd->options.run_dir,
+		 lockd->super.head.cluster, lockd->options.node, lock);
+	/* The name of a lock may have slashes, and has no plus. */
+	for (char *at = path + strlen(lockd->options.run_dir) + 1; (at = strchr(at, '/'));)
+		*at = '+';
+	memory_out(bytes, file, memory);
+	if (access(path, F_OK) == 0 || file_replace(path, (const char *)bytes, FILE_BYTES) == 0)
+		file->fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+	if (file->fd < 0)
+		return err_set(err, RC_INTERNAL, "check --run-dir", "%s: %s", path,
+			       strerror(errno));
+	if (memory_read(file, memory) == 0)
+		return 0;
+	lockd_log(LOCKD_FAULT, "%s: is damaged, so this machine may have been ejected; reboot it",
+		  path);
+	*memory = (struct guard_memory){ .key = UINT64_MAX /* nobody has it */, .is_ejected = 1 };
+	return guard_memory_keep(file, memory, err);
+}

@@ -1,0 +1,137 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * guard_say_io.c - the state of a guard in words; see guard_say_io.h.
+ */
+#include "lockd/guard/guard_say_io.h"
+
+#include <sys/stat.h>
+
+#define REBOOT_TEXT "reboot this machine: it may hold old data in memory, and stays out until then"
+
+/* NULL: none. */
+static const struct err *unit_problem(const struct guard_unit *unit)
+{
+	const struct pr_facts *facts = pr_io_facts(unit->io);
+
+	if (unit->clash.rc)
+		return &unit->clash;
+	if (facts->problem.rc)
+		return &facts->problem;
+	return unit->failure.rc && unit->guard->core.stage != GUARD_STANDBY ? &unit->failure : NULL;
+}
+
+static json_t *unit_json(const struct guard_unit *unit)
+{
+	const struct err *problem = unit_problem(unit);
+	const struct pr_facts *facts = pr_io_facts(unit->io);
+	json_t *object = json_pack("{s:s, s:s, s:i, s:i}", "disk", facts->name, "id", facts->id,
+				   "paths", (int)facts->paths, "paths_ok", (int)facts->paths_up);
+
+	if (facts->reserves >= 0)
+		json_object_set_new(object, "reserves", json_boolean(facts->reserves));
+	if (problem)
+		json_object_set_new(object, "problem",
+				    json_sprintf("%s%s%s", problem->text,
+						 problem->next[0] ? "; " : "", problem->next));
+	return object;
+}
+
+json_t *guard_devices_json(const struct guard *guard)
+{
+	json_t *devices = json_array();
+	struct stat found;
+
+	for (unsigned d = 0; d < guard->units_count; d++) {
+		const char *url = guard->units[d].url;
+
+		if (url[0] == '/' && (stat(url, &found) != 0 || S_ISBLK(found.st_mode)))
+			json_array_append_new(devices, json_string(url));
+	}
+	return devices;
+}
+
+json_t *guard_status_json(const struct guard *guard)
+{
+	static const char *const stages[] = { "standby", "taking", "held", "releasing" };
+	json_t *disks = json_array();
+
+	for (unsigned d = 0; d < guard->units_count; d++)
+		json_array_append_new(disks, unit_json(&guard->units[d]));
+	return json_pack("{s:s, s:s, s:I, s:o, s:o}", "lock", guard->lock, "state",
+			 guard->core.memory.is_ejected ? "ejected" : stages[guard->core.stage],
+			 "key_cluster", (json_int_t)guard_key_cluster(guard->lockd), "disks", disks,
+			 "devices", guard_devices_json(guard));
+}
+
+json_t *guard_proofs_json(const struct guard *guard)
+{
+	static const char *const proofs[] = { "none", "reserved", "aborted", "drained" };
+	json_t *disks = json_array();
+
+	for (unsigned d = 0; d < guard->units_count; d++)
+		json_array_append_new(disks,
+				      json_pack("{s:s, s:s}", "disk",
+						pr_io_facts(guard->units[d].io)->name, "proof",
+						proofs[guard->core.disks[d].proof]));
+	return disks;
+}
+
+void guard_absence_explain(const struct guard *guard, unsigned d, struct err *err)
+{
+	const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
+
+	if (facts->problem.rc)
+		*err = facts->problem;
+	else
+		err_set(err, RC_BUSY, "try again", "%s: is not open yet", facts->name);
+}
+
+void guard_ejection_explain(struct err *err)
+{
+	err_set(err, RC_STATE, REBOOT_TEXT, "this node was ejected from its data disks");
+}
+
+static void loss_explain(const struct guard *guard, const char *disk, uint64_t holder,
+			 struct err *err)
+{
+	char key[PR_KEY_TEXT_BYTES];
+
+	if (holder == 0 || holder == guard->core.memory.key)
+		err_set(err, RC_STATE, REBOOT_TEXT,
+			"%s: this node's registration was cleared, or lost by the target", disk);
+	else if (pr_key_cluster(holder) == guard_key_cluster(guard->lockd))
+		err_set(err, RC_STATE, REBOOT_TEXT, "%s: this node was ejected by node %u", disk,
+			pr_key_node(holder));
+	else
+		err_set(err, RC_STATE, REBOOT_TEXT,
+			"%s: this node was ejected by the foreign key %s", disk,
+			pr_key_text(holder, key));
+}
+
+void guard_action_explain(const struct guard *guard, const struct guard_action *action,
+			  struct err *err)
+{
+	const struct guard_unit *unit = &guard->units[action->disk];
+	const struct err *problem = unit_problem(unit);
+	const char *disk = pr_io_facts(unit->io)->name;
+	char key[PR_KEY_TEXT_BYTES];
+
+	if (action->kind == GUARD_ACTION_EJECTED)
+		loss_explain(guard, disk, action->key, err);
+	else if (action->failure == GUARD_FAILED_NEWER)
+		err_set(err, RC_BUSY, "try again",
+			"another node took it over before this one had the data disks");
+	else if (action->failure == GUARD_FAILED_FOREIGN)
+		err_set(err, RC_CONFIG,
+			"check --guard; if nobody else uses the disk, see holdfast pr clear",
+			"%s: somebody else uses it, with the key %s", disk,
+			pr_key_text(action->key, key));
+	else if (action->failure == GUARD_FAILED_TERM)
+		err_set(err, RC_TIMEOUT, "see holdfast status",
+			"the lock disks did not answer while the data disks were taken");
+	else if (problem)
+		*err = *problem;
+	else
+		err_set(err, RC_TIMEOUT, "see holdfast pr keys",
+			"%s: did not become this node's alone in time", disk);
+}

@@ -1,0 +1,235 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lock_guard_io.c - joins named locks to the guards of their data disks; see lock_io.h.
+ *
+ * lock_core decides, guard_core enforces, and neither sees the other. Here the actions of the one become events of
+ * the other. A guard serves one job at a time.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/crc32c.h"
+#include "host/disk/disk_identity.h"
+#include "lockd/guard/guard_say_io.h"
+#include "lockd/locks/lock_io.h"
+
+/* ---- from the guard ---- */
+
+static void term_read(uint64_t token, const struct lock_slot_answer *answer, void *context)
+{
+	const struct lock_guard *link = context;
+	struct guard_event event = { .kind = GUARD_EVENT_TERM, .token = token };
+
+	if (answer->rc == 0 && answer->term == link->term)
+		event.term = GUARD_TERM_OURS;
+	else if (answer->rc == 0 && answer->term > link->term)
+		event.term = GUARD_TERM_NEWER;
+	guard_step(link->guard, &event);
+}
+
+static int term_ask(void *context, uint64_t token)
+{
+	struct lock_guard *link = context;
+
+	if (!link->job)
+		return RC_STATE;
+	lock_slot_read(link->locks->slots, link->slot, token, term_read, link);
+	return 0;
+}
+
+static void told(void *context, const struct guard_action *action)
+{
+	struct lock_guard *link = context;
+	struct lock_event event = { .kind = LOCK_EVENT_GUARDED, .job = link->job };
+
+	if (action->kind == GUARD_ACTION_RELEASED) {
+		event.kind = LOCK_EVENT_UNGUARDED;
+		event.rc = action->is_clean ? 0 : RC_STATE;
+		link->job = 0;
+	} else if (action->kind == GUARD_ACTION_TAKEN) {
+		/* S10: nothing starts that the next lockd would not know of. */
+		link->why = link->guard->file_failure;
+		event.rc = link->why.rc;
+	} else {
+		guard_action_explain(link->guard, action, &link->why);
+		lockd_say(link->locks->lockd, LOCKD_FAULT, "lock %s: %s; %s", link->guard->lock,
+			  link->why.text, link->why.next);
+		event.rc = link->why.rc;
+	}
+	if (event.job)
+		lock_step_later(link->locks, &event);
+}
+
+/* ---- from the lock ---- */
+
+void lock_guard_take(struct lock_ask *ask, const struct lock_action *action)
+{
+	const struct lock_core *core = &ask->locks->core;
+	/* The incarnations of one boot are one holder, and have one key. */
+	struct guard_event event = {
+		.kind = GUARD_EVENT_TAKE,
+		.key = pr_key_make(guard_key_cluster(ask->locks->lockd), core->config.node,
+				   (uint16_t)(core->first ? core->first : core->incarnation)),
+		.is_unsettled = action->is_unsettled,
+		.former = action->holder ? action->holder->node : 0,
+	};
+
+	ask->guard->job = ask->id;
+	ask->guard->slot = action->slot;
+	ask->guard->term = action->term;
+	guard_step(ask->guard->guard, &event);
+}
+
+void lock_guard_release(struct lock_guard *link)
+{
+	guard_step(link->guard, &(struct guard_event){ .kind = GUARD_EVENT_RELEASE });
+}
+
+void lock_guard_adopt(struct lock_ask *ask)
+{
+	struct lock_guard *link = ask->guard;
+
+	if (!link)
+		return;
+	/* The former lockd did not guard this lock. */
+	if (link->job ||
+	    (!link->guard->core.memory.is_dirty && !link->guard->core.memory.is_ejected)) {
+		ask->guard = NULL;
+		return;
+	}
+	link->job = ask->id;
+	link->slot = ask->note.slot;
+	link->term = ask->note.term;
+}
+
+/* A control group goes only when its devices are free and written. So no command means no dirty page. */
+void lock_guards_sweep(struct lockd_locks *locks)
+{
+	for (unsigned g = 0; g < locks->guards_count; g++)
+		if (!locks->guards[g].job && locks->guards[g].guard->core.stage == GUARD_HELD)
+			lock_guard_release(&locks->guards[g]);
+}
+
+/* ---- facts ---- */
+
+/* Does the disk serve something else too? A reservation would shut that out. */
+static int clash_check(const struct lockd_locks *locks, struct guard_unit *unit)
+{
+	const struct lockd *lockd = locks->lockd;
+	const struct pr_facts *facts = pr_io_facts(unit->io);
+	char lasting[DISK_ID_BYTES];
+
+	if (facts->reserves != 1)
+		return 0;
+	/* The identity of a partition contains that of its disk. */
+	disk_identity_lasting(facts->id, lasting);
+	for (unsigned d = 0; d < lockd->disks_count; d++)
+		if (lockd->disks[d].disk && lasting[0] &&
+		    strstr(disk_facts(lockd->disks[d].disk)->lasting, lasting))
+			return err_set(&unit->clash, RC_CONFIG, "give the data a disk of its own",
+				       "%s: is a lock disk, which every node must write",
+				       facts->name);
+	for (unsigned g = 0; g < locks->guards_count; g++) {
+		const struct guard *other = locks->guards[g].guard;
+
+		for (unsigned d = 0; d < other->units_count; d++)
+			if (&other->units[d] != unit &&
+			    strcmp(pr_io_facts(other->units[d].io)->id, facts->id) == 0)
+				return err_set(&unit->clash, RC_CONFIG,
+					       "name each disk once; for several paths name their "
+					       "multipath device",
+					       "%s: is the same disk as %s of lock %s", facts->name,
+					       pr_io_facts(other->units[d].io)->name, other->lock);
+	}
+	return 0;
+}
+
+static struct lock_guard_facts guard_look(struct lock_guard *link)
+{
+	struct guard *guard = link->guard;
+	struct lock_guard_facts told_core = { .is_ready = 1 };
+	int all_reserve = 1;
+
+	for (unsigned d = 0; d < guard->units_count; d++) {
+		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
+
+		/* A sum, so that the order of the options does not matter. */
+		told_core.digest += crc32c(facts->id, strlen(facts->id));
+		all_reserve &= facts->reserves == 1;
+		if (facts->paths_up == 0 && told_core.is_ready) {
+			told_core.is_ready = 0;
+			link->missing = d;
+		}
+		if (clash_check(link->locks, &guard->units[d]) && !link->job) {
+			told_core.is_barred = 1;
+			link->why = guard->units[d].clash;
+		}
+	}
+	told_core.digest = all_reserve ? told_core.digest | 1 : 0;
+	if (guard->core.memory.is_ejected) {
+		told_core.is_barred = 1;
+		if (link->why.rc != RC_STATE)
+			guard_ejection_explain(&link->why);
+	}
+	return told_core;
+}
+
+void lock_guards_look(struct lockd_locks *locks)
+{
+	for (unsigned g = 0; g < locks->guards_count; g++)
+		locks->guard_facts[g] = guard_look(&locks->guards[g]);
+}
+
+unsigned lock_guard_number(const struct lock_ask *ask)
+{
+	return ask->guard ? (unsigned)(ask->guard - ask->locks->guards) + 1 : 0;
+}
+
+struct lock_guard *lock_guard_find(struct lockd_locks *locks, const char *name)
+{
+	for (unsigned g = 0; g < locks->guards_count; g++)
+		if (strcmp(locks->guards[g].guard->lock, name) == 0)
+			return &locks->guards[g];
+	return NULL;
+}
+
+json_t *lock_guards_json(struct lockd_locks *locks)
+{
+	json_t *array = json_array();
+
+	lock_guards_look(locks);
+	for (unsigned g = 0; g < locks->guards_count; g++)
+		json_array_append_new(array, guard_status_json(locks->guards[g].guard));
+	return array;
+}
+
+/* ---- open and close ---- */
+
+int lock_guards_open(struct lockd_locks *locks, struct err *err)
+{
+	static const struct guard_hooks hooks = { .read_term = term_ask, .told = told };
+	const struct lockd_options *options = &locks->lockd->options;
+
+	locks->guards = calloc(options->guards_count + 1, sizeof *locks->guards);
+	if (!locks->guards)
+		abort();
+	for (unsigned i = 0; i < options->guards_count; i++) {
+		struct lock_guard *link = &locks->guards[locks->guards_count];
+
+		if (lock_guard_find(locks, options->guards[i].lock))
+			continue;
+		link->locks = locks;
+		if (guard_open(locks->lockd, options->guards[i].lock, &hooks, link, &link->guard,
+			       err))
+			return err->rc;
+		locks->guards_count++;
+	}
+	return 0;
+}
+
+void lock_guards_close(struct lockd_locks *locks)
+{
+	for (unsigned g = 0; g < locks->guards_count; g++)
+		guard_close(locks->guards[g].guard);
+	free(locks->guards);
+}

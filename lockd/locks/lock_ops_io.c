@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lock_ops_io.c - the requests about named locks: checked here, then handed to the core; see lock_io.h.
+ *
+ * The op "lock" is answered when the lock is held no more; progress lines come before. Its connection shows that
+ * `holdfast lock run` lives: when it ends, lockd kills the command.
+ */
+#include <string.h>
+
+#include "host/clock.h"
+#include "host/json.h"
+#include "lockd/guard/guard_say_io.h"
+#include "lockd/locks/lock_io.h"
+
+static void call_gone(struct lockd_call *call)
+{
+	struct lock_ask *ask = call->data;
+
+	if (call == ask->unlock) {
+		ask->unlock = NULL;
+		return;
+	}
+	ask->call = NULL;
+	ask->is_gone = 1;
+	if (!ask->locks->is_stepping)
+		lock_step(ask->locks, &(struct lock_event){ .kind = LOCK_EVENT_TICK });
+}
+
+void lock_ask_attach(struct lock_ask *ask, struct lockd_call *call)
+{
+	ask->call = call;
+	ask->peer = call->peer;
+	call->data = ask;
+	call->gone = call_gone;
+}
+
+static int name_read(const struct lockd_call *call, const char **name, struct err *err)
+{
+	int rc = lockd_call_text(call, "name", 1, name, err);
+
+	if (rc)
+		return rc;
+	if (!lock_name_ok(*name))
+		return err_set(err, RC_CONFIG, "use 1 to 63 letters, digits and . - _ : / @",
+			       "request: \"name\" is no lock's name");
+	return 0;
+}
+
+static int ask_is_there(const struct lockd_locks *locks, const struct lockd_call *call,
+			const char *name)
+{
+	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
+		if (ask->peer == call->peer && ask->call && strcmp(ask->name, name) == 0)
+			return 1;
+	return 0;
+}
+
+static int lock_begin(struct lockd_call *call, const char **name, int64_t *wait_ms, struct err *err)
+{
+	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+
+	if (name_read(call, name, err) ||
+	    lockd_call_number(call, "wait_ms", 0, 0, INT32_MAX, wait_ms, err))
+		return err->rc;
+	if (call->lockd->is_stopping || call->lockd->is_dying)
+		return err_set(err, RC_STATE, NULL, "lock %s: lockd is stopping", *name);
+	if (ask_is_there(locks, call, *name))
+		return err_set(err, RC_CONFIG, "unlock it first",
+			       "lock %s: this connection has asked for it already", *name);
+	if (!lock_core_has_room(&locks->core))
+		return err_set(err, RC_BUSY, "end some of them",
+			       "lock %s: this node has %d locks or waits for them", *name,
+			       LOCK_JOBS_MAX);
+	return 0;
+}
+
+static int array_has(const json_t *array, const json_t *value)
+{
+	for (size_t i = 0; i < json_array_size(array); i++)
+		if (json_equal(json_array_get(array, i), value))
+			return 1;
+	return 0;
+}
+
+/* The key may go only when nothing is left that could write (S11). */
+static int guarded_run_check(const struct lock_ask *ask, const struct lock_run_setup *setup,
+			     struct err *err)
+{
+	json_t *devices;
+	int rc = 0;
+
+	if (!setup->group || !setup->group[0])
+		return err_set(err, RC_CONFIG, "leave out --no-cgroup",
+			       "lock %s: has data disks, so its command needs a control group",
+			       ask->name);
+	devices = guard_devices_json(ask->guard->guard);
+	for (size_t i = 0; rc == 0 && i < json_array_size(devices); i++)
+		if (!array_has(setup->devices, json_array_get(devices, i)))
+			rc = err_set(err, RC_CONFIG, "try again, or name it with --device",
+				     "lock %s: its data disk %s is not among the request's devices",
+				     ask->name, json_string_value(json_array_get(devices, i)));
+	json_decref(devices);
+	return rc;
+}
+
+/* What will run under it. */
+static int run_read(struct lockd_call *call, struct lock_ask *ask, struct err *err)
+{
+	struct lock_run_setup setup = { .name = ask->name,
+					.client = call->pid,
+					.devices = json_object_get(call->request, "devices") };
+	int64_t leader = 0;
+
+	if (lockd_call_number(call, "pid", 1, 2, INT32_MAX, &leader, err) ||
+	    lockd_call_text(call, "group", 0, &setup.group, err) ||
+	    (ask->guard && guarded_run_check(ask, &setup, err)))
+		return err->rc;
+	setup.leader = (pid_t)leader;
+	return lock_run_open(call->lockd, &setup, lock_ask_left, ask, &ask->run, err);
+}
+
+static void lock_ask_run(struct lockd_call *call)
+{
+	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+	struct lock_event event = { .kind = LOCK_EVENT_ACQUIRE, .wait_until = MONO_NEVER };
+	const char *name = "";
+	int64_t wait_ms = -1;
+	struct lock_ask *ask;
+	struct err err;
+
+	if (lock_begin(call, &name, &wait_ms, &err)) {
+		lockd_call_fail(call, &err);
+		return;
+	}
+	ask = lock_ask_make(locks, name);
+	lock_ask_attach(ask, call);
+	if (run_read(call, ask, &err)) {
+		ask->call = NULL;
+		call->gone = NULL;
+		lock_ask_free(locks, ask);
+		lockd_call_fail(call, &err);
+		return;
+	}
+	event.job = ask->id;
+	event.name = name;
+	event.by = member_text(call->request, "by");
+	event.command = member_text(call->request, "command");
+	event.guard = lock_guard_number(ask);
+	if (wait_ms >= 0)
+		event.wait_until = mono_add_ms(clock_now(), wait_ms);
+	lock_step(locks, &event);
+}
+
+static void unlock_run(struct lockd_call *call)
+{
+	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+	struct lock_event event = { .kind = LOCK_EVENT_UNLOCK };
+	struct lock_ask *ask = locks->asks;
+	const char *name = "";
+	struct err err;
+
+	if (name_read(call, &name, &err)) {
+		lockd_call_fail(call, &err);
+		return;
+	}
+	while (ask && !(ask->peer == call->peer && ask->call && strcmp(ask->name, name) == 0))
+		ask = ask->next;
+	if (!ask || !ask->is_held || ask->unlock) {
+		err_set(&err, RC_STATE, NULL, "lock %s: is not held by this connection", name);
+		lockd_call_fail(call, &err);
+		return;
+	}
+	ask->unlock = call;
+	call->data = ask;
+	call->gone = call_gone;
+	event.job = ask->id;
+	lock_step(locks, &event);
+}
+
+static void break_run(struct lockd_call *call)
+{
+	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+	struct lock_event event = { .kind = LOCK_EVENT_BREAK };
+	const char *name = "", *confirm = NULL;
+	int64_t term = 0;
+	struct lock_ask *ask;
+	struct err err = { .rc = 0 };
+
+	if (name_read(call, &name, &err) == 0 &&
+	    lockd_call_text(call, "confirm", 0, &confirm, &err) == 0 &&
+	    lockd_call_number(call, "term", confirm != NULL, 1, INT64_MAX, &term, &err) == 0) {
+		if (confirm && strcmp(confirm, name) != 0)
+			err_set(&err, RC_CONFIG, "type the name of the lock",
+				"lock %s: \"%s\" is not its name", name, confirm);
+		else if (!lock_core_has_room(&locks->core))
+			err_set(&err, RC_BUSY, "try again", "lock %s: too many locks at work",
+				name);
+	}
+	if (err.rc) {
+		lockd_call_fail(call, &err);
+		return;
+	}
+	ask = lock_ask_make(locks, name);
+	lock_ask_attach(ask, call);
+	event.job = ask->id;
+	event.name = name;
+	event.by = member_text(call->request, "by");
+	event.confirmed = confirm ? (uint64_t)term : 0;
+	lock_step(locks, &event);
+}
+
+static int eject_check(struct lockd_call *call, const char *name, uint16_t *victim, struct err *err)
+{
+	if (lockd_call_node(call, "node", victim, err))
+		return err->rc;
+	if (!lock_guard_find(lockd_locks_of(call->lockd), name))
+		return err_set(err, RC_CONFIG, "see --guard in lockd(8)",
+			       "lock %s: has no data disks on this node", name);
+	if (*victim == call->lockd->config.node)
+		return err_set(err, RC_CONFIG, "ask another node",
+			       "lock %s: a node does not eject itself", name);
+	return 0;
+}
+
+/* A term under which nothing runs: its guard takes the disks, and leaves them reserved. */
+static void eject_run(struct lockd_call *call)
+{
+	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+	struct lock_event event = { .kind = LOCK_EVENT_ACQUIRE,
+				    .name = "",
+				    .command = "(ejection)" };
+	int64_t wait_ms = 0;
+	struct lock_ask *ask;
+	struct err err;
+
+	if (lock_begin(call, &event.name, &wait_ms, &err) ||
+	    eject_check(call, event.name, &event.victim, &err)) {
+		lockd_call_fail(call, &err);
+		return;
+	}
+	ask = lock_ask_make(locks, event.name);
+	lock_ask_attach(ask, call);
+	event.job = ask->id;
+	event.by = member_text(call->request, "by");
+	event.guard = lock_guard_number(ask);
+	event.wait_until = mono_add_ms(clock_now(), wait_ms);
+	lock_step(locks, &event);
+}
+
+const struct lockd_op lock_ops[] = {
+	{ .name = "lock", .run = lock_ask_run, .needs_active = 1 },
+	{ .name = "resume", .run = lock_resume_run },
+	{ .name = "unlock", .run = unlock_run },
+	{ .name = "locks", .run = lock_list_run, .needs_active = 1 },
+	{ .name = "break", .run = break_run, .needs_active = 1 },
+	{ .name = "eject", .run = eject_run, .needs_active = 1 },
+	{ .name = NULL },
+};

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lock_term_wire.h - a term of a named lock: the value that Disk Paxos decides (docs/format-disk.md).
+ *
+ * Callers: lock_core, which decides what a term says, and lock_slot_io.c, which reads and writes it.
+ *
+ * Pure: no I/O, no clock, no allocation.
+ */
+#ifndef HOLDFAST_LOCK_TERM_WIRE_H
+#define HOLDFAST_LOCK_TERM_WIRE_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "diskhb/record_wire.h"
+
+enum {
+	LOCK_NAME_MAX = 63,
+	LOCK_BY_MAX = 24,
+	LOCK_COMMAND_MAX = 49,
+	LOCK_VALUE_VERSION = 2,
+	LOCK_VALUE_HEAD_BYTES = 37,
+	LOCK_VALUE_MAX = LOCK_VALUE_HEAD_BYTES + LOCK_NAME_MAX + LOCK_BY_MAX + LOCK_COMMAND_MAX,
+};
+
+enum lock_kind { LOCK_HELD = 1, LOCK_RELEASED, LOCK_BROKEN, LOCK_KINDS };
+
+/* What proves that the holder before has ended (S5). */
+enum lock_proof {
+	LOCK_PROOF_RELEASE,	/* it released the lock or said goodbye, or there was none */
+	LOCK_PROOF_RESERVATION, /* it is ejected from the data disks before anything starts */
+	LOCK_PROOF_WATCHDOG,	/* the deadline of its watchdog has passed */
+	LOCK_PROOF_POWER,	/* its power was read as off */
+	LOCK_PROOF_OPERATOR,	/* an operator gave his word */
+	LOCK_PROOFS,
+};
+
+/* What a term says. The node is the one that holds, released or broke the lock. */
+struct lock_term {
+	uint8_t kind;
+	uint8_t proof;	      /* LOCK_HELD, LOCK_BROKEN */
+	uint8_t is_unsettled; /* LOCK_RELEASED: writes to the data disks may still be under way */
+	uint16_t node;
+	uint32_t incarnation;
+	uint32_t lease_ms, watchdog_ms, grain_ms; /* L, W, g of that incarnation */
+	uint32_t guard;	 /* digest of the data disks; 0: none, or not all of them reserve */
+	uint64_t wall_s; /* when it was claimed; for humans */
+	char name[LOCK_NAME_MAX + 1];
+	char by[LOCK_BY_MAX + 1];	    /* the user */
+	char command[LOCK_COMMAND_MAX + 1]; /* LOCK_HELD: the program's name, for humans */
+};
+
+/* Returns the length. */
+uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *term);
+
+/* 0, or -1 when it is none, or of another version; then *term is zeroed. */
+int lock_value_in(const uint8_t *value, size_t bytes, struct lock_term *term);
+
+/* Is it a lock's name: 1 to 63 of letters, digits and any of . - _ : / @ ? */
+int lock_name_ok(const char *name);
+
+/* "release", "reservation" ...; static text. */
+const char *lock_proof_word(enum lock_proof proof);
+
+#endif

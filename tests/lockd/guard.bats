@@ -1,0 +1,233 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# guard.bats - the data disks of a lock on tgtd: only the holder writes, and the winner takes them from the loser.
+
+# shellcheck disable=SC2154,SC2016,SC2030,SC2031,SC2034
+
+bats_require_minimum_version 1.5.0
+load guard
+
+setup_file() { export BATS_TEST_TIMEOUT=150; }
+setup() { guard_setup; }
+teardown() { guard_teardown; }
+
+@test "only the holder has a key, a standby cannot write, and a release takes the key away" {
+	nodes a b
+	writer standby 2
+	keys_are 1
+	holds a
+	keys_are 1 "$(cat a.key)"
+	keys_are 2 "$(cat a.key)"
+	writes a 1
+	told standby reservation-conflict write
+	told standby good read
+	state_is a '.guards[0] | .state == "held" and (.disks | length == 2 and all(.reserves and .paths_ok == 1))'
+	guard_is b standby
+	wants b
+	until_true logged b.run "held by node a"
+	releases a
+	started b
+	told a1 reservation-conflict write
+	lock a list --json db | jq -e '.proof == "release" and .guarded'
+	releases b
+	keys_are 1
+	keys_are 2
+	guard_is a standby
+}
+
+@test "a paused holder is ejected before the other starts, and stays out until it has rebooted" {
+	nodes a b
+	holds a
+	writes a 1
+	writes a 2
+	kill -STOP "${pid[a]}" "${runner[a]}"
+	# The very first thing that b's command does is to let a write.
+	run -0 lock b run db -- sh -c 'for w in a1 a2; do echo write >$w.in
+		until [ "$(wc -l <$w.out)" -ge 4 ]; do sleep 0.02; done; tail -n 1 $w.out; done'
+	[ "$(grep -c 'reservation-conflict$' <<<"$output")" -eq 2 ]
+	[[ $output == *"$tgt_url/1: reserved; writes under way were waited for"*"$tgt_url/2: "*"proof: reservation"* ]]
+	# Nobody holds the lock now.
+	told a1 reservation-conflict write
+	kill -CONT "${pid[a]}" "${runner[a]}"
+	ran a 121
+	logged a.run "this node was ejected by node 2; reboot this machine"
+	guard_is a ejected
+	stop a
+	nodes a
+	run -120 lock a run db -- true
+	[[ $output == *"this node was ejected from its data disks; reboot this machine"* ]]
+	lock a run other -- true
+	stop a
+	rm run/*-1.*
+	nodes a
+	holds a
+	keys_are 1 "$(cat a.key)"
+	told a1 reservation-conflict write
+	releases a
+	# To lose the key that only kept the disk reserved is no ejection.
+	lock b run db -- true
+}
+
+@test "a lockd that comes back to its command finds that it was ejected, and registers nothing" {
+	nodes a b
+	holds a
+	writes a 1
+	kill -KILL "${pid[a]}"
+	holds b
+	told a1 reservation-conflict write
+	before=$(holdfast pr keys --json "$tgt_url/1" | jq -e .generation)
+	nodes a
+	until_true guard_is a ejected
+	until_true is_over "${runner[a]}"
+	[ "$(holdfast pr keys --json "$tgt_url/1" | jq .generation)" = "$before" ]
+	told a1 reservation-conflict write
+	releases b
+}
+
+@test "a clone has another key, and ejects its original" {
+	timing=(--interval 50 --io-timeout 500 --member-timeout 2s --lease 4s --drain 0)
+	nodes a
+	holds a
+	writes a 1
+	kill -STOP "${pid[a]}" "${runner[a]}"
+	# Another machine does not see the original's control group.
+	in_hierarchy python3 -c 'import os, sys; os.removexattr(sys.argv[1], "user.holdfast.lock")' \
+		"/mnt/$(group_of "$(pgrep -P "${runner[a]}")")"
+	daemon clone 1 --nexus 9 --name a --run-dir "$dir/run2" "${guards[@]}"
+	holds clone
+	[ "$(cat clone.key)" != "$(cat a.key)" ]
+	told a1 reservation-conflict write
+	releases clone
+	kill -CONT "${pid[a]}" "${runner[a]}"
+	until_true is_over "${runner[a]}"
+	until_true is_over "${pid[a]}"
+}
+
+@test "a winner that was paused before its start harms nothing, and may win again" {
+	nodes a c
+	daemon b 2 --nexus 2 --drain 600s "${guards[@]}"
+	holds a
+	kill -STOP "${pid[a]}"
+	wants b
+	until_true logged b "ejected key"
+	kill -STOP "${pid[b]}"
+	holds c
+	kill -CONT "${pid[b]}"
+	ran b 120
+	logged b.run "another node took it over"
+	[ ! -e b.key ]
+	until_true keys_are 1 "$(cat c.key)"
+	until_true keys_are 2 "$(cat c.key)"
+	releases c
+	lock b run db -- true
+}
+
+@test "the holder ejects a key that comes late" {
+	nodes a
+	holds a
+	writer late 2
+	told late good register 0 0x77
+	until_true keys_are 2 "$(cat a.key)"
+	told late reservation-conflict write
+	releases a
+}
+
+@test "a new lockd takes over the command and its key" {
+	nodes a
+	holds a
+	writes a 1
+	kill -KILL "${pid[a]}"
+	until_true is_over "${pid[a]}"
+	nodes a
+	until_true logged a.run "lockd is back"
+	writer late 1
+	told late good register 0 0x77
+	until_true keys_are 1 "$(cat a.key)"
+	told a1 good write
+	releases a
+	keys_are 1
+}
+
+@test "a target that loses its registrations ends the command" {
+	nodes a b
+	holds a
+	wants b
+	tgt_kill data
+	tgt_start data iqn.2026-01.test:data data1 data2 data3
+	ran a 121
+	logged a.run "lost by the target; reboot this machine"
+	started b
+}
+
+@test "a data disk that is away is waited for, and nothing is claimed meanwhile" {
+	tgt_kill data
+	nodes a
+	until_true state_is a '.guards[0].disks[0] | .paths_ok == 0 and has("problem")'
+	run -120 lock a run --wait 0 db -- true
+	[[ $output == *"not got: data disk $tgt_url/1"* ]]
+	wants a
+	tgt_start data iqn.2026-01.test:data data1 data2 data3
+	started a
+	lock a list --json db | jq -e '.term == 1'
+}
+
+@test "a holder that guards other disks is not ejected" {
+	nodes a
+	guards=(--guard "db=$tgt_url/1" --guard "db=$tgt_url/3")
+	nodes b
+	holds a
+	kill -STOP "${pid[a]}"
+	wants b
+	until_true logged b.run "silent and has no watchdog"
+	logged b.run "give every lockd the same --guard"
+	keys_are 1 "$(cat a.key)"
+}
+
+@test "a disk without reservations proves nothing, and the answer says so" {
+	guards=(--guard "db=$tgt_url/1" --guard "db=$dir/data3")
+	nodes a b
+	holds a
+	logged a.run "data3: has no reservations"
+	keys_are 1 "$(cat a.key)"
+	kill -STOP "${pid[a]}"
+	wants b
+	until_true logged b.run "silent and has no watchdog"
+	[ ! -e b.key ]
+}
+
+@test "a disk that somebody else uses is left alone" {
+	writer other 2
+	told other good register 0 0x77
+	nodes a
+	run -120 lock a run db -- true
+	[[ $output == *"$tgt_url/2: somebody else uses it, with the key 0x0000000000000077"* ]]
+	until_true guard_is a standby
+	keys_are 1
+	keys_are 2 0x0000000000000077
+	told other good register 0x77 0
+	lock a run db -- true
+}
+
+@test "what cannot be guarded is refused" {
+	refused 2 "is not LOCK=URL" a 1 --guard db
+	refused 2 "names a lock disk" a 1 --guard "db=$dir/disk1"
+	refused 2 "names the disk of number 1" a 1 --guard db=/dev/sdz --guard web=/dev/sdz
+	refused 2 "password" a 1 --guard "db=iscsi://me%hunter2@127.0.0.1/iqn.2026-01.test:x/1"
+	run -1 logged a hunter2
+	guards+=(--guard "web=${tgt_url/127.0.0.1/localhost}/2")
+	nodes a
+	until_true state_is a '[.guards[].disks[]] | all(.reserves)'
+	run -120 lock a run web -- true
+	[[ $output == *"is the same disk as $tgt_url/2 of lock db"* ]]
+	run -120 lock a run --no-cgroup db -- true
+	[[ $output == *"needs a control group"* ]]
+}
+
+@test "a damaged memory counts as an ejection" {
+	nodes a
+	stop a
+	truncate -s 7 run/*.db.guard
+	nodes a
+	guard_is a ejected
+}
