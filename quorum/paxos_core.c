@@ -334,7 +334,8 @@ static void stage_check(struct paxos_core *core)
 		return;
 	}
 	for (unsigned d = 0; d < core->config.disks; d++)
-		done += core->disks[d].done == core->round;
+		if (core->disks[d].done == core->round)
+			done += core->disks[d].weight;
 	if (done < core->quorum || !core->recovered)
 		return;
 	if (core->stage == PAXOS_STAGE_LOOK)
@@ -358,6 +359,8 @@ static enum paxos_path disk_wish(const struct paxos_core *core, const struct pax
 	int is_phase = core->stage == PAXOS_STAGE_PHASE1 || core->stage == PAXOS_STAGE_PHASE2;
 
 	if (core->broken)
+		return PAXOS_PATH_IDLE;
+	if (core->home && disk != core->home && core->home->written < core->needs)
 		return PAXOS_PATH_IDLE;
 	/* For a look, a block of ours that is damaged is mended. */
 	if (core->recovered && disk->written < core->needs &&
@@ -489,16 +492,33 @@ static void request_done(struct paxos_core *core, const struct paxos_event *even
 	}
 }
 
-void paxos_core_init(struct paxos_core *core, const struct paxos_config *config)
+void paxos_core_init(struct paxos_core *core, const struct paxos_config *config,
+		     struct paxos_disk *disks)
 {
-	assert(config->disks >= 1 && config->disks <= DISKS_MAX && config->node >= 1 &&
+	unsigned total = 0;
+
+	assert(config->disks >= 1 && config->disks <= PAXOS_DISKS_MAX && config->node >= 1 &&
 	       config->node <= config->nodes_max && config->nodes_max <= NODES_MAX &&
 	       config->retry_ms > 0);
-	*core = (struct paxos_core){ .config = *config, .quorum = config->disks / 2 + 1 };
+	*core = (struct paxos_core){ .config = *config, .disks = disks };
+	for (unsigned d = 0; d < config->disks; d++) {
+		disks[d] = (struct paxos_disk){ .weight = config->weights ? config->weights[d]
+									  : 1 };
+		total += disks[d].weight;
+	}
+	core->quorum = total / 2 + 1;
 	core->random = config->seed ? config->seed : config->node;
 	core->own.head.verdict = RECORD_OK;
 	core->own.head.incarnation = config->incarnation;
 	core->own.head.nonce = config->nonce;
+}
+
+void paxos_core_resume(struct paxos_core *core, unsigned home, const struct paxos_block *own)
+{
+	assert(home < core->config.disks && !core->recovered);
+	core->home = &core->disks[home];
+	core->own = *own;
+	core->recovered = 1;
 }
 
 void paxos_core_step(struct paxos_core *core, const struct paxos_event *event,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * paxos_core.h - decides one value for each epoch on one to three disks, by Disk Paxos (Gafni and
+ * paxos_core.h - decides one value for each epoch on a set of disks, by Disk Paxos (Gafni and
  * Lamport). No safety rests on time.
  *
  * Callers: paxos_io.c, for the cluster lock and for each named lock; the simulator of the tests. A step
@@ -58,6 +58,14 @@
  * A second decision of e is such a block, so it has the same value. What a node copies from another's
  * `decided` is a decision. Values are never chosen from `decided`.
  *
+ * ---- Weights, and a disk at home ----
+ *
+ * The stores of a view are disks with weights. A majority is then more than half of the total weight.
+ * Any two of those share a disk, and the proof asks for no more.
+ *
+ * One of them is the node's own. Each block goes there first, and to the others when that write has
+ * ended. So after a crash this disk alone tells all that the node has begun.
+ *
  * ---- A write that lands late ----
  *
  * It harms nothing. A disk gets no further request of this node until the late one has ended (S7), so the
@@ -101,11 +109,15 @@
 #include "base/mono.h"
 #include "quorum/paxos_wire.h"
 
-enum { PAXOS_ACTIONS_MAX = DISKS_MAX + 2 };
+enum {
+	PAXOS_DISKS_MAX = 19, /* the stores of a view: 16 members and 3 arbiters */
+	PAXOS_ACTIONS_MAX = PAXOS_DISKS_MAX + 1,
+};
 
 struct paxos_config {
 	uint16_t node, nodes_max;
-	unsigned disks; /* 1..3 */
+	unsigned disks;		 /* 1..PAXOS_DISKS_MAX */
+	const unsigned *weights; /* of each disk, read by paxos_core_init() alone; NULL: 1 each */
 	uint32_t incarnation, nonce;
 	uint32_t io_timeout_ms;
 	uint32_t retry_ms; /* pause after a failure, and the least one after a collision */
@@ -192,6 +204,7 @@ enum paxos_path { PAXOS_PATH_IDLE, PAXOS_PATH_READ, PAXOS_PATH_WRITE, PAXOS_PATH
 
 struct paxos_disk {
 	enum paxos_path path;
+	unsigned weight;
 	uint64_t token;
 	int is_write;
 	uint64_t writing;   /* sequence of the block under way */
@@ -220,14 +233,15 @@ enum paxos_stage {
 struct paxos_core {
 	struct paxos_config config;
 	mono_t now;
-	unsigned quorum;
+	unsigned quorum; /* the least weight that is a majority */
 	uint64_t random;
 	uint64_t next_token;
-	struct paxos_disk disks[DISKS_MAX];
-	struct paxos_block own; /* as it should be on every disk */
-	int recovered;		/* own is what the disks had */
-	enum paxos_why broken;	/* DUPLICATE or CONFLICT: no more writes */
-	uint64_t needs;		/* sequence that a disk must have, to be of use */
+	struct paxos_disk *disks;
+	const struct paxos_disk *home; /* written before all others; NULL: none */
+	struct paxos_block own;	       /* as it should be on every disk */
+	int recovered;		       /* own is what the disks had */
+	enum paxos_why broken;	       /* DUPLICATE or CONFLICT: no more writes */
+	uint64_t needs;		       /* sequence that a disk must have, to be of use */
 	/* What runs. */
 	enum paxos_stage stage;
 	uint64_t round; /* each look and each phase is one */
@@ -252,7 +266,12 @@ struct paxos_core {
 	int answered; /* in this step */
 };
 
-void paxos_core_init(struct paxos_core *core, const struct paxos_config *config);
+/* `disks` is memory for config->disks of them, and lives as long as the core. */
+void paxos_core_init(struct paxos_core *core, const struct paxos_config *config,
+		     struct paxos_disk *disks);
+
+/* Right after paxos_core_init(): disk `home` is this node's own, and holds `own` as its block. */
+void paxos_core_resume(struct paxos_core *core, unsigned home, const struct paxos_block *own);
 
 /* One event in, all that follows from it out; out is emptied first. CLAIM and LOOK only while no
  * operation is under way. */

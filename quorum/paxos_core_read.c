@@ -76,7 +76,8 @@ static void recover(struct paxos_core *core, struct paxos_disk *disk,
 			own->head.sequence = found->head.sequence;
 	}
 	for (unsigned d = 0; d < core->config.disks; d++)
-		seen += (unsigned)core->disks[d].own_seen;
+		if (core->disks[d].own_seen)
+			seen += core->disks[d].weight;
 	if (seen < core->quorum)
 		return;
 	core->recovered = 1;

@@ -25,6 +25,7 @@ struct paxos_io {
 	struct boot_timer timer;
 	struct paxos_io_setup setup;
 	struct paxos_core core;
+	struct paxos_disk core_disks[DISKS_MAX];
 	uint64_t tokens[DISKS_MAX]; /* the core's, of the request under way */
 	int is_write[DISKS_MAX];
 	/* Requests that were refused at once: their answer comes with the next turn of the loop. */
@@ -321,7 +322,7 @@ int paxos_io_create(const struct paxos_io_setup *setup, struct paxos_io **io, st
 	if (!made)
 		return err_set(err, RC_INTERNAL, NULL, "no memory");
 	made->setup = *setup;
-	paxos_core_init(&made->core, &config);
+	paxos_core_init(&made->core, &config, made->core_disks);
 	if (boot_timer_init(&made->timer, setup->loop, fired, made) != 0) {
 		free(made);
 		return err_set(err, RC_INTERNAL, NULL, "no timer can be had");

@@ -41,6 +41,7 @@ struct flight {
 
 struct machine {
 	struct paxos_core core;
+	struct paxos_disk core_disks[DISKS_MAX];
 	struct flight flights[DISKS_MAX];
 	int is_up;
 	uint32_t incarnation, values;
@@ -147,7 +148,7 @@ static void put_disk(struct key *key, const struct state *state, unsigned d)
 {
 	for (unsigned i = 0; i < CLAIMERS; i++) {
 		const struct machine *m = &state->machines[i];
-		const struct paxos_disk *disk = &m->core.disks[d];
+		const struct paxos_disk *disk = &m->core_disks[d];
 		const struct flight *flight = &m->flights[d];
 		uint8_t is_done = disk->done == m->core.round;
 		uint8_t is_current = disk->reading == m->core.round;
@@ -267,6 +268,7 @@ static void step(struct state *state, unsigned who, struct paxos_event *event)
 	struct paxos_out out;
 
 	event->now = (mono_t){ 0 };
+	m->core.disks = m->core_disks; /* states are copied */
 	paxos_core_step(&m->core, event, &out);
 	for (size_t i = 0; i < out.count; i++) {
 		const struct paxos_action *action = &out.actions[i];
@@ -315,7 +317,7 @@ static void start(struct state *state, unsigned who)
 	};
 
 	m->is_up = 1;
-	paxos_core_init(&m->core, &config);
+	paxos_core_init(&m->core, &config, m->core_disks);
 	claim(state, who);
 }
 

@@ -205,7 +205,7 @@ void claimer_start(struct paxos_world *world, uint16_t n)
 	config.incarnation = c->incarnation;
 	config.nonce = n * 1000u + c->incarnation;
 	config.seed = world->config.seed * 31 + n * 7919u + c->incarnation;
-	paxos_core_init(&c->core, &config);
+	paxos_core_init(&c->core, &config, c->core_disks);
 }
 
 void claimer_crash(struct paxos_world *world, uint16_t n, int landing)

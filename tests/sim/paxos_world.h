@@ -29,6 +29,7 @@ struct claimer {
 	int is_up;
 	uint32_t incarnation, values;
 	struct paxos_core core;
+	struct paxos_disk core_disks[DISKS_MAX];
 	struct mock_request requests[DISKS_MAX];
 	struct sim_machine machine;
 	/* The operation under way. */
