@@ -27,6 +27,7 @@
 #include "cli/common/options.h"
 #include "cli/device/cmd_device.h"
 #include "cli/disk/cmd_disk.h"
+#include "cli/fence/cmd_fence.h"
 #include "cli/key/cmd_key.h"
 #include "cli/lock/cmd_lock.h"
 #include "cli/pr/cmd_pr.h"

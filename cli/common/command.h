@@ -60,15 +60,11 @@ struct command {
 	const char *exits; /* what the exit status says, for the help; NULL: the usual */
 	int two_means_off; /* see above */
 	int usage_exit;	   /* what CLI_EXIT_USAGE gives here; 0: 2 */
-	int kind;	   /* for tables whose rows share a run(); its meaning is the table's */
 	int takes_disks;   /* of an area: arguments are disks, and may be relative paths */
-	void (*complete)(const struct cli *cli); /* arguments, for a shell: cli/completion.h */
+	void (*complete)(const struct cli *cli); /* arguments, for a shell: completion.h */
 	int (*run)(struct cli *cli);		 /* NULL where there are subcommands */
 	const struct command *subcommands;	 /* ends with .name == NULL */
 };
-
-/* `holdfast fence`; fence.c. */
-extern const struct command fence_commands[];
 
 /* "NAME: text" on stderr. */
 void cli_warn(const struct cli *cli, const char *fmt, ...) __attribute__((format(printf, 2, 3)));

@@ -68,7 +68,7 @@ const struct command disk_commands[] = {
 	{ .name = "lastwords",
 	  .args = "URL...",
 	  .summary = "the latest events of each node: why did it die?",
-	  .options = disk_words_options,
-	  .run = disk_words_command },
+	  .options = disk_lastwords_options,
+	  .run = disk_lastwords_command },
 	{ .name = NULL },
 };

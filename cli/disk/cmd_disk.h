@@ -2,7 +2,7 @@
  *
  * cmd_disk.h - `holdfast disk`: shared disks.
  *
- * Caller: main.c. The subcommands are in disk_init.c, disk_show.c, disk_words.c, disk_watch.c,
+ * Caller: main.c. The subcommands are in disk_init.c, disk_show.c, disk_lastwords.c, disk_watch.c,
  * disk_test.c, disk_rebind.c and disk_doctor.c.
  */
 #ifndef HOLDFAST_CLI_CMD_DISK_H
@@ -14,11 +14,11 @@ extern const struct command disk_commands[];
 
 /* Each beside the code that uses them. */
 extern const struct option_row disk_init_options[], disk_test_options[], disk_doctor_options[],
-	disk_words_options[];
+	disk_lastwords_options[];
 
 int disk_init_command(struct cli *cli);
 int disk_show_command(struct cli *cli);
-int disk_words_command(struct cli *cli);
+int disk_lastwords_command(struct cli *cli);
 int disk_watch_command(struct cli *cli);
 int disk_test_command(struct cli *cli);
 int disk_rebind_command(struct cli *cli);

@@ -37,13 +37,36 @@ void fence_run_close(struct fence_run *run);
  * The list lives in *memory, which is the caller's to free in any case. */
 int fence_names_expand(const struct cli *cli, struct hostlist *names, void **memory);
 
-/* ---- subcommands; each returns the exit status ---- */
+/* ---- subcommands; each is in the file of its name, and returns the exit status ---- */
 
-int fence_agents_run(struct cli *cli);	/* fence_agents.c */
-int fence_list_run(struct cli *cli);	/* fence_list.c */
-int fence_history_run(struct cli *cli); /* fence_past.c */
-int fence_ack_run(struct cli *cli);	/* fence_ack.c */
-int fence_operate_run(struct cli *cli); /* fence_operate.c: status, on, off, reboot, test */
+int fence_agents_run(struct cli *cli);
+int fence_list_run(struct cli *cli);
+int fence_status_run(struct cli *cli);
+int fence_on_run(struct cli *cli);
+int fence_off_run(struct cli *cli);
+int fence_reboot_run(struct cli *cli);
+int fence_test_run(struct cli *cli);
+int fence_history_run(struct cli *cli);
+int fence_ack_run(struct cli *cli);
+
+/* ---- fence_operate.c; each returns 0, or the exit status after a message ---- */
+
+/* Find the targets of the command line and call `act`. With --dry-run show the plan instead. */
+int fence_operate(const struct cli *cli, enum fencer_op op,
+		  int (*act)(struct fence_run *run, enum fencer_op op));
+
+/* An `act` that runs the fencer and shows its results. */
+int fence_act(struct fence_run *run, enum fencer_op op);
+
+/* An `act` for off and reboot. It asks first where a mistake is likely. */
+int fence_act_cut(struct fence_run *run, enum fencer_op op);
+
+/* Run the fencer, and show its progress. `unrecorded`: leave no history. */
+int fence_report_make(struct fence_run *run, enum fencer_op op, int unrecorded,
+		      struct fencer_report **report);
+
+/* Print the warnings of a report and free it. Returns `status` unless the run was cancelled. */
+int fence_report_end(const struct fence_run *run, struct fencer_report *report, int status);
 
 /* What would run, and nothing does; fence_plan.c. */
 int fence_plan_show(struct fence_run *run, enum fencer_op op);
@@ -62,13 +85,13 @@ size_t fence_options_check(const struct cli *cli, const struct fence_conf *conf,
 /* Names of targets for the shell, the last one of a host list; fence_targets.c. */
 void fence_targets_complete(const struct cli *cli);
 
-/* Options of the subcommands that act on targets; fence.c. */
+/* Options of the subcommands that act on targets; cmd_fence.c. */
 extern struct fence_given {
 	int all, dry_run;
 	unsigned parallel; /* 0: as configured */
 } fence_given;
 
-extern const struct option_row fence_history_options[]; /* fence_past.c */
+extern const struct option_row fence_history_options[]; /* fence_history.c */
 extern const struct option_row fence_ack_options[];	/* fence_ack.c */
 
 /* Ask before power is cut that is easily cut by mistake; fence_confirm.c. 0 to go on, else the exit

@@ -2,7 +2,7 @@
  *
  * fence_change.h - which devices worked when they were last tried and do not now
  *
- * Callers: fence_operate.c, around a test. The history is read before it, because the test is in it
+ * Callers: fence_test.c, around a test. The history is read before it, because the test is in it
  * afterwards. This is what a daily test is for: its verdict may be the same as ever while the second
  * way to fence a node is lost.
  */

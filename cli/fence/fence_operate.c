@@ -1,17 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * fence_operate.c - `holdfast fence status|on|off|reboot|test`: ask where it hurts, run the
- * fencer, show progress, hand the report to the view.
+ * fence_operate.c - the steps that status, on, off, reboot and test share; see fence.h.
  */
-#include <stdlib.h>
-
-#include "cli/common/progress.h"
 #include "cli/fence/fence.h"
-#include "cli/fence/fence_change.h"
+#include "cli/fence/progress.h"
 
-/* Run the fencer with progress. 0, or the exit status after a message. */
-static int fencer_do(struct fence_run *run, enum fencer_op op, int unrecorded,
-		     struct fencer_report **report)
+int fence_report_make(struct fence_run *run, enum fencer_op op, int unrecorded,
+		      struct fencer_report **report)
 {
 	struct progress progress;
 	struct err err = { 0 };
@@ -37,110 +32,8 @@ static int fencer_do(struct fence_run *run, enum fencer_op op, int unrecorded,
 	return rc ? cli_fail(run->cli, &err) : 0;
 }
 
-/* Targets that a test for real found switched off. */
-struct found_off {
-	size_t *targets;
-	size_t count;
-};
-
-/* Does one whole level read off? That is what proves a target off. */
-static int is_off(const struct fence_conf *conf, const struct fencer_target_report *report)
+int fence_report_end(const struct fence_run *run, struct fencer_report *report, int status)
 {
-	const struct fence_leg *legs = conf->targets[report->target].legs;
-
-	for (size_t i = 0, end; i < report->legs_count; i = end) {
-		int off = 1;
-
-		for (end = i; end < report->legs_count && legs[end].level == legs[i].level; end++)
-			off &= report->legs[end].ran && report->legs[end].rc == 0 &&
-			       report->legs[end].state == POWER_OFF;
-		if (off)
-			return 1;
-	}
-	return 0;
-}
-
-/* Before power is cut for a test: whose is it, as the devices see it, and which target is off? */
-static int outlets_check(struct fence_run *run, struct found_off *found)
-{
-	struct fencer_report *report = NULL;
-	int status = fencer_do(run, FENCER_TEST, 1, &report);
-
-	if (status)
-		return status;
-	if (report->cancelled) {
-		cli_warn(run->cli, "cancelled");
-		status = CLI_EXIT_NOT;
-	} else {
-		status = fence_confirm_outlets(run, report);
-	}
-	found->targets = calloc(report->targets_count, sizeof *found->targets);
-	if (!found->targets) {
-		cli_warn(run->cli, "out of memory");
-		status = CLI_EXIT_NOT;
-	}
-	for (size_t i = 0; found->targets && i < report->targets_count; i++)
-		if (is_off(run->conf, &report->targets[i]))
-			found->targets[found->count++] = report->targets[i].target;
-	fencer_report_free(report);
-	return status;
-}
-
-/* A test for real ends with power on. Switch off again what was off before: somebody may have fenced it.
- * The state goes into the report of the test. */
-static int off_restore(const struct fence_run *run, const struct found_off *found,
-		       struct fencer_report *tested)
-{
-	struct fence_run again = *run;
-	struct fencer_report *report = NULL;
-	int status;
-
-	again.targets = found->targets;
-	again.targets_count = found->count;
-	status = fencer_do(&again, FENCER_OFF, 0, &report);
-	if (status)
-		return status;
-	for (size_t i = 0; i < report->targets_count; i++) {
-		const struct fencer_target_report *target = &report->targets[i];
-		const char *name = run->conf->targets[target->target].name;
-
-		for (size_t k = 0; k < tested->targets_count; k++)
-			if (tested->targets[k].target == target->target)
-				tested->targets[k].state = target->state;
-		if (fence_is_proven(FENCER_OFF, target)) {
-			cli_warn(run->cli, "%s was off before the test, and is off again", name);
-			continue;
-		}
-		cli_warn(run->cli, "%s was off before the test, and is NOT PROVEN off again: %s",
-			 name, target->message);
-		status = CLI_EXIT_NOT;
-	}
-	fencer_report_free(report);
-	return status;
-}
-
-static int operate(struct fence_run *run, enum fencer_op op, const struct found_off *found)
-{
-	int is_test = op == FENCER_TEST || op == FENCER_TEST_REAL;
-	struct fencer_report *report = NULL;
-	struct fence_proofs before = { 0 };
-	struct err err = { 0 };
-	int status, restored = 0;
-
-	/* Where the history cannot be read, the verdict says so. */
-	if (is_test && fence_proofs_load(&before, run->conf, &err) != 0)
-		fence_proofs_free(&before);
-	status = fencer_do(run, op, 0, &report);
-	if (status) {
-		fence_proofs_free(&before);
-		return status;
-	}
-	if (found->count > 0 && !report->cancelled)
-		restored = off_restore(run, found, report);
-	status = is_test ? fence_verdict_show(run, report) : fence_result_show(run, report);
-	if (before.pasts)
-		fence_change_warn(run, &before, report);
-	fence_proofs_free(&before);
 	for (size_t i = 0; i < report->warnings_count; i++)
 		cli_warn(run->cli, "warning: %s", report->warnings[i]);
 	if (report->history_error)
@@ -150,35 +43,35 @@ static int operate(struct fence_run *run, enum fencer_op op, const struct found_
 		status = CLI_EXIT_NOT;
 	}
 	fencer_report_free(report);
-	return restored ? restored : status;
+	return status;
 }
 
-int fence_operate_run(struct cli *cli)
+int fence_act(struct fence_run *run, enum fencer_op op)
 {
-	enum fencer_op op = (enum fencer_op)cli->command->kind;
-	struct found_off found = { 0 };
-	struct fence_run run;
-	int status;
+	struct fencer_report *report = NULL;
+	int status = fence_report_make(run, op, 0, &report);
 
-	if (op == FENCER_TEST && cli->yes && !cli->for_real)
-		return cli_usage(cli, "--yes has no meaning without --for-real");
-	if (cli->for_real)
-		op = FENCER_TEST_REAL;
-	status = fence_run_open(&run, cli);
+	return status ? status : fence_report_end(run, report, fence_result_show(run, report));
+}
+
+int fence_act_cut(struct fence_run *run, enum fencer_op op)
+{
+	int status = fence_confirm(run, op);
+
+	if (status == 0)
+		status = fence_confirm_shared(run);
+	return status ? status : fence_act(run, op);
+}
+
+int fence_operate(const struct cli *cli, enum fencer_op op,
+		  int (*act)(struct fence_run *run, enum fencer_op op))
+{
+	struct fence_run run;
+	int status = fence_run_open(&run, cli);
+
 	if (status)
 		return status;
-	if (fence_given.dry_run) {
-		status = fence_plan_show(&run, op);
-	} else {
-		status = fence_confirm(&run, op);
-		if (status == 0 && (op == FENCER_OFF || op == FENCER_REBOOT))
-			status = fence_confirm_shared(&run);
-		if (status == 0 && op == FENCER_TEST_REAL)
-			status = outlets_check(&run, &found);
-		if (status == 0)
-			status = operate(&run, op, &found);
-	}
-	free(found.targets);
+	status = fence_given.dry_run ? fence_plan_show(&run, op) : act(&run, op);
 	status = output_finish(&run.out, cli, status);
 	fence_run_close(&run);
 	return status;

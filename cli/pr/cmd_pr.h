@@ -11,4 +11,16 @@
 
 extern const struct command pr_commands[];
 
+/* Each is in the file of its name, and returns the exit status. */
+int pr_keys_command(struct cli *cli);
+int pr_reservation_command(struct cli *cli);
+int pr_capabilities_command(struct cli *cli);
+int pr_full_status_command(struct cli *cli);
+int pr_register_command(struct cli *cli);
+int pr_unregister_command(struct cli *cli);
+int pr_reserve_command(struct cli *cli);
+int pr_release_command(struct cli *cli);
+int pr_preempt_command(struct cli *cli);
+int pr_clear_command(struct cli *cli);
+
 #endif

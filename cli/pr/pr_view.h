@@ -2,7 +2,7 @@
  *
  * pr_view.h - how `holdfast pr` shows keys, reservations, capabilities and what a command did.
  *
- * Callers: cmd_pr.c.
+ * Callers: the subcommands of `holdfast pr`.
  */
 #ifndef HOLDFAST_CLI_PR_VIEW_H
 #define HOLDFAST_CLI_PR_VIEW_H

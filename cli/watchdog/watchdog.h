@@ -34,7 +34,7 @@ enum {
 	WATCHDOG_CLIENTS_MAX = 256,
 };
 
-/* ---- cmd_watchdog.c ---- */
+/* ---- watchdog.c ---- */
 
 /* All that watchdogd tells. */
 struct watchdog_view {

@@ -17,7 +17,6 @@
 
 #include "base/timing.h"
 #include "cli/common/ask.h"
-#include "cli/fence/fence.h"
 #include "cli/watchdog/watchdog.h"
 #include "host/clock.h"
 #include "host/json.h"

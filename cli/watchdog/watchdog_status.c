@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cli/fence/fence.h"
 #include "cli/watchdog/watchdog.h"
 
 enum { CELL_MAX = 48 };

@@ -3,7 +3,7 @@
  * test_fence_views.c - what `holdfast fence` says of a report: golden text, exit statuses, JSON
  * with the same facts, history dates, the progress line. No agent runs.
  *
- * LINK: fencer host base pkg:jansson cli/fence/fence_result.c cli/fence/fence_verdict.c cli/fence/fence_judge.c cli/fence/fence_objection.c cli/fence/fence_outlets.c cli/fence/fence_plugs.c cli/fence/fence_view.c cli/fence/fence_proofs.c cli/common/date.c cli/common/output.c cli/common/output_text.c cli/common/output_json.c cli/common/progress.c
+ * LINK: fencer host base pkg:jansson cli/fence/fence_result.c cli/fence/fence_verdict.c cli/fence/fence_judge.c cli/fence/fence_objection.c cli/fence/fence_outlets.c cli/fence/fence_plugs.c cli/fence/fence_view.c cli/fence/fence_proofs.c cli/common/date.c cli/common/output.c cli/common/output_text.c cli/common/output_json.c cli/fence/progress.c
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,9 +18,9 @@
 #include <cmocka.h>
 
 #include "cli/common/date.h"
-#include "cli/common/progress.h"
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_proofs.h"
+#include "cli/fence/progress.h"
 #include "fence-agents/fencer/fence_conf_parse.h"
 #include "fence-agents/fencer/fence_history.h"
 

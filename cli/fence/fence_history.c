@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * fence_past.c - `holdfast fence history`.
+ * fence_history.c - `holdfast fence history`.
  *
  * Tests that switched nothing are many, one a day and device, and prove little: they are shown apart.
  * Records are shown oldest first. With --last only so many are kept while reading, in a ring.

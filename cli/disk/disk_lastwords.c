@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * disk_words.c - `holdfast disk lastwords`: the latest events of the nodes, from their slots.
+ * disk_lastwords.c - `holdfast disk lastwords`: the latest events of the nodes, from their slots.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -83,7 +83,7 @@ static struct {
 	unsigned node, last; /* 0: all */
 } given;
 
-const struct option_row disk_words_options[] = {
+const struct option_row disk_lastwords_options[] = {
 	{ "node", 0, "N", "only the node with this number", .number = &given.node, .least = 1,
 	  .most = NODES_MOST },
 	{ "last", 'l', "N", "only the last N events of each", .number = &given.last, .least = 1,
@@ -93,7 +93,7 @@ const struct option_row disk_words_options[] = {
 	{ 0 },
 };
 
-int disk_words_command(struct cli *cli)
+int disk_lastwords_command(struct cli *cli)
 {
 	static const char *const headings[] = { "NODE", "NAME", "TIME", "SINCE BOOT", "WHAT" };
 	struct lines *lines;

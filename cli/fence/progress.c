@@ -2,7 +2,7 @@
  *
  * progress.c - the progress line; see progress.h.
  */
-#include "cli/common/progress.h"
+#include "cli/fence/progress.h"
 
 #include <stdio.h>
 #include <stdlib.h>

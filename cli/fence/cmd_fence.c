@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * fence.c - the table of `holdfast fence`.
+ * cmd_fence.c - the table of `holdfast fence`.
  */
-#include "cli/fence/fence.h"
+#include "cli/fence/cmd_fence.h"
 
 #include "cli/common/options.h"
+#include "cli/fence/fence.h"
 
 enum { PARALLEL_MOST = 1024 };
 
@@ -70,32 +71,28 @@ const struct command fence_commands[] = {
 	  .options = options_status,
 	  .complete = fence_targets_complete,
 	  .two_means_off = 1,
-	  .kind = FENCER_STATUS,
-	  .run = fence_operate_run },
+	  .run = fence_status_run },
 	{ .name = "on",
 	  .args = "TARGET...",
 	  .summary = "turn targets on and prove it",
 	  .details = TARGETS_HELP "\nIt asks nothing; scripts may give --yes all the same.",
 	  .options = options_switch,
 	  .complete = fence_targets_complete,
-	  .kind = FENCER_ON,
-	  .run = fence_operate_run },
+	  .run = fence_on_run },
 	{ .name = "off",
 	  .args = "TARGET...",
 	  .summary = "cut the power of targets and prove it",
 	  .details = TARGETS_HELP CONFIRM_HELP,
 	  .options = options_switch,
 	  .complete = fence_targets_complete,
-	  .kind = FENCER_OFF,
-	  .run = fence_operate_run },
+	  .run = fence_off_run },
 	{ .name = "reboot",
 	  .args = "TARGET...",
 	  .summary = "cut the power of targets, prove it, and turn them on again",
 	  .details = TARGETS_HELP CONFIRM_HELP,
 	  .options = options_switch,
 	  .complete = fence_targets_complete,
-	  .kind = FENCER_REBOOT,
-	  .run = fence_operate_run },
+	  .run = fence_reboot_run },
 	{ .name = "test",
 	  .args = "TARGET...",
 	  .summary = "find out whether targets can be fenced; changes nothing without --for-real",
@@ -103,8 +100,7 @@ const struct command fence_commands[] = {
 				  "power state.",
 	  .options = options_test,
 	  .complete = fence_targets_complete,
-	  .kind = FENCER_TEST,
-	  .run = fence_operate_run },
+	  .run = fence_test_run },
 	{ .name = "history",
 	  .args = "[TARGET...]",
 	  .summary = "what was fenced, when, by which device, with what proof",
