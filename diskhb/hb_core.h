@@ -316,6 +316,7 @@ struct hb_peer {
 	enum hb_peer_state state;
 	struct heartbeat_record last; /* its newest heartbeat */
 	mono_t changed_at;	      /* our first sight of it */
+	int was_alive;		      /* we have seen its record change */
 	int duplicate;		      /* told */
 	int undead;		      /* told */
 	int ordered;		      /* it was sent a reset for that */
@@ -410,6 +411,9 @@ mono_t hb_core_lease_until(const struct hb_core *core);
 uint32_t hb_core_incarnation(const struct hb_core *core);
 
 const struct hb_peer *hb_core_peer(const struct hb_core *core, uint16_t node);
+
+/* The node's slot was read on a majority of the disks at this moment or later. */
+mono_t hb_core_peer_read_at(const struct hb_core *core, uint16_t node);
 
 const char *hb_peer_state_word(enum hb_peer_state state);
 

@@ -24,6 +24,7 @@ static void peer_becomes(struct hb_core *core, struct hb_out *out, uint16_t node
 	note->state = state;
 	note->value = peer->last.head.incarnation;
 	peer->state = state;
+	peer->was_alive |= state == HB_PEER_ALIVE;
 	hb_letter_moot(core, out, node);
 }
 
@@ -148,16 +149,22 @@ mono_t hb_peer_suspect_at(const struct hb_core *core, const struct hb_peer *peer
 	return mono_add_ms(peer->changed_at, core->config.member_timeout_ms);
 }
 
-/* Were q disks read late enough that no newer record can have been missed? */
-static int peer_silent(const struct hb_core *core, uint16_t node)
+mono_t hb_core_peer_read_at(const struct hb_core *core, uint16_t node)
 {
-	const struct hb_peer *peer = &core->peers[node - 1];
 	mono_t moments[DISKS_MAX];
 
 	for (unsigned d = 0; d < DISKS_MAX; d++)
 		moments[d] = core->disks[d].clear_at[node - 1];
+	return hb_moment_of_quorum(core, moments);
+}
+
+/* Were q disks read late enough that no newer record can have been missed? */
+static int peer_silent(const struct hb_core *core, uint16_t node)
+{
+	const struct hb_peer *peer = &core->peers[node - 1];
+
 	return mono_reached(
-		hb_moment_of_quorum(core, moments),
+		hb_core_peer_read_at(core, node),
 		mono_add_ms(peer->changed_at,
 			    timing_peer_silent_ms(peer->last.lease_ms, peer->last.io_timeout_ms,
 						  core->config.drift_ppm)));

@@ -9,6 +9,7 @@
 #define HOLDFAST_JSON_H
 
 #include <jansson.h>
+#include <string.h>
 
 /* "" where there is no such text. */
 static inline const char *member_text(const json_t *object, const char *key)
@@ -16,6 +17,12 @@ static inline const char *member_text(const json_t *object, const char *key)
 	const char *text = json_string_value(json_object_get(object, key));
 
 	return text ? text : "";
+}
+
+/* Is the member this text? */
+static inline int member_is(const json_t *object, const char *key, const char *text)
+{
+	return strcmp(member_text(object, key), text) == 0;
 }
 
 /* 0 where there is no such integer. */

@@ -58,7 +58,7 @@ int fence_operate(const struct cli *cli, enum fencer_op op,
 /* An `act` that runs the fencer and shows its results. */
 int fence_act(struct fence_run *run, enum fencer_op op);
 
-/* An `act` for off and reboot. It asks first where a mistake is likely. */
+/* An `act` for off and reboot. It asks first where a mistake is likely, and tells lockd after. */
 int fence_act_cut(struct fence_run *run, enum fencer_op op);
 
 /* Run the fencer, and show its progress. `unrecorded`: leave no history. */

@@ -3,6 +3,7 @@
  * fence_operate.c - the steps that status, on, off, reboot and test share; see fence.h.
  */
 #include "cli/fence/fence.h"
+#include "cli/fence/fence_lockd.h"
 #include "cli/fence/progress.h"
 
 int fence_report_make(struct fence_run *run, enum fencer_op op, int unrecorded,
@@ -56,11 +57,23 @@ int fence_act(struct fence_run *run, enum fencer_op op)
 
 int fence_act_cut(struct fence_run *run, enum fencer_op op)
 {
+	struct fencer_report *report = NULL;
 	int status = fence_confirm(run, op);
+	json_t *peers;
 
 	if (status == 0)
 		status = fence_confirm_shared(run);
-	return status ? status : fence_act(run, op);
+	if (status)
+		return status;
+	peers = fence_lockd_peers(run);
+	status = fence_report_make(run, op, 0, &report);
+	if (status == 0) {
+		status = fence_result_show(run, report);
+		fence_lockd_tell(run, peers, report);
+		status = fence_report_end(run, report, status);
+	}
+	json_decref(peers);
+	return status;
 }
 
 int fence_operate(const struct cli *cli, enum fencer_op op,

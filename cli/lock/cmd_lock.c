@@ -15,6 +15,12 @@ static const struct option_row options_record[] = {
 	{ 0 },
 };
 
+static const struct option_row options_break[] = {
+	{ .rows = options_config },
+	{ .rows = options_output },
+	{ 0 },
+};
+
 /* The lock, and then the command and its arguments. */
 static void run_complete(const struct cli *cli)
 {
@@ -85,9 +91,9 @@ const struct command lock_commands[] = {
 	  .summary = "free a lock whose holder is over",
 	  .details =
 		  "Refused while its holder lives, or is yet to be proven over. Where nothing can "
-		  "prove it\n(a holder without a watchdog), it asks for the name to be typed, for "
-		  "which you vouch.",
-	  .options = options_output,
+		  "prove it\n(a holder without a watchdog), it offers to fence the holder. Failing "
+		  "that, it asks for\nthe name to be typed, by which you vouch for its end.",
+	  .options = options_break,
 	  .complete = lock_names_complete,
 	  .exits = "0 it is free, 1 it is not, or that is not known, 2 wrong use",
 	  .run = lock_break_command },

@@ -8,7 +8,6 @@
 
 #include "base/text.h"
 #include "cli/common/output.h"
-#include "host/clock.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
 
@@ -82,21 +81,13 @@ static int answer_print(struct output *out, json_t *answer, const char *kind, co
 int decision_ask(struct cli *cli, const char *op, json_t *fields, const char *good)
 {
 	int64_t timeout_ms = cli->timeout_ms ? cli->timeout_ms : CLAIM_MS;
-	mono_t deadline = mono_add_ms(clock_now(), timeout_ms + MARGIN_MS);
-	struct lockd_client *client = NULL;
 	struct err err = { 0 };
 	json_t *answer = NULL;
 	struct output out;
 	int rc, is_good;
 
 	json_object_set_new(fields, "timeout_ms", json_integer(timeout_ms));
-	rc = lockd_client_open(&client, NULL, deadline, &err);
-	if (rc == 0)
-		rc = lockd_client_call(client, op, fields, deadline, NULL, NULL, &answer, &err);
-	else
-		json_decref(fields);
-	if (client)
-		lockd_client_close(client);
+	rc = lockd_client_ask(op, fields, timeout_ms + MARGIN_MS, &answer, &err);
 	if (rc)
 		return cli_fail(cli, &err);
 	output_init(&out, cli);

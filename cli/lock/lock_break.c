@@ -2,19 +2,23 @@
  *
  * lock_break.c - `holdfast lock break`: free a lock whose holder is over.
  *
- * No option answers for the operator. Where nothing proves the holder's end, the lock's name has to
- * be typed on a terminal.
+ * No option answers for the operator. Where nothing proves the holder's end, the command offers to
+ * cut its power. The last resort is the operator's word: the lock's name, typed on a terminal.
  */
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/common/ask.h"
 #include "cli/common/output.h"
+#include "cli/fence/fence.h"
 #include "cli/lock/cmd_lock.h"
 #include "cli/lock/named.h"
 #include "host/clock.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
+
+enum { LOOK_EVERY_MS = 100, CONFIRM_LEASES = 3 };
 
 static int break_ask(struct lockd_client *client, const char *name, const json_t *confirm,
 		     json_t **answer, struct err *err)
@@ -41,6 +45,100 @@ static void holder_text(const json_t *answer, char *text, size_t size)
 	else
 		snprintf(text, size, "node %lld", member_number(answer, "holder_node"));
 }
+
+/* ---- fencing first ---- */
+
+/* The holder among lockd's peers; a new reference. NULL if its node has rebooted since: then a
+ * power cut would hit another incarnation, and prove nothing. */
+static json_t *holder_peer(const json_t *holder)
+{
+	json_int_t incarnation = member_number(holder, "incarnation");
+	json_t *answer = NULL, *peer, *found = NULL;
+	struct err err = { 0 };
+	size_t i;
+
+	if (lockd_client_ask("peers", NULL, NAMED_ANSWER_MS, &answer, &err))
+		return NULL;
+	json_array_foreach (json_object_get(answer, "peers"), i, peer) {
+		if (member_number(peer, "node") == member_number(holder, "holder_node") &&
+		    member_number(peer, "first") <= incarnation &&
+		    incarnation <= member_number(peer, "incarnation"))
+			found = peer;
+	}
+	json_incref(found);
+	json_decref(answer);
+	return found;
+}
+
+/* Offer a power cut if the cluster file has a device for the holder. 1: the operator wants it. */
+static int fence_offer(const struct cli *cli, const char *name, const json_t *holder)
+{
+	const char *node = member_text(holder, "holder");
+	json_t *peer = holder_peer(holder);
+	struct fence_conf *conf = NULL;
+	struct err err = { 0 };
+	int is_target = 0;
+	char line[128];
+
+	if (peer && fence_conf_load(cli->conf_path, &conf, &err) == 0)
+		is_target = fence_conf_target(conf, node) >= 0;
+	else if (peer && (cli->conf_option || access(cli->conf_path, F_OK) == 0))
+		cli_warn(cli, "%s cannot be fenced: %s", node, err.text);
+	fence_conf_free(conf);
+	json_decref(peer);
+	if (!is_target)
+		return 0;
+	fprintf(stderr,
+		"%s holds lock %s and is silent. A power cut would prove its end:\n"
+		"    holdfast fence off %s\n",
+		node, name, node);
+	return ask_is_possible() && ask_line("Cut its power now? (yes/no) ", line, sizeof line) &&
+	       (strcmp(line, "yes") == 0 || strcmp(line, "y") == 0);
+}
+
+/* Returns the exit status of `holdfast fence off`. */
+static int holder_fence(const struct cli *cli, const json_t *holder)
+{
+	char node[NAMED_TEXT_BYTES];
+	char *args[] = { node, NULL };
+	struct cli fence = *cli;
+
+	snprintf(node, sizeof node, "%s", member_text(holder, "holder"));
+	fence.args = args;
+	return fence_off_run(&fence);
+}
+
+/* Wait while lockd checks a proof of power off against the disks. 1: it is confirmed. */
+static int proof_await(const json_t *holder)
+{
+	json_t *peer = holder_peer(holder);
+	mono_t until = mono_add_ms(
+		clock_now(), NAMED_ANSWER_MS + CONFIRM_LEASES * member_number(peer, "lease_ms"));
+	int is_confirmed;
+
+	for (int looks = 0;
+	     member_is(peer, "power_off", "checking") && mono_before(clock_now(), until); looks++) {
+		if (looks == 0)
+			fprintf(stderr, "Waiting until the disks confirm that %s is off ...\n",
+				member_text(holder, "holder"));
+		clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
+		json_decref(peer);
+		peer = holder_peer(holder);
+	}
+	is_confirmed = member_is(peer, "power_off", "confirmed");
+	json_decref(peer);
+	return is_confirmed;
+}
+
+/* 1: the holder is proven off, by an earlier power cut or by one that is made now. */
+static int power_proves(const struct cli *cli, const char *name, const json_t *holder)
+{
+	return proof_await(holder) ||
+	       (fence_offer(cli, name, holder) && holder_fence(cli, holder) == CLI_EXIT_OK &&
+		proof_await(holder));
+}
+
+/* ---- breaking ---- */
 
 /* 1: the operator vouches for it. */
 static int operator_vouches(const struct cli *cli, const char *name, const json_t *answer)
@@ -104,9 +202,12 @@ int lock_break_command(struct cli *cli)
 	if (rc == 0 && strcmp(member_text(answer, "state"), "confirm") == 0) {
 		confirm = answer;
 		answer = NULL;
-		rc = operator_vouches(cli, name, confirm)
-			     ? break_ask(client, name, confirm, &answer, &err)
-			     : RC_CANCELLED;
+		if (power_proves(cli, name, confirm))
+			rc = break_ask(client, name, NULL, &answer, &err);
+		else if (operator_vouches(cli, name, confirm))
+			rc = break_ask(client, name, confirm, &answer, &err);
+		else
+			rc = RC_CANCELLED;
 	}
 	/* Another holder than the one that was vouched for. */
 	if (rc == 0 && strcmp(member_text(answer, "state"), "confirm") == 0)

@@ -11,7 +11,6 @@
 
 #include "cli/common/output.h"
 #include "cli/lock/cmd_lock.h"
-#include "host/clock.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
 
@@ -160,8 +159,6 @@ static void peers_table(struct output *out, const json_t *answer)
 
 int lock_status_command(struct cli *cli)
 {
-	mono_t deadline = mono_add_ms(clock_now(), cli->timeout_ms ? cli->timeout_ms : ANSWER_MS);
-	struct lockd_client *client;
 	struct output out;
 	struct err err = { .rc = 0 };
 	json_t *answer = NULL;
@@ -169,10 +166,8 @@ int lock_status_command(struct cli *cli)
 
 	if (cli->args_count)
 		return cli_usage(cli, "no arguments, please");
-	rc = lockd_client_open(&client, NULL, deadline, &err);
-	if (rc == 0)
-		rc = lockd_client_call(client, "status", NULL, deadline, NULL, NULL, &answer, &err);
-	lockd_client_close(client);
+	rc = lockd_client_ask("status", NULL, cli->timeout_ms ? cli->timeout_ms : ANSWER_MS,
+			      &answer, &err);
 	if (rc)
 		return cli_fail(cli, &err);
 	output_init(&out, cli);

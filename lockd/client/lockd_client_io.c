@@ -322,3 +322,19 @@ int lockd_client_call(struct lockd_client *client, const char *op, json_t *field
 	}
 	return rc;
 }
+
+int lockd_client_ask(const char *op, json_t *fields, int64_t timeout_ms, json_t **answer,
+		     struct err *err)
+{
+	mono_t deadline = mono_add_ms(clock_now(), timeout_ms);
+	struct lockd_client *client = NULL;
+	int rc = lockd_client_open(&client, NULL, deadline, err);
+
+	if (!client) {
+		json_decref(fields);
+		return rc;
+	}
+	rc = lockd_client_call(client, op, fields, deadline, NULL, NULL, answer, err);
+	lockd_client_close(client);
+	return rc;
+}

@@ -33,6 +33,10 @@ int lockd_client_call(struct lockd_client *client, const char *op, json_t *field
 		      lockd_client_progress *progress, void *context, json_t **answer,
 		      struct err *err);
 
+/* Connect to the usual socket, make one call, and close; all within timeout_ms. */
+int lockd_client_ask(const char *op, json_t *fields, int64_t timeout_ms, json_t **answer,
+		     struct err *err);
+
 /* The two halves of a call, for callers that do other things meanwhile: send a request and take the
  * next object that comes, whatever it is (compare its "id"). A deadline that has passed takes what
  * has come already; RC_TIMEOUT: nothing whole yet, the handle stays good. */

@@ -11,6 +11,7 @@
 #include "lockd/daemon/lockd.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_off_io.h"
 #include "lockd/daemon/lockd_parts.h"
 #include "lockd/daemon/lockd_request.h"
 #include "lockd/daemon/lockd_server_io.h"
@@ -94,12 +95,13 @@ static void put_end(const struct lockd *lockd, const struct hb_peer *peer, json_
 					    c->drain_ms, c->drift_ppm)));
 }
 
-static json_t *peer_json(const struct lockd *lockd, uint16_t node, const struct hb_peer *peer)
+static json_t *peer_json(struct lockd *lockd, uint16_t node, const struct hb_peer *peer)
 {
 	json_t *object = json_pack("{s:i, s:s, s:s, s:I}", "node", (int)node, "name",
 				   peer->last.name, "state", hb_peer_state_word(peer->state),
 				   "incarnation", (json_int_t)peer->last.head.incarnation);
 	int64_t silent_ms = mono_diff_ms(peer->changed_at, clock_now());
+	const char *off = lockd_off_word(lockd, node);
 
 	json_object_set_new(object, "unchanged_ms", json_integer(silent_ms));
 	json_object_set_new(object, "slot", json_string(slot_state_word(peer->last.state)));
@@ -112,11 +114,14 @@ static json_t *peer_json(const struct lockd *lockd, uint16_t node, const struct 
 			    json_boolean(peer->last.flags & SLOT_FLAG_LINK_TEST));
 	json_object_set_new(object, "sees_us",
 			    json_boolean(peer->last.seen >> (lockd->config.node - 1) & 1));
+	json_object_set_new(object, "was_alive", json_boolean(peer->was_alive));
+	if (off)
+		json_object_set_new(object, "power_off", json_string(off));
 	put_end(lockd, peer, object);
 	return object;
 }
 
-static json_t *peers_json(const struct lockd *lockd)
+static json_t *peers_json(struct lockd *lockd)
 {
 	json_t *array = json_array();
 

@@ -20,6 +20,7 @@
 #include "base/text.h"
 #include "host/clock.h"
 #include "host/json.h"
+#include "lockd/daemon/lockd_off_io.h"
 #include "lockd/daemon/lockd_parts.h"
 
 enum {
@@ -74,6 +75,7 @@ void lock_peers_look(struct lockd_locks *locks)
 					    .grain_ms = peer->last.grain_ms,
 					    .changed_at = peer->changed_at,
 					    .undead = peer->undead };
+		fact->is_off = lockd_off_is_confirmed(locks->lockd, node);
 	}
 }
 

@@ -18,6 +18,7 @@
 
 #include "host/clock.h"
 #include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_off_io.h"
 #include "lockd/daemon/lockd_parts.h"
 #include "lockd/locks/lock_io.h"
 
@@ -48,6 +49,13 @@ void **lockd_data(struct lockd *of, const struct lockd_part *part)
 {
 	(void)of, (void)part;
 	return &data;
+}
+
+int lockd_off_is_confirmed(struct lockd *daemon, uint16_t node)
+{
+	(void)daemon;
+	(void)node;
+	return 0;
 }
 
 mono_t lockd_lease_until(const struct lockd *of)

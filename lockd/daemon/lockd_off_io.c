@@ -1,0 +1,152 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lockd_off_io.c - proofs that other nodes have lost their power; see lockd_off_io.h.
+ */
+#include "lockd/daemon/lockd_off_io.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "host/clock.h"
+#include "lockd/daemon/lockd_parts.h"
+#include "lockd/daemon/off_core.h"
+
+struct entry {
+	struct off_proof proof;
+	enum off_verdict logged;
+};
+
+/* NODES_MAX of them; that of node n is at n - 1. */
+static struct entry *entries(struct lockd *lockd)
+{
+	return *lockd_data(lockd, &lockd_off_part);
+}
+
+static struct off_facts facts_of(const struct lockd *lockd, uint16_t node)
+{
+	const struct hb_core *core = hb_io_core(lockd->heart);
+	const struct hb_peer *peer = hb_core_peer(core, node);
+	const struct hb_config *own = &lockd->config;
+
+	return (struct off_facts){
+		.incarnation = peer->last.head.incarnation,
+		.lease_ms = peer->last.lease_ms,
+		.io_timeout_ms = peer->last.io_timeout_ms,
+		.changed_at = peer->changed_at,
+		.has_copy = peer->duplicate || peer->undead,
+		.read_at = hb_core_peer_read_at(core, node),
+		.round_ms = own->interval_ms + 2 * own->io_timeout_ms,
+		.drain_ms = own->drain_ms,
+		.drift_ppm = own->drift_ppm,
+	};
+}
+
+static enum off_verdict verdict_of(struct lockd *lockd, uint16_t node)
+{
+	const struct off_proof *proof = &entries(lockd)[node - 1].proof;
+	struct off_facts facts;
+
+	if (!lockd->heart || proof->incarnation == 0)
+		return OFF_NONE;
+	facts = facts_of(lockd, node);
+	return off_judge(proof, &facts);
+}
+
+int lockd_off_is_confirmed(struct lockd *lockd, uint16_t node)
+{
+	return verdict_of(lockd, node) == OFF_CONFIRMED;
+}
+
+const char *lockd_off_word(struct lockd *lockd, uint16_t node)
+{
+	static const char *const words[] = {
+		[OFF_CHECKING] = "checking",
+		[OFF_CONFIRMED] = "confirmed",
+		[OFF_VOID] = "void",
+	};
+
+	return words[verdict_of(lockd, node)];
+}
+
+static void power_off(struct lockd_call *call)
+{
+	struct lockd *lockd = call->lockd;
+	int64_t number = 0, incarnation = 0;
+	struct err err = { 0 };
+	uint16_t node;
+
+	if (lockd_call_number(call, "node", 1, 1, lockd->super.nodes_max, &number, &err) ||
+	    lockd_call_number(call, "incarnation", 1, 1, UINT32_MAX, &incarnation, &err)) {
+		lockd_call_fail(call, &err);
+		return;
+	}
+	node = (uint16_t)number;
+	if (node == lockd->config.node || facts_of(lockd, node).incarnation != incarnation) {
+		err_set(&err, RC_STATE, "see holdfast lock status",
+			"node %u: incarnation %u is not the newest one of another node", node,
+			(unsigned)incarnation);
+		lockd_call_fail(call, &err);
+		return;
+	}
+	if (verdict_of(lockd, node) != OFF_CONFIRMED)
+		entries(lockd)[node - 1] = (struct entry){ .proof = { (uint32_t)incarnation,
+								      clock_now() } };
+	lockd_say(lockd, LOCKD_WARN, "node %u (%s): process %d reports its power proven off", node,
+		  lockd_node_name(lockd, node), (int)call->pid);
+	lockd_call_ok(call, NULL);
+}
+
+static void verdicts_log(struct lockd *lockd, mono_t now, mono_t until)
+{
+	(void)now;
+	(void)until;
+	for (uint16_t node = 1; node <= lockd->super.nodes_max; node++) {
+		struct entry *entry = &entries(lockd)[node - 1];
+		enum off_verdict verdict = verdict_of(lockd, node);
+
+		if (verdict == entry->logged)
+			continue;
+		entry->logged = verdict;
+		if (verdict == OFF_CONFIRMED)
+			lockd_say(lockd, LOCKD_WARN,
+				  "node %u (%s) is off and silent: its locks are free", node,
+				  lockd_node_name(lockd, node));
+		if (verdict == OFF_VOID)
+			lockd_say(lockd, LOCKD_FAULT,
+				  "node %u (%s) may run although its power was proven off; check "
+				  "which machine its fence device switches",
+				  node, lockd_node_name(lockd, node));
+	}
+}
+
+/* Our next incarnation sees every record for the first time, and would call every proof void. */
+static void noted(struct lockd *lockd, const struct hb_note *note)
+{
+	if (note->kind == HB_NOTE_LEASE_LOST || note->kind == HB_NOTE_ACTIVE)
+		memset(entries(lockd), 0, NODES_MAX * sizeof(struct entry));
+}
+
+static int begin(struct lockd *lockd, struct err *err)
+{
+	*lockd_data(lockd, &lockd_off_part) = calloc(NODES_MAX, sizeof(struct entry));
+	return entries(lockd) ? 0 : err_set(err, RC_INTERNAL, NULL, "out of memory");
+}
+
+static void end(struct lockd *lockd)
+{
+	free(entries(lockd));
+}
+
+static const struct lockd_op ops[] = {
+	{ "power-off", power_off, 1 },
+	{ 0 },
+};
+
+const struct lockd_part lockd_off_part = {
+	.name = "off",
+	.ops = ops,
+	.begin = begin,
+	.noted = noted,
+	.lease = verdicts_log,
+	.end = end,
+};

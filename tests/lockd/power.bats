@@ -1,0 +1,104 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# power.bats - a proven power cut frees the locks of a node, and nothing less does. Node a holds lock x
+# and has no watchdog, so time alone never frees it. All commands are given on b.
+
+# shellcheck disable=SC2154 # set by lockd.bash
+
+bats_require_minimum_version 1.5.0
+load lockd
+
+setup_file() { export BATS_TEST_TIMEOUT=150; }
+
+setup() {
+	lockd_setup
+	needs_groups
+	export HOLDFAST_CONF=$dir/holdfast.conf HOLDFAST_LOCKD_SOCKET=$dir/b.sock
+	configure fence_testing
+	cluster alpha disk1
+	serve disk1
+	daemon_start a 1
+	daemon b 2
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run x -- sh -c ': >began; exec sleep 150' 2>run.log 3>&- &
+	others+=($!)
+	until_true test -e began
+	until_true sees b 1 alive
+}
+
+teardown() { lockd_teardown; }
+
+# configure AGENT [OPTION...]: the fence device of a
+configure() {
+	{
+		printf 'FENCE_RETRIES 0\nFENCE_HISTORY %s\nFENCE_DEVICE pdu\nFENCE_AGENT %s\n' "$dir/history" "$1"
+		printf 'FENCE_OPTION %s\n' "state_file $dir/plugs" "${@:2}"
+		printf 'NODE_NAME a\nFENCE_LEVEL 1 pdu:1\n'
+	} >"$HOLDFAST_CONF"
+}
+
+a_dies() {
+	kill -KILL "${pid[a]}"
+	until_true sees b 1 suspect
+}
+
+@test "who waits for a lock gets it when its holder is fenced" {
+	holdfast lock run --wait 60 x -- touch taken 2>wait.log 3>&- &
+	others+=($!)
+	a_dies
+	[ ! -e taken ]
+	run -0 holdfast fence off a
+	[[ $output == *"a: its locks are free once"* ]]
+	wait "${others[-1]}"
+	[ -e taken ]
+	until_true logged b "node 1 (a) is off and silent"
+}
+
+@test "the outlet of another machine frees nothing, not even when the holder falls silent later" {
+	holdfast fence off a
+	until_true logged b "check which machine its fence device switches"
+	a_dies
+	until_true state_is b '.peers[0] | .unchanged_ms > 3000 and .power_off == "void"'
+	run -120 holdfast lock run --wait 0 x -- true
+}
+
+@test "no proof: a cut that was only accepted, a fabric, another incarnation, a name that two nodes have" {
+	configure fence_testing 'lie 1' 'power_timeout 1'
+	run -1 holdfast fence off a
+	printf '#!/bin/bash\nset -o pipefail\n%s "$@" | sed /abi=/s/testing/fabric/\n' "$HOLDFAST_BIN/fence_testing" >fence_port
+	chmod 755 fence_port
+	configure "$dir/fence_port"
+	run -0 holdfast fence off a
+	[[ $output == *"not known to cut power"* ]]
+	ask b '{"op":"power-off","node":1,"incarnation":99}' | jq -e '.cause == "state"'
+	ask b '{"op":"power-off","node":2,"incarnation":1}' | jq -e '.cause == "state"'
+	configure fence_testing
+	a_dies
+	lockd "${disks[@]}" --node 3 --name a --socket "$dir/c.sock" "${place[@]}" "${watchdog[@]}" "${timing[@]}" 2>c.log 3>&- &
+	pid[c]=$!
+	until_true is_active c
+	until_true sees b 3 alive
+	run -0 holdfast fence off a
+	[[ $output == *"several nodes have that name"* ]]
+	state_is b '.peers | all(.power_off == null)'
+}
+
+# answering TEXT: lock break on a terminal. Its second question gets an empty line.
+answering() {
+	: >shown
+	{
+		until_true grep -q yes/no shown && echo "$1"
+		until_true grep -qE 'Type|broken' shown && echo
+	} | script -qefc "holdfast lock break x" shown
+}
+
+@test "lock break offers to fence first, and then nobody has to vouch" {
+	a_dies
+	run -1 holdfast lock break x </dev/null
+	[[ $output == *"holdfast fence off a"* ]]
+	run -1 answering no
+	run -0 holdfast fence status a
+	run -0 answering yes
+	[[ $output == *"off, proven"*"x: broken; its holder was a (node 1)"* ]]
+	holdfast lock list --json x | jq -e '.state == "broken" and (.vouched | not)'
+}
