@@ -151,7 +151,7 @@ PACKAGES_holdfast-agent := jansson
 $(eval $(call program,holdfast-iscsi,host/disk/iscsi,host base,libiscsi))
 $(B)/lib/libdisk.a: | $(B)/bin/holdfast-iscsi
 
-CLI_FOLDERS := cli $(patsubst %,cli/%,common fence disk key lock pr watchdog agent device)
+CLI_FOLDERS := cli $(patsubst %,cli/%,common status fence disk key lock pr watchdog agent device)
 
 $(eval $(call program,fence_ipmi,fence-agents/ipmi,holdfast-agent base,OpenIPMI OpenIPMIposix OpenIPMIutils))
 $(eval $(call program,fence_lun,fence-agents/lun,holdfast-agent reservations disk host base,))

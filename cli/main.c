@@ -31,10 +31,9 @@
 #include "cli/key/cmd_key.h"
 #include "cli/lock/cmd_lock.h"
 #include "cli/pr/cmd_pr.h"
+#include "cli/status/status.h"
 #include "cli/watchdog/cmd_watchdog.h"
 #include "host/confine.h"
-
-#define CONF_PATH_DEFAULT "/etc/holdfast/holdfast.conf"
 
 enum {
 	COMMANDS_MAX = 32, /* in one table */
@@ -47,6 +46,15 @@ static int version_run(struct cli *cli);
 static int completion_run(struct cli *cli);
 
 static const struct command root_commands[] = {
+	{ .name = "status",
+	  .args = "",
+	  .summary = "is all well? fence devices, watchdog, disks, locks and nodes in one answer",
+	  .details = "Each finding has its cause, its effect, and the next command. Nothing is "
+		     "switched.\n"
+		     "Fence devices are judged by their last test.",
+	  .options = status_options,
+	  .exits = "0 OK, 1 DEGRADED, 4 UNPROTECTED, 2 wrong use",
+	  .run = status_command },
 	{ .name = "fence",
 	  .args = "SUBCOMMAND",
 	  .summary = "cut power, and prove it: fence devices and the nodes they control",
@@ -169,7 +177,7 @@ static void manual_print(const struct cli *cli)
 {
 	const char *area = strchr(cli->name, ' ');
 
-	if (area && (cli->command->subcommands || strchr(area + 1, ' ')))
+	if (area && (cli->command->subcommands || cli->command->options || strchr(area + 1, ' ')))
 		printf("Manual: man holdfast-%.*s\n", (int)strcspn(area + 1, " "), area + 1);
 	else
 		puts("Manual: man holdfast");

@@ -21,6 +21,8 @@ static void peer_becomes(struct hb_core *core, struct hb_out *out, uint16_t node
 	note = hb_note_add(out, HB_NOTE_PEER, 0);
 	note->node = node;
 	note->was = peer->state;
+	if (state == HB_PEER_ALIVE && peer->state == HB_PEER_SUSPECT && !peer->was_alive)
+		note->was = HB_PEER_NEVER; /* its first sign of life ends no suspicion */
 	note->state = state;
 	note->value = peer->last.head.incarnation;
 	peer->state = state;

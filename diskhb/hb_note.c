@@ -50,6 +50,12 @@ static void peer_text(const struct hb_note *note, char *text, size_t size)
 {
 	switch (note->kind) {
 	case HB_NOTE_PEER:
+		if (note->was == HB_PEER_NEVER && note->state == HB_PEER_SUSPECT) {
+			snprintf(text, size,
+				 "node %u: found, not seen alive yet (incarnation %" PRId64 ")",
+				 note->node, note->value);
+			return;
+		}
 		snprintf(text, size, "node %u: %s, was %s (incarnation %" PRId64 ")", note->node,
 			 hb_peer_state_word(note->state), hb_peer_state_word(note->was),
 			 note->value);

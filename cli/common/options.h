@@ -12,6 +12,8 @@
 #include "base/option.h"
 #include "cli/common/command.h"
 
+#define CONF_PATH_DEFAULT "/etc/holdfast/holdfast.conf"
+
 enum { TIMEOUT_MAX_MS = 86400000, NODES_MOST = 64 };
 
 extern struct cli cli_given;

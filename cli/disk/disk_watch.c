@@ -65,7 +65,11 @@ static void node_tell(struct watch *watch, uint16_t node, const struct hb_peer *
 			 peer->last.head.sequence);
 	else
 		snprintf(line + length, size - length, "  %u %s %s %" PRId64 " s", node,
-			 peer->last.name, hb_peer_state_word(peer->state), silent_ms / 1000);
+			 peer->last.name,
+			 peer->state == HB_PEER_SUSPECT && !peer->was_alive
+				 ? "not seen alive"
+				 : hb_peer_state_word(peer->state),
+			 silent_ms / 1000);
 	object_put_text(&watch->out, object, "kind", "node");
 	object_put_integer(&watch->out, object, "node", node);
 	object_put_text(&watch->out, object, "name", peer->last.name);

@@ -23,7 +23,7 @@ static int is_real(const struct fence_history_record *record)
 }
 
 /* Why it failed, without the device's name: that stands beside it. */
-static void failure_note(struct fence_past *past, const struct fence_history_record *record)
+static void failure_text(char text[FENCE_FAILURE_MAX], const struct fence_history_record *record)
 {
 	size_t length = strlen(record->device);
 	const char *message = record->message;
@@ -31,8 +31,7 @@ static void failure_note(struct fence_past *past, const struct fence_history_rec
 	if (strncmp(message, record->device, length) == 0 &&
 	    strncmp(message + length, ": ", 2) == 0)
 		message += length + 2;
-	past->failure_s = record->time_s;
-	snprintf(past->failure, sizeof past->failure, "%s", message[0] ? message : record->result);
+	snprintf(text, FENCE_FAILURE_MAX, "%s", message[0] ? message : record->result);
 }
 
 /* A record of the device's name and, if `is_plug`, of its plugs. */
@@ -46,13 +45,21 @@ static void past_note(struct fence_past *past, const struct fence_device *device
 	is_same = is_plug && strcmp(record->identity, identity) == 0;
 	if (is_plug)
 		past->worked_s = strcmp(record->result, rc_word(RC_OK)) == 0 ? record->time_s : 0;
+	if (is_same) {
+		past->tried_s = record->time_s;
+		past->fault[0] = '\0';
+		if (!past->worked_s)
+			failure_text(past->fault, record);
+	}
 	/* To leave off what was off is no proof, and no failure. */
 	if (!is_real(record) || (record->off_proven && record->was_off))
 		return;
 	if (!record->off_proven) {
 		/* Of an old record it is not known that it is another device's. */
-		if (is_same || (is_plug && !is_named))
-			failure_note(past, record);
+		if (is_same || (is_plug && !is_named)) {
+			past->failure_s = record->time_s;
+			failure_text(past->failure, record);
+		}
 	} else if (is_same) {
 		past->success_s = record->time_s;
 		past->failure_s = 0;

@@ -28,6 +28,8 @@ struct fence_past {
 	int64_t replaced_s; /* when a device last did that was replaced or moved since */
 	int64_t unnamed_s;  /* likewise, where the record does not tell which device it was */
 	int64_t worked_s;   /* the last try if that one worked */
+	int64_t tried_s;    /* the last try of this very device, whatever came of it */
+	char fault[FENCE_FAILURE_MAX]; /* why that try failed; "" if it worked */
 };
 
 struct fence_proofs {

@@ -35,9 +35,8 @@ const struct command lock_commands[] = {
 	  .args = "",
 	  .summary = "what this node's lockd says: lease, watchdog, disks, other nodes",
 	  .options = options_record,
-	  .exits = "0 this node is active on its disks, 1 it is not, or lockd does not answer, 2 "
-		   "wrong "
-		   "use",
+	  .exits = "0 this node is active on all its disks, 1 it is not, or it was ejected,\nor "
+		   "lockd does not answer, 2 wrong use",
 	  .run = lock_status_command },
 	{ .name = "claim",
 	  .args = "[VALUE]",

@@ -11,6 +11,7 @@
 
 #include "cli/common/output.h"
 #include "cli/lock/cmd_lock.h"
+#include "cli/lock/health.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
 
@@ -55,14 +56,41 @@ static void watchdog_line(struct output *out, const json_t *answer)
 			    member_text(watchdog, "at_deadline"));
 }
 
-static void node_lines(struct output *out, const json_t *answer)
+/* The state for the first line. Returns 1 if all is well. */
+static int state_text(const json_t *answer, char *text, size_t size)
 {
-	int is_active = strcmp(member_text(answer, "state"), "active") == 0;
+	size_t i, disks = json_array_size(json_object_get(answer, "disks"));
+	size_t good = health_disks_good(answer);
+	const json_t *guard;
 
-	output_line(out, is_active ? STYLE_GOOD : STYLE_BAD,
+	if (good < disks) {
+		snprintf(text, size, "%s, %zu of %zu disks work",
+			 !member_is(answer, "state", "active") ? member_text(answer, "state")
+			 : health_has_majority(answer)	       ? "DEGRADED"
+							       : "LOSING ITS LEASE",
+			 good, disks);
+		return 0;
+	}
+	json_array_foreach (json_object_get(answer, "guards"), i, guard) {
+		if (!member_is(guard, "state", "ejected"))
+			continue;
+		snprintf(text, size, "EJECTED from lock %s", member_text(guard, "lock"));
+		return 0;
+	}
+	snprintf(text, size, "%s", member_text(answer, "state"));
+	return member_is(answer, "state", "active");
+}
+
+/* Returns 1 if all is well. */
+static int node_lines(struct output *out, const json_t *answer)
+{
+	char state[2 * CELL_MAX];
+	int is_well = state_text(answer, state, sizeof state);
+
+	output_line(out, is_well ? STYLE_GOOD : STYLE_BAD,
 		    "node %lld (%s) of cluster \"%s\": %s%s, incarnation %lld",
 		    member_number(answer, "node"), member_text(answer, "name"),
-		    member_text(answer, "cluster"), member_text(answer, "state"),
+		    member_text(answer, "cluster"), state,
 		    member_is_true(answer, "stopping") ? " and stopping" : "",
 		    member_number(answer, "incarnation"));
 	lease_line(out, answer);
@@ -72,6 +100,7 @@ static void node_lines(struct output *out, const json_t *answer)
 	if (json_object_get(answer, "dead_ms"))
 		output_line(out, STYLE_PLAIN, "  and its lease dead after %lld ms",
 			    member_number(answer, "dead_ms"));
+	return is_well;
 }
 
 /* ---- tables ---- */
@@ -131,13 +160,17 @@ static void peers_table(struct output *out, const json_t *answer)
 	size_t i;
 
 	if (json_array_size(peers) == 0) {
-		output_line(out, STYLE_FAINT, "no other node was ever seen");
+		output_line(
+			out, STYLE_FAINT, "%s",
+			health_has_majority(answer) && member_is(answer, "state", "active")
+				? "no other node was ever seen"
+				: "other nodes: not known until this one is active on its disks");
 		return;
 	}
 	output_begin(out, headings, sizeof headings / sizeof headings[0]);
 	json_array_foreach (peers, i, peer) {
 		char cells[4][CELL_MAX];
-		const char *state = member_text(peer, "state");
+		const char *state = health_peer_word(answer, peer);
 		const struct output_cell row[] = {
 			{ cells[0], STYLE_PLAIN },    { member_text(peer, "name"), STYLE_PLAIN },
 			{ state, peer_style(state) }, { cells[1], STYLE_PLAIN },
@@ -157,6 +190,46 @@ static void peers_table(struct output *out, const json_t *answer)
 	output_end(out);
 }
 
+static void guard_rows(struct output *out, const json_t *guard)
+{
+	int is_ejected = member_is(guard, "state", "ejected");
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach (json_object_get(guard, "disks"), i, disk) {
+		char access[CELL_MAX];
+		const struct output_cell row[] = {
+			{ member_text(guard, "lock"), STYLE_PLAIN },
+			{ member_text(guard, "state"), is_ejected ? STYLE_BAD : STYLE_PLAIN },
+			{ access, STYLE_PLAIN },
+			{ member_text(disk, "disk"), STYLE_PLAIN },
+		};
+
+		health_guard_disk_text(disk, access, sizeof access);
+		output_row(out, row, sizeof row / sizeof row[0]);
+		if (json_object_get(disk, "problem"))
+			output_line(out, STYLE_WARN, "    %s", member_text(disk, "problem"));
+	}
+	if (is_ejected)
+		output_line(out, STYLE_BAD,
+			    "    this node stays out of that lock until its machine has rebooted");
+}
+
+static void guards_table(struct output *out, const json_t *answer)
+{
+	static const char *const headings[] = { "LOCK", "GUARD", "ACCESS", "DATA DISK" };
+	const json_t *guards = json_object_get(answer, "guards"), *guard;
+	size_t i;
+
+	if (json_array_size(guards) == 0)
+		return;
+	output_begin(out, headings, sizeof headings / sizeof headings[0]);
+	json_array_foreach (guards, i, guard) {
+		guard_rows(out, guard);
+	}
+	output_end(out);
+}
+
 int lock_status_command(struct cli *cli)
 {
 	struct output out;
@@ -171,10 +244,10 @@ int lock_status_command(struct cli *cli)
 	if (rc)
 		return cli_fail(cli, &err);
 	output_init(&out, cli);
-	node_lines(&out, answer);
+	status = node_lines(&out, answer) ? CLI_EXIT_OK : CLI_EXIT_NOT;
 	disks_table(&out, answer);
 	peers_table(&out, answer);
-	status = strcmp(member_text(answer, "state"), "active") == 0 ? CLI_EXIT_OK : CLI_EXIT_NOT;
+	guards_table(&out, answer);
 	object_put_text(&out, answer, "kind", "status");
 	output_object(&out, answer);
 	return output_finish(&out, cli, status);

@@ -105,16 +105,15 @@ static int is_wanted(const struct cli *cli, const json_t *lock, int *found)
 	return wanted;
 }
 
-/* All of them, over as many requests as it takes. */
-static int locks_read(struct lockd_client *client, json_t *all, long long *unread, struct err *err)
+int named_read(int64_t timeout_ms, json_t *all, long long *unread, struct err *err)
 {
-	mono_t deadline = mono_add_ms(clock_now(), NAMED_ANSWER_MS);
+	mono_t deadline = mono_add_ms(clock_now(), timeout_ms);
 	json_t *next = json_integer(0);
 
 	while (next) {
 		json_t *answer;
-		int rc = lockd_client_call(client, "locks", json_pack("{s:o}", "from", next),
-					   deadline, NULL, NULL, &answer, err);
+		int rc = lockd_client_ask("locks", json_pack("{s:o}", "from", next),
+					  mono_left_ms(clock_now(), deadline), &answer, err);
 
 		if (rc)
 			return rc;
@@ -148,24 +147,20 @@ static int locks_show(const struct cli *cli, const struct named_view *view, cons
 
 void lock_names_complete(const struct cli *cli)
 {
-	struct lockd_client *client = NULL;
 	json_t *all = json_array(), *lock;
 	long long unread = 0;
 	struct err err;
 	size_t i;
 
-	if (lockd_client_open(&client, NULL, mono_add_ms(clock_now(), NAMED_ANSWER_MS), &err) == 0)
-		locks_read(client, all, &unread, &err);
+	named_read(NAMED_ANSWER_MS, all, &unread, &err);
 	json_array_foreach (all, i, lock) {
 		completion_offer(cli, member_text(lock, "name"), NULL);
 	}
-	lockd_client_close(client);
 	json_decref(all);
 }
 
 int named_print(const struct cli *cli, const struct named_view *view)
 {
-	struct lockd_client *client = NULL;
 	struct err err = { .rc = 0 };
 	int *found = calloc(cli->args_count + 1, sizeof *found);
 	json_t *all = json_array();
@@ -178,9 +173,7 @@ int named_print(const struct cli *cli, const struct named_view *view)
 			json_decref(all);
 			return CLI_EXIT_USAGE;
 		}
-	if (!found ||
-	    lockd_client_open(&client, NULL, mono_add_ms(clock_now(), NAMED_ANSWER_MS), &err) ||
-	    locks_read(client, all, &unread, &err)) {
+	if (!found || named_read(NAMED_ANSWER_MS, all, &unread, &err)) {
 		cli_fail(cli, &err);
 		status = CLI_EXIT_NOT;
 	} else {
@@ -197,7 +190,6 @@ int named_print(const struct cli *cli, const struct named_view *view)
 			status = CLI_EXIT_NOT;
 		}
 	}
-	lockd_client_close(client);
 	json_decref(all);
 	free(found);
 	return status;

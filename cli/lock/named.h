@@ -2,8 +2,8 @@
  *
  * named.h - the named locks as lockd knows them: read them, choose some, put them in words.
  *
- * Callers: `holdfast lock list`, `show` and `break`. A lock is an object of lockd's answer to "locks"
- * (docs/lockd-protocol.md).
+ * Callers: `holdfast lock list`, `show`, `break`, and `holdfast status`. A lock is an object of lockd's
+ * answer to "locks" (docs/lockd-protocol.md).
  */
 #ifndef HOLDFAST_CLI_NAMED_H
 #define HOLDFAST_CLI_NAMED_H
@@ -12,6 +12,9 @@
 #include "lockd/client/lockd_client_io.h"
 
 enum { NAMED_ANSWER_MS = 30000, NAMED_TEXT_BYTES = 160 };
+
+/* Append all locks to the array; add to *unread those that the disks did not give. 0 or an rc. */
+int named_read(int64_t timeout_ms, json_t *all, long long *unread, struct err *err);
 
 /* "alpha (1)", or "node 1" where the name is not known. */
 void named_node_text(const json_t *lock, char *text, size_t size);

@@ -137,6 +137,9 @@ int watchdog_record_settle(struct watchdog_record *record, enum watchdog_outcome
 /* The last test that was proven, or NULL: members asked_at_s, by, device_ms, ... Borrowed. */
 const json_t *watchdog_record_proven(const struct watchdog_record *record);
 
+/* Was that test made with the present devices and timeouts? watchdog_status.c. */
+int watchdog_proven_with(const json_t *proven, const struct watchdog_view *view);
+
 /* ---- watchdog_alive.c ---- */
 
 #define WATCHDOG_ALIVE_SUFFIX ".alive"

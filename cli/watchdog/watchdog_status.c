@@ -210,8 +210,8 @@ static void client_object(struct output *out, const struct watch_client *client)
 
 /* ---- the last proven test ---- */
 
-/* Was it proven with these devices and timeouts? Numbers of devices may change, names stay. */
-static int proven_with(const json_t *proven, const struct watchdog_view *view)
+/* The numbers of devices may change; their names stay. */
+int watchdog_proven_with(const json_t *proven, const struct watchdog_view *view)
 {
 	const json_t *devices = json_object_get(proven, "devices");
 
@@ -243,7 +243,7 @@ static void proven_show(struct output *out, const struct cli *cli, const struct 
 	proven = watchdog_record_proven(&record);
 	date = json_string_value(json_object_get(proven, "asked_at"));
 	by = json_string_value(json_object_get(proven, "by"));
-	same = proven && proven_with(proven, view);
+	same = proven && watchdog_proven_with(proven, view);
 	if (proven)
 		output_line(out, same ? STYLE_GOOD : STYLE_WARN,
 			    "Proven by a real reset on %s, by %s%s", date ? date : "?",

@@ -39,6 +39,7 @@ RC
 	node1 to node5 are simulated, until you leave this shell. For instance:
 	  holdfast fence test node[1-4]
 	  holdfast fence off node1
+	  holdfast status
 	  man holdfast-fence
 END
 status=0

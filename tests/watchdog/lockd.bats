@@ -92,6 +92,17 @@ petted_for() {
 	until_true traced '^sysrq b$'
 }
 
+@test "holdfast status counts the watchdog of a node, and misses that of the other" {
+	export HOLDFAST_LOCKD_SOCKET=$dir/a.sock HOLDFAST_CONF=$dir/empty.conf
+	: >"$HOLDFAST_CONF"
+	watchdogd
+	node_start b 2 --watchdog off
+	node a 1
+	until_true sees a 2 alive
+	run -4 holdfast status
+	[[ $output == *"node b: no watchdog"*"petting"*"1 client(s)"*"number 1; protected by watchdog"*"no real reset"* ]]
+}
+
 @test "expiry locks: a disk that is gone resets nobody" {
 	watchdogd
 	node a 1

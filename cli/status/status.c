@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * status.c - `holdfast status`: make a survey (survey.h) and print it, once or whenever it changes.
+ */
+#include "cli/status/status.h"
+
+#include <stdio.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/common/date.h"
+#include "cli/common/options.h"
+#include "cli/status/survey.h"
+#include "host/clock.h"
+#include "host/json.h"
+
+enum { STATUS_EXIT_UNPROTECTED = 4, WATCH_EVERY_MS = 1000 };
+
+static int watches;
+
+const struct option_row status_options[] = {
+	{ "watch", 'w', NULL, "look every second, and print the answer when it has changed",
+	  .flag = &watches },
+	{ .rows = options_config },
+	{ .rows = options_output },
+	{ 0 },
+};
+
+static int anything_is_used(const struct survey *survey)
+{
+	const json_t *part;
+	size_t i;
+
+	json_array_foreach (survey->parts, i, part) {
+		if (!member_is(part, "state", "not used"))
+			return 1;
+	}
+	return 0;
+}
+
+static json_t *answer_make(const struct cli *cli, struct output *out, enum survey_level *level)
+{
+	struct survey survey;
+
+	survey_begin(&survey, cli, out);
+	survey_lockd(&survey);
+	survey_watchdog(&survey);
+	survey_fence(&survey);
+	survey_nodes(&survey);
+	if (!anything_is_used(&survey))
+		survey_find(&survey, SURVEY_UNPROTECTED, "nothing stops a node that has failed",
+			    "man holdfast.conf (fence devices), man watchdogd, man lockd",
+			    "nothing is set up on this machine");
+	*level = survey.level;
+	return survey_end(&survey);
+}
+
+static enum output_style level_style(const json_t *object, const char *key)
+{
+	if (member_is(object, key, survey_level_word(SURVEY_UNPROTECTED)))
+		return STYLE_BAD;
+	return member_is(object, key, survey_level_word(SURVEY_DEGRADED)) ? STYLE_WARN : STYLE_GOOD;
+}
+
+static void field_print(struct output *out, const char *label, const char *text,
+			enum output_style style)
+{
+	const struct output_cell cells[] = { { label, STYLE_HEADING }, { text, style } };
+
+	output_begin(out, NULL, 0);
+	output_row(out, cells, 2);
+	output_end(out);
+}
+
+/* Either the advice, or all other findings. */
+static void findings_print(struct output *out, const json_t *answer, int advice)
+{
+	const json_t *finding;
+	size_t i;
+
+	json_array_foreach (json_object_get(answer, "findings"), i, finding) {
+		if (member_is(finding, "level", survey_level_word(SURVEY_ADVICE)) != advice)
+			continue;
+		output_line(out, STYLE_PLAIN, "%s", "");
+		field_print(out, advice ? "advice:" : " cause:", member_text(finding, "cause"),
+			    advice ? STYLE_PLAIN : level_style(finding, "level"));
+		field_print(out, "effect:", member_text(finding, "effect"), STYLE_PLAIN);
+		field_print(out, "  next:", member_text(finding, "next"), STYLE_PLAIN);
+	}
+}
+
+static void parts_print(struct output *out, const json_t *answer)
+{
+	static const char *const headings[] = { "PART", "NAME", "STATE", "DETAIL" };
+	const json_t *part;
+	size_t i;
+
+	output_line(out, STYLE_PLAIN, "%s", "");
+	output_begin(out, headings, 4);
+	json_array_foreach (json_object_get(answer, "parts"), i, part) {
+		enum output_style style = level_style(part, "level");
+		const struct output_cell cells[] = {
+			{ member_text(part, "part"), STYLE_PLAIN },
+			{ member_text(part, "name"), STYLE_PLAIN },
+			{ member_text(part, "state"), style == STYLE_GOOD ? STYLE_PLAIN : style },
+			{ member_text(part, "detail"), STYLE_PLAIN },
+		};
+
+		output_row(out, cells, 4);
+	}
+	output_end(out);
+}
+
+static void answer_print(struct output *out, json_t *answer)
+{
+	json_t *object = json_copy(answer);
+	char now[32];
+
+	field_print(out, " state:", member_text(answer, "state"), level_style(answer, "state"));
+	date_time(time(NULL), now, sizeof now);
+	if (watches)
+		field_print(out, "  seen:", now, STYLE_FAINT);
+	findings_print(out, answer, 0);
+	parts_print(out, answer);
+	findings_print(out, answer, 1);
+	date_iso(time(NULL), now, sizeof now);
+	object_put_text(out, object, "time", now);
+	output_object(out, object);
+}
+
+/* Runs until a signal ends the process, or the output fails. */
+static int status_watch(const struct cli *cli, struct output *out)
+{
+	json_t *shown = NULL;
+
+	while (!out->lost && !ferror(out->file)) {
+		enum survey_level level;
+		json_t *answer = answer_make(cli, out, &level);
+
+		if (!json_equal(answer, shown)) {
+			if (!cli->json && isatty(fileno(out->file)))
+				fputs("\033[H\033[2J", out->file);
+			answer_print(out, answer);
+			output_line(out, STYLE_PLAIN, "%s", "");
+			fflush(out->file);
+		}
+		json_decref(shown);
+		shown = answer;
+		clock_sleep_until(mono_add_ms(clock_now(), WATCH_EVERY_MS));
+	}
+	json_decref(shown);
+	return output_finish(out, cli, CLI_EXIT_NOT);
+}
+
+int status_command(struct cli *cli)
+{
+	enum survey_level level;
+	struct output out;
+	json_t *answer;
+
+	if (cli->args_count)
+		return cli_usage(
+			cli, "unexpected argument \"%s\"; for a power state: holdfast fence status",
+			cli->args[0]);
+	output_init(&out, cli);
+	if (watches)
+		return status_watch(cli, &out);
+	answer = answer_make(cli, &out, &level);
+	answer_print(&out, answer);
+	json_decref(answer);
+	if (level == SURVEY_UNPROTECTED)
+		return output_finish(&out, cli, STATUS_EXIT_UNPROTECTED);
+	return output_finish(&out, cli, level == SURVEY_OK ? CLI_EXIT_OK : CLI_EXIT_NOT);
+}

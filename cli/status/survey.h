@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * survey.h - what `holdfast status` has found: a row for each part, and findings about the parts.
+ *
+ * Caller: status.c. Each survey_SUBJECT.c looks at one subject and adds to the survey. The worst
+ * finding is the headline. What cannot be looked at is a finding too (S1).
+ * Ownership: survey_begin() makes the JSON members, survey_end() gives them up. Texts are copied.
+ */
+#ifndef HOLDFAST_CLI_SURVEY_H
+#define HOLDFAST_CLI_SURVEY_H
+
+#include "cli/common/output.h"
+
+/* From the best to the worst. */
+enum survey_level {
+	SURVEY_OK,
+	SURVEY_ADVICE,	    /* could be better; the headline stays OK */
+	SURVEY_DEGRADED,    /* something has failed, or was never tested */
+	SURVEY_UNPROTECTED, /* the failure of a node could not be handled */
+};
+
+struct survey {
+	const struct cli *cli;
+	struct output *out; /* notes a lack of memory */
+	enum survey_level level;
+	json_t *parts, *findings; /* arrays, as in holdfast-status(8) */
+	json_t *lockd;		  /* its answer to "status"; NULL without one */
+	json_t *targets;	  /* by name of fence target: true unless every level is broken */
+	int is_guarded; /* there are guards, and reservations enforce each lock that is held */
+};
+
+void survey_begin(struct survey *survey, const struct cli *cli, struct output *out);
+
+/* The whole answer as one object, worst findings first; a new reference. */
+json_t *survey_end(struct survey *survey);
+
+/* Add a row. The format gives its detail. */
+void survey_part(struct survey *survey, const char *part, const char *name, const char *state,
+		 const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+
+/* Add a finding about the latest row. The format gives its cause. Equal findings about several
+ * machines become one. In `next`, "NAMES" stands for the names of the rows. */
+void survey_find(struct survey *survey, enum survey_level level, const char *effect,
+		 const char *next, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+
+/* "OK", "ADVICE", "DEGRADED", "UNPROTECTED" */
+const char *survey_level_word(enum survey_level level);
+
+/* The subjects, in the order in which they must be called. */
+void survey_lockd(struct survey *survey); /* sets lockd and is_guarded */
+void survey_watchdog(struct survey *survey);
+void survey_fence(struct survey *survey); /* sets targets */
+void survey_nodes(struct survey *survey);
+
+/* Does lockd know the machine? Then survey_nodes() weighs all means to stop it. */
+int survey_is_node(const struct survey *survey, const char *name);
+
+#endif

@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * survey_fence.c - the fence targets of the cluster file; see survey.h.
+ *
+ * No device is contacted: a login can take many seconds, and --watch would repeat it for ever. The
+ * history tells how each device did when it was last tried.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "cli/common/date.h"
+#include "cli/common/options.h"
+#include "cli/fence/fence.h"
+#include "cli/fence/fence_outlets.h"
+#include "cli/fence/fence_proofs.h"
+#include "cli/status/survey.h"
+#include "fence-agents/fencer/agent_catalog.h"
+
+#define TEST "holdfast fence test NAMES"
+#define TEST_FOR_REAL "holdfast fence test --for-real NAMES (cuts the power)"
+
+/* From the worst to the best. A level is as good as its worst device, a target as its best level. */
+enum grade { GRADE_BROKEN, GRADE_UNTESTED, GRADE_ANSWERS, GRADE_PROVEN };
+
+struct evidence {
+	const struct fence_conf *conf;
+	struct fence_proofs proofs;
+	struct fence_doubts doubts;
+};
+
+/* What speaks against a device. */
+struct fault {
+	char text[FENCE_REASON_MAX];
+	const char *next;
+};
+
+static int is_recent(const struct fence_conf *conf, int64_t time_s)
+{
+	return time_s && fence_proof_age_days(time_s, time(NULL)) <= (long)conf->test_age_days;
+}
+
+/* Does the file give this outlet to another target too, or twice to one level? */
+static int leg_is_doubted(const struct evidence *e, size_t t, size_t leg, struct fault *fault)
+{
+	const struct fence_leg *legs = e->conf->targets[t].legs;
+
+	for (size_t i = 0; i < e->doubts.count; i++) {
+		const struct fence_doubt *doubt = &e->doubts.items[i];
+
+		if (!doubt->plug[0] || !((doubt->target == t && doubt->leg == leg) ||
+					 (doubt->other == t && doubt->other_leg == leg)))
+			continue;
+		if (doubt->target == doubt->other &&
+		    legs[doubt->leg].level != legs[doubt->other_leg].level)
+			continue;
+		fence_doubt_text(e->conf, doubt, fault->text, sizeof fault->text);
+		fault->next = "holdfast fence list";
+		return 1;
+	}
+	return 0;
+}
+
+/* Fills *fault for a grade below GRADE_ANSWERS. */
+static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, struct fault *fault)
+{
+	const struct fence_device *device = &e->conf->devices[e->conf->targets[t].legs[leg].device];
+	const struct fence_past *past = &e->proofs.pasts[t][leg];
+	struct err err = { 0 };
+	char *path = agent_find(device->agent, &err);
+
+	fault->next = TEST;
+	if (!path) {
+		snprintf(fault->text, sizeof fault->text, "%s: %s", device->name, err.text);
+		fault->next = "holdfast fence agents";
+		return GRADE_BROKEN;
+	}
+	free(path);
+	if (past->failure_s) {
+		snprintf(fault->text, sizeof fault->text, "%s failed when it last had to fence: %s",
+			 device->name, past->failure);
+		fault->next = "mend it, then: " TEST_FOR_REAL;
+		return GRADE_BROKEN;
+	}
+	if (past->fault[0]) {
+		snprintf(fault->text, sizeof fault->text, "%s failed when it was last tried: %s",
+			 device->name, past->fault);
+		return GRADE_BROKEN;
+	}
+	if (leg_is_doubted(e, t, leg, fault))
+		return GRADE_BROKEN;
+	if (is_recent(e->conf, past->tried_s))
+		return is_recent(e->conf, past->success_s) ? GRADE_PROVEN : GRADE_ANSWERS;
+	snprintf(fault->text, sizeof fault->text, "a device %s",
+		 past->tried_s ? "was last tested longer ago than FENCE_TEST_AGE"
+			       : "was never tested");
+	return GRADE_UNTESTED;
+}
+
+static void target_row(struct survey *survey, const struct evidence *e, size_t t, enum grade grade)
+{
+	static const char *const words[] = { "broken", "untested", "answers", "proven" };
+	const struct fence_target *target = &e->conf->targets[t];
+	char text[FENCE_REASON_MAX] = "", label[FENCE_LABEL_MAX], date[32] = "";
+	int64_t tried_s = 0;
+
+	for (size_t i = 0; i < target->legs_count; i++) {
+		const struct fence_leg *leg = &target->legs[i];
+		size_t used = strlen(text);
+
+		fence_leg_label(e->conf, leg, label, sizeof label);
+		snprintf(text + used, sizeof text - used, "%s%s",
+			 i == 0			       ? ""
+			 : leg->level == leg[-1].level ? " + "
+						       : ", then ",
+			 label);
+		if (e->proofs.pasts[t][i].tried_s > tried_s)
+			tried_s = e->proofs.pasts[t][i].tried_s;
+	}
+	if (tried_s)
+		date_time(tried_s, date, sizeof date);
+	survey_part(survey, "fence", target->name, words[grade], "%s%s%s", text,
+		    tried_s ? "; last tried " : "", date);
+}
+
+static void target_look(struct survey *survey, const struct evidence *e, size_t t)
+{
+	const struct fence_target *target = &e->conf->targets[t];
+	enum grade best = GRADE_BROKEN, worst = GRADE_PROVEN, level = GRADE_PROVEN;
+	struct fault fault = { 0 }, worst_fault = { 0 };
+
+	for (size_t i = 0; i < target->legs_count; i++) {
+		enum grade grade = leg_grade(e, t, i, &fault);
+
+		if (grade < worst) {
+			worst = grade;
+			worst_fault = fault;
+		}
+		level = grade < level ? grade : level;
+		if (i + 1 < target->legs_count &&
+		    target->legs[i + 1].level == target->legs[i].level)
+			continue;
+		best = level > best ? level : best;
+		level = GRADE_PROVEN;
+	}
+	target_row(survey, e, t, best);
+	object_put_boolean(survey->out, survey->targets, target->name, best != GRADE_BROKEN);
+	if (best == GRADE_BROKEN)
+		survey_find(
+			survey,
+			survey_is_node(survey, target->name) ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
+			"the machine cannot be fenced", worst_fault.next, "%s", worst_fault.text);
+	else if (worst < GRADE_ANSWERS)
+		survey_find(survey, SURVEY_DEGRADED,
+			    worst == GRADE_BROKEN ? "fencing depends on another level"
+						  : "it is not known whether it works",
+			    worst_fault.next, "%s", worst_fault.text);
+	else if (best == GRADE_ANSWERS)
+		survey_find(survey, SURVEY_ADVICE, "a device that answers need not obey",
+			    TEST_FOR_REAL, "not fenced for real in the last %u days",
+			    e->conf->test_age_days);
+}
+
+void survey_fence(struct survey *survey)
+{
+	const char *path = survey->cli->conf_path;
+	struct fence_conf *conf = NULL;
+	struct evidence e = { 0 };
+	struct err err = { 0 };
+
+	if (strcmp(path, CONF_PATH_DEFAULT) == 0 && access(path, F_OK) != 0 && errno == ENOENT) {
+		survey_part(survey, "fence", "", "not used", "there is no %s", path);
+		return;
+	}
+	if (fence_conf_load(path, &conf, &err) || fence_proofs_load(&e.proofs, conf, &err)) {
+		survey_part(survey, "fence", "", "unknown", "%s", path);
+		survey_find(survey, survey->lockd ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
+			    conf ? "it is not known whether the fence devices work"
+				 : "no machine can be fenced from here",
+			    err.next[0] ? err.next : "holdfast fence list", "%s", err.text);
+	} else if (conf->targets_count == 0) {
+		survey_part(survey, "fence", "", "not used", "%s has no target", path);
+	} else {
+		e.conf = conf;
+		fence_doubts_of_file(&e.doubts, conf);
+		survey->out->lost |= e.doubts.lost;
+		for (size_t t = 0; t < conf->targets_count; t++)
+			target_look(survey, &e, t);
+		fence_doubts_free(&e.doubts);
+	}
+	fence_proofs_free(&e.proofs);
+	fence_conf_free(conf);
+}

@@ -1,0 +1,229 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * survey_lockd.c - lockd, its lock disks, the data disks that it guards, and the locks; see survey.h.
+ */
+#include <glob.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cli/common/date.h"
+#include "cli/lock/health.h"
+#include "cli/lock/named.h"
+#include "cli/status/survey.h"
+#include "host/json.h"
+#include "lockd/daemon/lockd_options.h"
+
+enum { ANSWER_MS = 3000, TEXT_BYTES = 512 };
+
+#define NO_LOCKS "this node can neither hold a lock nor take one over"
+
+/* Should lockd run here? It should if its socket is named, or if it has run before. */
+static int lockd_is_expected(void)
+{
+	const char *socket = getenv("HOLDFAST_LOCKD_SOCKET");
+	glob_t found;
+
+	if (socket && socket[0])
+		return 1;
+	if (glob(LOCKD_STATE_DIR "/lockd-*.incarnation", 0, NULL, &found) != 0)
+		return access(LOCKD_SOCKET_PATH, F_OK) == 0;
+	globfree(&found);
+	return 1;
+}
+
+static void silence_explain(struct survey *survey, const struct err *err)
+{
+	if (err->rc != RC_UNREACHABLE) {
+		survey_part(survey, "lockd", "", "unknown", "it could not be asked");
+		survey_find(survey, SURVEY_UNPROTECTED,
+			    "nothing is known about disks, locks and other nodes",
+			    err->rc == RC_PRIVILEGE ? "sudo holdfast status"
+						    : "journalctl -u lockd",
+			    "%s", err->text);
+	} else if (lockd_is_expected()) {
+		survey_part(survey, "lockd", "", "stopped", "it does not run");
+		survey_find(survey, SURVEY_UNPROTECTED, NO_LOCKS, "systemctl start lockd", "%s",
+			    err->text);
+	} else {
+		survey_part(survey, "lockd", "", "not used", "it has never run here");
+	}
+}
+
+static void daemon_look(struct survey *survey)
+{
+	const json_t *status = survey->lockd;
+	const char *state = member_is_true(status, "stopping") ? "stopping"
+							       : member_text(status, "state");
+
+	if (!health_has_majority(status))
+		state = "cut off";
+	survey_part(survey, "lockd", "", state, "cluster \"%s\"", member_text(status, "cluster"));
+	/* Without a majority the disks are the cause, and have their own findings. */
+	if (health_has_majority(status) && strcmp(state, "active") != 0)
+		survey_find(survey, SURVEY_UNPROTECTED, NO_LOCKS,
+			    "holdfast status --watch; if it stays so: journalctl -u lockd",
+			    "lockd is not active (%s)", state);
+	if (json_is_null(json_object_get(status, "key")))
+		survey_find(survey, SURVEY_ADVICE,
+			    "whoever can write a lock disk can act as a node", "man holdfast-key",
+			    "the cluster has no key");
+}
+
+static void disk_look(struct survey *survey, const json_t *disk)
+{
+	const char *url = member_text(disk, "url"), *state = member_text(disk, "state");
+	int has_majority = health_has_majority(survey->lockd);
+	char name[24] = "", next[TEXT_BYTES] = "bring the disk back; lockd keeps trying to open it";
+
+	if (url[0]) {
+		snprintf(name, sizeof name, "%lld", member_number(disk, "disk"));
+		snprintf(next, sizeof next, "holdfast disk doctor %s", url);
+	}
+	survey_part(survey, "disk", name, state, "%s", url[0] ? url : member_text(disk, "why"));
+	if (strcmp(state, "good") == 0)
+		return;
+	survey_find(survey, has_majority ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
+		    has_majority ? "locks still work; the loss of one more disk ends them"
+		    : member_is(json_object_get(survey->lockd, "lease"), "expiry", "node")
+			    ? "too few disks are left: this machine is reset when its lease ends"
+			    : "too few disks are left: " NO_LOCKS,
+		    next, "%s",
+		    !url[0]			  ? member_text(disk, "why")
+		    : strcmp(state, "hangs") == 0 ? "requests get no answer"
+		    : strcmp(state, "lost") == 0  ? "the connection is lost"
+						  : "requests fail");
+}
+
+/* Returns 1 if the disk can enforce its lock. */
+static int guard_disk_look(struct survey *survey, const json_t *guard, const json_t *disk)
+{
+	const char *url = member_text(disk, "disk"), *problem = member_text(disk, "problem");
+	json_int_t paths = member_number(disk, "paths"), good = member_number(disk, "paths_ok");
+	const json_t *reserves = json_object_get(disk, "reserves");
+	char text[TEXT_BYTES], next[TEXT_BYTES];
+
+	health_guard_disk_text(disk, text, sizeof text);
+	snprintf(next, sizeof next, "holdfast pr %s %s",
+		 json_is_true(reserves) ? "keys" : "capabilities", url);
+	survey_part(survey, "guard", member_text(guard, "lock"), member_text(guard, "state"),
+		    "%s: %s", url, text);
+	if (member_is(guard, "state", "ejected"))
+		return json_is_true(reserves);
+	if (json_is_false(reserves))
+		survey_find(survey, SURVEY_DEGRADED,
+			    "the disk keeps no writer out; a takeover waits for the watchdog", next,
+			    "%s cannot reserve", url);
+	else if (good == 0)
+		survey_find(survey, SURVEY_UNPROTECTED,
+			    "this node can neither use the data nor eject another node from it",
+			    next, "no path to %s works%s%s", url, problem[0] ? ": " : "", problem);
+	else if (good < paths)
+		survey_find(survey, SURVEY_DEGRADED, "the data depends on the remaining paths",
+			    "multipath -ll", "only %lld of %lld paths to %s work", good, paths,
+			    url);
+	else if (problem[0] || !reserves)
+		survey_find(survey, SURVEY_DEGRADED, "this node may be unable to take the lock",
+			    next, "%s", problem[0] ? problem : "a disk was not examined yet");
+	return json_is_true(reserves) && good > 0;
+}
+
+static void guard_look(struct survey *survey, const json_t *guard)
+{
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach (json_object_get(guard, "disks"), i, disk) {
+		if (!guard_disk_look(survey, guard, disk))
+			survey->is_guarded = 0;
+	}
+	if (member_is(guard, "state", "ejected"))
+		survey_find(survey, SURVEY_DEGRADED,
+			    "it may hold old data in memory, so it stays out of this lock until it "
+			    "has rebooted",
+			    "systemctl reboot", "this node was ejected from the data disks");
+}
+
+static int lock_has_guard(const struct survey *survey, const char *name)
+{
+	const json_t *guard;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey->lockd, "guards"), i, guard) {
+		if (member_is(guard, "lock", name))
+			return 1;
+	}
+	return 0;
+}
+
+static void lock_look(struct survey *survey, const json_t *lock)
+{
+	const char *name = member_text(lock, "name");
+	char node[NAMED_TEXT_BYTES], since[32];
+
+	if (!lock_has_guard(survey, name))
+		survey->is_guarded = 0;
+	named_node_text(lock, node, sizeof node);
+	date_time(member_number(lock, "since_s"), since, sizeof since);
+	survey_part(survey, "lock", name, "held", "by %s since %s: %s", node, since,
+		    member_text(lock, "command"));
+	if (member_is(lock, "fate", "ours") || member_is(lock, "fate", "alive"))
+		return;
+	if (member_is(lock, "fate", "unprovable"))
+		survey_find(survey, SURVEY_UNPROTECTED, "no node takes the lock over until you act",
+			    "holdfast lock break NAMES",
+			    "its holder %s is silent, and nothing proves its end", node);
+	else if (member_is(lock, "fate", "pending"))
+		survey_find(survey, SURVEY_DEGRADED,
+			    "the lock passes on once the holder's end is proven",
+			    "holdfast lock show NAMES", "its holder %s is silent", node);
+	else
+		survey_find(survey, SURVEY_DEGRADED,
+			    "its command has not been started anywhere else",
+			    "holdfast lock run NAMES -- COMMAND",
+			    "its holder %s is gone, and no node has taken over", node);
+}
+
+static void locks_look(struct survey *survey)
+{
+	json_t *locks = json_array(), *lock;
+	struct err err = { 0 };
+	long long unread = 0;
+	size_t i;
+
+	if (named_read(ANSWER_MS, locks, &unread, &err) || unread) {
+		survey_part(survey, "lock", "", "unknown", "not all could be read");
+		survey_find(survey, SURVEY_DEGRADED, "their holders are not known",
+			    "holdfast lock list", "some locks could not be read%s%s",
+			    err.rc ? ": " : "", err.text);
+	}
+	json_array_foreach (locks, i, lock) {
+		if (member_is(lock, "state", "held"))
+			lock_look(survey, lock);
+	}
+	json_decref(locks);
+}
+
+void survey_lockd(struct survey *survey)
+{
+	struct err err = { 0 };
+	const json_t *guards, *item;
+	size_t i;
+
+	if (lockd_client_ask("status", NULL, ANSWER_MS, &survey->lockd, &err)) {
+		silence_explain(survey, &err);
+		return;
+	}
+	daemon_look(survey);
+	json_array_foreach (json_object_get(survey->lockd, "disks"), i, item) {
+		disk_look(survey, item);
+	}
+	guards = json_object_get(survey->lockd, "guards");
+	survey->is_guarded = json_array_size(guards) > 0;
+	json_array_foreach (guards, i, item) {
+		guard_look(survey, item);
+	}
+	if (health_has_majority(survey->lockd) && member_is(survey->lockd, "state", "active"))
+		locks_look(survey);
+}

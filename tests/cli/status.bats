@@ -1,0 +1,175 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# status.bats - `holdfast status` and `holdfast lock status`: each fault gives its headline, cause, next
+# step and exit status. With a watchdogd: tests/watchdog/lockd.bats.
+
+# shellcheck disable=SC2154 # set by lockd.bash
+
+bats_require_minimum_version 1.5.0
+load ../lockd/lockd
+
+setup_file() { export BATS_TEST_TIMEOUT=150; }
+
+setup() {
+	lockd_setup
+	here=$here/../lockd
+	export HOLDFAST_CONF=$dir/holdfast.conf HOLDFAST_WATCHDOG_SOCKET=$dir/none
+	: >"$HOLDFAST_CONF"
+}
+
+teardown() { lockd_teardown; }
+
+# says STATE [TEXT...]: the headline and its exit status; the texts follow in this order
+says() {
+	local -A exits=([OK]=0 [DEGRADED]=1 [UNPROTECTED]=4)
+	local text
+	run holdfast status
+	echo "$output"
+	[ "${lines[0]}" = " state:  $1" ]
+	[ "$status" -eq "${exits[$1]}" ]
+	for text in "${@:2}"; do
+		[[ $output == *"$text"* ]]
+		output=${output#*"$text"}
+	done
+}
+
+# configure [OPTION OF bmc [OPTION OF pdu]]: two machines with two levels each
+configure() {
+	{
+		printf 'FENCE_RETRIES 0\nFENCE_OFF_TIME 0\nFENCE_HISTORY %s\n' "$dir/history"
+		printf 'FENCE_DEVICE %s\nFENCE_AGENT fence_testing\nFENCE_OPTION state_file %s\nFENCE_OPTION outlets 1,2\nFENCE_OPTION power_timeout 1\n%s\n' \
+			bmc "$dir/bmc" "${1:+FENCE_OPTION $1}" pdu "$dir/pdu" "${2:+FENCE_OPTION $2}"
+		printf 'NODE_NAME node%s\nFENCE_LEVEL 1 bmc:%s\nFENCE_LEVEL 2 pdu:%s\n' 1 1 1 2 2 2
+	} >"$HOLDFAST_CONF"
+}
+
+# canned FILTER: lockd answers as in a healthy cluster, changed by the filter
+canned() {
+	jq -n '{state: "active", cluster: "alpha", node: 1, name: "a", key: "1234", dead_ms: 23000,
+		watchdog: {state: "off"}, lease: {valid: true},
+		disks: [range(1; 4) | {disk: ., url: "/d\(.)", state: "good"}],
+		peers: [{node: 2, name: "b", state: "alive", was_alive: true, watchdog_ms: 10000}],
+		guards: [{lock: "db", state: "standby", disks: [{disk: "/data", paths: 2, paths_ok: 2, reserves: true}]}],
+		locks: [{name: "db", state: "held", node: 2, node_name: "b", fate: "alive"}]} | '"$1" >next
+	mv next answer
+	[ ! -e a.sock ] || return 0
+	export HOLDFAST_LOCKD_SOCKET=$dir/a.sock
+	"$BATS_TEST_DIRNAME/lockd_canned.py" a.sock answer 3>&- &
+	others+=($!)
+	until_true test -e a.sock
+}
+
+@test "nothing that is missing or unknown is OK" {
+	says UNPROTECTED "nothing is set up"
+	echo NONSENSE >"$HOLDFAST_CONF"
+	says UNPROTECTED holdfast.conf:1 "no machine can be fenced"
+	configure
+	holdfast fence test --all
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock says UNPROTECTED "does not run" "systemctl start lockd"
+	run -2 holdfast status node1
+}
+
+@test "fence devices count as they did when last tried" {
+	configure
+	says DEGRADED "node[1-2]: a device was never tested" "holdfast fence test node[1-2]"
+	holdfast fence test --all
+	says OK answers advice: --for-real
+	holdfast fence test --all --for-real --yes
+	says OK proven
+	[[ $output != *advice* ]]
+	sed -i s/pdu:2/pdu:1/ "$HOLDFAST_CONF"
+	says DEGRADED "holdfast fence list"
+	configure 'refuse auth'
+	run -1 holdfast fence test node2
+	says DEGRADED "node2: bmc failed" "another level"
+	# A device that did not obey is not redeemed by answering.
+	configure 'refuse auth' 'lie 1'
+	run -1 holdfast fence off node1
+	run -1 holdfast fence test node1
+	says UNPROTECTED "node1: bmc failed when it last had to fence" "cannot be fenced"
+}
+
+@test "each thing that lockd can report has its headline and its next step" {
+	local filter state cause next
+	while IFS=';' read -r filter state cause next; do
+		canned "$filter"
+		says "$state" "$cause" "$next"
+	done <<-'END'
+		.;OK;2 of 2 paths, reserves;protected by reservations, watchdog
+		.key = null;OK;has no key;holdfast-key
+		.state = "joining";UNPROTECTED;not active (joining);--watch
+		.disks[1].state = "lost";DEGRADED;disk 2: the connection is lost;disk doctor /d2
+		.disks[1] = {state: "missing", why: "/d2: gone"};DEGRADED;/d2: gone;bring the disk back
+		.disks[0, 1].state = "hangs";UNPROTECTED;too few disks;unknown
+		.guards[0].state = "ejected";DEGRADED;was ejected;systemctl reboot
+		.guards[0].disks[0].paths_ok = 1;DEGRADED;1 of 2 paths;multipath
+		.guards[0].disks[0].paths_ok = 0;UNPROTECTED;no path;pr keys /data
+		.guards[0].disks[0].reserves = false;DEGRADED;cannot reserve;pr capabilities /data
+		.guards[0].disks[0].problem = "a foreign key";DEGRADED;a foreign key;pr keys /data
+		del(.guards[0].disks[0].reserves);DEGRADED;not examined;protected by watchdog
+		.locks[0].fate = "pending";DEGRADED;b (2) is silent;lock show db
+		.locks[0].fate = "over";DEGRADED;no node has taken over;lock run db
+		.locks[0].fate = "unprovable";UNPROTECTED;nothing proves;lock break db
+		.unread = 1;DEGRADED;could not be read;lock list
+		.peers[0].state = "left";DEGRADED;the only node;start lockd
+		.peers[0].state = "suspect";DEGRADED;heartbeat has stopped;disk lastwords /d
+		.peers[0] += {state: "suspect", power_off: "confirmed"};DEGRADED;was fenced;fence on b
+		.peers[0].power_off = "void";UNPROTECTED;another machine;fence list
+		.peers[0].duplicate = true;UNPROTECTED;two machines;switch it off
+		.peers[0].watchdog_ms = 0;DEGRADED;node b: no watchdog;run watchdogd
+		.peers[0].watchdog_ms = 0 | .locks[0].name = "unguarded";UNPROTECTED;node b;protected by nothing
+		.watchdog.state = "refused";UNPROTECTED;journalctl -u watchdogd;cannot renew
+	END
+	canned '.guards[0].state = "ejected"'
+	run -1 holdfast lock status
+	[[ $output == *"EJECTED from lock db"*"/data"*"until its machine has rebooted"* ]]
+}
+
+@test "--watch prints an answer for each change" {
+	canned .
+	holdfast status --watch --json >seen 3>&- &
+	others+=($!)
+	until_true test -s seen
+	canned '.disks[2].state = "failed"'
+	until_true grep -q DEGRADED seen
+	jq -se 'map(.state) == ["OK", "DEGRADED"] and (.[1].findings[0] | .part == "disk" and .names == ["3"])' seen
+}
+
+@test "the transcript of the README is what it prints" {
+	configure
+	holdfast fence test --all --for-real --yes
+	canned '.name = "node1" | .peers[0].name = "node2" | .locks[0] += {node_name: "node2", command: "postgres", since_s: 1}
+		| .disks[] |= (.url = "/dev/mapper/lock\(.disk)") | .disks[1].state = "hangs" | .guards[0].disks[0].disk = "/dev/mapper/db"'
+	# No watchdogd runs here.
+	timeless() { sed -E '/^watchdog/d; s/[0-9-]{10} [0-9:]{8}/TIME/'; }
+	diff <(awk '/^```/ { on = 0 } on; /^. holdfast status$/ { on = 1 }' "$here/../../README.md" | timeless) \
+		<(holdfast status | timeless)
+}
+
+@test "a real lockd loses one disk, then all; a node that it never saw alive is not suspect" {
+	export HOLDFAST_LOCKD_SOCKET=$dir/node1.sock
+	configure
+	holdfast fence test --all
+	cluster alpha disk1 disk2 disk3
+	serve disk1 disk2 disk3
+	daemon node2 2
+	kill -KILL "${pid[node2]}"
+	daemon node1 1
+	run -0 holdfast lock status
+	[[ $output == *"node2  not seen alive"* ]]
+	run ! logged node1 suspect
+	says DEGRADED "node[1-2]: no watchdog" "no heartbeat since this node joined" "protected by fence device"
+	lose() { printf x | dd of="$1" bs=1 seek=60 conv=notrunc status=none; }
+	lose disk3
+	until_true state_is node1 '.disks[2].state != "good"'
+	run -1 holdfast lock status
+	[[ ${lines[0]} == *"DEGRADED, 2 of 3 disks work"* ]]
+	says DEGRADED "disk doctor $dir/disk3"
+	lose disk1
+	lose disk2
+	until_true state_is node1 '.peers == [] and (.disks | all(.state != "good"))'
+	run -1 holdfast lock status
+	[[ $output == *"other nodes: not known"* ]]
+	says UNPROTECTED "too few disks are left"
+}
