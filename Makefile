@@ -154,7 +154,7 @@ $(B)/lib/libdisk.a: | $(B)/bin/holdfast-iscsi
 CLI_FOLDERS := cli $(patsubst %,cli/%,common status fence disk key lock pr watchdog agent device)
 
 $(eval $(call program,fence_ipmi,fence-agents/ipmi,holdfast-agent base,OpenIPMI OpenIPMIposix OpenIPMIutils))
-$(eval $(call program,fence_lun,fence-agents/lun,holdfast-agent reservations disk host base,))
+$(eval $(call program,fence_lun,fence-agents/lun,holdfast-agent reservations lockdclient disk host base,jansson))
 $(eval $(call program,fence_meatware,fence-agents/meatware,holdfast-agent meatware host base,))
 $(eval $(call program,fence_pdu,fence-agents/pdu,holdfast-agent snmpdev host base,netsnmp))
 $(eval $(call program,fence_pill,fence-agents/pill,holdfast-agent lockdclient host base,))

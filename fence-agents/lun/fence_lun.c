@@ -10,11 +10,15 @@
  * Who ejects must itself be registered, and an ejected node does not come back by itself (S10): see
  * lun_unit_io.h for how that holds, lun_state.h for what is remembered. With several LUNs the one
  * with the lowest identity is the first for every node: who loses it touches no other.
+ *
+ * LUNs that lockd guards are changed by lockd alone: lun_lockd.h.
  */
+#include <jansson.h>
 #include <string.h>
 #include <strings.h>
 #include <unistd.h>
 
+#include "fence-agents/lun/lun_lockd.h"
 #include "fence-agents/lun/lun_node.h"
 #include "fence-agents/lun/lun_session.h"
 #include "fence-agents/sdk/agent.h"
@@ -85,6 +89,10 @@ static const struct fence_option options[] = {
 	{ .name = "initiator",
 	  .type = FENCE_OPT_STRING,
 	  .desc = "Initiator name (IQN) for iscsi:// paths; without it that of the host" },
+	{ .name = "socket",
+	  .type = FENCE_OPT_STRING,
+	  .desc = "Socket of lockd, which is asked whether it guards the disks; default "
+		  "$HOLDFAST_LOCKD_SOCKET, else /run/holdfast/lockd.sock" },
 	{ .name = "state_dir",
 	  .type = FENCE_OPT_STRING,
 	  .def = "/run/holdfast",
@@ -173,7 +181,9 @@ static int lun_open(struct fence_ctx *ctx)
 	lun->changes = action_changes(ctx);
 	if (lun->changes)
 		rc = lun_node_open(ctx);
-	return rc ? rc : lun_session_open(ctx);
+	if (rc == 0)
+		rc = lun_session_open(ctx);
+	return rc ? rc : lun_lockd_open(ctx);
 }
 
 static void lun_close(struct fence_ctx *ctx)
@@ -181,6 +191,8 @@ static void lun_close(struct fence_ctx *ctx)
 	struct lun *lun = fence_data(ctx);
 
 	lun_session_close(ctx);
+	json_decref(lun->lockd);
+	lun->lockd = NULL;
 	if (lun->has_state)
 		lun_state_close(&lun->state);
 	lun->has_state = 0;
@@ -204,7 +216,7 @@ static int lun_power_get(struct fence_ctx *ctx, const char *plug, enum power_sta
 			states[i] = POWER_PENDING;
 		lun_unit_show(ctx, &lun->units[i], node, states[i]);
 	}
-	*state = power_combine(states, lun->units_count);
+	*state = lun->was_on ? POWER_ON : power_combine(states, lun->units_count);
 	if (!unread)
 		return 0;
 	*state = POWER_UNKNOWN;
@@ -246,7 +258,11 @@ static int lun_power_set(struct fence_ctx *ctx, const char *plug, enum power_sta
 	if (state == POWER_OFF && node == lun->self)
 		return fence_fail(ctx, RC_UNSUPPORTED, "run it on another node",
 				  "%s is this node: it does not eject itself", node->name);
-	rc = state == POWER_ON ? lun_node_on(ctx) : lun_node_off(ctx, node);
+	if (lun->lockd)
+		rc = state == POWER_ON ? lun_lockd_may_take(ctx) : lun_lockd_off(ctx, node);
+	else
+		rc = state == POWER_ON ? lun_node_on(ctx) : lun_node_off(ctx, node);
+	lun->was_on = lun->lockd && state == POWER_ON && rc == 0;
 	lun->was_set |= rc == 0;
 	return rc;
 }
@@ -266,7 +282,7 @@ static int lun_privilege(struct fence_ctx *ctx, const char *plug)
 	unread = lun_units_read(ctx);
 	if (unread)
 		return lun_unread_fail(ctx, unread);
-	return lun_node_may_eject(ctx);
+	return lun->lockd ? lun_lockd_may_take(ctx) : lun_node_may_eject(ctx);
 }
 
 static const struct fence_agent agent = {
@@ -318,7 +334,13 @@ static const struct fence_agent agent = {
 		"as "
 		"iscsi:// is a session of the agent's own, through which no other program writes; "
 		"by it a node can be ejected, but not registered for its own writes. Do not use "
-		"disks here that hold the lock of the cluster or that fence_scsi fences.",
+		"disks here that hold the lock of the cluster or that fence_scsi fences.\n\n"
+		"Where lockd runs and guards the disks (lockd --guard), the agent asks it and "
+		"registers no key of its own. off lets lockd take the lock from the node; the "
+		"agent still reads the disks for its proof. A node that did not hold the lock is "
+		"kept out only until it wins the lock. on checks that this node was not ejected; "
+		"its key comes with the lock. nodes= must have the names and numbers of lockd, and "
+		"cluster= is not used. Start lockd before the cluster manager.",
 	.vendor_url = "",
 	.options = options,
 	.validate = lun_validate,

@@ -21,7 +21,9 @@ struct lun {
 	const struct lun_node *self; /* NULL: this host is none of the nodes */
 	struct lun_state state;
 	int has_state;
-	int changes; /* the action is on, off or reboot */
+	struct json_t *lockd; /* its status, where it guards the units (lun_lockd.h); else NULL */
+	int was_on;	      /* and `on` has found that this node may take their locks */
+	int changes;	      /* the action is on, off or reboot */
 	int was_set; /* a command was carried out: from now on "cannot be read" is a failure */
 	struct pr_client_options path_options;
 	struct lun_path paths[LUN_PATHS_MAX];
