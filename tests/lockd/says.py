@@ -7,9 +7,8 @@
 # request's "id" are added to; now(MS) in them is a moment of CLOCK_BOOTTIME in nanoseconds, so many
 # ms from then. The line "next" waits for the next request, which is printed too. After the last line it
 # only prints what the client sends, until that ends. "after:FILE" waits for that file; "read:FILE" makes
-# it once the client has read all that was said.
+# it once the client has read all that was said. Clients that ask for the status get an empty one.
 import fcntl
-# only prints what the client sends, until that ends. Clients that ask for the status get an empty one.
 import json
 import os
 import re

@@ -51,6 +51,8 @@ static int node_does(unsigned node, const char *verb, char **words)
 		}
 	if (strcmp(verb, "disk-gone") == 0 || strcmp(verb, "disk-good") == 0)
 		lw_disk(&world, node, strcmp(verb, "disk-good") == 0);
+	else if (strcmp(verb, "data-gone") == 0 || strcmp(verb, "data-good") == 0)
+		world.nodes[node - 1].data_is_gone = strcmp(verb, "data-gone") == 0;
 	else if (strcmp(verb, "no-watchdog") == 0)
 		world.nodes[node - 1].has_watchdog = 0;
 	else if (strcmp(verb, "pause") == 0)
@@ -88,6 +90,8 @@ static void statement(char *line)
 	lw_run(&world, strtol(words[1], NULL, 10));
 	if (strcmp(words[2], "lose-answers") == 0)
 		world.faults.claim_lost = 1000;
+	else if (strcmp(words[2], "disks-abort") == 0)
+		world.data[0].aborts = world.data[1].aborts = 1;
 	else if (strcmp(words[2], "keep-answers") == 0)
 		world.faults.claim_lost = 0;
 	else if (words[2][0] == 'n' && count >= 4)
@@ -219,5 +223,6 @@ int main(void)
 	};
 	int failed = cmocka_run_group_tests_name("lock_term_wire", tests, NULL, NULL);
 
+	failed |= golden_run("guard_core", "tests/lockd/guard_core.traces", play);
 	return golden_run("lock_core", "tests/lockd/lock_core.traces", play) || failed;
 }

@@ -21,11 +21,12 @@
 
 #include "tests/sim/lock_world.h"
 
-enum { RUNS = 60, STORM_MS = 12000, CALM_MS = 9000 };
+enum { RUNS = 60, GUARDED_RUNS = 45, STORM_MS = 12000, CALM_MS = 9000 };
 
 static struct lw_world world;
 /* What happened in all runs: a simulation in which nothing happens proves nothing. */
-static unsigned grants, breaks, lost, resets;
+static unsigned grants, breaks, lost, resets, ejections;
+static int is_guarded; /* all nodes want the lock with the data disks */
 
 static unsigned any_node(void)
 {
@@ -36,7 +37,7 @@ static const char *any_name(void)
 {
 	static const char *const names[] = { "a", "b", "c", "disk/1", "disk/2" };
 
-	return names[dice(sizeof names / sizeof names[0])];
+	return is_guarded ? "db" : names[dice(sizeof names / sizeof names[0])];
 }
 
 static void any_ask(unsigned node)
@@ -149,18 +150,18 @@ static void settled(void)
 	}
 }
 
+static const struct lw_faults moods[] = {
+	{ .latency_ms = 5 },
+	{ .latency_ms = 20, .claim_lost = 100, .claim_late = 500, .unshown = 200 },
+	{ .latency_ms = 80,
+	  .claim_lost = 300,
+	  .claim_late = 800,
+	  .unshown = 500,
+	  .read_fails = 200 },
+};
+
 static void run_one(uint64_t seed)
 {
-	static const struct lw_faults moods[] = {
-		{ .latency_ms = 5 },
-		{ .latency_ms = 20, .claim_lost = 100, .claim_late = 500, .unshown = 200 },
-		{ .latency_ms = 80,
-		  .claim_lost = 300,
-		  .claim_late = 800,
-		  .unshown = 500,
-		  .read_fails = 200 },
-	};
-
 	lw_init(&world, LW_NODES, seed);
 	world.faults = moods[seed % 3];
 	world.nodes[2].has_watchdog = world.nodes[3].has_watchdog = seed % 4 != 0;
@@ -192,9 +193,69 @@ static void random_faults(void **state)
 	assert_true(resets > 20);
 }
 
+/* Fewer requests, and more machines that stand still: between any two steps of a guard. */
+static void guarded_event(void)
+{
+	const unsigned node = any_node(), what = dice(16);
+	struct lw_node *it = &world.nodes[node - 1];
+
+	if (it->guard.stage == GUARD_TAKING && what < 3)
+		lw_freeze(&world, node, dice(1500));
+	else if (it->guard.memory.is_ejected && what < 2)
+		lw_reset(&world, node);
+	else if (what < 5)
+		lw_boot(&world, node);
+	else if (what < 7)
+		it->data_is_gone = chance(100);
+	else if (what < 12)
+		any_event();
+	else if (!lock_core_is_busy(&it->core))
+		any_ask(node);
+}
+
+static void guarded_one(uint64_t seed)
+{
+	unsigned before;
+
+	lw_init(&world, LW_NODES, seed);
+	world.faults = moods[seed % 3];
+	world.faults.latency_ms /= 2;
+	world.data[0].aborts = chance(700);
+	world.data[1].aborts = chance(700);
+	while (sim_ms(&world.sim) < STORM_MS && !world.sim.violation[0]) {
+		lw_run(&world, sim_ms(&world.sim) + 1 + dice(30));
+		guarded_event();
+	}
+	for (unsigned i = 0; i < LW_NODES; i++)
+		world.nodes[i].data_is_gone = 0;
+	/* A machine that has rebooted gets the lock without a human. */
+	lw_reset(&world, 1);
+	calm();
+	before = world.grants;
+	lw_ask(&world, 1, "db", -1, 1, 0, 0);
+	for (int i = 0; i < 100 && (i == 0 || lock_core_is_busy(&world.nodes[0].core)); i++)
+		lw_run(&world, sim_ms(&world.sim) + 200);
+	if (world.grants == before)
+		sim_violated(&world.sim, "node 1 does not get the lock");
+	grants += world.grants;
+	ejections += world.ejections;
+}
+
+static void no_old_write_lands(void **state)
+{
+	(void)state;
+	is_guarded = 1;
+	grants = 0;
+	sim_play(&world.sim, GUARDED_RUNS, guarded_one);
+	print_message("%u granted, %u ejected\n", grants, ejections);
+	if (sim_runs(GUARDED_RUNS) >= GUARDED_RUNS)
+		assert_true(grants > 5 * GUARDED_RUNS && ejections > GUARDED_RUNS / 4);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(random_faults) };
+	const struct CMUnitTest tests[] = { cmocka_unit_test(random_faults),
+					    cmocka_unit_test(no_old_write_lands) };
 
 	return cmocka_run_group_tests_name("lock_sim", tests, NULL, NULL);
 }

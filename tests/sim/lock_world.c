@@ -79,6 +79,8 @@ static void told(struct lw_world *world, struct lw_node *node, struct lw_ask *as
 		lw_process_start(world, node, ask, action);
 		break;
 	case LOCK_TOLD_GUARD:
+		sim_say(&world->sim, "n%u: %s: waits for its data disks", node->node, ask->name);
+		break;
 	case LOCK_TOLD_LEASE:
 		sim_say(&world->sim, "n%u: %s: the lease is too short", node->node, ask->name);
 		break;
@@ -114,8 +116,10 @@ static void action_do(struct lw_world *world, struct lw_node *node,
 		lw_process_ends(world, ask->process, sim_ms(&world->sim) + dice(KILL_TAKES_MS));
 		break;
 	case LOCK_ACTION_GUARD:
+		lw_guard_take(world, node, action);
+		break;
 	case LOCK_ACTION_UNGUARD:
-		sim_violated(&world->sim, "no lock here has data disks");
+		lw_guard_release(world, node);
 		break;
 	case LOCK_ACTION_TELL:
 		told(world, node, ask, action);
@@ -138,6 +142,10 @@ void lw_step(struct lw_world *world, struct lw_node *node, struct lock_event *ev
 {
 	struct lock_out *out = &world->out;
 
+	node->guard_facts = (struct lock_guard_facts){ .is_ready = !node->data_is_gone,
+						       .is_barred = node->guard.memory.is_ejected,
+						       .digest = 1 };
+	event->guards = &node->guard_facts;
 	event->now = clock_of(node, sim_ms(&world->sim));
 	event->lease_until = lease_of(world, node);
 	event->peers = node->peers;
@@ -218,6 +226,11 @@ static void adopt(struct lw_world *world, struct lw_node *node, struct lw_ask *a
 				    .told = &world->slots[ask->slot].terms[ask->term - 1] };
 
 	sim_say(&world->sim, "n%u: %s: adopted, term %" PRIu64, node->node, ask->name, ask->term);
+	if (ask->guard && !node->guard_job &&
+	    (node->guard.memory.is_dirty || node->guard.memory.is_ejected)) {
+		lw_guard_serve(node, ask->job, ask->slot, ask->term);
+		event.guard = ask->guard;
+	}
 	ask->is_old = 0;
 	ask->gone_due = !ask->has_client;
 	lw_step(world, node, &event);
@@ -242,6 +255,8 @@ static void join(struct lw_world *world, struct lw_node *node)
 	for (size_t i = 0; i < LW_ASKS; i++)
 		if (node->asks[i].is_old)
 			adopt(world, node, &node->asks[i]);
+	if (!node->guard_job && node->guard.stage == GUARD_HELD)
+		lw_guard_release(world, node);
 }
 
 void lw_core_make(struct lw_world *world, struct lw_node *node)
@@ -254,6 +269,7 @@ void lw_core_make(struct lw_world *world, struct lw_node *node)
 	memset(node->seen_sequence, 0, sizeof node->seen_sequence);
 	lock_core_init(&node->core, &config, clock_of(node, sim_ms(&world->sim)));
 	node->lease_is_there = 0;
+	lw_guard_make(world, node);
 	node->inherited_ms = node->stamp_ms;
 	node->stamp_ms = -1;
 	node->stopping = 0;
@@ -296,6 +312,7 @@ void lw_ask(struct lw_world *world, unsigned number, const char *name, int64_t w
 	ask = ask_new(node, name);
 	if (!ask)
 		return;
+	ask->guard = event.guard = strcmp(name, "db") == 0;
 	ask->has_client = 1;
 	ask->run_ms = run_ms;
 	ask->deaf = deaf;
@@ -460,6 +477,7 @@ static void node_run(struct lw_world *world, struct lw_node *node)
 		node->lease_is_there = 0;
 		node->join_ms = sim_ms(&world->sim) + JOIN_MS;
 	}
+	lw_guard_run(world, node);
 	if (mono_reached(now, lock_core_deadline(&node->core)))
 		lw_step(world, node, &tick);
 	if ((sim_ms(&world->sim) + 7 * node->node) % BEAT_MS == 0) {
@@ -480,6 +498,7 @@ void lw_run(struct lw_world *world, int64_t until_ms)
 		/* Processes end and watchdogs fire before the events of the same moment. */
 		world->sim.now_ns += MONO_NS_PER_MS;
 		lw_processes_run(world);
+		lw_guard_writes(world);
 		for (unsigned i = 0; i < world->nodes_count; i++)
 			watchdog_run(world, &world->nodes[i]);
 		sim_go(&world->sim, world->sim.now_ns);
@@ -505,6 +524,8 @@ void lw_init(struct lw_world *world, unsigned nodes, uint64_t seed)
 		.grain_ms = 100,
 		.drain_ms = 100,
 		.drift_ppm = 2000,
+		.member_timeout_ms = SUSPECT_MS,
+		.steady_ms = 3 * BEAT_MS,
 		.slots = LW_SLOTS,
 		.term_left_ms = 400,
 		.kill_left_ms = 200,

@@ -16,6 +16,8 @@
  *	one	at no moment two processes run under locks of one name; a machine that stood still
  *		with its clock has THAW_MS to end its own
  *	terms	later holders have larger terms
+ *	data	the lock "db" has data disks. Its processes may overlap, but no write of an earlier term
+ *		lands after a command has started, and the holder of the newest term is never ejected
  *	once	a name has one slot
  *	next	nobody claims a term whose predecessor is undecided
  *	still	nobody is reset when nothing of it runs under a lock (S8)
@@ -23,6 +25,7 @@
 #ifndef HOLDFAST_TESTS_LOCK_WORLD_H
 #define HOLDFAST_TESTS_LOCK_WORLD_H
 
+#include "lockd/guard/guard_core.h"
 #include "lockd/locks/lock_core.h"
 #include "tests/sim/sim.h"
 
@@ -32,6 +35,9 @@ enum {
 	LW_ASKS = 64, /* of a node, alive at one time */
 	LW_PROCESSES = 256,
 	LW_TERMS = 4096,
+	LW_MACHINES = 64, /* that there ever are, counted from 1 */
+	LW_DATA_DISKS = 2,
+	LW_GUARD_TOLD = 8,
 	BEAT_MS = 50,
 	THAW_MS = 2000,
 };
@@ -43,6 +49,7 @@ enum lw_state {
 };
 
 struct lw_ask {
+	unsigned guard;
 	int in_use, is_break, has_client, told_held, killing, gone_due;
 	int is_old; /* of a former lockd, until this one is active */
 	uint32_t slot;
@@ -55,7 +62,7 @@ struct lw_ask {
 };
 
 struct lw_process {
-	int is_alive;
+	int is_alive, is_guarded;
 	unsigned node;
 	uint32_t machine;
 	uint64_t term;
@@ -88,6 +95,24 @@ struct lw_node {
 	struct lw_ask asks[LW_ASKS];
 	uint32_t next_job;
 	unsigned stopping;
+	/* The guard of "db". */
+	unsigned lockds;  /* started so far */
+	int data_is_gone; /* its commands do not reach the data disks */
+	struct guard_core guard;
+	struct lock_guard_facts guard_facts;
+	struct guard_memory guard_memory;
+	uint32_t guard_boot, guard_job, guard_slot;
+	uint64_t guard_term;
+	struct lock_event guard_told[LW_GUARD_TOLD];
+	unsigned guard_told_count;
+};
+
+/* A data disk. Arrays are by machine. */
+struct lw_disk {
+	uint64_t keys[LW_MACHINES];
+	uint32_t holder;	       /* the machine with the reservation; 0: none */
+	int aborts;		       /* it has PREEMPT AND ABORT */
+	int64_t lands_ms[LW_MACHINES]; /* until when a write that it has accepted may land */
 };
 
 struct lw_slot {
@@ -112,7 +137,10 @@ struct lw_world {
 	struct lw_process processes[LW_PROCESSES];
 	uint32_t machines, boots;
 	uint64_t last_term[LW_SLOTS];
-	unsigned grants, breaks, lost, resets;
+	struct lw_disk data[LW_DATA_DISKS];
+	uint64_t dirty_term[LW_MACHINES]; /* of a machine's oldest dirty pages; 0: it has none */
+	uint64_t data_term;		  /* the newest under which a command has started */
+	unsigned grants, breaks, lost, resets, ejections;
 	struct lock_out out;
 };
 

@@ -19,6 +19,7 @@ void lw_machine_end(struct lw_world *world, struct lw_node *node)
 	for (size_t i = 0; i < LW_PROCESSES; i++)
 		if (world->processes[i].machine == node->machine)
 			world->processes[i].is_alive = 0;
+	world->dirty_term[node->machine] = 0;
 	node->state = LW_OFF;
 	node->lease_is_there = 0;
 	node->renewed_ms = -1;

@@ -45,6 +45,21 @@ int lw_runs_here(const struct lw_world *world, const struct lw_node *node);
 /* End those whose time has come. */
 void lw_processes_run(struct lw_world *world);
 
+/* ---- lock_world_guard.c ---- */
+
+/* The guard of a lockd that has just started; and its turn in each millisecond. */
+void lw_guard_make(struct lw_world *world, struct lw_node *node);
+void lw_guard_run(struct lw_world *world, struct lw_node *node);
+
+/* It serves this job from now on. */
+void lw_guard_serve(struct lw_node *node, uint32_t job, uint32_t slot, uint64_t term);
+void lw_guard_take(struct lw_world *world, struct lw_node *node, const struct lock_action *action);
+void lw_guard_release(struct lw_world *world, struct lw_node *node);
+
+/* For the oracle: a command has started; all machines write their dirty pages. */
+void lw_guard_started(struct lw_world *world, const struct lw_node *node, uint64_t term);
+void lw_guard_writes(struct lw_world *world);
+
 /* ---- lock_world_faults.c ---- */
 
 /* The machine is off, and all that ran on it is gone. */

@@ -27,7 +27,7 @@ static int is_excused(const struct lw_world *world, unsigned node)
 
 static void holders_check(struct lw_world *world, const struct lw_process *one)
 {
-	for (size_t i = 0; i < LW_PROCESSES; i++) {
+	for (size_t i = 0; i < LW_PROCESSES && !one->is_guarded; i++) {
 		const struct lw_process *other = &world->processes[i];
 
 		if (other != one && other->is_alive && strcmp(other->name, one->name) == 0 &&
@@ -48,7 +48,9 @@ void lw_process_start(struct lw_world *world, const struct lw_node *node, struct
 		if (!world->processes[i].is_alive)
 			free_place = i;
 	assert(free_place < LW_PROCESSES);
-	if (action->term <= world->last_term[action->slot] && !is_excused(world, node->node))
+	if (ask->guard)
+		lw_guard_started(world, node, action->term);
+	else if (action->term <= world->last_term[action->slot] && !is_excused(world, node->node))
 		sim_violated(&world->sim, "term %" PRIu64 " of %s is not above %" PRIu64,
 			     action->term, ask->name, world->last_term[action->slot]);
 	if (world->last_term[action->slot] < action->term)
@@ -63,6 +65,7 @@ void lw_process_start(struct lw_world *world, const struct lw_node *node, struct
 	ask->term = action->term;
 	world->processes[free_place] = (struct lw_process){
 		.is_alive = 1,
+		.is_guarded = ask->guard != 0,
 		.node = node->node,
 		.machine = node->machine,
 		.term = action->term,
