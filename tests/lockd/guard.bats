@@ -26,10 +26,13 @@ teardown() { guard_teardown; }
 	guard_is b standby
 	wants b
 	until_true logged b.run "held by node a"
+	asked=$EPOCHSECONDS
+	is_later() { [ "$EPOCHSECONDS" -gt $((asked + 1)) ]; }
+	until_true is_later
 	releases a
 	started b
 	told a1 reservation-conflict write
-	lock a list --json db | jq -e '.proof == "release" and .guarded'
+	lock a list --json db | jq -e ".proof == \"release\" and .guarded and .since_s > $asked"
 	releases b
 	keys_are 1
 	keys_are 2
@@ -179,7 +182,8 @@ teardown() { guard_teardown; }
 	holds a
 	kill -STOP "${pid[a]}"
 	wants b
-	until_true logged b.run "silent and has no watchdog"
+	until_true grep -q 'no watchdog\|decided' b.run.log
+	logged b.run "silent and has no watchdog"
 	logged b.run "give every lockd the same --guard"
 	keys_are 1 "$(cat a.key)"
 }
