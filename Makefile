@@ -310,7 +310,7 @@ endef
 UNIT_SOURCES := $(wildcard tests/*/test_*.c)
 # Device simulators and the like, for the bats suites.
 HELPER_SOURCES := $(filter-out $(UNIT_SOURCES),$(wildcard tests/fence-agents/*.c tests/watchdog/*.c \
-	tests/lab/programs/*.c tests/bench/programs/*.c))
+	tests/demo/*.c tests/lab/programs/*.c tests/bench/programs/*.c))
 $(call folder_packages,$(sort $(patsubst %/,%,$(dir $(UNIT_SOURCES)))),cmocka jansson libuv)
 $(eval $(call library,sim,tests/sim,base,cmocka jansson libuv))
 
@@ -370,7 +370,8 @@ deps:
 run-all: $(patsubst %,$(B)/bin/%,$(ALL_PROGRAMS) $(AGENT_LINKS)) $(SDK_STATIC) $(SDK_SHARED) \
 	$(WATCHDOG_STATIC) $(WATCHDOG_SHARED) $(B)/bin/watchdogd $(B)/bin/lockd $(AGENT_PAGES)
 
-run-demo: $(patsubst %,$(B)/bin/%,holdfast fence_ipmi fence_pdu fence_meatware) $(B)/tests/snmp_device
+run-demo: $(patsubst %,$(B)/bin/%,holdfast lockd fence_ipmi fence_pdu fence_meatware) $(B)/tests/snmp_device \
+	$(B)/tests/ledger
 	@HOLDFAST_BIN=$(abspath $(B)/bin) HOLDFAST_BUILD=$(abspath $(B)) tests/demo/demo.sh
 
 run-shell: run-all $(B)/tests/snmp_device
@@ -517,7 +518,7 @@ clean:
 
 help:
 	@echo 'Try it, with nothing installed and no hardware:'
-	@echo '  make demo                   simulated machines fenced and proven, step by step'
+	@echo '  make demo                   simulated machines fenced and proven; a database that moves'
 	@echo '  make shell                  a shell with the programs, their manuals, and those machines'
 	@echo 'Use it:'
 	@echo '  make install                to PREFIX ($(PREFIX)), under DESTDIR'

@@ -13,14 +13,15 @@ setup() {
 }
 
 # What differs from run to run: ports, durations, dates, temporary folders, process numbers, and the
-# machine and terminal it runs on.
+# machine and terminal it runs on. The line "decided" races with one of the other node.
 normalise() {
 	sed -E -e 's/-p [0-9]{4,5}/-p PORT/; s/127\.0\.0\.1:[0-9]+/127.0.0.1:PORT/' \
 		-e 's/ [0-9.]+ s( |$)/ T s\1/g; s/\([0-9]+ s ago\)/(T s ago)/' \
 		-e 's/[0-9]{4}-[0-9]{2}-[0-9]{2}/DATE/g; s/[0-9]{2}:[0-9]{2}:[0-9]{2}/TIME/g' \
 		-e 's/[A-Za-z0-9.-]+\[[0-9]+\]/NAME[PID]/g; s/(asked by +)[^,]+, process [0-9]+/\1NAME, process PID/' \
 		-e 's/request( +)[0-9a-f]{16}/request\1ID/; s/by [^ ]+ on [^ ]+$/by NAME on TTY/' \
-		-e 's# /[^ ]*/holdfast\.conf# /CONF#g' -e 's/ +/ /g'
+		-e 's# /[^ ]*/holdfast\.conf# /CONF#g' \
+		-e '/db: decided;/d' -e 's/order [0-9]+/order N/; s/ +/ /g'
 }
 
 # The fenced blocks of language $1, one after the other.

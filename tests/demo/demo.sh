@@ -2,7 +2,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # demo.sh - the main job on simulated devices: fence a machine and prove it, tell a wrong password
-# from a dead BMC, catch a BMC that lies, fall back to two power strips, and to a human.
+# from a dead BMC, catch a BMC that lies, fall back to two power strips, and to a human. Then a database moves
+# from a killed node to the other (lock.bash).
 #
 # `make demo` runs it; README.md shows what it prints, and a test compares the two. Everything is
 # on loopback and in a temporary folder, and ends with the script.
@@ -10,9 +11,12 @@ set -eu
 cd "$(dirname "$0")/../.."
 # shellcheck source=tests/demo/world.bash
 source tests/demo/world.bash
+# shellcheck source=tests/demo/lock.bash
+source tests/demo/lock.bash
 background=
 finish() {
 	[ -z "$background" ] || kill "$background" 2>/dev/null || true
+	lock_stop
 	world_stop
 }
 trap finish EXIT
@@ -60,3 +64,5 @@ cat "$dir/answer"
 
 say "What happened is on record."
 try holdfast fence history --last 6 node3 node4
+
+lock_demo
