@@ -269,7 +269,6 @@ static void good(struct pr_core *core, const struct pr_event *event, struct pr_a
 		core->job.aborted = core->command.send.command == PR_PREEMPT_AND_ABORT;
 		if (core->job.aborted)
 			core->has_abort = 1;
-		core->paths[path].is_tried = 1;
 		break;
 	}
 }
@@ -305,15 +304,10 @@ static void conflict(struct pr_core *core, struct pr_actions *actions)
 static void refusal(struct pr_core *core, struct pr_actions *actions)
 {
 	enum pr_meaning meaning = core->job.meaning;
-	enum pr_purpose purpose = core->command.purpose;
 
 	if (core->command.send.command == PR_PREEMPT_AND_ABORT &&
 	    pr_meaning_is_unsupported(meaning)) {
 		core->has_abort = 0;
-		return;
-	}
-	if (purpose == PR_FOR_THE_JOB && meaning == PR_MEANS_INVALID_RELEASE) {
-		core->job.retries++; /* the type changed after the look */
 		return;
 	}
 	if (core->job.is_done || core->job.in_doubt)

@@ -42,7 +42,7 @@
  * Commands that land late:
  *  - A PREEMPT is harmless. Keys hold the incarnation, and an ejected one does not come back (S10), so a
  *    late PREEMPT finds no such key.
- *  - A CLEAR or REGISTER is not harmless. A job with such a command in doubt waits for the path until
+ *  - A REGISTER is not harmless. A job with such a command in doubt waits for the path until
  *    the job's deadline.
  *
  * Ownership: fixed arrays, no allocation. The list of keys of an answer is copied.
@@ -71,9 +71,7 @@ enum pr_job_kind {
 	PR_JOB_JOIN,	/* register our key on every path that is up */
 	PR_JOB_VERIFY,	/* read keys and reservation, ask every path that is not sure */
 	PR_JOB_RESERVE, /* take the reservation */
-	PR_JOB_RELEASE, /* give it up */
 	PR_JOB_PREEMPT, /* eject another key; takes its reservation if it holds it */
-	PR_JOB_CLEAR,	/* remove all keys and the reservation */
 	PR_JOB_LEAVE,	/* unregister everywhere */
 };
 
@@ -258,7 +256,7 @@ enum pr_purpose {
 	PR_FOR_ENTERING,    /* our key where none is */
 	PR_FOR_SUCCEEDING,  /* our key over that of an earlier incarnation */
 	PR_FOR_LEAVING,	    /* no key over ours */
-	PR_FOR_THE_JOB,	    /* RESERVE, RELEASE, PREEMPT, CLEAR */
+	PR_FOR_THE_JOB,	    /* RESERVE, PREEMPT */
 	PR_FOR_TAKING_BACK, /* PREEMPT of our own key, registered by sessions that are gone */
 };
 

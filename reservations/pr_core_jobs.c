@@ -322,57 +322,6 @@ static void job_reserve(struct pr_core *core, mono_t now, struct pr_actions *act
 		     actions);
 }
 
-/* ---- release ---- */
-
-/* Take a reservation or registrations of our key back from sessions that are gone (tgt keeps them):
- * PREEMPT of our own key, by a path that carries it. */
-static void take_back(struct pr_core *core, int path, mono_t now, struct pr_actions *actions)
-{
-	unsigned type = core->is_held ? core->held_type : (unsigned)PR_TYPE_WRITE_EXCLUSIVE_RO;
-
-	send(core, path, PR_FOR_TAKING_BACK, PR_PREEMPT, core->key, core->key, type, now, actions);
-}
-
-static void job_release(struct pr_core *core, mono_t now, struct pr_actions *actions)
-{
-	int path = NOWHERE;
-
-	if (look_for_us(core, now, actions))
-		return;
-	if (!core->is_held ||
-	    (core->holder != core->key && !pr_type_is_all_registrants(core->held_type))) {
-		pr_core_finish(core, PR_DONE, done_cause(core, PR_CAUSE_ALREADY), actions);
-		return;
-	}
-	if (gave_up(core, actions))
-		return;
-	/* Only the path that holds it can release it; the others are told GOOD (5.7.11.2). */
-	for (int i = 0; path == NOWHERE && i < PR_PATHS_MAX; i++)
-		if (pr_path_is_usable(&core->paths[i]) && !core->paths[i].is_tried &&
-		    core->paths[i].registration == PR_PATH_IN)
-			path = i;
-	if (path != NOWHERE) {
-		send(core, path, PR_FOR_THE_JOB, PR_RELEASE, core->key, 0, core->held_type, now,
-		     actions);
-		return;
-	}
-	path = path_find(core, PR_PATH_UNSURE);
-	if (path != NOWHERE) {
-		ask(core, path, now, actions);
-		return;
-	}
-	path = carrier(core, now, actions);
-	if (path == NOWHERE || path_in_doubt(core))
-		return;
-	if (core->job.took_back) {
-		pr_core_finish(core, PR_UNKNOWN, PR_CAUSE_UNSTABLE, actions);
-		return;
-	}
-	for (int i = 0; i < PR_PATHS_MAX; i++)
-		core->paths[i].is_tried = 0;
-	take_back(core, path, now, actions);
-}
-
 /* ---- preempt ---- */
 
 /* 1: the job has ended. */
@@ -410,7 +359,7 @@ static void job_preempt(struct pr_core *core, mono_t now, struct pr_actions *act
 		     core->job.victim, core->job.type, now, actions);
 }
 
-/* ---- clear, leave ---- */
+/* ---- leave ---- */
 
 /* Out, of our own will: no ejection. */
 static void left(struct pr_core *core, enum pr_outcome outcome, enum pr_cause cause,
@@ -423,32 +372,13 @@ static void left(struct pr_core *core, enum pr_outcome outcome, enum pr_cause ca
 	pr_core_finish(core, outcome, cause, actions);
 }
 
-static void job_clear(struct pr_core *core, mono_t now, struct pr_actions *actions)
+/* Take a reservation or registrations of our key back from sessions that are gone (tgt keeps them):
+ * PREEMPT of our own key, by a path that carries it. */
+static void take_back(struct pr_core *core, int path, mono_t now, struct pr_actions *actions)
 {
-	int path;
+	unsigned type = core->is_held ? core->held_type : (unsigned)PR_TYPE_WRITE_EXCLUSIVE_RO;
 
-	if (was_tried(core)) {
-		int is_there;
-
-		if (look(core, now, actions))
-			return;
-		is_there = pr_core_count(core, core->key) > 0 || core->keys_cut;
-		if (!is_there && (core->job.is_done || (core->job.in_doubt && !core->keys_count)))
-			left(core, PR_DONE, done_cause(core, PR_CAUSE_NONE), actions);
-		else if (!is_there)
-			ejected(core, PR_CAUSE_KEY_GONE, actions);
-		else if (core->job.is_done)
-			pr_core_finish(core, PR_UNKNOWN, PR_CAUSE_UNSTABLE, actions);
-		if (core->job.kind == PR_JOB_NONE)
-			return;
-		if (core->job.in_doubt && path_in_doubt(core))
-			return; /* it may land yet, and then nobody would expect it */
-	}
-	if (gave_up(core, actions))
-		return;
-	path = carrier(core, now, actions);
-	if (path != NOWHERE)
-		send(core, path, PR_FOR_THE_JOB, PR_CLEAR, core->key, 0, 0, now, actions);
+	send(core, path, PR_FOR_TAKING_BACK, PR_PREEMPT, core->key, core->key, type, now, actions);
 }
 
 static void job_leave(struct pr_core *core, mono_t now, struct pr_actions *actions)
@@ -496,8 +426,7 @@ void pr_core_advance(struct pr_core *core, mono_t now, struct pr_actions *action
 {
 	static void (*const jobs[])(struct pr_core *, mono_t, struct pr_actions *) = {
 		[PR_JOB_JOIN] = job_join,	[PR_JOB_VERIFY] = job_verify,
-		[PR_JOB_RESERVE] = job_reserve, [PR_JOB_RELEASE] = job_release,
-		[PR_JOB_PREEMPT] = job_preempt, [PR_JOB_CLEAR] = job_clear,
+		[PR_JOB_RESERVE] = job_reserve, [PR_JOB_PREEMPT] = job_preempt,
 		[PR_JOB_LEAVE] = job_leave,
 	};
 

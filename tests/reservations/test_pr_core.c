@@ -6,7 +6,7 @@
  * Statements of a scenario (tests/sim/golden.h):
  *	world NODES PATHS [tgt]		the first statement
  *	do NODE JOB [ARGUMENT]...	a job, and then until nothing is under way;
- *					join ADMISSION, reserve TYPE, preempt KEY TYPE
+ *					join ADMISSION [again], reserve TYPE, preempt KEY TYPE
  *	start NODE JOB ...		the same without waiting
  *	run				until nothing is under way
  *	hurry MS			the time of the jobs that follow
@@ -158,14 +158,16 @@ static void before(const char *const *words, char copy[][40])
 
 static void job(const char *const *words, unsigned count)
 {
-	static const char *const jobs[] = { "none",    "join",	  "verify", "reserve",
-					    "release", "preempt", "clear",  "leave" };
-	enum pr_job_kind kind = (enum pr_job_kind)word_of(jobs, 8, words[1]);
+	static const char *const jobs[] = {
+		"none", "join", "verify", "reserve", "preempt", "leave"
+	};
+	enum pr_job_kind kind = (enum pr_job_kind)word_of(jobs, 6, words[1]);
 	uint64_t admission = 0, victim = 0;
 	unsigned type = 0;
 
 	if (kind == PR_JOB_JOIN && count > 2)
 		admission = strtoull(words[2], NULL, 10);
+	world.is_rejoin = kind == PR_JOB_JOIN && count > 3;
 	if (kind == PR_JOB_RESERVE)
 		type = pr_type_parse(words[2]);
 	if (kind == PR_JOB_PREEMPT) {

@@ -26,7 +26,7 @@ static struct pr_world world;
 /* ---- what was when ---- */
 
 struct moments {
-	mono_t key_there, key_gone, holds, holds_not, other_holds;
+	mono_t key_there, key_gone, holds, other_holds;
 	mono_t path_in[WORLD_PATHS], path_out[WORLD_PATHS];
 };
 
@@ -80,7 +80,8 @@ static void snapshot(void)
 		struct moments *at = &w->last;
 
 		*(key_is_there(w->key) ? &at->key_there : &at->key_gone) = pr_world_now(&world);
-		*(key_holds(w->key) ? &at->holds : &at->holds_not) = pr_world_now(&world);
+		if (key_holds(w->key))
+			at->holds = pr_world_now(&world);
 		if (m->holder >= 0 && !key_holds(w->key))
 			at->other_holds = pr_world_now(&world);
 		for (unsigned p = 0; p < WORLD_PATHS; p++) {
@@ -165,10 +166,6 @@ static void judge_done(const struct watch *w, const struct pr_result *r, unsigne
 		if (!since(w->last.holds, w) || !r->holds)
 			broken("reserved, and not the holder", node);
 		break;
-	case PR_JOB_RELEASE:
-		if (!since(w->last.holds_not, w))
-			broken("released, and the holder all the time", node);
-		break;
 	case PR_JOB_PREEMPT:
 		if (!since(w->victim_gone, w))
 			broken("preempted, and the victim was there all the time", node);
@@ -177,7 +174,6 @@ static void judge_done(const struct watch *w, const struct pr_result *r, unsigne
 		if (r->is_ours != (r->cause != PR_CAUSE_RESOLVED))
 			broken("resolved by reading, and yet sure of itself", node);
 		break;
-	case PR_JOB_CLEAR:
 	case PR_JOB_LEAVE:
 		if (!since(w->last.key_gone, w))
 			broken("gone, and still there", node);
@@ -254,8 +250,7 @@ static int is_admitted_now(uint64_t key)
 static int is_threatened(uint64_t key)
 {
 	for (unsigned n = 0; n < world.nodes_count; n++)
-		if (watches[n].job == PR_JOB_CLEAR ||
-		    (watches[n].job == PR_JOB_PREEMPT && watches[n].victim == key))
+		if (watches[n].job == PR_JOB_PREEMPT && watches[n].victim == key)
 			return 1;
 	return 0;
 }
@@ -283,21 +278,18 @@ static void random_job(unsigned node)
 {
 	static const enum pr_job_kind often[] = { PR_JOB_JOIN,	  PR_JOB_JOIN,	  PR_JOB_JOIN,
 						  PR_JOB_RESERVE, PR_JOB_RESERVE, PR_JOB_PREEMPT,
-						  PR_JOB_PREEMPT, PR_JOB_PREEMPT, PR_JOB_RELEASE,
-						  PR_JOB_VERIFY,  PR_JOB_LEAVE,	  PR_JOB_CLEAR };
+						  PR_JOB_PREEMPT, PR_JOB_PREEMPT, PR_JOB_VERIFY,
+						  PR_JOB_LEAVE };
 	static const uint8_t types[] = { 5, 5, 5, 1, 7, 8 };
 	enum pr_job_kind kind = often[dice(sizeof often / sizeof often[0])];
 	uint64_t victim = kind == PR_JOB_PREEMPT ? watches[dice(world.nodes_count)].key : 0;
 
 	if (!is_idle(node))
 		return;
-	if (kind == PR_JOB_CLEAR && dice(3) != 0)
-		return;
 	if (kind == PR_JOB_JOIN && is_threatened(watches[node].key))
 		return;
 	for (unsigned n = 0; n < world.nodes_count; n++)
-		if ((kind == PR_JOB_CLEAR || (victim && watches[n].key == victim)) &&
-		    is_admitted_now(watches[n].key))
+		if (victim && watches[n].key == victim && is_admitted_now(watches[n].key))
 			return;
 	begin_job(node, kind, victim, types[dice(sizeof types)]);
 }

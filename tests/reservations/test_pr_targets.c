@@ -716,8 +716,6 @@ static void test_core(void **state)
 	assert_int_equal(core_job(1, PR_JOB_VERIFY, 0, 0)->registered,
 			 !(target.limits.session_registers && target.has_sessions));
 	assert_int_equal(core_job(1, PR_JOB_JOIN, 2, 0)->outcome, PR_DONE);
-	assert_int_equal(core_job(1, PR_JOB_RELEASE, 0, 0)->outcome, PR_DONE);
-	assert_false(last[1].is_held);
 	assert_int_equal(core_job(1, PR_JOB_LEAVE, 0, 0)->outcome, PR_DONE);
 	pr_client_in(target.clients[OBSERVER], PR_READ_KEYS, &theirs);
 	while (theirs.reply.meaning == PR_MEANS_ATTENTION)

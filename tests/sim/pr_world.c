@@ -104,8 +104,9 @@ static void do_recover(struct pr_world *world, unsigned node, unsigned path)
 
 static void do_finish(struct pr_world *world, unsigned node, const struct pr_action *action)
 {
-	static const char *const jobs[] = { "none",    "join",	  "verify", "reserve",
-					    "release", "preempt", "clear",  "leave" };
+	static const char *const jobs[] = {
+		"none", "join", "verify", "reserve", "preempt", "leave"
+	};
 	static const char *const causes[PR_CAUSES] = {
 #define X(sym, word, meaning) [PR_CAUSE_##sym] = (word),
 		PR_CAUSE_LIST(X)
@@ -388,6 +389,7 @@ void pr_world_job(struct pr_world *world, unsigned node, enum pr_job_kind kind, 
 				  .job_token = ++token,
 				  .deadline = mono_add_ms(pr_world_now(world), timeout_ms),
 				  .admission = admission,
+				  .is_rejoin = world->is_rejoin,
 				  .victim = victim,
 				  .type = (uint8_t)type };
 

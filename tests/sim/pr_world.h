@@ -63,6 +63,7 @@ struct pr_world {
 	struct pr_model model;
 	struct pr_world_node nodes[WORLD_NODES];
 	unsigned nodes_count;
+	int is_rejoin;	 /* of the next job */
 	size_t keys_max; /* READ KEYS is truncated after so many; 0: never */
 	/* When a command is sent, before it is executed, and after it was; may be NULL. */
 	void (*sent)(struct pr_world *world, unsigned node, const struct pr_action *send);
