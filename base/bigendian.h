@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * bigendian.h - big-endian numbers at a place in a buffer, as SCSI has them.
+ * bigendian.h - big-endian numbers at an offset in a buffer, as SCSI has them.
  *
  * Callers: the codecs of SCSI data. The caller has checked that the bytes are there.
  *

@@ -2,7 +2,7 @@
  *
  * conf.h - the `NAME value` dialect of the cluster file: its words, not its meaning.
  *
- * Callers: every reader of a configuration file (the fence section now). The lexer knows no
+ * Callers: every reader of a configuration file (today: of its fence section). The lexer knows no
  * names; what a name means, and how many values it takes, is the caller's business.
  *
  *	NODE_NAME	node1			# from here on a comment
@@ -15,10 +15,10 @@
  * word would begin starts a comment. Control characters other than the tab are errors, bytes
  * above 127 are ordinary. A line holds at most CONF_LINE_MAX bytes.
  *
- * Values may be secrets: a fault never repeats the text of a value, only the name before it.
+ * Values may be secrets. So an error names the setting and never repeats its value.
  * Columns count bytes, from 1.
  * Ownership: the reader points into the caller's buffer; the words of a setting live in the
- * reader until the next conf_next(). conf_reader_wipe() when values may be secret.
+ * reader until the next conf_next(). Call conf_reader_wipe() when values may be secret.
  *
  * Pure: no I/O, no clock, no allocation.
  */
@@ -76,9 +76,8 @@ unsigned conf_column(const struct conf_reader *reader, size_t i);
 /* Overwrite the words that the reader still holds. */
 void conf_reader_wipe(struct conf_reader *reader);
 
-/* The form of a value that reads back as the same value, quoted only where needed. Writes at
- * most size bytes with the NUL and returns the length of the whole, like snprintf; -1 when the
- * dialect cannot hold the value (control characters). */
+/* Write a value so that it reads back the same, with quotes only where needed. Size and result are
+ * as with snprintf. Returns -1 if the value has control characters. */
 long conf_quote(const char *value, char *out, size_t size);
 
 /* A printable copy of a word for a message: control characters as \xNN, cut with "..." */

@@ -2,8 +2,8 @@
  *
  * err.h - an error on its way up: what it is about, why, and what to do next.
  *
- * A function that can fail for reasons a human must hear takes a `struct err *`, fills it once
- * (err_set) where the reason is known, and returns the code; callers pass it up unchanged.
+ * A function whose failure a human must understand takes a `struct err *`. It calls err_set() once,
+ * where the reason is known. Callers pass the error up unchanged.
  * err_set returns its code, so that `return err_set(err, RC_CONFIG, ...)` is the usual form.
  * Ownership: fixed buffers inside the struct, nothing to free; longer text is cut.
  *

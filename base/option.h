@@ -46,9 +46,10 @@ struct option_row {
 	const struct option_row *rows; /* no option: all of these rows stand here */
 };
 
-/* Read argv[0] to argv[argc - 1]. What is no option, and all behind "--", is moved to the front of
- * argv, in its order and followed by NULL where there is room. Returns how many these are, or
- * RC_CONFIG. An option that only `others` have (NULL: none) is told from one that is a mistake. */
+/* Read argv[0] to argv[argc - 1]. Arguments that are not options, and all after "--", move to the
+ * front of argv in their order. A NULL follows them if there is room. Returns their number, or
+ * RC_CONFIG. `others` (may be NULL) are the options of other commands; they only improve the error
+ * message. */
 int options_read(const struct option_row *rows, const struct option_row *others, int argc,
 		 char **argv, struct err *err);
 

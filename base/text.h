@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * text.h - text from strangers made fit for a terminal, a log and JSON.
+ * text.h - make untrusted text safe for a terminal, a log and JSON.
  *
  * Callers: whoever shows or stores what another program or a device said.
  *

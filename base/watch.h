@@ -3,8 +3,8 @@
  * watch.h - the words that watchdogd's decisions (watchdog/watch_core.h) and its packets
  * (watchdog/client/watch_wire.h) share.
  *
- * The numbers are part of the packets. A decoder refuses a value that it does not know, so that to
- * append one, like any other change, needs a new WATCH_WIRE_VERSION once a version was released.
+ * The numbers are part of the packets. A decoder refuses values that it does not know. So after a
+ * release even a new value needs a new WATCH_WIRE_VERSION.
  *
  * Pure: nothing but constants.
  */

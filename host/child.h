@@ -5,8 +5,8 @@
  * Callers: the fencer and the agent catalog.
  * What a child gets: its own session and process group, default signal handling, PATH, LANG=C
  * and HOLDFAST_* of the environment, `/` as its folder, pipes on 0, 1 and 2, and no other
- * descriptor. What it leaves: when the program itself has ended, the rest of its process group is
- * killed, and a stray that still holds its pipes is not waited for.
+ * descriptor. When the program has ended, the rest of its process group is killed. A stray process
+ * that still holds its pipes is not waited for.
  * Ownership: the host owns every child; a child is gone after its `done` call. The result
  * and its texts live during that call only.
  */

@@ -2,10 +2,9 @@
  *
  * confine.c - see confine.h.
  *
- * The filter names what is refused, not what is allowed. A list of what is allowed would be shorter in what
- * it leaves, but it would refuse what the next C library calls in place of something else, and a fence agent
- * that breaks then costs more than the system calls that this list lets through to a process without any
- * right.
+ * The filter is a deny list. An allow list would be tighter, but a newer C library may use other
+ * system calls and break the agent. A broken fence agent costs more than a few system calls left to
+ * a process without privileges.
  */
 #include "host/confine.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * confine.h - what a process gives up, so that others get nothing out of it.
+ * confine.h - drop privileges, and keep secrets from other processes.
  *
  * Callers: every program that holds secrets; the agent SDK, for agents that talk to a network.
  */
@@ -17,23 +17,23 @@ void confine_secrets(void);
  * that it uses. */
 void confine_memory(size_t bytes);
 
-/* What is left afterwards is what a client of the network needs: sockets, files that are open or that
- * everybody may read, threads. Gone for good: root with all its capabilities and groups, other
- * programs, and the system calls by which a process gets at others, at the kernel or at namespaces; these
- * fail with EPERM, so that whoever tries one fails and goes on.
+/* Keep only what a network client needs: sockets, threads, open files and world-readable files. The
+ * process loses root, its capabilities and its groups for good. System calls that run programs, or
+ * reach other processes, the kernel or namespaces, fail with EPERM.
  *
- * Returns 0, or an errno: what could not be given up is kept, and the caller can work all the same. In a
- * build with AddressSanitizer it does nothing: that traces its own process at the end. */
+ * Returns 0 or an errno. After an error some privileges remain, and the caller can still work. It
+ * does nothing under AddressSanitizer, which traces its own process at exit. */
 int confine_network(void);
 
-/* For who commands disks, before it begins a thread. It stays the user that it is, since devices, lockd's socket and
- * its own files are root's. Of the capabilities it keeps those for SG_IO and for the processes of iSCSI sessions.
+/* For programs that send commands to disks; call it before the first thread starts. The user stays
+ * the same, because devices, lockd's socket and the program's files belong to root. Of the
+ * capabilities it keeps those for SG_IO and for the processes of iSCSI sessions.
  * The system calls go as above, except those that run a program or send a signal. Returns as above. */
 int confine_disks(void);
 
-/* For this process and all that it starts: io_uring_setup() fails as where the kernel has none. The kernel ends
- * its writes after the process has ended, when nobody can tell any more that they are to come. Returns 0, or an
- * errno; it needs CAP_SYS_ADMIN. */
+/* Make io_uring_setup() fail, as on a kernel without it, for this process and its descendants.
+ * Writes by io_uring can land after the process has ended, and nobody can wait for them. Returns 0,
+ * or an errno; it needs CAP_SYS_ADMIN. */
 int confine_late_writes(void);
 
 #endif

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * device.h - is a block device in use, and does memory hold some of it?
+ * device.h - is a block device in use, and is part of it cached?
  *
  * Callers: `holdfast lock run --device` before it asks for a lock, and lockd before it releases one.
- * The kernel gives a device with O_EXCL to nobody while a file system is mounted from it, in whatever mount
- * namespace, or while the device mapper, md or swap has it or a part of it.
+ * An open with O_EXCL fails while the device is mounted, in any mount namespace. It also fails
+ * while the device mapper, md or swap uses the device or one of its partitions.
  * A call can wait for a device that hangs.
  */
 #ifndef HOLDFAST_DEVICE_H

@@ -12,9 +12,9 @@
  * One worker thread per path does one request after the other, so that a hung disk makes one input
  * stale and blocks nobody. A request is copied on submission and has a deadline. It is answered
  * exactly once by DISK_DONE: with its result, or with RC_TIMEOUT when the deadline passed first. A
- * request that timed out still owns its buffer and may still land on the medium (S7): the answer
- * says is_outstanding, what comes of it is told later by DISK_LATE with the same token, and until
- * then the path takes no other request to the device (they wait, and time out).
+ * request that timed out still owns its buffer and may still land on the medium (S7). Its answer
+ * has is_outstanding set. DISK_LATE tells the outcome later, with the same token. Until then other
+ * requests for this path wait, and may time out.
  *
  * An iSCSI path does not log in again by itself: a new session is a new start for reservations, and
  * only the caller knows what to do about it. Once the session is lost, requests are answered
@@ -138,17 +138,17 @@ const char *disk_name(const struct disk *disk); /* the URL without its password 
  * then there is no answer. */
 int disk_submit(struct disk *disk, const struct disk_request *request, struct err *err);
 
-/* Let go: the disk is not to be used any more, no handler is called after this returns. What has no
- * answer yet is answered RC_CANCELLED before it returns; a worker that hangs in the kernel is left
- * behind with its buffers. For iSCSI the session is logged out when that is possible at once. The
- * memory goes when the loop has turned again; it turns at most a second longer because of this. */
+/* Close the disk. Open requests are answered RC_CANCELLED before this returns, and no handler is
+ * called afterwards. A worker that hangs in the kernel is left behind with its buffers. An iSCSI
+ * session logs out if it can do so at once. The loop frees the memory, and runs at most a second
+ * longer for that. */
 void disk_close(struct disk *disk);
 
 /* iSCSI: drop the session and log in anew with the same ISID, so that the target disposes of the
- * old session's tasks (RFC 7143, 6.3.5 session reinstatement). Returns at once; what had no answer
- * is answered RC_UNREACHABLE first, what is submitted from now on waits for the login. If that
- * fails, it is answered with the reason, and so is all else until the next call. A login that finds
- * another logical unit fails. RC_BUSY: a login is under way. Other kinds: RC_UNSUPPORTED. */
+ * old session's tasks (RFC 7143, 6.3.5 session reinstatement). Returns at once. Open requests are
+ * answered RC_UNREACHABLE, and new ones wait for the login. If the login fails, all requests fail
+ * with its reason until the next call. A login that finds another logical unit fails. RC_BUSY: a
+ * login is under way. Other kinds: RC_UNSUPPORTED. */
 int disk_reinstate(struct disk *disk, struct err *err);
 
 #endif

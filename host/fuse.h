@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * fuse.h - file systems that users serve (FUSE), and do not answer.
+ * fuse.h - FUSE file systems of users that do not answer.
  *
- * Callers: lockd, when a process does not end on SIGKILL. One that waits for such a file system cannot, for
- * as long as the user who serves it likes. Root's own file systems are left alone.
+ * Callers: lockd, when a process does not end on SIGKILL. A process that waits for such a file
+ * system cannot end until its server answers. Root's own file systems are left alone.
  */
 #ifndef HOLDFAST_FUSE_H
 #define HOLDFAST_FUSE_H

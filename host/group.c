@@ -300,9 +300,9 @@ static int is_among(const struct members *members, pid_t pid)
 	       bsearch(&pid, members->pids, members->count, sizeof pid, by_number) != NULL;
 }
 
-/* A number may be another process's by now. So each process is opened first, and then looked up in the group
- * again: if it still lives then, the number was its own. Those that got the signal are put at the
- * beginning; returns how many. */
+/* A pid may have been reused. So each process is opened first, and then looked up in the group
+ * again. If it still lives then, the pid was its own. The signalled ones move to the front; returns
+ * their number. */
 static size_t some_signal(const char *name, pid_t *pids, size_t count, int signal)
 {
 	struct members now;

@@ -12,7 +12,7 @@
  * A group of version 2 goes with it where there is one, for one purpose: the kernel kills all that is in it
  * at once, also what forks faster than it could be killed one by one.
  *
- * These calls are short, but may wait for others who change groups: not for a loop that beats.
+ * These calls may block while others change groups. Do not make them on the heartbeat's thread.
  */
 #ifndef HOLDFAST_GROUP_H
 #define HOLDFAST_GROUP_H
@@ -43,15 +43,15 @@ int group_enter(const char *name, pid_t pid);
 /* Send a signal to all that is in it. What is born meanwhile may be missed. */
 void group_signal(const char *name, int signal);
 
-/* SIGKILL to all that is in it; call it again until group_close() succeeds. Returns 1 when this never
- * will, and need not: all that is left is killed, and held at its exit by who traces it (PTRACE_O_TRACEEXIT).
- * Two that trace each other stay so for ever. No code of theirs runs again. Others that are past that point of their
- * exit, and still close their files, are not seen here: give them time before you rely on it. */
+/* Send SIGKILL to the whole group; repeat until group_close() succeeds. Returns 1 if all remaining
+ * processes are killed but held at their exit by a tracer (PTRACE_O_TRACEEXIT). They may stay for
+ * ever, but run no more code, so the group need not close. Processes that are further in their exit
+ * and still close files are not seen. Give them time before you rely on the result. */
 int group_kill(const char *name);
 
-/* Close it for good if no process is left in it. Returns 1 when it is closed. A process that is ending
- * counts until the kernel has closed its files and waited for what it was writing, but for io_uring: see
- * confine_late_writes(). */
+/* Close it for good if no process is left in it. Returns 1 when it is closed. An exiting process
+ * counts until the kernel has closed its files and finished its writes. io_uring is the exception;
+ * see confine_late_writes(). */
 int group_close(const char *name);
 
 /* Take the closed group away, with its note. */

@@ -21,9 +21,9 @@
 int journal_append(const char *path, const char *lines, size_t bytes, size_t max_bytes,
 		   struct err *err);
 
-/* Call back for every line, oldest first, PATH.1 then PATH, without its newline, NUL-terminated
- * (it may hold other NULs); cb returns non-zero to stop. Lines longer than line_max come
- * with a NULL text. A file that is not there is empty. */
+/* Call cb for every line of PATH.1 and then of PATH, until it returns non-zero. A line has no
+ * newline, ends with NUL, and may contain other NULs. Lines longer than line_max come with a NULL
+ * text. A file that is not there is empty. */
 int journal_read(const char *path, size_t line_max,
 		 int (*cb)(void *arg, const char *line, size_t bytes), void *arg, struct err *err);
 

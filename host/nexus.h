@@ -2,9 +2,9 @@
  *
  * nexus.h - who takes which numbers of struct disk_options.nexus.
  *
- * The number is part of the name of an iSCSI initiator port. A login with a number that is in use ends
- * that session, and on some targets the registration it carried, so the programs of one host have
- * disjoint ranges. Where a range has several, a process takes one by its pid.
+ * The number is part of the name of an iSCSI initiator port. A login with a number in use ends that
+ * session, and on some targets its registration. So the programs of one host have disjoint ranges.
+ * Where a range has several, a process takes one by its pid.
  *
  * Callers: lockd, `holdfast`, fence_lun; `holdfast pr --nexus` may name any of them.
  */

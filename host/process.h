@@ -2,7 +2,7 @@
  *
  * process.h - what the kernel tells of a process, or of one of its threads.
  *
- * Callers: lockd, which must know a process again though its number may be another's by then; group.c.
+ * Callers: lockd, which must recognise a process although pids are reused; group.c.
  *
  * Only /proc/PID/stat is read: no process can make that wait.
  */

@@ -4,12 +4,12 @@
  *
  * Callers: whoever reads configuration or secrets, or runs a program that a file names.
  *
- * A file is trusted when nobody but root, the caller and those who can change this very program can have
- * written it: not the file itself, not a folder on the way to it, not a symbolic link on that way. A
- * sticky folder such as /tmp may be open to all, because nobody can replace what others have there.
+ * A file is trusted if only root, the caller, and those who can change this program can have
+ * written it. The same must hold for each folder and symbolic link on its path. A sticky folder
+ * such as /tmp may be open to all, because nobody can replace what others have there.
  * The way is walked one folder after the other, by descriptors, so that what was judged is what is
- * opened. Folders that this program itself was started from are not asked: whoever can write there has
- * changed it already. For a caller other than root his own files may be writable by their group.
+ * opened. The folders of this program are not checked: whoever can write there controls it anyway.
+ * If the caller is not root, the caller's own files may be group-writable.
  */
 #ifndef HOLDFAST_TRUST_H
 #define HOLDFAST_TRUST_H

@@ -13,12 +13,12 @@
  *
  * ---- Rounding ----
  *
- *  1. The RTC has whole seconds, so a reading tells up to 1 s too little of its lead.
- *  2. A reading takes up to STANDSTILL_READING_MAX_MS, so it may tell that much too much.
+ *  1. The RTC has whole seconds, so a reading understates its lead by up to 1 s.
+ *  2. A reading takes up to STANDSTILL_READING_MAX_MS, so it may overstate the lead by that much.
  *  3. So two readings of the same lead differ by 1.5 s at most. The threshold is 2 s.
  *
- * Each lead is compared with the smallest one of the last STANDSTILL_WINDOW_S. So several pauses add up
- * that are too short to be seen alone. After a standstill is told, the comparison starts anew.
+ * Each lead is compared with the smallest one of the last STANDSTILL_WINDOW_S. So short pauses add
+ * up until they are seen. After a standstill is told, the comparison starts anew.
  *
  * ---- A pause, or somebody has set the RTC? ----
  *

@@ -2,8 +2,8 @@
  *
  * watch_answer_io.h - what watchdogd tells its clients.
  *
- * Caller: watchdogd. Every packet is sent without waiting: who does not read misses answers, while
- * its renewals count all the same.
+ * Caller: watchdogd. Every packet is sent without waiting: a client that does not read misses
+ * answers, but its renewals still count.
  */
 #ifndef HOLDFAST_WATCH_ANSWER_IO_H
 #define HOLDFAST_WATCH_ANSWER_IO_H

@@ -239,9 +239,10 @@ static void reset(struct watch_core *core, struct watch_out *out, enum watch_exp
  * Anything but a plain reset may fail. Switching off runs every driver's shutdown: one may hang on a
  * dead disk after the kernel has stopped some watchdogs. A crash kernel may be missing. A device may not
  * do what it tells. So if the machine still runs at deadline + W, a plain reset follows, which is inside
- * the bound. It comes at once if it is that late already, or if it was left to devices and none works.
- * A device that it was left to gets half of the grain on top of W, for what its driver rounds. The other
- * half is for the reset itself. */
+ * the bound. It comes at once if that moment has passed, or if the devices were to reset and none
+ * works.
+ * Where the devices are to reset, they get W plus half the grain, for their drivers' rounding. The
+ * other half is for the reset itself. */
 static void reset_begin(struct watch_core *core, struct watch_out *out, mono_t deadline,
 			const char *name)
 {
@@ -402,7 +403,7 @@ static void event_register(struct watch_core *core, const struct watch_event *ev
 	answer(out, WATCH_ACTION_TERMS, event->connection);
 }
 
-/* As if it had never come: whose place it took over is back, its deadline with it. */
+/* Undo a registration. A client that it had replaced is back, with its deadline. */
 static void event_undo(struct watch_core *core, const struct watch_event *event,
 		       struct watch_out *out)
 {

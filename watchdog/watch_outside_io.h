@@ -13,7 +13,8 @@
  *    wall clock, which takes root;
  *  - once, and a second time only when the first reading is out of line.
  * Users who fight for the lock can still delay the work after a pet, at worst the next pet. A wait of
- * more than STANDSTILL_READING_MAX_MS makes no reading and is logged; while it lasts no pause is found.
+ * more than STANDSTILL_READING_MAX_MS voids the reading and is logged; while it lasts no pause is
+ * found.
  */
 #ifndef HOLDFAST_WATCH_OUTSIDE_IO_H
 #define HOLDFAST_WATCH_OUTSIDE_IO_H

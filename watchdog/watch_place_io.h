@@ -2,9 +2,9 @@
  *
  * watch_place_io.h - watchdogd's socket and the files beside it.
  *
- * Caller: watchdogd. Beside the socket, in /run and so of this boot, are
- *   SOCKET.lock     held by flock(2) while a watchdogd lives, so that there is one at a time
- *   SOCKET.clients  the marker: clients rely on a watchdogd
+ * Caller: watchdogd. These files are in /run, so they last one boot: SOCKET.lock     held by
+ * flock(2) while a watchdogd lives, so that there is one at a time SOCKET.clients  the marker:
+ * clients rely on a watchdogd
  *
  * A watchdogd that finds the marker at its start does not start. The one before it died with clients;
  * its devices run out within W, and to pet them again would undo S4. The marker holds the boot id, in

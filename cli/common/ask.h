@@ -2,7 +2,7 @@
  *
  * ask.h - a question to the human at the terminal.
  *
- * Callers: what must be confirmed in words, `fence ack` and `watchdog test --for-real`.
+ * Callers: commands that need a typed confirmation.
  */
 #ifndef HOLDFAST_CLI_ASK_H
 #define HOLDFAST_CLI_ASK_H

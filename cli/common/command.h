@@ -18,9 +18,9 @@
 #include "base/err.h"
 #include "base/option.h"
 
-/* What a subcommand ends with. The exit status is the same number, but for a subcommand whose
- * 2 means "off" (struct command.two_means_off): there CLI_EXIT_OFF gives 2 and CLI_EXIT_USAGE
- * gives 1, so that no mistyped name and no broken file ever reads as "off" (rule S1). */
+/* The result of a subcommand, and normally its exit status. The exception is a subcommand with
+ * two_means_off. There CLI_EXIT_OFF becomes 2 and CLI_EXIT_USAGE becomes 1. So a mistyped name or a
+ * broken file never reads as "off" (S1). */
 enum {
 	CLI_EXIT_OK = 0,	/* all done, all proven */
 	CLI_EXIT_NOT = 1,	/* something was not, or its outcome is unknown */

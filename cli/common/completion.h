@@ -5,7 +5,7 @@
  * `holdfast completion -- WORD...` prints it: a line for each candidate, with a tab and an explanation
  * behind it where there is one. A line that begins with a colon tells the shell to add what it knows
  * itself. The scripts completion.bash, .zsh and .fish ask for it and hold no list of their own.
- * Callers: main.c, and the commands whose arguments can be told (struct command.complete).
+ * Callers: main.c, and the commands that can complete their arguments (struct command.complete).
  */
 #ifndef HOLDFAST_CLI_COMPLETION_H
 #define HOLDFAST_CLI_COMPLETION_H

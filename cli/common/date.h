@@ -2,7 +2,7 @@
  *
  * date.h - moments of the wall clock in words, for humans and for JSON.
  *
- * Callers: every subcommand that shows when something was. What is no moment becomes "?".
+ * Callers: every subcommand that shows when something was. An invalid time becomes "?".
  */
 #ifndef HOLDFAST_CLI_DATE_H
 #define HOLDFAST_CLI_DATE_H

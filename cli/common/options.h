@@ -3,8 +3,8 @@
  * options.h - the options that several commands have.
  *
  * Callers: a command's own rows (base/option.h) take these in with { .rows = options_output }. They go
- * to `cli_given`, which main.c hands to the command. A command for which such an option means
- * something of its own declares it itself, and may use the same field.
+ * to `cli_given`, which main.c hands to the command. A command that needs another help text
+ * declares the option itself, and may use the same field.
  */
 #ifndef HOLDFAST_CLI_OPTIONS_H
 #define HOLDFAST_CLI_OPTIONS_H

@@ -2,10 +2,9 @@
  *
  * output.h - what a subcommand says, apart from how it is said: one vtable, two renderers.
  *
- * Callers: every subcommand. It tells the renderer everything, twice over where a human and a
- * program want different things: rows and lines are for humans, objects for programs. The text
- * renderer aligns rows into columns and passes objects over; the JSON renderer prints objects,
- * one a line, and passes rows and lines over.
+ * Callers: every subcommand. It emits rows and lines for humans, and objects for programs. The text
+ * renderer aligns the rows and ignores the objects. The JSON renderer prints only the objects, one
+ * on each line.
  *
  *	output_begin(out, headings, 3);		a table; NULL for no headings
  *	output_row(out, cells, 3);

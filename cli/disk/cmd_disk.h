@@ -2,8 +2,7 @@
  *
  * cmd_disk.h - `holdfast disk`: shared disks.
  *
- * Caller: main.c. The subcommands are in disk_init.c, disk_show.c, disk_lastwords.c, disk_watch.c,
- * disk_test.c, disk_rebind.c and disk_doctor.c.
+ * Caller: main.c. Each subcommand is in the file of its name.
  */
 #ifndef HOLDFAST_CLI_CMD_DISK_H
 #define HOLDFAST_CLI_CMD_DISK_H

@@ -2,8 +2,8 @@
  *
  * disk_alive.h - does a cluster run on this disk?
  *
- * Callers: disk_init.c and disk_rebind.c, which write the superblock. Nothing they are told, not even
- * --force or --yes, pulls a disk away from under a cluster that runs.
+ * Callers: disk_init.c and disk_rebind.c, which write the superblock. They refuse a disk that a
+ * running cluster uses, even with --force or --yes.
  */
 #ifndef HOLDFAST_CLI_DISK_ALIVE_H
 #define HOLDFAST_CLI_DISK_ALIVE_H

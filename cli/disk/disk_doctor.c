@@ -2,7 +2,7 @@
  *
  * disk_doctor.c - `holdfast disk doctor`: is this a disk that a cluster can rest on? See doctor.h.
  *
- * Every path is opened by itself, so that one that cannot be does not hide what is wrong with the others.
+ * Each path is opened separately. So a path that fails does not hide the faults of the others.
  */
 #include <inttypes.h>
 #include <stdlib.h>

@@ -2,9 +2,8 @@
  *
  * disk_init.c - `holdfast disk init`: prepare the disks of a cluster.
  *
- * All disks are looked at before the first one is written. The order of writing makes an interrupted init
- * visible: the old superblock is cleared first and the new one is written last, each flushed, so that
- * in between there is none.
+ * All disks are looked at before the first one is written. The old superblock is cleared first and
+ * the new one is written last, each with a flush. So an interrupted init leaves no superblock.
  */
 #include <inttypes.h>
 #include <stdlib.h>

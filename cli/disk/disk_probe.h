@@ -2,8 +2,8 @@
  *
  * disk_probe.h - what is on a disk that is about to be overwritten?
  *
- * Caller: disk_init.c. Signatures of file systems, RAID, LVM, swap and partition tables are libblkid's
- * business; it is shown a sparse picture of the disk, so that it works for every kind of disk.
+ * Caller: disk_init.c. libblkid finds the signatures of file systems, RAID, LVM, swap and partition
+ * tables. It gets a sparse image of the disk, so that this works for iSCSI too.
  */
 #ifndef HOLDFAST_CLI_DISK_PROBE_H
 #define HOLDFAST_CLI_DISK_PROBE_H

@@ -1,13 +1,14 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * disk_rebind.c - `holdfast disk rebind`: a disk of a cluster lies on another device now, and may.
+ * disk_rebind.c - `holdfast disk rebind`: accept that a cluster's disk has moved to another device.
  *
  * A superblock names the device that it was made on, so that a byte copy is not taken for the disk: two
  * nodes on two copies would both win every lock (S12). Where the copy has replaced the disk, this command says
  * so. It cannot know whether the other one is still in use; the human does.
  *
- * One disk may call itself differently on its paths, a file here and a LUN that exports it there. With several
- * URLs all these names are kept; what is written through the first must then be read through the others.
+ * One disk may have several identifiers: a file on one node is a LUN on another. Given several
+ * URLs, the command keeps all their identifiers. It checks that a write through the first URL is
+ * visible through the others.
  */
 #include <stdlib.h>
 #include <string.h>

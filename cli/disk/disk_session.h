@@ -2,8 +2,8 @@
  *
  * disk_session.h - the shared disks that a subcommand works on, opened and judged.
  *
- * Callers: the subcommands of `holdfast disk`. Requests one at a time with session_io(), which waits; or a
- * heartbeat on all of them (hb_io), whose answers the session hands on.
+ * Callers: the subcommands of `holdfast disk`. They send one request at a time with session_io(),
+ * which waits. Or they run a heartbeat (hb_io) on all disks, and the session forwards the answers.
  * Ownership: the session owns its loop and disks; session_close() always, also after a failure.
  */
 #ifndef HOLDFAST_CLI_DISK_SESSION_H

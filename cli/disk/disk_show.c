@@ -2,7 +2,7 @@
  *
  * disk_show.c - `holdfast disk show`: the records of a cluster's disks, as they are at this moment.
  *
- * One look tells states as they were written, not who is alive: that takes two, see `watch`.
+ * One read shows what the nodes wrote last. It cannot show who is alive; `watch` does.
  */
 #include <inttypes.h>
 #include <stdlib.h>

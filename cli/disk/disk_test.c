@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * disk_test.c - `holdfast disk test`: two terminals, one disk, does it carry both ways?
+ * disk_test.c - `holdfast disk test`: do two nodes reach each other through one disk?
  *
- * Each side is a node of its own with the heartbeat's core: it claims a slot, writes heartbeats marked
- * as a link test, and posts (--tx) or acknowledges (--rx) test pills through the mailbox that pills of
- * the cluster take. What works here works there. It publishes no watchdog, so nobody concludes anything from its
- * end. A slot that a node owns is refused, also that of a node that is down: its record and its
- * last words stay.
+ * Each side runs the real heartbeat, marked as a link test. It claims a slot, and sends (--tx) or
+ * acknowledges (--rx) test pills through the real mailbox. It publishes no watchdog, so its silence
+ * proves nothing to others. It refuses the slot of a real node, even of one that is down, to keep
+ * that node's record and last words.
  */
 #include <inttypes.h>
 #include <stdarg.h>

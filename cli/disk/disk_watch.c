@@ -2,8 +2,8 @@
  *
  * disk_watch.c - `holdfast disk watch`: the heartbeats of a cluster as they come.
  *
- * An observer of the heartbeat's core: it reads and never writes. Since it has no slot of its own that
- * would show a stale read, it holds nobody for dead; a node that is silent is suspect.
+ * It runs the heartbeat's core as an observer, and never writes. Without a slot of its own it
+ * cannot detect a stale read. So it calls a silent node suspect, never dead.
  */
 #include <inttypes.h>
 #include <stdlib.h>

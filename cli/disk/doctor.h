@@ -4,9 +4,9 @@
  *
  * Callers: disk_doctor.c, which leads through the examination, and doctor_*.c, each a part of it.
  *
- * The doctor disturbs nobody: it reads what heartbeats read, sends commands that change nothing, and
- * writes only into its own node's place of the doctor's area (diskhb/doctor_wire.h); where it does
- * not know which node this machine is, it writes nothing.
+ * The doctor does not disturb a running cluster. It reads what heartbeats read, and sends only
+ * commands that change nothing. It writes only to this node's block of the doctor's area
+ * (diskhb/doctor_wire.h). If it does not know the node's number, it writes nothing.
  */
 #ifndef HOLDFAST_CLI_DOCTOR_H
 #define HOLDFAST_CLI_DOCTOR_H

@@ -4,7 +4,7 @@
  * doctor.h.
  *
  * A round is that of a heartbeat: the read of superblock and all slots, and a write of the size of a
- * slot. The read is the real one; the write goes to this node's place of the doctor's area.
+ * slot. The read is the real one; the write goes to this node's block of the doctor's area.
  *
  * What has to hold, with r and w the times of a read and a write, I the interval, io the limit for a
  * request, L the lease, M the silence that makes a peer suspect:

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * doctor_lockd.c - the daemon of this node, and through it a nonce to every other node; see doctor.h.
+ * doctor_lockd.c - check this node's lockd, and reach the other nodes through it; see doctor.h.
  *
- * That two nodes can open a disk of one name proves nothing; that what one of them writes comes to the
- * other, and its answer back, does. lockd does it with test pills (op "probe" of its protocol).
+ * Two disks of the same name need not be the same disk. A message and its answer prove that they
+ * are. lockd sends test pills for this (op "probe").
  */
 #include <inttypes.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  *
  * doctor_pr.c - what a disk can do with reservations; see doctor.h.
  *
- * Only asked, never tried: nothing on the unit changes (reservations/pr_ability_io.h).
+ * It only asks, and changes nothing on the unit (reservations/pr_ability_io.h).
  */
 #include <unistd.h>
 

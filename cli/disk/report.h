@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * report.h - findings about disks, each with a level. The worst of a disk's is its verdict, the worst of all
- * that of the whole.
+ * report.h - findings about disks, each with a level. The worst finding is the verdict, for each
+ * disk and for all together.
  *
  * Callers: `holdfast disk doctor`, which begins it, and the parts of the examination, which add to it.
  */

@@ -94,10 +94,9 @@ extern struct fence_given {
 extern const struct option_row fence_history_options[]; /* fence_history.c */
 extern const struct option_row fence_ack_options[];	/* fence_ack.c */
 
-/* Ask before power is cut that is easily cut by mistake; fence_confirm.c. 0 to go on, else the exit
- * status after a message. The second one asks where the file gives an outlet to a target that is not
- * meant, too; the third where the report of a test, which switched nothing, shows that an outlet may be
- * another machine's. */
+/* Ask before a power cut that may be a mistake; fence_confirm.c. Each returns 0 to go on, or the
+ * exit status after a message. _shared asks if the file gives an outlet to another target too.
+ * _outlets asks if a test has shown that an outlet may feed another machine. */
 int fence_confirm(const struct fence_run *run, enum fencer_op op);
 int fence_confirm_shared(const struct fence_run *run);
 int fence_confirm_outlets(const struct fence_run *run, const struct fencer_report *report);

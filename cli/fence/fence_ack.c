@@ -2,8 +2,8 @@
  *
  * fence_ack.c - `holdfast fence ack`: which requests wait for a human, and which one is meant.
  *
- * A request is meant only by the exact name of its machine. Where several wait for the same
- * machine the operator chooses; nothing is answered in bulk but a refusal, which can do no harm.
+ * Only the exact name of its machine selects a request. If several wait for one machine, the
+ * operator chooses. Only a refusal may answer several at once, because it can do no harm.
  */
 #include "cli/fence/fence_ack.h"
 

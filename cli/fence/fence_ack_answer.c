@@ -2,10 +2,9 @@
  *
  * fence_ack_answer.c - the conversation with the operator, the answer, and the records of it.
  *
- * The answer is the proof that a cluster waits for (S5), so it is given by a person at a
- * terminal, who says in words what the power is and types the whole name of the machine. There
- * is no option that answers for the operator. An answer counts once the agent has taken it;
- * whether it has is seen, not assumed.
+ * The answer is the proof that a cluster waits for (S5). So a person at a terminal must type the
+ * power state and the machine's whole name. There is no option that answers for the operator. An
+ * answer counts once the agent has taken it, and the command checks that.
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -2,9 +2,8 @@
  *
  * fence_change.h - which devices worked when they were last tried and do not now
  *
- * Callers: fence_test.c, around a test. The history is read before it, because the test is in it
- * afterwards. This is what a daily test is for: its verdict may be the same as ever while the second
- * way to fence a node is lost.
+ * Callers: fence_test.c, around a test. It reads the history first, because the test adds to it. A
+ * daily test needs this: a node can lose its second level and still be fenceable.
  */
 #ifndef HOLDFAST_CLI_FENCE_CHANGE_H
 #define HOLDFAST_CLI_FENCE_CHANGE_H

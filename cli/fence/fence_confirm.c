@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * fence_confirm.c - have somebody say that it is meant, before power is cut that is easily cut by
- * mistake: of all targets, of this machine, of an outlet that seems to be another machine's, and
- * whenever it is only for a test.
+ * fence_confirm.c - ask before a power cut that may be a mistake.
+ *
+ * It asks for --all, for this machine itself, for an outlet that may feed another machine, and for
+ * every real test.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -2,7 +2,7 @@
  *
  * fence_history.c - `holdfast fence history`.
  *
- * Tests that switched nothing are many, one a day and device, and prove little: they are shown apart.
+ * Tests that switched nothing are frequent and prove little, so they are listed separately.
  * Records are shown oldest first. With --last only so many are kept while reading, in a ring.
  */
 #include <stdlib.h>

@@ -2,8 +2,8 @@
  *
  * fence_list.c - `holdfast fence list`: the cluster file as Holdfast understood it.
  *
- * Also the place for what is allowed but odd: a device that no target uses, a plug that
- * feeds two targets.
+ * It also warns of what is allowed but odd: a device that no target uses, a plug that feeds two
+ * targets.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -4,10 +4,12 @@
  * target.
  *
  * Callers: `holdfast fence list`, the verdict and the question of `fence test`, the question of `off`.
- * There are three signs: an outlet that the cluster file gives to two targets; one that it gives to a
- * target twice, so that one way less is there than it seems, or one power supply stays on; and a name that
- * the device itself has for the plug, when it is another target's. The first two are facts.
- * Ownership: fence_outlets_find() makes the list, fence_outlets_free() frees it.
+ * There are three signs. The first two are certain.
+ *  1. The cluster file gives an outlet to two targets.
+ *  2. It gives an outlet to one target twice. Then a level adds nothing, or a power supply stays
+ *     on.
+ *  3. The device calls the outlet by another target's name.
+ * Ownership: fence_doubts_find() makes the list, fence_doubts_free() frees it.
  */
 #ifndef HOLDFAST_CLI_FENCE_OUTLETS_H
 #define HOLDFAST_CLI_FENCE_OUTLETS_H

@@ -2,8 +2,8 @@
  *
  * fence_plan.c - --dry-run: levels, devices, plugs and agents that an operation would use.
  *
- * Agents are looked up, and asked for nothing but their metadata, to tell options that they do not
- * have; a missing one fails the plan as it would fail the operation.
+ * Agents are asked only for their metadata, to find options that they do not have. A missing agent
+ * fails the plan, as it would fail the operation.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -3,9 +3,9 @@
  * fence_plugs.h - is this plug of the cluster file the same outlet as that one?
  *
  * Callers: fence_outlets.c, which looks for outlets that cut more than they should.
- * Two sections may reach one device: by the same agent, at the same address and port, however the
- * address is written. And a plug may be written by its number and by a name that the device has for it,
- * which is known of the devices that a test has asked.
+ * Two sections mean one device if agent, address and port are the same, however the address is
+ * written. A plug may be given by number or by name. Names are known only after a test has asked
+ * the device.
  * Ownership: fence_plugs_open() makes it, fence_plugs_close() frees it; conf and report outlive it.
  */
 #ifndef HOLDFAST_CLI_FENCE_PLUGS_H
@@ -23,9 +23,9 @@ struct fence_plugs {
 	size_t *devices; /* for each device the first section that reaches the same one */
 };
 
-/* With a report, host names are looked up: it comes from agents that did so too. Without one only what is
- * written is compared, because a name service could hang when fencing is needed most. 0, or -1 without
- * memory. */
+/* With a report, host names are resolved; the agents have just done the same. Without one, only the
+ * texts are compared, because a name service may hang when fencing is needed most. Returns 0, or -1
+ * without memory. */
 int fence_plugs_open(struct fence_plugs *plugs, const struct fence_conf *conf,
 		     const struct fencer_report *report);
 void fence_plugs_close(struct fence_plugs *plugs);

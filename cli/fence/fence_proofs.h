@@ -1,12 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * fence_proofs.h - what the history says of each device of each target: whether it cut the power when it
- * last had to for real, and whether it worked when it was last tried.
+ * fence_proofs.h - what the history says of each device of each target.
  *
- * Callers: the verdict of `holdfast fence test`, and its look at what has changed (fence_change.c).
- * For real is a device record of off, reboot or test-for-real; the latest one decides, unless it was
- * cancelled, or the power was off before. A proof belongs to the device that gave it (fence_identity.h) and to the plugs: one that was
- * replaced or moved since has proved nothing. For the last try tests count too.
+ * Callers: `holdfast fence test` and `holdfast status`.
+ * A real attempt is an off, a reboot or a test for real. The latest one decides, unless it was
+ * cancelled or the power was already off. A proof belongs to one device (fence_identity.h) and its
+ * plugs; it is void when either changes. The last try may also be a test that switched nothing.
  * Ownership: fence_proofs_load() makes it, fence_proofs_free() frees it.
  */
 #ifndef HOLDFAST_CLI_FENCE_PROOFS_H

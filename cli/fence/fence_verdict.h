@@ -3,10 +3,10 @@
  * fence_verdict.h - what a test says of its targets, and no more than it knows (rule S1).
  *
  * Callers: fence_verdict.c, which shows it. fence_judge.c decides and finds the sentences.
- * Reading proves that a device answers, not that it obeys. So a target is said to be fenceable only
- * when every device of one level obeyed, or showed that it would: by a check of the login's
- * rights, or a write that did no harm. One that failed when it last had to cut the power has to do it
- * before it is believed again.
+ * Reading proves that a device answers, not that it obeys. So a target counts as fenceable only if
+ * every device of one level has obeyed, or has shown that it would. A check of the login's rights
+ * shows that, and so does a harmless write. A device that failed its last real cut counts again
+ * only after a successful one.
  */
 #ifndef HOLDFAST_CLI_FENCE_VERDICT_H
 #define HOLDFAST_CLI_FENCE_VERDICT_H

@@ -3,8 +3,8 @@
  * progress.h - what a command waits for, once it waits longer than a second.
  *
  * Callers: `holdfast fence` while fencer_run() works. On a terminal one line is rewritten in place; with
- * --progress and no terminal a line is written whenever there is something new to say. A device that is a
- * human is told with the command that answers it.
+ * --progress and no terminal a line is written whenever there is something new to say. While a
+ * human is waited for, the line shows the command to answer with.
  * Ownership: progress_init() makes it, progress_end() clears the line and frees it.
  */
 #ifndef HOLDFAST_CLI_PROGRESS_H

@@ -2,8 +2,8 @@
  *
  * lock_command.c - the command that runs under a lock, as `holdfast lock run` sees it; see lock_run.h.
  *
- * The command is a child of this process. It is not waited for (WNOWAIT) while this process runs, so
- * that its number, also that of its process group, is not given to another.
+ * The command is a child of this process. It is never reaped (WNOWAIT), so the kernel cannot reuse
+ * its pid or its process group id.
  */
 #include <errno.h>
 #include <fcntl.h>

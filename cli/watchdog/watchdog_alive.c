@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * watchdog_alive.c - signs of life during a test that resets this machine. They tell afterwards how long it
- * lived on, whatever became of the program that ordered the test.
+ * watchdog_alive.c - heartbeats in a file, during a test that resets this machine. These signs tell
+ * afterwards how long the machine ran on.
  *
  * Callers: watchdog_real.c writes them, watchdog_record.c judges by them.
  *

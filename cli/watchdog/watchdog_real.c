@@ -3,9 +3,9 @@
  * watchdog_real.c - `holdfast watchdog test --for-real` and `--result`: reset this machine, and tell
  * afterwards what that has proven.
  *
- * Everything that can stop the test stops it before the order is given: no watchdogd, other clients,
- * no device, no terminal, a name not typed, a record that cannot be written. There is no option that
- * answers for the operator.
+ * All checks come before the order to reset. The test needs watchdogd with a device and no other
+ * client, a terminal, the typed name, and a record on the disk. There is no option that answers for
+ * the operator.
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -2,8 +2,8 @@
  *
  * agent_options.h - options of the cluster file that an agent does not have.
  *
- * Callers: the fencer before a test, and --dry-run. An agent passes over what it does not know, so
- * a misspelt option would show when it is needed, or never.
+ * Callers: the fencer before a test, and --dry-run. An agent ignores unknown options, so a misspelt
+ * one would otherwise go unnoticed.
  */
 #ifndef HOLDFAST_AGENT_OPTIONS_H
 #define HOLDFAST_AGENT_OPTIONS_H

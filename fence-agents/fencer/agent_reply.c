@@ -272,9 +272,9 @@ static struct line last_words(const struct child_result *result)
 	return words;
 }
 
-/* Causes by the words that agents use, the more telling first. The fence agent API knows one exit
- * status for all of them, so this is a guess, made only to say what to look at and whether
- * to try again. */
+/* Causes, by the words that agents print; the most specific come first. The fence agent API has one
+ * exit status for all failures, so this is a guess. It decides only the advice, and whether to try
+ * again. */
 static const struct {
 	const char *words;
 	int rc;

@@ -69,8 +69,8 @@ struct fence_conf {
 };
 
 /* Read and check a file. On failure err->text is "FILE:LINE:COLUMN: ..." with the word met and
- * what was expected, err->next what to do. RC_CONFIG for what is wrong in the file, also when
- * it holds a secret and others may read it; RC_INTERNAL when it cannot be read. */
+ * what was expected, err->next what to do. RC_CONFIG: the file is wrong, or it holds a secret and
+ * others may read it. RC_INTERNAL: it cannot be read. */
 int fence_conf_load(const char *path, struct fence_conf **conf, struct err *err);
 void fence_conf_free(struct fence_conf *conf);
 

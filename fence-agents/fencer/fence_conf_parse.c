@@ -462,9 +462,9 @@ static const struct {
 
 enum { FENCE_SETTINGS = sizeof fence_settings / sizeof fence_settings[0] };
 
-/* A name that is none of ours. It is a mistake if it begins with FENCE_, or is one slip away from
- * a name of ours. The latter holds in the whole cluster file: what follows a misspelt NODE_NAME
- * would be added to the node before it, and cut the wrong power. */
+/* An unknown name is an error if it begins with FENCE_, or is one typo away from a known name. This
+ * holds in the whole file. Otherwise the levels after a misspelt NODE_NAME would join the previous
+ * node, and cut the wrong power. */
 static int fence_check_foreign(struct fence_parse *p)
 {
 	const char *name = conf_word(&p->reader, 0);

@@ -7,8 +7,8 @@
  * PATH.1 (the one older file kept is replaced by rename). A torn last line, left by a crash or
  * a full disk, is skipped on reading and closed with a newline before the next append, so it
  * damages nothing but itself. Several writers are kept apart by flock. Mode 0600, folder 0700 made when
- * missing. The time in a record is wall-clock, for humans; nothing is decided on it but the
- * warning about old tests.
+ * missing. The time in a record is wall-clock, for humans; only the warning about old tests depends
+ * on it.
  */
 #ifndef HOLDFAST_FENCE_HISTORY_H
 #define HOLDFAST_FENCE_HISTORY_H

@@ -17,9 +17,9 @@ enum { FENCE_IDENTITY_MAX = 160 };
 /* The address of a device, "" where its options do not tell. */
 const char *fence_device_address(const struct fence_device *device);
 
-/* "fence_ipmi 10.0.0.7 5f3a90c1": the agent, the address, and a checksum of all options that say which
- * device it is. Logins, secrets and times do not; where a device has no address, every option that is
- * no secret does. */
+/* "fence_ipmi 10.0.0.7 5f3a90c1": the agent, the address, and a checksum of the options that
+ * identify the device. Logins, secrets and timeouts are left out. For a device without an address,
+ * only secrets are left out. */
 void fence_device_identity(const struct fence_device *device, char *out, size_t size);
 
 #endif

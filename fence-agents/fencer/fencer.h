@@ -2,15 +2,13 @@
  *
  * fencer.h - run one fence operation on many targets: levels, fan-out, deadlines, proof.
  *
- * Callers: the command line now, clusterd later. The decisions are made by fencer_core (pure,
- * same folder); this is its shell: it runs agents as children, feeds their results back, writes
- * history and reports.
+ * Callers: the command line tool. The decisions are made by fencer_core (pure, same folder); this
+ * is its shell: it runs agents as children, feeds their results back, writes history and reports.
  *
  * What counts as proof (rule S1). Every agent is asked for `json=1`. One that answers with the
- * object of docs/agent-result.md reports its own read-back. Any other fence agent API program
- * is not believed on its exit status alone: after `off` or `on` its `status` must agree, and
- * where plugs are named, its list must contain them (an agent that cannot list is believed only
- * where the device's section says FENCE_UNLISTED yes).
+ * object of docs/agent-result.md reports its own read-back. The exit status of any other agent is
+ * not enough. Its `status` must agree after `off` or `on`, and its list must contain the plugs. An
+ * agent that cannot list needs FENCE_UNLISTED yes.
  *
  * Ownership: the report belongs to the caller, fencer_report_free().
  */

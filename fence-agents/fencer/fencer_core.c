@@ -123,7 +123,7 @@ static void emit_run(struct fencer_core *core, struct target *t, size_t i, mono_
 	action->deadline = t->phase_deadline;
 }
 
-/* Ends first, so that places become free; then news; then new work in the order of targets. */
+/* First end agents, to make room; then report; then start agents, in the order of targets. */
 static void emit(struct fencer_core *core, mono_t now, struct fencer_out *out)
 {
 	for (size_t n = 0; n < core->config->targets_count; n++)

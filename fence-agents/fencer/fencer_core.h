@@ -28,8 +28,8 @@
  *    later. What it did is unknown, never success.
  *
  * Ownership: memory and configuration are the caller's and outlive the core; no allocation.
- * Invariant: a token belongs to one run of one agent. When a run completes that is no longer waited for,
- * it only gives back its share of the limits.
+ * Invariant: a token belongs to one run of one agent. A run that completes too late only frees its
+ * share of the limits.
  */
 #ifndef HOLDFAST_FENCER_CORE_H
 #define HOLDFAST_FENCER_CORE_H

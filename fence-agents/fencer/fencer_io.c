@@ -187,7 +187,7 @@ static void agent_run(struct run *run, const struct fencer_action *action)
 	if (input_make(run, action, &input) != 0) {
 		err_set(&err, RC_INTERNAL, NULL, "out of memory");
 	} else {
-		/* The core keeps the deadline: it knows what else waits for the place. */
+		/* The core keeps the deadline: it knows what else waits to run. */
 		leg->child = child_start(
 			&run->host,
 			&(struct child_spec){

@@ -2,8 +2,8 @@
  *
  * fencer_keep.c - see fencer_keep.h.
  *
- * A job belongs to both its thread and the keeper until one of them has let go of it under its
- * lock: the thread by `done`, the keeper by `left`. The second one frees it.
+ * The thread and the keeper share a job. Each releases it under the job's lock: the thread sets
+ * `done`, the keeper sets `left`. Whoever comes second frees it.
  */
 #include "fence-agents/fencer/fencer_keep.h"
 

@@ -2,8 +2,8 @@
  *
  * fencer_report.h - what the fencer tells a human, and what it keeps in the history.
  *
- * Callers: fencer_io.c. The core decides and has no words; the agents have words; here they come
- * together. Values of secret options are masked (in place) wherever an agent repeated one.
+ * Callers: fencer_io.c. It combines the core's decisions with the agents' messages. Values of
+ * secret options are masked (in place) wherever an agent repeated one.
  */
 #ifndef HOLDFAST_FENCER_REPORT_H
 #define HOLDFAST_FENCER_REPORT_H

@@ -2,8 +2,8 @@
  *
  * ipmi_cause.c - the tables of causes; see ipmi_cause.h.
  *
- * A row is matched from the top; ANY matches all. Codes that a repetition can cure are the ones
- * that base/rc.h calls curable, so a row decides as well whether the agent tries again.
+ * A row is matched from the top; ANY matches all. A row's code also decides whether the agent tries
+ * again (base/rc.h).
  */
 #include "fence-agents/ipmi/ipmi_cause.h"
 

@@ -2,9 +2,9 @@
  *
  * ipmi_cause.h - from what was seen on the wire to a result code, a sentence and a next step.
  *
- * A login fails in few ways that an administrator can mend, and a BMC tells them apart with two
- * sets of status numbers whose meaning depends on the step, or by falling silent. The tables in
- * ipmi_cause.c hold every case, each with the clause of IPMI 2.0 it rests on.
+ * A BMC reports a failed login by a status number, or by silence. There are two sets of numbers,
+ * and their meaning depends on the step of the login. The tables in ipmi_cause.c hold every case,
+ * each with the clause of IPMI 2.0 it rests on.
  *
  * Callers: ipmi_conn.c, fence_ipmi.c, unit tests.
  * Ownership: causes are static.

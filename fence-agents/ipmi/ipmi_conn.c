@@ -4,8 +4,8 @@
  *
  * The library runs on its single-threaded POSIX event loop, turned here with our own deadline.
  * Between that loop and the library sits datagram_ready(): it looks at every datagram before the
- * library reads it. It keeps what the login has got as an answer, which is what tells a wrong
- * password from a wrong K_G key, and it drops what must not be believed:
+ * library reads it. It keeps the answers to the login, which tell a wrong password from a wrong K_G
+ * key. It drops:
  *  - a datagram within an RMCP+ session that carries no integrity code although the cipher suite
  *    has one (IPMI 2.0 section 13.28.4): the library would take it, and so anybody who can forge
  *    an address could say "power is off";

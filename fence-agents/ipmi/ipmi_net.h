@@ -2,8 +2,8 @@
  *
  * ipmi_net.h - addresses, and the few system calls that fence_ipmi makes beside the library.
  *
- * The library resolves names with a blocking call, takes the first address only, and hears
- * nothing of ICMP errors; these functions fill the gaps.
+ * The library resolves names with a blocking call, uses the first address only, and hears nothing
+ * of ICMP errors; these functions fill the gaps.
  *
  * Caller: ipmi_conn.c. Ownership: the caller's structs; nothing is kept.
  */

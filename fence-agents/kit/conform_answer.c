@@ -2,9 +2,9 @@
  *
  * conform_answer.c - checks with answers of the device that break off, are cut short or come late.
  *
- * The agent reaches its device through a proxy on loopback that spoils one answer. It may fail then, or
- * ask again and succeed; what it must not do is to take half an answer, or none, for a state: the usual
- * mistake is that whatever does not say "on" is off (rule S1).
+ * The agent reaches its device through a proxy on loopback that spoils one answer. The agent may
+ * then fail, or ask again and succeed. It must not take half an answer, or none, for a state. The
+ * usual mistake is to read everything but "on" as off (S1).
  */
 #include <stdio.h>
 #include <stdlib.h>

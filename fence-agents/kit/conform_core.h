@@ -2,9 +2,8 @@
  *
  * conform_core.h - what an answer of a fence agent is worth, measured against the fence agent API.
  *
- * Callers: the checks of the conformance kit and the unit tests. What ran the agent, and how, is
- * conform_run's; here is only the judgement, so that every line of it can be tested without an
- * agent.
+ * Callers: the checks of the conformance kit and the unit tests. This file only judges, so it can
+ * be tested without an agent. conform_run.c runs the agent.
  *
  * Pure: no I/O, no clock, no allocation.
  */
@@ -74,8 +73,8 @@ int conform_is_xml_only(const char *text, size_t bytes, char *why, size_t size);
 int conform_list_judge(const char *text, size_t bytes, int with_state, const char *plug,
 		       char *state, char *why, size_t size);
 
-/* Two outputs of list-status, of which the first is well formed: did a plug other than the given
- * one, whose state was known, change its state or go? Says so in `why`. *others gets the number of
+/* Compare two outputs of list-status; the first must be well formed. Has another plug than the
+ * given one changed its known state, or vanished? `why` says which. *others gets the number of
  * plugs that could be compared. */
 int conform_list_changed(const char *before, size_t before_bytes, const char *after,
 			 size_t after_bytes, const char *plug, size_t *others, char *why,

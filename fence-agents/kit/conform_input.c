@@ -3,9 +3,9 @@
  * conform_input.c - checks of metadata, and of how options and actions are read.
  *
  * A request without a usable action is the most dangerous thing that can happen to an agent: many
- * take it for "reboot". Without permission to switch it is sent with no other option, and only
- * to agents that then have nothing to act upon; with it, also with all options of the device,
- * once while the plug is on and once while it is off, so that a reboot cannot hide.
+ * take it for "reboot". Without permission to switch, the kit sends it with no other option, and
+ * only to agents that then have no device. With permission, it also sends the device's options. It
+ * does so with the plug on and with the plug off, so that a reboot shows.
  */
 #include <stdio.h>
 #include <stdlib.h>

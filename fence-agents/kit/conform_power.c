@@ -2,8 +2,8 @@
  *
  * conform_power.c - checks that switch the plug, and the sums over all runs.
  *
- * The order matters: each check leaves the plug as the next one expects it, but none relies on
- * that; power_ensure() looks first.
+ * Each check leaves the plug as the next one needs it, which saves time. power_ensure() makes sure
+ * of it.
  */
 #include <stdio.h>
 #include <stdlib.h>

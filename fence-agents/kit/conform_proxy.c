@@ -3,7 +3,7 @@
  * conform_proxy.c - see conform_proxy.h.
  *
  * A flow is one TCP connection or one UDP client, with a socket of its own to the device. The thread
- * waits in poll() and may sleep with an answer that is to be late: then all is late.
+ * waits in poll() and sleeps to delay an answer. That delays all flows.
  */
 #include "fence-agents/kit/conform_proxy.h"
 

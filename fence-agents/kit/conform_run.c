@@ -2,8 +2,8 @@
  *
  * conform_run.c - see conform_run.h.
  *
- * Two places on loopback stand for devices that are not there: a port where nobody listens, and one
- * that takes everything and never answers, by TCP and by UDP.
+ * Two loopback ports play missing devices, by TCP and UDP. Nobody listens on one. The other accepts
+ * everything and never answers.
  */
 #include "fence-agents/kit/conform_run.h"
 

@@ -3,9 +3,9 @@
  * conform_run.h - one run of an agent under test, and what all checks share.
  *
  * Callers: conform.c and the checks, within the kit only.
- * A check builds a struct shot_spec, calls shot_run(), and judges the struct shot. What holds for
- * every run (no secret shown, nothing left behind, an error that is explained) is watched by
- * shot_run() itself and gathered in struct conform.
+ * A check builds a struct shot_spec, calls shot_run(), and judges the struct shot. shot_run()
+ * itself checks the rules for every run: no secret shown, nothing left behind, each error
+ * explained. It notes the results in struct conform.
  * Ownership: texts of a shot live until the next shot_run().
  */
 #ifndef HOLDFAST_CONFORM_RUN_H

@@ -7,8 +7,8 @@
  * Without one the state is unknown, never off (S1): before a request, while it waits, when it
  * expires, and in every other process.
  *
- * A request lives as long as this process waits for it. Killed, it leaves the file behind, which
- * nobody can answer then because its asker is gone; the next request sweeps it away.
+ * A request lives as long as this process waits for it. A killed process leaves its file behind.
+ * Nobody can answer that request, and the next one removes it.
  */
 #include <errno.h>
 #include <inttypes.h>

@@ -345,9 +345,9 @@ static int session_try(struct fence_ctx *ctx, struct pdu_agent *agent, enum prof
 	return rc;
 }
 
-/* Time for the first answer. A device that is silent for this long is not there. To say so early
- * leaves the caller time for a second try, for another device, and to learn the reason. Pacemaker
- * needs it too, though the SDK lifts the limits of single steps for it. */
+/* Time for the first answer. A device that is silent for this long is not there. An early failure
+ * leaves the caller time for a retry or another device. The limit also holds under Pacemaker, where
+ * the SDK lifts those of single steps. */
 static int64_t reach_ms(const struct fence_ctx *ctx)
 {
 	int64_t left_ms = fence_left_ms(ctx), login_ms = fence_opt_ms(ctx, "login_timeout");

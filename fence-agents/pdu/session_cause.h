@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * session_cause.h - what the net-snmp library and SNMP agents say went wrong, as causes of ours.
+ * session_cause.h - map errors of net-snmp and of SNMP agents to our causes.
  *
  * Caller: session_io.c. Stateless.
  */

@@ -474,9 +474,9 @@ static int pill_list(struct fence_ctx *ctx, fence_list_cb cb, void *arg)
 
 /* ---- how long it may take ---- */
 
-/* How long it takes until a node that does not obey is known to be reset. The pill is posted with
- * the next write and read back with the read after it; from then on the node has gone_ms. A node
- * that obeys acknowledges within as many rounds of its own, and has gone_ms from there. */
+/* The time until a node that does not obey is known to be reset. The pill is posted with the next
+ * write and read back with the read after it; from then on the node has gone_ms. A node that obeys
+ * acknowledges within as many rounds of its own, and has gone_ms from there. */
 static int64_t longest_ms(const json_t *status)
 {
 	int64_t round_ms = member_number(status, "interval_ms") +

@@ -231,9 +231,9 @@ void fence_warn(struct fence_ctx *ctx, const char *fmt, ...) __attribute__((form
 /* A line for --verbose and debug_file; never pass a secret. */
 void fence_debug(struct fence_ctx *ctx, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
 
-/* Say how one part of the device stands to a plug, where there are several parts: a logical unit, a
- * path. For the JSON result ("parts") and --verbose; what was said of the same plug and part before
- * is replaced. */
+/* Report the state of a plug on one part of the device, such as a logical unit or a path. It
+ * appears in the JSON result ("parts") and with --verbose. A later call for the same plug and part
+ * replaces it. */
 void fence_part(struct fence_ctx *ctx, const char *plug, const char *part, enum power_state state,
 		const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 

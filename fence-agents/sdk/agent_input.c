@@ -2,9 +2,9 @@
  *
  * agent_input.c - stdin and argv into option values.
  *
- * The fence agent API: without arguments the options are `name=value` lines on stdin, where an
- * unknown name is warned about and ignored; with arguments they are options, where an unknown
- * one is an error. `-` and `_` in names are equal; of two values for one name the last counts.
+ * The fence agent API has two forms. Without arguments, options are `name=value` lines on stdin,
+ * and an unknown name gives a warning. On the command line an unknown option is an error. `-` and
+ * `_` in names are equal; of two values for one name the last counts.
  * Long options are never abbreviated: a misspelt word must not become another option.
  */
 #include <ctype.h>

@@ -122,10 +122,9 @@ struct agent_value *agent_value_find(const struct fence_ctx *ctx, const char *na
 struct agent_value *agent_value_by_short(const struct fence_ctx *ctx, char shortopt);
 /* Set from text; checks type and range. RC_CONFIG with ctx->err filled. */
 int agent_value_set(struct fence_ctx *ctx, struct agent_value *value, const char *text);
-/* For a device that is itself the plug (a BMC): what plug= means. With port_as_ip=1 it is the
- * address, so that one configuration serves many machines. Without, it may only repeat the node
- * that the caller means. Any other name may be another machine, while this device would cut its
- * own. */
+/* The meaning of plug= for a device without plugs, such as a BMC. With port_as_ip=1 it is the
+ * address, so one configuration serves many machines. Otherwise it must be the name of the node to
+ * be fenced. Any other name is refused: the device would cut the wrong machine. */
 int agent_address_choose(struct fence_ctx *ctx);
 /* Are the required options there? RC_CONFIG with ctx->err filled. */
 int agent_options_check(struct fence_ctx *ctx);

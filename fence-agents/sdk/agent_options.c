@@ -2,7 +2,7 @@
  *
  * agent_options.c - the option table of an agent, and the values given for it.
  *
- * The table is the SDK's common options, then what the agent names, FENCE_STD entries completed
+ * The table has the SDK's common options, then the agent's own. FENCE_STD entries are completed
  * from the standard table below. Names follow the fence agent API's usage, so that a Pacemaker
  * configuration written for another agent of the same device keeps working.
  */

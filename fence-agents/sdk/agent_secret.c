@@ -2,8 +2,8 @@
  *
  * agent_secret.c - passwords from files and programs, and the care taken of them.
  *
- * An option X that is a secret is also filled from X_file and X_script where the agent has options
- * of these names; password has them always.
+ * A secret option X may also come from X_file or X_script, if the agent has these options.
+ * `password` always has them.
  *
  * A secret lives in option values only, which agent_options_free() wipes. Core dumps are off and
  * the process is closed to debuggers of the same user. The program named by an X_script gets

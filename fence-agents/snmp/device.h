@@ -51,9 +51,8 @@ struct device_row {
 	struct oid_index index;
 	struct profile_reading reading;
 	char names[PROFILE_NAMES_MAX][DEVICE_NAME_MAX]; /* fit to be shown, perhaps cut */
-	/* The same, byte for byte as the device has them. Plugs are found by these alone, for two
-	 * names that look the same are not the same plug. "" when no user could write the name: it
-	 * is too long, or holds what may not be shown. */
+	/* The same, byte for byte as the device has them. Only these names select a plug, because
+	 * different names may look the same. "" if a name is too long or not printable. */
 	char calls[PROFILE_NAMES_MAX][DEVICE_CALL_MAX];
 	int rc; /* of profile_state() */
 	enum power_state state;

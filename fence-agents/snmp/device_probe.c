@@ -2,8 +2,8 @@
  *
  * device_probe.c - what can be known of a plug without switching it; see device.h.
  *
- * Whether a login may write is known by a write alone. The one that does no harm sets an object to
- * the value that it has: WRITABLE of the profile, which lies apart from all that switches.
+ * Only a write shows whether a login may write. So the probe sets one object to its present value.
+ * The profile names that object (WRITABLE), and it switches nothing.
  */
 #include <string.h>
 

@@ -12,8 +12,8 @@
 #include "fence-agents/snmp/device.h"
 #include "fence-agents/snmp/profile_wire.h"
 
-/* The folder of the profiles: the environment's HOLDFAST_DEVICES, else ../share/holdfast/devices as
- * seen from the running program, else that of the source tree when it runs from its build, else
+/* The folder of the profiles is the first of: $HOLDFAST_DEVICES; ../share/holdfast/devices from the
+ * running program; that of the source tree, for a program in its build;
  * /usr/share/holdfast/devices. Returns folder. */
 char *profile_folder(char folder[], size_t size);
 

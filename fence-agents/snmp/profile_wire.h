@@ -5,10 +5,12 @@
  * Callers: profile_io.c reads the files, device.c works by them, the profile checker shows them.
  * holdfast-device(5) documents the format, field by field.
  *
- * Invariants of a profile that was read without fault: name, class, description, INDEX and
- * STATUS with at least one on and one off value are there, no value has two meanings, ON and OFF
- * are there; STATUS tells every part of the index (a field of a list counts), so that a walk of it
- * yields the plugs; with STATUS_FIELD the commands are changes of one field of STATUS.
+ * A profile that was read without fault has these invariants:
+ *  - It has name, class, description, INDEX, STATUS, ON and OFF.
+ *  - STATUS has at least one value for on and one for off. No value has two meanings.
+ *  - STATUS contains every part of the index (a field of a list counts), so a walk of it yields the
+ *    plugs.
+ *  - With STATUS_FIELD, a command changes one field of STATUS.
  *
  * Ownership: fixed buffers inside the struct, nothing to free.
  * Pure: no I/O, no clock, no allocation. Input may be hostile.
@@ -152,8 +154,8 @@ struct profile_reading {
 };
 
 /* The state of a plug. RC_NO_SUCH_PLUG: the device does not have it. RC_UNSUPPORTED: it is there
- * but cannot be switched. RC_PROTOCOL: its value means nothing, or whether it is there or can be
- * switched is not told. */
+ * but cannot be switched. RC_PROTOCOL: its value is unknown, or the device does not say whether the
+ * plug exists or can be switched. */
 int profile_state(const struct profile *profile, const struct profile_reading *reading,
 		  enum power_state *state);
 

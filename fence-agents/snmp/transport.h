@@ -4,8 +4,8 @@
  *
  * Implementations: session_io.c of fence_pdu (net-snmp), walk_io.c. Callers: device.c.
  *
- * Every call is one exchange with the device (a repetition by the transport when an answer was
- * lost is not counted), except where SNMP version 1 needs more to step over a missing object.
+ * Every call is one exchange with the device, not counting retransmissions. SNMP version 1 may need
+ * more to skip a missing object.
  * Failures are recorded in *err and their code returned. Time limits are the transport's business.
  */
 #ifndef HOLDFAST_TRANSPORT_H

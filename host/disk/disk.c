@@ -3,8 +3,8 @@
  * disk.c - the loop side of a disk: answers, deadlines, the end; see host/disk.h.
  *
  * Nothing here waits for the device. The worker (disk_worker.c) is told of work by an eventfd and tells of
- * results by uv_async. Handlers are called by disk_turn() and by disk_close(), without the lock; after each call
- * everything may be different, the disk be closed.
+ * results by uv_async. Handlers are called by disk_turn() and by disk_close(), without the lock. A
+ * handler may change anything, and may close the disk.
  */
 #include <assert.h>
 #include <stdlib.h>

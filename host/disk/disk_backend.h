@@ -4,8 +4,8 @@
  *
  * Callers: disk.c alone, on the worker thread of the path; tests, with a fake behind it. A backend
  * works on one job at a time and may block as long as the device does: nobody waits for it but its
- * own path. It touches the buffer of a job only inside exec(), with one exception: after it returned
- * is_outstanding, the data may still be on its way to the medium, but the buffer is done with.
+ * own path. It touches the buffer of a job only inside exec(). After a result with is_outstanding
+ * the buffer is free, although the data may still reach the medium.
  */
 #ifndef HOLDFAST_DISK_BACKEND_H
 #define HOLDFAST_DISK_BACKEND_H

@@ -2,10 +2,9 @@
  *
  * disk_file.c - a disk that has a path: plain file, block device, SCSI generic node.
  *
- * Whatever the kernel lets us talk SCSI to, and is no mere partition, is read and written by CDB
- * (disk_sg.c): reservation conflicts and sense data then come as they are. All else is read and
- * written at its offset, with O_DIRECT, so that another node's record is seen and not an old page,
- * and O_DSYNC, so that a write that was answered is on the medium.
+ * A whole device that accepts SCSI commands is read and written by CDB (disk_sg.c). So reservation
+ * conflicts and sense data arrive unchanged. Everything else uses plain reads and writes. O_DIRECT
+ * keeps a cached page from hiding another node's record. O_DSYNC makes a completed write durable.
  *
  * The path is looked at before it is opened: opening is not harmless for every device.
  */

@@ -4,12 +4,16 @@
  *
  * Callers: scsi_block.c, disk_file.c, disk_iscsi.c; whoever opens several disks.
  *
- * A cluster that counts one LUN twice has a majority that is none, and one that takes two LUNs for
- * the same writes half of its records where nobody reads. Names say nothing about it.
+ * A cluster that counts one LUN twice has a false majority. A cluster that takes two LUNs for one
+ * writes records where nobody reads them. Device names settle neither question.
  *
- * An identity is text, its kind before a dot: naa. or eui. and hexadecimal digits as in the sysfs
- * attribute wwid, name. a SCSI name string, t10. a vendor's designation, serial. vendor, product
- * and serial number, file. device and inode, and for block devices without SCSI what sysfs has.
+ * An identity is a text with one of these prefixes:
+ *  - "naa.", "eui.": hexadecimal digits, as in the sysfs attribute wwid
+ *  - "name.": a SCSI name string
+ *  - "t10.": a vendor's designation
+ *  - "serial.": vendor, product and serial number
+ *  - "file.": device and inode
+ * A block device without SCSI has the identity that sysfs gives it.
  *
  * Pure: no I/O, no clock, no allocation. Input of the decoders is hostile.
  */
@@ -34,9 +38,9 @@ int disk_identity_of_page_80(const uint8_t *page, size_t bytes, const struct dis
  * RC_UNSUPPORTED when the text is empty. */
 int disk_identity_of_text(const char *kind, const char *text, size_t bytes, char id[DISK_ID_BYTES]);
 
-/* From an identity, what stays: another node, or the next boot, may reach the unit through multipath, as a
- * partition or by SG_IO, and is told the same in other words. Empty where the identity is only this boot's
- * (device numbers), or that of a file, which disk_file.c tells by its inode. */
+/* The form of an identity that is the same on every node and in every boot, whether the unit is
+ * reached by multipath, as a partition or by SG_IO. Empty for device numbers, which last one boot.
+ * Also empty for a file, which disk_file.c knows by its inode. */
 void disk_identity_lasting(const char *id, char lasting[DISK_ID_BYTES]);
 
 /* Are two of these of one device? A file's generation counts where both know it: a network file system, and

@@ -6,11 +6,11 @@
  * trusted: commands go to it through a socket, and answers come back (iscsi_talk.h). What it says about the disk
  * is believed as little as what any target says.
  *
- * A command whose answer does not come is waited for as long as the session stands, and nothing else is sent
- * meanwhile: whoever is fed up calls disk_reinstate(). That kills the process, which resets the connection, and
- * starts another, which logs in with the same ISID; the target ends the old session and its tasks before it
- * answers the login (RFC 7143, 6.3.5). Only then is it known that a task without an answer does not happen any
- * more.
+ * An unanswered command blocks the session until the caller gives up and calls disk_reinstate():
+ *  1. The process is killed, which resets the connection.
+ *  2. A new process logs in with the same ISID.
+ *  3. The target ends the old session and its tasks before it answers (RFC 7143, 6.3.5).
+ *  4. Only then is it certain that the command will not act later.
  */
 #include <errno.h>
 #include <poll.h>

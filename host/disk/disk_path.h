@@ -3,9 +3,9 @@
  * disk_path.h - what the loop side (disk.c) and the worker thread (disk_worker.c) of a path share.
  *
  * Callers: those two. A path belongs to both and is freed by the one that leaves last, so that a
- * worker that hangs in the kernel keeps its buffers (S7). Every field is guarded by `lock`, except
- * for what is said to be fixed after the start, and for the buffer, job and result of a slot, which
- * belong to the worker while it is SLOT_RUNNING and else to the loop.
+ * worker that hangs in the kernel keeps its buffers (S7). `lock` guards every field that is not
+ * marked as fixed. The exceptions are the buffer, job and result of a slot. They belong to the
+ * worker during SLOT_RUNNING, and otherwise to the loop.
  *
  *	        submit           worker takes it      end is known
  *	FREE ----------> QUEUED ----------> RUNNING ----------> ENDED ---> FREE

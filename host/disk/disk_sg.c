@@ -16,9 +16,9 @@
 #include "host/clock.h"
 
 enum {
-	/* Our deadlines are not the kernel's: when its time for a command is over it begins to
-	 * reset things, and the other nodes use them too. So it gets as much as it gives to its own
-	 * reads and writes; who waits for the answer is told of a timeout long before. */
+	/* The kernel does not get our deadline. When its timeout ends, it resets devices that other
+	 * nodes use too. So it gets the timeout of its own reads and writes. Our caller hears of a
+	 * timeout much earlier. */
 	KERNEL_TIMEOUT_S = 30,
 
 	/* Host status (SCSI_HOST_... of the kernel), as in the SG_IO header. */

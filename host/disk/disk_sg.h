@@ -2,8 +2,8 @@
  *
  * disk_sg.h - SCSI commands by SG_IO to a descriptor that somebody else opened.
  *
- * Caller: disk_file.c. The descriptor stays the caller's; it is opened once and kept, because each
- * close of one that can write makes udev read the disk.
+ * Caller: disk_file.c. The descriptor stays the caller's; it is opened once and kept, because udev
+ * reads the disk whenever a writable descriptor is closed.
  */
 #ifndef HOLDFAST_DISK_SG_H
 #define HOLDFAST_DISK_SG_H

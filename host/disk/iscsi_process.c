@@ -35,9 +35,9 @@ static int program_open(void)
 	return fd;
 }
 
-/* Neither arguments nor environment; of descriptors the socket alone. The signals are blocked as they are in
- * this thread: what a terminal or a service manager sends to all of us must not end a session. Its memory is
- * shared until the program runs, so that a large locked parent costs nothing. */
+/* The process gets no arguments, no environment, and only the socket. It inherits this thread's
+ * blocked signals, so a signal to the whole group ends no session. It shares our memory until exec,
+ * so a large locked parent costs nothing. */
 static int program_run(int program_fd, int socket_fd, pid_t *pid)
 {
 	char name[] = PROGRAM, path[32];

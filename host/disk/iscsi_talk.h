@@ -3,15 +3,15 @@
  * iscsi_talk.h - what a disk and the process of its iSCSI session say to each other.
  *
  * Callers: disk_iscsi.c, and host/disk/iscsi/ on the other end. The process has one end of a pair of stream
- * sockets as descriptor 0. It is told once where to log in, and answers. Then it is given one command after the
- * other, each followed by the data that goes to the device, and answers each; the data that came from the device
- * follows the answer. End of file is the wish to log out.
+ * sockets as descriptor 0. It is told once where to log in, and answers. Then it gets one command
+ * at a time, and answers each. Data for the device follows the command; data from the device
+ * follows the answer. End of file asks it to log out.
  *
- * Once the session is lost the process says why, asked or not, and ends. So an answer that was not asked for is
- * also the right one to a command that crossed it: that command was not sent.
+ * Once the session is lost the process says why, asked or not, and ends. If that message crosses a
+ * command, it serves as the answer: the command was not sent.
  *
  * Both ends are of one build on one machine, so the structs go as they are. The disk does not trust the
- * process: it takes no length and no text without a look at it.
+ * process: it checks every length and every text.
  */
 #ifndef HOLDFAST_ISCSI_TALK_H
 #define HOLDFAST_ISCSI_TALK_H

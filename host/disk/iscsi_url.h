@@ -8,7 +8,7 @@
  *	iscsi://[user@]host[:port]/target/lun
  *
  * host may be [IPv6]. URLs stand in command lines, which everybody can read: one with a password
- * (user%password@) is refused. It is in the file of $HOLDFAST_CHAP_FILE, else in
+ * (user%password@) is refused. The password is in the file of $HOLDFAST_CHAP_FILE, else in
  * /etc/holdfast/chap, which nobody but its owner may read. One setting a line, as in base/conf.h:
  *
  *	CHAP	target|*  user  password  [target-user target-password]
@@ -61,9 +61,9 @@ void iscsi_url_wipe(struct iscsi_lun *parsed);
  * (/etc/iscsi/initiatorname.iscsi), else made of the host name. */
 int iscsi_initiator_find(char name[ISCSI_NAME_BYTES], struct err *err);
 
-/* The ISID (RFC 7143, 11.12.5) that the same initiator, URL and nexus number always get: format
- * "random", its three bytes and the next one from a hash, the last the nexus. Never two sessions
- * of one host with one ISID by accident: each LUN and portal has its own. Pure. */
+/* The ISID (RFC 7143, 11.12.5) for an initiator, a URL and a nexus number; always the same one. Its
+ * format is "random": four bytes of a hash, then the nexus number. So each LUN and portal of a host
+ * has its own. Pure. */
 void iscsi_isid_derive(const char *initiator, const struct iscsi_lun *url, uint8_t nexus,
 		       uint8_t isid[6]);
 

@@ -32,9 +32,9 @@ struct scsi_command {
 	uint32_t bytes;
 };
 
-/* Carry one command to the device and its answer back. Into the result go the status, the sense
- * data, the number of bytes that came, rc when there was no answer, and the stamp of submission if
- * there is none yet. Waits until the moment given, which is MONO_NEVER for all but opening. */
+/* Carry one command to the device and its answer back. The result gets status, sense data and the
+ * number of bytes received, or rc if no answer came. The submission time is set unless it is set
+ * already. The deadline is MONO_NEVER, except while opening. */
 typedef void scsi_transport(void *device, const struct scsi_command *command, mono_t until,
 			    struct disk_result *result);
 

@@ -2,7 +2,7 @@
  *
  * lockd.c - the daemon that owns a node's shared disks: main, signals, start and stop.
  *
- * The start promises nothing that does not hold yet, so the first write comes last:
+ * A heartbeat is a promise to other nodes, so it starts last:
  *  1. options;
  *  2. disks, which are only read;
  *  3. the lock of this node's slot, so that no second lockd serves it;

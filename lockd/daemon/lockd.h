@@ -4,8 +4,8 @@
  *
  * Callers: the files of lockd alone. lockd.c holds main; lockd_parts.c lists the parts. What the
  * daemon can do is made of parts: claims of the cluster lock, named locks, messages. A part
- * is a file with a `struct lockd_part`: its ops for clients, its hooks, and the bit of the tokens by
- * which the answers of disks find it.
+ * is a file with a `struct lockd_part`: its ops for clients, its hooks, and a token bit that routes
+ * the disks' answers to it.
  *
  * Everything runs on the thread of one loop and may not wait. Hooks and ops are called from the
  * loop, never from inside another call into the part, unless said otherwise.
@@ -43,9 +43,9 @@ struct lockd_op {
 	int needs_active;
 };
 
-/* A request until its final answer. The server's memory: it goes with the final answer, or with
- * the client. A part that answers later sets `gone`, which is called when the client has vanished
- * first: then the call may not be used any more, and is not to be answered. */
+/* An open request. The server frees it with the final answer, or when the client disconnects. A
+ * part that answers later sets `gone` to hear of a disconnect. After that it must neither use nor
+ * answer the call. */
 struct lockd_call {
 	struct lockd *lockd;
 	const json_t *request; /* the object, until the final answer */
@@ -111,9 +111,9 @@ struct lockd_disk {
 	int is_lost;	     /* iSCSI: session lost */
 };
 
-/* Hand a request to disk d; its token has the bit of the part. 0, or RC_UNREACHABLE (missing),
- * RC_BUSY (the parts have many on their way already: later again) and what disk_submit() says:
- * then there is no answer. The heartbeat always finds room beside what the parts ask. */
+/* Hand a request to disk d; its token has the bit of the part. Returns 0, RC_UNREACHABLE (the disk
+ * is missing), RC_BUSY (too many requests; try later), or an error of disk_submit(). No answer
+ * follows an error. Room for the heartbeat is always kept. */
 int lockd_submit(struct lockd *lockd, unsigned d, const struct disk_request *request,
 		 struct err *err);
 
@@ -130,8 +130,8 @@ struct lockd_part {
 	/* A path came or went. */
 	void (*path)(struct lockd *lockd, unsigned d, enum lockd_path what);
 	/* A note of the heartbeat, after its step: calls into the heartbeat are allowed. HB_NOTE_ACTIVE
-	 * is the begin of a new incarnation, and HB_NOTE_LEASE_LOST the end of one. text is printable, and
-	 * gone afterwards. */
+	 * begins an incarnation, and HB_NOTE_LEASE_LOST ends it. The text is printable, and valid
+	 * only during the call. */
 	void (*noted)(struct lockd *lockd, const struct hb_note *note);
 	/* The lease was looked at (once an interval, and when it ends): `until` is its end,
 	 * a moment before all others when there is none. */
@@ -159,10 +159,9 @@ void **lockd_data(struct lockd *lockd, const struct lockd_part *part);
 /* Until when this node's lease lasts; a moment before all others while there is none. */
 mono_t lockd_lease_until(const struct lockd *lockd);
 
-/* Something is about to rest on the lease (a lock that will be held). From here on the watchdog
- * is renewed by the lease alone, until as many lockd_rest_end(). RC_STATE when the lease is not
- * good enough at this moment: not active, dying, stopping, or the watchdog was renewed for
- * longer than the lease says (then try again after an interval: RC_BUSY). */
+/* A lock is about to depend on the lease. Until the matching lockd_rest_end(), only the lease
+ * renews the watchdog. RC_STATE: the node is not active, is dying, or is stopping. RC_BUSY: the
+ * watchdog was renewed beyond the lease; try again after an interval. */
 int lockd_rest_begin(struct lockd *lockd, struct err *err);
 void lockd_rest_end(struct lockd *lockd);
 

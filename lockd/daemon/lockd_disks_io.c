@@ -27,9 +27,9 @@ enum {
 	/* A request of an iSCSI session that has not come back after so many of its timeouts: a new login
 	 * makes the target forget it. */
 	REINSTATE_AFTER_TIMEOUTS = 2,
-	/* Requests of parts that are not answered. Named locks ask as many as there are jobs, and must leave
-	 * room to the cluster lock, which asks one at a time; all of them to the
-	 * heartbeat, whose round fails when it is refused. */
+	/* Limits for open requests. Named locks send one for each job, and must leave room for the
+	 * one of the cluster lock. All parts must leave room for the heartbeat, whose round would
+	 * fail otherwise. */
 	LOCKS_AT_ONCE = 8,
 	PARTS_AT_ONCE = 12,
 };

@@ -1,13 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lockd_disks_io.h - the disks of lockd: opening and judging them, and whose answer is whose.
+ * lockd_disks_io.h - the disks of lockd: open them, check them, and route their answers.
  *
  * Callers: lockd.c, lockd_show.c.
  *
- * Nothing is written to a disk before all that could be opened are known to be disks of one
- * cluster, each once. A disk that is missing is tolerated as long as a majority is there, and tried
- * again. One that is not what it should be is refused: at the start by not starting, later by
- * leaving it alone.
+ * Nothing is written until all open disks are known to be distinct disks of one cluster. A missing
+ * disk is retried, and tolerated while a majority is there. A wrong disk prevents the start; one
+ * that appears later is ignored.
  */
 #ifndef HOLDFAST_LOCKD_DISKS_IO_H
 #define HOLDFAST_LOCKD_DISKS_IO_H

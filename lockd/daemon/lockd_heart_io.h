@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lockd_heart_io.h - the heartbeat inside lockd: its begin, its notes, its lease, its end.
+ * lockd_heart_io.h - the heartbeat inside lockd: its start, its notes, its lease, its end.
  *
  * Callers: lockd.c and the other files of lockd.
  *
- * Notes come out of a step of the heartbeat; they are kept and handed out after it, in order, first
- * to the daemon, then to every part. A heartbeat that ended because the lease was lost is begun
- * anew, as a new incarnation, once nothing rests on the old one and no reset is due for it.
+ * The notes of a step are queued. After the step they go in order to the daemon, and then to every
+ * part. After a lost lease the heartbeat restarts as a new incarnation, once no lock depends on the
+ * old one and no reset is due.
  */
 #ifndef HOLDFAST_LOCKD_HEART_IO_H
 #define HOLDFAST_LOCKD_HEART_IO_H

@@ -4,10 +4,9 @@
  *
  * Callers: the list of parts.
  *
- * A wait is one client's interest in one letter of the heartbeat: from `send`, or one of those that
- * a probe has out. Several clients may wait for the same letter: who asks for what is posted already
- * joins. A letter that is to end its reader is never taken back because a client went or lost
- * its patience: whether it will be acted on cannot be known any more. All others are.
+ * A letter is a posted pill. A wait ties one client's `send` or `probe` to one letter. Clients that
+ * ask for the same pill share its letter. A letter is withdrawn when its last client leaves or
+ * times out. A pill that ends a node is the exception: it may have been read already, so it stays.
  */
 #include <assert.h>
 #include <stdlib.h>

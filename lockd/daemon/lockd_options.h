@@ -2,8 +2,8 @@
  *
  * lockd_options.h - the command line of lockd, its defaults, and whether its numbers hold together.
  *
- * Callers: lockd.c, tests. Parsing and algebra are pure: no clock, no I/O, no allocation. What is
- * refused names the inequality that fails.
+ * Callers: lockd.c, tests. Parsing and algebra are pure: no clock, no I/O, no allocation. An error
+ * names the inequality that fails.
  */
 #ifndef HOLDFAST_LOCKD_OPTIONS_H
 #define HOLDFAST_LOCKD_OPTIONS_H

@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lockd_request.h - one line of a client made into a request, and a request's members looked at.
+ * lockd_request.h - parse a client's line into a request, and read its members.
  *
- * Callers: lockd_server_io.c, the ops of the parts, tests. Input is hostile: whatever it is, the answer
- * is a request or a sentence. No clock, no I/O; memory is jansson's.
+ * Callers: lockd_server_io.c, the ops of the parts, tests. Input is hostile: every line gives a
+ * request or an error. No clock, no I/O; memory is jansson's.
  */
 #ifndef HOLDFAST_LOCKD_REQUEST_H
 #define HOLDFAST_LOCKD_REQUEST_H

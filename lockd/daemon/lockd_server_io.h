@@ -4,8 +4,8 @@
  *
  * Callers: lockd.c; parts answer by the calls of lockd.h.
  *
- * Whatever a client sends, and however slowly it reads, it costs the daemon a bounded amount of
- * memory and nobody else anything. Only root and lockd's own user are served.
+ * A client costs a bounded amount of memory and delays nobody, whatever it sends and however slowly
+ * it reads. Only root and lockd's own user are served.
  */
 #ifndef HOLDFAST_LOCKD_SERVER_IO_H
 #define HOLDFAST_LOCKD_SERVER_IO_H

@@ -5,11 +5,11 @@
  *
  * Callers: lockd.c, lockd_heart_io.c.
  *
- * The lock says the truth about one thing: that no other process of this machine and boot serves
- * this slot of this cluster. It is a flock() on a file in the run directory, so that it ends with
- * the process, however that ends. The last incarnation is a help, no more: the disks know it too.
- * What was written last is memory that is shared with the process that follows: by it that one knows
- * its predecessor's record from that of a copy of this machine (hb_core.h).
+ * The lock proves that no other process of this boot serves this slot of this cluster. It is a
+ * flock() on a file in the run directory, so that it ends with the process, however that ends. The
+ * last incarnation is only a hint: the disks know it too.
+ * The last write is noted in shared memory for the next lockd. With it, that lockd tells its
+ * predecessor's record from one that a copy of this machine wrote (hb_core.h).
  */
 #ifndef HOLDFAST_LOCKD_STATE_IO_H
 #define HOLDFAST_LOCKD_STATE_IO_H

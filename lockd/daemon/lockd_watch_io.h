@@ -4,20 +4,24 @@
  *
  * Callers: lockd.c, lockd_heart_io.c. The client library is libholdfast-watchdog.
  *
- * What each renewal counts from (s of base/timing.h):
+ * Each renewal counts from a moment, s in base/timing.h. The rules keep K3 of base/timing_peer.h.
  *
- *	expiry node	before the first heartbeat: now. From the first heartbeat on: the stamp of the
- *			lease, so that K3 of base/timing_peer.h holds. Between the first heartbeat
- *			and the lease nothing is renewed: a renewal of that time would be younger than
- *			the stamp that the lease begins with. Nor after a former lockd that said no
- *			goodbye: its deadline goes on running until there is a lease.
- *	expiry locks	the stamp of the lease, or, while nothing rests on the lease and that stamp is old
- *			or there is none: now. Losing every disk resets nobody then (S8).
- *			Something may begin to rest only when the last renewal is not younger than
- *			the lease's stamp, so that K3 holds for all that rests.
- *	a pill that ends this node was accepted: nothing is renewed any more, and a second client with
- *	the shortest deadline, which never renews, makes watchdogd act at once. The same when the
- *	disks show that a former lockd of this boot had accepted one.
+ * With --expiry node:
+ *  1. Before the first heartbeat, s is now.
+ *  2. From then until the lease begins, nothing is renewed: s would be later than the lease's
+ *     stamp.
+ *  3. With a lease, s is the lease's stamp.
+ *  4. If the former lockd said no goodbye, its deadline runs on until there is a lease.
+ *
+ * With --expiry locks:
+ *  1. s is the lease's stamp.
+ *  2. If that is old or missing and no lock depends on the lease, s is now. So the loss of all
+ *     disks resets nobody (S8).
+ *  3. A lock may be taken only if the last s is not later than the lease's stamp.
+ *
+ * Once this boot has accepted a pill that ends the node, nothing is renewed, not even by a later
+ * lockd. A second client registers with the shortest deadline and never renews, so watchdogd acts
+ * at once.
  */
 #ifndef HOLDFAST_LOCKD_WATCH_IO_H
 #define HOLDFAST_LOCKD_WATCH_IO_H

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * notify_io.h - tell systemd of the state of this service, sd_notify(3), of libc alone.
+ * notify_io.h - sd_notify(3) without libsystemd.
  *
  * Callers: the daemons.
  */

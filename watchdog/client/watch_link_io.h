@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * watch_link_io.h - a connection to watchdogd: packets there and back, never for longer than told.
+ * watch_link_io.h - a connection to watchdogd: send and receive packets, with deadlines.
  *
  * Callers: the client library (watchdog.c), `holdfast watchdog`.
  * Ownership: watch_link_open() opens the descriptor, watch_link_close() closes it.

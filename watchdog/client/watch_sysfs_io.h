@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * watch_sysfs_io.h - what the kernel tells of a watchdog device without its being opened.
+ * watch_sysfs_io.h - what the kernel tells of a watchdog device that is not open.
  *
- * Callers: watchdogd before it opens a device, `holdfast watchdog query`. To open a watchdog starts
- * many of them, and where "nowayout" is set they cannot be stopped again; so all that can be known
- * beforehand is read from /sys/class/watchdog (kernel option WATCHDOG_SYSFS).
+ * Callers: watchdogd before it opens a device, `holdfast watchdog query`. Opening starts many
+ * watchdogs, and with "nowayout" they cannot be stopped. So the facts are read from
+ * /sys/class/watchdog (kernel option WATCHDOG_SYSFS).
  *
  * libc alone, no allocation. Nothing here opens a device, nothing is written.
  */

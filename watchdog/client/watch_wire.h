@@ -5,9 +5,9 @@
  * Callers: watchdogd, the client library, `holdfast watchdog`. The socket is AF_UNIX,
  * SOCK_SEQPACKET, so a packet is whole or not there. Little-endian. Each begins with
  *	u32 magic "HFWD"   u16 version   u16 type   u32 length of the whole packet
- * and is decoded only when magic, version, type and length all fit; what a decoder does not know it
- * refuses, and watchdogd then answers REFUSED with its own version and closes the connection. So a
- * new type, field or value of an enum needs a new version.
+ * and is decoded only when magic, version, type and length all fit. watchdogd answers anything else
+ * with REFUSED and its own version, and closes the connection. So a new type, field or value of an
+ * enum needs a new version.
  * Text is NUL-padded to its full size; bytes after the first NUL must be NUL.
  *
  * Pure: no I/O, no clock, no allocation.

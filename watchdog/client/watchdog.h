@@ -4,10 +4,10 @@
  *
  * Callers: applications, through libholdfast-watchdog (-lholdfast-watchdog); Holdfast's own daemons.
  * watchdogd pets the machine's watchdog devices only while every registered client has renewed in
- * time. A client says once how long it may stay silent (its deadline), then renews. When a deadline
- * passes - the program hangs, is killed, or cannot prove that it may go on - watchdogd resets the
- * machine at once, and the devices do it should watchdogd fail, no later than `bound_ms` after the
- * moment that the last renewal counted from.
+ * time. A client says once how long it may stay silent (its deadline), then renews. The deadline
+ * passes if the program hangs, is killed, or cannot prove that it may go on. Then watchdogd resets
+ * the machine at once. If watchdogd fails, the devices do it, at most `bound_ms` after the moment
+ * that the last renewal counted from.
  *
  *	struct holdfast_watchdog *watchdog;
  *	struct holdfast_watchdog_terms terms;

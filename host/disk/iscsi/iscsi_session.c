@@ -6,13 +6,13 @@
  * wall clock and are off. It does not reconnect: that would be a new nexus with a new ISID, and it would send
  * again what may have been done already.
  *
- * A task whose answer does not come is waited for as long as the session stands: whoever is fed up ends this
- * process. That resets the connection, so that what our own kernel still holds back is thrown away.
+ * An unanswered task is waited for as long as the session lasts. To give up, the parent ends this
+ * process. That resets the connection, and our kernel discards what it has not sent.
  *
  * The next login has the same ISID, and the target ends the old session and its tasks before it answers (RFC
- * 7143, 6.3.5). tgt does that last only if the login passes through the stage of security negotiation, and
- * libiscsi goes there only with a user. So without one we offer an empty CHAP beside "None"; a target that takes
- * that for an attempt to log in with CHAP is asked again without it.
+ * 7143, 6.3.5). tgt does so only if the login includes security negotiation. libiscsi includes that
+ * only if there is a user. So without a user we offer an empty CHAP beside "None". If a target
+ * refuses that, we log in again without it.
  *
  * A dead peer is found by the deadline of whoever waits, and by TCP (user timeout, keepalive). NOP-Out would say
  * no more than the next request does; NOP-In of the target is answered while we idle.
