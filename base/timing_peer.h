@@ -83,9 +83,9 @@
  * window  how soon after the submission of the deciding read the write of a claim must have ended;
  *         a later one does not count. All nodes take it from the superblock.
  * wait    from the end of the writes to the read that decides: one window
- * life    the claim's lifetime, after which it cannot become a heartbeat: 6 windows. They cover the
- * write, the wait, three more requests, and a margin. watch   how long the unfinished claim of
- * another must be seen unchanged: one lifetime
+ * expiry  after this long a claim cannot become a heartbeat: 6 windows. They cover the write, the
+ *         wait, three more requests, and a margin.
+ * watch   how long the unfinished claim of another must be seen unchanged: as long as `expiry`
  *
  * Pure: no clock is read here.
  */

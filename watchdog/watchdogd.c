@@ -18,16 +18,12 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <malloc.h>
 #include <poll.h>
-#include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
-#include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
@@ -43,6 +39,7 @@
 #include "watchdog/watch_options.h"
 #include "watchdog/watch_outside_io.h"
 #include "watchdog/watch_place_io.h"
+#include "watchdog/watch_process_io.h"
 
 enum {
 	EXIT_USAGE = 2,
@@ -50,7 +47,6 @@ enum {
 	ACCEPTS_PER_CYCLE = 4,
 	SILENCE_MS = 10000, /* after it a connection that did not register is closed */
 	ACCEPT_PAUSE_MS = 1000,
-	STACK_BYTES = 32 * 1024, /* more than the loop ever needs */
 };
 
 _Static_assert(WATCH_DEADLINE_MIN_MS == HOLDFAST_WATCHDOG_DEADLINE_MIN_MS &&
@@ -477,63 +473,6 @@ static void signal_note(int number)
 	stop_signal = 1;
 }
 
-static void signals_setup(void)
-{
-	struct sigaction action = { .sa_handler = signal_note };
-	sigset_t stops;
-
-	sigemptyset(&stops);
-	sigaddset(&stops, SIGTERM);
-	sigaddset(&stops, SIGINT);
-	sigaddset(&stops, SIGQUIT);
-	sigprocmask(SIG_BLOCK, &stops, NULL); /* but in epoll_pwait() */
-	sigaction(SIGTERM, &action, NULL);
-	sigaction(SIGINT, &action, NULL);
-	sigaction(SIGQUIT, &action, NULL);
-	/* Keys at a terminal must not stop it: the machine would be reset. */
-	signal(SIGTSTP, SIG_IGN);
-	signal(SIGTTIN, SIG_IGN);
-	signal(SIGTTOU, SIG_IGN);
-	signal(SIGHUP, SIG_IGN);
-	signal(SIGPIPE, SIG_IGN);
-}
-
-/* Lock memory, and whatever else keeps this process from being late. A failure is logged and does not
- * stop the start: the devices do not depend on it. */
-static void process_harden(void)
-{
-	volatile char stack[STACK_BYTES];
-	int error;
-
-	for (size_t i = 0; i < sizeof stack; i += 1024)
-		stack[i] = 0;
-	malloc_trim(0); /* what libc took to start itself need not be locked */
-	if (mlockall(MCL_CURRENT | MCL_FUTURE) != 0)
-		log_line("mlockall: %s; its memory may be paged out, and be late to come back: run "
-			 "as root, or raise LimitMEMLOCK=",
-			 strerror(errno));
-	/* What the kernel allocates for us must not wait for a disk to take dirty pages. Without the
-	 * right (CAP_SYS_RESOURCE) it is one of the things that mlockall() above complains of. */
-	prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0);
-	error = place_write("/proc/self/oom_score_adj", 0, "-1000");
-	if (error)
-		log_line("oom_score_adj: %s; the kernel may kill it for memory: run it with "
-			 "CAP_SYS_RESOURCE",
-			 strerror(error));
-}
-
-static void priority_set(void)
-{
-	struct sched_param param = { .sched_priority = options.priority };
-
-	if (options.priority == 0 ||
-	    sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK, &param) == 0)
-		return;
-	log_line("real-time priority %d: %s; a busy machine may make it late: run as root, where "
-		 "cgroups limit real-time outside of them; or give --priority 0",
-		 options.priority, strerror(errno));
-}
-
 static int devices_prepare(void)
 {
 	int status = 0;
@@ -668,7 +607,7 @@ static int start(void)
 		place_leave();
 		return status;
 	}
-	priority_set();
+	process_priority_set(options.priority);
 	start_tell();
 	/* Whoever connected before was refused. */
 	if (listen(listen_fd, CONNECTIONS_MAX) != 0)
@@ -701,7 +640,7 @@ int main(int argc, char **argv)
 	}
 	for (size_t i = 0; i < CONNECTIONS_MAX; i++)
 		connections[i].fd = -1;
-	signals_setup();
+	process_signals_set(signal_note);
 	status = devices_prepare();
 	if (status == 0 && !options.check)
 		status = start();

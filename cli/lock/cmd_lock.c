@@ -7,7 +7,6 @@
 #include <stdio.h>
 
 #include "cli/common/options.h"
-#include "cli/lock/lock_run.h"
 
 static const struct option_row options_record[] = {
 	{ .rows = options_timeout },

@@ -9,6 +9,17 @@
 
 #include "cli/common/command.h"
 
+/* Exit statuses of `run`, beside those of COMMAND. As env(1) and timeout(1): 125 to 127. */
+enum {
+	LOCK_EXIT_NOT_GOT = 120,
+	LOCK_EXIT_LOST = 121,
+	LOCK_EXIT_NO_LOCKD = 122,
+	LOCK_EXIT_FAILED = 125,
+	LOCK_EXIT_NOT_EXECUTABLE = 126,
+	LOCK_EXIT_NOT_FOUND = 127,
+	LOCK_EXIT_SIGNAL = 128, /* and the number of the signal that ended it */
+};
+
 extern const struct command lock_commands[];
 
 /* Each beside the code that uses them. */

@@ -14,19 +14,8 @@
 #include <sys/types.h>
 
 #include "base/err.h"
-#include "cli/common/command.h"
+#include "cli/lock/cmd_lock.h"
 #include "host/group.h"
-
-/* Beside those of COMMAND. As env(1) and timeout(1): 125 to 127. */
-enum {
-	LOCK_EXIT_NOT_GOT = 120,
-	LOCK_EXIT_LOST = 121,
-	LOCK_EXIT_NO_LOCKD = 122,
-	LOCK_EXIT_FAILED = 125,
-	LOCK_EXIT_NOT_EXECUTABLE = 126,
-	LOCK_EXIT_NOT_FOUND = 127,
-	LOCK_EXIT_SIGNAL = 128, /* and the number of the signal that ended it */
-};
 
 /* The command: a process that waits at a gate until the lock is got, so that its control group is
  * known to lockd before anything of it runs. */

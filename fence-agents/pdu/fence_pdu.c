@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * fence_pdu.c - fence agent for everything that switches by SNMP: options and operations.
+ * fence_pdu.c - fence agent for everything that switches by SNMP.
  *
  * One program under four names, which differ in the class of devices they choose from: fence_pdu,
  * fence_ups, fence_blade, fence_switch. What a make of device needs is in its profile
@@ -10,10 +10,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/socket.h>
 
 #include "fence-agents/pdu/list_lock.h"
 #include "fence-agents/pdu/outlet_owner.h"
+#include "fence-agents/pdu/pdu_options.h"
 #include "fence-agents/pdu/session_io.h"
 #include "fence-agents/sdk/agent.h"
 #include "fence-agents/snmp/device.h"
@@ -22,111 +22,8 @@
 #include "host/confine.h"
 
 enum {
-	PASSPHRASE_BYTES_MIN = 8, /* RFC 3414 section 11.2 */
 	FOLDER_BYTES = 4096,
 	FOUND_MAX = 16, /* plugs whose number is kept */
-};
-
-static const char *const version_words[] = { "1", "2c", "3", NULL };
-static const char *const level_words[] = { "noAuthNoPriv", "authNoPriv", "authPriv", NULL };
-static const char *const auth_words[] = {
-	"MD5", "SHA", "SHA224", "SHA256", "SHA384", "SHA512", NULL
-};
-static const char *const priv_words[] = { "DES", "AES", "AES128", "AES192", "AES256", NULL };
-
-static const struct fence_option options[] = {
-	FENCE_STD("ip", .flags = FENCE_OPT_REQUIRED),
-	FENCE_STD("ipport", .def = "161", .desc = "UDP port of the device"),
-	FENCE_STD("inet4_only"),
-	FENCE_STD("inet6_only"),
-	{
-		.name = "device",
-		.type = FENCE_OPT_STRING,
-		.def = "auto",
-		.desc = "Device profile: a name, the path of a file, or auto, which asks the "
-			"device "
-			"for its sysObjectID",
-	},
-	{
-		.name = "switch",
-		.type = FENCE_OPT_INT,
-		.shortopt = 's',
-		.desc = "Unit of a chain that a plug number without unit belongs to; the default "
-			"is "
-			"the profile's",
-	},
-	{
-		.name = "snmp_version",
-		.type = FENCE_OPT_SELECT,
-		.shortopt = 'd',
-		.choices = version_words,
-		.desc = "SNMP version; without it 3 when username is given, else that of the "
-			"profile "
-			"named by device, else 1 and then 2c until the device answers",
-	},
-	{
-		.name = "community",
-		.type = FENCE_OPT_STRING,
-		.flags = FENCE_OPT_SECRET,
-		.shortopt = 'c',
-		.desc = "Community of SNMP versions 1 and 2c, one that may write; the default is "
-			"that "
-			"of the profile, mostly \"private\"",
-	},
-	FENCE_STD("username", .desc = "User of SNMP version 3"),
-	FENCE_STD("password", .desc = "Authentication passphrase of SNMP version 3"),
-	{
-		.name = "snmp_sec_level",
-		.type = FENCE_OPT_SELECT,
-		.shortopt = 'E',
-		.choices = level_words,
-		.desc = "Security level of SNMP version 3; without it what the passphrases given "
-			"are "
-			"enough for",
-	},
-	{
-		.name = "snmp_auth_prot",
-		.type = FENCE_OPT_SELECT,
-		.shortopt = 'b',
-		.def = "SHA",
-		.choices = auth_words,
-		.desc = "Authentication protocol of SNMP version 3",
-	},
-	{
-		.name = "snmp_priv_prot",
-		.type = FENCE_OPT_SELECT,
-		.shortopt = 'B',
-		.def = "AES",
-		.choices = priv_words,
-		.desc = "Encryption protocol of SNMP version 3",
-	},
-	{
-		.name = "snmp_priv_passwd",
-		.type = FENCE_OPT_STRING,
-		.flags = FENCE_OPT_SECRET,
-		.shortopt = 'P',
-		.desc = "Encryption passphrase of SNMP version 3",
-	},
-	{
-		.name = "snmp_priv_passwd_file",
-		.type = FENCE_OPT_STRING,
-		.desc = "File whose first line is the encryption passphrase; must belong to root "
-			"or "
-			"the caller and be closed to all others",
-	},
-	{
-		.name = "snmp_priv_passwd_script",
-		.type = FENCE_OPT_STRING,
-		.shortopt = 'R',
-		.desc = "Program that prints the encryption passphrase",
-	},
-	{
-		.name = "community_file",
-		.type = FENCE_OPT_STRING,
-		.desc = "File whose first line is the community; must belong to root or the caller "
-			"and be closed to all others",
-	},
-	{ .name = NULL },
 };
 
 /* Names of this program. */
@@ -170,99 +67,6 @@ static size_t class_index(const struct fence_ctx *ctx)
 	return 0;
 }
 
-static const char *opt_text(const struct fence_ctx *ctx, const char *name)
-{
-	const char *text = fence_opt(ctx, name);
-
-	return text ? text : "";
-}
-
-/* ---- options ---- */
-
-static const char *level_choose(const struct fence_ctx *ctx)
-{
-	if (fence_opt_given(ctx, "snmp_sec_level"))
-		return fence_opt(ctx, "snmp_sec_level");
-	if (*opt_text(ctx, "password") && *opt_text(ctx, "snmp_priv_passwd"))
-		return "authPriv";
-	return *opt_text(ctx, "password") ? "authNoPriv" : "noAuthNoPriv";
-}
-
-static int check_passphrase(struct fence_ctx *ctx, const char *option)
-{
-	if (strlen(opt_text(ctx, option)) >= PASSPHRASE_BYTES_MIN)
-		return 0;
-	return fence_fail(ctx, RC_CONFIG, NULL, "%s= has less than %d bytes, which SNMP 3 refuses",
-			  option, PASSPHRASE_BYTES_MIN);
-}
-
-/* Secrets are not loaded yet when only the words are checked; what is there must fit. */
-static int check_v3(struct fence_ctx *ctx)
-{
-	const char *level = level_choose(ctx);
-	int rc = 0;
-
-	if (!*opt_text(ctx, "username"))
-		return fence_fail(ctx, RC_CONFIG, "give username=", "SNMP version 3 needs a user");
-	if (*opt_text(ctx, "password"))
-		rc = check_passphrase(ctx, "password");
-	if (rc == 0 && *opt_text(ctx, "snmp_priv_passwd"))
-		rc = check_passphrase(ctx, "snmp_priv_passwd");
-	if (rc)
-		return rc;
-	if (*opt_text(ctx, "snmp_priv_passwd") && strcasecmp(level, "authPriv") != 0)
-		return fence_fail(ctx, RC_CONFIG, "give password= too, or drop snmp_priv_passwd=",
-				  "an encryption passphrase is of no use with %s", level);
-	return 0;
-}
-
-static int is_v3(const struct fence_ctx *ctx)
-{
-	const char *version = fence_opt(ctx, "snmp_version");
-
-	return version ? strcmp(version, "3") == 0 : *opt_text(ctx, "username") != '\0';
-}
-
-static int op_validate(struct fence_ctx *ctx)
-{
-	if (fence_opt_bool(ctx, "inet4_only") && fence_opt_bool(ctx, "inet6_only"))
-		return fence_fail(ctx, RC_CONFIG, "drop one of them",
-				  "inet4_only and inet6_only exclude each other");
-	return is_v3(ctx) ? check_v3(ctx) : 0;
-}
-
-static void login_fill(const struct fence_ctx *ctx, struct pdu_agent *agent)
-{
-	struct session_login *login = &agent->login;
-
-	login->host = opt_text(ctx, "ip");
-	login->port = opt_text(ctx, "ipport");
-	login->family = fence_opt_bool(ctx, "inet4_only")   ? AF_INET
-			: fence_opt_bool(ctx, "inet6_only") ? AF_INET6
-							    : AF_UNSPEC;
-	login->community = fence_opt(ctx, "community");
-	if (!login->community)
-		login->community = *agent->profile.community ? agent->profile.community : "private";
-	login->username = opt_text(ctx, "username");
-	login->level = level_choose(ctx);
-	login->auth_prot = opt_text(ctx, "snmp_auth_prot");
-	login->auth_pass = opt_text(ctx, "password");
-	login->priv_prot = opt_text(ctx, "snmp_priv_prot");
-	login->priv_pass = opt_text(ctx, "snmp_priv_passwd");
-}
-
-static int login_check(struct fence_ctx *ctx, const struct session_login *login)
-{
-	if (strcasecmp(login->level, "noAuthNoPriv") != 0 && !*login->auth_pass)
-		return fence_fail(ctx, RC_CONFIG,
-				  "give password=", "snmp_sec_level=%s needs a passphrase",
-				  login->level);
-	if (strcasecmp(login->level, "authPriv") == 0 && !*login->priv_pass)
-		return fence_fail(ctx, RC_CONFIG, "give snmp_priv_passwd=",
-				  "snmp_sec_level=authPriv needs an encryption passphrase");
-	return 0;
-}
-
 /* ---- profile ---- */
 
 static void profile_warned(void *arg, const char *text)
@@ -293,7 +97,7 @@ static char folder[FOLDER_BYTES];
 /* The profile that device= names; *known tells whether it does. */
 static int profile_named(struct fence_ctx *ctx, struct pdu_agent *agent, int *known)
 {
-	const char *name = opt_text(ctx, "device");
+	const char *name = pdu_option_text(ctx, "device");
 	struct err err = { 0 };
 
 	*known = *name && strcmp(name, "auto") != 0;
@@ -362,12 +166,12 @@ static int session_start(struct fence_ctx *ctx, struct pdu_agent *agent,
 {
 	const char *word = fence_opt(ctx, "snmp_version");
 	enum profile_version version = known ? known->version : PROFILE_V1;
-	int open_choice = !word && !is_v3(ctx);
+	int open_choice = !word && !pdu_options_want_v3(ctx);
 	int64_t limit_ms = open_choice ? reach_ms(ctx) / 2 : reach_ms(ctx);
 	struct err err = { 0 };
 	int rc;
 
-	if (is_v3(ctx))
+	if (pdu_options_want_v3(ctx))
 		version = PROFILE_V3;
 	else if (word)
 		version = strcmp(word, "2c") == 0 ? PROFILE_V2C : PROFILE_V1;
@@ -387,7 +191,7 @@ static int session_start(struct fence_ctx *ctx, struct pdu_agent *agent,
 static void files_take(struct fence_ctx *ctx)
 {
 	static int is_done;
-	const char *name = opt_text(ctx, "device");
+	const char *name = pdu_option_text(ctx, "device");
 	int error;
 
 	if (is_done)
@@ -411,14 +215,14 @@ static int op_open(struct fence_ctx *ctx)
 	fence_set_data(ctx, agent);
 	agent->commanded = MONO_NEVER;
 	files_take(ctx);
-	rc = op_validate(ctx);
+	rc = pdu_options_check(ctx);
 	if (rc == 0)
 		rc = profile_named(ctx, agent, &known);
 	if (rc)
 		return rc;
-	login_fill(ctx, agent);
-	if (is_v3(ctx))
-		rc = login_check(ctx, &agent->login);
+	pdu_login_fill(ctx, &agent->profile, &agent->login);
+	if (pdu_options_want_v3(ctx))
+		rc = pdu_login_check(ctx, &agent->login);
 	if (rc == 0)
 		rc = session_start(ctx, agent, known ? &agent->profile : NULL, &identity);
 	if (rc == 0 && !known)
@@ -640,10 +444,10 @@ static int op_list(struct fence_ctx *ctx, fence_list_cb cb, void *arg)
 	{                                                                                          \
 		.abi = FENCE_AGENT_ABI, .name = (agent_name), .device_class = (agent_class),       \
 		.flags = FENCE_AGENT_PLUGS, .shortdesc = (short_text),                             \
-		.longdesc = long_text "\n\n" COMMON_TEXT, .vendor_url = "", .options = options,    \
-		.validate = op_validate, .open = op_open, .list = op_list,                         \
-		.power_get = op_power_get, .power_set = op_power_set, .cycle = op_cycle,           \
-		.privilege = op_privilege, .close = op_close,                                      \
+		.longdesc = long_text "\n\n" COMMON_TEXT, .vendor_url = "",                        \
+		.options = pdu_options, .validate = pdu_options_check, .open = op_open,            \
+		.list = op_list, .power_get = op_power_get, .power_set = op_power_set,             \
+		.cycle = op_cycle, .privilege = op_privilege, .close = op_close,                   \
 	}
 
 /* In the order of `classes`. */

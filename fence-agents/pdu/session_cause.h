@@ -8,7 +8,7 @@
 #define HOLDFAST_SESSION_CAUSE_H
 
 #include "base/err.h"
-#include "fence-agents/pdu/session_io.h"
+#include "fence-agents/pdu/pdu_options.h"
 
 struct cause_facts {
 	const struct session_login *login;

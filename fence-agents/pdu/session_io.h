@@ -14,23 +14,10 @@
 #ifndef HOLDFAST_SESSION_IO_H
 #define HOLDFAST_SESSION_IO_H
 
+#include "fence-agents/pdu/pdu_options.h"
 #include "fence-agents/sdk/agent.h"
 #include "fence-agents/snmp/profile_wire.h"
 #include "fence-agents/snmp/transport.h"
-
-struct session_login {
-	const char *host;
-	const char *port;
-	int family; /* AF_UNSPEC, AF_INET, AF_INET6 */
-	const char *community;
-	/* Version 3. */
-	const char *username;
-	const char *level;     /* noAuthNoPriv, authNoPriv, authPriv */
-	const char *auth_prot; /* MD5, SHA, SHA224 ... */
-	const char *auth_pass;
-	const char *priv_prot; /* DES, AES, AES192, AES256 */
-	const char *priv_pass;
-};
 
 /* Resolve the name, open a socket; version 3 also finds the device's engine, which the others
  * do not need: they send nothing yet. *t is set even on failure, or NULL. */

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * pdu_options.c - the options of fence_pdu; see pdu_options.h.
+ */
+#include "fence-agents/pdu/pdu_options.h"
+
+#include <string.h>
+#include <strings.h>
+#include <sys/socket.h>
+
+enum { PASSPHRASE_BYTES_MIN = 8 }; /* RFC 3414 section 11.2 */
+
+static const char *const version_words[] = { "1", "2c", "3", NULL };
+static const char *const level_words[] = { "noAuthNoPriv", "authNoPriv", "authPriv", NULL };
+static const char *const auth_words[] = {
+	"MD5", "SHA", "SHA224", "SHA256", "SHA384", "SHA512", NULL
+};
+static const char *const priv_words[] = { "DES", "AES", "AES128", "AES192", "AES256", NULL };
+
+const struct fence_option pdu_options[] = {
+	FENCE_STD("ip", .flags = FENCE_OPT_REQUIRED),
+	FENCE_STD("ipport", .def = "161", .desc = "UDP port of the device"),
+	FENCE_STD("inet4_only"),
+	FENCE_STD("inet6_only"),
+	{
+		.name = "device",
+		.type = FENCE_OPT_STRING,
+		.def = "auto",
+		.desc = "Device profile: a name, the path of a file, or auto, which asks the "
+			"device "
+			"for its sysObjectID",
+	},
+	{
+		.name = "switch",
+		.type = FENCE_OPT_INT,
+		.shortopt = 's',
+		.desc = "Unit of a chain that a plug number without unit belongs to; the default "
+			"is "
+			"the profile's",
+	},
+	{
+		.name = "snmp_version",
+		.type = FENCE_OPT_SELECT,
+		.shortopt = 'd',
+		.choices = version_words,
+		.desc = "SNMP version; without it 3 when username is given, else that of the "
+			"profile "
+			"named by device, else 1 and then 2c until the device answers",
+	},
+	{
+		.name = "community",
+		.type = FENCE_OPT_STRING,
+		.flags = FENCE_OPT_SECRET,
+		.shortopt = 'c',
+		.desc = "Community of SNMP versions 1 and 2c, one that may write; the default is "
+			"that "
+			"of the profile, mostly \"private\"",
+	},
+	FENCE_STD("username", .desc = "User of SNMP version 3"),
+	FENCE_STD("password", .desc = "Authentication passphrase of SNMP version 3"),
+	{
+		.name = "snmp_sec_level",
+		.type = FENCE_OPT_SELECT,
+		.shortopt = 'E',
+		.choices = level_words,
+		.desc = "Security level of SNMP version 3; without it what the passphrases given "
+			"are "
+			"enough for",
+	},
+	{
+		.name = "snmp_auth_prot",
+		.type = FENCE_OPT_SELECT,
+		.shortopt = 'b',
+		.def = "SHA",
+		.choices = auth_words,
+		.desc = "Authentication protocol of SNMP version 3",
+	},
+	{
+		.name = "snmp_priv_prot",
+		.type = FENCE_OPT_SELECT,
+		.shortopt = 'B',
+		.def = "AES",
+		.choices = priv_words,
+		.desc = "Encryption protocol of SNMP version 3",
+	},
+	{
+		.name = "snmp_priv_passwd",
+		.type = FENCE_OPT_STRING,
+		.flags = FENCE_OPT_SECRET,
+		.shortopt = 'P',
+		.desc = "Encryption passphrase of SNMP version 3",
+	},
+	{
+		.name = "snmp_priv_passwd_file",
+		.type = FENCE_OPT_STRING,
+		.desc = "File whose first line is the encryption passphrase; must belong to root "
+			"or "
+			"the caller and be closed to all others",
+	},
+	{
+		.name = "snmp_priv_passwd_script",
+		.type = FENCE_OPT_STRING,
+		.shortopt = 'R',
+		.desc = "Program that prints the encryption passphrase",
+	},
+	{
+		.name = "community_file",
+		.type = FENCE_OPT_STRING,
+		.desc = "File whose first line is the community; must belong to root or the caller "
+			"and be closed to all others",
+	},
+	{ .name = NULL },
+};
+
+const char *pdu_option_text(const struct fence_ctx *ctx, const char *name)
+{
+	const char *text = fence_opt(ctx, name);
+
+	return text ? text : "";
+}
+
+static const char *level_choose(const struct fence_ctx *ctx)
+{
+	if (fence_opt_given(ctx, "snmp_sec_level"))
+		return fence_opt(ctx, "snmp_sec_level");
+	if (*pdu_option_text(ctx, "password") && *pdu_option_text(ctx, "snmp_priv_passwd"))
+		return "authPriv";
+	return *pdu_option_text(ctx, "password") ? "authNoPriv" : "noAuthNoPriv";
+}
+
+static int check_passphrase(struct fence_ctx *ctx, const char *option)
+{
+	if (strlen(pdu_option_text(ctx, option)) >= PASSPHRASE_BYTES_MIN)
+		return 0;
+	return fence_fail(ctx, RC_CONFIG, NULL, "%s= has less than %d bytes, which SNMP 3 refuses",
+			  option, PASSPHRASE_BYTES_MIN);
+}
+
+/* Secrets are not loaded yet when only the words are checked; what is there must fit. */
+static int check_v3(struct fence_ctx *ctx)
+{
+	const char *level = level_choose(ctx);
+	int rc = 0;
+
+	if (!*pdu_option_text(ctx, "username"))
+		return fence_fail(ctx, RC_CONFIG, "give username=", "SNMP version 3 needs a user");
+	if (*pdu_option_text(ctx, "password"))
+		rc = check_passphrase(ctx, "password");
+	if (rc == 0 && *pdu_option_text(ctx, "snmp_priv_passwd"))
+		rc = check_passphrase(ctx, "snmp_priv_passwd");
+	if (rc)
+		return rc;
+	if (*pdu_option_text(ctx, "snmp_priv_passwd") && strcasecmp(level, "authPriv") != 0)
+		return fence_fail(ctx, RC_CONFIG, "give password= too, or drop snmp_priv_passwd=",
+				  "an encryption passphrase is of no use with %s", level);
+	return 0;
+}
+
+int pdu_options_want_v3(const struct fence_ctx *ctx)
+{
+	const char *version = fence_opt(ctx, "snmp_version");
+
+	return version ? strcmp(version, "3") == 0 : *pdu_option_text(ctx, "username") != '\0';
+}
+
+int pdu_options_check(struct fence_ctx *ctx)
+{
+	if (fence_opt_bool(ctx, "inet4_only") && fence_opt_bool(ctx, "inet6_only"))
+		return fence_fail(ctx, RC_CONFIG, "drop one of them",
+				  "inet4_only and inet6_only exclude each other");
+	return pdu_options_want_v3(ctx) ? check_v3(ctx) : 0;
+}
+
+void pdu_login_fill(const struct fence_ctx *ctx, const struct profile *profile,
+		    struct session_login *login)
+{
+	login->host = pdu_option_text(ctx, "ip");
+	login->port = pdu_option_text(ctx, "ipport");
+	login->family = fence_opt_bool(ctx, "inet4_only")   ? AF_INET
+			: fence_opt_bool(ctx, "inet6_only") ? AF_INET6
+							    : AF_UNSPEC;
+	login->community = fence_opt(ctx, "community");
+	if (!login->community)
+		login->community = *profile->community ? profile->community : "private";
+	login->username = pdu_option_text(ctx, "username");
+	login->level = level_choose(ctx);
+	login->auth_prot = pdu_option_text(ctx, "snmp_auth_prot");
+	login->auth_pass = pdu_option_text(ctx, "password");
+	login->priv_prot = pdu_option_text(ctx, "snmp_priv_prot");
+	login->priv_pass = pdu_option_text(ctx, "snmp_priv_passwd");
+}
+
+int pdu_login_check(struct fence_ctx *ctx, const struct session_login *login)
+{
+	if (strcasecmp(login->level, "noAuthNoPriv") != 0 && !*login->auth_pass)
+		return fence_fail(ctx, RC_CONFIG,
+				  "give password=", "snmp_sec_level=%s needs a passphrase",
+				  login->level);
+	if (strcasecmp(login->level, "authPriv") == 0 && !*login->priv_pass)
+		return fence_fail(ctx, RC_CONFIG, "give snmp_priv_passwd=",
+				  "snmp_sec_level=authPriv needs an encryption passphrase");
+	return 0;
+}
