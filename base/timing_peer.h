@@ -96,7 +96,7 @@
 
 enum {
 	TIMING_DRIFT_PPM_MAX = 100000,
-	TIMING_CLAIM_LIFE_WINDOWS = 6,
+	TIMING_CLAIM_EXPIRY_WINDOWS = 6,
 };
 
 /* A length of time on our clock that is at least length_ms on any other. */
@@ -134,14 +134,14 @@ static inline int64_t timing_claim_wait_ms(uint32_t window_ms, uint32_t drift_pp
 	return timing_stretch_ms(window_ms, drift_ppm);
 }
 
-static inline int64_t timing_claim_life_ms(uint32_t window_ms)
+static inline int64_t timing_claim_expiry_ms(uint32_t window_ms)
 {
-	return (int64_t)window_ms * TIMING_CLAIM_LIFE_WINDOWS;
+	return (int64_t)window_ms * TIMING_CLAIM_EXPIRY_WINDOWS;
 }
 
 static inline int64_t timing_claim_watch_ms(uint32_t window_ms, uint32_t drift_ppm)
 {
-	return timing_stretch_ms(timing_claim_life_ms(window_ms), drift_ppm);
+	return timing_stretch_ms(timing_claim_expiry_ms(window_ms), drift_ppm);
 }
 
 #endif

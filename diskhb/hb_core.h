@@ -59,7 +59,7 @@
  *	CHECK	read: q disks show this very attempt, and the heartbeats are as they were. Otherwise
  *		withdraw. The claim has a sector of its own, so that a loser never hurts a heartbeat.
  *	JOIN	write heartbeats; the lease begins with the first credited rounds on q disks. If that is
- *		later than `life` from the claim, or L from the first heartbeat, all was void.
+ *		later than `expiry` from the claim, or L from the first heartbeat, all was void.
  *
  * Claim: there are never two owners with a lease.
  *  1. Let A and B both pass CHECK, with claims that counted. Their majorities in CHECK share a disk d. Let A

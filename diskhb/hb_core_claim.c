@@ -290,7 +290,7 @@ static void join_start(struct hb_core *core, struct hb_out *out)
 		hb_slot_write(core, out, d);
 	}
 	core->join_until = mono_min(
-		mono_add_ms(core->claim_at, timing_claim_life_ms(core->config.claim_window_ms)),
+		mono_add_ms(core->claim_at, timing_claim_expiry_ms(core->config.claim_window_ms)),
 		mono_add_ms(first, core->config.lease_ms));
 }
 
@@ -306,8 +306,9 @@ void hb_check_decide(struct hb_core *core, struct hb_out *out)
 			   core->disks[d].claim.verdict != RECORD_EMPTY;
 	}
 	if (mine >= core->quorum &&
-	    mono_before(core->now, mono_add_ms(core->claim_at,
-					       timing_claim_life_ms(core->config.claim_window_ms))))
+	    mono_before(core->now,
+			mono_add_ms(core->claim_at,
+				    timing_claim_expiry_ms(core->config.claim_window_ms))))
 		join_start(core, out);
 	else if (open > 0)
 		return;

@@ -176,7 +176,7 @@ static void capture_drain(struct capture *capture)
 	capture_close(capture);
 }
 
-/* ---- life and death ---- */
+/* ---- start and end ---- */
 
 static void child_free(struct child *child)
 {

@@ -68,12 +68,12 @@ static int hierarchy_open(void)
 /* Where it is mounted already: to mount it anew would change its options for all. */
 static int unified_open(void)
 {
-	static const char *const places[] = { "/sys/fs/cgroup", "/sys/fs/cgroup/unified" };
+	static const char *const folders[] = { "/sys/fs/cgroup", "/sys/fs/cgroup/unified" };
 	struct statfs found;
 
-	for (size_t i = 0; i < sizeof places / sizeof places[0]; i++)
-		if (statfs(places[i], &found) == 0 && found.f_type == CGROUP2_SUPER_MAGIC)
-			return open(places[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	for (size_t i = 0; i < sizeof folders / sizeof folders[0]; i++)
+		if (statfs(folders[i], &found) == 0 && found.f_type == CGROUP2_SUPER_MAGIC)
+			return open(folders[i], O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return -1;
 }
 

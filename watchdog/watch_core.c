@@ -72,7 +72,7 @@ static struct watch_core_client *client_of(struct watch_core *core, uint64_t con
 	return NULL;
 }
 
-/* The client of that name; for "" a free place. */
+/* The client of that name; for "" a free entry. */
 static struct watch_core_client *client_named(struct watch_core *core, const char *name)
 {
 	for (size_t i = 0; i < WATCH_CORE_CLIENTS_MAX; i++)
@@ -346,13 +346,13 @@ static int stamp_read(const struct watch_core *core, const struct watch_event *e
 	return 1;
 }
 
-/* The reason why a registration is not taken, -1 for none; else the place for it. */
+/* The reason why a registration is not taken, -1 for none; else the entry for it. */
 static int register_check(struct watch_core *core, const struct watch_event *event, mono_t stamp,
-			  int stamp_is_good, struct watch_core_client **place)
+			  int stamp_is_good, struct watch_core_client **entry)
 {
 	int refusal = state_refusal(core);
 
-	*place = NULL;
+	*entry = NULL;
 	if (refusal >= 0)
 		return refusal;
 	if (!name_is_good(event->name) || event->deadline_ms < WATCH_DEADLINE_MIN_MS ||
@@ -362,12 +362,12 @@ static int register_check(struct watch_core *core, const struct watch_event *eve
 		return WATCH_REFUSED_STATE;
 	if (!stamp_is_good || mono_reached(core->now, mono_add_ms(stamp, event->deadline_ms)))
 		return WATCH_REFUSED_TIME;
-	*place = client_named(core, event->name);
-	if (!*place)
-		*place = client_named(core, "");
-	else if ((*place)->connection == 0 && event->uid != 0 && event->uid != (*place)->uid)
+	*entry = client_named(core, event->name);
+	if (!*entry)
+		*entry = client_named(core, "");
+	else if ((*entry)->connection == 0 && event->uid != 0 && event->uid != (*entry)->uid)
 		return WATCH_REFUSED_RIGHT;
-	return !*place || (*place)->connection != 0 ? WATCH_REFUSED_BUSY : -1;
+	return !*entry || (*entry)->connection != 0 ? WATCH_REFUSED_BUSY : -1;
 }
 
 static void event_register(struct watch_core *core, const struct watch_event *event,

@@ -59,7 +59,7 @@ struct watch_core_device {
 };
 
 struct watch_core_client {
-	char name[WATCH_NAME_BYTES]; /* empty: a free place */
+	char name[WATCH_NAME_BYTES]; /* empty: a free entry */
 	uint64_t connection;	     /* 0: gone without goodbye */
 	uint32_t pid, uid;	     /* of the connection that registered last */
 	uint32_t deadline_ms;

@@ -17,7 +17,7 @@
 #include "watchdog/standstill_core.h"
 #include "watchdog/watch_device_io.h"
 #include "watchdog/watch_log_io.h"
-#include "watchdog/watch_place_io.h"
+#include "watchdog/watch_socket_io.h"
 
 #define RTC_PATH "/sys/class/rtc/rtc0/since_epoch"
 
@@ -68,7 +68,8 @@ static int machine_is_virtual(void)
 #if defined(__x86_64__) || defined(__i386__)
 	char text[4096];
 
-	return place_read("/proc/cpuinfo", text, sizeof text) > 0 && strstr(text, " hypervisor");
+	return small_file_read("/proc/cpuinfo", text, sizeof text) > 0 &&
+	       strstr(text, " hypervisor");
 #else
 	log_line("outside clock: none; whether this machine is virtual is not known on this "
 		 "processor: if it is, give --standstill-clock " RTC_PATH);

@@ -13,7 +13,7 @@
 #include <sys/prctl.h>
 
 #include "watchdog/watch_log_io.h"
-#include "watchdog/watch_place_io.h"
+#include "watchdog/watch_socket_io.h"
 
 enum { STACK_BYTES = 32 * 1024 }; /* more than the loop ever needs */
 
@@ -53,7 +53,7 @@ void process_harden(void)
 	/* What the kernel allocates for us must not wait for a disk to take dirty pages. Without the
 	 * right (CAP_SYS_RESOURCE) it is one of the things that mlockall() above complains of. */
 	prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0);
-	error = place_write("/proc/self/oom_score_adj", 0, "-1000");
+	error = small_file_write("/proc/self/oom_score_adj", 0, "-1000");
 	if (error)
 		log_line("oom_score_adj: %s; the kernel may kill it for memory: run it with "
 			 "CAP_SYS_RESOURCE",

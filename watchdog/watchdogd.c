@@ -38,8 +38,8 @@
 #include "watchdog/watch_log_io.h"
 #include "watchdog/watch_options.h"
 #include "watchdog/watch_outside_io.h"
-#include "watchdog/watch_place_io.h"
 #include "watchdog/watch_process_io.h"
+#include "watchdog/watch_socket_io.h"
 
 enum {
 	EXIT_USAGE = 2,
@@ -166,9 +166,9 @@ static int act(const struct watch_action *action)
 		stopped = 1;
 		return 0;
 	case WATCH_ACTION_MARK:
-		return place_mark(1);
+		return marker_set(1);
 	case WATCH_ACTION_UNMARK:
-		place_mark(0);
+		marker_set(0);
 		return 0;
 	case WATCH_ACTION_TRACE:
 		return 0;
@@ -337,7 +337,7 @@ static void connection_read(struct connection *connection)
 
 /* An entry for a new connection: a free one, or that of the oldest connection that has not registered.
  * There always is one, for at most WATCH_CORE_CLIENTS_MAX can register. */
-static struct connection *connection_place(void)
+static struct connection *connection_unused(void)
 {
 	struct connection *oldest = NULL;
 
@@ -359,7 +359,7 @@ static void connections_accept(mono_t now)
 {
 	for (int i = 0; i < ACCEPTS_PER_CYCLE; i++) {
 		struct connection fresh = { .id = ++last_connection_id, .heard = now };
-		struct connection *place;
+		struct connection *entry;
 		socklen_t length = sizeof(struct ucred);
 		struct ucred peer;
 
@@ -370,9 +370,9 @@ static void connections_accept(mono_t now)
 				accept_after = mono_add_ms(now, ACCEPT_PAUSE_MS);
 			return;
 		}
-		place = connection_place();
-		if (!place || getsockopt(fresh.fd, SOL_SOCKET, SO_PEERCRED, &peer, &length) != 0 ||
-		    wait_for(fresh.fd, WAIT_CONNECTIONS + (uint64_t)(place - connections),
+		entry = connection_unused();
+		if (!entry || getsockopt(fresh.fd, SOL_SOCKET, SO_PEERCRED, &peer, &length) != 0 ||
+		    wait_for(fresh.fd, WAIT_CONNECTIONS + (uint64_t)(entry - connections),
 			     EPOLLIN) != 0) {
 			answer_refused(fresh.fd, WATCH_REFUSED_BUSY);
 			close(fresh.fd);
@@ -380,7 +380,7 @@ static void connections_accept(mono_t now)
 		}
 		fresh.pid = (uint32_t)peer.pid;
 		fresh.uid = peer.uid;
-		*place = fresh;
+		*entry = fresh;
 	}
 }
 
@@ -545,7 +545,7 @@ static int devices_arm(void)
 		};
 	}
 	/* From here on nothing may wait for whoever reads the log. */
-	error = log_start(fds, options.devices_count, place_marker());
+	error = log_start(fds, options.devices_count, marker_name());
 	/* Its end is told once (EPOLLET), for there is nothing that could be done about it. */
 	if (!error && wait_for(log_keeper_fd(), WAIT_KEEPER, EPOLLET) != 0)
 		error = errno;
@@ -598,13 +598,13 @@ static int arm(void)
 /* From options to READY. Returns the exit status when it fails, 0 when it runs. */
 static int start(void)
 {
-	int status = place_take(&options, &listen_fd);
+	int status = socket_take(&options, &listen_fd);
 
 	if (status)
 		return status;
 	status = arm();
 	if (status) {
-		place_leave();
+		socket_leave();
 		return status;
 	}
 	process_priority_set(options.priority);
@@ -650,7 +650,7 @@ int main(int argc, char **argv)
 	notify_send("STOPPING=1");
 	if (devices_stop(options.devices_count) > 0)
 		status = EXIT_FAILURE;
-	place_leave();
+	socket_leave();
 	log_line(status ? "stopped, but a device still runs" : "stopped in order");
 	return status;
 }

@@ -48,7 +48,7 @@ const struct command disk_commands[] = {
 	{ .name = "doctor",
 	  .args = "URL...",
 	  .summary = "can a cluster rest on these disks? identity, speed, reservations, all nodes",
-	  .details = "Nothing of a cluster that runs is disturbed. Writes are measured in a place "
+	  .details = "Nothing of a cluster that runs is disturbed. Writes are measured in a block "
 		     "that "
 		     "only this\nnode's doctor writes; --node tells which node this is, where "
 		     "lockd and "

@@ -150,7 +150,7 @@ static enum cache cache_by_mode(struct doctor *doctor, int *has_fua)
  * partition of. */
 static enum cache cache_by_kernel(const char *url)
 {
-	static const char *const places[] = { "queue", "../queue" };
+	static const char *const folders[] = { "queue", "../queue" };
 	enum cache cache = CACHE_UNKNOWN;
 	struct stat status;
 
@@ -161,7 +161,7 @@ static enum cache cache_by_kernel(const char *url)
 		FILE *file;
 
 		snprintf(path, sizeof path, "/sys/dev/block/%u:%u/%s/write_cache",
-			 major(status.st_rdev), minor(status.st_rdev), places[i]);
+			 major(status.st_rdev), minor(status.st_rdev), folders[i]);
 		file = fopen(path, "re");
 		if (!file)
 			continue;

@@ -97,8 +97,8 @@ struct rounds {
 	struct doctor_disk *disk;
 	uint32_t read_bytes;
 	uint8_t *read_buffer;
-	uint64_t place; /* where to write; 0: nowhere */
-	int is_told;	/* why writes were not measured */
+	uint64_t block_at; /* where to write; 0: nowhere */
+	int is_told;	   /* why writes were not measured */
 	struct doctor_record record;
 	uint8_t written[SLOT_BYTES], found[SLOT_BYTES];
 };
@@ -117,25 +117,26 @@ static int request(struct rounds *rounds, enum disk_op op, uint64_t at, uint8_t 
 }
 
 /* The record, and noise behind it, so that nothing that saves space makes it look fast. */
-static void place_fill(struct rounds *rounds)
+static void block_fill(struct rounds *rounds)
 {
 	rounds->record.head.sequence++;
 	machine_random(rounds->written + RECORD_BYTES, SLOT_BYTES - RECORD_BYTES);
-	doctor_out(rounds->written, &rounds->record, rounds->place);
+	doctor_out(rounds->written, &rounds->record, rounds->block_at);
 }
 
 /* What was written last is what is there. */
-static int place_check(struct rounds *rounds)
+static int block_check(struct rounds *rounds)
 {
 	struct doctor *doctor = rounds->doctor;
 	struct record_want want = { .node = doctor->node,
 				    .cluster = rounds->record.head.cluster,
 				    .seal = rounds->record.head.seal,
-				    .offset = rounds->place };
+				    .offset = rounds->block_at };
 	struct doctor_record there;
 	struct err err;
 
-	if (request(rounds, DISK_READ, rounds->place, rounds->found, SLOT_BYTES, NULL, &err) != 0) {
+	if (request(rounds, DISK_READ, rounds->block_at, rounds->found, SLOT_BYTES, NULL, &err) !=
+	    0) {
 		report_err(&doctor->report, "read-back", REPORT_UNFIT, &err);
 		return -1;
 	}
@@ -146,13 +147,13 @@ static int place_check(struct rounds *rounds)
 		report_find(&doctor->report, "read-back", REPORT_UNFIT, NULL,
 			    "run one doctor at a time; else two machines take themselves for one "
 			    "node",
-			    "a doctor on \"%s\" writes into the place of node %u too", there.name,
+			    "a doctor on \"%s\" writes into the block of node %u too", there.name,
 			    doctor->node);
 	else
 		report_find(&doctor->report, "read-back", REPORT_UNFIT, NULL,
 			    "the disk or its path is broken: it lost a write that it had "
 			    "acknowledged, or shows an old state",
-			    "what was written into the place of node %u is not what is read",
+			    "what was written into the block of node %u is not what is read",
 			    doctor->node);
 	return -1;
 }
@@ -164,7 +165,7 @@ static void reserved_tell(struct rounds *rounds)
 	report_find(&rounds->doctor->report, "writes", REPORT_DOUBT, NULL,
 		    "see holdfast pr full-status",
 		    "not measured: the disk is reserved, and the doctor is not registered");
-	rounds->place = 0;
+	rounds->block_at = 0;
 	rounds->is_told = 1;
 }
 
@@ -175,8 +176,9 @@ static int round_write(struct rounds *rounds)
 	struct err err;
 	int rc;
 
-	place_fill(rounds);
-	rc = request(rounds, DISK_WRITE, rounds->place, rounds->written, SLOT_BYTES, writes, &err);
+	block_fill(rounds);
+	rc = request(rounds, DISK_WRITE, rounds->block_at, rounds->written, SLOT_BYTES, writes,
+		     &err);
 	if (rc == RC_PRIVILEGE && writes->count == 0) {
 		reserved_tell(rounds);
 		return 0;
@@ -184,7 +186,7 @@ static int round_write(struct rounds *rounds)
 	if (rc)
 		report_err(&rounds->doctor->report, "writes", REPORT_UNFIT, &err);
 	else if (writes->count == 1)
-		rc = place_check(rounds);
+		rc = block_check(rounds);
 	rounds->is_told |= rc != 0;
 	return rc;
 }
@@ -206,11 +208,11 @@ static void rounds_run(struct rounds *rounds, mono_t until)
 			report_err(&doctor->report, "reads", REPORT_UNFIT, &err);
 			return;
 		}
-		if (rounds->place && round_write(rounds) != 0)
+		if (rounds->block_at && round_write(rounds) != 0)
 			return;
 		clock_sleep_until(mono_add_ms(clock_now(), DOCTOR_PAUSE_MS));
 	}
-	if (rounds->place && place_check(rounds) == 0)
+	if (rounds->block_at && block_check(rounds) == 0)
 		report_find(&doctor->report, "read-back", REPORT_GOOD, NULL, NULL,
 			    "what was written is what is read");
 }
@@ -263,14 +265,14 @@ static void writes_skipped(struct doctor *doctor, const struct doctor_disk *disk
 	if (!disk->has_area)
 		report_find(&doctor->report, "writes", REPORT_NOTE, NULL,
 			    "they are once it is prepared for Holdfast",
-			    "not measured: nobody's place can be told on it");
+			    "not measured: no node's block can be found on it");
 	else if (doctor->node == 0)
 		report_find(&doctor->report, "writes", REPORT_NOTE, NULL,
 			    "say --node N: the id that this machine has or will have",
 			    "not measured: which node this machine is, is not known");
 	else if (doctor->node > disk->disk->area.super.nodes_max)
 		report_find(&doctor->report, "writes", REPORT_NOTE, NULL, NULL,
-			    "not measured: it has no place for node %u", doctor->node);
+			    "not measured: it has no block for node %u", doctor->node);
 }
 
 void doctor_latency(struct doctor *doctor, mono_t until)
@@ -296,7 +298,7 @@ void doctor_latency(struct doctor *doctor, mono_t until)
 		abort();
 	if (disk->has_area && doctor->node >= 1 && doctor->node <= area->super.nodes_max &&
 	    !facts->is_read_only) {
-		rounds->place = disk_layout_doctor_at(&area->layout, doctor->node);
+		rounds->block_at = disk_layout_doctor_at(&area->layout, doctor->node);
 		rounds->record.head = (struct record_head){ .node = doctor->node,
 							    .cluster = area->super.head.cluster,
 							    .seal = &area->seal,

@@ -159,15 +159,15 @@ void doctor_others(struct doctor *doctor)
 	struct doctor_disk *disk = doctor->at_hand;
 	const struct hb_area *area = &disk->disk->area;
 	uint32_t bytes = area->super.nodes_max * (uint32_t)SLOT_BYTES;
-	uint8_t *places = malloc(bytes);
+	uint8_t *blocks = malloc(bytes);
 	struct err err;
 
-	if (!places)
+	if (!blocks)
 		abort();
 	disk->session.timeout_ms = doctor_request_ms(doctor);
-	if (session_io(disk->disk, DISK_READ, area->layout.doctor_at, places, bytes, &err) != 0) {
+	if (session_io(disk->disk, DISK_READ, area->layout.doctor_at, blocks, bytes, &err) != 0) {
 		report_err(&doctor->report, "seen here", REPORT_UNFIT, &err);
-		free(places);
+		free(blocks);
 		return;
 	}
 	for (uint16_t node = 1; node <= area->super.nodes_max; node++) {
@@ -177,7 +177,7 @@ void doctor_others(struct doctor *doctor)
 						  .seal = &area->seal,
 						  .offset = at };
 		struct doctor_record record;
-		enum record_verdict verdict = doctor_in(places + (at - area->layout.doctor_at),
+		enum record_verdict verdict = doctor_in(blocks + (at - area->layout.doctor_at),
 							&want, &record);
 
 		if (verdict == RECORD_OK && node != doctor->node)
@@ -185,8 +185,8 @@ void doctor_others(struct doctor *doctor)
 		else if (verdict == RECORD_MISPLACED || verdict == RECORD_ALIEN)
 			report_find(&doctor->report, "seen here", REPORT_UNFIT, NULL,
 				    "find out who writes to this disk",
-				    "the place of node %u is %s", node,
+				    "the block of node %u is %s", node,
 				    record_verdict_text(verdict));
 	}
-	free(places);
+	free(blocks);
 }

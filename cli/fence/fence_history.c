@@ -69,8 +69,8 @@ static json_t *past_object(struct output *out, const struct fence_history_record
 	return object;
 }
 
-/* The place for one more record: behind the last, or over the oldest that --last drops. */
-static struct past_row *past_place(struct past *past)
+/* The row for one more record: behind the last, or over the oldest that --last drops. */
+static struct past_row *past_row_next(struct past *past)
 {
 	struct past_row *row;
 
@@ -128,7 +128,7 @@ static int past_keep(void *arg, const struct fence_history_record *record)
 		past->apart += record->kind == FENCE_HISTORY_TARGET;
 		return 0;
 	}
-	row = past_place(past);
+	row = past_row_next(past);
 	if (!row) {
 		past->out.lost = 1;
 		return 1;

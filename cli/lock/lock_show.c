@@ -25,7 +25,7 @@ static void lock_lines(struct output *out, const json_t *lock)
 	if (member_text(lock, "fate")[0])
 		output_line(out, STYLE_PLAIN, "  holder     %s, incarnation %lld",
 			    member_text(lock, "fate"), member_number(lock, "incarnation"));
-	output_line(out, STYLE_FAINT, "  place      %lld on the disks",
+	output_line(out, STYLE_FAINT, "  slot       %lld on the disks",
 		    member_number(lock, "slot"));
 }
 

@@ -147,7 +147,8 @@ static void agent_done(void *arg, const struct child_result *result)
 {
 	struct run_leg *leg = arg;
 	struct run *run = leg->run;
-	const struct fence_target *target = &run->conf->targets[run->request->targets[leg->place]];
+	const struct fence_target *target =
+		&run->conf->targets[run->request->targets[leg->position]];
 	size_t device = target->legs[leg->leg].device;
 	struct agent_question question = {
 		.verb = leg->verb,
@@ -166,7 +167,8 @@ static void agent_done(void *arg, const struct child_result *result)
 	if (leg->verb == FENCER_VERB_OFF && !reply.was_off)
 		run->words[leg - run->legs].has_cut = 1;
 	/* Words belong to the failure that counts, which is the first one that was final. */
-	if (reply.core.rc != 0 && fencer_core_leg_result(run->core, leg->place, leg->leg).rc == 0)
+	if (reply.core.rc != 0 &&
+	    fencer_core_leg_result(run->core, leg->position, leg->leg).rc == 0)
 		words_set(run, leg, reply.message, reply.next);
 	run_event(run, (struct fencer_event){ .kind = FENCER_EVENT_DONE,
 					      .now = clock_now(),
@@ -285,10 +287,10 @@ static const char *phase_text(const struct fencer_action *action, char *text, si
 	return text;
 }
 
-static void progress_tell(struct run *run, size_t place, const char *phase, unsigned level)
+static void progress_tell(struct run *run, size_t position, const char *phase, unsigned level)
 {
 	struct fencer_progress progress = {
-		.target = run->request->targets[place],
+		.target = run->request->targets[position],
 		.phase = phase,
 		.level = level,
 		.done = run->done,
@@ -308,19 +310,19 @@ static void second_passed(uv_timer_t *ticker)
 	progress_tell(ticker->data, 0, NULL, 0);
 }
 
-static void target_decided(struct run *run, size_t place)
+static void target_decided(struct run *run, size_t position)
 {
-	size_t first = run->first_leg[place];
+	size_t first = run->first_leg[position];
 
-	if (fencer_report_fill(run->report, run->request, place, run->core, &run->words[first]) !=
-	    0)
+	if (fencer_report_fill(run->report, run->request, position, run->core,
+			       &run->words[first]) != 0)
 		run->no_memory = 1;
-	if (run->report->targets[place].rc == 0)
+	if (run->report->targets[position].rc == 0)
 		run->done++;
 	else
 		run->failed++;
-	run->decided[run->decided_count++] = place;
-	progress_tell(run, place, run->report->targets[place].rc == 0 ? "done" : "failed", 0);
+	run->decided[run->decided_count++] = position;
+	progress_tell(run, position, run->report->targets[position].rc == 0 ? "done" : "failed", 0);
 }
 
 static void action_take(struct run *run, const struct fencer_action *action)

@@ -20,7 +20,7 @@ enum { SIGNALS = 4 };
 
 struct run_leg {
 	struct run *run;
-	size_t place, leg; /* target's place in the request, leg of the target */
+	size_t position, leg; /* target's position in the request, leg of the target */
 	struct child *child;
 	uint64_t token;
 	enum fencer_verb verb;
@@ -52,7 +52,7 @@ struct run {
 	size_t done, failed; /* targets */
 	unsigned char *seen; /* targets that have begun a phase */
 	struct keeper keeper;
-	size_t *decided; /* places, in the order of their decision */
+	size_t *decided; /* positions, in the order of their decision */
 	size_t decided_count, kept_count, keeping_count;
 	int keeping, no_memory, closing;
 	int waits_for_history; /* all else is done */

@@ -105,10 +105,10 @@ static void words_mask(const struct fence_device *device, const struct fencer_wo
 /* ---- one leg ---- */
 
 static const char *stopper_name(const struct fence_conf *conf, const struct fence_target *target,
-				size_t leg, const struct fencer_core *core, size_t place)
+				size_t leg, const struct fencer_core *core, size_t position)
 {
 	for (size_t i = 0; i < target->legs_count; i++) {
-		struct fencer_core_leg_result other = fencer_core_leg_result(core, place, i);
+		struct fencer_core_leg_result other = fencer_core_leg_result(core, position, i);
 
 		if (target->legs[i].level == target->legs[leg].level && other.rc != 0 &&
 		    other.why != FENCER_WHY_STOPPED)
@@ -205,12 +205,13 @@ static char *advice_in_file(const struct fence_conf *conf, const struct fence_ta
 }
 
 static int leg_fill(struct fencer_leg_report *leg, const struct fencer_request *request,
-		    size_t place, const struct fencer_core *core, const struct fencer_words *words)
+		    size_t position, const struct fencer_core *core,
+		    const struct fencer_words *words)
 {
 	const struct fence_conf *conf = request->conf;
-	const struct fence_target *target = &conf->targets[request->targets[place]];
+	const struct fence_target *target = &conf->targets[request->targets[position]];
 	const struct fence_device *device = &conf->devices[target->legs[leg->leg].device];
-	struct fencer_core_leg_result r = fencer_core_leg_result(core, place, leg->leg);
+	struct fencer_core_leg_result r = fencer_core_leg_result(core, position, leg->leg);
 	const char *next = "";
 	size_t bytes = 0;
 	FILE *out;
@@ -233,7 +234,7 @@ static int leg_fill(struct fencer_leg_report *leg, const struct fencer_request *
 	if (r.rc != 0) {
 		fprintf(out, "%s: ", device->name);
 		leg_sentence(out, &next, &r, words,
-			     stopper_name(conf, target, leg->leg, core, place),
+			     stopper_name(conf, target, leg->leg, core, position),
 			     &target->legs[leg->leg]);
 	}
 	if (fclose(out) != 0)
@@ -340,15 +341,15 @@ static int target_words(struct fencer_target_report *target, const struct fencer
 }
 
 int fencer_report_fill(struct fencer_report *report, const struct fencer_request *request,
-		       size_t place, const struct fencer_core *core,
+		       size_t position, const struct fencer_core *core,
 		       const struct fencer_words *words)
 {
-	struct fencer_target_report *target = &report->targets[place];
-	struct fencer_core_target_result r = fencer_core_target_result(core, place);
+	struct fencer_target_report *target = &report->targets[position];
+	struct fencer_core_target_result r = fencer_core_target_result(core, position);
 
 	for (size_t i = 0; i < target->legs_count; i++) {
 		target->legs[i].leg = i;
-		if (leg_fill(&target->legs[i], request, place, core, &words[i]) != 0)
+		if (leg_fill(&target->legs[i], request, position, core, &words[i]) != 0)
 			return RC_INTERNAL;
 	}
 	target->rc = r.rc;
@@ -363,12 +364,13 @@ int fencer_report_fill(struct fencer_report *report, const struct fencer_request
 
 /* ---- history ---- */
 
-static size_t records_count(const struct fencer_report *report, const size_t *places, size_t count)
+static size_t records_count(const struct fencer_report *report, const size_t *positions,
+			    size_t count)
 {
 	size_t total = count;
 
 	for (size_t i = 0; i < count; i++)
-		total += report->targets[places[i]].legs_count;
+		total += report->targets[positions[i]].legs_count;
 	return total;
 }
 
@@ -421,11 +423,11 @@ static size_t target_records(struct fence_history_record *out,
 }
 
 int fencer_report_lines(const struct fencer_report *report, const struct fence_conf *conf,
-			const size_t *places, size_t count, const char *operator_name, char **text,
-			size_t *bytes, struct err *err)
+			const size_t *positions, size_t count, const char *operator_name,
+			char **text, size_t *bytes, struct err *err)
 {
 	/* One more than needed: a size of zero is nobody's friend. */
-	struct fence_history_record *records = calloc(records_count(report, places, count) + 1,
+	struct fence_history_record *records = calloc(records_count(report, positions, count) + 1,
 						      sizeof *records);
 	size_t n = 0;
 	int rc;
@@ -433,7 +435,7 @@ int fencer_report_lines(const struct fencer_report *report, const struct fence_c
 	if (!records)
 		return err_set(err, RC_INTERNAL, NULL, "out of memory");
 	for (size_t i = 0; i < count; i++)
-		n += target_records(records + n, &report->targets[places[i]], report->op, conf,
+		n += target_records(records + n, &report->targets[positions[i]], report->op, conf,
 				    operator_name);
 	rc = fence_history_text(records, n, text, bytes, err);
 	free(records);

@@ -22,15 +22,15 @@ struct fencer_words {
 /* An empty report with room for every target and leg; NULL when memory ran out. */
 struct fencer_report *fencer_report_new(const struct fencer_request *request);
 
-/* Fill in a decided target (its place in the request) and its legs. Returns 0 or RC_INTERNAL. */
+/* Fill in a decided target (its position in the request) and its legs. Returns 0 or RC_INTERNAL. */
 int fencer_report_fill(struct fencer_report *report, const struct fencer_request *request,
-		       size_t place, const struct fencer_core *core,
+		       size_t position, const struct fencer_core *core,
 		       const struct fencer_words *words);
 
 /* Filled targets as lines of the history; *text is the caller's to free. Returns 0 or RC_INTERNAL. */
 int fencer_report_lines(const struct fencer_report *report, const struct fence_conf *conf,
-			const size_t *places, size_t count, const char *operator_name, char **text,
-			size_t *bytes, struct err *err);
+			const size_t *positions, size_t count, const char *operator_name,
+			char **text, size_t *bytes, struct err *err);
 
 /* Who runs this: the name from the password file, or the number. The caller frees it. */
 char *fencer_operator_name(void);

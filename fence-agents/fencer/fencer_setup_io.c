@@ -152,7 +152,7 @@ static void run_configure(struct run *run, const struct surveys *surveys)
 						  : run->conf->devices[leg->device].off_ms,
 			};
 			run->legs[at].run = run;
-			run->legs[at].place = n;
+			run->legs[at].position = n;
 			run->legs[at].leg = i;
 		}
 	}

@@ -52,7 +52,7 @@ static void flow_end(struct flow *flow)
 	flow->device_fd = flow->client_fd = -1;
 }
 
-/* The oldest place is taken again: a UDP client does not say when it is done. */
+/* The oldest flow is reused: a UDP client does not say when it is done. */
 static struct flow *flow_begin(struct proxy *proxy, int type)
 {
 	const struct timeval patience = { .tv_usec = SEND_MS % 1000 * 1000,

@@ -52,7 +52,7 @@ struct disk_result {
 };
 
 /* Everything a backend is told when it opens; valid for as long as the backend is. */
-struct disk_place {
+struct disk_spec {
 	const char *name; /* as in disk_name() */
 	const char *url;  /* with its secret; only until open() returns */
 	struct disk_options options;
@@ -62,7 +62,7 @@ struct disk_place {
 
 struct disk_backend_ops {
 	/* Get at the disk and fill the facts, before the deadline if that is in its hands. */
-	int (*open)(const struct disk_place *place, mono_t deadline, struct disk_facts *facts,
+	int (*open)(const struct disk_spec *spec, mono_t deadline, struct disk_facts *facts,
 		    void **backend, struct err *err);
 	void (*exec)(void *backend, const struct disk_job *job, struct disk_result *result);
 	/* Start anew, so that nothing of before can still land. NULL: cannot. */

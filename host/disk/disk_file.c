@@ -204,7 +204,7 @@ static int is_scsi_generic(const struct stat *status)
 }
 
 /* Open for writing if we may, and with as much of O_DIRECT as the file system has. */
-static int open_path(struct disk_file *file, const struct disk_place *place,
+static int open_path(struct disk_file *file, const struct disk_spec *spec,
 		     const struct stat *status, struct disk_facts *facts)
 {
 	int flags = O_CLOEXEC | O_NOCTTY | O_NONBLOCK;
@@ -213,9 +213,9 @@ static int open_path(struct disk_file *file, const struct disk_place *place,
 	if (!is_sg)
 		flags |= O_DIRECT | O_DSYNC;
 	facts->is_direct = 1;
-	facts->is_read_only = place->options.read_only;
+	facts->is_read_only = spec->options.read_only;
 	for (;;) {
-		file->fd = open(place->url, flags | (facts->is_read_only ? O_RDONLY : O_RDWR));
+		file->fd = open(spec->url, flags | (facts->is_read_only ? O_RDONLY : O_RDWR));
 		if (file->fd >= 0)
 			return 0;
 		if (errno == EINVAL && (flags & O_DIRECT) && S_ISREG(status->st_mode)) {
@@ -256,10 +256,10 @@ static void lasting_of_loop(int fd, char lasting[DISK_ID_BYTES])
 		snprintf(lasting, DISK_ID_BYTES, "inode.%llu", (unsigned long long)info.lo_inode);
 }
 
-static int facts_of_file(struct disk_file *file, const struct disk_place *place,
+static int facts_of_file(struct disk_file *file, const struct disk_spec *spec,
 			 const struct stat *status, struct disk_facts *facts, struct err *err)
 {
-	uint32_t sector_bytes = place->options.sector_bytes ? place->options.sector_bytes : 512;
+	uint32_t sector_bytes = spec->options.sector_bytes ? spec->options.sector_bytes : 512;
 	struct statx extended = { 0 };
 
 	if (sector_bytes != 512 && sector_bytes != 4096)
@@ -305,7 +305,7 @@ static void identity_of_block(dev_t device, char id[DISK_ID_BYTES])
 {
 	static const struct {
 		const char *attribute, *kind;
-	} places[] = {
+	} sources[] = {
 		{ "wwid", "wwid" },
 		{ "device/wwid", "wwid" },
 		{ "../wwid", "wwid" },
@@ -317,13 +317,13 @@ static void identity_of_block(dev_t device, char id[DISK_ID_BYTES])
 	};
 	char text[256], part[16], whole[280];
 
-	for (size_t i = 0; i < sizeof places / sizeof places[0]; i++) {
-		if (sysfs_read(device, places[i].attribute, text, sizeof text) != 0)
+	for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
+		if (sysfs_read(device, sources[i].attribute, text, sizeof text) != 0)
 			continue;
 		snprintf(whole, sizeof whole, "%s", text);
 		if (sysfs_read(device, "partition", part, sizeof part) == 0)
 			snprintf(whole, sizeof whole, "%s part %s", text, part);
-		if (disk_identity_of_text(places[i].kind, whole, strlen(whole), id) == 0)
+		if (disk_identity_of_text(sources[i].kind, whole, strlen(whole), id) == 0)
 			return;
 	}
 	snprintf(id, DISK_ID_BYTES, "block.%x:%x", major(device), minor(device));
@@ -397,7 +397,7 @@ static int is_mapped(dev_t device)
 	       sysfs_read(device, "dm/name", text, sizeof text) == 0;
 }
 
-static int facts_find(struct disk_file *file, const struct disk_place *place,
+static int facts_find(struct disk_file *file, const struct disk_spec *spec,
 		      const struct stat *status, mono_t deadline, struct disk_facts *facts,
 		      struct err *err)
 {
@@ -408,7 +408,7 @@ static int facts_find(struct disk_file *file, const struct disk_place *place,
 	if (is_scsi_generic(status))
 		return scsi_attach(file, deadline, NULL, facts, err);
 	if (S_ISREG(status->st_mode))
-		return facts_of_file(file, place, status, facts, err);
+		return facts_of_file(file, spec, status, facts, err);
 	rc = facts_of_block(file, status, facts, err);
 	if (rc != 0 || is_mapped(status->st_rdev))
 		return rc;
@@ -431,14 +431,14 @@ static void file_close(void *backend)
 	free(file);
 }
 
-static int path_check(const struct disk_place *place, struct stat *status, struct err *err)
+static int path_check(const struct disk_spec *spec, struct stat *status, struct err *err)
 {
-	if (stat(place->url, status) != 0)
-		return err_set(err, rc_of_errno(errno), NULL, "%s: %s", place->name,
+	if (stat(spec->url, status) != 0)
+		return err_set(err, rc_of_errno(errno), NULL, "%s: %s", spec->name,
 			       strerror(errno));
 	if (!S_ISREG(status->st_mode) && !S_ISBLK(status->st_mode) && !is_scsi_generic(status))
 		return err_set(err, RC_CONFIG, "name a file, a block device or /dev/sgN",
-			       "%s: is no disk", place->name);
+			       "%s: is no disk", spec->name);
 	return 0;
 }
 
@@ -449,29 +449,29 @@ static int is_same_node(const struct stat *a, const struct stat *b)
 	       (a->st_mode & S_IFMT) == (b->st_mode & S_IFMT);
 }
 
-static int file_open(const struct disk_place *place, mono_t deadline, struct disk_facts *facts,
+static int file_open(const struct disk_spec *spec, mono_t deadline, struct disk_facts *facts,
 		     void **backend, struct err *err)
 {
 	struct disk_file *file;
 	struct stat looked, status;
-	int rc = path_check(place, &looked, err);
+	int rc = path_check(spec, &looked, err);
 
 	if (rc != 0)
 		return rc;
 	file = calloc(1, sizeof *file);
 	if (!file)
-		return err_set(err, RC_INTERNAL, NULL, "%s: out of memory", place->name);
-	file->name = place->name;
-	rc = open_path(file, place, &looked, facts);
+		return err_set(err, RC_INTERNAL, NULL, "%s: out of memory", spec->name);
+	file->name = spec->name;
+	rc = open_path(file, spec, &looked, facts);
 	if (rc != 0)
-		rc = err_set(err, rc_of_errno(rc), NULL, "%s: %s", place->name, strerror(rc));
+		rc = err_set(err, rc_of_errno(rc), NULL, "%s: %s", spec->name, strerror(rc));
 	else if (fstat(file->fd, &status) != 0 || !is_same_node(&looked, &status))
 		rc = err_set(err, RC_BUSY, NULL, "%s: was replaced while it was opened",
-			     place->name);
+			     spec->name);
 	else
-		rc = facts_find(file, place, &status, deadline, facts, err);
+		rc = facts_find(file, spec, &status, deadline, facts, err);
 	if (rc == 0 && facts->sectors == 0)
-		rc = err_set(err, RC_CONFIG, "give it a size", "%s: has no sectors", place->name);
+		rc = err_set(err, RC_CONFIG, "give it a size", "%s: has no sectors", spec->name);
 	if (rc != 0) {
 		file_close(file);
 		return rc;

@@ -33,7 +33,7 @@ enum {
 };
 
 struct iscsi_disk {
-	const struct disk_place *place;
+	const struct disk_spec *spec;
 	struct disk_wake *wake;
 	struct iscsi_start start; /* what a login needs; with its secrets */
 	struct scsi_unit unit;
@@ -45,7 +45,7 @@ struct iscsi_disk {
 static int lose(struct iscsi_disk *disk, int rc, const char *next, const char *why)
 {
 	iscsi_process_kill(&disk->process);
-	return err_set(&disk->lost, rc, next, "%s: %s", disk->place->name, why);
+	return err_set(&disk->lost, rc, next, "%s: %s", disk->spec->name, why);
 }
 
 /* ---- talking to the process ---- */
@@ -129,7 +129,7 @@ static int session_login(struct iscsi_disk *disk, mono_t until, struct err *err)
 {
 	struct iscsi_answer answer;
 	enum talk_end end;
-	int rc = iscsi_process_start(&disk->process, disk->place->name, &disk->lost);
+	int rc = iscsi_process_start(&disk->process, disk->spec->name, &disk->lost);
 	if (rc == 0) {
 		disk->start.until = mono_add_ms(until,
 						-(mono_left_ms(clock_now(), until) / LOGIN_MARGIN));
@@ -215,14 +215,14 @@ static void disk_free(struct iscsi_disk *disk)
 }
 
 /* Find out everything that is known without the network. */
-static int disk_prepare(struct iscsi_disk *disk, const struct disk_place *place, struct err *err)
+static int disk_prepare(struct iscsi_disk *disk, const struct disk_spec *spec, struct err *err)
 {
 	static const uint8_t none[6];
-	const struct disk_options *options = &place->options;
-	int rc = iscsi_url_parse(place->url, place->name, &disk->start.url, err);
+	const struct disk_options *options = &spec->options;
+	int rc = iscsi_url_parse(spec->url, spec->name, &disk->start.url, err);
 
 	if (rc == 0 && disk->start.url.user[0] != '\0')
-		rc = iscsi_url_find_secret(&disk->start.url, place->name, err);
+		rc = iscsi_url_find_secret(&disk->start.url, spec->name, err);
 	if (rc != 0)
 		return rc;
 	if (options->initiator[0] == '\0')
@@ -237,26 +237,25 @@ static int disk_prepare(struct iscsi_disk *disk, const struct disk_place *place,
 	else
 		memcpy(disk->start.isid, options->isid, sizeof disk->start.isid);
 	if (rc == 0 && disk->start.isid[0] >> 6 == 3)
-		rc = err_set(err, RC_CONFIG, NULL, "%s: an ISID of type 3 is reserved",
-			     place->name);
+		rc = err_set(err, RC_CONFIG, NULL, "%s: an ISID of type 3 is reserved", spec->name);
 	return rc;
 }
 
-static int iscsi_open(const struct disk_place *place, mono_t deadline, struct disk_facts *facts,
+static int iscsi_open(const struct disk_spec *spec, mono_t deadline, struct disk_facts *facts,
 		      void **backend, struct err *err)
 {
 	struct iscsi_disk *disk = calloc(1, sizeof *disk);
 	int rc;
 
 	if (!disk)
-		return err_set(err, RC_INTERNAL, NULL, "%s: out of memory", place->name);
-	disk->place = place;
-	disk->wake = place->wake;
+		return err_set(err, RC_INTERNAL, NULL, "%s: out of memory", spec->name);
+	disk->spec = spec;
+	disk->wake = spec->wake;
 	disk->process = ISCSI_PROCESS_NONE;
 	disk->unit = (struct scsi_unit){ .transport = iscsi_transport,
 					 .device = disk,
-					 .name = place->name };
-	rc = disk_prepare(disk, place, err);
+					 .name = spec->name };
+	rc = disk_prepare(disk, spec, err);
 	if (rc == 0)
 		rc = session_login(disk, deadline, err);
 	if (rc == 0)

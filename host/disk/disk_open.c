@@ -29,12 +29,12 @@ static struct path *path_create(const char *url, const char *name,
 	path->ops = ops;
 	path->open_timeout_ms = options->open_timeout_ms;
 	snprintf(path->name, sizeof path->name, "%s", name);
-	path->place.name = path->name;
-	path->place.options = *options;
-	snprintf(path->place.initiator, sizeof path->place.initiator, "%s",
+	path->spec.name = path->name;
+	path->spec.options = *options;
+	snprintf(path->spec.initiator, sizeof path->spec.initiator, "%s",
 		 options->initiator ? options->initiator : "");
-	path->place.options.initiator = path->place.initiator;
-	path->place.wake = &path->wake;
+	path->spec.options.initiator = path->spec.initiator;
+	path->spec.wake = &path->wake;
 	path->wake.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	path->opened_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	path->url = strdup(url);

@@ -44,7 +44,7 @@ struct slot {
 struct path {
 	/* Fixed after the start. */
 	const struct disk_backend_ops *ops;
-	struct disk_place place;
+	struct disk_spec spec;
 	char name[DISK_NAME_BYTES];
 	char *url; /* until it is open */
 	int64_t open_timeout_ms;

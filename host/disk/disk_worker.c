@@ -127,10 +127,10 @@ static int worker_open(struct path *path, void **backend)
 	int64_t timeout_ms = path->open_timeout_ms - path->open_timeout_ms / 10;
 	int rc;
 
-	path->place.url = path->url;
-	rc = path->ops->open(&path->place, mono_add_ms(clock_now(), timeout_ms), &facts, backend,
+	path->spec.url = path->url;
+	rc = path->ops->open(&path->spec, mono_add_ms(clock_now(), timeout_ms), &facts, backend,
 			     &err);
-	path->place.url = NULL;
+	path->spec.url = NULL;
 	explicit_bzero(path->url, strlen(path->url));
 	pthread_mutex_lock(&path->lock);
 	path->is_open_over = 1;

@@ -22,7 +22,7 @@
 #include "host/clock.h"
 #include "host/machine.h"
 #include "lockd/daemon/lockd_disks_io.h"
-#include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_server_io.h"
 #include "lockd/daemon/lockd_state_io.h"
 #include "lockd/daemon/lockd_system_io.h"
@@ -100,7 +100,7 @@ static int begin(struct err *err)
 	if (rc == 0)
 		rc = lockd_watch_open(&lockd, err);
 	if (rc == 0)
-		rc = lockd_heart_begin(&lockd, err);
+		rc = lockd_heartbeat_begin(&lockd, err);
 	return rc;
 }
 
@@ -118,7 +118,7 @@ static void finish(void)
 	for (size_t i = 0; lockd_parts[i]; i++)
 		if (lockd_parts[i]->end)
 			lockd_parts[i]->end(&lockd);
-	lockd_heart_close(&lockd);
+	lockd_heartbeat_close(&lockd);
 	lockd_watch_close(&lockd);
 	lockd_disks_close(&lockd);
 	for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)
@@ -131,7 +131,7 @@ static void finish(void)
 	uv_close((uv_handle_t *)&limit, NULL);
 	uv_run(&lockd.loop, UV_RUN_NOWAIT);
 	uv_loop_close(&lockd.loop);
-	free(lockd.doors);
+	free(lockd.paths);
 	cluster_key_wipe(&lockd.key);
 	/* Last: until here nobody else may serve this slot. */
 	lockd_state_close(&lockd);

@@ -178,11 +178,11 @@ void lockd_say(struct lockd *lockd, enum lockd_weight weight, const char *fmt, .
 
 /* ---- the daemon ---- */
 
-struct lockd_doors;  /* lockd_disks_io.c */
-struct lockd_heart;  /* lockd_heart_io.c */
-struct lockd_server; /* lockd_server_io.c */
-struct lockd_watch;  /* lockd_watch_io.c */
-struct lockd_state;  /* lockd_state_io.c */
+struct lockd_paths;	/* lockd_disks_io.c */
+struct lockd_heartbeat; /* lockd_heartbeat_io.c */
+struct lockd_server;	/* lockd_server_io.c */
+struct lockd_watch;	/* lockd_watch_io.c */
+struct lockd_state;	/* lockd_state_io.c */
 
 struct lockd {
 	uv_loop_t loop;
@@ -194,7 +194,7 @@ struct lockd {
 	unsigned disks_count;
 	struct lockd_disk disks[DISKS_MAX];
 	struct hb_config config;   /* of the heartbeat: node, name, machine, timeouts */
-	struct hb_io *heart;	   /* NULL: not begun, or ended */
+	struct hb_io *heartbeat;   /* NULL: not begun, or ended */
 	struct words words;	   /* the last words, of all incarnations */
 	int is_active;		   /* has slot and lease */
 	int is_dying;		   /* a pill that ends this node was accepted */
@@ -203,8 +203,8 @@ struct lockd {
 	int is_evicted;		   /* the slot is another machine's */
 	int is_ended, exit_status; /* main leaves its loop */
 	unsigned resting;	   /* lockd_rest_begin() less lockd_rest_end() */
-	struct lockd_doors *doors;
-	struct lockd_heart *heart_shell;
+	struct lockd_paths *paths;
+	struct lockd_heartbeat *heartbeat_shell;
 	struct lockd_server *server;
 	struct lockd_watch *watch;
 	struct lockd_state *state;

@@ -12,7 +12,7 @@
 #include "diskhb/area.h"
 #include "host/clock.h"
 #include "host/disk/disk_identity.h"
-#include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 
 /* The superblock of a disk that is being opened. */
 #define TOKEN_OPEN (UINT64_C(1) << 59)
@@ -35,13 +35,13 @@ enum {
 };
 _Static_assert((int)PARTS_AT_ONCE < (int)DISK_QUEUE_MAX, "room for the heartbeat");
 
-enum door_state { DOOR_SHUT, DOOR_OPENING, DOOR_READING, DOOR_OPEN };
+enum path_state { PATH_SHUT, PATH_OPENING, PATH_READING, PATH_OPEN };
 
 /* One --disk, whichever disk of the cluster is behind it. */
-struct door {
+struct path {
 	struct lockd *lockd;
 	const char *url;
-	enum door_state state;
+	enum path_state state;
 	struct disk_opening *opening;
 	struct disk *disk;
 	uint32_t sector_bytes; /* 0: not known */
@@ -57,19 +57,19 @@ struct door {
 	uint64_t answers, faults;
 };
 
-struct lockd_doors {
-	struct door doors[DISKS_MAX];
+struct lockd_paths {
+	struct path paths[DISKS_MAX];
 	int is_starting;
 };
 
 /* ---- judging ---- */
 
-static int cluster_judge(struct door *door, const struct hb_area *area, struct err *err)
+static int cluster_judge(struct path *path, const struct hb_area *area, struct err *err)
 {
-	const struct lockd *lockd = door->lockd;
+	const struct lockd *lockd = path->lockd;
 	const struct hb_area *areas[DISKS_MAX + 1] = { area };
-	const char *names[DISKS_MAX + 1] = { disk_name(door->disk) };
-	struct disk_known known[DISKS_MAX + 1] = { { names[0], disk_facts(door->disk) } };
+	const char *names[DISKS_MAX + 1] = { disk_name(path->disk) };
+	struct disk_known known[DISKS_MAX + 1] = { { names[0], disk_facts(path->disk) } };
 	size_t count = 1;
 	int rc;
 
@@ -100,73 +100,73 @@ static int cluster_judge(struct door *door, const struct hb_area *area, struct e
 	return 0;
 }
 
-static int facts_judge(const struct door *door, struct err *err)
+static int facts_judge(const struct path *path, struct err *err)
 {
-	const struct disk_facts *facts = disk_facts(door->disk);
+	const struct disk_facts *facts = disk_facts(path->disk);
 
 	if (facts->is_read_only)
 		return err_set(err, RC_CONFIG, "make it writable", "%s: is read-only",
-			       disk_name(door->disk));
+			       disk_name(path->disk));
 	if (facts->sectors * facts->sector_bytes < SUPER_BYTES)
 		return err_set(err, RC_CONFIG, "check the name; holdfast disk init prepares a disk",
 			       "%s: has only %" PRIu64 " bytes, not a disk of Holdfast",
-			       disk_name(door->disk), facts->sectors * facts->sector_bytes);
+			       disk_name(path->disk), facts->sectors * facts->sector_bytes);
 	return 0;
 }
 
 /* ---- opening ---- */
 
-static void door_shut(struct door *door, const struct err *err)
+static void path_shut(struct path *path, const struct err *err)
 {
-	struct disk *disk = door->disk;
-	int is_new = strcmp(door->told.text, err->text) != 0;
+	struct disk *disk = path->disk;
+	int is_new = strcmp(path->told.text, err->text) != 0;
 
-	door->disk = NULL;
-	door->state = DOOR_SHUT;
-	door->err = *err;
-	door->next_try = mono_add_ms(clock_now(), RETRY_MS);
+	path->disk = NULL;
+	path->state = PATH_SHUT;
+	path->err = *err;
+	path->next_try = mono_add_ms(clock_now(), RETRY_MS);
 	/* At the start the caller says it. The name is in the error. */
-	if (!door->lockd->doors->is_starting && is_new) {
-		door->told = *err;
-		lockd_say(door->lockd, LOCKD_WARN, "%s; %s", err->text,
+	if (!path->lockd->paths->is_starting && is_new) {
+		path->told = *err;
+		lockd_say(path->lockd, LOCKD_WARN, "%s; %s", err->text,
 			  err->next[0] ? err->next : "it is tried again");
 	}
 	if (disk)
 		disk_close(disk);
 }
 
-static void door_accept(struct door *door, const struct hb_area *area)
+static void path_accept(struct path *path, const struct hb_area *area)
 {
-	struct lockd *lockd = door->lockd;
+	struct lockd *lockd = path->lockd;
 	unsigned d = area->super.disk_index - 1U;
 	struct lockd_disk *slot = &lockd->disks[d];
-	const struct hb_io_disk heart_disk = { .disk = door->disk, .area = &slot->area };
+	const struct hb_io_disk heartbeat_disk = { .disk = path->disk, .area = &slot->area };
 
 	assert(d < DISKS_MAX && !slot->disk);
-	slot->disk = door->disk;
+	slot->disk = path->disk;
 	slot->area = *area;
 	slot->is_known = 1;
-	door->slot = slot;
-	door->state = DOOR_OPEN;
-	door->told = (struct err){ 0 };
+	path->slot = slot;
+	path->state = PATH_OPEN;
+	path->told = (struct err){ 0 };
 	if (lockd->disks_count == 0) {
 		lockd->disks_count = area->super.disks_count;
 		lockd->super = area->super;
 		lockd->layout = area->layout;
 	}
-	if (lockd->doors->is_starting)
+	if (lockd->paths->is_starting)
 		return;
-	lockd_say(lockd, LOCKD_INFO, "disk %u is there: %s", d + 1, disk_name(door->disk));
-	if (lockd->heart)
-		hb_io_disk_set(lockd->heart, d, &heart_disk);
+	lockd_say(lockd, LOCKD_INFO, "disk %u is there: %s", d + 1, disk_name(path->disk));
+	if (lockd->heartbeat)
+		hb_io_disk_set(lockd->heartbeat, d, &heartbeat_disk);
 	lockd_path(lockd, d, LOCKD_PATH_OPENED);
 }
 
-static void door_open(struct door *door);
+static void path_open(struct path *path);
 
-static void super_read(struct door *door, const struct disk_answer *answer)
+static void super_read(struct path *path, const struct disk_answer *answer)
 {
-	const struct disk_facts *facts = disk_facts(door->disk);
+	const struct disk_facts *facts = disk_facts(path->disk);
 	struct super_record super;
 	struct disk_layout layout;
 	struct hb_area area;
@@ -174,153 +174,153 @@ static void super_read(struct door *door, const struct disk_answer *answer)
 
 	if (answer->rc) {
 		err = *answer->err;
-		door_shut(door, &err);
+		path_shut(path, &err);
 		return;
 	}
 	/* A plain file has sectors of the size that its superblock says. */
 	if (facts->kind == DISK_FILE && strncmp(facts->id, "file.", 5) == 0 &&
 	    super_in(answer->data, &super, &layout) == RECORD_OK &&
 	    layout.sector_bytes != facts->sector_bytes) {
-		struct disk *disk = door->disk;
+		struct disk *disk = path->disk;
 
-		door->sector_bytes = layout.sector_bytes;
-		door->disk = NULL;
-		door_open(door);
+		path->sector_bytes = layout.sector_bytes;
+		path->disk = NULL;
+		path_open(path);
 		disk_close(disk);
 		return;
 	}
-	if (area_read(&area, answer->data, disk_name(door->disk), facts->sector_bytes,
+	if (area_read(&area, answer->data, disk_name(path->disk), facts->sector_bytes,
 		      facts->sectors, &err) ||
-	    area_device_check(&area, disk_name(door->disk), facts->lasting, &err) ||
-	    area_key_take(&area, disk_name(door->disk), &door->lockd->key, &err) ||
-	    cluster_judge(door, &area, &err))
-		door_shut(door, &err);
+	    area_device_check(&area, disk_name(path->disk), facts->lasting, &err) ||
+	    area_key_take(&area, disk_name(path->disk), &path->lockd->key, &err) ||
+	    cluster_judge(path, &area, &err))
+		path_shut(path, &err);
 	else
-		door_accept(door, &area);
+		path_accept(path, &area);
 }
 
-static void door_opened(struct disk *disk, const struct err *failed, void *context)
+static void path_opened(struct disk *disk, const struct err *failed, void *context)
 {
-	struct door *door = context;
+	struct path *path = context;
 	struct disk_request request = { .token = TOKEN_OPEN,
 					.op = DISK_READ,
 					.bytes = SUPER_BYTES };
 	struct err err;
 
-	door->opening = NULL;
-	door->disk = disk;
-	door->is_missing = !disk;
+	path->opening = NULL;
+	path->disk = disk;
+	path->is_missing = !disk;
 	if (!disk) {
-		door_shut(door, failed);
+		path_shut(path, failed);
 		return;
 	}
 	request.deadline = mono_add_ms(clock_now(), OPEN_TIMEOUT_MS);
-	door->state = DOOR_READING;
-	if (facts_judge(door, &err) || disk_submit(disk, &request, &err))
-		door_shut(door, &err);
+	path->state = PATH_READING;
+	if (facts_judge(path, &err) || disk_submit(disk, &request, &err))
+		path_shut(path, &err);
 }
 
 /* ---- answers ---- */
 
-static void reinstate(struct door *door, mono_t now)
+static void reinstate(struct path *path, mono_t now)
 {
 	struct err err;
 
-	if (disk_facts(door->disk)->kind != DISK_ISCSI || mono_before(now, door->reinstate_next))
+	if (disk_facts(path->disk)->kind != DISK_ISCSI || mono_before(now, path->reinstate_next))
 		return;
-	door->reinstate_next = mono_add_ms(now, REINSTATE_EVERY_MS);
+	path->reinstate_next = mono_add_ms(now, REINSTATE_EVERY_MS);
 	/* What comes of it is told by the requests that follow. */
-	(void)disk_reinstate(door->disk, &err);
+	(void)disk_reinstate(path->disk, &err);
 }
 
-static void session_look(struct door *door, const struct disk_answer *answer)
+static void session_look(struct path *path, const struct disk_answer *answer)
 {
-	struct lockd_disk *slot = door->slot;
+	struct lockd_disk *slot = path->slot;
 
 	/* A target that is just starting refuses the login in many ways. */
 	if (answer->kind == DISK_DONE &&
 	    (answer->rc == RC_UNREACHABLE || (answer->rc && slot->is_lost))) {
-		if (!slot->is_lost && disk_facts(door->disk)->kind == DISK_ISCSI) {
+		if (!slot->is_lost && disk_facts(path->disk)->kind == DISK_ISCSI) {
 			slot->is_lost = 1;
-			lockd_say(door->lockd, LOCKD_WARN, "disk %u: %s; logging in again",
+			lockd_say(path->lockd, LOCKD_WARN, "disk %u: %s; logging in again",
 				  slot->index + 1, answer->err->text);
-			lockd_path(door->lockd, slot->index, LOCKD_PATH_LOST);
+			lockd_path(path->lockd, slot->index, LOCKD_PATH_LOST);
 		}
-		reinstate(door, answer->ended_at);
+		reinstate(path, answer->ended_at);
 	} else if (answer->kind == DISK_DONE && answer->rc == 0 && slot->is_lost) {
 		slot->is_lost = 0;
-		lockd_say(door->lockd, LOCKD_INFO, "disk %u: logged in again", slot->index + 1);
-		lockd_path(door->lockd, slot->index, LOCKD_PATH_BACK);
+		lockd_say(path->lockd, LOCKD_INFO, "disk %u: logged in again", slot->index + 1);
+		lockd_path(path->lockd, slot->index, LOCKD_PATH_BACK);
 	}
 }
 
-static void answer_count(struct door *door, const struct disk_answer *answer)
+static void answer_count(struct path *path, const struct disk_answer *answer)
 {
 	if (answer->kind == DISK_LATE) {
-		door->outstanding -= door->outstanding > 0;
+		path->outstanding -= path->outstanding > 0;
 		return;
 	}
-	door->answers++;
-	door->faults += answer->rc != 0;
-	if (answer->is_outstanding && door->outstanding++ == 0)
-		door->outstanding_since = answer->ended_at;
+	path->answers++;
+	path->faults += answer->rc != 0;
+	if (answer->is_outstanding && path->outstanding++ == 0)
+		path->outstanding_since = answer->ended_at;
 	if (answer->rc || mono_is_never(answer->submitted_at))
 		return;
-	door->took_ns = answer->ended_at.ns - answer->submitted_at.ns;
-	if (door->took_most_ns < door->took_ns)
-		door->took_most_ns = door->took_ns;
+	path->took_ns = answer->ended_at.ns - answer->submitted_at.ns;
+	if (path->took_most_ns < path->took_ns)
+		path->took_most_ns = path->took_ns;
 }
 
 static void answered(struct disk *disk, const struct disk_answer *answer, void *context)
 {
-	struct door *door = context;
+	struct path *path = context;
 
 	/* Of a disk that was let go: a file that is opened anew, a part's request at the end. */
-	if (disk != door->disk)
+	if (disk != path->disk)
 		return;
 	if (answer->token & TOKEN_OPEN) {
 		if (answer->kind == DISK_DONE)
-			super_read(door, answer);
+			super_read(path, answer);
 		return;
 	}
-	if (!door->slot)
+	if (!path->slot)
 		return;
 	if (answer->kind == DISK_DONE && (answer->token & TOKEN_PARTS))
-		door->parts--;
-	answer_count(door, answer);
-	session_look(door, answer);
-	lockd_answered(door->lockd, door->slot->index, answer);
+		path->parts--;
+	answer_count(path, answer);
+	session_look(path, answer);
+	lockd_answered(path->lockd, path->slot->index, answer);
 }
 
 /* ---- from outside ---- */
 
-static void door_open(struct door *door)
+static void path_open(struct path *path)
 {
-	const struct lockd_options *options = &door->lockd->options;
+	const struct lockd_options *options = &path->lockd->options;
 	const struct disk_options disk = { .open_timeout_ms = OPEN_TIMEOUT_MS,
-					   .sector_bytes = door->sector_bytes,
+					   .sector_bytes = path->sector_bytes,
 					   .nexus = options->nexus };
 	struct err err;
 
-	door->state = DOOR_OPENING;
-	if (disk_open_start(&door->lockd->loop, door->url, &disk, door_opened, answered, door,
-			    &door->opening, &err))
-		door_shut(door, &err);
+	path->state = PATH_OPENING;
+	if (disk_open_start(&path->lockd->loop, path->url, &disk, path_opened, answered, path,
+			    &path->opening, &err))
+		path_shut(path, &err);
 }
 
-static struct door *door_of(struct lockd *lockd, unsigned d)
+static struct path *path_of(struct lockd *lockd, unsigned d)
 {
-	struct door *door = lockd->doors->doors;
+	struct path *path = lockd->paths->paths;
 
-	while (door->slot != &lockd->disks[d])
-		door++;
-	return door;
+	while (path->slot != &lockd->disks[d])
+		path++;
+	return path;
 }
 
 int lockd_submit(struct lockd *lockd, unsigned d, const struct disk_request *request,
 		 struct err *err)
 {
-	struct door *door;
+	struct path *path;
 	unsigned most = request->token & LOCKD_TOKEN_LOCKS ? LOCKS_AT_ONCE : PARTS_AT_ONCE;
 	int rc;
 
@@ -328,40 +328,40 @@ int lockd_submit(struct lockd *lockd, unsigned d, const struct disk_request *req
 	       !(request->token & HB_IO_TOKEN_BIT));
 	if (!lockd->disks[d].disk)
 		return err_set(err, RC_UNREACHABLE, NULL, "disk %u is missing", d + 1);
-	door = door_of(lockd, d);
-	if (door->parts >= most)
+	path = path_of(lockd, d);
+	if (path->parts >= most)
 		return err_set(err, RC_BUSY, NULL, "disk %u: %u requests wait already", d + 1,
-			       door->parts);
-	rc = disk_submit(door->disk, request, err);
+			       path->parts);
+	rc = disk_submit(path->disk, request, err);
 	if (rc == 0)
-		door->parts++;
+		path->parts++;
 	return rc;
 }
 
-static int doors_settled(const struct lockd_doors *doors, unsigned count)
+static int paths_settled(const struct lockd_paths *paths, unsigned count)
 {
 	for (unsigned i = 0; i < count; i++)
-		if (doors->doors[i].state == DOOR_OPENING || doors->doors[i].state == DOOR_READING)
+		if (paths->paths[i].state == PATH_OPENING || paths->paths[i].state == PATH_READING)
 			return 0;
 	return 1;
 }
 
 /* The reason not to start; NULL when there is none. What is wrong with a disk comes before what
  * is missing. */
-static const struct err *doors_judge(const struct lockd_doors *doors, unsigned count)
+static const struct err *paths_judge(const struct lockd_paths *paths, unsigned count)
 {
 	const struct err *missing = NULL;
 	unsigned open = 0;
 
 	for (unsigned i = 0; i < count; i++) {
-		const struct door *door = &doors->doors[i];
+		const struct path *path = &paths->paths[i];
 
-		if (door->state == DOOR_OPEN)
+		if (path->state == PATH_OPEN)
 			open++;
-		else if (door->err.rc == RC_CONFIG && !door->is_missing)
-			return &door->err;
+		else if (path->err.rc == RC_CONFIG && !path->is_missing)
+			return &path->err;
 		else if (!missing)
-			missing = &door->err;
+			missing = &path->err;
 	}
 	return open > count / 2 ? NULL : missing;
 }
@@ -371,72 +371,72 @@ int lockd_disks_open(struct lockd *lockd, struct err *err)
 	unsigned count = lockd->options.disks_count;
 	const struct err *why;
 
-	lockd->doors = calloc(1, sizeof *lockd->doors);
-	if (!lockd->doors)
+	lockd->paths = calloc(1, sizeof *lockd->paths);
+	if (!lockd->paths)
 		abort();
-	lockd->doors->is_starting = 1;
+	lockd->paths->is_starting = 1;
 	for (unsigned d = 0; d < DISKS_MAX; d++)
 		lockd->disks[d] = (struct lockd_disk){ .lockd = lockd, .index = d };
 	for (unsigned i = 0; i < count; i++) {
-		struct door *door = &lockd->doors->doors[i];
+		struct path *path = &lockd->paths->paths[i];
 
-		door->lockd = lockd;
-		door->url = lockd->options.disks[i];
-		door->reinstate_next = (mono_t){ 0 };
-		door_open(door);
+		path->lockd = lockd;
+		path->url = lockd->options.disks[i];
+		path->reinstate_next = (mono_t){ 0 };
+		path_open(path);
 	}
-	while (!doors_settled(lockd->doors, count))
+	while (!paths_settled(lockd->paths, count))
 		uv_run(&lockd->loop, UV_RUN_ONCE);
-	lockd->doors->is_starting = 0;
-	why = doors_judge(lockd->doors, count);
+	lockd->paths->is_starting = 0;
+	why = paths_judge(lockd->paths, count);
 	if (why) {
 		*err = *why;
 		return why->rc;
 	}
 	for (unsigned i = 0; i < count; i++)
-		if (lockd->doors->doors[i].state != DOOR_OPEN)
-			door_shut(&lockd->doors->doors[i], &lockd->doors->doors[i].err);
+		if (lockd->paths->paths[i].state != PATH_OPEN)
+			path_shut(&lockd->paths->paths[i], &lockd->paths->paths[i].err);
 	return 0;
 }
 
 void lockd_disks_look(struct lockd *lockd, mono_t now)
 {
 	for (unsigned i = 0; i < lockd->options.disks_count; i++) {
-		struct door *door = &lockd->doors->doors[i];
+		struct path *path = &lockd->paths->paths[i];
 
-		if (door->state == DOOR_SHUT && mono_reached(now, door->next_try))
-			door_open(door);
-		else if (door->state == DOOR_OPEN && door->outstanding > 0 &&
+		if (path->state == PATH_SHUT && mono_reached(now, path->next_try))
+			path_open(path);
+		else if (path->state == PATH_OPEN && path->outstanding > 0 &&
 			 mono_reached(now,
-				      mono_add_ms(door->outstanding_since,
+				      mono_add_ms(path->outstanding_since,
 						  REINSTATE_AFTER_TIMEOUTS *
 							  (int64_t)lockd->options.io_timeout_ms)))
-			reinstate(door, now);
+			reinstate(path, now);
 	}
 }
 
-static json_t *door_json(const struct door *door)
+static json_t *path_json(const struct path *path)
 {
 	json_t *object = json_object();
-	const struct lockd_disk *slot = door->slot;
+	const struct lockd_disk *slot = path->slot;
 
-	if (door->state != DOOR_OPEN) {
+	if (path->state != PATH_OPEN) {
 		json_object_set_new(object, "state", json_string("missing"));
-		json_object_set_new(object, "why", json_string(door->err.text));
+		json_object_set_new(object, "why", json_string(path->err.text));
 		return object;
 	}
 	json_object_set_new(object, "disk", json_integer(slot->index + 1));
-	json_object_set_new(object, "url", json_string(disk_name(door->disk)));
+	json_object_set_new(object, "url", json_string(disk_name(path->disk)));
 	json_object_set_new(object, "state",
 			    json_string(slot->is_lost		? "lost"
-					: door->outstanding > 0 ? "hangs"
+					: path->outstanding > 0 ? "hangs"
 					: slot->is_failed	? "failed"
 								: "good"));
-	json_object_set_new(object, "id", json_string(disk_facts(door->disk)->id));
-	json_object_set_new(object, "requests", json_integer((json_int_t)door->answers));
-	json_object_set_new(object, "failed", json_integer((json_int_t)door->faults));
-	json_object_set_new(object, "last_us", json_integer(door->took_ns / 1000));
-	json_object_set_new(object, "longest_us", json_integer(door->took_most_ns / 1000));
+	json_object_set_new(object, "id", json_string(disk_facts(path->disk)->id));
+	json_object_set_new(object, "requests", json_integer((json_int_t)path->answers));
+	json_object_set_new(object, "failed", json_integer((json_int_t)path->faults));
+	json_object_set_new(object, "last_us", json_integer(path->took_ns / 1000));
+	json_object_set_new(object, "longest_us", json_integer(path->took_most_ns / 1000));
 	return object;
 }
 
@@ -445,22 +445,22 @@ json_t *lockd_disks_json(const struct lockd *lockd)
 	json_t *array = json_array();
 
 	for (unsigned i = 0; i < lockd->options.disks_count; i++)
-		json_array_append_new(array, door_json(&lockd->doors->doors[i]));
+		json_array_append_new(array, path_json(&lockd->paths->paths[i]));
 	return array;
 }
 
 void lockd_disks_close(struct lockd *lockd)
 {
-	for (unsigned i = 0; lockd->doors && i < lockd->options.disks_count; i++) {
-		struct door *door = &lockd->doors->doors[i];
-		struct disk *disk = door->disk;
+	for (unsigned i = 0; lockd->paths && i < lockd->options.disks_count; i++) {
+		struct path *path = &lockd->paths->paths[i];
+		struct disk *disk = path->disk;
 
-		if (door->opening)
-			disk_open_cancel(door->opening);
-		door->opening = NULL;
-		if (door->slot)
-			door->slot->disk = NULL;
-		door->disk = NULL;
+		if (path->opening)
+			disk_open_cancel(path->opening);
+		path->opening = NULL;
+		if (path->slot)
+			path->slot->disk = NULL;
+		path->disk = NULL;
 		if (disk)
 			disk_close(disk);
 	}

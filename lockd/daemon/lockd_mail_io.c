@@ -15,7 +15,7 @@
 #include "base/timing_peer.h"
 #include "host/clock.h"
 #include "lockd/daemon/lockd.h"
-#include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_parts.h"
 
 enum {
@@ -98,7 +98,7 @@ static void wait_abandon(struct lockd *lockd, struct wait *wait)
 
 	wait_remove(mail_of(lockd), wait);
 	if (is_harmless)
-		lockd_heart_event(lockd, &withdraw);
+		lockd_heartbeat_event(lockd, &withdraw);
 }
 
 static void call_gone(struct lockd_call *call)
@@ -152,13 +152,13 @@ static void event_send(struct lockd *lockd, const struct wait *wait, const char 
 				 .text_bytes = text ? strlen(text) : 0 };
 
 	/* What it says comes back as a note. */
-	lockd_heart_event(lockd, &send);
+	lockd_heartbeat_event(lockd, &send);
 }
 
 static void probe_run(struct lockd_call *call)
 {
 	struct lockd *lockd = call->lockd;
-	const struct hb_core *core = hb_io_core(lockd->heart);
+	const struct hb_core *core = hb_io_core(lockd->heartbeat);
 	struct probe *probe;
 	int64_t timeout_ms = PROBE_TIMEOUT_MS;
 	struct err err;
@@ -228,8 +228,9 @@ static void wait_end(struct lockd *lockd, struct wait *wait, const char *outcome
 	struct probe *probe = wait->probe;
 	int64_t took_ms = mono_diff_ms(wait->posted_at, clock_now());
 	uint16_t to = wait->to;
-	enum hb_peer_state state = lockd->heart ? hb_core_peer(hb_io_core(lockd->heart), to)->state
-						: HB_PEER_NEVER;
+	enum hb_peer_state state = lockd->heartbeat
+					   ? hb_core_peer(hb_io_core(lockd->heartbeat), to)->state
+					   : HB_PEER_NEVER;
 
 	wait_remove(mail_of(lockd), wait);
 	if (call)
@@ -243,7 +244,7 @@ static void wait_end(struct lockd *lockd, struct wait *wait, const char *outcome
 
 static json_t *letter_json(const struct lockd *lockd, struct wait *wait)
 {
-	const struct hb_core *core = hb_io_core(lockd->heart);
+	const struct hb_core *core = hb_io_core(lockd->heartbeat);
 	const struct hb_letter *letter = &core->letters[wait->to - 1];
 	json_t *fields;
 
@@ -322,7 +323,7 @@ static void mail_noted(struct lockd *lockd, const struct hb_note *note)
 {
 	struct wait *wait, *next;
 
-	if (!lockd->heart) {
+	if (!lockd->heartbeat) {
 		heartbeat_ended(lockd);
 		return;
 	}
@@ -351,7 +352,7 @@ static void mail_lease(struct lockd *lockd, mono_t now, mono_t until)
 						     .request = wait->request };
 
 			wait_fail(lockd, wait, RC_TIMEOUT, NULL, "no answer in time");
-			lockd_heart_event(lockd, &withdraw);
+			lockd_heartbeat_event(lockd, &withdraw);
 			/* Notes may have ended others. */
 			return;
 		}
@@ -414,7 +415,7 @@ static int send_read(const struct lockd_call *call, struct send *send, struct er
  * node, so wait for that one. Returns whether it is so. */
 static int letter_join(struct lockd *lockd, struct wait *wait)
 {
-	const struct hb_core *core = hb_io_core(lockd->heart);
+	const struct hb_core *core = hb_io_core(lockd->heartbeat);
 	const struct hb_letter *letter = &core->letters[wait->to - 1];
 
 	if (wait->pill < SLOT_PILL_CRASH || !letter->in_use ||
@@ -454,7 +455,7 @@ static void send_run(struct lockd_call *call)
 static void withdraw_run(struct lockd_call *call)
 {
 	struct lockd *lockd = call->lockd;
-	const struct hb_core *core = hb_io_core(lockd->heart);
+	const struct hb_core *core = hb_io_core(lockd->heartbeat);
 	struct hb_event withdraw = { .kind = HB_EVENT_WITHDRAW };
 	const struct hb_letter *letter;
 	struct err err;
@@ -476,10 +477,10 @@ static void withdraw_run(struct lockd_call *call)
 	lockd_say(lockd, LOCKD_INFO, "process %d takes back the %s pill to node %u", call->pid,
 		  slot_pill_word(core->slot.outbox.pills[to - 1].kind), to);
 	lockd_call_ok(call, json_pack("{s:b}", "delivered", letter->delivered));
-	lockd_heart_event(lockd, &withdraw);
+	lockd_heartbeat_event(lockd, &withdraw);
 }
 
-/* ---- life ---- */
+/* ---- start and end ---- */
 
 static int mail_begin(struct lockd *lockd, struct err *err)
 {

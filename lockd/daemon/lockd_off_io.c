@@ -24,7 +24,7 @@ static struct entry *entries(struct lockd *lockd)
 
 static struct off_facts facts_of(const struct lockd *lockd, uint16_t node)
 {
-	const struct hb_core *core = hb_io_core(lockd->heart);
+	const struct hb_core *core = hb_io_core(lockd->heartbeat);
 	const struct hb_peer *peer = hb_core_peer(core, node);
 	const struct hb_config *own = &lockd->config;
 
@@ -46,7 +46,7 @@ static enum off_verdict verdict_of(struct lockd *lockd, uint16_t node)
 	const struct off_proof *proof = &entries(lockd)[node - 1].proof;
 	struct off_facts facts;
 
-	if (!lockd->heart || proof->incarnation == 0)
+	if (!lockd->heartbeat || proof->incarnation == 0)
 		return OFF_NONE;
 	facts = facts_of(lockd, node);
 	return off_judge(proof, &facts);

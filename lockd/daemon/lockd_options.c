@@ -208,7 +208,7 @@ int lockd_options_check(const struct lockd_options *o, uint32_t claim_window_ms,
 {
 	uint32_t round_ms = o->interval_ms + 2 * o->io_timeout_ms;
 	uint32_t credit_ms = 2 * o->interval_ms + 3 * o->io_timeout_ms;
-	int64_t join_ms = timing_claim_life_ms(claim_window_ms) + 2 * (int64_t)o->interval_ms;
+	int64_t join_ms = timing_claim_expiry_ms(claim_window_ms) + 2 * (int64_t)o->interval_ms;
 
 	/* hb_core: a round that takes all of its time is still credited by the next one. */
 	if (o->lease_ms < credit_ms)
@@ -227,7 +227,7 @@ int lockd_options_check(const struct lockd_options *o, uint32_t claim_window_ms,
 		return err_set(err, RC_CONFIG, "lengthen --lease",
 			       "lease >= %d claim windows + 2 interval does not hold: %u ms < %lld "
 			       "ms (the disk's claim window is %u ms)",
-			       TIMING_CLAIM_LIFE_WINDOWS, o->lease_ms, (long long)join_ms,
+			       TIMING_CLAIM_EXPIRY_WINDOWS, o->lease_ms, (long long)join_ms,
 			       claim_window_ms);
 	return 0;
 }

@@ -13,7 +13,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_request.h"
 
 enum {
@@ -515,7 +515,7 @@ int lockd_call_node(const struct lockd_call *call, const char *member, uint16_t 
 	return 0;
 }
 
-/* ---- life ---- */
+/* ---- start and end ---- */
 
 /* A path that nobody listens at is what a former lockd left. */
 static int path_clear(const char *path, struct err *err)

@@ -10,7 +10,7 @@
 #include "host/clock.h"
 #include "lockd/daemon/lockd.h"
 #include "lockd/daemon/lockd_disks_io.h"
-#include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_off_io.h"
 #include "lockd/daemon/lockd_parts.h"
 #include "lockd/daemon/lockd_request.h"
@@ -125,8 +125,8 @@ static json_t *peers_json(struct lockd *lockd)
 {
 	json_t *array = json_array();
 
-	for (uint16_t node = 1; lockd->heart && node <= lockd->super.nodes_max; node++) {
-		const struct hb_peer *peer = hb_core_peer(hb_io_core(lockd->heart), node);
+	for (uint16_t node = 1; lockd->heartbeat && node <= lockd->super.nodes_max; node++) {
+		const struct hb_peer *peer = hb_core_peer(hb_io_core(lockd->heartbeat), node);
 
 		if (node != lockd->config.node && peer->state != HB_PEER_NEVER)
 			json_array_append_new(array, peer_json(lockd, node, peer));
@@ -150,9 +150,10 @@ static void status(struct lockd_call *call)
 	json_object_set_new(answer, "key", lockd->key.is_set ? json_string(key) : json_null());
 	json_object_set_new(answer, "state", json_string(lockd_stage_word(lockd)));
 	json_object_set_new(answer, "stopping", json_boolean(lockd->is_stopping));
-	json_object_set_new(
-		answer, "incarnation",
-		json_integer(lockd->heart ? hb_core_incarnation(hb_io_core(lockd->heart)) : 0));
+	json_object_set_new(answer, "incarnation",
+			    json_integer(lockd->heartbeat
+						 ? hb_core_incarnation(hb_io_core(lockd->heartbeat))
+						 : 0));
 	json_object_set_new(answer, "lease", lease_json(lockd));
 	json_object_set_new(answer, "watchdog", lockd_watch_json(lockd));
 	put_timing(lockd, answer);

@@ -186,7 +186,7 @@ struct hb_former *lockd_state_last(const struct lockd *lockd)
 	return lockd->state->last;
 }
 
-/* ---- life ---- */
+/* ---- start and end ---- */
 
 int lockd_state_open(struct lockd *lockd, struct err *err)
 {

@@ -3,7 +3,7 @@
  * lockd_state_io.h - what lockd keeps on its own machine: the lock of its slot, the last
  * incarnation, and what it wrote last on the disks.
  *
- * Callers: lockd.c, lockd_heart_io.c.
+ * Callers: lockd.c, lockd_heartbeat_io.c.
  *
  * The lock proves that no other process of this boot serves this slot of this cluster. It is a
  * flock() on a file in the run directory, so that it ends with the process, however that ends. The

@@ -2,7 +2,7 @@
  *
  * lockd_system_io.h - lockd and the system that it runs on: memory, priority, journal, systemd.
  *
- * Callers: lockd.c, lockd_heart_io.c.
+ * Callers: lockd.c, lockd_heartbeat_io.c.
  */
 #ifndef HOLDFAST_LOCKD_SYSTEM_IO_H
 #define HOLDFAST_LOCKD_SYSTEM_IO_H

@@ -154,7 +154,8 @@ static mono_t renewal_from(const struct lockd *lockd, mono_t now)
 	const struct lockd_options *options = &lockd->options;
 	const mono_t none = { INT64_MIN };
 	mono_t stamp = stamp_of(lockd);
-	enum hb_stage stage = lockd->heart ? hb_io_core(lockd->heart)->stage : HB_STAGE_WATCH;
+	enum hb_stage stage = lockd->heartbeat ? hb_io_core(lockd->heartbeat)->stage
+					       : HB_STAGE_WATCH;
 	int64_t fresh_ms = 2 * ((int64_t)options->interval_ms + options->io_timeout_ms);
 
 	if (lockd->is_dying)
@@ -180,8 +181,8 @@ static void terms_look(struct lockd *lockd, uint32_t before_ms)
 		  before_ms, now_ms, now_ms ? "" : ": nothing stands behind the lease");
 	lockd->config.watchdog_ms = now_ms;
 	lockd->config.grain_ms = now_ms ? timing_grain_ms(now_ms) : 0;
-	if (lockd->heart)
-		hb_io_watchdog_set(lockd->heart, now_ms, lockd->config.grain_ms);
+	if (lockd->heartbeat)
+		hb_io_watchdog_set(lockd->heartbeat, now_ms, lockd->config.grain_ms);
 	lockd_event(lockd, LOCKD_TOPIC_WATCHDOG,
 		    json_pack("{s:s, s:i}", "state", "changed", "timeout_ms", (int)now_ms));
 }
@@ -194,8 +195,8 @@ void lockd_watch_look(struct lockd *lockd, mono_t now)
 
 	if (!watch->client)
 		return;
-	if (lockd->heart && hb_io_core(lockd->heart)->stage >= HB_STAGE_JOIN &&
-	    hb_io_core(lockd->heart)->stage < HB_STAGE_ENDED)
+	if (lockd->heartbeat && hb_io_core(lockd->heartbeat)->stage >= HB_STAGE_JOIN &&
+	    hb_io_core(lockd->heartbeat)->stage < HB_STAGE_ENDED)
 		watch->is_owed = 1;
 	from = renewal_from(lockd, now);
 	if (from.ns == INT64_MIN)

@@ -2,7 +2,7 @@
  *
  * lockd_watch_io.h - lockd as a client of watchdogd: what stands behind the lease.
  *
- * Callers: lockd.c, lockd_heart_io.c. The client library is libholdfast-watchdog.
+ * Callers: lockd.c, lockd_heartbeat_io.c. The client library is libholdfast-watchdog.
  *
  * Each renewal counts from a moment, s in base/timing.h. The rules keep K3 of base/timing_peer.h.
  *

@@ -487,7 +487,7 @@ static void claim_noted(struct lockd *lockd, const struct hb_note *note)
 	if (note->kind == HB_NOTE_ACTIVE) {
 		incarnation_end(claims, "this node has begun anew");
 		incarnation_begin(claims, (uint32_t)note->value);
-	} else if (!lockd->heart && claims->paxos) {
+	} else if (!lockd->heartbeat && claims->paxos) {
 		incarnation_end(claims, "this node's lease has ended");
 	}
 }

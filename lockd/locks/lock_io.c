@@ -61,10 +61,10 @@ void lock_peers_look(struct lockd_locks *locks)
 {
 	const struct lockd *lockd = locks->lockd;
 
-	if (!lockd->heart || !lockd->is_active)
+	if (!lockd->heartbeat || !lockd->is_active)
 		return;
 	for (uint16_t node = 1; node <= lockd->super.nodes_max; node++) {
-		const struct hb_peer *peer = hb_core_peer(hb_io_core(lockd->heart), node);
+		const struct hb_peer *peer = hb_core_peer(hb_io_core(lockd->heartbeat), node);
 		struct lock_peer *fact = &locks->peers[node - 1];
 
 		*fact = (struct lock_peer){ .state = state_of(peer->state),
@@ -429,21 +429,21 @@ static int part_begin(struct lockd *lockd, struct err *err)
 static void core_begin(struct lockd_locks *locks)
 {
 	const struct lockd *lockd = locks->lockd;
-	const struct hb_config *heart = &lockd->config;
+	const struct hb_config *heartbeat = &lockd->config;
 	struct lock_config config = {
-		.node = heart->node,
+		.node = heartbeat->node,
 		.nodes_max = lockd->super.nodes_max,
-		.lease_ms = heart->lease_ms,
-		.watchdog_ms = heart->watchdog_ms,
-		.grain_ms = heart->grain_ms,
-		.drain_ms = heart->drain_ms,
-		.drift_ppm = heart->drift_ppm,
-		.member_timeout_ms = heart->member_timeout_ms,
-		.steady_ms = MIN(MAX(heart->member_timeout_ms / 2, 3 * heart->interval_ms),
-				 heart->lease_ms),
+		.lease_ms = heartbeat->lease_ms,
+		.watchdog_ms = heartbeat->watchdog_ms,
+		.grain_ms = heartbeat->grain_ms,
+		.drain_ms = heartbeat->drain_ms,
+		.drift_ppm = heartbeat->drift_ppm,
+		.member_timeout_ms = heartbeat->member_timeout_ms,
+		.steady_ms = MIN(MAX(heartbeat->member_timeout_ms / 2, 3 * heartbeat->interval_ms),
+				 heartbeat->lease_ms),
 		.slots = lockd->super.locks_max,
-		.term_left_ms = heart->lease_ms / TERM_PART,
-		.kill_left_ms = heart->lease_ms / LOCK_KILL_PART,
+		.term_left_ms = heartbeat->lease_ms / TERM_PART,
+		.kill_left_ms = heartbeat->lease_ms / LOCK_KILL_PART,
 		.poll_ms = POLL_MS,
 	};
 
@@ -472,8 +472,8 @@ static void part_noted(struct lockd *lockd, const struct hb_note *note)
 	lock_lists_fail(locks);
 	lock_slots_join(locks->slots, (uint32_t)note->value, lockd->config.nonce);
 	event.incarnation = (uint32_t)note->value;
-	if (lockd->heart)
-		event.first = hb_io_core(lockd->heart)->slot.beat.first;
+	if (lockd->heartbeat)
+		event.first = hb_io_core(lockd->heartbeat)->slot.beat.first;
 	lock_step(locks, &event);
 	lock_old_join(locks);
 	lock_guards_sweep(locks);

@@ -13,7 +13,7 @@
  */
 #include <string.h>
 
-#include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/locks/lock_io.h"
 
 static void *old_found(struct lock_run *run, const struct lock_note *note, void *context)

@@ -17,7 +17,7 @@
 #include "host/group.h"
 #include "host/json.h"
 #include "host/process.h"
-#include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_state_io.h"
 #include "lockd/locks/lock_device_io.h"
 

@@ -97,7 +97,7 @@ slot_of_this_machine() {
 	found note writes 'which node this machine is, is not known'
 	sha256sum -c before
 	doctor 0 --node 5 "$folder/a"
-	found note writes 'it has no place for node 5'
+	found note writes 'it has no block for node 5'
 	sha256sum -c before
 }
 
@@ -130,7 +130,7 @@ slot_of_this_machine() {
 	dd if=a of=a bs=4096 skip=$(($(doctor_at a) / 4096 + 1)) seek=$(($(doctor_at a) / 4096 + 3)) \
 		count=1 conv=notrunc status=none
 	doctor 1 --node 1 "$folder/a"
-	found unfit 'seen here' 'the place of node 4 is'
+	found unfit 'seen here' 'the block of node 4 is'
 }
 
 @test "a disk that nobody has prepared is examined, and left as it is" {
@@ -297,7 +297,7 @@ until_said() {
 	found note nodes 'no other node is alive'
 	jq -es 'any(.kind == "timeouts" and (.source | contains("lockd on this node"))
 		and .interval_ms == 100 and .lease_ms == 3000 and .member_timeout_ms == 60000)' out
-	# The place of node 1, without being told.
+	# The block of node 1, without being told.
 	jq -es 'any(.check == "writes" and .requests > 0)' out
 	doctor 0 --node 2 "$folder/c"
 	found doubt node 'lockd of this machine is node 1'

@@ -76,21 +76,21 @@ static size_t fake_count(void)
 	return count;
 }
 
-static int fake_open(const struct disk_place *place, mono_t deadline, struct disk_facts *facts,
+static int fake_open(const struct disk_spec *spec, mono_t deadline, struct disk_facts *facts,
 		     void **backend, struct err *err)
 {
 	int rc;
 
 	(void)deadline;
 	pthread_mutex_lock(&fake.lock);
-	fake.wake = place->wake;
+	fake.wake = spec->wake;
 	fake.opens++;
 	while (fake.is_open_shut)
 		pthread_cond_wait(&fake.change, &fake.lock);
 	rc = fake.open_rc;
 	pthread_mutex_unlock(&fake.lock);
 	if (rc != 0)
-		return err_set(err, rc, NULL, "%s: told to fail", place->name);
+		return err_set(err, rc, NULL, "%s: told to fail", spec->name);
 	facts->sector_bytes = 512;
 	facts->sectors = SECTORS;
 	facts->has_scsi = 1;

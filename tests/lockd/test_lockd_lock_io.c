@@ -17,7 +17,7 @@
 #include <cmocka.h>
 
 #include "host/clock.h"
-#include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_off_io.h"
 #include "lockd/daemon/lockd_parts.h"
 #include "lockd/locks/lock_io.h"

@@ -19,7 +19,7 @@
 #include "diskhb/super_wire.h"
 #include "host/clock.h"
 #include "lockd/daemon/lockd_disks_io.h"
-#include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 
 enum { LOCKS_MOST = 8, PARTS_MOST = 12, LONG_MS = 30000, FILE_BYTES = 4 << 20 };
 
@@ -119,7 +119,7 @@ static int end(void **state)
 	(void)state;
 	lockd_disks_close(&lockd);
 	uv_run(&lockd.loop, UV_RUN_DEFAULT);
-	free(lockd.doors);
+	free(lockd.paths);
 	return uv_loop_close(&lockd.loop);
 }
 

@@ -19,7 +19,7 @@
 #include "watchdog/watch_device_io.h"
 #include "watchdog/watch_log_io.h"
 #include "watchdog/watch_outside_io.h"
-#include "watchdog/watch_place_io.h"
+#include "watchdog/watch_socket_io.h"
 
 #define NOON INT64_C(1800000000)
 
@@ -61,7 +61,7 @@ void log_line(const char *fmt, ...)
 	(void)fmt;
 }
 
-ssize_t place_read(const char *file, char *text, size_t size)
+ssize_t small_file_read(const char *file, char *text, size_t size)
 {
 	(void)file;
 	(void)text;

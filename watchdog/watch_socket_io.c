@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * watch_place_io.c - watchdogd's socket, lock and marker; see watch_place_io.h.
+ * watch_socket_io.c - watchdogd's socket, lock and marker; see watch_socket_io.h.
  */
-#include "watchdog/watch_place_io.h"
+#include "watchdog/watch_socket_io.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -26,7 +26,7 @@ static char marker_path[PATH_BYTES], idle_path[PATH_BYTES];
 static char boot_id[BOOT_ID_BYTES + 1];
 static int lock_fd = -1;
 
-ssize_t place_read(const char *path, char *text, size_t size)
+ssize_t small_file_read(const char *path, char *text, size_t size)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY), error;
 	ssize_t got;
@@ -41,7 +41,7 @@ ssize_t place_read(const char *path, char *text, size_t size)
 	return got;
 }
 
-int place_write(const char *path, int flags, const char *text)
+int small_file_write(const char *path, int flags, const char *text)
 {
 	int fd = open(path, O_WRONLY | O_CLOEXEC | O_NOFOLLOW | flags, 0600), error = 0;
 
@@ -53,12 +53,12 @@ int place_write(const char *path, int flags, const char *text)
 	return error;
 }
 
-const char *place_marker(void)
+const char *marker_name(void)
 {
 	return marker_path;
 }
 
-int place_mark(int relied_on)
+int marker_set(int relied_on)
 {
 	const char *from = relied_on ? idle_path : marker_path;
 	const char *to = relied_on ? marker_path : idle_path;
@@ -67,7 +67,7 @@ int place_mark(int relied_on)
 	/* Somebody has tidied up here. */
 	if (error == ENOENT) {
 		log_line("%s: somebody has removed it; it is made again as %s", from, to);
-		error = place_write(to, O_CREAT | O_TRUNC, boot_id);
+		error = small_file_write(to, O_CREAT | O_TRUNC, boot_id);
 	}
 	if (!error)
 		return 0;
@@ -77,7 +77,7 @@ int place_mark(int relied_on)
 	return -1;
 }
 
-void place_leave(void)
+void socket_leave(void)
 {
 	unlink(socket_path);
 	unlink(idle_path);
@@ -88,7 +88,7 @@ void place_leave(void)
 static int marker_check(void)
 {
 	char text[BOOT_ID_BYTES + 2];
-	ssize_t got = place_read(marker_path, text, sizeof text);
+	ssize_t got = small_file_read(marker_path, text, sizeof text);
 
 	if (got < 0 && errno == ENOENT)
 		return 0;
@@ -100,7 +100,7 @@ static int marker_check(void)
 		 "reset, and is not petted again. If you know that nothing relies on its death any "
 		 "more, remove that file and start again",
 		 marker_path);
-	return PLACE_RELIED_ON;
+	return SOCKET_EXIT_RELIED_ON;
 }
 
 static int directory_make(void)
@@ -150,7 +150,7 @@ static int socket_bind(unsigned group, int *listen_fd)
 	return EXIT_FAILURE;
 }
 
-int place_take(const struct watch_options *options, int *listen_fd)
+int socket_take(const struct watch_options *options, int *listen_fd)
 {
 	int error, status;
 
@@ -158,7 +158,7 @@ int place_take(const struct watch_options *options, int *listen_fd)
 	snprintf(lock_path, sizeof lock_path, "%s.lock", options->socket);
 	snprintf(marker_path, sizeof marker_path, "%s.clients", options->socket);
 	snprintf(idle_path, sizeof idle_path, "%s.idle", options->socket);
-	if (place_read(BOOT_ID_PATH, boot_id, sizeof boot_id) != BOOT_ID_BYTES) {
+	if (small_file_read(BOOT_ID_PATH, boot_id, sizeof boot_id) != BOOT_ID_BYTES) {
 		log_line(BOOT_ID_PATH ": cannot be read; mount /proc");
 		return EXIT_FAILURE;
 	}
@@ -169,7 +169,7 @@ int place_take(const struct watch_options *options, int *listen_fd)
 		status = marker_check();
 	if (status)
 		return status;
-	error = place_write(idle_path, O_CREAT | O_TRUNC, boot_id);
+	error = small_file_write(idle_path, O_CREAT | O_TRUNC, boot_id);
 	if (error) {
 		log_line("%s: cannot write it: %s; give another --socket", idle_path,
 			 strerror(error));
@@ -178,6 +178,6 @@ int place_take(const struct watch_options *options, int *listen_fd)
 		status = socket_bind(options->group, listen_fd);
 	}
 	if (status)
-		place_leave();
+		socket_leave();
 	return status;
 }

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lockd_heart_io.c - the heartbeat inside lockd; see lockd_heart_io.h.
+ * lockd_heartbeat_io.c - the heartbeat inside lockd; see lockd_heartbeat_io.h.
  */
-#include "lockd/daemon/lockd_heart_io.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 
 #include <assert.h>
 #include <inttypes.h>
@@ -29,7 +29,7 @@ struct note {
 	char text[SLOT_MESSAGE_BYTES + 1];
 };
 
-struct lockd_heart {
+struct lockd_heartbeat {
 	struct lockd *lockd;
 	struct boot_timer tick;
 	uv_check_t check;
@@ -83,7 +83,7 @@ static int config_make(struct lockd *lockd, struct err *err)
 
 static void noted(const struct hb_note *note, void *context);
 
-static int heart_start(struct lockd *lockd, struct err *err)
+static int heartbeat_start(struct lockd *lockd, struct err *err)
 {
 	struct hb_io_disk disks[DISKS_MAX] = { 0 };
 	int rc = config_make(lockd, err);
@@ -93,15 +93,16 @@ static int heart_start(struct lockd *lockd, struct err *err)
 						.area = &lockd->disks[d].area };
 	if (rc == 0)
 		rc = hb_io_create(&lockd->loop, &lockd->config, disks, lockd_state_last(lockd),
-				  &lockd->words, noted, lockd->heart_shell, &lockd->heart, err);
+				  &lockd->words, noted, lockd->heartbeat_shell, &lockd->heartbeat,
+				  err);
 	return rc;
 }
 
-static void heart_drop(struct lockd *lockd)
+static void heartbeat_drop(struct lockd *lockd)
 {
-	if (lockd->heart)
-		hb_io_free(lockd->heart);
-	lockd->heart = NULL;
+	if (lockd->heartbeat)
+		hb_io_free(lockd->heartbeat);
+	lockd->heartbeat = NULL;
 	lockd->is_active = 0;
 }
 
@@ -109,7 +110,7 @@ static void heart_drop(struct lockd *lockd)
 
 static void noted(const struct hb_note *note, void *context)
 {
-	struct lockd_heart *shell = context;
+	struct lockd_heartbeat *shell = context;
 	struct note *kept = calloc(1, sizeof *kept);
 
 	if (!kept)
@@ -134,8 +135,8 @@ static void end(struct lockd *lockd, int status)
  * to it. */
 static void slot_lost(struct lockd *lockd)
 {
-	heart_drop(lockd);
-	lockd->heart_shell->again_at = MONO_NEVER;
+	heartbeat_drop(lockd);
+	lockd->heartbeat_shell->again_at = MONO_NEVER;
 	lockd->is_evicted = 1;
 }
 
@@ -155,13 +156,14 @@ static void lease_lost(struct lockd *lockd)
 	int is_reset_due = lockd->is_dying ||
 			   (lockd->options.watchdog && lockd->options.expiry == LOCKD_EXPIRY_NODE);
 
-	heart_drop(lockd);
+	heartbeat_drop(lockd);
 	lockd_event(lockd, LOCKD_TOPIC_LEASE, json_pack("{s:s}", "state", "lost"));
 	notify_send("STATUS=lease lost");
 	if (is_reset_due)
 		lockd_log(LOCKD_FAULT, "no renewal any more: the watchdog resets this machine");
 	else
-		lockd->heart_shell->again_at = mono_add_ms(clock_now(), lockd->options.interval_ms);
+		lockd->heartbeat_shell->again_at = mono_add_ms(clock_now(),
+							       lockd->options.interval_ms);
 }
 
 static void activated(struct lockd *lockd, uint32_t incarnation)
@@ -210,7 +212,7 @@ static void name_look(struct lockd *lockd, uint16_t node)
 	if (lockd->is_active || lockd->is_stopping)
 		return;
 	/* In order, for a heartbeat may be out already. */
-	lockd->heart_shell->stop_status = STATUS_OPTIONS;
+	lockd->heartbeat_shell->stop_status = STATUS_OPTIONS;
 	lockd_stop(lockd, "its name is taken");
 }
 
@@ -262,8 +264,8 @@ void lockd_give_up(struct lockd *lockd, const char *why)
 /* A former lockd of this boot has accepted a pill, and did not live to act on it. */
 static void sentence_found(struct lockd *lockd)
 {
-	heart_drop(lockd);
-	lockd->heart_shell->again_at = MONO_NEVER;
+	heartbeat_drop(lockd);
+	lockd->heartbeat_shell->again_at = MONO_NEVER;
 	die(lockd);
 }
 
@@ -292,7 +294,7 @@ static void note_own(struct lockd *lockd, const struct note *kept)
 		return;
 	case HB_NOTE_LEFT:
 		lockd->has_left = note->value != 0;
-		heart_drop(lockd);
+		heartbeat_drop(lockd);
 		return;
 	case HB_NOTE_PEER:
 	case HB_NOTE_PEER_UNDEAD:
@@ -341,7 +343,7 @@ static enum lockd_weight note_weight(const struct hb_note *note)
 
 static void notes_hand_out(struct lockd *lockd)
 {
-	struct lockd_heart *shell = lockd->heart_shell;
+	struct lockd_heartbeat *shell = lockd->heartbeat_shell;
 
 	if (shell->is_handing_out)
 		return;
@@ -372,8 +374,8 @@ static void check_called(uv_check_t *check)
 void lockd_answered(struct lockd *lockd, unsigned d, const struct disk_answer *answer)
 {
 	if (answer->token & HB_IO_TOKEN_BIT) {
-		if (lockd->heart)
-			hb_io_answer(lockd->heart, d, answer);
+		if (lockd->heartbeat)
+			hb_io_answer(lockd->heartbeat, d, answer);
 		notes_hand_out(lockd);
 		return;
 	}
@@ -395,20 +397,20 @@ void lockd_path(struct lockd *lockd, unsigned d, enum lockd_path what)
 			lockd_parts[i]->path(lockd, d, what);
 }
 
-int lockd_heart_event(struct lockd *lockd, struct hb_event *event)
+int lockd_heartbeat_event(struct lockd *lockd, struct hb_event *event)
 {
-	if (!lockd->heart)
+	if (!lockd->heartbeat)
 		return RC_STATE;
-	hb_io_event(lockd->heart, event);
+	hb_io_event(lockd->heartbeat, event);
 	notes_hand_out(lockd);
 	return 0;
 }
 
 mono_t lockd_lease_until(const struct lockd *lockd)
 {
-	if (!lockd->heart || !lockd->is_active || lockd->is_dying)
+	if (!lockd->heartbeat || !lockd->is_active || lockd->is_dying)
 		return (mono_t){ INT64_MIN };
-	return hb_core_lease_until(hb_io_core(lockd->heart));
+	return hb_core_lease_until(hb_io_core(lockd->heartbeat));
 }
 
 void lockd_lease_look(struct lockd *lockd)
@@ -416,7 +418,7 @@ void lockd_lease_look(struct lockd *lockd)
 	struct hb_event tick = { .kind = HB_EVENT_TICK };
 
 	if (lockd->is_active && mono_reached(clock_now(), lockd_lease_until(lockd)))
-		lockd_heart_event(lockd, &tick);
+		lockd_heartbeat_event(lockd, &tick);
 }
 
 int lockd_rest_begin(struct lockd *lockd, struct err *err)
@@ -447,9 +449,9 @@ const char *lockd_node_name(const struct lockd *lockd, uint16_t node)
 {
 	if (node == lockd->config.node)
 		return lockd->config.name;
-	if (!lockd->heart || node < 1 || node > NODES_MAX)
+	if (!lockd->heartbeat || node < 1 || node > NODES_MAX)
 		return "";
-	return hb_core_peer(hb_io_core(lockd->heart), node)->last.name;
+	return hb_core_peer(hb_io_core(lockd->heartbeat), node)->last.name;
 }
 
 const char *lockd_stage_word(const struct lockd *lockd)
@@ -464,7 +466,7 @@ const char *lockd_stage_word(const struct lockd *lockd)
 
 	if (lockd->is_dying)
 		return "dying";
-	return lockd->heart ? words[hb_io_core(lockd->heart)->stage] : "no lease";
+	return lockd->heartbeat ? words[hb_io_core(lockd->heartbeat)->stage] : "no lease";
 }
 
 /* ---- stopping ---- */
@@ -492,7 +494,7 @@ static int parts_stop(struct lockd *lockd)
  * lease. */
 static int join_is_awaited(const struct lockd *lockd)
 {
-	enum hb_stage stage = hb_io_core(lockd->heart)->stage;
+	enum hb_stage stage = hb_io_core(lockd->heartbeat)->stage;
 
 	return stage == HB_STAGE_JOIN || (stage < HB_STAGE_JOIN && lockd_watch_is_owed(lockd));
 }
@@ -500,7 +502,7 @@ static int join_is_awaited(const struct lockd *lockd)
 /* First what rests on the lease, then the goodbye, then the end. */
 static void stop_look(struct lockd *lockd, mono_t now)
 {
-	struct lockd_heart *shell = lockd->heart_shell;
+	struct lockd_heartbeat *shell = lockd->heartbeat_shell;
 	struct hb_event leave = { .kind = HB_EVENT_LEAVE };
 
 	if (parts_stop(lockd) || lockd->resting > 0) {
@@ -511,7 +513,7 @@ static void stop_look(struct lockd *lockd, mono_t now)
 		}
 		return;
 	}
-	if (!lockd->heart || lockd->is_dying) {
+	if (!lockd->heartbeat || lockd->is_dying) {
 		if (!lockd->is_dying)
 			end(lockd, lockd->is_evicted ? STATUS_FAULT : shell->stop_status);
 		return;
@@ -519,23 +521,23 @@ static void stop_look(struct lockd *lockd, mono_t now)
 	if (shell->has_asked_to_leave || join_is_awaited(lockd))
 		return;
 	shell->has_asked_to_leave = 1;
-	lockd_heart_event(lockd, &leave);
+	lockd_heartbeat_event(lockd, &leave);
 }
 
 /* ---- once an interval ---- */
 
-static void heart_look(struct lockd *lockd, mono_t now)
+static void heartbeat_look(struct lockd *lockd, mono_t now)
 {
-	struct lockd_heart *shell = lockd->heart_shell;
+	struct lockd_heartbeat *shell = lockd->heartbeat_shell;
 	struct err err;
 
 	if (lockd->is_evicted && lockd->resting == 0 && !lockd->is_stopping)
 		end(lockd, STATUS_FAULT);
-	if (lockd->heart || lockd->is_stopping || lockd->resting > 0 ||
+	if (lockd->heartbeat || lockd->is_stopping || lockd->resting > 0 ||
 	    !mono_reached(now, shell->again_at))
 		return;
 	shell->again_at = MONO_NEVER;
-	if (heart_start(lockd, &err)) {
+	if (heartbeat_start(lockd, &err)) {
 		lockd_log(LOCKD_FAULT, "%s", err.text);
 		end(lockd, STATUS_FAULT);
 	}
@@ -553,7 +555,7 @@ static void tick_fired(struct boot_timer *timer)
 		if (lockd_parts[i]->lease)
 			lockd_parts[i]->lease(lockd, now, until);
 	lockd_disks_look(lockd, now);
-	heart_look(lockd, now);
+	heartbeat_look(lockd, now);
 	if (lockd->is_stopping)
 		stop_look(lockd, now);
 	lockd_notify_alive(now);
@@ -561,9 +563,9 @@ static void tick_fired(struct boot_timer *timer)
 		boot_timer_set(timer, mono_add_ms(now, lockd->options.interval_ms));
 }
 
-int lockd_heart_begin(struct lockd *lockd, struct err *err)
+int lockd_heartbeat_begin(struct lockd *lockd, struct err *err)
 {
-	struct lockd_heart *shell = calloc(1, sizeof *shell);
+	struct lockd_heartbeat *shell = calloc(1, sizeof *shell);
 	int rc;
 
 	if (!shell)
@@ -578,14 +580,14 @@ int lockd_heart_begin(struct lockd *lockd, struct err *err)
 	uv_check_init(&lockd->loop, &shell->check);
 	shell->check.data = lockd;
 	uv_check_start(&shell->check, check_called);
-	lockd->heart_shell = shell;
-	rc = heart_start(lockd, err);
+	lockd->heartbeat_shell = shell;
+	rc = heartbeat_start(lockd, err);
 	if (rc == 0)
 		boot_timer_set(&shell->tick, clock_now());
 	return rc;
 }
 
-static void handle_closed(struct lockd_heart *shell)
+static void handle_closed(struct lockd_heartbeat *shell)
 {
 	if (--shell->open_handles > 0)
 		return;
@@ -595,26 +597,26 @@ static void handle_closed(struct lockd_heart *shell)
 		shell->notes = kept->next;
 		free(kept);
 	}
-	shell->lockd->heart_shell = NULL;
+	shell->lockd->heartbeat_shell = NULL;
 	free(shell);
 }
 
 static void tick_closed(struct boot_timer *timer)
 {
-	handle_closed(((struct lockd *)timer->data)->heart_shell);
+	handle_closed(((struct lockd *)timer->data)->heartbeat_shell);
 }
 
 static void check_closed(uv_handle_t *check)
 {
-	handle_closed(((struct lockd *)check->data)->heart_shell);
+	handle_closed(((struct lockd *)check->data)->heartbeat_shell);
 }
 
-void lockd_heart_close(struct lockd *lockd)
+void lockd_heartbeat_close(struct lockd *lockd)
 {
-	heart_drop(lockd);
-	if (!lockd->heart_shell)
+	heartbeat_drop(lockd);
+	if (!lockd->heartbeat_shell)
 		return;
-	lockd->heart_shell->open_handles = 2;
-	uv_close((uv_handle_t *)&lockd->heart_shell->check, check_closed);
-	boot_timer_close(&lockd->heart_shell->tick, tick_closed);
+	lockd->heartbeat_shell->open_handles = 2;
+	uv_close((uv_handle_t *)&lockd->heartbeat_shell->check, check_closed);
+	boot_timer_close(&lockd->heartbeat_shell->tick, tick_closed);
 }

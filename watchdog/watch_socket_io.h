@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * watch_place_io.h - watchdogd's socket and the files beside it.
+ * watch_socket_io.h - watchdogd's socket and the files beside it.
  *
  * Caller: watchdogd. These files are in /run, so they last one boot: SOCKET.lock     held by
  * flock(2) while a watchdogd lives, so that there is one at a time SOCKET.clients  the marker:
@@ -11,36 +11,36 @@
  * case /run outlives a boot. While nobody relies on watchdogd the file is called SOCKET.idle. rename(2)
  * changes the one into the other without memory or disk space, of which there may be none at that moment.
  */
-#ifndef HOLDFAST_WATCH_PLACE_IO_H
-#define HOLDFAST_WATCH_PLACE_IO_H
+#ifndef HOLDFAST_WATCH_SOCKET_IO_H
+#define HOLDFAST_WATCH_SOCKET_IO_H
 
 #include <stddef.h>
 #include <sys/types.h>
 
 #include "watchdog/watch_options.h"
 
-enum { PLACE_RELIED_ON = 3 }; /* exit status: the marker was found */
+enum { SOCKET_EXIT_RELIED_ON = 3 }; /* exit status: the marker was found */
 
 /* Become the only watchdogd of this socket, and bind it; listen() is the caller's. Returns the
  * exit status when it fails, having said why; then nothing is left behind. */
-int place_take(const struct watch_options *options, int *listen_fd);
+int socket_take(const struct watch_options *options, int *listen_fd);
 
 /* Clients rely on this process from now on, or none does any longer. 0, or -1 having said why: then
  * what is there is as before. */
-int place_mark(int relied_on);
+int marker_set(int relied_on);
 
 /* The marker's path. */
-const char *place_marker(void);
+const char *marker_name(void);
 
 /* Remove the socket and the files beside it, but for a marker and the lock. */
-void place_leave(void);
+void socket_leave(void);
 
 /* ---- small files ---- */
 
 /* Text of a file, at most size - 1 bytes. Returns its length, -1 with errno. */
-ssize_t place_read(const char *path, char *text, size_t size);
+ssize_t small_file_read(const char *path, char *text, size_t size);
 
 /* 0 or an errno. */
-int place_write(const char *path, int flags, const char *text);
+int small_file_write(const char *path, int flags, const char *text);
 
 #endif

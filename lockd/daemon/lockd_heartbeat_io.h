@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lockd_heart_io.h - the heartbeat inside lockd: its start, its notes, its lease, its end.
+ * lockd_heartbeat_io.h - the heartbeat inside lockd: its start, its notes, its lease, its end.
  *
  * Callers: lockd.c and the other files of lockd.
  *
@@ -8,13 +8,13 @@
  * part. After a lost lease the heartbeat restarts as a new incarnation, once no lock depends on the
  * old one and no reset is due.
  */
-#ifndef HOLDFAST_LOCKD_HEART_IO_H
-#define HOLDFAST_LOCKD_HEART_IO_H
+#ifndef HOLDFAST_LOCKD_HEARTBEAT_IO_H
+#define HOLDFAST_LOCKD_HEARTBEAT_IO_H
 
 #include "lockd/daemon/lockd.h"
 
 /* Begin; the disks are open, the watchdog's timeout is known. */
-int lockd_heart_begin(struct lockd *lockd, struct err *err);
+int lockd_heartbeat_begin(struct lockd *lockd, struct err *err);
 
 /* An answer of a disk: the heartbeat's, or a part's. */
 void lockd_answered(struct lockd *lockd, unsigned d, const struct disk_answer *answer);
@@ -23,7 +23,7 @@ void lockd_answered(struct lockd *lockd, unsigned d, const struct disk_answer *a
 void lockd_path(struct lockd *lockd, unsigned d, enum lockd_path what);
 
 /* SEND, WITHDRAW, PUBLISH. Not from a hook `noted` of the same note; RC_STATE without a heartbeat. */
-int lockd_heart_event(struct lockd *lockd, struct hb_event *event);
+int lockd_heartbeat_event(struct lockd *lockd, struct hb_event *event);
 
 /* Has the lease ended unseen, because this process stood still? Before anything else is done. */
 void lockd_lease_look(struct lockd *lockd);
@@ -37,6 +37,6 @@ void lockd_stop(struct lockd *lockd, const char *why);
 /* "active", "watching", "joining" ... */
 const char *lockd_stage_word(const struct lockd *lockd);
 
-void lockd_heart_close(struct lockd *lockd);
+void lockd_heartbeat_close(struct lockd *lockd);
 
 #endif
