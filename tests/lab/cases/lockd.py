@@ -177,7 +177,7 @@ def lock_cut_off_stuck(lab):
     lockd.init(lab, disk)
     a, b = lockd.pair(lab, [disk])
     # Its child waits for the disk in the kernel, where no signal reaches it.
-    stuck = 'dd if=/dev/vda of=/dev/null iflag=direct bs=4096 & ' + Work.LOOP
+    stuck = 'while :; do dd if=/dev/vda of=/dev/null iflag=direct bs=4096; done & ' + Work.LOOP
     work = Work(lab, a, b, stuck)
     a.guest.hang()
     hung = lab.now()
