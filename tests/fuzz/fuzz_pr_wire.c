@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: reservations base tests/sim/pr_model.c tests/sim/pr_device_wire.c tests/sim/pr_access.c
+ * LINK: reservations base tests/sim/pr_model.c tests/sim/pr_model_out.c tests/sim/pr_device_wire.c tests/sim/pr_access.c
  *
  * fuzz_pr_wire.c - any bytes as answers of a unit, as sense data, as a key or initiator in words, and
  * as commands to the model of a unit.
