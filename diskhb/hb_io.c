@@ -30,6 +30,7 @@ struct hb_io {
 	uint64_t refused_token[DISKS_MAX];
 	struct words *words;
 	struct hb_former *last;
+	struct witness *witness; /* NULL: none */
 	hb_io_noted *noted;
 	void *context;
 	int stepping;
@@ -68,6 +69,7 @@ static void request_submit(struct hb_io *io, const struct hb_action *action)
 	const struct disk_layout *layout;
 	struct disk_request request = { .token = action->token | io->generation | HB_IO_TOKEN_BIT,
 					.deadline = action->deadline };
+	struct hb_slot slot;
 	struct err err;
 
 	io->is_write[action->disk] = action->kind == HB_ACTION_WRITE_SLOT ||
@@ -88,7 +90,10 @@ static void request_submit(struct hb_io *io, const struct hb_action *action)
 	case HB_ACTION_WRITE_SLOT:
 		io->words->unwritten = io->words->next_line;
 		last_keep(io, action->slot);
-		hb_slot_out(disk->area, action->slot, io->words->records, wall_s(), io->bytes);
+		slot = *action->slot;
+		if (io->witness)
+			witness_tell(io->witness, &slot.beat);
+		hb_slot_out(disk->area, &slot, io->words->records, wall_s(), io->bytes);
 		request.op = DISK_WRITE;
 		request.sector = disk_layout_slot_at(io->core.config.node) / layout->sector_bytes;
 		request.bytes = SLOT_BYTES;
@@ -104,6 +109,23 @@ static void request_submit(struct hb_io *io, const struct hb_action *action)
 		break;
 	}
 	io->refused_rc[action->disk] = disk_submit(disk->disk, &request, &err);
+}
+
+/* The peers that are alive, or that we have not watched for long enough to doubt it. */
+static uint64_t peers_awaited(const struct hb_core *core)
+{
+	uint64_t awaited = 0;
+
+	for (uint16_t node = 1; node <= core->config.nodes_max; node++) {
+		const struct hb_peer *peer = hb_core_peer(core, node);
+
+		if ((peer->state == HB_PEER_ALIVE || peer->state == HB_PEER_SUSPECT) &&
+		    !(peer->last.flags & SLOT_FLAG_LINK_TEST) &&
+		    mono_before(core->now,
+				mono_add_ms(peer->changed_at, core->config.member_timeout_ms)))
+			awaited |= UINT64_C(1) << (node - 1);
+	}
+	return awaited;
 }
 
 static void step_once(struct hb_io *io, struct hb_event *event)
@@ -194,7 +216,12 @@ int hb_io_answer(struct hb_io *io, unsigned d, const struct disk_answer *answer)
 			event.view = &io->view;
 		}
 	}
+	if (io->witness && event.view)
+		witness_read(io->witness, d, event.view, answer->submitted_at);
 	step(io, &event);
+	/* After reads alone: that we cannot read does not make anybody silent. */
+	if (io->witness && event.view && io->disks[d].area->seal.is_keyed)
+		io->witness->awaited = peers_awaited(&io->core);
 	return 1;
 }
 
@@ -220,6 +247,11 @@ void hb_io_watchdog_set(struct hb_io *io, uint32_t watchdog_ms, uint32_t grain_m
 				  .grain_ms = grain_ms };
 
 	step(io, &event);
+}
+
+void hb_io_witness_set(struct hb_io *io, struct witness *witness)
+{
+	io->witness = witness;
 }
 
 const struct hb_core *hb_io_core(const struct hb_io *io)

@@ -21,6 +21,7 @@
 
 #include "base/err.h"
 #include "diskhb/hb_core.h"
+#include "diskhb/witness_core.h"
 #include "diskhb/words.h"
 #include "host/disk.h"
 
@@ -60,6 +61,10 @@ void hb_io_watchdog_set(struct hb_io *io, uint32_t watchdog_ms, uint32_t grain_m
 
 /* Add a line to the last words, with the time of now. */
 void hb_io_say(struct words *words, const char *text);
+
+/* From now on heartbeats carry the marks of `witness`, which outlives `io`. It learns of all that are read, and
+ * whom a grant waits for. */
+void hb_io_witness_set(struct hb_io *io, struct witness *witness);
 
 const struct hb_core *hb_io_core(const struct hb_io *io);
 

@@ -97,6 +97,10 @@ enum record_verdict heartbeat_in(const uint8_t block[RECORD_BYTES], const struct
 	record->reach = bytes_get64(&in);
 	record->seen = bytes_get64(&in);
 	record->first = bytes_get32(&in);
+	for (size_t i = 0; i < SLOT_MARKS; i++) {
+		record->marked[i] = bytes_get16(&in);
+		record->marks[i] = bytes_get64(&in);
+	}
 	if (!heartbeat_ok(record))
 		return record_refuse(record, sizeof *record);
 	return RECORD_OK;
@@ -124,6 +128,10 @@ void heartbeat_out(uint8_t block[RECORD_BYTES], const struct heartbeat_record *r
 	bytes_put64(&out, record->reach);
 	bytes_put64(&out, record->seen);
 	bytes_put32(&out, record->first);
+	for (size_t i = 0; i < SLOT_MARKS; i++) {
+		bytes_put16(&out, record->marked[i]);
+		bytes_put64(&out, record->marks[i]);
+	}
 	bytes_put_zeros(&out);
 	slot_record_out(block, &record->head, RECORD_HEARTBEAT,
 			slot_at(record->head.node) + SLOT_HEARTBEAT_AT);

@@ -36,6 +36,7 @@ enum {
 	SLOT_MESSAGE_AT = 1536,
 	SLOT_WORDS_AT = 2048,
 	SLOT_WORDS_RECORDS = 4,
+	SLOT_MARKS = 24,
 	SLOT_MESSAGE_BYTES = 444, /* no NUL */
 	SLOT_WORDS_BYTES = 436,	  /* lines, each ended by a newline */
 };
@@ -94,6 +95,9 @@ struct heartbeat_record {
 	uint64_t reach;	      /* bit n-1: it hears node n on the network */
 	uint64_t seen;	      /* bit n-1: node n is alive on this disk */
 	uint32_t first; /* its incarnations from this one on followed one another on one boot */
+	/* Decisions that it knows, and the sequence that each is of; see witness_core.h. A mark of 0 is none. */
+	uint16_t marked[SLOT_MARKS];
+	uint64_t marks[SLOT_MARKS];
 };
 
 struct slot_pill {

@@ -219,7 +219,7 @@ static void claim_go(struct paxos_core *core)
 		target_set(core, own->epoch);
 	else
 		target_set(core, core->epoch);
-	if (core->owned == core->target && core->highest < own->mbal)
+	if (core->owned == core->target && core->highest < own->mbal && core->epoch > core->known)
 		phase2_begin(core);
 	else
 		phase1_begin(core);
@@ -259,6 +259,9 @@ static void phase1_done(struct paxos_core *core)
 	if (core->op == PAXOS_OP_NONE) { /* prepared */
 		core->owned = core->target;
 		core->stage = PAXOS_STAGE_IDLE;
+	} else if (core->op == PAXOS_OP_CLAIM && core->epoch <= core->known && !core->own.bal &&
+		   !core->best_bal) {
+		paxos_answer(core, PAXOS_UNKNOWN, PAXOS_WHY_FORGOTTEN);
 	} else if (core->own.bal || core->best_bal ||
 		   (core->op == PAXOS_OP_CLAIM && core->target == core->epoch)) {
 		phase2_begin(core);
@@ -418,11 +421,13 @@ static void operation_begin(struct paxos_core *core, const struct paxos_event *e
 	}
 	assert(event->epoch && event->bytes >= 1 && event->bytes <= PAXOS_VALUE_MAX);
 	core->epoch = core->answer.epoch = event->epoch;
+	core->known = event->known;
 	core->value.node = core->config.node;
 	core->value.bytes = event->bytes;
 	memcpy(core->value.data, event->data, event->bytes);
 	/* Prepared half: phase 1 of this very epoch goes on. */
-	if (core->stage == PAXOS_STAGE_PHASE1 && core->target == core->epoch)
+	if (core->stage == PAXOS_STAGE_PHASE1 && core->target == core->epoch &&
+	    core->epoch > core->known)
 		return;
 	claim_go(core);
 }
@@ -611,6 +616,10 @@ const char *paxos_why_text(enum paxos_why why)
 		return "two decisions of one epoch differ";
 	case PAXOS_WHY_NUMBERS:
 		return "no larger ballot is left";
+	case PAXOS_WHY_FORGOTTEN:
+		return "the disks have lost a decision";
+	case PAXOS_WHY_UNCONFIRMED:
+		return "a node that is alive has not confirmed the decision";
 	}
 	return "?";
 }

@@ -89,6 +89,7 @@
  *
  * ---- What is assumed ----
  *
+ *  - A block stays as it was written. diskhb/witness_core.h guards against disks that break this.
  *  - A node is one process at a time; the slot of the heartbeat sees to that. When an incarnation begins,
  *    the writes of the former one have landed, or never will (the wait in the claim of the slot). If
  *    another process writes to our block, incarnation and nonce show it, and the core ends:
@@ -123,6 +124,7 @@ struct paxos_config {
 	uint32_t retry_ms; /* pause after a failure, and the least one after a collision */
 	uint64_t seed;	   /* not the same on two nodes */
 	int owns_next;	   /* after a grant, make the next epoch cheap */
+	int is_new;	   /* this node has never written its block: damage there hides nothing */
 };
 
 enum paxos_event_kind {
@@ -147,7 +149,8 @@ struct paxos_event {
 	const struct paxos_block
 		*blocks; /* READ_DONE with rc 0: of node i + 1, nodes_max of them */
 	/* CLAIM, PREPARE */
-	uint64_t epoch;	     /* not 0 */
+	uint64_t epoch; /* not 0 */
+	uint64_t known; /* CLAIM: an epoch that is known from elsewhere to be decided; 0: none */
 	const uint8_t *data; /* CLAIM: the value */
 	uint16_t bytes;	     /* 1..PAXOS_VALUE_MAX */
 	mono_t deadline;     /* CLAIM, LOOK; not never */
@@ -155,16 +158,18 @@ struct paxos_event {
 
 enum paxos_why {
 	PAXOS_WHY_NONE,
-	PAXOS_WHY_DISKS,      /* too few disks answered; rc, disk: of one of them */
-	PAXOS_WHY_DAMAGED,    /* the block of `node` on `disk` cannot be read */
-	PAXOS_WHY_NEWER,      /* it is of a newer format */
-	PAXOS_WHY_FORGED,     /* it was not written with the cluster's key */
-	PAXOS_WHY_LIES,	      /* `disk` does not show what was written to it */
-	PAXOS_WHY_COLLISIONS, /* others claimed at the same time, again and again */
-	PAXOS_WHY_PASSED,     /* `epoch` of the answer, a later one, has begun */
-	PAXOS_WHY_DUPLICATE,  /* another machine writes our blocks; final */
-	PAXOS_WHY_CONFLICT,   /* two decisions of one epoch differ: never to happen; final */
-	PAXOS_WHY_NUMBERS,    /* no larger ballot is left */
+	PAXOS_WHY_DISKS,       /* too few disks answered; rc, disk: of one of them */
+	PAXOS_WHY_DAMAGED,     /* the block of `node` on `disk` cannot be read */
+	PAXOS_WHY_NEWER,       /* it is of a newer format */
+	PAXOS_WHY_FORGED,      /* it was not written with the cluster's key */
+	PAXOS_WHY_LIES,	       /* `disk` does not show what was written to it */
+	PAXOS_WHY_COLLISIONS,  /* others claimed at the same time, again and again */
+	PAXOS_WHY_PASSED,      /* `epoch` of the answer, a later one, has begun */
+	PAXOS_WHY_DUPLICATE,   /* another machine writes our blocks; final */
+	PAXOS_WHY_CONFLICT,    /* two decisions of one epoch differ; final */
+	PAXOS_WHY_NUMBERS,     /* no larger ballot is left */
+	PAXOS_WHY_FORGOTTEN,   /* the disks do not show a decision that is known */
+	PAXOS_WHY_UNCONFIRMED, /* decided, but `node` has not told it back (paxos_io.c) */
 };
 
 struct paxos_answer {
@@ -258,7 +263,7 @@ struct paxos_core {
 	mono_t background_until; /* until when the block is written, and phase 1 done, unasked */
 	/* The operation. */
 	enum paxos_op op;
-	uint64_t epoch; /* of the claim */
+	uint64_t epoch, known; /* of the claim */
 	struct paxos_value value;
 	int made;
 	mono_t deadline;

@@ -54,10 +54,14 @@ static void learn(struct paxos_core *core, const struct paxos_block *block)
 static void recover(struct paxos_core *core, struct paxos_disk *disk,
 		    const struct paxos_block *found)
 {
+	const enum record_verdict verdict = found->head.verdict;
+	const int is_empty = verdict == RECORD_EMPTY ||
+			     (core->config.is_new && verdict != RECORD_OK &&
+			      verdict != RECORD_NEWER);
 	struct paxos_block *own = &core->own;
 	unsigned seen = 0;
 
-	if (found->head.verdict != RECORD_EMPTY &&
+	if (!is_empty &&
 	    (found->head.verdict != RECORD_OK || !ballots_ok(found, core->config.node)))
 		return;
 	disk->own_seen = 1;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crc32c.h"
 #include "host/boot_timer.h"
 #include "host/clock.h"
 
@@ -17,9 +18,18 @@ enum {
 	RETRY_MIN_MS = 5,
 	RETRY_MAX_MS = 100,
 	SECTOR_MAX_BYTES = 4096,
+	CONFIRM_POLL_MS = 10,
 };
 
 #define TOKEN_MASK ((UINT64_C(1) << PAXOS_IO_TOKEN_BITS) - 1)
+
+#define DAMAGE_NEXT "see DAMAGE in holdfast-disk(8)"
+
+/* Bytes that are no block, and since when a disk shows them. */
+struct damage {
+	uint32_t print;
+	mono_t since; /* ns 0: none */
+};
 
 struct paxos_io {
 	struct boot_timer timer;
@@ -32,7 +42,11 @@ struct paxos_io {
 	int refused_rc[DISKS_MAX];
 	paxos_io_done *done;
 	void *done_context;
-	int has_answer; /* in core.answer: it has yet to be given */
+	int has_answer;	   /* in core.answer: it has yet to be given */
+	mono_t answer_at;  /* not before */
+	unsigned sequence; /* as the witness counts them */
+	uint64_t known;	   /* the witness's epoch when the operation began */
+	struct damage damage[DISKS_MAX][NODES_MAX];
 	mono_t began_at;
 	struct paxos_io_cost cost, answer_cost; /* so far; up to the answer */
 };
@@ -82,6 +96,7 @@ static int request_send(struct paxos_io *io, const struct paxos_action *action)
 		request.bytes = area->layout.arbiter_bytes;
 		request.data = sector;
 		io->cost.writes++;
+		io->setup.witness->sequences[io->sequence].was_written = 1;
 	} else {
 		request.op = DISK_READ;
 		request.bytes = area->layout.nodes_max * area->layout.arbiter_bytes;
@@ -100,7 +115,7 @@ static void timer_set(struct paxos_io *io)
 		if (io->refused_rc[d])
 			next = io->core.now;
 	if (io->has_answer)
-		next = io->core.now;
+		next = mono_min(next, io->answer_at);
 	boot_timer_set(&io->timer, next);
 }
 
@@ -116,8 +131,8 @@ static void step(struct paxos_io *io, struct paxos_event *event)
 
 		if (action->kind == PAXOS_ACTION_DONE) {
 			io->has_answer = 1;
+			io->answer_at = event->now;
 			io->answer_cost = io->cost;
-			io->answer_cost.took_ns = event->now.ns - io->began_at.ns;
 			continue;
 		}
 		io->tokens[action->disk] = action->token;
@@ -125,6 +140,34 @@ static void step(struct paxos_io *io, struct paxos_event *event)
 		io->refused_rc[action->disk] = request_send(io, action);
 	}
 	timer_set(io);
+}
+
+/* Hold what the disks say against what the nodes remember: rules 3 to 5 of witness_core.h. */
+static void answer_check(struct paxos_io *io, struct paxos_answer *answer)
+{
+	struct witness *witness = io->setup.witness;
+	const struct paxos_value *value = &answer->value;
+	const int is_grant = answer->outcome == PAXOS_GRANTED;
+	struct paxos_answer refusal = { .outcome = PAXOS_UNKNOWN };
+
+	if (answer->why != PAXOS_WHY_NONE)
+		return;
+	if (value->node)
+		witness_learn(witness, io->sequence,
+			      witness_mark(answer->epoch, value->node, value->data, value->bytes));
+	refusal.epoch = witness_epoch(witness, io->sequence);
+	if (witness->sequences[io->sequence].has_conflict)
+		refusal.why = PAXOS_WHY_CONFLICT;
+	else if (is_grant && answer->epoch < refusal.epoch)
+		refusal.why = PAXOS_WHY_PASSED;
+	else if (answer->outcome != PAXOS_LOST && answer->epoch < io->known)
+		refusal.why = PAXOS_WHY_FORGOTTEN;
+	else if (is_grant)
+		refusal.node = witness_grant(witness, io->sequence);
+	if (refusal.node)
+		refusal.why = PAXOS_WHY_UNCONFIRMED;
+	if (refusal.why != PAXOS_WHY_NONE)
+		*answer = refusal;
 }
 
 /* Last in whatever the loop has called: done() may ask anew, and may free `io`. */
@@ -135,11 +178,16 @@ static void answer_give(struct paxos_io *io)
 
 	if (!io->has_answer)
 		return;
-	io->has_answer = 0;
 	answer = io->core.answer;
+	answer_check(io, &answer);
+	io->has_answer = answer.why == PAXOS_WHY_UNCONFIRMED &&
+			 mono_before(io->core.now, io->core.deadline);
+	io->answer_at = mono_add_ms(io->core.now, CONFIRM_POLL_MS);
 	cost = io->answer_cost;
+	cost.took_ns = io->core.now.ns - io->began_at.ns;
 	timer_set(io);
-	io->done(&answer, &cost, io->done_context);
+	if (!io->has_answer)
+		io->done(&answer, &cost, io->done_context);
 }
 
 static void fired(struct boot_timer *timer)
@@ -159,6 +207,26 @@ static void fired(struct boot_timer *timer)
 		}
 	step(io, &event);
 	answer_give(io);
+}
+
+/* `disk init` writes every block, so zeros are damage too. But damage hides nothing where it was there before
+ * the node ever joined: then the block counts as empty. */
+static void block_take(struct paxos_io *io, unsigned d, const uint8_t *bytes,
+		       const struct record_want *want, struct paxos_block *block)
+{
+	const enum record_verdict verdict = paxos_block_in(bytes, want, block);
+	struct damage *damage = &io->damage[d][want->node - 1];
+	uint32_t print;
+
+	if (verdict == RECORD_OK || verdict == RECORD_NEWER)
+		return;
+	print = crc32c(bytes, RECORD_CRC_AT);
+	if (damage->since.ns == 0 || damage->print != print)
+		*damage = (struct damage){ print, clock_now() };
+	if (witness_is_unused(io->setup.witness, want->node, damage->since))
+		block->head.verdict = RECORD_EMPTY;
+	else if (verdict == RECORD_EMPTY)
+		block->head.verdict = RECORD_FOREIGN;
 }
 
 void paxos_io_answered(struct paxos_io *io, unsigned d, const struct disk_answer *answer)
@@ -184,7 +252,7 @@ void paxos_io_answered(struct paxos_io *io, unsigned d, const struct disk_answer
 			const struct record_want want = block_of(io, area, n);
 
 			assert(at + RECORD_BYTES <= answer->bytes);
-			paxos_block_in(answer->data + at, &want, &blocks[n - 1]);
+			block_take(io, d, answer->data + at, &want, &blocks[n - 1]);
 		}
 	step(io, &event);
 	answer_give(io);
@@ -200,6 +268,7 @@ static int begin(struct paxos_io *io, paxos_io_done *done, void *context, struct
 	io->done = done;
 	io->done_context = context;
 	io->began_at = clock_now();
+	io->known = witness_epoch(io->setup.witness, io->sequence);
 	io->cost = (struct paxos_io_cost){ 0 };
 	return 0;
 }
@@ -219,6 +288,7 @@ int paxos_io_claim(struct paxos_io *io, uint64_t epoch, const void *value, size_
 			       "epoch %" PRIu64 " with a value of %zu bytes cannot be claimed",
 			       epoch, bytes);
 	rc = begin(io, done, context, err);
+	event.known = io->known;
 	if (rc == 0)
 		step(io, &event);
 	return rc;
@@ -272,13 +342,19 @@ int paxos_io_error(const struct paxos_answer *answer, const char *what, struct e
 		return err_set(err, RC_PROTOCOL,
 			       answer->why == PAXOS_WHY_NEWER ? "use the version of the other nodes"
 			       : answer->why == PAXOS_WHY_FORGED
-				       ? "find out who writes to this disk, then start lockd on "
-					 "that node, which writes it anew"
-				       : "start lockd on that node, which writes it anew",
+				       ? "find out who writes to this disk, and " DAMAGE_NEXT
+				       : DAMAGE_NEXT,
 			       "%s: disk %u: %s, that of node %u", what, disk, text, answer->node);
 	case PAXOS_WHY_LIES:
 		return err_set(err, RC_PROTOCOL, "replace the disk, or what caches its writes",
 			       "%s: disk %u: %s", what, disk, text);
+	case PAXOS_WHY_FORGOTTEN:
+	case PAXOS_WHY_CONFLICT:
+		return err_set(err, RC_PROTOCOL, "old blocks were put back: " DAMAGE_NEXT, "%s: %s",
+			       what, text);
+	case PAXOS_WHY_UNCONFIRMED:
+		return err_set(err, RC_TIMEOUT, "make the same claim again", "%s: %s (node %u)",
+			       what, text, answer->node);
 	case PAXOS_WHY_COLLISIONS:
 		return err_set(err, RC_BUSY, "try again", "%s: %s", what, text);
 	case PAXOS_WHY_PASSED:
@@ -322,6 +398,9 @@ int paxos_io_create(const struct paxos_io_setup *setup, struct paxos_io **io, st
 	if (!made)
 		return err_set(err, RC_INTERNAL, NULL, "no memory");
 	made->setup = *setup;
+	made->sequence = (unsigned)(setup->lock - PAXOS_IO_CLUSTER);
+	config.is_new = setup->incarnation == 1 &&
+			!setup->witness->sequences[made->sequence].was_written;
 	paxos_core_init(&made->core, &config, made->core_disks);
 	if (boot_timer_init(&made->timer, setup->loop, fired, made) != 0) {
 		free(made);

@@ -21,6 +21,7 @@
 
 #include "base/err.h"
 #include "diskhb/area_wire.h"
+#include "diskhb/witness_core.h"
 #include "host/disk.h"
 #include "quorum/paxos_core.h"
 
@@ -39,7 +40,8 @@ typedef void paxos_io_done(const struct paxos_answer *answer, const struct paxos
 
 struct paxos_io_setup {
 	uv_loop_t *loop;
-	int lock; /* 0..locks_max-1, or PAXOS_IO_CLUSTER */
+	struct witness *witness; /* outlives it; every answer is held against it */
+	int lock;		 /* 0..locks_max-1, or PAXOS_IO_CLUSTER */
 	uint16_t node;
 	uint32_t incarnation, nonce;
 	unsigned disks;

@@ -94,3 +94,20 @@ void paxos_block_out(uint8_t bytes[RECORD_BYTES], const struct paxos_block *bloc
 	bytes_put_zeros(&out);
 	record_out(bytes, &head);
 }
+
+void paxos_blank_out(uint8_t *out, uint64_t from, size_t bytes, const struct super_record *super,
+		     const struct disk_layout *layout)
+{
+	static const struct paxos_block blank;
+	struct record_want want = { .cluster = super->head.cluster, .seal = super->head.seal };
+
+	memset(out, 0, bytes);
+	for (uint16_t lock = 0; lock <= layout->locks_max; lock++)
+		for (want.node = 1; want.node <= layout->nodes_max; want.node++) {
+			want.offset = lock < layout->locks_max
+					      ? disk_layout_lock_at(layout, lock, want.node)
+					      : disk_layout_arbiter_at(layout, want.node);
+			if (want.offset >= from && want.offset - from < bytes)
+				paxos_block_out(out + (want.offset - from), &blank, &want);
+		}
+}

@@ -14,7 +14,7 @@
 #ifndef HOLDFAST_PAXOS_WIRE_H
 #define HOLDFAST_PAXOS_WIRE_H
 
-#include "diskhb/record_wire.h"
+#include "diskhb/super_wire.h"
 
 enum {
 	PAXOS_VALUE_MAX = 200,
@@ -65,5 +65,10 @@ enum record_verdict paxos_block_in(const uint8_t bytes[RECORD_BYTES],
 /* Sequence, incarnation and nonce come from the block's header, the rest of the header from `want`. */
 void paxos_block_out(uint8_t bytes[RECORD_BYTES], const struct paxos_block *block,
 		     const struct record_want *want);
+
+/* What a new disk holds from byte `from` on, for `bytes` (both multiples of RECORD_BYTES): a block without an
+ * epoch for each node in each sequence, and zeros around them. So an erased block is never taken for an unused one. */
+void paxos_blank_out(uint8_t *out, uint64_t from, size_t bytes, const struct super_record *super,
+		     const struct disk_layout *layout);
 
 #endif

@@ -17,6 +17,7 @@
 #include "cli/disk/disk_probe.h"
 #include "diskhb/key_io.h"
 #include "host/machine.h"
+#include "quorum/paxos_wire.h"
 
 enum {
 	/* What a foreign signature may reach into, at both ends; cleared when --force was given. */
@@ -113,63 +114,56 @@ static int disk_check(struct init *init, size_t d, const struct cluster_key *key
 
 /* ---- writing ---- */
 
-static int zeros_write(struct session_disk *disk, uint64_t from, uint64_t to, struct err *err)
+/* Write what a new disk holds there, the superblock aside, and flush. */
+static int blank_write(struct init *init, size_t d, uint64_t from, uint64_t to, struct err *err)
 {
-	uint8_t *zeros = calloc(1, CHUNK_BYTES);
-	int rc = zeros ? 0 : err_set(err, RC_INTERNAL, NULL, "no memory");
+	static uint8_t blank[CHUNK_BYTES];
+	struct session_disk *disk = &init->session.disks[d];
+	int rc = 0;
 
-	while (rc == 0 && from < to) {
+	for (; rc == 0 && from < to; from += CHUNK_BYTES) {
 		uint32_t bytes = to - from < CHUNK_BYTES ? (uint32_t)(to - from) : CHUNK_BYTES;
 
-		rc = session_io(disk, DISK_WRITE, from, zeros, bytes, err);
-		from += bytes;
+		paxos_blank_out(blank, from, bytes, &init->supers[d], &init->layout);
+		rc = session_io(disk, DISK_WRITE, from, blank, bytes, err);
 	}
-	free(zeros);
 	return rc ? rc : session_io(disk, DISK_FLUSH, 0, NULL, 0, err);
 }
 
-static int areas_clear(struct session_disk *disk, const struct init *init, int forced,
-		       struct err *err)
+static int areas_clear(struct init *init, size_t d, struct err *err)
 {
-	const struct disk_facts *facts = disk_facts(disk->disk);
+	const struct disk_facts *facts = disk_facts(init->session.disks[d].disk);
 	uint64_t size = facts->sectors * facts->sector_bytes, end = init->layout.end;
-	int rc;
+	int rc, forced = !init->probes[d].is_empty;
 
 	if (forced && end < SIGNATURE_HEAD_BYTES)
 		end = size < SIGNATURE_HEAD_BYTES ? size : SIGNATURE_HEAD_BYTES;
-	rc = zeros_write(disk, SUPER_BYTES, end, err);
+	rc = blank_write(init, d, SUPER_BYTES, end, err);
 	if (rc == 0 && forced && size > end + SIGNATURE_TAIL_BYTES)
-		rc = zeros_write(disk, size - SIGNATURE_TAIL_BYTES, size, err);
+		rc = blank_write(init, d, size - SIGNATURE_TAIL_BYTES, size, err);
 	return rc;
 }
 
 /* What was written is what is there: read it from the device, all of it. */
-static int disk_verify(struct session_disk *disk, const uint8_t *super,
-		       const struct disk_layout *layout, struct err *err)
+static int disk_verify(struct init *init, size_t d, struct err *err)
 {
-	uint8_t *found = malloc(CHUNK_BYTES);
+	static uint8_t wanted[CHUNK_BYTES], found[CHUNK_BYTES];
+	struct session_disk *disk = &init->session.disks[d];
 	int rc = 0;
 
-	if (!found)
-		return err_set(err, RC_INTERNAL, NULL, "no memory");
-	for (uint64_t from = 0; rc == 0 && from < layout->end; from += CHUNK_BYTES) {
-		uint64_t left = layout->end - from;
+	for (uint64_t from = 0; rc == 0 && from < init->layout.end; from += CHUNK_BYTES) {
+		uint64_t left = init->layout.end - from;
 		uint32_t bytes = left < CHUNK_BYTES ? (uint32_t)left : CHUNK_BYTES;
-		uint32_t at = from == 0 ? SUPER_BYTES : 0;
-		int same;
 
+		paxos_blank_out(wanted, from, bytes, &init->supers[d], &init->layout);
+		if (from == 0)
+			super_out(wanted, &init->supers[d]);
 		rc = session_io(disk, DISK_READ, from, found, bytes, err);
-		if (rc)
-			break;
-		same = from > 0 || memcmp(found, super, SUPER_BYTES) == 0;
-		while (at < bytes && found[at] == 0)
-			at++;
-		if (!same || at < bytes)
+		if (rc == 0 && memcmp(found, wanted, bytes) != 0)
 			rc = err_set(err, RC_STATE, "somebody else writes to it, or it is broken",
 				     "%s: reads back other than it was written",
 				     disk_name(disk->disk));
 	}
-	free(found);
 	return rc;
 }
 
@@ -177,21 +171,19 @@ static int disk_write(struct init *init, size_t d, struct err *err)
 {
 	struct session_disk *disk = &init->session.disks[d];
 	uint8_t super[SUPER_BYTES] = { 0 };
-	struct disk_layout layout;
 	int rc;
 
-	disk_layout_set(&layout, init->supers[d].sector_bytes, init->supers[d].nodes_max,
+	disk_layout_set(&init->layout, init->supers[d].sector_bytes, init->supers[d].nodes_max,
 			init->supers[d].locks_max);
-	init->layout = layout;
-	rc = zeros_write(disk, 0, SUPER_BYTES, err);
+	rc = blank_write(init, d, 0, SUPER_BYTES, err);
 	if (rc == 0)
-		rc = areas_clear(disk, init, !init->probes[d].is_empty, err);
+		rc = areas_clear(init, d, err);
 	super_out(super, &init->supers[d]);
 	if (rc == 0)
 		rc = session_io(disk, DISK_WRITE, 0, super, SUPER_BYTES, err);
 	if (rc == 0)
 		rc = session_io(disk, DISK_FLUSH, 0, NULL, 0, err);
-	return rc ? rc : disk_verify(disk, super, &layout, err);
+	return rc ? rc : disk_verify(init, d, err);
 }
 
 /* ---- the command ---- */

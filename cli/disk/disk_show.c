@@ -220,7 +220,7 @@ static void decided_print(struct show *show)
 
 			if (verdict == RECORD_OK && record.decided_epoch > newest.decided_epoch)
 				newest = record;
-			else if (verdict != RECORD_OK && verdict != RECORD_EMPTY)
+			else if (verdict != RECORD_OK)
 				bad_record(show, disk, "arbiter record", node, verdict);
 		}
 	}

@@ -203,6 +203,7 @@ struct lockd {
 	int is_evicted;		   /* the slot is another machine's */
 	int is_ended, exit_status; /* main leaves its loop */
 	unsigned resting;	   /* lockd_rest_begin() less lockd_rest_end() */
+	struct witness witness;	   /* its memory is kept by lockd_state_io.c */
 	struct lockd_paths *paths;
 	struct lockd_heartbeat *heartbeat_shell;
 	struct lockd_server *server;

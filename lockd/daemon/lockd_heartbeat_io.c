@@ -95,6 +95,8 @@ static int heartbeat_start(struct lockd *lockd, struct err *err)
 		rc = hb_io_create(&lockd->loop, &lockd->config, disks, lockd_state_last(lockd),
 				  &lockd->words, noted, lockd->heartbeat_shell, &lockd->heartbeat,
 				  err);
+	if (rc == 0)
+		hb_io_witness_set(lockd->heartbeat, &lockd->witness);
 	return rc;
 }
 
@@ -555,6 +557,7 @@ static void tick_fired(struct boot_timer *timer)
 		if (lockd_parts[i]->lease)
 			lockd_parts[i]->lease(lockd, now, until);
 	lockd_disks_look(lockd, now);
+	lockd_state_look(lockd);
 	heartbeat_look(lockd, now);
 	if (lockd->is_stopping)
 		stop_look(lockd, now);

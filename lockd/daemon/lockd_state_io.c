@@ -10,6 +10,7 @@
 #include <limits.h>
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,17 +19,35 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/crc32c.h"
+#include "host/clock.h"
 #include "host/file.h"
 #include "host/trust.h"
 
-enum { KEEPER_STACK_BYTES = 64 * 1024 };
+enum { KEEPER_STACK_BYTES = 64 * 1024, KEEPER_PATIENCE_MS = 1000 };
+
+/* What the next process of this boot finds. */
+struct shared {
+	struct hb_former former;
+	struct witness_memory memory;
+};
+
+/* What the next boot finds. */
+struct decisions {
+	struct witness_memory memory;
+	uint64_t checksum;
+};
+
+/* Threads that write a file. They may outlive the state. */
+static atomic_uint keepers;
 
 struct lockd_state {
 	int lock_fd;
-	char lock_path[PATH_MAX], path[PATH_MAX];
+	char lock_path[PATH_MAX], path[PATH_MAX], decisions_path[PATH_MAX];
 	uint32_t incarnation;
-	struct hb_former *last;	  /* shared, or else: */
-	struct hb_former forgets; /* with the process */
+	struct decisions kept;
+	struct shared *last;   /* shared, or else: */
+	struct shared forgets; /* with the process */
 };
 
 /* ---- the lock ---- */
@@ -96,41 +115,35 @@ static void incarnation_read(struct lockd_state *state)
 		state->incarnation = (uint32_t)number;
 }
 
-struct keeper {
-	char path[PATH_MAX];
-	uint32_t incarnation;
-};
-
-static int keep(const struct keeper *keeper)
-{
-	char text[16];
-	int length = snprintf(text, sizeof text, "%" PRIu32 "\n", keeper->incarnation);
-
-	if (folder_make_for(keeper->path, 0755) != 0)
-		return -1;
-	return file_replace(keeper->path, text, (size_t)length);
-}
-
-static void *keeper_main(void *arg)
-{
-	struct keeper *keeper = arg;
-
-	if (keep(keeper))
-		lockd_log(LOCKD_WARN, "%s: %s; the disks alone know the last incarnation",
-			  keeper->path, strerror(errno));
-	free(keeper);
-	return NULL;
-}
-
 uint32_t lockd_state_incarnation(const struct lockd *lockd)
 {
 	return lockd->state->incarnation;
 }
 
-/* A thread of its own: the file system of the state may hang like any other. */
-void lockd_state_keep(struct lockd *lockd, uint32_t incarnation)
+struct keeper {
+	char path[PATH_MAX];
+	const char *what;
+	size_t bytes;
+	char data[];
+};
+
+static void *keeper_main(void *arg)
 {
-	struct keeper *keeper = malloc(sizeof *keeper);
+	struct keeper *keeper = arg;
+
+	if (folder_make_for(keeper->path, 0755) ||
+	    file_replace(keeper->path, keeper->data, keeper->bytes))
+		lockd_log(LOCKD_WARN, "%s: %s; the disks alone know the last %s", keeper->path,
+			  strerror(errno), keeper->what);
+	free(keeper);
+	keepers--;
+	return NULL;
+}
+
+/* A thread of its own: the file system of the state may hang like any other. */
+static void keep(const char path[PATH_MAX], const char *what, const void *data, size_t bytes)
+{
+	struct keeper *keeper = malloc(sizeof *keeper + bytes);
 	pthread_attr_t attr;
 	pthread_t thread;
 	sigset_t all, old;
@@ -138,9 +151,11 @@ void lockd_state_keep(struct lockd *lockd, uint32_t incarnation)
 
 	if (!keeper)
 		abort();
-	lockd->state->incarnation = incarnation;
-	memcpy(keeper->path, lockd->state->path, sizeof keeper->path);
-	keeper->incarnation = incarnation;
+	memcpy(keeper->path, path, sizeof keeper->path);
+	keeper->what = what;
+	keeper->bytes = bytes;
+	memcpy(keeper->data, data, bytes);
+	keepers++;
 	pthread_attr_init(&attr);
 	pthread_attr_setstacksize(&attr, KEEPER_STACK_BYTES);
 	pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
@@ -153,6 +168,65 @@ void lockd_state_keep(struct lockd *lockd, uint32_t incarnation)
 		return;
 	lockd_log(LOCKD_WARN, "%s: no thread: %s", keeper->path, strerror(rc));
 	free(keeper);
+	keepers--;
+}
+
+void lockd_state_keep(struct lockd *lockd, uint32_t incarnation)
+{
+	char text[16];
+	int length = snprintf(text, sizeof text, "%" PRIu32 "\n", incarnation);
+
+	lockd->state->incarnation = incarnation;
+	keep(lockd->state->path, "incarnation", text, (size_t)length);
+}
+
+/* ---- decisions ---- */
+
+static void decisions_read(struct lockd_state *state, struct lockd *lockd)
+{
+	struct witness *witness = &lockd->witness;
+	struct decisions *kept = &state->kept;
+	struct err err = { 0 };
+	int fd;
+
+	witness->memory = &state->last->memory;
+	witness->disks = lockd->disks_count;
+	witness->nodes_max = lockd->super.nodes_max;
+	witness->locks_max = lockd->super.locks_max;
+	if (access(state->decisions_path, F_OK) != 0)
+		return;
+	fd = trust_open(state->decisions_path, TRUST_FILE, &err);
+	if (fd < 0 || read(fd, kept, sizeof *kept) != sizeof *kept ||
+	    kept->checksum != crc32c(&kept->memory, sizeof kept->memory)) {
+		lockd_log(LOCKD_WARN, "%s: %s; the disks alone know the last decisions",
+			  state->decisions_path,
+			  fd < 0 ? "cannot be read, or others may write it" : "is damaged");
+		memset(kept, 0, sizeof *kept);
+	}
+	if (fd >= 0)
+		close(fd);
+	witness->memory->joined |= kept->memory.joined;
+	for (unsigned i = 0; i <= witness->locks_max; i++)
+		witness_learn(witness, i, kept->memory.marks[i]);
+}
+
+void lockd_state_look(struct lockd *lockd)
+{
+	struct decisions *kept = &lockd->state->kept;
+
+	if (keepers > 0 || memcmp(&kept->memory, lockd->witness.memory, sizeof kept->memory) == 0)
+		return;
+	kept->memory = *lockd->witness.memory;
+	kept->checksum = crc32c(&kept->memory, sizeof kept->memory);
+	keep(lockd->state->decisions_path, "decisions", kept, sizeof *kept);
+}
+
+static void keepers_wait(void)
+{
+	const mono_t until = mono_add_ms(clock_now(), KEEPER_PATIENCE_MS);
+
+	while (keepers > 0 && !mono_reached(clock_now(), until))
+		clock_sleep_until(mono_add_ms(clock_now(), 1));
 }
 
 /* ---- what was written last ---- */
@@ -183,7 +257,7 @@ static void last_open(struct lockd_state *state, const struct lockd *lockd)
 
 struct hb_former *lockd_state_last(const struct lockd *lockd)
 {
-	return lockd->state->last;
+	return &lockd->state->last->former;
 }
 
 /* ---- start and end ---- */
@@ -201,11 +275,15 @@ int lockd_state_open(struct lockd *lockd, struct err *err)
 		 lockd->options.run_dir, lockd->super.head.cluster, lockd->options.node);
 	snprintf(state->path, sizeof state->path, "%s/lockd-%016" PRIx64 "-%u.incarnation",
 		 lockd->options.state_dir, lockd->super.head.cluster, lockd->options.node);
+	snprintf(state->decisions_path, sizeof state->decisions_path,
+		 "%s/lockd-%016" PRIx64 "-%u.decisions", lockd->options.state_dir,
+		 lockd->super.head.cluster, lockd->options.node);
 	rc = lock_take(state, lockd, err);
 	if (rc)
 		return rc;
 	incarnation_read(state);
 	last_open(state, lockd);
+	decisions_read(state, lockd);
 	return 0;
 }
 
@@ -213,6 +291,11 @@ void lockd_state_close(struct lockd *lockd)
 {
 	if (!lockd->state)
 		return;
+	if (lockd->state->last) {
+		keepers_wait();
+		lockd_state_look(lockd);
+		keepers_wait();
+	}
 	if (lockd->state->last && lockd->state->last != &lockd->state->forgets)
 		munmap(lockd->state->last, sizeof *lockd->state->last);
 	/* The file stays: to take it away would let two processes lock two files of one name. */

@@ -10,6 +10,9 @@
  * last incarnation is only a hint: the disks know it too.
  * The last write is noted in shared memory for the next lockd. With it, that lockd tells its
  * predecessor's record from one that a copy of this machine wrote (hb_core.h).
+ *
+ * The marks of decisions (witness_core.h) are in shared memory too, so that a kill loses none. A copy in the state
+ * directory follows within an interval, and outlives the boot.
  */
 #ifndef HOLDFAST_LOCKD_STATE_IO_H
 #define HOLDFAST_LOCKD_STATE_IO_H
@@ -27,6 +30,9 @@ void lockd_state_keep(struct lockd *lockd, uint32_t incarnation);
 
 /* Of the process before this one, until the first heartbeat is written; never NULL. */
 struct hb_former *lockd_state_last(const struct lockd *lockd);
+
+/* Once an interval: keep the marks if they have changed; never waits for the file system. */
+void lockd_state_look(struct lockd *lockd);
 
 void lockd_state_close(struct lockd *lockd);
 

@@ -441,6 +441,7 @@ static void incarnation_begin(struct claims *claims, uint32_t incarnation)
 	struct lockd *lockd = claims->lockd;
 	struct paxos_io_setup setup = {
 		.loop = &lockd->loop,
+		.witness = &lockd->witness,
 		.node = lockd->config.node,
 		.incarnation = incarnation,
 		.nonce = lockd->config.nonce,

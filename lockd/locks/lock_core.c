@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/rc.h"
 #include "base/text.h"
 #include "lockd/locks/lock_core_parts.h"
 
@@ -223,6 +224,9 @@ static void read_take(struct lock_core *core, const struct lock_event *event, st
 			job->why = event->told->kind == LOCK_BROKEN ? LOCK_WHY_BROKEN
 								    : LOCK_WHY_TAKEN;
 			lock_job_kill(job, out, job->why);
+		} else if (event->rc && event->over >= job->term) {
+			job->why = LOCK_WHY_TAKEN;
+			lock_job_kill(job, out, job->why);
 		}
 		return;
 	}
@@ -233,7 +237,12 @@ static void read_take(struct lock_core *core, const struct lock_event *event, st
 		lock_job_judge(core, job, out, event->peers, event->term, event->told);
 		return;
 	}
-	if (job->unwanted && !job->in_doubt && !job->is_release) {
+	/* A damaged slot may never take the release. Its client does not wait for that, nor does a stop: the
+	 * goodbye frees all. */
+	if (job->is_release && event->rc == RC_PROTOCOL)
+		lock_job_done(job, out,
+			      job->why == LOCK_WHY_NONE ? LOCK_DONE_RELEASED : LOCK_DONE_LOST, 0);
+	if (job->unwanted && (core->stopping || (!job->in_doubt && !job->is_release))) {
 		lock_job_free(core, job);
 	} else if (job->is_break && ++job->tries >= LOCK_BREAK_TRIES) {
 		lock_job_done(job, out, LOCK_DONE_UNKNOWN, event->rc);

@@ -164,8 +164,9 @@ struct lock_event {
 	uint32_t slot;	    /* ADOPT */
 	/* READ, CLAIMED; ADOPT */
 	uint64_t token;
-	int rc;			      /* READ: 0, or why nothing is known */
-	uint64_t term;		      /* READ: the last that is decided; 0: none */
+	int rc;	       /* READ: 0, or why nothing is known */
+	uint64_t term; /* READ: the last that is decided; 0: none */
+	uint64_t over; /* READ with an rc: no term up to this one may be held any more */
 	const struct lock_term *told; /* READ: of that term; CLAIMED, LOST: of the one claimed */
 	enum paxos_outcome outcome;   /* CLAIMED */
 };

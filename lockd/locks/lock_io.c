@@ -145,6 +145,7 @@ static void read_done(uint64_t token, const struct lock_slot_answer *answer, voi
 				    .token = token,
 				    .rc = answer->rc,
 				    .term = answer->term,
+				    .over = answer->over,
 				    .told = answer->told };
 
 	lock_step(context, &event);

@@ -41,6 +41,7 @@ struct slot {
 	/* The first is under way if is_busy; after it is popped that lasts until it is answered. */
 	struct request *queue;
 	int is_busy;
+	enum paxos_why why; /* of the last answer */
 };
 
 struct lock_slots {
@@ -84,6 +85,17 @@ static int unreadable(const struct slot *slot, struct err *err)
 		       "lock slot %u: its value makes no sense to this lockd", slot->number);
 }
 
+/* The disks do not tell the last term. Which terms are known to be over all the same? */
+static uint64_t terms_over(const struct slot *slot, enum paxos_why why)
+{
+	const struct witness *witness = &slot->slots->lockd->witness;
+	const uint64_t known = witness_epoch(witness, slot->number + 1);
+
+	if (why == PAXOS_WHY_CONFLICT || witness->sequences[slot->number + 1].has_conflict)
+		return UINT64_MAX;
+	return known ? known - 1 : 0;
+}
+
 static void paxos_done(const struct paxos_answer *said, const struct paxos_io_cost *cost,
 		       void *context)
 {
@@ -114,8 +126,12 @@ static void paxos_done(const struct paxos_answer *said, const struct paxos_io_co
 	case PAXOS_NOT_MADE:
 		answer.rc = paxos_io_error(said, what, &err);
 		answer.err = &err;
+		answer.over = terms_over(slot, said->why);
+		if (answer.rc == RC_PROTOCOL && said->why != slot->why)
+			lockd_log(LOCKD_FAULT, "%s; %s", err.text, err.next);
 		break;
 	}
+	slot->why = said->why;
 	request_answer(slot, &answer);
 }
 
@@ -133,6 +149,7 @@ static int paxos_open(struct slot *slot, struct err *err)
 	const struct lockd *lockd = slot->slots->lockd;
 	struct paxos_io_setup setup = {
 		.loop = &slot->slots->lockd->loop,
+		.witness = &slot->slots->lockd->witness,
 		.lock = (int)slot->number,
 		.node = lockd->config.node,
 		.incarnation = slot->slots->incarnation,

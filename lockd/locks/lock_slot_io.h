@@ -22,6 +22,7 @@ struct lock_slot_answer {
 	enum paxos_outcome outcome;   /* claim */
 	uint64_t term;		      /* read: the last term that is decided, 0: none */
 	const struct lock_term *told; /* what it says; claim, LOST: what was decided; NULL: none */
+	uint64_t over;		      /* of an rc: no term up to this one may be held any more */
 	const struct err *err;	      /* of an rc */
 };
 

@@ -45,6 +45,12 @@ poke() { "$here/record.py" "$@"; }
 	[[ $output == lockd\ * ]]
 }
 
+@test "a node's name begins with a letter or digit" {
+	cluster alpha disk1
+	serve disk1
+	for name in -a .a _a; do refused 2 "$name" a 1 "--name=$name"; done
+}
+
 @test "no watchdogd: refused, unless told that it is to be so" {
 	cluster alpha disk1
 	serve disk1

@@ -84,9 +84,11 @@ forge() { "$here/forge.py" "$dir/disk1" "$@"; }
 	rm -rf disk1 state
 	export HOLDFAST_KEY_FILE=$dir/key
 	keyed
+	daemon c 3
+	stop c
 	daemon a 1
 	forge decision 3
-	ask a '{"op":"record"}' >record || true
+	ask a '{"op":"record","timeout_ms":1000}' >record || true
 	run ! grep '"epoch":5' record
 	grep -q 'disk 1: a block on it is forged.*that of node 3' record
 }

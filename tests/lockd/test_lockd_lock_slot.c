@@ -3,7 +3,7 @@
  * test_lockd_lock_slot.c - the slots of the lock area over sequences that are faked here: how long a slot is
  * kept, while its answers make those who get them ask for more.
  *
- * LINK: host base lockd/locks/lock_slot_io.c lockd/locks/lock_term_wire.c lockd/locks/lock_core.c lockd/locks/lock_core_job.c lockd/locks/lock_core_fate.c
+ * LINK: host base diskhb/witness_core.c lockd/locks/lock_slot_io.c lockd/locks/lock_term_wire.c lockd/locks/lock_core.c lockd/locks/lock_core_job.c lockd/locks/lock_core_fate.c
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -29,6 +29,11 @@ static size_t sequences_count;
 static struct lockd lockd = { .disks_count = 1 };
 static struct lock_slots *slots;
 static unsigned answers, asked_in_done;
+
+void lockd_log(enum lockd_weight weight, const char *fmt, ...)
+{
+	(void)weight, (void)fmt;
+}
 
 int lockd_submit(struct lockd *of, unsigned d, const struct disk_request *request, struct err *err)
 {

@@ -48,6 +48,8 @@ static int refuses[DISKS];
 static struct paxos_answer answer;
 static struct paxos_io_cost cost;
 static unsigned answers;
+static struct witness_memory memory;
+static struct witness witness;
 
 /* Disk 2 has sectors of 4096 bytes, the others of 512. */
 static uint32_t sector_of(unsigned d)
@@ -131,6 +133,7 @@ static void run(void)
 static void paxos_make(unsigned disks, uint32_t incarnation)
 {
 	struct paxos_io_setup setup = { .loop = &loop,
+					.witness = &witness,
 					.lock = LOCK,
 					.node = NODE,
 					.incarnation = incarnation,
@@ -156,8 +159,12 @@ static int set_up(void **state)
 		assert_int_equal(disk_layout_set(&areas[d].layout, sector_of(d), NODES, LOCKS), 0);
 		media[d] = calloc(1, areas[d].layout.end);
 		assert_non_null(media[d]);
+		paxos_blank_out(media[d], 0, areas[d].layout.end, &areas[d].super,
+				&areas[d].layout);
 		refuses[d] = 0;
 	}
+	memset(&memory, 0, sizeof memory);
+	witness = (struct witness){ .memory = &memory, .disks = DISKS };
 	queue_count = answers = 0;
 	return 0;
 }
@@ -213,10 +220,13 @@ static void claim_lies_in_the_blocks_of_its_lock(void **state)
 	/* Nothing but the paxos of this node in this lock was written. */
 	for (unsigned d = 0; d < DISKS; d++) {
 		uint64_t own = disk_layout_lock_at(&areas[d].layout, LOCK, NODE);
+		uint8_t blank[RECORD_BYTES];
 
-		for (uint64_t at = 0; at < areas[d].layout.end; at++)
-			if (at < own || at >= own + sector_of(d))
-				assert_int_equal(media[d][at], 0);
+		for (uint64_t at = 0; at < areas[d].layout.end; at += sizeof blank) {
+			paxos_blank_out(blank, at, sizeof blank, &areas[d].super, &areas[d].layout);
+			if (at != own)
+				assert_memory_equal(media[d] + at, blank, sizeof blank);
+		}
 	}
 }
 
