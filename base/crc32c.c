@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * crc32c.c - CRC-32C a byte at a time, by table; see crc32c.h.
+ * crc32c.c - CRC-32C by the processor's instruction, or else by table; see crc32c.h.
  */
 #include "base/crc32c.h"
+
+#include <string.h>
 
 /* Remainder of each byte by the polynomial 0x1EDC6F41, bits reflected (0x82F63B78). */
 /* clang-format off */
@@ -53,11 +55,32 @@ static const uint32_t crc32c_table[256] = {
 };
 /* clang-format on */
 
+#ifdef __x86_64__
+__attribute__((target("sse4.2"))) static uint32_t crc_of_words(uint32_t crc, const uint8_t *p,
+							       size_t words)
+{
+	for (size_t i = 0; i < words; i++) {
+		uint64_t word;
+
+		memcpy(&word, p + i * sizeof word, sizeof word);
+		crc = (uint32_t)__builtin_ia32_crc32di(crc, word);
+	}
+	return crc;
+}
+#endif
+
 uint32_t crc32c(const void *data, size_t bytes)
 {
 	const uint8_t *p = data;
 	uint32_t crc = UINT32_MAX;
 
+#ifdef __x86_64__
+	if (bytes >= 8 && __builtin_cpu_supports("sse4.2")) {
+		crc = crc_of_words(crc, p, bytes / 8);
+		p += bytes - bytes % 8;
+		bytes %= 8;
+	}
+#endif
 	while (bytes-- > 0)
 		crc = crc >> 8 ^ crc32c_table[(crc ^ *p++) & 0xff];
 	return crc ^ UINT32_MAX;
