@@ -3,12 +3,13 @@
  * disk.c - the loop side of a disk: answers, deadlines, the end; see host/disk.h.
  *
  * Nothing here waits for the device. The worker (disk_worker.c) is told of work by an eventfd and tells of
- * results by uv_async. Handlers are called by disk_turn() and by disk_close(), without the lock. A
+ * results by another. Handlers are called by disk_turn() and by disk_close(), without the lock. A
  * handler may change anything, and may close the disk.
  */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 
 #include "host/clock.h"
 #include "host/disk/disk_loop.h"
@@ -164,7 +165,7 @@ static void handle_closed(struct disk *disk)
 		free(disk);
 }
 
-static void async_closed(uv_handle_t *handle)
+static void news_closed(uv_handle_t *handle)
 {
 	handle_closed(handle->data);
 }
@@ -179,12 +180,9 @@ static void disk_detach(struct disk *disk)
 {
 	struct path *path = disk->path;
 
-	pthread_mutex_lock(&path->lock);
-	path->async = NULL;
-	pthread_mutex_unlock(&path->lock);
+	uv_close((uv_handle_t *)&disk->news, news_closed);
 	path_release(path);
 	disk->path = NULL;
-	uv_close((uv_handle_t *)&disk->async, async_closed);
 	boot_timer_close(&disk->timer, timer_closed);
 }
 
@@ -198,12 +196,14 @@ static int is_worker_over(struct path *path)
 	return is_over;
 }
 
-static void async_called(uv_async_t *async)
+static void news_polled(uv_poll_t *news, int status, int events)
 {
-	struct disk *disk = async->data;
+	struct disk *disk = news->data;
+	eventfd_t count;
 
-	if (!disk->path)
-		return;
+	(void)status;
+	(void)events;
+	eventfd_read(disk->path->news_fd, &count);
 	if (!disk->is_closed)
 		disk_turn(disk);
 	else if (is_worker_over(disk->path))
@@ -274,14 +274,14 @@ int disk_join_loop(struct disk *disk, uv_loop_t *loop, struct err *err)
 		return err_set(err, RC_INTERNAL, NULL, "no timer: %s", strerror(-rc));
 	}
 	disk->open_handles = 1;
-	disk->async.data = disk;
-	rc = uv_async_init(loop, &disk->async, async_called);
+	rc = uv_poll_init(loop, &disk->news, disk->path->news_fd);
 	if (rc != 0) {
 		boot_timer_close(&disk->timer, timer_closed);
 		return err_set(err, RC_INTERNAL, NULL, "the loop takes no handle: %s",
 			       uv_strerror(rc));
 	}
-	disk->async.data = disk;
+	disk->news.data = disk;
+	uv_poll_start(&disk->news, UV_READABLE, news_polled);
 	disk->open_handles = 2;
 	return 0;
 }

@@ -30,6 +30,7 @@ enum {
 	/* The process has so much less of the time for the login: it knows better what took so long. */
 	LOGIN_MARGIN = 8,
 	LOGOUT_MS = 600, /* more than the process waits for the target */
+	ALONG_BYTES = 4096,
 };
 
 struct iscsi_disk {
@@ -148,6 +149,22 @@ static int session_login(struct iscsi_disk *disk, mono_t until, struct err *err)
 
 /* ---- commands ---- */
 
+/* A record or a slot goes in one piece with its command, so that the process is woken once. */
+static enum talk_end command_send(const struct iscsi_disk *disk,
+				  const struct iscsi_command *command, uint8_t *data, mono_t until)
+{
+	size_t bytes = command->direction == DISK_TO_DEVICE ? command->bytes : 0;
+	size_t along = bytes <= ALONG_BYTES ? bytes : 0;
+	uint8_t piece[sizeof *command + ALONG_BYTES];
+	enum talk_end end;
+
+	memcpy(piece, command, sizeof *command);
+	if (along > 0)
+		memcpy(piece + sizeof *command, data, along);
+	end = talk(disk, POLLOUT, piece, sizeof *command + along, until);
+	return end == TALK_DONE ? talk(disk, POLLOUT, data, bytes - along, until) : end;
+}
+
 /* An answer came: believe no length in it. */
 static enum talk_end answer_take(struct iscsi_disk *disk, const struct scsi_command *command,
 				 const struct iscsi_answer *answer, mono_t until,
@@ -186,9 +203,7 @@ static void iscsi_transport(void *device, const struct scsi_command *command, mo
 	memcpy(sent.cdb, command->cdb, sizeof sent.cdb);
 	if (mono_is_never(submitted_at))
 		result->submitted_at = clock_now();
-	end = talk(disk, POLLOUT, &sent, sizeof sent, until);
-	if (end == TALK_DONE && command->direction == DISK_TO_DEVICE)
-		end = talk(disk, POLLOUT, command->data, command->bytes, until);
+	end = command_send(disk, &sent, command->data, until);
 	/* What it said before it ended can still be read when nothing can be sent any more. */
 	if (end == TALK_DONE || end == TALK_LOST)
 		end = talk(disk, POLLIN, &answer, sizeof answer, until);

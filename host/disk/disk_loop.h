@@ -11,7 +11,7 @@
 #include "host/disk/disk_path.h"
 
 struct disk {
-	uv_async_t async;
+	uv_poll_t news; /* of path->news_fd */
 	struct boot_timer timer;
 	int open_handles;
 	int is_closed;

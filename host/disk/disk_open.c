@@ -37,8 +37,9 @@ static struct path *path_create(const char *url, const char *name,
 	path->spec.wake = &path->wake;
 	path->wake.fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	path->opened_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	path->news_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	path->url = strdup(url);
-	if (path->wake.fd < 0 || path->opened_fd < 0 || !path->url) {
+	if (path->wake.fd < 0 || path->opened_fd < 0 || path->news_fd < 0 || !path->url) {
 		path_release(path);
 		return NULL;
 	}
@@ -88,14 +89,9 @@ static int path_opened(struct path *path, struct disk *opened, uv_loop_t *loop, 
 {
 	int rc = disk_join_loop(opened, loop, err);
 
-	if (rc != 0) {
+	if (rc != 0)
 		path_abandon(path);
-		return rc;
-	}
-	pthread_mutex_lock(&path->lock);
-	path->async = &opened->async;
-	pthread_mutex_unlock(&path->lock);
-	return 0;
+	return rc;
 }
 
 /* A disk whose worker opens it, or NULL and the reason. */

@@ -50,10 +50,10 @@ struct path {
 	int64_t open_timeout_ms;
 	struct disk_wake wake;
 	int opened_fd; /* eventfd: open_rc is valid */
+	int news_fd;   /* eventfd: the loop has something to look at */
 
 	pthread_mutex_t lock;
-	int references;	   /* the loop's, the worker's */
-	uv_async_t *async; /* NULL: the loop is no longer interested */
+	int references; /* the loop's, the worker's */
 	int is_open_over, open_rc;
 	struct disk_facts facts;
 	struct err open_err;
@@ -75,5 +75,8 @@ int path_start_worker(struct path *path);
 
 /* Wake the worker, wherever it waits. */
 void path_wake(struct path *path);
+
+/* Wake the loop. Better without the lock, for which it would have to wait at once. */
+void path_notify(struct path *path);
 
 #endif

@@ -156,12 +156,14 @@ int disk_submit(struct disk *disk, const struct disk_request *request, struct er
 		slot_fill(slot, request);
 		slot->order = path->next_order++;
 		slot->state = SLOT_QUEUED;
-		path_wake(path);
 	}
 	pthread_mutex_unlock(&path->lock);
-	if (rc == 0)
-		disk_arm(disk);
-	return rc;
+	if (rc != 0)
+		return rc;
+	disk_arm(disk);
+	/* Last: the worker finds the lock free. */
+	path_wake(path);
+	return 0;
 }
 
 int disk_reinstate(struct disk *disk, struct err *err)
@@ -189,7 +191,7 @@ int disk_reinstate(struct disk *disk, struct err *err)
 		path->is_reinstate_wanted = 1;
 		atomic_store(&path->wake.is_interrupted, 1);
 		path_wake(path);
-		uv_async_send(&disk->async);
+		path_notify(path);
 	}
 	pthread_mutex_unlock(&path->lock);
 	return rc;

@@ -30,7 +30,7 @@ int disk_wait(const struct disk_wake *wake, int fd, short events, mono_t until)
 {
 	struct pollfd fds[2] = { { .fd = wake->fd, .events = POLLIN },
 				 { .fd = fd, .events = events } };
-	int64_t left_ms = mono_left_ms(clock_now(), until);
+	int64_t left_ms = mono_is_never(until) ? -1 : mono_left_ms(clock_now(), until);
 	uint64_t count;
 
 	if (poll(fds, 2, left_ms < POLL_AT_MOST_MS ? (int)left_ms : POLL_AT_MOST_MS) <= 0)
@@ -83,6 +83,8 @@ static void path_free(struct path *path)
 		close(path->wake.fd);
 	if (path->opened_fd >= 0)
 		close(path->opened_fd);
+	if (path->news_fd >= 0)
+		close(path->news_fd);
 	pthread_mutex_destroy(&path->lock);
 	free(path);
 }
@@ -112,11 +114,9 @@ void path_wake(struct path *path)
 	eventfd_raise(path->wake.fd);
 }
 
-/* The lock is held. */
-static void notify(struct path *path)
+void path_notify(struct path *path)
 {
-	if (path->async)
-		uv_async_send(path->async);
+	eventfd_raise(path->news_fd);
 }
 
 static int worker_open(struct path *path, void **backend)
@@ -168,7 +168,9 @@ static void do_slot(struct path *path, void *backend, struct slot *slot)
 	pthread_mutex_lock(&path->lock);
 	slot->ended_at = ended_at;
 	slot->state = slot->result.is_outstanding ? SLOT_LIMBO : SLOT_ENDED;
-	notify(path);
+	pthread_mutex_unlock(&path->lock);
+	path_notify(path);
+	pthread_mutex_lock(&path->lock);
 }
 
 /* The lock is held, and again on return. */
@@ -193,7 +195,7 @@ static void do_reinstate(struct path *path, void *backend)
 		slot->ended_at = clock_now();
 		slot->state = SLOT_ENDED;
 	}
-	notify(path);
+	path_notify(path);
 }
 
 static void worker_turn(struct path *path, void *backend)
@@ -229,7 +231,7 @@ static void *worker_main(void *arg)
 	}
 	pthread_mutex_lock(&path->lock);
 	path->is_worker_over = 1;
-	notify(path);
+	path_notify(path);
 	pthread_mutex_unlock(&path->lock);
 	path_release(path);
 	return NULL;

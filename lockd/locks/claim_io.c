@@ -171,9 +171,9 @@ static void answered(const struct paxos_answer *answer, const struct paxos_io_co
 	struct claims *claims = context;
 	struct wait *wait = wait_pop(claims);
 
-	decision_tell(claims, answer);
 	if (wait->call)
 		lockd_call_ok(wait->call, answer_json(claims, answer, cost));
+	decision_tell(claims, answer);
 	free(wait);
 	go_on(claims);
 }

@@ -73,9 +73,14 @@ static int read_all(void *data, size_t bytes)
 	return recv(DISK_FD, data, bytes, MSG_WAITALL) == (ssize_t)bytes ? 0 : -1;
 }
 
-static int write_all(const void *data, size_t bytes)
+/* With its data in one piece, so that the disk is woken once. */
+static int answer_send(struct iscsi_answer *answer, void *data)
 {
-	return send(DISK_FD, data, bytes, MSG_NOSIGNAL) == (ssize_t)bytes ? 0 : -1;
+	struct iovec parts[] = { { answer, sizeof *answer }, { data, data ? answer->bytes : 0 } };
+	const struct msghdr message = { .msg_iov = parts, .msg_iovlen = 2 };
+	size_t bytes = parts[0].iov_len + parts[1].iov_len;
+
+	return sendmsg(DISK_FD, &message, MSG_NOSIGNAL) == (ssize_t)bytes ? 0 : -1;
 }
 
 static void serve(struct iscsi_session *session, uint8_t *data)
@@ -85,15 +90,14 @@ static void serve(struct iscsi_session *session, uint8_t *data)
 
 	while (answer.lost.rc == 0) {
 		if (iscsi_session_idle(session, &answer.lost) != 0) {
-			write_all(&answer, sizeof answer);
+			answer_send(&answer, NULL);
 			return;
 		}
 		if (read_all(&command, sizeof command) != 0 || command.bytes > DISK_BYTES_MAX ||
 		    (command.direction == DISK_TO_DEVICE && read_all(data, command.bytes) != 0))
 			return;
 		iscsi_session_do(session, &command, data, &answer);
-		if (write_all(&answer, sizeof answer) != 0 ||
-		    (answer.bytes > 0 && write_all(data, answer.bytes) != 0))
+		if (answer_send(&answer, data) != 0)
 			return;
 	}
 }
@@ -122,7 +126,7 @@ int main(void)
 	else
 		session = iscsi_session_open(&start, DISK_FD, &answer.lost);
 	explicit_bzero(&start, sizeof start);
-	if (write_all(&answer, sizeof answer) == 0 && session)
+	if (answer_send(&answer, NULL) == 0 && session)
 		serve(session, data);
 	if (session)
 		iscsi_session_close(session);
