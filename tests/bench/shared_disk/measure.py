@@ -182,10 +182,9 @@ class Cluster:
     def claim(self, node: int, members: list[int]) -> tuple[dict, float]:
         """The answer to a claim of the next epoch, and its time."""
         self.epoch += 1
-        begin = now()
         answer = self.clients[node - 1].ask("claim", epoch=self.epoch, members=members,
                                             timeout_ms=20000)
-        return answer, now() - begin
+        return answer, self.clients[node - 1].took_s
 
     def quiet(self, mark: int) -> list[str]:
         """Wait until nothing more comes of a claim, which goes on a little behind its answer; what
@@ -264,8 +263,11 @@ def count_heartbeat(cluster: Cluster) -> str:
     mark, begin = cluster.counter.mark(), now()
     time.sleep(HEARTBEAT_S)
     count = {}
+    locks_at, = struct.unpack_from("<Q", cluster.memory.read_bytes(), 260)
     for command in cluster.counter.since(mark):
-        count[command.name] = count.get(command.name, 0) + 1
+        # Soon after its start lockd reads every named lock, once.
+        if (command.sector or 0) * 512 < locks_at:
+            count[command.name] = count.get(command.name, 0) + 1
     intervals = (now() - begin) * 1000 / INTERVAL_MS
     return ", ".join(f"{count[name] / intervals:.1f} {name}" for name in sorted(count))
 
@@ -317,9 +319,8 @@ def time_claims(folder: pathlib.Path, watchdogs: ours.Watchdogs) -> list[list]:
             time.sleep(PAUSE_S)
             claim, inside = granted(cluster, 1, [1, 2])
             time.sleep(PAUSE_S)
-            begin = now()
             cluster.clients[0].ask("hello")
-            samples.append((both, claim, inside, now() - begin))
+            samples.append((both, claim, inside, cluster.clients[0].took_s))
         yardstick.end()
         cluster.nodes[0].die()
         takeover, _ = granted(cluster, 2, [2])
@@ -375,7 +376,8 @@ def show_idle(folder: pathlib.Path, watchdogs: ours.Watchdogs, peer: Sanlock | N
     watched["  and its holdfast-iscsi"], = children(watched["lockd, one iSCSI LUN"])
     if peer:
         watched["sanlock, one file"] = peer.hosts[1].daemon.pid
-    time.sleep(5)
+    # One lease after its start lockd reads every named lock, once. That is not idleness.
+    time.sleep(nodes["lockd, one file"].status()["lease_ms"] / 1000 + 2)
     before = {what: (*effort(pid), now()) for what, pid in watched.items()}
     time.sleep(SECONDS)
     rows = []
@@ -403,6 +405,7 @@ def main() -> int:
     parts = sys.argv[2:]
     status, peer = 0, None
     try:
+        ours.key_new(folder)
         watchdogs = ours.Watchdogs(folder, WATCHDOGS)
         if not sanlock.is_installed():
             print("sanlock is not installed: nothing to compare with.\n")

@@ -7,6 +7,7 @@ but where an interval is given.
 """
 
 import json
+import os
 import pathlib
 import socket
 import subprocess
@@ -15,6 +16,12 @@ from world import BIN, HELPERS, Failed, kill, now, run, start, stop, until
 
 LOCK = "bench"
 WATCHDOGS = pathlib.Path("tests/watchdog")
+
+
+def key_new(folder: pathlib.Path) -> None:
+    """All clusters from here on have a key: its hashes are part of the cost."""
+    os.environ["HOLDFAST_KEY_FILE"] = str(folder / "key")
+    run([BIN / "holdfast", "key", "new"])
 
 
 def init(urls: list, *options) -> float:
@@ -31,16 +38,19 @@ class Client:
         self._socket = socket.socket(socket.AF_UNIX)
         self._socket.settimeout(60)
         self._socket.connect(str(path))
-        self._lines = self._socket.makefile("rw")
+        self._lines = self._socket.makefile("rb")
         self._id = 0
+        self.took_s = 0.0  # of the last request, without the time that Python needs for JSON
 
     def ask(self, op: str, **fields) -> dict:
         """The final answer."""
         self._id += 1
+        request = json.dumps({"v": 1, "id": self._id, "op": op, **fields}).encode() + b"\n"
         try:
-            self._lines.write(json.dumps({"v": 1, "id": self._id, "op": op, **fields}) + "\n")
-            self._lines.flush()
+            begin = now()
+            self._socket.sendall(request)
             while line := self._lines.readline():
+                self.took_s = now() - begin
                 answer = json.loads(line)
                 if answer.get("id") == self._id and "ok" in answer:
                     return answer
