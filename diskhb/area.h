@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * area.h - is this the shared disk of a cluster, and may this program use it? In one sentence when not.
+ * area.h - checks that a disk belongs to a cluster and may be used, and says why if not.
  *
  * Callers: whoever opens disks: `holdfast disk`, lockd. They read the first SUPER_BYTES and ask.
  *
@@ -26,7 +26,7 @@ int area_key_take(struct hb_area *area, const char *name, const struct cluster_k
 int area_has_key(const struct hb_area *area);
 
 /* Is it the device that the superblock was made on? `device` is what it calls itself
- * (disk_facts.lasting). 0; or RC_CONFIG: it is a byte copy, and whoever is on the other one decides too. */
+ * (disk_facts.lasting). 0; or RC_CONFIG: it is a byte copy, and other nodes may still use the original. */
 int area_device_check(const struct hb_area *area, const char *name, const char *device,
 		      struct err *err);
 

@@ -2,9 +2,8 @@
  *
  * doctor_wire.h - the record by which `holdfast disk doctor` tries the writes of a node.
  *
- * Caller: cli/disk/doctor_latency.c. Each node has a block of its own for it, of the size of a slot, so that
- * trying a disk of a running cluster disturbs nobody: no sector has two writers, and nothing but
- * another doctor looks at these blocks.
+ * Caller: cli/disk/doctor_latency.c. Each node has a block for it, as large as a slot. Only doctors read
+ * these blocks, so a trial does not disturb a running cluster.
  *
  * Pure: no I/O, no clock, no allocation.
  */

@@ -137,8 +137,8 @@ void hb_core_end(struct hb_core *core, struct hb_out *out, enum hb_note_kind kin
 	core->stage = HB_STAGE_ENDED;
 }
 
-/* The newest moment that at least q disks have reached; none if there is none. Disks that there are
- * not have reached none. */
+/* The newest moment that at least q disks have reached; none if there is none. A disk that does
+ * not exist has reached none. */
 mono_t hb_moment_of_quorum(const struct hb_core *core, const mono_t *moments)
 {
 	mono_t best = MOMENT_NONE;

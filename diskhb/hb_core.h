@@ -1,78 +1,76 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * hb_core.h - the heartbeat on 1 to 3 shared disks as a pure step function: one's own slot and
- * lease, the states of the other nodes, and the mailbox.
+ * hb_core.h - the heartbeat on 1 to 3 shared disks. It keeps this node's slot and lease, judges whether
+ * the other nodes live, and carries messages. A pure step function.
  *
  * Callers: hb_io.c, which turns actions into requests, and the simulator of the tests. Records are
  * encoded and decoded by area_wire.c.
  *
  * ---- A round ----
  *
- * Once an interval, on each disk that is idle: one read of superblock and all slots, then one write of
- * one's own slot. Disks do not wait for one another; one that hangs skips rounds. That is one
- * read and one write per disk and interval, for any number of nodes. Reading first means that a
- * node that finds another's record in its slot stops before it writes again, and that the ack of
- * a pill leaves with the write that follows.
+ * Once an interval, each idle disk gets one read of the superblock and all slots, then one write of our
+ * slot. That is the cost for any number of nodes. Disks do not wait for one another; one that hangs skips
+ * rounds. The read comes first for two reasons:
+ *  - A node that finds another's record in its slot stops before it writes again.
+ *  - The ack of a pill leaves with the write that follows.
  *
- * A round that was answered in time is credited only when the next read of that disk shows the slot
- * that was written: a write that the disk lost, or sent elsewhere, renews nothing. A read that
- * shows one's own slot older than what this disk has confirmed is stale, and counts for nothing.
+ * A round is credited when it was answered in time and the next read of that disk shows what it wrote. So a
+ * lost or misdirected write renews nothing. A read is stale if it shows our slot older than the disk has
+ * confirmed. A stale read does not count.
  *
- * Assumed of a disk: what it shows of one request was all there at one moment. That moment may be
- * past (a stale read): once we have written, our own slot tells. Before the first write of a new
- * incarnation nothing tells, so WATCH and CHECK rely on reads that are not stale; a disk that breaks
- * this is found by the read before the next write, and not before.
+ * We assume that a read shows one moment of the disk. That moment may be past, and only our own writes can
+ * reveal this. So WATCH and CHECK, which come before the first heartbeat, rely on reads that are not stale.
  *
- * Majority q: 1 of 1 disk, 2 of 2, 2 of 3. Two disks survive no loss; they serve to move from one
- * to another. What needs q and what does not:
+ * The majority q is 1 of 1 disk, 2 of 2, 2 of 3. Two disks survive no loss; they serve to move from one to
+ * another. These need q:
  *
  *	own lease		credited rounds on q disks (K2 of base/timing_peer.h)
  *	slot			claim written on q disks, and read back from q
  *	pill delivered		written without error, and read back, on q disks
  *	peer dead by lease	reads of q disks without a newer record
  *	goodbye			written and read back on q disks
- *	peer alive or left, pill received, ack received: one disk is enough, for nobody but
- *	the owner of a slot writes it
+ *
+ * One disk is enough to show that a peer lives or has left, a pill, or an ack. Only its owner writes a slot.
  *
  * ---- Time (S6, S7) ----
  *
- * Stamps of completions are those of the worker: submitted_at is when the request went to the
- * device. A lease counts from the submission of the read that begins the round. A completion after
- * io_timeout_ms counts as failed, whatever it says. Each step looks at the lease first: a process
- * that wakes up late has lost it before it does anything else. A request that is
- * outstanding blocks its disk until HB_EVENT_LATE tells of it; what it brings is not used.
+ *  - A lease counts from the moment at which the round's read went to the device (submitted_at).
+ *  - A completion after io_timeout_ms counts as failed, whatever it says.
+ *  - Each step looks at the lease first. A process that wakes late has lost it before it does anything.
+ *  - An outstanding request blocks its disk until HB_EVENT_LATE. Its result is not used.
  *
  * ---- Claiming the slot ----
  *
- * A slot belongs to a node id, so the danger is two machines that are configured as one node.
- * They share all registers, and with one register no protocol excludes two writers without any
- * assumption on time. Here the assumption is only that clocks run at rates within rho: no
- * bound on the disk is assumed, since a claim whose own write was slow is void.
+ * A slot belongs to a node id. The danger is two machines that are configured as one node. They write the
+ * same sectors, so no protocol can exclude one of them without an assumption on time. We assume only that
+ * clock rates differ by at most rho. The disk may be as slow as it likes: a slow claim is void. The times
+ * `silent`, `watch`, `window`, `wait` and `expiry` are derived in base/timing_peer.h.
  *
- *	WATCH	read until the slot is free: never used, or left, or its owner's lease is over
- *		(the formula `silent` with the owner's published values), or a former process of this
- *		very boot wrote it last, which the caller knows to be gone; and no unfinished claim of another was
- *		seen change for `watch`. Two changes of the heartbeat on one disk: refused, it is alive.
- *	CLAIM	write the claim, on all disks; good on q within `window` from the submission of the
- *		reads that decided, or it is void, and WATCH begins anew with the next attempt.
- *	WAIT	`wait` from the moment that q writes are known to be good.
- *	CHECK	read: q disks show this very attempt, and the heartbeats are as they were. Otherwise
- *		withdraw. The claim has a sector of its own, so that a loser never hurts a heartbeat.
- *	JOIN	write heartbeats; the lease begins with the first credited rounds on q disks. If that is
- *		later than `expiry` from the claim, or L from the first heartbeat, all was void.
+ *	WATCH	Read until the slot is free and no unfinished claim has changed for `watch`. It is free if:
+ *		 - it was never used, or its owner has left; or
+ *		 - it has not changed for `silent`, by the values that its owner published; or
+ *		 - the former process of this boot wrote it last. The caller knows that it is gone.
+ *		If the heartbeat changes twice on one disk, its owner is alive and we are refused.
+ *	CLAIM	Write the claim to all disks. q writes must succeed within `window` from the submission
+ *		of the deciding reads. Otherwise the claim is void, and WATCH begins again.
+ *	WAIT	Wait for `wait`, from the moment at which q writes are known to be good.
+ *	CHECK	Read. q disks must show this very attempt, and unchanged heartbeats. Otherwise withdraw.
+ *		The claim has a sector of its own, so a loser never damages a heartbeat.
+ *	JOIN	Write heartbeats. The lease begins with the first credited rounds on q disks. They must
+ *		come within `expiry` from the claim and L from the first heartbeat, or the claim is void.
  *
- * Claim: there are never two owners with a lease.
- *  1. Let A and B both pass CHECK, with claims that counted. Their majorities in CHECK share a disk d. Let A
- *     have read its claim there first. Then B's claim landed on d after A's CHECK.
- *  2. B's claim counted, so B's deciding reads were submitted at most `window` before that. A's claim had been
- *     on q disks for a WAIT of at least `window` when A's CHECK began. So it was there before B's deciding reads.
- *  3. So these reads showed B the claim of A, or one written over it later. Either is unfinished and foreign; B
- *     treats even its own former attempts as foreign.
- *  4. So B waited `watch` from its first sight of that claim, which was after A's claim was submitted. By then A
- *     had its lease, or never will.
- *  5. If A had it, A's heartbeats were on q disks before B's deciding reads. B saw them, and claimed only when
- *     they had been `silent`: A's lease is over (timing_peer.h).
- * Step 5 also covers heartbeats that A wrote before its claim, and those of a machine that made no claim.
+ * Theorem: a slot never has two owners with a lease. Let A and B both pass CHECK.
+ *  1. Their majorities in CHECK share a disk d; say that A read its own claim there first.
+ *  2. Then B's claim landed on d after A's CHECK began.
+ *  3. B's claim was not void, so B's deciding reads were submitted at most `window` before it landed.
+ *  4. When A's CHECK began, A's claim had been on q disks for at least `window`.
+ *  5. So B's deciding reads showed A's claim, or a later one.
+ *  6. B takes either for a rival's unfinished claim, even a former attempt of its own.
+ *  7. So B waited for `watch` from its first sight of it, which was after A submitted its claim.
+ *  8. By then A had its lease, or never will.
+ *  9. If A had it, A's heartbeats were on q disks before B's deciding reads.
+ * 10. B saw them and claimed only after they were `silent`, when A's lease was over.
+ * Step 10 also covers heartbeats that A wrote before its claim, and those of a machine that made no claim.
  * If a clock is beyond rho, the claim may fail. Then one of the two ends at its next round, for it reads before
  * it writes.
  *
@@ -92,28 +90,28 @@
  *    record must be one that this process is known to have written (struct hb_former). Otherwise its owner is
  *    waited for like any other machine.
  *
- * A heartbeat says how far back its incarnations go without a gap: `first`. Each of them but the last has
- * ended on this very machine, and the last one answers for what they held: it runs on, or is released.
- * Nobody else can say so: others must not conclude anything from machine and boot being the same, nor from
- * the boot being another one.
+ * A heartbeat's field `first` says how far back its incarnations go without a gap. All but the last have
+ * ended on this very machine. The last answers for what they held: it runs on, or is released. Only the
+ * node itself can know this. Others must conclude nothing from the ids of machine and boot.
  *
  * ---- Pills ----
  *
- * One for each addressee at a time. Delivered: q disks, on which the last write was without
- * error, show it in our own slot. From then on it is either acted on, or the addressee's
- * watchdog fires by the formula `pill`; not so where the addressee publishes no watchdog, or that
- * the end of its lease does not reset it (SLOT_FLAG_SURVIVES): there a pill has no deadline.
- * A disk that shows our slot as it was before (a late write of our predecessor) does not count any
- * more: what rests on it is delivered anew, and its deadline counts from there.
- * Acknowledged: the addressee says so in its slot. A pill stays until it is acknowledged,
- * withdrawn, or its addressee is gone; a new incarnation takes over what its predecessor had
- * posted to end others.
- * An addressee that has received a pill that ends it renews no lease any more, whoever sent it and
- * whatever happened to the sender since. Nor does a process that follows it in the same boot: others
- * may have read the ack. Where any disk shows that record, it is refused and has to act on the pill.
+ * A node has at most one pill posted for each addressee.
+ *  - It is delivered when q disks show it in our slot. A disk counts only if its last write succeeded.
+ *  - From then on the addressee acts on it, or its watchdog fires within the time `pill`.
+ *  - There is no such deadline if the addressee publishes no watchdog, or SLOT_FLAG_SURVIVES.
+ *  - A late write of our predecessor may hide the pill on a disk. If fewer than q disks are left, it is
+ *    delivered again, with a new deadline.
+ *  - It is acknowledged when the addressee says so in its own slot.
+ *  - It stays until it is acknowledged or withdrawn, or its addressee is gone.
+ *  - A new incarnation takes over its predecessor's pills that end other nodes.
  *
- * An incarnation that was dead or had left, and writes again, is of a machine that stood still with its
- * clock, or of a copy: others have taken over from it. It is sent a pill to reset, unasked.
+ * A node that has accepted a pill that ends it renews its lease no more, whatever became of the sender.
+ * Nor does a later process of the same boot, because others may have read the ack. If any disk shows that
+ * record, the process is refused its slot and must act on the pill.
+ *
+ * An incarnation may write again after it was dead or had left. Then its machine stood still with its clock,
+ * or it is a copy. Others have taken over from it, so the core sends it a reset pill unasked.
  *
  * Ownership: memory is the caller's; no allocation. A view is used only during the step.
  */
@@ -150,8 +148,7 @@ struct hb_config {
 	uint8_t machine[MACHINE_ID_BYTES], boot[MACHINE_ID_BYTES];
 	uint32_t nonce;	      /* random, not 0 */
 	uint32_t incarnation; /* at least this one */
-	/* The caller holds a lock of this machine that this process would hold too, and has ended all
-	 * that it ran. */
+	/* The caller knows that this process has ended, and has ended all that it ran. */
 	struct hb_former former;
 	uint32_t interval_ms, io_timeout_ms;
 	uint32_t member_timeout_ms; /* M: silence that makes a peer suspect */
@@ -177,8 +174,7 @@ enum hb_event_kind {
 	HB_EVENT_WITHDRAW, /* take back what `request` posted; only the one `to` that node, if not 0 */
 	HB_EVENT_PUBLISH,  /* epoch and reach for the next heartbeats */
 	HB_EVENT_WATCHDOG, /* another W and g for the next heartbeats */
-	HB_EVENT_LEAVE,	   /* say goodbye; nothing of this node needs its lease any more, for
-				the first write of it that lands frees slot and peers */
+	HB_EVENT_LEAVE,	   /* say goodbye; only when nothing needs the lease any more */
 };
 
 struct hb_event {
@@ -192,8 +188,7 @@ struct hb_event {
 	mono_t submitted_at, ended_at;
 	const struct hb_view *view; /* READ_DONE with rc 0 */
 	/* SEND, WITHDRAW */
-	uint64_t request; /* SEND: not 0, which is that of all that was taken over; echoed in
-			     HB_NOTE_MAIL */
+	uint64_t request; /* echoed in HB_NOTE_MAIL; 0 is kept for pills that nobody asked for */
 	uint16_t to;
 	enum slot_pill_kind pill;
 	const char *text; /* SLOT_PILL_MESSAGE */

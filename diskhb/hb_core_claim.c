@@ -65,7 +65,7 @@ void hb_holder_look(struct hb_core *core, struct hb_disk *disk, const struct hb_
 		      own->head.sequence > holder->head.sequence)))
 			holder_found(core, own);
 	} else if (is_damaged(own->head.verdict) && !(disk->ever_read && same)) {
-		/* Whose it was, and what it promised, is not known: the lease is taken for ours. */
+		/* Its owner's lease is not known. Assume that it is as long as ours. */
 		if (core->holder.lease_ms < core->config.lease_ms)
 			core->holder.lease_ms = core->config.lease_ms;
 		if (core->holder.io_timeout_ms < core->config.io_timeout_ms)
@@ -105,7 +105,7 @@ void hb_claim_look(struct hb_core *core, struct hb_disk *disk, const struct hb_v
 
 static void highest_raise(struct hb_core *core, uint32_t incarnation)
 {
-	/* A number that leaves no larger one is no memory of anybody. */
+	/* Ignore a number that leaves no larger one. */
 	if (core->highest < incarnation && incarnation < UINT32_MAX - 1)
 		core->highest = incarnation;
 }

@@ -30,8 +30,8 @@ static void peer_becomes(struct hb_core *core, struct hb_out *out, uint16_t node
 	hb_letter_moot(core, out, node);
 }
 
-/* A heartbeat that is newer than the newest. `changed` means that this disk showed another one
- * before: only then somebody is known to have written it since we look. */
+/* A newer heartbeat of a peer. `changed`: this disk showed another one before. Only that proves that the
+ * peer has written since we began to look. */
 static void peer_writes(struct hb_core *core, struct hb_out *out, uint16_t node,
 			const struct heartbeat_record *seen, int changed)
 {
@@ -113,8 +113,8 @@ void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t
 	}
 }
 
-/* Somebody writes to the disk who has not the cluster's key. What he wrote is passed over like damage; the
- * owner of the slot writes over it, so it may come and go with every read. */
+/* Report records that were written without the cluster's key. They count as damage. The owner of the slot
+ * overwrites them, so they may come and go with every read. */
 void hb_forged_look(struct hb_core *core, struct hb_out *out, unsigned d,
 		    const struct hb_view *view)
 {

@@ -10,9 +10,8 @@
  * with the next heartbeat. They are the owner's and outlast an incarnation, so that what was said during
  * an outage is written once a disk is back.
  *
- * Ownership: hb_io_create() allocates, hb_io_free() frees; disks, areas and words outlive it. After
- * hb_io_free() answers may still come and must not be handed in, but to a heartbeat that follows
- * on the same disks: it passes them over.
+ * Ownership: hb_io_create() allocates, hb_io_free() frees; disks, areas and words outlive it. Answers may
+ * still come after hb_io_free(). They may be handed to the next hb_io on the same disks, which ignores them.
  */
 #ifndef HOLDFAST_HB_IO_H
 #define HOLDFAST_HB_IO_H
@@ -27,7 +26,7 @@
 
 /* Tokens of the heartbeat have this bit; those of others on the same disk must not. */
 #define HB_IO_TOKEN_BIT (UINT64_C(1) << 63)
-/* And of the others at most these. */
+/* All bits that its tokens may have. */
 #define HB_IO_TOKEN_MASK (HB_IO_TOKEN_BIT | ((UINT64_C(1) << 59) - 1))
 
 struct hb_io;
@@ -40,8 +39,8 @@ struct hb_io_disk {
 	const struct hb_area *area;
 };
 
-/* config->disks of them, in the order of their index in the cluster. Begins at once. `last` is kept to
- * what was written last, for the process that follows this one (struct hb_former); NULL: nobody wants it. */
+/* Start a heartbeat. `disks` has config->disks entries, in the order of their index in the cluster. `last`
+ * is updated before each write, for the process that follows this one; it may be NULL. */
 int hb_io_create(uv_loop_t *loop, const struct hb_config *config, const struct hb_io_disk *disks,
 		 struct hb_former *last, struct words *words, hb_io_noted *noted, void *context,
 		 struct hb_io **io, struct err *err);
@@ -55,7 +54,7 @@ void hb_io_event(struct hb_io *io, struct hb_event *event);
 /* Disk `d` is there now, or is missing now; not from a note. */
 void hb_io_disk_set(struct hb_io *io, unsigned d, const struct hb_io_disk *disk);
 
-/* The watchdog's timeout, and with it the grain, have become others (base/timing.h, W and g):
+/* The watchdog's timeout, and with it the grain, have changed (base/timing.h, W and g):
  * published with the next heartbeat. */
 void hb_io_watchdog_set(struct hb_io *io, uint32_t watchdog_ms, uint32_t grain_ms);
 

@@ -5,13 +5,12 @@
  * Callers: the codecs of the records (super_wire, slot_wire, paxos_wire). The bytes are described
  * in docs/format-disk.md; a test holds the two together.
  *
- * A record is 512 bytes because that is what every disk writes whole or not at all. It stands
- * alone: nothing in it means anything only together with another record, so records that were
- * written by one request may each be old or new after it was torn.
+ * A record is 512 bytes, because every disk writes that much whole or not at all. A torn request may leave
+ * some of its records old and others new. So each record can be understood alone.
  *
- * The checksum spans bytes 0 to 507 in every version for ever, so that "newer than this program"
- * is never taken for "damaged", or the other way round. The hash (seal_wire.h) spans all before it. Whoever
- * leaves the seal out of a record_want of a cluster with a key reads RECORD_FORGED, never a record.
+ * The checksum spans bytes 0 to 507 in every version. So a newer format is never taken for damage, nor
+ * damage for a newer format. The keyed hash (seal_wire.h) spans all bytes before it. In a cluster with a key,
+ * a caller that forgets the seal in its record_want gets RECORD_FORGED.
  *
  * Pure: no I/O, no clock, no allocation.
  */
@@ -54,8 +53,8 @@ enum {
 #define RECORD_PAXOS RECORD_MAGIC('H', 'F', 'a', 'r')
 #define RECORD_DOCTOR RECORD_MAGIC('H', 'F', 'd', 'r')
 
-/* Feature bits that this program knows. An unknown bit of `compat` may be passed over by who does
- * not know it; with an unknown bit of `incompat` the record must not be used, nor written over. */
+/* Feature bits that this program knows. An unknown bit of `compat` may be ignored. A record with an
+ * unknown bit of `incompat` must be neither used nor overwritten. */
 enum { RECORD_COMPAT_KNOWN = 0, RECORD_INCOMPAT_KNOWN = 0 };
 
 enum record_verdict {

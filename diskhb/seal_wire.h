@@ -5,10 +5,10 @@
  * Callers: record_wire.c, which seals and judges every record; area.c and `holdfast disk init`, which make
  * the seal of a disk; key_io.c, which reads the cluster's key.
  *
- * The hash is BLAKE2b with a key of the disk's own, which follows from the cluster's key, the id of the cluster
- * and the index of the disk. A record names its kind, its node and its offset on the disk. So a record is good at one offset of one
- * disk only, and nobody without the cluster's key can make one. What a seal does not prove is that the record
- * is the newest: whoever can write the disk can put an old one back.
+ * The hash is BLAKE2b. Each disk has a key of its own, derived from the cluster's key, the cluster's id and
+ * the disk's index. A record names its kind, its node and its offset. So it is good at one offset of one disk
+ * only, and nobody without the cluster's key can make one. A seal does not prove that a record is the newest:
+ * whoever can write the disk can put an old one back.
  *
  * Pure: no I/O, no clock, no allocation.
  */
@@ -36,7 +36,7 @@ struct record_seal {
 	uint8_t key[CLUSTER_KEY_BYTES];
 };
 
-/* The fingerprint, by which keys are told apart and not known; zeros where there is no key. */
+/* The fingerprint, which tells keys apart without revealing them; zeros where there is no key. */
 void cluster_key_print(const struct cluster_key *key, uint8_t print[CLUSTER_KEY_PRINT_BYTES]);
 
 /* In hexadecimal; returns text. */

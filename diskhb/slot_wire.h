@@ -5,22 +5,18 @@
  * Callers: area_wire, hb_core, `holdfast disk`. A slot is 4 KiB, eight records, all written by its
  * owner alone and by one request:
  *
- *	0	heartbeat	who, since when, in which state, how long its word is good
+ *	0	heartbeat	who, since when, in which state, how long its lease lasts
  *	512	outbox		for each other node one pill: what that node is asked to do
  *	1024	acks		for each other node its last pill that was received
  *	1536	message		the text of pills that have one
  *	2048	last words	four records, a ring of lines
  *
- * Who writes where. A pill lies in the sender's slot, not in the addressee's: 63 nodes that write
- * into the mailbox of one victim would write one sector. So every sector has one writer, delivery
- * is a read of one's own slot, the addressee finds its mail with the read of all slots that it
- * does anyway, and a heartbeat costs one write and one read for any number of nodes.
- * A pill names the incarnation that it is for, an ack that of the sender and the number of the
- * pill, so that neither reaches a node that has restarted since.
+ * A pill lies in the sender's slot, so every sector has one writer. The addressee finds it in the read of
+ * all slots that it makes anyway. A pill names the addressee's incarnation; an ack names the sender's, and
+ * the number of the pill. So neither reaches a node that has restarted since.
  *
- * On sectors of 4096 bytes the slot is written whole or not at all; on 512 any of the eight may be
- * old after a torn write. Both are allowed for: no record needs another one to be understood, save
- * the message, which carries its pill's number.
+ * On sectors of 512 bytes a torn write may leave any of the eight records old. That does no harm, because
+ * each can be understood alone. A message carries the number of its pill.
  *
  * Pure: no I/O, no clock, no allocation.
  */
