@@ -7,6 +7,7 @@ To be run in tests/watchdog/jail.sh. RUNS (20) of whatever is quick, SECONDS_IDL
 
 import os
 import pathlib
+import re
 import shutil
 import struct
 import subprocess
@@ -32,6 +33,8 @@ HEARTBEAT_S = 5
 QUIET_S, PAUSE_S = 0.2, 0.02  # after a claim: nothing more comes; between two claims
 COSTS = ("reads", "writes")
 WATCHDOGS = 16  # devices, one for each node of all measurements
+STAMP_OF_NODE_1_AT = 4096 + 164  # docs/format-disk.md
+DRAIN_S = 2  # the default
 DATE = shutil.which("date")
 GOAL_KIB, GOAL_CPU, GOAL_COMMANDS, GOAL_TIMES = 4096, 0.003, 4, 3
 
@@ -98,16 +101,18 @@ class Sanlock:
 class Pair:
     """Two nodes of ours; then one of them dies."""
 
-    def __init__(self, folder: pathlib.Path, watchdogs: ours.Watchdogs) -> None:
+    def __init__(self, folder: pathlib.Path, watchdogs: ours.Watchdogs, *options) -> None:
+        folder.mkdir()
         self.watchdogs = watchdogs
         self.taker_log = folder / "taker.log"
-        disk = make_file(folder / "holdfast.disk", DISK_MIB)
+        self.disk = disk = make_file(folder / "holdfast.disk", DISK_MIB)
         self.init_s = ours.init([disk])
-        self.one = ours.Node(folder, [disk], 1, watchdogs)
+        self.one = ours.Node(folder, [disk], 1, watchdogs, *options)
         self.join_s = self.one.join()
-        self.two = ours.Node(folder, [disk], 2, watchdogs)
+        self.two = ours.Node(folder, [disk], 2, watchdogs, *options)
         self.second_s = self.two.join()
-        self.dead_ms = self.one.status()["dead_ms"]
+        self.status = self.one.status()
+        self.silent_s: float | None = None
         self.taken_s: float | None = None
         self.reset_s: float | None = None
 
@@ -120,13 +125,27 @@ class Pair:
         self.one.hold()
         resets = self.watchdogs.resets()
         died = self.one.die()
-        taker = self.two.lock_later(self.taker_log, DATE)
+        taker = self.two.lock_later(self.taker_log, DATE, "+began %s.%N")
         until(lambda: self.watchdogs.resets() > resets or taker.poll() is not None, 300, "a reset")
         if self.watchdogs.resets() > resets:
             self.reset_s = now() - died
         until(lambda: taker.poll() is not None, 300, "a takeover")
-        self.taken_s = now() - died
+        if not (said := re.search(r"^began (\S+)", self.taker_log.read_text(), re.MULTILINE)):
+            raise Failed(f"no takeover: {self.taker_log.read_text().strip()}")
+        began = float(said[1]) - time.time() + now()
+        stamp_ns, = struct.unpack_from("<Q", self.disk.read_bytes(), STAMP_OF_NODE_1_AT)
+        self.taken_s, self.silent_s = began - died, began - stamp_ns / 1e9
         self.two.end()
+
+
+def guarded_takeover(folder: pathlib.Path, watchdogs: ours.Watchdogs) -> Pair:
+    """A pair whose lock has a data disk on tgtd, after its takeover."""
+    target = Target(folder, [make_file(folder / "data.disk", DISK_MIB)])
+    pair = Pair(folder / "guarded", watchdogs, "--guard", f"{ours.LOCK}={target.url(1)}",
+                "--drain", f"{DRAIN_S}s")
+    pair.take_over()
+    target.end()
+    return pair
 
 
 def acquire(kinds: list) -> list[float]:
@@ -135,7 +154,8 @@ def acquire(kinds: list) -> list[float]:
     return [median(list(column)) for column in zip(*samples)]
 
 
-def show_join_and_lock(pair: Pair, peer: Sanlock | None, acquired: list[float]) -> None:
+def show_join_and_lock(pair: Pair, guarded: Pair, peer: Sanlock | None,
+                       acquired: list[float]) -> None:
     """The last table, because sanlock's takeover comes last."""
     bare, mine, theirs = (*acquired, None)[:3]
 
@@ -150,10 +170,17 @@ def show_join_and_lock(pair: Pair, peer: Sanlock | None, acquired: list[float]) 
         row("the same without what the bare command takes", mine - bare, theirs and theirs - bare),
         row("takeover: from kill -9 to the command runs", pair.taken_s, peer and peer.taken_s),
         ["  and the dead node was reset after", seconds(pair.reset_s), "-", ""],
+        row("the same with a guarded disk on tgtd", guarded.taken_s, peer and peer.taken_s),
+        row("last sign of life to first line of the command", pair.silent_s, None),
+        row("the same with a guarded disk on tgtd", guarded.silent_s, None),
+        row("  its goal: member timeout + drain + 0.3 s",
+            guarded.status["member_timeout_ms"] / 1000 + DRAIN_S + 0.3, None),
     ], [48, 12, 12, 9])
     print(f"""Locks are taken in turn by both. Takeover waits for the lease, and for a watchdog to be
-sure of it (ours 10 s, theirs 60 s): ours ends {pair.dead_ms / 1000:.1f} s after the last heartbeat that was
-seen. The reset is that of the dead node's watchdogd, which has no real device here.
+sure of it (ours 10 s, theirs 60 s): ours ends {pair.status['dead_ms'] / 1000:.1f} s after the last heartbeat that was
+seen. The reset is that of the dead node's watchdogd, which has no real device here. A guarded
+disk needs the drain because tgtd has no PREEMPT AND ABORT. The last sign of life is the stamp in
+the holder's last heartbeat.
 """)
 
 
@@ -412,12 +439,13 @@ def main() -> int:
         elif parts != ["claims"]:
             peer = Sanlock(folder)
         if "locks" in parts:
-            pair = Pair(folder, watchdogs)
+            pair = Pair(folder / "pair", watchdogs)
             acquired = acquire([lambda: until_it_runs(lambda *words: run(words)), pair.acquire,
                                 *([peer.acquire] if peer else [])])
             if peer:
                 peer.die()
             pair.take_over()
+            guarded = guarded_takeover(folder, watchdogs)
         for name, part in (("claims", lambda: show_claims(folder, watchdogs)),
                            ("idle", lambda: show_idle(folder, watchdogs, peer))):
             try:
@@ -429,7 +457,7 @@ def main() -> int:
         if "locks" in parts:
             if peer:
                 peer.end()
-            show_join_and_lock(pair, peer, acquired)
+            show_join_and_lock(pair, guarded, peer, acquired)
     except Failed as fault:
         print(f"not measured: {fault}\n")
         status = 1
