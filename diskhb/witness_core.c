@@ -88,7 +88,7 @@ void witness_tell(const struct witness *witness, struct heartbeat_record *beat)
 {
 	/* Not in turn: a node that reads every other heartbeat would miss the same marks for ever. */
 	const size_t from = crc32c(&beat->head.sequence, sizeof beat->head.sequence);
-	uint16_t known[WITNESS_SEQUENCES];
+	uint16_t known[WITNESS_SEQUENCES] = { 0 };
 	size_t count = 0;
 
 	for (uint16_t sequence = 0; sequence <= witness->locks_max; sequence++)

@@ -122,8 +122,7 @@ static const char *why_text(enum lock_why why)
 		[LOCK_WHY_STOP] = "lockd stops",
 		[LOCK_WHY_DYING] = "this node is about to be reset",
 		[LOCK_WHY_GONE] = "who asked for it is gone",
-		[LOCK_WHY_TAKEN] = "another node has taken it over: this machine stood still, or "
-				   "the disks lost its term",
+		[LOCK_WHY_TAKEN] = "another node has taken it over, or the disks lost its term",
 		[LOCK_WHY_GUARD] = "its data disks are not this node's",
 	};
 
