@@ -10,13 +10,13 @@ SOURCE = pathlib.Path(__file__).parents[3]
 UNITS = "/etc/systemd/system"
 # The kernel makes an array without mdadm: a mirror of one disk, with no superblock.
 ARRAY = """echo md0 >/sys/module/md_mod/parameters/new_array; cd /sys/block/md0/md
-echo none >metadata_version; echo raid1 >level; echo 1 >raid_disks; cat /sys/block/vda/dev >new_dev
-echo 0 >dev-vda/slot; echo 8192 >component_size; echo active >array_state; cd /"""
+echo none >metadata_version; echo raid1 >level; echo 1 >raid_disks; cat /sys/block/$1/dev >new_dev
+echo 0 >dev-$1/slot; echo 8192 >component_size; echo active >array_state; cd /"""
 VOLUME = "dmsetup --noudevsync create data --table '0 8192 linear /dev/md0 0'"
 
 
 def machine(lab):
-    """A guest in which both units run. Its lock disk is a LUN; /dev/vda is for data."""
+    """A guest in which both units run. Its first LUN is the lock disk, the second is for data."""
     files = {f"{UNITS}/{name}.target": "[Unit]\nDefaultDependencies=no\n"
              for name in ("lab", "sysinit", "basic")}
     for unit in ("lockd/daemon/lockd.service.in", "watchdog/watchdogd.service.in"):
@@ -24,8 +24,8 @@ def machine(lab):
     # There is no journal.
     files[f"{UNITS}/service.d/log.conf"] = "[Service]\nStandardOutput=append:/run/log.txt\n"
     files["/etc/default/watchdogd"] = 'WATCHDOGD_OPTIONS="--timeout 10"\n'
-    files["/etc/default/lockd"] = 'LOCKD_OPTIONS="--node 1 --disk /dev/sg0 --expiry node --lease 20s"\n'
-    node = lockd.Node(lab, "a", 1, [lab.lun(), lab.disk()], files=files, memory_mib=320,
+    files["/etc/default/lockd"] = 'LOCKD_OPTIONS="--node 1 --disk /dev/sg0 --guard db=/dev/sg1 --expiry node --lease 20s"\n'
+    node = lockd.Node(lab, "a", 1, [lab.lun(), lab.lun()], files=files, memory_mib=320,
                       programs=["systemd", "systemctl", "dmsetup"])
     a = node.guest
     a.run("mkdir -p /var/tmp /etc/holdfast; chmod 755 /; module dm_mod && module raid1 && module ext4")
@@ -36,21 +36,23 @@ def machine(lab):
     return node
 
 
-@case("under systemd: a lock on a LUN, an array and a volume that its command leaves behind, a restart of lockd "
+@case("under systemd: a reserved LUN, an array and a volume that its command leaves behind, a restart of lockd "
       "under a command, and an orderly stop", bound=300)
 def serve(lab):
     a = machine(lab).guest
     a.run("grep '^Seccomp:.2' /proc/$(pidof lockd)/status")
+    data = a.run("ls /sys/class/scsi_generic/sg1/device/block").out
     a.put("/tmp/service", f"set -e\n{ARRAY}\n{VOLUME}\nmke2fs /dev/dm-0; mount -t ext4 /dev/dm-0 /mnt\n"
                           "echo mounted; exec sleep 1000")
-    command = a.start("exec holdfast lock run --device /dev/vda db -- sh /tmp/service", name="command")
+    command = a.start(f"exec holdfast lock run --device /dev/{data} db -- sh /tmp/service {data}", name="command")
     command.wait_line("mounted", within=60)
+    a.run("sg_persist --read-reservation /dev/sg1 | grep 'Write Exclusive'")
     a.run("kill -KILL $(pidof lockd)")
     a.wait_mark("lock db: taken over from a former lockd")
     a.run("systemctl start lockd", within=60)
     lab.check(command.status is None, "the command goes on under the lockd that systemd started anew")
     a.run(f"kill -KILL {command.pid}")
-    a.run("holdfast lock run --wait 40 db -- sh -c '! ls /sys/block/vda/holders | grep .'", within=60)
+    a.run(f"holdfast lock run --wait 40 db -- sh -c '! ls /sys/block/{data}/holders | grep .'", within=60)
     a.wait_mark("volume data: removed")
     a.wait_mark("array md0: stopped")
     a.run("systemctl stop lockd watchdogd", within=60)
