@@ -142,6 +142,7 @@ $(eval $(call library,diskhb,diskhb,disk host base,libuv libsodium))
 $(eval $(call library,quorum,quorum,diskhb disk host base,libuv))
 $(eval $(call library,lockd,lockd/daemon lockd/guard lockd/locks,reservations quorum diskhb disk watch host base,jansson libuv))
 $(eval $(call library,lockdclient,lockd/client,host base,jansson))
+$(eval $(call library,cluster,cluster,quorum lockdclient host base,jansson libuv))
 $(eval $(call library,watch,watchdog/client,,))
 
 # The SDK as the outside sees it (see below): one archive that needs no other.
@@ -329,7 +330,7 @@ $(WATCHDOG_FAKE): tests/watchdog/preload/fake_watchdog.c $(B)/.flags
 
 UNIT_TESTS := $(patsubst %.c,$(B)/tests/%,$(notdir $(UNIT_SOURCES)))
 # Those that wait longest come first, beside those that compute.
-SUITES := $(wildcard $(patsubst %,tests/%/*.bats,lockd cluster watchdog fence-agents cli))
+SUITES := $(wildcard $(patsubst %,tests/%/*.bats,lockd cluster watchdog fence-agents cli model))
 # With sanitizers: daemons, and who reads what others send. The rest runs the same code, or none in C.
 SAN_SUITES := $(patsubst %,tests/%.bats,lockd/lockd lockd/named lockd/claim watchdog/watchdogd \
 	fence-agents/ipmi fence-agents/pdu_faults fence-agents/sdk)
@@ -343,7 +344,7 @@ LAYERING := $(if $(filter plain,$(VARIANT)),tests/lint/layering tests/lint/layer
 
 # The targets below install what they need before anything is compiled, hence a second make.
 JOBS = $(if $(findstring -j,$(MAKEFLAGS)),,-j$(shell nproc))
-PREPARED := all test-programs install demo shell one quick check mutants lint format fuzz drill bench lab compile_commands.json
+PREPARED := all test-programs install demo shell one quick check mutants sim lint format fuzz drill bench lab compile_commands.json
 
 # Two of them would build the same files at once.
 ifneq ($(filter $(PREPARED),$(MAKECMDGOALS)),)
@@ -360,7 +361,7 @@ $(PREPARED):
 DEPS := build demo test lint
 all install: DEPS := build
 demo shell: DEPS := build demo
-test-programs one quick check mutants drill compile_commands.json: DEPS := build demo test
+test-programs one quick check mutants sim drill compile_commands.json: DEPS := build demo test
 format: DEPS := lint
 bench lab: DEPS := build demo test lab
 
@@ -392,6 +393,10 @@ run-quick: run-test-programs
 
 run-check: run-test-programs
 	@CC='$(CC)' tests/run $(B) $(SUITES) $(UNIT_TESTS) $(LAYERING)
+
+# RUNS seeds from FROM on, or one SEED with its trace; NODES fixes the size of the cluster.
+run-sim: $(B)/tests/test_cluster_sim
+	@RUNS=$(or $(RUNS),2000) KEEP=$(B) TEST_ONLY=no_seed $<
 
 # M='PART...' chooses mutants by name, FIRST=N the first N of each list.
 run-mutants: run-test-programs
@@ -533,6 +538,7 @@ help:
 	@echo 'Before it goes in (.ci/run does all of it):'
 	@echo '  make check                  unit tests, command line and agent suites, layering'
 	@echo '  make check SAN=1            unit tests and some suites under ASan and UBSan, in build-san'
+	@echo '  make sim [RUNS=N] [SEED=N]  simulated clusters through ten faulty minutes each (docs/simulator.md)'
 	@echo '  make mutants [M=NAME]       harmful changes to the code, each of which a named test must catch'
 	@echo '  make lint                   clang-format, clang-tidy, cppcheck, shellcheck'
 	@echo '  make lab                    cases on real kernels in qemu (docs/lab.md); LAB=PATTERN chooses some'

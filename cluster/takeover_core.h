@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * takeover_core.h - decides when what a lost node had may start elsewhere (rule S5).
+ *
+ * Caller: the dispatcher. No clock, no I/O, no allocation. Only the coordinator proves. The view
+ * names the lost nodes until all is proven, so a new coordinator begins again and forgets nobody.
+ *
+ * All means are tried at once. For each resource the first that suffices wins:
+ *
+ *	means		proves			when
+ *	reservation	data			the keys are ejected, and that was read back
+ *	lifetime	addresses		bounds.address_ms after the view was learned
+ *	watchdog	all; not data on disks	bounds.reset_ms and the drain after it was learned
+ *			that can reserve
+ *	power		all			the drain after "off" was read back (S1)
+ *	operator	all			at once
+ *
+ * Time counts from when this node learned the view. No lease of the lost incarnation counts from a
+ * later moment; view_core.h proves that. What fails is asked again for ever, after pauses that double.
+ *
+ * A node can be lost and a member at once: it has restarted, and its new incarnation took the place
+ * of the old one. That proves nothing (S12). Its power is left alone, and its new key is spared.
+ */
+#ifndef HOLDFAST_TAKEOVER_CORE_H
+#define HOLDFAST_TAKEOVER_CORE_H
+
+#include <stddef.h>
+
+#include "base/mono.h"
+#include "base/power.h"
+#include "quorum/view_wire.h"
+
+enum takeover_resource {
+	TAKEOVER_DATA = 1,
+	TAKEOVER_ADDRESSES = 2,
+	TAKEOVER_PROCESSES = 4,
+	TAKEOVER_ALL = 7,
+};
+
+enum takeover_means {
+	TAKEOVER_RESERVATION, /* the first two are devices, which are asked */
+	TAKEOVER_POWER,
+	TAKEOVER_LIFETIME,
+	TAKEOVER_WATCHDOG,
+	TAKEOVER_OPERATOR,
+	TAKEOVER_MEANS,
+};
+
+enum { TAKEOVER_DEVICES = TAKEOVER_POWER + 1 };
+
+struct takeover_config {
+	int can_reserve;    /* the data disks take reservations */
+	nodes_t has_power;  /* nodes with a fence device */
+	uint32_t drain_ms;  /* so long a write may still land after its machine has ended */
+	uint32_t drift_ppm; /* between any two clocks */
+};
+
+enum takeover_action_kind {
+	TAKEOVER_ASK,	 /* eject, or power off; takeover_core_answer() must follow, once */
+	TAKEOVER_PROVEN, /* `resources` of `node` may start elsewhere */
+};
+
+struct takeover_action {
+	enum takeover_action_kind kind;
+	unsigned node;
+	enum takeover_means means;
+	uint64_t token;	    /* ASK */
+	uint32_t spare;	    /* ASK: the incarnation of `node` whose key stays; 0: none */
+	unsigned failures;  /* ASK: so often it was asked in vain */
+	unsigned resources; /* PROVEN: those that were not proven before */
+};
+
+struct takeover_out {
+	struct takeover_action actions[VIEW_NODES_MAX * TAKEOVER_MEANS];
+	size_t count;
+};
+
+struct takeover_device {
+	uint64_t token; /* of the request under way; 0: none */
+	mono_t ask_at;
+	unsigned failures;
+};
+
+struct takeover_case {
+	uint32_t spare;
+	unsigned proven;
+	mono_t proves_at[TAKEOVER_MEANS];
+	struct takeover_device devices[TAKEOVER_DEVICES];
+};
+
+struct takeover_core {
+	struct takeover_config config;
+	uint32_t member_ms;
+	uint64_t epoch, last_token;
+	int is_quorate;
+	nodes_t lost;
+	nodes_t ended; /* all is proven, and no request is under way that could hit it on its return */
+	struct takeover_case cases[VIEW_SLOTS];
+};
+
+void takeover_core_init(struct takeover_core *core, const struct takeover_config *config,
+			uint32_t member_ms);
+
+/* A view was learned. */
+void takeover_core_view(struct takeover_core *core, mono_t now, const struct view *view,
+			int is_coordinator);
+
+/* A device has answered. Only PROOF_PROVEN counts. */
+void takeover_core_answer(struct takeover_core *core, mono_t now, uint64_t token,
+			  enum power_proof proof);
+
+/* An operator who looked at view `epoch` says that the lost node has ended. RC_STATE: this node does
+ * not wait for that, or the view has changed since. */
+int takeover_core_operator(struct takeover_core *core, mono_t now, uint64_t epoch, unsigned node);
+
+/* What follows from all of that. A node without quorum neither asks nor proves. */
+void takeover_core_step(struct takeover_core *core, mono_t now, int is_quorate,
+			struct takeover_out *out);
+mono_t takeover_core_deadline(const struct takeover_core *core);
+
+#endif

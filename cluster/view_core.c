@@ -1,0 +1,332 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * view_core.c - suspicion, the lease, and when to claim; see view_core.h.
+ */
+#include "cluster/view_core.h"
+
+#include "base/timing.h"
+#include "base/timing_cluster.h"
+#include "cluster/view_core_parts.h"
+
+/* ---- small things ---- */
+
+static struct report *own(struct view_core *core)
+{
+	return &core->reports[core->config.self];
+}
+
+static int is_named(const struct view_core *core)
+{
+	return core->view.incarnations[core->config.self] == core->config.incarnation;
+}
+
+int view_core_is_coordinator(const struct view_core *core)
+{
+	/* Rule 4: a new incarnation does not know what the former one has sent or proposed. */
+	return core->view.coordinator == core->config.self && is_named(core);
+}
+
+nodes_t view_core_named_stores(const struct view_core *core, nodes_t nodes)
+{
+	nodes_t named = 0;
+
+	FOR_EACH_NODE (n, nodes)
+		if (view_names_store(&core->view, n, core->reports[n].store.version.identity))
+			named |= node_bit(n);
+	return named;
+}
+
+nodes_t view_core_unconfirmed(const struct view_core *core, nodes_t nodes, mono_t since)
+{
+	nodes_t silent = 0;
+
+	FOR_EACH_NODE (n, nodes & ~node_bit(core->config.self))
+		if (!core->reports[n].incarnation || mono_before(core->written_after[n], since))
+			silent |= node_bit(n);
+	return silent;
+}
+
+int view_core_reached(struct view_core *core, mono_t now, mono_t moment)
+{
+	if (mono_reached(now, moment))
+		return 1;
+	core->deadline = mono_min(core->deadline, moment);
+	return 0;
+}
+
+struct view_action *view_core_act(struct view_out *out, enum view_action_kind kind)
+{
+	assert(out->count < sizeof out->actions / sizeof out->actions[0]);
+	out->actions[out->count] = (struct view_action){ .kind = kind };
+	return &out->actions[out->count++];
+}
+
+/* ---- the lease ---- */
+
+static uint32_t grace_ms(const struct view_config *config)
+{
+	return config->policy == VIEW_STOP ? config->stop_ms : 0;
+}
+
+static struct view_bounds bounds_of(const struct view_config *config)
+{
+	uint32_t stopped_ms = timing_lease_ms(config->member_ms) + grace_ms(config);
+	struct view_bounds bounds = { VIEW_UNBOUNDED, VIEW_UNBOUNDED };
+
+	if (config->policy == VIEW_FREEZE)
+		return bounds;
+	if (config->watchdog_ms)
+		bounds.reset_ms = timing_reset_bound_ms(stopped_ms, config->watchdog_ms);
+	if (config->address_slack_ms)
+		bounds.address_ms = stopped_ms + config->address_slack_ms;
+	return bounds;
+}
+
+/* Rules (a) and (b) of view_core.h, for the moment `since`. */
+static int lease_is_granted(const struct view_core *core, mono_t since)
+{
+	const struct view *view = &core->view;
+	nodes_t named = view_core_named_stores(core, view->replicas), unaware = 0, empty = 0;
+
+	FOR_EACH_NODE (n, named) {
+		const struct report *report = &core->reports[n];
+
+		if (mono_before(core->written_after[n], since) || !report->store.is_trusted ||
+		    report->epoch > view->epoch)
+			continue;
+		unaware |= node_bit(n);
+		if (report->epoch < view->epoch || !report->store.has_successor)
+			empty |= node_bit(n);
+	}
+	return unaware == view->replicas || view_is_quorum(view, empty, 0);
+}
+
+static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
+{
+	const struct view_config *config = &core->config;
+	mono_t before = core->lease_until;
+	struct view_action *action;
+
+	/* S6: a lease that has ended is told as ended, even if it can be renewed at once. */
+	if (core->is_quorate && view_core_reached(core, now, core->lease_until)) {
+		core->is_quorate = 0;
+		view_core_act(out, VIEW_NO_QUORUM);
+	}
+	FOR_EACH_NODE (n, core->view.replicas) {
+		mono_t since = core->written_after[n];
+		mono_t until = mono_add_ms(since, timing_lease_ms(config->member_ms));
+
+		if (mono_before(core->lease_until, until) && lease_is_granted(core, since))
+			core->lease_until = until;
+	}
+	if (!mono_before(before, core->lease_until) ||
+	    view_core_reached(core, now, core->lease_until))
+		return;
+	core->is_quorate = 1;
+	action = view_core_act(out, VIEW_LEASE);
+	action->until = core->lease_until;
+	action->stop_by = config->policy == VIEW_FREEZE
+				  ? MONO_NEVER
+				  : mono_add_ms(core->lease_until, grace_ms(config));
+}
+
+/* ---- what the reports say ---- */
+
+static void suspects_step(struct view_core *core, const struct view_facts *facts)
+{
+	nodes_t silent = ~(facts->heard | node_bit(core->config.self));
+	mono_t awake = mono_add_ms(facts->now, timing_listen_ms(core->config.member_ms));
+
+	/* The silence of others means nothing to a node that has not listened. */
+	if (facts->woke_late && mono_before(core->patient_until, awake))
+		core->patient_until = awake;
+	if (view_core_reached(core, facts->now, core->patient_until))
+		own(core)->suspects = silent;
+	else
+		own(core)->suspects &= silent;
+
+	core->declared_off = 0;
+	FOR_EACH_NODE (n, (nodes_t)~silent)
+		if (core->reports[n].epoch == core->view.epoch)
+			core->declared_off |= core->reports[n].declared_off & silent;
+}
+
+nodes_t view_core_witnesses(const struct view_core *core)
+{
+	nodes_t nodes = core->config.nodes | core->view.replicas;
+
+	FOR_EACH_NODE (n, core->view.members)
+		if (core->reports[n].is_quorate && core->reports[n].epoch == core->view.epoch)
+			nodes = core->view.replicas;
+	return nodes & ~(core->declared_off | node_bit(core->config.self));
+}
+
+/* Arbiters do not count: a node that has missed the view would not know where to look. */
+static int is_recorded(const struct view_core *core)
+{
+	nodes_t saved = 0;
+
+	FOR_EACH_NODE (n, core->view.replicas)
+		if (core->reports[n].store.version.epoch >= core->view.epoch)
+			saved |= node_bit(n);
+	return view_is_quorum(&core->view, view_core_named_stores(core, saved), 0);
+}
+
+/* Rule 9: a node that leaves serves its store until the view without it is safe elsewhere. */
+static int has_left(const struct view_core *core)
+{
+	if (core->view.epoch && !nodes_have(core->view.members, core->config.self))
+		return core->is_recorded;
+	FOR_EACH_NODE (n, core->view.members)
+		if (core->reports[n].state != NODE_LEAVING)
+			return 0;
+	return 1; /* the whole cluster halts, and will start from this view */
+}
+
+static void end_step(struct view_core *core, struct view_out *out)
+{
+	enum node_state state = own(core)->state;
+
+	if (core->end_is_told)
+		return;
+	if (state == NODE_EVICTED || (state == NODE_LEAVING && has_left(core))) {
+		core->end_is_told = 1;
+		view_core_act(out, state == NODE_EVICTED ? VIEW_EVICTED : VIEW_LEFT);
+	}
+}
+
+/* ---- the change of view ---- */
+
+static void ask(struct view_core *core, mono_t now, nodes_t nodes, struct view_out *out)
+{
+	if (!view_core_reached(core, now, core->ask_at))
+		return;
+	view_core_act(out, VIEW_ASK)->nodes = nodes;
+	core->ask_at = mono_add_ms(now, timing_resend_ms(core->config.member_ms));
+	core->deadline = mono_min(core->deadline, core->ask_at);
+}
+
+static void change_step(struct view_core *core, const struct view_facts *facts,
+			struct view_out *out)
+{
+	int64_t beat_ms = timing_beat_ms(core->config.member_ms);
+	struct view_plan plan;
+	nodes_t unconfirmed;
+
+	view_plan_make(core, facts, &plan);
+	if (core->is_claiming && plan.clique == core->clique) {
+		ask(core, facts->now, plan.clique, out); /* repeats what the claim has sent */
+		return;
+	}
+	if (core->is_claiming)
+		view_core_act(out, VIEW_CANCEL);
+	core->is_claiming = 0;
+	if (!plan.is_due) {
+		core->clique = 0;
+		return;
+	}
+	if (plan.clique != core->clique) {
+		core->clique = plan.clique;
+		core->due_since = core->ask_at = facts->now;
+	}
+	/* Nodes notice a death one after the other. Meanwhile a clique with the dead node looks as good
+	 * as one with the first witness. So all who stay answer once more before anybody is evicted. */
+	unconfirmed = view_core_unconfirmed(core, plan.clique, core->due_since);
+	if (plan.clique != core->view.members && unconfirmed) {
+		ask(core, facts->now, unconfirmed, out);
+		return;
+	}
+	/* Without quorum nothing runs, and nodes that return together may as well find each other. */
+	plan.turn += !core->is_quorate;
+	if (!view_core_reached(core, facts->now, mono_add_ms(core->due_since, plan.turn * beat_ms)))
+		return;
+	core->proposal = plan.next;
+	core->is_claiming = core->has_claimed = 1;
+	core->ask_at = mono_add_ms(facts->now, timing_resend_ms(core->config.member_ms));
+	core->deadline = mono_min(core->deadline, core->ask_at);
+	view_core_act(out, VIEW_CLAIM);
+}
+
+/* ---- events ---- */
+
+void view_core_init(struct view_core *core, mono_t now, const struct view_config *config)
+{
+	assert(config->self <= VIEW_NODES_MAX && nodes_have(config->nodes, config->self));
+	assert(config->member_ms >= TIMING_MEMBER_MIN_MS &&
+	       config->member_ms <= TIMING_MEMBER_MAX_MS);
+	assert(config->stop_ms <= RECORD_TIMEOUT_MAX_MS &&
+	       config->address_slack_ms <= RECORD_TIMEOUT_MAX_MS);
+	*core = (struct view_core){ .config = *config,
+				    .patient_until = mono_add_ms(now, config->member_ms),
+				    .lease_until = now,
+				    .deadline = now };
+	*own(core) = (struct report){ .incarnation = config->incarnation,
+				      .bounds = bounds_of(config) };
+}
+
+void view_core_view(struct view_core *core, const struct view *view)
+{
+	struct report *report = own(core);
+
+	assert(view->epoch > core->view.epoch);
+	core->view = *view;
+	core->clique = core->declared_off = 0;
+	core->is_claiming = core->has_claimed = core->has_decreed = core->is_recorded = 0;
+	report->epoch = view->epoch;
+	report->declared_off = 0;
+	if (report->state == NODE_JOINING && is_named(core))
+		report->state = NODE_MEMBER;
+	if (report->state == NODE_MEMBER && !is_named(core)) {
+		report->state = NODE_EVICTED;
+		core->is_quorate = 0;
+	}
+}
+
+void view_core_report(struct view_core *core, unsigned from, const struct report *report,
+		      mono_t echo)
+{
+	assert(from != core->config.self);
+	core->reports[from] = *report;
+	core->written_after[from] = echo;
+}
+
+void view_core_claim_failed(struct view_core *core)
+{
+	core->is_claiming = 0;
+	core->clique = 0;
+}
+
+void view_core_leave(struct view_core *core)
+{
+	if (own(core)->state != NODE_EVICTED)
+		own(core)->state = NODE_LEAVING;
+	core->is_quorate = 0;
+}
+
+void view_core_step(struct view_core *core, const struct view_facts *facts, struct view_out *out)
+{
+	struct report *report = own(core);
+
+	out->count = 0;
+	core->deadline = MONO_NEVER;
+	report->store = facts->store;
+	report->log = facts->log;
+	core->written_after[core->config.self] = facts->beat_at;
+	if (core->request.kind != VIEW_NO_REQUEST)
+		view_request_step(core, facts, out);
+	suspects_step(core, facts);
+	if (!core->is_recorded)
+		core->is_recorded = is_recorded(core);
+	if (report->state == NODE_MEMBER)
+		lease_step(core, facts->now, out);
+	end_step(core, out);
+	if (nodes_have(core->view.replicas, core->config.self) && !core->has_decreed)
+		change_step(core, facts, out);
+	report->is_quorate = (uint8_t)core->is_quorate;
+	report->is_proposing = core->is_claiming || core->request.kind != VIEW_NO_REQUEST;
+}
+
+mono_t view_core_deadline(const struct view_core *core)
+{
+	return core->deadline;
+}

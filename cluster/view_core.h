@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * view_core.h - decides which view to propose, when, and whether this node may go on (rules S2-S4).
+ *
+ * Caller: the dispatcher. No clock, no I/O, no allocation. docs/views.md tells the whole story.
+ *
+ * The core compares the view with the newest report of every node. Where they differ it works out
+ * the view that should follow (view_core_plan.c), and has Disk Paxos claim it. A poor proposal may
+ * evict a healthy node, but it cannot split the cluster: there is one successor, whoever proposes.
+ *
+ * ---- The lease ----
+ *
+ * A member of view e may run until s + L if, in answers written after its own moment s,
+ *  (a) stores that are a quorum of e hold no value for e + 1, or
+ *  (b) all replicas of e know no later view.
+ * Rule (b) keeps nodes alive that all talk, but cannot complete a ballot (S8).
+ *
+ * Claim: at s no node had learned a successor of e.
+ *  1. A decided value stands on a quorum. Each of those stores keeps a value until it has a later
+ *     view. Two quorums share a store. So with (a) nothing was decided at s.
+ *  2. The first to learn a successor is a replica of e, and it has saved it before. From then on it
+ *     reports a later view, also after a restart. So with (b) nobody had learned one at s.
+ * Hence whoever learns of a view without the member may count that member's bounds from then (S5).
+ */
+#ifndef HOLDFAST_VIEW_CORE_H
+#define HOLDFAST_VIEW_CORE_H
+
+#include "cluster/message_wire.h"
+
+/* What a member does when its lease ends. */
+enum view_policy {
+	VIEW_STOP,    /* it stops all; its watchdog resets it if that takes more than stop_ms */
+	VIEW_FREEZE,  /* what runs goes on, nothing starts; so time proves nothing about it */
+	VIEW_SUICIDE, /* its watchdog resets it */
+};
+
+struct view_config {
+	unsigned self;
+	nodes_t nodes;		/* all that are configured, with this one */
+	uint32_t incarnation;	/* random for each start, not 0 */
+	uint32_t member_ms;	/* MEMBER_TIMEOUT */
+	uint32_t auto_start_ms; /* AUTO_START_TIMEOUT; 0: for ever */
+	enum view_policy policy;
+	uint32_t stop_ms;
+	uint32_t watchdog_ms;	   /* W, as read back; 0: no verified watchdog */
+	uint32_t address_slack_ms; /* addresses expire at most so long after stop_by; 0: never */
+	struct view_settings settings; /* of a first view */
+};
+
+/* What an operator can ask for, one thing at a time. */
+enum view_request_kind {
+	VIEW_NO_REQUEST,
+	VIEW_CREATE, /* the first view, when all nodes and arbiters have shown that they know none */
+	VIEW_OVERRIDE, /* go on without the nodes that are declared off, if need be without quorum */
+	VIEW_CONFIGURE, /* other votes, arbiters or configuration; on the coordinator */
+};
+
+struct view_request {
+	enum view_request_kind kind;
+	nodes_t declared_off;	       /* CREATE, OVERRIDE */
+	struct view_settings settings; /* CONFIGURE */
+};
+
+enum view_outcome {
+	VIEW_DONE,
+	VIEW_TIMED_OUT, /* `nodes`, or else arbiters, did not answer; CONFIGURE may still happen */
+	VIEW_NOT_OFF,	/* `nodes` were declared off, and answer */
+	VIEW_ELSEWHERE, /* `nodes` have a better log, or were asked too: go there */
+	VIEW_OVERTAKEN, /* another view has come first */
+};
+
+/* What the other cores know. */
+struct view_facts {
+	mono_t now;
+	mono_t beat_at;		   /* when the last heartbeat went out */
+	int woke_late;		   /* this process has stood still (S6) */
+	nodes_t heard;		   /* some channel is not down */
+	nodes_t steady;		   /* some channel is up */
+	nodes_t lagging;	   /* replicas that do not confirm entries */
+	nodes_t ended;		   /* lost nodes of which all is proven */
+	unsigned arbiters_working; /* of the view */
+	unsigned wanted_working;   /* of view_core_wanted() */
+	struct store_report store;
+	struct log_report log;
+};
+
+enum view_action_kind {
+	/* For the dispatcher. */
+	VIEW_CLAIM,  /* have core->proposal decided; a view or view_core_claim_failed() follows */
+	VIEW_CANCEL, /* that claim */
+	VIEW_DECREE, /* core->proposal is decided by the operator's word */
+	VIEW_ASK,    /* have `nodes` answer at once */
+	/* For the machine. */
+	VIEW_LEASE, /* services may start until `until`; without renewal they end by `stop_by` */
+	VIEW_NO_QUORUM, /* the lease has ended: follow the policy; a new one may come */
+	VIEW_EVICTED,	/* stop all; only a new incarnation can join again */
+	VIEW_LEFT,	/* nobody needs this node's store any more */
+	VIEW_OUTCOME,	/* of the operator's request */
+};
+
+struct view_action {
+	enum view_action_kind kind;
+	nodes_t nodes;
+	mono_t until, stop_by;
+	enum view_outcome outcome;
+};
+
+struct view_out {
+	struct view_action actions[VIEW_OUTCOME + 1];
+	size_t count;
+};
+
+struct view_core {
+	struct view_config config;
+	struct view view;
+	struct report reports[VIEW_SLOTS]; /* the newest of each node, and ours */
+	mono_t written_after[VIEW_SLOTS];  /* each report was, on our clock */
+	mono_t patient_until;		   /* nobody becomes a suspect before */
+	mono_t deadline;
+	int is_quorate;
+	mono_t lease_until;
+	int is_recorded;      /* replicas with most votes have saved the view (rule 9) */
+	int end_is_told;      /* EVICTED or LEFT */
+	nodes_t declared_off; /* here, or on a node that we hear */
+	/* The change of view. */
+	nodes_t clique; /* for which one is due; 0: none is */
+	mono_t due_since, ask_at;
+	int is_claiming, has_claimed, has_decreed;
+	struct view proposal;
+	/* The operator's request. */
+	struct view_request request;
+	uint64_t request_epoch;
+	mono_t requested_at, request_until;
+};
+
+void view_core_init(struct view_core *core, mono_t now, const struct view_config *config);
+
+/* A newer view was learned. */
+void view_core_view(struct view_core *core, const struct view *view);
+
+/* The newest report of a peer, and the moment of ours that it echoes. */
+void view_core_report(struct view_core *core, unsigned from, const struct report *report,
+		      mono_t echo);
+
+void view_core_claim_failed(struct view_core *core);
+
+/* All services of this node have stopped for good. VIEW_LEFT follows if the others can go on. */
+void view_core_leave(struct view_core *core);
+
+/* 0: VIEW_OUTCOME follows. RC_BUSY: another request is under way. RC_CONFIG: it makes no sense.
+ * RC_STATE: CREATE with a view; OVERRIDE without one, or with quorum; CONFIGURE not on the
+ * coordinator; any on a node that has left or was evicted. */
+int view_core_request(struct view_core *core, mono_t now, const struct view_request *request);
+
+/* What follows from all of that. */
+void view_core_step(struct view_core *core, const struct view_facts *facts, struct view_out *out);
+mono_t view_core_deadline(const struct view_core *core);
+
+/* Does the view name this incarnation as its coordinator? */
+int view_core_is_coordinator(const struct view_core *core);
+
+/* The nodes that could tell if our store was rolled back; see store_core.h. */
+nodes_t view_core_witnesses(const struct view_core *core);
+
+/* Settings whose arbiters are to be tried beside the view's; NULL: none. */
+const struct view_settings *view_core_wanted(const struct view_core *core);
+
+#endif

@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * view_core_plan.c - the view that should follow, as a function of the reports; see view_core.h.
+ */
+#include "cluster/view_core_parts.h"
+
+/* ---- the best clique ---- */
+
+struct graph {
+	const struct view *view;
+	nodes_t voting;		   /* whose votes are of use, as far as we know */
+	nodes_t apart[VIEW_SLOTS]; /* one of the two suspects the other */
+};
+
+static void graph_make(const struct view_core *core, nodes_t known, struct graph *graph)
+{
+	*graph = (struct graph){ .view = &core->view };
+	FOR_EACH_NODE (a, known)
+		FOR_EACH_NODE (b, core->reports[a].suspects & (known | core->view.members) &
+					  ~node_bit(a)) {
+			graph->apart[a] |= node_bit(b);
+			graph->apart[b] |= node_bit(a);
+		}
+}
+
+/* More votes; then more nodes; then the coordinator; then the lowest number. */
+static int is_better(const struct graph *graph, nodes_t a, nodes_t b)
+{
+	unsigned votes_a = view_votes(graph->view, a & graph->voting);
+	unsigned votes_b = view_votes(graph->view, b & graph->voting);
+
+	if (votes_a != votes_b)
+		return votes_a > votes_b;
+	if (nodes_count(a) != nodes_count(b))
+		return nodes_count(a) > nodes_count(b);
+	if (nodes_have(a ^ b, graph->view->coordinator))
+		return nodes_have(a, graph->view->coordinator);
+	return nodes_have(a, nodes_after(a ^ b, 0));
+}
+
+/* A node that is apart from others either goes, or they do. For 16 nodes that makes at most 1597
+ * cliques (a Fibonacci number), and one where all hear each other. */
+static nodes_t clique_best(const struct graph *graph, nodes_t nodes)
+{
+	FOR_EACH_NODE (n, nodes) {
+		nodes_t with, without;
+
+		if (!(graph->apart[n] & nodes))
+			continue;
+		with = clique_best(graph, nodes & ~graph->apart[n]);
+		without = clique_best(graph, nodes & ~node_bit(n));
+		return is_better(graph, with, without) ? with : without;
+	}
+	return nodes;
+}
+
+/* ---- who is what ---- */
+
+struct census {
+	nodes_t known;	   /* this node, and those that it hears */
+	nodes_t informed;  /* they know the present view */
+	nodes_t fit;	   /* their stores are trusted and quick */
+	nodes_t departing; /* they leave, or were evicted */
+	nodes_t pending;   /* their stores hold a value for the next view */
+	nodes_t current;   /* rule 2: they have saved all that is committed */
+};
+
+static void census_take(const struct view_core *core, const struct view_facts *facts,
+			struct census *census)
+{
+	struct log_position committed = { core->view.epoch, facts->log.committed };
+
+	*census = (struct census){ .known = facts->heard | node_bit(core->config.self) };
+	FOR_EACH_NODE (n, census->known) {
+		const struct report *report = &core->reports[n];
+		nodes_t bit = node_bit(n);
+
+		if (report->epoch == core->view.epoch)
+			census->informed |= bit;
+		if (report->store.is_trusted && !report->store.is_slow)
+			census->fit |= bit;
+		if (report->state >= NODE_LEAVING)
+			census->departing |= bit;
+		if (report->store.has_successor)
+			census->pending |= bit;
+		if (!log_is_before(report->log.saved, committed))
+			census->current |= bit;
+	}
+}
+
+/* The coordinator makes replicas of newcomers, and of members that have caught up. */
+static void admit(const struct view_core *core, const struct view_facts *facts,
+		  const struct census *census, const struct graph *graph, struct view *next)
+{
+	const struct view *view = &core->view;
+	nodes_t ready = census->informed & census->fit & census->current & facts->steady &
+			~(census->departing | facts->lagging | next->replicas);
+	nodes_t before = next->replicas;
+	unsigned arbiters = view_arbiters(&view->settings);
+
+	/* Who knows a view in which it is not lost has outlived all that was done to fence it. */
+	FOR_EACH_NODE (n, ready & ~(view->members | view->lost))
+		if (!(graph->apart[n] & next->members))
+			next->members |= node_bit(n);
+	next->replicas |= ready & next->members;
+	/* While the arbiter is away, a second half of the votes would only be one more way to fail. */
+	if (arbiters && 2 * facts->arbiters_working < arbiters && !(before & census->departing) &&
+	    2 * view_votes(next, before) == view_votes(next, next->replicas))
+		next->replicas = before;
+}
+
+/* ---- the next view ---- */
+
+static void bounds_widen(struct view_bounds *bounds, const struct view_bounds *other)
+{
+	if (other->reset_ms > bounds->reset_ms)
+		bounds->reset_ms = other->reset_ms;
+	if (other->address_ms > bounds->address_ms)
+		bounds->address_ms = other->address_ms;
+}
+
+/* Complete a view that has its members and replicas. `lost` are the earlier losses that remain. */
+static void view_complete(const struct view_core *core, nodes_t lost, struct view *next)
+{
+	const struct view *view = &core->view;
+
+	next->coordinator = (uint8_t)core->config.self;
+	FOR_EACH_NODE (n, next->members) {
+		next->incarnations[n] = core->reports[n].incarnation;
+		bounds_widen(&next->bounds, &core->reports[n].bounds);
+	}
+	FOR_EACH_NODE (n, next->replicas)
+		next->stores[n] = core->reports[n].store.version.identity;
+	/* S5: an incarnation that goes is lost, unless it has itself said that it has stopped all. */
+	FOR_EACH_NODE (n, view->members) {
+		const struct report *report = &core->reports[n];
+		int has_stopped = report->incarnation == view->incarnations[n] &&
+				  report->state == NODE_LEAVING;
+
+		if (next->incarnations[n] != view->incarnations[n] && !has_stopped)
+			lost |= node_bit(n);
+	}
+	next->declared_off = core->declared_off;
+	next->lost = lost & ~next->declared_off;
+	if (next->lost)
+		bounds_widen(&next->bounds, &view->bounds);
+}
+
+static int view_differs(const struct view *a, const struct view *b)
+{
+	return a->lost != b->lost || !view_settings_same(&a->settings, &b->settings) ||
+	       memcmp(a->incarnations, b->incarnations, sizeof a->incarnations) != 0 ||
+	       memcmp(a->stores, b->stores, sizeof a->stores) != 0;
+}
+
+/* New settings wait until their arbiters have answered. */
+static void settings_choose(const struct view_core *core, const struct view_facts *facts,
+			    struct view *next)
+{
+	const struct view_settings *wanted = view_core_wanted(core);
+
+	if (!wanted || facts->wanted_working < view_arbiters(wanted))
+		return;
+	next->settings = *wanted;
+	if (view_votes(next, next->replicas) == 0)
+		next->settings = core->view.settings;
+}
+
+/* The coordinator tries first, then its deputy: the replica with the lowest number. Then the next. */
+static unsigned turn_among(const struct view_core *core, nodes_t heirs)
+{
+	nodes_t self = node_bit(core->config.self), first = node_bit(core->view.coordinator);
+
+	return self == first ? 0 : nodes_count(heirs & (first | (self - 1)));
+}
+
+void view_plan_make(const struct view_core *core, const struct view_facts *facts,
+		    struct view_plan *plan)
+{
+	const struct view *view = &core->view;
+	struct view *next = &plan->next;
+	unsigned self = core->config.self;
+	struct census census;
+	struct graph graph;
+	nodes_t serving, heirs;
+
+	census_take(core, facts, &census);
+	graph_make(core, census.known, &graph);
+	serving = view_core_named_stores(core, census.fit);
+	graph.voting = serving | ~census.known;
+	plan->clique = clique_best(&graph, view->members & ~graph.apart[self]);
+	plan->is_due = 0;
+	serving &= plan->clique;
+
+	/* The last votes do not leave: nobody could decide anything after them. */
+	heirs = serving & ~facts->lagging;
+	if (view_votes(view, heirs & ~census.departing))
+		heirs &= ~census.departing;
+	/* Rule 8: the store gives the right to claim. A side that cannot win does not try, for the
+	 * others would have to adopt its value if they saw it. */
+	if (!nodes_have(heirs, self) || plan->clique & ~census.informed ||
+	    !view_is_quorum(view, serving, facts->arbiters_working) ||
+	    view_votes(view, heirs) == 0 || view->epoch == VIEW_EPOCH_MAX)
+		return;
+
+	*next = (struct view){ .epoch = view->epoch + 1,
+			       .settings = view->settings,
+			       .members = (plan->clique & ~census.departing) | heirs,
+			       .replicas = heirs };
+	if (view_core_is_coordinator(core)) {
+		admit(core, facts, &census, &graph, next);
+		settings_choose(core, facts, next);
+	}
+	view_complete(core, view->lost & ~facts->ended, next);
+
+	/* A ballot that was begun stops log and leases. It is completed, if only with the same view. */
+	plan->is_due = view_differs(view, next) || core->has_claimed || census.pending & serving;
+	/* Nodes that we do not hear may be the better side. It gets the first try. */
+	plan->turn = turn_among(core, heirs) + (clique_best(&graph, view->members) != plan->clique);
+}
+
+void view_plan_decree(const struct view_core *core, nodes_t members, struct view *next)
+{
+	const struct view *view = &core->view;
+	unsigned self = core->config.self;
+	/* Above all that the absent can have decided, and not what another node would choose. */
+	uint64_t era = view->epoch / VIEW_ERA_EPOCHS;
+
+	era += (self + VIEW_NODES_MAX - 1 - era % VIEW_NODES_MAX) % VIEW_NODES_MAX + 1;
+	*next = (struct view){ .epoch = view->epoch ? era * VIEW_ERA_EPOCHS : 1,
+			       .settings = view->epoch ? view->settings : core->config.settings,
+			       .members = members,
+			       .replicas = node_bit(self) };
+	if (next->settings.votes[self] == 0)
+		next->settings.votes[self] = 1;
+	/* Any node may have been a member of views that only the absent know. */
+	view_complete(core, view->epoch ? view->lost | members : 0, next);
+}

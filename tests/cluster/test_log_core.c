@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ * LINK: cluster
+ *
+ * test_log_core.c - what the simulator never or seldom meets, such as a full log. Node 1 is the
+ * coordinator, and node 2 catches up.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/rc.h"
+#include "cluster/log_core.h"
+
+static const struct view view = { .epoch = 1, .members = 1, .replicas = 1, .coordinator = 1 };
+static struct log_core one, two;
+static unsigned keys;
+
+static int set(uint32_t key, uint16_t bytes)
+{
+	static const uint8_t value[LOG_VALUE_MAX];
+	int rc = log_core_append(&one, &(struct log_entry){ 0, key, bytes, value });
+	struct log_out out;
+
+	for (log_core_step(&one, (mono_t){ 0 }, &out); out.save;
+	     log_core_step(&one, (mono_t){ 0 }, &out)) {
+		log_core_saving(&one);
+		log_core_saved(&one);
+	}
+	return rc;
+}
+
+/* Returns 0 when node 2 needs none. */
+static int chunk_pass(void)
+{
+	struct report report = { .epoch = 1, .log = log_core_own_report(&two) };
+	struct log_chunk chunk;
+
+	log_core_report(&one, 2, &report);
+	if (!log_core_next_chunk(&one, 2, &chunk))
+		return 0;
+	report.log = log_core_own_report(&one);
+	log_core_chunk(&two, &report, &chunk);
+	return 1;
+}
+
+static int fill(void **state)
+{
+	(void)state;
+	memset(&one, 0, sizeof one);
+	memset(&two, 0, sizeof two);
+	log_core_init(&one, 1, 2000);
+	log_core_init(&two, 2, 2000);
+	log_core_view(&one, &view, 1);
+	log_core_view(&two, &view, 0);
+	for (keys = 0; set(keys, LOG_VALUE_MAX) == 0;)
+		keys++;
+	return 0;
+}
+
+static void full_log_can_be_changed_and_emptied(void **state)
+{
+	(void)state;
+	assert_int_equal(keys, LOG_BYTES_MAX / LOG_CHUNK_MAX - 1);
+	assert_int_equal(set(keys, LOG_VALUE_MAX), RC_CONFIG);
+	for (unsigned i = 0; i < 3 * keys; i++)
+		assert_int_equal(set(i % keys, LOG_VALUE_MAX), 0);
+	assert_int_equal(set(0, 0), 0);
+	assert_int_equal(set(1, 0), 0);
+	assert_int_equal(set(keys, LOG_VALUE_MAX), 0);
+}
+
+/* The copy holds long values that were emptied since, and does not learn so before it overflows. */
+static void copy_that_overflows_begins_again(void **state)
+{
+	(void)state;
+	for (unsigned i = 1; i < keys; i++)
+		assert_true(chunk_pass());
+	assert_int_equal(two.log.bytes, 0);
+	for (unsigned key = 0; key < 20; key++)
+		assert_int_equal(set(key, 0), 0);
+	for (unsigned key = 0; key < 10; key++)
+		assert_int_equal(set(keys + key, LOG_VALUE_MAX), 0);
+	for (unsigned key = 0; key < 20; key++)
+		assert_int_equal(set(key, 1), 0);
+	for (unsigned i = 0; chunk_pass(); i++)
+		assert_true(i < 2 * keys);
+	assert_int_equal(two.log.bytes, one.log.bytes);
+	assert_memory_equal(two.log.entries, one.log.entries, one.log.bytes);
+}
+
+/* Rule 3: a node that has restarted receives the log again, and may have more than was committed. */
+static void shorter_copy_replaces_nothing(void **state)
+{
+	(void)state;
+	two.log.position = (struct log_position){ 1, keys + 1 };
+	while (chunk_pass())
+		assert_int_equal(two.log.position.length, keys + 1);
+}
+
+/* Rule 4: the former incarnation may have decided the next view, and then have lost its file. */
+static void only_the_named_incarnation_confirms(void **state)
+{
+	const struct view both = {
+		.epoch = 2, .members = 3, .replicas = 3, .coordinator = 1, .incarnations[2] = 7
+	};
+	struct report report = { .incarnation = 8, .epoch = 2, .log.saved = { 2, keys + 1 } };
+
+	(void)state;
+	log_core_view(&one, &both, 1);
+	assert_int_equal(set(0, 0), 0);
+	log_core_report(&one, 2, &report);
+	assert_int_equal(set(0, 0), 0);
+	assert_int_equal(one.log.committed, keys);
+	report.incarnation = 7;
+	log_core_report(&one, 2, &report);
+	assert_int_equal(set(0, 0), 0);
+	assert_int_equal(one.log.committed, keys + 1);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(full_log_can_be_changed_and_emptied, fill),
+		cmocka_unit_test_setup(copy_that_overflows_begins_again, fill),
+		cmocka_unit_test_setup(shorter_copy_replaces_nothing, fill),
+		cmocka_unit_test_setup(only_the_named_incarnation_confirms, fill),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
