@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # doctor.bats - `holdfast disk doctor`: what it finds, and above all what it leaves alone: a disk is not
-# changed by it but for the place of its own node's doctor. On files, loop devices, and tgtd.
+# changed by it but for the block of its own node's doctor. On files, loop devices, and tgtd.
 
 bats_require_minimum_version 1.5.0
 # shellcheck source=tests/tgt.bash
@@ -48,7 +48,7 @@ found() {
 			(.text | contains($text)))' out
 }
 
-# doctor_at FILE: where the places begin, as the superblock says (the last of its offsets)
+# doctor_at FILE: where the blocks begin, as the superblock says (the last of its offsets)
 doctor_at() { python3 -c '
 import struct, sys
 block = open(sys.argv[1], "rb").read(512)
@@ -66,7 +66,7 @@ slot_of_this_machine() {
 	poke "$1" $((4096 * 4 + 141)) 00 $((4096 * 4))
 }
 
-@test "a prepared disk is fit; only the place of this node's doctor is written" {
+@test "a prepared disk is fit; only the block of this node's doctor is written" {
 	local at
 	prepared a
 	cp a before
@@ -124,7 +124,7 @@ slot_of_this_machine() {
 	doctor 0 --node 2 "$folder/a"
 	doctor 0 --node 1 "$folder/a"
 	jq -es 'any(.check == "seen here" and .node == 2) and all(.[]; .node != 1)' out
-	# Garbage in a place is nobody's misfortune; a record that belongs elsewhere is.
+	# Garbage in a block is nobody's misfortune; a record that belongs elsewhere is.
 	dd if=/dev/urandom of=a bs=4096 seek=$(($(doctor_at a) / 4096 + 2)) count=1 conv=notrunc status=none
 	doctor 0 --node 1 "$folder/a"
 	dd if=a of=a bs=4096 skip=$(($(doctor_at a) / 4096 + 1)) seek=$(($(doctor_at a) / 4096 + 3)) \

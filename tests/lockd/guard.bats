@@ -58,6 +58,10 @@ teardown() { guard_teardown; }
 	guard_is a ejected
 	stop a
 	nodes a
+	run -1 lock a status
+	[[ $output == *"EJECTED from lock db"* ]]
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock run ! holdfast status
+	[[ $output == *"guard db: this node was ejected"*"systemctl reboot"* ]]
 	run -120 lock a run db -- true
 	[[ $output == *"this node was ejected from its data disks; reboot this machine"* ]]
 	lock a run other -- true
