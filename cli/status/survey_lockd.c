@@ -26,7 +26,7 @@ static int lockd_is_expected(void)
 	glob_t found;
 
 	if (socket && socket[0])
-		return 1;
+		return strcmp(socket, "none") != 0;
 	if (glob(LOCKD_STATE_DIR "/lockd-*.incarnation", 0, NULL, &found) != 0)
 		return access(LOCKD_SOCKET_PATH, F_OK) == 0;
 	globfree(&found);
@@ -47,7 +47,7 @@ static void silence_explain(struct survey *survey, const struct err *err)
 		survey_find(survey, SURVEY_UNPROTECTED, NO_LOCKS, "systemctl start lockd", "%s",
 			    err->text);
 	} else {
-		survey_part(survey, "lockd", "", "not used", "it has never run here");
+		survey_part(survey, "lockd", "", "not used", "it is not set up here");
 	}
 }
 

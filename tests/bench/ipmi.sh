@@ -12,6 +12,8 @@
 #
 # Only the ratios mean something: the machine is shared. RUNS (10) runs of each.
 set -eu
+# A simulated power cut must never reach a real lockd of this machine as a proof.
+export HOLDFAST_LOCKD_SOCKET=none
 bin=${HOLDFAST_BIN:?}
 runs=${RUNS:-10}
 dir=$(mktemp -d)

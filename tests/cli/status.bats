@@ -14,7 +14,7 @@ setup_file() { export BATS_TEST_TIMEOUT=150; }
 setup() {
 	lockd_setup
 	here=$here/../lockd
-	export HOLDFAST_CONF=$dir/holdfast.conf HOLDFAST_WATCHDOG_SOCKET=$dir/none
+	export HOLDFAST_CONF=$dir/holdfast.conf HOLDFAST_WATCHDOG_SOCKET=$dir/none HOLDFAST_LOCKD_SOCKET=none
 	: >"$HOLDFAST_CONF"
 }
 

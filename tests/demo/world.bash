@@ -14,6 +14,8 @@
 PATH=${HOLDFAST_BIN:?}:$PATH
 dir=$(mktemp -d)
 export HOLDFAST_CONF=$dir/holdfast.conf
+# A simulated power cut must never reach a real lockd of this machine as a proof.
+export HOLDFAST_LOCKD_SOCKET=none
 # The tools of net-snmp read what MIBS there are, and tell of each folder that they make.
 export MIBS='' SNMP_PERSISTENT_DIR=$dir/snmp
 mkdir -p "$dir"/snmp/{cert,mib}_indexes

@@ -31,7 +31,7 @@ teardown() { lockd_teardown; }
 # configure AGENT [OPTION...]: the fence device of a
 configure() {
 	{
-		printf 'FENCE_RETRIES 0\nFENCE_HISTORY %s\nFENCE_DEVICE pdu\nFENCE_AGENT %s\n' "$dir/history" "$1"
+		printf 'FENCE_RETRIES 0\nFENCE_OFF_TIME 0\nFENCE_HISTORY %s\nFENCE_DEVICE pdu\nFENCE_AGENT %s\n' "$dir/history" "$1"
 		printf 'FENCE_OPTION %s\n' "state_file $dir/plugs" "${@:2}"
 		printf 'NODE_NAME a\nFENCE_LEVEL 1 pdu:1\n'
 	} >"$HOLDFAST_CONF"
@@ -55,8 +55,10 @@ a_dies() {
 }
 
 @test "the outlet of another machine frees nothing, not even when the holder falls silent later" {
-	holdfast fence off a
+	holdfast fence reboot a
 	until_true logged b "check which machine its fence device switches"
+	run -4 holdfast status
+	[[ $output == *"its fence device may switch another machine"* ]]
 	a_dies
 	until_true state_is b '.peers[0] | .unchanged_ms > 3000 and .power_off == "void"'
 	run -120 holdfast lock run --wait 0 x -- true
