@@ -156,7 +156,8 @@ int main(int argc, char **argv)
 	unit.iscsi = iscsi;
 	unit.lun = url->lun;
 	if (unit_learn(&unit) == 0 && rounds(&unit, ready, took, count) == 0 &&
-	    rounds(&unit, write_one, took, count) == 0 && rounds(&unit, read_all, took, count) == 0 && on_demand(&unit) == 0)
+	    rounds(&unit, write_one, took, count) == 0 &&
+	    rounds(&unit, read_all, took, count) == 0 && on_demand(&unit) == 0)
 		status = 0;
 	else
 		fprintf(stderr, "scsi_round: %s: %s\n", argv[1], iscsi_get_error(iscsi));
