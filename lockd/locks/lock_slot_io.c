@@ -3,7 +3,8 @@
  * lock_slot_io.c - the slots of the lock area; see lock_slot_io.h.
  *
  * A slot that was used is kept, because a sequence must not be begun anew by one incarnation while a
- * write of it may still land (paxos_io.h). Those that are idle for longest go when there are many.
+ * write of it may still land (paxos_io.h). Those that are idle for longest go when there are many. Those
+ * without a lock go sooner: a pass over all slots would leave 5 KiB and a timer for each.
  */
 #include "lockd/locks/lock_slot_io.h"
 
@@ -17,6 +18,7 @@
 
 enum {
 	SLOTS_KEPT = 96,
+	SLOTS_KEPT_EMPTY = 8,
 	READ_TIMEOUTS = 2, /* of io_timeout_ms, for a read */
 	CLAIM_TIMEOUTS = 4,
 };
@@ -41,13 +43,13 @@ struct slot {
 	/* The first is under way if is_busy; after it is popped that lasts until it is answered. */
 	struct request *queue;
 	int is_busy;
+	int is_used;	    /* it was claimed, or was not found empty */
 	enum paxos_why why; /* of the last answer */
 };
 
 struct lock_slots {
 	struct lockd *lockd;
 	struct slot *first;
-	unsigned count;
 	uint32_t incarnation, nonce, instances;
 	struct boot_timer refused; /* for answers that come out of no disk */
 };
@@ -106,6 +108,7 @@ static void paxos_done(const struct paxos_answer *said, const struct paxos_io_co
 	struct err err;
 
 	(void)cost;
+	slot->is_used |= slot->queue->is_claim || said->outcome != PAXOS_NOTHING;
 	snprintf(what, sizeof what, "lock slot %u", slot->number);
 	switch (said->outcome) {
 	case PAXOS_NOTHING:
@@ -244,13 +247,12 @@ static void slots_thin(struct lock_slots *slots)
 	while (*link) {
 		struct slot *slot = *link;
 
-		if (++rank <= SLOTS_KEPT || slot->is_busy || slot->queue ||
-		    (slot->paxos && !paxos_io_is_idle(slot->paxos))) {
+		if (++rank <= (slot->is_used ? SLOTS_KEPT : SLOTS_KEPT_EMPTY) || slot->is_busy ||
+		    slot->queue || (slot->paxos && !paxos_io_is_idle(slot->paxos))) {
 			link = &slot->next;
 			continue;
 		}
 		*link = slot->next;
-		slots->count--;
 		slot_free(slot);
 	}
 }
@@ -272,12 +274,10 @@ static struct slot *slot_of(struct lock_slots *slots, uint32_t number)
 		slot->slots = slots;
 		slot->number = number;
 		slot->instance = ++slots->instances;
-		slots->count++;
 	}
 	slot->next = slots->first;
 	slots->first = slot;
-	if (slots->count > SLOTS_KEPT)
-		slots_thin(slots);
+	slots_thin(slots);
 	return slot;
 }
 
@@ -367,7 +367,6 @@ static void all_free(struct lock_slots *slots)
 		slots->first = slot->next;
 		slot_free(slot);
 	}
-	slots->count = 0;
 }
 
 void lock_slots_join(struct lock_slots *slots, uint32_t incarnation, uint32_t nonce)

@@ -173,6 +173,21 @@ static void a_slot_stays_until_its_answer_is_given(void **state)
 	answer(SLOTS);
 }
 
+static void a_slot_without_a_lock_is_soon_forgotten(void **state)
+{
+	const struct lock_term term = { .name = "db" };
+
+	(void)state;
+	lock_slot_claim(slots, 0, 1, &term, 0, plain, NULL);
+	answer(0);
+	for (int number = 1; number < LOCKS_DEFAULT; number++) {
+		lock_slot_read(slots, (uint32_t)number, 0, plain, NULL);
+		answer(number);
+	}
+	assert_non_null(sequence_of(0));
+	assert_null(sequence_of(1));
+}
+
 /* The same slot, asked twice out of its answer: one after the other. */
 static void a_slot_asked_out_of_its_answer_goes_on(void **state)
 {
@@ -190,6 +205,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup_teardown(a_slot_stays_until_its_answer_is_given, begin, end),
+		cmocka_unit_test_setup_teardown(a_slot_without_a_lock_is_soon_forgotten, begin,
+						end),
 		cmocka_unit_test_setup_teardown(a_slot_asked_out_of_its_answer_goes_on, begin, end),
 	};
 
