@@ -8,11 +8,14 @@
 #include <fcntl.h>
 #include <linux/fs.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <unistd.h>
+
+#include "host/file.h"
 
 int device_number(const char *path, char number[DEVICE_NUMBER_BYTES], struct err *err)
 {
@@ -54,4 +57,17 @@ int device_flush(const char *path, struct err *err)
 	return error ? err_set(err, RC_UNREACHABLE, "check the device",
 			       "%s: cannot flush its buffers: %s", path, strerror(error))
 		     : 0;
+}
+
+unsigned long device_errors(const char *path)
+{
+	char name[80], text[24];
+	struct stat found;
+
+	if (stat(path, &found) != 0 || !found.st_rdev)
+		return 0;
+	snprintf(name, sizeof name, "/sys/dev/%s/%u:%u/device/ioerr_cnt",
+		 S_ISBLK(found.st_mode) ? "block" : "char", major(found.st_rdev),
+		 minor(found.st_rdev));
+	return file_read(name, text, sizeof text) > 0 ? strtoul(text, NULL, 16) : 0;
 }

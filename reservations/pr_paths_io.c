@@ -11,6 +11,7 @@
 #include "base/text.h"
 #include "host/boot_timer.h"
 #include "host/clock.h"
+#include "host/device.h"
 #include "host/disk/iscsi_url.h"
 #include "reservations/pr_cdb_wire.h"
 #include "reservations/pr_core.h"
@@ -33,6 +34,7 @@ struct path {
 	mono_t open_at;
 	unsigned pending; /* requests that have not ended */
 	unsigned attentions;
+	unsigned long errors; /* device_errors() at the last probe */
 	int is_up, is_probing;
 	int is_broken; /* a request got no answer from the disk */
 	struct err err;
@@ -192,12 +194,27 @@ static void path_open(struct path *path)
 				      path_answered, path, &path->opening, &path->err);
 }
 
+/* A path can become another I_T nexus unseen: a hypervisor logs in anew, and the kernel takes the unit attention.
+ * READ KEYS then still shows our key, while every write is refused. So any failed command counts as a reset. */
+static void path_errors_heed(struct path *path)
+{
+	const unsigned long before = path->errors;
+
+	if (!path->is_up || path->paths->facts.is_session || path->paths->facts.reserves != 1)
+		return;
+	path->errors = device_errors(path->url);
+	if (path->errors != before)
+		path->paths->hooks->attention(path->paths->context, path_number(path),
+					      PR_ATTENTION_RESET);
+}
+
 static void path_tend(struct path *path)
 {
 	struct err ignored;
 
 	if (!path->url || path->opening || path->is_probing)
 		return;
+	path_errors_heed(path);
 	/* The kernel may have made the device anew. The probe tells what came of a login. */
 	if (path->disk && path->is_broken && path->paths->facts.is_session)
 		(void)disk_reinstate(path->disk, &ignored);

@@ -43,7 +43,7 @@ struct pr_facts {
 /* `path` is 0..PR_PATHS_MAX-1. */
 struct pr_paths_hooks {
 	void (*changed)(void *context, unsigned path, int is_up);
-	/* A probe was told this unit attention. */
+	/* A probe was told this unit attention, or another user of the path may have been. */
 	void (*attention)(void *context, unsigned path, enum pr_attention attention);
 	/* The DISK_DONE of a request of the caller's. */
 	void (*answered)(void *context, const struct disk_answer *answer);
