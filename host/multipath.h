@@ -2,8 +2,8 @@
  *
  * multipath.h - the paths behind a dm-multipath device, as sysfs tells them.
  *
- * Caller: reservations/pr_paths_io.c. A registration belongs to a path, so each path is commanded by itself.
- * No device is opened here, and nothing waits for one.
+ * Callers: reservations/pr_paths_io.c and the guard. A registration belongs to a path, so each path is commanded
+ * by itself. No device is opened here, and nothing waits for one.
  */
 #ifndef HOLDFAST_MULTIPATH_H
 #define HOLDFAST_MULTIPATH_H

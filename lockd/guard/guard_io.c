@@ -15,6 +15,8 @@ _Static_assert((int)LOCKD_GUARDS_MAX <= (int)GUARD_DISKS_MAX, "one lock may have
 /* In I/O timeouts. A job outlasts a path that hangs; a take or a release outlasts that job. */
 enum { JOB_TIMEOUTS = 2, PATIENCE_TIMEOUTS = 4, PATIENCE_LEAST_MS = 3000 };
 
+enum { MULTIPATHD_INTERVAL_MS = 2000 };
+
 static const struct {
 	enum pr_job_kind kind;
 	const char *doing;
@@ -84,6 +86,18 @@ static uint64_t step_once(struct guard *guard, struct guard_event *event)
 	return refused;
 }
 
+/* multipathd has our key for as long as that is to be on the disk, so also where it stays after a release. */
+static void multipathd_tell(const struct guard *guard, unsigned d, const char *map)
+{
+	const struct guard_unit *unit = &guard->units[d];
+	const struct guard_memory *memory = &guard->core.memory;
+
+	if (map[0])
+		guard_multipathd_want(unit->multipathd, map,
+				      unit->is_ours && !memory->is_ejected ? memory->key : 0,
+				      unit->is_persistent);
+}
+
 void guard_step(struct guard *guard, struct guard_event *event)
 {
 	uint64_t refused = step_once(guard, event);
@@ -92,6 +106,11 @@ void guard_step(struct guard *guard, struct guard_event *event)
 		refused = step_once(guard, &(struct guard_event){ .kind = GUARD_EVENT_TERM,
 								  .token = refused,
 								  .term = GUARD_TERM_UNKNOWN });
+	for (unsigned d = 0; d < guard->units_count; d++) {
+		if (guard->core.disks[d].job == GUARD_JOB_UNREGISTER)
+			guard->units[d].is_ours = 0;
+		multipathd_tell(guard, d, pr_io_facts(guard->units[d].io)->map);
+	}
 	boot_timer_set(&guard->timer, guard_core_deadline(&guard->core));
 }
 
@@ -141,6 +160,10 @@ static void job_done(const struct pr_result *result, const struct pr_core *engin
 
 	if (sight.cannot_reserve || result->is_read)
 		event.sight = &sight;
+	if (result->is_read) {
+		unit->is_ours = result->holds;
+		unit->is_persistent = engine->aptpl;
+	}
 	result_note(unit, &guard->core.disks[d], result);
 	guard_step(guard, &event);
 }
@@ -163,10 +186,29 @@ static int units_open(struct guard *guard, struct err *err)
 		unit = &guard->units[guard->units_count++];
 		unit->guard = guard;
 		unit->url = address.url;
+		unit->multipathd = guard_multipathd_open(address.loop, GUARD_MULTIPATHD_SOCKET,
+							 MULTIPATHD_INTERVAL_MS);
+		if (!unit->multipathd)
+			abort();
 		if (pr_io_open(&address, job_done, unit, &unit->io, err))
 			return err->rc;
 	}
 	return 0;
+}
+
+/* multipathd's file outlives a reboot, and may have the key of the last boot. Until the first look, the
+ * guard's memory says what it should have. */
+static void multipathd_begin(struct guard *guard)
+{
+	const struct guard_memory *memory = &guard->core.memory;
+	struct multipath map;
+
+	for (unsigned d = 0; d < guard->units_count; d++) {
+		guard->units[d].is_ours = memory->is_dirty || !(memory->found_open >> d & 1);
+		guard->units[d].is_persistent = 1;
+		if (multipath_read(guard->units[d].url, &map))
+			multipathd_tell(guard, d, map.name);
+	}
 }
 
 int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *hooks,
@@ -196,6 +238,7 @@ int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *
 	if (config.patience_ms < PATIENCE_LEAST_MS)
 		config.patience_ms = PATIENCE_LEAST_MS;
 	guard_core_init(&made->core, &config, &memory);
+	multipathd_begin(made);
 	boot_timer_set(&made->timer, guard_core_deadline(&made->core));
 	*guard = made;
 	return 0;
@@ -208,8 +251,10 @@ static void timer_closed(struct boot_timer *timer)
 
 void guard_close(struct guard *guard)
 {
-	for (unsigned d = 0; d < guard->units_count; d++)
+	for (unsigned d = 0; d < guard->units_count; d++) {
 		pr_io_close(guard->units[d].io);
+		guard_multipathd_close(guard->units[d].multipathd);
+	}
 	if (guard->file.fd >= 0)
 		close(guard->file.fd);
 	boot_timer_close(&guard->timer, timer_closed);

@@ -14,6 +14,7 @@
 #include "lockd/daemon/lockd.h"
 #include "lockd/guard/guard_core.h"
 #include "lockd/guard/guard_memory_io.h"
+#include "lockd/guard/guard_multipathd_io.h"
 #include "reservations/pr_io.h"
 
 struct guard_hooks {
@@ -27,8 +28,10 @@ struct guard_unit {
 	struct guard *guard;
 	const char *url;
 	struct pr_io *io;
-	struct err failure; /* of the last change that was tried; rc 0: none */
-	struct err clash;   /* the owner notes here that the disk serves something else too */
+	struct guard_multipathd *multipathd;
+	int is_ours, is_persistent; /* at the last look: reserved by our key; with APTPL */
+	struct err failure;	    /* of the last change that was tried; rc 0: none */
+	struct err clash; /* the owner notes here that the disk serves something else too */
 };
 
 struct guard {

@@ -29,6 +29,8 @@ static json_t *unit_json(const struct guard_unit *unit)
 
 	if (facts->reserves >= 0)
 		json_object_set_new(object, "reserves", json_boolean(facts->reserves));
+	if (!problem)
+		problem = guard_multipathd_problem(unit->multipathd);
 	if (problem)
 		json_object_set_new(object, "problem",
 				    json_sprintf("%s%s%s", problem->text,
