@@ -28,7 +28,7 @@ RULES = 'KERNEL=="sd?", IMPORT{program}="scsi_id --export --whitelisted -d $devn
 MULTIPATH_CONF = f"""
 defaults {{
     reservation_key file
-    find_multipaths no
+    find_multipaths yes
     polling_interval 1
     max_polling_interval 1
 }}
@@ -110,6 +110,13 @@ class Paths:
         line = f"{MAP} {self.disks[path]} {state}"
         self.guest.lab.until(lambda: line in self.ask("show paths raw format '%m %d %t %T'"),
                              90, f"path {path} of {self.guest.name} to be {state}")
+
+    def wait_told(self, has_key):
+        """Until multipathd has the key that is on the disk, or none."""
+        key = f"{int(self.target.registrations()[0][1], 16):#x}:aptpl" if has_key else "none"
+        self.guest.lab.until(lambda: self.ask(f"getprkey map {MAP}") == key and
+                             self.ask(f"getprstatus map {MAP}") == str(int(has_key)),
+                             60, f"multipathd to have the key {key}")
 
     def fail(self, path):
         """Pull its cable, and wait until the map does without it."""

@@ -3,7 +3,9 @@
 
 import pathlib
 
+import lio
 import lockd
+import multipath
 from lab import case
 
 SOURCE = pathlib.Path(__file__).parents[3]
@@ -15,18 +17,19 @@ echo 0 >dev-$1/slot; echo 8192 >component_size; echo active >array_state; cd /""
 VOLUME = "dmsetup --noudevsync create data --table '0 8192 linear /dev/md0 0'"
 
 
-def machine(lab):
+def machine(lab, data="/dev/sg1", files=None, memory_mib=320, **hardware):
     """A guest in which both units run. Its first LUN is the lock disk, the second is for data."""
-    files = {f"{UNITS}/{name}.target": "[Unit]\nDefaultDependencies=no\n"
-             for name in ("lab", "sysinit", "basic")}
+    files = dict(files or {})
+    for name in ("lab", "sysinit", "basic"):
+        files[f"{UNITS}/{name}.target"] = "[Unit]\nDefaultDependencies=no\n"
     for unit in ("lockd/daemon/lockd.service.in", "watchdog/watchdogd.service.in"):
         files[f"{UNITS}/{(SOURCE / unit).stem}"] = (SOURCE / unit).read_text().replace("@SBINDIR@", "/usr/sbin")
     # There is no journal.
     files[f"{UNITS}/service.d/log.conf"] = "[Service]\nStandardOutput=append:/run/log.txt\n"
     files["/etc/default/watchdogd"] = 'WATCHDOGD_OPTIONS="--timeout 10"\n'
-    files["/etc/default/lockd"] = 'LOCKD_OPTIONS="--node 1 --disk /dev/sg0 --guard db=/dev/sg1 --expiry node --lease 20s"\n'
-    node = lockd.Node(lab, "a", 1, [lab.lun(), lab.lun()], files=files, memory_mib=320,
-                      programs=["systemd", "systemctl", "dmsetup"])
+    files["/etc/default/lockd"] = f'LOCKD_OPTIONS="--node 1 --disk /dev/sg0 --guard db={data} --expiry node --lease 20s"\n'
+    node = lockd.Node(lab, "a", 1, [lab.lun(), lab.lun()], files=files, memory_mib=memory_mib,
+                      programs=["systemd", "systemctl", "dmsetup"], **hardware)
     a = node.guest
     a.run("mkdir -p /var/tmp /etc/holdfast; chmod 755 /; module dm_mod && module raid1 && module ext4")
     a.run("holdfast key new && holdfast disk init --name lab --nodes 2 --locks 4 /dev/sg0")
@@ -57,6 +60,21 @@ def serve(lab):
     a.wait_mark("array md0: stopped")
     a.run("systemctl stop lockd watchdogd", within=60)
     a.run("grep -x inactive /sys/class/watchdog/watchdog0/state")
+
+
+@case("under systemd: lockd guards a multipath device that appears after it, and reaches multipathd",
+      bound=300, guests=2)
+def paths(lab):
+    target = lio.Lio(lab, portals=2)
+    a = machine(lab, multipath.DEVICE, **multipath.hardware(lab, target)).guest
+    both = multipath.Paths(a, target)
+    command = a.start("exec holdfast lock run db -- sh -c 'echo held; exec sleep 1000'", name="command")
+    command.wait_line("^held", within=60)
+    lab.check(len(target.registrations()) == 2, "both paths have the key")
+    both.wait_told(True)
+    a.run(f"kill {command.pid}")
+    both.wait_told(False)
+    lab.until(lambda: not target.registrations(), 60, "the key to go")
 
 
 @case("under systemd: lockd stands still, and watchdogd resets the machine itself", bound=200)
