@@ -39,10 +39,11 @@ static void view_learn(struct dispatch *node, const struct view *view)
 static enum channel_verdict channel_step(struct dispatch *node, unsigned peer, unsigned channel,
 					 const struct message_head *head)
 {
+	const struct channel_event event = { .now = node->now, .head = head, .channel = channel };
 	struct channel_core *core = &node->channels[peer];
 	struct channel_out out;
 
-	channel_core_step(core, &(struct channel_event){ node->now, head, channel }, &out);
+	channel_core_step(core, &event, &out);
 	if (out.reply)
 		node->send |= node_bit(peer);
 	for (unsigned c = 0; out.changed >> c; c++)

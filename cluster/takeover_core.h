@@ -18,6 +18,9 @@
  * Time counts from when this node learned the view. No lease of the lost incarnation counts from a
  * later moment; view_core.h proves that. What fails is asked again for ever, after pauses that double.
  *
+ * A proof says that the old owner has ended, not who the new one is. A coordinator may have been deposed
+ * and not know it yet. So whoever acts on a proof commits that to the log first.
+ *
  * A node can be lost and a member at once: it has restarted, and its new incarnation took the place
  * of the old one. That proves nothing (S12). Its power is left alone, and its new key is spared.
  */

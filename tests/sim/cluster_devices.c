@@ -152,8 +152,8 @@ static void links_add(struct cluster_world *world, const struct link_fault *faul
 				struct net_link *link = &world->nets[c - 1].links[from - 1][to - 1];
 
 				link->is_cut += sign * fault->link.is_cut;
-				link->lost += sign * fault->link.lost;
-				link->doubled += sign * fault->link.doubled;
+				link->lost += sign * (int)fault->link.lost;
+				link->doubled += sign * (int)fault->link.doubled;
 				link->most_ns += sign * fault->link.most_ns;
 			}
 }

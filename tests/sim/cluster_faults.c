@@ -339,7 +339,7 @@ const struct fault cluster_faults[] = {
 	{ "the operator gives n%u %u votes", "nv", WEATHER_STORM, votes_change },
 	{ "the operator says create on n%u", "n", WEATHER_STORM, create },
 
-	{ "n%u is reinstalled in %u ms", "ns", WEATHER_RUIN, file_lost },
+	{ "n%u is reinstalled in %u ms", "nt", WEATHER_RUIN, file_lost },
 	{ "n%u tears its file and crashes for %u ms", "ns", WEATHER_RUIN, file_torn },
 	{ "n%u is restored from its backup in %u ms", "ns", WEATHER_RUIN, restored },
 	{ "arbiter %u is formatted anew", "a", WEATHER_RUIN, arbiter_wiped },

@@ -340,6 +340,20 @@ void world_confirm(struct cluster_world *world, unsigned lost)
 	node_stepped(node);
 }
 
+/* The machines of which the operator can give his word: off, drained, and without a file. */
+static nodes_t scrapped(struct cluster_world *world)
+{
+	nodes_t nodes = 0;
+
+	EACH_NODE (node, world)
+		if (!node->is_on && !node->file.bytes)
+			nodes |= node_bit(node->number);
+	EACH_INCARNATION (it, world)
+		if (it->writes_until > world->sim.now_ns)
+			nodes &= ~node_bit(it->node);
+	return nodes;
+}
+
 /* The operator does only what the cluster cannot do by itself. */
 static void operator_goes(struct sim *sim, struct sim_event *event)
 {
@@ -365,7 +379,8 @@ static void operator_goes(struct sim *sim, struct sim_event *event)
 		}
 	if (!oracle_can_decide(world))
 		node_request(&world->nodes[oracle_best_left(world)],
-			     &(struct view_request){ .kind = VIEW_OVERRIDE });
+			     &(struct view_request){ .kind = VIEW_OVERRIDE,
+						     .declared_off = scrapped(world) });
 	sim_at(sim, sim->now_ns + 2 * MS * script->member_ms, operator_goes, sizeof *event);
 }
 
