@@ -311,7 +311,7 @@ endef
 UNIT_SOURCES := $(wildcard tests/*/test_*.c)
 # Device simulators and the like, for the bats suites.
 HELPER_SOURCES := $(filter-out $(UNIT_SOURCES),$(wildcard tests/fence-agents/*.c tests/watchdog/*.c \
-	tests/demo/*.c tests/lab/programs/*.c tests/bench/programs/*.c))
+	tests/cluster/*.c tests/demo/*.c tests/lab/programs/*.c tests/bench/programs/*.c))
 $(call folder_packages,$(sort $(patsubst %/,%,$(dir $(UNIT_SOURCES)))),cmocka jansson libuv)
 $(eval $(call library,sim,tests/sim,base,cmocka jansson libuv))
 

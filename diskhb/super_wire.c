@@ -39,7 +39,8 @@ int disk_layout_set(struct disk_layout *layout, uint32_t sector_bytes, uint32_t 
 	layout->locks_at = layout->arbiter_at + layout->sequence_bytes;
 	layout->doctor_at = layout->locks_at + (uint64_t)locks_max * layout->sequence_bytes;
 	/* Of the size of a slot, so that what is tried there is what a heartbeat writes. */
-	layout->end = layout->doctor_at + (uint64_t)nodes_max * SLOT_BYTES;
+	layout->views_at = layout->doctor_at + (uint64_t)nodes_max * SLOT_BYTES;
+	layout->end = layout->views_at + layout->sequence_bytes;
 	return 0;
 }
 
@@ -66,6 +67,12 @@ uint64_t disk_layout_lock_at(const struct disk_layout *layout, uint16_t lock, ui
 	assert(node >= 1 && node <= layout->nodes_max && lock < layout->locks_max);
 	return layout->locks_at + (uint64_t)lock * layout->sequence_bytes +
 	       (uint64_t)(node - 1) * layout->arbiter_bytes;
+}
+
+uint64_t disk_layout_views_at(const struct disk_layout *layout, uint16_t node)
+{
+	assert(node >= 1 && node <= layout->nodes_max);
+	return layout->views_at + (uint64_t)(node - 1) * layout->arbiter_bytes;
 }
 
 uint64_t disk_layout_doctor_at(const struct disk_layout *layout, uint16_t node)

@@ -10,6 +10,7 @@
  *	then		arbiter: a block of one sector for each node
  *	then		named locks: for each lock what the arbiter has
  *	then		doctor: 4 KiB for each node, in which `holdfast disk doctor` tries its writes
+ *	then		views: what the arbiter has, lent to a cluster as a store
  *
  * Rule of the layout: no sector ever has two nodes that write it. (The claim of a slot is written
  * by two machines only when both believe to be that node; see hb_core.h.) A sector has 512 or
@@ -50,7 +51,7 @@ struct disk_layout {
 	uint32_t claim_bytes;	 /* stride of the claims */
 	uint32_t arbiter_bytes;	 /* stride of the nodes' blocks, in the arbiter and in each lock */
 	uint32_t sequence_bytes; /* of the arbiter, and of each lock: the blocks of all nodes */
-	uint64_t claims_at, arbiter_at, locks_at, doctor_at, end;
+	uint64_t claims_at, arbiter_at, locks_at, doctor_at, views_at, end;
 };
 
 struct super_record {
@@ -80,6 +81,7 @@ uint64_t disk_layout_slot_at(uint16_t node);
 uint64_t disk_layout_claim_at(const struct disk_layout *layout, uint16_t node);
 uint64_t disk_layout_arbiter_at(const struct disk_layout *layout, uint16_t node);
 uint64_t disk_layout_lock_at(const struct disk_layout *layout, uint16_t lock, uint16_t node);
+uint64_t disk_layout_views_at(const struct disk_layout *layout, uint16_t node);
 uint64_t disk_layout_doctor_at(const struct disk_layout *layout, uint16_t node);
 
 /* Any cluster is accepted, and any key: area_read() looks at the hash. What was found otherwise is judged as

@@ -102,11 +102,15 @@ void paxos_blank_out(uint8_t *out, uint64_t from, size_t bytes, const struct sup
 	struct record_want want = { .cluster = super->head.cluster, .seal = super->head.seal };
 
 	memset(out, 0, bytes);
-	for (uint16_t lock = 0; lock <= layout->locks_max; lock++)
+	for (int lock = 0; lock < layout->locks_max + 2; lock++)
 		for (want.node = 1; want.node <= layout->nodes_max; want.node++) {
-			want.offset = lock < layout->locks_max
-					      ? disk_layout_lock_at(layout, lock, want.node)
-					      : disk_layout_arbiter_at(layout, want.node);
+			if (lock < layout->locks_max)
+				want.offset = disk_layout_lock_at(layout, (uint16_t)lock,
+								  want.node);
+			else if (lock == layout->locks_max)
+				want.offset = disk_layout_arbiter_at(layout, want.node);
+			else
+				want.offset = disk_layout_views_at(layout, want.node);
 			if (want.offset >= from && want.offset - from < bytes)
 				paxos_block_out(out + (want.offset - from), &blank, &want);
 		}

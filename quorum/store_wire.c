@@ -117,3 +117,30 @@ void store_version_out(struct bytes_out *out, const struct store_version *versio
 	bytes_put64(out, version->epoch);
 	bytes_put64(out, version->generation);
 }
+
+static const struct record_want in_transit = { .node = 1, .cluster = 1 };
+static const char digits[] = "0123456789abcdef";
+
+enum record_verdict store_text_in(const char *text, struct paxos_block *block)
+{
+	uint8_t record[RECORD_BYTES] = { 0 };
+
+	if (text && strspn(text, digits) == 2 * sizeof record && !text[2 * sizeof record])
+		for (size_t i = 0; text[i]; i++)
+			record[i / 2] |= (strchr(digits, text[i]) - digits) << (i % 2 ? 0 : 4);
+	if (paxos_block_in(record, &in_transit, block) == RECORD_EMPTY)
+		block->head.verdict = RECORD_FOREIGN;
+	return block->head.verdict;
+}
+
+void store_text_out(char text[STORE_TEXT_BYTES], const struct paxos_block *block)
+{
+	uint8_t record[RECORD_BYTES];
+
+	paxos_block_out(record, block, &in_transit);
+	for (size_t i = 0; i < sizeof record; i++) {
+		*text++ = digits[record[i] >> 4];
+		*text++ = digits[record[i] & 15];
+	}
+	*text = '\0';
+}

@@ -17,6 +17,7 @@
 #include "quorum/view_wire.h"
 
 enum {
+	STORE_TEXT_BYTES = 2 * RECORD_BYTES + 1,
 	STORE_VERSION_BYTES = 20,
 	STORE_BLOCK_BYTES_MAX = 24 + VIEW_BYTES,
 	/* Rule 8: a block belongs to a store, which outlives incarnations. Its header says this one. */
@@ -96,5 +97,10 @@ void store_version_out(struct bytes_out *out, const struct store_version *versio
 
 /* The view in a value of Disk Paxos; it must be of `epoch`. */
 int store_value_view(const struct paxos_value *value, uint64_t epoch, struct view *view);
+
+/* A whole block in a line of JSON: its record in hexadecimal digits, as of node 1 in cluster 1, at
+ * offset 0 and without a key. Any other text, also NULL, is a damaged block. */
+enum record_verdict store_text_in(const char *text, struct paxos_block *block);
+void store_text_out(char text[STORE_TEXT_BYTES], const struct paxos_block *block);
 
 #endif

@@ -28,6 +28,7 @@
 /* Whose answer is it? Bit 63 is the heartbeat's (HB_IO_TOKEN_BIT). */
 #define LOCKD_TOKEN_ARBITER (UINT64_C(1) << 62)
 #define LOCKD_TOKEN_LOCKS (UINT64_C(1) << 61)
+#define LOCKD_TOKEN_STORE (UINT64_C(1) << 60)
 
 struct lockd;
 struct lockd_call;

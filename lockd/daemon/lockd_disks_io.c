@@ -16,7 +16,7 @@
 
 /* The superblock of a disk that is being opened. */
 #define TOKEN_OPEN (UINT64_C(1) << 59)
-#define TOKEN_PARTS (LOCKD_TOKEN_ARBITER | LOCKD_TOKEN_LOCKS)
+#define TOKEN_PARTS (LOCKD_TOKEN_ARBITER | LOCKD_TOKEN_LOCKS | LOCKD_TOKEN_STORE)
 _Static_assert((HB_IO_TOKEN_MASK & (TOKEN_OPEN | TOKEN_PARTS)) == 0 && !(TOKEN_OPEN & TOKEN_PARTS),
 	       "whose answer it is, is told by these bits");
 

@@ -15,5 +15,6 @@ extern const struct lockd_part lockd_mail_part;	 /* send, withdraw, probe */
 extern const struct lockd_part lockd_off_part;	 /* power-off */
 extern const struct lockd_part lockd_claim_part; /* claim, record, prepare */
 extern const struct lockd_part lockd_lock_part;	 /* lock, unlock, locks, break */
+extern const struct lockd_part lockd_store_part; /* store-read, store-write */
 
 #endif

@@ -48,14 +48,8 @@ found() {
 			(.text | contains($text)))' out
 }
 
-# doctor_at FILE: where the blocks begin, as the superblock says (the last of its offsets)
-doctor_at() { python3 -c '
-import struct, sys
-block = open(sys.argv[1], "rb").read(512)
-nodes = struct.unpack_from("<H", block, 126)[0]
-size = next(o for o in range(244, 400) if 0 < struct.unpack_from("<Q", block, o)[0] < 1 << 32
-	and struct.unpack_from("<Q", block, o + 8)[0] == struct.unpack_from("<Q", block, o)[0] - 4096 * nodes)
-print(struct.unpack_from("<Q", block, size + 8)[0])' "$1"; }
+# doctor_at FILE: where the blocks begin, as the superblock says
+doctor_at() { od -An --endian=little -tu8 -j252 -N8 "$1" | tr -d ' '; }
 
 # poke FILE OFFSET HEX RECORD: change bytes of a record; see record.py
 poke() { "$BATS_TEST_DIRNAME/../lockd/record.py" "$@"; }

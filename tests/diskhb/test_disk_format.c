@@ -934,6 +934,8 @@ static void no_sector_has_two_writers(void **state)
 					writes(writer, &layout,
 					       disk_layout_lock_at(&layout, lock, n),
 					       layout.arbiter_bytes, n);
+				writes(writer, &layout, disk_layout_views_at(&layout, n),
+				       layout.arbiter_bytes, n);
 				writes(writer, &layout, disk_layout_doctor_at(&layout, n),
 				       SLOT_BYTES, n);
 			}
