@@ -55,9 +55,20 @@ static int has_its_store(const struct node *node, const struct view *view)
 	return node->file.store && node->file.store == view->stores[node->number];
 }
 
+/* The newest view may have gone with the only file that had it. */
+static const struct view *newest_remembered(struct cluster_world *world)
+{
+	uint64_t epoch = 0;
+
+	EACH_NODE (node, world)
+		if (epoch < node->file.epoch)
+			epoch = node->file.epoch;
+	return known(world, epoch) ? &known(world, epoch)->view : oracle_newest(world);
+}
+
 int oracle_can_decide(struct cluster_world *world)
 {
-	const struct view *view = oracle_newest(world);
+	const struct view *view = newest_remembered(world);
 	uint32_t stores = 0, damaged = 0;
 
 	EACH_NODE (node, world)
