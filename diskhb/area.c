@@ -26,12 +26,6 @@ static int super_refuse(enum record_verdict verdict, const struct super_record *
 								     : "",
 			       RECORD_VERSION);
 	case RECORD_OLDER:
-		if (super->head.version == RECORD_VERSION)
-			return err_set(
-				err, RC_CONFIG,
-				"stop Holdfast on all nodes; holdfast pr clear removes its keys, "
-				"holdfast disk init --force prepares it anew",
-				"%s: prepared for the arbiter pr, which no longer exists", name);
 		return err_set(err, RC_CONFIG,
 			       "stop Holdfast on all nodes; holdfast disk init --force prepares it "
 			       "anew",

@@ -10,9 +10,6 @@
 
 enum {
 	SUPER_LOCKS_AT = 272,
-	/* Earlier programs set this reserved byte to 1 where reservations decided the cluster lock.
-	 * They did not follow Disk Paxos there, so such a disk is refused. */
-	SUPER_RETIRED_AT = 274,
 };
 
 static uint64_t round_up(uint64_t bytes)
@@ -139,8 +136,6 @@ enum record_verdict super_in(const uint8_t block[RECORD_BYTES], struct super_rec
 	verdict = record_in(block, &want, &super->head);
 	if (verdict != RECORD_OK)
 		return verdict;
-	if (block[SUPER_RETIRED_AT] == 1)
-		return super->head.verdict = RECORD_OLDER;
 	bytes_get_block(&in, super->cluster_name, CLUSTER_NAME_BYTES);
 	bytes_get_block(&in, super->disk_uuid, DISK_UUID_BYTES);
 	super->disk_index = bytes_get8(&in);

@@ -84,7 +84,7 @@ poke() { "$BATS_TEST_DIRNAME/../lockd/record.py" "$@"; }
 	[[ $output == *'no node has written yet'* ]]
 	run -0 holdfast disk show --json "$folder/a"
 	jq -e '.kind == "disk" and .cluster == "alpha" and .index == 1 and .disks == 1 and .nodes == 4
-		and .sector_bytes == 512 and .version == 2 and .initialisations == 1 and
+		and .sector_bytes == 512 and .version == 3 and .initialisations == 1 and
 		(.cluster_id | length) == 16' <<<"$output"
 }
 
@@ -97,19 +97,6 @@ poke() { "$BATS_TEST_DIRNAME/../lockd/record.py" "$@"; }
 	run -2 --separate-stderr holdfast disk show nowhere
 	# shellcheck disable=SC2154 # set by run
 	[[ $stderr == *'"nowhere" is not a disk; name a path from the root (/...)'* ]]
-}
-
-@test "a disk that was prepared for the arbiter pr is refused, with the way out" {
-	make_disk a
-	holdfast disk init --name alpha --locks 3 "$folder/a"
-	poke "$folder/a" 274 02 0
-	holdfast disk show --json "$folder/a" | jq -e '.locks == 3'
-	poke "$folder/a" 274 01 0
-	refused 2 'arbiter pr, which no longer exists; stop Holdfast on all nodes' \
-		holdfast disk show "$folder/a"
-	refused 2 'say --force older' holdfast disk init --name alpha "$folder/a"
-	holdfast disk init --name alpha --force older "$folder/a"
-	holdfast disk show "$folder/a"
 }
 
 @test "init of two and of three disks gives each its index" {
@@ -245,13 +232,13 @@ poke() { "$BATS_TEST_DIRNAME/../lockd/record.py" "$@"; }
 
 @test "a disk of a newer or an older format" {
 	prepared c
-	poke c 4 0100 0
-	refused 2 'of format version 1, this program knows version 2; stop Holdfast on all nodes' \
+	poke c 4 0200 0
+	refused 2 'of format version 2, this program knows version 3; stop Holdfast on all nodes' \
 		holdfast disk show "$folder/c"
 	holdfast disk init --name alpha --force older "$folder/c"
 	prepared a
-	poke a 4 0300 0
-	refused 2 'of format version 3, this program knows version 2; use the holdfast of the node' \
+	poke a 4 0400 0
+	refused 2 'of format version 4, this program knows version 3; use the holdfast of the node' \
 		holdfast disk test --tx "$folder/a"
 	refused 2 '(newer)' holdfast disk init --name alpha --force alpha "$folder/a"
 	prepared b
