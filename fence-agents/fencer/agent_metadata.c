@@ -14,6 +14,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/rc.h"
 #include "base/text.h"
 
 enum attr_kind { ATTR_ANY, ATTR_WORD, ATTR_01, ATTR_TYPE };

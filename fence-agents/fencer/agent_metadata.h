@@ -10,7 +10,19 @@
 
 #include <stddef.h>
 
-#include "fence-agents/fencer/agent_catalog.h"
+struct agent_info {
+	char *name;	    /* "fence_ipmi" */
+	char *path;	    /* absolute */
+	char *device_class; /* "lights-out"; "-" when the metadata does not say */
+	char *shortdesc;    /* "" when unknown */
+	int native;	    /* made with the SDK: answers json=1, has probe */
+	int has_off, has_on, has_reboot, has_status, has_list, has_probe;
+	int takes_plug;	   /* has plugs, and a plug or port parameter for them */
+	char **parameters; /* names of all of them, the old ones too */
+	size_t parameters_count;
+	int valid;     /* metadata is well-formed and has the fence agent shape */
+	char *problem; /* why not valid, one sentence; "" when valid */
+};
 
 /* Fill everything in *info that metadata tells: class, shortdesc, native, has_*, takes_plug, parameters,
  * valid, problem. Members that are pointers must be NULL before. Returns 0, or RC_INTERNAL when

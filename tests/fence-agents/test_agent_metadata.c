@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fence-agents/fencer/agent_metadata.h"
+#include "fence-agents/fencer/agent_catalog.h"
 
 static const char good[] =
 	"<?xml version=\"1.0\"?>\n"

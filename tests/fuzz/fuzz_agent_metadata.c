@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <string.h>
 
-#include "fence-agents/fencer/agent_metadata.h"
+#include "fence-agents/fencer/agent_catalog.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
