@@ -157,7 +157,7 @@ static void timeout_text(const struct lock_ask *ask, const struct lock_action *a
 {
 	char holder[128];
 
-	if (ask->told == LOCK_TOLD_GUARD) {
+	if (ask->guard && ask->told == LOCK_TOLD_GUARD) {
 		struct err why;
 
 		guard_absence_explain(ask->guard->guard, ask->guard->missing, &why);

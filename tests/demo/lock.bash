@@ -85,6 +85,8 @@ lock_demo() {
 
 	say "Node a is killed in the worst way: its database writes on. Member timeout 3 s, drain 1 s, no watchdog."
 	step a "lockd and lock run get SIGKILL"
+	# Neither may see the other end.
+	kill -STOP "${lockd[a]}" "${runner[a]}"
 	kill -KILL "${lockd[a]}" "${runner[a]}"
 	unset 'lockd[a]' 'runner[a]'
 	told 'b ledger: open'
