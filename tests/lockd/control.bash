@@ -14,17 +14,20 @@ needs_groups() { in_hierarchy true 2>/dev/null || skip "no hierarchy of control 
 group_of() { sed -n 's|^[0-9]*:name=holdfast:/\(.*\)/all$|\1|p' "/proc/$1/cgroup"; }
 
 # groups_clean FOLDER: end what killed lockds have left of the clusters whose disks are files there
+# groups_clean: remove the empty groups of requests that were killed before they got a lock; only while no test runs
 groups_clean() {
-	in_hierarchy python3 - "$1" 2>/dev/null <<-'PY' || true
+	in_hierarchy python3 - "$@" 2>/dev/null <<-'PY' || true
 		import glob, json, os, signal, sys, time
 		clusters = set()
-		for path in glob.glob(sys.argv[1] + "/disk*"):
+		for path in glob.glob(sys.argv[1] + "/disk*") if sys.argv[1:] else []:
 		    with open(path, "rb") as disk:
 		        clusters.add(int.from_bytes(disk.read(24)[16:24], "little", signed=True))
 		for group in glob.glob("/mnt/lock.*"):
 		    try:
-		        note = os.getxattr(group, "user.holdfast.lock")
-		        if json.loads(note)["cluster"] not in clusters:
+		        if not sys.argv[1:] and "user.holdfast.lock" not in os.listxattr(group):
+		            if os.path.exists(group + "/all"):
+		                os.rmdir(group + "/all")
+		        elif json.loads(os.getxattr(group, "user.holdfast.lock"))["cluster"] not in clusters:
 		            continue
 		        until = time.monotonic() + 10
 		        while os.path.exists(group + "/all") and time.monotonic() < until:
