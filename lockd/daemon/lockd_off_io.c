@@ -88,7 +88,15 @@ static void power_off(struct lockd_call *call)
 		lockd_call_fail(call, &err);
 		return;
 	}
-	if (verdict_of(lockd, node) != OFF_CONFIRMED)
+	if (verdict_of(lockd, node) == OFF_VOID) {
+		err_set(&err, RC_STATE,
+			"check which machine its fence device switches; then see holdfast lock "
+			"break",
+			"node %u: has outlived a proven power cut before", node);
+		lockd_call_fail(call, &err);
+		return;
+	}
+	if (verdict_of(lockd, node) == OFF_NONE)
 		entries(lockd)[node - 1] = (struct entry){ .proof = { (uint32_t)incarnation,
 								      clock_now() } };
 	lockd_say(lockd, LOCKD_WARN, "node %u (%s): process %d reports its power proven off", node,

@@ -60,8 +60,21 @@ a_dies() {
 	run -4 holdfast status
 	[[ $output == *"its fence device may switch another machine"* ]]
 	a_dies
+	run -0 holdfast fence off a
+	[[ $output == *"has outlived a proven power cut before"* ]]
 	until_true state_is b '.peers[0] | .unchanged_ms > 3000 and .power_off == "void"'
 	run -120 holdfast lock run --wait 0 x -- true
+}
+
+@test "a proof does not count while the lease of the node lasts" {
+	daemon c 3 --lease 300s
+	until_true sees b 3 alive
+	kill -KILL "${pid[c]}"
+	ask b '{"op":"power-off","node":3,"incarnation":1}' | jq -e .ok
+	a_dies
+	holdfast fence off a
+	until_true logged b "node 1 (a) is off and silent"
+	state_is b '.peers[1].power_off == "checking"'
 }
 
 @test "no proof: a cut that was only accepted, a fabric, another incarnation, a name that two nodes have" {
