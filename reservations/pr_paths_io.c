@@ -114,12 +114,25 @@ static void path_heard(struct path *path, int reserves)
 	path_becomes(path, reserves || !facts->reserves);
 }
 
+static void keys_note(struct pr_facts *facts, const struct disk_answer *answer)
+{
+	struct pr_keys keys;
+	struct err ignored;
+
+	if (pr_keys_in(answer->data, answer->bytes, &keys, &ignored))
+		keys.count = 0;
+	facts->keys_count = keys.count < PR_FACTS_KEYS_MAX ? keys.count : PR_FACTS_KEYS_MAX;
+	memcpy(facts->keys, keys.key, facts->keys_count * sizeof keys.key[0]);
+}
+
 static void probe_answered(struct path *path, const struct disk_answer *answer)
 {
 	struct pr_reply reply;
 	char text[128];
 
 	pr_reply_in(answer->status, answer->sense, answer->sense_bytes, &reply);
+	if (reply.meaning == PR_MEANS_GOOD)
+		keys_note(&path->paths->facts, answer);
 	if (reply.meaning == PR_MEANS_GOOD || pr_meaning_is_unsupported(reply.meaning)) {
 		path_heard(path, reply.meaning == PR_MEANS_GOOD);
 	} else if (reply.meaning == PR_MEANS_ATTENTION && path->attentions++ < PR_REPEATS_MAX) {

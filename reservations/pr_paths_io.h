@@ -29,6 +29,8 @@ struct pr_address {
 	uint32_t io_timeout_ms;
 };
 
+enum { PR_FACTS_KEYS_MAX = 64 };
+
 /* What is known of the disk. */
 struct pr_facts {
 	char name[256];			/* the URL, fit to be shown */
@@ -37,6 +39,8 @@ struct pr_facts {
 	int is_session;			/* an iSCSI session of our own, which carries no data */
 	int reserves;			/* 1, 0, or -1 until the first answer; then it stays */
 	unsigned paths, paths_up;
+	uint64_t keys[PR_FACTS_KEYS_MAX]; /* the first registrations that the last probe read */
+	unsigned keys_count;
 	struct err problem; /* of a path that is down; rc 0: none is known */
 };
 

@@ -215,6 +215,20 @@ static int is_not_active_yet(struct run *run, const json_t *object)
 	return 1;
 }
 
+/* The lock was won, and then a disk did not answer in time. A standby does not give up for that. */
+static int is_worth_another_try(struct run *run, const json_t *object)
+{
+	const char *cause = member_text(object, "cause");
+	const mono_t again_at = mono_add_ms(clock_now(), AGAIN_MS);
+
+	if (run->phase != PHASE_WAIT || mono_reached(again_at, run->wait_until) ||
+	    (strcmp(cause, "timeout") != 0 && strcmp(cause, "unreachable") != 0))
+		return 0;
+	lock_run_say(run->cli, "waiting for another try");
+	run->again_at = again_at;
+	return 1;
+}
+
 /* The final answer to "lock": it is not held any more, or never was. */
 static void lock_over(struct run *run, const json_t *object)
 {
@@ -225,6 +239,8 @@ static void lock_over(struct run *run, const json_t *object)
 		return;
 	if (!fine)
 		lock_run_say(run->cli, member_text(object, "error"));
+	if (is_worth_another_try(run, object))
+		return;
 	switch (run->phase) {
 	case PHASE_WAIT:
 		run->exit = LOCK_EXIT_NOT_GOT;

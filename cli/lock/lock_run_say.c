@@ -54,6 +54,7 @@ static void holder_text(const json_t *object, char text[LINE_BYTES])
 {
 	const char *fate = member_text(object, "fate"), *holder = member_text(object, "holder");
 	const int ejects = strcmp(member_text(object, "proof"), "reservation") == 0;
+	const int differ = member_is_true(object, "guards_differ");
 	char number[24], tail[96] = "";
 
 	snprintf(number, sizeof number, "%lld", member_number(object, "holder_node"));
@@ -62,14 +63,14 @@ static void holder_text(const json_t *object, char text[LINE_BYTES])
 			 ejects ? "which is silent and will be ejected" : "whose lease ends",
 			 (member_number(object, "in_ms") + 999) / 1000);
 	else if (strcmp(fate, "unprovable") == 0)
-		snprintf(tail, sizeof tail,
-			 ", which is silent and has no watchdog: see \"holdfast lock break\"");
+		snprintf(tail, sizeof tail, ", %s: see \"holdfast lock break\"",
+			 differ ? "whose end nothing proves"
+				: "which is silent and has no watchdog");
 	snprintf(text, LINE_BYTES, "waiting; held by node %s%s%s", holder[0] ? holder : number,
 		 tail,
-		 member_is_true(object, "guards_differ")
-			 ? "; it guards other data disks than this node, so it cannot be ejected: "
-			   "give every lockd the same --guard"
-			 : "");
+		 differ ? "; this node cannot eject it, for it has other data disks, or they lack "
+			  "its key: give every lockd the same --guard"
+			: "");
 }
 
 void lock_run_say_waiting(const struct cli *cli, const char *word, const json_t *object)

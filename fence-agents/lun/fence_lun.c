@@ -211,7 +211,7 @@ static int lun_power_get(struct fence_ctx *ctx, const char *plug, enum power_sta
 	unread = lun_units_read(ctx);
 	drained_at = lun->drained_at[node - lun->conf.nodes];
 	for (size_t i = 0; i < lun->units_count; i++) {
-		states[i] = lun_unit_state(&lun->units[i], lun_node_key(lun, node));
+		states[i] = lun_unit_state(&lun->units[i], lun_node_key(lun, &lun->units[i], node));
 		if (states[i] == POWER_OFF && !mono_reached(clock_now(), drained_at))
 			states[i] = POWER_PENDING;
 		lun_unit_show(ctx, &lun->units[i], node, states[i]);
@@ -340,7 +340,8 @@ static const struct fence_agent agent = {
 		"agent still reads the disks for its proof. A node that did not hold the lock is "
 		"kept out only until it wins the lock. on checks that this node was not ejected; "
 		"its key comes with the lock. nodes= must have the names and numbers of lockd, and "
-		"cluster= is not used. Start lockd before the cluster manager.",
+		"cluster= is not used. Give socket= for such disks: then the agent fails while "
+		"lockd does not run.",
 	.vendor_url = "",
 	.options = options,
 	.validate = lun_validate,

@@ -4,6 +4,8 @@
  */
 #include "fence-agents/lun/lun_lockd.h"
 
+#include <glob.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "host/clock.h"
@@ -40,6 +42,17 @@ static uint64_t units_among(const struct lun *lun, const json_t *object)
 	return found;
 }
 
+/* The same for a guard, whose keys they get. */
+static uint64_t units_mark(struct lun *lun, const json_t *guard)
+{
+	const uint64_t found = units_among(lun, guard);
+
+	for (size_t i = 0; i < lun->units_count; i++)
+		if (found >> i & 1)
+			lun->units[i].guard_cluster = (uint32_t)member_number(guard, "key_cluster");
+	return found;
+}
+
 /* Keys carry lockd's numbers. With other numbers in nodes= the wrong node would be read as off. */
 static int number_check(struct fence_ctx *ctx, const json_t *known)
 {
@@ -66,7 +79,7 @@ static int status_take(struct fence_ctx *ctx, json_t *status)
 				  "%s: is a lock disk of lockd, which every node must write",
 				  lun_unit_first(lun, units_among(lun, status))->name);
 	for (size_t g = 0; g < json_array_size(guards); g++)
-		guarded |= units_among(lun, json_array_get(guards, g));
+		guarded |= units_mark(lun, json_array_get(guards, g));
 	if (!guarded)
 		return 0;
 	for (size_t i = 0; i < lun->units_count; i++)
@@ -78,9 +91,23 @@ static int status_take(struct fence_ctx *ctx, json_t *status)
 	for (size_t p = 0; rc == 0 && p < json_array_size(peers); p++)
 		if (strcmp(member_text(json_array_get(peers, p), "state"), "left") != 0)
 			rc = number_check(ctx, json_array_get(peers, p));
-	lun->conf.cluster = (uint32_t)member_number(json_array_get(guards, 0), "key_cluster");
 	lun->lockd = json_incref(status);
 	return rc;
+}
+
+/* Is it named, or has it left the file of a guard in this boot? */
+static int lockd_is_expected(struct fence_ctx *ctx)
+{
+	char pattern[PATH_MAX];
+	glob_t found;
+
+	if (fence_opt(ctx, "socket"))
+		return 1;
+	snprintf(pattern, sizeof pattern, "%s/lockd-*.guard", fence_opt(ctx, "state_dir"));
+	if (glob(pattern, GLOB_NOSORT, NULL, &found) != 0)
+		return 0;
+	globfree(&found);
+	return 1;
 }
 
 int lun_lockd_open(struct fence_ctx *ctx)
@@ -89,7 +116,7 @@ int lun_lockd_open(struct fence_ctx *ctx)
 	struct err err = { 0 };
 	int rc = lockd_ask(ctx, "status", NULL, lun_step_left_ms(ctx), &status, &err);
 
-	if (rc == RC_UNREACHABLE)
+	if (rc == RC_UNREACHABLE && !lockd_is_expected(ctx))
 		return 0;
 	/* S1: without its word the keys on the disks may be misread. */
 	if (rc)

@@ -11,7 +11,8 @@
 
 #include "fence-agents/lun/lun_session.h"
 
-/* Ask lockd about the open units, and set lun->lockd if it guards them. No lockd is no failure. RC_CONFIG: a unit
+/* Ask lockd about the open units, and set lun->lockd if it guards them. No lockd is no failure, unless
+ * one is expected. RC_CONFIG: a unit
  * is a lock disk, only some are guarded, or nodes= contradicts lockd. */
 int lun_lockd_open(struct fence_ctx *ctx);
 

@@ -289,7 +289,7 @@ int lun_node_off(struct fence_ctx *ctx, const struct lun_node *node)
 	if (rc)
 		return rc;
 	for (size_t i = 0; i < lun->units_count; i++) {
-		lun->units[i].victim = lun_node_key(lun, node);
+		lun->units[i].victim = lun_node_key(lun, &lun->units[i], node);
 		lun->units[i].trusts_abort = fence_opt_bool(ctx, "trust_abort");
 		lun->units[i].outcome = LUN_OK;
 	}

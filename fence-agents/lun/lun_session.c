@@ -292,7 +292,7 @@ void lun_unit_show(struct fence_ctx *ctx, const struct lun_unit *unit, const str
 	const char *drain = state == POWER_PENDING ? "; commands of it may still be on their way"
 						   : "";
 
-	keys_text(unit, lun_node_key(lun, node), text, sizeof text);
+	keys_text(unit, lun_node_key(lun, unit, node), text, sizeof text);
 	if (unit->held.is_held)
 		snprintf(held, sizeof held, "reservation %s by %s", pr_type_word(unit->held.type),
 			 unit->held.key ? pr_key_text(unit->held.key, key) : "all registrants");

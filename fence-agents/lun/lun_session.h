@@ -71,9 +71,11 @@ static inline int lun_count_of(uint64_t set)
 }
 
 /* The part of a node's keys that is always the same. */
-static inline uint64_t lun_node_key(const struct lun *lun, const struct lun_node *node)
+static inline uint64_t lun_node_key(const struct lun *lun, const struct lun_unit *unit,
+				    const struct lun_node *node)
 {
-	return pr_key_make(lun->conf.cluster, node->id, 0);
+	return pr_key_make(unit->guard_cluster ? unit->guard_cluster : lun->conf.cluster, node->id,
+			   0);
 }
 
 #endif

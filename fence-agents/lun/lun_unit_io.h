@@ -65,9 +65,10 @@ struct lun_unit {
 	mono_t until; /* of the call */
 
 	/* Given by the caller. */
-	uint64_t key;	   /* ours on this unit; 0: none in this boot */
-	uint64_t next_key; /* what comes in its place */
-	uint64_t victim;   /* any key of the node to be ejected */
+	uint32_t guard_cluster; /* where lockd guards it: the upper half of its keys; else 0 */
+	uint64_t key;		/* ours on this unit; 0: none in this boot */
+	uint64_t next_key;	/* what comes in its place */
+	uint64_t victim;	/* any key of the node to be ejected */
 	int wants_aptpl;
 	int trusts_abort; /* also where the victim does not hold the reservation */
 

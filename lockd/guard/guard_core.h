@@ -7,6 +7,8 @@
  * reservations/pr_core turns them into commands. The reservation is Write Exclusive, Registrants Only, so that
  * every path of the holder may write.
  *
+ * A key names the lock, the node and the term. So no key is ever used twice, not even by a copy of a machine.
+ *
  * ---- The one rule ----
  *
  *	Look at the disk. Then read the lock's term. If the term is still ours, make one change.
@@ -30,6 +32,8 @@
  * One gap remains, because no SCSI command registers a path only if another is registered. A holder with several
  * paths may be paused between its look and the REGISTER of a returning path, and be ejected meanwhile. That path
  * can then write until either node has looked again. A holder with one path never registers a second time.
+ * A command with an initiator of its own must keep to step 1 itself: it registers, and writes only after it has read
+ * that its key holds the reservation.
  *
  * ---- Dirty and ejected (S10) ----
  *
@@ -133,7 +137,7 @@ enum guard_action_kind {
 
 enum guard_failure {
 	GUARD_FAILED_NEWER,   /* another node has a newer term */
-	GUARD_FAILED_FOREIGN, /* the disk has a key that is none of this cluster's guards */
+	GUARD_FAILED_FOREIGN, /* the disk has a key that is none of this lock's */
 	GUARD_FAILED_DISK,    /* the disk did not become ours in time */
 	GUARD_FAILED_TERM,    /* the term could not be read in time */
 };

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/crc32c.h"
 #include "host/clock.h"
 
 _Static_assert((int)LOCKD_GUARDS_MAX <= (int)GUARD_DISKS_MAX, "one lock may have all disks");
@@ -28,9 +29,10 @@ static const struct {
 	[GUARD_JOB_UNREGISTER] = { PR_JOB_LEAVE, "unregistering" },
 };
 
-uint32_t guard_key_cluster(const struct lockd *lockd)
+uint32_t guard_key_cluster(const struct guard *guard)
 {
-	const uint32_t half = (uint32_t)(lockd->super.head.cluster >> 32);
+	const uint32_t half = (uint32_t)(guard->lockd->super.head.cluster >> 32) ^
+			      crc32c(guard->lock, strlen(guard->lock));
 
 	return half ? half : 1;
 }

@@ -55,8 +55,8 @@ int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *
 /* TAKE, RELEASE or TERM; the time is filled in. */
 void guard_step(struct guard *guard, struct guard_event *event);
 
-/* The upper half of every key of this cluster; not 0. */
-uint32_t guard_key_cluster(const struct lockd *lockd);
+/* The upper half of every key of this lock: the cluster's id, mixed with the lock's name. Not 0. */
+uint32_t guard_key_cluster(const struct guard *guard);
 
 void guard_close(struct guard *guard);
 

@@ -61,7 +61,7 @@ json_t *guard_status_json(const struct guard *guard)
 		json_array_append_new(disks, unit_json(&guard->units[d]));
 	return json_pack("{s:s, s:s, s:I, s:o, s:o}", "lock", guard->lock, "state",
 			 guard->core.memory.is_ejected ? "ejected" : stages[guard->core.stage],
-			 "key_cluster", (json_int_t)guard_key_cluster(guard->lockd), "disks", disks,
+			 "key_cluster", (json_int_t)guard_key_cluster(guard), "disks", disks,
 			 "devices", guard_devices_json(guard));
 }
 
@@ -101,7 +101,7 @@ static void loss_explain(const struct guard *guard, const char *disk, uint64_t h
 	if (holder == 0 || holder == guard->core.memory.key)
 		err_set(err, RC_STATE, REBOOT_TEXT,
 			"%s: this node's registration was cleared, or lost by the target", disk);
-	else if (pr_key_cluster(holder) == guard_key_cluster(guard->lockd))
+	else if (pr_key_cluster(holder) == guard_key_cluster(guard))
 		err_set(err, RC_STATE, REBOOT_TEXT, "%s: this node was ejected by node %u", disk,
 			pr_key_node(holder));
 	else
@@ -121,18 +121,18 @@ void guard_action_explain(const struct guard *guard, const struct guard_action *
 	if (action->kind == GUARD_ACTION_EJECTED)
 		loss_explain(guard, disk, action->key, err);
 	else if (action->failure == GUARD_FAILED_NEWER)
-		err_set(err, RC_BUSY, "try again",
+		err_set(err, RC_TIMEOUT, NULL,
 			"another node took it over before this one had the data disks");
 	else if (action->failure == GUARD_FAILED_FOREIGN)
 		err_set(err, RC_CONFIG,
 			"check --guard; if nobody else uses the disk, see holdfast pr clear",
-			"%s: somebody else uses it, with the key %s", disk,
+			"%s: another lock, cluster or program uses it, with the key %s", disk,
 			pr_key_text(action->key, key));
 	else if (action->failure == GUARD_FAILED_TERM)
 		err_set(err, RC_TIMEOUT, "see holdfast status",
 			"the lock disks did not answer while the data disks were taken");
 	else if (problem)
-		*err = *problem;
+		err_set(err, RC_UNREACHABLE, problem->next, "%s", problem->text);
 	else
 		err_set(err, RC_TIMEOUT, "see holdfast pr keys",
 			"%s: did not become this node's alone in time", disk);

@@ -39,10 +39,13 @@
  * Such a lock has a guard (lockd/guard/guard_core.h). The guard takes the disks between the decision and the start
  * of the command, and gives them back between its end and the release.
  *
- * If the holder guards the same disks as we do, and all of them reserve, we do not wait until it is over. We claim
- * the next term after a silence of member_timeout_ms, and the ejection is the proof (S5). That timeout protects
- * no data; it only spares healthy nodes. So silence counts only while our own heartbeats are steady: after an outage
- * of the lock disk, every node looks silent.
+ * If the holder guards the same disks as we do, and each of them shows its key, we do not wait until it is over.
+ * We claim the next term after a silence of member_timeout_ms, its or ours, and the ejection is the proof (S5).
+ * That timeout protects no data; it only spares healthy nodes. So silence counts only while our own heartbeats are
+ * steady: after an outage of the lock disk, every node looks silent.
+ *
+ * Such a term may end before its ejection is done. So only a node with the same disks may follow it, or an
+ * operator, until a release says that all is settled.
  *
  * ---- The lease ----
  *
@@ -112,7 +115,8 @@ enum lock_fate {
 struct lock_guard_facts {
 	int is_ready;  /* every disk answers */
 	int is_barred; /* this node must not have them: it was ejected, or they are wrongly named */
-	uint32_t digest; /* as in struct lock_term */
+	uint32_t digest;     /* as in struct lock_term */
+	uint64_t registered; /* bit n-1: every disk shows a key of node n */
 };
 
 /* ---- the core ---- */

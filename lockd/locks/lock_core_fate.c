@@ -122,6 +122,7 @@ mono_t lock_eject_at(const struct lock_core *core, const struct lock_term *term,
 		     const struct lock_peer *peers)
 {
 	const struct lock_peer *peer = &peers[term->node - 1];
+	const uint32_t own_ms = core->config.member_timeout_ms;
 	mono_t silent_from = core->steady_from;
 
 	/* Another incarnation has its slot, or its heartbeats were never to be seen. */
@@ -130,7 +131,8 @@ mono_t lock_eject_at(const struct lock_core *core, const struct lock_term *term,
 		return core->now;
 	if (mono_before(silent_from, peer->changed_at))
 		silent_from = peer->changed_at;
-	return mono_add_ms(silent_from, core->config.member_timeout_ms);
+	return mono_add_ms(silent_from,
+			   term->member_timeout_ms > own_ms ? term->member_timeout_ms : own_ms);
 }
 
 uint32_t lock_name_slot(const char *name, uint32_t slots)

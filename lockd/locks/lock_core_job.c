@@ -216,6 +216,7 @@ static void job_sign(const struct lock_core *core, struct lock_job *job)
 	job->value.wall_s = core->wall_s;
 	job->value.lease_ms = core->config.lease_ms;
 	job->value.watchdog_ms = core->config.watchdog_ms;
+	job->value.member_timeout_ms = core->config.member_timeout_ms;
 	job->value.grain_ms = core->config.grain_ms;
 }
 
@@ -427,23 +428,39 @@ static int can_eject(const struct lock_core *core, const struct lock_job *job,
 	return said->guard != 0 && said->guard == guard_of(core, job)->digest;
 }
 
+/* May a holder of before that term still write, unless it is ejected? */
+static int owes_ejection(const struct lock_term *said)
+{
+	return said->proof == LOCK_PROOF_RESERVATION &&
+	       (said->kind == LOCK_HELD || said->is_unsettled);
+}
+
 /* What has become of the holder, when it will be over, and by which proof. */
 static void holder_judge(const struct lock_core *core, struct lock_job *job,
-			 const struct lock_peer *peers, const struct lock_term *said)
+			 const struct lock_peer *peers, uint64_t term, const struct lock_term *said)
 {
+	const int is_registered = (int)(guard_of(core, job)->registered >> (said->node - 1) & 1);
+
 	job->holder = *said;
 	job->is_unsettled = 1;
 	job->fate = lock_core_fate(core, said, peers, &job->at);
-	job->value.proof = job->fate == LOCK_FATE_OVER || job->fate == LOCK_FATE_OURS
-				   ? lock_proof_of(core, said, peers)
-				   : LOCK_PROOF_WATCHDOG;
-	if (!can_eject(core, job, said) || job->fate == LOCK_FATE_OURS)
-		return;
-	job->value.proof = LOCK_PROOF_RESERVATION;
-	if (job->fate == LOCK_FATE_ALIVE || job->fate == LOCK_FATE_OVER)
-		return;
-	job->at = lock_eject_at(core, said, peers);
-	job->fate = mono_reached(core->now, job->at) ? LOCK_FATE_OVER : LOCK_FATE_PENDING;
+	job->value.proof = LOCK_PROOF_WATCHDOG;
+	if (owes_ejection(said) && !can_eject(core, job, said)) {
+		if (said->kind != LOCK_HELD || (job->fate != LOCK_FATE_ALIVE &&
+						!lock_term_is_held_here(core, job->slot, term)))
+			job->fate = LOCK_FATE_UNPROVABLE;
+		job->at = MONO_NEVER;
+	} else if (can_eject(core, job, said) && (is_registered || job->victim) &&
+		   job->fate != LOCK_FATE_OURS) {
+		job->value.proof = LOCK_PROOF_RESERVATION;
+		if (job->fate == LOCK_FATE_ALIVE || job->fate == LOCK_FATE_OVER)
+			return;
+		job->at = lock_eject_at(core, said, peers);
+		job->fate = mono_reached(core->now, job->at) ? LOCK_FATE_OVER : LOCK_FATE_PENDING;
+	} else if (job->fate == LOCK_FATE_OVER || job->fate == LOCK_FATE_OURS) {
+		job->value.proof = owes_ejection(said) ? LOCK_PROOF_RESERVATION
+						       : lock_proof_of(core, said, peers);
+	}
 }
 
 /* A fencer wants the victim off the disks, alive or not. */
@@ -486,7 +503,7 @@ static void held_judge(struct lock_core *core, struct lock_job *job, struct lock
 	int same = job->holder.kind && job->holder.node == said->node &&
 		   job->holder.incarnation == said->incarnation;
 
-	holder_judge(core, job, peers, said);
+	holder_judge(core, job, peers, term, said);
 	if (job->victim) {
 		victim_judge(core, job, out, term);
 		return;
@@ -502,7 +519,10 @@ static void held_judge(struct lock_core *core, struct lock_job *job, struct lock
 		job_claim(core, job, out, term + 1);
 		return;
 	}
-	if (!same || was != job->fate || was_at.ns != job->at.ns || job->told != LOCK_TOLD_WAITING)
+	if (!guard_of(core, job)->is_ready)
+		lock_job_tell(job, out, LOCK_TOLD_GUARD, 0);
+	else if (!same || was != job->fate || was_at.ns != job->at.ns ||
+		 job->told != LOCK_TOLD_WAITING)
 		lock_job_tell(job, out, LOCK_TOLD_WAITING, 0);
 	job_wait(core, job, out);
 }
@@ -538,7 +558,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 		free_judge(core, job, out, 0, NULL);
 	else if (strcmp(said->name, job->value.name) != 0)
 		job_next_slot(core, job, out);
-	else if (said->kind == LOCK_HELD)
+	else if (said->kind == LOCK_HELD || (owes_ejection(said) && !can_eject(core, job, said)))
 		held_judge(core, job, out, peers, term, said);
 	else
 		free_judge(core, job, out, term, said);

@@ -65,11 +65,10 @@ static void told(void *context, const struct guard_action *action)
 void lock_guard_take(struct lock_ask *ask, const struct lock_action *action)
 {
 	const struct lock_core *core = &ask->locks->core;
-	/* The incarnations of one boot are one holder, and have one key. */
 	struct guard_event event = {
 		.kind = GUARD_EVENT_TAKE,
-		.key = pr_key_make(guard_key_cluster(ask->locks->lockd), core->config.node,
-				   (uint16_t)(core->first ? core->first : core->incarnation)),
+		.key = pr_key_make(guard_key_cluster(ask->guard->guard), core->config.node,
+				   (uint16_t)action->term),
 		.is_unsettled = action->is_unsettled,
 		.former = action->holder ? action->holder->node : 0,
 	};
@@ -144,10 +143,25 @@ static int clash_check(const struct lockd_locks *locks, struct guard_unit *unit)
 	return 0;
 }
 
+/* The nodes that have a key of this lock on a disk; bit n-1: node n. */
+static uint64_t nodes_registered(const struct guard *guard, const struct pr_facts *facts)
+{
+	uint64_t nodes = 0;
+
+	for (unsigned i = 0; i < facts->keys_count; i++) {
+		const uint16_t node = pr_key_node(facts->keys[i]);
+
+		if (pr_key_cluster(facts->keys[i]) == guard_key_cluster(guard) && node >= 1 &&
+		    node <= NODES_MAX)
+			nodes |= UINT64_C(1) << (node - 1);
+	}
+	return nodes;
+}
+
 static struct lock_guard_facts guard_look(struct lock_guard *link)
 {
 	struct guard *guard = link->guard;
-	struct lock_guard_facts told_core = { .is_ready = 1 };
+	struct lock_guard_facts told_core = { .is_ready = 1, .registered = UINT64_MAX };
 	int all_reserve = 1;
 
 	for (unsigned d = 0; d < guard->units_count; d++) {
@@ -155,6 +169,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 
 		/* A sum, so that the order of the options does not matter. */
 		told_core.digest += crc32c(facts->id, strlen(facts->id));
+		told_core.registered &= nodes_registered(guard, facts);
 		all_reserve &= facts->reserves == 1;
 		if (facts->paths_up == 0 && told_core.is_ready) {
 			told_core.is_ready = 0;
@@ -166,6 +181,9 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 		}
 	}
 	told_core.digest = all_reserve ? told_core.digest | 1 : 0;
+	/* The last release has not reached every disk yet. */
+	if (guard->core.memory.is_dirty && !link->job)
+		told_core.is_ready = 0;
 	if (guard->core.memory.is_ejected) {
 		told_core.is_barred = 1;
 		if (link->why.rc != RC_STATE)

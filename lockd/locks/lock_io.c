@@ -256,6 +256,11 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 			event_lock(ask, "over", lock_why_word(action->why));
 		ask->is_over = 1;
 		lock_say_done(ask, action);
+		/* Its client may ask again with the same control group, while this job still releases. */
+		if (!ask->is_held) {
+			lock_run_free(ask->run);
+			ask->run = NULL;
+		}
 		break;
 	}
 }

@@ -39,14 +39,16 @@ void lock_put_holder(const struct lockd_locks *locks, json_t *object,
 
 /* ---- progress ---- */
 
-/* Does the holder guard other data disks than this node, so that only time can prove its end? */
-static int guards_differ(const struct lock_ask *ask, const struct lock_term *holder)
+/* Does the holder guard other data disks than this node, or do ours lack its key? */
+static int guards_differ(const struct lock_ask *ask, const struct lock_action *action)
 {
 	const unsigned number = lock_guard_number(ask);
+	const int is_silent = action->fate == LOCK_FATE_PENDING ||
+			      action->fate == LOCK_FATE_UNPROVABLE;
 
-	if (number && !ask->locks->guard_facts[number - 1].is_ready)
-		return 0;
-	return holder->guard != (number ? ask->locks->guard_facts[number - 1].digest : 0);
+	if (action->holder->guard && is_silent)
+		return action->proof != LOCK_PROOF_RESERVATION;
+	return action->holder->guard != (number ? ask->locks->guard_facts[number - 1].digest : 0);
 }
 
 static void proof_put(const struct lock_ask *ask, json_t *fields, enum lock_proof proof)
@@ -82,7 +84,7 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 	case LOCK_TOLD_WAITING:
 		if (action->holder)
 			lock_put_holder(locks, fields, action->holder, action->fate, action->at);
-		if (action->holder && guards_differ(ask, action->holder))
+		if (action->holder && guards_differ(ask, action))
 			json_object_set_new(fields, "guards_differ", json_true());
 		json_object_set_new(fields, "proof", json_string(lock_proof_word(action->proof)));
 		lockd_call_progress(ask->call, "waiting", fields);
@@ -183,8 +185,10 @@ static void timeout_text(const struct lock_ask *ask, const struct lock_action *a
 			mono_left_ms(clock_now(), action->at));
 	else if (action->fate == LOCK_FATE_UNPROVABLE)
 		err_set(err, RC_BUSY, "make sure that it is off, then use \"holdfast lock break\"",
-			"lock %s: held by %s, which is silent and has no watchdog", ask->name,
-			holder);
+			"lock %s: held by %s, %s", ask->name, holder,
+			guards_differ(ask, action)
+				? "which this node cannot eject from the data disks (check --guard)"
+				: "which is silent and has no watchdog");
 	else
 		err_set(err, RC_BUSY, "wait longer, or end what runs there", "lock %s: held by %s",
 			ask->name, holder);
@@ -251,8 +255,8 @@ static void failure_text(const struct lock_ask *ask, const struct lock_action *a
 		err_set(err, RC_STATE, NULL, "lock %s: lost: %s", ask->name, why_text(action->why));
 		break;
 	default:
-		err_set(err, RC_STATE, NULL, "lock %s: not got: %s", ask->name,
-			why_text(action->why));
+		err_set(err, action->why == LOCK_WHY_LEASE ? RC_TIMEOUT : RC_STATE, NULL,
+			"lock %s: not got: %s", ask->name, why_text(action->why));
 		break;
 	}
 }

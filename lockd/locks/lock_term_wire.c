@@ -45,6 +45,7 @@ uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *t
 	bytes_put8(&out, (uint8_t)command);
 	bytes_put8(&out, term->proof);
 	bytes_put8(&out, term->is_unsettled);
+	bytes_put32(&out, term->member_timeout_ms);
 	bytes_put_block(&out, term->name, name);
 	bytes_put_block(&out, term->by, by);
 	bytes_put_block(&out, term->command, command);
@@ -85,6 +86,7 @@ static int value_get(struct bytes_in *in, struct lock_term *term)
 	command = bytes_get8(in);
 	term->proof = bytes_get8(in);
 	term->is_unsettled = bytes_get8(in);
+	term->member_timeout_ms = bytes_get32(in);
 	if (name > LOCK_NAME_MAX || by > LOCK_BY_MAX || command > LOCK_COMMAND_MAX ||
 	    bytes_left(in) != name + by + command)
 		return -1;

@@ -19,7 +19,7 @@ enum {
 	LOCK_BY_MAX = 24,
 	LOCK_COMMAND_MAX = 49,
 	LOCK_VALUE_VERSION = 2,
-	LOCK_VALUE_HEAD_BYTES = 37,
+	LOCK_VALUE_HEAD_BYTES = 41,
 	LOCK_VALUE_MAX = LOCK_VALUE_HEAD_BYTES + LOCK_NAME_MAX + LOCK_BY_MAX + LOCK_COMMAND_MAX,
 };
 
@@ -43,6 +43,7 @@ struct lock_term {
 	uint16_t node;
 	uint32_t incarnation;
 	uint32_t lease_ms, watchdog_ms, grain_ms; /* L, W, g of that incarnation */
+	uint32_t member_timeout_ms;		  /* it is not ejected for a shorter silence */
 	uint32_t guard;	 /* digest of the data disks; 0: none, or not all of them reserve */
 	uint64_t wall_s; /* when it was claimed; for humans */
 	char name[LOCK_NAME_MAX + 1];

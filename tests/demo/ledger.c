@@ -35,6 +35,19 @@ static int order_move(unsigned order, const char *text)
 	return answer.reply.meaning == PR_MEANS_GOOD;
 }
 
+/* A command that registers late must not write: another node may have taken the lock meanwhile. */
+static int reservation_check(uint64_t key, struct err *err)
+{
+	struct pr_reservation held;
+
+	pr_client_in(disk, PR_READ_RESERVATION, &answer);
+	if (answer.reply.meaning == PR_MEANS_GOOD &&
+	    pr_reservation_in(answer.data, answer.bytes, &held, err) == 0 && held.is_held &&
+	    held.key == key)
+		return 0;
+	return err_set(err, RC_STATE, NULL, "the disk is not reserved by our key");
+}
+
 static void serve(const char *node)
 {
 	char text[SECTOR_BYTES] = "";
@@ -73,7 +86,7 @@ int main(int argc, char **argv)
 	snprintf(initiator, sizeof initiator, "iqn.2026-01.example:ledger%s", node);
 	if (pr_key_parse(key, &out.service_key, &err) ||
 	    pr_client_open(argv[1], &options, &disk, &err) ||
-	    pr_client_out(disk, &out, &answer, &err))
+	    pr_client_out(disk, &out, &answer, &err) || reservation_check(out.service_key, &err))
 		fprintf(stderr, "ledger: %s\n", err.text);
 	else
 		serve(node);

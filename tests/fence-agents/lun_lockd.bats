@@ -59,3 +59,12 @@ agent() {
 	devices=$tgt_url/3 agent b on b
 	run -1 keys_are 3
 }
+
+@test "without its lockd the agent says nothing of guarded disks, and registers nothing" {
+	holds a
+	stop b
+	run -1 agent b status a
+	[[ $output == *"does lockd guard the disks?"* ]]
+	run -1 fence_lun -o on -n b --node b --state-dir "$dir/run" --cluster 1 --nodes a:1,b:2 --devices "$tgt_url/1"
+	[[ $output == *"does lockd guard the disks?"* ]]
+}

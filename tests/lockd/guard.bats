@@ -92,7 +92,7 @@ teardown() { guard_teardown; }
 	releases b
 }
 
-@test "a clone has another key, and ejects its original" {
+@test "a clone of a running machine has another key, and shuts its original out" {
 	timing=(--interval 50 --io-timeout 500 --member-timeout 2s --lease 4s --drain 0)
 	nodes a
 	holds a
@@ -101,6 +101,7 @@ teardown() { guard_teardown; }
 	# Another machine does not see the original's control group.
 	in_hierarchy python3 -c 'import os, sys; os.removexattr(sys.argv[1], "user.holdfast.lock")' \
 		"/mnt/$(group_of "$(pgrep -P "${runner[a]}")")"
+	cp -a run run2
 	daemon clone 1 --nexus 9 --name a --run-dir "$dir/run2" "${guards[@]}"
 	holds clone
 	[ "$(cat clone.key)" != "$(cat a.key)" ]
@@ -121,13 +122,13 @@ teardown() { guard_teardown; }
 	kill -STOP "${pid[b]}"
 	holds c
 	kill -CONT "${pid[b]}"
-	ran b 120
+	until_true logged b.run "held by node c"
 	logged b.run "another node took it over"
 	[ ! -e b.key ]
 	until_true keys_are 1 "$(cat c.key)"
 	until_true keys_are 2 "$(cat c.key)"
 	releases c
-	lock b run db -- true
+	started b
 }
 
 @test "the holder ejects a key that comes late" {
@@ -186,10 +187,71 @@ teardown() { guard_teardown; }
 	holds a
 	kill -STOP "${pid[a]}"
 	wants b
-	until_true grep -q 'no watchdog\|decided' b.run.log
-	logged b.run "silent and has no watchdog"
+	until_true grep -q 'nothing proves\|decided' b.run.log
+	logged b.run "nothing proves"
 	logged b.run "give every lockd the same --guard"
 	keys_are 1 "$(cat a.key)"
+}
+
+@test "a copy of the data disks has their identifiers, and proves no ejection" {
+	nodes a
+	holds a
+	truncate -s 4M copy1 copy2
+	tgt_start copy iqn.2026-01.test:copy copy1 copy2
+	guards=(--guard "db=$tgt_url/1" --guard "db=$tgt_url/2")
+	nodes b
+	kill -STOP "${pid[a]}"
+	until_true state_is b '.peers[0].unchanged_ms > 4000'
+	run -120 lock b run --wait 0 db -- true
+	[[ $output == *"which this node cannot eject from the data disks"* ]]
+}
+
+@test "disks that were swapped between two locks eject nobody" {
+	nodes a
+	guards=(--guard "web=$tgt_url/1")
+	nodes b
+	holds a
+	run -120 lock b run web -- true
+	releases a
+}
+
+@test "a disk that was replaced under its name is not used" {
+	nodes a
+	until_true state_is a '.guards[0].disks | all(.reserves)'
+	kill -STOP "${pid[a]}"
+	tgt_kill data
+	tgt_start data iqn.2026-01.test:data data1 data2 data3
+	tgt data --op update --mode logicalunit --tid 1 --lun 1 --params scsi_id=123456,scsi_sn=other
+	kill -CONT "${pid[a]}"
+	until_true state_is a '.guards[0].disks[0].paths_ok == 0'
+	until_true state_is a '.guards[0].disks[1].paths_ok == 1'
+	run -120 lock a run --wait 0 db -- true
+}
+
+@test "a standby outlasts a target that stalls during the takeover" {
+	nodes a
+	daemon b 2 --nexus 2 --drain 1s "${guards[@]}"
+	holds a
+	kill -STOP "${pid[a]}"
+	wants b
+	until_true logged b.run decided
+	kill -STOP "$tgt_pid"
+	has_failed() { logged b.run "another try" || [ -e b.key ]; }
+	until_true has_failed
+	kill -CONT "$tgt_pid"
+	started b
+}
+
+@test "a holder that cannot read its term ejects nobody" {
+	nodes a
+	holds a
+	truncate -s 4096 disk1
+	until_true state_is a '.disks[0].state == "failed"'
+	writer late 1
+	told late good register 0 0x77
+	failed=$(ask a '{"op":"status"}' | jq '.disks[0].failed')
+	until_true state_is a ".disks[0].failed > $failed + 250"
+	told late good register 0x77 0
 }
 
 @test "a disk without reservations proves nothing, and the answer says so" {
@@ -209,7 +271,7 @@ teardown() { guard_teardown; }
 	told other good register 0 0x77
 	nodes a
 	run -120 lock a run db -- true
-	[[ $output == *"$tgt_url/2: somebody else uses it, with the key 0x0000000000000077"* ]]
+	[[ $output == *"$tgt_url/2: another lock, cluster or program uses it, with the key 0x0000000000000077"* ]]
 	until_true guard_is a standby
 	keys_are 1
 	keys_are 2 0x0000000000000077

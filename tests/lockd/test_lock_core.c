@@ -53,6 +53,10 @@ static int node_does(unsigned node, const char *verb, char **words)
 		lw_disk(&world, node, strcmp(verb, "disk-good") == 0);
 	else if (strcmp(verb, "data-gone") == 0 || strcmp(verb, "data-good") == 0)
 		world.nodes[node - 1].data_is_gone = strcmp(verb, "data-gone") == 0;
+	else if (strcmp(verb, "no-guard") == 0)
+		world.nodes[node - 1].has_no_guard = 1;
+	else if (strcmp(verb, "member-timeout") == 0)
+		world.nodes[node - 1].core.config.member_timeout_ms = (uint32_t)number(words[0], 0);
 	else if (strcmp(verb, "no-watchdog") == 0)
 		world.nodes[node - 1].has_watchdog = 0;
 	else if (strcmp(verb, "pause") == 0)
@@ -146,6 +150,7 @@ static const uint8_t golden[] = {
 	0xe8, 0x03, 0x00, 0x00, 0xa1, 0xa2, 0xa3, 0xa4, /* grain 1000, guard */
 	0x15, 0xcd, 0x5b, 0x07, 0x00, 0x00, 0x00, 0x00, /* wall clock 123456789 */
 	0x02, 0x04, 0x03, 0x03, 0x01,			/* lengths, proof, is_unsettled */
+	0x88, 0x13, 0x00, 0x00,				/* member timeout 5000 */
 	'd',  'b',  'r',  'o',	'o',  't',  'p',  'g',	'1',
 };
 
@@ -160,6 +165,7 @@ static struct lock_term term_golden(void)
 				  .guard = 0xa4a3a2a1,
 				  .proof = LOCK_PROOF_POWER,
 				  .is_unsettled = 1,
+				  .member_timeout_ms = 5000,
 				  .wall_s = 123456789,
 				  .name = "db",
 				  .by = "root",
@@ -195,8 +201,8 @@ static void bad_bytes(void **state)
 		uint8_t byte;
 	} bad[] = {
 		{ 0, 3 },  { 1, 0 },	 { 1, 4 },  { 2, 0 },	  { 2, 65 },   { 4, 0 },
-		{ 32, 3 }, { 33, 25 },	 { 34, 4 }, { 35, 5 },	  { 36, 2 },   { 37, ' ' },
-		{ 37, 0 }, { 39, '\n' }, { 43, 0 }, { 43, 0xff }, { 32, 255 },
+		{ 32, 3 }, { 33, 25 },	 { 34, 4 }, { 35, 5 },	  { 36, 2 },   { 41, ' ' },
+		{ 41, 0 }, { 43, '\n' }, { 47, 0 }, { 47, 0xff }, { 32, 255 },
 	};
 	struct lock_term term;
 

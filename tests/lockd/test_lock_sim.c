@@ -200,7 +200,7 @@ static void guarded_event(void)
 	struct lw_node *it = &world.nodes[node - 1];
 
 	if (it->guard.stage == GUARD_TAKING && what < 3)
-		lw_freeze(&world, node, dice(1500));
+		lw_freeze(&world, node, dice(3000));
 	else if (it->guard.memory.is_ejected && what < 2)
 		lw_reset(&world, node);
 	else if (what < 5)

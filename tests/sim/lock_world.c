@@ -142,10 +142,7 @@ void lw_step(struct lw_world *world, struct lw_node *node, struct lock_event *ev
 {
 	struct lock_out *out = &world->out;
 
-	node->guard_facts = (struct lock_guard_facts){ .is_ready = !node->data_is_gone,
-						       .is_barred = node->guard.memory.is_ejected,
-						       .digest = 1 };
-	event->guards = &node->guard_facts;
+	event->guards = lw_guard_look(world, node);
 	event->now = clock_of(node, sim_ms(&world->sim));
 	event->lease_until = lease_of(world, node);
 	event->peers = node->peers;
@@ -312,7 +309,7 @@ void lw_ask(struct lw_world *world, unsigned number, const char *name, int64_t w
 	ask = ask_new(node, name);
 	if (!ask)
 		return;
-	ask->guard = event.guard = strcmp(name, "db") == 0;
+	ask->guard = event.guard = strcmp(name, "db") == 0 && !node->has_no_guard;
 	ask->has_client = 1;
 	ask->run_ms = run_ms;
 	ask->deaf = deaf;

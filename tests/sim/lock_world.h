@@ -98,6 +98,7 @@ struct lw_node {
 	/* The guard of "db". */
 	unsigned lockds;  /* started so far */
 	int data_is_gone; /* its commands do not reach the data disks */
+	int has_no_guard; /* its lockd was not told of them */
 	struct guard_core guard;
 	struct lock_guard_facts guard_facts;
 	struct guard_memory guard_memory;

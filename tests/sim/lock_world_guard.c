@@ -88,7 +88,7 @@ static void job_effect(struct lw_world *world, const struct lw_node *node, struc
 
 void lw_guard_writes(struct lw_world *world)
 {
-	for (uint32_t m = 1; m <= world->machines; m++)
+	for (uint32_t m = 1; m <= world->machines && m < LW_MACHINES; m++)
 		for (unsigned d = 0; world->dirty_term[m] && d < LW_DATA_DISKS; d++) {
 			if (!may_write(&world->data[d], m))
 				continue;
@@ -251,6 +251,26 @@ void lw_guard_make(struct lw_world *world, struct lw_node *node)
 	guard_core_init(&node->guard, &config, &node->guard_memory);
 }
 
+const struct lock_guard_facts *lw_guard_look(const struct lw_world *world, struct lw_node *node)
+{
+	node->guard_facts = (struct lock_guard_facts){
+		.is_ready = !node->data_is_gone &&
+			    (node->guard_job || !node->guard.memory.is_dirty),
+		.is_barred = node->guard.memory.is_ejected,
+		.digest = 1,
+		.registered = UINT64_MAX,
+	};
+	for (unsigned d = 0; d < LW_DATA_DISKS; d++) {
+		uint64_t nodes = 0;
+
+		for (uint32_t m = 1; m <= world->machines && m < LW_MACHINES; m++)
+			if (world->data[d].keys[m])
+				nodes |= UINT64_C(1) << (pr_key_node(world->data[d].keys[m]) - 1);
+		node->guard_facts.registered &= nodes;
+	}
+	return &node->guard_facts;
+}
+
 void lw_guard_serve(struct lw_node *node, uint32_t job, uint32_t slot, uint64_t term)
 {
 	assert(node->guard_job == 0);
@@ -267,7 +287,7 @@ void lw_guard_take(struct lw_world *world, struct lw_node *node, const struct lo
 	guard_step(world, node,
 		   &(struct guard_event){ .kind = GUARD_EVENT_TAKE,
 					  .key = pr_key_make(KEY_CLUSTER, (uint16_t)node->node,
-							     (uint16_t)node->first),
+							     (uint16_t)action->term),
 					  .is_unsettled = action->is_unsettled,
 					  .former = action->holder ? action->holder->node : 0 });
 }

@@ -51,6 +51,9 @@ void lw_processes_run(struct lw_world *world);
 void lw_guard_make(struct lw_world *world, struct lw_node *node);
 void lw_guard_run(struct lw_world *world, struct lw_node *node);
 
+/* What its lock_core is told of the data disks. */
+const struct lock_guard_facts *lw_guard_look(const struct lw_world *world, struct lw_node *node);
+
 /* It serves this job from now on. */
 void lw_guard_serve(struct lw_node *node, uint32_t job, uint32_t slot, uint64_t term);
 void lw_guard_take(struct lw_world *world, struct lw_node *node, const struct lock_action *action);
