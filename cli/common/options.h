@@ -14,7 +14,7 @@
 
 #define CONF_PATH_DEFAULT "/etc/holdfast/holdfast.conf"
 
-enum { TIMEOUT_MAX_MS = 86400000, NODES_MOST = 64 };
+enum { TIMEOUT_MAX_MS = 86400000 };
 
 extern struct cli cli_given;
 

@@ -247,7 +247,7 @@ static unsigned given_node; /* 0: find out */
 
 const struct option_row disk_doctor_options[] = {
 	{ "node", 0, "N", "the number of this node", .number = &given_node, .least = 1,
-	  .most = NODES_MOST },
+	  .most = NODES_MAX },
 	{ .rows = options_timeout },
 	{ .rows = options_output },
 	{ 0 },

@@ -35,7 +35,7 @@ static struct {
 const struct option_row disk_init_options[] = {
 	{ "name", 0, "CLUSTER", "name of the cluster", .text = &given.name },
 	{ "nodes", 0, "N", "slots for nodes, 2 to 64", .number = &given.nodes, .least = 2,
-	  .most = NODES_MOST },
+	  .most = NODES_MAX },
 	{ "locks", 0, "N", "room for named locks, 1 to 1024", .number = &given.locks, .least = 1,
 	  .most = 1024 },
 	{ "force", 0, "NAME",

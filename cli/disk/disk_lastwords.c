@@ -85,7 +85,7 @@ static struct {
 
 const struct option_row disk_lastwords_options[] = {
 	{ "node", 0, "N", "only the node with this number", .number = &given.node, .least = 1,
-	  .most = NODES_MOST },
+	  .most = NODES_MAX },
 	{ "last", 'l', "N", "only the last N events of each", .number = &given.last, .least = 1,
 	  .most = 1000000 },
 	{ .rows = options_timeout },

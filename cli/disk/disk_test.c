@@ -38,8 +38,7 @@ static struct {
 const struct option_row disk_test_options[] = {
 	{ "rx", 0, NULL, "listen, and answer", .flag = &given.rx },
 	{ "tx", 0, NULL, "call, and wait for the answer", .flag = &given.tx },
-	{ "node", 0, "N", "the slot to use", .number = &given.node, .least = 1,
-	  .most = NODES_MOST },
+	{ "node", 0, "N", "the slot to use", .number = &given.node, .least = 1, .most = NODES_MAX },
 	{ .rows = options_timeout },
 	{ .rows = options_output },
 	{ 0 },

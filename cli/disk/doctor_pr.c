@@ -20,10 +20,9 @@ static void ability_tell(struct doctor *doctor, const struct pr_ability *ability
 {
 	const struct pr_capabilities *can = &ability->capabilities;
 	json_t *members = json_object();
-	char lacks[200];
+	const char *lacks = ability->lacks[0] ? ability->lacks : "none";
 
-	pr_ability_lacks(ability, lacks, sizeof lacks);
-	object_put_boolean(&doctor->report.out, members, "scsi", ability->has_scsi);
+	object_put_boolean(&doctor->report.out, members, "scsi", 1);
 	object_put_text(&doctor->report.out, members, "lacks", lacks);
 	object_put_integer(&doctor->report.out, members, "keys", ability->keys_count);
 	object_put_boolean(&doctor->report.out, members, "held", ability->is_held);
@@ -32,20 +31,16 @@ static void ability_tell(struct doctor *doctor, const struct pr_ability *ability
 		object_put_boolean(&doctor->report.out, members, "all_target_ports",
 				   can->all_target_ports);
 	}
-	report_find(&doctor->report, "reservations",
-		    ability->arbitrates == PR_ABILITY_NO ? REPORT_NOTE : REPORT_GOOD, members, NULL,
-		    "lacks %s%s; %u keys registered, %s%s%s", lacks,
+	report_find(&doctor->report, "reservations", ability->can_eject ? REPORT_GOOD : REPORT_NOTE,
+		    members, NULL, "lacks %s%s; %u keys registered, %s", lacks,
 		    ability->has_capabilities && !can->persists
 			    ? ", APTPL (a power loss of the target forgets all)"
 			    : "",
-		    ability->keys_count, ability->is_held ? "reserved" : "not reserved",
-		    ability->missing[0] ? "; " : "", ability->missing);
+		    ability->keys_count, ability->is_held ? "reserved" : "not reserved");
 }
 
 void doctor_pr(struct doctor *doctor)
 {
-	const struct pr_ability_options options = { .nexus = nexus_of_ability(),
-						    .timeout_ms = doctor_request_ms(doctor) };
 	struct doctor_disk *disk = doctor->at_hand;
 	struct pr_ability ability;
 	struct err err;
@@ -56,7 +51,8 @@ void doctor_pr(struct doctor *doctor)
 		return;
 	}
 	report_progress(&doctor->report, "%s: reservations", doctor_name(disk));
-	if (pr_ability_probe(disk->url, &options, &ability, &err) == 0)
+	if (pr_ability_probe(disk->url, nexus_of_ability(), doctor_request_ms(doctor), &ability,
+			     &err) == 0)
 		ability_tell(doctor, &ability);
 	else
 		report_err(&doctor->report, "reservations", REPORT_UNFIT, &err);

@@ -12,6 +12,7 @@
 #include "cli/common/options.h"
 #include "cli/lock/cmd_lock.h"
 #include "cli/lock/decision.h"
+#include "diskhb/record_wire.h"
 
 enum { VALUE_BYTES = 200 };
 
@@ -61,7 +62,7 @@ static int members_read(const struct cli *cli, json_t *array)
 			return members_wrong(cli);
 		if (*end == '-' && end[1] >= '0' && end[1] <= '9')
 			last = strtol(end + 1, &end, 10);
-		if (first < 1 || last < first || last > NODES_MOST ||
+		if (first < 1 || last < first || last > NODES_MAX ||
 		    (*end && (*end != ',' || !end[1])))
 			return members_wrong(cli);
 		for (long n = first; n <= last; n++)

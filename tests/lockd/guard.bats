@@ -182,7 +182,7 @@ teardown() { guard_teardown; }
 
 @test "a holder that guards other disks is not ejected" {
 	nodes a
-	guards=(--guard "db=$tgt_url/1" --guard "db=$tgt_url/3")
+	guards=(--guard "db=$tgt_url/1")
 	nodes b
 	holds a
 	kill -STOP "${pid[a]}"
