@@ -3,13 +3,13 @@
 #
 # views.bats - spin visits every state of views.pml within the bounds of each case, and finds each
 # seeded error. Unless a case says otherwise: two nodes, two changes of view, two ballots in all.
-# MODEL_LARGE=1 adds cases of some minutes and gigabytes.
+# MODEL_LARGE=1 adds a case of five minutes and 8 GB.
 
 setup_file() {
 	cd "$BATS_FILE_TMPDIR"
 	cp "$BATS_TEST_DIRNAME/views.pml" .
 	spin -a views.pml
-	"${CC:-gcc}" -O1 -w -DSAFETY -DNOREDUCE -DNOFAIR -DMEMLIM=8000 -o pan pan.c
+	"${CC:-gcc}" -O1 -w -DSAFETY -DNOREDUCE -DNOFAIR -DMEMLIM=10000 -o pan pan.c
 }
 
 search() {
@@ -57,10 +57,13 @@ breaks() {
 	holds nodes=3 ballots=1 crash=1 loss=1 swap=1 entry=1 replicas=2
 }
 
+@test "three nodes: the third joins, with two ballots and a crash" {
+	holds nodes=3 crash=1 entry=1 replicas=2
+}
+
 @test "three nodes: two ballots and all faults" {
 	[ -n "${MODEL_LARGE-}" ] || skip "MODEL_LARGE=1 runs it"
 	holds nodes=3 crash=1 loss=1 swap=1
-	holds nodes=3 crash=1 entry=1 replicas=2
 }
 
 @test "without rule 1: the proposer goes on committing" { breaks entry_is_safe error=1 entry=1 replicas=1; }
