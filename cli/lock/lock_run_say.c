@@ -116,4 +116,7 @@ void lock_run_say_proof(const struct cli *cli, const json_t *granted)
 	}
 	if (proof)
 		cli_warn(cli, "%s: taken over; proof: %s", cli->args[0], proof);
+	if (member_is_true(granted, "guard_missing"))
+		lock_run_say(cli, "warning: its former holder guarded data disks, and this node "
+				  "guards none; give every lockd the same --guard");
 }

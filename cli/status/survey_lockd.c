@@ -138,6 +138,16 @@ static void guard_look(struct survey *survey, const json_t *guard)
 		if (!guard_disk_look(survey, guard, disk))
 			survey->is_guarded = 0;
 	}
+	if (json_array_size(json_object_get(guard, "disks")) == 0) {
+		survey->is_guarded = 0;
+		survey_part(survey, "guard", member_text(guard, "lock"),
+			    member_text(guard, "state"), "lockd runs without its --guard");
+	}
+	if (member_is(guard, "state", "abandoned"))
+		survey_find(survey, SURVEY_DEGRADED,
+			    "it may have been ejected, so it stays out of this lock",
+			    "start lockd with its --guard again, or reboot",
+			    "this node has not given the data disks back");
 	if (member_is(guard, "state", "ejected"))
 		survey_find(survey, SURVEY_DEGRADED,
 			    "it may hold old data in memory, so it stays out of this lock until it "

@@ -6,6 +6,7 @@
  */
 #include "lockd/guard/guard_memory_io.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -18,6 +19,9 @@
 #include "base/crc32c.h"
 #include "host/file.h"
 #include "host/machine.h"
+
+#define FILE_PREFIX "lockd-%016" PRIx64 "-%u."
+#define FILE_SUFFIX ".guard"
 
 enum { BODY_BYTES = 30, FILE_BYTES = BODY_BYTES + 4 };
 
@@ -77,7 +81,7 @@ int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const 
 	*memory = (struct guard_memory){ 0 };
 	if (machine_identify(machine, file->boot, err))
 		return err->rc;
-	snprintf(path, sizeof path, "%s/lockd-%016" PRIx64 "-%u.%s.guard", lockd->options.run_dir,
+	snprintf(path, sizeof path, "%s/" FILE_PREFIX "%s" FILE_SUFFIX, lockd->options.run_dir,
 		 lockd->super.head.cluster, lockd->options.node, lock);
 	/* The name of a lock may have slashes, and has no plus. */
 	for (char *at = path + strlen(lockd->options.run_dir) + 1; (at = strchr(at, '/'));)
@@ -94,4 +98,34 @@ int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const 
 		  path);
 	*memory = (struct guard_memory){ .key = UINT64_MAX /* nobody has it */, .is_ejected = 1 };
 	return guard_memory_keep(file, memory, err);
+}
+
+int guard_memory_list(const struct lockd *lockd, json_t *locks, struct err *err)
+{
+	DIR *folder = opendir(lockd->options.run_dir);
+	char prefix[48], lock[NAME_MAX + 1];
+
+	if (!folder && errno == ENOENT)
+		return 0;
+	if (!folder)
+		return err_set(err, RC_INTERNAL, "check --run-dir", "%s: %s",
+			       lockd->options.run_dir, strerror(errno));
+	snprintf(prefix, sizeof prefix, FILE_PREFIX, lockd->super.head.cluster,
+		 lockd->options.node);
+	for (const struct dirent *entry; (entry = readdir(folder));) {
+		char *suffix;
+
+		if (strncmp(entry->d_name, prefix, strlen(prefix)) != 0)
+			continue;
+		snprintf(lock, sizeof lock, "%s", entry->d_name + strlen(prefix));
+		suffix = strrchr(lock, '.');
+		if (!suffix || strcmp(suffix, FILE_SUFFIX) != 0)
+			continue;
+		*suffix = '\0';
+		for (char *at = lock; (at = strchr(at, '+'));)
+			*at = '/';
+		json_array_append_new(locks, json_string(lock));
+	}
+	closedir(folder);
+	return 0;
 }

@@ -2,8 +2,9 @@
  *
  * guard_memory_io.h - keeps a struct guard_memory for the next lockd of this boot (S10).
  *
- * Caller: guard_io.c. Each guarded lock has one small file in lockd's run directory. The file names its boot, and
- * says nothing to a later one. It is made at the start and then overwritten in place, so a full disk loses nothing.
+ * Callers: guard_io.c and lock_guard_io.c. Each guarded lock has one small file in lockd's run directory. The file
+ * names its boot, and says nothing to a later one. It is made at the start and then overwritten in place, so a full
+ * disk loses nothing.
  */
 #ifndef HOLDFAST_GUARD_MEMORY_IO_H
 #define HOLDFAST_GUARD_MEMORY_IO_H
@@ -24,5 +25,8 @@ int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const 
 /* 0, or RC_INTERNAL. */
 int guard_memory_keep(const struct guard_file *file, const struct guard_memory *memory,
 		      struct err *err);
+
+/* Append to the array the name of each lock that has a file. 0, or RC_INTERNAL. */
+int guard_memory_list(const struct lockd *lockd, json_t *locks, struct err *err);
 
 #endif

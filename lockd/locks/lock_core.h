@@ -232,6 +232,7 @@ struct lock_action {
 	enum lock_why why;
 	int is_ended;	  /* KILL: who runs the command says that nothing of it is left */
 	int is_unsettled; /* GUARD: a former holder may still write */
+	int was_guarded;  /* TELL: the term before had data disks */
 	enum lock_proof proof;
 	enum lock_told told;
 	enum lock_result result;
@@ -266,6 +267,7 @@ struct lock_job {
 	unsigned guard;
 	uint16_t victim;
 	int is_unsettled; /* writes to the data disks may be under way that no guard has ended */
+	int was_guarded;  /* the term before had data disks */
 	uint64_t confirmed;
 	int unwanted;	  /* nobody waits for it any more; it has been told DONE */
 	int in_doubt;	  /* the claim of `term` with `value` may be decided yet */

@@ -82,6 +82,7 @@ void lock_job_tell(struct lock_job *job, struct lock_out *out, enum lock_told to
 	job->told = told;
 	action = lock_action_add(out, LOCK_ACTION_TELL, job);
 	action->told = told;
+	action->was_guarded = job->was_guarded;
 	action->rc = rc;
 	if (told == LOCK_TOLD_WAITING)
 		holder_add(action, job);
@@ -442,6 +443,7 @@ static void holder_judge(const struct lock_core *core, struct lock_job *job,
 	const int is_registered = (int)(guard_of(core, job)->registered >> (said->node - 1) & 1);
 
 	job->holder = *said;
+	job->was_guarded = said->guard != 0;
 	job->is_unsettled = 1;
 	job->fate = lock_core_fate(core, said, peers, &job->at);
 	job->value.proof = LOCK_PROOF_WATCHDOG;
@@ -482,6 +484,7 @@ static void free_judge(struct lock_core *core, struct lock_job *job, struct lock
 	const int was_released = !said || (said->kind == LOCK_RELEASED && !said->is_unsettled);
 
 	job->holder.kind = 0;
+	job->was_guarded = said && said->guard != 0;
 	if (job->is_break) {
 		job_end(core, job, out, said ? LOCK_DONE_FREE : LOCK_DONE_ABSENT);
 		return;

@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/crc32c.h"
 #include "host/disk/disk_identity.h"
@@ -213,12 +214,61 @@ struct lock_guard *lock_guard_find(struct lockd_locks *locks, const char *name)
 
 json_t *lock_guards_json(struct lockd_locks *locks)
 {
-	json_t *array = json_array();
+	json_t *array = json_array(), *is_ejected;
+	const char *name;
 
 	lock_guards_look(locks);
 	for (unsigned g = 0; g < locks->guards_count; g++)
 		json_array_append_new(array, guard_status_json(locks->guards[g].guard));
+	json_object_foreach (locks->abandoned, name, is_ejected) {
+		json_array_append_new(array,
+				      json_pack("{s:s, s:s, s:[]}", "lock", name, "state",
+						json_is_true(is_ejected) ? "ejected" : "abandoned",
+						"disks"));
+	}
 	return array;
+}
+
+/* ---- locks that have lost their --guard ---- */
+
+/* A dirty machine counts too: without the disks it cannot see whether it was ejected. */
+static int abandoned_find(struct lockd_locks *locks, struct err *err)
+{
+	json_t *names = json_array();
+	int rc = guard_memory_list(locks->lockd, names, err);
+
+	for (size_t i = 0; rc == 0 && i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		struct guard_memory memory;
+		struct guard_file file;
+
+		if (lock_guard_find(locks, name))
+			continue;
+		rc = guard_memory_open(&file, locks->lockd, name, &memory, err);
+		if (file.fd >= 0)
+			close(file.fd);
+		if ((memory.is_ejected || memory.is_dirty) &&
+		    json_object_set_new(locks->abandoned, name, json_boolean(memory.is_ejected)))
+			abort();
+	}
+	json_decref(names);
+	return rc;
+}
+
+int lock_abandoned_check(const struct lockd_locks *locks, const char *name, struct err *err)
+{
+	const json_t *is_ejected = json_object_get(locks->abandoned, name);
+	struct err why;
+
+	if (!is_ejected)
+		return 0;
+	if (json_is_true(is_ejected))
+		guard_ejection_explain(&why);
+	else
+		err_set(&why, RC_STATE,
+			"start lockd with its --guard again, or reboot this machine",
+			"this node has not given its data disks back, and may have been ejected");
+	return err_set(err, why.rc, why.next, "lock %s: not got: %s", name, why.text);
 }
 
 /* ---- open and close ---- */
@@ -229,7 +279,8 @@ int lock_guards_open(struct lockd_locks *locks, struct err *err)
 	const struct lockd_options *options = &locks->lockd->options;
 
 	locks->guards = calloc(options->guards_count + 1, sizeof *locks->guards);
-	if (!locks->guards)
+	locks->abandoned = json_object();
+	if (!locks->guards || !locks->abandoned)
 		abort();
 	for (unsigned i = 0; i < options->guards_count; i++) {
 		struct lock_guard *link = &locks->guards[locks->guards_count];
@@ -242,7 +293,7 @@ int lock_guards_open(struct lockd_locks *locks, struct err *err)
 			return err->rc;
 		locks->guards_count++;
 	}
-	return 0;
+	return abandoned_find(locks, err);
 }
 
 void lock_guards_close(struct lockd_locks *locks)
@@ -250,4 +301,5 @@ void lock_guards_close(struct lockd_locks *locks)
 	for (unsigned g = 0; g < locks->guards_count; g++)
 		guard_close(locks->guards[g].guard);
 	free(locks->guards);
+	json_decref(locks->abandoned);
 }

@@ -70,6 +70,9 @@ struct lockd_locks {
 	struct lock_guard *guards;
 	struct lock_guard_facts guard_facts[LOCKD_GUARDS_MAX];
 	unsigned guards_count;
+	/* By name: locks that have no --guard now, and whose data disks this boot has not given back.
+ * The value is true if this node was ejected from them. */
+	json_t *abandoned;
 	struct boot_timer timer;
 	uint32_t next_id;
 	int is_stepping;
@@ -118,6 +121,8 @@ int lock_guards_open(struct lockd_locks *locks, struct err *err);
 void lock_guards_close(struct lockd_locks *locks);
 /* NULL: that lock has no data disks. */
 struct lock_guard *lock_guard_find(struct lockd_locks *locks, const char *name);
+/* 0, or RC_STATE: the lock is in locks->abandoned, so this node must not take it (S10). */
+int lock_abandoned_check(const struct lockd_locks *locks, const char *name, struct err *err);
 /* As the core counts them. */
 unsigned lock_guard_number(const struct lock_ask *ask);
 /* Bring locks->guard_facts up to date. */

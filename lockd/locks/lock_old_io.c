@@ -79,8 +79,9 @@ static void old_adopt(struct lockd_locks *locks, struct lock_ask *ask)
 	lock_guard_adopt(ask);
 	event.guard = lock_guard_number(ask);
 	ask->is_old = 0;
-	/* What has ended already is seen to be so, and released. */
-	ask->is_gone = !ask->is_resting;
+	/* The core releases the lock of a command that has ended, and ends that of an ejected node. */
+	ask->is_gone = !ask->is_resting ||
+		       json_is_true(json_object_get(locks->abandoned, ask->name));
 	if (!ask->unlock) {
 		lock_step(locks, &event);
 		return;

@@ -71,7 +71,7 @@ static int lock_begin(struct lockd_call *call, const char **name, int64_t *wait_
 		return err_set(err, RC_BUSY, "end some of them",
 			       "lock %s: this node has %d locks or waits for them", *name,
 			       LOCK_JOBS_MAX);
-	return 0;
+	return lock_abandoned_check(locks, *name, err);
 }
 
 static int array_has(const json_t *array, const json_t *value)

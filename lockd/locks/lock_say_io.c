@@ -103,6 +103,8 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 		break;
 	case LOCK_TOLD_GRANTED:
 		proof_put(ask, fields, action->proof);
+		if (action->was_guarded && !ask->guard)
+			json_object_set_new(fields, "guard_missing", json_true());
 		json_object_update_new(
 			fields,
 			json_pack("{s:I, s:i, s:I, s:i, s:i}", "term", (json_int_t)action->term,

@@ -1,0 +1,55 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# guard_status.bats - what an admin is told about a lock with data disks, also when --guard is wrong or missing.
+
+# shellcheck disable=SC2154,SC2030,SC2031,SC2034
+
+bats_require_minimum_version 1.5.0
+load guard
+
+setup_file() { export BATS_TEST_TIMEOUT=150; }
+
+setup() {
+	guard_setup
+	export HOLDFAST_CONF=$dir/holdfast.conf HOLDFAST_WATCHDOG_SOCKET=$dir/none
+	: >"$HOLDFAST_CONF"
+}
+
+teardown() { guard_teardown; }
+
+# tells NODE TEXT: its `holdfast status`, which stays in $output
+tells() {
+	output=$(HOLDFAST_LOCKD_SOCKET=$dir/$1.sock holdfast status | tee status.log)
+	[[ $output == *"$2"* ]]
+}
+
+@test "an ejection holds without --guard, even before the node has noticed it" {
+	nodes a b
+	holds a
+	crash a
+	lock b run db -- true
+	daemon a 1
+	until_true is_over "${runner[a]}"
+	run -120 lock a run db -- true
+	[[ $output == *"may have been ejected; start lockd with its --guard again, or reboot"* ]]
+	tells a "guard db: this node has not given the data disks back"
+	stop a
+	nodes a
+	until_true guard_is a ejected
+	stop a
+	daemon a 1
+	run -120 lock a run db -- true
+	[[ $output == *"this node was ejected from its data disks; reboot this machine"* ]]
+	tells a "guard db: this node was ejected"
+	lock a run other -- true
+}
+
+@test "a node without --guard is warned when it follows a holder with data disks" {
+	nodes a
+	lock a run db -- true
+	stop a
+	daemon a 1
+	run -0 lock a run db -- true
+	[[ $output == *"warning: its former holder guarded data disks"* ]]
+}
