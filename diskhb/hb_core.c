@@ -625,6 +625,9 @@ void hb_core_step(struct hb_core *core, const struct hb_event *event, struct hb_
 		core->slot.beat.watchdog_ms = event->watchdog_ms;
 		core->slot.beat.grain_ms = event->grain_ms;
 		break;
+	case HB_EVENT_EJECTED:
+		core->slot.beat.flags |= SLOT_FLAG_EJECTED;
+		break;
 	case HB_EVENT_LEAVE:
 		leave(core, out);
 		break;

@@ -174,6 +174,7 @@ enum hb_event_kind {
 	HB_EVENT_WITHDRAW, /* take back what `request` posted; only the one `to` that node, if not 0 */
 	HB_EVENT_PUBLISH,  /* epoch and reach for the next heartbeats */
 	HB_EVENT_WATCHDOG, /* another W and g for the next heartbeats */
+	HB_EVENT_EJECTED,  /* SLOT_FLAG_EJECTED for all further heartbeats */
 	HB_EVENT_LEAVE,	   /* say goodbye; only when nothing needs the lease any more */
 };
 

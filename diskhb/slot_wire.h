@@ -46,10 +46,12 @@ enum slot_state {
 
 enum slot_flags {
 	SLOT_FLAG_LINK_TEST = 1, /* `holdfast disk test`, not a member of anything */
-	/* The end of the lease does not always reset the machine: with the lease everything ends that
-	 * rests on it, no more. Its watchdog_ms says how long that may take. */
+	/* When the lease ends, the node ends the commands under its locks. The machine is reset only if
+	 * one of them does not end. watchdog_ms says how long that may take. */
 	SLOT_FLAG_SURVIVES = 2,
-	SLOT_FLAGS_KNOWN = SLOT_FLAG_LINK_TEST | SLOT_FLAG_SURVIVES,
+	/* The node was ejected from the data disks of some lock, and needs a reboot. For humans only. */
+	SLOT_FLAG_EJECTED = 4,
+	SLOT_FLAGS_KNOWN = SLOT_FLAG_LINK_TEST | SLOT_FLAG_SURVIVES | SLOT_FLAG_EJECTED,
 };
 
 enum slot_pill_kind {
@@ -90,7 +92,8 @@ struct heartbeat_record {
 	uint64_t epoch;	      /* of the view that it is in */
 	uint64_t reach;	      /* bit n-1: it hears node n on the network */
 	uint64_t seen;	      /* bit n-1: node n is alive on this disk */
-	uint32_t first; /* its incarnations from this one on followed one another on one boot */
+	/* All incarnations from `first` to the present one ran in one boot, and count as one holder. */
+	uint32_t first;
 	/* Decisions that it knows, and the sequence that each is of; see witness_core.h. A mark of 0 is none. */
 	uint16_t marked[SLOT_MARKS];
 	uint64_t marks[SLOT_MARKS];

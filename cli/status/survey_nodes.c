@@ -83,6 +83,11 @@ static void peer_look(struct survey *survey, const json_t *peer)
 			    "its fence device may switch another machine",
 			    "compare the cables with: holdfast fence list",
 			    "a heartbeat appeared after its power was proven off");
+	if (strcmp(state, "alive") == 0 && member_is_true(peer, "ejected"))
+		survey_find(survey, SURVEY_DEGRADED,
+			    "it cannot take that lock over until it has rebooted",
+			    "on NAMES: systemctl reboot",
+			    "it was ejected from the data disks of a lock");
 	if (!health_has_majority(survey->lockd) || member_is(peer, "state", "alive") ||
 	    member_is(peer, "state", "left"))
 		return;

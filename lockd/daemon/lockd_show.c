@@ -112,6 +112,7 @@ static json_t *peer_json(struct lockd *lockd, uint16_t node, const struct hb_pee
 			    json_boolean(peer->last.flags & SLOT_FLAG_SURVIVES));
 	json_object_set_new(object, "link_test",
 			    json_boolean(peer->last.flags & SLOT_FLAG_LINK_TEST));
+	json_object_set_new(object, "ejected", json_boolean(peer->last.flags & SLOT_FLAG_EJECTED));
 	json_object_set_new(object, "sees_us",
 			    json_boolean(peer->last.seen >> (lockd->config.node - 1) & 1));
 	json_object_set_new(object, "was_alive", json_boolean(peer->was_alive));

@@ -31,7 +31,9 @@ struct guard_unit {
 	struct guard_multipathd *multipathd;
 	int is_ours, is_persistent; /* at the last look: reserved by our key; with APTPL */
 	struct err failure;	    /* of the last change that was tried; rc 0: none */
-	struct err clash; /* the owner notes here that the disk serves something else too */
+	struct err clash;      /* the owner notes here that the disk serves something else too */
+	int is_degraded;       /* the log says that a path is down */
+	unsigned paths_logged; /* and that so many are up */
 };
 
 struct guard {

@@ -28,4 +28,7 @@ void guard_action_explain(const struct guard *guard, const struct guard_action *
 /* Why a machine that was ejected does not get the lock. */
 void guard_ejection_explain(struct err *err);
 
+/* Log the disks and paths that were lost, or have come back, since the last call. */
+void guard_paths_log(struct guard *guard);
+
 #endif

@@ -229,6 +229,25 @@ json_t *lock_guards_json(struct lockd_locks *locks)
 	return array;
 }
 
+void lock_guards_report(struct lockd_locks *locks)
+{
+	struct hb_io *heartbeat = locks->lockd->heartbeat;
+	int is_ejected = 0;
+	const char *name;
+	json_t *value;
+
+	for (unsigned g = 0; g < locks->guards_count; g++) {
+		guard_paths_log(locks->guards[g].guard);
+		is_ejected |= locks->guards[g].guard->core.memory.is_ejected;
+	}
+	json_object_foreach (locks->abandoned, name, value) {
+		is_ejected |= json_is_true(value);
+	}
+	if (is_ejected && heartbeat &&
+	    !(hb_io_core(heartbeat)->slot.beat.flags & SLOT_FLAG_EJECTED))
+		hb_io_event(heartbeat, &(struct hb_event){ .kind = HB_EVENT_EJECTED });
+}
+
 /* ---- locks that have lost their --guard ---- */
 
 /* A dirty machine counts too: without the disks it cannot see whether it was ejected. */

@@ -492,6 +492,7 @@ static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
 	struct err err;
 
 	lock_old_look(locks, now);
+	lock_guards_report(locks);
 	if (!locks->is_core_there)
 		return;
 	tick(locks);

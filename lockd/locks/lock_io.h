@@ -133,6 +133,8 @@ void lock_guard_release(struct lock_guard *link);
 /* The command of a former lockd keeps its disks. Disks without a command are given back. */
 void lock_guard_adopt(struct lock_ask *ask);
 void lock_guards_sweep(struct lockd_locks *locks);
+/* Once an interval: log lost paths, and publish an ejection in the heartbeat. */
+void lock_guards_report(struct lockd_locks *locks);
 /* "guards" of the status; a new reference. */
 json_t *lock_guards_json(struct lockd_locks *locks);
 

@@ -522,7 +522,7 @@ static void values_that_cannot_be_are_refused(void **state)
 		{ get_super, golden_superblock, 229, 0 },    /* claims_at */
 		{ get_heartbeat, golden_heartbeat, 140, 0 }, /* state */
 		{ get_heartbeat, golden_heartbeat, 140, 5 },
-		{ get_heartbeat, golden_heartbeat, 141, 4 },	/* flags */
+		{ get_heartbeat, golden_heartbeat, 141, 8 },	/* flags */
 		{ get_heartbeat, golden_heartbeat, 147, 0xff }, /* interval */
 		{ get_heartbeat, golden_heartbeat, 155, 0xff }, /* lease */
 		{ get_heartbeat, golden_heartbeat, 76, ' ' },	/* name */

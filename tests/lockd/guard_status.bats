@@ -53,3 +53,18 @@ tells() {
 	run -0 lock a run db -- true
 	[[ $output == *"warning: its former holder guarded data disks"* ]]
 }
+
+@test "lost data disks are logged, and the survivor learns that its partner is ejected" {
+	nodes a b
+	holds a
+	state_is b '.peers[0].ejected == false'
+	tgt_kill data
+	until_true logged b "data disk $tgt_url/1 is lost"
+	tgt_start data iqn.2026-01.test:data data1 data2 data3
+	until_true logged b "data disk $tgt_url/1 is back"
+	until_true tells b "node a: it was ejected"
+	[[ $output == *"on a: systemctl reboot"* ]]
+	stop a
+	until_true sees b 1 left
+	tells b $'number 1'
+}
