@@ -13,6 +13,7 @@
 
 struct entry {
 	struct off_proof proof;
+	struct off_memory memory;
 	enum off_verdict logged;
 };
 
@@ -30,6 +31,7 @@ static struct off_facts facts_of(const struct lockd *lockd, uint16_t node)
 
 	return (struct off_facts){
 		.incarnation = peer->last.head.incarnation,
+		.first = peer->last.first,
 		.lease_ms = peer->last.lease_ms,
 		.io_timeout_ms = peer->last.io_timeout_ms,
 		.changed_at = peer->changed_at,
@@ -43,18 +45,22 @@ static struct off_facts facts_of(const struct lockd *lockd, uint16_t node)
 
 static enum off_verdict verdict_of(struct lockd *lockd, uint16_t node)
 {
-	const struct off_proof *proof = &entries(lockd)[node - 1].proof;
+	struct entry *entry = &entries(lockd)[node - 1];
+	enum off_verdict verdict;
 	struct off_facts facts;
 
-	if (!lockd->heartbeat || proof->incarnation == 0)
+	if (!lockd->heartbeat || entry->proof.incarnation == 0)
 		return OFF_NONE;
 	facts = facts_of(lockd, node);
-	return off_judge(proof, &facts);
+	verdict = off_judge(&entry->proof, &facts);
+	off_remember(&entry->memory, verdict, &facts);
+	return verdict;
 }
 
-int lockd_off_is_confirmed(struct lockd *lockd, uint16_t node)
+struct off_memory lockd_off_memory(struct lockd *lockd, uint16_t node)
 {
-	return verdict_of(lockd, node) == OFF_CONFIRMED;
+	verdict_of(lockd, node);
+	return entries(lockd)[node - 1].memory;
 }
 
 const char *lockd_off_word(struct lockd *lockd, uint16_t node)
@@ -97,8 +103,8 @@ static void power_off(struct lockd_call *call)
 		return;
 	}
 	if (verdict_of(lockd, node) == OFF_NONE)
-		entries(lockd)[node - 1] = (struct entry){ .proof = { (uint32_t)incarnation,
-								      clock_now() } };
+		entries(lockd)[node - 1].proof = (struct off_proof){ (uint32_t)incarnation,
+								     clock_now() };
 	lockd_say(lockd, LOCKD_WARN, "node %u (%s): process %d reports its power proven off", node,
 		  lockd_node_name(lockd, node), (int)call->pid);
 	lockd_call_ok(call, NULL);

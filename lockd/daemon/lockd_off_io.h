@@ -9,9 +9,10 @@
 #define HOLDFAST_LOCKD_OFF_IO_H
 
 #include "lockd/daemon/lockd.h"
+#include "lockd/daemon/off_core.h"
 
-/* Is the newest incarnation of the node proven off, and do the disks agree? */
-int lockd_off_is_confirmed(struct lockd *lockd, uint16_t node);
+/* The incarnations of the node that are proven off, with the agreement of the disks. */
+struct off_memory lockd_off_memory(struct lockd *lockd, uint16_t node);
 
 /* "checking", "confirmed" or "void"; NULL without a proof. Static text. */
 const char *lockd_off_word(struct lockd *lockd, uint16_t node);

@@ -24,3 +24,20 @@ enum off_verdict off_judge(const struct off_proof *proof, const struct off_facts
 		return OFF_CHECKING;
 	return OFF_CONFIRMED;
 }
+
+void off_remember(struct off_memory *memory, enum off_verdict verdict,
+		  const struct off_facts *facts)
+{
+	const struct off_range before = memory->confirmed;
+
+	if (before.last != 0 && facts->first > before.last) {
+		if (memory->ended.last == 0 || memory->ended.last + 1 != before.first)
+			memory->ended.first = before.first;
+		memory->ended.last = before.last;
+	}
+	memory->confirmed = (struct off_range){ 0 };
+	if (verdict == OFF_CONFIRMED) {
+		memory->confirmed.first = facts->first ? facts->first : facts->incarnation;
+		memory->confirmed.last = facts->incarnation;
+	}
+}

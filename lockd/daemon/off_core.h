@@ -15,8 +15,10 @@
  *     node that still has power and was only slow cannot go on under its locks.
  *  5. A proof is void for a node that has a copy: the cut may have hit only one of the two (S12).
  *  6. Only the first proof for an incarnation counts. Another would come from the same wrong outlet.
+ *  7. A confirmed proof still holds for its own boot after the node has booted again. It is dropped if
+ *     the next incarnation continues that boot, for then the machine was never off.
  *
- * All moments are of this machine's CLOCK_BOOTTIME. Pure, and without state.
+ * All moments are of this machine's CLOCK_BOOTTIME. Pure; the memory is the caller's.
  */
 #ifndef HOLDFAST_OFF_CORE_H
 #define HOLDFAST_OFF_CORE_H
@@ -30,7 +32,7 @@ struct off_proof {
 
 struct off_facts {
 	/* From the node's newest heartbeat. */
-	uint32_t incarnation, lease_ms, io_timeout_ms;
+	uint32_t incarnation, first, lease_ms, io_timeout_ms;
 	mono_t changed_at; /* our first sight of it */
 	int has_copy;	   /* two machines wrote its slot, or it wrote after its end */
 	/* Our own. */
@@ -41,5 +43,19 @@ struct off_facts {
 enum off_verdict { OFF_NONE, OFF_CHECKING, OFF_CONFIRMED, OFF_VOID };
 
 enum off_verdict off_judge(const struct off_proof *proof, const struct off_facts *facts);
+
+/* Incarnations of one node, both ends included. Zeros: none. */
+struct off_range {
+	uint32_t first, last;
+};
+
+struct off_memory {
+	struct off_range confirmed; /* the newest boot, while its proof is confirmed */
+	struct off_range ended;	    /* the latest earlier boots that were confirmed off */
+};
+
+/* Step 7. Call it with every verdict. */
+void off_remember(struct off_memory *memory, enum off_verdict verdict,
+		  const struct off_facts *facts);
 
 #endif

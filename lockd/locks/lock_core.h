@@ -99,6 +99,7 @@ struct lock_peer {
 	mono_t changed_at; /* our first sight of its newest record */
 	int undead; /* DEAD, LEFT: it has written since, and may hold again what it is not to */
 	int is_off; /* its power was proven off after our first sight of its newest record */
+	uint32_t off_first, off_last; /* these earlier incarnations were proven off; 0: none */
 };
 
 /* What has become of a holder? */

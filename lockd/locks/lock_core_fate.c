@@ -38,6 +38,11 @@ int lock_term_is_ours(const struct lock_core *core, const struct lock_term *term
 	return term->node == core->config.node && is_followed(term, core->incarnation, core->first);
 }
 
+static int was_cut_off(const struct lock_term *term, const struct lock_peer *peer)
+{
+	return peer->off_last != 0 && is_followed(term, peer->off_last, peer->off_first);
+}
+
 /* The node shows a larger incarnation that does not follow it, and began no later than `from`. */
 static enum lock_fate fate_replaced(const struct lock_core *core, const struct lock_term *term,
 				    mono_t from, mono_t *at)
@@ -96,6 +101,8 @@ enum lock_fate lock_core_fate(const struct lock_core *core, const struct lock_te
 	peer = &peers[term->node - 1];
 	if (peer->state != LOCK_PEER_NEVER && is_followed(term, peer->incarnation, peer->first))
 		return fate_seen(core, term, peer, at);
+	if (was_cut_off(term, peer))
+		return LOCK_FATE_OVER;
 	if (peer->state != LOCK_PEER_NEVER && peer->incarnation > term->incarnation)
 		return fate_replaced(core, term, core->seen_at[term->node - 1], at);
 	/* Its heartbeats are not to be seen: not yet, or the disk has lost them. */
@@ -112,7 +119,7 @@ enum lock_proof lock_proof_of(const struct lock_core *core, const struct lock_te
 	if (lock_term_is_ours(core, term))
 		return LOCK_PROOF_RELEASE;
 	if (term->node == core->config.node || !is_followed(term, peer->incarnation, peer->first))
-		return LOCK_PROOF_WATCHDOG;
+		return was_cut_off(term, peer) ? LOCK_PROOF_POWER : LOCK_PROOF_WATCHDOG;
 	if (peer->state == LOCK_PEER_LEFT && !peer->undead)
 		return LOCK_PROOF_RELEASE;
 	return peer->is_off ? LOCK_PROOF_POWER : LOCK_PROOF_WATCHDOG;

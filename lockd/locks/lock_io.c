@@ -65,6 +65,7 @@ void lock_peers_look(struct lockd_locks *locks)
 		return;
 	for (uint16_t node = 1; node <= lockd->super.nodes_max; node++) {
 		const struct hb_peer *peer = hb_core_peer(hb_io_core(lockd->heartbeat), node);
+		const struct off_memory off = lockd_off_memory(locks->lockd, node);
 		struct lock_peer *fact = &locks->peers[node - 1];
 
 		*fact = (struct lock_peer){ .state = state_of(peer->state),
@@ -74,8 +75,10 @@ void lock_peers_look(struct lockd_locks *locks)
 					    .watchdog_ms = peer->last.watchdog_ms,
 					    .grain_ms = peer->last.grain_ms,
 					    .changed_at = peer->changed_at,
-					    .undead = peer->undead };
-		fact->is_off = lockd_off_is_confirmed(locks->lockd, node);
+					    .undead = peer->undead,
+					    .is_off = off.confirmed.last != 0,
+					    .off_first = off.ended.first,
+					    .off_last = off.ended.last };
 	}
 }
 

@@ -5,6 +5,7 @@
 #
 #   forge.py DISK pill FROM TO    in the slot of node FROM a pill that resets node TO
 #   forge.py DISK alive NODE      a heartbeat of a node that is not there, again and again until it is ended
+#   forge.py DISK copy NODE       that node's last heartbeat, as a copy of its machine would write it
 #   forge.py DISK claim NODE      a claim of another machine on that node's slot
 #   forge.py DISK decision NODE   in that node's block: epoch 5 of the cluster lock is its own
 import struct
@@ -55,6 +56,13 @@ def alive(disk, node):
         time.sleep(0.02)
 
 
+def copy(disk, node):
+    disk.seek(SLOT_BYTES * node)
+    record = bytearray(disk.read(RECORD_BYTES))
+    struct.pack_into("<I", record, 36, NONCE)
+    write(disk, record, SLOT_BYTES * node)
+
+
 def claim(disk, node):
     disk.seek(228)
     at = struct.unpack("<Q", disk.read(8))[0] + 512 * (node - 1)
@@ -73,4 +81,5 @@ def decision(disk, node):
 
 
 with open(sys.argv[1], "r+b", buffering=0) as medium:
-    {"pill": pill, "alive": alive, "claim": claim, "decision": decision}[sys.argv[2]](medium, *map(int, sys.argv[3:]))
+    forgeries = {"pill": pill, "alive": alive, "copy": copy, "claim": claim, "decision": decision}
+    forgeries[sys.argv[2]](medium, *map(int, sys.argv[3:]))

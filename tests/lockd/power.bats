@@ -54,6 +54,27 @@ a_dies() {
 	until_true logged b "node 1 (a) is off and silent"
 }
 
+@test "a confirmed power cut still counts when the node has booted again" {
+	a_dies
+	holdfast fence off a
+	until_true logged b "node 1 (a) is off and silent"
+	until_true is_over "${others[0]}"
+	groups_clean "$dir"
+	rm run/*-1.*
+	daemon a 1
+	until_true sees b 1 alive
+	run -0 holdfast lock run --wait 0 x -- true
+	[[ $output == *"power was read as off"* ]]
+}
+
+@test "a power cut proves nothing of a node that has a copy" {
+	a_dies
+	"$here/forge.py" disk1 copy 1
+	until_true state_is b '.peers[0].duplicate'
+	holdfast fence off a
+	state_is b '.peers[0].power_off == "void"'
+}
+
 @test "the outlet of another machine frees nothing, not even when the holder falls silent later" {
 	holdfast fence reboot a
 	until_true logged b "check which machine its fence device switches"

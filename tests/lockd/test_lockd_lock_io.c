@@ -51,11 +51,11 @@ void **lockd_data(struct lockd *of, const struct lockd_part *part)
 	return &data;
 }
 
-int lockd_off_is_confirmed(struct lockd *daemon, uint16_t node)
+struct off_memory lockd_off_memory(struct lockd *daemon, uint16_t node)
 {
 	(void)daemon;
 	(void)node;
-	return 0;
+	return (struct off_memory){ 0 };
 }
 
 mono_t lockd_lease_until(const struct lockd *of)

@@ -54,9 +54,45 @@ static void the_disks_must_agree(void **state)
 	}
 }
 
+/* One story; each row follows the one before. */
+static void only_confirmed_boots_are_remembered(void **state)
+{
+	static const struct {
+		const char *story;
+		uint32_t first, incarnation;
+		enum off_verdict verdict;
+		struct off_range ended;
+	} rows[] = {
+		{ "cut", 1, 1, OFF_CONFIRMED, { 0, 0 } },
+		{ "the same boot goes on", 1, 2, OFF_NONE, { 0, 0 } },
+		{ "booted, cut", 3, 4, OFF_CONFIRMED, { 0, 0 } },
+		{ "booted, cut again", 5, 5, OFF_CONFIRMED, { 3, 4 } },
+		{ "and again", 6, 6, OFF_CONFIRMED, { 3, 5 } },
+		{ "it writes after all", 6, 6, OFF_VOID, { 3, 5 } },
+		{ "booted after a void proof", 7, 7, OFF_CONFIRMED, { 3, 5 } },
+		{ "the gap is not covered", 8, 8, OFF_CHECKING, { 7, 7 } },
+		{ "booted before the confirmation", 9, 9, OFF_NONE, { 7, 7 } },
+	};
+	struct off_memory memory = { 0 };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+		const struct off_facts facts = { .incarnation = rows[i].incarnation,
+						 .first = rows[i].first };
+
+		off_remember(&memory, rows[i].verdict, &facts);
+		if (memory.ended.first != rows[i].ended.first ||
+		    memory.ended.last != rows[i].ended.last)
+			fail_msg("%s", rows[i].story);
+	}
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(the_disks_must_agree) };
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_disks_must_agree),
+		cmocka_unit_test(only_confirmed_boots_are_remembered),
+	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
