@@ -147,13 +147,14 @@ static int operator_vouches(const struct cli *cli, const char *name, const json_
 
 	holder_text(answer, holder, sizeof holder);
 	fprintf(stderr,
-		"Lock %s is held by %s, which is silent and publishes no watchdog:\n"
+		"Lock %s is held by %s, which %s:\n"
 		"nothing proves that its command has ended%s%s.\n"
 		"By breaking the lock you vouch that %s is switched off, or that nothing of that\n"
 		"command runs there any more and will not run again. If that is not so, two nodes\n"
 		"will do at the same time what this lock was to prevent.\n",
-		name, holder, member_text(answer, "command")[0] ? ": " : "",
-		member_text(answer, "command"), holder);
+		name, holder, named_absence_text(answer),
+		member_text(answer, "command")[0] ? ": " : "", member_text(answer, "command"),
+		holder);
 	if (!ask_is_possible()) {
 		cli_warn(cli, "%s: not broken; run it on a terminal, it asks for the lock's name",
 			 name);
@@ -202,6 +203,12 @@ int lock_break_command(struct cli *cli)
 	if (rc == 0 && strcmp(member_text(answer, "state"), "confirm") == 0) {
 		confirm = answer;
 		answer = NULL;
+		if (member_is_true(confirm, "by_ejection") && !member_is_true(confirm, "barred"))
+			fprintf(stderr,
+				"You need not break it. This ejects its holder, and takes over "
+				"safely:\n"
+				"    holdfast lock run %s -- COMMAND\n",
+				name);
 		if (power_proves(cli, name, confirm))
 			rc = break_ask(client, name, NULL, &answer, &err);
 		else if (operator_vouches(cli, name, confirm))

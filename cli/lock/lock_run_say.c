@@ -65,7 +65,9 @@ static void holder_text(const json_t *object, char text[LINE_BYTES])
 	else if (strcmp(fate, "unprovable") == 0)
 		snprintf(tail, sizeof tail, ", %s: see \"holdfast lock break\"",
 			 differ ? "whose end nothing proves"
-				: "which is silent and has no watchdog");
+			 : member_is_true(object, "restarted")
+				 ? "which has restarted and had no watchdog"
+				 : "which is silent and has no watchdog");
 	snprintf(text, LINE_BYTES, "waiting; held by node %s%s%s", holder[0] ? holder : number,
 		 tail,
 		 differ ? "; this node cannot eject it, for it has other data disks, or they lack "

@@ -19,12 +19,23 @@ static void lock_lines(struct output *out, const json_t *lock)
 	output_line(out, STYLE_PLAIN, "  node       %s", node);
 	output_line(out, STYLE_PLAIN, "  term       %lld, since %s", member_number(lock, "term"),
 		    since);
+	if (member_text(lock, "proof")[0])
+		output_line(out, STYLE_PLAIN, "  proof      %s (that the term before has ended)",
+			    member_text(lock, "proof"));
 	output_line(out, STYLE_PLAIN, "  by         %s", member_text(lock, "by"));
 	if (member_text(lock, "command")[0])
 		output_line(out, STYLE_PLAIN, "  command    %s", member_text(lock, "command"));
 	if (member_text(lock, "fate")[0])
 		output_line(out, STYLE_PLAIN, "  holder     %s, incarnation %lld",
-			    member_text(lock, "fate"), member_number(lock, "incarnation"));
+			    member_is(lock, "fate", "over") && member_is_true(lock, "by_ejection")
+				    ? "can be ejected"
+				    : member_text(lock, "fate"),
+			    member_number(lock, "incarnation"));
+	if (member_is_true(lock, "guards_differ"))
+		output_line(out, STYLE_WARN,
+			    "  data disks differ between the holder and this node");
+	output_line(out, STYLE_PLAIN, "  waiting    %lld on this node",
+		    member_number(lock, "waiters"));
 	output_line(out, STYLE_FAINT, "  slot       %lld on the disks",
 		    member_number(lock, "slot"));
 }

@@ -54,6 +54,11 @@ void named_node_text(const json_t *lock, char *text, size_t size)
 		snprintf(text, size, "node %lld", member_number(lock, "node"));
 }
 
+const char *named_absence_text(const json_t *lock)
+{
+	return member_is_true(lock, "restarted") ? "has restarted" : "is silent";
+}
+
 enum output_style named_state_text(const json_t *lock, char *text, size_t size)
 {
 	const char *state = member_text(lock, "state"), *fate = member_text(lock, "fate");
@@ -64,13 +69,19 @@ enum output_style named_state_text(const json_t *lock, char *text, size_t size)
 		return STYLE_PLAIN;
 	}
 	if (strcmp(fate, "pending") == 0) {
-		snprintf(text, size, "held, holder silent: over in %lld ms",
+		snprintf(text, size, "held, holder %s: over in %lld ms", named_absence_text(lock),
 			 member_number(lock, "in_ms"));
 		return STYLE_WARN;
 	}
 	if (strcmp(fate, "unprovable") == 0) {
-		snprintf(text, size, "held, holder silent, no watchdog");
+		snprintf(text, size, "held, holder %s, nothing proves its end",
+			 named_absence_text(lock));
 		return STYLE_BAD;
+	}
+	if (strcmp(fate, "over") == 0 && member_is_true(lock, "by_ejection")) {
+		snprintf(text, size, "held, holder %s: the next \"lock run\" ejects it",
+			 named_absence_text(lock));
+		return STYLE_WARN;
 	}
 	if (strcmp(fate, "over") == 0) {
 		snprintf(text, size, "held, holder over: for the next who wants it");

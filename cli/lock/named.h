@@ -19,6 +19,9 @@ int named_read(int64_t timeout_ms, json_t *all, long long *unread, struct err *e
 /* "alpha (1)", or "node 1" where the name is not known. */
 void named_node_text(const json_t *lock, char *text, size_t size);
 
+/* Why a holder does not count as alive: "is silent" or "has restarted". */
+const char *named_absence_text(const json_t *lock);
+
 /* "held", "free (released)", ...; returns how it is to be shown. */
 enum output_style named_state_text(const json_t *lock, char *text, size_t size);
 

@@ -27,6 +27,7 @@ void survey_begin(struct survey *survey, const struct cli *cli, struct output *o
 				   .out = out,
 				   .parts = json_array(),
 				   .findings = json_array(),
+				   .holders = json_object(),
 				   .targets = json_object() };
 }
 
@@ -99,6 +100,25 @@ void survey_find(struct survey *survey, enum survey_level level, const char *eff
 	append(survey, survey->findings, finding);
 }
 
+void survey_demote(struct survey *survey, const char *cause)
+{
+	json_t *finding;
+	size_t i;
+
+	json_array_foreach (survey->findings, i, finding) {
+		if (!member_is(finding, "cause", cause))
+			continue;
+		append(survey, survey->findings, json_incref(finding));
+		json_array_remove(survey->findings, i);
+		return;
+	}
+}
+
+static int name_compare(const void *one, const void *other)
+{
+	return strverscmp(*(const char *const *)one, *(const char *const *)other);
+}
+
 /* Put the finding's names, as a host list, into its cause and its next step. */
 static void finding_name(struct survey *survey, json_t *finding)
 {
@@ -114,6 +134,7 @@ static void finding_name(struct survey *survey, json_t *finding)
 	}
 	for (size_t i = 0; i < count; i++)
 		names[i] = json_string_value(json_array_get(array, i));
+	qsort(names, count, sizeof *names, name_compare);
 	hostlist_fold(names, count, list, sizeof list);
 	free(names);
 	snprintf(text, sizeof text, "%s %s: %s", member_text(finding, "part"), list,
@@ -148,5 +169,6 @@ json_t *survey_end(struct survey *survey)
 	json_decref(survey->findings);
 	json_decref(survey->lockd);
 	json_decref(survey->targets);
+	json_decref(survey->holders);
 	return answer;
 }

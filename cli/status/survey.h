@@ -26,7 +26,8 @@ struct survey {
 	json_t *parts, *findings; /* arrays, as in holdfast-status(8) */
 	json_t *lockd;		  /* its answer to "status"; NULL without one */
 	json_t *targets;	  /* by name of fence target: true unless every level is broken */
-	int is_guarded; /* there are guards, and reservations enforce each lock that is held */
+	int is_guarded;	 /* there are guards, and reservations enforce each lock that is held */
+	json_t *holders; /* by name of node: true if it holds a lock */
 };
 
 void survey_begin(struct survey *survey, const struct cli *cli, struct output *out);
@@ -43,11 +44,14 @@ void survey_part(struct survey *survey, const char *part, const char *name, cons
 void survey_find(struct survey *survey, enum survey_level level, const char *effect,
 		 const char *next, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 
+/* Put the finding with that cause behind the others of its level. */
+void survey_demote(struct survey *survey, const char *cause);
+
 /* "OK", "ADVICE", "DEGRADED", "UNPROTECTED" */
 const char *survey_level_word(enum survey_level level);
 
 /* The subjects, in the order in which they must be called. */
-void survey_lockd(struct survey *survey); /* sets lockd and is_guarded */
+void survey_lockd(struct survey *survey); /* sets lockd, is_guarded and holders */
 void survey_watchdog(struct survey *survey);
 void survey_fence(struct survey *survey); /* sets targets */
 void survey_nodes(struct survey *survey);

@@ -155,44 +155,97 @@ static void guard_look(struct survey *survey, const json_t *guard)
 			    "systemctl reboot", "this node was ejected from the data disks");
 }
 
-static int lock_has_guard(const struct survey *survey, const char *name)
+/* The holder is neither this node nor alive. */
+static void absence_look(struct survey *survey, const json_t *lock, const char *node)
 {
-	const json_t *guard;
+	const char *absence = named_absence_text(lock);
+	const char *next = "holdfast lock run NAMES -- COMMAND";
+
+	if (member_is_true(lock, "barred"))
+		next = "on a node that can have the data disks: holdfast lock run NAMES -- COMMAND";
+	else if (member_number(lock, "waiters") > 0)
+		next = "holdfast lock show NAMES";
+	if (member_is(lock, "fate", "unprovable"))
+		survey_find(survey, SURVEY_UNPROTECTED,
+			    "this node does not take the lock over until you act",
+			    "holdfast lock break NAMES",
+			    "its holder %s %s, and nothing proves its end", node, absence);
+	else if (member_is_true(lock, "by_ejection"))
+		survey_find(survey, SURVEY_DEGRADED,
+			    "a node that waits for the lock ejects the holder, and takes over",
+			    next, "its holder %s %s", node, absence);
+	else if (member_is(lock, "fate", "pending"))
+		survey_find(survey, SURVEY_DEGRADED,
+			    "the lock passes on once the holder's end is proven", next,
+			    "its holder %s %s", node, absence);
+	else
+		survey_find(survey, SURVEY_DEGRADED,
+			    "its command has not been started anywhere else", next,
+			    "its holder %s %s, and no node has taken over", node,
+			    member_is_true(lock, "restarted") ? absence : "is gone");
+}
+
+/* Do reservations enforce the lock against its holder? */
+static void enforcement_look(struct survey *survey, const json_t *lock, const char *node)
+{
+	const char *effect = "this node cannot take the lock over by ejection";
+	const int has_disks = member_is_true(lock, "guarded");
+
+	if (!member_is_true(lock, member_is(lock, "fate", "ours") ? "guarded" : "by_ejection"))
+		survey->is_guarded = 0;
+	if (member_is_true(lock, "guards_differ"))
+		survey_find(survey, SURVEY_DEGRADED, effect, "give every lockd the same --guard",
+			    "its holder %s guards %s", node,
+			    has_disks ? "other data disks than this node"
+				      : "no data disks that reserve");
+	else if (has_disks && member_is(lock, "fate", "alive") &&
+		 !member_is_true(lock, "by_ejection") && !member_is_true(lock, "barred"))
+		survey_find(survey, SURVEY_DEGRADED, effect,
+			    "if it stays so, check that --guard names no copy of the disks",
+			    "the data disks show no key of its holder %s", node);
+}
+
+static void lock_look(struct survey *survey, const json_t *lock)
+{
+	const int is_ours = member_is(lock, "fate", "ours");
+	const char *waiter = is_ours ? "" : "; nothing waits here";
+	char node[NAMED_TEXT_BYTES], since[32];
+
+	if (member_number(lock, "waiters") > 0)
+		waiter = "; this node waits";
+	named_node_text(lock, node, sizeof node);
+	date_time(member_number(lock, "since_s"), since, sizeof since);
+	survey_part(survey, "lock", member_text(lock, "name"), "held", "by %s since %s: %s%s", node,
+		    since, member_text(lock, "command"), waiter);
+	object_put_boolean(survey->out, survey->holders, member_text(lock, "node_name"), 1);
+	if (!is_ours && !member_is(lock, "fate", "alive"))
+		absence_look(survey, lock, node);
+	enforcement_look(survey, lock, node);
+}
+
+static int lock_has_row(const struct survey *survey, const char *name)
+{
+	const json_t *row;
 	size_t i;
 
-	json_array_foreach (json_object_get(survey->lockd, "guards"), i, guard) {
-		if (member_is(guard, "lock", name))
+	json_array_foreach (survey->parts, i, row) {
+		if (member_is(row, "part", "lock") && member_is(row, "name", name))
 			return 1;
 	}
 	return 0;
 }
 
-static void lock_look(struct survey *survey, const json_t *lock)
+/* lockd knows its own commands also when the lock disks cannot be read. */
+static void own_locks_look(struct survey *survey)
 {
-	const char *name = member_text(lock, "name");
-	char node[NAMED_TEXT_BYTES], since[32];
+	const json_t *name;
+	size_t i;
 
-	if (!lock_has_guard(survey, name))
-		survey->is_guarded = 0;
-	named_node_text(lock, node, sizeof node);
-	date_time(member_number(lock, "since_s"), since, sizeof since);
-	survey_part(survey, "lock", name, "held", "by %s since %s: %s", node, since,
-		    member_text(lock, "command"));
-	if (member_is(lock, "fate", "ours") || member_is(lock, "fate", "alive"))
-		return;
-	if (member_is(lock, "fate", "unprovable"))
-		survey_find(survey, SURVEY_UNPROTECTED, "no node takes the lock over until you act",
-			    "holdfast lock break NAMES",
-			    "its holder %s is silent, and nothing proves its end", node);
-	else if (member_is(lock, "fate", "pending"))
-		survey_find(survey, SURVEY_DEGRADED,
-			    "the lock passes on once the holder's end is proven",
-			    "holdfast lock show NAMES", "its holder %s is silent", node);
-	else
-		survey_find(survey, SURVEY_DEGRADED,
-			    "its command has not been started anywhere else",
-			    "holdfast lock run NAMES -- COMMAND",
-			    "its holder %s is gone, and no node has taken over", node);
+	json_array_foreach (json_object_get(survey->lockd, "held_here"), i, name) {
+		if (json_is_string(name) && !lock_has_row(survey, json_string_value(name)))
+			survey_part(survey, "lock", json_string_value(name), "held",
+				    "by this node, while its lease lasts");
+	}
 }
 
 static void locks_look(struct survey *survey)
@@ -236,4 +289,5 @@ void survey_lockd(struct survey *survey)
 	}
 	if (health_has_majority(survey->lockd) && member_is(survey->lockd, "state", "active"))
 		locks_look(survey);
+	own_locks_look(survey);
 }

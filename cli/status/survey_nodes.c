@@ -9,6 +9,7 @@
 #include "cli/status/survey.h"
 #include "host/json.h"
 
+#define NO_WATCHDOG "no watchdog"
 #define WATCHDOG_NEXT "run watchdogd there, and lockd without --watchdog off"
 
 int survey_is_node(const struct survey *survey, const char *name)
@@ -29,25 +30,35 @@ static void node_look(struct survey *survey, const json_t *node, const char *sta
 {
 	const char *name = member_text(node, "name");
 	int has_fence = member_is_true(survey->targets, name);
+	/* Only a term shows which disks another node guards. */
+	int has_guard = survey->is_guarded &&
+			(node == survey->lockd || member_is_true(survey->holders, name));
+	json_int_t number = member_number(node, "node");
 	char means[64];
 
-	snprintf(means, sizeof means, "%s%s%s", survey->is_guarded ? ", reservations" : "",
-		 has_watchdog ? ", watchdog" : "", has_fence ? ", fence device" : "");
-	survey_part(survey, "node", name, state, "number %lld; protected by %s",
-		    member_number(node, "node"), means[0] ? means + 2 : "nothing");
-	if (strcmp(state, "left") == 0)
+	if (strcmp(state, "left") == 0) {
+		survey_part(survey, "node", name, state, "number %lld", number);
 		return;
-	if (!means[0])
+	}
+	snprintf(means, sizeof means, "%s%s%s", has_guard ? ", reservations" : "",
+		 has_watchdog ? ", watchdog" : "", has_fence ? ", fence device" : "");
+	if (!means[0] && survey->is_guarded)
+		survey_part(survey, "node", name, state,
+			    "number %lld; its --guard is not known here", number);
+	else
+		survey_part(survey, "node", name, state, "number %lld; protected by %s", number,
+			    means[0] ? means + 2 : "nothing");
+	if (!means[0] && !survey->is_guarded)
 		survey_find(survey, SURVEY_UNPROTECTED,
 			    "if it hangs, nothing stops it, and its locks do not pass on",
 			    WATCHDOG_NEXT, "no watchdog, no working fence device, no reservations");
 	else if (!has_watchdog)
 		survey_find(survey, SURVEY_DEGRADED,
 			    survey->is_guarded
-				    ? "if it hangs, it loses the data disks, but its processes may "
-				      "run on"
+				    ? "if it hangs, its processes may run on; only a node with the "
+				      "same --guard can eject it"
 				    : "if it fails, its locks wait until somebody fences it",
-			    WATCHDOG_NEXT, "no watchdog");
+			    WATCHDOG_NEXT, NO_WATCHDOG);
 	if (json_object_size(survey->targets) > 0 && !json_object_get(survey->targets, name))
 		survey_find(survey, SURVEY_ADVICE, "its power cannot be cut",
 			    "add NODE_NAME and FENCE_LEVEL; see man holdfast.conf",
@@ -122,4 +133,6 @@ void survey_nodes(struct survey *survey)
 	json_array_foreach (peers, i, peer) {
 		peer_look(survey, peer);
 	}
+	/* A failure is more urgent than a gap in the setup. */
+	survey_demote(survey, NO_WATCHDOG);
 }

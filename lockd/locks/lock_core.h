@@ -331,10 +331,21 @@ int lock_core_job_rests(const struct lock_core *core, uint32_t job);
 /* Is there any job? */
 int lock_core_is_busy(const struct lock_core *core);
 
-/* What has become of the holder of a term that is LOCK_HELD; *at: when it will be over if nothing is
- * heard of it, MONO_NEVER where that is not known. */
-enum lock_fate lock_core_fate(const struct lock_core *core, const struct lock_term *term,
-			      const struct lock_peer *peers, mono_t *at);
+struct lock_verdict {
+	enum lock_fate fate;
+	mono_t at; /* when the holder is over if it stays silent; MONO_NEVER: not known */
+	enum lock_proof proof; /* that the next term would have */
+};
+
+/* What a waiter on this node concludes about the holder of `said`, which is term `term` of `slot`.
+ * `guard` describes our data disks of that lock; zeros: there are none. */
+struct lock_verdict lock_core_verdict(const struct lock_core *core, const struct lock_peer *peers,
+				      const struct lock_guard_facts *guard, uint32_t slot,
+				      uint64_t term, const struct lock_term *said);
+
+/* Has the holder's node begun an incarnation that does not continue the holder, as after a reboot? */
+int lock_core_is_replaced(const struct lock_core *core, const struct lock_term *term,
+			  const struct lock_peer *peers);
 
 /* Where the search for a name begins. */
 uint32_t lock_name_slot(const char *name, uint32_t slots);

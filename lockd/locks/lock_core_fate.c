@@ -84,7 +84,22 @@ static enum lock_fate fate_seen(const struct lock_core *core, const struct lock_
 	return LOCK_FATE_ALIVE;
 }
 
-enum lock_fate lock_core_fate(const struct lock_core *core, const struct lock_term *term,
+int lock_core_is_replaced(const struct lock_core *core, const struct lock_term *term,
+			  const struct lock_peer *peers)
+{
+	const struct lock_peer *peer;
+
+	if (term->node == core->config.node)
+		return !lock_term_is_ours(core, term);
+	if (term->node > core->config.nodes_max)
+		return 0;
+	peer = &peers[term->node - 1];
+	return peer->state != LOCK_PEER_NEVER && peer->incarnation > term->incarnation &&
+	       !is_followed(term, peer->incarnation, peer->first);
+}
+
+/* The fate of a holder if nobody ejects it. */
+static enum lock_fate fate_of(const struct lock_core *core, const struct lock_term *term,
 			      const struct lock_peer *peers, mono_t *at)
 {
 	const struct lock_config *own = &core->config;
@@ -103,7 +118,7 @@ enum lock_fate lock_core_fate(const struct lock_core *core, const struct lock_te
 		return fate_seen(core, term, peer, at);
 	if (was_cut_off(term, peer))
 		return LOCK_FATE_OVER;
-	if (peer->state != LOCK_PEER_NEVER && peer->incarnation > term->incarnation)
+	if (lock_core_is_replaced(core, term, peers))
 		return fate_replaced(core, term, core->seen_at[term->node - 1], at);
 	/* Its heartbeats are not to be seen: not yet, or the disk has lost them. */
 	if (mono_reached(core->now, gone_at(core, term, core->joined_at)))
@@ -111,8 +126,9 @@ enum lock_fate lock_core_fate(const struct lock_core *core, const struct lock_te
 	return LOCK_FATE_ALIVE;
 }
 
-enum lock_proof lock_proof_of(const struct lock_core *core, const struct lock_term *term,
-			      const struct lock_peer *peers)
+/* What proves that the holder is over. */
+static enum lock_proof proof_of(const struct lock_core *core, const struct lock_term *term,
+				const struct lock_peer *peers)
 {
 	const struct lock_peer *peer = &peers[term->node - 1];
 
@@ -125,8 +141,9 @@ enum lock_proof lock_proof_of(const struct lock_core *core, const struct lock_te
 	return peer->is_off ? LOCK_PROOF_POWER : LOCK_PROOF_WATCHDOG;
 }
 
-mono_t lock_eject_at(const struct lock_core *core, const struct lock_term *term,
-		     const struct lock_peer *peers)
+/* The first moment at which a silent or replaced holder may be ejected. */
+static mono_t eject_at(const struct lock_core *core, const struct lock_term *term,
+		       const struct lock_peer *peers)
 {
 	const struct lock_peer *peer = &peers[term->node - 1];
 	const uint32_t own_ms = core->config.member_timeout_ms;
@@ -140,6 +157,44 @@ mono_t lock_eject_at(const struct lock_core *core, const struct lock_term *term,
 		silent_from = peer->changed_at;
 	return mono_add_ms(silent_from,
 			   term->member_timeout_ms > own_ms ? term->member_timeout_ms : own_ms);
+}
+
+int lock_can_eject(const struct lock_guard_facts *guard, const struct lock_term *said)
+{
+	return said->guard != 0 && said->guard == guard->digest;
+}
+
+int lock_owes_ejection(const struct lock_term *said)
+{
+	return said->proof == LOCK_PROOF_RESERVATION &&
+	       (said->kind == LOCK_HELD || said->is_unsettled);
+}
+
+struct lock_verdict lock_core_verdict(const struct lock_core *core, const struct lock_peer *peers,
+				      const struct lock_guard_facts *guard, uint32_t slot,
+				      uint64_t term, const struct lock_term *said)
+{
+	const int is_registered = (int)(guard->registered >> (said->node - 1) & 1);
+	struct lock_verdict verdict = { .proof = LOCK_PROOF_WATCHDOG };
+
+	verdict.fate = fate_of(core, said, peers, &verdict.at);
+	if (lock_owes_ejection(said) && !lock_can_eject(guard, said)) {
+		if (said->kind != LOCK_HELD ||
+		    (verdict.fate != LOCK_FATE_ALIVE && !lock_term_is_held_here(core, slot, term)))
+			verdict.fate = LOCK_FATE_UNPROVABLE;
+		verdict.at = MONO_NEVER;
+	} else if (lock_can_eject(guard, said) && is_registered && verdict.fate != LOCK_FATE_OURS) {
+		verdict.proof = LOCK_PROOF_RESERVATION;
+		if (verdict.fate == LOCK_FATE_ALIVE || verdict.fate == LOCK_FATE_OVER)
+			return verdict;
+		verdict.at = eject_at(core, said, peers);
+		verdict.fate = mono_reached(core->now, verdict.at) ? LOCK_FATE_OVER
+								   : LOCK_FATE_PENDING;
+	} else if (verdict.fate == LOCK_FATE_OVER || verdict.fate == LOCK_FATE_OURS) {
+		verdict.proof = lock_owes_ejection(said) ? LOCK_PROOF_RESERVATION
+							 : proof_of(core, said, peers);
+	}
+	return verdict;
 }
 
 uint32_t lock_name_slot(const char *name, uint32_t slots)

@@ -422,47 +422,24 @@ static void job_wait(struct lock_core *core, struct lock_job *job, struct lock_o
 		job->again = mono_min(job->again, job->at);
 }
 
-/* Would taking our data disks keep whoever wrote under `said` from writing? */
-static int can_eject(const struct lock_core *core, const struct lock_job *job,
-		     const struct lock_term *said)
-{
-	return said->guard != 0 && said->guard == guard_of(core, job)->digest;
-}
-
-/* May a holder of before that term still write, unless it is ejected? */
-static int owes_ejection(const struct lock_term *said)
-{
-	return said->proof == LOCK_PROOF_RESERVATION &&
-	       (said->kind == LOCK_HELD || said->is_unsettled);
-}
-
 /* What has become of the holder, when it will be over, and by which proof. */
 static void holder_judge(const struct lock_core *core, struct lock_job *job,
 			 const struct lock_peer *peers, uint64_t term, const struct lock_term *said)
 {
-	const int is_registered = (int)(guard_of(core, job)->registered >> (said->node - 1) & 1);
+	struct lock_guard_facts guard = *guard_of(core, job);
+	struct lock_verdict verdict;
+
+	/* A fencer reads the disks itself, so its victim need not show a key here. */
+	if (job->victim)
+		guard.registered = UINT64_MAX;
+	verdict = lock_core_verdict(core, peers, &guard, job->slot, term, said);
 
 	job->holder = *said;
 	job->was_guarded = said->guard != 0;
 	job->is_unsettled = 1;
-	job->fate = lock_core_fate(core, said, peers, &job->at);
-	job->value.proof = LOCK_PROOF_WATCHDOG;
-	if (owes_ejection(said) && !can_eject(core, job, said)) {
-		if (said->kind != LOCK_HELD || (job->fate != LOCK_FATE_ALIVE &&
-						!lock_term_is_held_here(core, job->slot, term)))
-			job->fate = LOCK_FATE_UNPROVABLE;
-		job->at = MONO_NEVER;
-	} else if (can_eject(core, job, said) && (is_registered || job->victim) &&
-		   job->fate != LOCK_FATE_OURS) {
-		job->value.proof = LOCK_PROOF_RESERVATION;
-		if (job->fate == LOCK_FATE_ALIVE || job->fate == LOCK_FATE_OVER)
-			return;
-		job->at = lock_eject_at(core, said, peers);
-		job->fate = mono_reached(core->now, job->at) ? LOCK_FATE_OVER : LOCK_FATE_PENDING;
-	} else if (job->fate == LOCK_FATE_OVER || job->fate == LOCK_FATE_OURS) {
-		job->value.proof = owes_ejection(said) ? LOCK_PROOF_RESERVATION
-						       : lock_proof_of(core, said, peers);
-	}
+	job->fate = verdict.fate;
+	job->at = verdict.at;
+	job->value.proof = verdict.proof;
 }
 
 /* A fencer wants the victim off the disks, alive or not. */
@@ -471,7 +448,7 @@ static void victim_judge(struct lock_core *core, struct lock_job *job, struct lo
 {
 	if (job->holder.node != job->victim)
 		job_end(core, job, out, LOCK_DONE_FREE);
-	else if (can_eject(core, job, &job->holder))
+	else if (lock_can_eject(guard_of(core, job), &job->holder))
 		job_claim(core, job, out, term + 1);
 	else
 		job_end(core, job, out, LOCK_DONE_REFUSED);
@@ -493,8 +470,9 @@ static void free_judge(struct lock_core *core, struct lock_job *job, struct lock
 	if (was_released)
 		job->value.proof = LOCK_PROOF_RELEASE;
 	else
-		job->value.proof = can_eject(core, job, said) ? LOCK_PROOF_RESERVATION
-							      : said->proof;
+		job->value.proof = lock_can_eject(guard_of(core, job), said)
+					   ? LOCK_PROOF_RESERVATION
+					   : said->proof;
 	job_claim(core, job, out, term + 1);
 }
 
@@ -561,7 +539,8 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 		free_judge(core, job, out, 0, NULL);
 	else if (strcmp(said->name, job->value.name) != 0)
 		job_next_slot(core, job, out);
-	else if (said->kind == LOCK_HELD || (owes_ejection(said) && !can_eject(core, job, said)))
+	else if (said->kind == LOCK_HELD ||
+		 (lock_owes_ejection(said) && !lock_can_eject(guard_of(core, job), said)))
 		held_judge(core, job, out, peers, term, said);
 	else
 		free_judge(core, job, out, term, said);

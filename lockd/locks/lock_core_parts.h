@@ -45,12 +45,10 @@ void lock_peers_see(struct lock_core *core, const struct lock_peer *peers);
 /* Is it a term of this boot of this machine? */
 int lock_term_is_ours(const struct lock_core *core, const struct lock_term *term);
 
-/* By what the holder of a term is over. */
-enum lock_proof lock_proof_of(const struct lock_core *core, const struct lock_term *term,
-			      const struct lock_peer *peers);
+/* Would taking our data disks stop the writes of the holder of `said`? */
+int lock_can_eject(const struct lock_guard_facts *guard, const struct lock_term *said);
 
-/* From when on a holder that is silent or replaced may be ejected. */
-mono_t lock_eject_at(const struct lock_core *core, const struct lock_term *term,
-		     const struct lock_peer *peers);
+/* May the holder of an earlier term still write, unless it is ejected? */
+int lock_owes_ejection(const struct lock_term *said);
 
 #endif

@@ -543,9 +543,12 @@ static int part_stop(struct lockd *lockd)
 static void part_status(struct lockd *lockd, json_t *status)
 {
 	struct lockd_locks *locks = lockd_locks_of(lockd);
+	json_t *names = json_array();
 	int held = 0, waiting = 0;
 
 	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next) {
+		if (ask->is_held && !ask->is_over)
+			json_array_append_new(names, json_string(ask->name));
 		if (ask->is_held)
 			held++;
 		else
@@ -553,6 +556,7 @@ static void part_status(struct lockd *lockd, json_t *status)
 	}
 	json_object_set_new(status, "locks",
 			    json_pack("{s:i, s:i}", "held", held, "asked", waiting));
+	json_object_set_new(status, "held_here", names);
 	json_object_set_new(status, "guards", lock_guards_json(locks));
 }
 

@@ -81,9 +81,9 @@ struct lockd_locks {
 
 /* ---- lock_say_io.c ---- */
 
-/* {"holder":NAME,"holder_node":N,"fate":WORD,"in_ms":N}, added to object. */
-void lock_put_holder(const struct lockd_locks *locks, json_t *object,
-		     const struct lock_term *holder, enum lock_fate fate, mono_t at);
+/* Add to `object` the holder of a term, and what a waiter on this node would conclude about it. */
+void lock_put_verdict(struct lockd_locks *locks, json_t *object, uint32_t slot, uint64_t term,
+		      const struct lock_term *holder);
 
 /* Progress. */
 void lock_say_told(struct lock_ask *ask, const struct lock_action *action);

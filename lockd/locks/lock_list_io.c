@@ -11,7 +11,7 @@
 #include "host/clock.h"
 #include "lockd/locks/lock_io.h"
 
-enum { LOCKS_AT_ONCE = 64 }; /* of at most 600 bytes each */
+enum { LOCKS_AT_ONCE = 48 }; /* of at most 800 bytes each */
 
 struct lock_list {
 	struct lock_list *next;
@@ -46,6 +46,15 @@ static const char *kind_word(unsigned kind)
 	return kind < LOCK_KINDS ? words[kind] : words[0];
 }
 
+static int waiters_count(const struct lockd_locks *locks, const char *name)
+{
+	int count = 0;
+
+	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
+		count += ask->run && !ask->is_held && !ask->is_over && strcmp(ask->name, name) == 0;
+	return count;
+}
+
 static json_t *term_json(struct lock_list *list, uint64_t term, const struct lock_term *said)
 {
 	struct lockd_locks *locks = list->locks;
@@ -56,18 +65,14 @@ static json_t *term_json(struct lock_list *list, uint64_t term, const struct loc
 				   (json_int_t)said->wall_s, "by", said->by);
 
 	if (said->kind == LOCK_HELD) {
-		enum lock_fate fate;
-		mono_t at;
-
-		fate = lock_core_fate(&locks->core, said, locks->peers, &at);
-		lock_put_holder(locks, object, said, fate, at);
-		json_object_set_new(object, "guarded", json_boolean(said->guard));
+		lock_put_verdict(locks, object, list->slot, term, said);
 	} else if (said->kind == LOCK_BROKEN) {
 		json_object_set_new(object, "vouched",
 				    json_boolean(said->proof == LOCK_PROOF_OPERATOR));
 	}
 	if (said->kind != LOCK_RELEASED)
 		json_object_set_new(object, "proof", json_string(lock_proof_word(said->proof)));
+	json_object_set_new(object, "waiters", json_integer(waiters_count(locks, said->name)));
 	return object;
 }
 
@@ -127,6 +132,7 @@ void lock_list_run(struct lockd_call *call)
 	call->data = list;
 	call->gone = list_gone;
 	lock_peers_look(locks);
+	lock_guards_look(locks);
 	lock_slot_read(locks->slots, list->slot, 0, slot_read, list);
 }
 

@@ -23,8 +23,8 @@ static void holder_name(const struct lockd_locks *locks, const struct lock_term 
 		snprintf(text, size, "node %u", holder->node);
 }
 
-void lock_put_holder(const struct lockd_locks *locks, json_t *object,
-		     const struct lock_term *holder, enum lock_fate fate, mono_t at)
+static void holder_put(const struct lockd_locks *locks, json_t *object,
+		       const struct lock_term *holder, enum lock_fate fate, mono_t at)
 {
 	const char *name = lockd_node_name(locks->lockd, holder->node);
 
@@ -33,23 +33,54 @@ void lock_put_holder(const struct lockd_locks *locks, json_t *object,
 	json_object_set_new(object, "incarnation", json_integer(holder->incarnation));
 	json_object_set_new(object, "command", json_string(holder->command));
 	json_object_set_new(object, "fate", json_string(lock_fate_word(fate)));
+	if (lock_core_is_replaced(&locks->core, holder, locks->peers))
+		json_object_set_new(object, "restarted", json_true());
 	if (fate == LOCK_FATE_PENDING && !mono_is_never(at))
 		json_object_set_new(object, "in_ms", json_integer(mono_left_ms(clock_now(), at)));
 }
 
-/* ---- progress ---- */
+static const struct lock_guard_facts *facts_of(const struct lockd_locks *locks,
+					       const struct lock_guard *link)
+{
+	static const struct lock_guard_facts none = { .is_ready = 1 };
+
+	return link ? &locks->guard_facts[link - locks->guards] : &none;
+}
 
 /* Does the holder guard other data disks than this node, or do ours lack its key? */
-static int guards_differ(const struct lock_ask *ask, const struct lock_action *action)
+static int guards_differ(const struct lock_guard_facts *ours, const struct lock_term *holder,
+			 enum lock_fate fate, enum lock_proof proof)
 {
-	const unsigned number = lock_guard_number(ask);
-	const int is_silent = action->fate == LOCK_FATE_PENDING ||
-			      action->fate == LOCK_FATE_UNPROVABLE;
-
-	if (action->holder->guard && is_silent)
-		return action->proof != LOCK_PROOF_RESERVATION;
-	return action->holder->guard != (number ? ask->locks->guard_facts[number - 1].digest : 0);
+	if (holder->guard && (fate == LOCK_FATE_PENDING || fate == LOCK_FATE_UNPROVABLE))
+		return proof != LOCK_PROOF_RESERVATION;
+	return holder->guard != ours->digest;
 }
+
+static int ask_guards_differ(const struct lock_ask *ask, const struct lock_action *action)
+{
+	return guards_differ(facts_of(ask->locks, ask->guard), action->holder, action->fate,
+			     action->proof);
+}
+
+void lock_put_verdict(struct lockd_locks *locks, json_t *object, uint32_t slot, uint64_t term,
+		      const struct lock_term *holder)
+{
+	const struct lock_guard_facts *guard = facts_of(locks,
+							lock_guard_find(locks, holder->name));
+	const struct lock_verdict verdict = lock_core_verdict(&locks->core, locks->peers, guard,
+							      slot, term, holder);
+
+	holder_put(locks, object, holder, verdict.fate, verdict.at);
+	json_object_set_new(object, "guarded", json_boolean(holder->guard));
+	json_object_set_new(object, "by_ejection",
+			    json_boolean(verdict.proof == LOCK_PROOF_RESERVATION));
+	if (!guard->is_ready || guard->is_barred || json_object_get(locks->abandoned, holder->name))
+		json_object_set_new(object, "barred", json_true());
+	if (guard->is_ready && guards_differ(guard, holder, verdict.fate, verdict.proof))
+		json_object_set_new(object, "guards_differ", json_true());
+}
+
+/* ---- progress ---- */
 
 static void proof_put(const struct lock_ask *ask, json_t *fields, enum lock_proof proof)
 {
@@ -83,8 +114,8 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 	switch (action->told) {
 	case LOCK_TOLD_WAITING:
 		if (action->holder)
-			lock_put_holder(locks, fields, action->holder, action->fate, action->at);
-		if (action->holder && guards_differ(ask, action))
+			holder_put(locks, fields, action->holder, action->fate, action->at);
+		if (action->holder && ask_guards_differ(ask, action))
 			json_object_set_new(fields, "guards_differ", json_true());
 		json_object_set_new(fields, "proof", json_string(lock_proof_word(action->proof)));
 		lockd_call_progress(ask->call, "waiting", fields);
@@ -185,10 +216,17 @@ static void timeout_text(const struct lock_ask *ask, const struct lock_action *a
 				? "which is silent and can be ejected"
 				: "whose lease ends",
 			mono_left_ms(clock_now(), action->at));
+	else if (action->fate == LOCK_FATE_UNPROVABLE && !ask_guards_differ(ask, action) &&
+		 lock_core_is_replaced(&ask->locks->core, action->holder, ask->locks->peers))
+		err_set(err, RC_BUSY,
+			"make sure that its old command has ended, then use \"holdfast lock "
+			"break\"",
+			"lock %s: held by %s, which has restarted and had no watchdog", ask->name,
+			holder);
 	else if (action->fate == LOCK_FATE_UNPROVABLE)
 		err_set(err, RC_BUSY, "make sure that it is off, then use \"holdfast lock break\"",
 			"lock %s: held by %s, %s", ask->name, holder,
-			guards_differ(ask, action)
+			ask_guards_differ(ask, action)
 				? "which this node cannot eject from the data disks (check --guard)"
 				: "which is silent and has no watchdog");
 	else
@@ -207,7 +245,7 @@ static void refused_text(const struct lock_ask *ask, const struct lock_action *a
 			"lock %s: its holder %s guards other disks, or disks without reservations",
 			ask->name, holder);
 	else if (action->fate == LOCK_FATE_PENDING)
-		err_set(err, RC_STATE, "try again then; whoever waits for it gets it by itself",
+		err_set(err, RC_STATE, "try again then; \"holdfast lock run\" gets it by itself",
 			"lock %s: not broken: its holder %s is silent, and is proven over in "
 			"%" PRId64 " ms",
 			ask->name, holder, mono_left_ms(clock_now(), action->at));
@@ -284,7 +322,11 @@ static json_t *success(const struct lock_ask *ask, const struct lock_action *act
 				   action->result == LOCK_DONE_BROKEN ? "broken" : "confirm",
 				   "term", (json_int_t)action->term);
 		json_object_set_new(fields, "proof", json_string(lock_proof_word(action->proof)));
-		lock_put_holder(ask->locks, fields, action->holder, action->fate, action->at);
+		if (action->result == LOCK_DONE_CONFIRM)
+			lock_put_verdict(ask->locks, fields, action->slot, action->term,
+					 action->holder);
+		else
+			holder_put(ask->locks, fields, action->holder, action->fate, action->at);
 		return fields;
 	default:
 		return NULL;

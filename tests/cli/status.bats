@@ -51,7 +51,8 @@ canned() {
 		disks: [range(1; 4) | {disk: ., url: "/d\(.)", state: "good"}],
 		peers: [{node: 2, name: "b", state: "alive", was_alive: true, watchdog_ms: 10000}],
 		guards: [{lock: "db", state: "standby", disks: [{disk: "/data", paths: 2, paths_ok: 2, reserves: true}]}],
-		locks: [{name: "db", state: "held", node: 2, node_name: "b", fate: "alive"}]} | '"$1" >next
+		locks: [{name: "db", state: "held", node: 2, node_name: "b", fate: "alive",
+			guarded: true, by_ejection: true, waiters: 1}]} | '"$1" >next
 	mv next answer
 	[ ! -e a.sock ] || return 0
 	export HOLDFAST_LOCKD_SOCKET=$dir/a.sock
@@ -109,7 +110,11 @@ canned() {
 		.guards[0].disks[0].problem = "a foreign key";DEGRADED;a foreign key;pr keys /data
 		del(.guards[0].disks[0].reserves);DEGRADED;not examined;protected by watchdog
 		.locks[0].fate = "pending";DEGRADED;b (2) is silent;lock show db
-		.locks[0].fate = "over";DEGRADED;no node has taken over;lock run db
+		.locks[0].by_ejection = false;DEGRADED;show no key of its holder;no copy
+		.locks[0] += {fate: "over", barred: true};DEGRADED;is silent;on a node that can
+		.disks[].state = "lost" | .held_here = ["db"];UNPROTECTED;too few disks;by this node, while its lease lasts
+		.name = "n2" | .dead_ms = 0 | .peers[0] += {name: "n1", watchdog_ms: 0};DEGRADED;n[1-2]: no watchdog;not known here
+		.locks[0] += {fate: "over", by_ejection: false, waiters: 0};DEGRADED;no node has taken over;lock run db
 		.locks[0].fate = "unprovable";UNPROTECTED;nothing proves;lock break db
 		.unread = 1;DEGRADED;could not be read;lock list
 		.peers[0].state = "left";DEGRADED;the only node;start lockd
@@ -118,7 +123,7 @@ canned() {
 		.peers[0].power_off = "void";UNPROTECTED;another machine;fence list
 		.peers[0].duplicate = true;UNPROTECTED;two machines;switch it off
 		.peers[0].watchdog_ms = 0;DEGRADED;node b: no watchdog;run watchdogd
-		.peers[0].watchdog_ms = 0 | .locks[0].name = "unguarded";UNPROTECTED;node b;protected by nothing
+		.peers[0].watchdog_ms = 0 | .locks[0] += {guarded: false, by_ejection: false};UNPROTECTED;node b;protected by nothing
 		.watchdog.state = "refused";UNPROTECTED;journalctl -u watchdogd;cannot renew
 	END
 	canned '.guards[0].state = "ejected"'
@@ -159,7 +164,7 @@ canned() {
 	run -0 holdfast lock status
 	[[ $output == *"node2  not seen alive"* ]]
 	run ! logged node1 suspect
-	says DEGRADED "node[1-2]: no watchdog" "no heartbeat since this node joined" "protected by fence device"
+	says DEGRADED "no heartbeat since this node joined" "node[1-2]: no watchdog" "protected by fence device"
 	lose() { printf x | dd of="$1" bs=1 seek=60 conv=notrunc status=none; }
 	lose disk3
 	until_true state_is node1 '.disks[2].state != "good"'

@@ -66,5 +66,40 @@ tells() {
 	[[ $output == *"on a: systemctl reboot"* ]]
 	stop a
 	until_true sees b 1 left
-	tells b $'number 1'
+	tells b "number 1"
+	[[ $output != *"number 1; protected"* ]]
+}
+
+@test "status promises no reservations when the holder guards other disks, or none" {
+	nodes a
+	daemon b 2 --nexus 2 --guard "db=$tgt_url/3"
+	daemon c 3
+	until_true state_is b '.guards[0].disks | all(.reserves)'
+	holds a
+	for node in b c; do
+		tells "$node" "its holder a (1) guards other data disks"
+		[[ $output != *"protected by reservations"* ]]
+	done
+	releases a
+	holds c
+	tells b "its holder c (3) guards no data disks"
+	[[ $output != *"protected by reservations"* ]]
+}
+
+@test "status, show and break tell what a waiter here would conclude" {
+	nodes a b
+	holds a
+	until_true tells b "number 1; protected by reservations"
+	crash a
+	until_true sees b 1 suspect
+	tells b "holdfast lock run db"
+	[[ $output == *"nothing waits here"* && $output != *"lock break"* ]]
+	run -1 lock b break db </dev/null
+	[[ $output == *"holdfast lock run db"* ]]
+	holds b
+	nodes c
+	wants c
+	until_true tells c "this node waits"
+	run -0 lock c show db
+	[[ $output == *"proof      reservation"*"waiting    1 on this node"* ]]
 }

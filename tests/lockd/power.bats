@@ -63,8 +63,11 @@ a_dies() {
 	rm run/*-1.*
 	daemon a 1
 	until_true sees b 1 alive
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock run -120 holdfast lock run --wait 0 x -- true
+	without_proof=$output
 	run -0 holdfast lock run --wait 0 x -- true
 	[[ $output == *"power was read as off"* ]]
+	[[ $without_proof == *"has restarted"* && $without_proof != *silent* ]]
 }
 
 @test "a power cut proves nothing of a node that has a copy" {
