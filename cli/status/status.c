@@ -5,6 +5,9 @@
 #include "cli/status/status.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -14,7 +17,7 @@
 #include "host/clock.h"
 #include "host/json.h"
 
-enum { STATUS_EXIT_UNPROTECTED = 4, WATCH_EVERY_MS = 1000 };
+enum { STATUS_EXIT_UNPROTECTED = 4, WATCH_EVERY_MS = 1000, USUAL_ROWS = 24 };
 
 static int watches;
 
@@ -128,6 +131,43 @@ static void answer_print(struct output *out, json_t *answer)
 	output_object(out, object);
 }
 
+/* Overwrite the screen with as many lines as fit. The last row is for the cursor. */
+static void screen_fill(FILE *terminal, const char *text)
+{
+	struct winsize window;
+	int rows = USUAL_ROWS;
+
+	if (ioctl(fileno(terminal), TIOCGWINSZ, &window) == 0 && window.ws_row > 1)
+		rows = window.ws_row;
+	fputs("\033[H", terminal);
+	for (int row = 1; row < rows && text[0]; row++) {
+		const size_t length = strcspn(text, "\n");
+
+		/* Wrapping is off for each line, so that it takes one row. */
+		fprintf(terminal, "\033[K\033[?7l%.*s\033[?7h\n", (int)length, text);
+		text += length + (text[length] == '\n');
+	}
+	fprintf(terminal, "\033[m\033[J%s", text[0] ? "(more: holdfast status)" : "");
+}
+
+static void answer_draw(struct output *out, json_t *answer)
+{
+	FILE *terminal = out->file;
+	char *text = NULL;
+	size_t size;
+
+	out->width = output_width(fileno(terminal), 0);
+	out->file = open_memstream(&text, &size);
+	if (out->file)
+		answer_print(out, answer);
+	if (out->file && fclose(out->file) == 0 && text)
+		screen_fill(terminal, text);
+	else
+		out->lost = 1;
+	out->file = terminal;
+	free(text);
+}
+
 /* Runs until a signal ends the process, or the output fails. */
 static int status_watch(const struct cli *cli, struct output *out)
 {
@@ -137,13 +177,13 @@ static int status_watch(const struct cli *cli, struct output *out)
 		enum survey_level level;
 		json_t *answer = answer_make(cli, out, &level);
 
-		if (!json_equal(answer, shown)) {
-			if (!cli->json && isatty(fileno(out->file)))
-				fputs("\033[H\033[2J", out->file);
+		if (!cli->json && isatty(fileno(out->file))) {
+			answer_draw(out, answer);
+		} else if (!json_equal(answer, shown)) {
 			answer_print(out, answer);
 			output_line(out, STYLE_PLAIN, "%s", "");
-			fflush(out->file);
 		}
+		fflush(out->file);
 		json_decref(shown);
 		shown = answer;
 		clock_sleep_until(mono_add_ms(clock_now(), WATCH_EVERY_MS));

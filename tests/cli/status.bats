@@ -141,6 +141,18 @@ canned() {
 	jq -se 'map(.state) == ["OK", "DEGRADED"] and (.[1].findings[0] | .part == "disk" and .names == ["3"])' seen
 }
 
+@test "--watch keeps the verdict on a small terminal, and its clock runs" {
+	canned '.disks[].state = "lost"'
+	script -qfc 'stty rows 8 cols 80; echo $$ >watcher; exec holdfast status --watch' screen >/dev/null </dev/null 3>&- &
+	others+=($!)
+	until_true test -s watcher
+	others+=("$(cat watcher)")
+	clock_runs() { [ "$(grep seen: screen | sort -u | wc -l)" -ge 2 ]; }
+	until_true clock_runs
+	[ "$(awk '/state:/ { screens++ } screens == 1' screen | wc -l)" -eq 7 ]
+	grep -q "more: holdfast status" screen
+}
+
 @test "the transcript of the README is what it prints" {
 	configure
 	holdfast fence test --all --for-real --yes
