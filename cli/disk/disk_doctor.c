@@ -71,9 +71,14 @@ static void disk_open_tell(struct doctor *doctor, struct doctor_disk *disk, stru
 			    "disk %u of %u of cluster \"%s\", for %u nodes", super->disk_index,
 			    super->disks_count, super->cluster_name, super->nodes_max);
 		return;
+	} else if (disk->guarded_for[0]) {
+		report_find(&doctor->report, "superblock", REPORT_NOTE, NULL, NULL,
+			    "a data disk of lock %s; it must not become a lock disk",
+			    disk->guarded_for);
 	} else if (is_unprepared(disk->disk)) {
 		report_find(&doctor->report, "superblock", REPORT_NOTE, NULL,
-			    "holdfast disk init prepares it", "not a disk of Holdfast yet");
+			    "if it holds no data, holdfast disk init makes it a lock disk",
+			    "not a disk of Holdfast yet");
 	} else {
 		report_err(&doctor->report, "superblock", REPORT_UNFIT, area_err);
 	}

@@ -40,7 +40,8 @@ struct doctor_disk {
 	int is_begun;		     /* session has to be closed */
 	struct session_disk *disk;   /* NULL: could not be opened */
 	int has_area;		     /* disk->area is good */
-	int is_other_path;	     /* an earlier one leads to the same unit */
+	char guarded_for[64]; /* the lock whose data disk it is, as lockd says; empty: none */
+	int is_other_path;    /* an earlier one leads to the same unit */
 	enum report_level level;
 	struct doctor_series reads, writes;
 };

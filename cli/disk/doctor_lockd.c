@@ -28,6 +28,21 @@ static int64_t member_integer(const json_t *object, const char *key, int64_t oth
 								       : otherwise;
 }
 
+static void guard_find(struct doctor_disk *disk, const json_t *status)
+{
+	const json_t *guard, *unit;
+	size_t g, u;
+
+	json_array_foreach (json_object_get(status, "guards"), g, guard) {
+		json_array_foreach (json_object_get(guard, "disks"), u, unit) {
+			if (member_is(unit, "id", disk_facts(disk->disk->disk)->id) ||
+			    member_is(unit, "disk", doctor_name(disk)))
+				snprintf(disk->guarded_for, sizeof disk->guarded_for, "%s",
+					 member_text(guard, "lock"));
+		}
+	}
+}
+
 uint16_t doctor_lockd_ask(struct doctor *doctor)
 {
 	struct lockd_client *client;
@@ -41,6 +56,9 @@ uint16_t doctor_lockd_ask(struct doctor *doctor)
 		struct doctor_times *times = &doctor->times;
 
 		doctor->has_lockd = 1;
+		for (size_t i = 0; i < doctor->count; i++)
+			if (doctor->disks[i].disk)
+				guard_find(&doctor->disks[i], answer);
 		node = (uint16_t)member_integer(answer, "node", 0);
 		snprintf(doctor->lockd_cluster, sizeof doctor->lockd_cluster, "%s",
 			 member_text(answer, "cluster_id"));
@@ -55,6 +73,14 @@ uint16_t doctor_lockd_ask(struct doctor *doctor)
 	json_decref(answer);
 	lockd_client_close(client);
 	return node;
+}
+
+static int has_any_superblock(const struct doctor *doctor)
+{
+	for (size_t i = 0; i < doctor->count; i++)
+		if (doctor->disks[i].has_area)
+			return 1;
+	return 0;
 }
 
 /* Are the disks that lockd serves those that are examined? */
@@ -127,6 +153,9 @@ void doctor_lockd_probe(struct doctor *doctor)
 			    "not asked what the other nodes see: %s", doctor->lockd_err.text);
 		return;
 	}
+	/* Only a superblock tells to which cluster a disk belongs. */
+	if (!has_any_superblock(doctor))
+		return;
 	if (!is_same_cluster(doctor)) {
 		report_find(&doctor->report, "lockd", REPORT_NOTE, NULL,
 			    "name the disks of its cluster",

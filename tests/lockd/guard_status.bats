@@ -103,3 +103,13 @@ tells() {
 	run -0 lock c show db
 	[[ $output == *"proof      reservation"*"waiting    1 on this node"* ]]
 }
+
+@test "the doctor knows a data disk, and does not take a missing disk for another cluster's" {
+	nodes a
+	export HOLDFAST_LOCKD_SOCKET=$dir/a.sock
+	run holdfast disk doctor "$tgt_url/1"
+	echo "$output"
+	[[ $output == *"a data disk of lock db"* && $output != *"disk init"* ]]
+	run ! holdfast disk doctor "$tgt_url/9"
+	[[ $output != *"serves other disks"* ]]
+}
