@@ -28,7 +28,6 @@
 #include "cli/lock/cmd_lock.h"
 #include "cli/lock/lock_run.h"
 #include "host/clock.h"
-#include "host/device.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
 
@@ -438,9 +437,9 @@ static void run_look(struct run *run)
 		ask_again(run);
 	if (run->phase == PHASE_RUN && mono_reached(now, lease_end_less(run, run->term_left_ms))) {
 		lock_run_say(run->cli,
-			     run->linked
-				     ? "the command is ended: lockd has not told of a renewed lease"
-				     : "the command is ended: no lockd has come back in time");
+			     run->linked ? "the command is ended: the lease was not renewed; the "
+					   "lock disks or lockd do not answer, see holdfast status"
+					 : "the command is ended: no lockd has come back in time");
 		run_end(run, run->linked ? LOCK_EXIT_LOST : LOCK_EXIT_NO_LOCKD, MONO_NEVER);
 	}
 	if (run->phase == PHASE_RUN && !run->linked && mono_reached(now, run->again_at))
@@ -522,62 +521,13 @@ const struct option_row lock_run_options[] = {
 	{ 0 },
 };
 
-static int device_add(const char *path, struct err *err)
-{
-	for (unsigned i = 0; i < lock_run_given.devices_count; i++)
-		if (strcmp(lock_run_given.devices[i], path) == 0)
-			return 0;
-	if (lock_run_given.devices_count == LOCK_DEVICES_MAX)
-		return err_set(err, RC_CONFIG, "leave the lock's data disks out of --device",
-			       "%s: is one more than %d devices", path, LOCK_DEVICES_MAX);
-	lock_run_given.devices[lock_run_given.devices_count++] = path;
-	return 0;
-}
-
-/* The data disks of the lock count as --device. A lockd that does not answer here refuses the request that lacks them. */
-static int data_disks_add(struct run *run, struct err *err)
-{
-	const mono_t until = mono_add_ms(clock_now(), CONNECT_MS);
-	struct lockd_client *client = NULL;
-	const json_t *guard, *path;
-	struct err ignored;
-	size_t i, d;
-
-	if (lockd_client_open(&client, NULL, until, &ignored) == 0)
-		lockd_client_call(client, "status", NULL, until, NULL, NULL, &run->status,
-				  &ignored);
-	lockd_client_close(client);
-	json_array_foreach (json_object_get(run->status, "guards"), i, guard) {
-		if (strcmp(member_text(guard, "lock"), run->name) != 0)
-			continue;
-		json_array_foreach (json_object_get(guard, "devices"), d, path) {
-			if (json_is_string(path) && device_add(json_string_value(path), err))
-				return err->rc;
-		}
-	}
-	return 0;
-}
-
-/* What is in use before would be taken from others at the end. */
-static int devices_check(struct err *err)
-{
-	char number[DEVICE_NUMBER_BYTES];
-
-	for (unsigned i = 0; i < lock_run_given.devices_count; i++) {
-		const char *path = lock_run_given.devices[i];
-
-		if (path[0] != '/')
-			return err_set(err, RC_CONFIG, "name it as /dev/disk/by-id has it",
-				       "--device %s: is no absolute path", path);
-		if (device_number(path, number, err) || device_is_free(path, err))
-			return err->rc;
-	}
-	return 0;
-}
-
 static int run_begin(struct run *run, struct err *err)
 {
-	if (data_disks_add(run, err) || devices_check(err))
+	struct err ignored;
+
+	/* Without an answer our request lacks the data disks, and lockd refuses it. */
+	lockd_client_ask("status", NULL, CONNECT_MS, &run->status, &ignored);
+	if (lock_run_devices_check(run->name, run->status, err))
 		return LOCK_EXIT_FAILED;
 	if (signals_begin(run, err) || lock_command_fork(&run->command, err))
 		return LOCK_EXIT_FAILED;

@@ -69,6 +69,12 @@ void lock_command_resume(struct lock_command *command);
 /* 1 when no process of it is left; then the terminal is this process's again. */
 int lock_command_is_gone(struct lock_command *command);
 
+/* ---- lock_run_devices.c ---- */
+
+/* Add the lock's data disks to lock_run_given.devices, and check that all devices are free. The added names
+ * point into `status`, which is lockd's and may be NULL. 0, or *err. */
+int lock_run_devices_check(const char *name, const json_t *status, struct err *err);
+
 /* ---- lock_run_say.c: lines on stderr, about the lock that cli->args[0] names ---- */
 
 void lock_run_say(const struct cli *cli, const char *text);

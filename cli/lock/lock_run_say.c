@@ -11,6 +11,10 @@
 
 enum { LINE_BYTES = 640 };
 
+#define WAITING "waiting; "
+
+static char last_line[LINE_BYTES];
+
 struct phrase {
 	const char *word, *text;
 };
@@ -43,6 +47,7 @@ void lock_run_say(const struct cli *cli, const char *text)
 	char clean[LINE_BYTES], prefix[80];
 	const int length = snprintf(prefix, sizeof prefix, "lock %s: ", cli->args[0]);
 
+	snprintf(last_line, sizeof last_line, "%s", text);
 	/* lockd's sentences begin with the name too. */
 	if (strncmp(text, prefix, (size_t)length) == 0)
 		text += length;
@@ -77,8 +82,13 @@ static void holder_text(const json_t *object, char text[LINE_BYTES])
 
 void lock_run_say_waiting(const struct cli *cli, const char *word, const json_t *object)
 {
+	const int waits = lock_run_given.wait_ms != 0;
 	char text[LINE_BYTES];
+	const char *line = text;
 
+	/* The refusal follows at once, and says the same. */
+	if (!waits && (strcmp(word, "waiting") == 0 || strcmp(word, "data-disk") == 0))
+		return;
 	if (strcmp(word, "waiting") == 0)
 		holder_text(object, text);
 	else if (strcmp(word, "disk") == 0 && strcmp(member_text(object, "cause"), "protocol") == 0)
@@ -98,7 +108,10 @@ void lock_run_say_waiting(const struct cli *cli, const char *word, const json_t 
 			 "decided; taking the data disks from the former holder");
 	else
 		return;
-	lock_run_say(cli, text);
+	if (!waits && strncmp(line, WAITING, strlen(WAITING)) == 0)
+		line += strlen(WAITING);
+	if (strcmp(line, last_line) != 0)
+		lock_run_say(cli, line);
 }
 
 void lock_run_say_proof(const struct cli *cli, const json_t *granted)

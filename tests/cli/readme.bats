@@ -36,9 +36,10 @@ blocks() {
 }
 
 @test "the commands of the tour run" {
-	{ printf 'set -ex\ncd %q\n' "$BATS_TEST_TMPDIR" && blocks sh; } >"$BATS_TEST_TMPDIR/commands"
+	{ printf 'set -ex\ncd %q\nexport TMPDIR=%q\n' "$BATS_TEST_TMPDIR" "$BATS_TEST_TMPDIR" && blocks sh; } >"$BATS_TEST_TMPDIR/commands"
 	[ "$(wc -l <"$BATS_TEST_TMPDIR/commands")" -gt 2 ]
 	run -0 "$root/tests/demo/shell.sh" <"$BATS_TEST_TMPDIR/commands"
+	[[ $output != *"does not run"* && ! -e $BATS_TEST_TMPDIR/key && ! -e $BATS_TEST_TMPDIR/plugs ]]
 }
 
 @test "in make shell there are machines to fence, manuals, and what an agent in C needs" {

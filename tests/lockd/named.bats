@@ -128,7 +128,7 @@ ran() {
 	lock_start a run x -- sh -c 'echo $$ >"$PID_FILE"; exec sleep 60'
 	until_true began
 	run -120 lock b run x --wait 0 -- touch ran
-	[[ $output == *"x: held by a (node 1); wait longer"* ]]
+	[[ $output == *"x: held by a (node 1); wait longer"* && $output != *waiting* ]]
 	run -120 lock b run --wait 0.3 x -- touch ran
 	[[ $output == *"x: waiting; held by node a"* ]]
 	run -120 lock a run --wait 0.3 x -- touch ran
@@ -232,7 +232,7 @@ ran() {
 	until_true began
 	kill -STOP "${pid[a]}"
 	until_true is_gone "$(cat "$PID_FILE")"
-	grep "lockd has not told of a renewed lease" run.err
+	grep "the lease was not renewed; the lock disks or lockd do not answer" run.err
 	kill -CONT "${pid[a]}"
 	ran 121
 	until_true is_active a
