@@ -64,12 +64,12 @@ struct run {
 	mono_t lease_until, kill_at, give_up;
 	int64_t term_left_ms, kill_left_ms;
 	mono_t wait_until; /* for the lock */
-	mono_t again_at; /* never, or lockd is to be asked again: this node was not active, or lockd gone */
-	char stage[32]; /* told: what it did instead */
+	mono_t again_at;   /* when to ask lockd again; MONO_NEVER: no need */
+	char stage[32];	   /* lockd's stage as last printed, while it is not active */
 };
 
 static const int forwarded[] = { SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGUSR2 };
-/* Blocked: a signal of the terminal that stops would stop the one who watches the lease. */
+/* These are blocked too. The terminal must not stop the process that watches the lease. */
 static const int held_back[] = { SIGCHLD, SIGCONT, SIGTSTP, SIGTTIN, SIGTTOU };
 
 /* ---- ending the command ---- */
@@ -86,14 +86,14 @@ static mono_t lease_end_less(const struct run *run, int64_t ms)
 	return mono_add_ms(run->lease_until, -ms);
 }
 
-/* It has to end; `status` says why, 0 when it has ended by itself. */
+/* End the command. `status` says why; 0: its first process has ended by itself. */
 static void run_end(struct run *run, int status, mono_t kill_at)
 {
 	if (run->phase != PHASE_RUN)
 		return;
 	if (!run->exit)
 		run->exit = status;
-	/* A lease that is renewed after all does not put off what it was lost for. */
+	/* Fix the moment of the kill now. Once the lock is lost, a late renewal must not delay it. */
 	run->kill_at = status ? mono_min(kill_at, lease_end_less(run, run->kill_left_ms)) : kill_at;
 	run->phase = PHASE_END;
 	lock_command_end(&run->command);
@@ -141,7 +141,7 @@ static void told_granted(struct run *run, const json_t *object)
 	run->lease_until.ns = member_number(object, "until_ns");
 	run->term_left_ms = member_number(object, "term_left_ms");
 	run->kill_left_ms = member_number(object, "kill_left_ms");
-	/* S6: it may have been said long ago. What was never begun needs no end. */
+	/* S6: the grant may be old. The command does not start on a lease that is nearly over. */
 	if (mono_reached(clock_now(), lease_end_less(run, run->term_left_ms))) {
 		lock_run_say(
 			run->cli,
@@ -156,7 +156,7 @@ static void told_granted(struct run *run, const json_t *object)
 			   (unsigned)member_number(object, "node"), member_text(object, "key"));
 }
 
-/* lockd ends what is left; this waits for as long as it says so. */
+/* lockd is still ending leftovers. Each such report extends our wait. */
 static void told_left(struct run *run, const char *text)
 {
 	char line[400];
@@ -193,7 +193,7 @@ static void progress_take(struct run *run, const json_t *object)
 	}
 }
 
-/* It was refused because this node is not active, and may be soon. Returns whether to ask again. */
+/* Did lockd refuse only because this node is not active yet? Then we ask again. */
 static int is_not_active_yet(struct run *run, const json_t *object)
 {
 	const char *stage = member_text(object, "stage");
@@ -344,7 +344,7 @@ static int signals_begin(struct run *run, struct err *err)
 	for (size_t i = 0; i < sizeof held_back / sizeof held_back[0]; i++)
 		sigaddset(&set, held_back[i]);
 	sigprocmask(SIG_BLOCK, &set, &run->command.mask_before);
-	/* A child that was ignored is never a zombie: its number could be another's at once. */
+	/* With SIGCHLD ignored, the child would leave no zombie, and its pid could be reused at once. */
 	signal(SIGCHLD, SIG_DFL);
 	run->signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	if (run->signals < 0)
@@ -410,7 +410,7 @@ static void ask_again(struct run *run)
 		link_lost(run, err.text);
 }
 
-/* Is there another lockd? */
+/* Return to our lock, if a new lockd has started. */
 static void resume(struct run *run)
 {
 	struct err err = { .rc = 0 };
@@ -428,7 +428,7 @@ static void resume(struct run *run)
 	run->again_at = MONO_NEVER;
 }
 
-/* What is due. */
+/* Act on every deadline that has passed. */
 static void run_look(struct run *run)
 {
 	mono_t now = clock_now();
@@ -492,7 +492,7 @@ static void run_loop(struct run *run)
 			lock_run_say(run->cli, strerror(errno));
 			run_end(run, LOCK_EXIT_FAILED, clock_now());
 		}
-		/* The lease first: what else there is may be late (S6). */
+		/* Check the lease first, because all other news may be stale (S6). */
 		if (fds[1].revents)
 			link_read(run);
 		run_look(run);

@@ -37,7 +37,7 @@ struct lun_conf {
 	size_t urls_count;
 };
 
-/* All three; RC_CONFIG with the reason. conf is emptied first. */
+/* Parse the three options into conf, which is emptied first. 0, or RC_CONFIG. */
 int lun_conf_parse(struct lun_conf *conf, const char *cluster, const char *nodes,
 		   const char *devices, struct err *err);
 void lun_conf_free(struct lun_conf *conf);

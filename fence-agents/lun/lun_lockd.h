@@ -11,9 +11,8 @@
 
 #include "fence-agents/lun/lun_session.h"
 
-/* Ask lockd about the open units, and set lun->lockd if it guards them. No lockd is no failure, unless
- * one is expected. RC_CONFIG: a unit
- * is a lock disk, only some are guarded, or nodes= contradicts lockd. */
+/* Ask lockd about the open units, and set lun->lockd if it guards them. A missing lockd is a failure only where
+ * one is expected. RC_CONFIG: a unit is a lock disk, only some are guarded, or nodes= contradicts lockd. */
 int lun_lockd_open(struct fence_ctx *ctx);
 
 /* The two below need lun->lockd. */

@@ -14,8 +14,8 @@
 /* Read what this node remembers. RC_CONFIG when this host is none of the nodes. */
 int lun_node_open(struct fence_ctx *ctx);
 
-/* Eject a node. Every unit that can be reached is tried, whatever happens with the others; but who has
- * lost one of them touches none. */
+/* Eject a node from every unit that can be reached, even if others fail. If this node was itself ejected from
+ * one unit, it touches none. */
 int lun_node_off(struct fence_ctx *ctx, const struct lun_node *node);
 
 /* Register this node, unless it was ejected. */

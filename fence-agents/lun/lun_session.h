@@ -29,7 +29,7 @@ struct lun {
 	struct lun_path paths[LUN_PATHS_MAX];
 	struct lun_unit units[LUN_PATHS_MAX];
 	size_t units_count;
-	mono_t drained_at[LUN_NODES_MAX]; /* by place in conf.nodes; 0: nothing to drain */
+	mono_t drained_at[LUN_NODES_MAX]; /* indexed as conf.nodes; 0: nothing to drain */
 };
 
 typedef void lun_call(struct lun_unit *unit);
@@ -39,18 +39,17 @@ typedef void lun_call(struct lun_unit *unit);
 int lun_session_open(struct fence_ctx *ctx);
 void lun_session_close(struct fence_ctx *ctx);
 
-/* Milliseconds for one round of calls, with some left to tell of it. */
+/* Milliseconds for one round of calls. Some time is kept back to report the result. */
 int64_t lun_step_left_ms(struct fence_ctx *ctx);
 
-/* Call it for the units of the set at once, and wait for all. Those of which no path is open have
- * failed. */
+/* Run the call on all units of the set in parallel, and wait. A unit without an open path fails. */
 void lun_units_run(struct fence_ctx *ctx, lun_call *call, uint64_t set, int64_t left_ms);
 
-/* Read all. Those that could not be read are returned. */
+/* Read all units. Returns the set of those that could not be read. */
 uint64_t lun_units_read(struct fence_ctx *ctx);
 int lun_unread_fail(struct fence_ctx *ctx, uint64_t unread);
 
-/* Those of the set that ended the last call like this. */
+/* The units of the set whose last call had this outcome. */
 uint64_t lun_units_with(const struct lun *lun, uint64_t set, enum lun_outcome outcome);
 
 /* The first of a set that is not empty. */

@@ -5,13 +5,12 @@
  * Caller: fence_lun. The memory is what makes an ejection final (S10): a key that was registered in
  * this boot and is not on the unit any more was ejected, and the next process of this agent has to
  * know that. So it is written before the key goes to the unit (`entering`), and again after it (`in`).
- * So is a key that comes in the place of another (NEXT): `succeeding` while it is sent only where the old
- * one is, so that it is ours where it is found; `entering` where finding it proves nothing.
+ * A key that replaces another (NEXT) is written first too. In state `succeeding` it is sent only down paths
+ * that carry the old key, so finding it proves that we were not ejected. In state `entering` it proves nothing.
  *
- * The file is bound to the boot. After a restart nothing of it holds but the number of the last
- * incarnation, and that only where the folder outlives the restart. Without it the first
- * incarnation of a boot is made of the boot's id: two boots in a row have the same one once in 65535
- * times, and what is lost then is the difference between them for commands on their way, nothing more.
+ * The file is bound to the boot. After a reboot only the last incarnation counts, if the folder has survived.
+ * Otherwise the first incarnation is derived from the boot id. Two boots in a row then share it once in 65535
+ * times. The only harm is that commands still under way from the old boot look like those of the new one.
  *
  *	FENCE_LUN 1
  *	BOOT 7c3e0f...                       the kernel's boot id
@@ -40,9 +39,9 @@ enum { LUN_RECORDS_MAX = 64 };
 struct lun_record {
 	char id[DISK_ID_BYTES]; /* of the unit */
 	uint64_t key;
-	int is_in;	   /* else entering: it may be registered, or have been, or not */
-	uint64_t next;	   /* may have come in its place; 0: none */
-	int next_succeeds; /* where it is registered it has */
+	int is_in;	   /* 0: `entering`; it is not known whether the key was registered */
+	uint64_t next;	   /* may have replaced `key`; 0: none */
+	int next_succeeds; /* if `next` is registered, it has replaced `key` */
 };
 
 struct lun_state {
@@ -64,10 +63,10 @@ void lun_state_close(struct lun_state *state);
 int lun_state_save(const struct lun_state *state, struct err *err);
 
 const struct lun_record *lun_state_find(const struct lun_state *state, const char *id);
-/* With no next key. RC_CONFIG when there is no room for another unit. */
+/* Set the unit's key, and forget its next key. RC_CONFIG: no room for another unit. */
 int lun_state_put(struct lun_state *state, const char *id, uint64_t key, int is_in,
 		  struct err *err);
-/* A key that is about to come in the place of that of the unit, which has one. */
+/* Note the key that is about to replace the unit's present key. */
 void lun_state_next_put(struct lun_state *state, const char *id, uint64_t next, int succeeds);
 void lun_state_drop(struct lun_state *state, const char *id);
 

@@ -7,20 +7,21 @@
  * What is decided is decided by reservations/pr_core; here its commands are carried out one by one over the
  * blocking client. Results are left in the unit: `outcome`, and `err` where it is not LUN_OK.
  *
- * Finality (S10). The unit is asked whether it still has the key that this node registered in this
- * boot (`key`). Where it has not, the node was ejected, and nothing here registers anything.
- * Where the key is there, but not by every path, lun_unit_succeed() puts a new key in its place: REGISTER from
- * the old key to the new one, which the unit refuses where the old one is gone. Only after that
- * do other paths register (lun_unit_spread()), each between two questions to a path that carries the
- * key; where one says no, all is taken away again. Where no path carries the old key,
- * lun_unit_enter() registers the new one and must then PREEMPT the old one itself. That is for
- * sessions of our own, which no data goes through, or for an operator who admits the node: between its two
- * commands an ejected node is in. So of two nodes that eject one another exactly one succeeds.
+ * An ejection is final (S10):
+ *  1. We ask the unit whether it still has the key that this node registered in this boot (`key`).
+ *  2. If not, the node was ejected, and registers nothing.
+ *  3. If only some paths carry the key, lun_unit_succeed() replaces it by a new one. The unit refuses
+ *     that REGISTER if the old key is gone.
+ *  4. Then lun_unit_spread() registers the other paths. Before and after each, it checks a path that
+ *     carries the key. If a check fails, it unregisters all paths.
+ *  5. If no path carries the key, lun_unit_enter() registers a new one and must PREEMPT the old one.
+ *     Between these two commands an ejected node can write. So this step is only for sessions of our
+ *     own, which carry no data, or for a node that an operator admits.
+ * So if two nodes eject one another, exactly one succeeds.
  *
- * What remains: there is no command that registers one path only if another one is registered. A peer that
- * ejects the node between the question before and the REGISTER of a late path has seen it out, and
- * the late path is in until the question after it is answered, or, if this process dies in
- * between, until the node is ejected again.
+ * One gap remains, because no command registers a path only if another is registered. A peer may eject the
+ * node in step 4, between the check and the REGISTER. That path can then write until the next check. If this
+ * process dies before that check, it can write until the node is ejected again.
  */
 #ifndef HOLDFAST_LUN_UNIT_IO_H
 #define HOLDFAST_LUN_UNIT_IO_H
@@ -67,7 +68,7 @@ struct lun_unit {
 	/* Given by the caller. */
 	uint32_t guard_cluster; /* where lockd guards it: the upper half of its keys; else 0 */
 	uint64_t key;		/* ours on this unit; 0: none in this boot */
-	uint64_t next_key;	/* what comes in its place */
+	uint64_t next_key;	/* the key that replaces it */
 	uint64_t victim;	/* any key of the node to be ejected */
 	int wants_aptpl;
 	int trusts_abort; /* also where the victim does not hold the reservation */
@@ -81,7 +82,7 @@ struct lun_unit {
 	enum lun_outcome outcome;
 	struct err err;
 	int was_sent;	   /* something may have changed */
-	int is_void;	   /* a join that failed has left nothing, and cannot have been in */
+	int is_void;	   /* a failed join left no key, and never let this node write */
 	int has_succeeded; /* the new key has taken the place of the old one */
 	int needs_drain;   /* commands of the victim may still be on their way inside the target */
 	int has_aptpl;	   /* 1: registrations survive a loss of power; 0: not */
@@ -97,8 +98,9 @@ void lun_unit_check(struct lun_unit *unit);
  * this node are of earlier boots, and go. */
 void lun_unit_join(struct lun_unit *unit);
 
-/* Put next_key in the place of key by the paths that carry it. With has_succeeded next_key is ours, and has
- * been, if LUN_LOST. Else LUN_LOST: the old key is gone; LUN_OUTSIDE: it is there, no path carries it. */
+/* Replace key by next_key on the paths that carry it. has_succeeded says that this was done; LUN_LOST then means
+ * that next_key was ejected since. Without has_succeeded, LUN_LOST: the old key is gone; LUN_OUTSIDE: it is
+ * there, but no path carries it. */
 void lun_unit_succeed(struct lun_unit *unit);
 
 /* After LUN_OUTSIDE: register next_key, and eject the old one; see above for whom. */

@@ -34,7 +34,7 @@ int path_is_usable(const struct lun_path *path);
 /* Send nothing more there: a command had no answer. */
 void path_silence(struct lun_path *path, const struct pr_client_answer *answer);
 
-/* PERSISTENT RESERVE IN until it has an answer that is about the question. */
+/* Repeat PERSISTENT RESERVE IN until the answer is final, and not a unit attention or the like. */
 int path_in(struct lun_path *path, enum pr_command command, struct pr_client_answer *answer);
 
 /* ---- lun_unit_job.c ---- */
@@ -51,13 +51,13 @@ int eject_run(struct run *run, uint64_t victim, int *is_ours, int *was_aborted,
 /* The outcome of a job that was not done. */
 void job_fail(struct lun_unit *unit, const char *what, const struct pr_result *result);
 
-/* Our key is said not to be with us: is it gone, or is only the session gone? */
+/* The unit says that we are not registered. Is the key gone, or only the session? */
 void outside_or_lost(struct lun_unit *unit);
 
 /* ---- lun_unit_register.c ---- */
 
-/* REGISTER by one path, until it has an answer that is about the command. After a lost one the path is usable
- * only where a new session has disposed of the command; else it may act yet. */
+/* Repeat REGISTER on one path until the answer is final. If an answer is lost, the command may still act. The
+ * path is then usable only after a new session has ended that command. */
 enum pr_meaning path_register(struct lun_unit *unit, struct lun_path *path, uint64_t key,
 			      uint64_t service_key);
 
@@ -69,7 +69,7 @@ enum pr_meaning path_leave(struct lun_unit *unit, struct lun_path *path, uint64_
 /* A key of this node is left where none may be. */
 void left_fail(struct lun_unit *unit, uint64_t key, const char *how);
 
-/* Take a key away again, and look. The outcome stays as it is where nothing is left of it. */
+/* Unregister a key and read back. The outcome changes only if the key is still there. */
 void key_withdraw(struct lun_unit *unit, uint64_t key);
 
 /* ---- lun_unit_join.c ---- */

@@ -134,7 +134,7 @@ static json_t *answer_json(const struct claims *claims, const struct paxos_answe
 	return object;
 }
 
-/* What everybody should hear of: a decision that is newer than the last one told. */
+/* Announce a decision if it is newer than the last one announced. */
 static void decision_tell(struct claims *claims, const struct paxos_answer *answer)
 {
 	json_t *event;
@@ -200,7 +200,7 @@ static int epoch_is_far(const struct claims *claims, uint64_t epoch, struct err 
 		       epoch, last, PAXOS_STEP_MAX);
 }
 
-/* The disks were asked how far the epochs are. A claim that is near enough now is begun. */
+/* We have read the last decided epoch. Begin the claim if its epoch is not too far ahead. */
 static void looked(const struct paxos_answer *answer, const struct paxos_io_cost *cost,
 		   void *context)
 {
@@ -221,7 +221,7 @@ static void looked(const struct paxos_answer *answer, const struct paxos_io_cost
 	go_on(claims);
 }
 
-/* The first in line, when nothing is under way. A claim whose client has gone is not begun. */
+/* Begin the next operation if none is under way. Skip claims whose client has gone. */
 static void go_on(struct claims *claims)
 {
 	while (!claims->is_busy && claims->line && claims->paxos) {
@@ -245,8 +245,7 @@ static void go_on(struct claims *claims)
 
 /* ---- ops ---- */
 
-/* The client has gone. What is under way goes on: its outcome is worth
- * knowing; what waits is not begun any more. */
+/* The client has gone. A running operation goes on, for its outcome is worth knowing. A queued one never begins. */
 static void call_gone(struct lockd_call *call)
 {
 	struct claims *claims = claims_of(call->lockd);

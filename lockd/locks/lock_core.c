@@ -77,7 +77,7 @@ int lock_core_job_rests(const struct lock_core *core, uint32_t id)
 
 /* ---- events ---- */
 
-/* Cut where it is too long, and as lock_value_in() wants it. */
+/* Copy a text, shortened and cleaned so that lock_value_in() accepts it. */
 static void text_put(char *text, size_t size, const char *from)
 {
 	text_clean(text, size, from ? from : "", from ? strlen(from) : 0);
@@ -133,14 +133,14 @@ static void job_adopt(struct lock_core *core, const struct lock_event *event, st
 	job->term = event->term;
 	job->stage = LOCK_STAGE_HELD;
 	job->look_at = core->now; /* is it still held? */
-	/* Others may have counted it out. */
+	/* Other nodes may regard that incarnation as over. */
 	if (!lock_term_is_ours(core, event->told))
 		lock_job_kill(job, out, LOCK_WHY_LEASE);
 	else if (job->guard && core->guards[job->guard - 1].is_barred)
 		lock_job_kill(job, out, LOCK_WHY_GUARD);
 }
 
-/* Nobody wants it any more, for a reason that is the node's or the client's. */
+/* Cancel a job, because its client is gone or this node stops. */
 static void job_drop(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		     enum lock_why why)
 {
@@ -152,8 +152,7 @@ static void job_drop(struct lock_core *core, struct lock_job *job, struct lock_o
 			return;
 		job->why = why;
 		lock_job_done(job, out, LOCK_DONE_DROPPED, 0);
-		/* A stop does not wait for what may be decided later: nothing runs under it, and its
-		 * incarnation is over then. */
+		/* A stop does not wait for a claim in doubt. Nothing runs under it, and the goodbye frees it. */
 		if (job->stage != LOCK_STAGE_CLAIM && (!job->in_doubt || core->stopping))
 			lock_job_free(core, job);
 		return;
@@ -187,8 +186,8 @@ static void all_drop(struct lock_core *core, struct lock_out *out, enum lock_why
 		job_drop(core, &core->jobs[i], out, why);
 }
 
-/* The terms of the former incarnation go on until they are released. Questions of that time are not
- * answered. */
+/* A new incarnation begins. The terms of the former one stay until they are released. Its pending reads and
+ * claims get no answer. */
 static void core_join(struct lock_core *core, const struct lock_event *event, struct lock_out *out)
 {
 	if (event->incarnation == core->incarnation)
@@ -220,7 +219,7 @@ static void read_take(struct lock_core *core, const struct lock_event *event, st
 	if (job->is_looked_at && job->stage != LOCK_STAGE_READ) {
 		job->is_looked_at = 0;
 		if (event->rc == 0 && event->term > job->term) {
-			/* Why it is being ended already is of no interest any more: it holds nothing. */
+			/* This reason replaces any earlier one, because there is no term left to release. */
 			job->why = event->told->kind == LOCK_BROKEN ? LOCK_WHY_BROKEN
 								    : LOCK_WHY_TAKEN;
 			lock_job_kill(job, out, job->why);
@@ -296,8 +295,8 @@ static void claim_take(struct lock_core *core, const struct lock_event *event, s
 
 /* ---- leftovers ---- */
 
-/* Once after the start: terms of this boot that nobody here holds, of commands that ended while no lockd
- * was there, are released. */
+/* A command may have ended while no lockd ran. So we read every slot once after the start, and release the terms
+ * of this boot that have no job. */
 static void sweep_step(struct lock_core *core, struct lock_out *out)
 {
 	struct lock_action *action;
@@ -496,7 +495,7 @@ static void job_age(struct lock_core *core, struct lock_job *job, struct lock_ou
 	}
 }
 
-/* In the order of their age: who came first is served first. */
+/* The oldest job is served first. */
 static void jobs_age(struct lock_core *core, struct lock_out *out)
 {
 	uint64_t done = 0;
@@ -523,7 +522,7 @@ void lock_core_step(struct lock_core *core, const struct lock_event *event, stru
 	out->count = 0;
 	if (mono_before(core->now, event->now))
 		core->now = event->now;
-	/* By the lease of before this event: a gap ends with the renewal that follows it. */
+	/* Use the lease from before this event, so that a gap lasts until the next renewal. */
 	if (mono_before(lock_lease_less(core, core->config.lease_ms - core->config.steady_ms),
 			core->now))
 		core->steady_from = core->now;

@@ -97,8 +97,8 @@ struct lock_peer {
 	uint32_t incarnation, first; /* first: as in its heartbeat; 0: nothing is said */
 	uint32_t lease_ms, watchdog_ms, grain_ms;
 	mono_t changed_at; /* our first sight of its newest record */
-	int undead; /* DEAD, LEFT: it has written since, and may hold again what it is not to */
-	int is_off; /* its power was proven off after our first sight of its newest record */
+	int undead;	   /* DEAD, LEFT: it has written since, so its commands may still run */
+	int is_off;	   /* its power was proven off after our first sight of its newest record */
 	uint32_t off_first, off_last; /* these earlier incarnations were proven off; 0: none */
 };
 
@@ -106,7 +106,7 @@ struct lock_peer {
 enum lock_fate {
 	LOCK_FATE_OURS, /* this very incarnation */
 	LOCK_FATE_ALIVE,
-	LOCK_FATE_PENDING,    /* silent or replaced; over at the moment told, or alive again */
+	LOCK_FATE_PENDING,    /* silent or replaced; over at `at`, unless it comes back */
 	LOCK_FATE_UNPROVABLE, /* silent or replaced, and nothing will prove it */
 	LOCK_FATE_OVER,
 };
@@ -139,7 +139,7 @@ enum lock_event_kind {
 	LOCK_EVENT_ACQUIRE, /* job */
 	LOCK_EVENT_ADOPT,   /* job: a former lockd of this boot held slot, term, told; it runs on */
 	LOCK_EVENT_UNLOCK,  /* job: its command has ended */
-	LOCK_EVENT_GONE,    /* job: who asked has vanished */
+	LOCK_EVENT_GONE,    /* job: its client has vanished */
 	LOCK_EVENT_BREAK,   /* job */
 	LOCK_EVENT_EMPTY,   /* job: no process is left */
 	LOCK_EVENT_READ,    /* answer to LOCK_ACTION_READ */
@@ -193,7 +193,7 @@ enum lock_why {
 	LOCK_WHY_BROKEN, /* an operator broke the lock */
 	LOCK_WHY_STOP,	 /* lockd stops */
 	LOCK_WHY_DYING,	 /* this node is about to be reset */
-	LOCK_WHY_GONE,	 /* who asked for it has vanished */
+	LOCK_WHY_GONE,	 /* its client has vanished */
 	LOCK_WHY_TAKEN,	 /* another node holds it, or has held it since */
 	LOCK_WHY_GUARD,	 /* the data disks cannot be had, or are lost; the guard knows why */
 };
@@ -231,7 +231,7 @@ struct lock_action {
 	enum lock_fate fate;		/* of the holder */
 	mono_t at;			/* LOCK_FATE_PENDING: when it is over */
 	enum lock_why why;
-	int is_ended;	  /* KILL: who runs the command says that nothing of it is left */
+	int is_ended;	  /* KILL: the client says that the command has ended */
 	int is_unsettled; /* GUARD: a former holder may still write */
 	int was_guarded;  /* TELL: the term before had data disks */
 	enum lock_proof proof;
@@ -272,7 +272,7 @@ struct lock_job {
 	uint64_t confirmed;
 	int unwanted;	  /* nobody waits for it any more; it has been told DONE */
 	int in_doubt;	  /* the claim of `term` with `value` may be decided yet */
-	int is_release;	  /* what is sought and claimed is the end of `term` */
+	int is_release;	  /* the job now claims the release of `term` */
 	int is_looked_at; /* a read is under way that tells whether it is still held */
 	mono_t look_at;	  /* HELD, ENDING: when the next one is due */
 	enum lock_why why;
@@ -282,7 +282,7 @@ struct lock_job {
 	uint64_t token;
 	mono_t again, wait_until;
 	unsigned tries;
-	int was_told; /* the four below are what */
+	int was_told; /* the client was told the four fields below */
 	enum lock_told told;
 	struct lock_term holder;
 	enum lock_fate fate;
@@ -300,7 +300,7 @@ struct lock_core {
 	uint64_t next_token, next_order;
 	int stopping, dropping;
 	mono_t began_at;
-	/* What nobody here holds is looked for, slot by slot, once. */
+	/* One pass over all slots finds terms of this boot that have no job. */
 	uint32_t sweep_slot;
 	uint64_t sweep_token; /* 0: no read is under way */
 	mono_t sweep_at;

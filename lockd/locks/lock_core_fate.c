@@ -18,7 +18,7 @@ void lock_peers_see(struct lock_core *core, const struct lock_peer *peers)
 	}
 }
 
-/* Until when a machine may run on, by the values of the term, that was there no later than `from`. */
+/* A holder was last alive at `from`. When must its watchdog have reset it? */
 static mono_t gone_at(const struct lock_core *core, const struct lock_term *term, mono_t from)
 {
 	return mono_add_ms(from,
@@ -26,7 +26,7 @@ static mono_t gone_at(const struct lock_core *core, const struct lock_term *term
 					       core->config.drain_ms, core->config.drift_ppm));
 }
 
-/* Do the incarnations of a node go back to it without a gap? Then they are one holder. */
+/* Is the term's incarnation in first..incarnation? All of these are one holder. */
 static int is_followed(const struct lock_term *term, uint32_t incarnation, uint32_t first)
 {
 	return term->incarnation == incarnation ||
@@ -43,7 +43,7 @@ static int was_cut_off(const struct lock_term *term, const struct lock_peer *pee
 	return peer->off_last != 0 && is_followed(term, peer->off_last, peer->off_first);
 }
 
-/* The node shows a larger incarnation that does not follow it, and began no later than `from`. */
+/* A new incarnation has replaced the holder, no later than `from`. */
 static enum lock_fate fate_replaced(const struct lock_core *core, const struct lock_term *term,
 				    mono_t from, mono_t *at)
 {
@@ -120,7 +120,7 @@ static enum lock_fate fate_of(const struct lock_core *core, const struct lock_te
 		return LOCK_FATE_OVER;
 	if (lock_core_is_replaced(core, term, peers))
 		return fate_replaced(core, term, core->seen_at[term->node - 1], at);
-	/* Its heartbeats are not to be seen: not yet, or the disk has lost them. */
+	/* We see no heartbeat of the holder: we have not read one yet, or the disk has lost it. */
 	if (mono_reached(core->now, gone_at(core, term, core->joined_at)))
 		return LOCK_FATE_UNPROVABLE;
 	return LOCK_FATE_ALIVE;

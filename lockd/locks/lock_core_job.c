@@ -37,7 +37,7 @@ mono_t lock_lease_less(const struct lock_core *core, uint32_t ms)
 	return (mono_t){ core->lease_until.ns - (int64_t)ms * MONO_NS_PER_MS };
 }
 
-/* Is there enough of it to begin something? */
+/* Is enough of the lease left to start a command? */
 int lock_lease_is_good(const struct lock_core *core)
 {
 	return mono_before(core->now, lock_lease_less(core, core->config.term_left_ms));
@@ -71,7 +71,7 @@ static void holder_add(struct lock_action *action, const struct lock_job *job)
 	action->at = job->at;
 }
 
-/* Say it once, and again when it changes. */
+/* Report progress to the client, unless it is the same as last time. */
 void lock_job_tell(struct lock_job *job, struct lock_out *out, enum lock_told told, int rc)
 {
 	struct lock_action *action;
@@ -101,7 +101,7 @@ void lock_job_done(struct lock_job *job, struct lock_out *out, enum lock_result 
 	holder_add(action, job);
 }
 
-/* What others of this node wait for in that slot has changed. */
+/* The slot has changed, so our jobs that wait for it read it again. */
 void lock_slot_wake(struct lock_core *core, uint32_t slot)
 {
 	for (size_t i = 0; i < LOCK_JOBS_MAX; i++) {
@@ -174,7 +174,7 @@ mono_t lock_leftovers_over_at(const struct lock_core *core, const struct lock_te
 	return mono_add_ms(core->began_at, said->lease_ms > own ? said->lease_ms : own);
 }
 
-/* This node is about to claim `term`. What it still runs under earlier terms must end first. Is there any? */
+/* Before we claim `term`, kill our commands that run under earlier terms. Returns whether any is left. */
 static int slot_clear(struct lock_core *core, const struct lock_job *job, struct lock_out *out,
 		      uint64_t term)
 {
@@ -209,7 +209,7 @@ static void job_submit(struct lock_core *core, struct lock_job *job, struct lock
 	action->value = &job->value;
 }
 
-/* Who holds, releases or breaks it: this node as it is now. */
+/* Put this node's incarnation and timeouts into the proposed term. */
 static void job_sign(const struct lock_core *core, struct lock_job *job)
 {
 	job->value.node = core->config.node;
@@ -221,7 +221,7 @@ static void job_sign(const struct lock_core *core, struct lock_job *job)
 	job->value.grain_ms = core->config.grain_ms;
 }
 
-/* The next term of its slot is to be its. */
+/* Claim `term` for the job, or try later if something is in the way. */
 static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		      uint64_t term)
 {
@@ -249,8 +249,8 @@ static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_
 	job_submit(core, job, out);
 }
 
-/* Decide that it is free; nothing of its command is left. Without a lease nothing is written, and whoever
- * waits for it is told; it is done when there is a lease again. */
+/* Release the lock; its command has ended. Without a lease we must not write. Then the client gets its answer
+ * now, and the release waits for the next lease. */
 void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_out *out)
 {
 	job->is_release = 1;
@@ -275,7 +275,7 @@ struct lock_action *lock_job_kill(struct lock_job *job, struct lock_out *out, en
 	return lock_action_add(out, LOCK_ACTION_KILL, job);
 }
 
-/* It is no longer held, and nobody needs to be told on the disk. */
+/* A later term exists, or this node is ending. So the job ends without another write. */
 void lock_job_lost(struct lock_core *core, struct lock_job *job, struct lock_out *out)
 {
 	job_end(core, job, out, job->why == LOCK_WHY_NONE ? LOCK_DONE_RELEASED : LOCK_DONE_LOST);
@@ -508,12 +508,12 @@ static void held_judge(struct lock_core *core, struct lock_job *job, struct lock
 	job_wait(core, job, out);
 }
 
-/* Term `term` of its slot is the last that is known to be decided, and says `said`. */
+/* Choose the job's next step. `term` is the last decided term of its slot, and `said` is its value. */
 void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		    const struct lock_peer *peers, uint64_t term, const struct lock_term *said)
 {
 	if (job->is_release) {
-		/* Whatever came behind it: it is not held by this any more. */
+		/* Any later term has ended ours. */
 		if (term > job->term)
 			lock_job_lost(core, job, out);
 		else
@@ -521,7 +521,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 		return;
 	}
 	if (job->in_doubt && term <= job->term) {
-		/* Undecided, or decided: the same claim once more tells which, and whose. */
+		/* Repeating the same claim tells whether the term was decided, and for whom. */
 		if (job->is_break || lock_lease_is_good(core))
 			job_submit(core, job, out);
 		else

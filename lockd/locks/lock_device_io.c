@@ -121,8 +121,8 @@ static void device_try(const char *folder, int signal, int deep, unsigned depth)
 
 /* ---- all of it ---- */
 
-/* An unmount that SIGKILL did not end waits for the disk: then so does this process, which lockd sees. Or its
- * path leads through what a user serves, who must not be able to bring that about. */
+/* An unmount that survives SIGKILL may wait for the disk. Then this process waits too, and lockd sees it hang.
+ * But the unmount may also wait for a user's own file system, and a user must not be able to make us hang. */
 static void unmounts_wait(void)
 {
 	pid_t ended;
@@ -146,7 +146,7 @@ static int device_free(const char *path, const char *number, struct err *err)
 	for (;;) {
 		mono_t now = clock_now();
 
-		/* What is not there any more takes no writes. */
+		/* A device that has vanished takes no writes. */
 		if (access(folder, F_OK) != 0)
 			return 0;
 		if (device_number(path, now_number, err))
@@ -155,7 +155,7 @@ static int device_free(const char *path, const char *number, struct err *err)
 			return err_set(err, RC_STATE, "see lsblk",
 				       "%s: was device %s, and is another one now", path, number);
 		err->rc = device_is_free(path, err);
-		/* Somebody may still have it open: then nothing has written what is in memory. */
+		/* If a process still has the device open, the kernel has not written its cache yet. */
 		if (err->rc == 0)
 			return device_flush(path, err);
 		if (err->rc != RC_BUSY)

@@ -19,7 +19,7 @@
 #ifndef HOLDFAST_LOCK_DEVICE_IO_H
 #define HOLDFAST_LOCK_DEVICE_IO_H
 
-/* It is tried for so long with each device. What takes much longer hangs in the kernel. */
+/* The time limit for each device. A process that takes much longer hangs in the kernel. */
 enum { LOCK_DEVICE_FREE_MS = 10000 };
 
 /* `lockd --free DEVICE...`, each as PATH or NUMBER:PATH, "8:16:/dev/sdb": then it is free also when that device

@@ -25,11 +25,10 @@
 
 enum {
 	POLL_MS = 250,
-	POLL_TOGETHER =
-		8, /* so many may look at their locks that often; more of them look less often */
-	TERM_PART = 3, /* of the lease is left when a command is asked to end */
+	POLL_TOGETHER = 8, /* with more jobs than this, each reads its slot less often */
+	TERM_PART = 3,	   /* a command gets SIGTERM when 1/3 of the lease is left */
 
-	LEASE_PART = 10, /* how much a lease must have grown to be told of */
+	LEASE_PART = 10, /* clients hear of a renewal once it adds 1/10 of the lease */
 };
 
 struct lockd_locks *lockd_locks_of(struct lockd *lockd)
@@ -56,7 +55,7 @@ static enum lock_peer_state state_of(enum hb_peer_state state)
 	return LOCK_PEER_NEVER;
 }
 
-/* Without a heartbeat what was seen last stands: a peer that was alive is not over. */
+/* Without our own heartbeat the last facts stay, so no live peer comes to count as over. */
 void lock_peers_look(struct lockd_locks *locks)
 {
 	const struct lockd *lockd = locks->lockd;
@@ -121,7 +120,7 @@ void lock_ask_free(struct lockd_locks *locks, struct lock_ask *ask)
 	free(ask);
 }
 
-/* What of it rests on the lease, and which are through. */
+/* Stop resting on the lease for jobs that no longer need it, and free the finished asks. */
 static void asks_settle(struct lockd_locks *locks)
 {
 	struct lock_ask *ask = locks->asks, *next;
@@ -195,7 +194,7 @@ static void event_lock(struct lock_ask *ask, const char *state, const char *why)
 		    json_pack("{s:s, s:s, s:s}", "name", ask->name, "state", state, "why", why));
 }
 
-/* It may begin as soon as it is told, so first it is noted. */
+/* Note the lock on the control group first, because the command starts as soon as the client hears of it. */
 static int granted(struct lock_ask *ask, const struct lock_action *action)
 {
 	const char *by = ask->call ? member_text(ask->call->request, "by") : "";
@@ -221,7 +220,7 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 {
 	struct lock_ask *ask = ask_find(locks, action->job);
 
-	/* 0: the core's own, which releases what nobody holds. */
+	/* Job 0 has no client: the core releases a leftover term. */
 	assert(ask || action->job == 0);
 	switch (action->kind) {
 	case LOCK_ACTION_READ:
@@ -273,7 +272,7 @@ static void timer_set(struct lockd_locks *locks)
 	boot_timer_set(&locks->timer, lock_core_deadline(&locks->core));
 }
 
-/* The disks are the heartbeat's too: however many wait, they ask about as much. */
+/* The heartbeat shares the disks. So the total rate of reads stays bounded, however many jobs wait. */
 static uint32_t poll_ms(const struct lockd_locks *locks)
 {
 	uint32_t waiting = 0;
@@ -283,7 +282,7 @@ static uint32_t poll_ms(const struct lockd_locks *locks)
 	return POLL_MS * (waiting < POLL_TOGETHER ? 1 : waiting / POLL_TOGETHER);
 }
 
-/* The same for those that are held. */
+/* The same bound for the reads of held locks. */
 static uint32_t look_ms(const struct lockd_locks *locks)
 {
 	uint32_t held = 0;
@@ -322,7 +321,7 @@ static struct lock_event later_pop(struct lockd_locks *locks)
 	return event;
 }
 
-/* One thing that came up meanwhile. */
+/* Deliver one event that was queued during a step. Returns 0 if there is none. */
 static int step_pending(struct lockd_locks *locks)
 {
 	struct lock_event event = { .kind = LOCK_EVENT_TICK };
@@ -353,8 +352,8 @@ static int step_pending(struct lockd_locks *locks)
 	return 0;
 }
 
-/* Actions may bring events with them, also a client that is dropped because it does not read, and the
- * end of the lease when it is looked at anew: they wait here. */
+/* An action may cause new events, such as a dropped client or a lost lease. They are queued, and delivered here
+ * after the step. */
 void lock_step(struct lockd_locks *locks, struct lock_event *event)
 {
 	if (!locks->is_core_there)
@@ -393,7 +392,7 @@ static void timer_fired(struct boot_timer *timer)
 {
 	struct lockd_locks *locks = timer->data;
 
-	/* What is due may hang on a lease that has just ended (S6). */
+	/* The step reads the lease anew, for it may just have ended (S6). */
 	tick(locks);
 }
 
@@ -477,7 +476,7 @@ static void part_noted(struct lockd *lockd, const struct hb_note *note)
 	}
 	if (!locks->is_core_there)
 		core_begin(locks);
-	/* What the slots were asked of before is not answered. */
+	/* Requests of the former incarnation get no answer from the slots. */
 	lock_lists_fail(locks);
 	lock_slots_join(locks->slots, (uint32_t)note->value, lockd->config.nonce);
 	event.incarnation = (uint32_t)note->value;

@@ -15,7 +15,7 @@
 #include "lockd/locks/lock_run_io.h"
 #include "lockd/locks/lock_slot_io.h"
 
-enum { LOCK_KILL_PART = 6 }; /* of the lease is left when a command is killed */
+enum { LOCK_KILL_PART = 6 }; /* a command is killed when 1/6 of the lease is left */
 
 struct lock_list;
 
@@ -44,7 +44,7 @@ struct lock_ask {
 	enum lock_told told;	  /* last */
 	int is_held, is_resting, is_over;
 	int is_old;	       /* of a former lockd; the core does not know it yet */
-	int is_adopted;	       /* it was */
+	int is_adopted;	       /* of a former lockd, whether the core knows it or not */
 	struct lock_note note; /* once it was granted */
 	int is_empty, is_gone; /* the core is still to be told */
 	mono_t told_until;     /* the end of the lease, as told to the client */
@@ -98,19 +98,19 @@ void lock_say_done(struct lock_ask *ask, const struct lock_action *action);
 /* ---- lock_list_io.c ---- */
 
 void lock_list_run(struct lockd_call *call);
-/* Their slots are asked no more: RC_STATE. */
+/* Fail all lists under way with RC_STATE. */
 void lock_lists_fail(struct lockd_locks *locks);
 void lock_lists_end(struct lockd_locks *locks);
 
 /* ---- lock_old_io.c ---- */
 
-/* Take over what is noted. 0, or an error: then this node must not become active. */
+/* Adopt the commands of a former lockd. 0, or an error: then this node must not become active. */
 int lock_old_find(struct lockd_locks *locks, struct err *err);
-/* Once an interval: end what nobody runs any more, and in time what has no lease. */
+/* Once an interval: end adopted commands whose `lock run` is gone, or whose lease runs out. */
 void lock_old_look(struct lockd_locks *locks, mono_t now);
-/* This node is active: from here on it is the core's. */
+/* This node has become active: hand the adopted commands to the core. */
 void lock_old_join(struct lockd_locks *locks);
-/* lockd stops, or this node is about to be reset, and was not active yet. */
+/* End the adopted commands, because lockd ends before it became active. */
 void lock_old_end(struct lockd_locks *locks);
 /* The op: a `lock run` comes back to its lock. */
 void lock_resume_run(struct lockd_call *call);
@@ -123,7 +123,7 @@ void lock_guards_close(struct lockd_locks *locks);
 struct lock_guard *lock_guard_find(struct lockd_locks *locks, const char *name);
 /* 0, or RC_STATE: the lock is in locks->abandoned, so this node must not take it (S10). */
 int lock_abandoned_check(const struct lockd_locks *locks, const char *name, struct err *err);
-/* As the core counts them. */
+/* The guard's number in events of the core; 0: none. */
 unsigned lock_guard_number(const struct lock_ask *ask);
 /* Bring locks->guard_facts up to date. */
 void lock_guards_look(struct lockd_locks *locks);
@@ -150,10 +150,10 @@ void lock_ask_free(struct lockd_locks *locks, struct lock_ask *ask);
 void lock_step(struct lockd_locks *locks, struct lock_event *event);
 /* From anywhere, also inside a step: the core hears of it when it can. */
 void lock_step_later(struct lockd_locks *locks, const struct lock_event *event);
-/* What is left of what ran under it; a lock_run_over. */
+/* The lock_run_over callback of an ask. */
 void lock_ask_left(void *ask, const char *left);
 
-/* What is known of the nodes now. */
+/* Bring locks->peers up to date. */
 void lock_peers_look(struct lockd_locks *locks);
 struct lockd_locks *lockd_locks_of(struct lockd *lockd);
 

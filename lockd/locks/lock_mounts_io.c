@@ -323,7 +323,7 @@ static void user_end(pid_t pid, void *context)
 	kill(pid, ending->signal);
 }
 
-/* Mounts that a user has in a namespace of his own can be locked there: it goes with its processes. */
+/* A mount in a user's own namespace can be locked. It goes only when the processes of that namespace end. */
 static void space_end(pid_t pid, void *context)
 {
 	const struct mount *mount = context;

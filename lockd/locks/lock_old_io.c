@@ -3,13 +3,14 @@
  * lock_old_io.c - commands that run under locks of a former lockd of this boot: they go on when this
  * lockd has a lease in time, and are ended when it has not; see lock_io.h.
  *
- * From the start they rest on the lease that the former lockd had, whose end is noted with them:
+ * At first they rest on the lease of the former lockd. Its end is noted on their control groups:
  *
- *	kill_left before it	what still runs is killed
- *	at its end		what does not end takes the node with it (S4)
+ *	kill_left before the end	commands that still run are killed
+ *	at the end			a command that has not ended resets the node (S4)
  *
- * A `lock run` that lives counts by itself and comes back with the op "resume". What has lost it is ended
- * at once. With the first lease of this lockd the core learns of all of them, and releases what has ended.
+ * A live `lock run` watches that lease itself, and comes back with the op "resume". A command without its `lock run`
+ * is ended at once. When this lockd gets its first lease, the core adopts all commands, and releases the locks of
+ * those that have ended.
  */
 #include <string.h>
 
@@ -34,7 +35,7 @@ int lock_old_find(struct lockd_locks *locks, struct err *err)
 	return lock_runs_find(locks->lockd, old_found, lock_ask_left, locks, err);
 }
 
-/* Its `lock run` is gone: the core ends the command, or this does, if it does not know it yet. */
+/* End a command whose `lock run` is gone. The core does that once it knows the command. */
 static void alone_look(struct lock_ask *ask)
 {
 	if (ask->call || !lock_run_is_alone(ask->run))

@@ -103,7 +103,7 @@ static int guarded_run_check(const struct lock_ask *ask, const struct lock_run_s
 	return rc;
 }
 
-/* What will run under it. */
+/* Read from the request which process, control group and devices the command has. */
 static int run_read(struct lockd_call *call, struct lock_ask *ask, struct err *err)
 {
 	struct lock_run_setup setup = { .name = ask->name,

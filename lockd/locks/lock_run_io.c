@@ -25,13 +25,13 @@ enum {
 	NOTE_BYTES = 4096,
 	NOTE_DEVICES_BYTES = 3072, /* of that; the rest is bounded by itself */
 	AGAIN_MS = 50,
-	TELL_MS = 5000, /* how often it is told that something is still there */
+	TELL_MS = 5000, /* between two reports of leftovers */
 	GIVE_UP_LEASES = 6,
 	DEVICES_MAX = 16,
 	ENDING_MS = 5000, /* how long a killed lockd may take to end */
 };
 
-/* A process that may have ended, and its number be another's. */
+/* A process whose pid may have been reused since. */
 struct known {
 	pid_t pid;
 	uint64_t start;
@@ -159,11 +159,11 @@ static void look_run(uv_work_t *work)
 	}
 	/* Processes that are held at their exit do not count, once the others have had time to end. */
 	run->is_left = !group_close(run->group) && !(group_kill(run->group) && run->is_stuck);
-	/* What SIGKILL does not end may wait for a file system that a user serves. */
+	/* A process that survives SIGKILL may be waiting for a user's own file system. */
 	if (run->is_left && run->is_stuck && fuse_abort_waiting() > 0)
 		lockd_log(LOCKD_WARN, "lock %s: cut off FUSE file systems that do not answer",
 			  run->name);
-	/* It has the note, so it stays for as long as the lock does. */
+	/* The group carries the note, so it stays until the lock is released. */
 	if (!run->is_left && !run->devices)
 		group_remove(run->group);
 }
@@ -310,7 +310,7 @@ static void again_fired(struct boot_timer *timer)
 
 /* ---- from outside ---- */
 
-/* What is killed in the end must be the client's own. */
+/* lockd will kill this process in the end, so it must belong to the client. */
 static int processes_know(struct lock_run *run, pid_t leader, pid_t client, struct err *err)
 {
 	struct process process = { 0 };
@@ -352,7 +352,7 @@ static int devices_fit(const json_t *devices, struct err *err)
 		       NOTE_DEVICES_BYTES);
 }
 
-/* Each with its number: a path may be another device's later. */
+/* Keep each device's number, because its path may name another device later. */
 static int devices_know(struct lock_run *run, const json_t *devices, struct err *err)
 {
 	size_t count = json_array_size(devices);
@@ -512,7 +512,7 @@ int lock_runs_find(struct lockd *lockd, lock_run_found *found, lock_run_over *ov
 {
 	struct search search = { lockd, found, over, context, err, 0 };
 
-	/* Where there is no hierarchy of them, or no lockd was before this one, no command was put into one. */
+	/* Without the hierarchy of control groups, or without a former lockd, there is no command to find. */
 	if (group_begin(err)) {
 		if (group_is_known() && lockd_state_last(lockd)->incarnation)
 			return err_set(

@@ -14,8 +14,8 @@
  *
  * A process that hangs in the kernel for GIVE_UP_LEASES leases takes the node with it (S4): what it was
  * writing may still reach the disk. So does the process that frees the devices, beyond its own time.
- * Two things never do, for any user can bring them about: to use a device, and to hold a killed process at its
- * exit by tracing it. Such a process runs no code any more, and the lock is free without it.
+ * A busy device never resets the node, because any user can keep one busy. Nor does a killed process that a
+ * tracer holds at its exit. Such a process runs no code any more, and the lock is free without it.
  *
  * Without a control group lockd knows the first process of the command and its process group, no more.
  *
@@ -39,7 +39,7 @@ struct lock_note {
 	mono_t until;	      /* the end of the lease, as its `lock run` was told last */
 };
 
-/* From the loop. `left`: what does not end, told now and then; NULL: nothing is left. */
+/* Called from the loop, repeatedly. `left` describes the leftovers; NULL: there are none any more. */
 typedef void lock_run_over(void *context, const char *left);
 
 /* What will run. */
@@ -55,24 +55,24 @@ struct lock_run_setup {
 int lock_run_open(struct lockd *lockd, const struct lock_run_setup *setup, lock_run_over *over,
 		  void *context, struct lock_run **opened, struct err *err);
 
-/* Write it down. 0, or an error: then the command must not begin. */
+/* Write the note on the control group. 0, or an error: then the command must not begin. */
 int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err *err);
 
 /* Has its `lock run` ended? */
 int lock_run_is_alone(const struct lock_run *run);
 
-/* Is it that of process `leader`, a child of process `client`? */
+/* Is `leader` the first process of this run, and `client` its parent? */
 int lock_run_is_of(const struct lock_run *run, pid_t leader, pid_t client);
 
-/* End what there is until nothing is left, and tell; also when it was told before. */
+/* End all that is left of the command, then call its lock_run_over, even if that was called before. */
 void lock_run_end(struct lock_run *run);
 
 /* The command never began, or nothing is left of it, or lockd ends. */
 void lock_run_free(struct lock_run *run);
 
-/* What former lockds of this boot, cluster and node have noted: `found` owns `run`, and says who is told of
- * its end. 0, or an error: then this node must not become active. RC_BUSY: another lockd holds one of them, and
- * nothing of it may be touched. */
+/* Find the commands that former lockds of this boot, cluster and node have noted. `found` owns each run, and
+ * returns the context for its callback. 0, or an error: then this node must not become active. RC_BUSY: another
+ * lockd holds one of the commands, which must not be touched. */
 typedef void *lock_run_found(struct lock_run *run, const struct lock_note *note, void *context);
 int lock_runs_find(struct lockd *lockd, lock_run_found *found, lock_run_over *over, void *context,
 		   struct err *err);

@@ -301,7 +301,7 @@ static void failure_text(const struct lock_ask *ask, const struct lock_action *a
 	}
 }
 
-/* The answer that is a good one; NULL: it is none. */
+/* The fields of a successful answer; NULL: the job has failed. */
 static json_t *success(const struct lock_ask *ask, const struct lock_action *action)
 {
 	json_t *fields;

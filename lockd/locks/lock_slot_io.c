@@ -40,7 +40,7 @@ struct slot {
 	struct lock_slots *slots;
 	uint32_t number, instance;
 	struct paxos_io *paxos;
-	/* The first is under way if is_busy; after it is popped that lasts until it is answered. */
+	/* is_busy lasts from the start of the first request until its callback has returned. */
 	struct request *queue;
 	int is_busy;
 	int is_used;	    /* it was claimed, or was not found empty */
@@ -66,8 +66,8 @@ static void request_pop(struct slot *slot)
 	free(request);
 }
 
-/* Tell who asked, and go on; the slot may be asked anew in between, and others, but it stays busy, so that
- * slots_thin() leaves it. */
+/* Answer the request, then begin the next. The callback may make new requests. The slot stays busy meanwhile, so
+ * that slots_thin() does not free it. */
 static void request_answer(struct slot *slot, const struct lock_slot_answer *answer)
 {
 	lock_slot_done *done = slot->queue->done;
@@ -192,7 +192,7 @@ static int request_start(struct slot *slot, struct err *err)
 			     paxos_done, slot, err);
 }
 
-/* The first of the queue, if none is under way. */
+/* Begin the first request of the queue, unless one is under way. */
 static void slot_go_on(struct slot *slot)
 {
 	while (!slot->is_busy && slot->queue) {
@@ -238,7 +238,7 @@ static void slot_free(struct slot *slot)
 	free(slot);
 }
 
-/* Those that were not used for longest, if nothing of them is with a disk. */
+/* Free the least recently used slots that have no I/O under way. */
 static void slots_thin(struct lock_slots *slots)
 {
 	struct slot **link = &slots->first;

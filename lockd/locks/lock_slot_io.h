@@ -30,7 +30,7 @@ typedef void lock_slot_done(uint64_t token, const struct lock_slot_answer *answe
 
 struct lock_slots *lock_slots_open(struct lockd *lockd);
 
-/* The incarnation by which it claims; the former one's requests are forgotten. */
+/* Set the incarnation for all further claims. The former one's requests are forgotten. */
 void lock_slots_join(struct lock_slots *slots, uint32_t incarnation, uint32_t nonce);
 
 void lock_slot_read(struct lock_slots *slots, uint32_t slot, uint64_t token, lock_slot_done *done,
