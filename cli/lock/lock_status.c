@@ -213,6 +213,9 @@ static void guard_rows(struct output *out, const json_t *guard)
 	if (is_ejected)
 		output_line(out, STYLE_BAD,
 			    "    this node stays out of that lock until its machine has rebooted");
+	if (member_is(guard, "state", "abandoned"))
+		output_line(out, STYLE_BAD, "    lock %s needs its --guard again, or a reboot",
+			    member_text(guard, "lock"));
 }
 
 static void guards_table(struct output *out, const json_t *answer)

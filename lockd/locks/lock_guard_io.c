@@ -297,6 +297,7 @@ int lock_guards_open(struct lockd_locks *locks, struct err *err)
 	static const struct guard_hooks hooks = { .read_term = term_ask, .told = told };
 	const struct lockd_options *options = &locks->lockd->options;
 
+	locks->guards_count = 0;
 	locks->guards = calloc(options->guards_count + 1, sizeof *locks->guards);
 	locks->abandoned = json_object();
 	if (!locks->guards || !locks->abandoned)

@@ -34,6 +34,7 @@ tells() {
 	run -120 lock a run db -- true
 	[[ $output == *"may have been ejected; start lockd with its --guard again, or reboot"* ]]
 	tells a "guard db: this node has not given the data disks back"
+	[[ $(lock a status) == *"lock db needs its --guard again"* ]]
 	stop a
 	nodes a
 	until_true guard_is a ejected
