@@ -17,6 +17,7 @@
 
 #include "host/clock.h"
 #include "host/file.h"
+#include "host/trust.h"
 
 enum {
 	LOCK_WAIT_MS = 5000,
@@ -220,6 +221,7 @@ static int same_file(int fd, const char *path)
 
 static int journal_open_read(const char *path, struct err *err)
 {
+	struct err trust;
 	struct stat st;
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 
@@ -230,6 +232,8 @@ static int journal_open_read(const char *path, struct err *err)
 	}
 	if (fstat(fd, &st) != 0)
 		journal_failed(path, "read", err);
+	else if (S_ISREG(st.st_mode) && trust_check(path, TRUST_FILE, &trust) == RC_CONFIG)
+		*err = trust;
 	else if (S_ISREG(st.st_mode))
 		return fd;
 	else if (!S_ISCHR(st.st_mode)) /* /dev/null keeps nothing and is asked for nothing */

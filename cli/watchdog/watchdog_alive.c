@@ -29,6 +29,7 @@
 #include "host/clock.h"
 #include "host/file.h"
 #include "host/json.h"
+#include "host/trust.h"
 
 /* Boot and test; how long it lived, and whether it was shut down in order. */
 #define SIGN_HEAD_FORMAT "%-36.36s %20" PRId64 " "
@@ -144,13 +145,14 @@ int watchdog_alive_read(const struct watchdog_record *record, struct watchdog_al
 {
 	char path[sizeof record->path + sizeof WATCHDOG_ALIVE_SUFFIX];
 	char line[SIGN_BYTES + 1] = "", head[SIGN_HEAD_BYTES + 1];
+	struct err err;
 	char *end;
 	int fd, whole;
 
 	*alive = (struct watchdog_alive){ 0 };
 	if (alive_path(record, path, sizeof path))
 		return -1;
-	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	fd = trust_open(path, TRUST_FILE, &err);
 	if (fd < 0)
 		return -1;
 	whole = read(fd, line, SIGN_BYTES) == SIGN_BYTES;

@@ -55,6 +55,7 @@
 #include "host/file.h"
 #include "host/json.h"
 #include "host/machine.h"
+#include "host/trust.h"
 
 #define RECORD_VERSION 1
 #define NS_PER_MS INT64_C(1000000)
@@ -125,13 +126,18 @@ static int is_record(const json_t *object)
 int watchdog_record_load(struct watchdog_record *record, const char *dir, struct err *err)
 {
 	char text[RECORD_BYTES_MAX];
+	struct err trust;
 	ssize_t got;
 	int fd;
 
 	record->object = NULL;
 	if (path_set(record, dir, err))
 		return err->rc;
-	fd = open(record->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	fd = trust_open(record->path, TRUST_FILE, &trust);
+	if (fd < 0 && trust.rc == RC_CONFIG) {
+		*err = trust;
+		return err->rc;
+	}
 	if (fd < 0)
 		return errno == ENOENT ? 0 : record_failed(record, "open", err);
 	got = read(fd, text, sizeof text);

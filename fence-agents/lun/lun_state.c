@@ -17,6 +17,7 @@
 #include "host/clock.h"
 #include "host/file.h"
 #include "host/machine.h"
+#include "host/trust.h"
 #include "reservations/pr_wire.h"
 
 enum { LOCK_POLL_MS = 20, FILE_BYTES_MAX = 64 * 1024 };
@@ -123,10 +124,15 @@ static int text_read(struct lun_state *state, char *text)
 
 static int state_read(struct lun_state *state, struct err *err)
 {
-	int fd = open(state->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW), rc = 0;
+	struct err trust;
+	int fd = trust_open(state->path, TRUST_FILE, &trust), rc = 0;
 	char *text;
 	ssize_t got;
 
+	if (fd < 0 && trust.rc == RC_CONFIG) {
+		*err = trust;
+		return err->rc;
+	}
 	if (fd < 0 && errno == ENOENT)
 		return 0;
 	if (fd < 0)

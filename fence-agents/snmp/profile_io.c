@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/nearest.h"
+#include "host/trust.h"
 
 enum {
 	PATH_BYTES = 4096,
@@ -138,7 +139,11 @@ static void file_keep(const char *path)
 		free(file.text);
 		return;
 	}
-	file_read(path, file.text, &file.length, &file.err);
+	/* A profile says what "off" is: whoever can change it can forge the proof (S1). */
+	if (trust_check(path, TRUST_FILE, &file.err) == 0)
+		file_read(path, file.text, &file.length, &file.err);
+	else
+		file.err.rc = RC_CONFIG;
 	kept[kept_count++] = file;
 }
 

@@ -18,7 +18,8 @@
 char *profile_folder(char folder[], size_t size);
 
 /* For a process that is about to lose the right to read files: read them now, and take them from memory from
- * here on. `name` is what profile_load_named() will ask for; NULL for profile_choose(). */
+ * here on. `name` is what profile_load_named() will ask for; NULL for profile_choose().
+ * Agents call this. A file that another user can change (host/trust.h) then fails to load. */
 void profile_files_keep(const char *folder, const char *name);
 
 /* Read one file. Its name must be that of the profile, with ".conf". */

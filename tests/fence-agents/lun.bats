@@ -356,6 +356,10 @@ both_on() {
 		holds '.cause == "internal" and (.message | test("damaged"))'
 		rm -r damaged
 	done
+	# Whoever can write the folder can remove the file.
+	mkdir -m 777 open
+	lun 1 beta on plug=beta "state_dir=$PWD/open"
+	holds '.message | test("others may write to this folder")'
 	lun 1 beta on plug=beta "state_dir=/proc/nothing"
 	holds '.cause == "internal"'
 }

@@ -362,3 +362,16 @@ source "$BATS_TEST_DIRNAME/pdu.bash"
 	[ "$status" -eq 1 ]
 	holds '.state != "off" and (.off_proven | not)'
 }
+
+@test "a profile that others can write proves nothing" {
+	start apc-rpdu real:nut-apc-ap7900
+	install -m 666 "$BATS_TEST_DIRNAME/../../fence-agents/devices/apc-rpdu.conf" "$BATS_TEST_TMPDIR"
+	agent off plug=1 device="$BATS_TEST_TMPDIR/apc-rpdu.conf"
+	[ "$status" -eq 1 ]
+	holds 'tostring | test("others may write this file")'
+	HOLDFAST_DEVICES=$BATS_TEST_TMPDIR agent off plug=1
+	[ "$status" -eq 1 ]
+	chmod 644 "$BATS_TEST_TMPDIR/apc-rpdu.conf"
+	HOLDFAST_DEVICES=$BATS_TEST_TMPDIR agent off plug=1
+	holds '.off_proven'
+}

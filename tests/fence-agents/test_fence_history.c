@@ -334,6 +334,10 @@ static void several_writers(size_t max_bytes, size_t counts[2])
 		assert_int_equal(status, 0);
 	}
 	counts[0] = counts[1] = 0;
+	/* What others can write proves nothing. */
+	assert_int_equal(chmod(path, 0666), 0);
+	assert_int_equal(journal_read(path, 1000, count_line, counts, &err), RC_CONFIG);
+	assert_int_equal(chmod(path, 0600), 0);
 	assert_int_equal(journal_read(path, 1000, count_line, counts, &err), 0);
 }
 

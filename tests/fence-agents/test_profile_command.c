@@ -3,7 +3,7 @@
  * test_profile_command.c - what device profiles make of a command: which objects are written, in
  * which order, with which values.
  *
- * LINK: snmpdev base
+ * LINK: snmpdev host base
  */
 #include <setjmp.h>
 #include <stdarg.h>

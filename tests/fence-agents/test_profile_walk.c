@@ -7,7 +7,7 @@
  * HOLDFAST_WALKS (default ../shared/data/snmp beside the source tree), and their tests are skipped
  * where they are not. What they show is repeated here with rows of our own.
  *
- * LINK: snmpdev base
+ * LINK: snmpdev host base
  */
 #include <setjmp.h>
 #include <stdarg.h>

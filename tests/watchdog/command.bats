@@ -543,6 +543,13 @@ result() { HOLDFAST_SYSFS=$tree holdfast test --result --dir "$dir/state" "$@"; 
 	[[ $output == *"NOT PROVEN"*"no sign of life"* ]]
 }
 
+@test "result: a record that others can write proves nothing" {
+	written .
+	chmod 666 "$dir/state/watchdog-test.json"
+	run ! result
+	[[ $output == *"others may write this file"* ]]
+}
+
 @test "result: a record that lacks something is none" {
 	for key in operator asked_at proof device_ms soonest_ms; do
 		written "del(.$key)"
