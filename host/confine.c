@@ -9,14 +9,17 @@
 #include "host/confine.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <grp.h>
 #include <sched.h>
 #include <stddef.h>
+#include <sys/ioctl.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <termios.h>
 #include <unistd.h>
 
 #include <linux/audit.h>
@@ -80,6 +83,11 @@ void confine_memory(size_t bytes)
 #define REFUSE(error) RETURN(SECCOMP_RET_ERRNO | ((error)&SECCOMP_RET_DATA))
 /* Refuse the system call whose number is loaded. */
 #define NO(call) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_##call, 0, 1), REFUSE(EPERM)
+/* Allow the call if this value is loaded. */
+#define YES(value) BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (value), 0, 1), RETURN(SECCOMP_RET_ALLOW)
+/* Allow every system call but this one. */
+#define ONLY(call)                                                                                 \
+	LOAD(nr), BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_##call, 1, 0), RETURN(SECCOMP_RET_ALLOW)
 
 #define NAMESPACES                                                                                 \
 	(CLONE_NEWNS | CLONE_NEWUSER | CLONE_NEWPID | CLONE_NEWNET | CLONE_NEWUTS | CLONE_NEWIPC | \
@@ -154,6 +162,50 @@ static int filter_set(struct sock_filter *program, size_t length)
 		       : 0;
 }
 
+/* Many commands of fcntl() and ioctl() make the kernel send a signal: to the owner of a file, or to
+ * the processes of a terminal. So these two have allow lists. */
+static int commands_refuse(void)
+{
+	struct sock_filter fcntls[] = {
+		ONLY(fcntl),
+		LOAD(args[1]),
+		YES(F_DUPFD),
+		YES(F_DUPFD_CLOEXEC),
+		YES(F_GETFD),
+		YES(F_SETFD),
+		YES(F_GETFL),
+		YES(F_GETLK),
+		YES(F_SETLK),
+		YES(F_SETLKW),
+		YES(F_OFD_GETLK),
+		YES(F_OFD_SETLK),
+		YES(F_OFD_SETLKW),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, F_SETFL, 0, 3),
+		LOAD(args[2]),
+		BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, O_ASYNC, 1, 0),
+		RETURN(SECCOMP_RET_ALLOW),
+		REFUSE(EPERM),
+	};
+	struct sock_filter ioctls[] = {
+		ONLY(ioctl),
+		LOAD(args[1]),
+		YES(FIONREAD),
+		YES(FIONBIO),
+		YES(TCGETS),
+		/* for the resolver, and addresses such as fe80::1%eth0 */
+		YES(SIOCGIFINDEX),
+		YES(SIOCGIFNAME),
+		YES(SIOCGIFCONF),
+		YES(SIOCGIFFLAGS),
+		YES(SIOCGIFADDR),
+		YES(SIOCGIFNETMASK),
+		REFUSE(EPERM),
+	};
+	int error = filter_set(fcntls, sizeof fcntls / sizeof fcntls[0]);
+
+	return error ? error : filter_set(ioctls, sizeof ioctls / sizeof ioctls[0]);
+}
+
 /* No other programs. And all confined processes have one user, and must not end one another. What is left is
  * abort(), and to look at limits of its own. */
 static int others_refuse(void)
@@ -170,6 +222,10 @@ static int others_refuse(void)
 		NO(setpriority),
 		NO(sched_setscheduler),
 		NO(sched_setattr),
+		NO(sched_setparam),
+		NO(sched_setaffinity),
+		NO(ioprio_set),
+		NO(setpgid),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_tgkill, 0, 4),
 		LOAD(args[0]),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (unsigned)getpid(), 1, 0),
@@ -181,8 +237,9 @@ static int others_refuse(void)
 		REFUSE(EPERM),
 		RETURN(SECCOMP_RET_ALLOW),
 	};
+	int error = filter_set(others, sizeof others / sizeof others[0]);
 
-	return filter_set(others, sizeof others / sizeof others[0]);
+	return error ? error : commands_refuse();
 }
 
 int confine_late_writes(void)

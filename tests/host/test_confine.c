@@ -12,7 +12,11 @@
 #include <cmocka.h>
 
 #include <errno.h>
+#include <fcntl.h>
+#include <linux/sockios.h>
 #include <signal.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -22,10 +26,28 @@
 
 enum { NOT_CONFINED = 77 };
 
+/* The first argument of each is -1. The kernel answers that with another error than the filter's EPERM. */
+static const struct {
+	long number, second, third;
+} refused[] = {
+	{ SYS_fcntl, F_SETOWN, 0 },	 { SYS_fcntl, F_SETOWN_EX, 0 },
+	{ SYS_fcntl, F_SETSIG, 0 },	 { SYS_fcntl, F_SETLEASE, 0 },
+	{ SYS_fcntl, F_SETFL, O_ASYNC }, { SYS_ioctl, FIOSETOWN, 0 },
+	{ SYS_ioctl, SIOCSPGRP, 0 },	 { SYS_ioctl, FIOASYNC, 0 },
+	{ SYS_ioctl, TIOCSTI, 0 },	 { SYS_ioctl, TIOCSPGRP, 0 },
+	{ SYS_pidfd_send_signal, 0, 0 }, { SYS_tkill, 0, 0 },
+	{ SYS_rt_sigqueueinfo, 0, 0 },	 { SYS_rt_tgsigqueueinfo, 0, 0 },
+	{ SYS_setpriority, 0, 0 },	 { SYS_sched_setscheduler, 0, 0 },
+	{ SYS_sched_setattr, 0, 0 },	 { SYS_sched_setparam, 0, 0 },
+	{ SYS_sched_setaffinity, 0, 0 }, { SYS_ioprio_set, 0, 0 },
+	{ SYS_setpgid, 0, 0 },
+};
+
 /* In a confined process: 0, or the number of what was not as it should be. */
 static int look(pid_t other)
 {
 	struct rlimit limit;
+	char path[64];
 
 	if (confine_network())
 		return 1;
@@ -40,6 +62,15 @@ static int look(pid_t other)
 		return 4;
 	if (getrlimit(RLIMIT_NOFILE, &limit) || syscall(SYS_tgkill, getpid(), getpid(), 0))
 		return 5;
+	snprintf(path, sizeof path, "/proc/%d/oom_score_adj", (int)other);
+	if (access(path, W_OK) == 0)
+		return 6;
+	if (syscall(SYS_fcntl, -1L, F_SETFL, O_NONBLOCK) == 0 || errno != EBADF)
+		return 7;
+	for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
+		if (syscall(refused[i].number, -1L, refused[i].second, refused[i].third, 0L) == 0 ||
+		    errno != EPERM)
+			return 10 + (int)i;
 	return 0;
 }
 
