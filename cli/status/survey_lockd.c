@@ -251,6 +251,7 @@ static void own_locks_look(struct survey *survey)
 static void locks_look(struct survey *survey)
 {
 	json_t *locks = json_array(), *lock;
+	const json_t *stuck = json_object_get(survey->lockd, "stuck");
 	struct err err = { 0 };
 	long long unread = 0;
 	size_t i;
@@ -262,8 +263,15 @@ static void locks_look(struct survey *survey)
 			    err.rc ? ": " : "", err.text);
 	}
 	json_array_foreach (locks, i, lock) {
-		if (member_is(lock, "state", "held"))
-			lock_look(survey, lock);
+		const char *why = member_text(stuck, member_text(lock, "name"));
+
+		if (!member_is(lock, "state", "held"))
+			continue;
+		lock_look(survey, lock);
+		if (why[0])
+			survey_find(survey, SURVEY_DEGRADED,
+				    "no node can take the lock until it is freed",
+				    "journalctl -u lockd", "its command is over, but %s", why);
 	}
 	json_decref(locks);
 }

@@ -400,6 +400,7 @@ void lock_ask_left(void *context, const char *left)
 {
 	struct lock_ask *ask = context;
 
+	snprintf(ask->left, sizeof ask->left, "%s", left ? left : "");
 	if (left) {
 		lock_say_left(ask, left);
 		return;
@@ -500,13 +501,17 @@ static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
 	tick(locks);
 	for (struct lock_ask *ask = locks->asks; ask; ask = next) {
 		next = ask->next;
-		if (!ask->is_held || !ask->call || ask->is_over || !mono_before(now, until) ||
+		/* Also without a client: the next lockd gives the node up when the noted lease ends. */
+		if (!ask->is_held || !(ask->is_resting || (ask->call && !ask->is_over)) ||
+		    !mono_before(now, until) ||
 		    mono_diff_ms(ask->told_until, until) <
 			    (int64_t)lockd->options.lease_ms / LEASE_PART)
 			continue;
 		ask->told_until = ask->note.until = until;
 		if (lock_run_note(ask->run, &ask->note, &err))
 			lockd_log(LOCKD_WARN, "lock %s: %s", ask->name, err.text);
+		if (!ask->call || ask->is_over)
+			continue;
 		/* A client that does not read may be dropped here. */
 		locks->is_stepping = 1;
 		lock_say_lease(ask, until);
@@ -542,7 +547,7 @@ static int part_stop(struct lockd *lockd)
 static void part_status(struct lockd *lockd, json_t *status)
 {
 	struct lockd_locks *locks = lockd_locks_of(lockd);
-	json_t *names = json_array();
+	json_t *names = json_array(), *stuck = json_object();
 	int held = 0, waiting = 0;
 
 	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next) {
@@ -552,10 +557,13 @@ static void part_status(struct lockd *lockd, json_t *status)
 			held++;
 		else
 			waiting++;
+		if (ask->left[0])
+			json_object_set_new(stuck, ask->name, json_string(ask->left));
 	}
 	json_object_set_new(status, "locks",
 			    json_pack("{s:i, s:i}", "held", held, "asked", waiting));
 	json_object_set_new(status, "held_here", names);
+	json_object_set_new(status, "stuck", stuck);
 	json_object_set_new(status, "guards", lock_guards_json(locks));
 }
 

@@ -48,6 +48,7 @@ struct lock_ask {
 	struct lock_note note; /* once it was granted */
 	int is_empty, is_gone; /* the core is still to be told */
 	mono_t told_until;     /* the end of the lease, as told to the client */
+	char left[160];	       /* why it cannot be freed; empty: nothing is stuck */
 	struct err disk;       /* the last error of the disks */
 };
 

@@ -214,10 +214,14 @@ anew() {
 	touch "$dir/kept"
 	# Told every 5 s: for longer than six leases.
 	until_true eval '[ "$(grep -c "its devices are still in use" "$dir/a.log")" -ge 3 ]'
+	signal KILL run
+	ran 137
 	until_true eval '[ "$(grep -c "its devices are still in use" "$dir/a.log")" -ge 5 ]'
+	# The next lockd must find the latest lease, though no client was told of it.
+	signal KILL a
+	node a 1
 	petted_for 2
 	run ! grep "given up" "$dir/a.log"
 	in_jail kill -KILL "$(cat "$dir/keeper")"
 	lock b run x --wait 60 -- true
-	ran 0
 }
