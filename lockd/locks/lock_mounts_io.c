@@ -8,6 +8,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
@@ -21,15 +22,27 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "host/clock.h"
 #include "lockd/daemon/lockd.h"
 
-enum { MOUNTS_MAX = 256, SPACES_MAX = 1024, UNMOUNT_MS = 2000, MAPS_MS = 200, TEXT_BYTES = 64 };
+enum {
+	MOUNTS_MAX = 1024,
+	SPACES_MAX = 1024,
+	READS_MAX = 4, /* of one mount table */
+	UNMOUNT_MS = 2000,
+	ROUND_MS = 2 * UNMOUNT_MS, /* a user can make many mounts that hang */
+	MAPS_MS = 200,
+	TEXT_BYTES = 64,
+};
 
 struct mount {
 	long id;		/* of this mount, in all namespaces */
 	pid_t pid;		/* of one in its namespace */
 	char space[TEXT_BYTES]; /* "mnt:[4026531841]" */
 	char *point;
+	const struct mount
+		*parent; /* NULL for a mount of the device; else this one lies below it */
+	int is_shared;	 /* unmounts below it propagate */
 };
 
 struct mounts {
@@ -63,6 +76,23 @@ static int space_of(pid_t pid, char text[TEXT_BYTES])
 	got = readlink(path, text, TEXT_BYTES - 1);
 	text[got > 0 ? got : 0] = '\0';
 	return got > 0 ? 0 : -1;
+}
+
+/* The mount of an open file, from its entry in fdinfo; -1: not known. */
+static long mount_id_read(int folder, const char *fdinfo)
+{
+	char text[512];
+	const char *at;
+	ssize_t got;
+	int fd = openat(folder, fdinfo, O_RDONLY | O_CLOEXEC);
+
+	if (fd < 0)
+		return -1;
+	got = read(fd, text, sizeof text - 1);
+	close(fd);
+	text[got > 0 ? got : 0] = '\0';
+	at = strstr(text, "mnt_id:");
+	return at ? strtol(at + strlen("mnt_id:"), NULL, 10) : -1;
 }
 
 /* ---- what is mounted ---- */
@@ -99,21 +129,40 @@ static int source_is(const char *rest, const char *number)
 	return strcmp(text, number) == 0;
 }
 
-/* "36 35 98:0 ROOT POINT ... - TYPE SOURCE OPTIONS": proc_pid_mountinfo(5) */
+static const struct mount *mount_find(const struct mounts *mounts, long id)
+{
+	for (size_t i = 0; i < mounts->count; i++)
+		if (mounts->all[i].id == id)
+			return &mounts->all[i];
+	return NULL;
+}
+
+/* "ID PARENT 98:0 ROOT POINT OPTIONS shared:1 - TYPE SOURCE OPTIONS": proc_pid_mountinfo(5) */
 static void mount_add(struct mounts *mounts, pid_t pid, const char *space, char *line)
 {
-	const char *rest = strstr(line, " - ");
+	const char *rest = strstr(line, " - "), *shared = strstr(line, " shared:");
+	const struct mount *parent = NULL;
 	char *words[5] = { NULL };
 	struct mount *mount;
+	long id;
 
 	for (size_t i = 0; i < 5; i++)
 		words[i] = strsep(&line, " ");
-	if (!words[4] || mounts->count == MOUNTS_MAX ||
-	    (strcmp(words[2], mounts->number) != 0 && !source_is(rest, mounts->number)))
+	if (!words[4] || !rest || mounts->count == MOUNTS_MAX)
+		return;
+	if (strcmp(words[2], mounts->number) != 0 && !source_is(rest, mounts->number)) {
+		parent = mount_find(mounts, strtol(words[1], NULL, 10));
+		if (!parent || parent->pid != pid)
+			return;
+	}
+	id = strtol(words[0], NULL, 10);
+	if (mount_find(mounts, id))
 		return;
 	mount = &mounts->all[mounts->count++];
-	mount->id = strtol(words[0], NULL, 10);
+	mount->id = id;
 	mount->pid = pid;
+	mount->parent = parent;
+	mount->is_shared = shared && shared < rest;
 	snprintf(mount->space, sizeof mount->space, "%s", space);
 	mount->point = strdup(words[4]);
 	if (!mount->point)
@@ -130,8 +179,15 @@ static size_t space_read(struct mounts *mounts, pid_t pid, const char *space)
 
 	snprintf(path, sizeof path, "/proc/%d/mountinfo", (int)pid);
 	file = fopen(path, "re");
-	for (; file && getline(&line, &room, file) > 0; count++)
-		mount_add(mounts, pid, space, line);
+	/* A mount that was moved can be listed before its parent. */
+	for (int i = 0; file && i < READS_MAX; i++) {
+		const size_t known = mounts->count;
+
+		for (count = 0; getline(&line, &room, file) > 0; count++)
+			mount_add(mounts, pid, space, line);
+		if (mounts->count == known || fseek(file, 0, SEEK_SET))
+			break;
+	}
 	free(line);
 	if (file)
 		fclose(file);
@@ -164,12 +220,11 @@ static void mounts_free(struct mounts *mounts)
 static int is_still_there(const struct mounts *mounts, const struct mount *mount)
 {
 	static struct mounts now;
-	int found = 0;
+	int found;
 
 	now.number = mounts->number;
 	space_read(&now, mount->pid, mount->space);
-	for (size_t i = 0; i < now.count; i++)
-		found |= now.all[i].id == mount->id;
+	found = mount_find(&now, mount->id) != NULL;
 	mounts_free(&now);
 	return found;
 }
@@ -192,20 +247,76 @@ static int child_wait(pid_t child, int ms)
 	return WEXITSTATUS(status);
 }
 
-/* In its own namespace; 0, or an errno. */
+/* Open a mount, and change to the folder that has its mount point. Returns -1 if the path leads
+ * elsewhere: a user may own a folder on it. `self` is /proc/self. The path is walked by hand, because
+ * RestrictSUIDSGID= of lockd's unit forbids openat2(). */
+static int mount_open(const struct mount *mount, int self)
+{
+	char name[NAME_MAX + 1];
+	int fd = open("/", O_PATH | O_CLOEXEC);
+
+	for (const char *rest = mount->point; fd >= 0 && *rest == '/';) {
+		const int length = (int)strcspn(++rest, "/"), failed = fchdir(fd);
+
+		close(fd);
+		snprintf(name, sizeof name, "%.*s", length, rest);
+		fd = failed ? -1 : open(name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
+		rest += length;
+	}
+	snprintf(name, sizeof name, "fdinfo/%d", fd);
+	if (fd < 0 || mount_id_read(self, name) == mount->id)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+/* Stop propagation from a mount. One that is covered is reached through its parent. 0, or -1. */
+static int propagation_stop(const struct mount *from, int self)
+{
+	char path[32];
+	int fd = -1, rc;
+
+	for (; from && fd < 0; from = from->parent)
+		fd = mount_open(from, self);
+	if (fd < 0)
+		return -1;
+	snprintf(path, sizeof path, "fd/%d", fd);
+	rc = fchdir(self) ? -1 : mount(NULL, path, NULL, MS_REC | MS_PRIVATE, NULL);
+	close(fd);
+	return rc;
+}
+
+/* In the mount's namespace. Never lazily: nobody could find the users of a detached mount. */
+static int unmount_here(const struct mount *mount, int self)
+{
+	const struct mount *parent = mount->parent;
+	int fd;
+
+	/* After "mount --rbind /dev POINT/dev", the machine's /dev/pts would go with POINT/dev/pts. */
+	if (parent && parent->parent && parent->is_shared && propagation_stop(parent, self))
+		return ESTALE;
+	fd = mount_open(mount, self);
+	if (fd < 0)
+		return ESTALE;
+	/* The descriptor would keep it busy. Nobody can rename a mount point of his namespace. */
+	close(fd);
+	return umount2(strrchr(mount->point, '/') + 1, UMOUNT_NOFOLLOW) ? errno : 0;
+}
+
+/* 0, or an errno. ESTALE: its path does not lead to it now. */
 static int unmount(const struct mount *mount)
 {
 	pid_t child = fork();
 
 	if (child == 0) {
 		char path[64];
-		int fd;
+		int fd, self = open("/proc/self", O_PATH | O_CLOEXEC);
 
 		snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)mount->pid);
 		fd = open(path, O_RDONLY | O_CLOEXEC);
-		if (fd < 0 || setns(fd, CLONE_NEWNS))
+		if (self < 0 || fd < 0 || setns(fd, CLONE_NEWNS))
 			_exit(ESRCH);
-		_exit(umount2(mount->point, UMOUNT_NOFOLLOW) ? errno : 0);
+		_exit(unmount_here(mount, self));
 	}
 	return child < 0 ? errno : child_wait(child, UNMOUNT_MS);
 }
@@ -214,23 +325,7 @@ static int unmount(const struct mount *mount)
 
 static int is_one(const struct mounts *mounts, const char *fdinfo)
 {
-	char text[512];
-	const char *at;
-	ssize_t got;
-	long id;
-	int fd = open(fdinfo, O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return 0;
-	got = read(fd, text, sizeof text - 1);
-	close(fd);
-	text[got > 0 ? got : 0] = '\0';
-	at = strstr(text, "mnt_id:");
-	id = at ? strtol(at + strlen("mnt_id:"), NULL, 10) : -1;
-	for (size_t i = 0; i < mounts->count; i++)
-		if (mounts->all[i].id == id)
-			return 1;
-	return 0;
+	return mount_find(mounts, mount_id_read(AT_FDCWD, fdinfo)) != NULL;
 }
 
 static int has_open(const struct mounts *mounts, pid_t pid)
@@ -342,16 +437,18 @@ void lock_mounts_end(const char *number, int signal, int deep)
 	struct ending ending = { &mounts, signal, deep };
 	char own[TEXT_BYTES] = "";
 	int is_busy = 0;
+	mono_t until;
 
 	mounts = (struct mounts){ .number = number };
 	/* The machine's own namespace is never emptied of processes. Process 1 may refuse to tell it. */
 	if (space_of(1, own))
 		space_of(getpid(), own);
 	processes_each(space_look, &mounts);
+	until = mono_add_ms(clock_now(), ROUND_MS);
 	/* The last is on top of the others. */
 	for (size_t i = mounts.count; i-- > 0;) {
 		struct mount *mount = &mounts.all[i];
-		int error = unmount(mount);
+		int error = mono_reached(clock_now(), until) ? ETIMEDOUT : unmount(mount);
 
 		if (error == 0)
 			lockd_log(LOCKD_WARN, "%s: unmounted", mount->point);

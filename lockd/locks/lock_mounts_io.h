@@ -6,6 +6,8 @@
  *
  * Any user can make a mount namespace (with a user namespace), which has its own copy of each mount. So the mounts
  * of all namespaces are looked at.
+ *
+ * What is mounted on or below a mount of the device is unmounted first, and its users are ended too.
  */
 #ifndef HOLDFAST_LOCK_MOUNTS_IO_H
 #define HOLDFAST_LOCK_MOUNTS_IO_H

@@ -27,7 +27,9 @@ setup() {
 
 teardown() {
 	lockd_teardown
-	! mountpoint -q "$dir/point" || umount --lazy "$dir/point"
+	for point in point home home/user/data host/data host; do
+		while mountpoint -q "$dir/$point"; do umount --lazy "$dir/$point" || break; done
+	done
 	[ -z "${device:-}" ] || losetup --detach "$device"
 }
 
@@ -84,6 +86,40 @@ free_on_b() {
 	is_active a
 	logged a "uses $dir/point: SIGTERM"
 	logged a "uses $dir/point: killed"
+}
+
+@test "mounts on and below the file system go first, and what they were bound from stays" {
+	mkdir host
+	mount -t tmpfs --make-shared none host
+	mkdir host/inner
+	mount -t tmpfs none host/inner
+	hold
+	mkdir point/sub
+	mount --rbind host point/sub
+	sleep 1000 5>point/sub/inner/file 3>&- &
+	others+=("$!")
+	until_true test -e host/inner/file
+	mount -t tmpfs none point
+	kill -KILL "$runner"
+	free_on_b
+	[ -e host/inner/file ]
+}
+
+@test "the path of the mount leads to another file system: that one stays, and status tells of the lock" {
+	mkdir -p home/user/data host/data
+	mount -t tmpfs none host/data
+	hold
+	mount --bind --make-private point home/user/data
+	# As if its owner swapped the folder for a link, just after lockd has read the mount table.
+	mount -t tmpfs none home
+	ln -s ../host home/user
+	kill -KILL "$runner"
+	until_true logged a "not free yet"
+	mountpoint host/data
+	run env HOLDFAST_LOCKD_SOCKET="$dir/a.sock" holdfast status --json
+	jq -e '.findings[] | select(.names == ["x"]) | .cause | test("devices are still in use")' <<<"$output"
+	umount home
+	free_on_b
 }
 
 @test "all are killed: the next lockd knows the devices too" {
