@@ -33,7 +33,9 @@ for part; do
 	esac
 done
 dir=$(mktemp -d)
-trap 'rm -rf "$dir"' EXIT
+# shellcheck source=tests/lockd/control.bash
+source tests/lockd/control.bash
+trap 'groups_clean "$dir" $(find "$dir" -name cluster_id -exec cat {} +); rm -rf "$dir"' EXIT
 status=0
 
 if [ ${#here[@]} -gt 0 ] && [ "$(id -u)" -eq 0 ]; then

@@ -13,7 +13,8 @@ needs_groups() { in_hierarchy true 2>/dev/null || skip "no hierarchy of control 
 # group_of PROCESS: in the hierarchy "holdfast"; empty: it is in none
 group_of() { sed -n 's|^[0-9]*:name=holdfast:/\(.*\)/all$|\1|p' "/proc/$1/cgroup"; }
 
-# groups_clean FOLDER: end what killed lockds have left of the clusters whose disks are files there
+# groups_clean FOLDER [ID...]: end what killed lockds have left of the clusters whose disks are files there,
+# or whose ids follow
 # groups_clean: remove the empty groups of requests that were killed before they got a lock; only while no test runs
 groups_clean() {
 	in_hierarchy python3 - "$@" 2>/dev/null <<-'PY' || true
@@ -22,6 +23,8 @@ groups_clean() {
 		for path in glob.glob(sys.argv[1] + "/disk*") if sys.argv[1:] else []:
 		    with open(path, "rb") as disk:
 		        clusters.add(int.from_bytes(disk.read(24)[16:24], "little", signed=True))
+		for text in sys.argv[2:]:
+		    clusters.add(int.from_bytes(bytes.fromhex(text), "big", signed=True))
 		for group in glob.glob("/mnt/lock.*"):
 		    try:
 		        if not sys.argv[1:] and "user.holdfast.lock" not in os.listxattr(group):

@@ -125,6 +125,8 @@ class Node:
             log = (self.folder / "lockd.log").read_text().strip().splitlines()
             raise Failed(f"{fault}; it said last: {log[-1]}") from fault
         joined = now() - self.started
+        # shared_disk.sh finds the control groups of killed nodes by it.
+        (self.folder / "cluster_id").write_text(client.ask("status")["cluster_id"] + "\n")
         client.close()
         return joined
 
