@@ -70,6 +70,7 @@ static uint32_t crc_of(const uint8_t block[RECORD_BYTES])
 static enum record_verdict judge(const uint8_t block[RECORD_BYTES], const struct record_want *want,
 				 struct record_head *head)
 {
+	const int is_keyed = want->seal && want->seal->is_keyed;
 	struct record_head found = { 0 };
 
 	*head = (struct record_head){ 0 };
@@ -81,6 +82,13 @@ static enum record_verdict judge(const uint8_t block[RECORD_BYTES], const struct
 	if (crc_of(block) != crc32c(block, RECORD_CRC_AT))
 		return RECORD_TORN;
 	*head = found;
+	/* With a key, not even the version counts unless a node wrote it, and wrote it here. */
+	if (is_keyed) {
+		if (!record_is_sealed(block, want->seal))
+			return RECORD_FORGED;
+		if (found.position != want->offset / RECORD_BYTES)
+			return RECORD_MISPLACED;
+	}
 	if (found.version > RECORD_VERSION || found.incompat & ~(uint32_t)RECORD_INCOMPAT_KNOWN)
 		return RECORD_NEWER;
 	if (found.version < RECORD_VERSION)
@@ -90,7 +98,7 @@ static enum record_verdict judge(const uint8_t block[RECORD_BYTES], const struct
 	if (found.magic != want->magic || found.node != want->node ||
 	    found.position != want->offset / RECORD_BYTES)
 		return RECORD_MISPLACED;
-	if (want->magic != RECORD_SUPER && !record_is_sealed(block, want->seal))
+	if (!is_keyed && want->magic != RECORD_SUPER && !record_is_sealed(block, want->seal))
 		return RECORD_FORGED;
 	return RECORD_OK;
 }

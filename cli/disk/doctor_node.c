@@ -182,7 +182,8 @@ void doctor_others(struct doctor *doctor)
 
 		if (verdict == RECORD_OK && node != doctor->node)
 			other_tell(doctor, &record);
-		else if (verdict == RECORD_MISPLACED || verdict == RECORD_ALIEN)
+		else if (verdict == RECORD_MISPLACED || verdict == RECORD_ALIEN ||
+			 verdict == RECORD_FORGED)
 			report_find(&doctor->report, "seen here", REPORT_UNFIT, NULL,
 				    "find out who writes to this disk",
 				    "the block of node %u is %s", node,
