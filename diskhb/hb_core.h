@@ -311,6 +311,7 @@ enum hb_stage {
 struct hb_peer {
 	enum hb_peer_state state;
 	struct heartbeat_record last; /* its newest heartbeat */
+	struct record_head outbox;    /* of its newest outbox */
 	mono_t changed_at;	      /* our first sight of it */
 	int was_alive;		      /* we have seen its record change */
 	int duplicate;		      /* told */

@@ -254,6 +254,19 @@ static int pill_is_new(const struct slot_ack *ack, uint32_t incarnation, uint16_
 	return incarnation == ack->incarnation && (int16_t)(uint16_t)(id - ack->id) > 0;
 }
 
+/* Note the sender's newest outbox. Returns 0 for an older one, whose pill may have been withdrawn.
+ * The heartbeat's sequence is no measure: a disk may show it beside a torn outbox, while a slower disk has the pill. */
+static int outbox_follow(struct hb_peer *peer, const struct record_head *head)
+{
+	if (head->verdict != RECORD_OK || head->incarnation < peer->last.head.incarnation)
+		return 0;
+	if (head->incarnation == peer->outbox.incarnation && head->nonce == peer->outbox.nonce &&
+	    head->sequence < peer->outbox.sequence)
+		return 0;
+	peer->outbox = *head;
+	return 1;
+}
+
 void hb_pill_take(struct hb_core *core, struct hb_out *out, uint16_t from,
 		  const struct hb_slot *theirs)
 {
@@ -262,9 +275,8 @@ void hb_pill_take(struct hb_core *core, struct hb_out *out, uint16_t from,
 	int accepted = core->config.accepts >> pill->kind & 1;
 	struct hb_note *note;
 
-	if (theirs->outbox.head.verdict != RECORD_OK || pill->kind == SLOT_PILL_NONE ||
-	    pill->incarnation != core->slot.beat.head.incarnation ||
-	    theirs->outbox.head.incarnation < core->peers[from - 1].last.head.incarnation ||
+	if (!outbox_follow(&core->peers[from - 1], &theirs->outbox.head) ||
+	    pill->kind == SLOT_PILL_NONE || pill->incarnation != core->slot.beat.head.incarnation ||
 	    !pill_is_new(ack, theirs->outbox.head.incarnation, pill->id))
 		return;
 	/* Its text is a record of its own, and may come with the next read. */

@@ -201,6 +201,15 @@ static void forge(char **words)
 		    world.media[d].bytes + disk_layout_slot_at(machine->node));
 }
 
+/* Of the first disk: save MACHINE, replay MACHINE */
+static void slot_copy(const char *name, int is_replay)
+{
+	static uint8_t saved[SLOT_BYTES];
+	uint8_t *slot = world.media[0].bytes + disk_layout_slot_at(machine_named(name)->node);
+
+	memcpy(is_replay ? slot : saved, is_replay ? saved : slot, SLOT_BYTES);
+}
+
 /* What happens at a moment. */
 static void happens(char **words)
 {
@@ -235,6 +244,8 @@ static void happens(char **words)
 		world.media[number(words[1]) - 1].bytes[number(words[2])] ^= 0x40;
 	else if (strcmp(what, "forge") == 0)
 		forge(words + 1);
+	else if (strcmp(what, "save") == 0 || strcmp(what, "replay") == 0)
+		slot_copy(words[1], what[0] == 'r');
 	else if (strcmp(what, "io") == 0)
 		world.io_in_trace = 1;
 	else if (strcmp(what, "end") != 0) {
