@@ -315,6 +315,18 @@ static void sweep_step(struct lock_core *core, struct lock_out *out)
 					.at = MONO_NEVER };
 }
 
+/* In a circle: a slot that cannot be read has its next turn after all others. */
+static uint32_t sweep_next(const struct lock_core *core)
+{
+	for (uint32_t i = 1; i <= core->config.slots; i++) {
+		uint32_t slot = (core->sweep_slot + i) % core->config.slots;
+
+		if (!core->is_swept[slot])
+			return slot;
+	}
+	return core->config.slots;
+}
+
 static void sweep_take(struct lock_core *core, const struct lock_event *event, struct lock_out *out)
 {
 	const struct lock_term *said = event->told;
@@ -323,6 +335,7 @@ static void sweep_take(struct lock_core *core, const struct lock_event *event, s
 	core->sweep_token = 0;
 	core->sweep_at = core->now;
 	if (event->rc || !lock_core_has_room(core)) {
+		core->sweep_slot = sweep_next(core);
 		core->sweep_at = mono_add_ms(core->now, core->config.poll_ms);
 		return;
 	}
@@ -341,7 +354,8 @@ static void sweep_take(struct lock_core *core, const struct lock_event *event, s
 		job->is_unsettled = said->guard != 0;
 		lock_job_release(core, job, out);
 	}
-	core->sweep_slot++;
+	core->is_swept[core->sweep_slot] = 1;
+	core->sweep_slot = sweep_next(core);
 }
 
 /* An event about one job that is there. */

@@ -301,6 +301,7 @@ struct lock_core {
 	int stopping, dropping;
 	mono_t began_at;
 	/* One pass over all slots finds terms of this boot that have no job. */
+	uint8_t is_swept[LOCK_SLOTS_MAX];
 	uint32_t sweep_slot;
 	uint64_t sweep_token; /* 0: no read is under way */
 	mono_t sweep_at;

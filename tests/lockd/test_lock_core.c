@@ -19,6 +19,7 @@
 
 #include <cmocka.h>
 
+#include "base/rc.h"
 #include "lockd/locks/lock_term_wire.h"
 #include "tests/sim/golden.h"
 #include "tests/sim/lock_world.h"
@@ -118,6 +119,65 @@ static void play(void **state)
 	if (world.sim.violation[0])
 		fail_msg("%s", world.sim.violation);
 	golden_check(scenario, world.sim.trace);
+}
+
+/* ---- reads that fail ---- */
+
+static struct lock_out out;
+
+/* A node that holds term 1 of a lock. */
+static struct lock_core *holder(void)
+{
+	lw_init(&world, 3, 125);
+	lw_boot(&world, 1);
+	lw_run(&world, 200);
+	lw_ask(&world, 1, "a", -1, 5000, 0, 0);
+	lw_run(&world, 300);
+	return &world.nodes[0].core;
+}
+
+/* 100 ms later, with a good lease. */
+static void step(struct lock_core *core, struct lock_event event)
+{
+	static const struct lock_peer peers[NODES_MAX];
+
+	event.now = mono_add_ms(core->now, 100);
+	event.lease_until = mono_add_ms(event.now, core->config.lease_ms);
+	event.peers = peers;
+	lock_core_step(core, &event, &out);
+}
+
+static void term_known_to_be_over(void **state)
+{
+	struct lock_core *core = holder();
+	const struct lock_job *job = &core->jobs[0];
+
+	(void)state;
+	for (uint64_t over = 0; over <= 1; over++) {
+		while (!job->is_looked_at)
+			step(core, (struct lock_event){ .kind = LOCK_EVENT_TICK });
+		step(core, (struct lock_event){ .kind = LOCK_EVENT_READ,
+						.token = job->token,
+						.rc = RC_PROTOCOL,
+						.over = over });
+		assert_int_equal(job->stage, over ? LOCK_STAGE_KILL : LOCK_STAGE_HELD);
+	}
+}
+
+static void sweep_passes_a_damaged_slot(void **state)
+{
+	struct lock_core *core = holder();
+
+	(void)state;
+	for (uint32_t i = 0; i <= core->config.slots; i++) {
+		assert_int_equal(core->sweep_slot, i % core->config.slots);
+		while (!core->sweep_token)
+			step(core, (struct lock_event){ .kind = LOCK_EVENT_TICK });
+		step(core, (struct lock_event){ .kind = LOCK_EVENT_READ,
+						.token = core->sweep_token,
+						.rc = i ? 0 : RC_PROTOCOL });
+	}
+	assert_int_equal(core->sweep_slot, core->config.slots);
 }
 
 /* ---- names, slots, bytes ---- */
@@ -226,6 +286,8 @@ int main(void)
 		cmocka_unit_test(names),
 		cmocka_unit_test(bytes),
 		cmocka_unit_test(bad_bytes),
+		cmocka_unit_test(term_known_to_be_over),
+		cmocka_unit_test(sweep_passes_a_damaged_slot),
 	};
 	int failed = cmocka_run_group_tests_name("lock_term_wire", tests, NULL, NULL);
 
