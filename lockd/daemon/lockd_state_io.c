@@ -24,7 +24,7 @@
 #include "host/file.h"
 #include "host/trust.h"
 
-enum { KEEPER_STACK_BYTES = 64 * 1024, KEEPER_PATIENCE_MS = 1000 };
+enum { KEEPER_STACK_BYTES = 64 * 1024, KEEPER_PATIENCE_MS = 1000, CLUSTERS_KEPT = 64 };
 
 /* What the next process of this boot finds. */
 struct shared {
@@ -50,6 +50,12 @@ struct lockd_state {
 	struct shared forgets; /* with the process */
 };
 
+/* A file of the state may be missing. But nobody else may be able to change or remove it. */
+static int is_exposed(const char *path, struct err *err)
+{
+	return trust_check(path, TRUST_FILE, err) == RC_CONFIG;
+}
+
 /* ---- the lock ---- */
 
 static int lock_busy(const struct lockd_state *state, const struct lockd *lockd, struct err *err)
@@ -72,6 +78,8 @@ static int lock_take(struct lockd_state *state, const struct lockd *lockd, struc
 	if (state->lock_fd < 0)
 		return err_set(err, RC_INTERNAL, "run it as root, or give another --run-dir",
 			       "%s: %s", state->lock_path, strerror(errno));
+	if (trust_check(state->lock_path, TRUST_FILE, err))
+		return err->rc;
 	if (flock(state->lock_fd, LOCK_EX | LOCK_NB) != 0)
 		return lock_busy(state, lockd, err);
 	/* For humans alone. */
@@ -91,12 +99,6 @@ static void incarnation_read(struct lockd_state *state)
 	ssize_t got = fd < 0 ? -1 : read(fd, text, sizeof text - 1);
 	char *end;
 
-	if (err.rc == RC_CONFIG) {
-		lockd_log(LOCKD_WARN,
-			  "%s; until then the disks alone know the last incarnation; %s", err.text,
-			  err.next);
-		return;
-	}
 	if (fd >= 0)
 		close(fd);
 	if (got <= 0) {
@@ -199,8 +201,7 @@ static void decisions_read(struct lockd_state *state, struct lockd *lockd)
 	if (fd < 0 || read(fd, kept, sizeof *kept) != sizeof *kept ||
 	    kept->checksum != crc32c(&kept->memory, sizeof kept->memory)) {
 		lockd_log(LOCKD_WARN, "%s: %s; the disks alone know the last decisions",
-			  state->decisions_path,
-			  fd < 0 ? "cannot be read, or others may write it" : "is damaged");
+			  state->decisions_path, fd < 0 ? "cannot be read" : "is damaged");
 		memset(kept, 0, sizeof *kept);
 	}
 	if (fd >= 0)
@@ -229,10 +230,49 @@ static void keepers_wait(void)
 		clock_sleep_until(mono_add_ms(clock_now(), 1));
 }
 
+/* ---- initialisations ---- */
+
+/* Each `disk init` draws a new cluster id, and marks are kept by that id. So an image from before it would escape
+ * them. A file for each device lists the ids that this node has served there, the newest first. The superblock's
+ * count of initialisations is of no use, because a wiped disk counts anew. */
+static int cluster_follow(const struct lockd *lockd, const struct disk *disk, struct err *err)
+{
+	const char *device = disk_facts(disk)->lasting;
+	const char *name = device[0] ? device : lockd->super.cluster_name;
+	uint64_t ids[1 + CLUSTERS_KEPT] = { lockd->super.head.cluster };
+	char path[PATH_MAX];
+	int fd;
+
+	snprintf(path, sizeof path, "%s/lockd-%08" PRIx32 "-%u.clusters", lockd->options.state_dir,
+		 crc32c(name, strlen(name)), lockd->options.node);
+	fd = trust_open(path, TRUST_FILE, err);
+	if (fd < 0 && err->rc == RC_CONFIG)
+		return RC_CONFIG;
+	if (fd >= 0) {
+		if (read(fd, ids + 1, sizeof ids - sizeof ids[0]) != sizeof ids - sizeof ids[0])
+			lockd_log(LOCKD_WARN, "%s: is damaged; an old image of the disk may pass",
+				  path);
+		close(fd);
+	}
+	if (ids[1] == ids[0])
+		return 0;
+	for (size_t i = 2; i <= CLUSTERS_KEPT; i++)
+		if (ids[i] == ids[0])
+			return err_set(
+				err, RC_CONFIG,
+				"stop lockd on all nodes, then run holdfast disk init --force",
+				"%s: is an old image: this node has seen the disk initialised "
+				"again since",
+				disk_name(disk));
+	keep(path, "initialisation", ids, sizeof ids - sizeof ids[0]);
+	keepers_wait();
+	return 0;
+}
+
 /* ---- what was written last ---- */
 
 /* In the run directory, so that it ends with the boot. */
-static void last_open(struct lockd_state *state, const struct lockd *lockd)
+static int last_open(struct lockd_state *state, const struct lockd *lockd, struct err *err)
 {
 	char path[PATH_MAX];
 	void *memory = MAP_FAILED;
@@ -241,6 +281,10 @@ static void last_open(struct lockd_state *state, const struct lockd *lockd)
 	snprintf(path, sizeof path, "%s/lockd-%016" PRIx64 "-%u.last", lockd->options.run_dir,
 		 lockd->super.head.cluster, lockd->options.node);
 	fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	if (fd >= 0 && trust_check(path, TRUST_FILE, err)) {
+		close(fd);
+		return err->rc;
+	}
 	/* Room is made now, as there may be none when it is written. */
 	if (fd >= 0 && posix_fallocate(fd, 0, sizeof *state->last) == 0)
 		memory = mmap(NULL, sizeof *state->last, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
@@ -253,6 +297,7 @@ static void last_open(struct lockd_state *state, const struct lockd *lockd)
 			"%s: cannot be shared; after a restart lockd waits until its old lease is "
 			"over",
 			path);
+	return 0;
 }
 
 struct hb_former *lockd_state_last(const struct lockd *lockd)
@@ -278,11 +323,17 @@ int lockd_state_open(struct lockd *lockd, struct err *err)
 	snprintf(state->decisions_path, sizeof state->decisions_path,
 		 "%s/lockd-%016" PRIx64 "-%u.decisions", lockd->options.state_dir,
 		 lockd->super.head.cluster, lockd->options.node);
+	if (is_exposed(state->path, err) || is_exposed(state->decisions_path, err))
+		return RC_CONFIG;
 	rc = lock_take(state, lockd, err);
+	for (unsigned d = 0; rc == 0 && d < lockd->disks_count; d++)
+		if (lockd->disks[d].disk)
+			rc = cluster_follow(lockd, lockd->disks[d].disk, err);
+	if (rc == 0)
+		rc = last_open(state, lockd, err);
 	if (rc)
 		return rc;
 	incarnation_read(state);
-	last_open(state, lockd);
 	decisions_read(state, lockd);
 	return 0;
 }

@@ -19,7 +19,8 @@
 
 #include "lockd/daemon/lockd.h"
 
-/* Take the lock. RC_BUSY: another lockd serves this slot. */
+/* Take the lock. RC_BUSY: another lockd serves this slot. RC_CONFIG: another user could change
+ * these files, or a disk is an image from before a `disk init` that this node has seen. */
 int lockd_state_open(struct lockd *lockd, struct err *err);
 
 /* The incarnation that was kept last; 0: none. */

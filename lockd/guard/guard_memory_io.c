@@ -19,6 +19,7 @@
 #include "base/crc32c.h"
 #include "host/file.h"
 #include "host/machine.h"
+#include "host/trust.h"
 
 #define FILE_PREFIX "lockd-%016" PRIx64 "-%u."
 #define FILE_SUFFIX ".guard"
@@ -92,6 +93,8 @@ int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const 
 	if (file->fd < 0)
 		return err_set(err, RC_INTERNAL, "check --run-dir", "%s: %s", path,
 			       strerror(errno));
+	if (trust_check(path, TRUST_FILE, err))
+		return err->rc;
 	if (memory_read(file, memory) == 0)
 		return 0;
 	lockd_log(LOCKD_FAULT, "%s: is damaged, so this machine may have been ejected; reboot it",

@@ -391,7 +391,9 @@ except OSError:
 	one_disk
 	daemon a 1
 	stop a
-	chown 4321 "$dir"/state/*
-	daemon a 1
-	logged a 'belongs to another user (uid 4321); until then the disks alone know the last incarnation; run: chown root'
+	for file in state state/* run run/*; do
+		chown 4321 "$file"
+		refused 2 "run: chown root $dir/$file" a 1
+		chown 0 "$file"
+	done
 }
