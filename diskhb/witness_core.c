@@ -111,3 +111,8 @@ int witness_is_unused(const struct witness *witness, uint16_t node, mono_t at)
 		empty += (witness->empty[d] & bit) && mono_before(at, witness->read_at[d]);
 	return !(witness->memory->joined & bit) && empty > witness->disks / 2;
 }
+
+int witness_may_write(const struct witness *witness, unsigned disk, mono_t foreign_at)
+{
+	return foreign_at.ns == 0 || mono_before(foreign_at, witness->read_at[disk]);
+}

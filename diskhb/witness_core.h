@@ -85,4 +85,8 @@ void witness_tell(const struct witness *witness, struct heartbeat_record *beat);
 /* Is it known that `node` had never joined by the moment `at`? Then it had written no block. */
 int witness_is_unused(const struct witness *witness, uint16_t node, mono_t at);
 
+/* At `foreign_at` (ns 0: never) a read of blocks showed none of this cluster. That is damage, or another disk.
+ * Only the superblock tells which, so a write must wait until the heartbeat has read the disk again. */
+int witness_may_write(const struct witness *witness, unsigned disk, mono_t foreign_at);
+
 #endif

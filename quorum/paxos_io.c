@@ -47,6 +47,8 @@ struct paxos_io {
 	unsigned sequence; /* as the witness counts them */
 	uint64_t known;	   /* the witness's epoch when the operation began */
 	struct damage damage[DISKS_MAX][NODES_MAX];
+	mono_t foreign_at[DISKS_MAX]; /* see witness_may_write() */
+	int is_damaged[DISKS_MAX];    /* by the last read */
 	mono_t began_at;
 	struct paxos_io_cost cost, answer_cost; /* so far; up to the answer */
 };
@@ -90,6 +92,9 @@ static int request_send(struct paxos_io *io, const struct paxos_action *action)
 		return RC_UNREACHABLE;
 	first = block_of(io, area, action->kind == PAXOS_ACTION_WRITE ? io->setup.node : 1);
 	if (action->kind == PAXOS_ACTION_WRITE) {
+		if (!witness_may_write(io->setup.witness, action->disk,
+				       io->foreign_at[action->disk]))
+			return RC_PROTOCOL;
 		memset(sector, 0, sizeof sector);
 		paxos_block_out(sector, action->block, &first);
 		request.op = DISK_WRITE;
@@ -246,14 +251,22 @@ void paxos_io_answered(struct paxos_io *io, unsigned d, const struct disk_answer
 
 	if (answer->token != token_of(io, io->tokens[d]))
 		return;
-	if (event.kind == PAXOS_EVENT_READ_DONE && event.rc == 0)
+	if (event.kind == PAXOS_EVENT_READ_DONE && event.rc == 0) {
+		int is_ours = 0;
+
+		io->is_damaged[d] = 0;
 		for (uint16_t n = 1; n <= area->layout.nodes_max; n++) {
 			const uint32_t at = (n - 1u) * area->layout.arbiter_bytes;
 			const struct record_want want = block_of(io, area, n);
 
 			assert(at + RECORD_BYTES <= answer->bytes);
 			block_take(io, d, answer->data + at, &want, &blocks[n - 1]);
+			is_ours |= blocks[n - 1].head.verdict == RECORD_OK;
+			io->is_damaged[d] |= blocks[n - 1].head.verdict > RECORD_OK;
 		}
+		if (!is_ours)
+			io->foreign_at[d] = clock_now();
+	}
 	step(io, &event);
 	answer_give(io);
 }
@@ -316,6 +329,11 @@ int paxos_io_is_idle(const struct paxos_io *io)
 {
 	return !io->has_answer && !paxos_core_is_busy(&io->core) &&
 	       !paxos_core_is_waiting(&io->core);
+}
+
+int paxos_io_is_damaged(const struct paxos_io *io, unsigned disk)
+{
+	return io->is_damaged[disk];
 }
 
 void paxos_io_area(struct paxos_io *io, unsigned disk, const struct hb_area *area)

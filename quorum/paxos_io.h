@@ -75,6 +75,9 @@ void paxos_io_prepare(struct paxos_io *io, uint64_t epoch);
  * same incarnation. */
 int paxos_io_is_idle(const struct paxos_io *io);
 
+/* Did the last read of that disk show a block that cannot be used? */
+int paxos_io_is_damaged(const struct paxos_io *io, unsigned disk);
+
 /* A DISK_DONE or DISK_LATE of one of its tokens. */
 void paxos_io_answered(struct paxos_io *io, unsigned disk, const struct disk_answer *answer);
 

@@ -15,8 +15,9 @@
 #include "host/json.h"
 #include "lockd/daemon/lockd_options.h"
 
-enum { ANSWER_MS = 3000, TEXT_BYTES = 512 };
+enum { ANSWER_MS = 3000, RECORD_MS = 1000, TEXT_BYTES = 512 };
 
+#define DAMAGE_NEXT "see DAMAGE in man 8 holdfast-disk"
 #define NO_LOCKS "this node can neither hold a lock nor take one over"
 
 /* Should lockd run here? It should if its socket is named, or if it has run before. */
@@ -71,9 +72,25 @@ static void daemon_look(struct survey *survey)
 			    "the cluster has no key");
 }
 
+/* What is wrong with the records on a disk that works; NULL: nothing. */
+static const char *disk_damage(const struct survey *survey, const json_t *disk)
+{
+	const json_t *damaged = json_object_get(json_object_get(survey->lockd, "arbiter"),
+						"damaged");
+
+	if (!member_is(disk, "state", "good"))
+		return NULL;
+	if (member_is_true(disk, "forged"))
+		return "somebody without the cluster's key has written records";
+	if (json_is_true(json_array_get(damaged, (size_t)member_number(disk, "disk") - 1)))
+		return "a block of the cluster lock is damaged";
+	return NULL;
+}
+
 static void disk_look(struct survey *survey, const json_t *disk)
 {
 	const char *url = member_text(disk, "url"), *state = member_text(disk, "state");
+	const char *damage = disk_damage(survey, disk);
 	int has_majority = health_has_majority(survey->lockd);
 	char name[24] = "", next[TEXT_BYTES] = "bring the disk back; lockd keeps trying to open it";
 
@@ -81,7 +98,12 @@ static void disk_look(struct survey *survey, const json_t *disk)
 		snprintf(name, sizeof name, "%lld", member_number(disk, "disk"));
 		snprintf(next, sizeof next, "holdfast disk doctor %s", url);
 	}
-	survey_part(survey, "disk", name, state, "%s", url[0] ? url : member_text(disk, "why"));
+	survey_part(survey, "disk", name, damage ? "damaged" : state, "%s",
+		    url[0] ? url : member_text(disk, "why"));
+	if (damage)
+		survey_find(survey, SURVEY_DEGRADED,
+			    "such records are not obeyed, but can hold up a takeover", DAMAGE_NEXT,
+			    "%s", damage);
 	if (strcmp(state, "good") == 0)
 		return;
 	survey_find(survey, has_majority ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
@@ -276,6 +298,25 @@ static void locks_look(struct survey *survey)
 	json_decref(locks);
 }
 
+/* lockd reads the cluster lock only when asked. Its status then tells on which disks it is damaged. */
+static void cluster_lock_look(struct survey *survey)
+{
+	struct err err = { 0 };
+	json_t *answer = NULL;
+
+	if (lockd_client_ask("record", json_pack("{s:i}", "timeout_ms", RECORD_MS), ANSWER_MS,
+			     &answer, &err))
+		return;
+	if (member_is(answer, "cause", rc_word(RC_PROTOCOL)))
+		survey_find(survey, SURVEY_UNPROTECTED, "this node cannot win the cluster lock",
+			    DAMAGE_NEXT, "%s", member_text(answer, "why"));
+	json_decref(answer);
+	if (lockd_client_ask("status", NULL, ANSWER_MS, &answer, &err))
+		return;
+	json_decref(survey->lockd);
+	survey->lockd = answer;
+}
+
 void survey_lockd(struct survey *survey)
 {
 	struct err err = { 0 };
@@ -287,6 +328,8 @@ void survey_lockd(struct survey *survey)
 		return;
 	}
 	daemon_look(survey);
+	if (health_has_majority(survey->lockd))
+		cluster_lock_look(survey);
 	json_array_foreach (json_object_get(survey->lockd, "disks"), i, item) {
 		disk_look(survey, item);
 	}

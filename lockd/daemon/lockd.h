@@ -109,11 +109,14 @@ struct lockd_disk {
 	struct hb_area area; /* once the disk was open */
 	int is_known;	     /* area is filled */
 	int is_failed;	     /* as the heartbeat says */
+	mono_t forged_until; /* so long its status tells of a forged record */
+	int is_changed;	     /* the last read showed another superblock */
 	int is_lost;	     /* iSCSI: session lost */
 };
 
 /* Hand a request to disk d; its token has the bit of the part. Returns 0, RC_UNREACHABLE (the disk
- * is missing), RC_BUSY (too many requests; try later), or an error of disk_submit(). No answer
+ * is missing), RC_STATE (a write, and the disk has another superblock),
+ * RC_BUSY (too many requests; try later), or an error of disk_submit(). No answer
  * follows an error. Room for the heartbeat is always kept. */
 int lockd_submit(struct lockd *lockd, unsigned d, const struct disk_request *request,
 		 struct err *err);

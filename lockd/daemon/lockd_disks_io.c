@@ -287,6 +287,11 @@ static void answered(struct disk *disk, const struct disk_answer *answer, void *
 		return;
 	if (answer->kind == DISK_DONE && (answer->token & TOKEN_PARTS))
 		path->parts--;
+	/* Each read of the heartbeat begins with the superblock. */
+	if ((answer->token & HB_IO_TOKEN_BIT) && answer->kind == DISK_DONE &&
+	    answer->op == DISK_READ && answer->rc == 0)
+		path->slot->is_changed = memcmp(answer->data, path->slot->area.block,
+						RECORD_BYTES) != 0;
 	answer_count(path, answer);
 	session_look(path, answer);
 	lockd_answered(path->lockd, path->slot->index, answer);
@@ -328,6 +333,9 @@ int lockd_submit(struct lockd *lockd, unsigned d, const struct disk_request *req
 	       !(request->token & HB_IO_TOKEN_BIT));
 	if (!lockd->disks[d].disk)
 		return err_set(err, RC_UNREACHABLE, NULL, "disk %u is missing", d + 1);
+	if (request->op == DISK_WRITE && lockd->disks[d].is_changed)
+		return err_set(err, RC_STATE, "see holdfast disk show",
+			       "disk %u has another superblock; it is not written", d + 1);
 	path = path_of(lockd, d);
 	if (path->parts >= most)
 		return err_set(err, RC_BUSY, NULL, "disk %u: %u requests wait already", d + 1,
@@ -432,6 +440,8 @@ static json_t *path_json(const struct path *path)
 					: path->outstanding > 0 ? "hangs"
 					: slot->is_failed	? "failed"
 								: "good"));
+	json_object_set_new(object, "forged",
+			    json_boolean(mono_before(clock_now(), slot->forged_until)));
 	json_object_set_new(object, "id", json_string(disk_facts(path->disk)->id));
 	json_object_set_new(object, "requests", json_integer((json_int_t)path->answers));
 	json_object_set_new(object, "failed", json_integer((json_int_t)path->faults));

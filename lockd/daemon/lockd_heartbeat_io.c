@@ -309,6 +309,11 @@ static void note_own(struct lockd *lockd, const struct note *kept)
 	case HB_NOTE_DIE:
 		die(lockd);
 		return;
+	case HB_NOTE_RECORD_FORGED:
+		/* Beyond the next note about a record that stays. */
+		lockd->disks[note->disk].forged_until = mono_add_ms(
+			clock_now(), 2 * (int64_t)HB_FORGED_EVERY_MS);
+		return;
 	default:
 		disk_noted(lockd, note, kept->line);
 		return;

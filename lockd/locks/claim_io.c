@@ -517,7 +517,11 @@ static void claim_status(struct lockd *lockd, json_t *status)
 {
 	const struct claims *claims = claims_of(lockd);
 	json_t *object = json_pack("{s:b}", "ready", claims->paxos != NULL);
+	json_t *damaged = json_array();
 
+	for (unsigned d = 0; claims->paxos && d < lockd->disks_count; d++)
+		json_array_append_new(damaged, json_boolean(paxos_io_is_damaged(claims->paxos, d)));
+	json_object_set_new(object, "damaged", damaged);
 	if (claims->winner) {
 		json_object_set_new(object, "epoch", json_integer((json_int_t)claims->epoch));
 		json_object_set_new(object, "winner", json_integer(claims->winner));

@@ -23,6 +23,7 @@ enum { IDENTITY_BYTES = 17, SECTOR_MAX_BYTES = 4096 };
 
 struct store {
 	int is_busy;
+	mono_t foreign_at;	 /* see witness_may_write() */
 	struct lockd_call *call; /* NULL: answered, or its client is gone */
 };
 
@@ -122,6 +123,9 @@ static int submit(struct lockd_call *call, const struct paxos_block *block, stru
 
 	if (rc)
 		return rc;
+	if (block && !witness_may_write(&lockd->witness, d, store_of(lockd, d)->foreign_at))
+		return err_set(err, RC_BUSY, "try again",
+			       "store: its disk showed no block of this cluster");
 	area = &lockd->disks[d].area;
 	first = block_of(area, block ? lockd->config.node : 1);
 	if (block)
@@ -157,9 +161,11 @@ static void write_run(struct lockd_call *call)
 /* ---- answers ---- */
 
 /* `disk init` writes every block, so zeros are damage too. */
-static void blocks_answer(struct lockd_call *call, const struct hb_area *area, const uint8_t *data)
+static void blocks_answer(struct lockd_call *call, unsigned d, const uint8_t *data)
 {
+	const struct hb_area *area = &call->lockd->disks[d].area;
 	json_t *blocks = json_array();
+	int is_ours = 0;
 
 	for (uint16_t n = 1; n <= nodes_of(area); n++, data += area->layout.arbiter_bytes) {
 		const struct record_want want = block_of(area, n);
@@ -177,10 +183,13 @@ static void blocks_answer(struct lockd_call *call, const struct hb_area *area, c
 			lockd_call_fail(call, &err);
 			return;
 		}
+		is_ours |= verdict == RECORD_OK;
 		store_text_out(text, &block);
 		json_array_append_new(blocks,
 				      verdict == RECORD_OK ? json_string(text) : json_null());
 	}
+	if (!is_ours)
+		store_of(call->lockd, d)->foreign_at = clock_now();
 	lockd_call_ok(call, json_pack("{s:o}", "blocks", blocks));
 }
 
@@ -196,7 +205,7 @@ static void store_answered(struct lockd *lockd, unsigned d, const struct disk_an
 	if (answer->rc)
 		lockd_call_fail(call, answer->err);
 	else if (answer->op == DISK_READ)
-		blocks_answer(call, &lockd->disks[d].area, answer->data);
+		blocks_answer(call, d, answer->data);
 	else
 		lockd_call_ok(call, NULL);
 }

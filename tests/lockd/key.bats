@@ -147,3 +147,12 @@ forge() { "$here/forge.py" "$dir/disk1" "$@"; }
 	[[ $output == *'node 1 of cluster "alpha" is not known to have stopped'* ]]
 	holdfast disk init --name beta --force alpha "$dir/disk1"
 }
+
+@test "with a key a forged record of a newer version takes no slot away, and status tells of it" {
+	keyed
+	"$here/record.py" disk1 4096 48466862ff00 4096
+	daemon a 1
+	logged a 'slot 1 holds a forged record'
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock run holdfast status --json
+	[[ $output == *damaged* && $output == *"somebody without"* ]]
+}

@@ -75,6 +75,7 @@ holds() {
 	lock a claim --epoch 1
 	lock a record
 	put /dev/zero $FIRST 1
+	HOLDFAST_LOCKD_SOCKET=$dir/b.sock holdfast status --json | grep 'cannot win the cluster lock'
 	claim b 1 | grep 'damaged, that of node 1'
 	holdfast disk show "$dir/disk1" 2>&1 | grep empty
 	lock a record
@@ -103,6 +104,7 @@ holds() {
 @test "the incumbent's claim waits for nobody, and is one write and one read; another's waits for all who live" {
 	both
 	lock a claim --epoch 1
+	lock a record # as holdfast status does
 	stands b
 	claim a 2 | jq -e '.outcome == "granted" and .cost.reads == 1 and .cost.writes == 1'
 	claim a 4 | grep '"unknown".*node 2'
@@ -181,4 +183,42 @@ holds() {
 	until_true is_over "${others[0]}"
 	stop a
 	holdfast disk init --name alpha --force alpha "$dir/disk1"
+}
+
+@test "a node is erased with its heartbeat: after a reboot that is still damage, and status tells of it" {
+	both
+	stop b
+	stop a
+	rm -r run
+	put /dev/zero 16 8
+	put /dev/zero $((FIRST + 1)) 1
+	daemon a 1
+	until_true state_is a '.arbiter.damaged == [true]'
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock run holdfast status --json
+	[[ $output == *"a block of the cluster lock"* ]]
+}
+
+@test "an image from before the last init is refused; a wiped disk is not" {
+	daemon a 1
+	stop a
+	holdfast disk init --name beta --force alpha "$dir/disk1"
+	daemon a 1
+	stop a
+	cp old disk1
+	refused 2 'is an old image' a 1
+	: >disk1
+	cluster alpha disk1
+	daemon a 1
+}
+
+@test "a disk that has become another is written neither by a repair nor by a claim" {
+	# The look comes before the heartbeat notices, unless the machine is busy.
+	daemon a 1 --interval 1s
+	lock a claim --epoch 1
+	lock a record
+	put /dev/zero 0 $((FIRST + ALL))
+	ask a '{"op":"record","timeout_ms":300}' | grep unknown
+	until_true logged a 'not written'
+	claim a 2 | grep unknown
+	cmp -i $((FIRST * 512)) -n $((ALL * 512)) disk1 /dev/zero
 }
