@@ -570,6 +570,7 @@ static void rounds_start(struct hb_core *core, struct hb_out *out)
 	if (!mono_reached(core->now, core->next_round))
 		return;
 	core->next_round = mono_add_ms(core->next_round, core->config.interval_ms);
+	core->hurry_at = mono_add_ms(core->now, core->config.interval_ms / HB_HURRY_ROUNDS);
 	/* Rounds that were slept through are not made up for. */
 	if (mono_reached(core->now, core->next_round))
 		core->next_round = mono_add_ms(core->now, core->config.interval_ms);
@@ -587,6 +588,16 @@ static void time_passes(struct hb_core *core, struct hb_out *out)
 	hb_peers_age(core, out);
 	hb_letters_expire(core, out);
 	rounds_start(core, out);
+}
+
+/* Only while every disk is idle: a busy one would skip the early round, and so get its next one later. */
+static void hurry(struct hb_core *core)
+{
+	for (unsigned d = 0; d < core->config.disks; d++)
+		if (core->disks[d].path != HB_PATH_IDLE)
+			return;
+	if (mono_reached(core->now, core->hurry_at))
+		core->next_round = mono_min(core->next_round, core->now);
 }
 
 static void leave(struct hb_core *core, struct hb_out *out)
@@ -627,6 +638,9 @@ void hb_core_step(struct hb_core *core, const struct hb_event *event, struct hb_
 		break;
 	case HB_EVENT_EJECTED:
 		core->slot.beat.flags |= SLOT_FLAG_EJECTED;
+		break;
+	case HB_EVENT_HURRY:
+		hurry(core);
 		break;
 	case HB_EVENT_LEAVE:
 		leave(core, out);

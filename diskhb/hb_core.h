@@ -130,6 +130,7 @@ enum {
 	 * step that ends everything of one more. */
 	HB_ACTIONS_MAX = 7 * NODES_MAX + 16,
 	HB_FORGED_EVERY_MS = 60000,
+	HB_HURRY_ROUNDS = 5, /* in one interval, at most */
 };
 
 /* What the process before this one wrote last, as remembered by this boot's memory alone. */
@@ -175,6 +176,7 @@ enum hb_event_kind {
 	HB_EVENT_PUBLISH,  /* epoch and reach for the next heartbeats */
 	HB_EVENT_WATCHDOG, /* another W and g for the next heartbeats */
 	HB_EVENT_EJECTED,  /* SLOT_FLAG_EJECTED for all further heartbeats */
+	HB_EVENT_HURRY,	   /* somebody waits for news: the next round comes early */
 	HB_EVENT_LEAVE,	   /* say goodbye; only when nothing needs the lease any more */
 };
 
@@ -382,6 +384,7 @@ struct hb_core {
 	mono_t holder_changed_at;	/* ns < 0: no holder to wait for */
 	int follows;			/* the holder is the former process */
 	mono_t claims_changed_at;	/* ns < 0: no unfinished claim */
+	mono_t hurry_at;		/* no early round before */
 	mono_t decided_at, claim_at, wait_until, join_until;
 	int told_watching, told_void;
 	struct outbox_record inherited; /* the newest of a former incarnation */

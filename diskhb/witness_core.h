@@ -55,6 +55,7 @@ struct witness {
 	struct witness_memory *memory;
 	unsigned disks;
 	uint16_t nodes_max, locks_max;
+	int has_waited;	  /* a grant was put off; the caller clears it */
 	uint64_t awaited; /* the caller's; bit n-1: a grant waits for node n (rule 5) */
 	uint16_t recent[WITNESS_RECENT];
 	/* The last read of each disk: when it was submitted, and which slots were empty. */

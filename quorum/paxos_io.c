@@ -187,6 +187,7 @@ static void answer_give(struct paxos_io *io)
 	answer_check(io, &answer);
 	io->has_answer = answer.why == PAXOS_WHY_UNCONFIRMED &&
 			 mono_before(io->core.now, io->core.deadline);
+	io->setup.witness->has_waited |= io->has_answer;
 	io->answer_at = mono_add_ms(io->core.now, CONFIRM_POLL_MS);
 	cost = io->answer_cost;
 	cost.took_ns = io->core.now.ns - io->began_at.ns;

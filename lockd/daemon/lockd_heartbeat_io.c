@@ -373,7 +373,13 @@ static void notes_hand_out(struct lockd *lockd)
 
 static void check_called(uv_check_t *check)
 {
-	notes_hand_out(check->data);
+	struct lockd *lockd = check->data;
+
+	if (lockd->witness.has_waited) {
+		lockd->witness.has_waited = 0;
+		lockd_heartbeat_event(lockd, &(struct hb_event){ .kind = HB_EVENT_HURRY });
+	}
+	notes_hand_out(lockd);
 }
 
 /* ---- from outside ---- */

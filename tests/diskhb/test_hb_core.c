@@ -234,6 +234,8 @@ static void happens(char **words)
 		machine_copy(&world, machine, machine_named(words[2]));
 	else if (strcmp(what, "leave") == 0)
 		machine_event(&world, machine, &leave);
+	else if (strcmp(what, "hurry") == 0)
+		machine_event(&world, machine, &(struct hb_event){ .kind = HB_EVENT_HURRY });
 	else if (strcmp(what, "send") == 0)
 		mail_send(words + 1);
 	else if (strcmp(what, "withdraw") == 0)
