@@ -193,7 +193,6 @@ holds() {
 	put /dev/zero 16 8
 	put /dev/zero $((FIRST + 1)) 1
 	daemon a 1
-	until_true state_is a '.arbiter.damaged == [true]'
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock run holdfast status --json
 	[[ $output == *"a block of the cluster lock"* ]]
 }
