@@ -52,7 +52,21 @@ breaks() {
 	holds nodes=3 votes_of_first=2 swap=1
 }
 
-@test "three nodes: one ballot and all faults" {
+@test "three nodes: two ballots race for one view, with each fault" {
+	for fault in crash loss swap entry; do
+		holds nodes=3 duel=1 changes=1 "$fault=1"
+	done
+}
+
+@test "three nodes: each of those races can find two successors" {
+	breaks one_successor nodes=3 duel=1 changes=1 loss=1 error=5
+	for fault in crash loss swap entry; do
+		breaks one_successor nodes=3 duel=1 changes=1 "$fault=1" error=11
+		breaks one_successor nodes=3 duel=1 changes=1 "$fault=1" error=12
+	done
+}
+
+@test "three nodes: log and lease with one ballot and all faults" {
 	holds nodes=3 ballots=1 crash=1 loss=1 swap=1 entry=1
 	holds nodes=3 ballots=1 crash=1 loss=1 swap=1 entry=1 replicas=2
 }

@@ -25,6 +25,7 @@
 byte nodes, votes_of_first, last_epoch;
 byte ballots, crashes, losses, entries, swaps;	/* how many are left */
 byte error;
+bool is_duel;	/* only the first two nodes claim; each drops the other, or changes the arbiter */
 
 /* Errors 1 to 9 leave out the rule of that number. */
 #define RULE(r)			(error != (r))
@@ -154,6 +155,7 @@ inline phase2_begin() {
 inline propose(replicas, swap) {
 	d_step {
 		PREPARED && !best_bal[ME] && !bal[OWN] && (replicas) & BIT(ME) && swaps >= swap &&
+		(!is_duel || swap || (replicas) == (BIT(ME) | BIT(2))) &&
 		MAY_KEEP(replicas, 0) && MAY_KEEP(replicas, 1) && MAY_KEEP(replicas, 2) ->
 		swaps = swaps - swap;
 		is_frozen[ME] = RULE(1);
@@ -181,7 +183,7 @@ proctype node()
 {
 end:	do
 	:: d_step {
-		ballots && epoch[ME] < last_epoch && MAY_CLAIM(VIEW(ME), ME) ->
+		ballots && epoch[ME] < last_epoch && MAY_CLAIM(VIEW(ME), ME) && (!is_duel || ME < 2) ->
 		ballots--; mbal[OWN] = (mbal[OWN] / NODES + 1) * NODES + ME; phase_begin(1)
 	   }
 	:: use(0) :: use(1) :: use(2) :: use(X) :: use(Y)
@@ -266,6 +268,7 @@ init {
 			now.losses = setting("loss", 0);
 			now.entries = setting("entry", 0);
 			now.swaps = setting("swap", 0);
+			now.is_duel = setting("duel", 0);
 			now.error = setting("error", 0);
 		};
 		run node(); run node();
