@@ -55,6 +55,19 @@ static inline uint32_t timing_listen_ms(uint32_t member_ms)
 	return 2 * timing_beat_ms(member_ms);
 }
 
+/* A suspicion that others do not share stands so long before it evicts. A link that has healed shows
+ * within H. The worse side waits longer, until the better one has had time to decide. */
+static inline uint32_t timing_dispute_ms(uint32_t member_ms, int is_worse)
+{
+	return 2 * timing_beat_ms(member_ms) + (is_worse ? member_ms : 0);
+}
+
+/* So long it counts against a link that none of its channels was up. */
+static inline uint32_t timing_shaky_ms(uint32_t member_ms)
+{
+	return 2 * member_ms;
+}
+
 /* A claim is given up after this, and begun anew if it still can win. */
 static inline uint32_t timing_view_claim_ms(uint32_t member_ms)
 {

@@ -34,6 +34,27 @@ static void view_learn(struct dispatch *node, const struct view *view)
 	TELL(node, .kind = DISPATCH_VIEW, .view = view);
 }
 
+/* After an override two histories may exist, and their epochs do not tell which one counts. A node that
+ * has a part in one never changes to the other. */
+static void view_offered(struct dispatch *node, unsigned from, const struct view *view)
+{
+	const struct view *own = &node->views.view;
+	int has_part = own->incarnations[node->self] == node->views.config.incarnation ||
+		       view_names_store(own, node->self, node->store.image.version.identity);
+
+	if (view->epoch <= own->epoch || !has_part || view_descends(view, own->epoch)) {
+		view_learn(node, view);
+	} else if (!nodes_have(node->diverged, from)) {
+		node->diverged |= node_bit(from);
+		TELL(node, .kind = DISPATCH_DIVERGED, .peer = from);
+	}
+}
+
+static int is_of_other_era(const struct dispatch *node, const struct report *report)
+{
+	return report->epoch && !view_same_era(report->epoch, node->views.view.epoch);
+}
+
 /* ---- one step of each core ---- */
 
 static enum channel_verdict channel_step(struct dispatch *node, unsigned peer, unsigned channel,
@@ -66,12 +87,24 @@ static void log_step(struct dispatch *node)
 		TELL(node, .kind = DISPATCH_COMMITTED, .log = &node->log.log);
 }
 
+static void store_facts_gather(const struct dispatch *node, struct store_facts *facts)
+{
+	facts->witnesses = view_core_witnesses(&node->views);
+	facts->arbiters_vouch = arbiter_core_vouches(&node->arbiters, &node->views.view);
+	FOR_EACH_NODE (n, node->peers)
+		if (node->channels[n].best != CHANNEL_DOWN)
+			facts->hears_other_era |= is_of_other_era(node, &node->views.reports[n]);
+}
+
 static void store_step(struct dispatch *node)
 {
+	struct store_facts facts = { 0 };
 	struct store_answer answer;
 	struct store_out out;
 
-	store_core_step(&node->store, node->now, view_core_witnesses(&node->views), &out);
+	if (!node->store.is_trusted)
+		store_facts_gather(node, &facts);
+	store_core_step(&node->store, node->now, &facts, &out);
 	node->send |= out.answers;
 	if (out.save) {
 		log_core_saving(&node->log);
@@ -98,6 +131,8 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.woke_late = node->woke_late,
 		.lagging = node->log.lagging,
 		.ended = node->takeover.ended,
+		.has_power = node->takeover.config.has_power,
+		.is_saving = node->store.is_saving,
 		.arbiters_working = arbiter_core_working(arbiters, &view->settings),
 		.wanted_working = arbiter_core_working(arbiters, view_core_wanted(&node->views)),
 		.store = store_core_report(&node->store, view->epoch),
@@ -262,9 +297,11 @@ static void message_take(struct dispatch *node, unsigned from, const struct mess
 	const struct report *report = &message->report;
 
 	if (message->parts & MESSAGE_VIEW)
-		view_learn(node, &message->view);
+		view_offered(node, from, &message->view);
+	if (!is_of_other_era(node, report))
+		node->diverged &= ~node_bit(from);
 	if (is_newest) {
-		int vouches = message->head.knows_receiver &&
+		int vouches = message->head.knows_receiver && !is_of_other_era(node, report) &&
 			      report->epoch <= node->views.view.epoch;
 
 		store_core_heard(&node->store, from, &report->store.version,
@@ -477,5 +514,6 @@ void dispatch_leave(struct dispatch *node, mono_t now)
 	if (!event_begin(node, now))
 		return;
 	view_core_leave(&node->views);
+	store_core_stopped(&node->store, node->views.config.incarnation);
 	event_end(node);
 }

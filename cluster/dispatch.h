@@ -44,6 +44,7 @@ enum dispatch_news_kind {
 	DISPATCH_ARBITER,    /* `arbiter`, from ARBITER_WORKS on */
 	DISPATCH_WAITING,    /* this node starts when the `awaited` have answered */
 	DISPATCH_TORN,	     /* the member's file was damaged, and a new store takes its place */
+	DISPATCH_DIVERGED, /* an alarm: `peer` has another history, and one of the two files must go */
 	/* Final. Stop all, remove the member's file once no save is under way, and start again. */
 	DISPATCH_ROLLED_BACK,
 };
@@ -61,6 +62,7 @@ struct dispatch_news {
 		const struct takeover_action *proof;
 		const struct arbiter_action *arbiter;
 		nodes_t awaited;
+		unsigned peer;
 	};
 };
 
@@ -93,7 +95,7 @@ struct dispatch {
 	mono_t now, deadline;
 	int is_unsettled; /* a core has learned something since the others were stepped */
 	int woke_late, has_ended;
-	nodes_t awaited; /* as told */
+	nodes_t awaited, diverged; /* as told */
 	/* Messages. */
 	uint64_t serial;
 	uint32_t beat;

@@ -222,7 +222,7 @@ static void incoming_adopt(struct log_core *core)
 	if (!log_is_before(log->position, incoming->position))
 		return;
 	/* A forced view may have gone back in history. */
-	if (log->position.epoch / VIEW_ERA_EPOCHS != incoming->position.epoch / VIEW_ERA_EPOCHS)
+	if (!view_same_era(log->position.epoch, incoming->position.epoch))
 		core->told = 0;
 	memcpy(log, incoming, offsetof(struct log, entries) + incoming->bytes);
 	core->pending.save = 1;
@@ -252,7 +252,10 @@ void log_core_chunk(struct log_core *core, const struct report *report,
 	incoming->bytes += chunk->bytes;
 	incoming->position.length = chunk->last;
 	log_commit(incoming, report->log.committed);
-	if (chunk->last >= chunk->whole_at)
+	/* A chunk may be older than the one before it, which lacks what was superseded meanwhile. */
+	if (!chunk->after || core->whole_at < chunk->whole_at)
+		core->whole_at = chunk->whole_at;
+	if (chunk->last >= core->whole_at)
 		incoming_adopt(core);
 }
 

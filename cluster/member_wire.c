@@ -20,6 +20,7 @@ static int body_in(struct bytes_in *in, struct store_image *image, struct log *l
 	log->committed = bytes_get64(in);
 	for (unsigned n = 1; n <= VIEW_NODES_MAX; n++)
 		store_version_in(in, &image->witnessed[n]);
+	image->stopped = bytes_get32(in);
 	if (!image->version.identity || view_in(in, &image->view) ||
 	    image->version.epoch != image->view.epoch)
 		return RC_PROTOCOL;
@@ -68,6 +69,7 @@ size_t member_out(uint8_t data[MEMBER_BYTES_MAX], unsigned node, const struct st
 	bytes_put64(&out, log->committed);
 	for (unsigned n = 1; n <= VIEW_NODES_MAX; n++)
 		store_version_out(&out, &image->witnessed[n]);
+	bytes_put32(&out, image->stopped);
 	assert(out.at - data == MEMBER_HEAD_BYTES);
 	view_out(&out, &image->view);
 	FOR_EACH_NODE (n, image->view.replicas)

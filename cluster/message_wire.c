@@ -59,6 +59,8 @@ static int heartbeat_in(struct bytes_in *in, struct message *message)
 	report->log.received.length = bytes_get64(in);
 	report->log.committed = bytes_get64(in);
 	store_version_in(in, &message->witnessed);
+	report->shaky = bytes_get16(in);
+	report->store.stopped = bytes_get32(in);
 	if (!head->incarnation || !report->store.version.identity || report->epoch > VIEW_EPOCH_MAX)
 		return RC_PROTOCOL;
 	return message->parts && !report->epoch ? RC_PROTOCOL : 0;
@@ -96,6 +98,8 @@ static void heartbeat_out(struct bytes_out *out, const struct message *message)
 	bytes_put64(out, report->log.received.length);
 	bytes_put64(out, report->log.committed);
 	store_version_out(out, &message->witnessed);
+	bytes_put16(out, report->shaky);
+	bytes_put32(out, report->store.stopped);
 }
 
 /* A request or an answer: a token and blocks. */

@@ -19,7 +19,7 @@
 
 enum {
 	MESSAGE_VERSION = 1,
-	MESSAGE_HEARTBEAT_BYTES = 140, /* a message without parts */
+	MESSAGE_HEARTBEAT_BYTES = 146, /* a message without parts */
 	/* With a view, a request and an answer. A chunk takes the place of the last two. */
 	MESSAGE_BYTES_MAX = MESSAGE_HEARTBEAT_BYTES + VIEW_BYTES + 2 * 8 +
 			    (1 + STORE_SHOWN) * STORE_BLOCK_BYTES_MAX,
@@ -51,6 +51,7 @@ struct report {
 	enum node_state state;
 	uint64_t epoch;	      /* of the newest view that it knows; parts are about this view */
 	nodes_t suspects;     /* silent on all channels for M */
+	nodes_t shaky;	      /* of late, there was a moment with no channel up */
 	nodes_t declared_off; /* by an operator on this node, just now */
 	uint8_t is_quorate;   /* it has a lease */
 	uint8_t is_proposing; /* it claims the next view, or is about to make one without a quorum */

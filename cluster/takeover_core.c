@@ -49,6 +49,9 @@ static void case_open(struct takeover_core *core, mono_t now, const struct view 
 	int cuts_power = nodes_have(config->has_power & ~view->members, node);
 
 	*it = (struct takeover_case){ .spare = view->incarnations[node] };
+	it->is_inherited = nodes_have(core->targets, node);
+	it->quiet_at = surely_after(core, now, timing_lease_ms(core->member_ms),
+				    config->request_ms);
 	for (unsigned means = 0; means < TAKEOVER_MEANS; means++)
 		it->proves_at[means] = MONO_NEVER;
 	it->proves_at[TAKEOVER_LIFETIME] = surely_after(core, now, view->bounds.address_ms, 0);
@@ -70,6 +73,9 @@ void takeover_core_view(struct takeover_core *core, mono_t now, const struct vie
 	FOR_EACH_NODE (n, core->lost)
 		if (!nodes_have(open, n) || core->cases[n].spare != view->incarnations[n])
 			case_open(core, now, view, n);
+	core->targets = view->lost;
+	if (!core->config.can_reserve)
+		core->targets &= core->config.has_power & ~view->members;
 }
 
 static void device_failed(const struct takeover_core *core, mono_t now,
@@ -141,13 +147,16 @@ static void case_step(struct takeover_core *core, mono_t now, unsigned node,
 				.node = node,
 				.means = means,
 				.token = device->token,
+				.expires = mono_add_ms(now, core->config.request_ms),
 				.spare = it->spare,
 				.failures = device->failures,
 			};
 		}
 		is_asking |= device->token != 0;
 	}
-	if (it->proven == TAKEOVER_ALL && !is_asking)
+	if (mono_reached(now, it->quiet_at))
+		it->is_inherited = 0;
+	if (it->proven == TAKEOVER_ALL && !is_asking && !it->is_inherited)
 		core->ended |= node_bit(node);
 }
 
@@ -171,6 +180,8 @@ mono_t takeover_core_deadline(const struct takeover_core *core)
 	FOR_EACH_NODE (n, core->lost) {
 		const struct takeover_case *it = &core->cases[n];
 
+		if (it->is_inherited)
+			next = mono_min(next, it->quiet_at);
 		for (unsigned means = 0; means < TAKEOVER_MEANS; means++) {
 			if (!would_prove(core, it, means))
 				continue;

@@ -23,6 +23,10 @@
  *
  * A node can be lost and a member at once: it has restarted, and its new incarnation took the place
  * of the old one. That proves nothing (S12). Its power is left alone, and its new key is spared.
+ * Where only power can prove it, view_core drops that member.
+ *
+ * A request must not hit a node that has returned. Our own are answered first. Those of an earlier
+ * coordinator were made within its lease and expire, so a loss that was inherited waits for both.
  */
 #ifndef HOLDFAST_TAKEOVER_CORE_H
 #define HOLDFAST_TAKEOVER_CORE_H
@@ -52,10 +56,11 @@ enum takeover_means {
 enum { TAKEOVER_DEVICES = TAKEOVER_POWER + 1 };
 
 struct takeover_config {
-	int can_reserve;    /* the data disks take reservations */
-	nodes_t has_power;  /* nodes with a fence device */
-	uint32_t drain_ms;  /* so long a write may still land after its machine has ended */
-	uint32_t drift_ppm; /* between any two clocks */
+	int can_reserve;     /* the data disks take reservations */
+	nodes_t has_power;   /* nodes with a fence device */
+	uint32_t drain_ms;   /* so long a write may still land after its machine has ended */
+	uint32_t request_ms; /* the lifetime of a request to a device */
+	uint32_t drift_ppm;  /* between any two clocks */
 };
 
 enum takeover_action_kind {
@@ -68,6 +73,7 @@ struct takeover_action {
 	unsigned node;
 	enum takeover_means means;
 	uint64_t token;	    /* ASK */
+	mono_t expires;	    /* ASK: it must take effect before this, or never */
 	uint32_t spare;	    /* ASK: the incarnation of `node` whose key stays; 0: none */
 	unsigned failures;  /* ASK: so often it was asked in vain */
 	unsigned resources; /* PROVEN: those that were not proven before */
@@ -87,6 +93,8 @@ struct takeover_device {
 struct takeover_case {
 	uint32_t spare;
 	unsigned proven;
+	int is_inherited; /* requests that we do not know may be under way, */
+	mono_t quiet_at;  /* until then */
 	mono_t proves_at[TAKEOVER_MEANS];
 	struct takeover_device devices[TAKEOVER_DEVICES];
 };
@@ -97,6 +105,7 @@ struct takeover_core {
 	uint64_t epoch, last_token;
 	int is_quorate;
 	nodes_t lost;
+	nodes_t targets; /* the coordinator of the view, whoever it is, may ask devices about these */
 	nodes_t ended; /* all is proven, and no request is under way that could hit it on its return */
 	struct takeover_case cases[VIEW_SLOTS];
 };

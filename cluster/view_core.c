@@ -145,6 +145,15 @@ static void suspects_step(struct view_core *core, const struct view_facts *facts
 	else
 		own(core)->suspects &= silent;
 
+	own(core)->shaky = 0;
+	FOR_EACH_NODE (n, core->config.nodes & ~node_bit(core->config.self)) {
+		if (!nodes_have(facts->steady, n))
+			core->shaky_until[n] = mono_add_ms(facts->now,
+							   timing_shaky_ms(core->config.member_ms));
+		if (mono_before(facts->now, core->shaky_until[n]))
+			own(core)->shaky |= node_bit(n);
+	}
+
 	core->declared_off = 0;
 	FOR_EACH_NODE (n, (nodes_t)~silent)
 		if (core->reports[n].epoch == core->view.epoch)
@@ -173,23 +182,23 @@ static int is_recorded(const struct view_core *core)
 }
 
 /* Rule 9: a node that leaves serves its store until the view without it is safe elsewhere. */
-static int has_left(const struct view_core *core)
+static int has_left(const struct view_core *core, const struct view_facts *facts)
 {
 	if (core->view.epoch && !nodes_have(core->view.members, core->config.self))
 		return core->is_recorded;
 	FOR_EACH_NODE (n, core->view.members)
 		if (core->reports[n].state != NODE_LEAVING)
 			return 0;
-	return 1; /* the whole cluster halts, and will start from this view */
+	return !facts->is_saving; /* the whole cluster halts, and will start from this view */
 }
 
-static void end_step(struct view_core *core, struct view_out *out)
+static void end_step(struct view_core *core, const struct view_facts *facts, struct view_out *out)
 {
 	enum node_state state = own(core)->state;
 
 	if (core->end_is_told)
 		return;
-	if (state == NODE_EVICTED || (state == NODE_LEAVING && has_left(core))) {
+	if (state == NODE_EVICTED || (state == NODE_LEAVING && has_left(core, facts))) {
 		core->end_is_told = 1;
 		view_core_act(out, state == NODE_EVICTED ? VIEW_EVICTED : VIEW_LEFT);
 	}
@@ -212,6 +221,7 @@ static void change_step(struct view_core *core, const struct view_facts *facts,
 	int64_t beat_ms = timing_beat_ms(core->config.member_ms);
 	struct view_plan plan;
 	nodes_t unconfirmed;
+	mono_t since;
 
 	view_plan_make(core, facts, &plan);
 	if (core->is_claiming && plan.clique == core->clique) {
@@ -229,16 +239,22 @@ static void change_step(struct view_core *core, const struct view_facts *facts,
 		core->clique = plan.clique;
 		core->due_since = core->ask_at = facts->now;
 	}
+	since = core->due_since;
+	if (plan.is_disputed)
+		since = mono_add_ms(since,
+				    timing_dispute_ms(core->config.member_ms, plan.is_worse));
+	if (!view_core_reached(core, facts->now, since))
+		return;
 	/* Nodes notice a death one after the other. Meanwhile a clique with the dead node looks as good
 	 * as one with the first witness. So all who stay answer once more before anybody is evicted. */
-	unconfirmed = view_core_unconfirmed(core, plan.clique, core->due_since);
+	unconfirmed = view_core_unconfirmed(core, plan.clique, since);
 	if (plan.clique != core->view.members && unconfirmed) {
 		ask(core, facts->now, unconfirmed, out);
 		return;
 	}
 	/* Without quorum nothing runs, and nodes that return together may as well find each other. */
 	plan.turn += !core->is_quorate;
-	if (!view_core_reached(core, facts->now, mono_add_ms(core->due_since, plan.turn * beat_ms)))
+	if (!view_core_reached(core, facts->now, mono_add_ms(since, plan.turn * beat_ms)))
 		return;
 	core->proposal = plan.next;
 	core->is_claiming = core->has_claimed = 1;
@@ -319,7 +335,7 @@ void view_core_step(struct view_core *core, const struct view_facts *facts, stru
 		core->is_recorded = is_recorded(core);
 	if (report->state == NODE_MEMBER)
 		lease_step(core, facts->now, out);
-	end_step(core, out);
+	end_step(core, facts, out);
 	if (nodes_have(core->view.replicas, core->config.self) && !core->has_decreed)
 		change_step(core, facts, out);
 	report->is_quorate = (uint8_t)core->is_quorate;

@@ -78,6 +78,8 @@ struct view_facts {
 	nodes_t steady;		   /* some channel is up */
 	nodes_t lagging;	   /* replicas that do not confirm entries */
 	nodes_t ended;		   /* lost nodes of which all is proven */
+	nodes_t has_power;	   /* nodes with a fence device */
+	int is_saving;		   /* the member's file is about to change */
 	unsigned arbiters_working; /* of the view */
 	unsigned wanted_working;   /* of view_core_wanted() */
 	struct store_report store;
@@ -115,7 +117,8 @@ struct view_core {
 	struct view view;
 	struct report reports[VIEW_SLOTS]; /* the newest of each node, and ours */
 	mono_t written_after[VIEW_SLOTS];  /* each report was, on our clock */
-	mono_t patient_until;		   /* nobody becomes a suspect before */
+	mono_t shaky_until[VIEW_SLOTS];
+	mono_t patient_until; /* nobody becomes a suspect before */
 	mono_t deadline;
 	int is_quorate;
 	mono_t lease_until;

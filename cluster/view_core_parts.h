@@ -9,9 +9,11 @@
 #include "cluster/view_core.h"
 
 struct view_plan {
-	nodes_t clique; /* the best set of members with this node that all hear each other */
-	int is_due;	/* `next` should be claimed, and this node can win it */
-	unsigned turn;	/* so many others should try first */
+	nodes_t clique;	 /* the best set of members with this node that all hear each other */
+	int is_due;	 /* `next` should be claimed, and this node can win it */
+	unsigned turn;	 /* so many others should try first */
+	int is_worse;	 /* there may be a better clique without this node */
+	int is_disputed; /* one who stays still hears one who is to go */
 	struct view next;
 };
 

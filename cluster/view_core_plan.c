@@ -8,13 +8,15 @@
 
 struct graph {
 	const struct view *view;
+	const struct report *reports;
+	nodes_t known;		   /* whose reports are fresh */
 	nodes_t voting;		   /* whose votes are of use, as far as we know */
 	nodes_t apart[VIEW_SLOTS]; /* one of the two suspects the other */
 };
 
 static void graph_make(const struct view_core *core, nodes_t known, struct graph *graph)
 {
-	*graph = (struct graph){ .view = &core->view };
+	*graph = (struct graph){ .view = &core->view, .reports = core->reports, .known = known };
 	FOR_EACH_NODE (a, known)
 		FOR_EACH_NODE (b, core->reports[a].suspects & (known | core->view.members) &
 					  ~node_bit(a)) {
@@ -23,7 +25,16 @@ static void graph_make(const struct view_core *core, nodes_t known, struct graph
 		}
 }
 
-/* More votes; then more nodes; then the coordinator; then the lowest number. */
+static unsigned shaky_links(const struct graph *graph, nodes_t nodes)
+{
+	unsigned count = 0;
+
+	FOR_EACH_NODE (n, nodes & graph->known)
+		count += nodes_count(graph->reports[n].shaky & nodes);
+	return count;
+}
+
+/* More votes; then more nodes; then better links; then the coordinator; then the lowest number. */
 static int is_better(const struct graph *graph, nodes_t a, nodes_t b)
 {
 	unsigned votes_a = view_votes(graph->view, a & graph->voting);
@@ -33,6 +44,9 @@ static int is_better(const struct graph *graph, nodes_t a, nodes_t b)
 		return votes_a > votes_b;
 	if (nodes_count(a) != nodes_count(b))
 		return nodes_count(a) > nodes_count(b);
+	/* Of a side that shares no node with ours we do not know the links. */
+	if (a & b && shaky_links(graph, a) != shaky_links(graph, b))
+		return shaky_links(graph, a) < shaky_links(graph, b);
 	if (nodes_have(a ^ b, graph->view->coordinator))
 		return nodes_have(a, graph->view->coordinator);
 	return nodes_have(a, nodes_after(a ^ b, 0));
@@ -88,6 +102,23 @@ static void census_take(const struct view_core *core, const struct view_facts *f
 	}
 }
 
+/* Members that have restarted, where only their power can prove the end of what ran before. They are
+ * dropped, and so fenced. If no other vote would stay, one of them waits for the others to return. */
+static nodes_t to_be_fenced(const struct view *view, const struct view_facts *facts,
+			    nodes_t staying)
+{
+	nodes_t nodes = view->lost & view->members & facts->has_power & ~facts->ended;
+
+	if (view->bounds.reset_ms != VIEW_UNBOUNDED)
+		return 0;
+	if (view_votes(view, staying & ~nodes))
+		return nodes;
+	FOR_EACH_NODE (n, staying)
+		if (view->settings.votes[n])
+			return nodes & ~node_bit(n);
+	return 0;
+}
+
 /* The coordinator makes replicas of newcomers, and of members that have caught up. */
 static void admit(const struct view_core *core, const struct view_facts *facts,
 		  const struct census *census, const struct graph *graph, struct view *next)
@@ -134,8 +165,9 @@ static void view_complete(const struct view_core *core, nodes_t lost, struct vie
 	/* S5: an incarnation that goes is lost, unless it has itself said that it has stopped all. */
 	FOR_EACH_NODE (n, view->members) {
 		const struct report *report = &core->reports[n];
-		int has_stopped = report->incarnation == view->incarnations[n] &&
-				  report->state == NODE_LEAVING;
+		int has_stopped = report->store.stopped == view->incarnations[n] ||
+				  (report->incarnation == view->incarnations[n] &&
+				   report->state == NODE_LEAVING);
 
 		if (next->incarnations[n] != view->incarnations[n] && !has_stopped)
 			lost |= node_bit(n);
@@ -192,8 +224,10 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	plan->is_due = 0;
 	serving &= plan->clique;
 
+	/* Over a shaky link nobody can tell whose fault it is that a replica lags. */
+	heirs = serving & ~(facts->lagging & ~core->reports[self].shaky);
+	census.departing |= to_be_fenced(view, facts, heirs & ~census.departing);
 	/* The last votes do not leave: nobody could decide anything after them. */
-	heirs = serving & ~facts->lagging;
 	if (view_votes(view, heirs & ~census.departing))
 		heirs &= ~census.departing;
 	/* Rule 8: the store gives the right to claim. A side that cannot win does not try, for the
@@ -204,6 +238,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 		return;
 
 	*next = (struct view){ .epoch = view->epoch + 1,
+			       .forced_from = view->forced_from,
 			       .settings = view->settings,
 			       .members = (plan->clique & ~census.departing) | heirs,
 			       .replicas = heirs };
@@ -216,7 +251,12 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	/* A ballot that was begun stops log and leases. It is completed, if only with the same view. */
 	plan->is_due = view_differs(view, next) || core->has_claimed || census.pending & serving;
 	/* Nodes that we do not hear may be the better side. It gets the first try. */
-	plan->turn = turn_among(core, heirs) + (clique_best(&graph, view->members) != plan->clique);
+	plan->is_worse = clique_best(&graph, view->members) != plan->clique;
+	plan->turn = turn_among(core, heirs) + plan->is_worse;
+	plan->is_disputed = 0;
+	FOR_EACH_NODE (n, plan->clique)
+		if (view->members & ~(plan->clique | core->reports[n].suspects))
+			plan->is_disputed = 1;
 }
 
 void view_plan_decree(const struct view_core *core, nodes_t members, struct view *next)
@@ -228,6 +268,7 @@ void view_plan_decree(const struct view_core *core, nodes_t members, struct view
 
 	era += (self + VIEW_NODES_MAX - 1 - era % VIEW_NODES_MAX) % VIEW_NODES_MAX + 1;
 	*next = (struct view){ .epoch = view->epoch ? era * VIEW_ERA_EPOCHS : 1,
+			       .forced_from = view->epoch,
 			       .settings = view->epoch ? view->settings : core->config.settings,
 			       .members = members,
 			       .replicas = node_bit(self) };

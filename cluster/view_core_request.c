@@ -104,12 +104,25 @@ static nodes_t entitled(const struct view *view, nodes_t replicas)
 	return voting ? voting : replicas;
 }
 
+/* Where no replica is left: those of `nodes` with the newest log. */
+static nodes_t best_logs(const struct view_core *core, nodes_t nodes)
+{
+	nodes_t best = nodes;
+
+	FOR_EACH_NODE (a, nodes)
+		FOR_EACH_NODE (b, nodes)
+			if (log_is_before(core->reports[a].log.saved, core->reports[b].log.saved))
+				best &= ~node_bit(a);
+	return best;
+}
+
 static void decree_step(struct view_core *core, const struct view_facts *facts,
 			struct view_out *out)
 {
 	const struct view *view = &core->view;
 	nodes_t self = node_bit(core->config.self), members = self;
 	nodes_t replicas = view_core_named_stores(core, facts->heard | self);
+	nodes_t best = replicas ? entitled(view, replicas) : best_logs(core, facts->heard | self);
 
 	/* Of two that create at once, the higher number gives way. */
 	FOR_EACH_NODE (n, facts->heard & (self - 1))
@@ -127,8 +140,12 @@ static void decree_step(struct view_core *core, const struct view_facts *facts,
 		return;
 	if (view_is_quorum(view, replicas, facts->arbiters_working))
 		return; /* the word has ended the wait for all, and a claim does the rest */
-	if (replicas && !(entitled(view, replicas) & self)) {
-		request_end(core, VIEW_ELSEWHERE, entitled(view, replicas), out);
+	/* A node that has lost its file has nothing to keep, and may have forced this very epoch before. */
+	if (view->epoch && best & self && !replicas && !facts->log.saved.epoch &&
+	    core->request.declared_off)
+		best = core->request.declared_off;
+	if (!(best & self)) {
+		request_end(core, VIEW_ELSEWHERE, best, out);
 		return;
 	}
 	FOR_EACH_NODE (n, facts->heard)

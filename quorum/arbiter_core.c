@@ -73,7 +73,8 @@ static int decision_read(struct arbiter *arbiter, const struct view *view,
 		/* One that is only wanted may hold what is left of another cluster. */
 		if (view->epoch && !arbiter->was_in_view)
 			return 0;
-		if (store_value_view(&newest->decided, newest->decided_epoch, &decided))
+		if (store_value_view(&newest->decided, newest->decided_epoch, &decided) ||
+		    !view_descends(&decided, view->epoch))
 			return 0;
 		news->view = decided;
 	}
@@ -248,4 +249,18 @@ unsigned arbiter_core_working(const struct arbiter_core *core, const struct view
 		count += is_among(settings, arbiter->identity) && arbiter->health == ARBITER_GOOD;
 	}
 	return count;
+}
+
+int arbiter_core_vouches(const struct arbiter_core *core, const struct view *view)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < core->count; i++) {
+		const struct arbiter *arbiter = &core->arbiters[i];
+
+		count += is_among(&view->settings, arbiter->identity) &&
+			 arbiter->health == ARBITER_GOOD &&
+			 view_same_era(arbiter->epoch, view->epoch);
+	}
+	return 2 * count > view_arbiters(&view->settings);
 }

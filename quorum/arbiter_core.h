@@ -108,4 +108,7 @@ mono_t arbiter_core_deadline(const struct arbiter_core *core);
 unsigned arbiter_core_working(const struct arbiter_core *core,
 			      const struct view_settings *settings);
 
+/* Were most arbiters of the view read, and know neither a later view nor another era? */
+int arbiter_core_vouches(const struct arbiter_core *core, const struct view *view);
+
 #endif

@@ -77,13 +77,19 @@ void store_core_compare(struct store_core *core, uint64_t epoch, uint64_t sequen
 		core->is_rolled_back = 1;
 }
 
-static void trust_check(struct store_core *core, mono_t now, nodes_t witnesses)
+static void trust_check(struct store_core *core, mono_t now, const struct store_facts *facts)
 {
-	core->awaited = witnesses & ~core->vouched;
+	int is_backed = (core->vouched || facts->arbiters_vouch) && !facts->hears_other_era;
+
+	core->awaited = facts->witnesses & ~core->vouched;
+	if (mono_reached(now, core->waits_until)) {
+		core->waits_until = MONO_NEVER;
+		core->has_waited = 1;
+	}
 	if (mono_reached(now, core->listens_until))
 		core->listens_until = MONO_NEVER;
 	if (mono_is_never(core->listens_until) &&
-	    (!core->awaited || mono_reached(now, core->waits_until))) {
+	    (!core->awaited || (core->has_waited && is_backed))) {
 		core->is_trusted = 1;
 		core->awaited = 0;
 	}
@@ -136,6 +142,14 @@ const struct store_block *store_core_own_block(const struct store_core *core, ui
 
 /* ---- saves ---- */
 
+void store_core_stopped(struct store_core *core, uint32_t incarnation)
+{
+	if (core->image.view.incarnations[core->self] != incarnation)
+		return; /* the view may still ask about an earlier one */
+	core->image.stopped = incarnation;
+	core->is_dirty = 1;
+}
+
 void store_core_touch(struct store_core *core)
 {
 	core->is_dirty = 1;
@@ -169,11 +183,12 @@ static void save_begin(struct store_core *core, mono_t now)
 		core->slow_at = mono_add_ms(now, core->member_ms);
 }
 
-void store_core_step(struct store_core *core, mono_t now, nodes_t witnesses, struct store_out *out)
+void store_core_step(struct store_core *core, mono_t now, const struct store_facts *facts,
+		     struct store_out *out)
 {
 	*out = (struct store_out){ 0 };
 	if (!core->is_trusted)
-		trust_check(core, now, witnesses);
+		trust_check(core, now, facts);
 	if (!core->is_trusted)
 		return;
 	if (mono_reached(now, core->slow_at))
@@ -198,6 +213,7 @@ struct store_report store_core_report(const struct store_core *core, uint64_t ep
 {
 	return (struct store_report){
 		.version = core->saved,
+		.stopped = core->image.stopped,
 		.is_trusted = (uint8_t)core->is_trusted,
 		.is_slow = (uint8_t)core->is_slow,
 		.has_successor = core->has_value || core->image.view.epoch > epoch,

@@ -19,13 +19,21 @@
  *     the store is given up, and the node joins with a new one.
  * In a running cluster the witnesses are the replicas. Otherwise they are all nodes, for our view may
  * be an old one. That is why a cluster waits for all after a power failure. The wait ends early at an
- * operator's word, or after AUTO_START_TIMEOUT. A rollback that only the absent could tell goes unnoticed.
+ * operator's word, or after AUTO_START_TIMEOUT if a peer or the arbiters vouch: time alone is no
+ * witness. A rollback that only the absent could tell goes unnoticed.
  */
 #ifndef HOLDFAST_STORE_CORE_H
 #define HOLDFAST_STORE_CORE_H
 
 #include "base/mono.h"
 #include "quorum/store_wire.h"
+
+/* These matter until the store is trusted. */
+struct store_facts {
+	nodes_t witnesses;
+	int arbiters_vouch;
+	int hears_other_era; /* a peer answers that may be another cluster */
+};
 
 struct store_out {
 	int save;	 /* save core->image now; store_core_saved() must follow, once */
@@ -37,7 +45,7 @@ struct store_core {
 	uint32_t member_ms;
 	struct store_image image;
 	/* Trust. */
-	int is_trusted, is_rolled_back;
+	int is_trusted, is_rolled_back, has_waited;
 	nodes_t vouched;
 	nodes_t awaited; /* witnesses that have yet to answer */
 	mono_t listens_until, waits_until;
@@ -74,14 +82,18 @@ void store_core_request(struct store_core *core, unsigned from, uint64_t epoch,
 /* Take the answer for a node. Returns 0 if there is none yet. */
 int store_core_answer(struct store_core *core, unsigned to, struct store_answer *answer);
 
+/* This incarnation has stopped all for good. Its successors will tell so. */
+void store_core_stopped(struct store_core *core, uint32_t incarnation);
+
 /* Something else in the same file has changed. */
 void store_core_touch(struct store_core *core);
 
 /* The save has ended: 0, or an error. One that has failed is repeated. */
 void store_core_saved(struct store_core *core, mono_t now, int rc);
 
-/* What follows from all of that. `witnesses` matter until the store is trusted. */
-void store_core_step(struct store_core *core, mono_t now, nodes_t witnesses, struct store_out *out);
+/* What follows from all of that. */
+void store_core_step(struct store_core *core, mono_t now, const struct store_facts *facts,
+		     struct store_out *out);
 mono_t store_core_deadline(const struct store_core *core);
 
 /* Our block, if it is saved and this node may write it to other stores of view `epoch`; else NULL. */

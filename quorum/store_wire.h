@@ -59,6 +59,7 @@ struct store_version {
 /* What a node tells all others about its store. */
 struct store_report {
 	struct store_version version; /* as saved */
+	uint32_t stopped;	      /* as in the image */
 	uint8_t is_trusted;	      /* no sign that it was rolled back: it takes part */
 	uint8_t is_slow;	      /* a save takes M or longer, or fails for so long */
 	uint8_t has_successor;	      /* it holds a value for the next view, decided or not */
@@ -70,6 +71,7 @@ struct store_image {
 	struct view view;			    /* the newest that is known to be decided */
 	struct store_block blocks[VIEW_SLOTS];	    /* for its successor */
 	struct store_version witnessed[VIEW_SLOTS]; /* the newest that each peer has reported */
+	uint32_t stopped; /* the last incarnation that stopped all in order; 0: none */
 };
 
 /* The node that has written a block with an mbal. */

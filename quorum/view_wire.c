@@ -54,7 +54,7 @@ int view_settings_same(const struct view_settings *a, const struct view_settings
 
 static int view_ok(const struct view *view)
 {
-	return view->epoch >= 1 && view->epoch <= VIEW_EPOCH_MAX &&
+	return view->epoch > view->forced_from && view->epoch <= VIEW_EPOCH_MAX &&
 	       view_settings_ok(&view->settings) && !(view->replicas & ~view->members) &&
 	       view->coordinator <= VIEW_NODES_MAX &&
 	       nodes_have(view->replicas, view->coordinator) &&
@@ -65,13 +65,15 @@ int view_in(struct bytes_in *in, struct view *view)
 {
 	if (bytes_left(in) < VIEW_BYTES)
 		return RC_PROTOCOL;
-	*view = (struct view){ .epoch = bytes_get64(in) };
+	*view = (struct view){ .epoch = bytes_get32(in) };
+	view->epoch |= (uint64_t)bytes_get16(in) << 32;
+	view->forced_from = view->epoch - bytes_get32(in);
+	view->forced_from -= (uint64_t)bytes_get8(in) << 32;
 	view->settings.config_hash = bytes_get64(in);
 	for (unsigned a = 0; a < VIEW_ARBITERS_MAX; a++)
 		view->settings.arbiters[a] = bytes_get64(in);
 	view->bounds.reset_ms = bytes_get32(in);
 	view->bounds.address_ms = bytes_get32(in);
-	view->members = bytes_get16(in);
 	view->lost = bytes_get16(in);
 	view->declared_off = bytes_get16(in);
 	view->coordinator = bytes_get8(in);
@@ -81,8 +83,8 @@ int view_in(struct bytes_in *in, struct view *view)
 		view->settings.votes[n] = bytes_get8(in);
 		if (view->stores[n])
 			view->replicas |= node_bit(n);
-		if (nodes_have(view->members, n) != (view->incarnations[n] != 0))
-			return RC_PROTOCOL;
+		if (view->incarnations[n])
+			view->members |= node_bit(n);
 	}
 	return view_ok(view) ? 0 : RC_PROTOCOL;
 }
@@ -90,13 +92,15 @@ int view_in(struct bytes_in *in, struct view *view)
 void view_out(struct bytes_out *out, const struct view *view)
 {
 	assert(view_ok(view));
-	bytes_put64(out, view->epoch);
+	bytes_put32(out, (uint32_t)view->epoch);
+	bytes_put16(out, (uint16_t)(view->epoch >> 32));
+	bytes_put32(out, (uint32_t)(view->epoch - view->forced_from));
+	bytes_put8(out, (uint8_t)((view->epoch - view->forced_from) >> 32));
 	bytes_put64(out, view->settings.config_hash);
 	for (unsigned a = 0; a < VIEW_ARBITERS_MAX; a++)
 		bytes_put64(out, view->settings.arbiters[a]);
 	bytes_put32(out, view->bounds.reset_ms);
 	bytes_put32(out, view->bounds.address_ms);
-	bytes_put16(out, view->members);
 	bytes_put16(out, view->lost);
 	bytes_put16(out, view->declared_off);
 	bytes_put8(out, view->coordinator);

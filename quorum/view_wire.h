@@ -28,7 +28,7 @@ enum {
 	/* Nodes count from 1. An array of this length has node n at [n]; [0] is unused. */
 	VIEW_SLOTS = VIEW_NODES_MAX + 1,
 	VIEW_ARBITERS_MAX = 3,
-	VIEW_BYTES = 199,
+	VIEW_BYTES = 200,
 };
 
 /* A view that an operator forces begins a new era: its epoch is a multiple of this. */
@@ -78,7 +78,8 @@ struct view_bounds {
 };
 
 struct view {
-	uint64_t epoch; /* from 1; 0: no view, and all else is zero */
+	uint64_t epoch;	      /* from 1; 0: no view, and all else is zero */
+	uint64_t forced_from; /* the epoch from which this era was forced; 0 in the first */
 	struct view_settings settings;
 	struct view_bounds bounds; /* the largest of all members and lost nodes */
 	nodes_t members;
@@ -94,6 +95,18 @@ struct view {
 static inline int view_names_store(const struct view *view, unsigned node, uint32_t identity)
 {
 	return identity && view->stores[node] == identity;
+}
+
+static inline int view_same_era(uint64_t a, uint64_t b)
+{
+	return a / VIEW_ERA_EPOCHS == b / VIEW_ERA_EPOCHS;
+}
+
+/* Is view `epoch` known to be in the past of `later`? A higher number alone does not say so. */
+static inline int view_descends(const struct view *later, uint64_t epoch)
+{
+	return !epoch || view_same_era(later->epoch, epoch) ||
+	       (view_same_era(later->forced_from, epoch) && epoch <= later->forced_from);
 }
 
 unsigned view_arbiters(const struct view_settings *settings);

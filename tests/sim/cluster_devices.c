@@ -83,6 +83,7 @@ static struct net_link good_link(const struct cluster_world *world)
 static void receive(struct node *node, unsigned from, unsigned channel, const void *data,
 		    size_t bytes)
 {
+	node->has_heard = 1;
 	if (dispatch_receive(&node->dispatch, node_clock(node), from, channel, data, bytes))
 		sim_violated(&node->world->sim, "n%u refuses a message of n%u", node->number, from);
 	node_stepped(node);
@@ -189,7 +190,7 @@ void file_copy(struct file *to, const struct file *from)
 void file_erase(struct node *node)
 {
 	memset(&node->file, 0, offsetof(struct file, data));
-	node->is_restored = 0;
+	node->is_restored = node->is_unchecked = 0;
 }
 
 void file_land(struct node *node)
@@ -248,6 +249,7 @@ static void arbiter_answers(struct sim *sim, struct sim_event *event)
 	if (!job_is_due(sim, job))
 		return;
 	memcpy(blocks, job->data, job->bytes);
+	node->has_heard |= job->rc == 0;
 	dispatch_arbiter_done(&node->dispatch, node_clock(node), job->identity, job->rc, blocks);
 	node_stepped(node);
 }
@@ -340,7 +342,8 @@ static enum power_proof eject(struct cluster_world *world, const struct takeover
 	return PROOF_PROVEN;
 }
 
-static enum power_proof power_cut(struct cluster_world *world, struct node *victim)
+static enum power_proof power_cut(struct cluster_world *world, struct node *victim,
+				  int64_t asked_at)
 {
 	int64_t now = world->sim.now_ns;
 
@@ -349,6 +352,7 @@ static enum power_proof power_cut(struct cluster_world *world, struct node *vict
 	if (now < world->power_lies_until)
 		return PROOF_ACCEPTED;
 	SAY(world, TOPIC_MACHINES | TOPIC_TAKEOVER, "the power of n%u is cut", victim->number);
+	oracle_power_cut(victim, asked_at);
 	node_off(victim, now + WORLD_BOOT_MS * MS);
 	oracle_harm(victim, "is powered off");
 	return PROOF_PROVEN;
@@ -359,8 +363,9 @@ static void fence_lands(struct sim *sim, struct sim_event *event)
 	struct job *job = (struct job *)event;
 	struct cluster_world *world = job->node->world;
 
-	job->rc = job->ask.means == TAKEOVER_POWER ? power_cut(world, &world->nodes[job->ask.node])
-						   : eject(world, &job->ask);
+	job->rc = job->ask.means == TAKEOVER_POWER
+			  ? power_cut(world, &world->nodes[job->ask.node], job->begun_at)
+			  : eject(world, &job->ask);
 	job_post(job, sim->now_ns + MS, fence_answers, NULL, 0);
 }
 
@@ -369,6 +374,7 @@ void devices_fence(void *context, const struct takeover_action *ask)
 	struct node *node = context;
 	struct cluster_world *world = node->world;
 	struct job job = job_of(node);
+	int64_t expires = sim_clock_reaches(&node->machine, ask->expires);
 	int is_power = ask->means == TAKEOVER_POWER;
 	int64_t at = job.begun_at + world_vary(world, MS, (is_power ? WORLD_POWER_MS : 10) * MS);
 
@@ -377,8 +383,11 @@ void devices_fence(void *context, const struct takeover_action *ask)
 	SAY(world, TOPIC_TAKEOVER, "n%u asks%s to %s n%u%s", node->number,
 	    ask->failures ? " again" : "", is_power ? "cut the power of" : "eject", ask->node,
 	    ask->spare ? ", but for its new key" : "");
-	if (is_power && at < world->power_slow_until)
-		at = world->power_slow_until;
+	oracle_fencing(node);
+	if (is_power && at < node->power_slow_until)
+		at = world_vary(world, at, node->power_slow_until);
 	job.ask = *ask;
-	job_post(&job, at, fence_lands, NULL, 0);
+	job.rc = PROOF_NONE;
+	job_post(&job, sim_earlier(at, expires), at < expires ? fence_lands : fence_answers, NULL,
+		 0);
 }

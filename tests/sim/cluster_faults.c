@@ -14,6 +14,9 @@ static const struct net_link cut = { .is_cut = 1 };
 
 static void links_of(struct cluster_world *world, unsigned node, struct net_link link, unsigned ms)
 {
+	/* Of two nodes neither is the bystander, and a link that comes and goes may stop both. */
+	if (world->script->weather == WEATHER_SINGLE && world->script->nodes < 3)
+		return;
 	devices_links(world, BOTH_CHANNELS, node_bit(node), EVERYBODY, link, ms);
 	devices_links(world, BOTH_CHANNELS, EVERYBODY, node_bit(node), link, ms);
 }
@@ -106,6 +109,12 @@ FAULT(leave)
 		node_leave(node, world_after(world, n[1]) - world->sim.now_ns);
 }
 
+FAULT(halt)
+{
+	EACH_NODE (node, world)
+		leave(world, (unsigned[]){ node->number, n[0] });
+}
+
 /* ---- files ---- */
 
 FAULT(disk_slow)
@@ -173,6 +182,7 @@ FAULT(restored)
 	node = ruin(world, n[0], n[1]);
 	file_copy(&node->file, &node->backup);
 	node->is_restored = 1;
+	node->is_unchecked = node->file.store != 0;
 }
 
 /* ---- arbiters ---- */
@@ -235,7 +245,13 @@ FAULT(blind)
 
 FAULT(power_slow)
 {
-	world->power_slow_until = world_after(world, n[0]);
+	EACH_NODE (node, world)
+		node->power_slow_until = world_after(world, n[0]);
+}
+
+FAULT(power_slow_for)
+{
+	world->nodes[n[0]].power_slow_until = world_after(world, n[1]);
 }
 
 FAULT(power_lies)
@@ -326,14 +342,16 @@ const struct fault cluster_faults[] = {
 	{ "n%u crashes for %u ms", "nt", WEATHER_SINGLE, crash },
 	{ "n%u is paused for %u ms", "nt", WEATHER_SINGLE, paused },
 	{ "n%u leaves for %u ms", "nt", WEATHER_SINGLE, leave },
+	{ "links of n%u lose %u percent for %u ms", "npt", WEATHER_SINGLE, lossy },
+	{ "links of n%u take up to %u ms for %u ms", "nst", WEATHER_SINGLE, slow },
 
-	{ "links of n%u lose %u percent for %u ms", "npt", WEATHER_STORM, lossy },
-	{ "links of n%u take up to %u ms for %u ms", "nst", WEATHER_STORM, slow },
 	{ "the daemon of n%u is killed for %u ms", "ns", WEATHER_STORM, killed },
 	{ "n%u will crash after %u effects for %u ms", "nct", WEATHER_STORM, crash_later },
 	{ "n%u will be cut off after %u effects for %u ms", "nct", WEATHER_STORM, isolate_later },
 	{ "all crash for up to %u ms", "t", WEATHER_STORM, blackout },
 	{ "power devices hang for %u ms", "t", WEATHER_STORM, power_slow },
+	{ "power requests of n%u hang for %u ms", "nt", WEATHER_STORM, power_slow_for },
+	{ "all leave for %u ms", "t", WEATHER_STORM, halt },
 	{ "power devices accept and do nothing for %u ms", "t", WEATHER_STORM, power_lies },
 	{ "reservations fail for %u ms", "t", WEATHER_STORM, reservations_fail },
 	{ "the operator gives n%u %u votes", "nv", WEATHER_STORM, votes_change },

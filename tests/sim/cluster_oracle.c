@@ -28,6 +28,11 @@ static struct known_view *known(struct cluster_world *world, uint64_t epoch)
 	return NULL;
 }
 
+int oracle_knows(struct cluster_world *world, uint64_t epoch)
+{
+	return known(world, epoch) != NULL;
+}
+
 static uint32_t arbiter_bit(const struct view *view, uint64_t identity)
 {
 	for (unsigned a = 0; a < VIEW_ARBITERS_MAX; a++)
@@ -89,11 +94,21 @@ int oracle_can_decide(struct cluster_world *world)
 
 unsigned oracle_best_left(struct cluster_world *world)
 {
-	const struct view *view = oracle_newest(world);
+	const struct view *view = newest_remembered(world);
 	unsigned best = 1;
+	uint64_t most = 0;
 
+	EACH_NODE (node, world) {
+		const struct log_position *log = &node->dispatch.log.saved;
+		uint64_t rank = log->epoch * WORLD_ENTRIES + log->length + 1;
+
+		if (node->is_on && rank > most) {
+			most = rank;
+			best = node->number;
+		}
+	}
 	EACH_NODE (node, world)
-		if (has_its_store(node, view)) {
+		if (node->is_on && has_its_store(node, view)) {
 			best = node->number;
 			if (view->settings.votes[best])
 				break;
@@ -187,11 +202,26 @@ static void latest_of(const struct log *log, uint64_t index, struct entry latest
 		latest[entry.key] = entry;
 }
 
+/* A store may still owe an answer to a former incarnation, and it must not fit. */
+static void token_check(struct node *node)
+{
+	struct cluster_world *world = node->world;
+	uint64_t token = node->dispatch.store.tokens[node->number];
+
+	if (!token || node->daemon->first_token)
+		return;
+	EACH_INCARNATION (it, world)
+		if (it->node == node->number && it->first_token == token)
+			VIOLATED("token reused: by two incarnations of n%u", node->number);
+	node->daemon->first_token = token;
+}
+
 void oracle_saving(struct node *node)
 {
 	const struct store_image *image = &node->dispatch.store.image;
 	struct file *file = &node->saving;
 
+	token_check(node);
 	file->store = image->version.identity;
 	file->epoch = image->view.epoch;
 	file->has_value = 0;
@@ -249,7 +279,8 @@ static void committed(struct node *node, const struct log *log)
 	struct entry entry, latest[WORLD_KEYS];
 	uint64_t before = world->acknowledged;
 
-	if (log->position.epoch < world->history_epoch)
+	if (log->position.epoch < world->history_epoch ||
+	    log->position.epoch > oracle_newest(world)->epoch)
 		return;
 	assert(log->committed < WORLD_ENTRIES);
 	while (world->acknowledged < log->committed)
@@ -307,6 +338,23 @@ static void take_over(struct cluster_world *world, struct incarnation *it, unsig
 	it->taken_over |= resources;
 }
 
+void oracle_fencing(struct node *node)
+{
+	struct cluster_world *world = node->world;
+
+	if (!node->is_quorate)
+		VIOLATED("two sides: n%u fences without quorum", node->number);
+}
+
+/* An override waits for no request. */
+void oracle_power_cut(struct node *victim, int64_t asked_at)
+{
+	struct cluster_world *world = victim->world;
+
+	if (oracle_newest(world)->incarnations[victim->number] && asked_at > world->overridden_at)
+		VIOLATED("late fence: n%u is a member again", victim->number);
+}
+
 static void proven(struct node *node, const struct takeover_action *proof)
 {
 	struct cluster_world *world = node->world;
@@ -344,6 +392,9 @@ void oracle_harm(struct node *node, const char *what)
 		VIOLATED("needless harm: n%u %s, though all nodes talk", node->number, what);
 	if (world->script->weather != WEATHER_SINGLE || world->script->nodes == 1)
 		return;
+	if (!nodes_have(world->culprits, node->number) &&
+	    2 * nodes_count(world->culprits) < world->script->nodes)
+		VIOLATED("bystander: n%u %s for the fault of another", node->number, what);
 	EACH_NODE (other, world)
 		if (other->is_quorate)
 			return;
@@ -368,8 +419,10 @@ static void members_check(struct cluster_world *world, const struct view *view)
 
 		if (is_member && !it->first_epoch)
 			it->first_epoch = view->epoch;
-		/* One that never heard of its admission may be admitted again. */
-		if (is_member && it->dropped_epoch && it->runs_until)
+		/* One that never heard of its admission may be admitted again. An override may not
+ * know of a drop, which is harmless while nothing was taken over. */
+		if (is_member && it->dropped_epoch && it->runs_until &&
+		    (view->epoch % VIEW_ERA_EPOCHS || it->taken_over))
 			VIOLATED("two sides: an incarnation of n%u comes back", it->node);
 		if (is_member) {
 			it->dropped_epoch = 0;
@@ -383,16 +436,29 @@ static void members_check(struct cluster_world *world, const struct view *view)
 	}
 }
 
-/* An operator may lose entries, unless he forces the view on a replica of the newest one. */
+/* An override may lose only those entries that no present node has. */
 static void forced(struct node *node, const struct view *view)
 {
 	struct cluster_world *world = node->world;
+	uint64_t kept = 0;
 
 	world->counts.overrides++;
+	FOR_EACH_NODE (n, view->declared_off)
+		if (!known(world, world->nodes[n].file.epoch))
+			world->nodes[n].void_epoch = world->nodes[n].file.epoch;
 	if (has_its_store(node, oracle_newest(world)))
 		return;
 	world->history_epoch = view->epoch;
-	world->acknowledged = 0;
+	EACH_NODE (it, world)
+		for (unsigned key = 0; key < WORLD_KEYS; key++) {
+			const struct entry *has = &it->file.latest[key];
+
+			if (!nodes_have(view->declared_off, it->number) && has->index > kept &&
+			    has->index <= world->acknowledged &&
+			    world->entries[has->index].value == has->value)
+				kept = has->index;
+		}
+	world->acknowledged = kept;
 }
 
 static void decided(struct node *node, const struct view *view)
@@ -404,12 +470,16 @@ static void decided(struct node *node, const struct view *view)
 	if (same && !views_agree(&same->view, view))
 		VIOLATED("two successors: n%u has another view %llu", node->number,
 			 (ull)view->epoch);
-	if (same)
+	if (same && node->is_quorate && same < known(world, node->view.epoch))
+		VIOLATED("two sides: n%u adopts a view that was overridden", node->number);
+	if (same || (view->epoch == node->void_epoch && !node->view.epoch))
 		return;
-	if (view->epoch < oracle_newest(world)->epoch)
-		VIOLATED("two successors: view %llu follows an override", (ull)view->epoch);
-	else if (view->epoch % VIEW_ERA_EPOCHS == 0)
+	if (view->declared_off || view->epoch % VIEW_ERA_EPOCHS == 0)
+		world->overridden_at = world->sim.now_ns;
+	if (view->epoch % VIEW_ERA_EPOCHS == 0)
 		forced(node, view);
+	else if (view->epoch != oracle_newest(world)->epoch + 1)
+		VIOLATED("two successors: view %llu follows an override", (ull)view->epoch);
 	else if (view->epoch > 1 && (!before || !wins(&before->view, before->with_successor)))
 		VIOLATED("no quorum: view %llu was decided by too few stores", (ull)view->epoch);
 	assert(world->views_count < WORLD_VIEWS);
@@ -449,6 +519,11 @@ void oracle_news(struct node *node, const struct dispatch_news *news)
 	case DISPATCH_ARBITER:
 		if (news->arbiter->kind >= ARBITER_RETIRED)
 			release_check(node);
+		break;
+	case DISPATCH_WAITING:
+		if (!news->awaited && node->is_unchecked && !node->has_heard &&
+		    !node->dispatch.views.declared_off)
+			VIOLATED("no witness: n%u trusts a restored store", node->number);
 		break;
 	case DISPATCH_ROLLED_BACK:
 		if (!node->is_restored)

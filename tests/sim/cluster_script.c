@@ -25,14 +25,25 @@ static const struct setting {
 	unsigned usual;
 	const char *const *words; /* NULL: a number */
 } settings[] = {
-	{ FIELD(seed), 0, NULL },	    { FIELD(weather), WEATHER_SCRIPTED, weathers },
-	{ FIELD(nodes), 2, NULL },	    { FIELD(channels), 2, NULL },
-	{ FIELD(arbiters), 1, NULL },	    { FIELD(member_ms), TIMING_MEMBER_DEFAULT_MS, NULL },
-	{ FIELD(auto_start_ms), 0, NULL },  { FIELD(policy), 0, policies },
-	{ FIELD(watchdog_ms), 2000, NULL }, { FIELD(reservations), 0, answers },
-	{ FIELD(power), 0, answers },	    { FIELD(same_feed), 0, answers },
-	{ FIELD(creates), 1, answers },	    { FIELD(append_ms), 0, NULL },
-	{ FIELD(from_ms), 10000, NULL },    { FIELD(until_ms), 60000, NULL },
+	{ FIELD(seed), 0, NULL },
+	{ FIELD(weather), WEATHER_SCRIPTED, weathers },
+	{ FIELD(nodes), 2, NULL },
+	{ FIELD(channels), 2, NULL },
+	{ FIELD(arbiters), 1, NULL },
+	{ FIELD(member_ms), TIMING_MEMBER_DEFAULT_MS, NULL },
+	{ FIELD(auto_start_ms), 0, NULL },
+	{ FIELD(policy), 0, policies },
+	{ FIELD(watchdog_ms), 2000, NULL },
+	{ FIELD(reservations), 0, answers },
+	{ FIELD(power), 0, answers },
+	{ FIELD(same_feed), 0, answers },
+	{ FIELD(creates), 1, answers },
+	{ FIELD(append_ms), 0, NULL },
+	{ FIELD(from_ms), 10000, NULL },
+	{ FIELD(until_ms), 60000, NULL },
+	{ FIELD(odd_node), 0, NULL },
+	{ FIELD(odd_policy), 0, policies },
+	{ FIELD(odd_watchdog_ms), 0, NULL },
 };
 
 static unsigned *value_of(const struct cluster_script *script, const struct setting *setting)
@@ -83,14 +94,16 @@ static void settings_draw(struct cluster_script *script, unsigned nodes)
 			script->member_ms = ONE_OF(400, 8000);
 	}
 	script->arbiters = number_draw(script, 'k');
-	/* A rollback is noticed only by those who wait for its witnesses. */
-	script->auto_start_ms = script->weather == WEATHER_RUIN ? 0 : 3 * script->member_ms;
+	script->auto_start_ms = chance(200) ? 0 : 3 * script->member_ms;
 	script->policy = ONE_OF(0, 0, 1, 2);
 	script->reservations = dice(2);
 	script->power = dice(2);
 	script->same_feed = dice(2);
 	script->watchdog_ms = script->power && chance(200) ? 0 : ONE_OF(1000, 2000, 5000);
 	script->append_ms = ONE_OF(1000, 5000, 20000);
+	script->odd_node = dice(script->nodes + 1);
+	script->odd_policy = ONE_OF(0, 0, 0, 1, 2, 2);
+	script->odd_watchdog_ms = ONE_OF(0, 1000, 1000, 5000, 8000, 8000);
 	script->from_ms = 0;
 	script->until_ms = 600000;
 }

@@ -17,9 +17,9 @@ enum { SCRIPT_STEPS_MAX = 1024, STEP_NUMBERS = 3 };
 /* How hard a run is, and so what must hold beyond safety. Each has the faults of those before. */
 enum weather {
 	WEATHER_HARMLESS, /* no node loses its quorum or is reset (S8) */
-	WEATHER_SINGLE,	  /* one fault at a time: some node always has quorum */
-	WEATHER_STORM,	  /* many at once */
-	WEATHER_RUIN,	  /* stores are destroyed too */
+	WEATHER_SINGLE, /* one fault at a time: some node has quorum, and no bystander is harmed */
+	WEATHER_STORM,	/* many at once */
+	WEATHER_RUIN,	/* stores are destroyed too */
 	WEATHER_SCRIPTED, /* nothing but the script happens, and no progress is demanded */
 };
 
@@ -46,6 +46,7 @@ struct cluster_script {
 	unsigned seed; /* of delays and clocks; 0: all are fixed */
 	unsigned weather, nodes, channels, arbiters;
 	unsigned member_ms, auto_start_ms, policy, watchdog_ms;
+	unsigned odd_node, odd_policy, odd_watchdog_ms; /* one node differs; 0: none */
 	unsigned reservations, power, same_feed;
 	unsigned creates;   /* the cluster is created at the start */
 	unsigned append_ms; /* the mean time between two entries; 0: none */

@@ -21,7 +21,7 @@ static void nodes_add(char *text, const char *before, nodes_t nodes)
 /* "decides view 3: n1* n2:2 (n3) | X1; lost n4": coordinator, two votes, no replica, arbiter. */
 static enum topic view_add(char *text, const struct node *node, const struct view *view)
 {
-	if (view->epoch <= oracle_newest(node->world)->epoch) {
+	if (oracle_knows(node->world, view->epoch)) {
 		ADD(text, "knows view %" PRIu64, view->epoch);
 		return view->incarnations[node->number] == node->daemon->number ? TOPIC_REQUESTS
 										: TOPIC_MACHINES;
@@ -106,6 +106,9 @@ static enum topic news_add(char *text, const struct node *node, const struct dis
 	case DISPATCH_WAITING:
 		nodes_add(text, "waits for", news->awaited);
 		return news->awaited ? TOPIC_MACHINES : 0;
+	case DISPATCH_DIVERGED:
+		ADD(text, "raises an alarm: n%u has another history", news->peer);
+		break;
 	case DISPATCH_TORN:
 		ADD(text, "finds its file damaged, and makes a new store");
 		break;

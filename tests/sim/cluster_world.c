@@ -9,7 +9,6 @@
 
 #include "base/rc.h"
 #include "base/timing.h"
-#include "base/timing_cluster.h"
 
 int64_t world_vary(const struct cluster_world *world, int64_t least_ns, int64_t most_ns)
 {
@@ -109,10 +108,24 @@ int node_request(struct node *node, const struct view_request *request)
 	return rc;
 }
 
+static unsigned policy_of(const struct node *node)
+{
+	const struct cluster_script *script = node->world->script;
+
+	return node->number == script->odd_node ? script->odd_policy : script->policy;
+}
+
+static unsigned watchdog_of(const struct node *node)
+{
+	const struct cluster_script *script = node->world->script;
+
+	return node->number == script->odd_node ? script->odd_watchdog_ms : script->watchdog_ms;
+}
+
 static void lease_take(struct node *node, mono_t stop_by)
 {
 	struct incarnation *it = node->daemon;
-	uint32_t watchdog_ms = node->world->script->watchdog_ms;
+	uint32_t watchdog_ms = watchdog_of(node);
 
 	node->is_quorate = 1;
 	it->runs_until = SIM_NEVER;
@@ -130,7 +143,6 @@ static void lease_take(struct node *node, mono_t stop_by)
 static void membership_obey(struct node *node, const struct view_action *action)
 {
 	struct cluster_world *world = node->world;
-	const struct cluster_script *script = world->script;
 	int64_t now = world->sim.now_ns;
 
 	if (action->kind == VIEW_LEASE) {
@@ -138,7 +150,7 @@ static void membership_obey(struct node *node, const struct view_action *action)
 	} else if (action->kind == VIEW_NO_QUORUM) {
 		node->is_quorate = 0;
 		oracle_harm(node, "loses its quorum");
-		if (script->policy == VIEW_STOP && world_vary(world, 0, 3))
+		if (policy_of(node) == VIEW_STOP && world_vary(world, 0, 3))
 			services_end(node->daemon, now + WORLD_STOP_MS * MS / 2, 0);
 	} else if (action->kind == VIEW_EVICTED) {
 		node->is_quorate = 0;
@@ -148,6 +160,22 @@ static void membership_obey(struct node *node, const struct view_action *action)
 	} else if (action->kind == VIEW_LEFT) {
 		node->gives_up_at = now;
 	}
+}
+
+/* After the timeout a restored store may be trusted on the word of a witness that knows too little.
+ * Nothing is promised then (docs/views.md), so the file is taken away. */
+static void wait_ends(struct node *node)
+{
+	int64_t timeout_ns = node->world->script->auto_start_ms * MS * 99 / 100;
+
+	if (node->is_unchecked && timeout_ns &&
+	    node->world->sim.now_ns >= node->started_at + timeout_ns) {
+		SAY(node->world, TOPIC_FAULTS, "(the restored file of n%u is removed)",
+		    node->number);
+		node_reboot(node);
+		file_erase(node);
+	}
+	node->is_unchecked = 0;
 }
 
 static void tell(void *context, const struct dispatch_news *news)
@@ -163,6 +191,10 @@ static void tell(void *context, const struct dispatch_news *news)
 		node->view = *news->view;
 	} else if (news->kind == DISPATCH_MEMBERSHIP) {
 		membership_obey(node, news->membership);
+	} else if (news->kind == DISPATCH_WAITING && !news->awaited) {
+		wait_ends(node);
+	} else if (news->kind == DISPATCH_DIVERGED) {
+		node->world->diverged |= node_bit(node->number) | node_bit(news->peer);
 	} else if (news->kind == DISPATCH_ROLLED_BACK) {
 		node->world->counts.rollbacks++;
 		node_reboot(node);
@@ -184,13 +216,14 @@ static void node_start(struct node *node)
 			  .incarnation = number,
 			  .member_ms = script->member_ms,
 			  .auto_start_ms = script->auto_start_ms,
-			  .policy = script->policy,
+			  .policy = policy_of(node),
 			  .stop_ms = WORLD_STOP_MS,
-			  .watchdog_ms = script->watchdog_ms,
+			  .watchdog_ms = watchdog_of(node),
 			  .address_slack_ms = WORLD_ADDRESS_SLACK_MS },
 		.takeover = { .can_reserve = (int)script->reservations,
 			      .has_power = script->power ? UINT16_MAX : 0,
 			      .drain_ms = WORLD_DRAIN_MS,
+			      .request_ms = WORLD_REQUEST_MS,
 			      .drift_ppm = 2 * WORLD_DRIFT_PPM + 100 },
 		.channels = script->channels,
 		.new_store = number,
@@ -209,6 +242,8 @@ static void node_start(struct node *node)
 					      .number = number,
 					      .reset_at = SIM_NEVER };
 	node->is_on = 1;
+	node->started_at = world->sim.now_ns;
+	node->has_heard = 0;
 	node->starts_at = SIM_NEVER;
 	node->view = (struct view){ 0 };
 	SAY(world, TOPIC_MACHINES, "n%u starts", node->number);
@@ -340,18 +375,27 @@ void world_confirm(struct cluster_world *world, unsigned lost)
 	node_stepped(node);
 }
 
-/* The machines of which the operator can give his word: off, drained, and without a file. */
-static nodes_t scrapped(struct cluster_world *world)
+/* The machines of which the operator can give his word: off and drained. */
+static nodes_t switched_off(struct cluster_world *world)
 {
 	nodes_t nodes = 0;
 
 	EACH_NODE (node, world)
-		if (!node->is_on && !node->file.bytes)
+		if (!node->is_on)
 			nodes |= node_bit(node->number);
 	EACH_INCARNATION (it, world)
 		if (it->writes_until > world->sim.now_ns)
 			nodes &= ~node_bit(it->node);
 	return nodes;
+}
+
+/* Is there a device, and another node with a vote to use it? */
+static int can_be_fenced(struct cluster_world *world, unsigned lost)
+{
+	EACH_NODE (node, world)
+		if (node->number != lost && oracle_newest(world)->settings.votes[node->number])
+			return (int)world->script->power;
+	return 0;
 }
 
 /* The operator does only what the cluster cannot do by itself. */
@@ -361,9 +405,18 @@ static void operator_goes(struct sim *sim, struct sim_event *event)
 	const struct cluster_script *script = world->script;
 	const struct view *view = oracle_newest(world);
 
-	if (!script->watchdog_ms || script->policy == VIEW_FREEZE)
-		FOR_EACH_NODE (n, view->lost & (script->power ? view->members : UINT16_MAX))
+	FOR_EACH_NODE (n, view->lost)
+		if (view->bounds.reset_ms == VIEW_UNBOUNDED && !can_be_fenced(world, n))
 			world_confirm(world, n);
+	EACH_NODE (node, world)
+		if (nodes_have(world->diverged, node->number) &&
+		    node->view.epoch / VIEW_ERA_EPOCHS != view->epoch / VIEW_ERA_EPOCHS) {
+			SAY(world, TOPIC_FAULTS, "the operator removes the file of n%u",
+			    node->number);
+			node_reboot(node);
+			file_erase(node);
+		}
+	world->diverged = 0;
 	if (world->is_ruined && oracle_is_whole(world))
 		world->is_ruined = 0;
 	if (script->weather == WEATHER_RUIN && chance(300)) {
@@ -380,7 +433,7 @@ static void operator_goes(struct sim *sim, struct sim_event *event)
 	if (!oracle_can_decide(world))
 		node_request(&world->nodes[oracle_best_left(world)],
 			     &(struct view_request){ .kind = VIEW_OVERRIDE,
-						     .declared_off = scrapped(world) });
+						     .declared_off = switched_off(world) });
 	sim_at(sim, sim->now_ns + 2 * MS * script->member_ms, operator_goes, sizeof *event);
 }
 
@@ -413,17 +466,18 @@ static void run_until(struct cluster_world *world, int64_t until)
 }
 
 /* One round is: notice, finish a claim that was stuck, prove, boot, be admitted. What the faults have
- * begun, such as a watchdog that runs out, may cost a second round. */
+ * begun, such as a watchdog that runs out, may cost a second round. The lengths are those that
+ * the documents promise, and are not taken from the code. */
 static int64_t healing_ms(const struct cluster_script *script)
 {
-	uint32_t member_ms = script->member_ms;
-	int64_t by_time = timing_reset_bound_ms(timing_lease_ms(member_ms) + WORLD_STOP_MS,
-						script->watchdog_ms);
-	int64_t by_device = timing_fence_pause_max_ms(member_ms) + WORLD_POWER_MS;
+	int64_t member_ms = script->member_ms, beat_ms = sim_earlier(member_ms / 4, 1000);
+	int64_t lease_ms = 2 * member_ms + 2 * beat_ms;
+	/* No watchdog here takes as long as a request may. */
+	int64_t by_time = lease_ms + WORLD_REQUEST_MS;
+	int64_t by_device = 32 * beat_ms + WORLD_POWER_MS;
 
-	return 2 * (member_ms + timing_view_claim_ms(member_ms) +
-		    (by_time > by_device ? by_time : by_device) + WORLD_DRAIN_MS + WORLD_BOOT_MS +
-		    (CHANNEL_GOOD_BEATS + 2) * timing_beat_ms(member_ms));
+	return 2 * (6 * member_ms + (by_time > by_device ? by_time : by_device) + WORLD_DRAIN_MS +
+		    WORLD_BOOT_MS + 5 * beat_ms);
 }
 
 static void progress_demand(struct cluster_world *world)
@@ -493,6 +547,9 @@ const struct cluster_world *cluster_play(const struct cluster_script *script, un
 		random_seed((uint64_t)script->seed << 32 | it->at_ms);
 		SAY(world, TOPIC_FAULTS, it->fault->sentence, it->numbers[0], it->numbers[1],
 		    it->numbers[2]);
+		world->culprits = 0;
+		for (unsigned i = 0; it->fault->numbers[i] == 'n'; i++)
+			world->culprits |= node_bit(it->numbers[i]);
 		it->fault->happen(world, it->numbers);
 		world->counts.faults++;
 	}

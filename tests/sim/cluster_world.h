@@ -32,6 +32,7 @@ enum {
 	WORLD_ADDRESS_SLACK_MS = 1000,
 	WORLD_BOOT_MS = 3000,
 	WORLD_POWER_MS = 1000,
+	WORLD_REQUEST_MS = 15000,
 };
 
 /* What the trace tells of. */
@@ -57,6 +58,7 @@ struct incarnation {
 	/* The oracle's. */
 	uint64_t first_epoch, dropped_epoch; /* 0: not yet */
 	int64_t dropped_at;
+	uint64_t first_token;
 	unsigned taken_over; /* resources */
 };
 
@@ -90,6 +92,10 @@ struct node {
 	unsigned fuse, fuse_ms; /* after so many effects it crashes, or is isolated */
 	int fuse_crashes;
 	int is_saving, is_restored;
+	int64_t power_slow_until, started_at;
+	int is_unchecked;			 /* restored, and not trusted since */
+	int has_heard;				 /* a peer or an arbiter, since it started */
+	uint64_t void_epoch;			 /* saved, never told, and then overridden */
 	const struct incarnation *ruined_before; /* its file was destroyed before this one began */
 	struct file file, saving, backup;
 	struct dispatch dispatch;
@@ -119,7 +125,10 @@ struct cluster_world {
 	struct cluster_counts counts;
 	struct net nets[WORLD_CHANNELS];
 	uint64_t last_arbiter;
-	int64_t power_slow_until, power_lies_until, reservations_fail_until;
+	nodes_t culprits; /* those that the last fault names */
+	int64_t overridden_at;
+	nodes_t diverged; /* named in an alarm since the operator last looked */
+	int64_t power_lies_until, reservations_fail_until;
 	int is_ruined; /* a store was destroyed, and the cluster has not been whole since */
 	uint32_t last_value;
 	unsigned incarnations_count, views_count;
@@ -190,8 +199,11 @@ void oracle_saving(struct node *node);
 void oracle_saved(struct node *node);
 void oracle_arbiter_write(struct node *node, const struct world_arbiter *arbiter,
 			  const struct paxos_block *block);
+void oracle_fencing(struct node *node);
+void oracle_power_cut(struct node *victim, int64_t asked_at);
 void oracle_harm(struct node *node, const char *what);
 const struct view *oracle_newest(const struct cluster_world *world);
+int oracle_knows(struct cluster_world *world, uint64_t epoch);
 int oracle_is_whole(struct cluster_world *world);
 int oracle_can_decide(struct cluster_world *world);
 unsigned oracle_best_left(struct cluster_world *world);

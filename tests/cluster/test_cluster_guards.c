@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ * LINK: cluster
+ *
+ * test_cluster_guards.c - refusals of the cores that a whole cluster seldom brings about.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/rc.h"
+#include "cluster/log_core.h"
+#include "cluster/takeover_core.h"
+#include "cluster/view_core.h"
+
+static const mono_t start = { 0 };
+static const struct view pair = { .epoch = 5,
+				  .settings.votes = { 0, 1, 1 },
+				  .members = 3,
+				  .replicas = 3,
+				  .coordinator = 1,
+				  .incarnations = { 0, 11, 12 },
+				  .stores = { 0, 21, 22 },
+				  .lost = 4 };
+
+static void begin(struct view_core *core)
+{
+	const struct view_config config = { .self = 1,
+					    .nodes = 3,
+					    .incarnation = 11,
+					    .member_ms = 2000,
+					    .settings = pair.settings };
+
+	view_core_init(core, start, &config);
+}
+
+/* Does n1 do this when n2 has just sent that report? */
+static int does(struct view_core *core, const struct report *report, enum view_action_kind kind)
+{
+	mono_t now = mono_add_ms(start, 3000);
+	const struct view_facts facts = { .now = now,
+					  .beat_at = now,
+					  .heard = 2,
+					  .steady = 2,
+					  .store = { .version.identity = 21, .is_trusted = 1 } };
+	struct view_out out;
+
+	view_core_report(core, 2, report, now);
+	view_core_step(core, &facts, &out);
+	for (size_t i = 0; i < out.count; i++)
+		if (out.actions[i].kind == kind)
+			return 1;
+	return 0;
+}
+
+static void untrusted_store_renews_no_lease(void **state)
+{
+	struct report report = { .incarnation = 13, .epoch = 5, .store.version.identity = 22 };
+	struct view_core core;
+
+	(void)state;
+	begin(&core);
+	view_core_view(&core, &pair);
+	assert_false(does(&core, &report, VIEW_LEASE));
+	report.store.is_trusted = 1;
+	assert_true(does(&core, &report, VIEW_LEASE));
+}
+
+static void no_decree_while_another_proposes(void **state)
+{
+	struct report report = { .incarnation = 12, .is_proposing = 1 };
+	const struct view_request create = { .kind = VIEW_CREATE };
+	struct view_core core;
+
+	(void)state;
+	begin(&core);
+	assert_int_equal(view_core_request(&core, start, &create), 0);
+	assert_false(does(&core, &report, VIEW_DECREE));
+	report.is_proposing = 0;
+	assert_true(does(&core, &report, VIEW_DECREE));
+}
+
+static void word_on_an_earlier_view_is_refused(void **state)
+{
+	struct takeover_core core;
+
+	(void)state;
+	takeover_core_init(&core, &(struct takeover_config){ 0 }, 2000);
+	takeover_core_view(&core, start, &pair, 1);
+	assert_int_equal(takeover_core_operator(&core, start, 4, 3), RC_STATE);
+	assert_int_equal(takeover_core_operator(&core, start, 5, 3), 0);
+}
+
+static void chunk_give(struct log_core *core, uint64_t after, uint32_t index, uint64_t whole_at)
+{
+	uint8_t data[LOG_ENTRY_HEAD_BYTES];
+	struct bytes_out out = bytes_out(data, sizeof data);
+	const struct log_entry entry = { .index = index,
+					 .key = index,
+					 .value = (const uint8_t *)"" };
+
+	log_entry_out(&out, &entry);
+	log_core_chunk(core, &(struct report){ .epoch = pair.epoch },
+		       &(struct log_chunk){ after, index, whole_at, sizeof data, data });
+}
+
+/* Entry 4 has superseded entry 1. The second chunk was sent before that. */
+static void late_chunk_makes_no_copy_whole(void **state)
+{
+	static struct log_core core;
+
+	(void)state;
+	log_core_init(&core, 2, 2000);
+	log_core_view(&core, &pair, 0);
+	chunk_give(&core, 0, 2, 4);
+	chunk_give(&core, 2, 3, 3);
+	assert_int_equal(core.log.position.length, 0);
+	chunk_give(&core, 3, 4, 4);
+	assert_int_equal(core.log.position.length, 4);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(untrusted_store_renews_no_lease),
+		cmocka_unit_test(no_decree_while_another_proposes),
+		cmocka_unit_test(late_chunk_makes_no_copy_whole),
+		cmocka_unit_test(word_on_an_earlier_view_is_refused),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
