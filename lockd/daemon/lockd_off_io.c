@@ -4,8 +4,13 @@
  */
 #include "lockd/daemon/lockd_off_io.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "host/clock.h"
 #include "lockd/daemon/lockd_parts.h"
@@ -57,6 +62,43 @@ static enum off_verdict verdict_of(struct lockd *lockd, uint16_t node)
 	return verdict;
 }
 
+/* An outlet that feeds the wrong machine stays wrong through every restart. An empty file says so, until the
+ * operator removes it. */
+static const char *void_path(const struct lockd *lockd, uint16_t node, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s/lockd-%016" PRIx64 "-%u.outlived-by-%u",
+		 lockd->options.state_dir, lockd->super.head.cluster, lockd->options.node, node);
+	return path;
+}
+
+static int is_void(struct lockd *lockd, uint16_t node)
+{
+	char path[PATH_MAX];
+
+	return verdict_of(lockd, node) == OFF_VOID ||
+	       access(void_path(lockd, node, path), F_OK) == 0;
+}
+
+static void void_keep(struct lockd *lockd, uint16_t node)
+{
+	char path[PATH_MAX];
+	int fd = open(void_path(lockd, node, path), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
+		      0600);
+
+	lockd_say(lockd, LOCKD_FAULT,
+		  "node %u (%s) may run although its power was proven off; check which machine its "
+		  "fence device switches",
+		  node, lockd_node_name(lockd, node));
+	if (fd < 0) {
+		lockd_log(LOCKD_WARN, "%s: %s; a restart of lockd forgets that", path,
+			  strerror(errno));
+		return;
+	}
+	close(fd);
+	entries(lockd)[node - 1] = (struct entry){ 0 };
+	lockd_log(LOCKD_WARN, "no power cut frees its locks until %s is removed", path);
+}
+
 struct off_memory lockd_off_memory(struct lockd *lockd, uint16_t node)
 {
 	verdict_of(lockd, node);
@@ -71,7 +113,7 @@ const char *lockd_off_word(struct lockd *lockd, uint16_t node)
 		[OFF_VOID] = "void",
 	};
 
-	return words[verdict_of(lockd, node)];
+	return words[is_void(lockd, node) ? OFF_VOID : verdict_of(lockd, node)];
 }
 
 static void power_off(struct lockd_call *call)
@@ -79,6 +121,7 @@ static void power_off(struct lockd_call *call)
 	struct lockd *lockd = call->lockd;
 	int64_t number = 0, incarnation = 0;
 	struct err err = { 0 };
+	char path[PATH_MAX];
 	uint16_t node;
 
 	if (lockd_call_number(call, "node", 1, 1, lockd->super.nodes_max, &number, &err) ||
@@ -94,11 +137,12 @@ static void power_off(struct lockd_call *call)
 		lockd_call_fail(call, &err);
 		return;
 	}
-	if (verdict_of(lockd, node) == OFF_VOID) {
+	if (is_void(lockd, node)) {
 		err_set(&err, RC_STATE,
-			"check which machine its fence device switches; then see holdfast lock "
-			"break",
-			"node %u: has outlived a proven power cut before", node);
+			"see that its fence device switches the right machine, then remove that "
+			"file",
+			"node %u: has outlived a proven power cut before (%s)", node,
+			void_path(lockd, node, path));
 		lockd_call_fail(call, &err);
 		return;
 	}
@@ -126,10 +170,7 @@ static void verdicts_log(struct lockd *lockd, mono_t now, mono_t until)
 				  "node %u (%s) is off and silent: its locks are free", node,
 				  lockd_node_name(lockd, node));
 		if (verdict == OFF_VOID)
-			lockd_say(lockd, LOCKD_FAULT,
-				  "node %u (%s) may run although its power was proven off; check "
-				  "which machine its fence device switches",
-				  node, lockd_node_name(lockd, node));
+			void_keep(lockd, node);
 	}
 }
 

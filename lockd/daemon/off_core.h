@@ -14,7 +14,7 @@
  *  4. These reads also show that the node's lease is over (`silent` in base/timing_peer.h). So a
  *     node that still has power and was only slow cannot go on under its locks.
  *  5. A proof is void for a node that has a copy: the cut may have hit only one of the two (S12).
- *  6. Only the first proof for an incarnation counts. Another would come from the same wrong outlet.
+ *  6. After a void proof the caller takes no other for that node. It would come from the same wrong outlet.
  *  7. A confirmed proof still holds for its own boot after the node has booted again. It is dropped if
  *     the next incarnation continues that boot, for then the machine was never off.
  *

@@ -83,11 +83,17 @@ a_dies() {
 	until_true logged b "check which machine its fence device switches"
 	run -4 holdfast status
 	[[ $output == *"its fence device may switch another machine"* ]]
+	stop b
+	daemon b 2
+	until_true sees b 1 alive
 	a_dies
 	run -0 holdfast fence off a
 	[[ $output == *"has outlived a proven power cut before"* ]]
 	until_true state_is b '.peers[0] | .unchanged_ms > 3000 and .power_off == "void"'
 	run -120 holdfast lock run --wait 0 x -- true
+	rm state/*.outlived-by-1
+	holdfast fence off a
+	holdfast lock run --wait 60 x -- true
 }
 
 @test "a proof does not count while the lease of the node lasts" {
