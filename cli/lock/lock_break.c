@@ -155,6 +155,11 @@ static int operator_vouches(const struct cli *cli, const char *name, const json_
 		name, holder, named_absence_text(answer),
 		member_text(answer, "command")[0] ? ": " : "", member_text(answer, "command"),
 		holder);
+	for (size_t i = 0; i < json_array_size(json_object_get(answer, "earlier")); i++)
+		fprintf(stderr,
+			"You vouch for %s too: it held the lock before, and may never have been "
+			"ejected.\n",
+			json_string_value(json_array_get(json_object_get(answer, "earlier"), i)));
 	if (!ask_is_possible()) {
 		cli_warn(cli, "%s: not broken; run it on a terminal, it asks for the lock's name",
 			 name);

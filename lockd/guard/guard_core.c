@@ -41,7 +41,8 @@ static void take_begin(struct guard_core *core, const struct guard_event *event,
 		       struct guard_out *out)
 {
 	if (core->memory.is_ejected) {
-		act(out, (struct guard_action){ .kind = GUARD_ACTION_EJECTED });
+		act(out,
+		    (struct guard_action){ .kind = GUARD_ACTION_EJECTED, .disk = GUARD_ALL_DISKS });
 		return;
 	}
 	/* A dirty machine has yet to show that its key was never ejected. */
@@ -355,6 +356,8 @@ void guard_core_step(struct guard_core *core, const struct guard_event *event,
 	case GUARD_EVENT_RELEASE:
 		stage_begin(core, GUARD_RELEASING,
 			    mono_add_ms(core->now, core->config.patience_ms));
+		if (event->is_fenced && core->memory.is_dirty)
+			ejected(core, GUARD_ALL_DISKS, 0, out);
 		break;
 	case GUARD_EVENT_DONE:
 		job_done(core, event, out);

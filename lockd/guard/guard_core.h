@@ -59,7 +59,8 @@
 #include "reservations/pr_wire.h"
 
 enum {
-	GUARD_DISKS_MAX = 16, /* of one lock */
+	GUARD_DISKS_MAX = 16,		   /* of one lock */
+	GUARD_ALL_DISKS = GUARD_DISKS_MAX, /* in GUARD_ACTION_EJECTED: no single disk showed it */
 	GUARD_ACTIONS_MAX = GUARD_DISKS_MAX + 4,
 	GUARD_TYPE = PR_TYPE_WRITE_EXCLUSIVE_RO,
 };
@@ -117,6 +118,8 @@ struct guard_event {
 	uint64_t key;
 	int is_unsettled; /* a former holder may still write */
 	uint16_t former;  /* the node that holds the term before ours; 0: none does */
+	/* RELEASE */
+	uint8_t is_fenced; /* another node was told to eject this one, and may not have got that far */
 	/* DONE */
 	unsigned disk;
 	const struct guard_sight *sight; /* NULL: the disk could not be read */

@@ -20,13 +20,28 @@ static const struct err *unit_problem(const struct guard_unit *unit)
 	return unit->failure.rc && unit->guard->core.stage != GUARD_STANDBY ? &unit->failure : NULL;
 }
 
+static const struct err *foreign_explain(const char *disk, uint64_t key, struct err *err)
+{
+	char text[PR_KEY_TEXT_BYTES];
+
+	err_set(err, RC_CONFIG,
+		"check --guard; if nobody else uses the disk, see holdfast pr clear",
+		"%s: another lock, cluster or program uses it, with the key %s", disk,
+		pr_key_text(key, text));
+	return err;
+}
+
 static json_t *unit_json(const struct guard_unit *unit)
 {
 	const struct err *problem = unit_problem(unit);
 	const struct pr_facts *facts = pr_io_facts(unit->io);
 	json_t *object = json_pack("{s:s, s:s, s:i, s:i}", "disk", facts->name, "id", facts->id,
 				   "paths", (int)facts->paths, "paths_ok", (int)facts->paths_up);
+	struct err foreign;
 
+	for (unsigned i = 0; !problem && i < facts->keys_count; i++)
+		if (pr_key_cluster(facts->keys[i]) != guard_key_cluster(unit->guard))
+			problem = foreign_explain(facts->name, facts->keys[i], &foreign);
 	if (facts->reserves >= 0)
 		json_object_set_new(object, "reserves", json_boolean(facts->reserves));
 	if (!problem)
@@ -113,21 +128,20 @@ static void loss_explain(const struct guard *guard, const char *disk, uint64_t h
 void guard_action_explain(const struct guard *guard, const struct guard_action *action,
 			  struct err *err)
 {
-	const struct guard_unit *unit = &guard->units[action->disk];
+	const struct guard_unit *unit =
+		&guard->units[action->disk < guard->units_count ? action->disk : 0];
 	const struct err *problem = unit_problem(unit);
 	const char *disk = pr_io_facts(unit->io)->name;
-	char key[PR_KEY_TEXT_BYTES];
 
-	if (action->kind == GUARD_ACTION_EJECTED)
+	if (action->disk == GUARD_ALL_DISKS)
+		guard_ejection_explain(err);
+	else if (action->kind == GUARD_ACTION_EJECTED)
 		loss_explain(guard, disk, action->key, err);
 	else if (action->failure == GUARD_FAILED_NEWER)
 		err_set(err, RC_TIMEOUT, NULL,
 			"another node took it over before this one had the data disks");
 	else if (action->failure == GUARD_FAILED_FOREIGN)
-		err_set(err, RC_CONFIG,
-			"check --guard; if nobody else uses the disk, see holdfast pr clear",
-			"%s: another lock, cluster or program uses it, with the key %s", disk,
-			pr_key_text(action->key, key));
+		foreign_explain(disk, action->key, err);
 	else if (action->failure == GUARD_FAILED_TERM)
 		err_set(err, RC_TIMEOUT, "see holdfast status",
 			"the lock disks did not answer while the data disks were taken");

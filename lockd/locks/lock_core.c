@@ -112,6 +112,7 @@ static void job_begin(struct lock_core *core, const struct lock_event *event)
 	job->value.kind = job->is_break ? LOCK_BROKEN : LOCK_HELD;
 	job->guard = event->guard;
 	job->victim = event->victim;
+	job->value.is_fence = event->victim != 0;
 	snprintf(job->value.name, sizeof job->value.name, "%s", event->name);
 	text_put(job->value.by, sizeof job->value.by, event->by);
 	text_put(job->value.command, sizeof job->value.command,
@@ -219,6 +220,7 @@ static void read_take(struct lock_core *core, const struct lock_event *event, st
 	if (job->is_looked_at && job->stage != LOCK_STAGE_READ) {
 		job->is_looked_at = 0;
 		if (event->rc == 0 && event->term > job->term) {
+			job->is_fenced = event->told->is_fence;
 			/* This reason replaces any earlier one, because there is no term left to release. */
 			job->why = event->told->kind == LOCK_BROKEN ? LOCK_WHY_BROKEN
 								    : LOCK_WHY_TAKEN;

@@ -44,8 +44,8 @@
  * That timeout protects no data; it only spares healthy nodes. So silence counts only while our own heartbeats are
  * steady: after an outage of the lock disk, every node looks silent.
  *
- * Such a term may end before its ejection is done. So only a node with the same disks may follow it, or an
- * operator, until a release says that all is settled.
+ * Such a term may end before its ejection is done. So it names the nodes whose ejection it owes, and each term
+ * inherits them until one has taken the disks. Only a node that can eject them may follow it, or an operator.
  *
  * ---- The lease ----
  *
@@ -116,8 +116,9 @@ enum lock_fate {
 struct lock_guard_facts {
 	int is_ready;  /* every disk answers */
 	int is_barred; /* this node must not have them: it was ejected, or they are wrongly named */
-	uint32_t digest;     /* as in struct lock_term */
-	uint64_t registered; /* bit n-1: every disk shows a key of node n */
+	uint32_t digest; /* as in struct lock_term */
+	unsigned disks;
+	const uint64_t *registered; /* for each disk; bit n-1: it shows a key of node n */
 };
 
 /* ---- the core ---- */
@@ -234,6 +235,7 @@ struct lock_action {
 	int is_ended;	  /* KILL: the client says that the command has ended */
 	int is_unsettled; /* GUARD: a former holder may still write */
 	int was_guarded;  /* TELL: the term before had data disks */
+	int is_fenced;	  /* UNGUARD: this node counts as ejected, whatever the disks show */
 	enum lock_proof proof;
 	enum lock_told told;
 	enum lock_result result;
@@ -267,6 +269,7 @@ struct lock_job {
 	int is_break;
 	unsigned guard;
 	uint16_t victim;
+	int is_fenced;	  /* a fence agent has taken its term */
 	int is_unsettled; /* writes to the data disks may be under way that no guard has ended */
 	int was_guarded;  /* the term before had data disks */
 	uint64_t confirmed;

@@ -159,42 +159,57 @@ static mono_t eject_at(const struct lock_core *core, const struct lock_term *ter
 			   term->member_timeout_ms > own_ms ? term->member_timeout_ms : own_ms);
 }
 
-int lock_can_eject(const struct lock_guard_facts *guard, const struct lock_term *said)
+uint64_t lock_term_writers(const struct lock_term *said)
+{
+	return said->owed | UINT64_C(1) << (said->node - 1);
+}
+
+static int has_same_disks(const struct lock_guard_facts *guard, const struct lock_term *said)
 {
 	return said->guard != 0 && said->guard == guard->digest;
 }
 
-int lock_owes_ejection(const struct lock_term *said)
+/* A copy of a disk may have its identifier, but not its registrations (S12). For our own term we saw them before. */
+int lock_can_eject(const struct lock_core *core, const struct lock_guard_facts *guard,
+		   const struct lock_term *said)
 {
-	return said->proof == LOCK_PROOF_RESERVATION &&
-	       (said->kind == LOCK_HELD || said->is_unsettled);
+	for (unsigned d = 0; d < guard->disks && !lock_term_is_ours(core, said); d++)
+		if (!(guard->registered[d] & lock_term_writers(said)))
+			return 0;
+	return has_same_disks(guard, said);
 }
 
 struct lock_verdict lock_core_verdict(const struct lock_core *core, const struct lock_peer *peers,
 				      const struct lock_guard_facts *guard, uint32_t slot,
 				      uint64_t term, const struct lock_term *said)
 {
-	const int is_registered = (int)(guard->registered >> (said->node - 1) & 1);
 	struct lock_verdict verdict = { .proof = LOCK_PROOF_WATCHDOG };
+	const enum lock_fate fate = fate_of(core, said, peers, &verdict.at);
 
-	verdict.fate = fate_of(core, said, peers, &verdict.at);
-	if (lock_owes_ejection(said) && !lock_can_eject(guard, said)) {
-		if (said->kind != LOCK_HELD ||
-		    (verdict.fate != LOCK_FATE_ALIVE && !lock_term_is_held_here(core, slot, term)))
-			verdict.fate = LOCK_FATE_UNPROVABLE;
-		verdict.at = MONO_NEVER;
-	} else if (lock_can_eject(guard, said) && is_registered && verdict.fate != LOCK_FATE_OURS) {
+	verdict.fate = fate;
+	if (lock_can_eject(core, guard, said) && (fate != LOCK_FATE_OURS || said->owed)) {
 		verdict.proof = LOCK_PROOF_RESERVATION;
-		if (verdict.fate == LOCK_FATE_ALIVE || verdict.fate == LOCK_FATE_OVER)
+		if (fate != LOCK_FATE_PENDING && fate != LOCK_FATE_UNPROVABLE)
 			return verdict;
 		verdict.at = eject_at(core, said, peers);
 		verdict.fate = mono_reached(core->now, verdict.at) ? LOCK_FATE_OVER
 								   : LOCK_FATE_PENDING;
-	} else if (verdict.fate == LOCK_FATE_OVER || verdict.fate == LOCK_FATE_OURS) {
-		verdict.proof = lock_owes_ejection(said) ? LOCK_PROOF_RESERVATION
-							 : proof_of(core, said, peers);
+		return verdict;
 	}
-	return verdict;
+	if (fate == LOCK_FATE_OVER || fate == LOCK_FATE_OURS)
+		verdict.proof = proof_of(core, said, peers);
+	if (!said->owed)
+		return verdict;
+	if (said->kind == LOCK_HELD &&
+	    (fate == LOCK_FATE_ALIVE || lock_term_is_held_here(core, slot, term)))
+		return verdict;
+	/* The target may have lost all keys. Time covers the holders before too, for they fell silent earlier. */
+	if (said->kind == LOCK_HELD && has_same_disks(guard, said) &&
+	    verdict.proof == LOCK_PROOF_WATCHDOG)
+		return verdict;
+	return (struct lock_verdict){ .fate = LOCK_FATE_UNPROVABLE,
+				      .at = MONO_NEVER,
+				      .proof = LOCK_PROOF_WATCHDOG };
 }
 
 uint32_t lock_name_slot(const char *name, uint32_t slots)

@@ -256,6 +256,8 @@ void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_
 	job->is_release = 1;
 	job->in_doubt = 0;
 	job->value.kind = LOCK_RELEASED;
+	if (!job->value.owed && job->value.proof == LOCK_PROOF_RESERVATION)
+		job->value.proof = LOCK_PROOF_RELEASE;
 	job->value.is_unsettled = job->is_unsettled != 0;
 	job_sign(core, job);
 	if (!mono_reached(core->now, core->lease_until)) {
@@ -299,7 +301,7 @@ void lock_job_unguard(struct lock_core *core, struct lock_job *job, struct lock_
 		return;
 	}
 	job->stage = LOCK_STAGE_UNGUARD;
-	lock_action_add(out, LOCK_ACTION_UNGUARD, job);
+	lock_action_add(out, LOCK_ACTION_UNGUARD, job)->is_fenced = job->is_fenced;
 }
 
 /* Its term is decided, and its command is not to start. */
@@ -330,6 +332,7 @@ static enum lock_why hindrance(const struct lock_core *core, const struct lock_j
 static void job_start(struct lock_core *core, struct lock_job *job, struct lock_out *out)
 {
 	job->is_unsettled = 0;
+	job->value.owed = 0;
 	if (job->victim) {
 		lock_job_unguard(core, job, out);
 		return;
@@ -426,13 +429,8 @@ static void job_wait(struct lock_core *core, struct lock_job *job, struct lock_o
 static void holder_judge(const struct lock_core *core, struct lock_job *job,
 			 const struct lock_peer *peers, uint64_t term, const struct lock_term *said)
 {
-	struct lock_guard_facts guard = *guard_of(core, job);
-	struct lock_verdict verdict;
-
-	/* A fencer reads the disks itself, so its victim need not show a key here. */
-	if (job->victim)
-		guard.registered = UINT64_MAX;
-	verdict = lock_core_verdict(core, peers, &guard, job->slot, term, said);
+	const struct lock_verdict verdict = lock_core_verdict(core, peers, guard_of(core, job),
+							      job->slot, term, said);
 
 	job->holder = *said;
 	job->was_guarded = said->guard != 0;
@@ -440,16 +438,23 @@ static void holder_judge(const struct lock_core *core, struct lock_job *job,
 	job->fate = verdict.fate;
 	job->at = verdict.at;
 	job->value.proof = verdict.proof;
+	job->value.owed = verdict.proof == LOCK_PROOF_RESERVATION && !job->is_break
+				  ? lock_term_writers(said)
+				  : 0;
 }
 
 /* A fencer wants the victim off the disks, alive or not. */
 static void victim_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 			 uint64_t term)
 {
-	if (job->holder.node != job->victim)
+	if (job->holder.node != job->victim &&
+	    (job->value.proof == LOCK_PROOF_RESERVATION || job->fate == LOCK_FATE_OURS))
 		job_end(core, job, out, LOCK_DONE_FREE);
-	else if (lock_can_eject(guard_of(core, job), &job->holder))
+	else if (job->value.proof == LOCK_PROOF_RESERVATION)
 		job_claim(core, job, out, term + 1);
+	else if (mono_before(core->now, job->wait_until))
+		lock_job_seek(core, job,
+			      core->config.poll_ms); /* its key may not have been read yet */
 	else
 		job_end(core, job, out, LOCK_DONE_REFUSED);
 }
@@ -467,12 +472,8 @@ static void free_judge(struct lock_core *core, struct lock_job *job, struct lock
 		return;
 	}
 	job->is_unsettled = !was_released || job->victim;
-	if (was_released)
-		job->value.proof = LOCK_PROOF_RELEASE;
-	else
-		job->value.proof = lock_can_eject(guard_of(core, job), said)
-					   ? LOCK_PROOF_RESERVATION
-					   : said->proof;
+	job->value.owed = said && said->owed ? lock_term_writers(said) : 0;
+	job->value.proof = was_released ? LOCK_PROOF_RELEASE : said->proof;
 	job_claim(core, job, out, term + 1);
 }
 
@@ -540,7 +541,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 	else if (strcmp(said->name, job->value.name) != 0)
 		job_next_slot(core, job, out);
 	else if (said->kind == LOCK_HELD ||
-		 (lock_owes_ejection(said) && !lock_can_eject(guard_of(core, job), said)))
+		 (said->owed && !lock_can_eject(core, guard_of(core, job), said)))
 		held_judge(core, job, out, peers, term, said);
 	else
 		free_judge(core, job, out, term, said);

@@ -46,9 +46,10 @@ void lock_peers_see(struct lock_core *core, const struct lock_peer *peers);
 int lock_term_is_ours(const struct lock_core *core, const struct lock_term *term);
 
 /* Would taking our data disks stop the writes of the holder of `said`? */
-int lock_can_eject(const struct lock_guard_facts *guard, const struct lock_term *said);
+int lock_can_eject(const struct lock_core *core, const struct lock_guard_facts *guard,
+		   const struct lock_term *said);
 
-/* May the holder of an earlier term still write, unless it is ejected? */
-int lock_owes_ejection(const struct lock_term *said);
+/* The nodes that may write under that term, or under earlier ones; bit n-1: node n. */
+uint64_t lock_term_writers(const struct lock_term *said);
 
 #endif

@@ -80,9 +80,10 @@ void lock_guard_take(struct lock_ask *ask, const struct lock_action *action)
 	guard_step(ask->guard->guard, &event);
 }
 
-void lock_guard_release(struct lock_guard *link)
+void lock_guard_release(struct lock_guard *link, int is_fenced)
 {
-	guard_step(link->guard, &(struct guard_event){ .kind = GUARD_EVENT_RELEASE });
+	guard_step(link->guard, &(struct guard_event){ .kind = GUARD_EVENT_RELEASE,
+						       .is_fenced = is_fenced != 0 });
 }
 
 void lock_guard_adopt(struct lock_ask *ask)
@@ -107,7 +108,7 @@ void lock_guards_sweep(struct lockd_locks *locks)
 {
 	for (unsigned g = 0; g < locks->guards_count; g++)
 		if (!locks->guards[g].job && locks->guards[g].guard->core.stage == GUARD_HELD)
-			lock_guard_release(&locks->guards[g]);
+			lock_guard_release(&locks->guards[g], 0);
 }
 
 /* ---- facts ---- */
@@ -162,7 +163,9 @@ static uint64_t nodes_registered(const struct guard *guard, const struct pr_fact
 static struct lock_guard_facts guard_look(struct lock_guard *link)
 {
 	struct guard *guard = link->guard;
-	struct lock_guard_facts told_core = { .is_ready = 1, .registered = UINT64_MAX };
+	struct lock_guard_facts told_core = { .is_ready = 1,
+					      .disks = guard->units_count,
+					      .registered = link->registered };
 	int all_reserve = 1;
 
 	for (unsigned d = 0; d < guard->units_count; d++) {
@@ -170,7 +173,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 
 		/* A sum, so that the order of the options does not matter. */
 		told_core.digest += crc32c(facts->id, strlen(facts->id));
-		told_core.registered &= nodes_registered(guard, facts);
+		link->registered[d] = nodes_registered(guard, facts);
 		all_reserve &= facts->reserves == 1;
 		if (facts->paths_up == 0 && told_core.is_ready) {
 			told_core.is_ready = 0;

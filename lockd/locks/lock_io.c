@@ -246,7 +246,7 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 		lock_guard_take(ask, action);
 		break;
 	case LOCK_ACTION_UNGUARD:
-		lock_guard_release(ask->guard);
+		lock_guard_release(ask->guard, action->is_fenced);
 		break;
 	case LOCK_ACTION_TELL:
 		if (action->told == LOCK_TOLD_GRANTED && granted(ask, action))

@@ -26,8 +26,9 @@ struct lock_guard {
 	uint32_t job; /* 0: none */
 	uint32_t slot;
 	uint64_t term;
-	struct err why;	  /* of LOCK_WHY_GUARD */
-	unsigned missing; /* of LOCK_TOLD_GUARD: a disk that does not answer */
+	uint64_t registered[GUARD_DISKS_MAX]; /* of its struct lock_guard_facts */
+	struct err why;			      /* of LOCK_WHY_GUARD */
+	unsigned missing;		      /* of LOCK_TOLD_GUARD: a disk that does not answer */
 };
 
 /* A job of the core, and who asked for it. */
@@ -130,7 +131,7 @@ unsigned lock_guard_number(const struct lock_ask *ask);
 void lock_guards_look(struct lockd_locks *locks);
 /* LOCK_ACTION_GUARD, LOCK_ACTION_UNGUARD. */
 void lock_guard_take(struct lock_ask *ask, const struct lock_action *action);
-void lock_guard_release(struct lock_guard *link);
+void lock_guard_release(struct lock_guard *link, int is_fenced);
 /* The command of a former lockd keeps its disks. Disks without a command are given back. */
 void lock_guard_adopt(struct lock_ask *ask);
 void lock_guards_sweep(struct lockd_locks *locks);

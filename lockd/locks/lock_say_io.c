@@ -23,6 +23,23 @@ static void holder_name(const struct lockd_locks *locks, const struct lock_term 
 		snprintf(text, size, "node %u", holder->node);
 }
 
+/* The earlier holders that the term was to eject, in words. */
+static void owed_put(const struct lockd_locks *locks, json_t *object,
+		     const struct lock_term *holder)
+{
+	json_t *names = json_array();
+	char text[128];
+
+	for (unsigned node = 1; node <= locks->lockd->super.nodes_max; node++) {
+		if (node == holder->node || !(holder->owed >> (node - 1) & 1))
+			continue;
+		holder_name(locks, &(struct lock_term){ .node = (uint16_t)node }, text,
+			    sizeof text);
+		json_array_append_new(names, json_string(text));
+	}
+	json_object_set_new(object, "earlier", names);
+}
+
 static void holder_put(const struct lockd_locks *locks, json_t *object,
 		       const struct lock_term *holder, enum lock_fate fate, mono_t at)
 {
@@ -33,6 +50,8 @@ static void holder_put(const struct lockd_locks *locks, json_t *object,
 	json_object_set_new(object, "incarnation", json_integer(holder->incarnation));
 	json_object_set_new(object, "command", json_string(holder->command));
 	json_object_set_new(object, "fate", json_string(lock_fate_word(fate)));
+	if (fate == LOCK_FATE_UNPROVABLE)
+		owed_put(locks, object, holder);
 	if (lock_core_is_replaced(&locks->core, holder, locks->peers))
 		json_object_set_new(object, "restarted", json_true());
 	if (fate == LOCK_FATE_PENDING && !mono_is_never(at))
@@ -242,7 +261,7 @@ static void refused_text(const struct lock_ask *ask, const struct lock_action *a
 	holder_name(ask->locks, action->holder, holder, sizeof holder);
 	if (ask->call && strcmp(ask->call->op, "eject") == 0)
 		err_set(err, RC_CONFIG, "give every node the same --guard",
-			"lock %s: its holder %s guards other disks, or disks without reservations",
+			"lock %s: its holder %s guards other disks, or ours do not show its key",
 			ask->name, holder);
 	else if (action->fate == LOCK_FATE_PENDING)
 		err_set(err, RC_STATE, "try again then; \"holdfast lock run\" gets it by itself",

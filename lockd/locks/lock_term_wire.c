@@ -46,6 +46,8 @@ uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *t
 	bytes_put8(&out, term->proof);
 	bytes_put8(&out, term->is_unsettled);
 	bytes_put32(&out, term->member_timeout_ms);
+	bytes_put64(&out, term->owed);
+	bytes_put8(&out, term->is_fence);
 	bytes_put_block(&out, term->name, name);
 	bytes_put_block(&out, term->by, by);
 	bytes_put_block(&out, term->command, command);
@@ -87,6 +89,8 @@ static int value_get(struct bytes_in *in, struct lock_term *term)
 	term->proof = bytes_get8(in);
 	term->is_unsettled = bytes_get8(in);
 	term->member_timeout_ms = bytes_get32(in);
+	term->owed = bytes_get64(in);
+	term->is_fence = bytes_get8(in);
 	if (name > LOCK_NAME_MAX || by > LOCK_BY_MAX || command > LOCK_COMMAND_MAX ||
 	    bytes_left(in) != name + by + command)
 		return -1;
@@ -94,7 +98,7 @@ static int value_get(struct bytes_in *in, struct lock_term *term)
 	text_get(in, term->by, by);
 	text_get(in, term->command, command);
 	if (term->kind == 0 || term->kind >= LOCK_KINDS || term->proof >= LOCK_PROOFS ||
-	    term->is_unsettled > 1)
+	    term->is_unsettled > 1 || term->is_fence > 1)
 		return -1;
 	if (term->node == 0 || term->node > NODES_MAX || term->incarnation == 0)
 		return -1;

@@ -19,7 +19,7 @@ enum {
 	LOCK_BY_MAX = 24,
 	LOCK_COMMAND_MAX = 49,
 	LOCK_VALUE_VERSION = 2,
-	LOCK_VALUE_HEAD_BYTES = 41,
+	LOCK_VALUE_HEAD_BYTES = 50,
 	LOCK_VALUE_MAX = LOCK_VALUE_HEAD_BYTES + LOCK_NAME_MAX + LOCK_BY_MAX + LOCK_COMMAND_MAX,
 };
 
@@ -40,6 +40,8 @@ struct lock_term {
 	uint8_t kind;
 	uint8_t proof;	      /* LOCK_HELD, LOCK_BROKEN */
 	uint8_t is_unsettled; /* LOCK_RELEASED: writes to the data disks may still be under way */
+	uint8_t is_fence;     /* a fence agent asked for it: the holder before counts as ejected */
+	uint64_t owed; /* bit n-1: node n held the lock before, and may not have been ejected yet */
 	uint16_t node;
 	uint32_t incarnation;
 	uint32_t lease_ms, watchdog_ms, grain_ms; /* L, W, g of that incarnation */

@@ -68,3 +68,19 @@ agent() {
 	run -1 fence_lun -o on -n b --node b --state-dir "$dir/run" --cluster 1 --nodes a:1,b:2 --devices "$tgt_url/1"
 	[[ $output == *"does lockd guard the disks?"* ]]
 }
+
+@test "a fenced holder that hears of it first stays out all the same" {
+	holds a
+	until_true eval "lock b list --json db | jq -e .by_ejection"
+	mapfile -t sessions < <(pgrep -P "${pid[b]}")
+	others+=("${sessions[@]}")
+	# b decides, and cannot eject.
+	kill -STOP "${sessions[@]}"
+	"$here/ask.py" "$dir/b.sock" '{"op":"eject","name":"db","node":1,"wait_ms":60000}' >eject.log 3>&- &
+	others+=($!)
+	has_decided() { ! guard_is a held || state_is b '.guards[0].disks | any(.paths_ok == 0)'; }
+	until_true has_decided
+	kill -CONT "${sessions[@]}" || true
+	ran a 121
+	guard_is a ejected
+}

@@ -204,6 +204,25 @@ teardown() { guard_teardown; }
 	until_true state_is b '.peers[0].unchanged_ms > 4000'
 	run -120 lock b run --wait 0 db -- true
 	[[ $output == *"which this node cannot eject from the data disks"* ]]
+	ask b '{"op":"eject","name":"db","node":1}' | jq -e '.ok | not'
+}
+
+@test "a takeover that was given up is not finished on a copy, and lock break names the holder before it" {
+	nodes a
+	daemon b 2 --nexus 2 --drain 600s "${guards[@]}"
+	holds a
+	kill -STOP "${pid[a]}"
+	wants b
+	until_true logged b.run decided
+	stop b
+	truncate -s 4M copy1 copy2
+	tgt_start copy iqn.2026-01.test:copy copy1 copy2
+	guards=(--guard "db=$tgt_url/1" --guard "db=$tgt_url/2")
+	nodes c
+	until_true state_is c '.guards[0].disks | all(.reserves)'
+	run -120 lock c run --wait 0 db -- true
+	run -1 lock c break db </dev/null
+	[[ $output == *"You vouch for a (node 1) too"* ]]
 }
 
 @test "disks that were swapped between two locks eject nobody" {
@@ -275,6 +294,7 @@ teardown() { guard_teardown; }
 	until_true guard_is a standby
 	keys_are 1
 	keys_are 2 0x0000000000000077
+	until_true state_is a '.guards[0].disks[1].problem // "" | contains("0x0000000000000077")'
 	told other good register 0x77 0
 	lock a run db -- true
 }

@@ -205,12 +205,13 @@ static void names(void **state)
 
 /* By the table of docs/format-disk.md. */
 static const uint8_t golden[] = {
-	0x02, 0x01, 0x02, 0x00, 0x07, 0x00, 0x00, 0x00, /* version, kind, node, incarnation */
-	0x10, 0x27, 0x00, 0x00, 0xd0, 0x07, 0x00, 0x00, /* lease 10000, watchdog 2000 */
-	0xe8, 0x03, 0x00, 0x00, 0xa1, 0xa2, 0xa3, 0xa4, /* grain 1000, guard */
-	0x15, 0xcd, 0x5b, 0x07, 0x00, 0x00, 0x00, 0x00, /* wall clock 123456789 */
-	0x02, 0x04, 0x03, 0x03, 0x01,			/* lengths, proof, is_unsettled */
-	0x88, 0x13, 0x00, 0x00,				/* member timeout 5000 */
+	0x02, 0x01, 0x02, 0x00, 0x07, 0x00, 0x00, 0x00,	      /* version, kind, node, incarnation */
+	0x10, 0x27, 0x00, 0x00, 0xd0, 0x07, 0x00, 0x00,	      /* lease 10000, watchdog 2000 */
+	0xe8, 0x03, 0x00, 0x00, 0xa1, 0xa2, 0xa3, 0xa4,	      /* grain 1000, guard */
+	0x15, 0xcd, 0x5b, 0x07, 0x00, 0x00, 0x00, 0x00,	      /* wall clock 123456789 */
+	0x02, 0x04, 0x03, 0x03, 0x01,			      /* lengths, proof, is_unsettled */
+	0x88, 0x13, 0x00, 0x00,				      /* member timeout 5000 */
+	0x05, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x00, 0x01, /* owed, is_fence */
 	'd',  'b',  'r',  'o',	'o',  't',  'p',  'g',	'1',
 };
 
@@ -225,6 +226,8 @@ static struct lock_term term_golden(void)
 				  .guard = 0xa4a3a2a1,
 				  .proof = LOCK_PROOF_POWER,
 				  .is_unsettled = 1,
+				  .owed = 5,
+				  .is_fence = 1,
 				  .member_timeout_ms = 5000,
 				  .wall_s = 123456789,
 				  .name = "db",
@@ -260,9 +263,9 @@ static void bad_bytes(void **state)
 		size_t at;
 		uint8_t byte;
 	} bad[] = {
-		{ 0, 3 },  { 1, 0 },	 { 1, 4 },  { 2, 0 },	  { 2, 65 },   { 4, 0 },
-		{ 32, 3 }, { 33, 25 },	 { 34, 4 }, { 35, 5 },	  { 36, 2 },   { 41, ' ' },
-		{ 41, 0 }, { 43, '\n' }, { 47, 0 }, { 47, 0xff }, { 32, 255 },
+		{ 0, 3 },  { 1, 0 },   { 1, 4 },     { 2, 0 },	{ 2, 65 },    { 4, 0 },
+		{ 32, 3 }, { 33, 25 }, { 34, 4 },    { 35, 5 }, { 36, 2 },    { 50, ' ' },
+		{ 49, 2 }, { 50, 0 },  { 52, '\n' }, { 56, 0 }, { 56, 0xff }, { 32, 255 },
 	};
 	struct lock_term term;
 

@@ -258,7 +258,8 @@ const struct lock_guard_facts *lw_guard_look(const struct lw_world *world, struc
 			    (node->guard_job || !node->guard.memory.is_dirty),
 		.is_barred = node->guard.memory.is_ejected,
 		.digest = 1,
-		.registered = UINT64_MAX,
+		.disks = LW_DATA_DISKS,
+		.registered = node->registered,
 	};
 	for (unsigned d = 0; d < LW_DATA_DISKS; d++) {
 		uint64_t nodes = 0;
@@ -266,7 +267,7 @@ const struct lock_guard_facts *lw_guard_look(const struct lw_world *world, struc
 		for (uint32_t m = 1; m <= world->machines && m < LW_MACHINES; m++)
 			if (world->data[d].keys[m])
 				nodes |= UINT64_C(1) << (pr_key_node(world->data[d].keys[m]) - 1);
-		node->guard_facts.registered &= nodes;
+		node->registered[d] = nodes;
 	}
 	return &node->guard_facts;
 }
