@@ -34,7 +34,7 @@ for process in /proc/[0-9]*; do
 done
 echo "$HOLDFAST_LOCK_NODE $HOLDFAST_LOCK_TERM" >>starts
 rm -f data/postmaster.pid
-exec setpriv --reuid postgres --regid postgres --init-groups "$2/postgres" -D "$1/data" -k "$1" \
+exec setpriv --reuid postgres --regid postgres --init-groups "$2/postgres" -D "$1/data" -k "$1/socket" \
 	-c listen_addresses= -c logging_collector=off -c max_connections=20 -c shared_buffers=16MB
 """
 LOAD = """DO $$ BEGIN LOOP PERFORM pg_logical_emit_message(false, 'drill', repeat('x', 1000)), count(*)
@@ -92,14 +92,17 @@ class Drill:
     def __init__(self, folder):
         self.folder, self.programs = folder, programs()
         os.makedirs(f"{folder}/data")
+        os.makedirs(f"{folder}/socket")
         os.chmod(folder, 0o755)
-        for name in ("", "/data"):
+        for name in ("/socket", "/data"):
             subprocess.run(["chown", "postgres:postgres", folder + name], check=True)
         subprocess.run(["setpriv", "--reuid", "postgres", "--regid", "postgres", "--init-groups",
                         f"{self.programs}/initdb", "-A", "trust", "-D", f"{folder}/data"], check=True, cwd="/",
                        stdout=subprocess.DEVNULL)
         with open(f"{folder}/disk", "wb") as file:
             file.truncate(4 << 20)
+        os.environ["HOLDFAST_KEY_FILE"] = f"{folder}/key"
+        subprocess.run([f"{BIN}/holdfast", "key", "new"], check=True, stdout=subprocess.DEVNULL)
         subprocess.run([f"{BIN}/holdfast", "disk", "init", "--name", "drill", f"{folder}/disk"],
                        check=True, stdout=subprocess.DEVNULL)
         self.nodes = [Node(self, 1), Node(self, 2)]
@@ -107,7 +110,7 @@ class Drill:
 
     def ask(self, text):
         """The answer, None if there is none."""
-        done = subprocess.run(["psql", "-h", self.folder, "-U", "postgres", "-AtqX", "-c", text, "postgres"],
+        done = subprocess.run(["psql", "-h", f"{self.folder}/socket", "-U", "postgres", "-AtqX", "-c", text, "postgres"],
                               capture_output=True, text=True, env={**os.environ, "PGCONNECT_TIMEOUT": "5"})
         return done.stdout.strip() if done.returncode == 0 else None
 
@@ -128,7 +131,7 @@ class Drill:
     def busy(self):
         """A backend that writes without a pause, as under load: it does not see at once that its postmaster is
         gone. It ends by itself when the fault did not end it."""
-        subprocess.Popen(["psql", "-h", self.folder, "-U", "postgres", "-AtqX", "-c", LOAD, "postgres"],
+        subprocess.Popen(["psql", "-h", f"{self.folder}/socket", "-U", "postgres", "-AtqX", "-c", LOAD, "postgres"],
                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
                          env={**os.environ, "PGOPTIONS": "-c statement_timeout=5s"})
         until = time.monotonic() + ANSWER_S
