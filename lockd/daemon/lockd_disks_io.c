@@ -49,6 +49,7 @@ struct path {
 	mono_t next_try;
 	struct err err, told;
 	int is_missing; /* it could not be opened: whether it is what it should be is not known */
+	int contradicts; /* its superblock is good, and does not fit its device, the other disks or the options */
 	mono_t reinstate_next;
 	unsigned parts;	      /* their requests that are not answered */
 	unsigned outstanding; /* requests that were answered, and may still land */
@@ -191,9 +192,13 @@ static void super_read(struct path *path, const struct disk_answer *answer)
 	}
 	if (area_read(&area, answer->data, disk_name(path->disk), facts->sector_bytes,
 		      facts->sectors, &err) ||
-	    area_device_check(&area, disk_name(path->disk), facts->lasting, &err) ||
-	    area_key_take(&area, disk_name(path->disk), &path->lockd->key, &err) ||
-	    cluster_judge(path, &area, &err))
+	    area_key_take(&area, disk_name(path->disk), &path->lockd->key, &err)) {
+		path_shut(path, &err);
+		return;
+	}
+	path->contradicts = area_device_check(&area, disk_name(path->disk), facts->lasting, &err) ||
+			    cluster_judge(path, &area, &err);
+	if (path->contradicts)
 		path_shut(path, &err);
 	else
 		path_accept(path, &area);
@@ -354,8 +359,8 @@ static int paths_settled(const struct lockd_paths *paths, unsigned count)
 	return 1;
 }
 
-/* The reason not to start; NULL when there is none. What is wrong with a disk comes before what
- * is missing. */
+/* The reason not to start; NULL when there is none. A majority does without a disk that is missing or damaged.
+ * Without a majority, damage is told first. */
 static const struct err *paths_judge(const struct lockd_paths *paths, unsigned count)
 {
 	const struct err *missing = NULL;
@@ -366,9 +371,9 @@ static const struct err *paths_judge(const struct lockd_paths *paths, unsigned c
 
 		if (path->state == PATH_OPEN)
 			open++;
-		else if (path->err.rc == RC_CONFIG && !path->is_missing)
+		else if (path->contradicts)
 			return &path->err;
-		else if (!missing)
+		else if (!missing || (path->err.rc == RC_CONFIG && !path->is_missing))
 			missing = &path->err;
 	}
 	return open > count / 2 ? NULL : missing;

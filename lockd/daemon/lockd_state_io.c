@@ -260,10 +260,11 @@ static int cluster_follow(const struct lockd *lockd, const struct disk *disk, st
 		if (ids[i] == ids[0])
 			return err_set(
 				err, RC_CONFIG,
-				"stop lockd on all nodes, then run holdfast disk init --force",
+				"stop lockd on all nodes, then run holdfast disk init --force; or, "
+				"if the other nodes run on it, remove that file",
 				"%s: is an old image: this node has seen the disk initialised "
-				"again since",
-				disk_name(disk));
+				"again since (%s)",
+				disk_name(disk), path);
 	keep(path, "initialisation", ids, sizeof ids - sizeof ids[0]);
 	keepers_wait();
 	return 0;

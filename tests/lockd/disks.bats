@@ -269,3 +269,15 @@ target() {
 	stop a
 	until_true is_over "$session"
 }
+
+@test "one disk of three without a superblock counts as missing, and is not written" {
+	cluster alpha disk1 disk2 disk3
+	dd if=/dev/zero of=disk3 bs=512 count=1 conv=notrunc status=none
+	sha256sum disk3 >sum
+	serve disk1 disk2 disk3
+	daemon a 1
+	logged a 'disk3: not a disk of Holdfast'
+	state_is a '.disks[2].state == "missing"'
+	stop a
+	sha256sum -c sum
+}
