@@ -80,6 +80,21 @@ static int connect_failed(const struct lockd_client *client, int error, struct e
 	}
 }
 
+/* Whoever owns the socket's folder can listen in lockd's stead. */
+static int server_check(const struct lockd_client *client, struct err *err)
+{
+	struct ucred server;
+	socklen_t size = sizeof server;
+
+	if (getsockopt(client->fd, SOL_SOCKET, SO_PEERCRED, &server, &size) != 0)
+		return connect_failed(client, errno, err);
+	if (server.uid == 0 || server.uid == geteuid())
+		return 0;
+	return err_set(err, RC_PRIVILEGE, "see who owns its folder, or ask as that user",
+		       "lockd at %s: is served by user %u, and is not believed", client->path,
+		       (unsigned)server.uid);
+}
+
 /* A UNIX socket connects at once, or fails; with EAGAIN where many others wait to be accepted. */
 static int connect_by(struct lockd_client *client, const struct sockaddr_un *address,
 		      mono_t deadline, struct err *err)
@@ -91,7 +106,7 @@ static int connect_by(struct lockd_client *client, const struct sockaddr_un *add
 			return err_set(err, RC_TIMEOUT, "try again",
 				       "lockd at %s: takes nobody at the moment", client->path);
 		if (connect(client->fd, (const struct sockaddr *)address, sizeof *address) == 0)
-			return 0;
+			return server_check(client, err);
 		if (errno != EAGAIN && errno != EINTR)
 			return connect_failed(client, errno, err);
 		clock_sleep_until(mono_min(deadline, mono_add_ms(now, AGAIN_MS)));

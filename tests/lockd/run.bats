@@ -136,3 +136,18 @@ not_active() { echo '{"ok":false,"cause":"state","error":"is not active","stage"
 	run -120 holdfast lock run x -- true
 	[[ $output == *"x: is not active"* ]]
 }
+
+@test "root does not believe another user who listens in lockd's stead" {
+	[ "$(id -u)" -eq 0 ] || skip "needs root"
+	python3 -c 'import os, signal, socket
+server = socket.socket(socket.AF_UNIX)
+server.bind("fake.sock")
+os.seteuid(65534)
+server.listen()
+print("listens", flush=True)
+signal.pause()' >fake.log 3>&- &
+	others+=($!)
+	until_true logged fake listens
+	HOLDFAST_LOCKD_SOCKET=$dir/fake.sock run -1 holdfast lock claim --epoch 1 -t 1
+	[[ $output == *"is served by user 65534"* ]]
+}
