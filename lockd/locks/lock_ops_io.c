@@ -86,14 +86,9 @@ static int array_has(const json_t *array, const json_t *value)
 static int guarded_run_check(const struct lock_ask *ask, const struct lock_run_setup *setup,
 			     struct err *err)
 {
-	json_t *devices;
+	json_t *devices = guard_devices_json(ask->guard->guard);
 	int rc = 0;
 
-	if (!setup->group || !setup->group[0])
-		return err_set(err, RC_CONFIG, "leave out --no-cgroup",
-			       "lock %s: has data disks, so its command needs a control group",
-			       ask->name);
-	devices = guard_devices_json(ask->guard->guard);
 	for (size_t i = 0; rc == 0 && i < json_array_size(devices); i++)
 		if (!array_has(setup->devices, json_array_get(devices, i)))
 			rc = err_set(err, RC_CONFIG, "try again, or name it with --device",
@@ -112,8 +107,14 @@ static int run_read(struct lockd_call *call, struct lock_ask *ask, struct err *e
 	int64_t leader = 0;
 
 	if (lockd_call_number(call, "pid", 1, 2, INT32_MAX, &leader, err) ||
-	    lockd_call_text(call, "group", 0, &setup.group, err) ||
-	    (ask->guard && guarded_run_check(ask, &setup, err)))
+	    lockd_call_text(call, "group", 0, &setup.group, err))
+		return err->rc;
+	/* The next lockd learns of the devices from the group (S11). */
+	if ((ask->guard || setup.devices) && (!setup.group || !setup.group[0]))
+		return err_set(err, RC_CONFIG, "leave out --no-cgroup",
+			       "lock %s: has disks to free, so its command needs a control group",
+			       ask->name);
+	if (ask->guard && guarded_run_check(ask, &setup, err))
 		return err->rc;
 	setup.leader = (pid_t)leader;
 	return lock_run_open(call->lockd, &setup, lock_ask_left, ask, &ask->run, err);

@@ -407,3 +407,8 @@ at_terminal() { HOLDFAST_LOCKD_SOCKET=$dir/b.sock script -qefc "holdfast lock $*
 	refused '{"op":"locks","from":1024}' '\"from\"'
 	[ -z "$(lock a list --json)" ]
 }
+
+@test "devices without a control group are refused: a new lockd would not know of them" {
+	nodes
+	ask a '{"op":"lock","name":"x","pid":99999,"devices":["/dev/null"]}' | jq -e '.error | contains("needs a control group")'
+}
