@@ -213,10 +213,36 @@ static void guarded_event(void)
 		any_ask(node);
 }
 
+/* The one state that needs a human: a winner gave up, and a data disk shows no key of those whom it had to eject. */
+static int operator_breaks(void)
+{
+	const struct lw_slot *slot = &world.slots[lock_name_slot("db", LW_SLOTS)];
+	const struct lock_term *said = &slot->terms[slot->last - 1];
+	const uint64_t *registered = world.nodes[0].registered;
+
+	if (said->kind != LOCK_RELEASED || !said->owed ||
+	    (registered[0] & said->owed && registered[1] & said->owed))
+		return 0;
+	for (unsigned i = 1; i <= LW_NODES; i++)
+		lw_reset(&world, i);
+	calm();
+	lw_break(&world, 1, "db", slot->last);
+	breaks++;
+	return 1;
+}
+
+static int node_1_gets_it(void)
+{
+	const unsigned before = world.grants;
+
+	lw_ask(&world, 1, "db", -1, 1, 0, 0);
+	for (int i = 0; i < 100 && (i == 0 || lock_core_is_busy(&world.nodes[0].core)); i++)
+		lw_run(&world, sim_ms(&world.sim) + 200);
+	return world.grants != before;
+}
+
 static void guarded_one(uint64_t seed)
 {
-	unsigned before;
-
 	lw_init(&world, LW_NODES, seed);
 	world.faults = moods[seed % 3];
 	world.faults.latency_ms /= 2;
@@ -231,11 +257,7 @@ static void guarded_one(uint64_t seed)
 	/* A machine that has rebooted gets the lock without a human. */
 	lw_reset(&world, 1);
 	calm();
-	before = world.grants;
-	lw_ask(&world, 1, "db", -1, 1, 0, 0);
-	for (int i = 0; i < 100 && (i == 0 || lock_core_is_busy(&world.nodes[0].core)); i++)
-		lw_run(&world, sim_ms(&world.sim) + 200);
-	if (world.grants == before)
+	if (!node_1_gets_it() && !(operator_breaks() && node_1_gets_it()))
 		sim_violated(&world.sim, "node 1 does not get the lock");
 	grants += world.grants;
 	ejections += world.ejections;
@@ -245,9 +267,10 @@ static void no_old_write_lands(void **state)
 {
 	(void)state;
 	is_guarded = 1;
-	grants = 0;
+	grants = breaks = 0;
 	sim_play(&world.sim, GUARDED_RUNS, guarded_one);
-	print_message("%u granted, %u ejected\n", grants, ejections);
+	print_message("%u granted, %u ejected, %u broken by hand\n", grants, ejections, breaks);
+	assert_true(breaks <= 1 + sim_runs(GUARDED_RUNS) / 200);
 	if (sim_runs(GUARDED_RUNS) >= GUARDED_RUNS)
 		assert_true(grants > 5 * GUARDED_RUNS && ejections > GUARDED_RUNS / 4);
 }
