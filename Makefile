@@ -292,6 +292,9 @@ $(B)/man/%.8: $(B)/bin/%
 	@echo "  MAN   $@"
 	$(Q)$< -o manpage </dev/null >$@
 
+run-manuals: run-all
+	@docs/write_synopses.py $(B)/bin docs/man
+
 # ---- tests ---------------------------------------------------------------------------------------
 #
 # A test program says in its first comment what it links: "LINK: base sdk pkg:jansson
@@ -344,7 +347,7 @@ LAYERING := $(if $(filter plain,$(VARIANT)),tests/lint/layering tests/lint/layer
 
 # The targets below install what they need before anything is compiled, hence a second make.
 JOBS = $(if $(findstring -j,$(MAKEFLAGS)),,-j$(shell nproc))
-PREPARED := all test-programs install demo shell one quick check mutants sim lint format fuzz drill bench lab compile_commands.json
+PREPARED := all test-programs install demo shell one quick check mutants sim lint format manuals fuzz drill bench lab compile_commands.json
 
 # Two of them would build the same files at once.
 ifneq ($(filter $(PREPARED),$(MAKECMDGOALS)),)
@@ -534,6 +537,7 @@ help:
 	@echo '  make quick                  the tests for which something has changed since they passed'
 	@echo '  make format                 clang-format on every C file'
 	@echo '  make compile_commands.json  for editors'
+	@echo '  make manuals                the options of each command, from its rows into docs/man'
 	@echo '  make picture                the parts and what they use, for docs/design.md'
 	@echo 'Before it goes in (.ci/run does all of it):'
 	@echo '  make check                  unit tests, command line and agent suites, layering'

@@ -3,7 +3,7 @@
  * option.h - the options of a command line, declared as rows.
  *
  * Callers: holdfast, where each command declares rows of its own, and the daemons. Parsing, --help,
- * completion and the test of the manuals all read the same rows:
+ * completion and the manuals all come from the same rows:
  *
  *	static struct { int all; unsigned last, format; } given = { .last = 10 };
  *

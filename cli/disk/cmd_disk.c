@@ -20,7 +20,7 @@ static const struct option_row options_rebind[] = {
 
 const struct command disk_commands[] = {
 	{ .name = "init",
-	  .args = "URL [URL [URL]]",
+	  .args = "--name CLUSTER URL [URL [URL]]",
 	  .summary = "prepare the disks of a cluster",
 	  .details = "What is on a disk is overwritten only when --force names it.",
 	  .options = disk_init_options,

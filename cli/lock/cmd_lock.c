@@ -38,7 +38,7 @@ const struct command lock_commands[] = {
 		   "lockd does not answer, 2 wrong use",
 	  .run = lock_status_command },
 	{ .name = "claim",
-	  .args = "[VALUE]",
+	  .args = "--epoch N [VALUE]",
 	  .summary = "claim the cluster lock: may this node and its members go on?",
 	  .details =
 		  "For each epoch one claim is granted, ever, to one node; the same claim may be "

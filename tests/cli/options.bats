@@ -28,7 +28,7 @@ declared() {
 	for area in fence agent device disk key lock pr watchdog; do
 		local -a options=()
 		for word in $(offered "$area" ''); do
-			grep -qE "(It|Nm|Ss).* $word( |\$)" "$root/docs/man/holdfast-$area.8" ||
+			grep -qE "(It|Ss).* $word( |\$)" "$root/docs/man/holdfast-$area.8" ||
 				{ echo "holdfast-$area.8: $word is missing"; failed=1; }
 			mapfile -t -O "${#options[@]}" options < <(offered "$area" "$word" --)
 		done
@@ -47,6 +47,12 @@ declared() {
 		[ "${#options[@]}" -gt 10 ]
 		declared "$daemon.8" "${options[@]}"
 	done
+}
+
+@test "each synopsis is what \"make manuals\" writes" {
+	cp -r "$root/docs/man" man
+	"$root/docs/write_synopses.py" "$HOLDFAST_BIN" man
+	diff -r "$root/docs/man" man
 }
 
 @test "a value, a word of a host list, a file, a command: each where it belongs" {
