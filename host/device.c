@@ -4,9 +4,12 @@
  */
 #include "host/device.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/fs.h>
+#include <linux/loop.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +20,11 @@
 
 #include "host/file.h"
 
+static void number_print(dev_t device, char number[DEVICE_NUMBER_BYTES])
+{
+	snprintf(number, DEVICE_NUMBER_BYTES, "%u:%u", major(device), minor(device));
+}
+
 int device_number(const char *path, char number[DEVICE_NUMBER_BYTES], struct err *err)
 {
 	struct stat found;
@@ -25,8 +33,123 @@ int device_number(const char *path, char number[DEVICE_NUMBER_BYTES], struct err
 	if (error || !S_ISBLK(found.st_mode))
 		return err_set(err, RC_CONFIG, "name it as /dev/disk/by-id has it", "%s: %s", path,
 			       error ? strerror(error) : "is no block device");
-	snprintf(number, DEVICE_NUMBER_BYTES, "%u:%u", major(found.st_rdev), minor(found.st_rdev));
+	number_print(found.st_rdev, number);
 	return 0;
+}
+
+/* A file of the device's folder in sysfs, without its last newline. Returns whether it is there. */
+static int attribute_read(const char *number, const char *name, char *text, size_t size)
+{
+	char path[96];
+	size_t length;
+
+	snprintf(path, sizeof path, "/sys/dev/block/%s/%s", number, name);
+	if (file_read(path, text, size) <= 0)
+		return 0;
+	length = strlen(text);
+	if (length && text[length - 1] == '\n')
+		text[length - 1] = '\0';
+	return 1;
+}
+
+int device_node(const char *number, char node[DEVICE_NODE_BYTES])
+{
+	char text[1024], found[DEVICE_NUMBER_BYTES];
+	const char *name = attribute_read(number, "uevent", text, sizeof text)
+				   ? strstr(text, "DEVNAME=")
+				   : NULL;
+	struct err ignored = { .rc = 0 };
+
+	if (!name)
+		return -1;
+	name += strlen("DEVNAME=");
+	snprintf(node, DEVICE_NODE_BYTES, "/dev/%.*s", (int)strcspn(name, "\n"), name);
+	return device_number(node, found, &ignored) == 0 && strcmp(found, number) == 0 ? 0 : -1;
+}
+
+uint64_t device_sequence(const char *number)
+{
+	char text[32];
+
+	if (attribute_read(number, "diskseq", text, sizeof text) ||
+	    attribute_read(number, "../diskseq", text, sizeof text))
+		return strtoull(text, NULL, 10);
+	return 0;
+}
+
+/* The fifth field: the kernel's Documentation/block/stat.rst. */
+uint64_t device_writes(const char *number)
+{
+	char text[512], *rest = text;
+	uint64_t field = 0;
+
+	if (attribute_read(number, "stat", text, sizeof text))
+		for (int i = 0; i < 5; i++)
+			field = strtoull(rest, &rest, 10);
+	return field;
+}
+
+/* Is `part` this device, or a partition of it? */
+static int is_part_of(dev_t part, const char *number)
+{
+	char own[DEVICE_NUMBER_BYTES], text[DEVICE_NUMBER_BYTES];
+
+	number_print(part, own);
+	return strcmp(own, number) == 0 ||
+	       (attribute_read(own, "partition", text, sizeof text) &&
+		attribute_read(own, "../dev", text, sizeof text) && strcmp(text, number) == 0);
+}
+
+/* The device behind a loop device, 0: none. `file` may be gone or of another namespace, so it comes second. */
+static dev_t loop_backing(int fd, const char *file)
+{
+	struct loop_info64 info = { 0 };
+	struct stat found;
+
+	if (fd >= 0 && ioctl(fd, LOOP_GET_STATUS64, &info) == 0)
+		return (dev_t)info.lo_rdevice;
+	return stat(file, &found) == 0 && S_ISBLK(found.st_mode) ? found.st_rdev : 0;
+}
+
+int device_loops_each(const char *number, device_loop_found *found, void *context)
+{
+	DIR *folder = opendir("/sys/block");
+	const struct dirent *entry;
+	int count = 0;
+
+	if (!folder)
+		return -1;
+	while ((entry = readdir(folder))) {
+		char path[320], file[PATH_MAX + 1];
+		int fd, is_on_it;
+
+		snprintf(path, sizeof path, "/sys/block/%s/loop/backing_file", entry->d_name);
+		if (file_read(path, file, sizeof file) <= 0)
+			continue;
+		file[strcspn(file, "\n")] = '\0';
+		snprintf(path, sizeof path, "/dev/%s", entry->d_name);
+		fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+		is_on_it = is_part_of(loop_backing(fd, file), number);
+		count += is_on_it;
+		if (is_on_it && found)
+			found(entry->d_name, fd, context);
+		else if (fd >= 0)
+			close(fd);
+	}
+	closedir(folder);
+	return count;
+}
+
+int device_has_no_loop(const char *path, const char *number, struct err *err)
+{
+	const int count = device_loops_each(number, NULL, NULL);
+
+	if (count < 0)
+		return err_set(err, RC_UNREACHABLE, "mount sysfs", "/sys/block: %s",
+			       strerror(errno));
+	return count ? err_set(err, RC_BUSY, "detach it; see losetup --list",
+			       "%s: a loop device uses it on this node", path)
+		     : 0;
 }
 
 int device_is_free(const char *path, struct err *err)

@@ -5,19 +5,41 @@
  * Callers: `holdfast lock run --device` before it asks for a lock, and lockd while it holds one.
  * An open with O_EXCL fails while the device is mounted, in any mount namespace. It also fails
  * while the device mapper, md or swap uses the device or one of its partitions.
+ * A loop device does not claim what backs it, so loop devices are looked for apart.
  * A call can wait for a device that hangs.
  */
 #ifndef HOLDFAST_DEVICE_H
 #define HOLDFAST_DEVICE_H
 
+#include <stdint.h>
+
 #include "base/err.h"
 
-enum { DEVICE_NUMBER_BYTES = 24 };
+enum { DEVICE_NUMBER_BYTES = 24, DEVICE_NODE_BYTES = 80 };
 
 /* "8:16", as sysfs has it. RC_CONFIG: no block device. */
 int device_number(const char *path, char number[DEVICE_NUMBER_BYTES], struct err *err);
 
-/* 0: nothing uses it; RC_BUSY; RC_UNREACHABLE. */
+/* The kernel's own node for a number, "/dev/sdb". 0, or -1: there is none. */
+int device_node(const char *number, char node[DEVICE_NODE_BYTES]);
+
+/* A number is reused, the sequence number of its disk ("diskseq") is not. 0: unknown, as before Linux 5.15.
+ * This call never waits. */
+uint64_t device_sequence(const char *number);
+
+/* How many writes it has completed. 0: unknown. This call never waits. */
+uint64_t device_writes(const char *number);
+
+/* Call `found` for each loop device that the device or a partition of it backs. `name`: "loop3". `found` owns `fd`,
+ * which keeps the loop device from being reused; -1: it cannot be opened. Returns how many there are, or -1.
+ * `found` may be NULL. The call can wait for the file system of any loop device's file. */
+typedef void device_loop_found(const char *name, int fd, void *context);
+int device_loops_each(const char *number, device_loop_found *found, void *context);
+
+/* 0: no loop device is on it; RC_BUSY; RC_UNREACHABLE. `path` is for the message. */
+int device_has_no_loop(const char *path, const char *number, struct err *err);
+
+/* 0: nothing claims it; RC_BUSY; RC_UNREACHABLE. */
 int device_is_free(const char *path, struct err *err);
 
 /* Write what this node's memory has for it, and forget what it has read: another node writes there. The kernel

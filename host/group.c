@@ -365,45 +365,52 @@ static int all_are_held(const char *name, const struct members *killed)
 }
 
 /* Without the groups inside it. */
-static int one_kill(const char *name)
+static enum group_left one_kill(const char *name)
 {
 	char path[PATH_BYTES];
 	struct members killed;
-	int are_held;
+	enum group_left left;
 
 	if (note_get(name, NOTE_PATH, path, sizeof path) == 0)
 		file_write(unified, path, "cgroup.kill", "1");
 	/* What somebody has moved in version 2. */
 	killed = all_signal(name, SIGKILL);
-	are_held = all_are_held(name, &killed);
+	left = killed.count ? GROUP_RUNNING : GROUP_EXITING;
+	if (all_are_held(name, &killed))
+		left = GROUP_HELD;
 	free(killed.pids);
-	return are_held;
+	/* One that the signal has missed. */
+	if (left == GROUP_EXITING) {
+		struct members missed = members_read(name, "cgroup.procs");
+
+		left = missed.count ? GROUP_RUNNING : left;
+		free(missed.pids);
+	}
+	return left;
 }
 
 static int inner_each(const char *folder, void (*found)(const char *name, void *context),
 		      void *context);
 
-/* What still runs in there is not held. */
 static void inner_kill(const char *name, void *context)
 {
-	int *are_held = context;
-	struct members left;
+	enum group_left *all = context, left = one_kill(name);
+	char note[2];
 
-	if (one_kill(name))
-		return;
-	left = members_read(name, "cgroup.procs");
-	*are_held = *are_held && left.count == 0;
-	free(left.pids);
+	if (left < GROUP_INNER && group_note_get(name, note, sizeof note) != -ENODATA)
+		left = GROUP_INNER;
+	if (left > *all)
+		*all = left;
 }
 
-int group_kill(const char *name)
+enum group_left group_kill(const char *name)
 {
 	char path[GROUP_NAME_BYTES + 8];
-	int are_held = one_kill(name);
+	enum group_left left = one_kill(name);
 
 	snprintf(path, sizeof path, "%s/all", name);
-	inner_each(path, inner_kill, &are_held);
-	return are_held;
+	inner_each(path, inner_kill, &left);
+	return left;
 }
 
 /* It was made for a lock that was never got. */

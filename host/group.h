@@ -43,11 +43,18 @@ int group_enter(const char *name, pid_t pid);
 /* Send a signal to all that is in it. What is born meanwhile may be missed. */
 void group_signal(const char *name, int signal);
 
-/* Send SIGKILL to the whole group; repeat until group_close() succeeds. Returns 1 if all remaining
- * processes are killed but held at their exit by a tracer (PTRACE_O_TRACEEXIT). They may stay for
- * ever, but run no more code, so the group need not close. Processes that are further in their exit
- * and still close files are not seen. Give them time before you rely on the result. */
-int group_kill(const char *name);
+/* Why a group does not close. The later outweighs the earlier. */
+enum group_left {
+	GROUP_EXITING, /* no process is seen: those that close their files are not listed */
+	GROUP_HELD,    /* killed processes that a tracer holds at their exit (PTRACE_O_TRACEEXIT) */
+	GROUP_INNER,   /* a group inside it still carries the note of its own lock */
+	GROUP_RUNNING,
+};
+
+/* Send SIGKILL to the whole group; repeat until group_close() succeeds. Held processes may stay for
+ * ever, but run no more code, so the group need not close. Give exiting processes time before you rely
+ * on GROUP_HELD. */
+enum group_left group_kill(const char *name);
 
 /* Close it for good if no process is left in it. Returns 1 when it is closed. An exiting process
  * counts until the kernel has closed its files and finished its writes. io_uring is the exception;

@@ -47,7 +47,8 @@ static int devices_check(struct err *err)
 		if (path[0] != '/')
 			return err_set(err, RC_CONFIG, "name it as /dev/disk/by-id has it",
 				       "--device %s: is no absolute path", path);
-		if (device_number(path, number, err) || device_is_free(path, err))
+		if (device_number(path, number, err) || device_is_free(path, err) ||
+		    device_has_no_loop(path, number, err))
 			return err->rc;
 	}
 	return 0;

@@ -7,23 +7,31 @@
 #include <dirent.h>
 #include <fcntl.h>
 #include <linux/dm-ioctl.h>
+#include <linux/loop.h>
 #include <linux/major.h>
 #include <linux/raid/md_u.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <sys/wait.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/fuse.h"
+#include "host/process.h"
 #include "lockd/daemon/lockd.h"
 #include "lockd/locks/lock_mounts_io.h"
 
-enum { TERM_MS = 2000, KILL_MS = 2000, AGAIN_MS = 100, DEPTH_MAX = 8 };
+enum { TERM_MS = 2000, KILL_MS = 2000, FREE_MS = 10000, AGAIN_MS = 100, DEPTH_MAX = 8 };
+
+static void step_tell(char step)
+{
+	send(LOCK_DEVICE_STEPS_FD, &step, 1, MSG_NOSIGNAL);
+}
 
 /* ---- what stands on it ---- */
 
@@ -80,10 +88,12 @@ static void holder_end(const char *folder, const char *name)
 {
 	char volume[DM_NAME_LEN], level[64];
 
+	step_tell(LOCK_DEVICE_DISK);
 	if (line_read(folder, "dm/name", volume, sizeof volume) == 0 && volume_remove(volume) == 0)
 		lockd_log(LOCKD_WARN, "volume %s: removed", volume);
 	else if (line_read(folder, "md/level", level, sizeof level) == 0 && array_stop(name) == 0)
 		lockd_log(LOCKD_WARN, "array %s: stopped", name);
+	step_tell(LOCK_DEVICE_SEARCH);
 }
 
 static void device_try(const char *folder, int signal, int deep, unsigned depth);
@@ -108,15 +118,43 @@ static void inner_try(const char *folder, int signal, int deep, unsigned depth)
 		closedir(open);
 }
 
+struct attempt {
+	int signal, deep;
+	unsigned depth;
+};
+
+/* The kernel detaches it when its last user has closed it. */
+static void loop_try(const char *name, int fd, void *context)
+{
+	const struct attempt *attempt = context;
+	char folder[64];
+
+	snprintf(folder, sizeof folder, "/sys/block/%s", name);
+	device_try(folder, attempt->signal, attempt->deep, attempt->depth);
+	if (fd < 0)
+		return;
+	step_tell(LOCK_DEVICE_DISK);
+	ioctl(fd, LOOP_CLR_FD, 0);
+	close(fd);
+	step_tell(LOCK_DEVICE_SEARCH);
+	snprintf(folder, sizeof folder, "/sys/block/%s/loop", name);
+	if (access(folder, F_OK) != 0)
+		lockd_log(LOCKD_WARN, "loop device %s: detached", name);
+}
+
 static void device_try(const char *folder, int signal, int deep, unsigned depth)
 {
+	struct attempt attempt = { signal, deep, depth + 1 };
 	char holders[300], number[32];
 
 	inner_try(folder, signal, deep, depth);
 	snprintf(holders, sizeof holders, "%.280s/holders", folder);
 	inner_try(holders, signal, deep, depth);
-	if (line_read(folder, "dev", number, sizeof number) == 0)
-		lock_mounts_end(number, signal, deep);
+	if (line_read(folder, "dev", number, sizeof number))
+		return;
+	if (depth < DEPTH_MAX)
+		device_loops_each(number, loop_try, &attempt);
+	lock_mounts_end(number, signal, deep);
 }
 
 /* ---- all of it ---- */
@@ -125,22 +163,54 @@ static void device_try(const char *folder, int signal, int deep, unsigned depth)
  * But the unmount may also wait for a user's own file system, and a user must not be able to make us hang. */
 static void unmounts_wait(void)
 {
-	pid_t ended;
+	pid_t late, before = 0;
 
-	while ((ended = waitpid(-1, NULL, WNOHANG)) >= 0) {
-		if (ended > 0)
-			continue;
-		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
-		if (waitpid(-1, NULL, WNOHANG) == 0)
+	while ((late = lock_mounts_late())) {
+		struct process process;
+
+		/* One that computes does not hang. */
+		if (late != before || (process_look(late, &process) == 0 && process.state == 'R'))
+			step_tell(LOCK_DEVICE_DISK);
+		if (late == before)
 			fuse_abort_waiting();
+		before = late;
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
+	step_tell(LOCK_DEVICE_SEARCH);
 }
 
-static int device_free(const char *path, const char *number, struct err *err)
+/* 0: it is free, and written. */
+static int device_finish(const char *path, const char *number, struct err *err)
+{
+	if (device_has_no_loop(path, number, err))
+		return err->rc;
+	step_tell(LOCK_DEVICE_DISK);
+	/* If a process still has the device open, the kernel has not written its cache yet. */
+	err->rc = device_is_free(path, err) ? err->rc : device_flush(path, err);
+	step_tell(LOCK_DEVICE_SEARCH);
+	return err->rc;
+}
+
+/* Like device_finish(), also when the path is gone. RC_BUSY only for a device that is known to be the lock's. */
+static int device_check(const char *path, const char *number, uint64_t sequence, struct err *err)
+{
+	char found[DEVICE_NUMBER_BYTES], node[DEVICE_NODE_BYTES];
+
+	if (device_number(path, found, err) == 0 && strcmp(number, found) == 0)
+		return device_finish(path, number, err);
+	if (device_node(number, node) == 0 && (device_finish(node, number, err) != RC_BUSY ||
+					       (sequence && sequence == device_sequence(number))))
+		return err->rc;
+	return err_set(err, RC_STATE, "see lsblk, and free that device or restore the path",
+		       "%s: no longer leads to device %s, which may be another disk now", path,
+		       number);
+}
+
+static int device_free(const char *path, const char *number, uint64_t sequence, struct err *err)
 {
 	const mono_t begin = clock_now(), kill_at = mono_add_ms(begin, TERM_MS);
-	int signal = 0, was_asked = 0;
-	char folder[64], now_number[DEVICE_NUMBER_BYTES];
+	int signal = 0, was_asked = 0, deep = 0;
+	char folder[64];
 
 	snprintf(folder, sizeof folder, "/sys/dev/block/%s", number);
 	for (;;) {
@@ -148,28 +218,30 @@ static int device_free(const char *path, const char *number, struct err *err)
 
 		/* A device that has vanished takes no writes. */
 		if (access(folder, F_OK) != 0)
-			return 0;
-		if (device_number(path, now_number, err))
+			return err->rc = 0;
+		if (device_check(path, number, sequence, err) != RC_BUSY)
 			return err->rc;
-		if (strcmp(number, now_number) != 0)
-			return err_set(err, RC_STATE, "see lsblk",
-				       "%s: was device %s, and is another one now", path, number);
-		err->rc = device_is_free(path, err);
-		/* If a process still has the device open, the kernel has not written its cache yet. */
-		if (err->rc == 0)
-			return device_flush(path, err);
-		if (err->rc != RC_BUSY)
-			return err->rc;
-		if (mono_reached(now, mono_add_ms(begin, LOCK_DEVICE_FREE_MS))) {
+		/* However slow the steps are, the last one is taken. */
+		if (deep && mono_reached(now, mono_add_ms(begin, FREE_MS))) {
 			unmounts_wait();
 			return err_set(err, RC_BUSY, "end what uses it, or reset this machine",
 				       "%s: is still in use", path);
 		}
-		device_try(folder, signal, mono_reached(now, mono_add_ms(kill_at, KILL_MS)), 0);
+		deep = signal == SIGKILL && mono_reached(now, mono_add_ms(kill_at, KILL_MS));
+		device_try(folder, signal, deep, 0);
 		clock_sleep_until(mono_add_ms(now, AGAIN_MS));
 		signal = mono_reached(now, kill_at) ? SIGKILL : was_asked ? 0 : SIGTERM;
 		was_asked = 1;
 	}
+}
+
+uint64_t lock_device_parse(const char *device, char number[DEVICE_NUMBER_BYTES])
+{
+	const int length = (int)strcspn(device, "@/"), has_sequence = device[length] == '@';
+
+	snprintf(number, DEVICE_NUMBER_BYTES, "%.*s", has_sequence || !length ? length : length - 1,
+		 device);
+	return has_sequence ? strtoull(device + length + 1, NULL, 10) : 0;
 }
 
 int lock_devices_free(char *const *devices)
@@ -180,16 +252,15 @@ int lock_devices_free(char *const *devices)
 	/* lockd's own priority is for the heartbeat. */
 	sched_setscheduler(0, SCHED_OTHER, &plain);
 	for (; *devices; devices++) {
-		char number[DEVICE_NUMBER_BYTES] = "";
+		char number[DEVICE_NUMBER_BYTES];
+		const uint64_t sequence = lock_device_parse(*devices, number);
 		const char *path = strchr(*devices, '/');
 		struct err err = { .rc = 0 };
 
-		if (path && path > *devices + 1 && path - *devices < DEVICE_NUMBER_BYTES)
-			snprintf(number, (size_t)(path - *devices), "%s", *devices);
 		if (!path)
 			err_set(&err, RC_CONFIG, NULL, "%s: is no absolute path", *devices);
 		else if (number[0] || device_number(path, number, &err) == 0)
-			device_free(path, number, &err);
+			device_free(path, number, sequence, &err);
 		if (err.rc == 0)
 			continue;
 		lockd_log(LOCKD_FAULT, "%s%s%s", err.text, err.next[0] ? "; " : "", err.next);

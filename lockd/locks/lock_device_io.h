@@ -6,9 +6,10 @@
  * because each step can hang when the disk does.
  *
  * A device is free when it can be opened with O_EXCL. Then no file system on it is mounted in any mount
- * namespace, and neither device mapper, md nor swap uses it. The mildest step comes first:
+ * namespace, and neither device mapper, md nor swap uses it. No loop device may be on it either.
+ * The mildest step comes first:
  *
- *	at once		unmount, stop volumes and arrays
+ *	at once		unmount, stop volumes and arrays, detach loop devices
  *	then		SIGTERM to processes that use the file system, and unmount
  *	TERM_MS later	SIGKILL
  *	KILL_MS later	SIGKILL also to those that use it by mapped memory alone
@@ -19,11 +20,18 @@
 #ifndef HOLDFAST_LOCK_DEVICE_IO_H
 #define HOLDFAST_LOCK_DEVICE_IO_H
 
-/* The time limit for each device. A process that takes much longer hangs in the kernel. */
-enum { LOCK_DEVICE_FREE_MS = 10000 };
+#include "host/device.h"
 
-/* `lockd --free DEVICE...`, each as PATH or NUMBER:PATH, "8:16:/dev/sdb": then it is free also when that device
- * is not there any more. Returns an exit status: 0 when all are free. What is ended or unmounted is logged. */
+/* A user can make the search for mounts and processes slow, so its duration says nothing of the disk. If
+ * LOCK_DEVICE_STEPS_FD is a socket, one byte goes there before each step. Only a step on the disk can hang. */
+enum { LOCK_DEVICE_STEPS_FD = 3, LOCK_DEVICE_SEARCH = 's', LOCK_DEVICE_DISK = 'd' };
+
+/* `lockd --free DEVICE...`, each as PATH or NUMBER[@SEQUENCE]:PATH, "8:16@7:/dev/sdb" (host/device.h). With the
+ * number it is free also when that device is not there any more. With the sequence number it is found without
+ * its path. Returns an exit status: 0 when all are free. What is ended or unmounted is logged. */
 int lock_devices_free(char *const *devices);
+
+/* Of such a DEVICE: fill in its number, empty if it has none. Returns its sequence number, or 0. */
+uint64_t lock_device_parse(const char *device, char number[DEVICE_NUMBER_BYTES]);
 
 #endif

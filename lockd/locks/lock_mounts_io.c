@@ -303,10 +303,21 @@ static int unmount_here(const struct mount *mount, int self)
 	return umount2(strrchr(mount->point, '/') + 1, UMOUNT_NOFOLLOW) ? errno : 0;
 }
 
+static pid_t late[MOUNTS_MAX];
+static size_t late_count;
+
+pid_t lock_mounts_late(void)
+{
+	while (late_count && waitpid(late[late_count - 1], NULL, WNOHANG) != 0)
+		late_count--;
+	return late_count ? late[late_count - 1] : 0;
+}
+
 /* 0, or an errno. ESTALE: its path does not lead to it now. */
 static int unmount(const struct mount *mount)
 {
 	pid_t child = fork();
+	int error;
 
 	if (child == 0) {
 		char path[64];
@@ -318,7 +329,10 @@ static int unmount(const struct mount *mount)
 			_exit(ESRCH);
 		_exit(unmount_here(mount, self));
 	}
-	return child < 0 ? errno : child_wait(child, UNMOUNT_MS);
+	error = child < 0 ? errno : child_wait(child, UNMOUNT_MS);
+	if (error < 0 && late_count < MOUNTS_MAX)
+		late[late_count++] = child;
+	return error;
 }
 
 /* ---- users ---- */
@@ -404,7 +418,7 @@ static void user_end(pid_t pid, void *context)
 	int fd;
 
 	if (pid == 1 || pid == getpid() ||
-	    !(has_open(ending->mounts, pid) || stands_in(ending->mounts, pid) ||
+	    !(stands_in(ending->mounts, pid) || has_open(ending->mounts, pid) ||
 	      (ending->deep && has_mapped(ending->mounts, pid))))
 		return;
 	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);

@@ -12,8 +12,13 @@
 #ifndef HOLDFAST_LOCK_MOUNTS_IO_H
 #define HOLDFAST_LOCK_MOUNTS_IO_H
 
+#include <sys/types.h>
+
 /* `number`: "8:16", as in sysfs. `signal`: for processes that keep it from being unmounted, 0: none.
- * `deep`: look at memory maps too. */
+ * `deep`: look at memory maps too. A user can make this call as slow as he likes. */
 void lock_mounts_end(const char *number, int signal, int deep);
+
+/* A child whose unmount has outlasted its time and SIGKILL, and has not ended yet. 0: none. */
+pid_t lock_mounts_late(void);
 
 #endif

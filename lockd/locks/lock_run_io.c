@@ -9,6 +9,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "host/clock.h"
@@ -41,6 +42,9 @@ struct known {
 struct freeing {
 	uv_process_t process;
 	struct lock_run *run; /* NULL: gone */
+	int steps;	      /* our end of its LOCK_DEVICE_STEPS_FD */
+	int is_on_disk;	      /* its latest step */
+	uint64_t writes;      /* that the devices had completed at the last look */
 	mono_t give_up_at;
 };
 
@@ -50,16 +54,19 @@ struct lock_run {
 	char group[GROUP_NAME_BYTES]; /* empty: none */
 	int held;		      /* group_hold(); -1: not */
 	struct known client, leader;
-	json_t *devices; /* "8:16:/dev/sdb" ...; NULL: none, or they are free */
+	json_t *devices; /* "8:16@7:/dev/sdb" ...; NULL: none, or they are free */
 	struct freeing *freeing;
 	lock_run_over *over;
 	void *context;
 	uv_work_t work;
 	struct boot_timer again;
 	int has_timer, is_working, is_freed, is_over;
-	int is_left;  /* by the last look */
-	int is_stuck; /* and that for some time */
+	int is_left;   /* by the last look */
+	int is_stuck;  /* and that for some time */
+	int has_inner; /* no process is left, but a lock that the command took */
 	mono_t tell_at, give_up_at;
+	mono_t free_at;	  /* the next `lockd --free` begins no earlier */
+	int64_t pause_ms; /* between the last two */
 };
 
 /* ---- processes ---- */
@@ -150,6 +157,7 @@ static int note_read(const char *text, struct lock_run *run, struct lock_note *n
 static void look_run(uv_work_t *work)
 {
 	struct lock_run *run = work->data;
+	enum group_left left;
 
 	if (!run->group[0]) {
 		run->is_left = known_lives(&run->leader);
@@ -157,10 +165,15 @@ static void look_run(uv_work_t *work)
 			kill(-run->leader.pid, SIGKILL);
 		return;
 	}
-	/* Processes that are held at their exit do not count, once the others have had time to end. */
-	run->is_left = !group_close(run->group) && !(group_kill(run->group) && run->is_stuck);
+	run->is_left = run->has_inner = 0;
+	if (!group_close(run->group)) {
+		left = group_kill(run->group);
+		run->has_inner = left == GROUP_INNER;
+		/* Processes that are held at their exit do not count, once the others have had time to end. */
+		run->is_left = !(left == GROUP_HELD && run->is_stuck);
+	}
 	/* A process that survives SIGKILL may be waiting for a user's own file system. */
-	if (run->is_left && run->is_stuck && fuse_abort_waiting() > 0)
+	if (run->is_left && !run->has_inner && run->is_stuck && fuse_abort_waiting() > 0)
 		lockd_log(LOCKD_WARN, "lock %s: cut off FUSE file systems that do not answer",
 			  run->name);
 	/* The group carries the note, so it stays until the lock is released. */
@@ -179,8 +192,10 @@ static void run_drop(struct lock_run *run)
 {
 	if (run->is_working)
 		return;
-	if (run->freeing)
+	if (run->freeing) {
 		run->freeing->run = NULL;
+		shutdown(run->freeing->steps, SHUT_RDWR);
+	}
 	run->freeing = NULL;
 	json_decref(run->devices);
 	run->devices = NULL;
@@ -193,6 +208,11 @@ static void run_drop(struct lock_run *run)
 		free(run);
 }
 
+static mono_t give_up_time(const struct lock_run *run, mono_t now)
+{
+	return mono_add_ms(now, GIVE_UP_LEASES * (int64_t)run->lockd->options.lease_ms);
+}
+
 /* It is not over yet. */
 static void left_tell(struct lock_run *run, mono_t now)
 {
@@ -202,7 +222,9 @@ static void left_tell(struct lock_run *run, mono_t now)
 		return;
 	run->tell_at = mono_add_ms(now, TELL_MS);
 	run->is_stuck |= run->is_left;
-	if (run->is_left)
+	if (run->has_inner)
+		snprintf(text, sizeof text, "a lock that its command took is not free yet");
+	else if (run->is_left)
 		snprintf(text, sizeof text, "a process of its command does not end (%s%s)",
 			 run->group[0] ? "control group " : "it has no control group", run->group);
 	else
@@ -210,16 +232,41 @@ static void left_tell(struct lock_run *run, mono_t now)
 	lockd_log(LOCKD_WARN, "lock %s: not free yet: %s", run->name, text);
 	run->over(run->context, text);
 	/* Devices in use are no reason: any user may be able to do that. */
-	if ((run->is_left && mono_reached(now, run->give_up_at)) ||
-	    (run->freeing && mono_reached(now, run->freeing->give_up_at)))
+	if (run->is_left && mono_reached(now, run->give_up_at))
 		lockd_give_up(run->lockd, text);
+	else if (run->freeing && mono_reached(now, run->freeing->give_up_at))
+		lockd_give_up(run->lockd, "an unmount or a flush of a lock's device hangs");
 }
 
 /* ---- devices, in another process ---- */
 
 static void freeing_closed(uv_handle_t *process)
 {
-	free(process->data);
+	struct freeing *freeing = process->data;
+
+	close(freeing->steps);
+	free(freeing);
+}
+
+/* Its time runs only while it stays in one step on the disk, and no write completes. */
+static void freeing_watch(struct freeing *freeing, mono_t now)
+{
+	const json_t *devices = freeing->run->devices;
+	char steps[1024], number[DEVICE_NUMBER_BYTES];
+	const ssize_t got = recv(freeing->steps, steps, sizeof steps, MSG_DONTWAIT);
+	uint64_t writes = 0;
+
+	if (got > 0)
+		freeing->is_on_disk = steps[got - 1] == LOCK_DEVICE_DISK;
+	for (size_t i = 0; freeing->is_on_disk && i < json_array_size(devices); i++) {
+		const char *device = json_string_value(json_array_get(devices, i));
+
+		lock_device_parse(device ? device : "", number);
+		writes += device_writes(number);
+	}
+	if (got > 0 || !freeing->is_on_disk || writes != freeing->writes)
+		freeing->give_up_at = give_up_time(freeing->run, now);
+	freeing->writes = writes;
 }
 
 static void freeing_exited(uv_process_t *process, int64_t status, int signal)
@@ -241,27 +288,35 @@ static void freeing_exited(uv_process_t *process, int64_t status, int signal)
 static void freeing_begin(struct lock_run *run)
 {
 	char *args[DEVICES_MAX + 3] = { "lockd", "--free" };
-	uv_stdio_container_t stdio[3] = { { .flags = UV_IGNORE },
+	uv_stdio_container_t stdio[4] = { { .flags = UV_IGNORE },
 					  { .flags = UV_IGNORE },
-					  { .flags = UV_INHERIT_FD, .data.fd = 2 } };
+					  { .flags = UV_INHERIT_FD, .data.fd = 2 },
+					  { .flags = UV_INHERIT_FD } };
 	const uv_process_options_t options = { .file = "/proc/self/exe",
 					       .args = args,
 					       .exit_cb = freeing_exited,
 					       .stdio = stdio,
-					       .stdio_count = 3 };
-	struct freeing *freeing = calloc(1, sizeof *freeing);
+					       .stdio_count = 4 };
+	struct freeing *freeing;
+	int pair[2], rc;
 
+	run->pause_ms = run->pause_ms < TELL_MS / 2 ? 2 * run->pause_ms + AGAIN_MS : TELL_MS;
+	run->free_at = mono_add_ms(clock_now(), run->pause_ms);
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+		return;
+	freeing = calloc(1, sizeof *freeing);
 	if (!freeing)
 		abort();
 	for (size_t i = 0; i < json_array_size(run->devices) && i < DEVICES_MAX; i++)
 		args[i + 2] = (char *)json_string_value(json_array_get(run->devices, i));
 	freeing->run = run;
-	freeing->give_up_at = mono_add_ms(
-		clock_now(), GIVE_UP_LEASES * (int64_t)run->lockd->options.lease_ms +
-				     LOCK_DEVICE_FREE_MS * (int64_t)json_array_size(run->devices));
+	freeing->steps = pair[0];
+	stdio[LOCK_DEVICE_STEPS_FD].data.fd = pair[1];
 	freeing->process.data = freeing;
 	run->freeing = freeing;
-	if (uv_spawn(&run->lockd->loop, &freeing->process, &options) == 0) {
+	rc = uv_spawn(&run->lockd->loop, &freeing->process, &options);
+	close(pair[1]);
+	if (rc == 0) {
 		uv_unref((uv_handle_t *)&freeing->process);
 		return;
 	}
@@ -286,8 +341,12 @@ static void look_done(uv_work_t *work, int status)
 		run->over(run->context, NULL);
 		return;
 	}
-	if (!run->is_left && !run->freeing)
+	if (!run->is_left && !run->freeing && mono_reached(now, run->free_at))
 		freeing_begin(run);
+	if (run->freeing)
+		freeing_watch(run->freeing, now);
+	if (run->has_inner)
+		run->give_up_at = give_up_time(run, now);
 	boot_timer_set(&run->again, mono_add_ms(now, AGAIN_MS));
 	left_tell(run, now);
 }
@@ -372,7 +431,8 @@ static int devices_know(struct lock_run *run, const json_t *devices, struct err 
 				       "request: \"devices\" are no absolute paths");
 		if (device_number(path, number, err))
 			return err->rc;
-		json_array_append_new(run->devices, json_sprintf("%s:%s", number, path));
+		json_array_append_new(run->devices, json_sprintf("%s@%" PRIu64 ":%s", number,
+								 device_sequence(number), path));
 	}
 	return devices_fit(run->devices, err);
 }
@@ -425,7 +485,7 @@ void lock_run_end(struct lock_run *run)
 	if (run->is_working || !mono_is_never(run->again.armed))
 		return; /* at it */
 	run->tell_at = mono_add_ms(now, TELL_MS);
-	run->give_up_at = mono_add_ms(now, GIVE_UP_LEASES * (int64_t)run->lockd->options.lease_ms);
+	run->give_up_at = give_up_time(run, now);
 	look_begin(run);
 }
 

@@ -13,7 +13,8 @@
  * has mounted stays mounted when the command has ended, and takes writes. A process of its own frees them.
  *
  * A process that hangs in the kernel for GIVE_UP_LEASES leases takes the node with it (S4): what it was
- * writing may still reach the disk. So does the process that frees the devices, beyond its own time.
+ * writing may still reach the disk. So does an unmount or a flush, if no write completes for as long.
+ * A lock waits without limit for a lock that was taken inside it, and for a slow search of a device's users.
  * A busy device never resets the node, because any user can keep one busy. Nor does a killed process that a
  * tracer holds at its exit. Such a process runs no code any more, and the lock is free without it.
  *

@@ -25,7 +25,8 @@ groups_clean() {
 		        clusters.add(int.from_bytes(disk.read(24)[16:24], "little", signed=True))
 		for text in sys.argv[2:]:
 		    clusters.add(int.from_bytes(bytes.fromhex(text), "big", signed=True))
-		for group in glob.glob("/mnt/lock.*"):
+		# Inner groups first: they keep the outer ones.
+		for group in sorted(glob.glob("/mnt/**/lock.*", recursive=True), key=len, reverse=True):
 		    try:
 		        if not sys.argv[1:] and "user.holdfast.lock" not in os.listxattr(group):
 		            if os.path.exists(group + "/all"):

@@ -5,7 +5,7 @@
 # its command has mounted, and who has files open there.
 
 # $output, $status by run; expressions for until_true expand when they are tried.
-# shellcheck disable=SC2154,SC2016
+# shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
 bats_require_minimum_version 1.5.0
 load lockd
@@ -30,6 +30,7 @@ teardown() {
 	for point in point home home/user/data host/data host; do
 		while mountpoint -q "$dir/$point"; do umount --lazy "$dir/$point" || break; done
 	done
+	[ -z "${device:-}" ] || losetup --noheadings --output NAME --associated "$device" | xargs -r losetup --detach
 	[ -z "${device:-}" ] || losetup --detach "$device"
 }
 
@@ -164,4 +165,27 @@ block() { yes "$1" | head -c 4096; }
 	dd if=second of=data bs=4k seek=100 conv=notrunc status=none
 	run_on a --device "$device" x -- dd if="$device" of=seen bs=4k skip=100 count=1 status=none
 	cmp seen second
+}
+
+@test "loop devices on the device: refused before the lock, unmounted and detached after it" {
+	run_on a --device "$device" x -- sh -c 'mount -o loop "$0" point && losetup --find --offset 4096 "$0"' "$device"
+	run ! mountpoint -q point
+	[ -z "$(losetup --associated "$device")" ]
+	losetup --find "$device"
+	run -125 run_on a --device "$device" x -- true
+	[[ $output == *"$device: a loop device uses it"* ]]
+}
+
+@test "the path of the device vanishes: it is unmounted, but another disk with its number is not" {
+	[ -e "/sys/block/${device#/dev/}/diskseq" ] || skip "disks have no sequence numbers here"
+	ln -s "$device" link
+	device=$dir/link hold
+	rm link
+	kill -KILL "$runner"
+	until_true logged a "$dir/point: unmounted"
+	free_on_b
+	mount "$device" point
+	run -1 lockd --free "$(mountpoint --devno "$device")@999999999:$dir/link"
+	[[ $output == *"may be another disk now"* ]]
+	mountpoint point
 }

@@ -5,7 +5,7 @@
 # goes over, and when the machine is reset for it. The second node, beside it, has no watchdog.
 
 # What jail.bash sets is known there; expressions for until_true expand when they are tried.
-# shellcheck disable=SC2154,SC2016
+# shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
 bats_require_minimum_version 1.5.0
 
@@ -32,7 +32,9 @@ setup() {
 teardown() {
 	# What is frozen does not end.
 	[ ! -d "${frozen:-}" ] || echo THAWED >"$frozen/freezer.state"
+	[ -z "${upper:-}" ] || fsfreeze --unfreeze "$dir/point" || true
 	jail_end
+	[ -z "${upper:-}" ] || { losetup --detach "$upper" && umount --lazy "$dir/point"; }
 	[ ! -d "${frozen:-}" ] || until_true rmdir "$frozen"
 	[ -z "${loop:-}" ] || losetup --detach "$loop"
 	groups_clean "$dir"
@@ -177,7 +179,8 @@ anew() {
 	grep -q 'this node is given up' "$dir/a.log"
 }
 
-@test "a user who keeps a device in use keeps the lock, but does not reset the machine" {
+# data_disk: $loop has a file system, and is $dir/nodes/loop in the jail
+data_disk() {
 	truncate -s 16M "$dir/data"
 	mkfs.ext4 -q "$dir/data"
 	loop=$(losetup --find --show "$dir/data" 2>/dev/null) || skip "no loop devices"
@@ -185,6 +188,10 @@ anew() {
 	# The jail's own /dev has no devices.
 	in_jail mount -t tmpfs none "$dir/nodes"
 	in_jail mknod "$dir/nodes/loop" b 7 "${loop#/dev/loop}"
+}
+
+@test "a user who keeps a device in use keeps the lock, but does not reset the machine" {
+	data_disk
 	lock_start a run --device "$dir/nodes/loop" x -- sh -c '
 		mount "$0" "$1/point" && touch "$1/mounted" && until [ -e "$1/kept" ]; do sleep 0.05; done' "$dir/nodes/loop" "$dir"
 	until_true test -e "$dir/mounted"
@@ -224,4 +231,46 @@ anew() {
 	run ! grep "given up" "$dir/a.log"
 	in_jail kill -KILL "$(cat "$dir/keeper")"
 	lock b run x --wait 60 -- true
+}
+
+@test "a slow search for users, under a lock inside another: both wait, the user is ended, the node is not" {
+	data_disk
+	lock_start a run outer -- holdfast lock run --device "$dir/nodes/loop" x -- sh -c '
+		mount "$0" "$1/point" && touch "$1/mounted" && exec sleep 1000' "$dir/nodes/loop" "$dir"
+	until_true test -e "$dir/mounted"
+	in_jail sh -c 'trap "" TERM; cd "$0/point" && echo $$ >"$0/user" && exec sleep 1000' "$dir" &
+	others+=("$!")
+	until_true test -s "$dir/user"
+	# The search stands still where it reads this user's name.
+	mkfifo "$dir/slow"
+	in_jail mount --bind "$dir/slow" "/proc/$(cat "$dir/user")/comm"
+	signal KILL run
+	# Told every 5 s: for longer than six leases.
+	until_true eval 'has_fired || [ "$(grep -c "lock x: not free yet" "$dir/a.log")" -ge 4 ]'
+	run -120 lock b run outer --wait 0 -- true
+	run ! grep "given up" "$dir/a.log"
+	in_jail umount --lazy "/proc/$(cat "$dir/user")/comm"
+	: <>"$dir/slow"
+	lock b run outer --wait 60 -- true
+	petted_for 2
+	# The slow attempt itself went on to SIGKILL.
+	grep -m 1 -E ": (killed|is still in use)" "$dir/a.log" | grep killed
+}
+
+@test "a flush hangs: the node is given up" {
+	data_disk
+	mount "$loop" "$dir/point"
+	truncate -s 1M "$dir/point/image"
+	upper=$(losetup --find --show "$dir/point/image")
+	in_jail mknod "$dir/nodes/upper" b 7 "${upper#/dev/loop}"
+	# While it is open, the command's own close writes nothing.
+	in_jail sleep 1000 5<"$upper" &
+	others+=("$!")
+	lock_start a run --device "$dir/nodes/upper" x -- sh -c '
+		touch "$1/begun"; until [ -e "$1/go" ]; do sleep 0.05; done; echo late >"$0"' "$dir/nodes/upper" "$dir"
+	until_true test -e "$dir/begun"
+	fsfreeze --freeze "$dir/point"
+	touch "$dir/go"
+	until_true traced '^sysrq b$'
+	grep -q 'given up: an unmount or a flush' "$dir/a.log"
 }
