@@ -6,6 +6,7 @@
 
 #include "base/rc.h"
 #include "base/timing_cluster.h"
+#include "base/timing_peer.h"
 #include "cluster/dispatch_paxos.h"
 
 #define TELL(node, ...) (node)->ops->tell((node)->context, &(struct dispatch_news){ __VA_ARGS__ })
@@ -132,6 +133,8 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.lagging = node->log.lagging,
 		.ended = node->takeover.ended,
 		.has_power = node->takeover.config.has_power,
+		.drain_ms = timing_stretch_ms(node->takeover.config.drain_ms,
+					      node->takeover.config.drift_ppm),
 		.is_saving = node->store.is_saving,
 		.arbiters_working = arbiter_core_working(arbiters, &view->settings),
 		.wanted_working = arbiter_core_working(arbiters, view_core_wanted(&node->views)),

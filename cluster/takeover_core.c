@@ -113,9 +113,11 @@ void takeover_core_answer(struct takeover_core *core, mono_t now, uint64_t token
 
 int takeover_core_operator(struct takeover_core *core, mono_t now, uint64_t epoch, unsigned node)
 {
+	mono_t drained_at = surely_after(core, now, 0, core->config.drain_ms);
+
 	if (epoch != core->epoch || node > VIEW_NODES_MAX || !nodes_have(core->lost, node))
 		return RC_STATE;
-	core->cases[node].proves_at[TAKEOVER_OPERATOR] = now;
+	core->cases[node].proves_at[TAKEOVER_OPERATOR] = drained_at;
 	return 0;
 }
 
@@ -149,6 +151,7 @@ static void case_step(struct takeover_core *core, mono_t now, unsigned node,
 				.token = device->token,
 				.expires = mono_add_ms(now, core->config.request_ms),
 				.spare = it->spare,
+				.epoch = core->epoch,
 				.failures = device->failures,
 			};
 		}

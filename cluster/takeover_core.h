@@ -13,7 +13,7 @@
  *	watchdog	all; not data on disks	bounds.reset_ms and the drain after it was learned
  *			that can reserve
  *	power		all			the drain after "off" was read back (S1)
- *	operator	all			at once
+ *	operator	all			the drain after his word
  *
  * Time counts from when this node learned the view. No lease of the lost incarnation counts from a
  * later moment; view_core.h proves that. What fails is asked again for ever, after pauses that double.
@@ -23,6 +23,7 @@
  *
  * A node can be lost and a member at once: it has restarted, and its new incarnation took the place
  * of the old one. That proves nothing (S12). Its power is left alone, and its new key is spared.
+ * So is the key of a further restart: a key must tell the view that admitted its incarnation.
  * Where only power can prove it, view_core drops that member.
  *
  * A request must not hit a node that has returned. Our own are answered first. Those of an earlier
@@ -75,6 +76,7 @@ struct takeover_action {
 	uint64_t token;	    /* ASK */
 	mono_t expires;	    /* ASK: it must take effect before this, or never */
 	uint32_t spare;	    /* ASK: the incarnation of `node` whose key stays; 0: none */
+	uint64_t epoch;	    /* ASK: the keys of incarnations that a later view admits stay too */
 	unsigned failures;  /* ASK: so often it was asked in vain */
 	unsigned resources; /* PROVEN: those that were not proven before */
 };

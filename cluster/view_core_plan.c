@@ -259,21 +259,40 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 			plan->is_disputed = 1;
 }
 
+static uint64_t decree_epoch(const struct view_core *core)
+{
+	/* Beyond what a few overrides reach, and within what a view's bytes hold. */
+	enum { DRAWN_ERA_FIRST = 90, DRAWN_ERAS = 1000 };
+	uint64_t era = core->view.epoch / VIEW_ERA_EPOCHS;
+
+	if (core->view.epoch) {
+		/* Above all that the absent can have decided, and not what another node would choose. */
+		era += (core->config.self + VIEW_NODES_MAX - 1 - era % VIEW_NODES_MAX) %
+			       VIEW_NODES_MAX +
+		       1;
+	} else if (core->declared_off) {
+		/* The absent may know a former cluster. Its views must not pass for ours. */
+		era = DRAWN_ERA_FIRST + core->config.incarnation % DRAWN_ERAS;
+	}
+	return era ? era * VIEW_ERA_EPOCHS : 1;
+}
+
 void view_plan_decree(const struct view_core *core, nodes_t members, struct view *next)
 {
 	const struct view *view = &core->view;
 	unsigned self = core->config.self;
-	/* Above all that the absent can have decided, and not what another node would choose. */
-	uint64_t era = view->epoch / VIEW_ERA_EPOCHS;
+	nodes_t lost = view->lost;
 
-	era += (self + VIEW_NODES_MAX - 1 - era % VIEW_NODES_MAX) % VIEW_NODES_MAX + 1;
-	*next = (struct view){ .epoch = view->epoch ? era * VIEW_ERA_EPOCHS : 1,
+	*next = (struct view){ .epoch = decree_epoch(core),
 			       .forced_from = view->epoch,
 			       .settings = view->epoch ? view->settings : core->config.settings,
 			       .members = members,
 			       .replicas = node_bit(self) };
 	if (next->settings.votes[self] == 0)
 		next->settings.votes[self] = 1;
-	/* Any node may have been a member of views that only the absent know. */
-	view_complete(core, view->epoch ? view->lost | members : 0, next);
+	/* A node that has restarted may have been a member of views that only the absent know. */
+	FOR_EACH_NODE (n, members)
+		if (view->epoch && core->reports[n].incarnation != view->incarnations[n])
+			lost |= node_bit(n);
+	view_complete(core, lost, next);
 }

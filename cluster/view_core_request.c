@@ -130,8 +130,11 @@ static void decree_step(struct view_core *core, const struct view_facts *facts,
 			request_end(core, VIEW_ELSEWHERE, node_bit(n), out);
 			return;
 		}
-	/* The operator's word counts once this node has listened for the absent. */
+	/* The operator's word counts once this node has listened for the absent, and their writes have landed. */
 	if (!view_core_reached(core, facts->now, core->patient_until))
+		return;
+	if (core->request.declared_off &&
+	    !view_core_reached(core, facts->now, mono_add_ms(core->requested_at, facts->drain_ms)))
 		return;
 	core->reports[core->config.self].declared_off = core->request.declared_off;
 	if (decree_awaits(core, facts) || !facts->store.is_trusted || core->is_claiming)
@@ -179,7 +182,9 @@ void view_request_step(struct view_core *core, const struct view_facts *facts, s
 		request_end(core, is_ours ? VIEW_DONE : VIEW_OVERTAKEN, 0, out);
 	} else if (request->declared_off & facts->heard) {
 		request_end(core, VIEW_NOT_OFF, request->declared_off & facts->heard, out);
-	} else if (view_core_reached(core, facts->now, core->request_until)) {
+	} else if (view_core_reached(core, facts->now,
+				     mono_add_ms(core->request_until,
+						 request->declared_off ? facts->drain_ms : 0))) {
 		request_end(core, VIEW_TIMED_OUT, decree_awaits(core, facts), out);
 	} else {
 		decree_step(core, facts, out);

@@ -330,12 +330,15 @@ static void fence_answers(struct sim *sim, struct sim_event *event)
 	node_stepped(node);
 }
 
-static enum power_proof eject(struct cluster_world *world, const struct takeover_action *ask)
+static enum power_proof eject(struct cluster_world *world, const struct takeover_action *ask,
+			      int64_t asked_at)
 {
 	if (world->sim.now_ns < world->reservations_fail_until)
 		return PROOF_NONE;
 	EACH_INCARNATION (it, world)
-		if (it->node == ask->node && it->first_epoch && it->number != ask->spare) {
+		if (it->node == ask->node && it->first_epoch && it->first_epoch <= ask->epoch &&
+		    it->number != ask->spare) {
+			oracle_ejected(world, it, asked_at);
 			it->is_ejected = 1;
 			it->writes_until = sim_earlier(it->writes_until, world->sim.now_ns);
 		}
@@ -365,7 +368,7 @@ static void fence_lands(struct sim *sim, struct sim_event *event)
 
 	job->rc = job->ask.means == TAKEOVER_POWER
 			  ? power_cut(world, &world->nodes[job->ask.node], job->begun_at)
-			  : eject(world, &job->ask);
+			  : eject(world, &job->ask, job->begun_at);
 	job_post(job, sim->now_ns + MS, fence_answers, NULL, 0);
 }
 
@@ -384,8 +387,8 @@ void devices_fence(void *context, const struct takeover_action *ask)
 	    ask->failures ? " again" : "", is_power ? "cut the power of" : "eject", ask->node,
 	    ask->spare ? ", but for its new key" : "");
 	oracle_fencing(node);
-	if (is_power && at < node->power_slow_until)
-		at = world_vary(world, at, node->power_slow_until);
+	if (at < node->fence_slow_until)
+		at = world_vary(world, at, node->fence_slow_until);
 	job.ask = *ask;
 	job.rc = PROOF_NONE;
 	job_post(&job, sim_earlier(at, expires), at < expires ? fence_lands : fence_answers, NULL,

@@ -14,9 +14,6 @@ static const struct net_link cut = { .is_cut = 1 };
 
 static void links_of(struct cluster_world *world, unsigned node, struct net_link link, unsigned ms)
 {
-	/* Of two nodes neither is the bystander, and a link that comes and goes may stop both. */
-	if (world->script->weather == WEATHER_SINGLE && world->script->nodes < 3)
-		return;
 	devices_links(world, BOTH_CHANNELS, node_bit(node), EVERYBODY, link, ms);
 	devices_links(world, BOTH_CHANNELS, EVERYBODY, node_bit(node), link, ms);
 }
@@ -246,12 +243,12 @@ FAULT(blind)
 FAULT(power_slow)
 {
 	EACH_NODE (node, world)
-		node->power_slow_until = world_after(world, n[0]);
+		node->fence_slow_until = world_after(world, n[0]);
 }
 
 FAULT(power_slow_for)
 {
-	world->nodes[n[0]].power_slow_until = world_after(world, n[1]);
+	world->nodes[n[0]].fence_slow_until = world_after(world, n[1]);
 }
 
 FAULT(power_lies)
@@ -349,7 +346,7 @@ const struct fault cluster_faults[] = {
 	{ "n%u will crash after %u effects for %u ms", "nct", WEATHER_STORM, crash_later },
 	{ "n%u will be cut off after %u effects for %u ms", "nct", WEATHER_STORM, isolate_later },
 	{ "all crash for up to %u ms", "t", WEATHER_STORM, blackout },
-	{ "power devices hang for %u ms", "t", WEATHER_STORM, power_slow },
+	{ "fence devices hang for %u ms", "t", WEATHER_STORM, power_slow },
 	{ "power requests of n%u hang for %u ms", "nt", WEATHER_STORM, power_slow_for },
 	{ "all leave for %u ms", "t", WEATHER_STORM, halt },
 	{ "power devices accept and do nothing for %u ms", "t", WEATHER_STORM, power_lies },

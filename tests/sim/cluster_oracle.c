@@ -321,7 +321,8 @@ int oracle_has_ended(struct cluster_world *world, unsigned node, uint64_t epoch)
 {
 	EACH_INCARNATION (it, world)
 		if (was_dropped(it, node, epoch) &&
-		    (in_use(it, world->sim.now_ns) || it == world->nodes[node].daemon))
+		    (in_use(it, world->sim.now_ns) & ~(unsigned)TAKEOVER_DATA ||
+		     it == world->nodes[node].daemon))
 			return 0;
 	return 1;
 }
@@ -353,6 +354,13 @@ void oracle_power_cut(struct node *victim, int64_t asked_at)
 
 	if (oracle_newest(world)->incarnations[victim->number] && asked_at > world->overridden_at)
 		VIOLATED("late fence: n%u is a member again", victim->number);
+}
+
+void oracle_ejected(struct cluster_world *world, const struct incarnation *it, int64_t asked_at)
+{
+	if (oracle_newest(world)->incarnations[it->node] == it->number &&
+	    asked_at > world->overridden_at)
+		VIOLATED("late fence: n%u is a member, and loses its key", it->node);
 }
 
 static void proven(struct node *node, const struct takeover_action *proof)
@@ -420,7 +428,7 @@ static void members_check(struct cluster_world *world, const struct view *view)
 		if (is_member && !it->first_epoch)
 			it->first_epoch = view->epoch;
 		/* One that never heard of its admission may be admitted again. An override may not
- * know of a drop, which is harmless while nothing was taken over. */
+		 * know of a drop, which is harmless while nothing was taken over. */
 		if (is_member && it->dropped_epoch && it->runs_until &&
 		    (view->epoch % VIEW_ERA_EPOCHS || it->taken_over))
 			VIOLATED("two sides: an incarnation of n%u comes back", it->node);

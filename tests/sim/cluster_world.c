@@ -375,7 +375,7 @@ void world_confirm(struct cluster_world *world, unsigned lost)
 	node_stepped(node);
 }
 
-/* The machines of which the operator can give his word: off and drained. */
+/* The machines of which the operator can give his word. He cannot see their writes. */
 static nodes_t switched_off(struct cluster_world *world)
 {
 	nodes_t nodes = 0;
@@ -383,9 +383,6 @@ static nodes_t switched_off(struct cluster_world *world)
 	EACH_NODE (node, world)
 		if (!node->is_on)
 			nodes |= node_bit(node->number);
-	EACH_INCARNATION (it, world)
-		if (it->writes_until > world->sim.now_ns)
-			nodes &= ~node_bit(it->node);
 	return nodes;
 }
 

@@ -92,7 +92,7 @@ struct node {
 	unsigned fuse, fuse_ms; /* after so many effects it crashes, or is isolated */
 	int fuse_crashes;
 	int is_saving, is_restored;
-	int64_t power_slow_until, started_at;
+	int64_t fence_slow_until, started_at;
 	int is_unchecked;			 /* restored, and not trusted since */
 	int has_heard;				 /* a peer or an arbiter, since it started */
 	uint64_t void_epoch;			 /* saved, never told, and then overridden */
@@ -200,6 +200,7 @@ void oracle_saved(struct node *node);
 void oracle_arbiter_write(struct node *node, const struct world_arbiter *arbiter,
 			  const struct paxos_block *block);
 void oracle_fencing(struct node *node);
+void oracle_ejected(struct cluster_world *world, const struct incarnation *it, int64_t asked_at);
 void oracle_power_cut(struct node *victim, int64_t asked_at);
 void oracle_harm(struct node *node, const char *what);
 const struct view *oracle_newest(const struct cluster_world *world);
