@@ -131,13 +131,17 @@ class Drill:
     def busy(self):
         """A backend that writes without a pause, as under load: it does not see at once that its postmaster is
         gone. It ends by itself when the fault did not end it."""
-        subprocess.Popen(["psql", "-h", f"{self.folder}/socket", "-U", "postgres", "-AtqX", "-c", LOAD, "postgres"],
-                         stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                         env={**os.environ, "PGOPTIONS": "-c statement_timeout=5s"})
+        load = None
         until = time.monotonic() + ANSWER_S
-        while self.ask("SELECT count(*) > 0 FROM pg_stat_activity WHERE query LIKE 'DO %'") != "t":
+        while not load or self.ask("SELECT count(*) > 0 FROM pg_stat_activity WHERE query LIKE 'DO %'") != "t":
             if time.monotonic() > until:
                 raise SystemExit("no backend is busy")
+            # The last fault may end the database only now.
+            if not load or load.poll() is not None:
+                self.works()
+                load = subprocess.Popen(["psql", "-h", f"{self.folder}/socket", "-U", "postgres", "-AtqX", "-c", LOAD,
+                                         "postgres"], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
+                                        env={**os.environ, "PGOPTIONS": "-c statement_timeout=5s"})
             time.sleep(0.02)
 
     def check(self):
@@ -190,7 +194,8 @@ class Drill:
             self.works()
             self.check()
             print(f"{number:4}  {name}", flush=True)
-        found = self.ask("SELECT count(*) FROM kept")
+        while (found := self.ask("SELECT count(*) FROM kept")) is None:
+            self.works()
         if found != str(self.kept):
             raise SystemExit(f"LOST: {self.kept} rows were acknowledged, {found} are there")
         with open(f"{self.folder}/starts", encoding="ascii") as file:
