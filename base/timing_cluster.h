@@ -68,6 +68,12 @@ static inline uint32_t timing_shaky_ms(uint32_t member_ms)
 	return 2 * member_ms;
 }
 
+/* So much longer a node waits for its turn while it hears another node of its side claim. */
+static inline uint32_t timing_yield_ms(uint32_t member_ms)
+{
+	return 2 * member_ms;
+}
+
 /* A claim is given up after this, and begun anew if it still can win. */
 static inline uint32_t timing_view_claim_ms(uint32_t member_ms)
 {

@@ -23,6 +23,9 @@ static void view_learn(struct dispatch *node, const struct view *view)
 
 	if (view->epoch <= node->views.view.epoch)
 		return;
+	/* A decree that is being saved cannot be taken back. */
+	if (node->views.has_decreed && view != &node->store.image.view)
+		return;
 	view_core_view(&node->views, view);
 	is_coordinator = view_core_is_coordinator(&node->views);
 	store_core_view(&node->store, view);
@@ -360,10 +363,12 @@ static mono_t deadline_of_all(const struct dispatch *node)
 
 static void event_end(struct dispatch *node)
 {
-	if (node->store.is_rolled_back) {
+	/* An operator's word grows stale. It must not take effect when a full disk has room again. */
+	if (node->store.is_rolled_back || (node->views.has_decreed && node->store.is_slow)) {
 		node->has_ended = 1;
 		node->deadline = MONO_NEVER;
-		TELL(node, .kind = DISPATCH_ROLLED_BACK);
+		TELL(node,
+		     .kind = node->store.is_rolled_back ? DISPATCH_ROLLED_BACK : DISPATCH_UNSAVED);
 		return;
 	}
 	do {

@@ -36,6 +36,17 @@ nodes_t view_core_named_stores(const struct view_core *core, nodes_t nodes)
 	return named;
 }
 
+nodes_t view_core_best_logs(const struct view_core *core, nodes_t nodes)
+{
+	nodes_t best = nodes;
+
+	FOR_EACH_NODE (a, nodes)
+		FOR_EACH_NODE (b, nodes)
+			if (log_is_before(core->reports[a].log.saved, core->reports[b].log.saved))
+				best &= ~node_bit(a);
+	return best;
+}
+
 nodes_t view_core_unconfirmed(const struct view_core *core, nodes_t nodes, mono_t since)
 {
 	nodes_t silent = 0;
@@ -215,6 +226,14 @@ static void ask(struct view_core *core, mono_t now, nodes_t nodes, struct view_o
 	core->deadline = mono_min(core->deadline, core->ask_at);
 }
 
+static int another_claims(const struct view_core *core, nodes_t clique)
+{
+	FOR_EACH_NODE (n, clique & ~node_bit(core->config.self))
+		if (core->reports[n].is_proposing && !core->reports[n].declared_off)
+			return 1;
+	return 0;
+}
+
 static void change_step(struct view_core *core, const struct view_facts *facts,
 			struct view_out *out)
 {
@@ -252,6 +271,9 @@ static void change_step(struct view_core *core, const struct view_facts *facts,
 		ask(core, facts->now, unconfirmed, out);
 		return;
 	}
+	/* Two that claim outbid each other for as long as their stores are slow. */
+	if (plan.turn && another_claims(core, plan.clique))
+		since = mono_add_ms(since, timing_yield_ms(core->config.member_ms));
 	/* Without quorum nothing runs, and nodes that return together may as well find each other. */
 	plan.turn += !core->is_quorate;
 	if (!view_core_reached(core, facts->now, mono_add_ms(since, plan.turn * beat_ms)))

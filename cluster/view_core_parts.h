@@ -29,6 +29,9 @@ void view_request_step(struct view_core *core, const struct view_facts *facts,
 /* Those of `nodes` that report the store which the view names. */
 nodes_t view_core_named_stores(const struct view_core *core, nodes_t nodes);
 
+/* Those of `nodes` that have saved the newest log. */
+nodes_t view_core_best_logs(const struct view_core *core, nodes_t nodes);
+
 /* Those of `nodes`, but for this one, that have not answered since a moment. */
 nodes_t view_core_unconfirmed(const struct view_core *core, nodes_t nodes, mono_t since);
 

@@ -119,6 +119,26 @@ static nodes_t to_be_fenced(const struct view *view, const struct view_facts *fa
 	return 0;
 }
 
+/* Replicas that have restarted with less log than another. Their files may be backups, so they catch up first. */
+static nodes_t maybe_restored(const struct view_core *core, nodes_t heirs)
+{
+	nodes_t behind = heirs & ~view_core_best_logs(core, heirs), nodes = 0;
+
+	FOR_EACH_NODE (n, behind)
+		if (core->reports[n].incarnation != core->view.incarnations[n])
+			nodes |= node_bit(n);
+	return view_votes(&core->view, heirs & ~nodes) ? nodes : 0;
+}
+
+/* With a newcomer for which time proves nothing, a member that waits for that proof would be fenced. */
+static int spoils_a_proof(const struct view_core *core, unsigned newcomer)
+{
+	const struct view *view = &core->view;
+
+	return view->lost & view->members && view->bounds.reset_ms != VIEW_UNBOUNDED &&
+	       core->reports[newcomer].bounds.reset_ms == VIEW_UNBOUNDED;
+}
+
 /* The coordinator makes replicas of newcomers, and of members that have caught up. */
 static void admit(const struct view_core *core, const struct view_facts *facts,
 		  const struct census *census, const struct graph *graph, struct view *next)
@@ -131,7 +151,7 @@ static void admit(const struct view_core *core, const struct view_facts *facts,
 
 	/* Who knows a view in which it is not lost has outlived all that was done to fence it. */
 	FOR_EACH_NODE (n, ready & ~(view->members | view->lost))
-		if (!(graph->apart[n] & next->members))
+		if (!(graph->apart[n] & next->members) && !spoils_a_proof(core, n))
 			next->members |= node_bit(n);
 	next->replicas |= ready & next->members;
 	/* While the arbiter is away, a second half of the votes would only be one more way to fail. */
@@ -226,6 +246,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 
 	/* Over a shaky link nobody can tell whose fault it is that a replica lags. */
 	heirs = serving & ~(facts->lagging & ~core->reports[self].shaky);
+	heirs &= ~maybe_restored(core, heirs);
 	census.departing |= to_be_fenced(view, facts, heirs & ~census.departing);
 	/* The last votes do not leave: nobody could decide anything after them. */
 	if (view_votes(view, heirs & ~census.departing))

@@ -104,25 +104,14 @@ static nodes_t entitled(const struct view *view, nodes_t replicas)
 	return voting ? voting : replicas;
 }
 
-/* Where no replica is left: those of `nodes` with the newest log. */
-static nodes_t best_logs(const struct view_core *core, nodes_t nodes)
-{
-	nodes_t best = nodes;
-
-	FOR_EACH_NODE (a, nodes)
-		FOR_EACH_NODE (b, nodes)
-			if (log_is_before(core->reports[a].log.saved, core->reports[b].log.saved))
-				best &= ~node_bit(a);
-	return best;
-}
-
 static void decree_step(struct view_core *core, const struct view_facts *facts,
 			struct view_out *out)
 {
 	const struct view *view = &core->view;
 	nodes_t self = node_bit(core->config.self), members = self;
 	nodes_t replicas = view_core_named_stores(core, facts->heard | self);
-	nodes_t best = replicas ? entitled(view, replicas) : best_logs(core, facts->heard | self);
+	nodes_t best = replicas ? entitled(view, replicas)
+				: view_core_best_logs(core, facts->heard | self);
 
 	/* Of two that create at once, the higher number gives way. */
 	FOR_EACH_NODE (n, facts->heard & (self - 1))
@@ -137,7 +126,8 @@ static void decree_step(struct view_core *core, const struct view_facts *facts,
 	    !view_core_reached(core, facts->now, mono_add_ms(core->requested_at, facts->drain_ms)))
 		return;
 	core->reports[core->config.self].declared_off = core->request.declared_off;
-	if (decree_awaits(core, facts) || !facts->store.is_trusted || core->is_claiming)
+	if (decree_awaits(core, facts) || !facts->store.is_trusted || facts->store.is_slow ||
+	    core->is_claiming)
 		return;
 	if (!view->epoch && facts->wanted_working < view_arbiters(&core->config.settings))
 		return;

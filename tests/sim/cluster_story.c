@@ -112,6 +112,9 @@ static enum topic news_add(char *text, const struct node *node, const struct dis
 	case DISPATCH_TORN:
 		ADD(text, "finds its file damaged, and makes a new store");
 		break;
+	case DISPATCH_UNSAVED:
+		ADD(text, "cannot save what the operator has asked for, and ends");
+		break;
 	case DISPATCH_ROLLED_BACK:
 		ADD(text, "finds that it was rolled back, and gives up its store");
 		break;

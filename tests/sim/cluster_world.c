@@ -195,6 +195,8 @@ static void tell(void *context, const struct dispatch_news *news)
 		wait_ends(node);
 	} else if (news->kind == DISPATCH_DIVERGED) {
 		node->world->diverged |= node_bit(node->number) | node_bit(news->peer);
+	} else if (news->kind == DISPATCH_UNSAVED) {
+		node_reboot(node);
 	} else if (news->kind == DISPATCH_ROLLED_BACK) {
 		node->world->counts.rollbacks++;
 		node_reboot(node);
