@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <limits.h>
 #include <linux/fs.h>
 #include <linux/loop.h>
@@ -100,14 +101,15 @@ static int is_part_of(dev_t part, const char *number)
 		attribute_read(own, "../dev", text, sizeof text) && strcmp(text, number) == 0);
 }
 
-/* The device behind a loop device, 0: none. `file` may be gone or of another namespace, so it comes second. */
+/* The device behind a loop device or its file, 0: none. `file` may be gone or of another namespace, so it
+ * comes second. */
 static dev_t loop_backing(int fd, const char *file)
 {
 	struct loop_info64 info = { 0 };
 	struct stat found;
 
 	if (fd >= 0 && ioctl(fd, LOOP_GET_STATUS64, &info) == 0)
-		return (dev_t)info.lo_rdevice;
+		return (dev_t)(info.lo_rdevice ? info.lo_rdevice : info.lo_device);
 	return stat(file, &found) == 0 && S_ISBLK(found.st_mode) ? found.st_rdev : 0;
 }
 
@@ -161,12 +163,14 @@ int device_is_free(const char *path, struct err *err)
 		return 0;
 	}
 	if (errno == EBUSY)
-		return err_set(err, RC_BUSY, "unmount it, and stop volumes and arrays that have it",
+		return err_set(err, RC_BUSY,
+			       "unmount it, and stop volumes and arrays that have it, unless the "
+			       "lock's holder runs here",
 			       "%s: is in use on this node", path);
 	return err_set(err, RC_UNREACHABLE, "check the device", "%s: %s", path, strerror(errno));
 }
 
-int device_flush(const char *path, struct err *err)
+static int node_flush(const char *path, struct err *err)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
 	/* BLKFLSBUF writes too, but does not tell of errors. */
@@ -180,6 +184,29 @@ int device_flush(const char *path, struct err *err)
 	return error ? err_set(err, RC_UNREACHABLE, "check the device",
 			       "%s: cannot flush its buffers: %s", path, strerror(error))
 		     : 0;
+}
+
+/* Each partition has a cache of its own. */
+int device_flush(const char *path, struct err *err)
+{
+	char number[DEVICE_NUMBER_BYTES], pattern[64];
+	glob_t found = { 0 };
+	int rc = 0;
+
+	if (device_number(path, number, err))
+		return err->rc = RC_UNREACHABLE;
+	snprintf(pattern, sizeof pattern, "/sys/dev/block/%s/*/partition", number);
+	glob(pattern, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc && rc == 0; i++) {
+		char name[48], part[DEVICE_NUMBER_BYTES], node[DEVICE_NODE_BYTES];
+
+		*strrchr(found.gl_pathv[i], '/') = '\0';
+		snprintf(name, sizeof name, "%s/dev", strrchr(found.gl_pathv[i], '/') + 1);
+		if (attribute_read(number, name, part, sizeof part) && device_node(part, node) == 0)
+			rc = node_flush(node, err);
+	}
+	globfree(&found);
+	return rc ? rc : node_flush(path, err);
 }
 
 unsigned long device_errors(const char *path)

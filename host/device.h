@@ -30,7 +30,7 @@ uint64_t device_sequence(const char *number);
 /* How many writes it has completed. 0: unknown. This call never waits. */
 uint64_t device_writes(const char *number);
 
-/* Call `found` for each loop device that the device or a partition of it backs. `name`: "loop3". `found` owns `fd`,
+/* Call `found` for each loop device on the device, a partition or a file of it. `name`: "loop3". `found` owns `fd`,
  * which keeps the loop device from being reused; -1: it cannot be opened. Returns how many there are, or -1.
  * `found` may be NULL. The call can wait for the file system of any loop device's file. */
 typedef void device_loop_found(const char *name, int fd, void *context);
@@ -42,8 +42,8 @@ int device_has_no_loop(const char *path, const char *number, struct err *err);
 /* 0: nothing claims it; RC_BUSY; RC_UNREACHABLE. */
 int device_is_free(const char *path, struct err *err);
 
-/* Write what this node's memory has for it, and forget what it has read: another node writes there. The kernel
- * does that only when nobody has it open. 0; RC_PRIVILEGE; RC_UNREACHABLE. */
+/* Write what this node's memory has for it and its partitions, and forget what it has read: another node writes
+ * there. The kernel does that only when nobody has it open. 0; RC_PRIVILEGE; RC_UNREACHABLE. */
 int device_flush(const char *path, struct err *err);
 
 /* How many commands of anybody have failed on a SCSI device, as the kernel counts them. 0 for anything else.

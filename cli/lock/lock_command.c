@@ -33,7 +33,8 @@ static void signals_default(void)
 	const struct sigaction plain = { .sa_handler = SIG_DFL };
 
 	for (int i = 1; i < NSIG; i++)
-		sigaction(i, &plain, NULL);
+		if (i != SIGHUP) /* nohup */
+			sigaction(i, &plain, NULL);
 }
 
 static int variable_set(const char *name, uint64_t value)
@@ -48,11 +49,13 @@ static int variable_set(const char *name, uint64_t value)
 static void devices_refresh(const struct cli *cli)
 {
 	struct err err;
+	/* Somebody may have mounted one during the wait. */
+	int rc = lock_run_devices_check(cli->args[0], NULL, &err);
 
-	for (unsigned i = 0; i < lock_run_given.devices_count; i++) {
-		if (device_flush(lock_run_given.devices[i], &err) == 0)
-			continue;
-		fprintf(stderr, "%s: %s; %s\n", cli->name, err.text, err.next);
+	for (unsigned i = 0; i < lock_run_given.devices_count && rc == 0; i++)
+		rc = device_flush(lock_run_given.devices[i], &err);
+	if (rc) {
+		cli_fail(cli, &err);
 		_exit(LOCK_EXIT_FAILED);
 	}
 }

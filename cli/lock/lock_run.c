@@ -336,6 +336,7 @@ static void command_look(struct run *run)
 
 static int signals_begin(struct run *run, struct err *err)
 {
+	struct sigaction hangup;
 	sigset_t set;
 
 	sigemptyset(&set);
@@ -343,6 +344,8 @@ static int signals_begin(struct run *run, struct err *err)
 		sigaddset(&set, forwarded[i]);
 	for (size_t i = 0; i < sizeof held_back / sizeof held_back[0]; i++)
 		sigaddset(&set, held_back[i]);
+	if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler == SIG_IGN)
+		sigdelset(&set, SIGHUP);
 	sigprocmask(SIG_BLOCK, &set, &run->command.mask_before);
 	/* With SIGCHLD ignored, the child would leave no zombie, and its pid could be reused at once. */
 	signal(SIGCHLD, SIG_DFL);

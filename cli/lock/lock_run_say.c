@@ -1,15 +1,17 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * lock_run_say.c - what `holdfast lock run` tells on stderr until its command starts; see lock_run.h.
+ * lock_run_say.c - what `holdfast lock run` tells on stderr; see lock_run.h.
  */
+#include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/time.h>
 
 #include "base/text.h"
 #include "cli/lock/lock_run.h"
 #include "host/json.h"
 
-enum { LINE_BYTES = 640 };
+enum { LINE_BYTES = 640, WRITE_US = 10000 };
 
 #define WAITING "waiting; "
 
@@ -42,6 +44,26 @@ static const char *phrase_find(const struct phrase *phrases, const json_t *objec
 	return phrases->text;
 }
 
+static void alarm_rings(int signal)
+{
+	(void)signal;
+}
+
+/* A reader that stalls must not keep us from ending the command, so an alarm interrupts the write. O_NONBLOCK would
+ * change the command's stderr too. */
+static void line_write(const struct cli *cli, const char *head, const char *text)
+{
+	const struct itimerval ringing = { { 0, WRITE_US }, { 0, WRITE_US } };
+	struct sigaction action;
+	struct itimerval timer;
+
+	sigaction(SIGALRM, &(struct sigaction){ .sa_handler = alarm_rings }, &action);
+	setitimer(ITIMER_REAL, &ringing, &timer);
+	cli_warn(cli, "%s: %s%s", cli->args[0], head, text);
+	setitimer(ITIMER_REAL, &timer, NULL);
+	sigaction(SIGALRM, &action, NULL);
+}
+
 void lock_run_say(const struct cli *cli, const char *text)
 {
 	char clean[LINE_BYTES], prefix[80];
@@ -52,7 +74,7 @@ void lock_run_say(const struct cli *cli, const char *text)
 	if (strncmp(text, prefix, (size_t)length) == 0)
 		text += length;
 	text_clean(clean, sizeof clean, text, strlen(text));
-	cli_warn(cli, "%s: %s", cli->args[0], clean);
+	line_write(cli, "", clean);
 }
 
 static void holder_text(const json_t *object, char text[LINE_BYTES])
@@ -130,7 +152,7 @@ void lock_run_say_proof(const struct cli *cli, const json_t *granted)
 		lock_run_say(cli, text);
 	}
 	if (proof)
-		cli_warn(cli, "%s: taken over; proof: %s", cli->args[0], proof);
+		line_write(cli, "taken over; proof: ", proof);
 	if (member_is_true(granted, "guard_missing"))
 		lock_run_say(cli, "warning: its former holder guarded data disks, and this node "
 				  "guards none; give every lockd the same --guard");

@@ -26,7 +26,7 @@
 #include "lockd/daemon/lockd.h"
 #include "lockd/locks/lock_mounts_io.h"
 
-enum { TERM_MS = 2000, KILL_MS = 2000, FREE_MS = 10000, AGAIN_MS = 100, DEPTH_MAX = 8 };
+enum { GRACE_MAX_MS = 2000, FREE_MS = 10000, AGAIN_MS = 100, DEPTH_MAX = 8 };
 
 static void step_tell(char step)
 {
@@ -206,9 +206,10 @@ static int device_check(const char *path, const char *number, uint64_t sequence,
 		       number);
 }
 
-static int device_free(const char *path, const char *number, uint64_t sequence, struct err *err)
+static int device_free(const char *path, const char *number, uint64_t sequence, uint32_t grace_ms,
+		       struct err *err)
 {
-	const mono_t begin = clock_now(), kill_at = mono_add_ms(begin, TERM_MS);
+	const mono_t begin = clock_now(), kill_at = mono_add_ms(begin, grace_ms);
 	int signal = 0, was_asked = 0, deep = 0;
 	char folder[64];
 
@@ -227,7 +228,7 @@ static int device_free(const char *path, const char *number, uint64_t sequence, 
 			return err_set(err, RC_BUSY, "end what uses it, or reset this machine",
 				       "%s: is still in use", path);
 		}
-		deep = signal == SIGKILL && mono_reached(now, mono_add_ms(kill_at, KILL_MS));
+		deep = signal == SIGKILL && mono_reached(now, mono_add_ms(kill_at, grace_ms));
 		device_try(folder, signal, deep, 0);
 		clock_sleep_until(mono_add_ms(now, AGAIN_MS));
 		signal = mono_reached(now, kill_at) ? SIGKILL : was_asked ? 0 : SIGTERM;
@@ -244,8 +245,9 @@ uint64_t lock_device_parse(const char *device, char number[DEVICE_NUMBER_BYTES])
 	return has_sequence ? strtoull(device + length + 1, NULL, 10) : 0;
 }
 
-int lock_devices_free(char *const *devices)
+int lock_devices_free(char *const *devices, uint32_t lease_ms)
 {
+	const uint32_t grace_ms = lease_ms / 4 < GRACE_MAX_MS ? lease_ms / 4 : GRACE_MAX_MS;
 	const struct sched_param plain = { 0 };
 	int status = 0;
 
@@ -260,7 +262,7 @@ int lock_devices_free(char *const *devices)
 		if (!path)
 			err_set(&err, RC_CONFIG, NULL, "%s: is no absolute path", *devices);
 		else if (number[0] || device_number(path, number, &err) == 0)
-			device_free(path, number, sequence, &err);
+			device_free(path, number, sequence, grace_ms, &err);
 		if (err.rc == 0)
 			continue;
 		lockd_log(LOCKD_FAULT, "%s%s%s", err.text, err.next[0] ? "; " : "", err.next);

@@ -11,8 +11,10 @@
  *
  *	at once		unmount, stop volumes and arrays, detach loop devices
  *	then		SIGTERM to processes that use the file system, and unmount
- *	TERM_MS later	SIGKILL
- *	KILL_MS later	SIGKILL also to those that use it by mapped memory alone
+ *	a grace later	SIGKILL
+ *	a grace later	SIGKILL also to those that use it by mapped memory alone
+ *
+ * The grace is a quarter of what is left of the lease, and 2 s at most: at its end the node would be reset.
  *
  * Before the last step only what the kernel itself tells of a process is read. The last step reads memory
  * maps. That can wait for the user whose memory it is, so it has a short time limit.
@@ -29,7 +31,7 @@ enum { LOCK_DEVICE_STEPS_FD = 3, LOCK_DEVICE_SEARCH = 's', LOCK_DEVICE_DISK = 'd
 /* `lockd --free DEVICE...`, each as PATH or NUMBER[@SEQUENCE]:PATH, "8:16@7:/dev/sdb" (host/device.h). With the
  * number it is free also when that device is not there any more. With the sequence number it is found without
  * its path. Returns an exit status: 0 when all are free. What is ended or unmounted is logged. */
-int lock_devices_free(char *const *devices);
+int lock_devices_free(char *const *devices, uint32_t lease_ms);
 
 /* Of such a DEVICE: fill in its number, empty if it has none. Returns its sequence number, or 0. */
 uint64_t lock_device_parse(const char *device, char number[DEVICE_NUMBER_BYTES]);

@@ -12,6 +12,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/watch.h"
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/fuse.h"
@@ -285,9 +286,19 @@ static void freeing_exited(uv_process_t *process, int64_t status, int signal)
 	boot_timer_set(&run->again, mono_add_ms(clock_now(), run->devices ? AGAIN_MS : 0));
 }
 
+/* What is left of the lease, as --lease takes it. Without a lease there is no hurry. */
+static uint32_t lease_left_ms(const struct lockd *lockd)
+{
+	const int64_t left_ms = mono_left_ms(clock_now(), lockd_lease_until(lockd));
+
+	if (left_ms <= 0 || left_ms > lockd->options.lease_ms)
+		return lockd->options.lease_ms;
+	return left_ms > WATCH_DEADLINE_MIN_MS ? (uint32_t)left_ms : WATCH_DEADLINE_MIN_MS;
+}
+
 static void freeing_begin(struct lock_run *run)
 {
-	char *args[DEVICES_MAX + 3] = { "lockd", "--free" };
+	char lease[32], *args[DEVICES_MAX + 4] = { "lockd", "--free", lease };
 	uv_stdio_container_t stdio[4] = { { .flags = UV_IGNORE },
 					  { .flags = UV_IGNORE },
 					  { .flags = UV_INHERIT_FD, .data.fd = 2 },
@@ -308,7 +319,8 @@ static void freeing_begin(struct lock_run *run)
 	if (!freeing)
 		abort();
 	for (size_t i = 0; i < json_array_size(run->devices) && i < DEVICES_MAX; i++)
-		args[i + 2] = (char *)json_string_value(json_array_get(run->devices, i));
+		args[i + 3] = (char *)json_string_value(json_array_get(run->devices, i));
+	snprintf(lease, sizeof lease, "--lease=%u", lease_left_ms(run->lockd));
 	freeing->run = run;
 	freeing->steps = pair[0];
 	stdio[LOCK_DEVICE_STEPS_FD].data.fd = pair[1];

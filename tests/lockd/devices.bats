@@ -189,3 +189,37 @@ block() { yes "$1" | head -c 4096; }
 	[[ $output == *"may be another disk now"* ]]
 	mountpoint point
 }
+
+@test "somebody has a partition open: it is written before the release" {
+	losetup --detach "$device"
+	device=$(losetup --find --show --partscan data)
+	addpart "$device" 1 2048 20000
+	[ -b "${device}p1" ] || skip "partitions get no nodes here"
+	sleep 1000 5<"${device}p1" 3>&- &
+	others+=("$!")
+	block 1 >first
+	run_on a --device "$device" x -- dd if=first of="${device}p1" bs=4k status=none
+	dd if=data bs=4k skip=256 count=1 status=none | cmp - first
+	losetup --find "${device}p1"
+	lockd --free "$device"
+	[ -z "$(losetup --associated "${device}p1")" ]
+}
+
+@test "a device that was mounted during the wait: the command does not begin" {
+	run_on b x -- sh -c 'touch held; until [ -e go ]; do sleep 0.05; done' 3>&- &
+	until_true test -e held
+	run_on a --device "$device" x -- touch ran 2>run.err 3>&- &
+	runner=$!
+	until_true grep -q waiting run.err
+	mount "$device" point
+	touch go
+	wait "$runner" || true
+	[ ! -e ran ]
+	grep "is in use on this node" run.err
+}
+
+@test "a loop device on a file of the device is detached" {
+	run_on a --device "$device" x -- sh -c '
+		mount "$0" point && truncate -s 1M point/image && losetup --find point/image' "$device"
+	run ! mountpoint -q point
+}

@@ -400,3 +400,21 @@ not_taken() {
 	daemon a 1
 	until_true is_over "$(cat backend1)"
 }
+
+@test "nobody reads stderr and lockd is killed: the command is ended all the same" {
+	daemon a 1
+	mkfifo full
+	sleep 1000 <full 3>&- &
+	others+=("$!")
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run x -- sh -c 'echo $$ >command.pid; exec yes >&2' 2>full 3>&- &
+	others+=("$!")
+	until_true test -s command.pid
+	until_true grep -q '(yes) S' "/proc/$(cat command.pid)/stat"
+	crash a
+	until_true eval '! grep -qs "(yes) [RS]" "/proc/$(cat command.pid)/stat"'
+}
+
+@test "under nohup a hangup does not end the command" {
+	daemon a 1
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock nohup holdfast lock run x -- sh -c 'kill -HUP $PPID $$'
+}

@@ -233,6 +233,21 @@ data_disk() {
 	lock b run x --wait 60 -- true
 }
 
+@test "the disk is gone, and a deaf user is in the mount: he is killed in time, nobody is reset" {
+	anew
+	data_disk
+	lock_start a run --device "$dir/nodes/loop" x -- sh -c '
+		trap "" TERM; mount "$0" "$1/point" && touch "$1/mounted" && exec sleep 100' "$dir/nodes/loop" "$dir"
+	until_true test -e "$dir/mounted"
+	in_jail sh -c 'trap "" TERM; cd "$0/point" && touch ../inside && exec sleep 100' "$dir" &
+	others+=("$!")
+	until_true test -e "$dir/inside"
+	printf x | dd of="$dir/disk" bs=1 seek=60 conv=notrunc status=none
+	until_true grep -q "point: unmounted" "$dir/a.log"
+	until_true grep -q "lease lost" "$dir/a.log"
+	run ! has_fired
+}
+
 @test "a slow search for users, under a lock inside another: both wait, the user is ended, the node is not" {
 	data_disk
 	lock_start a run outer -- holdfast lock run --device "$dir/nodes/loop" x -- sh -c '
