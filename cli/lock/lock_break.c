@@ -133,6 +133,9 @@ static int proof_await(const json_t *holder)
 /* 1: the holder is proven off, by an earlier power cut or by one that is made now. */
 static int power_proves(const struct cli *cli, const char *name, const json_t *holder)
 {
+	/* The node that gave up holds nothing, and may well be alive. */
+	if (member_is_true(holder, "given_up"))
+		return 0;
 	return proof_await(holder) ||
 	       (fence_offer(cli, name, holder) && holder_fence(cli, holder) == CLI_EXIT_OK &&
 		proof_await(holder));
@@ -141,25 +144,36 @@ static int power_proves(const struct cli *cli, const char *name, const json_t *h
 /* ---- breaking ---- */
 
 /* 1: the operator vouches for it. */
-static int operator_vouches(const struct cli *cli, const char *name, const json_t *answer)
+static int operator_vouches(const struct cli *cli, const char *name, const json_t *answer,
+			    int is_off)
 {
+	const int holder_is_over = is_off || member_is_true(answer, "given_up");
 	char holder[NAMED_TEXT_BYTES], line[128];
 
 	holder_text(answer, holder, sizeof holder);
-	fprintf(stderr,
-		"Lock %s is held by %s, which %s:\n"
-		"nothing proves that its command has ended%s%s.\n"
-		"By breaking the lock you vouch that %s is switched off, or that nothing of that\n"
-		"command runs there any more and will not run again. If that is not so, two nodes\n"
-		"will do at the same time what this lock was to prevent.\n",
-		name, holder, named_absence_text(answer),
-		member_text(answer, "command")[0] ? ": " : "", member_text(answer, "command"),
-		holder);
+	if (holder_is_over)
+		fprintf(stderr,
+			"Lock %s: %s %s, but a holder before it may still write.\n"
+			"Break the lock only if that one is switched off, or has rebooted since.\n",
+			name, holder, is_off ? "is off" : "gave up its takeover");
+	else
+		fprintf(stderr,
+			"Lock %s is held by %s, which %s:\n"
+			"nothing proves that its command has ended%s%s.\n"
+			"By breaking the lock you vouch that %s is switched off, or that nothing "
+			"of that\n"
+			"command runs there any more and will not run again. If that is not so, "
+			"two nodes\n"
+			"will do at the same time what this lock was to prevent.\n",
+			name, holder, named_absence_text(answer),
+			member_text(answer, "command")[0] ? ": " : "",
+			member_text(answer, "command"), holder);
 	for (size_t i = 0; i < json_array_size(json_object_get(answer, "earlier")); i++)
 		fprintf(stderr,
-			"You vouch for %s too: it held the lock before, and may never have been "
+			"You vouch for %s%s: it held the lock before, and may never have been "
 			"ejected.\n",
-			json_string_value(json_array_get(json_object_get(answer, "earlier"), i)));
+			json_string_value(json_array_get(json_object_get(answer, "earlier"), i)),
+			holder_is_over ? "" : " too");
 	if (!ask_is_possible()) {
 		cli_warn(cli, "%s: not broken; run it on a terminal, it asks for the lock's name",
 			 name);
@@ -172,6 +186,27 @@ static int operator_vouches(const struct cli *cli, const char *name, const json_
 	return 0;
 }
 
+/* Ask again, with a proof of power off or the operator's word. Power covers the last holder only. */
+static int break_confirm(const struct cli *cli, struct lockd_client *client, const json_t *confirm,
+			 json_t **answer, struct err *err)
+{
+	const char *name = cli->args[0];
+	const int is_off = power_proves(cli, name, confirm);
+
+	if (is_off) {
+		const int rc = break_ask(client, name, NULL, answer, err);
+
+		if (rc || !member_is(*answer, "state", "confirm") ||
+		    member_number(*answer, "term") != member_number(confirm, "term"))
+			return rc;
+		json_decref(*answer);
+		*answer = NULL;
+	}
+	if (!operator_vouches(cli, name, confirm, is_off))
+		return RC_CANCELLED;
+	return break_ask(client, name, confirm, answer, err);
+}
+
 static int break_show(const struct cli *cli, const char *name, const json_t *answer)
 {
 	struct output out;
@@ -179,6 +214,8 @@ static int break_show(const struct cli *cli, const char *name, const json_t *ans
 	output_init(&out, cli);
 	if (strcmp(member_text(answer, "state"), "free") == 0) {
 		output_line(&out, STYLE_PLAIN, "%s: nobody holds it", name);
+	} else if (member_is_true(answer, "given_up")) {
+		output_line(&out, STYLE_GOOD, "%s: broken", name);
 	} else {
 		char holder[NAMED_TEXT_BYTES];
 
@@ -214,12 +251,7 @@ int lock_break_command(struct cli *cli)
 				"safely:\n"
 				"    holdfast lock run %s -- COMMAND\n",
 				name);
-		if (power_proves(cli, name, confirm))
-			rc = break_ask(client, name, NULL, &answer, &err);
-		else if (operator_vouches(cli, name, confirm))
-			rc = break_ask(client, name, confirm, &answer, &err);
-		else
-			rc = RC_CANCELLED;
+		rc = break_confirm(cli, client, confirm, &answer, &err);
 	}
 	/* Another holder than the one that was vouched for. */
 	if (rc == 0 && strcmp(member_text(answer, "state"), "confirm") == 0)

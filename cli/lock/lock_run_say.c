@@ -84,6 +84,13 @@ static void holder_text(const json_t *object, char text[LINE_BYTES])
 	const int differ = member_is_true(object, "guards_differ");
 	char number[24], tail[96] = "";
 
+	if (member_is_true(object, "given_up")) {
+		snprintf(text, LINE_BYTES,
+			 WAITING
+			 "a takeover was given up, and this node cannot eject the holder before: "
+			 "check --guard, or see \"holdfast lock break\"");
+		return;
+	}
 	snprintf(number, sizeof number, "%lld", member_number(object, "holder_node"));
 	if (strcmp(fate, "pending") == 0)
 		snprintf(tail, sizeof tail, ", %s in at most %lld s",

@@ -63,6 +63,10 @@ enum output_style named_state_text(const json_t *lock, char *text, size_t size)
 {
 	const char *state = member_text(lock, "state"), *fate = member_text(lock, "fate");
 
+	if (member_is_true(lock, "given_up")) {
+		snprintf(text, size, "takeover given up: the holder before may still write");
+		return STYLE_WARN;
+	}
 	if (strcmp(state, "held") != 0) {
 		snprintf(text, size, "free (%s%s)", state,
 			 json_is_true(json_object_get(lock, "vouched")) ? ", vouched for" : "");

@@ -218,7 +218,7 @@ static void enforcement_look(struct survey *survey, const json_t *lock, const ch
 	if (member_is_true(lock, "guards_differ"))
 		survey_find(survey, SURVEY_DEGRADED, effect, "give every lockd the same --guard",
 			    "its holder %s guards %s", node,
-			    has_disks ? "other data disks than this node"
+			    has_disks ? "other data disks than this node, or they have lost its key"
 				      : "no data disks that reserve");
 	else if (has_disks && member_is(lock, "fate", "alive") &&
 		 !member_is_true(lock, "by_ejection") && !member_is_true(lock, "barred"))
@@ -243,6 +243,16 @@ static void lock_look(struct survey *survey, const json_t *lock)
 	if (!is_ours && !member_is(lock, "fate", "alive"))
 		absence_look(survey, lock, node);
 	enforcement_look(survey, lock, node);
+}
+
+static void given_up_look(struct survey *survey, const json_t *lock)
+{
+	survey_part(survey, "lock", member_text(lock, "name"), "released", "by %s",
+		    member_text(lock, "node_name"));
+	survey_find(survey, SURVEY_DEGRADED, "the holder before may still write",
+		    member_is_true(lock, "by_ejection") ? "holdfast lock run NAMES -- COMMAND"
+							: "holdfast lock break NAMES",
+		    "a takeover was given up");
 }
 
 static int lock_has_row(const struct survey *survey, const char *name)
@@ -287,6 +297,8 @@ static void locks_look(struct survey *survey)
 	json_array_foreach (locks, i, lock) {
 		const char *why = member_text(stuck, member_text(lock, "name"));
 
+		if (member_is_true(lock, "given_up"))
+			given_up_look(survey, lock);
 		if (!member_is(lock, "state", "held"))
 			continue;
 		lock_look(survey, lock);

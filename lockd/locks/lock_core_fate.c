@@ -164,6 +164,12 @@ uint64_t lock_term_writers(const struct lock_term *said)
 	return said->owed | UINT64_C(1) << (said->node - 1);
 }
 
+static int is_dead_by_time(const struct lock_term *term, const struct lock_peer *peer)
+{
+	return peer->state == LOCK_PEER_DEAD && !peer->undead &&
+	       is_followed(term, peer->incarnation, peer->first);
+}
+
 static int has_same_disks(const struct lock_guard_facts *guard, const struct lock_term *said)
 {
 	return said->guard != 0 && said->guard == guard->digest;
@@ -205,7 +211,8 @@ struct lock_verdict lock_core_verdict(const struct lock_core *core, const struct
 		return verdict;
 	/* The target may have lost all keys. Time covers the holders before too, for they fell silent earlier. */
 	if (said->kind == LOCK_HELD && has_same_disks(guard, said) &&
-	    verdict.proof == LOCK_PROOF_WATCHDOG)
+	    (verdict.proof == LOCK_PROOF_WATCHDOG ||
+	     (verdict.proof == LOCK_PROOF_POWER && is_dead_by_time(said, &peers[said->node - 1]))))
 		return verdict;
 	return (struct lock_verdict){ .fate = LOCK_FATE_UNPROVABLE,
 				      .at = MONO_NEVER,

@@ -31,7 +31,8 @@ static void owed_put(const struct lockd_locks *locks, json_t *object,
 	char text[128];
 
 	for (unsigned node = 1; node <= locks->lockd->super.nodes_max; node++) {
-		if (node == holder->node || !(holder->owed >> (node - 1) & 1))
+		if ((node == holder->node && holder->kind == LOCK_HELD) ||
+		    !(holder->owed >> (node - 1) & 1))
 			continue;
 		holder_name(locks, &(struct lock_term){ .node = (uint16_t)node }, text,
 			    sizeof text);
@@ -50,8 +51,10 @@ static void holder_put(const struct lockd_locks *locks, json_t *object,
 	json_object_set_new(object, "incarnation", json_integer(holder->incarnation));
 	json_object_set_new(object, "command", json_string(holder->command));
 	json_object_set_new(object, "fate", json_string(lock_fate_word(fate)));
-	if (fate == LOCK_FATE_UNPROVABLE)
+	if (holder->owed)
 		owed_put(locks, object, holder);
+	if (holder->owed && holder->kind != LOCK_HELD)
+		json_object_set_new(object, "given_up", json_true());
 	if (lock_core_is_replaced(&locks->core, holder, locks->peers))
 		json_object_set_new(object, "restarted", json_true());
 	if (fate == LOCK_FATE_PENDING && !mono_is_never(at))
@@ -228,7 +231,12 @@ static void timeout_text(const struct lock_ask *ask, const struct lock_action *a
 		return;
 	}
 	holder_name(ask->locks, action->holder, holder, sizeof holder);
-	if (action->fate == LOCK_FATE_PENDING)
+	if (action->holder->kind != LOCK_HELD)
+		err_set(err, RC_BUSY, "check --guard, or see \"holdfast lock break\"",
+			"lock %s: %s gave up its takeover, and this node cannot eject the holder "
+			"before",
+			ask->name, holder);
+	else if (action->fate == LOCK_FATE_PENDING)
 		err_set(err, RC_BUSY, "wait longer",
 			"lock %s: held by %s, %s in at most %" PRId64 " ms", ask->name, holder,
 			action->proof == LOCK_PROOF_RESERVATION

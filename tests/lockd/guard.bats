@@ -222,7 +222,9 @@ teardown() { guard_teardown; }
 	until_true state_is c '.guards[0].disks | all(.reserves)'
 	run -120 lock c run --wait 0 db -- true
 	run -1 lock c break db </dev/null
-	[[ $output == *"You vouch for a (node 1) too"* ]]
+	[[ $output == *"b (node 2) gave up its takeover"*"You vouch for a (node 1)"* ]]
+	run -0 lock c list
+	[[ $output == *"takeover given up"* ]]
 }
 
 @test "disks that were swapped between two locks eject nobody" {
@@ -320,4 +322,21 @@ teardown() { guard_teardown; }
 	truncate -s 7 run/*.db.guard
 	nodes a
 	guard_is a ejected
+}
+
+@test "a holder that won by ejection is off: lock break asks for a word on the one before" {
+	export HOLDFAST_CONF=$dir/holdfast.conf
+	printf '%s\n' "FENCE_HISTORY $dir/history" 'FENCE_DEVICE pdu' 'FENCE_AGENT fence_testing' \
+		"FENCE_OPTION state_file $dir/plugs" 'NODE_NAME b' 'FENCE_LEVEL 1 pdu:1' >"$HOLDFAST_CONF"
+	timing+=(--lease 10s)
+	nodes a b c
+	holds a
+	crash a
+	holds b
+	crash b
+	until_true sees c 2 suspect
+	export HOLDFAST_LOCKD_SOCKET=$dir/c.sock
+	holdfast fence off --yes b
+	run -1 holdfast lock break db </dev/null
+	[[ $output == *"b (node 2) is off"*"You vouch for a (node 1)"* ]]
 }
