@@ -174,6 +174,10 @@ FAULT(restored)
 {
 	struct node *node;
 
+	/* With a stale arbiter two stores would go back at once, and no witness might be left. */
+	for (unsigned a = 1; a <= world->last_arbiter; a++)
+		if (world->sim.now_ns < world->arbiters[a].stale_until)
+			return;
 	if (!may_ruin(world))
 		return;
 	node = ruin(world, n[0], n[1]);
