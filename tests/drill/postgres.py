@@ -215,6 +215,9 @@ def main():
     finally:
         for node in drill.nodes:
             node.end()
+        # A lockd that was killed last has left its command's control group.
+        subprocess.run(["bash", "-c", 'source "$0/../lockd/control.bash"; groups_clean "$1"',
+                        os.path.dirname(os.path.abspath(__file__)), folder], check=True)
     shutil.rmtree(folder)
 
 
