@@ -47,7 +47,8 @@ enum dispatch_news_kind {
 	DISPATCH_DIVERGED, /* an alarm: `peer` has another history, and one of the two files must go */
 	/* Final. Stop all, remove the member's file once no save is under way, and start again. */
 	DISPATCH_ROLLED_BACK,
-	/* Final. A create or an override could not be saved in time. Stop all, and start again. */
+	/* Final. A create or an override was not saved in time, and may still land (S7). Stop all, and
+	 * start again once no save is under way: only then its outcome is known. */
 	DISPATCH_UNSAVED,
 };
 

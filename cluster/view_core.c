@@ -151,7 +151,9 @@ static void suspects_step(struct view_core *core, const struct view_facts *facts
 	/* The silence of others means nothing to a node that has not listened. */
 	if (facts->woke_late && mono_before(core->patient_until, awake))
 		core->patient_until = awake;
-	if (view_core_reached(core, facts->now, core->patient_until))
+	/* A newcomer evicts nobody, and must not be admitted before it has heard all. */
+	if (view_core_reached(core, facts->now, core->patient_until) ||
+	    (core->view.epoch && !nodes_have(core->view.members, core->config.self)))
 		own(core)->suspects = silent;
 	else
 		own(core)->suspects &= silent;
@@ -243,7 +245,7 @@ static void change_step(struct view_core *core, const struct view_facts *facts,
 	mono_t since;
 
 	view_plan_make(core, facts, &plan);
-	if (core->is_claiming && plan.clique == core->clique) {
+	if (core->is_claiming && plan.is_due && plan.clique == core->clique) {
 		ask(core, facts->now, plan.clique, out); /* repeats what the claim has sent */
 		return;
 	}

@@ -82,6 +82,21 @@ static void no_decree_while_another_proposes(void **state)
 	assert_true(does(&core, &report, VIEW_DECREE));
 }
 
+static void declared_off_counts_in_its_view_only(void **state)
+{
+	struct report report = { .incarnation = 12, .epoch = 4, .declared_off = 4 };
+	struct view_core core;
+
+	(void)state;
+	begin(&core);
+	view_core_view(&core, &pair);
+	does(&core, &report, VIEW_CLAIM);
+	assert_int_equal(core.declared_off, 0);
+	report.epoch = 5;
+	does(&core, &report, VIEW_CLAIM);
+	assert_int_equal(core.declared_off, 4);
+}
+
 static void word_on_an_earlier_view_is_refused(void **state)
 {
 	struct takeover_core core;
@@ -126,6 +141,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(untrusted_store_renews_no_lease),
 		cmocka_unit_test(no_decree_while_another_proposes),
+		cmocka_unit_test(declared_off_counts_in_its_view_only),
 		cmocka_unit_test(late_chunk_makes_no_copy_whole),
 		cmocka_unit_test(word_on_an_earlier_view_is_refused),
 	};

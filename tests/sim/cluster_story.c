@@ -113,7 +113,7 @@ static enum topic news_add(char *text, const struct node *node, const struct dis
 		ADD(text, "finds its file damaged, and makes a new store");
 		break;
 	case DISPATCH_UNSAVED:
-		ADD(text, "cannot save what the operator has asked for, and ends");
+		ADD(text, "does not know whether the operator's view is saved, and ends");
 		break;
 	case DISPATCH_ROLLED_BACK:
 		ADD(text, "finds that it was rolled back, and gives up its store");
