@@ -404,7 +404,7 @@ not_taken() {
 @test "nobody reads stderr and lockd is killed: the command is ended all the same" {
 	daemon a 1
 	mkfifo full
-	sleep 1000 <full 3>&- &
+	sleep 1000 5<full 3>&- &
 	others+=("$!")
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run x -- sh -c 'echo $$ >command.pid; exec yes >&2' 2>full 3>&- &
 	others+=("$!")
