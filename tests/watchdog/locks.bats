@@ -76,7 +76,11 @@ ran() {
 	[ "$status" -eq "$1" ] || { echo "ended with $status"; cat "$dir/run.err"; return 1; }
 }
 
-signal() { in_jail kill "-$1" "$(cat "$dir/$2.pid")"; }
+# A killed lockd holds its slot until it is gone, and the next one would refuse to begin.
+signal() {
+	in_jail kill "-$1" "$(cat "$dir/$2.pid")"
+	[ "$1" != KILL ] || until_true eval "! in_jail kill -0 '$(cat "$dir/$2.pid")' 2>/dev/null"
+}
 
 has_fired() { grep -qE '^(sysrq|reboot)|fired' "$dir/trace"; }
 
