@@ -131,6 +131,7 @@ endef
 
 $(eval $(call library,base,base,,))
 $(eval $(call library,host,host,base,libuv))
+$(eval $(call library,rpc,host/rpc,host base,jansson libuv))
 $(eval $(call library,disk,host/disk,host base,libuv -lsgutils2))
 $(eval $(call library,sdk,fence-agents/sdk,host base,jansson))
 $(eval $(call library,fencer,fence-agents/fencer,host base,jansson libuv libxml-2.0))
@@ -140,8 +141,8 @@ $(eval $(call library,snmpdev,fence-agents/snmp,host base,))
 $(eval $(call library,reservations,reservations,disk host base,libuv -lsgutils2))
 $(eval $(call library,diskhb,diskhb,disk host base,libuv libsodium))
 $(eval $(call library,quorum,quorum,diskhb disk host base,libuv))
-$(eval $(call library,lockd,lockd/daemon lockd/guard lockd/locks,reservations quorum diskhb disk watch host base,jansson libuv))
-$(eval $(call library,lockdclient,lockd/client,host base,jansson))
+$(eval $(call library,lockd,lockd/daemon lockd/guard lockd/locks,reservations quorum diskhb disk watch rpc host base,jansson libuv))
+$(eval $(call library,lockdclient,lockd/client,rpc host base,jansson))
 $(eval $(call library,cluster,cluster,quorum lockdclient host base,jansson libuv))
 $(eval $(call library,watch,watchdog/client,,))
 

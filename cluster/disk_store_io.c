@@ -8,7 +8,7 @@
 
 #include "base/rc.h"
 
-int disk_store_post(struct lockd_client *client, uint64_t identity, unsigned node,
+int disk_store_post(struct rpc_client *client, uint64_t identity, unsigned node,
 		    const struct paxos_block *block, json_int_t *id, struct err *err)
 {
 	json_t *fields = json_pack("{s:o}", "store", json_sprintf("%016" PRIx64, identity));
@@ -19,7 +19,7 @@ int disk_store_post(struct lockd_client *client, uint64_t identity, unsigned nod
 		json_object_set_new(fields, "node", json_integer(node));
 		json_object_set_new(fields, "block", json_string(text));
 	}
-	return lockd_client_post(client, block ? "store-write" : "store-read", fields, id, err);
+	return rpc_client_post(client, block ? "store-write" : "store-read", fields, id, err);
 }
 
 int disk_store_answer(const json_t *answer, struct paxos_block blocks[VIEW_NODES_MAX],

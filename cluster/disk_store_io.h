@@ -3,7 +3,7 @@
  * disk_store_io.h - a lock disk as an arbiter, through lockd (docs/lockd-protocol.md, "Stores").
  *
  * Caller: whoever carries out dispatch_ops.arbiter. The connection is the caller's: it takes the
- * answer with that id from lockd_client_next(). If the connection ends, the request has failed.
+ * answer with that id from rpc_client_next(). If the connection ends, the request has failed.
  */
 #ifndef HOLDFAST_DISK_STORE_IO_H
 #define HOLDFAST_DISK_STORE_IO_H
@@ -11,8 +11,8 @@
 #include "lockd/client/lockd_client_io.h"
 #include "quorum/store_wire.h"
 
-/* Ask to write the block of `node`, or to read all if it is NULL. Errors: lockd_client_post(). */
-int disk_store_post(struct lockd_client *client, uint64_t identity, unsigned node,
+/* Ask to write the block of `node`, or to read all if it is NULL. Errors: rpc_client_post(). */
+int disk_store_post(struct rpc_client *client, uint64_t identity, unsigned node,
 		    const struct paxos_block *block, json_int_t *id, struct err *err);
 
 /* Returns 0 or lockd's cause. Blocks that the answer does not show count as damaged. */

@@ -45,14 +45,15 @@ static void guard_find(struct doctor_disk *disk, const json_t *status)
 
 uint16_t doctor_lockd_ask(struct doctor *doctor)
 {
-	struct lockd_client *client;
+	struct rpc_client *client;
 	json_t *answer = NULL;
 	uint16_t node = 0;
 
-	if (lockd_client_open(&client, NULL, deadline_of(doctor, ASK_MS), &doctor->lockd_err) != 0)
+	if (rpc_client_open(&client, &lockd_daemon, NULL, deadline_of(doctor, ASK_MS),
+			    &doctor->lockd_err) != 0)
 		return 0;
-	if (lockd_client_call(client, "status", NULL, deadline_of(doctor, ASK_MS), NULL, NULL,
-			      &answer, &doctor->lockd_err) == 0) {
+	if (rpc_client_call(client, "status", NULL, deadline_of(doctor, ASK_MS), NULL, NULL,
+			    &answer, &doctor->lockd_err) == 0) {
 		struct doctor_times *times = &doctor->times;
 
 		doctor->has_lockd = 1;
@@ -71,7 +72,7 @@ uint16_t doctor_lockd_ask(struct doctor *doctor)
 							  times->member_timeout_ms);
 	}
 	json_decref(answer);
-	lockd_client_close(client);
+	rpc_client_close(client);
 	return node;
 }
 
@@ -141,7 +142,7 @@ static void probed(struct doctor *doctor, const json_t *answer)
 void doctor_lockd_probe(struct doctor *doctor)
 {
 	int64_t left_ms = mono_left_ms(clock_now(), deadline_of(doctor, PROBE_MS));
-	struct lockd_client *client;
+	struct rpc_client *client;
 	json_t *answer = NULL;
 	struct err err;
 
@@ -164,16 +165,16 @@ void doctor_lockd_probe(struct doctor *doctor)
 		return;
 	}
 	report_progress(&doctor->report, "a nonce to every node, and back");
-	if (lockd_client_open(&client, NULL, deadline_of(doctor, ASK_MS), &err) != 0) {
+	if (rpc_client_open(&client, &lockd_daemon, NULL, deadline_of(doctor, ASK_MS), &err) != 0) {
 		report_err(&doctor->report, "lockd", REPORT_UNFIT, &err);
 		return;
 	}
-	if (lockd_client_call(
-		    client, "probe", json_pack("{s:I}", "timeout_ms", (json_int_t)left_ms),
-		    mono_add_ms(clock_now(), left_ms + ASK_MS), NULL, NULL, &answer, &err) == 0)
+	if (rpc_client_call(client, "probe", json_pack("{s:I}", "timeout_ms", (json_int_t)left_ms),
+			    mono_add_ms(clock_now(), left_ms + ASK_MS), NULL, NULL, &answer,
+			    &err) == 0)
 		probed(doctor, answer);
 	else
 		report_err(&doctor->report, "lockd", REPORT_UNFIT, &err);
 	json_decref(answer);
-	lockd_client_close(client);
+	rpc_client_close(client);
 }

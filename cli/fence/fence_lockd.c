@@ -18,7 +18,7 @@ json_t *fence_lockd_peers(const struct fence_run *run)
 	struct err err = { 0 };
 	json_t *answer = NULL, *peers;
 
-	if (lockd_client_ask("peers", NULL, BEFORE_MS, &answer, &err) == RC_TIMEOUT)
+	if (rpc_client_ask(&lockd_daemon, "peers", NULL, BEFORE_MS, &answer, &err) == RC_TIMEOUT)
 		cli_warn(run->cli, "warning: %s; this will free no lock", err.text);
 	peers = json_incref(json_object_get(answer, "peers"));
 	json_decref(answer);
@@ -84,7 +84,7 @@ static void target_tell(struct fence_run *run, const json_t *peers,
 	}
 	fields = json_pack("{s:I, s:I}", "node", member_number(found, "node"), "incarnation",
 			   member_number(found, "incarnation"));
-	if (lockd_client_ask("power-off", fields, AFTER_MS, NULL, &err))
+	if (rpc_client_ask(&lockd_daemon, "power-off", fields, AFTER_MS, NULL, &err))
 		cli_warn(run->cli, "%s: lockd has not taken the proof: %s", name, err.text);
 	else
 		output_line(&run->out, STYLE_FAINT,

@@ -87,7 +87,7 @@ int decision_ask(struct cli *cli, const char *op, json_t *fields, const char *go
 	int rc, is_good;
 
 	json_object_set_new(fields, "timeout_ms", json_integer(timeout_ms));
-	rc = lockd_client_ask(op, fields, timeout_ms + MARGIN_MS, &answer, &err);
+	rc = rpc_client_ask(&lockd_daemon, op, fields, timeout_ms + MARGIN_MS, &answer, &err);
 	if (rc)
 		return cli_fail(cli, &err);
 	output_init(&out, cli);

@@ -20,7 +20,7 @@
 
 enum { LOOK_EVERY_MS = 100, CONFIRM_LEASES = 3 };
 
-static int break_ask(struct lockd_client *client, const char *name, const json_t *confirm,
+static int break_ask(struct rpc_client *client, const char *name, const json_t *confirm,
 		     json_t **answer, struct err *err)
 {
 	json_t *fields;
@@ -32,8 +32,8 @@ static int break_ask(struct lockd_client *client, const char *name, const json_t
 		json_object_set_new(fields, "confirm", json_string(name));
 		json_object_set(fields, "term", json_object_get(confirm, "term"));
 	}
-	return lockd_client_call(client, "break", fields, mono_add_ms(clock_now(), NAMED_ANSWER_MS),
-				 NULL, NULL, answer, err);
+	return rpc_client_call(client, "break", fields, mono_add_ms(clock_now(), NAMED_ANSWER_MS),
+			       NULL, NULL, answer, err);
 }
 
 static void holder_text(const json_t *answer, char *text, size_t size)
@@ -57,7 +57,7 @@ static json_t *holder_peer(const json_t *holder)
 	struct err err = { 0 };
 	size_t i;
 
-	if (lockd_client_ask("peers", NULL, NAMED_ANSWER_MS, &answer, &err))
+	if (rpc_client_ask(&lockd_daemon, "peers", NULL, NAMED_ANSWER_MS, &answer, &err))
 		return NULL;
 	json_array_foreach (json_object_get(answer, "peers"), i, peer) {
 		if (member_number(peer, "node") == member_number(holder, "holder_node") &&
@@ -187,7 +187,7 @@ static int operator_vouches(const struct cli *cli, const char *name, const json_
 }
 
 /* Ask again, with a proof of power off or the operator's word. Power covers the last holder only. */
-static int break_confirm(const struct cli *cli, struct lockd_client *client, const json_t *confirm,
+static int break_confirm(const struct cli *cli, struct rpc_client *client, const json_t *confirm,
 			 json_t **answer, struct err *err)
 {
 	const char *name = cli->args[0];
@@ -228,7 +228,7 @@ static int break_show(const struct cli *cli, const char *name, const json_t *ans
 
 int lock_break_command(struct cli *cli)
 {
-	struct lockd_client *client = NULL;
+	struct rpc_client *client = NULL;
 	json_t *answer = NULL, *confirm = NULL;
 	struct err err = { .rc = 0 };
 	const char *name;
@@ -239,7 +239,8 @@ int lock_break_command(struct cli *cli)
 	name = cli->args[0];
 	if (lock_name_check(cli, name))
 		return CLI_EXIT_USAGE;
-	rc = lockd_client_open(&client, NULL, mono_add_ms(clock_now(), NAMED_ANSWER_MS), &err);
+	rc = rpc_client_open(&client, &lockd_daemon, NULL,
+			     mono_add_ms(clock_now(), NAMED_ANSWER_MS), &err);
 	if (rc == 0)
 		rc = break_ask(client, name, NULL, &answer, &err);
 	if (rc == 0 && strcmp(member_text(answer, "state"), "confirm") == 0) {
@@ -264,7 +265,7 @@ int lock_break_command(struct cli *cli)
 	} else {
 		status = break_show(cli, name, answer);
 	}
-	lockd_client_close(client);
+	rpc_client_close(client);
 	json_decref(confirm);
 	json_decref(answer);
 	return status;

@@ -54,7 +54,7 @@ struct run {
 	const struct cli *cli;
 	const char *name;
 	struct lock_command command;
-	struct lockd_client *client;
+	struct rpc_client *client;
 	json_t *status; /* of lockd; the names of the data disks point into it */
 	int signals, linked;
 	int is_back; /* lockd was asked to go on, and has not said yes yet */
@@ -278,7 +278,7 @@ static void link_read(struct run *run)
 
 	for (int i = 0; run->linked && i < LINES_AT_ONCE; i++) {
 		json_t *object = NULL;
-		int rc = lockd_client_next(run->client, clock_now(), &object, &err);
+		int rc = rpc_client_next(run->client, clock_now(), &object, &err);
 
 		if (rc == RC_TIMEOUT)
 			return;
@@ -397,8 +397,8 @@ static void unlock(struct run *run)
 	} else if (!run->linked) {
 		run->linked = 1;
 		link_lost(run, "");
-	} else if (lockd_client_post(run->client, "unlock", json_pack("{s:s}", "name", run->name),
-				     &run->unlock_id, &err)) {
+	} else if (rpc_client_post(run->client, "unlock", json_pack("{s:s}", "name", run->name),
+				   &run->unlock_id, &err)) {
 		link_lost(run, err.text);
 	}
 	run->give_up = mono_add_ms(clock_now(), UNLOCK_MS);
@@ -409,7 +409,7 @@ static void ask_again(struct run *run)
 	struct err err = { .rc = 0 };
 
 	run->again_at = MONO_NEVER;
-	if (lockd_client_post(run->client, "lock", lock_request(run), &run->lock_id, &err))
+	if (rpc_client_post(run->client, "lock", lock_request(run), &run->lock_id, &err))
 		link_lost(run, err.text);
 }
 
@@ -420,12 +420,12 @@ static void resume(struct run *run)
 	json_t *fields;
 
 	run->again_at = mono_add_ms(clock_now(), AGAIN_MS);
-	lockd_client_close(run->client);
+	rpc_client_close(run->client);
 	run->client = NULL;
-	if (lockd_client_open(&run->client, NULL, run->again_at, &err))
+	if (rpc_client_open(&run->client, &lockd_daemon, NULL, run->again_at, &err))
 		return;
 	fields = json_pack("{s:s, s:I}", "name", run->name, "pid", (json_int_t)run->command.pid);
-	if (lockd_client_post(run->client, "resume", fields, &run->lock_id, &err))
+	if (rpc_client_post(run->client, "resume", fields, &run->lock_id, &err))
 		return;
 	run->linked = run->is_back = 1;
 	run->again_at = MONO_NEVER;
@@ -488,7 +488,7 @@ static void run_loop(struct run *run)
 	while (run->phase != PHASE_OVER) {
 		struct pollfd fds[2] = {
 			{ .fd = run->signals, .events = POLLIN },
-			{ .fd = run->linked ? lockd_client_fd(run->client) : -1, .events = POLLIN },
+			{ .fd = run->linked ? rpc_client_fd(run->client) : -1, .events = POLLIN },
 		};
 
 		if (poll(fds, 2, wait_ms(run)) < 0 && errno != EINTR) {
@@ -529,13 +529,14 @@ static int run_begin(struct run *run, struct err *err)
 	struct err ignored;
 
 	/* Without an answer our request lacks the data disks, and lockd refuses it. */
-	lockd_client_ask("status", NULL, CONNECT_MS, &run->status, &ignored);
+	rpc_client_ask(&lockd_daemon, "status", NULL, CONNECT_MS, &run->status, &ignored);
 	if (lock_run_devices_check(run->name, run->status, err))
 		return LOCK_EXIT_FAILED;
 	if (signals_begin(run, err) || lock_command_fork(&run->command, err))
 		return LOCK_EXIT_FAILED;
-	if (lockd_client_open(&run->client, NULL, mono_add_ms(clock_now(), CONNECT_MS), err) ||
-	    lockd_client_post(run->client, "lock", lock_request(run), &run->lock_id, err)) {
+	if (rpc_client_open(&run->client, &lockd_daemon, NULL, mono_add_ms(clock_now(), CONNECT_MS),
+			    err) ||
+	    rpc_client_post(run->client, "lock", lock_request(run), &run->lock_id, err)) {
 		lock_command_abandon(&run->command);
 		return LOCK_EXIT_NO_LOCKD;
 	}
@@ -576,7 +577,7 @@ int lock_run_command(struct cli *cli)
 			lock_command_abandon(&run.command);
 		status = run.exit ? run.exit : run.command.status;
 	}
-	lockd_client_close(run.client);
+	rpc_client_close(run.client);
 	json_decref(run.status);
 	if (run.signals >= 0)
 		close(run.signals);

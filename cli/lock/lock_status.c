@@ -242,8 +242,8 @@ int lock_status_command(struct cli *cli)
 
 	if (cli->args_count)
 		return cli_usage(cli, "no arguments, please");
-	rc = lockd_client_ask("status", NULL, cli->timeout_ms ? cli->timeout_ms : ANSWER_MS,
-			      &answer, &err);
+	rc = rpc_client_ask(&lockd_daemon, "status", NULL,
+			    cli->timeout_ms ? cli->timeout_ms : ANSWER_MS, &answer, &err);
 	if (rc)
 		return cli_fail(cli, &err);
 	output_init(&out, cli);

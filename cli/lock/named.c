@@ -127,8 +127,8 @@ int named_read(int64_t timeout_ms, json_t *all, long long *unread, struct err *e
 
 	while (next) {
 		json_t *answer;
-		int rc = lockd_client_ask("locks", json_pack("{s:o}", "from", next),
-					  mono_left_ms(clock_now(), deadline), &answer, err);
+		int rc = rpc_client_ask(&lockd_daemon, "locks", json_pack("{s:o}", "from", next),
+					mono_left_ms(clock_now(), deadline), &answer, err);
 
 		if (rc)
 			return rc;

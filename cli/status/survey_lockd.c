@@ -316,14 +316,14 @@ static void cluster_lock_look(struct survey *survey)
 	struct err err = { 0 };
 	json_t *answer = NULL;
 
-	if (lockd_client_ask("record", json_pack("{s:i}", "timeout_ms", RECORD_MS), ANSWER_MS,
-			     &answer, &err))
+	if (rpc_client_ask(&lockd_daemon, "record", json_pack("{s:i}", "timeout_ms", RECORD_MS),
+			   ANSWER_MS, &answer, &err))
 		return;
 	if (member_is(answer, "cause", rc_word(RC_PROTOCOL)))
 		survey_find(survey, SURVEY_UNPROTECTED, "this node cannot win the cluster lock",
 			    DAMAGE_NEXT, "%s", member_text(answer, "why"));
 	json_decref(answer);
-	if (lockd_client_ask("status", NULL, ANSWER_MS, &answer, &err))
+	if (rpc_client_ask(&lockd_daemon, "status", NULL, ANSWER_MS, &answer, &err))
 		return;
 	json_decref(survey->lockd);
 	survey->lockd = answer;
@@ -335,7 +335,7 @@ void survey_lockd(struct survey *survey)
 	const json_t *guards, *item;
 	size_t i;
 
-	if (lockd_client_ask("status", NULL, ANSWER_MS, &survey->lockd, &err)) {
+	if (rpc_client_ask(&lockd_daemon, "status", NULL, ANSWER_MS, &survey->lockd, &err)) {
 		silence_explain(survey, &err);
 		return;
 	}

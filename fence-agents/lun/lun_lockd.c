@@ -16,14 +16,14 @@ static int lockd_ask(struct fence_ctx *ctx, const char *op, json_t *fields, int6
 		     json_t **answer, struct err *err)
 {
 	const mono_t until = mono_add_ms(clock_now(), timeout_ms);
-	struct lockd_client *client = NULL;
-	int rc = lockd_client_open(&client, fence_opt(ctx, "socket"), until, err);
+	struct rpc_client *client = NULL;
+	int rc = rpc_client_open(&client, &lockd_daemon, fence_opt(ctx, "socket"), until, err);
 
 	if (rc == 0)
-		rc = lockd_client_call(client, op, fields, until, NULL, NULL, answer, err);
+		rc = rpc_client_call(client, op, fields, until, NULL, NULL, answer, err);
 	else
 		json_decref(fields);
-	lockd_client_close(client);
+	rpc_client_close(client);
 	return rc;
 }
 

@@ -101,7 +101,7 @@ struct fencing {
 static struct fencing *fencings;
 
 struct session {
-	struct lockd_client *client;
+	struct rpc_client *client;
 	char own_name[NAME_BYTES];
 	uint16_t own_id;
 };
@@ -112,9 +112,9 @@ static int ask(struct fence_ctx *ctx, const char *op, json_t **answer)
 {
 	struct session *session = fence_data(ctx);
 	struct err err = { 0 };
-	int rc = lockd_client_call(session->client, op, NULL,
-				   mono_add_ms(clock_now(), fence_left_ms(ctx)), NULL, NULL, answer,
-				   &err);
+	int rc = rpc_client_call(session->client, op, NULL,
+				 mono_add_ms(clock_now(), fence_left_ms(ctx)), NULL, NULL, answer,
+				 &err);
 
 	return rc ? fence_fail(ctx, rc, err.next, "%s", err.text) : 0;
 }
@@ -184,7 +184,8 @@ static int pill_open(struct fence_ctx *ctx)
 
 	fence_set_data(ctx, session);
 	fence_object(ctx, "lockd");
-	rc = lockd_client_open(&session->client, socket && *socket ? socket : NULL, deadline, &err);
+	rc = rpc_client_open(&session->client, &lockd_daemon, socket && *socket ? socket : NULL,
+			     deadline, &err);
 	if (rc)
 		return fence_fail(ctx, rc, err.next, "%s", err.text);
 	rc = ask(ctx, "status", &answer);
@@ -210,7 +211,7 @@ static void pill_close(struct fence_ctx *ctx)
 	if (!session)
 		return;
 	if (session->client)
-		lockd_client_close(session->client);
+		rpc_client_close(session->client);
 	free(session);
 }
 
@@ -496,16 +497,16 @@ static void timeouts_fill(void)
 {
 	mono_t deadline = mono_add_ms(clock_now(), ASK_MS);
 	int64_t power_ms = 0;
-	struct lockd_client *client;
+	struct rpc_client *client;
 	json_t *status = NULL;
 	struct err err;
 
-	if (lockd_client_open(&client, NULL, deadline, &err) == 0) {
-		if (lockd_client_call(client, "status", NULL, deadline, NULL, NULL, &status,
-				      &err) == 0)
+	if (rpc_client_open(&client, &lockd_daemon, NULL, deadline, &err) == 0) {
+		if (rpc_client_call(client, "status", NULL, deadline, NULL, NULL, &status, &err) ==
+		    0)
 			power_ms = longest_ms(status);
 		json_decref(status);
-		lockd_client_close(client);
+		rpc_client_close(client);
 	}
 	if (power_ms <= 0 || power_ms > HOUR_MS)
 		power_ms = POWER_TIMEOUT_MS;

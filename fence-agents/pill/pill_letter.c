@@ -33,8 +33,8 @@ struct pill_letter {
 	/* Of both, under the lock. */
 	pthread_mutex_t lock;
 	struct pill_news news;
-	struct lockd_client *client; /* that is being waited for */
-	int is_over;		     /* nobody wants to know any more */
+	struct rpc_client *client; /* that is being waited for */
+	int is_over;		   /* nobody wants to know any more */
 };
 
 /* ---- the thread ---- */
@@ -72,7 +72,7 @@ static void progressed(const char *word, const json_t *object, void *context)
 }
 
 /* Hold the client where pill_letter_free() finds it. 0: go on; else nobody wants to know. */
-static int client_hold(struct pill_letter *letter, struct lockd_client *client)
+static int client_hold(struct pill_letter *letter, struct rpc_client *client)
 {
 	int is_over;
 
@@ -103,10 +103,11 @@ static int outcome_take(struct pill_letter *letter, const json_t *answer, struct
 static int letter_try(struct pill_letter *letter, struct err *err)
 {
 	mono_t now = clock_now();
-	struct lockd_client *client;
+	struct rpc_client *client;
 	json_t *answer = NULL;
 	json_t *fields;
-	int rc = lockd_client_open(&client, letter->socket, mono_add_ms(now, OPEN_MS), err);
+	int rc = rpc_client_open(&client, &lockd_daemon, letter->socket, mono_add_ms(now, OPEN_MS),
+				 err);
 
 	if (rc)
 		return rc;
@@ -114,13 +115,13 @@ static int letter_try(struct pill_letter *letter, struct err *err)
 			   letter->pill, "timeout_ms",
 			   (json_int_t)mono_left_ms(now, letter->deadline) + 1);
 	if (client_hold(letter, client) == 0)
-		rc = lockd_client_call(client, "send", fields,
-				       mono_add_ms(letter->deadline, ANSWER_MS), progressed, letter,
-				       &answer, err);
+		rc = rpc_client_call(client, "send", fields,
+				     mono_add_ms(letter->deadline, ANSWER_MS), progressed, letter,
+				     &answer, err);
 	else
 		json_decref(fields);
 	client_hold(letter, NULL);
-	lockd_client_close(client);
+	rpc_client_close(client);
 	if (rc == 0 && answer)
 		rc = outcome_take(letter, answer, err);
 	json_decref(answer);
@@ -210,7 +211,7 @@ void pill_letter_free(struct pill_letter *letter)
 	letter->is_over = 1;
 	/* Whoever waits for an answer finds that the other side has gone. */
 	if (letter->client)
-		shutdown(lockd_client_fd(letter->client), SHUT_RDWR);
+		shutdown(rpc_client_fd(letter->client), SHUT_RDWR);
 	pthread_mutex_unlock(&letter->lock);
 	pthread_join(letter->thread, NULL);
 	pthread_mutex_destroy(&letter->lock);

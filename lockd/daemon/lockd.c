@@ -20,12 +20,12 @@
 
 #include "diskhb/key_io.h"
 #include "host/clock.h"
+#include "host/daemon.h"
 #include "host/machine.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_server_io.h"
 #include "lockd/daemon/lockd_state_io.h"
-#include "lockd/daemon/lockd_system_io.h"
 #include "lockd/daemon/lockd_watch_io.h"
 #include "lockd/locks/lock_device_io.h"
 
@@ -42,7 +42,7 @@ static uv_signal_t signals[2];
 
 static int fail(const struct err *err)
 {
-	lockd_log(LOCKD_FAULT, "%s%s%s", err->text, err->next[0] ? "; " : "", err->next);
+	daemon_log(DAEMON_FAULT, "%s%s%s", err->text, err->next[0] ? "; " : "", err->next);
 	return err->rc == RC_CONFIG ? EXIT_OPTIONS : EXIT_FAULT;
 }
 
@@ -114,7 +114,7 @@ static void finish(void)
 {
 	uv_timer_t limit;
 
-	lockd_server_close(&lockd);
+	rpc_server_close(&lockd.server);
 	for (size_t i = 0; lockd_parts[i]; i++)
 		if (lockd_parts[i]->end)
 			lockd_parts[i]->end(&lockd);
@@ -144,17 +144,17 @@ static int serve(void)
 
 	words_init(&lockd.words);
 	signals_watch();
-	lockd_harden(lockd.options.priority);
+	daemon_harden(lockd.options.priority);
 	if (begin(&err)) {
 		status = fail(&err);
 	} else {
-		lockd_log(LOCKD_INFO, "node %u (%s) of cluster \"%s\", %u disk(s), at %s",
-			  lockd.config.node, lockd.config.name, lockd.super.cluster_name,
-			  lockd.disks_count, lockd.options.socket);
+		daemon_log(DAEMON_INFO, "node %u (%s) of cluster \"%s\", %u disk(s), at %s",
+			   lockd.config.node, lockd.config.name, lockd.super.cluster_name,
+			   lockd.disks_count, lockd.options.socket);
 		if (!lockd.key.is_set)
-			lockd_log(LOCKD_WARN,
-				  "cluster \"%s\" " CLUSTER_KEY_NONE "; " CLUSTER_KEY_NONE_NEXT,
-				  lockd.super.cluster_name);
+			daemon_log(DAEMON_WARN,
+				   "cluster \"%s\" " CLUSTER_KEY_NONE "; " CLUSTER_KEY_NONE_NEXT,
+				   lockd.super.cluster_name);
 		while (!lockd.is_ended)
 			uv_run(&lockd.loop, UV_RUN_ONCE);
 		status = lockd.exit_status;

@@ -22,7 +22,9 @@
 #include "base/err.h"
 #include "diskhb/hb_io.h"
 #include "host/boot_timer.h"
+#include "host/daemon.h"
 #include "host/disk.h"
+#include "host/rpc/rpc_server.h"
 #include "lockd/daemon/lockd_options.h"
 
 /* Whose answer is it? Bit 63 is the heartbeat's (HB_IO_TOKEN_BIT). */
@@ -31,53 +33,25 @@
 #define LOCKD_TOKEN_STORE (UINT64_C(1) << 60)
 
 struct lockd;
-struct lockd_call;
 
 /* ---- clients ---- */
 
 /* One op of the protocol (docs/lockd-protocol.md). run() answers now or later by exactly one of
- * lockd_call_ok() and lockd_call_fail(). */
+ * rpc_call_ok() and rpc_call_fail(). */
 struct lockd_op {
 	const char *name; /* NULL ends a table */
-	void (*run)(struct lockd_call *call);
+	void (*run)(struct rpc_call *call);
 	/* Refused with RC_STATE as long as this node is not active on its disks. */
 	int needs_active;
 };
 
-/* An open request. The server frees it with the final answer, or when the client disconnects. A
- * part that answers later sets `gone` to hear of a disconnect. After that it must neither use nor
- * answer the call. */
-struct lockd_call {
-	struct lockd *lockd;
-	const json_t *request; /* the object, until the final answer */
-	json_int_t id;
-	const char *op;
-	pid_t pid; /* of the client, as the kernel says */
-	uid_t uid;
-	void *data; /* the part's */
-	void (*gone)(struct lockd_call *call);
-	struct lockd_peer *peer; /* the server's own */
-	struct lockd_call *next; /* the server's own */
-};
+static inline struct lockd *lockd_of(const struct rpc_call *call)
+{
+	return call->owner;
+}
 
-/* The final answer: {"v":1,"id":N,"ok":true} with the members of `fields`, whose reference is
- * taken; NULL for none. */
-void lockd_call_ok(struct lockd_call *call, json_t *fields);
-
-/* The final answer: {"v":1,"id":N,"ok":false,"cause":"state","error":"object: cause; next step"}. */
-void lockd_call_fail(struct lockd_call *call, const struct err *err);
-
-/* Before the final answer: {"v":1,"id":N,"progress":WORD} with the members of `fields` (taken). */
-void lockd_call_progress(struct lockd_call *call, const char *word, json_t *fields);
-
-/* Members of the request. 0, or RC_CONFIG with *err filled; a missing member leaves *value as it
- * is when `required` is 0. Text points into the request. */
-int lockd_call_text(const struct lockd_call *call, const char *member, int required,
-		    const char **value, struct err *err);
-int lockd_call_number(const struct lockd_call *call, const char *member, int required,
-		      int64_t least, int64_t most, int64_t *value, struct err *err);
 /* "to": a node by its id or by the name that its heartbeat tells. */
-int lockd_call_node(const struct lockd_call *call, const char *member, uint16_t *node,
+int lockd_call_node(const struct rpc_call *call, const char *member, uint16_t *node,
 		    struct err *err);
 
 enum lockd_topic {
@@ -169,22 +143,16 @@ mono_t lockd_lease_until(const struct lockd *lockd);
 int lockd_rest_begin(struct lockd *lockd, struct err *err);
 void lockd_rest_end(struct lockd *lockd);
 
-/* ---- logging: lines for the journal, the last ones for the node's last words too ---- */
+/* ---- logging ---- */
 
-enum lockd_weight { LOCKD_FAULT = 3, LOCKD_WARN = 4, LOCKD_INFO = 6 }; /* as syslog's */
-
-void lockd_log(enum lockd_weight weight, const char *fmt, ...)
-	__attribute__((format(printf, 2, 3)));
-
-/* And into the last words on the disk. */
-void lockd_say(struct lockd *lockd, enum lockd_weight weight, const char *fmt, ...)
+/* As daemon_log(), and into the last words on the disk. */
+void lockd_say(struct lockd *lockd, enum daemon_weight weight, const char *fmt, ...)
 	__attribute__((format(printf, 3, 4)));
 
 /* ---- the daemon ---- */
 
 struct lockd_paths;	/* lockd_disks_io.c */
 struct lockd_heartbeat; /* lockd_heartbeat_io.c */
-struct lockd_server;	/* lockd_server_io.c */
 struct lockd_watch;	/* lockd_watch_io.c */
 struct lockd_state;	/* lockd_state_io.c */
 
@@ -210,7 +178,7 @@ struct lockd {
 	struct witness witness;	   /* its memory is kept by lockd_state_io.c */
 	struct lockd_paths *paths;
 	struct lockd_heartbeat *heartbeat_shell;
-	struct lockd_server *server;
+	struct rpc_server *server;
 	struct lockd_watch *watch;
 	struct lockd_state *state;
 	void *data[LOCKD_PARTS_MAX];

@@ -129,7 +129,7 @@ static void path_shut(struct path *path, const struct err *err)
 	/* At the start the caller says it. The name is in the error. */
 	if (!path->lockd->paths->is_starting && is_new) {
 		path->told = *err;
-		lockd_say(path->lockd, LOCKD_WARN, "%s; %s", err->text,
+		lockd_say(path->lockd, DAEMON_WARN, "%s; %s", err->text,
 			  err->next[0] ? err->next : "it is tried again");
 	}
 	if (disk)
@@ -157,7 +157,7 @@ static void path_accept(struct path *path, const struct hb_area *area)
 	}
 	if (lockd->paths->is_starting)
 		return;
-	lockd_say(lockd, LOCKD_INFO, "disk %u is there: %s", d + 1, disk_name(path->disk));
+	lockd_say(lockd, DAEMON_INFO, "disk %u is there: %s", d + 1, disk_name(path->disk));
 	if (lockd->heartbeat)
 		hb_io_disk_set(lockd->heartbeat, d, &heartbeat_disk);
 	lockd_path(lockd, d, LOCKD_PATH_OPENED);
@@ -247,14 +247,14 @@ static void session_look(struct path *path, const struct disk_answer *answer)
 	    (answer->rc == RC_UNREACHABLE || (answer->rc && slot->is_lost))) {
 		if (!slot->is_lost && disk_facts(path->disk)->kind == DISK_ISCSI) {
 			slot->is_lost = 1;
-			lockd_say(path->lockd, LOCKD_WARN, "disk %u: %s; logging in again",
+			lockd_say(path->lockd, DAEMON_WARN, "disk %u: %s; logging in again",
 				  slot->index + 1, answer->err->text);
 			lockd_path(path->lockd, slot->index, LOCKD_PATH_LOST);
 		}
 		reinstate(path, answer->ended_at);
 	} else if (answer->kind == DISK_DONE && answer->rc == 0 && slot->is_lost) {
 		slot->is_lost = 0;
-		lockd_say(path->lockd, LOCKD_INFO, "disk %u: logged in again", slot->index + 1);
+		lockd_say(path->lockd, DAEMON_INFO, "disk %u: logged in again", slot->index + 1);
 		lockd_path(path->lockd, slot->index, LOCKD_PATH_BACK);
 	}
 }

@@ -12,10 +12,10 @@
 #include "base/text.h"
 #include "base/timing.h"
 #include "host/clock.h"
+#include "host/daemon.h"
 #include "host/machine.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_state_io.h"
-#include "lockd/daemon/lockd_system_io.h"
 #include "lockd/daemon/lockd_watch_io.h"
 #include "watchdog/client/notify_io.h"
 
@@ -162,7 +162,7 @@ static void lease_lost(struct lockd *lockd)
 	lockd_event(lockd, LOCKD_TOPIC_LEASE, json_pack("{s:s}", "state", "lost"));
 	notify_send("STATUS=lease lost");
 	if (is_reset_due)
-		lockd_log(LOCKD_FAULT, "no renewal any more: the watchdog resets this machine");
+		daemon_log(DAEMON_FAULT, "no renewal any more: the watchdog resets this machine");
 	else
 		lockd->heartbeat_shell->again_at = mono_add_ms(clock_now(),
 							       lockd->options.interval_ms);
@@ -209,8 +209,8 @@ static void name_look(struct lockd *lockd, uint16_t node)
 
 	if (strcmp(name, lockd->config.name) != 0)
 		return;
-	lockd_say(lockd, LOCKD_FAULT, "node %u is called \"%s\" too; give each a --name of its own",
-		  node, name);
+	lockd_say(lockd, DAEMON_FAULT,
+		  "node %u is called \"%s\" too; give each a --name of its own", node, name);
 	if (lockd->is_active || lockd->is_stopping)
 		return;
 	/* In order, for a heartbeat may be out already. */
@@ -259,7 +259,7 @@ void lockd_give_up(struct lockd *lockd, const char *why)
 {
 	if (lockd->is_dying || !lockd->options.watchdog)
 		return;
-	lockd_say(lockd, LOCKD_FAULT, "this node is given up: %s", why);
+	lockd_say(lockd, DAEMON_FAULT, "this node is given up: %s", why);
 	die(lockd);
 }
 
@@ -320,7 +320,7 @@ static void note_own(struct lockd *lockd, const struct note *kept)
 	}
 }
 
-static enum lockd_weight note_weight(const struct hb_note *note)
+static enum daemon_weight note_weight(const struct hb_note *note)
 {
 	switch (note->kind) {
 	case HB_NOTE_REFUSED:
@@ -332,19 +332,19 @@ static enum lockd_weight note_weight(const struct hb_note *note)
 	case HB_NOTE_PEER_DUPLICATE:
 	case HB_NOTE_DIE:
 	case HB_NOTE_RECORD_FORGED:
-		return LOCKD_FAULT;
+		return DAEMON_FAULT;
 	case HB_NOTE_CLAIM_VOID:
 	case HB_NOTE_DISK_FAILED:
 	case HB_NOTE_DISK_STALE:
 	case HB_NOTE_RECORD_BAD:
-		return LOCKD_WARN;
+		return DAEMON_WARN;
 	case HB_NOTE_PEER:
-		return note->state == HB_PEER_SUSPECT || note->state == HB_PEER_DEAD ? LOCKD_WARN
-										     : LOCKD_INFO;
+		return note->state == HB_PEER_SUSPECT || note->state == HB_PEER_DEAD ? DAEMON_WARN
+										     : DAEMON_INFO;
 	case HB_NOTE_PILL:
-		return note->pill >= SLOT_PILL_CRASH ? LOCKD_WARN : LOCKD_INFO;
+		return note->pill >= SLOT_PILL_CRASH ? DAEMON_WARN : DAEMON_INFO;
 	default:
-		return LOCKD_INFO;
+		return DAEMON_INFO;
 	}
 }
 
@@ -361,7 +361,7 @@ static void notes_hand_out(struct lockd *lockd)
 		shell->notes = kept->next;
 		if (!shell->notes)
 			shell->notes_end = &shell->notes;
-		lockd_log(note_weight(&kept->note), "%s", kept->line);
+		daemon_log(note_weight(&kept->note), "%s", kept->line);
 		note_own(lockd, kept);
 		for (size_t i = 0; lockd_parts[i]; i++)
 			if (lockd_parts[i]->noted)
@@ -489,7 +489,7 @@ void lockd_stop(struct lockd *lockd, const char *why)
 	if (lockd->is_stopping)
 		return;
 	lockd->is_stopping = 1;
-	lockd_say(lockd, LOCKD_INFO, "stopping: %s", why);
+	lockd_say(lockd, DAEMON_INFO, "stopping: %s", why);
 	notify_send("STOPPING=1");
 }
 
@@ -520,8 +520,8 @@ static void stop_look(struct lockd *lockd, mono_t now)
 
 	if (parts_stop(lockd) || lockd->resting > 0) {
 		if (mono_reached(now, shell->stop_told)) {
-			lockd_log(LOCKD_WARN, "still stopping: %u lock(s) are held",
-				  lockd->resting);
+			daemon_log(DAEMON_WARN, "still stopping: %u lock(s) are held",
+				   lockd->resting);
 			shell->stop_told = mono_add_ms(now, STOP_TELL_MS);
 		}
 		return;
@@ -551,7 +551,7 @@ static void heartbeat_look(struct lockd *lockd, mono_t now)
 		return;
 	shell->again_at = MONO_NEVER;
 	if (heartbeat_start(lockd, &err)) {
-		lockd_log(LOCKD_FAULT, "%s", err.text);
+		daemon_log(DAEMON_FAULT, "%s", err.text);
 		end(lockd, STATUS_FAULT);
 	}
 }
@@ -572,7 +572,7 @@ static void tick_fired(struct boot_timer *timer)
 	heartbeat_look(lockd, now);
 	if (lockd->is_stopping)
 		stop_look(lockd, now);
-	lockd_notify_alive(now);
+	notify_alive(now);
 	if (!lockd->is_ended)
 		boot_timer_set(timer, mono_add_ms(now, lockd->options.interval_ms));
 }

@@ -25,14 +25,14 @@ enum {
 };
 
 struct probe {
-	struct lockd_call *call;
+	struct rpc_call *call;
 	json_t *nodes;
 	unsigned waiting;
 };
 
 struct wait {
 	struct wait *next;
-	struct lockd_call *call; /* of a send; NULL: of a probe */
+	struct rpc_call *call; /* of a send; NULL: of a probe */
 	struct probe *probe;
 	uint64_t request;
 	uint16_t to;
@@ -101,21 +101,21 @@ static void wait_abandon(struct lockd *lockd, struct wait *wait)
 		lockd_heartbeat_event(lockd, &withdraw);
 }
 
-static void call_gone(struct lockd_call *call)
+static void call_gone(struct rpc_call *call)
 {
-	wait_abandon(call->lockd, call->data);
+	wait_abandon(lockd_of(call), call->data);
 }
 
 /* ---- probes ---- */
 
 static void probe_end(struct probe *probe)
 {
-	struct lockd_call *call = probe->call;
+	struct rpc_call *call = probe->call;
 	json_t *nodes = probe->nodes;
 
 	free(probe);
 	if (call)
-		lockd_call_ok(call, json_pack("{s:o}", "nodes", nodes));
+		rpc_call_ok(call, json_pack("{s:o}", "nodes", nodes));
 	else
 		json_decref(nodes);
 }
@@ -136,7 +136,7 @@ static void probe_note(struct lockd *lockd, struct probe *probe, uint16_t node, 
 		probe_end(probe);
 }
 
-static void probe_gone(struct lockd_call *call)
+static void probe_gone(struct rpc_call *call)
 {
 	/* Its letters are harmless, and end by themselves. */
 	((struct probe *)call->data)->call = NULL;
@@ -155,16 +155,16 @@ static void event_send(struct lockd *lockd, const struct wait *wait, const char 
 	lockd_heartbeat_event(lockd, &send);
 }
 
-static void probe_run(struct lockd_call *call)
+static void probe_run(struct rpc_call *call)
 {
-	struct lockd *lockd = call->lockd;
+	struct lockd *lockd = lockd_of(call);
 	const struct hb_core *core = hb_io_core(lockd->heartbeat);
 	struct probe *probe;
 	int64_t timeout_ms = PROBE_TIMEOUT_MS;
 	struct err err;
 
-	if (lockd_call_number(call, "timeout_ms", 0, 1, TIMEOUT_MOST_MS, &timeout_ms, &err)) {
-		lockd_call_fail(call, &err);
+	if (rpc_call_number(call, "timeout_ms", 0, 1, TIMEOUT_MOST_MS, &timeout_ms, &err)) {
+		rpc_call_fail(call, &err);
 		return;
 	}
 	probe = calloc(1, sizeof *probe);
@@ -196,7 +196,7 @@ static void probe_run(struct lockd_call *call)
 static void send_fail(struct lockd *lockd, struct wait *wait, int rc, const char *next,
 		      const char *text)
 {
-	struct lockd_call *call = wait->call;
+	struct rpc_call *call = wait->call;
 	char name[NODE_NAME_BYTES];
 	struct err err;
 
@@ -204,7 +204,7 @@ static void send_fail(struct lockd *lockd, struct wait *wait, int rc, const char
 	err_set(&err, rc, next, "%s pill to node %u%s%s%s: %s", slot_pill_word(wait->pill),
 		wait->to, name[0] ? " (" : "", name, name[0] ? ")" : "", text);
 	wait_remove(mail_of(lockd), wait);
-	lockd_call_fail(call, &err);
+	rpc_call_fail(call, &err);
 }
 
 static void wait_fail(struct lockd *lockd, struct wait *wait, int rc, const char *next,
@@ -224,7 +224,7 @@ static void wait_fail(struct lockd *lockd, struct wait *wait, int rc, const char
 /* A final outcome that is no failure. */
 static void wait_end(struct lockd *lockd, struct wait *wait, const char *outcome)
 {
-	struct lockd_call *call = wait->call;
+	struct rpc_call *call = wait->call;
 	struct probe *probe = wait->probe;
 	int64_t took_ms = mono_diff_ms(wait->posted_at, clock_now());
 	uint16_t to = wait->to;
@@ -234,10 +234,10 @@ static void wait_end(struct lockd *lockd, struct wait *wait, const char *outcome
 
 	wait_remove(mail_of(lockd), wait);
 	if (call)
-		lockd_call_ok(call, json_pack("{s:s, s:i, s:s, s:I, s:s}", "outcome", outcome, "to",
-					      (int)to, "name", lockd_node_name(lockd, to),
-					      "took_ms", (json_int_t)took_ms, "peer_state",
-					      hb_peer_state_word(state)));
+		rpc_call_ok(call, json_pack("{s:s, s:i, s:s, s:I, s:s}", "outcome", outcome, "to",
+					    (int)to, "name", lockd_node_name(lockd, to), "took_ms",
+					    (json_int_t)took_ms, "peer_state",
+					    hb_peer_state_word(state)));
 	else
 		probe_note(lockd, probe, to, NULL, took_ms);
 }
@@ -277,11 +277,11 @@ static void wait_noted(struct lockd *lockd, struct wait *wait, const struct hb_n
 	switch (note->mail) {
 	case HB_MAIL_POSTED:
 		if (wait->call)
-			lockd_call_progress(wait->call, "posted", letter_json(lockd, wait));
+			rpc_call_progress(wait->call, "posted", letter_json(lockd, wait));
 		return;
 	case HB_MAIL_DELIVERED:
 		if (wait->call)
-			lockd_call_progress(wait->call, "delivered", letter_json(lockd, wait));
+			rpc_call_progress(wait->call, "delivered", letter_json(lockd, wait));
 		return;
 	case HB_MAIL_ACCEPTED:
 		wait_end(lockd, wait, "accepted");
@@ -366,10 +366,10 @@ static void mail_lease(struct lockd *lockd, mono_t now, mono_t until)
 
 /* ---- ops ---- */
 
-static int pill_read(const struct lockd_call *call, enum slot_pill_kind *pill, struct err *err)
+static int pill_read(const struct rpc_call *call, enum slot_pill_kind *pill, struct err *err)
 {
 	const char *word = NULL;
-	int rc = lockd_call_text(call, "pill", 1, &word, err);
+	int rc = rpc_call_text(call, "pill", 1, &word, err);
 
 	for (*pill = SLOT_PILL_TEST; rc == 0 && *pill < SLOT_PILL_KINDS; (*pill)++)
 		if (strcmp(word, slot_pill_word(*pill)) == 0)
@@ -386,7 +386,7 @@ struct send {
 	int64_t timeout_ms;
 };
 
-static int send_read(const struct lockd_call *call, struct send *send, struct err *err)
+static int send_read(const struct rpc_call *call, struct send *send, struct err *err)
 {
 	int rc = lockd_call_node(call, "to", &send->to, err);
 
@@ -394,14 +394,13 @@ static int send_read(const struct lockd_call *call, struct send *send, struct er
 	if (rc == 0)
 		rc = pill_read(call, &send->pill, err);
 	if (rc == 0)
-		rc = lockd_call_text(call, "text", send->pill == SLOT_PILL_MESSAGE, &send->text,
-				     err);
+		rc = rpc_call_text(call, "text", send->pill == SLOT_PILL_MESSAGE, &send->text, err);
 	if (rc == 0)
-		rc = lockd_call_number(call, "timeout_ms", 0, 1, TIMEOUT_MOST_MS, &send->timeout_ms,
-				       err);
+		rc = rpc_call_number(call, "timeout_ms", 0, 1, TIMEOUT_MOST_MS, &send->timeout_ms,
+				     err);
 	if (rc)
 		return rc;
-	if (send->to == call->lockd->config.node)
+	if (send->to == lockd_of(call)->config.node)
 		return err_set(err, RC_CONFIG, NULL, "request: \"to\" is this node itself");
 	if (send->text && send->pill != SLOT_PILL_MESSAGE)
 		return err_set(err, RC_CONFIG, NULL, "request: only a message has a \"text\"");
@@ -422,23 +421,23 @@ static int letter_join(struct lockd *lockd, struct wait *wait)
 	    core->slot.outbox.pills[wait->to - 1].kind != (uint8_t)wait->pill)
 		return 0;
 	wait->request = letter->request;
-	lockd_call_progress(wait->call, "posted", letter_json(lockd, wait));
+	rpc_call_progress(wait->call, "posted", letter_json(lockd, wait));
 	if (letter->delivered)
-		lockd_call_progress(wait->call, "delivered", letter_json(lockd, wait));
+		rpc_call_progress(wait->call, "delivered", letter_json(lockd, wait));
 	if (letter->expired)
 		wait_end(lockd, wait, "expired");
 	return 1;
 }
 
-static void send_run(struct lockd_call *call)
+static void send_run(struct rpc_call *call)
 {
-	struct lockd *lockd = call->lockd;
+	struct lockd *lockd = lockd_of(call);
 	struct send send;
 	struct wait *wait;
 	struct err err;
 
 	if (send_read(call, &send, &err)) {
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	wait = wait_add(lockd, send.to, send.pill, send.timeout_ms);
@@ -446,15 +445,15 @@ static void send_run(struct lockd_call *call)
 	call->data = wait;
 	call->gone = call_gone;
 	if (send.pill >= SLOT_PILL_CRASH)
-		lockd_say(lockd, LOCKD_WARN, "process %d sends node %u a %s pill", call->pid,
+		lockd_say(lockd, DAEMON_WARN, "process %d sends node %u a %s pill", call->pid,
 			  send.to, slot_pill_word(send.pill));
 	if (!letter_join(lockd, wait))
 		event_send(lockd, wait, send.text);
 }
 
-static void withdraw_run(struct lockd_call *call)
+static void withdraw_run(struct rpc_call *call)
 {
-	struct lockd *lockd = call->lockd;
+	struct lockd *lockd = lockd_of(call);
 	const struct hb_core *core = hb_io_core(lockd->heartbeat);
 	struct hb_event withdraw = { .kind = HB_EVENT_WITHDRAW };
 	const struct hb_letter *letter;
@@ -462,21 +461,21 @@ static void withdraw_run(struct lockd_call *call)
 	uint16_t to;
 
 	if (lockd_call_node(call, "to", &to, &err)) {
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	letter = &core->letters[to - 1];
 	if (!letter->in_use) {
 		err_set(&err, RC_STATE, NULL, "node %u: nothing is posted to it", to);
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	/* All that was taken over from the incarnation before has the number 0, so the node counts. */
 	withdraw.request = letter->request;
 	withdraw.to = to;
-	lockd_say(lockd, LOCKD_INFO, "process %d takes back the %s pill to node %u", call->pid,
+	lockd_say(lockd, DAEMON_INFO, "process %d takes back the %s pill to node %u", call->pid,
 		  slot_pill_word(core->slot.outbox.pills[to - 1].kind), to);
-	lockd_call_ok(call, json_pack("{s:b}", "delivered", letter->delivered));
+	rpc_call_ok(call, json_pack("{s:b}", "delivered", letter->delivered));
 	lockd_heartbeat_event(lockd, &withdraw);
 }
 

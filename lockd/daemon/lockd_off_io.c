@@ -85,18 +85,18 @@ static void void_keep(struct lockd *lockd, uint16_t node)
 	int fd = open(void_path(lockd, node, path), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
 		      0600);
 
-	lockd_say(lockd, LOCKD_FAULT,
+	lockd_say(lockd, DAEMON_FAULT,
 		  "node %u (%s) may run although its power was proven off; check which machine its "
 		  "fence device switches",
 		  node, lockd_node_name(lockd, node));
 	if (fd < 0) {
-		lockd_log(LOCKD_WARN, "%s: %s; a restart of lockd forgets that", path,
-			  strerror(errno));
+		daemon_log(DAEMON_WARN, "%s: %s; a restart of lockd forgets that", path,
+			   strerror(errno));
 		return;
 	}
 	close(fd);
 	entries(lockd)[node - 1] = (struct entry){ 0 };
-	lockd_log(LOCKD_WARN, "no power cut frees its locks until %s is removed", path);
+	daemon_log(DAEMON_WARN, "no power cut frees its locks until %s is removed", path);
 }
 
 struct off_memory lockd_off_memory(struct lockd *lockd, uint16_t node)
@@ -116,17 +116,17 @@ const char *lockd_off_word(struct lockd *lockd, uint16_t node)
 	return words[is_void(lockd, node) ? OFF_VOID : verdict_of(lockd, node)];
 }
 
-static void power_off(struct lockd_call *call)
+static void power_off(struct rpc_call *call)
 {
-	struct lockd *lockd = call->lockd;
+	struct lockd *lockd = lockd_of(call);
 	int64_t number = 0, incarnation = 0;
 	struct err err = { 0 };
 	char path[PATH_MAX];
 	uint16_t node;
 
-	if (lockd_call_number(call, "node", 1, 1, lockd->super.nodes_max, &number, &err) ||
-	    lockd_call_number(call, "incarnation", 1, 1, UINT32_MAX, &incarnation, &err)) {
-		lockd_call_fail(call, &err);
+	if (rpc_call_number(call, "node", 1, 1, lockd->super.nodes_max, &number, &err) ||
+	    rpc_call_number(call, "incarnation", 1, 1, UINT32_MAX, &incarnation, &err)) {
+		rpc_call_fail(call, &err);
 		return;
 	}
 	node = (uint16_t)number;
@@ -134,7 +134,7 @@ static void power_off(struct lockd_call *call)
 		err_set(&err, RC_STATE, "see holdfast lock status",
 			"node %u: incarnation %u is not the newest one of another node", node,
 			(unsigned)incarnation);
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	if (is_void(lockd, node)) {
@@ -143,15 +143,15 @@ static void power_off(struct lockd_call *call)
 			"file",
 			"node %u: has outlived a proven power cut before (%s)", node,
 			void_path(lockd, node, path));
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	if (verdict_of(lockd, node) == OFF_NONE)
 		entries(lockd)[node - 1].proof = (struct off_proof){ (uint32_t)incarnation,
 								     clock_now() };
-	lockd_say(lockd, LOCKD_WARN, "node %u (%s): process %d reports its power proven off", node,
+	lockd_say(lockd, DAEMON_WARN, "node %u (%s): process %d reports its power proven off", node,
 		  lockd_node_name(lockd, node), (int)call->pid);
-	lockd_call_ok(call, NULL);
+	rpc_call_ok(call, NULL);
 }
 
 static void verdicts_log(struct lockd *lockd, mono_t now, mono_t until)
@@ -166,7 +166,7 @@ static void verdicts_log(struct lockd *lockd, mono_t now, mono_t until)
 			continue;
 		entry->logged = verdict;
 		if (verdict == OFF_CONFIRMED)
-			lockd_say(lockd, LOCKD_WARN,
+			lockd_say(lockd, DAEMON_WARN,
 				  "node %u (%s) is off and silent: its locks are free", node,
 				  lockd_node_name(lockd, node));
 		if (verdict == OFF_VOID)

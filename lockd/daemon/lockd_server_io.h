@@ -4,8 +4,7 @@
  *
  * Callers: lockd.c; parts answer by the calls of lockd.h.
  *
- * A client costs a bounded amount of memory and delays nobody, whatever it sends and however slowly
- * it reads. Only root and lockd's own user are served.
+ * Only root and lockd's own user are served.
  */
 #ifndef HOLDFAST_LOCKD_SERVER_IO_H
 #define HOLDFAST_LOCKD_SERVER_IO_H
@@ -14,14 +13,5 @@
 
 /* Listen. RC_BUSY: another program does so at this path. */
 int lockd_server_open(struct lockd *lockd, struct err *err);
-
-/* How many clients there are. */
-unsigned lockd_server_clients(const struct lockd *lockd);
-
-/* The op "subscribe". */
-void lockd_server_subscribe(struct lockd_call *call);
-
-/* Drop all clients and the socket; the loop has to turn. */
-void lockd_server_close(struct lockd *lockd);
 
 #endif

@@ -8,12 +8,12 @@
 
 #include "base/timing_peer.h"
 #include "host/clock.h"
+#include "host/rpc/rpc_request.h"
 #include "lockd/daemon/lockd.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_off_io.h"
 #include "lockd/daemon/lockd_parts.h"
-#include "lockd/daemon/lockd_request.h"
 #include "lockd/daemon/lockd_server_io.h"
 #include "lockd/daemon/lockd_watch_io.h"
 
@@ -28,13 +28,13 @@ static void put_cluster(const struct lockd *lockd, json_t *object)
 	json_object_set_new(object, "name", json_string(lockd->config.name));
 }
 
-static void hello(struct lockd_call *call)
+static void hello(struct rpc_call *call)
 {
 	json_t *answer = json_pack("{s:s, s:s, s:i}", "program", "lockd", "version",
-				   HOLDFAST_VERSION, "protocol", LOCKD_PROTOCOL_VERSION);
+				   HOLDFAST_VERSION, "protocol", RPC_VERSION);
 
-	put_cluster(call->lockd, answer);
-	lockd_call_ok(call, answer);
+	put_cluster(lockd_of(call), answer);
+	rpc_call_ok(call, answer);
 }
 
 /* The chain of timeouts that follows from the options, in milliseconds. */
@@ -135,14 +135,14 @@ static json_t *peers_json(struct lockd *lockd)
 	return array;
 }
 
-static void peers(struct lockd_call *call)
+static void peers(struct rpc_call *call)
 {
-	lockd_call_ok(call, json_pack("{s:o}", "peers", peers_json(call->lockd)));
+	rpc_call_ok(call, json_pack("{s:o}", "peers", peers_json(lockd_of(call))));
 }
 
-static void status(struct lockd_call *call)
+static void status(struct rpc_call *call)
 {
-	struct lockd *lockd = call->lockd;
+	struct lockd *lockd = lockd_of(call);
 	json_t *answer = json_object();
 	char key[CLUSTER_KEY_PRINT_TEXT_BYTES];
 
@@ -160,19 +160,31 @@ static void status(struct lockd_call *call)
 	put_timing(lockd, answer);
 	json_object_set_new(answer, "disks", lockd_disks_json(lockd));
 	json_object_set_new(answer, "peers", peers_json(lockd));
-	json_object_set_new(answer, "clients", json_integer(lockd_server_clients(lockd)));
+	json_object_set_new(answer, "clients", json_integer(rpc_server_clients(lockd->server)));
 	for (size_t i = 0; lockd_parts[i]; i++)
 		if (lockd_parts[i]->status)
 			lockd_parts[i]->status(lockd, answer);
-	lockd_call_ok(call, answer);
+	rpc_call_ok(call, answer);
 }
 
 static const struct lockd_op ops[] = {
 	{ "hello", hello, 0 },
 	{ "status", status, 0 },
 	{ "peers", peers, 0 },
-	{ "subscribe", lockd_server_subscribe, 0 },
+	{ "subscribe", rpc_subscribe, 0 },
 	{ 0 },
 };
 
 const struct lockd_part lockd_show_part = { .name = "show", .ops = ops };
+
+void lockd_say(struct lockd *lockd, enum daemon_weight weight, const char *fmt, ...)
+{
+	char text[DAEMON_TEXT_BYTES];
+	va_list ap;
+
+	va_start(ap, fmt);
+	daemon_format(text, fmt, ap);
+	va_end(ap);
+	daemon_log(weight, "%s", text);
+	hb_io_say(&lockd->words, text);
+}

@@ -84,7 +84,7 @@ static int lock_take(struct lockd_state *state, const struct lockd *lockd, struc
 		return lock_busy(state, lockd, err);
 	/* For humans alone. */
 	if (ftruncate(state->lock_fd, 0) != 0 || dprintf(state->lock_fd, "%d\n", getpid()) < 0)
-		lockd_log(LOCKD_WARN, "%s: %s", state->lock_path, strerror(errno));
+		daemon_log(DAEMON_WARN, "%s: %s", state->lock_path, strerror(errno));
 	return 0;
 }
 
@@ -103,16 +103,17 @@ static void incarnation_read(struct lockd_state *state)
 		close(fd);
 	if (got <= 0) {
 		if (fd >= 0 || errno != ENOENT)
-			lockd_log(LOCKD_WARN,
-				  "%s: cannot be read; the disks alone know the last "
-				  "incarnation",
-				  state->path);
+			daemon_log(DAEMON_WARN,
+				   "%s: cannot be read; the disks alone know the last "
+				   "incarnation",
+				   state->path);
 		return;
 	}
 	number = strtoul(text, &end, 10);
 	if (*end != '\n' || number >= UINT32_MAX)
-		lockd_log(LOCKD_WARN, "%s: is no number; the disks alone know the last incarnation",
-			  state->path);
+		daemon_log(DAEMON_WARN,
+			   "%s: is no number; the disks alone know the last incarnation",
+			   state->path);
 	else
 		state->incarnation = (uint32_t)number;
 }
@@ -135,8 +136,8 @@ static void *keeper_main(void *arg)
 
 	if (folder_make_for(keeper->path, 0755) ||
 	    file_replace(keeper->path, keeper->data, keeper->bytes))
-		lockd_log(LOCKD_WARN, "%s: %s; the disks alone know the last %s", keeper->path,
-			  strerror(errno), keeper->what);
+		daemon_log(DAEMON_WARN, "%s: %s; the disks alone know the last %s", keeper->path,
+			   strerror(errno), keeper->what);
 	free(keeper);
 	keepers--;
 	return NULL;
@@ -168,7 +169,7 @@ static void keep(const char path[PATH_MAX], const char *what, const void *data, 
 	pthread_attr_destroy(&attr);
 	if (rc == 0)
 		return;
-	lockd_log(LOCKD_WARN, "%s: no thread: %s", keeper->path, strerror(rc));
+	daemon_log(DAEMON_WARN, "%s: no thread: %s", keeper->path, strerror(rc));
 	free(keeper);
 	keepers--;
 }
@@ -200,8 +201,8 @@ static void decisions_read(struct lockd_state *state, struct lockd *lockd)
 	fd = trust_open(state->decisions_path, TRUST_FILE, &err);
 	if (fd < 0 || read(fd, kept, sizeof *kept) != sizeof *kept ||
 	    kept->checksum != crc32c(&kept->memory, sizeof kept->memory)) {
-		lockd_log(LOCKD_WARN, "%s: %s; the disks alone know the last decisions",
-			  state->decisions_path, fd < 0 ? "cannot be read" : "is damaged");
+		daemon_log(DAEMON_WARN, "%s: %s; the disks alone know the last decisions",
+			   state->decisions_path, fd < 0 ? "cannot be read" : "is damaged");
 		memset(kept, 0, sizeof *kept);
 	}
 	if (fd >= 0)
@@ -250,8 +251,8 @@ static int cluster_follow(const struct lockd *lockd, const struct disk *disk, st
 		return RC_CONFIG;
 	if (fd >= 0) {
 		if (read(fd, ids + 1, sizeof ids - sizeof ids[0]) != sizeof ids - sizeof ids[0])
-			lockd_log(LOCKD_WARN, "%s: is damaged; an old image of the disk may pass",
-				  path);
+			daemon_log(DAEMON_WARN, "%s: is damaged; an old image of the disk may pass",
+				   path);
 		close(fd);
 	}
 	if (ids[1] == ids[0])
@@ -293,8 +294,8 @@ static int last_open(struct lockd_state *state, const struct lockd *lockd, struc
 		close(fd);
 	state->last = memory == MAP_FAILED ? &state->forgets : memory;
 	if (memory == MAP_FAILED)
-		lockd_log(
-			LOCKD_WARN,
+		daemon_log(
+			DAEMON_WARN,
 			"%s: cannot be shared; after a restart lockd waits until its old lease is "
 			"over",
 			path);

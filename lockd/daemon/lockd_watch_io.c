@@ -110,7 +110,7 @@ int lockd_watch_open(struct lockd *lockd, struct err *err)
 			       "--watchdog off",
 			       "watchdogd: none of its devices would reset this machine");
 	if (watch->terms.proof == HOLDFAST_WATCHDOG_PROOF_SOFTWARE)
-		lockd_log(LOCKD_WARN, "the watchdog is a timer of this kernel, and dies with it");
+		daemon_log(DAEMON_WARN, "the watchdog is a timer of this kernel, and dies with it");
 	return 0;
 }
 
@@ -177,7 +177,7 @@ static void terms_look(struct lockd *lockd, uint32_t before_ms)
 
 	if (now_ms == before_ms)
 		return;
-	lockd_say(lockd, LOCKD_FAULT, "the watchdog's timeout was %u ms and is %u ms now%s",
+	lockd_say(lockd, DAEMON_FAULT, "the watchdog's timeout was %u ms and is %u ms now%s",
 		  before_ms, now_ms, now_ms ? "" : ": nothing stands behind the lease");
 	lockd->config.watchdog_ms = now_ms;
 	lockd->config.grain_ms = now_ms ? timing_grain_ms(now_ms) : 0;
@@ -208,7 +208,7 @@ void lockd_watch_look(struct lockd *lockd, mono_t now)
 		watch->is_refused = 0;
 	} else if (!watch->is_refused) {
 		watch->is_refused = 1;
-		lockd_say(lockd, LOCKD_FAULT, "%s", watch->terms.why);
+		lockd_say(lockd, DAEMON_FAULT, "%s", watch->terms.why);
 		lockd_event(lockd, LOCKD_TOPIC_WATCHDOG,
 			    json_pack("{s:s, s:s}", "state", "refused", "why", watch->terms.why));
 	}
@@ -240,7 +240,7 @@ void lockd_watch_die(struct lockd *lockd)
 	client_name(lockd, "-pill", name);
 	/* If this fails, the deadline of the lease is what is left, and it is enough. */
 	if (holdfast_watchdog_open(name, HOLDFAST_WATCHDOG_DEADLINE_MIN_MS, &watch->pill, &terms))
-		lockd_say(lockd, LOCKD_FAULT, "%s; the reset comes with the end of the lease",
+		lockd_say(lockd, DAEMON_FAULT, "%s; the reset comes with the end of the lease",
 			  terms.why);
 }
 
@@ -273,12 +273,12 @@ void lockd_watch_close(struct lockd *lockd)
 		       (lockd_watch_is_owed(lockd) && !lockd->has_left);
 	if (watch->client && is_relied_on) {
 		/* The process ends with the connection open, which is no goodbye. */
-		lockd_log(LOCKD_FAULT, "ends without goodbye to watchdogd: others rely on this "
-				       "machine's reset, and it comes");
+		daemon_log(DAEMON_FAULT, "ends without goodbye to watchdogd: others rely on this "
+					 "machine's reset, and it comes");
 		return;
 	}
 	if (holdfast_watchdog_close(watch->client) != 0)
-		lockd_log(LOCKD_FAULT, "watchdogd did not take the goodbye: %s", strerror(errno));
+		daemon_log(DAEMON_FAULT, "watchdogd did not take the goodbye: %s", strerror(errno));
 	lockd->watch = NULL;
 	free(watch);
 }

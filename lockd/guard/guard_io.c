@@ -62,7 +62,7 @@ static void remember(struct guard *guard)
 
 	err->rc = guard_memory_keep(&guard->file, &guard->core.memory, err);
 	if (err->rc)
-		lockd_log(LOCKD_FAULT, "lock %s: %s; %s", guard->lock, err->text, err->next);
+		daemon_log(DAEMON_FAULT, "lock %s: %s; %s", guard->lock, err->text, err->next);
 }
 
 /* Returns the token of a read of the term that was refused; 0: none. */
@@ -137,7 +137,7 @@ static void result_note(struct guard_unit *unit, const struct guard_disk *disk,
 	else if (disk->job != GUARD_JOB_LOOK || disk->next == GUARD_JOB_NONE)
 		unit->failure.rc = 0;
 	if (disk->job == GUARD_JOB_EJECT && result->outcome == PR_DONE)
-		lockd_say(unit->guard->lockd, LOCKD_INFO, "lock %s: ejected key %s from %s",
+		lockd_say(unit->guard->lockd, DAEMON_INFO, "lock %s: ejected key %s from %s",
 			  unit->guard->lock, pr_key_text(disk->victim, key), facts->name);
 }
 

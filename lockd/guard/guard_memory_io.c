@@ -97,8 +97,8 @@ int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const 
 		return err->rc;
 	if (memory_read(file, memory) == 0)
 		return 0;
-	lockd_log(LOCKD_FAULT, "%s: is damaged, so this machine may have been ejected; reboot it",
-		  path);
+	daemon_log(DAEMON_FAULT, "%s: is damaged, so this machine may have been ejected; reboot it",
+		   path);
 	*memory = (struct guard_memory){ .key = UINT64_MAX /* nobody has it */, .is_ejected = 1 };
 	return guard_memory_keep(file, memory, err);
 }

@@ -160,14 +160,14 @@ void guard_paths_log(struct guard *guard)
 
 		if (facts->problem.rc &&
 		    (!unit->is_degraded || facts->paths_up != unit->paths_logged)) {
-			lockd_say(guard->lockd, facts->paths_up ? LOCKD_WARN : LOCKD_FAULT,
+			lockd_say(guard->lockd, facts->paths_up ? DAEMON_WARN : DAEMON_FAULT,
 				  "lock %s: data disk %s is %s, %u of %u paths work: %s",
 				  guard->lock, facts->name, facts->paths_up ? "degraded" : "lost",
 				  facts->paths_up, facts->paths, facts->problem.text);
 			unit->is_degraded = 1;
 		} else if (unit->is_degraded && !facts->problem.rc &&
 			   facts->paths_up == facts->paths) {
-			lockd_say(guard->lockd, LOCKD_INFO,
+			lockd_say(guard->lockd, DAEMON_INFO,
 				  "lock %s: data disk %s is back, with %u path(s)", guard->lock,
 				  facts->name, facts->paths);
 			unit->is_degraded = 0;

@@ -29,7 +29,7 @@ enum {
 
 struct wait {
 	struct wait *next;
-	struct lockd_call *call; /* NULL: our own first look, or the client is gone */
+	struct rpc_call *call; /* NULL: our own first look, or the client is gone */
 	int is_claim;
 	uint64_t epoch;
 	struct paxos_value value;
@@ -148,7 +148,7 @@ static void decision_tell(struct claims *claims, const struct paxos_answer *answ
 	claims->epoch = answer->epoch;
 	claims->winner = answer->value.node;
 	claims->members = members_of(&answer->value);
-	lockd_say(claims->lockd, LOCKD_INFO, "cluster lock: epoch %" PRIu64 " is node %u's",
+	lockd_say(claims->lockd, DAEMON_INFO, "cluster lock: epoch %" PRIu64 " is node %u's",
 		  answer->epoch, answer->value.node);
 	event = json_pack("{s:I, s:i}", "epoch", (json_int_t)answer->epoch, "winner",
 			  (int)answer->value.node);
@@ -172,7 +172,7 @@ static void answered(const struct paxos_answer *answer, const struct paxos_io_co
 	struct wait *wait = wait_pop(claims);
 
 	if (wait->call)
-		lockd_call_ok(wait->call, answer_json(claims, answer, cost));
+		rpc_call_ok(wait->call, answer_json(claims, answer, cost));
 	decision_tell(claims, answer);
 	free(wait);
 	go_on(claims);
@@ -181,7 +181,7 @@ static void answered(const struct paxos_answer *answer, const struct paxos_io_co
 static void wait_fail(struct wait *wait, const struct err *err)
 {
 	if (wait->call)
-		lockd_call_fail(wait->call, err);
+		rpc_call_fail(wait->call, err);
 	free(wait);
 }
 
@@ -246,9 +246,9 @@ static void go_on(struct claims *claims)
 /* ---- ops ---- */
 
 /* The client has gone. A running operation goes on, for its outcome is worth knowing. A queued one never begins. */
-static void call_gone(struct lockd_call *call)
+static void call_gone(struct rpc_call *call)
 {
-	struct claims *claims = claims_of(call->lockd);
+	struct claims *claims = claims_of(lockd_of(call));
 	struct wait *wait = call->data;
 	struct wait **link = &claims->line;
 
@@ -261,7 +261,7 @@ static void call_gone(struct lockd_call *call)
 	free(wait);
 }
 
-static struct wait *wait_add(struct claims *claims, struct lockd_call *call, int64_t timeout_ms,
+static struct wait *wait_add(struct claims *claims, struct rpc_call *call, int64_t timeout_ms,
 			     struct err *err)
 {
 	struct wait **link = &claims->line;
@@ -287,14 +287,14 @@ static struct wait *wait_add(struct claims *claims, struct lockd_call *call, int
 	return wait;
 }
 
-static int members_read(const struct lockd_call *call, uint64_t *members, struct err *err)
+static int members_read(const struct rpc_call *call, uint64_t *members, struct err *err)
 {
 	const json_t *array = json_object_get(call->request, "members");
-	int most = call->lockd->super.nodes_max;
+	int most = lockd_of(call)->super.nodes_max;
 	const json_t *item;
 	size_t i;
 
-	*members = UINT64_C(1) << (call->lockd->config.node - 1);
+	*members = UINT64_C(1) << (lockd_of(call)->config.node - 1);
 	if (!array)
 		return 0;
 	*members = 0;
@@ -311,20 +311,20 @@ static int members_read(const struct lockd_call *call, uint64_t *members, struct
 	return 0;
 }
 
-static int claim_read(const struct lockd_call *call, int64_t *epoch, struct paxos_value *value,
+static int claim_read(const struct rpc_call *call, int64_t *epoch, struct paxos_value *value,
 		      int64_t *timeout_ms, struct err *err)
 {
 	struct bytes_out out = bytes_out(value->data, sizeof value->data);
-	uint16_t node = call->lockd->config.node;
+	uint16_t node = lockd_of(call)->config.node;
 	const char *text = "";
 	uint64_t members = 0;
 	size_t length;
-	int rc = lockd_call_number(call, "epoch", 1, 1, INT64_MAX, epoch, err);
+	int rc = rpc_call_number(call, "epoch", 1, 1, INT64_MAX, epoch, err);
 
 	if (rc == 0)
-		rc = lockd_call_number(call, "timeout_ms", 0, 1, TIMEOUT_MOST_MS, timeout_ms, err);
+		rc = rpc_call_number(call, "timeout_ms", 0, 1, TIMEOUT_MOST_MS, timeout_ms, err);
 	if (rc == 0)
-		rc = lockd_call_text(call, "value", 0, &text, err);
+		rc = rpc_call_text(call, "value", 0, &text, err);
 	if (rc == 0)
 		rc = members_read(call, &members, err);
 	if (rc)
@@ -349,9 +349,9 @@ static int ready_check(const struct claims *claims, struct err *err)
 	return err_set(err, RC_STATE, "see its log", "cluster lock: this lockd cannot claim it");
 }
 
-static void claim_run(struct lockd_call *call)
+static void claim_run(struct rpc_call *call)
 {
-	struct claims *claims = claims_of(call->lockd);
+	struct claims *claims = claims_of(lockd_of(call));
 	int64_t timeout_ms = TIMEOUT_MS, epoch = 0;
 	struct paxos_value value = { 0 };
 	struct wait *wait = NULL;
@@ -361,7 +361,7 @@ static void claim_run(struct lockd_call *call)
 	    ready_check(claims, &err) == 0)
 		wait = wait_add(claims, call, timeout_ms, &err);
 	if (!wait) {
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	wait->is_claim = 1;
@@ -370,36 +370,36 @@ static void claim_run(struct lockd_call *call)
 	go_on(claims);
 }
 
-static void record_run(struct lockd_call *call)
+static void record_run(struct rpc_call *call)
 {
-	struct claims *claims = claims_of(call->lockd);
+	struct claims *claims = claims_of(lockd_of(call));
 	int64_t timeout_ms = TIMEOUT_MS;
 	struct wait *wait = NULL;
 	struct err err = { 0 };
 
-	if (lockd_call_number(call, "timeout_ms", 0, 1, TIMEOUT_MOST_MS, &timeout_ms, &err) == 0 &&
+	if (rpc_call_number(call, "timeout_ms", 0, 1, TIMEOUT_MOST_MS, &timeout_ms, &err) == 0 &&
 	    ready_check(claims, &err) == 0)
 		wait = wait_add(claims, call, timeout_ms, &err);
 	if (wait)
 		go_on(claims);
 	else
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 }
 
-static void prepare_run(struct lockd_call *call)
+static void prepare_run(struct rpc_call *call)
 {
-	struct claims *claims = claims_of(call->lockd);
+	struct claims *claims = claims_of(lockd_of(call));
 	int64_t epoch = 0;
 	struct err err = { 0 };
 
-	if (lockd_call_number(call, "epoch", 1, 1, INT64_MAX, &epoch, &err) ||
+	if (rpc_call_number(call, "epoch", 1, 1, INT64_MAX, &epoch, &err) ||
 	    ready_check(claims, &err) || epoch_is_far(claims, (uint64_t)epoch, &err)) {
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	if (!claims->is_busy)
 		paxos_io_prepare(claims->paxos, (uint64_t)epoch);
-	lockd_call_ok(call, NULL);
+	rpc_call_ok(call, NULL);
 }
 
 static const struct lockd_op ops[] = {
@@ -461,7 +461,7 @@ static void incarnation_begin(struct claims *claims, uint32_t incarnation)
 			setup.areas[d] = &lockd->disks[d].area;
 	if (paxos_io_create(&setup, &claims->paxos, &err)) {
 		claims->paxos = NULL;
-		lockd_say(lockd, LOCKD_FAULT, "%s; %s", err.text, err.next);
+		lockd_say(lockd, DAEMON_FAULT, "%s; %s", err.text, err.next);
 		return;
 	}
 	/* The first look is ours: it makes the first claim cheaper, and tells who won last. */

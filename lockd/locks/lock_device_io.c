@@ -90,9 +90,9 @@ static void holder_end(const char *folder, const char *name)
 
 	step_tell(LOCK_DEVICE_DISK);
 	if (line_read(folder, "dm/name", volume, sizeof volume) == 0 && volume_remove(volume) == 0)
-		lockd_log(LOCKD_WARN, "volume %s: removed", volume);
+		daemon_log(DAEMON_WARN, "volume %s: removed", volume);
 	else if (line_read(folder, "md/level", level, sizeof level) == 0 && array_stop(name) == 0)
-		lockd_log(LOCKD_WARN, "array %s: stopped", name);
+		daemon_log(DAEMON_WARN, "array %s: stopped", name);
 	step_tell(LOCK_DEVICE_SEARCH);
 }
 
@@ -139,7 +139,7 @@ static void loop_try(const char *name, int fd, void *context)
 	step_tell(LOCK_DEVICE_SEARCH);
 	snprintf(folder, sizeof folder, "/sys/block/%s/loop", name);
 	if (access(folder, F_OK) != 0)
-		lockd_log(LOCKD_WARN, "loop device %s: detached", name);
+		daemon_log(DAEMON_WARN, "loop device %s: detached", name);
 }
 
 static void device_try(const char *folder, int signal, int deep, unsigned depth)
@@ -265,7 +265,7 @@ int lock_devices_free(char *const *devices, uint32_t lease_ms)
 			device_free(path, number, sequence, grace_ms, &err);
 		if (err.rc == 0)
 			continue;
-		lockd_log(LOCKD_FAULT, "%s%s%s", err.text, err.next[0] ? "; " : "", err.next);
+		daemon_log(DAEMON_FAULT, "%s%s%s", err.text, err.next[0] ? "; " : "", err.next);
 		status = 1;
 	}
 	return status;

@@ -53,7 +53,7 @@ static void told(void *context, const struct guard_action *action)
 		event.rc = link->why.rc;
 	} else {
 		guard_action_explain(link->guard, action, &link->why);
-		lockd_say(link->locks->lockd, LOCKD_FAULT, "lock %s: %s; %s", link->guard->lock,
+		lockd_say(link->locks->lockd, DAEMON_FAULT, "lock %s: %s; %s", link->guard->lock,
 			  link->why.text, link->why.next);
 		event.rc = link->why.rc;
 	}

@@ -162,7 +162,7 @@ static void claim_done(uint64_t token, const struct lock_slot_answer *answer, vo
 				    .told = answer->told };
 
 	if (answer->err)
-		lockd_log(LOCKD_WARN, "a lock's claim: %s", answer->err->text);
+		daemon_log(DAEMON_WARN, "a lock's claim: %s", answer->err->text);
 	lock_step(context, &event);
 }
 
@@ -211,7 +211,7 @@ static int granted(struct lock_ask *ask, const struct lock_action *action)
 	event_lock(ask, "held", "none");
 	if (lock_run_note(ask->run, &ask->note, &err) == 0)
 		return 0;
-	lockd_log(LOCKD_FAULT, "lock %s: %s", ask->name, err.text);
+	daemon_log(DAEMON_FAULT, "lock %s: %s", ask->name, err.text);
 	ask->is_gone = 1;
 	return -1;
 }
@@ -230,13 +230,13 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 		claim_do(locks, action);
 		break;
 	case LOCK_ACTION_END:
-		lockd_say(locks->lockd, LOCKD_WARN, "lock %s: its command is asked to end (%s)",
+		lockd_say(locks->lockd, DAEMON_WARN, "lock %s: its command is asked to end (%s)",
 			  ask->name, lock_why_word(action->why));
 		lock_say_end(ask, action);
 		break;
 	case LOCK_ACTION_KILL:
 		if (!action->is_ended)
-			lockd_say(locks->lockd, LOCKD_WARN,
+			lockd_say(locks->lockd, DAEMON_WARN,
 				  "lock %s: its command is being killed (%s)", ask->name,
 				  lock_why_word(action->why));
 		lock_run_end(ask->run);
@@ -509,7 +509,7 @@ static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
 			continue;
 		ask->told_until = ask->note.until = until;
 		if (lock_run_note(ask->run, &ask->note, &err))
-			lockd_log(LOCKD_WARN, "lock %s: %s", ask->name, err.text);
+			daemon_log(DAEMON_WARN, "lock %s: %s", ask->name, err.text);
 		if (!ask->call || ask->is_over)
 			continue;
 		/* A client that does not read may be dropped here. */

@@ -36,9 +36,9 @@ struct lock_ask {
 	struct lockd_locks *locks;
 	struct lock_ask *next;
 	uint32_t id;
-	struct lockd_call *call;   /* "lock" or "break"; NULL: answered, or gone */
-	struct lockd_call *unlock; /* NULL: none */
-	struct lockd_peer *peer;   /* of the call, to find it by; not looked into */
+	struct rpc_call *call;	 /* "lock" or "break"; NULL: answered, or gone */
+	struct rpc_call *unlock; /* NULL: none */
+	struct rpc_peer *peer;	 /* of the call, to find it by; not looked into */
 	char name[LOCK_NAME_MAX + 1];
 	struct lock_run *run;	  /* NULL: of a break or an ejection */
 	struct lock_guard *guard; /* NULL: none */
@@ -99,7 +99,7 @@ void lock_say_done(struct lock_ask *ask, const struct lock_action *action);
 
 /* ---- lock_list_io.c ---- */
 
-void lock_list_run(struct lockd_call *call);
+void lock_list_run(struct rpc_call *call);
 /* Fail all lists under way with RC_STATE. */
 void lock_lists_fail(struct lockd_locks *locks);
 void lock_lists_end(struct lockd_locks *locks);
@@ -115,7 +115,7 @@ void lock_old_join(struct lockd_locks *locks);
 /* End the adopted commands, because lockd ends before it became active. */
 void lock_old_end(struct lockd_locks *locks);
 /* The op: a `lock run` comes back to its lock. */
-void lock_resume_run(struct lockd_call *call);
+void lock_resume_run(struct rpc_call *call);
 
 /* ---- lock_guard_io.c ---- */
 
@@ -143,7 +143,7 @@ json_t *lock_guards_json(struct lockd_locks *locks);
 /* ---- lock_ops_io.c ---- */
 
 extern const struct lockd_op lock_ops[];
-void lock_ask_attach(struct lock_ask *ask, struct lockd_call *call);
+void lock_ask_attach(struct lock_ask *ask, struct rpc_call *call);
 
 /* ---- lock_io.c ---- */
 

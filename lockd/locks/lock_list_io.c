@@ -16,7 +16,7 @@ enum { LOCKS_AT_ONCE = 48 }; /* of at most 800 bytes each */
 struct lock_list {
 	struct lock_list *next;
 	struct lockd_locks *locks;
-	struct lockd_call *call;
+	struct rpc_call *call;
 	uint32_t slot;
 	json_t *array;
 	int unread; /* slots that could not be read */
@@ -78,14 +78,14 @@ static json_t *term_json(struct lock_list *list, uint64_t term, const struct loc
 
 static void list_answer(struct lock_list *list, uint32_t slots)
 {
-	struct lockd_call *call = list->call;
+	struct rpc_call *call = list->call;
 	json_t *fields = json_pack("{s:O, s:i, s:i}", "locks", list->array, "slots", (int)slots,
 				   "unread", list->unread);
 
 	if (list->slot < slots)
 		json_object_set_new(fields, "next", json_integer(list->slot));
 	list_free(list);
-	lockd_call_ok(call, fields);
+	rpc_call_ok(call, fields);
 }
 
 static void slot_read(uint64_t token, const struct lock_slot_answer *answer, void *context)
@@ -104,20 +104,20 @@ static void slot_read(uint64_t token, const struct lock_slot_answer *answer, voi
 		list_answer(list, slots);
 }
 
-static void list_gone(struct lockd_call *call)
+static void list_gone(struct rpc_call *call)
 {
 	list_free(call->data);
 }
 
-void lock_list_run(struct lockd_call *call)
+void lock_list_run(struct rpc_call *call)
 {
-	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
 	struct lock_list *list;
 	struct err err;
 	int64_t from = 0;
 
-	if (lockd_call_number(call, "from", 0, 0, locks->core.config.slots - 1, &from, &err)) {
-		lockd_call_fail(call, &err);
+	if (rpc_call_number(call, "from", 0, 0, locks->core.config.slots - 1, &from, &err)) {
+		rpc_call_fail(call, &err);
 		return;
 	}
 	list = calloc(1, sizeof *list);
@@ -145,11 +145,11 @@ void lock_lists_fail(struct lockd_locks *locks)
 	/* A failed answer may drop its client, and other lists with it. */
 	while (locks->lists) {
 		struct lock_list *list = locks->lists;
-		struct lockd_call *call = list->call;
+		struct rpc_call *call = list->call;
 
 		locks->lists = list->next;
 		list_drop(list);
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 	}
 }
 

@@ -427,8 +427,8 @@ static void user_end(pid_t pid, void *context)
 	if (fd >= 0)
 		close(fd);
 	name[got > 0 ? strcspn(name, "\n") : 0] = '\0';
-	lockd_log(LOCKD_WARN, "process %d (%s) uses %s: %s", (int)pid, name,
-		  ending->mounts->all[0].point, ending->signal == SIGKILL ? "killed" : "SIGTERM");
+	daemon_log(DAEMON_WARN, "process %d (%s) uses %s: %s", (int)pid, name,
+		   ending->mounts->all[0].point, ending->signal == SIGKILL ? "killed" : "SIGTERM");
 	kill(pid, ending->signal);
 }
 
@@ -465,7 +465,7 @@ void lock_mounts_end(const char *number, int signal, int deep)
 		int error = mono_reached(clock_now(), until) ? ETIMEDOUT : unmount(mount);
 
 		if (error == 0)
-			lockd_log(LOCKD_WARN, "%s: unmounted", mount->point);
+			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
 		else if (error == EINVAL && signal == SIGKILL && strcmp(mount->space, own) != 0 &&
 			 is_still_there(&mounts, mount))
 			processes_each(space_end, mount);

@@ -26,7 +26,7 @@ static void *old_found(struct lock_run *run, const struct lock_note *note, void 
 	ask->note = *note;
 	ask->is_old = ask->is_adopted = ask->is_held = ask->is_resting = 1;
 	locks->lockd->resting++;
-	lockd_log(LOCKD_INFO, "lock %s: taken over from a former lockd", ask->name);
+	daemon_log(DAEMON_INFO, "lock %s: taken over from a former lockd", ask->name);
 	return ask;
 }
 
@@ -113,17 +113,17 @@ void lock_old_end(struct lockd_locks *locks)
 			lock_run_end(ask->run);
 }
 
-void lock_resume_run(struct lockd_call *call)
+void lock_resume_run(struct rpc_call *call)
 {
-	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
 	struct lock_ask *ask = locks->asks;
 	const char *name = "";
 	int64_t leader = 0;
 	struct err err;
 
-	if (lockd_call_text(call, "name", 1, &name, &err) ||
-	    lockd_call_number(call, "pid", 1, 2, INT32_MAX, &leader, &err)) {
-		lockd_call_fail(call, &err);
+	if (rpc_call_text(call, "name", 1, &name, &err) ||
+	    rpc_call_number(call, "pid", 1, 2, INT32_MAX, &leader, &err)) {
+		rpc_call_fail(call, &err);
 		return;
 	}
 	while (ask && !(ask->is_adopted && !ask->call && strcmp(ask->name, name) == 0 &&
@@ -132,7 +132,7 @@ void lock_resume_run(struct lockd_call *call)
 	if (!ask) {
 		err_set(&err, RC_STATE, NULL,
 			"lock %s: this lockd does not know that this process holds it", name);
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	lock_ask_attach(ask, call);

@@ -12,7 +12,7 @@
 #include "lockd/guard/guard_say_io.h"
 #include "lockd/locks/lock_io.h"
 
-static void call_gone(struct lockd_call *call)
+static void call_gone(struct rpc_call *call)
 {
 	struct lock_ask *ask = call->data;
 
@@ -26,7 +26,7 @@ static void call_gone(struct lockd_call *call)
 		lock_step(ask->locks, &(struct lock_event){ .kind = LOCK_EVENT_TICK });
 }
 
-void lock_ask_attach(struct lock_ask *ask, struct lockd_call *call)
+void lock_ask_attach(struct lock_ask *ask, struct rpc_call *call)
 {
 	ask->call = call;
 	ask->peer = call->peer;
@@ -34,9 +34,9 @@ void lock_ask_attach(struct lock_ask *ask, struct lockd_call *call)
 	call->gone = call_gone;
 }
 
-static int name_read(const struct lockd_call *call, const char **name, struct err *err)
+static int name_read(const struct rpc_call *call, const char **name, struct err *err)
 {
-	int rc = lockd_call_text(call, "name", 1, name, err);
+	int rc = rpc_call_text(call, "name", 1, name, err);
 
 	if (rc)
 		return rc;
@@ -46,7 +46,7 @@ static int name_read(const struct lockd_call *call, const char **name, struct er
 	return 0;
 }
 
-static int ask_is_there(const struct lockd_locks *locks, const struct lockd_call *call,
+static int ask_is_there(const struct lockd_locks *locks, const struct rpc_call *call,
 			const char *name)
 {
 	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
@@ -55,14 +55,14 @@ static int ask_is_there(const struct lockd_locks *locks, const struct lockd_call
 	return 0;
 }
 
-static int lock_begin(struct lockd_call *call, const char **name, int64_t *wait_ms, struct err *err)
+static int lock_begin(struct rpc_call *call, const char **name, int64_t *wait_ms, struct err *err)
 {
-	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
 
 	if (name_read(call, name, err) ||
-	    lockd_call_number(call, "wait_ms", 0, 0, INT32_MAX, wait_ms, err))
+	    rpc_call_number(call, "wait_ms", 0, 0, INT32_MAX, wait_ms, err))
 		return err->rc;
-	if (call->lockd->is_stopping || call->lockd->is_dying)
+	if (lockd_of(call)->is_stopping || lockd_of(call)->is_dying)
 		return err_set(err, RC_STATE, NULL, "lock %s: lockd is stopping", *name);
 	if (ask_is_there(locks, call, *name))
 		return err_set(err, RC_CONFIG, "unlock it first",
@@ -99,15 +99,15 @@ static int guarded_run_check(const struct lock_ask *ask, const struct lock_run_s
 }
 
 /* Read from the request which process, control group and devices the command has. */
-static int run_read(struct lockd_call *call, struct lock_ask *ask, struct err *err)
+static int run_read(struct rpc_call *call, struct lock_ask *ask, struct err *err)
 {
 	struct lock_run_setup setup = { .name = ask->name,
 					.client = call->pid,
 					.devices = json_object_get(call->request, "devices") };
 	int64_t leader = 0;
 
-	if (lockd_call_number(call, "pid", 1, 2, INT32_MAX, &leader, err) ||
-	    lockd_call_text(call, "group", 0, &setup.group, err))
+	if (rpc_call_number(call, "pid", 1, 2, INT32_MAX, &leader, err) ||
+	    rpc_call_text(call, "group", 0, &setup.group, err))
 		return err->rc;
 	/* The next lockd learns of the devices from the group (S11). */
 	if ((ask->guard || setup.devices) && (!setup.group || !setup.group[0]))
@@ -117,12 +117,12 @@ static int run_read(struct lockd_call *call, struct lock_ask *ask, struct err *e
 	if (ask->guard && guarded_run_check(ask, &setup, err))
 		return err->rc;
 	setup.leader = (pid_t)leader;
-	return lock_run_open(call->lockd, &setup, lock_ask_left, ask, &ask->run, err);
+	return lock_run_open(lockd_of(call), &setup, lock_ask_left, ask, &ask->run, err);
 }
 
-static void lock_ask_run(struct lockd_call *call)
+static void lock_ask_run(struct rpc_call *call)
 {
-	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
 	struct lock_event event = { .kind = LOCK_EVENT_ACQUIRE, .wait_until = MONO_NEVER };
 	const char *name = "";
 	int64_t wait_ms = -1;
@@ -130,7 +130,7 @@ static void lock_ask_run(struct lockd_call *call)
 	struct err err;
 
 	if (lock_begin(call, &name, &wait_ms, &err)) {
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	ask = lock_ask_make(locks, name);
@@ -139,7 +139,7 @@ static void lock_ask_run(struct lockd_call *call)
 		ask->call = NULL;
 		call->gone = NULL;
 		lock_ask_free(locks, ask);
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	event.job = ask->id;
@@ -152,23 +152,23 @@ static void lock_ask_run(struct lockd_call *call)
 	lock_step(locks, &event);
 }
 
-static void unlock_run(struct lockd_call *call)
+static void unlock_run(struct rpc_call *call)
 {
-	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
 	struct lock_event event = { .kind = LOCK_EVENT_UNLOCK };
 	struct lock_ask *ask = locks->asks;
 	const char *name = "";
 	struct err err;
 
 	if (name_read(call, &name, &err)) {
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	while (ask && !(ask->peer == call->peer && ask->call && strcmp(ask->name, name) == 0))
 		ask = ask->next;
 	if (!ask || !ask->is_held || ask->unlock) {
 		err_set(&err, RC_STATE, NULL, "lock %s: is not held by this connection", name);
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	ask->unlock = call;
@@ -178,9 +178,9 @@ static void unlock_run(struct lockd_call *call)
 	lock_step(locks, &event);
 }
 
-static void break_run(struct lockd_call *call)
+static void break_run(struct rpc_call *call)
 {
-	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
 	struct lock_event event = { .kind = LOCK_EVENT_BREAK };
 	const char *name = "", *confirm = NULL;
 	int64_t term = 0;
@@ -188,8 +188,8 @@ static void break_run(struct lockd_call *call)
 	struct err err = { .rc = 0 };
 
 	if (name_read(call, &name, &err) == 0 &&
-	    lockd_call_text(call, "confirm", 0, &confirm, &err) == 0 &&
-	    lockd_call_number(call, "term", confirm != NULL, 1, INT64_MAX, &term, &err) == 0) {
+	    rpc_call_text(call, "confirm", 0, &confirm, &err) == 0 &&
+	    rpc_call_number(call, "term", confirm != NULL, 1, INT64_MAX, &term, &err) == 0) {
 		if (confirm && strcmp(confirm, name) != 0)
 			err_set(&err, RC_CONFIG, "type the name of the lock",
 				"lock %s: \"%s\" is not its name", name, confirm);
@@ -198,7 +198,7 @@ static void break_run(struct lockd_call *call)
 				name);
 	}
 	if (err.rc) {
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	ask = lock_ask_make(locks, name);
@@ -210,23 +210,23 @@ static void break_run(struct lockd_call *call)
 	lock_step(locks, &event);
 }
 
-static int eject_check(struct lockd_call *call, const char *name, uint16_t *victim, struct err *err)
+static int eject_check(struct rpc_call *call, const char *name, uint16_t *victim, struct err *err)
 {
 	if (lockd_call_node(call, "node", victim, err))
 		return err->rc;
-	if (!lock_guard_find(lockd_locks_of(call->lockd), name))
+	if (!lock_guard_find(lockd_locks_of(lockd_of(call)), name))
 		return err_set(err, RC_CONFIG, "see --guard in lockd(8)",
 			       "lock %s: has no data disks on this node", name);
-	if (*victim == call->lockd->config.node)
+	if (*victim == lockd_of(call)->config.node)
 		return err_set(err, RC_CONFIG, "ask another node",
 			       "lock %s: a node does not eject itself", name);
 	return 0;
 }
 
 /* A term under which nothing runs: its guard takes the disks, and leaves them reserved. */
-static void eject_run(struct lockd_call *call)
+static void eject_run(struct rpc_call *call)
 {
-	struct lockd_locks *locks = lockd_locks_of(call->lockd);
+	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
 	struct lock_event event = { .kind = LOCK_EVENT_ACQUIRE,
 				    .name = "",
 				    .command = "(ejection)" };
@@ -236,7 +236,7 @@ static void eject_run(struct lockd_call *call)
 
 	if (lock_begin(call, &event.name, &wait_ms, &err) ||
 	    eject_check(call, event.name, &event.victim, &err)) {
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 		return;
 	}
 	ask = lock_ask_make(locks, event.name);

@@ -175,8 +175,8 @@ static void look_run(uv_work_t *work)
 	}
 	/* A process that survives SIGKILL may be waiting for a user's own file system. */
 	if (run->is_left && !run->has_inner && run->is_stuck && fuse_abort_waiting() > 0)
-		lockd_log(LOCKD_WARN, "lock %s: cut off FUSE file systems that do not answer",
-			  run->name);
+		daemon_log(DAEMON_WARN, "lock %s: cut off FUSE file systems that do not answer",
+			   run->name);
 	/* The group carries the note, so it stays until the lock is released. */
 	if (!run->is_left && !run->devices)
 		group_remove(run->group);
@@ -230,7 +230,7 @@ static void left_tell(struct lock_run *run, mono_t now)
 			 run->group[0] ? "control group " : "it has no control group", run->group);
 	else
 		snprintf(text, sizeof text, "its devices are still in use");
-	lockd_log(LOCKD_WARN, "lock %s: not free yet: %s", run->name, text);
+	daemon_log(DAEMON_WARN, "lock %s: not free yet: %s", run->name, text);
 	run->over(run->context, text);
 	/* Devices in use are no reason: any user may be able to do that. */
 	if (run->is_left && mono_reached(now, run->give_up_at))
@@ -591,8 +591,8 @@ int lock_runs_find(struct lockd *lockd, lock_run_found *found, lock_run_over *ov
 				err, err->rc, "run it as root, with the rights of its unit",
 				"control groups: commands of former locks may still run, and "
 				"cannot be seen");
-		lockd_log(LOCKD_WARN, "%s; locks are for \"lock run --no-cgroup\" alone",
-			  err->text);
+		daemon_log(DAEMON_WARN, "%s; locks are for \"lock run --no-cgroup\" alone",
+			   err->text);
 		return 0;
 	}
 	if (group_each(group_found, &search) && search.rc == 0)

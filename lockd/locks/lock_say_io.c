@@ -119,7 +119,7 @@ static void proof_put(const struct lock_ask *ask, json_t *fields, enum lock_proo
 void lock_say_ejecting(struct lock_ask *ask, const struct lock_action *action)
 {
 	if (ask->call && action->is_unsettled)
-		lockd_call_progress(ask->call, "ejecting", json_object());
+		rpc_call_progress(ask->call, "ejecting", json_object());
 }
 
 void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
@@ -140,19 +140,19 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 		if (action->holder && ask_guards_differ(ask, action))
 			json_object_set_new(fields, "guards_differ", json_true());
 		json_object_set_new(fields, "proof", json_string(lock_proof_word(action->proof)));
-		lockd_call_progress(ask->call, "waiting", fields);
+		rpc_call_progress(ask->call, "waiting", fields);
 		break;
 	case LOCK_TOLD_LEASE:
-		lockd_call_progress(ask->call, "not-ready", fields);
+		rpc_call_progress(ask->call, "not-ready", fields);
 		break;
 	case LOCK_TOLD_DISK:
 		json_object_set_new(fields, "cause", json_string(rc_word(action->rc)));
-		lockd_call_progress(ask->call, "disk", fields);
+		rpc_call_progress(ask->call, "disk", fields);
 		break;
 	case LOCK_TOLD_GUARD:
 		guard_absence_explain(ask->guard->guard, ask->guard->missing, &err);
 		json_object_set_new(fields, "text", json_string(err.text));
-		lockd_call_progress(ask->call, "data-disk", fields);
+		rpc_call_progress(ask->call, "data-disk", fields);
 		break;
 	case LOCK_TOLD_GRANTED:
 		proof_put(ask, fields, action->proof);
@@ -165,7 +165,7 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 				  (json_int_t)locks->core.lease_until.ns, "term_left_ms",
 				  (int)locks->core.config.term_left_ms, "kill_left_ms",
 				  (int)locks->core.config.kill_left_ms));
-		lockd_call_progress(ask->call, "granted", fields);
+		rpc_call_progress(ask->call, "granted", fields);
 		break;
 	}
 }
@@ -189,21 +189,20 @@ static const char *why_text(enum lock_why why)
 void lock_say_end(struct lock_ask *ask, const struct lock_action *action)
 {
 	if (ask->call)
-		lockd_call_progress(ask->call, "end",
-				    json_pack("{s:s, s:s}", "why", lock_why_word(action->why),
-					      "text", why_text(action->why)));
+		rpc_call_progress(ask->call, "end",
+				  json_pack("{s:s, s:s}", "why", lock_why_word(action->why), "text",
+					    why_text(action->why)));
 }
 
 void lock_say_left(struct lock_ask *ask, const char *left)
 {
 	if (ask->call)
-		lockd_call_progress(ask->call, "left", json_pack("{s:s}", "text", left));
+		rpc_call_progress(ask->call, "left", json_pack("{s:s}", "text", left));
 }
 
 void lock_say_lease(struct lock_ask *ask, mono_t until)
 {
-	lockd_call_progress(ask->call, "lease",
-			    json_pack("{s:I}", "until_ns", (json_int_t)until.ns));
+	rpc_call_progress(ask->call, "lease", json_pack("{s:I}", "until_ns", (json_int_t)until.ns));
 }
 
 /* ---- the end ---- */
@@ -360,15 +359,15 @@ static json_t *success(const struct lock_ask *ask, const struct lock_action *act
 	}
 }
 
-static void call_end(struct lockd_call **call, json_t *fields, const struct err *err)
+static void call_end(struct rpc_call **call, json_t *fields, const struct err *err)
 {
-	struct lockd_call *ended = *call;
+	struct rpc_call *ended = *call;
 
 	*call = NULL;
 	if (ended && fields)
-		lockd_call_ok(ended, json_deep_copy(fields));
+		rpc_call_ok(ended, json_deep_copy(fields));
 	else if (ended)
-		lockd_call_fail(ended, err);
+		rpc_call_fail(ended, err);
 }
 
 void lock_say_done(struct lock_ask *ask, const struct lock_action *action)

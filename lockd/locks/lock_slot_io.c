@@ -131,7 +131,7 @@ static void paxos_done(const struct paxos_answer *said, const struct paxos_io_co
 		answer.err = &err;
 		answer.over = terms_over(slot, said->why);
 		if (answer.rc == RC_PROTOCOL && said->why != slot->why)
-			lockd_log(LOCKD_FAULT, "%s; %s", err.text, err.next);
+			daemon_log(DAEMON_FAULT, "%s; %s", err.text, err.next);
 		break;
 	}
 	slot->why = said->why;

@@ -23,8 +23,8 @@ enum { IDENTITY_BYTES = 17, SECTOR_MAX_BYTES = 4096 };
 
 struct store {
 	int is_busy;
-	mono_t foreign_at;	 /* see witness_may_write() */
-	struct lockd_call *call; /* NULL: answered, or its client is gone */
+	mono_t foreign_at;     /* see witness_may_write() */
+	struct rpc_call *call; /* NULL: answered, or its client is gone */
 };
 
 static struct store *store_of(struct lockd *lockd, unsigned d)
@@ -55,12 +55,12 @@ static uint16_t nodes_of(const struct hb_area *area)
 
 /* ---- requests ---- */
 
-static int disk_choose(const struct lockd_call *call, unsigned *d, struct err *err)
+static int disk_choose(const struct rpc_call *call, unsigned *d, struct err *err)
 {
-	struct lockd *lockd = call->lockd;
+	struct lockd *lockd = lockd_of(call);
 	char identity[IDENTITY_BYTES];
 	const char *wanted = "";
-	int rc = lockd_call_text(call, "store", 1, &wanted, err);
+	int rc = rpc_call_text(call, "store", 1, &wanted, err);
 
 	if (rc)
 		return rc;
@@ -80,19 +80,19 @@ static int disk_choose(const struct lockd_call *call, unsigned *d, struct err *e
 		       "store: no disk of this lockd has that identity");
 }
 
-static int block_read(const struct lockd_call *call, struct paxos_block *block, struct err *err)
+static int block_read(const struct rpc_call *call, struct paxos_block *block, struct err *err)
 {
 	const char *hex = "";
 	int64_t node = 0;
-	int rc = lockd_call_text(call, "block", 1, &hex, err);
+	int rc = rpc_call_text(call, "block", 1, &hex, err);
 
 	if (rc == 0)
-		rc = lockd_call_number(call, "node", 1, 1, VIEW_NODES_MAX, &node, err);
+		rc = rpc_call_number(call, "node", 1, 1, VIEW_NODES_MAX, &node, err);
 	if (rc)
 		return rc;
-	if (node != call->lockd->config.node)
+	if (node != lockd_of(call)->config.node)
 		return err_set(err, RC_CONFIG, "give it one number in the cluster and on the disks",
-			       "store: this is node %u, not node %d", call->lockd->config.node,
+			       "store: this is node %u, not node %d", lockd_of(call)->config.node,
 			       (int)node);
 	if (store_text_in(hex, block) != RECORD_OK)
 		return err_set(err, RC_CONFIG, NULL,
@@ -100,15 +100,15 @@ static int block_read(const struct lockd_call *call, struct paxos_block *block, 
 	return 0;
 }
 
-static void call_gone(struct lockd_call *call)
+static void call_gone(struct rpc_call *call)
 {
 	((struct store *)call->data)->call = NULL;
 }
 
 /* Write the block, or read all if it is NULL. */
-static int submit(struct lockd_call *call, const struct paxos_block *block, struct err *err)
+static int submit(struct rpc_call *call, const struct paxos_block *block, struct err *err)
 {
-	struct lockd *lockd = call->lockd;
+	struct lockd *lockd = lockd_of(call);
 	uint8_t sector[SECTOR_MAX_BYTES] = { 0 };
 	struct disk_request request = {
 		.token = LOCKD_TOKEN_STORE,
@@ -141,29 +141,29 @@ static int submit(struct lockd_call *call, const struct paxos_block *block, stru
 	return 0;
 }
 
-static void read_run(struct lockd_call *call)
+static void read_run(struct rpc_call *call)
 {
 	struct err err = { 0 };
 
 	if (submit(call, NULL, &err))
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 }
 
-static void write_run(struct lockd_call *call)
+static void write_run(struct rpc_call *call)
 {
 	struct paxos_block block;
 	struct err err = { 0 };
 
 	if (block_read(call, &block, &err) || submit(call, &block, &err))
-		lockd_call_fail(call, &err);
+		rpc_call_fail(call, &err);
 }
 
 /* ---- answers ---- */
 
 /* `disk init` writes every block, so zeros are damage too. */
-static void blocks_answer(struct lockd_call *call, unsigned d, const uint8_t *data)
+static void blocks_answer(struct rpc_call *call, unsigned d, const uint8_t *data)
 {
-	const struct hb_area *area = &call->lockd->disks[d].area;
+	const struct hb_area *area = &lockd_of(call)->disks[d].area;
 	json_t *blocks = json_array();
 	int is_ours = 0;
 
@@ -180,7 +180,7 @@ static void blocks_answer(struct lockd_call *call, unsigned d, const uint8_t *da
 				"store: the block of node %u is %s", n,
 				record_verdict_text(verdict));
 			json_decref(blocks);
-			lockd_call_fail(call, &err);
+			rpc_call_fail(call, &err);
 			return;
 		}
 		is_ours |= verdict == RECORD_OK;
@@ -189,25 +189,25 @@ static void blocks_answer(struct lockd_call *call, unsigned d, const uint8_t *da
 				      verdict == RECORD_OK ? json_string(text) : json_null());
 	}
 	if (!is_ours)
-		store_of(call->lockd, d)->foreign_at = clock_now();
-	lockd_call_ok(call, json_pack("{s:o}", "blocks", blocks));
+		store_of(lockd_of(call), d)->foreign_at = clock_now();
+	rpc_call_ok(call, json_pack("{s:o}", "blocks", blocks));
 }
 
 static void store_answered(struct lockd *lockd, unsigned d, const struct disk_answer *answer)
 {
 	struct store *store = store_of(lockd, d);
-	struct lockd_call *call = store->call;
+	struct rpc_call *call = store->call;
 
 	store->is_busy = answer->kind == DISK_DONE && answer->is_outstanding;
 	store->call = NULL;
 	if (!call)
 		return;
 	if (answer->rc)
-		lockd_call_fail(call, answer->err);
+		rpc_call_fail(call, answer->err);
 	else if (answer->op == DISK_READ)
 		blocks_answer(call, d, answer->data);
 	else
-		lockd_call_ok(call, NULL);
+		rpc_call_ok(call, NULL);
 }
 
 /* ---- the part ---- */

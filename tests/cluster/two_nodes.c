@@ -24,7 +24,7 @@ static uint64_t arbiter;
 static struct node {
 	unsigned index;
 	struct member_io file;
-	struct lockd_client *lockd;
+	struct rpc_client *lockd;
 	int is_asking;
 	struct dispatch dispatch;
 } nodes[2];
@@ -81,7 +81,7 @@ static void answer_take(struct node *node)
 	json_t *answer;
 	int rc;
 
-	must(lockd_client_next(node->lockd, mono_add_ms(clock_now(), 60000), &answer, &err), &err);
+	must(rpc_client_next(node->lockd, mono_add_ms(clock_now(), 60000), &answer, &err), &err);
 	rc = disk_store_answer(answer, blocks, &err);
 	json_decref(answer);
 	if (rc)
@@ -125,7 +125,9 @@ static void start(unsigned index, const char *path, const char *socket)
 	config.view.incarnation = config.new_store |= 1;
 	node->index = index;
 	node->file = (struct member_io){ .path = path, .saved = saved, .context = node };
-	must(lockd_client_open(&node->lockd, socket, mono_add_ms(clock_now(), 60000), &err), &err);
+	must(rpc_client_open(&node->lockd, &lockd_daemon, socket, mono_add_ms(clock_now(), 60000),
+			     &err),
+	     &err);
 	must(member_io_load(path, file, &bytes, &err), &err);
 	must(dispatch_start(&node->dispatch, now(), &config, &ops, node, file, bytes), &err);
 }

@@ -93,37 +93,37 @@ void lockd_event(struct lockd *of, enum lockd_topic topic, json_t *fields)
 	json_decref(fields);
 }
 
-void lockd_log(enum lockd_weight weight, const char *fmt, ...)
+void daemon_log(enum daemon_weight weight, const char *fmt, ...)
 {
 	(void)weight, (void)fmt;
 }
 
-void lockd_say(struct lockd *of, enum lockd_weight weight, const char *fmt, ...)
+void lockd_say(struct lockd *of, enum daemon_weight weight, const char *fmt, ...)
 {
 	(void)of, (void)weight, (void)fmt;
 }
 
-void lockd_call_ok(struct lockd_call *call, json_t *fields)
+void rpc_call_ok(struct rpc_call *call, json_t *fields)
 {
 	(void)call, (void)fields;
 	fail();
 }
 
-void lockd_call_fail(struct lockd_call *call, const struct err *err)
+void rpc_call_fail(struct rpc_call *call, const struct err *err)
 {
 	(void)call;
 	failed++;
 	failed_rc = err->rc;
 }
 
-void lockd_call_progress(struct lockd_call *call, const char *word, json_t *fields)
+void rpc_call_progress(struct rpc_call *call, const char *word, json_t *fields)
 {
 	(void)call, (void)word;
 	json_decref(fields);
 }
 
-int lockd_call_text(const struct lockd_call *call, const char *member, int required,
-		    const char **value, struct err *err)
+int rpc_call_text(const struct rpc_call *call, const char *member, int required, const char **value,
+		  struct err *err)
 {
 	const char *text = json_string_value(json_object_get(call->request, member));
 
@@ -133,8 +133,8 @@ int lockd_call_text(const struct lockd_call *call, const char *member, int requi
 	return 0;
 }
 
-int lockd_call_number(const struct lockd_call *call, const char *member, int required,
-		      int64_t least, int64_t most, int64_t *value, struct err *err)
+int rpc_call_number(const struct rpc_call *call, const char *member, int required, int64_t least,
+		    int64_t most, int64_t *value, struct err *err)
 {
 	const json_t *number = json_object_get(call->request, member);
 
@@ -144,7 +144,7 @@ int lockd_call_number(const struct lockd_call *call, const char *member, int req
 	return 0;
 }
 
-int lockd_call_node(const struct lockd_call *call, const char *member, uint16_t *node,
+int lockd_call_node(const struct rpc_call *call, const char *member, uint16_t *node,
 		    struct err *err)
 {
 	(void)err;
@@ -286,25 +286,25 @@ static int end(void **state)
 	return uv_loop_close(&lockd.loop);
 }
 
-static void run(struct lockd_call *call, const char *op)
+static void run(struct rpc_call *call, const char *op)
 {
 	const struct lockd_op *ops = lockd_lock_part.ops;
 
-	call->lockd = &lockd;
+	call->owner = &lockd;
 	call->pid = getpid();
 	while (strcmp(ops->name, op) != 0)
 		ops++;
 	ops->run(call);
 }
 
-static void ask(struct lockd_call *call, unsigned number)
+static void ask(struct rpc_call *call, unsigned number)
 {
 	char name[16];
 	json_t *request;
 
 	snprintf(name, sizeof name, "lock%u", number);
 	request = json_pack("{s:s, s:i}", "name", name, "pid", 2);
-	*call = (struct lockd_call){ .request = request };
+	*call = (struct rpc_call){ .request = request };
 	run(call, "lock");
 	json_decref(request);
 	call->request = NULL;
@@ -339,7 +339,7 @@ static void die(void)
  * just ended. */
 static void the_lease_ends_while_a_lock_is_claimed(void **state)
 {
-	struct lockd_call call;
+	struct rpc_call call;
 
 	(void)state;
 	at_rest = lose_lease;
@@ -351,7 +351,7 @@ static void the_lease_ends_while_a_lock_is_claimed(void **state)
 
 static void the_node_dies_while_a_lock_is_claimed(void **state)
 {
-	struct lockd_call call;
+	struct rpc_call call;
 
 	(void)state;
 	at_rest = die;
@@ -364,7 +364,7 @@ static void the_node_dies_while_a_lock_is_claimed(void **state)
 
 static void a_list_ends_when_the_node_begins_anew(void **state)
 {
-	struct lockd_call calls[2] = { 0 };
+	struct rpc_call calls[2] = { 0 };
 	json_t *request = json_object();
 
 	(void)state;
@@ -384,7 +384,7 @@ static void a_list_ends_when_the_node_begins_anew(void **state)
 
 static void a_crowd_looks_less_often(void **state)
 {
-	static struct lockd_call calls[WAITERS];
+	static struct rpc_call calls[WAITERS];
 
 	(void)state;
 	for (unsigned i = 0; i < WAITERS; i++) {

@@ -30,7 +30,7 @@ static struct lockd lockd = { .disks_count = 1 };
 static struct lock_slots *slots;
 static unsigned answers, asked_in_done;
 
-void lockd_log(enum lockd_weight weight, const char *fmt, ...)
+void daemon_log(enum daemon_weight weight, const char *fmt, ...)
 {
 	(void)weight, (void)fmt;
 }

@@ -39,7 +39,7 @@ void lockd_path(struct lockd *of, unsigned d, enum lockd_path what)
 	(void)of, (void)d, (void)what;
 }
 
-void lockd_say(struct lockd *of, enum lockd_weight weight, const char *fmt, ...)
+void lockd_say(struct lockd *of, enum daemon_weight weight, const char *fmt, ...)
 {
 	(void)of, (void)weight, (void)fmt;
 }

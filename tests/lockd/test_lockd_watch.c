@@ -36,12 +36,12 @@ mono_t lockd_lease_until(const struct lockd *of)
 	return mono_add_ms(stamp, of->options.lease_ms);
 }
 
-void lockd_log(enum lockd_weight weight, const char *fmt, ...)
+void daemon_log(enum daemon_weight weight, const char *fmt, ...)
 {
 	(void)weight, (void)fmt;
 }
 
-void lockd_say(struct lockd *of, enum lockd_weight weight, const char *fmt, ...)
+void lockd_say(struct lockd *of, enum daemon_weight weight, const char *fmt, ...)
 {
 	(void)of, (void)weight, (void)fmt;
 }

@@ -31,3 +31,15 @@ void notify_send(const char *state)
 		      (socklen_t)(offsetof(struct sockaddr_un, sun_path) + length));
 	close(fd);
 }
+
+void notify_alive(mono_t now)
+{
+	static mono_t last;
+	const char *usec = getenv("WATCHDOG_USEC");
+	int64_t every_ms = usec ? strtoll(usec, NULL, 10) / 1000 / 3 : 0;
+
+	if (every_ms <= 0 || mono_before(now, mono_add_ms(last, every_ms)))
+		return;
+	last = now;
+	notify_send("WATCHDOG=1");
+}

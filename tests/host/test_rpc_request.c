@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * test_lockd_request.c - lines of lockd's clients: what is a request, and what is said of what is none.
+ * test_rpc_request.c - lines of lockd's clients: what is a request, and what is said of what is none.
  *
- * LINK: lockd base pkg:jansson
+ * LINK: rpc base pkg:jansson
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,15 +12,15 @@
 
 #include <cmocka.h>
 
-#include "lockd/daemon/lockd_request.h"
+#include "host/rpc/rpc_request.h"
 
-static struct lockd_request request;
+static struct rpc_request request;
 static struct err err;
 
 static int take(const char *line)
 {
 	memset(&err, 0, sizeof err);
-	return lockd_request_read(line, strlen(line), &request, &err);
+	return rpc_request_read(line, strlen(line), &request, &err);
 }
 
 static void refused(const char *line, int rc, const char *text)
@@ -72,7 +72,7 @@ static void test_nul_byte(void **state)
 	static const char line[] = "{\"v\":1,\0\"id\":1,\"op\":\"x\"}";
 
 	(void)state;
-	assert_int_equal(lockd_request_read(line, sizeof line - 1, &request, &err), RC_PROTOCOL);
+	assert_int_equal(rpc_request_read(line, sizeof line - 1, &request, &err), RC_PROTOCOL);
 	assert_null(request.object);
 }
 
@@ -98,14 +98,14 @@ static void test_head(void **state)
 
 static void test_long_and_deep(void **state)
 {
-	char *line = malloc(LOCKD_LINE_MAX + 1);
+	char *line = malloc(RPC_LINE_MAX + 1);
 
 	(void)state;
 	assert_non_null(line);
-	memset(line, '[', LOCKD_LINE_MAX);
-	line[LOCKD_LINE_MAX] = '\0';
+	memset(line, '[', RPC_LINE_MAX);
+	line[RPC_LINE_MAX] = '\0';
 	refused(line, RC_PROTOCOL, "is longer than 65535 bytes");
-	line[LOCKD_LINE_MAX - 1] = '\0';
+	line[RPC_LINE_MAX - 1] = '\0';
 	refused(line, RC_PROTOCOL, "is no JSON");
 	free(line);
 }
@@ -119,28 +119,26 @@ static void test_members(void **state)
 	assert_int_equal(take("{\"v\":1,\"id\":1,\"op\":\"x\",\"t\":\"word\",\"n\":5,\"big\":"
 			      "9223372036854775807,\"real\":5.0,\"none\":null}"),
 			 0);
-	assert_int_equal(lockd_member_text(request.object, "t", 1, &text, &err), 0);
+	assert_int_equal(rpc_member_text(request.object, "t", 1, &text, &err), 0);
 	assert_string_equal(text, "word");
-	assert_int_equal(lockd_member_text(request.object, "missing", 0, &text, &err), 0);
+	assert_int_equal(rpc_member_text(request.object, "missing", 0, &text, &err), 0);
 	assert_string_equal(text, "word");
-	assert_int_equal(lockd_member_text(request.object, "missing", 1, &text, &err), RC_CONFIG);
+	assert_int_equal(rpc_member_text(request.object, "missing", 1, &text, &err), RC_CONFIG);
 	assert_non_null(strstr(err.text, "\"missing\" is missing"));
-	assert_int_equal(lockd_member_text(request.object, "n", 0, &text, &err), RC_CONFIG);
-	assert_int_equal(lockd_member_text(request.object, "none", 0, &text, &err), RC_CONFIG);
+	assert_int_equal(rpc_member_text(request.object, "n", 0, &text, &err), RC_CONFIG);
+	assert_int_equal(rpc_member_text(request.object, "none", 0, &text, &err), RC_CONFIG);
 
-	assert_int_equal(lockd_member_number(request.object, "n", 1, 5, 5, &number, &err), 0);
+	assert_int_equal(rpc_member_number(request.object, "n", 1, 5, 5, &number, &err), 0);
 	assert_int_equal(number, 5);
-	assert_int_equal(lockd_member_number(request.object, "missing", 0, 1, 2, &number, &err), 0);
+	assert_int_equal(rpc_member_number(request.object, "missing", 0, 1, 2, &number, &err), 0);
 	assert_int_equal(number, 5);
-	assert_int_equal(lockd_member_number(request.object, "n", 1, 6, 9, &number, &err),
+	assert_int_equal(rpc_member_number(request.object, "n", 1, 6, 9, &number, &err), RC_CONFIG);
+	assert_int_equal(rpc_member_number(request.object, "n", 1, 1, 4, &number, &err), RC_CONFIG);
+	assert_int_equal(rpc_member_number(request.object, "missing", 1, 1, 2, &number, &err),
 			 RC_CONFIG);
-	assert_int_equal(lockd_member_number(request.object, "n", 1, 1, 4, &number, &err),
+	assert_int_equal(rpc_member_number(request.object, "real", 1, 1, 9, &number, &err),
 			 RC_CONFIG);
-	assert_int_equal(lockd_member_number(request.object, "missing", 1, 1, 2, &number, &err),
-			 RC_CONFIG);
-	assert_int_equal(lockd_member_number(request.object, "real", 1, 1, 9, &number, &err),
-			 RC_CONFIG);
-	assert_int_equal(lockd_member_number(request.object, "big", 1, 0, INT64_MAX, &number, &err),
+	assert_int_equal(rpc_member_number(request.object, "big", 1, 0, INT64_MAX, &number, &err),
 			 0);
 	assert_true(number == INT64_MAX);
 	json_decref(request.object);

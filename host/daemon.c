@@ -1,8 +1,8 @@
-/* SPDX-License-Identifier: GPL-2.0-or-later
+/* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * lockd_system_io.c - memory, priority, journal, systemd; see lockd_system_io.h.
+ * daemon.c - log, memory and priority of a daemon; see daemon.h.
  */
-#include "lockd/daemon/lockd_system_io.h"
+#include "host/daemon.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -20,12 +20,8 @@
 
 #include "base/text.h"
 #include "host/confine.h"
-#include "lockd/daemon/lockd.h"
-#include "watchdog/client/notify_io.h"
 
 /* ---- log ---- */
-
-enum { TEXT_BYTES = 960 };
 
 /* A journal that takes nothing costs lines, never time. Threads other than the loop's come here too. */
 static void line_write(const char *line, size_t length)
@@ -40,14 +36,15 @@ static void line_write(const char *line, size_t length)
 		(void)!write(STDERR_FILENO, line, length);
 }
 
-static void line_log(enum lockd_weight weight, const char *text)
+static void line_log(enum daemon_weight weight, const char *text)
 {
 	char line[1024];
 	const char *journal = getenv("JOURNAL_STREAM");
 	int length;
 
 	length = journal ? snprintf(line, sizeof line, "<%d>%s\n", (int)weight, text)
-			 : snprintf(line, sizeof line, "lockd: %s\n", text);
+			 : snprintf(line, sizeof line, "%s: %s\n", program_invocation_short_name,
+				    text);
 	if (length >= (int)sizeof line) {
 		length = sizeof line - 1;
 		line[length - 1] = '\n';
@@ -56,47 +53,21 @@ static void line_log(enum lockd_weight weight, const char *text)
 }
 
 /* It may hold what another node has said: no line break and no colour of his comes through. */
-static void text_format(char text[TEXT_BYTES], const char *fmt, va_list ap)
+void daemon_format(char text[DAEMON_TEXT_BYTES], const char *fmt, va_list ap)
 {
-	vsnprintf(text, TEXT_BYTES, fmt, ap);
-	text_clean(text, TEXT_BYTES, text, strlen(text));
+	vsnprintf(text, DAEMON_TEXT_BYTES, fmt, ap);
+	text_clean(text, DAEMON_TEXT_BYTES, text, strlen(text));
 }
 
-void lockd_log(enum lockd_weight weight, const char *fmt, ...)
+void daemon_log(enum daemon_weight weight, const char *fmt, ...)
 {
-	char text[TEXT_BYTES];
+	char text[DAEMON_TEXT_BYTES];
 	va_list ap;
 
 	va_start(ap, fmt);
-	text_format(text, fmt, ap);
+	daemon_format(text, fmt, ap);
 	va_end(ap);
 	line_log(weight, text);
-}
-
-void lockd_say(struct lockd *lockd, enum lockd_weight weight, const char *fmt, ...)
-{
-	char text[TEXT_BYTES];
-	va_list ap;
-
-	va_start(ap, fmt);
-	text_format(text, fmt, ap);
-	va_end(ap);
-	line_log(weight, text);
-	hb_io_say(&lockd->words, text);
-}
-
-/* ---- systemd ---- */
-
-void lockd_notify_alive(mono_t now)
-{
-	static mono_t last;
-	const char *usec = getenv("WATCHDOG_USEC");
-	int64_t every_ms = usec ? strtoll(usec, NULL, 10) / 1000 / 3 : 0;
-
-	if (every_ms <= 0 || mono_before(now, mono_add_ms(last, every_ms)))
-		return;
-	last = now;
-	notify_send("WATCHDOG=1");
 }
 
 /* ---- hardening ---- */
@@ -113,7 +84,7 @@ static int score_write(void)
 	return error;
 }
 
-void lockd_harden(int priority)
+void daemon_harden(int priority)
 {
 	struct sched_param param = { .sched_priority = priority };
 	int error;
@@ -123,8 +94,8 @@ void lockd_harden(int priority)
 	/* Pages as they are used, not the whole of every library and stack: what runs once an
 	 * interval has been used before it matters. */
 	if (mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) != 0)
-		lockd_log(
-			LOCKD_WARN,
+		daemon_log(
+			DAEMON_WARN,
 			"mlockall: %s; its memory may be paged out, and be late to come back: run "
 			"it as root, or raise LimitMEMLOCK=",
 			strerror(errno));
@@ -132,16 +103,16 @@ void lockd_harden(int priority)
 	prctl(PR_SET_IO_FLUSHER, 1, 0, 0, 0);
 	error = score_write();
 	if (error)
-		lockd_log(LOCKD_WARN,
-			  "oom_score_adj: %s; the kernel may kill it for memory: run it with "
-			  "CAP_SYS_RESOURCE",
-			  strerror(error));
+		daemon_log(DAEMON_WARN,
+			   "oom_score_adj: %s; the kernel may kill it for memory: run it with "
+			   "CAP_SYS_RESOURCE",
+			   strerror(error));
 	/* Last: /proc/self is root's alone from here on. */
 	confine_secrets();
 	/* Threads inherit it: the disks' workers carry the heartbeat. */
 	if (priority != 0 && sched_setscheduler(0, SCHED_RR, &param) != 0)
-		lockd_log(
-			LOCKD_WARN,
+		daemon_log(
+			DAEMON_WARN,
 			"real-time priority %d: %s; a busy machine may make it late: run it as "
 			"root, where cgroups limit real-time outside of them; or give --priority 0",
 			priority, strerror(errno));
