@@ -144,6 +144,7 @@ $(eval $(call library,quorum,quorum,diskhb disk host base,libuv))
 $(eval $(call library,lockd,lockd/daemon lockd/guard lockd/locks,reservations quorum diskhb disk watch rpc host base,jansson libuv))
 $(eval $(call library,lockdclient,lockd/client,rpc host base,jansson))
 $(eval $(call library,cluster,cluster,quorum lockdclient host base,jansson libuv))
+$(eval $(call library,clusterclient,cluster/client,rpc host base,jansson))
 $(eval $(call library,watch,watchdog/client,,))
 
 # The SDK as the outside sees it (see below): one archive that needs no other.
@@ -161,7 +162,7 @@ $(eval $(call program,fence_meatware,fence-agents/meatware,holdfast-agent meatwa
 $(eval $(call program,fence_pdu,fence-agents/pdu,holdfast-agent snmpdev host base,netsnmp))
 $(eval $(call program,fence_pill,fence-agents/pill,holdfast-agent lockdclient host base,))
 $(eval $(call program,fence_testing,fence-agents/testing,holdfast-agent host base,))
-$(eval $(call program,holdfast,$(CLI_FOLDERS),kit fencer snmpdev meatware watch lockdclient lockd diskhb disk host base,jansson libuv blkid))
+$(eval $(call program,holdfast,$(CLI_FOLDERS),kit fencer snmpdev meatware watch lockdclient clusterclient lockd diskhb disk host base,jansson libuv blkid))
 
 AGENTS := $(filter fence_%,$(ALL_PROGRAMS))
 

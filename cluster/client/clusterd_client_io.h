@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * clusterd_client_io.h - how to reach clusterd with host/rpc/rpc_client.h.
+ *
+ * Callers: `holdfast`, the cm commands, and clusterd itself. The protocol is docs/clusterd-protocol.md.
+ */
+#ifndef HOLDFAST_CLUSTERD_CLIENT_IO_H
+#define HOLDFAST_CLUSTERD_CLIENT_IO_H
+
+#include "host/rpc/rpc_client.h"
+
+extern const struct rpc_daemon clusterd_daemon;
+
+#endif

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * clusterd.h - the daemon that makes this machine a node of a cluster: its state, and what a part of it is.
+ *
+ * Callers: the files of clusterd alone. clusterd.c holds main; clusterd_parts.c lists the parts. node_io.c runs the
+ * dispatcher (cluster/dispatch.h), and the parts carry out what it asks for.
+ *
+ * Everything runs on the thread of one loop and may not wait. A hook must not call back into the node: its answer
+ * comes later, from the loop.
+ *
+ * One process has one configuration. For another one clusterd executes itself anew, which the cluster takes as it
+ * takes any restart. So a part never reconfigures and never cleans up: it keeps its state in a static struct, and
+ * opens its descriptors with O_CLOEXEC.
+ */
+#ifndef HOLDFAST_CLUSTERD_H
+#define HOLDFAST_CLUSTERD_H
+
+#include "cluster/dispatch.h"
+#include "host/child.h"
+#include "host/cluster_file.h"
+#include "host/daemon.h"
+#include "host/rpc/rpc_link.h"
+#include "host/rpc/rpc_server.h"
+
+struct clusterd;
+
+/* ---- parts ---- */
+
+/* One op of docs/clusterd-protocol.md. */
+struct clusterd_op {
+	const char *name; /* NULL ends a table */
+	void (*run)(struct clusterd *daemon, struct rpc_call *call);
+	enum cluster_role role; /* the least that may ask */
+	int on_coordinator;	/* another node passes it on */
+};
+
+/* An arbiter of the configuration, or of the one before. */
+struct clusterd_arbiter {
+	const struct cluster_arbiter *conf;
+	const char *name; /* for humans */
+	int is_former;
+	uint64_t identity; /* what it last said; 0: it has never answered. Its part sets it. */
+	struct err why;	   /* its last failure. Its part sets it. */
+	enum arbiter_health health;
+};
+
+/* Every member may be NULL. */
+struct clusterd_part {
+	const struct clusterd_op *ops;
+	/* 0, or the daemon does not start. What is merely away is no error. */
+	int (*begin)(struct clusterd *daemon, struct err *err);
+	/* Once in each heartbeat interval, also while the node is halted. */
+	void (*tick)(struct clusterd *daemon, mono_t now);
+	/* The state, the view, the lease, a proof or the log has changed. It may call into the node. */
+	void (*changed)(struct clusterd *daemon);
+	/* An event of this node, as subscribers get it. */
+	void (*event)(struct clusterd *daemon, const json_t *event);
+	/* Add to the answer of `status`. */
+	void (*status)(struct clusterd *daemon, json_t *status);
+	/* As in struct dispatch_ops. The last two return 1 if the request is theirs; then one answer follows. */
+	void (*send)(struct clusterd *daemon, unsigned to, const uint8_t *data, size_t bytes);
+	int (*arbiter)(struct clusterd *daemon, struct clusterd_arbiter *arbiter, uint64_t identity,
+		       const struct paxos_block *block);
+	int (*fence)(struct clusterd *daemon, const struct takeover_action *ask);
+};
+
+/* clusterd_parts.c; ends with NULL. */
+extern const struct clusterd_part *const clusterd_parts[];
+
+#define FOR_EACH_PART(part, hook)                                                                  \
+	for (const struct clusterd_part *const *at_ = clusterd_parts, *part; (part = *at_); at_++) \
+		if (part->hook)
+
+/* ---- the daemon ---- */
+
+enum clusterd_state {
+	CLUSTERD_HALTED,   /* it takes no part, and only answers commands */
+	CLUSTERD_JOINING,  /* no view has admitted it */
+	CLUSTERD_MEMBER,   /* with a lease or without */
+	CLUSTERD_STOPPING, /* it waits until its dependants have stopped */
+	CLUSTERD_LEAVING,  /* they have; it waits for the view without it */
+};
+
+/* What the dependants of this node must obey (S4). */
+struct clusterd_lease {
+	int is_held; /* they may start things, until `until` */
+	mono_t until;
+	mono_t stop_by;	  /* without a renewal all must be over by then, or the machine is reset */
+	const char *stop; /* NULL; or why they must stop now: "no quorum", "evicted", "halt" */
+	uint64_t
+		since; /* the view from which this node has been a member without a break; 0: it is none */
+};
+
+/* What the log says is proven of a node that is or was lost (S5). */
+struct clusterd_proof {
+	uint64_t epoch;		      /* the view in which it was proven; 0: nothing ever was */
+	unsigned resources;	      /* enum takeover_resource */
+	enum takeover_means means[3]; /* for data, addresses and processes */
+};
+
+struct clusterd {
+	uv_loop_t loop;
+	struct child_host children;
+	const char *socket;
+	struct rpc_server *server;
+	struct cluster_file file;
+	const struct cluster_conf *conf; /* that of the file */
+	unsigned self;
+	/* Channels of the dispatcher: the heartbeat subnets in order, and then the serial line. */
+	unsigned channels;
+	struct clusterd_arbiter arbiters[2 * CLUSTER_ARBITERS_MAX];
+	unsigned arbiters_count;
+	enum clusterd_state state;
+	struct clusterd_lease lease;
+	int is_ejected; /* from data disks: once it is out, it stays out until it has rebooted (S10) */
+	const struct view *view; /* the newest that is known; epoch 0: none */
+	struct dispatch node;	 /* only node_io.c changes it; stale while halted */
+};
+
+/* The name of a node; "?" for a number that the configuration lacks. */
+const char *clusterd_name(const struct clusterd *daemon, unsigned node);
+
+/* A new array with the names of these. */
+json_t *clusterd_names(const struct clusterd *daemon, nodes_t nodes);
+
+/* "lan1", "lan2" ..., "serial". */
+const char *clusterd_channel_name(const struct clusterd *daemon, unsigned channel);
+
+/* ---- into the node (node_io.c): as the calls of dispatch.h, and harmless while it is halted ---- */
+
+int node_receive(struct clusterd *daemon, unsigned from, unsigned channel, const uint8_t *data,
+		 size_t bytes);
+void node_arbiter_done(struct clusterd *daemon, uint64_t identity, int rc,
+		       const struct paxos_block *blocks);
+/* `why` tells of a failure, or of the proof; it may be NULL. */
+void node_fence_done(struct clusterd *daemon, const struct takeover_action *ask,
+		     enum power_proof proof, const char *why);
+
+/* ---- dependants (lease_io.c) ---- */
+
+/* Something under this name is about to rest on the lease, until lease_detach(). That outlives the process: whoever
+ * was attached in this boot must detach, or the end of the lease resets the machine. Both may be repeated.
+ * RC_STATE: there is no lease. */
+int lease_attach(struct clusterd *daemon, const char *name, struct err *err);
+void lease_detach(struct clusterd *daemon, const char *name);
+
+/* ---- the log (log_io.c) ---- */
+
+/* Its keys. Each range has a budget, so that the log never fills. */
+enum clusterd_key {
+	KEY_CONFIG = 1,	       /* which bank is in force */
+	KEY_CONFIG_BANKS = 64, /* two of 32 entries: 50 KiB */
+	KEY_PROOFS = 128,      /* + node */
+	KEY_PAUSED = 160,      /* + node */
+	KEY_EVENTS = 1024,     /* up to 1024 keys: 24 KiB */
+};
+
+/* The newest committed entry of a key. Returns 0 if there is none. It is valid until the loop turns. */
+int log_get(const struct clusterd *daemon, uint32_t key, struct log_entry *entry);
+
+/* On the coordinator: add an entry of at most LOG_VALUE_MAX bytes. Returns as dispatch_append(). After 0, `done`
+ * follows once, unless it is NULL: with 0 when all replicas have the entry, or with RC_TIMEOUT when that is unknown. */
+int log_put(struct clusterd *daemon, uint32_t key, const void *value, size_t bytes,
+	    void (*done)(void *context, int rc), void *context);
+
+/* What is proven of a lost node of the present view. It is committed, so anybody may act on it. A node that the view
+ * names neither as a member nor as lost has ended altogether; this then tells how, if it was ever lost. */
+struct clusterd_proof proof_of(const struct clusterd *daemon, unsigned node);
+
+/* ---- clients (server_io.c) ---- */
+
+/* Tell of an event: the journal, subscribers, and the parts. `kind` and `fields` (taken; may be NULL) are those of
+ * docs/clusterd-protocol.md. The text is a sentence for a human. A hook may call this. */
+void clusterd_event(struct clusterd *daemon, const char *kind, enum daemon_weight weight,
+		    json_t *fields, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+
+/* Ask an op as root would at our own socket, so that "on" reaches other nodes. As rpc_link_ask(). */
+int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
+		 void *context, struct err *err);
+
+/* Who has asked: "user@node". */
+const char *clusterd_asker(const struct rpc_call *call);
+
+/* The answer of `status`: a new object. */
+json_t *clusterd_status(struct clusterd *daemon);
+
+#endif

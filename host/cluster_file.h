@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * cluster_file.h - the configuration that is in force on this node, and the folder that keeps it.
+ *
+ * Callers: clusterd, lockd, and the commands. The folder is $HOLDFAST_STATE_DIR, or /var/lib/holdfast.
+ * Nobody edits its files: the first command of a cluster writes them, and after that clusterd alone.
+ */
+#ifndef HOLDFAST_CLUSTER_FILE_H
+#define HOLDFAST_CLUSTER_FILE_H
+
+#include <limits.h>
+
+#include "base/cluster_conf.h"
+
+#define CLUSTER_FILE_APPLIED "cluster.conf"
+#define CLUSTER_FILE_FORMER                                                                        \
+	"cluster.conf.old"	      /* the one before; its arbiters are still to be told */
+#define CLUSTER_FILE_NAME "node-name" /* which node this is; without it, the host's name */
+#define CLUSTER_FILE_MEMBER "member"  /* store and log */
+
+/* It must not move. The text may hold secrets. */
+struct cluster_file {
+	char path[PATH_MAX];
+	char text[CLUSTER_CONF_BYTES_MAX + 1];
+	size_t bytes;
+	struct cluster_conf conf;
+	unsigned self; /* the number of this node */
+};
+
+/* The path of a file in the folder. Returns `path`. */
+const char *cluster_file_path(char path[PATH_MAX], const char *name);
+
+/* Load a configuration of the folder. RC_STATE: there is none. RC_CONFIG: it is wrong, is not to be trusted,
+ * or does not name this node. RC_INTERNAL: it cannot be read. */
+int cluster_file_load(struct cluster_file *file, const char *name, struct err *err);
+
+#endif
