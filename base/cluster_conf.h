@@ -26,6 +26,9 @@ enum {
 	CLUSTER_GUARDS_MAX = 16,
 	CLUSTER_TARGETS_MAX = 16,
 	CLUSTER_USERS_MAX = 32,
+	CLUSTER_IGNORED_MAX = 32,
+	CLUSTER_WORD_BYTES = 40, /* the name of a cluster or a node, with its NUL */
+	CLUSTER_IP_BYTES = 16,
 	CLUSTER_PORT = 5300, /* UDP: heartbeats; TCP: remote commands; the next one: invitations */
 	CLUSTER_SERVER_PORT = 1238, /* arbiterd */
 };
@@ -37,16 +40,17 @@ struct cluster_address {
 };
 
 struct cluster_node {
-	const char *name; /* NODE_NAME; NULL: there is no node of this number */
-	unsigned votes;	  /* NODE_VOTES */
+	const char *name;  /* NODE_NAME; NULL: there is no node of this number */
+	unsigned given_id; /* NODE_ID; 0: it got the lowest free number */
+	unsigned votes;	   /* NODE_VOTES */
 	/* HEARTBEAT_IP. Those at the same index of all nodes are one channel. */
 	struct cluster_address heartbeats[CLUSTER_HEARTBEATS_MAX];
 	struct cluster_address stationary[CLUSTER_ADDRESSES_MAX]; /* STATIONARY_IP */
 	unsigned stationary_count;
 	const char *serial; /* SERIAL_DEVICE_FILE; for two nodes only */
-	const char *
-		disks[CLUSTER_ARBITERS_MAX]; /* CLUSTER_LOCK_LUN: URLs, as this node reaches them */
-	int has_power;			     /* it has a FENCE_LEVEL */
+	/* CLUSTER_LOCK_LUN: URLs, as this node reaches them */
+	const char *disks[CLUSTER_ARBITERS_MAX];
+	int has_power; /* it has a FENCE_LEVEL */
 	unsigned line;
 };
 
@@ -85,6 +89,12 @@ struct cluster_user {
 	unsigned line;
 };
 
+/* A name of Serviceguard that means nothing here, where it stands first. */
+struct cluster_ignored {
+	const char *name, *why;
+	unsigned line;
+};
+
 /* NO_QUORUM_POLICY; as enum view_policy. */
 enum cluster_policy { CLUSTER_STOP, CLUSTER_FREEZE, CLUSTER_SUICIDE };
 
@@ -113,6 +123,8 @@ struct cluster_conf {
 	unsigned targets_count;
 	struct cluster_user users[CLUSTER_USERS_MAX];
 	unsigned users_count;
+	struct cluster_ignored ignored[CLUSTER_IGNORED_MAX];
+	unsigned ignored_count;
 	char words[CLUSTER_CONF_BYTES_MAX];
 };
 
@@ -123,5 +135,11 @@ int cluster_conf_read(struct cluster_conf *conf, const char *path, const char *t
 
 /* The number of the node with this name; 0: none. */
 unsigned cluster_conf_node(const struct cluster_conf *conf, const char *name);
+
+/* May a cluster or a node be called so? */
+int cluster_conf_is_name(const char *word);
+
+/* An address in numbers. Returns its length, 4 or 16; 0: it is none. */
+size_t cluster_conf_ip(const char *text, uint8_t bytes[CLUSTER_IP_BYTES]);
 
 #endif

@@ -21,7 +21,7 @@
 /* It must not move. The text may hold secrets. */
 struct cluster_file {
 	char path[PATH_MAX];
-	char text[CLUSTER_CONF_BYTES_MAX + 1];
+	char text[CLUSTER_CONF_BYTES_MAX + 2]; /* a byte too many shows a file that is too long */
 	size_t bytes;
 	struct cluster_conf conf;
 	unsigned self; /* the number of this node */

@@ -136,10 +136,15 @@ static int fence_section_close(struct fence_parse *p)
 		return fence_parse_fail(
 			p, p->section_line, p->section_column, fence_parse_device(p)->name, NULL,
 			"device without an agent, expected FENCE_AGENT in its section");
-	if (p->section == SECTION_TARGET && fence_parse_target(p)->legs_count == 0)
+	if (p->section != SECTION_TARGET || fence_parse_target(p)->legs_count > 0)
+		return 0;
+	if (!p->has_heartbeat)
 		return fence_parse_fail(
 			p, p->section_line, p->section_column, fence_parse_target(p)->name, NULL,
 			"node that nothing can fence, expected FENCE_LEVEL in its section");
+	/* A node of a cluster has other means (S9), and is no target. */
+	free(fence_parse_target(p)->name);
+	p->conf->targets_count--;
 	return 0;
 }
 
@@ -150,6 +155,7 @@ static int fence_section_open(struct fence_parse *p, enum fence_section section)
 	p->section = section;
 	p->section_line = p->reader.line;
 	p->section_column = conf_column(&p->reader, 1);
+	p->has_heartbeat = 0;
 	p->parallel_line = 0;
 	p->unlisted_line = 0;
 	p->off_time_line = 0;
@@ -498,6 +504,7 @@ static int fence_parse_setting(struct fence_parse *p)
 		p->seen_line[i] = p->reader.line;
 		return fence_settings[i].set(p);
 	}
+	p->has_heartbeat |= strcmp(name, "HEARTBEAT_IP") == 0;
 	return fence_check_foreign(p);
 }
 

@@ -27,6 +27,7 @@ struct fence_parse {
 	struct conf_reader reader;
 	enum fence_section section;
 	unsigned section_line, section_column; /* of the name that opened it */
+	int has_heartbeat;		       /* the open section is a node of a cluster */
 	unsigned parallel_line;		       /* FENCE_PARALLEL of this section; 0: not given */
 	unsigned unlisted_line;		       /* FENCE_UNLISTED of this section; 0: not given */
 	unsigned off_time_line;		       /* FENCE_OFF_TIME of this section; 0: not given */

@@ -1,0 +1,574 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * cluster_conf.c - the names of the cluster file, each a row of one table; see cluster_conf.h.
+ * The rules that span several lines are in cluster_conf_rules.c.
+ */
+#include <arpa/inet.h>
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/cluster_conf_parts.h"
+#include "base/nearest.h"
+#include "base/timing_cluster.h"
+#include "base/timing_peer.h"
+
+#define ALNUM "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
+#define FAIL(p, remedy, ...) cluster_parse_fail(p, (p)->reader.line, remedy, __VA_ARGS__)
+
+enum section { WHOLE, NODE, SERVER, ETCD, USER, SUBNET };
+
+struct row {
+	const char *name;
+	int (*set)(struct cluster_parse *p, const struct row *row, const char *value);
+	enum section section;
+	size_t at; /* of the field, in the struct of the section */
+	int repeats;
+	uint32_t least, most;
+	uint32_t defaults[2];	    /* of a number in WHOLE, by profile */
+	const char *zero;	    /* a word that stands for 0 */
+	const char *const *choices; /* ended by NULL; the first stands for `least` */
+	const char *why;	    /* it means nothing here */
+};
+
+/* ---- values ---- */
+
+static void *field(struct cluster_parse *p, const struct row *row)
+{
+	void *const sections[] = { p->conf, p->node, p->server, p->etcd, p->user, p };
+
+	return (char *)sections[row->section] + row->at;
+}
+
+static const char *keep(struct cluster_parse *p, const char *word)
+{
+	size_t bytes = strlen(word) + 1;
+	char *kept = p->conf->words + p->used;
+
+	/* A value and the blank before it take as much of the text. */
+	assert(p->used + bytes <= sizeof p->conf->words);
+	p->used += bytes;
+	return memcpy(kept, word, bytes);
+}
+
+static int too_many(struct cluster_parse *p, const char *what, int most)
+{
+	return FAIL(p, "remove this line", "more than %d %s", most, what);
+}
+
+static int name_check(struct cluster_parse *p, const char *value)
+{
+	if (cluster_conf_is_name(value))
+		return 0;
+	return FAIL(p, "use up to 39 letters, digits and . _ -, and begin with a letter or digit",
+		    "%s: not a name", conf_word(&p->reader, 0));
+}
+
+static int ip_check(struct cluster_parse *p, const char *value)
+{
+	uint8_t bytes[CLUSTER_IP_BYTES];
+
+	if (cluster_conf_ip(value, bytes))
+		return 0;
+	return FAIL(p, "write an IPv4 or IPv6 address in numbers, without a prefix length",
+		    "%s: not an address", conf_word(&p->reader, 0));
+}
+
+static int url_check(struct cluster_parse *p, const char *value)
+{
+	if (value[0] == '/' || strncmp(value, "iscsi://", 8) == 0)
+		return 0;
+	return FAIL(p, "write an absolute path, or iscsi://HOST/IQN/LUN", "%s: not a disk",
+		    conf_word(&p->reader, 0));
+}
+
+static int set_text(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	*(const char **)field(p, row) = keep(p, value);
+	return 0;
+}
+
+static int set_name(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	return name_check(p, value) ?: set_text(p, row, value);
+}
+
+static int set_path(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	if (value[0] != '/')
+		return FAIL(p, "begin it with /", "%s: not an absolute path", row->name);
+	return set_text(p, row, value);
+}
+
+static int set_number(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	size_t digits = strspn(value, "0123456789");
+	unsigned long number = strtoul(value, NULL, 10);
+	char remedy[64];
+
+	if (!value[digits] && digits < 10 && number >= row->least && number <= row->most) {
+		*(unsigned *)field(p, row) = (unsigned)number;
+		return 0;
+	}
+	snprintf(remedy, sizeof remedy, "write a whole number from %u to %u", row->least,
+		 row->most);
+	return FAIL(p, remedy, "%s: not a number that it may have", row->name);
+}
+
+static int set_seconds(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	int rc = set_number(p, row, value);
+
+	if (rc == 0)
+		*(uint32_t *)field(p, row) *= 1000;
+	return rc;
+}
+
+/* "2000000" (microseconds), "400ms", "1.5s", "10min". -1: no time, or no whole milliseconds. */
+static int64_t time_ms(const char *value)
+{
+	static const struct {
+		const char *name;
+		int64_t us;
+	} units[] = {
+		{ "", 1 }, { "us", 1 }, { "ms", 1000 }, { "s", 1000000 }, { "min", 60000000 }
+	};
+	size_t digits = strspn(value, "0123456789");
+	size_t decimals = value[digits] == '.' ? strspn(value + digits + 1, "0123456789") : 0;
+	const char *unit = value + digits + (decimals ? decimals + 1 : 0);
+	int64_t number = 0, divisor = 1000;
+
+	if (digits == 0 || digits + decimals > 11)
+		return -1;
+	for (const char *c = value; c < unit; c++)
+		if (*c != '.')
+			number = number * 10 + (*c - '0');
+	for (size_t i = 0; i < decimals; i++)
+		divisor *= 10;
+	for (size_t i = 0; i < sizeof units / sizeof *units; i++)
+		if (strcmp(unit, units[i].name) == 0 && number * units[i].us % divisor == 0)
+			return number * units[i].us / divisor;
+	return -1;
+}
+
+static int set_time(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	int is_zero = row->zero && strcasecmp(value, row->zero) == 0;
+	int64_t ms = is_zero ? 0 : time_ms(value);
+	char remedy[128];
+
+	if (is_zero || (ms >= row->least && ms <= row->most)) {
+		*(uint32_t *)field(p, row) = (uint32_t)ms;
+		return 0;
+	}
+	snprintf(remedy, sizeof remedy, "write %ums to %us%s%s; a bare number is microseconds",
+		 row->least, row->most / 1000, row->zero ? ", or " : "", row->zero ?: "");
+	return FAIL(p, remedy, "%s: not a time that it may have", row->name);
+}
+
+static int choice_read(struct cluster_parse *p, const struct row *row, const char *value,
+		       unsigned *chosen)
+{
+	char remedy[128] = "write one of:";
+
+	for (unsigned i = 0; row->choices[i]; i++) {
+		size_t used = strlen(remedy);
+
+		if (strcasecmp(value, row->choices[i]) == 0) {
+			*chosen = row->least + i;
+			return 0;
+		}
+		snprintf(remedy + used, sizeof remedy - used, " %s", row->choices[i]);
+	}
+	return FAIL(p, remedy, "%s: unknown value", row->name);
+}
+
+static int set_choice(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	return choice_read(p, row, value, field(p, row));
+}
+
+static int set_profile(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	return choice_read(p, row, value, &p->profile);
+}
+
+/* ---- nodes ---- */
+
+static int set_node(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	unsigned before = cluster_conf_node(p->conf, value);
+
+	if (name_check(p, value))
+		return RC_CONFIG;
+	if (before)
+		return FAIL(p, "give each node its own name", "%s %s is in line %u already",
+			    row->name, value, p->conf->nodes[before].line);
+	if (p->nodes_count == CLUSTER_NODES_MAX)
+		return too_many(p, "nodes", CLUSTER_NODES_MAX);
+	p->node = &p->conf->nodes[++p->nodes_count];
+	*p->node = (struct cluster_node){ .name = keep(p, value),
+					  .votes = 1,
+					  .line = p->reader.line };
+	p->interface = NULL;
+	return 0;
+}
+
+static int set_interface(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	if (strlen(value) > 15 || strpbrk(value, "/ \t"))
+		return FAIL(p, "`ip link` lists them", "%s: not the name of an interface",
+			    row->name);
+	p->interface = keep(p, value);
+	return 0;
+}
+
+static int set_address(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	struct cluster_address *addresses = field(p, row);
+	unsigned count = 0;
+
+	while (count < row->most && addresses[count].ip)
+		count++;
+	if (count == row->most)
+		return too_many(p, row->name, (int)row->most);
+	addresses[count] = (struct cluster_address){ p->interface, keep(p, value), p->reader.line };
+	p->node->stationary_count += addresses == p->node->stationary;
+	return ip_check(p, value);
+}
+
+/* ---- arbiters ---- */
+
+static struct cluster_arbiter *arbiter_add(struct cluster_parse *p, enum cluster_arbiter_kind kind)
+{
+	struct cluster_conf *conf = p->conf;
+
+	if (conf->arbiters_count == CLUSTER_ARBITERS_MAX) {
+		too_many(p, "arbiters", CLUSTER_ARBITERS_MAX);
+		return NULL;
+	}
+	conf->arbiters[conf->arbiters_count] = (struct cluster_arbiter){ .kind = kind,
+									 .line = p->reader.line };
+	return &conf->arbiters[conf->arbiters_count++];
+}
+
+/* Before the first node it is for all; nodes[0] keeps those until the end. */
+static int set_disk(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	const char **disks = p->conf->nodes[p->nodes_count].disks;
+	unsigned count = 0;
+
+	for (; count < CLUSTER_ARBITERS_MAX && disks[count]; count++)
+		if (strcmp(disks[count], value) == 0)
+			return FAIL(p, "remove this line", "%s: the same disk twice", row->name);
+	if (count == p->conf->disks_count) {
+		struct cluster_arbiter *arbiter = arbiter_add(p, CLUSTER_DISK);
+
+		if (!arbiter)
+			return RC_CONFIG;
+		arbiter->disk = p->conf->disks_count++;
+	}
+	disks[count] = keep(p, value);
+	return url_check(p, value);
+}
+
+static int set_server(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	if (value[strspn(value, ALNUM ".:-_")])
+		return FAIL(p, "write a host's name or address", "%s: not a host", row->name);
+	p->server = arbiter_add(p, CLUSTER_SERVER);
+	if (!p->server)
+		return RC_CONFIG;
+	p->server->address = keep(p, value);
+	p->server->port = CLUSTER_SERVER_PORT;
+	return 0;
+}
+
+static int set_etcd(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	if ((strncmp(value, "http://", 7) != 0 && strncmp(value, "https://", 8) != 0) ||
+	    strchr(value, '@'))
+		return FAIL(p, "write https://HOST:PORT; a user goes into ETCD_USER",
+			    "%s: not a URL of etcd", row->name);
+	p->etcd = arbiter_add(p, CLUSTER_ETCD);
+	if (!p->etcd)
+		return RC_CONFIG;
+	p->etcd->address = keep(p, value);
+	return 0;
+}
+
+/* ---- data disks, subnets, users ---- */
+
+static int set_guard(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	struct cluster_conf *conf = p->conf;
+	const char *url = conf_word(&p->reader, 2);
+
+	if (conf->guards_count == CLUSTER_GUARDS_MAX)
+		return too_many(p, "guarded disks", CLUSTER_GUARDS_MAX);
+	if (strlen(value) > 63 || value[strspn(value, ALNUM ".-_:/@")])
+		return FAIL(p, "use up to 63 letters, digits and . - _ : / @",
+			    "%s: not the name of a lock", row->name);
+	conf->guards[conf->guards_count++] = (struct cluster_guard){ keep(p, value), keep(p, url),
+								     p->reader.line };
+	return url_check(p, url);
+}
+
+static int set_subnet(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	char ip[64];
+
+	(void)row;
+	p->subnet = keep(p, value);
+	p->subnet_line = p->reader.line;
+	p->is_monitored = 0;
+	snprintf(ip, sizeof ip, "%.*s", (int)strcspn(value, "/"), value);
+	return ip_check(p, ip);
+}
+
+static int set_target(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	struct cluster_conf *conf = p->conf;
+
+	if (!p->is_monitored)
+		return FAIL(p, "write IP_MONITOR ON before it", "%s: its subnet is not monitored",
+			    row->name);
+	if (conf->targets_count == CLUSTER_TARGETS_MAX)
+		return too_many(p, "polling targets", CLUSTER_TARGETS_MAX);
+	conf->targets[conf->targets_count++] = (struct cluster_target){ p->subnet, keep(p, value),
+									p->reader.line };
+	return ip_check(p, value);
+}
+
+static int set_user(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	if (p->conf->users_count == CLUSTER_USERS_MAX)
+		return too_many(p, row->name, CLUSTER_USERS_MAX);
+	p->user = &p->conf->users[p->conf->users_count++];
+	p->user->line = p->reader.line;
+	p->user->name = strcasecmp(value, "ANY_USER") == 0 ? NULL : keep(p, value);
+	return 0;
+}
+
+static int set_user_host(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	if (strcasecmp(value, "ANY_SERVICEGUARD_NODE") == 0 ||
+	    strcasecmp(value, "CLUSTER_MEMBER_NODE") == 0)
+		return 0;
+	return set_name(p, row, value);
+}
+
+/* ---- the table ---- */
+
+#define OF_WHOLE(f) .at = offsetof(struct cluster_conf, f)
+#define OF_NODE(f) .section = NODE, .at = offsetof(struct cluster_node, f)
+#define OF_SERVER(f) .section = SERVER, .at = offsetof(struct cluster_arbiter, f)
+#define OF_ETCD(f) .section = ETCD, .at = offsetof(struct cluster_arbiter, f)
+#define OF_USER(f) .section = USER, .at = offsetof(struct cluster_user, f)
+#define CHOICES(...) .choices = ((const char *const[]){ __VA_ARGS__, NULL })
+
+static const char why_timeout[] = "MEMBER_TIMEOUT sets all times of heartbeats and arbiters";
+static const char why_lock[] = "the lock is a disk of its own: CLUSTER_LOCK_LUN";
+static const char why_bonding[] = "standby interfaces are left to bonding";
+static const char why_packages[] = "it is about packages";
+
+static const struct row rows[] = {
+	{ "CLUSTER_NAME", set_name, OF_WHOLE(name) },
+	{ "CLUSTER_PORT", set_number, OF_WHOLE(port), .least = 1, .most = 65534,
+	  .defaults = { CLUSTER_PORT, CLUSTER_PORT } },
+	{ "TIMING_PROFILE", set_profile, CHOICES("default", "fast") },
+	{ "MEMBER_TIMEOUT", set_time, OF_WHOLE(member_ms), .least = TIMING_MEMBER_MIN_MS,
+	  .most = TIMING_MEMBER_MAX_MS, .defaults = { TIMING_MEMBER_DEFAULT_MS, 400 } },
+	{ "AUTO_START_TIMEOUT", set_time, OF_WHOLE(auto_start_ms), .most = 86400000,
+	  .zero = "none" },
+	{ "STOP_TIMEOUT", set_time, OF_WHOLE(stop_ms), .most = 600000, .defaults = { 5000, 1000 } },
+	{ "IO_DRAIN_TIME", set_time, OF_WHOLE(drain_ms), .most = 600000, .defaults = { 500, 100 } },
+	{ "WATCHDOG_TIMEOUT", set_time, OF_WHOLE(watchdog_ms), .least = 1000, .most = 600000,
+	  .zero = "none", .defaults = { 10000, 10000 } },
+	{ "NETWORK_POLLING_INTERVAL", set_time, OF_WHOLE(polling_ms), .least = 100, .most = 30000,
+	  .defaults = { 2000, 400 } },
+	{ "FENCE_TIMEOUT", set_seconds, OF_WHOLE(fence_ms), .least = 1, .most = 86400,
+	  .defaults = { 120000, 120000 } },
+	{ "CLOCK_DRIFT_PPM", set_number, OF_WHOLE(drift_ppm), .most = TIMING_DRIFT_PPM_MAX,
+	  .defaults = { 1000, 1000 } },
+	{ "NO_QUORUM_POLICY", set_choice, OF_WHOLE(policy), CHOICES("stop", "freeze", "suicide") },
+	{ "POWER_ON_AFTER_FENCE", set_choice, OF_WHOLE(powers_on), CHOICES("no", "yes"),
+	  .defaults = { 1, 1 } },
+	{ "EVENT_PROGRAM", set_path, OF_WHOLE(event_program) },
+	{ "GUARDED_DISK", set_guard, .repeats = 1 },
+
+	{ "NODE_NAME", set_node, .repeats = 1 },
+	{ "NODE_ID", set_number, OF_NODE(given_id), .least = 1, .most = CLUSTER_NODES_MAX },
+	{ "NODE_VOTES", set_number, OF_NODE(votes), .most = 255 },
+	{ "NETWORK_INTERFACE", set_interface, NODE, .repeats = 1 },
+	{ "HEARTBEAT_IP", set_address, OF_NODE(heartbeats), .repeats = 1,
+	  .most = CLUSTER_HEARTBEATS_MAX },
+	{ "STATIONARY_IP", set_address, OF_NODE(stationary), .repeats = 1,
+	  .most = CLUSTER_ADDRESSES_MAX },
+	{ "SERIAL_DEVICE_FILE", set_path, OF_NODE(serial) },
+
+	{ "CLUSTER_LOCK_LUN", set_disk, .repeats = 1 },
+	{ "QS_HOST", set_server, .repeats = 1 },
+	{ "QS_ADDR", set_text, OF_SERVER(alternate) },
+	{ "QS_PORT", set_number, OF_SERVER(port), .least = 1, .most = 65535 },
+	{ "ETCD_URL", set_etcd, .repeats = 1 },
+	{ "ETCD_USER", set_text, OF_ETCD(user) },
+	{ "ETCD_PASSWORD_FILE", set_path, OF_ETCD(password_file) },
+	{ "ETCD_CA_FILE", set_path, OF_ETCD(ca_file) },
+	{ "ETCD_CERT_FILE", set_path, OF_ETCD(cert_file) },
+	{ "ETCD_KEY_FILE", set_path, OF_ETCD(key_file) },
+
+	{ "SUBNET", set_subnet, .repeats = 1 },
+	{ "IP_MONITOR", set_choice, SUBNET, .at = offsetof(struct cluster_parse, is_monitored),
+	  CHOICES("OFF", "ON") },
+	{ "POLLING_TARGET", set_target, SUBNET, .repeats = 1 },
+
+	{ "USER_NAME", set_user, .repeats = 1 },
+	{ "USER_HOST", set_user_host, OF_USER(host) },
+	{ "USER_ROLE", set_choice, OF_USER(role), .least = ROLE_MONITOR,
+	  CHOICES("MONITOR", "PACKAGE_ADMIN", "FULL_ADMIN") },
+
+	{ "HEARTBEAT_INTERVAL", .why = why_timeout },
+	{ "NODE_TIMEOUT", .why = why_timeout },
+	{ "QS_POLLING_INTERVAL", .why = why_timeout },
+	{ "QS_TIMEOUT_EXTENSION", .why = why_timeout },
+	{ "CONFIGURED_IO_TIMEOUT_EXTENSION",
+	  .why = "IO_DRAIN_TIME says how late a write may land" },
+	{ "HOSTNAME_ADDRESS_FAMILY", .why = "both families always work" },
+	{ "FIRST_CLUSTER_LOCK_VG", .why = why_lock },
+	{ "FIRST_CLUSTER_LOCK_PV", .why = why_lock },
+	{ "SECOND_CLUSTER_LOCK_VG", .why = why_lock },
+	{ "SECOND_CLUSTER_LOCK_PV", .why = why_lock },
+	{ "NETWORK_FAILURE_DETECTION", .why = why_bonding },
+	{ "NETWORK_AUTO_FAILBACK", .why = why_bonding },
+	{ "VOLUME_GROUP", .why = "data disks are named by GUARDED_DISK" },
+	{ "MAX_CONFIGURED_PACKAGES", .why = why_packages },
+	{ "CAPACITY_NAME", .why = why_packages },
+	{ "CAPACITY_VALUE", .why = why_packages },
+	{ "WEIGHT_NAME", .why = why_packages },
+	{ "WEIGHT_DEFAULT", .why = why_packages },
+	{ "SITE_NAME", .why = why_packages },
+	{ "SITE", .why = why_packages },
+};
+
+enum { ROWS = sizeof rows / sizeof *rows };
+_Static_assert((int)ROWS <= (int)CLUSTER_ROWS_MAX, "a line for each row");
+
+/* ---- the text ---- */
+
+static int row_read(struct cluster_parse *p, const struct row *row, unsigned before)
+{
+	const struct {
+		const char *name;
+		unsigned line;
+	} opened[] = {
+		[NODE] = { "NODE_NAME", p->node ? p->node->line : 0 },
+		[SERVER] = { "QS_HOST", p->server ? p->server->line : 0 },
+		[ETCD] = { "ETCD_URL", p->etcd ? p->etcd->line : 0 },
+		[USER] = { "USER_NAME", p->user ? p->user->line : 0 },
+		[SUBNET] = { "SUBNET", p->subnet_line },
+	};
+	const char *value = conf_word(&p->reader, 1);
+	int is_pair = row->set == set_guard;
+
+	if (row->section != WHOLE && !opened[row->section].line)
+		return FAIL(p, "move it below that line", "%s belongs to a %s", row->name,
+			    opened[row->section].name);
+	if (!row->repeats && before > opened[row->section].line)
+		return FAIL(p, "remove one of the two", "%s is in line %u already", row->name,
+			    before);
+	if (p->reader.words_count != (is_pair ? 3 : 2) || !value[0])
+		return FAIL(p, "put quotes around a value with blanks", "%s takes %s", row->name,
+			    is_pair ? "the name of a lock, and a disk" : "one value");
+	return row->set(p, row, value);
+}
+
+static int name_unknown(struct cluster_parse *p, const char *name)
+{
+	const char *names[ROWS];
+	char remedy[96] = "holdfast.conf(5) has all names";
+	long near;
+
+	for (size_t i = 0; i < ROWS; i++)
+		names[i] = rows[i].name;
+	near = nearest_find(name, names, ROWS);
+	if (near >= 0)
+		snprintf(remedy, sizeof remedy, "did you mean %s?", names[near]);
+	return FAIL(p, remedy, "%.60s: unknown name", name);
+}
+
+static int setting_read(struct cluster_parse *p)
+{
+	const char *name = conf_word(&p->reader, 0);
+	struct cluster_conf *conf = p->conf;
+
+	for (size_t i = 0; i < ROWS; i++) {
+		unsigned before = p->lines[i];
+
+		if (strcmp(name, rows[i].name) != 0)
+			continue;
+		p->lines[i] = p->reader.line;
+		if (rows[i].set)
+			return row_read(p, &rows[i], before);
+		if (!before && conf->ignored_count < CLUSTER_IGNORED_MAX)
+			conf->ignored[conf->ignored_count++] = (struct cluster_ignored){
+				rows[i].name, rows[i].why, p->reader.line
+			};
+		return 0;
+	}
+	if (strcmp(name, "FENCE_LEVEL") == 0 && p->node)
+		p->node->has_power = 1;
+	return strncmp(name, "FENCE_", 6) == 0 ? 0 : name_unknown(p, name);
+}
+
+int cluster_conf_read(struct cluster_conf *conf, const char *path, const char *text, size_t bytes,
+		      struct err *err)
+{
+	struct cluster_parse p = { .conf = conf, .path = path, .err = err };
+	struct conf_fault fault;
+	int rc = 0, more = 0;
+
+	memset(conf, 0, sizeof *conf);
+	if (bytes > CLUSTER_CONF_BYTES_MAX)
+		return cluster_parse_fail(&p, 1, "shorten it", "more than %d bytes",
+					  CLUSTER_CONF_BYTES_MAX);
+	conf_reader_init(&p.reader, text, bytes);
+	while (rc == 0 && (more = conf_next(&p.reader, &fault)) > 0)
+		rc = setting_read(&p);
+	conf_reader_wipe(&p.reader);
+	if (more < 0) {
+		char remedy[128];
+
+		snprintf(remedy, sizeof remedy, "write %s", fault.expected);
+		return FAIL(&p, remedy, "%s%s%s", fault.word, fault.word[0] ? ": " : "",
+			    fault.problem);
+	}
+	for (size_t i = 0; i < ROWS; i++)
+		if (!p.lines[i] && rows[i].defaults[p.profile])
+			*(uint32_t *)field(&p, &rows[i]) = rows[i].defaults[p.profile];
+	return rc ?: cluster_rules_check(&p);
+}
+
+unsigned cluster_conf_node(const struct cluster_conf *conf, const char *name)
+{
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+		if (conf->nodes[n].name && strcmp(conf->nodes[n].name, name) == 0)
+			return n;
+	return 0;
+}
+
+int cluster_conf_is_name(const char *word)
+{
+	return strspn(word, ALNUM) > 0 && !word[strspn(word, ALNUM "._-")] &&
+	       strlen(word) < CLUSTER_WORD_BYTES;
+}
+
+size_t cluster_conf_ip(const char *text, uint8_t bytes[CLUSTER_IP_BYTES])
+{
+	memset(bytes, 0, CLUSTER_IP_BYTES);
+	if (inet_pton(AF_INET, text, bytes) == 1)
+		return 4;
+	return inet_pton(AF_INET6, text, bytes) == 1 ? CLUSTER_IP_BYTES : 0;
+}

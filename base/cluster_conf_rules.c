@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * cluster_conf_rules.c - the rules of the cluster file that span several lines; see cluster_conf.h.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/cluster_conf_parts.h"
+
+#define FAIL cluster_parse_fail
+#define EACH_NODE(node, p)                                                                         \
+	for (struct cluster_node * (node) = &(p)->conf->nodes[1]; (node) <= (p)->node; (node)++)
+
+int cluster_parse_fail(const struct cluster_parse *p, unsigned line, const char *remedy,
+		       const char *format, ...)
+{
+	char problem[sizeof p->err->text];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(problem, sizeof problem, format, args);
+	va_end(args);
+	return err_set(p->err, RC_CONFIG, remedy, "%s:%u: %s", p->path, line, problem);
+}
+
+static int rule_whole(struct cluster_parse *p)
+{
+	if (!p->conf->name)
+		return FAIL(p, 1, "add CLUSTER_NAME", "the cluster has no name");
+	if (!p->node)
+		return FAIL(p, 1, "add NODE_NAME for each node", "the cluster has no node");
+	return 0;
+}
+
+static unsigned heartbeats_count(const struct cluster_node *node)
+{
+	unsigned count = 0;
+
+	while (count < CLUSTER_HEARTBEATS_MAX && node->heartbeats[count].ip)
+		count++;
+	return count;
+}
+
+static int heartbeat_check(struct cluster_parse *p, const struct cluster_address *it,
+			   unsigned index)
+{
+	uint8_t own[CLUSTER_IP_BYTES], other[CLUSTER_IP_BYTES];
+	size_t bytes = cluster_conf_ip(it->ip, own);
+
+	EACH_NODE (node, p) {
+		for (unsigned i = 0; i < p->conf->heartbeats_count; i++) {
+			const struct cluster_address *before = &node->heartbeats[i];
+			int is_like = cluster_conf_ip(before->ip, other) == bytes;
+
+			if (before == it)
+				return 0;
+			if (is_like && memcmp(own, other, bytes) == 0)
+				return FAIL(p, it->line, "give each node its own addresses",
+					    "HEARTBEAT_IP %s is in line %u already", it->ip,
+					    before->line);
+			if (!is_like && i == index)
+				return FAIL(p, it->line,
+					    "list the subnets in the same order for all nodes",
+					    "%s cannot talk to %s in line %u", it->ip, before->ip,
+					    before->line);
+		}
+	}
+	return 0;
+}
+
+static int rule_heartbeats(struct cluster_parse *p)
+{
+	static const char remedy[] = "give each node one HEARTBEAT_IP in each subnet";
+	struct cluster_conf *conf = p->conf;
+
+	conf->heartbeats_count = heartbeats_count(&conf->nodes[1]);
+	EACH_NODE (node, p) {
+		unsigned count = heartbeats_count(node);
+
+		if (count == 0)
+			return FAIL(p, node->line, remedy, "%s has no HEARTBEAT_IP", node->name);
+		if (count != conf->heartbeats_count)
+			return FAIL(p, node->line, remedy, "%s has %u HEARTBEAT_IP, and %s has %u",
+				    node->name, count, conf->nodes[1].name, conf->heartbeats_count);
+		for (unsigned i = 0; i < count; i++)
+			if (heartbeat_check(p, &node->heartbeats[i], i))
+				return RC_CONFIG;
+	}
+	return 0;
+}
+
+static int rule_serial(struct cluster_parse *p)
+{
+	const struct cluster_node *nodes = p->conf->nodes;
+
+	EACH_NODE (node, p)
+		if (node->serial && (p->nodes_count != 2 || !nodes[1].serial || !nodes[2].serial))
+			return FAIL(p, node->line,
+				    "give SERIAL_DEVICE_FILE to both of two nodes, or to none",
+				    "%s: a serial line joins exactly two nodes", node->name);
+	return 0;
+}
+
+static int rule_disks(struct cluster_parse *p)
+{
+	const struct cluster_conf *conf = p->conf;
+
+	EACH_NODE (node, p) {
+		if (!node->disks[0])
+			memcpy(node->disks, conf->nodes[0].disks, sizeof node->disks);
+		if (conf->disks_count && !node->disks[conf->disks_count - 1])
+			return FAIL(
+				p, node->line,
+				"write CLUSTER_LOCK_LUN for each node, or before the first for all",
+				"%s lacks a lock disk that another node has", node->name);
+	}
+	return 0;
+}
+
+static int rule_guards(struct cluster_parse *p)
+{
+	const struct cluster_conf *conf = p->conf;
+
+	for (unsigned g = 0; g < conf->guards_count; g++) {
+		const struct cluster_guard *guard = &conf->guards[g];
+
+		for (unsigned i = 0; i < g; i++)
+			if (strcmp(guard->url, conf->guards[i].url) == 0)
+				return FAIL(p, guard->line, "give a disk to one lock only",
+					    "this disk is guarded in line %u already",
+					    conf->guards[i].line);
+		EACH_NODE (node, p)
+			for (unsigned i = 0; i < conf->disks_count; i++)
+				if (strcmp(guard->url, node->disks[i]) == 0)
+					return FAIL(p, guard->line,
+						    "keep data on a disk of its own",
+						    "all nodes write the lock disk: it cannot be "
+						    "guarded");
+	}
+	return 0;
+}
+
+static int rule_arbiters(struct cluster_parse *p)
+{
+	const struct cluster_conf *conf = p->conf;
+
+	if (conf->arbiters_count == 2)
+		return FAIL(p, conf->arbiters[1].line, "remove one, or add a third",
+			    "two arbiters are worse than one: a tie would need both");
+	for (unsigned a = 0; a < conf->arbiters_count; a++) {
+		const struct cluster_arbiter *it = &conf->arbiters[a];
+
+		if (!it->user != !it->password_file)
+			return FAIL(p, it->line, "give both or none",
+				    "ETCD_USER and ETCD_PASSWORD_FILE go together");
+		if (!it->cert_file != !it->key_file)
+			return FAIL(p, it->line, "give both or none",
+				    "ETCD_CERT_FILE and ETCD_KEY_FILE go together");
+		for (const struct cluster_arbiter *other = conf->arbiters; other < it; other++)
+			if (it->address && other->address && it->port == other->port &&
+			    strcmp(it->address, other->address) == 0)
+				return FAIL(p, it->line, "name three different arbiters",
+					    "this arbiter is in line %u already", other->line);
+	}
+	return 0;
+}
+
+static int rule_votes(struct cluster_parse *p)
+{
+	unsigned voters = 0;
+
+	EACH_NODE (node, p)
+		voters += node->votes > 0;
+	if (voters == 0)
+		return FAIL(p, p->node->line, "raise NODE_VOTES", "no node has a vote");
+	if (voters == 2 && p->conf->arbiters_count == 0)
+		return FAIL(p, p->node->line, "add CLUSTER_LOCK_LUN, QS_HOST or ETCD_URL",
+			    "two nodes need an arbiter: without one, a failure of one stops both");
+	return 0;
+}
+
+/* S9. A node that freezes is not reset, so its watchdog proves nothing. */
+static int rule_fencing(struct cluster_parse *p)
+{
+	const struct cluster_conf *conf = p->conf;
+
+	if (conf->guards_count || (conf->watchdog_ms && conf->policy != CLUSTER_FREEZE))
+		return 0;
+	EACH_NODE (node, p)
+		if (!node->has_power)
+			return FAIL(p, node->line,
+				    "give it a FENCE_LEVEL, add a GUARDED_DISK, or let a watchdog "
+				    "reset it",
+				    "nothing can fence %s (S9): no fence device, no guarded disk, "
+				    "and %s",
+				    node->name,
+				    conf->watchdog_ms ? "NO_QUORUM_POLICY freeze"
+						      : "WATCHDOG_TIMEOUT none");
+	return 0;
+}
+
+static int rule_users(struct cluster_parse *p)
+{
+	for (unsigned i = 0; i < p->conf->users_count; i++)
+		if (p->conf->users[i].role == ROLE_NONE)
+			return FAIL(p, p->conf->users[i].line, "add USER_ROLE below it",
+				    "this user has no role");
+	return 0;
+}
+
+/* A node without NODE_ID gets the lowest number that is free. */
+static int nodes_number(struct cluster_parse *p)
+{
+	struct cluster_node numbered[CLUSTER_NODES_MAX + 1] = { 0 };
+
+	EACH_NODE (node, p) {
+		if (!node->given_id)
+			continue;
+		if (numbered[node->given_id].name)
+			return FAIL(p, node->line, "give each node its own number",
+				    "%s has the NODE_ID of %s", node->name,
+				    numbered[node->given_id].name);
+		numbered[node->given_id] = *node;
+	}
+	EACH_NODE (node, p) {
+		unsigned n = node->given_id ?: 1;
+
+		while (!node->given_id && numbered[n].name)
+			n++;
+		numbered[n] = *node;
+		p->conf->node_set |= (uint16_t)(1u << (n - 1));
+	}
+	memcpy(p->conf->nodes, numbered, sizeof numbered);
+	return 0;
+}
+
+int cluster_rules_check(struct cluster_parse *p)
+{
+	static int (*const rules[])(struct cluster_parse *) = {
+		rule_whole,    rule_heartbeats, rule_serial,  rule_disks, rule_guards,
+		rule_arbiters, rule_votes,	rule_fencing, rule_users, nodes_number,
+	};
+
+	for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
+		if (rules[i](p))
+			return RC_CONFIG;
+	return 0;
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * cluster_file.c - the configuration in force on this node; see cluster_file.h.
+ */
+#include "host/cluster_file.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "host/file.h"
+#include "host/machine.h"
+#include "host/trust.h"
+
+const char *cluster_file_path(char path[PATH_MAX], const char *name)
+{
+	const char *folder = getenv("HOLDFAST_STATE_DIR");
+
+	snprintf(path, PATH_MAX, "%s/%s", folder && *folder ? folder : "/var/lib/holdfast", name);
+	return path;
+}
+
+static int self_find(struct cluster_file *file, struct err *err)
+{
+	char path[PATH_MAX], name[64];
+
+	if (file_read(cluster_file_path(path, CLUSTER_FILE_NAME), name, sizeof name) >= 0)
+		name[strcspn(name, "\r\n")] = '\0';
+	else if (errno == ENOENT)
+		machine_name(name, sizeof name);
+	else
+		return err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
+	file->self = cluster_conf_node(&file->conf, name);
+	if (!file->self)
+		return err_set(err, RC_CONFIG, "if it was taken out of the cluster: cmdeleteconf",
+			       "%s: this node, %s, is not in it", file->path, name);
+	return 0;
+}
+
+int cluster_file_load(struct cluster_file *file, const char *name, struct err *err)
+{
+	ssize_t got;
+
+	file->self = 0;
+	if (access(cluster_file_path(file->path, name), F_OK) != 0 && errno == ENOENT)
+		return err_set(err, RC_STATE, "holdfast cluster create, or holdfast cluster join",
+			       "this node is in no cluster: there is no %s", file->path);
+	if (trust_check(file->path, TRUST_FILE, err))
+		return err->rc;
+	got = file_read(file->path, file->text, sizeof file->text);
+	if (got < 0)
+		return err_set(err, RC_INTERNAL, errno == EACCES ? "become root" : NULL, "%s: %s",
+			       file->path, strerror(errno));
+	file->bytes = (size_t)got;
+	return cluster_conf_read(&file->conf, file->path, file->text, file->bytes, err)
+		       ?: self_find(file, err);
+}
