@@ -132,6 +132,7 @@ endef
 $(eval $(call library,base,base,,))
 $(eval $(call library,host,host,base,libuv))
 $(eval $(call library,rpc,host/rpc,host base,jansson libuv))
+$(eval $(call library,stream,host/stream,base,libuv libsodium))
 $(eval $(call library,disk,host/disk,host base,libuv -lsgutils2))
 $(eval $(call library,sdk,fence-agents/sdk,host base,jansson))
 $(eval $(call library,fencer,fence-agents/fencer,host base,jansson libuv libxml-2.0))
