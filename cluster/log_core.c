@@ -251,10 +251,12 @@ void log_core_chunk(struct log_core *core, const struct report *report,
 	memcpy(incoming->entries + incoming->bytes, chunk->entries, chunk->bytes);
 	incoming->bytes += chunk->bytes;
 	incoming->position.length = chunk->last;
-	log_commit(incoming, report->log.committed);
 	/* A chunk may be older than the one before it, which lacks what was superseded meanwhile. */
 	if (!chunk->after || core->whole_at < chunk->whole_at)
 		core->whole_at = chunk->whole_at;
+	if (!chunk->after || core->committed_at < report->log.committed)
+		core->committed_at = report->log.committed;
+	log_commit(incoming, core->committed_at);
 	if (chunk->last >= core->whole_at)
 		incoming_adopt(core);
 }

@@ -45,7 +45,7 @@ struct log_core {
 	struct log_position saving, saved;
 	uint64_t told; /* log_out.committed, last time */
 	struct log_out pending;
-	uint64_t whole_at; /* the greatest of all chunks in `incoming` */
+	uint64_t whole_at, committed_at; /* the greatest of all chunks in `incoming` */
 	/* The coordinator's. */
 	uint64_t inherited;    /* the length at which the view began */
 	uint64_t acknowledged; /* by all other replicas */

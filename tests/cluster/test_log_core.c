@@ -91,6 +91,24 @@ static void copy_that_overflows_begins_again(void **state)
 	assert_memory_equal(two.log.entries, one.log.entries, one.log.bytes);
 }
 
+/* The first chunks lack an entry that is superseded. The last one is older, and says that the entry
+ * which supersedes it is not committed. A reader must still find the key. */
+static void late_chunk_hides_no_key(void **state)
+{
+	const struct report old = { .epoch = 1, .log = log_core_own_report(&one) };
+	struct log_chunk late;
+
+	(void)state;
+	assert_int_equal(set(0, LOG_VALUE_MAX), 0);
+	while (two.incoming.position.length < keys)
+		assert_true(chunk_pass());
+	log_core_report(&one, 2, &(struct report){ .epoch = 1, .log = log_core_own_report(&two) });
+	assert_true(log_core_next_chunk(&one, 2, &late));
+	late.whole_at = old.log.committed;
+	log_core_chunk(&two, &old, &late);
+	assert_int_equal(two.log.committed, keys + 1);
+}
+
 /* Rule 3: a node that has restarted receives the log again, and may have more than was committed. */
 static void shorter_copy_replaces_nothing(void **state)
 {
@@ -125,6 +143,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(full_log_can_be_changed_and_emptied, fill),
 		cmocka_unit_test_setup(copy_that_overflows_begins_again, fill),
+		cmocka_unit_test_setup(late_chunk_hides_no_key, fill),
 		cmocka_unit_test_setup(shorter_copy_replaces_nothing, fill),
 		cmocka_unit_test_setup(only_the_named_incarnation_confirms, fill),
 	};
