@@ -12,9 +12,8 @@ enum {
 	FLAG_PROPOSING = 4,
 	FLAG_TRUSTED = 8,
 	FLAG_SLOW = 16,
-	FLAG_SUCCESSOR = 32,
-	FLAG_QUORATE = 64,
-	FLAGS_ALL = 127,
+	FLAG_QUORATE = 32,
+	FLAGS_ALL = 63,
 	PARTS_OF_STORE = MESSAGE_REQUEST | MESSAGE_ANSWER,
 	PARTS_ALL = MESSAGE_VIEW | PARTS_OF_STORE | MESSAGE_CHUNK,
 	CHUNK_HEAD_BYTES = 24,
@@ -38,7 +37,6 @@ static int heartbeat_in(struct bytes_in *in, struct message *message)
 	report->is_proposing = !!(flags & FLAG_PROPOSING);
 	report->store.is_trusted = !!(flags & FLAG_TRUSTED);
 	report->store.is_slow = !!(flags & FLAG_SLOW);
-	report->store.has_successor = !!(flags & FLAG_SUCCESSOR);
 	report->is_quorate = !!(flags & FLAG_QUORATE);
 	report->state = state;
 	report->incarnation = head->incarnation = bytes_get32(in);
@@ -61,6 +59,7 @@ static int heartbeat_in(struct bytes_in *in, struct message *message)
 	store_version_in(in, &message->witnessed);
 	report->shaky = bytes_get16(in);
 	report->store.stopped = bytes_get32(in);
+	report->store.proposers = bytes_get16(in);
 	if (!head->incarnation || !report->store.version.identity || report->epoch > VIEW_EPOCH_MAX)
 		return RC_PROTOCOL;
 	return message->parts && !report->epoch ? RC_PROTOCOL : 0;
@@ -76,7 +75,6 @@ static void heartbeat_out(struct bytes_out *out, const struct message *message)
 				(report->is_proposing ? FLAG_PROPOSING : 0) |
 				(report->store.is_trusted ? FLAG_TRUSTED : 0) |
 				(report->store.is_slow ? FLAG_SLOW : 0) |
-				(report->store.has_successor ? FLAG_SUCCESSOR : 0) |
 				(report->is_quorate ? FLAG_QUORATE : 0));
 	bytes_put8(out, (uint8_t)report->state);
 	bytes_put8(out, (uint8_t)message->parts);
@@ -100,6 +98,7 @@ static void heartbeat_out(struct bytes_out *out, const struct message *message)
 	store_version_out(out, &message->witnessed);
 	bytes_put16(out, report->shaky);
 	bytes_put32(out, report->store.stopped);
+	bytes_put16(out, report->store.proposers);
 }
 
 /* A request or an answer: a token and blocks. */

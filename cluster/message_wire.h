@@ -19,7 +19,7 @@
 
 enum {
 	MESSAGE_VERSION = 1,
-	MESSAGE_HEARTBEAT_BYTES = 146, /* a message without parts */
+	MESSAGE_HEARTBEAT_BYTES = 148, /* a message without parts */
 	/* With a view, a request and an answer. A chunk takes the place of the last two. */
 	MESSAGE_BYTES_MAX = MESSAGE_HEARTBEAT_BYTES + VIEW_BYTES + 2 * 8 +
 			    (1 + STORE_SHOWN) * STORE_BLOCK_BYTES_MAX,

@@ -93,11 +93,11 @@ static struct view_bounds bounds_of(const struct view_config *config)
 	return bounds;
 }
 
-/* Rules (a) and (b) of view_core.h, for the moment `since`. */
+/* The rule of view_core.h, for the moment `since`. */
 static int lease_is_granted(const struct view_core *core, mono_t since)
 {
 	const struct view *view = &core->view;
-	nodes_t named = view_core_named_stores(core, view->replicas), unaware = 0, empty = 0;
+	nodes_t named = view_core_named_stores(core, view->replicas), unaware = 0, undecided = 0;
 
 	FOR_EACH_NODE (n, named) {
 		const struct report *report = &core->reports[n];
@@ -106,10 +106,15 @@ static int lease_is_granted(const struct view_core *core, mono_t since)
 		    report->epoch > view->epoch)
 			continue;
 		unaware |= node_bit(n);
-		if (report->epoch < view->epoch || !report->store.has_successor)
-			empty |= node_bit(n);
 	}
-	return unaware == view->replicas || view_is_quorum(view, empty, 0);
+	FOR_EACH_NODE (n, unaware) {
+		const struct report *report = &core->reports[n];
+
+		if (report->epoch < view->epoch ||
+		    !(report->store.proposers & view->replicas & ~unaware))
+			undecided |= node_bit(n);
+	}
+	return view_is_quorum(view, undecided, 0);
 }
 
 static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
@@ -143,6 +148,28 @@ static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
 
 /* ---- what the reports say ---- */
 
+/* Is this neither the incarnation that the view names, nor one that knows the view? */
+static int is_outsider(const struct view_core *core, unsigned node)
+{
+	const struct report *report = &core->reports[node];
+
+	return report->incarnation != core->view.incarnations[node] &&
+	       report->epoch != core->view.epoch;
+}
+
+/* A member that has restarted and does not learn the view renews no lease, and no claim that keeps it
+ * is made. So its answers count as silence. */
+static nodes_t as_good_as_silent(struct view_core *core, const struct view_facts *facts)
+{
+	nodes_t nodes = 0;
+
+	FOR_EACH_NODE (n, core->view.members & facts->heard)
+		if (is_outsider(core, n) &&
+		    view_core_reached(core, facts->now, core->counts_until[n]))
+			nodes |= node_bit(n);
+	return nodes;
+}
+
 static void suspects_step(struct view_core *core, const struct view_facts *facts)
 {
 	nodes_t silent = ~(facts->heard | node_bit(core->config.self));
@@ -154,7 +181,7 @@ static void suspects_step(struct view_core *core, const struct view_facts *facts
 	/* A newcomer evicts nobody, and must not be admitted before it has heard all. */
 	if (view_core_reached(core, facts->now, core->patient_until) ||
 	    (core->view.epoch && !nodes_have(core->view.members, core->config.self)))
-		own(core)->suspects = silent;
+		own(core)->suspects = silent | as_good_as_silent(core, facts);
 	else
 		own(core)->suspects &= silent;
 
@@ -328,6 +355,8 @@ void view_core_report(struct view_core *core, unsigned from, const struct report
 	assert(from != core->config.self);
 	core->reports[from] = *report;
 	core->written_after[from] = echo;
+	if (!is_outsider(core, from))
+		core->counts_until[from] = mono_add_ms(echo, core->config.member_ms);
 }
 
 void view_core_claim_failed(struct view_core *core)

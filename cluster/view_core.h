@@ -11,15 +11,16 @@
  * ---- The lease ----
  *
  * A member of view e may run until s + L if, in answers written after its own moment s,
- *  (a) stores that are a quorum of e hold no value for e + 1, or
- *  (b) all replicas of e know no later view.
- * Rule (b) keeps nodes alive that all talk, but cannot complete a ballot (S8).
+ *  (a) replicas that are a quorum of e know no later view, and
+ *  (b) nor does any proposer whose value for e + 1 one of their stores holds.
+ * So nodes with most votes stay alive while they talk, even if they cannot complete their ballot (S8).
  *
  * Claim: at s no node had learned a successor of e.
- *  1. A decided value stands on a quorum. Each of those stores keeps a value until it has a later
- *     view. Two quorums share a store. So with (a) nothing was decided at s.
- *  2. The first to learn a successor is a replica of e, and it has saved it before. From then on it
- *     reports a later view, also after a restart. So with (b) nobody had learned one at s.
+ *  1. The first to learn one is a replica p of e, whose own block has the value on a quorum.
+ *  2. Each of those stores keeps a value of p until it has a later view. Two quorums share a store.
+ *     So if p had learned by s, a store of (a) names p as a proposer.
+ *  3. p has saved the view before it learned it. From then on it reports a later view, also after a
+ *     restart. That contradicts (b).
  * Hence whoever learns of a view without the member may count that member's bounds from then (S5).
  */
 #ifndef HOLDFAST_VIEW_CORE_H
@@ -118,6 +119,7 @@ struct view_core {
 	struct view view;
 	struct report reports[VIEW_SLOTS]; /* the newest of each node, and ours */
 	mono_t written_after[VIEW_SLOTS];  /* each report was, on our clock */
+	mono_t counts_until[VIEW_SLOTS];   /* then one that does not learn the view is a suspect */
 	mono_t shaky_until[VIEW_SLOTS];
 	mono_t patient_until; /* nobody becomes a suspect before */
 	mono_t deadline;

@@ -95,7 +95,7 @@ static void census_take(const struct view_core *core, const struct view_facts *f
 			census->fit |= bit;
 		if (report->state >= NODE_LEAVING)
 			census->departing |= bit;
-		if (report->store.has_successor)
+		if (report->store.proposers)
 			census->pending |= bit;
 		if (!log_is_before(report->log.saved, committed))
 			census->current |= bit;

@@ -22,7 +22,8 @@ void store_core_init(struct store_core *core, mono_t now, unsigned self,
 		.slow_at = MONO_NEVER,
 	};
 	for (unsigned n = 1; n <= VIEW_NODES_MAX; n++)
-		core->has_value |= image->blocks[n].bal != 0;
+		if (image->blocks[n].bal)
+			core->proposers |= node_bit(n);
 }
 
 void store_core_view(struct store_core *core, const struct view *view)
@@ -31,7 +32,7 @@ void store_core_view(struct store_core *core, const struct view *view)
 		return;
 	core->image.view = *view;
 	memset(core->image.blocks, 0, sizeof core->image.blocks);
-	core->has_value = 0;
+	core->proposers = 0;
 	core->asking = 0;
 	core->is_dirty = core->blocks_dirty = 1;
 }
@@ -112,7 +113,8 @@ void store_core_request(struct store_core *core, unsigned from, uint64_t epoch,
 	/* Rule 6: a request that was delayed erases nothing. */
 	if (request->block.sequence > block->sequence) {
 		*block = request->block;
-		core->has_value |= block->bal != 0;
+		if (block->bal)
+			core->proposers |= node_bit(from);
 		core->is_dirty = core->blocks_dirty = 1;
 	}
 	core->tokens[from] = request->token;
@@ -216,6 +218,6 @@ struct store_report store_core_report(const struct store_core *core, uint64_t ep
 		.stopped = core->image.stopped,
 		.is_trusted = (uint8_t)core->is_trusted,
 		.is_slow = (uint8_t)core->is_slow,
-		.has_successor = core->has_value || core->image.view.epoch > epoch,
+		.proposers = core->image.view.epoch > epoch ? UINT16_MAX : core->proposers,
 	};
 }

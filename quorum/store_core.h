@@ -55,7 +55,7 @@ struct store_core {
 	struct store_version saved;
 	mono_t save_at, slow_at;
 	/* Blocks and requests. */
-	int has_value;
+	nodes_t proposers;
 	nodes_t asking, reading;
 	uint64_t tokens[VIEW_SLOTS];
 };

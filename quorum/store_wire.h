@@ -62,7 +62,7 @@ struct store_report {
 	uint32_t stopped;	      /* as in the image */
 	uint8_t is_trusted;	      /* no sign that it was rolled back: it takes part */
 	uint8_t is_slow;	      /* a save takes M or longer, or fails for so long */
-	uint8_t has_successor;	      /* it holds a value for the next view, decided or not */
+	nodes_t proposers; /* their blocks hold a value for the next view; all, if that is decided */
 };
 
 /* What a member's store holds. */

@@ -71,7 +71,7 @@ bool is_frozen[NODES];
 byte confirmed[NODES];		/* to a coordinator: these have saved the entry */
 
 bool is_acknowledged;
-hidden byte i, set, empty_stores, v;
+hidden byte i, set, undecided, v;
 hidden byte one_successor, entry_is_safe, lease_is_sound, can_go_on;
 
 #define ME		(_pid - 1)
@@ -225,21 +225,23 @@ end:	do
 	od
 }
 
+#define PROPOSERS(s)	((bal[AT(s, 0)] > 0) | (bal[AT(s, 1)] > 0) << 1 | (bal[AT(s, 2)] > 0) << 2)
+#define UNAWARE		(INTACT(views[newest - 1]) & ~KNOWING(newest))
+
 inline judge() {
 	v = views[newest];
-	entry_is_safe = true; can_go_on = false; empty_stores = 0;
+	entry_is_safe = true; can_go_on = false; undecided = 0;
 	for (i : 0 .. NODES - 1) {
 		entry_is_safe = entry_is_safe && (has_entry[i] || !is_acknowledged || !(INTACT(v) & BIT(i)));
 		can_go_on = can_go_on || MAY_CLAIM(v, i);
-		empty_stores = empty_stores | (epoch[i] < newest && (epoch[i] + 1 < newest ||
-			LEASE_IGNORES_VALUES || !bal[AT(i, 0)] && !bal[AT(i, 1)] && !bal[AT(i, 2)])) << i
+		undecided = undecided | (epoch[i] < newest && (epoch[i] + 1 < newest ||
+			LEASE_IGNORES_VALUES || !(PROPOSERS(i) & ~UNAWARE))) << i
 	}
 	lease_is_sound = true;
 	if
 	:: newest ->
 		set = views[newest - 1];
-		lease_is_sound = !QUORUM(set, empty_stores & INTACT(set)) &&
-				 REPLICAS(set) & (KNOWING(newest) | ~INTACT(set));
+		lease_is_sound = !QUORUM(set, undecided & INTACT(set));
 		/* A release must not take the last way to the newest view. */
 		can_go_on = can_go_on && (KNOWING(newest) || QUORUM(set, INTACT(set)) ||
 					  !QUORUM(set, INTACT(set) | x_is_wiped << X))
