@@ -133,6 +133,13 @@ struct cluster_conf {
 int cluster_conf_read(struct cluster_conf *conf, const char *path, const char *text, size_t bytes,
 		      struct err *err);
 
+/* Do both name the same lock disks, on the nodes that both have? */
+int cluster_disks_same(const struct cluster_conf *a, const struct cluster_conf *b);
+
+/* Do both name the same data disks for this lock, in the same order? NULL: for all locks. */
+int cluster_guards_same(const struct cluster_conf *a, const struct cluster_conf *b,
+			const char *lock);
+
 /* The number of the node with this name; 0: none. */
 unsigned cluster_conf_node(const struct cluster_conf *conf, const char *name);
 

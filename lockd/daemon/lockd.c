@@ -13,6 +13,7 @@
  */
 #include "lockd/daemon/lockd.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,12 +23,14 @@
 #include "host/clock.h"
 #include "host/daemon.h"
 #include "host/machine.h"
+#include "lockd/daemon/lockd_cluster_io.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_server_io.h"
 #include "lockd/daemon/lockd_state_io.h"
 #include "lockd/daemon/lockd_watch_io.h"
 #include "lockd/locks/lock_device_io.h"
+#include "watchdog/client/notify_io.h"
 
 enum {
 	EXIT_FAULT = 1,
@@ -38,7 +41,7 @@ enum {
 
 /* Static: some memory must not be freed at the end, and leak checkers find it through this. */
 static struct lockd lockd;
-static uv_signal_t signals[2];
+static uv_signal_t signals[3];
 
 static int fail(const struct err *err)
 {
@@ -49,13 +52,18 @@ static int fail(const struct err *err)
 static void signalled(uv_signal_t *handle, int number)
 {
 	(void)handle;
+	if (number == SIGUSR1) {
+		daemon_log(DAEMON_INFO, "ends for a restart; the commands of its locks run on");
+		_exit(0);
+	}
+	lockd.is_restarting = 0;
 	lockd_lease_look(&lockd);
 	lockd_stop(&lockd, number == SIGTERM ? "told to by SIGTERM" : "told to by SIGINT");
 }
 
 static void signals_watch(void)
 {
-	static const int numbers[] = { SIGTERM, SIGINT };
+	static const int numbers[] = { SIGTERM, SIGINT, SIGUSR1 };
 
 	signal(SIGPIPE, SIG_IGN);
 	/* A file that has reached its limit is an error of the write. */
@@ -82,7 +90,8 @@ static int begin(struct err *err)
 	int rc = cluster_key_read(lockd.options.key_file, &lockd.key, err);
 
 	if (rc == 0)
-		rc = lockd_disks_open(&lockd, err);
+		rc = lockd.options.cluster ? lockd_cluster_disks_open(&lockd, err)
+					   : lockd_disks_open(&lockd, err);
 	if (rc == 0)
 		rc = lockd_options_check(&lockd.options, lockd.super.claim_window_ms, err);
 	if (rc == 0)
@@ -146,7 +155,7 @@ static int serve(void)
 	signals_watch();
 	daemon_harden(lockd.options.priority);
 	if (begin(&err)) {
-		status = fail(&err);
+		status = err.rc == RC_CANCELLED ? 0 : fail(&err);
 	} else {
 		daemon_log(DAEMON_INFO, "node %u (%s) of cluster \"%s\", %u disk(s), at %s",
 			   lockd.config.node, lockd.config.name, lockd.super.cluster_name,
@@ -163,9 +172,35 @@ static int serve(void)
 	return status;
 }
 
+/* Returns only if lockd is not to restart, or cannot. */
+static int cluster_serve(char **words)
+{
+	struct err err = { 0 };
+	char program[PATH_MAX] = "";
+	int status, rc = lockd_cluster_read(&lockd.options, &err);
+
+	if (rc == RC_STATE) {
+		daemon_log(DAEMON_INFO, "%s; lockd has nothing to do", err.text);
+		notify_send("READY=1");
+		return 0;
+	}
+	if (rc)
+		return fail(&err);
+	/* Now, for an upgrade may replace the file. */
+	if (readlink("/proc/self/exe", program, sizeof program - 1) < 0)
+		snprintf(program, sizeof program, "%s", words[0]);
+	status = serve();
+	if (!lockd.is_restarting)
+		return status;
+	execv(program, words);
+	err_set(&err, RC_INTERNAL, "start lockd again", "%.256s: %s", program, strerror(errno));
+	return fail(&err);
+}
+
 int main(int argc, char **argv)
 {
 	const char *socket = getenv("HOLDFAST_LOCKD_SOCKET");
+	char *first = argv[1]; /* the parser overwrites it */
 	struct err err = { 0 };
 
 	if (lockd_options_parse(&lockd.options, argc, argv, &err))
@@ -184,5 +219,6 @@ int main(int argc, char **argv)
 		lockd.options.socket = socket && *socket ? socket : LOCKD_SOCKET_PATH;
 	if (uv_loop_init(&lockd.loop) != 0)
 		abort();
-	return serve();
+	argv[1] = first;
+	return lockd.options.cluster ? cluster_serve(argv) : serve();
 }

@@ -174,6 +174,7 @@ struct lockd {
 	int has_left;		   /* the goodbye is on the disks */
 	int is_evicted;		   /* the slot is another machine's */
 	int is_ended, exit_status; /* main leaves its loop */
+	int is_restarting;	   /* and executes lockd anew */
 	unsigned resting;	   /* lockd_rest_begin() less lockd_rest_end() */
 	struct witness witness;	   /* its memory is kept by lockd_state_io.c */
 	struct lockd_paths *paths;

@@ -155,8 +155,8 @@ static void path_accept(struct path *path, const struct hb_area *area)
 		lockd->super = area->super;
 		lockd->layout = area->layout;
 	}
-	if (lockd->paths->is_starting)
-		return;
+	if (!lockd->state)
+		return; /* the parts have not begun */
 	lockd_say(lockd, DAEMON_INFO, "disk %u is there: %s", d + 1, disk_name(path->disk));
 	if (lockd->heartbeat)
 		hb_io_disk_set(lockd->heartbeat, d, &heartbeat_disk);
@@ -410,6 +410,16 @@ int lockd_disks_open(struct lockd *lockd, struct err *err)
 		if (lockd->paths->paths[i].state != PATH_OPEN)
 			path_shut(&lockd->paths->paths[i], &lockd->paths->paths[i].err);
 	return 0;
+}
+
+int lockd_disks_suffice(const struct lockd *lockd)
+{
+	return !paths_judge(lockd->paths, lockd->options.disks_count);
+}
+
+const struct lockd_disk *lockd_disk_given(const struct lockd *lockd, unsigned i)
+{
+	return lockd->paths->paths[i].slot;
 }
 
 void lockd_disks_look(struct lockd *lockd, mono_t now)

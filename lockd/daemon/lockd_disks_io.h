@@ -17,6 +17,12 @@
  * 0; RC_CONFIG: a disk is not to be used; else too few could be opened. */
 int lockd_disks_open(struct lockd *lockd, struct err *err);
 
+/* After that has failed: are enough of them open now? */
+int lockd_disks_suffice(const struct lockd *lockd);
+
+/* The disk behind options.disks[i]; NULL while it is missing. */
+const struct lockd_disk *lockd_disk_given(const struct lockd *lockd, unsigned i);
+
 /* Called as often as the lease is looked at: missing disks are tried again, and sessions that hang
  * are begun anew. */
 void lockd_disks_look(struct lockd *lockd, mono_t now);

@@ -33,6 +33,8 @@ static struct lockd_options given;
 static const char *guards_given[LOCKD_GUARDS_MAX];
 
 static const struct option_row rows[] = {
+	{ "cluster", 0, NULL, "serve clusterd: node, disks and times are those of the cluster file",
+	  .flag = &given.cluster },
 	{ "disk", 0, "URL",
 	  "a disk of the cluster: a path or iscsi://host/iqn/lun; all of them, in any order",
 	  .list = given.disks, .count = &given.disks_count, .most = DISKS_MAX },
@@ -90,6 +92,7 @@ void lockd_options_help(FILE *file)
 	options_help(rows, help, sizeof help);
 	fprintf(file,
 		"Usage: lockd --disk URL [--disk URL...] --node N [OPTION...]\n"
+		"       lockd --cluster [OPTION...]\n"
 		"       lockd --free DEVICE...\n"
 		"\n"
 		"The daemon of a node's shared disks: heartbeat, mailbox, claims, named locks.\n"
@@ -158,11 +161,26 @@ static int guard_read(struct lockd_options *options, unsigned i, struct err *err
 	return 0;
 }
 
+/* Was anything given that the cluster file says? */
+static int overrules_cluster(const struct lockd_options *o)
+{
+	return o->disks_count || o->guards_count || o->node || o->name ||
+	       o->expiry != defaults.expiry || o->watchdog != defaults.watchdog ||
+	       o->interval_ms != defaults.interval_ms ||
+	       o->io_timeout_ms != defaults.io_timeout_ms ||
+	       o->member_timeout_ms != defaults.member_timeout_ms ||
+	       o->lease_ms != defaults.lease_ms || o->drain_ms != defaults.drain_ms;
+}
+
 static int options_judge(const struct lockd_options *options, struct err *err)
 {
-	if (options->disks_count == 0)
+	if (options->cluster && overrules_cluster(options))
+		return err_set(err, RC_CONFIG, "leave those options out",
+			       "--cluster: node, name, disks, guards, watchdog and times come from "
+			       "the cluster file");
+	if (!options->cluster && options->disks_count == 0)
 		return err_set(err, RC_CONFIG, "name the cluster's disks", "no --disk is given");
-	if (options->node == 0)
+	if (!options->cluster && options->node == 0)
 		return err_set(err, RC_CONFIG,
 			       "give each node a number of its own, the same at every start",
 			       "no --node is given");

@@ -7,13 +7,8 @@
 #include <assert.h>
 
 const struct lockd_part *const lockd_parts[] = {
-	&lockd_show_part,
-	&lockd_mail_part,
-	&lockd_off_part,
-	&lockd_claim_part,
-	&lockd_lock_part,
-	&lockd_store_part,
-	NULL,
+	&lockd_show_part, &lockd_mail_part,  &lockd_off_part,	  &lockd_claim_part,
+	&lockd_lock_part, &lockd_store_part, &lockd_cluster_part, NULL,
 };
 
 _Static_assert(sizeof lockd_parts / sizeof lockd_parts[0] <= LOCKD_PARTS_MAX,

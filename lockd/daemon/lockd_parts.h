@@ -10,11 +10,12 @@
 
 #include "lockd/daemon/lockd.h"
 
-extern const struct lockd_part lockd_show_part;	 /* hello, status, peers, subscribe */
-extern const struct lockd_part lockd_mail_part;	 /* send, withdraw, probe */
-extern const struct lockd_part lockd_off_part;	 /* power-off */
-extern const struct lockd_part lockd_claim_part; /* claim, record, prepare */
-extern const struct lockd_part lockd_lock_part;	 /* lock, unlock, locks, break */
-extern const struct lockd_part lockd_store_part; /* store-read, store-write */
+extern const struct lockd_part lockd_show_part;	   /* hello, status, peers, subscribe */
+extern const struct lockd_part lockd_mail_part;	   /* send, withdraw, probe */
+extern const struct lockd_part lockd_off_part;	   /* power-off */
+extern const struct lockd_part lockd_claim_part;   /* claim, record, prepare */
+extern const struct lockd_part lockd_lock_part;	   /* lock, unlock, locks, break */
+extern const struct lockd_part lockd_store_part;   /* stores, store-read, store-write */
+extern const struct lockd_part lockd_cluster_part; /* follows the cluster file */
 
 #endif

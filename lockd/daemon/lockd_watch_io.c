@@ -88,7 +88,7 @@ int lockd_watch_open(struct lockd *lockd, struct err *err)
 	if (!watch)
 		abort();
 	lockd->watch = watch;
-	if (!lockd->options.watchdog)
+	if (!lockd->options.watchdog || lockd->options.cluster)
 		return 0;
 	client_name(lockd, "", name);
 	rc = watchdogd_query(name, &watch->expiry, &former, err);
@@ -235,7 +235,7 @@ void lockd_watch_die(struct lockd *lockd)
 	struct holdfast_watchdog_terms terms;
 	char name[WATCH_NAME_BYTES];
 
-	if (!watch->client || watch->pill)
+	if (!lockd->options.watchdog || watch->pill)
 		return;
 	client_name(lockd, "-pill", name);
 	/* If this fails, the deadline of the lease is what is left, and it is enough. */
@@ -254,7 +254,7 @@ json_t *lockd_watch_json(const struct lockd *lockd)
 	const struct lockd_watch *watch = lockd->watch;
 
 	if (!watch->client)
-		return json_pack("{s:s}", "state", "off");
+		return json_pack("{s:s}", "state", lockd->options.watchdog ? "clusterd" : "off");
 	return json_pack("{s:s, s:s, s:i, s:i, s:s}", "state",
 			 watch->is_refused ? "refused" : "renewed", "proof",
 			 proof_word(watch->terms.proof), "timeout_ms", (int)watch->terms.device_ms,

@@ -19,6 +19,9 @@
  *     disks resets nobody (S8).
  *  3. A lock may be taken only if the last s is not later than the lease's stamp.
  *
+ * With --cluster lockd does not register, and publishes no watchdog. Its locks rest on clusterd's
+ * registration, and nobody may conclude anything from its silence (S8).
+ *
  * Once this boot has accepted a pill that ends the node, nothing is renewed, not even by a later
  * lockd. A second client registers with the shortest deadline and never renews, so watchdogd acts
  * at once.

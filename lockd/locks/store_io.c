@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * store_io.c - the part of lockd that lends each disk to a cluster as an arbiter: ops `store-read`
- * and `store-write`.
+ * store_io.c - the part of lockd that lends each disk to a cluster as an arbiter: ops `stores`,
+ * `store-read` and `store-write`.
  *
  * Callers: the list of parts. lockd decides nothing here. It keeps the contract of
  * quorum/arbiter_core.h, on blocks of their own: the cluster lock completes any ballot that it finds,
@@ -16,6 +16,7 @@
 #include "base/bytes.h"
 #include "host/clock.h"
 #include "lockd/daemon/lockd.h"
+#include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_parts.h"
 #include "quorum/store_wire.h"
 
@@ -158,6 +159,23 @@ static void write_run(struct rpc_call *call)
 		rpc_call_fail(call, &err);
 }
 
+static void stores_run(struct rpc_call *call)
+{
+	const struct lockd *lockd = lockd_of(call);
+	json_t *stores = json_object();
+	char identity[IDENTITY_BYTES];
+
+	for (unsigned i = 0; i < lockd->options.disks_count; i++) {
+		const struct lockd_disk *disk = lockd_disk_given(lockd, i);
+
+		if (!disk)
+			continue;
+		identity_text(&disk->area, identity);
+		json_object_set_new(stores, lockd->options.disks[i], json_string(identity));
+	}
+	rpc_call_ok(call, json_pack("{s:o}", "stores", stores));
+}
+
 /* ---- answers ---- */
 
 /* `disk init` writes every block, so zeros are damage too. */
@@ -240,6 +258,7 @@ static void store_end(struct lockd *lockd)
 }
 
 static const struct lockd_op ops[] = {
+	{ .name = "stores", .run = stores_run, .needs_active = 1 },
 	{ .name = "store-read", .run = read_run, .needs_active = 1 },
 	{ .name = "store-write", .run = write_run, .needs_active = 1 },
 	{ .name = NULL },

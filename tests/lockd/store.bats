@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# store.bats - views on real stores: a file for each member, and a lock disk through lockd.
+# store.bats - a lock disk as a store of views, through lockd.
 
 # $output is set by run; each test is a process of its own.
 # shellcheck disable=SC2154,SC2030,SC2031
@@ -34,47 +34,25 @@ put() {
 	ask a "${requests[@]}"
 }
 
-two_nodes() { "$HOLDFAST_BUILD/tests/two_nodes" "$store" "$@"; }
-
-@test "the disk breaks a tie and tells the loser; the files outlive the processes" {
-	run -0 two_nodes create append split
-	[[ $output == *'n2: view 2 of 2'*'n2: committed 1'*'n1: view 3 of 1'*'n2: evicted'* ]]
-	run -0 two_nodes wait append
-	[[ $output == *'n2: view '?' of 2'*'n2: committed 2'* ]]
-	# The cluster lock is another matter.
-	ask a '{"op":"record"}' | jq -e '.outcome == "nothing"'
-}
-
-@test "a disk that was prepared anew breaks no tie" {
-	two_nodes create
+@test "a disk that was prepared anew is another store" {
+	ask a '{"op":"stores"}' | jq -e --arg store "$store" '[.stores[]] == [$store]'
 	stop a
 	stop b
 	rm disk1
 	cluster alpha disk1
 	daemon a 1
-	daemon b 2
-	run -0 two_nodes wait split
-	[[ $output == *'no disk of this lockd has that identity'* && $output == *'view 3 of 2'* ]]
-	[[ $output != *' of 1'* ]]
-}
-
-@test "a file from a backup is given up" {
-	two_nodes create
-	cp b.member backup
-	two_nodes wait append
-	cp backup b.member
-	run -0 two_nodes wait
-	[[ $output == *'n2: rolled back'* ]]
+	run blocks a
+	[[ $output == *'no disk of this lockd has that identity'* ]]
 }
 
 @test "an erased block is damaged, not empty, and its owner mends it" {
-	two_nodes create
+	block=$(blocks a | jq '.blocks[0]')
 	# The last block of Disk Paxos on the disk is that of the last node, in the store.
 	count=$(blocks a | jq '.blocks | length')
 	at=$(grep -abo HFar disk1 | tail -"$count" | head -1 | cut -d: -f1)
 	dd if=/dev/zero of=disk1 bs=512 seek=$((at / 512)) count=1 conv=notrunc,fsync status=none
 	blocks b | jq -e '.blocks[0] == null and .blocks[1] != null'
-	two_nodes wait
+	put 1 "$block"
 	blocks b | jq -e '.blocks | all'
 }
 

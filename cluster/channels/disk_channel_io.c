@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * disk_channel_io.c - the part of clusterd that shows whether a peer still writes its slot on the lock disks.
+ *
+ * Caller: the list of parts. The channel carries no message, and no decision waits for it. It tells a node that is
+ * cut off from one that is dead.
+ */
+#include "cluster/daemon/clusterd.h"
+#include "host/clock.h"
+#include "host/json.h"
+#include "lockd/client/lockd_client_io.h"
+
+struct disk_peer {
+	mono_t changed_at; /* lockd's last sight of a change; 0: none */
+	mono_t heard_at;   /* the last look at which another channel was not down; 0: none */
+	int is_up, is_cut_off;
+};
+
+static struct {
+	struct rpc_link link;
+	int is_asking;
+	struct disk_peer peers[VIEW_SLOTS];
+} channel;
+
+static json_t *fields_of(const struct clusterd *daemon, unsigned node)
+{
+	return json_pack("{s:s, s:s, s:s, s:b}", "node", clusterd_name(daemon, node), "channel",
+			 "disk", "state", channel.peers[node].is_up ? "up" : "down", "cut_off",
+			 channel.peers[node].is_cut_off);
+}
+
+static void peer_look(struct clusterd *daemon, unsigned node, mono_t now)
+{
+	struct disk_peer *peer = &channel.peers[node];
+	const struct disk_peer was = *peer;
+	const int64_t silent_ms = mono_diff_ms(peer->changed_at, now);
+	const char *name = clusterd_name(daemon, node);
+	const int is_missed = daemon->state != CLUSTERD_HALTED &&
+			      nodes_have(daemon->view->members | daemon->view->lost, node);
+	json_t *fields;
+
+	if (!is_missed)
+		peer->heard_at.ns = 0;
+	else if (daemon->node.channels[node].best != CHANNEL_DOWN)
+		peer->heard_at = now;
+	/* Its write, our lockd's read and our question each take up to a heartbeat interval. */
+	peer->is_up = peer->changed_at.ns && silent_ms < 2 * (int64_t)daemon->conf->member_ms;
+	peer->is_cut_off = peer->is_up && peer->heard_at.ns &&
+			   mono_before(peer->heard_at, peer->changed_at);
+	if (peer->is_cut_off && !was.is_cut_off) {
+		clusterd_event(
+			daemon, "channel", DAEMON_WARN, fields_of(daemon, node),
+			"%s is alive, cut off: it does not answer, but writes to the lock disk",
+			name);
+	} else if (peer->is_up && !was.is_up) {
+		clusterd_event(daemon, "channel", DAEMON_INFO, fields_of(daemon, node),
+			       "%s is seen on the lock disk", name);
+	} else if (!peer->is_up && was.is_up) {
+		fields = fields_of(daemon, node);
+		json_object_set_new(fields, "silent_ms", json_integer(silent_ms));
+		clusterd_event(daemon, "channel", DAEMON_WARN, fields,
+			       "%s is no longer seen on the lock disk", name);
+	}
+}
+
+static void peers_look(struct clusterd *daemon, mono_t now)
+{
+	FOR_EACH_NODE (n, daemon->conf->node_set & ~node_bit(daemon->self))
+		peer_look(daemon, n, now);
+}
+
+static void peers_told(void *context, const json_t *answer, const struct err *err)
+{
+	const json_t *peers = json_object_get(answer, "peers");
+	const mono_t now = clock_now();
+
+	(void)err;
+	channel.is_asking = 0;
+	for (size_t i = 0; i < json_array_size(peers); i++) {
+		const json_t *peer = json_array_get(peers, i);
+		const json_int_t node = member_number(peer, "node");
+
+		if (node >= 1 && node <= VIEW_NODES_MAX && member_is_true(peer, "was_alive"))
+			channel.peers[node].changed_at = mono_add_ms(
+				now, -member_number(peer, "unchanged_ms"));
+	}
+	peers_look(context, now);
+}
+
+static void tick(struct clusterd *daemon, mono_t now)
+{
+	struct err err;
+
+	if (!daemon->conf->disks_count)
+		return;
+	if (channel.is_asking ||
+	    rpc_link_ask(&channel.link, "peers", NULL, peers_told, daemon, &err))
+		peers_look(daemon, now);
+	else
+		channel.is_asking = 1;
+}
+
+static void status_add(struct clusterd *daemon, json_t *status)
+{
+	const json_t *nodes = json_object_get(status, "nodes");
+
+	for (size_t i = 0; daemon->conf->disks_count && i < json_array_size(nodes); i++) {
+		json_t *node = json_array_get(nodes, i);
+		const struct disk_peer *peer = &channel.peers[member_number(node, "node")];
+
+		if (member_number(node, "node") == daemon->self)
+			continue;
+		json_array_append_new(json_object_get(node, "channels"),
+				      json_pack("{s:s, s:s}", "name", "disk", "state",
+						peer->is_up ? "up" : "down"));
+		json_object_set_new(node, "cut_off", json_boolean(peer->is_cut_off));
+	}
+}
+
+static int begin(struct clusterd *daemon, struct err *err)
+{
+	(void)err;
+	channel.link = (struct rpc_link){ .loop = &daemon->loop, .daemon = &lockd_daemon };
+	return 0;
+}
+
+const struct clusterd_part disk_channel_part = {
+	.begin = begin,
+	.tick = tick,
+	.status = status_add,
+};

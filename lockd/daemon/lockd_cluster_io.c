@@ -1,0 +1,175 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lockd_cluster_io.c - lockd's options from the cluster file; see lockd_cluster_io.h.
+ */
+#include "lockd/daemon/lockd_cluster_io.h"
+
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+
+#include "base/timing_cluster.h"
+#include "host/clock.h"
+#include "host/cluster_file.h"
+#include "lockd/daemon/lockd_disks_io.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
+#include "lockd/daemon/lockd_parts.h"
+#include "lockd/locks/lock_io.h"
+#include "watchdog/client/notify_io.h"
+
+_Static_assert((int)CLUSTER_GUARDS_MAX <= (int)LOCKD_GUARDS_MAX &&
+		       (int)CLUSTER_ARBITERS_MAX <= (int)DISKS_MAX,
+	       "the options have room for what the file says");
+
+static struct cluster_file *applied; /* NULL without --cluster */
+static struct stat seen;
+
+/* Was the file replaced or removed since the last call? */
+static int file_has_changed(void)
+{
+	const struct stat before = seen;
+	char path[PATH_MAX];
+
+	if (stat(cluster_file_path(path, CLUSTER_FILE_APPLIED), &seen))
+		memset(&seen, 0, sizeof seen);
+	return seen.st_ino != before.st_ino || seen.st_ctim.tv_sec != before.st_ctim.tv_sec ||
+	       seen.st_ctim.tv_nsec != before.st_ctim.tv_nsec;
+}
+
+/* The caller frees *file, also after an error. */
+static int file_load(struct cluster_file **file, struct err *err)
+{
+	int rc;
+
+	*file = calloc(1, sizeof **file);
+	if (!*file)
+		abort();
+	rc = cluster_file_load(*file, CLUSTER_FILE_APPLIED, err);
+	/* lockd needs none of its secrets. */
+	explicit_bzero((*file)->text, sizeof(*file)->text);
+	if (rc == 0 && (*file)->conf.disks_count == 0)
+		return err_set(err, RC_STATE, NULL, "cluster \"%s\" has no lock disk",
+			       (*file)->conf.name);
+	return rc;
+}
+
+/* No takeover waits for the times of the disks. So a fast cluster does not shorten them. */
+static void times_take(struct lockd_options *options, const struct cluster_conf *conf)
+{
+	const uint32_t io_ms = MAX(conf->member_ms, LOCKD_IO_TIMEOUT_MS);
+
+	options->interval_ms = MIN(timing_beat_ms(conf->member_ms), LOCKD_INTERVAL_MS);
+	options->io_timeout_ms = io_ms;
+	options->member_timeout_ms = io_ms * LOCKD_MEMBER_TIMEOUT_MS / LOCKD_IO_TIMEOUT_MS;
+	options->lease_ms = io_ms * (LOCKD_LEASE_MS / LOCKD_IO_TIMEOUT_MS);
+	options->drain_ms = conf->drain_ms;
+	options->drift_ppm = conf->drift_ppm;
+	options->watchdog = conf->watchdog_ms != 0;
+}
+
+int lockd_cluster_read(struct lockd_options *options, struct err *err)
+{
+	static char state_dir[PATH_MAX], run_dir[PATH_MAX];
+	const struct cluster_conf *conf;
+
+	file_has_changed();
+	if (file_load(&applied, err))
+		return err->rc;
+	conf = &applied->conf;
+	options->node = applied->self;
+	options->name = conf->nodes[applied->self].name;
+	options->disks_count = conf->disks_count;
+	for (unsigned d = 0; d < conf->disks_count; d++)
+		options->disks[d] = conf->nodes[applied->self].disks[d];
+	options->guards_count = conf->guards_count;
+	for (unsigned g = 0; g < conf->guards_count; g++) {
+		snprintf(options->guards[g].lock, sizeof options->guards[g].lock, "%s",
+			 conf->guards[g].lock);
+		options->guards[g].url = conf->guards[g].url;
+	}
+	times_take(options, conf);
+	cluster_file_path(state_dir, CLUSTER_FILE_APPLIED);
+	snprintf(run_dir, sizeof run_dir, "%s", options->socket);
+	if (strcmp(options->state_dir, LOCKD_STATE_DIR) == 0)
+		options->state_dir = dirname(state_dir);
+	if (strcmp(options->run_dir, LOCKD_RUN_DIR) == 0)
+		options->run_dir = dirname(run_dir);
+	return 0;
+}
+
+/* ---- following the file ---- */
+
+static int is_same(const struct cluster_conf *a, const struct cluster_conf *b)
+{
+	return a->member_ms == b->member_ms && a->drain_ms == b->drain_ms &&
+	       a->drift_ppm == b->drift_ppm && !a->watchdog_ms == !b->watchdog_ms &&
+	       cluster_guards_same(a, b, NULL);
+}
+
+static int may_commands_stay(struct lockd *lockd, const struct cluster_file *next)
+{
+	if (next->self != applied->self || !cluster_disks_same(&applied->conf, &next->conf))
+		return 0;
+	for (const struct lock_ask *ask = lockd_locks_of(lockd)->asks; ask; ask = ask->next)
+		if (ask->is_resting && !cluster_guards_same(&applied->conf, &next->conf, ask->name))
+			return 0;
+	return 1;
+}
+
+static void file_look(struct lockd *lockd, mono_t now, mono_t until)
+{
+	struct cluster_file *next;
+	struct err err;
+	int rc;
+
+	(void)now;
+	(void)until;
+	if (!applied || lockd->is_stopping || lockd->is_dying || !file_has_changed())
+		return;
+	rc = file_load(&next, &err);
+	if (rc && rc != RC_STATE) {
+		daemon_log(DAEMON_FAULT, "%s; lockd keeps the options that it has", err.text);
+	} else if (rc || !may_commands_stay(lockd, next)) {
+		lockd->is_restarting = 1;
+		lockd_stop(lockd, rc ? err.text : "the cluster file names other disks");
+	} else if (!is_same(&applied->conf, &next->conf)) {
+		daemon_log(DAEMON_INFO, "restarting: the cluster file has changed");
+		lockd->is_restarting = lockd->is_ended = 1;
+	}
+	free(next);
+}
+
+const struct lockd_part lockd_cluster_part = { .name = "cluster", .lease = file_look };
+
+/* ---- waiting for the disks ---- */
+
+static void wait_tick(uv_timer_t *timer)
+{
+	struct lockd *lockd = timer->data;
+
+	lockd_disks_look(lockd, clock_now());
+	lockd->is_restarting |= file_has_changed();
+	notify_alive(clock_now());
+}
+
+int lockd_cluster_disks_open(struct lockd *lockd, struct err *err)
+{
+	static uv_timer_t timer;
+
+	/* clusterd starts after us, and may go on without the disks (S8). */
+	notify_send("READY=1\nSTATUS=opening the lock disks");
+	if (lockd_disks_open(lockd, err) == 0)
+		return 0;
+	daemon_log(DAEMON_FAULT, "waiting for the lock disks: %s; %s", err->text, err->next);
+	uv_timer_init(&lockd->loop, &timer);
+	timer.data = lockd;
+	uv_timer_start(&timer, wait_tick, LOCKD_INTERVAL_MS, LOCKD_INTERVAL_MS);
+	while (!lockd_disks_suffice(lockd) && !lockd->is_stopping && !lockd->is_restarting)
+		uv_run(&lockd->loop, UV_RUN_ONCE);
+	uv_close((uv_handle_t *)&timer, NULL);
+	if (lockd->is_stopping || lockd->is_restarting)
+		return err_set(err, RC_CANCELLED, NULL, "the lock disks are waited for no longer");
+	return 0;
+}

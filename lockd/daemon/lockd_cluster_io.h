@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lockd_cluster_io.h - `lockd --cluster`: takes the options from the applied cluster file, and follows that file.
+ *
+ * Caller: lockd.c. One process has one set of options. For another set lockd executes itself anew, and adopts its
+ * commands as after any restart. A command cannot move to other lock disks or other data disks. clusterd refuses
+ * such a file while it runs; if one comes all the same, lockd stops in order first.
+ */
+#ifndef HOLDFAST_LOCKD_CLUSTER_IO_H
+#define HOLDFAST_LOCKD_CLUSTER_IO_H
+
+#include "lockd/daemon/lockd.h"
+
+/* Complete the options, once; their texts are static. RC_STATE: there is no cluster, or it has no lock disk.
+ * Other errors are those of cluster_file_load(). */
+int lockd_cluster_read(struct lockd_options *options, struct err *err);
+
+/* Open the disks, and wait for them as long as it takes. Returns 0, or RC_CANCELLED: lockd is to end or to restart. */
+int lockd_cluster_disks_open(struct lockd *lockd, struct err *err);
+
+#endif
