@@ -43,7 +43,8 @@ static void view_learn(struct dispatch *node, const struct view *view)
 static void view_offered(struct dispatch *node, unsigned from, const struct view *view)
 {
 	const struct view *own = &node->views.view;
-	int has_part = own->incarnations[node->self] == node->views.config.incarnation ||
+	int has_part = report_answers_for(&node->views.reports[node->self],
+					  own->incarnations[node->self]) ||
 		       view_names_store(own, node->self, node->store.image.version.identity);
 
 	if (view->epoch <= own->epoch || !has_part || view_descends(view, own->epoch)) {
@@ -409,6 +410,7 @@ int dispatch_start(struct dispatch *node, mono_t now, const struct dispatch_conf
 				  own->member_ms);
 	view_core_init(&node->views, now, own);
 	store_core_init(&node->store, now, own->self, &image, own->member_ms, own->auto_start_ms);
+	store_core_resume(&node->store, &config->trusted);
 	arbiter_core_init(&node->arbiters, own->self, own->member_ms);
 	takeover_core_init(&node->takeover, &config->takeover, own->member_ms);
 	log_core_init(&node->log, own->self, own->member_ms);
@@ -495,6 +497,12 @@ int dispatch_append(struct dispatch *node, mono_t now, struct log_entry *entry)
 	return rc;
 }
 
+void dispatch_first_settings(struct dispatch *node, const struct view_settings *settings)
+{
+	if (node->views.request.kind == VIEW_NO_REQUEST)
+		node->views.config.settings = *settings;
+}
+
 int dispatch_request(struct dispatch *node, mono_t now, const struct view_request *request)
 {
 	int rc;
@@ -519,9 +527,12 @@ int dispatch_confirm(struct dispatch *node, mono_t now, uint64_t epoch, unsigned
 
 void dispatch_leave(struct dispatch *node, mono_t now)
 {
+	uint32_t named = node->views.view.incarnations[node->self];
+
 	if (!event_begin(node, now))
 		return;
 	view_core_leave(&node->views);
-	store_core_stopped(&node->store, node->views.config.incarnation);
+	if (report_answers_for(&node->views.reports[node->self], named))
+		store_core_stopped(&node->store, named);
 	event_end(node);
 }

@@ -33,6 +33,7 @@ struct dispatch_config {
 	struct takeover_config takeover;
 	unsigned channels;  /* 1..CHANNELS_MAX */
 	uint32_t new_store; /* random, not 0: the identity of the store, if one has to be made */
+	struct store_version trusted; /* of an heir, for store_core_resume(); else zeros */
 };
 
 enum dispatch_news_kind {
@@ -140,6 +141,9 @@ void dispatch_fence_done(struct dispatch *node, mono_t now, uint64_t token, enum
 /* See log_core_append(); RC_STATE also without quorum. The entry is acknowledged when
  * DISPATCH_COMMITTED reaches its index while this node has stayed coordinator in every view. */
 int dispatch_append(struct dispatch *node, mono_t now, struct log_entry *entry);
+
+/* Other settings for a first view: the identity of an arbiter is known only when it has answered. */
+void dispatch_first_settings(struct dispatch *node, const struct view_settings *settings);
 
 /* See view_core_request(), takeover_core_operator() and view_core_leave(). */
 int dispatch_request(struct dispatch *node, mono_t now, const struct view_request *request);

@@ -59,6 +59,7 @@ static int heartbeat_in(struct bytes_in *in, struct message *message)
 	store_version_in(in, &message->witnessed);
 	report->shaky = bytes_get16(in);
 	report->store.stopped = bytes_get32(in);
+	report->follows = bytes_get32(in);
 	report->store.proposers = bytes_get16(in);
 	if (!head->incarnation || !report->store.version.identity || report->epoch > VIEW_EPOCH_MAX)
 		return RC_PROTOCOL;
@@ -98,6 +99,7 @@ static void heartbeat_out(struct bytes_out *out, const struct message *message)
 	store_version_out(out, &message->witnessed);
 	bytes_put16(out, report->shaky);
 	bytes_put32(out, report->store.stopped);
+	bytes_put32(out, report->follows);
 	bytes_put16(out, report->store.proposers);
 }
 

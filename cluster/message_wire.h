@@ -19,7 +19,7 @@
 
 enum {
 	MESSAGE_VERSION = 1,
-	MESSAGE_HEARTBEAT_BYTES = 148, /* a message without parts */
+	MESSAGE_HEARTBEAT_BYTES = 152, /* a message without parts */
 	/* With a view, a request and an answer. A chunk takes the place of the last two. */
 	MESSAGE_BYTES_MAX = MESSAGE_HEARTBEAT_BYTES + VIEW_BYTES + 2 * 8 +
 			    (1 + STORE_SHOWN) * STORE_BLOCK_BYTES_MAX,
@@ -48,6 +48,8 @@ enum node_state {
 /* What a node says of itself. */
 struct report {
 	uint32_t incarnation; /* that of the head */
+	uint32_t
+		follows; /* it has taken on what so many incarnations before it ran; see view_core.h */
 	enum node_state state;
 	uint64_t epoch;	      /* of the newest view that it knows; parts are about this view */
 	nodes_t suspects;     /* silent on all channels for M */
@@ -59,6 +61,12 @@ struct report {
 	struct store_report store;
 	struct log_report log;
 };
+
+/* Is this the incarnation that reports, or one that it follows? Their numbers count up. */
+static inline int report_answers_for(const struct report *report, uint32_t incarnation)
+{
+	return incarnation && report->incarnation - incarnation <= report->follows;
+}
 
 enum message_part {
 	MESSAGE_VIEW = 1,

@@ -328,6 +328,7 @@ void view_core_init(struct view_core *core, mono_t now, const struct view_config
 				    .lease_until = now,
 				    .deadline = now };
 	*own(core) = (struct report){ .incarnation = config->incarnation,
+				      .follows = config->follows,
 				      .bounds = bounds_of(config) };
 }
 
@@ -347,6 +348,10 @@ void view_core_view(struct view_core *core, const struct view *view)
 		report->state = NODE_EVICTED;
 		core->is_quorate = 0;
 	}
+	if (report->state == NODE_JOINING && core->config.member_since &&
+	    view->epoch > core->config.member_since &&
+	    !report_answers_for(report, view->incarnations[core->config.self]))
+		report->state = NODE_EVICTED;
 }
 
 void view_core_report(struct view_core *core, unsigned from, const struct report *report,

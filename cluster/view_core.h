@@ -22,6 +22,14 @@
  *  3. p has saved the view before it learned it. From then on it reports a later view, also after a
  *     restart. That contradicts (b).
  * Hence whoever learns of a view without the member may count that member's bounds from then (S5).
+ *
+ * ---- A daemon that restarts ----
+ *
+ * A new incarnation may follow the former one of the same boot: it takes on its services, with their lease and
+ * their watchdog as they are. A view that replaces the one by the other has lost nothing.
+ *  1. The heir renews nothing before a view names it. Until then the former lease and its bounds hold.
+ *  2. A view that drops the node names it as lost, whichever of the two it named before.
+ *  3. An heir that learns of such a view is evicted. So the services never come back in under a new name.
  */
 #ifndef HOLDFAST_VIEW_CORE_H
 #define HOLDFAST_VIEW_CORE_H
@@ -37,8 +45,11 @@ enum view_policy {
 
 struct view_config {
 	unsigned self;
-	nodes_t nodes;		/* all that are configured, with this one */
-	uint32_t incarnation;	/* random for each start, not 0 */
+	nodes_t nodes;	      /* all that are configured, with this one */
+	uint32_t incarnation; /* random for each start, not 0 */
+	uint32_t
+		follows; /* an heir has the next number instead, and follows one more than the former */
+	uint64_t member_since;	/* of an heir: a view that is known to name one of those; 0: none */
 	uint32_t member_ms;	/* MEMBER_TIMEOUT */
 	uint32_t auto_start_ms; /* AUTO_START_TIMEOUT; 0: for ever */
 	enum view_policy policy;

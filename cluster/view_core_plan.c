@@ -125,7 +125,7 @@ static nodes_t maybe_restored(const struct view_core *core, nodes_t heirs)
 	nodes_t behind = heirs & ~view_core_best_logs(core, heirs), nodes = 0;
 
 	FOR_EACH_NODE (n, behind)
-		if (core->reports[n].incarnation != core->view.incarnations[n])
+		if (!report_answers_for(&core->reports[n], core->view.incarnations[n]))
 			nodes |= node_bit(n);
 	return view_votes(&core->view, heirs & ~nodes) ? nodes : 0;
 }
@@ -185,12 +185,16 @@ static void view_complete(const struct view_core *core, nodes_t lost, struct vie
 	/* S5: an incarnation that goes is lost, unless it has itself said that it has stopped all. */
 	FOR_EACH_NODE (n, view->members) {
 		const struct report *report = &core->reports[n];
+		int is_same = report_answers_for(report, view->incarnations[n]);
+		int stays = is_same && nodes_have(next->members, n);
 		int has_stopped = report->store.stopped == view->incarnations[n] ||
-				  (report->incarnation == view->incarnations[n] &&
-				   report->state == NODE_LEAVING);
+				  (is_same && report->state == NODE_LEAVING);
 
-		if (next->incarnations[n] != view->incarnations[n] && !has_stopped)
+		if (!stays && !has_stopped)
 			lost |= node_bit(n);
+		/* An heir may have other bounds. They hold from its first lease. */
+		if (stays && report->follows && !report->is_quorate)
+			bounds_widen(&next->bounds, &view->bounds);
 	}
 	next->declared_off = core->declared_off;
 	next->lost = lost & ~next->declared_off;
@@ -201,6 +205,7 @@ static void view_complete(const struct view_core *core, nodes_t lost, struct vie
 static int view_differs(const struct view *a, const struct view *b)
 {
 	return a->lost != b->lost || !view_settings_same(&a->settings, &b->settings) ||
+	       memcmp(&a->bounds, &b->bounds, sizeof a->bounds) != 0 ||
 	       memcmp(a->incarnations, b->incarnations, sizeof a->incarnations) != 0 ||
 	       memcmp(a->stores, b->stores, sizeof a->stores) != 0;
 }

@@ -54,6 +54,12 @@ static int is_ahead(const struct store_version *a, const struct store_version *b
 	return a->epoch != b->epoch ? a->epoch > b->epoch : a->generation > b->generation;
 }
 
+void store_core_resume(struct store_core *core, const struct store_version *trusted)
+{
+	if (trusted->identity == core->saved.identity && !is_ahead(trusted, &core->saved))
+		core->is_trusted = 1;
+}
+
 void store_core_heard(struct store_core *core, unsigned from, const struct store_version *its,
 		      const struct store_version *ours)
 {
