@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "fence-agents/fencer/agent_catalog.h"
+#include "fence-agents/fencer/fence_effect.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
 
@@ -25,38 +25,17 @@ json_t *fence_lockd_peers(const struct fence_run *run)
 	return peers;
 }
 
-/* Does "off" of this device mean that the machine has no power? Only agents made with the SDK
- * tell their class. A foreign one may cut a disk or a port, and leave the machine running. */
-static int device_cuts_power(const struct fence_device *device)
-{
-	static const char *const classes[] = { "pdu",	     "ups",    "blade",
-					       "lights-out", "manual", "testing" };
-	struct agent_info info;
-	struct err err = { 0 };
-	char *path = agent_find(device->agent, &err);
-	int cuts = 0;
-
-	if (!path)
-		return 0;
-	agent_info_load(path, &info, &err);
-	for (size_t i = 0; info.valid && i < sizeof classes / sizeof *classes; i++)
-		cuts |= strcmp(info.device_class, classes[i]) == 0;
-	agent_info_clear(&info);
-	free(path);
-	return cuts;
-}
-
 /* Did every device of the level that decided prove a power cut? */
 static int level_cut_power(const struct fence_conf *conf, const struct fencer_target_report *report)
 {
 	for (size_t i = 0; i < report->legs_count; i++) {
 		const struct fence_leg *leg = &conf->targets[report->target].legs[i];
 
-		if (leg->level == report->level &&
-		    !(report->legs[i].off_proven && device_cuts_power(&conf->devices[leg->device])))
+		if (leg->level == report->level && !report->legs[i].off_proven)
 			return 0;
 	}
-	return report->level > 0;
+	return fence_level_effect(conf, &conf->targets[report->target], report->level) !=
+	       FENCE_UNKNOWN_EFFECT;
 }
 
 static void target_tell(struct fence_run *run, const json_t *peers,

@@ -35,6 +35,7 @@ struct fence_device {
 	size_t options_count;
 	unsigned parallel; /* agents at work on this device at the same time; at least 1 */
 	int unlisted;	   /* FENCE_UNLISTED: plugs that a foreign agent cannot list exist */
+	int cuts_power;	   /* FENCE_CUTS_POWER: "off" of a foreign agent leaves no power */
 	uint32_t off_ms;   /* FENCE_OFF_TIME: how long a reboot leaves it off */
 	unsigned line;	   /* where the device was opened in the file */
 };

@@ -157,7 +157,7 @@ static int fence_section_open(struct fence_parse *p, enum fence_section section)
 	p->section_column = conf_column(&p->reader, 1);
 	p->has_heartbeat = 0;
 	p->parallel_line = 0;
-	p->unlisted_line = 0;
+	p->unlisted_line = p->cuts_power_line = 0;
 	p->off_time_line = 0;
 	return rc;
 }
@@ -388,7 +388,8 @@ static int fence_set_off_time(struct fence_parse *p)
 	return fence_read_seconds(p, 1, 3600, off_ms);
 }
 
-static int fence_set_unlisted(struct fence_parse *p)
+/* A setting of a device that is given once. Returns 1 for yes, 0 for no, or an error. */
+static int fence_yes_or_no(struct fence_parse *p, unsigned *line)
 {
 	int rc = fence_need_values(p, 1, "yes or no");
 	const char *word;
@@ -398,13 +399,32 @@ static int fence_set_unlisted(struct fence_parse *p)
 	if (p->section != SECTION_DEVICE)
 		return fence_parse_fail_word(p, 0,
 					     "no device here, expected FENCE_DEVICE before it");
-	if (p->unlisted_line)
-		return fence_parse_fail_twice(p, 0, "this setting", p->unlisted_line);
-	p->unlisted_line = p->reader.line;
+	if (*line)
+		return fence_parse_fail_twice(p, 0, "this setting", *line);
+	*line = p->reader.line;
 	word = conf_word(&p->reader, 1);
 	if (strcmp(word, "yes") != 0 && strcmp(word, "no") != 0)
 		return fence_parse_fail_word(p, 1, "expected yes or no");
-	fence_parse_device(p)->unlisted = strcmp(word, "yes") == 0;
+	return strcmp(word, "yes") == 0;
+}
+
+static int fence_set_unlisted(struct fence_parse *p)
+{
+	int yes = fence_yes_or_no(p, &p->unlisted_line);
+
+	if (yes < 0)
+		return yes;
+	fence_parse_device(p)->unlisted = yes;
+	return 0;
+}
+
+static int fence_set_cuts_power(struct fence_parse *p)
+{
+	int yes = fence_yes_or_no(p, &p->cuts_power_line);
+
+	if (yes < 0)
+		return yes;
+	fence_parse_device(p)->cuts_power = yes;
 	return 0;
 }
 
@@ -458,12 +478,19 @@ static const struct {
 	int (*set)(struct fence_parse *p);
 	int once; /* in the whole file */
 } fence_settings[] = {
-	{ "FENCE_DEVICE", fence_set_device, 0 },     { "NODE_NAME", fence_set_node, 0 },
-	{ "FENCE_AGENT", fence_set_agent, 0 },	     { "FENCE_OPTION", fence_set_option, 0 },
-	{ "FENCE_PARALLEL", fence_set_parallel, 0 }, { "FENCE_LEVEL", fence_set_level, 0 },
-	{ "FENCE_TIMEOUT", fence_set_timeout, 1 },   { "FENCE_RETRIES", fence_set_retries, 1 },
-	{ "FENCE_TEST_AGE", fence_set_test_age, 1 }, { "FENCE_HISTORY", fence_set_history, 1 },
-	{ "FENCE_UNLISTED", fence_set_unlisted, 0 }, { "FENCE_OFF_TIME", fence_set_off_time, 0 },
+	{ "FENCE_DEVICE", fence_set_device, 0 },
+	{ "NODE_NAME", fence_set_node, 0 },
+	{ "FENCE_AGENT", fence_set_agent, 0 },
+	{ "FENCE_OPTION", fence_set_option, 0 },
+	{ "FENCE_PARALLEL", fence_set_parallel, 0 },
+	{ "FENCE_LEVEL", fence_set_level, 0 },
+	{ "FENCE_TIMEOUT", fence_set_timeout, 1 },
+	{ "FENCE_RETRIES", fence_set_retries, 1 },
+	{ "FENCE_TEST_AGE", fence_set_test_age, 1 },
+	{ "FENCE_HISTORY", fence_set_history, 1 },
+	{ "FENCE_UNLISTED", fence_set_unlisted, 0 },
+	{ "FENCE_OFF_TIME", fence_set_off_time, 0 },
+	{ "FENCE_CUTS_POWER", fence_set_cuts_power, 0 },
 };
 
 enum { FENCE_SETTINGS = sizeof fence_settings / sizeof fence_settings[0] };

@@ -30,6 +30,7 @@ struct fence_parse {
 	int has_heartbeat;		       /* the open section is a node of a cluster */
 	unsigned parallel_line;		       /* FENCE_PARALLEL of this section; 0: not given */
 	unsigned unlisted_line;		       /* FENCE_UNLISTED of this section; 0: not given */
+	unsigned cuts_power_line;	       /* FENCE_CUTS_POWER likewise */
 	unsigned off_time_line;		       /* FENCE_OFF_TIME of this section; 0: not given */
 	unsigned seen_line[16];		       /* by index into fence_settings, global ones only */
 	struct fence_leg_ref *refs;
