@@ -155,6 +155,11 @@ PACKAGES_holdfast-agent := jansson
 $(eval $(call program,holdfast-iscsi,host/disk/iscsi,host base,libiscsi))
 $(B)/lib/libdisk.a: | $(B)/bin/holdfast-iscsi
 
+CLUSTERD_FOLDERS := $(patsubst %,cluster/%,daemon channels stores remote events)
+$(eval $(call program,clusterd,$(CLUSTERD_FOLDERS),cluster clusterclient lockdclient diskhb watch stream rpc host base,jansson libuv libsodium))
+$(eval $(call program,holdfast-power,cluster/power,fencer host base,libuv))
+$(B)/bin/clusterd: | $(B)/bin/holdfast-power
+
 CLI_FOLDERS := cli $(patsubst %,cli/%,common status fence disk key lock pr watchdog agent device)
 
 $(eval $(call program,fence_ipmi,fence-agents/ipmi,holdfast-agent base,OpenIPMI OpenIPMIposix OpenIPMIutils))
@@ -487,10 +492,10 @@ uninstall:
 
 stage: run-all $(GENERATED)
 	@rm -rf $(STAGE)
-	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(AGENTS:%=$(B)/bin/%) $(B)/bin/watchdogd $(B)/bin/lockd
+	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(AGENTS:%=$(B)/bin/%) $(B)/bin/watchdogd $(B)/bin/lockd $(B)/bin/clusterd
 	$(Q)$(foreach l,$(AGENT_LINKS),ln -s fence_pdu $(STAGE)$(SBINDIR)/$l &&) :
 	$(Q)$(INSTALL) -t $(STAGE)$(BINDIR) $(B)/bin/holdfast
-	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi
+	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-power
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer,$(GENERATED))
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/holdfast/devices $(DEVICES)
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(LIBDIR) $(SDK_STATIC) $(WATCHDOG_STATIC)

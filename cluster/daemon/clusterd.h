@@ -51,6 +51,10 @@ struct clusterd_part {
 	int (*begin)(struct clusterd *daemon, struct err *err);
 	/* Once in each heartbeat interval, also while the node is halted. */
 	void (*tick)(struct clusterd *daemon, mono_t now);
+	/* What the dispatcher tells, during its step. */
+	void (*news)(struct clusterd *daemon, const struct dispatch_news *news);
+	/* On the coordinator: may this configuration be applied now? 0, or the reason. */
+	int (*allows)(struct clusterd *daemon, const struct cluster_conf *next, struct err *err);
 	/* The state, the view, the lease, a proof or the log has changed. It may call into the node. */
 	void (*changed)(struct clusterd *daemon);
 	/* An event of this node, as subscribers get it. */
@@ -110,9 +114,14 @@ struct clusterd {
 	unsigned channels;
 	struct clusterd_arbiter arbiters[2 * CLUSTER_ARBITERS_MAX];
 	unsigned arbiters_count;
+	uint64_t config_hash;  /* of the file */
+	struct memory *memory; /* memory_io.h */
+	int has_changed;       /* set it to have `changed` called before the loop sleeps */
+	int is_ending;	       /* halt, and then exit */
+	int is_outdated;       /* the file has changed: execute anew */
 	enum clusterd_state state;
 	struct clusterd_lease lease;
-	int is_ejected; /* from data disks: once it is out, it stays out until it has rebooted (S10) */
+	int is_ejected; /* from data disks: it leaves, and stays out until it has rebooted (S10) */
 	const struct view *view; /* the newest that is known; epoch 0: none */
 	struct dispatch node;	 /* only node_io.c changes it; stale while halted */
 };
@@ -125,6 +134,25 @@ json_t *clusterd_names(const struct clusterd *daemon, nodes_t nodes);
 
 /* "lan1", "lan2" ..., "serial". */
 const char *clusterd_channel_name(const struct clusterd *daemon, unsigned channel);
+
+/* "a, b and c". Returns list->text. */
+struct clusterd_list {
+	char text[512];
+};
+const char *clusterd_list(const struct clusterd *daemon, nodes_t nodes, struct clusterd_list *list);
+
+/* The words of the protocol. */
+const char *clusterd_channel_word(enum channel_state state);
+const char *clusterd_state_word(enum clusterd_state state);
+
+/* NULL: none has told this identity. */
+struct clusterd_arbiter *clusterd_arbiter_of(struct clusterd *daemon, uint64_t identity);
+
+/* Is this node the coordinator, and has quorum? */
+int clusterd_coordinates(const struct clusterd *daemon);
+
+/* Does the log say that the node takes nothing new? */
+int clusterd_is_paused(const struct clusterd *daemon, unsigned node);
 
 /* ---- into the node (node_io.c): as the calls of dispatch.h, and harmless while it is halted ---- */
 
@@ -158,14 +186,23 @@ enum clusterd_key {
 /* The newest committed entry of a key. Returns 0 if there is none. It is valid until the loop turns. */
 int log_get(const struct clusterd *daemon, uint32_t key, struct log_entry *entry);
 
+/* The same among the entries up to `index`, committed or not. */
+int log_get_until(const struct clusterd *daemon, uint32_t key, uint64_t index,
+		  struct log_entry *entry);
+
 /* On the coordinator: add an entry of at most LOG_VALUE_MAX bytes. Returns as dispatch_append(). After 0, `done`
  * follows once, unless it is NULL: with 0 when all replicas have the entry, or with RC_TIMEOUT when that is unknown. */
 int log_put(struct clusterd *daemon, uint32_t key, const void *value, size_t bytes,
 	    void (*done)(void *context, int rc), void *context);
 
+/* Put a failure of log_put() into words. Returns rc. */
+int log_failed(int rc, struct err *err);
+
 /* What is proven of a lost node of the present view. It is committed, so anybody may act on it. A node that the view
  * names neither as a member nor as lost has ended altogether; this then tells how, if it was ever lost. */
 struct clusterd_proof proof_of(const struct clusterd *daemon, unsigned node);
+
+const char *proof_means_word(enum takeover_means means);
 
 /* ---- clients (server_io.c) ---- */
 
@@ -173,6 +210,18 @@ struct clusterd_proof proof_of(const struct clusterd *daemon, unsigned node);
  * docs/clusterd-protocol.md. The text is a sentence for a human. A hook may call this. */
 void clusterd_event(struct clusterd *daemon, const char *kind, enum daemon_weight weight,
 		    json_t *fields, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
+
+/* An event of the kind "alarm". */
+void clusterd_alarm(struct clusterd *daemon, const char *what, const struct err *err);
+
+/* An error as a new JSON text; NULL if err->rc is 0. */
+json_t *clusterd_why(const struct err *err);
+
+/* Keep a call in *slot, to answer it later. The slot is emptied if the client goes. */
+void clusterd_call_keep(struct rpc_call **slot, struct rpc_call *call);
+
+/* Answer the call in *slot, if there is one, and empty the slot. It has failed if there is an err with an rc. */
+void clusterd_call_end(struct rpc_call **slot, json_t *fields, const struct err *err);
 
 /* Ask an op as root would at our own socket, so that "on" reaches other nodes. As rpc_link_ask(). */
 int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,

@@ -15,25 +15,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "host/program.h"
+
 #define PROGRAM "holdfast-iscsi"
-
-/* Beside our own program, as it is built and as it is installed. Returns a descriptor, or -1. */
-static int program_open(void)
-{
-	static const char *const folders[] = { "", "../libexec/holdfast/", "../bin/" };
-	char own[PATH_MAX], path[PATH_MAX + 64];
-	ssize_t length = readlink("/proc/self/exe", own, sizeof own - 1);
-	int fd = -1;
-
-	own[length > 0 ? length : 0] = '\0';
-	if (strrchr(own, '/'))
-		strrchr(own, '/')[1] = '\0';
-	for (size_t i = 0; i < sizeof folders / sizeof folders[0] && fd < 0; i++) {
-		snprintf(path, sizeof path, "%s%s" PROGRAM, own, folders[i]);
-		fd = open(path, O_PATH | O_CLOEXEC);
-	}
-	return fd;
-}
 
 /* The process gets no arguments, no environment, and only the socket. It inherits this thread's
  * blocked signals, so a signal to the whole group ends no session. It shares our memory until exec,
@@ -57,10 +41,11 @@ static int program_run(int program_fd, int socket_fd, pid_t *pid)
 
 int iscsi_process_start(struct iscsi_process *process, const char *name, struct err *err)
 {
+	char path[PATH_MAX];
 	int ends[2], error;
 
-	if (process->program_fd < 0)
-		process->program_fd = program_open();
+	if (process->program_fd < 0 && program_find(PROGRAM, path, err) == 0)
+		process->program_fd = open(path, O_PATH | O_CLOEXEC);
 	if (process->program_fd < 0)
 		return err_set(err, RC_INTERNAL, "install Holdfast again, with all its programs",
 			       "%s: " PROGRAM ", which talks to iSCSI targets, is not found", name);

@@ -1,0 +1,250 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * clusterd.c - the daemon that makes this machine a node of a cluster: main, signals, the loop.
+ *
+ * SIGTERM halts the node in order, and then ends the daemon. SIGUSR1 ends the daemon at once and stops nothing: the
+ * next clusterd takes on the lease, and has to come before that ends.
+ */
+#include "cluster/daemon/clusterd.h"
+
+#include <errno.h>
+#include <sched.h>
+#include <sodium.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/option.h"
+#include "base/timing_cluster.h"
+#include "cluster/client/clusterd_client_io.h"
+#include "cluster/daemon/memory_io.h"
+#include "cluster/daemon/node_io.h"
+#include "host/clock.h"
+#include "watchdog/client/notify_io.h"
+
+enum {
+	EXIT_FAULT = 1,
+	EXIT_OPTIONS = 2,
+	FAREWELL_MS = 200, /* for the last answers and events to go out */
+};
+
+static struct clusterd clusterd;
+static uv_timer_t ticker, farewell;
+static char own_path[PATH_MAX];
+
+static struct {
+	unsigned priority;
+	int halted, help, version;
+} given = { .priority = 50 };
+
+static const struct option_row rows[] = {
+	{ "socket", 0, "PATH",
+	  "listen here; default: $HOLDFAST_CLUSTERD_SOCKET, else /run/holdfast/clusterd.sock",
+	  .text = &clusterd.socket },
+	{ "halted", 0, NULL, "after a boot, wait for cmrunnode instead of joining",
+	  .flag = &given.halted },
+	{ "priority", 0, "N", "real-time priority; 0: none", .number = &given.priority,
+	  .most = 99 },
+	{ "help", 'h', NULL, "this help", .flag = &given.help },
+	{ "version", 'V', NULL, "version of clusterd", .flag = &given.version },
+	{ 0 },
+};
+
+static int fail(const struct err *err)
+{
+	daemon_log(DAEMON_FAULT, "%s%s%s", err->text, err->next[0] ? "; " : "", err->next);
+	return err->rc == RC_CONFIG ? EXIT_OPTIONS : EXIT_FAULT;
+}
+
+/* ---- the end ---- */
+
+/* Not exit(): it would wait for a worker on a disk that hangs. */
+static void signalled(uv_signal_t *handle, int number)
+{
+	(void)handle;
+	if (number == SIGUSR1) {
+		daemon_log(DAEMON_INFO, "ends for a restart; what runs goes on");
+		_exit(0);
+	}
+	clusterd.is_ending = 1;
+	notify_send("STOPPING=1");
+}
+
+static void farewell_over(uv_timer_t *timer)
+{
+	char priority[16];
+
+	(void)timer;
+	if (clusterd.is_ending && clusterd.state == CLUSTERD_HALTED) {
+		unlink(clusterd.socket);
+		_exit(0);
+	}
+	if (clusterd.is_ending)
+		return;
+	snprintf(priority, sizeof priority, "%u", given.priority);
+	execl(own_path, program_invocation_name, "--socket", clusterd.socket, "--priority",
+	      priority, (char *)NULL);
+	daemon_log(DAEMON_FAULT, "%s: %s; restart clusterd for the new configuration", own_path,
+		   strerror(errno));
+	clusterd.is_outdated = 0;
+}
+
+/* ---- the loop ---- */
+
+/* libuv reaps its children at once. One that is still there a tick later is from before an exec. */
+static void strays_reap(void)
+{
+	static pid_t seen;
+	siginfo_t info = { 0 };
+
+	waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT);
+	if (info.si_pid && info.si_pid == seen)
+		waitpid(seen, NULL, WNOHANG);
+	seen = info.si_pid;
+}
+
+static void ticked(uv_timer_t *timer)
+{
+	mono_t now = clock_now();
+
+	(void)timer;
+	node_settle(&clusterd);
+	notify_alive(now);
+	strays_reap();
+	FOR_EACH_PART (part, tick)
+		part->tick(&clusterd, now);
+}
+
+/* Before the loop sleeps: all that follows from what has happened. */
+static void settle(uv_prepare_t *handle)
+{
+	(void)handle;
+	for (node_settle(&clusterd); clusterd.has_changed; node_settle(&clusterd)) {
+		clusterd.has_changed = 0;
+		FOR_EACH_PART (part, changed)
+			part->changed(&clusterd);
+	}
+	if ((clusterd.is_ending ? clusterd.state == CLUSTERD_HALTED : clusterd.is_outdated) &&
+	    !uv_is_active((uv_handle_t *)&farewell))
+		uv_timer_start(&farewell, farewell_over, FAREWELL_MS, 0);
+}
+
+static void loop_begin(void)
+{
+	static const int numbers[] = { SIGTERM, SIGINT, SIGUSR1 };
+	static uv_signal_t signals[sizeof numbers / sizeof *numbers];
+	static uv_prepare_t before_sleep;
+
+	if (uv_loop_init(&clusterd.loop) != 0 || sodium_init() < 0)
+		abort();
+	/* A file that has reached its limit is an error of the write. */
+	signal(SIGXFSZ, SIG_IGN);
+	signal(SIGHUP, SIG_IGN);
+	for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
+		uv_signal_init(&clusterd.loop, &signals[i]);
+		uv_signal_start(&signals[i], signalled, numbers[i]);
+	}
+	uv_prepare_init(&clusterd.loop, &before_sleep);
+	uv_prepare_start(&before_sleep, settle);
+	uv_timer_init(&clusterd.loop, &farewell);
+	uv_timer_init(&clusterd.loop, &ticker);
+	uv_timer_start(&ticker, ticked, 0, timing_beat_ms(clusterd.conf->member_ms));
+}
+
+/* ---- the beginning ---- */
+
+static void arbiters_add(const struct cluster_file *file, int is_former)
+{
+	for (unsigned a = 0; a < file->conf.arbiters_count; a++) {
+		const struct cluster_arbiter *conf = &file->conf.arbiters[a];
+		const char *name = conf->kind == CLUSTER_DISK
+					   ? file->conf.nodes[file->self].disks[conf->disk]
+					   : conf->address;
+		int is_known = 0;
+
+		for (unsigned b = 0; b < clusterd.arbiters_count; b++)
+			is_known |= strcmp(clusterd.arbiters[b].name, name) == 0 &&
+				    clusterd.arbiters[b].conf->port == conf->port;
+		if (!is_former || !is_known)
+			clusterd.arbiters[clusterd.arbiters_count++] = (struct clusterd_arbiter){
+				.conf = conf, .name = name, .is_former = is_former
+			};
+	}
+}
+
+static int configure(struct err *err)
+{
+	static struct cluster_file former;
+	struct err ignored;
+
+	if (cluster_file_load(&clusterd.file, CLUSTER_FILE_APPLIED, err))
+		return err->rc;
+	clusterd.conf = &clusterd.file.conf;
+	clusterd.self = clusterd.file.self;
+	clusterd.view = &clusterd.node.views.view;
+	clusterd.channels = clusterd.conf->heartbeats_count +
+			    !!clusterd.conf->nodes[clusterd.self].serial;
+	arbiters_add(&clusterd.file, 0);
+	if (cluster_file_load(&former, CLUSTER_FILE_FORMER, &ignored) == 0)
+		arbiters_add(&former, 1);
+	return 0;
+}
+
+static int begin(struct err *err)
+{
+	size_t size = sizeof own_path;
+
+	uv_exepath(own_path, &size);
+	daemon_harden((int)given.priority);
+	/* Children parse what devices say, and run the admin's programs. They get no priority. */
+	if (sched_getscheduler(0) == SCHED_RR)
+		sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK,
+				   &(struct sched_param){ (int)given.priority });
+	if (configure(err) || memory_open(&clusterd.memory, clusterd.socket, err))
+		return err->rc;
+	if (given.halted && !clusterd.memory->incarnation)
+		clusterd.memory->is_halted = 1;
+	loop_begin();
+	if (child_host_init(&clusterd.children, &clusterd.loop, err))
+		return err->rc;
+	FOR_EACH_PART (part, begin)
+		if (part->begin(&clusterd, err))
+			return err->rc;
+	return 0;
+}
+
+static void help(void)
+{
+	char text[2048];
+
+	options_help(rows, text, sizeof text);
+	printf("Usage: clusterd [OPTION]...\n\n"
+	       "Make this machine a node of its cluster: heartbeats, views, the lease, fencing of "
+	       "the lost.\n"
+	       "holdfast cluster create makes a cluster.\n\n"
+	       "Options:\n%s\nManual: man clusterd\n",
+	       text);
+}
+
+int main(int argc, char **argv)
+{
+	struct err err = { 0 };
+
+	if (options_read(rows, NULL, argc - 1, argv + 1, &err) > 0)
+		err_set(&err, RC_CONFIG, "see clusterd --help", "%s: is no option", argv[1]);
+	if (err.rc)
+		return fail(&err);
+	if (given.help)
+		help();
+	else if (given.version)
+		puts("clusterd " HOLDFAST_VERSION);
+	if (given.help || given.version)
+		return 0;
+	if (!clusterd.socket)
+		clusterd.socket = rpc_daemon_socket(&clusterd_daemon);
+	if (begin(&err))
+		return fail(&err);
+	daemon_log(DAEMON_INFO, "node %u (%s) of cluster \"%s\", at %s", clusterd.self,
+		   clusterd_name(&clusterd, clusterd.self), clusterd.conf->name, clusterd.socket);
+	notify_send("READY=1");
+	return uv_run(&clusterd.loop, UV_RUN_DEFAULT);
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * clusterd_parts.c - the parts of clusterd, in the order in which their hooks are called; see clusterd.h.
+ */
+#include "cluster/daemon/clusterd.h"
+
+/* clang-format off */
+#define PARTS(X) \
+	X(server)	/* daemon/server_io.c */ \
+	X(status)	/* daemon/status_io.c */ \
+	X(node)		/* daemon/node_io.c */ \
+	X(lease)	/* daemon/lease_io.c */ \
+	X(news)		/* daemon/news_io.c */ \
+	X(log)		/* daemon/log_io.c */ \
+	X(proof)	/* daemon/proof_io.c */ \
+	X(disk_store)	/* stores/disk_store_io.c */ \
+	X(disk_channel)	/* channels/disk_channel_io.c */ \
+	X(power)	/* daemon/power_io.c */ \
+	X(config)	/* daemon/config_io.c */ \
+	X(operator)	/* daemon/operator_io.c */
+/* clang-format on */
+
+#define DECLARE(name) extern const struct clusterd_part name##_part;
+#define ADDRESS(name) &name##_part,
+
+PARTS(DECLARE)
+
+const struct clusterd_part *const clusterd_parts[] = { PARTS(ADDRESS) NULL };

@@ -1,0 +1,448 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * config_io.c - carries the configuration through the log to every node.
+ *
+ *  1. The coordinator puts the text into the bank of entries that is not in use, and then the head that names it.
+ *     So a change that is cut short changes nothing.
+ *  2. A node whose file differs from the committed text writes that text, and executes itself anew.
+ *  3. The coordinator then has a view decided with the new votes, arbiters and hash.
+ * A node that was away does step 2 when it returns.
+ */
+#include <errno.h>
+#include <inttypes.h>
+#include <sodium.h>
+#include <unistd.h>
+
+#include "base/conf.h"
+#include "cluster/daemon/memory_io.h"
+#include "cluster/daemon/node_io.h"
+#include "diskhb/key_io.h"
+#include "host/clock.h"
+#include "host/file.h"
+#include "host/json.h"
+
+enum { BANK_ENTRIES = 32, HEAD_BYTES = 1 + 4 + 8, AGAIN_MS = 5000 };
+
+_Static_assert(CLUSTER_CONF_BYTES_MAX <= BANK_ENTRIES * LOG_VALUE_MAX, "a bank holds a file");
+
+struct head {
+	unsigned bank;
+	uint32_t bytes;
+	uint64_t hash; /* 0: the log has no configuration */
+};
+
+static struct {
+	struct rpc_call *call;
+	int is_put;
+	uint64_t hash;
+} applying;
+
+/* Step 2. */
+static struct {
+	uv_work_t work;
+	int is_busy;
+	mono_t again_at;
+	struct err err;
+	uint64_t alarmed; /* of this hash */
+	struct head head;
+	char text[CLUSTER_CONF_BYTES_MAX];
+} writing;
+
+static struct cluster_conf next; /* one that is being judged */
+
+/* The hash is shown to all, and must not help to guess a password in the text. */
+static uint8_t hash_key[crypto_generichash_KEYBYTES];
+
+static uint64_t hash_of(const char *text, size_t bytes)
+{
+	uint8_t hash[crypto_generichash_BYTES_MIN];
+	struct bytes_in in = bytes_in(hash, sizeof hash);
+
+	crypto_generichash(hash, sizeof hash, (const uint8_t *)text, bytes, hash_key,
+			   sizeof hash_key);
+	return bytes_get64(&in) | 1;
+}
+
+static json_t *hash_json(uint64_t hash)
+{
+	return json_sprintf("%016" PRIx64, hash);
+}
+
+/* ---- the log ---- */
+
+static struct head head_until(const struct clusterd *daemon, uint64_t index)
+{
+	struct head head = { 0 };
+	struct log_entry entry;
+	struct bytes_in in;
+
+	if (!log_get_until(daemon, KEY_CONFIG, index, &entry) || entry.bytes < HEAD_BYTES)
+		return head;
+	in = bytes_in(entry.value, entry.bytes);
+	head.bank = bytes_get8(&in) & 1;
+	head.bytes = bytes_get32(&in);
+	head.hash = bytes_get64(&in);
+	return head;
+}
+
+static uint32_t bank_key(unsigned bank, size_t offset)
+{
+	return KEY_CONFIG_BANKS + bank * BANK_ENTRIES + (uint32_t)(offset / LOG_VALUE_MAX);
+}
+
+static int text_put(struct clusterd *daemon, const char *text, size_t bytes,
+		    void (*done)(void *context, int rc))
+{
+	unsigned bank = !head_until(daemon, UINT64_MAX).bank;
+	uint8_t head[HEAD_BYTES];
+	struct bytes_out out = bytes_out(head, sizeof head);
+
+	for (size_t at = 0; at < bytes; at += LOG_VALUE_MAX) {
+		int rc = log_put(daemon, bank_key(bank, at), text + at,
+				 bytes - at < LOG_VALUE_MAX ? bytes - at : LOG_VALUE_MAX, NULL,
+				 NULL);
+
+		if (rc)
+			return rc;
+	}
+	bytes_put8(&out, (uint8_t)bank);
+	bytes_put32(&out, (uint32_t)bytes);
+	bytes_put64(&out, hash_of(text, bytes));
+	return log_put(daemon, KEY_CONFIG, head, sizeof head, done, daemon);
+}
+
+static int text_get(const struct clusterd *daemon, const struct head *head,
+		    char text[CLUSTER_CONF_BYTES_MAX], struct err *err)
+{
+	struct log_entry entry;
+	size_t at = 0;
+
+	while (at < head->bytes && log_get(daemon, bank_key(head->bank, at), &entry) &&
+	       entry.bytes && at + entry.bytes <= CLUSTER_CONF_BYTES_MAX) {
+		memcpy(text + at, entry.value, entry.bytes);
+		at += entry.bytes;
+	}
+	if (at != head->bytes || hash_of(text, at) != head->hash)
+		return err_set(err, RC_PROTOCOL, "apply it again",
+			       "the configuration in the log is not whole");
+	return 0;
+}
+
+/* An old log must not undo a new file. So ours has to have all that a coordinator with quorum has committed. */
+static int log_is_current(const struct clusterd *daemon)
+{
+	const struct view *view = daemon->view;
+	const struct report *coordinator = &daemon->node.views.reports[view->coordinator];
+	const struct log *log = &daemon->node.log.log;
+
+	return view->epoch && coordinator->is_quorate && coordinator->epoch == view->epoch &&
+	       log->position.epoch == view->epoch && log->committed >= coordinator->log.committed;
+}
+
+/* ---- step 2 ---- */
+
+static void write_run(uv_work_t *work)
+{
+	const struct cluster_file *file = &((struct clusterd *)work->data)->file;
+	char former[PATH_MAX];
+
+	if (file_replace(cluster_file_path(former, CLUSTER_FILE_FORMER), file->text, file->bytes) ||
+	    file_replace(file->path, writing.text, writing.head.bytes))
+		err_set(&writing.err, RC_INTERNAL,
+			"this node keeps its old configuration until that is mended",
+			"%s: cannot be written: %s", file->path, strerror(errno));
+}
+
+static void write_done(uv_work_t *work, int status)
+{
+	struct clusterd *daemon = work->data;
+
+	(void)status;
+	if (!writing.err.rc) {
+		clusterd_event(daemon, "config", DAEMON_INFO,
+			       json_pack("{s:o}", "hash", hash_json(writing.head.hash)),
+			       "%s has the new configuration", clusterd_name(daemon, daemon->self));
+		daemon->is_outdated = 1;
+		return;
+	}
+	if (writing.alarmed != writing.head.hash)
+		clusterd_alarm(daemon, "config", &writing.err);
+	writing.alarmed = writing.head.hash;
+	writing.again_at = mono_add_ms(clock_now(), AGAIN_MS);
+	writing.is_busy = 0;
+}
+
+static void write_begin(struct clusterd *daemon, const struct head *head)
+{
+	const char *name = clusterd_name(daemon, daemon->self);
+	struct err *err = &writing.err;
+
+	writing.is_busy = 1;
+	writing.head = *head;
+	writing.work.data = daemon;
+	err->rc = 0;
+	/* A newer version may have applied what this one cannot start with. */
+	if (!text_get(daemon, head, writing.text, err) &&
+	    !cluster_conf_read(&next, "the new configuration", writing.text, head->bytes, err) &&
+	    cluster_conf_node(&next, name) != daemon->self)
+		err_set(err, RC_CONFIG, "halt it, and run cmdeleteconf there",
+			"the new configuration has no node %s", name);
+	if (err->rc)
+		write_done(&writing.work, 0);
+	else
+		uv_queue_work(&daemon->loop, &writing.work, write_run, write_done);
+}
+
+/* ---- step 3 ---- */
+
+static void settings_follow(struct clusterd *daemon)
+{
+	struct view_request request = { .kind = VIEW_CONFIGURE };
+
+	if (!node_settings(daemon, &request.settings) &&
+	    daemon->node.views.request.kind == VIEW_NO_REQUEST &&
+	    !view_settings_same(&request.settings, &daemon->view->settings))
+		node_request(daemon, &request);
+}
+
+/* ---- step 1 ---- */
+
+/* Nodes change one after the other, and must hear each other meanwhile. */
+static int keeps_a_channel(const struct cluster_conf *now, nodes_t members)
+{
+	for (unsigned c = 0; c < now->heartbeats_count && c < next.heartbeats_count; c++) {
+		int same = now->port == next.port;
+
+		FOR_EACH_NODE (n, members)
+			same &= strcmp(now->nodes[n].heartbeats[c].ip,
+				       next.nodes[n].heartbeats[c].ip) == 0;
+		if (same)
+			return 1;
+	}
+	return nodes_count(members) == 1;
+}
+
+static int change_check(struct clusterd *daemon, struct err *err)
+{
+	const struct cluster_conf *now = daemon->conf;
+	const struct view *view = daemon->view;
+	unsigned votes = 0;
+
+	if (strcmp(now->name, next.name) != 0)
+		return err_set(err, RC_CONFIG, "another name needs cmdeleteconf first",
+			       "CLUSTER_NAME: this is cluster %s", now->name);
+	FOR_EACH_NODE (n, now->node_set) {
+		const char *name = now->nodes[n].name;
+		unsigned number = cluster_conf_node(&next, name);
+
+		if (number != n && (number || next.nodes[n].name))
+			return err_set(err, RC_CONFIG, "begin with the file of cmgetconf",
+				       "NODE_ID %u is that of %s, and of no other", n, name);
+		if (!number && nodes_have(view->members | view->lost, n))
+			return err_set(
+				err, RC_STATE, "halt it first",
+				"%s cannot be removed: it is a member, or not proven to have ended",
+				name);
+		votes += number && nodes_have(view->replicas, n) ? next.nodes[n].votes : 0;
+	}
+	if (!votes)
+		return err_set(err, RC_STATE, "start a node with votes first",
+			       "NODE_VOTES: no running node would have a vote");
+	if (!keeps_a_channel(now, view->members & now->node_set))
+		return err_set(err, RC_STATE, "change one subnet at a time, and keep the port",
+			       "HEARTBEAT_IP: no heartbeat subnet would stay as it is");
+	FOR_EACH_PART (part, allows)
+		if (part->allows(daemon, &next, err))
+			return err->rc;
+	return 0;
+}
+
+static int apply_check(struct clusterd *daemon, const json_t *request, struct err *err)
+{
+	const json_t *replaces = json_object_get(request, "replaces");
+	const char *text = member_text(request, "text");
+	json_t *hash = hash_json(daemon->config_hash);
+	int is_stale = replaces && !json_equal(replaces, hash);
+
+	json_decref(hash);
+	if (!clusterd_coordinates(daemon))
+		return log_failed(RC_STATE, err);
+	if (is_stale)
+		return err_set(err, RC_STATE, "look at it with cmgetconf",
+			       "the configuration has changed meanwhile");
+	if (writing.is_busy || head_until(daemon, UINT64_MAX).hash != daemon->config_hash)
+		return err_set(err, RC_BUSY, "try again", "another change is under way");
+	if (strlen(text) > CLUSTER_CONF_BYTES_MAX)
+		return err_set(err, RC_CONFIG, "leave out its comments",
+			       "the configuration is longer than %d bytes", CLUSTER_CONF_BYTES_MAX);
+	if (cluster_conf_read(&next, "the configuration", text, strlen(text), err))
+		return err->rc;
+	return change_check(daemon, err);
+}
+
+static void apply_done(void *daemon, int rc)
+{
+	struct err err = { 0 };
+
+	(void)daemon;
+	if (rc)
+		log_failed(rc, &err);
+	applying.is_put = 0;
+	clusterd_call_end(&applying.call, json_pack("{s:o}", "hash", hash_json(applying.hash)),
+			  &err);
+}
+
+static void apply_try(struct clusterd *daemon)
+{
+	const char *text = member_text(applying.call->request, "text"),
+		   *by = clusterd_asker(applying.call);
+	struct err err;
+	int rc = apply_check(daemon, applying.call->request, &err);
+
+	if (!rc && (rc = text_put(daemon, text, strlen(text), apply_done)))
+		log_failed(rc, &err);
+	if (rc) {
+		clusterd_call_end(&applying.call, NULL, &err);
+		return;
+	}
+	applying.is_put = 1;
+	applying.hash = hash_of(text, strlen(text));
+	clusterd_event(daemon, "command", DAEMON_INFO,
+		       json_pack("{s:s, s:s}", "op", "apply", "by", by),
+		       "%s applies a configuration", by);
+}
+
+static void apply_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	struct err err;
+
+	if (applying.call || applying.is_put) {
+		err_set(&err, RC_BUSY, "try again", "another change is under way");
+		rpc_call_fail(call, &err);
+		return;
+	}
+	clusterd_call_keep(&applying.call, call);
+	daemon->has_changed = 1;
+}
+
+/* ---- the part ---- */
+
+static void changed(struct clusterd *daemon)
+{
+	struct head head = head_until(daemon, UINT64_MAX);
+	int coordinates = clusterd_coordinates(daemon);
+
+	if (coordinates && daemon->node.log.is_frozen)
+		return; /* until the next view */
+	if (coordinates && !head.hash)
+		text_put(daemon, daemon->file.text, daemon->file.bytes, NULL);
+	if (applying.call && !applying.is_put)
+		apply_try(daemon);
+	if (!head.hash || writing.is_busy || daemon->state == CLUSTERD_HALTED ||
+	    !log_is_current(daemon) ||
+	    head.hash != head_until(daemon, daemon->node.log.log.committed).hash)
+		return;
+	if (head.hash == daemon->config_hash && coordinates)
+		settings_follow(daemon);
+	if (head.hash != daemon->config_hash && mono_reached(clock_now(), writing.again_at))
+		write_begin(daemon, &head);
+}
+
+static void tick(struct clusterd *daemon, mono_t now)
+{
+	(void)now;
+	changed(daemon);
+}
+
+/* The settings alone, without the options of fence devices. A comment may hold a secret too. */
+static json_t *public_text(const struct cluster_file *file)
+{
+	static struct conf_reader reader;
+	static char text[2 * CLUSTER_CONF_BYTES_MAX + 2];
+	struct conf_fault fault;
+	size_t at = 0;
+
+	conf_reader_init(&reader, file->text, file->bytes);
+	while (conf_next(&reader, &fault) == 1) {
+		if (strcmp(conf_word(&reader, 0), "FENCE_OPTION") == 0)
+			continue;
+		for (size_t i = 0; i < reader.words_count; i++) {
+			long length = conf_quote(conf_word(&reader, i), text + at,
+						 sizeof text - at);
+
+			if (length < 0 || at + (size_t)length + 1 >= sizeof text)
+				break;
+			at += (size_t)length;
+			text[at++] = i + 1 < reader.words_count ? '\t' : '\n';
+		}
+	}
+	conf_reader_wipe(&reader);
+	return json_stringn(text, at);
+}
+
+static void config_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	const struct cluster_file *file = &daemon->file;
+
+	rpc_call_ok(call, json_pack("{s:o?, s:o}", "text",
+				    strcmp(call->op, "config") == 0
+					    ? json_stringn(file->text, file->bytes)
+					    : public_text(file),
+				    "hash", hash_json(daemon->config_hash)));
+}
+
+static void delete_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	static const char *const names[] = { CLUSTER_FILE_MEMBER, CLUSTER_FILE_FORMER,
+					     "network-keys", CLUSTER_FILE_APPLIED,
+					     CLUSTER_FILE_NAME };
+	struct err err = { 0 };
+	char path[PATH_MAX];
+
+	if (daemon->state != CLUSTERD_HALTED || writing.is_busy)
+		err_set(&err, RC_STATE, "halt it first", "%s is running",
+			clusterd_name(daemon, daemon->self));
+	for (size_t i = 0; i < sizeof names / sizeof *names && !err.rc; i++)
+		if (unlink(cluster_file_path(path, names[i])) != 0 && errno != ENOENT)
+			err_set(&err, RC_INTERNAL, NULL, "%s: cannot be removed: %s", path,
+				strerror(errno));
+	if (!err.rc) {
+		daemon->memory->is_halted = 0;
+		daemon->is_ending = 1;
+	}
+	clusterd_call_end(&call, NULL, &err);
+}
+
+static int begin(struct clusterd *daemon, struct err *err)
+{
+	static const char purpose[] = "holdfast configuration hash";
+	struct cluster_key key = { 0 };
+
+	if (cluster_key_read(NULL, &key, err))
+		return err->rc;
+	crypto_generichash(hash_key, sizeof hash_key, (const uint8_t *)purpose, sizeof purpose,
+			   key.bytes, sizeof key.bytes);
+	cluster_key_wipe(&key);
+	daemon->config_hash = hash_of(daemon->file.text, daemon->file.bytes);
+	return 0;
+}
+
+static void status(struct clusterd *daemon, json_t *answer)
+{
+	json_object_set_new(answer, "config",
+			    json_pack("{s:o, s:b}", "hash", hash_json(daemon->config_hash),
+				      "in_force",
+				      daemon->view->settings.config_hash == daemon->config_hash));
+}
+
+static const struct clusterd_op ops[] = {
+	{ "config", config_run, ROLE_ROOT, 0 },
+	{ "public-config", config_run, ROLE_MONITOR, 0 },
+	{ "apply", apply_run, ROLE_ROOT, 1 },
+	{ "delete", delete_run, ROLE_ROOT, 0 },
+	{ 0 },
+};
+
+const struct clusterd_part config_part = {
+	.ops = ops, .begin = begin, .tick = tick, .changed = changed, .status = status
+};

@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lease_io.c - watchdog and dependants; see lease_io.h.
+ */
+#include "cluster/daemon/lease_io.h"
+
+#include "base/timing_cluster.h"
+#include "cluster/daemon/memory_io.h"
+#include "host/clock.h"
+#include "host/json.h"
+#include "watchdog/client/watch_since_io.h"
+
+enum {
+	PROBE_DEADLINE_MS = 60000,
+	RESET_DEADLINE_MS = 2000, /* time for the last words */
+};
+
+static struct {
+	struct holdfast_watchdog *client;
+	struct holdfast_watchdog_terms terms;
+	uint32_t published_ms; /* the W that peers count on */
+	struct err why;	       /* it was refused */
+} watchdog;
+
+/* Clients, by the index of their names. */
+static struct dependant {
+	struct rpc_call *call;
+	mono_t until; /* as told */
+	const char *stop;
+} dependants[LEASE_DEPENDANTS_MAX];
+
+/* ---- the watchdog ---- */
+
+static int watchdog_refused(void)
+{
+	return err_set(&watchdog.why, RC_STATE, NULL, "%s", watchdog.terms.why);
+}
+
+/* The name tells the deadline. So a new deadline is registered before the old one goes. */
+static int watchdog_open(const struct clusterd *daemon, uint32_t deadline_ms, mono_t due,
+			 struct holdfast_watchdog **client)
+{
+	char name[32];
+
+	snprintf(name, sizeof name, "clusterd-%u-%u", daemon->self, deadline_ms);
+	if (watch_open_since(name, deadline_ms, mono_add_ms(due, -(int64_t)deadline_ms).ns, client,
+			     &watchdog.terms))
+		return watchdog_refused();
+	return 0;
+}
+
+static void watchdog_release(struct clusterd *daemon)
+{
+	holdfast_watchdog_close(watchdog.client);
+	watchdog.client = NULL;
+	daemon->memory->armed_ms = 0;
+}
+
+static int terms_check(uint32_t most_ms)
+{
+	if (watchdog.terms.proof == HOLDFAST_WATCHDOG_PROOF_NONE)
+		return err_set(&watchdog.why, RC_STATE, "see holdfast watchdog query",
+			       "watchdogd: none of its devices would reset this machine");
+	if (watchdog.terms.device_ms > most_ms)
+		return err_set(&watchdog.why, RC_STATE,
+			       "lower the --timeout of watchdogd, or raise WATCHDOG_TIMEOUT",
+			       "watchdogd: its device takes %u ms, and the cluster counts on %u",
+			       watchdog.terms.device_ms, most_ms);
+	watchdog.why.rc = 0;
+	return 0;
+}
+
+static int watchdog_renew(struct clusterd *daemon, const struct view_action *lease)
+{
+	mono_t since = mono_add_ms(lease->until,
+				   -(int64_t)timing_lease_ms(daemon->conf->member_ms));
+	uint32_t deadline_ms = (uint32_t)mono_diff_ms(since, lease->stop_by);
+	struct holdfast_watchdog *client;
+
+	if (watchdog.client && daemon->memory->armed_ms == deadline_ms) {
+		if (holdfast_watchdog_renew(watchdog.client, since.ns, &watchdog.terms))
+			return watchdog_refused();
+	} else {
+		if (watchdog_open(daemon, deadline_ms, lease->stop_by, &client))
+			return RC_STATE;
+		holdfast_watchdog_close(watchdog.client);
+		watchdog.client = client;
+		daemon->memory->armed_ms = deadline_ms;
+	}
+	return terms_check(watchdog.published_ms);
+}
+
+/* Learn the terms. What a former clusterd has registered is taken over, with its deadline as it stands. */
+static int watchdog_meet(struct clusterd *daemon)
+{
+	const struct memory *memory = daemon->memory;
+	struct holdfast_watchdog *probe;
+
+	if (watchdog.client)
+		return 0;
+	if (memory->armed_ms)
+		return watchdog_open(daemon, memory->armed_ms, memory->lease.stop_by,
+				     &watchdog.client);
+	if (holdfast_watchdog_open("clusterd-probe", PROBE_DEADLINE_MS, &probe, &watchdog.terms))
+		return watchdog_refused();
+	holdfast_watchdog_close(probe);
+	return 0;
+}
+
+int lease_prepare(struct clusterd *daemon, uint32_t *watchdog_ms, struct err *err)
+{
+	uint32_t most_ms = daemon->conf->watchdog_ms;
+
+	if (most_ms && (watchdog_meet(daemon) || terms_check(most_ms))) {
+		*err = watchdog.why;
+		return err->rc;
+	}
+	*watchdog_ms = watchdog.published_ms = most_ms ? watchdog.terms.device_ms : 0;
+	return 0;
+}
+
+int lease_reset_machine(const struct clusterd *daemon)
+{
+	static struct holdfast_watchdog *never_renewed;
+
+	if (daemon->conf->watchdog_ms && !never_renewed)
+		holdfast_watchdog_open("clusterd-ejected", RESET_DEADLINE_MS, &never_renewed, NULL);
+	return never_renewed != NULL;
+}
+
+/* ---- the lease ---- */
+
+void lease_renew(struct clusterd *daemon, const struct view_action *action)
+{
+	int is_watched = watchdog.published_ms && !mono_is_never(action->stop_by);
+	int was_refused = watchdog.why.rc != 0;
+
+	if (!is_watched) {
+		watchdog_release(daemon);
+	} else if (watchdog_renew(daemon, action)) {
+		if (!was_refused)
+			clusterd_alarm(daemon, "watchdog", &watchdog.why);
+		return;
+	}
+	lease_core_renew(&daemon->memory->lease, action->until, action->stop_by,
+			 is_watched && daemon->conf->policy == CLUSTER_SUICIDE);
+}
+
+static void dependant_tell(const struct clusterd *daemon, struct dependant *it)
+{
+	const struct clusterd_lease *lease = &daemon->lease;
+
+	if (lease->stop && lease->stop != it->stop)
+		rpc_call_progress(it->call, "stop", json_pack("{s:s}", "why", lease->stop));
+	if (lease->until.ns != it->until.ns)
+		rpc_call_progress(
+			it->call, "lease",
+			json_pack("{s:I, s:I, s:o}", "epoch", (json_int_t)daemon->view->epoch,
+				  "until_ns", (json_int_t)lease->until.ns, "stop_by_ns",
+				  mono_is_never(lease->stop_by) ? json_null()
+								: json_integer(lease->stop_by.ns)));
+	it->stop = lease->stop;
+	it->until = lease->until;
+}
+
+struct lease_verdict lease_look(struct clusterd *daemon)
+{
+	static const char *const stops[] = {
+		[LEASE_NO_QUORUM] = "no quorum", [LEASE_HALT] = "halt", [LEASE_EVICTED] = "evicted"
+	};
+	const struct memory *memory = daemon->memory;
+	struct lease_verdict verdict = lease_core_judge(&memory->lease, clock_now());
+
+	if (!verdict.needs_watchdog)
+		watchdog_release(daemon);
+	daemon->lease = (struct clusterd_lease){ .is_held = verdict.is_held,
+						 .until = memory->lease.until,
+						 .stop_by = memory->lease.stop_by,
+						 .stop = stops[verdict.stop],
+						 .since = verdict.stop == LEASE_EVICTED
+								  ? 0
+								  : memory->member_since };
+	for (size_t i = 0; i < LEASE_DEPENDANTS_MAX; i++)
+		if (dependants[i].call)
+			dependant_tell(daemon, &dependants[i]);
+	return verdict;
+}
+
+/* ---- dependants ---- */
+
+static int name_attach(struct clusterd *daemon, const char *name, struct err *err)
+{
+	int index = lease_core_attach(&daemon->memory->lease, clock_now(), name);
+
+	if (index == RC_CONFIG)
+		return err_set(err, index, "use 1 to 31 letters, digits, '.', '_' and '-'",
+			       "request: \"name\" is no name");
+	if (index == RC_BUSY)
+		return err_set(err, index, "detach one", "the lease has %d dependants",
+			       LEASE_DEPENDANTS_MAX);
+	if (index < 0)
+		return err_set(err, index, "see holdfast status", "node %s: has no lease",
+			       clusterd_name(daemon, daemon->self));
+	return index;
+}
+
+int lease_attach(struct clusterd *daemon, const char *name, struct err *err)
+{
+	return name_attach(daemon, name, err) < 0 ? err->rc : 0;
+}
+
+void lease_detach(struct clusterd *daemon, const char *name)
+{
+	int index = lease_core_detach(&daemon->memory->lease, name);
+
+	if (index < 0)
+		return;
+	if (dependants[index].call)
+		rpc_call_ok(dependants[index].call, NULL);
+	dependants[index].call = NULL;
+}
+
+static void attach_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	const char *name = member_text(call->request, "name");
+	struct err err;
+	int index = name_attach(daemon, name, &err);
+
+	if (index >= 0 && dependants[index].call)
+		index = err_set(&err, RC_BUSY, "take another name",
+				"%s: process %d is attached under this name", name,
+				dependants[index].call->pid);
+	if (index < 0) {
+		rpc_call_fail(call, &err);
+		return;
+	}
+	dependants[index] = (struct dependant){ 0 };
+	clusterd_call_keep(&dependants[index].call, call);
+	dependant_tell(daemon, &dependants[index]);
+}
+
+static void detach_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	lease_detach(daemon, member_text(call->request, "name"));
+	rpc_call_ok(call, NULL);
+}
+
+/* ---- the part ---- */
+
+static int begin(struct clusterd *daemon, struct err *err)
+{
+	(void)err;
+	if (daemon->memory->armed_ms)
+		watchdog_meet(daemon); /* lease_prepare() tries again, and tells */
+	lease_look(daemon);
+	return 0;
+}
+
+static const char *watchdog_state(const struct clusterd *daemon)
+{
+	if (!daemon->conf->watchdog_ms)
+		return "off";
+	if (watchdog.why.rc)
+		return "refused";
+	return watchdog.client ? "renewed" : "idle";
+}
+
+static void status(struct clusterd *daemon, json_t *answer)
+{
+	static const char *const proofs[] = { "none", "software", "hardware" };
+	json_t *names = json_array();
+
+	for (size_t i = 0; i < LEASE_DEPENDANTS_MAX; i++)
+		if (daemon->memory->lease.names[i][0])
+			json_array_append_new(names, json_string(daemon->memory->lease.names[i]));
+	json_object_set_new(answer, "lease",
+			    json_pack("{s:I, s:s?, s:o}", "left_ms",
+				      (json_int_t)mono_left_ms(clock_now(), daemon->lease.until),
+				      "stop", daemon->lease.stop, "dependants", names));
+	json_object_set_new(answer, "watchdog",
+			    json_pack("{s:s, s:i, s:s, s:o*}", "state", watchdog_state(daemon),
+				      "timeout_ms", (int)watchdog.terms.device_ms, "proof",
+				      proofs[watchdog.terms.proof], "why",
+				      clusterd_why(&watchdog.why)));
+}
+
+static const struct clusterd_op ops[] = {
+	{ "attach", attach_run, ROLE_ROOT, 0 },
+	{ "detach", detach_run, ROLE_ROOT, 0 },
+	{ 0 },
+};
+
+const struct clusterd_part lease_part = { .ops = ops, .begin = begin, .status = status };

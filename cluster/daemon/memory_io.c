@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * memory_io.c - the memory of one boot; see memory_io.h.
+ */
+#include "cluster/daemon/memory_io.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "host/clock.h"
+#include "host/cluster_file.h"
+#include "host/file.h"
+#include "host/trust.h"
+
+enum { PATIENCE_MS = 2000, AGAIN_MS = 5 };
+
+/* Returns a descriptor that stays open for good, or an rc. A killed clusterd takes a moment to let go. */
+static int file_own(const char *path, struct err *err)
+{
+	mono_t until = mono_add_ms(clock_now(), PATIENCE_MS);
+	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+
+	if (fd < 0)
+		return err_set(err, RC_INTERNAL, "run clusterd as root", "%s: %s", path,
+			       strerror(errno));
+	while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
+		if (mono_reached(clock_now(), until)) {
+			close(fd);
+			return err_set(err, RC_BUSY, "see holdfast status",
+				       "%s: another clusterd runs", path);
+		}
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+	return fd;
+}
+
+int memory_open(struct memory **memory, const char *socket, struct err *err)
+{
+	char path[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
+	int fd, error;
+
+	if (machine_boot_text(boot, err) ||
+	    file_own(cluster_file_path(path, "clusterd.lock"), err) < 0)
+		return err->rc;
+	snprintf(path, sizeof path, "%s.memory", socket);
+	folder_make_for(path, 0755);
+	fd = file_own(path, err);
+	if (fd < 0 || trust_check(path, TRUST_FILE, err))
+		return err->rc;
+	error = posix_fallocate(fd, 0, sizeof **memory);
+	*memory = mmap(NULL, sizeof **memory, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (error || *memory == MAP_FAILED)
+		return err_set(err, RC_INTERNAL, "make room there", "%s: %s", path,
+			       strerror(error ? error : errno));
+	if (strncmp((*memory)->boot, boot, sizeof boot) != 0) {
+		memset(*memory, 0, sizeof **memory);
+		memcpy((*memory)->boot, boot, sizeof boot);
+	}
+	return 0;
+}

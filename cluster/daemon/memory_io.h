@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * memory_io.h - what the next clusterd of this boot must know, however this one ends.
+ *
+ * Callers: node_io.c and lease_io.c. It is a small file beside the socket, mapped into memory. So a change costs no
+ * system call, cannot fail, and outlives kill -9. The lock on the file keeps a second clusterd away.
+ */
+#ifndef HOLDFAST_MEMORY_IO_H
+#define HOLDFAST_MEMORY_IO_H
+
+#include "base/err.h"
+#include "cluster/lease_core.h"
+#include "host/machine.h"
+#include "quorum/store_wire.h"
+
+/* Zeros: the machine has just booted. An upgrade reads it, so members are only ever added at the end. */
+struct memory {
+	char boot[MACHINE_BOOT_TEXT_BYTES];
+	uint8_t is_halted; /* by an operator */
+	uint32_t first;	   /* of the incarnations that the next one follows; 0: it follows none */
+	uint32_t incarnation; /* the last of them */
+	uint64_t member_since;
+	struct store_version trusted;
+	uint32_t armed_ms; /* the deadline that is registered at watchdogd; 0: none */
+	struct lease_core lease;
+};
+
+/* RC_BUSY: another clusterd runs. The memory stays until the process ends. */
+int memory_open(struct memory **memory, const char *socket, struct err *err);
+
+#endif

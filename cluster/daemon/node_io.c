@@ -1,0 +1,409 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * node_io.c - the dispatcher on this machine; see node_io.h.
+ */
+#include "cluster/daemon/node_io.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/timing_cluster.h"
+#include "cluster/daemon/lease_io.h"
+#include "cluster/daemon/memory_io.h"
+#include "cluster/daemon/proof_io.h"
+#include "cluster/member_io.h"
+#include "host/boot_timer.h"
+#include "host/clock.h"
+
+_Static_assert((int)CLUSTER_FREEZE == VIEW_FREEZE && (int)CLUSTER_SUICIDE == VIEW_SUICIDE,
+	       "one order");
+
+static struct {
+	struct boot_timer timer;
+	int is_running;
+	struct err why;	 /* no incarnation can begin, */
+	mono_t again_at; /* and when it is tried again */
+	int is_leaving, has_left;
+	mono_t leave_by;
+	/* The member's file. */
+	char path[PATH_MAX];
+	struct member_io file;
+	int is_saving, save_failed, is_rolled_back;
+	/* Requests to arbiters: those under way, and those that fail when the loop turns. */
+	struct {
+		uint64_t identity;
+		uint32_t incarnation;
+	} asked[2 * CLUSTER_ARBITERS_MAX];
+	uint64_t refused[ARBITER_SLOTS];
+	unsigned refused_count;
+} node;
+
+/* ---- what the dispatcher asks for ---- */
+
+static void op_send(void *daemon, unsigned to, const uint8_t *data, size_t bytes)
+{
+	FOR_EACH_PART (part, send)
+		part->send(daemon, to, data, bytes);
+}
+
+static void saved(void *context, int rc, const struct err *err)
+{
+	struct clusterd *daemon = context;
+
+	node.is_saving = 0;
+	if (rc && !node.save_failed)
+		clusterd_alarm(daemon, "store", err);
+	node.save_failed = rc != 0;
+	if (node.is_running)
+		dispatch_saved(&daemon->node, clock_now(), rc);
+}
+
+static void op_save(void *context, const uint8_t *data, size_t bytes)
+{
+	struct clusterd *daemon = context;
+
+	node.is_saving = 1;
+	member_io_save(&node.file, &daemon->loop, data, bytes);
+}
+
+static void op_arbiter(void *context, uint64_t identity, const struct paxos_block *block)
+{
+	struct clusterd *daemon = context;
+	struct clusterd_arbiter *arbiter = clusterd_arbiter_of(daemon, identity);
+
+	/* Rule 6: what a former incarnation has asked must end first. */
+	if (arbiter && !node.asked[arbiter - daemon->arbiters].identity) {
+		FOR_EACH_PART (part, arbiter) {
+			if (!part->arbiter(daemon, arbiter, identity, block))
+				continue;
+			node.asked[arbiter - daemon->arbiters].identity = identity;
+			node.asked[arbiter - daemon->arbiters].incarnation =
+				daemon->memory->incarnation;
+			return;
+		}
+	}
+	assert(node.refused_count < ARBITER_SLOTS);
+	node.refused[node.refused_count++] = identity;
+}
+
+/* Each incarnation counts its tokens from 1, and an answer may outlive it. */
+static uint64_t token_mask(const struct clusterd *daemon)
+{
+	return (uint64_t)daemon->memory->incarnation << 32;
+}
+
+static void op_fence(void *daemon, const struct takeover_action *action)
+{
+	struct takeover_action ask = *action;
+
+	ask.token ^= token_mask(daemon);
+	proof_asked(daemon, &ask);
+	FOR_EACH_PART (part, fence)
+		if (part->fence(daemon, &ask))
+			return;
+}
+
+static void op_tell(void *context, const struct dispatch_news *news)
+{
+	struct clusterd *daemon = context;
+	struct memory *memory = daemon->memory;
+
+	if (news->kind == DISPATCH_VIEW) {
+		if (!memory->member_since &&
+		    news->view->incarnations[daemon->self] == memory->incarnation)
+			memory->member_since = news->view->epoch;
+	} else if (news->kind == DISPATCH_MEMBERSHIP) {
+		if (news->membership->kind == VIEW_LEASE)
+			lease_renew(daemon, news->membership);
+		if (news->membership->kind == VIEW_EVICTED)
+			lease_core_end(&memory->lease, LEASE_EVICTED);
+		node.has_left |= news->membership->kind == VIEW_LEFT;
+	} else if (news->kind == DISPATCH_ROLLED_BACK || news->kind == DISPATCH_UNSAVED) {
+		node.is_rolled_back = news->kind == DISPATCH_ROLLED_BACK;
+		memory->trusted = (struct store_version){ 0 };
+		lease_core_end(&memory->lease, LEASE_EVICTED);
+	}
+	FOR_EACH_PART (part, news)
+		part->news(daemon, news);
+	daemon->has_changed = 1;
+}
+
+/* ---- the beginning and the end of an incarnation ---- */
+
+static int identity_compare(const void *a, const void *b)
+{
+	return memcmp(a, b, sizeof(uint64_t));
+}
+
+const struct clusterd_arbiter *node_settings(const struct clusterd *daemon,
+					     struct view_settings *settings)
+{
+	const struct cluster_conf *conf = daemon->conf;
+
+	*settings = (struct view_settings){ .config_hash = daemon->config_hash };
+	FOR_EACH_NODE (n, conf->node_set)
+		settings->votes[n] = (uint8_t)conf->nodes[n].votes;
+	for (unsigned a = 0; a < conf->arbiters_count; a++) {
+		if (!daemon->arbiters[a].identity)
+			return &daemon->arbiters[a];
+		settings->arbiters[a] = daemon->arbiters[a].identity;
+	}
+	qsort(settings->arbiters, conf->arbiters_count, sizeof settings->arbiters[0],
+	      identity_compare);
+	return NULL;
+}
+
+/* Not 0, and far from wrapping when heirs count on from it. */
+static uint32_t number_draw(void)
+{
+	uint32_t number;
+
+	machine_random(&number, sizeof number);
+	return number / 2 + 1;
+}
+
+static void config_make(struct clusterd *daemon, uint32_t watchdog_ms,
+			struct dispatch_config *config)
+{
+	const struct cluster_conf *conf = daemon->conf;
+	struct memory *memory = daemon->memory;
+
+	if (memory->first) {
+		memory->incarnation++;
+	} else {
+		memory->member_since = 0;
+		memory->trusted = (struct store_version){ 0 };
+		memory->incarnation = number_draw();
+		memory->first = memory->incarnation;
+	}
+	*config = (struct dispatch_config){
+		.view = { .self = daemon->self,
+			  .nodes = conf->node_set,
+			  .incarnation = memory->incarnation,
+			  .follows = memory->incarnation - memory->first,
+			  .member_since = memory->member_since,
+			  .member_ms = conf->member_ms,
+			  .auto_start_ms = conf->auto_start_ms,
+			  .policy = (enum view_policy)conf->policy,
+			  .stop_ms = conf->stop_ms,
+			  .watchdog_ms = watchdog_ms },
+		.takeover = { .can_reserve = conf->guards_count > 0,
+			      .drain_ms = conf->drain_ms,
+			      .request_ms = timing_view_claim_ms(conf->member_ms),
+			      .drift_ppm = conf->drift_ppm },
+		.channels = daemon->channels,
+		.new_store = number_draw(),
+		.trusted = memory->trusted,
+	};
+	FOR_EACH_NODE (n, conf->node_set)
+		if (conf->nodes[n].has_power)
+			config->takeover.has_power |= node_bit(n);
+	if (config->takeover.has_power)
+		config->takeover.request_ms = conf->fence_ms;
+}
+
+static int incarnation_begin(struct clusterd *daemon, struct err *err)
+{
+	static const struct dispatch_ops ops = { op_send, op_save, op_arbiter, op_fence, op_tell };
+	static uint8_t file[MEMBER_BYTES_MAX + 1];
+	struct dispatch_config config;
+	uint32_t watchdog_ms;
+	size_t bytes;
+	int rc;
+
+	if (daemon->is_ejected && !daemon->memory->member_since)
+		return err_set(
+			err, RC_STATE,
+			lease_reset_machine(daemon) ? "its watchdog reboots it now" : "reboot it",
+			"%s was ejected from its data disks, and may hold old data in memory",
+			clusterd_name(daemon, daemon->self));
+	if (node.is_rolled_back && unlink(node.path) != 0 && errno != ENOENT)
+		return err_set(err, RC_INTERNAL, "remove it", "%s: %s", node.path, strerror(errno));
+	node.is_rolled_back = 0;
+	if (lease_prepare(daemon, &watchdog_ms, err) ||
+	    member_io_load(node.path, file, &bytes, err))
+		return err->rc;
+	config_make(daemon, watchdog_ms, &config);
+	node.refused_count = 0;
+	node.has_left = 0;
+	rc = dispatch_start(&daemon->node, clock_now(), &config, &ops, daemon, file, bytes);
+	if (rc)
+		return err_set(err, rc, "remove it to join with a new store",
+			       "%s: is of another %s", node.path,
+			       rc == RC_CONFIG ? "node" : "version");
+	node.is_running = 1;
+	return 0;
+}
+
+static void incarnation_try(struct clusterd *daemon, mono_t now)
+{
+	struct err err = { 0 };
+
+	if (node.is_saving || mono_before(now, node.again_at))
+		return;
+	node.again_at = mono_add_ms(now, timing_resend_ms(daemon->conf->member_ms));
+	if (incarnation_begin(daemon, &err) && strcmp(err.text, node.why.text) != 0)
+		clusterd_alarm(daemon, "start", &err);
+	node.why = err;
+}
+
+/* All dependants have stopped. After a halt the others are told, so that nobody is fenced. */
+static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop why)
+{
+	struct memory *memory = daemon->memory;
+
+	if (node.is_running && why == LEASE_HALT && !node.is_leaving) {
+		node.is_leaving = 1;
+		node.leave_by = mono_add_ms(now, timing_view_claim_ms(daemon->conf->member_ms));
+		/* A node that no view names has nobody to wait for. */
+		if (!report_answers_for(&daemon->node.views.reports[daemon->self],
+					daemon->view->incarnations[daemon->self]))
+			node.has_left = 1;
+		memory->lease.is_fatal = 0;
+		dispatch_leave(&daemon->node, now);
+	}
+	if (node.is_leaving && (!node.has_left || node.is_saving) &&
+	    mono_before(now, node.leave_by))
+		return;
+	node.is_running = node.is_leaving = 0;
+	memory->first = 0;
+	memory->member_since = 0;
+	memory->lease = (struct lease_core){ 0 };
+	daemon->has_changed = 1;
+}
+
+static enum clusterd_state state_of(const struct clusterd *daemon, int wants_halt)
+{
+	if (node.is_leaving)
+		return CLUSTERD_LEAVING;
+	if (daemon->memory->lease.end)
+		return CLUSTERD_STOPPING;
+	if (wants_halt)
+		return CLUSTERD_HALTED;
+	return daemon->memory->member_since ? CLUSTERD_MEMBER : CLUSTERD_JOINING;
+}
+
+void node_settle(struct clusterd *daemon)
+{
+	struct memory *memory = daemon->memory;
+	const struct clusterd_lease before = daemon->lease;
+	int wants_halt = memory->is_halted || daemon->is_ending;
+	mono_t now = clock_now();
+	struct lease_verdict verdict;
+
+	if (node.is_running && mono_reached(now, dispatch_deadline(&daemon->node)))
+		dispatch_tick(&daemon->node, now);
+	while (node.is_running && node.refused_count)
+		dispatch_arbiter_done(&daemon->node, now, node.refused[--node.refused_count],
+				      RC_UNREACHABLE, NULL);
+	/* An heir runs also to halt: its dependants need the lease until they have stopped. */
+	if (!node.is_running && (!wants_halt || memory->first) &&
+	    memory->lease.end != LEASE_EVICTED)
+		incarnation_try(daemon, now);
+	if (memory->first && (wants_halt || daemon->is_ejected))
+		lease_core_end(&memory->lease, LEASE_HALT);
+	verdict = lease_look(daemon);
+	if (verdict.is_over)
+		incarnation_end(daemon, clock_now(), verdict.stop);
+	if (node.is_running && daemon->node.store.is_trusted && !daemon->node.has_ended)
+		memory->trusted = daemon->node.store.saved;
+	daemon->has_changed |= daemon->state != state_of(daemon, wants_halt) ||
+			       before.is_held != daemon->lease.is_held ||
+			       before.stop != daemon->lease.stop;
+	daemon->state = state_of(daemon, wants_halt);
+	if (node.is_running)
+		verdict.deadline = mono_min(verdict.deadline,
+					    node.refused_count ? now
+							       : dispatch_deadline(&daemon->node));
+	boot_timer_set(&node.timer, verdict.deadline);
+}
+
+int node_check(const struct clusterd *daemon, struct err *err)
+{
+	if (node.is_running)
+		return 0;
+	if (node.why.rc && daemon->state != CLUSTERD_HALTED) {
+		*err = node.why;
+		return err->rc;
+	}
+	return err_set(err, RC_STATE, "cmrunnode starts it", "%s is halted",
+		       clusterd_name(daemon, daemon->self));
+}
+
+int node_left_alone(void)
+{
+	return !node.has_left;
+}
+
+/* ---- events for the dispatcher ---- */
+
+int node_receive(struct clusterd *daemon, unsigned from, unsigned channel, const uint8_t *data,
+		 size_t bytes)
+{
+	if (!node.is_running)
+		return 0;
+	return dispatch_receive(&daemon->node, clock_now(), from, channel, data, bytes);
+}
+
+void node_arbiter_done(struct clusterd *daemon, uint64_t identity, int rc,
+		       const struct paxos_block *blocks)
+{
+	for (unsigned a = 0; a < daemon->arbiters_count; a++) {
+		if (node.asked[a].identity != identity)
+			continue;
+		node.asked[a].identity = 0;
+		if (node.is_running && node.asked[a].incarnation == daemon->memory->incarnation)
+			dispatch_arbiter_done(&daemon->node, clock_now(), identity, rc, blocks);
+		break;
+	}
+}
+
+void node_fence_done(struct clusterd *daemon, const struct takeover_action *ask,
+		     enum power_proof proof, const char *why)
+{
+	proof_answered(daemon, ask, proof, why);
+	if (node.is_running)
+		dispatch_fence_done(&daemon->node, clock_now(), ask->token ^ token_mask(daemon),
+				    proof);
+}
+
+int node_append(struct clusterd *daemon, struct log_entry *entry)
+{
+	return node.is_running ? dispatch_append(&daemon->node, clock_now(), entry) : RC_STATE;
+}
+
+int node_request(struct clusterd *daemon, const struct view_request *request)
+{
+	if (!node.is_running)
+		return RC_STATE;
+	if (request->kind == VIEW_CREATE && view_settings_ok(&request->settings))
+		dispatch_first_settings(&daemon->node, &request->settings);
+	return dispatch_request(&daemon->node, clock_now(), request);
+}
+
+int node_confirm(struct clusterd *daemon, uint64_t epoch, unsigned lost)
+{
+	return node.is_running ? dispatch_confirm(&daemon->node, clock_now(), epoch, lost)
+			       : RC_STATE;
+}
+
+/* ---- the part ---- */
+
+static void timer_fired(struct boot_timer *timer)
+{
+	(void)timer; /* the loop has woken, and settles before it sleeps */
+}
+
+static int begin(struct clusterd *daemon, struct err *err)
+{
+	int error = boot_timer_init(&node.timer, &daemon->loop, timer_fired, daemon);
+
+	node.file = (struct member_io){ .path = cluster_file_path(node.path, CLUSTER_FILE_MEMBER),
+					.saved = saved,
+					.context = daemon };
+	node.has_left = 1;
+	return error ? err_set(err, RC_INTERNAL, NULL, "no timer: %s", strerror(-error)) : 0;
+}
+
+const struct clusterd_part node_part = { .begin = begin };

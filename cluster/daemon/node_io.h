@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * node_io.h - runs the dispatcher on this machine, one incarnation after the other.
+ *
+ * Callers: the files of this folder. Other parts have what they need in clusterd.h.
+ *
+ *	halted --> joining --> member --> stopping --> leaving --> halted	an operator, or SIGTERM
+ *	              ^                      |
+ *	              `----------------------'					evicted
+ */
+#ifndef HOLDFAST_NODE_IO_H
+#define HOLDFAST_NODE_IO_H
+
+#include "cluster/daemon/clusterd.h"
+
+/* Take the next step of the picture, if one is due. It is called after every event, and from no hook. */
+void node_settle(struct clusterd *daemon);
+
+/* Does an incarnation run? If not, daemon->node is stale, and the error says why. */
+int node_check(const struct clusterd *daemon, struct err *err);
+
+/* Did the last incarnation leave without the others taking note? */
+int node_left_alone(void);
+
+/* As the calls of dispatch.h; RC_STATE while no incarnation runs. */
+int node_append(struct clusterd *daemon, struct log_entry *entry);
+int node_request(struct clusterd *daemon, const struct view_request *request);
+int node_confirm(struct clusterd *daemon, uint64_t epoch, unsigned lost);
+
+/* What the configuration asks of a view. Returns NULL, or an arbiter whose identity is not known yet. */
+const struct clusterd_arbiter *node_settings(const struct clusterd *daemon,
+					     struct view_settings *settings);
+
+#endif

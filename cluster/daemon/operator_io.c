@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * operator_io.c - what an operator asks of a node: run, halt, create, override, confirm, pause.
+ *
+ * The ops are those of docs/clusterd-protocol.md, "Starting and halting". Each leaves an event that says who asked.
+ */
+#include "base/timing_cluster.h"
+#include "cluster/daemon/memory_io.h"
+#include "cluster/daemon/node_io.h"
+#include "host/clock.h"
+#include "host/json.h"
+
+enum { ARBITER_PATIENCE_MS = 60000 }; /* lockd may have only just begun */
+
+/* One of each at a time. */
+static struct rpc_call *halting;
+
+static struct {
+	struct rpc_call *call;
+	struct view_request request; /* that has yet to be made */
+	mono_t until;
+} decree;
+
+static struct {
+	struct rpc_call *call;
+	uint32_t key;
+	uint8_t value;
+	int is_put;
+} pausing;
+
+static void command_tell(struct clusterd *daemon, const struct rpc_call *call, const char *verb,
+			 nodes_t nodes)
+{
+	const char *by = clusterd_asker(call);
+	struct clusterd_list list;
+
+	clusterd_event(daemon, "command", DAEMON_INFO,
+		       json_pack("{s:s, s:s, s:o}", "op", call->op, "by", by, "nodes",
+				 clusterd_names(daemon, nodes)),
+		       "%s %s %s", by, verb, clusterd_list(daemon, nodes, &list));
+}
+
+static int busy(const struct rpc_call *call, struct err *err)
+{
+	return err_set(err, RC_BUSY, "try again", "%s: another request is under way", call->op);
+}
+
+/* Returns its number, or 0 with *err. */
+static unsigned node_named(const struct clusterd *daemon, const json_t *name, struct err *err)
+{
+	unsigned node = json_is_string(name)
+				? cluster_conf_node(daemon->conf, json_string_value(name))
+				: 0;
+
+	if (!node)
+		err_set(err, RC_CONFIG, "cmviewcl lists them",
+			"request: names no node of cluster %s", daemon->conf->name);
+	return node;
+}
+
+/* ---- run and halt ---- */
+
+static void run_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	struct err err = { 0 };
+
+	if (halting || daemon->is_ending) {
+		busy(call, &err);
+	} else if (daemon->memory->is_halted) {
+		command_tell(daemon, call, "starts", node_bit(daemon->self));
+		daemon->memory->is_halted = 0;
+		node_settle(daemon);
+	}
+	clusterd_call_end(&call, NULL, &err);
+}
+
+static void halt_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	struct err err;
+
+	if (halting) {
+		busy(call, &err);
+		rpc_call_fail(call, &err);
+		return;
+	}
+	if (!daemon->memory->is_halted)
+		command_tell(daemon, call, "halts", node_bit(daemon->self));
+	daemon->memory->is_halted = 1;
+	daemon->has_changed = 1;
+	clusterd_call_keep(&halting, call);
+}
+
+/* ---- create and override ---- */
+
+static int decree_refused(const struct clusterd *daemon, int rc, struct err *err)
+{
+	const char *name = clusterd_name(daemon, daemon->self);
+
+	if (rc == RC_BUSY)
+		return busy(decree.call, err);
+	if (rc == RC_CONFIG)
+		return err_set(err, rc, "ask a node that is to go on",
+			       "%s: is declared off, has no vote, or sees one arbiter twice", name);
+	if (decree.request.kind == VIEW_CREATE)
+		return err_set(err, rc, "see holdfast status",
+			       "%s: the cluster has been formed before", name);
+	if (daemon->lease.is_held)
+		return err_set(err, rc, "for a lost node there is holdfast cluster confirm",
+			       "%s: has quorum, and needs no override", name);
+	return err_set(err, rc, "see holdfast status", "%s: has no view to go on from", name);
+}
+
+static void decree_try(struct clusterd *daemon, mono_t now)
+{
+	const struct clusterd_arbiter *silent = NULL;
+	struct err err = { 0 };
+	int rc;
+
+	if (!decree.call)
+		return;
+	if (node_check(daemon, &err)) {
+		clusterd_call_end(&decree.call, NULL, &err);
+		return;
+	}
+	if (decree.request.kind == VIEW_CREATE && !daemon->view->epoch)
+		silent = node_settings(daemon, &decree.request.settings);
+	if (decree.request.kind == VIEW_NO_REQUEST || (silent && mono_before(now, decree.until)))
+		return;
+	if (silent)
+		err_set(&err, RC_UNREACHABLE, silent->why.next, "arbiter %s does not answer: %s",
+			silent->name, silent->why.text);
+	else if ((rc = node_request(daemon, &decree.request)))
+		decree_refused(daemon, rc, &err);
+	decree.request.kind = VIEW_NO_REQUEST;
+	if (err.rc)
+		clusterd_call_end(&decree.call, NULL, &err);
+}
+
+static void decree_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	struct view_request request = { .kind = strcmp(call->op, "create") == 0 ? VIEW_CREATE
+										: VIEW_OVERRIDE };
+	struct err err = { 0 };
+	const json_t *name;
+	size_t i;
+
+	json_array_foreach (json_object_get(call->request, "declared_off"), i, name)
+		request.declared_off |= node_bit(node_named(daemon, name, &err));
+	if (err.rc || (decree.call && busy(call, &err))) {
+		rpc_call_fail(call, &err);
+		return;
+	}
+	if (request.declared_off)
+		command_tell(daemon, call, "asks to go on, and vouches for the end of",
+			     request.declared_off);
+	else
+		command_tell(daemon, call, "forms the cluster of", daemon->conf->node_set);
+	clusterd_call_keep(&decree.call, call);
+	decree.request = request;
+	decree.until = mono_add_ms(clock_now(), ARBITER_PATIENCE_MS);
+	decree_try(daemon, clock_now());
+}
+
+static void news(struct clusterd *daemon, const struct dispatch_news *it)
+{
+	struct clusterd_list list;
+	struct err err = { 0 };
+	const char *nodes;
+
+	if (it->kind != DISPATCH_MEMBERSHIP || it->membership->kind != VIEW_OUTCOME)
+		return;
+	nodes = clusterd_list(daemon, it->membership->nodes, &list);
+	switch (it->membership->outcome) {
+	case VIEW_DONE:
+		break;
+	case VIEW_TIMED_OUT:
+		err_set(&err, RC_TIMEOUT, "see holdfast status", "no answer from %s",
+			*nodes ? nodes : "the arbiters");
+		break;
+	case VIEW_NOT_OFF:
+		err_set(&err, RC_STATE, "see holdfast status", "%s: was declared off, and answers",
+			nodes);
+		break;
+	case VIEW_ELSEWHERE:
+		err_set(&err, RC_STATE, "ask there", "%s: knows more, or was asked too", nodes);
+		break;
+	case VIEW_OVERTAKEN:
+		err_set(&err, RC_STATE, "see holdfast status", "another view has come first");
+		break;
+	}
+	clusterd_call_end(&decree.call,
+			  json_pack("{s:I}", "epoch", (json_int_t)daemon->view->epoch), &err);
+}
+
+/* ---- confirm and pause ---- */
+
+static void confirm_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	struct err err = { 0 };
+	unsigned node = node_named(daemon, json_object_get(call->request, "node"), &err);
+
+	if (node && node_confirm(daemon, (uint64_t)member_number(call->request, "epoch"), node))
+		err_set(&err, RC_STATE, "look again: holdfast status",
+			"%s: is not lost in that view, or the view has changed",
+			clusterd_name(daemon, node));
+	if (!err.rc)
+		command_tell(daemon, call, "vouches for the end of", node_bit(node));
+	clusterd_call_end(&call, NULL, &err);
+}
+
+static void pause_done(void *context, int rc)
+{
+	struct err err = { 0 };
+
+	(void)context;
+	if (rc)
+		log_failed(rc, &err);
+	pausing.is_put = 0;
+	clusterd_call_end(&pausing.call, NULL, &err);
+}
+
+static void pause_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	struct err err = { 0 };
+	unsigned node = node_named(daemon, json_object_get(call->request, "node"), &err);
+
+	if (!node || ((pausing.call || pausing.is_put) && busy(call, &err))) {
+		rpc_call_fail(call, &err);
+		return;
+	}
+	pausing.key = KEY_PAUSED + node;
+	pausing.value = (uint8_t)member_is_true(call->request, "paused");
+	command_tell(daemon, call, pausing.value ? "pauses" : "resumes", node_bit(node));
+	clusterd_call_keep(&pausing.call, call);
+	daemon->has_changed = 1;
+}
+
+/* ---- the part ---- */
+
+static void changed(struct clusterd *daemon)
+{
+	if (halting && daemon->state == CLUSTERD_HALTED)
+		clusterd_call_end(&halting, json_pack("{s:b}", "alone", node_left_alone()), NULL);
+	if (pausing.call && !pausing.is_put) {
+		int rc = log_put(daemon, pausing.key, &pausing.value, 1, pause_done, NULL);
+
+		pausing.is_put = rc == 0;
+		if (rc && rc != RC_BUSY)
+			pause_done(NULL, rc);
+	}
+	decree_try(daemon, clock_now());
+}
+
+static const struct clusterd_op ops[] = {
+	{ "run", run_run, ROLE_FULL_ADMIN, 0 },
+	{ "halt", halt_run, ROLE_FULL_ADMIN, 0 },
+	{ "create", decree_run, ROLE_ROOT, 0 },
+	{ "override", decree_run, ROLE_FULL_ADMIN, 0 },
+	{ "confirm", confirm_run, ROLE_FULL_ADMIN, 1 },
+	{ "pause", pause_run, ROLE_PACKAGE_ADMIN, 1 },
+	{ 0 },
+};
+
+const struct clusterd_part operator_part = {
+	.ops = ops, .tick = decree_try, .news = news, .changed = changed
+};

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * server_io.c - the socket of clusterd: finds the op of a request, and tells of events; see clusterd.h.
+ */
+#include <time.h>
+
+#include "base/text.h"
+#include "cluster/client/clusterd_client_io.h"
+#include "cluster/daemon/node_io.h"
+#include "host/json.h"
+
+static const char *const kinds[] = { "node",	  "view",    "quorum", "waiting", "channel",
+				     "interface", "arbiter", "fence",  "proof",	  "config",
+				     "command",	  "key",     "alarm",  NULL };
+
+static struct rpc_link to_ourselves;
+
+/* ---- events ---- */
+
+void clusterd_event(struct clusterd *daemon, const char *kind, enum daemon_weight weight,
+		    json_t *fields, const char *fmt, ...)
+{
+	static const char *const weights[] = {
+		[DAEMON_FAULT] = "fault", [DAEMON_WARN] = "warning", [DAEMON_INFO] = "info"
+	};
+	char text[DAEMON_TEXT_BYTES];
+	struct timespec wall;
+	unsigned topic = 0;
+	json_t *event;
+	va_list ap;
+
+	while (kinds[topic] && strcmp(kinds[topic], kind) != 0)
+		topic++;
+	assert(kinds[topic]);
+	va_start(ap, fmt);
+	daemon_format(text, fmt, ap);
+	va_end(ap);
+	clock_gettime(CLOCK_REALTIME, &wall);
+	event = json_pack("{s:s, s:I, s:s, s:I, s:s, s:s}", "event", kind, "time_ms",
+			  (json_int_t)wall.tv_sec * 1000 + wall.tv_nsec / 1000000, "from",
+			  clusterd_name(daemon, daemon->self), "epoch",
+			  (json_int_t)daemon->view->epoch, "weight", weights[weight], "text", text);
+	if (fields)
+		json_object_update_new(event, fields);
+	daemon_log(weight, "%s", text);
+	FOR_EACH_PART (part, event)
+		part->event(daemon, event);
+	rpc_event(daemon->server, topic, event);
+}
+
+json_t *clusterd_why(const struct err *err)
+{
+	char text[sizeof err->text + sizeof err->next + 2];
+
+	if (!err->rc)
+		return NULL;
+	snprintf(text, sizeof text, "%s%s%s", err->text, err->next[0] ? "; " : "", err->next);
+	text_clean(text, sizeof text, text, strlen(text));
+	return json_string(text);
+}
+
+void clusterd_alarm(struct clusterd *daemon, const char *what, const struct err *err)
+{
+	json_t *why = clusterd_why(err);
+
+	clusterd_event(daemon, "alarm", DAEMON_FAULT, json_pack("{s:s}", "what", what), "%s",
+		       json_string_value(why));
+	json_decref(why);
+}
+
+/* ---- requests ---- */
+
+int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
+		 void *context, struct err *err)
+{
+	to_ourselves.loop = &daemon->loop;
+	to_ourselves.daemon = &clusterd_daemon;
+	to_ourselves.socket = daemon->socket;
+	return rpc_link_ask(&to_ourselves, op, fields, done, context, err);
+}
+
+const char *clusterd_asker(const struct rpc_call *call)
+{
+	static char asker[128];
+	const struct clusterd *daemon = call->owner;
+
+	snprintf(asker, sizeof asker, "root@%s", clusterd_name(daemon, daemon->self));
+	return asker;
+}
+
+static void kept_call_gone(struct rpc_call *call)
+{
+	*(struct rpc_call **)call->data = NULL;
+}
+
+void clusterd_call_keep(struct rpc_call **slot, struct rpc_call *call)
+{
+	*slot = call;
+	call->data = slot;
+	call->gone = kept_call_gone;
+}
+
+void clusterd_call_end(struct rpc_call **slot, json_t *fields, const struct err *err)
+{
+	struct rpc_call *call = *slot;
+
+	*slot = NULL;
+	if (!call)
+		json_decref(fields);
+	else if (err && err->rc)
+		rpc_call_fail_with(call, err, fields);
+	else
+		rpc_call_ok(call, fields);
+}
+
+static const struct clusterd_op *op_find(const char *name)
+{
+	FOR_EACH_PART (part, ops)
+		for (const struct clusterd_op *op = part->ops; op->name; op++)
+			if (strcmp(op->name, name) == 0)
+				return op;
+	return NULL;
+}
+
+static void call_run(struct rpc_call *call)
+{
+	const struct clusterd_op *op = op_find(call->op);
+	struct err err;
+
+	if (!op) {
+		err_set(&err, RC_UNSUPPORTED, "see docs/clusterd-protocol.md",
+			"request: this clusterd knows no op \"%s\"", call->op);
+		rpc_call_fail(call, &err);
+		return;
+	}
+	op->run(call->owner, call);
+}
+
+/* S6: the lease first, then what somebody wants of it. */
+static void woke(void *daemon)
+{
+	node_settle(daemon);
+}
+
+static void subscribe_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	(void)daemon;
+	rpc_subscribe(call);
+}
+
+static int begin(struct clusterd *daemon, struct err *err)
+{
+	const struct rpc_service service = { .name = "clusterd",
+					     .path = daemon->socket,
+					     .topics = kinds,
+					     .owner = daemon,
+					     .woke = woke,
+					     .run = call_run };
+
+	return rpc_server_open(&daemon->server, &daemon->loop, &service, err);
+}
+
+static const struct clusterd_op ops[] = {
+	{ "subscribe", subscribe_run, ROLE_MONITOR, 0 },
+	{ 0 },
+};
+
+const struct clusterd_part server_part = { .ops = ops, .begin = begin };

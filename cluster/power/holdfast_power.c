@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * holdfast_power.c - the fencer for clusterd: holdfast-power off|on FILE NODE EXPIRES_NS.
+ *
+ * Caller: cluster/daemon/power_io.c. Exit status 0 means proven (S1), and one line on stdout says how or why not.
+ *
+ * It uses only the levels whose devices all cut power, for the proof is to cover all that the node ran. Levels that
+ * need a human come last. It keeps to the expiry by itself, a moment of CLOCK_BOOTTIME, also if clusterd has gone.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "fence-agents/fencer/fence_effect.h"
+#include "fence-agents/fencer/fencer.h"
+#include "host/child.h"
+#include "host/clock.h"
+#include "host/confine.h"
+
+static int fail(const char *text, const char *next)
+{
+	printf("%s%s%s\n", text, *next ? "; " : "", next);
+	return 1;
+}
+
+/* Leave the target those levels, renumbered in the order in which they are tried. Returns the longest off time. */
+static uint32_t levels_choose(const struct fence_conf *conf, struct fence_target *target,
+			      struct fence_leg *legs, enum fence_effect weakest)
+{
+	enum fence_effect effects[FENCE_LEVEL_MAX + 1];
+	unsigned number = 0;
+	uint32_t off_ms = 0;
+	size_t count = 0;
+
+	for (unsigned level = 1; level <= FENCE_LEVEL_MAX; level++)
+		effects[level] = fence_level_effect(conf, target, level);
+	for (enum fence_effect effect = FENCE_CUTS_POWER; effect <= weakest; effect++)
+		for (size_t i = 0; i < target->legs_count; i++) {
+			const struct fence_leg *leg = &target->legs[i];
+
+			if (effects[leg->level] != effect)
+				continue;
+			number += i == 0 || leg[-1].level != leg->level;
+			legs[count] = *leg;
+			legs[count++].level = number;
+			if (off_ms < conf->devices[leg->device].off_ms)
+				off_ms = conf->devices[leg->device].off_ms;
+		}
+	target->legs = legs;
+	target->legs_count = count;
+	return off_ms;
+}
+
+static int outcome_say(const struct fence_conf *conf, const struct fencer_target_report *report,
+		       int is_off)
+{
+	const struct fence_target *target = &conf->targets[report->target];
+
+	if (report->rc || !(is_off ? report->off_proven : report->on_proven))
+		return fail(report->message, report->next);
+	printf("\"%s\" was read back from", is_off ? "off" : "on");
+	for (size_t i = 0; i < target->legs_count; i++)
+		if (target->legs[i].level == report->level)
+			printf(" %s", conf->devices[target->legs[i].device].name);
+	putchar('\n');
+	return 0;
+}
+
+static int power_switch(struct fence_conf *conf, size_t target, struct fence_leg *legs, int is_off,
+			mono_t expires)
+{
+	struct fencer_request request = { .conf = conf,
+					  .op = is_off ? FENCER_OFF : FENCER_ON,
+					  .targets = &target,
+					  .targets_count = 1 };
+	uint32_t off_ms = levels_choose(conf, &conf->targets[target], legs,
+					is_off ? FENCE_ASKS_HUMAN : FENCE_CUTS_POWER);
+	struct fencer_report *report;
+	struct err err;
+	int status;
+
+	if (!conf->targets[target].legs_count)
+		return fail("no level is known to switch its power",
+			    is_off ? "see FENCE_CUTS_POWER in holdfast.conf(5)" : "");
+	if (is_off)
+		request.timeout_ms = mono_left_ms(clock_now(), expires) - CHILD_GRACE_MS;
+	else
+		clock_sleep_until(mono_add_ms(clock_now(), off_ms));
+	if (is_off && request.timeout_ms <= 0)
+		return fail("the request has expired", "raise FENCE_TIMEOUT");
+	if (fencer_run(&request, &report, &err))
+		return fail(err.text, err.next);
+	status = outcome_say(conf, &report->targets[0], is_off);
+	fencer_report_free(report);
+	return status;
+}
+
+int main(int argc, char **argv)
+{
+	struct fence_target whole;
+	struct fence_conf *conf;
+	struct fence_leg *legs;
+	struct err err;
+	long target;
+	int status;
+
+	if (argc != 5 || (strcmp(argv[1], "off") != 0 && strcmp(argv[1], "on") != 0))
+		return fail("holdfast-power is for clusterd alone", "use holdfast fence");
+	confine_secrets();
+	if (fence_conf_load(argv[2], &conf, &err))
+		return fail(err.text, err.next);
+	target = fence_conf_target(conf, argv[3]);
+	if (target < 0) {
+		fence_conf_free(conf);
+		return fail("it has no FENCE_LEVEL", "see holdfast.conf(5)");
+	}
+	whole = conf->targets[target];
+	legs = calloc(whole.legs_count, sizeof *legs);
+	if (!legs)
+		abort();
+	status = power_switch(conf, (size_t)target, legs, strcmp(argv[1], "off") == 0,
+			      (mono_t){ strtoll(argv[4], NULL, 10) });
+	conf->targets[target] = whole;
+	free(legs);
+	fence_conf_free(conf);
+	return status;
+}

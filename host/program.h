@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * program.h - find another program of Holdfast: beside our own, as it is built and as it is installed.
+ *
+ * Callers: whoever runs one as a child.
+ */
+#ifndef HOLDFAST_PROGRAM_H
+#define HOLDFAST_PROGRAM_H
+
+#include <limits.h>
+
+#include "base/err.h"
+
+/* 0 with its absolute path, or RC_INTERNAL. */
+int program_find(const char *name, char path[PATH_MAX], struct err *err);
+
+#endif
