@@ -22,6 +22,7 @@
 
 #include "base/nearest.h"
 #include "cli/agent/cmd_agent.h"
+#include "cli/cluster/cmd_cluster.h"
 #include "cli/common/command.h"
 #include "cli/common/completion.h"
 #include "cli/common/options.h"
@@ -33,6 +34,7 @@
 #include "cli/pr/cmd_pr.h"
 #include "cli/status/status.h"
 #include "cli/watchdog/cmd_watchdog.h"
+#include "host/cluster_file.h"
 #include "host/confine.h"
 
 enum {
@@ -55,6 +57,10 @@ static const struct command root_commands[] = {
 	  .options = status_options,
 	  .exits = "0 OK, 1 DEGRADED, 4 UNPROTECTED, 2 wrong use",
 	  .run = status_command },
+	{ .name = "cluster",
+	  .args = "SUBCOMMAND",
+	  .summary = "make a cluster, join it, watch it, and help it on",
+	  .subcommands = cluster_commands },
 	{ .name = "fence",
 	  .args = "SUBCOMMAND",
 	  .summary = "cut power, and prove it: fence devices and the nodes they control",
@@ -423,6 +429,18 @@ static int stdout_close(const struct cli *cli, int status, int stdout_there)
 	return CLI_EXIT_NOT;
 }
 
+/* On a node of a cluster, what counts is the file that is in force. */
+static const char *conf_path_default(void)
+{
+	static char applied[PATH_MAX];
+	const char *named = getenv("HOLDFAST_CONF");
+
+	if (named && named[0])
+		return named;
+	cluster_file_path(applied, CLUSTER_FILE_APPLIED);
+	return access(applied, F_OK) == 0 ? applied : CONF_PATH_DEFAULT;
+}
+
 int main(int argc, char **argv)
 {
 	struct cli *cli = &cli_given;
@@ -430,14 +448,12 @@ int main(int argc, char **argv)
 	int status;
 
 	cli->colour = COLOUR_AUTO;
-	cli->conf_path = getenv("HOLDFAST_CONF");
+	cli->conf_path = conf_path_default();
 	getrlimit(RLIMIT_CORE, &cli->core_limit);
 	confine_secrets();
 	/* A reader that goes away is an error of write(), found by stdout_close(). Children get
 	 * the default back from whoever starts them. */
 	signal(SIGPIPE, SIG_IGN);
-	if (!cli->conf_path || !cli->conf_path[0])
-		cli->conf_path = CONF_PATH_DEFAULT;
 	status = command_dispatch(cli, argc - 1, argv + 1);
 	if (status == CLI_EXIT_OFF)
 		status = 2;

@@ -30,3 +30,13 @@ int ask_line(const char *prompt, char *line, size_t size)
 	line[length - 1] = '\0';
 	return 1;
 }
+
+int ask_or_read(const char *prompt, char *line, size_t size)
+{
+	if (isatty(STDIN_FILENO))
+		return ask_line(prompt, line, size);
+	if (!fgets(line, (int)size, stdin))
+		return 0;
+	line[strcspn(line, "\n")] = '\0';
+	return 1;
+}

@@ -16,4 +16,7 @@ int ask_is_possible(void);
  * is too long. */
 int ask_line(const char *prompt, char *line, size_t size);
 
+/* The same; without a terminal, the next line of stdin. */
+int ask_or_read(const char *prompt, char *line, size_t size);
+
 #endif

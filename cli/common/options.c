@@ -29,7 +29,7 @@ const struct option_row options_timeout[] = {
 
 const struct option_row options_config[] = {
 	{ "config", 'c', "FILE",
-	  "cluster file; default: $HOLDFAST_CONF, else /etc/holdfast/holdfast.conf",
+	  "cluster file; default: $HOLDFAST_CONF, the applied one, or " CONF_PATH_DEFAULT,
 	  .text = &cli_given.conf_option },
 	{ 0 },
 };

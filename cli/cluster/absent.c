@@ -1,0 +1,115 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * absent.c - proof that nodes are off; see absent.h.
+ */
+#include "cli/cluster/absent.h"
+
+#include "cli/common/ask.h"
+#include "cli/fence/fence.h"
+
+static int silence_check(struct admin *admin, unsigned node)
+{
+	json_t *channel;
+	size_t i;
+
+	if (node == admin->self)
+		return ADMIN_FAIL(admin, RC_STATE, NULL, "%s is not off: it is this node",
+				  admin->names[node]);
+	json_array_foreach (json_object_get(admin_node(admin, node), "channels"), i, channel)
+		if (!member_is(channel, "state", "down"))
+			return ADMIN_FAIL(admin, RC_STATE,
+					  "mend the network, or switch it off first",
+					  "%s is not off: it shows life on the channel \"%s\"",
+					  admin->names[node], member_text(channel, "name"));
+	return 0;
+}
+
+int absent_vouch(struct admin *admin, unsigned node)
+{
+	const char *name = admin->names[node];
+	char line[128];
+
+	if (silence_check(admin, node))
+		return RC_STATE;
+	fprintf(stderr,
+		"Nothing proves that %s is off. If it runs, or is only paused, two nodes will\n"
+		"write the same data. Go and look. Your word is recorded.\n",
+		name);
+	if (ask_or_read("Type its name if it is off: ", line, sizeof line) &&
+	    strcmp(line, name) == 0)
+		return admin_look(admin) ?: silence_check(admin, node);
+	return ADMIN_FAIL(admin, RC_CANCELLED, "switch it off, and then type its name",
+			  "no proof that %s is off", name);
+}
+
+static int is_fenced(struct admin *admin, unsigned node)
+{
+	char *args[] = { admin->names[node], NULL };
+	struct cli fence = *admin->cli;
+	char question[96];
+
+	if (!member_is_true(admin_node(admin, node), "has_power"))
+		return 0;
+	snprintf(question, sizeof question, "Cut the power of %s?", admin->names[node]);
+	if (admin_consent(admin, question)) {
+		cli_warn(admin->cli, "%s is not fenced; --yes would cut its power",
+			 admin->names[node]);
+		return 0;
+	}
+	fence.args = args;
+	fence.args_count = 1;
+	fence.timeout_ms = 0;
+	return fence_off_run(&fence) == CLI_EXIT_OK;
+}
+
+/* A node that answers needs no proof if it is halted, and knows no newer view. */
+static int answer_check(struct admin *admin, const json_t *status, json_int_t epoch)
+{
+	const char *name = member_text(status, "name");
+
+	if (!member_is(status, "state", "halted"))
+		return ADMIN_FAIL(admin, RC_STATE, "wait for it, or halt it: cmhaltnode",
+				  "%s is not off: its clusterd answers", name);
+	if (member_number(status, "epoch") > epoch)
+		return ADMIN_FAIL(admin, RC_STATE, "start it too: cmrunnode",
+				  "%s was in the cluster last, and alone has its newest state",
+				  name);
+	return 0;
+}
+
+int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
+{
+	json_t *status = admin_status(admin, asked), *answer = NULL;
+	json_int_t epoch = member_number(status, "epoch");
+	int rc = status ? 0 : admin->err.rc;
+	nodes_t silent = 0;
+
+	json_decref(status);
+	if (rc)
+		return rc;
+	FOR_EACH_NODE (n, absent) {
+		status = admin_status(admin, n);
+		rc = status ? answer_check(admin, status, epoch) : silence_check(admin, n);
+		silent |= status ? 0 : node_bit(n);
+		json_decref(status);
+		if (rc)
+			return rc;
+	}
+	FOR_EACH_NODE (n, silent)
+		if (!is_fenced(admin, n) && absent_vouch(admin, n))
+			return admin->err.rc;
+	rc = admin_ask(admin, asked, epoch ? "override" : "create",
+		       json_pack("{s:o}", "declared_off", admin_array(admin, absent)), &answer);
+	if (rc == 0)
+		admin_say(admin, "overridden", "The cluster goes on without %s, in view %lld.",
+			  ADMIN_NAMES(admin, absent), member_number(answer, "epoch"));
+	if (rc == 0 && epoch &&
+	    (uint64_t)member_number(answer, "epoch") / VIEW_ERA_EPOCHS !=
+		    (uint64_t)epoch / VIEW_ERA_EPOCHS)
+		admin_say(admin, "warning",
+			  "This view was forced. Before %s may return, see RETURNING in "
+			  "holdfast-cluster(8).",
+			  ADMIN_NAMES(admin, absent));
+	json_decref(answer);
+	return rc;
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * absent.h - proof that nodes are off, before the cluster is told so (rule S5).
+ *
+ * Callers: `holdfast cluster override` and `confirm`, cmruncl -n; all after admin_look().
+ */
+#ifndef HOLDFAST_CLI_ABSENT_H
+#define HOLDFAST_CLI_ABSENT_H
+
+#include "cli/cluster/admin.h"
+
+/* The operator types the node's name, at the terminal or on stdin. A node that shows life is refused. */
+int absent_vouch(struct admin *admin, unsigned node);
+
+/* Let `asked` go on without these nodes. Each is halted and says so, or is fenced, or is vouched for. */
+int absent_override(struct admin *admin, unsigned asked, nodes_t absent);
+
+#endif

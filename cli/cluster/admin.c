@@ -1,0 +1,281 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * admin.c - one run of a command that administers the cluster; see admin.h.
+ */
+#include "cli/cluster/admin.h"
+
+#include <stdarg.h>
+
+#include "cli/common/ask.h"
+#include "cluster/client/clusterd_client_io.h"
+#include "host/clock.h"
+
+enum { ANSWER_MS = 30000, LOOK_EVERY_MS = 100, QUIET_MS = 5000 };
+
+int admin_run(struct cli *cli, int (*work)(struct admin *admin))
+{
+	struct admin admin = { .cli = cli };
+	int rc;
+
+	if (cli->args_count && !cli->command->args[0])
+		return cli_usage(cli, "unexpected argument \"%s\"", cli->args[0]);
+	output_init(&admin.out, cli);
+	rc = work(&admin);
+	json_decref(admin.status);
+	fflush(stdout);
+	return output_finish(&admin.out, cli, rc ? cli_fail(cli, &admin.err) : CLI_EXIT_OK);
+}
+
+void admin_say(struct admin *admin, const char *kind, const char *format, ...)
+{
+	json_t *object = json_object();
+	char text[2048];
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(text, sizeof text, format, args);
+	va_end(args);
+	output_line(&admin->out, strcmp(kind, "warning") == 0 ? STYLE_WARN : STYLE_PLAIN, "%s",
+		    text);
+	object_put_text(&admin->out, object, "kind", kind);
+	object_put_text(&admin->out, object, "text", text + strspn(text, " "));
+	output_object(&admin->out, object);
+	fflush(stdout);
+}
+
+int admin_consent(struct admin *admin, const char *question)
+{
+	char prompt[256], line[16];
+
+	if (admin->cli->yes)
+		return 0;
+	if (!ask_is_possible())
+		return ADMIN_FAIL(admin, RC_CANCELLED, "say --yes", "no terminal to ask: \"%s\"",
+				  question);
+	snprintf(prompt, sizeof prompt, "%s (y/n) ", question);
+	if (ask_line(prompt, line, sizeof line) &&
+	    (strcmp(line, "y") == 0 || strcmp(line, "yes") == 0))
+		return 0;
+	return ADMIN_FAIL(admin, RC_CANCELLED, NULL, "nothing was changed");
+}
+
+/* ---- requests ---- */
+
+static int64_t wait_ms(const struct admin *admin)
+{
+	return admin->cli->timeout_ms ?: ADMIN_WAIT_MS;
+}
+
+mono_t admin_deadline(const struct admin *admin)
+{
+	return mono_add_ms(clock_now(), wait_ms(admin));
+}
+
+static json_t *addressed(const struct admin *admin, unsigned node, json_t *fields)
+{
+	if (!fields)
+		fields = json_object();
+	if (node && node != admin->self)
+		json_object_set_new(fields, "on", json_string(admin->names[node]));
+	return fields;
+}
+
+int admin_ask(struct admin *admin, unsigned node, const char *op, json_t *fields, json_t **answer)
+{
+	return rpc_client_ask(&clusterd_daemon, op, addressed(admin, node, fields), wait_ms(admin),
+			      answer, &admin->err);
+}
+
+static int answer_await(struct rpc_client *client, mono_t deadline, struct err *err)
+{
+	int rc = 0, is_final = 0;
+
+	while (rc == 0 && !is_final) {
+		json_t *object = NULL;
+
+		rc = rpc_client_next(client, deadline, &object, err);
+		is_final = rc == 0 && !json_object_get(object, "progress");
+		if (is_final)
+			rc = rpc_answer_judge(object, err);
+		json_decref(object);
+	}
+	return rc;
+}
+
+int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *done)
+{
+	struct rpc_client *clients[VIEW_SLOTS] = { 0 };
+	struct err errs[VIEW_SLOTS] = { 0 };
+	mono_t deadline = admin_deadline(admin);
+	json_int_t id;
+	int rc = 0;
+
+	*done = 0;
+	FOR_EACH_NODE (n, nodes)
+		if (rpc_client_open(&clients[n], &clusterd_daemon, NULL, deadline, &errs[n]) == 0)
+			rpc_client_post(clients[n], op, addressed(admin, n, NULL), &id, &errs[n]);
+	FOR_EACH_NODE (n, nodes) {
+		if (errs[n].rc == 0 && answer_await(clients[n], deadline, &errs[n]) == 0)
+			*done |= node_bit(n);
+		else
+			rc = ADMIN_FAIL(admin, errs[n].rc, errs[n].next, "%s %s: %s", op,
+					admin->names[n], errs[n].text);
+		if (clients[n])
+			rpc_client_close(clients[n]);
+	}
+	return rc;
+}
+
+json_t *admin_status(struct admin *admin, unsigned node)
+{
+	json_t *status = NULL;
+
+	if (rpc_client_ask(&clusterd_daemon, "status", addressed(admin, node, NULL), ANSWER_MS,
+			   &status, &admin->err) == 0)
+		return status;
+	json_decref(status);
+	return NULL;
+}
+
+int admin_look(struct admin *admin)
+{
+	json_decref(admin->status);
+	admin->status = admin_status(admin, 0);
+	if (!admin->status)
+		return admin->err.rc;
+	admin->nodes = 0;
+	FOR_EACH_NODE (n, UINT16_MAX) {
+		const json_t *node = admin_node(admin, n);
+
+		admin->nodes |= node ? node_bit(n) : 0;
+		snprintf(admin->names[n], sizeof admin->names[n], "%s", member_text(node, "name"));
+		if (member_number(admin->status, "node") == n)
+			admin->self = n;
+	}
+	return 0;
+}
+
+void admin_know(struct admin *admin, const struct cluster_conf *conf)
+{
+	admin->nodes = conf->node_set;
+	FOR_EACH_NODE (n, admin->nodes)
+		snprintf(admin->names[n], sizeof admin->names[n], "%s", conf->nodes[n].name);
+}
+
+/* ---- waiting ---- */
+
+int admin_await(struct admin *admin, unsigned node, const char *what,
+		int (*test)(const json_t *status, const void *context), const void *context)
+{
+	mono_t deadline = admin_deadline(admin), tell_at = mono_add_ms(clock_now(), QUIET_MS);
+	const char *name = node ? admin->names[node] : "this node";
+	char why[sizeof admin->err.text], told[sizeof why] = "";
+
+	for (;;) {
+		json_t *status = admin_status(admin, node);
+		int is_done = status && (!test || test(status, context));
+
+		if (!status && admin->err.rc == RC_PRIVILEGE)
+			return RC_PRIVILEGE;
+		snprintf(why, sizeof why, "%s",
+			 status ? member_text(status, "why") : admin->err.text);
+		json_decref(status);
+		if (is_done)
+			return 0;
+		if (mono_reached(clock_now(), deadline))
+			return ADMIN_FAIL(admin, RC_TIMEOUT, "see holdfast status",
+					  "waited in vain for %s to %s%s%s", name, what,
+					  why[0] ? ": " : "", why);
+		if (mono_reached(clock_now(), tell_at) && why[0] && strcmp(why, told) != 0) {
+			cli_warn(admin->cli, "waiting for %s to %s: %s", name, what, why);
+			memcpy(told, why, sizeof told);
+		}
+		clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
+	}
+}
+
+static int is_member(const json_t *status, const void *context)
+{
+	(void)context;
+	return member_is(status, "state", "member") && member_is_true(status, "quorate");
+}
+
+int admin_await_members(struct admin *admin, nodes_t nodes)
+{
+	FOR_EACH_NODE (n, nodes)
+		if (admin_await(admin, n, "become a member", is_member, NULL))
+			return admin->err.rc;
+	return 0;
+}
+
+/* ---- names ---- */
+
+static nodes_t named(const struct admin *admin, const char *name)
+{
+	FOR_EACH_NODE (n, admin->nodes)
+		if (name && strcmp(admin->names[n], name) == 0)
+			return node_bit(n);
+	return 0;
+}
+
+int admin_choose(struct admin *admin, const char *const *names, size_t count, nodes_t otherwise,
+		 nodes_t *nodes)
+{
+	*nodes = count ? 0 : otherwise;
+	for (size_t i = 0; i < count; i++) {
+		if (!named(admin, names[i]))
+			return ADMIN_FAIL(admin, RC_CONFIG, NULL,
+					  "%s is no node of the cluster; it has %s", names[i],
+					  ADMIN_NAMES(admin, admin->nodes));
+		*nodes |= named(admin, names[i]);
+	}
+	return 0;
+}
+
+int admin_choose_args(struct admin *admin, nodes_t otherwise, nodes_t *nodes)
+{
+	return admin_choose(admin, (const char *const *)admin->cli->args, admin->cli->args_count,
+			    otherwise, nodes);
+}
+
+nodes_t admin_listed(const struct admin *admin, const char *list)
+{
+	nodes_t nodes = 0;
+	json_t *name;
+	size_t i;
+
+	json_array_foreach (json_object_get(admin->status, list), i, name)
+		nodes |= named(admin, json_string_value(name));
+	return nodes;
+}
+
+json_t *admin_node(const struct admin *admin, unsigned node)
+{
+	json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(admin->status, "nodes"), i, it)
+		if (member_number(it, "node") == node)
+			return it;
+	return NULL;
+}
+
+const char *admin_names(const struct admin *admin, nodes_t nodes, char text[ADMIN_NAMES_BYTES])
+{
+	size_t used = 0;
+
+	snprintf(text, ADMIN_NAMES_BYTES, "nobody");
+	FOR_EACH_NODE (n, nodes)
+		used += (size_t)snprintf(text + used, ADMIN_NAMES_BYTES - used, "%s%s",
+					 used ? ", " : "", admin->names[n]);
+	return text;
+}
+
+json_t *admin_array(const struct admin *admin, nodes_t nodes)
+{
+	json_t *array = json_array();
+
+	FOR_EACH_NODE (n, nodes)
+		json_array_append_new(array, json_string(admin->names[n]));
+	return array;
+}

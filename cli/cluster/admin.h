@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * admin.h - one run of a command that administers the cluster: it asks clusterd, waits, and says what it did.
+ *
+ * Callers: `holdfast cluster`, `holdfast quorum`, the cm commands. Functions return 0, or a code with the
+ * reason in admin->err. A node is its number; 0 is this one.
+ * Ownership: objects that are handed in are taken, and those that are handed out are the caller's.
+ */
+#ifndef HOLDFAST_CLI_ADMIN_H
+#define HOLDFAST_CLI_ADMIN_H
+
+#include "base/cluster_conf.h"
+#include "base/mono.h"
+#include "cli/common/options.h"
+#include "cli/common/output.h"
+#include "host/json.h"
+#include "quorum/view_wire.h"
+
+enum {
+	ADMIN_WAIT_MS = 900000, /* without --timeout; a human may have to go to another machine */
+	ADMIN_NAMES_BYTES = CLUSTER_NODES_MAX * (CLUSTER_WORD_BYTES + 1),
+};
+
+struct admin {
+	struct cli *cli;
+	struct output out;
+	struct err err;
+	/* From admin_look(). */
+	json_t *status;
+	unsigned self;
+	/* From admin_look() or admin_know(). */
+	nodes_t nodes;
+	char names[VIEW_SLOTS][CLUSTER_WORD_BYTES];
+};
+
+#define ADMIN_FAIL(admin, ...) err_set(&(admin)->err, __VA_ARGS__)
+
+/* Do the work, and tell its failure. Returns the exit status. Arguments are refused where the usage has none. */
+int admin_run(struct cli *cli, int (*work)(struct admin *admin));
+
+/* A line for humans, or {"kind","text"}. It is shown at once. */
+void admin_say(struct admin *admin, const char *kind, const char *format, ...)
+	__attribute__((format(printf, 3, 4)));
+
+/* Ask at the terminal, unless --yes was given. RC_CANCELLED: no, or there is no terminal. */
+int admin_consent(struct admin *admin, const char *question);
+
+/* When a wait ends that begins now. */
+mono_t admin_deadline(const struct admin *admin);
+
+/* One request to the clusterd of a node. `fields` and `answer` may be NULL. */
+int admin_ask(struct admin *admin, unsigned node, const char *op, json_t *fields, json_t **answer);
+
+/* The same request to several nodes at once. *done are those that have carried it out. */
+int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *done);
+
+/* The status of a node; NULL, with admin->err, if it does not answer. */
+json_t *admin_status(struct admin *admin, unsigned node);
+
+/* Take the status of this node, and the names in it. */
+int admin_look(struct admin *admin);
+
+/* Take the names of a file instead. */
+void admin_know(struct admin *admin, const struct cluster_conf *conf);
+
+/* Wait until the status of a node passes the test, and tell why it does not yet. NULL: until it answers. */
+int admin_await(struct admin *admin, unsigned node, const char *what,
+		int (*test)(const json_t *status, const void *context), const void *context);
+
+/* Wait until each of them is a member with quorum. */
+int admin_await_members(struct admin *admin, nodes_t nodes);
+
+/* The nodes of these names; `otherwise` if there are none. RC_CONFIG: one is unknown. */
+int admin_choose(struct admin *admin, const char *const *names, size_t count, nodes_t otherwise,
+		 nodes_t *nodes);
+
+/* The same for the arguments of the command. */
+int admin_choose_args(struct admin *admin, nodes_t otherwise, nodes_t *nodes);
+
+/* Of admin->status: the nodes in a list such as "members"; the object of one node, borrowed. */
+nodes_t admin_listed(const struct admin *admin, const char *list);
+json_t *admin_node(const struct admin *admin, unsigned node);
+
+/* "a, b", and ["a","b"]. */
+const char *admin_names(const struct admin *admin, nodes_t nodes, char text[ADMIN_NAMES_BYTES]);
+json_t *admin_array(const struct admin *admin, nodes_t nodes);
+
+/* The text lives until the end of the block. */
+#define ADMIN_NAMES(admin, nodes) admin_names(admin, nodes, (char[ADMIN_NAMES_BYTES]){ 0 })
+
+#endif

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * cluster_confirm.c - `holdfast cluster confirm`: the operator's word that a lost node is off.
+ */
+#include "cli/cluster/absent.h"
+#include "cli/cluster/cmd_cluster.h"
+
+static int confirm(struct admin *admin)
+{
+	const char *name = admin->cli->args[0];
+	json_int_t epoch;
+	nodes_t node;
+
+	if (admin_look(admin) || admin_choose_args(admin, 0, &node))
+		return admin->err.rc;
+	if (!member_is_true(admin->status, "quorate"))
+		return ADMIN_FAIL(admin, RC_STATE, "see holdfast cluster override",
+				  "this node has no quorum");
+	if (!(node & admin_listed(admin, "lost")))
+		return ADMIN_FAIL(admin, RC_STATE, NULL, "%s is not lost: no proof is awaited",
+				  name);
+	/* The word is about the view that the operator saw, however long he takes. */
+	epoch = member_number(admin->status, "epoch");
+	if (absent_vouch(admin, nodes_after(node, 0)) ||
+	    admin_ask(admin, 0, "confirm", json_pack("{s:s, s:I}", "node", name, "epoch", epoch),
+		      NULL))
+		return admin->err.rc;
+	admin_say(admin, "confirmed", "%s counts as off. What it ran may start elsewhere.", name);
+	return 0;
+}
+
+int cluster_confirm_run(struct cli *cli)
+{
+	return cli->args_count == 1 ? admin_run(cli, confirm) : cli_usage(cli, "name one node");
+}

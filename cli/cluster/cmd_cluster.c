@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * cmd_cluster.c - `holdfast cluster`: the table of its subcommands.
+ */
+#include "cli/cluster/cmd_cluster.h"
+
+#include "cli/common/options.h"
+
+const struct command cluster_commands[] = {
+	{ .name = "override",
+	  .args = "[NODE]...",
+	  .summary = "go on without the nodes that this one waits for, once they are proven off",
+	  .details = "A node with a fence device is switched off. For any other you type its name.",
+	  .options = cluster_override_options,
+	  .run = cluster_override_run },
+	{ .name = "confirm",
+	  .args = "NODE",
+	  .summary = "give your word that a lost node is off, where no device can prove it",
+	  .options = options_output,
+	  .run = cluster_confirm_run },
+	{ .name = NULL },
+};
