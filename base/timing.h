@@ -30,7 +30,8 @@
  *  5. Nothing else restarts the countdown:
  *     - The kernel pings a device that is closed without the magic character. A helper process
  *       keeps the devices open, so that they are not closed when watchdogd is killed.
- *     - A new watchdogd does not start while clients of the old one count (watchdogd.c).
+ *     - A new watchdogd does not start while clients of a dead one count (watch_socket_io.h).
+ *     - A restart hands over the open devices and every s (watch_restart_io.h).
  *  6. Several devices: each fires W after its own last pet. The longest W is the bound as long as
  *     one of them fires, whichever that is (watch_core.h).
  *

@@ -82,16 +82,7 @@ static void client_send(int fd, const struct watch_core *core,
 {
 	struct watch_packet packet = { .type = WATCH_CLIENT };
 
-	packet.client = (struct watch_client){
-		.pid = client->pid,
-		.uid = client->uid,
-		.deadline_ms = client->deadline_ms,
-		.left_ms = watch_core_left_ms(core, client),
-		.least_left_ms = client->least_left_ms,
-		.renewals = client->renewals,
-		.connected = client->connection != 0,
-	};
-	memcpy(packet.client.name, client->name, sizeof client->name);
+	packet.client = watch_core_client_facts(core, client);
 	packet_send(fd, &packet);
 }
 

@@ -2,7 +2,7 @@
  *
  * watch_core.h - decides when the watchdogs are petted and when the machine is reset (S4, S6).
  *
- * Callers: watchdogd.c, which turns actions into system calls, and the unit tests, which own the
+ * Callers: watch_loop_io.c, which turns actions into system calls, and the unit tests, which own the
  * clock. A step function: no clock, no I/O, no allocation.
  *
  * Rules:
@@ -39,11 +39,12 @@
 
 #include "base/mono.h"
 #include "base/watch.h"
+#include "watchdog/handover_wire.h"
 
 enum {
-	WATCH_CORE_CLIENTS_MAX = 32,
-	WATCH_CORE_DEVICES_MAX = 4,
-	WATCH_CORE_STEPS_MAX = 8,
+	WATCH_CORE_CLIENTS_MAX = HANDOVER_CLIENTS_MAX,
+	WATCH_CORE_DEVICES_MAX = HANDOVER_DEVICES_MAX,
+	WATCH_CORE_STEPS_MAX = HANDOVER_STEPS_MAX,
 	/* The longest list: each client late, each named as in the way of a stop, and the rest. */
 	WATCH_CORE_ACTIONS_MAX = 2 * WATCH_CORE_CLIENTS_MAX + WATCH_CORE_DEVICES_MAX + 8,
 };
@@ -189,6 +190,14 @@ void watch_step(struct watch_core *core, const struct watch_event *event, struct
 /* The moment of the next TICK, CLOCK_BOOTTIME. */
 mono_t watch_deadline(const struct watch_core *core);
 
+/* ---- a restart ---- */
+
+/* Add clients, standstills and failures to a handover that has the devices. Only while PETTING. */
+void watch_save(const struct watch_core *core, struct handover *handover);
+
+/* Take them, directly after watch_init() with the same devices. No deadline moves (S4). */
+void watch_resume(struct watch_core *core, const struct handover *handover);
+
 /* ---- for answers and status ---- */
 
 enum watch_proof watch_core_proof(const struct watch_core *core);
@@ -204,5 +213,8 @@ size_t watch_core_clients_count(const struct watch_core *core);
 
 /* Until the deadline of a client, at the time of the last event. */
 uint32_t watch_core_left_ms(const struct watch_core *core, const struct watch_core_client *client);
+
+struct watch_client watch_core_client_facts(const struct watch_core *core,
+					    const struct watch_core_client *client);
 
 #endif

@@ -372,10 +372,26 @@ int device_is_file(const struct device *device)
 	return device->adapter == &file_adapter;
 }
 
+static int path_is_file(const char *path)
+{
+	return strncmp(path, DEVICE_FILE_PREFIX, strlen(DEVICE_FILE_PREFIX)) == 0;
+}
+
+void device_inherit(struct device *device, const struct handover_device *from, int fd)
+{
+	*device = (struct device){
+		.adapter = path_is_file(from->facts.path) ? &file_adapter : &real_adapter,
+		.facts = from->facts,
+		.number = from->number,
+		.fd = fd,
+		.by_write = from->by_write,
+	};
+}
+
 int device_init(struct device *device, const char *path, const struct device_wish *wish,
 		struct err *err)
 {
-	int is_file = strncmp(path, DEVICE_FILE_PREFIX, strlen(DEVICE_FILE_PREFIX)) == 0;
+	int is_file = path_is_file(path);
 
 	if (strlen(path) >= sizeof device->facts.path)
 		return err_set(err, RC_CONFIG, "give a shorter name", "%s: longer than %zu bytes",

@@ -18,7 +18,7 @@
 #include "base/err.h"
 #include "base/mono.h"
 #include "base/watch.h"
-#include "watchdog/client/watch_wire.h"
+#include "watchdog/handover_wire.h"
 
 #define DEVICE_FILE_PREFIX "file:"
 
@@ -47,6 +47,9 @@ int device_is_file(const struct device *device);
 /* 0, or a code with err filled. Doubts that do not stop it go to the log. */
 int device_check(struct device *device, struct err *err);
 int device_open(struct device *device, struct err *err);
+
+/* In place of init, check and open: a device that another watchdogd has armed. It is not touched. */
+void device_inherit(struct device *device, const struct handover_device *from, int fd);
 
 /* 0 or an errno. */
 int device_pet(struct device *device);

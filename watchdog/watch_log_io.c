@@ -167,8 +167,9 @@ void log_end(void)
 	if (keeper_socket < 0)
 		return;
 	/* Lines before it are written first; its end closes the other side. */
-	if (send(keeper_socket, END, 1, MSG_DONTWAIT | MSG_NOSIGNAL) != 1 ||
-	    poll(&hangup, 1, LOG_END_MS) != 1)
+	(void)!send(keeper_socket, END, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
+	/* Only one that lives: it is no child of a stand-in, so its number may be another's by now. */
+	if (poll(&hangup, 1, LOG_END_MS) != 1)
 		kill(keeper_pid, SIGKILL);
 	close(keeper_socket);
 	keeper_socket = -1;

@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <unistd.h>
 
 #include "watchdog/watch_log_io.h"
 #include "watchdog/watch_socket_io.h"
@@ -26,10 +27,12 @@ void process_signals_set(void (*on_stop)(int number))
 	sigaddset(&stops, SIGTERM);
 	sigaddset(&stops, SIGINT);
 	sigaddset(&stops, SIGQUIT);
+	sigaddset(&stops, SIGUSR1);
 	sigprocmask(SIG_BLOCK, &stops, NULL); /* but in epoll_pwait() */
 	sigaction(SIGTERM, &action, NULL);
 	sigaction(SIGINT, &action, NULL);
 	sigaction(SIGQUIT, &action, NULL);
+	sigaction(SIGUSR1, &action, NULL);
 	/* Keys at a terminal must not stop it: the machine would be reset. */
 	signal(SIGTSTP, SIG_IGN);
 	signal(SIGTTIN, SIG_IGN);
@@ -69,4 +72,23 @@ void process_priority_set(int priority)
 	log_line("real-time priority %d: %s; a busy machine may make it late: run as root, where "
 		 "cgroups limit real-time outside of them; or give --priority 0",
 		 priority, strerror(errno));
+}
+
+int process_detach(void)
+{
+	struct sched_param param = { 0 };
+	pid_t child;
+
+	sched_getparam(0, &param);
+	child = fork();
+	if (child < 0)
+		return errno;
+	if (child == 0) {
+		process_harden();
+		return 0;
+	}
+	/* From here: on a busy machine the child would not get as far as asking for it. */
+	if (param.sched_priority)
+		sched_setscheduler(child, SCHED_RR | SCHED_RESET_ON_FORK, &param);
+	_exit(0);
 }

@@ -21,7 +21,7 @@
 
 enum { BOOT_ID_BYTES = 36, PATH_BYTES = WATCH_SOCKET_PATH_MAX + 16 };
 
-static char socket_path[PATH_BYTES], lock_path[PATH_BYTES];
+static char socket_path[PATH_BYTES], lock_path[PATH_BYTES], next_path[PATH_BYTES];
 static char marker_path[PATH_BYTES], idle_path[PATH_BYTES];
 static char boot_id[BOOT_ID_BYTES + 1];
 static int lock_fd = -1;
@@ -81,6 +81,8 @@ void socket_leave(void)
 {
 	unlink(socket_path);
 	unlink(idle_path);
+	unlink(next_path);
+	flock(lock_fd, LOCK_UN);
 }
 
 /* Is there a marker of this boot? Called under the lock, so its owner is dead. What cannot be read,
@@ -129,40 +131,45 @@ static int lock_take(void)
 	return EXIT_FAILURE;
 }
 
-static int socket_bind(unsigned group, int *listen_fd)
+static int socket_bind(const char *path, unsigned group, int *listen_fd)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	mode_t mask = umask(0177);
 	int failed;
 
-	memcpy(address.sun_path, socket_path, strlen(socket_path) + 1);
-	unlink(socket_path); /* of a dead one: the lock is ours */
+	memcpy(address.sun_path, path, strlen(path) + 1);
+	unlink(path); /* of a dead one: the lock is ours */
 	*listen_fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	failed = *listen_fd < 0 ||
 		 bind(*listen_fd, (struct sockaddr *)&address, sizeof address) != 0 ||
-		 (group != WATCH_GROUP_NONE && (chown(socket_path, (uid_t)-1, (gid_t)group) != 0 ||
-						chmod(socket_path, 0660) != 0));
+		 (group != WATCH_GROUP_NONE &&
+		  (chown(path, (uid_t)-1, (gid_t)group) != 0 || chmod(path, 0660) != 0));
 	umask(mask);
 	if (!failed)
 		return 0;
-	log_line("%s: cannot make it: %s; give another --socket or --socket-group", socket_path,
+	log_line("%s: cannot make it: %s; give another --socket or --socket-group", path,
 		 strerror(errno));
 	return EXIT_FAILURE;
 }
 
-int socket_take(const struct watch_options *options, int *listen_fd)
+int socket_init(const struct watch_options *options)
 {
-	int error, status;
-
 	snprintf(socket_path, sizeof socket_path, "%s", options->socket);
 	snprintf(lock_path, sizeof lock_path, "%s.lock", options->socket);
 	snprintf(marker_path, sizeof marker_path, "%s.clients", options->socket);
 	snprintf(idle_path, sizeof idle_path, "%s.idle", options->socket);
+	snprintf(next_path, sizeof next_path, "%s.next", options->socket);
 	if (small_file_read(BOOT_ID_PATH, boot_id, sizeof boot_id) != BOOT_ID_BYTES) {
 		log_line(BOOT_ID_PATH ": cannot be read; mount /proc");
 		return EXIT_FAILURE;
 	}
-	status = directory_make();
+	return 0;
+}
+
+int socket_take(const struct watch_options *options, int *listen_fd)
+{
+	int error, status = directory_make();
+
 	if (status == 0)
 		status = lock_take();
 	if (status == 0)
@@ -175,9 +182,50 @@ int socket_take(const struct watch_options *options, int *listen_fd)
 			 strerror(error));
 		status = EXIT_FAILURE;
 	} else {
-		status = socket_bind(options->group, listen_fd);
+		status = socket_bind(socket_path, options->group, listen_fd);
 	}
 	if (status)
 		socket_leave();
 	return status;
+}
+
+/* ---- a restart ---- */
+
+int socket_next_listen(void)
+{
+	int fd;
+
+	if (socket_bind(next_path, WATCH_GROUP_NONE, &fd) == 0 && listen(fd, 1) == 0)
+		return fd;
+	if (fd >= 0)
+		close(fd);
+	return -1;
+}
+
+int socket_next_exists(void)
+{
+	return access(next_path, F_OK) == 0;
+}
+
+int socket_next_connect(void)
+{
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	int fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+
+	memcpy(address.sun_path, next_path, strlen(next_path) + 1);
+	if (fd < 0 || connect(fd, (struct sockaddr *)&address, sizeof address) == 0)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+int socket_lock_fd(void)
+{
+	return lock_fd;
+}
+
+void socket_inherit(int fd)
+{
+	lock_fd = fd;
+	unlink(next_path);
 }

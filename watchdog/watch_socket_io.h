@@ -2,9 +2,10 @@
  *
  * watch_socket_io.h - watchdogd's socket and the files beside it.
  *
- * Caller: watchdogd. These files are in /run, so they last one boot: SOCKET.lock     held by
- * flock(2) while a watchdogd lives, so that there is one at a time SOCKET.clients  the marker:
- * clients rely on a watchdogd
+ * Caller: watchdogd. These files are in /run, so they last one boot:
+ *  - SOCKET.lock is held by flock(2) while a watchdogd lives, so that there is one at a time.
+ *  - SOCKET.clients is the marker: clients rely on a watchdogd.
+ *  - SOCKET.next is where a stand-in waits for its successor (watch_restart_io.h).
  *
  * A watchdogd that finds the marker at its start does not start. The one before it died with clients;
  * its devices run out within W, and to pet them again would undo S4. The marker holds the boot id, in
@@ -21,6 +22,9 @@
 
 enum { SOCKET_EXIT_RELIED_ON = 3 }; /* exit status: the marker was found */
 
+/* Before all else; it touches nothing. Returns the exit status when it fails, having said why. */
+int socket_init(const struct watch_options *options);
+
 /* Become the only watchdogd of this socket, and bind it; listen() is the caller's. Returns the
  * exit status when it fails, having said why; then nothing is left behind. */
 int socket_take(const struct watch_options *options, int *listen_fd);
@@ -34,6 +38,18 @@ const char *marker_name(void);
 
 /* Remove the socket and the files beside it, but for a marker and the lock. */
 void socket_leave(void);
+
+/* ---- a restart ---- */
+
+int socket_next_exists(void);
+
+/* The two ends of SOCKET.next, the caller's to close; -1: there is none. */
+int socket_next_listen(void);
+int socket_next_connect(void);
+
+/* The descriptor of the lock: for the successor, and from the stand-in in place of socket_take(). */
+int socket_lock_fd(void);
+void socket_inherit(int fd);
 
 /* ---- small files ---- */
 

@@ -25,6 +25,8 @@
  * exec) and outlives its parent keeps it open, and the name busy (EBUSY) until the deadline passes.
  * So fork before holdfast_watchdog_open(), or have such children close their descriptors.
  *
+ * A restart or an upgrade of watchdogd keeps the connection and the deadline. No call fails for it.
+ *
  * Ownership: holdfast_watchdog_open() makes the handle, holdfast_watchdog_close() frees it. A handle
  * is used by one thread at a time and not across fork(). Nothing blocks for longer than
  * HOLDFAST_WATCHDOG_ANSWER_MS, and holdfast_watchdog_renew() not at all. No descriptor leaks into
