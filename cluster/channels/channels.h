@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * channels.h - the parts of clusterd that carry messages between nodes, and their keys.
+ *
+ * Callers: clusterd_parts.c, cluster/remote, and the files of this folder.
+ *
+ *	node --> packet_io.c (seals, judges, counts) --> udp_io.c, serial_io.c
+ *	              `-- ring_io.c (keys)
+ */
+#ifndef HOLDFAST_CHANNELS_H
+#define HOLDFAST_CHANNELS_H
+
+#include <netinet/in.h>
+
+#include "cluster/channels/ring_wire.h"
+#include "cluster/daemon/clusterd.h"
+
+/* They begin in this order. */
+extern const struct clusterd_part ring_part, udp_part, serial_part, packet_part;
+
+/* The keys in force, once ring_part has begun. A rotation changes them between two turns of the loop. */
+const struct ring *clusterd_ring(void);
+
+/* ---- within this folder ---- */
+
+union ip_address {
+	struct sockaddr_in6 v6;
+	struct sockaddr_in v4;
+	struct sockaddr any;
+};
+
+/* From an address in numbers, which the configuration has checked. */
+union ip_address ip_address_of(const char *ip, unsigned port);
+
+/* Ports do not count. */
+int ip_address_same(const union ip_address *a, const union ip_address *b);
+
+/* Bind a socket to the device that has this name now. Returns 0, or -1 with errno. */
+int socket_follow(int fd, const char *interface);
+
+/* The address of a node on a heartbeat subnet. */
+const union ip_address *udp_address(unsigned node, unsigned channel);
+
+/* These never wait: what cannot go now is dropped. They return 1 if it went. */
+int udp_send(unsigned channel, const union ip_address *to, const uint8_t *data, size_t bytes);
+int serial_send(const uint8_t *data, size_t bytes);
+
+/* Hostile bytes have come. `source` is NULL on the serial line. */
+void packet_receive(struct clusterd *daemon, unsigned channel, const union ip_address *source,
+		    const uint8_t *data, size_t bytes);
+
+/* A channel cannot be opened, or can again (NULL). It may be repeated; only a change is told. */
+void packet_channel_fault(struct clusterd *daemon, unsigned channel, const struct err *why);
+
+#endif
