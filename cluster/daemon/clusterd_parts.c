@@ -8,6 +8,10 @@
 #define PARTS(X) \
 	X(server)	/* daemon/server_io.c */ \
 	X(status)	/* daemon/status_io.c */ \
+	X(ring)		/* channels/ring_io.c */ \
+	X(udp)		/* channels/udp_io.c */ \
+	X(serial)	/* channels/serial_io.c */ \
+	X(packet)	/* channels/packet_io.c */ \
 	X(node)		/* daemon/node_io.c */ \
 	X(lease)	/* daemon/lease_io.c */ \
 	X(news)		/* daemon/news_io.c */ \
