@@ -19,6 +19,7 @@
 	X(proof)	/* daemon/proof_io.c */ \
 	X(disk_store)	/* stores/disk_store_io.c */ \
 	X(disk_channel)	/* channels/disk_channel_io.c */ \
+	X(remote)	/* remote/remote_io.c */ \
 	X(power)	/* daemon/power_io.c */ \
 	X(config)	/* daemon/config_io.c */ \
 	X(operator)	/* daemon/operator_io.c */

@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "cluster/daemon/node_io.h"
+#include "cluster/remote/remote.h"
 #include "host/json.h"
 
 static const char *const kinds[] = { "node",	  "view",    "quorum", "waiting", "channel",
@@ -79,15 +80,6 @@ int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_do
 	return rpc_link_ask(&to_ourselves, op, fields, done, context, err);
 }
 
-const char *clusterd_asker(const struct rpc_call *call)
-{
-	static char asker[128];
-	const struct clusterd *daemon = call->owner;
-
-	snprintf(asker, sizeof asker, "root@%s", clusterd_name(daemon, daemon->self));
-	return asker;
-}
-
 static void kept_call_gone(struct rpc_call *call)
 {
 	*(struct rpc_call **)call->data = NULL;
@@ -133,7 +125,7 @@ static void call_run(struct rpc_call *call)
 		rpc_call_fail(call, &err);
 		return;
 	}
-	op->run(call->owner, call);
+	role_admit(call->owner, op, call);
 }
 
 /* S6: the lease first, then what somebody wants of it. */
@@ -152,6 +144,7 @@ static int begin(struct clusterd *daemon, struct err *err)
 {
 	const struct rpc_service service = { .name = "clusterd",
 					     .path = daemon->socket,
+					     .serves_all = daemon->conf->users_count > 0,
 					     .topics = kinds,
 					     .owner = daemon,
 					     .woke = woke,

@@ -84,7 +84,7 @@ static int server_check(const struct rpc_client *client, struct err *err)
 
 	if (getsockopt(client->fd, SOL_SOCKET, SO_PEERCRED, &server, &size) != 0)
 		return connect_failed(client, errno, err);
-	if (server.uid == 0 || server.uid == geteuid())
+	if (server.uid == 0 || server.uid == geteuid() || client->daemon->has_own_user)
 		return 0;
 	return err_set(err, RC_PRIVILEGE, "see who owns its folder, or ask as that user",
 		       "%s: is served by user %u, and is not believed", client->who,
@@ -138,6 +138,14 @@ int rpc_client_open(struct rpc_client **client, const struct rpc_daemon *daemon,
 		rc = err_set(err, RC_CONFIG, NULL, "%s: the path is too long", made->who);
 	else
 		rc = connect_by(made, &address, deadline, err);
+	if (rc == RC_PRIVILEGE) {
+		struct err again = { 0 };
+
+		snprintf(address.sun_path, sizeof address.sun_path, "%s" RPC_USERS_SUFFIX, path);
+		if (connect_by(made, &address, deadline, &again) != RC_UNREACHABLE)
+			*err = again;
+		rc = err->rc;
+	}
 	if (rc)
 		rpc_client_close(made);
 	else

@@ -15,6 +15,8 @@
 #include "base/err.h"
 
 #define RPC_SEE "see the daemon's protocol in docs/"
+/* Behind the path of a socket: the one for unprivileged users, if the daemon serves them. */
+#define RPC_USERS_SUFFIX ".users"
 
 enum {
 	RPC_VERSION = 1,

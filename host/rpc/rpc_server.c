@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
  * rpc_server.c - the socket of a daemon; see rpc_server.h.
+ *
+ * Unprivileged users have a socket of their own, so that root never waits behind them. They are served in
+ * turns: one new connection and one request, and then a rest that is longer than the work was.
  */
 #include "host/rpc/rpc_server.h"
 
@@ -13,6 +16,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "base/text.h"
+#include "host/clock.h"
 #include "host/daemon.h"
 #include "host/file.h"
 #include "host/rpc/rpc_request.h"
@@ -25,6 +30,10 @@ enum {
 	BAD_LINES_MAX = 8,	 /* of one client; then it is no client */
 	LINE_FIRST_BYTES = 1024,
 	BACKLOG = 128,
+	USER_LINE_MAX = 2048,
+	REST_MS = 5,
+	REST_MOST_MS = 500,
+	REST_FACTOR = 10,
 };
 
 struct rpc_peer {
@@ -38,19 +47,24 @@ struct rpc_peer {
 	unsigned bad_lines, calls_count;
 	unsigned topics; /* bit n: topic n of the service */
 	struct rpc_call *calls;
+	uint64_t ticket;  /* of a user who waits for his turn; else 0 */
+	rpc_relay *relay; /* in place of the pipe */
+	void *context;
 	int is_closing;
 	int is_last;   /* what is being sent now is the last of it */
 	int is_doomed; /* to be closed when nobody works with it */
 };
 
 struct rpc_server {
-	uv_pipe_t pipe;
+	uv_pipe_t pipe, users_pipe;
+	uv_timer_t turn;
+	uint64_t tickets;
+	int user_knocks;
 	uv_idle_t sweep; /* of the doomed */
 	int open_handles;
 	struct rpc_service service;
 	struct rpc_peer *peers;
 	unsigned count;
-	char path[sizeof(((struct sockaddr_un *)0)->sun_path)];
 };
 
 /* ---- the end of a client ---- */
@@ -83,7 +97,7 @@ static void peer_close(struct rpc_peer *peer)
 	*peer->link = peer->next;
 	if (peer->next)
 		peer->next->link = peer->link;
-	peer->server->count--;
+	peer->server->count -= !peer->relay;
 	while (peer->calls) {
 		struct rpc_call *call = peer->calls;
 
@@ -154,6 +168,11 @@ static void send_object(struct rpc_peer *peer, json_t *object)
 		json_decref(whole);
 		return;
 	}
+	if (peer->relay) {
+		peer->relay(peer->context, whole);
+		json_decref(whole);
+		return;
+	}
 	text = json_dumps(whole, JSON_COMPACT | JSON_PRESERVE_ORDER);
 	json_decref(whole);
 	letter = calloc(1, sizeof *letter);
@@ -184,6 +203,7 @@ static json_t *failure(int has_id, json_int_t id, const struct err *err)
 	char text[sizeof err->text + sizeof err->next + 4];
 
 	snprintf(text, sizeof text, "%s%s%s", err->text, err->next[0] ? "; " : "", err->next);
+	text_clean(text, sizeof text, text, strlen(text));
 	return json_pack("{s:o, s:b, s:s, s:s}", "id", has_id ? json_integer(id) : json_null(),
 			 "ok", 0, "cause", rc_word(err->rc), "error", text);
 }
@@ -333,14 +353,18 @@ static void request_take(struct rpc_peer *peer, const char *line, size_t length)
 	}
 }
 
-/* All whole lines that have come. */
+/* All whole lines that have come; of a user, the first. */
 static void lines_take(struct rpc_peer *peer)
 {
 	struct rpc_request none = { 0 };
-	size_t begin = 0;
+	int is_user = !rpc_is_privileged(peer->uid);
+	size_t begin = 0, most = is_user ? USER_LINE_MAX : RPC_LINE_MAX;
 	struct err err;
 
-	while (!peer->is_doomed && !peer->is_last) {
+	/* This process may have stood still: the lease first, then what somebody wants of it (S6). */
+	if (peer->server->service.woke)
+		peer->server->service.woke(peer->server->service.owner);
+	while (!peer->is_doomed && !peer->is_last && !(is_user && begin)) {
 		char *end = memchr(peer->line + begin, '\n', peer->length - begin);
 		size_t length;
 
@@ -352,13 +376,21 @@ static void lines_take(struct rpc_peer *peer)
 	}
 	memmove(peer->line, peer->line + begin, peer->length - begin);
 	peer->length -= begin;
-	if (peer->length < RPC_LINE_MAX || peer->is_doomed || peer->is_last)
+	if (peer->length < most || peer->is_doomed || peer->is_last)
 		return;
-	err_set(&err, RC_PROTOCOL, NULL, "request: is longer than %d bytes", RPC_LINE_MAX - 1);
+	err_set(&err, RC_PROTOCOL, NULL, "request: is longer than %zu bytes", most - 1);
 	line_refuse(peer, &none, &err, 1);
 }
 
 /* ---- receiving ---- */
+
+static void turn_come(uv_timer_t *timer);
+
+static void turn_ask(struct rpc_server *server)
+{
+	if (!uv_is_active((uv_handle_t *)&server->turn))
+		uv_timer_start(&server->turn, turn_come, 1, 0);
+}
 
 static void line_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 {
@@ -387,9 +419,13 @@ static void bytes_came(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffe
 		return;
 	}
 	peer->length += (size_t)count;
-	/* This process may have stood still: the lease first, then what somebody wants of it (S6). */
-	peer->server->service.woke(peer->server->service.owner);
-	lines_take(peer);
+	if (rpc_is_privileged(peer->uid)) {
+		lines_take(peer);
+		return;
+	}
+	uv_read_stop(stream);
+	peer->ticket = ++peer->server->tickets;
+	turn_ask(peer->server);
 }
 
 int rpc_is_privileged(uid_t uid)
@@ -423,6 +459,23 @@ static int has_room(const struct rpc_peer *newcomer)
 	return same <= USER_CLIENTS_MAX && server->count <= CLIENTS_MAX / 2;
 }
 
+static struct rpc_peer *peer_new(struct rpc_server *server)
+{
+	struct rpc_peer *peer = calloc(1, sizeof *peer);
+
+	if (!peer)
+		abort();
+	peer->server = server;
+	uv_pipe_init(server->pipe.loop, &peer->pipe, 0);
+	peer->pipe.data = peer;
+	peer->next = server->peers;
+	peer->link = &server->peers;
+	if (peer->next)
+		peer->next->link = &peer->next;
+	server->peers = peer;
+	return peer;
+}
+
 static void connected(uv_stream_t *stream, int status)
 {
 	struct rpc_server *server = stream->data;
@@ -432,17 +485,7 @@ static void connected(uv_stream_t *stream, int status)
 
 	if (status)
 		return;
-	peer = calloc(1, sizeof *peer);
-	if (!peer)
-		abort();
-	peer->server = server;
-	uv_pipe_init(stream->loop, &peer->pipe, 0);
-	peer->pipe.data = peer;
-	peer->next = server->peers;
-	peer->link = &server->peers;
-	if (peer->next)
-		peer->next->link = &peer->next;
-	server->peers = peer;
+	peer = peer_new(server);
 	server->count++;
 	if (uv_accept(stream, (uv_stream_t *)&peer->pipe)) {
 		peer_close(peer);
@@ -459,6 +502,64 @@ static void connected(uv_stream_t *stream, int status)
 	} else if (uv_read_start((uv_stream_t *)&peer->pipe, line_room, bytes_came)) {
 		peer_close(peer);
 	}
+}
+
+/* libuv accepts no other until this one is taken. */
+static void user_connected(uv_stream_t *stream, int status)
+{
+	struct rpc_server *server = stream->data;
+
+	server->user_knocks |= status == 0;
+	turn_ask(server);
+}
+
+static void turn_come(uv_timer_t *timer)
+{
+	struct rpc_server *server = timer->data;
+	struct rpc_peer *first = NULL;
+	mono_t began = clock_now();
+	int64_t rest_ms;
+
+	for (struct rpc_peer *peer = server->peers; peer; peer = peer->next)
+		if (peer->ticket && (!first || peer->ticket < first->ticket))
+			first = peer;
+	if (!first && !server->user_knocks)
+		return;
+	if (server->user_knocks)
+		connected((uv_stream_t *)&server->users_pipe, 0);
+	server->user_knocks = 0;
+	if (first) {
+		first->ticket = 0;
+		lines_take(first);
+	}
+	if (first && !first->is_doomed && !first->is_last) {
+		if (memchr(first->line, '\n', first->length))
+			first->ticket = ++server->tickets;
+		else if (uv_read_start((uv_stream_t *)&first->pipe, line_room, bytes_came))
+			peer_doom(first);
+	}
+	rest_ms = REST_MS + REST_FACTOR * mono_diff_ms(began, clock_now());
+	uv_update_time(timer->loop);
+	uv_timer_start(timer, turn_come, rest_ms < REST_MOST_MS ? rest_ms : REST_MOST_MS, 0);
+}
+
+/* ---- requests that have come another way ---- */
+
+void rpc_relay_begin(struct rpc_peer **peer, struct rpc_server *server, const char *line,
+		     size_t length, rpc_relay *relay, void *context)
+{
+	*peer = peer_new(server);
+	(*peer)->uid = geteuid();
+	(*peer)->relay = relay;
+	(*peer)->context = context;
+	if (server->service.woke)
+		server->service.woke(server->service.owner);
+	request_take(*peer, line, length);
+}
+
+void rpc_relay_end(struct rpc_peer *peer)
+{
+	peer_doom(peer);
 }
 
 /* ---- members of a request ---- */
@@ -498,36 +599,47 @@ static int path_clear(const char *path, struct err *err)
 	return rc;
 }
 
+static int pipe_listen(uv_pipe_t *pipe, const char *path, mode_t mask, uv_connection_cb knocked,
+		       struct err *err)
+{
+	int rc = path_clear(path, err);
+
+	if (rc)
+		return rc;
+	mask = umask(mask);
+	rc = uv_pipe_bind(pipe, path);
+	umask(mask);
+	if (rc == 0)
+		rc = uv_listen((uv_stream_t *)pipe, BACKLOG, knocked);
+	if (rc)
+		return err_set(err, RC_CONFIG, "give another --socket", "%s: %s", path,
+			       uv_strerror(rc));
+	return 0;
+}
+
 int rpc_server_open(struct rpc_server **opened, uv_loop_t *loop, const struct rpc_service *service,
 		    struct err *err)
 {
 	struct rpc_server *server = calloc(1, sizeof *server);
-	mode_t mask;
-	int rc;
+	char users[PATH_MAX];
 
 	if (!server)
 		abort();
 	server->service = *service;
-	snprintf(server->path, sizeof server->path, "%s", service->path);
-	folder_make_for(server->path, 0755);
-	rc = path_clear(server->path, err);
-	if (rc) {
-		free(server);
-		return rc;
-	}
 	uv_pipe_init(loop, &server->pipe, 0);
+	uv_pipe_init(loop, &server->users_pipe, 0);
 	uv_idle_init(loop, &server->sweep);
-	server->pipe.data = server->sweep.data = server;
+	uv_timer_init(loop, &server->turn);
+	server->pipe.data = server->users_pipe.data = server->sweep.data = server->turn.data =
+		server;
 	*opened = server;
-	mask = umask(service->serves_all ? 0111 : 0177);
-	rc = uv_pipe_bind(&server->pipe, server->path);
-	umask(mask);
-	if (rc == 0)
-		rc = uv_listen((uv_stream_t *)&server->pipe, BACKLOG, connected);
-	if (rc)
-		return err_set(err, RC_CONFIG, "give another --socket", "%s: %s", server->path,
-			       uv_strerror(rc));
-	return 0;
+	folder_make_for(service->path, 0755);
+	if (pipe_listen(&server->pipe, service->path, 0177, connected, err))
+		return err->rc;
+	snprintf(users, sizeof users, "%s" RPC_USERS_SUFFIX, service->path);
+	return service->serves_all
+		       ? pipe_listen(&server->users_pipe, users, 0111, user_connected, err)
+		       : 0;
 }
 
 unsigned rpc_server_clients(const struct rpc_server *server)
@@ -553,7 +665,9 @@ void rpc_server_close(struct rpc_server **opened)
 		peer_close(server->peers);
 	*opened = NULL;
 	/* libuv takes the path away too. */
-	server->open_handles = 2;
+	server->open_handles = 4;
+	uv_close((uv_handle_t *)&server->users_pipe, server_closed);
+	uv_close((uv_handle_t *)&server->turn, server_closed);
 	uv_close((uv_handle_t *)&server->pipe, server_closed);
 	uv_close((uv_handle_t *)&server->sweep, server_closed);
 }

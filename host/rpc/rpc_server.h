@@ -59,7 +59,8 @@ struct rpc_service {
 	int serves_all; /* 0: root and the daemon's own user alone; 1: run() judges the user */
 	const char *const *topics; /* of events, at most 32; ends with NULL */
 	void *owner;
-	void (*woke)(void *owner); /* before requests are read: the process may have stood still */
+	void (*woke)(
+		void *owner); /* or NULL. Before requests are read: the process may have stood still */
 	void (*run)(struct rpc_call *call); /* answers once, now or later */
 };
 
@@ -74,6 +75,14 @@ unsigned rpc_server_clients(const struct rpc_server *server);
 
 /* Is this root, or the daemon's own user? */
 int rpc_is_privileged(uid_t uid);
+
+/* Run a request that has come another way, as one of the daemon's own user. `relay` borrows each object
+ * that a client would be sent, perhaps at once; *peer is set before. rpc_relay_end() is that client's
+ * disconnect. It must follow, and `relay` may call it. */
+typedef void rpc_relay(void *context, const json_t *object);
+void rpc_relay_begin(struct rpc_peer **peer, struct rpc_server *server, const char *line,
+		     size_t length, rpc_relay *relay, void *context);
+void rpc_relay_end(struct rpc_peer *peer);
 
 /* The op "subscribe". */
 void rpc_subscribe(struct rpc_call *call);

@@ -42,11 +42,11 @@ static void connections_drop(struct stream *stream)
 		stream_connection_drop(&stream->connections, stream->connections);
 }
 
-static void drop(struct stream *stream)
+void stream_abort(struct stream *stream)
 {
 	if (stream->is_dropped)
 		return;
-	stream->is_dropped = 1;
+	stream->is_dropped = stream->is_closed = stream->has_failed = 1;
 	connections_drop(stream);
 	uv_close((uv_handle_t *)&stream->timer, timer_closed);
 }
@@ -57,7 +57,7 @@ static void failure_tell(uv_timer_t *timer)
 
 	if (!stream->is_closed)
 		stream->service->ended(stream, &stream->why);
-	drop(stream);
+	stream_abort(stream);
 }
 
 void stream_fail(struct stream *stream)
@@ -139,7 +139,7 @@ void stream_close(struct stream *stream)
 	if (stream->is_open && !stream->has_failed)
 		flush(stream);
 	else
-		drop(stream);
+		stream_abort(stream);
 }
 
 /* ---- receiving ---- */

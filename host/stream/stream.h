@@ -63,6 +63,9 @@ void stream_send(struct stream *stream, const void *data, size_t bytes);
 /* No handler is called after this. What was sent still goes out, within the timeout. Harmless in `ended`. */
 void stream_close(struct stream *stream);
 
+/* The same, but what has not gone out yet is lost, and nothing lingers. */
+void stream_abort(struct stream *stream);
+
 /* At first that of stream_connect() or of stream_listen(). */
 void *stream_context(const struct stream *stream);
 void stream_context_set(struct stream *stream, void *context);

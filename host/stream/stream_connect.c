@@ -140,7 +140,7 @@ static void looked_up(uv_getaddrinfo_t *request, int status, struct addrinfo *fo
 	struct lookup *lookup = request->data;
 	struct stream *stream = lookup->stream;
 
-	if (!stream->is_open && !stream->has_failed && !stream->is_dropped) {
+	if (!stream->is_open && !stream->has_failed) {
 		if (status)
 			reason_note(stream, RC_UNREACHABLE, lookup->host, uv_strerror(status));
 		attempts_begin(stream, lookup->host, found);

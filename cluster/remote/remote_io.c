@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * remote_io.c - requests that are carried out on another node; see remote.h.
+ *
+ * Each has a secure stream of its own, opened over all heartbeat subnets at once. The request goes one way, and
+ * progress and the answer come back. Nothing is ever sent twice. When either side goes, the other hears of it.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "cluster/channels/channels.h"
+#include "cluster/daemon/node_io.h"
+#include "cluster/remote/remote.h"
+#include "host/json.h"
+#include "host/rpc/rpc_request.h"
+#include "host/stream/stream.h"
+
+enum {
+	HOPS_MAX = 2, /* to the node that "on" names, and from there to the coordinator */
+	SILENCE_LEAST_MS = 3000,
+	/* At a time, each way. Unprivileged users get a part of the room only. */
+	OPEN_MAX = 96,
+	USERS_OPEN_MAX = 32,
+};
+
+/* A request of ours on another node. */
+struct outgoing {
+	struct rpc_call *call;
+	struct stream *stream;
+	const char *node;
+	int is_sent;
+};
+
+static struct {
+	struct clusterd *daemon;
+	struct stream_listener *listeners[CLUSTER_HEARTBEATS_MAX];
+	int has_alarmed;
+	unsigned outgoing, incoming;
+} remote;
+
+/* It is for one node, so a request that reaches another is refused. */
+static void key_derive(const struct ring_key *key, unsigned node, uint8_t derived[STREAM_KEY_BYTES])
+{
+	const char *name = clusterd_name(remote.daemon, node);
+
+	ring_derive(key, "remote commands", name, strlen(name), derived);
+}
+
+/* Returns 0 if it is too long. It may hold secrets. */
+static int object_send(struct stream *stream, const json_t *object)
+{
+	char *text = json_dumps(object, JSON_COMPACT);
+	size_t bytes;
+
+	if (!text)
+		abort();
+	bytes = strlen(text);
+	if (bytes <= STREAM_MESSAGE_MAX)
+		stream_send(stream, text, bytes);
+	explicit_bzero(text, bytes);
+	free(text);
+	return bytes <= STREAM_MESSAGE_MAX;
+}
+
+static int has_room(unsigned open, struct rpc_call *call)
+{
+	struct err err;
+
+	if (open < (role_is_root(call->request) ? OPEN_MAX : USERS_OPEN_MAX))
+		return 1;
+	err_set(&err, RC_BUSY, "try again", "%s: has %u remote commands under way",
+		clusterd_name(remote.daemon, remote.daemon->self), open);
+	rpc_call_fail(call, &err);
+	return 0;
+}
+
+/* ---- asking ---- */
+
+static void outgoing_end(struct rpc_call *call)
+{
+	struct outgoing *outgoing = call->data;
+
+	stream_abort(outgoing->stream);
+	free(outgoing);
+	remote.outgoing--;
+}
+
+static void outgoing_failed(struct stream *stream, const struct err *why)
+{
+	const struct outgoing *outgoing = stream_context(stream);
+	struct rpc_call *call = outgoing->call;
+	int is_sent = outgoing->is_sent;
+	struct err err;
+
+	if (is_sent)
+		err_set(&err, why->rc, "it may have been carried out: see holdfast status",
+			"node %s: gave no answer to \"%s\": %s", outgoing->node, call->op,
+			why->text);
+	else
+		err_set(&err, why->rc, why->next, "node %s: cannot be asked: %s", outgoing->node,
+			why->text);
+	outgoing_end(call);
+	rpc_call_fail_with(call, &err, json_pack("{s:b}", "sent", is_sent));
+}
+
+static void outgoing_opened(struct stream *stream)
+{
+	struct outgoing *outgoing = stream_context(stream);
+	json_t *request = json_copy((json_t *)outgoing->call->request);
+
+	json_object_del(request, "on");
+	json_object_set_new(request, "hops",
+			    json_integer(MAX(member_number(request, "hops"), 0) + 1));
+	outgoing->is_sent = object_send(stream, request);
+	json_decref(request);
+	if (!outgoing->is_sent)
+		outgoing_failed(stream,
+				&(struct err){ RC_PROTOCOL, "the request is too long", "" });
+}
+
+/* The members of the other node's line replace ours, so it reaches the client as it came. */
+static void outgoing_heard(struct stream *stream, const uint8_t *data, size_t bytes)
+{
+	struct rpc_call *call = ((struct outgoing *)stream_context(stream))->call;
+	json_t *object = json_loadb((const char *)data, bytes, 0, NULL);
+
+	json_object_del(object, "id");
+	if (json_is_boolean(json_object_get(object, "ok"))) {
+		outgoing_end(call);
+		rpc_call_ok(call, object);
+	} else if (member_text(object, "progress")[0]) {
+		rpc_call_progress(call, "", object);
+	} else {
+		json_decref(object);
+		outgoing_failed(stream,
+				&(struct err){ RC_PROTOCOL, "it said what makes no sense", "" });
+	}
+}
+
+static void outgoing_begin(struct clusterd *daemon, struct rpc_call *call, unsigned node)
+{
+	static const struct stream_service service = {
+		.purpose = STREAM_COMMANDS,
+		.version = RPC_VERSION,
+		.message_max = STREAM_MESSAGE_MAX,
+		.opened = outgoing_opened,
+		.message = outgoing_heard,
+		.ended = outgoing_failed,
+	};
+	const struct cluster_conf *conf = daemon->conf;
+	struct stream_target target = { .port = conf->port,
+					.timeout_ms = MAX(conf->member_ms, SILENCE_LEAST_MS) };
+	struct outgoing *outgoing = malloc(sizeof *outgoing);
+	uint8_t key[STREAM_KEY_BYTES];
+	char label[9];
+
+	if (!outgoing)
+		abort();
+	for (unsigned i = 0; i < conf->heartbeats_count; i++)
+		target.hosts[i] = conf->nodes[node].heartbeats[i].ip;
+	snprintf(label, sizeof label, "%08" PRIx32, clusterd_ring()->keys[0].id);
+	key_derive(&clusterd_ring()->keys[0], node, key);
+	target.label = label;
+	target.key = key;
+	*outgoing = (struct outgoing){ .call = call, .node = clusterd_name(daemon, node) };
+	outgoing->stream = stream_connect(&daemon->loop, &service, &target, outgoing);
+	explicit_bzero(key, sizeof key);
+	call->data = outgoing;
+	call->gone = outgoing_end;
+	remote.outgoing++;
+}
+
+/* The node that is to get a request, or an rc. Where no coordinator is known, the op itself says so. */
+static int destination(const struct clusterd *daemon, const struct clusterd_op *op,
+		       const struct rpc_call *call, struct err *err)
+{
+	unsigned node = daemon->self, coordinator = daemon->view->coordinator;
+	const char *on = NULL;
+
+	if (rpc_call_text(call, "on", 0, &on, err))
+		return err->rc;
+	if (on)
+		node = cluster_conf_node(daemon->conf, on);
+	if (!node)
+		return err_set(err, RC_CONFIG, "cmviewcl lists the nodes",
+			       "%.64s: is no node of this cluster", on);
+	if (node == daemon->self && op->on_coordinator && daemon->state != CLUSTERD_HALTED &&
+	    daemon->conf->nodes[coordinator].name)
+		node = coordinator;
+	if (node == daemon->self)
+		return (int)node;
+	/* These are about the client's own connection, and its machine's clock. */
+	if (strcmp(op->name, "subscribe") == 0 || strcmp(op->name, "attach") == 0)
+		return err_set(err, RC_UNSUPPORTED, "ask there",
+			       "request: \"%s\" cannot be passed to another node", op->name);
+	if (member_number(call->request, "hops") >= HOPS_MAX)
+		return err_set(err, RC_BUSY, "try again",
+			       "the nodes do not agree yet who is the coordinator");
+	return (int)node;
+}
+
+void remote_route(struct clusterd *daemon, const struct clusterd_op *op, struct rpc_call *call)
+{
+	struct err err;
+	int node;
+
+	if (member_number(call->request, "hops") && !has_room(remote.incoming, call))
+		return;
+	node = destination(daemon, op, call, &err);
+	if (node < 0)
+		rpc_call_fail(call, &err);
+	else if ((unsigned)node == daemon->self)
+		op->run(daemon, call);
+	else if (has_room(remote.outgoing, call))
+		outgoing_begin(daemon, call, (unsigned)node);
+}
+
+/* ---- being asked ---- */
+
+static void incoming_end(struct stream *stream, const struct err *why)
+{
+	struct rpc_peer **peer = stream_context(stream);
+
+	(void)why;
+	if (peer) {
+		rpc_relay_end(*peer);
+		free(peer);
+		remote.incoming--;
+	}
+	stream_close(stream);
+}
+
+static void incoming_answer(void *stream, const json_t *object)
+{
+	if (!object_send(stream, object) || json_object_get(object, "ok"))
+		incoming_end(stream, NULL);
+}
+
+static void incoming_heard(struct stream *stream, const uint8_t *data, size_t bytes)
+{
+	struct rpc_peer **peer;
+
+	if (stream_context(stream)) {
+		incoming_end(stream, NULL);
+		return;
+	}
+	peer = malloc(sizeof(struct rpc_peer *));
+	if (!peer)
+		abort();
+	stream_context_set(stream, peer);
+	remote.incoming++;
+	rpc_relay_begin(peer, remote.daemon->server, (const char *)data, bytes, incoming_answer,
+			stream);
+}
+
+static int key_find(void *context, const char *label, uint8_t key[STREAM_KEY_BYTES])
+{
+	const struct ring_key *found = ring_find(clusterd_ring(),
+						 (uint32_t)strtoul(label, NULL, 16));
+
+	(void)context;
+	if (!found)
+		return -1;
+	key_derive(found, remote.daemon->self, key);
+	return 0;
+}
+
+/* Anybody can hold the port, so that is no reason not to be a node. */
+static void tick(struct clusterd *daemon, mono_t now)
+{
+	static const struct stream_service service = {
+		.purpose = STREAM_COMMANDS,
+		.version = RPC_VERSION,
+		.message_max = STREAM_MESSAGE_MAX,
+		.message = incoming_heard,
+		.ended = incoming_end,
+		.key = key_find,
+	};
+	const struct cluster_conf *conf = daemon->conf;
+	unsigned port = conf->port;
+	struct err err = { 0 };
+
+	(void)now;
+	for (unsigned i = 0; i < conf->heartbeats_count; i++)
+		if (!remote.listeners[i])
+			stream_listen(&remote.listeners[i], &daemon->loop, &service,
+				      conf->nodes[daemon->self].heartbeats[i].ip, &port, NULL,
+				      &err);
+	if (err.rc && !remote.has_alarmed)
+		clusterd_alarm(daemon, "remote commands", &err);
+	remote.has_alarmed = err.rc != 0;
+}
+
+static int begin(struct clusterd *daemon, struct err *err)
+{
+	(void)err;
+	remote.daemon = daemon;
+	return 0;
+}
+
+const struct clusterd_part remote_part = { .begin = begin, .tick = tick };

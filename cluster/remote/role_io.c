@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * role_io.c - the role of whoever asks, by USER_NAME, USER_HOST and USER_ROLE; see remote.h.
+ *
+ * The kernel tells a user's number, and the configuration has names. A directory service may hang, so a child
+ * looks them up: all at once, when a user asks and the last result is old. Root never waits for that.
+ */
+#include <stdlib.h>
+
+#include "cluster/daemon/node_io.h"
+#include "cluster/remote/remote.h"
+#include "host/clock.h"
+#include "host/json.h"
+
+enum { WAITING_MAX = 32, FRESH_MS = 10000, LOOKUP_MS = 3000 };
+
+static struct {
+	uid_t uids[CLUSTER_USERS_MAX]; /* by line of the configuration; 0: there is no such user */
+	mono_t fresh_until;
+	int is_looking;
+	struct waiting {
+		struct rpc_call *call;
+		const struct clusterd_op *op;
+	} waiting[WAITING_MAX];
+	unsigned waiting_count;
+} users;
+
+int role_is_root(const json_t *request)
+{
+	return member_is(json_object_get(request, "as"), "user", "root");
+}
+
+const char *clusterd_asker(const struct rpc_call *call)
+{
+	const json_t *as = json_object_get(call->request, "as");
+	static char asker[160];
+
+	snprintf(asker, sizeof asker, "%s@%s", member_text(as, "user"), member_text(as, "host"));
+	return asker;
+}
+
+/* The highest of all lines that apply. */
+static enum cluster_role role_of(const struct cluster_conf *conf, const json_t *request)
+{
+	enum cluster_role role = role_is_root(request) ? ROLE_ROOT : ROLE_NONE;
+	const json_t *as = json_object_get(request, "as");
+
+	for (const struct cluster_user *user = conf->users; user < conf->users + conf->users_count;
+	     user++)
+		if ((!user->name || member_is(as, "user", user->name)) &&
+		    (!user->host || member_is(as, "host", user->host)) && user->role > role)
+			role = user->role;
+	return role;
+}
+
+/* A user whom the configuration does not name goes by his number. */
+static json_t *user_name(const struct cluster_conf *conf, uid_t uid)
+{
+	if (rpc_is_privileged(uid))
+		return json_string("root");
+	for (unsigned i = 0; i < conf->users_count; i++)
+		if (users.uids[i] == uid)
+			return json_string(conf->users[i].name);
+	return json_sprintf("#%u", (unsigned)uid);
+}
+
+static void judge(struct clusterd *daemon, const struct clusterd_op *op, struct rpc_call *call)
+{
+	static const char *const roles[] = { "", "MONITOR", "PACKAGE_ADMIN", "FULL_ADMIN", "root" };
+	struct err err;
+
+	/* Root alone may speak for another. */
+	if (!rpc_is_privileged(call->uid) || !json_object_get(call->request, "as")) {
+		json_object_del((json_t *)call->request, "as");
+		json_object_set_new((json_t *)call->request, "as",
+				    json_pack("{s:o, s:s}", "user",
+					      user_name(daemon->conf, call->uid), "host",
+					      clusterd_name(daemon, daemon->self)));
+	}
+	if (role_of(daemon->conf, call->request) >= op->role) {
+		remote_route(daemon, op, call);
+		return;
+	}
+	err_set(&err, RC_PRIVILEGE,
+		op->role == ROLE_ROOT ? "ask as root" : "see USER_ROLE in holdfast.conf(5)",
+		"%s: may not ask \"%s\", which needs %s", clusterd_asker(call), op->name,
+		roles[op->role]);
+	rpc_call_fail(call, &err);
+}
+
+/* ---- names ---- */
+
+/* From lines of passwd(5); 0 if the name is not there. */
+static uid_t uid_find(const char *lines, const char *name)
+{
+	size_t length = strlen(name);
+
+	for (const char *end; (end = strchr(lines, '\n')); lines = end + 1) {
+		const char *number;
+
+		if (strncmp(lines, name, length) != 0 || lines[length] != ':')
+			continue;
+		number = strchr(lines + length + 1, ':');
+		if (number && number < end)
+			return (uid_t)strtoul(number + 1, NULL, 10);
+	}
+	return 0;
+}
+
+/* Without an answer the last one stands: admins are needed most when the network is down. */
+static void looked_up(void *context, const struct child_result *result)
+{
+	struct clusterd *daemon = context;
+	const struct cluster_conf *conf = daemon->conf;
+
+	for (unsigned i = 0; i < conf->users_count && result->exit_status >= 0; i++)
+		users.uids[i] = conf->users[i].name ? uid_find(result->out, conf->users[i].name)
+						    : 0;
+	users.is_looking = 0;
+	node_settle(daemon); /* S6 */
+	for (unsigned i = 0; i < users.waiting_count; i++)
+		if (users.waiting[i].call)
+			judge(daemon, users.waiting[i].op, users.waiting[i].call);
+	users.waiting_count = 0;
+}
+
+static void lookup_begin(struct clusterd *daemon, mono_t now)
+{
+	const char *args[CLUSTER_USERS_MAX + 3] = { "--", "passwd" }, **next = args + 2;
+	const struct child_spec spec = { .path = "/usr/bin/getent",
+					 .args = args,
+					 .output_max = 32768,
+					 .deadline = mono_add_ms(now, LOOKUP_MS) };
+	struct err err;
+
+	users.fresh_until = mono_add_ms(now, FRESH_MS);
+	for (unsigned i = 0; i < daemon->conf->users_count; i++)
+		if (daemon->conf->users[i].name)
+			*next++ = daemon->conf->users[i].name;
+	if (!args[2])
+		return;
+	users.is_looking = child_start(&daemon->children, &spec, looked_up, daemon, &err) != NULL;
+	if (!users.is_looking)
+		daemon_log(DAEMON_WARN, "users cannot be looked up: %s", err.text);
+}
+
+void role_admit(struct clusterd *daemon, const struct clusterd_op *op, struct rpc_call *call)
+{
+	int is_user = !rpc_is_privileged(call->uid);
+	mono_t now = clock_now();
+	struct err err;
+
+	if (is_user && !users.is_looking && mono_reached(now, users.fresh_until))
+		lookup_begin(daemon, now);
+	if (!is_user || !users.is_looking) {
+		judge(daemon, op, call);
+	} else if (users.waiting_count < WAITING_MAX) {
+		users.waiting[users.waiting_count].op = op;
+		clusterd_call_keep(&users.waiting[users.waiting_count++].call, call);
+	} else {
+		err_set(&err, RC_BUSY, "try again", "clusterd: is looking up the names of users");
+		rpc_call_fail(call, &err);
+	}
+}
