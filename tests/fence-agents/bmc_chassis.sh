@@ -8,6 +8,7 @@
 #   mode    how it behaves, read at each command (see bmc.sh); missing means normal
 #   off_at  while a slow power-off is under way: the moment it is done, 1/100 s since boot
 #   log     one line for each command that sets something
+#   switch  if it is there: a program that really switches a machine, to 0 or 1
 # Nothing but shell built-ins: 128 of these machines run at once.
 set -u
 dir=$1
@@ -16,6 +17,11 @@ shift
 now() {
 	read -r uptime _ </proc/uptime
 	now=${uptime%.*}${uptime#*.}
+}
+
+switch() {
+	[ ! -x "$dir/switch" ] || "$dir/switch" "$1" >&2 || exit 1
+	echo "$1" >"$dir/power"
 }
 
 power=1
@@ -28,7 +34,7 @@ if [ -f "$dir/off_at" ]; then
 	now
 	if [ "$now" -ge "$off_at" ]; then
 		power=0
-		echo 0 >"$dir/power"
+		switch 0
 		rm -f "$dir/off_at"
 	fi
 fi
@@ -45,7 +51,7 @@ set_power() {
 		;;
 	*)
 		rm -f "$dir/off_at"
-		echo "$1" >"$dir/power"
+		switch "$1"
 		;;
 	esac
 }

@@ -1,0 +1,51 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# nodes.bash - nodes.sh for suites: a room for each test. Call nodes_setup and nodes_teardown.
+
+# shellcheck source=tests/lockd/control.bash
+source "$BATS_TEST_DIRNAME/../lockd/control.bash"
+
+nodes() { "$BATS_TEST_DIRNAME/../cluster/nodes.sh" "$@" 3>&-; }
+
+on() { nodes on "$@"; }
+
+await() { nodes await "$@"; }
+
+nodes_setup() {
+	[ "$(id -u)" -eq 0 ] || skip "needs root"
+	unshare --net ip link add lan type bridge 2>/dev/null || skip "no networks can be made here"
+	needs_groups
+	export NODES=$BATS_TEST_TMPDIR/nodes
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+# bats shows the log of a test that has failed.
+nodes_teardown() {
+	[ -e "${NODES:-}/log" ] || return 0
+	nodes down
+	cat "$NODES/log"
+}
+
+# cluster COUNT [OPTION...]: up, and formed
+cluster() { nodes up "$@" && nodes form; }
+
+# eventually COMMAND...
+eventually() {
+	local end=$((SECONDS + 90))
+	until "$@"; do
+		[ "$SECONDS" -lt "$end" ] || { echo "never true: $*" && return 1; }
+		sleep 0.2
+	done
+}
+
+# logged NODE PATTERN: wait for such a line of its daemons
+logged() { eventually grep -qE "^[0-9.,]+ $1: .*$2" "$NODES/log"; }
+
+# status_of NODE FILTER
+status_of() { nodes ask "$1" status | jq -rc "$2"; }
+
+# members NODE...: wait until each is quorate in a view of just these, in which all have their vote
+members() {
+	local node
+	for node; do await "$node" ".quorate and (.members | join(\" \")) == \"$*\" and .replicas == .members"; done
+}

@@ -1,0 +1,171 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# machine.sh - for nodes.sh: the power of one machine, its boot, and its daemons.
+# shellcheck shell=bash disable=SC2154
+
+# ---- in the room ----
+
+ports() { printf "link set %s $2\n" "$1"{0,1,2} | ip -batch -; }
+
+do_on() {
+	first_of "$NODES/$1/pid" || die "$1 is off"
+	echo 0 >"/run/groups/$group/$1/cgroup.procs"
+	exec nsenter --target "$first" --mount --net --pid --ipc --uts --cgroup --wdns="$PWD" "${@:2}"
+}
+
+# Lives while the machine has power.
+do_supply() {
+	local home=$NODES/$1 groups=/run/groups/$group/$1
+	exec 9>"$home/supply.lock"
+	flock 9
+	while :; do
+		mkdir -p "$groups" "$home/run"
+		ports "$1" up
+		say "$1: boots"
+		(
+			echo 0 >"$groups/cgroup.procs"
+			echo "$BASHPID" >"$home/pid"
+			exec nsenter --net="/run/netns/$1" unshare --mount --pid --uts --ipc --cgroup --fork \
+				--kill-child --mount-proc "$self" init "$1" 9>&- 2>"$home/console"
+		) || true
+		say "$1: is off"
+		ports "$1" down
+		rm -rf "$home/run"
+		patiently find "$groups" -mindepth 1 -depth -type d -delete || true
+		if [ -z "$reboot" ] || [ -e "$home/is_cut" ]; then break; fi
+	done
+	echo 0 >"$home/bmc1/power"
+	rm "$home/pid"
+}
+
+is_ended() {
+	if first_of "$NODES/$1/pid"; then kill -KILL "$first"; fi
+	flock --wait 1 "$NODES/$1/supply.lock" true
+}
+
+# switch NODE 0|1: also for the BMC, which says "off" only when all processes are gone
+do_switch() (
+	exec 8>"$NODES/$1/switch.lock"
+	flock 8
+	if [ "$2" = 0 ]; then
+		say "room: power off $1"
+		: >"$NODES/$1/is_cut"
+		# First, so that it does not close its connections in order.
+		ports "$1" down
+		patiently is_ended "$1"
+	elif ! do_powered "$1"; then
+		rm -f "$NODES/$1/is_cut"
+		echo 1 >"$NODES/$1/bmc1/power"
+		detached "$self" supply "$1"
+		patiently do_powered "$1"
+	fi
+)
+
+do_power() {
+	local node
+	if [ "$1" = off ]; then
+		for node in "${@:2}"; do do_switch "$node" 0 & done
+		wait
+		return
+	fi
+	for node in "${@:2}"; do do_switch "$node" 1; done
+	for node in "${@:2}"; do
+		patiently test -e "$NODES/$node/run/booted" || die "$(<"$NODES/$node/console")"
+	done
+}
+
+do_start() { do_on "$1" "$self" daemons start "${@:2}"; }
+do_stop() { do_on "$1" "$self" daemons stop "${@:2}"; }
+do_kill() { do_on "$1" "$self" daemons kill "${@:2}"; }
+do_restart() { do_on "$1" "$self" daemons restart "${@:2}"; }
+do_signal() { do_on "$2" "$self" daemons "$1" "${@:3}"; }
+
+# ---- on the machine ----
+
+machine_mounts() {
+	mount -t tmpfs -o mode=755 run /run
+	mount -t tmpfs -o mode=755 class /sys/class/watchdog
+	mkdir /run/holdfast /run/fake
+	cat /proc/sys/kernel/random/uuid >/run/boot_id
+	mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
+	# This /proc is a new one, without the cover of the jail.
+	[ ! -e /proc/sysrq-trigger ] || mount --bind "$NODES/jail/sysrq-trigger" /proc/sysrq-trigger
+	[ ! -e /etc/machine-id ] || mount --bind "$NODES/$1/machine-id" /etc/machine-id
+	mount --bind "$NODES/$1/run" /run/holdfast
+	mount --bind "$NODES/$1/etc" /etc/holdfast
+	mount --bind "$NODES/$1/state" /var/lib/holdfast
+}
+
+# The first process. It ends, and the machine with it, when the fake device tells of a reset.
+do_init() {
+	local line
+	hostname "$1"
+	HOSTNAME=$1
+	machine_mounts "$1"
+	mkfifo /run/fake/{trace,never}
+	exec 7<>/run/fake/trace
+	if [ "$watchdog" != none ]; then
+		: >/run/fake/watchdog0
+		/usr/bin/python3 -S "$here/../watchdog/devices.py" /run/fake /sys <>/run/fake/never &
+		patiently test -S /run/fake/devices.sock
+	fi
+	{ do_daemons start && : >/run/holdfast/booted; } &
+	line=$(grep -m 1 -E '^(watchdog0 fired|sysrq [bco]|reboot)' <&7)
+	say "$1: reset by its watchdog ($line)"
+}
+
+# Runs a daemon. The file NAME.started has its process for as long as it lives.
+do_daemon() {
+	local name=$1 line
+	trap '' XFSZ
+	case $name in
+	lockd) set -- lockd --cluster ;;
+	watchdogd)
+		set -- env FAKE_WATCHDOG_DIR=/run/fake "LD_PRELOAD=$HOLDFAST_BUILD/tests/fake_watchdog.so" \
+			"ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0" "$HOLDFAST_BUILD/tests/watchdogd" \
+			--device /dev/watchdog0 --timeout "$watchdog" --standstill-clock none
+		;;
+	esac
+	exec 2> >(while IFS= read -r line; do say "$HOSTNAME: $line"; done)
+	"$@" --priority "${NODES_PRIORITY:-0}" &
+	echo $! >"/run/holdfast/$name.started"
+	wait $! 2>/dev/null || say "$HOSTNAME: $name has ended with status $?"
+	rm "/run/holdfast/$name.started"
+}
+
+listens_or_ended() {
+	[ ! -e "/run/holdfast/$1.started" ] || grep -q " 00010000 .*/${1/dogd/dog}.sock" /proc/net/unix
+}
+
+daemon_start() {
+	[ ! -e "/run/holdfast/$1.started" ] || return 0
+	case $1 in
+	watchdogd) [ "$watchdog" != none ] || return 0 ;;
+	*) [ -e /var/lib/holdfast/cluster.conf ] || return 0 ;;
+	esac
+	: >"/run/holdfast/$1.started"
+	detached "$self" daemon "$1"
+	patiently listens_or_ended "$1"
+}
+
+daemon_signal() { [ ! -e "/run/holdfast/$2.started" ] || kill "-$1" "$(<"/run/holdfast/$2.started")"; }
+
+daemon_gone() { patiently test ! -e "/run/holdfast/$1.started"; }
+
+do_daemons() {
+	local name named=${*:2} all="watchdogd lockd clusterd"
+	[ "$1" != stop ] || all="clusterd lockd watchdogd"
+	say "$HOSTNAME: $1 ${named:=$all}"
+	for name in $named; do
+		case $1 in
+		start) daemon_start "$name" ;;
+		stop) daemon_signal TERM "$name" && daemon_gone "$name" ;;
+		restart) daemon_signal USR1 "$name" && daemon_gone "$name" && daemon_start "$name" ;;
+		*) daemon_signal "${1^^}" "$name" ;;
+		esac
+	done
+	[ "$1" != kill ] || for name in $named; do daemon_gone "$name"; done
+}
+
+# What the commands that make a cluster ask of systemd.
+do_systemctl() { [[ ! $* =~ start|enable ]] || do_daemons start; }
