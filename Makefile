@@ -473,7 +473,11 @@ $(UNIT_FILE): watchdog/watchdogd.service.in FORCE
 $(LOCKD_UNIT_FILE): lockd/daemon/lockd.service.in FORCE
 $(FENCE_TEST_UNITS): $(B)/%: cli/fence/%.in FORCE
 
-GENERATED := $(PC_FILE) $(WATCHDOG_PC_FILE) $(UNIT_FILE) $(LOCKD_UNIT_FILE) $(FENCE_TEST_UNITS)
+NODE_UNITS := $(B)/clusterd.service $(B)/holdfast-pre.target
+$(B)/clusterd.service: cluster/daemon/clusterd.service.in FORCE
+$(B)/holdfast-pre.target: lockd/daemon/holdfast-pre.target.in FORCE
+
+GENERATED := $(NODE_UNITS) $(PC_FILE) $(WATCHDOG_PC_FILE) $(UNIT_FILE) $(LOCKD_UNIT_FILE) $(FENCE_TEST_UNITS)
 $(GENERATED):
 	@mkdir -p $(@D)
 	@sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@LIBDIR@|$(LIBDIR)|' -e 's|@INCLUDEDIR@|$(INCLUDEDIR)|' \
@@ -496,7 +500,7 @@ stage: run-all $(GENERATED)
 	$(Q)$(foreach l,$(AGENT_LINKS),ln -s fence_pdu $(STAGE)$(SBINDIR)/$l &&) :
 	$(Q)$(INSTALL) -t $(STAGE)$(BINDIR) $(B)/bin/holdfast
 	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-power
-	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer,$(GENERATED))
+	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer %.target,$(GENERATED))
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/holdfast/devices $(DEVICES)
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(LIBDIR) $(SDK_STATIC) $(WATCHDOG_STATIC)
 	$(Q)$(INSTALL) -m 644 $(SDK_SHARED) $(STAGE)$(LIBDIR)/$(SDK_REAL)
@@ -513,6 +517,7 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -m 644 cli/common/completion.zsh $(STAGE)$(DATADIR)/zsh/site-functions/_holdfast
 	$(Q)$(INSTALL) -m 644 cli/common/completion.fish $(STAGE)$(DATADIR)/fish/vendor_completions.d/holdfast.fish
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast LICENSES/*.txt
+	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast/examples docs/examples/*.conf
 
 run-format:
 	find . -path './build*' -prune -o -name '*.[ch]' -print | xargs clang-format -i

@@ -33,7 +33,7 @@ static char own_path[PATH_MAX];
 
 static struct {
 	unsigned priority;
-	int halted, help, version;
+	int halted, watchdog_timeout, help, version;
 } given = { .priority = 50 };
 
 static const struct option_row rows[] = {
@@ -44,6 +44,8 @@ static const struct option_row rows[] = {
 	  .flag = &given.halted },
 	{ "priority", 0, "N", "real-time priority; 0: none", .number = &given.priority,
 	  .most = 99 },
+	{ "watchdog-timeout", 0, NULL, "print the --timeout for watchdogd, or \"none\", and end",
+	  .flag = &given.watchdog_timeout },
 	{ "help", 'h', NULL, "this help", .flag = &given.help },
 	{ "version", 'V', NULL, "version of clusterd", .flag = &given.version },
 	{ 0 },
@@ -212,6 +214,20 @@ static int begin(struct err *err)
 	return 0;
 }
 
+/* For the unit of watchdogd, which reads no configuration. Drivers take whole seconds. */
+static int watchdog_timeout_print(void)
+{
+	struct err err;
+
+	if (cluster_file_load(&clusterd.file, CLUSTER_FILE_APPLIED, &err))
+		return fail(&err);
+	if (clusterd.file.conf.watchdog_ms)
+		printf("%u\n", clusterd.file.conf.watchdog_ms / 1000);
+	else
+		puts("none");
+	return 0;
+}
+
 static void help(void)
 {
 	char text[2048];
@@ -239,6 +255,8 @@ int main(int argc, char **argv)
 		puts("clusterd " HOLDFAST_VERSION);
 	if (given.help || given.version)
 		return 0;
+	if (given.watchdog_timeout)
+		return watchdog_timeout_print();
 	if (!clusterd.socket)
 		clusterd.socket = rpc_daemon_socket(&clusterd_daemon);
 	if (begin(&err))

@@ -106,6 +106,7 @@ check_agent() {
 @test "every file is where it belongs" {
 	for file in sbin/fence_ipmi sbin/fence_testing sbin/lockd bin/holdfast \
 		libexec/holdfast/holdfast-iscsi \
+		sbin/clusterd lib/systemd/system/{clusterd.service,holdfast-pre.target} \
 		lib/libholdfast-agent.a lib/libholdfast-agent.so lib/libholdfast-agent.so.0 \
 		lib/pkgconfig/holdfast-agent.pc \
 		lib/libholdfast-watchdog.a lib/libholdfast-watchdog.so \
@@ -156,6 +157,7 @@ unit_holds() {
 
 @test "the daemons' units leave them few rights" {
 	systemd-analyze --version || skip "there is no systemd-analyze"
+	unit_holds clusterd 40
 	unit_holds lockd 40
 	unit_holds watchdogd 25
 }

@@ -1,15 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The units as they are installed, under a real systemd: what they take away leaves what the daemons need."""
 
-import pathlib
-
 import lio
 import lockd
 import multipath
+import service_manager
 from lab import case
 
-SOURCE = pathlib.Path(__file__).parents[3]
-UNITS = "/etc/systemd/system"
 # The kernel makes an array without mdadm: a mirror of one disk, with no superblock.
 ARRAY = """echo md0 >/sys/module/md_mod/parameters/new_array; cd /sys/block/md0/md
 echo none >metadata_version; echo raid1 >level; echo 1 >raid_disks; cat /sys/block/$1/dev >new_dev
@@ -19,13 +16,7 @@ VOLUME = "dmsetup --noudevsync create data --table '0 8192 linear /dev/md0 0'"
 
 def machine(lab, data="/dev/sg1", files=None, memory_mib=320, **hardware):
     """A guest in which both units run. Its first LUN is the lock disk, the second is for data."""
-    files = dict(files or {})
-    for name in ("lab", "sysinit", "basic"):
-        files[f"{UNITS}/{name}.target"] = "[Unit]\nDefaultDependencies=no\n"
-    for unit in ("lockd/daemon/lockd.service.in", "watchdog/watchdogd.service.in"):
-        files[f"{UNITS}/{(SOURCE / unit).stem}"] = (SOURCE / unit).read_text().replace("@SBINDIR@", "/usr/sbin")
-    # There is no journal.
-    files[f"{UNITS}/service.d/log.conf"] = "[Service]\nStandardOutput=append:/run/log.txt\n"
+    files = {**service_manager.files(), **(files or {})}
     files["/etc/default/watchdogd"] = 'WATCHDOGD_OPTIONS="--timeout 10"\n'
     files["/etc/default/lockd"] = f'LOCKD_OPTIONS="--node 1 --disk /dev/sg0 --guard db={data} --expiry node --lease 20s"\n'
     node = lockd.Node(lab, "a", 1, [lab.lun(), lab.lun()], files=files, memory_mib=memory_mib,
@@ -33,8 +24,7 @@ def machine(lab, data="/dev/sg1", files=None, memory_mib=320, **hardware):
     a = node.guest
     a.run("mkdir -p /var/tmp /etc/holdfast; chmod 755 /; module dm_mod && module raid1 && module ext4")
     a.run("holdfast key new && holdfast disk init --name lab --nodes 2 --locks 4 /dev/sg0")
-    lab.until(lambda: a.run_quietly("systemctl is-active lab.target").status == 0, 60, "systemd")
-    a.start("touch /run/log.txt; exec tail -f /run/log.txt >/dev/mark", name="log")
+    service_manager.wait_booted(lab, a)
     a.run("systemctl start lockd", within=90)
     return node
 
@@ -53,6 +43,7 @@ def serve(lab):
     a.run("kill -KILL $(pidof lockd)")
     a.wait_mark("lock db: taken over from a former lockd")
     a.run("systemctl start lockd", within=60)
+    a.run("systemctl restart watchdogd lockd", within=60)
     lab.check(command.status is None, "the command goes on under the lockd that systemd started anew")
     a.run(f"kill -KILL {command.pid}")
     a.run(f"holdfast lock run --wait 40 db -- sh -c '! ls /sys/block/{data}/holders | grep .'", within=60)

@@ -1,0 +1,29 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""systemd in a guest, with our units as they are installed."""
+
+import pathlib
+
+SOURCE = pathlib.Path(__file__).parents[2]
+UNITS = "/lib/systemd/system"
+OURS = ("watchdog/watchdogd.service.in", "lockd/daemon/lockd.service.in", "lockd/daemon/holdfast-pre.target.in",
+        "cluster/daemon/clusterd.service.in")
+BARE = "[Unit]\nDefaultDependencies=no\n"
+
+
+def files():
+    """For a guest's `files`: our units, and as few others as a boot and a poweroff need."""
+    units = {f"{name}.target": BARE for name in ("sysinit", "basic", "multi-user", "shutdown", "lab")}
+    for unit in OURS:
+        units[(SOURCE / unit).stem] = (SOURCE / unit).read_text().replace("@SBINDIR@", "/usr/sbin")
+    units["poweroff.target"] = BARE + "Requires=off.service\n"
+    units["off.service"] = (BARE + "Requires=shutdown.target\nAfter=shutdown.target\n"
+                            "[Service]\nExecStart=/bin/poweroff -f\n")
+    # There is no journal.
+    units["service.d/log.conf"] = "[Service]\nStandardOutput=append:/run/log.txt\n"
+    return {f"{UNITS}/{name}": text for name, text in units.items()}
+
+
+def wait_booted(lab, guest):
+    """What services say arrives as marks."""
+    lab.until(lambda: guest.run_quietly("systemctl is-active lab.target", within=120).status == 0, 120, "systemd")
+    guest.start("touch /run/log.txt; exec tail -n +1 -f /run/log.txt >/dev/mark", name="log")
