@@ -96,7 +96,8 @@ int lockd_watch_open(struct lockd *lockd, struct err *err)
 		return rc;
 	watch->renewed = since = clock_now();
 	/* Others rely on the reset at the end of the former's lease, until this one has its own (S5). */
-	if (lockd->options.expiry == LOCKD_EXPIRY_NODE && !mono_is_never(former)) {
+	if ((lockd->options.expiry == LOCKD_EXPIRY_NODE || lockd->resting > 0) &&
+	    !mono_is_never(former)) {
 		watch->is_owed = 1;
 		since = mono_min(since, mono_add_ms(former, -(int64_t)lockd->options.lease_ms));
 	}

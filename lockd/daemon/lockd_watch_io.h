@@ -18,6 +18,7 @@
  *  2. If that is old or missing and no lock depends on the lease, s is now. So the loss of all
  *     disks resets nobody (S8).
  *  3. A lock may be taken only if the last s is not later than the lease's stamp.
+ *  4. While commands of a former lockd are left, its deadline runs on until there is a lease.
  *
  * With --cluster lockd does not register, and publishes no watchdog. Its locks rest on clusterd's
  * registration, and nobody may conclude anything from its silence (S8).

@@ -501,7 +501,7 @@ static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
 	tick(locks);
 	for (struct lock_ask *ask = locks->asks; ask; ask = next) {
 		next = ask->next;
-		/* Also without a client: the next lockd gives the node up when the noted lease ends. */
+		/* Also without a client: the next lockd goes by the noted lease. */
 		if (!ask->is_held || !(ask->is_resting || (ask->call && !ask->is_over)) ||
 		    !mono_before(now, until) ||
 		    mono_diff_ms(ask->told_until, until) <

@@ -6,7 +6,7 @@
  * At first they rest on the lease of the former lockd. Its end is noted on their control groups:
  *
  *	kill_left before the end	commands that still run are killed
- *	at the end			a command that has not ended resets the node (S4)
+ *	at the end			watchdogd resets the node if one is left (S4; lockd_watch_io.h)
  *
  * A live `lock run` watches that lease itself, and comes back with the op "resume". A command without its `lock run`
  * is ended at once. When this lockd gets its first lease, the core adopts all commands, and releases the locks of
@@ -54,8 +54,6 @@ void lock_old_look(struct lockd_locks *locks, mono_t now)
 	int64_t kill_left_ms = lockd->options.lease_ms / LOCK_KILL_PART;
 
 	for (struct lock_ask *ask = locks->asks; ask; ask = ask->next) {
-		if (ask->is_old && ask->is_resting && mono_reached(now, ask->note.until))
-			lockd_give_up(lockd, "what runs under a former lockd's lock does not end");
 		if (ask->is_old && mono_reached(now, mono_add_ms(ask->note.until, -kill_left_ms)))
 			lock_run_end(ask->run);
 		else if (ask->is_adopted)

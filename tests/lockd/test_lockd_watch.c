@@ -27,6 +27,7 @@ struct holdfast_watchdog {
 
 static struct holdfast_watchdog client;
 static struct lockd lockd;
+static int has_former, is_former_next;
 static mono_t stamp; /* of the last heartbeat */
 
 /* ---- the rest of lockd ---- */
@@ -52,7 +53,7 @@ void lockd_event(struct lockd *of, enum lockd_topic topic, json_t *fields)
 	json_decref(fields);
 }
 
-/* ---- a watchdogd that has no other client ---- */
+/* ---- a watchdogd that has no other client than a former lockd ---- */
 
 int64_t watch_until_ns(uint32_t ms)
 {
@@ -74,7 +75,13 @@ int watch_link_send(struct watch_link *link, const struct watch_packet *packet, 
 int watch_link_receive(struct watch_link *link, struct watch_packet *packet, int64_t until_ns)
 {
 	(void)link, (void)until_ns;
-	*packet = (struct watch_packet){ .type = WATCH_STATUS, .status = { .clients = 0 } };
+	*packet = (struct watch_packet){ .type = WATCH_STATUS,
+					 .status = { .clients = has_former != 0 } };
+	if (is_former_next)
+		*packet = (struct watch_packet){ .type = WATCH_CLIENT,
+						 .client = { .name = "lockd-0-00000000",
+							     .left_ms = LEASE_MS - OLD_MS } };
+	is_former_next = has_former && !is_former_next;
 	return 0;
 }
 
@@ -145,6 +152,7 @@ static int end(void **state)
 {
 	(void)state;
 	lockd.resting = 0;
+	has_former = 0;
 	lockd_watch_close(&lockd);
 	return 0;
 }
@@ -181,6 +189,19 @@ static void no_lock_while_renewals_are_refused(void **state)
 	assert_true(lockd_watch_may_rest(&lockd, stamp));
 }
 
+/* Peers count from the last heartbeat of the former lockd. */
+static void a_restart_under_a_lock_keeps_the_deadline(void **state)
+{
+	struct err err = { 0 };
+
+	(void)state;
+	lockd_watch_close(&lockd);
+	has_former = 1;
+	lockd.resting = 1;
+	assert_int_equal(lockd_watch_open(&lockd, &err), 0);
+	assert_true(client.since_ns <= mono_add_ms(clock_now(), -OLD_MS).ns);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -188,6 +209,8 @@ int main(void)
 						end),
 		cmocka_unit_test_setup_teardown(a_holder_renews_from_its_heartbeat, begin, end),
 		cmocka_unit_test_setup_teardown(no_lock_while_renewals_are_refused, begin, end),
+		cmocka_unit_test_setup_teardown(a_restart_under_a_lock_keeps_the_deadline, begin,
+						end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -167,6 +167,18 @@ anew() {
 	petted_for 4
 }
 
+@test "a lockd without watchdog was killed, and its command is long over: the next one resets nobody" {
+	lock_start b run x -- sh -c 'touch "$0/begun"; exec sleep 1000' "$dir"
+	until_true test -e "$dir/begun"
+	signal KILL b
+	ran 122
+	# Longer than the rest of that lease.
+	petted_for 8
+	lease=10s node b 2
+	lock a run x --wait 60 -- true
+	petted_for 2
+}
+
 @test "a process of the command cannot be ended: the node is given up, and only then the lock goes over" {
 	[ -d /sys/fs/cgroup/freezer ] || skip "nothing here keeps a process from ending"
 	held_by_the_deaf
