@@ -22,10 +22,10 @@
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_state_io.h"
 #include "lockd/locks/lock_device_io.h"
+#include "lockd/locks/lock_note_io.h"
 
 enum {
-	NOTE_BYTES = 4096,
-	NOTE_DEVICES_BYTES = 3072, /* of that; the rest is bounded by itself */
+	NOTE_DEVICES_BYTES = 3072, /* of a note; the rest is bounded by itself */
 	AGAIN_MS = 50,
 	TELL_MS = 5000, /* between two reports of leftovers */
 	GIVE_UP_LEASES = 6,
@@ -54,6 +54,7 @@ struct lock_run {
 	char name[LOCK_NAME_MAX + 1];
 	char group[GROUP_NAME_BYTES]; /* empty: none */
 	int held;		      /* group_hold(); -1: not */
+	char *note_path;	      /* without a group; NULL: nothing is noted yet */
 	struct known client, leader;
 	json_t *devices; /* "8:16@7:/dev/sdb" ...; NULL: none, or they are free */
 	struct freeing *freeing;
@@ -98,7 +99,7 @@ int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err
 	char *text;
 	int rc;
 
-	if (!run->group[0])
+	if (run->is_over)
 		return 0;
 	object = json_pack(
 		"{s:I, s:i, s:s, s:s, s:I, s:I, s:I, s:I, s:I, s:I, s:I, s:I}", "cluster",
@@ -115,10 +116,15 @@ int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err
 	if (!text)
 		abort();
 	/* What is longer would not be read again. */
-	rc = strlen(text) < NOTE_BYTES ? group_note_set(run->group, text) : -E2BIG;
+	if (strlen(text) >= LOCK_NOTE_BYTES)
+		rc = -E2BIG;
+	else if (run->group[0])
+		rc = group_note_set(run->group, text);
+	else
+		rc = lock_note_write(run->lockd, &run->note_path, text);
 	free(text);
 	return rc ? err_set(err, RC_INTERNAL, NULL, "%s: cannot note its lock on it: %s",
-			    run->group, strerror(-rc))
+			    run->group[0] ? run->group : run->lockd->options.run_dir, strerror(-rc))
 		  : 0;
 }
 
@@ -200,6 +206,8 @@ static void run_drop(struct lock_run *run)
 	run->freeing = NULL;
 	json_decref(run->devices);
 	run->devices = NULL;
+	free(run->note_path);
+	run->note_path = NULL;
 	if (run->held >= 0)
 		close(run->held);
 	run->held = -1;
@@ -349,6 +357,8 @@ static void look_done(uv_work_t *work, int status)
 		return;
 	}
 	if (status == 0 && !run->is_left && !run->devices) {
+		if (run->note_path)
+			unlink(run->note_path);
 		run->is_over = 1;
 		run->over(run->context, NULL);
 		return;
@@ -555,7 +565,7 @@ static int run_take(struct search *search, struct lock_run *run)
 static void group_found(const char *name, void *context)
 {
 	struct search *search = context;
-	char text[NOTE_BYTES];
+	char text[LOCK_NOTE_BYTES];
 	struct lock_note note;
 	struct lock_run *run;
 	int rc, is_ours = -1;
@@ -579,12 +589,32 @@ static void group_found(const char *name, void *context)
 		run_drop(run);
 }
 
+static void file_found(const char *path, const char *text, void *context)
+{
+	struct search *search = context;
+	struct lock_run *run = run_make(search->lockd, "", NULL, search->over, NULL);
+	struct lock_note note;
+
+	run->note_path = strdup(path);
+	run->has_timer = run->note_path && note_read(text, run, &note) == 1 &&
+			 boot_timer_init(&run->again, &search->lockd->loop, again_fired, run) == 0;
+	if (run->has_timer) {
+		run->context = search->found(run, &note, search->context);
+		return;
+	}
+	search->rc = err_set(search->err, RC_STATE, "end that command, and remove the file",
+			     "%s: the command that it notes cannot be taken over", path);
+	run_drop(run);
+}
+
 int lock_runs_find(struct lockd *lockd, lock_run_found *found, lock_run_over *over, void *context,
 		   struct err *err)
 {
 	struct search search = { lockd, found, over, context, err, 0 };
 
-	/* Without the hierarchy of control groups, or without a former lockd, there is no command to find. */
+	if (lock_notes_each(lockd, file_found, &search, err) || search.rc)
+		return err->rc;
+	/* Without the hierarchy of control groups, or without a former lockd, there is no group to find. */
 	if (group_begin(err)) {
 		if (group_is_known() && lockd_state_last(lockd)->incarnation)
 			return err_set(

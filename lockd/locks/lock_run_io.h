@@ -19,6 +19,7 @@
  * tracer holds at its exit. Such a process runs no code any more, and the lock is free without it.
  *
  * Without a control group lockd knows the first process of the command and its process group, no more.
+ * The note is a file then (lock_note_io.h).
  *
  * Ownership: lock_run_open() and lock_runs_find() allocate; lock_run_free() lets go, the memory goes when
  * its thread is through.
@@ -56,7 +57,7 @@ struct lock_run_setup {
 int lock_run_open(struct lockd *lockd, const struct lock_run_setup *setup, lock_run_over *over,
 		  void *context, struct lock_run **opened, struct err *err);
 
-/* Write the note on the control group. 0, or an error: then the command must not begin. */
+/* Write the note. 0, or an error: then the command must not begin. */
 int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err *err);
 
 /* Has its `lock run` ended? */

@@ -241,6 +241,36 @@ silent_fuse() {
 	taken_over
 }
 
+# hold_ungrouped: a runs $mine without a control group; the command heeds no SIGTERM
+hold_ungrouped() {
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run --no-cgroup "$mine" -- sh -c \
+		'trap "" TERM; echo $$ >backend1; echo $$ >backend2; exec sleep 1000' 2>run.err 3>&- &
+	runner=$!
+	until_true test -s backend2
+	others+=("$runner" "$(cat backend2)")
+}
+
+@test "without a control group: all are killed, and the next lockd ends the command" {
+	timing+=(--lease 20s)
+	both
+	hold_ungrouped
+	crash a
+	killed "$runner"
+	daemon a 1
+	taken_over
+	run ! compgen -G "run/*.command"
+}
+
+@test "without a control group: the next lockd says goodbye only when the command is over" {
+	timing+=(--lease 20s)
+	both
+	hold_ungrouped
+	crash a
+	daemon a 1
+	stop a
+	taken_over
+}
+
 @test "no control groups: refused, and what to do" {
 	daemon a 1
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock run -125 setpriv --bounding-set=-sys_admin holdfast lock run x -- touch ran
