@@ -10,6 +10,7 @@
 #include "host/clock.h"
 #include "host/json.h"
 #include "lockd/guard/guard_say_io.h"
+#include "lockd/locks/lock_device_io.h"
 #include "lockd/locks/lock_io.h"
 
 static void call_gone(struct rpc_call *call)
@@ -98,6 +99,41 @@ static int guarded_run_check(const struct lock_ask *ask, const struct lock_run_s
 	return rc;
 }
 
+static int run_has_device(const struct lock_run *run, const char *device)
+{
+	char wanted[DEVICE_NUMBER_BYTES], number[DEVICE_NUMBER_BYTES];
+	const uint64_t sequence = lock_device_parse(device, wanted);
+	const json_t *own;
+	size_t i;
+
+	json_array_foreach (lock_run_devices(run), i, own) {
+		if (json_is_string(own) &&
+		    lock_device_parse(json_string_value(own), number) == sequence &&
+		    strcmp(number, wanted) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* The release of one lock would unmount the device under the command of the other. */
+static int devices_check(const struct lock_ask *ask, struct err *err)
+{
+	const json_t *item;
+	size_t i;
+
+	json_array_foreach (lock_run_devices(ask->run), i, item) {
+		const char *device = json_string_value(item);
+
+		for (const struct lock_ask *other = ask->locks->asks; other; other = other->next)
+			if (other->run && strcmp(other->name, ask->name) != 0 &&
+			    run_has_device(other->run, device))
+				return err_set(err, RC_CONFIG, "use one lock for one device",
+					       "lock %s: %s is a device of lock %s too", ask->name,
+					       strchr(device, '/'), other->name);
+	}
+	return 0;
+}
+
 /* Read from the request which process, control group and devices the command has. */
 static int run_read(struct rpc_call *call, struct lock_ask *ask, struct err *err)
 {
@@ -135,7 +171,7 @@ static void lock_ask_run(struct rpc_call *call)
 	}
 	ask = lock_ask_make(locks, name);
 	lock_ask_attach(ask, call);
-	if (run_read(call, ask, &err)) {
+	if (run_read(call, ask, &err) || devices_check(ask, &err)) {
 		ask->call = NULL;
 		call->gone = NULL;
 		lock_ask_free(locks, ask);

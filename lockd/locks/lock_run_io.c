@@ -496,6 +496,11 @@ int lock_run_open(struct lockd *lockd, const struct lock_run_setup *setup, lock_
 	return 0;
 }
 
+const json_t *lock_run_devices(const struct lock_run *run)
+{
+	return run->devices;
+}
+
 void lock_run_end(struct lock_run *run)
 {
 	const mono_t now = clock_now();

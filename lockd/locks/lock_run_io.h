@@ -60,6 +60,9 @@ int lock_run_open(struct lockd *lockd, const struct lock_run_setup *setup, lock_
 /* Write the note. 0, or an error: then the command must not begin. */
 int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err *err);
 
+/* The devices that it has yet to free, as lock_device_parse() takes them; NULL: none. The run owns them. */
+const json_t *lock_run_devices(const struct lock_run *run);
+
 /* Has its `lock run` ended? */
 int lock_run_is_alone(const struct lock_run *run);
 

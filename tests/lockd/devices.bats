@@ -218,6 +218,19 @@ block() { yes "$1" | head -c 4096; }
 	grep "is in use on this node" run.err
 }
 
+@test "a device belongs to one lock at a time" {
+	run_on a --device "$device" x -- sh -c 'touch held; until [ -e go ]; do sleep 0.05; done' 3>&- &
+	runner=$!
+	others+=("$runner")
+	until_true test -e held
+	ln -s "$device" alias
+	run -120 run_on a --device "$dir/alias" y -- true
+	[[ $output == *"/alias is a device of lock x too"* ]]
+	touch go
+	wait "$runner"
+	run_on a --device "$device" y -- true
+}
+
 @test "a loop device on a file of the device is detached" {
 	run_on a --device "$device" x -- sh -c '
 		mount "$0" point && truncate -s 1M point/image && losetup --find point/image' "$device"
