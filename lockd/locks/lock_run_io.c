@@ -140,8 +140,11 @@ static int note_read(const char *text, struct lock_run *run, struct lock_note *n
 
 	if (!name || !lock_name_ok(name) || !by || term < 1 || slot < 0 ||
 	    (is_ours && slot >= run->lockd->super.locks_max)) {
+		const int has_owner = member_number(object, "cluster") &&
+				      member_number(object, "node");
+
 		json_decref(object);
-		return -1;
+		return has_owner && !is_ours ? 0 : -1;
 	}
 	*note = (struct lock_note){ .slot = (uint32_t)slot,
 				    .term = (uint64_t)term,

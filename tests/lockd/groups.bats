@@ -41,6 +41,15 @@ hold() {
 	until_true eval '[ -s backend1 ] && [ -s backend2 ]'
 }
 
+# hold_ungrouped: a runs $mine without a control group; the command heeds no SIGTERM
+hold_ungrouped() {
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run --no-cgroup "$mine" -- sh -c \
+		'trap "" TERM; echo $$ >backend1; echo $$ >backend2; exec sleep 1000' 2>run.err 3>&- &
+	runner=$!
+	until_true test -s backend2
+	others+=("$runner" "$(cat backend2)")
+}
+
 # noted FILTER: of what lockd has noted on the command's group
 noted() {
 	in_hierarchy python3 -c 'import os, sys; print(os.getxattr(sys.argv[1], "user.holdfast.lock").decode())' \
@@ -241,15 +250,6 @@ silent_fuse() {
 	taken_over
 }
 
-# hold_ungrouped: a runs $mine without a control group; the command heeds no SIGTERM
-hold_ungrouped() {
-	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run --no-cgroup "$mine" -- sh -c \
-		'trap "" TERM; echo $$ >backend1; echo $$ >backend2; exec sleep 1000' 2>run.err 3>&- &
-	runner=$!
-	until_true test -s backend2
-	others+=("$runner" "$(cat backend2)")
-}
-
 @test "without a control group: all are killed, and the next lockd ends the command" {
 	timing+=(--lease 20s)
 	both
@@ -330,9 +330,12 @@ hold_ungrouped() {
 	killed "${pid[a]}" "$runner"
 	in_hierarchy python3 - "/mnt/$(group_of "$(cat backend1)")" >note <<-'PY'
 		import os, sys
-		print(os.getxattr(sys.argv[1], "user.holdfast.lock").decode())
-		os.setxattr(sys.argv[1], "user.holdfast.lock", b"{")
+		note = os.getxattr(sys.argv[1], "user.holdfast.lock")
+		print(note.decode())
+		# Cluster and node stay: without them no lockd of this machine would start, in any suite.
+		os.setxattr(sys.argv[1], "user.holdfast.lock", note.replace(b'"term"', b'"torn"'))
 	PY
+	daemon b 2
 	daemon_start a 1
 	ends a 1
 	logged a "its note cannot be read"
