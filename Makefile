@@ -156,7 +156,7 @@ $(eval $(call program,holdfast-iscsi,host/disk/iscsi,host base,libiscsi))
 $(B)/lib/libdisk.a: | $(B)/bin/holdfast-iscsi
 
 CLUSTERD_FOLDERS := $(patsubst %,cluster/%,daemon channels stores remote events)
-$(eval $(call program,clusterd,$(CLUSTERD_FOLDERS),cluster clusterclient lockdclient diskhb watch stream rpc host base,jansson libuv libsodium))
+$(eval $(call program,clusterd,$(CLUSTERD_FOLDERS),cluster clusterclient fencer lockdclient diskhb watch stream rpc host base,jansson libuv libsodium))
 $(eval $(call program,holdfast-power,cluster/power,fencer host base,libuv))
 $(B)/bin/clusterd: | $(B)/bin/holdfast-power
 

@@ -4,6 +4,10 @@
  */
 #include "cluster/client/clusterd_client_io.h"
 
+#include "base/cluster_conf.h"
+#include "host/clock.h"
+#include "host/json.h"
+
 const struct rpc_daemon clusterd_daemon = {
 	.name = "clusterd",
 	.socket = "/run/holdfast/clusterd.sock",
@@ -11,3 +15,53 @@ const struct rpc_daemon clusterd_daemon = {
 	.start = "start it: systemctl start clusterd",
 	.look = "see journalctl -u clusterd",
 };
+
+static int is_heard(const json_t *status, const json_t *node)
+{
+	const json_t *channel;
+	size_t i;
+
+	json_array_foreach (json_object_get(node, "channels"), i, channel) {
+		if (strncmp(member_text(channel, "name"), "lan", 3) == 0 &&
+		    !member_is(channel, "state", "down"))
+			return 1;
+	}
+	return member_is(status, "name", member_text(node, "name"));
+}
+
+json_t *clusterd_ask_all(const json_t *status, const char *op, int64_t timeout_ms)
+{
+	const mono_t late = mono_add_ms(clock_now(), timeout_ms);
+	const mono_t soon = mono_add_ms(clock_now(), timeout_ms / 10);
+	const json_t *nodes = json_object_get(status, "nodes");
+	json_t *answers = json_object(), *answer;
+	json_int_t ids[CLUSTER_NODES_MAX] = { 0 };
+	unsigned open = 0, heard = 0; /* a bit for each index of nodes */
+	struct rpc_client *client;
+	struct err err;
+
+	if (rpc_client_open(&client, &clusterd_daemon, NULL, late, &err) != 0)
+		return answers;
+	for (unsigned i = 0; i < CLUSTER_NODES_MAX && i < json_array_size(nodes); i++) {
+		const json_t *node = json_array_get(nodes, i);
+
+		if (rpc_client_post(client, op, json_pack("{s:s}", "on", member_text(node, "name")),
+				    &ids[i], &err) == 0)
+			open |= 1U << i;
+		heard |= (unsigned)is_heard(status, node) << i;
+	}
+	while (open && rpc_client_next(client, (open & heard) ? late : soon, &answer, &err) == 0) {
+		for (unsigned i = 0; i < CLUSTER_NODES_MAX; i++) {
+			if (!(open >> i & 1) || ids[i] != member_number(answer, "id"))
+				continue;
+			open &= ~(1U << i);
+			if (rpc_answer_judge(answer, &err) == 0)
+				json_object_set(answers,
+						member_text(json_array_get(nodes, i), "name"),
+						answer);
+		}
+		json_decref(answer);
+	}
+	rpc_client_close(client);
+	return answers;
+}

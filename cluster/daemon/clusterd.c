@@ -59,12 +59,21 @@ static int fail(const struct err *err)
 
 /* ---- the end ---- */
 
+static void parts_end(void)
+{
+	mono_t deadline = mono_add_ms(clock_now(), timing_beat_ms(clusterd.conf->member_ms) / 4);
+
+	FOR_EACH_PART (part, end)
+		part->end(&clusterd, deadline);
+}
+
 /* Not exit(): it would wait for a worker on a disk that hangs. */
 static void signalled(uv_signal_t *handle, int number)
 {
 	(void)handle;
 	if (number == SIGUSR1) {
 		daemon_log(DAEMON_INFO, "ends for a restart; what runs goes on");
+		parts_end();
 		_exit(0);
 	}
 	clusterd.is_ending = 1;
@@ -76,6 +85,7 @@ static void farewell_over(uv_timer_t *timer)
 	char priority[16];
 
 	(void)timer;
+	parts_end();
 	if (clusterd.is_ending && clusterd.state == CLUSTERD_HALTED) {
 		unlink(clusterd.socket);
 		_exit(0);

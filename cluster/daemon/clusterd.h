@@ -59,6 +59,8 @@ struct clusterd_part {
 	void (*changed)(struct clusterd *daemon);
 	/* An event of this node, as subscribers get it. */
 	void (*event)(struct clusterd *daemon, const json_t *event);
+	/* The process is about to end. This hook alone may wait, until the deadline. */
+	void (*end)(struct clusterd *daemon, mono_t deadline);
 	/* Add to the answer of `status`. */
 	void (*status)(struct clusterd *daemon, json_t *status);
 	/* As in struct dispatch_ops. The last two return 1 if the request is theirs; then one answer follows. */

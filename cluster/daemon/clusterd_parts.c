@@ -6,6 +6,10 @@
 
 /* clang-format off */
 #define PARTS(X) \
+	X(event_file)	/* events/event_file_io.c; these three begin before any event */ \
+	X(event_log)	/* events/event_log_io.c */ \
+	X(event_program) /* events/event_program_io.c */ \
+	X(history)	/* events/history_io.c */ \
 	X(server)	/* daemon/server_io.c */ \
 	X(status)	/* daemon/status_io.c */ \
 	X(ring)		/* channels/ring_io.c */ \

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/conf.h"
+#include "cluster/client/event.h"
 #include "cluster/daemon/memory_io.h"
 #include "cluster/daemon/node_io.h"
 #include "diskhb/key_io.h"
@@ -394,8 +395,9 @@ static void config_run(struct clusterd *daemon, struct rpc_call *call)
 static void delete_run(struct clusterd *daemon, struct rpc_call *call)
 {
 	static const char *const names[] = { CLUSTER_FILE_MEMBER, CLUSTER_FILE_FORMER,
-					     "network-keys", CLUSTER_FILE_APPLIED,
-					     CLUSTER_FILE_NAME };
+					     "network-keys",	  CLUSTER_FILE_APPLIED,
+					     CLUSTER_FILE_NAME,	  EVENT_FILE,
+					     EVENT_FILE_OLDER };
 	struct err err = { 0 };
 	char path[PATH_MAX];
 

@@ -2,17 +2,12 @@
  *
  * server_io.c - the socket of clusterd: finds the op of a request, and tells of events; see clusterd.h.
  */
-#include <time.h>
-
 #include "base/text.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "cluster/daemon/node_io.h"
+#include "cluster/events/events.h"
 #include "cluster/remote/remote.h"
 #include "host/json.h"
-
-static const char *const kinds[] = { "node",	  "view",    "quorum", "waiting", "channel",
-				     "interface", "arbiter", "fence",  "proof",	  "config",
-				     "command",	  "key",     "alarm",  NULL };
 
 static struct rpc_link to_ourselves;
 
@@ -25,25 +20,24 @@ void clusterd_event(struct clusterd *daemon, const char *kind, enum daemon_weigh
 		[DAEMON_FAULT] = "fault", [DAEMON_WARN] = "warning", [DAEMON_INFO] = "info"
 	};
 	char text[DAEMON_TEXT_BYTES];
-	struct timespec wall;
 	unsigned topic = 0;
 	json_t *event;
 	va_list ap;
 
-	while (kinds[topic] && strcmp(kinds[topic], kind) != 0)
+	while (event_kinds[topic] && strcmp(event_kinds[topic], kind) != 0)
 		topic++;
-	assert(kinds[topic]);
+	assert(event_kinds[topic]);
 	va_start(ap, fmt);
 	daemon_format(text, fmt, ap);
 	va_end(ap);
-	clock_gettime(CLOCK_REALTIME, &wall);
-	event = json_pack("{s:s, s:I, s:s, s:I, s:s, s:s}", "event", kind, "time_ms",
-			  (json_int_t)wall.tv_sec * 1000 + wall.tv_nsec / 1000000, "from",
+	event = json_pack("{s:s, s:s, s:I, s:s, s:s}", "event", kind, "from",
 			  clusterd_name(daemon, daemon->self), "epoch",
 			  (json_int_t)daemon->view->epoch, "weight", weights[weight], "text", text);
 	if (fields)
 		json_object_update_new(event, fields);
-	daemon_log(weight, "%s", text);
+	event_stamp(event);
+	if (!event_journal_send(weight, event))
+		daemon_log(weight, "%s", text);
 	FOR_EACH_PART (part, event)
 		part->event(daemon, event);
 	rpc_event(daemon->server, topic, event);
@@ -145,7 +139,7 @@ static int begin(struct clusterd *daemon, struct err *err)
 	const struct rpc_service service = { .name = "clusterd",
 					     .path = daemon->socket,
 					     .serves_all = daemon->conf->users_count > 0,
-					     .topics = kinds,
+					     .topics = event_kinds,
 					     .owner = daemon,
 					     .woke = woke,
 					     .run = call_run };

@@ -16,6 +16,8 @@ enum {
 	FILE_BYTES_MAX = 4 << 20, /* some ten thousand records, twice with PATH.1 */
 	LINE_BYTES_MAX = 16 << 10,
 	TEXT_BYTES_MAX = 1024, /* of one string in a record */
+	DIGEST_TARGETS = 32,
+	DIGEST_MAX = 256,
 };
 
 static const char *const kind_words[] = {
@@ -33,9 +35,9 @@ static json_t *text_json(const char *text)
 	return json_string(clean);
 }
 
-static char *record_line(const struct fence_history_record *r)
+static json_t *record_object(const struct fence_history_record *r)
 {
-	json_t *object = json_pack(
+	return json_pack(
 		"{s:I, s:s, s:o, s:o, s:o, s:o, s:o, s:i, s:s, s:s, s:s, s:b, s:b, s:b, s:I, s:o, "
 		"s:o}",
 		"time", (json_int_t)r->time_s, "kind", kind_words[r->kind], "operation",
@@ -45,6 +47,11 @@ static char *record_line(const struct fence_history_record *r)
 		r->state, "proof", r->proof, "off_proven", r->off_proven, "on_proven", r->on_proven,
 		"was_off", r->was_off, "elapsed_ms", (json_int_t)r->elapsed_ms, "message",
 		text_json(r->message), "operator", text_json(r->operator_name));
+}
+
+static char *record_line(const struct fence_history_record *r)
+{
+	json_t *object = record_object(r);
 	char *line = object ? json_dumps(object, JSON_COMPACT) : NULL;
 
 	json_decref(object);
@@ -140,7 +147,7 @@ static int kind_get(const json_t *object, enum fence_history_kind *kind)
 
 /* All members must be there and of their type, but identity and was_off, which older records do
  * not have; others are left to later versions. */
-static int record_read(const json_t *object, struct fence_history_record *r)
+int fence_history_parse(const json_t *object, struct fence_history_record *r)
 {
 	const char *identity;
 	int64_t level;
@@ -174,7 +181,7 @@ static int line_read(void *arg, const char *line, size_t bytes)
 	if (bytes == 0)
 		return 0;
 	object = line ? json_loadb(line, bytes, JSON_REJECT_DUPLICATES, NULL) : NULL;
-	if (json_is_object(object) && record_read(object, &record))
+	if (json_is_object(object) && fence_history_parse(object, &record))
 		stop = reader->cb(reader->arg, &record);
 	else
 		reader->skipped++;
@@ -191,5 +198,48 @@ int fence_history_read(const char *path,
 
 	if (skipped)
 		*skipped = reader.skipped;
+	return rc;
+}
+
+/* ---- digest ---- */
+
+struct digest {
+	json_t *latest; /* by what makes records alike; jansson keeps the order of insertion */
+	unsigned targets;
+};
+
+static int digest_note(void *arg, const struct fence_history_record *r)
+{
+	struct digest *digest = arg;
+	char key[TEXT_BYTES_MAX];
+
+	if (r->kind == FENCE_HISTORY_DEVICE)
+		snprintf(key, sizeof key, "%s %s %d%d %s %s %s %s", r->operation, r->result,
+			 r->off_proven, r->was_off, r->target, r->device, r->plugs, r->identity);
+	else if (strcmp(r->operation, "test") != 0)
+		snprintf(key, sizeof key, "%u", digest->targets++ % DIGEST_TARGETS);
+	else
+		return 0;
+	json_object_del(digest->latest, key);
+	json_object_set_new_nocheck(digest->latest, key, record_object(r));
+	if (json_object_size(digest->latest) > DIGEST_MAX)
+		json_object_del(digest->latest,
+				json_object_iter_key(json_object_iter(digest->latest)));
+	return 0;
+}
+
+int fence_history_digest(const char *path, size_t max_bytes, json_t *records, struct err *err)
+{
+	struct digest digest = { .latest = json_object() };
+	const int rc = fence_history_read(path, digest_note, &digest, NULL, err);
+	const char *key;
+	json_t *record;
+
+	json_object_foreach (digest.latest, key, record) {
+		json_array_append(records, record);
+	}
+	json_decref(digest.latest);
+	while (json_array_size(records) && json_dumpb(records, NULL, 0, JSON_COMPACT) > max_bytes)
+		json_array_remove(records, 0);
 	return rc;
 }

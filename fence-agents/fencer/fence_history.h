@@ -13,6 +13,7 @@
 #ifndef HOLDFAST_FENCE_HISTORY_H
 #define HOLDFAST_FENCE_HISTORY_H
 
+#include <jansson.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -62,5 +63,13 @@ int fence_history_append(const char *path, const struct fence_history_record *re
 int fence_history_read(const char *path,
 		       int (*cb)(void *arg, const struct fence_history_record *record), void *arg,
 		       size_t *skipped, struct err *err);
+
+/* What other nodes need of a history. Appends to the array, oldest first: of each device the latest record of
+ * each operation and outcome, and the latest target records that are no mere tests. The oldest go if the array
+ * would have more than max_bytes as text. */
+int fence_history_digest(const char *path, size_t max_bytes, json_t *records, struct err *err);
+
+/* One of those as a record, whose strings point into the object. Returns 0 if it is none. */
+int fence_history_parse(const json_t *object, struct fence_history_record *r);
 
 #endif
