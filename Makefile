@@ -160,7 +160,7 @@ $(eval $(call program,clusterd,$(CLUSTERD_FOLDERS),cluster clusterclient fencer 
 $(eval $(call program,holdfast-power,cluster/power,fencer host base,libuv))
 $(B)/bin/clusterd: | $(B)/bin/holdfast-power
 
-CLI_FOLDERS := cli $(patsubst %,cli/%,common cluster status fence disk key lock pr watchdog agent device)
+CLI_FOLDERS := cli $(patsubst %,cli/%,common cluster status explain fence disk key lock pr watchdog agent device)
 
 $(eval $(call program,fence_ipmi,fence-agents/ipmi,holdfast-agent base,OpenIPMI OpenIPMIposix OpenIPMIutils))
 $(eval $(call program,fence_lun,fence-agents/lun,holdfast-agent reservations lockdclient disk host base,jansson))

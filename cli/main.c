@@ -28,6 +28,7 @@
 #include "cli/common/options.h"
 #include "cli/device/cmd_device.h"
 #include "cli/disk/cmd_disk.h"
+#include "cli/explain/explain.h"
 #include "cli/fence/cmd_fence.h"
 #include "cli/key/cmd_key.h"
 #include "cli/lock/cmd_lock.h"
@@ -50,13 +51,19 @@ static int completion_run(struct cli *cli);
 static const struct command root_commands[] = {
 	{ .name = "status",
 	  .args = "",
-	  .summary = "is all well? fence devices, watchdog, disks, locks and nodes in one answer",
+	  .summary = "is all well? cluster, fence devices, watchdog, disks and locks in one answer",
 	  .details = "Each finding has its cause, its effect, and the next command. Nothing is "
 		     "switched.\n"
 		     "Fence devices are judged by their last test.",
 	  .options = status_options,
 	  .exits = "0 OK, 1 DEGRADED, 4 UNPROTECTED, 2 wrong use",
 	  .run = status_command },
+	{ .name = "explain",
+	  .args = "",
+	  .summary = "what has happened? what nodes, disks and the log know, as one story",
+	  .options = explain_options,
+	  .exits = "0 there is a story, 1 no cluster is known here, 2 wrong use",
+	  .run = explain_command },
 	{ .name = "cluster",
 	  .args = "SUBCOMMAND",
 	  .summary = "make a cluster, join it, watch it, and help it on",

@@ -16,4 +16,9 @@ int cluster_override_run(struct cli *cli);
 
 int cluster_confirm_run(struct cli *cli);
 
+extern const struct option_row cluster_events_options[];
+int cluster_events_run(struct cli *cli);
+
+int cluster_metrics_run(struct cli *cli);
+
 #endif

@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/err.h"
+
 /* In local time: "2026-05-02", and "2026-05-02 10:11:12". */
 void date_day(int64_t time_s, char *out, size_t size);
 void date_time(int64_t time_s, char *out, size_t size);
@@ -17,5 +19,8 @@ void date_time(int64_t time_s, char *out, size_t size);
 /* In UTC: "2026-05-02 10:11:12", and "2026-05-02T10:11:12Z". */
 void date_time_utc(int64_t time_s, char *out, size_t size);
 void date_iso(int64_t time_s, char *out, size_t size);
+
+/* The value of --since, a duration or a moment, in seconds since 1970; 0 for NULL. Returns 0 or RC_CONFIG. */
+int date_since(const char *text, int64_t *since_s, struct err *err);
 
 #endif

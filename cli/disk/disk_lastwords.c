@@ -2,6 +2,8 @@
  *
  * disk_lastwords.c - `holdfast disk lastwords`: the latest events of the nodes, from their slots.
  */
+#include "cli/disk/disk_lastwords.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,8 +19,16 @@ struct lines {
 	int found;
 };
 
-static void line_print(struct output *out, uint16_t node, const char *name,
-		       const struct words_line *line)
+/* Not before the disks are read: an error has no table. */
+static void table_begin(struct output *out)
+{
+	static const char *const headings[] = { "NODE", "NAME", "TIME", "SINCE BOOT", "WHAT" };
+
+	if (!out->in_table)
+		output_begin(out, headings, 5);
+}
+
+static void line_print(void *out, uint16_t node, const char *name, const struct words_line *line)
 {
 	char text[WORDS_LINE_MAX], number[12], when[32], boot[32];
 	json_t *object = json_object();
@@ -27,6 +37,7 @@ static void line_print(struct output *out, uint16_t node, const char *name,
 	snprintf(number, sizeof number, "%u", node);
 	snprintf(boot, sizeof boot, "%" PRIu64 ".%03u", line->boot_ms / 1000,
 		 (unsigned)(line->boot_ms % 1000));
+	table_begin(out);
 	output_row(out,
 		   (const struct output_cell[]){
 			   { number, STYLE_PLAIN },
@@ -66,7 +77,8 @@ static void lines_look(const struct session_disk *disk, const uint8_t *bytes, ui
 		memcpy(lines->name, beat.name, sizeof lines->name);
 }
 
-static void lines_print(struct output *out, uint16_t node, const struct lines *lines, unsigned last)
+static void lines_give(uint16_t node, const struct lines *lines, unsigned last,
+		       lastwords_take *take, void *context)
 {
 	uint64_t after = last && lines->words.next_line > last + 1
 				 ? lines->words.next_line - last - 1
@@ -74,9 +86,40 @@ static void lines_print(struct output *out, uint16_t node, const struct lines *l
 	struct words_line line;
 
 	while (words_next(&lines->words, after, &line)) {
-		line_print(out, node, lines->name, &line);
+		take(context, node, lines->name, &line);
 		after = line.number;
 	}
+}
+
+int disk_lastwords_read(const struct cli *cli, unsigned only, unsigned last, lastwords_take *take,
+			void *context, struct err *err)
+{
+	struct disk_session session;
+	struct lines *lines;
+	int rc;
+
+	lines = calloc(NODES_MAX, sizeof *lines);
+	if (!lines)
+		abort();
+	rc = session_open_areas(&session, cli, 1, 1, err);
+	if (rc == 0 && only > session.ordered[0]->area.super.nodes_max)
+		rc = err_set(err, RC_CONFIG, NULL, "node %u: the disk has slots 1 to %u", only,
+			     session.ordered[0]->area.super.nodes_max);
+	for (size_t d = 0; rc == 0 && d < session.count; d++) {
+		uint8_t *bytes;
+
+		rc = session_read_area(session.ordered[d], 0, &bytes, err);
+		for (uint16_t node = 1; rc == 0 && node <= session.ordered[d]->area.super.nodes_max;
+		     node++)
+			lines_look(session.ordered[d], bytes, node, &lines[node - 1]);
+		free(bytes);
+	}
+	for (unsigned i = 0; rc == 0 && i < NODES_MAX; i++)
+		if (lines[i].found && (!only || only == i + 1))
+			lines_give((uint16_t)(i + 1), &lines[i], last, take, context);
+	session_close(&session);
+	free(lines);
+	return rc;
 }
 
 static struct {
@@ -95,43 +138,15 @@ const struct option_row disk_lastwords_options[] = {
 
 int disk_lastwords_command(struct cli *cli)
 {
-	static const char *const headings[] = { "NODE", "NAME", "TIME", "SINCE BOOT", "WHAT" };
-	struct lines *lines;
-	struct disk_session session;
 	struct output out;
 	struct err err = { 0 };
-	int rc, status;
 
 	if (cli->args_count < 1 || cli->args_count > DISKS_MAX)
 		return cli_usage(cli, "give one to three disks");
-	lines = calloc(NODES_MAX, sizeof *lines);
-	if (!lines)
-		abort();
-	rc = session_open_areas(&session, cli, 1, 1, &err);
-	if (rc == 0 && given.node > session.ordered[0]->area.super.nodes_max)
-		rc = err_set(&err, RC_CONFIG, NULL, "node %u: the disk has slots 1 to %u",
-			     given.node, session.ordered[0]->area.super.nodes_max);
-	for (size_t d = 0; rc == 0 && d < session.count; d++) {
-		uint8_t *bytes;
-
-		rc = session_read_area(session.ordered[d], 0, &bytes, &err);
-		for (uint16_t node = 1; rc == 0 && node <= session.ordered[d]->area.super.nodes_max;
-		     node++)
-			lines_look(session.ordered[d], bytes, node, &lines[node - 1]);
-		free(bytes);
-	}
-	if (rc == 0) {
-		output_init(&out, cli);
-		output_begin(&out, headings, 5);
-		for (unsigned i = 0; i < NODES_MAX; i++)
-			if (lines[i].found && (!given.node || given.node == i + 1))
-				lines_print(&out, (uint16_t)(i + 1), &lines[i], given.last);
-		output_end(&out);
-		status = output_finish(&out, cli, CLI_EXIT_OK);
-	} else {
-		status = cli_fail(cli, &err);
-	}
-	session_close(&session);
-	free(lines);
-	return status;
+	output_init(&out, cli);
+	if (disk_lastwords_read(cli, given.node, given.last, line_print, &out, &err))
+		return cli_fail(cli, &err);
+	table_begin(&out);
+	output_end(&out);
+	return output_finish(&out, cli, CLI_EXIT_OK);
 }

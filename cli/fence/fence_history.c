@@ -171,53 +171,6 @@ static void past_show(struct past *past)
 	free(past->rows);
 }
 
-/* ---- --since ---- */
-
-/* "12h": so long ago. 0 when the text is no duration. */
-static int duration_read(const char *text, int64_t *seconds)
-{
-	static const struct {
-		char letter;
-		int64_t seconds;
-	} units[] = { { 's', 1 }, { 'm', 60 }, { 'h', 3600 }, { 'd', 86400 }, { 'w', 604800 } };
-	size_t digits = strspn(text, "0123456789");
-
-	if (digits == 0 || digits > 9 || strlen(text) != digits + 1)
-		return 0;
-	for (size_t i = 0; i < sizeof units / sizeof *units; i++)
-		if (text[digits] == units[i].letter) {
-			*seconds = strtoll(text, NULL, 10) * units[i].seconds;
-			return 1;
-		}
-	return 0;
-}
-
-/* A moment in local time, or as the JSON of the history has it. 0 when the text is none. */
-static int moment_read(const char *text, time_t now, int64_t *moment_s)
-{
-	static const char *const forms[] = { "%Y-%m-%dT%H:%M:%SZ", "%Y-%m-%d %H:%M:%S",
-					     "%Y-%m-%dT%H:%M:%S",  "%Y-%m-%d %H:%M",
-					     "%Y-%m-%d",	   "%H:%M" };
-
-	for (size_t i = 0; i < sizeof forms / sizeof *forms; i++) {
-		struct tm tm = { 0 };
-		const char *end;
-
-		/* A time alone is one of today. */
-		if (strcmp(forms[i], "%H:%M") == 0) {
-			localtime_r(&now, &tm);
-			tm.tm_sec = 0;
-		}
-		end = strptime(text, forms[i], &tm);
-		if (!end || *end)
-			continue;
-		tm.tm_isdst = -1;
-		*moment_s = (int64_t)(i == 0 ? timegm(&tm) : mktime(&tm));
-		return 1;
-	}
-	return 0;
-}
-
 static struct {
 	const char *since;
 	unsigned last; /* 0: all */
@@ -236,23 +189,6 @@ const struct option_row fence_history_options[] = {
 	{ .rows = options_output },
 	{ 0 },
 };
-
-static int since_read(const struct cli *cli, int64_t *since_s)
-{
-	time_t now = time(NULL);
-	int64_t seconds;
-
-	*since_s = 0;
-	if (!given.since || moment_read(given.since, now, since_s))
-		return 0;
-	if (!duration_read(given.since, &seconds))
-		return cli_usage(cli,
-				 "--since %s: expected a duration (30m, 12h, 7d) or a time "
-				 "(2026-05-02, \"2026-05-02 10:30\", 10:30)",
-				 given.since);
-	*since_s = (int64_t)now - seconds;
-	return 0;
-}
 
 static int past_read(struct past *past, const struct cli *cli)
 {
@@ -275,10 +211,11 @@ int fence_history_run(struct cli *cli)
 	struct past past = { .last = given.last, .tests = given.tests };
 	struct hostlist names;
 	void *memory = NULL;
-	int status = since_read(cli, &past.since_s);
+	struct err err;
+	int status = CLI_EXIT_OK;
 
-	if (status)
-		return status;
+	if (date_since(given.since, &past.since_s, &err))
+		return cli_usage(cli, "%s", err.text);
 	output_init(&past.out, cli);
 	if (cli->args_count > 0) {
 		status = fence_names_expand(cli, &names, &memory);

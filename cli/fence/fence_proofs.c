@@ -101,6 +101,11 @@ static int proof_note(void *arg, const struct fence_history_record *record)
 	return 0;
 }
 
+void fence_proofs_note(struct fence_proofs *proofs, const struct fence_history_record *record)
+{
+	proof_note(proofs, record);
+}
+
 int fence_proofs_load(struct fence_proofs *proofs, const struct fence_conf *conf, struct err *err)
 {
 	/* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers, one for each target */

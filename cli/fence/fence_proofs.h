@@ -16,6 +16,7 @@
 
 #include "base/err.h"
 #include "fence-agents/fencer/fence_conf.h"
+#include "fence-agents/fencer/fence_history.h"
 
 enum { FENCE_FAILURE_MAX = 256 };
 
@@ -39,6 +40,9 @@ struct fence_proofs {
 
 int fence_proofs_load(struct fence_proofs *proofs, const struct fence_conf *conf, struct err *err);
 void fence_proofs_free(struct fence_proofs *proofs);
+
+/* Take a record of another history as the latest. */
+void fence_proofs_note(struct fence_proofs *proofs, const struct fence_history_record *record);
 
 /* Whole days since then, not below 0; the history's clock is the wall's. */
 long fence_proof_age_days(int64_t time_s, int64_t now_s);

@@ -46,10 +46,13 @@ static json_t *answer_make(const struct cli *cli, struct output *out, enum surve
 	struct survey survey;
 
 	survey_begin(&survey, cli, out);
+	survey_cluster(&survey);
+	survey_links(&survey);
 	survey_lockd(&survey);
 	survey_watchdog(&survey);
 	survey_fence(&survey);
 	survey_nodes(&survey);
+	survey_losses(&survey);
 	if (!anything_is_used(&survey))
 		survey_find(&survey, SURVEY_UNPROTECTED, "nothing stops a node that has failed",
 			    "man holdfast.conf (fence devices), man watchdogd, man lockd",
@@ -92,14 +95,15 @@ static void findings_print(struct output *out, const json_t *answer, int advice)
 	}
 }
 
-static void parts_print(struct output *out, const json_t *answer)
+/* Either the losses, which need no first column, or all other parts. */
+static void parts_print(struct output *out, const json_t *answer, int losses)
 {
-	static const char *const headings[] = { "PART", "NAME", "STATE", "DETAIL" };
+	static const char *const headings[][4] = { { "PART", "NAME", "STATE", "DETAIL" },
+						   { "IF IT DIED NOW", "RESULT", "HOW" } };
+	const size_t columns = losses ? 3 : 4;
 	const json_t *part;
 	size_t i;
 
-	output_line(out, STYLE_PLAIN, "%s", "");
-	output_begin(out, headings, 4);
 	json_array_foreach (json_object_get(answer, "parts"), i, part) {
 		enum output_style style = level_style(part, "level");
 		const struct output_cell cells[] = {
@@ -109,7 +113,13 @@ static void parts_print(struct output *out, const json_t *answer)
 			{ member_text(part, "detail"), STYLE_PLAIN },
 		};
 
-		output_row(out, cells, 4);
+		if (member_is(part, "part", "loss") != losses)
+			continue;
+		if (!out->in_table) {
+			output_line(out, STYLE_PLAIN, "%s", "");
+			output_begin(out, headings[losses], columns);
+		}
+		output_row(out, cells + losses, columns);
 	}
 	output_end(out);
 }
@@ -124,7 +134,8 @@ static void answer_print(struct output *out, json_t *answer)
 	if (watches)
 		field_print(out, "  seen:", now, STYLE_FAINT);
 	findings_print(out, answer, 0);
-	parts_print(out, answer);
+	parts_print(out, answer, 0);
+	parts_print(out, answer, 1);
 	findings_print(out, answer, 1);
 	date_iso(time(NULL), now, sizeof now);
 	object_put_text(out, object, "time", now);

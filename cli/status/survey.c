@@ -53,6 +53,18 @@ void survey_part(struct survey *survey, const char *part, const char *name, cons
 	append(survey, survey->parts, row);
 }
 
+void survey_clause(char *text, size_t size, const char *between, const char *fmt, ...)
+{
+	size_t used = strlen(text);
+	va_list ap;
+
+	snprintf(text + used, size - used, "%s", used ? between : "");
+	used = strlen(text);
+	va_start(ap, fmt);
+	vsnprintf(text + used, size - used, fmt, ap);
+	va_end(ap);
+}
+
 /* An earlier finding that says the same of another machine, or NULL. */
 static json_t *finding_same(const struct survey *survey, const char *part, enum survey_level level,
 			    const char *cause)
@@ -60,7 +72,7 @@ static json_t *finding_same(const struct survey *survey, const char *part, enum 
 	json_t *finding;
 	size_t i;
 
-	if (strcmp(part, "node") != 0 && strcmp(part, "fence") != 0)
+	if (strcmp(part, "node") != 0 && strcmp(part, "fence") != 0 && strcmp(part, "loss") != 0)
 		return NULL;
 	json_array_foreach (survey->findings, i, finding) {
 		if (member_is(finding, "cause", cause) &&
@@ -137,8 +149,9 @@ static void finding_name(struct survey *survey, json_t *finding)
 	qsort(names, count, sizeof *names, name_compare);
 	hostlist_fold(names, count, list, sizeof list);
 	free(names);
-	snprintf(text, sizeof text, "%s %s: %s", member_text(finding, "part"), list,
-		 member_text(finding, "cause"));
+	snprintf(text, sizeof text, "%s %s: %s",
+		 member_is(finding, "part", "loss") ? "loss of" : member_text(finding, "part"),
+		 list, member_text(finding, "cause"));
 	if (list[0])
 		object_put_text(survey->out, finding, "cause", text);
 	if (!mark)
@@ -167,6 +180,8 @@ json_t *survey_end(struct survey *survey)
 	if (!answer)
 		survey->out->lost = 1;
 	json_decref(survey->findings);
+	json_decref(survey->reports);
+	json_decref(survey->fences);
 	json_decref(survey->lockd);
 	json_decref(survey->targets);
 	json_decref(survey->holders);

@@ -25,9 +25,14 @@ struct survey {
 	enum survey_level level;
 	json_t *parts, *findings; /* arrays, as in holdfast-status(8) */
 	json_t *lockd;		  /* its answer to "status"; NULL without one */
-	json_t *targets;	  /* by name of fence target: true unless every level is broken */
-	int is_guarded;	 /* there are guards, and reservations enforce each lock that is held */
-	json_t *holders; /* by name of node: true if it holds a lock */
+	json_t *targets;	  /* by name of fence target: true if a level can stop it */
+	int is_guarded;	  /* there are guards, and reservations enforce each lock that is held */
+	json_t *holders;  /* by name of node: true if it holds a lock */
+	int can_eject;	  /* there are guards, and all their disks reserve */
+	int is_clustered; /* this machine is a node of clusterd, whether that answers or not */
+	json_t *reports,
+		*fences; /* by name of node: its clusterd's answers to "status" and "fences" */
+	const json_t *cluster; /* the report that knows best; NULL without any */
 };
 
 void survey_begin(struct survey *survey, const struct cli *cli, struct output *out);
@@ -44,6 +49,10 @@ void survey_part(struct survey *survey, const char *part, const char *name, cons
 void survey_find(struct survey *survey, enum survey_level level, const char *effect,
 		 const char *next, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 
+/* Add to a text; `between` comes first unless the text is empty. */
+void survey_clause(char *text, size_t size, const char *between, const char *fmt, ...)
+	__attribute__((format(printf, 4, 5)));
+
 /* Put the finding with that cause behind the others of its level. */
 void survey_demote(struct survey *survey, const char *cause);
 
@@ -51,12 +60,15 @@ void survey_demote(struct survey *survey, const char *cause);
 const char *survey_level_word(enum survey_level level);
 
 /* The subjects, in the order in which they must be called. */
-void survey_lockd(struct survey *survey); /* sets lockd, is_guarded and holders */
+void survey_cluster(struct survey *survey); /* sets is_clustered, reports, fences and cluster */
+void survey_links(struct survey *survey);
+void survey_lockd(struct survey *survey); /* sets lockd, is_guarded, can_eject and holders */
 void survey_watchdog(struct survey *survey);
 void survey_fence(struct survey *survey); /* sets targets */
-void survey_nodes(struct survey *survey);
+void survey_nodes(struct survey *survey); /* of a lockd without clusterd */
+void survey_losses(struct survey *survey);
 
-/* Does lockd know the machine? Then survey_nodes() weighs all means to stop it. */
+/* Is the machine a node? Then one of the last two weighs all means to stop it. */
 int survey_is_node(const struct survey *survey, const char *name);
 
 #endif

@@ -13,12 +13,14 @@
 #include <unistd.h>
 
 #include "cli/common/date.h"
+#include "cli/common/members.h"
 #include "cli/common/options.h"
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_outlets.h"
 #include "cli/fence/fence_proofs.h"
 #include "cli/status/survey.h"
 #include "fence-agents/fencer/agent_catalog.h"
+#include "fence-agents/fencer/fence_effect.h"
 
 #define TEST "holdfast fence test NAMES"
 #define TEST_FOR_REAL "holdfast fence test --for-real NAMES (cuts the power)"
@@ -100,6 +102,17 @@ static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, stru
 	return GRADE_UNTESTED;
 }
 
+static void age_add(char *text, size_t size, int64_t proven_s)
+{
+	const long days = fence_proof_age_days(proven_s, time(NULL));
+
+	if (days == 0)
+		survey_clause(text, size, " ", "(proven within a day)");
+	else
+		survey_clause(text, size, " ", "(proven %ld day%s ago)", days,
+			      days == 1 ? "" : "s");
+}
+
 static void target_row(struct survey *survey, const struct evidence *e, size_t t, enum grade grade)
 {
 	static const char *const words[] = { "broken", "untested", "answers", "proven" };
@@ -117,6 +130,8 @@ static void target_row(struct survey *survey, const struct evidence *e, size_t t
 			 : leg->level == leg[-1].level ? " + "
 						       : ", then ",
 			 label);
+		if (survey->cluster && e->proofs.pasts[t][i].success_s > 0)
+			age_add(text, sizeof text, e->proofs.pasts[t][i].success_s);
 		if (e->proofs.pasts[t][i].tried_s > tried_s)
 			tried_s = e->proofs.pasts[t][i].tried_s;
 	}
@@ -131,6 +146,7 @@ static void target_look(struct survey *survey, const struct evidence *e, size_t 
 	const struct fence_target *target = &e->conf->targets[t];
 	enum grade best = GRADE_BROKEN, worst = GRADE_PROVEN, level = GRADE_PROVEN;
 	struct fault fault = { 0 }, worst_fault = { 0 };
+	int works = 0;
 
 	for (size_t i = 0; i < target->legs_count; i++) {
 		enum grade grade = leg_grade(e, t, i, &fault);
@@ -144,10 +160,15 @@ static void target_look(struct survey *survey, const struct evidence *e, size_t 
 		    target->legs[i + 1].level == target->legs[i].level)
 			continue;
 		best = level > best ? level : best;
+		/* Only a cut of power ends a node for clusterd without a human. */
+		works = works || (level != GRADE_BROKEN &&
+				  (!survey->cluster ||
+				   fence_level_effect(e->conf, target, target->legs[i].level) ==
+					   FENCE_CUTS_POWER));
 		level = GRADE_PROVEN;
 	}
 	target_row(survey, e, t, best);
-	object_put_boolean(survey->out, survey->targets, target->name, best != GRADE_BROKEN);
+	object_put_boolean(survey->out, survey->targets, target->name, works);
 	if (best == GRADE_BROKEN)
 		survey_find(
 			survey,
@@ -164,6 +185,41 @@ static void target_look(struct survey *survey, const struct evidence *e, size_t 
 			    e->conf->test_age_days);
 }
 
+static int record_compare(const json_t *a, const json_t *b)
+{
+	const int order = member_compare(a, b, "time");
+
+	return order ? order : strcmp(member_text(a, "node"), member_text(b, "node"));
+}
+
+/* In a cluster, a device is mostly tried from another node than its own. */
+static int proofs_load(const struct survey *survey, struct fence_proofs *proofs,
+		       const struct fence_conf *conf, struct err *err)
+{
+	json_t *records, *answer, *object;
+	struct fence_history_record record;
+	const char *node;
+	size_t i;
+
+	if (fence_proofs_load(proofs, conf, err))
+		return err->rc;
+	/* The digests have our own latest records too, so the newest of all comes last. */
+	records = json_array();
+	json_object_foreach (survey->fences, node, answer) {
+		json_array_foreach (json_object_get(answer, "records"), i, object) {
+			json_object_set_new(object, "node", json_string(node));
+			json_array_append(records, object);
+		}
+	}
+	array_sort(records, record_compare);
+	json_array_foreach (records, i, object) {
+		if (fence_history_parse(object, &record))
+			fence_proofs_note(proofs, &record);
+	}
+	json_decref(records);
+	return 0;
+}
+
 void survey_fence(struct survey *survey)
 {
 	const char *path = survey->cli->conf_path;
@@ -175,9 +231,10 @@ void survey_fence(struct survey *survey)
 		survey_part(survey, "fence", "", "not used", "there is no %s", path);
 		return;
 	}
-	if (fence_conf_load(path, &conf, &err) || fence_proofs_load(&e.proofs, conf, &err)) {
+	if (fence_conf_load(path, &conf, &err) || proofs_load(survey, &e.proofs, conf, &err)) {
 		survey_part(survey, "fence", "", "unknown", "%s", path);
-		survey_find(survey, survey->lockd ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
+		survey_find(survey,
+			    survey->lockd || survey->cluster ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
 			    conf ? "it is not known whether the fence devices work"
 				 : "no machine can be fenced from here",
 			    err.next[0] ? err.next : "holdfast fence list", "%s", err.text);

@@ -20,12 +20,26 @@ enum { ANSWER_MS = 3000, RECORD_MS = 1000, TEXT_BYTES = 512 };
 #define DAMAGE_NEXT "see DAMAGE in man 8 holdfast-disk"
 #define NO_LOCKS "this node can neither hold a lock nor take one over"
 
-/* Should lockd run here? It should if its socket is named, or if it has run before. */
-static int lockd_is_expected(void)
+static int cluster_has_disks(const json_t *status)
+{
+	const json_t *arbiter;
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "arbiters"), i, arbiter) {
+		if (member_is(arbiter, "kind", "disk"))
+			return 1;
+	}
+	return member_number(status, "guards") > 0;
+}
+
+/* Should lockd run here? Without a cluster it should if its socket is named, or if it has run before. */
+static int lockd_is_expected(const struct survey *survey)
 {
 	const char *socket = getenv("HOLDFAST_LOCKD_SOCKET");
 	glob_t found;
 
+	if (survey->cluster)
+		return cluster_has_disks(survey->cluster);
 	if (socket && socket[0])
 		return strcmp(socket, "none") != 0;
 	if (glob(LOCKD_STATE_DIR "/lockd-*.incarnation", 0, NULL, &found) != 0)
@@ -43,7 +57,7 @@ static void silence_explain(struct survey *survey, const struct err *err)
 			    err->rc == RC_PRIVILEGE ? "sudo holdfast status"
 						    : "journalctl -u lockd",
 			    "%s", err->text);
-	} else if (lockd_is_expected()) {
+	} else if (lockd_is_expected(survey)) {
 		survey_part(survey, "lockd", "", "stopped", "it does not run");
 		survey_find(survey, SURVEY_UNPROTECTED, NO_LOCKS, "systemctl start lockd", "%s",
 			    err->text);
@@ -106,6 +120,15 @@ static void disk_look(struct survey *survey, const json_t *disk)
 			    "%s", damage);
 	if (strcmp(state, "good") == 0)
 		return;
+	/* S8: under clusterd, locks rest on the lease of the view. */
+	if (survey->is_clustered) {
+		survey_find(survey, SURVEY_DEGRADED,
+			    has_majority ? "locks depend on the other disks"
+					 : "commands go on, but this node can take no lock",
+			    next, "it does not work on this node (%s)",
+			    url[0] ? state : member_text(disk, "why"));
+		return;
+	}
 	survey_find(survey, has_majority ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
 		    has_majority ? "locks still work; the loss of one more disk ends them"
 		    : member_is(json_object_get(survey->lockd, "lease"), "expiry", "node")
@@ -350,6 +373,7 @@ void survey_lockd(struct survey *survey)
 	json_array_foreach (guards, i, item) {
 		guard_look(survey, item);
 	}
+	survey->can_eject = survey->is_guarded;
 	if (health_has_majority(survey->lockd) && member_is(survey->lockd, "state", "active"))
 		locks_look(survey);
 	own_locks_look(survey);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cli/common/members.h"
 #include "cli/lock/health.h"
 #include "cli/status/survey.h"
 #include "host/json.h"
@@ -17,6 +18,8 @@ int survey_is_node(const struct survey *survey, const char *name)
 	const json_t *peer;
 	size_t i;
 
+	if (member_named(survey->cluster, "nodes", name))
+		return 1;
 	json_array_foreach (json_object_get(survey->lockd, "peers"), i, peer) {
 		if (member_is(peer, "name", name) && !member_is(peer, "state", "left"))
 			return 1;
@@ -118,7 +121,7 @@ void survey_nodes(struct survey *survey)
 	const json_t *status = survey->lockd, *peers = json_object_get(status, "peers"), *peer;
 	size_t i, others = 0;
 
-	if (!status)
+	if (!status || survey->is_clustered)
 		return;
 	node_look(survey, status, "this node", member_number(status, "dead_ms") > 0);
 	if (member_is(json_object_get(status, "watchdog"), "state", "refused"))

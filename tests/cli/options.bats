@@ -36,6 +36,8 @@ declared() {
 		declared "holdfast-$area.8" "${options[@]}" || { echo "^ holdfast-$area.8"; failed=1; }
 	done
 	[ "$failed" -eq 0 ]
+	mapfile -t options < <(offered explain --)
+	declared holdfast-explain.8 "${options[@]}"
 	mapfile -t options < <(offered status --)
 	declared holdfast-status.8 "${options[@]}"
 }

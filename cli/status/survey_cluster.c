@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * survey_cluster.c - the cluster and its nodes, as all clusterds that answer see them; see survey.h.
+ *
+ * The view is taken from the coordinator, and each node tells of itself. So every node gives the same answer.
+ */
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/common/members.h"
+#include "cli/status/survey.h"
+#include "cluster/client/clusterd_client_io.h"
+#include "host/cluster_file.h"
+
+enum { ANSWER_MS = 5000, TEXT_BYTES = 1024 };
+
+#define NOTHING_RUNS "it runs nothing, and cannot take over"
+
+static void silence_explain(struct survey *survey, const struct err *err)
+{
+	const int is_stopped = err->rc == RC_UNREACHABLE;
+	char path[PATH_MAX];
+
+	if (is_stopped && access(cluster_file_path(path, CLUSTER_FILE_APPLIED), F_OK) != 0)
+		return;
+	survey->is_clustered = 1;
+	survey_part(survey, "cluster", "", "unknown", "clusterd %s",
+		    is_stopped ? "does not run" : "could not be asked");
+	survey_find(survey, SURVEY_UNPROTECTED,
+		    is_stopped ? "this node takes no part; what it still runs ends with its lease"
+			       : "nothing is known about the cluster",
+		    is_stopped		      ? "systemctl start clusterd"
+		    : err->rc == RC_PRIVILEGE ? "sudo holdfast status"
+					      : "journalctl -u clusterd",
+		    "%s", err->text);
+}
+
+/* Of those with quorum the newest view, and of that its coordinator. */
+static int report_is_better(const json_t *one, const json_t *best)
+{
+	const int order = member_compare(one, best, "epoch");
+
+	return member_is_true(one, "quorate") &&
+	       (!member_is_true(best, "quorate") || order > 0 ||
+		(order == 0 && member_is(one, "coordinator", member_text(one, "name"))));
+}
+
+/* ---- a node that is lost ---- */
+
+/* The resources with a proof, or those without. */
+static const char *resources_text(const json_t *node, int is_proven, char text[TEXT_BYTES])
+{
+	static const char *const resources[] = { "data", "addresses", "processes" };
+	const json_t *proof = json_object_get(node, "proof");
+
+	snprintf(text, TEXT_BYTES, "%s", member_text(proof, "data"));
+	if (is_proven && member_is(proof, "addresses", text) && member_is(proof, "processes", text))
+		return text;
+	text[0] = '\0';
+	for (size_t i = 0; i < sizeof resources / sizeof *resources; i++) {
+		const char *means = member_text(proof, resources[i]);
+
+		if (is_proven == (means[0] != '\0'))
+			survey_clause(text, TEXT_BYTES, ", ", "%s%s%s", resources[i],
+				      is_proven ? " by " : "", means);
+	}
+	return text;
+}
+
+static void lost_look(struct survey *survey, const json_t *node)
+{
+	const int needs_device = member_number(survey->cluster, "guards") > 0 &&
+				 !member_text(json_object_get(node, "proof"), "data")[0];
+	int ends_by_itself = member_number(node, "reset_ms") > 0 && !needs_device;
+	char open[TEXT_BYTES], why[TEXT_BYTES] = "";
+	const json_t *attempt;
+	size_t i;
+
+	if (!resources_text(node, 0, open)[0]) {
+		survey_find(survey, SURVEY_DEGRADED,
+			    "it may join when no request to fence it is left", "holdfast explain",
+			    "it was lost, and its end is proven");
+		return;
+	}
+	if (member_count(node, "fencing") == 0 && member_is_true(node, "has_power"))
+		ends_by_itself = 1; /* the drain */
+	json_array_foreach (json_object_get(node, "fencing"), i, attempt) {
+		if (member_number(attempt, "failures") == 0)
+			ends_by_itself = 1;
+		else
+			survey_clause(
+				why, sizeof why, "", "; fencing by %s has failed %lld time(s): %s",
+				member_text(attempt, "means"), member_number(attempt, "failures"),
+				member_text(attempt, "why"));
+	}
+	survey_find(survey, ends_by_itself ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
+		    ends_by_itself ? "these are taken over once their end is proven"
+				   : "these are not taken over until fencing works, or you act",
+		    ends_by_itself ? "holdfast status --watch"
+				   : "switch it off yourself, then: holdfast cluster confirm NAMES",
+		    "it was lost, and may still use its %s%s", open, why);
+}
+
+/* ---- any node ---- */
+
+/* What only the node itself knows. */
+static void report_look(struct survey *survey, const json_t *report)
+{
+	const json_t *watchdog = json_object_get(report, "watchdog");
+	const json_t *events = json_object_get(report, "events");
+
+	if (member_is(watchdog, "state", "refused"))
+		survey_find(survey, SURVEY_UNPROTECTED, "it gets no lease, and may be reset",
+			    "on NAMES: holdfast watchdog status", "its watchdog is not renewed: %s",
+			    member_text(watchdog, "why"));
+	if (member_is_true(report, "quorate") &&
+	    !member_is_true(json_object_get(report, "config"), "in_force"))
+		survey_find(survey, SURVEY_DEGRADED, "the former votes and arbiters still count",
+			    "holdfast status --watch; if it stays so: holdfast explain",
+			    "its configuration is not in force yet");
+	if (member_text(events, "program_why")[0])
+		survey_find(survey, SURVEY_DEGRADED, "you may not be told of a failure",
+			    "on NAMES: mend it; the next event tries it again", "EVENT_PROGRAM %s",
+			    member_text(events, "program_why"));
+	if (member_text(events, "file_why")[0])
+		survey_find(survey, SURVEY_ADVICE, "holdfast explain will have gaps",
+			    "on NAMES: df", "%s", member_text(events, "file_why"));
+}
+
+static void member_look(struct survey *survey, const json_t *node, const json_t *report)
+{
+	if (member_is_true(node, "slow") ||
+	    (!member_is_true(node, "replica") && member_number(node, "votes") > 0))
+		survey_find(survey, SURVEY_DEGRADED,
+			    "it keeps what it runs, but cannot vote until it has caught up",
+			    "on NAMES: df /var/lib/holdfast; journalctl -u clusterd", "%s",
+			    member_is_true(node, "slow") ? "its own disk is slow or full"
+							 : "it lags behind the log");
+	if (!report)
+		survey_find(survey, SURVEY_DEGRADED, "its channels and its watchdog are not known",
+			    "holdfast status --watch; if it stays so, let TCP pass to CLUSTER_PORT",
+			    "it does not answer commands");
+	else if (!member_is_true(report, "quorate") && member_is_true(survey->cluster, "quorate"))
+		survey_find(survey, SURVEY_DEGRADED, "it starts nothing", "holdfast explain", "%s",
+			    member_text(report, "why"));
+	if (member_is_true(node, "paused"))
+		survey_find(survey, SURVEY_ADVICE, "it keeps what it runs, and takes nothing new",
+			    "man cmmodnode", "it is paused");
+}
+
+static void node_row(struct survey *survey, const json_t *node, const char *state)
+{
+	const char *name = member_text(node, "name");
+	const json_t *watchdog = json_object_get(json_object_get(survey->reports, name),
+						 "watchdog");
+	char text[TEXT_BYTES] = "", proven[TEXT_BYTES];
+
+	if (strcmp(state, "member") == 0) {
+		const json_int_t votes = member_is_true(node, "replica")
+						 ? member_number(node, "votes")
+						 : 0;
+
+		snprintf(text, sizeof text, "%lld vote%s%s", votes, votes == 1 ? "" : "s",
+			 member_is(survey->cluster, "coordinator", name) ? ", coordinator" : "");
+	}
+	if (member_number(watchdog, "timeout_ms") > 0)
+		survey_clause(text, sizeof text, ", ", "%s watchdog of %g s",
+			      member_text(watchdog, "proof"),
+			      (double)member_number(watchdog, "timeout_ms") / 1e3);
+	if (member_is_true(node, "cut_off"))
+		survey_clause(text, sizeof text, "; ", "alive on the lock disk, but cut off");
+	if ((strcmp(state, "down") == 0 || member_has(survey->cluster, "lost", name)) &&
+	    resources_text(node, 1, proven)[0])
+		survey_clause(text, sizeof text, "; ", "last proof: %s", proven);
+	survey_part(survey, "node", name, state, "%s", text);
+}
+
+static void node_look(struct survey *survey, const json_t *node)
+{
+	const char *name = member_text(node, "name"), *state = member_text(node, "state");
+	const json_t *report = json_object_get(survey->reports, name);
+	const int is_lost = member_is_true(survey->cluster, "quorate") &&
+			    member_has(survey->cluster, "lost", name);
+
+	if (member_is(report, "state", "halted") && !is_lost)
+		state = "halted";
+	node_row(survey, node, state);
+	if (is_lost)
+		lost_look(survey, node);
+	if (member_is_true(report, "ejected"))
+		survey_find(survey, SURVEY_DEGRADED,
+			    "it may hold old data in memory, so it stays out",
+			    "on NAMES: systemctl reboot", "it was ejected from the data disks");
+	else if (strcmp(state, "member") == 0)
+		member_look(survey, node, report);
+	else if (strcmp(state, "halted") == 0)
+		survey_find(survey, SURVEY_DEGRADED, NOTHING_RUNS, "on NAMES: cmrunnode",
+			    "it is halted");
+	else if (member_is_true(survey->cluster, "quorate") && !is_lost)
+		survey_find(survey, SURVEY_DEGRADED, NOTHING_RUNS, "holdfast explain", "it is %s",
+			    state);
+	report_look(survey, report);
+}
+
+static void view_look(struct survey *survey)
+{
+	const json_t *status = survey->cluster;
+	const char *why = member_text(status, "why");
+	const size_t length = strcspn(why, ";");
+
+	if (member_is_true(status, "quorate")) {
+		survey_part(survey, "cluster", member_text(status, "cluster"), "quorate",
+			    "view %lld, with %zu of %zu nodes", member_number(status, "epoch"),
+			    member_count(status, "members"), member_count(status, "nodes"));
+		return;
+	}
+	survey_part(survey, "cluster", member_text(status, "cluster"), "no quorum",
+		    "the last view that %s knows is %lld", member_text(status, "name"),
+		    member_number(status, "epoch"));
+	survey_find(survey, SURVEY_UNPROTECTED,
+		    "no node that can be reached from here may run anything",
+		    why[length] ? why + length + strspn(why + length, "; ") : "holdfast explain",
+		    "%.*s", (int)length, why);
+}
+
+void survey_cluster(struct survey *survey)
+{
+	struct err err = { 0 };
+	json_t *own = NULL, *item;
+	const char *name;
+	size_t i;
+
+	if (rpc_client_ask(&clusterd_daemon, "status", NULL, ANSWER_MS, &own, &err)) {
+		silence_explain(survey, &err);
+		return;
+	}
+	survey->is_clustered = 1;
+	survey->reports = clusterd_ask_all(own, "status", ANSWER_MS);
+	json_array_foreach (json_object_get(own, "nodes"), i, item) {
+		if (member_is_true(item, "has_power") && !survey->fences)
+			survey->fences = clusterd_ask_all(own, "fences", ANSWER_MS);
+	}
+	if (json_object_set_new(survey->reports, member_text(own, "name"), own) != 0) {
+		survey->out->lost = 1;
+		return;
+	}
+	survey->cluster = own;
+	json_object_foreach (survey->reports, name, item) {
+		if (report_is_better(item, survey->cluster))
+			survey->cluster = item;
+	}
+	view_look(survey);
+	json_array_foreach (json_object_get(survey->cluster, "nodes"), i, item) {
+		node_look(survey, item);
+	}
+}

@@ -1,0 +1,130 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * survey_links.c - the channels, interfaces and arbiters of a cluster, from all its nodes; see survey.h.
+ */
+#include "cli/common/members.h"
+#include "cli/status/survey.h"
+
+enum { TEXT_BYTES = 768, NAME_BYTES = 128 };
+
+/* The report of the node at this index, unless it is halted or did not answer. */
+static const json_t *report_at(const struct survey *survey, size_t index)
+{
+	const json_t *node = json_array_get(json_object_get(survey->cluster, "nodes"), index);
+	const json_t *report = json_object_get(survey->reports, member_text(node, "name"));
+
+	return member_is(report, "state", "halted") ? NULL : report;
+}
+
+/* Only links between members count. That a node is down is said once, and not for each channel. */
+static void channel_look(struct survey *survey, const char *name)
+{
+	const int is_disk = strcmp(name, "disk") == 0;
+	unsigned links = 0, bad = 0, down = 0;
+	char text[TEXT_BYTES] = "";
+
+	for (size_t n = 0; n < member_count(survey->cluster, "nodes"); n++) {
+		const json_t *report = report_at(survey, n), *peer;
+		size_t i;
+
+		json_array_foreach (json_object_get(report, "nodes"), i, peer) {
+			const json_t *link = member_named(peer, "channels", name);
+
+			if (!link ||
+			    !member_has(survey->cluster, "members", member_text(peer, "name")) ||
+			    !member_has(survey->cluster, "members", member_text(report, "name")))
+				continue;
+			links++;
+			down += member_is(link, "state", "down");
+			if (!member_is(link, "state", "up") && ++bad <= 4)
+				survey_clause(text, sizeof text, ", ", "%s from %s to %s",
+					      member_text(link, "state"),
+					      member_text(report, "name"),
+					      member_text(peer, "name"));
+		}
+	}
+	if (!bad) {
+		survey_part(survey, "channel", name, links ? "up" : "idle", "%s",
+			    links ? "between all members" : "there is no other member");
+		return;
+	}
+	survey_part(survey, "channel", name, down == links ? "down" : "degraded",
+		    "%u of %u directions work", links - bad, links);
+	survey_find(
+		survey, SURVEY_DEGRADED,
+		is_disk ? "a node that is cut off cannot be told from a dead one"
+			: "a node is lost when its last channel fails",
+		is_disk ? "holdfast lock status, on each node"
+			: "check cables, switch and firewall; holdfast explain tells since when",
+		"%s%s", text, bad > 4 ? ", and more" : "");
+}
+
+static void interfaces_look(struct survey *survey, const json_t *report)
+{
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(report, "interfaces"), i, it) {
+		char name[NAME_BYTES], next[TEXT_BYTES];
+
+		snprintf(name, sizeof name, "%s:%s", member_text(report, "name"),
+			 member_text(it, "name"));
+		snprintf(next, sizeof next, "on %s: ip address show %s",
+			 member_text(report, "name"), member_text(it, "name"));
+		survey_part(survey, "interface", name, member_text(it, "state"), "%s",
+			    member_text(it, "address"));
+		if (member_is(it, "state", "down"))
+			survey_find(survey, SURVEY_DEGRADED,
+				    "the node is cut off from that network", next, "%s",
+				    member_text(it, "why"));
+	}
+}
+
+/* Nodes may know a disk by different paths, so an arbiter goes by its number. */
+static void arbiter_look(struct survey *survey, size_t index, const json_t *arbiter)
+{
+	char name[NAME_BYTES], without[TEXT_BYTES] = "", next[TEXT_BYTES];
+	const char *why = "";
+	unsigned reached = 0;
+
+	for (size_t n = 0; n < member_count(survey->cluster, "nodes"); n++) {
+		const json_t *report = report_at(survey, n);
+		const json_t *seen = json_array_get(json_object_get(report, "arbiters"), index);
+
+		reached += member_is(seen, "state", "up");
+		if (!member_is(seen, "state", "down"))
+			continue;
+		survey_clause(without, sizeof without, ", ", "%s", member_text(report, "name"));
+		why = why[0] ? why : member_text(seen, "why");
+	}
+	snprintf(name, sizeof name, "%zu", index + 1);
+	survey_part(survey, "arbiter", name,
+		    !without[0] ? reached ? "up" : "unknown"
+		    : reached	? "degraded"
+				: "down",
+		    "%s %s", member_text(arbiter, "kind"), member_text(arbiter, "name"));
+	snprintf(next, sizeof next, "bring %s back, or name another with cmapplyconf",
+		 member_text(arbiter, "name"));
+	if (without[0])
+		survey_find(survey, SURVEY_DEGRADED,
+			    "nothing stops while the nodes talk, but it breaks no tie", next,
+			    "it does not answer %s%s%s", without, why[0] ? ": " : "", why);
+}
+
+void survey_links(struct survey *survey)
+{
+	const json_t *nodes = json_object_get(survey->cluster, "nodes"), *item;
+	/* A node has no channels to itself. */
+	const json_t *peer = json_array_get(
+		nodes, member_count(json_array_get(nodes, 0), "channels") == 0);
+	size_t i;
+
+	json_array_foreach (json_object_get(peer, "channels"), i, item) {
+		channel_look(survey, member_text(item, "name"));
+	}
+	for (i = 0; i < json_array_size(nodes); i++)
+		interfaces_look(survey, report_at(survey, i));
+	json_array_foreach (json_object_get(survey->cluster, "arbiters"), i, item) {
+		arbiter_look(survey, i, item);
+	}
+}

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * survey_loss.c - "what if this node died now?", for each member of a cluster; see survey.h.
+ *
+ * base/forecast.h answers for a configuration. Here it gets only what works at present: the votes that count, the
+ * arbiters that answer, the fence devices that are not known to be broken, the watchdogs that the view relies on.
+ */
+#include "base/forecast.h"
+#include "cli/common/members.h"
+#include "cli/status/survey.h"
+#include "cluster/client/clusterd_client_io.h"
+#include "quorum/view_wire.h"
+
+enum { ANSWER_MS = 5000, TEXT_BYTES = 900 };
+
+static unsigned arbiters_reached(const json_t *report)
+{
+	const json_t *arbiter;
+	unsigned count = 0;
+	size_t i;
+
+	json_array_foreach (json_object_get(report, "arbiters"), i, arbiter) {
+		count += member_is(arbiter, "state", "up") && member_is_true(arbiter, "in_view");
+	}
+	return count;
+}
+
+/* Also takes from `conf` what does not work. */
+static struct forecast_failure failure_of(const struct survey *survey, struct cluster_conf *conf,
+					  const json_t *dead, char others[TEXT_BYTES])
+{
+	const json_t *status = survey->cluster, *node;
+	struct forecast_failure failure = { .coordinator = cluster_conf_node(
+						    conf, member_text(status, "coordinator")) };
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "nodes"), i, node) {
+		const char *name = member_text(node, "name");
+		const json_t *report = json_object_get(survey->reports, name);
+		const json_int_t watchdog_ms = member_number(json_object_get(report, "watchdog"),
+							     "timeout_ms");
+		const unsigned n = cluster_conf_node(conf, name);
+
+		if (!n || !member_has(status, "members", name))
+			continue;
+		failure.members |= node_bit(n);
+		if (!member_is_true(node, "replica"))
+			conf->nodes[n].votes = 0;
+		conf->nodes[n].has_power = member_is_true(survey->targets, name);
+		if (watchdog_ms > failure.watchdog_ms && watchdog_ms <= conf->watchdog_ms)
+			failure.watchdog_ms = (uint32_t)watchdog_ms;
+		if (node == dead)
+			continue;
+		survey_clause(others, TEXT_BYTES, ", ", "%s", name);
+		/* A vote that cannot be saved counts against every decision. */
+		if (!member_is_true(node, "slow") || !conf->nodes[n].votes)
+			failure.side |= node_bit(n);
+		if (arbiters_reached(report) > failure.arbiters)
+			failure.arbiters = arbiters_reached(report);
+	}
+	return failure;
+}
+
+/* The proofs that are possible, as words and as a new array. */
+static json_t *proofs_tell(const struct forecast *forecast, char text[TEXT_BYTES])
+{
+	json_t *proofs = json_array();
+
+	for (size_t m = 0; m < FORECAST_METHODS; m++) {
+		const struct forecast_proof *it = &forecast->proofs[m];
+
+		if (!it->is_possible)
+			continue;
+		survey_clause(text, TEXT_BYTES, "; ", "%s proves %s in %.1f to %.1f s", it->method,
+			      it->proves, (double)it->total.least_ms / 1e3,
+			      (double)it->total.most_ms / 1e3);
+		json_array_append_new(proofs, json_pack("{s:s, s:s, s:I, s:I}", "means", it->method,
+							"proves", it->proves, "least_ms",
+							(json_int_t)it->total.least_ms, "most_ms",
+							(json_int_t)it->total.most_ms));
+	}
+	return proofs;
+}
+
+static void takeover_look(struct survey *survey, const char *name, const struct forecast *forecast,
+			  int has_guards, char text[TEXT_BYTES])
+{
+	const struct forecast_proof *by = forecast->proofs;
+	const int has_power = by[FORECAST_POWER].is_possible;
+	const int proves_data =
+		has_power || by[has_guards ? FORECAST_RESERVATION : FORECAST_WATCHDOG].is_possible;
+	const int proves_rest = has_power || by[FORECAST_WATCHDOG].is_possible;
+	json_t *proofs = proofs_tell(forecast, text);
+
+	survey_part(survey, "loss", name,
+		    !proves_data  ? "waits"
+		    : proves_rest ? "takeover"
+				  : "data only",
+		    "%s", text);
+	object_put(survey->out, json_array_get(survey->parts, json_array_size(survey->parts) - 1),
+		   "proofs", proofs);
+	if (!proves_data)
+		survey_find(survey, SURVEY_UNPROTECTED, "the takeover would wait for an operator",
+			    "mend its fence device, its watchdog or the data disks",
+			    "nothing could prove its end");
+	else if (!proves_rest)
+		survey_find(survey, SURVEY_DEGRADED,
+			    "all else, and its return, would wait for an operator",
+			    "give it a watchdog or a fence device; see man holdfast.conf",
+			    "only guarded data could be taken over");
+}
+
+static void loss_look(struct survey *survey, struct cluster_conf *conf, const json_t *node)
+{
+	const size_t members = member_count(survey->cluster, "members");
+	const char *name = member_text(node, "name");
+	char text[TEXT_BYTES] = "";
+	const struct forecast_failure failure = failure_of(survey, conf, node, text);
+	struct forecast forecast;
+
+	if (members == 1) {
+		survey_part(survey, "loss", name, "outage", "no node is left");
+		survey_find(survey, SURVEY_DEGRADED, "nobody would take over",
+			    "bring another node back", "it is the only member");
+		return;
+	}
+	forecast_make(&forecast, conf, &failure);
+	forecast.proofs[FORECAST_RESERVATION].is_possible &= survey->can_eject;
+	forecast.proofs[FORECAST_WATCHDOG].is_possible &= member_number(node, "reset_ms") > 0;
+	if (members > 4)
+		snprintf(text, sizeof text, "the other %zu", members - 1);
+	survey_clause(text, sizeof text, " ", "would %s (%s)",
+		      forecast.goes_on ? "go on" : "lose quorum", forecast.why);
+	if (forecast.goes_on) {
+		takeover_look(survey, name, &forecast, conf->guards_count > 0, text);
+		return;
+	}
+	survey_part(survey, "loss", name, "outage", "%s", text);
+	survey_find(survey, SURVEY_UNPROTECTED, "the whole cluster would stop",
+		    "mend arbiters and nodes; holdfast quorum explain has the rules",
+		    "the rest would have %s", forecast.why);
+}
+
+void survey_losses(struct survey *survey)
+{
+	static struct cluster_conf conf;
+	struct err err = { 0 };
+	json_t *answer = NULL, *node;
+	size_t i;
+
+	if (!member_is_true(survey->cluster, "quorate"))
+		return;
+	if (rpc_client_ask(&clusterd_daemon, "public-config", NULL, ANSWER_MS, &answer, &err) ||
+	    cluster_conf_read(&conf, "the configuration in force", member_text(answer, "text"),
+			      strlen(member_text(answer, "text")), &err)) {
+		survey_part(survey, "loss", "", "unknown", "the configuration could not be read");
+		survey_find(survey, SURVEY_DEGRADED, "it is not known what a failure would do",
+			    "cmgetconf", "%s", err.text);
+	} else {
+		json_array_foreach (json_object_get(survey->cluster, "nodes"), i, node) {
+			if (member_has(survey->cluster, "members", member_text(node, "name")))
+				loss_look(survey, &conf, node);
+		}
+	}
+	json_decref(answer);
+}
