@@ -174,6 +174,7 @@ static void bounds_widen(struct view_bounds *bounds, const struct view_bounds *o
 static void view_complete(const struct view_core *core, nodes_t lost, struct view *next)
 {
 	const struct view *view = &core->view;
+	int keeps_bounds = 0;
 
 	next->coordinator = (uint8_t)core->config.self;
 	FOR_EACH_NODE (n, next->members) {
@@ -193,12 +194,11 @@ static void view_complete(const struct view_core *core, nodes_t lost, struct vie
 		if (!stays && !has_stopped)
 			lost |= node_bit(n);
 		/* An heir may have other bounds. They hold from its first lease. */
-		if (stays && report->follows && !report->is_quorate)
-			bounds_widen(&next->bounds, &view->bounds);
+		keeps_bounds |= stays && report->follows && !report->is_quorate;
 	}
 	next->declared_off = core->declared_off;
 	next->lost = lost & ~next->declared_off;
-	if (next->lost)
+	if (next->lost || keeps_bounds)
 		bounds_widen(&next->bounds, &view->bounds);
 }
 
@@ -318,7 +318,7 @@ void view_plan_decree(const struct view_core *core, nodes_t members, struct view
 		next->settings.votes[self] = 1;
 	/* A node that has restarted may have been a member of views that only the absent know. */
 	FOR_EACH_NODE (n, members)
-		if (view->epoch && core->reports[n].incarnation != view->incarnations[n])
+		if (view->epoch && !report_answers_for(&core->reports[n], view->incarnations[n]))
 			lost |= node_bit(n);
 	view_complete(core, lost, next);
 }

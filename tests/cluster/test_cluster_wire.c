@@ -50,6 +50,7 @@ static void longest_message(void **state)
 	assert_int_equal(message_load(CORPUS "ballot"), MESSAGE_BYTES_MAX);
 	assert_int_equal(message.head.echo.ns, 2000);
 	assert_true(message.report.is_quorate && message.report.store.is_trusted);
+	assert_int_equal(message.report.follows, 3);
 	assert_int_equal(message.witnessed.generation, 31);
 	assert_int_equal(view_votes(&message.view, message.view.members), 3);
 	assert_int_equal(message.answer.blocks[STORE_HIGHEST_BAL].value.epoch, 8);

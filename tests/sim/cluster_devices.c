@@ -337,7 +337,7 @@ static enum power_proof eject(struct cluster_world *world, const struct takeover
 		return PROOF_NONE;
 	EACH_INCARNATION (it, world)
 		if (it->node == ask->node && it->first_epoch && it->first_epoch <= ask->epoch &&
-		    it->number != ask->spare) {
+		    !incarnation_is(it, ask->spare)) {
 			oracle_ejected(world, it, asked_at);
 			it->is_ejected = 1;
 			it->writes_until = sim_earlier(it->writes_until, world->sim.now_ns);

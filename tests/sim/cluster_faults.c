@@ -78,6 +78,18 @@ FAULT(killed)
 	node_kill(&world->nodes[n[0]], world_after(world, n[1]));
 }
 
+FAULT(restarts)
+{
+	node_restart(&world->nodes[n[0]], world_after(world, n[1]));
+}
+
+/* As for a new configuration. */
+FAULT(all_restart)
+{
+	EACH_NODE (node, world)
+		node_restart(node, world_after(world, (unsigned)world_vary(world, 0, n[0])));
+}
+
 FAULT(paused)
 {
 	if (world->nodes[n[0]].daemon)
@@ -347,6 +359,8 @@ const struct fault cluster_faults[] = {
 	{ "links of n%u take up to %u ms for %u ms", "nst", WEATHER_SINGLE, slow },
 
 	{ "the daemon of n%u is killed for %u ms", "ns", WEATHER_STORM, killed },
+	{ "the daemon of n%u restarts in %u ms", "ns", WEATHER_STORM, restarts },
+	{ "all daemons restart within %u ms", "s", WEATHER_STORM, all_restart },
 	{ "n%u will crash after %u effects for %u ms", "nct", WEATHER_STORM, crash_later },
 	{ "n%u will be cut off after %u effects for %u ms", "nct", WEATHER_STORM, isolate_later },
 	{ "all crash for up to %u ms", "t", WEATHER_STORM, blackout },

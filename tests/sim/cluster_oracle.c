@@ -322,7 +322,7 @@ int oracle_has_ended(struct cluster_world *world, unsigned node, uint64_t epoch)
 	EACH_INCARNATION (it, world)
 		if (was_dropped(it, node, epoch) &&
 		    (in_use(it, world->sim.now_ns) & ~(unsigned)TAKEOVER_DATA ||
-		     it == world->nodes[node].daemon))
+		     it == world->nodes[node].daemon || it == world->nodes[node].former))
 			return 0;
 	return 1;
 }
@@ -358,7 +358,7 @@ void oracle_power_cut(struct node *victim, int64_t asked_at)
 
 void oracle_ejected(struct cluster_world *world, const struct incarnation *it, int64_t asked_at)
 {
-	if (oracle_newest(world)->incarnations[it->node] == it->number &&
+	if (incarnation_is(it, oracle_newest(world)->incarnations[it->node]) &&
 	    asked_at > world->overridden_at)
 		VIOLATED("late fence: n%u is a member, and loses its key", it->node);
 }
@@ -423,7 +423,7 @@ static int views_agree(const struct view *a, const struct view *b)
 static void members_check(struct cluster_world *world, const struct view *view)
 {
 	EACH_INCARNATION (it, world) {
-		int is_member = view->incarnations[it->node] == it->number;
+		int is_member = incarnation_is(it, view->incarnations[it->node]);
 
 		if (is_member && !it->first_epoch)
 			it->first_epoch = view->epoch;

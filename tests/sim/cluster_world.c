@@ -67,8 +67,20 @@ void node_kill(struct node *node, int64_t until)
 	node->machine.paused_until_ns = 0;
 }
 
+void node_restart(struct node *node, int64_t until)
+{
+	int64_t reset_at = node->machine.reset_at_ns;
+
+	if (!node->daemon || node->is_leaving)
+		return;
+	node->former = node->daemon;
+	node_kill(node, until);
+	node->machine.reset_at_ns = reset_at;
+}
+
 void node_off(struct node *node, int64_t until)
 {
+	node->former = NULL;
 	node_kill(node, until);
 	node->is_on = 0;
 	node->machine.reset_at_ns = SIM_NEVER;
@@ -189,6 +201,9 @@ static void tell(void *context, const struct dispatch_news *news)
 	oracle_news(node, news);
 	if (news->kind == DISPATCH_VIEW) {
 		node->view = *news->view;
+		if (!node->daemon->member_since &&
+		    news->view->incarnations[node->number] == node->daemon->number)
+			node->daemon->member_since = news->view->epoch;
 	} else if (news->kind == DISPATCH_MEMBERSHIP) {
 		membership_obey(node, news->membership);
 	} else if (news->kind == DISPATCH_WAITING && !news->awaited) {
@@ -202,6 +217,21 @@ static void tell(void *context, const struct dispatch_news *news)
 		node_reboot(node);
 		file_erase(node);
 	}
+}
+
+static void heir_make(struct node *node, struct dispatch_config *config)
+{
+	struct incarnation *heir = node->daemon;
+
+	*heir = *node->former;
+	heir->first_token = 0;
+	config->view.incarnation = ++heir->number;
+	config->view.follows = ++heir->follows;
+	config->view.member_since = heir->member_since;
+	if (node->dispatch.store.is_trusted)
+		config->trusted = node->dispatch.store.saved;
+	node->former->is_followed = 1;
+	node->former = NULL;
 }
 
 static void node_start(struct node *node)
@@ -243,6 +273,8 @@ static void node_start(struct node *node)
 	*node->daemon = (struct incarnation){ .node = node->number,
 					      .number = number,
 					      .reset_at = SIM_NEVER };
+	if (node->former)
+		heir_make(node, &config);
 	node->is_on = 1;
 	node->started_at = world->sim.now_ns;
 	node->has_heard = 0;
@@ -257,8 +289,9 @@ static void node_start(struct node *node)
 
 static int64_t node_reset_at(const struct node *node)
 {
-	return sim_earlier(node->machine.reset_at_ns,
-			   node->daemon ? node->daemon->reset_at : SIM_NEVER);
+	const struct incarnation *it = node->daemon ? node->daemon : node->former;
+
+	return sim_earlier(node->machine.reset_at_ns, it ? it->reset_at : SIM_NEVER);
 }
 
 static int64_t node_next(const struct node *node)
@@ -429,7 +462,9 @@ static void operator_goes(struct sim *sim, struct sim_event *event)
 			world_arbiters_change(world, 1);
 			break;
 		}
-	if (!oracle_can_decide(world))
+	/* docs/views.md forbids an override on a restored file that no witness has checked. */
+	if (!oracle_can_decide(world) &&
+	    !(world->nodes[oracle_best_left(world)].is_unchecked && switched_off(world)))
 		node_request(&world->nodes[oracle_best_left(world)],
 			     &(struct view_request){ .kind = VIEW_OVERRIDE,
 						     .declared_off = switched_off(world) });

@@ -51,16 +51,22 @@ enum topic {
 /* One start of a daemon, and the services that it runs. Each acts until its moment. */
 struct incarnation {
 	unsigned node;
-	uint32_t number;
+	uint32_t number, follows; /* an heir has all that the former one had */
+	uint64_t member_since;	  /* as it was told */
 	int64_t runs_until, writes_until, addresses_until;
 	int64_t reset_at; /* by the watchdog */
-	int is_ejected;
+	int is_ejected, is_followed;
 	/* The oracle's. */
 	uint64_t first_epoch, dropped_epoch; /* 0: not yet */
 	int64_t dropped_at;
 	uint64_t first_token;
 	unsigned taken_over; /* resources */
 };
+
+static inline int incarnation_is(const struct incarnation *it, uint32_t number)
+{
+	return number && it->number - number <= it->follows;
+}
 
 struct entry {
 	uint64_t index;
@@ -83,6 +89,7 @@ struct node {
 	unsigned number;
 	struct sim_machine machine;
 	struct incarnation *daemon; /* NULL: none runs */
+	struct incarnation *former; /* the next daemon follows it; NULL: it follows none */
 	int is_on, is_quorate, is_leaving;
 	int64_t starts_at, tick_at, gives_up_at;
 	int64_t away_ns;  /* after it has left */
@@ -148,7 +155,8 @@ struct cluster_world {
 	     it++)
 #define EACH_INCARNATION(it, world)                                                                \
 	for (struct incarnation *it = (world)->incarnations;                                       \
-	     it < (world)->incarnations + (world)->incarnations_count; it++)
+	     it < (world)->incarnations + (world)->incarnations_count; it++)                       \
+		if (!it->is_followed)
 
 /* Play a script. The world is valid until the next one: it has trace, violation and counts. */
 const struct cluster_world *cluster_play(const struct cluster_script *script, unsigned topics);
@@ -171,6 +179,7 @@ mono_t node_clock(const struct node *node);
 int node_is_awake(const struct node *node);
 void node_stepped(struct node *node); /* after each call of its dispatcher */
 void node_kill(struct node *node, int64_t until);
+void node_restart(struct node *node, int64_t until); /* killed, and an heir follows */
 void node_off(struct node *node, int64_t until);
 void node_leave(struct node *node, int64_t away_ns);
 int node_request(struct node *node, const struct view_request *request);
