@@ -1,0 +1,132 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# daemon.bats - clusterd itself: its dependants, its restarts, its own disk, its configuration, and power that fails.
+
+bats_require_minimum_version 1.5.0
+
+load nodes.bash
+
+setup() { nodes_setup; }
+
+teardown() { nodes_teardown; }
+
+# A dependant that goes away and never detaches.
+attach() {
+	"$BATS_TEST_DIRNAME/../lockd/ask.py" "$NODES/$1/run/clusterd.sock" 'raw:{"v":1,"id":1,"op":"attach","name":"db"}' |
+		jq -e '.progress == "lease"'
+}
+
+# apply NODE SED-SCRIPT: prints the answer
+apply() {
+	local text
+	text=$(sed "$2" "$NODES/$1/state/cluster.conf" | jq -Rs .)
+	nodes ask "$1" apply "\"text\":$text"
+}
+
+applied() { apply "$@" | jq -e .ok; }
+
+nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/log"; }
+
+@test "clusterd restarts, crashes and halts with a dependant, and nobody is lost" {
+	local how epoch
+	cluster 2 --set 'MEMBER_TIMEOUT 6s'
+	attach a
+	for how in restart kill; do
+		epoch=$(status_of a .epoch)
+		nodes "$how" a clusterd
+		nodes start a clusterd
+		await a ".epoch > $epoch and .quorate and .lease.dependants == [\"db\"]"
+	done
+	run -1 on a clusterd --socket /run/holdfast/second.sock
+	[[ $output == *"another clusterd runs"* ]]
+
+	nodes signal TERM a clusterd
+	await a '.state == "stopping" and .lease.stop == "halt"'
+	nodes is b '.members == ["a", "b"]'
+	nodes ask a detach '"name":"db"'
+	members b
+
+	# The last node waits for nobody.
+	epoch=$(status_of b .epoch)
+	nodes restart b clusterd
+	await b ".epoch > $epoch and .quorate"
+	nobody_was_harmed
+}
+
+@test "a dependant that does not stop costs its machine before the proof, though clusterd restarts" {
+	cluster 3 --lock none --set 'STOP_TIMEOUT 3s'
+	attach c
+	nodes cut a c
+	nodes cut b c
+	await c '.lease.stop == "no quorum"'
+	nodes restart c clusterd || true
+	logged a 'proven of c'
+	grep -E 'c: reset by|proven of c' "$NODES/log" | head -1 | grep 'reset by'
+}
+
+@test "a full disk costs the vote and nothing else; a truncated file is replaced" {
+	local pid
+	cluster 3 --set 'MEMBER_TIMEOUT 3s'
+	pid=$(<"$NODES/b/run/clusterd.started")
+	on b prlimit --pid "$pid" --fsize=0:unlimited
+	nodes ask a pause '"node":"a","paused":true'
+	await b '.quorate and .members == ["a", "b", "c"] and .replicas == ["a", "c"] and .nodes[1].slow'
+	logged b 'member: cannot be saved'
+	run -1 on b holdfast status
+	[[ $output == *DEGRADED* ]]
+	on b prlimit --pid "$pid" --fsize=unlimited
+	members a b c
+
+	nodes stop b clusterd
+	truncate -s 100 "$NODES/b/state/member"
+	nodes start b clusterd
+	logged b 'member: is damaged'
+	members a b c
+	await b '.nodes[0].paused'
+	nobody_was_harmed
+}
+
+@test "a configuration reaches a node that was away, and one that would split the cluster is refused" {
+	cluster 3 --lock none --set 'MEMBER_TIMEOUT 4s'
+	attach b
+	[[ $(apply b 's/10\.13\./10.14./') == *"no heartbeat subnet would stay"* ]]
+	[[ $(apply b 's/^CLUSTER_NAME.*/CLUSTER_NAME other/') == *cmdeleteconf* ]]
+	nodes stop c clusterd
+	members a b
+	eventually applied b 's/MEMBER_TIMEOUT 4s/MEMBER_TIMEOUT 3s/'
+	await b '.timing.member_ms == 3000 and .config.in_force and .lease.dependants == ["db"]'
+	nodes start c clusterd
+	await c '.timing.member_ms == 3000 and .config.in_force'
+	members a b c
+	cmp "$NODES"/{a,c}/state/cluster.conf
+	# The watchdog has the new deadline, and no other.
+	[ "$(on b holdfast watchdog status | grep -o 'clusterd-[0-9-]*')" = clusterd-2-12500 ]
+	nobody_was_harmed
+}
+
+@test "power that fails is asked again and proves nothing; a human comes last; an operator's word ends it" {
+	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s' --set 'FENCE_RETRIES 0'
+	eventually applied a "s/FENCE_LEVEL\s*1/FENCE_LEVEL 1 human\nFENCE_LEVEL 2/
+		/fence_ipmi/a FENCE_OPTION power_timeout 1
+		\$a FENCE_DEVICE human\nFENCE_AGENT fence_meatware\nFENCE_OPTION power_timeout 1"
+	logged a 'has the new configuration'
+	members a b
+	"$BATS_TEST_DIRNAME/../fence-agents/bmc.sh" mode "$NODES/b/bmc1" refuse
+	nodes kill b clusterd
+	await a '.nodes[1].fencing[0].failures >= 2'
+	nodes is a '.lost == ["b"] and .nodes[1].proof.processes == null'
+	[[ $(jq -r '.device // empty' "$NODES/a/state/fence-history.jsonl" | head -2 | xargs) == bmc*human ]]
+	[[ $(nodes ask a confirm '"node":"b","epoch":1') == *"view has changed"* ]]
+	nodes ask a confirm "\"node\":\"b\",\"epoch\":$(status_of a .epoch)"
+	await a '.lost == [] and .nodes[1].proof.processes == "operator"'
+}
+
+@test "a watchdog that is slower than the cluster counts on keeps the node out" {
+	nodes up 1 --lock none --watchdog 5
+	nodes stop a clusterd
+	sed -i 's/^WATCHDOG_TIMEOUT.*/WATCHDOG_TIMEOUT 2s/' "$NODES/a/state/cluster.conf"
+	nodes start a clusterd
+	await a '.why | test("takes 5000 ms, and the cluster counts on 2000")'
+	[[ $(nodes ask a create) == *'"ok":false'* ]]
+}
