@@ -158,10 +158,12 @@ $(B)/lib/libdisk.a: | $(B)/bin/holdfast-iscsi
 CLUSTERD_FOLDERS := $(patsubst %,cluster/%,daemon channels stores remote events)
 $(eval $(call program,clusterd,$(CLUSTERD_FOLDERS),cluster clusterclient fencer lockdclient diskhb watch stream rpc host base,jansson libuv libsodium))
 $(eval $(call program,holdfast-power,cluster/power,fencer host base,libuv))
-$(B)/bin/clusterd: | $(B)/bin/holdfast-power
+$(eval $(call program,holdfast-etcd,quorum/etcd,quorum host base,jansson libcurl libsodium))
+$(B)/bin/clusterd: | $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
 
-CLI_FOLDERS := cli $(patsubst %,cli/%,common cluster status explain fence disk key lock pr watchdog agent device)
+CLI_FOLDERS := cli $(patsubst %,cli/%,common arbiter cluster status explain fence disk key lock pr watchdog agent device)
 
+$(eval $(call program,arbiterd,quorum/server,quorum stream rpc watch host base,jansson libuv libsodium))
 $(eval $(call program,fence_ipmi,fence-agents/ipmi,holdfast-agent base,OpenIPMI OpenIPMIposix OpenIPMIutils))
 $(eval $(call program,fence_lun,fence-agents/lun,holdfast-agent reservations lockdclient disk host base,jansson))
 $(eval $(call program,fence_meatware,fence-agents/meatware,holdfast-agent meatware host base,))
@@ -332,9 +334,11 @@ $(foreach t,$(HELPER_SOURCES),$(eval $(call test_program,$t,$(call linked_by,$t)
 # The adapter by which suites fake watchdog devices under $(B)/tests/watchdogd; never sanitized,
 # because it comes before the sanitizers' own libraries.
 WATCHDOG_FAKE := $(B)/tests/fake_watchdog.so
-TEST_PROGRAMS += $(B)/tests/watchdogd $(WATCHDOG_FAKE)
+TEST_PROGRAMS += $(B)/tests/watchdogd $(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so
 
 $(WATCHDOG_FAKE): tests/watchdog/preload/fake_watchdog.c $(B)/.flags
+$(B)/tests/faulty_sync.so: tests/cluster/preload/faulty_sync.c $(B)/.flags
+$(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so:
 	@mkdir -p $(@D)
 	@echo "  LD    $@"
 	$(Q)$(CC) -std=gnu11 -O1 -g $(WARNINGS) -D_GNU_SOURCE -fPIC -shared -o $@ $<
@@ -477,7 +481,9 @@ NODE_UNITS := $(B)/clusterd.service $(B)/holdfast-pre.target
 $(B)/clusterd.service: cluster/daemon/clusterd.service.in FORCE
 $(B)/holdfast-pre.target: lockd/daemon/holdfast-pre.target.in FORCE
 
-GENERATED := $(NODE_UNITS) $(PC_FILE) $(WATCHDOG_PC_FILE) $(UNIT_FILE) $(LOCKD_UNIT_FILE) $(FENCE_TEST_UNITS)
+$(B)/arbiterd.service: quorum/server/arbiterd.service.in FORCE
+
+GENERATED := $(B)/arbiterd.service $(NODE_UNITS) $(PC_FILE) $(WATCHDOG_PC_FILE) $(UNIT_FILE) $(LOCKD_UNIT_FILE) $(FENCE_TEST_UNITS)
 $(GENERATED):
 	@mkdir -p $(@D)
 	@sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@LIBDIR@|$(LIBDIR)|' -e 's|@INCLUDEDIR@|$(INCLUDEDIR)|' \
@@ -499,7 +505,8 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(AGENTS:%=$(B)/bin/%) $(B)/bin/watchdogd $(B)/bin/lockd $(B)/bin/clusterd
 	$(Q)$(foreach l,$(AGENT_LINKS),ln -s fence_pdu $(STAGE)$(SBINDIR)/$l &&) :
 	$(Q)$(INSTALL) -t $(STAGE)$(BINDIR) $(B)/bin/holdfast
-	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-power
+	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
+	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(B)/bin/arbiterd
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer %.target,$(GENERATED))
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/holdfast/devices $(DEVICES)
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(LIBDIR) $(SDK_STATIC) $(WATCHDOG_STATIC)

@@ -22,6 +22,7 @@
 
 #include "base/nearest.h"
 #include "cli/agent/cmd_agent.h"
+#include "cli/arbiter/cmd_arbiter.h"
 #include "cli/cluster/cmd_cluster.h"
 #include "cli/common/command.h"
 #include "cli/common/completion.h"
@@ -93,6 +94,10 @@ static const struct command root_commands[] = {
 	  .args = "SUBCOMMAND",
 	  .summary = "the cluster lock, and named locks under which commands run",
 	  .subcommands = lock_commands },
+	{ .name = "arbiter",
+	  .args = "SUBCOMMAND",
+	  .summary = "a quorum server in place of a lock disk: the clusters that it serves",
+	  .subcommands = arbiter_commands },
 	{ .name = "pr",
 	  .args = "SUBCOMMAND",
 	  .summary = "SCSI-3 persistent reservations of a shared disk: look, take, throw off",

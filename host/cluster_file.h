@@ -14,10 +14,11 @@
 
 #define CLUSTER_FILE_APPLIED "cluster.conf"
 #define CLUSTER_FILE_FORMER                                                                        \
-	"cluster.conf.old"		 /* the one before; its arbiters are still to be told */
-#define CLUSTER_FILE_NAME "node-name"	 /* which node this is; without it, the host's name */
-#define CLUSTER_FILE_MEMBER "member"	 /* store and log */
-#define CLUSTER_FILE_KEYS "network-keys" /* after a rotation; a new node needs a copy */
+	"cluster.conf.old"		  /* the one before; its arbiters are still to be told */
+#define CLUSTER_FILE_SEEN "arbiters-seen" /* how far servers and etcd had come */
+#define CLUSTER_FILE_NAME "node-name"	  /* which node this is; without it, the host's name */
+#define CLUSTER_FILE_MEMBER "member"	  /* store and log */
+#define CLUSTER_FILE_KEYS "network-keys"  /* after a rotation; a new node needs a copy */
 
 /* It must not move. The text may hold secrets. */
 struct cluster_file {

@@ -37,7 +37,11 @@ fi
 echo "deps: installing$missing" >&2
 export DEBIAN_FRONTEND=noninteractive
 log=$(mktemp)
-trap 'rm -f "$log"' EXIT
+# Tests run their own servers. Those of the packages are not started, unless the admin has a policy.
+policy=/usr/sbin/policy-rc.d
+[ ! -e "$policy" ] || policy=
+trap 'rm -f "$log" ${policy:+"$policy"}' EXIT
+[ -z "$policy" ] || { printf '#!/bin/sh\nexit 101\n' >"$policy" && chmod 755 "$policy"; }
 # shellcheck disable=SC2086 # a list of words
 if ! { apt-get update && apt-get install -y --no-install-recommends -o DPkg::Lock::Timeout=600 $missing; } \
 	>"$log" 2>&1 </dev/null; then
@@ -45,3 +49,4 @@ if ! { apt-get update && apt-get install -y --no-install-recommends -o DPkg::Loc
 	echo "deps: apt-get could not install$missing; see above" >&2
 	exit 1
 fi
+[[ $missing != *etcd-server* ]] || systemctl disable etcd.service >/dev/null 2>&1 || true

@@ -22,6 +22,7 @@
 	X(log)		/* daemon/log_io.c */ \
 	X(proof)	/* daemon/proof_io.c */ \
 	X(disk_store)	/* stores/disk_store_io.c */ \
+	X(netstore)	/* stores/netstore_io.c */ \
 	X(disk_channel)	/* channels/disk_channel_io.c */ \
 	X(remote)	/* remote/remote_io.c */ \
 	X(power)	/* daemon/power_io.c */ \

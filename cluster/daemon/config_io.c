@@ -394,10 +394,10 @@ static void config_run(struct clusterd *daemon, struct rpc_call *call)
 
 static void delete_run(struct clusterd *daemon, struct rpc_call *call)
 {
-	static const char *const names[] = { CLUSTER_FILE_MEMBER, CLUSTER_FILE_FORMER,
-					     "network-keys",	  CLUSTER_FILE_APPLIED,
-					     CLUSTER_FILE_NAME,	  EVENT_FILE,
-					     EVENT_FILE_OLDER };
+	static const char *const names[] = { CLUSTER_FILE_MEMBER,  CLUSTER_FILE_SEEN,
+					     CLUSTER_FILE_FORMER,  "network-keys",
+					     CLUSTER_FILE_APPLIED, CLUSTER_FILE_NAME,
+					     EVENT_FILE,	   EVENT_FILE_OLDER };
 	struct err err = { 0 };
 	char path[PATH_MAX];
 

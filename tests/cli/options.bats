@@ -25,7 +25,7 @@ declared() {
 
 @test "the manual of each area has its subcommands and their options, and no others" {
 	local area word failed=0
-	for area in cluster fence agent device disk key lock pr watchdog; do
+	for area in arbiter cluster fence agent device disk key lock pr watchdog; do
 		local -a options=()
 		for word in $(offered "$area" ''); do
 			grep -qE "(It|Ss).* $word( |\$)" "$root/docs/man/holdfast-$area.8" ||
@@ -44,9 +44,9 @@ declared() {
 
 @test "the manuals of the daemons have their options, and no others" {
 	local daemon
-	for daemon in lockd watchdogd; do
+	for daemon in arbiterd lockd watchdogd; do
 		mapfile -t options < <("$daemon" --help | grep -oE '^  --[a-z-]+' | tr -d ' ')
-		[ "${#options[@]}" -gt 10 ]
+		[ "${#options[@]}" -gt 2 ]
 		declared "$daemon.8" "${options[@]}"
 	done
 }

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * netstore_io.c - the part of clusterd that makes quorum servers and etcd arbiters.
+ *
+ * Caller: the list of parts. It asks each store for its identity, carries the node's requests there, and refuses
+ * a store that has forgotten something (quorum/seen_wire.h). What it has seen is saved in the background. To lose
+ * that file loses a warning, and no promise of Disk Paxos.
+ */
+#include <errno.h>
+#include <sys/param.h>
+
+#include "cluster/daemon/node_io.h"
+#include "cluster/stores/link_io.h"
+#include "diskhb/key_io.h"
+#include "host/file.h"
+#include "quorum/seen_wire.h"
+
+enum { STORES_MAX = 2 * CLUSTER_ARBITERS_MAX, SILENCE_LEAST_MS = 1000 };
+
+struct netstore {
+	struct store_link link; /* first */
+	struct clusterd_arbiter *arbiter;
+	struct seen seen;
+};
+
+static struct {
+	struct clusterd *daemon;
+	struct cluster_key key;
+	struct netstore all[STORES_MAX]; /* as the daemon's arbiters */
+} stores;
+
+static struct {
+	char path[PATH_MAX];
+	struct seen loaded[STORES_MAX], newest[STORES_MAX]; /* the last that has changed is first */
+	uint8_t data[STORES_MAX * SEEN_BYTES + 1];
+	uv_work_t work;
+	int is_due, is_saving, error;
+} file;
+
+/* ---- what was seen ---- */
+
+static void file_load(void)
+{
+	if (file_read(cluster_file_path(file.path, CLUSTER_FILE_SEEN), (char *)file.data,
+		      sizeof file.data) < 0 &&
+	    errno == ENOENT)
+		return;
+	for (size_t i = 0; i < STORES_MAX; i++)
+		if (seen_in(file.data + i * SEEN_BYTES, &file.loaded[i])) {
+			daemon_log(DAEMON_WARN,
+				   "%s: is damaged; an arbiter that was restored meanwhile goes "
+				   "unnoticed",
+				   file.path);
+			break;
+		}
+	memcpy(file.newest, file.loaded, sizeof file.newest);
+}
+
+static void save_run(uv_work_t *work)
+{
+	(void)work;
+	file.error = file_replace(file.path, (const char *)file.data, sizeof file.data - 1);
+}
+
+static void save_done(uv_work_t *work, int status)
+{
+	(void)work;
+	(void)status;
+	file.is_saving = 0;
+	file.is_due |= file.error != 0;
+}
+
+static void file_save(void)
+{
+	for (size_t i = 0; i < STORES_MAX; i++)
+		seen_out(file.data + i * SEEN_BYTES, &file.newest[i]);
+	file.is_due = 0;
+	file.is_saving = 1;
+	uv_queue_work(&stores.daemon->loop, &file.work, save_run, save_done);
+}
+
+static int has_forgotten(struct netstore *store, const struct netstore_answer *answer,
+			 const struct paxos_block *blocks)
+{
+	const uint64_t identity = answer->area.identity;
+	size_t at = 0;
+
+	for (size_t i = 0; i < STORES_MAX && store->seen.identity != identity; i++)
+		if (file.loaded[i].identity == identity)
+			store->seen = file.loaded[i];
+	if (seen_note(&store->seen, answer, blocks)) {
+		while (at + 1 < STORES_MAX && file.newest[at].identity != identity)
+			at++;
+		memmove(file.newest + 1, file.newest, at * sizeof *file.newest);
+		file.newest[0] = store->seen;
+		file.is_due = 1;
+	}
+	return store->seen.has_forgotten != 0;
+}
+
+/* ---- requests ---- */
+
+static void answered(struct store_link *link, const struct netstore_answer *answer)
+{
+	struct netstore *store = (struct netstore *)link;
+	struct clusterd_arbiter *arbiter = store->arbiter;
+	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
+	struct err err = answer->err;
+
+	if (!err.rc) {
+		netstore_unseal(&answer->area, &stores.key, blocks);
+		if (has_forgotten(store, answer, blocks))
+			err_set(&err, RC_STATE, "make the store anew: see DAMAGE in arbiterd(8)",
+				"it has forgotten a write, as if restored from a backup");
+	}
+	/* The node cannot tell of an arbiter whose identity it does not know. */
+	if (err.rc && !link->identity && !arbiter->why.rc && !arbiter->is_former)
+		clusterd_event(stores.daemon, "arbiter", DAEMON_FAULT,
+			       json_pack("{s:s, s:s}", "arbiter", arbiter->name, "state", "down"),
+			       "arbiter %s can break no tie: %s", arbiter->name, err.text);
+	if (err.rc || !link->identity)
+		arbiter->why = err;
+	if (link->identity)
+		node_arbiter_done(stores.daemon, link->identity, err.rc, blocks);
+	if (answer->area.identity && answer->area.identity != arbiter->identity) {
+		arbiter->identity = answer->area.identity;
+		stores.daemon->has_changed = 1;
+	}
+}
+
+static int request_begin(struct clusterd *daemon, struct clusterd_arbiter *arbiter,
+			 uint64_t identity, const struct paxos_block *block)
+{
+	if (arbiter->conf->kind == CLUSTER_DISK)
+		return 0;
+	store_link_ask(&stores.all[arbiter - daemon->arbiters].link, identity, daemon->self, block);
+	return 1;
+}
+
+static int view_has_unknown(struct clusterd *daemon)
+{
+	const struct view_settings *settings = &daemon->view->settings;
+
+	for (unsigned a = 0; a < view_arbiters(settings); a++)
+		if (!clusterd_arbiter_of(daemon, settings->arbiters[a]))
+			return 1;
+	return 0;
+}
+
+/* A former arbiter is left alone once no view can need it. */
+static void tick(struct clusterd *daemon, mono_t now)
+{
+	(void)now;
+	for (struct netstore *store = stores.all; store < stores.all + STORES_MAX; store++)
+		if (store->arbiter && !store->arbiter->identity && !store->link.is_busy &&
+		    (!store->arbiter->is_former || view_has_unknown(daemon)))
+			store_link_ask(&store->link, 0, 0, NULL);
+	if (file.is_due && !file.is_saving && !daemon->is_ending)
+		file_save();
+}
+
+static int begin(struct clusterd *daemon, struct err *err)
+{
+	stores.daemon = daemon;
+	for (unsigned a = 0; a < daemon->arbiters_count; a++) {
+		if (daemon->arbiters[a].conf->kind == CLUSTER_DISK)
+			continue;
+		if (!stores.key.is_set && cluster_key_read(cluster_key_path(), &stores.key, err))
+			return err->rc;
+		stores.all[a].arbiter = &daemon->arbiters[a];
+		stores.all[a].link = (struct store_link){
+			.loop = &daemon->loop,
+			.conf = daemon->arbiters[a].conf,
+			.cluster = daemon->conf->name,
+			.key = &stores.key,
+			.timeout_ms = MAX(daemon->conf->member_ms, SILENCE_LEAST_MS),
+			.done = answered,
+		};
+	}
+	if (stores.key.is_set)
+		file_load();
+	return 0;
+}
+
+const struct clusterd_part netstore_part = { .begin = begin,
+					     .tick = tick,
+					     .arbiter = request_begin };

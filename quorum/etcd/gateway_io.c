@@ -1,0 +1,233 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * gateway_io.c - HTTP, TLS and the login to etcd; see etcd.h.
+ */
+#include <curl/curl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "host/json.h"
+#include "host/trust.h"
+#include "quorum/etcd/etcd.h"
+
+enum {
+	URLS_MAX = 9,
+	BODY_BYTES_MAX = 65536,
+	FILE_BYTES_MAX = 1 << 20, /* a system's bundle of certificates fits */
+	LOGIN_TIMEOUTS = 5,	  /* etcd takes its time over a password, on purpose */
+};
+
+static struct {
+	CURL *curl;
+	const char *urls[URLS_MAX];
+	unsigned count, at; /* at: the member that is asked first */
+	long timeout_ms;
+	json_t *login;
+	struct curl_slist *token;
+	char body[BODY_BYTES_MAX], error[CURL_ERROR_SIZE];
+	size_t body_bytes;
+} gateway;
+
+static size_t body_take(char *data, size_t size, size_t count, void *context)
+{
+	(void)size; /* always 1 */
+	(void)context;
+	if (count > sizeof gateway.body - gateway.body_bytes)
+		return 0;
+	memcpy(gateway.body + gateway.body_bytes, data, count);
+	gateway.body_bytes += count;
+	return count;
+}
+
+static int curl_cause(CURLcode code)
+{
+	switch (code) {
+	case CURLE_PEER_FAILED_VERIFICATION:
+	case CURLE_SSL_CONNECT_ERROR:
+	case CURLE_SSL_CERTPROBLEM:
+	case CURLE_SSL_CACERT_BADFILE:
+		return RC_AUTH;
+	case CURLE_OPERATION_TIMEDOUT:
+		return RC_TIMEOUT;
+	default:
+		/* TLS 1.3 refuses our certificate only after the handshake. */
+		return strstr(gateway.error, "alert") ? RC_AUTH : RC_UNREACHABLE;
+	}
+}
+
+static json_t *body_judge(struct err *err)
+{
+	json_t *answer = json_loadb(gateway.body, gateway.body_bytes, 0, NULL);
+	const char *said = answer ? member_text(answer, "error") : gateway.body;
+	long status = 0;
+	int is_auth;
+
+	curl_easy_getinfo(gateway.curl, CURLINFO_RESPONSE_CODE, &status);
+	if (status == 200 && answer)
+		return answer;
+	is_auth = status == 400 || status == 401 || status == 403 ||
+		  (answer && strstr(said, "auth"));
+	err_set(err, is_auth ? RC_AUTH : RC_PROTOCOL,
+		is_auth ? "check ETCD_USER, its password and its role"
+			: "see etcdctl endpoint health",
+		"%s: HTTP %ld: %.*s", gateway.urls[gateway.at], status, (int)gateway.body_bytes,
+		said);
+	json_decref(answer);
+	return NULL;
+}
+
+static json_t *post(const char *path, const json_t *body, long timeout_ms, struct err *err)
+{
+	char url[1024], *text = json_dumps(body, JSON_COMPACT);
+	CURLcode code;
+
+	if (!text)
+		abort();
+	snprintf(url, sizeof url, "%s/v3/%s", gateway.urls[gateway.at], path);
+	curl_easy_setopt(gateway.curl, CURLOPT_URL, url);
+	curl_easy_setopt(gateway.curl, CURLOPT_POSTFIELDS, text);
+	curl_easy_setopt(gateway.curl, CURLOPT_HTTPHEADER, gateway.token);
+	curl_easy_setopt(gateway.curl, CURLOPT_TIMEOUT_MS, timeout_ms);
+	gateway.body_bytes = 0;
+	code = curl_easy_perform(gateway.curl);
+	free(text);
+	if (code == CURLE_OK)
+		return body_judge(err);
+	err_set(err, curl_cause(code),
+		curl_cause(code) == RC_AUTH ? "check ETCD_CA_FILE, ETCD_CERT_FILE and ETCD_KEY_FILE"
+					    : "check ETCD_URL, the network, and that etcd runs",
+		"%s: %s", gateway.urls[gateway.at],
+		gateway.error[0] ? gateway.error : curl_easy_strerror(code));
+	return NULL;
+}
+
+static int log_in(struct err *err)
+{
+	char header[4096];
+	json_t *answer;
+
+	curl_slist_free_all(gateway.token);
+	gateway.token = NULL;
+	answer = post("auth/authenticate", gateway.login, LOGIN_TIMEOUTS * gateway.timeout_ms, err);
+	if (!answer)
+		return err->rc;
+	snprintf(header, sizeof header, "Authorization: %s", member_text(answer, "token"));
+	header[strcspn(header, "\r\n")] = '\0';
+	gateway.token = curl_slist_append(NULL, header);
+	json_decref(answer);
+	return 0;
+}
+
+/* A token ends when etcd restarts, or its users change. */
+static json_t *member_post(const char *path, const json_t *body, struct err *err)
+{
+	if (!gateway.login || gateway.token) {
+		json_t *answer = post(path, body, gateway.timeout_ms, err);
+
+		if (answer || !gateway.login || err->rc != RC_AUTH)
+			return answer;
+	}
+	return log_in(err) ? NULL : post(path, body, gateway.timeout_ms, err);
+}
+
+json_t *gateway_post(const char *path, json_t *body, struct err *err)
+{
+	struct err last, told = { 0 };
+	json_t *answer = NULL;
+
+	for (unsigned i = 0; i < gateway.count; i++) {
+		answer = member_post(path, body, &last);
+		if (answer)
+			break;
+		/* A refusal says more than another member's silence. */
+		if (told.rc != RC_AUTH)
+			told = last;
+		gateway.at = (gateway.at + 1) % gateway.count;
+	}
+	if (!answer)
+		*err = told;
+	json_decref(body);
+	return answer;
+}
+
+/* ---- opening ---- */
+
+/* The text lasts until the next call. NULL and *err. */
+static char *text_load(const char *path, enum trust kind, struct err *err)
+{
+	static char text[FILE_BYTES_MAX];
+	int fd = trust_open(path, kind, err);
+	ssize_t bytes;
+
+	if (fd < 0)
+		return NULL;
+	bytes = read(fd, text, sizeof text);
+	close(fd);
+	if (bytes <= 0 || bytes == sizeof text) {
+		err_set(err, RC_CONFIG, "check the file",
+			"%s: is empty, too long, or cannot be read", path);
+		return NULL;
+	}
+	text[bytes] = '\0';
+	return text;
+}
+
+static int pem_set(CURLoption option, const char *path, enum trust kind, struct err *err)
+{
+	struct curl_blob blob = { .flags = CURL_BLOB_COPY };
+
+	if (!path[0])
+		return 0;
+	blob.data = text_load(path, kind, err);
+	if (!blob.data)
+		return err->rc;
+	blob.len = strlen(blob.data);
+	if (curl_easy_setopt(gateway.curl, option, &blob))
+		return err_set(err, RC_CONFIG, "use libcurl with OpenSSL",
+			       "%s: libcurl does not take it", path);
+	return 0;
+}
+
+static int login_set(const struct gateway_config *config, struct err *err)
+{
+	const char *password = text_load(config->password_file, TRUST_SECRET, err);
+
+	if (!password)
+		return err->rc;
+	gateway.login = json_pack("{s:s, s:s%}", "name", config->user, "password", password,
+				  strcspn(password, "\r\n"));
+	return gateway.login ? 0
+			     : err_set(err, RC_CONFIG, "check the file", "%s: is not UTF-8",
+				       config->password_file);
+}
+
+int gateway_open(const struct gateway_config *config, struct err *err)
+{
+	char *rest = config->urls, *url;
+
+	while (gateway.count < URLS_MAX && (url = strsep(&rest, ","))) {
+		if (url[0] && url[strlen(url) - 1] == '/')
+			url[strlen(url) - 1] = '\0';
+		gateway.urls[gateway.count++] = url;
+	}
+	gateway.timeout_ms = config->timeout_ms;
+	gateway.curl = curl_easy_init();
+	if (!gateway.curl)
+		abort();
+	curl_easy_setopt(gateway.curl, CURLOPT_PROTOCOLS_STR, "http,https");
+	curl_easy_setopt(gateway.curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
+	curl_easy_setopt(gateway.curl, CURLOPT_CONNECTTIMEOUT_MS, config->timeout_ms);
+	curl_easy_setopt(gateway.curl, CURLOPT_WRITEFUNCTION, body_take);
+	curl_easy_setopt(gateway.curl, CURLOPT_ERRORBUFFER, gateway.error);
+	/* With an authority of its own, those of the system do not count. */
+	if (config->ca_file[0]) {
+		curl_easy_setopt(gateway.curl, CURLOPT_CAINFO, NULL);
+		curl_easy_setopt(gateway.curl, CURLOPT_CAPATH, NULL);
+	}
+	if (pem_set(CURLOPT_CAINFO_BLOB, config->ca_file, TRUST_FILE, err) ||
+	    pem_set(CURLOPT_SSLCERT_BLOB, config->cert_file, TRUST_FILE, err) ||
+	    pem_set(CURLOPT_SSLKEY_BLOB, config->key_file, TRUST_SECRET, err) ||
+	    (config->user[0] && login_set(config, err)))
+		return err->rc = RC_CONFIG;
+	return 0;
+}

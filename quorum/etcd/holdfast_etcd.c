@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * holdfast_etcd.c - main of holdfast-etcd; see etcd.h.
+ *
+ *	holdfast-etcd URLS KEY TIMEOUT_MS USER PASSWORD_FILE CA_FILE CERT_FILE KEY_FILE
+ *
+ * Descriptor 0 is a packet socket with the requests and answers of quorum/netstore_wire.h.
+ *
+ * The whole area is one value, so no block can vanish without the identity (rule 5). A write reads it, judges,
+ * and puts it back only if nobody has changed it since. So a transaction that arrives late fails (rule 6).
+ */
+#include <inttypes.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sodium/utils.h>
+#include <stdlib.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "host/confine.h"
+#include "host/daemon.h"
+#include "host/json.h"
+#include "host/machine.h"
+#include "quorum/etcd/etcd.h"
+
+/* In each round some node succeeds. */
+enum { ROUNDS_MAX = 2 * VIEW_NODES_MAX, ARGUMENTS = 9 };
+
+static json_t *key;
+
+static json_t *base64(const void *data, size_t bytes)
+{
+	char text[2 * NETSTORE_AREA_BYTES_MAX];
+
+	return json_string(
+		sodium_bin2base64(text, sizeof text, data, bytes, sodium_base64_VARIANT_ORIGINAL));
+}
+
+/* Linearizable, which is etcd's default. */
+static int area_get(struct etcd_reply *reply, struct err *err)
+{
+	json_t *answer = gateway_post("kv/range", json_pack("{s:O}", "key", key), err);
+	int rc = answer ? etcd_reply_read(answer, reply, err) : -1;
+
+	json_decref(answer);
+	return rc;
+}
+
+/* 1: it is put, at read->revision; 0: the key has changed since it was read; less: *err. */
+static int area_put(struct etcd_reply *read, struct err *err)
+{
+	uint8_t data[NETSTORE_AREA_BYTES_MAX];
+	json_t *value = base64(data, netstore_area_out(data, &read->area));
+	json_t *unchanged = json_pack("[{s:O, s:s, s:s, s:o}]", "key", key, "target", "MOD",
+				      "result", "EQUAL", "mod_revision",
+				      json_sprintf("%" PRIu64, read->modified));
+	json_t *put = json_pack("[{s:{s:O, s:o}}]", "request_put", "key", key, "value", value);
+	json_t *answer = gateway_post(
+		"kv/txn", json_pack("{s:o, s:o}", "compare", unchanged, "success", put), err);
+	struct etcd_reply reply;
+	int rc = answer ? etcd_reply_read(answer, &reply, err) : -1;
+
+	if (rc == 0 && member_is_true(answer, "succeeded") && reply.cluster == read->cluster) {
+		read->revision = reply.revision;
+		rc = 1;
+	}
+	json_decref(answer);
+	return rc;
+}
+
+static void request_serve(const struct netstore_request *request, struct netstore_answer *answer)
+{
+	struct err *err = &answer->err;
+	struct etcd_reply reply;
+
+	for (unsigned round = 0; round < ROUNDS_MAX; round++) {
+		if (err->rc || area_get(&reply, err))
+			return;
+		if (!reply.modified) {
+			reply.area.origin = reply.cluster;
+			while (!reply.area.identity)
+				machine_random(&reply.area.identity, sizeof reply.area.identity);
+			area_put(&reply, err);
+			continue;
+		}
+		if (netstore_judge(&reply.area, request, err) == 0 && request->node) {
+			netstore_apply(&reply.area, request);
+			if (area_put(&reply, err) != 1)
+				continue;
+		}
+		answer->revision = reply.revision;
+		answer->area = reply.area;
+		return;
+	}
+	err_set(err, RC_BUSY, "see who else writes it", "its key in etcd keeps changing");
+}
+
+/* This process ends with its parent, also in the middle of a request. */
+static void *parent_watch(void *context)
+{
+	(void)context;
+	while (poll(&(struct pollfd){ .fd = STDIN_FILENO }, 1, -1) < 0)
+		;
+	_exit(0);
+}
+
+int main(int argc, char **argv)
+{
+	uint8_t data[NETSTORE_ANSWER_BYTES_MAX];
+	struct netstore_request request;
+	struct err unusable = { 0 };
+	pthread_t watcher;
+	ssize_t bytes;
+	int error;
+
+	if (argc != ARGUMENTS) {
+		fputs("holdfast-etcd: is run by clusterd; see ETCD in arbiterd(8)\n", stderr);
+		return 2;
+	}
+	closefrom(STDERR_FILENO + 1);
+	confine_secrets();
+	key = base64(argv[2], strlen(argv[2]));
+	gateway_open(&(struct gateway_config){ argv[1], strtol(argv[3], NULL, 10), argv[4], argv[5],
+					       argv[6], argv[7], argv[8] },
+		     &unusable);
+	error = confine_network();
+	if (error)
+		daemon_log(DAEMON_WARN, "keeps some privileges: %s", strerror(error));
+	pthread_create(&watcher, NULL, parent_watch, NULL);
+	while ((bytes = recv(STDIN_FILENO, data, sizeof data, 0)) > 0 &&
+	       netstore_request_in(data, (size_t)bytes, &request) == 0) {
+		struct netstore_answer answer = { .err = unusable };
+
+		request_serve(&request, &answer);
+		send(STDIN_FILENO, data, netstore_answer_out(data, &answer), MSG_NOSIGNAL);
+	}
+	_exit(0);
+}

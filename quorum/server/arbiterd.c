@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * arbiterd.c - main of the quorum server: options, folder, user, sockets; see arbiterd.h and arbiterd(8).
+ */
+#include "quorum/server/arbiterd.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <malloc.h>
+#include <sys/file.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "base/cluster_conf.h"
+#include "base/option.h"
+#include "host/confine.h"
+#include "quorum/server/arbiterd_socket.h"
+#include "watchdog/client/notify_io.h"
+
+static struct {
+	const char *folder, *address, *socket;
+	unsigned port;
+	int help, version;
+} given = { .folder = "/var/lib/holdfast-arbiter", .port = CLUSTER_SERVER_PORT };
+
+static const struct option_row rows[] = {
+	{ "folder", 0, "PATH", "has a file for each cluster; its owner is the user to run as",
+	  .text = &given.folder },
+	{ "listen", 0, "ADDRESS", "only at this address, in numbers", .text = &given.address },
+	{ "port", 0, "N", "the TCP port; 0 takes a free one", .number = &given.port,
+	  .most = 65535 },
+	{ "socket", 0, "PATH", "where holdfast arbiter finds it", .text = &given.socket },
+	{ "help", 0, NULL, "this text", .flag = &given.help },
+	{ "version", 0, NULL, "the version", .flag = &given.version },
+	{ 0 },
+};
+
+/* Returns it open and locked, for as long as the process lives; or an rc. */
+static int folder_take(struct stat *about, struct err *err)
+{
+	int fd = open(given.folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0 || fstat(fd, about))
+		return err_set(err, RC_CONFIG, "make it: install -d -m 700 -o USER -g GROUP FOLDER",
+			       "%s: %s", given.folder, strerror(errno));
+	if (geteuid() == 0 && (about->st_uid == 0 || about->st_gid == 0))
+		return err_set(err, RC_CONFIG, "give it to a user of its own: chown USER: FOLDER",
+			       "%s: belongs to root, and arbiterd does not run as root",
+			       given.folder);
+	if (about->st_mode & (S_IWGRP | S_IWOTH))
+		return err_set(err, RC_CONFIG, "chmod 700 it", "%s: others may write it",
+			       given.folder);
+	if (flock(fd, LOCK_EX | LOCK_NB))
+		return err_set(err, RC_BUSY, "stop that one, or give another --folder",
+			       "%s: another arbiterd uses it", given.folder);
+	return fd;
+}
+
+static int privileges_drop(int folder, const struct stat *about, struct err *err)
+{
+	struct rlimit files;
+	int error;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
+		files.rlim_cur = files.rlim_max;
+		setrlimit(RLIMIT_NOFILE, &files);
+	}
+	if (fchdir(folder) || (geteuid() == 0 && (setgroups(0, NULL) || setgid(about->st_gid) ||
+						  setuid(about->st_uid))))
+		return err_set(err, RC_CONFIG, "start it as that user",
+			       "%s: cannot enter it as its owner: %s", given.folder,
+			       strerror(errno));
+	confine_secrets();
+	error = confine_network();
+	if (error)
+		daemon_log(DAEMON_WARN, "its system calls are not restricted: %s", strerror(error));
+	return 0;
+}
+
+/* No answer is ahead of the disk, so there is nothing to finish. */
+static void stop(int signal)
+{
+	(void)signal;
+	_exit(0);
+}
+
+static int serve(struct err *err)
+{
+	static struct stream_listener *listener;
+	static struct rpc_server *admin;
+	const struct rpc_service service = { .name = "arbiterd",
+					     .path = given.socket
+							     ?: rpc_daemon_socket(&arbiterd_daemon),
+					     .run = admin_run };
+	uv_loop_t *loop = uv_default_loop();
+	struct stat about = { 0 };
+	int folder = folder_take(&about, err);
+
+	signal(SIGPIPE, SIG_IGN);
+	signal(SIGXFSZ, SIG_IGN);
+	signal(SIGTERM, stop);
+	signal(SIGUSR1, stop);
+	mallopt(M_ARENA_MAX, 1);
+	if (folder < 0 ||
+	    stream_listen(&listener, loop, &clients_service, given.address, &given.port, NULL,
+			  err) ||
+	    rpc_server_open(&admin, loop, &service, err) || privileges_drop(folder, &about, err) ||
+	    served_load(err))
+		return err->rc;
+	daemon_log(DAEMON_INFO, "serves at port %u", given.port);
+	notify_send("READY=1");
+	return uv_run(loop, UV_RUN_DEFAULT);
+}
+
+int main(int argc, char **argv)
+{
+	struct err err = { 0 };
+	char help[2048];
+
+	if (options_read(rows, NULL, argc - 1, argv + 1, &err) > 0)
+		err_set(&err, RC_CONFIG, "see --help", "unexpected argument \"%.64s\"", argv[1]);
+	if (given.help) {
+		options_help(rows, help, sizeof help);
+		printf("Usage: arbiterd [OPTION]...\n\n"
+		       "The quorum server: it breaks the ties of clusters that have no lock "
+		       "disk.\n\n"
+		       "%s\nManual: man arbiterd\n",
+		       help);
+		return 0;
+	}
+	if (given.version) {
+		puts("arbiterd " HOLDFAST_VERSION);
+		return 0;
+	}
+	if (!err.rc && serve(&err) == 0)
+		return 0;
+	daemon_log(DAEMON_FAULT, "%s%s%s", err.text, err.next[0] ? "; " : "", err.next);
+	return err.rc == RC_CONFIG ? 2 : 1;
+}

@@ -1,0 +1,79 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# etcd.bats - a real etcd as a store, through holdfast-etcd.
+# shellcheck disable=SC2030,SC2031,SC2034
+
+bats_require_minimum_version 1.5.0
+
+# shellcheck source=tests/cluster/stores.bash
+source "$BATS_TEST_DIRNAME/stores.bash"
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	umask 077
+	stores_setup
+	key=$(printf /holdfast/demo/%s "$(holdfast key show -j | jq -r .fingerprint)" | base64)
+}
+
+teardown() {
+	finish etcd
+	tail etcd.log
+}
+
+# certificate NAME [OPTION...]
+certificate() {
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj "/O=$1" -keyout "$1.key" \
+		-out "$1.pem" -addext "subjectAltName=IP:$host" "${@:2}" 2>/dev/null
+}
+
+@test "nodes that write at once lose nothing, and a late write is refused" {
+	etcd_start http
+	[ "$(blocks --nodes 6 --writes 1 --sequence 5)" = "$(echo {1..6}:2.5)" ]
+	run -1 client --writes 1 --sequence 4
+	[[ $output == *"later block"* ]]
+	[[ $(blocks --address "http://$host:1,$url/" --writes 1 --sequence 6) == "1:2.6 "* ]]
+	kill -STOP "$etcd"
+	soon grep -q '^State:.T' "/proc/$etcd/status"
+	run -1 client --timeout 0.5
+	[[ $output == timeout:* ]]
+}
+
+@test "a deleted key is a new store; a damaged one, or one from another etcd cluster, is refused" {
+	etcd_start http
+	old=$(client)
+	value=$(etcd_ask kv/range "{\"key\":\"$key\"}" | jq -r '.kvs[0].value')
+	etcd_ask kv/put "{\"key\":\"$key\"}"
+	run -1 client
+	[[ $output == *damaged* ]]
+	etcd_ask kv/deleterange "{\"key\":\"$key\"}"
+	run -1 client --identity "$old" --writes 1
+	[[ $output == *"made anew"* ]]
+	etcd_start http --data-dir second --initial-cluster-token second
+	etcd_ask kv/put "{\"key\":\"$key\",\"value\":\"$value\"}"
+	run -1 client
+	[[ $output == *"restored from a backup"* ]]
+}
+
+@test "TLS both ways and a user: each is checked" {
+	certificate ca
+	certificate stranger
+	certificate ours -CA ca.pem -CAkey ca.key
+	curl_options=(--cacert ca.pem --cert ours.pem --key ours.key)
+	etcd_start https --cert-file ours.pem --key-file ours.key --trusted-ca-file ca.pem --client-cert-auth
+	etcd_ask auth/user/add '{"name":"root","password":"swordfish"}'
+	etcd_ask auth/user/grant '{"user":"root","role":"root"}'
+	etcd_ask auth/enable '{}'
+	echo swordfish >password
+	echo sardine >wrong
+	store+=(--ca "$PWD/ca.pem" --cert "$PWD/ours.pem" --key "$PWD/ours.key" --user root --password "$PWD/password")
+	[ "$(blocks --writes 2)" = 1:2.2 ]
+	run -1 client --password "$PWD/wrong"
+	[[ $output == auth:*ETCD_USER* && $output != *sardine* ]]
+	run -1 client --ca "$PWD/stranger.pem"
+	[[ $output == auth:*ETCD_CA_FILE* ]]
+	run -1 client --cert "$PWD/stranger.pem" --key "$PWD/stranger.key"
+	chmod 644 password
+	run -1 client
+	[[ $output == config:* ]]
+}
