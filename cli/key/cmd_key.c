@@ -8,6 +8,12 @@
 #include "cli/common/options.h"
 #include "diskhb/key_io.h"
 
+static const struct option_row rotate_options[] = {
+	{ .rows = options_timeout },
+	{ .rows = options_output },
+	{ 0 },
+};
+
 const struct command key_commands[] = {
 	{ .name = "new",
 	  .args = "[FILE]",
@@ -25,5 +31,12 @@ const struct command key_commands[] = {
 	  .complete = completion_files,
 	  .exits = "0 there is a good one, 2 there is none, or its file is not to be trusted",
 	  .run = key_show_command },
+	{ .name = "rotate",
+	  .args = "",
+	  .summary = "give all nodes a new network key, while the cluster runs",
+	  .details = "It may be interrupted at any time; the next one finishes it.",
+	  .options = rotate_options,
+	  .exits = "0 all nodes accept only the new key, 1 not yet, 2 wrong use",
+	  .run = key_rotate_command },
 	{ .name = NULL },
 };

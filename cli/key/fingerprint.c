@@ -5,11 +5,35 @@
 #include "cli/key/fingerprint.h"
 
 #include "cli/common/output.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "diskhb/key_io.h"
+#include "host/json.h"
+
+enum { ASK_MS = 5000 };
 
 static const char *path_of(const struct cli *cli)
 {
 	return cli->args_count > 0 ? cli->args[0] : cluster_key_path();
+}
+
+/* Those of clusterd, where one runs. */
+static void network_keys_tell(struct output *out, json_t *object)
+{
+	json_t *status = NULL, *keys, *key;
+	struct err none_runs = { 0 };
+	size_t i;
+
+	if (rpc_client_ask(&clusterd_daemon, "status", NULL, ASK_MS, &status, &none_runs))
+		return;
+	keys = json_object_get(status, "keys");
+	json_array_foreach (keys, i, key)
+		output_line(out, i ? STYLE_WARN : STYLE_GOOD,
+			    "network key %lld with the fingerprint %08llx%s",
+			    member_number(key, "generation"),
+			    (unsigned long long)member_number(key, "id"),
+			    i ? " is accepted too; finish that with holdfast key rotate" : "");
+	object_put(out, object, "network_keys", json_incref(keys));
+	json_decref(status);
 }
 
 static int key_tell(struct cli *cli, const struct cluster_key *key, int is_new)
@@ -33,6 +57,8 @@ static int key_tell(struct cli *cli, const struct cluster_key *key, int is_new)
 	object_put_text(&out, object, "kind", "key");
 	object_put_text(&out, object, "file", path_of(cli));
 	object_put_text(&out, object, "fingerprint", text);
+	if (!is_new && !cli->args_count)
+		network_keys_tell(&out, object);
 	output_object(&out, object);
 	return output_finish(&out, cli, CLI_EXIT_OK);
 }

@@ -163,11 +163,6 @@ static void saved(uv_work_t *work, int status)
 		rpc_call_fail(keys.call, &err);
 	else if (keys.call)
 		step_answer(keys.call);
-}
-
-static void asker_gone(struct rpc_call *call)
-{
-	(void)call;
 	keys.call = NULL;
 }
 
@@ -191,9 +186,8 @@ static void step_run(struct clusterd *daemon, struct rpc_call *call,
 		step_answer(call);
 	} else {
 		keys.is_saving = 1;
-		keys.call = call;
+		clusterd_call_keep(&keys.call, call);
 		keys.work.data = daemon;
-		call->gone = asker_gone;
 		uv_queue_work(&daemon->loop, &keys.work, save, saved);
 	}
 }
@@ -242,8 +236,6 @@ static int begin(struct clusterd *daemon, struct err *err)
 	struct cluster_key key;
 
 	(void)daemon;
-	if (sodium_init() < 0)
-		return err_set(err, RC_INTERNAL, "install it again", "libsodium: does not start");
 	if (access(cluster_file_path(keys.path, CLUSTER_FILE_KEYS), F_OK) == 0 || errno != ENOENT)
 		return ring_load(err);
 	if (cluster_key_read(NULL, &key, err))
