@@ -2,7 +2,7 @@
  *
  * channels.h - the parts of clusterd that carry messages between nodes, and their keys.
  *
- * Callers: clusterd_parts.c, cluster/remote, and the files of this folder.
+ * Callers: cluster/remote, and the files of this folder.
  *
  *	node --> packet_io.c (seals, judges, counts) --> udp_io.c, serial_io.c
  *	              `-- ring_io.c (keys)
@@ -15,10 +15,7 @@
 #include "cluster/channels/ring_wire.h"
 #include "cluster/daemon/clusterd.h"
 
-/* They begin in this order. */
-extern const struct clusterd_part ring_part, udp_part, serial_part, packet_part;
-
-/* The keys in force, once ring_part has begun. A rotation changes them between two turns of the loop. */
+/* The keys in force, once the part "ring" has begun. A rotation changes them between two turns of the loop. */
 const struct ring *clusterd_ring(void);
 
 /* ---- within this folder ---- */

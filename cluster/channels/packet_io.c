@@ -5,6 +5,7 @@
 #include "base/crc32c.h"
 #include "cluster/channels/channels.h"
 #include "cluster/channels/session_core.h"
+#include "cluster/daemon/memory_io.h"
 #include "host/clock.h"
 #include "host/machine.h"
 
@@ -52,7 +53,6 @@ static struct {
 	uint64_t session;
 	uint32_t cluster;
 	uint8_t boot[MACHINE_BYTES];
-	int is_halting;
 	struct peer peers[CLUSTER_NODES_MAX + 1];
 	struct traffic traffic[SESSION_CHANNELS];
 } packets;
@@ -151,20 +151,10 @@ static int is_from_home(const struct clusterd *daemon, unsigned node, unsigned c
 	return !source || ip_address_same(source, home_of(daemon, node, channel));
 }
 
-static void halted(void *context, const json_t *answer, const struct err *err)
-{
-	(void)context;
-	(void)answer;
-	(void)err;
-	packets.is_halting = 0;
-}
-
 /* A duplicate hears nobody. With a copy of the member's file it would go for the arbiter (S12). */
 static void refusal_obey(struct clusterd *daemon, unsigned by)
 {
-	struct err err = { 0 };
-
-	if (daemon->state != CLUSTERD_JOINING || packets.is_halting)
+	if (daemon->state != CLUSTERD_JOINING || daemon->memory->is_halted)
 		return;
 	clusterd_event(
 		daemon, "alarm", DAEMON_FAULT,
@@ -173,7 +163,8 @@ static void refusal_obey(struct clusterd *daemon, unsigned by)
 		"%s hears another machine with the name %s, so this one halts; if it is a "
 		"copy, remove its /var/lib/holdfast, else switch the other off and run cmrunnode",
 		clusterd_name(daemon, by), clusterd_name(daemon, daemon->self));
-	packets.is_halting = clusterd_ask(daemon, "halt", NULL, halted, NULL, &err) == 0;
+	daemon->memory->is_halted = 1;
+	daemon->has_changed = 1;
 }
 
 /* A reply goes back the way it came. Once in a tick it goes on all channels: each may work one way only. */

@@ -24,6 +24,7 @@
 	X(disk_store)	/* stores/disk_store_io.c */ \
 	X(netstore)	/* stores/netstore_io.c */ \
 	X(disk_channel)	/* channels/disk_channel_io.c */ \
+	X(interface)	/* channels/interface_io.c */ \
 	X(remote)	/* remote/remote_io.c */ \
 	X(power)	/* daemon/power_io.c */ \
 	X(config)	/* daemon/config_io.c */ \
