@@ -49,3 +49,9 @@ members() {
 	local node
 	for node; do await "$node" ".quorate and (.members | join(\" \")) == \"$*\" and .replicas == .members"; done
 }
+
+# is_off NODE
+is_off() { ! nodes powered "$1"; }
+
+# beats_pass NODE COUNT: wait until it has sent so many more packets on lan2
+beats_pass() { await "$1" ".packets[1].sent >= $(($(status_of "$1" '.packets[1].sent') + $2))"; }

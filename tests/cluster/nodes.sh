@@ -147,7 +147,11 @@ do_is() {
 	status=$(do_ask "$1" status 2>/dev/null) && jq -e "$2" <<<"$status" >/dev/null
 }
 
-do_await() { patiently do_is "$@" || die "$(do_ask "$1" status 2>&1 | tail -n 1)"; }
+do_await() {
+	[ -n "$("$here/nodes/statuses.py" "$NODES/$1/run" "${NODES_PATIENCE:-90}" |
+		jq -n "first(inputs | select([try ($2)] | last)) | true")" ] ||
+		die "never true of $1: $2"$'\n'"$(do_ask "$1" status 2>&1 | tail -n 1)"
+}
 
 is_created() { [[ $(do_ask a create) == *'"ok":true'* ]] || do_is a '.epoch > 0'; }
 

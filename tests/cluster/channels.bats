@@ -1,0 +1,165 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# channels.bats - packets, links, the serial line and keys, between real daemons (docs/channels.md).
+
+bats_require_minimum_version 1.5.0
+
+# shellcheck source=tests/cluster/nodes.bash
+source "$BATS_TEST_DIRNAME/nodes.bash"
+
+setup() { nodes_setup; }
+
+teardown() { nodes_teardown; }
+
+two() { nodes up 2 --watchdog 10 --set "MEMBER_TIMEOUT 3s" "$@"; }
+
+attack() { nodes room "$BATS_TEST_DIRNAME/nodes/attack.py" "$@"; }
+
+# counted FATE COUNT ARGUMENT...: what the attack sends adds to this counter of a
+counted() {
+	local counter=".packets[0].received | $1" before
+	before=$(status_of a "$counter")
+	attack "${@:3}"
+	await a "$counter >= $before + $2"
+}
+
+# hears NAME STATE: a's channel to b
+hears() { await a ".nodes[1].channels[] | select(.name == \"$1\") | .state == \"$2\""; }
+
+# interface NODE INDEX STATE TEXT
+interface() { await "$1" ".interfaces[$2] | .state == \"$3\" and (.why | test(\"$4\"))"; }
+
+# keys NODE LIST
+keys() { await "$1" "[.keys[].generation] == $2"; }
+
+nobody_was_lost() { members a b && ! grep 'lost: ' "$NODES/log"; }
+
+@test "what a stranger sends is counted and changes nothing, also the greetings of a former clusterd" {
+	two
+	nodes form
+	nodes signal STOP b clusterd
+	attack record former 12 &
+	eventually test -e former
+	nodes kill b clusterd
+	nodes start b clusterd
+	wait $!
+	members a b
+	nodes restart b clusterd
+	members a b
+	attack record present 2
+	counted .stale 12 play former
+	counted .replayed 2 play present
+	counted .malformed 2 play present 0 1
+	counted .other_version 2 play present 2 3
+	counted .foreign 2 play present 6 1
+	counted .wrong_key 2 play present 18 1
+	counted .forged 2 play present 37 64
+	counted .forged 100 flood present 30000
+	on a holdfast key rotate
+	counted .old_key 2 play present
+	hears lan1 up
+	nobody_was_lost
+	run -1 grep -E 'sends with a key|second machine' "$NODES/log"
+}
+
+# The most of an interval is counted, which no load can raise; and the bytes of each packet.
+follows_formula() {
+	local begin=${EPOCHREALTIME//[.,]/} before after
+	before=$(status_of a .packets)
+	beats_pass a 8
+	after=$(status_of a .packets)
+	jq -en --argjson before "$before" --argjson after "$after" --argjson bytes "$1" \
+		--argjson beats $(((${EPOCHREALTIME//[.,]/} - begin) / 750000 + 1)) '
+		all(0, 1; ($after[.].sent - $before[.].sent) as $sent |
+			$sent <= 2 * $beats and $after[.].sent_bytes - $before[.].sent_bytes == $sent * $bytes)'
+}
+
+@test "a quiet cluster sends what the formula says" {
+	cluster 3 --lock none --watchdog 10 --set "MEMBER_TIMEOUT 3s"
+	eventually follows_formula "$(sed -n 's/^    bytes a second.* \([0-9]*\) \/ H$/\1/p' "$BATS_TEST_DIRNAME/../../docs/channels.md")"
+}
+
+@test "polling targets tell on which side a fault is, in IPv4 and IPv6" {
+	two --ipv6 --set "NETWORK_POLLING_INTERVAL 500ms" \
+		--set "SUBNET 10.13.1.0" --set "IP_MONITOR ON" --set "POLLING_TARGET 10.13.1.254" \
+		--set "SUBNET fd13:2::/64" --set "IP_MONITOR ON" --set "POLLING_TARGET fd13:2::254"
+	hears lan2 up
+	nodes unplug b 1
+	nodes room ip link set b2 nomaster
+	interface b 0 down "eth1 has no carrier"
+	interface b 1 down "fault is on this side"
+	interface a 0 up "fault is on their side"
+	interface a 1 up "fault is on their side"
+	logged b "eth1 has no carrier"
+	nodes plug b 1
+	interface b 0 up works
+}
+
+@test "a device may be absent at the start, and may be made anew" {
+	two
+	on b ip link delete eth1
+	nodes restart b clusterd
+	logged b "lan1: cannot use eth1"
+	for _ in 1 2; do
+		interface b 0 down "does not exist"
+		await a '.nodes[1].channels[0].state != "up"'
+		nodes room ip link add b1 master lan1 up type veth peer name eth1 address 02:13:00:00:01:02 netns b
+		on b ip link set eth1 up
+		on b ip address add 10.13.1.2/24 dev eth1
+		hears lan1 up
+		on b ip link delete eth1
+	done
+}
+
+cable() { nodes room setsid --fork "$BATS_TEST_DIRNAME/nodes/cable.py" "$NODES"/{a,b}/etc/tty; }
+
+@test "the serial line alone keeps two nodes together, after noise and a new adapter" {
+	two --each "SERIAL_DEVICE_FILE /etc/holdfast/tty"
+	logged a "serial: cannot use /etc/holdfast/tty"
+	cable
+	nodes form
+	await a '.packets[2].received | .accepted > 0 and .malformed > 0 and .forged == 0'
+	rm "$NODES/a/etc/tty"
+	await a '.packets[2].why'
+	cable
+	hears serial up
+	nodes cut a b
+	hears lan1 down
+	nodes restart b clusterd
+	nobody_was_lost
+}
+
+# step NODE OP: with the key of $offer
+step() { nodes ask "$1" "$2" "$offer" | jq -e .ok; }
+
+@test "a rotation may stop after any step, and waits for a node that is down" {
+	two
+	nodes form
+	steps=("b key-add" "a key-use" "b key-use" "a key-retire")
+	for generation in 1 2 3 4 5; do
+		offer=$(nodes ask a key-offer "\"generation\":$generation" | jq -r '{key, wrapped} | tojson[1:-1]')
+		for one in "${steps[@]:0:generation-1}"; do step "${one% *}" "${one#* }"; done
+		run -0 on b holdfast key rotate
+		[[ $output == "finishing the rotation"*"all nodes accept only network key $generation" ]]
+	done
+	nobody_was_lost
+	run -1 grep -E 'lan. to . is down' "$NODES/log"
+
+	offer=$(nodes ask a key-offer '"generation":6' | jq -r '{key, wrapped} | tojson[1:-1]')
+	run -1 step b key-use
+	step b key-add
+	step a key-use
+	nodes stop b clusterd
+	run -1 on a holdfast key rotate
+	[[ $output == *"b would be locked out, so no key was changed"* ]]
+	run -0 on a holdfast key show
+	[[ $output == *"network key 6 with"*"network key 5 with"*"is accepted too"* ]]
+	nodes start b clusterd
+	nodes ask b run
+	members a b
+	keys b '[5, 6]'
+	on a holdfast key rotate
+	keys a '[6]'
+	keys b '[6]'
+}
