@@ -143,6 +143,9 @@ int cluster_guards_same(const struct cluster_conf *a, const struct cluster_conf 
 /* The number of the node with this name; 0: none. */
 unsigned cluster_conf_node(const struct cluster_conf *conf, const char *name);
 
+/* S9: are fence devices its only means? */
+int cluster_conf_needs_power(const struct cluster_conf *conf);
+
 /* May a cluster or a node be called so? */
 int cluster_conf_is_name(const char *word);
 

@@ -181,11 +181,16 @@ static int rule_votes(struct cluster_parse *p)
 }
 
 /* S9. A node that freezes is not reset, so its watchdog proves nothing. */
+int cluster_conf_needs_power(const struct cluster_conf *conf)
+{
+	return !conf->guards_count && (!conf->watchdog_ms || conf->policy == CLUSTER_FREEZE);
+}
+
 static int rule_fencing(struct cluster_parse *p)
 {
 	const struct cluster_conf *conf = p->conf;
 
-	if (conf->guards_count || (conf->watchdog_ms && conf->policy != CLUSTER_FREEZE))
+	if (!cluster_conf_needs_power(conf))
 		return 0;
 	EACH_NODE (node, p)
 		if (!node->has_power)

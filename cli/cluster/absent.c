@@ -6,6 +6,7 @@
 
 #include "cli/common/ask.h"
 #include "cli/fence/fence.h"
+#include "fence-agents/fencer/fence_effect.h"
 
 static int silence_check(struct admin *admin, unsigned node)
 {
@@ -42,6 +43,17 @@ int absent_vouch(struct admin *admin, unsigned node)
 			  "no proof that %s is off", name);
 }
 
+/* A level that only cuts a disk or a port leaves the machine running. */
+static int power_cut(struct fence_run *run, enum fencer_op op)
+{
+	struct fence_target *target = &run->conf->targets[run->targets[0]];
+
+	if (fence_target_keep_power(run->conf, target))
+		return fence_act_cut(run, op);
+	cli_warn(run->cli, "no FENCE_LEVEL of %s is known to cut its power", target->name);
+	return CLI_EXIT_NOT;
+}
+
 static int is_fenced(struct admin *admin, unsigned node)
 {
 	char *args[] = { admin->names[node], NULL };
@@ -59,7 +71,7 @@ static int is_fenced(struct admin *admin, unsigned node)
 	fence.args = args;
 	fence.args_count = 1;
 	fence.timeout_ms = 0;
-	return fence_off_run(&fence) == CLI_EXIT_OK;
+	return fence_operate(&fence, FENCER_OFF, power_cut) == CLI_EXIT_OK;
 }
 
 /* A node that answers needs no proof if it is halted, and knows no newer view. */

@@ -4,11 +4,14 @@
  */
 #include "cli/cluster/admin.h"
 
+#include <errno.h>
 #include <stdarg.h>
+#include <sys/stat.h>
 
 #include "cli/common/ask.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "host/clock.h"
+#include "host/file.h"
 
 enum { ANSWER_MS = 30000, LOOK_EVERY_MS = 100, QUIET_MS = 5000 };
 
@@ -57,6 +60,27 @@ int admin_consent(struct admin *admin, const char *question)
 	    (strcmp(line, "y") == 0 || strcmp(line, "yes") == 0))
 		return 0;
 	return ADMIN_FAIL(admin, RC_CANCELLED, NULL, "nothing was changed");
+}
+
+int admin_write(struct admin *admin, const char *path, const void *data, size_t bytes)
+{
+	struct stat st;
+
+	/* Root must not replace /dev/stdout. */
+	if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))
+		return ADMIN_FAIL(admin, RC_CONFIG, "name another", "%s: is no plain file", path);
+	if (file_replace(path, data, bytes) == 0)
+		return 0;
+	return ADMIN_FAIL(admin, RC_INTERNAL, errno == EACCES ? "become root" : NULL,
+			  "%s: cannot be written: %s", path, strerror(errno));
+}
+
+int admin_cluster_check(struct admin *admin, const char *own, const char *asked)
+{
+	if (!asked || strcmp(own, asked) == 0)
+		return 0;
+	return ADMIN_FAIL(admin, RC_CONFIG, "run this on a node of that one",
+			  "this node is in cluster %s, and not in %s", own, asked);
 }
 
 /* ---- requests ---- */
@@ -135,6 +159,14 @@ json_t *admin_status(struct admin *admin, unsigned node)
 		return status;
 	json_decref(status);
 	return NULL;
+}
+
+nodes_t admin_silent(struct admin *admin, nodes_t nodes)
+{
+	nodes_t answering;
+
+	admin_ask_all(admin, nodes, "status", &answering);
+	return nodes & ~answering;
 }
 
 int admin_look(struct admin *admin)
@@ -246,6 +278,20 @@ nodes_t admin_listed(const struct admin *admin, const char *list)
 
 	json_array_foreach (json_object_get(admin->status, list), i, name)
 		nodes |= named(admin, json_string_value(name));
+	return nodes;
+}
+
+nodes_t admin_heard(const struct admin *admin)
+{
+	nodes_t nodes = node_bit(admin->self);
+	json_t *channel;
+	size_t i;
+
+	FOR_EACH_NODE (n, admin->nodes)
+		json_array_foreach (json_object_get(admin_node(admin, n), "channels"), i, channel)
+			if (!member_is(channel, "name", "disk") &&
+			    !member_is(channel, "state", "down"))
+				nodes |= node_bit(n);
 	return nodes;
 }
 

@@ -45,6 +45,12 @@ void admin_say(struct admin *admin, const char *kind, const char *format, ...)
 /* Ask at the terminal, unless --yes was given. RC_CANCELLED: no, or there is no terminal. */
 int admin_consent(struct admin *admin, const char *question);
 
+/* Replace a plain file, or make it; mode 0600. */
+int admin_write(struct admin *admin, const char *path, const void *data, size_t bytes);
+
+/* RC_CONFIG if a cluster was asked for (else NULL), and this node is in another. */
+int admin_cluster_check(struct admin *admin, const char *own, const char *asked);
+
 /* When a wait ends that begins now. */
 mono_t admin_deadline(const struct admin *admin);
 
@@ -56,6 +62,9 @@ int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *d
 
 /* The status of a node; NULL, with admin->err, if it does not answer. */
 json_t *admin_status(struct admin *admin, unsigned node);
+
+/* Those of the nodes whose clusterd does not answer. */
+nodes_t admin_silent(struct admin *admin, nodes_t nodes);
 
 /* Take the status of this node, and the names in it. */
 int admin_look(struct admin *admin);
@@ -80,6 +89,9 @@ int admin_choose_args(struct admin *admin, nodes_t otherwise, nodes_t *nodes);
 /* Of admin->status: the nodes in a list such as "members"; the object of one node, borrowed. */
 nodes_t admin_listed(const struct admin *admin, const char *list);
 json_t *admin_node(const struct admin *admin, unsigned node);
+
+/* Of admin->status: this node, and those whose heartbeats it hears. */
+nodes_t admin_heard(const struct admin *admin);
 
 /* "a, b", and ["a","b"]. */
 const char *admin_names(const struct admin *admin, nodes_t nodes, char text[ADMIN_NAMES_BYTES]);

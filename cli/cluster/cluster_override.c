@@ -13,34 +13,23 @@ const struct option_row cluster_override_options[] = {
 	{ 0 },
 };
 
-static nodes_t unheard(const struct admin *admin)
-{
-	nodes_t nodes = admin->nodes & ~node_bit(admin->self);
-	json_t *channel;
-	size_t i;
-
-	FOR_EACH_NODE (n, admin->nodes)
-		json_array_foreach (json_object_get(admin_node(admin, n), "channels"), i, channel)
-			if (!member_is(channel, "name", "disk") &&
-			    !member_is(channel, "state", "down"))
-				nodes &= ~node_bit(n);
-	return nodes;
-}
-
 static int override(struct admin *admin)
 {
-	nodes_t absent;
+	nodes_t absent, unheard;
 
-	if (admin_look(admin) || admin_choose_args(admin, unheard(admin), &absent))
+	if (admin_look(admin))
+		return admin->err.rc;
+	unheard = admin->nodes & ~admin_heard(admin);
+	if (admin_choose_args(admin, unheard, &absent))
 		return admin->err.rc;
 	if (member_is_true(admin->status, "quorate"))
 		return ADMIN_FAIL(admin, RC_STATE, "for a lost node: holdfast cluster confirm",
 				  "this node has quorum, and needs no override");
 	if (member_is(admin->status, "state", "halted"))
 		return ADMIN_FAIL(admin, RC_STATE, "start it: cmrunnode", "this node is halted");
-	if (unheard(admin) & ~absent)
+	if (unheard & ~absent)
 		return ADMIN_FAIL(admin, RC_STATE, "name all absent nodes, or none",
-				  "absent too: %s", ADMIN_NAMES(admin, unheard(admin) & ~absent));
+				  "absent too: %s", ADMIN_NAMES(admin, unheard & ~absent));
 	return absent_override(admin, admin->self, absent)
 		       ?: admin_await_members(admin, node_bit(admin->self));
 }

@@ -7,6 +7,25 @@
 #include "cli/common/options.h"
 
 const struct command cluster_commands[] = {
+	{ .name = "create",
+	  .args = "NODE...",
+	  .summary = "make a cluster of these nodes, and show the command for the others",
+	  .details =
+		  "A NODE is a host's name, or NAME=IP with one address for each network: "
+		  "a=10.0.0.1,10.1.0.1\n"
+		  "Nothing on a disk is overwritten unasked. After an interruption, give it again.",
+	  .options = cluster_create_options,
+	  .run = cluster_create_run },
+	{ .name = "join",
+	  .args = "ADDRESS",
+	  .summary = "take key and configuration from the node that invites, and start",
+	  .options = cluster_join_options,
+	  .run = cluster_join_run },
+	{ .name = "invite",
+	  .args = "NODE...",
+	  .summary = "let nodes join that were added with cmapplyconf, or reinstalled",
+	  .options = cluster_invite_options,
+	  .run = cluster_invite_run },
 	{ .name = "override",
 	  .args = "[NODE]...",
 	  .summary = "go on without the nodes that this one waits for, once they are proven off",

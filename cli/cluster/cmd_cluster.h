@@ -11,6 +11,15 @@
 
 extern const struct command cluster_commands[];
 
+extern const struct option_row cluster_create_options[];
+int cluster_create_run(struct cli *cli);
+
+extern const struct option_row cluster_join_options[];
+int cluster_join_run(struct cli *cli);
+
+extern const struct option_row cluster_invite_options[];
+int cluster_invite_run(struct cli *cli);
+
 extern const struct option_row cluster_override_options[];
 int cluster_override_run(struct cli *cli);
 

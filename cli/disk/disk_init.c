@@ -5,16 +5,20 @@
  * All disks are looked at before the first one is written. The old superblock is cleared first and
  * the new one is written last, each with a flush. So an interrupted init leaves no superblock.
  */
+#include "cli/disk/disk_init.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "cli/common/options.h"
 #include "cli/common/output.h"
 #include "cli/disk/cmd_disk.h"
 #include "cli/disk/disk_alive.h"
 #include "cli/disk/disk_probe.h"
+#include "diskhb/area.h"
 #include "diskhb/key_io.h"
 #include "host/machine.h"
 #include "quorum/paxos_wire.h"
@@ -60,6 +64,7 @@ struct init {
 	struct record_seal seals[DISKS_MAX];
 	struct disk_layout layout;
 	uint64_t cluster;
+	int is_preview;
 };
 
 /* ---- may it be overwritten? ---- */
@@ -144,14 +149,14 @@ static int areas_clear(struct init *init, size_t d, struct err *err)
 	return rc;
 }
 
-/* What was written is what is there: read it from the device, all of it. */
-static int disk_verify(struct init *init, size_t d, struct err *err)
+/* What was written is what is there: read it from the device, up to its end. */
+static int disk_verify(struct init *init, size_t d, uint64_t from, struct err *err)
 {
 	static uint8_t wanted[CHUNK_BYTES], found[CHUNK_BYTES];
 	struct session_disk *disk = &init->session.disks[d];
 	int rc = 0;
 
-	for (uint64_t from = 0; rc == 0 && from < init->layout.end; from += CHUNK_BYTES) {
+	for (; rc == 0 && from < init->layout.end; from += CHUNK_BYTES) {
 		uint64_t left = init->layout.end - from;
 		uint32_t bytes = left < CHUNK_BYTES ? (uint32_t)left : CHUNK_BYTES;
 
@@ -183,7 +188,7 @@ static int disk_write(struct init *init, size_t d, struct err *err)
 		rc = session_io(disk, DISK_WRITE, 0, super, SUPER_BYTES, err);
 	if (rc == 0)
 		rc = session_io(disk, DISK_FLUSH, 0, NULL, 0, err);
-	return rc ? rc : disk_verify(init, d, err);
+	return rc ? rc : disk_verify(init, d, 0, err);
 }
 
 /* ---- the command ---- */
@@ -261,10 +266,10 @@ static void result_print(struct init *init, struct output *out)
 
 static int init_run(struct init *init, struct err *err)
 {
-	struct cluster_key key;
+	struct cluster_key key = { 0 };
 	int rc = session_open(&init->session, init->cli, 0, given.sector, err);
 
-	if (rc == 0)
+	if (rc == 0 && (!init->is_preview || access(cluster_key_path(), F_OK) == 0))
 		rc = cluster_key_read(NULL, &key, err);
 	if (rc)
 		return rc;
@@ -272,7 +277,7 @@ static int init_run(struct init *init, struct err *err)
 	for (size_t d = 0; rc == 0 && d < init->session.count; d++)
 		rc = disk_check(init, d, &key, err);
 	cluster_key_wipe(&key);
-	for (size_t d = 0; rc == 0 && d < init->session.count; d++) {
+	for (size_t d = 0; rc == 0 && !init->is_preview && d < init->session.count; d++) {
 		init->supers[d].head.sequence = init->probes[d].is_ours
 							? init->probes[d].super.head.sequence + 1
 							: 1;
@@ -312,4 +317,44 @@ int disk_init_command(struct cli *cli)
 	result_print(&init, &out);
 	session_close(&init.session);
 	return output_finish(&out, cli, CLI_EXIT_OK);
+}
+
+/* ---- for a cluster ---- */
+
+/* A former cluster may have had the same name and key. Its views tell it from a run that was interrupted. */
+static int are_prepared(struct init *init, const struct disk_wish *wish)
+{
+	struct err err;
+	int is_so = session_open_areas(&init->session, init->cli, 1, 0, &err) == 0;
+
+	for (size_t d = 0; is_so && d < wish->count; d++) {
+		const struct hb_area *area = &init->session.disks[d].area;
+
+		init->supers[d] = area->super;
+		init->supers[d].head.seal = &area->seal;
+		init->layout = area->layout;
+		is_so = area_has_key(area) &&
+			strcmp(area->super.cluster_name, wish->cluster) == 0 &&
+			(wish->may_have_views ||
+			 disk_verify(init, d, area->layout.views_at, &err) == 0);
+	}
+	session_close(&init->session);
+	return is_so;
+}
+
+int disks_prepare(const struct disk_wish *wish, struct err *err)
+{
+	struct cli disks = { .args = (char *const *)wish->urls, .args_count = wish->count };
+	struct init init = { .cli = &disks };
+	int rc;
+
+	if (are_prepared(&init, wish))
+		return 0;
+	init = (struct init){ .cli = &disks, .is_preview = wish->is_preview };
+	given.name = wish->cluster;
+	given.force = wish->force;
+	given.vouched = wish->is_vouched;
+	rc = init_run(&init, err);
+	session_close(&init.session);
+	return rc ? rc : 1;
 }

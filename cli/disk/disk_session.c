@@ -221,7 +221,7 @@ int session_area(struct disk_session *session, size_t d, const char *url, int re
 	rc = area_read(&disk->area, block, name, facts->sector_bytes, facts->sectors, err);
 	if (rc == 0 && !session->takes_copies)
 		rc = area_device_check(&disk->area, name, facts->lasting, err);
-	return rc ? rc : session_seal(disk, err);
+	return rc || session->needs_no_key ? rc : session_seal(disk, err);
 }
 
 static void order_by_index(struct disk_session *session)

@@ -41,6 +41,7 @@ struct disk_session {
 	struct hb_io *io;			 /* NULL: no heartbeat */
 	struct words words;			 /* of that heartbeat */
 	int takes_copies; /* after session_open(): superblocks may be those of other devices */
+	int needs_no_key; /* after session_open(): only superblocks are read */
 	mono_t reinstated_at;
 };
 

@@ -50,3 +50,20 @@ enum fence_effect fence_level_effect(const struct fence_conf *conf,
 	}
 	return found ? worst : FENCE_UNKNOWN_EFFECT;
 }
+
+size_t fence_target_keep_power(const struct fence_conf *conf, struct fence_target *target)
+{
+	int is_kept[FENCE_LEVEL_MAX + 1] = { 0 };
+	size_t count = 0;
+
+	for (unsigned level = 1; level <= FENCE_LEVEL_MAX; level++)
+		is_kept[level] = fence_level_effect(conf, target, level) != FENCE_UNKNOWN_EFFECT;
+	for (size_t i = 0; i < target->legs_count; i++) {
+		if (is_kept[target->legs[i].level])
+			target->legs[count++] = target->legs[i];
+		else
+			free(target->legs[i].plugs);
+	}
+	target->legs_count = count;
+	return count;
+}

@@ -17,4 +17,7 @@ enum fence_effect { FENCE_CUTS_POWER, FENCE_ASKS_HUMAN, FENCE_UNKNOWN_EFFECT };
 enum fence_effect fence_level_effect(const struct fence_conf *conf,
 				     const struct fence_target *target, unsigned level);
 
+/* Take the levels of unknown effect from a target of `conf`. Returns how many legs are left. */
+size_t fence_target_keep_power(const struct fence_conf *conf, struct fence_target *target);
+
 #endif

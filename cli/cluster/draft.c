@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * draft.c - a cluster file in memory; see draft.h.
+ */
+#include "cli/cluster/draft.h"
+
+#include <errno.h>
+#include <stdarg.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/conf.h"
+#include "fence-agents/fencer/fence_effect.h"
+
+enum { NUMBERS_BYTES = 512 }; /* what draft_number() may add */
+
+int draft_is_applied(void)
+{
+	char path[PATH_MAX];
+
+	return access(cluster_file_path(path, CLUSTER_FILE_APPLIED), F_OK) == 0 || errno != ENOENT;
+}
+
+void draft_add(struct cluster_file *draft, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(draft->text + draft->bytes, sizeof draft->text - draft->bytes, format, args);
+	va_end(args);
+	draft->bytes += strlen(draft->text + draft->bytes);
+}
+
+void draft_set(struct cluster_file *draft, const char *name, const char *value, const char *second)
+{
+	const char *const values[] = { value, second, NULL };
+	char quoted[CONF_LINE_MAX];
+
+	draft_add(draft, "%-23s", name);
+	for (const char *const *it = values; *it; it++)
+		draft_add(draft, " %s",
+			  conf_quote(*it, quoted, sizeof quoted) < 0 ? "\"\"" : quoted);
+	draft_add(draft, "\n");
+}
+
+int draft_check(struct admin *admin, struct cluster_file *draft)
+{
+	json_t *text;
+
+	if (cluster_conf_read(&draft->conf, draft->path, draft->text, draft->bytes, &admin->err))
+		return RC_CONFIG;
+	text = json_string(draft->text);
+	if (!text)
+		return ADMIN_FAIL(admin, RC_CONFIG, "convert it with iconv", "%s: is not UTF-8",
+				  draft->path);
+	json_decref(text);
+	admin_know(admin, &draft->conf);
+	return 0;
+}
+
+/* Serviceguard's templates are mostly comments. If those do not fit, their lines are left empty. */
+static int text_read(struct admin *admin, struct cluster_file *draft)
+{
+	FILE *file = fopen(draft->path, "re");
+	char line[CONF_LINE_MAX + 3];
+	struct stat st;
+	int is_long, has_failed;
+
+	if (!file)
+		return ADMIN_FAIL(admin, RC_CONFIG, NULL, "%s: %s", draft->path, strerror(errno));
+	is_long = fstat(fileno(file), &st) == 0 &&
+		  st.st_size > CLUSTER_CONF_BYTES_MAX - NUMBERS_BYTES;
+	draft->bytes = 0;
+	while (draft->bytes <= CLUSTER_CONF_BYTES_MAX && fgets(line, sizeof line, file) && line[0])
+		draft_add(draft, "%s", is_long && line[strspn(line, " \t")] == '#' ? "\n" : line);
+	has_failed = ferror(file);
+	fclose(file);
+	return has_failed ? ADMIN_FAIL(admin, RC_CONFIG, NULL, "%s: cannot be read", draft->path)
+			  : 0;
+}
+
+static int power_judge(struct admin *admin, struct cluster_file *draft, struct fence_conf *fence)
+{
+	FOR_EACH_NODE (n, draft->conf.node_set) {
+		struct cluster_node *node = &draft->conf.nodes[n];
+		long target = fence_conf_target(fence, node->name);
+
+		if (target < 0 || fence_target_keep_power(fence, &fence->targets[target]))
+			continue;
+		node->has_power = 0;
+		ADMIN_FAIL(admin, RC_CONFIG,
+			   "install its agent; if it does cut power, add FENCE_CUTS_POWER yes",
+			   "%s:%u: no FENCE_LEVEL of %s is known to cut its power (S9)",
+			   draft->path, node->line, node->name);
+		if (cluster_conf_needs_power(&draft->conf))
+			return RC_CONFIG;
+		admin_say(admin, "warning", "%s; %s", admin->err.text, admin->err.next);
+	}
+	return 0;
+}
+
+int draft_power_check(struct admin *admin, struct cluster_file *draft, const char *path)
+{
+	struct fence_conf *fence = NULL;
+	int rc;
+
+	if (fence_conf_load(path, &fence, &admin->err))
+		return admin->err.rc;
+	rc = power_judge(admin, draft, fence);
+	fence_conf_free(fence);
+	return rc;
+}
+
+int draft_read(struct admin *admin, struct cluster_file *draft, const char *path)
+{
+	snprintf(draft->path, sizeof draft->path, "%s", path);
+	if (text_read(admin, draft) || draft_check(admin, draft))
+		return RC_CONFIG;
+	return draft_power_check(admin, draft, path);
+}
+
+int draft_fetch(struct admin *admin, struct cluster_file *draft, const char *cluster)
+{
+	int rc = cluster_file_load(draft, CLUSTER_FILE_APPLIED, &admin->err);
+	json_t *answer = NULL;
+
+	if (rc && access(draft->path, R_OK) != 0 && errno == EACCES) {
+		rc = admin_ask(admin, 0, "public-config", NULL, &answer);
+		draft->bytes = 0;
+		draft_add(draft, "%s", member_text(answer, "text"));
+		json_decref(answer);
+	}
+	if (rc || draft_check(admin, draft))
+		return admin->err.rc;
+	admin->self = draft->self;
+	return admin_cluster_check(admin, draft->conf.name, cluster);
+}
+
+static int numbers_choose(struct admin *admin, const struct cluster_file *draft,
+			  const struct cluster_conf *former, unsigned numbers[VIEW_SLOTS])
+{
+	const struct cluster_conf *conf = &draft->conf;
+	nodes_t taken = former ? former->node_set : 0;
+
+	FOR_EACH_NODE (n, conf->node_set)
+		taken |= node_bit(conf->nodes[n].given_id);
+	FOR_EACH_NODE (n, conf->node_set) {
+		const struct cluster_node *node = &conf->nodes[n];
+		unsigned had = former ? cluster_conf_node(former, node->name) : 0;
+
+		if (former && node->given_id && had != n && (had || former->nodes[n].name))
+			return ADMIN_FAIL(
+				admin, RC_CONFIG, "remove its NODE_ID",
+				"%s:%u: %s cannot become node %u: nodes keep their numbers",
+				draft->path, node->line, node->name, n);
+		if (node->given_id)
+			continue;
+		numbers[n] = had ?: nodes_after((nodes_t)~taken, 0);
+		if (!numbers[n])
+			return ADMIN_FAIL(admin, RC_CONFIG,
+					  "remove the old node first, and then add the new one",
+					  "%s:%u: no number is free for %s", draft->path,
+					  node->line, node->name);
+		taken |= node_bit(numbers[n]);
+	}
+	return 0;
+}
+
+int draft_number(struct admin *admin, struct cluster_file *draft, const struct cluster_conf *former)
+{
+	unsigned numbers[VIEW_SLOTS] = { 0 };
+	char text[sizeof draft->text], *rest = text;
+
+	if (numbers_choose(admin, draft, former, numbers))
+		return RC_CONFIG;
+	memcpy(text, draft->text, sizeof text);
+	draft->bytes = 0;
+	for (unsigned line = 1; rest && *rest; line++) {
+		draft_add(draft, "%s\n", strsep(&rest, "\n"));
+		FOR_EACH_NODE (n, draft->conf.node_set)
+			if (numbers[n] && draft->conf.nodes[n].line == line)
+				draft_add(draft, "%-23s %u\n", "  NODE_ID", numbers[n]);
+	}
+	return draft_check(admin, draft);
+}
+
+int draft_write(struct admin *admin, const struct cluster_file *draft, const char *path)
+{
+	if (path)
+		return admin_write(admin, path, draft->text, draft->bytes);
+	fputs(draft->text, stdout);
+	return 0;
+}

@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * address.c - addresses of hosts; see address.h.
+ */
+#include "host/address.h"
+
+#include <ifaddrs.h>
+#include <netdb.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "base/cluster_conf.h"
+
+static int text_of(const struct sockaddr *address, char ip[ADDRESS_TEXT_BYTES])
+{
+	socklen_t bytes = address->sa_family == AF_INET ? sizeof(struct sockaddr_in)
+							: sizeof(struct sockaddr_in6);
+
+	if (getnameinfo(address, bytes, ip, ADDRESS_TEXT_BYTES, NULL, 0, NI_NUMERICHOST) != 0)
+		return -1;
+	ip[strcspn(ip, "%")] = '\0';
+	return 0;
+}
+
+static int is_loopback(const char *ip)
+{
+	return strncmp(ip, "127.", 4) == 0 || strcmp(ip, "::1") == 0;
+}
+
+static int family_find(const struct addrinfo *it, int family, char ip[ADDRESS_TEXT_BYTES])
+{
+	for (; it; it = it->ai_next)
+		if (it->ai_family == family && text_of(it->ai_addr, ip) == 0 && !is_loopback(ip))
+			return 1;
+	return 0;
+}
+
+int address_of_host(const char *host, char ip[ADDRESS_TEXT_BYTES])
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_DGRAM };
+	struct addrinfo *all;
+	int is_found;
+
+	if (getaddrinfo(host, NULL, &hints, &all) != 0)
+		return -1;
+	is_found = family_find(all, AF_INET, ip) || family_find(all, AF_INET6, ip);
+	freeaddrinfo(all);
+	return is_found ? 0 : -1;
+}
+
+int address_towards(const char *peer, char ip[ADDRESS_TEXT_BYTES])
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_DGRAM, .ai_flags = AI_NUMERICHOST };
+	struct sockaddr_storage own = { 0 };
+	socklen_t bytes = sizeof own;
+	struct addrinfo *to;
+	int fd, rc = -1;
+
+	if (getaddrinfo(peer, "9", &hints, &to) != 0)
+		return -1;
+	fd = socket(to->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (fd >= 0) {
+		if (connect(fd, to->ai_addr, to->ai_addrlen) == 0 &&
+		    getsockname(fd, (struct sockaddr *)&own, &bytes) == 0)
+			rc = text_of((struct sockaddr *)&own, ip);
+		close(fd);
+	}
+	freeaddrinfo(to);
+	return rc;
+}
+
+int address_is_local(const char *ip)
+{
+	uint8_t wanted[CLUSTER_IP_BYTES], found[CLUSTER_IP_BYTES];
+	size_t bytes = cluster_conf_ip(ip, wanted);
+	int is_local = is_loopback(ip);
+	char text[ADDRESS_TEXT_BYTES];
+	struct ifaddrs *all;
+
+	if (!bytes || getifaddrs(&all) != 0)
+		return 0;
+	for (const struct ifaddrs *it = all; it; it = it->ifa_next)
+		is_local |= it->ifa_addr && text_of(it->ifa_addr, text) == 0 &&
+			    cluster_conf_ip(text, found) == bytes &&
+			    memcmp(found, wanted, bytes) == 0;
+	freeifaddrs(all);
+	return is_local;
+}

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * address.h - the address of a host, and whether an address is this machine's.
+ *
+ * Callers: the commands that make a cluster. They may block, so no daemon calls them.
+ */
+#ifndef HOLDFAST_ADDRESS_H
+#define HOLDFAST_ADDRESS_H
+
+enum { ADDRESS_TEXT_BYTES = 64 };
+
+/* An address of the host that is no loopback address; IPv4 if there is one. 0, or -1. */
+int address_of_host(const char *host, char ip[ADDRESS_TEXT_BYTES]);
+
+/* The address from which this machine would talk to `peer`. Nothing is sent. 0, or -1. */
+int address_towards(const char *peer, char ip[ADDRESS_TEXT_BYTES]);
+
+int address_is_local(const char *ip);
+
+#endif
