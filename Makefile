@@ -161,7 +161,7 @@ $(eval $(call program,holdfast-power,cluster/power,fencer host base,libuv))
 $(eval $(call program,holdfast-etcd,quorum/etcd,quorum host base,jansson libcurl libsodium))
 $(B)/bin/clusterd: | $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
 
-CLI_FOLDERS := cli $(patsubst %,cli/%,common arbiter cluster status explain fence disk key lock pr watchdog agent device)
+CLI_FOLDERS := cli $(patsubst %,cli/%,common arbiter cluster cm quorum status explain fence disk key lock pr watchdog agent device)
 
 $(eval $(call program,arbiterd,quorum/server,quorum stream rpc watch host base,jansson libuv libsodium))
 $(eval $(call program,fence_ipmi,fence-agents/ipmi,holdfast-agent base,OpenIPMI OpenIPMIposix OpenIPMIutils))
@@ -181,6 +181,15 @@ DEVICES := $(wildcard fence-agents/devices/*.conf)
 
 $(AGENT_LINKS:%=$(B)/bin/%): $(B)/bin/fence_pdu
 	$(Q)ln -sf $(<F) $@
+
+# The commands of Serviceguard are other names of holdfast, and are there before it is.
+CM_LINKS := $(basename $(notdir $(wildcard cli/cm/cm*.c)))
+
+$(B)/bin/holdfast: | $(B)/.links
+
+$(B)/.links: $(B)/.sources
+	@mkdir -p $(B)/bin
+	$(Q)$(foreach l,$(CM_LINKS),ln -sf holdfast $(B)/bin/$l &&) touch $@
 
 # The skeletons that `holdfast agent new` writes are compiled in, by the assembler.
 $(B)/obj/fence-agents/kit/skeleton.o: $(wildcard fence-agents/kit/templates/*)
@@ -505,6 +514,7 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(AGENTS:%=$(B)/bin/%) $(B)/bin/watchdogd $(B)/bin/lockd $(B)/bin/clusterd
 	$(Q)$(foreach l,$(AGENT_LINKS),ln -s fence_pdu $(STAGE)$(SBINDIR)/$l &&) :
 	$(Q)$(INSTALL) -t $(STAGE)$(BINDIR) $(B)/bin/holdfast
+	$(Q)$(foreach l,$(CM_LINKS),ln -s holdfast $(STAGE)$(BINDIR)/$l &&) :
 	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
 	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(B)/bin/arbiterd
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer %.target,$(GENERATED))
@@ -524,7 +534,7 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -m 644 cli/common/completion.zsh $(STAGE)$(DATADIR)/zsh/site-functions/_holdfast
 	$(Q)$(INSTALL) -m 644 cli/common/completion.fish $(STAGE)$(DATADIR)/fish/vendor_completions.d/holdfast.fish
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast LICENSES/*.txt
-	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast/examples docs/examples/*.conf
+	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast/examples docs/examples/*.conf examples/*.conf
 
 run-format:
 	find . -path './build*' -prune -o -name '*.[ch]' -print | xargs clang-format -i

@@ -24,6 +24,7 @@
 #include "cli/agent/cmd_agent.h"
 #include "cli/arbiter/cmd_arbiter.h"
 #include "cli/cluster/cmd_cluster.h"
+#include "cli/cm/commands.h"
 #include "cli/common/command.h"
 #include "cli/common/completion.h"
 #include "cli/common/options.h"
@@ -34,6 +35,7 @@
 #include "cli/key/cmd_key.h"
 #include "cli/lock/cmd_lock.h"
 #include "cli/pr/cmd_pr.h"
+#include "cli/quorum/cmd_quorum.h"
 #include "cli/status/status.h"
 #include "cli/watchdog/cmd_watchdog.h"
 #include "host/cluster_file.h"
@@ -69,6 +71,10 @@ static const struct command root_commands[] = {
 	  .args = "SUBCOMMAND",
 	  .summary = "make a cluster, join it, watch it, and help it on",
 	  .subcommands = cluster_commands },
+	{ .name = "quorum",
+	  .args = "SUBCOMMAND",
+	  .summary = "who goes on after which failure, and how soon",
+	  .subcommands = quorum_commands },
 	{ .name = "fence",
 	  .args = "SUBCOMMAND",
 	  .summary = "cut power, and prove it: fence devices and the nodes they control",
@@ -198,7 +204,7 @@ static void manual_print(const struct cli *cli)
 	if (area && (cli->command->subcommands || cli->command->options || strchr(area + 1, ' ')))
 		printf("Manual: man holdfast-%.*s\n", (int)strcspn(area + 1, " "), area + 1);
 	else
-		puts("Manual: man holdfast");
+		printf("Manual: man %.*s\n", (int)strcspn(cli->name, " "), cli->name);
 }
 
 static void help_print(const struct cli *cli)
@@ -267,8 +273,8 @@ static int command_enter(struct cli *cli, const char *name)
 
 static void command_root(struct cli *cli)
 {
-	cli->command = &root;
-	snprintf(cli->name, sizeof cli->name, "%s", root.name);
+	cli->command = cm_command(program_invocation_short_name) ?: &root;
+	snprintf(cli->name, sizeof cli->name, "%s", cli->command->name);
 }
 
 static int help_run(struct cli *cli)
@@ -381,7 +387,7 @@ static int command_dispatch(struct cli *cli, int argc, char **argv)
 	int words;
 
 	command_root(cli);
-	rows_collect(&root, all, &count);
+	rows_collect(cli->command, all, &count);
 	argc = command_find(cli, all, argc, argv);
 	if (argc < 0)
 		return CLI_EXIT_USAGE;

@@ -45,7 +45,7 @@ def synopsis(programs, words):
 
 
 def main(programs, manuals):
-    for page in [*manuals.glob("holdfast-*.8"), *manuals.glob("*d.8")]:
+    for page in [*manuals.glob("holdfast-*.8"), *manuals.glob("cm*.8"), *manuals.glob("*d.8")]:
         before, rest = page.read_text().split(".Sh SYNOPSIS\n")
         lines = [".Sh SYNOPSIS", '.\\" "make manuals" writes this section.', *synopsis(programs, page.stem.split("-"))]
         page.write_text(before + "\n".join(lines) + rest[rest.index("\n.Sh "):])

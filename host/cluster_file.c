@@ -57,3 +57,19 @@ int cluster_file_load(struct cluster_file *file, const char *name, struct err *e
 	return cluster_conf_read(&file->conf, file->path, file->text, file->bytes, err)
 		       ?: self_find(file, err);
 }
+
+int cluster_file_remove(struct err *err)
+{
+	/* The applied file goes late, so that a removal that was cut short can be repeated. */
+	static const char *const names[] = { CLUSTER_FILE_MEMBER,  CLUSTER_FILE_SEEN,
+					     CLUSTER_FILE_FORMER,  CLUSTER_FILE_KEYS,
+					     EVENT_FILE,	   EVENT_FILE_OLDER,
+					     CLUSTER_FILE_APPLIED, CLUSTER_FILE_NAME };
+	char path[PATH_MAX];
+
+	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
+		if (unlink(cluster_file_path(path, names[i])) != 0 && errno != ENOENT)
+			return err_set(err, RC_INTERNAL, NULL, "%s: cannot be removed: %s", path,
+				       strerror(errno));
+	return 0;
+}

@@ -19,6 +19,8 @@
 #define CLUSTER_FILE_NAME "node-name"	  /* which node this is; without it, the host's name */
 #define CLUSTER_FILE_MEMBER "member"	  /* store and log */
 #define CLUSTER_FILE_KEYS "network-keys"  /* after a rotation; a new node needs a copy */
+#define EVENT_FILE "events"		  /* cluster/client/event.h */
+#define EVENT_FILE_OLDER "events.1"
 
 /* It must not move. The text may hold secrets. */
 struct cluster_file {
@@ -35,5 +37,8 @@ const char *cluster_file_path(char path[PATH_MAX], const char *name);
 /* Load a configuration of the folder. RC_STATE: there is none. RC_CONFIG: it is wrong, is not to be trusted,
  * or does not name this node. RC_INTERNAL: it cannot be read. */
 int cluster_file_load(struct cluster_file *file, const char *name, struct err *err);
+
+/* Make this node forget its cluster. The cluster key stays. */
+int cluster_file_remove(struct err *err);
 
 #endif

@@ -110,9 +110,9 @@ static int has_systemd(void)
 	return access("/run/systemd/system", F_OK) == 0 && !getenv("HOLDFAST_STATE_DIR");
 }
 
-static int systemctl(struct admin *admin, char *verb)
+static int systemctl(struct admin *admin, char *verb, char *unit)
 {
-	char *argv[] = { "systemctl", "--quiet", verb, "clusterd.service", NULL };
+	char *argv[] = { "systemctl", "--quiet", verb, unit, NULL };
 	int status = -1;
 	pid_t pid;
 
@@ -122,7 +122,7 @@ static int systemctl(struct admin *admin, char *verb)
 		return 0;
 	return ADMIN_FAIL(admin, RC_STATE,
 			  "see journalctl -u clusterd -u watchdogd; then give this command again",
-			  "systemctl %s clusterd.service has failed", verb);
+			  "systemctl %s %s has failed", verb, unit);
 }
 
 int setup_start(struct admin *admin)
@@ -132,7 +132,8 @@ int setup_start(struct admin *admin)
 
 	if (rc != RC_UNREACHABLE)
 		return rc;
-	if (draft_fetch(admin, &applied, NULL) || (has_systemd() && systemctl(admin, "start")))
+	if (draft_fetch(admin, &applied, NULL) ||
+	    (has_systemd() && systemctl(admin, "start", "clusterd.service")))
 		return admin->err.rc;
 	if (!has_systemd())
 		admin_say(admin, "start",
@@ -155,7 +156,12 @@ int setup_apply(struct admin *admin, const struct cluster_file *draft)
 		admin_say(admin, "applied", "This is node %s of cluster %s.",
 			  admin->names[admin->self], draft->conf.name);
 	}
-	if (has_systemd() && systemctl(admin, "enable"))
+	if (has_systemd() && systemctl(admin, "enable", "clusterd.service"))
+		return RC_STATE;
+	/* These may run already, and know nothing of the cluster. */
+	if (has_systemd() && admin_look(admin) == RC_UNREACHABLE &&
+	    (systemctl(admin, "try-restart", "watchdogd.service") ||
+	     systemctl(admin, "try-restart", "lockd.service")))
 		return RC_STATE;
 	return setup_start(admin);
 }
@@ -184,6 +190,13 @@ int setup_found(struct admin *admin, struct cluster_file *draft)
 			       : setup_self(admin, &draft->conf) || key_make(admin) ||
 					 setup_disks(admin, &draft->conf, 0))
 		return admin->err.rc;
+	for (const struct cluster_arbiter *it = draft->conf.arbiters;
+	     it < draft->conf.arbiters + draft->conf.arbiters_count; it++)
+		if (it->kind == CLUSTER_SERVER)
+			admin_say(admin, "next",
+				  "If the quorum server does not know this cluster yet, run here: "
+				  "holdfast arbiter key %s | ssh %s holdfast arbiter add",
+				  draft->conf.name, it->address);
 	return setup_apply(admin, draft)
 		       ?: invitation_serve(admin, admin_silent(admin, admin->nodes));
 }

@@ -12,9 +12,6 @@
 
 #include <jansson.h>
 
-#define EVENT_FILE "events" /* in the folder of host/cluster_file.h */
-#define EVENT_FILE_OLDER "events.1"
-
 enum { EVENT_LINE_MAX = 8192 };
 
 /* Ends with NULL. */

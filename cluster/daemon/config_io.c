@@ -14,7 +14,6 @@
 #include <unistd.h>
 
 #include "base/conf.h"
-#include "cluster/client/event.h"
 #include "cluster/daemon/memory_io.h"
 #include "cluster/daemon/node_io.h"
 #include "diskhb/key_io.h"
@@ -300,6 +299,10 @@ static void apply_try(struct clusterd *daemon)
 	struct err err;
 	int rc = apply_check(daemon, applying.call->request, &err);
 
+	if (!rc && member_is_true(applying.call->request, "preview")) {
+		clusterd_call_end(&applying.call, NULL, NULL);
+		return;
+	}
 	if (!rc && (rc = text_put(daemon, text, strlen(text), apply_done)))
 		log_failed(rc, &err);
 	if (rc) {
@@ -394,20 +397,13 @@ static void config_run(struct clusterd *daemon, struct rpc_call *call)
 
 static void delete_run(struct clusterd *daemon, struct rpc_call *call)
 {
-	static const char *const names[] = { CLUSTER_FILE_MEMBER,  CLUSTER_FILE_SEEN,
-					     CLUSTER_FILE_FORMER,  "network-keys",
-					     CLUSTER_FILE_APPLIED, CLUSTER_FILE_NAME,
-					     EVENT_FILE,	   EVENT_FILE_OLDER };
 	struct err err = { 0 };
-	char path[PATH_MAX];
 
 	if (daemon->state != CLUSTERD_HALTED || writing.is_busy)
 		err_set(&err, RC_STATE, "halt it first", "%s is running",
 			clusterd_name(daemon, daemon->self));
-	for (size_t i = 0; i < sizeof names / sizeof *names && !err.rc; i++)
-		if (unlink(cluster_file_path(path, names[i])) != 0 && errno != ENOENT)
-			err_set(&err, RC_INTERNAL, NULL, "%s: cannot be removed: %s", path,
-				strerror(errno));
+	else
+		cluster_file_remove(&err);
 	if (!err.rc) {
 		daemon->memory->is_halted = 0;
 		daemon->is_ending = 1;

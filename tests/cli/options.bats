@@ -25,7 +25,7 @@ declared() {
 
 @test "the manual of each area has its subcommands and their options, and no others" {
 	local area word failed=0
-	for area in arbiter cluster fence agent device disk key lock pr watchdog; do
+	for area in arbiter cluster quorum fence agent device disk key lock pr watchdog; do
 		local -a options=()
 		for word in $(offered "$area" ''); do
 			grep -qE "(It|Ss).* $word( |\$)" "$root/docs/man/holdfast-$area.8" ||
@@ -48,6 +48,14 @@ declared() {
 		mapfile -t options < <("$daemon" --help | grep -oE '^  --[a-z-]+' | tr -d ' ')
 		[ "${#options[@]}" -gt 2 ]
 		declared "$daemon.8" "${options[@]}"
+	done
+}
+
+@test "the manuals of the cm commands have their options, and no others" {
+	local command
+	for command in "$HOLDFAST_BIN"/cm*; do
+		mapfile -t options < <("$command" --help | grep -oE '^  (-., |    )--[a-z-]+' | cut -c7-)
+		declared "${command##*/}.8" "${options[@]}"
 	done
 }
 

@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * check.c - all that can be known of a cluster file before it is applied; see check.h.
+ */
+#include "cli/cm/check.h"
+
+#include "base/timing_cluster.h"
+#include "cli/cluster/setup.h"
+#include "cli/cluster/span.h"
+#include "cli/cm/commands.h"
+#include "host/clock.h"
+
+enum { AGAIN_MS = 200, COLUMNS = 7 };
+
+/* ---- the file alone ---- */
+
+static void node_advise(struct admin *admin, const struct cluster_file *draft, unsigned n)
+{
+	const struct cluster_conf *conf = &draft->conf;
+	const struct cluster_node *node = &conf->nodes[n];
+	const struct forecast_failure failure = { .members = conf->node_set,
+						  .side = conf->node_set & ~node_bit(n),
+						  .arbiters = conf->arbiters_count };
+	struct forecast forecast;
+	const char *advice = NULL;
+
+	forecast_make(&forecast, conf, &failure);
+	if (!forecast.goes_on)
+		advice = "the cluster stops; add an arbiter or a node, or even out NODE_VOTES";
+	else if (!node->has_power && !forecast.reset_ms)
+		advice = "only an operator can prove the end of its processes; add a FENCE_LEVEL "
+			 "or a watchdog";
+	else if (!node->has_power && !conf->guards_count)
+		advice = "only time proves its end, which fails for a paused machine; add a "
+			 "FENCE_LEVEL or GUARDED_DISK";
+	if (advice)
+		admin_say(admin, "warning", "%s:%u: warning: if %s fails, %s", draft->path,
+			  node->line, node->name, advice);
+}
+
+static void advise(struct admin *admin, const struct cluster_file *draft)
+{
+	const struct cluster_conf *conf = &draft->conf;
+	const struct cluster_node *first = &conf->nodes[nodes_after(conf->node_set, 0)];
+
+	for (unsigned i = 0; i < conf->ignored_count; i++)
+		admin_say(admin, "note", "%s:%u: note: %s has no effect: %s", draft->path,
+			  conf->ignored[i].line, conf->ignored[i].name, conf->ignored[i].why);
+	if (conf->heartbeats_count == 1 && !first->serial)
+		admin_say(admin, "warning",
+			  "%s:%u: warning: one network carries all heartbeats; "
+			  "use a bond, or add a second HEARTBEAT_IP",
+			  draft->path, first->heartbeats[0].line);
+	FOR_EACH_NODE (n, conf->node_set)
+		node_advise(admin, draft, n);
+}
+
+/* The slowest loss of one node that the method can prove. Returns whether there is one. */
+static int slowest_find(const struct cluster_conf *conf, unsigned method, struct forecast *slowest)
+{
+	struct forecast_failure failure = { .members = conf->node_set,
+					    .arbiters = conf->arbiters_count };
+	int64_t most_ms = 0;
+
+	FOR_EACH_NODE (n, conf->node_set) {
+		struct forecast it;
+
+		failure.side = conf->node_set & ~node_bit(n);
+		forecast_make(&it, conf, &failure);
+		if (!it.proofs[method].is_possible || it.proofs[method].total.most_ms <= most_ms)
+			continue;
+		most_ms = it.proofs[method].total.most_ms;
+		*slowest = it;
+	}
+	return most_ms > 0;
+}
+
+static void chain_row(struct output *out, const struct forecast *it,
+		      const struct forecast_proof *proof)
+{
+	const struct forecast_span spans[] = { it->detect, it->decide, proof->prove, it->start,
+					       proof->total };
+	struct output_cell cells[COLUMNS] = { [0].text = proof->method,
+					      [COLUMNS - 1].text = proof->proves };
+	char texts[COLUMNS][SPAN_TEXT_BYTES];
+
+	for (size_t i = 0; i < sizeof spans / sizeof *spans; i++)
+		cells[i + 1].text = span_text(spans[i], texts[i]);
+	output_row(out, cells, COLUMNS);
+	output_object(out, span_chain_json(it, proof));
+}
+
+static void chain_show(struct output *out, const struct cluster_conf *conf)
+{
+	static const char *const headings[COLUMNS] = { "PROOF BY", "DETECT", "DECIDE", "PROVE",
+						       "START",	   "IN ALL", "PROVES" };
+	struct forecast it = { 0 };
+
+	output_line(out, STYLE_PLAIN,
+		    "Seconds from a node's last sign of life until it is safe to start:");
+	output_begin(out, headings, COLUMNS);
+	for (unsigned m = 0; m < FORECAST_METHODS; m++)
+		if (slowest_find(conf, m, &it))
+			chain_row(out, &it, &it.proofs[m]);
+	output_end(out);
+	output_line(
+		out, STYLE_PLAIN,
+		"The least is for quick disks. A fence device adds its own time, up to %u s a try.",
+		conf->fence_ms / 1000);
+	output_line(
+		out, STYLE_PLAIN,
+		"A heartbeat goes out every %g s. The lease of %g s leaves %g s for a decision.",
+		timing_beat_ms(conf->member_ms) / 1e3, timing_lease_ms(conf->member_ms) / 1e3,
+		conf->member_ms / 1e3);
+	if (it.reset_ms)
+		output_line(out, STYLE_PLAIN,
+			    "The loser is reset within %g s of the decision. Nobody relies on that "
+			    "before %g s.",
+			    (double)it.reset_ms / 1e3,
+			    (double)it.proofs[FORECAST_WATCHDOG].prove.most_ms / 1e3);
+}
+
+/* ---- beside the applied file ---- */
+
+static void changes_tell(struct admin *admin, const struct cluster_conf *now,
+			 const struct cluster_conf *next)
+{
+	FOR_EACH_NODE (n, next->node_set & ~now->node_set)
+		admin_say(admin, "change", "Adding node %s to cluster %s.", next->nodes[n].name,
+			  next->name);
+	FOR_EACH_NODE (n, now->node_set & ~next->node_set)
+		admin_say(admin, "change", "Deleting node %s from cluster %s.", now->nodes[n].name,
+			  next->name);
+}
+
+int check_submit(struct admin *admin, const struct check *check, int is_preview, json_t **answer)
+{
+	const char *hash = member_text(json_object_get(admin->status, "config"), "hash");
+	mono_t deadline = admin_deadline(admin);
+
+	for (;;) {
+		int rc = admin_ask(admin, 0, "apply",
+				   json_pack("{s:s, s:s, s:b}", "text", check->draft.text,
+					     "replaces", hash, "preview", is_preview),
+				   answer);
+
+		if (rc != RC_BUSY || mono_reached(clock_now(), deadline))
+			return rc;
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+}
+
+static int change_check(struct admin *admin, const struct check *check)
+{
+	struct err why;
+
+	if (admin_look(admin))
+		return admin->err.rc;
+	if (!member_is_true(admin->status, "quorate"))
+		return ADMIN_FAIL(
+			admin, RC_STATE,
+			"start it with cmruncl or cmrunnode, or begin anew with cmdeleteconf",
+			"only a node with quorum can change cluster %s", check->applied.conf.name);
+	if (check_submit(admin, check, 1, NULL) == 0)
+		return 0;
+	why = admin->err;
+	return ADMIN_FAIL(admin, why.rc, why.next, "%s: %s", check->draft.path, why.text);
+}
+
+/* A lock disk that stays is not touched, so that its failure hinders no change (S8). */
+static int machine_check(struct admin *admin, struct check *check)
+{
+	const struct cluster_conf *next = &check->draft.conf, *now = &check->applied.conf;
+
+	if (setup_self(admin, next))
+		return admin->err.rc;
+	check->has_new_disks = next->disks_count != now->disks_count;
+	for (unsigned d = 0; d < next->disks_count && !check->has_new_disks; d++)
+		check->has_new_disks = strcmp(next->nodes[admin->self].disks[d],
+					      now->nodes[admin->self].disks[d]) != 0;
+	return check->has_new_disks ? setup_disks(admin, next, 1) : 0;
+}
+
+int check_run(struct admin *admin, struct check *check)
+{
+	struct cluster_file *draft = &check->draft, *applied = &check->applied;
+	int has_applied = !check->path || (!check->is_quick && draft_is_applied());
+
+	if ((has_applied && draft_fetch(admin, applied, NULL)) ||
+	    draft_read(admin, draft, check->path ?: applied->path))
+		return admin->err.rc;
+	advise(admin, draft);
+	check->is_same = strcmp(draft->text, applied->text) == 0;
+	if (draft_number(admin, draft, has_applied ? &applied->conf : NULL))
+		return admin->err.rc;
+	check->is_same |= strcmp(draft->text, applied->text) == 0;
+	if (check->shows_chain)
+		chain_show(&admin->out, &draft->conf);
+	if (check->is_quick)
+		return 0;
+	if ((has_applied && !check->is_same && change_check(admin, check)) ||
+	    machine_check(admin, check))
+		return admin->err.rc;
+	if (has_applied || cm_given.is_verbose)
+		changes_tell(admin, &applied->conf, &draft->conf);
+	return 0;
+}

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * check.h - all that can be known of a cluster file before it is applied.
+ *
+ * Callers: cmcheckconf, and cmapplyconf, which checks first. Nothing is changed.
+ */
+#ifndef HOLDFAST_CLI_CM_CHECK_H
+#define HOLDFAST_CLI_CM_CHECK_H
+
+#include "cli/cluster/draft.h"
+
+struct check {
+	const char *path;  /* NULL: the applied file */
+	unsigned is_quick; /* look at the file alone */
+	int shows_chain;
+	/* The results. */
+	struct cluster_file draft;   /* with all NODE_IDs */
+	struct cluster_file applied; /* without a name if there is none */
+	int is_same, has_new_disks;
+};
+
+/* If it differs from an applied file, the coordinator has judged it, and admin->status is filled. */
+int check_run(struct admin *admin, struct check *check);
+
+/* The op "apply", repeated while another change is under way. */
+int check_submit(struct admin *admin, const struct check *check, int is_preview, json_t **answer);
+
+#endif

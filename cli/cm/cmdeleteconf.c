@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * cmdeleteconf.c - make the nodes of a halted cluster forget it.
+ */
+#include "cli/cluster/draft.h"
+#include "cli/cm/commands.h"
+#include "diskhb/key_io.h"
+#include "host/clock.h"
+
+enum { LOOK_EVERY_MS = 50 };
+
+static int is_local;
+
+static const struct option_row options[] = {
+	{ .rows = cm_yes_options },
+	{ .rows = cm_cluster_options },
+	{ "local", 0, NULL, "only this node; also if its clusterd does not run",
+	  .flag = &is_local },
+	{ .rows = cm_change_options },
+	{ 0 },
+};
+
+/* A node that has never known a view runs nothing, and is halted on the way. */
+static int halted_check(struct admin *admin, unsigned node)
+{
+	json_t *status = admin_status(admin, node);
+	int is_idle = member_is(status, "state", "halted") || !member_number(status, "epoch");
+
+	if (!status)
+		return ADMIN_FAIL(admin, admin->err.rc, "run cmdeleteconf --local on each node",
+				  "%s does not answer", admin->names[node]);
+	json_decref(status);
+	if (is_idle)
+		return 0;
+	return ADMIN_FAIL(admin, RC_STATE, "halt it first: cmhaltcl, or cmhaltnode",
+			  "%s is running", admin->names[node]);
+}
+
+/* This node comes last, because it carries the requests. Its clusterd must be gone before a new one can start. */
+static int nodes_forget(struct admin *admin, nodes_t nodes)
+{
+	mono_t deadline = admin_deadline(admin);
+	nodes_t done;
+
+	if (admin_ask_all(admin, nodes, "halt", &done) ||
+	    admin_ask_all(admin, nodes & ~node_bit(admin->self), "delete", &done) ||
+	    admin_ask(admin, 0, "delete", NULL, NULL))
+		return admin->err.rc;
+	while (!admin_silent(admin, node_bit(admin->self)) && mono_before(clock_now(), deadline))
+		clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
+	return 0;
+}
+
+static int forget(struct admin *admin)
+{
+	static struct cluster_file applied;
+	char names[ADMIN_NAMES_BYTES] = "this node";
+	nodes_t nodes = 0;
+	int rc;
+
+	/* A file that is damaged can be deleted too. */
+	if ((cm_given.cluster || !draft_is_applied()) &&
+	    draft_fetch(admin, &applied, cm_given.cluster))
+		return admin->err.rc;
+	rc = admin_look(admin);
+	if (rc == RC_UNREACHABLE && !is_local)
+		return ADMIN_FAIL(admin, rc, "start it, or say --local on each node",
+				  "clusterd does not run");
+	if (rc && rc != RC_UNREACHABLE)
+		return rc;
+	if (rc == 0) {
+		nodes = is_local ? node_bit(admin->self) : admin->nodes;
+		admin_names(admin, nodes, names);
+	}
+	FOR_EACH_NODE (n, nodes)
+		if (halted_check(admin, n))
+			return admin->err.rc;
+	if (cm_given.is_preview) {
+		admin_say(admin, "preview", "Would delete the configuration on %s.", names);
+		return 0;
+	}
+	if (admin_consent(admin, "Delete the cluster configuration?") ||
+	    (nodes ? nodes_forget(admin, nodes) : cluster_file_remove(&admin->err)))
+		return admin->err.rc;
+	admin_say(admin, "done", "Deleted the configuration on %s. Disks and %s stay as they are.",
+		  names, cluster_key_path());
+	return 0;
+}
+
+static int run(struct cli *cli)
+{
+	return admin_run(cli, forget);
+}
+
+const struct command cmdeleteconf = {
+	.name = "cmdeleteconf",
+	.args = "",
+	.summary = "make the nodes of a halted cluster forget it",
+	.options = options,
+	.run = run,
+	CM_EXITS,
+};

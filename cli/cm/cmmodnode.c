@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * cmmodnode.c - pause or resume nodes; default: this one.
+ */
+#include "cli/cluster/admin.h"
+#include "cli/cm/commands.h"
+
+static int pauses, resumes;
+
+static const struct option_row options[] = {
+	{ "pause", 'p', NULL, "it keeps what it runs, and takes nothing new", .flag = &pauses },
+	{ "resume", 'r', NULL, "it takes work again", .flag = &resumes },
+	{ .rows = cm_change_options },
+	{ 0 },
+};
+
+static int modify(struct admin *admin)
+{
+	const char *word = pauses ? "paused" : "resumed";
+	nodes_t nodes;
+
+	if (admin_look(admin) || admin_choose_args(admin, node_bit(admin->self), &nodes))
+		return admin->err.rc;
+	FOR_EACH_NODE (n, nodes) {
+		const char *name = admin->names[n];
+
+		if (cm_given.is_preview) {
+			admin_say(admin, "preview", "Node %s would be %s.", name, word);
+			continue;
+		}
+		if (admin_ask(admin, 0, "pause",
+			      json_pack("{s:s, s:b}", "node", name, "paused", pauses), NULL))
+			return admin->err.rc;
+		admin_say(admin, word, "Node %s is %s.", name, word);
+	}
+	return 0;
+}
+
+static int run(struct cli *cli)
+{
+	if (pauses == resumes)
+		return cli_usage(cli, "say -p or -r");
+	return admin_run(cli, modify);
+}
+
+const struct command cmmodnode = {
+	.name = "cmmodnode",
+	.args = "[NODE]...",
+	.summary = "pause or resume nodes; default: this one",
+	.options = options,
+	.run = run,
+	CM_EXITS,
+};

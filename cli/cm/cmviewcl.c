@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * cmviewcl.c - show the state of the cluster and its nodes.
+ */
+#include "cli/cluster/draft.h"
+#include "cli/cm/commands.h"
+#include "cluster/client/clusterd_client_io.h"
+
+enum { ANSWER_MS = 20000 };
+enum { FORMAT_TABLE, FORMAT_LINE, FORMAT_JSON };
+enum { LIMIT_ALL, LIMIT_CLUSTER, LIMIT_NODE };
+
+static struct {
+	unsigned format, limit, names_count;
+	const char *names[CLUSTER_NODES_MAX];
+} given;
+
+static const struct option_row options[] = {
+	{ .rows = cm_verbose_options },
+	{ "format", 'f', "FORMAT", "table, line or json", .choice = &given.format,
+	  .words = "table|line|json" },
+	{ "limit", 'l', "PART", "all, cluster or node", .choice = &given.limit,
+	  .words = "all|cluster|node" },
+	{ "node", 'n', "NODE", "only these", .list = given.names, .count = &given.names_count,
+	  .most = CLUSTER_NODES_MAX },
+	{ .rows = cm_cluster_options },
+	{ .rows = options_output },
+	{ 0 },
+};
+
+struct survey {
+	struct admin *admin; /* its status is that of a node with quorum, if there is one */
+	struct cluster_file applied;
+	json_t *own[VIEW_SLOTS]; /* what each node says of itself; NULL: it is silent */
+};
+
+/* ---- the facts, in Serviceguard's words ---- */
+
+static void nodes_ask(struct survey *survey)
+{
+	struct admin *admin = survey->admin;
+	json_t *answers = clusterd_ask_all(admin->status, "status", ANSWER_MS);
+
+	FOR_EACH_NODE (n, admin->nodes) {
+		survey->own[n] = json_incref(json_object_get(answers, admin->names[n]));
+		if (member_is_true(admin->status, "quorate") ||
+		    !member_is_true(survey->own[n], "quorate"))
+			continue;
+		json_decref(admin->status);
+		admin->status = json_incref(survey->own[n]);
+	}
+	json_decref(answers);
+}
+
+static const char *node_state(const struct survey *survey, unsigned n, const char **status)
+{
+	const json_t *seen = admin_node(survey->admin, n), *own = survey->own[n];
+	int is_quorate = member_is_true(survey->admin->status, "quorate");
+
+	*status = "up";
+	if (is_quorate && member_is(seen, "state", "member"))
+		return member_is_true(seen, "paused") ? "paused" : "running";
+	if (member_is(own, "state", "leaving") || member_is(own, "state", "stopping"))
+		return "halting";
+	if (own && !member_is(own, "state", "halted"))
+		return "reforming";
+	*status = own || is_quorate ? "down" : "unknown";
+	if (!is_quorate)
+		return own ? "halted" : "unknown";
+	return member_is(seen, "state", "lost") ||
+			       (!own && json_is_object(json_object_get(seen, "proof")))
+		       ? "failed"
+		       : "halted";
+}
+
+/* The best that the node hears of any peer on a channel. Alone it cannot tell. */
+static const char *channel_status(const json_t *own, unsigned channel)
+{
+	const char *status = json_array_size(json_object_get(own, "members")) > 1 &&
+					     member_is_true(own, "quorate")
+				     ? "down"
+				     : "unknown";
+	json_t *peer;
+	size_t i;
+
+	json_array_foreach (json_object_get(own, "nodes"), i, peer) {
+		const json_t *it = json_array_get(json_object_get(peer, "channels"), channel);
+
+		if (member_is(it, "state", "up"))
+			return "up";
+		if (member_is(it, "state", "degraded"))
+			status = "degraded";
+	}
+	return status;
+}
+
+static json_t *interfaces_json(const struct survey *survey, unsigned n)
+{
+	const struct cluster_conf *conf = &survey->applied.conf;
+	const struct cluster_node *node = &conf->nodes[n];
+	json_t *all = json_array();
+
+	for (unsigned c = 0; c < conf->heartbeats_count; c++) {
+		const struct cluster_address *it = &node->heartbeats[c];
+
+		json_array_append_new(all, json_pack("{s:o, s:s, s:s*, s:b}", "name",
+						     it->interface ? json_string(it->interface)
+								   : json_sprintf("lan%u", c + 1),
+						     "status", channel_status(survey->own[n], c),
+						     "ip_address", it->ip, "heartbeat", 1));
+	}
+	if (node->serial)
+		json_array_append_new(
+			all, json_pack("{s:s, s:s, s:b}", "name", node->serial, "status",
+				       channel_status(survey->own[n], conf->heartbeats_count),
+				       "heartbeat", 1));
+	return all;
+}
+
+static json_t *arbiters_json(const json_t *own, int of_disks)
+{
+	json_t *all = json_array(), *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(own, "arbiters"), i, it)
+		if (member_is(it, "kind", "disk") == of_disks)
+			json_array_append_new(all, json_pack("{s:s, s:s}", "name",
+							     member_text(it, "name"), "status",
+							     member_text(it, "state")));
+	return all;
+}
+
+static json_t *node_json(const struct survey *survey, unsigned n)
+{
+	const char *status, *state = node_state(survey, n, &status);
+
+	return json_pack("{s:s, s:s, s:s, s:i, s:b, s:o, s:o, s:o}", "name",
+			 survey->admin->names[n], "status", status, "state", state, "id", (int)n,
+			 "replica", member_is_true(admin_node(survey->admin, n), "replica"),
+			 "cluster_lock", arbiters_json(survey->own[n], 1), "quorum_server",
+			 arbiters_json(survey->own[n], 0), "interface", interfaces_json(survey, n));
+}
+
+static int is_all_up(json_t *object)
+{
+	int is_up = member_is(object, "status", "up");
+	const char *key;
+	json_t *list;
+
+	json_object_foreach (object, key, list)
+		for (size_t i = 0; i < json_array_size(list); i++)
+			is_up &= is_all_up(json_array_get(list, i));
+	return is_up;
+}
+
+static json_t *cluster_json(const struct survey *survey, nodes_t shown)
+{
+	const json_t *seen = survey->admin->status;
+	int is_up = member_is_true(seen, "quorate"), is_well = 1, is_starting = 0, is_unknown = 0;
+	json_t *nodes = json_array();
+	const char *status;
+
+	FOR_EACH_NODE (n, survey->admin->nodes) {
+		json_t *node = node_json(survey, n);
+
+		is_well &= is_all_up(node) && member_is_true(node, "replica");
+		is_starting |= member_is(node, "state", "reforming");
+		is_unknown |= member_is(node, "state", "unknown");
+		if (nodes_have(shown, n))
+			json_array_append(nodes, node);
+		json_decref(node);
+	}
+	status = is_starting ? "starting" : is_unknown ? "unknown" : "down";
+	return json_pack("{s:s, s:s, s:s, s:I, s:s*, s:o}", "name", member_text(seen, "cluster"),
+			 "status", is_up ? "up" : status, "summary",
+			 !is_up	   ? "critical"
+			 : is_well ? "ok"
+				   : "degraded",
+			 "incarnation", member_number(seen, "epoch"), "coordinator",
+			 is_up ? member_text(seen, "coordinator") : NULL, "node", nodes);
+}
+
+/* ---- -f line ---- */
+
+static void lines_show(struct output *out, const char *prefix, json_t *object)
+{
+	json_t *value, *item;
+	const char *key;
+	char inner[1024];
+	size_t i;
+
+	json_object_foreach (object, key, value) {
+		if (json_is_integer(value))
+			output_line(out, STYLE_PLAIN, "%s%s=%lld", prefix, key,
+				    json_integer_value(value));
+		else if (!json_is_array(value))
+			output_line(out, STYLE_PLAIN, "%s%s=%s", prefix, key,
+				    json_string_value(value)
+					    ?: json_is_true(value) ? "true"
+								   : "false");
+		if (!cm_given.is_verbose && strcmp(key, "node") != 0)
+			continue;
+		json_array_foreach (value, i, item) {
+			snprintf(inner, sizeof inner, "%s%s:%s|", prefix, key,
+				 member_text(item, "name"));
+			lines_show(out, inner, item);
+		}
+	}
+}
+
+/* ---- -f table; its columns are fixed, as scripts for Serviceguard expect ---- */
+
+static void row_show(struct output *out, int indent, const char *a, const char *b, const char *c)
+{
+	output_line(out, STYLE_PLAIN, "%*s%-*s %-12s %s", indent, "", indent > 2 ? 12 : 14, a, b,
+		    c);
+}
+
+static void heading_show(struct output *out, const char *title, const char *first, const char *last)
+{
+	output_line(out, STYLE_PLAIN, "%s", "");
+	if (title)
+		output_line(out, STYLE_PLAIN, "    %s:", title);
+	row_show(out, title ? 4 : 2, first, "STATUS", last);
+}
+
+static void details_show(struct output *out, const json_t *node)
+{
+	json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(node, "cluster_lock"), i, it) {
+		if (i == 0)
+			heading_show(out, "Cluster_Lock_LUN", "DEVICE", "");
+		row_show(out, 4, member_text(it, "name"), member_text(it, "status"), "");
+	}
+	json_array_foreach (json_object_get(node, "quorum_server"), i, it) {
+		if (i == 0)
+			heading_show(out, "Quorum_Server_Status", "NAME", "STATE");
+		row_show(out, 4, member_text(it, "name"), member_text(it, "status"),
+			 member_is(it, "status", "up") ? "running" : "unknown");
+	}
+	heading_show(out, "Network_Parameters", "INTERFACE", "NAME");
+	json_array_foreach (json_object_get(node, "interface"), i, it)
+		row_show(out, 4, json_object_get(it, "ip_address") ? "PRIMARY" : "SERIAL",
+			 member_text(it, "status"), member_text(it, "name"));
+}
+
+static void table_show(struct output *out, const json_t *cluster)
+{
+	json_t *node;
+	size_t i;
+
+	if (json_object_get(cluster, "name")) {
+		row_show(out, 0, "CLUSTER", "STATUS", "");
+		row_show(out, 0, member_text(cluster, "name"), member_text(cluster, "status"), "");
+	}
+	json_array_foreach (json_object_get(cluster, "node"), i, node) {
+		if (i == 0 || cm_given.is_verbose)
+			heading_show(out, NULL, "NODE", "STATE");
+		row_show(out, 2, member_text(node, "name"), member_text(node, "status"),
+			 member_text(node, "state"));
+		if (cm_given.is_verbose)
+			details_show(out, node);
+	}
+}
+
+static int view(struct admin *admin)
+{
+	struct survey survey = { .admin = admin };
+	json_t *cluster, *nodes, *shown;
+	nodes_t chosen;
+
+	if (draft_fetch(admin, &survey.applied, cm_given.cluster) || admin_look(admin) ||
+	    admin_choose(admin, given.names, given.names_count,
+			 given.limit == LIMIT_CLUSTER ? 0 : admin->nodes, &chosen))
+		return admin->err.rc;
+	nodes_ask(&survey);
+	cluster = cluster_json(&survey, chosen);
+	nodes = json_object_get(cluster, "node");
+	shown = given.names_count || given.limit == LIMIT_NODE ? json_pack("{s:O}", "node", nodes)
+							       : json_incref(cluster);
+	if (given.format == FORMAT_LINE)
+		lines_show(&admin->out, "",
+			   given.names_count == 1 ? json_array_get(nodes, 0) : shown);
+	else
+		table_show(&admin->out, shown);
+	json_decref(shown);
+	output_object(&admin->out, cluster);
+	FOR_EACH_NODE (n, admin->nodes)
+		json_decref(survey.own[n]);
+	return 0;
+}
+
+static int run(struct cli *cli)
+{
+	cli->json |= given.format == FORMAT_JSON;
+	return admin_run(cli, view);
+}
+
+const struct command cmviewcl = {
+	.name = "cmviewcl",
+	.args = "",
+	.summary = "show the state of the cluster and its nodes",
+	.options = options,
+	.run = run,
+	CM_EXITS,
+};

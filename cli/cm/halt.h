@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * halt.h - takes nodes out of the cluster in order.
+ *
+ * Callers: cmhaltcl and cmhaltnode, after admin_look().
+ */
+#ifndef HOLDFAST_CLI_CM_HALT_H
+#define HOLDFAST_CLI_CM_HALT_H
+
+#include "cli/cluster/admin.h"
+
+extern const struct option_row halt_options[];
+
+/* All at once, so that nothing moves to a node that is about to halt. Without -f none may run anything. */
+int halt_nodes(struct admin *admin, nodes_t nodes);
+
+#endif
