@@ -86,6 +86,7 @@ machine_mounts() {
 	mount -t tmpfs -o mode=755 run /run
 	mount -t tmpfs -o mode=755 class /sys/class/watchdog
 	mkdir /run/holdfast /run/fake
+	[ -z "$bare" ] || mkdir -p /run/systemd/system
 	cat /proc/sys/kernel/random/uuid >/run/boot_id
 	mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
 	# This /proc is a new one, without the cover of the jail.
