@@ -12,7 +12,7 @@ setup() { nodes_setup; }
 
 teardown() { nodes_teardown; }
 
-two() { nodes up 2 --watchdog 10 --set "MEMBER_TIMEOUT 3s" "$@"; }
+two() { nodes up 2 --watchdog 10 --set "MEMBER_TIMEOUT ${member:-3s}" "$@"; }
 
 attack() { nodes room "$BATS_TEST_DIRNAME/nodes/attack.py" "$@"; }
 
@@ -36,7 +36,7 @@ keys() { await "$1" "[.keys[].generation] == $2"; }
 nobody_was_lost() { members a b && ! grep 'lost: ' "$NODES/log"; }
 
 @test "what a stranger sends is counted and changes nothing, also the greetings of a former clusterd" {
-	two
+	member=10s two
 	nodes form
 	nodes signal STOP b clusterd
 	attack record former 12 &
@@ -115,7 +115,7 @@ follows_formula() {
 cable() { nodes room setsid --fork "$BATS_TEST_DIRNAME/nodes/cable.py" "$NODES"/{a,b}/etc/tty; }
 
 @test "the serial line alone keeps two nodes together, after noise and a new adapter" {
-	two --each "SERIAL_DEVICE_FILE /etc/holdfast/tty"
+	member=6s two --each "SERIAL_DEVICE_FILE /etc/holdfast/tty"
 	logged a "serial: cannot use /etc/holdfast/tty"
 	cable
 	nodes form
@@ -134,7 +134,7 @@ cable() { nodes room setsid --fork "$BATS_TEST_DIRNAME/nodes/cable.py" "$NODES"/
 step() { nodes ask "$1" "$2" "$offer" | jq -e .ok; }
 
 @test "a rotation may stop after any step, and waits for a node that is down" {
-	two
+	member=6s two
 	nodes form
 	steps=("b key-add" "a key-use" "b key-use" "a key-retire")
 	for generation in 1 2 3 4 5; do
