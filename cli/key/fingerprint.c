@@ -26,12 +26,13 @@ static void network_keys_tell(struct output *out, json_t *object)
 	if (rpc_client_ask(&clusterd_daemon, "status", NULL, ASK_MS, &status, &none_runs))
 		return;
 	keys = json_object_get(status, "keys");
-	json_array_foreach (keys, i, key)
+	json_array_foreach (keys, i, key) {
 		output_line(out, i ? STYLE_WARN : STYLE_GOOD,
 			    "network key %lld with the fingerprint %08llx%s",
 			    member_number(key, "generation"),
 			    (unsigned long long)member_number(key, "id"),
 			    i ? " is accepted too; finish that with holdfast key rotate" : "");
+	}
 	object_put(out, object, "network_keys", json_incref(keys));
 	json_decref(status);
 }
