@@ -368,7 +368,7 @@ LAYERING := $(if $(filter plain,$(VARIANT)),tests/lint/layering tests/lint/layer
 
 # The targets below install what they need before anything is compiled, hence a second make.
 JOBS = $(if $(findstring -j,$(MAKEFLAGS)),,-j$(shell nproc))
-PREPARED := all test-programs install demo shell one quick check mutants sim lint format manuals fuzz drill bench lab compile_commands.json
+PREPARED := all test-programs install deb deb-check demo shell one quick check mutants sim lint format manuals fuzz drill bench lab compile_commands.json
 
 # Two of them would build the same files at once.
 ifneq ($(filter $(PREPARED),$(MAKECMDGOALS)),)
@@ -386,6 +386,8 @@ DEPS := build demo test lint
 all install: DEPS := build
 demo shell: DEPS := build demo
 test-programs one quick check mutants sim drill compile_commands.json: DEPS := build demo test
+deb: DEPS := build deb
+deb-check: DEPS := build deb deb-check
 format: DEPS := lint
 bench lab: DEPS := build demo test lab
 
@@ -536,6 +538,18 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast LICENSES/*.txt
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast/examples docs/examples/*.conf examples/*.conf
 
+# The packages are made of what is built, beside a copy of debian/: the source tree stays clean.
+DEB := $(abspath $(B))/deb
+run-deb: run-all
+	@rm -rf $(DEB) && mkdir -p $(DEB)/source && cp -r debian $(DEB)/source
+	+@$(MAKE) -s -f debian/rules files TO=$(DEB)/files
+	@cd $(DEB)/source && MAKEFLAGS= HOLDFAST_FILES=$(DEB)/files DEB_BUILD_OPTIONS=$${DEB_BUILD_OPTIONS-noautodbgsym} \
+		dpkg-buildpackage --build=binary --no-sign >../log 2>&1 || { cat ../log; false; }
+	@rm -rf $(DEB)/source && ls $(B)/deb/*.deb
+
+run-deb-check: run-deb
+	@tests/deb/run $(DEB)
+
 run-format:
 	find . -path './build*' -prune -o -name '*.[ch]' -print | xargs clang-format -i
 
@@ -560,6 +574,7 @@ help:
 	@echo '  make shell                  a shell with the programs, their manuals, and those machines'
 	@echo 'Use it:'
 	@echo '  make install                to PREFIX ($(PREFIX)), under DESTDIR'
+	@echo '  make deb                    Debian packages, into build/deb'
 	@echo '  make uninstall              takes away what install put there'
 	@echo 'Change it:'
 	@echo '  make                        programs into build/bin, libraries into build/lib, manuals into build/man'
@@ -576,6 +591,7 @@ help:
 	@echo '  make mutants [M=NAME]       harmful changes to the code, each of which a named test must catch'
 	@echo '  make lint                   clang-format, clang-tidy, cppcheck, shellcheck'
 	@echo '  make lab                    cases on real kernels in qemu (docs/lab.md); LAB=PATTERN chooses some'
+	@echo '  make deb-check              the packages in a bare Debian: install, upgrade, remove, purge; lintian'
 	@echo '  make drill                  PostgreSQL on two nodes, through N ($(N)) random kills, stops and cuts'
 	@echo '  make fuzz                   every fuzz program for FUZZ_SECONDS ($(FUZZ_SECONDS)) seconds'
 	@echo 'Measure it:'
