@@ -6,13 +6,14 @@ import pathlib
 SOURCE = pathlib.Path(__file__).parents[2]
 UNITS = "/lib/systemd/system"
 OURS = ("watchdog/watchdogd.service.in", "lockd/daemon/lockd.service.in", "lockd/daemon/holdfast-pre.target.in",
-        "cluster/daemon/clusterd.service.in")
+        "cluster/daemon/clusterd.service.in", "quorum/server/arbiterd.service.in")
 BARE = "[Unit]\nDefaultDependencies=no\n"
 
 
 def files():
     """For a guest's `files`: our units, and as few others as a boot and a poweroff need."""
-    units = {f"{name}.target": BARE for name in ("sysinit", "basic", "multi-user", "shutdown", "lab")}
+    units = {f"{name}.target": BARE for name in ("sysinit", "basic", "multi-user", "shutdown")}
+    units["lab.target"] = BARE + "Wants=multi-user.target\n"
     for unit in OURS:
         units[(SOURCE / unit).stem] = (SOURCE / unit).read_text().replace("@SBINDIR@", "/usr/sbin")
     units["poweroff.target"] = BARE + "Requires=off.service\n"

@@ -73,3 +73,12 @@ def reset(lab):
     node = machine(lab)
     node.kill("STOP")
     node.guest.wait_down(by=("sysrq", "reboot"), within=60)
+
+
+@case("under systemd: arbiterd, as a user of its own, keeps a cluster over a restart", bound=300)
+def arbiter(lab):
+    a = lab.guest("a", files=service_manager.files(), memory_mib=320, programs=["systemd", "systemctl"])
+    a.run("mkdir -p /var/tmp /etc/holdfast; chmod 755 /")
+    service_manager.wait_booted(lab, a)
+    a.run("systemctl start arbiterd && holdfast key new && holdfast arbiter key alpha | holdfast arbiter add", within=90)
+    a.run("systemctl restart arbiterd && holdfast arbiter list | grep alpha", within=90)

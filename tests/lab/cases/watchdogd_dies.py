@@ -120,3 +120,18 @@ def not_starved(lab):
               "the busy process left nothing to ordinary ones")
     ordinary.wait()
     db.leave()
+
+
+@case("restarted: the successor pets the device, and its death still ends in a reset", bound=180)
+def restarted(lab):
+    node = Node(lab)
+    node.start("--timeout 4")
+    db = node.client(deadline=8.0, every=0.3)
+    node.kill("USR1")
+    node.daemon.wait_line("stands in")
+    node.guest.stays_up(4 + GRAIN)
+    node.start("--timeout 60")
+    node.guest.stays_up(8 + GRAIN)
+    node.kill("KILL")
+    db.check_reset("hardware", "reset by hardware, successor killed", soonest=0)
+    lab.check(not any("did not stop" in line.text for line in node.guest.console), "no device was closed")

@@ -52,7 +52,8 @@ Guest
         watchdogs    qemu devices: "i6300esb", "ib700"
         modules      loaded at boot, each with its parameters: "softdog soft_margin=5"; what can be
                      loaded is MODULES of image.py, at any time also by a.run("module softdog")
-        files        {path in the guest: text or bytes}; executable where they begin with "#!"
+        files        {path in the guest: text or bytes}; executable where they begin with "#!".
+                     /etc/boot runs at each boot, before the guest counts as up
         programs     besides busybox, sg_persist and the like (TOOLS of image.py) and build/bin
                      but the fence agents: further ones of ours, of build/tests or of the
                      host, with their libraries: "fence_ipmi", "ipmitool", "strace", "sbd"
