@@ -21,7 +21,8 @@ def files():
                             "[Service]\nExecStart=/bin/poweroff -f\n")
     # There is no journal.
     units["service.d/log.conf"] = "[Service]\nStandardOutput=append:/run/log.txt\n"
-    return {f"{UNITS}/{name}": text for name, text in units.items()}
+    # Without this file each boot is a first one, at which systemd enables every unit.
+    return {"/etc/machine-id": "", **{f"{UNITS}/{name}": text for name, text in units.items()}}
 
 
 def wait_booted(lab, guest):

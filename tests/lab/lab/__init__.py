@@ -55,7 +55,7 @@ Guest
         files        {path in the guest: text or bytes}; executable where they begin with "#!".
                      /etc/boot runs at each boot, before the guest counts as up
         programs     besides busybox, sg_persist and the like (TOOLS of image.py) and build/bin
-                     but the fence agents: further ones of ours, of build/tests or of the
+                     but ON_REQUEST there: further ones of ours, of build/tests or of the
                      host, with their libraries: "fence_ipmi", "ipmitool", "strace", "sbd"
         kernel_args  added to the command line; the last panic= wins (default -1: reboot at once)
         disks        Luns and Disks. Disks become vda, vdb ... and Luns sg0, sg1 ... in this order;

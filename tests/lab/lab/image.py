@@ -43,7 +43,10 @@ MODULES = (
     "virtio_net", "e1000", "af_packet", "ipv6",
 )
 
-# Programs of the host that every guest has; beside them it has ours, but for the fence agents.
+# Programs of ours that a guest has only if its case asks. With them and their libraries the image would not
+# fit into a small guest.
+ON_REQUEST = ("fence_", "cm", "holdfast-etcd")
+# Programs of the host that every guest has, beside ours.
 TOOLS = ("busybox", "sg_persist", "sg_inq", "sg_turs", "sg_dd", "sg_raw", "sg_compare_and_write",
          "sg_luns", "sg_reset", "chrt", "taskset")
 # 31 MB that libxml2 drags in (ICU's tables, for character sets that nobody uses here), which would
@@ -85,7 +88,7 @@ def guest_part(settings: list[str], files: dict[str, str | bytes], extras: list[
 def _binaries(programs: pathlib.Path) -> dict[str, pathlib.Path]:
     """Path in the guest -> file of the host, for every program of the common image."""
     found = {f"/usr/sbin/{file.name}": file for file in sorted(programs.glob("*"))
-             if not file.name.startswith("fence_")}
+             if not file.name.startswith(ON_REQUEST)}
     if not found:
         raise CaseFailed(f"no programs in {programs}; run make first")
     for name in TOOLS:
@@ -146,7 +149,7 @@ def _add_programs(archive: Cpio, programs: dict[str, pathlib.Path]) -> None:
     if not programs:
         return
     for inside, file in programs.items():
-        archive.file(inside, file.read_bytes(), 0o755)
+        archive.file(inside, _stripped(file), 0o755)
     shown = subprocess.run(["ldd", *programs.values()], capture_output=True, text=True).stdout
     missing = re.findall(r"(\S+) => not found", shown)
     if missing:
@@ -155,6 +158,17 @@ def _add_programs(archive: Cpio, programs: dict[str, pathlib.Path]) -> None:
         hollow = HOLLOW.search(library)
         data = _hollow_icu(hollow[1]) if hollow else pathlib.Path(library).read_bytes()
         archive.file(library, data, 0o755)
+
+
+def _stripped(program: pathlib.Path) -> bytes:
+    """Without what only a debugger reads, which is most of a program of ours."""
+    data = program.read_bytes()
+    if b".debug_info" not in data:
+        return data
+    with tempfile.TemporaryDirectory() as folder:
+        copy = pathlib.Path(folder) / "program"
+        subprocess.run(["strip", "--strip-debug", "-o", copy, program], check=True)
+        return copy.read_bytes()
 
 
 def _hollow_icu(version: str) -> bytes:
