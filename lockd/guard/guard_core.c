@@ -180,7 +180,7 @@ static void sight_take(struct guard_core *core, unsigned d, enum guard_job done,
 	disk->is_seen = disk->next != done || victim != disk->victim;
 	disk->victim = victim;
 	disk->victim_holds = victim != 0 && victim == sight->holder;
-	if (disk->next == GUARD_JOB_RESERVE && !core->is_unsettled)
+	if (disk->next == GUARD_JOB_RESERVE && !core->is_unsettled && !core->config.keeps_reserved)
 		core->memory.found_open |= UINT32_C(1) << d;
 	if (disk->victim_holds)
 		core->memory.found_open &= ~(UINT32_C(1) << d);

@@ -45,7 +45,8 @@
  *
  * A reservation ends with its holder's key, and then everybody may write, also a machine that was ejected and wakes
  * up later. So the key goes at a release only if the disk was found unreserved after an orderly release. Otherwise
- * it stays until the next holder takes the reservation over.
+ * it stays until the next holder takes the reservation over. Under clusterd it always stays: there any holder's
+ * reservation may be the proof that a lost node cannot write.
  *
  * Ownership: the caller's struct, no allocation. A sight is used during the step only.
  */
@@ -70,6 +71,7 @@ struct guard_config {
 	uint32_t interval_ms; /* between two looks, and before what failed is tried again */
 	uint32_t drain_ms;    /* how long a write may land after its key was ejected */
 	uint32_t patience_ms; /* for a take beside its drain, and for a release */
+	int keeps_reserved;   /* a release never opens a disk */
 };
 
 /* What the next lockd of this boot must know. Zeros: a machine that has just booted. */

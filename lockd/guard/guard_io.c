@@ -221,6 +221,7 @@ int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *
 				    sizeof *made + options->guards_count * sizeof made->units[0]);
 	struct guard_config config = { .interval_ms = options->interval_ms,
 				       .drain_ms = options->drain_ms,
+				       .keeps_reserved = options->cluster != 0,
 				       .patience_ms = PATIENCE_TIMEOUTS * options->io_timeout_ms };
 	struct guard_memory memory;
 
