@@ -126,7 +126,7 @@ do_up() {
 	declare -p count lock guard watchdog reboot bmc ipv6 bare group nodes machines >"$NODES/settings"
 	(umask 077 && configuration >"$NODES/cluster.conf")
 	detached "$self" keeper "$owner"
-	patiently test -s "$NODES/room.pid" -a -e "$NODES/room.ready" || die "$(<"$NODES/log")"
+	patiently test -s "$NODES/room.pid" -a -e "$NODES/room.ready" || die "$(<"$NODES/console")"
 	"$self" furnish
 }
 

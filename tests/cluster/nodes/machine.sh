@@ -146,7 +146,9 @@ daemon_start() {
 	esac
 	: >"/run/holdfast/$1.started"
 	detached "$self" daemon "$1"
-	patiently listens_or_ended "$1"
+	# A lockd listens only once it has its disks, and a boot does not wait for that.
+	[ "$1" != lockd ] || local NODES_PATIENCE=10
+	patiently listens_or_ended "$1" || [ "$1" = lockd ]
 }
 
 daemon_signal() { [ ! -e "/run/holdfast/$2.started" ] || kill "-$1" "$(<"/run/holdfast/$2.started")"; }

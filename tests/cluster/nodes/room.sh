@@ -36,7 +36,8 @@ do_keeper() {
 	source "$here/../lockd/control.bash"
 	exec 9>"$NODES/keeper.lock"
 	flock 9
-	NODES_INSIDE=1 setpriv --pdeathsig KILL unshare --net "$here/../watchdog/jail.sh" "$NODES/jail" "$self" reaper &
+	NODES_INSIDE=1 setpriv --pdeathsig KILL unshare --net "$here/../watchdog/jail.sh" "$NODES/jail" "$self" reaper \
+		2>"$NODES/console" &
 	room=$!
 	echo "$room" >"$NODES/room.pid"
 	tail --pid="$1" -f /dev/null &
