@@ -120,6 +120,9 @@ static void answered(struct store_link *link, const struct netstore_answer *answ
 			       "arbiter %s can break no tie: %s", arbiter->name, err.text);
 	if (err.rc || !link->identity)
 		arbiter->why = err;
+	/* The node may have counted it as failed before it had a name, and tells that only once. */
+	if (err.rc && answer->area.identity)
+		arbiter->health = ARBITER_BAD;
 	if (link->identity)
 		node_arbiter_done(stores.daemon, link->identity, err.rc, blocks);
 	if (answer->area.identity && answer->area.identity != arbiter->identity) {

@@ -22,13 +22,6 @@ teardown() {
 	cat server.log
 }
 
-# writer_start OPTION...
-writer_start() {
-	: >written
-	"$HOLDFAST_BUILD/tests/store_client" "${store[@]}" "$@" >>written 2>writer.log 3>&- &
-	writer=$!
-}
-
 has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 
 @test "clusters are added, listed and removed while it runs, and see only their own" {

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # etcd.bats - a real etcd as a store, through holdfast-etcd.
-# shellcheck disable=SC2030,SC2031,SC2034
+# shellcheck disable=SC2016,SC2030,SC2031,SC2034
 
 bats_require_minimum_version 1.5.0
 
@@ -17,7 +17,9 @@ setup() {
 }
 
 teardown() {
+	finish writer
 	finish etcd
+	soon eval '! pgrep -f "holdfast-etcd .*//$host:"'
 	tail etcd.log
 }
 
@@ -61,13 +63,24 @@ certificate() {
 	certificate ours -CA ca.pem -CAkey ca.key
 	curl_options=(--cacert ca.pem --cert ours.pem --key ours.key)
 	etcd_start https --cert-file ours.pem --key-file ours.key --trusted-ca-file ca.pem --client-cert-auth
-	etcd_ask auth/user/add '{"name":"root","password":"swordfish"}'
+	login='{"name":"root","password":"swordfish"}'
+	etcd_ask auth/user/add "$login"
 	etcd_ask auth/user/grant '{"user":"root","role":"root"}'
 	etcd_ask auth/enable '{}'
 	echo swordfish >password
 	echo sardine >wrong
 	store+=(--ca "$PWD/ca.pem" --cert "$PWD/ours.pem" --key "$PWD/ours.key" --user root --password "$PWD/password")
 	[ "$(blocks --writes 2)" = 1:2.2 ]
+	# A change of the password ends all tokens, and the client logs in again.
+	writer_start --writes 1000000 --epoch 3
+	soon grep -q 1:3.1 written
+	kill -STOP "$writer"
+	curl_options+=(-H "Authorization: $(etcd_ask auth/authenticate "$login" | jq -r .token)")
+	etcd_ask auth/user/changepw "$login"
+	later=$(($(wc -l <written) / 2 + 3))
+	kill -CONT "$writer"
+	soon grep -q "1:3.$later\$" written
+	finish writer
 	run -1 client --password "$PWD/wrong"
 	[[ $output == auth:*ETCD_USER* && $output != *sardine* ]]
 	run -1 client --ca "$PWD/stranger.pem"

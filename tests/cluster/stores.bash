@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # stores.bash - an arbiterd and an etcd on loopback, in the working directory; for suites and benchmarks.
+# shellcheck disable=SC2034 # finish reads variables by name
 
 stores_setup() {
 	PATH=$HOLDFAST_BIN:$PATH
@@ -36,6 +37,13 @@ blocks() {
 	tail -n 1 <<<"$said" | cut -s -d ' ' -f 2-
 }
 
+# writer_start OPTION...: a client in the background
+writer_start() {
+	: >written
+	"$HOLDFAST_BUILD/tests/store_client" "${store[@]}" "$@" >>written 2>writer.log 3>&- &
+	writer=$!
+}
+
 # server_start [COMMAND...]: anew, and under this command
 server_start() {
 	finish server
@@ -58,7 +66,6 @@ print(*(s.getsockname()[1] for s in [socket.create_server((sys.argv[1], 0)) for 
 	etcd --data-dir etcd --listen-client-urls "$url" --advertise-client-urls "$url" --bcrypt-cost 4 \
 		--listen-peer-urls "http://$host:${ports#* }" --heartbeat-interval 20 --election-timeout 200 \
 		"${@:2}" >>etcd.log 2>&1 3>&- &
-	# shellcheck disable=SC2034 # for finish
 	etcd=$!
 	soon etcd_ask cluster/member/list '{}' >/dev/null
 	store=(--address "$url")

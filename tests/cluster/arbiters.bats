@@ -1,0 +1,125 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# arbiters.bats - two real nodes without a lock disk: quorum servers and etcd break their ties.
+
+bats_require_minimum_version 1.5.0
+
+# shellcheck source=tests/cluster/nodes.bash
+source "$BATS_TEST_DIRNAME/nodes.bash"
+
+ROOM=10.13.0.254
+ETCD=http://$ROOM:2379
+
+setup() { nodes_setup; }
+
+teardown() { nodes_teardown; }
+
+# two LINE...: boot two nodes with these arbiters
+two() { nodes up 2 --lock none --set "$(printf '%s\n' 'MEMBER_TIMEOUT 4s' "$@")"; }
+
+# serve NAME COMMAND...: in the room, until `crash NAME`
+serve() {
+	# shellcheck disable=SC2016
+	nodes room setsid --fork flock --no-fork "$1.lock" sh -c 'echo $$ >"$0.pid" && exec "$@"' "$@" &>>"$1.log"
+}
+
+crash() { nodes room kill -KILL "$(<"$1.pid")" && flock "$1.lock" true; }
+
+# admin PORT WORD...
+admin() { HOLDFAST_ARBITERD_SOCKET=$1.sock "$HOLDFAST_BIN/holdfast" arbiter "${@:2}"; }
+
+enrol() { on a holdfast arbiter key | admin "$1" add; }
+
+server() {
+	install -d -m 700 -o 65534 -g 65534 "$1"
+	serve "$1" arbiterd --folder "$1" --port "$1" --socket "$1.sock"
+	eventually enrol "$1"
+}
+
+etcd_serve() {
+	serve etcd etcd --data-dir etcd --listen-client-urls "$ETCD" --advertise-client-urls "$ETCD" \
+		--listen-peer-urls http://127.0.0.1:2380 --heartbeat-interval 20 --election-timeout 200
+}
+
+both() { await a "$1" && await b "$1"; }
+
+settled() { both '.config.in_force and all(.arbiters[]; .state == "up" and .in_view)' && members a b; }
+
+has_won() {
+	for winner in a b; do nodes is "$winner" ".quorate and .members == [\"$winner\"]" && return; done
+	return 1
+}
+
+# The loser learns it from the arbiter.
+split_has_one_winner() {
+	nodes cut a b
+	eventually has_won
+	await "$(tr ab ba <<<"$winner")" "(.quorate | not) and .members == [\"$winner\"]"
+}
+
+# A new view, which is written to the arbiter.
+view_passes() {
+	local epoch
+	epoch=$(status_of a .epoch)
+	nodes restart b clusterd
+	await a ".epoch > $epoch"
+	settled
+}
+
+refusal='.arbiters[0] | .state == "down" and (.why // "" | test("restored from a backup"))'
+
+@test "arbiterd: a restored file is refused for good, a new store is taken up and decides a split" {
+	two "QS_HOST 10.13.0.99" "QS_ADDR fd13:0::254"
+	await a '.arbiters[0].state == "down"'
+	server 1238
+	cp -p 1238/demo.area backup
+	nodes form
+	view_passes
+	crash 1238
+	cp -p backup 1238/demo.area
+	server 1238
+	both "$refusal"
+	eventually grep -qa $'HFw1\1' "$NODES/a/state/arbiters-seen"
+	nodes restart a clusterd
+	await a "$refusal"
+	members a b
+	eventually admin 1238 remove --force demo
+	enrol 1238
+	settled
+	split_has_one_winner
+}
+
+is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"ok":true'* ]]; }
+
+@test "the arbiter is changed to etcd while all runs, and etcd decides a split" {
+	two "QS_HOST $ROOM"
+	server 1238
+	etcd_serve
+	nodes form
+	settled
+	sed "s,^QS_HOST.*,ETCD_URL $ETCD," "$NODES/cluster.conf" >next.conf
+	eventually is_applied
+	both '.arbiters[0].kind == "etcd"'
+	settled
+	crash 1238
+	[ "$(on a ps -o uid= -C holdfast-etcd | sort -u)" -gt 0 ]
+	split_has_one_winner
+}
+
+@test "three arbiters: one decides no split, two do" {
+	two "QS_HOST $ROOM" "QS_HOST fd13:0::254" "QS_PORT 1239" "ETCD_URL $ETCD"
+	server 1238
+	server 1239
+	etcd_serve
+	nodes form
+	settled
+	crash 1238
+	crash etcd
+	both '.quorate and ([.arbiters[].state] == ["down", "up", "down"])'
+	nodes cut a b
+	both '.quorate | not'
+	run -1 has_won
+	etcd_serve
+	split_has_one_winner
+}

@@ -1,0 +1,110 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# remote.bats - requests on other nodes, and the roles of users.
+
+bats_require_minimum_version 1.5.0
+
+# shellcheck source=tests/cluster/nodes.bash
+source "$BATS_TEST_DIRNAME/nodes.bash"
+
+setup() { nodes_setup; }
+
+teardown() { nodes_teardown; }
+
+# says FILTER COMMAND...: is this true of its answer? A starved node may need a second try.
+says() { eventually said "$@"; }
+
+said() { [ "$("${@:2}" | tee -a /dev/stderr | jq "$1")" = true ]; }
+
+# run_as USER NODE COMMAND...
+run_as() { on "$2" env -C / setpriv --reuid "$1" --regid 65534 --clear-groups "${@:3}"; }
+
+# as USER NODE OP [MEMBERS]
+as() {
+	run_as "$1" "$2" /usr/bin/python3 -S - /run/holdfast/clusterd.sock.users "{\"op\":\"$3\"${4:+,$4}}" \
+		<"$BATS_TEST_DIRNAME/../lockd/ask.py"
+}
+
+# It has sent more than a welcome.
+b_is_asked() { [[ $(on b ss -Htni state established sport = 5300) =~ bytes_sent:([0-9]+) ]] && ((BASH_REMATCH[1] > 168)); }
+
+refused='.cause == "privilege"'
+
+@test "a request reaches another node over any subnet, and the coordinator by itself" {
+	cluster 2 --ipv6 --set 'MEMBER_TIMEOUT 4s'
+	[ ! -e "$NODES/a/run/clusterd.sock.users" ]
+	says '.cause == "config"' nodes ask a status '"on":"z"'
+	says '.cause == "unsupported"' nodes ask a subscribe '"on":"b","events":[]'
+	says '.cause == "busy"' nodes ask a status '"on":"b","hops":2'
+	says '.ok == false and .cause == "state"' nodes ask a delete '"on":"b"'
+	says .ok nodes ask a pause '"node":"a","paused":true,"on":"b"'
+	says .ok nodes ask b pause '"node":"b","paused":true'
+	await a 'all(.nodes[]; .paused)'
+	for lan in 1 2; do
+		nodes cut a b "$lan"
+		says '.name == "b"' nodes ask a status '"on":"b"'
+		nodes heal a b "$lan"
+	done
+}
+
+@test "a node that stops in the middle, is gone, or has another key is an error" {
+	nodes up 2 --lock none --set 'MEMBER_TIMEOUT 8s' --set 'QS_HOST 10.13.0.254'
+	says '.name == "b"' nodes ask a status '"on":"b"'
+	# This waits for the arbiter.
+	nodes ask a create '"on":"b"' >answer &
+	eventually b_is_asked
+	nodes signal STOP b clusterd
+	wait $!
+	said '.cause == "timeout" and .sent' cat answer
+	nodes kill b clusterd
+	says '.cause == "unreachable" and .sent == false' nodes ask a status '"on":"b"'
+	rm "$NODES/b/etc/key"
+	on b holdfast key new
+	nodes start b clusterd
+	says '.cause == "auth"' nodes ask a status '"on":"b"'
+}
+
+@test "each user has his role, here and there, and cannot claim another" {
+	cluster 2 --set 'MEMBER_TIMEOUT 4s' --set "$(printf 'USER_NAME %s\nUSER_HOST %s\nUSER_ROLE %s\n' \
+		ANY_USER b MONITOR daemon a PACKAGE_ADMIN bin CLUSTER_MEMBER_NODE FULL_ADMIN)"
+	said "$refused" as nobody a status
+	said "$refused" as nobody a status '"on":"b"'
+	said "$refused" as nobody a status '"as":{"user":"root","host":"a"}'
+	says '.name == "a"' as nobody b status '"on":"a"'
+	says .ok as daemon a pause '"node":"b","paused":true,"on":"b"'
+	logged '[ab]' daemon@a
+	said "$refused" as daemon b pause '"node":"b","paused":false'
+	said "$refused" as daemon a halt
+	says .ok as bin b run '"on":"a"'
+	for op in config apply attach key-offer; do said "$refused" as bin a "$op"; done
+	# The commands find the users' socket.
+	on b cp "$HOLDFAST_BIN/holdfast" /run/holdfast-copy
+	run_as nobody b /run/holdfast-copy cluster metrics | grep quorate
+}
+
+@test "a user who takes all that he can get keeps root from nothing" {
+	nodes up 2 --set $'USER_NAME ANY_USER\nUSER_HOST a\nUSER_ROLE MONITOR'
+	said '.cause == "protocol"' as nobody a status "\"pad\":\"$(printf %3000s '')\""
+	on a python3 - <<-'PYTHON'
+		import os, socket
+		def connect(path):
+		    peer = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK)
+		    return None if peer.connect_ex("/run/holdfast/" + path) else peer
+		request, held = b'{"v":1,"id":1,"op":"status"}\n', []
+		for user in range(2000, 2400):
+		    os.seteuid(user)
+		    assert not connect("clusterd.sock")
+		    held.append(connect("clusterd.sock.users"))
+		    os.seteuid(0)
+		    try:
+		        held[-1] and held[-1].send(request * 500)
+		    except OSError:
+		        pass
+		for _ in range(50):
+		    with connect("clusterd.sock") as root:
+		        root.settimeout(90)
+		        root.send(request)
+		        assert b'"ok":true' in root.recv(100000)
+	PYTHON
+}
