@@ -4,7 +4,8 @@
  */
 #include "host/stream/stream_wire.h"
 
-#include <sodium.h>
+#include <sodium/crypto_generichash.h>
+#include <sodium/crypto_verify_16.h>
 
 #include "base/bytes.h"
 
