@@ -21,6 +21,10 @@ struct netstore {
 	struct store_link link; /* first */
 	struct clusterd_arbiter *arbiter;
 	struct seen seen;
+	/* A request of the node that waits while the identity is asked for. */
+	uint64_t next_identity;
+	int next_writes;
+	struct paxos_block next_block;
 };
 
 static struct {
@@ -100,6 +104,15 @@ static int has_forgotten(struct netstore *store, const struct netstore_answer *a
 
 /* ---- requests ---- */
 
+static void request_next(struct netstore *store)
+{
+	if (!store->next_identity || store->link.is_busy)
+		return;
+	store_link_ask(&store->link, store->next_identity, stores.daemon->self,
+		       store->next_writes ? &store->next_block : NULL);
+	store->next_identity = 0;
+}
+
 static void answered(struct store_link *link, const struct netstore_answer *answer)
 {
 	struct netstore *store = (struct netstore *)link;
@@ -129,14 +142,21 @@ static void answered(struct store_link *link, const struct netstore_answer *answ
 		arbiter->identity = answer->area.identity;
 		stores.daemon->has_changed = 1;
 	}
+	request_next(store);
 }
 
 static int request_begin(struct clusterd *daemon, struct clusterd_arbiter *arbiter,
 			 uint64_t identity, const struct paxos_block *block)
 {
-	if (arbiter->conf->kind == CLUSTER_DISK)
+	struct netstore *store = &stores.all[arbiter - daemon->arbiters];
+
+	if (!store->arbiter)
 		return 0;
-	store_link_ask(&stores.all[arbiter - daemon->arbiters].link, identity, daemon->self, block);
+	store->next_identity = identity;
+	store->next_writes = block != NULL;
+	if (block)
+		store->next_block = *block;
+	request_next(store);
 	return 1;
 }
 
@@ -150,13 +170,20 @@ static int view_has_unknown(struct clusterd *daemon)
 	return 0;
 }
 
-/* A former arbiter is left alone once no view can need it. */
+/* An unknown arbiter of the view may be a former one, or one of ours that was made anew. */
+static int identity_is_due(struct clusterd *daemon, const struct clusterd_arbiter *arbiter)
+{
+	if (arbiter->is_former)
+		return !arbiter->identity && view_has_unknown(daemon);
+	return !arbiter->identity || view_has_unknown(daemon);
+}
+
 static void tick(struct clusterd *daemon, mono_t now)
 {
 	(void)now;
 	for (struct netstore *store = stores.all; store < stores.all + STORES_MAX; store++)
-		if (store->arbiter && !store->arbiter->identity && !store->link.is_busy &&
-		    (!store->arbiter->is_former || view_has_unknown(daemon)))
+		if (store->arbiter && !store->link.is_busy &&
+		    identity_is_due(daemon, store->arbiter))
 			store_link_ask(&store->link, 0, 0, NULL);
 	if (file.is_due && !file.is_saving && !daemon->is_ending)
 		file_save();
