@@ -142,8 +142,7 @@ class Pair:
 
 @case("create and join; the service outlives restarts of all daemons; a poweroff hands over", bound=900, guests=2)
 def orderly(lab):
-    # Nothing here waits for this timeout.
-    pair = Pair(lab, "--watchdog 30", member_seconds=60)
+    pair = Pair(lab, "--watchdog 30", member_seconds=40)
     a, b = pair.a, pair.b
     b.run("grep -x 30 /sys/class/watchdog/watchdog0/timeout")
     b.run(f"systemctl start {' '.join(BELOW)}", within=PATIENCE)
