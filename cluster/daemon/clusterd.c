@@ -8,6 +8,7 @@
 #include "cluster/daemon/clusterd.h"
 
 #include <errno.h>
+#include <pthread.h>
 #include <sched.h>
 #include <sodium.h>
 #include <sys/wait.h>
@@ -201,16 +202,21 @@ static int configure(struct err *err)
 	return 0;
 }
 
+/* Children parse what devices say, and run the admin's programs. They get no priority.
+ * Threads must keep it, which rules out SCHED_RESET_ON_FORK. libuv's loop spins while a thread is inside
+ * uv_async_send(), and a thread of lower priority on the same processor would not get out of there. */
+static void priority_drop(void)
+{
+	sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){ 0 });
+}
+
 static int begin(struct err *err)
 {
 	size_t size = sizeof own_path;
 
 	uv_exepath(own_path, &size);
 	daemon_harden((int)given.priority);
-	/* Children parse what devices say, and run the admin's programs. They get no priority. */
-	if (sched_getscheduler(0) == SCHED_RR)
-		sched_setscheduler(0, SCHED_RR | SCHED_RESET_ON_FORK,
-				   &(struct sched_param){ (int)given.priority });
+	pthread_atfork(NULL, NULL, priority_drop);
 	if (configure(err) || memory_open(&clusterd.memory, clusterd.socket, err))
 		return err->rc;
 	if (given.halted && !clusterd.memory->incarnation)
