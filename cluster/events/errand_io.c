@@ -5,7 +5,9 @@
 #include "cluster/events/errand_io.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <sched.h>
+#include <sys/eventfd.h>
 #include <sys/prctl.h>
 
 #include "host/clock.h"
@@ -26,14 +28,18 @@ static void thread_run(void *arg)
 		errand = errands->ring[errands->worked % ERRANDS_MAX];
 		errand->work(errand);
 		errands->worked++;
-		uv_async_send(&errands->news);
+		eventfd_write(errands->news_fd, 1);
 	}
 }
 
-static void news_take(uv_async_t *news)
+static void news_take(uv_poll_t *news, int status, int events)
 {
 	struct errands *errands = news->data;
+	eventfd_t count;
 
+	(void)status;
+	(void)events;
+	eventfd_read(errands->news_fd, &count);
 	while (errands->finished != errands->worked) {
 		struct errand *errand = errands->ring[errands->finished++ % ERRANDS_MAX];
 
@@ -48,8 +54,13 @@ int errands_begin(struct errands *errands, uv_loop_t *loop, struct err *err)
 	int rc = uv_sem_init(&errands->waiting, 0);
 
 	errands->news.data = errands;
+	errands->news_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	if (errands->news_fd < 0)
+		rc = -errno;
 	if (rc == 0)
-		rc = uv_async_init(loop, &errands->news, news_take);
+		rc = uv_poll_init(loop, &errands->news, errands->news_fd);
+	if (rc == 0)
+		rc = uv_poll_start(&errands->news, UV_READABLE, news_take);
 	if (rc == 0)
 		rc = uv_thread_create_ex(&thread, &options, thread_run, errands);
 	return rc ? err_set(err, RC_INTERNAL,

@@ -27,7 +27,9 @@ struct errands {
 	unsigned added, finished;
 	atomic_uint worked;
 	uv_sem_t waiting;
-	uv_async_t news;
+	/* An eventfd. With a uv_async_t the loop would spin until the thread has finished sending. */
+	int news_fd;
+	uv_poll_t news;
 };
 
 /* Start the thread of a zeroed queue. 0 or RC_INTERNAL. */

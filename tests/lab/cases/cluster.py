@@ -145,8 +145,6 @@ def orderly(lab):
     pair = Pair(lab, "--watchdog 30", member_seconds=40)
     a, b = pair.a, pair.b
     b.run("grep -x 30 /sys/class/watchdog/watchdog0/timeout")
-    policies = b.run("cut -d' ' -f41 /proc/$(systemctl show --value -p MainPID clusterd)/task/*/stat", within=PATIENCE)
-    lab.check(set(policies.out.split()) == {"2"}, "all threads of clusterd have real-time priority")
     b.run(f"systemctl start {' '.join(BELOW)}", within=PATIENCE)
     daemons = ("watchdogd", "lockd", "clusterd")
 
