@@ -13,6 +13,7 @@ static struct {
 	enum clusterd_state state;
 	int is_quorate;
 	enum channel_state channels[VIEW_SLOTS][CHANNELS_MAX];
+	nodes_t held_back; /* of these, bad news of a channel was not told */
 } told;
 
 static void clause_add(const struct clusterd *daemon, char text[DAEMON_TEXT_BYTES],
@@ -69,6 +70,12 @@ static void channel_tell(struct clusterd *daemon, unsigned node, unsigned number
 	if (state == told.channels[node][number] ||
 	    (state == CHANNEL_DEGRADED && told.channels[node][number] == CHANNEL_DOWN))
 		return;
+	/* The channels to a new incarnation begin as down. A restart is to alarm nobody. */
+	if (state != CHANNEL_UP && mono_diff_ms(daemon->node.channels[node].first_heard_at,
+						clock_now()) < daemon->conf->member_ms) {
+		told.held_back |= node_bit(node);
+		return;
+	}
 	told.channels[node][number] = state;
 	fields = json_pack("{s:s, s:s, s:s}", "node", name, "channel", channel, "state",
 			   clusterd_channel_word(state));
@@ -77,6 +84,18 @@ static void channel_tell(struct clusterd *daemon, unsigned node, unsigned number
 				    json_integer(mono_diff_ms(answered_at, clock_now())));
 	clusterd_event(daemon, "channel", matters ? DAEMON_WARN : DAEMON_INFO, fields,
 		       "%s to %s is %s", channel, name, clusterd_channel_word(state));
+}
+
+static void tick(struct clusterd *daemon, mono_t now)
+{
+	const nodes_t nodes = daemon->state == CLUSTERD_HALTED ? 0 : told.held_back;
+
+	(void)now;
+	told.held_back = 0;
+	FOR_EACH_NODE (n, nodes)
+		for (unsigned c = 0; daemon->node.channels[n].incarnation && c < daemon->channels;
+		     c++)
+			channel_tell(daemon, n, c, daemon->node.channels[n].channels[c].state);
 }
 
 static void arbiter_tell(struct clusterd *daemon, const struct arbiter_action *action)
@@ -173,4 +192,4 @@ static void changed(struct clusterd *daemon)
 	told.is_quorate = is_quorate;
 }
 
-const struct clusterd_part news_part = { .news = news, .changed = changed };
+const struct clusterd_part news_part = { .tick = tick, .news = news, .changed = changed };
