@@ -112,6 +112,8 @@ static void fact_shade(struct drawing *d, const json_t *fact)
 		node_shade(d, from, "self",
 			   member_is_true(fact, "quorate") ? SHADE_UP : SHADE_WEAK);
 	} else if (strcmp(kind, "node") == 0) {
+		if (member_number(lane_get(d, "node", from), "view") == SHADE_OFF)
+			node_shade(d, from, "view", SHADE_UNKNOWN);
 		node_shade(d, from, "self",
 			   member_is(fact, "state", "halted")	? SHADE_OFF
 			   : member_is(fact, "state", "member") ? SHADE_UP

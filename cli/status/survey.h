@@ -71,4 +71,7 @@ void survey_losses(struct survey *survey);
 /* Is the machine a node? Then one of the last two weighs all means to stop it. */
 int survey_is_node(const struct survey *survey, const char *name);
 
+/* Is this node of a report a member that cannot use its votes? */
+int survey_is_slow(const json_t *node);
+
 #endif

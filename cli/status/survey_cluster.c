@@ -127,10 +127,16 @@ static void report_look(struct survey *survey, const json_t *report)
 			    "on NAMES: df", "%s", member_text(events, "file_why"));
 }
 
+int survey_is_slow(const json_t *node)
+{
+	return member_is(node, "state", "member") &&
+	       (member_is_true(node, "slow") ||
+		(!member_is_true(node, "replica") && member_number(node, "votes") > 0));
+}
+
 static void member_look(struct survey *survey, const json_t *node, const json_t *report)
 {
-	if (member_is_true(node, "slow") ||
-	    (!member_is_true(node, "replica") && member_number(node, "votes") > 0))
+	if (survey_is_slow(node))
 		survey_find(survey, SURVEY_DEGRADED,
 			    "it keeps what it runs, but cannot vote until it has caught up",
 			    "on NAMES: df /var/lib/holdfast; journalctl -u clusterd", "%s",

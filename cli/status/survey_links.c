@@ -59,25 +59,34 @@ static void channel_look(struct survey *survey, const char *name)
 		"%s%s", text, bad > 4 ? ", and more" : "");
 }
 
+/* Those of a node that are up share one row. */
 static void interfaces_look(struct survey *survey, const json_t *report)
 {
+	char up[TEXT_BYTES] = "";
 	const json_t *it;
 	size_t i;
 
 	json_array_foreach (json_object_get(report, "interfaces"), i, it) {
 		char name[NAME_BYTES], next[TEXT_BYTES];
 
+		if (member_is(it, "state", "up")) {
+			survey_clause(up, sizeof up, ", ", "%s %s", member_text(it, "name"),
+				      member_text(it, "address"));
+			continue;
+		}
 		snprintf(name, sizeof name, "%s:%s", member_text(report, "name"),
 			 member_text(it, "name"));
 		snprintf(next, sizeof next, "on %s: ip address show %s",
 			 member_text(report, "name"), member_text(it, "name"));
-		survey_part(survey, "interface", name, member_text(it, "state"), "%s",
-			    member_text(it, "address"));
+		survey_part(survey, "interface", name, member_text(it, "state"), "%s: %s",
+			    member_text(it, "address"), member_text(it, "why"));
 		if (member_is(it, "state", "down"))
 			survey_find(survey, SURVEY_DEGRADED,
 				    "the node is cut off from that network", next, "%s",
 				    member_text(it, "why"));
 	}
+	if (up[0])
+		survey_part(survey, "interface", member_text(report, "name"), "up", "%s", up);
 }
 
 /* Nodes may know a disk by different paths, so an arbiter goes by its number. */

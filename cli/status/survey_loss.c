@@ -110,6 +110,18 @@ static void takeover_look(struct survey *survey, const char *name, const struct 
 			    "only guarded data could be taken over");
 }
 
+static int has_slow_member(const json_t *status)
+{
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "nodes"), i, node) {
+		if (survey_is_slow(node))
+			return 1;
+	}
+	return 0;
+}
+
 static void loss_look(struct survey *survey, struct cluster_conf *conf, const json_t *node)
 {
 	const size_t members = member_count(survey->cluster, "members");
@@ -136,7 +148,9 @@ static void loss_look(struct survey *survey, struct cluster_conf *conf, const js
 		return;
 	}
 	survey_part(survey, "loss", name, "outage", "%s", text);
-	survey_find(survey, SURVEY_UNPROTECTED, "the whole cluster would stop",
+	/* A slow member is no worse than one that is down. */
+	survey_find(survey, has_slow_member(survey->cluster) ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
+		    "the whole cluster would stop",
 		    "mend arbiters and nodes; holdfast quorum explain has the rules",
 		    "the rest would have %s", forecast.why);
 }

@@ -1,0 +1,114 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# status_cluster.bats - what the commands that look at a cluster make of answers that are made up.
+# With real daemons: tests/cluster/story.bats.
+
+bats_require_minimum_version 1.5.0
+
+setup() {
+	dir=$BATS_TEST_TMPDIR
+	export PATH=$HOLDFAST_BIN:$PATH HOLDFAST_STATE_DIR=$dir HOLDFAST_CLUSTERD_SOCKET=$dir/sock \
+		HOLDFAST_LOCKD_SOCKET=none HOLDFAST_WATCHDOG_SOCKET=$dir/none
+	umask 077
+	echo a >"$dir/node-name"
+	printf '%s\n' 'CLUSTER_NAME demo' "FENCE_HISTORY $dir/history" 'QS_HOST 10.0.0.9' \
+		'NODE_NAME a' 'HEARTBEAT_IP 10.0.0.1' 'NODE_NAME b' 'HEARTBEAT_IP 10.0.0.2' >"$dir/cluster.conf"
+	jq -Rs '{text: .}' "$dir/cluster.conf" >"$dir/a.public-config"
+	echo '{}' >"$dir/a.subscribe"
+	"$BATS_TEST_DIRNAME/clusterd_canned.py" "$dir/sock" "$dir" 3>&- &
+	daemon=$!
+	for _ in {1..900}; do [ -S "$dir/sock" ] || sleep 0.1; done
+}
+
+teardown() {
+	kill "$daemon"
+	wait "$daemon" || true
+}
+
+# canned FILTER [FILTER FOR b]: both answer as in a healthy cluster, changed by the filters
+canned() {
+	local -A own=([a]=. [b]=${2:-.})
+	for node in a b; do
+		jq -n --arg me $node '{cluster: "demo", name: $me, state: "member", quorate: true, epoch: 2,
+			coordinator: "a", members: ["a", "b"], lost: [], config: {in_force: true},
+			watchdog: {state: "renewed", timeout_ms: 2000, proof: "hardware"},
+			arbiters: [{kind: "server", name: "qs", state: "up", in_view: true}],
+			nodes: [{name: ("a", "b"), votes: 1, state: "member", replica: true, reset_ms: 13000}
+				| .channels = [select(.name != $me) | {name: "lan1", state: "up"}]]}'" | $1 | ${own[$node]}" >"$dir/$node.status"
+	done
+}
+
+# says STATE [TEXT...]: the headline; the texts follow in this order
+says() {
+	run holdfast status
+	echo "$output"
+	[ "${lines[0]}" = " state:  $1" ]
+	output=$(tr -s ' ' <<<"$output")
+	for text in "${@:2}"; do
+		[[ $output == *"$text"* ]]
+		output=${output#*"$text"}
+	done
+}
+
+lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
+
+@test "what if a node died: who goes on, by which proof, and when" {
+	canned .
+	says OK 'IF IT DIED NOW' 'a takeover b would go on (half of the votes, and the arbiter); watchdog proves all in '
+	holdfast status --json | jq -e '.parts[-1].proofs[0] | .least_ms > 13000 and .most_ms > .least_ms'
+}
+
+@test "no takeover is promised by a watchdog that the view does not rely on" {
+	canned '.nodes[].reset_ms = null'
+	says UNPROTECTED 'loss of a,b: nothing could prove its end' 'a waits'
+}
+
+@test "faults that only the other node sees" {
+	canned . '.arbiters[0] += {state: "down", why: "refused"}'
+	says UNPROTECTED 'loss of a:' 'arbiter 1: it does not answer b: refused' 'a outage' 'b takeover'
+	canned . '.nodes[0].channels[0].state = "degraded"'
+	says DEGRADED 'channel lan1: degraded from b to a'
+	canned . '.interfaces = [{name: "eth1", state: "down", why: "no carrier"}]'
+	says DEGRADED 'interface b:eth1: no carrier'
+	rm "$dir/b.status"
+	says UNPROTECTED 'node b: it does not answer commands'
+}
+
+@test "a slow member is DEGRADED, and the table tells what that would cost" {
+	canned '.nodes[1] += {slow: true, replica: false}'
+	says DEGRADED 'node b: its own disk is slow or full' 'it keeps what it runs' 'a outage' 'b takeover'
+}
+
+@test "a lost node shows what is unproven, and whether that ends by itself" {
+	canned "$lost"' | .nodes[1].proof = {data: "reservation"}'
+	says DEGRADED 'may still use its addresses, processes' 'data by reservation'
+	canned "$lost"' | .nodes[1] += {reset_ms: null, fencing: [{means: "power", failures: 3, why: "no answer"}]}'
+	says UNPROTECTED 'data, addresses, processes; fencing by power has failed 3 time(s): no answer' 'holdfast cluster confirm b'
+}
+
+@test "without quorum, and without clusterd" {
+	canned '.quorate = false | .why = "a waits for b; start it"'
+	says UNPROTECTED 'a waits for b' 'next: start it'
+	HOLDFAST_CLUSTERD_SOCKET=$dir/none says UNPROTECTED 'systemctl start clusterd'
+	HOLDFAST_CLUSTERD_SOCKET=$dir/none run -1 --separate-stderr holdfast cluster metrics
+	[[ $output == *$'\nholdfast_up 0\n# EOF' ]]
+	HOLDFAST_CLUSTERD_SOCKET=$dir/none run -1 holdfast cluster events
+}
+
+@test "events begin with the proofs that hold, and none of a node that is back" {
+	proofs() { holdfast cluster events --once | jq -sc 'map(select(.event == "proof") | [.means, .complete])'; }
+	canned "$lost"' | .nodes[1].proof = {data: "reservation"}'
+	[ "$(proofs)" = '[["reservation",false]]' ]
+	local all='.nodes[1].proof = {data: "reservation", addresses: "power", processes: "power"}'
+	canned "$lost | $all"
+	[ "$(proofs)" = '[["reservation",false],["power",true]]' ]
+	canned "$all"
+	[ "$(proofs)" = '[]' ]
+}
+
+@test "explain corrects the clock of a node that answers" {
+	canned . '.clock = {boot: "x", boot_us: 9000000000, time_ms: 9000000}'
+	jq -n '{events: [{event: "key", from: "b", epoch: 2, text: "then", boot: "x", boot_us: 5400000000, time_ms: 5400000}]}' >"$dir/b.history"
+	holdfast explain --json | jq -se '(now - 3600 - .[0].time_ms / 1000 | fabs) < 600 and any(.text | test("clock of b is .* behind"))'
+}
