@@ -1,0 +1,97 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# cluster_file.bats - the commands that write, check and explain a cluster file, without any daemon.
+
+bats_require_minimum_version 1.5.0
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	PATH=$HOLDFAST_BIN:$PATH
+	root=$BATS_TEST_DIRNAME/../..
+	umask 077
+	export HOLDFAST_STATE_DIR=$PWD/state HOLDFAST_KEY_FILE=$PWD/key HOLDFAST_CLUSTERD_SOCKET=$PWD/none
+	export HOLDFAST_AGENT_PATH=$HOLDFAST_BIN
+	unset HOLDFAST_CONF
+	cp "$root"/examples/*.conf .
+}
+
+# It gets as far as waiting for clusterd.
+create() {
+	truncate -s 64M disk
+	run -1 holdfast cluster create a=127.0.0.1 b=127.0.0.2 --node a --lock "$PWD/disk" --timeout 0.1 "$@"
+	[[ $output == *"Start these now"* ]]
+}
+
+@test "the examples hold, and the manual has every name" {
+	local file name
+	for file in *.conf; do cmcheckconf -k -C "$file"; done
+	while read -r name; do
+		grep -qw "$name" "$root/docs/man/holdfast.conf.5" || { echo "$name" && false; }
+	done < <(sed -n 's/^\t{ "\([A-Z_]*\)",.*/\1/p' "$root/base/cluster_conf.c")
+	[ "$(cmcheckconf -kj -C two-nodes-fenced.conf | jq -r 'select(.kind == "chain") | .method, .least_ms' | xargs)" = \
+		"reservation 2000 power 2501 watchdog 14513" ]
+}
+
+@test "a template of Serviceguard with all its comments keeps its line numbers" {
+	{ seq -f '# line %g of a long explanation' 1000 && cat serviceguard.conf; } >long.conf
+	run -0 cmcheckconf -k -C long.conf
+	[[ $output == *"long.conf:1003: note: HOSTNAME_ADDRESS_FAMILY has no effect"* ]]
+	sed -i s/MEMBER_TIMEOUT/MEMBER_TIMOUT/ long.conf
+	run -1 cmcheckconf -k -C long.conf
+	[ "$output" = "cmcheckconf: long.conf:1019: MEMBER_TIMOUT: unknown name; did you mean MEMBER_TIMEOUT?" ]
+}
+
+@test "a level that cuts no power is no fencing" {
+	sed -i 's/^GUARDED_DISK.*/WATCHDOG_TIMEOUT none/' two-nodes-fenced.conf
+	cmcheckconf -k -C two-nodes-fenced.conf
+	sed -i s/fence_ipmi/fence_pill/ two-nodes-fenced.conf
+	run -1 cmcheckconf -k -C two-nodes-fenced.conf
+	[[ $output == *":6: no FENCE_LEVEL of a is known to cut its power (S9)"* ]]
+}
+
+@test "quorum explain lists every failure and every split" {
+	holdfast quorum explain -j two-rooms.conf >rows
+	winners() { jq -r --arg it "$1" 'select(.failure == $it) | .goes_on | join("+")' rows | xargs; }
+	[ "$(jq -r .failure rows | sort -u | wc -l)" -eq $((7 + 21 + 7 + 3)) ]
+	[ "$(winners 'east1 + quorum server')" = east2+west1+west2 ]
+	[ "$(winners 'east1, east2 | west1, west2')" = "east1+east2 west1+west2" ]
+	holdfast quorum explain two-rooms.conf | grep -E '^east1, east2 \| west1, west2 \+ the arbiter +nobody'
+	# shellcheck disable=SC2046 # a list of words
+	cmquerycl $(seq 16 | sed 's/.*/-n n&=10.0.0.&/') -C large.conf
+	holdfast quorum explain large.conf | grep '^32752 more splits'
+}
+
+@test "cmquerycl takes servers, a disk for each node, and tells what is missing" {
+	local two=(-n a=10.0.0.1 -n b=10.0.0.2)
+	[ "$(cmquerycl "${two[@]}" -q '[fd00::9]:77' 10.0.0.9 | grep QS_ | xargs)" = "QS_HOST fd00::9 QS_PORT 77 QS_ADDR 10.0.0.9" ]
+	[ "$(cmquerycl "${two[@]}" -L /x -L /y | grep -c '^  CLUSTER_LOCK_LUN')" -eq 2 ]
+	run -0 cmquerycl "${two[@]}" -C new.conf
+	[[ $output == *"still to do"*"two nodes need an arbiter"* ]]
+	run -1 cmquerycl -n localhost
+	[[ $output == *"write it as NAME=IP"* ]]
+}
+
+@test "create takes over fence devices, and the other commands read the applied file" {
+	sed -i -e 's/password_file.*/password "sword fish"/' -e '/1 bmc-a/d' two-nodes-fenced.conf
+	create -c two-nodes-fenced.conf
+	create
+	holdfast fence list | grep '^b .*bmc-b'
+	cmgetconf | grep '"sword fish"'
+	cmviewconf -o shown
+	grep 'member_timeout_ms  *2000' shown
+	run ! grep sword shown
+	cmquerycl -c a-b -n a -n c=127.0.0.3 -C more.conf
+	[ "$(grep -c ^NODE_NAME more.conf)" -eq 3 ]
+	sed -i 's/NODE_ID  *2/NODE_ID 4/' more.conf
+	run -1 cmcheckconf -C more.conf
+	[[ $output == *"nodes keep their numbers"* ]]
+}
+
+@test "a disk that was prepared and never used is taken as it is" {
+	create -c two-nodes-fenced.conf
+	run -1 cmdeleteconf -f
+	cmdeleteconf -f --local
+	create -c two-nodes-fenced.conf --fast
+	[[ $output != *Prepared* ]]
+}

@@ -1,0 +1,196 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# commands.bats - `holdfast cluster` and the cm commands, against daemons on machines in namespaces.
+
+bats_require_minimum_version 1.5.0
+
+load nodes
+
+setup() { nodes_setup; }
+
+teardown() {
+	nodes_teardown
+	[ -z "${inviter:-}" ] || wait "$inviter" || cat invited
+}
+
+# inviting NODE COMMAND...: run it in the background, and set the token that it shows
+inviting() {
+	: >invited
+	on "$@" --timeout 120 >>invited 2>&1 3>&- &
+	inviter=$!
+	eventually grep -qE '^ +(\w{4}-){5}\w{4}$' invited
+	token=$(grep -E '^ +(\w{4}-){5}\w{4}$' invited)
+}
+
+invited() { wait "$inviter" && inviter=; }
+
+joins() { on "$1" holdfast cluster join 10.13.1.1 --timeout 120 "${@:2}" <<<"$token"; }
+
+# shows NODE LINE: cmviewcl has it
+shows() { on "$1" cmviewcl -v -f line | grep -xF "$2"; }
+
+# Nothing is to fail by itself here.
+calm=(--set 'MEMBER_TIMEOUT 4s' --watchdog 30)
+
+@test "create and join: data is kept, a wrong token, disk or key is refused, an interruption does no harm" {
+	nodes up 2 --bare
+	local disk=/etc/holdfast/disk
+	local create=(holdfast cluster create "a=10.13.1.1,10.13.2.1" "b=10.13.1.2,10.13.2.2" --lock "$disk" --member-timeout 4)
+	ln -s "$NODES/lock.disk" "$NODES/a/etc/disk"
+	echo precious 1<>"$NODES/lock.disk"
+	run -2 on a "${create[@]}"
+	[[ $output == *"to overwrite it, say --force data"* ]]
+	[ "$(head -n 1 "$NODES/lock.disk")" = precious ]
+	run -1 on a "${create[@]}" --force data --timeout 1
+	run -1 on a "${create[@]}" --fast
+	[[ $output == *"in cluster a-b already"* ]]
+
+	inviting a "${create[@]}"
+	grep -x '    holdfast cluster join 10.13.1.1' invited
+	token=0000-0000-0000-0000-0000-0000 run -1 joins b
+	[[ $output == *"another token"* ]]
+	truncate -s 64M "$NODES/b/etc/disk"
+	on b holdfast disk init --name a-b "$disk"
+	run -1 joins b
+	[[ $output == *"is another disk here"* ]]
+	[ ! -e "$NODES/b/etc/key" ]
+	ln -sf "$NODES/lock.disk" "$NODES/b/etc/disk"
+	on b holdfast key new
+	run -1 joins b
+	[[ $output == *"is not the key of cluster a-b"* ]]
+	rm "$NODES/b/etc/key"
+	joins b
+	invited
+	members a b
+	cmp "$NODES"/{a,b}/state/cluster.conf
+	[ "$(stat -c %a "$NODES"/b/{etc/key,state/cluster.conf} | xargs)" = "600 600" ]
+	on a "${create[@]}"
+	joins b
+}
+
+@test "from cmquerycl to cmdeleteconf; a token is good once for each node" {
+	nodes up 3 --bare
+	on a cmquerycl -c sg -n a=10.13.1.1 -n b=10.13.1.2 -n c=10.13.1.3 -L "$(nodes url lock)" -C "$PWD/sg.conf"
+	echo 'MEMBER_TIMEOUT 4000000' >>sg.conf
+	on a cmapplyconf -t -C "$PWD/sg.conf" | grep 'Would create cluster sg'
+	cmp -n 4096 "$NODES/lock.disk" /dev/zero
+	inviting a cmapplyconf -C "$PWD/sg.conf"
+	joins b
+	run -1 on b env HOLDFAST_STATE_DIR="$PWD/thief" holdfast cluster join 10.13.1.1 <<<"$token"
+	[[ $output == *"used for it already"* ]]
+	joins c
+	invited
+	on b cmruncl --timeout 120
+	eventually shows c summary=ok
+	diff <(on c cmviewcl) - <<-'END'
+	CLUSTER        STATUS
+	sg             up
+
+	  NODE           STATUS       STATE
+	  a              up           running
+	  b              up           running
+	  c              up           running
+	END
+	run -1 on a cmruncl
+	run -1 on a cmdeleteconf -f
+	[[ $output == *"a is running"* ]]
+	on c cmhaltcl
+	eventually shows a status=down
+	run -1 on a cmdeleteconf </dev/null
+	on a cmdeleteconf -f -c sg
+	[ -z "$(find "$NODES"/[abc]/state -name cluster.conf -o -name member)" ]
+	run -1 on a cmapplyconf -f -C "$PWD/sg.conf"
+	[[ $output == *"say --force sg"* ]]
+}
+
+@test "nodes are paused, halted and started, one and all" {
+	cluster 2 "${calm[@]}"
+	on b cmmodnode -p
+	eventually shows a 'node:b|state=paused'
+	on a cmmodnode -r b
+	on a cmhaltnode -t b | grep 'Would halt b, and leave a'
+	eventually shows a 'node:b|state=running'
+	on a cmviewcl -v | grep -E '^    PRIMARY +\w+ +eth2$'
+
+	on b holdfast lock run db -- sh -c ": >$PWD/held; exec sleep 600" >/dev/null 2>&1 3>&- &
+	eventually test -e held
+	run -1 on a cmhaltnode b
+	[[ $output == *"b still runs"* ]]
+	on a cmhaltnode -f b
+	wait $! || :
+	eventually shows b 'node:b|state=halted'
+	eventually shows b status=up
+	on a cmrunnode --timeout 120 b
+	members a b
+	on a cmhaltcl
+	on b cmruncl --timeout 120
+	members a b
+
+	on b cmhaltnode
+	members a
+	on a cmhaltnode
+	on a cmruncl --timeout 120 -n a </dev/null
+	members a
+}
+
+@test "a running cluster gets a node and another lock disk, and loses a node; numbers stay" {
+	cluster 2 --spares 1 "${calm[@]}"
+	on b cmgetconf "$PWD/old.conf"
+	sed 's/^NODE_NAME a/NODE_NAME c\nHEARTBEAT_IP 10.13.1.3\nHEARTBEAT_IP 10.13.2.3\n&/' old.conf >new.conf
+	on b cmcheckconf -C "$PWD/new.conf" | grep 'Adding node c'
+	cmp old.conf "$NODES/a/state/cluster.conf"
+	on b cmapplyconf -f --timeout 120 -C "$PWD/new.conf"
+	[ "$(on a cmviewconf -j | jq -j '.node[] | .name, .id')" = a1b2c3 ]
+
+	inviting a holdfast cluster invite c
+	joins c >joined 3>&- &
+	eventually grep 'Start these now.*lockd --cluster, clusterd' joined
+	nodes start c
+	wait $!
+	invited
+	members a b c
+
+	truncate -s 64M "$NODES/next.disk"
+	sed -i -e '/^NODE_NAME b/,$d' -e s/lock.disk/next.disk/ new.conf
+	run -1 on a cmapplyconf -f -C "$PWD/new.conf"
+	[[ $output == *"b cannot be removed"* ]]
+	on a cmhaltnode b
+	members a c
+	on a cmapplyconf -f --timeout 120 -C "$PWD/new.conf"
+	await c '.node == 3 and (.arbiters[0] | .in_view and (.name | test("next")))'
+	on b cmdeleteconf -f --local
+	members a c
+}
+
+@test "override and confirm demand proof: life refutes, power proves, or the name is typed" {
+	cluster 2 --bmc --watchdog none --set 'POWER_ON_AFTER_FENCE no' --set 'MEMBER_TIMEOUT 4s'
+	run -1 on a holdfast cluster override b
+	run -1 on a holdfast cluster confirm b <<<b
+	on b cmhaltnode
+	members a
+	on a cmhaltnode
+	nodes ask a run
+	nodes kill b clusterd
+	await a '.nodes[1].channels[-1].state == "up"'
+	run -1 on a holdfast cluster override --yes <<<b
+	[[ $output == *'b is not off: it shows life on the channel "disk"'* ]]
+	nodes kill b lockd
+	await a '.nodes[1].channels[-1].state == "down"'
+	run -1 on a holdfast cluster override <<<yes
+	[[ $output == *"no proof that b is off"* ]]
+	nodes powered b
+	on a holdfast cluster override --yes --timeout 120 </dev/null
+	run ! nodes powered b
+	members a
+
+	nodes power on b
+	members a b
+	nodes unplug a 0
+	nodes power off b
+	await a '.lost == ["b"] and .nodes[1].channels[-1].state == "down"'
+	shows a 'node:b|state=failed'
+	run -1 on a holdfast cluster confirm b </dev/null
+	on a holdfast cluster confirm b <<<b
+	await a '.nodes[1].proof.processes == "operator"'
+}
