@@ -24,8 +24,8 @@ struct row {
 	const char *name;
 	int (*set)(struct cluster_parse *p, const struct row *row, const char *value);
 	enum section section;
-	size_t at; /* of the field, in the struct of the section */
 	int repeats;
+	size_t at; /* of the field, in the struct of the section */
 	uint32_t least, most;
 	uint32_t defaults[2];	    /* of a number in WHOLE, by profile */
 	const char *zero;	    /* a word that stands for 0 */

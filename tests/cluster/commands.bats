@@ -31,7 +31,7 @@ joins() { on "$1" holdfast cluster join 10.13.1.1 --timeout 120 "${@:2}" <<<"$to
 shows() { on "$1" cmviewcl -v -f line | grep -xF "$2"; }
 
 # Nothing is to fail by itself here.
-calm=(--set 'MEMBER_TIMEOUT 4s' --watchdog 30)
+calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 
 @test "create and join: data is kept, a wrong token, disk or key is refused, an interruption does no harm" {
 	nodes up 2 --bare
@@ -113,12 +113,16 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --watchdog 30)
 	eventually shows a 'node:b|state=running'
 	on a cmviewcl -v | grep -E '^    PRIMARY +\w+ +eth2$'
 
-	on b holdfast lock run db -- sh -c ": >$PWD/held; exec sleep 600" >/dev/null 2>&1 3>&- &
-	eventually test -e held
+	nodes ask b attach '"name":"db"' >/dev/null 2>&1 3>&- &
+	local attached=$!
+	await b '.lease.dependants == ["db"]'
 	run -1 on a cmhaltnode b
-	[[ $output == *"b still runs"* ]]
-	on a cmhaltnode -f b
-	wait $! || :
+	[[ $output == *"b still runs db"* ]]
+	on a cmhaltnode -f --timeout 120 b 3>&- &
+	await b '.lease.stop == "halt"'
+	nodes ask b detach '"name":"db"'
+	wait $!
+	wait "$attached" || :
 	eventually shows b 'node:b|state=halted'
 	eventually shows b status=up
 	on a cmrunnode --timeout 120 b
