@@ -67,7 +67,7 @@ void forecast_make(struct forecast *forecast, const struct cluster_conf *conf,
 	int64_t soonest_ms = reset_ms(conf, failure->watchdog_ms ?: WATCHDOG_LEAST_MS);
 	int64_t latest_ms = reset_ms(conf, failure->watchdog_ms ?: conf->watchdog_ms);
 	enum forecast_rule rule = side.votes > lost.votes ? FORECAST_MAJORITY : FORECAST_MINORITY;
-	struct forecast_proof *proofs = forecast->proofs;
+	struct forecast_proof *proofs;
 
 	if (side.votes && side.votes == lost.votes)
 		rule = 2 * failure->arbiters > conf->arbiters_count ? FORECAST_ARBITER
@@ -81,6 +81,7 @@ void forecast_make(struct forecast *forecast, const struct cluster_conf *conf,
 		.start = { 0, conf->member_ms },
 		.reset_ms = latest_ms,
 	};
+	proofs = forecast->proofs;
 	proofs[FORECAST_RESERVATION] = (struct forecast_proof){
 		"reservation", "data", .is_possible = conf->guards_count > 0
 	};

@@ -16,12 +16,13 @@ static int silence_check(struct admin *admin, unsigned node)
 	if (node == admin->self)
 		return ADMIN_FAIL(admin, RC_STATE, NULL, "%s is not off: it is this node",
 				  admin->names[node]);
-	json_array_foreach (json_object_get(admin_node(admin, node), "channels"), i, channel)
+	json_array_foreach (json_object_get(admin_node(admin, node), "channels"), i, channel) {
 		if (!member_is(channel, "state", "down"))
 			return ADMIN_FAIL(admin, RC_STATE,
 					  "mend the network, or switch it off first",
 					  "%s is not off: it shows life on the channel \"%s\"",
 					  admin->names[node], member_text(channel, "name"));
+	}
 	return 0;
 }
 

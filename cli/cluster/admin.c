@@ -276,8 +276,9 @@ nodes_t admin_listed(const struct admin *admin, const char *list)
 	json_t *name;
 	size_t i;
 
-	json_array_foreach (json_object_get(admin->status, list), i, name)
+	json_array_foreach (json_object_get(admin->status, list), i, name) {
 		nodes |= named(admin, json_string_value(name));
+	}
 	return nodes;
 }
 
@@ -288,10 +289,11 @@ nodes_t admin_heard(const struct admin *admin)
 	size_t i;
 
 	FOR_EACH_NODE (n, admin->nodes)
-		json_array_foreach (json_object_get(admin_node(admin, n), "channels"), i, channel)
+		json_array_foreach (json_object_get(admin_node(admin, n), "channels"), i, channel) {
 			if (!member_is(channel, "name", "disk") &&
 			    !member_is(channel, "state", "down"))
 				nodes |= node_bit(n);
+		}
 	return nodes;
 }
 
@@ -300,9 +302,10 @@ json_t *admin_node(const struct admin *admin, unsigned node)
 	json_t *it;
 	size_t i;
 
-	json_array_foreach (json_object_get(admin->status, "nodes"), i, it)
+	json_array_foreach (json_object_get(admin->status, "nodes"), i, it) {
 		if (member_number(it, "node") == node)
 			return it;
+	}
 	return NULL;
 }
 

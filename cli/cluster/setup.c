@@ -73,7 +73,7 @@ int setup_self(struct admin *admin, const struct cluster_conf *conf)
 
 static int key_make(struct admin *admin)
 {
-	struct cluster_key key;
+	struct cluster_key key = { 0 };
 	int is_there = access(cluster_key_path(), F_OK) == 0;
 	int rc;
 

@@ -122,11 +122,12 @@ static json_t *arbiters_json(const json_t *own, int of_disks)
 	json_t *all = json_array(), *it;
 	size_t i;
 
-	json_array_foreach (json_object_get(own, "arbiters"), i, it)
+	json_array_foreach (json_object_get(own, "arbiters"), i, it) {
 		if (member_is(it, "kind", "disk") == of_disks)
 			json_array_append_new(all, json_pack("{s:s, s:s}", "name",
 							     member_text(it, "name"), "status",
 							     member_text(it, "state")));
+	}
 	return all;
 }
 
@@ -147,9 +148,10 @@ static int is_all_up(json_t *object)
 	const char *key;
 	json_t *list;
 
-	json_object_foreach (object, key, list)
+	json_object_foreach (object, key, list) {
 		for (size_t i = 0; i < json_array_size(list); i++)
 			is_up &= is_all_up(json_array_get(list, i));
+	}
 	return is_up;
 }
 
@@ -241,9 +243,10 @@ static void details_show(struct output *out, const json_t *node)
 			 member_is(it, "status", "up") ? "running" : "unknown");
 	}
 	heading_show(out, "Network_Parameters", "INTERFACE", "NAME");
-	json_array_foreach (json_object_get(node, "interface"), i, it)
+	json_array_foreach (json_object_get(node, "interface"), i, it) {
 		row_show(out, 4, json_object_get(it, "ip_address") ? "PRIMARY" : "SERIAL",
 			 member_text(it, "status"), member_text(it, "name"));
+	}
 }
 
 static void table_show(struct output *out, const json_t *cluster)

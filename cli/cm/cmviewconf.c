@@ -109,12 +109,14 @@ static void value_show(struct output *out, int indent, const char *key, json_t *
 	size_t i;
 
 	if (json_is_array(value)) {
-		json_array_foreach (value, i, inner)
+		json_array_foreach (value, i, inner) {
 			value_show(out, indent, key, inner);
+		}
 	} else if (json_is_object(value)) {
 		output_line(out, STYLE_HEADING, "%*s%s:", indent, "", key);
-		json_object_foreach (value, inner_key, inner)
+		json_object_foreach (value, inner_key, inner) {
 			value_show(out, indent + 3, inner_key, inner);
+		}
 	} else if (json_is_integer(value)) {
 		output_line(out, STYLE_PLAIN, "%*s%-*s %lld", indent, "", 32 - indent, key,
 			    json_integer_value(value));
