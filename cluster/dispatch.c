@@ -485,6 +485,14 @@ void dispatch_fence_done(struct dispatch *node, mono_t now, uint64_t token, enum
 	event_end(node);
 }
 
+void dispatch_fence_unreserved(struct dispatch *node, mono_t now, uint64_t token)
+{
+	if (!event_begin(node, now))
+		return;
+	takeover_core_unreserved(&node->takeover, token);
+	event_end(node);
+}
+
 int dispatch_append(struct dispatch *node, mono_t now, struct log_entry *entry)
 {
 	int rc = RC_STATE;

@@ -137,6 +137,8 @@ void dispatch_saved(struct dispatch *node, mono_t now, int rc);
 void dispatch_arbiter_done(struct dispatch *node, mono_t now, uint64_t identity, int rc,
 			   const struct paxos_block *blocks);
 void dispatch_fence_done(struct dispatch *node, mono_t now, uint64_t token, enum power_proof proof);
+/* In its place; see takeover_core_unreserved(). */
+void dispatch_fence_unreserved(struct dispatch *node, mono_t now, uint64_t token);
 
 /* See log_core_append(); RC_STATE also without quorum. The entry is acknowledged when
  * DISPATCH_COMMITTED reaches its index while this node has stayed coordinator in every view. */

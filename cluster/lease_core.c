@@ -23,7 +23,7 @@ void lease_core_end(struct lease_core *core, enum lease_stop why)
 		core->end = (uint8_t)why;
 }
 
-static int name_find(const struct lease_core *core, const char *name)
+int lease_core_find(const struct lease_core *core, const char *name)
 {
 	for (int i = 0; i < LEASE_DEPENDANTS_MAX; i++)
 		if (strncmp(core->names[i], name, LEASE_NAME_BYTES) == 0)
@@ -38,10 +38,10 @@ int lease_core_attach(struct lease_core *core, mono_t now, const char *name)
 
 	if (length == 0 || length >= LEASE_NAME_BYTES || name[length])
 		return RC_CONFIG;
-	index = name_find(core, name);
+	index = lease_core_find(core, name);
 	if (index >= 0 || !lease_core_judge(core, now).is_held)
 		return index;
-	index = name_find(core, "");
+	index = lease_core_find(core, "");
 	if (index < 0)
 		return RC_BUSY;
 	memcpy(core->names[index], name, length + 1);
@@ -50,7 +50,7 @@ int lease_core_attach(struct lease_core *core, mono_t now, const char *name)
 
 int lease_core_detach(struct lease_core *core, const char *name)
 {
-	int index = *name ? name_find(core, name) : RC_STATE;
+	int index = *name ? lease_core_find(core, name) : RC_STATE;
 
 	if (index >= 0)
 		memset(core->names[index], 0, LEASE_NAME_BYTES);

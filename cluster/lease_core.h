@@ -47,6 +47,9 @@ void lease_core_end(struct lease_core *core, enum lease_stop why);
 /* Returns the index of the name; RC_CONFIG: it is no name; RC_STATE: no lease; RC_BUSY: no room. */
 int lease_core_attach(struct lease_core *core, mono_t now, const char *name);
 
+/* Returns the index of the name; RC_STATE: it is not attached. */
+int lease_core_find(const struct lease_core *core, const char *name);
+
 /* Returns the index that the name had; RC_STATE: it was not attached. */
 int lease_core_detach(struct lease_core *core, const char *name);
 

@@ -26,7 +26,7 @@ static unsigned would_prove(const struct takeover_core *core, const struct takeo
 	unsigned resources = proves[means] & ~it->proven;
 
 	/* Time fails for a machine that stands still, and a reservation does not. */
-	if (means == TAKEOVER_WATCHDOG && core->config.can_reserve)
+	if (means == TAKEOVER_WATCHDOG && !it->is_unreserved && core->config.can_reserve)
 		resources &= ~(unsigned)TAKEOVER_DATA;
 	return resources;
 }
@@ -108,6 +108,18 @@ void takeover_core_answer(struct takeover_core *core, mono_t now, uint64_t token
 			else
 				device_failed(core, now, &it->devices[means]);
 		}
+	}
+}
+
+void takeover_core_unreserved(struct takeover_core *core, uint64_t token)
+{
+	FOR_EACH_NODE (n, core->lost) {
+		struct takeover_case *it = &core->cases[n];
+
+		if (!token || it->devices[TAKEOVER_RESERVATION].token != token)
+			continue;
+		it->devices[TAKEOVER_RESERVATION].token = 0;
+		it->is_unreserved = 1;
 	}
 }
 

@@ -95,8 +95,9 @@ struct takeover_device {
 struct takeover_case {
 	uint32_t spare;
 	unsigned proven;
-	int is_inherited; /* requests that we do not know may be under way, */
-	mono_t quiet_at;  /* until then */
+	int is_unreserved; /* some data disk has no reservations */
+	int is_inherited;  /* requests that we do not know may be under way, */
+	mono_t quiet_at;   /* until then */
 	mono_t proves_at[TAKEOVER_MEANS];
 	struct takeover_device devices[TAKEOVER_DEVICES];
 };
@@ -122,6 +123,10 @@ void takeover_core_view(struct takeover_core *core, mono_t now, const struct vie
 /* A device has answered. Only PROOF_PROVEN counts. */
 void takeover_core_answer(struct takeover_core *core, mono_t now, uint64_t token,
 			  enum power_proof proof);
+
+/* The answer to an ejection if some data disk has no reservations, and all others are taken. Then the
+ * watchdog proves the data too. */
+void takeover_core_unreserved(struct takeover_core *core, uint64_t token);
 
 /* An operator who looked at view `epoch` says that the lost node has ended. RC_STATE: this node does
  * not wait for that, or the view has changed since. */

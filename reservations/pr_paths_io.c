@@ -296,7 +296,9 @@ static void timer_fired(struct boot_timer *timer)
 		map_follow(paths, &map);
 	for (unsigned i = 0; i < PR_PATHS_MAX; i++)
 		path_tend(&paths->list[i]);
-	boot_timer_set(timer, mono_add_ms(clock_now(), PROBE_EVERY_MS));
+	boot_timer_set(timer,
+		       mono_add_ms(clock_now(), paths->address.probe_ms ? paths->address.probe_ms
+									: PROBE_EVERY_MS));
 }
 
 /* ---- from outside ---- */

@@ -27,6 +27,7 @@ struct pr_address {
 	const char *url; /* outlives the paths */
 	uint8_t nexus;	 /* host/nexus.h */
 	uint32_t io_timeout_ms;
+	uint32_t probe_ms; /* how often each path reads the keys; 0: once a second */
 };
 
 enum { PR_FACTS_KEYS_MAX = 64 };

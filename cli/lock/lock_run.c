@@ -10,7 +10,7 @@
  *	kill_left_ms before the end of the lease	SIGKILL
  *
  * A new lockd that starts in time finds the command by its control group. This process then comes back to its lock
- * (the op "resume").
+ * (the op "resume"). In a cluster the lease is clusterd's, and meanwhile this process asks there.
  *
  * The lock is released when no process of the command is left. If this process is killed, lockd ends the
  * command (lockd/locks/lock_run_io.h).
@@ -27,6 +27,7 @@
 #include "cli/common/options.h"
 #include "cli/lock/cmd_lock.h"
 #include "cli/lock/lock_run.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "host/clock.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
@@ -60,7 +61,8 @@ struct run {
 	int is_back; /* lockd was asked to go on, and has not said yes yet */
 	enum phase phase;
 	json_int_t lock_id, unlock_id;
-	int exit; /* 0: the command's own */
+	json_int_t epoch; /* of the term; 0: it rests on no view */
+	int exit;	  /* 0: the command's own */
 	mono_t lease_until, kill_at, give_up;
 	int64_t term_left_ms, kill_left_ms;
 	mono_t wait_until; /* for the lock */
@@ -107,6 +109,12 @@ static void link_lost(struct run *run, const char *why)
 	run->linked = 0;
 	switch (run->phase) {
 	case PHASE_WAIT:
+		/* In a cluster lockd restarts with each new configuration, and a standby outlasts that. */
+		if (json_object_get(run->status, "view") &&
+		    mono_before(clock_now(), run->wait_until)) {
+			run->again_at = mono_add_ms(clock_now(), AGAIN_MS);
+			break;
+		}
 		lock_run_say(run->cli, why);
 		run->exit = LOCK_EXIT_NO_LOCKD;
 		run->phase = PHASE_OVER;
@@ -115,7 +123,7 @@ static void link_lost(struct run *run, const char *why)
 		if (run->command.group[0]) {
 			lock_run_say(run->cli,
 				     "lockd is gone; the command goes on while the lease lasts");
-			run->again_at = mono_add_ms(clock_now(), AGAIN_MS);
+			run->again_at = mono_add_ms(clock_now(), run->epoch ? 0 : AGAIN_MS);
 			break;
 		}
 		lock_run_say(run->cli, "lockd is gone; the command is ended before the lease is");
@@ -136,11 +144,28 @@ static void link_lost(struct run *run, const char *why)
 
 /* ---- what lockd says ---- */
 
-static void told_granted(struct run *run, const json_t *object)
+static void told_lease(struct run *run, const json_t *object)
 {
 	run->lease_until.ns = member_number(object, "until_ns");
+	if (!json_object_get(object, "term_left_ms"))
+		return;
 	run->term_left_ms = member_number(object, "term_left_ms");
 	run->kill_left_ms = member_number(object, "kill_left_ms");
+}
+
+static void told_end(struct run *run, const char *why, mono_t kill_at)
+{
+	char text[256];
+
+	snprintf(text, sizeof text, "the command is ended: %.200s", why);
+	lock_run_say(run->cli, text);
+	run_end(run, LOCK_EXIT_LOST, kill_at);
+}
+
+static void told_granted(struct run *run, const json_t *object)
+{
+	told_lease(run, object);
+	run->epoch = member_number(object, "epoch");
 	/* S6: the grant may be old. The command does not start on a lease that is nearly over. */
 	if (mono_reached(clock_now(), lease_end_less(run, run->term_left_ms))) {
 		lock_run_say(
@@ -182,14 +207,9 @@ static void progress_take(struct run *run, const json_t *object)
 		if (run->is_back)
 			lock_run_say(run->cli, "lockd is back, and the lock still held");
 		run->is_back = 0;
-		run->lease_until.ns = member_number(object, "until_ns");
+		told_lease(run, object);
 	} else if (strcmp(word, "end") == 0 && run->phase == PHASE_RUN) {
-		char text[128];
-
-		snprintf(text, sizeof text, "the command is ended: %s",
-			 member_text(object, "text"));
-		lock_run_say(run->cli, text);
-		run_end(run, LOCK_EXIT_LOST, MONO_NEVER);
+		told_end(run, member_text(object, "text"), MONO_NEVER);
 	}
 }
 
@@ -404,13 +424,38 @@ static void unlock(struct run *run)
 	run->give_up = mono_add_ms(clock_now(), UNLOCK_MS);
 }
 
+static int reconnect(struct run *run, struct err *err)
+{
+	rpc_client_close(run->client);
+	run->client = NULL;
+	return rpc_client_open(&run->client, &lockd_daemon, NULL,
+			       mono_add_ms(clock_now(), AGAIN_MS), err);
+}
+
 static void ask_again(struct run *run)
 {
 	struct err err = { .rc = 0 };
+	const int rc = run->linked ? 0 : reconnect(run, &err);
 
+	run->linked = 1;
 	run->again_at = MONO_NEVER;
-	if (rpc_client_post(run->client, "lock", lock_request(run), &run->lock_id, &err))
+	if (rc || rpc_client_post(run->client, "lock", lock_request(run), &run->lock_id, &err))
 		link_lost(run, err.text);
+}
+
+/* lockd is still a dependant of clusterd's lease, so the watchdog stands behind the answer. */
+static void lease_fetch(struct run *run)
+{
+	const int64_t left_ms = mono_left_ms(clock_now(), lease_end_less(run, run->term_left_ms));
+	struct err err = { .rc = 0 };
+	json_t *lease = NULL;
+
+	if (rpc_client_ask(&clusterd_daemon, "lock-lease", json_pack("{s:I}", "epoch", run->epoch),
+			   left_ms < CONNECT_MS ? left_ms : CONNECT_MS, &lease, &err) == 0)
+		told_lease(run, lease);
+	else if (err.rc == RC_STATE)
+		told_end(run, err.text, mono_add_ms(clock_now(), run->kill_left_ms));
+	json_decref(lease);
 }
 
 /* Return to our lock, if a new lockd has started. */
@@ -419,10 +464,10 @@ static void resume(struct run *run)
 	struct err err = { .rc = 0 };
 	json_t *fields;
 
-	run->again_at = mono_add_ms(clock_now(), AGAIN_MS);
-	rpc_client_close(run->client);
-	run->client = NULL;
-	if (rpc_client_open(&run->client, &lockd_daemon, NULL, run->again_at, &err))
+	if (run->epoch)
+		lease_fetch(run);
+	run->again_at = mono_add_ms(clock_now(), run->epoch ? LOOK_MS : AGAIN_MS);
+	if (reconnect(run, &err))
 		return;
 	fields = json_pack("{s:s, s:I}", "name", run->name, "pid", (json_int_t)run->command.pid);
 	if (rpc_client_post(run->client, "resume", fields, &run->lock_id, &err))
@@ -440,9 +485,12 @@ static void run_look(struct run *run)
 		ask_again(run);
 	if (run->phase == PHASE_RUN && mono_reached(now, lease_end_less(run, run->term_left_ms))) {
 		lock_run_say(run->cli,
-			     run->linked ? "the command is ended: the lease was not renewed; the "
-					   "lock disks or lockd do not answer, see holdfast status"
-					 : "the command is ended: no lockd has come back in time");
+			     run->epoch ? "the command is ended: this node's lease in the cluster "
+					  "was not renewed, see holdfast status"
+			     : run->linked
+				     ? "the command is ended: the lease was not renewed; the "
+				       "lock disks or lockd do not answer, see holdfast status"
+				     : "the command is ended: no lockd has come back in time");
 		run_end(run, run->linked ? LOCK_EXIT_LOST : LOCK_EXIT_NO_LOCKD, MONO_NEVER);
 	}
 	if (run->phase == PHASE_RUN && !run->linked && mono_reached(now, run->again_at))

@@ -26,6 +26,7 @@ static const struct phrase lock_proofs[] = {
 	{ "watchdog", "time, the former holder's watchdog must have ended it" },
 	{ "power", "the former holder's power was read as off" },
 	{ "operator", "an operator's word" },
+	{ "view", "the cluster's view, in which the former holder has left or ended" },
 	{ 0 },
 };
 
@@ -92,7 +93,11 @@ static void holder_text(const json_t *object, char text[LINE_BYTES])
 		return;
 	}
 	snprintf(number, sizeof number, "%lld", member_number(object, "holder_node"));
-	if (strcmp(fate, "pending") == 0)
+	if (member_number(object, "epoch") && strcmp(fate, "pending") == 0)
+		snprintf(tail, sizeof tail, ", which is lost, and not yet proven to have ended");
+	else if (member_number(object, "epoch") && strcmp(fate, "unprovable") == 0 && !differ)
+		snprintf(tail, sizeof tail, ", whose end only clusterd can prove");
+	else if (strcmp(fate, "pending") == 0)
 		snprintf(tail, sizeof tail, ", %s in at most %lld s",
 			 ejects ? "which is silent and will be ejected" : "whose lease ends",
 			 (member_number(object, "in_ms") + 999) / 1000);
@@ -129,6 +134,8 @@ void lock_run_say_waiting(const struct cli *cli, const char *word, const json_t 
 	else if (strcmp(word, "data-disk") == 0)
 		snprintf(text, sizeof text, "waiting for its data disk %s",
 			 member_text(object, "text"));
+	else if (strcmp(word, "not-ready") == 0 && member_text(object, "text")[0])
+		snprintf(text, sizeof text, WAITING "%s", member_text(object, "text"));
 	else if (strcmp(word, "not-ready") == 0)
 		snprintf(text, sizeof text,
 			 "waiting; the lease of this node is too short at this moment");

@@ -46,6 +46,9 @@ static void watchdog_line(struct output *out, const json_t *answer)
 			out, STYLE_WARN,
 			"  watchdog   off: nothing stands behind the lease, and no pill can end "
 			"this node");
+	else if (member_is(watchdog, "state", "clusterd"))
+		output_line(out, STYLE_PLAIN,
+			    "  watchdog   that of clusterd: locks rest on the lease of the view");
 	else
 		output_line(out,
 			    strcmp(member_text(watchdog, "state"), "renewed") == 0 ? STYLE_PLAIN

@@ -56,7 +56,10 @@ void named_node_text(const json_t *lock, char *text, size_t size)
 
 const char *named_absence_text(const json_t *lock)
 {
-	return member_is_true(lock, "restarted") ? "has restarted" : "is silent";
+	if (member_is_true(lock, "restarted"))
+		return "has restarted";
+	return member_number(lock, "epoch") && !member_is(lock, "fate", "unprovable") ? "is lost"
+										      : "is silent";
 }
 
 enum output_style named_state_text(const json_t *lock, char *text, size_t size)
@@ -71,6 +74,10 @@ enum output_style named_state_text(const json_t *lock, char *text, size_t size)
 		snprintf(text, size, "free (%s%s)", state,
 			 json_is_true(json_object_get(lock, "vouched")) ? ", vouched for" : "");
 		return STYLE_PLAIN;
+	}
+	if (strcmp(fate, "pending") == 0 && member_number(lock, "epoch")) {
+		snprintf(text, size, "held, holder is lost: its end is not proven yet");
+		return STYLE_WARN;
 	}
 	if (strcmp(fate, "pending") == 0) {
 		snprintf(text, size, "held, holder %s: over in %lld ms", named_absence_text(lock),

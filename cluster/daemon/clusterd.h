@@ -44,6 +44,8 @@ struct clusterd_arbiter {
 	enum arbiter_health health;
 };
 
+enum { CLUSTERD_NOT_YET = 1 };
+
 /* Every member may be NULL. */
 struct clusterd_part {
 	const struct clusterd_op *ops;
@@ -53,7 +55,8 @@ struct clusterd_part {
 	void (*tick)(struct clusterd *daemon, mono_t now);
 	/* What the dispatcher tells, during its step. */
 	void (*news)(struct clusterd *daemon, const struct dispatch_news *news);
-	/* On the coordinator: may this configuration be applied now? 0, or the reason. */
+	/* On the coordinator: may this configuration be applied now? 0, or the reason. After
+	 * CLUSTERD_NOT_YET it is asked again with each change. */
 	int (*allows)(struct clusterd *daemon, const struct cluster_conf *next, struct err *err);
 	/* The state, the view, the lease, a proof or the log has changed. It may call into the node. */
 	void (*changed)(struct clusterd *daemon);
@@ -165,6 +168,8 @@ void node_arbiter_done(struct clusterd *daemon, uint64_t identity, int rc,
 /* `why` tells of a failure, or of the proof; it may be NULL. */
 void node_fence_done(struct clusterd *daemon, const struct takeover_action *ask,
 		     enum power_proof proof, const char *why);
+void node_fence_unreserved(struct clusterd *daemon, const struct takeover_action *ask,
+			   const char *why);
 
 /* ---- dependants (lease_io.c) ---- */
 
@@ -173,6 +178,7 @@ void node_fence_done(struct clusterd *daemon, const struct takeover_action *ask,
  * RC_STATE: there is no lease. */
 int lease_attach(struct clusterd *daemon, const char *name, struct err *err);
 void lease_detach(struct clusterd *daemon, const char *name);
+int lease_is_attached(const struct clusterd *daemon, const char *name);
 
 /* ---- the log (log_io.c) ---- */
 

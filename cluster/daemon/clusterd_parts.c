@@ -27,6 +27,9 @@
 	X(interface)	/* channels/interface_io.c */ \
 	X(remote)	/* remote/remote_io.c */ \
 	X(power)	/* daemon/power_io.c */ \
+	X(locks)	/* daemon/locks_io.c */ \
+	X(locks_apply)	/* daemon/locks_apply_io.c */ \
+	X(reservation)	/* daemon/reservation_io.c */ \
 	X(config)	/* daemon/config_io.c */ \
 	X(operator)	/* daemon/operator_io.c */
 /* clang-format on */

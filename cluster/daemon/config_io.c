@@ -251,9 +251,12 @@ static int change_check(struct clusterd *daemon, struct err *err)
 	if (!keeps_a_channel(now, view->members & now->node_set))
 		return err_set(err, RC_STATE, "change one subnet at a time, and keep the port",
 			       "HEARTBEAT_IP: no heartbeat subnet would stay as it is");
-	FOR_EACH_PART (part, allows)
-		if (part->allows(daemon, &next, err))
-			return err->rc;
+	FOR_EACH_PART (part, allows) {
+		int rc = part->allows(daemon, &next, err);
+
+		if (rc)
+			return rc;
+	}
 	return 0;
 }
 
@@ -303,6 +306,8 @@ static void apply_try(struct clusterd *daemon)
 		clusterd_call_end(&applying.call, NULL, NULL);
 		return;
 	}
+	if (rc == CLUSTERD_NOT_YET)
+		return;
 	if (!rc && (rc = text_put(daemon, text, strlen(text), apply_done)))
 		log_failed(rc, &err);
 	if (rc) {

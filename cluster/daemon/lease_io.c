@@ -220,6 +220,11 @@ void lease_detach(struct clusterd *daemon, const char *name)
 	dependants[index].call = NULL;
 }
 
+int lease_is_attached(const struct clusterd *daemon, const char *name)
+{
+	return lease_core_find(&daemon->memory->lease, name) >= 0;
+}
+
 static void attach_run(struct clusterd *daemon, struct rpc_call *call)
 {
 	const char *name = member_text(call->request, "name");

@@ -368,6 +368,15 @@ void node_fence_done(struct clusterd *daemon, const struct takeover_action *ask,
 				    proof);
 }
 
+void node_fence_unreserved(struct clusterd *daemon, const struct takeover_action *ask,
+			   const char *why)
+{
+	proof_answered(daemon, ask, PROOF_NONE, why);
+	if (node.is_running)
+		dispatch_fence_unreserved(&daemon->node, clock_now(),
+					  ask->token ^ token_mask(daemon));
+}
+
 int node_append(struct clusterd *daemon, struct log_entry *entry)
 {
 	return node.is_running ? dispatch_append(&daemon->node, clock_now(), entry) : RC_STATE;

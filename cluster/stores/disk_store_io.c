@@ -46,6 +46,7 @@ static void identities_told(void *context, const json_t *answer, const struct er
 			arbiter->why = *err;
 		} else if (identity[0]) {
 			arbiter->identity = strtoull(identity, NULL, 16);
+			arbiter->why = (struct err){ 0 };
 		} else {
 			disks.are_known = 0;
 			err_set(&arbiter->why, RC_UNREACHABLE, "see holdfast lock status",

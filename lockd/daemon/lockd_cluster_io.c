@@ -10,9 +10,11 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
+#include "base/text.h"
 #include "base/timing_cluster.h"
 #include "host/clock.h"
 #include "host/cluster_file.h"
+#include "host/json.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_parts.h"
@@ -141,7 +143,20 @@ static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 	free(next);
 }
 
-const struct lockd_part lockd_cluster_part = { .name = "cluster", .lease = file_look };
+/* The last words of a dead node then tell clusterd's side too. */
+static void say_run(struct rpc_call *call)
+{
+	char line[WORDS_LINE_MAX], clean[WORDS_LINE_MAX];
+
+	snprintf(line, sizeof line, "cluster: %s", member_text(call->request, "text"));
+	text_clean(clean, sizeof clean, line, strlen(line));
+	hb_io_say(&lockd_of(call)->words, clean);
+	rpc_call_ok(call, NULL);
+}
+
+static const struct lockd_op ops[] = { { .name = "say", .run = say_run }, { .name = NULL } };
+
+const struct lockd_part lockd_cluster_part = { .name = "cluster", .ops = ops, .lease = file_look };
 
 /* ---- waiting for the disks ---- */
 

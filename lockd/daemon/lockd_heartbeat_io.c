@@ -546,8 +546,8 @@ static void heartbeat_look(struct lockd *lockd, mono_t now)
 
 	if (lockd->is_evicted && lockd->resting == 0 && !lockd->is_stopping)
 		end(lockd, STATUS_FAULT);
-	if (lockd->heartbeat || lockd->is_stopping || lockd->resting > 0 ||
-	    !mono_reached(now, shell->again_at))
+	if (lockd->heartbeat || lockd->is_stopping ||
+	    (lockd->resting > 0 && !lockd->options.cluster) || !mono_reached(now, shell->again_at))
 		return;
 	shell->again_at = MONO_NEVER;
 	if (heartbeat_start(lockd, &err)) {

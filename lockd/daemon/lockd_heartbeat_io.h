@@ -6,7 +6,7 @@
  *
  * The notes of a step are queued. After the step they go in order to the daemon, and then to every
  * part. After a lost lease the heartbeat restarts as a new incarnation, once no lock depends on the
- * old one and no reset is due.
+ * old one and no reset is due. Under clusterd no command depends on it.
  */
 #ifndef HOLDFAST_LOCKD_HEARTBEAT_IO_H
 #define HOLDFAST_LOCKD_HEARTBEAT_IO_H

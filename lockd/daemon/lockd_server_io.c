@@ -13,7 +13,7 @@ static const char *const topics[LOCKD_TOPICS + 1] = {
 	[LOCKD_TOPIC_PEER] = "peer",	   [LOCKD_TOPIC_DISK] = "disk",
 	[LOCKD_TOPIC_LEASE] = "lease",	   [LOCKD_TOPIC_LOCK] = "lock",
 	[LOCKD_TOPIC_PILL] = "pill",	   [LOCKD_TOPIC_WATCHDOG] = "watchdog",
-	[LOCKD_TOPIC_ARBITER] = "arbiter",
+	[LOCKD_TOPIC_ARBITER] = "arbiter", [LOCKD_TOPIC_VIEW] = "view",
 };
 
 void lockd_event(struct lockd *lockd, enum lockd_topic topic, json_t *fields)

@@ -175,11 +175,14 @@ static void job_done(const struct pr_result *result, const struct pr_core *engin
 static int units_open(struct guard *guard, struct err *err)
 {
 	const struct lockd_options *options = &guard->lockd->options;
+	/* A holder is lost after four intervals at the earliest. By then we must have seen its key. */
+	const uint32_t probe_ms = options->cluster ? 3 * options->interval_ms : 0;
 
 	for (unsigned i = 0; i < options->guards_count; i++) {
 		const struct pr_address address = { .loop = &guard->lockd->loop,
 						    .url = options->guards[i].url,
 						    .nexus = (uint8_t)options->nexus,
+						    .probe_ms = probe_ms,
 						    .io_timeout_ms = options->io_timeout_ms };
 		struct guard_unit *unit;
 

@@ -7,6 +7,7 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "base/rc.h"
 #include "base/text.h"
@@ -112,6 +113,7 @@ static void job_begin(struct lock_core *core, const struct lock_event *event)
 	job->value.kind = job->is_break ? LOCK_BROKEN : LOCK_HELD;
 	job->guard = event->guard;
 	job->victim = event->victim;
+	job->epoch_least = job->lost_in = event->lost_in;
 	job->value.is_fence = event->victim != 0;
 	snprintf(job->value.name, sizeof job->value.name, "%s", event->name);
 	text_put(job->value.by, sizeof job->value.by, event->by);
@@ -134,8 +136,9 @@ static void job_adopt(struct lock_core *core, const struct lock_event *event, st
 	job->term = event->term;
 	job->stage = LOCK_STAGE_HELD;
 	job->look_at = core->now; /* is it still held? */
-	/* Other nodes may regard that incarnation as over. */
-	if (!lock_term_is_ours(core, event->told))
+	/* Other nodes may regard that incarnation as over. Or the term rests on the other kind of lease. */
+	if (core->config.is_clustered ? !event->told->epoch
+				      : event->told->epoch || !lock_term_is_ours(core, event->told))
 		lock_job_kill(job, out, LOCK_WHY_LEASE);
 	else if (job->guard && core->guards[job->guard - 1].is_barred)
 		lock_job_kill(job, out, LOCK_WHY_GUARD);
@@ -201,7 +204,8 @@ static void core_join(struct lock_core *core, const struct lock_event *event, st
 		struct lock_job *job = &core->jobs[i];
 
 		if (lock_has_process(job)) {
-			if (job->stage != LOCK_STAGE_KILL)
+			job->is_looked_at = 0;
+			if (job->stage != LOCK_STAGE_KILL && !core->config.is_clustered)
 				lock_job_kill(job, out, LOCK_WHY_LEASE);
 		} else if (job->stage == LOCK_STAGE_GUARD) {
 			lock_job_abandon(core, job, out, LOCK_WHY_LEASE);
@@ -297,6 +301,14 @@ static void claim_take(struct lock_core *core, const struct lock_event *event, s
 
 /* ---- leftovers ---- */
 
+/* Under clusterd the terms of former boots are released too, so the view must say that those have ended. */
+static mono_t sweep_from(const struct lock_core *core)
+{
+	if (!core->config.is_clustered)
+		return mono_add_ms(core->began_at, core->config.lease_ms);
+	return lock_view_admits(core) ? core->began_at : MONO_NEVER;
+}
+
 /* A command may have ended while no lockd ran. So we read every slot once after the start, and release the terms
  * of this boot that have no job. */
 static void sweep_step(struct lock_core *core, struct lock_out *out)
@@ -305,8 +317,7 @@ static void sweep_step(struct lock_core *core, struct lock_out *out)
 
 	if (core->sweep_slot >= core->config.slots || core->sweep_token || core->stopping ||
 	    core->dropping || !lock_lease_is_good(core) ||
-	    !mono_reached(core->now, core->sweep_at) ||
-	    !mono_reached(core->now, mono_add_ms(core->began_at, core->config.lease_ms)))
+	    !mono_reached(core->now, core->sweep_at) || !mono_reached(core->now, sweep_from(core)))
 		return;
 	assert(out->count < LOCK_ACTIONS_MAX);
 	core->sweep_token = core->next_token++;
@@ -329,6 +340,13 @@ static uint32_t sweep_next(const struct lock_core *core)
 	return core->config.slots;
 }
 
+/* Other nodes take a member for alive, whichever of its memberships the term is of. */
+static int is_of_former_membership(const struct lock_core *core, const struct lock_event *event)
+{
+	return event->told->epoch && event->told->node == core->config.node &&
+	       lock_view_fate(core, event->peers, event->told).fate == LOCK_FATE_OVER;
+}
+
 static void sweep_take(struct lock_core *core, const struct lock_event *event, struct lock_out *out)
 {
 	const struct lock_term *said = event->told;
@@ -336,13 +354,14 @@ static void sweep_take(struct lock_core *core, const struct lock_event *event, s
 
 	core->sweep_token = 0;
 	core->sweep_at = core->now;
-	if (event->rc || !lock_core_has_room(core)) {
+	if (event->rc || !lock_core_has_room(core) ||
+	    lock_slot_is_busy(core, core->sweep_slot, NULL)) {
 		core->sweep_slot = sweep_next(core);
 		core->sweep_at = mono_add_ms(core->now, core->config.poll_ms);
 		return;
 	}
 	if (event->term && said->kind == LOCK_HELD && said->incarnation != core->incarnation &&
-	    lock_term_is_ours(core, said) &&
+	    (lock_term_is_ours(core, said) || is_of_former_membership(core, event)) &&
 	    !lock_term_is_held_here(core, core->sweep_slot, event->term)) {
 		if (!mono_reached(core->now, lock_leftovers_over_at(core, said))) {
 			core->sweep_at = lock_leftovers_over_at(core, said);
@@ -354,6 +373,10 @@ static void sweep_take(struct lock_core *core, const struct lock_event *event, s
 		job->term = event->term;
 		job->unwanted = 1;
 		job->is_unsettled = said->guard != 0;
+		if (is_of_former_membership(core, event)) {
+			job->is_unsettled = 1;
+			job->value.proof = lock_view_fate(core, event->peers, said).proof;
+		}
 		lock_job_release(core, job, out);
 	}
 	core->is_swept[core->sweep_slot] = 1;
@@ -421,6 +444,9 @@ static void event_take(struct lock_core *core, const struct lock_event *event, s
 	case LOCK_EVENT_ADOPT:
 		job_adopt(core, event, out);
 		break;
+	case LOCK_EVENT_VIEW:
+		lock_view_take(core, event->view);
+		break;
 	case LOCK_EVENT_STOP:
 		core->stopping = 1;
 		all_drop(core, out, LOCK_WHY_STOP);
@@ -441,14 +467,20 @@ static void event_take(struct lock_core *core, const struct lock_event *event, s
 /* Something runs under the lock. */
 static void held_age(struct lock_core *core, struct lock_job *job, struct lock_out *out)
 {
+	const enum lock_why why = core->config.is_clustered ? LOCK_WHY_VIEW : LOCK_WHY_LEASE;
+
 	if (job->stage == LOCK_STAGE_KILL)
 		return;
-	if (mono_reached(core->now, lock_lease_less(core, core->config.kill_left_ms))) {
-		lock_job_kill(job, out, LOCK_WHY_LEASE);
-	} else if (job->stage == LOCK_STAGE_HELD && !lock_lease_is_good(core)) {
-		job->why = LOCK_WHY_LEASE;
+	if (mono_reached(core->now, lock_kill_at(core, job))) {
+		lock_job_kill(job, out, why);
+	} else if (job->stage == LOCK_STAGE_HELD && mono_reached(core->now, lock_end_at(core))) {
+		job->why = why;
 		job->stage = LOCK_STAGE_ENDING;
-		job->again = MONO_NEVER;
+		/* During a halt the lease is still renewed. */
+		job->again = core->config.is_clustered
+				     ? mono_add_ms(core->now,
+						   MAX(core->view.stop_ms / 2, LOCK_STOP_GRACE_MS))
+				     : MONO_NEVER;
 		lock_action_add(out, LOCK_ACTION_END, job);
 	} else if (job->stage == LOCK_STAGE_ENDING && mono_reached(core->now, job->again)) {
 		lock_job_kill(job, out, job->why);
@@ -456,6 +488,8 @@ static void held_age(struct lock_core *core, struct lock_job *job, struct lock_o
 	if (job->stage == LOCK_STAGE_KILL || !mono_reached(core->now, job->look_at))
 		return;
 	job->look_at = mono_add_ms(core->now, core->config.look_ms);
+	if (!core->incarnation)
+		return; /* adopted before this lockd has joined on the disks */
 	if (!job->is_looked_at)
 		lock_job_read(core, job, out);
 	job->is_looked_at = 1;
@@ -557,9 +591,9 @@ mono_t lock_core_deadline(const struct lock_core *core)
 {
 	mono_t first = MONO_NEVER;
 
-	if (core->sweep_slot < core->config.slots && !core->sweep_token &&
-	    lock_lease_is_good(core)) {
-		first = mono_add_ms(core->began_at, core->config.lease_ms);
+	if (core->sweep_slot < core->config.slots && !core->sweep_token && !core->stopping &&
+	    !core->dropping && lock_lease_is_good(core)) {
+		first = sweep_from(core);
 		if (mono_before(first, core->sweep_at))
 			first = core->sweep_at;
 	}
@@ -567,15 +601,15 @@ mono_t lock_core_deadline(const struct lock_core *core)
 		const struct lock_job *job = &core->jobs[i];
 
 		if (job->stage == LOCK_STAGE_HELD) {
-			first = mono_min(first, lock_lease_less(core, core->config.term_left_ms));
+			first = mono_min(first, lock_end_at(core));
 			first = mono_min(first, job->look_at);
 		} else if (job->stage == LOCK_STAGE_ENDING) {
-			first = mono_min(first, lock_lease_less(core, core->config.kill_left_ms));
+			first = mono_min(first, lock_kill_at(core, job));
 			first = mono_min(first, job->again);
 			first = mono_min(first, job->look_at);
 		} else if (job->stage == LOCK_STAGE_GUARD ||
 			   (job->stage == LOCK_STAGE_CLAIM && !job->is_break)) {
-			first = mono_min(first, lock_lease_less(core, core->config.term_left_ms));
+			first = mono_min(first, lock_start_until(core));
 		} else if (job->stage == LOCK_STAGE_SEEK) {
 			first = mono_min(first, job->again);
 			if (job->was_told && !job->unwanted)

@@ -4,6 +4,7 @@
  * the next node may have it.
  *
  * Callers: lock_io.c, and the simulator of the tests. Each request of a client is a job.
+ * Under clusterd the lease and the fate of a holder are those of lock_core_view.h.
  *
  * ---- Terms ----
  *
@@ -71,6 +72,7 @@
 #include <stdint.h>
 
 #include "base/mono.h"
+#include "lockd/locks/lock_core_view.h"
 #include "lockd/locks/lock_term_wire.h"
 #include "quorum/paxos_wire.h"
 
@@ -125,6 +127,7 @@ struct lock_guard_facts {
 
 struct lock_config {
 	uint16_t node, nodes_max;
+	int is_clustered; /* its terms rest on views */
 	uint32_t lease_ms, watchdog_ms, grain_ms, drain_ms, drift_ppm;
 	uint32_t member_timeout_ms;
 	uint32_t steady_ms; /* our heartbeats are steady while the lease was renewed within this */
@@ -149,6 +152,7 @@ enum lock_event_kind {
 	LOCK_EVENT_UNGUARDED, /* job: they are given back; with an rc our writes may be under way */
 	LOCK_EVENT_STOP,      /* an orderly stop: give all back */
 	LOCK_EVENT_DROP,      /* this node is about to be reset: kill all, give nothing back */
+	LOCK_EVENT_VIEW,      /* view */
 };
 
 struct lock_event {
@@ -160,11 +164,13 @@ struct lock_event {
 	const struct lock_guard_facts *guards; /* in every event: of guard i + 1 */
 	uint64_t wall_s;		       /* in every event; for humans */
 	uint32_t incarnation, first;	       /* JOINED */
+	const struct lock_view *view;	       /* VIEW */
 	uint32_t job;
 	/* ACQUIRE, BREAK */
 	const char *name, *by, *command;
 	unsigned guard;	 /* ACQUIRE, ADOPT: the number of the lock's guard; 0: it has none */
 	uint16_t victim; /* ACQUIRE, not 0: run nothing; only eject this node from the data disks */
+	uint64_t lost_in;   /* ACQUIRE, not 0: the victim is lost in this view; spare all members */
 	mono_t wait_until;  /* ACQUIRE: MONO_NEVER to wait for ever */
 	uint64_t confirmed; /* BREAK: the term whose holder the operator vouches for; 0: none */
 	uint32_t slot;	    /* ADOPT */
@@ -197,6 +203,7 @@ enum lock_why {
 	LOCK_WHY_GONE,	 /* its client has vanished */
 	LOCK_WHY_TAKEN,	 /* another node holds it, or has held it since */
 	LOCK_WHY_GUARD,	 /* the data disks cannot be had, or are lost; the guard knows why */
+	LOCK_WHY_VIEW,	 /* the lease of the view has ended, or clusterd says "stop" */
 };
 
 enum lock_told {
@@ -209,16 +216,17 @@ enum lock_told {
 
 enum lock_result {
 	LOCK_DONE_RELEASED = 1,
-	LOCK_DONE_TIMEOUT, /* not got in time; holder, fate, at as told last */
-	LOCK_DONE_FULL,	   /* every slot is bound to another name */
-	LOCK_DONE_LOST,	   /* held no more; why */
-	LOCK_DONE_DROPPED, /* never held; why */
-	LOCK_DONE_BROKEN,  /* BREAK: done; holder: who held it */
-	LOCK_DONE_ABSENT,  /* BREAK: no lock of that name */
-	LOCK_DONE_FREE,	   /* BREAK: nobody holds it; with a victim: another node does */
-	LOCK_DONE_REFUSED, /* BREAK: its holder lives; with a victim: that guards other disks */
-	LOCK_DONE_CONFIRM, /* BREAK: cannot be proven; ask the operator; holder */
-	LOCK_DONE_UNKNOWN, /* BREAK: disks do not answer; rc */
+	LOCK_DONE_TIMEOUT,  /* not got in time; holder, fate, at as told last */
+	LOCK_DONE_FULL,	    /* every slot is bound to another name */
+	LOCK_DONE_LOST,	    /* held no more; why */
+	LOCK_DONE_DROPPED,  /* never held; why */
+	LOCK_DONE_BROKEN,   /* BREAK: done; holder: who held it */
+	LOCK_DONE_ABSENT,   /* BREAK: no lock of that name */
+	LOCK_DONE_FREE,	    /* BREAK: nobody holds it; with a victim: another node does */
+	LOCK_DONE_REFUSED,  /* BREAK: its holder lives; with a victim: that guards other disks */
+	LOCK_DONE_CONFIRM,  /* BREAK: cannot be proven; ask the operator; holder */
+	LOCK_DONE_UNKNOWN,  /* BREAK: disks do not answer; rc */
+	LOCK_DONE_EXCLUDED, /* with lost_in: the victim can write no more */
 };
 
 struct lock_action {
@@ -226,6 +234,7 @@ struct lock_action {
 	uint32_t job;
 	uint32_t slot;
 	uint64_t term;
+	uint64_t epoch; /* of that term */
 	uint64_t token;
 	const struct lock_term *value;	/* CLAIM: the proposal; valid until the next step */
 	const struct lock_term *holder; /* TELL, DONE: the one in the way; as long; NULL: none */
@@ -269,7 +278,9 @@ struct lock_job {
 	int is_break;
 	unsigned guard;
 	uint16_t victim;
-	int is_fenced;	  /* a fence agent has taken its term */
+	uint64_t lost_in;
+	uint64_t epoch_least; /* it claims nothing before this view is known */
+	int is_fenced;	      /* a fence agent has taken its term */
 	int is_unsettled; /* writes to the data disks may be under way that no guard has ended */
 	int was_guarded;  /* the term before had data disks */
 	uint64_t confirmed;
@@ -297,6 +308,7 @@ struct lock_core {
 	uint32_t incarnation, first; /* 0: none yet */
 	mono_t joined_at;
 	mono_t now, lease_until;
+	struct lock_view view;
 	mono_t steady_from; /* the end of the last gap in our heartbeats */
 	uint64_t wall_s;
 	const struct lock_guard_facts *guards; /* during a step */
@@ -331,6 +343,14 @@ enum lock_stage lock_core_stage(const struct lock_core *core, uint32_t job);
 /* Does a process that the lock protects run, or may one be about to? Then the lock rests on the
  * lease. */
 int lock_core_job_rests(const struct lock_core *core, uint32_t job);
+
+/* What a command must obey: SIGTERM and SIGKILL come so long before `until`. */
+struct lock_lease {
+	mono_t until;
+	uint32_t term_left_ms, kill_left_ms;
+};
+
+struct lock_lease lock_core_lease(const struct lock_core *core);
 
 /* Is there any job? */
 int lock_core_is_busy(const struct lock_core *core);

@@ -35,7 +35,19 @@ static int is_followed(const struct lock_term *term, uint32_t incarnation, uint3
 
 int lock_term_is_ours(const struct lock_core *core, const struct lock_term *term)
 {
-	return term->node == core->config.node && is_followed(term, core->incarnation, core->first);
+	return term->node == core->config.node &&
+	       (is_followed(term, core->incarnation, core->first) || lock_view_covers(core, term));
+}
+
+enum lock_peer_state lock_holder_state(const struct lock_core *core, const struct lock_term *said,
+				       const struct lock_peer *peers)
+{
+	const struct lock_peer *peer = &peers[said->node - 1];
+
+	if (said->node == core->config.node || said->node > core->config.nodes_max ||
+	    peer->undead || !is_followed(said, peer->incarnation, peer->first))
+		return LOCK_PEER_NEVER;
+	return peer->state;
 }
 
 static int was_cut_off(const struct lock_term *term, const struct lock_peer *peer)
@@ -192,6 +204,9 @@ struct lock_verdict lock_core_verdict(const struct lock_core *core, const struct
 	struct lock_verdict verdict = { .proof = LOCK_PROOF_WATCHDOG };
 	const enum lock_fate fate = fate_of(core, said, peers, &verdict.at);
 
+	if (said->epoch)
+		return lock_view_verdict(core, peers, guard,
+					 lock_term_is_held_here(core, slot, term), said);
 	verdict.fate = fate;
 	if (lock_can_eject(core, guard, said) && (fate != LOCK_FATE_OURS || said->owed)) {
 		verdict.proof = LOCK_PROOF_RESERVATION;
@@ -226,8 +241,8 @@ uint32_t lock_name_slot(const char *name, uint32_t slots)
 
 const char *lock_why_word(enum lock_why why)
 {
-	static const char *const words[] = { "none",  "lease", "broken", "stop",
-					     "dying", "gone",  "taken",	 "guard" };
+	static const char *const words[] = { "none", "lease", "broken", "stop", "dying",
+					     "gone", "taken", "guard",	"view" };
 
 	return (size_t)why < sizeof words / sizeof words[0] ? words[why] : "?";
 }

@@ -40,7 +40,7 @@ mono_t lock_lease_less(const struct lock_core *core, uint32_t ms)
 /* Is enough of the lease left to start a command? */
 int lock_lease_is_good(const struct lock_core *core)
 {
-	return mono_before(core->now, lock_lease_less(core, core->config.term_left_ms));
+	return mono_before(core->now, lock_start_until(core));
 }
 
 /* ---- actions ---- */
@@ -56,6 +56,7 @@ struct lock_action *lock_action_add(struct lock_out *out, enum lock_action_kind 
 					.job = job->id,
 					.slot = job->slot,
 					.term = job->term,
+					.epoch = job->value.epoch,
 					.why = job->why,
 					.proof = job->value.proof,
 					.at = MONO_NEVER };
@@ -138,12 +139,12 @@ void lock_job_read(struct lock_core *core, struct lock_job *job, struct lock_out
 }
 
 /* Does another job of this node claim in that slot, or may one have? */
-static int slot_is_busy(const struct lock_core *core, const struct lock_job *job)
+int lock_slot_is_busy(const struct lock_core *core, uint32_t slot, const struct lock_job *but)
 {
 	for (size_t i = 0; i < LOCK_JOBS_MAX; i++) {
 		const struct lock_job *other = &core->jobs[i];
 
-		if (other != job && other->stage != LOCK_STAGE_NONE && other->slot == job->slot &&
+		if (other != but && other->stage != LOCK_STAGE_NONE && other->slot == slot &&
 		    (other->in_doubt || other->stage == LOCK_STAGE_CLAIM ||
 		     other->stage == LOCK_STAGE_RELEASING))
 			return 1;
@@ -171,6 +172,9 @@ mono_t lock_leftovers_over_at(const struct lock_core *core, const struct lock_te
 {
 	const uint32_t own = core->config.lease_ms;
 
+	/* Under clusterd every command has a control group, so none is unknown. */
+	if (said->epoch)
+		return core->began_at;
 	return mono_add_ms(core->began_at, said->lease_ms > own ? said->lease_ms : own);
 }
 
@@ -219,6 +223,8 @@ static void job_sign(const struct lock_core *core, struct lock_job *job)
 	job->value.watchdog_ms = core->config.watchdog_ms;
 	job->value.member_timeout_ms = core->config.member_timeout_ms;
 	job->value.grain_ms = core->config.grain_ms;
+	if (job->value.epoch < core->view.epoch)
+		job->value.epoch = core->view.epoch;
 }
 
 /* Claim `term` for the job, or try later if something is in the way. */
@@ -229,12 +235,22 @@ static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_
 		lock_job_free(core, job);
 		return;
 	}
-	if (slot_is_busy(core, job) || (!job->is_break && slot_clear(core, job, out, term))) {
+	if (lock_slot_is_busy(core, job->slot, job) ||
+	    (!job->is_break && slot_clear(core, job, out, term))) {
 		lock_job_seek(core, job, core->config.poll_ms);
 		return;
 	}
 	if (!job->is_break && !lock_lease_is_good(core)) {
 		lock_job_tell(job, out, LOCK_TOLD_LEASE, 0);
+		lock_job_seek(core, job, core->config.poll_ms);
+		return;
+	}
+	if (lock_view_gate(core, job) != LOCK_GATE_OPEN) {
+		/* clusterd has time to answer, before a client that does not wait is sent away. */
+		if (lock_view_gate(core, job) == LOCK_GATE_SHUT ||
+		    mono_reached(core->now,
+				 mono_add_ms(job->wait_until, core->config.member_timeout_ms)))
+			lock_job_tell(job, out, LOCK_TOLD_LEASE, 0);
 		lock_job_seek(core, job, core->config.poll_ms);
 		return;
 	}
@@ -256,7 +272,7 @@ void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_
 	job->is_release = 1;
 	job->in_doubt = 0;
 	job->value.kind = LOCK_RELEASED;
-	if (!job->value.owed && job->value.proof == LOCK_PROOF_RESERVATION)
+	if (!job->value.owed && !job->lost_in && job->value.proof == LOCK_PROOF_RESERVATION)
 		job->value.proof = LOCK_PROOF_RELEASE;
 	job->value.is_unsettled = job->is_unsettled != 0;
 	job_sign(core, job);
@@ -326,6 +342,9 @@ static enum lock_why hindrance(const struct lock_core *core, const struct lock_j
 		return LOCK_WHY_STOP;
 	if (job->unwanted || !lock_lease_is_good(core) || !lock_term_is_ours(core, &job->value))
 		return LOCK_WHY_LEASE;
+	if (core->config.is_clustered && !job->victim &&
+	    (lock_view_gate(core, job) != LOCK_GATE_OPEN || !lock_view_covers(core, &job->value)))
+		return LOCK_WHY_LEASE;
 	return LOCK_WHY_NONE;
 }
 
@@ -333,6 +352,8 @@ static void job_start(struct lock_core *core, struct lock_job *job, struct lock_
 {
 	job->is_unsettled = 0;
 	job->value.owed = 0;
+	if (job->lost_in)
+		lock_job_done(job, out, LOCK_DONE_EXCLUDED, 0);
 	if (job->victim) {
 		lock_job_unguard(core, job, out);
 		return;
@@ -459,11 +480,38 @@ static void victim_judge(struct lock_core *core, struct lock_job *job, struct lo
 		job_end(core, job, out, LOCK_DONE_REFUSED);
 }
 
+/* Does a command of this node run under that term, on disks that its guard has taken? */
+static int is_guarded_here(const struct lock_core *core, uint32_t slot, uint64_t term)
+{
+	for (size_t i = 0; i < LOCK_JOBS_MAX; i++) {
+		const struct lock_job *other = &core->jobs[i];
+
+		if (other->slot == slot && other->term == term && other->guard &&
+		    other->stage == LOCK_STAGE_HELD)
+			return 1;
+	}
+	return 0;
+}
+
+/* Case c of an exclusion (lock_core_view.h). Returns whether the job has ended. */
+static int exclusion_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
+			   uint64_t term)
+{
+	if (core->view.epoch < job->epoch_least)
+		return 0;
+	if (is_guarded_here(core, job->slot, term) && guard_of(core, job)->is_ready)
+		job_end(core, job, out, LOCK_DONE_EXCLUDED);
+	else if (job->fate == LOCK_FATE_ALIVE)
+		job_end(core, job, out, LOCK_DONE_FREE);
+	return job->stage == LOCK_STAGE_NONE;
+}
+
 /* Nobody holds it. `said` is NULL where nobody ever did. */
 static void free_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		       uint64_t term, const struct lock_term *said)
 {
 	const int was_released = !said || (said->kind == LOCK_RELEASED && !said->is_unsettled);
+	const uint64_t excluded_in = said && was_released && said->is_fence ? said->epoch : 0;
 
 	job->holder.kind = 0;
 	job->was_guarded = said && said->guard != 0;
@@ -471,9 +519,15 @@ static void free_judge(struct lock_core *core, struct lock_job *job, struct lock
 		job_end(core, job, out, said ? LOCK_DONE_FREE : LOCK_DONE_ABSENT);
 		return;
 	}
+	if (job->lost_in && excluded_in >= job->lost_in) {
+		job_end(core, job, out, LOCK_DONE_EXCLUDED);
+		return;
+	}
 	job->is_unsettled = !was_released || job->victim;
 	job->value.owed = said && said->owed ? lock_term_writers(said) : 0;
 	job->value.proof = was_released ? LOCK_PROOF_RELEASE : said->proof;
+	if (excluded_in)
+		job->value.proof = said->proof;
 	job_claim(core, job, out, term + 1);
 }
 
@@ -486,7 +540,9 @@ static void held_judge(struct lock_core *core, struct lock_job *job, struct lock
 		   job->holder.incarnation == said->incarnation;
 
 	holder_judge(core, job, peers, term, said);
-	if (job->victim) {
+	if (job->lost_in && exclusion_judge(core, job, out, term))
+		return;
+	if (job->victim && !job->lost_in) {
 		victim_judge(core, job, out, term);
 		return;
 	}
@@ -530,6 +586,8 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 		return;
 	}
 	job->in_doubt = 0;
+	if (term && job->epoch_least < said->epoch)
+		job->epoch_least = said->epoch;
 	if (guard_of(core, job)->is_barred) {
 		job->why = LOCK_WHY_GUARD;
 		lock_job_done(job, out, LOCK_DONE_DROPPED, 0);

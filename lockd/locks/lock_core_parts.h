@@ -2,7 +2,7 @@
  *
  * lock_core_parts.h - what the files of the locks' core share: lock_core.c takes events and time,
  * lock_core_job.c leads one job to its lock and back, lock_core_fate.c has what has become of a
- * holder.
+ * holder, lock_core_view.c what differs under clusterd.
  *
  * Callers: these files.
  */
@@ -23,6 +23,7 @@ void lock_slot_wake(struct lock_core *core, uint32_t slot);
 void lock_job_free(struct lock_core *core, struct lock_job *job);
 void lock_job_seek(struct lock_core *core, struct lock_job *job, int64_t in_ms);
 void lock_job_read(struct lock_core *core, struct lock_job *job, struct lock_out *out);
+int lock_slot_is_busy(const struct lock_core *core, uint32_t slot, const struct lock_job *but);
 int lock_term_is_held_here(const struct lock_core *core, uint32_t slot, uint64_t term);
 mono_t lock_leftovers_over_at(const struct lock_core *core, const struct lock_term *said);
 void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_out *out);
@@ -51,5 +52,33 @@ int lock_can_eject(const struct lock_core *core, const struct lock_guard_facts *
 
 /* The nodes that may write under that term, or under earlier ones; bit n-1: node n. */
 uint64_t lock_term_writers(const struct lock_term *said);
+
+/* What the heartbeat says of that very holder. LOCK_PEER_NEVER: nothing that can be believed. */
+enum lock_peer_state lock_holder_state(const struct lock_core *core, const struct lock_term *said,
+				       const struct lock_peer *peers);
+
+/* lock_core_view.c */
+
+/* In either mode: until when a job may claim and start; when commands get SIGTERM, and SIGKILL. */
+mono_t lock_start_until(const struct lock_core *core);
+mono_t lock_end_at(const struct lock_core *core);
+mono_t lock_kill_at(const struct lock_core *core, const struct lock_job *job);
+
+/* Does the view let the job claim and start? SOON: clusterd is about to say more. */
+enum lock_gate { LOCK_GATE_OPEN, LOCK_GATE_SOON, LOCK_GATE_SHUT };
+enum lock_gate lock_view_gate(const struct lock_core *core, const struct lock_job *job);
+
+void lock_view_take(struct lock_core *core, const struct lock_view *view);
+
+/* Is this node a member, and not lost? Is the epoch of the term one of that membership? */
+int lock_view_admits(const struct lock_core *core);
+int lock_view_covers(const struct lock_core *core, const struct lock_term *term);
+
+/* Of a term with an epoch: its holder if nobody ejects it; and as lock_core_verdict(). */
+struct lock_verdict lock_view_fate(const struct lock_core *core, const struct lock_peer *peers,
+				   const struct lock_term *said);
+struct lock_verdict lock_view_verdict(const struct lock_core *core, const struct lock_peer *peers,
+				      const struct lock_guard_facts *guard, int is_held_here,
+				      const struct lock_term *said);
 
 #endif

@@ -32,7 +32,7 @@ static int term_ask(void *context, uint64_t token)
 {
 	struct lock_guard *link = context;
 
-	if (!link->job)
+	if (!link->job || !link->locks->core.incarnation)
 		return RC_STATE;
 	lock_slot_read(link->locks->slots, link->slot, token, term_read, link);
 	return 0;
@@ -111,7 +111,25 @@ void lock_guards_sweep(struct lockd_locks *locks)
 			lock_guard_release(&locks->guards[g], 0);
 }
 
+void lock_guards_join(struct lockd_locks *locks)
+{
+	for (unsigned g = 0; g < locks->guards_count; g++) {
+		struct guard *guard = locks->guards[g].guard;
+
+		guard_step(guard, &(struct guard_event){ .kind = GUARD_EVENT_TERM,
+							 .token = guard->core.term_asked });
+	}
+}
+
 /* ---- facts ---- */
+
+int lock_guard_is_partial(const struct lock_guard *link)
+{
+	for (unsigned d = 0; d < link->guard->units_count; d++)
+		if (pr_io_facts(link->guard->units[d].io)->reserves == 0)
+			return 1;
+	return 0;
+}
 
 /* Does the disk serve something else too? A reservation would shut that out. */
 static int clash_check(const struct lockd_locks *locks, struct guard_unit *unit)
@@ -232,21 +250,27 @@ json_t *lock_guards_json(struct lockd_locks *locks)
 	return array;
 }
 
-void lock_guards_report(struct lockd_locks *locks)
+int lock_guards_ejected(const struct lockd_locks *locks)
 {
-	struct hb_io *heartbeat = locks->lockd->heartbeat;
 	int is_ejected = 0;
 	const char *name;
 	json_t *value;
 
-	for (unsigned g = 0; g < locks->guards_count; g++) {
-		guard_paths_log(locks->guards[g].guard);
+	for (unsigned g = 0; g < locks->guards_count; g++)
 		is_ejected |= locks->guards[g].guard->core.memory.is_ejected;
-	}
 	json_object_foreach (locks->abandoned, name, value) {
 		is_ejected |= json_is_true(value);
 	}
-	if (is_ejected && heartbeat &&
+	return is_ejected;
+}
+
+void lock_guards_report(struct lockd_locks *locks)
+{
+	struct hb_io *heartbeat = locks->lockd->heartbeat;
+
+	for (unsigned g = 0; g < locks->guards_count; g++)
+		guard_paths_log(locks->guards[g].guard);
+	if (lock_guards_ejected(locks) && heartbeat &&
 	    !(hb_io_core(heartbeat)->slot.beat.flags & SLOT_FLAG_EJECTED))
 		hb_io_event(heartbeat, &(struct hb_event){ .kind = HB_EVENT_EJECTED });
 }

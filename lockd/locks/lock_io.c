@@ -201,10 +201,11 @@ static int granted(struct lock_ask *ask, const struct lock_action *action)
 	struct err err;
 
 	ask->is_held = 1;
-	ask->told_until = ask->locks->core.lease_until;
+	ask->told_until = lock_core_lease(&ask->locks->core).until;
 	ask->note = (struct lock_note){ .slot = action->slot,
 					.term = action->term,
 					.incarnation = ask->locks->core.incarnation,
+					.epoch = action->epoch,
 					.until = ask->told_until };
 	snprintf(ask->note.name, sizeof ask->note.name, "%s", ask->name);
 	text_clean(ask->note.by, sizeof ask->note.by, by, strlen(by));
@@ -366,6 +367,7 @@ void lock_step(struct lockd_locks *locks, struct lock_event *event)
 	locks->is_stepping = 0;
 	asks_settle(locks);
 	timer_set(locks);
+	lock_view_report(locks);
 }
 
 void lock_step_later(struct lockd_locks *locks, const struct lock_event *event)
@@ -435,13 +437,14 @@ static int part_begin(struct lockd *lockd, struct err *err)
 	return lock_guards_open(locks, err) ? err->rc : lock_old_find(locks, err);
 }
 
-static void core_begin(struct lockd_locks *locks)
+void lock_begin_core(struct lockd_locks *locks)
 {
 	const struct lockd *lockd = locks->lockd;
 	const struct hb_config *heartbeat = &lockd->config;
 	struct lock_config config = {
 		.node = heartbeat->node,
 		.nodes_max = lockd->super.nodes_max,
+		.is_clustered = lockd->options.cluster,
 		.lease_ms = heartbeat->lease_ms,
 		.watchdog_ms = heartbeat->watchdog_ms,
 		.grain_ms = heartbeat->grain_ms,
@@ -456,6 +459,8 @@ static void core_begin(struct lockd_locks *locks)
 		.poll_ms = POLL_MS,
 	};
 
+	if (locks->is_core_there)
+		return;
 	lock_core_init(&locks->core, &config, clock_now());
 	locks->is_core_there = 1;
 }
@@ -475,8 +480,7 @@ static void part_noted(struct lockd *lockd, const struct hb_note *note)
 			tick(locks);
 		return;
 	}
-	if (!locks->is_core_there)
-		core_begin(locks);
+	lock_begin_core(locks);
 	/* Requests of the former incarnation get no answer from the slots. */
 	lock_lists_fail(locks);
 	lock_slots_join(locks->slots, (uint32_t)note->value, lockd->config.nonce);
@@ -484,31 +488,39 @@ static void part_noted(struct lockd *lockd, const struct hb_note *note)
 	if (lockd->heartbeat)
 		event.first = hb_io_core(lockd->heartbeat)->slot.beat.first;
 	lock_step(locks, &event);
+	if (lockd->options.cluster) {
+		lock_guards_join(locks);
+		return;
+	}
 	lock_old_join(locks);
 	lock_guards_sweep(locks);
 }
 
-static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
+/* The lease of a view is short, and a new configuration may shorten it further. So each change is told. */
+static int is_worth_telling(const struct lock_ask *ask, mono_t until)
 {
-	struct lockd_locks *locks = lockd_locks_of(lockd);
+	const struct lockd_options *options = &ask->locks->lockd->options;
+
+	if (options->cluster)
+		return ask->note.epoch && until.ns != ask->told_until.ns;
+	return !ask->note.epoch &&
+	       mono_diff_ms(ask->told_until, until) >= (int64_t)options->lease_ms / LEASE_PART;
+}
+
+void lock_leases_tell(struct lockd_locks *locks, mono_t now)
+{
+	const mono_t until = lock_core_lease(&locks->core).until;
 	struct lock_ask *next;
 	struct err err;
 
-	lock_old_look(locks, now);
-	lock_guards_report(locks);
-	if (!locks->is_core_there)
-		return;
-	tick(locks);
 	for (struct lock_ask *ask = locks->asks; ask; ask = next) {
 		next = ask->next;
 		/* Also without a client: the next lockd goes by the noted lease. */
 		if (!ask->is_held || !(ask->is_resting || (ask->call && !ask->is_over)) ||
-		    !mono_before(now, until) ||
-		    mono_diff_ms(ask->told_until, until) <
-			    (int64_t)lockd->options.lease_ms / LEASE_PART)
+		    !mono_before(now, until) || !is_worth_telling(ask, until))
 			continue;
 		ask->told_until = ask->note.until = until;
-		if (lock_run_note(ask->run, &ask->note, &err))
+		if (!ask->note.epoch && lock_run_note(ask->run, &ask->note, &err))
 			daemon_log(DAEMON_WARN, "lock %s: %s", ask->name, err.text);
 		if (!ask->call || ask->is_over)
 			continue;
@@ -518,6 +530,19 @@ static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
 		locks->is_stepping = 0;
 	}
 	tick(locks);
+}
+
+static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
+{
+	struct lockd_locks *locks = lockd_locks_of(lockd);
+
+	(void)until; /* each step reads it */
+	lock_old_look(locks, now);
+	lock_guards_report(locks);
+	if (!locks->is_core_there)
+		return;
+	tick(locks);
+	lock_leases_tell(locks, now);
 }
 
 static void part_dying(struct lockd *lockd)
@@ -541,7 +566,7 @@ static int part_stop(struct lockd *lockd)
 	if (!locks->is_core_there)
 		return 0;
 	lock_step(locks, &event);
-	return lock_core_is_busy(&locks->core);
+	return lock_core_is_busy(&locks->core) || lock_view_is_attached(locks);
 }
 
 static void part_status(struct lockd *lockd, json_t *status)
@@ -565,6 +590,8 @@ static void part_status(struct lockd *lockd, json_t *status)
 	json_object_set_new(status, "held_here", names);
 	json_object_set_new(status, "stuck", stuck);
 	json_object_set_new(status, "guards", lock_guards_json(locks));
+	if (lockd->options.cluster)
+		json_object_set_new(status, "view", lock_view_json(locks));
 }
 
 static void part_answered(struct lockd *lockd, unsigned d, const struct disk_answer *answer)

@@ -2,7 +2,7 @@
  *
  * lock_io.h - what the files of lockd's part for named locks share: lock_io.c runs the core,
  * lock_ops_io.c takes requests, lock_say_io.c has what clients are told, lock_list_io.c the list,
- * lock_guard_io.c the data disks, lock_old_io.c what a former lockd has left.
+ * lock_guard_io.c the data disks, lock_old_io.c what a former lockd has left, lock_view_io.c clusterd.
  *
  * Callers: these files.
  */
@@ -59,10 +59,19 @@ struct lock_later {
 	struct lock_event event;
 };
 
+/* How things stand with clusterd. */
+struct lock_cluster {
+	mono_t told_at;		     /* when it sent its last view; 0: none has come */
+	char closed[160];	     /* why this node takes no lock; empty: it may */
+	int was_wanted, was_resting; /* as answered */
+	int has_called;		     /* it knows that this has changed */
+};
+
 struct lockd_locks {
 	struct lockd *lockd;
+	struct lock_cluster cluster;
 	struct lock_core core;
-	int is_core_there; /* from the first incarnation on */
+	int is_core_there; /* from the first incarnation or view on */
 	struct lock_peer peers[NODES_MAX];
 	struct lock_out out;
 	struct lock_slots *slots;
@@ -110,7 +119,7 @@ void lock_lists_end(struct lockd_locks *locks);
 int lock_old_find(struct lockd_locks *locks, struct err *err);
 /* Once an interval: end adopted commands whose `lock run` is gone, or whose lease runs out. */
 void lock_old_look(struct lockd_locks *locks, mono_t now);
-/* This node has become active: hand the adopted commands to the core. */
+/* This node has become active, or under clusterd has a view: hand the adopted commands to the core. */
 void lock_old_join(struct lockd_locks *locks);
 /* End the adopted commands, because lockd ends before it became active. */
 void lock_old_end(struct lockd_locks *locks);
@@ -137,8 +146,26 @@ void lock_guard_adopt(struct lock_ask *ask);
 void lock_guards_sweep(struct lockd_locks *locks);
 /* Once an interval: log lost paths, and publish an ejection in the heartbeat. */
 void lock_guards_report(struct lockd_locks *locks);
+/* Was this boot ejected from any data disk (S10)? */
+int lock_guards_ejected(const struct lockd_locks *locks);
+/* Is one of its disks known to have no reservations? */
+int lock_guard_is_partial(const struct lock_guard *link);
+/* A new incarnation has begun: reads of the former one get no answer. */
+void lock_guards_join(struct lockd_locks *locks);
 /* "guards" of the status; a new reference. */
 json_t *lock_guards_json(struct lockd_locks *locks);
+
+/* ---- lock_view_io.c ---- */
+
+void lock_view_run(struct rpc_call *call);
+/* Have clusterd ask again if the answer would differ. */
+void lock_view_report(struct lockd_locks *locks);
+/* Does a clusterd that still asks count lockd as a dependant? */
+int lock_view_is_attached(const struct lockd_locks *locks);
+/* Why clusterd lets this node take no lock; NULL: it does, or there is none. */
+const char *lock_view_hindrance(const struct lockd_locks *locks);
+/* "view" of the status; a new reference. */
+json_t *lock_view_json(const struct lockd_locks *locks);
 
 /* ---- lock_ops_io.c ---- */
 
@@ -149,6 +176,10 @@ void lock_ask_attach(struct lock_ask *ask, struct rpc_call *call);
 
 struct lock_ask *lock_ask_make(struct lockd_locks *locks, const char *name);
 void lock_ask_free(struct lockd_locks *locks, struct lock_ask *ask);
+/* Make the core, unless it is there. */
+void lock_begin_core(struct lockd_locks *locks);
+/* Tell the holders of a renewal. */
+void lock_leases_tell(struct lockd_locks *locks, mono_t now);
 void lock_step(struct lockd_locks *locks, struct lock_event *event);
 /* From anywhere, also inside a step: the core hears of it when it can. */
 void lock_step_later(struct lockd_locks *locks, const struct lock_event *event);

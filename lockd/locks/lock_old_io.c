@@ -11,6 +11,9 @@
  * A live `lock run` watches that lease itself, and comes back with the op "resume". A command without its `lock run`
  * is ended at once. When this lockd gets its first lease, the core adopts all commands, and releases the locks of
  * those that have ended.
+ *
+ * Under clusterd they rest on its lease all the time, and `lock run` asks it while there is no lockd. The core adopts
+ * them with the first view, whatever the disks do. A command that rests on the other kind of lease is ended.
  */
 #include <string.h>
 
@@ -54,7 +57,11 @@ void lock_old_look(struct lockd_locks *locks, mono_t now)
 	int64_t kill_left_ms = lockd->options.lease_ms / LOCK_KILL_PART;
 
 	for (struct lock_ask *ask = locks->asks; ask; ask = ask->next) {
-		if (ask->is_old && mono_reached(now, mono_add_ms(ask->note.until, -kill_left_ms)))
+		const int is_timed = ask->is_old && !ask->note.epoch;
+		const int is_misplaced = ask->is_old && !ask->note.epoch != !lockd->options.cluster;
+
+		if (is_misplaced ||
+		    (is_timed && mono_reached(now, mono_add_ms(ask->note.until, -kill_left_ms))))
 			lock_run_end(ask->run);
 		else if (ask->is_adopted)
 			alone_look(ask);
@@ -65,6 +72,7 @@ static void old_adopt(struct lockd_locks *locks, struct lock_ask *ask)
 {
 	struct lock_term term = { .kind = LOCK_HELD,
 				  .node = locks->core.config.node,
+				  .epoch = ask->note.epoch,
 				  .incarnation = ask->note.incarnation };
 	struct lock_event event = { .kind = LOCK_EVENT_ADOPT,
 				    .job = ask->id,
@@ -134,6 +142,7 @@ void lock_resume_run(struct rpc_call *call)
 		return;
 	}
 	lock_ask_attach(ask, call);
-	/* From here on it is told of each lease. */
-	lock_say_lease(ask, ask->note.until);
+	/* From here on it is told of each lease. The note has none of a view. */
+	if (!ask->note.epoch || ask->told_until.ns)
+		lock_say_lease(ask, ask->note.until);
 }

@@ -22,6 +22,9 @@ static void call_gone(struct rpc_call *call)
 		return;
 	}
 	ask->call = NULL;
+	/* lockd itself has hung up, to restart. */
+	if (ask->locks->lockd->is_ended)
+		return;
 	ask->is_gone = 1;
 	if (!ask->locks->is_stepping)
 		lock_step(ask->locks, &(struct lock_event){ .kind = LOCK_EVENT_TICK });
@@ -65,7 +68,7 @@ static int lock_begin(struct rpc_call *call, const char **name, int64_t *wait_ms
 		return err->rc;
 	if (lockd_of(call)->is_stopping || lockd_of(call)->is_dying)
 		return err_set(err, RC_STATE, NULL, "lock %s: lockd is stopping", *name);
-	if (ask_is_there(locks, call, *name))
+	if (strcmp(call->op, "exclude") != 0 && ask_is_there(locks, call, *name))
 		return err_set(err, RC_CONFIG, "unlock it first",
 			       "lock %s: this connection has asked for it already", *name);
 	if (!lock_core_has_room(&locks->core))
@@ -149,6 +152,10 @@ static int run_read(struct rpc_call *call, struct lock_ask *ask, struct err *err
 	if ((ask->guard || setup.devices) && (!setup.group || !setup.group[0]))
 		return err_set(err, RC_CONFIG, "leave out --no-cgroup",
 			       "lock %s: has disks to free, so its command needs a control group",
+			       ask->name);
+	if (lockd_of(call)->options.cluster && (!setup.group || !setup.group[0]))
+		return err_set(err, RC_CONFIG, "leave out --no-cgroup",
+			       "lock %s: in a cluster its command needs a control group",
 			       ask->name);
 	if (ask->guard && guarded_run_check(ask, &setup, err))
 		return err->rc;
@@ -246,14 +253,23 @@ static void break_run(struct rpc_call *call)
 	lock_step(locks, &event);
 }
 
-static int eject_check(struct rpc_call *call, const char *name, uint16_t *victim, struct err *err)
+static int eject_check(struct rpc_call *call, struct lock_event *event, struct err *err)
 {
-	if (lockd_call_node(call, "node", victim, err))
+	const int is_exclusion = strcmp(call->op, "exclude") == 0;
+	const char *name = event->name;
+	int64_t epoch = 0;
+
+	if (lockd_call_node(call, "node", &event->victim, err) ||
+	    (is_exclusion && rpc_call_number(call, "epoch", 1, 1, INT64_MAX, &epoch, err)))
 		return err->rc;
+	event->lost_in = (uint64_t)epoch;
+	if (is_exclusion && !lockd_of(call)->options.cluster)
+		return err_set(err, RC_CONFIG, "stop it, and start it with --cluster",
+			       "lockd: knows no views");
 	if (!lock_guard_find(lockd_locks_of(lockd_of(call)), name))
 		return err_set(err, RC_CONFIG, "see --guard in lockd(8)",
 			       "lock %s: has no data disks on this node", name);
-	if (*victim == lockd_of(call)->config.node)
+	if (!is_exclusion && event->victim == lockd_of(call)->config.node)
 		return err_set(err, RC_CONFIG, "ask another node",
 			       "lock %s: a node does not eject itself", name);
 	return 0;
@@ -270,9 +286,13 @@ static void eject_run(struct rpc_call *call)
 	struct lock_ask *ask;
 	struct err err;
 
-	if (lock_begin(call, &event.name, &wait_ms, &err) ||
-	    eject_check(call, event.name, &event.victim, &err)) {
+	if (lock_begin(call, &event.name, &wait_ms, &err) || eject_check(call, &event, &err)) {
 		rpc_call_fail(call, &err);
+		return;
+	}
+	if (event.lost_in && lock_guard_is_partial(lock_guard_find(locks, event.name))) {
+		rpc_call_ok(call,
+			    json_pack("{s:s, s:s}", "name", event.name, "state", "unreserved"));
 		return;
 	}
 	ask = lock_ask_make(locks, event.name);
@@ -291,5 +311,7 @@ const struct lockd_op lock_ops[] = {
 	{ .name = "locks", .run = lock_list_run, .needs_active = 1 },
 	{ .name = "break", .run = break_run, .needs_active = 1 },
 	{ .name = "eject", .run = eject_run, .needs_active = 1 },
+	{ .name = "exclude", .run = eject_run, .needs_active = 1 },
+	{ .name = "view", .run = lock_view_run },
 	{ .name = NULL },
 };

@@ -22,6 +22,7 @@
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_state_io.h"
 #include "lockd/locks/lock_device_io.h"
+#include "lockd/locks/lock_io.h"
 #include "lockd/locks/lock_note_io.h"
 
 enum {
@@ -109,6 +110,8 @@ int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err
 		(json_int_t)note->until.ns, "client", (json_int_t)run->client.pid, "client_start",
 		(json_int_t)run->client.start, "leader", (json_int_t)run->leader.pid,
 		"leader_start", (json_int_t)run->leader.start);
+	if (object && note->epoch)
+		json_object_set_new(object, "epoch", json_integer((json_int_t)note->epoch));
 	if (object && run->devices)
 		json_object_set(object, "devices", run->devices);
 	text = object ? json_dumps(object, JSON_COMPACT) : NULL;
@@ -148,6 +151,7 @@ static int note_read(const char *text, struct lock_run *run, struct lock_note *n
 	}
 	*note = (struct lock_note){ .slot = (uint32_t)slot,
 				    .term = (uint64_t)term,
+				    .epoch = (uint64_t)member_number(object, "epoch"),
 				    .incarnation = (uint32_t)member_number(object, "incarnation"),
 				    .until = { member_number(object, "until_ns") } };
 	snprintf(note->name, sizeof note->name, "%s", name);
@@ -298,9 +302,11 @@ static void freeing_exited(uv_process_t *process, int64_t status, int signal)
 }
 
 /* What is left of the lease, as --lease takes it. Without a lease there is no hurry. */
-static uint32_t lease_left_ms(const struct lockd *lockd)
+static uint32_t lease_left_ms(struct lockd *lockd)
 {
-	const int64_t left_ms = mono_left_ms(clock_now(), lockd_lease_until(lockd));
+	const mono_t until = lockd->options.cluster ? lockd_locks_of(lockd)->core.view.stop_by
+						    : lockd_lease_until(lockd);
+	const int64_t left_ms = mono_left_ms(clock_now(), until);
 
 	if (left_ms <= 0 || left_ms > lockd->options.lease_ms)
 		return lockd->options.lease_ms;

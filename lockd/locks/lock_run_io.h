@@ -37,6 +37,7 @@ struct lock_note {
 	char name[LOCK_NAME_MAX + 1], by[LOCK_BY_MAX + 1];
 	uint32_t slot;
 	uint64_t term;
+	uint64_t epoch; /* of the term; not 0: the group has `until` only as it was at first */
 	uint32_t incarnation; /* of the lockd that got it */
 	mono_t until;	      /* the end of the lease, as its `lock run` was told last */
 };

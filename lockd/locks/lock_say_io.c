@@ -51,6 +51,8 @@ static void holder_put(const struct lockd_locks *locks, json_t *object,
 	json_object_set_new(object, "incarnation", json_integer(holder->incarnation));
 	json_object_set_new(object, "command", json_string(holder->command));
 	json_object_set_new(object, "fate", json_string(lock_fate_word(fate)));
+	if (holder->epoch)
+		json_object_set_new(object, "epoch", json_integer((json_int_t)holder->epoch));
 	if (holder->owed)
 		owed_put(locks, object, holder);
 	if (holder->owed && holder->kind != LOCK_HELD)
@@ -73,7 +75,8 @@ static const struct lock_guard_facts *facts_of(const struct lockd_locks *locks,
 static int guards_differ(const struct lock_guard_facts *ours, const struct lock_term *holder,
 			 enum lock_fate fate, enum lock_proof proof)
 {
-	if (holder->guard && (fate == LOCK_FATE_PENDING || fate == LOCK_FATE_UNPROVABLE))
+	if (holder->guard && !holder->epoch &&
+	    (fate == LOCK_FATE_PENDING || fate == LOCK_FATE_UNPROVABLE))
 		return proof != LOCK_PROOF_RESERVATION;
 	return holder->guard != ours->digest;
 }
@@ -116,6 +119,12 @@ static void proof_put(const struct lock_ask *ask, json_t *fields, enum lock_proo
 			    json_string(pr_key_text(ask->guard->guard->core.memory.key, key)));
 }
 
+static json_t *lease_json(struct lock_lease lease)
+{
+	return json_pack("{s:I, s:i, s:i}", "until_ns", (json_int_t)lease.until.ns, "term_left_ms",
+			 (int)lease.term_left_ms, "kill_left_ms", (int)lease.kill_left_ms);
+}
+
 void lock_say_ejecting(struct lock_ask *ask, const struct lock_action *action)
 {
 	if (ask->call && action->is_unsettled)
@@ -143,6 +152,9 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 		rpc_call_progress(ask->call, "waiting", fields);
 		break;
 	case LOCK_TOLD_LEASE:
+		if (lock_view_hindrance(locks))
+			json_object_set_new(fields, "text",
+					    json_string(lock_view_hindrance(locks)));
 		rpc_call_progress(ask->call, "not-ready", fields);
 		break;
 	case LOCK_TOLD_DISK:
@@ -158,19 +170,18 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 		proof_put(ask, fields, action->proof);
 		if (action->was_guarded && !ask->guard)
 			json_object_set_new(fields, "guard_missing", json_true());
-		json_object_update_new(
-			fields,
-			json_pack("{s:I, s:i, s:I, s:i, s:i}", "term", (json_int_t)action->term,
-				  "node", (int)locks->core.config.node, "until_ns",
-				  (json_int_t)locks->core.lease_until.ns, "term_left_ms",
-				  (int)locks->core.config.term_left_ms, "kill_left_ms",
-				  (int)locks->core.config.kill_left_ms));
+		if (action->epoch)
+			json_object_set_new(fields, "epoch",
+					    json_integer((json_int_t)action->epoch));
+		json_object_set_new(fields, "term", json_integer((json_int_t)action->term));
+		json_object_set_new(fields, "node", json_integer(locks->core.config.node));
+		json_object_update_new(fields, lease_json(lock_core_lease(&locks->core)));
 		rpc_call_progress(ask->call, "granted", fields);
 		break;
 	}
 }
 
-static const char *why_text(enum lock_why why)
+static const char *why_text(const struct lock_ask *ask, enum lock_why why)
 {
 	static const char *const texts[] = {
 		[LOCK_WHY_NONE] = "",
@@ -181,8 +192,12 @@ static const char *why_text(enum lock_why why)
 		[LOCK_WHY_GONE] = "who asked for it is gone",
 		[LOCK_WHY_TAKEN] = "another node has taken it over, or the disks lost its term",
 		[LOCK_WHY_GUARD] = "its data disks are not this node's",
+		[LOCK_WHY_VIEW] = "this node's lease in the cluster has ended",
 	};
+	const char *hindrance = lock_view_hindrance(ask->locks);
 
+	if (hindrance && (why == LOCK_WHY_VIEW || why == LOCK_WHY_LEASE))
+		return hindrance;
 	return texts[why];
 }
 
@@ -191,7 +206,7 @@ void lock_say_end(struct lock_ask *ask, const struct lock_action *action)
 	if (ask->call)
 		rpc_call_progress(ask->call, "end",
 				  json_pack("{s:s, s:s}", "why", lock_why_word(action->why), "text",
-					    why_text(action->why)));
+					    why_text(ask, action->why)));
 }
 
 void lock_say_left(struct lock_ask *ask, const char *left)
@@ -202,7 +217,9 @@ void lock_say_left(struct lock_ask *ask, const char *left)
 
 void lock_say_lease(struct lock_ask *ask, mono_t until)
 {
-	rpc_call_progress(ask->call, "lease", json_pack("{s:I}", "until_ns", (json_int_t)until.ns));
+	rpc_call_progress(ask->call, "lease",
+			  ask->note.epoch ? lease_json(lock_core_lease(&ask->locks->core))
+					  : json_pack("{s:I}", "until_ns", (json_int_t)until.ns));
 }
 
 /* ---- the end ---- */
@@ -221,6 +238,11 @@ static void timeout_text(const struct lock_ask *ask, const struct lock_action *a
 			why.text);
 		return;
 	}
+	if (ask->told == LOCK_TOLD_LEASE && lock_view_hindrance(ask->locks)) {
+		err_set(err, RC_BUSY, "see holdfast status", "lock %s: not got: %s", ask->name,
+			lock_view_hindrance(ask->locks));
+		return;
+	}
 	if (!action->holder) {
 		err_set(err, RC_BUSY, "see holdfast lock status",
 			"lock %s: not got in time: the disks or the lease of this node were not "
@@ -230,7 +252,15 @@ static void timeout_text(const struct lock_ask *ask, const struct lock_action *a
 		return;
 	}
 	holder_name(ask->locks, action->holder, holder, sizeof holder);
-	if (action->holder->kind != LOCK_HELD)
+	if (action->holder->epoch && action->fate == LOCK_FATE_PENDING)
+		err_set(err, RC_BUSY, "see holdfast status",
+			"lock %s: held by %s; the end of a lost node is not proven yet", ask->name,
+			holder);
+	else if (action->holder->epoch && !ask->locks->lockd->options.cluster)
+		err_set(err, RC_BUSY, "start this lockd with --cluster",
+			"lock %s: held by %s, whose end only clusterd can prove", ask->name,
+			holder);
+	else if (action->holder->kind != LOCK_HELD)
 		err_set(err, RC_BUSY, "check --guard, or see \"holdfast lock break\"",
 			"lock %s: %s gave up its takeover, and this node cannot eject the holder "
 			"before",
@@ -270,6 +300,10 @@ static void refused_text(const struct lock_ask *ask, const struct lock_action *a
 		err_set(err, RC_CONFIG, "give every node the same --guard",
 			"lock %s: its holder %s guards other disks, or ours do not show its key",
 			ask->name, holder);
+	else if (action->fate == LOCK_FATE_PENDING && action->holder->epoch)
+		err_set(err, RC_STATE, "holdfast status tells how its end can be proven",
+			"lock %s: not broken: its holder %s is lost, and may still run", ask->name,
+			holder);
 	else if (action->fate == LOCK_FATE_PENDING)
 		err_set(err, RC_STATE, "try again then; \"holdfast lock run\" gets it by itself",
 			"lock %s: not broken: its holder %s is silent, and is proven over in "
@@ -318,11 +352,12 @@ static void failure_text(const struct lock_ask *ask, const struct lock_action *a
 			rc_word(action->rc));
 		break;
 	case LOCK_DONE_LOST:
-		err_set(err, RC_STATE, NULL, "lock %s: lost: %s", ask->name, why_text(action->why));
+		err_set(err, RC_STATE, NULL, "lock %s: lost: %s", ask->name,
+			why_text(ask, action->why));
 		break;
 	default:
 		err_set(err, action->why == LOCK_WHY_LEASE ? RC_TIMEOUT : RC_STATE, NULL,
-			"lock %s: not got: %s", ask->name, why_text(action->why));
+			"lock %s: not got: %s", ask->name, why_text(ask, action->why));
 		break;
 	}
 }
@@ -339,9 +374,13 @@ static json_t *success(const struct lock_ask *ask, const struct lock_action *act
 		if (!ask->run)
 			proof_put(ask, fields, LOCK_PROOF_RESERVATION);
 		return fields;
-	case LOCK_DONE_FREE:
+	case LOCK_DONE_EXCLUDED:
 		return json_pack("{s:s, s:s}", "name", ask->name, "state",
-				 action->holder ? "held" : "free");
+				 lock_guard_is_partial(ask->guard) ? "unreserved" : "excluded");
+	case LOCK_DONE_FREE:
+		return json_pack("{s:s, s:s, s:o*}", "name", ask->name, "state",
+				 action->holder ? "held" : "free", "holder_node",
+				 action->holder ? json_integer(action->holder->node) : NULL);
 	case LOCK_DONE_BROKEN:
 	case LOCK_DONE_CONFIRM:
 		fields = json_pack("{s:s, s:s, s:I}", "name", ask->name, "state",

@@ -21,9 +21,16 @@ int lock_name_ok(const char *name)
 const char *lock_proof_word(enum lock_proof proof)
 {
 	static const char *const words[LOCK_PROOFS] = { "release", "reservation", "watchdog",
-							"power", "operator" };
+							"power",   "operator",	  "view" };
 
 	return (unsigned)proof < LOCK_PROOFS ? words[proof] : "?";
+}
+
+/* A lockd that knows no views must not read a term that rests on one. */
+static uint8_t version_of(const struct lock_term *term)
+{
+	return term->epoch || term->proof == LOCK_PROOF_VIEW ? LOCK_VALUE_VERSION_VIEW
+							     : LOCK_VALUE_VERSION;
 }
 
 uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *term)
@@ -31,7 +38,7 @@ uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *t
 	struct bytes_out out = bytes_out(value, LOCK_VALUE_MAX);
 	size_t name = strlen(term->name), by = strlen(term->by), command = strlen(term->command);
 
-	bytes_put8(&out, LOCK_VALUE_VERSION);
+	bytes_put8(&out, version_of(term));
 	bytes_put8(&out, term->kind);
 	bytes_put16(&out, term->node);
 	bytes_put32(&out, term->incarnation);
@@ -48,6 +55,8 @@ uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *t
 	bytes_put32(&out, term->member_timeout_ms);
 	bytes_put64(&out, term->owed);
 	bytes_put8(&out, term->is_fence);
+	if (version_of(term) == LOCK_VALUE_VERSION_VIEW)
+		bytes_put64(&out, term->epoch);
 	bytes_put_block(&out, term->name, name);
 	bytes_put_block(&out, term->by, by);
 	bytes_put_block(&out, term->command, command);
@@ -72,9 +81,11 @@ static int text_ok(const char *text, size_t bytes)
 static int value_get(struct bytes_in *in, struct lock_term *term)
 {
 	size_t name, by, command;
+	uint8_t version;
 
-	if (bytes_left(in) < LOCK_VALUE_HEAD_BYTES || bytes_get8(in) != LOCK_VALUE_VERSION)
+	if (bytes_left(in) < LOCK_VALUE_HEAD_BYTES)
 		return -1;
+	version = bytes_get8(in);
 	term->kind = bytes_get8(in);
 	term->node = bytes_get16(in);
 	term->incarnation = bytes_get32(in);
@@ -91,8 +102,12 @@ static int value_get(struct bytes_in *in, struct lock_term *term)
 	term->member_timeout_ms = bytes_get32(in);
 	term->owed = bytes_get64(in);
 	term->is_fence = bytes_get8(in);
-	if (name > LOCK_NAME_MAX || by > LOCK_BY_MAX || command > LOCK_COMMAND_MAX ||
-	    bytes_left(in) != name + by + command)
+	if (version == LOCK_VALUE_VERSION_VIEW && bytes_left(in) >= LOCK_VALUE_EPOCH_BYTES)
+		term->epoch = bytes_get64(in);
+	else if (version != LOCK_VALUE_VERSION)
+		return -1;
+	if (version != version_of(term) || name > LOCK_NAME_MAX || by > LOCK_BY_MAX ||
+	    command > LOCK_COMMAND_MAX || bytes_left(in) != name + by + command)
 		return -1;
 	text_get(in, term->name, name);
 	text_get(in, term->by, by);

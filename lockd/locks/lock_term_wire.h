@@ -19,8 +19,11 @@ enum {
 	LOCK_BY_MAX = 24,
 	LOCK_COMMAND_MAX = 49,
 	LOCK_VALUE_VERSION = 2,
+	LOCK_VALUE_VERSION_VIEW = 3, /* an epoch follows the head */
 	LOCK_VALUE_HEAD_BYTES = 50,
-	LOCK_VALUE_MAX = LOCK_VALUE_HEAD_BYTES + LOCK_NAME_MAX + LOCK_BY_MAX + LOCK_COMMAND_MAX,
+	LOCK_VALUE_EPOCH_BYTES = 8,
+	LOCK_VALUE_MAX = LOCK_VALUE_HEAD_BYTES + LOCK_VALUE_EPOCH_BYTES + LOCK_NAME_MAX +
+			 LOCK_BY_MAX + LOCK_COMMAND_MAX,
 };
 
 enum lock_kind { LOCK_HELD = 1, LOCK_RELEASED, LOCK_BROKEN, LOCK_KINDS };
@@ -32,6 +35,7 @@ enum lock_proof {
 	LOCK_PROOF_WATCHDOG,	/* the deadline of its watchdog has passed */
 	LOCK_PROOF_POWER,	/* its power was read as off */
 	LOCK_PROOF_OPERATOR,	/* an operator gave his word */
+	LOCK_PROOF_VIEW,	/* a view says that it has left or ended, and not how */
 	LOCK_PROOFS,
 };
 
@@ -47,6 +51,7 @@ struct lock_term {
 	uint32_t lease_ms, watchdog_ms, grain_ms; /* L, W, g of that incarnation */
 	uint32_t member_timeout_ms;		  /* it is not ejected for a shorter silence */
 	uint32_t guard;	 /* digest of the data disks; 0: none, or not all of them reserve */
+	uint64_t epoch;	 /* of the view that the node knew; 0: it serves no clusterd */
 	uint64_t wall_s; /* when it was claimed; for humans */
 	char name[LOCK_NAME_MAX + 1];
 	char by[LOCK_BY_MAX + 1];	    /* the user */

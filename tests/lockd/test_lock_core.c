@@ -248,6 +248,7 @@ static void bytes(void **state)
 	assert_int_equal(lock_value_in(golden, sizeof golden, &back), 0);
 	assert_memory_equal(&back, &term, sizeof term);
 
+	term.epoch = 7;
 	memset(term.name, 'n', LOCK_NAME_MAX);
 	memset(term.by, 'b', LOCK_BY_MAX);
 	memset(term.command, 'c', LOCK_COMMAND_MAX);

@@ -218,6 +218,12 @@ int lock_run_note(struct lock_run *run, const struct lock_note *noted, struct er
 	return 0;
 }
 
+const json_t *lock_run_devices(const struct lock_run *run)
+{
+	(void)run;
+	return NULL;
+}
+
 int lock_run_is_alone(const struct lock_run *run)
 {
 	(void)run;

@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * locks_io.c - the part of clusterd that lets the named locks of lockd rest on the lease (S8).
+ *
+ * Caller: the list of parts. It tells lockd of view, lease and proofs, and attaches it as a dependant while it holds
+ * or wants a lock. lockd/locks/lock_core_view.h and lock_view_io.c prove that this is safe.
+ *
+ * Locks on different lock disks do not exclude each other, and a command outlives its lock disk. So a node takes a
+ * lock only on disks that are arbiters of its view, and to which every member and lost node has written. A lockd
+ * that comes to other disks keeps no command.
+ */
+#include "cluster/daemon/clusterd.h"
+#include "host/clock.h"
+#include "host/json.h"
+#include "lockd/client/lockd_client_io.h"
+
+#define DEPENDANT "lockd"
+
+static struct {
+	struct rpc_link link;
+	int is_asking;
+	int is_due;	/* ask, also if there is nothing new to tell */
+	int is_refused; /* the alarm is raised */
+	json_t *told, *answer; /* the last ones on this connection; NULL: none */
+} locks;
+
+/* ---- what lockd is told ---- */
+
+/* Why commands must end; NULL: they may run. */
+static const char *stop_reason(const struct clusterd *daemon)
+{
+	const char *stop = daemon->lease.stop;
+
+	if (daemon->state == CLUSTERD_HALTED || (stop && strcmp(stop, "halt") == 0))
+		return "this node halts";
+	if (stop && strcmp(stop, "evicted") == 0)
+		return "the cluster goes on without this node";
+	if (stop || !daemon->lease.since)
+		return "this node has no quorum";
+	return NULL;
+}
+
+static int has_disk_of_view(const struct clusterd *daemon)
+{
+	for (unsigned a = 0; a < daemon->conf->arbiters_count; a++)
+		for (unsigned v = 0; v < view_arbiters(&daemon->view->settings); v++)
+			if (daemon->arbiters[a].conf->kind == CLUSTER_DISK &&
+			    daemon->arbiters[a].identity == daemon->view->settings.arbiters[v])
+				return 1;
+	return 0;
+}
+
+/* Why no command may start; NULL: one may. */
+static json_t *closed_json(const struct clusterd *daemon)
+{
+	const struct view *view = daemon->view;
+	const nodes_t unseen = (view->members | view->lost) & ~member_number(locks.answer, "seen");
+	struct clusterd_list list;
+
+	if (stop_reason(daemon))
+		return json_string(stop_reason(daemon));
+	if (nodes_have(view->lost, daemon->self))
+		return json_string("the end of this node's former boot is not proven yet");
+	if (clusterd_is_paused(daemon, daemon->self))
+		return json_string("this node is paused");
+	if (!has_disk_of_view(daemon))
+		return json_string("the lock disk of this node is not known to be that of the cluster");
+	if (unseen)
+		return json_sprintf("the lock disk shows no lockd of %.100s yet", clusterd_list(daemon, unseen, &list));
+	return NULL;
+}
+
+static json_t *proofs_json(const struct clusterd *daemon)
+{
+	json_t *proofs = json_array();
+
+	FOR_EACH_NODE (n, daemon->conf->node_set) {
+		const struct clusterd_proof proof = proof_of(daemon, n);
+
+		if (proof.resources & TAKEOVER_PROCESSES)
+			json_array_append_new(proofs, json_pack("{s:i, s:I, s:s}", "node", (int)n, "epoch", (json_int_t)proof.epoch,
+				"means", proof_means_word(proof.means[__builtin_ctz(TAKEOVER_PROCESSES)])));
+	}
+	return proofs;
+}
+
+/* From the lease itself, for that may still be one of the former configuration. */
+static json_int_t stop_ms(const struct clusterd *daemon)
+{
+	const struct clusterd_lease *lease = &daemon->lease;
+
+	return mono_is_never(lease->stop_by) ? daemon->conf->stop_ms : mono_diff_ms(lease->until, lease->stop_by);
+}
+
+static json_t *view_json(const struct clusterd *daemon, int is_attached)
+{
+	const struct clusterd_lease *lease = &daemon->lease;
+	const struct view *view = daemon->view;
+	json_t *fields = json_pack("{s:i, s:I, s:i, s:i, s:o}", "node", (int)daemon->self, "epoch", (json_int_t)view->epoch,
+		"members", view->members, "lost", view->lost, "proofs", proofs_json(daemon));
+
+	json_object_set_new(fields, "since", json_integer((json_int_t)lease->since));
+	json_object_set_new(fields, "until_ns", json_integer(lease->until.ns));
+	json_object_set_new(fields, "stop_by_ns", json_integer(lease->stop_by.ns));
+	json_object_set_new(fields, "stop_ms", json_integer(stop_ms(daemon)));
+	json_object_update_new(fields, json_pack("{s:b, s:b, s:o*}", "stop", stop_reason(daemon) != NULL, "attached", is_attached, "closed", closed_json(daemon)));
+	return fields;
+}
+
+/* ---- the conversation ---- */
+
+static void answered(void *context, const json_t *answer, const struct err *err)
+{
+	struct clusterd *daemon = context;
+
+	locks.is_asking = 0;
+	if (err && answer && !locks.is_refused)
+		clusterd_alarm(daemon, "lockd", err);
+	locks.is_refused = err != NULL && answer != NULL;
+	if (err)
+		return;
+	json_decref(locks.answer);
+	locks.answer = json_deep_copy(answer);
+	daemon->is_ejected |= member_is_true(answer, "ejected");
+	if (!member_is_true(locks.told, "attached") && json_is_false(json_object_get(answer, "resting")))
+		lease_detach(daemon, DEPENDANT);
+	daemon->has_changed = 1;
+}
+
+static void view_tell(struct clusterd *daemon)
+{
+	struct err err;
+	json_t *fields;
+
+	if (locks.is_asking || !locks.link.client)
+		return;
+	/* A restarted clusterd has its lease before it has read its view. */
+	if (daemon->view->epoch < daemon->lease.since && !daemon->lease.stop)
+		return;
+	fields = view_json(daemon, member_is_true(locks.answer, "wanted") && daemon->lease.is_held &&
+					   lease_attach(daemon, DEPENDANT, &err) == 0);
+	if (!locks.is_due && json_equal(fields, locks.told)) {
+		json_decref(fields);
+		return;
+	}
+	json_decref(locks.told);
+	locks.told = json_copy(fields);
+	locks.is_due = 0;
+	json_object_set_new(fields, "at_ns", json_integer(clock_now().ns));
+	locks.is_asking = rpc_link_ask(&locks.link, "view", fields, answered, daemon, &err) == 0;
+}
+
+static void heard(void *context, const json_t *event)
+{
+	(void)event;
+	locks.is_due = 1;
+	((struct clusterd *)context)->has_changed = 1;
+}
+
+static void link_ended(void *context, const struct err *err)
+{
+	(void)context;
+	(void)err;
+	json_decref(locks.told);
+	json_decref(locks.answer);
+	locks.told = locks.answer = NULL;
+}
+
+static void tick(struct clusterd *daemon, mono_t now)
+{
+	struct err err;
+
+	(void)now;
+	if (!daemon->conf->disks_count && !lease_is_attached(daemon, DEPENDANT))
+		return;
+	if (!locks.link.client)
+		rpc_link_ask(&locks.link, "subscribe", json_pack("{s:[s]}", "events", "view"), NULL, NULL, &err);
+	/* Under a lease each renewal asks anyway. */
+	if (!daemon->lease.is_held || !locks.told)
+		heard(daemon, NULL);
+}
+
+/* ---- for others ---- */
+
+/* `holdfast lock run` asks while there is no lockd. */
+static void lease_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	const char *why = stop_reason(daemon);
+	struct err err;
+
+	if (!why && (!lease_is_attached(daemon, DEPENDANT) || nodes_have(daemon->view->lost, daemon->self) ||
+		     member_number(call->request, "epoch") < (json_int_t)daemon->lease.since))
+		why = "its lock does not rest on this node's lease";
+	if (why) {
+		err_set(&err, RC_STATE, NULL, "%s", why);
+		rpc_call_fail(call, &err);
+		return;
+	}
+	rpc_call_ok(call, json_pack("{s:I, s:I, s:I}", "until_ns", (json_int_t)daemon->lease.stop_by.ns,
+		"term_left_ms", stop_ms(daemon), "kill_left_ms", stop_ms(daemon) / 2));
+}
+
+static void status_add(struct clusterd *daemon, json_t *status)
+{
+	json_t *held = json_incref(json_object_get(locks.answer, "held"));
+
+	if (!held)
+		held = lease_is_attached(daemon, DEPENDANT) ? json_null() : json_array();
+	json_object_set_new(status, "locks", held);
+}
+
+/* What explains the end of this node goes into its last words on the lock disk. */
+static void event_note(struct clusterd *daemon, const json_t *event)
+{
+	static const char *const kinds[] = { "node", "quorum", "waiting", "alarm" };
+	int explains = member_is(event, "event", "channel") && member_is(event, "state", "down");
+	struct err err;
+
+	(void)daemon;
+	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
+		explains |= member_is(event, "event", kinds[i]);
+	if (explains && locks.answer)
+		rpc_link_ask(&locks.link, "say", json_pack("{s:s}", "text", member_text(event, "text")), NULL, NULL, &err);
+}
+
+static int begin(struct clusterd *daemon, struct err *err)
+{
+	(void)err;
+	locks.link = (struct rpc_link){ .loop = &daemon->loop, .daemon = &lockd_daemon, .heard = heard, .ended = link_ended, .context = daemon };
+	tick(daemon, clock_now());
+	return 0;
+}
+
+static const struct clusterd_op ops[] = {
+	{ "lock-lease", lease_run, ROLE_ROOT, 0 },
+	{ 0 },
+};
+
+const struct clusterd_part locks_part = {
+	.ops = ops,
+	.begin = begin,
+	.tick = tick,
+	.changed = view_tell,
+	.event = event_note,
+	.status = status_add,
+};

@@ -1,0 +1,68 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lock_core_view.h - named locks under clusterd: they rest on the lease of the view, not on the disks (S8).
+ *
+ * Callers: lock_core.h, and whoever fills in its events. Disk Paxos still decides each term, and the guard still
+ * enforces it. Only two things change: how long a command may run, and what proves that a holder is over.
+ *
+ * A membership is a run of views that name a node as a member, with no new loss of it. It outlasts restarts of
+ * clusterd and lockd, but no reboot. A term carries the epoch of the view that its node knew when it claimed.
+ *
+ * ---- What a holder keeps to ----
+ *
+ *  H1 It claims a term for a command only in a view that names it as a member, and not as lost.
+ *  H2 The command starts and runs only in the membership of that view.
+ *  H3 It starts only under the lease, and only while lockd is attached to it as a dependant. lockd stays attached
+ *     until nothing is left of any command (lock_view_io.c).
+ *  H4 It gets SIGTERM when the lease ends or clusterd says "stop", and SIGKILL halfway to stop_by. What outlives
+ *     stop_by resets the machine (S4). Under the policy "freeze" only "stop" ends it.
+ *  H5 Nobody claims a term after one of a view that it does not know yet. So the epochs in a slot never fall.
+ *
+ * ---- The fate of a holder ----
+ *
+ * Let node n hold a term of epoch e. An older view says nothing about it. Let us know view v >= e.
+ *  1. If v names n as lost, or not as a member, the membership of e has ended by v (H1).
+ *  2. A membership ends in order after its dependants have detached. Otherwise its node is lost until its end is
+ *     proven (S5).
+ *  3. So the command is over if n is neither member nor lost, or if its processes are proven to have ended (H3).
+ *  4. It does not start later (H2). So the conclusion holds however stale v is.
+ *  5. A lost node may be ejected at once. guard_core.h needs no premise for that, and covers a paused machine.
+ *  6. Any other member counts as alive. If the term is of its former membership, it releases the term itself.
+ * A goodbye on the disks ends a holder as ever. Silence there proves nothing, also to a lockd without --cluster.
+ * A term without an epoch is of such a lockd, and everybody judges it by lock_core.h.
+ *
+ * ---- Excluding the lost nodes of view v from the data disks ----
+ *
+ * That is a job which runs nothing. It waits until we know v, and then it needs one of these:
+ *  a. It takes the lock like any waiter, takes the disks, and releases the lock with the disks reserved.
+ *  b. The last term is such a release, of epoch v or later.
+ *  c. A command of this node runs under the last term. If another member holds it, that member is asked.
+ * Claim: from then on no command of a membership that has ended by v writes to the disks.
+ *  1. In each case a guard has read back its key as the only one, and has drained. That ends all earlier terms.
+ *  2. The release has an epoch of at least v. So has the term of whoever finds this node lost instead.
+ *  3. So all later terms are of later memberships (H1, H5).
+ * The job follows only a holder that any waiter may follow. So it hits no member, however late it runs.
+ */
+#ifndef HOLDFAST_LOCK_CORE_VIEW_H
+#define HOLDFAST_LOCK_CORE_VIEW_H
+
+#include "base/mono.h"
+#include "lockd/locks/lock_term_wire.h"
+
+/* What clusterd has said last; zeros: nothing yet. In sets, node n is bit n - 1. */
+struct lock_view {
+	uint64_t epoch;
+	uint64_t since; /* the first view of this node's membership; 0: it has none */
+	uint64_t members, lost;
+	/* Of node i + 1: in which view its processes were last proven to have ended, and how. */
+	uint64_t proven_in[NODES_MAX];
+	uint8_t proofs[NODES_MAX];
+	mono_t until;	  /* the end of the lease */
+	mono_t stop_by;	  /* MONO_NEVER under the policy "freeze" */
+	uint32_t stop_ms; /* what a command has to end */
+	int must_stop;
+	int is_closed; /* this node keeps its locks, and takes no new one */
+	int is_attached;
+};
+
+#endif

@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lock_view_io.c - the op `view`: clusterd tells of view and lease, and hears what rests on them; see lock_io.h.
+ *
+ * lockd is a dependant of the lease only while it holds a lock or waits for one. Why no command outlasts that (H3 of
+ * lock_core_view.h):
+ *  1. clusterd attaches lockd before it says `attached`, and has one request under way at a time.
+ *  2. It detaches only when a request without `attached` is answered without `resting`.
+ *  3. At that answer nothing runs, for a lockd knows all commands of this boot by their control groups.
+ *  4. Nothing starts until a later request says `attached`. A late one of a former clusterd is refused.
+ */
+#include "host/clock.h"
+#include "host/json.h"
+#include "lockd/locks/lock_io.h"
+
+/* ---- what clusterd hears ---- */
+
+static int is_wanted(const struct lockd_locks *locks)
+{
+	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
+		if (ask->run && !ask->is_over)
+			return !locks->lockd->is_stopping;
+	return 0;
+}
+
+/* A halt also waits until data disks and locks are given back. That is never worth a reset. */
+static int is_resting(const struct lockd_locks *locks)
+{
+	const int has_time = mono_before(clock_now(), locks->core.view.until);
+
+	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next) {
+		const enum lock_stage stage = lock_core_stage(&locks->core, ask->id);
+
+		if (ask->is_resting && ask->run)
+			return 1;
+		if (has_time && (stage == LOCK_STAGE_UNGUARD || stage == LOCK_STAGE_RELEASING))
+			return 1;
+	}
+	return 0;
+}
+
+static json_t *report_make(const struct lockd_locks *locks)
+{
+	json_t *held = json_array();
+	uint64_t seen = UINT64_C(1) << (locks->lockd->options.node - 1);
+
+	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
+		if (ask->is_resting && ask->run)
+			json_array_append_new(held, json_string(ask->name));
+	for (unsigned i = 0; i < NODES_MAX; i++)
+		seen |= (uint64_t)(locks->peers[i].state != LOCK_PEER_NEVER) << i;
+	return json_pack("{s:b, s:b, s:b, s:o, s:I}", "wanted", is_wanted(locks), "resting",
+			 is_resting(locks), "ejected", lock_guards_ejected(locks), "held", held,
+			 "seen", (json_int_t)seen);
+}
+
+void lock_view_report(struct lockd_locks *locks)
+{
+	struct lock_cluster *cluster = &locks->cluster;
+
+	if (!cluster->told_at.ns || cluster->has_called ||
+	    (cluster->was_wanted == is_wanted(locks) && cluster->was_resting == is_resting(locks)))
+		return;
+	cluster->has_called = 1;
+	lockd_event(locks->lockd, LOCKD_TOPIC_VIEW, json_object());
+}
+
+int lock_view_is_attached(const struct lockd_locks *locks)
+{
+	const struct lock_cluster *cluster = &locks->cluster;
+
+	return (locks->core.view.is_attached || cluster->was_resting) &&
+	       mono_before(clock_now(),
+			   mono_add_ms(cluster->told_at, locks->lockd->options.member_timeout_ms));
+}
+
+/* ---- what clusterd says ---- */
+
+static void proofs_read(const json_t *proofs, struct lock_view *view)
+{
+	for (size_t i = 0; i < json_array_size(proofs); i++) {
+		const json_t *proof = json_array_get(proofs, i);
+		const json_int_t node = member_number(proof, "node");
+
+		if (node < 1 || node > NODES_MAX)
+			continue;
+		view->proven_in[node - 1] = (uint64_t)member_number(proof, "epoch");
+		view->proofs[node - 1] = LOCK_PROOF_VIEW;
+		for (unsigned means = 0; means < LOCK_PROOFS; means++)
+			if (member_is(proof, "means", lock_proof_word(means)))
+				view->proofs[node - 1] = (uint8_t)means;
+	}
+}
+
+static int view_read(const struct rpc_call *call, struct lock_view *view, struct err *err)
+{
+	struct lockd *lockd = lockd_of(call);
+	const json_t *request = call->request;
+	int64_t at, epoch, members, lost, stop_ms;
+
+	if (!lockd->options.cluster || member_number(request, "node") != lockd->options.node)
+		return err_set(err, RC_CONFIG, "stop it, and start it with --cluster",
+			       "lockd: does not serve this node of the cluster");
+	if (rpc_call_number(call, "at_ns", 1, 1, clock_now().ns, &at, err) ||
+	    rpc_call_number(call, "epoch", 1, 0, INT64_MAX, &epoch, err) ||
+	    rpc_call_number(call, "members", 1, 0, INT64_MAX, &members, err) ||
+	    rpc_call_number(call, "lost", 1, 0, INT64_MAX, &lost, err) ||
+	    rpc_call_number(call, "stop_ms", 1, 0, INT32_MAX, &stop_ms, err) ||
+	    rpc_call_number(call, "until_ns", 1, 0, INT64_MAX, &view->until.ns, err) ||
+	    rpc_call_number(call, "stop_by_ns", 1, 0, INT64_MAX, &view->stop_by.ns, err))
+		return err->rc;
+	if (at < lockd_locks_of(lockd)->cluster.told_at.ns)
+		return err_set(err, RC_STATE, NULL, "view: a later one has come first");
+	view->epoch = (uint64_t)epoch;
+	view->since = (uint64_t)member_number(request, "since");
+	view->members = (uint64_t)members;
+	view->lost = (uint64_t)lost;
+	view->stop_ms = (uint32_t)stop_ms;
+	view->must_stop = member_is_true(request, "stop");
+	view->is_closed = member_text(request, "closed")[0] != '\0';
+	view->is_attached = member_is_true(request, "attached");
+	proofs_read(json_object_get(request, "proofs"), view);
+	return 0;
+}
+
+void lock_view_run(struct rpc_call *call)
+{
+	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
+	struct lock_cluster *cluster = &locks->cluster;
+	struct lock_view view = { 0 };
+	struct err err;
+
+	if (view_read(call, &view, &err)) {
+		rpc_call_fail(call, &err);
+		return;
+	}
+	cluster->told_at.ns = member_number(call->request, "at_ns");
+	cluster->has_called = 1;
+	snprintf(cluster->closed, sizeof cluster->closed, "%s",
+		 member_text(call->request, "closed"));
+	lock_begin_core(locks);
+	lock_step(locks, &(struct lock_event){ .kind = LOCK_EVENT_VIEW, .view = &view });
+	lock_old_join(locks);
+	lock_guards_sweep(locks);
+	lock_leases_tell(locks, clock_now());
+	cluster->has_called = 0;
+	cluster->was_wanted = is_wanted(locks);
+	cluster->was_resting = is_resting(locks);
+	rpc_call_ok(call, report_make(locks));
+}
+
+/* ---- for humans ---- */
+
+const char *lock_view_hindrance(const struct lockd_locks *locks)
+{
+	if (!locks->lockd->options.cluster)
+		return NULL;
+	if (locks->cluster.closed[0])
+		return locks->cluster.closed;
+	if (mono_reached(clock_now(), locks->core.view.until))
+		return "clusterd gives this node no lease";
+	return NULL;
+}
+
+json_t *lock_view_json(const struct lockd_locks *locks)
+{
+	const struct lock_view *view = &locks->core.view;
+
+	return json_pack("{s:I, s:I, s:b, s:s?}", "epoch", (json_int_t)view->epoch, "left_ms",
+			 (json_int_t)mono_left_ms(clock_now(), view->until), "attached",
+			 view->is_attached, "closed", lock_view_hindrance(locks));
+}

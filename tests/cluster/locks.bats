@@ -1,0 +1,187 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# locks.bats - named locks under clusterd, with real daemons: the lease of the view, exclusion, restarts, new disks.
+
+# shellcheck disable=SC2154,SC2016 # run sets $output; commands are for another shell
+
+bats_require_minimum_version 1.5.0
+load nodes
+
+setup() {
+	clients=()
+	nodes_setup
+}
+teardown() {
+	nodes_teardown
+	for client in "${clients[@]}"; do wait "$client" || true; done
+	tail -n 20 ./*.said 2>/dev/null || true
+}
+
+# want NODE LOCK: a command that runs until it is ended. NODE.LOCK.* tell of it.
+want() {
+	local it=$PWD/$1.$2
+	rm -f "$it".*
+	{
+		on "$1" holdfast lock run "$2" -- sh -c 'echo $$ >"$0.pid"; exec sleep 600' "$it" || true
+		touch "$it.over"
+	} >"$it.said" 2>&1 3>&- &
+	clients+=($!)
+}
+
+starts() { eventually test -s "$1.$2.pid"; }
+holds() { want "$@" && starts "$@"; }
+says() { eventually grep -qsE "$3" "$1.$2.said"; }
+waits() { want "$@" && says "$1" "$2" 'held by'; }
+ends() { eventually test -e "$1.$2.over"; }
+runs() { [ ! -e "$1.$2.over" ] && ! grep 'is ended' "$1.$2.said"; }
+
+lockd_says() { (cd "$NODES/$1/run" && "$BATS_TEST_DIRNAME/../lockd/ask.py" lockd.sock "$2" 2>/dev/null); }
+lockd_is() { [ "$(lockd_says "$1" '{"op":"status"}' | jq "$2")" = true ]; }
+
+proof_is() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"$3\""; }
+
+# apply SED: the answer goes to $output
+applied() { output=$(nodes ask a apply "\"text\":$1") && [[ $output != *'"busy"'* ]]; }
+apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs .)"; }
+
+@test "a command outlasts the lock disk, and restarts of both daemons without it" {
+	cluster 2 --lock tgtd --guard
+	holds a db
+	waits b db
+	nodes away lock a
+	logged a 'lease.* lost'
+	# This waits for its socket, and that for the disk.
+	nodes restart a lockd &
+	clients+=($!)
+	logged a 'waiting for the lock disks'
+	nodes restart a clusterd
+	nodes back lock a
+	says a db 'lockd is back'
+	eventually lockd_is a '.state == "active"'
+	runs a db
+	[ ! -e b.db.pid ]
+	nodes restart b lockd
+	on a kill "$(<a.db.pid)"
+	starts b db
+	await a '.lease.dependants == []'
+}
+
+@test "a halt hands over, and a paused node takes nothing" {
+	cluster 2 --guard
+	holds a db
+	waits b db
+	nodes ask a pause '"node":"a","paused":true'
+	want a web
+	says a web 'this node is paused'
+	runs a db
+	nodes ask a halt
+	says a db 'this node halts'
+	starts b db
+	run ! grep proof b.db.said
+	nodes ask a run
+	members a b
+	[ ! -e a.web.pid ]
+	nodes ask a pause '"node":"a","paused":false'
+	starts a web
+}
+
+@test "a node that is cut off stops in time, and is not reset" {
+	cluster 3
+	holds c web
+	waits b web
+	# Or it would release the lock.
+	nodes away lock c
+	nodes cut a c
+	nodes cut b c
+	starts b web
+	run ! on c kill -0 "$(<c.web.pid)"
+	says b web 'proof: (time|the cluster)'
+	await c '.lease.dependants == []'
+	nodes powered c
+}
+
+@test "a holder that is cut off is ejected, reboots and returns" {
+	cluster 3 --guard --reboot --set 'STOP_TIMEOUT 2s'
+	holds c db
+	waits b db
+	# It must still be dirty when its key goes.
+	nodes signal STOP c lockd
+	nodes cut a c
+	nodes cut b c
+	says b db 'proof: reservation'
+	nodes signal CONT c lockd || true
+	proof_is a c reservation
+	nodes heal a c
+	nodes heal b c
+	members a b c
+	nodes is c '.ejected == false'
+	runs b db
+}
+
+@test "an exclusion spares a member that holds the lock, and needs no waiter" {
+	cluster 3 --guard --watchdog none
+	holds b db
+	nodes cut a c
+	nodes cut b c
+	logged a 'c is alive, cut off'
+	proof_is a c reservation
+	runs b db
+	nodes power off b
+	proof_is a b reservation
+	logged a 'lock db: ejected key'
+	holds a db
+}
+
+@test "a node that is ejected as a member leaves" {
+	cluster 2 --guard --watchdog none
+	holds b db
+	lockd_says a '{"op":"eject","name":"db","node":2,"wait_ms":20000}'
+	await b '.ejected'
+	members a
+}
+
+@test "the watchdog proves a data disk without reservations" {
+	truncate -s 1M plain.disk
+	cluster 2 --set "GUARDED_DISK db $PWD/plain.disk" --set 'STOP_TIMEOUT 1s'
+	nodes power off b
+	proof_is a b watchdog
+	await a '.lost == []'
+}
+
+@test "lockd follows a new configuration, but no disk is taken from under a lock" {
+	cluster 2 --guard
+	holds b db
+	truncate -s 4M new.disk
+	on a holdfast disk init --name demo "$PWD/new.disk"
+	apply '/GUARDED_DISK/d'
+	[[ $output == *'GUARDED_DISK: cannot change while b holds lock db'* ]]
+	apply "s|LOCK_LUN .*|LOCK_LUN $PWD/new.disk|"
+	[[ $output == *'CLUSTER_LOCK_LUN: cannot change while b holds lock db'* ]]
+	apply '1a MEMBER_TIMEOUT 3s'
+	eventually lockd_is b '.io_timeout_ms == 3000 and .state == "active" and .view.attached'
+	await a '.timing.member_ms == 3000 and .config.in_force'
+	runs b db
+	on b kill "$(<b.db.pid)"
+	await b '.locks == []'
+	apply "s|LOCK_LUN .*|LOCK_LUN $PWD/new.disk|"
+	eventually lockd_is a '.disks[0].url | endswith("new.disk")'
+	holds a db
+}
+
+@test "a lock disk that is made anew gives out no lock that is held on the old one" {
+	cluster 2
+	holds b web
+	nodes stop a lockd
+	mv "$NODES/lock.disk" old.disk
+	truncate -s 4M "$NODES/lock.disk"
+	on a holdfast disk init --name demo "$NODES/lock.disk"
+	nodes start a lockd
+	eventually lockd_is a '.state == "active"'
+	want a web
+	says a web 'shows no lockd of b'
+	runs b web
+	nodes stop b lockd
+	nodes start b lockd
+	starts a web
+}
