@@ -6,6 +6,7 @@
  * A statement is "at MS nN VERB...": boot, kill, restart, reset, replace, clone, stop, disk-gone, disk-good,
  * no-watchdog (before boot), watchdog-fails, pause MS, freeze MS, run NAME RUN_MS [WAIT_MS [deaf|stuck]], vanish NAME,
  * break NAME [TERM]; "at MS lose-answers" and "at MS keep-answers" for the claims; "at MS end".
+ * Under clusterd: member (in place of the first boot), cut, heal, halt, close, open, exclude; "at MS policy-freeze".
  *
  * LINK: sim lockd base
  */
@@ -31,6 +32,28 @@ static struct lw_world world;
 static long number(const char *word, long otherwise)
 {
 	return word ? strtol(word, NULL, 10) : otherwise;
+}
+
+static int member_does(unsigned node, const char *verb)
+{
+	struct lw_node *it = &world.nodes[node - 1];
+
+	if (strcmp(verb, "member") == 0) {
+		it->is_clustered = 1;
+		it->has_watchdog = 0;
+		lw_boot(&world, node);
+	} else if (strcmp(verb, "cut") == 0 || strcmp(verb, "heal") == 0) {
+		it->is_cut = strcmp(verb, "cut") == 0;
+	} else if (strcmp(verb, "close") == 0 || strcmp(verb, "open") == 0) {
+		it->is_paused = strcmp(verb, "close") == 0;
+	} else if (strcmp(verb, "halt") == 0) {
+		it->is_halted = 1;
+	} else if (strcmp(verb, "exclude") == 0) {
+		lw_exclude(&world, node);
+	} else {
+		return 0;
+	}
+	return 1;
 }
 
 static int node_does(unsigned node, const char *verb, char **words)
@@ -73,7 +96,7 @@ static int node_does(unsigned node, const char *verb, char **words)
 	else if (strcmp(verb, "break") == 0)
 		lw_break(&world, node, words[0], (uint64_t)number(words[1], 0));
 	else
-		return 0;
+		return member_does(node, verb);
 	return 1;
 }
 
@@ -97,6 +120,8 @@ static void statement(char *line)
 		world.faults.claim_lost = 1000;
 	else if (strcmp(words[2], "disks-abort") == 0)
 		world.data[0].aborts = world.data[1].aborts = 1;
+	else if (strcmp(words[2], "policy-freeze") == 0)
+		world.freezes = 1;
 	else if (strcmp(words[2], "keep-answers") == 0)
 		world.faults.claim_lost = 0;
 	else if (words[2][0] == 'n' && count >= 4)
@@ -296,5 +321,6 @@ int main(void)
 	int failed = cmocka_run_group_tests_name("lock_term_wire", tests, NULL, NULL);
 
 	failed |= golden_run("guard_core", "tests/lockd/guard_core.traces", play);
+	failed |= golden_run("lock_core_view", "tests/lockd/lock_core_view.traces", play);
 	return golden_run("lock_core", "tests/lockd/lock_core.traces", play) || failed;
 }

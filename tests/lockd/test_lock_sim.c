@@ -21,11 +21,11 @@
 
 #include "tests/sim/lock_world.h"
 
-enum { RUNS = 60, GUARDED_RUNS = 45, STORM_MS = 12000, CALM_MS = 9000 };
+enum { RUNS = 60, GUARDED_RUNS = 45, VIEW_RUNS = 20, STORM_MS = 12000, CALM_MS = 9000 };
 
 static struct lw_world world;
 /* What happened in all runs: a simulation in which nothing happens proves nothing. */
-static unsigned grants, breaks, lost, resets, ejections;
+static unsigned grants, breaks, lost, resets, ejections, exclusions;
 static int is_guarded; /* all nodes want the lock with the data disks */
 
 static unsigned any_node(void)
@@ -275,10 +275,78 @@ static void no_old_write_lands(void **state)
 		assert_true(grants > 5 * GUARDED_RUNS && ejections > GUARDED_RUNS / 4);
 }
 
+static void view_event(int is_mixed)
+{
+	const unsigned node = any_node(), what = dice(16);
+	struct lw_node *it = &world.nodes[node - 1];
+
+	if (what < 2)
+		it->is_cut = chance(300);
+	else if (what < 3)
+		it->is_halted = chance(100);
+	else if (what < 4)
+		it->is_paused = chance(100);
+	else if (what < 6)
+		lw_boot(&world, node);
+	else if (what < 7 && is_guarded && !is_mixed)
+		lw_exclude(&world, node);
+	else if (what < 8)
+		lw_ask(&world, node, any_name(), dice(2000), 1 + dice(3000), chance(500),
+		       chance(50));
+	else if (is_guarded)
+		guarded_event();
+	else if (what < 12)
+		any_event();
+}
+
+/* In one run of five, node 4 has a lockd without --cluster. That one may wait for ever. */
+static void view_one(uint64_t seed)
+{
+	const int is_mixed = seed % 5 == 0;
+
+	is_guarded = seed % 2 != 0;
+	lw_init(&world, LW_NODES, seed);
+	world.faults = moods[seed % 3];
+	world.faults.latency_ms /= 2;
+	world.faults.view_late = dice(700);
+	for (unsigned i = 0; i < LW_NODES - (unsigned)is_mixed; i++) {
+		world.nodes[i].is_clustered = 1;
+		world.nodes[i].has_watchdog = 0;
+	}
+	while (sim_ms(&world.sim) < STORM_MS && !world.sim.violation[0]) {
+		lw_run(&world, sim_ms(&world.sim) + 1 + dice(40));
+		view_event(is_mixed);
+	}
+	grants += world.grants;
+	exclusions += world.exclusions;
+	if (is_mixed)
+		return;
+	for (struct lw_node *it = world.nodes; it < world.nodes + LW_NODES; it++)
+		it->is_cut = it->is_halted = it->is_paused = it->data_is_gone = 0;
+	lw_reset(&world, 1);
+	calm();
+	calm();
+	if (!is_guarded)
+		settled();
+	else if (!node_1_gets_it())
+		sim_violated(&world.sim, "node 1 does not get the lock");
+}
+
+static void locks_rest_on_views(void **state)
+{
+	(void)state;
+	grants = 0;
+	sim_play(&world.sim, VIEW_RUNS, view_one);
+	print_message("%u granted, %u exclusions\n", grants, exclusions);
+	if (sim_runs(VIEW_RUNS) >= VIEW_RUNS)
+		assert_true(grants > 3 * VIEW_RUNS && exclusions > VIEW_RUNS / 2);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = { cmocka_unit_test(random_faults),
-					    cmocka_unit_test(no_old_write_lands) };
+					    cmocka_unit_test(no_old_write_lands),
+					    cmocka_unit_test(locks_rest_on_views) };
 
 	return cmocka_run_group_tests_name("lock_sim", tests, NULL, NULL);
 }

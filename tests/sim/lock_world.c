@@ -32,7 +32,7 @@ int lw_is_awake(const struct lw_world *world, const struct lw_node *node)
 	return node->state == LW_UP && sim_is_awake(&world->sim, &node->hardware);
 }
 
-static int rests(const struct lw_world *world, const struct lw_node *node)
+int lw_rests(const struct lw_world *world, const struct lw_node *node)
 {
 	for (size_t i = 0; i < LW_ASKS; i++)
 		if (node->asks[i].is_old && lw_process_runs(world, &node->asks[i]))
@@ -48,9 +48,9 @@ static int rests(const struct lw_world *world, const struct lw_node *node)
 
 static const char *result_word(enum lock_result result)
 {
-	static const char *const words[] = { "?",    "released", "timeout", "full",
-					     "lost", "dropped",	 "broken",  "absent",
-					     "free", "refused",	 "confirm", "unknown" };
+	static const char *const words[] = { "?",	"released", "timeout", "full", "lost",
+					     "dropped", "broken",   "absent",  "free", "refused",
+					     "confirm", "unknown",  "excluded" };
 
 	return words[result];
 }
@@ -75,6 +75,9 @@ static void told(struct lw_world *world, struct lw_node *node, struct lw_ask *as
 	case LOCK_TOLD_GRANTED:
 		sim_say(&world->sim, "n%u: %s: granted, term %" PRIu64, node->node, ask->name,
 			action->term);
+		if (action->epoch && action->proof != LOCK_PROOF_RELEASE)
+			sim_say(&world->sim, "n%u: %s: proof: %s", node->node, ask->name,
+				lock_proof_word(action->proof));
 		ask->told_held = 1;
 		lw_process_start(world, node, ask, action);
 		break;
@@ -96,6 +99,8 @@ static void action_do(struct lw_world *world, struct lw_node *node,
 {
 	struct lw_ask *ask = ask_of(node, action->job);
 
+	if (node->is_clustered)
+		lw_views_check(world, node, action);
 	switch (action->kind) {
 	case LOCK_ACTION_READ:
 	case LOCK_ACTION_CLAIM:
@@ -129,6 +134,9 @@ static void action_do(struct lw_world *world, struct lw_node *node,
 			result_word(action->result), action->why == LOCK_WHY_NONE ? "" : ", ",
 			action->why == LOCK_WHY_NONE ? "" : lock_why_word(action->why));
 		world->lost += action->result == LOCK_DONE_LOST;
+		world->exclusions += action->result == LOCK_DONE_EXCLUDED;
+		if (action->result == LOCK_DONE_EXCLUDED && world->excluded_in < ask->lost_in)
+			world->excluded_in = ask->lost_in;
 		world->breaks += action->result == LOCK_DONE_BROKEN;
 		if (lw_process_runs(world, ask))
 			sim_violated(&world->sim, "node %u says that %s is over, but it runs",
@@ -233,6 +241,15 @@ static void adopt(struct lw_world *world, struct lw_node *node, struct lw_ask *a
 	lw_step(world, node, &event);
 }
 
+void lw_adopt(struct lw_world *world, struct lw_node *node)
+{
+	for (size_t i = 0; i < LW_ASKS; i++)
+		if (node->asks[i].is_old)
+			adopt(world, node, &node->asks[i]);
+	if (!node->guard_job && node->guard.stage == GUARD_HELD)
+		lw_guard_release(world, node);
+}
+
 static void join(struct lw_world *world, struct lw_node *node)
 {
 	struct lock_event event = { .kind = LOCK_EVENT_JOINED };
@@ -249,11 +266,8 @@ static void join(struct lw_world *world, struct lw_node *node)
 	event.first = node->first;
 	sim_say(&world->sim, "n%u: active, incarnation %" PRIu32, node->node, node->incarnation);
 	lw_step(world, node, &event);
-	for (size_t i = 0; i < LW_ASKS; i++)
-		if (node->asks[i].is_old)
-			adopt(world, node, &node->asks[i]);
-	if (!node->guard_job && node->guard.stage == GUARD_HELD)
-		lw_guard_release(world, node);
+	if (!node->is_clustered)
+		lw_adopt(world, node);
 }
 
 void lw_core_make(struct lw_world *world, struct lw_node *node)
@@ -261,6 +275,7 @@ void lw_core_make(struct lw_world *world, struct lw_node *node)
 	struct lock_config config = world->config;
 
 	config.node = (uint16_t)node->node;
+	config.is_clustered = node->is_clustered;
 	config.watchdog_ms = node->has_watchdog ? config.watchdog_ms : 0;
 	memset(node->peers, 0, sizeof node->peers);
 	memset(node->seen_sequence, 0, sizeof node->seen_sequence);
@@ -338,6 +353,29 @@ void lw_break(struct lw_world *world, unsigned number, const char *name, uint64_
 	lw_step(world, node, &event);
 }
 
+void lw_exclude(struct lw_world *world, unsigned number)
+{
+	struct lw_node *node = &world->nodes[number - 1];
+	struct lock_event event = {
+		.kind = LOCK_EVENT_ACQUIRE,
+		.name = "db",
+		.guard = 1,
+		.victim = (uint16_t)__builtin_ffsll((long long)world->view.lost),
+		.lost_in = world->view.epoch,
+		.wait_until = mono_add_ms(clock_of(node, sim_ms(&world->sim)), 1000)
+	};
+	struct lw_ask *ask;
+
+	if (!event.victim || !is_active(world, node) || !lock_core_has_room(&node->core))
+		return;
+	ask = ask_new(node, "db");
+	if (!ask)
+		return;
+	ask->lost_in = event.lost_in;
+	event.job = ask->job;
+	lw_step(world, node, &event);
+}
+
 void lw_vanish(struct lw_world *world, unsigned number, const char *name)
 {
 	struct lw_node *node = &world->nodes[number - 1];
@@ -369,11 +407,12 @@ static void clients_run(struct lw_world *world, struct lw_node *node)
 		}
 		if (!ask->in_use || !ask->told_held)
 			continue;
-		if (ask->has_client && !ask->deaf &&
+		if (ask->has_client && !ask->deaf && !node->is_clustered &&
 		    sim_ms(&world->sim) >=
 			    node->stamp_ms + world->config.lease_ms - world->config.kill_left_ms)
 			lw_process_ends(world, ask->process, sim_ms(&world->sim));
-		if (!lw_is_awake(world, node) || lw_process_runs(world, ask))
+		if (!lw_is_awake(world, node) || (node->is_clustered && ask->is_old) ||
+		    lw_process_runs(world, ask))
 			continue;
 		if (ask->killing) {
 			event.kind = LOCK_EVENT_EMPTY;
@@ -395,8 +434,9 @@ static void watchdog_run(struct lw_world *world, struct lw_node *node)
 
 	if (node->state == LW_OFF || node->renewed_ms < 0)
 		return;
-	if (awake && (rests(world, node) || (node->lease_is_there &&
-					     sim_ms(&world->sim) - node->stamp_ms < 2 * BEAT_MS))) {
+	if (awake &&
+	    (lw_rests(world, node) ||
+	     (node->lease_is_there && sim_ms(&world->sim) - node->stamp_ms < 2 * BEAT_MS))) {
 		if (node->renewed_ms < node->stamp_ms)
 			node->renewed_ms = node->stamp_ms;
 	} else if (awake) {
@@ -418,7 +458,7 @@ static void node_stop(struct lw_world *world, struct lw_node *node)
 	struct lock_event event = { .kind = LOCK_EVENT_STOP };
 
 	lw_step(world, node, &event);
-	if (lock_core_is_busy(&node->core) || rests(world, node))
+	if (lock_core_is_busy(&node->core) || lw_rests(world, node))
 		return;
 	sim_say(&world->sim, "n%u: goodbye", node->node);
 	if (node->disk_ok && node->lease_is_there)
@@ -439,7 +479,7 @@ static void old_run(struct lw_world *world, struct lw_node *node)
 		/* A stop does not wait to be active: the node has said no word yet. */
 		if (ask->is_old && node->stopping && !lw_process_runs(world, ask))
 			ask->in_use = ask->is_old = 0;
-		if (!ask->is_old || !lw_process_runs(world, ask))
+		if (!ask->is_old || node->is_clustered || !lw_process_runs(world, ask))
 			continue;
 		if (sim_ms(&world->sim) >= until_ms - world->config.kill_left_ms)
 			lw_process_ends(world, ask->process, sim_ms(&world->sim) + KILL_TAKES_MS);
@@ -485,7 +525,8 @@ static void node_run(struct lw_world *world, struct lw_node *node)
 			node_stop(world, node);
 	}
 	if (node->state == LW_UP && !node->lease_is_there && !node->stopping && node->disk_ok &&
-	    (node->is_new || !rests(world, node)) && sim_ms(&world->sim) >= node->join_ms)
+	    (node->is_new || node->is_clustered || !lw_rests(world, node)) &&
+	    sim_ms(&world->sim) >= node->join_ms)
 		join(world, node);
 }
 
@@ -500,6 +541,8 @@ void lw_run(struct lw_world *world, int64_t until_ms)
 			watchdog_run(world, &world->nodes[i]);
 		sim_go(&world->sim, world->sim.now_ns);
 		for (unsigned i = 0; i < world->nodes_count; i++) {
+			if (world->nodes[i].is_clustered)
+				lw_views_run(world, &world->nodes[i]);
 			node_run(world, &world->nodes[i]);
 			clients_run(world, &world->nodes[i]);
 		}

@@ -21,6 +21,10 @@
  *	once	a name has one slot
  *	next	nobody claims a term whose predecessor is undecided
  *	still	nobody is reset when nothing of it runs under a lock (S8)
+ * and under clusterd (lock_world_views.c):
+ *	watched	a command starts only while its lockd is attached
+ *	spared	no member loses a lock, to the disks or to another node
+ *	out	after an exclusion no membership that had ended by then writes
  */
 #ifndef HOLDFAST_TESTS_LOCK_WORLD_H
 #define HOLDFAST_TESTS_LOCK_WORLD_H
@@ -34,6 +38,7 @@ enum {
 	LW_SLOTS = 8,
 	LW_ASKS = 64, /* of a node, alive at one time */
 	LW_PROCESSES = 256,
+	LW_VIEWS = 1024,
 	LW_TERMS = 4096,
 	LW_MACHINES = 64, /* that there ever are, counted from 1 */
 	LW_DATA_DISKS = 2,
@@ -53,7 +58,7 @@ struct lw_ask {
 	int in_use, is_break, has_client, told_held, killing, gone_due;
 	int is_old; /* of a former lockd, until this one is active */
 	uint32_t slot;
-	uint64_t term;
+	uint64_t term, lost_in;
 	int stuck, deaf; /* its command does not die; does not heed SIGTERM */
 	uint32_t job;
 	int64_t run_ms;
@@ -69,6 +74,12 @@ struct lw_process {
 	int64_t ends_ms; /* by itself, or killed; INT64_MAX: does not */
 	int stuck;
 	char name[LOCK_NAME_MAX + 1];
+};
+
+struct lw_clusterd {
+	uint32_t boot;
+	struct lock_view view;
+	int is_attached;
 };
 
 struct lw_node {
@@ -95,6 +106,10 @@ struct lw_node {
 	struct lw_ask asks[LW_ASKS];
 	uint32_t next_job;
 	unsigned stopping;
+	/* Under clusterd. Such a node has no watchdog of lockd's. */
+	int is_clustered, is_cut, is_halted, is_paused;
+	struct lw_clusterd clusterd;
+	int64_t heard_ms, lost_ms; /* by the cluster */
 	/* The guard of "db". */
 	unsigned lockds;  /* started so far */
 	int data_is_gone; /* its commands do not reach the data disks */
@@ -125,7 +140,7 @@ struct lw_slot {
 
 /* Chances in a thousand. */
 struct lw_faults {
-	unsigned claim_lost, claim_late, unshown, read_fails, deaf, stuck;
+	unsigned claim_lost, claim_late, unshown, read_fails, view_late, deaf, stuck;
 	unsigned latency_ms;
 };
 
@@ -142,7 +157,11 @@ struct lw_world {
 	struct lw_disk data[LW_DATA_DISKS];
 	uint64_t dirty_term[LW_MACHINES]; /* of a machine's oldest dirty pages; 0: it has none */
 	uint64_t data_term;		  /* the newest under which a command has started */
-	unsigned grants, breaks, lost, resets, ejections;
+	unsigned grants, breaks, lost, resets, ejections, exclusions;
+	struct lock_view view;
+	uint8_t ended[LW_VIEWS]; /* the node whose membership each view has ended */
+	uint64_t excluded_in;
+	int freezes; /* the policy */
 	struct lock_out out;
 };
 
@@ -166,6 +185,8 @@ void lw_stop(struct lw_world *world, unsigned node);	       /* lockd, in order *
 void lw_ask(struct lw_world *world, unsigned node, const char *name, int64_t wait_ms,
 	    int64_t run_ms, int deaf, int stuck);
 void lw_break(struct lw_world *world, unsigned node, const char *name, uint64_t confirmed);
+/* Exclude from "db" the lost nodes of the newest view. */
+void lw_exclude(struct lw_world *world, unsigned node);
 /* `lock run` of a name is killed. */
 void lw_vanish(struct lw_world *world, unsigned node, const char *name);
 

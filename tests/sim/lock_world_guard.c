@@ -94,6 +94,8 @@ void lw_guard_writes(struct lw_world *world)
 				continue;
 			world->data[d].lands_ms[m] = sim_ms(&world->sim) + world->config.drain_ms -
 						     2;
+			if (world->excluded_in)
+				lw_views_write(world, world->dirty_term[m]);
 			if (world->dirty_term[m] < world->data_term)
 				sim_violated(&world->sim,
 					     "data of term %" PRIu64

@@ -20,6 +20,22 @@ void lw_core_make(struct lw_world *world, struct lw_node *node);
 /* Fill in time, lease and peers, step the core, and carry out its actions. */
 void lw_step(struct lw_world *world, struct lw_node *node, struct lock_event *event);
 
+/* Does anything rest on its lease? */
+int lw_rests(const struct lw_world *world, const struct lw_node *node);
+
+/* Hand the commands of a former lockd to the core. */
+void lw_adopt(struct lw_world *world, struct lw_node *node);
+
+/* ---- lock_world_views.c ---- */
+
+/* The turn of a node's clusterd in each millisecond. */
+void lw_views_run(struct lw_world *world, struct lw_node *node);
+
+/* For the oracles: an action of a core; a write under that term of "db" was accepted. */
+void lw_views_check(struct lw_world *world, const struct lw_node *node,
+		    const struct lock_action *action);
+void lw_views_write(struct lw_world *world, uint64_t term);
+
 /* ---- lock_world_slots.c ---- */
 
 /* Send off a read or a claim. */
