@@ -50,7 +50,8 @@ uint16_t witness_grant(struct witness *witness, unsigned sequence)
 {
 	struct witness_sequence *state = &witness->sequences[sequence];
 	const uint64_t epoch = witness_epoch(witness, sequence);
-	const uint64_t missing = witness->awaited & ~state->agreed;
+	const uint64_t missing = witness->awaited & ~state->agreed &
+				 ~(sequence ? witness->lost : 0);
 	const int is_incumbent = state->granted && state->granted + 1 >= epoch;
 
 	if (missing && !is_incumbent)

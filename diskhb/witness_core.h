@@ -14,7 +14,8 @@
  *  4. Two different marks of one epoch are a conflict. Nothing of that epoch is granted or held any more.
  *  5. Where the cluster has a key, a grant waits until every live node has told its mark back. The incumbent,
  *     who was granted the epoch before, does not wait. Without a key nobody waits: who is fast enough to need
- *     this rule can forge a heartbeat as well.
+ *     this rule can forge a heartbeat as well. For named locks, a node that clusterd's view has lost does not
+ *     count as alive: the disk would take longer to say so.
  *
  * Claim: two nodes that see each other alive are never granted the same epoch e, whatever the blocks show.
  *  1. By induction at most one of them was granted e - 1. So the other one, p, waited for this one, q.
@@ -57,6 +58,7 @@ struct witness {
 	uint16_t nodes_max, locks_max;
 	int has_waited;	  /* a grant was put off; the caller clears it */
 	uint64_t awaited; /* the caller's; bit n-1: a grant waits for node n (rule 5) */
+	uint64_t lost;	  /* the caller's: but that of a named lock not for these */
 	uint16_t recent[WITNESS_RECENT];
 	/* The last read of each disk: when it was submitted, and which slots were empty. */
 	mono_t read_at[DISKS_MAX];

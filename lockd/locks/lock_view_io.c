@@ -134,6 +134,7 @@ void lock_view_run(struct rpc_call *call)
 		rpc_call_fail(call, &err);
 		return;
 	}
+	lockd_of(call)->witness.lost = view.lost & ~view.members;
 	cluster->told_at.ns = member_number(call->request, "at_ns");
 	cluster->has_called = 1;
 	snprintf(cluster->closed, sizeof cluster->closed, "%s",
