@@ -147,7 +147,7 @@ daemon_start() {
 	: >"/run/holdfast/$1.started"
 	detached "$self" daemon "$1"
 	# A lockd listens only once it has its disks, and a boot does not wait for that.
-	[ "$1" != lockd ] || local NODES_PATIENCE=10
+	[ "$1" != lockd ] || local -x NODES_PATIENCE=10
 	patiently listens_or_ended "$1" || [ "$1" = lockd ]
 }
 

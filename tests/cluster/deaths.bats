@@ -1,0 +1,47 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# deaths.bats - daemons and machines end or stand still under a cluster of real daemons.
+
+bats_require_minimum_version 1.5.0
+
+# shellcheck source=tests/cluster/scenario.bash
+source "$BATS_TEST_DIRNAME/scenario.bash"
+
+@test "three nodes: kill -9 of all daemons of a node; its watchdog has fired before anybody counts on that" {
+	scenario 3 file
+	serves a b
+	nodes kill a
+	members b c
+	writes b
+	proven c a data reservation
+	proven c a processes watchdog
+	is_off a
+	logged a "reset by its watchdog"
+}
+
+@test "two nodes: SIGSTOP beyond the lease, then SIGCONT; without a watchdog only the disk stops the writer" {
+	scenario 2 file --watchdog none
+	serves a b
+	nodes signal STOP a
+	writes b
+	is_refused a
+	beats_pass b 10
+	nodes signal CONT a
+	await a '(.quorate | not) and .ejected and .lease.dependants == []'
+	beats_pass b 4
+	is_refused a
+	members b
+	writes b
+}
+
+@test "two nodes: both are power-cycled, and form again by themselves" {
+	scenario 2 tgtd
+	serves a
+	epoch=$(status_of a .epoch)
+	nodes power off a b
+	nodes power on a b
+	members a b
+	nodes is b ".epoch > $epoch"
+	serves b
+}
