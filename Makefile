@@ -397,8 +397,8 @@ deps:
 run-all: $(patsubst %,$(B)/bin/%,$(ALL_PROGRAMS) $(AGENT_LINKS)) $(SDK_STATIC) $(SDK_SHARED) \
 	$(WATCHDOG_STATIC) $(WATCHDOG_SHARED) $(B)/bin/watchdogd $(B)/bin/lockd $(AGENT_PAGES)
 
-run-demo: $(patsubst %,$(B)/bin/%,holdfast lockd fence_ipmi fence_pdu fence_meatware) $(B)/tests/snmp_device \
-	$(B)/tests/ledger
+run-demo: $(patsubst %,$(B)/bin/%,holdfast lockd clusterd fence_ipmi fence_pdu fence_meatware) \
+	$(patsubst %,$(B)/tests/%,snmp_device ledger watchdogd fake_watchdog.so)
 	@HOLDFAST_BIN=$(abspath $(B)/bin) HOLDFAST_BUILD=$(abspath $(B)) tests/demo/demo.sh
 
 run-shell: run-all $(B)/tests/snmp_device
@@ -570,7 +570,7 @@ clean:
 
 help:
 	@echo 'Try it, with nothing installed and no hardware:'
-	@echo '  make demo                   simulated machines fenced and proven; a database that moves'
+	@echo '  make demo                   simulated machines fenced and proven; a cluster that is split'
 	@echo '  make shell                  a shell with the programs, their manuals, and those machines'
 	@echo 'Use it:'
 	@echo '  make install                to PREFIX ($(PREFIX)), under DESTDIR'

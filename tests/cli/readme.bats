@@ -13,7 +13,7 @@ setup() {
 }
 
 # What differs from run to run: ports, durations, dates, temporary folders, process numbers, and the
-# machine and terminal it runs on. The line "decided" races with one of the other node.
+# machine and terminal it runs on.
 normalise() {
 	sed -E -e 's/-p [0-9]{4,5}/-p PORT/; s/127\.0\.0\.1:[0-9]+/127.0.0.1:PORT/' \
 		-e 's/ [0-9.]+ s( |$)/ T s\1/g; s/\([0-9]+ s ago\)/(T s ago)/' \
@@ -21,7 +21,7 @@ normalise() {
 		-e 's/[A-Za-z0-9.-]+\[[0-9]+\]/NAME[PID]/g; s/(asked by +)[^,]+, process [0-9]+/\1NAME, process PID/' \
 		-e 's/request( +)[0-9a-f]{16}/request\1ID/; s/by [^ ]+ on [^ ]+$/by NAME on TTY/' \
 		-e 's# /[^ ]*/holdfast\.conf# /CONF#g' \
-		-e '/db: decided;/d' -e 's/order [0-9]+/order N/; s/ +/ /g'
+		-e 's/TIME\.[0-9]+/TIME/; s/(view|since|after|in) [0-9.]+/\1 N/g' -e 's/order [0-9]+/order N/; s/ +/ /g'
 }
 
 # The fenced blocks of language $1, one after the other.
@@ -32,7 +32,14 @@ blocks() {
 @test "the transcript is what the demo prints" {
 	blocks console | normalise >"$BATS_TEST_TMPDIR/readme"
 	(cd "$root" && tests/demo/demo.sh) 3>&- | sed 1d | normalise >"$BATS_TEST_TMPDIR/demo"
-	diff "$BATS_TEST_TMPDIR/readme" "$BATS_TEST_TMPDIR/demo"
+	cd "$BATS_TEST_TMPDIR"
+	cat demo
+	sed -E '/^# (Machines a and b|Skipped)/,$d' demo | sed '$d' | diff readme -
+	! grep '^# Skipped' demo || skip "no cluster can be made here"
+	# The lines of two machines race, so only their presence counts.
+	blocks shell-session | normalise >excerpt
+	[ -s excerpt ]
+	diff /dev/null <(grep -Fxv -f demo excerpt)
 }
 
 @test "the commands of the tour run" {

@@ -2,21 +2,21 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # demo.sh - the main job on simulated devices: fence a machine and prove it, tell a wrong password
-# from a dead BMC, catch a BMC that lies, fall back to two power strips, and to a human. Then a database moves
-# from a killed node to the other (lock.bash).
+# from a dead BMC, catch a BMC that lies, fall back to two power strips, and to a human. Then a cluster
+# forms and is split, and its database moves (cluster.bash).
 #
 # `make demo` runs it; README.md shows what it prints, and a test compares the two. Everything is
-# on loopback and in a temporary folder, and ends with the script.
+# on loopback or in namespaces, lies in a temporary folder, and ends with the script.
 set -eu
 cd "$(dirname "$0")/../.."
 # shellcheck source=tests/demo/world.bash
 source tests/demo/world.bash
-# shellcheck source=tests/demo/lock.bash
-source tests/demo/lock.bash
+# shellcheck source=tests/demo/cluster.bash
+source tests/demo/cluster.bash
 background=
 finish() {
 	[ -z "$background" ] || kill "$background" 2>/dev/null || true
-	lock_stop
+	cluster_stop
 	world_stop
 }
 trap finish EXIT
@@ -65,4 +65,4 @@ cat "$dir/answer"
 say "What happened is on record."
 try holdfast fence history --last 6 node3 node4
 
-lock_demo
+cluster_demo
