@@ -14,7 +14,7 @@
  *  4. Two different marks of one epoch are a conflict. Nothing of that epoch is granted or held any more.
  *  5. Where the cluster has a key, a grant waits until every live node has told its mark back. The incumbent,
  *     who was granted the epoch before, does not wait. Without a key nobody waits: who is fast enough to need
- *     this rule can forge a heartbeat as well. For named locks, a node that clusterd's view has lost does not
+ *     this rule can forge a heartbeat as well. For named locks, a node outside of clusterd's view does not
  *     count as alive: the disk would take longer to say so.
  *
  * Claim: two nodes that see each other alive are never granted the same epoch e, whatever the blocks show.

@@ -20,6 +20,7 @@
 #include "base/text.h"
 #include "host/clock.h"
 #include "host/json.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_off_io.h"
 #include "lockd/daemon/lockd_parts.h"
 
@@ -404,7 +405,13 @@ void lock_ask_left(void *context, const char *left)
 
 	snprintf(ask->left, sizeof ask->left, "%s", left ? left : "");
 	if (left) {
+		const int is_ejected = ask->guard && ask->guard->guard->core.memory.is_ejected;
+		struct lockd *lockd = ask->locks->lockd;
+
 		lock_say_left(ask, left);
+		/* Its caches can never be written, and clusterd would wait for that before the reboot (S10). */
+		if (is_ejected && lockd->options.cluster)
+			lockd_give_up(lockd, "it was ejected, and cannot free its data disks");
 		return;
 	}
 	if (ask->is_old) {

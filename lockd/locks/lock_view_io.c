@@ -134,7 +134,8 @@ void lock_view_run(struct rpc_call *call)
 		rpc_call_fail(call, &err);
 		return;
 	}
-	lockd_of(call)->witness.lost = view.lost & ~view.members;
+	/* Not the lost alone: a proof by power ends a loss before the disks show any silence. */
+	lockd_of(call)->witness.lost = view.since ? ~view.members : 0;
 	cluster->told_at.ns = member_number(call->request, "at_ns");
 	cluster->has_called = 1;
 	snprintf(cluster->closed, sizeof cluster->closed, "%s",

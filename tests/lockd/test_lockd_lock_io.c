@@ -297,6 +297,7 @@ static void run(struct rpc_call *call, const char *op)
 	const struct lockd_op *ops = lockd_lock_part.ops;
 
 	call->owner = &lockd;
+	call->op = op;
 	call->pid = getpid();
 	while (strcmp(ops->name, op) != 0)
 		ops++;
