@@ -166,6 +166,10 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	await b '.locks == []'
 	apply "s|LOCK_LUN .*|LOCK_LUN $PWD/new.disk|"
 	eventually lockd_is a '.disks[0].url | endswith("new.disk")'
+	want a db
+	says a db 'holdfast pr clear'
+	ends a db
+	on a holdfast pr clear --for-real -y --register --key 0x1 "$(nodes url data)"
 	holds a db
 }
 
