@@ -87,14 +87,25 @@ static void peers_told(void *context, const json_t *answer, const struct err *er
 	peers_look(context, now);
 }
 
+/* While all peers answer and were seen within M, no answer of lockd would change anything. */
+static int is_in_doubt(const struct clusterd *daemon, mono_t now)
+{
+	FOR_EACH_NODE (n, daemon->conf->node_set & ~node_bit(daemon->self))
+		if (daemon->node.channels[n].best != CHANNEL_UP ||
+		    mono_diff_ms(channel.peers[n].changed_at, now) >= daemon->conf->member_ms)
+			return 1;
+	return 0;
+}
+
 static void tick(struct clusterd *daemon, mono_t now)
 {
 	struct err err;
 
 	if (!daemon->conf->disks_count)
 		return;
-	if (channel.is_asking ||
-	    rpc_link_ask(&channel.link, "peers", NULL, peers_told, daemon, &err))
+	if (channel.is_asking || !is_in_doubt(daemon, now) ||
+	    rpc_link_ask(&channel.link, "peers", json_pack("{s:b}", "brief", 1), peers_told, daemon,
+			 &err))
 		peers_look(daemon, now);
 	else
 		channel.is_asking = 1;

@@ -51,17 +51,19 @@ static struct {
 
 /* ---- the ring ---- */
 
-/* The slot of the newest entry. Its index is 0 if there is none. */
+/* The slot of the newest entry. Its index is 0 if there is none. One pass, for each packet leads here. */
 static unsigned ring_newest(const struct clusterd *daemon, uint64_t *index)
 {
+	const struct log *log = &daemon->node.log.log;
+	struct bytes_in in = bytes_in(log->entries, log->bytes);
 	struct log_entry entry;
 	unsigned newest = 0;
 
 	*index = 0;
-	for (unsigned slot = 0; slot < RING_KEYS; slot++)
-		if (log_get(daemon, KEY_EVENTS + slot, &entry) && entry.index > *index) {
+	while (log_entry_in(&in, &entry) && entry.index <= log->committed)
+		if (entry.key >= KEY_EVENTS && entry.key < KEY_EVENTS + RING_KEYS) {
 			*index = entry.index;
-			newest = slot;
+			newest = entry.key - KEY_EVENTS;
 		}
 	return newest;
 }

@@ -88,8 +88,14 @@ static void request_done(void *context, const json_t *answer, const struct err *
 	struct paxos_block blocks[VIEW_NODES_MAX];
 	struct request *request = context;
 
-	for (size_t i = 0; i < VIEW_NODES_MAX; i++)
-		store_text_in(json_string_value(json_array_get(texts, i)), &blocks[i]);
+	for (size_t i = 0; i < VIEW_NODES_MAX; i++) {
+		const json_t *text = json_array_get(texts, i);
+
+		if (i > 0 && json_is_true(text))
+			blocks[i] = blocks[i - 1];
+		else
+			store_text_in(json_string_value(text), &blocks[i]);
+	}
 	if (err)
 		request->arbiter->why = *err;
 	node_arbiter_done(disks.daemon, request->identity, err ? err->rc : 0, blocks);

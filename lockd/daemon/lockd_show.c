@@ -122,7 +122,14 @@ static json_t *peer_json(struct lockd *lockd, uint16_t node, const struct hb_pee
 	return object;
 }
 
-static json_t *peers_json(struct lockd *lockd)
+static json_t *peer_brief_json(uint16_t node, const struct hb_peer *peer)
+{
+	return json_pack("{s:i, s:I, s:b}", "node", (int)node, "unchanged_ms",
+			 (json_int_t)mono_diff_ms(peer->changed_at, clock_now()), "was_alive",
+			 peer->was_alive);
+}
+
+static json_t *peers_json(struct lockd *lockd, int is_brief)
 {
 	json_t *array = json_array();
 
@@ -130,14 +137,17 @@ static json_t *peers_json(struct lockd *lockd)
 		const struct hb_peer *peer = hb_core_peer(hb_io_core(lockd->heartbeat), node);
 
 		if (node != lockd->config.node && peer->state != HB_PEER_NEVER)
-			json_array_append_new(array, peer_json(lockd, node, peer));
+			json_array_append_new(array, is_brief ? peer_brief_json(node, peer)
+							      : peer_json(lockd, node, peer));
 	}
 	return array;
 }
 
 static void peers(struct rpc_call *call)
 {
-	rpc_call_ok(call, json_pack("{s:o}", "peers", peers_json(lockd_of(call))));
+	const int is_brief = json_is_true(json_object_get(call->request, "brief"));
+
+	rpc_call_ok(call, json_pack("{s:o}", "peers", peers_json(lockd_of(call), is_brief)));
 }
 
 static void status(struct rpc_call *call)
@@ -159,7 +169,7 @@ static void status(struct rpc_call *call)
 	json_object_set_new(answer, "watchdog", lockd_watch_json(lockd));
 	put_timing(lockd, answer);
 	json_object_set_new(answer, "disks", lockd_disks_json(lockd));
-	json_object_set_new(answer, "peers", peers_json(lockd));
+	json_object_set_new(answer, "peers", peers_json(lockd, 0));
 	json_object_set_new(answer, "clients", json_integer(rpc_server_clients(lockd->server)));
 	for (size_t i = 0; lockd_parts[i]; i++)
 		if (lockd_parts[i]->status)

@@ -183,6 +183,7 @@ static void blocks_answer(struct rpc_call *call, unsigned d, const uint8_t *data
 {
 	const struct hb_area *area = &lockd_of(call)->disks[d].area;
 	json_t *blocks = json_array();
+	char before[STORE_TEXT_BYTES] = "";
 	int is_ours = 0;
 
 	for (uint16_t n = 1; n <= nodes_of(area); n++, data += area->layout.arbiter_bytes) {
@@ -203,8 +204,15 @@ static void blocks_answer(struct rpc_call *call, unsigned d, const uint8_t *data
 		}
 		is_ours |= verdict == RECORD_OK;
 		store_text_out(text, &block);
-		json_array_append_new(blocks,
-				      verdict == RECORD_OK ? json_string(text) : json_null());
+		if (verdict != RECORD_OK) {
+			json_array_append_new(blocks, json_null());
+			before[0] = '\0';
+		} else if (strcmp(text, before) == 0) {
+			json_array_append_new(blocks, json_true());
+		} else {
+			json_array_append_new(blocks, json_string(text));
+			memcpy(before, text, sizeof before);
+		}
 	}
 	if (!is_ours)
 		store_of(lockd_of(call), d)->foreign_at = clock_now();

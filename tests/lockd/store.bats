@@ -51,7 +51,7 @@ put() {
 	count=$(blocks a | jq '.blocks | length')
 	at=$(grep -abo HFar disk1 | tail -"$count" | head -1 | cut -d: -f1)
 	dd if=/dev/zero of=disk1 bs=512 seek=$((at / 512)) count=1 conv=notrunc,fsync status=none
-	blocks b | jq -e '.blocks[0] == null and .blocks[1] != null'
+	blocks b | jq -e '.blocks[0] == null and (.blocks[1] | type) == "string" and .blocks[2] == true'
 	put 1 "$block"
 	blocks b | jq -e '.blocks | all'
 }
