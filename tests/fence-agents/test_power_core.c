@@ -252,6 +252,18 @@ static void test_off_reads_back(void **state)
 	       "125 ok off proven off-proven\n");
 }
 
+static void test_off_is_seen_soon(void **state)
+{
+	struct run run = run_new(POWER_ON, POWER_ON);
+	struct power_core_config config = config_for(POWER_OP_OFF, 1);
+
+	(void)state;
+	config.power_timeout_ms = 5000;
+	run.device.lag_ms = 1050;
+	run_op(&run, &config);
+	assert_non_null(strstr(run.trace, "\n1106 ok off"));
+}
+
 static void test_off_commands_a_plug_that_is_off(void **state)
 {
 	struct run run = run_new(POWER_OFF, POWER_ON);
@@ -697,6 +709,7 @@ int main(void)
 		cmocka_unit_test(test_status_of_two_is_partial),
 		cmocka_unit_test(test_status_unknown_proves_nothing),
 		cmocka_unit_test(test_off_reads_back),
+		cmocka_unit_test(test_off_is_seen_soon),
 		cmocka_unit_test(test_off_commands_a_plug_that_is_off),
 		cmocka_unit_test(test_lying_device_is_never_off),
 		cmocka_unit_test(test_one_of_two_off_is_partial),
