@@ -31,15 +31,16 @@ static struct tally tally_of(const struct cluster_conf *conf, unsigned nodes, un
 }
 
 /* Of equal votes, the better half has more nodes, or else the coordinator. */
-static struct forecast_span decide_span(uint32_t member_ms, const struct tally *side,
+static struct forecast_span decide_span(const struct cluster_conf *conf, const struct tally *side,
 					const struct tally *lost)
 {
+	const uint32_t member_ms = conf->member_ms;
 	int64_t beat_ms = side->votes == lost->votes ? timing_beat_ms(member_ms) : 0;
 	int is_even = side->nodes == lost->nodes;
 	int is_worse = is_even ? lost->has_coordinator : side->nodes < lost->nodes;
 	int is_better = is_even ? side->has_coordinator : side->nodes > lost->nodes;
 
-	return (struct forecast_span){ is_worse ? beat_ms : 0,
+	return (struct forecast_span){ is_worse && !conf->disks_count ? beat_ms : 0,
 				       (is_better ? 0 : beat_ms) + member_ms };
 }
 
@@ -77,7 +78,7 @@ void forecast_make(struct forecast *forecast, const struct cluster_conf *conf,
 		.why = whys[rule],
 		.goes_on = rule <= FORECAST_ARBITER,
 		.detect = { conf->member_ms, conf->member_ms },
-		.decide = decide_span(conf->member_ms, &side, &lost),
+		.decide = decide_span(conf, &side, &lost),
 		.start = { 0, conf->member_ms },
 		.reset_ms = latest_ms,
 	};

@@ -8,7 +8,8 @@
  * ---- The chain, from the last sign of life; M, H and L are those of timing_cluster.h ----
  *
  *  1. detect  M of silence on all channels.
- *  2. decide  The better side claims at once, and the other half after H. A claim has a budget of M.
+ *  2. decide  The better side claims at once, and the other half after H, unless a lock disk shows that the
+ *             better one has stopped. A claim has a budget of M.
  *  3. prove   By reservation: the time of the disks. By power: the time of the device, and the drain.
  *             By watchdog: L + STOP_TIMEOUT + W + g and the drain, stretched by the drift.
  *  4. start   The proof is written to the log of every member. That has a budget of M too.

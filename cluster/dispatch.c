@@ -134,6 +134,7 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.now = node->now,
 		.beat_at = node->beat_at,
 		.woke_late = node->woke_late,
+		.stalled = node->stalled,
 		.lagging = node->log.lagging,
 		.ended = node->takeover.ended,
 		.has_power = node->takeover.config.has_power,
@@ -503,6 +504,12 @@ int dispatch_append(struct dispatch *node, mono_t now, struct log_entry *entry)
 		rc = log_core_append(&node->log, entry);
 	event_end(node);
 	return rc;
+}
+
+void dispatch_stalled(struct dispatch *node, mono_t now, nodes_t stalled)
+{
+	node->stalled = stalled;
+	dispatch_tick(node, now);
 }
 
 void dispatch_first_settings(struct dispatch *node, const struct view_settings *settings)

@@ -100,6 +100,7 @@ struct dispatch {
 	int is_unsettled; /* a core has learned something since the others were stepped */
 	int woke_late, has_ended;
 	nodes_t awaited, diverged; /* as told */
+	nodes_t stalled;
 	/* Messages. */
 	uint64_t serial;
 	uint32_t beat;
@@ -143,6 +144,9 @@ void dispatch_fence_unreserved(struct dispatch *node, mono_t now, uint64_t token
 /* See log_core_append(); RC_STATE also without quorum. The entry is acknowledged when
  * DISPATCH_COMMITTED reaches its index while this node has stayed coordinator in every view. */
 int dispatch_append(struct dispatch *node, mono_t now, struct log_entry *entry);
+
+/* See view_facts.stalled. It holds until the next call. */
+void dispatch_stalled(struct dispatch *node, mono_t now, nodes_t stalled);
 
 /* Other settings for a first view: the identity of an arbiter is known only when it has answered. */
 void dispatch_first_settings(struct dispatch *node, const struct view_settings *settings);

@@ -278,7 +278,10 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	plan->is_due = view_differs(view, next) || core->has_claimed || census.pending & serving;
 	/* Nodes that we do not hear may be the better side. It gets the first try. */
 	plan->is_worse = clique_best(&graph, view->members) != plan->clique;
-	plan->turn = turn_among(core, heirs) + plan->is_worse;
+	plan->turn = turn_among(core, heirs);
+	/* Not if the lock disk shows none of them. If that is wrong, both claim, and one wins (S2). */
+	if (view->members & ~plan->clique & (facts->heard | ~facts->stalled))
+		plan->turn += plan->is_worse;
 	plan->is_disputed = 0;
 	FOR_EACH_NODE (n, plan->clique)
 		if (view->members & ~(plan->clique | core->reports[n].suspects))

@@ -3,7 +3,7 @@
  * disk_channel_io.c - the part of clusterd that shows whether a peer still writes its slot on the lock disks.
  *
  * Caller: the list of parts. The channel carries no message, and no decision waits for it. It tells a node that is
- * cut off from one that is dead.
+ * cut off from one that is dead, and a dead one gets no head start in the claim for the next view.
  */
 #include "cluster/daemon/clusterd.h"
 #include "host/clock.h"
@@ -19,6 +19,7 @@ struct disk_peer {
 static struct {
 	struct rpc_link link;
 	int is_asking;
+	nodes_t unheard; /* members with all other channels down */
 	struct disk_peer peers[VIEW_SLOTS];
 } channel;
 
@@ -73,18 +74,25 @@ static void peers_told(void *context, const json_t *answer, const struct err *er
 {
 	const json_t *peers = json_object_get(answer, "peers");
 	const mono_t now = clock_now();
+	struct clusterd *daemon = context;
+	nodes_t stalled = 0;
 
 	(void)err;
 	channel.is_asking = 0;
 	for (size_t i = 0; i < json_array_size(peers); i++) {
 		const json_t *peer = json_array_get(peers, i);
 		const json_int_t node = member_number(peer, "node");
+		const json_int_t unchanged_ms = member_number(peer, "unchanged_ms");
 
-		if (node >= 1 && node <= VIEW_NODES_MAX && member_is_true(peer, "was_alive"))
-			channel.peers[node].changed_at = mono_add_ms(
-				now, -member_number(peer, "unchanged_ms"));
+		if (node < 1 || node > VIEW_NODES_MAX || !member_is_true(peer, "was_alive"))
+			continue;
+		channel.peers[node].changed_at = mono_add_ms(now, -unchanged_ms);
+		/* Its write and our lockd's read each take up to M / 4. */
+		if (unchanged_ms > daemon->conf->member_ms / 2)
+			stalled |= node_bit((unsigned)node);
 	}
-	peers_look(context, now);
+	node_stalled(daemon, stalled);
+	peers_look(daemon, now);
 }
 
 /* While all peers answer and were seen within M, no answer of lockd would change anything. */
@@ -109,6 +117,19 @@ static void tick(struct clusterd *daemon, mono_t now)
 		peers_look(daemon, now);
 	else
 		channel.is_asking = 1;
+}
+
+/* The moment at which a peer is missed is the one at which the answer matters. */
+static void changed(struct clusterd *daemon)
+{
+	const nodes_t before = channel.unheard;
+
+	channel.unheard = 0;
+	FOR_EACH_NODE (n, daemon->view->members & ~node_bit(daemon->self))
+		if (daemon->node.channels[n].best == CHANNEL_DOWN)
+			channel.unheard |= node_bit(n);
+	if (channel.unheard & ~before)
+		tick(daemon, clock_now());
 }
 
 static void status_add(struct clusterd *daemon, json_t *status)
@@ -138,5 +159,6 @@ static int begin(struct clusterd *daemon, struct err *err)
 const struct clusterd_part disk_channel_part = {
 	.begin = begin,
 	.tick = tick,
+	.changed = changed,
 	.status = status_add,
 };

@@ -171,6 +171,9 @@ void node_fence_done(struct clusterd *daemon, const struct takeover_action *ask,
 void node_fence_unreserved(struct clusterd *daemon, const struct takeover_action *ask,
 			   const char *why);
 
+/* These peers seem not to write to the lock disk any more. */
+void node_stalled(struct clusterd *daemon, nodes_t stalled);
+
 /* ---- dependants (lease_io.c) ---- */
 
 /* Something under this name is about to rest on the lease, until lease_detach(). That outlives the process: whoever

@@ -346,6 +346,12 @@ int node_receive(struct clusterd *daemon, unsigned from, unsigned channel, const
 	return dispatch_receive(&daemon->node, clock_now(), from, channel, data, bytes);
 }
 
+void node_stalled(struct clusterd *daemon, nodes_t stalled)
+{
+	if (node.is_running && stalled != daemon->node.stalled)
+		dispatch_stalled(&daemon->node, clock_now(), stalled);
+}
+
 void node_arbiter_done(struct clusterd *daemon, uint64_t identity, int rc,
 		       const struct paxos_block *blocks)
 {

@@ -162,7 +162,7 @@ static void the_chain_adds_up(void **state)
 	forecast_make(&it, &conf, &failure);
 	assert_false(it.proofs[FORECAST_RESERVATION].is_possible);
 	assert_true(it.proofs[FORECAST_POWER].is_possible);
-	assert_int_equal(it.proofs[FORECAST_POWER].total.least_ms, 2000 + 500 + 500);
+	assert_int_equal(it.proofs[FORECAST_POWER].total.least_ms, 2000 + 500);
 	assert_int_equal(it.proofs[FORECAST_POWER].total.most_ms, 2000 + 2500 + 500 + 2000);
 	assert_int_equal(it.proofs[FORECAST_WATCHDOG].prove.least_ms,
 			 5000 + 5000 + 3000 + 1000 + 500);

@@ -55,6 +55,35 @@ static int does(struct view_core *core, const struct report *report, enum view_a
 	return 0;
 }
 
+/* When n2 claims, if it never hears its coordinator. */
+static int64_t claims_at_ms(nodes_t stalled)
+{
+	struct view_config config = { .self = 2, .nodes = 3, .incarnation = 12, .member_ms = 2000 };
+	struct view_facts facts = { .stalled = stalled,
+				    .arbiters_working = 1,
+				    .store = { .version.identity = 22, .is_trusted = 1 } };
+	struct view view = pair;
+	struct view_core core;
+	struct view_out out;
+
+	view.settings.arbiters[0] = 31;
+	view_core_init(&core, start, &config);
+	view_core_view(&core, &view);
+	while (!core.is_claiming && mono_diff_ms(start, facts.now) < 20000) {
+		facts.now = facts.beat_at = mono_add_ms(facts.now, 100);
+		view_core_step(&core, &facts, &out);
+	}
+	assert_true(core.is_claiming);
+	return mono_diff_ms(start, facts.now);
+}
+
+static void stalled_coordinator_gets_no_head_start(void **state)
+{
+	(void)state;
+	assert_int_equal(claims_at_ms(0) - claims_at_ms(node_bit(1)), 500);
+	assert_int_equal(claims_at_ms(0), claims_at_ms(node_bit(3)));
+}
+
 static void untrusted_store_renews_no_lease(void **state)
 {
 	struct report report = { .incarnation = 13, .epoch = 5, .store.version.identity = 22 };
@@ -139,6 +168,7 @@ static void late_chunk_makes_no_copy_whole(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(stalled_coordinator_gets_no_head_start),
 		cmocka_unit_test(untrusted_store_renews_no_lease),
 		cmocka_unit_test(no_decree_while_another_proposes),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),
