@@ -7,7 +7,6 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/param.h>
 
 #include "base/rc.h"
 #include "base/text.h"
@@ -468,6 +467,8 @@ static void event_take(struct lock_core *core, const struct lock_event *event, s
 static void held_age(struct lock_core *core, struct lock_job *job, struct lock_out *out)
 {
 	const enum lock_why why = core->config.is_clustered ? LOCK_WHY_VIEW : LOCK_WHY_LEASE;
+	const uint32_t half_ms = core->view.stop_ms / 2;
+	const uint32_t grace_ms = half_ms > LOCK_STOP_GRACE_MS ? half_ms : LOCK_STOP_GRACE_MS;
 
 	if (job->stage == LOCK_STAGE_KILL)
 		return;
@@ -477,10 +478,8 @@ static void held_age(struct lock_core *core, struct lock_job *job, struct lock_o
 		job->why = why;
 		job->stage = LOCK_STAGE_ENDING;
 		/* During a halt the lease is still renewed. */
-		job->again = core->config.is_clustered
-				     ? mono_add_ms(core->now,
-						   MAX(core->view.stop_ms / 2, LOCK_STOP_GRACE_MS))
-				     : MONO_NEVER;
+		job->again = core->config.is_clustered ? mono_add_ms(core->now, grace_ms)
+						       : MONO_NEVER;
 		lock_action_add(out, LOCK_ACTION_END, job);
 	} else if (job->stage == LOCK_STAGE_ENDING && mono_reached(core->now, job->again)) {
 		lock_job_kill(job, out, job->why);
