@@ -26,12 +26,13 @@ pairs() {
 }
 
 # With "off" it need not wait for the power to come back, as clusterd does not.
+# Only two nodes have a device: to probe 16 on 16 nodes takes minutes.
 pacemaker_cib() {
 	local n
 	echo "<cib validate-with='pacemaker-3.9' admin_epoch='1' epoch='1' num_updates='0'><configuration>"
 	echo "<crm_config><cluster_property_set id='all'>$(pairs all stonith-action=off startup-fencing=false)"
 	echo "</cluster_property_set></crm_config><nodes/><resources>"
-	for n in $(seq "$1"); do
+	for n in 1 2; do
 		echo "<primitive id='bmc$n' class='stonith' type='fence_ipmi'><instance_attributes id='of$n'>"
 		pairs "of$n" "ip=10.13.0.$((100 + n))" username=admin password=secret "pcmk_host_list=node$n"
 		echo "</instance_attributes></primitive>"
@@ -61,7 +62,7 @@ pacemaker() {
 	mkdir -m 700 "$NODES/corosync"
 	head -c 256 /dev/urandom >"$NODES/corosync/authkey"
 	corosync_conf "$2" >"$NODES/corosync/corosync.conf"
-	pacemaker_cib "$2" >"$NODES/cib.xml"
+	pacemaker_cib >"$NODES/cib.xml"
 	for n in $(seq "$2"); do pacemaker_boot "$n"; done
 	pacemaker_settles "$2"
 }
