@@ -78,6 +78,12 @@ static int ip_check(struct cluster_parse *p, const char *value)
 
 static int url_check(struct cluster_parse *p, const char *value)
 {
+	const char *percent = strchr(value, '%');
+
+	/* A URL is shown to all who may look. */
+	if (value[0] != '/' && percent && strchr(percent, '@'))
+		return FAIL(p, "put it into /etc/holdfast/chap", "%s: has a password",
+			    conf_word(&p->reader, 0));
 	if (value[0] == '/' || strncmp(value, "iscsi://", 8) == 0)
 		return 0;
 	return FAIL(p, "write an absolute path, or iscsi://HOST/IQN/LUN", "%s: not a disk",

@@ -153,6 +153,9 @@ static void decree_run(struct clusterd *daemon, struct rpc_call *call)
 	if (request.declared_off)
 		command_tell(daemon, call, "asks to go on, and vouches for the end of",
 			     request.declared_off);
+	else if (request.kind == VIEW_OVERRIDE)
+		command_tell(daemon, call, "asks to go on without quorum on",
+			     node_bit(daemon->self));
 	else
 		command_tell(daemon, call, "forms the cluster of", daemon->conf->node_set);
 	clusterd_call_keep(&decree.call, call);
