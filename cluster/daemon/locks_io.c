@@ -19,8 +19,8 @@
 static struct {
 	struct rpc_link link;
 	int is_asking;
-	int is_due;	/* ask, also if there is nothing new to tell */
-	int is_refused; /* the alarm is raised */
+	int is_due;	       /* ask, also if there is nothing new to tell */
+	int is_refused;	       /* the alarm is raised */
 	json_t *told, *answer; /* the last ones on this connection; NULL: none */
 } locks;
 
@@ -64,9 +64,11 @@ static json_t *closed_json(const struct clusterd *daemon)
 	if (clusterd_is_paused(daemon, daemon->self))
 		return json_string("this node is paused");
 	if (!has_disk_of_view(daemon))
-		return json_string("the lock disk of this node is not known to be that of the cluster");
+		return json_string(
+			"the lock disk of this node is not known to be that of the cluster");
 	if (unseen)
-		return json_sprintf("the lock disk shows no lockd of %.100s yet", clusterd_list(daemon, unseen, &list));
+		return json_sprintf("the lock disk shows no lockd of %.100s yet",
+				    clusterd_list(daemon, unseen, &list));
 	return NULL;
 }
 
@@ -78,8 +80,12 @@ static json_t *proofs_json(const struct clusterd *daemon)
 		const struct clusterd_proof proof = proof_of(daemon, n);
 
 		if (proof.resources & TAKEOVER_PROCESSES)
-			json_array_append_new(proofs, json_pack("{s:i, s:I, s:s}", "node", (int)n, "epoch", (json_int_t)proof.epoch,
-				"means", proof_means_word(proof.means[__builtin_ctz(TAKEOVER_PROCESSES)])));
+			json_array_append_new(
+				proofs,
+				json_pack("{s:i, s:I, s:s}", "node", (int)n, "epoch",
+					  (json_int_t)proof.epoch, "means",
+					  proof_means_word(
+						  proof.means[__builtin_ctz(TAKEOVER_PROCESSES)])));
 	}
 	return proofs;
 }
@@ -89,21 +95,25 @@ static json_int_t stop_ms(const struct clusterd *daemon)
 {
 	const struct clusterd_lease *lease = &daemon->lease;
 
-	return mono_is_never(lease->stop_by) ? daemon->conf->stop_ms : mono_diff_ms(lease->until, lease->stop_by);
+	return mono_is_never(lease->stop_by) ? daemon->conf->stop_ms
+					     : mono_diff_ms(lease->until, lease->stop_by);
 }
 
 static json_t *view_json(const struct clusterd *daemon, int is_attached)
 {
 	const struct clusterd_lease *lease = &daemon->lease;
 	const struct view *view = daemon->view;
-	json_t *fields = json_pack("{s:i, s:I, s:i, s:i, s:o}", "node", (int)daemon->self, "epoch", (json_int_t)view->epoch,
-		"members", view->members, "lost", view->lost, "proofs", proofs_json(daemon));
+	json_t *fields = json_pack("{s:i, s:I, s:i, s:i, s:o}", "node", (int)daemon->self, "epoch",
+				   (json_int_t)view->epoch, "members", view->members, "lost",
+				   view->lost, "proofs", proofs_json(daemon));
 
 	json_object_set_new(fields, "since", json_integer((json_int_t)lease->since));
 	json_object_set_new(fields, "until_ns", json_integer(lease->until.ns));
 	json_object_set_new(fields, "stop_by_ns", json_integer(lease->stop_by.ns));
 	json_object_set_new(fields, "stop_ms", json_integer(stop_ms(daemon)));
-	json_object_update_new(fields, json_pack("{s:b, s:b, s:o*}", "stop", stop_reason(daemon) != NULL, "attached", is_attached, "closed", closed_json(daemon)));
+	json_object_update_new(fields,
+			       json_pack("{s:b, s:b, s:o*}", "stop", stop_reason(daemon) != NULL,
+					 "attached", is_attached, "closed", closed_json(daemon)));
 	return fields;
 }
 
@@ -122,7 +132,8 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	json_decref(locks.answer);
 	locks.answer = json_deep_copy(answer);
 	daemon->is_ejected |= member_is_true(answer, "ejected");
-	if (!member_is_true(locks.told, "attached") && json_is_false(json_object_get(answer, "resting")))
+	if (!member_is_true(locks.told, "attached") &&
+	    json_is_false(json_object_get(answer, "resting")))
 		lease_detach(daemon, DEPENDANT);
 	daemon->has_changed = 1;
 }
@@ -137,7 +148,8 @@ static void view_tell(struct clusterd *daemon)
 	/* A restarted clusterd has its lease before it has read its view. */
 	if (daemon->view->epoch < daemon->lease.since && !daemon->lease.stop)
 		return;
-	fields = view_json(daemon, member_is_true(locks.answer, "wanted") && daemon->lease.is_held &&
+	fields = view_json(daemon, member_is_true(locks.answer, "wanted") &&
+					   daemon->lease.is_held &&
 					   lease_attach(daemon, DEPENDANT, &err) == 0);
 	if (!locks.is_due && json_equal(fields, locks.told)) {
 		json_decref(fields);
@@ -174,7 +186,8 @@ static void tick(struct clusterd *daemon, mono_t now)
 	if (!daemon->conf->disks_count && !lease_is_attached(daemon, DEPENDANT))
 		return;
 	if (!locks.link.client)
-		rpc_link_ask(&locks.link, "subscribe", json_pack("{s:[s]}", "events", "view"), NULL, NULL, &err);
+		rpc_link_ask(&locks.link, "subscribe", json_pack("{s:[s]}", "events", "view"), NULL,
+			     NULL, &err);
 	/* Under a lease each renewal asks anyway. */
 	if (!daemon->lease.is_held || !locks.told)
 		heard(daemon, NULL);
@@ -188,7 +201,8 @@ static void lease_run(struct clusterd *daemon, struct rpc_call *call)
 	const char *why = stop_reason(daemon);
 	struct err err;
 
-	if (!why && (!lease_is_attached(daemon, DEPENDANT) || nodes_have(daemon->view->lost, daemon->self) ||
+	if (!why && (!lease_is_attached(daemon, DEPENDANT) ||
+		     nodes_have(daemon->view->lost, daemon->self) ||
 		     member_number(call->request, "epoch") < (json_int_t)daemon->lease.since))
 		why = "its lock does not rest on this node's lease";
 	if (why) {
@@ -196,8 +210,9 @@ static void lease_run(struct clusterd *daemon, struct rpc_call *call)
 		rpc_call_fail(call, &err);
 		return;
 	}
-	rpc_call_ok(call, json_pack("{s:I, s:I, s:I}", "until_ns", (json_int_t)daemon->lease.stop_by.ns,
-		"term_left_ms", stop_ms(daemon), "kill_left_ms", stop_ms(daemon) / 2));
+	rpc_call_ok(call, json_pack("{s:I, s:I, s:I}", "until_ns",
+				    (json_int_t)daemon->lease.stop_by.ns, "term_left_ms",
+				    stop_ms(daemon), "kill_left_ms", stop_ms(daemon) / 2));
 }
 
 static void status_add(struct clusterd *daemon, json_t *status)
@@ -220,13 +235,19 @@ static void event_note(struct clusterd *daemon, const json_t *event)
 	for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
 		explains |= member_is(event, "event", kinds[i]);
 	if (explains && locks.answer)
-		rpc_link_ask(&locks.link, "say", json_pack("{s:s}", "text", member_text(event, "text")), NULL, NULL, &err);
+		rpc_link_ask(&locks.link, "say",
+			     json_pack("{s:s}", "text", member_text(event, "text")), NULL, NULL,
+			     &err);
 }
 
 static int begin(struct clusterd *daemon, struct err *err)
 {
 	(void)err;
-	locks.link = (struct rpc_link){ .loop = &daemon->loop, .daemon = &lockd_daemon, .heard = heard, .ended = link_ended, .context = daemon };
+	locks.link = (struct rpc_link){ .loop = &daemon->loop,
+					.daemon = &lockd_daemon,
+					.heard = heard,
+					.ended = link_ended,
+					.context = daemon };
 	tick(daemon, clock_now());
 	return 0;
 }

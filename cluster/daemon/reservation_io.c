@@ -37,10 +37,12 @@ struct exclusion {
 static struct rpc_link lockd;
 static struct exclusion *exclusions;
 
-static json_t *fields_make(const struct clusterd *daemon, const char *lock, unsigned node, uint64_t epoch)
+static json_t *fields_make(const struct clusterd *daemon, const char *lock, unsigned node,
+			   uint64_t epoch)
 {
-	return json_pack("{s:s, s:i, s:I, s:s, s:i}", "name", lock, "node", (int)node, "epoch", (json_int_t)epoch,
-		"by", "clusterd", "wait_ms", (int)timing_view_claim_ms(daemon->conf->member_ms));
+	return json_pack("{s:s, s:i, s:I, s:s, s:i}", "name", lock, "node", (int)node, "epoch",
+			 (json_int_t)epoch, "by", "clusterd", "wait_ms",
+			 (int)timing_view_claim_ms(daemon->conf->member_ms));
 }
 
 /* ---- on the coordinator ---- */
@@ -50,8 +52,10 @@ static rpc_done question_answered;
 static void question_pass_on(struct question *question, unsigned holder)
 {
 	struct exclusion *it = question->exclusion;
-	json_t *fields = json_pack("{s:s, s:s, s:s, s:I}", "on", clusterd_name(it->daemon, holder), "name", question->lock,
-		"node", clusterd_name(it->daemon, it->ask.node), "epoch", (json_int_t)it->ask.epoch);
+	json_t *fields = json_pack("{s:s, s:s, s:s, s:I}", "on", clusterd_name(it->daemon, holder),
+				   "name", question->lock, "node",
+				   clusterd_name(it->daemon, it->ask.node), "epoch",
+				   (json_int_t)it->ask.epoch);
 	struct err err;
 
 	question->is_passed_on = 1;
@@ -77,7 +81,9 @@ static void question_answered(void *context, const json_t *answer, const struct 
 		 nodes_have(it->daemon->view->members, (unsigned)holder))
 		question_pass_on(question, (unsigned)holder);
 	else if (!member_is(answer, "state", "excluded"))
-		err_set(&it->err, RC_BUSY, NULL, "lock %s: is held by node %d, which has not vouched for its disks", question->lock, (int)holder);
+		err_set(&it->err, RC_BUSY, NULL,
+			"lock %s: is held by node %d, which has not vouched for its disks",
+			question->lock, (int)holder);
 }
 
 static int is_first_of_lock(const struct cluster_conf *conf, unsigned g)
@@ -104,8 +110,11 @@ static int exclusion_begin(struct clusterd *daemon, const struct takeover_action
 	for (unsigned g = 0; g < conf->guards_count; g++) {
 		if (!is_first_of_lock(conf, g))
 			continue;
-		it->questions[g] = (struct question){ .exclusion = it, .lock = conf->guards[g].lock };
-		if (rpc_link_ask(&lockd, "exclude", fields_make(daemon, conf->guards[g].lock, ask->node, ask->epoch), question_answered, &it->questions[g], &err))
+		it->questions[g] = (struct question){ .exclusion = it,
+						      .lock = conf->guards[g].lock };
+		if (rpc_link_ask(&lockd, "exclude",
+				 fields_make(daemon, conf->guards[g].lock, ask->node, ask->epoch),
+				 question_answered, &it->questions[g], &err))
 			it->err = err;
 		else
 			it->open++;
@@ -118,12 +127,16 @@ static void exclusion_answer(struct exclusion *it)
 {
 	it->is_answered = 1;
 	if (it->open || it->err.rc) {
-		node_fence_done(it->daemon, &it->ask, PROOF_NONE, it->err.rc ? it->err.text : "lockd has not answered in time");
+		node_fence_done(it->daemon, &it->ask, PROOF_NONE,
+				it->err.rc ? it->err.text : "lockd has not answered in time");
 	} else if (it->unreserved) {
-		err_set(&it->err, RC_UNSUPPORTED, NULL, "lock %s: a data disk has no reservations, so another proof is needed", it->unreserved);
+		err_set(&it->err, RC_UNSUPPORTED, NULL,
+			"lock %s: a data disk has no reservations, so another proof is needed",
+			it->unreserved);
 		node_fence_unreserved(it->daemon, &it->ask, it->err.text);
 	} else {
-		node_fence_done(it->daemon, &it->ask, PROOF_PROVEN, "they are reserved without it, read back and drained");
+		node_fence_done(it->daemon, &it->ask, PROOF_PROVEN,
+				"they are reserved without it, read back and drained");
 	}
 }
 
@@ -152,14 +165,19 @@ static void exclusions_settle(struct clusterd *daemon)
 
 static void exclude_answered(void *context, const json_t *answer, const struct err *err)
 {
-	clusterd_call_end(context, json_pack("{s:s, s:O*}", "state", member_text(answer, "state"), "holder_node", json_object_get(answer, "holder_node")), err);
+	clusterd_call_end(context,
+			  json_pack("{s:s, s:O*}", "state", member_text(answer, "state"),
+				    "holder_node", json_object_get(answer, "holder_node")),
+			  err);
 	free(context);
 }
 
 static void exclude_run(struct clusterd *daemon, struct rpc_call *call)
 {
 	const json_t *request = call->request;
-	json_t *fields = fields_make(daemon, member_text(request, "name"), cluster_conf_node(daemon->conf, member_text(request, "node")), (uint64_t)member_number(request, "epoch"));
+	json_t *fields = fields_make(daemon, member_text(request, "name"),
+				     cluster_conf_node(daemon->conf, member_text(request, "node")),
+				     (uint64_t)member_number(request, "epoch"));
 	struct rpc_call **kept = calloc(1, sizeof(struct rpc_call *));
 	struct err err;
 
