@@ -18,8 +18,7 @@ enum {
 static struct {
 	struct holdfast_watchdog *client;
 	struct holdfast_watchdog_terms terms;
-	uint32_t published_ms; /* the W that peers count on */
-	struct err why;	       /* it was refused */
+	struct err why; /* it was refused */
 } watchdog;
 
 /* Clients, by the index of their names. */
@@ -87,7 +86,7 @@ static int watchdog_renew(struct clusterd *daemon, const struct view_action *lea
 		watchdog.client = client;
 		daemon->memory->armed_ms = deadline_ms;
 	}
-	return terms_check(watchdog.published_ms);
+	return terms_check(daemon->memory->published_ms);
 }
 
 /* Learn the terms. What a former clusterd has registered is taken over, with its deadline as it stands. */
@@ -107,15 +106,25 @@ static int watchdog_meet(struct clusterd *daemon)
 	return 0;
 }
 
+/* A new WATCHDOG_TIMEOUT reaches all members at once, and must not end them all. So an heir goes on with the watchdog
+ * that it had, or without one. Peers count on what is published, not on the configuration. */
 int lease_prepare(struct clusterd *daemon, uint32_t *watchdog_ms, struct err *err)
 {
+	struct memory *memory = daemon->memory;
 	uint32_t most_ms = daemon->conf->watchdog_ms;
 
 	if (most_ms && (watchdog_meet(daemon) || terms_check(most_ms))) {
-		*err = watchdog.why;
-		return err->rc;
+		const struct err why = watchdog.why;
+
+		most_ms = memory->published_ms;
+		if (!memory->member_since ||
+		    (most_ms && (watchdog_meet(daemon) || terms_check(most_ms)))) {
+			*err = why;
+			return err->rc;
+		}
+		clusterd_alarm(daemon, "watchdog", &why);
 	}
-	*watchdog_ms = watchdog.published_ms = most_ms ? watchdog.terms.device_ms : 0;
+	*watchdog_ms = memory->published_ms = most_ms ? watchdog.terms.device_ms : 0;
 	return 0;
 }
 
@@ -132,7 +141,7 @@ int lease_reset_machine(const struct clusterd *daemon)
 
 void lease_renew(struct clusterd *daemon, const struct view_action *action)
 {
-	int is_watched = watchdog.published_ms && !mono_is_never(action->stop_by);
+	int is_watched = daemon->memory->published_ms && !mono_is_never(action->stop_by);
 	int was_refused = watchdog.why.rc != 0;
 
 	if (!is_watched) {

@@ -23,6 +23,7 @@ struct memory {
 	struct store_version trusted;
 	uint32_t armed_ms; /* the deadline that is registered at watchdogd; 0: none */
 	struct lease_core lease;
+	uint32_t published_ms; /* the W that peers count on; 0: none */
 };
 
 /* RC_BUSY: another clusterd runs. The memory stays until the process ends. */

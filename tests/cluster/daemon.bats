@@ -130,3 +130,11 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	await a '.why | test("takes 5000 ms, and the cluster counts on 2000")'
 	[[ $(nodes ask a create) == *'"ok":false'* ]]
 }
+
+@test "a new WATCHDOG_TIMEOUT that the watchdogs do not meet ends no member" {
+	cluster 2 --watchdog 5 --set 'MEMBER_TIMEOUT 6s'
+	eventually applied a 's/^WATCHDOG_TIMEOUT.*/WATCHDOG_TIMEOUT 2s/'
+	logged b 'takes 5000 ms, and the cluster counts on 2000'
+	await b '.config.in_force and .quorate and .watchdog.state == "renewed"'
+	nobody_was_harmed
+}
