@@ -35,13 +35,15 @@ static int watchdog_refused(void)
 	return err_set(&watchdog.why, RC_STATE, NULL, "%s", watchdog.terms.why);
 }
 
-/* The name tells the deadline. So a new deadline is registered before the old one goes. */
+/* The name tells the deadline. So a new deadline is registered before the old one goes.
+ * It also tells the first incarnation. Only an heir knows the dependants, so nobody else may renew for them (S4). */
 static int watchdog_open(const struct clusterd *daemon, uint32_t deadline_ms, mono_t due,
 			 struct holdfast_watchdog **client)
 {
 	char name[32];
 
-	snprintf(name, sizeof name, "clusterd-%u-%u", daemon->self, deadline_ms);
+	snprintf(name, sizeof name, "clusterd-%u-%u.%x", daemon->self, deadline_ms,
+		 daemon->memory->first);
 	if (watch_open_since(name, deadline_ms, mono_add_ms(due, -(int64_t)deadline_ms).ns, client,
 			     &watchdog.terms))
 		return watchdog_refused();

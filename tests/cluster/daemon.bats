@@ -138,3 +138,14 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	await b '.config.in_force and .quorate and .watchdog.state == "renewed"'
 	nobody_was_harmed
 }
+
+@test "a clusterd that has forgotten the dependants does not renew their watchdog" {
+	cluster 1 --lock none --set 'STOP_TIMEOUT 1s'
+	attach a
+	nodes signal KILL a clusterd
+	rm -f "$NODES/a/run/clusterd.sock.memory"
+	eventually test ! -e "$NODES/a/run/clusterd.started"
+	# On a slow machine the reset comes first.
+	nodes start a clusterd || true
+	logged a 'reset by its watchdog'
+}
