@@ -303,8 +303,10 @@ static void change_step(struct view_core *core, const struct view_facts *facts,
 	/* Two that claim outbid each other for as long as their stores are slow. */
 	if (plan.turn && another_claims(core, plan.clique))
 		since = mono_add_ms(since, timing_yield_ms(core->config.member_ms));
-	/* Without quorum nothing runs, and nodes that return together may as well find each other. */
-	plan.turn += !core->is_quorate;
+	/* Without quorum nothing runs, and nodes that return together may as well find each other.
+	 * But the services of an heir run, on a lease that may be shorter than its own heartbeat. */
+	plan.turn += !core->is_quorate &&
+		     !(core->config.member_since && own(core)->state == NODE_JOINING);
 	if (!view_core_reached(core, facts->now, mono_add_ms(since, plan.turn * beat_ms)))
 		return;
 	core->proposal = plan.next;
