@@ -147,9 +147,15 @@ static int begin(struct clusterd *daemon, struct err *err)
 	return rpc_server_open(&daemon->server, &daemon->loop, &service, err);
 }
 
+static void end(struct clusterd *daemon, mono_t deadline)
+{
+	(void)deadline;
+	rpc_server_users_close(daemon->server);
+}
+
 static const struct clusterd_op ops[] = {
 	{ "subscribe", subscribe_run, ROLE_MONITOR, 0 },
 	{ 0 },
 };
 
-const struct clusterd_part server_part = { .ops = ops, .begin = begin };
+const struct clusterd_part server_part = { .ops = ops, .begin = begin, .end = end };

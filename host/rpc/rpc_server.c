@@ -20,6 +20,7 @@
 #include "host/clock.h"
 #include "host/daemon.h"
 #include "host/file.h"
+#include "host/rpc/rpc_interrupt.h"
 #include "host/rpc/rpc_request.h"
 
 enum {
@@ -107,7 +108,9 @@ static void peer_close(struct rpc_peer *peer)
 		json_decref((json_t *)call->request);
 		free(call);
 	}
+	rpc_interrupt_set(!rpc_is_privileged(peer->uid));
 	uv_close((uv_handle_t *)&peer->pipe, peer_closed);
+	rpc_interrupt_set(0);
 }
 
 static void sweep(uv_idle_t *idle)
@@ -406,6 +409,8 @@ static void line_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 		peer->line = line;
 		peer->capacity = capacity;
 	}
+	if (!rpc_is_privileged(peer->uid))
+		rpc_interrupt_set(1); /* libuv reads next, and then calls bytes_came() */
 	*buffer = uv_buf_init(peer->line + peer->length, (unsigned)(peer->capacity - peer->length));
 }
 
@@ -414,6 +419,8 @@ static void bytes_came(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffe
 	struct rpc_peer *peer = stream->data;
 
 	(void)buffer;
+	if (!rpc_is_privileged(peer->uid))
+		rpc_interrupt_set(0);
 	if (count < 0) {
 		peer_close(peer);
 		return;
@@ -632,9 +639,12 @@ int rpc_server_open(struct rpc_server **opened, uv_loop_t *loop, const struct rp
 	uv_timer_init(loop, &server->turn);
 	server->pipe.data = server->users_pipe.data = server->sweep.data = server->turn.data =
 		server;
+	server->open_handles = 4;
 	*opened = server;
 	folder_make_for(service->path, 0755);
 	if (pipe_listen(&server->pipe, service->path, 0177, connected, err))
+		return err->rc;
+	if (service->serves_all && rpc_interrupt_init(err))
 		return err->rc;
 	snprintf(users, sizeof users, "%s" RPC_USERS_SUFFIX, service->path);
 	return service->serves_all
@@ -655,6 +665,21 @@ static void server_closed(uv_handle_t *handle)
 		free(server);
 }
 
+void rpc_server_users_close(struct rpc_server *server)
+{
+	if (uv_is_closing((uv_handle_t *)&server->users_pipe))
+		return;
+	for (struct rpc_peer *peer = server->peers, *next; peer; peer = next) {
+		next = peer->next;
+		if (!rpc_is_privileged(peer->uid))
+			peer_close(peer);
+	}
+	server->user_knocks = 0;
+	rpc_interrupt_set(1);
+	uv_close((uv_handle_t *)&server->users_pipe, server_closed);
+	rpc_interrupt_set(0);
+}
+
 void rpc_server_close(struct rpc_server **opened)
 {
 	struct rpc_server *server = *opened;
@@ -665,8 +690,7 @@ void rpc_server_close(struct rpc_server **opened)
 		peer_close(server->peers);
 	*opened = NULL;
 	/* libuv takes the path away too. */
-	server->open_handles = 4;
-	uv_close((uv_handle_t *)&server->users_pipe, server_closed);
+	rpc_server_users_close(server);
 	uv_close((uv_handle_t *)&server->turn, server_closed);
 	uv_close((uv_handle_t *)&server->pipe, server_closed);
 	uv_close((uv_handle_t *)&server->sweep, server_closed);

@@ -108,3 +108,9 @@ refused='.cause == "privilege"'
 		        assert b'"ok":true' in root.recv(100000)
 	PYTHON
 }
+
+@test "a descriptor that a user sends along does not hold clusterd up" {
+	nodes up 2 --set $'USER_NAME bin\nUSER_ROLE MONITOR'
+	says .ok nodes ask a status
+	on a python3 - "$(on a pgrep -ox clusterd)" <"$BATS_TEST_DIRNAME/nodes/linger.py"
+}
