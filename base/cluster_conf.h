@@ -29,7 +29,7 @@ enum {
 	CLUSTER_IGNORED_MAX = 32,
 	CLUSTER_WORD_BYTES = 40, /* the name of a cluster or a node, with its NUL */
 	CLUSTER_IP_BYTES = 16,
-	CLUSTER_PORT = 5300, /* UDP: heartbeats; TCP: remote commands; the next one: invitations */
+	CLUSTER_PORT = 290, /* UDP: heartbeats; TCP: remote commands; the next one: invitations */
 	CLUSTER_SERVER_PORT = 1238, /* arbiterd */
 };
 

@@ -27,7 +27,7 @@ as() {
 }
 
 # It has sent more than a welcome.
-b_is_asked() { [[ $(on b ss -Htni state established sport = 5300) =~ bytes_sent:([0-9]+) ]] && ((BASH_REMATCH[1] > 168)); }
+b_is_asked() { [[ $(on b ss -Htni state established sport = 290) =~ bytes_sent:([0-9]+) ]] && ((BASH_REMATCH[1] > 168)); }
 
 refused='.cause == "privilege"'
 
@@ -113,4 +113,14 @@ refused='.cause == "privilege"'
 	nodes up 2 --set $'USER_NAME bin\nUSER_ROLE MONITOR'
 	says .ok nodes ask a status
 	on a python3 - "$(on a pgrep -ox clusterd)" <"$BATS_TEST_DIRNAME/nodes/linger.py"
+}
+
+@test "a user cannot take the port of the heartbeats while clusterd is away" {
+	nodes up 2
+	says .ok nodes ask a status
+	[[ $(on a ss -Hlun) =~ 10\.13\.1\.1[^:]*:([0-9]+) ]]
+	local port=${BASH_REMATCH[1]}
+	nodes kill a clusterd
+	run -1 run_as nobody a /usr/bin/python3 -Sc "from socket import *; socket(type=SOCK_DGRAM).bind(('', $port))"
+	[[ $output == *PermissionError* ]]
 }

@@ -10,7 +10,7 @@ import socket
 import struct
 import sys
 
-A, B, PORT = socket.inet_aton("10.13.1.1"), socket.inet_aton("10.13.1.2"), 5300
+A, B, PORT = socket.inet_aton("10.13.1.1"), socket.inet_aton("10.13.1.2"), 290
 ETH_P_ALL = 3
 
 
