@@ -146,6 +146,8 @@ $(eval $(call library,lockd,lockd/daemon lockd/guard lockd/locks,reservations qu
 $(eval $(call library,lockdclient,lockd/client,rpc host base,jansson))
 $(eval $(call library,cluster,cluster,quorum lockdclient host base,jansson libuv))
 $(eval $(call library,clusterclient,cluster/client,rpc host base,jansson))
+$(eval $(call library,failover,failover,base,))
+$(eval $(call library,keeperclient,failover/client,failover host base,jansson libuv))
 $(eval $(call library,watch,watchdog/client,,))
 
 # The SDK as the outside sees it (see below): one archive that needs no other.
@@ -161,6 +163,10 @@ $(eval $(call program,holdfast-power,cluster/power,fencer host base,libuv))
 $(eval $(call program,holdfast-etcd,quorum/etcd,quorum host base,jansson libcurl libsodium))
 $(B)/bin/clusterd: | $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
 
+$(eval $(call program,holdfast-keeper,failover/keeper,keeperclient failover clusterclient lockdclient host base,jansson libuv))
+
+$(eval $(call program,packaged,failover/daemon,keeperclient failover clusterclient watch rpc host base,jansson libuv libsodium))
+
 CLI_FOLDERS := cli $(patsubst %,cli/%,common arbiter cluster cm quorum status explain fence disk key lock pr watchdog agent device)
 
 $(eval $(call program,arbiterd,quorum/server,quorum stream rpc watch host base,jansson libuv libsodium))
@@ -170,7 +176,7 @@ $(eval $(call program,fence_meatware,fence-agents/meatware,holdfast-agent meatwa
 $(eval $(call program,fence_pdu,fence-agents/pdu,holdfast-agent snmpdev host base,netsnmp))
 $(eval $(call program,fence_pill,fence-agents/pill,holdfast-agent lockdclient host base,))
 $(eval $(call program,fence_testing,fence-agents/testing,holdfast-agent host base,))
-$(eval $(call program,holdfast,$(CLI_FOLDERS),kit fencer snmpdev meatware watch lockdclient clusterclient stream lockd diskhb disk host base,jansson libuv blkid))
+$(eval $(call program,holdfast,$(CLI_FOLDERS),kit fencer snmpdev meatware watch keeperclient lockdclient clusterclient stream lockd diskhb disk host base,jansson libuv blkid))
 
 AGENTS := $(filter fence_%,$(ALL_PROGRAMS))
 

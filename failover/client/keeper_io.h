@@ -1,0 +1,75 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * keeper_io.h - start the keeper of a package on this machine, give it orders, and read its reports.
+ *
+ * Callers: packaged; the commands that start a package by hand; the keeper, for its own side.
+ *
+ * A keeper is one process, holdfast-keeper, which starts, watches and stops one package. It outlives whoever started it.
+ * Text, order and report are files in /run/holdfast/packages/NAME. Each tells a state and no change, so that either
+ * side may be killed at any point. No call waits for the keeper or for a disk, unless it says so.
+ */
+#ifndef HOLDFAST_KEEPER_IO_H
+#define HOLDFAST_KEEPER_IO_H
+
+#include <jansson.h>
+#include <uv.h>
+
+#include "base/mono.h"
+#include "failover/state_wire.h"
+
+struct keeper_order {
+	/* COPY_RUNNING, COPY_PROMOTED; COPY_HALTED, which also cuts a start short; or COPY_DETACHED: all goes on without
+	 * any daemon, and the keeper ends. */
+	enum copy_state wanted;
+	unsigned proven;   /* of former copies: each resource waits for its own proof (S5) */
+	uint64_t epoch;	   /* of the start: the fencing token */
+	mono_t stop_by;	   /* all must be over by then, however roughly; or MONO_NEVER */
+	int is_maintained; /* watch, but neither restart nor fail */
+	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */
+	unsigned resets;   /* when it changes, restarts count from 0 */
+	char reset_service[CLUSTER_WORD_BYTES]; /* those of this one; "": of all */
+};
+
+struct keeper_report {
+	/* HALTED is said only when nothing is left (S11); then the keeper ends. After a failed start it clears up
+	 * by itself. After a later failure it says FAILING, and waits for the order. BLOCKED: it goes on trying. */
+	enum copy_state state;
+	enum failure failure;	   /* of the start, or while it ran */
+	enum failure halt_failure; /* also if a rougher means has worked */
+	int fails_fast;		   /* the resource that failed has this setting */
+	int is_alive;		   /* the keeper */
+	unsigned restarts;	   /* of all its resources together */
+	char text[256];		   /* what it does or waits for; or what has failed */
+};
+
+/* Start a keeper. With a text it begins anew, and the report says STARTING from now on. With NULL it takes up what a
+ * former one has left or detached: it checks each resource, and stops nothing that is well. RC_BUSY: one is alive. */
+int keeper_start(const char *name, const char *text, const struct keeper_order *order,
+		 struct err *err);
+
+int keeper_tell(const char *name, const struct keeper_order *order, struct err *err);
+
+/* The last order. RC_STATE: there is none. */
+int keeper_order_read(const char *name, struct keeper_order *order);
+
+/* RC_STATE: nothing of this package is on this machine. `resources` may be NULL; else it gets a new array with `kind`,
+ * `name`, `status` (up, down, unknown), `restarts` and `restarts_max` (null: unlimited) of each. */
+int keeper_read(const char *name, struct keeper_report *report, json_t **resources);
+
+/* The text with which it was started; free() it. NULL: none. */
+char *keeper_text(const char *name);
+
+/* For a keeper that does not obey: SIGKILL to it and to all processes of its package. This may wait. */
+void keeper_kill(const char *name);
+
+/* Take the files of a halted package away. */
+void keeper_forget(const char *name);
+
+/* Call `changed` at once for each package that is here. Later call it from the loop, when a report has changed or a
+ * keeper has ended. Once in a process. */
+int keepers_watch(uv_loop_t *loop, void (*changed)(const char *name), struct err *err);
+
+/* The package's log on this machine. `log_file` is that of its configuration, or NULL. */
+void keeper_log_path(const char *name, const char *log_file, char *path, size_t size);
+
+#endif

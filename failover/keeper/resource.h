@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * resource.h - what a kind of resource does for the keeper, and what the keeper does for it.
+ *
+ * Callers: the files of holdfast-keeper.
+ *
+ * A driver keeps nothing in memory: it looks at the machine. So each call may be repeated, also by another keeper. A
+ * call may wait. The keeper makes those that may hang in a child, which it kills at the deadline.
+ */
+#ifndef HOLDFAST_RESOURCE_H
+#define HOLDFAST_RESOURCE_H
+
+#include "failover/client/keeper_io.h"
+#include "failover/package_wire.h"
+
+struct keeper {
+	const struct package *package;
+	const struct cluster_conf *conf;
+	unsigned self;
+	struct keeper_order order; /* the newest */
+	const char *folder;	   /* of the package, under /run */
+	/* Its control group. Services and scripts have theirs inside it, and the keeper is outside. */
+	const char *group;
+};
+
+typedef int resource_call(const struct keeper *keeper, const struct resource *resource,
+			  struct err *err);
+
+struct resource_driver {
+	/* What must be proven of a former copy before the start: enum proven. */
+	unsigned (*needs)(const struct keeper *keeper, const struct resource *resource);
+	resource_call *validate; /* could it start on this machine? It changes nothing. */
+	resource_call *start;
+	resource_call *check; /* 0: it is there, and well */
+	resource_call *stop;  /* 0: it is gone, or never was there */
+	/* The rest may be NULL. */
+	resource_call *defer;  /* later resources are about to start ahead of this one */
+	resource_call *detach; /* from now on it must last without any daemon */
+	resource_call *attach; /* the way back, after `check` */
+};
+
+extern const struct resource_driver volumes_driver, file_system_driver, address_driver;
+
+/* A line for the package's log. */
+void keeper_say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
+
+/* Run a tool of PATH to its end. Its stdout goes to `out`, or with NULL to the log. Returns its exit status or a negative
+ * rc; *err tells of either. */
+int keeper_run(const char *const *argv, char *out, size_t size, struct err *err);
+
+/* ---- the package's lock at lockd, with its guarded disks (hold_io.c). No call waits. ---- */
+
+enum hold_state { HOLD_NONE, HOLD_WAITING, HOLD_HELD, HOLD_LOST, HOLD_RELEASING };
+
+/* Ask for the lock, or take up one that is held or detached. A package that needs none holds it at once. */
+int hold_begin(const struct keeper *keeper, struct err *err);
+
+/* Readable when hold_look() has news; -1: there will be none. */
+int hold_descriptor(void);
+
+/* `why` says what it waits for, or how it was lost. */
+enum hold_state hold_look(struct err *why);
+
+/* Each leads to HOLD_NONE, after which this machine can write to no guarded disk. The first frees the devices. The second
+ * is for when that fails: it takes the disks from whatever is left (S11); RC_UNSUPPORTED: they are not all guarded. */
+void hold_release(const struct keeper *keeper);
+int hold_revoke(const struct keeper *keeper, struct err *err);
+
+/* Leads to HOLD_NONE too, but processes, mounts and the reservation stay. */
+int hold_detach(const struct keeper *keeper, struct err *err);
+
+#endif

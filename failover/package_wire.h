@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * package_wire.h - the file of a package: what it consists of, and where it may run.
+ *
+ * Callers: the planner, packaged, the keeper, the commands. The form is Serviceguard's modular one, with some more
+ * names; holdfast-package.conf(5) has them all.
+ *
+ * Ownership: all texts point into the struct itself, so it must not move. A text that was not given is NULL.
+ * Times are milliseconds here, and seconds in the file.
+ *
+ * Pure: no I/O, no clock, no allocation.
+ */
+#ifndef HOLDFAST_PACKAGE_WIRE_H
+#define HOLDFAST_PACKAGE_WIRE_H
+
+#include "base/cluster_conf.h"
+
+enum {
+	PACKAGES_MAX = 300,
+	PACKAGE_NAME_BYTES = CLUSTER_WORD_BYTES,
+	PACKAGE_TEXT_MAX = 8000, /* without comments, as package_write() gives it */
+	PACKAGE_RESOURCES_MAX = 64,
+	PACKAGE_SETTINGS_MAX = 96,
+	PACKAGE_LIST_MAX = 16,
+	PACKAGE_WEIGHTS_MAX = 4,
+	PACKAGE_INFINITY = 1000000, /* as a score, and as "unlimited" */
+};
+
+/* A package starts its resources in this order, and stops them in the opposite one. From RESOURCE_AGENT on the order
+ * is that of the file. */
+enum resource_kind {
+	RESOURCE_PRE_SCRIPT,  /* external_pre_script */
+	RESOURCE_VOLUMES,     /* vg */
+	RESOURCE_FILE_SYSTEM, /* fs_name */
+	RESOURCE_ADDRESS,     /* ip_address */
+	RESOURCE_SCRIPT,      /* external_script; run_script */
+	RESOURCE_AGENT,	      /* agent_name */
+	RESOURCE_UNIT,	      /* systemd_unit */
+	RESOURCE_SERVICE,     /* service_name */
+	RESOURCE_KINDS,
+};
+
+struct package_setting {
+	const char *name, *value;
+};
+
+struct resource {
+	enum resource_kind kind;
+	const char *name; /* the value of the line that begins it */
+	unsigned line;
+	union {
+		struct {
+			const char *halt; /* halt_script; NULL: the same program */
+			/* customer_script: a legacy control script, of which only the customer's two functions run */
+			int is_customer;
+		} script;
+		struct {
+			const char *directory, *type, *mount_options, *umount_options,
+				*fsck_options;
+		} fs;
+		struct {
+			const char *
+				subnet; /* ip_subnet, with or without "/24"; NULL: whichever fits */
+			const char *standby; /* ip_standby_interface */
+		} ip;
+		struct {
+			/* agent_type: "ocf:PROVIDER:NAME", "lsb:NAME", "heartbeat:NAME" */
+			const char *type;
+		} agent;
+		struct {
+			const char *command, *user;
+			const char
+				*ready; /* service_ready_cmd: it has started once this succeeds */
+		} service;
+	};
+	/* AGENT: agent_parameter NAME VALUE. ADDRESS: ip_route DESTINATION [GATEWAY]. */
+	const struct package_setting *settings;
+	unsigned settings_count;
+	/* Of agents, units and services, with their defaults filled in. */
+	uint32_t restarts, restart_window_ms; /* window 0: for ever */
+	uint32_t start_ms, halt_ms, monitor_every_ms, monitor_ms;
+	int fails_fast;
+};
+
+enum package_type { PACKAGE_FAILOVER, PACKAGE_MULTI_NODE, PACKAGE_PROMOTABLE };
+
+/* node_name NAME [SCORE]; "*" stands for all others. Among equal scores the order of the list counts. */
+struct package_node {
+	const char *name;
+	int32_t score;
+};
+
+/* dependency_condition "OTHER = up | down | promoted", and dependency_location. */
+struct package_dependency {
+	const char *name, *package;
+	enum { NEEDS_UP, NEEDS_DOWN, NEEDS_PROMOTED } condition;
+	enum { ON_SAME_NODE, ON_ANY_NODE, ON_DIFFERENT_NODE, ON_ALL_NODES } location;
+	unsigned line;
+};
+
+/* generic_resource_name: a value of each node, which cmsetresource sets. */
+struct package_criterion {
+	const char *name;
+	enum { IS_UP, IS_EQUAL, IS_UNEQUAL, IS_LESS, IS_AT_MOST, IS_MORE, IS_AT_LEAST } test;
+	int32_t limit;
+	int is_before_start; /* else it counts only while the package runs */
+};
+
+struct package_weight {
+	const char *name;
+	uint32_t thousandths;
+};
+
+struct package {
+	const char *name, *description;
+	enum package_type type;
+	unsigned copies; /* at most so many run; 1 for a failover package */
+	struct package_node nodes[CLUSTER_NODES_MAX + 1];
+	unsigned nodes_count;
+	int auto_run, node_fails_fast;
+	enum { FAILOVER_CONFIGURED_NODE, FAILOVER_MIN_PACKAGE_NODE } failover;
+	int fails_back;	    /* failback_policy automatic */
+	int32_t stickiness; /* by default 0 if it fails back, else PACKAGE_INFINITY */
+	unsigned priority;  /* 1 is the highest; 0: no_priority, the lowest */
+	/* migration_threshold (1): with so many failures it leaves the node. They are forgotten after
+	 * failure_window without another (0: never). */
+	uint32_t threshold, failure_window_ms;
+	uint32_t run_ms, halt_ms, successor_halt_ms; /* UINT32_MAX: no_timeout */
+	/* halt_failure_policy, when all milder means have failed: "reset" the node, or "block" */
+	int blocks;
+	int waits_for_all; /* takeover_proof all: nothing starts before all of a lost node is proven */
+	int waits_for_ip; /* ip_wait yes: services do not start ahead of the addresses */
+	uint32_t mount_retries, umount_retries;
+	const char *log_file; /* script_log_file */
+	struct package_dependency dependencies[PACKAGE_LIST_MAX];
+	struct package_criterion criteria[PACKAGE_LIST_MAX];
+	struct package_weight weights[PACKAGE_WEIGHTS_MAX];
+	const char *subnets[PACKAGE_LIST_MAX];			  /* monitored_subnet */
+	struct package_setting environment[2 * PACKAGE_LIST_MAX]; /* pev_*, names in capitals */
+	unsigned dependencies_count, criteria_count, weights_count, subnets_count,
+		environment_count, resources_count;
+	struct resource resources[PACKAGE_RESOURCES_MAX]; /* in the order of their start */
+	struct package_setting settings[PACKAGE_SETTINGS_MAX];
+	char words[PACKAGE_TEXT_MAX];
+};
+
+/* Read a text of any length. Returns 0, or RC_CONFIG with the first fault, which names `path`, the line and the remedy. */
+int package_read(struct package *package, const char *path, const char *text, size_t bytes,
+		 struct err *err);
+
+/* The shortest text that reads back the same; it has a NUL. Returns its length. Without `secrets` it lacks the values
+ * of parameters and of the environment, and the arguments of commands. */
+size_t package_write(const struct package *package, int secrets, char text[PACKAGE_TEXT_MAX]);
+
+/* The rules across packages: nodes and dependencies exist, no circle, no resource in two. NULLs are skipped. */
+int packages_check(const struct package *const *packages, size_t count,
+		   const struct cluster_conf *conf, struct err *err);
+
+/* Would a keeper do the same for both? */
+int package_runs_same(const struct package *a, const struct package *b);
+
+#endif

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * state_wire.h - what the cluster's log says of a package: the admin's flags, and its copy on each node.
+ *
+ * Callers: the planner, packaged, the keeper. Zeros are a package that is halted, and not to be started.
+ *
+ * Pure: no I/O, no clock, no allocation.
+ */
+#ifndef HOLDFAST_STATE_WIRE_H
+#define HOLDFAST_STATE_WIRE_H
+
+#include "base/bytes.h"
+#include "base/cluster_conf.h"
+
+/* In every state but the first, something of the package may be on that node. */
+enum copy_state {
+	COPY_HALTED,
+	COPY_STARTING,
+	COPY_RUNNING,
+	COPY_PROMOTING,
+	COPY_PROMOTED,
+	COPY_DEMOTING,
+	COPY_FAILING, /* it has failed, and waits for its dependants to stop */
+	COPY_HALTING,
+	COPY_BLOCKED,  /* it could not be stopped */
+	COPY_DETACHED, /* it runs without the cluster, whatever becomes of its node */
+	COPY_LOST,     /* with its node */
+	COPY_STATES,
+};
+
+/* The rows of the failure matrix (docs/packages.md). */
+enum failure {
+	FAILURE_NONE,
+	FAILURE_SERVICE,    /* a service, agent, unit or disk, after its restarts */
+	FAILURE_START,	    /* no other node would do better: a script's exit 1 */
+	FAILURE_START_HERE, /* another node may: a script's exit 2, and all other resources */
+	FAILURE_START_TIMEOUT,
+	FAILURE_HALT,
+	FAILURE_HALT_TIMEOUT,
+	FAILURE_NETWORK,
+	FAILURE_VALUE,
+	FAILURES,
+};
+
+/* What is proven to have ended on a lost node (S5). */
+enum proven { PROVEN_DATA = 1, PROVEN_ADDRESSES = 2, PROVEN_PROCESSES = 4, PROVEN_ALL = 7 };
+
+struct copy {
+	uint8_t state;	     /* enum copy_state */
+	uint8_t failure;     /* the last one here */
+	uint8_t failures;    /* at the package's threshold the node is barred */
+	uint8_t lacks;	     /* FAILURE_NETWORK or FAILURE_VALUE: it cannot run here at present */
+	uint8_t is_disabled; /* by the admin: it does not start here, and stays if it runs */
+	uint8_t is_halted;   /* by the admin: this one of many copies stops */
+	uint8_t is_asked;    /* by the admin: it is to start here, or to move here, once */
+	uint8_t can_promote; /* its agent has given a score */
+	int32_t promotion;
+};
+
+struct package_state {
+	uint8_t is_enabled;    /* AUTO_RUN: it starts and moves without being asked */
+	uint8_t is_halted;     /* by the admin: all copies stop */
+	uint8_t is_maintained; /* only the admin starts or stops it, and nothing counts as a failure */
+	uint8_t last_node;     /* where it started last */
+	struct copy copies[CLUSTER_NODES_MAX + 1]; /* by node, from 1 */
+};
+
+void state_out(struct bytes_out *out, const struct package_state *state);
+
+/* Returns 0 for bytes that are no state. */
+int state_in(struct bytes_in *in, struct package_state *state);
+
+/* The words of the protocol. */
+const char *copy_state_word(enum copy_state state);
+const char *failure_word(enum failure failure);
+
+#endif
