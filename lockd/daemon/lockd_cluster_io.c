@@ -4,6 +4,7 @@
  */
 #include "lockd/daemon/lockd_cluster_io.h"
 
+#include <errno.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +15,9 @@
 #include "base/timing_cluster.h"
 #include "host/clock.h"
 #include "host/cluster_file.h"
+#include "host/file.h"
 #include "host/json.h"
+#include "host/trust.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_parts.h"
@@ -154,9 +157,56 @@ static void say_run(struct rpc_call *call)
 	rpc_call_ok(call, NULL);
 }
 
+/* ---- the superblock, for the next lockd of this boot ---- */
+
+static const char *super_path(const struct lockd *lockd, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s/lockd-%u.super", lockd->options.run_dir, lockd->options.node);
+	return path;
+}
+
+static int super_keep(struct lockd *lockd, struct err *err)
+{
+	char path[PATH_MAX];
+	unsigned d = 0;
+
+	(void)err;
+	while (d < lockd->disks_count && !lockd->disks[d].is_known)
+		d++;
+	if (applied && d < lockd->disks_count &&
+	    file_replace(super_path(lockd, path), (const char *)lockd->disks[d].area.block,
+			 RECORD_BYTES))
+		daemon_log(DAEMON_WARN, "%s: %s; the next lockd needs its disks to start", path,
+			   strerror(errno));
+	return 0;
+}
+
+/* Returns 1 if lockd can start by it. */
+static int super_recall(struct lockd *lockd)
+{
+	char path[PATH_MAX], block[RECORD_BYTES + 1];
+	struct super_record super;
+	struct disk_layout layout;
+	struct err ignored;
+
+	if (trust_check(super_path(lockd, path), TRUST_FILE, &ignored) ||
+	    file_read(path, block, sizeof block) != RECORD_BYTES ||
+	    super_in((const uint8_t *)block, &super, &layout) != RECORD_OK ||
+	    super.disks_count != lockd->options.disks_count)
+		return 0;
+	if (lockd->disks_count)
+		return lockd->super.head.cluster == super.head.cluster;
+	lockd->disks_count = super.disks_count;
+	lockd->super = super;
+	lockd->layout = layout;
+	return 1;
+}
+
 static const struct lockd_op ops[] = { { .name = "say", .run = say_run }, { .name = NULL } };
 
-const struct lockd_part lockd_cluster_part = { .name = "cluster", .ops = ops, .lease = file_look };
+const struct lockd_part lockd_cluster_part = {
+	.name = "cluster", .ops = ops, .begin = super_keep, .lease = file_look
+};
 
 /* ---- waiting for the disks ---- */
 
@@ -178,6 +228,8 @@ int lockd_cluster_disks_open(struct lockd *lockd, struct err *err)
 	if (lockd_disks_open(lockd, err) == 0)
 		return 0;
 	daemon_log(DAEMON_FAULT, "waiting for the lock disks: %s; %s", err->text, err->next);
+	if (super_recall(lockd))
+		return 0;
 	uv_timer_init(&lockd->loop, &timer);
 	timer.data = lockd;
 	uv_timer_start(&timer, wait_tick, LOCKD_INTERVAL_MS, LOCKD_INTERVAL_MS);

@@ -101,6 +101,22 @@ static int cluster_judge(struct path *path, const struct hb_area *area, struct e
 	return 0;
 }
 
+/* lockd may have started without any disk (lockd_cluster_io.h). Other disks than it expects need a new process. */
+static int expected_judge(const struct path *path, const struct hb_area *area, struct err *err)
+{
+	struct lockd *lockd = path->lockd;
+	struct hb_area expected = { .super = lockd->super };
+	const struct hb_area *areas[] = { area, &expected };
+	const char *names[] = { disk_name(path->disk), "the former lock disk" };
+
+	expected.super.disk_index = 0;
+	if (!lockd->state || area_set_check(areas, names, 2, 1, err) == 0)
+		return 0;
+	lockd->is_restarting |= !lockd->is_stopping;
+	lockd_stop(lockd, "its lock disks were made anew");
+	return err->rc;
+}
+
 static int facts_judge(const struct path *path, struct err *err)
 {
 	const struct disk_facts *facts = disk_facts(path->disk);
@@ -197,7 +213,7 @@ static void super_read(struct path *path, const struct disk_answer *answer)
 		return;
 	}
 	path->contradicts = area_device_check(&area, disk_name(path->disk), facts->lasting, &err) ||
-			    cluster_judge(path, &area, &err);
+			    cluster_judge(path, &area, &err) || expected_judge(path, &area, &err);
 	if (path->contradicts)
 		path_shut(path, &err);
 	else

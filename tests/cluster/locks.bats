@@ -51,9 +51,7 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	waits b db
 	nodes away lock a
 	logged a 'lease.* lost'
-	# This waits for its socket, and that for the disk.
-	nodes restart a lockd &
-	clients+=($!)
+	nodes restart a lockd
 	logged a 'waiting for the lock disks'
 	nodes restart a clusterd
 	nodes back lock a
@@ -65,6 +63,22 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	on a kill "$(<a.db.pid)"
 	starts b db
 	await a '.lease.dependants == []'
+}
+
+@test "a lockd that restarts without its disk lets its node halt, and follows a disk that is made anew" {
+	cluster 2 --guard
+	holds b db
+	mv "$NODES/lock.disk" old.disk
+	nodes restart b lockd
+	says b db 'lockd is back'
+	eventually lockd_is b '.disks[0].state == "missing" and .held_here == ["db"]'
+	on b cmhaltnode -f
+	ends b db
+	nodes is b '.state == "halted" and .lease.dependants == []'
+	truncate -s 4M "$NODES/lock.disk"
+	on a holdfast disk init --name demo "$NODES/lock.disk"
+	logged b 'its lock disks were made anew'
+	eventually lockd_is b '.state == "active"'
 }
 
 @test "a halt hands over, and a paused node takes nothing" {
