@@ -639,6 +639,9 @@ void hb_core_step(struct hb_core *core, const struct hb_event *event, struct hb_
 	case HB_EVENT_EJECTED:
 		core->slot.beat.flags |= SLOT_FLAG_EJECTED;
 		break;
+	case HB_EVENT_ADMITTED:
+		core->is_admitted = 1;
+		break;
 	case HB_EVENT_HURRY:
 		hurry(core);
 		break;

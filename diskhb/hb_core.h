@@ -74,6 +74,13 @@
  * If a clock is beyond rho, the claim may fail. Then one of the two ends at its next round, for it reads before
  * it writes.
  *
+ * Under clusterd WATCH is shorter after a crash, because the node has no arbiter meanwhile. The slot is also free if:
+ *  - a view has admitted this boot, and the end of the former one is proven (S5); and
+ *  - another boot of this machine wrote it last, and it has not changed since we look; and
+ *  - we have looked for that owner's disk timeout.
+ * The theorem does not cover this. No command rests on this lease there, and the view admits one machine for each
+ * node. A copy outside of the view shows by its heartbeat. If its disk hangs that long, it ends at its next read.
+ *
  * The new incarnation is larger than any that was seen on q disks, in heartbeats and in claims. So
  * whatever a former owner has in flight is older wherever it lands: peers pass it over, and the
  * owner writes over it.
@@ -176,6 +183,7 @@ enum hb_event_kind {
 	HB_EVENT_PUBLISH,  /* epoch and reach for the next heartbeats */
 	HB_EVENT_WATCHDOG, /* another W and g for the next heartbeats */
 	HB_EVENT_EJECTED,  /* SLOT_FLAG_EJECTED for all further heartbeats */
+	HB_EVENT_ADMITTED, /* a view has this boot as a member, and all former ones as ended */
 	HB_EVENT_HURRY,	   /* somebody waits for news: the next round comes early */
 	HB_EVENT_LEAVE,	   /* say goodbye; only when nothing needs the lease any more */
 };
@@ -383,8 +391,9 @@ struct hb_core {
 	struct heartbeat_record holder; /* the newest heartbeat in our slot that is not ours */
 	mono_t holder_changed_at;	/* ns < 0: no holder to wait for */
 	int follows;			/* the holder is the former process */
-	mono_t claims_changed_at;	/* ns < 0: no unfinished claim */
-	mono_t hurry_at;		/* no early round before */
+	int is_admitted;
+	mono_t claims_changed_at; /* ns < 0: no unfinished claim */
+	mono_t hurry_at;	  /* no early round before */
 	mono_t decided_at, claim_at, wait_until, join_until;
 	int told_watching, told_void;
 	struct outbox_record inherited; /* the newest of a former incarnation */

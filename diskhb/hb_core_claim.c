@@ -136,6 +136,22 @@ void hb_inherit_look(struct hb_core *core, const struct hb_view *view)
 	core->inherited = *found;
 }
 
+/* How long the holder must be silent. */
+static int64_t silence_ms(const struct hb_core *core)
+{
+	const struct heartbeat_record *holder = &core->holder;
+	const struct hb_config *c = &core->config;
+	int has_ended = core->is_admitted &&
+			memcmp(holder->machine, c->machine, MACHINE_ID_BYTES) == 0 &&
+			memcmp(holder->boot, c->boot, MACHINE_ID_BYTES) != 0;
+
+	for (unsigned d = 0; d < c->disks; d++)
+		has_ended &= core->disks[d].own_changes == 0;
+	if (has_ended)
+		return timing_stretch_ms(holder->io_timeout_ms, c->drift_ppm);
+	return timing_peer_silent_ms(holder->lease_ms, holder->io_timeout_ms, c->drift_ppm);
+}
+
 /* From when on reads may decide that the slot is free; a moment in the past when nothing hinders. */
 static mono_t slot_free_at(const struct hb_core *core)
 {
@@ -143,10 +159,7 @@ static mono_t slot_free_at(const struct hb_core *core)
 	int is_open = 0;
 
 	if (moment_is(core->holder_changed_at))
-		free_at = mono_add_ms(core->holder_changed_at,
-				      timing_peer_silent_ms(core->holder.lease_ms,
-							    core->holder.io_timeout_ms,
-							    core->config.drift_ppm));
+		free_at = mono_add_ms(core->holder_changed_at, silence_ms(core));
 	for (unsigned d = 0; d < core->config.disks; d++)
 		is_open |= claim_is_open(core, &core->disks[d]);
 	if (is_open) {

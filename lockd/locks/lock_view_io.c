@@ -11,6 +11,7 @@
  */
 #include "host/clock.h"
 #include "host/json.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/locks/lock_io.h"
 
 /* ---- what clusterd hears ---- */
@@ -123,6 +124,16 @@ static int view_read(const struct rpc_call *call, struct lock_view *view, struct
 	return 0;
 }
 
+/* After a crash, the proof in the view spares the heartbeat most of its watch (hb_core.h). */
+static void admission_tell(struct lockd *lockd, const struct lock_view *view)
+{
+	const uint64_t self = UINT64_C(1) << (lockd->options.node - 1);
+
+	if (!lockd->is_active && view->since && !(view->lost & self) &&
+	    mono_before(clock_now(), view->until))
+		lockd_heartbeat_event(lockd, &(struct hb_event){ .kind = HB_EVENT_ADMITTED });
+}
+
 void lock_view_run(struct rpc_call *call)
 {
 	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
@@ -134,6 +145,7 @@ void lock_view_run(struct rpc_call *call)
 		rpc_call_fail(call, &err);
 		return;
 	}
+	admission_tell(lockd_of(call), &view);
 	/* Not the lost alone: a proof by power ends a loss before the disks show any silence. */
 	lockd_of(call)->witness.lost = view.since ? ~view.members : 0;
 	cluster->told_at.ns = member_number(call->request, "at_ns");

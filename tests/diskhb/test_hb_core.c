@@ -236,6 +236,8 @@ static void happens(char **words)
 		machine_event(&world, machine, &leave);
 	else if (strcmp(what, "hurry") == 0)
 		machine_event(&world, machine, &(struct hb_event){ .kind = HB_EVENT_HURRY });
+	else if (strcmp(what, "admitted") == 0)
+		machine_event(&world, machine, &(struct hb_event){ .kind = HB_EVENT_ADMITTED });
 	else if (strcmp(what, "send") == 0)
 		mail_send(words + 1);
 	else if (strcmp(what, "withdraw") == 0)
