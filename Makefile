@@ -161,7 +161,8 @@ CLUSTERD_FOLDERS := $(patsubst %,cluster/%,daemon channels stores remote events)
 $(eval $(call program,clusterd,$(CLUSTERD_FOLDERS),cluster clusterclient fencer lockdclient diskhb watch stream rpc host base,jansson libuv libsodium))
 $(eval $(call program,holdfast-power,cluster/power,fencer host base,libuv))
 $(eval $(call program,holdfast-etcd,quorum/etcd,quorum host base,jansson libcurl libsodium))
-$(B)/bin/clusterd: | $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
+$(eval $(call program,holdfast-users,host/rpc/users,,libuv))
+$(B)/bin/clusterd: | $(B)/bin/holdfast-users $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
 
 $(eval $(call program,holdfast-keeper,failover/keeper,keeperclient failover clusterclient lockdclient host base,jansson libuv))
 
@@ -523,7 +524,7 @@ stage: run-all $(GENERATED)
 	$(Q)$(foreach l,$(AGENT_LINKS),ln -s fence_pdu $(STAGE)$(SBINDIR)/$l &&) :
 	$(Q)$(INSTALL) -t $(STAGE)$(BINDIR) $(B)/bin/holdfast
 	$(Q)$(foreach l,$(CM_LINKS),ln -s holdfast $(STAGE)$(BINDIR)/$l &&) :
-	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
+	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-users $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
 	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(B)/bin/arbiterd
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer %.target,$(GENERATED))
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/holdfast/devices $(DEVICES)

@@ -2,8 +2,8 @@
  *
  * rpc_server.c - the socket of a daemon; see rpc_server.h.
  *
- * Unprivileged users have a socket of their own, so that root never waits behind them. They are served in
- * turns: one new connection and one request, and then a rest that is longer than the work was.
+ * Unprivileged users have a socket of their own (rpc_users.h), so that root never waits behind them. They are
+ * served in turns: one new connection and one request, and then a rest that is longer than the work was.
  */
 #include "host/rpc/rpc_server.h"
 
@@ -20,8 +20,8 @@
 #include "host/clock.h"
 #include "host/daemon.h"
 #include "host/file.h"
-#include "host/rpc/rpc_interrupt.h"
 #include "host/rpc/rpc_request.h"
+#include "host/rpc/rpc_users.h"
 
 enum {
 	CLIENTS_MAX = 64,
@@ -57,7 +57,8 @@ struct rpc_peer {
 };
 
 struct rpc_server {
-	uv_pipe_t pipe, users_pipe;
+	uv_pipe_t pipe;
+	struct rpc_users *users; /* NULL: they are not served */
 	uv_timer_t turn;
 	uint64_t tickets;
 	int user_knocks;
@@ -108,9 +109,7 @@ static void peer_close(struct rpc_peer *peer)
 		json_decref((json_t *)call->request);
 		free(call);
 	}
-	rpc_interrupt_set(!rpc_is_privileged(peer->uid));
 	uv_close((uv_handle_t *)&peer->pipe, peer_closed);
-	rpc_interrupt_set(0);
 }
 
 static void sweep(uv_idle_t *idle)
@@ -409,8 +408,6 @@ static void line_room(uv_handle_t *handle, size_t suggested, uv_buf_t *buffer)
 		peer->line = line;
 		peer->capacity = capacity;
 	}
-	if (!rpc_is_privileged(peer->uid))
-		rpc_interrupt_set(1); /* libuv reads next, and then calls bytes_came() */
 	*buffer = uv_buf_init(peer->line + peer->length, (unsigned)(peer->capacity - peer->length));
 }
 
@@ -419,8 +416,6 @@ static void bytes_came(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffe
 	struct rpc_peer *peer = stream->data;
 
 	(void)buffer;
-	if (!rpc_is_privileged(peer->uid))
-		rpc_interrupt_set(0);
 	if (count < 0) {
 		peer_close(peer);
 		return;
@@ -438,20 +433,6 @@ static void bytes_came(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffe
 int rpc_is_privileged(uid_t uid)
 {
 	return uid == 0 || uid == geteuid();
-}
-
-static int credentials_look(struct rpc_peer *peer)
-{
-	struct ucred credentials;
-	socklen_t size = sizeof credentials;
-	uv_os_fd_t fd;
-
-	if (uv_fileno((uv_handle_t *)&peer->pipe, &fd) ||
-	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &credentials, &size) != 0)
-		return -1;
-	peer->pid = credentials.pid;
-	peer->uid = credentials.uid;
-	return rpc_is_privileged(peer->uid) || peer->server->service.serves_all ? 0 : -1;
 }
 
 static int has_room(const struct rpc_peer *newcomer)
@@ -483,22 +464,15 @@ static struct rpc_peer *peer_new(struct rpc_server *server)
 	return peer;
 }
 
-static void connected(uv_stream_t *stream, int status)
+static void peer_admit(struct rpc_peer *peer, const struct ucred *who)
 {
-	struct rpc_server *server = stream->data;
+	const struct rpc_server *server = peer->server;
 	struct rpc_request none = { 0 };
-	struct rpc_peer *peer;
 	struct err err;
 
-	if (status)
-		return;
-	peer = peer_new(server);
-	server->count++;
-	if (uv_accept(stream, (uv_stream_t *)&peer->pipe)) {
-		peer_close(peer);
-		return;
-	}
-	if (credentials_look(peer)) {
+	peer->pid = who->pid;
+	peer->uid = who->uid;
+	if (!rpc_is_privileged(peer->uid) && !server->service.serves_all) {
 		err_set(&err, RC_PRIVILEGE, "ask as root", "%s: serves root and its own user alone",
 			server->service.name);
 		line_refuse(peer, &none, &err, 1);
@@ -511,13 +485,50 @@ static void connected(uv_stream_t *stream, int status)
 	}
 }
 
-/* libuv accepts no other until this one is taken. */
-static void user_connected(uv_stream_t *stream, int status)
+static void connected(uv_stream_t *stream, int status)
 {
 	struct rpc_server *server = stream->data;
+	struct rpc_peer *peer;
+	struct ucred who;
+	socklen_t size = sizeof who;
+	uv_os_fd_t fd;
 
-	server->user_knocks |= status == 0;
+	if (status)
+		return;
+	peer = peer_new(server);
+	server->count++;
+	if (uv_accept(stream, (uv_stream_t *)&peer->pipe) ||
+	    uv_fileno((uv_handle_t *)&peer->pipe, &fd) ||
+	    getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &who, &size))
+		peer_close(peer);
+	else
+		peer_admit(peer, &who);
+}
+
+static void user_knocked(void *context)
+{
+	struct rpc_server *server = context;
+
+	server->user_knocks = 1;
 	turn_ask(server);
+}
+
+static void user_take(struct rpc_server *server)
+{
+	struct ucred who;
+	const int fd = rpc_users_take(server->users, &who);
+	struct rpc_peer *peer;
+
+	if (fd < 0)
+		return;
+	peer = peer_new(server);
+	server->count++;
+	if (uv_pipe_open(&peer->pipe, fd) == 0) {
+		peer_admit(peer, &who);
+		return;
+	}
+	close(fd);
+	peer_close(peer);
 }
 
 static void turn_come(uv_timer_t *timer)
@@ -533,7 +544,7 @@ static void turn_come(uv_timer_t *timer)
 	if (!first && !server->user_knocks)
 		return;
 	if (server->user_knocks)
-		connected((uv_stream_t *)&server->users_pipe, 0);
+		user_take(server);
 	server->user_knocks = 0;
 	if (first) {
 		first->ticket = 0;
@@ -606,18 +617,18 @@ static int path_clear(const char *path, struct err *err)
 	return rc;
 }
 
-static int pipe_listen(uv_pipe_t *pipe, const char *path, mode_t mask, uv_connection_cb knocked,
-		       struct err *err)
+static int pipe_listen(uv_pipe_t *pipe, const char *path, struct err *err)
 {
 	int rc = path_clear(path, err);
+	mode_t mask;
 
 	if (rc)
 		return rc;
-	mask = umask(mask);
+	mask = umask(0177);
 	rc = uv_pipe_bind(pipe, path);
 	umask(mask);
 	if (rc == 0)
-		rc = uv_listen((uv_stream_t *)pipe, BACKLOG, knocked);
+		rc = uv_listen((uv_stream_t *)pipe, BACKLOG, connected);
 	if (rc)
 		return err_set(err, RC_CONFIG, "give another --socket", "%s: %s", path,
 			       uv_strerror(rc));
@@ -628,28 +639,22 @@ int rpc_server_open(struct rpc_server **opened, uv_loop_t *loop, const struct rp
 		    struct err *err)
 {
 	struct rpc_server *server = calloc(1, sizeof *server);
-	char users[PATH_MAX];
 
 	if (!server)
 		abort();
 	server->service = *service;
 	uv_pipe_init(loop, &server->pipe, 0);
-	uv_pipe_init(loop, &server->users_pipe, 0);
 	uv_idle_init(loop, &server->sweep);
 	uv_timer_init(loop, &server->turn);
-	server->pipe.data = server->users_pipe.data = server->sweep.data = server->turn.data =
-		server;
-	server->open_handles = 4;
+	server->pipe.data = server->sweep.data = server->turn.data = server;
+	server->open_handles = 3;
 	*opened = server;
 	folder_make_for(service->path, 0755);
-	if (pipe_listen(&server->pipe, service->path, 0177, connected, err))
+	if (pipe_listen(&server->pipe, service->path, err))
 		return err->rc;
-	if (service->serves_all && rpc_interrupt_init(err))
-		return err->rc;
-	snprintf(users, sizeof users, "%s" RPC_USERS_SUFFIX, service->path);
-	return service->serves_all
-		       ? pipe_listen(&server->users_pipe, users, 0111, user_connected, err)
-		       : 0;
+	if (!service->serves_all)
+		return 0;
+	return rpc_users_open(&server->users, loop, service->path, user_knocked, server, err);
 }
 
 unsigned rpc_server_clients(const struct rpc_server *server)
@@ -667,17 +672,9 @@ static void server_closed(uv_handle_t *handle)
 
 void rpc_server_users_close(struct rpc_server *server)
 {
-	if (uv_is_closing((uv_handle_t *)&server->users_pipe))
-		return;
-	for (struct rpc_peer *peer = server->peers, *next; peer; peer = next) {
-		next = peer->next;
-		if (!rpc_is_privileged(peer->uid))
-			peer_close(peer);
-	}
+	rpc_users_close(server->users);
+	server->users = NULL;
 	server->user_knocks = 0;
-	rpc_interrupt_set(1);
-	uv_close((uv_handle_t *)&server->users_pipe, server_closed);
-	rpc_interrupt_set(0);
 }
 
 void rpc_server_close(struct rpc_server **opened)

@@ -84,7 +84,7 @@ void rpc_relay_begin(struct rpc_peer **peer, struct rpc_server *server, const ch
 		     size_t length, rpc_relay *relay, void *context);
 void rpc_relay_end(struct rpc_peer *peer);
 
-/* Serve unprivileged users no more. Call it before an exec, which they could hold up (rpc_interrupt.h). */
+/* Serve unprivileged users no more. Their socket is removed. */
 void rpc_server_users_close(struct rpc_server *server);
 
 /* The op "subscribe". */

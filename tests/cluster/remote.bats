@@ -112,7 +112,16 @@ refused='.cause == "privilege"'
 @test "a descriptor that a user sends along does not hold clusterd up" {
 	nodes up 2 --set $'USER_NAME bin\nUSER_ROLE MONITOR'
 	says .ok nodes ask a status
-	on a python3 - "$(on a pgrep -ox clusterd)" <"$BATS_TEST_DIRNAME/nodes/linger.py"
+	on a python3 - "$(on a pgrep -ox holdfast-users)" <"$BATS_TEST_DIRNAME/nodes/linger.py"
+	# No signal shortens the release of a huge file. Whoever does that may stand still, or be killed.
+	run -0 on a ss -Hxap src /run/holdfast/clusterd.sock.users
+	[[ $output == *'"holdfast-users"'* && $output != *'"clusterd"'* ]]
+	on a kill -KILL "$(on a pgrep -ox holdfast-users)"
+	says .ok as bin a status
+	on a kill -STOP "$(on a pgrep -ox holdfast-users)"
+	says .ok nodes ask a status
+	nodes restart a clusterd
+	says .ok as bin a status
 }
 
 @test "a user cannot take the port of the heartbeats while clusterd is away" {

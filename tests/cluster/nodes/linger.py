@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# linger.py PID - sends that clusterd sockets whose release waits for an hour. Root must be served after each.
+# linger.py PID - sends that holdfast-users sockets whose release waits for an hour. Root must be served after each.
 import os
 import signal
 import socket
