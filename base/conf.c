@@ -36,9 +36,15 @@ static int conf_is_control(char c)
 	return (u < 0x20 && u != '\t') || u == 0x7f;
 }
 
-static int conf_is_name_char(char c)
+static int conf_is_letter(const struct conf_reader *reader, char c)
 {
-	return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
+	return (c >= 'A' && c <= 'Z') || (reader->is_lenient && c >= 'a' && c <= 'z');
+}
+
+static int conf_is_name_char(const struct conf_reader *reader, char c)
+{
+	return conf_is_letter(reader, c) || (c >= '0' && c <= '9') || c == '_' ||
+	       (reader->is_lenient && c == '/');
 }
 
 void conf_show(const char *word, size_t length, char out[CONF_SHOWN_MAX])
@@ -128,9 +134,9 @@ static int conf_name_read(struct conf_reader *reader, struct conf_line *line,
 	const char *start = line->data + line->at;
 	size_t length = 0, shown = 0, left = line->size - line->at;
 
-	while (length < left && conf_is_name_char(start[length]))
+	while (length < left && conf_is_name_char(reader, start[length]))
 		length++;
-	if (length == 0 || !(start[0] >= 'A' && start[0] <= 'Z') ||
+	if (length == 0 || !conf_is_letter(reader, start[0]) ||
 	    (length < left && !conf_is_blank(start[length]))) {
 		/* `password=x` must not be repeated whole: show it up to the odd character. */
 		while (shown < left && start[0] != '"' && !conf_is_blank(start[shown]) &&
@@ -139,8 +145,11 @@ static int conf_name_read(struct conf_reader *reader, struct conf_line *line,
 		/* A word alone, as in a file of a key or a password: no setting that was meant. */
 		if (shown == left)
 			shown = 0;
-		return conf_fail(reader, fault, line->at, start, shown, "this is not a name",
-				 "a NAME in capitals (A-Z, 0-9, _), a blank, then its value");
+		return conf_fail(
+			reader, fault, line->at, start, shown, "this is not a name",
+			reader->is_lenient
+				? "a name, a blank, then its value"
+				: "a NAME in capitals (A-Z, 0-9, _), a blank, then its value");
 	}
 	memcpy(reader->text, start, length);
 	reader->text[length] = '\0';
@@ -174,12 +183,12 @@ static int conf_quoted_read(const struct conf_reader *reader, struct conf_line *
 		if (c == '\\') {
 			char next = line->at + 1 < line->size ? line->data[line->at + 1] : '\0';
 
-			if (next != '"' && next != '\\')
+			if (next == '"' || next == '\\')
+				c = line->data[++line->at];
+			else if (!reader->is_lenient)
 				return conf_fail_value(reader, fault, line->at,
 						       "lone backslash inside quotes",
 						       "\\\\ for a backslash or \\\" for a quote");
-			c = next;
-			line->at++;
 		}
 		out[(*length)++] = c;
 	}
@@ -220,7 +229,7 @@ static int conf_values_read(struct conf_reader *reader, struct conf_line *line,
 			line->at++;
 		if (line->at == line->size || line->data[line->at] == '#') {
 			reader->end_column = (unsigned)behind + 1;
-			if (reader->words_count == 1)
+			if (reader->words_count == 1 && !reader->is_lenient)
 				return conf_fail_value(reader, fault, behind, "no value",
 						       "a value behind the name");
 			return 0;

@@ -52,6 +52,9 @@ struct conf_fault {
 struct conf_reader {
 	const char *data;
 	size_t size;
+	/* For package files, set after the init: a name may have small letters and `/`, and may lack a value.
+	 * A lone backslash stands for itself. */
+	int is_lenient;
 	size_t at;	     /* next byte to read */
 	unsigned line;	     /* of the setting last returned */
 	unsigned end_column; /* just behind its last word: where one more would have begun */

@@ -53,6 +53,7 @@ struct resource {
 			const char *halt; /* halt_script; NULL: the same program */
 			/* customer_script: a legacy control script, of which only the customer's two functions run */
 			int is_customer;
+			int is_legacy; /* run_script: it knows start and stop, but not validate */
 		} script;
 		struct {
 			const char *directory, *type, *mount_options, *umount_options,
@@ -68,6 +69,7 @@ struct resource {
 			const char *type;
 		} agent;
 		struct {
+			/* Without a command, a script of the package starts it with cmrunserv. */
 			const char *command, *user;
 			const char
 				*ready; /* service_ready_cmd: it has started once this succeeds */
@@ -141,14 +143,17 @@ struct package {
 		environment_count, resources_count;
 	struct resource resources[PACKAGE_RESOURCES_MAX]; /* in the order of their start */
 	struct package_setting settings[PACKAGE_SETTINGS_MAX];
-	char words[PACKAGE_TEXT_MAX];
+	struct cluster_ignored ignored[CLUSTER_IGNORED_MAX];
+	unsigned ignored_count;
+	size_t words_bytes;
+	char words[PACKAGE_TEXT_MAX]; /* the lines that count: package_names_wire.h */
 };
 
 /* Read a text of any length. Returns 0, or RC_CONFIG with the first fault, which names `path`, the line and the remedy. */
 int package_read(struct package *package, const char *path, const char *text, size_t bytes,
 		 struct err *err);
 
-/* The shortest text that reads back the same; it has a NUL. Returns its length. Without `secrets` it lacks the values
+/* The lines that count, which read back the same; it has a NUL. Returns its length. Without `secrets` it lacks the values
  * of parameters and of the environment, and the arguments of commands. */
 size_t package_write(const struct package *package, int secrets, char text[PACKAGE_TEXT_MAX]);
 

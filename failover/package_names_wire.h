@@ -1,0 +1,92 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * package_names_wire.h - the names of the package file, each a row of one table.
+ *
+ * Callers: the reader and the writer of that file; cmmakepkg, whose template comes from the same rows.
+ *
+ * Pure: no I/O, no clock, no allocation.
+ */
+#ifndef HOLDFAST_PACKAGE_NAMES_WIRE_H
+#define HOLDFAST_PACKAGE_NAMES_WIRE_H
+
+#include "failover/package_wire.h"
+
+/* What a line is about. The first ones are those of enum resource_kind. */
+enum package_part {
+	PART_WHOLE = RESOURCE_KINDS,
+	PART_DEPENDENCY,
+	PART_CRITERION,
+	PART_WEIGHT,
+	PARTS,
+};
+
+enum package_form {
+	FORM_TEXT,
+	FORM_NAME,
+	FORM_WORD,
+	FORM_PATH,
+	FORM_COMMAND,
+	FORM_ADDRESS,
+	FORM_AGENT,
+	FORM_NUMBER,
+	FORM_DECIMAL, /* kept in thousandths: seconds become milliseconds */
+	FORM_CHOICE,
+	FORM_CONDITION,
+	FORM_CRITERION,
+	FORM_RUN_SCRIPT,
+	FORM_HALT_SCRIPT,
+	FORM_CUSTOMER_SCRIPT,
+	/* These may stand more than once. */
+	FORM_IP_SUBNET,
+	FORM_MONITORED,
+	/* These too, and they have a key before their value. */
+	FORM_NODE,
+	FORM_PARAMETER,
+	FORM_ROUTE,
+	FORM_VARIABLE,
+	/* These are not kept. */
+	FORM_MODULE,
+	FORM_IGNORED,
+	FORM_REFUSED,
+};
+
+struct package_row {
+	const char *name;
+	enum package_form form;
+	unsigned part;
+	size_t at;	    /* of its field, in the struct of the part */
+	const char *module; /* of cmmakepkg */
+	const char *help;   /* IGNORED: why. REFUSED: what to do. */
+	const char *usual;  /* the default */
+	const char *words;  /* "no|yes" count from 0; "none=0|unlimited=1000000" */
+	uint32_t least, most;
+	int begins;	    /* a new one of its part */
+	int is_needed;	    /* by each of its part */
+	int only_places;    /* a keeper does not look at it */
+	const char *former; /* its name in a legacy file */
+};
+
+enum { PACKAGE_ROWS_MAX = 160 };
+
+/* Ended by a row without a name. */
+extern const struct package_row package_rows[];
+
+/* In `words` of a package it is the row's number in one byte, then key and value, each with its NUL. */
+struct package_line {
+	const struct package_row *row;
+	const char *key, *value;
+};
+
+/* The next line; *at begins as 0. Returns 0 at the end. */
+int package_line_next(const struct package *package, size_t *at, struct package_line *line);
+
+/* As in a file, with its newline. Size and result are as with snprintf. */
+size_t package_line_write(const struct package_line *line, char *out, size_t size);
+
+/* What a number or a choice may be: "1 to 3000, no_priority". Else "". */
+void package_row_values(const struct package_row *row, char *out, size_t size);
+
+/* Are both the same volumes, device, mount point, address or unit? */
+int package_resources_clash(const struct resource *a, const struct resource *b);
+
+#endif

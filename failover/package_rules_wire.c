@@ -1,0 +1,189 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * package_rules_wire.c - the rules across packages and the cluster file; see packages_check() in package_wire.h.
+ */
+#include <string.h>
+
+#include "failover/package_names_wire.h"
+
+struct all {
+	const struct package *packages[PACKAGES_MAX];
+	size_t count;
+	/* The packages that each needs up. */
+	uint16_t needs[PACKAGES_MAX][PACKAGE_LIST_MAX];
+	uint8_t needs_count[PACKAGES_MAX];
+};
+
+static int addresses_same(const char *a, const char *b)
+{
+	uint8_t of_a[CLUSTER_IP_BYTES], of_b[CLUSTER_IP_BYTES];
+	size_t bytes = cluster_conf_ip(a, of_a);
+
+	return bytes == cluster_conf_ip(b, of_b) && memcmp(of_a, of_b, bytes) == 0;
+}
+
+static const char *without_dev(const char *name)
+{
+	return strncmp(name, "/dev/", 5) == 0 ? name + 5 : name;
+}
+
+int package_resources_clash(const struct resource *a, const struct resource *b)
+{
+	if (a->kind != b->kind)
+		return 0;
+	if (a->kind == RESOURCE_ADDRESS)
+		return addresses_same(a->name, b->name);
+	/* A name like "tmpfs" is no device. */
+	if (a->kind == RESOURCE_FILE_SYSTEM)
+		return strcmp(a->fs.directory, b->fs.directory) == 0 ||
+		       (strpbrk(a->name, "/=") && strcmp(a->name, b->name) == 0);
+	return (a->kind == RESOURCE_VOLUMES || a->kind == RESOURCE_UNIT) &&
+	       strcmp(without_dev(a->name), without_dev(b->name)) == 0;
+}
+
+static int pair_check(const struct package *a, const struct package *b, struct err *err)
+{
+	if (strcmp(a->name, b->name) == 0)
+		return err_set(err, RC_CONFIG, "rename one", "two packages are called %s", a->name);
+	for (unsigned i = 0; i < a->resources_count; i++)
+		for (unsigned k = 0; k < b->resources_count; k++)
+			if (package_resources_clash(&a->resources[i], &b->resources[k]))
+				return err_set(err, RC_CONFIG,
+					       "a resource belongs to one package; let the other "
+					       "depend on that",
+					       "package %s: %s%s is in package %s too", a->name,
+					       a->resources[i].name,
+					       a->resources[i].kind == RESOURCE_FILE_SYSTEM
+						       ? " or its mount point"
+						       : "",
+					       b->name);
+	return 0;
+}
+
+static const char *address_owner(const struct cluster_conf *conf, const char *ip)
+{
+	for (unsigned id = 1; id <= CLUSTER_NODES_MAX; id++) {
+		const struct cluster_node *node = &conf->nodes[id];
+
+		for (unsigned i = 0; i < conf->heartbeats_count; i++)
+			if (node->heartbeats[i].ip && addresses_same(ip, node->heartbeats[i].ip))
+				return node->name;
+		for (unsigned i = 0; i < node->stationary_count; i++)
+			if (addresses_same(ip, node->stationary[i].ip))
+				return node->name;
+	}
+	return NULL;
+}
+
+static int cluster_check(const struct package *package, const struct cluster_conf *conf,
+			 struct err *err)
+{
+	for (unsigned i = 0; i < package->nodes_count; i++) {
+		const char *name = package->nodes[i].name;
+
+		if (strcmp(name, "*") != 0 && !cluster_conf_node(conf, name))
+			return err_set(err, RC_CONFIG, "correct its node_name",
+				       "package %s: the cluster has no node %s", package->name,
+				       name);
+	}
+	for (unsigned i = 0; i < package->resources_count; i++) {
+		const struct resource *r = &package->resources[i];
+		const char *owner = r->kind == RESOURCE_ADDRESS ? address_owner(conf, r->name)
+								: NULL;
+
+		if (owner)
+			return err_set(err, RC_CONFIG, "give the package an address of its own",
+				       "package %s: %s is an address of node %s", package->name,
+				       r->name, owner);
+	}
+	for (unsigned i = 0; i < conf->guards_count; i++)
+		if (package->type != PACKAGE_FAILOVER &&
+		    strcmp(conf->guards[i].lock, package->name) == 0)
+			return err_set(
+				err, RC_CONFIG, "give the disk to a failover package",
+				"package %s runs on many nodes, but a GUARDED_DISK has one writer",
+				package->name);
+	return 0;
+}
+
+static int dependencies_check(struct all *all, size_t index, struct err *err)
+{
+	const struct package *package = all->packages[index];
+
+	for (unsigned i = 0; i < package->dependencies_count; i++) {
+		const struct package_dependency *d = &package->dependencies[i];
+		const char *fault = NULL;
+		size_t k = 0;
+
+		while (k < all->count && strcmp(all->packages[k]->name, d->package) != 0)
+			k++;
+		if (k == all->count)
+			fault = "which would not exist";
+		else if (k == index)
+			fault = "which is itself";
+		else if (d->condition == NEEDS_PROMOTED &&
+			 all->packages[k]->type != PACKAGE_PROMOTABLE)
+			fault = "which is not promotable";
+		else if (d->condition == NEEDS_DOWN && d->location != ON_SAME_NODE &&
+			 d->location != ON_ALL_NODES)
+			fault = "but \"down\" needs same_node or all_nodes";
+		else if (d->condition != NEEDS_DOWN && d->location == ON_ALL_NODES)
+			fault = "but all_nodes is only for \"down\"";
+		if (fault)
+			return err_set(err, RC_CONFIG,
+				       "change the dependency, or apply both packages together",
+				       "package %s depends on %s, %s", package->name, d->package,
+				       fault);
+		if (d->condition != NEEDS_DOWN)
+			all->needs[index][all->needs_count[index]++] = (uint16_t)k;
+	}
+	return 0;
+}
+
+/* Strike out each need of a package that needs nothing any more. What is left leads into a circle. */
+static int circles_check(struct all *all, struct err *err)
+{
+	size_t left = 0;
+
+	for (int is_changed = 1; is_changed;) {
+		is_changed = 0;
+		for (size_t i = 0; i < all->count; i++)
+			while (all->needs_count[i] &&
+			       !all->needs_count[all->needs[i][all->needs_count[i] - 1]]) {
+				all->needs_count[i]--;
+				is_changed = 1;
+			}
+	}
+	while (left < all->count && !all->needs_count[left])
+		left++;
+	if (left == all->count)
+		return 0;
+	for (size_t i = 0; i < all->count; i++)
+		left = all->needs[left][all->needs_count[left] - 1];
+	return err_set(err, RC_CONFIG, "remove a dependency",
+		       "package %s depends on itself, in a circle through %s",
+		       all->packages[left]->name,
+		       all->packages[all->needs[left][all->needs_count[left] - 1]]->name);
+}
+
+int packages_check(const struct package *const *packages, size_t count,
+		   const struct cluster_conf *conf, struct err *err)
+{
+	struct all all = { 0 };
+
+	for (size_t i = 0; i < count; i++) {
+		if (packages[i] && all.count == PACKAGES_MAX)
+			return err_set(err, RC_CONFIG, "remove one", "more than %d packages",
+				       PACKAGES_MAX);
+		if (packages[i])
+			all.packages[all.count++] = packages[i];
+	}
+	for (size_t i = 0; i < all.count; i++) {
+		if (cluster_check(all.packages[i], conf, err) || dependencies_check(&all, i, err))
+			return RC_CONFIG;
+		for (size_t k = 0; k < i; k++)
+			if (pair_check(all.packages[i], all.packages[k], err))
+				return RC_CONFIG;
+	}
+	return circles_check(&all, err);
+}
