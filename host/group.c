@@ -212,7 +212,7 @@ static void unified_make(const char *name)
 
 int group_make(char name[GROUP_NAME_BYTES], struct err *err)
 {
-	char inner[GROUP_NAME_BYTES + 8], text[CGROUP_BYTES];
+	char text[CGROUP_BYTES];
 	const char *own = own_find(":name=holdfast:/", text);
 	uint64_t id;
 
@@ -221,14 +221,34 @@ int group_make(char name[GROUP_NAME_BYTES], struct err *err)
 		     own && *own ? "/" : "", id) >= GROUP_NAME_BYTES)
 		return err_set(err, RC_UNSUPPORTED, NULL,
 			       "too many of \"lock run\" inside each other");
+	return group_ensure(name, err);
+}
+
+void group_derive(const char *base, unsigned number, int is_inside, char name[GROUP_NAME_BYTES])
+{
+	const size_t length = strlen(base);
+	/* In version 2 all stand side by side, so the digits must differ. */
+	const uint64_t id = strtoull(base + length - 16, NULL, 16) + 2ULL * number + !is_inside;
+
+	snprintf(name, GROUP_NAME_BYTES, "%.*s%s" NAME_HEAD "%016" PRIx64,
+		 (int)(is_inside ? length : length - NAME_LENGTH), base, is_inside ? INNER : "",
+		 id);
+}
+
+int group_ensure(const char *name, struct err *err)
+{
+	char inner[GROUP_NAME_BYTES + 8];
+
 	snprintf(inner, sizeof inner, "%s/all", name);
-	if (mkdirat(hierarchy, name, 0700) || mkdirat(hierarchy, inner, 0700)) {
+	if ((mkdirat(hierarchy, name, 0700) && errno != EEXIST) ||
+	    (mkdirat(hierarchy, inner, 0700) && errno != EEXIST)) {
 		err_set(err, RC_INTERNAL, "see cgroup.max.descendants in cgroups(7)",
 			"%s: cannot make this control group: %s", name, strerror(errno));
 		unlinkat(hierarchy, name, AT_REMOVEDIR);
 		return err->rc;
 	}
-	unified_make(name);
+	if (note_get(name, NOTE_PATH, inner, sizeof inner) == -ENODATA)
+		unified_make(name);
 	return 0;
 }
 
@@ -439,9 +459,9 @@ void group_remove(const char *name)
 	char path[PATH_BYTES];
 	int fd;
 
+	group_close(name);
 	if (note_get(name, NOTE_PATH, path, sizeof path) == 0)
 		unlinkat(unified, path, AT_REMOVEDIR);
-	group_close(name);
 	if (unlinkat(hierarchy, name, AT_REMOVEDIR) == 0)
 		return;
 	/* Processes that are held at their exit keep it; it is nobody's any more. */

@@ -2,7 +2,8 @@
  *
  * group.h - the control group of a command: everything that the command has started, wherever it went.
  *
- * Callers: `holdfast lock run`, which makes one for its command, and lockd, which ends what is in it.
+ * Callers: `holdfast lock run`, which makes one for its command, and lockd, which ends what is in it;
+ * the keeper of a package.
  *
  * The groups are in a hierarchy of Holdfast's own: cgroup version 1, without controllers, named "holdfast".
  * A process is in the group of its parent. Session managers and container engines move processes in
@@ -33,6 +34,12 @@ int group_is_known(void);
 /* Make a group; `name` is filled in. It is inside the group of this process, if that is in one: a command
  * that runs `holdfast lock run` itself has ended only when that one's command has. */
 int group_make(char name[GROUP_NAME_BYTES], struct err *err);
+
+/* The name of a group that belongs to `base`, inside it or beside it. The same number, from 1, gives the same name. */
+void group_derive(const char *base, unsigned number, int is_inside, char name[GROUP_NAME_BYTES]);
+
+/* Make such a group, unless it is there. It fails inside a group that is closed. */
+int group_ensure(const char *name, struct err *err);
 
 /* Is it a name as group_make() gives it? */
 int group_name_ok(const char *name);

@@ -1,0 +1,167 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * folder_io.c - the files of a package that is on this machine; see folder_io.h.
+ */
+#include "failover/client/folder_io.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "failover/client/keeper_io.h"
+#include "host/json.h"
+
+const struct field keeper_report_fields[] = {
+	FIELD(struct keeper_report, state),
+	FIELD(struct keeper_report, failure),
+	FIELD(struct keeper_report, halt_failure),
+	FIELD(struct keeper_report, fails_fast),
+	FIELD(struct keeper_report, restarts),
+	FIELD(struct keeper_report, text),
+	{ 0 },
+};
+
+const struct field keeper_wish_fields[] = {
+	FIELD(struct keeper_wish, serial),
+	FIELD(struct keeper_wish, is_to_run),
+	FIELD(struct keeper_wish, restarts),
+	FIELD(struct keeper_wish, command),
+	{ 0 },
+};
+
+static json_t *text_pack(const char *text)
+{
+	json_t *packed = json_string(text);
+	char clean[2048];
+
+	if (packed)
+		return packed;
+	text_clean(clean, sizeof clean, text, strlen(text));
+	return json_string(clean);
+}
+
+json_t *fields_pack(const struct field *fields, const void *from)
+{
+	json_t *object = json_object();
+
+	for (const struct field *field = fields; field->name; field++) {
+		const void *at = (const char *)from + field->offset;
+		json_t *value;
+
+		if (field->bytes == sizeof(int32_t))
+			value = json_integer(*(const int32_t *)at);
+		else if (field->bytes == sizeof(int64_t))
+			value = json_integer(*(const int64_t *)at);
+		else
+			value = text_pack(at);
+		json_object_set_new(object, field->name, value);
+	}
+	return object;
+}
+
+void fields_unpack(const struct field *fields, void *to, const json_t *object)
+{
+	for (const struct field *field = fields; field->name; field++) {
+		void *at = (char *)to + field->offset;
+
+		if (field->bytes == sizeof(int32_t))
+			*(int32_t *)at = (int32_t)member_number(object, field->name);
+		else if (field->bytes == sizeof(int64_t))
+			*(int64_t *)at = member_number(object, field->name);
+		else
+			snprintf(at, field->bytes, "%s", member_text(object, field->name));
+	}
+}
+
+const char *keeper_path(char path[PATH_MAX], const char *name, const char *file)
+{
+	const char *root = getenv("HOLDFAST_PACKAGES_DIR");
+
+	snprintf(path, PATH_MAX, "%s%s%s%s%s", root ? root : "/run/holdfast/packages",
+		 *name ? "/" : "", name, *file ? "/" : "", file);
+	return path;
+}
+
+const char *keeper_numbered(const char *file, unsigned number)
+{
+	static char name[32];
+
+	snprintf(name, sizeof name, "%s.%u", file, number);
+	return name;
+}
+
+int keeper_file_put(const char *name, const char *file, const char *text)
+{
+	char path[PATH_MAX], fresh[PATH_MAX + 16];
+	const size_t bytes = strlen(text);
+	int fd, error = 0;
+
+	snprintf(fresh, sizeof fresh, "%s~%d", keeper_path(path, name, file), (int)getpid());
+	fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return -1;
+	errno = ENOSPC; /* for a short write */
+	if (write(fd, text, bytes) != (ssize_t)bytes || rename(fresh, path)) {
+		error = errno;
+		unlink(fresh);
+	}
+	close(fd);
+	errno = error;
+	return error ? -1 : 0;
+}
+
+int keeper_record_put(const char *name, const char *file, json_t *record)
+{
+	char *text = json_dumps(record, JSON_COMPACT);
+	const int failed = text ? keeper_file_put(name, file, text) : -1;
+
+	free(text);
+	json_decref(record);
+	return failed;
+}
+
+json_t *keeper_record(const char *name, const char *file)
+{
+	char path[PATH_MAX];
+
+	return json_load_file(keeper_path(path, name, file), 0, NULL);
+}
+
+int keeper_record_read(const char *name, const char *file, const struct field *fields, void *to)
+{
+	json_t *record = keeper_record(name, file);
+	const int rc = record ? 0 : RC_STATE;
+
+	fields_unpack(fields, to, record);
+	json_decref(record);
+	return rc;
+}
+
+void keeper_ring(const char *name)
+{
+	char path[PATH_MAX];
+	/* For reading too, so that no SIGPIPE comes. */
+	const int fd = open(keeper_path(path, name, "bell"), O_RDWR | O_NONBLOCK | O_CLOEXEC);
+
+	if (fd < 0)
+		return;
+	(void)!write(fd, "", 1);
+	close(fd);
+}
+
+void keepers_each(void (*found)(const char *name))
+{
+	char path[PATH_MAX];
+	DIR *all = opendir(keeper_path(path, "", ""));
+	const struct dirent *entry;
+
+	if (!all)
+		return;
+	while ((entry = readdir(all)))
+		if (entry->d_name[0] != '.')
+			found(entry->d_name);
+	closedir(all);
+}

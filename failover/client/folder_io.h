@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * folder_io.h - the files of a package that is on this machine.
+ *
+ * Callers: keeper_io.c, the keeper, cmrunserv and cmhaltserv.
+ *
+ * The folder is NAME in $HOLDFAST_PACKAGES_DIR, or in /run/holdfast/packages. Records are JSON, for another version
+ * may take up what this one has detached. Each is replaced whole, and never flushed: none outlives the machine.
+ *
+ *	text		the package's file			by whoever starts the keeper
+ *	order		struct keeper_order			the same
+ *	wish.N		struct keeper_wish for resource N	by cmrunserv and cmhaltserv
+ *	bell		a FIFO: one of these has changed
+ *	alive		locked while a keeper lives
+ *	report		struct keeper_report			by the keeper
+ *	memory		what the next keeper must know		the same
+ *	result.N	how a call has ended			by the child that made it
+ *	process.N	the main process of a service		by itself
+ */
+#ifndef HOLDFAST_FOLDER_IO_H
+#define HOLDFAST_FOLDER_IO_H
+
+#include <jansson.h>
+#include <limits.h>
+#include <stddef.h>
+
+/* A keeper inherits `alive` here, with a lock of the open file on byte 0. It trades that for a lock of its process on
+ * byte 1, which names it, and which its children do not inherit. */
+enum { KEEPER_ALIVE_FD = 3 };
+
+/* A member of a struct: an integer of 4 or 8 bytes, or else a text. A list of them ends with zeros. */
+struct field {
+	const char *name;
+	size_t offset, bytes;
+};
+
+#define FIELD(type, member)                                                                        \
+	{                                                                                          \
+#member, offsetof(type, member), sizeof(((type *)0)->member)                       \
+	}
+
+json_t *fields_pack(const struct field *fields, const void *from);
+
+/* What the object lacks becomes 0. */
+void fields_unpack(const struct field *fields, void *to, const json_t *object);
+
+struct keeper_wish {
+	unsigned serial; /* the report repeats it as `wish` once it has been acted on */
+	int is_to_run;
+	int restarts;	    /* -1: as the package says */
+	char command[2048]; /* "": as the package says */
+};
+
+extern const struct field keeper_report_fields[], keeper_wish_fields[];
+
+/* Returns `path`. With "" as the file it is the folder; with "" as the name too, that of all packages. */
+const char *keeper_path(char path[PATH_MAX], const char *name, const char *file);
+
+/* "FILE.N"; it lasts until the next call. */
+const char *keeper_numbered(const char *file, unsigned number);
+
+/* 0, or -1 with errno. The second takes the reference. */
+int keeper_file_put(const char *name, const char *file, const char *text);
+int keeper_record_put(const char *name, const char *file, json_t *record);
+
+/* NULL: there is none. */
+json_t *keeper_record(const char *name, const char *file);
+
+/* The same into a struct. Returns 0, or RC_STATE with zeros in the fields. */
+int keeper_record_read(const char *name, const char *file, const struct field *fields, void *to);
+
+void keeper_ring(const char *name);
+
+/* Call `found` for each package that has a folder. */
+void keepers_each(void (*found)(const char *name));
+
+#endif
