@@ -18,7 +18,7 @@
 #define ALNUM "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789"
 #define FAIL(p, remedy, ...) cluster_parse_fail(p, (p)->reader.line, remedy, __VA_ARGS__)
 
-enum section { WHOLE, NODE, SERVER, ETCD, USER, SUBNET };
+enum section { WHOLE, NODE, SERVER, ETCD, USER, SUBNET, CAPACITY, WEIGHT };
 
 struct row {
 	const char *name;
@@ -37,7 +37,8 @@ struct row {
 
 static void *field(struct cluster_parse *p, const struct row *row)
 {
-	void *const sections[] = { p->conf, p->node, p->server, p->etcd, p->user, p };
+	void *const sections[] = { p->conf, p->node, p->server, p->etcd,
+				   p->user, p,	     p->limit,	p->weight };
 
 	return (char *)sections[row->section] + row->at;
 }
@@ -132,6 +133,24 @@ static int set_seconds(struct cluster_parse *p, const struct row *row, const cha
 	return rc;
 }
 
+/* "1.5" times a factor. -1: no such number, or no whole result. */
+static int64_t decimal_times(const char *value, size_t length, int64_t factor)
+{
+	size_t digits = strspn(value, "0123456789");
+	size_t decimals = value[digits] == '.' ? strspn(value + digits + 1, "0123456789") : 0;
+	int64_t number = 0, divisor = 1;
+
+	if (digits == 0 || digits + decimals > 11 ||
+	    length != digits + (decimals ? decimals + 1 : 0))
+		return -1;
+	for (size_t i = 0; i < length; i++)
+		if (value[i] != '.')
+			number = number * 10 + (value[i] - '0');
+	for (size_t i = 0; i < decimals; i++)
+		divisor *= 10;
+	return number * factor % divisor ? -1 : number * factor / divisor;
+}
+
 /* "2000000" (microseconds), "400ms", "1.5s", "10min". -1: no time, or no whole milliseconds. */
 static int64_t time_ms(const char *value)
 {
@@ -141,21 +160,14 @@ static int64_t time_ms(const char *value)
 	} units[] = {
 		{ "", 1 }, { "us", 1 }, { "ms", 1000 }, { "s", 1000000 }, { "min", 60000000 }
 	};
-	size_t digits = strspn(value, "0123456789");
-	size_t decimals = value[digits] == '.' ? strspn(value + digits + 1, "0123456789") : 0;
-	const char *unit = value + digits + (decimals ? decimals + 1 : 0);
-	int64_t number = 0, divisor = 1000;
+	size_t length = strspn(value, "0123456789.");
 
-	if (digits == 0 || digits + decimals > 11)
-		return -1;
-	for (const char *c = value; c < unit; c++)
-		if (*c != '.')
-			number = number * 10 + (*c - '0');
-	for (size_t i = 0; i < decimals; i++)
-		divisor *= 10;
 	for (size_t i = 0; i < sizeof units / sizeof *units; i++)
-		if (strcmp(unit, units[i].name) == 0 && number * units[i].us % divisor == 0)
-			return number * units[i].us / divisor;
+		if (strcmp(value + length, units[i].name) == 0) {
+			int64_t us = decimal_times(value, length, units[i].us);
+
+			return us % 1000 ? -1 : us / 1000;
+		}
 	return -1;
 }
 
@@ -219,6 +231,7 @@ static int set_node(struct cluster_parse *p, const struct row *row, const char *
 					  .votes = 1,
 					  .line = p->reader.line };
 	p->interface = NULL;
+	p->limit = NULL;
 	return 0;
 }
 
@@ -366,6 +379,56 @@ static int set_user_host(struct cluster_parse *p, const struct row *row, const c
 	return set_name(p, row, value);
 }
 
+/* ---- capacities ---- */
+
+/* Its index, or RC_CONFIG. A new name is added. */
+static int capacity_find(struct cluster_parse *p, const char *name)
+{
+	struct cluster_conf *conf = p->conf;
+
+	for (unsigned c = 0; c < conf->capacities_count; c++)
+		if (strcmp(conf->capacities[c].name, name) == 0)
+			return (int)c;
+	if (conf->capacities_count == CLUSTER_CAPACITIES_MAX)
+		return too_many(p, "capacities", CLUSTER_CAPACITIES_MAX);
+	conf->capacities[conf->capacities_count] = (struct cluster_capacity){
+		.name = keep(p, name), .weight = strcmp(name, "package_limit") == 0 ? 1000 : 0
+	};
+	return name_check(p, name) ?: (int)conf->capacities_count++;
+}
+
+static int set_capacity(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	int c = capacity_find(p, value);
+	unsigned *line;
+
+	if (c < 0)
+		return c;
+	if (row->section == NODE)
+		p->limit = &p->node->limits[c];
+	else
+		p->weight = &p->conf->capacities[c];
+	line = row->section == NODE ? &p->limit->line : &p->weight->weight_line;
+	if (*line)
+		return FAIL(p, "remove one of the two", "%s %s is in line %u already", row->name,
+			    value, *line);
+	*line = p->reader.line;
+	return 0;
+}
+
+static int set_amount(struct cluster_parse *p, const struct row *row, const char *value)
+{
+	int64_t thousandths = decimal_times(value, strlen(value), 1000);
+
+	if (thousandths < 0 || thousandths > 1000000000)
+		return FAIL(p, "write 0 to 1000000, with up to three decimals",
+			    "%s: not a number that it may have", row->name);
+	*(uint32_t *)field(p, row) = (uint32_t)thousandths;
+	if (row->section == CAPACITY)
+		p->limit->is_set = 1;
+	return 0;
+}
+
 /* ---- the table ---- */
 
 #define OF_WHOLE(f) .at = offsetof(struct cluster_conf, f)
@@ -378,7 +441,7 @@ static int set_user_host(struct cluster_parse *p, const struct row *row, const c
 static const char why_timeout[] = "MEMBER_TIMEOUT sets all times of heartbeats and arbiters";
 static const char why_lock[] = "the lock is a disk of its own: CLUSTER_LOCK_LUN";
 static const char why_bonding[] = "standby interfaces are left to bonding";
-static const char why_packages[] = "it is about packages";
+static const char why_sites[] = "the node list of a package says which nodes it prefers";
 
 static const struct row rows[] = {
 	{ "CLUSTER_NAME", set_name, OF_WHOLE(name) },
@@ -414,6 +477,10 @@ static const struct row rows[] = {
 	{ "STATIONARY_IP", set_address, OF_NODE(stationary), .repeats = 1,
 	  .most = CLUSTER_ADDRESSES_MAX },
 	{ "SERIAL_DEVICE_FILE", set_path, OF_NODE(serial) },
+	{ "CAPACITY_NAME", set_capacity, NODE, .repeats = 1 },
+	{ "CAPACITY_VALUE", set_amount, CAPACITY, .at = offsetof(struct cluster_limit, value) },
+	{ "WEIGHT_NAME", set_capacity, .repeats = 1 },
+	{ "WEIGHT_DEFAULT", set_amount, WEIGHT, .at = offsetof(struct cluster_capacity, weight) },
 
 	{ "CLUSTER_LOCK_LUN", set_disk, .repeats = 1 },
 	{ "QS_HOST", set_server, .repeats = 1 },
@@ -450,13 +517,9 @@ static const struct row rows[] = {
 	{ "NETWORK_FAILURE_DETECTION", .why = why_bonding },
 	{ "NETWORK_AUTO_FAILBACK", .why = why_bonding },
 	{ "VOLUME_GROUP", .why = "data disks are named by GUARDED_DISK" },
-	{ "MAX_CONFIGURED_PACKAGES", .why = why_packages },
-	{ "CAPACITY_NAME", .why = why_packages },
-	{ "CAPACITY_VALUE", .why = why_packages },
-	{ "WEIGHT_NAME", .why = why_packages },
-	{ "WEIGHT_DEFAULT", .why = why_packages },
-	{ "SITE_NAME", .why = why_packages },
-	{ "SITE", .why = why_packages },
+	{ "MAX_CONFIGURED_PACKAGES", .why = "there is always room for 300" },
+	{ "SITE_NAME", .why = why_sites },
+	{ "SITE", .why = why_sites },
 };
 
 enum { ROWS = sizeof rows / sizeof *rows };
@@ -475,6 +538,8 @@ static int row_read(struct cluster_parse *p, const struct row *row, unsigned bef
 		[ETCD] = { "ETCD_URL", p->etcd ? p->etcd->line : 0 },
 		[USER] = { "USER_NAME", p->user ? p->user->line : 0 },
 		[SUBNET] = { "SUBNET", p->subnet_line },
+		[CAPACITY] = { "CAPACITY_NAME", p->limit ? p->limit->line : 0 },
+		[WEIGHT] = { "WEIGHT_NAME", p->weight ? p->weight->weight_line : 0 },
 	};
 	const char *value = conf_word(&p->reader, 1);
 	int is_pair = row->set == set_guard;

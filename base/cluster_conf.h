@@ -26,6 +26,7 @@ enum {
 	CLUSTER_GUARDS_MAX = 16,
 	CLUSTER_TARGETS_MAX = 16,
 	CLUSTER_USERS_MAX = 32,
+	CLUSTER_CAPACITIES_MAX = 4,
 	CLUSTER_IGNORED_MAX = 32,
 	CLUSTER_WORD_BYTES = 40, /* the name of a cluster or a node, with its NUL */
 	CLUSTER_IP_BYTES = 16,
@@ -36,6 +37,20 @@ enum {
 struct cluster_address {
 	const char *interface; /* NETWORK_INTERFACE; NULL: whichever has the address */
 	const char *ip;	       /* in numbers, IPv4 or IPv6 */
+	unsigned line;
+};
+
+/* CAPACITY_NAME, WEIGHT_NAME: something that nodes have and packages use. Amounts are thousandths. */
+struct cluster_capacity {
+	const char *name;
+	uint32_t weight; /* WEIGHT_DEFAULT */
+	unsigned weight_line;
+};
+
+/* CAPACITY_VALUE. A node without one has no limit. */
+struct cluster_limit {
+	uint32_t value;
+	int is_set;
 	unsigned line;
 };
 
@@ -50,7 +65,8 @@ struct cluster_node {
 	const char *serial; /* SERIAL_DEVICE_FILE; for two nodes only */
 	/* CLUSTER_LOCK_LUN: URLs, as this node reaches them */
 	const char *disks[CLUSTER_ARBITERS_MAX];
-	int has_power; /* it has a FENCE_LEVEL */
+	struct cluster_limit limits[CLUSTER_CAPACITIES_MAX]; /* as the cluster's capacities */
+	int has_power;					     /* it has a FENCE_LEVEL */
 	unsigned line;
 };
 
@@ -123,6 +139,8 @@ struct cluster_conf {
 	unsigned targets_count;
 	struct cluster_user users[CLUSTER_USERS_MAX];
 	unsigned users_count;
+	struct cluster_capacity capacities[CLUSTER_CAPACITIES_MAX];
+	unsigned capacities_count;
 	struct cluster_ignored ignored[CLUSTER_IGNORED_MAX];
 	unsigned ignored_count;
 	char words[CLUSTER_CONF_BYTES_MAX];

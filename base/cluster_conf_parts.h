@@ -22,6 +22,8 @@ struct cluster_parse {
 	struct cluster_node *node; /* the open sections; NULL: none */
 	struct cluster_arbiter *server, *etcd;
 	struct cluster_user *user;
+	struct cluster_limit *limit;
+	struct cluster_capacity *weight;
 	const char *interface, *subnet;
 	unsigned subnet_line;
 	int is_monitored; /* IP_MONITOR of the open subnet */

@@ -214,6 +214,25 @@ static int rule_users(struct cluster_parse *p)
 	return 0;
 }
 
+static int rule_capacities(struct cluster_parse *p)
+{
+	for (unsigned c = 0; c < p->conf->capacities_count; c++) {
+		const struct cluster_capacity *capacity = &p->conf->capacities[c];
+		int is_had = 0;
+
+		EACH_NODE (node, p) {
+			if (node->limits[c].line && !node->limits[c].is_set)
+				return FAIL(p, node->limits[c].line, "add CAPACITY_VALUE below it",
+					    "the capacity %s has no value", capacity->name);
+			is_had |= node->limits[c].is_set;
+		}
+		if (!is_had)
+			return FAIL(p, capacity->weight_line, "give a node this CAPACITY_NAME",
+				    "no node has a capacity %s", capacity->name);
+	}
+	return 0;
+}
+
 /* A node without NODE_ID gets the lowest number that is free. */
 static int nodes_number(struct cluster_parse *p)
 {
@@ -243,8 +262,9 @@ static int nodes_number(struct cluster_parse *p)
 int cluster_rules_check(struct cluster_parse *p)
 {
 	static int (*const rules[])(struct cluster_parse *) = {
-		rule_whole,    rule_heartbeats, rule_serial,  rule_disks, rule_guards,
-		rule_arbiters, rule_votes,	rule_fencing, rule_users, nodes_number,
+		rule_whole,  rule_heartbeats, rule_serial,  rule_disks,
+		rule_guards, rule_arbiters,   rule_votes,   rule_fencing,
+		rule_users,  rule_capacities, nodes_number,
 	};
 
 	for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)

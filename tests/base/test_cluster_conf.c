@@ -68,6 +68,29 @@ static void nodes_get_numbers_and_disks(void **state)
 	assert_int_equal(conf.arbiters_count, 1);
 }
 
+static void capacities_are_shared_by_name(void **state)
+{
+	(void)state;
+	good(TWO
+	     "CAPACITY_NAME memory\nCAPACITY_VALUE 1.5\n" C
+	     "CAPACITY_NAME package_limit\nCAPACITY_VALUE 0\n"
+	     "CAPACITY_NAME memory\nCAPACITY_VALUE 8\nWEIGHT_NAME memory\nWEIGHT_DEFAULT 0.25\n");
+	assert_int_equal(conf.capacities_count, 2);
+	assert_int_equal(conf.capacities[0].weight, 250);
+	assert_int_equal(conf.capacities[1].weight, 1000);
+	assert_false(conf.nodes[1].limits[0].is_set);
+	assert_int_equal(conf.nodes[2].limits[0].value, 1500);
+	assert_int_equal(conf.nodes[3].limits[0].value, 8000);
+	assert_true(conf.nodes[3].limits[1].is_set);
+	bad(TWO "CAPACITY_NAME m\n", "f:7: the capacity m has no value");
+	bad(TWO "CAPACITY_NAME m\nCAPACITY_NAME m\n", "f:8: CAPACITY_NAME m is in line 7");
+	bad(TWO "CAPACITY_NAME m\nCAPACITY_VALUE 0.0001\n", "f:8: CAPACITY_VALUE: not a number");
+	bad(TWO "CAPACITY_NAME m\n" C "CAPACITY_VALUE 1\n", "f:10: CAPACITY_VALUE belongs to a");
+	bad(TWO "WEIGHT_NAME m\n", "f:7: no node has a capacity m");
+	bad(TWO "WEIGHT_NAME a\nWEIGHT_NAME b\nWEIGHT_NAME c\nWEIGHT_NAME d\nWEIGHT_NAME e\n",
+	    "f:11: more than 4");
+}
+
 static void each_rule_names_line_and_remedy(void **state)
 {
 	static const char *const cases[][2] = {
@@ -179,6 +202,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(times_have_units_and_profiles),
 		cmocka_unit_test(nodes_get_numbers_and_disks),
+		cmocka_unit_test(capacities_are_shared_by_name),
 		cmocka_unit_test(each_rule_names_line_and_remedy),
 		cmocka_unit_test(no_fencing_no_start),
 		cmocka_unit_test(the_forecast_agrees_with_the_weights_of_a_view),
