@@ -49,6 +49,7 @@ struct plan_step {
 	uint8_t is_ready; /* it waits for nothing. All ready steps may be taken at once, or any of them. */
 	uint16_t package; /* FENCE: the first that waits for it */
 	struct plan_reason reason;
+	struct plan_reason waits; /* why it is not ready */
 };
 
 enum {

@@ -1,0 +1,69 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * plan_core.c - the rounds of the planner; see plan_core.h and plan_core_parts.h.
+ *
+ * A package has a say in where others run: it lends them its priority, draws its group, and holds its node.
+ * If it then finds no node itself, others would move for nothing. So all choose again, without its say.
+ */
+#include <string.h>
+
+#include "failover/plan_core_parts.h"
+
+/* The result of every round is safe. Later ones only spare moves. */
+enum { ROUNDS_MAX = 6 };
+
+/* What the admin has asked for and cannot have must move nothing. */
+static int requests_refuse(struct planner *p)
+{
+	int has_refused = 0;
+
+	for (unsigned i = 0; i < p->count; i++) {
+		struct item *item = p->order[i];
+		uint16_t refused = item->asked & ~item->targets;
+
+		EACH_NODE (n, refused)
+			item->bars[n] = p->plan->why[item->index][n];
+		item->asked &= ~refused;
+		item->refused |= refused;
+		has_refused |= refused != 0;
+	}
+	for (unsigned i = 0; has_refused && i < p->count; i++)
+		p->order[i]->is_stranded = 0;
+	return has_refused;
+}
+
+static int stranded_find(struct planner *p)
+{
+	int had_say = 0;
+
+	for (unsigned i = 0; i < p->count; i++) {
+		struct item *item = p->order[i];
+
+		if (item->targets || item->is_stranded || !item->possible)
+			continue;
+		item->is_stranded = 1;
+		had_say |= item->links[LINK_NEEDS] || item->stays;
+	}
+	return had_say;
+}
+
+void plan_make(const struct plan_world *world, struct plan *plan)
+{
+	struct planner p = { .world = world, .plan = plan };
+	unsigned rounds = 0;
+
+	memset(plan, 0, offsetof(struct plan, steps));
+	plan_read(&p);
+	do {
+		plan_order(&p);
+		plan_place(&p);
+	} while (++rounds < ROUNDS_MAX && (requests_refuse(&p) || stranded_find(&p)));
+	for (unsigned i = 0; i < p.count; i++) {
+		const struct item *item = p.order[i];
+
+		plan->targets[item->index] = item->targets;
+		EACH_NODE (n, item->refused & ~item->targets)
+			plan->why[item->index][n] = item->bars[n];
+	}
+	plan_steps(&p);
+}

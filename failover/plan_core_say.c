@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * plan_core_say.c - the planner's reasons in words; see plan_core.h.
+ */
+#include <assert.h>
+#include <stdio.h>
+
+#include "failover/plan_core_parts.h"
+
+/* $N is the reason's node. Its `other` is a package ($P), a capacity ($C) or a dependency ($D). */
+static const char *const clauses[WHYS] = {
+	[WHY_NONE] = "",
+	[WHY_NOT_LISTED] = "its node list does not allow $N",
+	[WHY_NODE_DOWN] = "$N is down",
+	[WHY_NODE_PAUSED] = "$N is paused, and takes nothing new",
+	[WHY_NODE_ABSENT] = "packaged does not run on $N, so nothing starts or stops there",
+	[WHY_NODE_LEAVING] = "$N is leaving the cluster",
+	[WHY_NODE_LOST] = "$N is lost",
+	[WHY_NO_QUORUM] = "the cluster has no quorum",
+	[WHY_HALTED] = "the admin has halted it",
+	[WHY_COPY_HALTED] = "the admin has halted it on $N",
+	[WHY_NOT_ENABLED] = "auto_run is off, so only the admin starts or moves it",
+	[WHY_DISABLED] = "its switching to $N is disabled",
+	[WHY_THRESHOLD] = "it has failed on $N, and has reached its migration_threshold there",
+	[WHY_NO_NETWORK] = "a network that it needs is down on $N",
+	[WHY_NO_VALUE] = "a generic resource that it needs is not up on $N",
+	[WHY_NEEDS_UNKNOWN] = "it needs $D, and there is no such package",
+	[WHY_NEEDS] = "it needs $P, which can run nowhere",
+	[WHY_NEEDS_HERE] = "it needs $P, which $R on $N",
+	[WHY_NEEDS_PROMOTED] = "it needs $P promoted, and no copy can be",
+	[WHY_NEEDS_PROMOTED_HERE] = "it follows the promoted copy of $P, on $N",
+	[WHY_APART] = "it must not share a node with $P, which $R on $N",
+	[WHY_EXCLUSIVE] = "it must not run at the same time as $P, which $R on $N",
+	[WHY_FULL] = "$N has too little $C left for it",
+	[WHY_MAINTAINED] = "it is in maintenance, so only the admin starts or stops it",
+	[WHY_FROZEN] = "the cluster has no quorum, and NO_QUORUM_POLICY is freeze",
+	[WHY_BLOCKED] = "it could not be stopped on $N, and may still run there",
+	[WHY_UNDER_BLOCKED] = "$P needs it, and could not be stopped on $N",
+	[WHY_DETACHED] = "it runs detached on $N",
+	[WHY_ASKED] = "the admin has asked for it on $N",
+	[WHY_PARTNERS] = "more of the packages that must be with it can run on $N",
+	[WHY_NETWORK] = "a network is down where it has run, and up on $N",
+	[WHY_ARRIVING] = "a start on $N is under way",
+	[WHY_ANCHORED] = "it stays on $N for a dependant that could not start again",
+	[WHY_ROOM] = "on $N it disturbs other packages least",
+	[WHY_SCORE] = "$N has the best score",
+	[WHY_FEWEST] = "$N has the fewest packages",
+	[WHY_FAILBACK] = "it fails back to $N, its primary node",
+	[WHY_STAYS] = "it runs on $N, and has no cause to move",
+	[WHY_LIST] = "$N is the first node of the list that can take it",
+	[WHY_DRAGGED] = "it must be with $P, which the admin has asked for on $N",
+	[WHY_RAN_LAST] = "it ran on $N last",
+	[WHY_ONLY] = "$N is the only node that can run it",
+	[WHY_EVERYWHERE] = "it has a copy for every node that can run one",
+	[WHY_ENOUGH] = "it has all its copies on other nodes",
+	[WHY_FAILED] = "it has failed on $N",
+	[WHY_NEED_STOPS] = "it needs $P, which goes down first",
+	[WHY_NEED_DEMOTED] = "it needs the promoted copy of $P, which changes",
+	[WHY_PROMOTION] = "the copy on $N has the best promotion score",
+	[WHY_NO_PROMOTION] = "its agent no longer lets the copy on $N be promoted",
+	[WHY_UNPROVEN] = "$N is lost, and $P may still run there",
+	[WHY_AWAITS_STOP] = "$P must first stop on $N",
+	[WHY_AWAITS_START] = "$P must first start on $N",
+	[WHY_AWAITS_DEMOTE] = "$P must first be demoted on $N",
+	[WHY_AWAITS_PROMOTE] = "$P must first be promoted on $N",
+	[WHY_AWAITS_ROOM] = "others must first free some $C on $N",
+};
+
+static const char *word_of(const struct plan_world *world, unsigned package,
+			   struct plan_reason reason, char letter)
+{
+	switch (letter) {
+	case 'N':
+		return world->conf->nodes[reason.node].name ?: "a removed node";
+	case 'P':
+		return world->packages[reason.other]->name;
+	case 'C':
+		return world->conf->capacities[reason.other].name;
+	case 'D':
+		return world->packages[package]->dependencies[reason.other].package;
+	default:
+		return world->states[reason.other].copies[reason.node].state == COPY_HALTED
+			       ? "is to run"
+			       : "runs";
+	}
+}
+
+const char *plan_say(const struct plan_world *world, unsigned package, struct plan_reason reason,
+		     char text[PLAN_TEXT_BYTES])
+{
+	size_t used = 0;
+
+	assert(reason.kind < WHYS);
+	/* A clause has two names at most, so it fits. */
+	for (const char *c = clauses[reason.kind]; *c; c++)
+		if (*c == '$')
+			used += (size_t)snprintf(text + used, PLAN_TEXT_BYTES - used, "%.64s",
+						 word_of(world, package, reason, *++c));
+		else
+			text[used++] = *c;
+	text[used] = '\0';
+	return text;
+}
