@@ -45,6 +45,8 @@ enum failure {
 /* What is proven to have ended on a lost node (S5). */
 enum proven { PROVEN_DATA = 1, PROVEN_ADDRESSES = 2, PROVEN_PROCESSES = 4, PROVEN_ALL = 7 };
 
+enum { COPY_BARRED = 255 }; /* so many failures reach any threshold */
+
 struct copy {
 	uint8_t state;	     /* enum copy_state */
 	uint8_t failure;     /* the last one here */

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * plan_core_turn.c - reports become states, and ready steps are claimed; see plan_core_turn.h.
+ */
+#include "failover/plan_core_turn.h"
+
+#include <string.h>
+
+/* ---- the failure matrix ---- */
+
+static const struct consequence {
+	int counts;   /* towards the threshold of this node */
+	int bars;     /* this node, at once */
+	int disables; /* auto_run */
+	int resets;   /* the node, with node_fail_fast_enabled */
+} matrix[FAILURES] = {
+	[FAILURE_SERVICE] = { .counts = 1 },
+	[FAILURE_START] = { .disables = 1 },
+	[FAILURE_START_HERE] = { .bars = 1, .resets = 1 },
+	[FAILURE_START_TIMEOUT] = { .disables = 1, .resets = 1 },
+	[FAILURE_HALT] = { .disables = 1 },
+	[FAILURE_HALT_TIMEOUT] = { .disables = 1, .resets = 1 },
+	[FAILURE_NETWORK] = { .resets = 1 },
+	[FAILURE_VALUE] = { .resets = 1 },
+};
+
+static void failure_count(const struct package *package, struct package_state *state,
+			  struct copy *copy, uint8_t failure)
+{
+	const struct consequence *it = &matrix[failure];
+
+	if (failure)
+		copy->failure = failure;
+	if (state->is_maintained)
+		return;
+	if (it->counts && copy->failures < COPY_BARRED - 1)
+		copy->failures++;
+	if (it->bars || (it->disables && package->type != PACKAGE_FAILOVER))
+		copy->failures = COPY_BARRED;
+	else if (it->disables)
+		state->is_enabled = 0;
+	/* That also ends a move which was under way. */
+	for (unsigned n = 1;
+	     it->disables && package->type == PACKAGE_FAILOVER && n <= CLUSTER_NODES_MAX; n++)
+		state->copies[n].is_asked = 0;
+}
+
+/* The end of all other resources is proven. Nobody knows what a script has left behind. */
+static int has_script(const struct package *package)
+{
+	for (unsigned r = 0; r < package->resources_count; r++)
+		if (package->resources[r].kind == RESOURCE_SCRIPT ||
+		    package->resources[r].kind == RESOURCE_PRE_SCRIPT)
+			return 1;
+	return 0;
+}
+
+static int is_fatal(const struct package *package, const struct turn_fact *fact)
+{
+	return (fact->state == COPY_BLOCKED && !package->blocks) ||
+	       (fact->failure == FAILURE_SERVICE && fact->fails_fast) ||
+	       (package->node_fails_fast &&
+		(matrix[fact->failure].resets || matrix[fact->halt_failure].resets));
+}
+
+/* ---- reports ---- */
+
+static void copy_follow_node(struct copy *copy, enum plan_node_state node)
+{
+	if (copy->state == COPY_DETACHED)
+		return;
+	if (node == NODE_DOWN || node == NODE_LOST)
+		*copy = (struct copy){ .state = node == NODE_LOST && copy->state ? COPY_LOST
+										 : COPY_HALTED,
+				       .is_disabled = copy->is_disabled,
+				       .is_halted = copy->is_halted };
+	else if (copy->state == COPY_LOST)
+		copy->state = COPY_HALTED;
+}
+
+static enum turn_action detached_report(struct copy *copy, const struct turn *turn,
+					const struct turn_fact *fact, enum plan_node_state node)
+{
+	/* An operator has declared it ended, so it may run elsewhere by now. */
+	if (!fact->is_by_hand && (copy->state == COPY_HALTED || copy->state == COPY_HALTING)) {
+		copy->state = COPY_HALTING;
+		return TURN_STOP;
+	}
+	if (fact->is_by_hand || turn->is_detaching || node == NODE_LEAVING) {
+		copy->state = COPY_DETACHED;
+		return TURN_NOTHING;
+	}
+	copy->state = COPY_STARTING;
+	return TURN_ATTACH;
+}
+
+static enum turn_action own_report(struct plan_world *world, const struct turn *turn, unsigned p)
+{
+	const struct package *package = world->packages[p];
+	const struct turn_fact *fact = &turn->facts[p];
+	struct package_state *state = &world->states[p];
+	struct copy *copy = &state->copies[turn->self];
+
+	copy->lacks = fact->lacks;
+	copy->can_promote = fact->can_promote;
+	copy->promotion = fact->promotion;
+	if (fact->is_forgiven)
+		copy->failures = 0;
+	if (fact->state == COPY_DETACHED || (fact->is_by_hand && fact->state))
+		return detached_report(copy, turn, fact, world->nodes[turn->self].state);
+	if (copy->state && !state->is_maintained && is_fatal(package, fact)) {
+		copy->state = COPY_BLOCKED;
+		copy->failure = fact->halt_failure ?: fact->failure;
+		return TURN_GIVE_UP;
+	}
+	if (copy->state && !fact->state) {
+		failure_count(package, state, copy, fact->failure);
+		if (has_script(package))
+			failure_count(package, state, copy, fact->halt_failure);
+	}
+	/* The wish stands until a keeper is there, for a start may be lost with its answer. */
+	if (copy->state && fact->has_keeper && copy->state != COPY_HALTING &&
+	    copy->state != COPY_FAILING)
+		copy->is_asked = 0;
+	copy->state = fact->state;
+	if (turn->is_detaching && fact->state == COPY_RUNNING) {
+		copy->state = COPY_DETACHED;
+		return TURN_DETACH;
+	}
+	return fact->has_keeper && !fact->state ? TURN_FORGET : TURN_NOTHING;
+}
+
+/* ---- steps ---- */
+
+static enum turn_action step_claim(struct plan_world *world, const struct turn *turn,
+				   const struct plan_step *step)
+{
+	const struct turn_fact *fact = &turn->facts[step->package];
+	struct package_state *state = &world->states[step->package];
+	struct copy *copy = &state->copies[turn->self];
+
+	if (!step->is_ready && !(step->action == PLAN_STOP && fact->is_overdue))
+		return TURN_NOTHING;
+	switch (step->action) {
+	case PLAN_START:
+		if (!turn->may_start || turn->is_detaching || fact->must_rest)
+			return TURN_NOTHING;
+		copy->state = COPY_STARTING;
+		copy->failure = FAILURE_NONE;
+		state->last_node = (uint8_t)turn->self;
+		return TURN_START;
+	case PLAN_STOP:
+		copy->state = COPY_HALTING;
+		if (!copy->lacks || state->is_halted || state->is_maintained ||
+		    world->nodes[turn->self].state == NODE_LEAVING)
+			return TURN_STOP;
+		copy->failure = copy->lacks;
+		return world->packages[step->package]->node_fails_fast && matrix[copy->lacks].resets
+			       ? TURN_GIVE_UP
+			       : TURN_STOP;
+	case PLAN_PROMOTE:
+		if (!turn->may_start)
+			return TURN_NOTHING;
+		copy->state = COPY_PROMOTING;
+		return TURN_PROMOTE;
+	case PLAN_DEMOTE:
+		copy->state = COPY_DEMOTING;
+		return TURN_DEMOTE;
+	default:
+		return TURN_NOTHING;
+	}
+}
+
+void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
+{
+	const enum plan_node_state own = world->nodes[turn->self].state;
+
+	memset(turn->actions, 0, sizeof turn->actions);
+	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
+		if (!world->packages[p])
+			continue;
+		for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+			copy_follow_node(&world->states[p].copies[n], world->nodes[n].state);
+		/* S12: a machine that has rebooted cannot vouch for its former self. */
+		if (own != NODE_LOST && own != NODE_DOWN)
+			turn->actions[p] = (uint8_t)own_report(world, turn, p);
+		else if (turn->facts[p].is_by_hand && turn->facts[p].state)
+			world->states[p].copies[turn->self].state = COPY_DETACHED;
+	}
+	plan_make(world, plan);
+	for (size_t i = 0; i < plan->steps_count; i++) {
+		const struct plan_step *step = &plan->steps[i];
+
+		if (step->node != turn->self || turn->actions[step->package])
+			continue;
+		turn->actions[step->package] = (uint8_t)step_claim(world, turn, step);
+		turn->reasons[step->package] = step->reason;
+	}
+	/* A wish that cannot come true now must not surprise anybody later. */
+	for (unsigned p = 0; p < PACKAGES_MAX; p++)
+		if (!(plan->targets[p] >> (turn->self - 1) & 1))
+			world->states[p].copies[turn->self].is_asked = 0;
+}

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * plan_core_turn.h - one node's turn: what it writes into the log, and what it does once that is committed.
+ *
+ * Callers: packaged; the simulator. No clock, no I/O, no allocation.
+ *
+ * ---- Claim: a failover package has one copy at most that is not proven to have ended (S5) ----
+ *
+ *  1. A node starts a keeper only after its own write has said STARTING, and under the lease of the same membership.
+ *  2. A write is refused if the log or the view has changed since the plan. So the plan saw all other copies.
+ *  3. A copy becomes HALTED only by its own node, when nothing is left; or when the view says that the node has ended.
+ *  4. While another copy is not HALTED, the planner starts nothing without the proof that the package needs.
+ * A write that is lost or refused does no harm: the next turn begins with what is really on the machine.
+ */
+#ifndef HOLDFAST_PLAN_CORE_TURN_H
+#define HOLDFAST_PLAN_CORE_TURN_H
+
+#include "failover/plan_core.h"
+
+/* What is true of a package on this machine. Zeros: nothing. */
+struct turn_fact {
+	uint8_t has_keeper;				  /* or the last report of one */
+	uint8_t state, failure, halt_failure, fails_fast; /* as that says */
+	uint8_t is_by_hand;
+	uint8_t is_forgiven;	    /* failure_window has passed */
+	uint8_t is_overdue;	    /* successor_halt_timeout has passed */
+	uint8_t must_rest;	    /* it has just failed here */
+	uint8_t lacks, can_promote; /* as in struct copy */
+	int32_t promotion;
+};
+
+enum turn_action {
+	TURN_NOTHING,
+	TURN_START,
+	TURN_STOP,
+	TURN_PROMOTE,
+	TURN_DEMOTE,
+	TURN_DETACH,
+	TURN_ATTACH,
+	TURN_FORGET,  /* the report of a keeper that has ended */
+	TURN_GIVE_UP, /* reset this machine */
+};
+
+struct turn {
+	unsigned self;
+	int may_start; /* every member has told what it runs */
+	int is_detaching;
+	struct turn_fact facts[PACKAGES_MAX];
+	/* The outcome. */
+	uint8_t actions[PACKAGES_MAX];		  /* enum turn_action */
+	struct plan_reason reasons[PACKAGES_MAX]; /* of those that are steps of the plan */
+};
+
+/* `world` comes as the log has it, and leaves with the states that are to be written. */
+void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan);
+
+#endif
