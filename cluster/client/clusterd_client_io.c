@@ -16,6 +16,14 @@ const struct rpc_daemon clusterd_daemon = {
 	.look = "see journalctl -u clusterd",
 };
 
+const struct rpc_daemon packaged_daemon = {
+	.name = "packaged",
+	.socket = "/run/holdfast/packaged.sock",
+	.variable = "HOLDFAST_PACKAGED_SOCKET",
+	.start = "start it: systemctl start packaged",
+	.look = "see journalctl -u packaged",
+};
+
 static int is_heard(const json_t *status, const json_t *node)
 {
 	const json_t *channel;

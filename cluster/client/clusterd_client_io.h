@@ -11,6 +11,9 @@
 
 extern const struct rpc_daemon clusterd_daemon;
 
+/* Only clusterd talks to it. */
+extern const struct rpc_daemon packaged_daemon;
+
 /* Ask all nodes of a status at once, for an op that only looks. Returns a new object with the good answers by
  * the names of the nodes. A node that the status does not hear gets a tenth of the time. */
 json_t *clusterd_ask_all(const json_t *status, const char *op, int64_t timeout_ms);

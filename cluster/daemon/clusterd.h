@@ -192,6 +192,8 @@ enum clusterd_key {
 	KEY_PROOFS = 128,      /* + node */
 	KEY_PAUSED = 160,      /* + node */
 	KEY_EVENTS = 1024,     /* up to 1024 keys: 24 KiB */
+	KEY_TABLE =
+		8192, /* packaged's: 256 KiB of files, 48 of values, and the states; 520 KiB in all */
 };
 
 /* The newest committed entry of a key. Returns 0 if there is none. It is valid until the loop turns. */

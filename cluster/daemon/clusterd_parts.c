@@ -30,6 +30,8 @@
 	X(locks)	/* daemon/locks_io.c */ \
 	X(locks_apply)	/* daemon/locks_apply_io.c */ \
 	X(reservation)	/* daemon/reservation_io.c */ \
+	X(table)	/* daemon/table_io.c */ \
+	X(packages)	/* daemon/packages_io.c */ \
 	X(config)	/* daemon/config_io.c */ \
 	X(operator)	/* daemon/operator_io.c */
 /* clang-format on */
