@@ -495,7 +495,8 @@ $(UNIT_FILE): watchdog/watchdogd.service.in FORCE
 $(LOCKD_UNIT_FILE): lockd/daemon/lockd.service.in FORCE
 $(FENCE_TEST_UNITS): $(B)/%: cli/fence/%.in FORCE
 
-NODE_UNITS := $(B)/clusterd.service $(B)/holdfast-pre.target
+NODE_UNITS := $(B)/clusterd.service $(B)/packaged.service $(B)/holdfast-pre.target
+$(B)/packaged.service: failover/daemon/packaged.service.in FORCE
 $(B)/clusterd.service: cluster/daemon/clusterd.service.in FORCE
 $(B)/holdfast-pre.target: lockd/daemon/holdfast-pre.target.in FORCE
 
@@ -525,7 +526,7 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -t $(STAGE)$(BINDIR) $(B)/bin/holdfast
 	$(Q)$(foreach l,$(CM_LINKS),ln -s holdfast $(STAGE)$(BINDIR)/$l &&) :
 	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-users $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
-	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(B)/bin/arbiterd
+	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(B)/bin/arbiterd $(B)/bin/packaged
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer %.target,$(GENERATED))
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/holdfast/devices $(DEVICES)
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(LIBDIR) $(SDK_STATIC) $(WATCHDOG_STATIC)

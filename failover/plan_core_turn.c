@@ -176,6 +176,7 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 	const enum plan_node_state own = world->nodes[turn->self].state;
 
 	memset(turn->actions, 0, sizeof turn->actions);
+	memset(turn->is_step, 0, sizeof turn->is_step);
 	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
 		if (!world->packages[p])
 			continue;
@@ -194,6 +195,7 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 		if (step->node != turn->self || turn->actions[step->package])
 			continue;
 		turn->actions[step->package] = (uint8_t)step_claim(world, turn, step);
+		turn->is_step[step->package] = 1;
 		turn->reasons[step->package] = step->reason;
 	}
 	/* A wish that cannot come true now must not surprise anybody later. */

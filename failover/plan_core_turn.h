@@ -47,8 +47,9 @@ struct turn {
 	int is_detaching;
 	struct turn_fact facts[PACKAGES_MAX];
 	/* The outcome. */
-	uint8_t actions[PACKAGES_MAX];		  /* enum turn_action */
-	struct plan_reason reasons[PACKAGES_MAX]; /* of those that are steps of the plan */
+	uint8_t actions[PACKAGES_MAX]; /* enum turn_action */
+	uint8_t is_step[PACKAGES_MAX]; /* of the plan; then it has a reason */
+	struct plan_reason reasons[PACKAGES_MAX];
 };
 
 /* `world` comes as the log has it, and leaves with the states that are to be written. */

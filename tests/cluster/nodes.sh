@@ -12,6 +12,7 @@
 #	    --watchdog SECONDS|none	watchdogd on a fake device, which powers its machine off (2)
 #	    --reboot			... and on again
 #	    --bmc			each node is fenced by an ipmi_sim; see `bmc.sh mode $NODES/a/bmc1`
+#	    --packages			packaged runs too
 #	    --ipv6			lan2 uses IPv6
 #	    --set LINE			more for the head of the configuration; may be repeated
 #	    --each LINE			... and for each node
@@ -52,7 +53,7 @@ export HOLDFAST_BUILD=${HOLDFAST_BUILD:-$(realpath "$here/../../build")}
 letters=abcdefghijklmnopq
 declare -A portal=([lock]=251 [data]=252)
 # What `up` was told.
-count=0 lock=file guard='' watchdog=2 reboot='' bmc='' ipv6='' bare='' group='' nodes=() machines=()
+count=0 lock=file guard='' watchdog=2 reboot='' bmc='' ipv6='' packages='' bare='' group='' nodes=() machines=()
 # shellcheck source=/dev/null
 [ ! -e "$NODES/settings" ] || source "$NODES/settings"
 source "$here/nodes/room.sh"
@@ -114,6 +115,7 @@ do_up() {
 		--guard | --reboot | --bmc | --bare) printf -v "${1#--}" 1 ;;
 		--lock | --watchdog | --spares | --owner) printf -v "${1#--}" %s "$2" && shift ;;
 		--ipv6) ipv6=fd13:2:: ;;
+		--packages) packages=1 ;;
 		--set) head+=("$2") && shift ;;
 		--each) each+=("$2") && shift ;;
 		*) die "$1 is no option" ;;
@@ -123,7 +125,7 @@ do_up() {
 	nodes=("${machines[@]:0:count}")
 	group=room.$SRANDOM
 	mkdir -p "$NODES/jail"
-	declare -p count lock guard watchdog reboot bmc ipv6 bare group nodes machines >"$NODES/settings"
+	declare -p count lock guard watchdog reboot bmc ipv6 packages bare group nodes machines >"$NODES/settings"
 	(umask 077 && configuration >"$NODES/cluster.conf")
 	detached "$self" keeper "$owner"
 	patiently test -s "$NODES/room.pid" -a -e "$NODES/room.ready" || die "$(<"$NODES/console")"

@@ -128,7 +128,8 @@ do_daemon() {
 		;;
 	esac
 	exec 2> >(while IFS= read -r line; do say "$HOSTNAME: $line"; done)
-	"$@" --priority "${NODES_PRIORITY:-0}" &
+	[ "$name" = packaged ] || set -- "$@" --priority "${NODES_PRIORITY:-0}"
+	"$@" &
 	echo $! >"/run/holdfast/$name.started"
 	wait $! 2>/dev/null || say "$HOSTNAME: $name has ended with status $?"
 	rm "/run/holdfast/$name.started"
@@ -156,8 +157,8 @@ daemon_signal() { [ ! -e "/run/holdfast/$2.started" ] || kill "-$1" "$(<"/run/ho
 daemon_gone() { patiently test ! -e "/run/holdfast/$1.started"; }
 
 do_daemons() {
-	local name named=${*:2} all="watchdogd lockd clusterd"
-	[ "$1" != stop ] || all="clusterd lockd watchdogd"
+	local name named=${*:2} all="watchdogd lockd ${packages:+packaged }clusterd"
+	[ "$1" != stop ] || all="clusterd ${packages:+packaged }lockd watchdogd"
 	say "$HOSTNAME: $1 ${named:=$all}"
 	for name in $named; do
 		case $1 in

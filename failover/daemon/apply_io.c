@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * apply_io.c - files of packages go into the log, or out of it; see packaged.h.
+ */
+#include "failover/daemon/packaged.h"
+
+enum { TEXTS_BYTES_MAX = 256 * 1024 }; /* their share of the log */
+
+/* Those of the last request. Its world points to them. */
+static struct package *brought[PACKAGES_MAX];
+
+static int is_anywhere(const struct package_state *state)
+{
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+		if (state->copies[n].state)
+			return 1;
+	return 0;
+}
+
+static int slot_choose(struct change *change, const struct package *package)
+{
+	FOR_EACH_PACKAGE (p, &change->world) {
+		const struct package *old = change->world.packages[p];
+
+		if (strcmp(old->name, package->name) != 0)
+			continue;
+		if (brought[p] ||
+		    (member_is_true(change->request, "only_new") && !change->is_repeated))
+			return err_set(&change->err, RC_CONFIG, "take another name",
+				       "package %s: exists already", old->name);
+		if (old->type != package->type && is_anywhere(&change->world.states[p]))
+			return err_set(&change->err, RC_STATE, "stop it first",
+				       "package %s: cannot change its type while it runs",
+				       old->name);
+		return (int)p;
+	}
+	for (unsigned p = 0; p < PACKAGES_MAX; p++)
+		if (!packaged.texts[p] && !brought[p]) {
+			change->world.states[p] = (struct package_state){
+				.is_enabled = !!package->auto_run
+			};
+			return (int)p;
+		}
+	return err_set(&change->err, RC_CONFIG, "remove one", "the cluster has %d packages",
+		       PACKAGES_MAX);
+}
+
+static int text_take(struct change *change, const json_t *text)
+{
+	struct package *package = allocated(malloc(sizeof *package));
+	const int p = package_read(package, "the package", json_string_value(text) ?: "",
+				   json_string_length(text), &change->err)
+			      ?: slot_choose(change, package);
+
+	if (p < 0) {
+		free(package);
+		return p;
+	}
+	change->world.packages[p] = brought[p] = package;
+	return 0;
+}
+
+/* A copy runs as its file said when it started. Proofs, and the rule that no two packages share a resource, go by the
+ * file in the log. So that file must go on naming all that the copy may use. */
+static int running_check(struct change *change, unsigned p)
+{
+	const struct package *old = packaged.world.packages[p], *next = brought[p];
+
+	for (unsigned r = 0;
+	     old && is_anywhere(&change->world.states[p]) && r < old->resources_count; r++) {
+		const struct resource *it = &old->resources[r];
+		const int is_process = it->kind == RESOURCE_PRE_SCRIPT ||
+				       it->kind >= RESOURCE_SCRIPT;
+		int stays = 0;
+
+		for (unsigned s = 0; s < next->resources_count; s++)
+			stays |= next->resources[s].kind == it->kind &&
+				 (is_process || strcmp(next->resources[s].name, it->name) == 0);
+		if (!stays)
+			return err_set(&change->err, RC_STATE, "stop it first",
+				       "package %s: runs, and still uses %s", old->name, it->name);
+	}
+	return 0;
+}
+
+int apply_work_out(struct change *change)
+{
+	char text[PACKAGE_TEXT_MAX];
+	size_t i, bytes = 0, count = 0;
+	const json_t *given;
+
+	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
+		free(brought[p]);
+		brought[p] = NULL;
+	}
+	json_array_foreach (json_object_get(change->request, "texts"), i, given) {
+		if (text_take(change, given))
+			return change->err.rc;
+	}
+	if (packages_check(change->world.packages, PACKAGES_MAX, change->world.conf, &change->err))
+		return change->err.rc;
+	json_object_update_new(change->answer, json_pack("{s:[], s:[]}", "added", "changed"));
+	FOR_EACH_PACKAGE (p, &change->world) {
+		bytes += brought[p] ? package_write(brought[p], 1, text)
+				    : strlen(packaged.texts[p]);
+		if (!brought[p] || strcmp(text, packaged.texts[p] ?: "") == 0)
+			continue;
+		if (running_check(change, p))
+			return change->err.rc;
+		json_array_append_new(
+			json_object_get(change->answer, packaged.texts[p] ? "changed" : "added"),
+			json_string(brought[p]->name));
+		change->is_partial |= !mirror_text_out(&change->out, p, text,
+						       &change->world.states[p]);
+		snprintf(change->deed, sizeof change->deed, "applies package %s%s",
+			 brought[p]->name, count++ ? " and more" : "");
+	}
+	if (bytes > TEXTS_BYTES_MAX)
+		return err_set(
+			&change->err, RC_CONFIG, "move long commands into scripts",
+			"all packages together would have %zu bytes, and the log has room for %d",
+			bytes, TEXTS_BYTES_MAX);
+	return 0;
+}
+
+int delete_work_out(struct change *change)
+{
+	const char *name = change->world.packages[change->p]->name;
+
+	if (is_anywhere(&change->world.states[change->p]))
+		return err_set(&change->err, RC_STATE, "stop it first", "package %s: is not halted",
+			       name);
+	change->world.packages[change->p] = NULL;
+	FOR_EACH_PACKAGE (p, &change->world) {
+		const struct package *other = change->world.packages[p];
+
+		for (unsigned d = 0; d < other->dependencies_count; d++)
+			if (strcmp(other->dependencies[d].package, name) == 0)
+				return err_set(
+					&change->err, RC_STATE, "change or remove that first",
+					"package %s: %s has a dependency on it", name, other->name);
+	}
+	mirror_text_out(&change->out, change->p, "", &change->world.states[change->p]);
+	snprintf(change->deed, sizeof change->deed, "removes package %s", name);
+	return 0;
+}

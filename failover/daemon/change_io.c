@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * change_io.c - what an admin's request makes of a package's flags; see packaged.h and docs/packaged-protocol.md.
+ *
+ * A request only sets flags. It is tried on the planner first, and refused with the planner's reason if it would come to
+ * nothing. Each may be worked out again after a write whose outcome is not known.
+ */
+#include "failover/daemon/packaged.h"
+
+enum { ALL_NODES = (1 << CLUSTER_NODES_MAX) - 1 };
+
+#define FOR_EACH_NODE_OF(n, nodes)                                                                 \
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)                                          \
+		if ((nodes) >> (n - 1) & 1)
+
+static const char *name_of(const struct change *change)
+{
+	return change->world.packages[change->p]->name;
+}
+
+static const char *first_of(int nodes)
+{
+	return node_name((unsigned)__builtin_ffs(nodes));
+}
+
+/* The nodes whose copy is in a state from `first` to `last`. */
+static int nodes_in(const struct package_state *state, enum copy_state first, enum copy_state last)
+{
+	int nodes = 0;
+
+	FOR_EACH_NODE_OF (n, ALL_NODES)
+		nodes |= (state->copies[n].state >= first && state->copies[n].state <= last)
+			 << (n - 1);
+	return nodes;
+}
+
+static int running_on(const struct package_state *state)
+{
+	return nodes_in(state, COPY_STARTING, COPY_DEMOTING);
+}
+
+static int done(struct change *change, const char *verb, const char *preposition, int nodes)
+{
+	snprintf(change->deed, sizeof change->deed, "%s package %s%s%s%s", verb, name_of(change),
+		 nodes ? preposition : "", nodes ? first_of(nodes) : "",
+		 nodes & (nodes - 1) ? " and more" : "");
+	return 0;
+}
+
+static int refused(struct change *change, const struct plan *plan, const char *what, int nodes)
+{
+	char why[sizeof change->err.text], next[96];
+
+	look_why(&change->world, plan, change->p, (unsigned)nodes, why, sizeof why);
+	snprintf(next, sizeof next, "see holdfast package why %s", name_of(change));
+	return err_set(&change->err, RC_STATE, next, "package %s: %s (%s)", name_of(change), what,
+		       why);
+}
+
+static int detached_refuse(struct change *change)
+{
+	const int nodes = nodes_in(&change->world.states[change->p], COPY_DETACHED, COPY_DETACHED);
+
+	if (!nodes || change->world.packages[change->p]->copies > 1)
+		return 0;
+	return err_set(&change->err, RC_STATE, "attach it, or give it back, first",
+		       "package %s: runs on %s without the cluster", name_of(change),
+		       first_of(nodes));
+}
+
+/* Where the planner would put it, if it were free to; never on `shunned`. */
+static int nodes_choose(struct change *change, int shunned, const char *what)
+{
+	struct package_state *state = &change->world.states[change->p];
+	const struct package_state kept = *state;
+	const struct plan *plan;
+	int nodes;
+
+	state->is_enabled = 1;
+	state->is_maintained = 0;
+	FOR_EACH_NODE_OF (n, shunned)
+		state->copies[n].failures = COPY_BARRED;
+	plan = look_plan(&change->world);
+	nodes = plan->targets[change->p] & ~shunned
+			?: refused(change, plan, what, ALL_NODES & ~shunned);
+	*state = kept;
+	return nodes;
+}
+
+static int nodes_ask(struct change *change, int nodes, const char *what)
+{
+	struct package_state *state = &change->world.states[change->p];
+	const int asked = nodes & ~running_on(state);
+	const struct plan *plan;
+
+	FOR_EACH_NODE_OF (n, ALL_NODES)
+		if (change->world.packages[change->p]->copies == 1 || nodes >> (n - 1) & 1)
+			state->copies[n].is_asked = asked >> (n - 1) & 1;
+	plan = look_plan(&change->world);
+	nodes &= ~plan->targets[change->p];
+	return nodes ? refused(change, plan, what, nodes) : 0;
+}
+
+static int start(struct change *change)
+{
+	struct package_state *state = &change->world.states[change->p];
+	const int enables = member_is_true(change->request, "enable"), running = running_on(state);
+	int nodes = look_nodes(change->request, "nodes", &change->err);
+
+	if (nodes < 0 || detached_refuse(change))
+		return change->err.rc;
+	if (change->world.packages[change->p]->copies == 1 && running && nodes & ~running)
+		return err_set(&change->err, RC_STATE, "holdfast package move moves it",
+			       "package %s: runs on %s already", name_of(change),
+			       first_of(running));
+	state->is_halted = 0;
+	state->is_enabled |= enables;
+	FOR_EACH_NODE_OF (n, nodes ?: ALL_NODES) {
+		state->copies[n].is_halted = 0;
+		if (enables)
+			state->copies[n].failures = 0;
+	}
+	nodes = nodes ?: nodes_choose(change, 0, "can start nowhere");
+	if (nodes < 0 || nodes_ask(change, nodes, "cannot start there"))
+		return change->err.rc;
+	return done(change, "starts", " on ", nodes);
+}
+
+static int stop(struct change *change)
+{
+	struct package_state *state = &change->world.states[change->p];
+	int nodes = look_nodes(change->request, "nodes", &change->err);
+	uint16_t before[PACKAGES_MAX];
+	const struct plan *plan;
+
+	if (nodes < 0 || detached_refuse(change))
+		return change->err.rc;
+	if (nodes & ~nodes_in(state, COPY_STARTING, COPY_BLOCKED) && !change->is_repeated)
+		return err_set(&change->err, RC_STATE, "see holdfast package list",
+			       "package %s: does not run on %s", name_of(change),
+			       first_of(nodes & ~running_on(state)));
+	memcpy(before, look_plan(&change->world)->targets, sizeof before);
+	if (change->world.packages[change->p]->type == PACKAGE_FAILOVER)
+		nodes = 0;
+	FOR_EACH_NODE_OF (n, nodes ?: ALL_NODES) {
+		state->copies[n].is_asked = 0;
+		state->copies[n].is_halted = nodes != 0;
+	}
+	if (!nodes) {
+		state->is_halted = 1;
+		state->is_enabled = state->last_node = 0;
+	}
+	plan = look_plan(&change->world);
+	FOR_EACH_PACKAGE (p, &change->world)
+		if (p != change->p && before[p] && !plan->targets[p] &&
+		    running_on(&change->world.states[p]) &&
+		    !member_is_true(change->request, "with_dependants"))
+			return err_set(&change->err, RC_STATE, "stop that first",
+				       "package %s: is needed by %s", name_of(change),
+				       change->world.packages[p]->name);
+	return done(change, "stops", " on ", nodes);
+}
+
+/* Once all has arrived, would the planner leave it there? */
+static int stay_check(struct change *change, int node)
+{
+	static struct package_state kept[PACKAGES_MAX];
+	const struct plan *plan = look_plan(&change->world);
+	int rc = 0;
+
+	memcpy(kept, change->world.states, sizeof kept);
+	FOR_EACH_PACKAGE (p, &change->world)
+		FOR_EACH_NODE_OF (n, ALL_NODES) {
+			struct copy *copy = &change->world.states[p].copies[n];
+
+			copy->is_asked = 0;
+			copy->state = plan->targets[p] >> (n - 1) & 1 ? copy->state ?: COPY_RUNNING
+								      : COPY_HALTED;
+		}
+	plan = look_plan(&change->world);
+	if (!(plan->targets[change->p] & node)) {
+		rc = refused(change, plan, "would move back at once",
+			     plan->targets[change->p] ?: node);
+		snprintf(change->err.next, sizeof change->err.next,
+			 "pause that node first: cmmodnode -p");
+	}
+	memcpy(change->world.states, kept, sizeof kept);
+	return rc;
+}
+
+static int move(struct change *change)
+{
+	const struct package_state *state = &change->world.states[change->p];
+	int node = look_nodes(change->request, "node", &change->err);
+
+	if (node < 0 || detached_refuse(change))
+		return change->err.rc;
+	if (change->world.packages[change->p]->copies > 1)
+		return err_set(&change->err, RC_UNSUPPORTED, "stop and start them node by node",
+			       "package %s: has many copies", name_of(change));
+	if (state->is_halted || (!running_on(state) && !change->is_repeated))
+		return err_set(&change->err, RC_STATE, "holdfast package start starts it",
+			       "package %s: does not run", name_of(change));
+	node = node ?: nodes_choose(change, running_on(state), "has nowhere to go");
+	if (node < 0 || nodes_ask(change, node, "cannot move there") || stay_check(change, node))
+		return change->err.rc;
+	return done(change, "moves", " to ", node);
+}
+
+static int set(struct change *change)
+{
+	const json_t *enabled = json_object_get(change->request, "enabled");
+	const json_t *maintenance = json_object_get(change->request, "maintenance");
+	const int nodes = look_nodes(change->request, "nodes", &change->err);
+	struct package_state *state = &change->world.states[change->p];
+
+	if (nodes < 0)
+		return nodes;
+	if (maintenance) {
+		state->is_maintained = json_is_true(maintenance);
+		done(change, state->is_maintained ? "begins maintenance of" : "ends maintenance of",
+		     "", 0);
+	}
+	if (!enabled)
+		return 0;
+	FOR_EACH_NODE_OF (n, nodes) {
+		state->copies[n].is_disabled = !json_is_true(enabled);
+		if (json_is_true(enabled))
+			state->copies[n].failures = state->copies[n].is_halted = 0;
+	}
+	if (!nodes) {
+		state->is_enabled = json_is_true(enabled);
+		state->is_halted &= !state->is_enabled;
+	}
+	return done(change, json_is_true(enabled) ? "enables" : "disables", " on ", nodes);
+}
+
+static int forget(struct change *change)
+{
+	const int node = look_nodes(change->request, "node", &change->err);
+	const int n = __builtin_ffs(node);
+	struct copy *copy;
+
+	if (node < 0)
+		return node;
+	copy = &change->world.states[change->p].copies[n];
+	if (packaged.incarnations[n] || (copy->state != COPY_DETACHED && !change->is_repeated))
+		return err_set(&change->err, RC_STATE, "see holdfast package list",
+			       "package %s: is not detached on a node %s that is down",
+			       name_of(change), first_of(node));
+	copy->state = COPY_HALTED;
+	return done(change, "vouches for the end of", " on ", node);
+}
+
+static int adopt(struct change *change)
+{
+	struct package_state *state = &change->world.states[change->p];
+	const struct local *local = machine_local(name_of(change));
+	const int self = 1 << (packaged.self - 1),
+		  others = nodes_in(state, COPY_STARTING, COPY_DETACHED) & ~self;
+
+	if (!local->has_keeper || !local->order.is_by_hand || !local->report.state)
+		return err_set(&change->err, RC_STATE, "see holdfast package list",
+			       "package %s: does not run by hand on %s", name_of(change),
+			       first_of(self));
+	if ((unsigned)__builtin_popcount((unsigned)others) >=
+	    change->world.packages[change->p]->copies)
+		return err_set(&change->err, RC_STATE, "stop it here, now",
+			       "package %s: runs on %s too", name_of(change), first_of(others));
+	if (change->world.nodes[packaged.self].state == NODE_LOST)
+		return err_set(&change->err, RC_BUSY, "try again",
+			       "node %s: the end of its former boot is not proven yet",
+			       first_of(self));
+	state->is_halted = 0;
+	state->last_node = (uint8_t)packaged.self;
+	state->copies[packaged.self] = (struct copy){ .state = COPY_STARTING };
+	return done(change, "gives the cluster", " on ", self);
+}
+
+static int adopted(struct change *change)
+{
+	struct local *local = machine_local(packaged.world.packages[change->p]->name);
+	struct keeper_order order = local->order;
+
+	order.is_by_hand = 0;
+	order.wanted = COPY_RUNNING;
+	order.epoch = (uint64_t)packaged.epoch;
+	return machine_order(local, &order, &change->err);
+}
+
+const struct change_op change_ops[] = {
+	{ "package-start", start, 1, NULL },
+	{ "package-stop", stop, 1, NULL },
+	{ "package-move", move, 1, NULL },
+	{ "package-set", set, 1, NULL },
+	{ "package-forget", forget, 1, NULL },
+	{ "package-adopt", adopt, 1, adopted },
+	{ "package-apply", apply_work_out, 0, NULL },
+	{ "package-delete", delete_work_out, 1, NULL },
+	{ "value-set", value_work_out, 0, NULL },
+	{ 0 },
+};

@@ -1,0 +1,514 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * look_io.c - the ops that leave the log as it is; see packaged.h and docs/packaged-protocol.md.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/param.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "failover/daemon/packaged.h"
+#include "host/program.h"
+
+enum { LOG_PAGE_BYTES = 8000, VALIDATE_MS = 300000 };
+
+/* ---- what several ops share ---- */
+
+const struct plan *look_plan(const struct plan_world *world)
+{
+	static struct plan plan;
+
+	plan_make(world, &plan);
+	return &plan;
+}
+
+int look_page_add(json_t *answer, const char *list, json_t *item, size_t index)
+{
+	static size_t bytes;
+	json_t *items = json_object_get(answer, list);
+
+	bytes = (json_array_size(items) ? bytes : 0) + json_dumpb(item, NULL, 0, JSON_COMPACT);
+	if (bytes <= LIST_PAGE_BYTES) {
+		json_array_append_new(items, item);
+		return 1;
+	}
+	json_decref(item);
+	json_object_set_new(answer, "next", json_integer((json_int_t)index));
+	return 0;
+}
+
+int look_nodes(const json_t *request, const char *member, struct err *err)
+{
+	const json_t *given = json_object_get(request, member);
+	const size_t count = json_is_string(given) ? 1 : json_array_size(given);
+	int nodes = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const char *name = json_string_value(json_array_get(given, i) ?: given) ?: "";
+		const unsigned n = cluster_conf_node(packaged.world.conf, name);
+
+		if (!n)
+			return err_set(err, RC_CONFIG, "cmviewcl lists the nodes",
+				       "%.64s: is no node of this cluster", name);
+		nodes |= 1 << (n - 1);
+	}
+	return nodes;
+}
+
+/* A reason that all share is said once. */
+void look_why(const struct plan_world *world, const struct plan *plan, unsigned p, unsigned nodes,
+	      char *text, size_t size)
+{
+	char first[PLAN_TEXT_BYTES] = "", why[PLAN_TEXT_BYTES];
+	size_t length = 0;
+	int differ = 0;
+
+	FOR_EACH_NAMED_NODE (n) {
+		if (!(nodes >> (n - 1) & 1) || length >= size)
+			continue;
+		plan_say(world, p, plan->why[p][n], why);
+		if (!length)
+			memcpy(first, why, sizeof first);
+		differ |= strcmp(first, why) != 0;
+		length += (size_t)snprintf(text + length, size - length, "%s%s: %s",
+					   length ? "; " : "", node_name(n), why);
+	}
+	if (!differ)
+		snprintf(text, size, "%s", first);
+}
+
+void look_steps(const struct plan_world *world, size_t from, json_t *answer)
+{
+	static const char *const actions[] = {
+		[PLAN_FENCE] = "fence", [PLAN_DEMOTE] = "demote",   [PLAN_STOP] = "stop",
+		[PLAN_START] = "start", [PLAN_PROMOTE] = "promote",
+	};
+	const struct plan *plan = look_plan(world);
+	char why[PLAN_TEXT_BYTES], waits[PLAN_TEXT_BYTES];
+
+	json_object_set_new(answer, "steps", json_array());
+	for (size_t i = from; i < plan->steps_count; i++) {
+		const struct plan_step *step = &plan->steps[i];
+
+		if (!look_page_add(
+			    answer, "steps",
+			    json_pack("{s:s, s:s, s:s, s:b, s:s, s:s*}", "action",
+				      actions[step->action], "package",
+				      world->packages[step->package]->name, "node",
+				      node_name(step->node), "ready", step->is_ready, "why",
+				      plan_say(world, step->package, step->reason, why), "waits",
+				      step->is_ready
+					      ? NULL
+					      : plan_say(world, step->package, step->waits, waits)),
+			    i))
+			break;
+	}
+}
+
+/* ---- packages ---- */
+
+/* Of a package's copies, the one with the highest rank speaks for it. */
+static const struct {
+	int rank, is_steady;
+	const char *status;
+} shown[COPY_STATES] = {
+	[COPY_HALTED] = { 0, 1, "down" },	[COPY_LOST] = { 1, 1, "unknown" },
+	[COPY_HALTING] = { 2, 0, "halting" },	[COPY_FAILING] = { 3, 0, "halting" },
+	[COPY_STARTING] = { 4, 0, "starting" }, [COPY_DETACHED] = { 5, 1, "up" },
+	[COPY_DEMOTING] = { 6, 0, "up" },	[COPY_RUNNING] = { 7, 1, "up" },
+	[COPY_PROMOTING] = { 8, 0, "up" },	[COPY_PROMOTED] = { 9, 1, "up" },
+	[COPY_BLOCKED] = { 10, 1, "unknown" },
+};
+
+/* The log follows the view a moment later. */
+static enum copy_state copy_state_of(unsigned p, unsigned n)
+{
+	const enum copy_state state = packaged.world.states[p].copies[n].state;
+	const enum plan_node_state node = packaged.world.nodes[n].state;
+
+	if (state == COPY_HALTED || state == COPY_DETACHED)
+		return state;
+	if (node == NODE_DOWN || (n == packaged.self && !packaged.since))
+		return COPY_HALTED;
+	return node == NODE_LOST ? COPY_LOST : state;
+}
+
+static json_t *copy_make(unsigned p, unsigned n)
+{
+	const struct copy *copy = &packaged.world.states[p].copies[n];
+	const uint32_t threshold = MIN(packaged.world.packages[p]->threshold, COPY_BARRED);
+
+	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*}", "name", node_name(n), "up",
+			 packaged.incarnations[n] != 0, "state",
+			 copy_state_word(copy_state_of(p, n)), "switching",
+			 !copy->is_disabled && copy->failures < threshold, "failures",
+			 copy->failures == COPY_BARRED ? 1 : copy->failures, "failure",
+			 copy->failure ? failure_word(copy->failure) : NULL, "lacks",
+			 copy->lacks ? failure_word(copy->lacks) : NULL);
+}
+
+static json_t *copies_make(unsigned p, unsigned *listed)
+{
+	const struct package *package = packaged.world.packages[p];
+	json_t *copies = json_array();
+
+	*listed = 0;
+	for (unsigned i = 0; i < package->nodes_count; i++)
+		FOR_EACH_NAMED_NODE (n) {
+			const char *name = package->nodes[i].name;
+
+			if (*listed >> (n - 1) & 1 ||
+			    (strcmp(name, "*") != 0 && strcmp(name, node_name(n)) != 0))
+				continue;
+			*listed |= 1U << (n - 1);
+			json_array_append_new(copies, copy_make(p, n));
+		}
+	return copies;
+}
+
+static int is_guarded(const char *name)
+{
+	for (unsigned g = 0; g < packaged.world.conf->guards_count; g++)
+		if (strcmp(packaged.world.conf->guards[g].lock, name) == 0)
+			return 1;
+	return 0;
+}
+
+static json_t *package_make(const struct plan *plan, unsigned p)
+{
+	static const char *const types[] = { "failover", "multi_node", "promotable" };
+	const struct package *package = packaged.world.packages[p];
+	const struct package_state *state = &packaged.world.states[p];
+	enum copy_state foremost = COPY_HALTED;
+	int is_settled = 1, has_failed = 0;
+	unsigned listed;
+	json_t *on = json_array(), *copies = copies_make(p, &listed);
+	const char *word;
+	char why[600];
+
+	FOR_EACH_NAMED_NODE (n) {
+		const enum copy_state copy = copy_state_of(p, n);
+
+		if (shown[copy].rank > shown[foremost].rank)
+			foremost = copy;
+		if (copy != COPY_HALTED && copy != COPY_LOST)
+			json_array_append_new(on, json_string(node_name(n)));
+		is_settled &= shown[copy].is_steady;
+		has_failed |= state->copies[n].failure &&
+			      (!state->is_halted || state->copies[n].failure == FAILURE_HALT ||
+			       state->copies[n].failure == FAILURE_HALT_TIMEOUT);
+	}
+	for (size_t i = 0; i < plan->steps_count; i++)
+		is_settled &= plan->steps[i].package != p;
+	word = copy_state_word(foremost);
+	if (foremost == COPY_HALTED && (plan->targets[p] || has_failed))
+		word = plan->targets[p] ? "start_wait" : "failed";
+	look_why(&packaged.world, plan, p, listed, why, sizeof why);
+	return json_pack("{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:o}", "name",
+			 package->name, "type", types[package->type], "status",
+			 foremost && !packaged.world.is_quorate ? "unknown"
+								: shown[foremost].status,
+			 "state", word, "why", json_array_size(on) ? NULL : why, "on", on,
+			 "auto_run", state->is_enabled, "maintenance", state->is_maintained,
+			 "guarded", is_guarded(package->name), "halted", state->is_halted,
+			 "settled", is_settled, "nodes", copies);
+}
+
+static void packages_run(struct rpc_call *call)
+{
+	const char *name = member_text(call->request, "name");
+	const struct plan *plan = look_plan(&packaged.world);
+	json_t *answer;
+	struct err err;
+	const int only = name[0] ? mirror_find(name, &err) : 0;
+
+	if (only < 0) {
+		rpc_call_fail(call, &err);
+		return;
+	}
+	answer = json_pack("{s:b, s:[], s:[]}", "quorate", packaged.world.is_quorate, "absent",
+			   "packages");
+	FOR_EACH_NAMED_NODE (n)
+		if (packaged.world.nodes[n].state == NODE_ABSENT)
+			json_array_append_new(json_object_get(answer, "absent"),
+					      json_string(node_name(n)));
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		if ((name[0] ? p == (unsigned)only : p >= member_number(call->request, "from")) &&
+		    !look_page_add(answer, "packages", package_make(plan, p), p))
+			break;
+	rpc_call_ok(call, answer);
+}
+
+static int is_outdated(const struct package *package)
+{
+	static struct package started;
+	char *text = keeper_text(package->name);
+	struct err err;
+	const int differs = text && (package_read(&started, "", text, strlen(text), &err) ||
+				     !package_runs_same(&started, package));
+
+	free(text);
+	return differs;
+}
+
+static void here_run(struct rpc_call *call, unsigned p)
+{
+	const struct package *package = packaged.world.packages[p];
+	json_t *resources = NULL, *answer;
+	struct keeper_report report;
+
+	if (keeper_read(package->name, &report, &resources)) {
+		report = machine_local(package->name)->report;
+		report.state = COPY_HALTED;
+	}
+	text_clean(report.text, sizeof report.text, report.text, strlen(report.text));
+	answer = json_pack("{s:s, s:s, s:o, s:b}", "state", copy_state_word(report.state), "text",
+			   report.text, "resources", resources ?: json_array(), "outdated",
+			   is_outdated(package));
+	value_show(package, answer);
+	rpc_call_ok(call, answer);
+}
+
+static void config_run(struct rpc_call *call, unsigned p)
+{
+	char text[PACKAGE_TEXT_MAX];
+
+	package_write(packaged.world.packages[p], strcmp(call->op, "package-config") == 0, text);
+	rpc_call_ok(call, json_pack("{s:s}", "text", text));
+}
+
+static void reset_run(struct rpc_call *call, unsigned p)
+{
+	const struct package *package = packaged.world.packages[p];
+	const char *service = member_text(call->request, "service");
+	struct local *local = machine_local(package->name);
+	struct keeper_order order = local->order;
+	int is_known = !service[0];
+	struct err err = { 0 };
+
+	for (unsigned r = 0; r < package->resources_count; r++)
+		is_known |= strcmp(package->resources[r].name, service) == 0;
+	order.resets++;
+	snprintf(order.reset_service, sizeof order.reset_service, "%s", service);
+	if (!is_known)
+		err_set(&err, RC_CONFIG, "see holdfast package show",
+			"package %s: has no service %.64s", package->name, service);
+	else if (!local->has_keeper)
+		err_set(&err, RC_STATE, "name its node", "package %s: does not run on %s",
+			package->name, node_name(packaged.self));
+	else if (!member_is_true(call->request, "preview"))
+		machine_order(local, &order, &err);
+	if (err.rc)
+		rpc_call_fail(call, &err);
+	else
+		rpc_call_ok(call, NULL);
+}
+
+/* ---- previews ---- */
+
+static void why_run(struct rpc_call *call, unsigned p)
+{
+	const struct plan *plan = look_plan(&packaged.world);
+	json_t *nodes = json_array();
+	char why[PLAN_TEXT_BYTES];
+
+	FOR_EACH_NAMED_NODE (n)
+		json_array_append_new(
+			nodes, json_pack("{s:s, s:b, s:s}", "name", node_name(n), "chosen",
+					 plan->targets[p] >> (n - 1) & 1, "why",
+					 plan_say(&packaged.world, p, plan->why[p][n], why)));
+	rpc_call_ok(call, json_pack("{s:o}", "nodes", nodes));
+}
+
+static int world_suppose(struct plan_world *world, const json_t *request, struct err *err)
+{
+	static const char *const members[] = { [NODE_UP] = "join",
+					       [NODE_PAUSED] = "pause",
+					       [NODE_LEAVING] = "halt",
+					       [NODE_LOST] = "lose" };
+
+	for (unsigned state = 0; state < sizeof members / sizeof *members; state++) {
+		const int nodes = members[state] ? look_nodes(request, members[state], err) : 0;
+
+		if (nodes < 0)
+			return nodes;
+		world->is_quorate |= nodes && state == NODE_UP;
+		FOR_EACH_NAMED_NODE (n)
+			if (nodes >> (n - 1) & 1 &&
+			    (state == NODE_UP || world->nodes[n].state != NODE_DOWN))
+				world->nodes[n] = (struct plan_node){ .state = state };
+	}
+	return 0;
+}
+
+static void plan_run(struct rpc_call *call)
+{
+	static struct plan_world world;
+	const size_t from = (size_t)member_number(call->request, "from");
+	const struct plan *plan;
+	json_t *answer;
+	struct err err;
+
+	world = packaged.world;
+	if (world_suppose(&world, call->request, &err)) {
+		rpc_call_fail(call, &err);
+		return;
+	}
+	answer = json_pack("{s:[]}", "stranded");
+	plan = look_plan(&world);
+	FOR_EACH_PACKAGE (p, &world) {
+		int runs = 0;
+
+		FOR_EACH_NAMED_NODE (n)
+			runs |= copy_state_of(p, n) >= COPY_STARTING &&
+				copy_state_of(p, n) <= COPY_DEMOTING;
+		if (!from && runs && !plan->targets[p])
+			json_array_append_new(json_object_get(answer, "stranded"),
+					      json_string(world.packages[p]->name));
+	}
+	look_steps(&world, from, answer);
+	rpc_call_ok(call, answer);
+}
+
+/* ---- what takes time ---- */
+
+struct errand {
+	uv_work_t work;
+	struct rpc_call *call; /* NULL: the client has gone */
+	char path[PATH_MAX], text[LOG_PAGE_BYTES];
+	off_t offset;
+	ssize_t bytes; /* or -errno */
+};
+
+static void errand_gone(struct rpc_call *call)
+{
+	((struct errand *)call->data)->call = NULL;
+}
+
+static struct errand *errand_begin(struct rpc_call *call)
+{
+	struct errand *it = allocated(calloc(1, sizeof *it));
+
+	it->call = call;
+	call->data = it->work.data = it;
+	call->gone = errand_gone;
+	return it;
+}
+
+static void errand_end(struct errand *it, json_t *answer, const struct err *err)
+{
+	if (!it->call)
+		json_decref(answer);
+	else if (err->rc)
+		rpc_call_fail_with(it->call, err, answer);
+	else
+		rpc_call_ok(it->call, answer);
+	free(it);
+}
+
+static void log_read(uv_work_t *work)
+{
+	struct errand *it = work->data;
+	const int fd = open(it->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	off_t size;
+
+	if (fd < 0) {
+		it->bytes = errno == ENOENT ? 0 : -errno;
+		it->offset = 0;
+		return;
+	}
+	size = lseek(fd, 0, SEEK_END);
+	if (it->offset < 0 || it->offset > size)
+		it->offset = MAX(size - LOG_PAGE_BYTES, 0);
+	it->bytes = pread(fd, it->text, sizeof it->text, it->offset);
+	if (it->bytes < 0)
+		it->bytes = -errno;
+	close(fd);
+}
+
+/* A line that is not whole waits for the next page, unless it is the only one. */
+static void log_answer(uv_work_t *work, int status)
+{
+	struct errand *it = work->data;
+	char clean[LOG_PAGE_BYTES + 2];
+	struct err err = { 0 };
+	size_t length = 0;
+	ssize_t at = 0;
+
+	(void)status;
+	if (it->bytes < 0)
+		err_set(&err, RC_INTERNAL, NULL, "%s: %s", it->path, strerror((int)-it->bytes));
+	while (at < it->bytes) {
+		const char *end = memchr(it->text + at, '\n', (size_t)(it->bytes - at));
+		const ssize_t next = end ? end - it->text + 1 : it->bytes;
+
+		if (!end && at)
+			break;
+		length += text_clean(clean + length, sizeof clean - 1 - length, it->text + at,
+				     (size_t)(next - at));
+		clean[length++] = '\n';
+		at = next;
+	}
+	errand_end(it,
+		   json_pack("{s:s%, s:I, s:s}", "text", clean, length, "offset",
+			     (json_int_t)it->offset + at, "path", it->path),
+		   &err);
+}
+
+static void log_run(struct rpc_call *call, unsigned p)
+{
+	const struct package *package = packaged.world.packages[p];
+	struct errand *it = errand_begin(call);
+
+	it->offset = json_object_get(call->request, "offset")
+			     ? member_number(call->request, "offset")
+			     : -1;
+	keeper_log_path(package->name, package->log_file, it->path, sizeof it->path);
+	uv_queue_work(&packaged.loop, &it->work, log_read, log_answer);
+}
+
+static void validated(void *errand, const struct child_result *result)
+{
+	struct err err = { 0 };
+	char why[sizeof err.text];
+
+	text_clean(why, sizeof why, result->err, result->err_bytes);
+	if (result->exit_status)
+		err_set(&err, RC_CONFIG, NULL, "%s",
+			result->timed_out ? "its scripts have not answered in time" : why);
+	errand_end(errand, NULL, &err);
+}
+
+static void validate_run(struct rpc_call *call)
+{
+	struct errand *it = errand_begin(call);
+	const char *text = member_text(call->request, "text");
+	const struct child_spec spec = { .path = it->path,
+					 .args = (const char *const[]){ "--validate", NULL },
+					 .input = text,
+					 .input_bytes = strlen(text),
+					 .output_max = 1024,
+					 .deadline = mono_add_ms(clock_now(), VALIDATE_MS) };
+	struct err err;
+
+	if (program_find("holdfast-keeper", it->path, &err) ||
+	    !child_start(&packaged.children, &spec, validated, it, &err))
+		errand_end(it, NULL, &err);
+}
+
+const struct look_op look_ops[] = {
+	{ "packages", packages_run, NULL },
+	{ "package-here", NULL, here_run },
+	{ "package-why", NULL, why_run },
+	{ "package-plan", plan_run, NULL },
+	{ "package-log", NULL, log_run },
+	{ "package-config", NULL, config_run },
+	{ "package-public-config", NULL, config_run },
+	{ "package-reset", NULL, reset_run },
+	{ "package-validate", validate_run, NULL },
+	{ "package-detach", machine_detach_run, NULL },
+	{ "package-attach", machine_attach_run, NULL },
+	{ "values", values_run, NULL },
+	{ 0 },
+};

@@ -1,0 +1,544 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * machine_io.c - the keepers of this machine, and the lease on which they rest (S4); see packaged.h.
+ *
+ * packaged is attached to the lease from before the first start until the last package has halted or is detached. When the
+ * lease ends it stops them all at once, without the log. If it fails to, the watchdog resets the machine.
+ */
+#include <errno.h>
+#include <sys/reboot.h>
+#include <unistd.h>
+
+#include "base/timing_cluster.h"
+#include "failover/daemon/packaged.h"
+#include "host/file.h"
+#include "watchdog/client/watchdog.h"
+
+enum {
+	REST_MS = 1000, /* between a failure and the next start here, and between two keepers */
+	LAST_WORDS_MS = 500, /* before a reset */
+	DETACH_MS = 60000,
+};
+
+static struct local *locals;
+
+static struct {
+	unsigned asked;	 /* `attach`, without a final answer */
+	int is_attached; /* on this connection, unless the answer says otherwise */
+	int may_be_attached;
+	int is_evicted;
+	mono_t until, stop_by, again_at;
+	mono_t doubted_at; /* since then it seems to be over */
+} lease;
+
+static struct {
+	char path[PATH_MAX];
+	json_int_t since; /* the membership in which it was asked for; 0: none */
+	struct rpc_call *call;
+	mono_t deadline;
+} detaching;
+
+static mono_t reboot_at;
+
+/* ---- keepers ---- */
+
+struct local *machine_local(const char *name)
+{
+	struct local *local = locals;
+
+	while (local && strcmp(local->name, name) != 0)
+		local = local->next;
+	if (local)
+		return local;
+	local = allocated(calloc(1, sizeof *local));
+	snprintf(local->name, sizeof local->name, "%s", name);
+	local->overdue_at = MONO_NEVER;
+	local->next = locals;
+	return locals = local;
+}
+
+/* A report may be older than the order. */
+static enum copy_state state_of(const struct local *local)
+{
+	const enum copy_state is = local->report.state, wanted = local->order.wanted;
+
+	if (!local->has_keeper)
+		return COPY_HALTED;
+	if (is == COPY_HALTED)
+		return local->report.is_alive ? COPY_HALTING : COPY_HALTED;
+	if (is == COPY_BLOCKED)
+		return is;
+	if (wanted == COPY_HALTED)
+		return COPY_HALTING;
+	if (is == COPY_DETACHED && wanted != COPY_DETACHED)
+		return COPY_STARTING;
+	if (is == COPY_RUNNING && wanted != COPY_RUNNING)
+		return wanted == COPY_DETACHED ? COPY_DETACHED : COPY_PROMOTING;
+	return is == COPY_PROMOTED && wanted == COPY_RUNNING ? COPY_DEMOTING : is;
+}
+
+static int rests_on_lease(const struct local *local)
+{
+	return state_of(local) != COPY_HALTED && !local->order.is_by_hand &&
+	       !(local->report.state == COPY_DETACHED && local->order.wanted == COPY_DETACHED);
+}
+
+static void tell(const struct local *local, enum daemon_weight weight, const char *verb,
+		 const char *why)
+{
+	const enum failure failure = local->report.failure ?: local->report.halt_failure;
+
+	packaged_tell(
+		weight,
+		json_pack("{s:s, s:s, s:s*}", "package", local->name, "state",
+			  copy_state_word(local->report.state ? state_of(local) : COPY_HALTED),
+			  "failure", failure ? failure_word(failure) : NULL),
+		"package %s %s on %s%s%s", local->name, verb, node_name(packaged.self),
+		why[0] ? ": " : "", why);
+}
+
+static void report_tell(struct local *local)
+{
+	static const char *const verbs[COPY_STATES] = {
+		[COPY_HALTED] = "has stopped",
+		[COPY_RUNNING] = "runs",
+		[COPY_PROMOTED] = "is promoted",
+		[COPY_DETACHED] = "runs detached",
+	};
+	const struct keeper_report *now = &local->report, *told = &local->told;
+
+	if (now->restarts > told->restarts)
+		tell(local, DAEMON_WARN, "has restarted a service", now->text);
+	if (now->failure && !told->failure) {
+		local->failed_at = clock_now();
+		tell(local, DAEMON_FAULT, "has failed", now->text);
+	}
+	if (now->halt_failure && !told->halt_failure)
+		tell(local, DAEMON_WARN, "did not stop in order", now->text);
+	if (now->state != told->state && now->state == COPY_BLOCKED)
+		tell(local, DAEMON_FAULT, "cannot be stopped", now->text);
+	else if (now->state != told->state && verbs[now->state])
+		tell(local, DAEMON_INFO, verbs[now->state], "");
+}
+
+static void keeper_changed(const char *name)
+{
+	struct local *local = machine_local(name);
+	const int was_known = local->has_keeper;
+	struct keeper_report report;
+
+	packaged.has_changed = 1;
+	local->has_keeper = keeper_read(name, &report, NULL) == 0;
+	if (!local->has_keeper)
+		return;
+	local->report = report;
+	if (keeper_order_read(name, &local->order))
+		local->order = (struct keeper_order){ .stop_by = MONO_NEVER };
+	if (was_known)
+		report_tell(local);
+	local->told = report;
+}
+
+int machine_order(struct local *local, const struct keeper_order *order, struct err *err)
+{
+	if (keeper_tell(local->name, order, err)) {
+		daemon_log(DAEMON_FAULT, "package %s: %s", local->name, err->text);
+		return err->rc;
+	}
+	local->order = *order;
+	packaged.has_changed = 1;
+	return 0;
+}
+
+void machine_fact(unsigned p, struct turn_fact *fact)
+{
+	const struct package *package = packaged.world.packages[p];
+	struct local *local = machine_local(package->name);
+	const int has_failed = packaged.world.states[p].copies[packaged.self].failures;
+
+	if (has_failed && !local->failed_at.ns)
+		local->failed_at = clock_now();
+	*fact = (struct turn_fact){
+		.has_keeper = (uint8_t)local->has_keeper,
+		.state = (uint8_t)state_of(local),
+		.is_by_hand = local->has_keeper && local->order.is_by_hand,
+		.is_forgiven = has_failed && package->failure_window_ms &&
+			       turn_is_due(
+				       mono_add_ms(local->failed_at, package->failure_window_ms)),
+		.is_overdue = (uint8_t)turn_is_due(local->overdue_at),
+		.must_rest = !turn_is_due(mono_add_ms(local->failed_at, REST_MS)),
+	};
+	/* What goes wrong when the lease ends says nothing of the package. */
+	if (!local->has_keeper || fact->is_by_hand || !mono_is_never(local->order.stop_by))
+		return;
+	fact->failure = (uint8_t)local->report.failure;
+	fact->halt_failure = (uint8_t)local->report.halt_failure;
+	fact->fails_fast = (uint8_t)local->report.fails_fast;
+}
+
+/* ---- the lease ---- */
+
+static void attach_answered(void *context, const json_t *answer, const struct err *err)
+{
+	(void)context;
+	if (--lease.asked)
+		return;
+	lease.is_attached = 0;
+	if (err)
+		lease.again_at = mono_add_ms(clock_now(), AGAIN_MS);
+	/* clusterd knows nothing of what runs here. */
+	if (answer && err && err->rc == RC_STATE)
+		lease.is_evicted = 1;
+}
+
+void machine_lease_want(void)
+{
+	struct err err;
+
+	if (lease.is_attached)
+		return;
+	lease.may_be_attached = 1;
+	if (rpc_link_ask(&packaged.clusterd, "attach", json_pack("{s:s}", "name", "packaged"),
+			 attach_answered, NULL, &err))
+		return;
+	lease.asked++;
+	lease.is_attached = 1;
+	lease.is_evicted = 0;
+}
+
+void machine_lease_heard(const json_t *progress)
+{
+	const json_t *stop_by = json_object_get(progress, "stop_by_ns");
+
+	if (member_is(progress, "why", "evicted"))
+		lease.is_evicted = 1;
+	if (!member_is(progress, "progress", "lease"))
+		return;
+	lease.until.ns = member_number(progress, "until_ns");
+	lease.stop_by = json_is_integer(stop_by) ? (mono_t){ json_integer_value(stop_by) }
+						 : MONO_NEVER;
+}
+
+static void detach_answered(void *context, const json_t *answer, const struct err *err)
+{
+	(void)context, (void)answer;
+	lease.may_be_attached |= err != NULL;
+}
+
+static void lease_leave(void)
+{
+	struct err err;
+
+	if (lease.may_be_attached &&
+	    rpc_link_ask(&packaged.clusterd, "detach", json_pack("{s:s}", "name", "packaged"),
+			 detach_answered, NULL, &err) == 0)
+		lease.may_be_attached = lease.is_attached = 0;
+}
+
+static int lease_is_held(void)
+{
+	return lease.is_attached && !lease.is_evicted && mono_before(clock_now(), lease.until);
+}
+
+/* If this process has stood still, renewals may wait in the socket. So it looks there once more. */
+static int lease_is_over(void)
+{
+	if (lease.is_evicted)
+		return 1;
+	if (mono_is_never(lease.stop_by) || !is_due(lease.until))
+		return 0;
+	if (mono_before(lease.doubted_at, lease.until))
+		lease.doubted_at = clock_now();
+	return is_due(mono_add_ms(lease.doubted_at, AGAIN_MS / 5));
+}
+
+/* ---- steps ---- */
+
+static void start(struct local *local, unsigned p, const char *why)
+{
+	const struct keeper_order order = {
+		.wanted = COPY_RUNNING,
+		.proven = plan_proven(&packaged.world, p),
+		.epoch = (uint64_t)packaged.epoch,
+		.stop_by = MONO_NEVER,
+		.is_maintained = packaged.world.states[p].is_maintained
+	};
+	struct err err;
+
+	local->has_keeper = 1;
+	local->order = order;
+	local->report = local->told = (struct keeper_report){ .state = COPY_STARTING,
+							      .is_alive = 1 };
+	tell(local, DAEMON_INFO, "starts", why);
+	if (keeper_start(local->name, packaged.texts[p], &order, &err) == 0)
+		return;
+	if (err.rc == RC_BUSY) {
+		keeper_changed(local->name);
+		return;
+	}
+	local->report = (struct keeper_report){ .failure = FAILURE_START_HERE };
+	snprintf(local->report.text, sizeof local->report.text, "%.255s", err.text);
+	report_tell(local);
+}
+
+static void give_up(const struct local *local, const char *why)
+{
+	static struct holdfast_watchdog *never_renewed;
+
+	if (reboot_at.ns)
+		return;
+	packaged_tell(DAEMON_FAULT,
+		      json_pack("{s:s, s:s}", "package", local->name, "state", "blocked"),
+		      "%s resets itself, so that package %s can move: %s", node_name(packaged.self),
+		      local->name, why[0] ? why : local->report.text);
+	/* A reboot may hang in a driver, and a watchdog does not. */
+	reboot_at = mono_add_ms(clock_now(), LAST_WORDS_MS);
+	if (holdfast_watchdog_open("packaged-gives-up", LAST_WORDS_MS, &never_renewed, NULL) == 0)
+		reboot_at = mono_add_ms(reboot_at, 2 * (int64_t)packaged.world.conf->watchdog_ms);
+}
+
+void machine_act(unsigned p, enum turn_action action, const char *why)
+{
+	static const struct {
+		enum copy_state wanted;
+		const char *verb;
+	} orders[] = {
+		[TURN_STOP] = { COPY_HALTED, "stops" },
+		[TURN_PROMOTE] = { COPY_PROMOTED, "is being promoted" },
+		[TURN_DEMOTE] = { COPY_RUNNING, "is being demoted" },
+		[TURN_DETACH] = { COPY_DETACHED, "is being detached" },
+		[TURN_ATTACH] = { COPY_RUNNING, "is being attached again" },
+	};
+	struct local *local = machine_local(packaged.world.packages[p]->name);
+	struct keeper_order order = local->order;
+	struct err err;
+
+	packaged.has_changed = 1;
+	if ((action == TURN_START || action == TURN_PROMOTE || action == TURN_ATTACH) &&
+	    (!lease_is_held() || reboot_at.ns))
+		return;
+	if (action == TURN_START) {
+		start(local, p, why);
+	} else if (action == TURN_GIVE_UP) {
+		give_up(local, why);
+	} else if (action == TURN_FORGET) {
+		keeper_forget(local->name);
+		local->has_keeper = 0;
+	} else if (order.wanted != COPY_HALTED) {
+		order.wanted = orders[action].wanted;
+		if (machine_order(local, &order, &err) == 0)
+			tell(local, DAEMON_INFO, orders[action].verb, why);
+	}
+}
+
+/* ---- live detach ---- */
+
+int machine_is_detaching(void)
+{
+	return detaching.since && detaching.since == packaged.since;
+}
+
+static void detaching_cancel(void)
+{
+	unlink(detaching.path);
+	detaching.since = 0;
+	packaged.has_changed = 1;
+}
+
+static void detaching_gone(struct rpc_call *call)
+{
+	(void)call;
+	detaching.call = NULL;
+}
+
+static int detaching_check(struct err *err)
+{
+	if (!packaged.world.is_quorate || detaching.call)
+		return err_set(err, RC_STATE, "see holdfast status", "node %s: %s",
+			       node_name(packaged.self),
+			       detaching.call ? "is detaching already" : "has no quorum");
+	for (const struct local *local = locals; local; local = local->next)
+		if (rests_on_lease(local) && state_of(local) != COPY_RUNNING)
+			return err_set(err, RC_STATE, "wait until it runs, or move it away",
+				       "package %s: cannot be detached while it is %s", local->name,
+				       copy_state_word(state_of(local)));
+	return 0;
+}
+
+static json_t *detached_list(void)
+{
+	json_t *names = json_array();
+
+	for (const struct local *local = locals; local; local = local->next)
+		if (state_of(local) != COPY_HALTED)
+			json_array_append_new(names, json_string(local->name));
+	return json_pack("{s:o}", "detached", names);
+}
+
+void machine_detach_run(struct rpc_call *call)
+{
+	struct err err;
+	char text[24];
+
+	snprintf(text, sizeof text, "%" JSON_INTEGER_FORMAT, packaged.since);
+	if (detaching_check(&err)) {
+		rpc_call_fail(call, &err);
+	} else if (member_is_true(call->request, "preview")) {
+		rpc_call_ok(call, detached_list());
+	} else if (file_replace(detaching.path, text, strlen(text))) {
+		err_set(&err, RC_INTERNAL, NULL, "%s: %s", detaching.path, strerror(errno));
+		rpc_call_fail(call, &err);
+	} else {
+		detaching.since = packaged.since;
+		detaching.deadline = mono_add_ms(clock_now(), DETACH_MS);
+		detaching.call = call;
+		call->gone = detaching_gone;
+		packaged.has_changed = 1;
+	}
+}
+
+void machine_attach_run(struct rpc_call *call)
+{
+	if (!member_is_true(call->request, "preview"))
+		detaching_cancel();
+	rpc_call_ok(call, NULL);
+}
+
+static void detaching_settle(const struct local *resting)
+{
+	struct err err;
+
+	if (!detaching.call || (resting && !is_due(detaching.deadline)))
+		return;
+	if (resting) {
+		detaching_cancel();
+		err_set(&err, RC_TIMEOUT, "all stay attached; see holdfast package log",
+			"package %s: was not detached in time", resting->name);
+		rpc_call_fail(detaching.call, &err);
+	} else {
+		rpc_call_ok(detaching.call, detached_list());
+	}
+	detaching.call = NULL;
+}
+
+/* ---- all the time ---- */
+
+static void kill_work(uv_work_t *work)
+{
+	keeper_kill(((const struct local *)work->data)->name);
+}
+
+static void kill_done(uv_work_t *work, int status)
+{
+	(void)status;
+	work->data = NULL;
+}
+
+/* The keeper gets three quarters of the time. Then it is killed with all that it runs, and its successor clears up. */
+static void local_end(struct local *local)
+{
+	const int64_t stop_ms = packaged.world.conf->stop_ms;
+	struct keeper_order order = local->order;
+	struct err err;
+
+	if (mono_is_never(order.stop_by)) {
+		order.wanted = COPY_HALTED;
+		order.stop_by = mono_add_ms(
+			mono_min(lease.stop_by, mono_add_ms(clock_now(), stop_ms)), -stop_ms / 4);
+		machine_order(local, &order, &err);
+		local->order = order;
+		local->is_killed = 0;
+		tell(local, DAEMON_WARN, "stops",
+		     lease.is_evicted ? "the others have gone on without this node"
+				      : "this node has no quorum");
+	}
+	if (local->is_killed || local->killing.data || !is_due(order.stop_by))
+		return;
+	local->is_killed = 1;
+	local->killing.data = local;
+	uv_queue_work(&packaged.loop, &local->killing, kill_work, kill_done);
+}
+
+static void local_revive(struct local *local)
+{
+	struct err err;
+
+	while (!local->report.is_alive && !local->killing.data && is_due(local->revive_at)) {
+		local->revive_at = mono_add_ms(clock_now(), REST_MS);
+		if (keeper_start(local->name, NULL, &local->order, &err) == 0)
+			local->report.is_alive = 1;
+		else
+			daemon_log(DAEMON_FAULT, "package %s: has no keeper: %s", local->name,
+				   err.text);
+	}
+}
+
+/* Proofs only grow: one for a former copy stays true when another view asks for it again. */
+static void orders_update(void)
+{
+	struct err err;
+
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		struct local *local = machine_local(packaged.world.packages[p]->name);
+		struct keeper_order order = local->order;
+
+		if (!rests_on_lease(local) || !packaged.world.states[p].copies[packaged.self].state)
+			continue;
+		order.proven |= plan_proven(&packaged.world, p);
+		order.is_maintained = packaged.world.states[p].is_maintained;
+		if (order.proven != local->order.proven ||
+		    order.is_maintained != local->order.is_maintained)
+			machine_order(local, &order, &err);
+	}
+}
+
+void machine_settle(void)
+{
+	const int is_over = lease_is_over();
+	const struct local *resting = NULL;
+
+	if (reboot_at.ns && is_due(reboot_at)) {
+		reboot(RB_AUTOBOOT);
+		daemon_log(DAEMON_FAULT, "this machine cannot be reset: %s; fence it",
+			   strerror(errno));
+		reboot_at = MONO_NEVER;
+	}
+	if (packaged.has_changed && packaged.is_current && packaged.world.is_quorate)
+		orders_update();
+	for (struct local *local = locals; local; local = local->next) {
+		if (!rests_on_lease(local))
+			continue;
+		resting = local;
+		if (is_over)
+			local_end(local);
+		local_revive(local);
+	}
+	detaching_settle(resting);
+	if (!packaged.clusterd.client)
+		return;
+	if (resting && is_due(lease.again_at))
+		machine_lease_want();
+	else if (!resting && (!turn_is_writing() || !packaged.world.is_quorate) && !reboot_at.ns)
+		lease_leave();
+}
+
+int machine_begin(struct err *err)
+{
+	const struct cluster_conf *conf = packaged.world.conf;
+	char text[24];
+
+	/* Until clusterd tells, the lease is as long as it can be. */
+	lease.may_be_attached = 1;
+	lease.until = mono_add_ms(clock_now(), timing_lease_ms(conf->member_ms));
+	lease.stop_by = conf->policy == CLUSTER_FREEZE ? MONO_NEVER
+						       : mono_add_ms(lease.until, conf->stop_ms);
+	snprintf(detaching.path, sizeof detaching.path, "%s.detached", packaged.socket);
+	if (file_read(detaching.path, text, sizeof text) > 0)
+		detaching.since = strtoll(text, NULL, 10);
+	return keepers_watch(&packaged.loop, keeper_changed, err);
+}
+
+int machine_gives_up(void)
+{
+	return reboot_at.ns != 0;
+}

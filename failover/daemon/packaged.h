@@ -1,0 +1,198 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * packaged.h - the daemon that takes this node's steps of the plan: its state, and its files.
+ *
+ * Callers: the files of packaged alone.
+ *
+ *	mirror_io.c	the log and the view, as a world for the planner
+ *	machine_io.c	the keepers of this machine, and the lease on which they rest
+ *	turn_io.c	writes the log, and then acts
+ *	change_io.c	what admins ask to be changed
+ *	apply_io.c	the files of packages that they bring
+ *	look_io.c	what they ask to see
+ *	value_io.c	values of nodes, and monitored subnets
+ *	spare_io.c	copies of the package files, for a start without the cluster
+ *
+ * It keeps nothing that is not in the log or in a keeper's files. So it may be killed at any point.
+ */
+#ifndef HOLDFAST_PACKAGED_H
+#define HOLDFAST_PACKAGED_H
+
+#include "cluster/client/table_page.h"
+#include "failover/client/keeper_io.h"
+#include "failover/plan_core_turn.h"
+#include "host/child.h"
+#include "host/clock.h"
+#include "host/cluster_file.h"
+#include "host/daemon.h"
+#include "host/rpc/rpc_link.h"
+#include "host/rpc/rpc_server.h"
+
+enum { VALUES_MAX = 512, AGAIN_MS = 50, LIST_PAGE_BYTES = 40000 };
+
+#define FOR_EACH_PACKAGE(p, world)                                                                 \
+	for (unsigned p = 0; p < PACKAGES_MAX; p++)                                                \
+		if ((world)->packages[p])
+
+#define FOR_EACH_NAMED_NODE(n)                                                                     \
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)                                          \
+		if (packaged.world.conf->nodes[n].name)
+
+extern struct packaged {
+	uv_loop_t loop;
+	struct child_host children;
+	struct rpc_link clusterd;
+	const char *socket;
+	unsigned self;
+	int has_changed; /* set it to have a turn taken */
+	/* Only mirror_io.c changes the rest. */
+	int is_current; /* it is what clusterd has said last */
+	struct plan_world world;
+	json_int_t epoch, version, since;
+	int is_halting;
+	uint32_t incarnations[CLUSTER_NODES_MAX + 1]; /* 0: no member */
+	enum table_mode modes[CLUSTER_NODES_MAX + 1];
+	char *texts[PACKAGES_MAX];
+	json_t *values[VALUES_MAX];
+} packaged;
+
+/* ---- packaged.c ---- */
+
+/* Has the moment come? If not, the loop wakes for it. */
+int is_due(mono_t when);
+
+/* An event for clusterd's history; `fields` is taken. */
+void packaged_tell(enum daemon_weight weight, json_t *fields, const char *fmt, ...)
+	__attribute__((format(printf, 3, 4)));
+
+const char *node_name(unsigned node);
+
+/* Aborts for NULL. */
+void *allocated(void *memory);
+
+/* ---- mirror_io.c ---- */
+
+int mirror_begin(struct err *err);
+void mirror_settle(void);
+
+/* Its slot; RC_CONFIG: there is none. */
+int mirror_find(const char *name, struct err *err);
+
+/* Entries for a write. Each returns 0 if the page is full. */
+int mirror_states_out(struct bytes_out *out, const struct plan_world *next);
+int mirror_text_out(struct bytes_out *out, unsigned p, const char *text,
+		    const struct package_state *state);
+int mirror_value_out(struct bytes_out *out, unsigned v, const json_t *value);
+
+/* ---- machine_io.c ---- */
+
+/* A package that is on this machine, or was. */
+struct local {
+	struct local *next;
+	char name[PACKAGE_NAME_BYTES];
+	int has_keeper;
+	struct keeper_order order;
+	struct keeper_report report, told;
+	mono_t failed_at, revive_at, overdue_at;
+	uv_work_t killing;
+	int is_killed;
+};
+
+int machine_begin(struct err *err);
+void machine_settle(void);
+struct local *machine_local(const char *name);
+void machine_fact(unsigned p, struct turn_fact *fact);
+
+/* Before a write that may lead to a start. */
+void machine_lease_want(void);
+void machine_lease_heard(const json_t *progress);
+
+void machine_act(unsigned p, enum turn_action action, const char *why);
+int machine_order(struct local *local, const struct keeper_order *order, struct err *err);
+int machine_is_detaching(void);
+int machine_gives_up(void);
+
+void machine_detach_run(struct rpc_call *call);
+void machine_attach_run(struct rpc_call *call);
+
+/* ---- turn_io.c ---- */
+
+void turn_settle(void);
+int turn_is_writing(void);
+
+/* Has the moment come? If not, there will be a turn then. */
+int turn_is_due(mono_t when);
+
+/* A request, worked out on a copy of the world. That is repeated until its write goes through. */
+struct change {
+	const json_t *request;
+	struct plan_world world;
+	unsigned p;	      /* the package that it names */
+	struct bytes_out out; /* for all but states */
+	json_t *answer;
+	char deed[160];	 /* "moves db to b"; "": not worth an event */
+	int is_repeated; /* an earlier write of it may have gone through */
+	int is_partial;	 /* more is to be written, by the same request */
+	struct err err;
+};
+
+struct change_op {
+	const char *name;
+	int (*work_out)(struct change *change);
+	int names_package;
+	int (*committed)(struct change *change); /* may be NULL */
+};
+
+void turn_request(struct rpc_call *call, const struct change_op *op);
+
+/* ---- the ops ---- */
+
+extern const struct change_op change_ops[];
+
+struct look_op {
+	const char *name;
+	void (*run)(struct rpc_call *call);
+	void (*run_for)(struct rpc_call *call, unsigned p); /* instead: it names a package */
+};
+
+extern const struct look_op look_ops[];
+
+/* The plan for a world. It is valid until the next call. */
+const struct plan *look_plan(const struct plan_world *world);
+
+/* Put a page of its steps into the answer. */
+void look_steps(const struct plan_world *world, size_t from, json_t *answer);
+
+/* Add item number `index` (taken) to a list of the answer. Returns 0, and sets `next`, if the page is full. */
+int look_page_add(json_t *answer, const char *list, json_t *item, size_t index);
+
+/* The nodes that a member of a request names, by a text or an array: node n is bit n - 1. Or RC_CONFIG. */
+int look_nodes(const json_t *request, const char *member, struct err *err);
+
+/* "a: it has failed there; b: ...". */
+void look_why(const struct plan_world *world, const struct plan *plan, unsigned p, unsigned nodes,
+	      char *text, size_t size);
+
+int apply_work_out(struct change *change);
+int delete_work_out(struct change *change);
+
+/* ---- value_io.c ---- */
+
+void values_run(struct rpc_call *call);
+int value_work_out(struct change *change);
+
+/* Entries that remove this node's values of a former boot. */
+void values_tidy(struct bytes_out *out);
+
+/* Returns 0 while some monitored subnet has never been looked at. */
+int subnets_settle(void);
+
+void value_fact(const struct package *package, struct turn_fact *fact);
+void value_show(const struct package *package, json_t *answer);
+
+/* ---- spare_io.c ---- */
+
+void spares_outdate(void);
+void spares_settle(void);
+
+#endif

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * spare_io.c - keeps each package's file as packages/NAME.conf in the state folder, for a start without the cluster.
+ *
+ * Caller: the loop. A worker writes, so a slow or full disk delays nothing.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <unistd.h>
+
+#include "failover/daemon/packaged.h"
+#include "host/file.h"
+
+enum { RETRY_MS = 60000 };
+
+static struct {
+	int is_outdated;
+	mono_t again_at;
+	uv_work_t work;
+	json_t *texts; /* by file name; the worker's while it is not NULL */
+	char folder[PATH_MAX];
+	int error;
+} spares;
+
+static void others_remove(void)
+{
+	DIR *folder = opendir(spares.folder);
+	const struct dirent *entry;
+
+	if (!folder)
+		return;
+	while ((entry = readdir(folder)))
+		if (strcmp(strrchr(entry->d_name, '.') ?: "", ".conf") == 0 &&
+		    !json_object_get(spares.texts, entry->d_name))
+			unlinkat(dirfd(folder), entry->d_name, 0);
+	closedir(folder);
+}
+
+static void work(uv_work_t *request)
+{
+	char path[PATH_MAX + 64], old[PACKAGE_TEXT_MAX + 1];
+	const char *name;
+	json_t *text;
+
+	(void)request;
+	spares.error = folder_make(spares.folder, 0700) ? errno : 0;
+	json_object_foreach (spares.texts, name, text) {
+		snprintf(path, sizeof path, "%s/%s", spares.folder, name);
+		if ((file_read(path, old, sizeof old) < 0 ||
+		     strcmp(old, json_string_value(text)) != 0) &&
+		    file_replace(path, json_string_value(text), json_string_length(text)))
+			spares.error = errno;
+	}
+	others_remove();
+}
+
+static void worked(uv_work_t *request, int status)
+{
+	(void)request, (void)status;
+	json_decref(spares.texts);
+	spares.texts = NULL;
+	if (!spares.error)
+		return;
+	daemon_log(DAEMON_WARN, "%s: %s; a start by hand would find an old file", spares.folder,
+		   strerror(spares.error));
+	spares.is_outdated = 1;
+	spares.again_at = mono_add_ms(clock_now(), RETRY_MS);
+}
+
+void spares_outdate(void)
+{
+	spares.is_outdated = 1;
+}
+
+void spares_settle(void)
+{
+	char name[PACKAGE_NAME_BYTES + 8];
+
+	/* A halted clusterd may show an empty log. */
+	if (!spares.is_outdated || spares.texts || !packaged.world.is_quorate ||
+	    !is_due(spares.again_at))
+		return;
+	spares.is_outdated = 0;
+	spares.texts = json_object();
+	cluster_file_path(spares.folder, "packages");
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		snprintf(name, sizeof name, "%s.conf", packaged.world.packages[p]->name);
+		json_object_set_new(spares.texts, name, json_string(packaged.texts[p]));
+	}
+	uv_queue_work(&packaged.loop, &spares.work, work, worked);
+}

@@ -1,0 +1,308 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * turn_io.c - writes the log, for this node's turn or for an admin's request, and acts when that is committed.
+ *
+ * Caller: the loop. One write is under way at a time. It is over when the mirror shows it, so that neither the next turn nor
+ * the admin sees what was before. failover/plan_core_turn.h has the proof.
+ */
+#include "failover/daemon/packaged.h"
+
+enum { REQUEST_MS = 20000 };
+
+struct request {
+	struct request *next;
+	struct rpc_call *call; /* NULL: the client has gone */
+	const struct change_op *op;
+	mono_t deadline;
+	json_t *answer; /* of the first part that was written */
+};
+
+static struct request *requests;
+static struct change change;
+static struct turn turn;
+static mono_t turn_at;
+static uint8_t page[TABLE_PAGE_BYTES];
+
+static struct {
+	enum { IDLE, SENT, COMMITTED, REFUSED } stage;
+	uintptr_t token;
+	int is_request; /* the first of `requests` */
+	json_int_t epoch, version;
+	mono_t again_at;
+	char *whys[PACKAGES_MAX];
+} writing;
+
+int turn_is_writing(void)
+{
+	return writing.stage == SENT || writing.stage == COMMITTED;
+}
+
+int turn_is_due(mono_t when)
+{
+	if (is_due(when))
+		return 1;
+	turn_at = mono_min(turn_at, when);
+	return 0;
+}
+
+/* ---- writing ---- */
+
+static void written(void *token, const json_t *answer, const struct err *err)
+{
+	if (writing.stage != SENT || (uintptr_t)token != writing.token)
+		return;
+	writing.stage = err ? REFUSED : COMMITTED;
+	writing.again_at = mono_add_ms(clock_now(), AGAIN_MS);
+	if (!err)
+		writing.version = member_number(answer, "version");
+}
+
+static void write_begin(int is_request)
+{
+	void *token = (void *)++writing.token; /* NOLINT(performance-no-int-to-ptr) */
+	struct err err;
+
+	writing.stage = SENT;
+	writing.is_request = is_request;
+	writing.epoch = packaged.epoch;
+	writing.version = packaged.version;
+	if (rpc_link_ask(&packaged.clusterd, "table-put",
+			 json_pack("{s:I, s:I, s:o}", "epoch", packaged.epoch, "version",
+				   packaged.version, "entries", table_page_out(page, &change.out)),
+			 written, token, &err))
+		written(token, NULL, &err);
+}
+
+static void change_begin(void)
+{
+	json_decref(change.answer);
+	memset(&change, 0, sizeof change);
+	change.world = packaged.world;
+	change.out = bytes_out(page, sizeof page);
+	change.answer = json_object();
+}
+
+/* ---- this node's turn ---- */
+
+/* A member that has not told yet may run a package that was started by hand. */
+static int all_have_told(void)
+{
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+		if (n != packaged.self && packaged.incarnations[n] &&
+		    packaged.modes[n] == TABLE_UNTOLD)
+			return 0;
+	return 1;
+}
+
+static void overdue_watch(const struct plan *plan)
+{
+	uint8_t waits[PACKAGES_MAX] = { 0 };
+
+	for (size_t i = 0; i < plan->steps_count; i++)
+		if (plan->steps[i].node == turn.self && plan->steps[i].action == PLAN_STOP)
+			waits[plan->steps[i].package] = 1;
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		const struct package *package = packaged.world.packages[p];
+		struct local *local = machine_local(package->name);
+
+		if (!waits[p] || package->successor_halt_ms == UINT32_MAX) {
+			local->overdue_at = MONO_NEVER;
+		} else if (mono_is_never(local->overdue_at)) {
+			local->overdue_at = mono_add_ms(clock_now(), package->successor_halt_ms);
+			turn_at = mono_min(turn_at, local->overdue_at);
+		}
+	}
+}
+
+/* Returns whether any action waits for the write. */
+static int actions_prepare(void)
+{
+	char text[PLAN_TEXT_BYTES];
+	int waits = 0;
+
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		if (!turn.actions[p])
+			continue;
+		free(writing.whys[p]);
+		writing.whys[p] = allocated(strdup(
+			turn.is_step[p] ? plan_say(&change.world, p, turn.reasons[p], text) : ""));
+		/* A node must be able to halt while the log takes nothing. */
+		if (turn.actions[p] == TURN_STOP && packaged.is_halting)
+			machine_act(p, TURN_STOP, writing.whys[p]);
+		if (turn.actions[p] != TURN_FORGET)
+			machine_lease_want();
+		waits = 1;
+	}
+	return waits;
+}
+
+static void turn_take(void)
+{
+	static struct plan plan;
+	const enum table_mode mode = packaged.is_halting ? TABLE_LEAVING : TABLE_SERVING;
+	const unsigned self = packaged.self;
+	int must_write;
+
+	packaged.has_changed = 0;
+	turn_at = MONO_NEVER;
+	if (!packaged.version || machine_gives_up())
+		return;
+	change_begin();
+	turn.self = self;
+	turn.may_start = all_have_told();
+	turn.is_detaching = machine_is_detaching();
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		machine_fact(p, &turn.facts[p]);
+		value_fact(packaged.world.packages[p], &turn.facts[p]);
+	}
+	plan_turn(&change.world, &turn, &plan);
+	overdue_watch(&plan);
+	/* An action needs a write of its own even if the log seems to say so already: the mirror may be stale. */
+	must_write = actions_prepare() || packaged.modes[self] != mode;
+	values_tidy(&change.out);
+	change.is_partial = !mirror_states_out(&change.out, &change.world) ||
+			    (must_write &&
+			     !table_mode_out(&change.out, self, packaged.incarnations[self], mode));
+	if (change.out.at != page)
+		write_begin(0);
+}
+
+static void turn_act(void)
+{
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		if (turn.actions[p] && packaged.world.states[p].copies[turn.self].state ==
+					       change.world.states[p].copies[turn.self].state)
+			machine_act(p, turn.actions[p], writing.whys[p]);
+}
+
+/* ---- requests ---- */
+
+static void request_gone(struct rpc_call *call)
+{
+	((struct request *)call->data)->call = NULL;
+}
+
+void turn_request(struct rpc_call *call, const struct change_op *op)
+{
+	struct request **last = &requests;
+
+	while (*last)
+		last = &(*last)->next;
+	*last = allocated(malloc(sizeof **last));
+	**last = (struct request){ .call = call,
+				   .op = op,
+				   .deadline = mono_add_ms(clock_now(), REQUEST_MS) };
+	call->data = *last;
+	call->gone = request_gone;
+}
+
+static void request_end(const struct err *err)
+{
+	struct request *request = requests;
+
+	requests = request->next;
+	if (request->call && err->rc)
+		rpc_call_fail(request->call, err);
+	else if (request->call)
+		rpc_call_ok(request->call, json_incref(request->answer ?: change.answer));
+	json_decref(request->answer);
+	free(request);
+}
+
+static void request_take(void)
+{
+	const struct change_op *op = requests->op;
+	int p = 0;
+
+	change_begin();
+	change.request = requests->call ? requests->call->request : NULL;
+	change.is_repeated = requests->answer != NULL;
+	if (op->names_package)
+		p = mirror_find(member_text(change.request, "name"), &change.err);
+	change.p = (unsigned)p;
+	if (!change.request || p < 0 || op->work_out(&change)) {
+		request_end(&change.err);
+		return;
+	}
+	look_steps(&change.world, 0, change.answer);
+	change.is_partial |= !mirror_states_out(&change.out, &change.world);
+	if (change.out.at == page || member_is_true(change.request, "preview")) {
+		request_end(&change.err);
+		return;
+	}
+	if (op->committed)
+		machine_lease_want();
+	if (!requests->answer && change.deed[0])
+		packaged_tell(DAEMON_INFO,
+			      json_pack("{s:s, s:s}", "op", op->name, "by",
+					member_text(change.request, "by")),
+			      "%s %s", member_text(change.request, "by"), change.deed);
+	if (!requests->answer)
+		requests->answer = json_incref(change.answer);
+	write_begin(1);
+}
+
+/* A node that has a membership and no quorum may be restarting its clusterd, or changing its view. */
+static void requests_expire(void)
+{
+	const int is_out = packaged.is_current && !packaged.since;
+	struct err err;
+
+	while (requests && (is_out || is_due(requests->deadline))) {
+		if (requests->answer)
+			err_set(&err, RC_TIMEOUT,
+				"see holdfast status, and look whether it has happened",
+				"the log has not taken the change in time");
+		else
+			err_set(&err, RC_STATE, "ask on another node, or see holdfast status",
+				"node %s: %s", node_name(packaged.self),
+				is_out ? "is no member of a running cluster" : "has no quorum");
+		if (writing.is_request)
+			writing.stage = IDLE;
+		request_end(&err);
+	}
+}
+
+/* ---- the loop ---- */
+
+/* Returns 0 while the write is not over. One of a former view counts as lost: its coordinator may never answer. */
+static int write_settle(void)
+{
+	const int is_same_view = writing.epoch == packaged.epoch;
+
+	if (writing.stage == IDLE)
+		return 1;
+	if (is_same_view && writing.stage == SENT)
+		return 0;
+	if (is_same_view && writing.stage == COMMITTED && packaged.version < writing.version)
+		return 0;
+	if (is_same_view && writing.stage == REFUSED && packaged.version == writing.version &&
+	    !is_due(writing.again_at))
+		return 0;
+	if (is_same_view && writing.stage == COMMITTED && !change.is_partial) {
+		if (writing.is_request && requests->op->committed)
+			requests->op->committed(&change);
+		if (writing.is_request)
+			request_end(&change.err);
+		else
+			turn_act();
+	}
+	writing.stage = IDLE;
+	packaged.has_changed = 1;
+	return 1;
+}
+
+void turn_settle(void)
+{
+	requests_expire();
+	if (!packaged.is_current || !packaged.world.is_quorate || !subnets_settle() ||
+	    !write_settle())
+		return;
+	/* Turns and requests alternate, so that neither starves. */
+	if ((packaged.has_changed || is_due(turn_at)) && (writing.is_request || !requests))
+		turn_take();
+	while (requests && writing.stage == IDLE)
+		request_take();
+	while (writing.stage == IDLE && (packaged.has_changed || is_due(turn_at)))
+		turn_take();
+}

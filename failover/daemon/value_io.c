@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * value_io.c - what a node offers to packages: named values, and subnets that work; see packaged.h.
+ *
+ * A value is a JSON object in the log: `node` (0: the cluster), `name`, `value`, and `boot` unless it lasts for ever. A value
+ * that another node has set has an empty `boot` until its own node fills that in.
+ */
+#include "failover/daemon/packaged.h"
+#include "host/machine.h"
+
+enum { VALUES_BYTES_MAX = 48 * 1024, VALUE_BYTES_MAX = 600, BOOT_DIGITS = 8 };
+
+static struct {
+	json_t *up;    /* by name */
+	json_t *asked; /* names; NULL: no question is open */
+	mono_t again_at;
+} subnets;
+
+/* ---- values ---- */
+
+static const char *own_boot(void)
+{
+	static char boot[MACHINE_BOOT_TEXT_BYTES];
+	struct err err;
+
+	if (!boot[0] && machine_boot_text(boot, &err))
+		boot[0] = '?';
+	boot[BOOT_DIGITS] = '\0';
+	return boot;
+}
+
+static int is_stale(const json_t *value)
+{
+	return member_number(value, "node") == packaged.self && member_text(value, "boot")[0] &&
+	       !member_is(value, "boot", own_boot());
+}
+
+/* Its slot; VALUES_MAX: none. */
+static unsigned value_find(unsigned node, const char *name)
+{
+	unsigned v = 0;
+
+	while (v < VALUES_MAX &&
+	       !(packaged.values[v] && member_number(packaged.values[v], "node") == node &&
+		 member_is(packaged.values[v], "name", name)))
+		v++;
+	return v;
+}
+
+static const char *own_value(const char *name)
+{
+	const unsigned v = value_find(packaged.self, name);
+
+	return v < VALUES_MAX && !is_stale(packaged.values[v])
+		       ? member_text(packaged.values[v], "value")
+		       : "unknown";
+}
+
+void values_tidy(struct bytes_out *out)
+{
+	for (unsigned v = 0; v < VALUES_MAX; v++) {
+		json_t *value = packaged.values[v];
+
+		if (member_number(value, "node") != packaged.self ||
+		    !json_object_get(value, "boot") || member_is(value, "boot", own_boot()))
+			continue;
+		value = is_stale(value) ? NULL : json_copy(value);
+		json_object_set_new(value, "boot", json_string(own_boot()));
+		mirror_value_out(out, v, value);
+		json_decref(value);
+	}
+}
+
+/* The node of a request: 0 for the cluster, this one if it names none. Or RC_CONFIG. */
+static int node_of(const json_t *request, struct err *err)
+{
+	int nodes;
+
+	if (member_is(request, "node", "*"))
+		return 0;
+	nodes = look_nodes(request, "node", err);
+	return nodes < 0 ? nodes : __builtin_ffs(nodes) ?: (int)packaged.self;
+}
+
+void values_run(struct rpc_call *call)
+{
+	const char *name = member_text(call->request, "name"),
+		   *node = member_text(call->request, "node");
+	json_t *answer = json_pack("{s:[]}", "values");
+
+	for (size_t v = (size_t)member_number(call->request, "from"); v < VALUES_MAX; v++) {
+		const json_t *it = packaged.values[v];
+		const size_t n = (size_t)member_number(it, "node");
+		const char *owner = n && n <= CLUSTER_NODES_MAX ? node_name((unsigned)n) : "*";
+
+		if (!it || is_stale(it) || (name[0] && !member_is(it, "name", name)) ||
+		    (node[0] && strcmp(node, owner) != 0))
+			continue;
+		if (!look_page_add(answer, "values",
+				   json_pack("{s:s, s:s, s:s}", "node", owner, "name",
+					     member_text(it, "name"), "value",
+					     member_text(it, "value")),
+				   v))
+			break;
+	}
+	rpc_call_ok(call, answer);
+}
+
+static int value_put(struct change *change, unsigned v, const json_t *value)
+{
+	const size_t own = json_dumpb(value, NULL, 0, JSON_COMPACT);
+	size_t bytes = own;
+
+	for (unsigned other = 0; other < VALUES_MAX; other++)
+		if (packaged.values[other] && other != v)
+			bytes += json_dumpb(packaged.values[other], NULL, 0, JSON_COMPACT);
+		else if (v == VALUES_MAX)
+			v = other;
+	if (v == VALUES_MAX || own > VALUE_BYTES_MAX || bytes > VALUES_BYTES_MAX)
+		return err_set(&change->err, RC_CONFIG, "shorten it, or remove others",
+			       "value %.64s: the log has no room for it",
+			       member_text(value, "name"));
+	if (!json_equal(value, packaged.values[v]))
+		mirror_value_out(&change->out, v, value);
+	return 0;
+}
+
+static int criterion_holds(const struct package_criterion *criterion, const char *value)
+{
+	char *end;
+	const long long difference = (long long)(int32_t)strtol(value, &end, 10) - criterion->limit;
+	const int holds[] = {
+		[IS_EQUAL] = difference == 0,
+		[IS_UNEQUAL] = difference != 0,
+		[IS_LESS] = difference<0, [IS_AT_MOST] = difference <= 0, [IS_MORE] = difference> 0,
+		[IS_AT_LEAST] = difference >= 0,
+	};
+
+	if (strcmp(value, "unknown") == 0)
+		return !criterion->is_before_start;
+	return criterion->test == IS_UP ? strcmp(value, "up") == 0
+					: end != value && holds[criterion->test];
+}
+
+/* The node itself will say so. Saying it now lets a preview show what follows. */
+static void failures_foresee(struct plan_world *world, unsigned node, const char *name,
+			     const char *value)
+{
+	FOR_EACH_PACKAGE (p, world)
+		for (unsigned c = 0; c < world->packages[p]->criteria_count; c++)
+			if (strcmp(world->packages[p]->criteria[c].name, name) == 0 &&
+			    !criterion_holds(&world->packages[p]->criteria[c], value))
+				world->states[p].copies[node].lacks = FAILURE_VALUE;
+}
+
+int value_work_out(struct change *change)
+{
+	const char *name = member_text(change->request, "name");
+	const json_t *given = json_object_get(change->request, "value");
+	const int node = node_of(change->request, &change->err);
+	const char *boot = (unsigned)node == packaged.self ? own_boot() : "";
+	json_t *value;
+	unsigned v;
+
+	if (node < 0)
+		return node;
+	if (!name[0] || !(json_is_string(given) || json_is_null(given)))
+		return err_set(&change->err, RC_CONFIG, NULL,
+			       "request: needs a \"name\", and a text or null as \"value\"");
+	if (node && member_is_true(change->request, "preview"))
+		failures_foresee(&change->world, (unsigned)node, name,
+				 json_string_value(given) ?: "unknown");
+	v = value_find((unsigned)node, name);
+	if (json_is_null(given)) {
+		if (v < VALUES_MAX)
+			mirror_value_out(&change->out, v, NULL);
+		return 0;
+	}
+	value = json_pack("{s:i, s:s, s:O, s:s*}", "node", node, "name", name, "value", given,
+			  "boot",
+			  !node || member_is_true(change->request, "forever") ? NULL : boot);
+	value_put(change, v, value);
+	json_decref(value);
+	return change->err.rc;
+}
+
+/* ---- subnets ---- */
+
+/* Without an answer a subnet stays as it was. */
+static void subnets_answered(void *context, const json_t *answer, const struct err *err)
+{
+	const json_t *name;
+	size_t i;
+
+	(void)context;
+	json_array_foreach (subnets.asked, i, name) {
+		json_t *was = json_object_get(subnets.up, json_string_value(name));
+		json_t *is = err ? was : json_array_get(json_object_get(answer, "up"), i);
+
+		packaged.has_changed |= !json_equal(is, was);
+		json_object_set(subnets.up, json_string_value(name), is ?: json_null());
+	}
+	json_decref(subnets.asked);
+	subnets.asked = NULL;
+}
+
+static void subnets_ask(json_t *wanted)
+{
+	const char *name;
+	struct err err;
+	json_t *value;
+
+	subnets.again_at = mono_add_ms(clock_now(), packaged.world.conf->polling_ms / 2);
+	subnets.asked = json_array();
+	json_object_foreach (wanted, name, value) {
+		json_array_append_new(subnets.asked, json_string(name));
+	}
+	if (rpc_link_ask(&packaged.clusterd, "subnets",
+			 json_pack("{s:O}", "subnets", subnets.asked), subnets_answered, NULL,
+			 &err))
+		subnets_answered(NULL, NULL, &err);
+}
+
+int subnets_settle(void)
+{
+	json_t *wanted = json_object();
+	int is_complete = 1;
+
+	if (!subnets.up)
+		subnets.up = json_object();
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		for (unsigned s = 0; s < packaged.world.packages[p]->subnets_count; s++) {
+			const char *name = packaged.world.packages[p]->subnets[s];
+
+			json_object_set_new(wanted, name, json_true());
+			is_complete &= json_object_get(subnets.up, name) != NULL;
+		}
+	if (json_object_size(wanted) && !subnets.asked &&
+	    (!is_complete || is_due(subnets.again_at)))
+		subnets_ask(wanted);
+	json_decref(wanted);
+	return is_complete;
+}
+
+/* ---- for one package ---- */
+
+static void promotion_fact(const struct package *package, struct turn_fact *fact)
+{
+	char name[PACKAGE_NAME_BYTES + 16], *end;
+	const char *value;
+	double score;
+
+	snprintf(name, sizeof name, "promotion:%s", package->name);
+	value = own_value(name);
+	score = strtod(value, &end); /* it knows INFINITY */
+	fact->can_promote = end != value && score >= 0;
+	if (fact->can_promote)
+		fact->promotion = score < PACKAGE_INFINITY ? (int32_t)score : PACKAGE_INFINITY;
+}
+
+void value_fact(const struct package *package, struct turn_fact *fact)
+{
+	for (unsigned s = 0; s < package->subnets_count; s++)
+		if (json_is_false(json_object_get(subnets.up, package->subnets[s])))
+			fact->lacks = FAILURE_NETWORK;
+	for (unsigned c = 0; c < package->criteria_count; c++)
+		if (!criterion_holds(&package->criteria[c], own_value(package->criteria[c].name)))
+			fact->lacks = FAILURE_VALUE;
+	if (package->type == PACKAGE_PROMOTABLE)
+		promotion_fact(package, fact);
+}
+
+static json_t *item_make(const char *name, int is_known, int is_up)
+{
+	return json_pack("{s:s, s:s}", "name", name, "status",
+			 !is_known ? "unknown"
+			 : is_up   ? "up"
+				   : "down");
+}
+
+void value_show(const struct package *package, json_t *answer)
+{
+	json_t *nets = json_array(), *values = json_array();
+
+	for (unsigned s = 0; s < package->subnets_count; s++) {
+		const json_t *up = json_object_get(subnets.up, package->subnets[s]);
+
+		json_array_append_new(nets, item_make(package->subnets[s], json_is_boolean(up),
+						      json_is_true(up)));
+	}
+	for (unsigned c = 0; c < package->criteria_count; c++) {
+		const struct package_criterion *it = &package->criteria[c];
+		const char *value = own_value(it->name);
+
+		json_array_append_new(values, item_make(it->name, strcmp(value, "unknown") != 0,
+							criterion_holds(it, value)));
+	}
+	json_object_set_new(answer, "subnets", nets);
+	json_object_set_new(answer, "values", values);
+}
