@@ -126,18 +126,23 @@ static int answer_await(struct rpc_client *client, mono_t deadline, struct err *
 	return rc;
 }
 
+enum { REASON_MS = 10000 }; /* beyond its "wait_ms", for a node to tell what it waits for */
+
 int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *done)
 {
 	struct rpc_client *clients[VIEW_SLOTS] = { 0 };
 	struct err errs[VIEW_SLOTS] = { 0 };
-	mono_t deadline = admin_deadline(admin);
+	const json_int_t wait_ms = mono_left_ms(clock_now(), admin_deadline(admin));
+	const mono_t deadline = mono_add_ms(admin_deadline(admin), REASON_MS);
 	json_int_t id;
 	int rc = 0;
 
 	*done = 0;
 	FOR_EACH_NODE (n, nodes)
 		if (rpc_client_open(&clients[n], &clusterd_daemon, NULL, deadline, &errs[n]) == 0)
-			rpc_client_post(clients[n], op, addressed(admin, n, NULL), &id, &errs[n]);
+			rpc_client_post(clients[n], op,
+					addressed(admin, n, json_pack("{s:I}", "wait_ms", wait_ms)),
+					&id, &errs[n]);
 	FOR_EACH_NODE (n, nodes) {
 		if (errs[n].rc == 0 && answer_await(clients[n], deadline, &errs[n]) == 0)
 			*done |= node_bit(n);

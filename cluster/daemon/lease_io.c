@@ -4,19 +4,26 @@
  */
 #include "cluster/daemon/lease_io.h"
 
+#include <errno.h>
+
 #include "base/timing_cluster.h"
 #include "cluster/daemon/memory_io.h"
 #include "host/clock.h"
 #include "host/json.h"
 #include "watchdog/client/watch_since_io.h"
 
+#define PROBE_NAME "clusterd-probe"
+
 enum {
+	NAME_BYTES = 32,
 	PROBE_DEADLINE_MS = 60000,
 	RESET_DEADLINE_MS = 2000, /* time for the last words */
 };
 
 static struct {
 	struct holdfast_watchdog *client;
+	char name[NAME_BYTES]; /* of the client */
+	json_t *owed;	       /* its keys are names whose goodbye has failed */
 	struct holdfast_watchdog_terms terms;
 	struct err why; /* it was refused */
 } watchdog;
@@ -35,24 +42,58 @@ static int watchdog_refused(void)
 	return err_set(&watchdog.why, RC_STATE, NULL, "%s", watchdog.terms.why);
 }
 
+/* Without a goodbye the deadline runs on, and would reset a node that has done no wrong. */
+static void goodbye_say(struct clusterd *daemon, struct holdfast_watchdog *client, const char *name)
+{
+	struct err err;
+
+	if (holdfast_watchdog_close(client) == 0)
+		return;
+	err_set(&err, RC_STATE, "it is said again; see holdfast watchdog status",
+		"watchdogd: has not taken the goodbye of %s, and may reset this machine: %s", name,
+		strerror(errno));
+	watchdog.owed = watchdog.owed ?: json_object();
+	json_object_set_new(watchdog.owed, name, json_true());
+	clusterd_alarm(daemon, "watchdog", &err);
+}
+
+static void goodbye_repeat(struct clusterd *daemon, mono_t now)
+{
+	const char *name = json_object_iter_key(json_object_iter(watchdog.owed));
+	struct holdfast_watchdog *client;
+
+	(void)daemon;
+	(void)now;
+	if (!name || holdfast_watchdog_open(name, PROBE_DEADLINE_MS, &client, NULL) ||
+	    holdfast_watchdog_close(client))
+		return;
+	daemon_log(DAEMON_INFO, "watchdogd has now taken the goodbye of %s", name);
+	json_object_del(watchdog.owed, name);
+}
+
 /* The name tells the deadline. So a new deadline is registered before the old one goes.
  * It also tells the first incarnation. Only an heir knows the dependants, so nobody else may renew for them (S4). */
-static int watchdog_open(const struct clusterd *daemon, uint32_t deadline_ms, mono_t due,
-			 struct holdfast_watchdog **client)
+static int watchdog_open(struct clusterd *daemon, uint32_t deadline_ms, mono_t due)
 {
-	char name[32];
+	struct holdfast_watchdog *client;
+	char name[NAME_BYTES];
 
 	snprintf(name, sizeof name, "clusterd-%u-%u.%x", daemon->self, deadline_ms,
 		 daemon->memory->first);
-	if (watch_open_since(name, deadline_ms, mono_add_ms(due, -(int64_t)deadline_ms).ns, client,
+	if (watch_open_since(name, deadline_ms, mono_add_ms(due, -(int64_t)deadline_ms).ns, &client,
 			     &watchdog.terms))
 		return watchdog_refused();
+	json_object_del(watchdog.owed, name);
+	goodbye_say(daemon, watchdog.client, watchdog.name);
+	watchdog.client = client;
+	memcpy(watchdog.name, name, sizeof name);
+	daemon->memory->armed_ms = deadline_ms;
 	return 0;
 }
 
 static void watchdog_release(struct clusterd *daemon)
 {
-	holdfast_watchdog_close(watchdog.client);
+	goodbye_say(daemon, watchdog.client, watchdog.name);
 	watchdog.client = NULL;
 	daemon->memory->armed_ms = 0;
 }
@@ -76,17 +117,12 @@ static int watchdog_renew(struct clusterd *daemon, const struct view_action *lea
 	mono_t since = mono_add_ms(lease->until,
 				   -(int64_t)timing_lease_ms(daemon->conf->member_ms));
 	uint32_t deadline_ms = (uint32_t)mono_diff_ms(since, lease->stop_by);
-	struct holdfast_watchdog *client;
 
 	if (watchdog.client && daemon->memory->armed_ms == deadline_ms) {
 		if (holdfast_watchdog_renew(watchdog.client, since.ns, &watchdog.terms))
 			return watchdog_refused();
-	} else {
-		if (watchdog_open(daemon, deadline_ms, lease->stop_by, &client))
-			return RC_STATE;
-		holdfast_watchdog_close(watchdog.client);
-		watchdog.client = client;
-		daemon->memory->armed_ms = deadline_ms;
+	} else if (watchdog_open(daemon, deadline_ms, lease->stop_by)) {
+		return RC_STATE;
 	}
 	return terms_check(daemon->memory->published_ms);
 }
@@ -100,11 +136,10 @@ static int watchdog_meet(struct clusterd *daemon)
 	if (watchdog.client)
 		return 0;
 	if (memory->armed_ms)
-		return watchdog_open(daemon, memory->armed_ms, memory->lease.stop_by,
-				     &watchdog.client);
-	if (holdfast_watchdog_open("clusterd-probe", PROBE_DEADLINE_MS, &probe, &watchdog.terms))
+		return watchdog_open(daemon, memory->armed_ms, memory->lease.stop_by);
+	if (holdfast_watchdog_open(PROBE_NAME, PROBE_DEADLINE_MS, &probe, &watchdog.terms))
 		return watchdog_refused();
-	holdfast_watchdog_close(probe);
+	goodbye_say(daemon, probe, PROBE_NAME);
 	return 0;
 }
 
@@ -306,4 +341,6 @@ static const struct clusterd_op ops[] = {
 	{ 0 },
 };
 
-const struct clusterd_part lease_part = { .ops = ops, .begin = begin, .status = status };
+const struct clusterd_part lease_part = {
+	.ops = ops, .begin = begin, .tick = goodbye_repeat, .status = status
+};

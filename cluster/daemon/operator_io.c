@@ -10,10 +10,14 @@
 #include "host/clock.h"
 #include "host/json.h"
 
-enum { ARBITER_PATIENCE_MS = 60000 }; /* lockd may have only just begun */
+enum {
+	ARBITER_PATIENCE_MS = 60000, /* lockd may have only just begun */
+	HALT_PATIENCE_MS = 900000,   /* a database may take minutes to stop */
+};
 
 /* One of each at a time. */
 static struct rpc_call *halting;
+static mono_t halting_until;
 
 static struct {
 	struct rpc_call *call;
@@ -76,10 +80,11 @@ static void run_run(struct clusterd *daemon, struct rpc_call *call)
 
 static void halt_run(struct clusterd *daemon, struct rpc_call *call)
 {
+	int64_t wait_ms = HALT_PATIENCE_MS;
 	struct err err;
 
-	if (halting) {
-		busy(call, &err);
+	if ((halting && busy(call, &err)) ||
+	    rpc_call_number(call, "wait_ms", 0, 0, UINT32_MAX, &wait_ms, &err)) {
 		rpc_call_fail(call, &err);
 		return;
 	}
@@ -87,7 +92,24 @@ static void halt_run(struct clusterd *daemon, struct rpc_call *call)
 		command_tell(daemon, call, "halts", node_bit(daemon->self));
 	daemon->memory->is_halted = 1;
 	daemon->has_changed = 1;
+	halting_until = mono_add_ms(clock_now(), wait_ms);
 	clusterd_call_keep(&halting, call);
+}
+
+/* Only the wait ends. The node must not leave while something may run (S4). */
+static void halt_look(const struct clusterd *daemon, mono_t now)
+{
+	const char *awaited = "the other nodes";
+	struct err err;
+
+	if (!halting || daemon->state == CLUSTERD_HALTED || mono_before(now, halting_until))
+		return;
+	for (size_t i = 0; i < LEASE_DEPENDANTS_MAX; i++)
+		if (daemon->memory->lease.names[i][0])
+			awaited = daemon->memory->lease.names[i];
+	err_set(&err, RC_TIMEOUT, "the halt goes on; see holdfast status", "%s still waits for %s",
+		clusterd_name(daemon, daemon->self), awaited);
+	clusterd_call_end(&halting, NULL, &err);
 }
 
 /* ---- create and override ---- */
@@ -255,6 +277,12 @@ static void changed(struct clusterd *daemon)
 	decree_try(daemon, clock_now());
 }
 
+static void tick(struct clusterd *daemon, mono_t now)
+{
+	halt_look(daemon, now);
+	decree_try(daemon, now);
+}
+
 static const struct clusterd_op ops[] = {
 	{ "run", run_run, ROLE_FULL_ADMIN, 0 },
 	{ "halt", halt_run, ROLE_FULL_ADMIN, 0 },
@@ -266,5 +294,5 @@ static const struct clusterd_op ops[] = {
 };
 
 const struct clusterd_part operator_part = {
-	.ops = ops, .tick = decree_try, .news = news, .changed = changed
+	.ops = ops, .tick = tick, .news = news, .changed = changed
 };

@@ -149,3 +149,17 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	nodes start a clusterd || true
 	logged a 'reset by its watchdog'
 }
+
+@test "a halt tells what it waits for, and a goodbye that watchdogd has missed is said again" {
+	cluster 1 --lock none --watchdog 60 --set 'STOP_TIMEOUT 120s'
+	attach a
+	run -1 on a cmhaltnode -f --timeout 1
+	[[ $output == *"a still waits for db; the halt goes on"* ]]
+	nodes signal STOP a watchdogd
+	nodes ask a detach '"name":"db"'
+	logged a 'has not taken the goodbye of clusterd-1'
+	nodes signal CONT a watchdogd
+	logged a 'has now taken the goodbye of clusterd-1'
+	await a '.state == "halted"'
+	[[ $(on a holdfast watchdog status) != *clusterd-* ]]
+}
