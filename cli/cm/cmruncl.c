@@ -8,11 +8,13 @@
 
 static const char *names[CLUSTER_NODES_MAX];
 static unsigned names_count;
+static int ignored;
 
 static const struct option_row options[] = {
 	{ "node", 'n', "NODE", "only these; each of the others must be halted, or proven off",
 	  .list = names, .count = &names_count, .most = CLUSTER_NODES_MAX },
-	{ "yes", 'f', NULL, "cut the power of the others without asking", .flag = &cli_given.yes },
+	{ "force", 'f', NULL, "has no effect: it proves nothing", .flag = &ignored },
+	{ "yes", 'y', NULL, "cut the power of the others without asking", .flag = &cli_given.yes },
 	{ .rows = cm_probe_options },
 	{ .rows = cm_change_options },
 	{ 0 },

@@ -183,6 +183,8 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	await a '.nodes[1].channels[-1].state == "down"'
 	run -1 on a holdfast cluster override <<<yes
 	[[ $output == *"no proof that b is off"* ]]
+	run -1 on a cmruncl -f -n a </dev/null
+	[[ $output == *"--yes would cut its power"* ]]
 	nodes powered b
 	on a holdfast cluster override --yes --timeout 120 </dev/null
 	run ! nodes powered b
