@@ -150,17 +150,37 @@ int check_submit(struct admin *admin, const struct check *check, int is_preview,
 	}
 }
 
-static int change_check(struct admin *admin, const struct check *check)
+static int are_all_halted(struct admin *admin)
+{
+	int is_halted = member_is(admin->status, "state", "halted");
+
+	FOR_EACH_NODE (n, admin->nodes) {
+		json_t *status = is_halted ? admin_status(admin, n) : NULL;
+
+		is_halted = member_is(status, "state", "halted");
+		json_decref(status);
+	}
+	return is_halted;
+}
+
+static int change_check(struct admin *admin, struct check *check)
 {
 	struct err why;
 
 	if (admin_look(admin))
 		return admin->err.rc;
+	check->is_halted = are_all_halted(admin);
+	if (check->is_halted) {
+		admin_say(admin, "note",
+			  "The cluster is halted. It judges the change only when that is applied.");
+		return 0;
+	}
 	if (!member_is_true(admin->status, "quorate"))
 		return ADMIN_FAIL(
 			admin, RC_STATE,
 			"start it with cmruncl or cmrunnode, or begin anew with cmdeleteconf",
-			"only a node with quorum can change cluster %s", check->applied.conf.name);
+			"only a node with quorum can change cluster %s, unless all are halted",
+			check->applied.conf.name);
 	if (check_submit(admin, check, 1, NULL) == 0)
 		return 0;
 	why = admin->err;

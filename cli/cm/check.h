@@ -17,6 +17,7 @@ struct check {
 	struct cluster_file draft;   /* with all NODE_IDs */
 	struct cluster_file applied; /* without a name if there is none */
 	int is_same, has_new_disks;
+	int is_halted; /* all nodes are, so no coordinator has judged it */
 };
 
 /* If it differs from an applied file, the coordinator has judged it, and admin->status is filled. */

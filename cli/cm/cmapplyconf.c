@@ -7,6 +7,8 @@
 #include "cli/cm/check.h"
 #include "cli/cm/commands.h"
 
+#define QUESTION "Modify the cluster configuration?"
+
 static struct check check;
 static int ignored;
 
@@ -39,7 +41,7 @@ static int change(struct admin *admin)
 
 	if (check.is_same) {
 		answer = json_incref(json_object_get(admin->status, "config"));
-	} else if (admin_consent(admin, "Modify the cluster configuration?") ||
+	} else if ((!check.is_halted && admin_consent(admin, QUESTION)) ||
 		   (check.has_new_disks && setup_disks(admin, next, 0)) ||
 		   check_submit(admin, &check, 0, &answer)) {
 		return admin->err.rc;
@@ -63,6 +65,38 @@ static int change(struct admin *admin)
 	return 0;
 }
 
+static int has_members(const json_t *status, const void *count)
+{
+	return member_is_true(status, "quorate") &&
+	       json_array_size(json_object_get(status, "members")) == *(const size_t *)count;
+}
+
+/* Only a view can change the configuration (S3). So the nodes form one in which nothing starts. */
+static int halted_change(struct admin *admin)
+{
+	const nodes_t removed = admin->nodes & ~check.draft.conf.node_set & ~node_bit(admin->self);
+	nodes_t started, halted = 0;
+	struct err why;
+	int rc;
+
+	if (admin_consent(admin, QUESTION))
+		return admin->err.rc;
+	admin_say(admin, "waiting", "The nodes meet to take the change. Nothing starts on them.");
+	rc = admin_ask_all(admin, admin->nodes, "run-idle", &started) ||
+	     admin_await_members(admin, admin->nodes) ||
+	     admin_ask_all(admin, removed, "halt", &halted) ||
+	     admin_await(admin, admin->self, "go on without the removed nodes", has_members,
+			 &(size_t){ nodes_count(admin->nodes & ~removed) }) ||
+	     admin_look(admin) || change(admin);
+	why = admin->err;
+	if (admin_ask_all(admin, started & ~halted, "halt", &halted) == 0)
+		admin_say(admin, "halted", "The cluster is halted again. Start it: cmruncl");
+	else if (!rc)
+		return admin->err.rc;
+	admin->err = why;
+	return rc ? why.rc : 0;
+}
+
 static int apply(struct admin *admin)
 {
 	check.shows_chain = cm_given.is_verbose;
@@ -76,6 +110,8 @@ static int apply(struct admin *admin)
 			  check.draft.conf.name);
 		return 0;
 	}
+	if (check.is_halted)
+		return halted_change(admin);
 	if (check.is_same && setup_apply(admin, &check.draft))
 		return admin->err.rc;
 	if (member_is_true(admin->status, "quorate"))

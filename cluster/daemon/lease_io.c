@@ -236,7 +236,9 @@ struct lease_verdict lease_look(struct clusterd *daemon)
 
 static int name_attach(struct clusterd *daemon, const char *name, struct err *err)
 {
-	int index = lease_core_attach(&daemon->memory->lease, clock_now(), name);
+	int index = daemon->memory->is_idle
+			    ? RC_STATE
+			    : lease_core_attach(&daemon->memory->lease, clock_now(), name);
 
 	if (index == RC_CONFIG)
 		return err_set(err, index, "use 1 to 31 letters, digits, '.', '_' and '-'",

@@ -64,16 +64,29 @@ static unsigned node_named(const struct clusterd *daemon, const json_t *name, st
 
 /* ---- run and halt ---- */
 
+static int idle_check(const struct clusterd *daemon, struct err *err)
+{
+	if (!daemon->memory->is_idle)
+		return 0;
+	return err_set(err, RC_STATE, "if that was interrupted: cmhaltcl, and then cmruncl",
+		       "%s was started only for cmapplyconf", clusterd_name(daemon, daemon->self));
+}
+
 static void run_run(struct clusterd *daemon, struct rpc_call *call)
 {
+	const uint8_t is_idle = strcmp(call->op, "run-idle") == 0;
 	struct err err = { 0 };
 
-	if (halting || daemon->is_ending) {
+	if (halting || daemon->is_ending || (is_idle && !daemon->memory->is_halted)) {
 		busy(call, &err);
 	} else if (daemon->memory->is_halted) {
-		command_tell(daemon, call, "starts", node_bit(daemon->self));
+		daemon->memory->is_idle = is_idle;
+		command_tell(daemon, call, is_idle ? "starts, only to configure it," : "starts",
+			     node_bit(daemon->self));
 		daemon->memory->is_halted = 0;
 		node_settle(daemon);
+	} else {
+		idle_check(daemon, &err);
 	}
 	clusterd_call_end(&call, NULL, &err);
 }
@@ -250,7 +263,8 @@ static void pause_run(struct clusterd *daemon, struct rpc_call *call)
 	struct err err = { 0 };
 	unsigned node = node_named(daemon, json_object_get(call->request, "node"), &err);
 
-	if (!node || ((pausing.call || pausing.is_put) && busy(call, &err))) {
+	if (!node || idle_check(daemon, &err) ||
+	    ((pausing.call || pausing.is_put) && busy(call, &err))) {
 		rpc_call_fail(call, &err);
 		return;
 	}
@@ -265,6 +279,8 @@ static void pause_run(struct clusterd *daemon, struct rpc_call *call)
 
 static void changed(struct clusterd *daemon)
 {
+	if (daemon->state == CLUSTERD_HALTED && daemon->memory->is_halted)
+		daemon->memory->is_idle = 0;
 	if (halting && daemon->state == CLUSTERD_HALTED)
 		clusterd_call_end(&halting, json_pack("{s:b}", "alone", node_left_alone()), NULL);
 	if (pausing.call && !pausing.is_put) {
@@ -285,6 +301,7 @@ static void tick(struct clusterd *daemon, mono_t now)
 
 static const struct clusterd_op ops[] = {
 	{ "run", run_run, ROLE_FULL_ADMIN, 0 },
+	{ "run-idle", run_run, ROLE_ROOT, 0 },
 	{ "halt", halt_run, ROLE_FULL_ADMIN, 0 },
 	{ "create", decree_run, ROLE_ROOT, 0 },
 	{ "override", decree_run, ROLE_FULL_ADMIN, 0 },

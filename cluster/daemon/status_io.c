@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "base/timing_cluster.h"
+#include "cluster/daemon/memory_io.h"
 #include "cluster/daemon/node_io.h"
 #include "cluster/daemon/proof_io.h"
 
@@ -81,6 +82,8 @@ int clusterd_is_paused(const struct clusterd *daemon, unsigned node)
 {
 	struct log_entry entry;
 
+	if (daemon->memory->is_idle)
+		return 1;
 	return log_get(daemon, KEY_PAUSED + node, &entry) && entry.bytes && entry.value[0];
 }
 

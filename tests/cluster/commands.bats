@@ -128,8 +128,18 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	on a cmrunnode --timeout 120 b
 	members a b
 	on a cmhaltcl
+	on b cmgetconf | sed s/120s/121s/ >new.conf
+	on b cmapplyconf -f --timeout 120 -C "$PWD/new.conf"
+	nodes is a '.state == "halted" and .timing.stop_ms == 121000'
+	nodes ask a run-idle
+	nodes ask b run-idle
+	await b '.quorate and all(.nodes[]; .paused)'
+	[[ $(nodes ask b attach '"name":"db"') == *"has no lease"* ]]
+	members a b
+	on a cmhaltcl
 	on b cmruncl --timeout 120
 	members a b
+	nodes is b '.config.in_force and .timing.stop_ms == 121000 and all(.nodes[]; .paused | not)'
 
 	on b cmhaltnode
 	members a
