@@ -223,6 +223,9 @@ static int explain(struct admin *admin)
 	output_line(out, STYLE_FAINT,
 		    "Seconds from the last sign of life until it is safe to start, without the "
 		    "time of a fence device.");
+	output_line(out, STYLE_FAINT,
+		    "They cover any coordinator, and any watchdog up to WATCHDOG_TIMEOUT. For the "
+		    "present ones: holdfast status");
 	return 0;
 }
 

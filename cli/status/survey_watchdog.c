@@ -42,10 +42,13 @@ static int reset_was_proven(const struct watchdog_view *view)
 static void daemon_look(struct survey *survey, const struct watchdog_view *view)
 {
 	const struct watch_status *status = &view->status;
+	const int is_unused = status->state == WATCH_STATE_PETTING && !status->clients &&
+			      !survey->lockd && !survey->cluster;
 	char timeout[32];
 
 	watchdog_seconds(status->device_ms, timeout, sizeof timeout);
-	survey_part(survey, "watchdog", "", watch_state_word(status->state),
+	survey_part(survey, "watchdog", "",
+		    is_unused ? "not used" : watch_state_word(status->state),
 		    "proof %s, timeout %s, %u client(s)", watch_proof_word(status->proof), timeout,
 		    status->clients);
 	if (status->state != WATCH_STATE_PETTING)

@@ -35,6 +35,8 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 
 @test "create and join: data is kept, a wrong token, disk or key is refused, an interruption does no harm" {
 	nodes up 2 --bare
+	run -4 on a holdfast status
+	[[ $output == *"nothing is set up"* ]]
 	local disk=/etc/holdfast/disk
 	local create=(holdfast cluster create "a=10.13.1.1,10.13.2.1" "b=10.13.1.2,10.13.2.2" --lock "$disk" --member-timeout 4)
 	ln -s "$NODES/lock.disk" "$NODES/a/etc/disk"
