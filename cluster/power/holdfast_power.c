@@ -23,12 +23,11 @@ static int fail(const char *text, const char *next)
 	return 1;
 }
 
-/* Leave the target those levels, renumbered in the order in which they are tried. Returns the longest off time. */
+/* Leave the target those levels, in the order in which they are tried. Returns the longest off time. */
 static uint32_t levels_choose(const struct fence_conf *conf, struct fence_target *target,
 			      struct fence_leg *legs, enum fence_effect weakest)
 {
 	enum fence_effect effects[FENCE_LEVEL_MAX + 1];
-	unsigned number = 0;
 	uint32_t off_ms = 0;
 	size_t count = 0;
 
@@ -40,9 +39,7 @@ static uint32_t levels_choose(const struct fence_conf *conf, struct fence_target
 
 			if (effects[leg->level] != effect)
 				continue;
-			number += i == 0 || leg[-1].level != leg->level;
-			legs[count] = *leg;
-			legs[count++].level = number;
+			legs[count++] = *leg;
 			if (off_ms < conf->devices[leg->device].off_ms)
 				off_ms = conf->devices[leg->device].off_ms;
 		}

@@ -59,7 +59,7 @@ enum {
 
 struct fencer_core_leg {
 	uint32_t device;   /* index into the limits */
-	uint8_t level;	   /* 1..9, not falling within a target */
+	uint8_t level;	   /* 1..9; the legs of a level stand together */
 	uint8_t has_plugs; /* it names plugs: a foreign agent's list must contain them */
 	uint8_t has_probe; /* test it by `probe`, else by `status` */
 	uint8_t unlisted;  /* plugs that a foreign agent cannot list are believed to exist */

@@ -271,7 +271,8 @@ static void causes_print(FILE *out, const struct fencer_target_report *target,
 			continue;
 		if (level != 0)
 			fputs("; ", out);
-		if (conf->legs[i].level != level && conf->legs[target->legs_count - 1].level > 1)
+		if (conf->legs[i].level != level &&
+		    (conf->legs[0].level > 1 || conf->legs[target->legs_count - 1].level > 1))
 			fprintf(out, "level %u: ", conf->legs[i].level);
 		level = conf->legs[i].level;
 		fputs(target->legs[i].message, out);

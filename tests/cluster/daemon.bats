@@ -116,7 +116,7 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	nodes kill b clusterd
 	await a '.nodes[1].fencing[0].failures >= 2'
 	nodes is a '.lost == ["b"] and .nodes[1].proof.processes == null'
-	nodes is a '.nodes[1].fencing[0].why | test("bmc-b.*human")'
+	nodes is a '.nodes[1].fencing[0].why | test("level 2: bmc-b.*level 1: human")'
 	[[ $(nodes ask a confirm '"node":"b","epoch":1') == *"view has changed"* ]]
 	nodes ask a confirm "\"node\":\"b\",\"epoch\":$(status_of a .epoch)"
 	await a '.lost == [] and .nodes[1].proof.processes == "operator"'
