@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "cluster/events/events.h"
+#include "cluster/remote/remote.h"
 #include "fence-agents/fencer/fence_conf.h"
 #include "fence-agents/fencer/fence_history.h"
 #include "host/journal.h"
@@ -13,14 +14,19 @@
 /* With one more line, and all events of the log, it is less than RPC_LINE_MAX. */
 enum { PAGE_BYTES = 32 * 1024, FENCES_BYTES = 56 * 1024 };
 
+enum { USERS_READINGS_MAX = 4 }; /* the rest of the queue is root's */
+
 struct reading {
 	struct errand errand;
 	struct rpc_call *call; /* the loop's; NULL when it has gone */
+	int is_users;
 	const char *conf_path;
 	int64_t skip, at, end; /* bytes; the page is the lines that end shortly before `end` */
 	json_t *answer;
 	struct err err;
 };
+
+static unsigned users_readings;
 
 static void reading_gone(struct rpc_call *call)
 {
@@ -31,6 +37,7 @@ static void reading_done(struct errand *errand)
 {
 	struct reading *reading = (struct reading *)errand;
 
+	users_readings -= reading->is_users;
 	if (reading->call && reading->err.rc)
 		rpc_call_fail(reading->call, &reading->err);
 	else if (reading->call)
@@ -55,7 +62,12 @@ static void reading_begin(struct rpc_call *call, const struct reading *wanted)
 	reading->call = call;
 	call->data = reading;
 	call->gone = reading_gone;
-	if (event_file_then(&reading->errand, &reading->err) != 0)
+	reading->is_users = !role_is_root(call->request);
+	users_readings += reading->is_users;
+	if (users_readings > USERS_READINGS_MAX)
+		err_set(&reading->err, RC_BUSY, "try again", "%s: too many users wait for it",
+			call->op);
+	if (reading->err.rc || event_file_then(&reading->errand, &reading->err) != 0)
 		reading_done(&reading->errand);
 }
 

@@ -51,6 +51,10 @@ static int folder_take(struct stat *about, struct err *err)
 	if (about->st_mode & (S_IWGRP | S_IWOTH))
 		return err_set(err, RC_CONFIG, "chmod 700 it", "%s: others may write it",
 			       given.folder);
+	/* Whoever can open it can lock it, and so keep arbiterd from starting. */
+	if (about->st_mode & (S_IRGRP | S_IROTH))
+		return err_set(err, RC_CONFIG, "chmod 700 it", "%s: others may read it",
+			       given.folder);
 	if (flock(fd, LOCK_EX | LOCK_NB))
 		return err_set(err, RC_BUSY, "stop that one, or give another --folder",
 			       "%s: another arbiterd uses it", given.folder);

@@ -48,6 +48,9 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	[ "$(stat -c %a folder/demo.area)" = 600 ]
 	run -1 arbiterd --folder folder --listen "$host" --port 0 --socket second
 	[[ $output == *"another arbiterd"* ]]
+	chmod 755 folder
+	run ! arbiterd --folder folder --listen "$host" --port 0 --socket second
+	[[ $output == *"others may read it"* ]]
 }
 
 @test "a late write is refused, also after a restart" {

@@ -106,6 +106,12 @@ refused='.cause == "privilege"'
 		        root.settimeout(90)
 		        root.send(request)
 		        assert b'"ok":true' in root.recv(100000)
+		# In one write, so that all wait for the file at the same time.
+		with connect("clusterd.sock") as root:
+		    root.settimeout(90)
+		    root.send(b'{"v":1,"id":1,"op":"history","as":{"user":"bin","host":"a"}}\n' * 10 +
+		              b'{"v":1,"id":2,"op":"history"}\n')
+		    assert '"ok":true' in next(line for line in root.makefile() if '"id":2,' in line)
 	PYTHON
 }
 
