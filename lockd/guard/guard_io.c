@@ -127,6 +127,7 @@ static void result_note(struct guard_unit *unit, const struct guard_disk *disk,
 			const struct pr_result *result)
 {
 	const struct pr_facts *facts = pr_io_facts(unit->io);
+	const struct guard_core *core = &unit->guard->core;
 	char key[PR_KEY_TEXT_BYTES];
 
 	/* A key that is gone is no fault of the disk. A good look hides no change that failed. */
@@ -136,7 +137,14 @@ static void result_note(struct guard_unit *unit, const struct guard_disk *disk,
 			pr_meaning_text(result->meaning));
 	else if (disk->job != GUARD_JOB_LOOK || disk->next == GUARD_JOB_NONE)
 		unit->failure.rc = 0;
-	if (disk->job == GUARD_JOB_EJECT && result->outcome == PR_DONE)
+	if (disk->job != GUARD_JOB_EJECT || result->outcome != PR_DONE)
+		return;
+	if (core->config.keeps_reserved && core->stage == GUARD_TAKING && !core->is_unsettled &&
+	    disk->victim_holds)
+		lockd_say(unit->guard->lockd, DAEMON_INFO,
+			  "lock %s: took over the reservation that was left on %s",
+			  unit->guard->lock, facts->name);
+	else
 		lockd_say(unit->guard->lockd, DAEMON_INFO, "lock %s: ejected key %s from %s",
 			  unit->guard->lock, pr_key_text(disk->victim, key), facts->name);
 }

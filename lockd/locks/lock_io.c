@@ -211,11 +211,21 @@ static int granted(struct lock_ask *ask, const struct lock_action *action)
 	snprintf(ask->note.name, sizeof ask->note.name, "%s", ask->name);
 	text_clean(ask->note.by, sizeof ask->note.by, by, strlen(by));
 	event_lock(ask, "held", "none");
+	if (action->epoch)
+		lockd_say(ask->locks->lockd, DAEMON_INFO, "lock %s: taken by %s@%s", ask->name,
+			  ask->note.by, ask->locks->lockd->config.name);
 	if (lock_run_note(ask->run, &ask->note, &err) == 0)
 		return 0;
 	daemon_log(DAEMON_FAULT, "lock %s: %s", ask->name, err.text);
 	ask->is_gone = 1;
 	return -1;
+}
+
+static const char *why_text(const struct lockd_locks *locks, enum lock_why why)
+{
+	if (why != LOCK_WHY_VIEW)
+		return lock_why_word(why);
+	return locks->core.view.must_stop ? locks->cluster.closed : "this node has lost its lease";
 }
 
 static void action_do(struct lockd_locks *locks, const struct lock_action *action)
@@ -233,14 +243,14 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 		break;
 	case LOCK_ACTION_END:
 		lockd_say(locks->lockd, DAEMON_WARN, "lock %s: its command is asked to end (%s)",
-			  ask->name, lock_why_word(action->why));
+			  ask->name, why_text(locks, action->why));
 		lock_say_end(ask, action);
 		break;
 	case LOCK_ACTION_KILL:
 		if (!action->is_ended)
 			lockd_say(locks->lockd, DAEMON_WARN,
 				  "lock %s: its command is being killed (%s)", ask->name,
-				  lock_why_word(action->why));
+				  why_text(locks, action->why));
 		lock_run_end(ask->run);
 		break;
 	case LOCK_ACTION_GUARD:

@@ -93,6 +93,9 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	says a db 'this node halts'
 	starts b db
 	run ! grep proof b.db.said
+	logged a 'asked to end \(this node halts\)'
+	logged b 'lock db: taken by root@b'
+	run ! grep 'ejected key' "$NODES/log"
 	nodes ask a run
 	members a b
 	[ ! -e a.web.pid ]
