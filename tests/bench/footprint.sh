@@ -22,9 +22,10 @@ for count in ${COUNTS:-2 16}; do
 			cluster "$profile$count" "$profile" "$count" --guard
 			hold a
 			# The events of the start go to the log first.
-			for node in "${machines[@]:1:count}"; do nodes await "$node" '.events.unsent == 0'; done
+			for node in "${machines[@]:1:count}"; do
+				nodes await "$node" '.events.unsent == 0 and all(.arbiters[], .nodes[].channels[]?; .state == "up")'
+			done
 		fi
-		sleep 5
 		printf '%5d  %-9s' "$count" "$profile"
 		nodes room "$root/tests/bench/cluster/usage.py" "${DURATION:-20}"
 		nodes down

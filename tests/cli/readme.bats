@@ -38,6 +38,8 @@ blocks() {
 	! grep '^# Skipped' demo || skip "no cluster can be made here"
 	# The lines of two machines race, so only their presence counts.
 	blocks shell-session | normalise >excerpt
+	# Either node may win the split. The README tells the story in which a does.
+	! grep -q '^b\$ holdfast explain' demo || sed -i '/^# The network between them fails/q' excerpt
 	[ -s excerpt ]
 	diff /dev/null <(grep -Fxv -f demo excerpt)
 }

@@ -58,6 +58,5 @@ hold() {
 # listen NODE: its events go to $NODES/NODE.events, for as long as it has power
 listen() {
 	nodes on "$1" holdfast cluster events >"$NODES/$1.events" 2>>"$NODES/log" &
-	sleep 1
-	kill -0 $!
+	patiently grep '"event":"quorum"' "$NODES/$1.events"
 }
