@@ -40,7 +40,7 @@ static void act_pause(struct power_core *core, struct power_act *act, mono_t now
 	/* A takeover waits for this read. */
 	int is_urgent = core->phase == POWER_PHASE_VERIFY && core->goal == POWER_OFF;
 
-	core->pause_ms += core->pause_ms / (is_urgent && core->pause_ms > 100 ? 32 : 2);
+	core->pause_ms += core->pause_ms / (is_urgent && core->pause_ms > 70 ? 64 : 2);
 	if (core->pause_ms > max_ms)
 		core->pause_ms = max_ms;
 	core->waiting = 1;

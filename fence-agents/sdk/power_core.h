@@ -35,7 +35,7 @@
 enum { POWER_PLUGS_MAX = 64, POWER_OFF_TRIES = 2 };
 
 /* First pause between two reads, and between two attempts; grows by half each time.
- * While "off" is awaited, it grows by only 1/32 once it is above 100 ms. */
+ * While "off" is awaited, it grows by only 1/64 once it is above 70 ms. */
 #define POWER_POLL_MIN_MS 50
 /* A cycle's off phase may be as short as a second; never look away for longer than this. */
 #define POWER_POLL_CYCLE_MAX_MS 200

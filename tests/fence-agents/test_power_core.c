@@ -261,7 +261,7 @@ static void test_off_is_seen_soon(void **state)
 	config.power_timeout_ms = 5000;
 	run.device.lag_ms = 1050;
 	run_op(&run, &config);
-	assert_non_null(strstr(run.trace, "\n1106 ok off"));
+	assert_non_null(strstr(run.trace, "\n1103 ok off"));
 }
 
 static void test_off_commands_a_plug_that_is_off(void **state)
@@ -281,7 +281,8 @@ static void test_lying_device_is_never_off(void **state)
 	run.device.lies = 1;
 	expect(&run, POWER_OP_OFF, 1,
 	       "0 read 0 on\n0 set 0 off ok\n0 read 0 on\n50 read 0 on\n125 read 0 on\n"
-	       "237 read 0 on\n300 read 0 on\n300 state on none\n");
+	       "201 read 0 on\n"
+	       "278 read 0 on\n300 read 0 on\n300 state on none\n");
 }
 
 static void test_one_of_two_off_is_partial(void **state)
