@@ -176,6 +176,8 @@ static void sight_take(struct guard_core *core, unsigned d, enum guard_job done,
 		return;
 	}
 	disk->next = change_missing(core, d, sight);
+	if (core->stage == GUARD_HELD && disk->next == GUARD_JOB_NONE && core->config.calm_ms)
+		disk->look_at = mono_add_ms(core->now, core->config.calm_ms);
 	/* What has just been tried in vain waits for the next interval. */
 	disk->is_seen = disk->next != done || victim != disk->victim;
 	disk->victim = victim;

@@ -69,7 +69,8 @@ enum {
 struct guard_config {
 	unsigned disks;	      /* 1..GUARD_DISKS_MAX */
 	uint32_t interval_ms; /* between two looks, and before what failed is tried again */
-	uint32_t drain_ms;    /* how long a write may land after its key was ejected */
+	uint32_t calm_ms;  /* between two looks at a held disk that was in order; 0: interval_ms */
+	uint32_t drain_ms; /* how long a write may land after its key was ejected */
 	uint32_t patience_ms; /* for a take beside its drain, and for a release */
 	int keeps_reserved;   /* a release never opens a disk */
 };

@@ -231,6 +231,7 @@ int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *
 	struct guard *made = calloc(1,
 				    sizeof *made + options->guards_count * sizeof made->units[0]);
 	struct guard_config config = { .interval_ms = options->interval_ms,
+				       .calm_ms = options->cluster ? LOCKD_CALM_MS : 0,
 				       .drain_ms = options->drain_ms,
 				       .keeps_reserved = options->cluster != 0,
 				       .patience_ms = PATIENCE_TIMEOUTS * options->io_timeout_ms };

@@ -301,7 +301,8 @@ static uint32_t look_ms(const struct lockd_locks *locks)
 
 	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
 		held += ask->is_held;
-	return locks->lockd->config.interval_ms * (held / POLL_TOGETHER + 1);
+	return MAX(locks->lockd->config.interval_ms * (held / POLL_TOGETHER + 1),
+		   locks->lockd->options.cluster ? LOCKD_CALM_MS : 0);
 }
 
 static void step_once(struct lockd_locks *locks, struct lock_event *event)
