@@ -101,6 +101,28 @@ static int is_part_of(dev_t part, const char *number)
 		attribute_read(own, "../dev", text, sizeof text) && strcmp(text, number) == 0);
 }
 
+int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count)
+{
+	char below[DEVICE_NUMBER_BYTES], pattern[64];
+	glob_t found = { 0 };
+	int lies;
+
+	for (unsigned i = 0; i < count; i++)
+		if (strcmp(number, disks[i]) == 0)
+			return 1;
+	if (attribute_read(number, "partition", below, sizeof below))
+		return attribute_read(number, "../dev", below, sizeof below) &&
+		       device_lies_on(below, disks, count);
+	snprintf(pattern, sizeof pattern, "/sys/dev/block/%s/slaves/*/dev", number);
+	lies = glob(pattern, 0, NULL, &found) == 0;
+	for (size_t i = 0; lies && i < found.gl_pathc; i++)
+		lies = attribute_read(number, strstr(found.gl_pathv[i], "slaves/"), below,
+				      sizeof below) &&
+		       device_lies_on(below, disks, count);
+	globfree(&found);
+	return lies;
+}
+
 /* The device behind a loop device or its file, 0: none. `file` may be gone or of another namespace, so it
  * comes second. */
 static dev_t loop_backing(int fd, const char *file)

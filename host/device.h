@@ -39,6 +39,9 @@ int device_loops_each(const char *number, device_loop_found *found, void *contex
 /* 0: no loop device is on it; RC_BUSY; RC_UNREACHABLE. `path` is for the message. */
 int device_has_no_loop(const char *path, const char *number, struct err *err);
 
+/* Does all of the device lie on these disks, through partitions, volumes and arrays? This call never waits. */
+int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count);
+
 /* 0: nothing claims it; RC_BUSY; RC_UNREACHABLE. */
 int device_is_free(const char *path, struct err *err);
 

@@ -457,7 +457,6 @@ int group_close(const char *name)
 void group_remove(const char *name)
 {
 	char path[PATH_BYTES];
-	int fd;
 
 	group_close(name);
 	if (note_get(name, NOTE_PATH, path, sizeof path) == 0)
@@ -465,7 +464,13 @@ void group_remove(const char *name)
 	if (unlinkat(hierarchy, name, AT_REMOVEDIR) == 0)
 		return;
 	/* Processes that are held at their exit keep it; it is nobody's any more. */
-	fd = openat(hierarchy, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	group_note_remove(name);
+}
+
+void group_note_remove(const char *name)
+{
+	const int fd = openat(hierarchy, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
 	if (fd >= 0) {
 		fremovexattr(fd, NOTE);
 		close(fd);

@@ -79,6 +79,9 @@ int group_hold(const char *name);
 int group_note_set(const char *name, const char *text);
 int group_note_get(const char *name, char *text, size_t size);
 
+/* The group belongs to no lock any more, whatever runs in it. */
+void group_note_remove(const char *name);
+
 /* Call `found` for each group. 0, or -errno when not all could be seen. */
 int group_each(void (*found)(const char *name, void *context), void *context);
 

@@ -18,6 +18,7 @@ enum {
 	NEXUS_LOCKD_LAST = 31,
 	NEXUS_PR = 32,	      /* holdfast pr, unless told another */
 	NEXUS_LUN_CHANGES,    /* fence_lun; registrations belong to it */
+	NEXUS_BY_HAND,	      /* lockd --by-hand */
 	NEXUS_LUN_LOOKS = 64, /* fence_lun, when it changes nothing */
 	NEXUS_LUN_LOOKS_COUNT = 64,
 	NEXUS_DOCTOR = 128, /* holdfast disk doctor; one process has two, one after the other */
@@ -26,7 +27,7 @@ enum {
 	NEXUS_DISK_COUNT = 64,
 };
 
-_Static_assert((int)NEXUS_LUN_CHANGES < (int)NEXUS_LUN_LOOKS &&
+_Static_assert((int)NEXUS_BY_HAND < (int)NEXUS_LUN_LOOKS &&
 		       (int)NEXUS_LUN_LOOKS + (int)NEXUS_LUN_LOOKS_COUNT <= (int)NEXUS_DOCTOR &&
 		       (int)NEXUS_DOCTOR + (int)NEXUS_DOCTOR_COUNT <= (int)NEXUS_DISK &&
 		       (int)NEXUS_DISK + (int)NEXUS_DISK_COUNT <= UINT8_MAX + 1,

@@ -93,7 +93,9 @@ static void holder_text(const json_t *object, char text[LINE_BYTES])
 		return;
 	}
 	snprintf(number, sizeof number, "%lld", member_number(object, "holder_node"));
-	if (member_number(object, "epoch") && strcmp(fate, "pending") == 0)
+	if (member_is_true(object, "detached"))
+		snprintf(tail, sizeof tail, ", where its package runs detached");
+	else if (member_number(object, "epoch") && strcmp(fate, "pending") == 0)
 		snprintf(tail, sizeof tail, ", which is lost, and not yet proven to have ended");
 	else if (member_number(object, "epoch") && strcmp(fate, "unprovable") == 0 && !differ)
 		snprintf(tail, sizeof tail, ", whose end only clusterd can prove");

@@ -70,6 +70,10 @@ enum output_style named_state_text(const json_t *lock, char *text, size_t size)
 		snprintf(text, size, "takeover given up: the holder before may still write");
 		return STYLE_WARN;
 	}
+	if (strcmp(state, "detached") == 0) {
+		snprintf(text, size, "detached: its package runs without the cluster");
+		return STYLE_WARN;
+	}
 	if (strcmp(state, "held") != 0) {
 		snprintf(text, size, "free (%s%s)", state,
 			 json_is_true(json_object_get(lock, "vouched")) ? ", vouched for" : "");

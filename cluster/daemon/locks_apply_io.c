@@ -60,10 +60,11 @@ static int node_judge(const struct clusterd *daemon, const struct cluster_conf *
 		const char *lock = json_string_value(json_array_get(survey.held[node], i));
 
 		if (lock && (!keeps_disks || !cluster_guards_same(daemon->conf, next, lock)))
-			return err_set(
-				err, RC_STATE,
-				"end its \"holdfast lock run\" on all nodes, and apply again",
-				"%s: cannot change while %s holds lock %.64s", setting, name, lock);
+			return err_set(err, RC_STATE,
+				       "halt its package or end its \"holdfast lock run\" on all "
+				       "nodes, and apply again",
+				       "%s: cannot change while %s holds lock %.64s", setting, name,
+				       lock);
 	}
 	return 0;
 }

@@ -40,6 +40,16 @@ static const char *stop_reason(const struct clusterd *daemon)
 	return NULL;
 }
 
+/* In a halt the lease is still renewed. So packages stop first, in their own time and order. */
+static int must_stop(const struct clusterd *daemon)
+{
+	const char *stop = daemon->lease.stop;
+
+	if (stop && strcmp(stop, "halt") == 0 && lease_is_attached(daemon, "packaged"))
+		return 0;
+	return stop_reason(daemon) != NULL;
+}
+
 static int has_disk_of_view(const struct clusterd *daemon)
 {
 	for (unsigned a = 0; a < daemon->conf->arbiters_count; a++)
@@ -112,8 +122,8 @@ static json_t *view_json(const struct clusterd *daemon, int is_attached)
 	json_object_set_new(fields, "stop_by_ns", json_integer(lease->stop_by.ns));
 	json_object_set_new(fields, "stop_ms", json_integer(stop_ms(daemon)));
 	json_object_update_new(fields,
-			       json_pack("{s:b, s:b, s:o*}", "stop", stop_reason(daemon) != NULL,
-					 "attached", is_attached, "closed", closed_json(daemon)));
+			       json_pack("{s:b, s:b, s:o*}", "stop", must_stop(daemon), "attached",
+					 is_attached, "closed", closed_json(daemon)));
 	return fields;
 }
 

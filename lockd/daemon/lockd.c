@@ -29,6 +29,7 @@
 #include "lockd/daemon/lockd_server_io.h"
 #include "lockd/daemon/lockd_state_io.h"
 #include "lockd/daemon/lockd_watch_io.h"
+#include "lockd/guard/guard_hand_io.h"
 #include "lockd/locks/lock_device_io.h"
 #include "watchdog/client/notify_io.h"
 
@@ -219,6 +220,8 @@ int main(int argc, char **argv)
 		lockd.options.socket = socket && *socket ? socket : LOCKD_SOCKET_PATH;
 	if (uv_loop_init(&lockd.loop) != 0)
 		abort();
+	if (lockd.options.by_hand)
+		return guard_by_hand(&lockd, argv[1], &err) ? fail(&err) : puts("done") == EOF;
 	argv[1] = first;
 	return lockd.options.cluster ? cluster_serve(argv) : serve();
 }

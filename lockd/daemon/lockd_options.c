@@ -79,6 +79,9 @@ static const struct option_row rows[] = {
 	  .most = 99 },
 	{ "free", 0, NULL, "only free the block devices that follow of all that uses them",
 	  .flag = &given.frees },
+	{ "by-hand", 0, "take|check|release",
+	  "only do this to the data disks of the lock that follows, without any decision",
+	  .text = &given.by_hand },
 	{ "help", 0, NULL, "this help", .flag = &given.help },
 	{ "version", 0, NULL, "version of lockd", .flag = &given.version },
 	{ 0 },
@@ -94,6 +97,7 @@ void lockd_options_help(FILE *file)
 		"Usage: lockd --disk URL [--disk URL...] --node N [OPTION...]\n"
 		"       lockd --cluster [OPTION...]\n"
 		"       lockd --free DEVICE...\n"
+		"       lockd --by-hand take|check|release LOCK\n"
 		"\n"
 		"The daemon of a node's shared disks: heartbeat, mailbox, claims, named locks.\n"
 		"\n"
@@ -211,6 +215,10 @@ int lockd_options_parse(struct lockd_options *options, int argc, char **argv, st
 	*options = given;
 	if (options->help || options->version || (options->frees && words > 0))
 		return 0;
+	if (options->by_hand)
+		return words == 1 ? 0
+				  : err_set(err, RC_CONFIG, "see --help",
+					    "--by-hand: needs the name of one lock");
 	if (words > 0)
 		return err_set(err, RC_CONFIG, "see --help", "unexpected argument \"%.64s\"",
 			       argv[1]);

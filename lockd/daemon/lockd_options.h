@@ -57,9 +57,10 @@ struct lockd_options {
 	unsigned expiry;   /* enum lockd_expiry */
 	unsigned watchdog; /* 0: --watchdog off */
 	unsigned nexus;
-	unsigned priority; /* SCHED_RR; 0: none */
-	int cluster;	   /* --cluster: lockd_cluster_io.h completes the options */
-	int frees;	   /* --free: serve nothing, the arguments are devices */
+	unsigned priority;   /* SCHED_RR; 0: none */
+	int cluster;	     /* --cluster: lockd_cluster_io.h completes the options */
+	int frees;	     /* --free: serve nothing, the arguments are devices */
+	const char *by_hand; /* --by-hand: serve nothing; the argument is a lock */
 	int help, version;
 };
 

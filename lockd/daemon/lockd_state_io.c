@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <inttypes.h>
 #include <limits.h>
 #include <pthread.h>
@@ -308,6 +309,29 @@ struct hb_former *lockd_state_last(const struct lockd *lockd)
 }
 
 /* ---- start and end ---- */
+
+uint64_t lockd_state_cluster(const struct lockd *lockd)
+{
+	char pattern[PATH_MAX], first[sizeof(uint64_t) + 1];
+	glob_t found = { 0 };
+	time_t newest = 0;
+	uint64_t id = 0;
+
+	snprintf(pattern, sizeof pattern, "%s/lockd-*-%u.clusters", lockd->options.state_dir,
+		 lockd->options.node);
+	glob(pattern, 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		struct stat file;
+
+		if (stat(found.gl_pathv[i], &file) || file.st_mtime < newest ||
+		    file_read(found.gl_pathv[i], first, sizeof first) != sizeof id)
+			continue;
+		newest = file.st_mtime;
+		memcpy(&id, first, sizeof id);
+	}
+	globfree(&found);
+	return id;
+}
 
 int lockd_state_open(struct lockd *lockd, struct err *err)
 {

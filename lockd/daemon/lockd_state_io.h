@@ -23,6 +23,9 @@
  * these files, or a disk is an image from before a `disk init` that this node has seen. */
 int lockd_state_open(struct lockd *lockd, struct err *err);
 
+/* The id of the cluster whose disks this node has met last; 0: none. It needs only the options. */
+uint64_t lockd_state_cluster(const struct lockd *lockd);
+
 /* The incarnation that was kept last; 0: none. */
 uint32_t lockd_state_incarnation(const struct lockd *lockd);
 

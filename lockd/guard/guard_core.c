@@ -50,6 +50,7 @@ static void take_begin(struct guard_core *core, const struct guard_event *event,
 		core->memory.key = event->key;
 	core->memory.found_open = 0;
 	core->is_unsettled = event->is_unsettled;
+	core->is_package = event->is_package;
 	core->former = event->former;
 	stage_begin(
 		core, GUARD_TAKING,
@@ -92,6 +93,12 @@ static int is_lost(const struct guard_core *core, const struct guard_sight *sigh
 	return !is_ours(core, sight) || (sight->has_one_path && sight->paths_out > 0);
 }
 
+static int is_spared(const struct guard_core *core, uint64_t key)
+{
+	return guard_key_is_by_hand(key) && !guard_key_is_by_hand(core->memory.key) &&
+	       !(core->is_package && pr_key_is_same_node(key, core->memory.key));
+}
+
 /* A key which shows that the disk belongs to somebody else; 0: none. */
 static uint64_t key_foreign(const struct guard_core *core, const struct guard_sight *sight)
 {
@@ -100,7 +107,7 @@ static uint64_t key_foreign(const struct guard_core *core, const struct guard_si
 	if (is_ours(core, sight))
 		return 0;
 	for (size_t i = 0; i < sight->keys_count; i++)
-		if (is_other_type ||
+		if (is_other_type || is_spared(core, sight->keys[i]) ||
 		    pr_key_cluster(sight->keys[i]) != pr_key_cluster(core->memory.key))
 			return sight->keys[i];
 	return 0;
@@ -321,7 +328,7 @@ static void release_go_on(struct guard_core *core, struct guard_out *out)
 
 	for (unsigned d = 0; d < core->config.disks; d++)
 		seen += (unsigned)core->disks[d].is_seen;
-	if (core->memory.is_dirty && seen == core->config.disks)
+	if (core->memory.is_dirty && !core->memory.is_detached && seen == core->config.disks)
 		dirty_set(core, 0, out);
 	if (disk_unsettled(core) == core->config.disks)
 		core->stage = GUARD_STANDBY;
@@ -360,6 +367,11 @@ void guard_core_step(struct guard_core *core, const struct guard_event *event,
 			    mono_add_ms(core->now, core->config.patience_ms));
 		if (event->is_fenced && core->memory.is_dirty)
 			ejected(core, GUARD_ALL_DISKS, 0, out);
+		break;
+	case GUARD_EVENT_DETACH:
+	case GUARD_EVENT_ATTACH:
+		core->memory.is_detached = event->kind == GUARD_EVENT_DETACH;
+		act(out, (struct guard_action){ .kind = GUARD_ACTION_REMEMBER });
 		break;
 	case GUARD_EVENT_DONE:
 		job_done(core, event, out);

@@ -48,6 +48,11 @@
  * it stays until the next holder takes the reservation over. Under clusterd it always stays: there any holder's
  * reservation may be the proof that a lost node cannot write.
  *
+ * ---- Taken by hand ----
+ *
+ * Where no term can be decided, an operator's word stands for it. Such a key has 0 for its term. No lock knows of that
+ * holder, so nobody ejects it but another take by hand. Its own node replaces it when the package comes to the lock.
+ *
  * Ownership: the caller's struct, no allocation. A sight is used during the step only.
  */
 #ifndef HOLDFAST_GUARD_CORE_H
@@ -80,7 +85,13 @@ struct guard_memory {
 	uint64_t key;
 	uint32_t found_open; /* bit d: disk d was found unreserved, and is to be left so */
 	uint8_t is_dirty, is_ejected;
+	uint8_t is_detached; /* a package writes without the lock, so no release makes the machine clean */
 };
+
+static inline int guard_key_is_by_hand(uint64_t key)
+{
+	return pr_key_incarnation(key) == 0;
+}
 
 /* Every job ends with a look. */
 enum guard_job {
@@ -112,6 +123,8 @@ enum guard_event_kind {
 	GUARD_EVENT_RELEASE, /* nothing runs, and the caches are written; answered by RELEASED */
 	GUARD_EVENT_DONE,    /* answer to GUARD_ACTION_JOB */
 	GUARD_EVENT_TERM,    /* answer to GUARD_ACTION_READ_TERM */
+	GUARD_EVENT_DETACH,  /* the package goes on without the lock */
+	GUARD_EVENT_ATTACH,  /* it has the lock again, or has ended */
 };
 
 struct guard_event {
@@ -119,8 +132,9 @@ struct guard_event {
 	mono_t now;
 	/* TAKE */
 	uint64_t key;
-	int is_unsettled; /* a former holder may still write */
-	uint16_t former;  /* the node that holds the term before ours; 0: none does */
+	int is_unsettled;   /* a former holder may still write */
+	uint16_t former;    /* the node that holds the term before ours; 0: none does */
+	uint8_t is_package; /* it may replace a key that this node has set by hand */
 	/* RELEASE */
 	uint8_t is_fenced; /* another node was told to eject this one, and may not have got that far */
 	/* DONE */
@@ -193,7 +207,7 @@ struct guard_core {
 	enum guard_stage stage;
 	mono_t now;
 	mono_t answer_by; /* of the take or the release; MONO_NEVER: no answer is owed */
-	int is_unsettled;
+	int is_unsettled, is_package;
 	uint16_t former;
 	uint64_t term_asked, term_ours; /* tokens: of the last read, of the last that was ours */
 	int is_reading_term;

@@ -60,6 +60,9 @@ static void remember(struct guard *guard)
 {
 	struct err *err = &guard->file_failure;
 
+	/* The disks themselves tell of a take by hand. */
+	if (guard->lockd->options.by_hand && !guard->core.memory.is_ejected)
+		return;
 	err->rc = guard_memory_keep(&guard->file, &guard->core.memory, err);
 	if (err->rc)
 		daemon_log(DAEMON_FAULT, "lock %s: %s; %s", guard->lock, err->text, err->next);

@@ -54,7 +54,7 @@ struct guard {
 int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *hooks,
 	       void *context, struct guard **guard, struct err *err);
 
-/* TAKE, RELEASE or TERM; the time is filled in. */
+/* Any event but DONE; the time is filled in. */
 void guard_step(struct guard *guard, struct guard_event *event);
 
 /* The upper half of every key of this lock: the cluster's id, mixed with the lock's name. Not 0. */

@@ -3,6 +3,7 @@
  * guard_memory_io.c - what a guard remembers until the machine reboots; see guard_memory_io.h.
  *
  * The file: boot id (16 bytes), key (8), found_open (4), is_dirty (1), is_ejected (1), CRC-32C of these (4).
+ * Bit 1 of is_dirty is is_detached.
  */
 #include "lockd/guard/guard_memory_io.h"
 
@@ -34,7 +35,7 @@ static void memory_out(uint8_t bytes[FILE_BYTES], const struct guard_file *file,
 	bytes_put_block(&out, file->boot, MACHINE_BYTES);
 	bytes_put64(&out, memory->key);
 	bytes_put32(&out, memory->found_open);
-	bytes_put8(&out, memory->is_dirty);
+	bytes_put8(&out, (uint8_t)(memory->is_dirty | memory->is_detached << 1));
 	bytes_put8(&out, memory->is_ejected);
 	bytes_put32(&out, crc32c(bytes, BODY_BYTES));
 }
@@ -52,6 +53,8 @@ static int memory_read(const struct guard_file *file, struct guard_memory *memor
 	memory->key = bytes_get64(&in);
 	memory->found_open = bytes_get32(&in);
 	memory->is_dirty = bytes_get8(&in);
+	memory->is_detached = memory->is_dirty >> 1;
+	memory->is_dirty &= 1;
 	memory->is_ejected = bytes_get8(&in);
 	if (bytes_get32(&in) != crc32c(bytes, BODY_BYTES))
 		return -1;

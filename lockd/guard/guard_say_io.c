@@ -140,6 +140,12 @@ void guard_action_explain(const struct guard *guard, const struct guard_action *
 	else if (action->failure == GUARD_FAILED_NEWER)
 		err_set(err, RC_TIMEOUT, NULL,
 			"another node took it over before this one had the data disks");
+	else if (action->failure == GUARD_FAILED_FOREIGN && guard_key_is_by_hand(action->key) &&
+		 pr_key_cluster(action->key) == guard_key_cluster(guard))
+		err_set(err, RC_STATE,
+			"give the package back there; if that machine is off, start it by hand "
+			"here",
+			"%s: was taken by hand on node %u", disk, pr_key_node(action->key));
 	else if (action->failure == GUARD_FAILED_FOREIGN)
 		foreign_explain(disk, action->key, err);
 	else if (action->failure == GUARD_FAILED_TERM)

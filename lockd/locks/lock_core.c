@@ -106,6 +106,7 @@ static void job_begin(struct lock_core *core, const struct lock_event *event)
 	assert(!job_find(core, event->job) && lock_name_ok(event->name));
 	job = job_new(core, event->job);
 	job->is_break = event->kind == LOCK_EVENT_BREAK;
+	job->is_package = event->is_package;
 	job->confirmed = event->confirmed;
 	if (!job->is_break)
 		job->wait_until = event->wait_until;
@@ -390,6 +391,23 @@ static void job_event_take(struct lock_core *core, const struct lock_event *even
 	case LOCK_EVENT_UNLOCK:
 		if (job->stage == LOCK_STAGE_HELD || job->stage == LOCK_STAGE_ENDING)
 			lock_job_kill(job, out, LOCK_WHY_NONE)->is_ended = 1;
+		break;
+	case LOCK_EVENT_DETACH:
+		if (job->stage != LOCK_STAGE_HELD)
+			break;
+		job->is_detached = 1;
+		job->is_looked_at = 0;
+		lock_job_release(core, job, out);
+		break;
+	case LOCK_EVENT_REVOKE:
+		if (!lock_has_process(job))
+			break;
+		job->is_fenced = 1;
+		job->is_looked_at = 0;
+		job->value.owed = lock_term_writers(&job->value);
+		job->value.guard = core->guards[job->guard - 1].digest;
+		job->value.proof = LOCK_PROOF_RESERVATION;
+		lock_job_unguard(core, job, out);
 		break;
 	case LOCK_EVENT_GONE:
 		job_drop(core, job, out, LOCK_WHY_GONE);

@@ -118,6 +118,7 @@ enum lock_fate {
 struct lock_guard_facts {
 	int is_ready;  /* every disk answers */
 	int is_barred; /* this node must not have them: it was ejected, or they are wrongly named */
+	int is_by_hand;	 /* each disk shows a key that was set by hand, and no other */
 	uint32_t digest; /* as in struct lock_term */
 	unsigned disks;
 	const uint64_t *registered; /* for each disk; bit n-1: it shows a key of node n */
@@ -153,6 +154,8 @@ enum lock_event_kind {
 	LOCK_EVENT_STOP,      /* an orderly stop: give all back */
 	LOCK_EVENT_DROP,      /* this node is about to be reset: kill all, give nothing back */
 	LOCK_EVENT_VIEW,      /* view */
+	LOCK_EVENT_DETACH,    /* job: its package goes on without the lock, and keeps the disks */
+	LOCK_EVENT_REVOKE, /* job: what is left of its package does not end, and is to be ejected */
 };
 
 struct lock_event {
@@ -174,6 +177,7 @@ struct lock_event {
 	mono_t wait_until;  /* ACQUIRE: MONO_NEVER to wait for ever */
 	uint64_t confirmed; /* BREAK: the term whose holder the operator vouches for; 0: none */
 	uint32_t slot;	    /* ADOPT */
+	int is_package;	    /* ACQUIRE */
 	/* READ, CLAIMED; ADOPT */
 	uint64_t token;
 	int rc;	       /* READ: 0, or why nothing is known */
@@ -275,7 +279,8 @@ struct lock_job {
 	enum lock_stage stage;
 	uint32_t id;
 	uint64_t order;
-	int is_break;
+	int is_break, is_package;
+	int is_detached; /* its package runs without it, and a release says so */
 	unsigned guard;
 	uint16_t victim;
 	uint64_t lost_in;

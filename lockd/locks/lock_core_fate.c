@@ -204,6 +204,10 @@ struct lock_verdict lock_core_verdict(const struct lock_core *core, const struct
 	struct lock_verdict verdict = { .proof = LOCK_PROOF_WATCHDOG };
 	const enum lock_fate fate = fate_of(core, said, peers, &verdict.at);
 
+	if (said->kind == LOCK_DETACHED)
+		return (struct lock_verdict){ .fate = LOCK_FATE_UNPROVABLE,
+					      .at = MONO_NEVER,
+					      .proof = LOCK_PROOF_OPERATOR };
 	if (said->epoch)
 		return lock_view_verdict(core, peers, guard,
 					 lock_term_is_held_here(core, slot, term), said);

@@ -7,6 +7,8 @@
 
 #include "lockd/locks/lock_core_parts.h"
 
+enum { FENCE_POLL_MS = 20 };
+
 int lock_has_process(const struct lock_job *job)
 {
 	return job->stage == LOCK_STAGE_HELD || job->stage == LOCK_STAGE_ENDING ||
@@ -271,7 +273,7 @@ void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_
 {
 	job->is_release = 1;
 	job->in_doubt = 0;
-	job->value.kind = LOCK_RELEASED;
+	job->value.kind = job->is_detached ? LOCK_DETACHED : LOCK_RELEASED;
 	if (!job->value.owed && !job->lost_in && job->value.proof == LOCK_PROOF_RESERVATION)
 		job->value.proof = LOCK_PROOF_RELEASE;
 	job->value.is_unsettled = job->is_unsettled != 0;
@@ -280,7 +282,10 @@ void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_
 		job_submit(core, job, out);
 		return;
 	}
-	lock_job_done(job, out, job->why == LOCK_WHY_NONE ? LOCK_DONE_RELEASED : LOCK_DONE_LOST, 0);
+	/* Only the term on the disks protects a detached package. */
+	if (!job->is_detached)
+		lock_job_done(job, out,
+			      job->why == LOCK_WHY_NONE ? LOCK_DONE_RELEASED : LOCK_DONE_LOST, 0);
 	lock_job_seek(core, job, core->config.poll_ms);
 }
 
@@ -350,6 +355,7 @@ static enum lock_why hindrance(const struct lock_core *core, const struct lock_j
 
 static void job_start(struct lock_core *core, struct lock_job *job, struct lock_out *out)
 {
+	job->is_detached = 0;
 	job->is_unsettled = 0;
 	job->value.owed = 0;
 	if (job->lost_in)
@@ -444,6 +450,9 @@ static void job_wait(struct lock_core *core, struct lock_job *job, struct lock_o
 	job->again = mono_min(job->again, job->wait_until);
 	if (job->value.proof == LOCK_PROOF_RESERVATION)
 		job->again = mono_min(job->again, job->at);
+	/* An exclusion has won the race. Its drain serves us too, and it releases the lock at once. */
+	if (job->is_package && job->holder.is_fence && job->fate == LOCK_FATE_ALIVE)
+		job->again = mono_min(job->again, mono_add_ms(core->now, FENCE_POLL_MS));
 }
 
 /* What has become of the holder, when it will be over, and by which proof. */
@@ -565,6 +574,26 @@ static void held_judge(struct lock_core *core, struct lock_job *job, struct lock
 	job_wait(core, job, out);
 }
 
+static void detached_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
+			   const struct lock_peer *peers, uint64_t term,
+			   const struct lock_term *said)
+{
+	/* A node that is lost while it detaches has no operator's word. It needs the usual proof. */
+	const int is_lost = (core->view.lost & lock_term_writers(said)) != 0;
+
+	if (job->lost_in) {
+		job_end(core, job, out, LOCK_DONE_EXCLUDED);
+	} else if (job->is_package && (!is_lost || guard_of(core, job)->digest)) {
+		holder_judge(core, job, peers, term, said);
+		job->is_detached = said->node == core->config.node;
+		if (job->is_detached)
+			job->value.proof = LOCK_PROOF_RELEASE;
+		job_claim(core, job, out, term + 1);
+	} else {
+		held_judge(core, job, out, peers, term, said);
+	}
+}
+
 /* Choose the job's next step. `term` is the last decided term of its slot, and `said` is its value. */
 void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		    const struct lock_peer *peers, uint64_t term, const struct lock_term *said)
@@ -586,6 +615,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 		return;
 	}
 	job->in_doubt = 0;
+	job->is_detached = 0;
 	if (term && job->epoch_least < said->epoch)
 		job->epoch_least = said->epoch;
 	if (guard_of(core, job)->is_barred) {
@@ -594,10 +624,14 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 	}
 	if (job->unwanted)
 		lock_job_free(core, job);
+	else if (job->lost_in && guard_of(core, job)->is_by_hand)
+		job_end(core, job, out, LOCK_DONE_EXCLUDED);
 	else if (term == 0)
 		free_judge(core, job, out, 0, NULL);
 	else if (strcmp(said->name, job->value.name) != 0)
 		job_next_slot(core, job, out);
+	else if (said->kind == LOCK_DETACHED)
+		detached_judge(core, job, out, peers, term, said);
 	else if (said->kind == LOCK_HELD ||
 		 (said->owed && !lock_can_eject(core, guard_of(core, job), said)))
 		held_judge(core, job, out, peers, term, said);

@@ -42,6 +42,13 @@
  *  2. The release has an epoch of at least v. So has the term of whoever finds this node lost instead.
  *  3. So all later terms are of later memberships (H1, H5).
  * The job follows only a holder that any waiter may follow. So it hits no member, however late it runs.
+ *
+ * ---- Packages that run without their lock ----
+ *
+ * A holder may end its term with one that says "detached". Its package then keeps the disks and rests on no lease, so
+ * no view proves its end. Only that package follows such a term, for the cluster's log starts it nowhere else before an
+ * operator has vouched. An exclusion has nothing to do: the disks were that holder's alone, and no command has started
+ * since. The same holds for disks that were taken by hand.
  */
 #ifndef HOLDFAST_LOCK_CORE_VIEW_H
 #define HOLDFAST_LOCK_CORE_VIEW_H

@@ -22,9 +22,9 @@
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/fuse.h"
+#include "host/mounts.h"
 #include "host/process.h"
 #include "lockd/daemon/lockd.h"
-#include "lockd/locks/lock_mounts_io.h"
 
 enum { GRACE_MAX_MS = 2000, FREE_MS = 10000, AGAIN_MS = 100, DEPTH_MAX = 8 };
 
@@ -154,7 +154,7 @@ static void device_try(const char *folder, int signal, int deep, unsigned depth)
 		return;
 	if (depth < DEPTH_MAX)
 		device_loops_each(number, loop_try, &attempt);
-	lock_mounts_end(number, signal, deep);
+	mounts_end(number, NULL, signal, deep);
 }
 
 /* ---- all of it ---- */
@@ -165,7 +165,7 @@ static void unmounts_wait(void)
 {
 	pid_t late, before = 0;
 
-	while ((late = lock_mounts_late())) {
+	while ((late = mounts_late())) {
 		struct process process;
 
 		/* One that computes does not hang. */

@@ -66,10 +66,12 @@ static void told(void *context, const struct guard_action *action)
 void lock_guard_take(struct lock_ask *ask, const struct lock_action *action)
 {
 	const struct lock_core *core = &ask->locks->core;
+	const uint16_t term = (uint16_t)action->term; /* 0 would say "by hand" */
 	struct guard_event event = {
 		.kind = GUARD_EVENT_TAKE,
 		.key = pr_key_make(guard_key_cluster(ask->guard->guard), core->config.node,
-				   (uint16_t)action->term),
+				   term ? term : UINT16_MAX),
+		.is_package = lock_run_package(ask->run) != NULL,
 		.is_unsettled = action->is_unsettled,
 		.former = action->holder ? action->holder->node : 0,
 	};
@@ -84,6 +86,23 @@ void lock_guard_release(struct lock_guard *link, int is_fenced)
 {
 	guard_step(link->guard, &(struct guard_event){ .kind = GUARD_EVENT_RELEASE,
 						       .is_fenced = is_fenced != 0 });
+}
+
+void lock_guard_detach(struct lock_guard *link)
+{
+	if (!link)
+		return;
+	link->job = 0;
+	guard_step(link->guard, &(struct guard_event){ .kind = GUARD_EVENT_DETACH });
+}
+
+void lock_guard_attach(struct lock_guard *link)
+{
+	if (!link || !link->guard->core.memory.is_detached)
+		return;
+	guard_step(link->guard, &(struct guard_event){ .kind = GUARD_EVENT_ATTACH });
+	if (!link->job)
+		lock_guard_release(link, 0);
 }
 
 void lock_guard_adopt(struct lock_ask *ask)
@@ -101,13 +120,15 @@ void lock_guard_adopt(struct lock_ask *ask)
 	link->job = ask->id;
 	link->slot = ask->note.slot;
 	link->term = ask->note.term;
+	lock_guard_attach(link);
 }
 
 /* A control group goes only when its devices are free and written. So no command means no dirty page. */
 void lock_guards_sweep(struct lockd_locks *locks)
 {
 	for (unsigned g = 0; g < locks->guards_count; g++)
-		if (!locks->guards[g].job && locks->guards[g].guard->core.stage == GUARD_HELD)
+		if (!locks->guards[g].job && locks->guards[g].guard->core.stage == GUARD_HELD &&
+		    !locks->guards[g].guard->core.memory.is_detached)
 			lock_guard_release(&locks->guards[g], 0);
 }
 
@@ -178,10 +199,19 @@ static uint64_t nodes_registered(const struct guard *guard, const struct pr_fact
 	return nodes;
 }
 
+static int is_by_hand(const struct guard *guard, const struct pr_facts *facts)
+{
+	for (unsigned i = 0; i < facts->keys_count; i++)
+		if (!guard_key_is_by_hand(facts->keys[i]))
+			return 0;
+	return facts->paths_up && nodes_registered(guard, facts);
+}
+
 static struct lock_guard_facts guard_look(struct lock_guard *link)
 {
 	struct guard *guard = link->guard;
 	struct lock_guard_facts told_core = { .is_ready = 1,
+					      .is_by_hand = 1,
 					      .disks = guard->units_count,
 					      .registered = link->registered };
 	int all_reserve = 1;
@@ -192,6 +222,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 		/* A sum, so that the order of the options does not matter. */
 		told_core.digest += crc32c(facts->id, strlen(facts->id));
 		link->registered[d] = nodes_registered(guard, facts);
+		told_core.is_by_hand &= is_by_hand(guard, facts);
 		all_reserve &= facts->reserves == 1;
 		if (facts->paths_up == 0 && told_core.is_ready) {
 			told_core.is_ready = 0;
@@ -204,7 +235,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 	}
 	told_core.digest = all_reserve ? told_core.digest | 1 : 0;
 	/* The last release has not reached every disk yet. */
-	if (guard->core.memory.is_dirty && !link->job)
+	if (guard->core.memory.is_dirty && !guard->core.memory.is_detached && !link->job)
 		told_core.is_ready = 0;
 	if (guard->core.memory.is_ejected) {
 		told_core.is_barred = 1;

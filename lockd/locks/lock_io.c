@@ -214,8 +214,10 @@ static int granted(struct lock_ask *ask, const struct lock_action *action)
 	if (action->epoch)
 		lockd_say(ask->locks->lockd, DAEMON_INFO, "lock %s: taken by %s@%s", ask->name,
 			  ask->note.by, ask->locks->lockd->config.name);
-	if (lock_run_note(ask->run, &ask->note, &err) == 0)
+	if (lock_run_note(ask->run, &ask->note, &err) == 0) {
+		lock_guard_attach(ask->guard);
 		return 0;
+	}
 	daemon_log(DAEMON_FAULT, "lock %s: %s", ask->name, err.text);
 	ask->is_gone = 1;
 	return -1;
@@ -259,6 +261,9 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 		break;
 	case LOCK_ACTION_UNGUARD:
 		lock_guard_release(ask->guard, action->is_fenced);
+		/* After a revocation something may be left. The guard has noted the ejection by now. */
+		if (action->is_fenced && lock_run_package(ask->run))
+			lock_run_disown(ask->run);
 		break;
 	case LOCK_ACTION_TELL:
 		if (action->told == LOCK_TOLD_GRANTED && granted(ask, action))

@@ -2,7 +2,8 @@
  *
  * lock_io.h - what the files of lockd's part for named locks share: lock_io.c runs the core,
  * lock_ops_io.c takes requests, lock_say_io.c has what clients are told, lock_list_io.c the list,
- * lock_guard_io.c the data disks, lock_old_io.c what a former lockd has left, lock_view_io.c clusterd.
+ * lock_guard_io.c the data disks, lock_old_io.c what a former lockd has left, lock_view_io.c clusterd,
+ * lock_keep_io.c packages.
  *
  * Callers: these files.
  */
@@ -141,6 +142,9 @@ void lock_guards_look(struct lockd_locks *locks);
 /* LOCK_ACTION_GUARD, LOCK_ACTION_UNGUARD. */
 void lock_guard_take(struct lock_ask *ask, const struct lock_action *action);
 void lock_guard_release(struct lock_guard *link, int is_fenced);
+/* Its package goes on without the lock; and the way back. `link` may be NULL. */
+void lock_guard_detach(struct lock_guard *link);
+void lock_guard_attach(struct lock_guard *link);
 /* The command of a former lockd keeps its disks. Disks without a command are given back. */
 void lock_guard_adopt(struct lock_ask *ask);
 void lock_guards_sweep(struct lockd_locks *locks);
@@ -171,6 +175,12 @@ json_t *lock_view_json(const struct lockd_locks *locks);
 
 extern const struct lockd_op lock_ops[];
 void lock_ask_attach(struct lock_ask *ask, struct rpc_call *call);
+/* Ask for a lock: the op "lock", or "keep". */
+void lock_ask_run(struct rpc_call *call);
+
+/* ---- lock_keep_io.c ---- */
+
+void lock_keep_run(struct rpc_call *call);
 
 /* ---- lock_io.c ---- */
 

@@ -41,7 +41,7 @@ static void list_free(struct lock_list *list)
 
 static const char *kind_word(unsigned kind)
 {
-	static const char *const words[] = { "?", "held", "released", "broken" };
+	static const char *const words[] = { "?", "held", "released", "broken", "detached" };
 
 	return kind < LOCK_KINDS ? words[kind] : words[0];
 }
@@ -70,7 +70,7 @@ static json_t *term_json(struct lock_list *list, uint64_t term, const struct loc
 		json_object_set_new(object, "vouched",
 				    json_boolean(said->proof == LOCK_PROOF_OPERATOR));
 	}
-	if (said->kind != LOCK_RELEASED)
+	if (said->kind != LOCK_RELEASED && said->kind != LOCK_DETACHED)
 		json_object_set_new(object, "proof", json_string(lock_proof_word(said->proof)));
 	json_object_set_new(object, "waiters", json_integer(waiters_count(locks, said->name)));
 	return object;

@@ -63,7 +63,7 @@ void lock_old_look(struct lockd_locks *locks, mono_t now)
 		if (is_misplaced ||
 		    (is_timed && mono_reached(now, mono_add_ms(ask->note.until, -kill_left_ms))))
 			lock_run_end(ask->run);
-		else if (ask->is_adopted)
+		else if (ask->is_adopted || (ask->is_held && lock_run_package(ask->run)))
 			alone_look(ask);
 	}
 }

@@ -25,6 +25,8 @@ static void call_gone(struct rpc_call *call)
 	/* lockd itself has hung up, to restart. */
 	if (ask->locks->lockd->is_ended)
 		return;
+	if (ask->is_held && lock_run_package(ask->run))
+		return;
 	ask->is_gone = 1;
 	if (!ask->locks->is_stepping)
 		lock_step(ask->locks, &(struct lock_event){ .kind = LOCK_EVENT_TICK });
@@ -140,12 +142,13 @@ static int devices_check(const struct lock_ask *ask, struct err *err)
 /* Read from the request which process, control group and devices the command has. */
 static int run_read(struct rpc_call *call, struct lock_ask *ask, struct err *err)
 {
+	const int is_package = strcmp(call->op, "keep") == 0;
 	struct lock_run_setup setup = { .name = ask->name,
-					.client = call->pid,
+					.client = is_package ? 0 : call->pid,
 					.devices = json_object_get(call->request, "devices") };
 	int64_t leader = 0;
 
-	if (rpc_call_number(call, "pid", 1, 2, INT32_MAX, &leader, err) ||
+	if ((!is_package && rpc_call_number(call, "pid", 1, 2, INT32_MAX, &leader, err)) ||
 	    rpc_call_text(call, "group", 0, &setup.group, err))
 		return err->rc;
 	/* The next lockd learns of the devices from the group (S11). */
@@ -163,7 +166,7 @@ static int run_read(struct rpc_call *call, struct lock_ask *ask, struct err *err
 	return lock_run_open(lockd_of(call), &setup, lock_ask_left, ask, &ask->run, err);
 }
 
-static void lock_ask_run(struct rpc_call *call)
+void lock_ask_run(struct rpc_call *call)
 {
 	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
 	struct lock_event event = { .kind = LOCK_EVENT_ACQUIRE, .wait_until = MONO_NEVER };
@@ -190,6 +193,7 @@ static void lock_ask_run(struct rpc_call *call)
 	event.by = member_text(call->request, "by");
 	event.command = member_text(call->request, "command");
 	event.guard = lock_guard_number(ask);
+	event.is_package = lock_run_package(ask->run) != NULL;
 	if (wait_ms >= 0)
 		event.wait_until = mono_add_ms(clock_now(), wait_ms);
 	lock_step(locks, &event);
@@ -306,6 +310,7 @@ static void eject_run(struct rpc_call *call)
 
 const struct lockd_op lock_ops[] = {
 	{ .name = "lock", .run = lock_ask_run, .needs_active = 1 },
+	{ .name = "keep", .run = lock_keep_run },
 	{ .name = "resume", .run = lock_resume_run },
 	{ .name = "unlock", .run = unlock_run },
 	{ .name = "locks", .run = lock_list_run, .needs_active = 1 },

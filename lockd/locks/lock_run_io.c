@@ -81,8 +81,17 @@ static int known_lives(const struct known *known)
 	return process_look(known->pid, &process) == 0 && process.start == known->start;
 }
 
+const char *lock_run_package(const struct lock_run *run)
+{
+	return run && !run->client.pid ? run->group : NULL;
+}
+
 int lock_run_is_alone(const struct lock_run *run)
 {
+	char note[2];
+
+	if (lock_run_package(run))
+		return group_note_get(run->group, note, sizeof note) == -ENOENT;
 	return !known_lives(&run->client);
 }
 
@@ -365,6 +374,8 @@ static void look_done(uv_work_t *work, int status)
 		run_drop(run);
 		return;
 	}
+	if (run->is_over)
+		return;
 	if (status == 0 && !run->is_left && !run->devices) {
 		if (run->note_path)
 			unlink(run->note_path);
@@ -490,7 +501,7 @@ int lock_run_open(struct lockd *lockd, const struct lock_run_setup *setup, lock_
 	struct lock_run *run = run_make(lockd, setup->name, setup->group, over, context);
 	int rc = group_know(run, err);
 
-	if (rc == 0)
+	if (rc == 0 && setup->leader)
 		rc = processes_know(run, setup->leader, setup->client, err);
 	if (rc == 0)
 		rc = devices_know(run, setup->devices, err);
@@ -523,6 +534,12 @@ void lock_run_end(struct lock_run *run)
 	run->tell_at = mono_add_ms(now, TELL_MS);
 	run->give_up_at = give_up_time(run, now);
 	look_begin(run);
+}
+
+void lock_run_disown(struct lock_run *run)
+{
+	run->is_over = 1;
+	group_note_remove(run->group);
 }
 
 void lock_run_free(struct lock_run *run)

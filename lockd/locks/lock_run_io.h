@@ -49,7 +49,7 @@ typedef void lock_run_over(void *context, const char *left);
 struct lock_run_setup {
 	const char *name;
 	const char *group;    /* NULL: none */
-	pid_t leader, client; /* the first a child of the second */
+	pid_t leader, client; /* the first a child of the second; both 0 for a package */
 	const json_t
 		*devices; /* array of absolute paths, to be free before the lock is; NULL: none */
 };
@@ -64,7 +64,13 @@ int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err
 /* The devices that it has yet to free, as lock_device_parse() takes them; NULL: none. The run owns them. */
 const json_t *lock_run_devices(const struct lock_run *run);
 
-/* Has its `lock run` ended? */
+/* The control group of a package, which no process stands for; NULL: it is a command of `lock run`. */
+const char *lock_run_package(const struct lock_run *run);
+
+/* What runs is no concern of this lockd any more, nor of the next. */
+void lock_run_disown(struct lock_run *run);
+
+/* Has its `lock run` ended? Of a package: was its control group removed? */
 int lock_run_is_alone(const struct lock_run *run);
 
 /* Is `leader` the first process of this run, and `client` its parent? */

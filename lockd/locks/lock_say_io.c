@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "host/clock.h"
+#include "host/json.h"
 #include "lockd/guard/guard_say_io.h"
 #include "lockd/locks/lock_io.h"
 
@@ -53,6 +54,8 @@ static void holder_put(const struct lockd_locks *locks, json_t *object,
 	json_object_set_new(object, "fate", json_string(lock_fate_word(fate)));
 	if (holder->epoch)
 		json_object_set_new(object, "epoch", json_integer((json_int_t)holder->epoch));
+	if (holder->kind == LOCK_DETACHED)
+		json_object_set_new(object, "detached", json_true());
 	if (holder->owed)
 		owed_put(locks, object, holder);
 	if (holder->owed && holder->kind != LOCK_HELD)
@@ -252,7 +255,10 @@ static void timeout_text(const struct lock_ask *ask, const struct lock_action *a
 		return;
 	}
 	holder_name(ask->locks, action->holder, holder, sizeof holder);
-	if (action->holder->epoch && action->fate == LOCK_FATE_PENDING)
+	if (action->holder->kind == LOCK_DETACHED)
+		err_set(err, RC_BUSY, "see holdfast status",
+			"lock %s: its package runs detached on %s", ask->name, holder);
+	else if (action->holder->epoch && action->fate == LOCK_FATE_PENDING)
 		err_set(err, RC_BUSY, "see holdfast status",
 			"lock %s: held by %s; the end of a lost node is not proven yet", ask->name,
 			holder);
@@ -367,6 +373,9 @@ static json_t *success(const struct lock_ask *ask, const struct lock_action *act
 {
 	json_t *fields;
 
+	if (ask->call && member_is(ask->call->request, "wish", "revoke") && ask->guard &&
+	    ask->guard->guard->core.memory.is_ejected)
+		return json_pack("{s:s, s:s}", "name", ask->name, "state", "revoked");
 	switch (action->result) {
 	case LOCK_DONE_RELEASED:
 		fields = json_pack("{s:s, s:s}", "name", ask->name, "state",

@@ -26,7 +26,7 @@ enum {
 			 LOCK_BY_MAX + LOCK_COMMAND_MAX,
 };
 
-enum lock_kind { LOCK_HELD = 1, LOCK_RELEASED, LOCK_BROKEN, LOCK_KINDS };
+enum lock_kind { LOCK_HELD = 1, LOCK_RELEASED, LOCK_BROKEN, LOCK_DETACHED, LOCK_KINDS };
 
 /* What proves that the holder before has ended (S5). */
 enum lock_proof {

@@ -1,8 +1,8 @@
-/* SPDX-License-Identifier: GPL-2.0-or-later
+/* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * lock_mounts_io.c - mounts of a device and their users; see lock_mounts_io.h.
+ * mounts.c - mounts of a device and their users; see mounts.h.
  */
-#include "lockd/locks/lock_mounts_io.h"
+#include "host/mounts.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -23,7 +23,7 @@
 #include <unistd.h>
 
 #include "host/clock.h"
-#include "lockd/daemon/lockd.h"
+#include "host/daemon.h"
 
 enum {
 	MOUNTS_MAX = 1024,
@@ -46,7 +46,7 @@ struct mount {
 };
 
 struct mounts {
-	const char *number;
+	const char *number, *point;
 	struct mount all[MOUNTS_MAX];
 	size_t count;
 	char spaces[SPACES_MAX][TEXT_BYTES]; /* that were looked at */
@@ -150,7 +150,9 @@ static void mount_add(struct mounts *mounts, pid_t pid, const char *space, char 
 		words[i] = strsep(&line, " ");
 	if (!words[4] || !rest || mounts->count == MOUNTS_MAX)
 		return;
-	if (strcmp(words[2], mounts->number) != 0 && !source_is(rest, mounts->number)) {
+	octal_decode(words[4]);
+	if ((strcmp(words[2], mounts->number) != 0 && !source_is(rest, mounts->number)) ||
+	    (mounts->point && strcmp(words[4], mounts->point) != 0)) {
 		parent = mount_find(mounts, strtol(words[1], NULL, 10));
 		if (!parent || parent->pid != pid)
 			return;
@@ -167,7 +169,6 @@ static void mount_add(struct mounts *mounts, pid_t pid, const char *space, char 
 	mount->point = strdup(words[4]);
 	if (!mount->point)
 		abort();
-	octal_decode(mount->point);
 }
 
 /* Returns how many mounts the process sees, of any device. */
@@ -226,6 +227,44 @@ static int is_still_there(const struct mounts *mounts, const struct mount *mount
 	space_read(&now, mount->pid, mount->space);
 	found = mount_find(&now, mount->id) != NULL;
 	mounts_free(&now);
+	return found;
+}
+
+/* Newer kernels leave "rw" on an ext4 that has failed, and add a word. */
+static int options_allow_writes(char *options)
+{
+	for (const char *word; (word = strsep(&options, ", \n"));)
+		if (strcmp(word, "ro") == 0 || strcmp(word, "emergency_ro") == 0 ||
+		    strcmp(word, "shutdown") == 0)
+			return 0;
+	return 1;
+}
+
+int mounts_at(const char *point, struct mounted *topmost)
+{
+	FILE *file = fopen("/proc/self/mountinfo", "re");
+	char *line = NULL;
+	size_t room = 0;
+	int found = 0;
+
+	while (file && getline(&line, &room, file) > 0) {
+		char *words[6], *rest = line;
+
+		for (size_t i = 0; i < 6; i++)
+			words[i] = strsep(&rest, " ");
+		if (!rest)
+			continue;
+		octal_decode(words[4]);
+		if (strcmp(words[4], point) != 0)
+			continue;
+		found = 1;
+		snprintf(topmost->number, sizeof topmost->number, "%s", words[2]);
+		topmost->is_writable = options_allow_writes(words[5]) &&
+				       options_allow_writes(strrchr(rest, ' '));
+	}
+	free(line);
+	if (file)
+		fclose(file);
 	return found;
 }
 
@@ -306,7 +345,7 @@ static int unmount_here(const struct mount *mount, int self)
 static pid_t late[MOUNTS_MAX];
 static size_t late_count;
 
-pid_t lock_mounts_late(void)
+pid_t mounts_late(void)
 {
 	while (late_count && waitpid(late[late_count - 1], NULL, WNOHANG) != 0)
 		late_count--;
@@ -445,15 +484,16 @@ static void space_end(pid_t pid, void *context)
 
 /* ---- all of it ---- */
 
-void lock_mounts_end(const char *number, int signal, int deep)
+void mounts_end(const char *number, const char *point, int signal, int deep)
 {
 	static struct mounts mounts;
-	struct ending ending = { &mounts, signal, deep };
+	/* A memory map tells its file system, and not its mount. */
+	struct ending ending = { &mounts, signal, deep && !point };
 	char own[TEXT_BYTES] = "";
 	int is_busy = 0;
 	mono_t until;
 
-	mounts = (struct mounts){ .number = number };
+	mounts = (struct mounts){ .number = number, .point = point };
 	/* The machine's own namespace is never emptied of processes. Process 1 may refuse to tell it. */
 	if (space_of(1, own))
 		space_of(getpid(), own);

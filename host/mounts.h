@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * mounts.h - unmount every file system of a device, and end the processes that prevent it.
+ *
+ * Callers: lockd, for the devices of a lock; the keeper, for a file system. They say what comes when.
+ *
+ * Any user can make a mount namespace (with a user namespace), which has its own copy of each mount. So the mounts
+ * of all namespaces are looked at.
+ *
+ * What is mounted on or below a mount of the device is unmounted first, and its users are ended too.
+ */
+#ifndef HOLDFAST_MOUNTS_H
+#define HOLDFAST_MOUNTS_H
+
+#include <sys/types.h>
+
+/* `number`: "8:16", as in sysfs. `signal`: for processes that keep it from being unmounted, 0: none.
+ * `deep`: look at memory maps too. A user can make this call as slow as he likes.
+ * `point`: only the mounts on this folder, for the file system has others that must stay; NULL: all. */
+void mounts_end(const char *number, const char *point, int signal, int deep);
+
+/* A child whose unmount has outlasted its time and SIGKILL, and has not ended yet. 0: none. */
+pid_t mounts_late(void);
+
+struct mounted {
+	char number[24]; /* of its file system */
+	int is_writable;
+};
+
+/* Is something mounted on this folder, as this process sees it? The path has no links. No file system is asked. */
+int mounts_at(const char *point, struct mounted *topmost);
+
+#endif

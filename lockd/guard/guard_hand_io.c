@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * guard_hand_io.c - data disks that are taken without a term; see guard_hand_io.h.
+ */
+#include "lockd/guard/guard_hand_io.h"
+
+#include <string.h>
+
+#include "host/clock.h"
+#include "host/nexus.h"
+#include "lockd/daemon/lockd_cluster_io.h"
+#include "lockd/daemon/lockd_state_io.h"
+#include "lockd/guard/guard_say_io.h"
+
+enum { OPEN_MS = 30000 };
+
+static struct {
+	struct guard *guard;
+	uint64_t term_token; /* of a read that is not answered yet */
+	int is_told;
+	struct err err;
+} hand;
+
+static int term_ask(void *context, uint64_t token)
+{
+	(void)context;
+	hand.term_token = token;
+	return 0;
+}
+
+static void told(void *context, const struct guard_action *action)
+{
+	(void)context;
+	hand.is_told = 1;
+	if (action->kind != GUARD_ACTION_TAKEN)
+		guard_action_explain(hand.guard, action, &hand.err);
+}
+
+/* A path that is up has read the keys. Nobody registers a path later, so all get their time. */
+static int disks_await(struct guard *guard, struct err *err)
+{
+	const mono_t until = mono_add_ms(clock_now(), OPEN_MS);
+
+	for (unsigned d = 0; d < guard->units_count;) {
+		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
+		const int is_late = mono_reached(clock_now(), until);
+
+		if (facts->paths_up && (facts->paths_up == facts->paths || is_late)) {
+			d++;
+		} else if (is_late) {
+			guard_absence_explain(guard, d, err);
+			return err->rc;
+		} else {
+			uv_run(&guard->lockd->loop, UV_RUN_ONCE);
+		}
+	}
+	return 0;
+}
+
+/* Does each disk that reserves have the key? */
+static int disks_have(const struct guard *guard, uint64_t key)
+{
+	for (unsigned d = 0; d < guard->units_count; d++) {
+		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
+		int has = facts->reserves == 0;
+
+		for (unsigned i = 0; i < facts->keys_count; i++)
+			has |= facts->keys[i] == key;
+		if (!has)
+			return 0;
+	}
+	return 1;
+}
+
+static int disks_take(struct guard *guard, uint64_t key, struct err *err)
+{
+	guard_step(guard, &(struct guard_event){ .kind = GUARD_EVENT_TAKE,
+						 .key = key,
+						 .is_package = 1,
+						 .is_unsettled = guard_key_is_by_hand(key) });
+	while (!hand.is_told) {
+		struct guard_event ours = { .kind = GUARD_EVENT_TERM,
+					    .token = hand.term_token,
+					    .term = GUARD_TERM_OURS };
+
+		hand.term_token = 0;
+		if (ours.token)
+			guard_step(guard, &ours);
+		else
+			uv_run(&guard->lockd->loop, UV_RUN_ONCE);
+	}
+	*err = hand.err;
+	return err->rc;
+}
+
+/* A dirty machine has the disks from a package that was detached, and keeps that key. */
+static int deed_do(struct guard *guard, const char *deed, struct err *err)
+{
+	const uint64_t key = pr_key_make(guard_key_cluster(guard),
+					 (uint16_t)guard->lockd->options.node, 0);
+	struct guard_memory memory = guard->core.memory;
+
+	if (strcmp(deed, "take") == 0)
+		return disks_take(guard, key, err);
+	if (strcmp(deed, "release") == 0 && memory.is_detached) {
+		memory.is_detached = 0;
+		return guard_memory_keep(&guard->file, &memory, err);
+	}
+	if (strcmp(deed, "release") == 0)
+		return disks_have(guard, key) ? disks_take(guard, key | UINT16_MAX, err) : 0;
+	if (disks_have(guard, memory.is_dirty ? memory.key : key))
+		return 0;
+	if (guard_memory_keep(&guard->file, &(struct guard_memory){ .key = key, .is_ejected = 1 },
+			      err) == 0)
+		guard_ejection_explain(err);
+	return err->rc;
+}
+
+int guard_by_hand(struct lockd *lockd, const char *lock, struct err *err)
+{
+	static const struct guard_hooks hooks = { .read_term = term_ask, .told = told };
+	struct lockd_options *options = &lockd->options;
+	const char *deed = options->by_hand;
+	int is_guarded = 0;
+
+	if (strcmp(deed, "take") != 0 && strcmp(deed, "check") != 0 && strcmp(deed, "release") != 0)
+		return err_set(err, RC_CONFIG, "use take, check or release",
+			       "--by-hand: \"%.64s\" is not known", deed);
+	options->cluster = 1;
+	options->nexus = NEXUS_BY_HAND;
+	if (lockd_cluster_read(options, err))
+		return err->rc;
+	for (unsigned g = 0; g < options->guards_count; g++)
+		is_guarded |= strcmp(options->guards[g].lock, lock) == 0;
+	if (!is_guarded)
+		return err_set(err, RC_CONFIG, "see GUARDED_DISK in holdfast.conf(5)",
+			       "lock %.64s: has no data disks", lock);
+	lockd->super.head.cluster = lockd_state_cluster(lockd);
+	if (!lockd->super.head.cluster)
+		return err_set(
+			err, RC_STATE, "start lockd once with its lock disk",
+			"lock %s: this node has never seen the lock disk, and cannot make its key",
+			lock);
+	if (guard_open(lockd, lock, &hooks, NULL, &hand.guard, err) || disks_await(hand.guard, err))
+		return err->rc;
+	return deed_do(hand.guard, deed, err);
+}

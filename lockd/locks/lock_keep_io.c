@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lock_keep_io.c - the op `keep`: the lock of a package; see lock_io.h and docs/lockd-protocol.md.
+ *
+ * Such a lock belongs to a control group, and outlasts its client. A request tells a state and no change, so it may be
+ * repeated after either side was killed. The lease ends the group as it ends any command.
+ */
+#include "host/json.h"
+#include "lockd/locks/lock_io.h"
+
+static struct lock_ask *ask_find(struct lockd_locks *locks, const json_t *request)
+{
+	for (struct lock_ask *ask = locks->asks; ask; ask = ask->next) {
+		const char *group = lock_run_package(ask->run);
+
+		if (group && member_is(request, "group", group) &&
+		    member_is(request, "name", ask->name))
+			return ask;
+	}
+	return NULL;
+}
+
+static void ask_take_over(struct lock_ask *ask, struct rpc_call *call)
+{
+	struct rpc_call *former = ask->call;
+	struct err err;
+
+	lock_ask_attach(ask, call);
+	if (!former)
+		return;
+	former->gone = NULL;
+	err_set(&err, RC_CANCELLED, NULL, "lock %s: a later request has replaced this one",
+		ask->name);
+	rpc_call_fail(former, &err);
+}
+
+/* The group neither holds the lock nor waits for it. */
+static int absent_serve(struct lockd_locks *locks, struct rpc_call *call, struct err *err)
+{
+	const char *name = member_text(call->request, "name");
+
+	if (member_is(call->request, "wish", "release")) {
+		lock_guard_attach(lock_guard_find(locks, name));
+		rpc_call_ok(call, json_pack("{s:s}", "state", "absent"));
+		return 0;
+	}
+	if (!member_is(call->request, "wish", "hold"))
+		return err_set(err, RC_STATE, "see the log of lockd",
+			       "lock %.64s: is not held any more", name);
+	if (!locks->lockd->is_active || !locks->is_core_there)
+		return err_set(err, RC_BUSY, "see holdfast status",
+			       "lock %.64s: this node is not active on its lock disks", name);
+	lock_ask_run(call);
+	return 0;
+}
+
+/* Prepare what ends the term, and choose the event for it. */
+static int end_prepare(struct lock_ask *ask, const json_t *request, struct lock_event *event,
+		       struct err *err)
+{
+	struct lockd_locks *locks = ask->locks;
+	const enum lock_stage stage = lock_core_stage(&locks->core, ask->id);
+
+	if (member_is(request, "wish", "release") || !ask->is_held) {
+		event->kind = ask->is_held ? LOCK_EVENT_UNLOCK : LOCK_EVENT_GONE;
+	} else if (member_is(request, "wish", "detach") && stage == LOCK_STAGE_HELD) {
+		event->kind = LOCK_EVENT_DETACH;
+		/* In this order: a lockd that finds neither mark nor note takes the machine for clean. */
+		lock_guard_detach(ask->guard);
+		lock_run_disown(ask->run);
+		lockd_say(locks->lockd, DAEMON_INFO, "lock %s: its package is detached", ask->name);
+	} else if (member_is(request, "wish", "revoke") && ask->is_resting) {
+		lock_guards_look(locks);
+		if (!ask->guard || !locks->guard_facts[ask->guard - locks->guards].digest)
+			return err_set(err, RC_UNSUPPORTED, NULL,
+				       "lock %s: no reservation can keep this node from its disks",
+				       ask->name);
+		event->kind = LOCK_EVENT_REVOKE;
+	}
+	return 0;
+}
+
+static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct err *err)
+{
+	const json_t *request = call->request;
+	const int holds = member_is(request, "wish", "hold") ||
+			  member_is(request, "wish", "resume");
+	struct lock_ask *ask = ask_find(locks, request);
+	struct lock_event event = { .kind = LOCK_EVENT_TICK };
+
+	if (!locks->lockd->options.cluster)
+		return err_set(err, RC_CONFIG, "stop it, and start it with --cluster",
+			       "lockd: serves no packages");
+	if (!holds && !member_is(request, "wish", "release") &&
+	    !member_is(request, "wish", "detach") && !member_is(request, "wish", "revoke"))
+		return err_set(err, RC_CONFIG, "see docs/lockd-protocol.md",
+			       "request: \"wish\" is not known");
+	if (!ask || ask->is_over)
+		return absent_serve(locks, call, err);
+	if (ask->is_old)
+		return err_set(err, RC_BUSY, "see holdfast status",
+			       "lock %s: lockd has not heard of clusterd yet", ask->name);
+	if (!holds && end_prepare(ask, request, &event, err))
+		return err->rc;
+	event.job = ask->id;
+	ask_take_over(ask, call);
+	if (holds && lock_core_stage(&locks->core, ask->id) == LOCK_STAGE_HELD)
+		rpc_call_progress(call, "granted",
+				  json_pack("{s:I}", "term", (json_int_t)ask->note.term));
+	lock_step(locks, &event);
+	return 0;
+}
+
+void lock_keep_run(struct rpc_call *call)
+{
+	struct err err;
+
+	if (keep_serve(lockd_locks_of(lockd_of(call)), call, &err))
+		rpc_call_fail(call, &err);
+}
