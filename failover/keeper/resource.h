@@ -61,7 +61,7 @@ int hold_descriptor(void);
 /* `why` says what it waits for, or how it was lost. */
 enum hold_state hold_look(struct err *why);
 
-/* Each leads to HOLD_NONE, after which this machine can write to no guarded disk. The first frees the devices. The second
+/* Each leads to HOLD_NONE, after which another node may take the guarded disks. The first frees the devices. The second
  * is for when that fails: it takes the disks from whatever is left (S11); RC_UNSUPPORTED: they are not all guarded. */
 void hold_release(const struct keeper *keeper);
 int hold_revoke(const struct keeper *keeper, struct err *err);

@@ -1,0 +1,291 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * file_system_io.c - a file system as a resource: `fs_name`.
+ *
+ * Caller: the keeper, through file_system_driver.
+ *
+ * A block device must be free before the mount. So all its later mounts stem from ours, and the stop ends them all
+ * (S11). Other sources (NFS, a bind mount) may share their file system, and only the mount on the directory is ended.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "failover/keeper/storage.h"
+#include "host/clock.h"
+#include "host/device.h"
+#include "host/file.h"
+#include "host/mounts.h"
+
+enum {
+	WORDS_MAX = 64,
+	FSCK_CORRECTED = 3, /* the bits of fsck(8) that leave no error */
+	MOUNT_AGAIN_MS = 1000,
+	AGAIN_MS = 100,
+	GRACE_ROUNDS = 10, /* between SIGTERM and SIGKILL */
+	KILL_ROUNDS = 30,  /* for each try */
+};
+
+/* ---- tools ---- */
+
+struct command {
+	const char *argv[WORDS_MAX + 8];
+	size_t count;
+	char words[PACKAGE_TEXT_MAX];
+};
+
+static void word_add(struct command *command, const char *word)
+{
+	command->argv[command->count++] = word;
+}
+
+/* Once for a command. What is beyond WORDS_MAX stays one word, which the tool refuses. */
+static void options_add(struct command *command, const char *options)
+{
+	char *rest = command->words;
+
+	snprintf(command->words, sizeof command->words, "%s", options ? options : "");
+	for (const char *word; (word = strsep(&rest, command->count < WORDS_MAX ? " \t" : ""));)
+		if (word[0])
+			word_add(command, word);
+}
+
+static int list_has(const char *list, const char *word)
+{
+	while (list && *list) {
+		const size_t length = strcspn(list, ", ");
+
+		if (length == strlen(word) && strncmp(list, word, length) == 0)
+			return 1;
+		list += length + (list[length] != '\0');
+	}
+	return 0;
+}
+
+static void type_add(struct command *command, const struct resource *resource)
+{
+	if (!resource->fs.type || !resource->fs.type[0])
+		return;
+	word_add(command, "-t");
+	word_add(command, resource->fs.type);
+}
+
+static int fsck_run(const struct resource *resource, const char *source, struct err *err)
+{
+	const char *options = resource->fs.fsck_options;
+	struct command command = { .argv = { "fsck", "-T" }, .count = 2 };
+	int status;
+
+	/* These check themselves when they are mounted. */
+	if (resource->fs.type && list_has("xfs btrfs gfs2 ocfs2", resource->fs.type))
+		return 0;
+	type_add(&command, resource);
+	options_add(&command, options && options[0] ? options : "-a");
+	word_add(&command, source);
+	status = keeper_run(command.argv, NULL, 0, err);
+	if (status > FSCK_CORRECTED)
+		return err_set(err, RC_STATE, "the package's log has what it said",
+			       "%s: fsck has ended with status %d", resource->name, status);
+	return status < 0 ? status : 0;
+}
+
+static int mount_run(const struct keeper *keeper, const struct resource *resource,
+		     const char *source, struct err *err)
+{
+	const char *options = resource->fs.mount_options;
+	struct command command = { .argv = { "mount" }, .count = 1 };
+
+	type_add(&command, resource);
+	if (options && options[0] && options[0] != '-')
+		word_add(&command, "-o");
+	options_add(&command, options);
+	word_add(&command, source);
+	word_add(&command, resource->fs.directory);
+	for (uint32_t tries = 0; keeper_run(command.argv, NULL, 0, err); tries++) {
+		if (tries == keeper->package->mount_retries)
+			return err->rc;
+		clock_sleep_until(mono_add_ms(clock_now(), MOUNT_AGAIN_MS));
+	}
+	return 0;
+}
+
+/* ---- what it is ---- */
+
+/* The path behind UUID= and its like. Anything else stays as it is. */
+static int source_find(const struct resource *resource, char source[PATH_MAX], struct err *err)
+{
+	const char *name = resource->name;
+
+	snprintf(source, PATH_MAX, "%s", name);
+	if (name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] != '=')
+		return 0;
+	if (keeper_run((const char *[]){ "findfs", name, NULL }, source, PATH_MAX, err))
+		return err_set(err, RC_CONFIG, "see blkid", "%s: no device of this node has it",
+			       name);
+	source[strcspn(source, "\n")] = '\0';
+	return 0;
+}
+
+/* The mark. A file system that has failed may not even tell where its directory is. */
+struct taken {
+	char text[PATH_MAX];
+	const char *number; /* of the block device; "": the source is none */
+	const char *source, *point;
+};
+
+static int taken_read(const struct keeper *keeper, const struct resource *resource,
+		      struct taken *taken)
+{
+	char *rest = taken->text;
+
+	storage_marked(keeper, resource, taken->text, sizeof taken->text);
+	taken->number = strsep(&rest, "\n");
+	taken->source = strsep(&rest, "\n");
+	taken->point = rest;
+	return rest != NULL;
+}
+
+/* ---- the driver ---- */
+
+static unsigned needs(const struct keeper *keeper, const struct resource *resource)
+{
+	const struct resource *group = volumes_of(keeper, resource->name);
+	char source[PATH_MAX];
+	struct err ignored;
+
+	if (source_find(resource, source, &ignored) == 0 && storage_is_guarded(keeper, source))
+		return 0;
+	return group ? volumes_driver.needs(keeper, group) : PROVEN_PROCESSES;
+}
+
+static int validate(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	char source[PATH_MAX];
+	struct stat found;
+
+	if (stat(resource->fs.directory, &found) == 0 && !S_ISDIR(found.st_mode))
+		return err_set(err, RC_CONFIG, "check fs_directory", "%s: is no directory",
+			       resource->fs.directory);
+	/* What starts before it may bring its source. */
+	if (resource != keeper->package->resources)
+		return 0;
+	if (source_find(resource, source, err))
+		return err->rc;
+	if (source[0] == '/' && source[1] != '/' && stat(source, &found))
+		return err_set(err, RC_CONFIG, "check fs_name, and name its volume group with vg",
+			       "%s: %s", resource->name, strerror(errno));
+	return 0;
+}
+
+static int check(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	const char *directory = resource->fs.directory, *options = resource->fs.mount_options;
+	struct mounted mounted;
+	struct taken taken;
+	struct stat found;
+
+	if (!taken_read(keeper, resource, &taken) || !mounts_at(taken.point, &mounted))
+		return err_set(err, RC_STATE, NULL, "%s: is not mounted", directory);
+	if (!mounted.is_writable && !list_has(options, "ro") && !list_has(options, "-oro") &&
+	    !list_has(options, "-r"))
+		return err_set(err, RC_STATE, "see dmesg", "%s: has become read-only", directory);
+	if (stat(taken.point, &found))
+		return err_set(err, RC_STATE, "see dmesg", "%s: %s", directory, strerror(errno));
+	return 0;
+}
+
+static int device_prepare(const struct resource *resource, const char *source, struct err *err)
+{
+	const int rc = device_is_free(source, err);
+
+	if (rc == RC_BUSY)
+		return err_set(err, rc, "unmount it, and take it out of /etc/fstab",
+			       "%s: is mounted or used elsewhere on this node", resource->name);
+	/* This node may have read it while another one wrote. */
+	if (rc || device_flush(source, err))
+		return err->rc;
+	return fsck_run(resource, source, err);
+}
+
+static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	char source[PATH_MAX], point[PATH_MAX], number[DEVICE_NUMBER_BYTES] = "",
+						mark[3 * PATH_MAX];
+	const char *directory = resource->fs.directory;
+	struct mounted mounted;
+	struct taken taken;
+	struct err ignored;
+
+	if (taken_read(keeper, resource, &taken) && mounts_at(taken.point, &mounted))
+		return check(keeper, resource, err);
+	if (folder_make(directory, 0755) || !realpath(directory, point))
+		return err_set(err, RC_CONFIG, "check fs_directory", "%s: %s", directory,
+			       strerror(errno));
+	if (mounts_at(point, &mounted))
+		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
+			       "%s: something is mounted there already", directory);
+	if (source_find(resource, source, err) ||
+	    (device_number(source, number, &ignored) == 0 && device_prepare(resource, source, err)))
+		return err->rc;
+	snprintf(mark, sizeof mark, "%s\n%s\n%s", number, source, point);
+	if (storage_mark(keeper, resource, mark, err) || mount_run(keeper, resource, source, err))
+		return err->rc;
+	return check(keeper, resource, err);
+}
+
+/* Try once to end its mounts. Returns 0 if there was nothing left to end. */
+static int remains_end(const struct taken *taken, int signal)
+{
+	char number[DEVICE_NUMBER_BYTES];
+	struct mounted mounted;
+	struct err ignored;
+
+	if (device_number(taken->source, number, &ignored) == 0 &&
+	    strcmp(number, taken->number) == 0 &&
+	    device_is_free(taken->source, &ignored) == RC_BUSY)
+		mounts_end(number, NULL, signal, signal == SIGKILL);
+	else if (mounts_at(taken->point, &mounted))
+		mounts_end(mounted.number, taken->point, signal, 0);
+	else
+		return 0;
+	return 1;
+}
+
+static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	const uint64_t rounds = GRACE_ROUNDS +
+				KILL_ROUNDS * ((uint64_t)keeper->package->umount_retries + 1);
+	struct command command = { .argv = { "umount" }, .count = 1 };
+	struct mounted mounted;
+	struct taken taken;
+	struct err ignored;
+	int signal = SIGTERM;
+
+	if (!taken_read(keeper, resource, &taken))
+		return 0;
+	options_add(&command, resource->fs.umount_options);
+	word_add(&command, taken.point);
+	if (mounts_at(taken.point, &mounted))
+		keeper_run(command.argv, NULL, 0, &ignored);
+	for (uint64_t round = 0; remains_end(&taken, signal); round += !mounts_late()) {
+		if (round == rounds)
+			return err_set(err, RC_BUSY,
+				       "look for an NFS export, a loop device or a swap file on it",
+				       "%s: stays in use", resource->fs.directory);
+		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+	storage_unmark(keeper, resource);
+	return 0;
+}
+
+const struct resource_driver file_system_driver = {
+	.needs = needs,
+	.validate = validate,
+	.start = start,
+	.check = check,
+	.stop = stop,
+};

@@ -1,0 +1,453 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * hold_io.c - the lock of a package, with its guarded disks; see resource.h.
+ *
+ * Caller: the keeper. lockd does the work, as for `holdfast lock run`: it decides, ejects, watches the lease and frees
+ * the devices. This file tells it a wish, on a new connection for each try (the op `keep`). Without a cluster
+ * `lockd --by-hand` takes the disks.
+ *
+ * The mark tells the next keeper how far this one came. next_try() chooses each step from wish and mark alone.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/epoll.h>
+#include <sys/timerfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "failover/keeper/storage.h"
+#include "host/clock.h"
+#include "host/device.h"
+#include "host/json.h"
+#include "host/program.h"
+#include "lockd/client/lockd_client_io.h"
+
+enum { AGAIN_MS = 100, CONNECT_MS = 50, ORDER_MS = 1000 };
+
+enum wish { WISH_HOLD, WISH_RELEASE, WISH_DETACH, WISH_REVOKE };
+
+enum mark {
+	MARK_NONE,
+	MARK_HELD,
+	MARK_DETACHED, /* or about to be */
+	MARK_TAKING,   /* by hand */
+	MARK_BY_HAND,
+	MARK_HANDED, /* to lockd, which has not granted the lock yet */
+	MARKS,
+};
+
+static const char *const marks[MARKS] = { "", "held", "detached", "taking", "by hand", "handed" };
+
+static struct {
+	const struct keeper *keeper;
+	enum hold_state state;
+	enum wish wish;
+	enum mark mark;
+	struct err why;
+	int events, timer; /* an epoll descriptor, and a timerfd in it */
+	struct rpc_client *link;
+	const char *asked; /* of lockd, or of the tool */
+	int tool;	   /* the output of `lockd --by-hand`; -1: none runs */
+	pid_t tool_pid;
+	char said[512]; /* its last line */
+} hold = { .events = -1, .tool = -1 };
+
+/* ---- small steps ---- */
+
+static int is_needed(const struct keeper *keeper)
+{
+	const struct package *package = keeper->package;
+	int has_data = 0;
+
+	for (unsigned i = 0; i < package->resources_count; i++)
+		has_data |= package->resources[i].kind == RESOURCE_VOLUMES ||
+			    package->resources[i].kind == RESOURCE_FILE_SYSTEM;
+	return storage_guards(keeper) ||
+	       (has_data && keeper->conf->disks_count && package->type == PACKAGE_FAILOVER);
+}
+
+static int watch(int fd, int change)
+{
+	return epoll_ctl(hold.events, change, fd, &(struct epoll_event){ .events = EPOLLIN });
+}
+
+static void link_close(void)
+{
+	if (!hold.link)
+		return;
+	watch(rpc_client_fd(hold.link), EPOLL_CTL_DEL);
+	rpc_client_close(hold.link);
+	hold.link = NULL;
+}
+
+static void try_in(long ms)
+{
+	const struct itimerspec when = { .it_value = { ms / 1000, ms % 1000 * 1000000 + 1 } };
+
+	link_close();
+	timerfd_settime(hold.timer, 0, &when, NULL);
+}
+
+static void end_as(enum hold_state state)
+{
+	link_close();
+	hold.state = state;
+}
+
+static void mark_set(enum mark mark)
+{
+	struct err err;
+
+	hold.mark = mark;
+	if (mark == MARK_NONE)
+		storage_unmark(hold.keeper, NULL);
+	else if (storage_mark(hold.keeper, NULL, marks[mark], &err))
+		keeper_say("%s", err.text);
+}
+
+/* A device that is missing has no user. */
+static int devices_are_free(void)
+{
+	const char *paths[CLUSTER_GUARDS_MAX];
+	struct err err;
+
+	for (unsigned i = storage_devices(hold.keeper, paths); i-- > 0;) {
+		if (device_is_free(paths[i], &err) != RC_BUSY)
+			continue;
+		err_set(&hold.why, RC_BUSY,
+			"unmount it; for a volume group use vgchange -an, and --setautoactivation "
+			"n",
+			"%s", err.text);
+		return 0;
+	}
+	return 1;
+}
+
+/* S11: lockd may not have known of the package. */
+static void release_finish(void)
+{
+	if (hold.mark != MARK_NONE && !devices_are_free()) {
+		try_in(AGAIN_MS);
+		return;
+	}
+	mark_set(MARK_NONE);
+	end_as(HOLD_NONE);
+}
+
+/* ---- lockd ---- */
+
+static void lockd_ask(const char *wish)
+{
+	const char *paths[CLUSTER_GUARDS_MAX];
+	const unsigned count = storage_devices(hold.keeper, paths);
+	json_t *devices, *fields;
+	json_int_t id;
+
+	link_close();
+	hold.asked = wish;
+	if (rpc_client_open(&hold.link, &lockd_daemon, NULL, mono_add_ms(clock_now(), CONNECT_MS),
+			    &hold.why)) {
+		/* The next lockd releases a lock whose control group is gone. */
+		if (hold.wish == WISH_RELEASE && hold.why.rc == RC_UNREACHABLE)
+			release_finish();
+		else
+			try_in(AGAIN_MS);
+		return;
+	}
+	devices = count ? json_array() : NULL;
+	for (unsigned i = 0; i < count; i++)
+		json_array_append_new(devices, json_string(paths[i]));
+	fields = json_pack("{s:s, s:s, s:s, s:s, s:s, s:o*}", "name", hold.keeper->package->name,
+			   "wish", wish, "group", hold.keeper->group, "command", "(package)", "by",
+			   "packaged", "devices", devices);
+	err_set(&hold.why, RC_BUSY, NULL, "lock %s: lockd has not answered yet",
+		hold.keeper->package->name);
+	if (rpc_client_post(hold.link, "keep", fields, &id, &hold.why) ||
+	    watch(rpc_client_fd(hold.link), EPOLL_CTL_ADD))
+		try_in(AGAIN_MS);
+}
+
+static void granted(const json_t *line)
+{
+	const json_t *disk;
+	size_t i;
+
+	if (member_text(line, "proof")[0])
+		keeper_say("lock %s: won in term %lld; proof: %s", hold.keeper->package->name,
+			   member_number(line, "term"), member_text(line, "proof"));
+	json_array_foreach (json_object_get(line, "disks"), i, disk) {
+		keeper_say("%s: %s", member_text(disk, "disk"),
+			   member_is(disk, "proof", "none") ? "has no reservations"
+							    : member_text(disk, "proof"));
+	}
+	if (hold.wish == WISH_DETACH) {
+		mark_set(MARK_DETACHED);
+		lockd_ask("detach");
+	} else {
+		mark_set(MARK_HELD);
+		hold.state = HOLD_HELD;
+	}
+}
+
+static void progress_take(const json_t *line)
+{
+	const char *name = hold.keeper->package->name, *text = member_text(line, "text");
+
+	if (member_is(line, "progress", "granted"))
+		granted(line);
+	else if (member_is(line, "progress", "waiting"))
+		err_set(&hold.why, RC_BUSY, "see holdfast lock list", "lock %s: is held by %s",
+			name, member_text(line, "holder"));
+	else if (member_is(line, "progress", "ejecting"))
+		err_set(&hold.why, RC_BUSY, NULL, "lock %s: its disks are being taken", name);
+	else if (!member_is(line, "progress", "lease"))
+		err_set(&hold.why, RC_BUSY, "see holdfast status", "lock %s: %s", name,
+			text[0] ? text : "the lock disks do not answer");
+	/* When the lease ends, packaged orders the halt. That is no failure of the package. */
+	if (member_is(line, "progress", "end") && !member_is(line, "why", "view") &&
+	    hold.wish == WISH_HOLD)
+		end_as(HOLD_LOST);
+}
+
+static void answer_take(const json_t *line)
+{
+	const int rc = rpc_answer_judge(line, &hold.why);
+	const int is_passing = rc == RC_BUSY || rc == RC_TIMEOUT || rc == RC_UNREACHABLE;
+	const int was_detach = strcmp(hold.asked, "detach") == 0;
+
+	if (was_detach && rc == 0) {
+		end_as(HOLD_NONE);
+	} else if (hold.wish == WISH_REVOKE && member_is(line, "state", "revoked")) {
+		mark_set(MARK_NONE);
+		end_as(HOLD_NONE);
+	} else if (hold.wish == WISH_RELEASE || hold.wish == WISH_REVOKE) {
+		if (rc == RC_BUSY)
+			try_in(AGAIN_MS);
+		else
+			release_finish();
+	} else if (rc == 0 || is_passing) {
+		try_in(AGAIN_MS);
+	} else {
+		end_as(HOLD_LOST);
+	}
+}
+
+static void link_read(void)
+{
+	while (hold.link) {
+		json_t *line = NULL;
+		struct err err;
+		const int rc = rpc_client_next(hold.link, clock_now(), &line, &err);
+
+		if (rc == RC_TIMEOUT)
+			return;
+		if (rc)
+			try_in(AGAIN_MS);
+		else if (json_object_get(line, "progress"))
+			progress_take(line);
+		else
+			answer_take(line);
+		json_decref(line);
+	}
+}
+
+/* ---- by hand ---- */
+
+static void tool_ended(int is_done)
+{
+	if (strcmp(hold.asked, "release") == 0) {
+		if (!is_done)
+			keeper_say("%s; other nodes can take the disks only by hand",
+				   hold.why.text);
+		mark_set(MARK_NONE);
+	} else if (hold.wish == WISH_HOLD && is_done) {
+		mark_set(hold.keeper->order.is_by_hand ? MARK_BY_HAND : MARK_HANDED);
+		hold.state = HOLD_HELD;
+	} else if (hold.wish == WISH_HOLD) {
+		end_as(HOLD_LOST);
+	}
+	try_in(0);
+}
+
+static int tool_spawn(char *program)
+{
+	char *argv[] = { program, "--by-hand", (char *)hold.asked,
+			 (char *)hold.keeper->package->name, NULL };
+	posix_spawn_file_actions_t actions;
+	int pair[2], error;
+
+	if (pipe2(pair, O_CLOEXEC | O_NONBLOCK))
+		return err_set(&hold.why, RC_INTERNAL, NULL, "no pipe: %s", strerror(errno));
+	posix_spawn_file_actions_init(&actions);
+	posix_spawn_file_actions_adddup2(&actions, pair[1], STDOUT_FILENO);
+	posix_spawn_file_actions_adddup2(&actions, pair[1], STDERR_FILENO);
+	error = watch(pair[0], EPOLL_CTL_ADD)
+			? errno
+			: posix_spawn(&hold.tool_pid, program, &actions, NULL, argv, environ);
+	posix_spawn_file_actions_destroy(&actions);
+	close(pair[1]);
+	if (error) {
+		close(pair[0]);
+		return err_set(&hold.why, RC_INTERNAL, NULL, "lockd: %s", strerror(error));
+	}
+	hold.tool = pair[0];
+	hold.said[0] = '\0';
+	return 0;
+}
+
+static void tool_begin(const char *deed)
+{
+	char program[PATH_MAX];
+
+	hold.asked = deed;
+	err_set(&hold.why, RC_BUSY, NULL, "lockd --by-hand %s: has not finished", deed);
+	if (!storage_guards(hold.keeper))
+		tool_ended(1);
+	else if (program_find("lockd", program, &hold.why) || tool_spawn(program))
+		tool_ended(0);
+}
+
+/* The keeper may reap any child. So the last line tells the outcome, and not the exit status. */
+static void tool_read(void)
+{
+	char text[8192];
+	ssize_t got;
+
+	while ((got = read(hold.tool, text, sizeof text - 1)) > 0) {
+		char *rest = text;
+
+		text[got] = '\0';
+		for (const char *line; (line = strsep(&rest, "\n")) && line[0];) {
+			keeper_say("by hand, %s: %s", hold.asked, line);
+			snprintf(hold.said, sizeof hold.said, "%.500s", line);
+		}
+	}
+	if (got < 0)
+		return;
+	watch(hold.tool, EPOLL_CTL_DEL);
+	close(hold.tool);
+	hold.tool = -1;
+	waitpid(hold.tool_pid, NULL, WNOHANG);
+	if (hold.said[0])
+		err_set(&hold.why, RC_STATE, NULL, "%s", hold.said);
+	tool_ended(strcmp(hold.said, "done") == 0);
+}
+
+/* ---- what comes next ---- */
+
+static void hold_try(void)
+{
+	const int is_by_hand = hold.keeper->order.is_by_hand;
+
+	if (hold.mark == MARK_HELD) {
+		lockd_ask("resume");
+	} else if (is_by_hand && hold.wish == WISH_DETACH) {
+		end_as(HOLD_NONE);
+	} else if (is_by_hand && hold.state == HOLD_HELD) {
+		try_in(ORDER_MS);
+	} else if (is_by_hand && (hold.mark == MARK_NONE || hold.mark == MARK_TAKING)) {
+		mark_set(MARK_TAKING);
+		tool_begin("take");
+	} else if (is_by_hand || (hold.mark == MARK_BY_HAND && hold.wish == WISH_HOLD)) {
+		tool_begin("check");
+	} else {
+		lockd_ask("hold");
+	}
+}
+
+static void next_try(void)
+{
+	if (hold.wish == WISH_HOLD || hold.wish == WISH_DETACH)
+		hold_try();
+	else if (hold.wish == WISH_REVOKE)
+		lockd_ask("revoke");
+	else if (hold.mark >= MARK_DETACHED && !devices_are_free())
+		try_in(AGAIN_MS);
+	else if (hold.mark >= MARK_DETACHED)
+		tool_begin("release");
+	else
+		lockd_ask("release");
+}
+
+static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err)
+{
+	char mark[16];
+
+	hold.keeper = keeper;
+	hold.wish = wish;
+	storage_marked(keeper, NULL, mark, sizeof mark);
+	for (hold.mark = MARKS - 1; hold.mark && strcmp(mark, marks[hold.mark]) != 0;)
+		hold.mark--;
+	if (!hold.mark && !is_needed(keeper)) {
+		hold.state = wish == WISH_HOLD ? HOLD_HELD : HOLD_NONE;
+		return 0;
+	}
+	hold.state = wish == WISH_HOLD ? HOLD_WAITING : HOLD_RELEASING;
+	if (hold.events < 0) {
+		hold.events = epoll_create1(EPOLL_CLOEXEC);
+		hold.timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
+		if (watch(hold.timer, EPOLL_CTL_ADD))
+			return err_set(err, RC_INTERNAL, "check the limit of open files",
+				       "no timer");
+	}
+	err_set(&hold.why, RC_BUSY, NULL, "lock %s: is being asked for", keeper->package->name);
+	try_in(0);
+	return 0;
+}
+
+/* ---- for the keeper ---- */
+
+int hold_begin(const struct keeper *keeper, struct err *err)
+{
+	if (storage_guards(keeper) && keeper->package->type != PACKAGE_FAILOVER)
+		return err_set(err, RC_CONFIG, "remove its GUARDED_DISK",
+			       "package %s: has many copies, and only one could write",
+			       keeper->package->name);
+	if (wish_set(keeper, WISH_HOLD, err))
+		return err->rc;
+	/* What uses a disk now has stale caches, and the release would end it. */
+	if (hold.mark == MARK_NONE && !devices_are_free()) {
+		end_as(HOLD_NONE);
+		*err = hold.why;
+		return err->rc;
+	}
+	return 0;
+}
+
+int hold_descriptor(void)
+{
+	return hold.events;
+}
+
+enum hold_state hold_look(struct err *why)
+{
+	uint64_t times;
+
+	if (hold.tool >= 0)
+		tool_read();
+	if (hold.events >= 0 && read(hold.timer, &times, sizeof times) > 0 && hold.tool < 0 &&
+	    hold.state != HOLD_NONE && hold.state != HOLD_LOST)
+		next_try();
+	link_read();
+	*why = hold.why;
+	return hold.state;
+}
+
+void hold_release(const struct keeper *keeper)
+{
+	wish_set(keeper, WISH_RELEASE, &hold.why);
+}
+
+int hold_revoke(const struct keeper *keeper, struct err *err)
+{
+	if (!storage_guards(keeper) || keeper->order.is_by_hand)
+		return err_set(err, RC_UNSUPPORTED, NULL,
+			       "package %s: lockd guards no disks for it", keeper->package->name);
+	return wish_set(keeper, WISH_REVOKE, err);
+}
+
+int hold_detach(const struct keeper *keeper, struct err *err)
+{
+	return wish_set(keeper, WISH_DETACH, err);
+}

@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * storage_io.c - the guarded disks of a package, and its marks; see storage.h.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "failover/keeper/storage.h"
+#include "host/device.h"
+#include "host/file.h"
+
+unsigned storage_guards(const struct keeper *keeper)
+{
+	unsigned count = 0;
+
+	for (unsigned g = 0; g < keeper->conf->guards_count; g++)
+		count += strcmp(keeper->conf->guards[g].lock, keeper->package->name) == 0;
+	return count;
+}
+
+unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_GUARDS_MAX])
+{
+	unsigned count = 0;
+
+	for (unsigned g = 0; g < keeper->conf->guards_count; g++) {
+		const struct cluster_guard *guard = &keeper->conf->guards[g];
+		struct stat found;
+
+		if (strcmp(guard->lock, keeper->package->name) == 0 && guard->url[0] == '/' &&
+		    (stat(guard->url, &found) != 0 || S_ISBLK(found.st_mode)))
+			paths[count++] = guard->url;
+	}
+	return count;
+}
+
+int storage_is_guarded(const struct keeper *keeper, const char *path)
+{
+	char number[DEVICE_NUMBER_BYTES], disks[CLUSTER_GUARDS_MAX][DEVICE_NUMBER_BYTES] = { "" };
+	const char *paths[CLUSTER_GUARDS_MAX];
+	const unsigned count = storage_devices(keeper, paths);
+	struct err ignored;
+
+	for (unsigned i = 0; i < count; i++)
+		device_number(paths[i], disks[i], &ignored);
+	return device_number(path, number, &ignored) == 0 && device_lies_on(number, disks, count);
+}
+
+static const char *mark_path(const struct keeper *keeper, const struct resource *resource,
+			     char path[PATH_MAX])
+{
+	if (resource)
+		snprintf(path, PATH_MAX, "%s/taken.%td", keeper->folder,
+			 resource - keeper->package->resources);
+	else
+		snprintf(path, PATH_MAX, "%s/taken.lock", keeper->folder);
+	return path;
+}
+
+/* A symbolic link has its text at once, and waits for no flush. */
+int storage_mark(const struct keeper *keeper, const struct resource *resource, const char *text,
+		 struct err *err)
+{
+	char path[PATH_MAX], next[PATH_MAX + 8];
+
+	snprintf(next, sizeof next, "%s" FILE_NEW_SUFFIX, mark_path(keeper, resource, path));
+	unlink(next);
+	if (symlink(text, next) || rename(next, path))
+		return err_set(err, RC_INTERNAL, "make room there", "%.256s: %s", path,
+			       strerror(errno));
+	return 0;
+}
+
+int storage_marked(const struct keeper *keeper, const struct resource *resource, char *text,
+		   size_t size)
+{
+	char path[PATH_MAX];
+	const ssize_t got = readlink(mark_path(keeper, resource, path), text, size - 1);
+
+	text[got > 0 ? got : 0] = '\0';
+	return got > 0;
+}
+
+void storage_unmark(const struct keeper *keeper, const struct resource *resource)
+{
+	char path[PATH_MAX];
+
+	unlink(mark_path(keeper, resource, path));
+}

@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * volumes_io.c - a volume group of LVM as a resource: `vg`.
+ *
+ * Caller: the keeper, through volumes_driver. The group gets this node's system ID (lvmsystemid(7)), so LVM on other
+ * nodes refuses it. That guards against mistakes. Against a node that was lost, the reservation or the proof of its end does.
+ */
+#include <glob.h>
+#include <string.h>
+
+#include "failover/keeper/storage.h"
+#include "host/clock.h"
+#include "host/device.h"
+#include "host/file.h"
+
+enum { ID_BYTES = 160, PREFIX_BYTES = 264, REPORT_BYTES = 8192, STOP_TRIES = 5, AGAIN_MS = 200 };
+
+/* The device mapper calls a volume "GROUP-VOLUME", and doubles each hyphen in both. */
+static int is_volume_of(const char *group, const char *mapped)
+{
+	for (; *group; group++)
+		if (*mapped++ != *group || (*group == '-' && *mapped++ != '-'))
+			return 0;
+	return mapped[0] == '-' && mapped[1] != '-';
+}
+
+static const char *group_name(const struct resource *resource)
+{
+	return strncmp(resource->name, "/dev/", 5) == 0 ? resource->name + 5 : resource->name;
+}
+
+const struct resource *volumes_of(const struct keeper *keeper, const char *path)
+{
+	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
+		const struct resource *resource = &keeper->package->resources[i];
+		char folder[PREFIX_BYTES];
+
+		if (resource->kind != RESOURCE_VOLUMES)
+			continue;
+		snprintf(folder, sizeof folder, "/dev/%s/", group_name(resource));
+		if (strncmp(path, folder, strlen(folder)) == 0 ||
+		    (strncmp(path, "/dev/mapper/", 12) == 0 &&
+		     is_volume_of(group_name(resource), path + 12)))
+			return resource;
+	}
+	return NULL;
+}
+
+/* The kernel is asked, for LVM would read every disk. */
+static int is_active(const struct resource *resource)
+{
+	glob_t found = { 0 };
+	int has_volume = 0;
+
+	glob("/sys/block/dm-*/dm/name", 0, NULL, &found);
+	for (size_t i = 0; i < found.gl_pathc; i++) {
+		char name[PREFIX_BYTES];
+
+		has_volume |= file_read(found.gl_pathv[i], name, sizeof name) > 0 &&
+			      is_volume_of(group_name(resource), name);
+	}
+	globfree(&found);
+	return has_volume;
+}
+
+/* ---- asking LVM ---- */
+
+struct group_facts {
+	char owner[ID_BYTES]; /* its system ID; empty: none */
+	int activates_itself, is_guarded;
+};
+
+/* LVM prints a line for each physical volume. */
+static int group_read(const struct keeper *keeper, const struct resource *resource,
+		      struct group_facts *facts, struct err *err)
+{
+	const char *argv[] = { "lvm",
+			       "vgs",
+			       "--foreign",
+			       "--readonly",
+			       "--noheadings",
+			       "--binary",
+			       "--separator=,",
+			       "--options=systemid,vg_autoactivation,pv_name",
+			       group_name(resource),
+			       NULL };
+	char report[REPORT_BYTES] = "", *rest = report;
+
+	*facts = (struct group_facts){ 0 };
+	if (keeper_run(argv, report, sizeof report, err) || !strchr(report, ','))
+		return err_set(err, RC_CONFIG, "see vgs --foreign",
+			       "volume group %s: LVM does not find it on this node",
+			       resource->name);
+	facts->is_guarded = strlen(report) < sizeof report - 1;
+	for (char *line; (line = strsep(&rest, "\n"));) {
+		const char *owner = strsep(&line, ","), *activates = strsep(&line, ",");
+
+		if (!line)
+			continue;
+		snprintf(facts->owner, sizeof facts->owner, "%s", owner + strspn(owner, " "));
+		facts->activates_itself = strcmp(activates, "0") != 0;
+		facts->is_guarded &= storage_is_guarded(keeper, line);
+	}
+	return 0;
+}
+
+static int own_id_read(const struct resource *resource, char id[ID_BYTES], struct err *err)
+{
+	char report[256] = "";
+
+	if (keeper_run((const char *[]){ "lvm", "systemid", NULL }, report, sizeof report, err))
+		return err->rc;
+	if (sscanf(report, " system ID: %128s", id) != 1)
+		return err_set(err, RC_CONFIG,
+			       "set system_id_source = \"uname\" in /etc/lvm/lvm.conf",
+			       "volume group %s: this node has no system ID", resource->name);
+	return 0;
+}
+
+/* ---- the driver ---- */
+
+static unsigned needs(const struct keeper *keeper, const struct resource *resource)
+{
+	struct group_facts facts;
+	struct err ignored;
+
+	return storage_guards(keeper) && group_read(keeper, resource, &facts, &ignored) == 0 &&
+			       facts.is_guarded
+		       ? 0
+		       : PROVEN_PROCESSES;
+}
+
+static int validate(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	struct group_facts facts;
+	char id[ID_BYTES];
+
+	return own_id_read(resource, id, err) ? err->rc : group_read(keeper, resource, &facts, err);
+}
+
+static int group_own(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	const char *name = group_name(resource);
+	char id[ID_BYTES], allowed[ID_BYTES + 32];
+	struct group_facts facts;
+
+	if (own_id_read(resource, id, err) || group_read(keeper, resource, &facts, err))
+		return err->rc;
+	snprintf(allowed, sizeof allowed, "local/extra_system_ids=[\"%s\"]",
+		 facts.owner[0] ? facts.owner : id);
+	if (strcmp(id, facts.owner) != 0 &&
+	    keeper_run((const char *[]){ "lvm", "vgchange", "--yes", "--config", allowed,
+					 "--systemid", id, name, NULL },
+		       NULL, 0, err))
+		return err->rc;
+	if (!facts.activates_itself)
+		return 0;
+	keeper_say("volume group %s: a boot would activate it; its autoactivation is turned off",
+		   name);
+	return keeper_run((const char *[]){ "lvm", "vgchange", "--setautoactivation", "n", name,
+					    NULL },
+			  NULL, 0, err)
+		       ? err->rc
+		       : 0;
+}
+
+static int activation_set(const struct resource *resource, const char *option, struct err *err)
+{
+	return keeper_run((const char *[]){ "lvm", "vgchange", option, group_name(resource), NULL },
+			  NULL, 0, err)
+		       ? err->rc
+		       : 0;
+}
+
+static int check(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	(void)keeper;
+	return is_active(resource)
+		       ? 0
+		       : err_set(err, RC_STATE, "see lvs", "volume group %s: has no active volume",
+				 resource->name);
+}
+
+static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	char mark[8];
+
+	/* Its tables and caches may be from before another node changed it. */
+	if (is_active(resource) && !storage_marked(keeper, resource, mark, sizeof mark))
+		return err_set(err, RC_BUSY, "use vgchange -an, and vgchange --setautoactivation n",
+			       "volume group %s: is active outside its package", resource->name);
+	if (group_own(keeper, resource, err) || storage_mark(keeper, resource, "active", err) ||
+	    activation_set(resource, "-ay", err))
+		return err->rc;
+	return check(keeper, resource, err);
+}
+
+/* The system ID stays, for a group without one is open to all. udev opens a volume for a moment after its unmount. */
+static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	char mark[8];
+
+	if (!storage_marked(keeper, resource, mark, sizeof mark))
+		return 0;
+	for (unsigned tries = 0; is_active(resource); tries++) {
+		if (tries == STOP_TRIES)
+			return err_set(err, RC_BUSY, "see lsblk for what uses it",
+				       "volume group %s: stays active", resource->name);
+		if (activation_set(resource, "-an", err))
+			clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+	storage_unmark(keeper, resource);
+	return 0;
+}
+
+const struct resource_driver volumes_driver = {
+	.needs = needs,
+	.validate = validate,
+	.start = start,
+	.check = check,
+	.stop = stop,
+};
