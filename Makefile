@@ -354,7 +354,9 @@ TEST_PROGRAMS += $(B)/tests/watchdogd $(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so
 
 $(WATCHDOG_FAKE): tests/watchdog/preload/fake_watchdog.c $(B)/.flags
 $(B)/tests/faulty_sync.so: tests/cluster/preload/faulty_sync.c $(B)/.flags
-$(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so:
+$(B)/tests/adapter_sg.so: tests/cluster/preload/adapter_sg.c tests/cluster/preload/adapter.h $(B)/.flags
+$(B)/tests/adapter: | $(B)/tests/adapter_sg.so
+$(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so $(B)/tests/adapter_sg.so:
 	@mkdir -p $(@D)
 	@echo "  LD    $@"
 	$(Q)$(CC) -std=gnu11 -O1 -g $(WARNINGS) -D_GNU_SOURCE -fPIC -shared -o $@ $<

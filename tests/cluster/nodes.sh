@@ -9,6 +9,8 @@
 #	up COUNT [OPTION...]	boot the machines, with key, configuration and daemons
 #	    --lock file|tgtd|none	the lock disk (file)
 #	    --guard			the lock "db" guards a data disk on tgtd
+#	    --shared NAME		the package NAME guards /dev/shared/NAME: a SCSI disk on tgtd with an empty ext4 of
+#					512 MiB (adapter.c). Its content is $NODES/NAME.shared. May be repeated.
 #	    --watchdog SECONDS|none	watchdogd on a fake device, which powers its machine off (2)
 #	    --reboot			... and on again
 #	    --bmc			each node is fenced by an ipmi_sim; see `bmc.sh mode $NODES/a/bmc1`
@@ -53,7 +55,7 @@ export HOLDFAST_BUILD=${HOLDFAST_BUILD:-$(realpath "$here/../../build")}
 letters=abcdefghijklmnopq
 declare -A portal=([lock]=251 [data]=252)
 # What `up` was told.
-count=0 lock=file guard='' watchdog=2 reboot='' bmc='' ipv6='' packages='' bare='' group='' nodes=() machines=()
+count=0 lock=file guard='' watchdog=2 reboot='' bmc='' ipv6='' packages='' bare='' group='' nodes=() machines=() shared=()
 # shellcheck source=/dev/null
 [ ! -e "$NODES/settings" ] || source "$NODES/settings"
 source "$here/nodes/room.sh"
@@ -89,10 +91,11 @@ do_url() {
 }
 
 configuration() {
-	local node n
+	local node n disk
 	printf '%s\n' "CLUSTER_NAME demo" "WATCHDOG_TIMEOUT ${watchdog/%[0-9]/&s}" "${head[@]}"
 	[ "$lock" = none ] || echo "CLUSTER_LOCK_LUN $(do_url lock)"
 	[ -z "$guard" ] || echo "GUARDED_DISK db $(do_url data)"
+	for disk in "${shared[@]}"; do echo "GUARDED_DISK $disk /dev/shared/$disk"; done
 	for node in ${bmc:+"${nodes[@]}"}; do
 		number_of "$node"
 		printf '%s\n' "FENCE_DEVICE bmc-$node" "  FENCE_AGENT fence_ipmi"
@@ -116,6 +119,7 @@ do_up() {
 		--lock | --watchdog | --spares | --owner) printf -v "${1#--}" %s "$2" && shift ;;
 		--ipv6) ipv6=fd13:2:: ;;
 		--packages) packages=1 ;;
+		--shared) shared+=("$2") && shift ;;
 		--set) head+=("$2") && shift ;;
 		--each) each+=("$2") && shift ;;
 		*) die "$1 is no option" ;;
@@ -125,7 +129,7 @@ do_up() {
 	nodes=("${machines[@]:0:count}")
 	group=room.$SRANDOM
 	mkdir -p "$NODES/jail"
-	declare -p count lock guard watchdog reboot bmc ipv6 packages bare group nodes machines >"$NODES/settings"
+	declare -p count lock guard watchdog reboot bmc ipv6 packages bare group nodes machines shared >"$NODES/settings"
 	(umask 077 && configuration >"$NODES/cluster.conf")
 	detached "$self" keeper "$owner"
 	patiently test -s "$NODES/room.pid" -a -e "$NODES/room.ready" || die "$(<"$NODES/console")"

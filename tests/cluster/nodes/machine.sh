@@ -97,12 +97,21 @@ machine_mounts() {
 	mount --bind "$NODES/$1/state" /var/lib/holdfast
 }
 
+machine_disks() {
+	local disk lun=1 url
+	for disk in "${shared[@]}"; do
+		url=$(do_url data)
+		patiently "$HOLDFAST_BUILD/tests/adapter" "$disk" "iqn.2026-12.test.holdfast:$1" "${url%1}$((lun += 1))"
+	done
+}
+
 # The first process. It ends, and the machine with it, when the fake device tells of a reset.
 do_init() {
 	local line
 	hostname "$1"
 	HOSTNAME=$1
 	machine_mounts "$1"
+	machine_disks "$1"
 	mkfifo /run/fake/{trace,never}
 	exec 7<>/run/fake/trace
 	if [ "$watchdog" != none ]; then

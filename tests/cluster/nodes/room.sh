@@ -23,6 +23,7 @@ room_enter() {
 	first_of "$NODES/room.pid" || die "$NODES is not up"
 	unset HOLDFAST_{STATE_DIR,KEY_FILE,CONF,SYSFS} HOLDFAST_{CLUSTERD,LOCKD,WATCHDOG}_SOCKET NOTIFY_SOCKET
 	export NODES_INSIDE=1 PATH=$NODES/bin:$HOLDFAST_BUILD/bin:$PATH HOLDFAST_AGENT_PATH=$HOLDFAST_BUILD/bin
+	[ -z "${shared[*]}" ] || export ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0
 	exec nsenter --target "$first" --mount --net --pid --ipc --uts --wdns="$PWD" \
 		setpriv --bounding-set=-sys_boot,-sys_module "$@"
 }
@@ -62,6 +63,13 @@ do_reaper() {
 room_mounts() {
 	local folder
 	mount -t tmpfs -o mode=755 run /run
+	if [ -n "${shared[*]}" ]; then
+		mkdir -p /run/over/etc
+		# A copy that every user can read.
+		install -m 755 "$HOLDFAST_BUILD/tests/adapter_sg.so" /run/over/etc
+		(umask 022 && echo /etc/adapter_sg.so >/run/over/etc/ld.so.preload)
+		ln -s /run/shared /dev/shared
+	fi
 	for folder in /etc /var/lib; do
 		mkdir -p "/run/over$folder/holdfast"
 		mount -t overlay -o "lowerdir=/run/over$folder:$folder" over "$folder"
@@ -112,7 +120,7 @@ room_networks() {
 room_disks() {
 	local disk
 	truncate -s 8M "$NODES"/{lock,data}.disk
-	[ "$lock" = tgtd ] || [ -n "$guard" ] || return 0
+	[ "$lock" = tgtd ] || [ -n "$guard${shared[*]}" ] || return 0
 	detached sh -c 'exec tgtd -f --iscsi portal=0.0.0.0:3260 >/run/tgtd/log 2>&1'
 	patiently tgtadm --lld iscsi --op show --mode target 2>/dev/null
 	for disk in lock data; do
@@ -121,6 +129,16 @@ room_disks() {
 		"$@" --op new --mode target -T "iqn.2026-12.test.holdfast:$disk"
 		"$@" --op new --mode logicalunit --lun 1 -b "$NODES/$disk.disk"
 		"$@" --op bind --mode target -I ALL
+	done
+}
+
+# They are more LUNs of the data disk's target, from 2.
+room_shared() {
+	local disk lun=1
+	for disk in "${shared[@]}"; do
+		truncate -s 512M "$NODES/$disk.shared"
+		mkfs.ext4 -q -b 4096 -e remount-ro -J size=8 -E assume_storage_prezeroed=1 "$NODES/$disk.shared"
+		tgtadm --lld iscsi --tid "${portal[data]}" --op new --mode logicalunit --lun $((lun += 1)) -b "$NODES/$disk.shared"
 	done
 }
 
@@ -135,6 +153,7 @@ do_furnish() {
 	room_mounts
 	room_networks
 	room_disks
+	room_shared
 	mkdir "$NODES/bin"
 	script "$NODES/bin/systemctl" systemctl
 	for node in "${machines[@]}"; do
