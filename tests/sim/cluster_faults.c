@@ -90,6 +90,12 @@ FAULT(all_restart)
 		node_restart(node, world_after(world, (unsigned)world_vary(world, 0, n[0])));
 }
 
+FAULT(retimed)
+{
+	node_restart(&world->nodes[n[0]], world_after(world, 50));
+	world->nodes[n[0]].member_ms = n[1];
+}
+
 FAULT(paused)
 {
 	if (world->nodes[n[0]].daemon)
@@ -196,6 +202,16 @@ FAULT(restored)
 	file_copy(&node->file, &node->backup);
 	node->is_restored = 1;
 	node->is_unchecked = node->file.store != 0;
+}
+
+FAULT(restored_under_heir)
+{
+	struct node *node = &world->nodes[n[0]];
+
+	node_restart(node, world_after(world, n[1]));
+	node->ruined_before = &world->incarnations[world->incarnations_count];
+	file_copy(&node->file, &node->backup);
+	node->is_restored = 1;
 }
 
 /* ---- arbiters ---- */
@@ -327,6 +343,13 @@ FAULT(override)
 								  .declared_off = node_bit(n[1]) });
 }
 
+FAULT(override_two)
+{
+	node_request(&world->nodes[n[0]],
+		     &(struct view_request){ .kind = VIEW_OVERRIDE,
+					     .declared_off = node_bit(n[1]) | node_bit(n[2]) });
+}
+
 FAULT(confirm)
 {
 	world_confirm(world, n[0]);
@@ -378,9 +401,12 @@ const struct fault cluster_faults[] = {
 	{ "arbiter %u is formatted anew", "a", WEATHER_RUIN, arbiter_wiped },
 
 	{ "n%u is backed up", "n", WEATHER_SCRIPTED, backed_up },
+	{ "the daemon of n%u restarts on its backup in %u ms", "", WEATHER_SCRIPTED, restored_under_heir },
+	{ "the daemon of n%u restarts with a timeout of %u ms", "", WEATHER_SCRIPTED, retimed },
 	{ "a client sets k%u to %u bytes", "", WEATHER_SCRIPTED, append },
 	{ "the operator says create on n%u, and that n%u is off", "", WEATHER_SCRIPTED, create_without },
 	{ "the operator overrides on n%u, and says that n%u is off", "", WEATHER_SCRIPTED, override },
+	{ "the operator overrides on n%u, and says that n%u and n%u are off", "", WEATHER_SCRIPTED, override_two },
 	{ "the operator confirms the end of n%u", "", WEATHER_SCRIPTED, confirm },
 	{ 0 },
 };

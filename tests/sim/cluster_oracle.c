@@ -378,7 +378,7 @@ static void leased(struct node *node, const struct view_action *lease)
 {
 	struct cluster_world *world = node->world;
 	const struct incarnation *it = node->daemon;
-	int64_t member_ms = world->script->member_ms;
+	int64_t member_ms = node->member_ms;
 	int64_t lease_ms = 2 * member_ms + sim_earlier(member_ms / 2, 2000);
 
 	if (!it->first_epoch)

@@ -246,7 +246,7 @@ static void node_start(struct node *node)
 		.view = { .self = node->number,
 			  .nodes = (nodes_t)((1u << script->nodes) - 1),
 			  .incarnation = number,
-			  .member_ms = script->member_ms,
+			  .member_ms = node->member_ms,
 			  .auto_start_ms = script->auto_start_ms,
 			  .policy = policy_of(node),
 			  .stop_ms = WORLD_STOP_MS,
@@ -546,6 +546,7 @@ static void world_begin(struct cluster_world *world)
 	EACH_NODE (node, world) {
 		memset(node, 0, offsetof(struct node, file));
 		node->world = world;
+		node->member_ms = script->member_ms;
 		node->number = (unsigned)(node - world->nodes);
 		node->machine.reset_at_ns = node->tick_at = node->gives_up_at = SIM_NEVER;
 		node->starts_at = world_vary(world, 0,
