@@ -344,6 +344,10 @@ static int event_begin(struct dispatch *node, mono_t now)
 		node->beat++;
 		node->beat_at = now;
 		node->send = node->peers;
+		/* While MEMBER_TIMEOUT is being changed, a peer may beat too seldom for ours. */
+		FOR_EACH_NODE (n, node->peers)
+			if (node->channels[n].best == CHANNEL_DEGRADED)
+				node->ask |= node_bit(n);
 	}
 	dispatch_paxos_tick(node);
 	return 1;

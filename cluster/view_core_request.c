@@ -89,6 +89,10 @@ static nodes_t decree_awaits(const struct view_core *core, const struct view_fac
 	FOR_EACH_NODE (n, others)
 		if (core->reports[n].is_proposing || core->reports[n].epoch != core->view.epoch)
 			awaited |= node_bit(n);
+	/* S2: a node that still saves a decision no longer claims, but will go on in that view. */
+	FOR_EACH_NODE (n, others)
+		if (core->reports[n].store.proposers == UINT16_MAX)
+			awaited |= node_bit(n);
 	return awaited | (others & ~facts->heard);
 }
 

@@ -56,7 +56,11 @@ static int is_ahead(const struct store_version *a, const struct store_version *b
 
 void store_core_resume(struct store_core *core, const struct store_version *trusted)
 {
-	if (trusted->identity == core->saved.identity && !is_ahead(trusted, &core->saved))
+	if (trusted->identity != core->saved.identity)
+		return;
+	if (is_ahead(trusted, &core->saved))
+		core->is_rolled_back = 1;
+	else
 		core->is_trusted = 1;
 }
 

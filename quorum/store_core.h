@@ -64,7 +64,8 @@ struct store_core {
 void store_core_init(struct store_core *core, mono_t now, unsigned self,
 		     const struct store_image *image, uint32_t member_ms, uint32_t auto_start_ms);
 
-/* A former incarnation of this boot trusted the store at this version. Unless the file is older, so do we. */
+/* A former incarnation of this boot trusted the store at this version. So do we, unless the file is
+ * older: then it was rolled back, whatever peers have witnessed. */
 void store_core_resume(struct store_core *core, const struct store_version *trusted);
 
 /* This view is decided. One that is not newer changes nothing. */

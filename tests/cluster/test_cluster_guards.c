@@ -137,6 +137,24 @@ static void word_on_an_earlier_view_is_refused(void **state)
 	assert_int_equal(takeover_core_operator(&core, start, 5, 3), 0);
 }
 
+/* Of two lost nodes, only the first is answered. Time must not prove the data of the other. */
+static void unreserved_counts_for_its_request_only(void **state)
+{
+	struct takeover_core core;
+	struct takeover_out out;
+	struct view view = pair;
+
+	(void)state;
+	view.lost = node_bit(3) | node_bit(4);
+	takeover_core_init(&core, &(struct takeover_config){ .can_reserve = 1 }, 2000);
+	takeover_core_view(&core, start, &view, 1);
+	takeover_core_step(&core, start, 1, &out);
+	takeover_core_unreserved(&core, core.cases[3].devices[TAKEOVER_RESERVATION].token);
+	takeover_core_step(&core, mono_add_ms(start, 1000), 1, &out);
+	assert_int_equal(core.cases[3].proven, TAKEOVER_ALL);
+	assert_int_equal(core.cases[4].proven, TAKEOVER_ADDRESSES | TAKEOVER_PROCESSES);
+}
+
 static void chunk_give(struct log_core *core, uint64_t after, uint32_t index, uint64_t whole_at)
 {
 	uint8_t data[LOG_ENTRY_HEAD_BYTES];
@@ -174,6 +192,7 @@ int main(void)
 		cmocka_unit_test(declared_off_counts_in_its_view_only),
 		cmocka_unit_test(late_chunk_makes_no_copy_whole),
 		cmocka_unit_test(word_on_an_earlier_view_is_refused),
+		cmocka_unit_test(unreserved_counts_for_its_request_only),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

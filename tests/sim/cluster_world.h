@@ -96,7 +96,7 @@ struct node {
 	struct view view; /* as told */
 	/* Faults. */
 	int64_t unfed_until, held_until, full_until, slow_until, slow_ns, blind_until;
-	unsigned member_ms; /* of its next daemon */
+	unsigned member_ms;	/* of its next daemon */
 	unsigned fuse, fuse_ms; /* after so many effects it crashes, or is isolated */
 	int fuse_crashes;
 	int is_saving, is_restored;
