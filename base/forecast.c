@@ -58,6 +58,24 @@ static int64_t drained_ms(const struct cluster_conf *conf, int64_t ms)
 	return timing_stretch_ms(ms + conf->drain_ms, conf->drift_ppm);
 }
 
+/* `is_needed`: the lost nodes got no lease without the one that proves. */
+static void lifetime_add(struct forecast *forecast, const struct cluster_conf *conf, int is_needed)
+{
+	const int64_t ms = timing_stretch_ms(timing_address_bound_ms(conf->member_ms),
+					     conf->drift_ppm);
+	struct forecast_proof *it = &forecast->proofs[FORECAST_LIFETIME];
+	const int64_t soonest_ms = forecast->detect.least_ms + forecast->decide.least_ms;
+	const int64_t latest_ms = forecast->detect.most_ms + forecast->decide.most_ms;
+
+	it->prove = (struct forecast_span){ ms, ms };
+	if (is_needed)
+		it->prove = (struct forecast_span){ ms > latest_ms ? ms - latest_ms : 0,
+						    ms - soonest_ms };
+	/* The later the decision, the less is left to wait. */
+	it->total.least_ms += it->prove.most_ms;
+	it->total.most_ms += it->prove.least_ms;
+}
+
 void forecast_make(struct forecast *forecast, const struct cluster_conf *conf,
 		   const struct forecast_failure *failure)
 {
@@ -95,6 +113,9 @@ void forecast_make(struct forecast *forecast, const struct cluster_conf *conf,
 		.is_possible = latest_ms > 0,
 		.prove = { drained_ms(conf, soonest_ms), drained_ms(conf, latest_ms) }
 	};
+	proofs[FORECAST_LIFETIME] = (struct forecast_proof){
+		"lifetime", "addresses", .is_possible = conf->policy != CLUSTER_FREEZE
+	};
 	for (struct forecast_proof *it = proofs; it < proofs + FORECAST_METHODS; it++) {
 		it->is_possible &= forecast->goes_on && lost.nodes > 0;
 		it->total.least_ms = forecast->detect.least_ms + forecast->decide.least_ms +
@@ -102,4 +123,5 @@ void forecast_make(struct forecast *forecast, const struct cluster_conf *conf,
 		it->total.most_ms = forecast->detect.most_ms + forecast->decide.most_ms +
 				    it->prove.most_ms + forecast->start.most_ms;
 	}
+	lifetime_add(forecast, conf, side.nodes == 1);
 }

@@ -12,6 +12,7 @@
  *             better one has stopped. A claim has a budget of M.
  *  3. prove   By reservation: the time of the disks. By power: the time of the device, and the drain.
  *             By watchdog: L + STOP_TIMEOUT + W + g and the drain, stretched by the drift.
+ *             By lifetime: A + K. Where one node is left with half of the votes, that runs beside steps 1 and 2.
  *  4. start   The proof is written to the log of every member. That has a budget of M too.
  *
  * The least holds for stores that take no time, the most for stores that use up their budgets. The time of
@@ -40,15 +41,21 @@ enum forecast_rule {
 	FORECAST_MINORITY,
 };
 
-enum forecast_method { FORECAST_RESERVATION, FORECAST_POWER, FORECAST_WATCHDOG, FORECAST_METHODS };
+enum forecast_method {
+	FORECAST_RESERVATION,
+	FORECAST_POWER,
+	FORECAST_WATCHDOG,
+	FORECAST_LIFETIME,
+	FORECAST_METHODS
+};
 
 struct forecast_span {
 	int64_t least_ms, most_ms;
 };
 
 struct forecast_proof {
-	const char *method; /* "reservation", "power", "watchdog" */
-	const char *proves; /* "data", "all", "all but guarded data" */
+	const char *method; /* "reservation", "power", "watchdog", "lifetime" */
+	const char *proves; /* "data", "all", "all but guarded data", "addresses" */
 	int is_possible;    /* the side goes on, and has this means against all that it has lost */
 	struct forecast_span prove, total;
 };

@@ -18,6 +18,24 @@
  * A link that fails one way leaves less to the node that still hears; the other has all of it.
  * No safety rests on this. A decision that takes longer costs the lease, and the node stops.
  *
+ * ---- Claim: the floating addresses of a node are gone at s + A + K ----
+ *
+ * s  the moment that its last lease counts from
+ * A  M + 3H, and at least a little more than the kernel's shortest lifetime, which is a second
+ * K  how late the kernel drops an address with that lifetime
+ *
+ *  1. clusterd gives an address no lifetime that ends after s + A. If it still runs then, it removes the address.
+ *  2. Else the kernel does. It puts its timer off by up to 250 ms, to a whole second, and the timer is up to
+ *     80 ms coarse. With 20 ms for the system call, that is K. tests/bench/lifetime.sh measures it.
+ *  3. Longer lifetimes have timers that are an eighth coarse. They may also end at different moments, and the kernel
+ *     rests a second after each look. So they are cut short by both.
+ *
+ * Step 2 has a premise: no other address of that machine changes during the last second. That would make the kernel
+ * look, and rest. So the next owner also asks the LAN, and waits while the old one answers (docs/addresses.md).
+ *
+ * The survivor of two keeps its addresses until t - H + A, by the first claim. That is H after its claim has begun.
+ * After a slower decision they are away until the next lease. Their connections outlast that.
+ *
  * Pure: no I/O, no clock, no allocation.
  */
 #ifndef HOLDFAST_TIMING_CLUSTER_H
@@ -29,6 +47,9 @@ enum {
 	TIMING_MEMBER_MIN_MS = 100,
 	TIMING_MEMBER_DEFAULT_MS = 2000,
 	TIMING_MEMBER_MAX_MS = 300000,
+	TIMING_ADDRESS_MIN_MS = 1075,
+	TIMING_ADDRESS_LATE_MS = 350,  /* K */
+	TIMING_ADDRESS_REST_MS = 1100, /* of step 3, with its timer */
 };
 
 /* H */
@@ -41,6 +62,34 @@ static inline uint32_t timing_beat_ms(uint32_t member_ms)
 static inline uint32_t timing_lease_ms(uint32_t member_ms)
 {
 	return 2 * member_ms + 2 * timing_beat_ms(member_ms);
+}
+
+/* A */
+static inline uint32_t timing_address_ms(uint32_t member_ms)
+{
+	uint32_t ms = member_ms + 3 * timing_beat_ms(member_ms);
+
+	return ms > TIMING_ADDRESS_MIN_MS ? ms : TIMING_ADDRESS_MIN_MS;
+}
+
+/* A + K */
+static inline uint32_t timing_address_bound_ms(uint32_t member_ms)
+{
+	return timing_address_ms(member_ms) + TIMING_ADDRESS_LATE_MS;
+}
+
+/* The lifetime for an address, so long before s + A; 0: none fits. */
+static inline uint32_t timing_address_lifetime_s(int64_t left_ms)
+{
+	int64_t seconds = (left_ms + TIMING_ADDRESS_LATE_MS - TIMING_ADDRESS_REST_MS) / 1125;
+
+	return seconds > 1 ? (uint32_t)seconds : left_ms >= 1000;
+}
+
+/* A lease may be H old when it comes. Where that leaves too little, heartbeats ask for an answer at once. */
+static inline int timing_address_needs_replies(uint32_t member_ms)
+{
+	return timing_address_ms(member_ms) < 1000 + 2 * timing_beat_ms(member_ms);
 }
 
 /* While a view changes, a question without an answer is repeated as often as this. */

@@ -343,6 +343,9 @@ static int event_begin(struct dispatch *node, mono_t now)
 	if (mono_reached(now, mono_add_ms(node->beat_at, beat_ms(node)))) {
 		node->beat++;
 		node->beat_at = now;
+		if (node->has_addresses &&
+		    timing_address_needs_replies(node->views.config.member_ms))
+			node->ask = node->peers;
 		node->send = node->peers;
 		/* While MEMBER_TIMEOUT is being changed, a peer may beat too seldom for ours. */
 		FOR_EACH_NODE (n, node->peers)
@@ -448,6 +451,7 @@ int dispatch_receive(struct dispatch *node, mono_t now, unsigned from, unsigned 
 		return RC_CONFIG;
 	if (rc || !event_begin(node, now))
 		return rc;
+	takeover_core_heard(&node->takeover, now, from);
 	verdict = channel_step(node, from, channel, &message.head);
 	if (verdict != CHANNEL_IGNORE)
 		message_take(node, from, &message, verdict == CHANNEL_NEWEST);

@@ -101,6 +101,7 @@ struct dispatch {
 	int woke_late, has_ended;
 	nodes_t awaited, diverged; /* as told */
 	nodes_t stalled;
+	int has_addresses; /* the caller sets it; see timing_address_needs_replies() */
 	/* Messages. */
 	uint64_t serial;
 	uint32_t beat;

@@ -47,6 +47,9 @@ static void case_open(struct takeover_core *core, mono_t now, const struct view 
 	const struct takeover_config *config = &core->config;
 	struct takeover_case *it = &core->cases[node];
 	int cuts_power = nodes_have(config->has_power & ~view->members, node);
+	int was_needed = node != view->coordinator && view->epoch == core->epoch + 1 &&
+			 nodes_have(core->needed, view->coordinator);
+	mono_t leased_by = was_needed ? core->heard_at[node] : now;
 
 	*it = (struct takeover_case){ .spare = view->incarnations[node] };
 	it->is_inherited = nodes_have(core->targets, node);
@@ -54,7 +57,8 @@ static void case_open(struct takeover_core *core, mono_t now, const struct view 
 				    config->request_ms);
 	for (unsigned means = 0; means < TAKEOVER_MEANS; means++)
 		it->proves_at[means] = MONO_NEVER;
-	it->proves_at[TAKEOVER_LIFETIME] = surely_after(core, now, view->bounds.address_ms, 0);
+	it->proves_at[TAKEOVER_LIFETIME] = surely_after(core, leased_by, view->bounds.address_ms,
+							0);
 	it->proves_at[TAKEOVER_WATCHDOG] = surely_after(core, now, view->bounds.reset_ms,
 							config->drain_ms);
 	it->devices[TAKEOVER_RESERVATION].ask_at = config->can_reserve ? now : MONO_NEVER;
@@ -67,15 +71,26 @@ void takeover_core_view(struct takeover_core *core, mono_t now, const struct vie
 	/* A coordinator has proposed its view, so it knew the one before: it has missed no loss. */
 	nodes_t open = core->lost;
 
-	core->epoch = view->epoch;
 	core->lost = is_coordinator ? view->lost : 0;
 	core->ended = 0;
 	FOR_EACH_NODE (n, core->lost)
 		if (!nodes_have(open, n) || core->cases[n].spare != view->incarnations[n])
 			case_open(core, now, view, n);
+	core->epoch = view->epoch;
+	core->needed = 0;
+	for (unsigned n = 1; n <= VIEW_NODES_MAX; n++) {
+		core->heard_at[n] = now;
+		if (!view_is_quorum(view, view->replicas & ~node_bit(n), 0))
+			core->needed |= node_bit(n);
+	}
 	core->targets = view->lost;
 	if (!core->config.can_reserve)
 		core->targets &= core->config.has_power & ~view->members;
+}
+
+void takeover_core_heard(struct takeover_core *core, mono_t now, unsigned node)
+{
+	core->heard_at[node] = now;
 }
 
 static void device_failed(const struct takeover_core *core, mono_t now,

@@ -9,7 +9,7 @@
  *
  *	means		proves			when
  *	reservation	data			the keys are ejected, and that was read back
- *	lifetime	addresses		bounds.address_ms after the view was learned
+ *	lifetime	addresses		bounds.address_ms after its last lease can have begun
  *	watchdog	all; not data on disks	bounds.reset_ms and the drain after it was learned
  *			that can reserve
  *	power		all			the drain after "off" was read back (S1)
@@ -17,6 +17,12 @@
  *
  * Time counts from when this node learned the view. No lease of the lost incarnation counts from a
  * later moment; view_core.h proves that. What fails is asked again for ever, after pauses that double.
+ *
+ * Addresses count from an earlier moment if no quorum of the former view e can do without us, as with two nodes:
+ * from when we last heard the lost node, or learned e, whichever is later.
+ *  1. A lease in e counts from a moment that we have echoed. So we have heard a message that was sent at that moment.
+ *  2. What a former incarnation of ours has heard, it heard before we learned e.
+ *  3. A lease in an earlier view counts from before anybody learned e.
  *
  * A proof says that the old owner has ended, not who the new one is. A coordinator may have been deposed
  * and not know it yet. So whoever acts on a proof commits that to the log first.
@@ -110,6 +116,8 @@ struct takeover_core {
 	nodes_t lost;
 	nodes_t targets; /* the coordinator of the view, whoever it is, may ask devices about these */
 	nodes_t ended; /* all is proven, and no request is under way that could hit it on its return */
+	nodes_t needed;		     /* in the view nobody gets a lease without each of these */
+	mono_t heard_at[VIEW_SLOTS]; /* or when the view was learned, if that is later */
 	struct takeover_case cases[VIEW_SLOTS];
 };
 
@@ -119,6 +127,9 @@ void takeover_core_init(struct takeover_core *core, const struct takeover_config
 /* A view was learned. */
 void takeover_core_view(struct takeover_core *core, mono_t now, const struct view *view,
 			int is_coordinator);
+
+/* A message has come that may be echoed, whether or not it counts as an answer. */
+void takeover_core_heard(struct takeover_core *core, mono_t now, unsigned node);
 
 /* A device has answered. Only PROOF_PROVEN counts. */
 void takeover_core_answer(struct takeover_core *core, mono_t now, uint64_t token,

@@ -88,8 +88,7 @@ static struct view_bounds bounds_of(const struct view_config *config)
 		return bounds;
 	if (config->watchdog_ms)
 		bounds.reset_ms = timing_reset_bound_ms(stopped_ms, config->watchdog_ms);
-	if (config->address_slack_ms)
-		bounds.address_ms = stopped_ms + config->address_slack_ms;
+	bounds.address_ms = timing_address_bound_ms(config->member_ms);
 	return bounds;
 }
 
@@ -144,6 +143,12 @@ static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
 	action->stop_by = config->policy == VIEW_FREEZE
 				  ? MONO_NEVER
 				  : mono_add_ms(core->lease_until, grace_ms(config));
+	action->addresses_until = config->policy == VIEW_FREEZE
+					  ? MONO_NEVER
+					  : mono_add_ms(
+						    core->lease_until,
+						    (int64_t)timing_address_ms(config->member_ms) -
+							    timing_lease_ms(config->member_ms));
 }
 
 /* ---- what the reports say ---- */
@@ -323,8 +328,7 @@ void view_core_init(struct view_core *core, mono_t now, const struct view_config
 	assert(config->self <= VIEW_NODES_MAX && nodes_have(config->nodes, config->self));
 	assert(config->member_ms >= TIMING_MEMBER_MIN_MS &&
 	       config->member_ms <= TIMING_MEMBER_MAX_MS);
-	assert(config->stop_ms <= RECORD_TIMEOUT_MAX_MS &&
-	       config->address_slack_ms <= RECORD_TIMEOUT_MAX_MS);
+	assert(config->stop_ms <= RECORD_TIMEOUT_MAX_MS);
 	*core = (struct view_core){ .config = *config,
 				    .patient_until = mono_add_ms(now, config->member_ms),
 				    .lease_until = now,

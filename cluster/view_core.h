@@ -54,8 +54,7 @@ struct view_config {
 	uint32_t auto_start_ms; /* AUTO_START_TIMEOUT; 0: for ever */
 	enum view_policy policy;
 	uint32_t stop_ms;
-	uint32_t watchdog_ms;	   /* W, as read back; 0: no verified watchdog */
-	uint32_t address_slack_ms; /* addresses expire at most so long after stop_by; 0: never */
+	uint32_t watchdog_ms;	       /* W, as read back; 0: no verified watchdog */
 	struct view_settings settings; /* of a first view */
 };
 
@@ -118,6 +117,7 @@ struct view_action {
 	enum view_action_kind kind;
 	nodes_t nodes;
 	mono_t until, stop_by;
+	mono_t addresses_until; /* LEASE: no lifetime of an address may reach beyond it */
 	enum view_outcome outcome;
 };
 

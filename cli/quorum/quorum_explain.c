@@ -199,7 +199,8 @@ static unsigned splits_show(struct admin *admin)
 static int explain(struct admin *admin)
 {
 	static const char *const headings[COLUMNS] = { "FAILS",	      "GOES ON", "RULE",
-						       "RESERVATION", "POWER",	 "WATCHDOG" };
+						       "RESERVATION", "POWER",	 "WATCHDOG",
+						       "LIFETIME" };
 	const char *path = admin->cli->args_count ? admin->cli->args[0] : NULL;
 	struct output *out = &admin->out;
 	unsigned left_out;

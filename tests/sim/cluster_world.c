@@ -9,6 +9,7 @@
 
 #include "base/rc.h"
 #include "base/timing.h"
+#include "base/timing_cluster.h"
 
 int64_t world_vary(const struct cluster_world *world, int64_t least_ns, int64_t most_ns)
 {
@@ -134,7 +135,7 @@ static unsigned watchdog_of(const struct node *node)
 	return node->number == script->odd_node ? script->odd_watchdog_ms : script->watchdog_ms;
 }
 
-static void lease_take(struct node *node, mono_t stop_by)
+static void lease_take(struct node *node, mono_t stop_by, mono_t addresses_until)
 {
 	struct incarnation *it = node->daemon;
 	uint32_t watchdog_ms = watchdog_of(node);
@@ -143,8 +144,8 @@ static void lease_take(struct node *node, mono_t stop_by)
 	it->runs_until = SIM_NEVER;
 	if (!it->is_ejected)
 		it->writes_until = SIM_NEVER;
-	it->addresses_until = sim_clock_reaches(&node->machine,
-						mono_add_ms(stop_by, WORLD_ADDRESS_SLACK_MS));
+	it->addresses_until = sim_clock_reaches(
+		&node->machine, mono_add_ms(addresses_until, TIMING_ADDRESS_LATE_MS));
 	/* Half of the watchdogs are as late as they may be, the others as early. */
 	if (it->number & 1 || !node->world->script->seed)
 		stop_by = mono_add_ms(stop_by, watchdog_ms + TIMING_GRAIN_MIN_MS);
@@ -158,7 +159,7 @@ static void membership_obey(struct node *node, const struct view_action *action)
 	int64_t now = world->sim.now_ns;
 
 	if (action->kind == VIEW_LEASE) {
-		lease_take(node, action->stop_by);
+		lease_take(node, action->stop_by, action->addresses_until);
 	} else if (action->kind == VIEW_NO_QUORUM) {
 		node->is_quorate = 0;
 		oracle_harm(node, "loses its quorum");
@@ -250,8 +251,7 @@ static void node_start(struct node *node)
 			  .auto_start_ms = script->auto_start_ms,
 			  .policy = policy_of(node),
 			  .stop_ms = WORLD_STOP_MS,
-			  .watchdog_ms = watchdog_of(node),
-			  .address_slack_ms = WORLD_ADDRESS_SLACK_MS },
+			  .watchdog_ms = watchdog_of(node) },
 		.takeover = { .can_reserve = (int)script->reservations,
 			      .has_power = script->power ? UINT16_MAX : 0,
 			      .drain_ms = WORLD_DRAIN_MS,
