@@ -132,6 +132,7 @@ endef
 $(eval $(call library,base,base,,))
 $(eval $(call library,host,host,base,libuv))
 $(eval $(call library,rpc,host/rpc,host base,jansson libuv))
+$(eval $(call library,net,host/net,host base,libmnl))
 $(eval $(call library,stream,host/stream,base,libuv libsodium))
 $(eval $(call library,disk,host/disk,host base,libuv -lsgutils2))
 $(eval $(call library,sdk,fence-agents/sdk,host base,jansson))
@@ -147,7 +148,7 @@ $(eval $(call library,lockdclient,lockd/client,rpc host base,jansson))
 $(eval $(call library,cluster,cluster,quorum lockdclient host base,jansson libuv))
 $(eval $(call library,clusterclient,cluster/client,rpc host base,jansson))
 $(eval $(call library,failover,failover,base,))
-$(eval $(call library,keeperclient,failover/client,failover host base,jansson libuv))
+$(eval $(call library,keeperclient,failover/client,failover clusterclient net host base,jansson libuv))
 $(eval $(call library,watch,watchdog/client,,))
 
 # The SDK as the outside sees it (see below): one archive that needs no other.
@@ -157,8 +158,8 @@ PACKAGES_holdfast-agent := jansson
 $(eval $(call program,holdfast-iscsi,host/disk/iscsi,host base,libiscsi))
 $(B)/lib/libdisk.a: | $(B)/bin/holdfast-iscsi
 
-CLUSTERD_FOLDERS := $(patsubst %,cluster/%,daemon channels stores remote events)
-$(eval $(call program,clusterd,$(CLUSTERD_FOLDERS),cluster clusterclient fencer lockdclient diskhb watch stream rpc host base,jansson libuv libsodium))
+CLUSTERD_FOLDERS := $(patsubst %,cluster/%,daemon channels stores remote events addresses)
+$(eval $(call program,clusterd,$(CLUSTERD_FOLDERS),cluster clusterclient fencer lockdclient diskhb watch net stream rpc host base,jansson libuv libsodium))
 $(eval $(call program,holdfast-power,cluster/power,fencer host base,libuv))
 $(eval $(call program,holdfast-etcd,quorum/etcd,quorum host base,jansson libcurl libsodium))
 $(eval $(call program,holdfast-users,host/rpc/users,,libuv))

@@ -2,7 +2,7 @@
  *
  * channels.h - the parts of clusterd that carry messages between nodes, and their keys.
  *
- * Callers: cluster/remote, and the files of this folder.
+ * Callers: cluster/remote, cluster/addresses, and the files of this folder.
  *
  *	node --> packet_io.c (seals, judges, counts) --> udp_io.c, serial_io.c
  *	              `-- ring_io.c (keys)
@@ -17,6 +17,9 @@
 
 /* The keys in force, once the part "ring" has begun. A rotation changes them between two turns of the loop. */
 const struct ring *clusterd_ring(void);
+
+/* Has this interface polling targets, and reaches neither one of them nor a peer? */
+int interface_is_unanswered(const char *name);
 
 /* ---- within this folder ---- */
 

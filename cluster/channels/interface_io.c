@@ -3,7 +3,7 @@
  * interface_io.c - the part that answers "is it my network card, or is everyone gone?"; see docs/channels.md.
  *
  * For each address of this node it looks at the carrier, at the peers, and at the polling targets. Anybody can
- * forge an echo, so the answer is for humans: no view depends on it.
+ * forge an echo, so the answer is for humans and monitored subnets: no view depends on it.
  */
 #include <errno.h>
 #include <ifaddrs.h>
@@ -14,13 +14,14 @@
 #include "cluster/channels/channels.h"
 #include "cluster/channels/echo_wire.h"
 #include "host/machine.h"
+#include "host/net/floating_io.h"
 
 enum {
 	POLLS_MISSED = 3, /* then a target is silent */
 	READS_IN_A_TICK = 256,
 };
 
-enum verdict { UNTOLD, WORKS, NO_DEVICE, NO_CARRIER, NO_ANSWER, PEERS_GONE, CANNOT_TELL };
+enum verdict { UNTOLD, WORKS, NO_DEVICE, NO_CARRIER, DISABLED, NO_ANSWER, PEERS_GONE, CANNOT_TELL };
 
 static const struct {
 	const char *state, *why;
@@ -29,6 +30,7 @@ static const struct {
 	[WORKS] = { "up", "works" },
 	[NO_DEVICE] = { "down", "does not exist: the fault is on this node" },
 	[NO_CARRIER] = { "down", "has no carrier: check its card, its cable and its switch" },
+	[DISABLED] = { "down", "is disabled: cmmodnet -e enables it" },
 	[NO_ANSWER] = { "down",
 			"reaches no peer and no polling target: the fault is on this side" },
 	[PEERS_GONE] = { "up", "reaches a polling target but no peer: the fault is on their side" },
@@ -120,6 +122,8 @@ static enum verdict judge(const struct clusterd *daemon, const struct interface 
 		return NO_DEVICE;
 	if (!(device.ifr_flags & IFF_RUNNING))
 		return NO_CARRIER;
+	if (it->name[0] && floating_is_disabled(daemon->socket, it->name))
+		return DISABLED;
 	for (unsigned n = 1; expects_peers && n <= CLUSTER_NODES_MAX; n++)
 		if (daemon->node.channels[n].channels[channel].state != CHANNEL_DOWN)
 			return WORKS;
@@ -174,6 +178,15 @@ static void tick(struct clusterd *daemon, mono_t now)
 		if (it->fd >= 0 && is_due)
 			targets_ask(it);
 	}
+}
+
+int interface_is_unanswered(const char *name)
+{
+	for (unsigned i = 0; i < polling.count; i++)
+		if (polling.interfaces[i].verdict == NO_ANSWER &&
+		    strcmp(polling.interfaces[i].name, name) == 0)
+			return 1;
+	return 0;
 }
 
 /* ---- the beginning ---- */

@@ -174,6 +174,9 @@ void node_fence_unreserved(struct clusterd *daemon, const struct takeover_action
 /* These peers seem not to write to the lock disk any more. */
 void node_stalled(struct clusterd *daemon, nodes_t stalled);
 
+/* See dispatch.has_addresses. */
+void node_has_addresses(struct clusterd *daemon, int has_addresses);
+
 /* ---- dependants (lease_io.c) ---- */
 
 /* Something under this name is about to rest on the lease, until lease_detach(). That outlives the process: whoever

@@ -25,6 +25,8 @@
 	X(netstore)	/* stores/netstore_io.c */ \
 	X(disk_channel)	/* channels/disk_channel_io.c */ \
 	X(interface)	/* channels/interface_io.c */ \
+	X(addresses)	/* addresses/addresses_io.c */ \
+	X(connections)	/* addresses/connections_io.c */ \
 	X(remote)	/* remote/remote_io.c */ \
 	X(power)	/* daemon/power_io.c */ \
 	X(locks)	/* daemon/locks_io.c */ \

@@ -352,6 +352,11 @@ void node_stalled(struct clusterd *daemon, nodes_t stalled)
 		dispatch_stalled(&daemon->node, clock_now(), stalled);
 }
 
+void node_has_addresses(struct clusterd *daemon, int has_addresses)
+{
+	daemon->node.has_addresses = has_addresses;
+}
+
 void node_arbiter_done(struct clusterd *daemon, uint64_t identity, int rc,
 		       const struct paxos_block *blocks)
 {

@@ -19,7 +19,8 @@ static void thread_run(void *arg)
 	struct errands *errands = arg;
 
 	/* Both concern this thread alone, and the programs that it starts. */
-	sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){ 0 });
+	if (!errands->keeps_priority)
+		sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){ 0 });
 	prctl(PR_SET_IO_FLUSHER, 0, 0, 0, 0);
 	for (;;) {
 		struct errand *errand;
@@ -63,8 +64,7 @@ int errands_begin(struct errands *errands, uv_loop_t *loop, struct err *err)
 		rc = uv_poll_start(&errands->news, UV_READABLE, news_take);
 	if (rc == 0)
 		rc = uv_thread_create_ex(&thread, &options, thread_run, errands);
-	return rc ? err_set(err, RC_INTERNAL,
-			    "raise TasksMax= or LimitMEMLOCK=", "a thread for events: %s",
+	return rc ? err_set(err, RC_INTERNAL, "raise TasksMax= or LimitMEMLOCK=", "a thread: %s",
 			    uv_strerror(rc))
 		  : 0;
 }

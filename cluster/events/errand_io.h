@@ -2,7 +2,8 @@
  *
  * errand_io.h - work that may wait, done in order by a thread of ordinary priority.
  *
- * Callers: the files of this folder. The thread is not one of libuv's, so what hangs here holds up no store.
+ * Callers: the files of this folder and of cluster/addresses.
+ * The thread is not one of libuv's, so what hangs here holds up no store.
  * Ownership: a queue lives as long as the process. An errand is the queue's from errand_add() until its `done`.
  */
 #ifndef HOLDFAST_ERRAND_IO_H
@@ -23,6 +24,7 @@ struct errand {
 
 /* A ring without a lock: the loop never waits for a thread of lower priority. */
 struct errands {
+	int keeps_priority; /* the thread has that of the loop instead */
 	struct errand *ring[ERRANDS_MAX];
 	unsigned added, finished;
 	atomic_uint worked;

@@ -1,0 +1,316 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * addresses_io.c - the part that ties floating addresses to the lease, and tells of subnets; see addresses.h.
+ *
+ * All addresses together are one dependant of the lease. So the node neither leaves nor begins anew while it has one.
+ */
+#include "cluster/addresses/addresses.h"
+
+#include <stdlib.h>
+
+#include "cluster/channels/channels.h"
+#include "cluster/daemon/memory_io.h"
+#include "cluster/events/errand_io.h"
+#include "host/json.h"
+
+#define DEPENDANT "addresses"
+
+enum { QUESTIONS_MAX = 64 };
+
+/* A request that the next round answers. */
+struct question {
+	struct rpc_call *call; /* NULL: free */
+	struct ip ip;	       /* none: it is about subnets */
+	int is_in_round;
+};
+
+static struct {
+	struct clusterd *daemon;
+	struct errands errands;
+	struct errand errand;
+	uv_timer_t timer;
+	struct round round;
+	int is_due, announces;
+	struct question questions[QUESTIONS_MAX];
+} part;
+
+#define FOR_EACH_HELD(it)                                                                          \
+	for (struct held *it = part.round.held; it && it < part.round.held + part.round.count; it++)
+
+#define FOR_EACH_QUESTION(it)                                                                      \
+	for (struct question *it = part.questions; it < part.questions + QUESTIONS_MAX; it++)      \
+		if (it->call)
+
+/* ---- the list, between two rounds ---- */
+
+static struct held *held_find(const struct ip *ip)
+{
+	FOR_EACH_HELD (it)
+		if (ip_same(&it->address.ip, ip))
+			return it;
+	return NULL;
+}
+
+static void held_forget(struct held *it)
+{
+	*it = part.round.held[--part.round.count];
+}
+
+/* Do as the file of this address says. */
+static void held_load(const struct ip *ip)
+{
+	struct round *round = &part.round;
+	struct held *it = held_find(ip);
+	struct floating address;
+
+	if (floating_load(round->home, ip, &address)) {
+		if (it)
+			held_forget(it);
+		return;
+	}
+	if (!it) {
+		struct held *all = reallocarray(round->held, round->count + 1, sizeof *all);
+
+		if (!all)
+			return;
+		round->held = all;
+		it = &all[round->count++];
+		*it = (struct held){ .side = FLOATING_SIDES };
+	}
+	it->address = address;
+	address_core_doubt(&it->core);
+}
+
+/* ---- answers ---- */
+
+static int subnet_is_up(const char *text)
+{
+	const struct round *round = &part.round;
+	const struct netlink_address *own;
+	struct ip ip;
+
+	if (!text || ip_read(&ip, text))
+		return 0;
+	own = floating_subnet(round->addresses, round->subnets_count, &ip);
+	if (own && round->subnets[own - round->addresses].has_link)
+		return !interface_is_unanswered(round->subnets[own - round->addresses].interface);
+	FOR_EACH_HELD (it)
+		if (it->lan.has_link && it->address.interfaces[FLOATING_STANDBY][0] &&
+		    ip_contains(&it->address.ip, &ip))
+			return 1;
+	return 0;
+}
+
+static json_t *subnets_answer(const json_t *request, struct err *err)
+{
+	const json_t *subnets = json_object_get(request, "subnets");
+	json_t *up;
+
+	if (part.round.subnets_rc) {
+		err_set(err, RC_BUSY, "try again", "subnets: %s", strerror(-part.round.subnets_rc));
+		return NULL;
+	}
+	up = json_array();
+	for (size_t i = 0; i < json_array_size(subnets); i++)
+		json_array_append_new(up, json_boolean(subnet_is_up(
+						  json_string_value(json_array_get(subnets, i)))));
+	return json_pack("{s:o}", "up", up);
+}
+
+static void question_answer(struct question *question)
+{
+	const struct held *it = held_find(&question->ip);
+	struct err err = { 0 };
+
+	if (!question->ip.size)
+		clusterd_call_end(&question->call, subnets_answer(question->call->request, &err),
+				  &err);
+	else
+		clusterd_call_end(&question->call,
+				  json_pack("{s:b}", "held",
+					    it && !it->core.is_doubted && !it->core.is_removed),
+				  it ? &it->why : NULL);
+}
+
+/* One event of each kind stands for all addresses of a round. */
+static void changes_tell(void)
+{
+	const struct held *moved = NULL, *refused = NULL;
+
+	FOR_EACH_HELD (it) {
+		if (it->is_told_standby != (it->side == FLOATING_STANDBY))
+			moved = it;
+		if (it->why.rc && !it->is_told_refused)
+			refused = it;
+		it->is_told_standby = it->side == FLOATING_STANDBY;
+		it->is_told_refused = it->why.rc != 0;
+	}
+	if (refused)
+		clusterd_alarm(part.daemon, "address", &refused->why);
+	if (moved)
+		clusterd_event(part.daemon, "interface",
+			       moved->is_told_standby ? DAEMON_WARN : DAEMON_INFO,
+			       json_pack("{s:s, s:s}", "interface",
+					 moved->address.interfaces[moved->side], "state",
+					 moved->lan.has_link ? "up" : "down"),
+			       "%s takes the floating addresses of %s",
+			       moved->address.interfaces[moved->side],
+			       moved->address.interfaces[!moved->side]);
+}
+
+/* ---- rounds ---- */
+
+/* Whoever has asked for an address gives it up in his own order. What is left when they have all stopped has no owner. */
+static int is_last_to_stop(const struct clusterd *daemon)
+{
+	for (size_t i = 0; i < LEASE_DEPENDANTS_MAX; i++) {
+		const char *name = daemon->memory->lease.names[i];
+
+		if (*name && strcmp(name, DEPENDANT) != 0)
+			return 0;
+	}
+	return daemon->lease.stop != NULL;
+}
+
+static void round_begin(uv_timer_t *timer)
+{
+	struct clusterd *daemon = part.daemon;
+	struct round *round = &part.round;
+	struct err err;
+
+	(void)timer;
+	round->wants_subnets = 0;
+	FOR_EACH_QUESTION (it) {
+		it->is_in_round = 1;
+		if (!it->ip.size)
+			round->wants_subnets = 1;
+		else if (held_find(&it->ip) ||
+			 (daemon->lease.is_held && lease_attach(daemon, DEPENDANT, &err) == 0))
+			held_load(&it->ip);
+	}
+	if (part.announces)
+		FOR_EACH_HELD (it)
+			address_core_announce(&it->core);
+	round->until = daemon->lease.since ? daemon->memory->addresses_until : (mono_t){ 0 };
+	round->drops_all = is_last_to_stop(daemon);
+	part.is_due = part.announces = 0;
+	errand_add(&part.errands, &part.errand);
+}
+
+static void round_ask(void)
+{
+	part.is_due = 1;
+	if (!errands_open(&part.errands))
+		uv_timer_start(&part.timer, round_begin, 0, 0);
+}
+
+static void round_work(struct errand *errand)
+{
+	(void)errand;
+	round_run(&part.round);
+}
+
+static void round_done(struct errand *errand)
+{
+	struct round *round = &part.round;
+
+	(void)errand;
+	for (size_t i = round->count; i-- > 0;) {
+		if (!round->held[i].is_dropped)
+			continue;
+		floating_forget(round->home, &round->held[i].address.ip);
+		held_forget(&round->held[i]);
+	}
+	if (!round->count)
+		lease_detach(part.daemon, DEPENDANT);
+	node_has_addresses(part.daemon, round->count > 0);
+	changes_tell();
+	connections_follow(round);
+	FOR_EACH_QUESTION (it)
+		if (it->is_in_round)
+			question_answer(it);
+	if (round->count || part.is_due)
+		uv_timer_start(&part.timer, round_begin, part.is_due ? 0 : ADDRESS_STEP_MS, 0);
+}
+
+/* ---- the part ---- */
+
+static void question_add(struct rpc_call *call, struct ip ip)
+{
+	struct err err;
+
+	for (struct question *it = part.questions; it < part.questions + QUESTIONS_MAX; it++) {
+		if (it->call)
+			continue;
+		*it = (struct question){ .ip = ip };
+		clusterd_call_keep(&it->call, call);
+		round_ask();
+		return;
+	}
+	err_set(&err, RC_BUSY, "try again", "clusterd: waits for the kernel's network");
+	rpc_call_fail(call, &err);
+}
+
+static void address_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	struct err err;
+	struct ip ip;
+
+	(void)daemon;
+	if (ip_read(&ip, member_text(call->request, "ip")) == 0) {
+		question_add(call, ip);
+		return;
+	}
+	err_set(&err, RC_CONFIG, "write it in numbers", "request: \"ip\" is no address");
+	rpc_call_fail(call, &err);
+}
+
+static void subnets_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	(void)daemon;
+	question_add(call, (struct ip){ 0 });
+}
+
+static void news_take(struct clusterd *daemon, const struct dispatch_news *news)
+{
+	struct memory *memory = daemon->memory;
+
+	/* A lease that the watchdog has refused is not in the memory. */
+	if (news->kind == DISPATCH_MEMBERSHIP && news->membership->kind == VIEW_LEASE &&
+	    news->membership->until.ns == memory->lease.until.ns)
+		memory->addresses_until = news->membership->addresses_until;
+	/* After a split the neighbours on the other side have missed what was announced. */
+	part.announces |= news->kind == DISPATCH_VIEW ||
+			  (news->kind == DISPATCH_CHANNEL && news->channel.state == CHANNEL_UP);
+	if (part.round.count && news->kind == DISPATCH_MEMBERSHIP)
+		round_ask();
+}
+
+/* Without the dependant, the file is from before a halt or an eviction. */
+static void file_found(const struct ip *ip)
+{
+	if (lease_is_attached(part.daemon, DEPENDANT))
+		held_load(ip);
+	else
+		floating_forget(part.round.home, ip);
+}
+
+static int begin(struct clusterd *daemon, struct err *err)
+{
+	part.daemon = daemon;
+	part.round.home = daemon->socket;
+	part.errand = (struct errand){ round_work, round_done };
+	part.errands.keeps_priority = 1;
+	uv_timer_init(&daemon->loop, &part.timer);
+	floating_list(daemon->socket, file_found);
+	round_ask();
+	return errands_begin(&part.errands, &daemon->loop, err);
+}
+
+static const struct clusterd_op ops[] = {
+	{ "address", address_run, ROLE_ROOT, 0 },
+	{ "subnets", subnets_run, ROLE_ROOT, 0 },
+	{ 0 },
+};
+
+const struct clusterd_part addresses_part = { .ops = ops, .begin = begin, .news = news_take };

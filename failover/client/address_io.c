@@ -1,0 +1,317 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * address_io.c - a floating address, from the side of who wants it; see address_io.h.
+ */
+#include "failover/client/address_io.h"
+
+#include <fcntl.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cluster/client/clusterd_client_io.h"
+#include "host/clock.h"
+#include "host/json.h"
+#include "host/net/floating_io.h"
+
+enum {
+	PROBES = 2, /* so many in a row must stay without an answer */
+	PROBE_MS = 10,
+	OWNER_PATIENCE_MS = 1500, /* the kernel of a former owner may be a second late */
+	CLUSTERD_PATIENCE_MS = 15000,
+	AGAIN_MS = 50,
+	TURNS = 16, /* so many ask clusterd at once; it has other clients too */
+};
+
+/* What this machine knows of an address. */
+struct sight {
+	struct floating it;
+	int is_listed;	   /* for clusterd */
+	int is_stationary; /* it is in the kernel, and none of ours */
+	unsigned device;   /* where it floats; 0: nowhere */
+	struct ip as_it_floats;
+};
+
+static const char *home(void)
+{
+	return rpc_daemon_socket(&clusterd_daemon);
+}
+
+/* ---- looking ---- */
+
+static int routes_read(const struct resource *resource, struct floating *it, struct err *err)
+{
+	if (resource->settings_count > FLOATING_ROUTES_MAX)
+		return err_set(err, RC_CONFIG, "join some", "address %s: has more than %d routes",
+			       resource->name, FLOATING_ROUTES_MAX);
+	for (; it->routes_count < resource->settings_count; it->routes_count++) {
+		const struct package_setting *line = &resource->settings[it->routes_count];
+		struct netlink_route *route = &it->routes[it->routes_count];
+
+		route->to.size = it->ip.size;
+		if ((strcmp(line->name, "default") != 0 && ip_read(&route->to, line->name)) ||
+		    route->to.size != it->ip.size ||
+		    (line->value &&
+		     (ip_read(&route->gateway, line->value) || route->gateway.size != it->ip.size)))
+			return err_set(
+				err, RC_CONFIG, "write it in numbers of the same version of IP",
+				"address %s: ip_route %s is no route", resource->name, line->name);
+		route->to = ip_subnet(route->to);
+	}
+	return 0;
+}
+
+static int look(const struct resource *resource, struct sight *sight, struct err *err)
+{
+	struct floating *it = &sight->it;
+	const struct netlink_address *own;
+	struct netlink_address *all;
+	size_t count;
+	int rc;
+
+	*sight = (struct sight){ 0 };
+	if (ip_read(&it->ip, resource->name))
+		return err_set(err, RC_CONFIG, "write it in numbers", "%s: is no IP address",
+			       resource->name);
+	rc = netlink_addresses(&all, &count);
+	for (size_t i = 0; i < count; i++) {
+		if (!ip_same(&all[i].ip, &it->ip))
+			continue;
+		sight->is_stationary |= !all[i].is_floating;
+		if (all[i].is_floating) {
+			sight->device = all[i].device;
+			sight->as_it_floats = all[i].ip;
+		}
+	}
+	own = floating_subnet(all, count, &it->ip);
+	if (own && if_indextoname(own->device, it->interfaces[FLOATING_PRIMARY]))
+		it->ip.prefix = own->ip.prefix;
+	free(all);
+	if (rc)
+		return err_set(err, RC_INTERNAL, "see ip address", "address %s: %s", resource->name,
+			       strerror(-rc));
+	snprintf(it->interfaces[FLOATING_STANDBY], IFNAMSIZ, "%s", resource->ip.standby ?: "");
+	sight->is_listed = floating_load(home(), &it->ip, it) == 0;
+	return sight->is_listed ? 0 : routes_read(resource, it, err);
+}
+
+static int fit_check(const struct resource *resource, const struct sight *sight, struct err *err)
+{
+	const struct floating *it = &sight->it;
+	const char *primary = it->interfaces[FLOATING_PRIMARY], *standby = resource->ip.standby;
+	struct ip subnet;
+
+	if (sight->is_stationary)
+		return err_set(err, RC_CONFIG, "take another, or remove it with ip address del",
+			       "address %s: is a stationary address of this machine",
+			       resource->name);
+	if (!*primary)
+		return err_set(err, RC_CONFIG, "give an interface a stationary address there",
+			       "address %s: lies in no subnet of this machine", resource->name);
+	if (resource->ip.subnet &&
+	    (ip_read(&subnet, resource->ip.subnet) || !ip_contains(&it->ip, &subnet)))
+		return err_set(err, RC_CONFIG, "name the subnet that ip route shows",
+			       "address %s: lies in the subnet of %s, and that is not %s",
+			       resource->name, primary, resource->ip.subnet);
+	if (standby && strcmp(standby, primary) == 0)
+		return err_set(err, RC_CONFIG, "name another ip_standby_interface",
+			       "address %s: %s cannot stand by for itself", resource->name,
+			       primary);
+	return 0;
+}
+
+int address_validate(const struct resource *resource, struct err *err)
+{
+	struct sight sight;
+
+	if (look(resource, &sight, err) || fit_check(resource, &sight, err))
+		return err->rc;
+	if (resource->ip.standby && !lan_look(resource->ip.standby).device)
+		return err_set(err, RC_CONFIG, "see ip link",
+			       "address %s: its standby %s does not exist", resource->name,
+			       resource->ip.standby);
+	return 0;
+}
+
+/* ---- clusterd ---- */
+
+static int turn_await(const struct ip *ip)
+{
+	struct flock turn = { .l_type = F_WRLCK,
+			      .l_start = ip->bytes[ip->size - 1] % TURNS,
+			      .l_len = 1 };
+	char path[PATH_MAX];
+	int fd;
+
+	snprintf(path, sizeof path, "%s.turns", home());
+	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	if (fd >= 0)
+		fcntl(fd, F_SETLKW, &turn);
+	return fd;
+}
+
+/* Have it read the file of the address anew. Returns 1 if it has renewed the address, 0 if it has not, or an rc.
+ * A clusterd that does not run will read the files when it starts. */
+static int clusterd_tell(const struct ip *ip, mono_t deadline, struct err *err)
+{
+	struct rpc_client *client;
+	json_t *answer = NULL;
+	int turn = turn_await(ip);
+	int rc = rpc_client_open(&client, &clusterd_daemon, NULL, deadline, err);
+
+	if (rc == 0) {
+		rc = rpc_client_call(client, "address", json_pack("{s:s}", "ip", IP_TEXT(ip)),
+				     deadline, NULL, NULL, &answer, err);
+		rc = rc ? rc : member_is_true(answer, "held");
+		json_decref(answer);
+		rpc_client_close(client);
+	} else if (rc == RC_UNREACHABLE) {
+		rc = err->rc = 0;
+	}
+	if (turn >= 0)
+		close(turn);
+	return rc;
+}
+
+static int is_refusal(int rc)
+{
+	return rc == RC_CONFIG || rc == RC_INTERNAL || rc == RC_PRIVILEGE;
+}
+
+/* clusterd may be restarting, or between two leases. */
+static int renewal_set(const struct floating *it, int is_wanted, struct err *err)
+{
+	const mono_t deadline = mono_add_ms(clock_now(), CLUSTERD_PATIENCE_MS);
+	int rc;
+
+	do {
+		if (!is_wanted)
+			floating_forget(home(), &it->ip);
+		else if (floating_save(home(), it, err))
+			return err->rc;
+		rc = clusterd_tell(&it->ip, deadline, err);
+		if (rc == is_wanted)
+			return err->rc = 0;
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	} while (!is_refusal(rc) && mono_before(clock_now(), deadline));
+	if (rc < 0)
+		return rc;
+	return err_set(err, RC_STATE, "see holdfast status", "address %s: %s", IP_TEXT(&it->ip),
+		       is_wanted ? "this node has no lease" : "clusterd still renews it");
+}
+
+/* ---- start and stop ---- */
+
+static int silence_await(int fd, const struct lan *lan, const struct ip *ip, struct err *err)
+{
+	const mono_t deadline = mono_add_ms(clock_now(), OWNER_PATIENCE_MS);
+	int rc = 0, listen_ms = PROBE_MS;
+	uint8_t mac[IP_MAC_BYTES] = { 0 };
+
+	for (int silent = 0; silent < PROBES; silent = rc ? 0 : silent + 1) {
+		rc = fd < 0 ? fd : lan_probe(fd, lan, ip, listen_ms, mac);
+		if (rc < 0)
+			return err_set(err, RC_INTERNAL, "run it as root, and see ip link",
+				       "address %s: cannot ask who has it: %s", IP_TEXT(ip),
+				       strerror(-rc));
+		if (rc && mono_reached(clock_now(), deadline))
+			return err_set(err, RC_BUSY, "take it from that machine",
+				       "address %s: is in use by %02x:%02x:%02x:%02x:%02x:%02x",
+				       IP_TEXT(ip), mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
+		if (rc)
+			listen_ms = 10 * PROBE_MS;
+	}
+	return 0;
+}
+
+static int lasting_put(const struct sight *sight, enum floating_side side, const struct lan *lan,
+		       struct err *err)
+{
+	const struct floating *it = &sight->it;
+
+	if (renewal_set(it, 0, err) || floating_put(it, side, lan->device, NETLINK_FOR_EVER, err) ||
+	    floating_remove(it, !side, err))
+		return err->rc;
+	for (int i = 0; i < 3 && sight->device != lan->device; i++) {
+		clock_sleep_until(mono_add_ms(clock_now(), 2L * AGAIN_MS * i));
+		lan_announce(lan, &it->ip);
+	}
+	return 0;
+}
+
+int address_start(const struct resource *resource, enum address_life life, struct err *err)
+{
+	enum floating_side side;
+	struct sight sight;
+	struct lan lan;
+	int rc = 0, fd = -1;
+
+	if (look(resource, &sight, err) || fit_check(resource, &sight, err))
+		return err->rc;
+	side = floating_choose(home(), &sight.it, &lan);
+	if (!sight.device && !lan.has_link)
+		return err_set(err, RC_STATE, "check its cable; cmmodnet -e enables it",
+			       "address %s: %s has no link, or is disabled", resource->name,
+			       sight.it.interfaces[side]);
+	if (!sight.device) {
+		fd = lan_probe_open(&lan, &sight.it.ip);
+		rc = silence_await(fd, &lan, &sight.it.ip, err);
+	}
+	if (rc == 0)
+		rc = life == ADDRESS_LEASED ? renewal_set(&sight.it, 1, err)
+					    : lasting_put(&sight, side, &lan, err);
+	if (fd >= 0)
+		close(fd);
+	if (rc && !sight.device && !sight.is_listed)
+		address_stop(resource, &(struct err){ 0 });
+	return rc;
+}
+
+int address_check(const struct resource *resource, struct err *err)
+{
+	struct sight sight;
+
+	if (look(resource, &sight, err))
+		return err->rc;
+	if (!sight.device && !sight.is_listed)
+		return err_set(err, RC_STATE, "see ip address",
+			       "address %s: is not on this machine", resource->name);
+	if (!sight.device &&
+	    is_refusal(clusterd_tell(&sight.it.ip, mono_add_ms(clock_now(), 20L * AGAIN_MS), err)))
+		return err->rc;
+	return err->rc = 0;
+}
+
+static int is_to_address(const struct ip_connection *connection, void *ip)
+{
+	return ip_same(&connection->local, ip);
+}
+
+int address_stop(const struct resource *resource, struct err *err)
+{
+	struct sight sight;
+	int rc = look(resource, &sight, err);
+
+	if (rc && (rc != RC_CONFIG || !sight.it.ip.size))
+		return rc;
+	/* A reset can be sent only while the address is here. Where the kernel sends none, the next owner does. */
+	if (!sight.is_stationary)
+		netlink_connections(is_to_address, &sight.it.ip);
+	rc = renewal_set(&sight.it, 0, err);
+	for (unsigned side = 0; side < FLOATING_SIDES && !sight.is_stationary; side++)
+		rc = floating_remove(&sight.it, side, err) ?: rc;
+	/* A lasting one may be on an interface that has since lost its subnet. */
+	if (sight.device && netlink_address_remove(sight.device, &sight.as_it_floats))
+		return err_set(err, RC_INTERNAL, "remove it with ip address del",
+			       "address %s: cannot be removed", resource->name);
+	return rc;
+}
+
+int address_interface_disable(const char *interface, int is_disabled, struct err *err)
+{
+	if (strlen(interface) >= IFNAMSIZ || strpbrk(interface, ":/") ||
+	    !lan_look(interface).device)
+		return err_set(err, RC_CONFIG, "see ip link", "%s: is no interface of this machine",
+			       interface);
+	return floating_disable(home(), interface, is_disabled, err);
+}

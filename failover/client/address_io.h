@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * address_io.h - start, check and stop a floating address on this machine; see docs/addresses.md.
+ *
+ * Callers: the keeper's address driver, and cmmodnet. Each call may wait, and may be repeated.
+ * To wait for the proof that the former owner has ended is the caller's part (S5).
+ */
+#ifndef HOLDFAST_ADDRESS_IO_H
+#define HOLDFAST_ADDRESS_IO_H
+
+#include "failover/package_wire.h"
+
+enum address_life {
+	ADDRESS_LEASED,	 /* clusterd renews it for as long as the node has its lease */
+	ADDRESS_LASTING, /* it needs no daemon, and time proves nothing about it */
+};
+
+/* Does it fit this machine? */
+int address_validate(const struct resource *resource, struct err *err);
+
+/* One that is here already only changes its life. RC_BUSY: another machine has it. */
+int address_start(const struct resource *resource, enum address_life life, struct err *err);
+
+/* An address that only waits for the next lease is well. */
+int address_check(const struct resource *resource, struct err *err);
+
+/* Its connections are reset first. */
+int address_stop(const struct resource *resource, struct err *err);
+
+/* Let an interface count as failed until the next boot, or no more. */
+int address_interface_disable(const char *interface, int is_disabled, struct err *err);
+
+#endif

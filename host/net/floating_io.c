@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * floating_io.c - a floating address in the kernel and in its file; see floating_io.h.
+ */
+#include "host/net/floating_io.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "base/rc.h"
+#include "host/file.h"
+
+#define ADDRESS_PATH(home, name) path_of((char[PATH_MAX]){ 0 }, home, "addresses", name)
+#define DISABLED_PATH(home, name) path_of((char[PATH_MAX]){ 0 }, home, "disabled", name)
+
+const struct netlink_address *floating_subnet(const struct netlink_address *all, size_t count,
+					      const struct ip *ip)
+{
+	const struct netlink_address *best = NULL;
+
+	for (size_t i = 0; i < count; i++)
+		if (!all[i].is_floating && ip_contains(&all[i].ip, ip) &&
+		    (!best || all[i].ip.prefix > best->ip.prefix))
+			best = &all[i];
+	return best;
+}
+
+struct lan floating_look(const char *home, const char *interface)
+{
+	struct lan lan = *interface ? lan_look(interface) : (struct lan){ 0 };
+
+	lan.has_link = lan.has_link && !floating_is_disabled(home, interface);
+	return lan;
+}
+
+enum floating_side floating_choose(const char *home, const struct floating *it, struct lan *lan)
+{
+	struct lan standby;
+
+	*lan = floating_look(home, it->interfaces[FLOATING_PRIMARY]);
+	if (lan->has_link)
+		return FLOATING_PRIMARY;
+	standby = floating_look(home, it->interfaces[FLOATING_STANDBY]);
+	if (!standby.has_link)
+		return FLOATING_PRIMARY;
+	*lan = standby;
+	return FLOATING_STANDBY;
+}
+
+/* The first IPv4 address of a subnet takes the others with it when it goes. So on the standby each stands alone. */
+static struct ip address_on(const struct floating *it, enum floating_side side)
+{
+	struct ip ip = it->ip;
+
+	if (side == FLOATING_STANDBY)
+		ip.prefix = (uint8_t)(8 * ip.size);
+	return ip;
+}
+
+/* The failed primary keeps its route to the subnet. Routes to the two halves of the subnet go before that one. */
+static size_t routes_on(const struct floating *it, enum floating_side side,
+			struct netlink_route routes[FLOATING_ROUTES_MAX + 2])
+{
+	const unsigned bit = it->ip.prefix;
+	size_t count = 0;
+
+	if (side == FLOATING_STANDBY && bit < 8u * it->ip.size) {
+		routes[0] = (struct netlink_route){ .to = ip_subnet(it->ip) };
+		routes[0].to.prefix++;
+		routes[1] = routes[0];
+		routes[1].to.bytes[bit / 8] |= (uint8_t)(0x80 >> bit % 8);
+		count = 2;
+	}
+	memcpy(routes + count, it->routes, it->routes_count * sizeof *routes);
+	return count + it->routes_count;
+}
+
+static int refused(const struct floating *it, enum floating_side side, int error, struct err *err)
+{
+	return err_set(err, RC_INTERNAL, error == EPERM ? "run it as root" : "see ip address",
+		       "address %s on %s: %s", IP_TEXT(&it->ip), it->interfaces[side],
+		       strerror(error));
+}
+
+int floating_put(const struct floating *it, enum floating_side side, unsigned device,
+		 uint32_t lifetime_s, struct err *err)
+{
+	struct netlink_route routes[FLOATING_ROUTES_MAX + 2];
+	const struct ip ip = address_on(it, side);
+	int rc = netlink_address_put(device, &ip, lifetime_s);
+
+	if (rc)
+		return refused(it, side, -rc, err);
+	for (size_t i = 0, count = routes_on(it, side, routes); i < count; i++) {
+		rc = netlink_route_put(device, &routes[i], &ip);
+		if (rc)
+			return err_set(err, RC_CONFIG, "check its ip_route",
+				       "address %s: route to %s/%u: %s", IP_TEXT(&ip),
+				       IP_TEXT(&routes[i].to), routes[i].to.prefix, strerror(-rc));
+	}
+	return 0;
+}
+
+int floating_remove(const struct floating *it, enum floating_side side, struct err *err)
+{
+	struct netlink_route routes[FLOATING_ROUTES_MAX + 2];
+	const unsigned device = *it->interfaces[side] ? lan_look(it->interfaces[side]).device : 0;
+	const struct ip ip = address_on(it, side);
+	int rc;
+
+	if (!device)
+		return 0;
+	for (size_t i = routes_on(it, side, routes); i-- > 0;)
+		netlink_route_remove(device, &routes[i], &ip);
+	rc = netlink_address_remove(device, &ip);
+	return rc ? refused(it, side, -rc, err) : 0;
+}
+
+/* ---- the files ---- */
+
+static const char *path_of(char *path, const char *home, const char *folder, const char *name)
+{
+	snprintf(path, PATH_MAX, "%s.%s/%s", home, folder, name);
+	return path;
+}
+
+static int file_failed(const char *path, struct err *err)
+{
+	return err_set(err, RC_INTERNAL, errno == EACCES ? "run it as root" : "make room there",
+		       "%s: %s", path, strerror(errno));
+}
+
+/* One small write, and no flush: the file need not outlive the machine. */
+static int file_put(const char *path, const void *data, size_t bytes, struct err *err)
+{
+	int fd, rc;
+
+	if (folder_make_for(path, 0700) != 0 ||
+	    (fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600)) < 0)
+		return file_failed(path, err);
+	rc = write(fd, data, bytes) == (ssize_t)bytes ? 0 : file_failed(path, err);
+	close(fd);
+	return rc;
+}
+
+int floating_save(const char *home, const struct floating *it, struct err *err)
+{
+	return file_put(ADDRESS_PATH(home, IP_TEXT(&it->ip)), it, sizeof *it, err);
+}
+
+int floating_load(const char *home, const struct ip *ip, struct floating *it)
+{
+	struct {
+		struct floating it;
+		char nul;
+	} file = { 0 };
+
+	if (file_read(ADDRESS_PATH(home, IP_TEXT(ip)), (char *)&file, sizeof file) < 0 ||
+	    !ip_same(ip, &file.it.ip) || file.it.routes_count > FLOATING_ROUTES_MAX)
+		return RC_STATE;
+	*it = file.it;
+	return 0;
+}
+
+void floating_forget(const char *home, const struct ip *ip)
+{
+	unlink(ADDRESS_PATH(home, IP_TEXT(ip)));
+}
+
+void floating_list(const char *home, void (*found)(const struct ip *ip))
+{
+	DIR *folder = opendir(ADDRESS_PATH(home, ""));
+	struct ip ip;
+
+	if (!folder)
+		return;
+	for (const struct dirent *entry; (entry = readdir(folder));)
+		if (ip_read(&ip, entry->d_name) == 0)
+			found(&ip);
+	closedir(folder);
+}
+
+int floating_disable(const char *home, const char *interface, int is_disabled, struct err *err)
+{
+	const char *path = DISABLED_PATH(home, interface);
+
+	if (is_disabled)
+		return file_put(path, "", 0, err);
+	return unlink(path) != 0 && errno != ENOENT ? file_failed(path, err) : 0;
+}
+
+int floating_is_disabled(const char *home, const char *interface)
+{
+	return access(DISABLED_PATH(home, interface), F_OK) == 0;
+}

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * netlink_io.h - the addresses, routes and TCP connections of this machine's kernel.
+ *
+ * Callers: floating_io.c, and its callers. Each call may wait for a driver.
+ * All return 0 or a negative errno.
+ */
+#ifndef HOLDFAST_NETLINK_IO_H
+#define HOLDFAST_NETLINK_IO_H
+
+#include "host/net/ip_wire.h"
+
+#define NETLINK_FOR_EVER UINT32_MAX
+
+struct netlink_address {
+	struct ip ip;
+	unsigned device;
+	int is_floating; /* netlink_address_put() has made it */
+};
+
+struct netlink_route {
+	struct ip to, gateway; /* the gateway may be none */
+};
+
+/* All addresses. free() *all, also after a failure. */
+int netlink_addresses(struct netlink_address **all, size_t *count);
+
+/* Add an address, or set its lifetime anew. It brings no route, and the kernel prefers other sources. */
+int netlink_address_put(unsigned device, const struct ip *ip, uint32_t lifetime_s);
+
+/* One that is not there is no failure. */
+int netlink_address_remove(unsigned device, const struct ip *ip);
+
+/* The route goes before others to the same place. Neither call touches those. */
+int netlink_route_put(unsigned device, const struct netlink_route *route, const struct ip *source);
+int netlink_route_remove(unsigned device, const struct netlink_route *route,
+			 const struct ip *source);
+
+/* Show each open TCP connection to `judge`, and reset those for which it returns 1. */
+typedef int netlink_judge(const struct ip_connection *connection, void *context);
+int netlink_connections(netlink_judge *judge, void *context);
+
+#endif
