@@ -48,8 +48,8 @@ const struct command *cm_command(const char *name)
 {
 	static const struct command *const commands[] = {
 		&cmapplyconf, &cmcheckconf, &cmdeleteconf, &cmgetconf, &cmhaltcl,
-		&cmhaltnode,  &cmmodnode,   &cmquerycl,	   &cmruncl,   &cmrunnode,
-		&cmviewcl,    &cmviewconf,  NULL,
+		&cmhaltnode,  &cmmodnet,    &cmmodnode,	   &cmquerycl, &cmruncl,
+		&cmrunnode,   &cmviewcl,    &cmviewconf,   NULL,
 	};
 	const struct command *const *it = commands;
 

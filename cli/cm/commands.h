@@ -14,7 +14,7 @@
 const struct command *cm_command(const char *name);
 
 extern const struct command cmapplyconf, cmcheckconf, cmdeleteconf, cmgetconf, cmhaltcl, cmhaltnode,
-	cmmodnode, cmquerycl, cmruncl, cmrunnode, cmviewcl, cmviewconf;
+	cmmodnet, cmmodnode, cmquerycl, cmruncl, cmrunnode, cmviewcl, cmviewconf;
 
 #define CM_EXITS .exits = "0 done, 1 not", .usage_exit = 1
 

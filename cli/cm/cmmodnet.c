@@ -1,0 +1,90 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * cmmodnet.c - add, remove or test a floating address; let an interface count as failed.
+ */
+#include <stdlib.h>
+
+#include "cli/cm/commands.h"
+#include "cli/common/options.h"
+#include "cli/common/output.h"
+#include "failover/client/address_io.h"
+#include "failover/client/keeper_io.h"
+
+static struct {
+	int adds, removes, tests, disables, enables;
+	const char *ip;
+} given;
+
+static const struct option_row options[] = {
+	{ "add", 'a', NULL, "add the address to this node", .flag = &given.adds },
+	{ "remove", 'r', NULL, "remove it", .flag = &given.removes },
+	{ "test", 't', NULL, "tell whether it fits this node, and change nothing",
+	  .flag = &given.tests },
+	{ "ip", 'i', "ADDRESS", "the address", .text = &given.ip },
+	{ "disable", 'd', NULL, "let the interface count as failed", .flag = &given.disables },
+	{ "enable", 'e', NULL, "take that back", .flag = &given.enables },
+	{ .rows = cm_verbose_options },
+	{ .rows = options_output },
+	{ 0 },
+};
+
+/* The script of a package that was started by hand has no lease to rest on. */
+static enum address_life life_wanted(void)
+{
+	const char *package = getenv("SG_PACKAGE_NAME");
+	struct keeper_order order;
+
+	if (package && keeper_order_read(package, &order) == 0 && order.is_by_hand)
+		return ADDRESS_LASTING;
+	return ADDRESS_LEASED;
+}
+
+static int act(const char *arg, const char **result, struct err *err)
+{
+	const struct resource address = { .kind = RESOURCE_ADDRESS,
+					  .name = given.ip,
+					  .ip.subnet = arg };
+
+	if (!given.ip) {
+		*result = given.disables ? "disabled" : "enabled";
+		return address_interface_disable(arg, given.disables, err);
+	}
+	if (given.tests) {
+		*result = "valid";
+		return address_validate(&address, err);
+	}
+	*result = given.adds ? "added" : "removed";
+	return given.adds ? address_start(&address, life_wanted(), err)
+			  : address_stop(&address, err);
+}
+
+static int run(struct cli *cli)
+{
+	const int of_address = given.adds + given.removes + given.tests;
+	const char *result, *name = given.ip ?: cli->args[0];
+	struct output out;
+	struct err err;
+
+	if (of_address + given.disables + given.enables != 1)
+		return cli_usage(cli, "give one of -a, -r, -t, -d and -e");
+	if (cli->args_count != 1 || of_address != (given.ip != NULL))
+		return cli_usage(cli, "give %s",
+				 of_address ? "-i ADDRESS and a subnet" : "just an interface");
+	if (act(cli->args[0], &result, &err))
+		return cli_fail(cli, &err);
+	output_init(&out, cli);
+	if (cm_given.is_verbose || given.tests)
+		output_line(&out, STYLE_PLAIN, "%s is %s.", name, result);
+	output_object(&out, json_pack("{s:s, s:s}", of_address ? "address" : "interface", name,
+				      "result", result));
+	return output_finish(&out, cli, CLI_EXIT_OK);
+}
+
+const struct command cmmodnet = {
+	.name = "cmmodnet",
+	.args = "SUBNET|INTERFACE",
+	.summary = "add or remove a floating address; disable or enable an interface",
+	.options = options,
+	.run = run,
+	CM_EXITS,
+};
