@@ -169,6 +169,14 @@ $(eval $(call program,holdfast-keeper,failover/keeper,keeperclient failover clus
 
 $(eval $(call program,packaged,failover/daemon,keeperclient failover clusterclient watch rpc host base,jansson libuv libsodium))
 
+# What scripts for Serviceguard and agents for Pacemaker look for. The keeper puts it on their PATH.
+COMPAT := $(B)/libexec/holdfast/compat
+COMPAT_FILES := $(patsubst %,$(COMPAT)/%,cmcluster.conf customer-script scripts/mscripts/utils.sh)
+$(B)/bin/holdfast-keeper: | $(COMPAT_FILES)
+
+$(COMPAT_FILES): $(COMPAT)/%: failover/compat/%
+	$(Q)install -D -m $(if $(suffix $@),644,755) $< $@
+
 CLI_FOLDERS := cli $(patsubst %,cli/%,common arbiter cluster cm quorum status explain fence disk key lock pr watchdog agent device)
 
 $(eval $(call program,arbiterd,quorum/server,quorum stream rpc watch host base,jansson libuv libsodium))
@@ -341,7 +349,7 @@ endef
 UNIT_SOURCES := $(wildcard tests/*/test_*.c)
 # Device simulators and the like, for the bats suites.
 HELPER_SOURCES := $(filter-out $(UNIT_SOURCES),$(wildcard tests/fence-agents/*.c tests/watchdog/*.c \
-	tests/cluster/*.c tests/demo/*.c tests/lab/programs/*.c tests/bench/programs/*.c))
+	tests/cluster/*.c tests/failover/*.c tests/demo/*.c tests/lab/programs/*.c tests/bench/programs/*.c))
 $(call folder_packages,$(sort $(patsubst %/,%,$(dir $(UNIT_SOURCES)))),cmocka jansson libuv)
 $(eval $(call library,sim,tests/sim,base,cmocka jansson libuv))
 
@@ -529,6 +537,8 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -t $(STAGE)$(BINDIR) $(B)/bin/holdfast
 	$(Q)$(foreach l,$(CM_LINKS),ln -s holdfast $(STAGE)$(BINDIR)/$l &&) :
 	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-users $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
+	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-keeper
+	$(Q)cp -RP --preserve=mode $(COMPAT) $(STAGE)$(LIBEXECDIR)/holdfast
 	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(B)/bin/arbiterd $(B)/bin/packaged
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer %.target,$(GENERATED))
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/holdfast/devices $(DEVICES)

@@ -1,0 +1,310 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * agent_io.c - the driver of OCF agents, LSB init scripts, and resource scripts of Heartbeat 1. Caller: call_io.c.
+ *
+ * S1: a start and a stop count only when the agent's monitor confirms them.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "failover/keeper/keeper.h"
+#include "host/clock.h"
+#include "host/trust.h"
+
+/* OCF Resource Agent API 1.1, "Exit Status Codes". */
+enum {
+	OCF_SUCCESS,
+	OCF_ERROR,
+	OCF_ARGUMENTS,
+	OCF_UNIMPLEMENTED,
+	OCF_PERMISSION,
+	OCF_NOT_INSTALLED,
+	OCF_NOT_CONFIGURED,
+	OCF_NOT_RUNNING,
+	OCF_PROMOTED,
+	OCF_FAILED_PROMOTED,
+	OCF_DEGRADED = 190,
+	OCF_DEGRADED_PROMOTED,
+};
+
+enum { SETTLE_FIRST_MS = 50, SETTLE_MAX_MS = 1600 };
+
+struct agent {
+	enum { AGENT_OCF, AGENT_LSB, AGENT_HEARTBEAT } form;
+	const struct resource *resource;
+	char path[PATH_MAX], said[1024];
+};
+
+#define META(name, ...) environment_set("OCF_RESKEY_CRM_meta_" name, __VA_ARGS__)
+
+static void copies_tell(const struct keeper *keeper)
+{
+	const unsigned nodes = (unsigned)__builtin_popcount(keeper->conf->node_set);
+
+	META("clone", "%d",
+	     __builtin_popcount(keeper->conf->node_set & ((1U << (keeper->self - 1)) - 1)));
+	META("clone_max", "%u", keeper->package->copies < nodes ? keeper->package->copies : nodes);
+	META("clone_node_max", "1");
+	META("globally_unique", "false");
+	META("notify", "false");
+	if (keeper->package->type != PACKAGE_PROMOTABLE)
+		return;
+	META("promotable", "true");
+	META("promoted_max", "1");
+	META("promoted_node_max", "1");
+	META("master_max", "1");
+	META("master_node_max", "1");
+}
+
+static void ocf_prepare(struct agent *agent, const struct keeper *keeper, const char *provider,
+			const char *name)
+{
+	const struct resource *resource = agent->resource;
+	const int length = (int)(name - 1 - provider);
+	char variable[256];
+
+	setenv("OCF_ROOT", "/usr/lib/ocf", 0);
+	snprintf(agent->path, sizeof agent->path, "%s/resource.d/%.*s/%s", getenv("OCF_ROOT"),
+		 length, provider, name);
+	environment_set("OCF_RA_VERSION_MAJOR", "1");
+	environment_set("OCF_RA_VERSION_MINOR", "1");
+	environment_set("OCF_RESOURCE_INSTANCE", "%s", resource->name);
+	environment_set("OCF_RESOURCE_PROVIDER", "%.*s", length, provider);
+	environment_set("OCF_RESOURCE_TYPE", "%s", name);
+	environment_set("OCF_EXIT_REASON_PREFIX", "ocf-exit-reason:");
+	/* Agents choose the options of crm_attribute by it. */
+	environment_set("OCF_RESKEY_crm_feature_set", "3.16.1");
+	environment_set("HA_SBIN_DIR", "%s", getenv("SGCONF"));
+	environment_set("HA_debug", "0");
+	META("on_node", "%s", keeper->conf->nodes[keeper->self].name);
+	META("on_node_uuid", "%u", keeper->self);
+	if (keeper->package->type != PACKAGE_FAILOVER)
+		copies_tell(keeper);
+	for (unsigned i = 0; i < resource->settings_count; i++) {
+		const struct package_setting *setting = &resource->settings[i];
+
+		snprintf(variable, sizeof variable, "%s%s",
+			 strcmp(setting->name, "OCF_CHECK_LEVEL") == 0 ? "" : "OCF_RESKEY_",
+			 setting->name);
+		environment_set(variable, "%s", setting->value ?: "");
+	}
+	mkdir("/run/resource-agents", 01755);
+}
+
+static void agent_prepare(struct agent *agent, const struct keeper *keeper,
+			  const struct resource *resource)
+{
+	const char *type = resource->agent.type, *name = strrchr(type, ':') + 1;
+
+	agent->resource = resource;
+	agent->form = *type == 'o' ? AGENT_OCF : *type == 'l' ? AGENT_LSB : AGENT_HEARTBEAT;
+	snprintf(agent->path, sizeof agent->path, "/etc/ha.d/resource.d/%s", name);
+	if (agent->form == AGENT_OCF)
+		ocf_prepare(agent, keeper, strchr(type, ':') + 1, name);
+	else if (agent->form == AGENT_LSB || access(agent->path, F_OK))
+		snprintf(agent->path, sizeof agent->path, "/etc/init.d/%s", name);
+	/* S11: else an init script hands over to systemd, and its daemon is outside the control group. */
+	environment_set("SYSTEMCTL_SKIP_REDIRECT", "1");
+}
+
+/* Returns as launch_run(). A monitor with the interval 0 is a probe: the resource may well be stopped. */
+static int agent_run(struct agent *agent, const char *action, uint32_t ms, uint32_t every_ms,
+		     struct err *err)
+{
+	const char *argv[PACKAGE_SETTINGS_MAX + 3] = { agent->path };
+	struct launch launch = { .argv = argv,
+				 .trusted = agent->path,
+				 .is_quoted = 1,
+				 .out_bytes = sizeof agent->said };
+	unsigned count = 1;
+
+	for (unsigned i = 0; agent->form == AGENT_HEARTBEAT && i < agent->resource->settings_count;
+	     i++)
+		argv[count++] = agent->resource->settings[i].value ?: "";
+	argv[count] = action;
+	if (strcmp(action, "status") == 0)
+		launch.out = agent->said;
+	META("name", "%s", action);
+	META("timeout", "%u", ms);
+	META("interval", "%u", every_ms);
+	return launch_run(&launch, err);
+}
+
+/* The state, as OCF numbers it. */
+static int agent_look(struct agent *agent, uint32_t every_ms, struct err *err)
+{
+	int status = agent_run(agent, agent->form == AGENT_OCF ? "monitor" : "status",
+			       agent->resource->monitor_ms, every_ms, err);
+
+	/* Heartbeat 1 went by the words alone. */
+	if (agent->form == AGENT_HEARTBEAT && status >= 0 && status < 126) {
+		const int denies = strcasestr(agent->said, "not running") ||
+				   strcasestr(agent->said, "stopped");
+
+		status = !denies && (strcasestr(agent->said, "running") ||
+				     strstr(agent->said, "OK"))
+				 ? OCF_SUCCESS
+				 : OCF_NOT_RUNNING;
+	} else if (agent->form != AGENT_OCF && status > 0) {
+		status = status <= 3 ? OCF_NOT_RUNNING : OCF_ERROR;
+	} else if (status == OCF_DEGRADED || status == OCF_DEGRADED_PROMOTED) {
+		status = status == OCF_DEGRADED ? OCF_SUCCESS : OCF_PROMOTED;
+	}
+	if (status == OCF_NOT_RUNNING)
+		err_set(err, RC_STATE, "see the package's log", "it does not run");
+	else if (status == OCF_SUCCESS || status == OCF_PROMOTED)
+		err_set(err, RC_STATE, "see the package's log", "it runs, and is %spromoted",
+			status ? "" : "not ");
+	return status;
+}
+
+/* Many a start returns a moment before its daemon is there, and many a stop before it is gone. */
+static int agent_settle(struct agent *agent, int former, uint32_t every_ms, struct err *err)
+{
+	int status = agent_look(agent, every_ms, err);
+
+	for (int ms = SETTLE_FIRST_MS;
+	     (status == former || status == OCF_ERROR) && ms <= SETTLE_MAX_MS; ms *= 2) {
+		clock_sleep_until(mono_add_ms(clock_now(), ms));
+		status = agent_look(agent, every_ms, err);
+	}
+	return status;
+}
+
+static int is_unfit(int status)
+{
+	return status >= OCF_ARGUMENTS && status <= OCF_NOT_CONFIGURED;
+}
+
+static int agent_validate(const struct keeper *keeper, const struct resource *resource,
+			  struct err *err)
+{
+	struct agent agent;
+	int status;
+
+	agent_prepare(&agent, keeper, resource);
+	if (agent.form != AGENT_OCF)
+		return trust_check(agent.path, TRUST_PROGRAM, err);
+	status = agent_run(&agent, "validate-all", resource->monitor_ms, 0, err);
+	if (status == OCF_SUCCESS || status == OCF_UNIMPLEMENTED)
+		return 0;
+	/* What it misses may come with a resource that starts before it. */
+	if (status > 0 && status != OCF_NOT_CONFIGURED && item_of(keeper, resource) > 1)
+		return 0;
+	for (unsigned i = 0; status > 0 && i < resource->settings_count; i++)
+		if (program_is_away(keeper, resource->settings[i].value ?: ""))
+			return 0;
+	return err->rc;
+}
+
+static int agent_start(const struct keeper *keeper, const struct resource *resource,
+		       struct err *err)
+{
+	struct agent agent;
+	struct err later;
+	int status;
+
+	agent_prepare(&agent, keeper, resource);
+	status = agent_run(&agent, "start", resource->start_ms, 0, err);
+	if (status < 0)
+		return status;
+	/* An agent that cannot work here cannot confirm a stop either. That must not cost the node. */
+	if (status && agent.form == AGENT_OCF &&
+	    (is_unfit(status) || is_unfit(agent_look(&agent, 0, &later)))) {
+		const int state = agent_look(&agent, 0, &later);
+
+		if (state != OCF_NOT_RUNNING && !is_unfit(state))
+			return RC_STATE;
+		agent_run(&agent, "stop", resource->halt_ms, 0, &later);
+		return RC_UNSUPPORTED;
+	}
+	return status || agent_settle(&agent, OCF_NOT_RUNNING, resource->monitor_every_ms, err)
+		       ? RC_STATE
+		       : 0;
+}
+
+static int role_check(const struct keeper *keeper, const struct resource *resource, int wanted,
+		      struct err *err)
+{
+	struct agent agent;
+
+	agent_prepare(&agent, keeper, resource);
+	if (keeper->package->type == PACKAGE_PROMOTABLE)
+		META("role", "%s", wanted == OCF_PROMOTED ? "Promoted" : "Unpromoted");
+	return agent_look(&agent, resource->monitor_every_ms, err) == wanted ? 0 : RC_STATE;
+}
+
+static int agent_check(const struct keeper *keeper, const struct resource *resource,
+		       struct err *err)
+{
+	return role_check(keeper, resource, OCF_SUCCESS, err);
+}
+
+int agent_check_promoted(const struct keeper *keeper, const struct resource *resource,
+			 struct err *err)
+{
+	return role_check(keeper, resource, OCF_PROMOTED, err);
+}
+
+int agent_promote(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	struct agent agent;
+
+	agent_prepare(&agent, keeper, resource);
+	if (agent_run(&agent, "promote", resource->start_ms, 0, err))
+		return RC_STATE;
+	return agent_check_promoted(keeper, resource, err);
+}
+
+int agent_demote(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	struct agent agent;
+
+	agent_prepare(&agent, keeper, resource);
+	if (agent_run(&agent, "demote", resource->halt_ms, 0, err))
+		return RC_STATE;
+	/* Some can only demote by stopping. */
+	if (agent_look(&agent, 0, err) == OCF_NOT_RUNNING)
+		return agent_start(keeper, resource, err);
+	return agent_check(keeper, resource, err);
+}
+
+static int agent_stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	struct agent agent;
+	struct err later;
+	int status;
+
+	agent_prepare(&agent, keeper, resource);
+	if (keeper->package->type == PACKAGE_PROMOTABLE) {
+		status = agent_look(&agent, 0, err);
+		if (status == OCF_PROMOTED || status == OCF_FAILED_PROMOTED)
+			agent_run(&agent, "demote", resource->halt_ms, 0, err);
+	}
+	if (agent_run(&agent, "stop", resource->halt_ms, 0, err))
+		return agent_look(&agent, 0, &later) == OCF_NOT_RUNNING ? 0 : RC_STATE;
+	status = agent_settle(&agent, OCF_SUCCESS, 0, err);
+	if (status == OCF_SUCCESS)
+		err_set(err, RC_STATE, "see the package's log", "it still runs");
+	return status == OCF_NOT_RUNNING || is_unfit(status) ? 0 : RC_STATE;
+}
+
+/* A stop that hangs is no longer in the way once the processes are killed. */
+int agent_stop_killed(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	struct agent agent;
+
+	agent_prepare(&agent, keeper, resource);
+	return agent_look(&agent, 0, err) == OCF_NOT_RUNNING ? 0
+							     : agent_stop(keeper, resource, err);
+}
+
+const struct resource_driver agent_driver = {
+	.needs = program_needs,
+	.validate = agent_validate,
+	.start = agent_start,
+	.check = agent_check,
+	.stop = agent_stop,
+};

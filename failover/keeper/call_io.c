@@ -1,0 +1,217 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * call_io.c - the child that makes one call of a driver. Caller: loop_io.c.
+ *
+ * Each resource has a control group inside the package's. Whatever its start leaves running is in there, and is killed
+ * after its stop (S11). A stop that follows the killing runs in a second group, beside the package's: lockd may have
+ * closed that one, or may still be killing in it.
+ */
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "failover/keeper/keeper.h"
+#include "failover/keeper/storage.h"
+#include "host/confine.h"
+
+const struct field call_result_fields[] = {
+	FIELD(struct call_result, pid),
+	FIELD(struct call_result, outcome),
+	FIELD(struct call_result, text),
+	{ 0 },
+};
+
+const struct resource_driver *driver_of(const struct resource *resource)
+{
+	static const struct resource_driver *const drivers[RESOURCE_KINDS] = {
+		[RESOURCE_PRE_SCRIPT] = &script_driver,
+		[RESOURCE_VOLUMES] = &volumes_driver,
+		[RESOURCE_FILE_SYSTEM] = &file_system_driver,
+		[RESOURCE_ADDRESS] = &address_driver,
+		[RESOURCE_SCRIPT] = &script_driver,
+		[RESOURCE_AGENT] = &agent_driver,
+		[RESOURCE_UNIT] = &unit_driver,
+		[RESOURCE_SERVICE] = &service_driver,
+	};
+
+	return drivers[resource->kind];
+}
+
+static int is_program(const struct resource *resource)
+{
+	return driver_of(resource)->needs == program_needs;
+}
+
+/* The keeper ends this at the deadline. */
+static void item_clear(const struct keeper *keeper, unsigned item)
+{
+	char group[GROUP_NAME_BYTES];
+
+	for (int is_inside = 1; is_inside >= 0; is_inside--) {
+		group_derive(keeper->group, item, is_inside, group);
+		program_await_end(group, 1, MONO_NEVER);
+		group_remove(group);
+	}
+}
+
+static void package_clear(const struct keeper *keeper)
+{
+	for (unsigned i = 1; i <= keeper->package->resources_count; i++)
+		item_clear(keeper, i);
+	program_await_end(keeper->group, 1, MONO_NEVER);
+}
+
+static int has_disks(const struct keeper *keeper)
+{
+	for (unsigned i = 0; i < keeper->package->resources_count; i++)
+		if (keeper->package->resources[i].kind == RESOURCE_VOLUMES ||
+		    keeper->package->resources[i].kind == RESOURCE_FILE_SYSTEM)
+			return 1;
+	return 0;
+}
+
+static int group_choose(const struct keeper *keeper, const struct resource *resource,
+			enum keep_call call, struct err *err)
+{
+	const unsigned item = item_of(keeper, resource);
+	char group[GROUP_NAME_BYTES];
+	int rc;
+
+	group_derive(keeper->group, item, call != CALL_KILL, group);
+	if (call == CALL_START && resource->kind != RESOURCE_ADDRESS) {
+		if (group_ensure(group, err))
+			return err->rc;
+		rc = group_enter(group, 0);
+		return rc ? err_set(err, RC_INTERNAL, NULL, "control group %s: %s", group,
+				    strerror(-rc))
+			  : 0;
+	}
+	if (driver_of(resource) != &script_driver && driver_of(resource) != &agent_driver)
+		return 0;
+	rc = group_ensure(group, err);
+	if (rc && call == CALL_STOP) {
+		group_derive(keeper->group, item, 0, group);
+		rc = group_ensure(group, err);
+	}
+	launch_inside(group);
+	return rc;
+}
+
+static int optional(resource_call *call, const struct keeper *keeper,
+		    const struct resource *resource, struct err *err)
+{
+	return call ? call(keeper, resource, err) : 0;
+}
+
+static int driver_call(const struct keeper *keeper, const struct resource *resource,
+		       const struct keep_item *it, struct err *err)
+{
+	const struct resource_driver *driver = driver_of(resource);
+	resource_call *check = it->is_promoted ? agent_check_promoted : driver->check;
+	resource_call *const calls[] = {
+		[CALL_DEFER] = driver->defer,
+		[CALL_START] = driver->start,
+		[CALL_CHECK] = check,
+		[CALL_PROMOTE] = agent_promote,
+		[CALL_DEMOTE] = agent_demote,
+		[CALL_STOP] = driver->stop,
+		/* An agent that was never asked to stop may have more to undo than processes. */
+		[CALL_KILL] = driver == &agent_driver && it->has_hung ? agent_stop_killed
+								      : driver->stop,
+		[CALL_DETACH] = driver->detach,
+		[CALL_ATTACH] = driver->attach,
+	};
+
+	if (it->call == CALL_ATTACH && optional(check, keeper, resource, err))
+		return RC_STATE;
+	if (it->call == CALL_KILL && driver == &unit_driver)
+		unit_kill(keeper, resource, err);
+	return optional(calls[it->call], keeper, resource, err);
+}
+
+static enum keep_outcome call_make(const struct keeper *keeper, unsigned item,
+				   const struct keep_item *it, struct err *err)
+{
+	const struct resource *resource = &keeper->package->resources[item - 1];
+	int rc;
+
+	if (it->call == CALL_KILL || it->call == CALL_CLEAR)
+		item_clear(keeper, item);
+	if (it->call == CALL_CLEAR)
+		return OUTCOME_DONE;
+	if (group_choose(keeper, resource, it->call, err) ||
+	    (is_program(resource) && program_environment(keeper, err)))
+		return is_program(resource) ? OUTCOME_REFUSED : OUTCOME_FAILED;
+	/* S11: writes by io_uring could outlast the group. */
+	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
+		confine_late_writes();
+	rc = driver_call(keeper, resource, it, err);
+	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL))
+		item_clear(keeper, item);
+	if (is_program(resource) && (rc == RC_UNSUPPORTED || rc == RC_CANCELLED))
+		return rc == RC_CANCELLED ? OUTCOME_HOPELESS : OUTCOME_REFUSED;
+	return rc ? OUTCOME_FAILED : OUTCOME_DONE;
+}
+
+/* A child holds nothing of the keeper's: lockd and packaged must see when that ends. */
+static pid_t child_fork(int gate)
+{
+	const pid_t pid = fork();
+	sigset_t none;
+
+	if (pid)
+		return pid;
+	setpgid(0, 0);
+	prctl(PR_SET_NAME, "holdfast-call");
+	dup2(gate, KEEPER_ALIVE_FD);
+	closefrom(KEEPER_ALIVE_FD + 1);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	return 0;
+}
+
+pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, unsigned item,
+		int gate)
+{
+	const struct keep_item *it = &core->items[item];
+	struct call_result result = { .pid = child_fork(gate), .outcome = OUTCOME_FAILED };
+	struct err err = { 0 };
+	char is_known;
+
+	if (result.pid)
+		return result.pid;
+	if (read(KEEPER_ALIVE_FD, &is_known, 1) != 1)
+		_exit(CALL_EXIT + OUTCOME_VANISHED);
+	close(KEEPER_ALIVE_FD);
+	if (!is_known && (it->call == CALL_START || it->call == CALL_PROMOTE)) {
+		err_set(&err, RC_INTERNAL, "make room there", "%s cannot be written",
+			keeper->folder);
+	} else if (group_begin(&err) == 0) {
+		if (item == 0)
+			package_clear(keeper);
+		result.outcome = item ? call_make(keeper, item, it, &err) : OUTCOME_DONE;
+	}
+	result.pid = getpid();
+	if (result.outcome != OUTCOME_DONE)
+		error_words(&err, result.text, sizeof result.text);
+	if (result.outcome != OUTCOME_DONE || it->call != CALL_CHECK)
+		keeper_record_put(keeper->package->name, keeper_numbered("result", item),
+				  fields_pack(call_result_fields, &result));
+	_exit(CALL_EXIT + (int)result.outcome);
+}
+
+void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core)
+{
+	struct err err;
+
+	group_kill(keeper->group);
+	for (unsigned i = 1; i <= core->count; i++) {
+		const struct resource *resource = &keeper->package->resources[i - 1];
+
+		if (resource->kind == RESOURCE_UNIT && core->items[i].is_touched &&
+		    !core->items[i].is_refused && child_fork(STDIN_FILENO) == 0) {
+			alarm(10);
+			_exit(unit_kill(keeper, resource, &err) != 0);
+		}
+	}
+}

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * keeper.c - holdfast-keeper: starts, watches and stops one package on this machine.
+ *
+ *	holdfast-keeper NAME		started by keeper_start() alone
+ *	holdfast-keeper --validate	could the package on stdin start here? Exit 0, or 1 with a line on stderr.
+ */
+#include "failover/keeper/keeper.h"
+
+#include <fcntl.h>
+#include <sched.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "host/cluster_file.h"
+
+enum { VALIDATE_SECONDS = 60, WORDS_BYTES = 600 };
+
+static struct package package;
+static struct keeper keeper = { .package = &package };
+
+static int is_passed_on(const char *variable)
+{
+	static const char *const heads[] = { "HOLDFAST_", "PATH=", "OCF_ROOT=", "TZ=", "LANG=" };
+
+	for (size_t i = 0; i < sizeof heads / sizeof heads[0]; i++)
+		if (strncmp(variable, heads[i], strlen(heads[i])) == 0)
+			return 1;
+	return 0;
+}
+
+/* A package runs the same whether a real-time daemon or a shell has started it. */
+static void inheritance_drop(void)
+{
+	const char *path = getenv("PATH");
+	size_t kept = 0;
+
+	sched_setscheduler(0, SCHED_OTHER, &(struct sched_param){ 0 });
+	if (getpriority(PRIO_PROCESS, 0) < 0)
+		setpriority(PRIO_PROCESS, 0, 0);
+	prctl(PR_SET_IO_FLUSHER, 0, 0, 0, 0);
+	for (int number = 1; number < NSIG; number++)
+		signal(number, SIG_DFL);
+	umask(022);
+	(void)!chdir("/");
+	for (size_t i = 0; environ[i]; i++)
+		if (is_passed_on(environ[i]))
+			environ[kept++] = environ[i];
+	environ[kept] = NULL;
+	environment_set("PATH", "%s:/usr/sbin:/usr/bin:/sbin:/bin",
+			path && *path ? path : "/usr/local/sbin:/usr/local/bin");
+	environment_set("HOME", "/root");
+}
+
+/* Takes the text. */
+static int files_read(char *text, struct err *err)
+{
+	static struct cluster_file file;
+	const int rc = package_read(&package, "package", text ? text : "", text ? strlen(text) : 0,
+				    err);
+
+	free(text);
+	if (rc || cluster_file_load(&file, CLUSTER_FILE_APPLIED, err))
+		return err->rc;
+	keeper.conf = &file.conf;
+	keeper.self = file.self;
+	return 0;
+}
+
+/* In a child, for the deadline, and because drivers change the environment. Returns the exit status. */
+static int resource_validate(const struct resource *resource)
+{
+	const char *kind = keep_kind_word(resource->kind);
+	char words[WORDS_BYTES];
+	const pid_t pid = fork();
+	struct err err = { 0 };
+	int status = SIGKILL;
+
+	if (pid == 0) {
+		alarm(VALIDATE_SECONDS);
+		if (!program_environment(&keeper, &err) &&
+		    !driver_of(resource)->validate(&keeper, resource, &err))
+			_exit(0);
+		fprintf(stderr, "%s %s: %s\n", kind, resource->name,
+			error_words(&err, words, sizeof words));
+		_exit(1);
+	}
+	if (pid > 0)
+		waitpid(pid, &status, 0);
+	if (WIFSIGNALED(status))
+		fprintf(stderr, "%s %s: its validation has not finished: %s\n", kind,
+			resource->name, launch_end_words(status));
+	return status != 0;
+}
+
+static int validate(void)
+{
+	char words[WORDS_BYTES], *text = NULL;
+	struct err err = { 0 };
+	size_t room = 0;
+
+	log_begin(NULL);
+	if (getdelim(&text, &room, '\0', stdin) < 0 && text)
+		text[0] = '\0';
+	if (files_read(text, &err)) {
+		fprintf(stderr, "%s\n", error_words(&err, words, sizeof words));
+		return 1;
+	}
+	keeper.folder = keeper.group = "";
+	for (unsigned i = 0; i < package.resources_count; i++)
+		if (resource_validate(&package.resources[i]))
+			return 1;
+	return 0;
+}
+
+static int keep(const char *name)
+{
+	static char folder[PATH_MAX];
+	struct keeper_report report = { .state = COPY_HALTED, .failure = FAILURE_START_HERE };
+	struct err err = { 0 };
+	char path[PATH_MAX];
+	const int rc = files_read(keeper_text(name), &err);
+
+	keeper.folder = keeper_path(folder, name, "");
+	keeper_log_path(name, package.log_file, path, sizeof path);
+	log_begin(path);
+	if (rc == 0 && keeper_order_read(name, &keeper.order))
+		err_set(&err, RC_STATE, NULL, "%s: its order cannot be read", folder);
+	else if (rc == 0 && keeper_loop(&keeper, &err) == 0)
+		return 0;
+	keeper_say("no keeper can run: %s", error_words(&err, report.text, sizeof report.text));
+	/* Without a memory nothing was ever started. With one, the next keeper tries again, but not at once. */
+	if (access(keeper_path(path, name, "memory"), F_OK))
+		keeper_record_put(name, "report", fields_pack(keeper_report_fields, &report));
+	else
+		sleep(1);
+	return 1;
+}
+
+int main(int argc, char **argv)
+{
+	struct flock own = { .l_type = F_WRLCK, .l_start = 1, .l_len = 1 };
+	struct flock inherited = { .l_type = F_UNLCK };
+
+	inheritance_drop();
+	if (argc == 2 && strcmp(argv[1], "--validate") == 0)
+		return validate();
+	if (argc == 2 && argv[1][0] != '-' && fcntl(KEEPER_ALIVE_FD, F_SETLK, &own) == 0 &&
+	    fcntl(KEEPER_ALIVE_FD, F_OFD_SETLK, &inherited) == 0)
+		return keep(argv[1]);
+	fputs("holdfast-keeper: packaged runs this program; see holdfast package --help\n", stderr);
+	return 2;
+}

@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * keeper.h - what the files of holdfast-keeper share, beside resource.h.
+ *
+ * The keeper itself never waits for a resource. Each call of a driver is made by a child, which outlives the keeper
+ * and leaves its result in a file. So the next keeper finds a start or a stop still under way, and repeats none.
+ */
+#ifndef HOLDFAST_KEEPER_H
+#define HOLDFAST_KEEPER_H
+
+#include "failover/client/folder_io.h"
+#include "failover/keeper/keeper_core.h"
+#include "failover/keeper/resource.h"
+#include "host/group.h"
+
+/* The start of these four may return RC_UNSUPPORTED for OUTCOME_REFUSED, and RC_CANCELLED for OUTCOME_HOPELESS. */
+extern const struct resource_driver script_driver, agent_driver, unit_driver, service_driver;
+
+resource_call agent_promote, agent_demote, agent_check_promoted, agent_stop_killed, unit_kill;
+
+static inline unsigned item_of(const struct keeper *keeper, const struct resource *resource)
+{
+	return (unsigned)(resource - keeper->package->resources) + 1;
+}
+
+/* ---- log_io.c ---- */
+
+/* With NULL the log is in memory. */
+void log_begin(const char *path);
+
+/* A new descriptor that appends. It is that of /dev/null if there is no room. */
+int log_open(void);
+
+/* Keep it within its bound. Returns when to call again. */
+mono_t log_trim(void);
+
+/* Cause and next step in one line. Returns `text`. */
+const char *error_words(const struct err *err, char *text, size_t size);
+
+/* ---- launch_io.c: programs ---- */
+
+/* A process, told from a later one of the same number. */
+struct known {
+	pid_t pid;
+	uint64_t start;
+};
+
+extern const struct field known_fields[];
+
+struct known known_of(pid_t pid);
+
+/* A pidfd; -1 if it has ended. */
+int known_open(const struct known *known);
+
+/* The same for the main process of a service (service_io.c). */
+int service_open(const struct keeper *keeper, unsigned item, struct known *process);
+
+struct launch {
+	const char *const *argv;
+	const char *trusted; /* a program to check, with the rights of `user` */
+	const char *user;
+	int is_quiet;  /* its output is thrown away */
+	int is_quoted; /* its last words go into the error */
+	/* A service: it outlives the caller, and first writes itself into this file of this package. */
+	const char *package, *record;
+	char *out; /* gets its stdout */
+	size_t out_bytes;
+};
+
+/* Programs run in this control group from now on. */
+void launch_inside(const char *group);
+
+/* Returns its pid, or RC_UNSUPPORTED if it could not be started. */
+pid_t launch_start(const struct launch *launch, struct err *err);
+
+/* Returns its exit status, 128 and a signal, or RC_UNSUPPORTED. *err tells of all but 0. */
+int launch_run(const struct launch *launch, struct err *err);
+
+/* "exit status 3", from a status of waitpid(2). It lasts until the next call. */
+const char *launch_end_words(int status);
+
+/* ---- program_io.c: what scripts, agents and services have in common ---- */
+
+unsigned program_needs(const struct keeper *keeper, const struct resource *resource);
+
+/* Add to the environment of this process what the programs of the package get. */
+int program_environment(const struct keeper *keeper, struct err *err);
+
+void environment_set(const char *name, const char *fmt, ...) __attribute__((format(printf, 2, 3)));
+
+/* Is it missing, but on a file system of the package? Then it cannot be judged before the start. */
+int program_is_away(const struct keeper *keeper, const char *path);
+
+/* Wait for a control group to close. Returns whether it has. */
+int program_await_end(const char *group, int kills, mono_t until);
+
+/* ---- call_io.c ---- */
+
+struct call_result {
+	pid_t pid;
+	enum keep_outcome outcome;
+	char text[KEEP_TEXT_BYTES];
+};
+
+/* The child's exit status is this plus its outcome. */
+enum { CALL_EXIT = 40 };
+
+extern const struct field call_result_fields[];
+
+const struct resource_driver *driver_of(const struct resource *resource);
+
+/* Fork the child for the item's call. It waits for one byte from `gate`, which tells whether the next keeper would
+ * know of it. Without that byte it does nothing. Returns its pid, or -1 with errno. */
+pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, unsigned item,
+		int gate);
+
+/* SIGKILL to all processes of the package, also to those of its units. It does not wait. */
+void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core);
+
+/* ---- memory_io.c ---- */
+
+struct memory {
+	struct keeper_core core;
+	char group[GROUP_NAME_BYTES];
+	struct known callers[KEEP_ITEMS]; /* the children that make calls */
+};
+
+/* Returns whether a former keeper has left one. */
+int memory_load(struct memory *memory);
+
+/* Each writes only what has changed. 0, or -1 with errno. */
+int memory_save(const struct memory *memory);
+int report_save(const struct keeper_core *core);
+
+/* ---- loop_io.c ---- */
+
+/* Keep the package until it has halted, or is detached. It fails only before it has done anything. */
+int keeper_loop(struct keeper *keeper, struct err *err);
+
+#endif

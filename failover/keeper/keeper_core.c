@@ -1,0 +1,401 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * keeper_core.c - the keeper's events, its calls and their deadlines; see keeper_core.h.
+ */
+#include <assert.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "failover/keeper/keeper_core_parts.h"
+
+enum { VANISHED_MAX = 3, ROUGH_MAX_MS = 10000 };
+
+void keep_init(struct keeper_core *core, const struct package *package)
+{
+	memset(core, 0, sizeof *core);
+	core->package = package;
+	core->count = package->resources_count;
+	core->run.phase = COPY_STARTING;
+	core->order.stop_by = core->rough_at = core->revoke_at = MONO_NEVER;
+	core->items[0] = (struct keep_item){ .is_touched = 1, .is_refused = 1 };
+	for (unsigned i = 1; i <= core->count; i++) {
+		const struct resource *resource = keep_resource(core, i);
+
+		core->items[i].restarts_max = resource->restarts;
+		core->items[i].is_off = resource->kind == RESOURCE_SERVICE &&
+					!resource->service.command;
+	}
+}
+
+/* ---- words ---- */
+
+void keep_word(char text[KEEP_TEXT_BYTES], const char *fmt, ...)
+{
+	va_list ap;
+
+	va_start(ap, fmt);
+	vsnprintf(text, KEEP_TEXT_BYTES, fmt, ap);
+	va_end(ap);
+}
+
+const char *keep_kind_word(enum resource_kind kind)
+{
+	static const char *const words[RESOURCE_KINDS] = {
+		"pre_script", "volumes", "file_system", "address",
+		"script",     "agent",	 "unit",	"service",
+	};
+
+	return words[kind];
+}
+
+const char *keep_call_word(enum keep_call call)
+{
+	static const char *const words[] = { "",	"defer",  "start", "check",
+					     "promote", "demote", "stop",  "kill",
+					     "clear",	"detach", "attach" };
+
+	return words[call];
+}
+
+const char *keep_name(const struct keeper_core *core, unsigned item, char text[KEEP_TEXT_BYTES])
+{
+	if (item)
+		keep_word(text, "%s %s", keep_kind_word(keep_kind(core, item)),
+			  keep_resource(core, item)->name);
+	else
+		keep_word(text, "control group");
+	return text;
+}
+
+void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES])
+{
+	const struct keep_run *run = &core->run;
+
+	keep_word(text, "%s%s%s", run->halt_why,
+		  *run->halt_why && *run->why ? "; before that, " : "", run->why);
+	if (!*text)
+		keep_word(text, "%s", core->doing);
+	for (unsigned i = 0; !*text && i <= core->count; i++)
+		if (core->items[i].call && core->items[i].call != CALL_CHECK)
+			keep_word(text, "%s: %s is under way", KEEP_NAME(core, i),
+				  keep_call_word(core->items[i].call));
+}
+
+/* ---- calls ---- */
+
+int keep_is_due(struct keeper_core *core, mono_t when)
+{
+	if (mono_reached(core->now, when))
+		return 1;
+	core->wake = mono_min(core->wake, when);
+	return 0;
+}
+
+void keep_act(struct keeper_core *core, enum keep_act act, unsigned item)
+{
+	struct keep_out *out = core->out;
+
+	assert(out->count < sizeof out->actions / sizeof out->actions[0]);
+	out->actions[out->count++] = (struct keep_action){ act, item };
+	if (act < ACT_LOCK)
+		return;
+	core->asked = act;
+	core->asked_until = keep_after(core, KEEP_DEVICE_MS);
+	core->lock = LOCK_PENDING;
+}
+
+/* Scripts and fsck have only the limits of the whole package. */
+static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum keep_call call)
+{
+	const enum resource_kind kind = keep_kind(core, item);
+	const struct resource *resource;
+
+	if (call == CALL_CLEAR || (call == CALL_KILL && kind == RESOURCE_SERVICE))
+		return keep_after(core, KEEP_KILL_MS);
+	if (kind_is_script(kind))
+		return call == CALL_START || call == CALL_STOP ? MONO_NEVER
+							       : keep_after(core, KEEP_KILL_MS);
+	if (call == CALL_START && kind == RESOURCE_FILE_SYSTEM)
+		return MONO_NEVER;
+	if (kind_is_device(kind))
+		return keep_after(core, KEEP_DEVICE_MS);
+	resource = keep_resource(core, item);
+	if (call == CALL_START || call == CALL_PROMOTE)
+		return keep_after(core, resource->start_ms);
+	/* For a service, SIGKILL after its time is part of a good stop. */
+	if (call == CALL_KILL || (call == CALL_STOP && kind == RESOURCE_SERVICE))
+		return mono_add_ms(keep_after(core, resource->halt_ms), KEEP_KILL_MS);
+	if (call == CALL_STOP || call == CALL_DEMOTE)
+		return keep_after(core, resource->halt_ms);
+	return keep_after(core, resource->monitor_ms ? resource->monitor_ms : KEEP_DEVICE_MS);
+}
+
+void keep_call(struct keeper_core *core, unsigned item, enum keep_call call)
+{
+	struct keep_item *it = &core->items[item];
+
+	assert(!it->call);
+	it->call = call;
+	it->until = call_deadline(core, item, call);
+	it->is_cancelled = it->is_late = 0;
+	keep_act(core, ACT_CALL, item);
+}
+
+void keep_cancel(struct keeper_core *core, unsigned item)
+{
+	struct keep_item *it = &core->items[item];
+
+	if (!it->call || it->is_cancelled)
+		return;
+	it->is_cancelled = 1;
+	/* A child that hangs in the kernel is not waited for. One that starts something is in the control group. */
+	it->until = keep_after(core, 1000);
+	keep_act(core, ACT_CANCEL, item);
+}
+
+static mono_t check_time(const struct keeper_core *core, unsigned item)
+{
+	switch (keep_kind(core, item)) {
+	case RESOURCE_VOLUMES:
+		return keep_after(core, 60000);
+	case RESOURCE_FILE_SYSTEM:
+	case RESOURCE_ADDRESS:
+		return keep_after(core, 10000);
+	case RESOURCE_AGENT:
+	case RESOURCE_UNIT:
+		return keep_after(core, keep_resource(core, item)->monitor_every_ms ?: UINT32_MAX);
+	default:
+		return MONO_NEVER;
+	}
+}
+
+/* A call on an item that is up. */
+static void tended(struct keeper_core *core, unsigned item, enum keep_call call, int is_done,
+		   const char *why)
+{
+	struct keep_item *it = &core->items[item];
+
+	if (call == CALL_CHECK || call == CALL_ATTACH) {
+		it->is_detached = 0;
+		if (is_done)
+			it->is_ill = 0;
+		else
+			keep_fault(core, item, why);
+	} else if (call == CALL_DETACH) {
+		it->is_detached = is_done;
+		if (!is_done) {
+			keep_word(core->detach_why, "%s", why);
+			core->again_at = keep_after(core, KEEP_AGAIN_MS);
+		}
+	} else if (is_done) {
+		it->is_promoted = call == CALL_PROMOTE;
+	} else {
+		keep_fail(core, item, FAILURE_SERVICE, why);
+	}
+}
+
+static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
+		      const char *text)
+{
+	struct keep_item *it = &core->items[item];
+	const enum keep_call call = it->call;
+	char why[KEEP_TEXT_BYTES];
+
+	if (!call)
+		return;
+	it->call = CALL_NONE;
+	/* All is as before the call, so it is made again. */
+	if (outcome == OUTCOME_VANISHED && !it->is_cancelled && ++it->vanished <= VANISHED_MAX) {
+		if (call == CALL_START && core->run.phase != COPY_HALTING)
+			it->state = ITEM_DOWN;
+		return;
+	}
+	it->vanished = 0;
+	it->check_at = check_time(core, item);
+	keep_word(why, "%s: %s %s%s", KEEP_NAME(core, item), keep_call_word(call),
+		  it->is_late ? "has timed out" : "has failed: ", it->is_late ? "" : text);
+	if (call == CALL_DEFER && outcome == OUTCOME_DONE)
+		it->is_deferred = 1;
+	else if (call == CALL_DEFER || call == CALL_START)
+		keep_started(core, item, outcome, why);
+	else if (call == CALL_STOP || call == CALL_KILL || call == CALL_CLEAR)
+		keep_stopped(core, item, outcome, why);
+	else if (it->state == ITEM_UP)
+		tended(core, item, call, outcome == OUTCOME_DONE, why);
+}
+
+static void calls_expire(struct keeper_core *core)
+{
+	for (unsigned i = 0; i <= core->count; i++) {
+		struct keep_item *it = &core->items[i];
+
+		if (!it->call || !mono_reached(core->now, it->until))
+			continue;
+		if (it->is_cancelled) {
+			call_done(core, i, OUTCOME_FAILED, "it hangs in the kernel");
+		} else {
+			it->is_late = 1;
+			keep_cancel(core, i);
+		}
+	}
+}
+
+/* ---- events ---- */
+
+static void order_take(struct keeper_core *core, const struct keep_order *order)
+{
+	struct keep_run *run = &core->run;
+	const int returns = (run->is_by_hand && !order->is_by_hand) ||
+			    (run->phase == COPY_DETACHED && order->wanted != COPY_DETACHED);
+
+	/* The second half of the time is for killing, and the last quarter for taking the disks. */
+	if (order->stop_by.ns != core->order.stop_by.ns) {
+		int64_t ms = mono_left_ms(core->now, order->stop_by) / 2;
+
+		ms = ms < ROUGH_MAX_MS ? ms : ROUGH_MAX_MS;
+		core->rough_at = mono_add_ms(order->stop_by, -ms);
+		core->revoke_at = mono_add_ms(order->stop_by, -ms / 2);
+	}
+	for (unsigned i = 1; i <= core->count; i++) {
+		struct keep_item *it = &core->items[i];
+
+		if (order->resets != run->resets &&
+		    (!*order->reset_service ||
+		     strcmp(order->reset_service, keep_resource(core, i)->name) == 0))
+			it->restarts = 0;
+		if (it->is_ill && core->order.is_maintained && !order->is_maintained)
+			it->check_at = core->now;
+		it->is_detached |= returns && it->is_touched;
+	}
+	if (returns && run->phase != COPY_HALTING)
+		core->asked = ACT_NONE;
+	if (returns && run->phase == COPY_DETACHED) {
+		run->phase = COPY_RUNNING;
+		run->is_attaching = 1;
+	}
+	run->resets = order->resets;
+	run->is_by_hand = order->is_by_hand;
+	core->order = *order;
+}
+
+/* S11: another node may have the lock now. */
+static void lock_lost(struct keeper_core *core, const char *text)
+{
+	char why[KEEP_TEXT_BYTES];
+	int is_touched = 0;
+
+	for (unsigned i = 1; i <= core->count; i++)
+		is_touched |= core->items[i].is_touched;
+	core->lock = LOCK_LOST;
+	keep_word(why, "its lock %s: %s", is_touched ? "is lost" : "cannot be had", text);
+	keep_roughen(core);
+	keep_fail(core, 0, is_touched ? FAILURE_SERVICE : FAILURE_START_HERE, why);
+}
+
+static void lock_refused(struct keeper_core *core, const char *text)
+{
+	if (core->asked == ACT_LOCK) {
+		lock_lost(core, text);
+	} else if (core->asked == ACT_DETACH) {
+		keep_word(core->detach_why, "its lock cannot be detached: %s", text);
+		core->again_at = keep_after(core, KEEP_AGAIN_MS);
+		core->asked = ACT_LOCK;
+	} else {
+		keep_block(core);
+		core->asked = ACT_LOCK;
+	}
+}
+
+static void wish_take(struct keeper_core *core, const struct keep_event *event)
+{
+	struct keep_item *it = &core->items[event->item];
+
+	it->wish = event->wish;
+	it->is_off = !event->is_to_run;
+	if (it->is_off && it->call == CALL_START)
+		keep_cancel(core, event->item);
+	if (it->state == ITEM_UP && (it->is_off || it->is_ill))
+		it->state = ITEM_UNKNOWN;
+	if (it->is_off)
+		return;
+	it->has_started = 1;
+	it->restarts = 0;
+	it->restarts_max = event->restarts < 0 ? keep_resource(core, event->item)->restarts
+					       : (unsigned)event->restarts;
+}
+
+static void event_take(struct keeper_core *core, const struct keep_event *event)
+{
+	char why[KEEP_TEXT_BYTES];
+
+	switch (event->kind) {
+	case KEEP_TIME:
+		calls_expire(core);
+		break;
+	case KEEP_ORDER:
+		order_take(core, &event->order);
+		break;
+	case KEEP_DONE:
+		call_done(core, event->item, event->outcome, event->text);
+		break;
+	case KEEP_DIED:
+		keep_word(why, "%s: %s", KEEP_NAME(core, event->item), event->text);
+		if (core->items[event->item].state == ITEM_UP)
+			keep_fault(core, event->item, why);
+		break;
+	case KEEP_LOCK:
+		core->lock = event->lock;
+		keep_word(core->lock_why, "%s", event->text);
+		if (event->lock == LOCK_LOST)
+			lock_lost(core, event->text);
+		break;
+	case KEEP_REFUSED:
+		lock_refused(core, event->text);
+		break;
+	case KEEP_WISH:
+		wish_take(core, event);
+		break;
+	}
+}
+
+void keep_step(struct keeper_core *core, const struct keep_event *event, struct keep_out *out)
+{
+	struct keep_run *run = &core->run;
+
+	assert(event->item <= core->count);
+	if (core->is_counting)
+		run->start_spent_ns += event->now.ns - core->now.ns;
+	core->is_counting = 0;
+	core->now = event->now;
+	core->wake = MONO_NEVER;
+	core->doing[0] = '\0';
+	core->out = out;
+	out->count = 0;
+	event_take(core, event);
+	if (run->phase == COPY_HALTED || run->phase == COPY_DETACHED)
+		return;
+	if (core->order.wanted == COPY_HALTED)
+		keep_halt_begin(core);
+	if (!core->asked) {
+		keep_act(core, ACT_LOCK, 0);
+		return;
+	}
+	if (run->phase == COPY_STARTING || run->phase == COPY_RUNNING)
+		keep_run_on(core);
+	if (run->phase == COPY_HALTING)
+		keep_halt_on(core);
+	for (unsigned i = 0; i <= core->count; i++) {
+		struct keep_item *it = &core->items[i];
+
+		if (it->call)
+			core->wake = mono_min(core->wake, it->until);
+		if (it->state == (it->is_off ? ITEM_DOWN : ITEM_UP))
+			it->wish_done = it->wish;
+	}
+}
+
+mono_t keep_deadline(const struct keeper_core *core)
+{
+	return core->wake;
+}

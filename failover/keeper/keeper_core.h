@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * keeper_core.h - decides what the keeper of a package does next: start, watch, restart, stop.
+ *
+ * Caller: keeper.c. Items 1 to `count` are the resources, in the order of their start. Item 0 is the package's control
+ * group, which is only ever cleared. An item has one call at a time, so its number is the token.
+ *
+ * What always holds:
+ *  - S5: nothing starts without the package's lock, nor before what it needs is proven.
+ *  - S11: HALTED is said only when each item is gone, or has lost its disks, and the lock is given up.
+ *
+ * Ownership: the struct is the caller's. The next keeper goes on from a copy of `run` and `items`.
+ */
+#ifndef HOLDFAST_KEEPER_CORE_H
+#define HOLDFAST_KEEPER_CORE_H
+
+#include "base/mono.h"
+#include "failover/package_wire.h"
+#include "failover/state_wire.h"
+
+enum { KEEP_ITEMS = PACKAGE_RESOURCES_MAX + 1, KEEP_TEXT_BYTES = 256 };
+
+/* The numbers of these four enums are kept in files: only append. */
+enum keep_call {
+	CALL_NONE,
+	CALL_DEFER,
+	CALL_START,
+	CALL_CHECK,
+	CALL_PROMOTE,
+	CALL_DEMOTE,
+	CALL_STOP,
+	CALL_KILL,  /* kill its processes, then stop what is no process */
+	CALL_CLEAR, /* kill its processes, and no more */
+	CALL_DETACH,
+	CALL_ATTACH,
+};
+
+enum keep_outcome {
+	OUTCOME_DONE,
+	OUTCOME_FAILED,
+	OUTCOME_REFUSED,  /* a start has failed, and no stop is to follow */
+	OUTCOME_HOPELESS, /* the same, and no other node would do better */
+	OUTCOME_VANISHED, /* somebody has killed the child that made the call */
+};
+
+enum keep_state { ITEM_DOWN, ITEM_UNKNOWN, ITEM_UP };
+enum keep_rung { RUNG_STOP, RUNG_STOP_AGAIN, RUNG_KILL, RUNG_KILL_AGAIN, RUNG_STUCK };
+
+struct keep_item {
+	enum keep_state state;
+	enum keep_call call;
+	enum keep_rung rung;
+	mono_t until; /* of the call */
+	int is_cancelled, is_late;
+	unsigned vanished;
+	int is_touched; /* it needs a stop, even if it is DOWN */
+	int is_refused; /* it gets none */
+	int has_started, is_deferred, is_promoted, is_detached;
+	int is_ill;   /* it has failed during maintenance */
+	int has_hung; /* in a stop */
+	unsigned restarts, restarts_max;
+	mono_t window_ends, start_at;
+	unsigned wish, wish_done; /* serials of cmrunserv and cmhaltserv */
+	int is_off;		  /* it is not to run */
+	mono_t check_at;	  /* the next keeper begins with 0 */
+};
+
+struct keep_run {
+	/* STARTING, RUNNING, FAILING, HALTING, HALTED, DETACHED */
+	enum copy_state phase;
+	enum failure failure, halt_failure;
+	int fails_fast;
+	int is_rough; /* nothing is asked to stop any more */
+	int is_blocked, is_attaching, is_by_hand;
+	int64_t start_spent_ns;
+	mono_t halt_until;
+	unsigned resets, restarts;
+	char why[KEEP_TEXT_BYTES], halt_why[KEEP_TEXT_BYTES];
+};
+
+/* As in struct keeper_order. */
+struct keep_order {
+	enum copy_state wanted;
+	unsigned proven, resets;
+	mono_t stop_by;
+	int is_maintained, is_by_hand;
+	const char *reset_service;
+};
+
+enum keep_lock { LOCK_NONE, LOCK_PENDING, LOCK_HELD, LOCK_LOST };
+
+struct keep_event {
+	enum {
+		KEEP_TIME,
+		KEEP_ORDER,
+		KEEP_DONE,    /* the call of `item`, with `outcome` and `text` */
+		KEEP_DIED,    /* the main process of `item` */
+		KEEP_LOCK,    /* its state is `lock` */
+		KEEP_REFUSED, /* the last action on the lock */
+		KEEP_WISH,
+	} kind;
+	mono_t now;
+	unsigned item;
+	enum keep_outcome outcome;
+	enum keep_lock lock;
+	const char *text;
+	struct keep_order order;
+	unsigned wish;
+	int is_to_run, restarts;
+};
+
+enum keep_act {
+	ACT_NONE,
+	ACT_CALL,
+	ACT_CANCEL, /* kill the child of the call; KEEP_DONE follows if it ends */
+	ACT_KILL_ALL,
+	/* KEEP_LOCK or KEEP_REFUSED must be the next event after each of these. */
+	ACT_LOCK,
+	ACT_RELEASE,
+	ACT_REVOKE,
+	ACT_DETACH,
+};
+
+struct keep_out {
+	struct keep_action {
+		enum keep_act act;
+		unsigned item;
+	} actions[2 * KEEP_ITEMS + 4];
+	unsigned count;
+};
+
+struct keeper_core {
+	const struct package *package;
+	unsigned count;
+	unsigned needs[KEEP_ITEMS]; /* enum proven */
+	int is_guarded;
+	struct keep_run run;
+	struct keep_item items[KEEP_ITEMS];
+	struct keep_order order;
+	enum keep_lock lock;
+	enum keep_act asked; /* of the lock, last */
+	int is_counting;     /* the time, against run_script_timeout */
+	mono_t now, wake, again_at, asked_until, rough_at, revoke_at;
+	char doing[KEEP_TEXT_BYTES], lock_why[KEEP_TEXT_BYTES], detach_why[KEEP_TEXT_BYTES];
+	struct keep_out *out; /* during a step */
+};
+
+/* Fill in `needs` and `is_guarded` next. The first event is KEEP_ORDER. */
+void keep_init(struct keeper_core *core, const struct package *package);
+void keep_step(struct keeper_core *core, const struct keep_event *event, struct keep_out *out);
+mono_t keep_deadline(const struct keeper_core *core);
+
+/* For the report. */
+enum copy_state keep_state(const struct keeper_core *core);
+void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES]);
+
+/* "service db". Returns `text`. */
+const char *keep_name(const struct keeper_core *core, unsigned item, char text[KEEP_TEXT_BYTES]);
+const char *keep_kind_word(enum resource_kind kind);
+const char *keep_call_word(enum keep_call call);
+
+#endif

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * keeper_core_halt.c - a package that is to halt. The mildest means comes first:
+ *
+ *	1. Stop each resource. Try once more, unless it is a script, or its time is up.
+ *	2. Kill its processes, and stop what is left. Try that twice too, then go on with the next resource.
+ *	3. Take the disks away, if a takeover would need no more than that of what is left.
+ *	4. Say BLOCKED, and go on trying from step 2.
+ */
+#include "failover/keeper/keeper_core_parts.h"
+
+static void halt_failed(struct keeper_core *core, int is_late, const char *why)
+{
+	if (core->run.halt_failure)
+		return;
+	core->run.halt_failure = is_late ? FAILURE_HALT_TIMEOUT : FAILURE_HALT;
+	keep_word(core->run.halt_why, "%s", why);
+}
+
+/* S5: is it harmless without its disks? */
+static int is_revocable(const struct keeper_core *core, unsigned item)
+{
+	return core->is_guarded && !core->package->waits_for_all &&
+	       !(core->needs[item] & ~(unsigned)PROVEN_DATA);
+}
+
+/* The time for everything but the disks ends at revoke_at. A call that begins later gets a second. */
+static mono_t hurried(const struct keeper_core *core, mono_t until)
+{
+	const mono_t least = keep_after(core, 1000);
+
+	return mono_min(until, mono_before(least, core->revoke_at) ? core->revoke_at : least);
+}
+
+void keep_stop(struct keeper_core *core, unsigned item)
+{
+	struct keep_item *it = &core->items[item];
+
+	it->state = ITEM_UNKNOWN;
+	if (it->rung < RUNG_KILL && (core->run.is_rough || it->is_refused))
+		it->rung = RUNG_KILL;
+	if (it->is_refused)
+		keep_call(core, item, CALL_CLEAR);
+	else
+		keep_call(core, item, it->rung < RUNG_KILL ? CALL_STOP : CALL_KILL);
+	if (core->run.phase == COPY_HALTING && !core->run.is_blocked && is_revocable(core, item))
+		it->until = hurried(core, it->until);
+}
+
+void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
+		  const char *why)
+{
+	struct keep_item *it = &core->items[item];
+	const int is_halting = core->run.phase == COPY_HALTING;
+
+	if (outcome == OUTCOME_DONE) {
+		it->state = ITEM_DOWN;
+		it->rung = RUNG_STOP;
+		it->is_touched = it->is_promoted = it->is_detached = it->is_ill = it->has_hung = 0;
+		it->is_refused = item == 0;
+		return;
+	}
+	/* A script that has had its turn gets no other. The failure keeps the package from starting elsewhere. */
+	if (kind_is_script(keep_kind(core, item)) && !it->is_refused &&
+	    (!it->is_cancelled || it->is_late || core->run.halt_failure)) {
+		halt_failed(core, it->is_late, why);
+		it->is_refused = 1;
+		return;
+	}
+	it->has_hung |= it->is_cancelled;
+	if (it->is_cancelled)
+		it->rung = it->rung < RUNG_KILL ? RUNG_KILL : RUNG_STUCK;
+	else
+		it->rung++;
+	/* A stop that was cut short for haste has not failed. */
+	if (is_halting &&
+	    (it->rung == RUNG_STUCK || (it->rung == RUNG_KILL && !core->run.is_rough)))
+		halt_failed(core, it->is_late, why);
+	if (it->rung == RUNG_STUCK)
+		keep_fail(core, item, FAILURE_SERVICE, why);
+}
+
+void keep_roughen(struct keeper_core *core)
+{
+	if (core->run.is_rough)
+		return;
+	core->run.is_rough = 1;
+	for (unsigned i = 1; i <= core->count; i++) {
+		const struct keep_item *it = &core->items[i];
+
+		if (it->call != CALL_KILL && it->call != CALL_CLEAR)
+			keep_cancel(core, i);
+	}
+	keep_act(core, ACT_KILL_ALL, 0);
+}
+
+void keep_halt_begin(struct keeper_core *core)
+{
+	if (core->run.phase == COPY_HALTING)
+		return;
+	core->run.phase = COPY_HALTING;
+	core->run.halt_until = keep_after(core, core->package->halt_ms);
+	core->again_at = core->now;
+	for (unsigned i = 1; i <= core->count; i++) {
+		struct keep_item *it = &core->items[i];
+
+		if (it->call < CALL_STOP || it->call > CALL_CLEAR)
+			keep_cancel(core, i);
+		if (it->rung == RUNG_STUCK)
+			it->rung = RUNG_KILL_AGAIN;
+	}
+}
+
+void keep_block(struct keeper_core *core)
+{
+	core->run.is_blocked = 1;
+	core->again_at = keep_after(core, KEEP_AGAIN_MS);
+	for (unsigned i = 0; i <= core->count; i++)
+		if (core->items[i].rung == RUNG_STUCK)
+			core->items[i].rung = RUNG_KILL_AGAIN;
+}
+
+static void lock_await(struct keeper_core *core)
+{
+	char why[KEEP_TEXT_BYTES];
+
+	if (core->lock == LOCK_NONE) {
+		core->run.phase = COPY_HALTED;
+		return;
+	}
+	keep_word(core->doing, "gives up its lock%s%s", *core->lock_why ? ": " : "",
+		  core->lock_why);
+	if (!keep_is_due(core, core->asked_until))
+		return;
+	keep_word(why, "its lock is not released in time: %s", core->lock_why);
+	halt_failed(core, 1, why);
+	if (core->asked == ACT_RELEASE && is_revocable(core, 0))
+		keep_act(core, ACT_REVOKE, 0);
+	else
+		core->run.is_blocked = 1;
+}
+
+static void halt_time_look(struct keeper_core *core)
+{
+	char why[KEEP_TEXT_BYTES] = "its halt takes longer than halt_script_timeout";
+
+	if (keep_is_due(core, core->rough_at)) {
+		keep_roughen(core);
+	} else if (keep_is_due(core, core->run.halt_until)) {
+		for (unsigned i = 1; i <= core->count; i++)
+			if (core->items[i].call)
+				keep_word(why, "%s has not stopped within halt_script_timeout",
+					  KEEP_NAME(core, i));
+		halt_failed(core, 1, why);
+		keep_roughen(core);
+	}
+}
+
+void keep_halt_on(struct keeper_core *core)
+{
+	int is_left = 0, may_revoke = 1;
+
+	if (core->asked == ACT_RELEASE || core->asked == ACT_REVOKE) {
+		lock_await(core);
+		return;
+	}
+	if (!core->run.is_rough)
+		halt_time_look(core);
+	/* A lock that was just detached must be taken up again, to be released. */
+	if (core->asked == ACT_DETACH) {
+		if (core->lock != LOCK_PENDING)
+			keep_act(core, ACT_LOCK, 0);
+		return;
+	}
+	if (!keep_is_due(core, core->again_at))
+		return;
+	for (unsigned i = core->count + 1; i-- > 0;) {
+		const struct keep_item *it = &core->items[i];
+
+		if (it->is_touched && !it->call && it->rung != RUNG_STUCK)
+			keep_stop(core, i);
+		if (it->call)
+			return;
+		is_left |= it->is_touched;
+		may_revoke &= !it->is_touched || is_revocable(core, i);
+	}
+	if (!is_left) {
+		keep_act(core, ACT_RELEASE, 0);
+		if (is_revocable(core, 0))
+			core->asked_until = hurried(core, core->asked_until);
+	} else if (may_revoke) {
+		keep_act(core, ACT_REVOKE, 0);
+	} else {
+		keep_block(core);
+		keep_is_due(core, core->again_at);
+	}
+}

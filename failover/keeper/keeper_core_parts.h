@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * keeper_core_parts.h - what the files of the keeper's core share. Nobody else includes it.
+ */
+#ifndef HOLDFAST_KEEPER_CORE_PARTS_H
+#define HOLDFAST_KEEPER_CORE_PARTS_H
+
+#include "failover/keeper/keeper_core.h"
+
+enum {
+	KEEP_KILL_MS = 10000,	/* for killed processes to end */
+	KEEP_DEVICE_MS = 60000, /* for a call on an address or a disk; for lockd's answer */
+	KEEP_AGAIN_MS = 3000,	/* before what has failed for good is tried once more */
+};
+
+#define KEEP_NAME(core, item) keep_name(core, item, (char[KEEP_TEXT_BYTES]){ 0 })
+
+static inline const struct resource *keep_resource(const struct keeper_core *core, unsigned item)
+{
+	return &core->package->resources[item - 1];
+}
+
+static inline enum resource_kind keep_kind(const struct keeper_core *core, unsigned item)
+{
+	return item ? keep_resource(core, item)->kind : RESOURCE_KINDS;
+}
+
+static inline int kind_is_script(enum resource_kind kind)
+{
+	return kind == RESOURCE_PRE_SCRIPT || kind == RESOURCE_SCRIPT;
+}
+
+static inline int kind_is_device(enum resource_kind kind)
+{
+	return kind >= RESOURCE_VOLUMES && kind <= RESOURCE_ADDRESS;
+}
+
+static inline mono_t keep_after(const struct keeper_core *core, uint32_t ms)
+{
+	return ms == UINT32_MAX ? MONO_NEVER : mono_add_ms(core->now, ms);
+}
+
+/* Has the moment come? If not, the core wakes then. */
+int keep_is_due(struct keeper_core *core, mono_t when);
+void keep_word(char text[KEEP_TEXT_BYTES], const char *fmt, ...)
+	__attribute__((format(printf, 2, 3)));
+void keep_act(struct keeper_core *core, enum keep_act act, unsigned item);
+void keep_call(struct keeper_core *core, unsigned item, enum keep_call call);
+void keep_cancel(struct keeper_core *core, unsigned item);
+
+/* keeper_core_run.c */
+void keep_run_on(struct keeper_core *core);
+void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
+		  const char *why);
+void keep_fault(struct keeper_core *core, unsigned item, const char *why);
+void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, const char *why);
+
+/* keeper_core_halt.c */
+void keep_halt_begin(struct keeper_core *core);
+void keep_halt_on(struct keeper_core *core);
+void keep_stop(struct keeper_core *core, unsigned item);
+void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
+		  const char *why);
+void keep_roughen(struct keeper_core *core);
+void keep_block(struct keeper_core *core);
+
+#endif

@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * keeper_core_run.c - a package that is to run: start order, proofs, restarts, promotion, detaching.
+ */
+#include <string.h>
+
+#include "failover/keeper/keeper_core_parts.h"
+
+enum { START_PAUSE_MS = 500 }; /* between two restarts */
+
+/* ---- failures ---- */
+
+static int is_alive(const struct keeper_core *core)
+{
+	return core->run.phase == COPY_STARTING || core->run.phase == COPY_RUNNING;
+}
+
+void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, const char *why)
+{
+	if (!is_alive(core))
+		return;
+	core->run.failure = failure;
+	keep_word(core->run.why, "%s", why);
+	if (failure != FAILURE_SERVICE && failure != FAILURE_NETWORK) {
+		keep_halt_begin(core);
+		return;
+	}
+	core->run.phase = COPY_FAILING;
+	core->run.fails_fast = item && keep_resource(core, item)->fails_fast;
+}
+
+/* The window opens with the first restart. */
+static void window_look(struct keeper_core *core, struct keep_item *it)
+{
+	if (it->restarts && keep_is_due(core, it->window_ends))
+		it->restarts = 0;
+}
+
+void keep_fault(struct keeper_core *core, unsigned item, const char *why)
+{
+	const struct resource *resource = keep_resource(core, item);
+	struct keep_item *it = &core->items[item];
+	const int was_ill = it->is_ill;
+
+	it->is_ill = core->order.is_maintained && is_alive(core);
+	it->state = it->is_ill ? ITEM_UP : ITEM_UNKNOWN;
+	/* What the admin has stopped during maintenance starts again, and has not failed. */
+	if (it->is_ill || !is_alive(core) || (was_ill && resource->kind >= RESOURCE_ADDRESS))
+		return;
+	window_look(core, it);
+	if (it->restarts >= it->restarts_max && it->restarts_max < PACKAGE_INFINITY) {
+		keep_fail(core, item,
+			  resource->kind == RESOURCE_ADDRESS ? FAILURE_NETWORK : FAILURE_SERVICE,
+			  why);
+		return;
+	}
+	if (it->restarts++ == 0)
+		it->window_ends = keep_after(core, resource->restart_window_ms ?: UINT32_MAX);
+	core->run.restarts++;
+}
+
+void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
+		  const char *why)
+{
+	struct keep_item *it = &core->items[item];
+
+	if (outcome == OUTCOME_DONE) {
+		it->state = it->is_off ? ITEM_UNKNOWN : ITEM_UP;
+		it->has_started = 1;
+		return;
+	}
+	it->is_refused |= outcome == OUTCOME_REFUSED || outcome == OUTCOME_HOPELESS;
+	/* A mount that was cut short may still come about. Its tools must be gone before the stop looks. */
+	if (it->is_cancelled && kind_is_device(keep_kind(core, item)))
+		it->rung = RUNG_KILL;
+	if (!it->has_started && !it->is_off)
+		keep_fail(core, item,
+			  outcome == OUTCOME_HOPELESS ? FAILURE_START : FAILURE_START_HERE, why);
+	else if (!it->is_off)
+		keep_fault(core, item, why);
+}
+
+/* ---- starting ---- */
+
+static int is_proven(struct keeper_core *core, unsigned item)
+{
+	const unsigned needs = core->package->waits_for_all ? PROVEN_ALL : core->needs[item];
+	const unsigned lacks = needs & ~core->order.proven;
+
+	if (lacks && !*core->doing)
+		keep_word(core->doing, "%s waits for proof that the former node %s",
+			  KEEP_NAME(core, item),
+			  lacks & PROVEN_PROCESSES   ? "runs nothing any more"
+			  : lacks & PROVEN_ADDRESSES ? "has lost its addresses"
+						     : "can write no more");
+	return !lacks;
+}
+
+static void item_start(struct keeper_core *core, unsigned item)
+{
+	struct keep_item *it = &core->items[item];
+
+	it->state = ITEM_UNKNOWN;
+	it->is_touched = 1;
+	keep_call(core, item, CALL_START);
+}
+
+static int may_defer(const struct keeper_core *core, unsigned item)
+{
+	if (keep_kind(core, item) != RESOURCE_ADDRESS || core->package->waits_for_ip ||
+	    core->package->waits_for_all)
+		return 0;
+	while (item < core->count && keep_kind(core, item) == RESOURCE_ADDRESS)
+		item++;
+	return keep_kind(core, item) >= RESOURCE_AGENT;
+}
+
+/* One after the other, but all addresses at once. Returns whether all are up. */
+static int start_on(struct keeper_core *core)
+{
+	int is_whole = 1, is_behind = 0;
+
+	for (unsigned i = 1; i <= core->count; i++) {
+		struct keep_item *it = &core->items[i];
+		const int is_address = keep_kind(core, i) == RESOURCE_ADDRESS;
+
+		if (it->state == ITEM_UP || it->is_off)
+			continue;
+		if (is_behind && !is_address)
+			return 0;
+		if (it->state == ITEM_DOWN && !it->call && !it->has_started) {
+			if (is_proven(core, i)) {
+				item_start(core, i);
+			} else if (!it->is_deferred && may_defer(core, i)) {
+				it->is_touched = 1;
+				keep_call(core, i, CALL_DEFER);
+			}
+		}
+		if (!is_address)
+			return 0;
+		is_whole = 0;
+		is_behind |= !it->is_deferred;
+	}
+	return is_whole;
+}
+
+static void start_time_look(struct keeper_core *core)
+{
+	const mono_t until = mono_add_ms(keep_after(core, core->package->run_ms),
+					 -core->run.start_spent_ns / MONO_NS_PER_MS);
+	char why[KEEP_TEXT_BYTES] = "its start takes longer than run_script_timeout";
+
+	/* While it waits for a proof, it says so. That time does not count. */
+	core->is_counting = !*core->doing;
+	if (!core->is_counting || !keep_is_due(core, until))
+		return;
+	for (unsigned i = 1; i <= core->count; i++) {
+		if (core->items[i].call != CALL_START)
+			continue;
+		keep_word(why, "%s has not started within run_script_timeout", KEEP_NAME(core, i));
+		core->items[i].is_refused = kind_is_script(keep_kind(core, i));
+	}
+	keep_fail(core, 0, FAILURE_START_TIMEOUT, why);
+}
+
+/* ---- running ---- */
+
+static void item_tend(struct keeper_core *core, unsigned item)
+{
+	struct keep_item *it = &core->items[item];
+	const int is_held = core->lock == LOCK_HELD;
+
+	window_look(core, it);
+	if (it->call)
+		return;
+	if (it->state == ITEM_UNKNOWN) {
+		keep_stop(core, item);
+	} else if (it->state == ITEM_DOWN) {
+		if (it->has_started && !it->is_off && is_held && keep_is_due(core, it->start_at) &&
+		    is_proven(core, item)) {
+			it->start_at = keep_after(core, START_PAUSE_MS);
+			item_start(core, item);
+		}
+	} else if (it->is_detached) {
+		if (is_held && core->order.wanted != COPY_DETACHED)
+			keep_call(core, item, CALL_ATTACH);
+	} else if (is_held && keep_is_due(core, it->check_at)) {
+		keep_call(core, item, CALL_CHECK);
+	}
+}
+
+static int has_roles(const struct keeper_core *core, unsigned item)
+{
+	return core->package->type == PACKAGE_PROMOTABLE &&
+	       keep_kind(core, item) == RESOURCE_AGENT &&
+	       strncmp(keep_resource(core, item)->agent.type, "ocf:", 4) == 0;
+}
+
+/* The next item whose role must change; 0: none. */
+static unsigned role_next(const struct keeper_core *core, int promotes)
+{
+	for (unsigned n = 1; n <= core->count; n++) {
+		const unsigned i = promotes ? n : core->count + 1 - n;
+		const struct keep_item *it = &core->items[i];
+
+		if (has_roles(core, i) && (it->is_promoted != promotes ||
+					   it->call == CALL_PROMOTE || it->call == CALL_DEMOTE))
+			return i;
+	}
+	return 0;
+}
+
+static void role_on(struct keeper_core *core)
+{
+	const int promotes = core->order.wanted == COPY_PROMOTED;
+	const unsigned i = role_next(core, promotes);
+
+	if (i && core->items[i].state == ITEM_UP && !core->items[i].call &&
+	    (!promotes || is_proven(core, i)))
+		keep_call(core, i, promotes ? CALL_PROMOTE : CALL_DEMOTE);
+}
+
+static void detach_on(struct keeper_core *core)
+{
+	int is_ready = 1;
+
+	keep_word(core->doing, "%s", core->detach_why);
+	if (!keep_is_due(core, core->again_at))
+		return;
+	for (unsigned i = 1; i <= core->count; i++) {
+		const struct keep_item *it = &core->items[i];
+
+		if (it->state == ITEM_UP && !it->call && !it->is_detached)
+			keep_call(core, i, CALL_DETACH);
+		is_ready &= !it->call && (it->state == ITEM_UP || it->is_off);
+	}
+	if (is_ready)
+		keep_act(core, ACT_DETACH, 0);
+}
+
+void keep_run_on(struct keeper_core *core)
+{
+	struct keep_run *run = &core->run;
+	int is_detached = 0;
+
+	if (core->asked == ACT_DETACH && core->lock == LOCK_NONE) {
+		if (core->order.wanted == COPY_DETACHED)
+			run->phase = COPY_DETACHED;
+		else
+			keep_act(core, ACT_LOCK, 0);
+		return;
+	}
+	for (unsigned i = 1; i <= core->count; i++) {
+		item_tend(core, i);
+		is_detached |= core->items[i].is_detached;
+	}
+	if (core->lock != LOCK_HELD) {
+		keep_word(core->doing, "waits for its lock%s%s", *core->lock_why ? ": " : "",
+			  core->lock_why);
+		return;
+	}
+	run->is_attaching &= is_detached;
+	if (run->phase == COPY_STARTING && !start_on(core)) {
+		start_time_look(core);
+		return;
+	}
+	run->phase = COPY_RUNNING;
+	if (core->order.wanted == COPY_DETACHED)
+		detach_on(core);
+	else
+		role_on(core);
+}
+
+enum copy_state keep_state(const struct keeper_core *core)
+{
+	if (core->run.phase == COPY_HALTING && core->run.is_blocked)
+		return COPY_BLOCKED;
+	if (core->run.phase != COPY_RUNNING)
+		return core->run.phase;
+	if (core->run.is_attaching)
+		return COPY_DETACHED;
+	if (core->order.wanted == COPY_PROMOTED)
+		return role_next(core, 1) ? COPY_PROMOTING : COPY_PROMOTED;
+	if (!role_next(core, 0))
+		return COPY_RUNNING;
+	return core->order.wanted == COPY_DETACHED ? COPY_PROMOTED : COPY_DEMOTING;
+}

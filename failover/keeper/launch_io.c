@@ -1,0 +1,211 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * launch_io.c - start the programs and tools of a package. Callers: the drivers; see keeper.h.
+ *
+ * host/child.h does not fit here: what these programs leave running must stay, and must have a place to write to.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/pidfd.h>
+#include <sys/prctl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "failover/keeper/keeper.h"
+#include "host/process.h"
+#include "host/trust.h"
+
+#define OCF_REASON "ocf-exit-reason:"
+
+const struct field known_fields[] = { FIELD(struct known, pid), FIELD(struct known, start), { 0 } };
+
+static char inside[GROUP_NAME_BYTES];
+
+struct known known_of(pid_t pid)
+{
+	struct process process = { 0 };
+
+	process_look(pid, &process);
+	return (struct known){ pid, process.start };
+}
+
+int known_open(const struct known *known)
+{
+	const int fd = known->pid > 0 ? pidfd_open(known->pid, 0) : -1;
+
+	if (fd < 0 || known_of(known->pid).start == known->start)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+void launch_inside(const char *group)
+{
+	snprintf(inside, sizeof inside, "%s", group);
+}
+
+const char *launch_end_words(int status)
+{
+	static char words[64];
+
+	if (WIFSIGNALED(status))
+		snprintf(words, sizeof words, "signal %d (%s)", WTERMSIG(status),
+			 strsignal(WTERMSIG(status)));
+	else
+		snprintf(words, sizeof words, "exit status %d", WEXITSTATUS(status));
+	return words;
+}
+
+/* ---- in the child ---- */
+
+static int user_become(const char *name, struct err *err)
+{
+	const struct passwd *user = getpwnam(name);
+
+	if (!user)
+		return err_set(err, RC_CONFIG, "add it on each node", "there is no user %s", name);
+	setenv("HOME", user->pw_dir, 1);
+	setenv("USER", name, 1);
+	setenv("LOGNAME", name, 1);
+	if (initgroups(name, user->pw_gid) || setgid(user->pw_gid) || setuid(user->pw_uid))
+		return err_set(err, RC_PRIVILEGE, NULL, "cannot become %s: %s", name,
+			       strerror(errno));
+	return 0;
+}
+
+/* It returns only if it has failed. */
+static int child_become(const struct launch *launch, struct err *err)
+{
+	const int rc = *inside ? group_enter(inside, 0) : 0;
+	const struct known self = known_of(getpid());
+	int score;
+
+	if (rc)
+		return err_set(err, RC_INTERNAL, NULL, "control group %s: %s", inside,
+			       strerror(-rc));
+	/* The keeper may be spared when memory runs out. Its programs are not. */
+	score = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
+	if (score >= 0) {
+		(void)!write(score, "0", 1);
+		close(score);
+	}
+	if (launch->record &&
+	    (keeper_record_put(launch->package, launch->record, fields_pack(known_fields, &self)) ||
+	     setsid() < 0))
+		return err_set(err, RC_INTERNAL, "make room in /run", "%s: %s", launch->record,
+			       strerror(errno));
+	if ((launch->user && user_become(launch->user, err)) ||
+	    (launch->trusted && trust_check(launch->trusted, TRUST_PROGRAM, err)))
+		return err->rc;
+	prctl(PR_SET_PDEATHSIG, launch->record ? 0 : SIGKILL);
+	close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
+	execvp(launch->argv[0], (char *const *)launch->argv);
+	return err_set(err, RC_CONFIG, "install it on each node", "%s: %s", launch->argv[0],
+		       strerror(errno));
+}
+
+/* ---- in the caller ---- */
+
+static pid_t child_start(const struct launch *launch, int out, int log, struct err *err)
+{
+	const pid_t parent = getpid();
+	int ends[2];
+	ssize_t got;
+	pid_t pid;
+
+	if (pipe2(ends, O_CLOEXEC))
+		return err_set(err, RC_UNSUPPORTED, NULL, "pipe: %s", strerror(errno));
+	pid = fork();
+	if (pid == 0) {
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		if (getppid() != parent)
+			_exit(127);
+		dup2(out, STDOUT_FILENO);
+		dup2(log, STDERR_FILENO);
+		child_become(launch, err);
+		(void)!write(ends[1], err, sizeof *err);
+		_exit(127);
+	}
+	if (pid < 0)
+		err_set(err, RC_UNSUPPORTED, NULL, "fork: %s", strerror(errno));
+	close(ends[1]);
+	got = read(ends[0], err, sizeof *err);
+	close(ends[0]);
+	if (pid > 0 && got <= 0)
+		return pid;
+	if (pid > 0)
+		waitpid(pid, NULL, 0);
+	return err->rc = RC_UNSUPPORTED;
+}
+
+pid_t launch_start(const struct launch *launch, struct err *err)
+{
+	const int log = log_open();
+	const pid_t pid = child_start(launch, log, log, err);
+
+	close(log);
+	return pid;
+}
+
+/* The reason that an agent gives, or else the last line that is not indented. */
+static void last_words(int log, off_t from, char *words, size_t size)
+{
+	char text[2048], *rest = text;
+	const off_t tail = lseek(log, 0, SEEK_END) - (off_t)sizeof text + 1;
+	const ssize_t got = pread(log, text, sizeof text - 1, tail > from ? tail : from);
+	const char *line, *best = "";
+
+	text[got > 0 ? got : 0] = '\0';
+	while ((line = strsep(&rest, "\n"))) {
+		if (strncmp(line, OCF_REASON, strlen(OCF_REASON)) == 0) {
+			best = line + strlen(OCF_REASON);
+			break;
+		}
+		if (*line > ' ' || (*line && *best <= ' '))
+			best = line;
+	}
+	text_clean(words, size, best, strlen(best));
+}
+
+int launch_run(const struct launch *launch, struct err *err)
+{
+	const int log = launch->is_quiet ? open("/dev/null", O_RDWR | O_CLOEXEC) : log_open();
+	const int out = launch->out ? memfd_create("out", MFD_CLOEXEC) : log;
+	const off_t from = lseek(log, 0, SEEK_END);
+	const pid_t pid = child_start(launch, out, log, err);
+	char words[200] = "";
+	int status = SIGKILL;
+
+	if (pid > 0)
+		(void)TEMP_FAILURE_RETRY(waitpid(pid, &status, 0));
+	if (launch->out) {
+		const ssize_t got = pread(out, launch->out, launch->out_bytes - 1, 0);
+
+		launch->out[got > 0 ? got : 0] = '\0';
+		close(out);
+	}
+	if (status && launch->is_quoted)
+		last_words(log, from, words, sizeof words);
+	close(log);
+	if (pid < 0)
+		return pid;
+	if (status)
+		err_set(err, RC_STATE, *words ? NULL : "see the package's log",
+			"%s ended with %s%s%s", basename(launch->argv[0]), launch_end_words(status),
+			*words ? ": " : "", words);
+	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
+int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
+{
+	struct launch launch = { .argv = argv, .is_quoted = 1, .out_bytes = size };
+
+	launch.out = out;
+	return launch_run(&launch, err);
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * log_io.c - the log of a package, for the keeper and all that it runs.
+ *
+ * Programs write to the file itself: a pipe would stop them while no keeper lives. So a full log is emptied in place,
+ * after its end was copied to NAME.1.
+ */
+#include <fcntl.h>
+#include <stdarg.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "base/text.h"
+#include "failover/keeper/keeper.h"
+#include "host/clock.h"
+#include "host/daemon.h"
+#include "host/file.h"
+
+enum { LOG_BYTES = 1 << 20, ROOM_BYTES = 64 << 10, TRIM_MS = 3000, TRIM_SOON_MS = 200 };
+
+static char log_path[PATH_MAX];
+static int in_memory = -1;
+
+void log_begin(const char *path)
+{
+	if (!path) {
+		in_memory = memfd_create("log", MFD_CLOEXEC);
+		return;
+	}
+	snprintf(log_path, sizeof log_path, "%s", path);
+	folder_make_for(path, 0700);
+}
+
+/* Its folder may be another user's: no link may lead root to some other file. */
+static int plain_open(const char *path, int flags)
+{
+	const int fd = open(path, flags | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC,
+			    0600);
+	struct stat st;
+
+	if (fd < 0 || (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 1))
+		return fd;
+	close(fd);
+	return -1;
+}
+
+int log_open(void)
+{
+	const int fd = in_memory < 0 ? plain_open(log_path, O_RDWR | O_APPEND)
+				     : fcntl(in_memory, F_DUPFD_CLOEXEC, 0);
+	struct statvfs disk;
+
+	if (fd >= 0 &&
+	    (fstatvfs(fd, &disk) || !disk.f_blocks || disk.f_bavail * disk.f_frsize >= ROOM_BYTES))
+		return fd;
+	if (fd >= 0)
+		close(fd);
+	return open("/dev/null", O_RDWR | O_CLOEXEC);
+}
+
+void keeper_say(const char *fmt, ...)
+{
+	char text[DAEMON_TEXT_BYTES], date[32];
+	const int fd = log_open();
+	struct timespec now;
+	struct tm parts;
+	va_list ap;
+
+	va_start(ap, fmt);
+	daemon_format(text, fmt, ap);
+	va_end(ap);
+	clock_gettime(CLOCK_REALTIME, &now);
+	strftime(date, sizeof date, "%F %T", localtime_r(&now.tv_sec, &parts));
+	dprintf(fd, "%s.%03ld %s\n", date, now.tv_nsec / 1000000, text);
+	close(fd);
+}
+
+mono_t log_trim(void)
+{
+	char path[PATH_MAX + 2];
+	struct stat st;
+	int fd, older;
+	off_t from;
+
+	if (lstat(log_path, &st) || st.st_size <= LOG_BYTES)
+		return mono_add_ms(clock_now(), TRIM_MS);
+	snprintf(path, sizeof path, "%s.1", log_path);
+	unlink(path);
+	fd = plain_open(log_path, O_RDWR);
+	older = plain_open(path, O_WRONLY | O_EXCL);
+	from = st.st_size - LOG_BYTES;
+	if (older >= 0) {
+		sendfile(older, fd, &from, LOG_BYTES);
+		close(older);
+	}
+	if (fd >= 0) {
+		(void)!ftruncate(fd, 0);
+		close(fd);
+	}
+	return mono_add_ms(clock_now(), TRIM_SOON_MS);
+}
+
+const char *error_words(const struct err *err, char *text, size_t size)
+{
+	snprintf(text, size, "%s%s%s", err->text, *err->next ? "; " : "", err->next);
+	text_clean(text, size, text, strlen(text));
+	return text;
+}

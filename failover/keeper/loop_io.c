@@ -1,0 +1,407 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * loop_io.c - feeds the keeper's core with what happens, and does what it says. Caller: keeper.c.
+ *
+ * A turn takes all news, forks the children for new calls, writes the memory, and only then lets them begin. So a
+ * keeper may be killed at any point: the next one knows of every call that has begun.
+ *
+ * It uses poll(2) and not libuv, for it forks without exec.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/pidfd.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "failover/keeper/keeper.h"
+#include "failover/keeper/storage.h"
+#include "host/clock.h"
+
+enum { FD_BELL, FD_CHILDREN, FD_HOLD, FD_ITEMS, ENDS_MAX = 256, AGAIN_MS = 100 };
+
+static struct keeper *keeper;
+static struct memory memory;
+static struct keeper_core *const core = &memory.core;
+
+/* Each item has two pidfds: of the child that makes its call, and of its main process. */
+static struct pollfd fds[FD_ITEMS + 2 * KEEP_ITEMS];
+#define CALLER(item) fds[FD_ITEMS + 2 * (item)]
+#define MAIN(item) fds[FD_ITEMS + 2 * (item) + 1]
+
+/* The last children that have ended. A service may do so before its pid is known. */
+static struct {
+	pid_t pid;
+	int status;
+} ends[ENDS_MAX];
+static unsigned ends_count;
+
+static int has_news; /* that are not written down yet */
+
+/* ---- children ---- */
+
+static void children_reap(void)
+{
+	struct signalfd_siginfo info;
+	int status;
+	pid_t pid;
+
+	(void)!read(fds[FD_CHILDREN].fd, &info, sizeof info);
+	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
+		ends[ends_count % ENDS_MAX].pid = pid;
+		ends[ends_count++ % ENDS_MAX].status = status;
+	}
+}
+
+/* -1: it was no child of this keeper. */
+static int end_status(pid_t pid)
+{
+	children_reap();
+	for (unsigned i = 1; i <= ENDS_MAX && i <= ends_count; i++)
+		if (ends[(ends_count - i) % ENDS_MAX].pid == pid)
+			return ends[(ends_count - i) % ENDS_MAX].status;
+	return -1;
+}
+
+static void fd_close(struct pollfd *fd)
+{
+	if (fd->fd >= 0)
+		close(fd->fd);
+	*fd = (struct pollfd){ .fd = -1, .events = POLLIN };
+}
+
+static void caller_forget(unsigned item)
+{
+	fd_close(&CALLER(item));
+	memory.callers[item] = (struct known){ 0 };
+}
+
+/* With its process group, which is its own for as long as it lives. */
+static void caller_kill(unsigned item)
+{
+	if (CALLER(item).fd < 0 || pidfd_send_signal(CALLER(item).fd, 0, NULL, 0))
+		return;
+	kill(-memory.callers[item].pid, SIGKILL);
+	pidfd_send_signal(CALLER(item).fd, SIGKILL, NULL, 0);
+}
+
+/* ---- actions ---- */
+
+static void item_say(unsigned item, const char *what, const char *text)
+{
+	char name[KEEP_TEXT_BYTES];
+
+	keeper_say("%s: %s%s%s", keep_name(core, item, name),
+		   keep_call_word(core->items[item].call), what, text);
+}
+
+static struct keep_event lock_event(void)
+{
+	static const enum keep_lock locks[] = { [HOLD_NONE] = LOCK_NONE,
+						[HOLD_WAITING] = LOCK_PENDING,
+						[HOLD_HELD] = LOCK_HELD,
+						[HOLD_LOST] = LOCK_LOST,
+						[HOLD_RELEASING] = LOCK_PENDING };
+	static struct err why;
+
+	why.text[0] = '\0';
+	return (struct keep_event){ .kind = KEEP_LOCK,
+				    .lock = locks[hold_look(&why)],
+				    .text = why.text };
+}
+
+/* Returns the event that follows. */
+static struct keep_event lock_act(enum keep_act act)
+{
+	static char text[KEEP_TEXT_BYTES];
+	struct err err = { 0 };
+	int rc = 0;
+
+	if (act == ACT_LOCK) {
+		rc = hold_begin(keeper, &err);
+	} else if (act == ACT_DETACH) {
+		rc = hold_detach(keeper, &err);
+	} else if (act == ACT_REVOKE) {
+		keeper_say("takes the disks away from what is left");
+		rc = hold_revoke(keeper, &err);
+	} else {
+		hold_release(keeper);
+	}
+	if (rc == 0)
+		return lock_event();
+	keeper_say("lock: %s", error_words(&err, text, sizeof text));
+	return (struct keep_event){ .kind = KEEP_REFUSED, .text = text };
+}
+
+static void step(struct keep_event event)
+{
+	struct keep_out out;
+	int has_event = 1;
+
+	has_news = 1;
+	while (has_event) {
+		has_event = 0;
+		event.now = clock_now();
+		keep_step(core, &event, &out);
+		for (unsigned i = 0; i < out.count; i++) {
+			const unsigned item = out.actions[i].item;
+
+			switch (out.actions[i].act) {
+			case ACT_CALL: /* calls_begin() forks its child */
+				caller_forget(item);
+				break;
+			case ACT_CANCEL:
+				caller_kill(item);
+				item_say(item,
+					 core->items[item].is_late ? " has timed out"
+								   : " is cut short",
+					 "");
+				break;
+			case ACT_KILL_ALL:
+				calls_kill_all(keeper, core);
+				keeper_say("kills all its processes");
+				break;
+			default:
+				event = lock_act(out.actions[i].act);
+				has_event = 1;
+			}
+		}
+	}
+}
+
+/* Returns 0 if all have begun, and the memory is written. */
+static int calls_begin(void)
+{
+	char bytes[KEEP_ITEMS];
+	int gate[2], failed = 0, is_known;
+
+	if (pipe2(gate, O_CLOEXEC))
+		return -1;
+	for (unsigned i = 0; i <= core->count; i++) {
+		const struct keep_item *it = &core->items[i];
+		pid_t pid;
+
+		if (!it->call || it->is_cancelled || memory.callers[i].pid)
+			continue;
+		pid = call_fork(keeper, core, i, gate[0]);
+		failed |= pid < 0;
+		if (pid < 0) {
+			item_say(i, " must wait: fork: ", strerror(errno));
+			continue;
+		}
+		memory.callers[i] = known_of(pid);
+		CALLER(i).fd = pidfd_open(pid, 0);
+		if (CALLER(i).fd < 0)
+			kill(pid, SIGKILL);
+		if (i && it->call != CALL_CHECK)
+			item_say(i, "", "");
+	}
+	is_known = memory_save(&memory) == 0;
+	memset(bytes, is_known, sizeof bytes);
+	(void)!write(gate[1], bytes, sizeof bytes);
+	close(gate[0]);
+	close(gate[1]);
+	return failed || !is_known;
+}
+
+/* ---- news ---- */
+
+static void bell_answer(void)
+{
+	const char *name = keeper->package->name;
+	const struct keeper_order *order = &keeper->order;
+	struct keeper_order fresh;
+	struct keeper_wish wish;
+	char rings[256];
+
+	(void)!read(fds[FD_BELL].fd, rings, sizeof rings);
+	if (keeper_order_read(name, &fresh) == 0)
+		keeper->order = fresh;
+	step((struct keep_event){ .kind = KEEP_ORDER,
+				  .order = { order->wanted, order->proven, order->resets,
+					     order->stop_by, order->is_maintained,
+					     order->is_by_hand, order->reset_service } });
+	for (unsigned i = 1; i <= core->count; i++)
+		if (keeper->package->resources[i - 1].kind == RESOURCE_SERVICE &&
+		    keeper_record_read(name, keeper_numbered("wish", i), keeper_wish_fields,
+				       &wish) == 0 &&
+		    wish.serial != core->items[i].wish)
+			step((struct keep_event){ .kind = KEEP_WISH,
+						  .item = i,
+						  .wish = wish.serial,
+						  .is_to_run = wish.is_to_run,
+						  .restarts = wish.restarts });
+}
+
+static void call_look(unsigned item)
+{
+	const struct keep_item *it = &core->items[item];
+	const pid_t pid = memory.callers[item].pid;
+	struct call_result result;
+	int status;
+
+	if (!it->call) {
+		caller_forget(item);
+		return;
+	}
+	if (pid ? CALLER(item).fd >= 0 && !CALLER(item).revents : !it->is_cancelled)
+		return;
+	status = end_status(pid);
+	keeper_record_read(keeper->package->name, keeper_numbered("result", item),
+			   call_result_fields, &result);
+	if (status != -1 && WIFEXITED(status) && WEXITSTATUS(status) == CALL_EXIT)
+		result = (struct call_result){ pid, OUTCOME_DONE, "" };
+	if (!pid || result.pid != pid)
+		result = (struct call_result){ pid, OUTCOME_VANISHED,
+					       "its process has left no result" };
+	if (result.outcome != OUTCOME_DONE && !it->is_cancelled && !it->is_ill)
+		item_say(item, " has failed: ", result.text);
+	caller_forget(item);
+	step((struct keep_event){
+		.kind = KEEP_DONE, .item = item, .outcome = result.outcome, .text = result.text });
+}
+
+static void service_look(unsigned item)
+{
+	const struct keep_item *it = &core->items[item];
+	char text[KEEP_TEXT_BYTES];
+	struct known process;
+	int status;
+
+	if (it->state != ITEM_UP || it->is_ill || it->call) {
+		fd_close(&MAIN(item));
+		return;
+	}
+	if (MAIN(item).fd >= 0 && !MAIN(item).revents)
+		return;
+	fd_close(&MAIN(item));
+	MAIN(item).fd = service_open(keeper, item, &process);
+	if (MAIN(item).fd >= 0)
+		return;
+	status = end_status(process.pid);
+	snprintf(text, sizeof text, "it has ended%s%s", status == -1 ? "" : " with ",
+		 status == -1 ? "" : launch_end_words(status));
+	item_say(item, text, "");
+	step((struct keep_event){ .kind = KEEP_DIED, .item = item, .text = text });
+}
+
+/* What has ended comes before the deadlines: a keeper that was away must not take it for late. */
+static void news_take(void)
+{
+	if (fds[FD_CHILDREN].revents)
+		children_reap();
+	if (fds[FD_HOLD].revents)
+		step(lock_event());
+	if (fds[FD_BELL].revents)
+		bell_answer();
+	for (unsigned i = 0; i <= core->count; i++) {
+		call_look(i);
+		if (i && keeper->package->resources[i - 1].kind == RESOURCE_SERVICE)
+			service_look(i);
+	}
+	if (mono_reached(clock_now(), keep_deadline(core)))
+		step((struct keep_event){ .kind = KEEP_TIME });
+}
+
+static void progress_say(void)
+{
+	static char said[2 * KEEP_TEXT_BYTES];
+	char line[sizeof said], text[KEEP_TEXT_BYTES] = "";
+
+	if (*core->doing || core->run.failure || core->run.halt_failure)
+		keep_text(core, text);
+	snprintf(line, sizeof line, "%s%s%s", copy_state_word(keep_state(core)), *text ? ": " : "",
+		 text);
+	if (strcmp(line, said) != 0)
+		keeper_say("package %s is %s", keeper->package->name, line);
+	memcpy(said, line, sizeof said);
+}
+
+/* ---- the loop ---- */
+
+static int fds_open(struct err *err)
+{
+	char path[PATH_MAX];
+	sigset_t signals;
+
+	for (size_t i = 0; i < sizeof fds / sizeof fds[0]; i++)
+		fds[i] = (struct pollfd){ .fd = -1, .events = POLLIN };
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGCHLD);
+	sigaddset(&signals, SIGPIPE);
+	sigprocmask(SIG_SETMASK, &signals, NULL);
+	/* Services become children of the keeper, which so learns how they end. */
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	fds[FD_CHILDREN].fd = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
+	fds[FD_BELL].fd = open(keeper_path(path, keeper->package->name, "bell"),
+			       O_RDWR | O_NONBLOCK | O_CLOEXEC);
+	if (fds[FD_CHILDREN].fd < 0 || fds[FD_BELL].fd < 0)
+		return err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
+	return 0;
+}
+
+static int memory_begin(struct err *err)
+{
+	keep_init(core, keeper->package);
+	keeper->group = memory.group;
+	core->is_guarded = storage_guards(keeper) != 0;
+	core->needs[0] = program_needs(keeper, NULL);
+	for (unsigned i = 1; i <= core->count; i++) {
+		const struct resource *resource = &keeper->package->resources[i - 1];
+
+		core->needs[i] = driver_of(resource)->needs(keeper, resource);
+	}
+	if (memory_load(&memory)) {
+		keeper_say("a new keeper takes up what is here");
+		for (unsigned i = 0; i <= core->count; i++)
+			CALLER(i).fd = known_open(&memory.callers[i]);
+		return 0;
+	}
+	if (group_make(memory.group, err))
+		return err->rc;
+	if (memory_save(&memory) == 0)
+		return 0;
+	err_set(err, RC_INTERNAL, "make room there", "%s: %s", keeper->folder, strerror(errno));
+	group_remove(memory.group);
+	return err->rc;
+}
+
+static void news_write(void)
+{
+	char note[2];
+
+	/* With a note, the group is lockd's to remove. */
+	if (core->run.phase == COPY_HALTED &&
+	    group_note_get(memory.group, note, sizeof note) == -ENODATA)
+		group_remove(memory.group);
+	progress_say();
+	has_news = calls_begin() != 0;
+	has_news |= report_save(core) != 0;
+}
+
+int keeper_loop(struct keeper *own, struct err *err)
+{
+	mono_t trim_at = { 0 }, wake;
+
+	keeper = own;
+	if (fds_open(err) || group_begin(err) || memory_begin(err))
+		return err->rc;
+	bell_answer();
+	for (;;) {
+		news_take();
+		if (has_news)
+			news_write();
+		if (!has_news &&
+		    (core->run.phase == COPY_HALTED || core->run.phase == COPY_DETACHED))
+			return 0;
+		if (mono_reached(clock_now(), trim_at))
+			trim_at = log_trim();
+		wake = mono_min(keep_deadline(core),
+				has_news ? mono_add_ms(clock_now(), AGAIN_MS) : trim_at);
+		fds[FD_HOLD].fd = hold_descriptor();
+		poll(fds, FD_ITEMS + 2 * (core->count + 1), (int)mono_left_ms(clock_now(), wake));
+	}
+}

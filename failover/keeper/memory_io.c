@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * memory_io.c - what a keeper writes down: its memory for the next one, and its report. Caller: loop_io.c.
+ */
+#include <stdlib.h>
+
+#include "failover/keeper/keeper.h"
+#include "host/json.h"
+
+#define RUN(member) FIELD(struct keep_run, member)
+#define ITEM(member) FIELD(struct keep_item, member)
+
+static const struct field run_fields[] = {
+	RUN(phase),	 RUN(failure),	    RUN(halt_failure), RUN(fails_fast),	    RUN(is_rough),
+	RUN(is_blocked), RUN(is_attaching), RUN(is_by_hand),   RUN(start_spent_ns), RUN(halt_until),
+	RUN(resets),	 RUN(restarts),	    RUN(why),	       RUN(halt_why),	    { 0 },
+};
+
+static const struct field item_fields[] = {
+	ITEM(state),
+	ITEM(call),
+	ITEM(rung),
+	ITEM(until),
+	ITEM(is_cancelled),
+	ITEM(is_late),
+	ITEM(vanished),
+	ITEM(is_touched),
+	ITEM(is_refused),
+	ITEM(has_started),
+	ITEM(is_deferred),
+	ITEM(is_promoted),
+	ITEM(is_detached),
+	ITEM(is_ill),
+	ITEM(has_hung),
+	ITEM(restarts),
+	ITEM(restarts_max),
+	ITEM(window_ends),
+	ITEM(start_at),
+	ITEM(wish),
+	ITEM(wish_done),
+	ITEM(is_off),
+	{ 0 },
+};
+
+int memory_load(struct memory *memory)
+{
+	struct keeper_core *core = &memory->core;
+	json_t *record = keeper_record(core->package->name, "memory");
+
+	if (!record)
+		return 0;
+	snprintf(memory->group, sizeof memory->group, "%s", member_text(record, "group"));
+	fields_unpack(run_fields, &core->run, record);
+	for (unsigned i = 0; i <= core->count; i++) {
+		const json_t *item = json_array_get(json_object_get(record, "items"), i);
+
+		fields_unpack(item_fields, &core->items[i], item);
+		fields_unpack(known_fields, &memory->callers[i], json_object_get(item, "caller"));
+	}
+	json_decref(record);
+	return 1;
+}
+
+/* Takes the record. *written is what the file has. */
+static int change_put(const struct keeper_core *core, const char *file, json_t *record,
+		      char **written)
+{
+	char *text = json_dumps(record, JSON_COMPACT);
+
+	json_decref(record);
+	if (!text || ((!*written || strcmp(text, *written) != 0) &&
+		      keeper_file_put(core->package->name, file, text))) {
+		free(text);
+		return -1;
+	}
+	free(*written);
+	*written = text;
+	return 0;
+}
+
+int memory_save(const struct memory *memory)
+{
+	static char *written;
+	const struct keeper_core *core = &memory->core;
+	json_t *record = fields_pack(run_fields, &core->run), *items = json_array();
+
+	for (unsigned i = 0; i <= core->count; i++) {
+		json_t *item = fields_pack(item_fields, &core->items[i]);
+
+		json_object_set_new(item, "caller", fields_pack(known_fields, &memory->callers[i]));
+		json_array_append_new(items, item);
+	}
+	json_object_set_new(record, "group", json_string(memory->group));
+	json_object_set_new(record, "items", items);
+	return change_put(core, "memory", record, &written);
+}
+
+static json_t *resource_pack(const struct keeper_core *core, unsigned item)
+{
+	const struct resource *resource = &core->package->resources[item - 1];
+	const struct keep_item *it = &core->items[item];
+	const char *status = "down";
+
+	if (it->state == ITEM_UP && !it->is_ill)
+		status = it->is_detached || core->run.is_rough ? "unknown" : "up";
+	else if (it->state == ITEM_UNKNOWN && (it->call || it->rung))
+		status = "unknown";
+	return json_pack("{ss,so?,ss,si,so,so*}", "kind", keep_kind_word(resource->kind), "name",
+			 json_string(resource->name), "status", status, "restarts", it->restarts,
+			 "restarts_max",
+			 it->restarts_max < PACKAGE_INFINITY ? json_integer(it->restarts_max)
+							     : json_null(),
+			 "wish", it->wish_done ? json_integer(it->wish_done) : NULL);
+}
+
+int report_save(const struct keeper_core *core)
+{
+	static char *written;
+	struct keeper_report report = { .state = keep_state(core),
+					.failure = core->run.failure,
+					.halt_failure = core->run.halt_failure,
+					.fails_fast = core->run.fails_fast,
+					.restarts = core->run.restarts };
+	json_t *record, *resources = json_array();
+
+	keep_text(core, report.text);
+	for (unsigned i = 1; i <= core->count; i++)
+		json_array_append_new(resources, resource_pack(core, i));
+	record = fields_pack(keeper_report_fields, &report);
+	json_object_set_new(record, "resources", resources);
+	return change_put(core, "report", record, &written);
+}

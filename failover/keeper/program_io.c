@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * program_io.c - what the drivers of scripts, agents and services have in common; see keeper.h.
+ */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "failover/keeper/keeper.h"
+#include "failover/keeper/storage.h"
+#include "host/clock.h"
+#include "host/program.h"
+
+enum { LOOK_MAX_MS = 50 };
+
+/* S5: with the lock won, the old processes can store nothing. */
+unsigned program_needs(const struct keeper *keeper, const struct resource *resource)
+{
+	(void)resource;
+	return storage_guards(keeper) ? 0 : PROVEN_PROCESSES;
+}
+
+void environment_set(const char *name, const char *fmt, ...)
+{
+	char *value;
+	va_list ap;
+
+	va_start(ap, fmt);
+	if (vasprintf(&value, fmt, ap) < 0 || setenv(name, value, 1))
+		abort();
+	va_end(ap);
+	free(value);
+}
+
+static int folder_find(const char *file, char folder[PATH_MAX], struct err *err)
+{
+	if (program_find(file, folder, err))
+		return err->rc;
+	*strrchr(folder, '/') = '\0';
+	return 0;
+}
+
+int program_environment(const struct keeper *keeper, struct err *err)
+{
+	const struct package *package = keeper->package;
+	char compat[PATH_MAX], path[PATH_MAX];
+	struct err ignored;
+
+	if (folder_find("compat/cmcluster.conf", compat, err))
+		return err->rc;
+	if (folder_find("holdfast", path, &ignored))
+		strcpy(path, "/usr/bin");
+	environment_set("PATH", "%s:%s:%s", compat, getenv("PATH"), path);
+	environment_set("SGSBIN", "%s", path);
+	environment_set("SGCONF", "%s", compat);
+	environment_set("SGCONFFILE", "%s/cmcluster.conf", compat);
+	environment_set("SG_UTILS", "%s/scripts/mscripts/utils.sh", compat);
+	environment_set("SG_PACKAGE", "%s", package->name);
+	environment_set("SG_PACKAGE_NAME", "%s", package->name);
+	environment_set("SG_NODE", "%s", keeper->conf->nodes[keeper->self].name);
+	keeper_log_path(package->name, package->log_file, path, sizeof path);
+	environment_set("SG_SCRIPT_LOG_FILE", "%s", path);
+	environment_set("HOLDFAST_EPOCH", "%" PRIu64, keeper->order.epoch);
+	for (unsigned i = 0; i < package->environment_count; i++)
+		environment_set(package->environment[i].name, "%s",
+				package->environment[i].value ?: "");
+	return 0;
+}
+
+int program_is_away(const struct keeper *keeper, const char *path)
+{
+	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
+		const struct resource *it = &keeper->package->resources[i];
+
+		if (it->kind == RESOURCE_FILE_SYSTEM &&
+		    strncmp(path, it->fs.directory, strlen(it->fs.directory)) == 0)
+			return access(path, F_OK) != 0;
+	}
+	return 0;
+}
+
+int program_await_end(const char *group, int kills, mono_t until)
+{
+	for (int64_t ms = 1; !group_close(group); ms += ms < LOOK_MAX_MS) {
+		if (mono_reached(clock_now(), until))
+			return 0;
+		/* What a tracer holds at its exit runs no more code. */
+		if (kills && group_kill(group) == GROUP_HELD && ms == LOOK_MAX_MS)
+			break;
+		clock_sleep_until(mono_add_ms(clock_now(), ms));
+	}
+	return 1;
+}

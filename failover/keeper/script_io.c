@@ -1,0 +1,73 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * script_io.c - the driver of scripts that were written for Serviceguard. Caller: call_io.c.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "failover/environment_wire.h"
+#include "failover/keeper/keeper.h"
+#include "host/trust.h"
+
+enum { SCRIPT_ELSEWHERE = 2 }; /* the exit status by which another node may try */
+
+static int script_run(const struct keeper *keeper, const struct resource *resource,
+		      const char *path, const char *verb, struct err *err)
+{
+	static char variables[ENVIRONMENT_BYTES];
+	const char *const plain[] = { path, verb, NULL };
+	const char *const customer[] = { "customer-script", path, verb, NULL };
+	const struct launch launch = { .argv = resource->script.is_customer ? customer : plain,
+				       .trusted = resource->script.is_customer ? NULL : path,
+				       .is_quoted = strcmp(verb, "validate") == 0 };
+
+	if (resource->script.is_customer && trust_check(path, TRUST_FILE, err))
+		return RC_UNSUPPORTED;
+	/* For sg_source_pkg_env: the environment cannot carry arrays. */
+	environment_write(keeper->package, getenv("SG_SCRIPT_LOG_FILE"), variables);
+	environment_set("SG_PACKAGE_VARIABLES", "%s", variables);
+	return launch_run(&launch, err);
+}
+
+static int script_validate(const struct keeper *keeper, const struct resource *resource,
+			   struct err *err)
+{
+	const char *halt = resource->script.halt;
+
+	if (halt && !program_is_away(keeper, halt) && trust_check(halt, TRUST_PROGRAM, err))
+		return err->rc;
+	if (resource->kind == RESOURCE_SCRIPT && program_is_away(keeper, resource->name))
+		return 0;
+	if (resource->script.is_legacy && !resource->script.is_customer)
+		return trust_check(resource->name, TRUST_PROGRAM, err);
+	return script_run(keeper, resource, resource->name, "validate", err) ? err->rc : 0;
+}
+
+static int script_start(const struct keeper *keeper, const struct resource *resource,
+			struct err *err)
+{
+	const int status = script_run(keeper, resource, resource->name, "start", err);
+
+	if (status <= 0)
+		return status;
+	/* One that was killed has said nothing about other nodes, and has undone nothing. */
+	if (status > 128 && status < 128 + NSIG)
+		return RC_STATE;
+	return status == SCRIPT_ELSEWHERE ? RC_UNSUPPORTED : RC_CANCELLED;
+}
+
+static int script_stop(const struct keeper *keeper, const struct resource *resource,
+		       struct err *err)
+{
+	return script_run(keeper, resource, resource->script.halt ?: resource->name, "stop", err)
+		       ? err->rc
+		       : 0;
+}
+
+/* A script has no way to be checked. */
+const struct resource_driver script_driver = {
+	.needs = program_needs,
+	.validate = script_validate,
+	.start = script_start,
+	.stop = script_stop,
+};

@@ -1,0 +1,150 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * service_io.c - the driver of services: commands that stay in the foreground. Caller: call_io.c.
+ */
+#include <string.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "failover/keeper/keeper.h"
+#include "host/clock.h"
+
+enum { WORDS_MAX = 64, READY_FIRST_MS = 10, READY_MAX_MS = 1000 };
+
+struct command_line {
+	struct launch launch;
+	char text[PACKAGE_TEXT_MAX];
+	const char *argv[WORDS_MAX + 1];
+};
+
+/* A path with plain words runs without a shell, so that the program itself is the main process. */
+static void command_read(struct command_line *line, const char *command, const char *user)
+{
+	static const char special[] = "|&;<>()$`\\\"'*?[#~{\n";
+	char *rest;
+	size_t count = 0;
+
+	line->launch = (struct launch){ .argv = line->argv, .user = user };
+	snprintf(line->text, sizeof line->text, "%s", command);
+	while (count < WORDS_MAX &&
+	       (line->argv[count] = strtok_r(count ? NULL : line->text, " \t", &rest)))
+		count++;
+	if (line->text[0] == '/' && !strpbrk(line->text, special))
+		line->launch.trusted = line->text;
+	if (!line->launch.trusted || count == WORDS_MAX || strpbrk(command, special))
+		memcpy(line->argv, (const char *[]){ "/bin/sh", "-c", command, NULL },
+		       4 * sizeof(char *));
+}
+
+static int service_validate(const struct keeper *keeper, const struct resource *resource,
+			    struct err *err)
+{
+	const char *const commands[] = { resource->service.command, resource->service.ready };
+	struct command_line line;
+
+	for (size_t i = 0; i < 2; i++) {
+		if (!commands[i])
+			continue;
+		command_read(&line, commands[i], resource->service.user);
+		if (program_is_away(keeper, line.text))
+			line.launch.trusted = NULL;
+		line.launch.argv = (const char *[]){ "/bin/sh", "-n", "-c", commands[i], NULL };
+		line.launch.is_quoted = 1;
+		if (launch_run(&line.launch, err))
+			return err->rc;
+	}
+	return 0;
+}
+
+int service_open(const struct keeper *keeper, unsigned item, struct known *process)
+{
+	keeper_record_read(keeper->package->name, keeper_numbered("process", item), known_fields,
+			   process);
+	return known_open(process);
+}
+
+static int service_check(const struct keeper *keeper, const struct resource *resource,
+			 struct err *err)
+{
+	struct known process;
+	const int fd = service_open(keeper, item_of(keeper, resource), &process);
+	int status;
+
+	if (fd >= 0) {
+		close(fd);
+		return 0;
+	}
+	if (process.pid > 0 && waitpid(process.pid, &status, WNOHANG) > 0)
+		return err_set(err, RC_STATE, "see the package's log", "it has ended with %s",
+			       launch_end_words(status));
+	return err_set(err, RC_STATE, "see the package's log", "it has ended");
+}
+
+/* Pauses grow slowly: a quick service is seen soon, and a slow one is not asked often. */
+static int ready_await(const struct keeper *keeper, const struct resource *resource,
+		       struct err *err)
+{
+	struct command_line line;
+
+	command_read(&line, resource->service.ready, resource->service.user);
+	line.launch.is_quiet = 1;
+	for (int64_t ms = READY_FIRST_MS;; ms += ms < READY_MAX_MS ? ms / 8 : 0) {
+		const int status = launch_run(&line.launch, err);
+
+		if (status < 0 || service_check(keeper, resource, err))
+			return RC_STATE;
+		if (status == 0)
+			return 0;
+		clock_sleep_until(mono_add_ms(clock_now(), ms));
+	}
+}
+
+static int service_start(const struct keeper *keeper, const struct resource *resource,
+			 struct err *err)
+{
+	const unsigned item = item_of(keeper, resource);
+	struct command_line line;
+	struct keeper_wish wish;
+
+	environment_set("SG_SERVICE", "%s", resource->name);
+	if (service_check(keeper, resource, err)) {
+		keeper_record_read(keeper->package->name, keeper_numbered("wish", item),
+				   keeper_wish_fields, &wish);
+		if (!*wish.command && !resource->service.command)
+			return err_set(err, RC_UNSUPPORTED, "give one to cmrunserv",
+				       "it has no command");
+		command_read(&line, *wish.command ? wish.command : resource->service.command,
+			     resource->service.user);
+		line.launch.package = keeper->package->name;
+		line.launch.record = keeper_numbered("process", item);
+		if (launch_start(&line.launch, err) < 0)
+			return err->rc;
+	}
+	return resource->service.ready ? ready_await(keeper, resource, err) : 0;
+}
+
+/* The caller kills what is left. */
+static int service_stop(const struct keeper *keeper, const struct resource *resource,
+			struct err *err)
+{
+	/* What a dead service has left must not hold its failover up for long. */
+	const uint32_t ms = resource->halt_ms > 100 && service_check(keeper, resource, err)
+				    ? 100
+				    : resource->halt_ms;
+	char group[GROUP_NAME_BYTES];
+
+	group_derive(keeper->group, item_of(keeper, resource), 1, group);
+	group_signal(group, SIGTERM);
+	group_signal(group, SIGCONT);
+	if (!program_await_end(group, 0, mono_add_ms(clock_now(), ms)))
+		keeper_say("service %s: still there %u ms after SIGTERM", resource->name, ms);
+	return 0;
+}
+
+const struct resource_driver service_driver = {
+	.needs = program_needs,
+	.validate = service_validate,
+	.start = service_start,
+	.check = service_check,
+	.stop = service_stop,
+};

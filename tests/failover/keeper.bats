@@ -1,0 +1,228 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# keeper.bats - holdfast-keeper with real services and scripts.
+# shellcheck disable=SC2016
+
+bats_require_minimum_version 1.5.0
+load keeper
+
+setup_file() { box_up; }
+teardown_file() { box_down; }
+
+SLEEPER=('service_name s' 'service_cmd /bin/sleep 1001')
+UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
+
+@test "nothing starts before its proof; the halt mirrors the start" {
+	script pre
+	script post
+	text "external_script $T/post" "external_pre_script $T/pre" "${SLEEPER[@]}" | ask start running proven=3
+	await 'starting * waits for proof*'
+	[ ! -e "$T/trace" ]
+	ask tell running
+	await 'running none none alive up/0 up/0 up/0 '
+	run ! start
+	halt
+	trace_is 'pre start,post start,post stop,pre stop'
+}
+
+@test "nothing survives a stop, and nothing else is killed" {
+	script wild 'trap "" TERM' '(setsid sleep 1002 &)' 'exec sleep 1003'
+	script leaves '(setsid sleep 1004 &)'
+	inside setsid -f sleep 1005
+	start "external_script $T/leaves" 'service_name s' "service_cmd $T/wild" 'service_halt_timeout 0.1'
+	eventually pid_of 'sleep 1002'
+	halt
+	is_gone 'sleep 100[234]'
+	eventually pid_of 'sleep 1005'
+}
+
+@test "a service has its user, and neither descriptors nor variables of whoever started it" {
+	STRAY=1 start "${SLEEPER[@]}" 'service_user nobody' 'pev_colour red' 7</dev/null
+	await 'running*'
+	pid=$(eventually pid_of '/bin/sleep 1001')
+	[ "$(inside ps -o user= "$pid")" = nobody ]
+	eventually inside sh -c "cd /proc/$pid/fd && [ \"\$(echo *)\" = '0 1 2' ]"
+	eventually inside grep -qzx PEV_COLOUR=red "/proc/$pid/environ"
+	inside grep -qzx HOLDFAST_EPOCH=42 "/proc/$pid/environ"
+	run ! inside grep -q STRAY "/proc/$pid/environ"
+	inside grep -q '^SigBlk:.0*$' "/proc/$pid/status"
+}
+
+@test "a service inherits no real-time priority" {
+	chrt -r 1 true || skip "no right to real time"
+	text "${SLEEPER[@]}" | inside chrt -r 1 "$HOLDFAST_BUILD/tests/keeper_ask" start "$P" running
+	inside chrt -p "$(eventually pid_of '/bin/sleep 1001')" | grep SCHED_OTHER
+}
+
+@test "the next service waits until this one is ready" {
+	script ready '[ -e go ]'
+	start "${SLEEPER[@]}" "service_ready_cmd $T/ready" 'service_name t' 'service_cmd /bin/sleep 1002'
+	eventually test -e "$T/trace"
+	await 'starting * unknown/0 down/0 service s: start is under way'
+	touch "$T/go"
+	await 'running*'
+}
+
+@test "a service that ends before it is ready has failed to start here" {
+	start 'service_name s' 'service_cmd exit 3' 'service_ready_cmd /bin/false'
+	await 'halted start here none ended*exit status 3*'
+}
+
+@test "restarts are counted, and then the package fails" {
+	script dies 'exit 3'
+	start "${SLEEPER[@]}" 'service_name t' "service_cmd $T/dies" 'service_restart 1'
+	await 'failing service none alive up/0 down/1 service t: it has ended with exit status 3'
+	trace_is dies,dies
+	halt 'service none'
+}
+
+@test "in maintenance nothing fails, and afterwards all runs again" {
+	text "${SLEEPER[@]}" | ask start running maintained=1
+	await 'running*'
+	inside kill "$(eventually pid_of '/bin/sleep 1001')"
+	await 'running none none alive down/0 '
+	ask tell running
+	await 'running none none alive up/0 '
+}
+
+@test "keepers are killed in mid-start, later, and in mid-stop: nothing is repeated or stopped" {
+	script slow "$UNTIL_TOLD"
+	start "external_script $T/slow" "${SLEEPER[@]}"
+	eventually trace_is 'slow start'
+	keeper_kill
+	ask adopt running
+	eventually logged 'takes up'
+	touch "$T/start.go"
+	await 'running*'
+	pid=$(eventually pid_of '/bin/sleep 1001')
+	keeper_kill
+	run ! start
+	ask adopt detached
+	await 'detached none none ended*'
+	ask adopt running
+	await 'running none none alive up/0 up/0 '
+	inside kill "$pid"
+	await 'failing service*'
+	ask tell halted
+	eventually trace_is 'slow start,slow stop'
+	keeper_kill
+	touch "$T/stop.go"
+	eventually is_gone "holdfast-keeper $P"
+	ask adopt halted
+	await 'halted service none ended*'
+	trace_is 'slow start,slow stop'
+}
+
+@test "what has died while it was detached is found" {
+	text "${SLEEPER[@]}" | ask start detached
+	await 'detached*ended*'
+	ask kill
+	eventually is_gone '/bin/sleep 1001'
+	ask adopt running
+	await 'failing service*'
+}
+
+@test "a script that fails to start is not stopped; those before it are" {
+	script pre
+	for row in '1 start' '2 start here'; do
+		script bad "exit ${row%% *}"
+		start "external_pre_script $T/pre" "external_script $T/bad" "${SLEEPER[@]}"
+		await "halted ${row#* } none ended*"
+		trace_is 'pre start,bad start,pre stop'
+		rm "$T/trace"
+	done
+	script bad 'sleep 1002'
+	start "external_script $T/bad" 'run_script_timeout 0.2'
+	await 'halted start timeout none ended*'
+	run ! grep stop "$T/trace"
+	is_gone 'sleep 1002'
+}
+
+@test "a halt script that fails or hangs is told, and runs once" {
+	script bad '[ "$1" = start ]'
+	start "external_script $T/bad"
+	await 'running*'
+	halt 'none halt'
+	trace_is 'bad start,bad stop'
+	script bad '[ "$1" = start ] || sleep 1002'
+	start "external_script $T/bad" 'halt_script_timeout 0.2'
+	await 'running*'
+	halt 'none halt timeout'
+	is_gone 'sleep 1002'
+}
+
+@test "a halt cuts a start short, and stop_by a slow stop" {
+	script slow '[ "$1" = stop ] || sleep 1002'
+	start "external_script $T/slow"
+	eventually pid_of 'sleep 1002'
+	halt
+	trace_is 'slow start,slow stop'
+	script deaf 'trap "" TERM' 'sleep 1003'
+	start 'service_name s' "service_cmd $T/deaf" 'service_halt_timeout 4000'
+	eventually pid_of 'sleep 1003'
+	ask tell halted stop_ms=400
+	await 'halted none none ended*'
+}
+
+@test "a program that others could change is refused" {
+	script open
+	chown 54321 "$T/open"
+	run -1 validate "external_script $T/open"
+	[[ $output == *"belongs to another user"*"chown root"* ]]
+	start 'service_name s' "service_cmd $T/open"
+	await 'halted start here none ended*another user*'
+	[ ! -e "$T/trace" ]
+	run -1 validate "${SLEEPER[@]}" 'service_user nosuch'
+	[ "$output" = "service s: there is no user nosuch; add it on each node" ]
+}
+
+@test "an external script has the functions and variables of Serviceguard" {
+	script sg '. "${SGCONFFILE:=/etc/cmcluster.conf}"' '. "$SGCONF/scripts/mscripts/utils.sh"' '. "$SG_UTILS"' \
+		'sg_source_pkg_env $*' 'sg_log 0 "$1 $SG_PACKAGE_NAME ${SG_SERVICE_CMD[0]} $PEV_X"' '[ -n "$PEV_X" ]'
+	run -1 validate "external_script $T/sg" "${SLEEPER[@]}"
+	[[ $output == "script $T/sg: "*"validate $P /bin/sleep 1001" ]]
+	start "external_script $T/sg" "${SLEEPER[@]}" "pev_x \"it's \$(so)\""
+	await 'running*'
+	logged "sg: start $P /bin/sleep 1001 it's \$(so)"
+}
+
+@test "of a legacy control script only the customer's functions run" {
+	cat >"$T/control" <<-END
+		. /etc/cmcluster.conf
+		FS[0]=/data
+		function customer_defined_run_cmds
+		{
+		{
+		echo run \${FS[0]} \$PACKAGE >>$T/trace
+		}
+		test_return 51
+		}
+		function customer_defined_halt_cmds
+		{
+		false
+		test_return 52
+		echo halt \${0##*/} >>$T/trace
+		}
+		echo vendor >>$T/trace
+	END
+	validate "customer_script $T/control"
+	start "customer_script $T/control"
+	await 'running*'
+	halt 'none halt'
+	trace_is "run /data $P,halt control"
+}
+
+@test "the log is bounded, and a full disk stops nothing" {
+	start 'service_name s' 'service_cmd "yes | head -c 3000000; exec sleep 1002"'
+	eventually pid_of 'sleep 1002'
+	keeper_kill
+	ask adopt running
+	eventually sh -c "[ \$(cat $HOLDFAST_STATE_DIR/packages/$P.log* | wc -c) -le 2097152 ]"
+	halt
+	inside sh -c 'mkdir /run/full; mount -t tmpfs -o size=4k full /run/full; echo >/run/full/all'
+	script talks 'echo hello'
+	start "external_script $T/talks" 'script_log_file /run/full/log'
+	await 'running*'
+	halt
+}
