@@ -31,8 +31,7 @@ struct known known_of(pid_t pid)
 {
 	struct process process = { 0 };
 
-	process_look(pid, &process);
-	return (struct known){ pid, process.start };
+	return (struct known){ pid, process_look(pid, &process) ? 0 : process.start };
 }
 
 int known_open(const struct known *known)
