@@ -217,7 +217,8 @@ static void guard_rows(struct output *out, const json_t *guard)
 		output_line(out, STYLE_BAD,
 			    "    this node stays out of that lock until its machine has rebooted");
 	if (member_is(guard, "state", "abandoned"))
-		output_line(out, STYLE_BAD, "    lock %s needs its --guard again, or a reboot",
+		output_line(out, STYLE_BAD,
+			    "    lock %s needs its former --guard and --node, or a reboot",
 			    member_text(guard, "lock"));
 }
 

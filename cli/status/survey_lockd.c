@@ -191,7 +191,7 @@ static void guard_look(struct survey *survey, const json_t *guard)
 	if (member_is(guard, "state", "abandoned"))
 		survey_find(survey, SURVEY_DEGRADED,
 			    "it may have been ejected, so it stays out of this lock",
-			    "start lockd with its --guard again, or reboot",
+			    "start lockd with its former --guard and --node, or reboot",
 			    "this node has not given the data disks back");
 	if (member_is(guard, "state", "ejected"))
 		survey_find(survey, SURVEY_DEGRADED,

@@ -56,6 +56,21 @@ static void job_begin(struct guard *guard, const struct guard_action *action)
 	pr_io_job(guard->units[action->disk].io, &job);
 }
 
+/* After a restart a disk may not be known yet. Then the file has it from the take. */
+static void disks_note(struct guard *guard)
+{
+	uint32_t disks[GUARD_DISKS_MAX] = { 0 };
+
+	for (unsigned d = 0; d < guard->units_count; d++) {
+		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
+
+		if (facts->reserves < 0)
+			return;
+		disks[d] = guard_disk_hash(facts->id);
+	}
+	memcpy(guard->file.disks, disks, sizeof disks);
+}
+
 static void remember(struct guard *guard)
 {
 	struct err *err = &guard->file_failure;
@@ -63,6 +78,8 @@ static void remember(struct guard *guard)
 	/* The disks themselves tell of a take by hand. */
 	if (guard->lockd->options.by_hand && !guard->core.memory.is_ejected)
 		return;
+	if (guard->core.memory.is_dirty)
+		disks_note(guard);
 	err->rc = guard_memory_keep(&guard->file, &guard->core.memory, err);
 	if (err->rc)
 		daemon_log(DAEMON_FAULT, "lock %s: %s; %s", guard->lock, err->text, err->next);

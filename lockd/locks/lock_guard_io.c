@@ -5,14 +5,16 @@
  * lock_core decides, guard_core enforces, and neither sees the other. Here the actions of the one become events of
  * the other. A guard serves one job at a time.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "base/crc32c.h"
 #include "host/disk/disk_identity.h"
 #include "lockd/guard/guard_say_io.h"
 #include "lockd/locks/lock_io.h"
+
+enum { HASH_TEXT_BYTES = 9 };
 
 /* ---- from the guard ---- */
 
@@ -152,6 +154,30 @@ int lock_guard_is_partial(const struct lock_guard *link)
 	return 0;
 }
 
+static const char *hash_text(uint32_t hash, char text[HASH_TEXT_BYTES])
+{
+	snprintf(text, HASH_TEXT_BYTES, "%08x", (unsigned)hash);
+	return text;
+}
+
+/* S10: may this machine hold old pages of the disk, from another lock or cluster? */
+static int abandoned_disk_check(const struct lockd_locks *locks, struct guard_unit *unit)
+{
+	const struct pr_facts *facts = pr_io_facts(unit->io);
+	char text[HASH_TEXT_BYTES];
+	const json_t *is_ejected = json_object_get(locks->abandoned_disks,
+						   hash_text(guard_disk_hash(facts->id), text));
+
+	/* A lock that is refused as a whole says so itself. */
+	if (!is_ejected || unit->guard->core.memory.is_ejected ||
+	    json_object_get(locks->abandoned, unit->guard->lock))
+		return 0;
+	return err_set(&unit->clash, RC_CONFIG,
+		       "reboot this machine: it may hold old data in memory",
+		       "%s: this machine %s ejected from it, under another lock or lock disk",
+		       facts->name, json_is_true(is_ejected) ? "was" : "may have been");
+}
+
 /* Does the disk serve something else too? A reservation would shut that out. */
 static int clash_check(const struct lockd_locks *locks, struct guard_unit *unit)
 {
@@ -181,7 +207,7 @@ static int clash_check(const struct lockd_locks *locks, struct guard_unit *unit)
 					       "%s: is the same disk as %s of lock %s", facts->name,
 					       pr_io_facts(other->units[d].io)->name, other->lock);
 	}
-	return 0;
+	return abandoned_disk_check(locks, unit);
 }
 
 /* The nodes that have a key of this lock on a disk; bit n-1: node n. */
@@ -273,10 +299,15 @@ json_t *lock_guards_json(struct lockd_locks *locks)
 	for (unsigned g = 0; g < locks->guards_count; g++)
 		json_array_append_new(array, guard_status_json(locks->guards[g].guard));
 	json_object_foreach (locks->abandoned, name, is_ejected) {
-		json_array_append_new(array,
-				      json_pack("{s:s, s:s, s:[]}", "lock", name, "state",
-						json_is_true(is_ejected) ? "ejected" : "abandoned",
-						"disks"));
+		const char *state = json_is_true(is_ejected) ? "ejected" : "abandoned";
+		const struct lock_guard *link = lock_guard_find(locks, name);
+
+		if (link)
+			json_object_set_new(json_array_get(array, (size_t)(link - locks->guards)),
+					    "state", json_string(state));
+		else
+			json_array_append_new(array, json_pack("{s:s, s:s, s:[]}", "lock", name,
+							       "state", state, "disks"));
 	}
 	return array;
 }
@@ -306,30 +337,30 @@ void lock_guards_report(struct lockd_locks *locks)
 		hb_io_event(heartbeat, &(struct hb_event){ .kind = HB_EVENT_EJECTED });
 }
 
-/* ---- locks that have lost their --guard ---- */
+/* ---- what lockds with other options have left ---- */
 
-/* A dirty machine counts too: without the disks it cannot see whether it was ejected. */
-static int abandoned_find(struct lockd_locks *locks, struct err *err)
+static void abandoned_add(json_t *all, const char *key, int is_ejected)
 {
-	json_t *names = json_array();
-	int rc = guard_memory_list(locks->lockd, names, err);
+	if (!json_is_true(json_object_get(all, key)) &&
+	    json_object_set_new(all, key, json_boolean(is_ejected)))
+		abort();
+}
 
-	for (size_t i = 0; rc == 0 && i < json_array_size(names); i++) {
-		const char *name = json_string_value(json_array_get(names, i));
-		struct guard_memory memory;
-		struct guard_file file;
+/* A dirty machine counts too: only that very guard can see whether it was ejected. */
+static void former_found(const struct guard_former *former, void *context)
+{
+	struct lockd_locks *locks = context;
+	const struct lock_guard *link = former->lock ? lock_guard_find(locks, former->lock) : NULL;
+	const int is_ours = link && former->is_own_node;
+	char text[HASH_TEXT_BYTES];
 
-		if (lock_guard_find(locks, name))
-			continue;
-		rc = guard_memory_open(&file, locks->lockd, name, &memory, err);
-		if (file.fd >= 0)
-			close(file.fd);
-		if ((memory.is_ejected || memory.is_dirty) &&
-		    json_object_set_new(locks->abandoned, name, json_boolean(memory.is_ejected)))
-			abort();
-	}
-	json_decref(names);
-	return rc;
+	if (is_ours && !former->is_ejected)
+		return;
+	if (!is_ours && former->lock && lock_name_ok(former->lock))
+		abandoned_add(locks->abandoned, former->lock, former->is_ejected);
+	for (unsigned d = 0; d < GUARD_DISKS_MAX && former->disks[d]; d++)
+		abandoned_add(locks->abandoned_disks, hash_text(former->disks[d], text),
+			      former->is_ejected);
 }
 
 int lock_abandoned_check(const struct lockd_locks *locks, const char *name, struct err *err)
@@ -343,7 +374,7 @@ int lock_abandoned_check(const struct lockd_locks *locks, const char *name, stru
 		guard_ejection_explain(&why);
 	else
 		err_set(&why, RC_STATE,
-			"start lockd with its --guard again, or reboot this machine",
+			"start lockd with its former --guard and --node, or reboot this machine",
 			"this node has not given its data disks back, and may have been ejected");
 	return err_set(err, why.rc, why.next, "lock %s: not got: %s", name, why.text);
 }
@@ -358,7 +389,8 @@ int lock_guards_open(struct lockd_locks *locks, struct err *err)
 	locks->guards_count = 0;
 	locks->guards = calloc(options->guards_count + 1, sizeof *locks->guards);
 	locks->abandoned = json_object();
-	if (!locks->guards || !locks->abandoned)
+	locks->abandoned_disks = json_object();
+	if (!locks->guards || !locks->abandoned || !locks->abandoned_disks)
 		abort();
 	for (unsigned i = 0; i < options->guards_count; i++) {
 		struct lock_guard *link = &locks->guards[locks->guards_count];
@@ -371,7 +403,7 @@ int lock_guards_open(struct lockd_locks *locks, struct err *err)
 			return err->rc;
 		locks->guards_count++;
 	}
-	return abandoned_find(locks, err);
+	return guard_formers_each(locks->lockd, former_found, locks, err);
 }
 
 void lock_guards_close(struct lockd_locks *locks)
@@ -380,4 +412,5 @@ void lock_guards_close(struct lockd_locks *locks)
 		guard_close(locks->guards[g].guard);
 	free(locks->guards);
 	json_decref(locks->abandoned);
+	json_decref(locks->abandoned_disks);
 }

@@ -82,9 +82,9 @@ struct lockd_locks {
 	struct lock_guard *guards;
 	struct lock_guard_facts guard_facts[LOCKD_GUARDS_MAX];
 	unsigned guards_count;
-	/* By name: locks that have no --guard now, and whose data disks this boot has not given back.
- * The value is true if this node was ejected from them. */
-	json_t *abandoned;
+	/* What this boot has not given back, under other options than the present ones: locks by
+	 * name, and data disks by hash. The value is true if this machine was ejected. */
+	json_t *abandoned, *abandoned_disks;
 	struct boot_timer timer;
 	uint32_t next_id;
 	int is_stepping;

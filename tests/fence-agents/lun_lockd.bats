@@ -65,7 +65,7 @@ agent() {
 	stop b
 	run -1 agent b status a
 	[[ $output == *"does lockd guard the disks?"* ]]
-	run -1 fence_lun -o on -n b --node b --state-dir "$dir/run" --cluster 1 --nodes a:1,b:2 --devices "$tgt_url/1"
+	run -1 fence_lun -o on -n b --node b --state-dir "$machines/b" --cluster 1 --nodes a:1,b:2 --devices "$tgt_url/1"
 	[[ $output == *"does lockd guard the disks?"* ]]
 }
 

@@ -21,6 +21,7 @@ guard_setup() {
 	# The lease never ends here, and there is no watchdog: only the disks can prove anything.
 	timing=(--interval 50 --io-timeout 900 --member-timeout 2s --lease 300s --drain 200)
 	declare -gA number=([a]=1 [b]=2 [c]=3) runner=() writer_in=()
+	machines=$dir/run
 	cluster alpha disk1
 	serve disk1
 }

@@ -66,13 +66,62 @@ teardown() { guard_teardown; }
 	[[ $output == *"this node was ejected from its data disks; reboot this machine"* ]]
 	lock a run other -- true
 	stop a
-	rm run/*-1.*
+	rm run/a/*
 	nodes a
 	holds a
 	keys_are 1 "$(cat a.key)"
 	told a1 reservation-conflict write
 	releases a
 	# To lose the key that only kept the disk reserved is no ejection.
+	lock b run db -- true
+}
+
+@test "an ejected machine stays out under another node number, even before it has noticed" {
+	nodes a b
+	holds a
+	crash a
+	lock b run db -- true
+	daemon a 3 --nexus 1 "${guards[@]}"
+	run -120 lock a run db -- true
+	[[ $output == *"may have been ejected"*"--node"* ]]
+	guard_is a abandoned
+	stop a
+	nodes a
+	until_true guard_is a ejected
+	stop a
+	daemon a 3 --nexus 1 "${guards[@]}"
+	run -120 lock a run db -- true
+	[[ $output == *"was ejected from its data disks; reboot this machine"* ]]
+	state_is a '[.guards[].state] == ["ejected"]'
+	stop a
+	daemon a 3
+	run -120 lock a run db -- true
+}
+
+@test "an ejected machine stays off its disks under another lock's name, and with a new lock disk" {
+	nodes a
+	holds a
+	tgt_kill data
+	tgt_start data iqn.2026-01.test:data data1 data2 data3
+	ran a 121
+	stop a
+	daemon a 1 --guard "renamed=$tgt_url/2" --guard "web=$tgt_url/3"
+	run -120 lock a run renamed -- true
+	[[ $output == *"$tgt_url/2: this machine was ejected from it"*"reboot"* ]]
+	lock a run web -- true
+	stop a
+	cluster alpha disk2
+	serve disk2
+	nodes a
+	run -120 lock a run db -- true
+	[[ $output == *"this machine was ejected from it"* ]]
+}
+
+@test "a second lockd of a machine is not kept out by one that holds the disks" {
+	nodes a
+	holds a
+	daemon b 2 --nexus 2 --run-dir "$machines/a" "${guards[@]}"
+	releases a
 	lock b run db -- true
 }
 
@@ -101,8 +150,8 @@ teardown() { guard_teardown; }
 	# Another machine does not see the original's control group.
 	in_hierarchy python3 -c 'import os, sys; os.removexattr(sys.argv[1], "user.holdfast.lock")' \
 		"/mnt/$(group_of "$(pgrep -P "${runner[a]}")")"
-	cp -a run run2
-	daemon clone 1 --nexus 9 --name a --run-dir "$dir/run2" "${guards[@]}"
+	cp -a run/a run/clone
+	daemon clone 1 --nexus 9 --name a "${guards[@]}"
 	holds clone
 	[ "$(cat clone.key)" != "$(cat a.key)" ]
 	told a1 reservation-conflict write
@@ -319,7 +368,7 @@ teardown() { guard_teardown; }
 @test "a damaged memory counts as an ejection" {
 	nodes a
 	stop a
-	truncate -s 7 run/*.db.guard
+	truncate -s 7 run/a/*.db.guard
 	nodes a
 	guard_is a ejected
 }

@@ -32,9 +32,9 @@ tells() {
 	daemon a 1
 	until_true is_over "${runner[a]}"
 	run -120 lock a run db -- true
-	[[ $output == *"may have been ejected; start lockd with its --guard again, or reboot"* ]]
+	[[ $output == *"may have been ejected; start lockd with its former --guard and --node, or reboot"* ]]
 	tells a "guard db: this node has not given the data disks back"
-	[[ $(lock a status) == *"lock db needs its --guard again"* ]]
+	[[ $(lock a status) == *"lock db needs its former --guard and --node"* ]]
 	stop a
 	nodes a
 	until_true guard_is a ejected

@@ -67,8 +67,9 @@ serve() {
 # daemon_start NAME NODE [OPTION...]: in the background
 daemon_start() {
 	# A runtime's preamble, as of unshare, in the array `within`.
+	# With `machines`, each name has a run directory of its own in that folder.
 	"${within[@]}" lockd "${disks[@]}" --node "$2" --name "$1" --socket "$dir/$1.sock" "${place[@]}" \
-		"${watchdog[@]}" "${timing[@]}" "${@:3}" 2>>"$dir/$1.log" 3>&- &
+		${machines:+--run-dir "$machines/$1"} "${watchdog[@]}" "${timing[@]}" "${@:3}" 2>>"$dir/$1.log" 3>&- &
 	pid[$1]=$!
 }
 

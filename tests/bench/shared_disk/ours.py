@@ -108,7 +108,7 @@ class Node:
         disks = [word for url in urls for word in ("--disk", url)]
         self.started = now()
         self.lockd = start([BIN / "lockd", *disks, "--node", number, "--name", f"node{number}",
-                            "--state", self.folder, "--run-dir", folder, "--nexus", number,
+                            "--state", self.folder, "--run-dir", self.folder, "--nexus", number,
                             "--socket", self.socket, *options], self.folder / "lockd.log",
                            **self.environment)
 
