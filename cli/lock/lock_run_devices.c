@@ -43,10 +43,14 @@ static int devices_check(struct err *err)
 
 	for (unsigned i = 0; i < lock_run_given.devices_count; i++) {
 		const char *path = lock_run_given.devices[i];
+		json_auto_t *text = json_string(path); /* as the request will have it */
 
 		if (path[0] != '/')
 			return err_set(err, RC_CONFIG, "name it as /dev/disk/by-id has it",
 				       "--device %s: is no absolute path", path);
+		if (!text)
+			return err_set(err, RC_CONFIG, "name it as /dev/disk/by-id has it",
+				       "--device number %u: its path is not UTF-8", i + 1);
 		if (device_number(path, number, err) || device_is_free(path, err) ||
 		    device_has_no_loop(path, number, err))
 			return err->rc;

@@ -4,6 +4,7 @@
  */
 #include "lockd/daemon/lockd_options.h"
 
+#include <jansson.h>
 #include <limits.h>
 #include <string.h>
 
@@ -140,6 +141,7 @@ static int guard_read(struct lockd_options *options, unsigned i, struct err *err
 {
 	struct lockd_guard_option *guard = &options->guards[i];
 	const size_t length = strcspn(guards_given[i], "=");
+	json_auto_t *text = json_string(guards_given[i]); /* clients learn the path by JSON */
 	struct iscsi_lun lun;
 
 	if (length <= LOCK_NAME_MAX && guards_given[i][length] == '=')
@@ -149,6 +151,9 @@ static int guard_read(struct lockd_options *options, unsigned i, struct err *err
 		return err_set(err, RC_CONFIG,
 			       "write it as db=/dev/disk/by-id/... or db=iscsi://host/iqn/lun",
 			       "--guard number %u: is not LOCK=URL", i + 1);
+	if (!text)
+		return err_set(err, RC_CONFIG, "name it as /dev/disk/by-id has it",
+			       "--guard number %u: its path is not UTF-8", i + 1);
 	if (iscsi_url_is(guard->url) && iscsi_url_parse(guard->url, "--guard", &lun, err))
 		return err->rc;
 	for (unsigned d = 0; d < options->disks_count; d++)

@@ -6,6 +6,7 @@
 
 #include <dirent.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <linux/dm-ioctl.h>
 #include <linux/loop.h>
 #include <linux/major.h>
@@ -236,6 +237,33 @@ static int device_free(const char *path, const char *number, uint64_t sequence, 
 	}
 }
 
+/* The path leads to another device than at the grant. The command may have used that one too (S11). But it
+ * may as well be somebody else's disk, so its users are waited for, and not ended. */
+static void successor_check(const char *path, const char *number, struct err *err)
+{
+	char found[DEVICE_NUMBER_BYTES];
+	struct err ignored;
+
+	if (device_number(path, found, &ignored) == 0 && strcmp(found, number) != 0 &&
+	    device_finish(path, found, err) == RC_BUSY)
+		err_set(err, RC_STATE,
+			"see lsblk; if it is the lock's disk, run lockd --free on it",
+			"%s: is in use, and is another device than %s now", path, number);
+}
+
+json_t *lock_device_json(const char *path, struct err *err)
+{
+	char number[DEVICE_NUMBER_BYTES];
+	json_t *device;
+
+	if (device_number(path, number, err))
+		return NULL;
+	device = json_sprintf("%s@%" PRIu64 ":%s", number, device_sequence(number), path);
+	if (!device)
+		abort();
+	return device;
+}
+
 uint64_t lock_device_parse(const char *device, char number[DEVICE_NUMBER_BYTES])
 {
 	const int length = (int)strcspn(device, "@/"), has_sequence = device[length] == '@';
@@ -263,6 +291,8 @@ int lock_devices_free(char *const *devices, uint32_t lease_ms)
 			err_set(&err, RC_CONFIG, NULL, "%s: is no absolute path", *devices);
 		else if (number[0] || device_number(path, number, &err) == 0)
 			device_free(path, number, sequence, grace_ms, &err);
+		if (err.rc == 0)
+			successor_check(path, number, &err);
 		if (err.rc == 0)
 			continue;
 		daemon_log(DAEMON_FAULT, "%s%s%s", err.text, err.next[0] ? "; " : "", err.next);

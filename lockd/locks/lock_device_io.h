@@ -22,6 +22,8 @@
 #ifndef HOLDFAST_LOCK_DEVICE_IO_H
 #define HOLDFAST_LOCK_DEVICE_IO_H
 
+#include <jansson.h>
+
 #include "host/device.h"
 
 /* A user can make the search for mounts and processes slow, so its duration says nothing of the disk. If
@@ -32,6 +34,9 @@ enum { LOCK_DEVICE_STEPS_FD = 3, LOCK_DEVICE_SEARCH = 's', LOCK_DEVICE_DISK = 'd
  * number it is free also when that device is not there any more. With the sequence number it is found without
  * its path. Returns an exit status: 0 when all are free. What is ended or unmounted is logged. */
 int lock_devices_free(char *const *devices, uint32_t lease_ms);
+
+/* The DEVICE that `path` leads to now, for it may lead to another later. NULL with *err. */
+json_t *lock_device_json(const char *path, struct err *err);
 
 /* Of such a DEVICE: fill in its number, empty if it has none. Returns its sequence number, or 0. */
 uint64_t lock_device_parse(const char *device, char number[DEVICE_NUMBER_BYTES]);

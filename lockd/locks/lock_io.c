@@ -214,6 +214,7 @@ static int granted(struct lock_ask *ask, const struct lock_action *action)
 	if (action->epoch)
 		lockd_say(ask->locks->lockd, DAEMON_INFO, "lock %s: taken by %s@%s", ask->name,
 			  ask->note.by, ask->locks->lockd->config.name);
+	lock_run_devices_renew(ask->run);
 	if (lock_run_note(ask->run, &ask->note, &err) == 0) {
 		lock_guard_attach(ask->guard);
 		return 0;

@@ -5,7 +5,6 @@
 #include "lockd/locks/lock_run_io.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -453,7 +452,6 @@ static int devices_fit(const json_t *devices, struct err *err)
 		       NOTE_DEVICES_BYTES);
 }
 
-/* Keep each device's number, because its path may name another device later. */
 static int devices_know(struct lock_run *run, const json_t *devices, struct err *err)
 {
 	size_t count = json_array_size(devices);
@@ -466,15 +464,12 @@ static int devices_know(struct lock_run *run, const json_t *devices, struct err 
 	run->devices = json_array();
 	for (size_t i = 0; i < count; i++) {
 		const char *path = json_string_value(json_array_get(devices, i));
-		char number[DEVICE_NUMBER_BYTES];
 
 		if (!path || path[0] != '/')
 			return err_set(err, RC_CONFIG, NULL,
 				       "request: \"devices\" are no absolute paths");
-		if (device_number(path, number, err))
+		if (json_array_append_new(run->devices, lock_device_json(path, err)))
 			return err->rc;
-		json_array_append_new(run->devices, json_sprintf("%s@%" PRIu64 ":%s", number,
-								 device_sequence(number), path));
 	}
 	return devices_fit(run->devices, err);
 }
@@ -519,6 +514,19 @@ int lock_run_open(struct lockd *lockd, const struct lock_run_setup *setup, lock_
 const json_t *lock_run_devices(const struct lock_run *run)
 {
 	return run->devices;
+}
+
+void lock_run_devices_renew(struct lock_run *run)
+{
+	for (size_t i = 0; i < json_array_size(run->devices); i++) {
+		const char *before = json_string_value(json_array_get(run->devices, i));
+		struct err ignored;
+		json_t *device = lock_device_json(strchr(before, '/'), &ignored);
+
+		/* Without its device the command does not begin. */
+		if (device)
+			json_array_set_new(run->devices, i, device);
+	}
 }
 
 void lock_run_end(struct lock_run *run)

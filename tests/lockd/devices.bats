@@ -32,6 +32,7 @@ teardown() {
 	done
 	[ -z "${device:-}" ] || losetup --noheadings --output NAME --associated "$device" | xargs -r losetup --detach
 	[ -z "${device:-}" ] || losetup --detach "$device"
+	[ -z "${spare:-}" ] || losetup --detach "$spare"
 }
 
 run_on() { HOLDFAST_LOCKD_SOCKET=$dir/$1.sock holdfast lock run "${@:2}"; }
@@ -216,6 +217,38 @@ block() { yes "$1" | head -c 4096; }
 	wait "$runner" || true
 	[ ! -e ran ]
 	grep "is in use on this node" run.err
+}
+
+@test "the disk comes back under another number during the wait: it is unmounted all the same" {
+	run_on b x -- sh -c 'touch held; until [ -e go ]; do sleep 0.05; done' 3>&- &
+	until_true test -e held
+	truncate -s 1M before
+	spare=$(losetup --find --show before)
+	ln -s "$spare" link
+	run_on a --device "$dir/link" x -- mount link point 2>run.err 3>&- &
+	runner=$!
+	others+=("$runner")
+	until_true grep -q waiting run.err
+	ln -sf "$device" link
+	touch go
+	wait "$runner"
+	run ! mountpoint -q point
+}
+
+@test "the disk comes back under another number while the lock is held: it is not free while it is mounted" {
+	mount "$device" point
+	run -1 lockd --free "7:1048575@1:$device"
+	[[ $output == *"is in use, and is another device than"* ]]
+	umount point
+	lockd --free "7:1048575@1:$device"
+}
+
+@test "a path that is not UTF-8 is refused, and not left out" {
+	truncate -s 1M other
+	spare=$(losetup --find --show other)
+	ln -s "$device" $'caf\xe9'
+	run -125 run_on a --device "$spare" --device "$dir/"$'caf\xe9' x -- mount "$device" point
+	run -2 timeout 10 lockd "${disks[@]}" "${place[@]}" --node 3 --socket c.sock --guard "x=$dir/"$'caf\xe9'
 }
 
 @test "a device belongs to one lock at a time" {

@@ -224,6 +224,11 @@ const json_t *lock_run_devices(const struct lock_run *run)
 	return NULL;
 }
 
+void lock_run_devices_renew(struct lock_run *run)
+{
+	(void)run;
+}
+
 int lock_run_is_alone(const struct lock_run *run)
 {
 	(void)run;
