@@ -40,6 +40,7 @@
 #include "cli/watchdog/cmd_watchdog.h"
 #include "host/cluster_file.h"
 #include "host/confine.h"
+#include "host/program.h"
 
 enum {
 	COMMANDS_MAX = 32, /* in one table */
@@ -414,18 +415,6 @@ static int command_dispatch(struct cli *cli, int argc, char **argv)
 
 /* ---- the process ---- */
 
-/* Standard descriptors that are closed would be given to the next file opened. Returns whether
- * stdout was there. */
-static int descriptors_fill(void)
-{
-	int stdout_there = fcntl(STDOUT_FILENO, F_GETFD) >= 0;
-
-	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-		if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0)
-			return 0;
-	return stdout_there;
-}
-
 /* Everything printed has to have arrived somewhere. */
 static int stdout_close(const struct cli *cli, int status, int stdout_there)
 {
@@ -462,7 +451,7 @@ static const char *conf_path_default(void)
 int main(int argc, char **argv)
 {
 	struct cli *cli = &cli_given;
-	int stdout_there = descriptors_fill();
+	int stdout_there = program_descriptors_fill();
 	int status;
 
 	cli->colour = COLOUR_AUTO;

@@ -40,6 +40,7 @@ enum {
 	PATH_BYTES = 1024,
 	CGROUP_BYTES = 8192, /* /proc/PID/cgroup */
 	AT_ONCE = 64,	     /* descriptors of processes */
+	DEPTH_MAX = 16,
 	MOUNT_MS = 5000,
 	MOUNT_AGAIN_MS = 10,
 };
@@ -454,13 +455,32 @@ int group_close(const char *name)
 	return unlinkat(hierarchy, path, AT_REMOVEDIR) == 0;
 }
 
+/* With the empty groups that the command has made in it. */
+static void unified_remove(int parent, const char *path, unsigned depth)
+{
+	DIR *folder;
+	int fd;
+
+	if (unlinkat(parent, path, AT_REMOVEDIR) == 0 || depth == DEPTH_MAX)
+		return;
+	fd = openat(parent, path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	folder = fd < 0 ? NULL : fdopendir(fd);
+	if (!folder)
+		return;
+	for (const struct dirent *entry; (entry = readdir(folder));)
+		if (entry->d_type == DT_DIR && entry->d_name[0] != '.')
+			unified_remove(fd, entry->d_name, depth + 1);
+	closedir(folder);
+	unlinkat(parent, path, AT_REMOVEDIR);
+}
+
 void group_remove(const char *name)
 {
 	char path[PATH_BYTES];
 
 	group_close(name);
 	if (note_get(name, NOTE_PATH, path, sizeof path) == 0)
-		unlinkat(unified, path, AT_REMOVEDIR);
+		unified_remove(unified, path, 0);
 	if (unlinkat(hierarchy, name, AT_REMOVEDIR) == 0)
 		return;
 	/* Processes that are held at their exit keep it; it is nobody's any more. */

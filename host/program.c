@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * program.c - where our other programs are; see program.h.
+ * program.c - where our programs are, and how they begin; see program.h.
  */
 #include "host/program.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -24,4 +25,14 @@ int program_find(const char *name, char path[PATH_MAX], struct err *err)
 			return 0;
 	return err_set(err, RC_INTERNAL, "install Holdfast again, with all its programs",
 		       "%s is not found", name);
+}
+
+int program_descriptors_fill(void)
+{
+	int stdout_there = fcntl(STDOUT_FILENO, F_GETFD) >= 0;
+
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0)
+			return 0;
+	return stdout_there;
 }

@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "cli/lock/lock_run.h"
 #include "host/confine.h"
 #include "host/device.h"
@@ -63,6 +64,7 @@ static void devices_refresh(const struct cli *cli)
 static void __attribute__((noreturn)) child_run(const struct lock_command *command, int gate)
 {
 	struct begin begin;
+	char shown[256];
 	int status;
 
 	/* What was typed for the command must not meet this program's own handling of signals. */
@@ -84,8 +86,8 @@ static void __attribute__((noreturn)) child_run(const struct lock_command *comma
 	sigprocmask(SIG_SETMASK, &command->mask_before, NULL);
 	execvp(command->argv[0], command->argv);
 	status = errno == ENOENT ? LOCK_EXIT_NOT_FOUND : LOCK_EXIT_NOT_EXECUTABLE;
-	fprintf(stderr, "%s: %s: cannot be run: %s\n", command->cli->name, command->argv[0],
-		strerror(errno));
+	text_clean(shown, sizeof shown, command->argv[0], strlen(command->argv[0]));
+	fprintf(stderr, "%s: %s: cannot be run: %s\n", command->cli->name, shown, strerror(errno));
 	_exit(status);
 }
 

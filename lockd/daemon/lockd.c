@@ -23,6 +23,7 @@
 #include "host/clock.h"
 #include "host/daemon.h"
 #include "host/machine.h"
+#include "host/program.h"
 #include "lockd/daemon/lockd_cluster_io.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
@@ -204,6 +205,7 @@ int main(int argc, char **argv)
 	char *first = argv[1]; /* the parser overwrites it */
 	struct err err = { 0 };
 
+	program_descriptors_fill();
 	if (lockd_options_parse(&lockd.options, argc, argv, &err))
 		return fail(&err);
 	if (lockd.options.help) {

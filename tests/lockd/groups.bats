@@ -451,3 +451,19 @@ not_taken() {
 	daemon a 1
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock nohup holdfast lock run x -- sh -c 'kill -HUP $PPID $$'
 }
+
+@test "control groups that the command has made go with its own" {
+	unified=$(findmnt --noheadings --first-only --types cgroup2 --output TARGET) || skip "no version 2"
+	[ -w "$unified" ] || skip "version 2 is read-only"
+	daemon a 1
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock run -0 --separate-stderr holdfast lock run x -- sh -c '
+		own=$0$(sed -n "s/^0:://p" /proc/self/cgroup) && mkdir -p "$own/a/b" && echo "$own"' "$unified"
+	run ! rmdir "$output/a/b" "$output/a" "$output"
+	[ "${#lines[@]}" -eq 3 ]
+}
+
+@test "a direction mark in the name of a program is not printed" {
+	daemon a 1
+	HOLDFAST_LOCKD_SOCKET=$dir/a.sock run -127 holdfast lock run x -- $'/no/\xe2\x80\xaex'
+	[[ $output == *"/no/?x: cannot be run"* ]]
+}

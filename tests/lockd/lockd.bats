@@ -397,3 +397,11 @@ except OSError:
 		chown 0 "$file"
 	done
 }
+
+@test "it stops in order though it was started without standard descriptors" {
+	one_disk
+	# shellcheck disable=SC2016,SC2034
+	within=(sh -c 'exec "$@" <&- >&- 2>&-' sh)
+	daemon a 1
+	stop a
+}
