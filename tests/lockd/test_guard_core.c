@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ * LINK: lockd base
+ *
+ * test_guard_core.c - single steps of the guard, for sights and orders that the simulated world does not bring.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "lockd/guard/guard_core.h"
+
+#define OURS UINT64_C(0x700010005)
+#define THEIRS UINT64_C(0x700020004)
+
+static const uint64_t keys[] = { OURS, THEIRS };
+static const struct guard_sight empty = { .paths_out = 1 };
+static const struct guard_sight registered = { .keys = keys, .keys_count = 1, .paths_in = 1 };
+static const struct guard_sight ours = {
+	.type = GUARD_TYPE, .holder = OURS, .keys = keys, .keys_count = 1, .paths_in = 1
+};
+static const struct guard_sight theirs = {
+	.type = GUARD_TYPE, .holder = THEIRS, .keys = keys, .keys_count = 2, .paths_in = 1
+};
+
+static struct guard_core core;
+static struct guard_out out;
+
+#define STEP(...) guard_core_step(&core, &(struct guard_event){ __VA_ARGS__ }, &out)
+
+static void begin(struct guard_memory memory)
+{
+	const struct guard_config config = {
+		.disks = 1, .interval_ms = 50, .drain_ms = 100, .patience_ms = 1000
+	};
+
+	guard_core_init(&core, &config, &memory);
+}
+
+static void taking(int is_unsettled)
+{
+	begin((struct guard_memory){ 0 });
+	STEP(.kind = GUARD_EVENT_TAKE, .key = OURS, .is_unsettled = is_unsettled, .former = 2);
+}
+
+/* A holder, with a look at the disk under way. */
+static void holding(enum guard_event_kind kind)
+{
+	begin((struct guard_memory){ .key = OURS, .is_dirty = 1 });
+	STEP(.kind = kind, .key = OURS + 2);
+}
+
+/* The disk shows this, and the term is ours. Returns the job that follows. */
+static enum guard_job shows(const struct guard_sight *sight)
+{
+	STEP(.kind = GUARD_EVENT_DONE, .sight = sight);
+	STEP(.kind = GUARD_EVENT_TERM, .token = core.term_asked, .term = GUARD_TERM_OURS);
+	return core.disks[0].job;
+}
+
+static void ejected_machine_takes_nothing(void **state)
+{
+	(void)state;
+	begin((struct guard_memory){ .is_ejected = 1 });
+	STEP(.kind = GUARD_EVENT_TAKE, .key = OURS);
+	assert_int_equal(out.count, 1);
+	assert_int_equal(out.actions[0].kind, GUARD_ACTION_EJECTED);
+}
+
+static void dirty_machine_keeps_its_key(void **state)
+{
+	(void)state;
+	holding(GUARD_EVENT_TAKE);
+	shows(&ours);
+	assert_int_equal(core.stage, GUARD_HELD);
+}
+
+static void only_path_never_registers_again(void **state)
+{
+	struct guard_sight sight = ours;
+
+	(void)state;
+	sight.has_one_path = 1;
+	sight.paths_in = 0;
+	holding(GUARD_EVENT_TICK);
+	assert_int_equal(shows(&sight), GUARD_JOB_NONE);
+	sight.paths_out = 1;
+	holding(GUARD_EVENT_TICK);
+	shows(&sight);
+	assert_true(core.memory.is_ejected);
+}
+
+static void other_type_is_a_loss(void **state)
+{
+	struct guard_sight sight = ours;
+
+	(void)state;
+	sight.type = PR_TYPE_WRITE_EXCLUSIVE;
+	holding(GUARD_EVENT_TICK);
+	shows(&sight);
+	assert_true(core.memory.is_ejected);
+}
+
+static void mere_registrant_is_drained(void **state)
+{
+	struct guard_sight sight = ours;
+
+	(void)state;
+	taking(0);
+	sight.keys_count = 2;
+	assert_int_equal(shows(&sight), GUARD_JOB_EJECT);
+	sight.keys_count = 1;
+	sight.has_aborted = 1;
+	shows(&sight);
+	assert_int_equal(core.stage, GUARD_TAKING);
+	assert_int_equal(core.disks[0].proof, GUARD_PROOF_DRAINED);
+}
+
+static void disk_stays_reserved_after_a_takeover(void **state)
+{
+	(void)state;
+	taking(1);
+	assert_int_equal(shows(&registered), GUARD_JOB_RESERVE);
+	assert_false(core.memory.found_open);
+	/* Another node reserves it first. */
+	taking(0);
+	assert_int_equal(shows(&registered), GUARD_JOB_RESERVE);
+	assert_true(core.memory.found_open);
+	assert_int_equal(shows(&theirs), GUARD_JOB_EJECT);
+	assert_false(core.memory.found_open);
+}
+
+static void old_answer_about_the_term_is_ignored(void **state)
+{
+	(void)state;
+	taking(0);
+	assert_int_equal(shows(&empty), GUARD_JOB_REGISTER);
+	STEP(.kind = GUARD_EVENT_DONE, .sight = &registered);
+	STEP(.kind = GUARD_EVENT_TERM, .token = core.term_asked - 1, .term = GUARD_TERM_NEWER);
+	assert_int_equal(out.count, 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(ejected_machine_takes_nothing),
+		cmocka_unit_test(dirty_machine_keeps_its_key),
+		cmocka_unit_test(only_path_never_registers_again),
+		cmocka_unit_test(other_type_is_a_loss),
+		cmocka_unit_test(mere_registrant_is_drained),
+		cmocka_unit_test(disk_stays_reserved_after_a_takeover),
+		cmocka_unit_test(old_answer_about_the_term_is_ignored),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

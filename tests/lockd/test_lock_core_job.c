@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ * LINK: lockd base
+ *
+ * test_lock_core_job.c - single steps of one job, for moments that the simulated world does not hit.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "base/rc.h"
+#include "lockd/locks/lock_core_parts.h"
+
+enum { TERM = 5 };
+
+static const uint64_t registered[] = { 4 }; /* node 3 */
+static const struct lock_guard_facts guard = {
+	.is_ready = 1, .disks = 1, .digest = 7, .registered = registered
+};
+static const struct lock_peer peers[3];
+static const struct lock_term released = {
+	.kind = LOCK_RELEASED, .name = "db", .node = 2, .incarnation = 1
+};
+
+static struct lock_core core;
+static struct lock_out out;
+static struct lock_job *const job = &core.jobs[0];
+
+/* Node 1 has a good lease, and a job for the guarded lock db. */
+static void begin(enum lock_stage stage)
+{
+	const struct lock_config config = {
+		.node = 1, .nodes_max = 3, .slots = 1, .lease_ms = 900, .term_left_ms = 300
+	};
+
+	lock_core_init(&core, &config, (mono_t){ 0 });
+	core.incarnation = 1;
+	core.lease_until = mono_add_ms(core.now, config.lease_ms);
+	core.guards = &guard;
+	*job = (struct lock_job){ .stage = stage, .guard = 1, .term = TERM };
+	job->value = (struct lock_term){
+		.kind = LOCK_HELD, .name = "db", .node = 1, .incarnation = 1
+	};
+	out.count = 0;
+}
+
+static void start_needs_lease_and_incarnation(void **state)
+{
+	(void)state;
+	begin(LOCK_STAGE_GUARD);
+	lock_job_guarded(&core, job, &out, 0);
+	assert_int_equal(job->stage, LOCK_STAGE_HELD);
+	begin(LOCK_STAGE_GUARD);
+	core.now = core.lease_until;
+	lock_job_guarded(&core, job, &out, 0);
+	assert_int_equal(job->stage, LOCK_STAGE_UNGUARD);
+	begin(LOCK_STAGE_CLAIM);
+	core.incarnation = core.first = 2;
+	lock_job_granted(&core, job, &out);
+	assert_int_equal(job->stage, LOCK_STAGE_RELEASING);
+}
+
+static void ejection_counts_while_the_command_ends(void **state)
+{
+	(void)state;
+	begin(LOCK_STAGE_ENDING);
+	lock_job_guarded(&core, job, &out, RC_STATE);
+	assert_int_equal(job->stage, LOCK_STAGE_KILL);
+	begin(LOCK_STAGE_UNGUARD);
+	lock_job_guarded(&core, job, &out, RC_STATE);
+	assert_int_equal(job->why, LOCK_WHY_GUARD);
+}
+
+static void owed_ejection_is_passed_on(void **state)
+{
+	struct lock_term said = released;
+
+	(void)state;
+	said.guard = guard.digest;
+	said.owed = registered[0];
+	begin(LOCK_STAGE_READ);
+	lock_job_judge(&core, job, &out, peers, TERM, &said);
+	assert_int_equal(job->stage, LOCK_STAGE_CLAIM);
+	assert_true(job->value.owed & said.owed);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(start_needs_lease_and_incarnation),
+		cmocka_unit_test(ejection_counts_while_the_command_ends),
+		cmocka_unit_test(owed_ejection_is_passed_on),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
