@@ -241,6 +241,12 @@ int lock_run_is_of(const struct lock_run *run, pid_t leader, pid_t client)
 	return 0;
 }
 
+int lockd_heartbeat_event(struct lockd *of, struct hb_event *event)
+{
+	(void)of, (void)event;
+	return 0;
+}
+
 void lockd_give_up(struct lockd *of, const char *why)
 {
 	(void)of, (void)why;
@@ -255,6 +261,17 @@ int lock_run_open(struct lockd *of, const struct lock_run_setup *setup, lock_run
 }
 
 void lock_run_end(struct lock_run *run)
+{
+	(void)run;
+}
+
+const char *lock_run_package(const struct lock_run *run)
+{
+	(void)run;
+	return NULL;
+}
+
+void lock_run_disown(struct lock_run *run)
 {
 	(void)run;
 }
