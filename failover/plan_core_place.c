@@ -138,6 +138,16 @@ static int followers_count(const struct planner *p, const struct item *item, uns
 	return count;
 }
 
+static void followers_judge(const struct planner *p, const struct item *item, uint16_t chosen,
+			    struct offer *offers)
+{
+	if (item_is_single(item) || !item->links[LINK_NEEDED])
+		return;
+	chosen |= item->fixed & item->alive;
+	EACH_NODE (n, item->possible)
+		MERIT(&offers[n], WHY_PARTNERS) = followers_count(p, item, n, chosen, 0);
+}
+
 /* ---- choosing ---- */
 
 static enum why difference(const struct offer *a, const struct offer *b)
@@ -211,19 +221,19 @@ static uint16_t nodes_choose(struct planner *p, struct item *item, uint16_t open
 	EACH_NODE (n, open)
 		node_judge(p, item, n, &offers[n]);
 	while (wanted--) {
-		EACH_NODE (n, item_is_single(item) ? 0 : open)
-			MERIT(&offers[n], WHY_PARTNERS) = followers_count(
-				p, item, n, chosen | (item->fixed & item->alive), 0);
+		followers_judge(p, item, chosen, offers);
 		best = best_of(offers, open);
 		chosen |= node_bit(best);
 		open &= ~node_bit(best);
 	}
-	EACH_NODE (n, chosen)
-		why[n] = victory(item, offers, n, best_of(offers, open & item->alive ?: open));
 	EACH_NODE (n, open)
 		why[n] = item_is_single(item) || item->alive & node_bit(n)
 				 ? victory(item, offers, best, n)
 				 : because(WHY_ENOUGH, n, 0);
+	EACH_NODE (n, chosen) {
+		followers_judge(p, item, chosen & ~node_bit(n), offers);
+		why[n] = victory(item, offers, n, best_of(offers, open & item->alive ?: open));
+	}
 	return chosen;
 }
 

@@ -77,6 +77,8 @@ static struct plan_reason down_reason(const struct planner *p, const struct item
 
 	if (copy->state == COPY_FAILING)
 		return because(WHY_FAILED, node, 0);
+	if (item_is_single(item) && item->asked & item->targets)
+		return because(WHY_ASKED, node_first(item->targets), 0);
 	if (!(item->targets & node_bit(node)))
 		return p->plan->why[item->index][node];
 	if (!(item->kept & node_bit(node)))
