@@ -62,6 +62,9 @@ void plan_make(const struct plan_world *world, struct plan *plan)
 		const struct item *item = p.order[i];
 
 		plan->targets[item->index] = item->targets;
+		if (item_is_single(item))
+			plan->dragged_to[item->index] = (uint8_t)node_first(
+				item->targets & item->dragged & ~item->alive);
 		EACH_NODE (n, item->refused & ~item->targets)
 			plan->why[item->index][n] = item->bars[n];
 	}

@@ -58,7 +58,8 @@ enum {
 };
 
 struct plan {
-	uint16_t targets[PACKAGES_MAX]; /* where each is to run; node n is bit n - 1 */
+	uint16_t targets[PACKAGES_MAX];	  /* where each is to run; node n is bit n - 1 */
+	uint8_t dragged_to[PACKAGES_MAX]; /* the node to which a request moves it; 0: none */
 	struct plan_reason why[PACKAGES_MAX][CLUSTER_NODES_MAX + 1]; /* there, or not there */
 	size_t steps_count;
 	struct plan_step steps[PLAN_STEPS_MAX]; /* in an order that works */

@@ -53,24 +53,20 @@ static void give_back(struct planner *p, struct item *item)
  * plan stays the same while its steps are taken. */
 static uint16_t home_of(const struct item *item, uint16_t of_group)
 {
-	uint16_t home = item->present;
-
-	if (item_is_single(item))
-		return home ?: of_group ?: node_bit(item->state->last_node);
-	return home;
+	if (item->present || !item_is_single(item))
+		return item->present;
+	return of_group ?: node_bit(item->state->last_node);
 }
 
 static void member_judge(const struct item *member, unsigned node, uint16_t of_group,
 			 struct offer *offer)
 {
 	uint16_t bit = node_bit(node);
-	int is_expected = of_group & bit && !member->present && member->state->last_node &&
-			  member->state->last_node != node;
 
 	MERIT(offer, WHY_ASKED) += (member->asked & bit) != 0;
 	MERIT(offer, WHY_PARTNERS)++;
 	MERIT(offer, WHY_NETWORK) -= (member->offline & bit) != 0;
-	MERIT(offer, WHY_ARRIVING) |= member->in[COPY_STARTING] & bit || is_expected;
+	MERIT(offer, WHY_ARRIVING) |= (member->in[COPY_STARTING] & bit) != 0;
 	MERIT(offer, WHY_ANCHORED) |= (member->anchored & bit) != 0;
 	MERIT(offer, WHY_SCORE) += member->scores[node];
 	if (home_of(member, of_group) & bit) {
@@ -93,10 +89,34 @@ static void policy_judge(const struct item *leader, unsigned node, int others, i
 	MERIT(offer, WHY_LIST) = -leader->positions[node];
 }
 
-static void node_judge(struct planner *p, struct item *item, unsigned node, struct offer *offer)
+/* What a move would stop does not count as load. Else the move would end its own cause. */
+static void movers_subtract(const struct planner *p, const struct item *item, uint8_t *seen,
+			    int *others)
+{
+	if (seen[item->index])
+		return;
+	seen[item->index] = 1;
+	EACH_NODE (n, item->holds)
+		others[n]--;
+	EACH_LINK (link, p, item, LINK_NEEDED)
+		movers_subtract(p, &p->items[link->other], seen, others);
+}
+
+static void others_count(const struct planner *p, const struct item *item, int *others)
+{
+	uint8_t seen[PACKAGES_MAX] = { 0 };
+
+	EACH_NODE (n, ALL_NODES)
+		others[n] = p->placed[n].packages + p->held[n].packages;
+	for (const struct item *member = item; member; member = member->next_member)
+		movers_subtract(p, member, seen, others);
+}
+
+static void node_judge(struct planner *p, struct item *item, unsigned node, int others,
+		       struct offer *offer)
 {
 	const struct item *leader = item->group;
-	int others = p->placed[node].packages + p->held[node].packages, is_sticky = 0;
+	int is_sticky = 0;
 	uint16_t bit = node_bit(node), of_group = 0;
 	unsigned victim = NO_VICTIM;
 
@@ -108,7 +128,6 @@ static void node_judge(struct planner *p, struct item *item, unsigned node, stru
 			leader = member;
 	}
 	for (struct item *member = item; member; member = member->next_member) {
-		others -= (member->holds & bit) != 0;
 		take(p, member, plan_misfit(p, member, node, &victim).kind ? 0 : bit);
 		if (member->targets & bit)
 			member_judge(member, node, of_group, offer);
@@ -211,6 +230,7 @@ static uint16_t nodes_choose(struct planner *p, struct item *item, uint16_t open
 	struct plan_reason *why = p->plan->why[item->index];
 	unsigned wanted = item->package->copies - nodes_count(item->fixed), best = 0;
 	struct offer offers[CLUSTER_NODES_MAX + 1] = { 0 };
+	int others[CLUSTER_NODES_MAX + 1];
 	uint16_t chosen = 0;
 
 	if (nodes_count(open) <= wanted) {
@@ -218,8 +238,9 @@ static uint16_t nodes_choose(struct planner *p, struct item *item, uint16_t open
 			why[n] = walkover(p, item, n);
 		return open;
 	}
+	others_count(p, item, others);
 	EACH_NODE (n, open)
-		node_judge(p, item, n, &offers[n]);
+		node_judge(p, item, n, others[n], &offers[n]);
 	while (wanted--) {
 		followers_judge(p, item, chosen, offers);
 		best = best_of(offers, open);

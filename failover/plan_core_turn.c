@@ -100,6 +100,8 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	const struct turn_fact *fact = &turn->facts[p];
 	struct package_state *state = &world->states[p];
 	struct copy *copy = &state->copies[turn->self];
+	const int is_counted = copy->state >= COPY_FAILING && copy->state <= COPY_BLOCKED &&
+			       copy->failure == fact->failure;
 
 	copy->lacks = fact->lacks;
 	copy->can_promote = fact->can_promote;
@@ -113,11 +115,11 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 		copy->failure = fact->halt_failure ?: fact->failure;
 		return TURN_GIVE_UP;
 	}
-	if (copy->state && !fact->state) {
+	/* It counts before the copy has stopped, so that the plan shows at once where it goes. */
+	if (copy->state && (!fact->state || fact->state == COPY_FAILING) && !is_counted)
 		failure_count(package, state, copy, fact->failure);
-		if (has_script(package))
-			failure_count(package, state, copy, fact->halt_failure);
-	}
+	if (copy->state && !fact->state && has_script(package))
+		failure_count(package, state, copy, fact->halt_failure);
 	/* The wish stands until a keeper is there, for a start may be lost with its answer. */
 	if (copy->state && fact->has_keeper && copy->state != COPY_HALTING &&
 	    copy->state != COPY_FAILING)
@@ -132,8 +134,31 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 
 /* ---- steps ---- */
 
+static enum turn_action stop_claim(struct plan_world *world, const struct plan_step *step,
+				   uint16_t targets)
+{
+	const struct package *package = world->packages[step->package];
+	struct package_state *state = &world->states[step->package];
+	struct copy *copy = &state->copies[step->node];
+	const int is_leaving = world->nodes[step->node].state == NODE_LEAVING;
+	const int has_failed = copy->state == COPY_FAILING;
+
+	copy->state = COPY_HALTING;
+	/* When the cluster starts again, its list counts. */
+	if (is_leaving)
+		state->last_node = 0;
+	if (!copy->lacks || has_failed || is_leaving || state->is_halted || copy->is_halted ||
+	    state->is_maintained)
+		return TURN_STOP;
+	/* A network that is down makes it leave only for another node. So this stop has another cause. */
+	if (copy->lacks == FAILURE_NETWORK && !targets)
+		return TURN_STOP;
+	copy->failure = copy->lacks;
+	return package->node_fails_fast && matrix[copy->lacks].resets ? TURN_GIVE_UP : TURN_STOP;
+}
+
 static enum turn_action step_claim(struct plan_world *world, const struct turn *turn,
-				   const struct plan_step *step)
+				   const struct plan_step *step, uint16_t targets)
 {
 	const struct turn_fact *fact = &turn->facts[step->package];
 	struct package_state *state = &world->states[step->package];
@@ -150,14 +175,7 @@ static enum turn_action step_claim(struct plan_world *world, const struct turn *
 		state->last_node = (uint8_t)turn->self;
 		return TURN_START;
 	case PLAN_STOP:
-		copy->state = COPY_HALTING;
-		if (!copy->lacks || state->is_halted || state->is_maintained ||
-		    world->nodes[turn->self].state == NODE_LEAVING)
-			return TURN_STOP;
-		copy->failure = copy->lacks;
-		return world->packages[step->package]->node_fails_fast && matrix[copy->lacks].resets
-			       ? TURN_GIVE_UP
-			       : TURN_STOP;
+		return stop_claim(world, step, targets);
 	case PLAN_PROMOTE:
 		if (!turn->may_start)
 			return TURN_NOTHING;
@@ -194,12 +212,17 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 
 		if (step->node != turn->self || turn->actions[step->package])
 			continue;
-		turn->actions[step->package] = (uint8_t)step_claim(world, turn, step);
+		turn->actions[step->package] = (uint8_t)step_claim(world, turn, step,
+								   plan->targets[step->package]);
 		turn->is_step[step->package] = 1;
 		turn->reasons[step->package] = step->reason;
 	}
 	/* A wish that cannot come true now must not surprise anybody later. */
-	for (unsigned p = 0; p < PACKAGES_MAX; p++)
+	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
 		if (!(plan->targets[p] >> (turn->self - 1) & 1))
 			world->states[p].copies[turn->self].is_asked = 0;
+		/* Each partner gets a wish of its own. So a move lasts until the last of them has started. */
+		if (plan->dragged_to[p])
+			world->states[p].copies[plan->dragged_to[p]].is_asked = 1;
+	}
 }
