@@ -372,7 +372,7 @@ $(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so $(B)/tests/adapter_sg.so:
 
 UNIT_TESTS := $(patsubst %.c,$(B)/tests/%,$(notdir $(UNIT_SOURCES)))
 # Those that wait longest come first, beside those that compute.
-SUITES := $(wildcard $(patsubst %,tests/%/*.bats,lockd cluster watchdog fence-agents cli model))
+SUITES := $(wildcard $(patsubst %,tests/%/*.bats,lockd cluster failover watchdog fence-agents cli model))
 # With sanitizers: daemons, and who reads what others send. The rest runs the same code, or none in C.
 SAN_SUITES := $(patsubst %,tests/%.bats,lockd/lockd lockd/named lockd/claim watchdog/watchdogd \
 	fence-agents/ipmi fence-agents/pdu_faults fence-agents/sdk)

@@ -1,0 +1,93 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# matrix.bats - the failure matrix of docs/packages.md, row by row, with real processes on two machines.
+#
+# Each test makes its failure happen on node a, writes the row that it has seen, and looks for it in that table.
+
+bats_require_minimum_version 1.5.0
+load cluster
+
+setup_file() { cluster_begin 2 --bmc --set 'POWER_ON_AFTER_FENCE no' --set 'NETWORK_POLLING_INTERVAL 200000'; }
+
+# begin FAIL_FAST ON_START ON_STOP [LINE...]: what its script does on a
+begin() {
+	fast=$1
+	cat >script <<-SCRIPT
+		#!/bin/bash
+		echo "\$1 \$HOSTNAME" >>$PWD/script.trace
+		case \$1.\$HOSTNAME in start.a) $2 ;; stop.a) $3 ;; esac
+	SCRIPT
+	chmod +x script
+	package db "${@:4}" "external_script $PWD/script" "node_fail_fast_enabled $fast"
+	[ "$2" != : ] || runs_on a db
+}
+
+yes_if() { if "$@"; then echo yes; else echo no; fi; }
+
+# row FAILURE
+row() {
+	local machine=running allowed=- seen
+	eventually package_is b db '.settled and (.on == ["b"] or .state == "failed" or (.halted and .on == []))'
+	if has_said 'a resets itself'; then
+		machine=reset
+		is_off a
+	else
+		allowed=$(yes_if package_is b db '.nodes[0].switching')
+	fi
+	seen="| $1 | $fast | $machine | $(yes_if grep -q 'stop a' script.trace) | $allowed | $(yes_if package_is b db '.on == ["b"]') |"
+	await b '.lost == []'
+	nodes power on a
+	whole a b
+	echo "$seen"
+	grep -Fx "$seen" "$BATS_TEST_DIRNAME/../../docs/packages.md"
+}
+
+service_fails() {
+	begin no : : "service_fail_fast_enabled $1"
+	fast=$1
+	service_kill a db
+	row 'a service fails'
+}
+
+run_exits() { begin "$1" "exit $2" : && row "the run script exits with $2"; }
+
+run_hangs() { begin "$1" 'sleep 900' : 'run_script_timeout 3' && row 'the run script times out'; }
+
+halt_fails() {
+	begin "$1" : "$2" 'halt_script_timeout 3'
+	op b "package-${4:-move}" 'name: "db"'
+	row "the halt script $3"
+}
+
+network_fails() {
+	begin "$1" : : 'monitored_subnet 10.13.2.0'
+	nodes unplug a 2
+	runs_on b db
+	is_off a || nodes plug a 2
+	row 'a monitored subnet is lost'
+}
+
+resource_fails() {
+	begin "$1" : : "generic_resource_name free$1" 'generic_resource_up_criteria ">= 10"'
+	op b value-set "name: \"free$1\", node: \"a\", value: \"9\""
+	row 'a generic resource is down'
+}
+
+@test "a service fails" { service_fails no; }
+@test "a service fails fast" { service_fails yes; }
+@test "run script, exit 1" { run_exits no 1; }
+@test "run script, exit 1, fail fast" { run_exits yes 1; }
+@test "run script, exit 2" { run_exits no 2; }
+@test "run script, exit 2, fail fast" { run_exits yes 2; }
+@test "run script, timeout" { run_hangs no; }
+@test "run script, timeout, fail fast" { run_hangs yes; }
+@test "halt script, exit 1" { halt_fails no 'exit 1' 'exits with 1'; }
+@test "halt script, exit 1, fail fast" { halt_fails yes 'exit 1' 'exits with 1'; }
+@test "halt script, timeout" { halt_fails no 'sleep 900' 'times out'; }
+@test "halt script, timeout, fail fast" { halt_fails yes 'sleep 900' 'times out'; }
+@test "halt script, timeout after cmhaltpkg, fail fast" { halt_fails yes 'sleep 900' 'times out after cmhaltpkg' stop; }
+@test "loss of network, fail fast" { network_fails yes; }
+@test "loss of network" { network_fails no; }
+@test "loss of a resource" { resource_fails no; }
+@test "loss of a resource, fail fast" { resource_fails yes; }

@@ -1,0 +1,159 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# packaged.bats - packaged on two machines: the classic drills, and daemons that die under a package.
+
+# shellcheck disable=SC2154 # run sets $output
+
+bats_require_minimum_version 1.5.0
+load cluster
+
+setup_file() { cluster_begin 2; }
+
+needs_db=('dependency_name db' 'dependency_condition db = up')
+
+@test "drill: the main process is killed, is restarted, and then the package moves" {
+	package db 'service_restart 1'
+	runs_on a db
+	service_kill a db
+	eventually started 'db a,db a'
+	runs_on a db
+	service_kill a db
+	runs_on b db
+	package_is b db '.nodes[0] | .failure == "service" and (.switching | not)'
+	run ! op b package-move 'name: "db"'
+	[[ $output == *"has nowhere to go"*failed* ]]
+}
+
+@test "drill: moved by hand, with what needs it; a preview moves nothing" {
+	package db
+	package web "${needs_db[@]}"
+	runs_on a web
+	run -0 op b package-move 'name: "db", preview: true'
+	[ "$(jq -r '[.steps[] | "\(.action) \(.package)"] | join(",")' <<<"$output")" = "stop web,stop db,start db,start web" ]
+	package_is a db '.settled and .on == ["a"]'
+	run ! op b package-stop 'name: "db"'
+	[[ $output == *"is needed by web"* ]]
+	op b package-move 'name: "db"'
+	runs_on b web
+	started 'db a,web a,db b,web b'
+}
+
+@test "drill: a node is halted, and its packages move in order and stay there" {
+	package db
+	package web "${needs_db[@]}"
+	runs_on a web
+	op a halt
+	runs_on b web
+	op a run
+	whole a b
+	runs_on b db
+	started 'db a,web a,db b,web b'
+	run ! has_said 'is lost|reset'
+}
+
+@test "drill: a node dies, and its package waits for the proof" {
+	package db
+	runs_on a db
+	nodes power off a
+	runs_on b db
+	said | grep -E 'watchdog has reset|db starts on b' | head -1 | grep watchdog
+	nodes power on a
+	whole a b
+	started 'db a,db b'
+}
+
+@test "drill: the network is pulled, and the loser stops by itself" {
+	package db
+	runs_on a db
+	nodes away lock a
+	nodes cut a b
+	runs_on b db
+	has_said 'package db stops on a'
+	nodes back lock a
+	nodes heal a b
+	nodes power on a
+	whole a b
+}
+
+@test "packaged is killed at any point, and takes up what runs" {
+	package db
+	for node in b a b a; do
+		eventually op a package-move "name: \"db\", node: \"$node\""
+		for victim in a b; do nodes kill $victim packaged && nodes start $victim packaged; done
+		runs_on $node db
+	done
+	: >services.trace
+	nodes kill a packaged
+	nodes start a packaged
+	nodes restart a clusterd
+	runs_on a db
+	started ''
+	on a kill -0 "$(<db.a.pid)"
+}
+
+@test "a node without packaged keeps what it runs, and is planned without" {
+	package db
+	runs_on a db
+	nodes kill a packaged
+	op b package-apply 'texts: ["package_name web\nnode_name a\nnode_name b\nservice_name w\nservice_cmd \"/bin/sleep 900\"\n"]'
+	added+=(web)
+	runs_on b web
+	has_said 'packaged does not answer'
+	nodes start a packaged
+	runs_on a db
+	started 'db a'
+}
+
+@test "S5: a write from an old table or an old view is refused" {
+	package db
+	runs_on a db
+	nodes kill b packaged
+	facts=$(op b table-get | jq -c '.facts | {epoch, version, entries: "001f0000"}')
+	nodes start b packaged
+	for stale in epoch version; do
+		members=$(jq -c ".$stale -= 1" <<<"$facts")
+		run ! op b table-put "${members:1:-1}"
+		[[ $output == *"has changed"* ]]
+	done
+}
+
+@test "live detach: all daemons stop, the service goes on, and nobody takes it over" {
+	package db
+	runs_on a db
+	op a package-detach
+	nodes stop a
+	whole b
+	package_is b db '.settled and .state == "detached"'
+	nodes start a
+	whole a b
+	runs_on a db
+	started 'db a'
+	service_kill a db
+	runs_on b db
+}
+
+@test "in maintenance a dead service moves nothing, and is started again afterwards" {
+	package db
+	runs_on a db
+	op a package-set 'name: "db", maintenance: true'
+	service_kill a db
+	is_down() { op a package-here 'name: "db"' | grep '"status":"down"'; }
+	eventually is_down
+	package_is a db '.settled and .on == ["a"]'
+	op a package-set 'name: "db", maintenance: false'
+	eventually started 'db a,db a'
+}
+
+@test "files and flags outlast a power cut of all nodes" {
+	package db
+	package web
+	runs_on a web
+	op a package-stop 'name: "web"'
+	nodes power off a b
+	nodes power on a b
+	whole a b
+	eventually package_is a db '.state == "running" and .settled'
+	package_is b web '.halted and .on == []'
+	eventually grep 'package_name.db' "$NODES/b/state/packages/db.conf"
+}
