@@ -177,7 +177,7 @@ $(B)/bin/holdfast-keeper: | $(COMPAT_FILES)
 $(COMPAT_FILES): $(COMPAT)/%: failover/compat/%
 	$(Q)install -D -m $(if $(suffix $@),644,755) $< $@
 
-CLI_FOLDERS := cli $(patsubst %,cli/%,common arbiter cluster cm quorum status explain fence disk key lock pr watchdog agent device)
+CLI_FOLDERS := cli $(patsubst %,cli/%,common arbiter cluster cm package quorum status explain fence disk key lock pr watchdog agent device)
 
 $(eval $(call program,arbiterd,quorum/server,quorum stream rpc watch host base,jansson libuv libsodium))
 $(eval $(call program,fence_ipmi,fence-agents/ipmi,holdfast-agent base,OpenIPMI OpenIPMIposix OpenIPMIutils))

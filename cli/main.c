@@ -34,6 +34,7 @@
 #include "cli/fence/cmd_fence.h"
 #include "cli/key/cmd_key.h"
 #include "cli/lock/cmd_lock.h"
+#include "cli/package/cmd_package.h"
 #include "cli/pr/cmd_pr.h"
 #include "cli/quorum/cmd_quorum.h"
 #include "cli/status/status.h"
@@ -44,7 +45,7 @@
 
 enum {
 	COMMANDS_MAX = 32, /* in one table */
-	ROWS_MAX = 96,	   /* commands that have options */
+	ROWS_MAX = 128,	   /* commands that have options */
 	HELP_BYTES = 8192,
 };
 
@@ -72,6 +73,10 @@ static const struct command root_commands[] = {
 	  .args = "SUBCOMMAND",
 	  .summary = "make a cluster, join it, watch it, and help it on",
 	  .subcommands = cluster_commands },
+	{ .name = "package",
+	  .args = "SUBCOMMAND",
+	  .summary = "services that move between nodes: add, start, stop, move, and ask why",
+	  .subcommands = package_commands },
 	{ .name = "quorum",
 	  .args = "SUBCOMMAND",
 	  .summary = "who goes on after which failure, and how soon",

@@ -6,6 +6,7 @@
 
 #include <ifaddrs.h>
 #include <netdb.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -86,4 +87,24 @@ int address_is_local(const char *ip)
 			    memcmp(found, wanted, bytes) == 0;
 	freeifaddrs(all);
 	return is_local;
+}
+
+int address_listens(const char *ip, unsigned port, int timeout_ms)
+{
+	const struct addrinfo hints = { .ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM };
+	const struct timeval limit = { timeout_ms / 1000, timeout_ms % 1000 * 1000L };
+	struct addrinfo *found;
+	char service[16];
+	int fd, listens;
+
+	snprintf(service, sizeof service, "%u", port);
+	if (getaddrinfo(ip, service, &hints, &found) != 0)
+		return 0;
+	fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	listens = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
+		  connect(fd, found->ai_addr, found->ai_addrlen) == 0;
+	if (fd >= 0)
+		close(fd);
+	freeaddrinfo(found);
+	return listens;
 }

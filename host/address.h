@@ -17,4 +17,7 @@ int address_towards(const char *peer, char ip[ADDRESS_TEXT_BYTES]);
 
 int address_is_local(const char *ip);
 
+/* Does something take a TCP connection there, within that time? */
+int address_listens(const char *ip, unsigned port, int timeout_ms);
+
 #endif

@@ -29,6 +29,7 @@ static int silence_check(struct admin *admin, unsigned node)
 int absent_vouch(struct admin *admin, unsigned node)
 {
 	const char *name = admin->names[node];
+	const int has_clusterd = json_object_get(admin->status, "state") != NULL;
 	char line[128];
 
 	if (silence_check(admin, node))
@@ -39,7 +40,7 @@ int absent_vouch(struct admin *admin, unsigned node)
 		name);
 	if (ask_or_read("Type its name if it is off: ", line, sizeof line) &&
 	    strcmp(line, name) == 0)
-		return admin_look(admin) ?: silence_check(admin, node);
+		return !has_clusterd ? 0 : admin_look(admin) ?: silence_check(admin, node);
 	return ADMIN_FAIL(admin, RC_CANCELLED, "switch it off, and then type its name",
 			  "no proof that %s is off", name);
 }
@@ -75,6 +76,22 @@ static int is_fenced(struct admin *admin, unsigned node)
 	return fence_operate(&fence, FENCER_OFF, power_cut) == CLI_EXIT_OK;
 }
 
+int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
+{
+	*vouched = 0;
+	FOR_EACH_NODE (n, silent)
+		if (silence_check(admin, n))
+			return RC_STATE;
+	FOR_EACH_NODE (n, silent) {
+		if (is_fenced(admin, n))
+			continue;
+		if (absent_vouch(admin, n))
+			return admin->err.rc;
+		*vouched |= node_bit(n);
+	}
+	return 0;
+}
+
 /* A node that answers needs no proof if it is halted, and knows no newer view. */
 static int answer_check(struct admin *admin, const json_t *status, json_int_t epoch)
 {
@@ -95,22 +112,21 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	json_t *status = admin_status(admin, asked), *answer = NULL;
 	json_int_t epoch = member_number(status, "epoch");
 	int rc = status ? 0 : admin->err.rc;
-	nodes_t silent = 0;
+	nodes_t silent = 0, vouched;
 
 	json_decref(status);
 	if (rc)
 		return rc;
 	FOR_EACH_NODE (n, absent) {
 		status = admin_status(admin, n);
-		rc = status ? answer_check(admin, status, epoch) : silence_check(admin, n);
+		rc = status ? answer_check(admin, status, epoch) : 0;
 		silent |= status ? 0 : node_bit(n);
 		json_decref(status);
 		if (rc)
 			return rc;
 	}
-	FOR_EACH_NODE (n, silent)
-		if (!is_fenced(admin, n) && absent_vouch(admin, n))
-			return admin->err.rc;
+	if (absent_prove(admin, silent, &vouched))
+		return admin->err.rc;
 	rc = admin_ask(admin, asked, epoch ? "override" : "create",
 		       json_pack("{s:o}", "declared_off", admin_array(admin, absent)), &answer);
 	if (rc == 0)

@@ -2,7 +2,7 @@
  *
  * absent.h - proof that nodes are off, before the cluster is told so (rule S5).
  *
- * Callers: `holdfast cluster override` and `confirm`, cmruncl -n; all after admin_look().
+ * Callers: `holdfast cluster override` and `confirm`, cmruncl -n, `holdfast package`; all after admin_look().
  */
 #ifndef HOLDFAST_CLI_ABSENT_H
 #define HOLDFAST_CLI_ABSENT_H
@@ -11,6 +11,9 @@
 
 /* The operator types the node's name, at the terminal or on stdin. A node that shows life is refused. */
 int absent_vouch(struct admin *admin, unsigned node);
+
+/* Each of these is fenced, or else vouched for. If one shows life, none is touched. */
+int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched);
 
 /* Let `asked` go on without these nodes. Each is halted and says so, or is fenced, or is vouched for. */
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent);

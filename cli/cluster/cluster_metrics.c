@@ -7,6 +7,7 @@
 #include <stdio.h>
 
 #include "cli/cluster/cmd_cluster.h"
+#include "cli/package/packages.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "host/json.h"
 
@@ -63,6 +64,25 @@ static const struct family families[] = {
 	  "Events that EVENT_PROGRAM has missed.", NULL },
 	{ "event_program_failures_total", "events/program_failures", "Its runs that have failed.",
 	  NULL },
+};
+
+/* Their paths begin in the answer to "packages". */
+static const struct family package_families[] = {
+	{ "packaged_absent", "absent", "Members whose packaged does not run.", NULL },
+	{ "package_status", "packages/*package/status", "Each package.",
+	  "up/down/starting/halting/unknown" },
+	{ "package_trouble", "packages/*package/state", "It needs an operator, or a proof.",
+	  "failed/blocked/detached/lost" },
+	{ "package_copies", "packages/*package/on", "Nodes that have it.", NULL },
+	{ "package_auto_run", "packages/*package/auto_run", "It starts and moves by itself.",
+	  NULL },
+	{ "package_maintenance", "packages/*package/maintenance", "It is in maintenance.", NULL },
+	{ "package_node_state", "packages/*package/nodes/*node/state", "Where it runs.",
+	  "running/promoted" },
+	{ "package_node_switching", "packages/*package/nodes/*node/switching",
+	  "It may start there.", NULL },
+	{ "package_node_failures", "packages/*package/nodes/*node/failures",
+	  "Its failures that count there.", NULL },
 };
 
 struct labels {
@@ -158,6 +178,21 @@ static void head_print(const char *name, const char *help)
 	printf("# HELP holdfast_%.*s %s\n", length, name, help);
 }
 
+static void packages_print(void)
+{
+	const struct labels none = { 0 };
+	struct err err;
+	json_t *survey = packages_survey(NULL, NULL, &err);
+
+	head_print("packaged_up", "packaged has answered.");
+	sample_print("packaged_up", &none, survey != NULL);
+	for (size_t i = 0; survey && i < sizeof package_families / sizeof *package_families; i++) {
+		head_print(package_families[i].name, package_families[i].help);
+		path_walk(&package_families[i], package_families[i].path, &none, survey);
+	}
+	json_decref(survey);
+}
+
 int cluster_metrics_run(struct cli *cli)
 {
 	const struct labels none = { 0 };
@@ -184,6 +219,8 @@ int cluster_metrics_run(struct cli *cli)
 		head_print(families[i].name, families[i].help);
 		path_walk(&families[i], families[i].path, &none, status);
 	}
+	if (member_is_true(status, "packages"))
+		packages_print();
 	puts("# EOF");
 	json_decref(status);
 	return rc ? cli_fail(cli, &err) : CLI_EXIT_OK;

@@ -137,7 +137,7 @@ int setup_start(struct admin *admin)
 		return admin->err.rc;
 	if (!has_systemd())
 		admin_say(admin, "start",
-			  "Start these now, and at each boot: %s%sclusterd. Waiting ...",
+			  "Start these now, and at each boot: %s%spackaged, clusterd. Waiting ...",
 			  applied.conf.watchdog_ms ? "watchdogd, " : "",
 			  applied.conf.disks_count ? "lockd --cluster, " : "");
 	return admin_await(admin, 0, "start clusterd", NULL, NULL) ?: admin_look(admin);
@@ -226,14 +226,11 @@ static int first_view_make(struct admin *admin, unsigned creator)
 	return rc == RC_BUSY ? admin_await(admin, creator, "make a view", has_view, NULL) : rc;
 }
 
-int setup_form(struct admin *admin)
+int setup_first_view(struct admin *admin)
 {
 	unsigned creator = 0;
 	int is_formed = 0;
-	nodes_t running;
 
-	if (admin_ask_all(admin, admin->nodes, "run", &running))
-		return admin->err.rc;
 	FOR_EACH_NODE (n, admin->nodes) {
 		json_t *status = admin_status(admin, n);
 
@@ -244,7 +241,14 @@ int setup_form(struct admin *admin)
 		if (member_number(admin_node(admin, n), "votes") && (!creator || n == admin->self))
 			creator = n;
 	}
-	if ((!is_formed && first_view_make(admin, creator)) ||
+	return is_formed ? 0 : first_view_make(admin, creator);
+}
+
+int setup_form(struct admin *admin)
+{
+	nodes_t running;
+
+	if (admin_ask_all(admin, admin->nodes, "run", &running) || setup_first_view(admin) ||
 	    admin_await_members(admin, admin->nodes))
 		return admin->err.rc;
 	admin_say(admin, "formed", "Cluster %s is up, with %s.",

@@ -32,4 +32,7 @@ int setup_found(struct admin *admin, struct cluster_file *draft);
 /* Start all nodes, make the first view if none knows one, and wait until they are members. */
 int setup_form(struct admin *admin);
 
+/* A part of setup_form(): make the first view, unless a node knows one. */
+int setup_first_view(struct admin *admin);
+
 #endif

@@ -150,7 +150,7 @@ int check_submit(struct admin *admin, const struct check *check, int is_preview,
 	}
 }
 
-static int are_all_halted(struct admin *admin)
+int check_all_halted(struct admin *admin)
 {
 	int is_halted = member_is(admin->status, "state", "halted");
 
@@ -169,7 +169,7 @@ static int change_check(struct admin *admin, struct check *check)
 
 	if (admin_look(admin))
 		return admin->err.rc;
-	check->is_halted = are_all_halted(admin);
+	check->is_halted = check_all_halted(admin);
 	if (check->is_halted) {
 		admin_say(admin, "note",
 			  "The cluster is halted. It judges the change only when that is applied.");
@@ -223,5 +223,21 @@ int check_run(struct admin *admin, struct check *check)
 		return admin->err.rc;
 	if (has_applied || cm_given.is_verbose)
 		changes_tell(admin, &applied->conf, &draft->conf);
+	return 0;
+}
+
+static int is_in_force(const json_t *status, const void *hash)
+{
+	const json_t *config = json_object_get(status, "config");
+
+	return member_is(config, "hash", hash) && member_is_true(config, "in_force") &&
+	       member_is_true(status, "quorate");
+}
+
+int check_await(struct admin *admin, const char *hash)
+{
+	FOR_EACH_NODE (n, admin_listed(admin, "members"))
+		if (admin_await(admin, n, "put the configuration in force", is_in_force, hash))
+			return admin->err.rc;
 	return 0;
 }

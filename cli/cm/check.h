@@ -26,4 +26,10 @@ int check_run(struct admin *admin, struct check *check);
 /* The op "apply", repeated while another change is under way. */
 int check_submit(struct admin *admin, const struct check *check, int is_preview, json_t **answer);
 
+/* Wait until all members have the file with this hash in force. */
+int check_await(struct admin *admin, const char *hash);
+
+/* After admin_look(): does each node say that it is halted? */
+int check_all_halted(struct admin *admin);
+
 #endif

@@ -6,6 +6,7 @@
 #include "cli/cluster/setup.h"
 #include "cli/cm/check.h"
 #include "cli/cm/commands.h"
+#include "cli/package/files.h"
 
 #define QUESTION "Modify the cluster configuration?"
 
@@ -14,6 +15,7 @@ static int ignored;
 
 static const struct option_row options[] = {
 	{ "file", 'C', "FILE", "the cluster file", .text = &check.path },
+	{ .rows = files_options },
 	{ "quick", 'k', NULL, "has no effect: all is checked", .flag = &ignored },
 	{ "full", 'K', NULL, "the same", .flag = &ignored },
 	{ .rows = cm_yes_options },
@@ -24,20 +26,12 @@ static const struct option_row options[] = {
 	{ 0 },
 };
 
-static int is_in_force(const json_t *status, const void *hash)
-{
-	const json_t *config = json_object_get(status, "config");
-
-	return member_is(config, "hash", hash) && member_is_true(config, "in_force") &&
-	       member_is_true(status, "quorate");
-}
-
 static int change(struct admin *admin)
 {
 	const struct cluster_conf *next = &check.draft.conf;
 	nodes_t members = admin_listed(admin, "members");
 	json_t *answer = NULL;
-	int rc = 0;
+	int rc;
 
 	if (check.is_same) {
 		answer = json_incref(json_object_get(admin->status, "config"));
@@ -46,10 +40,7 @@ static int change(struct admin *admin)
 		   check_submit(admin, &check, 0, &answer)) {
 		return admin->err.rc;
 	}
-	FOR_EACH_NODE (n, members)
-		rc = rc
-			     ?: admin_await(admin, n, "put the configuration in force", is_in_force,
-					    member_text(answer, "hash"));
+	rc = check_await(admin, member_text(answer, "hash"));
 	json_decref(answer);
 	if (rc)
 		return rc;
@@ -72,22 +63,19 @@ static int has_members(const json_t *status, const void *count)
 }
 
 /* Only a view can change the configuration (S3). So the nodes form one in which nothing starts. */
-static int halted_change(struct admin *admin)
+static int meeting_hold(struct admin *admin, nodes_t removed, int (*work)(struct admin *admin))
 {
-	const nodes_t removed = admin->nodes & ~check.draft.conf.node_set & ~node_bit(admin->self);
 	nodes_t started, halted = 0;
 	struct err why;
 	int rc;
 
-	if (admin_consent(admin, QUESTION))
-		return admin->err.rc;
 	admin_say(admin, "waiting", "The nodes meet to take the change. Nothing starts on them.");
-	rc = admin_ask_all(admin, admin->nodes, "run-idle", &started) ||
+	rc = admin_ask_all(admin, admin->nodes, "run-idle", &started) || setup_first_view(admin) ||
 	     admin_await_members(admin, admin->nodes) ||
 	     admin_ask_all(admin, removed, "halt", &halted) ||
 	     admin_await(admin, admin->self, "go on without the removed nodes", has_members,
 			 &(size_t){ nodes_count(admin->nodes & ~removed) }) ||
-	     admin_look(admin) || change(admin);
+	     admin_look(admin) || work(admin);
 	why = admin->err;
 	if (admin_ask_all(admin, started & ~halted, "halt", &halted) == 0)
 		admin_say(admin, "halted", "The cluster is halted again. Start it: cmruncl");
@@ -97,7 +85,7 @@ static int halted_change(struct admin *admin)
 	return rc ? why.rc : 0;
 }
 
-static int apply(struct admin *admin)
+static int cluster_apply(struct admin *admin)
 {
 	check.shows_chain = cm_given.is_verbose;
 	if (check_run(admin, &check))
@@ -111,7 +99,11 @@ static int apply(struct admin *admin)
 		return 0;
 	}
 	if (check.is_halted)
-		return halted_change(admin);
+		return admin_consent(admin, QUESTION)
+			       ?: meeting_hold(admin,
+					       admin->nodes & ~check.draft.conf.node_set &
+						       ~node_bit(admin->self),
+					       change);
 	if (check.is_same && setup_apply(admin, &check.draft))
 		return admin->err.rc;
 	if (member_is_true(admin->status, "quorate"))
@@ -122,17 +114,61 @@ static int apply(struct admin *admin)
 	return 0;
 }
 
+static int packages_apply(struct admin *admin)
+{
+	if (files_await_packaged(admin) || files_check(admin) ||
+	    (!cm_given.is_preview && admin_consent(admin, "Modify the package configuration?")))
+		return admin->err.rc;
+	return files_apply(admin);
+}
+
+/* Does each node say that it has never known a view? */
+static int is_new(struct admin *admin)
+{
+	int is_so = !member_number(admin->status, "epoch");
+
+	FOR_EACH_NODE (n, admin->nodes) {
+		json_t *status = is_so ? admin_status(admin, n) : NULL;
+
+		is_so = status && !member_number(status, "epoch");
+		json_decref(status);
+	}
+	return is_so;
+}
+
+static int apply(struct admin *admin)
+{
+	nodes_t halted;
+
+	if (files_read(admin) || (check.path && cluster_apply(admin)))
+		return admin->err.rc;
+	if (!files.count)
+		return 0;
+	if (cm_given.is_preview && check.path && !check.applied.conf.name)
+		return files_check_alone(admin, &check.draft.conf);
+	if (admin_look(admin))
+		return admin->err.rc;
+	if (cm_given.is_preview && !member_is_true(admin->status, "quorate"))
+		return files_check(admin);
+	/* The nodes of a new cluster wait for its first view. */
+	if (is_new(admin) &&
+	    (admin_ask_all(admin, admin->nodes, "halt", &halted) || admin_look(admin)))
+		return admin->err.rc;
+	files.start_later = check_all_halted(admin);
+	return files.start_later ? meeting_hold(admin, 0, packages_apply) : packages_apply(admin);
+}
+
 static int run(struct cli *cli)
 {
-	if (!check.path)
-		return cli_usage(cli, "which file? -C FILE");
+	if (!check.path && !files.paths_count && !files.list_path)
+		return cli_usage(cli, "which file? -C FILE, or -P FILE");
 	return admin_run(cli, apply);
 }
 
 const struct command cmapplyconf = {
 	.name = "cmapplyconf",
 	.args = "",
-	.summary = "check a cluster file, and put it in force on all nodes",
+	.summary = "check files of the cluster and of packages, and put them in force on all nodes",
 	.options = options,
 	.run = run,
 	CM_EXITS,

@@ -5,11 +5,13 @@
 #include "cli/cluster/setup.h"
 #include "cli/cm/check.h"
 #include "cli/cm/commands.h"
+#include "cli/package/files.h"
 
 static struct check check = { .shows_chain = 1 };
 
 static const struct option_row options[] = {
 	{ "file", 'C', "FILE", "the cluster file; default: the one in force", .text = &check.path },
+	{ .rows = files_options },
 	{ "quick", 'k', NULL, "the file alone, on any machine", .choice = &check.is_quick,
 	  .least = 1 },
 	{ "full", 'K', NULL,
@@ -23,8 +25,14 @@ static const struct option_row options[] = {
 
 static int verify(struct admin *admin)
 {
-	if (check_run(admin, &check))
+	if (files_read(admin) || ((check.path || !files.count) && check_run(admin, &check)))
 		return admin->err.rc;
+	if (files.count && check.path && !draft_is_applied()) {
+		if (files_check_alone(admin, &check.draft.conf))
+			return admin->err.rc;
+	} else if (files.count && !check.is_quick && files_check(admin)) {
+		return admin->err.rc;
+	}
 	admin_say(admin, "done", "cmcheckconf: Verification completed. No errors found.");
 	return 0;
 }
@@ -37,7 +45,7 @@ static int run(struct cli *cli)
 const struct command cmcheckconf = {
 	.name = "cmcheckconf",
 	.args = "",
-	.summary = "check a cluster file, and show how long a takeover needs",
+	.summary = "check files of the cluster and of packages, and show how long a takeover needs",
 	.options = options,
 	.run = run,
 	CM_EXITS,

@@ -4,16 +4,21 @@
  */
 #include "cli/cluster/draft.h"
 #include "cli/cm/commands.h"
+#include "cli/package/files.h"
 #include "diskhb/key_io.h"
 #include "host/clock.h"
 
 enum { LOOK_EVERY_MS = 50 };
 
 static int is_local;
+static const char *packages[PACKAGES_MAX];
+static unsigned packages_count;
 
 static const struct option_row options[] = {
 	{ .rows = cm_yes_options },
 	{ .rows = cm_cluster_options },
+	{ "package", 'p', "PACKAGE", "only these packages, which must be halted", .list = packages,
+	  .count = &packages_count, .most = PACKAGES_MAX },
 	{ "local", 0, NULL, "only this node; also if its clusterd does not run",
 	  .flag = &is_local },
 	{ .rows = cm_change_options },
@@ -87,9 +92,21 @@ static int forget(struct admin *admin)
 	return 0;
 }
 
+static int packages_forget(struct admin *admin)
+{
+	if (admin_look(admin) ||
+	    admin_cluster_check(admin, member_text(admin->status, "cluster"), cm_given.cluster))
+		return admin->err.rc;
+	admin->cli->args = (char *const *)packages;
+	admin->cli->args_count = packages_count;
+	return change_each(admin, change_delete);
+}
+
 static int run(struct cli *cli)
 {
-	return admin_run(cli, forget);
+	if (packages_count && is_local)
+		return cli_usage(cli, "a package is deleted on all nodes or on none");
+	return admin_run(cli, packages_count ? packages_forget : forget);
 }
 
 const struct command cmdeleteconf = {

@@ -4,6 +4,7 @@
  */
 #include "cli/cluster/admin.h"
 #include "cli/cm/commands.h"
+#include "cli/package/packages.h"
 
 static int pauses, resumes;
 
@@ -33,6 +34,9 @@ static int modify(struct admin *admin)
 			return admin->err.rc;
 		admin_say(admin, word, "Node %s is %s.", name, word);
 	}
+	if (cm_given.is_preview)
+		packages_foretell(admin, pauses ? "pause" : "join",
+				  nodes & admin_listed(admin, "members"));
 	return 0;
 }
 

@@ -5,6 +5,7 @@
 #include "cli/cluster/absent.h"
 #include "cli/cluster/setup.h"
 #include "cli/cm/commands.h"
+#include "cli/package/packages.h"
 
 static const char *names[CLUSTER_NODES_MAX];
 static unsigned names_count;
@@ -61,6 +62,7 @@ static int start(struct admin *admin)
 		admin_say(admin, "preview", "Would start %s%s%s.", ADMIN_NAMES(admin, nodes),
 			  absent ? ", after proof that nothing runs on " : "",
 			  absent ? ADMIN_NAMES(admin, absent) : "");
+		packages_foretell(admin, "join", nodes);
 		return 0;
 	}
 	if (cm_given.is_verbose)

@@ -4,6 +4,7 @@
  */
 #include "cli/cluster/setup.h"
 #include "cli/cm/commands.h"
+#include "cli/package/packages.h"
 
 static const struct option_row options[] = {
 	{ .rows = cm_probe_options },
@@ -21,6 +22,7 @@ static int start(struct admin *admin)
 		return admin->err.rc;
 	if (cm_given.is_preview) {
 		admin_say(admin, "preview", "Would start %s.", ADMIN_NAMES(admin, nodes));
+		packages_foretell(admin, "join", nodes);
 		return 0;
 	}
 	if (cm_given.is_verbose)

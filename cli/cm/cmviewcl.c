@@ -1,28 +1,32 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * cmviewcl.c - show the state of the cluster and its nodes.
+ * cmviewcl.c - show the state of the cluster, its nodes and its packages.
  */
 #include "cli/cluster/draft.h"
 #include "cli/cm/commands.h"
+#include "cli/cm/view_packages.h"
 #include "cluster/client/clusterd_client_io.h"
+#include "failover/package_wire.h"
 
 enum { ANSWER_MS = 20000 };
 enum { FORMAT_TABLE, FORMAT_LINE, FORMAT_JSON };
-enum { LIMIT_ALL, LIMIT_CLUSTER, LIMIT_NODE };
+enum { LIMIT_ALL, LIMIT_CLUSTER, LIMIT_NODE, LIMIT_PACKAGE };
 
 static struct {
-	unsigned format, limit, names_count;
-	const char *names[CLUSTER_NODES_MAX];
+	unsigned format, limit, names_count, packages_count;
+	const char *names[CLUSTER_NODES_MAX], *packages[PACKAGES_MAX];
 } given;
 
 static const struct option_row options[] = {
 	{ .rows = cm_verbose_options },
 	{ "format", 'f', "FORMAT", "table, line or json", .choice = &given.format,
 	  .words = "table|line|json" },
-	{ "limit", 'l', "PART", "all, cluster or node", .choice = &given.limit,
-	  .words = "all|cluster|node" },
+	{ "limit", 'l', "PART", "all, cluster, node or package", .choice = &given.limit,
+	  .words = "all|cluster|node|package" },
 	{ "node", 'n', "NODE", "only these", .list = given.names, .count = &given.names_count,
 	  .most = CLUSTER_NODES_MAX },
+	{ "package", 'p', "PACKAGE", "only these", .list = given.packages,
+	  .count = &given.packages_count, .most = PACKAGES_MAX },
 	{ .rows = cm_cluster_options },
 	{ .rows = options_output },
 	{ 0 },
@@ -200,7 +204,8 @@ static void lines_show(struct output *out, const char *prefix, json_t *object)
 				    json_string_value(value)
 					    ?: json_is_true(value) ? "true"
 								   : "false");
-		if (!cm_given.is_verbose && strcmp(key, "node") != 0)
+		if (!cm_given.is_verbose && strcmp(key, "package") != 0 &&
+		    (strcmp(key, "node") != 0 || json_object_get(object, "owner")))
 			continue;
 		json_array_foreach (value, i, item) {
 			snprintf(inner, sizeof inner, "%s%s:%s|", prefix, key,
@@ -249,8 +254,11 @@ static void details_show(struct output *out, const json_t *node)
 	}
 }
 
-static void table_show(struct output *out, const json_t *cluster)
+static void table_show(struct admin *admin, const json_t *cluster)
 {
+	const json_t *packages = json_object_get(cluster, "package");
+	struct output *out = &admin->out;
+	int needs_heading = 1;
 	json_t *node;
 	size_t i;
 
@@ -259,19 +267,78 @@ static void table_show(struct output *out, const json_t *cluster)
 		row_show(out, 0, member_text(cluster, "name"), member_text(cluster, "status"), "");
 	}
 	json_array_foreach (json_object_get(cluster, "node"), i, node) {
-		if (i == 0 || cm_given.is_verbose)
+		if (needs_heading || cm_given.is_verbose)
 			heading_show(out, NULL, "NODE", "STATE");
 		row_show(out, 2, member_text(node, "name"), member_text(node, "status"),
 			 member_text(node, "state"));
 		if (cm_given.is_verbose)
 			details_show(out, node);
+		needs_heading = view_owned_show(out, packages, member_text(node, "name"));
 	}
+	if (!json_object_get(cluster, "node"))
+		FOR_EACH_NODE (n, admin->nodes)
+			view_owned_show(out, packages, admin->names[n]);
+	view_others_show(out, packages);
+}
+
+/* ---- what was asked for ---- */
+
+static int packages_add(struct admin *admin, json_t *cluster)
+{
+	const int are_shown = given.limit == LIMIT_ALL || given.limit == LIMIT_PACKAGE;
+	json_t *survey = packages_named(admin, given.packages, given.packages_count), *all, *it;
+	int is_well = survey && !member_count(survey, "absent");
+	size_t i;
+
+	if (!survey && (given.packages_count || given.limit == LIMIT_PACKAGE))
+		return admin->err.rc;
+	if (!survey)
+		cli_warn(admin->cli, "the packages are not known: %s", admin->err.text);
+	all = view_packages(admin, survey, are_shown && (cm_given.is_verbose || admin->cli->json));
+	json_array_foreach (all, i, it) {
+		int is_chosen = !given.names_count;
+
+		is_well &= !member_is(it, "state", "failed") && !member_is(it, "state", "blocked");
+		for (unsigned n = 0; n < given.names_count; n++)
+			is_chosen |= view_is_on(it, given.names[n]);
+		if (is_chosen && are_shown)
+			json_array_append(member_made(cluster, "package", json_array), it);
+	}
+	if (!is_well && member_is(cluster, "summary", "ok"))
+		object_put_text(&admin->out, cluster, "summary", "degraded");
+	json_decref(all);
+	json_decref(survey);
+	return 0;
+}
+
+static void cluster_show(struct admin *admin, json_t *cluster)
+{
+	json_t *nodes = json_object_get(cluster, "node"),
+	       *packages = json_object_get(cluster, "package");
+	json_t *shown, *only = NULL;
+
+	if (given.packages_count || given.limit == LIMIT_PACKAGE) {
+		shown = json_pack("{s:O*}", "package", packages);
+		only = given.packages_count == 1 ? json_array_get(packages, 0) : NULL;
+	} else if (given.names_count || given.limit == LIMIT_NODE) {
+		shown = json_pack("{s:O, s:O*}", "node", nodes, "package", packages);
+		only = given.names_count == 1 ? json_array_get(nodes, 0) : NULL;
+	} else {
+		shown = json_incref(cluster);
+	}
+	if (given.format == FORMAT_LINE)
+		lines_show(&admin->out, "", only ?: shown);
+	else
+		table_show(admin, shown);
+	json_decref(shown);
+	output_object(&admin->out, json_incref(cluster));
 }
 
 static int view(struct admin *admin)
 {
 	struct survey survey = { .admin = admin };
-	json_t *cluster, *nodes, *shown;
+	json_t *cluster;
+	int rc = 0;
 	nodes_t chosen;
 
 	if (draft_fetch(admin, &survey.applied, cm_given.cluster) || admin_look(admin) ||
@@ -280,19 +347,14 @@ static int view(struct admin *admin)
 		return admin->err.rc;
 	nodes_ask(&survey);
 	cluster = cluster_json(&survey, chosen);
-	nodes = json_object_get(cluster, "node");
-	shown = given.names_count || given.limit == LIMIT_NODE ? json_pack("{s:O}", "node", nodes)
-							       : json_incref(cluster);
-	if (given.format == FORMAT_LINE)
-		lines_show(&admin->out, "",
-			   given.names_count == 1 ? json_array_get(nodes, 0) : shown);
-	else
-		table_show(&admin->out, shown);
-	json_decref(shown);
-	output_object(&admin->out, cluster);
+	if (given.packages_count || member_is_true(admin->status, "packages"))
+		rc = packages_add(admin, cluster);
+	if (rc == 0)
+		cluster_show(admin, cluster);
+	json_decref(cluster);
 	FOR_EACH_NODE (n, admin->nodes)
 		json_decref(survey.own[n]);
-	return 0;
+	return rc;
 }
 
 static int run(struct cli *cli)
@@ -304,7 +366,7 @@ static int run(struct cli *cli)
 const struct command cmviewcl = {
 	.name = "cmviewcl",
 	.args = "",
-	.summary = "show the state of the cluster and its nodes",
+	.summary = "show the state of the cluster, its nodes and its packages",
 	.options = options,
 	.run = run,
 	CM_EXITS,

@@ -16,6 +16,9 @@ const struct command *cm_command(const char *name);
 extern const struct command cmapplyconf, cmcheckconf, cmdeleteconf, cmgetconf, cmhaltcl, cmhaltnode,
 	cmmodnet, cmmodnode, cmquerycl, cmruncl, cmrunnode, cmviewcl, cmviewconf;
 
+extern const struct command cmgetresource, cmhaltpkg, cmmakepkg, cmmodpkg, cmmovepkg, cmrunpkg,
+	cmsetresource;
+
 #define CM_EXITS .exits = "0 done, 1 not", .usage_exit = 1
 
 /* Options that several of them have. */

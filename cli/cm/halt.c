@@ -4,56 +4,194 @@
  */
 #include "cli/cm/halt.h"
 
-#include "cli/cm/commands.h"
+#include "cli/package/change.h"
+#include "host/clock.h"
+
+enum { FIRST_WAIT_MS = 1000, LOOK_EVERY_MS = 200 };
 
 static int is_forced;
+int halt_detaches;
 
 const struct option_row halt_options[] = {
 	{ "force", 'f', NULL, "also stop what runs there", .flag = &is_forced },
+	{ "detach", 'd', NULL, "leave the packages running, without the cluster",
+	  .flag = &halt_detaches },
 	{ .rows = cm_change_options },
 	{ 0 },
 };
 
-static int dependants_check(struct admin *admin, const json_t *status)
+/* Does this dependant of the lease stand for packages alone? */
+static int is_for_packages(const char *name, const json_t *status, const json_t *survey)
 {
-	const char *node = member_text(status, "name");
-	json_t *name;
+	const json_t *lock;
 	size_t i;
 
+	if (strcmp(name, "lockd") != 0)
+		return survey && (strcmp(name, "packaged") == 0 || strcmp(name, "addresses") == 0);
+	json_array_foreach (json_object_get(status, "locks"), i, lock) {
+		if (!member_named(survey, "packages", json_string_value(lock) ?: ""))
+			return 0;
+	}
+	return member_count(status, "locks") > 0;
+}
+
+static int dependants_check(struct admin *admin, const json_t *status, const json_t *survey)
+{
+	const char *node = member_text(status, "name");
+	json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey, "packages"), i, it) {
+		if (!is_forced && !halt_detaches && !member_is(status, "state", "halted") &&
+		    member_has(it, "on", node) && !package_has_copy(it, node, "detached"))
+			return ADMIN_FAIL(admin, RC_STATE, "halt or move it first, or say -f",
+					  "%s still runs package %s", node,
+					  member_text(it, "name"));
+	}
 	json_array_foreach (json_object_get(json_object_get(status, "lease"), "dependants"), i,
-			    name) {
+			    it) {
+		const char *name = json_string_value(it) ?: "";
+
+		if (is_for_packages(name, status, survey))
+			continue;
 		if (!is_forced)
-			return ADMIN_FAIL(admin, RC_STATE, "stop that first, or say -f",
-					  "%s still runs %s", node, json_string_value(name));
+			return ADMIN_FAIL(admin, RC_STATE,
+					  halt_detaches
+						  ? "stop that first: only packages can be detached"
+						  : "stop that first, or say -f",
+					  "%s still runs %s", node, name);
 		if (cm_given.is_preview || cm_given.is_verbose)
 			admin_say(admin, "stop", "%s %s on %s.",
-				  cm_given.is_preview ? "Would stop" : "Stopping",
-				  json_string_value(name), node);
+				  cm_given.is_preview ? "Would stop" : "Stopping", name, node);
 	}
 	return 0;
 }
 
-int halt_nodes(struct admin *admin, nodes_t nodes)
+/* All, or none. */
+static int nodes_detach(struct admin *admin, nodes_t nodes)
 {
-	nodes_t halted;
+	FOR_EACH_NODE (n, nodes) {
+		json_t *answer = NULL, *name;
+		size_t i;
+
+		if (admin_ask(admin, n, "package-detach",
+			      json_pack("{s:b}", "preview", cm_given.is_preview), &answer)) {
+			const struct err why = admin->err;
+			nodes_t done;
+
+			admin_ask_all(admin, cm_given.is_preview ? 0 : nodes, "package-attach",
+				      &done);
+			return ADMIN_FAIL(admin, why.rc, why.next, "no node is halted: %s",
+					  why.text);
+		}
+		json_array_foreach (json_object_get(answer, "detached"), i, name) {
+			admin_say(admin, cm_given.is_preview ? "preview" : "detached",
+				  "Package %s %s on %s, unwatched and without failover.",
+				  json_string_value(name) ?: "",
+				  cm_given.is_preview ? "would stay" : "stays", admin->names[n]);
+		}
+		json_decref(answer);
+	}
+	return 0;
+}
+
+/* 1 while a package stops on one of the nodes. */
+static int is_stopping(struct admin *admin, const json_t *survey, nodes_t nodes)
+{
+	int is_busy = 0;
+	json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey, "packages"), i, it) {
+		FOR_EACH_NODE (n, nodes) {
+			if (package_has_copy(it, admin->names[n], "blocked"))
+				return ADMIN_FAIL(
+					admin, RC_STATE,
+					"the node halts once it has; see holdfast package log",
+					"package %s does not stop on %s", member_text(it, "name"),
+					admin->names[n]);
+			is_busy |= member_has(it, "on", admin->names[n]) &&
+				   !package_has_copy(it, admin->names[n], "detached") &&
+				   !member_has(survey, "absent", admin->names[n]);
+		}
+	}
+	return is_busy && member_is_true(survey, "quorate");
+}
+
+/* Begin the halt, and follow the packages. Their own timeouts are the limit, unless --timeout gives one. */
+static int packages_stop(struct admin *admin, nodes_t nodes, json_t **survey, nodes_t *halted)
+{
+	const uint32_t given_ms = admin->cli->timeout_ms;
+	const mono_t deadline = given_ms ? admin_deadline(admin) : MONO_NEVER;
 	int rc;
 
-	FOR_EACH_NODE (n, nodes) {
-		json_t *status = admin_status(admin, n);
+	admin->cli->timeout_ms = FIRST_WAIT_MS;
+	rc = admin_ask_all(admin, nodes, "halt", halted);
+	admin->cli->timeout_ms = given_ms;
+	if (rc != RC_TIMEOUT)
+		return rc;
+	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS))) {
+		json_t *now = packages_survey(admin->status, NULL, &admin->err);
 
-		rc = status ? dependants_check(admin, status) : admin->err.rc;
-		json_decref(status);
-		if (rc)
+		change_tell(admin, *survey, now);
+		json_decref(*survey);
+		*survey = now;
+		rc = is_stopping(admin, now, nodes);
+		if (rc <= 0)
 			return rc;
+		if (mono_reached(clock_now(), deadline))
+			return ADMIN_FAIL(admin, RC_TIMEOUT, "the halt goes on; see cmviewcl",
+					  "packages still stop on %s",
+					  ADMIN_NAMES(admin, nodes & ~*halted));
 	}
-	if (cm_given.is_preview) {
+}
+
+static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
+{
+	json_t *moving = packages_on(admin, is_forced ? *survey : NULL, nodes);
+	nodes_t early = 0, halted = 0;
+	int rc = json_array_size(moving) ? packages_stop(admin, nodes, survey, &early) : 0;
+
+	rc = rc ?: admin_ask_all(admin, nodes & ~early, "halt", &halted);
+	FOR_EACH_NODE (n, early | halted)
+		admin_say(admin, "halted", "Node %s is halted.", admin->names[n]);
+	/* The halt has worked, whatever becomes of the packages elsewhere. */
+	if (rc == 0 && member_is_true(admin->status, "quorate") &&
+	    admin_listed(admin, "members") & ~nodes &&
+	    change_await(admin, moving, *survey, GOAL_NO_FAULT))
+		cli_fail(admin->cli, &admin->err);
+	json_decref(moving);
+	return rc;
+}
+
+int halt_nodes(struct admin *admin, nodes_t nodes)
+{
+	const int has_packages = member_is_true(admin->status, "packages");
+	nodes_t running = 0;
+	json_t *survey;
+	int rc = 0;
+
+	if (is_forced && halt_detaches)
+		return ADMIN_FAIL(admin, RC_CONFIG, NULL, "say -f or -d");
+	survey = has_packages ? packages_survey(admin->status, NULL, &admin->err) : NULL;
+	FOR_EACH_NODE (n, nodes) {
+		json_t *status = rc ? NULL : admin_status(admin, n);
+
+		rc = status ? dependants_check(admin, status, survey) : admin->err.rc;
+		running |= member_is(status, "state", "halted") ? 0 : node_bit(n);
+		json_decref(status);
+	}
+	if (rc == 0 && halt_detaches && has_packages)
+		rc = nodes_detach(admin, running);
+	if (rc == 0 && cm_given.is_preview) {
 		admin_say(admin, "preview", "Would halt %s, and leave %s in the cluster.",
 			  ADMIN_NAMES(admin, nodes),
 			  ADMIN_NAMES(admin, admin_listed(admin, "members") & ~nodes));
-		return 0;
+		if (!halt_detaches)
+			packages_foretell(admin, "halt", nodes);
+	} else if (rc == 0) {
+		rc = nodes_halt(admin, nodes, &survey);
 	}
-	rc = admin_ask_all(admin, nodes, "halt", &halted);
-	FOR_EACH_NODE (n, halted)
-		admin_say(admin, "halted", "Node %s is halted.", admin->names[n]);
+	json_decref(survey);
 	return rc;
 }

@@ -2,7 +2,7 @@
  *
  * halt.h - takes nodes out of the cluster in order.
  *
- * Callers: cmhaltcl and cmhaltnode, after admin_look().
+ * Callers: cmhaltcl, cmhaltnode and `holdfast package detach`, after admin_look().
  */
 #ifndef HOLDFAST_CLI_CM_HALT_H
 #define HOLDFAST_CLI_CM_HALT_H
@@ -10,6 +10,7 @@
 #include "cli/cluster/admin.h"
 
 extern const struct option_row halt_options[];
+extern int halt_detaches; /* -d */
 
 /* All at once, so that nothing moves to a node that is about to halt. Without -f none may run anything. */
 int halt_nodes(struct admin *admin, nodes_t nodes);

@@ -51,7 +51,7 @@ struct drawing {
 	const struct story *story;
 	FILE *out;
 	json_t *lanes;	  /* by name, then by who says so: enum shade */
-	json_t *names;	  /* of lanes: `node`, `channel` and `arbiter` */
+	json_t *names;	  /* of lanes: `node`, `package`, `channel` and `arbiter` */
 	size_t next_fact; /* the lanes are as before this one */
 	json_int_t epoch; /* of the newest view so far */
 };
@@ -92,12 +92,55 @@ static void view_shade(struct drawing *d, const json_t *fact, const char *key, e
 	}
 }
 
+/* A package's lane shows the best of its copies. */
+static void copy_shade(struct drawing *d, const char *package, const char *node, enum shade shade)
+{
+	json_t *copies = member_made(member_made(d->lanes, "copies", json_object), package,
+				     json_object),
+	       *it;
+	json_int_t best = shade;
+	const char *other;
+
+	json_object_set_new(copies, node, json_integer(shade));
+	json_object_foreach (copies, other, it) {
+		if (json_integer_value(it) < best && json_integer_value(it) != SHADE_OFF)
+			best = json_integer_value(it);
+	}
+	json_object_set_new(lane_get(d, "package", package), "best", json_integer(best));
+}
+
+static void packages_shade(struct drawing *d, const json_t *fact)
+{
+	const char *package = member_text(fact, "package");
+	json_t *copies, *node;
+	size_t i;
+
+	if (package[0] && member_text(fact, "state")[0])
+		copy_shade(d, package, member_text(fact, "from"),
+			   member_is(fact, "state", "running") ||
+					   member_is(fact, "state", "promoted")
+				   ? SHADE_UP
+			   : member_text(fact, "failure")[0] || member_is(fact, "state", "blocked")
+				   ? SHADE_DOWN
+			   : member_is(fact, "state", "halted") ? SHADE_OFF
+								: SHADE_WEAK);
+	json_array_foreach (json_object_get(fact, "lost"), i, node) {
+		json_object_foreach (json_object_get(d->lanes, "copies"), package, copies) {
+			const json_int_t shade = member_number(copies, json_string_value(node));
+
+			if (shade == SHADE_UP || shade == SHADE_WEAK)
+				copy_shade(d, package, json_string_value(node), SHADE_DOWN);
+		}
+	}
+}
+
 static void fact_shade(struct drawing *d, const json_t *fact)
 {
 	const char *from = member_text(fact, "from"), *kind = member_text(fact, "event");
 	char who[STORY_TEXT_BYTES];
 
 	lane_get(d, "node", from);
+	packages_shade(d, fact);
 	if (strcmp(kind, "view") == 0 && member_number(fact, "epoch") > d->epoch) {
 		d->epoch = member_number(fact, "epoch");
 		view_shade(d, fact, "left", SHADE_OFF);
@@ -187,7 +230,7 @@ static json_int_t line_ms(const struct drawing *d, size_t index)
 
 static void timeline_draw(struct drawing *d, size_t first, size_t end, json_int_t zero_ms)
 {
-	static const char *const kinds[] = { "node", "channel", "arbiter" };
+	static const char *const kinds[] = { "node", "package", "channel", "arbiter" };
 	json_t *columns = json_array();
 	const json_t *name;
 	size_t n;

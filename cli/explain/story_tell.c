@@ -22,6 +22,7 @@ struct teller {
 	json_t *views;	/* epochs that have a line */
 	json_t *losses; /* by node: when it was `heard` and `dropped`; the `means` of its proofs */
 	const json_t *view; /* the last that was told */
+	json_t *packages;   /* by name: the `node` where it ran last, and `since` when it is down */
 };
 
 const char *story_clock(const json_t *line, char text[32])
@@ -210,7 +211,7 @@ static int repeat_merge(const struct story *story, json_t *kept, json_t *line)
 	for (size_t i = count; i-- > 0 && count - i < NEAR_MAX;) {
 		const json_t *other = json_array_get(kept, i);
 		const json_t *a = line_fact(story, line), *b = line_fact(story, other);
-		const int is_alike = member_text(a, "state")[0]
+		const int is_alike = member_text(a, "state")[0] && !member_is(a, "event", "package")
 					     ? agree(a, b, "state") && agree(a, b, "node") &&
 						       agree(a, b, "means")
 					     : agree(line, other, "text");
@@ -287,6 +288,44 @@ static json_t *remark_add(struct story *story, size_t index, const char *kind, c
 	return line;
 }
 
+static void packages_lose(struct teller *t, const char *node, json_int_t since_ms)
+{
+	const char *name;
+	json_t *it;
+
+	json_object_foreach (t->packages, name, it) {
+		if (member_is(it, "node", node) && !member_number(it, "since"))
+			number_set(it, "since", since_ms);
+	}
+}
+
+/* A package that comes up elsewhere after a failure gets a summary. */
+static void package_follow(struct teller *t, size_t index)
+{
+	const json_t *fact = json_array_get(t->story->facts, index);
+	const char *name = member_text(fact, "package"), *from = member_text(fact, "from");
+	json_t *it = member_made(t->packages, name, json_object);
+	const json_int_t since_ms = member_number(it, "since");
+	char text[STORY_TEXT_BYTES];
+
+	if (member_is(fact, "state", "starting"))
+		text_set(it, "starter", from);
+	if (member_is(fact, "state", "running")) {
+		snprintf(text, sizeof text,
+			 "in short: package %s runs on %s, %.1f s after it was lost on %s", name,
+			 from, (double)(fact_ms(fact) - since_ms) / 1e3, member_text(it, "node"));
+		if (since_ms && member_is(it, "starter", from))
+			remark_add(t->story, index, "summary", from, text);
+		json_object_clear(it);
+		text_set(it, "node", from);
+	} else if (!since_ms && member_is(it, "node", from)) {
+		if (member_text(fact, "failure")[0])
+			number_set(it, "since", fact_ms(fact));
+		else if (member_is(fact, "state", "halted"))
+			json_object_clear(it);
+	}
+}
+
 static void loss_begin(struct teller *t, size_t index, const char *node)
 {
 	const json_t *facts = t->story->facts, *view = json_array_get(facts, index);
@@ -295,6 +334,7 @@ static void loss_begin(struct teller *t, size_t index, const char *node)
 
 	json_object_set_new(t->losses, node,
 			    json_pack("{s:I, s:I}", "heard", heard_ms, "dropped", fact_ms(view)));
+	packages_lose(t, node, heard_ms ?: fact_ms(view));
 	if (!heard_ms)
 		return;
 	while (index > 0 && fact_ms(json_array_get(facts, index)) > heard_ms)
@@ -388,6 +428,8 @@ static void fact_tell(struct teller *t, size_t index)
 		channel_add(line, fact);
 	else if (member_is(fact, "event", "proof"))
 		proof_advance(t->story, line);
+	else if (member_is(fact, "event", "package"))
+		package_follow(t, index);
 	losses_follow(t, index);
 }
 
@@ -398,7 +440,7 @@ static int line_compare(const json_t *a, const json_t *b)
 
 void story_tell(struct story *story, int64_t since_us, int tells_all)
 {
-	struct teller t = { story, json_object(), json_object(), NULL };
+	struct teller t = { story, json_object(), json_object(), NULL, json_object() };
 	json_int_t chapter = 1;
 	json_t *item;
 	size_t i;
@@ -425,4 +467,5 @@ void story_tell(struct story *story, int64_t since_us, int tells_all)
 	}
 	json_decref(t.views);
 	json_decref(t.losses);
+	json_decref(t.packages);
 }

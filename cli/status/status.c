@@ -47,6 +47,7 @@ static json_t *answer_make(const struct cli *cli, struct output *out, enum surve
 
 	survey_begin(&survey, cli, out);
 	survey_cluster(&survey);
+	survey_packages(&survey);
 	survey_links(&survey);
 	survey_lockd(&survey);
 	survey_watchdog(&survey);

@@ -182,6 +182,7 @@ json_t *survey_end(struct survey *survey)
 	json_decref(survey->findings);
 	json_decref(survey->reports);
 	json_decref(survey->fences);
+	json_decref(survey->packages);
 	json_decref(survey->lockd);
 	json_decref(survey->targets);
 	json_decref(survey->holders);

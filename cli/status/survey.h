@@ -31,7 +31,8 @@ struct survey {
 	int can_eject;	  /* there are guards, and all their disks reserve */
 	int is_clustered; /* this machine is a node of clusterd, whether that answers or not */
 	json_t *reports,
-		*fences; /* by name of node: its clusterd's answers to "status" and "fences" */
+		*fences;  /* by name of node: its clusterd's answers to "status" and "fences" */
+	json_t *packages; /* packaged's answer to "packages"; NULL without one */
 	const json_t *cluster; /* the report that knows best; NULL without any */
 };
 
@@ -60,7 +61,8 @@ void survey_demote(struct survey *survey, const char *cause);
 const char *survey_level_word(enum survey_level level);
 
 /* The subjects, in the order in which they must be called. */
-void survey_cluster(struct survey *survey); /* sets is_clustered, reports, fences and cluster */
+void survey_cluster(struct survey *survey);  /* sets is_clustered, reports, fences and cluster */
+void survey_packages(struct survey *survey); /* sets packages */
 void survey_links(struct survey *survey);
 void survey_lockd(struct survey *survey); /* sets lockd, is_guarded, can_eject and holders */
 void survey_watchdog(struct survey *survey);
@@ -73,5 +75,8 @@ int survey_is_node(const struct survey *survey, const char *name);
 
 /* Is this node of a report a member that cannot use its votes? */
 int survey_is_slow(const json_t *node);
+
+/* Add to the latest row what the packages would do without this node. */
+void survey_packages_lose(struct survey *survey, const char *node);
 
 #endif

@@ -145,6 +145,7 @@ static void loss_look(struct survey *survey, struct cluster_conf *conf, const js
 		      forecast.goes_on ? "go on" : "lose quorum", forecast.why);
 	if (forecast.goes_on) {
 		takeover_look(survey, name, &forecast, conf->guards_count > 0, text);
+		survey_packages_lose(survey, name);
 		return;
 	}
 	survey_part(survey, "loss", name, "outage", "%s", text);

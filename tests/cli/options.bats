@@ -25,7 +25,7 @@ declared() {
 
 @test "the manual of each area has its subcommands and their options, and no others" {
 	local area word failed=0
-	for area in arbiter cluster quorum fence agent device disk key lock pr watchdog; do
+	for area in arbiter cluster package quorum fence agent device disk key lock pr watchdog; do
 		local -a options=()
 		for word in $(offered "$area" ''); do
 			grep -qE "(It|Ss).* $word( |\$)" "$root/docs/man/holdfast-$area.8" ||

@@ -161,7 +161,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 
 	inviting a holdfast cluster invite c
 	joins c >joined 3>&- &
-	eventually grep 'Start these now.*lockd --cluster, clusterd' joined
+	eventually grep 'Start these now.*lockd --cluster, packaged, clusterd' joined
 	nodes start c
 	wait $!
 	invited

@@ -1,0 +1,305 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * view_packages.c - packages as cmviewcl shows them; see view_packages.h.
+ */
+#include "cli/cm/view_packages.h"
+
+#include "cli/cm/commands.h"
+#include "failover/package_wire.h"
+
+#define LINE(...) output_line(out, STYLE_PLAIN, __VA_ARGS__)
+
+/* ---- the facts ---- */
+
+static const char *switch_word(const json_t *object, const char *key)
+{
+	return member_is_true(object, key) ? "enabled" : "disabled";
+}
+
+static json_t *item_add(json_t *node, const char *list, const char *name, const json_t *told,
+			const char *otherwise)
+{
+	json_t *item = json_pack("{s:s, s:s}", "name", name, "status",
+				 told ? member_text(told, "status") : otherwise);
+
+	json_array_append_new(member_made(node, list, json_array), item);
+	return item;
+}
+
+static void items_add(json_t *node, const struct package *package, const json_t *here)
+{
+	static const char *const lists[RESOURCE_KINDS] = {
+		"external_pre_script", "vg",	  "fs",	     "ip_address",
+		"external_script",     "service", "service", "service"
+	};
+
+	for (unsigned i = 0; i < package->resources_count; i++) {
+		const struct resource *it = &package->resources[i];
+		const json_t *told = json_array_get(json_object_get(here, "resources"), i);
+		json_t *item;
+
+		/* Resources of different kinds may share a name, and the keeper may have an earlier file. */
+		if (!member_is(told, "name", it->name))
+			told = member_named(here, "resources", it->name);
+		item = item_add(node, lists[it->kind], it->name, told, here ? "down" : "unknown");
+		if (it->kind >= RESOURCE_AGENT)
+			json_object_update_new(
+				item, json_pack("{s:o, s:I}", "restart_limit",
+						it->restarts == PACKAGE_INFINITY
+							? json_string("unlimited")
+							: json_sprintf("%u", it->restarts),
+						"restart_count", member_number(told, "restarts")));
+	}
+	for (unsigned i = 0; i < package->subnets_count; i++)
+		item_add(node, "subnet", package->subnets[i],
+			 member_named(here, "subnets", package->subnets[i]), "unknown");
+	for (unsigned i = 0; i < package->criteria_count; i++)
+		item_add(node, "generic_resource", package->criteria[i].name,
+			 member_named(here, "values", package->criteria[i].name), "unknown");
+}
+
+static int is_satisfied(const struct package_dependency *it, const json_t *other, const char *node)
+{
+	const json_t *copy;
+	int is_met = 0;
+	size_t i;
+
+	json_array_foreach (json_object_get(other, "nodes"), i, copy) {
+		if (it->location ==
+		    (member_is(copy, "name", node) ? ON_DIFFERENT_NODE : ON_SAME_NODE))
+			continue;
+		if (it->condition == NEEDS_DOWN)
+			is_met |= !member_is(copy, "state", "halted");
+		else
+			is_met |= member_is(copy, "state", "promoted") ||
+				  (it->condition == NEEDS_UP &&
+				   (member_is(copy, "state", "running") ||
+				    member_is(copy, "state", "detached")));
+	}
+	return is_met != (it->condition == NEEDS_DOWN);
+}
+
+static void details_add(const struct admin *admin, const json_t *survey, json_t *view)
+{
+	static struct package package;
+	const char *name = member_text(view, "name");
+	struct err err;
+	json_t *node, *answer = packages_pages("package-public-config",
+					       json_pack("{s:s, s:O*}", "name", name, "on",
+							 json_object_get(survey, "asked")),
+					       "", &err);
+	int rc = answer ? package_read(&package, name, member_text(answer, "text"),
+				       strlen(member_text(answer, "text")), &err)
+			: err.rc;
+	size_t i;
+
+	json_decref(answer);
+	if (rc) {
+		cli_warn(admin->cli, "no details of package %s: %s", name, err.text);
+		return;
+	}
+	json_object_update_new(
+		view, json_pack("{s:s*, s:s, s:s, s:o}", "description", package.description,
+				"failover_policy",
+				package.failover == FAILOVER_CONFIGURED_NODE ? "configured_node"
+									     : "min_package_node",
+				"failback_policy", package.fails_back ? "automatic" : "manual",
+				"priority",
+				package.priority ? json_sprintf("%u", package.priority)
+						 : json_string("no_priority")));
+	json_array_foreach (json_object_get(view, "node"), i, node) {
+		json_t *here = member_is(node, "status", "up")
+				       ? package_here(name, member_text(node, "name"), &err)
+				       : NULL;
+
+		items_add(node, &package, here);
+		json_decref(here);
+		for (unsigned d = 0; d < package.dependencies_count; d++) {
+			const struct package_dependency *it = &package.dependencies[d];
+
+			json_array_append_new(
+				member_made(node, "dependency", json_array),
+				json_pack("{s:s, s:s}", "name", it->name, "satisfied",
+					  is_satisfied(
+						  it, member_named(survey, "packages", it->package),
+						  member_text(node, "name"))
+						  ? "yes"
+						  : "no"));
+		}
+	}
+}
+
+static json_t *package_json(const json_t *it)
+{
+	int is_up = member_is(it, "status", "up"),
+	    is_well = member_is_true(it, "auto_run") && !member_is_true(it, "maintenance");
+	json_t *nodes = json_array(), *copy;
+	char on[ADMIN_NAMES_BYTES];
+	size_t i;
+
+	json_array_foreach (json_object_get(it, "nodes"), i, copy) {
+		is_well &= member_is_true(copy, "up") && member_is_true(copy, "switching");
+		json_array_append_new(nodes, json_pack("{s:s, s:s, s:s, s:s, s:s}", "name",
+						       member_text(copy, "name"), "status",
+						       member_is_true(copy, "up") ? "up" : "down",
+						       "state", member_text(copy, "state"),
+						       "switching", switch_word(copy, "switching"),
+						       "type", i ? "Alternate" : "Primary"));
+	}
+	return json_pack(
+		"{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:o}", "name", member_text(it, "name"), "type",
+		member_text(it, "type"), "status", member_text(it, "status"), "state",
+		member_is_true(it, "maintenance") ? "maintenance" : member_text(it, "state"),
+		"summary",
+		!is_up	  ? "critical"
+		: is_well ? "ok"
+			  : "degraded",
+		"autorun", switch_word(it, "auto_run"), "owner",
+		member_count(it, "on") ? member_list(it, "on", on, sizeof on) : "unowned", "node",
+		nodes);
+}
+
+json_t *view_packages(const struct admin *admin, const json_t *survey, int with_details)
+{
+	struct err err;
+	/* A dependency may name a package that was not asked for. */
+	json_t *whole = with_details && survey ? packages_survey(admin->status, NULL, &err) : NULL;
+	json_t *all = json_array(), *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey, "packages"), i, it) {
+		json_t *view = package_json(it);
+
+		if (whole)
+			details_add(admin, whole, view);
+		json_array_append_new(all, view);
+	}
+	json_decref(whole);
+	return all;
+}
+
+int view_is_on(const json_t *package, const char *node)
+{
+	const json_t *copy = member_named(package, "node", node);
+
+	return member_is(package, "owner", node) ||
+	       (copy && !member_is(copy, "state", "halted") && !member_is(copy, "state", "lost"));
+}
+
+/* ---- the table; its columns are fixed, as scripts for Serviceguard expect ---- */
+
+static void section_show(struct output *out, const char *title, const char *headings)
+{
+	LINE("%s", "");
+	LINE("      %s:", title);
+	LINE("      %s", headings);
+}
+
+static void items_show(struct output *out, const json_t *node, int is_owner, int *has_begun)
+{
+	static const char *const kinds[][2] = { { "service", "Service" },
+						{ "subnet", "Subnet" },
+						{ "generic_resource", "Generic Resource" } };
+	json_t *it;
+	size_t i;
+
+	for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++) {
+		json_array_foreach (json_object_get(node, kinds[k][0]), i, it) {
+			if (!(*has_begun)++)
+				section_show(out, "Script_Parameters",
+					     is_owner ? "ITEM       STATUS   MAX_RESTARTS  "
+							"RESTARTS   NAME"
+						      : "ITEM       STATUS   NODE_NAME    NAME");
+			if (is_owner)
+				LINE("      %-10s %-8s %12s %9lld   %s", kinds[k][1],
+				     member_text(it, "status"),
+				     k ? "0" : member_text(it, "restart_limit"),
+				     member_number(it, "restart_count"), member_text(it, "name"));
+			else
+				LINE("      %-10s %-8s %-12s %s", kinds[k][1],
+				     member_text(it, "status"), member_text(node, "name"),
+				     member_text(it, "name"));
+		}
+	}
+}
+
+static void details_show(struct output *out, const json_t *package)
+{
+	const json_t *nodes = json_object_get(package, "node"),
+		     *owner = member_named(package, "node", member_text(package, "owner")), *node,
+		     *it;
+	int has_begun = 0;
+	size_t i, k;
+
+	section_show(out, "Policy_Parameters", "POLICY_NAME     CONFIGURED_VALUE");
+	LINE("      Failover        %s", member_text(package, "failover_policy"));
+	LINE("      Failback        %s", member_text(package, "failback_policy"));
+	json_array_foreach (nodes, i, node) {
+		if (!owner || node == owner)
+			items_show(out, node, node == owner, &has_begun);
+	}
+	section_show(out, "Node_Switching_Parameters",
+		     "NODE_TYPE    STATUS       SWITCHING    NAME");
+	json_array_foreach (nodes, i, node) {
+		LINE("      %-12s %-12s %-12s %-12s %s", member_text(node, "type"),
+		     member_text(node, "status"), member_text(node, "switching"),
+		     member_text(node, "name"),
+		     member_is(node, "state", "promoted")	      ? "(promoted)"
+		     : view_is_on(package, member_text(node, "name")) ? "(current)"
+								      : "");
+	}
+	json_array_foreach (nodes, i, node) {
+		json_array_foreach (json_object_get(node, "dependency"), k, it) {
+			if (i + k == 0)
+				section_show(out, "Dependency_Parameters",
+					     "DEPENDENCY_NAME      NODE_NAME    SATISFIED");
+			LINE("      %-20s %-12s %s", member_text(it, "name"),
+			     member_text(node, "name"), member_text(it, "satisfied"));
+		}
+	}
+}
+
+static void package_show(struct output *out, const json_t *it, const char *title, int is_first)
+{
+	if (is_first && title) {
+		LINE("%s", "");
+		LINE("%s", title);
+	}
+	if (is_first || cm_given.is_verbose) {
+		LINE("%s", "");
+		LINE("    PACKAGE      STATUS       STATE        AUTO_RUN     NODE");
+	}
+	LINE("    %-12s %-12s %-12s %-12s %s", member_text(it, "name"), member_text(it, "status"),
+	     member_text(it, "state"), member_text(it, "autorun"), member_text(it, "owner"));
+	if (cm_given.is_verbose)
+		details_show(out, it);
+}
+
+int view_owned_show(struct output *out, const json_t *packages, const char *node)
+{
+	int count = 0;
+	json_t *it;
+	size_t i;
+
+	json_array_foreach (packages, i, it) {
+		if (member_is(it, "type", "failover") && view_is_on(it, node))
+			package_show(out, it, NULL, count++ == 0);
+	}
+	return count > 0;
+}
+
+void view_others_show(struct output *out, const json_t *packages)
+{
+	int many = 0, unowned = 0;
+	json_t *it;
+	size_t i;
+
+	json_array_foreach (packages, i, it) {
+		if (!member_is(it, "type", "failover"))
+			package_show(out, it, "MULTI_NODE_PACKAGES", many++ == 0);
+	}
+	json_array_foreach (packages, i, it) {
+		if (member_is(it, "type", "failover") && member_is(it, "owner", "unowned"))
+			package_show(out, it, "UNOWNED_PACKAGES", unowned++ == 0);
+	}
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * view_packages.h - packages as cmviewcl shows them, in Serviceguard's words. Caller: cmviewcl.c.
+ */
+#ifndef HOLDFAST_CLI_CM_VIEW_PACKAGES_H
+#define HOLDFAST_CLI_CM_VIEW_PACKAGES_H
+
+#include "cli/package/packages.h"
+
+/* A new array, with an object for each package of a survey. Details cost requests to each node. */
+json_t *view_packages(const struct admin *admin, const json_t *survey, int with_details);
+
+/* Is one of them on this node? */
+int view_is_on(const json_t *package, const char *node);
+
+/* Their table: the failover packages of a node. Returns whether there was one. */
+int view_owned_show(struct output *out, const json_t *packages, const char *node);
+
+/* Those with many copies, and those that run nowhere. */
+void view_others_show(struct output *out, const json_t *packages);
+
+#endif

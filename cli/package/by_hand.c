@@ -1,0 +1,78 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * by_hand.c - a package that runs without the cluster; see by_hand.h.
+ */
+#include "cli/package/by_hand.h"
+
+#include <stdlib.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include "cli/cluster/draft.h"
+#include "cluster/client/event.h"
+#include "host/clock.h"
+#include "host/journal.h"
+
+enum { LOOK_EVERY_MS = 50, EVENTS_BYTES_MAX = 1 << 20 };
+
+int by_hand_begin(struct admin *admin, struct cluster_file *applied)
+{
+	if (admin->cli->args_count != 1 || !cluster_conf_is_name(admin->cli->args[0]))
+		return ADMIN_FAIL(admin, RC_CONFIG, NULL, "name one package");
+	if (geteuid() != 0)
+		return ADMIN_FAIL(admin, RC_PRIVILEGE, "become root", "only root may do this");
+	return draft_fetch(admin, applied, NULL);
+}
+
+void by_hand_record(struct admin *admin, const char *verb, const char *more)
+{
+	const char *name = admin->cli->args[0], *node = admin->names[admin->self];
+	char text[1200], line[EVENT_LINE_MAX], path[PATH_MAX];
+	json_t *event = event_stamp(json_pack(
+		"{s:s, s:s, s:I, s:s, s:s}", "event", "package", "from", node, "epoch",
+		member_number(admin->status, "epoch"), "weight", "warning", "package", name));
+	struct err err = { .text = "out of memory" };
+	size_t bytes;
+
+	snprintf(text, sizeof text, "%.32s %s package %s by hand on %s%s",
+		 getenv("SUDO_USER") ?: "root", verb, name, node, more);
+	syslog(LOG_DAEMON | LOG_WARNING, "%s", text);
+	object_put_text(&admin->out, event, "text", text);
+	bytes = json_dumpb(event, line, sizeof line - 1, JSON_COMPACT);
+	json_decref(event);
+	if (bytes && bytes < sizeof line) {
+		line[bytes++] = '\n';
+		if (journal_append(cluster_file_path(path, EVENT_FILE), line, bytes,
+				   EVENTS_BYTES_MAX, &err) == 0)
+			return;
+	}
+	/* A full disk may be the very reason why no cluster forms. */
+	cli_warn(admin->cli, "this is recorded in the system's log alone: %s", err.text);
+}
+
+int by_hand_await(struct admin *admin, enum copy_state wanted)
+{
+	const char *name = admin->cli->args[0];
+	mono_t deadline = admin_deadline(admin);
+	struct keeper_report report;
+	char told[sizeof report.text] = "";
+
+	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS))) {
+		if (keeper_read(name, &report, NULL))
+			report = (struct keeper_report){ .state = COPY_HALTED };
+		if (report.state == wanted && (wanted != COPY_HALTED || !report.is_alive))
+			return 0;
+		if (!report.is_alive || report.state == COPY_BLOCKED ||
+		    mono_reached(clock_now(), deadline) ||
+		    (wanted == COPY_RUNNING && report.state == COPY_FAILING))
+			return ADMIN_FAIL(
+				admin, RC_STATE,
+				report.state ? "holdfast package give-back --stop clears it away"
+					     : NULL,
+				"package %s is %s: %s", name, copy_state_word(report.state),
+				report.text);
+		if (report.text[0] && strcmp(report.text, told) != 0)
+			admin_say(admin, "progress", "  %s", report.text);
+		memcpy(told, report.text, sizeof told);
+	}
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * by_hand.h - a package that runs on this machine without the cluster.
+ *
+ * Callers: `holdfast package break-glass` and `give-back`. They need no daemon.
+ */
+#ifndef HOLDFAST_CLI_PACKAGE_BY_HAND_H
+#define HOLDFAST_CLI_PACKAGE_BY_HAND_H
+
+#include "cli/package/cmd_package.h"
+#include "failover/client/keeper_io.h"
+
+/* The argument is a name, the user is root, and admin knows the nodes. `applied` gets the cluster file. */
+struct cluster_file;
+int by_hand_begin(struct admin *admin, struct cluster_file *applied);
+
+/* Into the system's log, and into this node's events for `holdfast explain`. */
+void by_hand_record(struct admin *admin, const char *verb, const char *more);
+
+/* Wait until its keeper reports this state, and tell what it does meanwhile. */
+int by_hand_await(struct admin *admin, enum copy_state wanted);
+
+#endif

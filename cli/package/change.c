@@ -1,0 +1,402 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * change.c - one change of packages, from the request to its outcome; see change.h.
+ */
+#include "cli/package/change.h"
+
+#include "host/clock.h"
+
+enum {
+	LOOK_FIRST_MS = 20,
+	LOOK_MOST_MS = 300,
+	TELL_EVERY_MS = 3000,
+	OUTAGE_MS = 60000, /* for so long daemons may restart, and views change */
+};
+
+struct change_given change_given;
+
+static int (*work_given)(struct admin *admin);
+
+const struct option_row change_options[] = {
+	{ "preview", 0, NULL, "tell what would happen, and change nothing",
+	  .flag = &cm_given.is_preview },
+	{ "timeout", 't', "SECONDS", "the limit of each wait; default: 900",
+	  .seconds = &cli_given.timeout_ms, .least = 1, .most = TIMEOUT_MAX_MS },
+	{ .rows = options_output },
+	{ 0 },
+};
+
+json_t *change_nodes(void)
+{
+	json_t *nodes = change_given.nodes_count ? json_array() : NULL;
+
+	for (unsigned i = 0; i < change_given.nodes_count; i++)
+		json_array_append_new(nodes, json_string(change_given.nodes[i]));
+	return nodes;
+}
+
+static int work_begin(struct admin *admin)
+{
+	nodes_t nodes;
+
+	if (admin_look(admin) ||
+	    admin_choose(admin, change_given.nodes, change_given.nodes_count, 0, &nodes))
+		return admin->err.rc;
+	return work_given(admin);
+}
+
+int change_run(struct cli *cli, int (*work)(struct admin *admin))
+{
+	if (!cli->args_count)
+		return cli_usage(cli, "which package?");
+	if (cli->args_count > 1 && !strstr(cli->command->args, "..."))
+		return cli_usage(cli, "unexpected argument \"%s\"", cli->args[1]);
+	work_given = work;
+	return admin_run(cli, work_begin);
+}
+
+/* ---- progress ---- */
+
+void change_tell(struct admin *admin, const json_t *before, const json_t *now)
+{
+	json_t *package, *copy;
+	size_t i, k;
+
+	/* What has stopped comes first. */
+	for (int is_halted = 1; is_halted >= 0; is_halted--) {
+		json_array_foreach (json_object_get(now, "packages"), i, package) {
+			const char *name = member_text(package, "name");
+			const json_t *former = member_named(before, "packages", name);
+
+			json_array_foreach (json_object_get(package, "nodes"), k, copy) {
+				const char *node = member_text(copy, "name"),
+					   *state = member_text(copy, "state");
+
+				if (member_is(copy, "state", "halted") != is_halted ||
+				    (member_named(former, "nodes", node)
+					     ? package_has_copy(former, node, state)
+					     : is_halted))
+					continue;
+				output_line(&admin->out, STYLE_FAINT, "  %s on %s: %s", name, node,
+					    state);
+				output_object(&admin->out, json_pack("{s:s, s:s, s:s, s:s}", "kind",
+								     "progress", "package", name,
+								     "node", node, "state", state));
+			}
+		}
+	}
+	fflush(stdout);
+}
+
+/* The words of the keepers that are busy or have failed; else those of the planner. */
+static void reason_find(const json_t *package, int of_failures, char *text, size_t size)
+{
+	json_t *copy;
+	size_t i;
+
+	text[0] = '\0';
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		size_t used = strlen(text);
+		struct err ignored;
+		json_t *here;
+
+		if (!member_is_true(copy, "up") || member_is(copy, "state", "running") ||
+		    (member_is(copy, "state", "halted") &&
+		     !(of_failures && member_text(copy, "failure")[0])))
+			continue;
+		here = package_here(member_text(package, "name"), member_text(copy, "name"),
+				    &ignored);
+		if (member_text(here, "text")[0])
+			snprintf(text + used, size - used, "%son %s: %s", used ? "; " : "",
+				 member_text(copy, "name"), member_text(here, "text"));
+		json_decref(here);
+	}
+	if (!text[0])
+		snprintf(text, size, "%s", member_text(package, "why"));
+}
+
+/* ---- the outcome ---- */
+
+static int is_up(const json_t *package, const char *node)
+{
+	return package_has_copy(package, node, "running") ||
+	       package_has_copy(package, node, "promoted");
+}
+
+static int is_reached(const json_t *package, const json_t *former, enum change_goal goal)
+{
+	if (goal == GOAL_SETTLED)
+		return 1;
+	if (package_has_copy(package, NULL, "blocked"))
+		return 0;
+	if (goal == GOAL_NO_FAULT)
+		return !member_is(package, "state", "failed");
+	for (unsigned i = 0; i < change_given.nodes_count; i++)
+		if (goal == GOAL_DOWN ? member_has(package, "on", change_given.nodes[i])
+				      : !is_up(package, change_given.nodes[i]))
+			return 0;
+	if (change_given.nodes_count)
+		return 1;
+	if (goal == GOAL_DOWN)
+		return member_count(package, "on") == 0;
+	return is_up(package, NULL) &&
+	       (goal == GOAL_UP ||
+		!json_equal(json_object_get(package, "on"), json_object_get(former, "on")));
+}
+
+/* Has a stop failed since then? A rougher means may have ended it all the same. */
+static int has_halted_badly(const json_t *package, const json_t *former)
+{
+	json_t *copy;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		const json_t *was = member_named(former, "nodes", member_text(copy, "name"));
+
+		if (strstr(member_text(copy, "failure"), "halt") &&
+		    !member_is(was, "failure", member_text(copy, "failure")))
+			return 1;
+	}
+	return 0;
+}
+
+static int outcome_judge(struct admin *admin, const json_t *package, const json_t *former,
+			 enum change_goal goal)
+{
+	const char *name = member_text(package, "name");
+	int is_good = is_reached(package, former, goal) &&
+		      !(goal == GOAL_DOWN && has_halted_badly(package, former));
+	char on[ADMIN_NAMES_BYTES], why[300] = "", next[96], text[1200];
+	json_t *object = json_deep_copy(package);
+
+	member_list(package, "on", on, sizeof on);
+	if (!is_good || (goal == GOAL_NO_FAULT && !on[0]))
+		reason_find(package, !is_good, why, sizeof why);
+	snprintf(text, sizeof text, "%s %s %s%s%s%s%s%s", name,
+		 member_is(package, "state", "failed") ? "has" : "is",
+		 member_is(package, "state", "start_wait") ? "waiting"
+							   : member_text(package, "state"),
+		 on[0] ? " on " : "", on, why[0] ? " (" : "", why, why[0] ? ")" : "");
+	object_put_text(&admin->out, object, "kind", "package");
+	object_put_boolean(&admin->out, object, "ok", is_good);
+	output_object(&admin->out, object);
+	snprintf(next, sizeof next, "see holdfast package log %s", name);
+	if (!is_good)
+		return ADMIN_FAIL(admin, RC_STATE, next, "package %s", text);
+	output_line(&admin->out, STYLE_PLAIN, "Package %s.", text);
+	return 0;
+}
+
+/* The first of them that is not settled. One that is blocked may stay so, and hold up all the others. */
+static const json_t *busy_find(const json_t *survey, const json_t *names)
+{
+	const json_t *busy = NULL, *name;
+	size_t i;
+
+	json_array_foreach (names, i, name) {
+		const json_t *package = member_named(survey, "packages", json_string_value(name));
+
+		if (package_has_copy(package, NULL, "blocked"))
+			return NULL;
+		if (!busy && !member_is_true(package, "settled"))
+			busy = package;
+	}
+	return busy;
+}
+
+static json_t *survey_await(struct admin *admin, mono_t deadline)
+{
+	mono_t until = mono_add_ms(clock_now(), OUTAGE_MS);
+
+	for (;;) {
+		json_t *survey = packages_survey(admin->status, NULL, &admin->err);
+
+		if (member_is_true(survey, "quorate"))
+			return survey;
+		if (survey)
+			ADMIN_FAIL(admin, RC_STATE, "see holdfast status",
+				   "the outcome is not known: this node has lost its quorum");
+		json_decref(survey);
+		if (mono_reached(clock_now(), until) || mono_reached(clock_now(), deadline))
+			return NULL;
+		clock_sleep_until(mono_add_ms(clock_now(), LOOK_MOST_MS));
+	}
+}
+
+/* The survey in which they are settled; NULL with admin->err. */
+static json_t *settled_await(struct admin *admin, const json_t *names, const json_t *before)
+{
+	mono_t deadline = admin_deadline(admin), tell_at = mono_add_ms(clock_now(), TELL_EVERY_MS);
+	json_t *last = json_incref((json_t *)before);
+	char why[300], told[sizeof why] = "";
+
+	for (int pause_ms = LOOK_FIRST_MS;;
+	     pause_ms += pause_ms < LOOK_MOST_MS ? pause_ms / 4 : 0) {
+		json_t *now = survey_await(admin, deadline);
+		const json_t *busy = busy_find(now, names);
+
+		change_tell(admin, last ?: now, now);
+		json_decref(last);
+		last = now;
+		if (!busy)
+			return now;
+		if (mono_reached(clock_now(), deadline)) {
+			ADMIN_FAIL(admin, RC_TIMEOUT,
+				   "the cluster goes on with it; see holdfast package plan",
+				   "waited in vain for package %s, which is %s",
+				   member_text(busy, "name"), member_text(busy, "state"));
+			json_decref(now);
+			return NULL;
+		}
+		if (mono_reached(clock_now(), tell_at)) {
+			reason_find(busy, 0, why, sizeof why);
+			if (why[0] && strcmp(why, told) != 0)
+				admin_say(admin, "waiting", "  waiting for %s (%s)",
+					  member_text(busy, "name"), why);
+			memcpy(told, why, sizeof told);
+			tell_at = mono_add_ms(clock_now(), TELL_EVERY_MS);
+		}
+		clock_sleep_until(mono_add_ms(clock_now(), pause_ms));
+	}
+}
+
+/* The goal is that of the first `count`. The others have only been drawn into the change. */
+static int outcomes_await(struct admin *admin, const json_t *names, size_t count,
+			  const json_t *before, enum change_goal goal)
+{
+	json_t *now = settled_await(admin, names, before);
+	struct err last = { 0 };
+
+	if (!now)
+		return admin->err.rc;
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		const json_t *package = member_named(now, "packages", name);
+
+		if (!package)
+			ADMIN_FAIL(admin, RC_STATE, NULL, "package %s has been removed meanwhile",
+				   name);
+		else if (outcome_judge(admin, package, member_named(before, "packages", name),
+				       i < count ? goal : GOAL_NO_FAULT) == 0)
+			continue;
+		if (last.rc)
+			cli_fail(admin->cli, &last);
+		last = admin->err;
+	}
+	json_decref(now);
+	admin->err = last;
+	return last.rc;
+}
+
+int change_await(struct admin *admin, const json_t *names, const json_t *before,
+		 enum change_goal goal)
+{
+	return json_array_size(names)
+		       ? outcomes_await(admin, names, json_array_size(names), before, goal)
+		       : 0;
+}
+
+/* ---- requests ---- */
+
+static int was_refused; /* the last request: nothing has changed */
+
+static int change_ask(struct admin *admin, const char *name, const char *op, json_t *fields,
+		      json_t **answer)
+{
+	fields = fields ?: json_object();
+	object_put_text(&admin->out, fields, "name", name);
+	object_put_boolean(&admin->out, fields, "preview", cm_given.is_preview);
+	if (admin_ask(admin, 0, op, fields, answer) == 0)
+		return 0;
+	was_refused = admin->err.rc == RC_STATE || admin->err.rc == RC_CONFIG;
+	return admin->err.rc;
+}
+
+/* The package, then those with a step in the answer that were at rest before. */
+static json_t *names_involved(const char *name, json_t *answer, const json_t *before)
+{
+	json_t *names = json_pack("[s]", name), *step;
+	size_t i;
+
+	json_array_foreach (json_object_get(answer, "steps"), i, step) {
+		const char *other = member_text(step, "package");
+
+		if (strcmp(other, name) != 0 &&
+		    member_is_true(member_named(before, "packages", other), "settled"))
+			member_add(answer, "others", other);
+	}
+	json_array_extend(names, json_object_get(answer, "others"));
+	return names;
+}
+
+int change_one(struct admin *admin, const char *name, const char *op, json_t *fields,
+	       enum change_goal goal)
+{
+	json_t *before = packages_survey(admin->status, NULL, &admin->err), *answer = NULL, *names;
+	int rc;
+
+	fields = fields ?: json_object();
+	if (!json_object_get(fields, "on"))
+		json_object_set(fields, "on", json_object_get(before, "asked"));
+	rc = change_ask(admin, name, op, fields, &answer);
+	names = names_involved(name, answer, before);
+	if (rc == 0 && cm_given.is_preview)
+		steps_tell(admin, answer);
+	else if (rc == 0 && (goal != GOAL_SETTLED || member_count(answer, "steps")))
+		rc = outcomes_await(admin, names, 1, before, goal);
+	json_decref(names);
+	json_decref(answer);
+	json_decref(before);
+	return rc;
+}
+
+int change_each(struct admin *admin, int (*one)(struct admin *admin, const char *name))
+{
+	const struct cli *cli = admin->cli;
+	json_t *survey = packages_named(admin, (const char *const *)cli->args, cli->args_count);
+	json_t *left = json_object_get(survey, "packages");
+	int rc = survey ? 0 : admin->err.rc;
+
+	for (size_t refusals = 0; rc == 0 && json_array_size(left); json_array_remove(left, 0)) {
+		was_refused = 0;
+		rc = one(admin, member_text(json_array_get(left, 0), "name"));
+		refusals = rc ? refusals + 1 : 0;
+		if (rc && was_refused && refusals < json_array_size(left) &&
+		    json_array_append(left, json_array_get(left, 0)) == 0)
+			rc = 0;
+	}
+	json_decref(survey);
+	return rc;
+}
+
+int change_move(struct admin *admin, const char *name)
+{
+	return change_one(admin, name, "package-move",
+			  json_pack("{s:s*}", "node", change_given.nodes[0]), GOAL_ELSEWHERE);
+}
+
+int change_delete(struct admin *admin, const char *name)
+{
+	char question[96];
+
+	snprintf(question, sizeof question, "Delete the configuration of package %s?", name);
+	if ((!cm_given.is_preview && admin_consent(admin, question)) ||
+	    change_ask(admin, name, "package-delete", NULL, NULL))
+		return admin->err.rc;
+	admin_say(admin, cm_given.is_preview ? "preview" : "done",
+		  "%s package %s. Its data and any GUARDED_DISK stay.",
+		  cm_given.is_preview ? "Would delete" : "Deleted", name);
+	return 0;
+}
+
+int change_maintenance(struct admin *admin, const char *name, int is_on)
+{
+	if (change_one(admin, name, "package-set", json_pack("{s:b}", "maintenance", is_on),
+		       GOAL_SETTLED))
+		return admin->err.rc;
+	if (!cm_given.is_preview)
+		admin_say(admin, "done", "Package %s is %s.", name,
+			  is_on ? "in maintenance: nothing restarts or moves it"
+				: "out of maintenance");
+	return 0;
+}

@@ -1,0 +1,330 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * files.c - the files of packages on their way into the cluster; see files.h.
+ */
+#include "cli/package/files.h"
+
+#include <errno.h>
+#include <stdlib.h>
+
+#include "failover/control_script_wire.h"
+#include "host/clock.h"
+#include "host/file.h"
+#include "host/trust.h"
+
+enum {
+	FILE_BYTES = 1 << 20,
+	RETURN_MS = 30000,
+	LOOK_EVERY_MS = 100,
+	BATCH_BYTES = 48000, /* of one request */
+};
+
+struct files files;
+
+const struct option_row files_options[] = {
+	{ "package", 'P', "FILE", "the file of a package", .list = files.paths,
+	  .count = &files.paths_count, .most = PACKAGES_MAX },
+	{ "package-list", 'p', "FILE", "names such files, one on each line",
+	  .text = &files.list_path },
+	{ 0 },
+};
+
+/* ---- reading ---- */
+
+/* free() it. NULL with admin->err. */
+static char *text_load(struct admin *admin, const char *path, int may_be_program)
+{
+	char *text = malloc(FILE_BYTES);
+	ssize_t bytes = text ? file_read(path, text, FILE_BYTES) : -1;
+
+	if (bytes >= 0 &&
+	    (may_be_program || (bytes < FILE_BYTES - 1 && strlen(text) == (size_t)bytes)))
+		return text;
+	ADMIN_FAIL(admin, RC_CONFIG, NULL, "%s: %s", path,
+		   bytes < 0 ? strerror(errno) : "is too long, or no text");
+	free(text);
+	return NULL;
+}
+
+static int script_merge(struct admin *admin, struct package *package, const char *path)
+{
+	char *script = text_load(admin, path, 1), text[PACKAGE_TEXT_MAX], origin[256];
+	int rc = script ? control_script_merge(package, path, script, text, &admin->err)
+			: RC_CONFIG;
+
+	free(script);
+	if (rc <= 0)
+		return rc;
+	/* Its commands will run as root. */
+	if (trust_check(path, TRUST_FILE, &admin->err))
+		return admin->err.rc;
+	if (!files.is_quiet)
+		admin_say(admin, "note",
+			  "%s: note: its arrays become resources of %s; apply the package again "
+			  "when they change",
+			  path, package->name);
+	snprintf(origin, sizeof origin, "%s, as a package file", path);
+	return package_read(package, origin, text, strlen(text), &admin->err);
+}
+
+/* NULL: it is not UTF-8. */
+static json_t *text_json(const struct package *package)
+{
+	char text[PACKAGE_TEXT_MAX];
+
+	package_write(package, 1, text);
+	return json_string(text);
+}
+
+int files_add(struct admin *admin, const char *path, const char *text)
+{
+	struct package *package = files.count < PACKAGES_MAX ? malloc(sizeof *package) : NULL;
+	const char *script = NULL;
+	json_t *written;
+
+	if (!package)
+		return ADMIN_FAIL(admin, RC_CONFIG, NULL, "%s: no room for one more package", path);
+	files.packages[files.count++] = package;
+	if (package_read(package, path, text, strlen(text), &admin->err))
+		return RC_CONFIG;
+	for (unsigned i = 0; i < package->ignored_count && !files.is_quiet; i++)
+		admin_say(admin, "note", "%s:%u: note: %s has no effect: %s", path,
+			  package->ignored[i].line, package->ignored[i].name,
+			  package->ignored[i].why);
+	for (size_t i = 0; i + 1 < files.count; i++)
+		if (strcmp(files.packages[i]->name, package->name) == 0)
+			return ADMIN_FAIL(admin, RC_CONFIG, "name one file for each",
+					  "%s: package %s comes twice", path, package->name);
+	for (unsigned i = 0; i < package->resources_count && !script; i++)
+		if (package->resources[i].kind == RESOURCE_SCRIPT &&
+		    package->resources[i].script.is_legacy)
+			script = package->resources[i].name;
+	if (script && script_merge(admin, package, script))
+		return admin->err.rc;
+	written = text_json(package);
+	if (!written)
+		return ADMIN_FAIL(admin, RC_CONFIG, "convert it with iconv", "%s: is not UTF-8",
+				  path);
+	json_decref(written);
+	return 0;
+}
+
+static int file_add(struct admin *admin, const char *path)
+{
+	char *text = text_load(admin, path, 0);
+	int rc = text ? files_add(admin, path, text) : RC_CONFIG;
+
+	free(text);
+	return rc;
+}
+
+static int list_add(struct admin *admin)
+{
+	char *list = text_load(admin, files.list_path, 0), *rest = list;
+	int rc = list ? 0 : RC_CONFIG;
+
+	while (rc == 0 && rest) {
+		const char *path = strsep(&rest, "\r\n");
+
+		path += strspn(path, " \t");
+		if (path[0] && path[0] != '#')
+			rc = file_add(admin, path);
+	}
+	free(list);
+	if (rc == 0 && !files.count)
+		return ADMIN_FAIL(admin, RC_CONFIG, NULL, "%s: names no file", files.list_path);
+	return rc;
+}
+
+/* Does it depend on one from that index on? */
+static int depends_on_later(const struct package *package, size_t from)
+{
+	for (unsigned d = 0; d < package->dependencies_count; d++)
+		for (size_t i = from; i < files.count; i++)
+			if (strcmp(package->dependencies[d].package, files.packages[i]->name) == 0)
+				return 1;
+	return 0;
+}
+
+/* Many packages take several requests. So each comes behind those that it depends on. */
+static void files_sort(void)
+{
+	for (size_t done = 0; done < files.count; done++) {
+		struct package *next;
+		size_t i = done;
+
+		while (i < files.count && depends_on_later(files.packages[i], done))
+			i++;
+		if (i == files.count)
+			return;
+		for (next = files.packages[i]; i > done; i--)
+			files.packages[i] = files.packages[i - 1];
+		files.packages[done] = next;
+	}
+}
+
+int files_read(struct admin *admin)
+{
+	for (unsigned i = 0; i < files.paths_count; i++)
+		if (file_add(admin, files.paths[i]))
+			return admin->err.rc;
+	if (files.list_path && list_add(admin))
+		return admin->err.rc;
+	files_sort();
+	return 0;
+}
+
+/* ---- the cluster ---- */
+
+/* One request, with the packages from *next on that fit. */
+static int batch_submit(struct admin *admin, size_t *next, int is_preview, json_t **answer)
+{
+	json_t *texts = json_array();
+
+	for (size_t bytes = 0; *next < files.count && bytes < BATCH_BYTES; ++*next) {
+		json_t *text = text_json(files.packages[*next]);
+
+		bytes += json_dumpb(text, NULL, 0, JSON_ENCODE_ANY) + 1;
+		json_array_append_new(texts, text);
+	}
+	return admin_ask(admin, 0, "package-apply",
+			 json_pack("{s:o, s:b, s:b}", "texts", texts, "only_new", files.only_new,
+				   "preview", is_preview),
+			 answer);
+}
+
+static int may_run_on(const struct package *package, const char *node)
+{
+	int may = 0;
+
+	for (unsigned i = 0; i < package->nodes_count; i++) {
+		if (strcmp(package->nodes[i].name, node) == 0)
+			return package->nodes[i].score > -PACKAGE_INFINITY;
+		if (strcmp(package->nodes[i].name, "*") == 0)
+			may = package->nodes[i].score > -PACKAGE_INFINITY;
+	}
+	return may;
+}
+
+static int node_validate(struct admin *admin, unsigned node)
+{
+	for (size_t i = 0; i < files.count; i++) {
+		const struct package *package = files.packages[i];
+		struct err why;
+
+		if (!may_run_on(package, admin->names[node]))
+			continue;
+		if (cm_given.is_verbose)
+			admin_say(admin, "checking", "Validating package %s on %s.", package->name,
+				  admin->names[node]);
+		if (admin_ask(admin, node, "package-validate",
+			      json_pack("{s:o}", "text", text_json(package)), NULL) == 0)
+			continue;
+		why = admin->err;
+		if (nodes_have(admin_listed(admin, "members"), node) || !rc_is_curable(why.rc))
+			return ADMIN_FAIL(admin, why.rc, why.next, "package %s on %s: %s",
+					  package->name, admin->names[node], why.text);
+		admin_say(admin, "warning", "warning: nothing was checked on %s, which is down",
+			  admin->names[node]);
+		break;
+	}
+	return 0;
+}
+
+int files_await_packaged(struct admin *admin)
+{
+	const mono_t deadline = mono_min(admin_deadline(admin),
+					 mono_add_ms(clock_now(), RETURN_MS));
+
+	if (admin_look(admin))
+		return admin->err.rc;
+	if (!member_is_true(admin->status, "quorate"))
+		return ADMIN_FAIL(admin, RC_STATE, "start it with cmruncl or cmrunnode",
+				  "this node has no quorum");
+	for (nodes_t left = admin_listed(admin, "members"); left;) {
+		const unsigned n = nodes_after(left, 0);
+		json_t *answer = NULL;
+		int rc = admin_ask(admin, n, "packages", NULL, &answer);
+		int is_back = member_is_true(answer, "quorate");
+
+		json_decref(answer);
+		if (rc == RC_PRIVILEGE)
+			return rc;
+		if (is_back)
+			left &= ~node_bit(n);
+		else if (mono_reached(clock_now(), deadline))
+			return ADMIN_FAIL(admin, RC_UNREACHABLE, "there: systemctl start packaged",
+					  "packaged on %s %s", admin->names[n],
+					  rc ? "does not answer" : "has no quorum");
+		else
+			clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
+	}
+	return 0;
+}
+
+int files_check_alone(struct admin *admin, const struct cluster_conf *conf)
+{
+	admin_say(admin, "note", "note: the nodes validate the packages when those are applied");
+	return packages_check((const struct package *const *)files.packages, files.count, conf,
+			      &admin->err);
+}
+
+int files_check(struct admin *admin)
+{
+	size_t next = 0;
+
+	if (admin_look(admin) ||
+	    (member_is_true(admin->status, "quorate") && batch_submit(admin, &next, 1, NULL)))
+		return admin->err.rc;
+	if (next < files.count)
+		admin_say(
+			admin, "note",
+			"note: %s, so the rules across packages are checked when they are applied",
+			next ? "these are too many for one change" : "this node has no quorum");
+	FOR_EACH_NODE (n, admin->nodes)
+		if (node_validate(admin, n))
+			return admin->err.rc;
+	return 0;
+}
+
+static void applied_tell(struct admin *admin, const json_t *answer, const json_t *before,
+			 const char *name)
+{
+	const char *kind = cm_given.is_preview ? "preview" : "change";
+
+	if (member_has(answer, "added", name))
+		admin_say(admin, kind, "%s package %s.",
+			  cm_given.is_preview ? "Would add" : "Added", name);
+	else if (member_has(answer, "changed", name))
+		admin_say(admin, kind, "%s package %s.%s",
+			  cm_given.is_preview ? "Would modify" : "Modified", name,
+			  member_count(member_named(before, "packages", name), "on")
+				  ? " Changed resources count from its next start."
+				  : "");
+	else
+		admin_say(admin, "same", "Package %s is unchanged.", name);
+}
+
+int files_apply(struct admin *admin)
+{
+	json_t *before = packages_survey(admin->status, NULL, &admin->err), *added = json_array();
+	size_t next = 0, told = 0;
+	int rc;
+
+	do {
+		json_t *answer = NULL;
+
+		rc = batch_submit(admin, &next, cm_given.is_preview, &answer);
+		while (rc == 0 && told < next)
+			applied_tell(admin, answer, before, files.packages[told++]->name);
+		if (rc == 0 && cm_given.is_preview)
+			steps_tell(admin, answer);
+		else if (!files.start_later)
+			json_array_extend(added, json_object_get(answer, "added"));
+		json_decref(answer);
+	} while (rc == 0 && next < files.count && !cm_given.is_preview);
+	rc = rc ?: change_await(admin, added, before, GOAL_NO_FAULT);
+	json_decref(added);
+	json_decref(before);
+	return rc;
+}

@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * package_add.c - `holdfast package add`: make a package of a file or of one line, check it on all nodes, and start it.
+ */
+#include <arpa/inet.h>
+#include <stdlib.h>
+
+#include "base/conf.h"
+#include "cli/cm/check.h"
+#include "cli/package/files.h"
+
+#include "cli/package/cmd_package.h"
+
+static struct list {
+	const char *items[PACKAGE_LIST_MAX];
+	unsigned count;
+} disks, groups, mounts, addresses, agents, units, nodes, settings;
+static const char *user;
+static int replaces;
+
+#define LIST(it) .list = (it).items, .count = &(it).count, .most = PACKAGE_LIST_MAX
+
+const struct option_row package_add_options[] = {
+	{ "disk", 0, "DISK", "a shared disk that only its node may write", LIST(disks) },
+	{ "vg", 0, "NAME", "a volume group", LIST(groups) },
+	{ "fs", 0, "MOUNT", "a file system: DEVICE:DIRECTORY[:TYPE[:OPTIONS]]", LIST(mounts) },
+	{ "address", 0, "IP", "an address that moves with it; IP/24 gives its subnet",
+	  LIST(addresses) },
+	{ "agent", 0, "AGENT", "as in ocf:heartbeat:pgsql,pgdata=/srv/db", LIST(agents) },
+	{ "unit", 0, "UNIT", "a unit of systemd", LIST(units) },
+	{ "user", 0, "USER", "runs COMMAND", .text = &user },
+	{ "node", 'n', "NODE", "where it may run, the best first; default: all", LIST(nodes) },
+	{ "set", 0, "SETTING", "one more line of the file, as in service_restart=3",
+	  LIST(settings) },
+	{ "replace", 0, NULL, "the package may exist", .flag = &replaces },
+	{ .rows = change_options },
+	{ 0 },
+};
+
+/* ---- one line becomes a file; its reader finds the faults ---- */
+
+enum { WORD_BYTES = 2 * CONF_LINE_MAX }; /* what is cut here is still too long for the reader */
+
+static void line_put(FILE *out, const char *name, const char *value)
+{
+	char quoted[WORD_BYTES];
+
+	if (value)
+		fprintf(out, "%s %s\n", name,
+			conf_quote(value, quoted, sizeof quoted) < 0 ? "\001" : quoted);
+}
+
+static void lines_put(FILE *out, const char *name, const struct list *list)
+{
+	for (unsigned i = 0; i < list->count; i++)
+		line_put(out, name, list->items[i]);
+}
+
+/* The name of a device may have colons. */
+static void mount_put(FILE *out, const char *given)
+{
+	char device[WORD_BYTES], options[WORD_BYTES], *rest;
+
+	snprintf(device, sizeof device, "%s", given);
+	rest = strstr(device, ":/");
+	if (rest)
+		*rest++ = '\0';
+	line_put(out, "fs_name", device);
+	line_put(out, "fs_directory", strsep(&rest, ":"));
+	line_put(out, "fs_type", strsep(&rest, ":"));
+	snprintf(options, sizeof options, "-o %s", rest ?: "");
+	line_put(out, "fs_mount_opt", rest ? options : NULL);
+}
+
+static void subnet_address_put(FILE *out, const char *given)
+{
+	const char *slash = given + strcspn(given, "/");
+	char ip[INET6_ADDRSTRLEN + 1], subnet[WORD_BYTES];
+	uint8_t bytes[CLUSTER_IP_BYTES] = { 0 };
+	size_t size;
+
+	snprintf(ip, sizeof ip, "%.*s", (int)(slash - given), given);
+	size = cluster_conf_ip(ip, bytes);
+	for (unsigned long bit = strtoul(slash + 1, NULL, 10); bit < size * 8; bit++)
+		bytes[bit / 8] &= (uint8_t) ~(0x80 >> bit % 8);
+	inet_ntop(size == 4 ? AF_INET : AF_INET6, bytes, subnet, sizeof subnet);
+	strncat(subnet, slash, 16);
+	line_put(out, "ip_subnet", subnet);
+	line_put(out, "ip_address", ip);
+}
+
+static void agent_put(FILE *out, const char *given, unsigned index)
+{
+	char words[WORD_BYTES], name[CLUSTER_WORD_BYTES + 8], *rest = words;
+	const char *type, *colon;
+
+	snprintf(words, sizeof words, "%s", given);
+	type = strsep(&rest, ",");
+	colon = strrchr(type, ':');
+	snprintf(name, sizeof name, "%.36s%.0u", colon ? colon + 1 : "agent",
+		 index ? index + 1 : 0);
+	line_put(out, "agent_name", name);
+	line_put(out, "agent_type", type);
+	while (rest) {
+		char *value = strsep(&rest, ",");
+		const char *key = strsep(&value, "=");
+
+		fputs("agent_parameter ", out);
+		line_put(out, key, value ?: "");
+	}
+}
+
+/* service_cmd is a line for a shell. */
+static void command_put(FILE *out, char *const *argv)
+{
+	static const char plain[] =
+		"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-+=/.,:@%";
+	char line[WORD_BYTES], *at = line;
+
+	for (; *argv && at < line + CONF_LINE_MAX; argv++) {
+		const char *quote = **argv && !(*argv)[strspn(*argv, plain)] ? "" : "'";
+
+		at = stpcpy(stpcpy(at, at > line ? " " : ""), quote);
+		for (const char *c = *argv; *c && at < line + CONF_LINE_MAX; c++)
+			at = *c == '\'' ? stpcpy(at, "'\\''") : mempcpy(at, c, 1);
+		at = stpcpy(at, quote);
+	}
+	line_put(out, "service_cmd", line);
+}
+
+static void package_put(FILE *out, const struct cli *cli)
+{
+	line_put(out, "package_name", cli->args[0]);
+	lines_put(out, "node_name", &nodes);
+	lines_put(out, "vg", &groups);
+	for (unsigned i = 0; i < mounts.count; i++)
+		mount_put(out, mounts.items[i]);
+	/* An ip_subnet holds for all addresses that follow. */
+	for (unsigned i = 0; i < addresses.count; i++)
+		if (!strchr(addresses.items[i], '/'))
+			line_put(out, "ip_address", addresses.items[i]);
+	for (unsigned i = 0; i < addresses.count; i++)
+		if (strchr(addresses.items[i], '/'))
+			subnet_address_put(out, addresses.items[i]);
+	for (unsigned i = 0; i < agents.count; i++)
+		agent_put(out, agents.items[i], i);
+	lines_put(out, "systemd_unit", &units);
+	if (cli->args[1]) {
+		line_put(out, "service_name", cli->args[0]);
+		command_put(out, cli->args + 1);
+	}
+	line_put(out, "service_user", user);
+	for (unsigned i = 0; i < settings.count; i++) {
+		const char *it = settings.items[i];
+		size_t length = strcspn(it, "= ");
+
+		fprintf(out, "%.*s %s\n", (int)length, it, it + length + (it[length] != '\0'));
+	}
+}
+
+static int line_read(struct admin *admin)
+{
+	char *text = NULL;
+	size_t size;
+	FILE *out = open_memstream(&text, &size);
+	int rc;
+
+	if (out)
+		package_put(out, admin->cli);
+	if (out && fclose(out) == 0)
+		rc = files_add(admin, "the package", text);
+	else
+		rc = ADMIN_FAIL(admin, RC_INTERNAL, NULL, "out of memory");
+	free(text);
+	return rc;
+}
+
+/* ---- disks stand in the cluster file ---- */
+
+static int is_guarded(const struct cluster_conf *conf, const char *name, const char *disk)
+{
+	for (unsigned i = 0; i < conf->guards_count; i++)
+		if (strcmp(conf->guards[i].lock, name) == 0 &&
+		    strcmp(conf->guards[i].url, disk) == 0)
+			return 1;
+	return 0;
+}
+
+static int disks_guard(struct admin *admin, const struct package *package)
+{
+	static struct check check;
+	json_t *answer = NULL;
+	size_t bytes;
+	int rc;
+
+	if (package->type != PACKAGE_FAILOVER)
+		return ADMIN_FAIL(admin, RC_CONFIG, NULL,
+				  "--disk is for a package that runs on one node");
+	if (admin_look(admin) || draft_fetch(admin, &check.draft, NULL))
+		return admin->err.rc;
+	if (check.draft.text[check.draft.bytes - 1] != '\n')
+		draft_add(&check.draft, "\n");
+	bytes = check.draft.bytes;
+	for (unsigned i = 0; i < disks.count; i++)
+		if (!is_guarded(&check.draft.conf, package->name, disks.items[i]))
+			draft_set(&check.draft, "GUARDED_DISK", package->name, disks.items[i]);
+	if (check.draft.bytes == bytes)
+		return 0;
+	if (draft_check(admin, &check.draft) ||
+	    check_submit(admin, &check, cm_given.is_preview, &answer))
+		return admin->err.rc;
+	for (unsigned i = 0; i < disks.count; i++)
+		admin_say(admin, cm_given.is_preview ? "preview" : "change", "%s %s for %s.",
+			  cm_given.is_preview ? "Would guard" : "Guarding", disks.items[i],
+			  package->name);
+	rc = cm_given.is_preview ? 0 : check_await(admin, member_text(answer, "hash")) ?: files_await_packaged(admin);
+	json_decref(answer);
+	return rc;
+}
+
+static int add(struct admin *admin)
+{
+	files.only_new = !replaces;
+	if ((files.paths_count ? files_read(admin) : line_read(admin)) ||
+	    files_await_packaged(admin) || files_check(admin) ||
+	    (disks.count && disks_guard(admin, files.packages[0])))
+		return admin->err.rc;
+	return files_apply(admin);
+}
+
+int package_add_run(struct cli *cli)
+{
+	if (!cli->args_count)
+		return cli_usage(cli, "name the package, or its file");
+	if (cli->args_count == 1 && !user &&
+	    !(groups.count + mounts.count + addresses.count + agents.count + units.count +
+	      nodes.count + settings.count))
+		files.paths[files.paths_count++] = cli->args[0];
+	else if (strstr(cli->args[0], ".conf") || strchr(cli->args[0], '/'))
+		return cli_usage(cli, "name one file, and write all resources into it");
+	return admin_run(cli, add);
+}

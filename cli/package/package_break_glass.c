@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * package_break_glass.c - `holdfast package break-glass`: start a package by hand, when no cluster can be formed.
+ *
+ * Each other node must be halted and say that the package is not there, or be fenced, or be vouched for (S5). The
+ * package's list of nodes is not relied on: this machine's file may be old.
+ */
+#include <errno.h>
+
+#include "cli/cluster/absent.h"
+#include "cli/cluster/draft.h"
+#include "cli/package/by_hand.h"
+#include "failover/package_wire.h"
+#include "host/address.h"
+#include "host/file.h"
+#include "host/trust.h"
+
+enum { KNOCK_MS = 1500 };
+
+const struct option_row package_break_glass_options[] = {
+	{ "yes", 'y', NULL, "take the risk, and cut power, without asking; it vouches for nothing",
+	  .flag = &cli_given.yes },
+	{ .rows = change_options },
+	{ 0 },
+};
+
+static struct cluster_file applied;
+
+static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TEXT_MAX])
+{
+	static struct package package;
+	char file[PACKAGE_NAME_BYTES + 16], path[PATH_MAX];
+
+	snprintf(file, sizeof file, "packages/%s.conf", name);
+	if (file_read(cluster_file_path(path, file), text, PACKAGE_TEXT_MAX) < 0)
+		return ADMIN_FAIL(admin, RC_CONFIG, "this node knows no such package", "%s: %s",
+				  path, strerror(errno));
+	if (trust_check(path, TRUST_FILE, &admin->err) ||
+	    package_read(&package, path, text, strlen(text), &admin->err))
+		return admin->err.rc;
+	for (unsigned i = 0; i < package.dependencies_count; i++)
+		admin_say(admin, "warning", "warning: nothing looks after its dependency on %s",
+			  package.dependencies[i].package);
+	return 0;
+}
+
+/* Without a clusterd of its own, this node can only knock at the others. It makes up the status that fencing needs. */
+static int others_knock(struct admin *admin, nodes_t others)
+{
+	admin->status = json_pack("{s:[]}", "nodes");
+	FOR_EACH_NODE (n, others) {
+		const struct cluster_node *node = &applied.conf.nodes[n];
+
+		json_array_append_new(
+			json_object_get(admin->status, "nodes"),
+			json_pack("{s:i, s:b}", "node", (int)n, "has_power", node->has_power));
+		for (unsigned c = 0; c < applied.conf.heartbeats_count; c++)
+			if (address_listens(node->heartbeats[c].ip, applied.conf.port, KNOCK_MS))
+				return ADMIN_FAIL(admin, RC_STATE,
+						  "start clusterd here, or work on that node",
+						  "%s may run the package: its clusterd is up",
+						  node->name);
+	}
+	return 0;
+}
+
+/* Of a node that answers. */
+static int answer_judge(struct admin *admin, const json_t *status)
+{
+	const char *name = admin->cli->args[0], *node = member_text(status, "name");
+	struct err why = { 0 };
+	json_t *here;
+	int rc = 0;
+
+	if (!member_is(status, "state", "halted"))
+		return ADMIN_FAIL(
+			admin, RC_STATE,
+			member_is_true(status, "quorate") ? "use holdfast package start there"
+							  : "halt it first: cmhaltnode",
+			"%s may run %s: it %s", node, name,
+			member_is_true(status, "quorate") ? "has quorum" : "is not halted");
+	here = package_here(name, node, &why);
+	if (!here)
+		rc = ADMIN_FAIL(admin, RC_STATE, "start its packaged, or switch it off",
+				"%s may run %s: %s", node, name, why.text);
+	else if (!member_is(here, "state", "halted"))
+		rc = ADMIN_FAIL(admin, RC_STATE, "stop it there: holdfast package give-back --stop",
+				"package %s is %s on %s", name, member_text(here, "state"), node);
+	json_decref(here);
+	return rc;
+}
+
+/* Refuse if a node that can be heard may run it. *silent are those that cannot be asked. */
+static int nodes_look(struct admin *admin, nodes_t *silent)
+{
+	int rc = admin_look(admin);
+
+	*silent = admin->nodes & ~node_bit(admin->self);
+	if (rc)
+		return rc == RC_UNREACHABLE ? others_knock(admin, *silent) : rc;
+	if (member_is_true(admin->status, "quorate"))
+		return ADMIN_FAIL(admin, RC_STATE, "use holdfast package start",
+				  "this node has quorum");
+	FOR_EACH_NODE (n, admin->nodes & ~node_bit(admin->self)) {
+		json_t *status = admin_status(admin, n);
+
+		rc = status ? answer_judge(admin, status) : 0;
+		*silent &= status ? ~node_bit(n) : UINT16_MAX;
+		json_decref(status);
+		if (rc)
+			return rc;
+	}
+	return 0;
+}
+
+static int proof_get(struct admin *admin, nodes_t silent)
+{
+	char proof[3 * ADMIN_NAMES_BYTES];
+	nodes_t vouched, silent_now;
+
+	/* A human may take long, so all is looked at again. */
+	if (admin_consent(admin, "Take this risk?") || absent_prove(admin, silent, &vouched) ||
+	    nodes_look(admin, &silent_now))
+		return admin->err.rc;
+	if (silent_now & ~silent)
+		return ADMIN_FAIL(admin, RC_STATE, "try again", "%s has fallen silent meanwhile",
+				  ADMIN_NAMES(admin, silent_now & ~silent));
+	snprintf(proof, sizeof proof, "; fenced: %s; vouched for: %s",
+		 ADMIN_NAMES(admin, silent & ~vouched), ADMIN_NAMES(admin, vouched));
+	by_hand_record(admin, "starts", proof);
+	return 0;
+}
+
+static int glass_break(struct admin *admin)
+{
+	struct keeper_order order = {
+		.wanted = COPY_RUNNING, .proven = PROVEN_ALL, .stop_by = MONO_NEVER, .is_by_hand = 1
+	};
+	const char *name = admin->cli->args[0];
+	struct keeper_report report;
+	char text[PACKAGE_TEXT_MAX];
+	nodes_t silent;
+
+	if (by_hand_begin(admin, &applied) || nodes_look(admin, &silent) ||
+	    text_load(admin, name, text))
+		return admin->err.rc;
+	if (keeper_read(name, &report, NULL) == 0 && report.state != COPY_HALTED)
+		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package give-back",
+				  "package %s is %s on this node", name,
+				  copy_state_word(report.state));
+	admin_say(admin, "warning", "Package %s will run here without lease, watchdog or failover.",
+		  name);
+	admin_say(admin, "warning",
+		  "If other nodes form a cluster without this one, they start it too. Two writers "
+		  "destroy data.");
+	admin_say(admin, "warning",
+		  "Its file is the last that this node has seen. The cluster may have had a newer "
+		  "one.");
+	if (cm_given.is_preview) {
+		admin_say(admin, "preview", "Would start it%s%s.",
+			  silent ? ", after proof that nothing runs on " : "",
+			  silent ? ADMIN_NAMES(admin, silent) : "");
+		return 0;
+	}
+	order.epoch = (uint64_t)member_number(admin->status, "epoch");
+	if (proof_get(admin, silent) || keeper_start(name, text, &order, &admin->err) ||
+	    by_hand_await(admin, COPY_RUNNING))
+		return admin->err.rc;
+	admin_say(
+		admin, "done",
+		"Package %s runs by hand. Once this node has quorum: holdfast package give-back %s",
+		name, name);
+	return 0;
+}
+
+int package_break_glass_run(struct cli *cli)
+{
+	return admin_run(cli, glass_break);
+}

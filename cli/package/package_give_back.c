@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * package_give_back.c - `holdfast package give-back`: hand a package that runs by hand over to the cluster, or stop it.
+ */
+#include "cli/package/by_hand.h"
+#include "host/cluster_file.h"
+
+static int stops;
+
+const struct option_row package_give_back_options[] = {
+	{ "stop", 0, NULL, "stop it instead; also one that is detached. This needs no cluster",
+	  .flag = &stops },
+	{ .rows = change_options },
+	{ 0 },
+};
+
+static int stop(struct admin *admin, const char *name, struct keeper_order *order)
+{
+	int rc;
+
+	if (cm_given.is_preview) {
+		admin_say(admin, "preview", "Would stop package %s on this node.", name);
+		return 0;
+	}
+	by_hand_record(admin, "stops", "");
+	order->wanted = COPY_HALTED;
+	order->is_by_hand = 1;
+	/* Its keeper may have ended. */
+	rc = keeper_tell(name, order, &admin->err) ?: keeper_start(name, NULL, order, &admin->err);
+	if ((rc && rc != RC_BUSY) || by_hand_await(admin, COPY_HALTED))
+		return admin->err.rc;
+	admin_say(admin, "done", "Package %s has stopped on this node.", name);
+	return 0;
+}
+
+static int give_back(struct admin *admin)
+{
+	static struct cluster_file applied;
+	const char *name = admin->cli->args[0];
+	struct keeper_report report;
+	struct keeper_order order;
+
+	if (by_hand_begin(admin, &applied))
+		return admin->err.rc;
+	if (keeper_read(name, &report, NULL) || keeper_order_read(name, &order) ||
+	    report.state == COPY_HALTED ||
+	    !(order.is_by_hand || (stops && order.wanted == COPY_DETACHED)))
+		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list",
+				  "package %s does not run by hand on this node", name);
+	admin_look(admin);
+	if (stops)
+		return stop(admin, name, &order);
+	if (!member_is_true(admin->status, "quorate"))
+		return ADMIN_FAIL(admin, RC_STATE,
+				  "start the cluster with this node, or say --stop",
+				  "this node has no quorum");
+	return change_one(admin, name, "package-adopt",
+			  json_pack("{s:s}", "on", admin->names[admin->self]), GOAL_UP);
+}
+
+int package_give_back_run(struct cli *cli)
+{
+	return admin_run(cli, give_back);
+}

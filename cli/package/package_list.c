@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * package_list.c - `holdfast package list`: which packages there are, and where they run.
+ */
+#include "cli/package/cmd_package.h"
+
+static const char *remark(const json_t *package)
+{
+	if (member_is_true(package, "maintenance"))
+		return "in maintenance";
+	if (member_count(package, "on") && !member_is_true(package, "auto_run"))
+		return "will not fail over: auto_run is disabled";
+	return member_text(package, "why");
+}
+
+static int list(struct admin *admin)
+{
+	static const char *const headings[] = { "PACKAGE", "STATUS", "STATE", "NODE", "REMARK" };
+	json_t *survey, *it;
+	size_t i;
+
+	if (admin_look(admin))
+		return admin->err.rc;
+	survey = packages_named(admin, (const char *const *)admin->cli->args,
+				admin->cli->args_count);
+	if (!survey)
+		return admin->err.rc;
+	output_begin(&admin->out, headings, 5);
+	json_array_foreach (json_object_get(survey, "packages"), i, it) {
+		char on[ADMIN_NAMES_BYTES];
+		const struct output_cell cells[] = {
+			{ member_text(it, "name"), STYLE_PLAIN },
+			{ member_text(it, "status"),
+			  member_is(it, "status", "up") ? STYLE_GOOD : STYLE_WARN },
+			{ member_text(it, "state"), STYLE_PLAIN },
+			{ member_count(it, "on") ? member_list(it, "on", on, sizeof on) : "-",
+			  STYLE_PLAIN },
+			{ remark(it), STYLE_PLAIN },
+		};
+
+		output_row(&admin->out, cells, 5);
+		object_put_text(&admin->out, it, "kind", "package");
+		output_object(&admin->out, json_incref(it));
+	}
+	output_end(&admin->out);
+	if (!member_is_true(survey, "quorate"))
+		cli_warn(admin->cli, "no node with quorum answers, so this may be out of date");
+	json_decref(survey);
+	return 0;
+}
+
+int package_list_run(struct cli *cli)
+{
+	return admin_run(cli, list);
+}

@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * package_plan.c - `holdfast package plan`: what the cluster is about to do, or would do.
+ */
+#include "cli/package/cmd_package.h"
+
+enum { VERBS = 4 };
+
+static const char *names[VERBS][CLUSTER_NODES_MAX];
+static unsigned counts[VERBS];
+
+#define NODES(verb) .list = names[verb], .count = &counts[verb], .most = CLUSTER_NODES_MAX
+
+const struct option_row package_plan_options[] = {
+	{ "lose", 0, "NODE", "if this node died", NODES(0) },
+	{ "halt", 0, "NODE", "if it were halted", NODES(1) },
+	{ "join", 0, "NODE", "if it came back", NODES(2) },
+	{ "pause", 0, "NODE", "if it were paused", NODES(3) },
+	{ .rows = options_output },
+	{ 0 },
+};
+
+static int plan(struct admin *admin)
+{
+	nodes_t nodes[VERBS];
+	json_t *fields, *answer;
+
+	if (admin_look(admin))
+		return admin->err.rc;
+	for (unsigned v = 0; v < VERBS; v++)
+		if (admin_choose(admin, names[v], counts[v], 0, &nodes[v]))
+			return admin->err.rc;
+	answer = packages_survey(admin->status, NULL, &admin->err);
+	fields = json_pack("{s:O*}", "on", json_object_get(answer, "asked"));
+	json_decref(answer);
+	for (unsigned v = 0; v < VERBS; v++)
+		json_object_set_new(fields, package_plan_options[v].name,
+				    admin_array(admin, nodes[v]));
+	answer = packages_pages("package-plan", fields, "steps", &admin->err);
+	if (!answer)
+		return admin->err.rc;
+	steps_tell(admin, answer);
+	json_decref(answer);
+	return 0;
+}
+
+int package_plan_run(struct cli *cli)
+{
+	return admin_run(cli, plan);
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * package_start.c - `holdfast package start`: start packages, forget their failures, and let them fail over.
+ */
+#include "cli/package/cmd_package.h"
+
+const struct option_row package_start_options[] = {
+	{ "node", 'n', "NODE", "there; default: on the best", CHANGE_NODES(CLUSTER_NODES_MAX) },
+	{ .rows = change_options },
+	{ 0 },
+};
+
+static int start_one(struct admin *admin, const char *name)
+{
+	return change_one(admin, name, "package-start",
+			  json_pack("{s:o*, s:b}", "nodes", change_nodes(), "enable", 1), GOAL_UP);
+}
+
+static int start(struct admin *admin)
+{
+	return change_each(admin, start_one);
+}
+
+int package_start_run(struct cli *cli)
+{
+	return change_run(cli, start);
+}

@@ -1,0 +1,207 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * packages.c - asks packaged how things stand; see packages.h.
+ */
+#include "cli/package/packages.h"
+
+#include "cli/common/completion.h"
+#include "cluster/client/clusterd_client_io.h"
+
+enum { ANSWER_MS = 20000, PAGES_MAX = 1000 };
+
+json_t *packages_pages(const char *op, json_t *fields, const char *list, struct err *err)
+{
+	json_t *all = NULL, *next = NULL;
+	unsigned pages = 0;
+	int rc;
+
+	fields = fields ?: json_object();
+	do {
+		json_t *page = NULL;
+
+		rc = rpc_client_ask(&clusterd_daemon, op, json_copy(fields), ANSWER_MS, &page, err);
+		next = json_object_get(page, "next");
+		json_object_set(fields, "from", next);
+		if (all)
+			json_array_extend(json_object_get(all, list), json_object_get(page, list));
+		else
+			all = json_incref(page);
+		json_decref(page);
+		if (++pages == PAGES_MAX)
+			rc = err_set(err, RC_PROTOCOL, NULL, "%s: the answer has no end", op);
+	} while (rc == 0 && next && !json_is_null(next));
+	json_decref(fields);
+	if (rc == 0)
+		return all;
+	json_decref(all);
+	return NULL;
+}
+
+json_t *packages_survey(const json_t *status, const char *name, struct err *err)
+{
+	json_t *own = packages_pages("packages", json_pack("{s:s*}", "name", name), "packages",
+				     err),
+	       *node;
+	size_t i;
+
+	if (member_is_true(own, "quorate") || !member_is_true(status, "packages") ||
+	    (!own && (err->rc == RC_PRIVILEGE ||
+		      (err->rc == RC_CONFIG && member_is_true(status, "quorate")))))
+		return own;
+	json_array_foreach (json_object_get(status, "nodes"), i, node) {
+		const char *asked = member_text(node, "name");
+		struct err ignored;
+		json_t *other;
+
+		if (member_is_true(status, "quorate") && !member_has(status, "members", asked))
+			continue;
+		other = packages_pages("packages",
+				       json_pack("{s:s*, s:s}", "name", name, "on", asked),
+				       "packages", &ignored);
+		if (member_is_true(other, "quorate")) {
+			json_object_set_new(other, "asked", json_string(asked));
+			json_decref(own);
+			return other;
+		}
+		json_decref(other);
+	}
+	return own;
+}
+
+json_t *packages_named(struct admin *admin, const char *const *names, size_t count)
+{
+	json_t *survey = packages_survey(admin->status, count == 1 ? names[0] : NULL, &admin->err),
+	       *chosen;
+
+	if (!survey || !count)
+		return survey;
+	chosen = json_array();
+	for (size_t i = 0; i < count; i++) {
+		if (json_array_append(chosen,
+				      (json_t *)member_named(survey, "packages", names[i])) == 0)
+			continue;
+		ADMIN_FAIL(admin, RC_CONFIG, "see holdfast package list", "there is no package %s",
+			   names[i]);
+		json_decref(chosen);
+		json_decref(survey);
+		return NULL;
+	}
+	json_object_set_new(survey, "packages", chosen);
+	return survey;
+}
+
+json_t *packages_plan(const json_t *survey, const char *verb, json_t *nodes, struct err *err)
+{
+	return packages_pages(
+		"package-plan",
+		json_pack("{s:o, s:O*}", verb, nodes, "on", json_object_get(survey, "asked")),
+		"steps", err);
+}
+
+json_t *packages_on(const struct admin *admin, const json_t *survey, nodes_t nodes)
+{
+	json_t *names = json_array(), *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey, "packages"), i, it) {
+		int is_there = 0;
+
+		FOR_EACH_NODE (n, nodes)
+			is_there |= member_has(it, "on", admin->names[n]);
+		if (is_there)
+			json_array_append(names, json_object_get(it, "name"));
+	}
+	return names;
+}
+
+json_t *package_here(const char *package, const char *node, struct err *err)
+{
+	return packages_pages("package-here", json_pack("{s:s, s:s}", "name", package, "on", node),
+			      "resources", err);
+}
+
+json_t *package_config(struct admin *admin, const char *name)
+{
+	json_t *answer = NULL, *text;
+	int rc = admin_ask(admin, 0, "package-config", json_pack("{s:s}", "name", name), &answer);
+	int is_public = rc == RC_PRIVILEGE;
+
+	if (is_public)
+		rc = admin_ask(admin, 0, "package-public-config", json_pack("{s:s}", "name", name),
+			       &answer);
+	text = rc ? NULL
+		  : json_sprintf("%s%s", member_text(answer, "text"),
+				 is_public ? "# Only root gets parameters and arguments. Do not "
+					     "apply this copy.\n"
+					   : "");
+	json_decref(answer);
+	return text;
+}
+
+int package_has_copy(const json_t *package, const char *node, const char *state)
+{
+	json_t *copy;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		if ((!node || member_is(copy, "name", node)) && member_is(copy, "state", state))
+			return 1;
+	}
+	return 0;
+}
+
+void steps_tell(struct admin *admin, const json_t *answer)
+{
+	json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(answer, "steps"), i, it) {
+		if (member_is(it, "action", "fence"))
+			output_line(&admin->out, STYLE_PLAIN, "Would fence %s: %s.",
+				    member_text(it, "node"), member_text(it, "why"));
+		else
+			output_line(&admin->out, STYLE_PLAIN, "Would %s %s on %s: %s.",
+				    member_text(it, "action"), member_text(it, "package"),
+				    member_text(it, "node"), member_text(it, "why"));
+		if (member_text(it, "waits")[0])
+			output_line(&admin->out, STYLE_FAINT, "  (%s)", member_text(it, "waits"));
+		object_put_text(&admin->out, it, "kind", "step");
+		output_object(&admin->out, json_incref(it));
+	}
+	json_array_foreach (json_object_get(answer, "stranded"), i, it) {
+		output_line(&admin->out, STYLE_WARN, "Package %s would run nowhere.",
+			    json_string_value(it) ?: "");
+		output_object(&admin->out,
+			      json_pack("{s:s, s:O}", "kind", "stranded", "package", it));
+	}
+	if (!member_count(answer, "steps") && !member_count(answer, "stranded"))
+		admin_say(admin, "preview", "No package would start or stop.");
+}
+
+void packages_foretell(struct admin *admin, const char *verb, nodes_t nodes)
+{
+	struct err err = { 0 };
+	json_t *survey = packages_survey(admin->status, NULL, &err), *plan = NULL;
+
+	if (member_count(survey, "packages"))
+		plan = packages_plan(survey, verb, admin_array(admin, nodes), &err);
+	if (plan)
+		steps_tell(admin, plan);
+	else if (err.rc && member_is_true(admin->status, "packages"))
+		admin_say(admin, "warning", "What the packages would do is not known: %s.",
+			  err.text);
+	json_decref(plan);
+	json_decref(survey);
+}
+
+void packages_complete(const struct cli *cli)
+{
+	struct err err;
+	json_t *survey = packages_survey(NULL, NULL, &err), *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey, "packages"), i, it) {
+		completion_offer(cli, member_text(it, "name"), member_text(it, "state"));
+	}
+	json_decref(survey);
+}

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * packages.h - asks packaged how things stand (docs/packaged-protocol.md).
+ *
+ * Callers: every command that shows packages. Objects that are handed in are taken, those handed out are the caller's.
+ */
+#ifndef HOLDFAST_CLI_PACKAGE_PACKAGES_H
+#define HOLDFAST_CLI_PACKAGE_PACKAGES_H
+
+#include "cli/cluster/admin.h"
+#include "cli/common/members.h"
+
+/* The first page of an answer, with the array `list` of all pages; NULL with *err. `fields` may be NULL. */
+json_t *packages_pages(const char *op, json_t *fields, const char *list, struct err *err);
+
+/* The answer to "packages": of this node, or else of a member that has quorum, whose name then is `asked`. `status` is
+ * clusterd's; `name` NULL: all. NULL with *err. */
+json_t *packages_survey(const json_t *status, const char *name, struct err *err);
+
+/* The same after admin_look(), for the packages of these names, or all. */
+json_t *packages_named(struct admin *admin, const char *const *names, size_t count);
+
+/* The plan, if these nodes were to "lose", "halt", "join" or "pause". `survey` tells whom to ask. */
+json_t *packages_plan(const json_t *survey, const char *verb, json_t *nodes, struct err *err);
+
+/* The names of those in a survey that have a copy on one of the nodes. */
+json_t *packages_on(const struct admin *admin, const json_t *survey, nodes_t nodes);
+
+/* The answer to "package-here" of a node; NULL if it gives none. */
+json_t *package_here(const char *package, const char *node, struct err *err);
+
+/* The file of a package: without secrets, and with a comment that says so, for all but root. NULL with admin->err. */
+json_t *package_config(struct admin *admin, const char *name);
+
+/* Of one of "packages": has it, on this node or with NULL on any, a copy in this state? */
+int package_has_copy(const json_t *package, const char *node, const char *state);
+
+/* The `steps` of an answer, and its `stranded`. */
+void steps_tell(struct admin *admin, const json_t *answer);
+
+/* For the preview of a command about nodes. It says nothing in a cluster without packages. */
+void packages_foretell(struct admin *admin, const char *verb, nodes_t nodes);
+
+void packages_complete(const struct cli *cli);
+
+#endif

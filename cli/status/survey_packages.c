@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * survey_packages.c - the packages, and what the loss of a node would do to them; see survey.h.
+ */
+#include "cli/package/packages.h"
+#include "cli/status/survey.h"
+
+enum { TEXT_BYTES = 1024, NAMED_MAX = 4 };
+
+static void copy_look(struct survey *survey, const json_t *package, const json_t *copy)
+{
+	const char *node = member_text(copy, "name");
+	char next[160];
+
+	snprintf(next, sizeof next, "holdfast package log NAMES; then: cmmodpkg -e -n %s NAMES",
+		 node);
+	if (member_is(copy, "state", "blocked"))
+		survey_find(survey, SURVEY_DEGRADED, "it cannot start elsewhere",
+			    "holdfast package log NAMES; free what it holds, or reboot that node",
+			    "it could not be stopped on %s", node);
+	else if (member_is(copy, "state", "detached"))
+		survey_find(survey, SURVEY_DEGRADED, "it does not fail over",
+			    "on that node: holdfast package attach, or give-back NAMES",
+			    "it runs on %s without the cluster", node);
+	else if (member_count(package, "on") && !member_is_true(copy, "switching") &&
+		 member_number(copy, "failures"))
+		survey_find(survey, SURVEY_DEGRADED, "it does not return there", next,
+			    "it has failed on %s (%s)", node, member_text(copy, "failure"));
+}
+
+static void package_look(struct survey *survey, const json_t *it)
+{
+	const int runs = member_count(it, "on") > 0;
+	char on[ADMIN_NAMES_BYTES];
+	const json_t *copy;
+	size_t i;
+
+	survey_part(survey, "package", member_text(it, "name"), member_text(it, "state"), "%s%s",
+		    runs ? "on " : "",
+		    runs ? member_list(it, "on", on, sizeof on) : member_text(it, "why"));
+	json_array_foreach (json_object_get(it, "nodes"), i, copy) {
+		copy_look(survey, it, copy);
+	}
+	if (member_is_true(it, "maintenance"))
+		survey_find(survey, SURVEY_ADVICE, "nothing restarts or moves it",
+			    "holdfast package maintain --off NAMES", "it is in maintenance");
+	else if (member_is(it, "state", "failed") || member_is(it, "state", "failing"))
+		survey_find(survey, SURVEY_DEGRADED, "its service is down",
+			    "holdfast package log NAMES; then: holdfast package start NAMES",
+			    "it has failed");
+	else if (!runs && (member_is_true(it, "auto_run") || member_is(it, "state", "lost")) &&
+		 member_is_true(survey->packages, "quorate"))
+		survey_find(survey, SURVEY_DEGRADED, "its service is down",
+			    "holdfast package why NAMES; holdfast package plan", "it runs nowhere");
+	else if (member_is(it, "status", "up") && !member_is_true(it, "auto_run"))
+		survey_find(survey, SURVEY_DEGRADED, "it does not fail over", "cmmodpkg -e NAMES",
+			    "its auto_run is disabled");
+}
+
+static void absence_tell(struct survey *survey, const char *node, const char *why)
+{
+	survey_part(survey, "packaged", node, "absent", "%s", why);
+	survey_find(survey, SURVEY_DEGRADED, "no package starts or stops there",
+		    "on NAMES: systemctl start packaged", "packaged does not answer");
+}
+
+void survey_packages(struct survey *survey)
+{
+	struct err err = { 0 };
+	const json_t *it;
+	size_t i;
+
+	if (!member_is_true(survey->cluster, "packages"))
+		return;
+	survey->packages = packages_survey(survey->cluster, NULL, &err);
+	json_array_foreach (survey->packages ? json_object_get(survey->packages, "absent")
+					     : json_object_get(survey->cluster, "members"),
+			    i, it) {
+		absence_tell(survey, json_string_value(it) ?: "", survey->packages ? "" : err.text);
+	}
+	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {
+		package_look(survey, it);
+	}
+}
+
+static void fate_tell(const json_t *fates, const char *key, const char *fate, const char *node,
+		      char text[TEXT_BYTES])
+{
+	char names[TEXT_BYTES];
+
+	if (member_count(fates, key) > NAMED_MAX)
+		survey_clause(text, TEXT_BYTES, "; ", "%zu packages would %s%s",
+			      member_count(fates, key), fate, node);
+	else if (member_count(fates, key))
+		survey_clause(text, TEXT_BYTES, "; ", "%s would %s%s",
+			      member_list(fates, key, names, sizeof names), fate, node);
+}
+
+void survey_packages_lose(struct survey *survey, const char *node)
+{
+	json_t *row = json_array_get(survey->parts, json_array_size(survey->parts) - 1), *plan,
+	       *starts, *it;
+	char text[TEXT_BYTES] = "", stranded[TEXT_BYTES] = "";
+	const char *target;
+	struct err err;
+	size_t i;
+
+	if (!member_count(survey->packages, "packages"))
+		return;
+	plan = packages_plan(survey->packages, "lose", json_pack("[s]", node), &err);
+	if (!plan) {
+		survey_find(survey, SURVEY_DEGRADED, "it is not known what its packages would do",
+			    "holdfast package plan --lose NAMES", "%s", err.text);
+		return;
+	}
+	starts = member_made(row, "starts", json_object);
+	json_array_foreach (json_object_get(plan, "steps"), i, it) {
+		if (member_is(it, "action", "start") || member_is(it, "action", "promote"))
+			member_add(starts, member_text(it, "node"), member_text(it, "package"));
+	}
+	json_object_foreach (starts, target, it) {
+		fate_tell(starts, target, "go to ", target, text);
+	}
+	fate_tell(plan, "stranded", "run nowhere", "", text);
+	survey_clause(text, sizeof text, "; ", "%s", member_text(row, "detail"));
+	object_put_text(survey->out, row, "detail", text);
+	json_object_set(row, "stranded", json_object_get(plan, "stranded"));
+	/* A package that has one node, or is not to move, is no surprise. */
+	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {
+		if (member_has(plan, "stranded", member_text(it, "name")) &&
+		    member_count(it, "nodes") > 1 && member_is_true(it, "auto_run") &&
+		    !member_is_true(it, "maintenance"))
+			member_add(plan, "surprises", member_text(it, "name"));
+	}
+	fate_tell(plan, "surprises", "run nowhere", "", stranded);
+	if (stranded[0])
+		survey_find(survey, SURVEY_DEGRADED, "no other node could take over",
+			    "holdfast package why PACKAGE", "%s", stranded);
+	json_decref(plan);
+}

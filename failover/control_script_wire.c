@@ -1,0 +1,327 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * control_script_wire.c - reads the assignments at the head of a shell script; see control_script_wire.h.
+ */
+#include "failover/control_script_wire.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/conf.h"
+#include "failover/package_names_wire.h"
+
+#define NAME_CHARS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_"
+
+enum { VARIABLES_MAX = 1024, NAME_BYTES = 64, INDEX_MAX = 256 };
+
+/* The arrays that begin a resource, those that belong to one, and those for which Holdfast has no resource. */
+static const char leading
+	[] = "VG LV IP SERVICE_NAME",
+ following[] =
+	 "FS FS_TYPE FS_MOUNT_OPT FS_UMOUNT_OPT FS_FSCK_OPT SUBNET SERVICE_CMD SERVICE_RESTART",
+ foreign[] = "MD CVM_DG VXVM_DG DEFERRED_RESOURCE_NAME DTC_NAME XFS";
+
+struct variable {
+	char name[NAME_BYTES]; /* with its index: "VG[0]" */
+	const char *value;     /* NULL: only a shell knows */
+	const char *at;
+};
+
+struct script {
+	const char *at;
+	unsigned depth; /* in if, case and loops */
+	int has_commands, is_full, is_unknown;
+	struct variable variables[VARIABLES_MAX];
+	size_t count, used, written;
+	char values[4 * PACKAGE_TEXT_MAX];
+	char *text;
+};
+
+static int is_among(const char *words, const char *word, size_t length)
+{
+	for (; *words; words += strcspn(words, " "), words += *words == ' ')
+		if (strcspn(words, " ") == length && strncmp(words, word, length) == 0)
+			return 1;
+	return 0;
+}
+
+static const char *value_of(const struct script *s, const char *name, size_t length)
+{
+	for (size_t i = s->count; i-- > 0;)
+		if (strlen(s->variables[i].name) == length &&
+		    strncmp(s->variables[i].name, name, length) == 0)
+			return s->variables[i].value;
+	return NULL;
+}
+
+/* ---- reading ---- */
+
+static void put(struct script *s, const char *bytes, size_t count)
+{
+	s->is_full |= s->used + count > sizeof s->values;
+	if (s->is_full)
+		return;
+	memcpy(s->values + s->used, bytes, count);
+	s->used += count;
+}
+
+/* Behind a `$`. */
+static void variable_expand(struct script *s)
+{
+	int is_braced = *s->at == '{';
+	const char *name = s->at + is_braced;
+	size_t length = is_braced ? strcspn(name, "}\n") : strspn(name, NAME_CHARS);
+	const char *value = value_of(s, name, length);
+
+	s->at = name + length + (is_braced && name[length] == '}');
+	s->is_unknown |= !value;
+	if (value)
+		put(s, value, strlen(value));
+}
+
+/* One word, as a shell would take it. NULL: only a shell knows. */
+static const char *word_read(struct script *s)
+{
+	const char *word = s->values + s->used;
+	char quote = 0;
+
+	s->is_unknown = 0;
+	while (*s->at && (quote || !strchr(" \t\r\n;", *s->at))) {
+		char c = *s->at++;
+
+		if (quote ? c == quote : c == '"' || c == '\'') {
+			quote = (char)(quote ? 0 : c);
+		} else if (quote == '\'') {
+			put(s, &c, 1);
+		} else if (c == '\\' && *s->at && (!quote || strchr("$`\"\\\n", *s->at))) {
+			put(s, s->at, *s->at != '\n');
+			s->at++;
+		} else if (c == '$') {
+			variable_expand(s);
+		} else {
+			s->is_unknown |= c == '`' || (!quote && strchr("()&|<>", c));
+			put(s, &c, 1);
+		}
+	}
+	put(s, "", 1);
+	return s->is_unknown || s->is_full || quote ? NULL : word;
+}
+
+/* Returns 0 if none stands here. */
+static int assignment_read(struct script *s, int is_sure)
+{
+	struct variable it = { .at = s->at };
+	size_t length = strspn(s->at, NAME_CHARS);
+
+	if (length && s->at[length] == '[')
+		length += strcspn(s->at + length, "= \t\n");
+	if (!length || s->at[length] != '=')
+		return 0;
+	snprintf(it.name, sizeof it.name, "%.*s%s", (int)length, s->at,
+		 s->at[length + 1] == '(' ? "[@]" : "");
+	s->at += length + 1;
+	it.value = word_read(s);
+	if (!is_sure)
+		it.value = NULL;
+	s->is_full |= s->count == VARIABLES_MAX;
+	if (!s->is_full)
+		s->variables[s->count++] = it;
+	return 1;
+}
+
+/* Up to the next `;` or newline. Returns 0 at a function. */
+static int command_read(struct script *s)
+{
+	int is_first = 1;
+
+	for (; *s->at && !strchr(";\n#", *s->at); s->at += strspn(s->at, " \t\r")) {
+		size_t length = strspn(s->at, NAME_CHARS), used = s->used;
+		const char *word = s->at;
+
+		if (assignment_read(s, is_first && !s->depth))
+			continue;
+		if (is_first && (is_among("function", word, length) ||
+				 strncmp(word + length + strspn(word + length, " "), "()", 2) == 0))
+			return 0;
+		s->depth += is_first && is_among("if case for while until", word, length);
+		s->depth -= is_first && s->depth && is_among("fi esac done", word, length);
+		is_first &= is_among("export typeset readonly then else do", word, length);
+		s->has_commands |= !is_first;
+		word_read(s);
+		s->used = used;
+	}
+	if (*s->at == '#')
+		s->at += strcspn(s->at, "\n");
+	return 1;
+}
+
+/* Is it an item of one of these arrays, and not left empty? */
+static int is_item(const struct variable *it, const char *arrays)
+{
+	return strchr(it->name, '[') && is_among(arrays, it->name, strcspn(it->name, "[")) &&
+	       (!it->value || it->value[0]);
+}
+
+static int item_check(const struct variable *it, const char *path, const char *script,
+		      struct err *err)
+{
+	const char *index = it->name + strcspn(it->name, "["), *value = it->value;
+	char plain[NAME_BYTES];
+	unsigned line = 1;
+
+	if (!is_item(it, leading) && !is_item(it, following) && !is_item(it, foreign))
+		return 0;
+	for (const char *c = script; c < it->at; c++)
+		line += *c == '\n';
+	snprintf(plain, sizeof plain, "[%lu]", strtoul(index + 1, NULL, 10) % INDEX_MAX);
+	if (is_item(it, foreign))
+		return err_set(err, RC_CONFIG, "start it with an external_pre_script or an agent",
+			       "%s:%u: %s: Holdfast does not have this", path, line, it->name);
+	if (!value || strcmp(plain, index) != 0 || conf_quote(value, NULL, 0) < 0)
+		return err_set(err, RC_CONFIG, "write index and value out, outside any if or loop",
+			       "%s:%u: %s: cannot be known without running the script", path, line,
+			       it->name);
+	if (is_item(it, "SERVICE_RESTART") && strcmp(value, "-R") != 0 &&
+	    strncmp(value, "-r", 2) != 0)
+		return err_set(err, RC_CONFIG, "write \"-r COUNT\" or \"-R\"",
+			       "%s:%u: %s: not a number of restarts", path, line, it->name);
+	return 0;
+}
+
+/* ---- writing ---- */
+
+static const char *item(const struct script *s, const char *array, unsigned index)
+{
+	char name[NAME_BYTES];
+	const char *value = value_of(s, name,
+				     (size_t)snprintf(name, sizeof name, "%s[%u]", array, index));
+
+	return value && *value ? value : NULL;
+}
+
+static void line_add(struct script *s, const struct package_line *line)
+{
+	if (s->written < PACKAGE_TEXT_MAX)
+		s->written += package_line_write(line, s->text + s->written,
+						 PACKAGE_TEXT_MAX - s->written);
+}
+
+static void add(struct script *s, const char *name, const char *value)
+{
+	const struct package_row row = { .name = name };
+
+	if (value)
+		line_add(s, &(struct package_line){ &row, "", value });
+}
+
+static void service_add(struct script *s, unsigned i)
+{
+	const char *restart = item(s, "SERVICE_RESTART", i);
+
+	add(s, "service_cmd", item(s, "SERVICE_CMD", i));
+	if (restart)
+		add(s, "service_restart",
+		    restart[1] == 'R' ? "unlimited" : restart + 2 + strspn(restart + 2, " "));
+}
+
+static int is_service(const struct package_line *line, const char *name)
+{
+	return name && line->row->part == RESOURCE_SERVICE && line->row->begins &&
+	       strcmp(line->value, name) == 0;
+}
+
+/* The script gives the order of its services. The package's file adds its lines to each. */
+static void services_add(struct script *s, const struct package *package)
+{
+	for (unsigned i = 0; i < INDEX_MAX; i++) {
+		const char *name = item(s, "SERVICE_NAME", i);
+		struct package_line line;
+		int is_within = 0;
+
+		if (!name)
+			continue;
+		add(s, "service_name", name);
+		service_add(s, i);
+		for (size_t at = 0; package_line_next(package, &at, &line);) {
+			if (line.row->part == RESOURCE_SERVICE && line.row->begins)
+				is_within = is_service(&line, name);
+			else if (line.row->part == RESOURCE_SERVICE && is_within)
+				line_add(s, &line);
+		}
+	}
+}
+
+/* All lines of the file but those that services_add() takes. */
+static void package_add(struct script *s, const struct package *package, const char *path)
+{
+	struct package_line line;
+	int is_taken = 0;
+
+	for (size_t at = 0; package_line_next(package, &at, &line);) {
+		int is_own = strcmp(line.value, path) == 0;
+
+		if (line.row->part == RESOURCE_SERVICE && line.row->begins) {
+			is_taken = 0;
+			for (unsigned i = 0; i < INDEX_MAX; i++)
+				is_taken |= is_service(&line, item(s, "SERVICE_NAME", i));
+		}
+		if (line.row->form == FORM_RUN_SCRIPT && is_own)
+			add(s, "customer_script", s->has_commands ? path : NULL);
+		else if (line.row->part == RESOURCE_SERVICE
+				 ? !is_taken
+				 : line.row->form != FORM_HALT_SCRIPT || !is_own)
+			line_add(s, &line);
+	}
+}
+
+static void resources_add(struct script *s)
+{
+	static const char *const groups[][7][2] = {
+		{ { "VG", "vg" } },
+		{ { "LV", "fs_name" },
+		  { "FS", "fs_directory" },
+		  { "FS_TYPE", "fs_type" },
+		  { "FS_MOUNT_OPT", "fs_mount_opt" },
+		  { "FS_UMOUNT_OPT", "fs_umount_opt" },
+		  { "FS_FSCK_OPT", "fs_fsck_opt" } },
+		{ { "SUBNET", "ip_subnet" }, { "IP", "ip_address" } },
+	};
+	static const char *const needed[] = { "VG", "FS", "IP" }; /* an LV without FS is used raw */
+	static const char mounts[] = "FS_MOUNT_RETRY_COUNT", umounts[] = "FS_UMOUNT_COUNT";
+
+	add(s, "fs_mount_retry_count", value_of(s, mounts, strlen(mounts)));
+	add(s, "fs_umount_retry_count", value_of(s, umounts, strlen(umounts)));
+	for (size_t g = 0; g < sizeof groups / sizeof *groups; g++)
+		for (unsigned i = 0; i < INDEX_MAX; i++)
+			for (size_t k = 0; groups[g][k][0] && item(s, needed[g], i); k++)
+				add(s, groups[g][k][1], item(s, groups[g][k][0], i));
+}
+
+int control_script_merge(const struct package *package, const char *path, const char *script,
+			 char text[PACKAGE_TEXT_MAX], struct err *err)
+{
+	struct script s = { .at = script, .text = text };
+	int has_arrays = 0;
+
+	text[0] = '\0';
+	do
+		s.at += strspn(s.at, " \t\r\n;");
+	while (*s.at && command_read(&s));
+	s.has_commands |= *s.at != '\0';
+	for (size_t i = 0; i < s.count; i++)
+		has_arrays |= is_item(&s.variables[i], leading);
+	/* With commands, but not from Serviceguard's template: it uses its arrays itself. */
+	if (!has_arrays || (s.has_commands && !strstr(s.at, "customer_defined_")))
+		return 0;
+	for (size_t i = 0; i < s.count; i++)
+		if (item_check(&s.variables[i], path, script, err))
+			return RC_CONFIG;
+	package_add(&s, package, path);
+	resources_add(&s);
+	services_add(&s, package);
+	if (s.is_full || s.written >= PACKAGE_TEXT_MAX)
+		return err_set(err, RC_CONFIG, "divide the package", "%s: has too many settings",
+			       path);
+	return 1;
+}

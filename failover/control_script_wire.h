@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * control_script_wire.h - turns the arrays of a legacy control script into lines of a package file.
+ *
+ * Callers: the commands that check and apply packages. The script is read up to its first function, and never run.
+ * A value may use variables that were plainly set before it. What only a shell could know is refused.
+ *
+ * Pure: no I/O, no clock, no allocation.
+ */
+#ifndef HOLDFAST_CONTROL_SCRIPT_WIRE_H
+#define HOLDFAST_CONTROL_SCRIPT_WIRE_H
+
+#include "failover/package_wire.h"
+
+/* Write the package, with the arrays of `script` in the place of its run_script `path`. Returns 1; 0 if this is no such
+ * script, and is simply to be run; or RC_CONFIG. */
+int control_script_merge(const struct package *package, const char *path, const char *script,
+			 char text[PACKAGE_TEXT_MAX], struct err *err);
+
+#endif

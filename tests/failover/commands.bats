@@ -1,0 +1,270 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# commands.bats - `holdfast package` and the cm commands for packages, on one cluster of two machines in namespaces.
+# Each test brings its own packages, and leaves both nodes running.
+
+bats_require_minimum_version 1.5.0
+
+load ../cluster/nodes
+
+setup_file() {
+	export BATS_NO_PARALLELIZE_WITHIN_FILE=true FILE_PID=$$
+}
+
+# Nothing is to fail by itself here.
+setup() {
+	nodes_setup
+	export NODES=$BATS_FILE_TMPDIR/nodes
+	[ ! -e "$NODES" ] || return 0
+	nodes up 2 --packages --guard --bmc --owner "$FILE_PID" --watchdog 60 --set 'MEMBER_TIMEOUT 6s' --set 'STOP_TIMEOUT 120s'
+	# As with Serviceguard, a package may be applied before the cluster has ever run.
+	eventually nodes is a true
+	eventually nodes is b true
+	printf '%s\n' 'package_name web' 'ip_address 10.13.1.100' 'service_name web' \
+		"service_cmd \"echo \$RANDOM >>$NODES/starts; exec sleep 3600\"" >web.conf
+	on a cmapplyconf -f -P "$PWD/web.conf" --timeout 90
+	[ ! -e "$NODES/starts" ]
+	on a cmruncl --timeout 90
+	eventually is web '.state == "running"'
+	package move web a
+}
+
+teardown() { [ ! -e "${NODES:-}/log" ] || tail -n 40 "$NODES/log"; }
+
+teardown_file() { NODES=$BATS_FILE_TMPDIR/nodes nodes down; }
+
+package() { on a holdfast package "$@"; }
+
+# is PACKAGE FILTER
+is() { package list --json "$1" | jq -se ".[0] | $2" >/dev/null; }
+
+runs() { is "$1" ".state == \"running\" and .on == [\"$2\"]"; }
+
+# says STATUS PATTERN COMMAND...
+says() {
+	run "${@:3}"
+	echo "$output"
+	[ "$status" -eq "$1" ] && grep -qE -- "$2" <<<"$output"
+}
+
+drop() { package stop "$@" && package remove --yes "$@"; }
+
+starts() { wc -l <"$NODES/starts"; }
+
+has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
+
+@test "one line adds a package; it is previewed, moved, explained and removed" {
+	local add=(add one --address 10.13.2.77/24 --set service_restart=2)
+	# shellcheck disable=SC2016
+	local command=(-- sh -c 'echo "<$1>"; exec sleep 3600' - "it's \$HOME")
+	says 0 'Would start one on a' package "${add[@]}" --preview "${command[@]}"
+	says 2 'one' package list one
+	says 0 'one is running on a' package "${add[@]}" "${command[@]}"
+	has_address a 10.13.2.77
+	eventually says 0 "^a: .*<it's .HOME>" package log one
+	says 2 'exists already' package "${add[@]}" "${command[@]}"
+	says 2 'is in package one too' package add two --address 10.13.2.77
+	says 0 'up +service one .0 of 2 restarts' package show one
+	says 0 'Would start one on b' package plan --lose a
+	says 0 'Would stop one on a' package move one --preview
+	runs one a
+	package move one --json | jq -se 'last | .ok and .on == ["b"]'
+	has_address b 10.13.2.77
+	says 0 '^b +yes' package why one
+	says 0 'holdfast_package_node_state.package="one",node="b",state="running". 1' on a holdfast cluster metrics
+	package show one --file >one.conf
+	says 0 'unchanged' package add --replace "$PWD/one.conf"
+	says 1 'stop it first' package remove --yes one
+	drop one
+}
+
+@test "every node validates; a start that fails is the exit status, and DEGRADED" {
+	cat >script <<-'SCRIPT'
+		#!/bin/sh
+		! test -e "/etc/holdfast/no-$1"
+	SCRIPT
+	chmod 755 script
+	touch "$NODES/b/etc/no-validate" "$NODES/a/etc/no-start"
+	says 2 'package bad on b: ' package add bad --set "external_script=$PWD/script"
+	rm "$NODES/b/etc/no-validate"
+	says 1 'bad has failed .on a: .*script' package add bad --set "external_script=$PWD/script"
+	says 1 'bad has failed' package start bad
+	says 1 'package bad: it has failed' on b holdfast status
+	[[ $output == *"web would go to b"* ]]
+	mv "$NODES/a/etc/no-start" "$NODES/a/etc/no-stop"
+	package start bad
+	says 1 'bad has failed' on a cmhaltpkg bad
+	package remove --yes bad
+}
+
+@test "a member without packaged is DEGRADED, seen from either node" {
+	nodes kill b packaged
+	eventually says 1 'packaged +b +absent' on a holdfast status
+	says 1 'packaged +b +absent' on b holdfast status
+	nodes start b packaged
+	eventually says 0 'holdfast_packaged_absent 0' on b holdfast cluster metrics
+}
+
+@test "a legacy package is moved by hand, as with Serviceguard" {
+	cat >control.sh <<-SCRIPT
+		#!/bin/bash
+		IP[0]=10.13.1.78; SUBNET[0]="10.13.1.0"
+		SERVICE_NAME[0]=nap
+		SERVICE_CMD[0]="/bin/sleep 3600"
+		SERVICE_RESTART[0]="-r 2"
+		function customer_defined_run_cmds
+		{
+			echo run >>$PWD/calls
+			test_return 51
+		}
+		function customer_defined_halt_cmds
+		{
+			echo halt >>$PWD/calls
+		}
+		# END OF CUSTOMER DEFINED FUNCTIONS
+		echo rest >>$PWD/calls
+	SCRIPT
+	chmod 755 control.sh
+	printf '%s\n' 'PACKAGE_NAME old' 'NODE_NAME a' 'NODE_NAME b' {RUN,HALT}"_SCRIPT $PWD/control.sh" \
+		'SERVICE_NAME nap' 'SERVICE_HALT_TIMEOUT 300' 'SUBNET 10.13.1.0' 'LOCAL_LAN_FAILOVER_ALLOWED YES' >old.conf
+	says 0 'old.conf:9: note: local_lan_failover_allowed has no effect' on a cmcheckconf -P "$PWD/old.conf"
+	on a cmapplyconf -f -P "$PWD/old.conf"
+	on a cmmovepkg -n a old
+	: >calls
+	says 0 'Would stop old on a' on a cmhaltpkg -t old
+	says 1 'already running on a' on b cmrunpkg old
+	on b cmhaltpkg old
+	says 1 'not running' on b cmhaltpkg old
+	says 0 '^    old +down +halted +disabled +unowned' on a cmviewcl
+	says 0 'Would start old on a' on a cmmodpkg -e -t old
+	says 0 'cmmodpkg -e old' on b cmrunpkg old
+	on a cmmodpkg -e old
+	on a cmmodpkg -d -n a old
+	says 1 'nowhere to go' on a cmmovepkg old
+	[ "$(xargs <calls)" = "halt run" ]
+	has_address b 10.13.1.78
+	on a cmmodpkg -R -s nap old
+	on a cmviewcl -v -p old | diff - <(
+		cat <<-'TABLE'
+
+			    PACKAGE      STATUS       STATE        AUTO_RUN     NODE
+			    old          up           running      enabled      b
+
+			      Policy_Parameters:
+			      POLICY_NAME     CONFIGURED_VALUE
+			      Failover        configured_node
+			      Failback        manual
+
+			      Script_Parameters:
+			      ITEM       STATUS   MAX_RESTARTS  RESTARTS   NAME
+			      Service    up                  2         0   nap
+			      Subnet     up                  0         0   10.13.1.0
+
+			      Node_Switching_Parameters:
+			      NODE_TYPE    STATUS       SWITCHING    NAME
+			      Primary      up           disabled     a
+			      Alternate    up           enabled      b            (current)
+		TABLE
+	)
+	says 0 '^package:old.node:b.service:nap.status=up$' on a cmviewcl -v -f line
+	on a cmmodpkg -m on old
+	says 0 '^state=maintenance$' on a cmviewcl -f line -p old
+	package maintain --off old
+	says 0 '^service_halt_timeout 300$' on a cmgetconf -p old
+	on a cmhaltpkg old
+	on a cmdeleteconf -t -p old
+	on a cmdeleteconf -f -p old
+}
+
+@test "packages that depend on each other are named in any order, and a value moves them" {
+	printf '%s\n' 'package_name top' 'dependency_name d' 'dependency_condition low = UP' >top
+	printf '%s\n' 'package_name low' 'generic_resource_name room' 'generic_resource_up_criteria >= 10' >low
+	printf '%s\n' "$PWD"/{top,low} >list
+	says 1 'low, which would not exist' on a cmcheckconf -P "$PWD/top"
+	on a cmapplyconf -f -p "$PWD/list"
+	says 0 '^ +d +a +yes' on a cmviewcl -v -p top
+	says 0 'Would start low on b' on a cmsetresource -t -r room 5
+	says 0 '^unknown$' on a cmgetresource -r room
+	on a cmsetresource -r room 5
+	eventually runs top b
+	says 0 '^5$' on b cmgetresource -r room -n a
+	says 1 'needed by top' on a cmhaltpkg low
+	on a cmhaltpkg low top
+	on b cmrunpkg top low
+	drop low top
+}
+
+@test "--disk changes the cluster file, and what runs goes on" {
+	local before
+	before=$(starts)
+	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin cluster.conf
+	on a cmapplyconf -f -C "$PWD/cluster.conf"
+	package add store --disk "$(nodes url data)" --timeout 90 -- sleep 3600
+	is store '.guarded and .status == "up"'
+	says 0 '^GUARDED_DISK +store iscsi' on b cmgetconf
+	[ "$(starts)" -eq "$before" ]
+	drop store
+}
+
+@test "a node with packages halts only with -f, or with -d, which leaves them running" {
+	local before
+	says 1 'a still runs package web' on a cmhaltnode
+	says 1 'a still runs package web' on b cmhaltcl
+	says 0 'Would start web on b' on a cmhaltnode -f -t
+	says 0 'web would stay on a' on a cmhaltnode -d -t
+	before=$(starts)
+	package detach
+	says 1 'runs on a without the cluster' on b holdfast status
+	says 1 'a is not off' on b holdfast package forget web a <<<a
+	says 0 'web is running on a' package attach --timeout 90
+	[ "$(starts)" -eq "$before" ]
+	says 0 'web is running on b' on a cmhaltnode -f
+	runs web b
+	on a cmrunnode
+	eventually package move web a
+}
+
+@test "break-glass is refused while a package may run elsewhere" {
+	says 1 'this node has quorum' on b holdfast package break-glass -y web
+	on b cmhaltnode
+	says 1 'a may run web: it has quorum' on b holdfast package break-glass -y web
+	on a cmhaltcl -d
+	says 1 'web is detached on a' on b holdfast package break-glass -y web
+	nodes stop b
+	says 1 'a may run the package' on b holdfast package break-glass -y web
+	nodes start b
+	package give-back --stop web
+	run ! has_address a 10.13.1.100
+	await b true
+	on a cmruncl
+	eventually package move web a
+}
+
+@test "break-glass needs a proof and no daemon, is recorded, and is given back without a restart" {
+	local before
+	on a cmhaltcl -f
+	nodes stop a
+	nodes stop b
+	says 1 'say --yes' package break-glass web
+	local unfenced=(on a env "HOLDFAST_CONF=$PWD/no-devices" holdfast package break-glass -y web)
+	says 1 'no proof that b is off' "${unfenced[@]}" <<<yes
+	run ! has_address a 10.13.1.100
+	"${unfenced[@]}" <<<b
+	package give-back --stop web
+	before=$(starts)
+	package break-glass -y web </dev/null
+	is_off b
+	has_address a 10.13.1.100
+	says 1 'no quorum' package give-back web
+	nodes start a
+	await a true
+	nodes ask a run
+	nodes power on b
+	members a b
+	eventually is web '.state == "detached"'
+	package give-back web
+	runs web a
+	[ "$(starts)" -eq $((before + 1)) ]
+	says 0 'starts package web by hand on a; fenced: nobody; vouched for: b' on b holdfast explain
+}
