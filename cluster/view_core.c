@@ -116,6 +116,20 @@ static int lease_is_granted(const struct view_core *core, mono_t since)
 	return view_is_quorum(view, undecided, 0);
 }
 
+/* A full disk anywhere can hold up the view that names an heir. That must not end its services. */
+static int heir_may_renew(struct view_core *core, mono_t now)
+{
+	const struct view_config *config = &core->config;
+	const uint32_t named = core->view.incarnations[config->self];
+	const struct report *report = own(core);
+
+	return report->state == NODE_JOINING && config->member_since &&
+	       core->view.epoch >= config->member_since && report_answers_for(report, named) &&
+	       report->store.stopped != named &&
+	       memcmp(&report->bounds, &config->named_bounds, sizeof report->bounds) == 0 &&
+	       view_core_reached(core, now, core->named_by);
+}
+
 static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
 {
 	const struct view_config *config = &core->config;
@@ -331,6 +345,7 @@ void view_core_init(struct view_core *core, mono_t now, const struct view_config
 	assert(config->stop_ms <= RECORD_TIMEOUT_MAX_MS);
 	*core = (struct view_core){ .config = *config,
 				    .patient_until = mono_add_ms(now, config->member_ms),
+				    .named_by = mono_add_ms(now, timing_beat_ms(config->member_ms)),
 				    .lease_until = now,
 				    .deadline = now };
 	*own(core) = (struct report){ .incarnation = config->incarnation,
@@ -350,14 +365,14 @@ void view_core_view(struct view_core *core, const struct view *view)
 	report->declared_off = 0;
 	if (report->state == NODE_JOINING && is_named(core))
 		report->state = NODE_MEMBER;
-	if (report->state == NODE_MEMBER && !is_named(core)) {
+	if (report->state == NODE_MEMBER && !is_named(core))
 		report->state = NODE_EVICTED;
-		core->is_quorate = 0;
-	}
 	if (report->state == NODE_JOINING && core->config.member_since &&
 	    view->epoch > core->config.member_since &&
 	    !report_answers_for(report, view->incarnations[core->config.self]))
 		report->state = NODE_EVICTED;
+	if (report->state == NODE_EVICTED)
+		core->is_quorate = 0;
 }
 
 void view_core_report(struct view_core *core, unsigned from, const struct report *report,
@@ -397,7 +412,7 @@ void view_core_step(struct view_core *core, const struct view_facts *facts, stru
 	suspects_step(core, facts);
 	if (!core->is_recorded)
 		core->is_recorded = is_recorded(core);
-	if (report->state == NODE_MEMBER)
+	if (report->state == NODE_MEMBER || heir_may_renew(core, facts->now))
 		lease_step(core, facts->now, out);
 	end_step(core, facts, out);
 	if (nodes_have(core->view.replicas, core->config.self) && !core->has_decreed)

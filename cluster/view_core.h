@@ -27,7 +27,8 @@
  *
  * A new incarnation may follow the former one of the same boot: it takes on its services, with their lease and
  * their watchdog as they are. A view that replaces the one by the other has lost nothing.
- *  1. The heir renews nothing before a view names it. Until then the former lease and its bounds hold.
+ *  1. Before a view names it, the heir renews only if it has the bounds of the last incarnation that was named. The rule
+ *     of the lease asks nothing else of it. So peers may count on those bounds, whichever of the two they have heard.
  *  2. A view that drops the node names it as lost, whichever of the two it named before.
  *  3. An heir that learns of such a view is evicted. So the services never come back in under a new name.
  */
@@ -49,9 +50,10 @@ struct view_config {
 	uint32_t incarnation; /* random for each start, not 0 */
 	uint32_t
 		follows; /* an heir has the next number instead, and follows one more than the former */
-	uint64_t member_since;	/* of an heir: a view that is known to name one of those; 0: none */
-	uint32_t member_ms;	/* MEMBER_TIMEOUT */
-	uint32_t auto_start_ms; /* AUTO_START_TIMEOUT; 0: for ever */
+	uint64_t member_since; /* of an heir: a view that is known to name one of those; 0: none */
+	struct view_bounds named_bounds; /* of the last one that has learned such a view */
+	uint32_t member_ms;		 /* MEMBER_TIMEOUT */
+	uint32_t auto_start_ms;		 /* AUTO_START_TIMEOUT; 0: for ever */
 	enum view_policy policy;
 	uint32_t stop_ms;
 	uint32_t watchdog_ms;	       /* W, as read back; 0: no verified watchdog */
@@ -134,6 +136,7 @@ struct view_core {
 	mono_t counts_until[VIEW_SLOTS];   /* then one that does not learn the view is a suspect */
 	mono_t shaky_until[VIEW_SLOTS];
 	mono_t patient_until; /* nobody becomes a suspect before */
+	mono_t named_by;      /* an heir waits so long for its view, and then renews without it */
 	mono_t deadline;
 	int is_quorate;
 	mono_t lease_until;

@@ -23,9 +23,10 @@ struct memory {
 	struct store_version trusted;
 	uint32_t armed_ms; /* the deadline that is registered at watchdogd; 0: none */
 	struct lease_core lease;
-	uint32_t published_ms;	/* the W that peers count on; 0: none */
-	uint8_t is_idle;	/* it was started only to take a configuration */
-	mono_t addresses_until; /* as in struct view_action */
+	uint32_t published_ms;		 /* the W that peers count on; 0: none */
+	uint8_t is_idle;		 /* it was started only to take a configuration */
+	mono_t addresses_until;		 /* as in struct view_action */
+	struct view_bounds named_bounds; /* as in struct view_config */
 };
 
 /* RC_BUSY: another clusterd runs. The memory stays until the process ends. */

@@ -110,9 +110,10 @@ static void op_tell(void *context, const struct dispatch_news *news)
 	struct memory *memory = daemon->memory;
 
 	if (news->kind == DISPATCH_VIEW) {
-		if (!memory->member_since &&
-		    news->view->incarnations[daemon->self] == memory->incarnation)
-			memory->member_since = news->view->epoch;
+		if (news->view->incarnations[daemon->self] == memory->incarnation) {
+			memory->named_bounds = daemon->node.views.reports[daemon->self].bounds;
+			memory->member_since = memory->member_since ?: news->view->epoch;
+		}
 	} else if (news->kind == DISPATCH_MEMBERSHIP) {
 		if (news->membership->kind == VIEW_LEASE)
 			lease_renew(daemon, news->membership);
@@ -183,6 +184,7 @@ static void config_make(struct clusterd *daemon, uint32_t watchdog_ms,
 			  .incarnation = memory->incarnation,
 			  .follows = memory->incarnation - memory->first,
 			  .member_since = memory->member_since,
+			  .named_bounds = memory->named_bounds,
 			  .member_ms = conf->member_ms,
 			  .auto_start_ms = conf->auto_start_ms,
 			  .policy = (enum view_policy)conf->policy,

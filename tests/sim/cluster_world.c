@@ -202,9 +202,12 @@ static void tell(void *context, const struct dispatch_news *news)
 	oracle_news(node, news);
 	if (news->kind == DISPATCH_VIEW) {
 		node->view = *news->view;
-		if (!node->daemon->member_since &&
-		    news->view->incarnations[node->number] == node->daemon->number)
-			node->daemon->member_since = news->view->epoch;
+		if (news->view->incarnations[node->number] == node->daemon->number) {
+			node->daemon->named_bounds =
+				node->dispatch.views.reports[node->number].bounds;
+			node->daemon->member_since = node->daemon->member_since
+							     ?: news->view->epoch;
+		}
 	} else if (news->kind == DISPATCH_MEMBERSHIP) {
 		membership_obey(node, news->membership);
 	} else if (news->kind == DISPATCH_WAITING && !news->awaited) {
@@ -229,6 +232,7 @@ static void heir_make(struct node *node, struct dispatch_config *config)
 	config->view.incarnation = ++heir->number;
 	config->view.follows = ++heir->follows;
 	config->view.member_since = heir->member_since;
+	config->view.named_bounds = heir->named_bounds;
 	if (node->dispatch.store.is_trusted)
 		config->trusted = node->dispatch.store.saved;
 	node->former->is_followed = 1;
