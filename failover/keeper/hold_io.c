@@ -23,7 +23,7 @@
 #include "host/program.h"
 #include "lockd/client/lockd_client_io.h"
 
-enum { AGAIN_MS = 100, CONNECT_MS = 50, ORDER_MS = 1000 };
+enum { AGAIN_MS = 100, CONNECT_MS = 50, ORDER_MS = 1000, RELEASE_MS = 250 };
 
 enum wish { WISH_HOLD, WISH_RELEASE, WISH_DETACH, WISH_REVOKE };
 
@@ -47,6 +47,7 @@ static struct {
 	struct err why;
 	int events, timer; /* an epoll descriptor, and a timerfd in it */
 	struct rpc_client *link;
+	int is_freed;	   /* lockd has said on this link that nothing is left */
 	const char *asked; /* of lockd, or of the tool */
 	int tool;	   /* the output of `lockd --by-hand`; -1: none runs */
 	pid_t tool_pid;
@@ -79,14 +80,20 @@ static void link_close(void)
 	watch(rpc_client_fd(hold.link), EPOLL_CTL_DEL);
 	rpc_client_close(hold.link);
 	hold.link = NULL;
+	hold.is_freed = 0;
+}
+
+static void timer_set(long ms)
+{
+	const struct itimerspec when = { .it_value = { ms / 1000, ms % 1000 * 1000000 + 1 } };
+
+	timerfd_settime(hold.timer, 0, &when, NULL);
 }
 
 static void try_in(long ms)
 {
-	const struct itimerspec when = { .it_value = { ms / 1000, ms % 1000 * 1000000 + 1 } };
-
 	link_close();
-	timerfd_settime(hold.timer, 0, &when, NULL);
+	timer_set(ms);
 }
 
 static void end_as(enum hold_state state)
@@ -161,6 +168,7 @@ static void lockd_ask(const char *wish)
 	fields = json_pack("{s:s, s:s, s:s, s:s, s:s, s:o*}", "name", hold.keeper->package->name,
 			   "wish", wish, "group", hold.keeper->group, "command", "(package)", "by",
 			   "packaged", "devices", devices);
+	json_object_set_new(fields, "guards", json_integer(storage_guards(hold.keeper)));
 	err_set(&hold.why, RC_BUSY, NULL, "lock %s: lockd has not answered yet",
 		hold.keeper->package->name);
 	if (rpc_client_post(hold.link, "keep", fields, &id, &hold.why) ||
@@ -190,12 +198,22 @@ static void granted(const json_t *line)
 	}
 }
 
+/* The next node should find the lock released. But no halt waits long for a lock disk (S8). */
+static void freed(void)
+{
+	hold.is_freed = hold.wish == WISH_RELEASE || hold.wish == WISH_REVOKE;
+	if (hold.is_freed)
+		timer_set(RELEASE_MS);
+}
+
 static void progress_take(const json_t *line)
 {
 	const char *name = hold.keeper->package->name, *text = member_text(line, "text");
 
 	if (member_is(line, "progress", "granted"))
 		granted(line);
+	else if (member_is(line, "progress", "freed"))
+		freed();
 	else if (member_is(line, "progress", "waiting"))
 		err_set(&hold.why, RC_BUSY, "see holdfast lock list", "lock %s: is held by %s",
 			name, member_text(line, "holder"));
@@ -360,6 +378,8 @@ static void next_try(void)
 {
 	if (hold.wish == WISH_HOLD || hold.wish == WISH_DETACH)
 		hold_try();
+	else if (hold.is_freed)
+		release_finish();
 	else if (hold.wish == WISH_REVOKE)
 		lockd_ask("revoke");
 	else if (hold.mark >= MARK_DETACHED && !devices_are_free())

@@ -69,7 +69,8 @@ enum lock_gate lock_view_gate(const struct lock_core *core, const struct lock_jo
 		return LOCK_GATE_SOON;
 	if (job->is_break || job->victim)
 		return LOCK_GATE_OPEN;
-	if (!lock_view_admits(core) || core->view.is_closed)
+	/* A paused node keeps what it runs, so also what it has detached. */
+	if (!lock_view_admits(core) || (core->view.is_closed && !job->is_detached))
 		return LOCK_GATE_SHUT;
 	return core->view.is_attached ? LOCK_GATE_OPEN : LOCK_GATE_SOON;
 }

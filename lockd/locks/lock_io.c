@@ -438,6 +438,8 @@ void lock_ask_left(void *context, const char *left)
 		ask->is_resting = 0;
 		return;
 	}
+	if (ask->call && lock_run_package(ask->run))
+		rpc_call_progress(ask->call, "freed", json_object());
 	ask->is_empty = 1;
 	if (!ask->locks->is_stepping)
 		tick(ask->locks);

@@ -38,9 +38,10 @@ static void ask_take_over(struct lock_ask *ask, struct rpc_call *call)
 static int absent_serve(struct lockd_locks *locks, struct rpc_call *call, struct err *err)
 {
 	const char *name = member_text(call->request, "name");
+	struct lock_guard *link = lock_guard_find(locks, name);
 
 	if (member_is(call->request, "wish", "release")) {
-		lock_guard_attach(lock_guard_find(locks, name));
+		lock_guard_attach(link);
 		rpc_call_ok(call, json_pack("{s:s}", "state", "absent"));
 		return 0;
 	}
@@ -50,6 +51,9 @@ static int absent_serve(struct lockd_locks *locks, struct rpc_call *call, struct
 	if (!locks->lockd->is_active || !locks->is_core_there)
 		return err_set(err, RC_BUSY, "see holdfast status",
 			       "lock %.64s: this node is not active on its lock disks", name);
+	if (member_number(call->request, "guards") > (link ? link->guard->units_count : 0))
+		return err_set(err, RC_BUSY, "see the log of lockd",
+			       "lock %.64s: lockd has not read its new GUARDED_DISK yet", name);
 	lock_ask_run(call);
 	return 0;
 }
@@ -107,6 +111,8 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 	if (holds && lock_core_stage(&locks->core, ask->id) == LOCK_STAGE_HELD)
 		rpc_call_progress(call, "granted",
 				  json_pack("{s:I}", "term", (json_int_t)ask->note.term));
+	else if (ask->is_held && !ask->is_resting)
+		rpc_call_progress(call, "freed", json_object());
 	lock_step(locks, &event);
 	return 0;
 }
