@@ -205,6 +205,102 @@ static void sweep_passes_a_damaged_slot(void **state)
 	assert_int_equal(core->sweep_slot, core->config.slots);
 }
 
+/* ---- packages ---- */
+
+static struct lock_core member;
+
+/* Node 1 of a cluster has this job, and reads that node 2 has detached the package. */
+static const struct lock_job *after_detach(struct lock_event job, uint64_t lost)
+{
+	const struct lock_term detached = {
+		.kind = LOCK_DETACHED, .node = 2, .incarnation = 1, .epoch = 1, .name = "a"
+	};
+	const struct lock_view view = { .epoch = 2,
+					.since = 1,
+					.members = 1,
+					.lost = lost,
+					.until = MONO_NEVER,
+					.stop_by = MONO_NEVER,
+					.is_attached = 1 };
+	struct lock_config config = holder()->config;
+
+	config.is_clustered = 1;
+	lock_core_init(&member, &config, (mono_t){ 0 });
+	step(&member, (struct lock_event){ .kind = LOCK_EVENT_JOINED, .incarnation = 1 });
+	step(&member, (struct lock_event){ .kind = LOCK_EVENT_VIEW, .view = &view });
+	job.kind = LOCK_EVENT_ACQUIRE;
+	job.job = 1;
+	job.name = "a";
+	job.wait_until = MONO_NEVER;
+	step(&member, job);
+	step(&member, (struct lock_event){ .kind = LOCK_EVENT_READ,
+					   .token = member.jobs[0].token,
+					   .term = 2,
+					   .told = &detached });
+	return &member.jobs[0];
+}
+
+static void only_its_package_follows_a_detach(void **state)
+{
+	const struct lock_event package = { .is_package = 1 };
+
+	(void)state;
+	assert_int_equal(after_detach((struct lock_event){ 0 }, 0)->stage, LOCK_STAGE_SEEK);
+	assert_int_equal(after_detach(package, 2)->stage, LOCK_STAGE_SEEK);
+	assert_int_equal(after_detach(package, 0)->stage, LOCK_STAGE_CLAIM);
+	assert_true(member.jobs[0].is_unsettled);
+	after_detach((struct lock_event){ .victim = 3, .lost_in = 2 }, 4);
+	assert_int_equal(out.actions[0].result, LOCK_DONE_EXCLUDED);
+	assert_false(lock_core_is_busy(&member));
+}
+
+/* The guard of node 1 has this event, and then sees a disk that `key` has reserved. */
+static struct guard_core guard_sees(struct guard_memory memory, struct guard_event event,
+				    uint64_t key)
+{
+	const struct guard_config config = { .disks = 1, .interval_ms = 100, .patience_ms = 1000 };
+	const struct guard_sight sight = {
+		.type = GUARD_TYPE, .holder = key, .keys = &key, .keys_count = 1
+	};
+	struct guard_core guard;
+	struct guard_out actions;
+
+	guard_core_init(&guard, &config, &memory);
+	guard_core_step(&guard, &event, &actions);
+	guard_core_step(&guard, &(struct guard_event){ .kind = GUARD_EVENT_DONE, .sight = &sight },
+			&actions);
+	return guard;
+}
+
+static void a_key_by_hand_is_spared(void **state)
+{
+	static const struct {
+		uint16_t term, is_package, holder, takes;
+	} rows[] = { { 5, 0, 1, 0 }, { 5, 1, 1, 1 }, { 5, 1, 2, 0 }, { 0, 1, 2, 1 } };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+		const struct guard_event take = { .kind = GUARD_EVENT_TAKE,
+						  .key = pr_key_make(7, 1, rows[i].term),
+						  .is_package = rows[i].is_package != 0 };
+		const struct guard_core guard = guard_sees((struct guard_memory){ 0 }, take,
+							   pr_key_make(7, rows[i].holder, 0));
+
+		assert_int_equal(guard.stage == GUARD_TAKING, rows[i].takes);
+	}
+}
+
+static void a_detached_machine_stays_dirty(void **state)
+{
+	const struct guard_event release = { .kind = GUARD_EVENT_RELEASE };
+	struct guard_memory memory = { .key = pr_key_make(7, 1, 5), .is_dirty = 1 };
+
+	(void)state;
+	assert_false(guard_sees(memory, release, memory.key).memory.is_dirty);
+	memory.is_detached = 1;
+	assert_true(guard_sees(memory, release, memory.key).memory.is_dirty);
+}
+
 /* ---- names, slots, bytes ---- */
 
 static void names(void **state)
@@ -289,7 +385,7 @@ static void bad_bytes(void **state)
 		size_t at;
 		uint8_t byte;
 	} bad[] = {
-		{ 0, 3 },  { 1, 0 },   { 1, 4 },     { 2, 0 },	{ 2, 65 },    { 4, 0 },
+		{ 0, 3 },  { 1, 0 },   { 1, 5 },     { 2, 0 },	{ 2, 65 },    { 4, 0 },
 		{ 32, 3 }, { 33, 25 }, { 34, 4 },    { 35, 5 }, { 36, 2 },    { 50, ' ' },
 		{ 49, 2 }, { 50, 0 },  { 52, '\n' }, { 56, 0 }, { 56, 0xff }, { 32, 255 },
 	};
@@ -317,6 +413,9 @@ int main(void)
 		cmocka_unit_test(bad_bytes),
 		cmocka_unit_test(term_known_to_be_over),
 		cmocka_unit_test(sweep_passes_a_damaged_slot),
+		cmocka_unit_test(only_its_package_follows_a_detach),
+		cmocka_unit_test(a_key_by_hand_is_spared),
+		cmocka_unit_test(a_detached_machine_stays_dirty),
 	};
 	int failed = cmocka_run_group_tests_name("lock_term_wire", tests, NULL, NULL);
 

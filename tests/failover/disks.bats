@@ -1,0 +1,187 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# disks.bats - a package with ext4 on a guarded disk: its lock, its mount, live detach, a start by hand.
+#
+# The service writes numbered rows, each through to the disk. It notes its starts, acknowledgements and failed writes.
+
+# shellcheck disable=SC2154,SC2016 # run sets $output; commands are for another shell
+
+bats_require_minimum_version 1.5.0
+load ../cluster/nodes
+
+setup() {
+	nodes_setup
+	[ -e /dev/fuse ] && [ -e /dev/loop-control ] || skip "needs FUSE and loop devices"
+	touch story acknowledged
+	cat >writer.py <<-EOF
+		import os, socket, time
+		def say(file, text):
+		    with open("$PWD/" + file, "a") as out:
+		        print(socket.gethostname(), text, file=out)
+		say("story", "starts")
+		rows = os.open("/run/db/rows", os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_SYNC)
+		while True:
+		    row = time.time_ns()
+		    try:
+		        os.write(rows, f"{socket.gethostname()} {row}\n".encode())
+		    except OSError:
+		        say("story", "refused")
+		        time.sleep(600)
+		    say("acknowledged", row)
+		    time.sleep(0.05)
+	EOF
+}
+
+teardown() {
+	nodes_teardown
+	tail -n 60 story db.log 2>/dev/null || true
+}
+
+is_done() { [[ $(nodes ask "$@") == *'"ok":true'* ]]; }
+
+# must NODE OP [MEMBERS]
+must() { eventually is_done "$@"; }
+
+# db_add [LINE...]
+db_add() {
+	local text
+	text=$(printf '%s\n' 'package_name db' 'node_name a' 'node_name b' "script_log_file $PWD/db.log" \
+		'fs_name /dev/shared/db' 'fs_directory /run/db' 'fs_type ext4' "$@" \
+		'service_name writer' "service_cmd \"exec /usr/bin/python3 -S $PWD/writer.py\"" | tee db.conf | jq -Rs .)
+	must a package-apply "\"texts\":[$text]"
+}
+
+has_rows() { [ "$(grep -c "^$1 " acknowledged)" -ge "$2" ]; }
+writes() { eventually has_rows "$1" $(($(grep -c "^$1 " acknowledged) + 2)); }
+story_is() { [ "$(paste -sd, story)" = "$1" ]; }
+noted() { eventually grep -qsE "$1" db.log; }
+db_says() { nodes ask "$1" packages '"name":"db"' | jq -e ".packages[0] | $2" >/dev/null; }
+runs_on() { eventually db_says "$1" ".state == \"running\" and .on == [\"$1\"] and .settled" && writes "$1"; }
+holds_lock() { on "$1" holdfast lock show --json db | jq -e '.fate == "ours"' >/dev/null; }
+is_shut_out() { ! on "$1" dd if=/dev/zero of=/dev/shared/db count=1 oflag=direct; }
+is_excluded() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"reservation\""; }
+
+nothing_is_lost() {
+	sort acknowledged >promised
+	[ -z "$(on "$1" sort /run/db/rows | comm -13 - promised)" ]
+}
+
+@test "a package outlasts its keeper, each daemon and a new guarded disk, and a halt waits for it" {
+	cluster 2 --packages --shared db --set 'MEMBER_TIMEOUT 5s'
+	printf '#!/bin/sh\n[ $1 != stop ] || touch /run/db/stopped\n' >script
+	chmod +x script
+	db_add "external_script $PWD/script"
+	runs_on a
+	is_shut_out b
+	nodes kill a packaged
+	on a sh -c 'kill -KILL $(pidof holdfast-keeper)'
+	writes a
+	nodes restart a lockd
+	nodes start a packaged
+	nodes restart a clusterd
+	truncate -s 1M more.disk
+	must a apply "\"text\":$(sed "1a GUARDED_DISK more $PWD/more.disk" "$NODES/cluster.conf" | jq -Rs .)"
+	logged a 'lockd: restarting'
+	eventually holds_lock a
+	runs_on a
+	must a halt
+	runs_on b
+	story_is 'a starts,b starts'
+	on b test -e /run/db/stopped
+	run ! grep 'its command is' "$NODES/log"
+	nothing_is_lost b
+}
+
+@test "a file system in use is refused, its users end with it, and its loss is noticed" {
+	cluster 2 --packages --shared db --set 'MEMBER_TIMEOUT 5s'
+	mkdir common
+	on a sh -c 'mkdir /run/mine && mount -o ro /dev/shared/db /run/mine'
+	db_add "fs_name $PWD/common" 'fs_directory /run/common' 'fs_type none' 'fs_mount_opt "-o bind"'
+	runs_on b
+	noted '/dev/shared/db: is in use'
+	# An open descriptor keeps what a has read.
+	on a sh -c 'umount /run/mine && exec 5</dev/shared/db && head -c 40M <&5 >/dev/null && setsid -f sleep 600' &>/dev/null
+	on b sh -c '(cd /run/db; exec unshare --mount sleep 600) & echo $! >users
+		(cd /run/common; trap "" TERM; exec sleep 600) & echo $! >>users
+		(cd common; exec sleep 600) & echo $! >bystander' &>/dev/null
+	must a package-set '"name":"db","enabled":true,"nodes":["a"]'
+	writes b
+	on b mount -o remount,bind,ro /run/common
+	runs_on a
+	noted '/run/common: has become read-only'
+	on b sh -c 'for user in $(cat users); do [ ! -e /proc/$user/cwd ] || exit 1; done; [ -e /proc/$(cat bystander)/cwd ]'
+	nothing_is_lost a
+	on a umount --lazy /run/db
+	noted '/run/db: is not mounted'
+	eventually db_says a '.on == []'
+}
+
+@test "a node that stands still is ejected with one drain, and its writes fail" {
+	cluster 2 --packages --shared db --watchdog none
+	db_add
+	runs_on a
+	on a sh -c 'kill -STOP $(pidof holdfast-keeper packaged lockd clusterd)'
+	runs_on b
+	eventually grep -q 'a refused' story
+	nothing_is_lost b
+	is_excluded b a
+	# After an exclusion (terms 2 and 3) the disk needs no drain any more.
+	[[ $(grep -A1 'won in term' db.log | tail -n 2) =~ term\ 2.*drained|term\ 4.*reserved ]]
+}
+
+@test "a detached package keeps its disk through the loss of another node" {
+	cluster 3 --packages --shared db --watchdog none
+	db_add
+	runs_on a
+	must a pause '"node":"a","paused":true'
+	must a package-detach
+	nodes stop a
+	members b c
+	nodes power off c
+	is_excluded b c
+	run ! on b holdfast lock run --wait 0 db -- true
+	[[ $output == *'runs detached on a'* ]]
+	is_shut_out b
+	writes a
+	nodes start a
+	runs_on a
+	holds_lock a
+	story_is 'a starts'
+	must a package-move '"name":"db"'
+	runs_on b
+	nodes is a '.ejected == false'
+}
+
+@test "a detached package that was ejected does not get its disk again" {
+	cluster 2 --packages --shared db --watchdog none
+	db_add
+	runs_on a
+	must a package-detach
+	nodes stop a
+	must b package-forget '"name":"db","node":"a"'
+	runs_on b
+	eventually grep -q 'a refused' story
+	nodes start a
+	await a .ejected
+	writes b
+	nothing_is_lost b
+}
+
+@test "a mount that cannot be ended loses its disk" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	db_add 'halt_script_timeout 2' 'fs_umount_retry_count 0'
+	runs_on a
+	# No process has a descriptor that is on its way through a socket.
+	on a /usr/bin/python3 -Sc 'if True:
+		import os, socket, time
+		ends, file = socket.socketpair(), os.open("/run/db/rows", os.O_RDONLY)
+		socket.send_fds(ends[0], [b"."], [file])
+		os.close(file)
+		os.fork() or time.sleep(600)' &>/dev/null
+	must a package-move '"name":"db"'
+	runs_on b
+	await a .ejected
+	is_shut_out a
+	nothing_is_lost b
+}
