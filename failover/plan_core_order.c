@@ -15,14 +15,38 @@ static int keys_compare(const void *a, const void *b)
 	       (*(const int64_t *)a < *(const int64_t *)b);
 }
 
+static int needs_are_ordered(const struct planner *p, const struct item *item)
+{
+	EACH_LINK (link, p, item, LINK_NEEDS)
+		if (p->items[link->other].sorting != SORTED)
+			return 0;
+	return 1;
+}
+
+/* Its group follows at once where it can, so that no other package takes the node in between. */
+static void order_append(struct planner *p, struct item *item)
+{
+	if (item->sorting == SORTED)
+		return;
+	item->sorting = SORTED;
+	p->order[p->count++] = item;
+	EACH_LINK (link, p, item, LINK_NEEDED) {
+		struct item *next = &p->items[link->other];
+
+		if (next->group == item->group && next->priority == item->priority &&
+		    needs_are_ordered(p, next))
+			order_append(p, next);
+	}
+}
+
 static void order_add(struct planner *p, struct item *item)
 {
-	if (item->is_ordered)
+	if (item->sorting != UNSORTED)
 		return;
-	item->is_ordered = 1;
+	item->sorting = SORTING;
 	EACH_LINK (link, p, item, LINK_NEEDS)
 		order_add(p, &p->items[link->other]);
-	p->order[p->count++] = item;
+	order_append(p, item);
 }
 
 /* By rising key, then by slot. What a package needs is drawn ahead of it. */
@@ -33,7 +57,7 @@ void plan_sort(struct planner *p, int64_t (*key)(const struct item *item))
 
 	for (unsigned i = 0; i < count; i++) {
 		keys[i] = key(p->order[i]) * PACKAGES_MAX + p->order[i]->index;
-		p->order[i]->is_ordered = 0;
+		p->order[i]->sorting = UNSORTED;
 	}
 	qsort(keys, count, sizeof *keys, keys_compare);
 	p->count = 0;

@@ -128,7 +128,8 @@ struct item {
 	uint16_t targets, promoted;
 	uint16_t kept, kept_promoted; /* those of them that go on without a break */
 	struct plan_reason why_promoted;
-	int is_placed, is_ordered;
+	int is_placed;
+	enum { UNSORTED, SORTING, SORTED } sorting;
 };
 
 /* What packages take of a node. */

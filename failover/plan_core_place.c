@@ -89,17 +89,18 @@ static void policy_judge(const struct item *leader, unsigned node, int others, i
 	MERIT(offer, WHY_LIST) = -leader->positions[node];
 }
 
-/* What a move would stop does not count as load. Else the move would end its own cause. */
+/* What a failback may stir up does not count as load. Else it would end its own cause. */
 static void movers_subtract(const struct planner *p, const struct item *item, uint8_t *seen,
 			    int *others)
 {
-	if (seen[item->index])
+	if (seen[item->index] || item->is_placed)
 		return;
 	seen[item->index] = 1;
 	EACH_NODE (n, item->holds)
 		others[n]--;
-	EACH_LINK (link, p, item, LINK_NEEDED)
-		movers_subtract(p, &p->items[link->other], seen, others);
+	for (unsigned kind = LINK_NEEDS; kind <= LINK_EXCLUSIVE; kind++)
+		EACH_LINK (link, p, item, kind)
+			movers_subtract(p, &p->items[link->other], seen, others);
 }
 
 static void others_count(const struct planner *p, const struct item *item, int *others)
@@ -109,7 +110,9 @@ static void others_count(const struct planner *p, const struct item *item, int *
 	EACH_NODE (n, ALL_NODES)
 		others[n] = p->placed[n].packages + p->held[n].packages;
 	for (const struct item *member = item; member; member = member->next_member)
-		movers_subtract(p, member, seen, others);
+		if (member->package->fails_back &&
+		    member->package->failover == FAILOVER_MIN_PACKAGE_NODE)
+			movers_subtract(p, member, seen, others);
 }
 
 static void node_judge(struct planner *p, struct item *item, unsigned node, int others,
