@@ -54,6 +54,7 @@ void plan_make(const struct plan_world *world, struct plan *plan)
 
 	memset(plan, 0, offsetof(struct plan, steps));
 	plan_read(&p);
+	plan_unrest_read(&p);
 	do {
 		plan_order(&p);
 		plan_place(&p);

@@ -61,6 +61,8 @@ struct plan {
 	uint16_t targets[PACKAGES_MAX];	  /* where each is to run; node n is bit n - 1 */
 	uint8_t dragged_to[PACKAGES_MAX]; /* the node to which a request moves it; 0: none */
 	struct plan_reason why[PACKAGES_MAX][CLUSTER_NODES_MAX + 1]; /* there, or not there */
+	uint16_t circumstances; /* a hash of the world, without where the copies are */
+	int is_restless;	/* packages have chased each other: what runs stays */
 	size_t steps_count;
 	struct plan_step steps[PLAN_STEPS_MAX]; /* in an order that works */
 };

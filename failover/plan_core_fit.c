@@ -123,10 +123,12 @@ static struct plan_reason room_misfit(const struct planner *p, const struct item
 	return NO_REASON;
 }
 
-static struct plan_reason own_bar(const struct item *item, unsigned node)
+static struct plan_reason own_bar(const struct planner *p, const struct item *item, unsigned node)
 {
 	if (item->bars[node].kind && !(item->fixed & ~item->stuck & node_bit(node)))
 		return item->bars[node];
+	if (item_is_automatic(item))
+		return because(WHY_RESTLESS, node, p->restless);
 	return because(item->state->is_maintained ? WHY_MAINTAINED : WHY_NOT_ENABLED, node, 0);
 }
 
@@ -138,9 +140,9 @@ struct plan_reason plan_misfit(const struct planner *p, const struct item *item,
 	struct plan_reason why;
 
 	if (!((item->stays | starts) & ~item->fixed & bit))
-		return own_bar(item, node);
+		return own_bar(p, item, node);
 	if (item->fixed && nodes_count(item->fixed) >= item->package->copies)
-		return own_bar(item, node_first(item->fixed));
+		return own_bar(p, item, node_first(item->fixed));
 	why = needs_misfit(p, item, node);
 	if (!why.kind && !(starts & bit))
 		why = plan_break(p, item, node);

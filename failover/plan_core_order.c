@@ -92,7 +92,9 @@ static void possible_find(const struct planner *p, struct item *item)
 {
 	int is_moved = item_is_single(item) && item->dragged & item->starts & ~item->alive;
 
-	item->fixed = item->stuck | (item->state->is_maintained && !is_moved ? item->stays : 0);
+	item->fixed = item->stuck |
+		      (item->state->is_maintained && !is_moved ? item->stays
+							       : plan_steady(p, item));
 	item->possible = item->stays | item_starts(item);
 	if (nodes_count(item->fixed) >= item->package->copies)
 		item->possible = 0;

@@ -3,6 +3,7 @@
  * plan_core_parts.h - what the files of the planner share. docs/placement.md has the rules.
  *
  *	plan_core_facts.c	reads the world into sets of nodes
+ *	plan_core_unrest.c	notices packages that chase each other
  *	plan_core_order.c	forms groups, and says who chooses first
  *	plan_core_fit.c		says whether a package fits on a node, beside those that have chosen
  *	plan_core_place.c	chooses among the nodes on which it fits
@@ -44,6 +45,7 @@ enum why {
 	/* It stays as it is. */
 	WHY_MAINTAINED,
 	WHY_FROZEN,
+	WHY_RESTLESS,
 	WHY_BLOCKED,
 	WHY_UNDER_BLOCKED,
 	WHY_DETACHED,
@@ -116,7 +118,7 @@ struct item {
 	int is_stranded;  /* it found no node in an earlier round, so it has no say */
 
 	/* Of one round. */
-	uint16_t fixed;	   /* stuck, or in maintenance */
+	uint16_t fixed;	   /* stuck, steady, or in maintenance */
 	uint16_t anchored; /* a dependant that could not start again needs these copies */
 	uint16_t dragged;  /* it or a partner is asked there */
 	uint16_t asker;	   /* that partner */
@@ -150,6 +152,7 @@ struct planner {
 	struct load placed[CLUSTER_NODES_MAX + 1], held[CLUSTER_NODES_MAX + 1],
 		firm[CLUSTER_NODES_MAX + 1];
 	unsigned priority; /* of those that choose now */
+	unsigned restless; /* the package that has gone down too often */
 };
 
 #define NO_REASON because(WHY_NONE, 0, 0)
@@ -227,6 +230,12 @@ static inline uint16_t link_kept(const struct link *link, const struct item *nee
 
 /* plan_core_facts.c */
 void plan_read(struct planner *p);
+
+/* plan_core_unrest.c */
+void plan_unrest_read(struct planner *p);
+
+/* Its copies that must stay, to end an unrest. */
+uint16_t plan_steady(const struct planner *p, const struct item *item);
 
 /* plan_core_order.c */
 void plan_sort(struct planner *p, int64_t (*key)(const struct item *item));

@@ -63,6 +63,9 @@ static void member_judge(const struct item *member, unsigned node, uint16_t of_g
 {
 	uint16_t bit = node_bit(node);
 
+	/* Its group has come here, and it has yet to follow. */
+	if (of_group & bit && !member->present && node_bit(member->state->last_node) & ~bit)
+		MERIT(offer, WHY_ARRIVING) = 1;
 	MERIT(offer, WHY_ASKED) += (member->asked & bit) != 0;
 	MERIT(offer, WHY_PARTNERS)++;
 	MERIT(offer, WHY_NETWORK) -= (member->offline & bit) != 0;
@@ -269,7 +272,7 @@ static uint16_t promoted_choose(const struct planner *p, struct item *item, uint
 	uint16_t open = 0;
 	unsigned best;
 
-	EACH_NODE (n, current | (item->targets & ~item->fixed & p->nodes[NODE_UP])) {
+	EACH_NODE (n, current | (item->targets & ~item->stuck & p->nodes[NODE_UP])) {
 		const struct copy *copy = &item->state->copies[n];
 		struct offer *offer = &offers[n];
 		uint16_t bit = node_bit(n);

@@ -34,6 +34,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_FULL] = "$N has too little $C left for it",
 	[WHY_MAINTAINED] = "it is in maintenance, so only the admin starts or stops it",
 	[WHY_FROZEN] = "the cluster has no quorum, and NO_QUORUM_POLICY is freeze",
+	[WHY_RESTLESS] = "$P has gone down again and again, so nothing moves for now",
 	[WHY_BLOCKED] = "it could not be stopped on $N, and may still run there",
 	[WHY_UNDER_BLOCKED] = "$P needs it, and could not be stopped on $N",
 	[WHY_DETACHED] = "it runs detached on $N",

@@ -189,9 +189,47 @@ static enum turn_action step_claim(struct plan_world *world, const struct turn *
 	}
 }
 
+/* ---- unrest (plan_core_unrest.c) ---- */
+
+static int has_gone_down(const struct copy *copy, const struct turn_fact *fact)
+{
+	return !fact->failure && ((copy->state == COPY_HALTING && fact->state == COPY_HALTED) ||
+				  (copy->state == COPY_DEMOTING && fact->state == COPY_RUNNING));
+}
+
+static int is_at_rest(const struct plan_world *world, const struct plan *plan)
+{
+	const unsigned passing = 1 << COPY_STARTING | 1 << COPY_PROMOTING | 1 << COPY_DEMOTING |
+				 1 << COPY_HALTING;
+
+	for (unsigned p = 0; p < PACKAGES_MAX; p++)
+		for (unsigned n = 1; world->packages[p] && n <= CLUSTER_NODES_MAX; n++)
+			if (passing >> world->states[p].copies[n].state & 1)
+				return 0;
+	return !plan->steps_count;
+}
+
+static void unrest_count(struct plan_world *world, const struct plan *plan,
+			 const uint8_t *went_down)
+{
+	const int is_over = !plan->is_restless && is_at_rest(world, plan);
+
+	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
+		struct package_state *state = &world->states[p];
+
+		if (state->circumstances != plan->circumstances)
+			state->unrest = 0;
+		state->unrest = is_over ? 0 : state->unrest + went_down[p];
+		state->circumstances = state->unrest ? plan->circumstances : 0;
+	}
+}
+
+/* ---- the turn ---- */
+
 void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 {
 	const enum plan_node_state own = world->nodes[turn->self].state;
+	uint8_t went_down[PACKAGES_MAX] = { 0 };
 
 	memset(turn->actions, 0, sizeof turn->actions);
 	memset(turn->is_step, 0, sizeof turn->is_step);
@@ -200,6 +238,8 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 			continue;
 		for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
 			copy_follow_node(&world->states[p].copies[n], world->nodes[n].state);
+		went_down[p] = own != NODE_LEAVING &&
+			       has_gone_down(&world->states[p].copies[turn->self], &turn->facts[p]);
 		/* S12: a machine that has rebooted cannot vouch for its former self. */
 		if (own != NODE_LOST && own != NODE_DOWN)
 			turn->actions[p] = (uint8_t)own_report(world, turn, p);
@@ -207,6 +247,7 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 			world->states[p].copies[turn->self].state = COPY_DETACHED;
 	}
 	plan_make(world, plan);
+	unrest_count(world, plan, went_down);
 	for (size_t i = 0; i < plan->steps_count; i++) {
 		const struct plan_step *step = &plan->steps[i];
 

@@ -3,12 +3,13 @@
  * state_wire.c - the state of a package in the log; see state_wire.h.
  *
  * Flags, the last node, the set of nodes whose copy is not all zeros, and nine bytes for each of those.
+ * With the fourth flag, unrest and circumstances stand before the copies.
  */
 #include "failover/state_wire.h"
 
 #include <string.h>
 
-enum { HEAD_BYTES = 4, COPY_BYTES = 9 };
+enum { HEAD_BYTES = 4, UNREST_BYTES = 4, COPY_BYTES = 9 };
 
 static int is_blank(const struct copy *copy)
 {
@@ -24,9 +25,13 @@ void state_out(struct bytes_out *out, const struct package_state *state)
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
 		nodes |= (uint16_t)(!is_blank(&state->copies[n]) << (n - 1));
 	bytes_put8(out, (uint8_t)(state->is_enabled | state->is_halted << 1 |
-				  state->is_maintained << 2));
+				  state->is_maintained << 2 | (state->unrest != 0) << 3));
 	bytes_put8(out, state->last_node);
 	bytes_put16(out, nodes);
+	if (state->unrest) {
+		bytes_put16(out, state->unrest);
+		bytes_put16(out, state->circumstances);
+	}
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++) {
 		const struct copy *copy = &state->copies[n];
 
@@ -75,6 +80,12 @@ int state_in(struct bytes_in *in, struct package_state *state)
 					 .is_halted = flags >> 1 & 1,
 					 .is_maintained = flags >> 2 & 1,
 					 .last_node = last_node };
+	if (flags >> 3 & 1) {
+		if (bytes_left(in) < UNREST_BYTES)
+			return 0;
+		state->unrest = bytes_get16(in);
+		state->circumstances = bytes_get16(in);
+	}
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
 		if (nodes >> (n - 1) & 1 && !copy_in(in, &state->copies[n]))
 			return 0;

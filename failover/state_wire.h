@@ -64,6 +64,8 @@ struct package_state {
 	uint8_t is_halted;     /* by the admin: all copies stop */
 	uint8_t is_maintained; /* only the admin starts or stops it, and nothing counts as a failure */
 	uint8_t last_node;     /* where it started last */
+	uint16_t unrest,
+		circumstances; /* so often it went down healthy, while those stayed the same */
 	struct copy copies[CLUSTER_NODES_MAX + 1]; /* by node, from 1 */
 };
 

@@ -16,7 +16,7 @@
 
 #include "tests/sim/package_world.h"
 
-enum { RUNS = 400, STORM_TICKS = 400, CALM_ROUNDS = 150 };
+enum { RUNS = 400, STORM_TICKS = 400, CALM_ROUNDS = 600 };
 
 static struct package_world world, *const w = &world;
 static struct sim *const sim = &world.sim;
@@ -24,7 +24,7 @@ static struct plan_world seen;
 static struct plan plan;
 static int is_stormy;
 static uint16_t started[WORLD_PACKAGES];
-static unsigned met[TURN_GIVE_UP + 1], moves;
+static unsigned met[TURN_GIVE_UP + 1], moves, unrests;
 
 static const char *const verbs[] = { "",       "start",	 "stop",   "promote",	 "demote",
 				     "detach", "attach", "forget", "give up for" };
@@ -147,6 +147,19 @@ static void see(const struct package_log *log)
 		seen.packages[p] = p < w->count ? &w->packages[p] : NULL;
 }
 
+/* What does not come back the same from the log would be written for ever. */
+static void state_send(const struct package_state *state)
+{
+	uint8_t bytes[256];
+	struct bytes_out out = bytes_out(bytes, sizeof bytes);
+	struct bytes_in in = bytes_in(bytes, sizeof bytes);
+	struct package_state back;
+
+	state_out(&out, state);
+	if (!state_in(&in, &back) || memcmp(&back, state, sizeof back) != 0)
+		sim_violated(sim, "the log changes a state");
+}
+
 static void turn_take(unsigned n)
 {
 	static struct turn turn;
@@ -161,6 +174,8 @@ static void turn_take(unsigned n)
 	turn.is_detaching = m->is_detaching;
 	memcpy(turn.facts, m->keepers, sizeof m->keepers);
 	plan_turn(&seen, &turn, &plan);
+	WORLD_EACH_PACKAGE (p, w)
+		state_send(&seen.states[p]);
 	m->write = m->mirror;
 	m->write.untold &= ~(1U << n);
 	memcpy(m->write.states, seen.states, sizeof m->write.states);
@@ -294,6 +309,7 @@ static void calm(void)
 			continue;
 		if (plan.steps_count)
 			sim_violated(sim, "a step of p%u waits for ever", plan.steps[0].package);
+		unrests += (unsigned)plan.is_restless;
 		package_world_judge_rest(w);
 		return;
 	}
@@ -305,7 +321,7 @@ static void move(unsigned p, unsigned n)
 {
 	unsigned promised = 0, resets = met[TURN_GIVE_UP];
 
-	if (w->packages[p].copies > 1 || w->machines[n].keepers[p].state)
+	if (plan.is_restless || w->packages[p].copies > 1 || w->machines[n].keepers[p].state)
 		return;
 	ask(p, n);
 	see(&w->log);
@@ -364,6 +380,8 @@ static void no_seed_breaks_a_rule(void **state)
 	for (unsigned action = TURN_START; action <= TURN_GIVE_UP; action++)
 		assert_true(met[action] >= 20);
 	assert_true(moves >= 100);
+	/* Packages come to rest by their own choice, but for rare tangles. */
+	assert_true(unrests <= sim_runs(RUNS) / 2000);
 }
 
 int main(void)

@@ -1,0 +1,195 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ * LINK: failover
+ *
+ * test_plan_turn.c - one node's turn: the failure matrix, and what a lost write must not change.
+ *
+ * Each test begins with one package that runs on a, of the nodes a and b. It is always a's turn.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "failover/plan_core_turn.h"
+
+enum { A = 1, B = 2 }; /* as numbers, and as sets */
+
+static const struct cluster_conf conf = { .node_set = A | B,
+					  .nodes = { [A].name = "a", [B].name = "b" } };
+static struct package package;
+static struct plan_world world;
+static struct turn turn;
+static struct plan plan;
+static struct package_state *const flags = &world.states[0];
+static struct copy *const copy = &world.states[0].copies[A];
+static struct turn_fact *const fact = &turn.facts[0];
+
+static int begin(void **state)
+{
+	(void)state;
+	package = (struct package){ .name = "db",
+				    .copies = 1,
+				    .threshold = 1,
+				    .nodes = { { "*", 0 } },
+				    .nodes_count = 1,
+				    .resources = { { .kind = RESOURCE_SCRIPT } },
+				    .resources_count = 1 };
+	world = (struct plan_world){ .conf = &conf, .is_quorate = 1, .packages = { &package } };
+	world.nodes[A].state = world.nodes[B].state = NODE_UP;
+	*flags = (struct package_state){ .is_enabled = 1, .last_node = A };
+	turn = (struct turn){ .self = A, .may_start = 1 };
+	copy->state = COPY_RUNNING;
+	fact->has_keeper = 1;
+	return 0;
+}
+
+static enum turn_action report(enum copy_state state)
+{
+	fact->state = (uint8_t)state;
+	plan_turn(&world, &turn, &plan);
+	return turn.actions[0];
+}
+
+static void the_failure_matrix_holds(void **state)
+{
+	static const struct {
+		uint8_t failure, halt_failure, is_barred, target, resets;
+	} rows[] = {
+		{ FAILURE_SERVICE, 0, 1, B, 0 },    { FAILURE_START, 0, 0, 0, 0 },
+		{ FAILURE_START_HERE, 0, 1, B, 1 }, { FAILURE_START_TIMEOUT, 0, 0, 0, 1 },
+		{ 0, FAILURE_HALT, 0, 0, 0 },	    { 0, FAILURE_HALT_TIMEOUT, 0, 0, 1 },
+	};
+
+	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
+		for (int is_fast = 0; is_fast < 2; is_fast++) {
+			begin(state);
+			package.node_fails_fast = is_fast;
+			fact->failure = rows[i].failure;
+			fact->halt_failure = rows[i].halt_failure;
+			if (is_fast && rows[i].resets) {
+				assert_int_equal(report(COPY_HALTED), TURN_GIVE_UP);
+				assert_true(flags->is_enabled);
+				continue;
+			}
+			assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+			assert_int_equal(copy->failures > 0, rows[i].is_barred);
+			assert_int_equal(plan.targets[0], rows[i].target);
+		}
+}
+
+static void a_failure_counts_at_once_and_once(void **state)
+{
+	static const enum copy_state reports[] = { COPY_FAILING, COPY_FAILING, COPY_HALTING,
+						   COPY_HALTED, COPY_HALTED };
+
+	(void)state;
+	fact->failure = FAILURE_SERVICE;
+	for (size_t i = 0; i < sizeof reports / sizeof *reports; i++) {
+		report(reports[i]);
+		assert_int_equal(copy->failures, 1);
+		assert_int_equal(plan.targets[0], B);
+	}
+	fact->is_forgiven = 1;
+	report(COPY_HALTED);
+	assert_int_equal(copy->failures, 0);
+}
+
+static void a_blocked_stop_costs_the_node_unless_told_otherwise(void **state)
+{
+	(void)state;
+	assert_int_equal(report(COPY_BLOCKED), TURN_GIVE_UP);
+	package.blocks = 1;
+	assert_int_equal(report(COPY_BLOCKED), TURN_NOTHING);
+	assert_int_equal(plan.steps_count, 0);
+}
+
+static void a_lost_network_resets_only_if_another_node_has_it(void **state)
+{
+	(void)state;
+	package.node_fails_fast = 1;
+	fact->lacks = flags->copies[B].lacks = FAILURE_NETWORK;
+	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
+	copy->failures = 1;
+	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
+	copy->failures = flags->copies[B].lacks = 0;
+	assert_int_equal(report(COPY_RUNNING), TURN_GIVE_UP);
+}
+
+static void a_request_outlasts_a_lost_start(void **state)
+{
+	(void)state;
+	*flags = (struct package_state){ .copies[A].is_asked = 1 };
+	fact->has_keeper = turn.may_start = 0;
+	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
+	turn.may_start = 1;
+	assert_int_equal(report(COPY_HALTED), TURN_START);
+	assert_int_equal(report(COPY_HALTED), TURN_START);
+	fact->has_keeper = 1;
+	report(COPY_STARTING);
+	assert_false(copy->is_asked);
+}
+
+static void a_rebooted_machine_does_not_vouch(void **state)
+{
+	(void)state;
+	world.nodes[A].state = NODE_LOST;
+	fact->has_keeper = 0;
+	report(COPY_HALTED);
+	assert_int_equal(copy->state, COPY_LOST);
+}
+
+static void a_detached_copy_is_attached_unless_declared_ended(void **state)
+{
+	(void)state;
+	turn.is_detaching = 1;
+	assert_int_equal(report(COPY_RUNNING), TURN_DETACH);
+	turn.is_detaching = 0;
+	assert_int_equal(report(COPY_DETACHED), TURN_ATTACH);
+	copy->state = COPY_HALTED;
+	assert_int_equal(report(COPY_DETACHED), TURN_STOP);
+}
+
+static void a_node_that_leaves_is_not_remembered(void **state)
+{
+	(void)state;
+	world.nodes[A].state = NODE_LEAVING;
+	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
+	assert_int_equal(flags->last_node, 0);
+}
+
+/* It prefers b, and is found on a again and again. */
+static void unrest_ends_until_something_changes(void **state)
+{
+	(void)state;
+	package.nodes[package.nodes_count++] = (struct package_node){ "b", 10 };
+	for (int lost = 0; lost < 20; lost++)
+		assert_int_equal(report(COPY_RUNNING), TURN_STOP);
+	for (int stops = 0; stops < 6; stops++) {
+		assert_int_equal(report(COPY_RUNNING), TURN_STOP);
+		report(COPY_HALTED);
+	}
+	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
+	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
+	flags->copies[B].is_asked = 1;
+	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
+	assert_int_equal(flags->unrest, 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(the_failure_matrix_holds, begin),
+		cmocka_unit_test_setup(a_failure_counts_at_once_and_once, begin),
+		cmocka_unit_test_setup(a_blocked_stop_costs_the_node_unless_told_otherwise, begin),
+		cmocka_unit_test_setup(a_lost_network_resets_only_if_another_node_has_it, begin),
+		cmocka_unit_test_setup(a_request_outlasts_a_lost_start, begin),
+		cmocka_unit_test_setup(a_rebooted_machine_does_not_vouch, begin),
+		cmocka_unit_test_setup(a_detached_copy_is_attached_unless_declared_ended, begin),
+		cmocka_unit_test_setup(a_node_that_leaves_is_not_remembered, begin),
+		cmocka_unit_test_setup(unrest_ends_until_something_changes, begin),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
