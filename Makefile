@@ -426,7 +426,7 @@ run-shell: run-all $(B)/tests/snmp_device
 run-test-programs: run-all $(TEST_PROGRAMS)
 
 # The same for suites alone.
-suite-programs: run-all $(filter-out $(UNIT_TESTS),$(TEST_PROGRAMS))
+suite-programs: run-all $(filter-out $(UNIT_TESTS),$(TEST_PROGRAMS)) $(B)/tests/test_plan_core
 
 # T=NAME [ONLY=PART]. It runs make, hence the +, by which make -n would run it too.
 run-one:

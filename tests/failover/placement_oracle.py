@@ -319,10 +319,8 @@ def verdict(case, ours, theirs):
     """The rule by which ours is no worse; None: there is none."""
     if sorted(ours.steps) == sorted(theirs.steps):
         return "same"
-    if ours.fault():
+    if ours.fault() or theirs.fault():
         return None
-    if theirs.fault():
-        return "constraints-hold"
     services = [[p for p in case.packages if p.priority == rank] for rank in range(1, 5)]
     more, less = ([side.running(s) for s in services] for side in (ours, theirs))
     if more > less:
