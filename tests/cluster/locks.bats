@@ -199,6 +199,8 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	on a holdfast disk init --name demo "$NODES/lock.disk"
 	nodes start a lockd
 	eventually lockd_is a '.state == "active"'
+	# A waiter is told only the first reason.
+	eventually lockd_is a '.view | tostring | contains("shows no lockd of b")'
 	want a web
 	says a web 'shows no lockd of b'
 	runs b web
