@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c
+ *
+ * test_keeper_core.c - what a keeper decides: some stories, and random events under its safety rules.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <stdio.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "failover/keeper/keeper_core.h"
+#include "tests/sim/sim.h"
+
+#define DISK "fs_name /dev/x\nfs_directory /x\n"
+#define ADDRESS "ip_address 192.0.2.1\n"
+#define SERVICE "service_name s\nservice_cmd /s\n"
+#define SCRIPT "external_script /e\n"
+#define AGENT "agent_name a\nagent_type ocf:p:a\n"
+
+/* An event, and what the core does about it. */
+#define THEN(event, deeds) assert_string_equal(event, deeds)
+
+static struct package package;
+static struct keeper_core core;
+static struct keep_order order;
+static struct keep_out out;
+static mono_t now;
+
+/* Returns the actions, and the state if that has changed. */
+static const char *step(struct keep_event event)
+{
+	static const char *const acts[] = { "",	    "",	       "cancel", "kill-all",
+					    "lock", "release", "revoke", "unlock" };
+	static char told[512];
+	const enum copy_state before = keep_state(&core);
+	char *at = told;
+
+	event.now = now;
+	event.text = "why";
+	keep_step(&core, &event, &out);
+	told[1] = '\0';
+	for (unsigned i = 0; i < out.count; i++) {
+		const struct keep_action *it = &out.actions[i];
+
+		at += sprintf(at, it->act <= ACT_CANCEL ? " %s%u" : " %s",
+			      it->act == ACT_CALL ? keep_call_word(core.items[it->item].call)
+						  : acts[it->act],
+			      it->item);
+	}
+	if (keep_state(&core) != before)
+		sprintf(at, " [%s]", copy_state_word(keep_state(&core)));
+	return told + 1;
+}
+
+static const char *tell(enum copy_state wanted, unsigned proven)
+{
+	order.wanted = wanted;
+	order.proven = proven;
+	return step((struct keep_event){ .kind = KEEP_ORDER, .order = order });
+}
+
+static const char *ends(unsigned item, enum keep_outcome outcome)
+{
+	assert_true(core.items[item].call);
+	return step((struct keep_event){ .kind = KEEP_DONE, .item = item, .outcome = outcome });
+}
+
+#define DONE(item) ends(item, OUTCOME_DONE)
+#define FAILS(item) ends(item, OUTCOME_FAILED)
+#define DIES(which) step((struct keep_event){ .kind = KEEP_DIED, .item = (which) })
+#define LOCK(state) step((struct keep_event){ .kind = KEEP_LOCK, .lock = (state) })
+
+static const char *after(int64_t ms)
+{
+	now = mono_add_ms(now, ms);
+	return mono_reached(now, keep_deadline(&core)) ? step((struct keep_event){ 0 }) : "";
+}
+
+static void core_make(int is_guarded)
+{
+	keep_init(&core, &package);
+	core.is_guarded = is_guarded;
+	for (unsigned i = 0; i <= core.count; i++)
+		core.needs[i] = i && package.resources[i - 1].kind == RESOURCE_ADDRESS
+					? PROVEN_ADDRESSES
+				: is_guarded ? 0
+					     : PROVEN_PROCESSES;
+}
+
+static void begin(const char *lines, int is_guarded, unsigned proven)
+{
+	char text[1024];
+	struct err err;
+
+	snprintf(text, sizeof text, "package_name p\nnode_name *\n%s", lines);
+	if (package_read(&package, "p", text, strlen(text), &err))
+		fail_msg("%s", err.text);
+	now = (mono_t){ 1 };
+	order = (struct keep_order){ .stop_by = MONO_NEVER, .reset_service = "" };
+	core_make(is_guarded);
+	THEN(tell(COPY_RUNNING, proven), "lock");
+	THEN(LOCK(LOCK_PENDING), "");
+}
+
+static void running(const char *lines, int is_guarded)
+{
+	begin(lines, is_guarded, PROVEN_ALL);
+	LOCK(LOCK_HELD);
+	for (unsigned i = 1; i <= core.count; i++)
+		DONE(i);
+	assert_int_equal(keep_state(&core), COPY_RUNNING);
+}
+
+static void a_database_starts_ahead_of_its_address(void **state)
+{
+	(void)state;
+	begin(DISK ADDRESS SERVICE, 1, 0);
+	THEN(LOCK(LOCK_HELD), "start1");
+	THEN(DONE(1), "defer2");
+	THEN(DONE(2), "start3");
+	THEN(tell(COPY_RUNNING, PROVEN_ADDRESSES), "start2");
+	THEN(DONE(3), "");
+	THEN(DONE(2), "[running]");
+}
+
+static void some_wait_for_the_address(void **state)
+{
+	static const char *const texts[] = { ADDRESS SCRIPT SERVICE,
+					     "ip_wait yes\n" ADDRESS SERVICE,
+					     "takeover_proof all\n" SERVICE };
+
+	(void)state;
+	for (size_t i = 0; i < 3; i++) {
+		begin(texts[i], 1, PROVEN_DATA | PROVEN_PROCESSES);
+		THEN(LOCK(LOCK_HELD), "");
+		THEN(tell(COPY_RUNNING, PROVEN_ALL), "start1");
+	}
+}
+
+static void waiting_for_proof_is_not_timed(void **state)
+{
+	(void)state;
+	begin("run_script_timeout 10\n" SCRIPT, 0, 0);
+	THEN(after(60000), "");
+	THEN(LOCK(LOCK_HELD), "");
+	THEN(after(60000), "");
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "start1");
+	THEN(after(9999), "");
+	THEN(after(1), "cancel1 [halting]");
+	THEN(ends(1, OUTCOME_VANISHED), "clear1");
+	assert_int_equal(core.run.failure, FAILURE_START_TIMEOUT);
+}
+
+static void restarts(void)
+{
+	THEN(DIES(1), "stop1");
+	THEN(DONE(1), "start1");
+	THEN(DONE(1), "");
+}
+
+static void restarts_count_in_a_window(void **state)
+{
+	(void)state;
+	running(SERVICE "service_restart 1\nservice_restart_window 60\n", 0);
+	restarts();
+	after(60000);
+	restarts();
+	after(1000);
+	order.resets++;
+	tell(COPY_RUNNING, PROVEN_ALL);
+	restarts();
+	after(59999);
+	THEN(DIES(1), "[failing]");
+}
+
+static void a_lost_lock_kills_at_once(void **state)
+{
+	(void)state;
+	running(SERVICE "service_restart unlimited\n", 1);
+	THEN(LOCK(LOCK_LOST), "kill-all [failing]");
+	THEN(DIES(1), "");
+	THEN(tell(COPY_HALTED, 0), "kill1 [halting]");
+}
+
+static const char *ladder(const char *lines, int is_guarded)
+{
+	running(lines, is_guarded);
+	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
+	THEN(FAILS(1), "stop1");
+	assert_int_equal(core.run.halt_failure, FAILURE_NONE);
+	THEN(FAILS(1), "kill1");
+	assert_int_equal(core.run.halt_failure, FAILURE_HALT);
+	THEN(FAILS(1), "kill1");
+	THEN(FAILS(1), "clear0");
+	return DONE(0);
+}
+
+static void the_ladder_of_a_stop(void **state)
+{
+	(void)state;
+	THEN(ladder(DISK, 1), "revoke");
+	THEN(LOCK(LOCK_PENDING), "");
+	THEN(after(60000), "[blocked]");
+	THEN(LOCK(LOCK_NONE), "[halted]");
+	THEN(ladder(ADDRESS, 1), "[blocked]");
+	THEN(ladder("takeover_proof all\n" AGENT, 1), "[blocked]");
+	THEN(ladder(DISK, 0), "[blocked]");
+	THEN(after(3000), "kill1");
+	THEN(DONE(1), "release");
+	THEN(LOCK(LOCK_NONE), "[halted]");
+}
+
+static void haste_is_no_failure(void **state)
+{
+	(void)state;
+	running(SCRIPT SERVICE, 0);
+	order.stop_by = mono_add_ms(now, 4000);
+	THEN(tell(COPY_HALTED, 0), "stop2 [halting]");
+	THEN(after(2000), "cancel2 kill-all");
+	THEN(ends(2, OUTCOME_VANISHED), "kill2");
+	THEN(DONE(2), "kill1");
+	THEN(DONE(1), "clear0");
+	assert_int_equal(core.run.halt_failure, FAILURE_NONE);
+}
+
+/* ---- random events ---- */
+
+static struct sim sim;
+static int is_there[KEEP_ITEMS], is_held, is_revoked;
+static enum keep_act asked;
+
+static void actions_judge(void)
+{
+	for (unsigned a = 0; a < out.count; a++) {
+		const unsigned i = out.actions[a].item;
+
+		if (out.actions[a].act >= ACT_LOCK) {
+			asked = out.actions[a].act;
+			is_held = 0;
+		}
+		if (out.actions[a].act != ACT_CALL || core.items[i].call != CALL_START)
+			continue;
+		if (!is_held || core.needs[i] & ~order.proven)
+			sim_violated(&sim, "item %u starts without its proof", i);
+		is_there[i] = 1;
+	}
+	for (unsigned i = 1; i <= core.count; i++)
+		if (is_there[i] && (keep_state(&core) == COPY_HALTED || asked == ACT_RELEASE) &&
+		    (!is_revoked || core.needs[i]))
+			sim_violated(&sim, "item %u is left", i);
+}
+
+/* Let one thing that is under way come to its end. */
+static const char *world_go(int is_kind)
+{
+	const unsigned i = (unsigned)between(0, core.count);
+	const enum keep_call call = core.items[i].call;
+
+	if (call && !is_kind)
+		return ends(i, between(0, 3) ? OUTCOME_FAILED : OUTCOME_VANISHED);
+	if (call) {
+		is_there[i] &= call < CALL_STOP || call > CALL_CLEAR;
+		return DONE(i);
+	}
+	if (core.lock != LOCK_PENDING)
+		return after(200);
+	is_held = asked == ACT_LOCK;
+	is_revoked |= asked == ACT_REVOKE;
+	return LOCK(is_held ? LOCK_HELD : LOCK_NONE);
+}
+
+static const char *keeper_replace(void)
+{
+	static struct keeper_core former;
+
+	former = core;
+	core_make(former.is_guarded);
+	core.run = former.run;
+	memcpy(core.items, former.items, sizeof core.items);
+	is_held = 0;
+	return tell(order.wanted, order.proven);
+}
+
+static const char *fault_play(void)
+{
+	static const enum copy_state wishes[] = { COPY_RUNNING, COPY_RUNNING, COPY_RUNNING,
+						  COPY_DETACHED, COPY_HALTED };
+
+	switch (between(0, 60)) {
+	case 0:
+		return keeper_replace();
+	case 1:
+		return DIES(core.count);
+	case 2:
+		return after(between(0, 70000));
+	case 3:
+		if (asked != ACT_LOCK || between(0, 3))
+			break;
+		is_held = 0;
+		return LOCK(LOCK_LOST);
+	case 4:
+	case 5:
+		order.is_maintained = !between(0, 4);
+		return tell(wishes[between(0, 4)], order.proven | (unsigned)between(0, 7));
+	default:
+		break;
+	}
+	return world_go(between(0, core.run.phase == COPY_HALTING ? 1 : 12) != 0);
+}
+
+static void play(uint64_t seed)
+{
+	sim_begin(&sim);
+	begin(seed & 2 ? DISK ADDRESS AGENT "agent_restart 3\n" SERVICE "service_restart 5\n"
+		       : ADDRESS SCRIPT SERVICE,
+	      (int)(seed & 1), (unsigned)between(0, 7));
+	memset(is_there, 0, sizeof is_there);
+	is_held = is_revoked = 0;
+	asked = ACT_LOCK;
+	for (unsigned n = 0; keep_state(&core) != COPY_HALTED && n < 2000; n++) {
+		const char *told;
+
+		out.count = 0;
+		told = n < 300	  ? fault_play()
+		       : n == 300 ? tell(COPY_HALTED, order.proven)
+				  : world_go(1);
+		sim_say(&sim, "%s", told);
+		actions_judge();
+	}
+	if (keep_state(&core) != COPY_HALTED)
+		sim_violated(&sim, "it never halts");
+	sim_end(&sim);
+}
+
+static void nothing_starts_early_and_nothing_is_left(void **state)
+{
+	(void)state;
+	sim_play(&sim, 2000, play);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_database_starts_ahead_of_its_address),
+		cmocka_unit_test(some_wait_for_the_address),
+		cmocka_unit_test(waiting_for_proof_is_not_timed),
+		cmocka_unit_test(restarts_count_in_a_window),
+		cmocka_unit_test(a_lost_lock_kills_at_once),
+		cmocka_unit_test(the_ladder_of_a_stop),
+		cmocka_unit_test(haste_is_no_failure),
+		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

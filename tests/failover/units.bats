@@ -1,0 +1,66 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# units.bats - units as resources, with a real systemd. It is a user's manager, in a control group of its own.
+# shellcheck disable=SC2016
+
+bats_require_minimum_version 1.5.0
+load keeper
+
+unit() { printf '%s\n' '[Install]' WantedBy=default.target '[Service]' "${@:2}" | inside install -Dm644 /dev/stdin "/run/systemd/user/$1.service"; }
+
+setup_file() {
+	box_up
+	export GROUP PATH=/run/bin:$PATH
+	GROUP=$(mktemp -d "$(findmnt -fno TARGET -t cgroup2 || echo /none)/units.XXXXXX") || skip "no control groups of version 2"
+	inside install -D /dev/stdin /run/bin/systemctl <<-'END'
+		#!/bin/sh
+		HOME=/run/home XDG_RUNTIME_DIR=/run/home exec /bin/systemctl --user "$@"
+	END
+	inside mkdir -p /run/home /run/systemd/system
+	unit plain 'ExecStart=/bin/sleep 1001'
+	unit enabled 'ExecStart=/bin/sleep 1001'
+	unit leaky 'ExecStart=/bin/sh -c "sleep 1002 & exec sleep 1001"' KillMode=process
+	unit deaf 'ExecStart=/bin/sleep 1001' KillSignal=SIGCONT TimeoutStopSec=infinity Restart=always
+	inside setsid -f sh -c 'echo 0 >"$GROUP/cgroup.procs" && exec unshare --cgroup --mount sh -c "
+		mount --bind $GROUP /sys/fs/cgroup &&
+		exec env -i HOME=/run/home XDG_RUNTIME_DIR=/run/home /lib/systemd/systemd --user"'
+	eventually inside test -S /run/home/systemd/private
+	eventually inside systemctl enable enabled
+}
+
+teardown_file() {
+	box_down
+	[ -z "${GROUP-}" ] || eventually find "$GROUP" -depth -type d -delete
+}
+
+@test "a unit is started, watched, restarted and stopped" {
+	start 'systemd_unit plain.service' 'unit_restart 1' 'unit_monitor_interval 0.2'
+	await 'running*'
+	inside kill -KILL "$(eventually pid_of '/bin/sleep 1001')"
+	await 'running none none alive up/1 '
+	halt
+	is_gone '/bin/sleep 1001'
+}
+
+@test "an enabled or unknown unit is refused" {
+	validate 'systemd_unit plain'
+	run -1 validate 'systemd_unit nosuch'
+	start 'systemd_unit enabled'
+	await 'halted start here none ended*is enabled*'
+}
+
+@test "what systemd would leave running is killed" {
+	start 'systemd_unit leaky'
+	await 'running*'
+	eventually pid_of 'sleep 1002'
+	halt
+	is_gone 'sleep 1002'
+}
+
+@test "a unit that does not stop in time is killed" {
+	start 'systemd_unit deaf' 'unit_halt_timeout 0.2'
+	await 'running*'
+	halt 'none halt timeout'
+	is_gone '/bin/sleep 1001'
+}
