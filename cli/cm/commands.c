@@ -47,11 +47,11 @@ const struct option_row cm_probe_options[] = {
 const struct command *cm_command(const char *name)
 {
 	static const struct command *const commands[] = {
-		&cmapplyconf, &cmcheckconf, &cmdeleteconf,  &cmgetconf, &cmgetresource,
-		&cmhaltcl,    &cmhaltnode,  &cmhaltpkg,	    &cmmakepkg, &cmmodnet,
-		&cmmodnode,   &cmmodpkg,    &cmmovepkg,	    &cmquerycl, &cmruncl,
-		&cmrunnode,   &cmrunpkg,    &cmsetresource, &cmviewcl,	&cmviewconf,
-		NULL,
+		&cmapplyconf,	&cmcheckconf, &cmdeleteconf, &cmgetconf, &cmgetpkgenv,
+		&cmgetresource, &cmhaltcl,    &cmhaltnode,   &cmhaltpkg, &cmhaltserv,
+		&cmmakepkg,	&cmmodnet,    &cmmodnode,    &cmmodpkg,	 &cmmovepkg,
+		&cmquerycl,	&cmruncl,     &cmrunnode,    &cmrunpkg,	 &cmrunserv,
+		&cmsetresource, &cmviewcl,    &cmviewconf,   NULL,
 	};
 	const struct command *const *it = commands;
 

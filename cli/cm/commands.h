@@ -13,8 +13,9 @@
 /* NULL: there is none of that name. */
 const struct command *cm_command(const char *name);
 
-extern const struct command cmapplyconf, cmcheckconf, cmdeleteconf, cmgetconf, cmhaltcl, cmhaltnode,
-	cmmodnet, cmmodnode, cmquerycl, cmruncl, cmrunnode, cmviewcl, cmviewconf;
+extern const struct command cmapplyconf, cmcheckconf, cmdeleteconf, cmgetconf, cmgetpkgenv,
+	cmhaltcl, cmhaltnode, cmhaltserv, cmmodnet, cmmodnode, cmquerycl, cmruncl, cmrunnode,
+	cmrunserv, cmviewcl, cmviewconf;
 
 extern const struct command cmgetresource, cmhaltpkg, cmmakepkg, cmmodpkg, cmmovepkg, cmrunpkg,
 	cmsetresource;

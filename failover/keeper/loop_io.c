@@ -172,7 +172,7 @@ static void step(struct keep_event event)
 	}
 }
 
-/* Returns 0 if all have begun, and the memory is written. */
+/* Returns 0 if all have begun, and memory and report are written. */
 static int calls_begin(void)
 {
 	char bytes[KEEP_ITEMS];
@@ -200,6 +200,8 @@ static int calls_begin(void)
 			item_say(i, "", "");
 	}
 	is_known = memory_save(&memory) == 0;
+	/* Before they begin too: cmrunserv looks its service up in the report. */
+	failed |= report_save(core) != 0;
 	memset(bytes, is_known, sizeof bytes);
 	(void)!write(gate[1], bytes, sizeof bytes);
 	close(gate[0]);
@@ -379,7 +381,6 @@ static void news_write(void)
 		group_remove(memory.group);
 	progress_say();
 	has_news = calls_begin() != 0;
-	has_news |= report_save(core) != 0;
 }
 
 int keeper_loop(struct keeper *own, struct err *err)

@@ -226,3 +226,58 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	await 'running*'
 	halt
 }
+
+@test "cmrunserv and cmhaltserv: in a control script, and by the admin" {
+	script control 'cmgetpkgenv $SG_PACKAGE >env' '[ "$1" = start ] || exec cmhaltserv old' \
+		'cmrunserv -r 1 old ">>/dev/null 2>&1 exec sleep 1002"'
+	start "run_script $T/control" 'service_name old'
+	await 'running none none alive up/0 up/0 '
+	grep -Fx "SG_SERVICE_NAME[0]='old'" "$T/env"
+	inside kill "$(eventually pid_of 'sleep 1002')"
+	await 'running none none alive up/0 up/1 '
+	inside cmhaltserv -t old
+	run -1 inside cmrunserv old
+	[[ $output == *"runs already"* ]]
+	run -1 inside cmhaltserv other
+	inside cmhaltserv old
+	is_gone 'sleep 1002'
+	await 'running none none alive up/0 down/1 '
+	inside cmrunserv old
+	eventually pid_of 'sleep 1002'
+	halt
+}
+
+# agent NAME STOP: it runs while its daemon does, or while the file `stuck` is there
+agent() {
+	script "$1" 'case ${*: -1} in' 'start) sleep 1002 & echo $! >pid ;;' "stop) $2 ;;" \
+		'*) { [ -e stuck ] || kill -0 "$(<pid)"; } && echo running && exit; echo not running' \
+		'case $1 in monitor) exit 7 ;; status) exit 3 ;; esac ;;' 'esac'
+	export OCF_ROOT=/run/ocf
+	for folder in /run/ocf/resource.d/test /etc/init.d /etc/ha.d/resource.d; do inside install -Dt "$folder" "$T/$1"; done
+}
+
+@test "OCF agents, LSB and Heartbeat-1 scripts are watched and restarted" {
+	agent good 'kill "$(<pid)"'
+	for type in ocf:test lsb heartbeat; do
+		start 'agent_name x' "agent_type $type:good" 'agent_parameter first one' 'agent_monitor_interval 0.1' 'agent_restart 1'
+		await 'running*'
+		inside kill "$(<"$T/pid")"
+		await 'running none none alive up/1 '
+		halt
+	done
+	grep -x 'good one start' "$T/trace"
+	start 'agent_name x' 'agent_type ocf:test:missing'
+	await 'halted start here none ended*No such file*'
+}
+
+@test "a stop that fails is repeated, then its processes are killed, then it is blocked" {
+	agent bad 'echo "ocf-exit-reason:it will not" >&2; exit 1'
+	start 'agent_name x' 'agent_type ocf:test:bad'
+	await 'running*'
+	touch "$T/stuck"
+	ask tell halted
+	await 'blocked none halt alive*it will not'
+	is_gone 'sleep 1002'
+	rm "$T/stuck"
+	await 'halted none halt ended*'
+}
