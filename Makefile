@@ -172,7 +172,15 @@ $(eval $(call program,packaged,failover/daemon,keeperclient failover clusterclie
 # What scripts for Serviceguard and agents for Pacemaker look for. The keeper puts it on their PATH.
 COMPAT := $(B)/libexec/holdfast/compat
 COMPAT_FILES := $(patsubst %,$(COMPAT)/%,cmcluster.conf customer-script scripts/mscripts/utils.sh)
-$(B)/bin/holdfast-keeper: | $(COMPAT_FILES)
+CRM_LINKS := $(patsubst %,$(COMPAT)/%,crm_attribute crm_master crm_node attrd_updater)
+$(eval $(call program,holdfast-crm,failover/crm,clusterclient host base,jansson))
+$(B)/bin/holdfast-keeper: | $(COMPAT_FILES) $(CRM_LINKS)
+
+$(COMPAT)/holdfast-crm: $(B)/bin/holdfast-crm
+	$(Q)install -D $< $@
+
+$(CRM_LINKS): | $(COMPAT)/holdfast-crm
+	$(Q)ln -sf holdfast-crm $@
 
 $(COMPAT_FILES): $(COMPAT)/%: failover/compat/%
 	$(Q)install -D -m $(if $(suffix $@),644,755) $< $@

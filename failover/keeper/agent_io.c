@@ -190,8 +190,9 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	status = agent_run(&agent, "validate-all", resource->monitor_ms, 0, err);
 	if (status == OCF_SUCCESS || status == OCF_UNIMPLEMENTED)
 		return 0;
-	/* What it misses may come with a resource that starts before it. */
-	if (status > 0 && status != OCF_NOT_CONFIGURED && item_of(keeper, resource) > 1)
+	/* What it misses may come with a resource or a package that starts before it. */
+	if (status > 0 && status != OCF_NOT_CONFIGURED &&
+	    (item_of(keeper, resource) > 1 || keeper->package->dependencies_count))
 		return 0;
 	for (unsigned i = 0; status > 0 && i < resource->settings_count; i++)
 		if (program_is_away(keeper, resource->settings[i].value ?: ""))

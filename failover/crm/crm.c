@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * crm.c - holdfast-crm: as much of crm_attribute, crm_master, attrd_updater and crm_node as OCF agents ask for.
+ *
+ * Callers: agents that a keeper runs, by links of those names. Attributes are the values of packaged. Options are
+ * read by getopt_long(3), as the originals do: agents abbreviate them, and count on optional arguments.
+ */
+#include <getopt.h>
+#include <stdlib.h>
+
+#include "cluster/client/clusterd_client_io.h"
+#include "host/json.h"
+
+/* Exit statuses of the originals. */
+enum { EXIT_USAGE = 64, EXIT_DISCONNECTED = 102, EXIT_NO_SUCH = 105 };
+enum { ASK_MS = 10000, NAME_BYTES = 256 };
+
+static const char *tool;
+
+static struct {
+	const char *name, *node, *value, *otherwise, *type, *resource;
+	int deletes, is_quiet, is_promotion, is_for_all, is_utilization;
+} given;
+
+_Noreturn static void fail(int status, const char *why)
+{
+	fprintf(stderr, "%s of Holdfast: %s\n", tool, why);
+	exit(status);
+}
+
+_Noreturn static void refuse(void)
+{
+	fail(EXIT_USAGE, "it serves only what agents commonly ask; see docs/keeper.md");
+}
+
+/* The answer lasts until the next call. */
+static const json_t *ask(const char *op, json_t *fields)
+{
+	static json_t *answer;
+	struct err err;
+
+	json_decref(answer);
+	if (rpc_client_ask(&clusterd_daemon, op, fields, ASK_MS, &answer, &err))
+		fail(err.rc == RC_UNREACHABLE ? EXIT_DISCONNECTED : 1, err.text);
+	return answer;
+}
+
+static const char *variable(const char *name)
+{
+	const char *value = getenv(name);
+
+	if (!value)
+		fail(EXIT_USAGE, "it is for the agents of a package");
+	return value;
+}
+
+/* ---- attributes ---- */
+
+/* A package has one score for promotion, which Pacemaker would call master-RESOURCE. */
+static void name_settle(void)
+{
+	static char name[NAME_BYTES];
+	const char *own = getenv("OCF_RESOURCE_INSTANCE");
+
+	if (given.name && strncmp(given.name, "master-", 7) == 0 && own &&
+	    strcmp(given.name + 7, own) == 0)
+		given.is_promotion = 1;
+	if (given.resource && (!own || strcmp(given.resource, own) != 0))
+		fail(EXIT_USAGE, "an agent may set only its own score");
+	if (given.is_promotion)
+		snprintf(name, sizeof name, "promotion:%s", variable("SG_PACKAGE_NAME"));
+	else if (given.name)
+		snprintf(name, sizeof name, "%s%s", given.is_utilization ? "utilization:" : "",
+			 given.name);
+	else
+		refuse();
+	given.name = name;
+	if (!given.node || strcmp(given.node, "localhost") == 0 || strcmp(given.node, "auto") == 0)
+		given.node = variable("SG_NODE");
+}
+
+/* Returns NULL after a change, else the values that were asked for. */
+static const json_t *attribute_do(int is_forever)
+{
+	name_settle();
+	if (!given.value && !given.deletes)
+		return json_object_get(
+			ask("values", json_pack("{ss,ss*}", "name", given.name, "node",
+						given.is_for_all ? NULL : given.node)),
+			"values");
+	ask("value-set",
+	    json_pack("{ss,ss,ss?,sb}", "name", given.name, "node", given.node, "value",
+		      given.deletes ? NULL : given.value, "forever", is_forever));
+	return NULL;
+}
+
+static void attribute_options_read(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "name", 1, NULL, 'n' },
+		{ "attr-name", 1, NULL, 'n' },
+		{ "node", 1, NULL, 'N' },
+		{ "update", 1, NULL, 'v' },
+		{ "attr-value", 1, NULL, 'v' },
+		{ "delete", 0, NULL, 'D' },
+		{ "query", 0, NULL, 'G' },
+		{ "get-value", 0, NULL, 'G' },
+		{ "quiet", 0, NULL, 'q' },
+		{ "default", 1, NULL, 'd' },
+		{ "type", 1, NULL, 't' },
+		{ "lifetime", 1, NULL, 't' },
+		{ "promotion", 2, NULL, 'p' },
+		{ "resource", 1, NULL, 'r' },
+		{ "set-name", 1, NULL, 's' },
+		{ "utilization", 0, NULL, 'z' },
+		{ 0 },
+	};
+	int letter;
+
+	while ((letter = getopt_long(argc, argv, "n:N:U:v:DGqQd:t:l:p::r:s:zV", options, NULL)) >
+	       0) {
+		if (letter == '?')
+			refuse();
+		else if (letter == 'n')
+			given.name = optarg;
+		else if (strchr("NU", letter))
+			given.node = optarg;
+		else if (letter == 'v')
+			given.value = optarg;
+		else if (letter == 'd')
+			given.otherwise = optarg;
+		else if (strchr("tl", letter))
+			given.type = optarg;
+		else if (strchr("pr", letter))
+			given.resource = optarg;
+		given.is_promotion |= letter == 'p';
+		given.deletes |= letter == 'D';
+		given.is_quiet |= letter == 'q' || letter == 'Q';
+		given.is_utilization |= letter == 'z';
+	}
+}
+
+static int crm_attribute(int argc, char **argv)
+{
+	const json_t *values;
+	const char *scope, *value;
+
+	given.is_promotion = strcmp(tool, "crm_master") == 0;
+	given.type = given.is_promotion ? "forever" : NULL;
+	attribute_options_read(argc, argv);
+	scope = given.is_promotion		     ? "status"
+		: given.node || given.is_utilization ? "nodes"
+						     : "crm_config";
+	if (given.type)
+		scope = strcmp(given.type, "reboot") == 0    ? "status"
+			: strcmp(given.type, "forever") == 0 ? "nodes"
+							     : given.type;
+	if (strcmp(scope, "crm_config") == 0)
+		given.node = "*";
+	else if (strcmp(scope, "status") != 0 && strcmp(scope, "nodes") != 0)
+		refuse();
+	values = attribute_do(strcmp(scope, "status") != 0);
+	if (!values)
+		return 0;
+	value = json_array_size(values) ? member_text(json_array_get(values, 0), "value")
+					: given.otherwise;
+	if (!given.is_quiet)
+		printf("scope=%s  name=%s value=%s\n", scope, given.name, value ? value : "(null)");
+	else if (value)
+		puts(value);
+	return value ? 0 : EXIT_NO_SUCH;
+}
+
+/* Each change is written at once: a delay has no effect. */
+static int attrd_updater(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "name", 1, NULL, 'n' },
+		{ "node", 1, NULL, 'N' },
+		{ "update", 1, NULL, 'U' },
+		{ "update-both", 1, NULL, 'B' },
+		{ "delete", 0, NULL, 'D' },
+		{ "query", 0, NULL, 'Q' },
+		{ "all", 0, NULL, 'A' },
+		{ "delay", 1, NULL, 'd' },
+		{ "private", 0, NULL, 'p' },
+		{ "lifetime", 1, NULL, 'l' },
+		{ "set", 1, NULL, 's' },
+		{ "quiet", 0, NULL, 'q' },
+		{ 0 },
+	};
+	const json_t *values;
+	int letter;
+
+	while ((letter = getopt_long(argc, argv, "n:N:U:B:v:DQAd:pl:S:s:qV", options, NULL)) > 0) {
+		if (letter == '?')
+			refuse();
+		else if (letter == 'n')
+			given.name = optarg;
+		else if (letter == 'N')
+			given.node = optarg;
+		else if (strchr("UBv", letter))
+			given.value = optarg;
+		given.deletes |= letter == 'D';
+		given.is_for_all |= letter == 'A';
+	}
+	values = attribute_do(0);
+	for (size_t i = 0; i < json_array_size(values); i++)
+		printf("name=\"%s\" host=\"%s\" value=\"%s\"\n", given.name,
+		       member_text(json_array_get(values, i), "node"),
+		       member_text(json_array_get(values, i), "value"));
+	return !values || json_array_size(values) ? 0 : EXIT_NO_SUCH;
+}
+
+/* ---- nodes ---- */
+
+static void nodes_print(const json_t *status, int asked)
+{
+	const json_t *nodes = json_object_get(status, "nodes"),
+		     *members = json_object_get(status, "members");
+
+	for (size_t i = 0; i < json_array_size(nodes); i++) {
+		const json_t *node = json_array_get(nodes, i);
+		int is_member = 0;
+
+		for (size_t m = 0; m < json_array_size(members); m++)
+			is_member |= json_equal(json_array_get(members, m),
+						json_object_get(node, "name"));
+		if (asked == 'l')
+			printf("%lld %s %s\n", member_number(node, "node"),
+			       member_text(node, "name"), is_member ? "member" : "lost");
+		else if (is_member)
+			printf("%s ", member_text(node, "name"));
+	}
+	if (asked == 'p')
+		putchar('\n');
+}
+
+static int crm_node(int argc, char **argv)
+{
+	static const struct option options[] = {
+		{ "name", 0, NULL, 'n' },      { "cluster-id", 0, NULL, 'i' },
+		{ "quorum", 0, NULL, 'q' },    { "list", 0, NULL, 'l' },
+		{ "partition", 0, NULL, 'p' }, { 0 },
+	};
+	int letter, asked = 0;
+
+	while (asked != '?' && (letter = getopt_long(argc, argv, "niqlp", options, NULL)) > 0)
+		asked = letter;
+	if (asked == 'n' || asked == 'i')
+		puts(variable(asked == 'n' ? "SG_NODE" : "OCF_RESKEY_CRM_meta_on_node_uuid"));
+	else if (asked == 'q')
+		printf("%d\n", member_is_true(ask("status", NULL), "quorate"));
+	else if (asked == 'l' || asked == 'p')
+		nodes_print(ask("status", NULL), asked);
+	else
+		refuse();
+	return 0;
+}
+
+int main(int argc, char **argv)
+{
+	tool = basename(argv[0]);
+	if (strcmp(tool, "crm_node") == 0)
+		return crm_node(argc, argv);
+	return strcmp(tool, "attrd_updater") == 0 ? attrd_updater(argc, argv)
+						  : crm_attribute(argc, argv);
+}
