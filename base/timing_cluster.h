@@ -89,7 +89,7 @@ static inline uint32_t timing_address_lifetime_s(int64_t left_ms)
 /* A lease may be H old when it comes. Where that leaves too little, heartbeats ask for an answer at once. */
 static inline int timing_address_needs_replies(uint32_t member_ms)
 {
-	return timing_address_ms(member_ms) < 1000 + 2 * timing_beat_ms(member_ms);
+	return timing_address_ms(member_ms) < TIMING_ADDRESS_MIN_MS + 2 * timing_beat_ms(member_ms);
 }
 
 /* While a view changes, a question without an answer is repeated as often as this. */
