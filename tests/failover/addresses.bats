@@ -1,0 +1,158 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# addresses.bats - floating addresses, subnets and cmmodnet, on one cluster in which no node dies.
+
+bats_require_minimum_version 1.5.0
+# shellcheck source=tests/failover/addresses.bash
+source "$BATS_TEST_DIRNAME/addresses.bash"
+
+setup_file() { export OWNER=$$; }
+
+setup() {
+	nodes_setup
+	NODES=$BATS_FILE_TMPDIR/nodes
+	[ -e "$NODES" ] || cluster 2 --owner "$OWNER" --watchdog 60 --set "MEMBER_TIMEOUT 8s"
+}
+
+teardown() { [ ! -e "${NODES:-}/log" ] || tail -n 30 "$NODES/log"; }
+
+teardown_file() { NODES=$BATS_FILE_TMPDIR/nodes nodes down; }
+
+subnets_are() { eventually answers a subnets '"subnets":["10.13.1.0","fd13:1::/64","10.13.2.0/24","10.9.0.0"]' "[$1]"; }
+
+# The room has a wrong card for the address, and does not ask.
+is_mistaken() { nodes room ip neighbour replace "$1" dev lan1 lladdr 02:13:00:00:01:99 nud stale; }
+is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; }
+
+@test "cmmodnet adds an address with a lifetime, announces it, and resets its clients when it goes" {
+	for ip in 10.13.1.50 fd13:1::50; do
+		is_mistaken "$ip"
+		on a cmmodnet -t -i "$ip" "${ip%50}0"
+		lacks a "$ip"
+		on a cmmodnet -a -i "$ip" "${ip%50}0"
+		on a cmmodnet -a -i "$ip" "${ip%50}0" --json | jq -e '.result == "added"'
+		has a "$ip" 'eth1 .*valid_lft 1?[0-9]sec'
+		eventually is_corrected "$ip"
+		serves a "$ip"
+		client_waits "$ip"
+		on a cmmodnet -r -i "$ip" "${ip%50}0"
+		client_is_reset "$ip"
+		on a cmmodnet -r -i "$ip" "${ip%50}0"
+		lacks a "$ip"
+	done
+	await a '.lease.dependants == []'
+}
+
+@test "an address that another machine has, or that does not fit, is refused" {
+	for ip in 10.13.1.2 fd13:1::2; do
+		run -1 driver a start "$ip"
+		[[ $output == *"is in use by 02:13:00:00:01:02"* ]]
+		lacks a "$ip"
+		run -1 driver b start "$ip"
+		[[ $output == *"is a stationary address"* ]]
+		driver b stop "$ip"
+		has b "$ip" forever
+	done
+	run -1 on a cmmodnet -t -i 10.9.0.1 10.9.0.0
+	[[ $output == *"lies in no subnet"* ]]
+	run -1 on a cmmodnet -t -i 10.13.1.51 10.13.2.0
+	run -1 on a cmmodnet -d ../eth1
+}
+
+@test "routes come and go with their address, and come back with it after a lapse" {
+	routes() { [ "$(on a ip route show table all proto 104 | wc -l)" = "$1" ]; }
+	driver a start 10.13.1.52 '' default 10.13.1.254 192.0.2.0/24 ''
+	driver a start fd13:1::52 '' 2001:db8::/32 fd13:1::254
+	routes 3
+	on a ip address del 10.13.1.52/24 dev eth1
+	driver a check 10.13.1.52
+	eventually routes 3
+	driver a stop 10.13.1.52
+	driver a stop fd13:1::52
+	routes 0
+	run -1 driver a check 10.13.1.52
+	run -1 driver a start 10.13.1.52 '' 192.0.2.0/24 10.9.0.1
+	[[ $output == *"route to 192.0.2.0/24"* ]]
+	lacks a 10.13.1.52
+}
+
+@test "a subnet is down without a link or when disabled, and no address starts there" {
+	subnets_are true,true,true,false
+	on a cmmodnet -d eth1
+	subnets_are false,false,true,false
+	logged a 'eth1 is disabled'
+	on a cmmodnet -e eth1
+	nodes unplug a 2
+	subnets_are true,true,false,false
+	run -1 driver a start 10.13.2.53
+	[[ $output == *"eth2 has no link"* ]]
+	nodes plug a 2
+	subnets_are true,true,true,false
+}
+
+@test "a service binds ahead of its address, and is reached through the standby interface" {
+	nodes room ip link add a3 up master lan1 type veth peer name eth3 netns a
+	on a ip link set eth3 up
+	for ip in 10.13.1.54 fd13:1::54; do
+		driver a defer "$ip"
+		serves a "$ip"
+		driver a start "$ip" eth3
+	done
+	nodes unplug a 1
+	for ip in 10.13.1.54 fd13:1::54; do
+		eventually has a "$ip" eth3
+		eventually nodes room "$lan" greet "$ip"
+	done
+	subnets_are true,true,true,false
+	nodes plug a 1
+	logged a 'eth1 takes the floating addresses of eth3'
+	for ip in 10.13.1.54 fd13:1::54; do
+		eventually nodes room "$lan" greet "$ip"
+		driver a stop "$ip"
+		lacks a "$ip"
+	done
+	[ -z "$(on a ip route show table all proto 104)" ]
+	on a ip link del eth3
+}
+
+@test "the next clusterd renews what is wanted, and not what was stopped meanwhile" {
+	driver a start 10.13.1.55
+	driver a start 10.13.1.56
+	nodes kill a clusterd
+	driver a stop 10.13.1.56
+	on a ip address del 10.13.1.55/24 dev eth1
+	nodes start a clusterd
+	eventually has a 10.13.1.55
+	members a b
+	lacks a 10.13.1.56
+	driver a stop 10.13.1.55
+}
+
+@test "a halt takes all addresses away, except those that are detached" {
+	driver a start 10.13.1.57
+	for ip in 10.13.1.58 fd13:1::58; do
+		driver a start "$ip"
+		driver a detach "$ip"
+	done
+	nodes stop a clusterd
+	lacks a 10.13.1.57
+	driver a by-hand 10.13.1.59
+	nodes start a clusterd
+	members a b
+	for ip in 10.13.1.58 fd13:1::58 10.13.1.59; do
+		has a "$ip" 'valid_lft forever'
+		driver a check "$ip"
+		driver a attach "$ip"
+		has a "$ip" 'valid_lft [0-9]+sec'
+	done
+	lacks a 10.13.1.57
+}
+
+@test "a change of the view has the addresses announced again" {
+	is_quiet() { is_mistaken 10.13.1.60 && beats_pass a 3 && ! is_corrected 10.13.1.60; }
+	driver a start 10.13.1.60
+	eventually is_quiet
+	nodes restart b clusterd
+	eventually is_corrected 10.13.1.60
+}
