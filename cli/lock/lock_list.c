@@ -21,7 +21,8 @@ static void lock_row(struct output *out, const json_t *lock)
 		{ term, STYLE_PLAIN },
 		{ since, STYLE_FAINT },
 		{ member_text(lock, "by"), STYLE_PLAIN },
-		{ member_text(lock, "command"), STYLE_FAINT },
+		{ member_text(lock, "command")[0] ? member_text(lock, "command") : "-",
+		  STYLE_FAINT },
 	};
 
 	named_node_text(lock, node, sizeof node);

@@ -181,6 +181,7 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	runs b db
 	on b kill "$(<b.db.pid)"
 	await b '.locks == []'
+	on b holdfast lock list | grep 'BY    COMMAND'
 	apply "s|LOCK_LUN .*|LOCK_LUN $PWD/new.disk|"
 	eventually lockd_is a '.disks[0].url | endswith("new.disk")'
 	want a db
