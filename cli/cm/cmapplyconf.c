@@ -65,6 +65,7 @@ static int has_members(const json_t *status, const void *count)
 /* Only a view can change the configuration (S3). So the nodes form one in which nothing starts. */
 static int meeting_hold(struct admin *admin, nodes_t removed, int (*work)(struct admin *admin))
 {
+	const size_t staying = nodes_count(admin->nodes & ~removed);
 	nodes_t started, halted = 0;
 	struct err why;
 	int rc;
@@ -74,7 +75,7 @@ static int meeting_hold(struct admin *admin, nodes_t removed, int (*work)(struct
 	     admin_await_members(admin, admin->nodes) ||
 	     admin_ask_all(admin, removed, "halt", &halted) ||
 	     admin_await(admin, admin->self, "go on without the removed nodes", has_members,
-			 &(size_t){ nodes_count(admin->nodes & ~removed) }) ||
+			 &staying) ||
 	     admin_look(admin) || work(admin);
 	why = admin->err;
 	if (admin_ask_all(admin, started & ~halted, "halt", &halted) == 0)

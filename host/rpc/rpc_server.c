@@ -515,7 +515,7 @@ static void user_knocked(void *context)
 
 static void user_take(struct rpc_server *server)
 {
-	struct ucred who;
+	struct ucred who = { 0 };
 	const int fd = rpc_users_take(server->users, &who);
 	struct rpc_peer *peer;
 
