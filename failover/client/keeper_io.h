@@ -6,8 +6,8 @@
  *
  * A keeper is one process, holdfast-keeper, which starts, watches and stops one package. It outlives whoever started it.
  * Text, order and report are files in /run/holdfast/packages/NAME (folder_io.h).
- * Each tells a state and no change, so that either
- * side may be killed at any point. No call waits for the keeper or for a disk, unless it says so.
+ * Each tells a state and no change, so that either side may be killed at any point.
+ * No call waits for the keeper or for a disk, unless it says so.
  */
 #ifndef HOLDFAST_KEEPER_IO_H
 #define HOLDFAST_KEEPER_IO_H

@@ -52,7 +52,6 @@ struct keep_item {
 	enum keep_rung rung;
 	mono_t until; /* of the call */
 	int is_cancelled, is_late;
-	unsigned vanished;
 	int is_touched; /* it needs a stop, even if it is DOWN */
 	int is_refused; /* it gets none */
 	int has_started, is_deferred, is_promoted, is_detached;
@@ -62,7 +61,9 @@ struct keep_item {
 	mono_t window_ends, start_at;
 	unsigned wish, wish_done; /* serials of cmrunserv and cmhaltserv */
 	int is_off;		  /* it is not to run */
-	mono_t check_at;	  /* the next keeper begins with 0 */
+	/* The next keeper begins these with 0. */
+	mono_t check_at;
+	unsigned vanished;
 };
 
 struct keep_run {

@@ -17,29 +17,13 @@ static const struct field run_fields[] = {
 };
 
 static const struct field item_fields[] = {
-	ITEM(state),
-	ITEM(call),
-	ITEM(rung),
-	ITEM(until),
-	ITEM(is_cancelled),
-	ITEM(is_late),
-	ITEM(vanished),
-	ITEM(is_touched),
-	ITEM(is_refused),
-	ITEM(has_started),
-	ITEM(is_deferred),
-	ITEM(is_promoted),
-	ITEM(is_detached),
-	ITEM(is_ill),
-	ITEM(has_hung),
-	ITEM(restarts),
-	ITEM(restarts_max),
-	ITEM(window_ends),
-	ITEM(start_at),
-	ITEM(wish),
-	ITEM(wish_done),
-	ITEM(is_off),
-	{ 0 },
+	ITEM(state),	    ITEM(call),		ITEM(rung),	   ITEM(until),
+	ITEM(is_cancelled), ITEM(is_late),
+
+	ITEM(is_touched),   ITEM(is_refused),	ITEM(has_started), ITEM(is_deferred),
+	ITEM(is_promoted),  ITEM(is_detached),	ITEM(is_ill),	   ITEM(has_hung),
+	ITEM(restarts),	    ITEM(restarts_max), ITEM(window_ends), ITEM(start_at),
+	ITEM(wish),	    ITEM(wish_done),	ITEM(is_off),	   { 0 },
 };
 
 int memory_load(struct memory *memory)

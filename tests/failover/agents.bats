@@ -42,13 +42,18 @@ drill() {
 		export OCF_ROOT=/usr/lib/ocf
 		call() { \$OCF_ROOT/resource.d/heartbeat/$1 \$1; set -- \$1 \$?; echo \$* >>$T/trace; return \$2; }
 		case \$1 in start | stop) call \$1 || exit ;; esac
+		# These return before their daemon is there, or gone.
+		case $1.\$1 in
+		rsyncd.start | azure-lb.start) until call monitor; do sleep 0.1; done ;;
+		rsyncd.stop | azure-lb.stop) while call monitor; do sleep 0.1; done ;;
+		esac
 		call \$1
 	END
 	validate "${lines[@]}"
 	start "${lines[@]}"
 	await '@(running|halted)*'
 	halt
-	[[ $(paste -sd, "$T/trace") == *"start 0,start 0,"*"monitor 0,stop 0,stop 0,"*"monitor 7" ]]
+	[[ $(paste -sd, "$T/trace") == *"start 0,"*"start 0,"*"monitor 0,stop 0,"*"stop 0,"*"monitor 7" ]]
 }
 
 needs_link() { unshare --net sh -c "ip link add name one type veth && ip link add link one type $*" || skip "the kernel has no $1"; }

@@ -66,7 +66,7 @@ halt() {
 }
 
 keeper_kill() {
-	inside kill -KILL "$(inside pgrep -x holdfast-keeper)"
+	inside kill -KILL "$(inside pgrep -oxf "holdfast-keeper $P")"
 	await '* ended *'
 }
 

@@ -281,3 +281,24 @@ agent() {
 	rm "$T/stuck"
 	await 'halted none halt ended*'
 }
+
+@test "checks that end with their keepers add up to no failure" {
+	script slow '[ "$1" != monitor ] || while [ -e hold ]; do touch held; sleep 0.05; done' \
+		'case $1 in start) touch up ;; stop) rm up ;; *) [ -e up ] || exit 7 ;; esac'
+	inside install -Dt /run/ocf/resource.d/test "$T/slow"
+	export OCF_ROOT=/run/ocf
+	start 'agent_name x' 'agent_type ocf:test:slow' 'agent_monitor_interval 0.1' 'agent_monitor_timeout 600'
+	await 'running*'
+	for _ in 1 2 3 4; do
+		touch "$T/hold"
+		eventually test -e "$T/held"
+		keeper_kill
+		rm "$T/hold"
+		eventually is_gone "holdfast-keeper $P"
+		mv "$T/held" "$T/hold"
+		ask adopt running
+	done
+	eventually test -e "$T/held"
+	rm "$T/hold"
+	halt
+}

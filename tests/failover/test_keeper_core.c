@@ -129,9 +129,9 @@ static void a_database_starts_ahead_of_its_address(void **state)
 
 static void some_wait_for_the_address(void **state)
 {
-	static const char *const texts[] = { ADDRESS SCRIPT SERVICE,
-					     "ip_wait yes\n" ADDRESS SERVICE,
-					     "takeover_proof all\n" SERVICE };
+	static const char *const texts[] = { (ADDRESS SCRIPT SERVICE),
+					     ("ip_wait yes\n" ADDRESS SERVICE),
+					     ("takeover_proof all\n" SERVICE) };
 
 	(void)state;
 	for (size_t i = 0; i < 3; i++) {
