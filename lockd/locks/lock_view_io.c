@@ -134,6 +134,18 @@ static void admission_tell(struct lockd *lockd, const struct lock_view *view)
 		lockd_heartbeat_event(lockd, &(struct hb_event){ .kind = HB_EVENT_ADMITTED });
 }
 
+/* The core tells a client only once that it must wait, but the reason may change. */
+static void closed_take(struct lockd_locks *locks, const char *closed)
+{
+	const int is_new = strncmp(locks->cluster.closed, closed,
+				   sizeof locks->cluster.closed - 1) != 0;
+
+	snprintf(locks->cluster.closed, sizeof locks->cluster.closed, "%s", closed);
+	for (struct lock_ask *ask = locks->asks; ask && is_new && closed[0]; ask = ask->next)
+		if (ask->told == LOCK_TOLD_LEASE && !ask->is_held && !ask->is_over)
+			lock_say_told(ask, &(struct lock_action){ .told = LOCK_TOLD_LEASE });
+}
+
 void lock_view_run(struct rpc_call *call)
 {
 	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
@@ -150,8 +162,7 @@ void lock_view_run(struct rpc_call *call)
 	lockd_of(call)->witness.lost = view.since ? ~view.members : 0;
 	cluster->told_at.ns = member_number(call->request, "at_ns");
 	cluster->has_called = 1;
-	snprintf(cluster->closed, sizeof cluster->closed, "%s",
-		 member_text(call->request, "closed"));
+	closed_take(locks, member_text(call->request, "closed"));
 	lock_begin_core(locks);
 	lock_step(locks, &(struct lock_event){ .kind = LOCK_EVENT_VIEW, .view = &view });
 	lock_old_join(locks);

@@ -91,6 +91,7 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	runs a db
 	nodes ask a halt
 	says a db 'this node halts'
+	says a web 'this node halts'
 	starts b db
 	run ! grep proof b.db.said
 	logged a 'asked to end \(this node halts\)'
