@@ -39,6 +39,11 @@ void lockd_path(struct lockd *of, unsigned d, enum lockd_path what)
 	(void)of, (void)d, (void)what;
 }
 
+void lockd_stop(struct lockd *of, const char *why)
+{
+	(void)of, (void)why;
+}
+
 void lockd_say(struct lockd *of, enum daemon_weight weight, const char *fmt, ...)
 {
 	(void)of, (void)weight, (void)fmt;
