@@ -135,6 +135,7 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.beat_at = node->beat_at,
 		.woke_late = node->woke_late,
 		.stalled = node->stalled,
+		.is_unplugged = node->is_unplugged,
 		.lagging = node->log.lagging,
 		.ended = node->takeover.ended,
 		.has_power = node->takeover.config.has_power,

@@ -102,6 +102,7 @@ struct dispatch {
 	nodes_t awaited, diverged; /* as told */
 	nodes_t stalled;
 	int has_addresses; /* the caller sets it; see timing_address_needs_replies() */
+	int is_unplugged;  /* likewise; see view_facts */
 	/* Messages. */
 	uint64_t serial;
 	uint32_t beat;

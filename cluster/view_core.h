@@ -90,6 +90,7 @@ struct view_facts {
 	nodes_t heard;	   /* some channel is not down */
 	nodes_t steady;	   /* some channel is up */
 	nodes_t stalled;   /* they seem not to write to the lock disk; a hint that may be wrong */
+	int is_unplugged;  /* no heartbeat interface has a carrier */
 	nodes_t lagging;   /* replicas that do not confirm entries */
 	nodes_t ended;	   /* lost nodes of which all is proven */
 	nodes_t has_power; /* nodes with a fence device */

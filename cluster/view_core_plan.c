@@ -231,6 +231,15 @@ static unsigned turn_among(const struct view_core *core, nodes_t heirs)
 	return self == first ? 0 : nodes_count(heirs & (first | (self - 1)));
 }
 
+/* A node without cables can serve nobody, so it lets the other side go first. That side may notice a heartbeat
+ * later, gets one to decide, and waits for one more if it is the worse side. */
+static unsigned turns_yielded(const struct view_facts *facts, const struct view_plan *plan)
+{
+	if (facts->is_unplugged && !facts->heard)
+		return plan->is_worse ? 2 : 3;
+	return plan->is_worse != 0;
+}
+
 void view_plan_make(const struct view_core *core, const struct view_facts *facts,
 		    struct view_plan *plan)
 {
@@ -281,7 +290,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	plan->turn = turn_among(core, heirs);
 	/* Not if the lock disk shows none of them. If that is wrong, both claim, and one wins (S2). */
 	if (view->members & ~plan->clique & (facts->heard | ~facts->stalled))
-		plan->turn += plan->is_worse;
+		plan->turn += turns_yielded(facts, plan);
 	plan->is_disputed = 0;
 	FOR_EACH_NODE (n, plan->clique)
 		if (view->members & ~(plan->clique | core->reports[n].suspects))

@@ -52,4 +52,7 @@ void packet_receive(struct clusterd *daemon, unsigned channel, const union ip_ad
 /* A channel cannot be opened, or can again (NULL). It may be repeated; only a change is told. */
 void packet_channel_fault(struct clusterd *daemon, unsigned channel, const struct err *why);
 
+/* Has no heartbeat interface a carrier? */
+int interfaces_are_unplugged(const struct clusterd *daemon);
+
 #endif

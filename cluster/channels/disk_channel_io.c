@@ -5,6 +5,7 @@
  * Caller: the list of parts. The channel carries no message, and no decision waits for it. It tells a node that is
  * cut off from one that is dead, and a dead one gets no head start in the claim for the next view.
  */
+#include "cluster/channels/channels.h"
 #include "cluster/daemon/clusterd.h"
 #include "host/clock.h"
 #include "host/json.h"
@@ -91,7 +92,8 @@ static void peers_told(void *context, const json_t *answer, const struct err *er
 		if (unchanged_ms > daemon->conf->member_ms / 2)
 			stalled |= node_bit((unsigned)node);
 	}
-	node_stalled(daemon, stalled);
+	/* A direct cable loses its carrier when the peer dies. So that counts only where the disk can tell who lives. */
+	node_stalled(daemon, stalled, json_array_size(peers) && interfaces_are_unplugged(daemon));
 	peers_look(daemon, now);
 }
 

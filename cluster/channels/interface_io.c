@@ -3,7 +3,7 @@
  * interface_io.c - the part that answers "is it my network card, or is everyone gone?"; see docs/channels.md.
  *
  * For each address of this node it looks at the carrier, at the peers, and at the polling targets. Anybody can
- * forge an echo, so the answer is for humans and monitored subnets: no view depends on it.
+ * forge an echo, so the answer is for humans and monitored subnets: only the carrier bears on a view.
  */
 #include <errno.h>
 #include <ifaddrs.h>
@@ -178,6 +178,15 @@ static void tick(struct clusterd *daemon, mono_t now)
 		if (it->fd >= 0 && is_due)
 			targets_ask(it);
 	}
+}
+
+int interfaces_are_unplugged(const struct clusterd *daemon)
+{
+	for (unsigned i = 0; i < daemon->conf->heartbeats_count; i++)
+		if (polling.interfaces[i].verdict != NO_CARRIER &&
+		    polling.interfaces[i].verdict != NO_DEVICE)
+			return 0;
+	return daemon->conf->heartbeats_count > 0;
 }
 
 int interface_is_unanswered(const char *name)

@@ -171,8 +171,8 @@ void node_fence_done(struct clusterd *daemon, const struct takeover_action *ask,
 void node_fence_unreserved(struct clusterd *daemon, const struct takeover_action *ask,
 			   const char *why);
 
-/* These peers seem not to write to the lock disk any more. */
-void node_stalled(struct clusterd *daemon, nodes_t stalled);
+/* These peers seem not to write to the lock disk any more. See view_facts for both. */
+void node_stalled(struct clusterd *daemon, nodes_t stalled, int is_unplugged);
 
 /* See dispatch.has_addresses. */
 void node_has_addresses(struct clusterd *daemon, int has_addresses);

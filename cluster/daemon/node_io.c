@@ -348,8 +348,9 @@ int node_receive(struct clusterd *daemon, unsigned from, unsigned channel, const
 	return dispatch_receive(&daemon->node, clock_now(), from, channel, data, bytes);
 }
 
-void node_stalled(struct clusterd *daemon, nodes_t stalled)
+void node_stalled(struct clusterd *daemon, nodes_t stalled, int is_unplugged)
 {
+	daemon->node.is_unplugged = is_unplugged;
 	if (node.is_running && stalled != daemon->node.stalled)
 		dispatch_stalled(&daemon->node, clock_now(), stalled);
 }

@@ -55,13 +55,16 @@ static int does(struct view_core *core, const struct report *report, enum view_a
 	return 0;
 }
 
-/* When n2 claims, if it never hears its coordinator. */
-static int64_t claims_at_ms(nodes_t stalled)
+/* When a node claims, if it never hears the other. n1 is the coordinator. */
+static int64_t claims_at_ms(unsigned self, nodes_t stalled, int is_unplugged)
 {
-	struct view_config config = { .self = 2, .nodes = 3, .incarnation = 12, .member_ms = 2000 };
+	struct view_config config = {
+		.self = self, .nodes = 3, .incarnation = 10 + self, .member_ms = 2000
+	};
 	struct view_facts facts = { .stalled = stalled,
+				    .is_unplugged = is_unplugged,
 				    .arbiters_working = 1,
-				    .store = { .version.identity = 22, .is_trusted = 1 } };
+				    .store = { .version.identity = 20 + self, .is_trusted = 1 } };
 	struct view view = pair;
 	struct view_core core;
 	struct view_out out;
@@ -80,8 +83,17 @@ static int64_t claims_at_ms(nodes_t stalled)
 static void stalled_coordinator_gets_no_head_start(void **state)
 {
 	(void)state;
-	assert_int_equal(claims_at_ms(0) - claims_at_ms(node_bit(1)), 500);
-	assert_int_equal(claims_at_ms(0), claims_at_ms(node_bit(3)));
+	assert_int_equal(claims_at_ms(2, 0, 0) - claims_at_ms(2, node_bit(1), 0), 500);
+	assert_int_equal(claims_at_ms(2, 0, 0), claims_at_ms(2, node_bit(3), 0));
+}
+
+static void node_without_cables_claims_last(void **state)
+{
+	(void)state;
+	assert_int_equal(claims_at_ms(1, 0, 1) - claims_at_ms(2, 0, 0), 1000);
+	assert_int_equal(claims_at_ms(2, 0, 1) - claims_at_ms(1, 0, 0), 1000);
+	/* The peer has died at the end of a direct cable. */
+	assert_int_equal(claims_at_ms(1, node_bit(2), 1), claims_at_ms(1, 0, 0));
 }
 
 static void untrusted_store_renews_no_lease(void **state)
@@ -186,6 +198,7 @@ static void late_chunk_makes_no_copy_whole(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(node_without_cables_claims_last),
 		cmocka_unit_test(stalled_coordinator_gets_no_head_start),
 		cmocka_unit_test(untrusted_store_renews_no_lease),
 		cmocka_unit_test(no_decree_while_another_proposes),
