@@ -55,3 +55,9 @@ is_off() { ! nodes powered "$1"; }
 
 # beats_pass NODE COUNT: wait until it has sent so many more packets on lan2
 beats_pass() { await "$1" ".packets[1].sent >= $(($(status_of "$1" '.packets[1].sent') + $2))"; }
+
+# For tests/drill/database.sh.
+needs_database() {
+	[ "$(grep -cwE "fuse|loop-control" /proc/misc)" = 2 ] || skip "needs FUSE and loop devices"
+	"$BATS_TEST_DIRNAME/../drill/database.sh" programs || skip "PostgreSQL is not installed"
+}

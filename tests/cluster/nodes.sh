@@ -33,6 +33,8 @@
 #
 #	power off|on NODE...	off ends all processes at once, and empties /run
 #	powered NODE
+#	pause NODE [NAMES]	its processes and its watchdog stand still, but for those with such names: a|b
+#	resume NODE [NAMES]	they go on: all, or just those
 #	mute FROM TO [LAN...]	packets vanish one way; LAN is 1 or 2 (both)
 #	cut|heal A B [LAN...]	both ways
 #	unplug|plug NODE LAN	the carrier; LAN 0 is that of storage and BMCs

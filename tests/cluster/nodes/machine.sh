@@ -13,6 +13,9 @@ do_on() {
 	exec nsenter --target "$first" --mount --net --pid --ipc --uts --cgroup --wdns="$PWD" "${@:2}"
 }
 
+# The network namespace outlives the machine. What its services have added must not.
+addresses_forget() { printf 'address flush dev eth%s secondary\n' 0 1 2 | ip -4 -n "$1" -force -batch - || true; }
+
 # Lives while the machine has power.
 do_supply() {
 	local home=$NODES/$1 groups=/run/groups/$group/$1
@@ -20,6 +23,7 @@ do_supply() {
 	flock 9
 	while :; do
 		mkdir -p "$groups" "$home/run"
+		addresses_forget "$1"
 		ports "$1" up
 		say "$1: boots"
 		(
@@ -73,6 +77,18 @@ do_power() {
 		patiently test -e "$NODES/$node/run/booted" || die "$(<"$NODES/$node/console")"
 	done
 }
+
+# processes_signal SIGNAL NODE PATTERN
+processes_signal() {
+	local pid name
+	find "/run/groups/$group/$2" -name cgroup.procs -exec cat {} + | while read -r pid; do
+		# shellcheck disable=SC2053 # a pattern
+		if read -r name <"/proc/$pid/comm" && [[ $name == $3 ]]; then kill "-$1" "$pid" || true; fi
+	done
+} 2>/dev/null
+
+do_pause() { say "room: pause $*" && processes_signal STOP "$1" "!(${2:-})"; }
+do_resume() { say "room: resume $*" && processes_signal CONT "$1" "@(${2:-*})"; }
 
 do_start() { do_on "$1" "$self" daemons start "${@:2}"; }
 do_stop() { do_on "$1" "$self" daemons stop "${@:2}"; }
