@@ -25,8 +25,6 @@ bmcs_slow() {
 
 power_cycle() { nodes power off "$1" && nodes power on "$1"; }
 
-any_moment() { sleep "1.$(printf %03d $((SRANDOM % 1000)))"; }
-
 # trial METHOD VICTIM SURVIVOR: prints rows and milliseconds
 trial() {
 	local events=$NODES/$3.events listener last proven

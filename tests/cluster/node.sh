@@ -27,8 +27,9 @@ mount -t tmpfs none /usr/sbin
 ln -s "$dir/node$n"/sbin/* /usr/sbin/
 ln -sf "$HOLDFAST_BIN"/fence_* /usr/sbin/
 
-mount -t tmpfs none /run
-mkdir /run/lock
+# A machine of nodes.sh has a /run of its own, with its disks.
+[ -n "${NODES_INSIDE:-}" ] || mount -t tmpfs none /run
+mkdir -p /run/lock /run/resource-agents
 cat /proc/sys/kernel/random/uuid >/run/boot_id
 mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
 

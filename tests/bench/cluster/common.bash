@@ -38,6 +38,13 @@ patiently() {
 	done
 }
 
+any_moment() { sleep "1.$(printf %03d $((SRANDOM % 1000)))"; }
+
+# Of the numbers on stdin: the least, the median and the most.
+spread() {
+	sort -g | awk '{ s[NR] = $1 } END { printf "%5.2f %5.2f %5.2f\n", s[1], (s[int((NR + 1) / 2)] + s[int(NR / 2) + 1]) / 2, s[NR] }'
+}
+
 # cluster NAME PROFILE COUNT [OPTION...]: up and formed; sets NODES
 cluster() {
 	NODES=$work/$1

@@ -51,11 +51,11 @@ pacemaker_has() { [ "$(nodes on a cibadmin --query | grep -c '<node_state .* joi
 # pacemaker_settles COUNT
 pacemaker_settles() { patiently pacemaker_has "$1" && nodes on a crm_resource --wait --timeout=180; }
 
-# pacemaker NAME COUNT: up and idle; sets NODES
+# pacemaker NAME COUNT [OPTION...]: up and idle; sets NODES
 pacemaker() {
 	local n
 	NODES=$work/$1
-	nodes up "$2" --bare --bmc --watchdog none --owner $$
+	nodes up "${@:2}" --bare --bmc --watchdog none --owner $$
 	nodes room mkdir -p /dev/shm
 	# Some of its daemons write their log without being root.
 	chmod o+x "$work"
