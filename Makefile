@@ -357,7 +357,7 @@ endef
 UNIT_SOURCES := $(wildcard tests/*/test_*.c)
 # Device simulators and the like, for the bats suites.
 HELPER_SOURCES := $(filter-out $(UNIT_SOURCES),$(wildcard tests/fence-agents/*.c tests/watchdog/*.c \
-	tests/cluster/*.c tests/failover/*.c tests/demo/*.c tests/lab/programs/*.c tests/bench/programs/*.c))
+	tests/cluster/*.c tests/failover/*.c tests/lab/programs/*.c tests/bench/programs/*.c))
 $(call folder_packages,$(sort $(patsubst %/,%,$(dir $(UNIT_SOURCES)))),cmocka jansson libuv)
 $(eval $(call library,sim,tests/sim,base,cmocka jansson libuv))
 
@@ -394,7 +394,7 @@ LAYERING := $(if $(filter plain,$(VARIANT)),tests/lint/layering tests/lint/layer
 
 # The targets below install what they need before anything is compiled, hence a second make.
 JOBS = $(if $(findstring -j,$(MAKEFLAGS)),,-j$(shell nproc))
-PREPARED := all test-programs install deb deb-check demo shell one quick check mutants sim lint format manuals fuzz drill bench lab compile_commands.json
+PREPARED := all test-programs install deb deb-check demo shell one quick check mutants sim lint format manuals fuzz drill lock-drill bench lab compile_commands.json
 
 # Two of them would build the same files at once.
 ifneq ($(filter $(PREPARED),$(MAKECMDGOALS)),)
@@ -411,7 +411,7 @@ $(PREPARED):
 DEPS := build demo test lint
 all install: DEPS := build
 demo shell: DEPS := build demo
-test-programs one quick check mutants sim drill compile_commands.json: DEPS := build demo test
+test-programs one quick check mutants sim drill lock-drill compile_commands.json: DEPS := build demo test
 deb: DEPS := build deb
 deb-check: DEPS := build deb deb-check
 format: DEPS := lint
@@ -423,8 +423,8 @@ deps:
 run-all: $(patsubst %,$(B)/bin/%,$(ALL_PROGRAMS) $(AGENT_LINKS)) $(SDK_STATIC) $(SDK_SHARED) \
 	$(WATCHDOG_STATIC) $(WATCHDOG_SHARED) $(B)/bin/watchdogd $(B)/bin/lockd $(AGENT_PAGES)
 
-run-demo: $(patsubst %,$(B)/bin/%,holdfast lockd clusterd fence_ipmi fence_pdu fence_meatware) \
-	$(patsubst %,$(B)/tests/%,snmp_device ledger watchdogd fake_watchdog.so)
+run-demo: $(patsubst %,$(B)/bin/%,holdfast lockd clusterd packaged holdfast-keeper fence_ipmi fence_pdu fence_meatware) \
+	$(patsubst %,$(B)/tests/%,snmp_device adapter watchdogd fake_watchdog.so)
 	@HOLDFAST_BIN=$(abspath $(B)/bin) HOLDFAST_BUILD=$(abspath $(B)) tests/demo/demo.sh
 
 run-shell: run-all $(B)/tests/snmp_device
@@ -455,9 +455,11 @@ run-mutants: run-test-programs
 	@tests/mutants/run $(B) $(if $(FIRST),--first $(FIRST)) $(M)
 
 # N faults, and SEED to repeat a run.
-N ?= 200
-run-drill: run-all
-	@HOLDFAST_BIN=$(abspath $(B)/bin) tests/drill/postgres.py $(N) $(SEED)
+run-drill: run-all $(patsubst %,$(B)/tests/%,adapter watchdogd fake_watchdog.so)
+	@HOLDFAST_BUILD=$(abspath $(B)) tests/drill/failover.sh $(or $(N),50) $(SEED)
+
+run-lock-drill: run-all
+	@HOLDFAST_BIN=$(abspath $(B)/bin) tests/drill/postgres.py $(or $(N),200) $(SEED)
 
 run-bench: run-test-programs
 	@HOLDFAST_BIN=$(abspath $(B)/bin) tests/bench/run
@@ -599,7 +601,7 @@ clean:
 
 help:
 	@echo 'Try it, with nothing installed and no hardware:'
-	@echo '  make demo                   simulated machines fenced and proven; a cluster that is split'
+	@echo '  make demo                   a database on two simulated machines survives a death and a split'
 	@echo '  make shell                  a shell with the programs, their manuals, and those machines'
 	@echo 'Use it:'
 	@echo '  make install                to PREFIX ($(PREFIX)), under DESTDIR'
@@ -621,7 +623,8 @@ help:
 	@echo '  make lint                   clang-format, clang-tidy, cppcheck, shellcheck'
 	@echo '  make lab                    cases on real kernels in qemu (docs/lab.md); LAB=PATTERN chooses some'
 	@echo '  make deb-check              the packages in a bare Debian: install, upgrade, remove, purge; lintian'
-	@echo '  make drill                  PostgreSQL on two nodes, through N ($(N)) random kills, stops and cuts'
+	@echo '  make drill                  PostgreSQL in a package, through N (50) random failures: is any row lost?'
+	@echo '  make lock-drill             PostgreSQL under lockd alone, through N (200) kills, stops and cuts'
 	@echo '  make fuzz                   every fuzz program for FUZZ_SECONDS ($(FUZZ_SECONDS)) seconds'
 	@echo 'Measure it:'
 	@echo '  make bench                  beside the agents and daemons of the distribution'

@@ -6,22 +6,21 @@
 
 bats_require_minimum_version 1.5.0
 
+# shellcheck source=tests/cluster/nodes.bash
+source "$BATS_TEST_DIRNAME/../cluster/nodes.bash"
+
+teardown() { nodes_teardown; }
+
 setup() {
 	root=$BATS_TEST_DIRNAME/../..
 	readme=$root/README.md
 	PATH=$HOLDFAST_BIN:$PATH
 }
 
-# What differs from run to run: ports, durations, dates, temporary folders, process numbers, and the
-# machine and terminal it runs on.
+# What differs from run to run: times, counts and temporary folders. Tests share the machine, so they do without --fast.
 normalise() {
-	sed -E -e 's/-p [0-9]{4,5}/-p PORT/; s/127\.0\.0\.1:[0-9]+/127.0.0.1:PORT/' \
-		-e 's/ [0-9.]+ s( |$)/ T s\1/g; s/\([0-9]+ s ago\)/(T s ago)/' \
-		-e 's/[0-9]{4}-[0-9]{2}-[0-9]{2}/DATE/g; s/[0-9]{2}:[0-9]{2}:[0-9]{2}/TIME/g' \
-		-e 's/[A-Za-z0-9.-]+\[[0-9]+\]/NAME[PID]/g; s/(asked by +)[^,]+, process [0-9]+/\1NAME, process PID/' \
-		-e 's/request( +)[0-9a-f]{16}/request\1ID/; s/by [^ ]+ on [^ ]+$/by NAME on TTY/' \
-		-e 's# /[^ ]*/holdfast\.conf# /CONF#g' \
-		-e 's/TIME\.[0-9]+/TIME/; s/(view|since|after|in) [0-9.]+/\1 N/g' -e 's/order [0-9]+/order N/; s/ +/ /g'
+	sed -E -e 's/ [0-9.]+ s( |$)/ T s\1/g; s/^[0-9:.]{12}/TIME/; s# /[^ ]*/holdfast\.conf# /CONF#g; s/ --fast//' \
+		-e 's/since [0-9]+/since N/; s/[0-9]+ (rows|writers)/N \1/g; s/ +/ /g'
 }
 
 # The fenced blocks of language $1, one after the other.
@@ -31,17 +30,29 @@ blocks() {
 
 @test "the transcript is what the demo prints" {
 	blocks console | normalise >"$BATS_TEST_TMPDIR/readme"
-	(cd "$root" && tests/demo/demo.sh) 3>&- | sed 1d | normalise >"$BATS_TEST_TMPDIR/demo"
+	(cd "$root" && DEMO_PROFILE=default tests/demo/demo.sh) 3>&- | sed 1d | normalise >"$BATS_TEST_TMPDIR/demo"
 	cd "$BATS_TEST_TMPDIR"
 	cat demo
 	sed -E '/^# (Machines a and b|Skipped)/,$d' demo | sed '$d' | diff readme -
 	! grep '^# Skipped' demo || skip "no cluster can be made here"
-	# The lines of two machines race, so only their presence counts.
-	blocks shell-session | normalise >excerpt
+	needs_database
+	# The lines of two machines race, so only their presence counts. Which proof comes first depends on the load.
+	blocks shell-session | normalise | grep -v ^TIME >excerpt
 	# Either node may win the split. The README tells the story in which a does.
-	! grep -q '^b\$ holdfast explain' demo || sed -i '/^# The network between them fails/q' excerpt
+	! grep -q '^b\$ holdfast explain' demo || sed -i '/the network between them fails/q' excerpt
 	[ -s excerpt ]
 	diff /dev/null <(grep -Fxv -f demo excerpt)
+}
+
+@test "the commands of a service that moves run" {
+	nodes_setup
+	needs_database
+	cluster 2 --packages --shared db
+	on a holdfast lock run db -- "$root/tests/drill/database.sh" create
+	blocks bash | sed 's,/dev/mapper/data,/dev/shared/db,g; s,/srv/,/run/,g; s,10\.0\.0\.,10.13.1.,' >commands
+	on a bash -ex commands
+	eventually nodes room pg_isready --host 10.13.1.100
+	on b mountpoint /run/db
 }
 
 @test "the commands of the tour run" {

@@ -1,22 +1,27 @@
 # shellcheck shell=bash disable=SC2154
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# cluster.bash - the second half of the demo: two machines become a cluster, run a database, and are split.
+# cluster.bash - the second half of the demo: two machines become a cluster, run a database, and fail.
 #
 # Sourced by demo.sh, which has $dir and say. cluster_demo, and in the end cluster_stop. The machines are those of
-# tests/cluster/nodes.sh: real daemons in namespaces.
+# tests/cluster/nodes.sh: real daemons in namespaces. DEMO_DATABASE=ledger does without PostgreSQL, and
+# DEMO_PROFILE=default suits a machine that is busy.
 
 # shellcheck source=tests/lockd/control.bash
 source tests/lockd/control.bash
 
 export NODES=$dir/nodes
+rows=$dir/rows fast=--fast
+[ "${DEMO_PROFILE:-fast}" = fast ] || fast=
+declare -A other=([a]=b [b]=a)
 
 nodes() { tests/cluster/nodes.sh "$@"; }
 
-cluster_stop() { nodes down; }
+cluster_stop() { nodes down && wait; }
 
 cluster_can() {
-	[ "$(id -u)" -eq 0 ] && unshare --net --mount --pid --fork ip link add lan type bridge && in_hierarchy true
+	[ "$(id -u)" -eq 0 ] && unshare --net --mount --pid --fork ip link add lan type bridge && in_hierarchy true &&
+		grep -qw fuse /proc/misc && grep -qw loop-control /proc/misc
 } 2>/dev/null
 
 # awaited COMMAND...: poll, bounded
@@ -28,33 +33,76 @@ awaited() {
 	done
 }
 
-# The names of the disks are long, and differ from run to run.
-short() { sed -u "s|$lock|LOCK|g; s|$data|DATA|g; s|^holdfast lock run: ||; s|$dir/||g; s|$HOLDFAST_BUILD/tests/||"; }
+# Paths are long, and differ from run to run.
+short() { sed -u "s|$lock|LOCK|g; s|/dev/shared/db|DATA|g; s|$dir/||g; s|$PWD/||; s|/usr/lib/postgresql/[0-9]*/bin/||"; }
 
 # typed NODE COMMAND...: show it, and run it there
-typed() { { echo "$1\$ ${*:2}" && nodes on "$@" </dev/null; } 2>&1 | short; }
+typed() {
+	{ echo "$1\$ ${*:2}" && nodes on "$@" </dev/null; } 2>&1 | short
+	return "${PIPESTATUS[0]}"
+}
+
+is_whole() {
+	local node
+	for node in a b; do
+		nodes is $node '.quorate and .replicas == ["a", "b"] and .lost == [] and .arbiters[0].state == "up"' || return
+	done
+}
 
 cluster_form() {
-	say "Machines a and b share two disks, LOCK and DATA. One command on each makes them a cluster."
-	typed a holdfast cluster create a=10.13.1.1 b=10.13.1.2 --lock "$lock" --guard "db=$data" --watchdog 2 \
+	local creator
+	say "Machines a and b have BMCs that work, and share two disks, LOCK and DATA. One command on each makes a cluster."
+	(umask 077 && grep -E 'FENCE_|NODE_NAME' "$NODES/cluster.conf" >"$NODES/a/etc/holdfast.conf")
+	typed a holdfast cluster create a=10.13.2.1 b=10.13.2.2 --lock "$lock" $fast --watchdog 2 \
 		--token-file "$dir/token" >"$dir/create" &
-	local creator=$!
+	creator=$!
 	awaited test -s "$dir/token"
-	typed b holdfast cluster join 10.13.1.1 --token-file "$dir/token" >"$dir/join"
-	nodes await b .quorate
+	typed b holdfast cluster join 10.13.2.1 --token-file "$dir/token" >"$dir/join" || { cat "$dir"/{create,join} && false; }
 	wait "$creator"
 	cat "$dir/create" "$dir/join"
+	awaited is_whole
 }
 
-# database_start NODE TEXT: until it says that
+# is_served [NODE]: did the last answer come from there? Sets $holder.
+is_served() { [[ $(tail -n 2 "$rows") =~ (${1:-.})@ ]] && holder=${BASH_REMATCH[1]}; }
+
 database_start() {
-	typed "$1" holdfast lock run db -- "$HOLDFAST_BUILD/tests/ledger" "$data" >>"$dir/$1.said" 2>/dev/null &
-	awaited grep -qs "$2" "$dir/$1.said"
-	cat "$dir/$1.said"
-	: >"$dir/$1.said"
+	local database=${DEMO_DATABASE:-postgres} programs service=(-- /usr/bin/python3 "$PWD/tests/demo/ledger.py" /run/db/rows)
+	programs=$(tests/drill/database.sh programs) || database=ledger
+	say "A database with its disk and its address is a package. A client writes numbered rows to it, and never stops."
+	if [ "$database" = postgres ]; then
+		nodes on a tests/drill/database.sh create
+		service=(--user postgres -- "$programs/postgres" -D /run/db/pg)
+	fi
+	typed a holdfast package add db --disk /dev/shared/db --fs /dev/shared/db:/run/db --address 10.13.1.100 "${service[@]}"
+	: >"$rows"
+	nodes room tests/drill/client.py "$database" "$rows" 10.13.1.100 2>>"$NODES/log" &
+	client=$!
+	awaited is_served
+	awaited is_whole
 }
 
-is_well() { nodes on a holdfast status >/dev/null; }
+# gap_tell FROM TO
+gap_tell() {
+	local began reached answered
+	awaited is_served "$2"
+	read -r began reached answered < <(awk -f tests/drill/gaps.awk "$rows" | tail -n 1)
+	LC_ALL=C printf 'client: %5.2f s  %s\n' 0 "the last answer of $1" "$reached" "the address is on $2" \
+		"$began" "$2 has the lock and the disk, and starts the database" \
+		"$answered" "the database has recovered: the first answer of $2" | LC_ALL=C sort -s -k 2,2n
+}
+
+death() {
+	local victim=$holder heir=${other[$holder]}
+	say "What if $victim died?"
+	typed "$heir" holdfast package plan --lose "$victim"
+	say "It dies."
+	nodes power off "$victim"
+	gap_tell "$victim" "$heir"
+	nodes await "$heir" '.lost == []'
+	nodes power on "$victim"
+	awaited is_whole
+}
 
 # Sets $winner.
 is_decided() {
@@ -64,37 +112,37 @@ is_decided() {
 	return 1
 }
 
-is_told() { [[ $(nodes on "$winner" holdfast explain) == *'in short'* ]]; }
+is_told() { [[ $(nodes on "$winner" holdfast explain --since "$((SECONDS - since + 1))s") == *'in short'* ]]; }
+
+split() {
+	local winner since=$SECONDS
+	say "${other[$holder]} is back. Now the network between them fails. Both live, and both reach the disks. Only one may go on."
+	# One way first: so the other node notices first, and most often the database has to move.
+	nodes mute "$holder" "${other[$holder]}"
+	if [ -n "$fast" ]; then sleep 0.15; else sleep 1; fi
+	nodes cut a b
+	awaited is_decided
+	[ "$winner" = "$holder" ] || gap_tell "$holder" "$winner"
+	awaited is_told
+	say "What has happened?"
+	typed "$winner" holdfast explain --since "$((SECONDS - since + 1))s"
+}
 
 cluster_demo() {
-	local lock data winner since
+	local lock holder client
 	if ! cluster_can; then
-		say "Skipped: a cluster that forms, is split, and tells its story. That needs root, namespaces and control groups."
+		say "Skipped: a database that moves. That needs root, namespaces, control groups, FUSE and loop devices."
 		return
 	fi
-	nodes up 2 --bare --guard --owner $$
-	lock=$(nodes url lock) data=$(nodes url data)
+	! chrt --rr 50 true 2>/dev/null || export NODES_PRIORITY=50
+	nodes up 2 --bare --bmc --packages --shared db --owner $$
+	lock=$(nodes url lock)
 	cluster_form
-
-	say "Both want to run the database. Is it protected?"
-	database_start b 'ledger: open'
-	database_start a 'held by'
-	awaited is_well
-	typed a holdfast status
-
-	# By these events a knows the clock of b.
-	awaited grep -q '"event":"quorum","from":"b"' "$NODES/a/state/events"
-	say "The network between them fails. Both live, and both reach the disks. Only one may go on."
-	since=$SECONDS
-	# One way a moment before the other: so a notices first, and the database has to move.
-	nodes mute b a && sleep 1 && nodes mute a b
-	awaited is_decided
-	[ "$winner" = b ] || awaited grep -q 'ledger: open' "$dir/a.said"
-	sed 's/^/b: /' "$dir/b.said"
-	sed 's/^/a: /' "$dir/a.said"
-
-	say "The data was safe at once. The watchdog proves the end of all else, in about 15 s. Then: what has happened?"
-	nodes await "$winner" '.lost == []'
-	awaited is_told
-	typed "$winner" holdfast explain --since "$((SECONDS - since))s"
+	database_start
+	death
+	split
+	say "Was anything lost? The client reads all rows back."
+	: >"$rows.end"
+	wait "$client"
+	tests/drill/check.py "$rows"
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# postgres.bats - the drill of tests/drill/postgres.py, in its shortest form. `make drill` has the long one.
+# postgres.bats - the drill of tests/drill/postgres.py, in its shortest form. `make lock-drill` has the long one.
 
 bats_require_minimum_version 1.5.0
 load lockd
