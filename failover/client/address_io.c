@@ -299,7 +299,8 @@ int address_stop(const struct resource *resource, struct err *err)
 		netlink_connections(is_to_address, &sight.it.ip);
 	rc = renewal_set(&sight.it, 0, err);
 	for (unsigned side = 0; side < FLOATING_SIDES && !sight.is_stationary; side++)
-		rc = floating_remove(&sight.it, side, err) ?: rc;
+		if (floating_remove(&sight.it, side, err))
+			rc = err->rc;
 	/* A lasting one may be on an interface that has since lost its subnet. */
 	if (sight.device && netlink_address_remove(sight.device, &sight.as_it_floats))
 		return err_set(err, RC_INTERNAL, "remove it with ip address del",
