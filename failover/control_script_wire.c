@@ -30,7 +30,7 @@ struct variable {
 
 struct script {
 	const char *at;
-	unsigned depth; /* in if, case and loops */
+	unsigned depth; /* in if, case, loops and braces */
 	int has_commands, is_full, is_unknown;
 	struct variable variables[VARIABLES_MAX];
 	size_t count, used, written;
@@ -146,6 +146,8 @@ static int command_read(struct script *s)
 			return 0;
 		s->depth += is_first && is_among("if case for while until", word, length);
 		s->depth -= is_first && s->depth && is_among("fi esac done", word, length);
+		s->depth += *word == '{';
+		s->depth -= *word == '}' && s->depth;
 		is_first &= is_among("export typeset readonly then else do", word, length);
 		s->has_commands |= !is_first;
 		word_read(s);
@@ -161,6 +163,23 @@ static int is_item(const struct variable *it, const char *arrays)
 {
 	return strchr(it->name, '[') && is_among(arrays, it->name, strcspn(it->name, "[")) &&
 	       (!it->value || it->value[0]);
+}
+
+/* An item behind the first function must not go unnoticed. Those of the template's own code have no number. */
+static void late_items_read(struct script *s)
+{
+	const char *rest = s->at;
+
+	for (const char *line = strchr(rest, '\n'); line; line = strchr(line + 1, '\n')) {
+		size_t length;
+
+		s->at = line + 1 + strspn(line + 1, " \t");
+		length = strspn(s->at, NAME_CHARS);
+		if (is_among(leading, s->at, length) && s->at[length] == '[' &&
+		    strspn(s->at + length + 1, "0123456789"))
+			assignment_read(s, 0);
+	}
+	s->at = rest;
 }
 
 static int item_check(const struct variable *it, const char *path, const char *script,
@@ -179,7 +198,9 @@ static int item_check(const struct variable *it, const char *path, const char *s
 		return err_set(err, RC_CONFIG, "start it with an external_pre_script or an agent",
 			       "%s:%u: %s: Holdfast does not have this", path, line, it->name);
 	if (!value || strcmp(plain, index) != 0 || conf_quote(value, NULL, 0) < 0)
-		return err_set(err, RC_CONFIG, "write index and value out, outside any if or loop",
+		return err_set(err, RC_CONFIG,
+			       "write index and value out, before the first function and outside "
+			       "any if or loop",
 			       "%s:%u: %s: cannot be known without running the script", path, line,
 			       it->name);
 	if (is_item(it, "SERVICE_RESTART") && strcmp(value, "-R") != 0 &&
@@ -309,6 +330,7 @@ int control_script_merge(const struct package *package, const char *path, const 
 		s.at += strspn(s.at, " \t\r\n;");
 	while (*s.at && command_read(&s));
 	s.has_commands |= *s.at != '\0';
+	late_items_read(&s);
 	for (size_t i = 0; i < s.count; i++)
 		has_arrays |= is_item(&s.variables[i], leading);
 	/* With commands, but not from Serviceguard's template: it uses its arrays itself. */

@@ -5,6 +5,7 @@
 #include "host/cluster_file.h"
 
 #include <errno.h>
+#include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -66,7 +67,13 @@ int cluster_file_remove(struct err *err)
 					     EVENT_FILE,	   EVENT_FILE_OLDER,
 					     CLUSTER_FILE_APPLIED, CLUSTER_FILE_NAME };
 	char path[PATH_MAX];
+	glob_t packages = { 0 };
 
+	/* They may hold secrets, and must not be started by hand in another cluster. */
+	if (glob(cluster_file_path(path, "packages/*.conf"), 0, NULL, &packages) == 0)
+		for (size_t i = 0; i < packages.gl_pathc; i++)
+			unlink(packages.gl_pathv[i]);
+	globfree(&packages);
 	for (size_t i = 0; i < sizeof names / sizeof *names; i++)
 		if (unlink(cluster_file_path(path, names[i])) != 0 && errno != ENOENT)
 			return err_set(err, RC_INTERNAL, NULL, "%s: cannot be removed: %s", path,

@@ -41,6 +41,29 @@ static int halted_check(struct admin *admin, unsigned node)
 			  "%s is running", admin->names[node]);
 }
 
+/* No command could stop a detached package afterwards. */
+static int detached_check(struct admin *admin, unsigned node)
+{
+	struct err ignored;
+	json_t *survey = packages_pages("packages", json_pack("{s:s}", "on", admin->names[node]),
+					"packages", &ignored),
+	       *it;
+	int rc = 0;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey, "packages"), i, it) {
+		json_t *here = package_here(member_text(it, "name"), admin->names[node], &ignored);
+
+		if (here && !member_is(here, "state", "halted"))
+			rc = ADMIN_FAIL(admin, RC_STATE, "there: holdfast package give-back --stop",
+					"%s still runs package %s", admin->names[node],
+					member_text(it, "name"));
+		json_decref(here);
+	}
+	json_decref(survey);
+	return rc;
+}
+
 /* This node comes last, because it carries the requests. Its clusterd must be gone before a new one can start. */
 static int nodes_forget(struct admin *admin, nodes_t nodes)
 {
@@ -78,7 +101,7 @@ static int forget(struct admin *admin)
 		admin_names(admin, nodes, names);
 	}
 	FOR_EACH_NODE (n, nodes)
-		if (halted_check(admin, n))
+		if (halted_check(admin, n) || detached_check(admin, n))
 			return admin->err.rc;
 	if (cm_given.is_preview) {
 		admin_say(admin, "preview", "Would delete the configuration on %s.", names);

@@ -230,6 +230,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	on b cmhaltnode
 	says 1 'a may run web: it has quorum' on b holdfast package break-glass -y web
 	on a cmhaltcl -d
+	says 1 'a still runs package web' on b cmdeleteconf -t
 	says 1 'web is detached on a' on b holdfast package break-glass -y web
 	nodes stop b
 	says 1 'a may run the package' on b holdfast package break-glass -y web

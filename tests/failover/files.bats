@@ -1,0 +1,56 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# files.bats - files of packages without a cluster: cmmakepkg, cmcheckconf -k, and their manual.
+
+bats_require_minimum_version 1.5.0
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	PATH=$HOLDFAST_BIN:$PATH
+	root=$BATS_TEST_DIRNAME/../..
+	samples=$root/tests/fuzz/corpus/package
+	export HOLDFAST_STATE_DIR=$PWD/state HOLDFAST_CLUSTERD_SOCKET=$PWD/none
+}
+
+@test "each template passes the check, and overwrites nothing" {
+	cmmakepkg -n all all
+	cmmakepkg -n many -m sg/multi_node -m sg/service many
+	cmmakepkg -n old -p old
+	cmcheckconf -k -P all -P many -P old
+	grep -E '^package_type +multi_node' many
+	run -1 grep fs_name many
+	run -1 cmmakepkg all
+	run -1 cmmakepkg -m sg/none
+	cmmakepkg -s control
+	./control start
+}
+
+@test "a file of Serviceguard is read, and what has no effect is said once" {
+	run -0 cmcheckconf -k -P "$samples/modular"
+	[ "$(grep -c 'note: operation_sequence has no effect' <<<"$output")" -eq 1 ]
+}
+
+@test "a legacy package becomes a modular one, unless others can write its script" {
+	install -m 755 "$samples/control" control
+	printf '%s\n' 'PACKAGE_NAME old' "RUN_SCRIPT $PWD/control" >old
+	cmmakepkg -u old new
+	grep -x 'fs_name /dev/vg01/l' new
+	cmcheckconf -k -P new
+	chmod 777 control
+	run -1 cmcheckconf -k -P old
+}
+
+@test "the manual has every name" {
+	local name
+	for name in $(cmmakepkg -v 0 -m all -m legacy | grep -oE '^#?[a-z_]+' | tr -d '#'); do
+		grep -qE "^\.It.* $name( |\$)" "$root/docs/man/holdfast-package.conf.5" || { echo "$name" && false; }
+	done
+}
+
+@test "a node that forgets its cluster forgets the files of its packages" {
+	mkdir -p state/packages
+	touch state/cluster.conf state/packages/db.conf
+	cmdeleteconf -f --local
+	[ ! -e state/packages/db.conf ]
+}

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * test_package_wire.c - files of packages, the rules across them, and legacy control scripts.
+ *
+ * LINK: failover
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "failover/control_script_wire.h"
+
+#define COUNT(array) (sizeof(array) / sizeof *(array))
+#define CUSTOMER "\ncustomer_defined_run_cmds() { :; }\n"
+
+static struct package p, q;
+static struct err err;
+static char text[PACKAGE_TEXT_MAX];
+
+static int read_as(struct package *package, const char *name, const char *lines)
+{
+	static char whole[4 * PACKAGE_TEXT_MAX];
+
+	err = (struct err){ 0 };
+	snprintf(whole, sizeof whole, "package_name %s\n%s", name, lines);
+	return package_read(package, "f", whole, strlen(whole), &err);
+}
+
+static void refused(int rc, const char *part)
+{
+	if (rc != RC_CONFIG || !strstr(err.text, part) || strstr(err.text, "hush"))
+		fail_msg("wanted \"%s\", got %d \"%s\"", part, rc, err.text);
+}
+
+static void defaults_are_filled_in(void **state)
+{
+	(void)state;
+	assert_int_equal(read_as(&p, "p", "service_name s\nservice_cmd x"), 0);
+	assert_true(p.auto_run && p.copies == 1 && p.threshold == 1 && p.run_ms == UINT32_MAX);
+	assert_true(p.stickiness == PACKAGE_INFINITY && p.resources[0].halt_ms == 30000);
+	assert_string_equal(p.nodes[0].name, "*");
+	assert_int_equal(
+		read_as(&p, "p", "FAILBACK_POLICY AUTOMATIC\nPACKAGE_TYPE SYSTEM_MULTI_NODE"), 0);
+	assert_true(p.stickiness == 0 && p.type == PACKAGE_MULTI_NODE &&
+		    p.copies == CLUSTER_NODES_MAX);
+}
+
+static void values_reach_their_fields(void **state)
+{
+	(void)state;
+	assert_int_equal(read_as(&p, "p",
+				 "node_name a -infinity\r\nrun_script_timeout 1.5\npev_x \"\"\n"
+				 "dependency_name d\ndependency_condition q=DOWN\n"
+				 "generic_resource_name g\ngeneric_resource_up_criteria <= 7\n"
+				 "service_name s\nservice_cmd sh -c \"a \\$b\" # no part\n"
+				 "systemd_unit u\nip_subnet fd00::/64\nip_address fd00::1\nvg v\n"),
+			 0);
+	assert_true(p.nodes[0].score == -PACKAGE_INFINITY && p.run_ms == 1500);
+	assert_string_equal(p.environment[0].name, "PEV_X");
+	assert_true(p.dependencies[0].condition == NEEDS_DOWN && p.criteria[0].test == IS_AT_MOST);
+	assert_string_equal(p.resources[0].name, "v");
+	assert_string_equal(p.resources[1].ip.subnet, "fd00::/64");
+	assert_string_equal(p.resources[2].service.command, "sh -c \"a \\$b\"");
+	assert_string_equal(p.resources[3].name, "u");
+}
+
+static void faults_name_their_line(void **state)
+{
+	static const char *const cases[][2] = {
+		{ "servce_name hush", "f:2: unknown name servce_name" },
+		{ "hush", "f:2: unknown name" },
+		{ "auto_run hush", "f:2: auto_run: not a value" },
+		{ "priority 3001", "f:2: priority" },
+		{ "priority 1\npriority 2", "f:3: priority stands in line 2" },
+		{ "service_cmd hush", "f:2: service_cmd needs a service_name" },
+		{ "service_name s", "f:2: service_cmd is missing" },
+		{ "fs_name /a\nfs_name /b", "f:2: fs_directory is missing" },
+		{ "node_name a b", "f:2: node_name: not a score" },
+		{ "ip_subnet 10.0.0.0/33", "f:2: ip_subnet" },
+		{ "vg -ay", "f:2: vg" },
+		{ "vg v\nvg /dev/v", "f:3: this resource stands in line 2" },
+		{ "agent_name a\nagent_type ocf:..:x", "f:3: agent_type" },
+		{ "module_name ecmt/oracle/oracle", "f:2: module_name: a toolkit" },
+		{ "vxvm_dg d", "f:2: vxvm_dg" },
+		{ "package_type multi_node\nip_address ::2", "f:3: an address" },
+		{ "pev_a \"hush", "f:2: quote" },
+	};
+	char many[2 * PACKAGE_TEXT_MAX];
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++)
+		refused(read_as(&p, "p", cases[i][0]), cases[i][1]);
+	refused(read_as(&p, "../p", ""), "f:1: package_name");
+	for (int i = 0, used = 0; i <= PACKAGE_RESOURCES_MAX; i++)
+		used += snprintf(many + used, 16, "vg v%d\n", i);
+	refused(read_as(&p, "p", many), "too many");
+	snprintf(many, sizeof many, "pev_a %04000d\npev_b %04000d", 0, 0);
+	refused(read_as(&p, "p", many), "too long");
+}
+
+static void secrets_are_left_out(void **state)
+{
+	(void)state;
+	assert_int_equal(
+		read_as(&p, "p",
+			"pev_a hush\nservice_name s\nservice_cmd /x hush\n"
+			"service_ready_cmd A=hush x\nagent_name a\nagent_type lsb:x\n"
+			"agent_parameter k hush\nfs_name x\nfs_directory /x\nfs_mount_opt hush"),
+		0);
+	assert_int_equal(package_read(&q, "f", text, package_write(&p, 0, text), &err), 0);
+	assert_null(strstr(text, "hush"));
+	assert_false(package_runs_same(&p, &q));
+	assert_int_equal(package_read(&q, "f", text, package_write(&p, 1, text), &err), 0);
+	assert_true(package_runs_same(&p, &q));
+}
+
+static void placement_is_nothing_to_a_keeper(void **state)
+{
+	(void)state;
+	assert_int_equal(
+		read_as(&p, "p", "vg v") || read_as(&q, "p", "priority 3\nvg v\nip_wait NO"), 0);
+	assert_true(package_runs_same(&p, &q));
+}
+
+static void rules_across_packages(void **state)
+{
+	static const struct cluster_conf conf = { .node_set = 1,
+						  .heartbeats_count = 1,
+						  .nodes[1] = { .name = "a",
+								.heartbeats[0].ip = "10.0.0.1" } };
+	static const char *const cases[][3] = {
+		{ "ip_address fd00::1", "ip_address fd00:0::1", "in package p too" },
+		{ "fs_name /a\nfs_directory /x", "fs_name /a\nfs_directory /y",
+		  "in package p too" },
+		{ "ip_address 10.0.0.1", "", "an address of node a" },
+		{ "node_name z", "", "no node z" },
+		{ "dependency_name d\ndependency_condition z = up", "", "would not exist" },
+		{ "dependency_name d\ndependency_condition q = up",
+		  "dependency_name d\ndependency_condition p = up", "circle" },
+		{ "dependency_name d\ndependency_condition q = down",
+		  "dependency_name d\ndependency_condition p = down", NULL },
+	};
+	const struct package *const both[] = { &p, NULL, &q };
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		assert_int_equal(read_as(&p, "p", cases[i][0]) || read_as(&q, "q", cases[i][1]), 0);
+		if (cases[i][2])
+			refused(packages_check(both, 3, &conf, &err), cases[i][2]);
+		else
+			assert_int_equal(packages_check(both, 3, &conf, &err), 0);
+	}
+}
+
+static int merge(const char *script)
+{
+	assert_int_equal(
+		read_as(&p, "p",
+			"HALT_SCRIPT /s\nRUN_SCRIPT /s\nSERVICE_NAME b\nSERVICE_HALT_TIMEOUT 9"),
+		0);
+	return control_script_merge(&p, "/s", script, text, &err);
+}
+
+static void arrays_become_resources(void **state)
+{
+	(void)state;
+	assert_int_equal(
+		merge(". /etc/cmcluster.conf\nexport D='/o' # it's\n#VG[1]=no\nMD[0]=\"\"\n"
+		      "VG[0]=v\nLV[0]=/dev/${VG[0]}/l; FS[0]=$D; FS_MOUNT_OPT[0]=\"-o rw\"\n"
+		      "if x; then y; fi\nIP[0]=10.0.0.9\nSUBNET[0]=10.0.0.0\n"
+		      "SERVICE_NAME[0]=a SERVICE_CMD[0]=\"$D/a \\\n1\" SERVICE_RESTART[0]=-R\n"
+		      "SERVICE_NAME[1]=b SERVICE_CMD[1]=b SERVICE_RESTART[1]='-r 2'" CUSTOMER),
+		1);
+	assert_string_equal(
+		text, "package_name p\ncustomer_script /s\nvg v\n"
+		      "fs_name /dev/v/l\nfs_directory /o\nfs_mount_opt \"-o rw\"\n"
+		      "ip_subnet 10.0.0.0\nip_address 10.0.0.9\n"
+		      "service_name a\nservice_cmd \"/o/a 1\"\nservice_restart unlimited\n"
+		      "service_name b\nservice_cmd b\nservice_restart 2\nservice_halt_timeout 9\n");
+}
+
+static void other_scripts_are_simply_run(void **state)
+{
+	(void)state;
+	assert_int_equal(merge("cmrunserv b /b" CUSTOMER), 0);
+	assert_int_equal(merge("IP[0]=10.0.0.9\ncmmodnet -a -i ${IP[0]} 10.0.0.0"), 0);
+}
+
+static void no_array_is_guessed_or_dropped(void **state)
+{
+	static const char *const cases[] = {
+		"\nVG[0]=$(x)" CUSTOMER,
+		"\nVG[0]=$UNSET" CUSTOMER,
+		"\nVG[$i]=v" CUSTOMER,
+		"\nVG=(a b)" CUSTOMER,
+		"if x; then\nVG[0]=v; fi" CUSTOMER,
+		"A=1; x && A=2\nVG[0]=$A" CUSTOMER,
+		"VG[0]=v\nMD[0]=/dev/md0" CUSTOMER,
+		"VG[0]=v; f() { :; }\nVG[1]=late" CUSTOMER,
+		"x && {\nVG[0]=v\n}" CUSTOMER,
+	};
+
+	(void)state;
+	for (size_t i = 0; i < COUNT(cases); i++)
+		refused(merge(cases[i]), "/s:2: ");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(defaults_are_filled_in),
+		cmocka_unit_test(values_reach_their_fields),
+		cmocka_unit_test(faults_name_their_line),
+		cmocka_unit_test(secrets_are_left_out),
+		cmocka_unit_test(placement_is_nothing_to_a_keeper),
+		cmocka_unit_test(rules_across_packages),
+		cmocka_unit_test(arrays_become_resources),
+		cmocka_unit_test(other_scripts_are_simply_run),
+		cmocka_unit_test(no_array_is_guessed_or_dropped),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
