@@ -27,7 +27,8 @@ static int is_for_packages(const char *name, const json_t *status, const json_t 
 	size_t i;
 
 	if (strcmp(name, "lockd") != 0)
-		return survey && (strcmp(name, "packaged") == 0 || strcmp(name, "addresses") == 0);
+		return member_is_true(survey, "quorate") &&
+		       (strcmp(name, "packaged") == 0 || strcmp(name, "addresses") == 0);
 	json_array_foreach (json_object_get(status, "locks"), i, lock) {
 		if (!member_named(survey, "packages", json_string_value(lock) ?: ""))
 			return 0;
@@ -166,7 +167,9 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 
 int halt_nodes(struct admin *admin, nodes_t nodes)
 {
-	const int has_packages = member_is_true(admin->status, "packages");
+	const int has_packages = member_is_true(admin->status, "packages") ||
+				 (nodes & ~node_bit(admin->self) &&
+				  packages_may_exist(admin->status));
 	nodes_t running = 0;
 	json_t *survey;
 	int rc = 0;
@@ -181,7 +184,7 @@ int halt_nodes(struct admin *admin, nodes_t nodes)
 		running |= member_is(status, "state", "halted") ? 0 : node_bit(n);
 		json_decref(status);
 	}
-	if (rc == 0 && halt_detaches && has_packages)
+	if (rc == 0 && halt_detaches && member_count(survey, "packages"))
 		rc = nodes_detach(admin, running);
 	if (rc == 0 && cm_given.is_preview) {
 		admin_say(admin, "preview", "Would halt %s, and leave %s in the cluster.",

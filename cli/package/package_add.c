@@ -4,6 +4,7 @@
  */
 #include <arpa/inet.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/conf.h"
 #include "cli/cm/check.h"
@@ -168,7 +169,7 @@ static int line_read(struct admin *admin)
 	if (out)
 		package_put(out, admin->cli);
 	if (out && fclose(out) == 0)
-		rc = files_add(admin, "the package", text);
+		rc = files_add(admin, "the file made of these options", text);
 	else
 		rc = ADMIN_FAIL(admin, RC_INTERNAL, NULL, "out of memory");
 	free(text);
@@ -232,11 +233,18 @@ int package_add_run(struct cli *cli)
 {
 	if (!cli->args_count)
 		return cli_usage(cli, "name the package, or its file");
+	for (unsigned i = 0; i < mounts.count; i++)
+		if (!strstr(mounts.items[i], ":/"))
+			return cli_usage(cli, "--fs takes DEVICE:/DIRECTORY");
 	if (cli->args_count == 1 && !user &&
 	    !(groups.count + mounts.count + addresses.count + agents.count + units.count +
 	      nodes.count + settings.count))
 		files.paths[files.paths_count++] = cli->args[0];
 	else if (strstr(cli->args[0], ".conf") || strchr(cli->args[0], '/'))
 		return cli_usage(cli, "name one file, and write all resources into it");
+	if (files.paths_count && access(cli->args[0], F_OK) != 0)
+		return cli_usage(
+			cli, "%s is no file; a package of that name needs a resource or a command",
+			cli->args[0]);
 	return admin_run(cli, add);
 }

@@ -6,32 +6,43 @@
 #include "cli/package/cmd_package.h"
 #include "host/clock.h"
 
-static int is_attached(struct admin *admin, nodes_t nodes)
+enum { BEGIN_MS = 60000 }; /* until a member has begun to attach all */
+
+/* Also adds what is on the nodes to the `names` of `seen`. A packaged that has just started may not tell at first. */
+static int is_attached(struct admin *admin, nodes_t nodes, json_t *seen)
 {
 	json_t *survey = packages_survey(admin->status, NULL, &admin->err), *package;
 	int is_done = member_is_true(survey, "quorate");
 	size_t i;
 
 	json_array_foreach (json_object_get(survey, "packages"), i, package) {
-		FOR_EACH_NODE (n, nodes)
+		FOR_EACH_NODE (n, nodes) {
 			is_done &= !package_has_copy(package, admin->names[n], "detached");
+			if (member_has(package, "on", admin->names[n]))
+				member_add(seen, "names", member_text(package, "name"));
+		}
 	}
 	json_decref(survey);
 	return is_done;
 }
 
-static int nodes_attach(struct admin *admin, nodes_t nodes)
+static int nodes_attach(struct admin *admin, nodes_t nodes, json_t *seen)
 {
-	mono_t deadline = admin_deadline(admin);
+	mono_t deadline;
 	nodes_t done;
 
-	if (admin_ask_all(admin, nodes, "run", &done) || admin_await_members(admin, nodes))
+	is_attached(admin, nodes, seen);
+	if (admin_ask_all(admin, nodes, "run", &done) || admin_await_members(admin, nodes) ||
+	    admin_look(admin))
 		return admin->err.rc;
-	while (admin_ask_all(admin, nodes, "package-attach", &done) || !is_attached(admin, nodes)) {
+	deadline = mono_min(admin_deadline(admin), mono_add_ms(clock_now(), BEGIN_MS));
+	while (admin_ask_all(admin, nodes, "package-attach", &done) ||
+	       !is_attached(admin, nodes, seen)) {
 		if (mono_reached(clock_now(), deadline))
-			return ADMIN_FAIL(admin, RC_TIMEOUT, "see holdfast status",
-					  "waited in vain for %s to attach",
-					  ADMIN_NAMES(admin, nodes));
+			return ADMIN_FAIL(
+				admin, RC_TIMEOUT,
+				"what was started by hand needs holdfast package give-back",
+				"waited in vain for %s to attach", ADMIN_NAMES(admin, nodes));
 		clock_sleep_until(mono_add_ms(clock_now(), 100));
 	}
 	return 0;
@@ -39,7 +50,7 @@ static int nodes_attach(struct admin *admin, nodes_t nodes)
 
 static int attach(struct admin *admin)
 {
-	json_t *before, *names;
+	json_t *seen;
 	nodes_t nodes;
 	int rc;
 
@@ -52,11 +63,12 @@ static int attach(struct admin *admin)
 		packages_foretell(admin, "join", nodes);
 		return 0;
 	}
-	before = packages_survey(admin->status, NULL, &admin->err);
-	names = packages_on(admin, before, nodes);
-	rc = nodes_attach(admin, nodes) ?: change_await(admin, names, before, GOAL_UP);
-	json_decref(names);
-	json_decref(before);
+	seen = json_object();
+	rc = nodes_attach(admin, nodes, seen)
+		     ?: change_await(admin, json_object_get(seen, "names"), NULL, GOAL_UP);
+	if (rc == 0 && !member_count(seen, "names"))
+		admin_say(admin, "done", "No package runs on %s.", ADMIN_NAMES(admin, nodes));
+	json_decref(seen);
 	return rc;
 }
 

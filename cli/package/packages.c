@@ -37,6 +37,12 @@ json_t *packages_pages(const char *op, json_t *fields, const char *list, struct 
 	return NULL;
 }
 
+int packages_may_exist(const json_t *status)
+{
+	return member_is_true(status, "packages") ||
+	       (!member_is_true(status, "quorate") && member_number(status, "epoch"));
+}
+
 json_t *packages_survey(const json_t *status, const char *name, struct err *err)
 {
 	json_t *own = packages_pages("packages", json_pack("{s:s*}", "name", name), "packages",
@@ -44,7 +50,7 @@ json_t *packages_survey(const json_t *status, const char *name, struct err *err)
 	       *node;
 	size_t i;
 
-	if (member_is_true(own, "quorate") || !member_is_true(status, "packages") ||
+	if (member_is_true(own, "quorate") || !packages_may_exist(status) ||
 	    (!own && (err->rc == RC_PRIVILEGE ||
 		      (err->rc == RC_CONFIG && member_is_true(status, "quorate")))))
 		return own;

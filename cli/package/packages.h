@@ -13,6 +13,9 @@
 /* The first page of an answer, with the array `list` of all pages; NULL with *err. `fields` may be NULL. */
 json_t *packages_pages(const char *op, json_t *fields, const char *list, struct err *err);
 
+/* By the status of a clusterd. One without quorum may not have heard of them. */
+int packages_may_exist(const json_t *status);
+
 /* The answer to "packages": of this node, or else of a member that has quorum, whose name then is `asked`. `status` is
  * clusterd's; `name` NULL: all. NULL with *err. */
 json_t *packages_survey(const json_t *status, const char *name, struct err *err);

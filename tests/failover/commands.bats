@@ -22,7 +22,7 @@ setup() {
 	eventually nodes is a true
 	eventually nodes is b true
 	printf '%s\n' 'package_name web' 'ip_address 10.13.1.100' 'service_name web' \
-		"service_cmd \"echo \$RANDOM >>$NODES/starts; exec sleep 3600\"" >web.conf
+		"service_cmd \"echo \$RANDOM >>$NODES/starts; exec sleep 3601\"" 'service_ready_cmd pgrep -xf "sleep 3601"' >web.conf
 	on a cmapplyconf -f -P "$PWD/web.conf" --timeout 90
 	[ ! -e "$NODES/starts" ]
 	on a cmruncl --timeout 90
@@ -96,6 +96,16 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package start bad
 	says 1 'bad has failed' on a cmhaltpkg bad
 	package remove --yes bad
+}
+
+@test "after a failover, status tells how to allow the node again, and explain how long it took" {
+	mkfifo end
+	package add frail -- cat "$PWD/end"
+	echo >end
+	eventually runs frail b
+	says 1 'cmmodpkg -e -n a frail' on a holdfast status
+	eventually says 0 'in short: package frail runs on b, .* after it was lost on a' on a holdfast explain
+	drop frail
 }
 
 @test "a member without packaged is DEGRADED, seen from either node" {
@@ -217,6 +227,10 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package detach
 	says 1 'runs on a without the cluster' on b holdfast status
 	says 1 'a is not off' on b holdfast package forget web a <<<a
+	nodes stop a
+	nodes start a
+	has_address a 10.13.1.100
+	await a true
 	says 0 'web is running on a' package attach --timeout 90
 	[ "$(starts)" -eq "$before" ]
 	says 0 'web is running on b' on a cmhaltnode -f
@@ -226,9 +240,10 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 }
 
 @test "break-glass is refused while a package may run elsewhere" {
+	members a b
 	says 1 'this node has quorum' on b holdfast package break-glass -y web
 	on b cmhaltnode
-	says 1 'a may run web: it has quorum' on b holdfast package break-glass -y web
+	says 1 'a may run web' on b holdfast package break-glass -y web
 	on a cmhaltcl -d
 	says 1 'a still runs package web' on b cmdeleteconf -t
 	says 1 'web is detached on a' on b holdfast package break-glass -y web
