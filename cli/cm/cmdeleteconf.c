@@ -45,23 +45,15 @@ static int halted_check(struct admin *admin, unsigned node)
 static int detached_check(struct admin *admin, unsigned node)
 {
 	struct err ignored;
-	json_t *survey = packages_pages("packages", json_pack("{s:s}", "on", admin->names[node]),
-					"packages", &ignored),
-	       *it;
-	int rc = 0;
-	size_t i;
+	json_t *left = packages_left_on(admin->names[node], &ignored);
+	char names[256];
 
-	json_array_foreach (json_object_get(survey, "packages"), i, it) {
-		json_t *here = package_here(member_text(it, "name"), admin->names[node], &ignored);
-
-		if (here && !member_is(here, "state", "halted"))
-			rc = ADMIN_FAIL(admin, RC_STATE, "there: holdfast package give-back --stop",
-					"%s still runs package %s", admin->names[node],
-					member_text(it, "name"));
-		json_decref(here);
-	}
-	json_decref(survey);
-	return rc;
+	member_list(left, "here", names, sizeof names);
+	json_decref(left);
+	if (!names[0])
+		return 0;
+	return ADMIN_FAIL(admin, RC_STATE, "there: holdfast package give-back --stop",
+			  "%s still runs package %s", admin->names[node], names);
 }
 
 /* This node comes last, because it carries the requests. Its clusterd must be gone before a new one can start. */

@@ -79,13 +79,13 @@ static int answer_judge(struct admin *admin, const json_t *status)
 							  : "halt it first: cmhaltnode",
 			"%s may run %s: it %s", node, name,
 			member_is_true(status, "quorate") ? "has quorum" : "is not halted");
-	here = package_here(name, node, &why);
+	here = packages_left_on(node, &why);
 	if (!here)
 		rc = ADMIN_FAIL(admin, RC_STATE, "start its packaged, or switch it off",
 				"%s may run %s: %s", node, name, why.text);
-	else if (!member_is(here, "state", "halted"))
+	else if (member_has(here, "here", name))
 		rc = ADMIN_FAIL(admin, RC_STATE, "stop it there: holdfast package give-back --stop",
-				"package %s is %s on %s", name, member_text(here, "state"), node);
+				"package %s still runs on %s", name, node);
 	json_decref(here);
 	return rc;
 }

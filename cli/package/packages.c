@@ -79,6 +79,13 @@ json_t *packages_named(struct admin *admin, const char *const *names, size_t cou
 	json_t *survey = packages_survey(admin->status, count == 1 ? names[0] : NULL, &admin->err),
 	       *chosen;
 
+	if (!member_is_true(admin->status, "quorate") &&
+	    member_is_true(admin->status, "packages") && !member_is_true(survey, "quorate") &&
+	    !member_count(survey, "packages") && (survey || admin->err.rc == RC_CONFIG)) {
+		ADMIN_FAIL(admin, RC_STATE, "see holdfast status", "no node with quorum answers");
+		json_decref(survey);
+		return NULL;
+	}
 	if (!survey || !count)
 		return survey;
 	chosen = json_array();
@@ -118,6 +125,18 @@ json_t *packages_on(const struct admin *admin, const json_t *survey, nodes_t nod
 			json_array_append(names, json_object_get(it, "name"));
 	}
 	return names;
+}
+
+json_t *packages_left_on(const char *node, struct err *err)
+{
+	json_t *answer = packages_pages("packages", json_pack("{s:s}", "on", node), "packages",
+					err);
+
+	if (!answer || json_object_get(answer, "here"))
+		return answer;
+	json_decref(answer);
+	err_set(err, RC_BUSY, "try again", "its packaged still has quorum");
+	return NULL;
 }
 
 json_t *package_here(const char *package, const char *node, struct err *err)

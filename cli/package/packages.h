@@ -29,6 +29,9 @@ json_t *packages_plan(const json_t *survey, const char *verb, json_t *nodes, str
 /* The names of those in a survey that have a copy on one of the nodes. */
 json_t *packages_on(const struct admin *admin, const json_t *survey, nodes_t nodes);
 
+/* Of a halted node: an answer whose `here` names what still runs there. NULL with *err. */
+json_t *packages_left_on(const char *node, struct err *err);
+
 /* The answer to "package-here" of a node; NULL if it gives none. */
 json_t *package_here(const char *package, const char *node, struct err *err);
 

@@ -7,25 +7,36 @@
 
 enum { TEXT_BYTES = 1024, NAMED_MAX = 4 };
 
+/* The command gets the package's own name: NAMES would become a host list, which it does not take. */
+static void tell(struct survey *survey, const json_t *package, const char *cause,
+		 const char *effect, const char *command)
+{
+	char next[TEXT_BYTES];
+
+	snprintf(next, sizeof next, "%s %s", command, member_text(package, "name"));
+	survey_find(survey, SURVEY_DEGRADED, effect, next, "%s", cause);
+}
+
 static void copy_look(struct survey *survey, const json_t *package, const json_t *copy)
 {
 	const char *node = member_text(copy, "name");
-	char next[160];
+	char cause[160], command[160];
 
-	snprintf(next, sizeof next, "holdfast package log NAMES; then: cmmodpkg -e -n %s NAMES",
-		 node);
-	if (member_is(copy, "state", "blocked"))
-		survey_find(survey, SURVEY_DEGRADED, "it cannot start elsewhere",
-			    "holdfast package log NAMES; free what it holds, or reboot that node",
-			    "it could not be stopped on %s", node);
-	else if (member_is(copy, "state", "detached"))
+	if (member_is(copy, "state", "blocked")) {
+		snprintf(cause, sizeof cause, "it could not be stopped on %s", node);
+		tell(survey, package, cause, "it cannot start elsewhere",
+		     "free what it holds, or reboot that node; holdfast package log");
+	} else if (member_is(copy, "state", "detached")) {
 		survey_find(survey, SURVEY_DEGRADED, "it does not fail over",
-			    "on that node: holdfast package attach, or give-back NAMES",
+			    "on that node: holdfast package attach, or give-back",
 			    "it runs on %s without the cluster", node);
-	else if (member_count(package, "on") && !member_is_true(copy, "switching") &&
-		 member_number(copy, "failures"))
-		survey_find(survey, SURVEY_DEGRADED, "it does not return there", next,
-			    "it has failed on %s (%s)", node, member_text(copy, "failure"));
+	} else if (member_count(package, "on") && !member_is_true(copy, "switching") &&
+		   member_number(copy, "failures")) {
+		snprintf(cause, sizeof cause, "it has failed on %s (%s)", node,
+			 member_text(copy, "failure"));
+		snprintf(command, sizeof command, "mend the cause, then: cmmodpkg -e -n %s", node);
+		tell(survey, package, cause, "it does not return there", command);
+	}
 }
 
 static void package_look(struct survey *survey, const json_t *it)
@@ -43,18 +54,18 @@ static void package_look(struct survey *survey, const json_t *it)
 	}
 	if (member_is_true(it, "maintenance"))
 		survey_find(survey, SURVEY_ADVICE, "nothing restarts or moves it",
-			    "holdfast package maintain --off NAMES", "it is in maintenance");
+			    "holdfast package maintain --off PACKAGE", "it is in maintenance");
 	else if (member_is(it, "state", "failed") || member_is(it, "state", "failing"))
-		survey_find(survey, SURVEY_DEGRADED, "its service is down",
-			    "holdfast package log NAMES; then: holdfast package start NAMES",
-			    "it has failed");
+		tell(survey, it, "it has failed", "its service is down",
+		     "mend what holdfast package log shows, then: holdfast package start");
 	else if (!runs && (member_is_true(it, "auto_run") || member_is(it, "state", "lost")) &&
 		 member_is_true(survey->packages, "quorate"))
 		survey_find(survey, SURVEY_DEGRADED, "its service is down",
-			    "holdfast package why NAMES; holdfast package plan", "it runs nowhere");
+			    "holdfast package why PACKAGE; holdfast package plan",
+			    "it runs nowhere");
 	else if (member_is(it, "status", "up") && !member_is_true(it, "auto_run"))
-		survey_find(survey, SURVEY_DEGRADED, "it does not fail over", "cmmodpkg -e NAMES",
-			    "its auto_run is disabled");
+		tell(survey, it, "its auto_run is disabled", "it does not fail over",
+		     "cmmodpkg -e");
 }
 
 static void absence_tell(struct survey *survey, const char *node, const char *why)

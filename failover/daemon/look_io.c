@@ -229,6 +229,8 @@ static void packages_run(struct rpc_call *call)
 	}
 	answer = json_pack("{s:b, s:[], s:[]}", "quorate", packaged.world.is_quorate, "absent",
 			   "packages");
+	if (!packaged.world.is_quorate)
+		json_object_set_new(answer, "here", machine_names());
 	FOR_EACH_NAMED_NODE (n)
 		if (packaged.world.nodes[n].state == NODE_ABSENT)
 			json_array_append_new(json_object_get(answer, "absent"),

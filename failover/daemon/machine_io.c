@@ -365,14 +365,19 @@ static int detaching_check(struct err *err)
 	return 0;
 }
 
-static json_t *detached_list(void)
+json_t *machine_names(void)
 {
 	json_t *names = json_array();
 
 	for (const struct local *local = locals; local; local = local->next)
 		if (state_of(local) != COPY_HALTED)
 			json_array_append_new(names, json_string(local->name));
-	return json_pack("{s:o}", "detached", names);
+	return names;
+}
+
+static json_t *detached_list(void)
+{
+	return json_pack("{s:o}", "detached", machine_names());
 }
 
 void machine_detach_run(struct rpc_call *call)

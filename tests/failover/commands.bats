@@ -245,14 +245,18 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	on b cmhaltnode
 	says 1 'a may run web' on b holdfast package break-glass -y web
 	on a cmhaltcl -d
-	says 1 'a still runs package web' on b cmdeleteconf -t
-	says 1 'web is detached on a' on b holdfast package break-glass -y web
+	# Fresh daemons know nothing of the log.
+	nodes stop a
+	nodes start a
+	eventually says 1 'a still runs package web' on b cmdeleteconf -t
+	says 1 'web still runs on a' on b holdfast package break-glass -y web
 	nodes stop b
 	says 1 'a may run the package' on b holdfast package break-glass -y web
 	nodes start b
 	package give-back --stop web
 	run ! has_address a 10.13.1.100
 	await b true
+	eventually says 0 '^Would start it.$' on b holdfast package break-glass --preview web
 	on a cmruncl
 	eventually package move web a
 }
