@@ -90,7 +90,7 @@ static void faults_name_their_line(void **state)
 		{ "package_type multi_node\nip_address ::2", "f:3: an address" },
 		{ "pev_a \"hush", "f:2: quote" },
 	};
-	char many[2 * PACKAGE_TEXT_MAX];
+	char many[2 * PACKAGE_TEXT_MAX] = "";
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
