@@ -138,9 +138,8 @@ struct cluster_conf {
 	struct cluster_target targets[CLUSTER_TARGETS_MAX];
 	unsigned targets_count;
 	struct cluster_user users[CLUSTER_USERS_MAX];
-	unsigned users_count;
+	unsigned users_count, capacities_count;
 	struct cluster_capacity capacities[CLUSTER_CAPACITIES_MAX];
-	unsigned capacities_count;
 	struct cluster_ignored ignored[CLUSTER_IGNORED_MAX];
 	unsigned ignored_count;
 	char words[CLUSTER_CONF_BYTES_MAX];

@@ -52,7 +52,7 @@ static void order_add(struct planner *p, struct item *item)
 /* By rising key, then by slot. What a package needs is drawn ahead of it. */
 void plan_sort(struct planner *p, int64_t (*key)(const struct item *item))
 {
-	int64_t keys[PACKAGES_MAX];
+	int64_t keys[PACKAGES_MAX] = { 0 };
 	unsigned count = p->count;
 
 	for (unsigned i = 0; i < count; i++) {

@@ -5,6 +5,7 @@
  * A node has a list of merits, WHY_ASKED to WHY_LIST. The first in which two nodes differ decides between them,
  * and is the reason that the admin reads. A package judges a node by trying its whole group there.
  */
+#include <assert.h>
 #include <string.h>
 
 #include "failover/plan_core_parts.h"
@@ -126,6 +127,7 @@ static void node_judge(struct planner *p, struct item *item, unsigned node, int 
 	uint16_t bit = node_bit(node), of_group = 0;
 	unsigned victim = NO_VICTIM;
 
+	assert(leader);
 	*offer = (struct offer){ 0 };
 	for (const struct item *member = item->group; member; member = member->next_member) {
 		of_group |= member->present;
@@ -291,7 +293,8 @@ static uint16_t promoted_choose(const struct planner *p, struct item *item, uint
 		MERIT(offer, WHY_LIST) = -item->positions[n];
 	}
 	/* The score of a copy that does not run may be out of date. */
-	open = open & item->kept ?: open;
+	if (open & item->kept)
+		open &= item->kept;
 	best = best_of(offers, open);
 	item->why_promoted = because(WHY_PROMOTION, best, 0);
 	EACH_NODE (n, open) {

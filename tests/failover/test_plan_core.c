@@ -148,9 +148,9 @@ static void copy_set(void)
 	struct package_state *state = &world.states[slot_of(word())];
 	unsigned n = cluster_conf_node(&conf, word());
 
-	for (uint8_t s = 0; s < COPY_STATES; s++)
+	for (unsigned s = 0; s < COPY_STATES; s++)
 		if (is(rest, copy_state_word(s)))
-			state->copies[n].state = s;
+			state->copies[n].state = (uint8_t)s;
 	state->copies[n].failures += state->copies[n].state == COPY_FAILING;
 	state->last_node = (uint8_t)n;
 }
