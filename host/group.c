@@ -207,11 +207,12 @@ static void unified_make(const char *name)
 	if (unified >= 0 && own &&
 	    snprintf(path, sizeof path, "./%s/%s", own, name + strlen(name) - NAME_LENGTH) <
 		    (int)sizeof path &&
-	    mkdirat(unified, path, 0755) == 0 && note_set(name, NOTE_PATH, path))
+	    (mkdirat(unified, path, 0755) == 0 || errno == EEXIST) &&
+	    note_set(name, NOTE_PATH, path))
 		unlinkat(unified, path, AT_REMOVEDIR);
 }
 
-int group_make(char name[GROUP_NAME_BYTES], struct err *err)
+int group_name_new(char name[GROUP_NAME_BYTES], struct err *err)
 {
 	char text[CGROUP_BYTES];
 	const char *own = own_find(":name=holdfast:/", text);
@@ -222,7 +223,12 @@ int group_make(char name[GROUP_NAME_BYTES], struct err *err)
 		     own && *own ? "/" : "", id) >= GROUP_NAME_BYTES)
 		return err_set(err, RC_UNSUPPORTED, NULL,
 			       "too many of \"lock run\" inside each other");
-	return group_ensure(name, err);
+	return 0;
+}
+
+int group_make(char name[GROUP_NAME_BYTES], struct err *err)
+{
+	return group_name_new(name, err) ?: group_ensure(name, err);
 }
 
 void group_derive(const char *base, unsigned number, int is_inside, char name[GROUP_NAME_BYTES])

@@ -35,6 +35,9 @@ int group_is_known(void);
  * that runs `holdfast lock run` itself has ended only when that one's command has. */
 int group_make(char name[GROUP_NAME_BYTES], struct err *err);
 
+/* Only the name, for a caller that must write it down before the group exists. */
+int group_name_new(char name[GROUP_NAME_BYTES], struct err *err);
+
 /* The name of a group that belongs to `base`, inside it or beside it. The same number, from 1, gives the same name. */
 void group_derive(const char *base, unsigned number, int is_inside, char name[GROUP_NAME_BYTES]);
 

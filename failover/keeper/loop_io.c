@@ -360,15 +360,19 @@ static int memory_begin(struct err *err)
 		keeper_say("a new keeper takes up what is here");
 		for (unsigned i = 0; i <= core->count; i++)
 			CALLER(i).fd = known_open(&memory.callers[i]);
-		return 0;
-	}
-	if (group_make(memory.group, err))
+	} else if (group_name_new(memory.group, err)) {
 		return err->rc;
-	if (memory_save(&memory) == 0)
-		return 0;
-	err_set(err, RC_INTERNAL, "make room there", "%s: %s", keeper->folder, strerror(errno));
-	group_remove(memory.group);
-	return err->rc;
+	} else if (memory_save(&memory)) {
+		return err_set(err, RC_INTERNAL, "make room there", "%s: %s", keeper->folder,
+			       strerror(errno));
+	}
+	for (unsigned i = 1; i <= core->count; i++)
+		if (core->items[i].is_touched)
+			return 0;
+	/* Without the group the start fails, in the usual way. */
+	if (core->run.phase == COPY_STARTING && group_ensure(memory.group, err))
+		keeper_say("%s", err->text);
+	return 0;
 }
 
 static void news_write(void)
