@@ -4,7 +4,7 @@
 # agents.bats - agents of Debian's resource-agents, unchanged, under a keeper. docs/keeper.md has what each needs.
 #
 # The provider "twice" passes each call on to the real agent, and repeats start and stop. A cluster of one node keeps
-# their attributes.
+# their attributes. Together they are slow: AGENTS=all runs all twenty.
 # shellcheck disable=SC2016
 
 bats_require_minimum_version 1.5.0
@@ -17,7 +17,7 @@ setup_file() {
 	box_up
 	export NODES=$BATS_FILE_TMPDIR/nodes OCF_ROOT=/run/ocf
 	export HOLDFAST_CLUSTERD_SOCKET=$NODES/a/run/clusterd.sock
-	nodes up 1 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 60s' --owner "$BOX_OUTER"
+	nodes up 1 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 5s' --owner "$BOX_OUTER"
 	nodes form
 	eventually crm crm_attribute -n ready -v yes
 	inside ip -batch - <<-END
@@ -33,9 +33,12 @@ teardown_file() {
 	box_down
 }
 
+on_request() { [ "${AGENTS-}" = all ] || skip "AGENTS=all runs it"; }
+
 # drill AGENT 'NAME VALUE'...
 drill() {
 	local lines=('agent_name x' "agent_type ocf:twice:$1" 'agent_monitor_interval 600' 'agent_monitor_timeout 100') words=("${@:2}")
+	[[ $1 =~ ^(Dummy|Delay|symlink|Route|IPaddr2)$ ]] || on_request
 	lines+=("${words[@]/#/agent_parameter }")
 	inside install -D /dev/stdin "/run/ocf/resource.d/twice/$1" <<-END
 		#!/bin/sh
@@ -83,6 +86,7 @@ needs_link() { unshare --net sh -c "ip link add name one type veth && ip link ad
 }
 
 @test "pgsql" {
+	on_request
 	bin=$(printf '%s\n' /usr/lib/postgresql/*/bin | tail -n 1)
 	inside install -d -o postgres /run/postgresql
 	inside su postgres -c "$bin/initdb --no-sync --no-locale /run/postgresql/data"
