@@ -376,7 +376,7 @@ $(B)/tests/adapter: | $(B)/tests/adapter_sg.so
 $(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so $(B)/tests/adapter_sg.so:
 	@mkdir -p $(@D)
 	@echo "  LD    $@"
-	$(Q)$(CC) -std=gnu11 -O1 -g $(WARNINGS) -D_GNU_SOURCE -fPIC -shared -o $@ $<
+	$(Q)$(CC) -std=gnu11 -O1 -g $(WARNINGS) -I. -D_GNU_SOURCE -fPIC -shared -o $@ $<
 
 UNIT_TESTS := $(patsubst %.c,$(B)/tests/%,$(notdir $(UNIT_SOURCES)))
 # Those that wait longest come first, beside those that compute.

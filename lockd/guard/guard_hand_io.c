@@ -93,6 +93,27 @@ static int disks_take(struct guard *guard, uint64_t key, struct err *err)
 	return err->rc;
 }
 
+/* S10: this boot may have had the same disks under another name or node number. */
+static void former_found(const struct guard_former *former, void *context)
+{
+	const struct guard *guard = context;
+
+	if (former->is_own_node && former->lock && strcmp(former->lock, guard->lock) == 0)
+		return;
+	for (unsigned d = 0; d < guard->units_count; d++)
+		for (unsigned i = 0; i < GUARD_DISKS_MAX; i++)
+			if (former->disks[i] ==
+			    guard_disk_hash(pr_io_facts(guard->units[d].io)->id))
+				guard_ejection_explain(&hand.err);
+}
+
+static int formers_check(struct guard *guard, struct err *err)
+{
+	if (guard_formers_each(guard->lockd, former_found, guard, err) == 0)
+		*err = hand.err;
+	return err->rc;
+}
+
 /* A dirty machine has the disks from a package that was detached, and keeps that key. */
 static int deed_do(struct guard *guard, const char *deed, struct err *err)
 {
@@ -101,9 +122,10 @@ static int deed_do(struct guard *guard, const char *deed, struct err *err)
 	struct guard_memory memory = guard->core.memory;
 
 	if (strcmp(deed, "take") == 0)
-		return disks_take(guard, key, err);
+		return formers_check(guard, err) ? err->rc : disks_take(guard, key, err);
 	if (strcmp(deed, "release") == 0 && memory.is_detached) {
 		memory.is_detached = 0;
+		memory.is_dirty &= !disks_have(guard, memory.key);
 		return guard_memory_keep(&guard->file, &memory, err);
 	}
 	if (strcmp(deed, "release") == 0)

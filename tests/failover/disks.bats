@@ -12,7 +12,7 @@ load ../cluster/nodes
 
 setup() {
 	nodes_setup
-	[ -e /dev/fuse ] && [ -e /dev/loop-control ] || skip "needs FUSE and loop devices"
+	[[ -e /dev/fuse && -e /dev/loop-control ]] || skip "needs FUSE and loop devices"
 	touch story acknowledged
 	cat >writer.py <<-EOF
 		import os, socket, time
@@ -48,7 +48,7 @@ db_add() {
 	local text
 	text=$(printf '%s\n' 'package_name db' 'node_name a' 'node_name b' "script_log_file $PWD/db.log" \
 		'fs_name /dev/shared/db' 'fs_directory /run/db' 'fs_type ext4' "$@" \
-		'service_name writer' "service_cmd \"exec /usr/bin/python3 -S $PWD/writer.py\"" | tee db.conf | jq -Rs .)
+		'service_name writer' "service_cmd \"exec /usr/bin/python3 -S $PWD/writer.py\"" | jq -Rs .)
 	must a package-apply "\"texts\":[$text]"
 }
 
@@ -68,14 +68,14 @@ nothing_is_lost() {
 }
 
 @test "a package outlasts its keeper, each daemon and a new guarded disk, and a halt waits for it" {
-	cluster 2 --packages --shared db --set 'MEMBER_TIMEOUT 5s'
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	printf '#!/bin/sh\n[ $1 != stop ] || touch /run/db/stopped\n' >script
 	chmod +x script
 	db_add "external_script $PWD/script"
 	runs_on a
 	is_shut_out b
 	nodes kill a packaged
-	on a sh -c 'kill -KILL $(pidof holdfast-keeper)'
+	on a sh -c 'kill -KILL $(pidof holdfast-keeper) || true'
 	writes a
 	nodes restart a lockd
 	nodes start a packaged
@@ -94,7 +94,7 @@ nothing_is_lost() {
 }
 
 @test "a file system in use is refused, its users end with it, and its loss is noticed" {
-	cluster 2 --packages --shared db --set 'MEMBER_TIMEOUT 5s'
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	mkdir common
 	on a sh -c 'mkdir /run/mine && mount -o ro /dev/shared/db /run/mine'
 	db_add "fs_name $PWD/common" 'fs_directory /run/common' 'fs_type none' 'fs_mount_opt "-o bind"'
@@ -121,7 +121,7 @@ nothing_is_lost() {
 	cluster 2 --packages --shared db --watchdog none
 	db_add
 	runs_on a
-	on a sh -c 'kill -STOP $(pidof holdfast-keeper packaged lockd clusterd)'
+	on a sh -c 'kill -STOP $(pidof holdfast-keeper packaged lockd clusterd) || true'
 	runs_on b
 	eventually grep -q 'a refused' story
 	nothing_is_lost b
@@ -153,18 +153,38 @@ nothing_is_lost() {
 	nodes is a '.ejected == false'
 }
 
-@test "a detached package that was ejected does not get its disk again" {
+@test "a start by hand ejects a detached package for good, and is given back without a failed write" {
 	cluster 2 --packages --shared db --watchdog none
 	db_add
 	runs_on a
 	must a package-detach
 	nodes stop a
-	must b package-forget '"name":"db","node":"a"'
-	runs_on b
+	nodes stop b
+	mv "$NODES/lock.disk" away.disk
+	on b holdfast package break-glass -y db <<<a
+	on b holdfast package give-back --stop db
+	on b holdfast package break-glass -y db <<<a
+	writes b
 	eventually grep -q 'a refused' story
+	mv away.disk "$NODES/lock.disk"
+	: >story
+	nodes start b
+	eventually on b holdfast lock show db
+	must b override '"declared_off":["a"]'
+	members b
+	[[ $(nodes ask b exclude '"name":"db","node":"a","epoch":1') == *'"excluded"'* ]]
+	must b package-forget '"name":"db","node":"a"'
+	eventually on b holdfast package give-back db
+	eventually holds_lock b
 	nodes start a
 	await a .ejected
-	writes b
+	nodes stop a
+	run ! on a lockd --by-hand take db
+	sed -i 's/GUARDED_DISK db/GUARDED_DISK renamed/' "$NODES/a/state/cluster.conf"
+	run ! on a lockd --by-hand take renamed
+	[[ $output == *'this node was ejected'* ]]
+	runs_on b
+	story_is ''
 	nothing_is_lost b
 }
 

@@ -11,7 +11,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "adapter.h"
+#include "tests/cluster/preload/adapter.h"
 
 static int command_pass(const char *device, struct sg_io_hdr *io)
 {
