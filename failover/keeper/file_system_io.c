@@ -184,7 +184,7 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 {
 	const char *directory = resource->fs.directory, *options = resource->fs.mount_options;
 	struct mounted mounted;
-	struct taken taken;
+	struct taken taken = { 0 };
 	struct stat found;
 
 	if (!taken_read(keeper, resource, &taken) || !mounts_at(taken.point, &mounted))
@@ -216,7 +216,7 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 						mark[3 * PATH_MAX];
 	const char *directory = resource->fs.directory;
 	struct mounted mounted;
-	struct taken taken;
+	struct taken taken = { 0 };
 	struct err ignored;
 
 	if (taken_read(keeper, resource, &taken) && mounts_at(taken.point, &mounted))
@@ -260,7 +260,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 				KILL_ROUNDS * ((uint64_t)keeper->package->umount_retries + 1);
 	struct command command = { .argv = { "umount" }, .count = 1 };
 	struct mounted mounted;
-	struct taken taken;
+	struct taken taken = { 0 };
 	struct err ignored;
 	int signal = SIGTERM;
 

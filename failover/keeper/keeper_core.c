@@ -105,7 +105,7 @@ void keep_act(struct keeper_core *core, enum keep_act act, unsigned item)
 	core->lock = LOCK_PENDING;
 }
 
-/* Scripts and fsck have only the limits of the whole package. */
+/* Scripts, LVM and fsck have only the limits of the whole package. */
 static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum keep_call call)
 {
 	const enum resource_kind kind = keep_kind(core, item);
@@ -116,7 +116,7 @@ static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum 
 	if (kind_is_script(kind))
 		return call == CALL_START || call == CALL_STOP ? MONO_NEVER
 							       : keep_after(core, KEEP_KILL_MS);
-	if (call == CALL_START && kind == RESOURCE_FILE_SYSTEM)
+	if (call == CALL_START && (kind == RESOURCE_VOLUMES || kind == RESOURCE_FILE_SYSTEM))
 		return MONO_NEVER;
 	if (kind_is_device(kind))
 		return keep_after(core, KEEP_DEVICE_MS);
