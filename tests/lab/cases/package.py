@@ -1,0 +1,127 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A package on two machines (pair.py): LVM on a guarded LUN, ext4, an address, and a unit of systemd.
+
+It runs on b first. A client on a never stops sending numbered rows to the address. The server acknowledges a
+row when it is on the disk.
+"""
+
+import re
+
+import service_manager
+from lab import case
+from pair import PATIENCE, Pair
+
+PACKAGE = """package_name db
+node_name b
+node_name a
+script_log_file /run/log.txt
+vg shared-data
+fs_name /dev/shared-data/rows
+fs_directory /srv/db
+fs_type ext4
+ip_subnet 10.1.0.0/24
+ip_address 10.1.0.100
+systemd_unit rows.service
+"""
+FILES = {
+    "/etc/db.conf": PACKAGE,
+    "/usr/libexec/holdfast/compat/cmcluster.conf": (service_manager.SOURCE / "failover/compat/cmcluster.conf").read_text(),
+    "/etc/fstab": "",
+    # There is no udev. The rest spares an emulated processor.
+    "/etc/lvm/lvm.conf": 'global { system_id_source = "uname" use_aio = 0 io_memory_size = 4096 }\n'
+                         "activation { udev_sync = 0 udev_rules = 0 monitoring = 0 reserved_memory = 0 reserved_stack = 0 }\n"
+                         "backup { backup = 0 archive = 0 }\n",
+    f"{service_manager.UNITS}/rows.service":
+        "[Service]\nWorkingDirectory=/srv/db\n"
+        "ExecStart=/bin/sh -c 'echo work begins >/dev/mark; exec nc -ll -p 7000 -e /bin/row'\n",
+    "/bin/row": """#!/bin/sh
+read -r row || exit
+if echo $row >>rows && sync rows; then echo stored $row on $HOSTNAME; else echo work fails >/dev/mark; fi
+""",
+}
+CLIENT = "row=0; while sleep 2; do row=$((row + 1)); echo $row | timeout 20 nc 10.1.0.100 7000; done"
+DAEMONS = ("packaged", "clusterd", "lockd", "watchdogd")
+
+
+class Served(Pair):
+    """The package runs on b, and the client has answers."""
+
+    def __init__(self, lab, watchdog_seconds, **options):
+        super().__init__(lab, f"--watchdog {watchdog_seconds} --guard db=/dev/sda", luns=[lab.lun(64)],
+                         member_seconds=40, files={**FILES, **lab.unpacked(["/sbin/lvm"])},
+                         programs=["fsck", "fsck.ext4", "mkfs.ext4", "mount", "umount"], **options)
+
+    def booted(self, guest):
+        super().booted(guest)
+        guest.run("module dm_mod", within=PATIENCE)
+
+    def serve(self):
+        self.a.run("lvm vgcreate shared-data /dev/sda && lvm lvcreate -L 32M -n rows shared-data && "
+                   "mkfs.ext4 -q /dev/shared-data/rows && lvm vgchange -an shared-data", within=PATIENCE)
+        self.a.run("holdfast package add /etc/db.conf", within=2 * PATIENCE)
+        self.client = self.a.start(CLIENT, name="client")
+        self.wait_stored("b")
+
+    def wait_stored(self, node):
+        return self.client.wait_line(f"^stored .* on {node}", within=PATIENCE, after=self.lab.now()).time
+
+    def check_undisturbed(self, what):
+        self.wait_stored("b")
+        super().check_undisturbed(what)
+
+    def check_rows(self):
+        self.wait_stored("a")
+        promised = re.findall(r"stored (\d+) on", "\n".join(line.text for line in self.client.lines))
+        rows = self.a.fetch("/srv/db/rows").decode().split()
+        self.lab.check(all(rows.count(row) == 1 for row in promised),
+                       f"each of {len(promised)} acknowledged rows is there, once")
+
+    def check_b_is_out(self):
+        for command, claim in (("ls /sys/block/sda/holders | grep .", "b has no volume"),
+                               ("ip address | grep 10.1.0.100", "b has not the address"),
+                               ("lvm vgchange -ay shared-data", "LVM on b refuses the group"),
+                               ("dd if=/dev/zero of=/dev/sda count=1 oflag=direct", "the disk refuses b")):
+            self.lab.check(self.b.run(command, within=PATIENCE, check=False).status != 0, claim)
+
+
+@case("LVM, ext4, an address and a unit move to the other node, and no row is lost", bound=1200, guests=2)
+def moves(lab):
+    pair = Served(lab, 30)
+    pair.a.run("holdfast package move db", within=PATIENCE)
+    pair.check_rows()
+    pair.check_b_is_out()
+    pair.a.run("lvm vgs --binary -o systemid,vg_autoactivation shared-data | grep '^ *a  *0$'", within=PATIENCE)
+
+
+@case("a node stands still, its BMC cuts its power, the package moves with all rows, and the node returns",
+      bound=1200, guests=2)
+def power(lab):
+    pair = Served(lab, 300, bmcs=True)
+    fault = lab.now()
+    pair.b.pause()
+    pair.b.wait_down(by="power-cut", within=PATIENCE)
+    lab.measure("from the fault to the first row on a", pair.wait_stored("a") - fault)
+    lab.until(lambda: pair.b.power == "on", PATIENCE, "a to switch b on")
+    pair.check_return()
+    pair.check_b_is_out()
+    pair.check_rows()
+
+
+@case("the package outlives a restart of each daemon, and a live detach; a poweroff hands it over",
+      bound=1500, guests=2)
+def detached(lab):
+    pair = Served(lab, 30)
+    b = pair.b
+    for daemon in DAEMONS:
+        b.run(f"systemctl restart {daemon}", within=PATIENCE)
+        pair.check_undisturbed(f"a restart of {daemon}")
+    b.run(f"holdfast package detach && systemctl stop {' '.join(DAEMONS)}", within=PATIENCE)
+    b.run(f"! pidof holdfast-keeper {' '.join(DAEMONS)} && ip address | grep -A1 10.1.0.100 | grep 'valid_lft forever'")
+    pair.wait_stored("b")
+    b.run("systemctl start clusterd && holdfast package attach", within=PATIENCE)
+    b.run("holdfast lock show db | grep held", within=PATIENCE)
+    pair.check_undisturbed("a live detach")
+    b.start("systemctl start --no-block poweroff.target", name="poweroff")
+    b.wait_down(by="poweroff", within=PATIENCE)
+    pair.check_rows()
+    lab.check(not pair.status(pair.a)["nodes"][1].get("proof"), "b has left, and was never lost")
