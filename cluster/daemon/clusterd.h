@@ -153,6 +153,9 @@ const char *clusterd_state_word(enum clusterd_state state);
 /* NULL: none has told this identity. */
 struct clusterd_arbiter *clusterd_arbiter_of(struct clusterd *daemon, uint64_t identity);
 
+/* The nodes that answer, and wait to be admitted. */
+nodes_t clusterd_newcomers(const struct clusterd *daemon);
+
 /* Is this node the coordinator, and has quorum? */
 int clusterd_coordinates(const struct clusterd *daemon);
 

@@ -101,6 +101,16 @@ static nodes_t heard(const struct clusterd *daemon)
 	return nodes;
 }
 
+nodes_t clusterd_newcomers(const struct clusterd *daemon)
+{
+	nodes_t nodes = 0;
+
+	FOR_EACH_NODE (n, heard(daemon) & ~daemon->view->members)
+		if (daemon->node.views.reports[n].state == NODE_JOINING)
+			nodes |= node_bit(n);
+	return nodes;
+}
+
 /* ---- the answer ---- */
 
 static const char *peer_state(const struct clusterd *daemon, unsigned node, int is_heard)

@@ -185,6 +185,7 @@ static void world_take(const json_t *facts)
 	packaged.epoch = member_number(facts, "epoch");
 	packaged.version = member_number(facts, "version");
 	packaged.since = member_number(facts, "since");
+	packaged.has_newcomers = member_is_true(facts, "newcomers");
 	packaged.is_halting = member_is(facts, "stop", "halt");
 	packaged.world.is_quorate = member_is_true(facts, "quorate");
 	memset(packaged.world.nodes, 0, sizeof packaged.world.nodes);

@@ -49,7 +49,7 @@ extern struct packaged {
 	int is_current; /* it is what clusterd has said last */
 	struct plan_world world;
 	json_int_t epoch, version, since;
-	int is_halting;
+	int is_halting, has_newcomers;
 	uint32_t incarnations[CLUSTER_NODES_MAX + 1]; /* 0: no member */
 	enum table_mode modes[CLUSTER_NODES_MAX + 1];
 	char *texts[PACKAGES_MAX];

@@ -7,7 +7,7 @@
  */
 #include "failover/daemon/packaged.h"
 
-enum { REQUEST_MS = 20000 };
+enum { REQUEST_MS = 20000, FORMING_MS = 30000 };
 
 struct request {
 	struct request *next;
@@ -94,6 +94,23 @@ static int all_have_told(void)
 	return 1;
 }
 
+/* When a cluster starts, one node is often in before the others. It must not take their packages. */
+static int is_forming(void)
+{
+	static json_int_t since;
+	static mono_t until;
+
+	if (since != packaged.since)
+		until = mono_add_ms(clock_now(), FORMING_MS);
+	since = packaged.since;
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		FOR_EACH_NAMED_NODE (n)
+			if (packaged.world.states[p].copies[n].state &&
+			    packaged.world.states[p].copies[n].state != COPY_HALTING)
+				until = (mono_t){ 0 };
+	return packaged.has_newcomers && !turn_is_due(until);
+}
+
 static void overdue_watch(const struct plan *plan)
 {
 	uint8_t waits[PACKAGES_MAX] = { 0 };
@@ -149,7 +166,7 @@ static void turn_take(void)
 		return;
 	change_begin();
 	turn.self = self;
-	turn.may_start = all_have_told();
+	turn.may_start = !is_forming() && all_have_told();
 	turn.is_detaching = machine_is_detaching();
 	FOR_EACH_PACKAGE (p, &packaged.world) {
 		machine_fact(p, &turn.facts[p]);

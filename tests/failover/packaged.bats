@@ -145,6 +145,19 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	eventually started 'db a,db a'
 }
 
+@test "a cluster that starts waits for the first node of a package" {
+	package db
+	runs_on a db
+	op a halt
+	runs_on b db
+	op b halt
+	op a run
+	op b run
+	runs_on a db
+	whole a b
+	started 'db a,db b,db a'
+}
+
 @test "files and flags outlast a power cut of all nodes" {
 	package db
 	package web
