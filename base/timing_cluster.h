@@ -16,6 +16,7 @@
  *  4. So the claim begins by t + M + H, and M of the lease is left.
  *
  * A link that fails one way leaves less to the node that still hears; the other has all of it.
+ * A node without any carrier waits up to 3H in step 3. That leaves it M - 2H, and its addresses may lapse meanwhile.
  * No safety rests on this. A decision that takes longer costs the lease, and the node stops.
  *
  * ---- Claim: the floating addresses of a node are gone at s + A + K ----
@@ -76,6 +77,17 @@ static inline uint32_t timing_address_ms(uint32_t member_ms)
 static inline uint32_t timing_address_bound_ms(uint32_t member_ms)
 {
 	return timing_address_ms(member_ms) + TIMING_ADDRESS_LATE_MS;
+}
+
+/* A node that has published this A + K has no longer M. */
+static inline uint32_t timing_member_most_ms(uint32_t address_bound_ms)
+{
+	uint32_t ms;
+
+	if (address_bound_ms < TIMING_ADDRESS_LATE_MS)
+		return 0;
+	ms = address_bound_ms - TIMING_ADDRESS_LATE_MS;
+	return ms < 7000 ? ms / 7 * 4 + ms % 7 : ms - 3000;
 }
 
 /* The lifetime for an address, so long before s + A; 0: none fits. */

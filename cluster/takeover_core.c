@@ -41,6 +41,15 @@ static mono_t surely_after(const struct takeover_core *core, mono_t now, uint32_
 			   timing_stretch_ms((int64_t)bound_ms + drain_ms, core->config.drift_ppm));
 }
 
+/* While MEMBER_TIMEOUT is being changed, an earlier coordinator may have a longer lease than ours. The bounds
+ * tell of it, for they do not shrink while a node is lost. */
+static uint32_t longest_lease_ms(const struct takeover_core *core, const struct view *view)
+{
+	if (view->bounds.address_ms == VIEW_UNBOUNDED)
+		return timing_lease_ms(core->member_ms);
+	return timing_lease_ms(timing_member_most_ms(view->bounds.address_ms));
+}
+
 static void case_open(struct takeover_core *core, mono_t now, const struct view *view,
 		      unsigned node)
 {
@@ -53,8 +62,7 @@ static void case_open(struct takeover_core *core, mono_t now, const struct view 
 
 	*it = (struct takeover_case){ .spare = view->incarnations[node] };
 	it->is_inherited = nodes_have(core->targets, node);
-	it->quiet_at = surely_after(core, now, timing_lease_ms(core->member_ms),
-				    config->request_ms);
+	it->quiet_at = surely_after(core, now, longest_lease_ms(core, view), config->request_ms);
 	for (unsigned means = 0; means < TAKEOVER_MEANS; means++)
 		it->proves_at[means] = MONO_NEVER;
 	it->proves_at[TAKEOVER_LIFETIME] = surely_after(core, leased_by, view->bounds.address_ms,

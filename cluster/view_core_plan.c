@@ -232,10 +232,12 @@ static unsigned turn_among(const struct view_core *core, nodes_t heirs)
 }
 
 /* A node without cables can serve nobody, so it lets the other side go first. That side may notice a heartbeat
- * later, gets one to decide, and waits for one more if it is the worse side. */
-static unsigned turns_yielded(const struct view_facts *facts, const struct view_plan *plan)
+ * later, gets one to decide, and waits for one more if it is the worse side. That is only worth it
+ * for a side that can win. */
+static unsigned turns_yielded(const struct view *view, const struct view_facts *facts,
+			      const struct view_plan *plan)
 {
-	if (facts->is_unplugged && !facts->heard)
+	if (facts->is_unplugged && !facts->heard && !view_is_quorum(view, plan->clique, 0))
 		return plan->is_worse ? 2 : 3;
 	return plan->is_worse != 0;
 }
@@ -290,7 +292,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	plan->turn = turn_among(core, heirs);
 	/* Not if the lock disk shows none of them. If that is wrong, both claim, and one wins (S2). */
 	if (view->members & ~plan->clique & (facts->heard | ~facts->stalled))
-		plan->turn += turns_yielded(facts, plan);
+		plan->turn += turns_yielded(view, facts, plan);
 	plan->is_disputed = 0;
 	FOR_EACH_NODE (n, plan->clique)
 		if (view->members & ~(plan->clique | core->reports[n].suspects))

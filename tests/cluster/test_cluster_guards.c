@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/rc.h"
+#include "base/timing_cluster.h"
 #include "cluster/log_core.h"
 #include "cluster/takeover_core.h"
 #include "cluster/view_core.h"
@@ -109,6 +110,83 @@ static void untrusted_store_renews_no_lease(void **state)
 	assert_true(does(&core, &report, VIEW_LEASE));
 }
 
+/* Does an heir of n1 renew in the view that names incarnation 11? */
+static int heir_renews(struct view_core *core, uint32_t stopped)
+{
+	const mono_t now = mono_add_ms(start, 1000);
+	const struct view_facts facts = {
+		.now = now,
+		.beat_at = now,
+		.store = { .version.identity = 21, .is_trusted = 1, .stopped = stopped }
+	};
+	struct view_config config;
+	struct view view = pair;
+	struct view_out out;
+
+	begin(core);
+	config = core->config;
+	config.incarnation++;
+	config.follows = 1;
+	config.member_since = pair.epoch;
+	config.named_bounds = core->reports[1].bounds;
+	view.settings.votes[1] = 2;
+	view_core_init(core, start, &config);
+	view_core_view(core, &view);
+	view_core_step(core, &facts, &out);
+	return core->is_quorate;
+}
+
+static void heir_of_a_stopped_node_renews_nothing(void **state)
+{
+	struct view_core core;
+
+	(void)state;
+	assert_true(heir_renews(&core, 0));
+	assert_false(heir_renews(&core, 11));
+}
+
+static void evicted_node_has_no_quorum(void **state)
+{
+	struct view_core core;
+
+	(void)state;
+	assert_true(heir_renews(&core, 0));
+	view_core_view(&core, &(struct view){ .epoch = pair.epoch + 1, .members = 2 });
+	assert_false(core.is_quorate);
+}
+
+/* What is proven at once by a view that drops n2, long after its last sign of life. */
+static unsigned proven_with_view(uint64_t epoch)
+{
+	const struct view next = {
+		.epoch = epoch, .coordinator = 1, .lost = 2, .bounds = { 9000, 3850 }
+	};
+	const mono_t now = mono_add_ms(start, 60000);
+	struct takeover_core core;
+	struct takeover_out out;
+
+	takeover_core_init(&core, &(struct takeover_config){ 0 }, 2000);
+	takeover_core_view(&core, start, &pair, 1);
+	takeover_core_view(&core, now, &next, 1);
+	takeover_core_step(&core, now, 1, &out);
+	return core.cases[2].proven;
+}
+
+static void forced_view_counts_from_no_sign_of_life(void **state)
+{
+	(void)state;
+	assert_int_equal(proven_with_view(pair.epoch + 1), TAKEOVER_ADDRESSES);
+	assert_int_equal(proven_with_view(VIEW_ERA_EPOCHS), 0);
+}
+
+static void bounds_tell_the_longest_timeout(void **state)
+{
+	(void)state;
+	for (uint32_t ms = TIMING_MEMBER_MIN_MS; ms <= TIMING_MEMBER_MAX_MS; ms++)
+		assert_in_range(timing_member_most_ms(timing_address_bound_ms(ms)), ms,
+				ms < 700 ? 700 : ms);
+}
+
 static void no_decree_while_another_proposes(void **state)
 {
 	struct report report = { .incarnation = 12, .is_proposing = 1 };
@@ -201,6 +279,10 @@ int main(void)
 		cmocka_unit_test(node_without_cables_claims_last),
 		cmocka_unit_test(stalled_coordinator_gets_no_head_start),
 		cmocka_unit_test(untrusted_store_renews_no_lease),
+		cmocka_unit_test(heir_of_a_stopped_node_renews_nothing),
+		cmocka_unit_test(evicted_node_has_no_quorum),
+		cmocka_unit_test(forced_view_counts_from_no_sign_of_life),
+		cmocka_unit_test(bounds_tell_the_longest_timeout),
 		cmocka_unit_test(no_decree_while_another_proposes),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),
 		cmocka_unit_test(late_chunk_makes_no_copy_whole),

@@ -28,6 +28,12 @@ FAULT(isolate)
 	devices_isolate(world, node_bit(n[0]), n[1]);
 }
 
+FAULT(unplugged)
+{
+	world->nodes[n[0]].dispatch.is_unplugged = 1;
+	devices_isolate(world, node_bit(n[0]), world->script->until_ms);
+}
+
 FAULT(split)
 {
 	devices_isolate(world, node_bit(n[0]) | node_bit(n[1]), n[2]);
@@ -400,6 +406,7 @@ const struct fault cluster_faults[] = {
 	{ "n%u is restored from its backup in %u ms", "ns", WEATHER_RUIN, restored },
 	{ "arbiter %u is formatted anew", "a", WEATHER_RUIN, arbiter_wiped },
 
+	{ "the cables of n%u are pulled", "n", WEATHER_SCRIPTED, unplugged },
 	{ "n%u is backed up", "n", WEATHER_SCRIPTED, backed_up },
 	{ "the daemon of n%u restarts on its backup in %u ms", "", WEATHER_SCRIPTED, restored_under_heir },
 	{ "the daemon of n%u restarts with a timeout of %u ms", "", WEATHER_SCRIPTED, retimed },
