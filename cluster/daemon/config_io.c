@@ -251,6 +251,12 @@ static int change_check(struct clusterd *daemon, struct err *err)
 	if (!keeps_a_channel(now, view->members & now->node_set))
 		return err_set(err, RC_STATE, "change one subnet at a time, and keep the port",
 			       "HEARTBEAT_IP: no heartbeat subnet would stay as it is");
+	/* A request to fence it was made with the present times, and has to be waited out by them. */
+	if (view->lost && (next.fence_ms < now->fence_ms || next.member_ms < now->member_ms))
+		return err_set(err, RC_STATE, "wait until its end is proven",
+			       "%s: cannot be lowered while %s is lost",
+			       next.fence_ms < now->fence_ms ? "FENCE_TIMEOUT" : "MEMBER_TIMEOUT",
+			       clusterd_name(daemon, nodes_after(view->lost, 0)));
 	FOR_EACH_PART (part, allows) {
 		int rc = part->allows(daemon, &next, err);
 

@@ -117,6 +117,7 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	await a '.nodes[1].fencing[0].failures >= 2'
 	nodes is a '.lost == ["b"] and .nodes[1].proof.processes == null'
 	nodes is a '.nodes[1].fencing[0].why | test("level 2: bmc-b.*level 1: human")'
+	[[ $(apply a 's/MEMBER_TIMEOUT 3s/MEMBER_TIMEOUT 2s/') == *"cannot be lowered while b is lost"* ]]
 	[[ $(nodes ask a confirm '"node":"b","epoch":1') == *"view has changed"* ]]
 	nodes ask a confirm "\"node\":\"b\",\"epoch\":$(status_of a .epoch)"
 	await a '.lost == [] and .nodes[1].proof.processes == "operator"'
