@@ -68,6 +68,7 @@ is_served() {
 series() {
 	local stack=${1/*-*/holdfast} i client victim holder
 	"${stack}_begin" "$1" >&2
+	bmcs_unwire
 	nodes room "$drill/client.py" postgres "$NODES/history" 10.13.1.100 &
 	client=$!
 	for ((i = 0; i < ${TRIALS:-20}; i++)); do

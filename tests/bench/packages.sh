@@ -23,6 +23,7 @@ all_are_there() {
 }
 
 cluster many "${PROFILE:-default}" 2 --packages --bmc --set "POWER_ON_AFTER_FENCE no"
+bmcs_unwire
 files=() from=1 holder=a heir=b
 for ((i = 1; i <= packages; i++)); do
 	printf '%s\n' "package_name p$i" "node_name a" "node_name b" "service_name s$i" 'service_cmd "/bin/sleep infinity"' >"p$i.conf"

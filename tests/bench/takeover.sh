@@ -17,10 +17,9 @@ source "$root/tests/bench/cluster/pacemaker.bash"
 trials=${TRIALS:-20}
 declare -A other=([a]=b [b]=a) options=([reservation]=--guard [power]="--bmc --watchdog none" [watchdog]="")
 
-# To take a machine's namespaces down would add to the second. The trial does that afterwards.
 bmcs_slow() {
 	for node in a b; do "$root/tests/fence-agents/bmc.sh" mode "$NODES/$node/bmc1" slow 1; done
-	rm "$NODES"/?/bmc1/switch
+	bmcs_unwire
 }
 
 power_cycle() { nodes power off "$1" && nodes power on "$1"; }

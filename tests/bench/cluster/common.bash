@@ -52,6 +52,9 @@ cluster() {
 	nodes form
 }
 
+# A BMC would wait until a machine's namespaces and files are taken down. A trial switches the machine itself.
+bmcs_unwire() { rm -f "$NODES"/?/bmc1/switch; }
+
 # hold NODE: a command runs there under the guarded lock. $NODES/ended appears when it no longer does.
 hold() {
 	rm -f "$NODES"/{held,ended}
