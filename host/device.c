@@ -231,6 +231,21 @@ int device_flush(const char *path, struct err *err)
 	return rc ? rc : node_flush(path, err);
 }
 
+int device_answers(const char *path, struct err *err)
+{
+	_Alignas(4096) char block[4096];
+	const int fd = open(path, O_RDONLY | O_DIRECT | O_CLOEXEC);
+	int rc = 0;
+
+	/* EINVAL: its blocks are larger, which is no fault. */
+	if ((fd < 0 || read(fd, block, sizeof block) < 0) && errno != EINVAL)
+		rc = err_set(err, RC_UNREACHABLE, "check its paths, and see dmesg",
+			     "%s: cannot be read: %s", path, strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return rc;
+}
+
 unsigned long device_errors(const char *path)
 {
 	char name[80], text[24];

@@ -49,6 +49,9 @@ int device_is_free(const char *path, struct err *err);
  * there. The kernel does that only when nobody has it open. 0; RC_PRIVILEGE; RC_UNREACHABLE. */
 int device_flush(const char *path, struct err *err);
 
+/* Read its first block, past the cache. 0; RC_UNREACHABLE. */
+int device_answers(const char *path, struct err *err);
+
 /* How many commands of anybody have failed on a SCSI device, as the kernel counts them. 0 for anything else.
  * This call never waits. */
 unsigned long device_errors(const char *path);

@@ -194,7 +194,10 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 		return err_set(err, RC_STATE, "see dmesg", "%s: has become read-only", directory);
 	if (stat(taken.point, &found))
 		return err_set(err, RC_STATE, "see dmesg", "%s: %s", directory, strerror(errno));
-	return 0;
+	/* The cache has answered all that, even if the disk hangs. */
+	return taken.number[0] && access(taken.source, F_OK) == 0
+		       ? device_answers(taken.source, err)
+		       : 0;
 }
 
 static int device_prepare(const struct resource *resource, const char *source, struct err *err)

@@ -5,6 +5,7 @@
 #
 #	failover.sh COUNT [SEED]	each five failures have one of each kind, on either node, for up to 8 s
 #	failover.sh KIND:HOW...		just these, on the node of the database, for no longer than it takes
+#	failover.sh hang:data		its disk hangs until the database has moved
 #
 # Two clients use the package's address. One more knocks at each node's own, to find a database that should not be there.
 # A failure is only undone: no operator helps. Then the cluster must become whole, and answer. check.py judges the rest.
@@ -37,7 +38,7 @@ finish() {
 trap finish EXIT
 
 patiently() {
-	local end=$((SECONDS + 120))
+	local end=$((SECONDS + ${patience_s:-120}))
 	until "$@"; do
 		[ "$SECONDS" -lt "$end" ] || { echo "never true: $*" && return 1; }
 		sleep 0.3
@@ -117,6 +118,13 @@ fail_disk() {
 	for disk in ${1/both/lock data}; do nodes away "$disk" "$victim"; done
 	lasts
 	for disk in ${1/both/lock data}; do nodes back "$disk" "$victim"; done
+}
+
+# On request only: the keeper gives a disk minutes.
+fail_hang() {
+	nodes away "$1" "$victim"
+	patience_s=420 is_survived
+	nodes back "$1" "$victim"
 }
 
 # ---- the run ----
