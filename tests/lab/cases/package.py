@@ -22,6 +22,10 @@ fs_type ext4
 ip_subnet 10.1.0.0/24
 ip_address 10.1.0.100
 systemd_unit rows.service
+unit_start_timeout 240
+unit_halt_timeout 240
+unit_monitor_interval 60
+unit_monitor_timeout 240
 """
 FILES = {
     "/etc/db.conf": PACKAGE,
