@@ -36,7 +36,7 @@ HIGHLIGHTS = (r"watchdog|softdog|i6300|[Pp]anic|sysrq: [A-Z]|reboot:|Initiating|
 DULL_EVENTS = ("NIC_RX_FILTER_CHANGED", "RTC_CHANGE", "VSERPORT_CHANGE")
 # The clock is the HPET: the rate of the TSC is measured at boot, and on a busy host sometimes comes
 # out wrong by a factor of ten.
-COMMAND_LINE = ("console=ttyS0 quiet panic=-1 mitigations=off tsc=reliable clocksource=hpet "
+COMMAND_LINE = ("console=ttyS0 quiet no_timer_check panic=-1 mitigations=off tsc=reliable clocksource=hpet "
                 "random.trust_cpu=on printk.time=1 rdinit=/init")
 
 
