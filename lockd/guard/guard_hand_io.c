@@ -57,15 +57,16 @@ static int disks_await(struct guard *guard, struct err *err)
 	return 0;
 }
 
-/* Does each disk that reserves have the key? */
-static int disks_have(const struct guard *guard, uint64_t key)
+/* Does each disk that reserves have the key? With `any_term`, any key of its node will do. */
+static int disks_have(const struct guard *guard, uint64_t key, int any_term)
 {
 	for (unsigned d = 0; d < guard->units_count; d++) {
 		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
 		int has = facts->reserves == 0;
 
 		for (unsigned i = 0; i < facts->keys_count; i++)
-			has |= facts->keys[i] == key;
+			has |= any_term ? pr_key_is_same_node(facts->keys[i], key)
+					: facts->keys[i] == key;
 		if (!has)
 			return 0;
 	}
@@ -93,25 +94,50 @@ static int disks_take(struct guard *guard, uint64_t key, struct err *err)
 	return err->rc;
 }
 
-/* S10: this boot may have had the same disks under another name or node number. */
+/* S10: this machine may have had the same disks under another name. */
 static void former_found(const struct guard_former *former, void *context)
 {
 	const struct guard *guard = context;
 
-	if (former->is_own_node && former->lock && strcmp(former->lock, guard->lock) == 0)
+	if (former->is_own_node && strcmp(former->lock, guard->lock) == 0)
 		return;
-	for (unsigned d = 0; d < guard->units_count; d++)
-		for (unsigned i = 0; i < GUARD_DISKS_MAX; i++)
-			if (former->disks[i] ==
-			    guard_disk_hash(pr_io_facts(guard->units[d].io)->id))
-				guard_ejection_explain(&hand.err);
+	for (unsigned d = 0; d < guard->units_count; d++) {
+		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
+
+		for (unsigned i = 0; facts->reserves == 1 && i < GUARD_DISKS_MAX; i++)
+			if (former->disks[i] == guard_disk_hash(facts->id))
+				guard_former_explain(facts->name, former->is_ejected, &hand.err);
+	}
 }
 
-static int formers_check(struct guard *guard, struct err *err)
+static int take_do(struct guard *guard, uint64_t key, struct err *err)
 {
-	if (guard_formers_each(guard->lockd, former_found, guard, err) == 0)
-		*err = hand.err;
-	return err->rc;
+	const struct guard_memory before = guard->core.memory;
+
+	if (guard_formers_each(guard->lockd, former_found, guard, err))
+		return err->rc;
+	*err = hand.err;
+	if (err->rc || disks_take(guard, key, err) || before.is_dirty)
+		return err->rc;
+	guard->file.is_by_hand = 1;
+	return guard_memory_keep(&guard->file, &before, err);
+}
+
+/* The file comes first, for lockd may write it as soon as the key is replaced. */
+static int release_do(struct guard *guard, uint64_t key, struct err *err)
+{
+	struct guard_memory memory = guard->core.memory;
+	const int was_detached = memory.is_detached;
+
+	if (was_detached || guard->file.is_by_hand) {
+		memory.is_detached = 0;
+		memory.is_dirty &= !disks_have(guard, memory.key, 0);
+		guard->file.is_by_hand = 0;
+		if (guard_memory_keep(&guard->file, &memory, err))
+			return err->rc;
+	}
+	return !was_detached && disks_have(guard, key, 0) ? disks_take(guard, key | UINT16_MAX, err)
+							  : 0;
 }
 
 /* A dirty machine has the disks from a package that was detached, and keeps that key. */
@@ -119,23 +145,25 @@ static int deed_do(struct guard *guard, const char *deed, struct err *err)
 {
 	const uint64_t key = pr_key_make(guard_key_cluster(guard),
 					 (uint16_t)guard->lockd->options.node, 0);
-	struct guard_memory memory = guard->core.memory;
+	const struct guard_memory *memory = &guard->core.memory;
+	const int is_release = strcmp(deed, "release") == 0;
+	/* Our own lockd may have begun to replace the key. */
+	const int is_lost = guard->file.is_by_hand && !disks_have(guard, key, 1);
 
-	if (strcmp(deed, "take") == 0)
-		return formers_check(guard, err) ? err->rc : disks_take(guard, key, err);
-	if (strcmp(deed, "release") == 0 && memory.is_detached) {
-		memory.is_detached = 0;
-		memory.is_dirty &= !disks_have(guard, memory.key);
-		return guard_memory_keep(&guard->file, &memory, err);
-	}
-	if (strcmp(deed, "release") == 0)
-		return disks_have(guard, key) ? disks_take(guard, key | UINT16_MAX, err) : 0;
-	if (disks_have(guard, memory.is_dirty ? memory.key : key))
+	if (!is_lost && strcmp(deed, "take") == 0)
+		return take_do(guard, key, err);
+	if (!is_lost && is_release)
+		return release_do(guard, key, err);
+	if (disks_have(guard, memory->is_dirty ? memory->key : key, 0))
 		return 0;
 	if (guard_memory_keep(&guard->file, &(struct guard_memory){ .key = key, .is_ejected = 1 },
-			      err) == 0)
-		guard_ejection_explain(err);
-	return err->rc;
+			      err))
+		return err->rc;
+	guard_ejection_explain(err);
+	if (!is_release)
+		return err->rc;
+	daemon_log(DAEMON_FAULT, "%s; %s", err->text, err->next);
+	return 0;
 }
 
 int guard_by_hand(struct lockd *lockd, const char *lock, struct err *err)

@@ -7,6 +7,8 @@
  *	take	eject all other keys of the lock, and drain
  *	check	do the disks still have this node's key? If not, this machine counts as ejected (S10).
  *	release	replace the key with one that any holder of the lock may eject
+ *
+ * The guard's file notes a take. So the next take or release finds an ejection too.
  */
 #ifndef HOLDFAST_GUARD_HAND_IO_H
 #define HOLDFAST_GUARD_HAND_IO_H

@@ -75,11 +75,13 @@ static void remember(struct guard *guard)
 {
 	struct err *err = &guard->file_failure;
 
-	/* The disks themselves tell of a take by hand. */
+	if (guard->core.memory.is_dirty) {
+		disks_note(guard);
+		guard->file.is_by_hand = 0;
+	}
+	/* guard_hand_io.c notes its own take, and not as dirty: the next lockd would release that. */
 	if (guard->lockd->options.by_hand && !guard->core.memory.is_ejected)
 		return;
-	if (guard->core.memory.is_dirty)
-		disks_note(guard);
 	err->rc = guard_memory_keep(&guard->file, &guard->core.memory, err);
 	if (err->rc)
 		daemon_log(DAEMON_FAULT, "lock %s: %s; %s", guard->lock, err->text, err->next);
@@ -134,6 +136,15 @@ void guard_step(struct guard *guard, struct guard_event *event)
 		multipathd_tell(guard, d, pr_io_facts(guard->units[d].io)->map);
 	}
 	boot_timer_set(&guard->timer, guard_core_deadline(&guard->core));
+}
+
+void guard_ejection_recall(struct guard *guard)
+{
+	struct guard_memory *memory = &guard->core.memory;
+
+	/* A dirty guard looks at the disks itself. */
+	if (!memory->is_dirty && guard_memory_is_ejected(&guard->file))
+		memory->is_ejected = 1;
 }
 
 static void timer_fired(struct boot_timer *timer)

@@ -3,7 +3,7 @@
  * guard_memory_io.c - what a guard remembers until the machine reboots; see guard_memory_io.h.
  *
  * The file: boot id (16 bytes), key (8), found_open (4), is_dirty (1), is_ejected (1), CRC-32C of these (4).
- * Bit 1 of is_dirty is is_detached.
+ * Bit 1 of is_dirty is is_detached, and bit 2 is is_by_hand.
  * The hashes of the disks follow (4 each); a file of an older lockd lacks them.
  */
 #include "lockd/guard/guard_memory_io.h"
@@ -47,7 +47,8 @@ static void memory_out(uint8_t bytes[FILE_BYTES], const struct guard_file *file,
 	bytes_put_block(&out, file->boot, MACHINE_BYTES);
 	bytes_put64(&out, memory->key);
 	bytes_put32(&out, memory->found_open);
-	bytes_put8(&out, (uint8_t)(memory->is_dirty | memory->is_detached << 1));
+	bytes_put8(&out,
+		   (uint8_t)(memory->is_dirty | memory->is_detached << 1 | file->is_by_hand << 2));
 	bytes_put8(&out, memory->is_ejected);
 	bytes_put32(&out, crc32c(bytes, BODY_BYTES));
 	for (unsigned d = 0; d < GUARD_DISKS_MAX; d++)
@@ -67,16 +68,26 @@ static int memory_read(struct guard_file *file, struct guard_memory *memory)
 	memory->key = bytes_get64(&in);
 	memory->found_open = bytes_get32(&in);
 	memory->is_dirty = bytes_get8(&in);
-	memory->is_detached = memory->is_dirty >> 1;
+	memory->is_detached = memory->is_dirty >> 1 & 1;
+	file->is_by_hand = memory->is_dirty >> 2 & 1;
 	memory->is_dirty &= 1;
 	memory->is_ejected = bytes_get8(&in);
 	if (bytes_get32(&in) != crc32c(bytes, BODY_BYTES))
 		return -1;
 	for (unsigned d = 0; d < GUARD_DISKS_MAX; d++)
 		file->disks[d] = bytes_get32(&in);
-	if (memcmp(boot, file->boot, MACHINE_BYTES) != 0)
+	if (memcmp(boot, file->boot, MACHINE_BYTES) != 0) {
 		*memory = (struct guard_memory){ 0 };
+		file->is_by_hand = 0;
+	}
 	return 0;
+}
+
+int guard_memory_is_ejected(struct guard_file *file)
+{
+	struct guard_memory memory;
+
+	return memory_read(file, &memory) == 0 && memory.is_ejected;
 }
 
 int guard_memory_keep(const struct guard_file *file, const struct guard_memory *memory,

@@ -2,7 +2,9 @@
  *
  * guard_memory_io.h - keeps a struct guard_memory for the next lockd of this boot (S10).
  *
- * Callers: guard_io.c and lock_guard_io.c. Each guarded lock has one small file in lockd's run directory. The file
+ * Callers: guard_io.c, guard_hand_io.c and lock_guard_io.c.
+ *
+ * Each guarded lock has one small file in lockd's run directory. The file
  * names its boot, and says nothing to a later one. It is made at the start and then overwritten in place, so a full
  * disk loses nothing. A lockd holds flock(2) on the files of its guards.
  *
@@ -19,6 +21,7 @@ struct guard_file {
 	int fd; /* -1: not open */
 	uint8_t boot[16];
 	uint32_t disks[GUARD_DISKS_MAX]; /* guard_disk_hash() of those last taken; 0: none */
+	int is_by_hand; /* `lockd --by-hand` has taken them, and not released them */
 };
 
 /* Open the file of a lock and read *memory. A damaged file reads as ejected, for it may have said so. Returns 0,
@@ -29,6 +32,9 @@ int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const 
 /* 0, or RC_INTERNAL. */
 int guard_memory_keep(const struct guard_file *file, const struct guard_memory *memory,
 		      struct err *err);
+
+/* Read the file again, for `lockd --by-hand` writes it too. Does it tell of an ejection? */
+int guard_memory_is_ejected(struct guard_file *file);
 
 /* Of a disk's identifier. Not 0. */
 uint32_t guard_disk_hash(const char *id);

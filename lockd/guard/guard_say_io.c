@@ -108,6 +108,13 @@ void guard_ejection_explain(struct err *err)
 	err_set(err, RC_STATE, REBOOT_TEXT, "this node was ejected from its data disks");
 }
 
+int guard_former_explain(const char *disk, int is_ejected, struct err *err)
+{
+	return err_set(err, RC_CONFIG, "reboot this machine: it may hold old data in memory",
+		       "%s: this machine %s ejected from it, under another lock or lock disk", disk,
+		       is_ejected ? "was" : "may have been");
+}
+
 static void loss_explain(const struct guard *guard, const char *disk, uint64_t holder,
 			 struct err *err)
 {

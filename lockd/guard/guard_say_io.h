@@ -28,6 +28,9 @@ void guard_action_explain(const struct guard *guard, const struct guard_action *
 /* Why a machine that was ejected does not get the lock. */
 void guard_ejection_explain(struct err *err);
 
+/* The same for one disk, of which another guard's file tells. Returns RC_CONFIG. */
+int guard_former_explain(const char *disk, int is_ejected, struct err *err);
+
 /* Log the disks and paths that were lost, or have come back, since the last call. */
 void guard_paths_log(struct guard *guard);
 

@@ -81,6 +81,7 @@ void lock_guard_take(struct lock_ask *ask, const struct lock_action *action)
 	ask->guard->job = ask->id;
 	ask->guard->slot = action->slot;
 	ask->guard->term = action->term;
+	guard_ejection_recall(ask->guard->guard);
 	guard_step(ask->guard->guard, &event);
 }
 
@@ -172,10 +173,7 @@ static int abandoned_disk_check(const struct lockd_locks *locks, struct guard_un
 	if (!is_ejected || unit->guard->core.memory.is_ejected ||
 	    json_object_get(locks->abandoned, unit->guard->lock))
 		return 0;
-	return err_set(&unit->clash, RC_CONFIG,
-		       "reboot this machine: it may hold old data in memory",
-		       "%s: this machine %s ejected from it, under another lock or lock disk",
-		       facts->name, json_is_true(is_ejected) ? "was" : "may have been");
+	return guard_former_explain(facts->name, json_is_true(is_ejected), &unit->clash);
 }
 
 /* Does the disk serve something else too? A reservation would shut that out. */
@@ -330,8 +328,10 @@ void lock_guards_report(struct lockd_locks *locks)
 {
 	struct hb_io *heartbeat = locks->lockd->heartbeat;
 
-	for (unsigned g = 0; g < locks->guards_count; g++)
+	for (unsigned g = 0; g < locks->guards_count; g++) {
 		guard_paths_log(locks->guards[g].guard);
+		guard_ejection_recall(locks->guards[g].guard);
+	}
 	if (lock_guards_ejected(locks) && heartbeat &&
 	    !(hb_io_core(heartbeat)->slot.beat.flags & SLOT_FLAG_EJECTED))
 		hb_io_event(heartbeat, &(struct hb_event){ .kind = HB_EVENT_EJECTED });

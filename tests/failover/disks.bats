@@ -182,7 +182,7 @@ nothing_is_lost() {
 	run ! on a lockd --by-hand take db
 	sed -i 's/GUARDED_DISK db/GUARDED_DISK renamed/' "$NODES/a/state/cluster.conf"
 	run ! on a lockd --by-hand take renamed
-	[[ $output == *'this node was ejected'* ]]
+	[[ $output == *'was ejected from it'* ]]
 	runs_on b
 	story_is ''
 	nothing_is_lost b
