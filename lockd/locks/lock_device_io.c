@@ -99,8 +99,8 @@ static void holder_end(const char *folder, const char *name)
 
 static void device_try(const char *folder, int signal, int deep, unsigned depth);
 
-/* Partitions of the device, and what it is part of: both are folders with a "dev" of their own. */
-static void inner_try(const char *folder, int signal, int deep, unsigned depth)
+/* Each entry of `folder` that has the file `mark`. */
+static void inner_try(const char *folder, const char *mark, int signal, int deep, unsigned depth)
 {
 	DIR *open = depth < DEPTH_MAX ? opendir(folder) : NULL;
 	const struct dirent *entry;
@@ -109,8 +109,7 @@ static void inner_try(const char *folder, int signal, int deep, unsigned depth)
 		char path[512], number[32];
 
 		snprintf(path, sizeof path, "%s/%s", folder, entry->d_name);
-		if (entry->d_name[0] == '.' || strcmp(entry->d_name, "bdi") == 0 ||
-		    line_read(path, "dev", number, sizeof number))
+		if (entry->d_name[0] == '.' || line_read(path, mark, number, sizeof number))
 			continue;
 		device_try(path, signal, deep, depth + 1);
 		holder_end(path, entry->d_name);
@@ -148,9 +147,10 @@ static void device_try(const char *folder, int signal, int deep, unsigned depth)
 	struct attempt attempt = { signal, deep, depth + 1 };
 	char holders[300], number[32];
 
-	inner_try(folder, signal, deep, depth);
+	/* Not by "dev": an NVMe controller has one too, and leads to its other disks. */
+	inner_try(folder, "partition", signal, deep, depth);
 	snprintf(holders, sizeof holders, "%.280s/holders", folder);
-	inner_try(holders, signal, deep, depth);
+	inner_try(holders, "dev", signal, deep, depth);
 	if (line_read(folder, "dev", number, sizeof number))
 		return;
 	if (depth < DEPTH_MAX)
@@ -214,6 +214,9 @@ static int device_free(const char *path, const char *number, uint64_t sequence, 
 	int signal = 0, was_asked = 0, deep = 0;
 	char folder[64];
 
+	if (access("/sys/dev/block", F_OK) != 0)
+		return err_set(err, RC_UNREACHABLE, "mount sysfs", "%s: its users cannot be seen",
+			       path);
 	snprintf(folder, sizeof folder, "/sys/dev/block/%s", number);
 	for (;;) {
 		mono_t now = clock_now();

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "host/clock.h"
+#include "host/device.h"
 #include "host/json.h"
 #include "lockd/guard/guard_say_io.h"
 #include "lockd/locks/lock_device_io.h"
@@ -88,6 +89,31 @@ static int array_has(const json_t *array, const json_t *value)
 	return 0;
 }
 
+/* S5: the lock passes on by an ejection, and that would leave the former holder writing to any other device. */
+static int unguarded_check(const struct lock_run_setup *setup, const json_t *guarded,
+			   struct err *err)
+{
+	char number[DEVICE_NUMBER_BYTES], disks[GUARD_DISKS_MAX][DEVICE_NUMBER_BYTES];
+	const unsigned count = (unsigned)json_array_size(guarded);
+
+	for (unsigned d = 0; d < count; d++)
+		if (device_number(json_string_value(json_array_get(guarded, d)), disks[d], err))
+			return err->rc;
+	for (size_t i = 0; i < json_array_size(setup->devices); i++) {
+		const char *path = json_string_value(json_array_get(setup->devices, i));
+
+		if (device_number(path ? path : "", number, err))
+			return err->rc;
+		if (!device_lies_on(number, disks, count))
+			return err_set(err, RC_CONFIG,
+				       "name it with --guard or GUARDED_DISK too, on every node",
+				       "lock %s: %s does not lie on its data disks, so an ejected "
+				       "node could still write to it",
+				       setup->name, path);
+	}
+	return 0;
+}
+
 /* The key may go only when nothing is left that could write (S11). */
 static int guarded_run_check(const struct lock_ask *ask, const struct lock_run_setup *setup,
 			     struct err *err)
@@ -100,6 +126,8 @@ static int guarded_run_check(const struct lock_ask *ask, const struct lock_run_s
 			rc = err_set(err, RC_CONFIG, "try again, or name it with --device",
 				     "lock %s: its data disk %s is not among the request's devices",
 				     ask->name, json_string_value(json_array_get(devices, i)));
+	if (rc == 0)
+		rc = unguarded_check(setup, devices, err);
 	json_decref(devices);
 	return rc;
 }

@@ -27,7 +27,7 @@ setup() {
 
 teardown() {
 	lockd_teardown
-	for point in point home home/user/data host/data host; do
+	for point in point home home/user/data host/user/data host/data host; do
 		while mountpoint -q "$dir/$point"; do umount --lazy "$dir/$point" || break; done
 	done
 	[ -z "${device:-}" ] || losetup --noheadings --output NAME --associated "$device" | xargs -r losetup --detach
@@ -121,6 +121,8 @@ free_on_b() {
 	run env HOLDFAST_LOCKD_SOCKET="$dir/a.sock" holdfast status --json
 	jq -e '.findings[] | select(.names == ["x"]) | .cause | test("devices are still in use")' <<<"$output"
 	umount home
+	# A mount namespace that another suite has made meanwhile still has the mount covered.
+	mv home/user host/user
 	free_on_b
 }
 
@@ -268,4 +270,51 @@ block() { yes "$1" | head -c 4096; }
 	run_on a --device "$device" x -- sh -c '
 		mount "$0" point && truncate -s 1M point/image && losetup --find point/image' "$device"
 	run ! mountpoint -q point
+}
+
+# with_sysfs COMMAND...: the folder sys stands for /sys/dev
+with_sysfs() { unshare --mount sh -c 'mount --bind sys /sys/dev && exec "$@"' sh "$@"; }
+
+@test "the other namespaces of an NVMe controller stay mounted" {
+	cp data other
+	spare=$(losetup --find --show other)
+	mkdir -p host sys/block sys/nvme0/nvme0n{1,2}
+	echo 241:0 >sys/nvme0/dev
+	mountpoint --devno "$spare" >sys/nvme0/nvme0n1/dev
+	mountpoint --devno "$device" >sys/nvme0/nvme0n2/dev
+	ln -s ../../nvme0 sys/nvme0/nvme0n2/device
+	ln -s ../nvme0/nvme0n2 "sys/block/$(mountpoint --devno "$device")"
+	mount "$spare" host
+	mount "$device" point
+	with_sysfs lockd --free "$device"
+	run ! mountpoint -q point
+	mountpoint host
+}
+
+@test "a file system on a partition of the device is unmounted" {
+	losetup --detach "$device"
+	device=$(losetup --find --show --partscan data)
+	addpart "$device" 1 2048 20000
+	[ -b "${device}p1" ] || skip "partitions get no nodes here"
+	mkfs.ext4 -qF "${device}p1"
+	mount "${device}p1" point
+	lockd --free "$device"
+	run ! mountpoint -q point
+}
+
+@test "without sysfs a device does not count as vanished" {
+	mkdir sys
+	mount "$device" point
+	run -1 with_sysfs lockd --free "$device"
+	[[ $output == *"mount sysfs"* ]]
+}
+
+@test "a lock with data disks takes no device beside them" {
+	truncate -s 1M other
+	spare=$(losetup --find --show other)
+	daemon c 3 --guard "x=$spare"
+	run -120 run_on c --device "$device" x -- true
+	[[ $output == *"$device does not lie on its data disks"* ]]
+	ln -s "$spare" alias
+	run_on c --device "$dir/alias" x -- true
 }
