@@ -23,6 +23,7 @@
 #include <sys/mount.h>
 #include <sys/param.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/uio.h>
@@ -87,6 +88,10 @@ static void session_open(const char *initiator, const char *text)
 	if (iscsi_full_connect_sync(session, url->portal, lun))
 		errx(1, "%s: %s", text, iscsi_get_error(session));
 	iscsi_destroy_url(url);
+	/* Else the kernel would keep an unsent write through the loss of power, and deliver it at the next boot. */
+	if (setsockopt(iscsi_get_fd(session), SOL_SOCKET, SO_LINGER,
+		       &(struct linger){ .l_onoff = 1 }, sizeof(struct linger)))
+		err(1, "SO_LINGER");
 	task = block_run(SCSI_OPCODE_READCAPACITY10, 0, NULL, 8);
 	if (task->status)
 		errx(1, "%s: tells no size", text);
