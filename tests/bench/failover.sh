@@ -6,7 +6,8 @@
 #
 # Each cluster has $TRIALS failures (20) at random moments. The clusters run side by side. $SERIES chooses among these:
 #   own-fast, own-default        Holdfast's own resources, on a guarded disk. No fence device.
-#   agents-fast, agents-default  The OCF agents Filesystem, IPaddr2 and pgsql. A BMC, which answers at once, gives the proof.
+#   bmc-fast, bmc-default        The same with BMCs, which answer at once. The address need not wait for its lifetime.
+#   agents-fast, agents-default  The OCF agents Filesystem, IPaddr2 and pgsql, with BMCs.
 #   pacemaker                    The same agents and BMCs, with all times at their defaults.
 # "handed over" ends when the address is there and the database's process has begun. The rest is its "recovery".
 # shellcheck disable=SC2317 # the functions of each stack are called by name
@@ -27,8 +28,9 @@ agents=(
 holdfast_begin() {
 	local options=() package=("$work/$1.conf") agent
 	"$drill/database.sh" package >"${package[0]}"
+	[[ $1 == own-* ]] || options=(--bmc --set "POWER_ON_AFTER_FENCE no")
 	if [[ $1 == agents-* ]]; then
-		options=(--bmc --set "POWER_ON_AFTER_FENCE no") package=(db --set takeover_proof=all)
+		package=(db --set takeover_proof=all)
 		for agent in "${agents[@]}"; do package+=(--agent "ocf:heartbeat:${agent// /,}"); done
 	fi
 	cluster "$1" "${1#*-}" 2 --packages --shared db "${options[@]}"
@@ -89,7 +91,7 @@ seconds() { awk -f "$drill/gaps.awk" "$1/history" | awk '{ over = $1 > $2 ? $1 :
 
 declare -A running
 status=0
-read -ra chosen <<<"${SERIES:-own-fast own-default agents-fast agents-default $(! has_pacemaker || echo pacemaker)}"
+read -ra chosen <<<"${SERIES:-$(echo {own,bmc,agents}-{fast,default}) $(! has_pacemaker || echo pacemaker)}"
 for name in "${chosen[@]}"; do
 	series "$name" 2>"$name.log" &
 	running[$name]=$!
@@ -97,7 +99,7 @@ done
 echo "seconds: least, median, most"
 echo "series          trials      handed over           recovery         first answer"
 for name in "${chosen[@]}"; do
-	wait "${running[$name]}" || { cat "$name.log" && status=1 && continue; }
+	wait "${running[$name]}" || { tail -n 40 "$name.log" "$name"/{log,?/state/packages/db.log} || true; status=1; continue; }
 	printf '%-14s  %6d' "$name" "$(seconds "$name" | wc -l)"
 	for column in 1 2 3; do printf '   %s' "$(seconds "$name" | cut -d ' ' -f $column | spread)"; done
 	echo
