@@ -13,7 +13,8 @@ enum {
 	FLAG_TRUSTED = 8,
 	FLAG_SLOW = 16,
 	FLAG_QUORATE = 32,
-	FLAGS_ALL = 63,
+	FLAG_DECIDING = 64,
+	FLAGS_ALL = 127,
 	PARTS_OF_STORE = MESSAGE_REQUEST | MESSAGE_ANSWER,
 	PARTS_ALL = MESSAGE_VIEW | PARTS_OF_STORE | MESSAGE_CHUNK,
 	CHUNK_HEAD_BYTES = 24,
@@ -37,6 +38,7 @@ static int heartbeat_in(struct bytes_in *in, struct message *message)
 	report->is_proposing = !!(flags & FLAG_PROPOSING);
 	report->store.is_trusted = !!(flags & FLAG_TRUSTED);
 	report->store.is_slow = !!(flags & FLAG_SLOW);
+	report->store.is_deciding = !!(flags & FLAG_DECIDING);
 	report->is_quorate = !!(flags & FLAG_QUORATE);
 	report->state = state;
 	report->incarnation = head->incarnation = bytes_get32(in);
@@ -76,6 +78,7 @@ static void heartbeat_out(struct bytes_out *out, const struct message *message)
 				(report->is_proposing ? FLAG_PROPOSING : 0) |
 				(report->store.is_trusted ? FLAG_TRUSTED : 0) |
 				(report->store.is_slow ? FLAG_SLOW : 0) |
+				(report->store.is_deciding ? FLAG_DECIDING : 0) |
 				(report->is_quorate ? FLAG_QUORATE : 0));
 	bytes_put8(out, (uint8_t)report->state);
 	bytes_put8(out, (uint8_t)message->parts);

@@ -91,7 +91,7 @@ static nodes_t decree_awaits(const struct view_core *core, const struct view_fac
 			awaited |= node_bit(n);
 	/* S2: a node that still saves a decision no longer claims, but will go on in that view. */
 	FOR_EACH_NODE (n, others)
-		if (core->reports[n].store.proposers == UINT16_MAX)
+		if (core->reports[n].store.is_deciding)
 			awaited |= node_bit(n);
 	return awaited | (others & ~facts->heard);
 }

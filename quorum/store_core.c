@@ -32,6 +32,7 @@ void store_core_view(struct store_core *core, const struct view *view)
 		return;
 	core->image.view = *view;
 	memset(core->image.blocks, 0, sizeof core->image.blocks);
+	core->former_proposers = core->proposers;
 	core->proposers = 0;
 	core->asking = 0;
 	core->is_dirty = core->blocks_dirty = 1;
@@ -221,6 +222,14 @@ mono_t store_core_deadline(const struct store_core *core)
 	return core->is_dirty && !core->is_saving ? mono_min(next, core->save_at) : next;
 }
 
+/* A decision that is still being saved is known to nobody. So leases go by the blocks that led to it. */
+static nodes_t proposers_for(const struct store_core *core, uint64_t epoch)
+{
+	if (core->image.view.epoch <= epoch)
+		return core->proposers;
+	return core->image.view.epoch == epoch + 1 ? core->former_proposers : UINT16_MAX;
+}
+
 struct store_report store_core_report(const struct store_core *core, uint64_t epoch)
 {
 	return (struct store_report){
@@ -228,6 +237,7 @@ struct store_report store_core_report(const struct store_core *core, uint64_t ep
 		.stopped = core->image.stopped,
 		.is_trusted = (uint8_t)core->is_trusted,
 		.is_slow = (uint8_t)core->is_slow,
-		.proposers = core->image.view.epoch > epoch ? UINT16_MAX : core->proposers,
+		.is_deciding = core->image.view.epoch > epoch,
+		.proposers = proposers_for(core, epoch),
 	};
 }

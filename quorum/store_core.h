@@ -56,6 +56,7 @@ struct store_core {
 	mono_t save_at, slow_at;
 	/* Blocks and requests. */
 	nodes_t proposers;
+	nodes_t former_proposers; /* in the blocks that image.view has replaced */
 	nodes_t asking, reading;
 	uint64_t tokens[VIEW_SLOTS];
 };

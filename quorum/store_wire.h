@@ -62,7 +62,8 @@ struct store_report {
 	uint32_t stopped;	      /* as in the image */
 	uint8_t is_trusted;	      /* no sign that it was rolled back: it takes part */
 	uint8_t is_slow;	      /* a save takes M or longer, or fails for so long */
-	nodes_t proposers; /* their blocks hold a value for the next view; all, if that is decided */
+	uint8_t is_deciding;	      /* it saves a later view, and tells that only afterwards */
+	nodes_t proposers;	      /* their blocks hold a value for the next view */
 };
 
 /* What a member's store holds. */

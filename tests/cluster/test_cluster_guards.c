@@ -15,6 +15,8 @@
 #include "cluster/log_core.h"
 #include "cluster/takeover_core.h"
 #include "cluster/view_core.h"
+#include "quorum/arbiter_core.h"
+#include "quorum/store_core.h"
 
 static const mono_t start = { 0 };
 static const struct view pair = { .epoch = 5,
@@ -108,6 +110,65 @@ static void untrusted_store_renews_no_lease(void **state)
 	assert_false(does(&core, &report, VIEW_LEASE));
 	report.store.is_trusted = 1;
 	assert_true(does(&core, &report, VIEW_LEASE));
+}
+
+/* Such a view is not learned if it is of another history. */
+static void peer_with_a_later_view_renews_no_lease(void **state)
+{
+	struct report report = { .incarnation = 12,
+				 .epoch = VIEW_ERA_EPOCHS,
+				 .store = { .version.identity = 22, .is_trusted = 1 } };
+	struct view_core core;
+
+	(void)state;
+	begin(&core);
+	view_core_view(&core, &pair);
+	assert_false(does(&core, &report, VIEW_LEASE));
+	report.epoch = pair.epoch;
+	assert_true(does(&core, &report, VIEW_LEASE));
+}
+
+/* n2 may have decided the same view, and saved it. */
+static void unsaved_decision_keeps_its_proposers(void **state)
+{
+	const struct store_image image = { .version.identity = 21,
+					   .view = pair,
+					   .blocks[2].bal = 1 };
+	struct store_core core;
+
+	(void)state;
+	store_core_init(&core, start, 1, &image, 2000, 0);
+	store_core_view(&core, &(struct view){ .epoch = pair.epoch + 1 });
+	assert_int_equal(store_core_report(&core, pair.epoch).proposers, node_bit(2));
+	assert_int_equal(store_core_report(&core, pair.epoch + 1).proposers, 0);
+	store_core_view(&core, &(struct view){ .epoch = VIEW_ERA_EPOCHS });
+	assert_true(nodes_have(store_core_report(&core, pair.epoch).proposers, 2));
+}
+
+/* Does n1 learn a view from its arbiter that was forced from this epoch? */
+static int learns_forced(uint64_t forced_from)
+{
+	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
+	struct view view = pair, forced = pair;
+	struct arbiter_core core;
+	struct arbiter_news news;
+	struct arbiter_out out;
+
+	view.settings.arbiters[0] = 31;
+	forced.epoch = VIEW_ERA_EPOCHS;
+	forced.forced_from = forced_from;
+	store_block_expand(&(struct store_block){ 0 }, &forced, &blocks[1]);
+	arbiter_core_init(&core, 1, 2000);
+	arbiter_core_step(&core, &(struct arbiter_facts){ .view = &view }, &out);
+	arbiter_core_done(&core, start, &view, 31, 0, blocks, &news);
+	return news.view.epoch != 0;
+}
+
+static void arbiter_teaches_no_other_history(void **state)
+{
+	(void)state;
+	assert_true(learns_forced(pair.epoch));
+	assert_false(learns_forced(pair.epoch - 1));
 }
 
 /* Does an heir of n1 renew in the view that names incarnation 11? */
@@ -280,6 +341,9 @@ int main(void)
 		cmocka_unit_test(stalled_coordinator_gets_no_head_start),
 		cmocka_unit_test(untrusted_store_renews_no_lease),
 		cmocka_unit_test(heir_of_a_stopped_node_renews_nothing),
+		cmocka_unit_test(peer_with_a_later_view_renews_no_lease),
+		cmocka_unit_test(unsaved_decision_keeps_its_proposers),
+		cmocka_unit_test(arbiter_teaches_no_other_history),
 		cmocka_unit_test(evicted_node_has_no_quorum),
 		cmocka_unit_test(forced_view_counts_from_no_sign_of_life),
 		cmocka_unit_test(bounds_tell_the_longest_timeout),
