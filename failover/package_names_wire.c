@@ -137,7 +137,7 @@ const struct package_row package_rows[] = {
 	{ "agent_name", FORM_NAME, OF(AGENT, name), "agent", "begins a resource agent",
 	  .begins = 1 },
 	{ "agent_type", FORM_AGENT, OF(AGENT, agent.type), "agent",
-	  "ocf:PROVIDER:NAME, lsb:NAME or heartbeat:NAME", .is_needed = 1 },
+	  "ocf:PROVIDER:NAME, ocf:/PATH, lsb:NAME or heartbeat:NAME", .is_needed = 1 },
 	{ "agent_parameter", FORM_PARAMETER, OF(AGENT, settings), "agent", .help = "NAME VALUE" },
 	{ "agent_restart", FORM_NUMBER, OF(AGENT, restarts), "agent",
 	  "restarts before the package fails", RESTARTS },

@@ -128,6 +128,8 @@ static int is_agent(const char *text)
 {
 	unsigned colons = 0;
 
+	if (strncmp(text, "ocf:/", 5) == 0)
+		return !strchr(text + 5, ':');
 	for (const char *c = strchr(text, ':'); c; c = strchr(c + 1, ':'), colons++)
 		if (!isalnum((unsigned char)c[1]))
 			return 0;

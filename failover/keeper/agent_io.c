@@ -62,17 +62,20 @@ static void ocf_prepare(struct agent *agent, const struct keeper *keeper, const 
 			const char *name)
 {
 	const struct resource *resource = agent->resource;
-	const int length = (int)(name - 1 - provider);
+	const int is_path = *name == '/', length = is_path ? 0 : (int)(name - 1 - provider);
 	char variable[256];
 
 	setenv("OCF_ROOT", "/usr/lib/ocf", 0);
-	snprintf(agent->path, sizeof agent->path, "%s/resource.d/%.*s/%s", getenv("OCF_ROOT"),
-		 length, provider, name);
+	if (is_path)
+		snprintf(agent->path, sizeof agent->path, "%s", name);
+	else
+		snprintf(agent->path, sizeof agent->path, "%s/resource.d/%.*s/%s",
+			 getenv("OCF_ROOT"), length, provider, name);
 	environment_set("OCF_RA_VERSION_MAJOR", "1");
 	environment_set("OCF_RA_VERSION_MINOR", "1");
 	environment_set("OCF_RESOURCE_INSTANCE", "%s", resource->name);
 	environment_set("OCF_RESOURCE_PROVIDER", "%.*s", length, provider);
-	environment_set("OCF_RESOURCE_TYPE", "%s", name);
+	environment_set("OCF_RESOURCE_TYPE", "%s", basename(name));
 	environment_set("OCF_EXIT_REASON_PREFIX", "ocf-exit-reason:");
 	/* Agents choose the options of crm_attribute by it. */
 	environment_set("OCF_RESKEY_crm_feature_set", "3.16.1");

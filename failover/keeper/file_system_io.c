@@ -170,7 +170,7 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 		return err_set(err, RC_CONFIG, "check fs_directory", "%s: is no directory",
 			       resource->fs.directory);
 	/* What starts before it may bring its source. */
-	if (resource != keeper->package->resources)
+	if (resource != keeper->package->resources || keeper->package->dependencies_count)
 		return 0;
 	if (source_find(resource, source, err))
 		return err->rc;

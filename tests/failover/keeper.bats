@@ -258,8 +258,8 @@ agent() {
 
 @test "OCF agents, LSB and Heartbeat-1 scripts are watched and restarted" {
 	agent good 'kill "$(<pid)"'
-	for type in ocf:test lsb heartbeat; do
-		start 'agent_name x' "agent_type $type:good" 'agent_parameter first one' 'agent_monitor_interval 0.1' 'agent_restart 1'
+	for type in ocf:test: "ocf:$T/" lsb: heartbeat:; do
+		start 'agent_name x' "agent_type ${type}good" 'agent_parameter first one' 'agent_monitor_interval 0.1' 'agent_restart 1'
 		await 'running*'
 		inside kill "$(<"$T/pid")"
 		await 'running none none alive up/1 '
@@ -268,6 +268,12 @@ agent() {
 	grep -x 'good one start' "$T/trace"
 	start 'agent_name x' 'agent_type ocf:test:missing'
 	await 'halted start here none ended*No such file*'
+}
+
+@test "the device of a file system may come with a package that it depends on" {
+	local mount=('fs_name /dev/none-yet' 'fs_directory /run/data')
+	run ! validate "${mount[@]}"
+	validate "${mount[@]}" 'dependency_name m' 'dependency_condition m = up'
 }
 
 @test "a stop that fails is repeated, then its processes are killed, then it is blocked" {
