@@ -40,6 +40,7 @@ static int list(struct admin *admin)
 
 		output_row(&admin->out, cells, 5);
 		object_put_text(&admin->out, it, "kind", "package");
+		json_object_set(it, "quorate", json_boolean(member_is_true(survey, "quorate")));
 		output_object(&admin->out, json_incref(it));
 	}
 	output_end(&admin->out);
