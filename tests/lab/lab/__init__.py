@@ -35,6 +35,7 @@ Lab (the argument of a case)
                                     /dev/vdX
     lab.unpacked(patterns)          for a guest's `files`: these files of the packages under
                                     [unpacked] in packages.txt, with their libraries
+    lab.modules(names)              for a guest's `files`: modules beyond MODULES of image.py
     lab.bmc(guest)                  a Bmc: ipmi_sim whose chassis control starts and kills guest
     lab.note(text)                  a line in the timeline
     lab.check(truth, claim)         the claim in the timeline, or CaseFailed

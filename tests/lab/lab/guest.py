@@ -35,9 +35,10 @@ HIGHLIGHTS = (r"watchdog|softdog|i6300|[Pp]anic|sysrq: [A-Z]|reboot:|Initiating|
 # Drivers that start; nobody wants to read that.
 DULL_EVENTS = ("NIC_RX_FILTER_CHANGED", "RTC_CHANGE", "VSERPORT_CHANGE")
 # The clock is the HPET: the rate of the TSC is measured at boot, and on a busy host sometimes comes
-# out wrong by a factor of ten.
-COMMAND_LINE = ("console=ttyS0 quiet no_timer_check panic=-1 mitigations=off tsc=reliable clocksource=hpet "
-                "random.trust_cpu=on printk.time=1 rdinit=/init")
+# out wrong by a factor of ten. Then the kernel would spend its time on reports of soft lockups.
+# Its test of the timer fails there too, with a panic.
+COMMAND_LINE = ("console=ttyS0 quiet panic=-1 mitigations=off tsc=reliable clocksource=hpet "
+                "nosoftlockup no_timer_check cryptomgr.notests random.trust_cpu=on printk.time=1 rdinit=/init")
 
 
 @dataclass

@@ -85,6 +85,15 @@ def guest_part(settings: list[str], files: dict[str, str | bytes], extras: list[
     return archive.bytes()
 
 
+def modules_part(kernel: Kernel, names) -> dict[str, bytes]:
+    """Path in a guest -> content, of what guest/module needs to load these."""
+    files = {}
+    for name in names:
+        needed = {f"/lib/modules/{file.name}": file.read_bytes() for file in kernel.module_files(name)}
+        files |= {**needed, f"/lib/lab-modules/{name}": "".join(path + "\n" for path in needed).encode()}
+    return files
+
+
 def _binaries(programs: pathlib.Path) -> dict[str, pathlib.Path]:
     """Path in the guest -> file of the host, for every program of the common image."""
     found = {f"/usr/sbin/{file.name}": file for file in sorted(programs.glob("*"))
@@ -134,13 +143,8 @@ def _base(kernel: Kernel, binaries: dict[str, pathlib.Path]) -> bytes:
     for applet in applets:
         archive.link(f"/bin/{applet}", "busybox")
 
-    for name in MODULES:
-        order = []
-        for file in kernel.module_files(name):
-            inside = f"/lib/modules/{file.name}"
-            archive.file(inside, file.read_bytes())
-            order.append(inside)
-        archive.file(f"/lib/lab-modules/{name}", "".join(line + "\n" for line in order).encode())
+    for path, content in modules_part(kernel, MODULES).items():
+        archive.file(path, content)
     return archive.bytes()
 
 

@@ -13,6 +13,7 @@ from .bmc import Bmc
 from .case import CaseFailed
 from .channel import Result
 from .guest import Guest, Hardware
+from .image import modules_part
 from .kernel import Kernel
 from .network import Network
 from .storage import Disk, Lun, Tgtd, make_file
@@ -89,6 +90,10 @@ class Lab:
     def unpacked(self, patterns: list[str]) -> dict[str, bytes]:
         """Files of packages that are not installed, for a guest."""
         return unpacked_files(self.image.parent / "unpacked", patterns)
+
+    def modules(self, names: list[str]) -> dict[str, bytes]:
+        """Files of modules that the common image lacks, for a guest."""
+        return modules_part(self.kernel, names)
 
     def bmc(self, guest: Guest) -> Bmc:
         """A BMC for a guest."""
