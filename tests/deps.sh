@@ -49,4 +49,5 @@ if ! { apt-get update && apt-get install -y --no-install-recommends -o DPkg::Loc
 	echo "deps: apt-get could not install$missing; see above" >&2
 	exit 1
 fi
+[[ $missing != *nginx* ]] || systemctl disable nginx.service >/dev/null 2>&1 || true
 [[ $missing != *etcd-server* ]] || systemctl disable etcd.service >/dev/null 2>&1 || true

@@ -1,0 +1,70 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# shared-disk.bash - for an `install` whose data is on a guarded disk. That defines data_make(), which runs in the
+# empty file system. Nothing is written to the disk but under the package's lock.
+# shellcheck source-path=SCRIPTDIR
+source "${BASH_SOURCE[0]%/*}/installer.bash"
+source "${BASH_SOURCE[0]%/*}/blank.bash"
+
+option disk DEVICE '' 'a shared disk: blank, or with an empty ext4'
+option address IP '' 'where clients find it'
+option directory PATH /srv/NAME 'where the disk is mounted'
+option keep-data '' no 'the disk has the data of an earlier installation: use that'
+
+# It only reads. A mount would replay the journal, even of a file system that another machine has mounted.
+disk_check() {
+	local disk=${value[disk]} head files type
+	[ -b "$disk" ] || die "$disk is no block device; choose one of /dev/disk/by-id"
+	blockdev --flushbufs "$disk"
+	if ! is_blank "$disk"; then
+		type=$(disk_type "$disk") || true
+		[ "$type" = ext4 ] || die "$disk has data (${type:-of no known kind}); choose a blank disk"
+		head=$(dumpe2fs -h "$disk" 2>/dev/null) || die "the ext4 on $disk cannot be read; see e2fsck -n"
+		[[ $head != *needs_recovery* && $head != *'not clean'* ]] ||
+			die "$disk is mounted on some machine, or was when that crashed; unmount it, or run e2fsck"
+		files=$(debugfs -R 'ls -p' "$disk" 2>/dev/null | awk -F/ '$2 && $6 !~ /^(\.\.?|lost\+found)$/')
+	fi
+	case ${files:+data},${value[keep-data]} in
+	data,no) die "$disk has data; choose a blank disk, or say --keep-data if this example made it" ;;
+	,yes) die "$disk has no data to keep; leave out --keep-data" ;;
+	esac
+}
+
+examine() {
+	disk_check
+	directory_check
+	add_options=(--disk "${value[disk]}")
+}
+
+files_here() { find . -mindepth 1 -maxdepth 1 ! -name lost+found "$@"; }
+
+disk_fill() {
+	disk_check
+	if is_blank "${value[disk]}"; then mkfs.ext4 -q "${value[disk]}"; fi
+	mkdir -p "${value[directory]}"
+	mount -t ext4 "${value[disk]}" "${value[directory]}"
+	cd "${value[directory]}" || exit
+	trap 'cd / && umount "${value[directory]}"' EXIT
+	[ -z "$(files_here -print)" ] || die "${value[disk]} has data; choose a blank disk"
+	# All that is there from now on is ours. Half of it would pass for data at the next try.
+	trap '[ $? -eq 0 ] || files_here -exec rm -r {} +; cd / && umount "${value[directory]}"' EXIT
+	data_make
+}
+
+prepare() {
+	[ "${value[keep-data]}" = no ] || return 0
+	echo "Making the data on ${value[disk]}."
+	{ declare -p value && declare -f && echo disk_fill; } >"$scratch/fill"
+	holdfast lock run --wait 300 "${value[name]}" -- bash -eu -o pipefail "$scratch/fill" ||
+		die "the data could not be made; mend the cause above, and try again"
+}
+
+# For derive(): files on the disk belong to a number, which must be this user on every node.
+user_derive() {
+	value[uid]=$(id -u "${value[user]}" 2>/dev/null) || die "there is no user ${value[user]}; install the server, or give --user"
+}
+
+as_user() { setpriv --reuid "${value[user]}" --regid "$(id -g "${value[user]}")" --init-groups "$@"; }
+
+# For data_make(): the file "password", which only root can read.
+password_make() { (umask 077 && od -An -N16 -tx1 /dev/urandom | tr -d ' ' >password); }
