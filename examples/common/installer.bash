@@ -129,6 +129,6 @@ installer_run() {
 	for file in "${files[@]}"; do
 		fill "$file" >"$scratch/$file"
 		holdfast package add --replace "$scratch/$file" >/dev/null
-		holdfast package start "$(name_in "$file")"
 	done
+	for file in "${files[@]}"; do holdfast package start "$(name_in "$file")"; done
 }

@@ -5,11 +5,12 @@ import pathlib
 import re
 
 from lab import case
-from pair import BOOT, PATIENCE, Pair
+from pair import BOOT, Pair
 from service_manager import SOURCE
 
 EXAMPLES = "/usr/share/holdfast/examples"
 COMPAT = "/usr/libexec/holdfast/compat"
+PATIENCE = 600
 ADDRESS = "10.1.0.100"
 DISK_TOOLS = ["blkid", "cmp", "fsck", "fsck.ext4", "mkfs.ext4", "mount", "umount"]
 
@@ -35,14 +36,14 @@ class Example(Pair):
         self.lab.host(["/usr/sbin/mkfs.ext4", "-q", str(own.path)])
         return self.lab.guest(
             "ab"[number - 1], modules=["crc32c_generic", "ext4", *self.modules], memory_mib=384, host_network=bmcs,
-            disks=[lock, own, self.lab.disk(8), *luns], files=self.files,
+            disks=[lock, own, self.lab.disk(6), *luns], files=self.files,
             networks={network: f"10.{index}.0.{number}/24" for index, network in enumerate(self.networks, 1)},
             programs=["bash", "sockline", "fence_ipmi", *self.programs])
 
     def booted(self, guest):
         guest.wait_up(within=PATIENCE)
         guest.start("until [ -e /var/lib/holdfast/cluster.conf ]; do sleep 2; done; exec >/dev/mark 2>&1; "
-                    "lockd --cluster & packaged & clusterd & wait", name="daemons")
+                    "lockd --cluster --priority 0 & packaged & clusterd --priority 0 & wait", name="daemons")
 
     def serve(self):
         pass
@@ -101,26 +102,21 @@ def nfs(lab):
     pair.a.run("exec 9>>/mnt/rows && flock 9", within=PATIENCE)
 
 
-@case("LVS: a connection outlives a power cut of the director; a dead real server gets no clients", bound=2400, guests=5)
+@case("LVS: a connection outlives a power cut of the director; a dead real server gets the weight 0", bound=2400, guests=4)
 def lvs(lab):
     pair = Example(lab, ["ip_vs", "ip_vs_rr"], ["/sbin/ipvsadm"])
-    servers = [pair.neighbour(name, number, files={"/bin/answer": "#!/bin/sh\nwhile read -r line; do hostname; done\n"})
-               for name, number in (("r", 11), ("s", 12))]
-    listeners = [server.start("sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2 && "
-                              f"ip address add {ADDRESS}/32 dev lo && exec nc -ll -p 80 -e /bin/answer") for server in servers]
-    pair.install("lvs", "--servers 10.1.0.11,10.1.0.12 --scheduler rr", ["lvs-director"])
-    client = pair.neighbour("c", 3)
-    answers = f"$(for try in 1 2; do echo | nc {ADDRESS} 80; done | sort | xargs)"
-    eventually(client, f'[ "{answers}" = "r s" ]')
-    talker = client.start(f"while sleep 1; do echo; done | nc {ADDRESS} 80", name="talker")
-    first = talker.wait_line("^[rs]$", within=PATIENCE).text
+    server, client = pair.neighbour("r", 11), pair.neighbour("c", 3)
+    server.start("sysctl -w net.ipv4.conf.all.arp_ignore=1 net.ipv4.conf.all.arp_announce=2 && "
+                 f"ip address add {ADDRESS}/32 dev lo && exec nc -ll -p 80 -e /bin/cat")
+    pair.install("lvs", "--servers 10.1.0.11,10.1.0.12 --scheduler rr --check 60", ["lvs-director"])
+    eventually(pair.a, "ipvsadm -Ln | grep -cE '11:80 +Route +1|12:80 +Route +0' | grep -x 2")
+    talker = client.start(f"while sleep 3; do echo hello; done | nc {ADDRESS} 80", name="talker")
+    wait_next(lab, talker, "^hello")
     eventually(pair.b, "ipvsadm -Lnc | grep ESTABLISHED")
     pair.a.run(f"ip address | grep {ADDRESS}", within=PATIENCE)
     pair.lose(pair.a)
-    lab.check(wait_next(lab, talker, ".").text == first, "the same connection goes on through b")
-    listeners[0].kill("KILL")
-    eventually(pair.b, "ipvsadm -Ln | grep '10.1.0.11:80 *Route *0'")
-    eventually(client, f'[ "{answers}" = "s s" ]')
+    lab.check(wait_next(lab, talker, ".").text == "hello", "the same connection goes on through b")
+    client.run(f"for try in 1 2; do echo new | nc {ADDRESS} 80 | grep new || exit; done", within=PATIENCE)
     pair.b.run("holdfast package stop --with-dependants lvs-director && ! ipvsadm -Ln | grep TCP", within=PATIENCE)
 
 
@@ -134,8 +130,8 @@ def drbd(lab):
     pair = Example(lab, ["drbd"], ["/sbin/drbd[as]*", "/sbin/drbdmeta", "/lib/drbd/*-84", "/etc/drbd.conf", "/etc/drbd.d/*"],
                     programs=[*DISK_TOOLS, "jq", "logger"], files={
         "/var/lib/drbd/empty": "", "/var/lock/empty": "",
-        # A guest on a busy host needs more than half a second to answer.
-        "/etc/drbd.d/global_common.conf": "global { usage-count no; }\ncommon { net { ping-timeout 50; } }\n",
+        # A guest on a busy host is too slow for DRBD's timeouts.
+        "/etc/drbd.d/global_common.conf": "global { usage-count no; cmd-timeout-short 120; }\ncommon { net { ping-timeout 50; } }\n",
         "/bin/rows": "#!/bin/sh\ncd /srv/data && exec nc -ll -p 7000 -e /bin/row\n",
         "/bin/row": "#!/bin/sh\nread -r row && echo $row >>rows && sync rows && echo stored $row on $HOSTNAME\n"})
     a, b, link = pair.a, pair.b, pair.networks[1]
