@@ -369,6 +369,9 @@ teardown() { guard_teardown; }
 	nodes a
 	stop a
 	truncate -s 7 run/a/*.db.guard
+	daemon a 1
+	guard_is a ejected
+	stop a
 	nodes a
 	guard_is a ejected
 }
