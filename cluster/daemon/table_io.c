@@ -9,6 +9,7 @@
 
 #include "cluster/client/table_page.h"
 #include "cluster/daemon/clusterd.h"
+#include "cluster/daemon/memory_io.h"
 #include "host/clock.h"
 
 enum { ABSENT_MS = 5000 }; /* without a reader; then the others plan without this node */
@@ -58,13 +59,13 @@ static json_t *facts_make(const struct clusterd *daemon)
 				  "lost", nodes_have(view->lost, n), "proven",
 				  (int)proof_of(daemon, n).resources, "paused",
 				  clusterd_is_paused(daemon, n)));
-	return json_pack("{s:I, s:I, s:I, s:I, s:b, s:s?, s:o, s:b}", "epoch",
+	return json_pack("{s:I, s:I, s:I, s:I, s:b, s:s?, s:o, s:b, s:b}", "epoch",
 			 (json_int_t)view->epoch, "log", (json_int_t)log->position.epoch, "version",
 			 (json_int_t)version_until(log, log->committed), "since",
 			 (json_int_t)daemon->lease.since, "quorate",
 			 daemon->lease.since && mono_before(clock_now(), daemon->lease.until),
 			 "stop", daemon->lease.stop, "nodes", nodes, "newcomers",
-			 clusterd_newcomers(daemon));
+			 clusterd_newcomers(daemon), "idle", daemon->memory->is_idle);
 }
 
 static void reader_answer(struct clusterd *daemon)

@@ -335,7 +335,7 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 
 int machine_is_detaching(void)
 {
-	return detaching.since && detaching.since == packaged.since;
+	return packaged.is_idle || (detaching.since && detaching.since == packaged.since);
 }
 
 static void detaching_cancel(void)

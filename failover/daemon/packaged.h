@@ -50,6 +50,7 @@ extern struct packaged {
 	struct plan_world world;
 	json_int_t epoch, version, since;
 	int is_halting, has_newcomers;
+	int is_idle; /* the node runs only to take a configuration, and gives no lease */
 	uint32_t incarnations[CLUSTER_NODES_MAX + 1]; /* 0: no member */
 	enum table_mode modes[CLUSTER_NODES_MAX + 1];
 	char *texts[PACKAGES_MAX];

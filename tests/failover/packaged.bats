@@ -170,3 +170,24 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	package_is b web '.halted and .on == []'
 	eventually grep 'package_name.db' "$NODES/b/state/packages/db.conf"
 }
+
+@test "S5: a detached package stays detached when the halted nodes meet for cmapplyconf" {
+	package db
+	runs_on a db
+	on a cmhaltcl -d
+	printf '%s\n' 'package_name later' 'node_name b' 'auto_run no' >later.conf
+	on a cmapplyconf -f -P later.conf
+	added+=(later)
+	# Without its packaged, a cannot correct what the log says.
+	nodes kill a packaged
+	on a cmruncl
+	op a halt
+	whole b
+	eventually package_is b db '.settled and (.nodes[0].up | not)'
+	package_is b db '.state == "detached"'
+	nodes start a packaged
+	op a run
+	whole a b
+	runs_on a db
+	started 'db a'
+}
