@@ -162,7 +162,7 @@ CLUSTERD_FOLDERS := $(patsubst %,cluster/%,daemon channels stores remote events 
 $(eval $(call program,clusterd,$(CLUSTERD_FOLDERS),cluster clusterclient fencer lockdclient diskhb watch net stream rpc host base,jansson libuv libsodium))
 $(eval $(call program,holdfast-power,cluster/power,fencer host base,libuv))
 $(eval $(call program,holdfast-etcd,quorum/etcd,quorum host base,jansson libcurl libsodium))
-$(eval $(call program,holdfast-users,host/rpc/users,,libuv))
+$(eval $(call program,holdfast-users,host/rpc/users,host base,libuv))
 $(B)/bin/clusterd: | $(B)/bin/holdfast-users $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
 
 $(eval $(call program,holdfast-keeper,failover/keeper,keeperclient failover clusterclient lockdclient host base,jansson libuv))

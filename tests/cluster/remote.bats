@@ -119,6 +119,8 @@ refused='.cause == "privilege"'
 	nodes up 2 --set $'USER_NAME bin\nUSER_ROLE MONITOR'
 	says .ok nodes ask a status
 	on a python3 - "$(on a pgrep -ox holdfast-users)" <"$BATS_TEST_DIRNAME/nodes/linger.py"
+	grep -q __asan "$HOLDFAST_BIN/holdfast-users" ||
+		on a grep -x 'CapEff:.0*' "/proc/$(on a pgrep -ox holdfast-users)/status"
 	# No signal shortens the release of a huge file. Whoever does that may stand still, or be killed.
 	run -0 on a ss -Hxap src /run/holdfast/clusterd.sock.users
 	[[ $output == *'"holdfast-users"'* && $output != *'"clusterd"'* ]]

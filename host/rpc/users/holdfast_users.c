@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "host/confine.h"
 #include "host/rpc/rpc_users.h"
 
 enum {
@@ -149,6 +150,7 @@ int main(void)
 	}
 	fcntl(RPC_USERS_LISTENER_FD, F_SETFL, O_NONBLOCK);
 	signal(SIGALRM, woken);
+	confine_network();
 	while (turn())
 		;
 	return 0;
