@@ -23,6 +23,7 @@ struct walk {
 	char rest[2 * PATH_MAX]; /* still to go */
 	int folder;
 	unsigned links;
+	int allows_foreign; /* folders of other users */
 	/* This program, and each folder on the way to it: who can write there has changed it already. */
 	char own_way[PATH_MAX];
 	struct own {
@@ -158,7 +159,7 @@ static int folder_enter(struct walk *walk, const char *name, struct err *err)
 		length += (size_t)added;
 	}
 	walk->real[length] = '\0';
-	return folder_judge(walk, err);
+	return walk->allows_foreign ? 0 : folder_judge(walk, err);
 }
 
 /* What the link says comes before the rest. */
@@ -177,6 +178,9 @@ static int link_follow(struct walk *walk, int link, const char *name, struct err
 		snprintf(shown, sizeof shown, "%s/%s", walk->real, name);
 		return foreign("this link ", shown, &st, err);
 	}
+	/* The owner of a folder can rename root's links in it. */
+	if (walk->allows_foreign && folder_judge(walk, err))
+		return err->rc;
 	written = snprintf(target + length, sizeof target - (size_t)length, "%s", walk->rest);
 	if (written < 0 || (size_t)written >= sizeof target - (size_t)length)
 		return failed(walk, ENAMETOOLONG, err);
@@ -256,6 +260,7 @@ static int walk_begin(struct walk *walk, const char *path, struct err *err)
 	walk->path = path;
 	walk->folder = -1;
 	walk->links = 0;
+	walk->allows_foreign = 0;
 	own_find(walk);
 	if (!path[0])
 		return failed(walk, ENOENT, err);
@@ -308,4 +313,54 @@ int trust_check(const char *path, enum trust kind, struct err *err)
 		return err->rc;
 	close(fd);
 	return 0;
+}
+
+static int is_at_end(const char *rest)
+{
+	return !rest[strspn(rest, "/")];
+}
+
+/* Make the next folder of the way. If that fails, the step into it tells. */
+static void next_make(const struct walk *walk, mode_t last_mode)
+{
+	const char *word = walk->rest + strspn(walk->rest, "/");
+	const size_t length = strcspn(word, "/");
+	char name[NAME_MAX + 2];
+
+	snprintf(name, sizeof name, "%.*s", (int)length, word);
+	mkdirat(walk->folder, name, is_at_end(word + length) ? last_mode : 0755);
+}
+
+int trust_folder_open(const char *path, mode_t mode, int *is_foreign, struct err *err)
+{
+	char name[NAME_MAX + 1];
+	struct err ignored;
+	struct walk walk;
+	struct stat st = { 0 };
+	int foreign_seen = 0, rc = walk_begin(&walk, path, err);
+
+	walk.allows_foreign = 1;
+	if (rc == 0)
+		rc = folder_enter(&walk, NULL, err);
+	while (rc == 0 && !is_at_end(walk.rest)) {
+		/* In a sticky folder too, the next one may be a user's. */
+		foreign_seen |= folder_judge(&walk, &ignored) || fstat(walk.folder, &st) ||
+				st.st_mode & S_ISVTX;
+		if (mode)
+			next_make(&walk, mode);
+		rc = walk_step(&walk, name, &st, err);
+	}
+	if (is_foreign)
+		*is_foreign = foreign_seen;
+	if (rc == 0)
+		return walk.folder;
+	if (walk.folder >= 0)
+		close(walk.folder);
+	if (rc > 0)
+		failed(&walk, ENOTDIR, err);
+	if (rc == RC_CONFIG) {
+		snprintf(err->next, sizeof err->next, "name a path without that link");
+		errno = ELOOP;
+	}
+	return -1;
 }

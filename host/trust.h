@@ -14,6 +14,8 @@
 #ifndef HOLDFAST_TRUST_H
 #define HOLDFAST_TRUST_H
 
+#include <sys/types.h>
+
 #include "base/err.h"
 
 enum trust {
@@ -29,5 +31,10 @@ int trust_open(const char *path, enum trust kind, struct err *err);
 
 /* The same without opening it: 0 or err->rc. */
 int trust_check(const char *path, enum trust kind, struct err *err);
+
+/* Open a folder with O_PATH, for root to write or mount there. Folders on the way may be other users', and then
+ * *is_foreign (if not NULL) is 1. But no link is followed that they could have placed. What is missing is made, the last
+ * folder with `mode`; 0 makes nothing. Returns as trust_open(). */
+int trust_folder_open(const char *path, mode_t mode, int *is_foreign, struct err *err);
 
 #endif

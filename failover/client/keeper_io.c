@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <spawn.h>
 #include <stdlib.h>
 #include <sys/inotify.h>
@@ -22,6 +23,7 @@
 #include "host/group.h"
 #include "host/json.h"
 #include "host/program.h"
+#include "host/trust.h"
 
 enum { AFTER_END_MS = 200, KILL_MS = 500, KILL_AGAIN_MS = 5 };
 
@@ -260,6 +262,34 @@ void keeper_log_path(const char *name, const char *log_file, char *path, size_t 
 		snprintf(path, size, "%s", log_file);
 	else
 		snprintf(path, size, "%s/%s.log", cluster_file_path(folder, "packages"), name);
+}
+
+int keeper_log_folder(const char *path, mode_t mode, struct err *err)
+{
+	char copy[PATH_MAX];
+
+	snprintf(copy, sizeof copy, "%s", path);
+	return trust_folder_open(dirname(copy), mode, NULL, err);
+}
+
+int keeper_log_open(const char *path, int flags)
+{
+	const char *slash = strrchr(path, '/');
+	struct err ignored;
+	const int folder = keeper_log_folder(path, 0, &ignored);
+	struct stat st;
+	int fd;
+
+	if (folder < 0)
+		return -1;
+	fd = openat(folder, slash ? slash + 1 : path,
+		    flags | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, 0600);
+	close(folder);
+	if (fd < 0 || (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 1))
+		return fd;
+	close(fd);
+	errno = EPERM;
+	return -1;
 }
 
 /* ---- watching ---- */

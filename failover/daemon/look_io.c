@@ -412,7 +412,7 @@ static void errand_end(struct errand *it, json_t *answer, const struct err *err)
 static void log_read(uv_work_t *work)
 {
 	struct errand *it = work->data;
-	const int fd = open(it->path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	const int fd = keeper_log_open(it->path, O_RDONLY);
 	off_t size;
 
 	if (fd < 0) {

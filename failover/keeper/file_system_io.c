@@ -13,12 +13,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 #include "host/device.h"
-#include "host/file.h"
 #include "host/mounts.h"
+#include "host/trust.h"
 
 enum {
 	WORDS_MAX = 64,
@@ -92,8 +93,9 @@ static int fsck_run(const struct resource *resource, const char *source, struct 
 	return status < 0 ? status : 0;
 }
 
+/* `handle` stands for the directory, unless it is NULL. */
 static int mount_run(const struct keeper *keeper, const struct resource *resource,
-		     const char *source, struct err *err)
+		     const char *source, const char *handle, struct err *err)
 {
 	const char *options = resource->fs.mount_options;
 	struct command command = { .argv = { "mount" }, .count = 1 };
@@ -102,8 +104,10 @@ static int mount_run(const struct keeper *keeper, const struct resource *resourc
 	if (options && options[0] && options[0] != '-')
 		word_add(&command, "-o");
 	options_add(&command, options);
+	if (handle)
+		word_add(&command, "--no-canonicalize");
 	word_add(&command, source);
-	word_add(&command, resource->fs.directory);
+	word_add(&command, handle ?: resource->fs.directory);
 	for (uint32_t tries = 0; keeper_run(command.argv, NULL, 0, err); tries++) {
 		if (tries == keeper->package->mount_retries)
 			return err->rc;
@@ -213,18 +217,27 @@ static int device_prepare(const struct resource *resource, const char *source, s
 	return fsck_run(resource, source, err);
 }
 
-static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
+/* Returns 0 if the folder has no name any more. */
+static int point_find(const char *handle, char point[PATH_MAX])
 {
-	char source[PATH_MAX], point[PATH_MAX], number[DEVICE_NUMBER_BYTES] = "",
-						mark[3 * PATH_MAX];
+	const ssize_t length = readlink(handle, point, PATH_MAX - 1);
+
+	point[length > 0 ? length : 0] = '\0';
+	return length > 0;
+}
+
+/* Another user could swap a folder of his for a link to /etc. So below such a folder the mount goes by the descriptor. */
+static int folder_mount(const struct keeper *keeper, const struct resource *resource, int folder,
+			int is_foreign, struct err *err)
+{
+	char source[PATH_MAX], point[PATH_MAX], after[PATH_MAX], mark[3 * PATH_MAX];
+	char handle[48], number[DEVICE_NUMBER_BYTES] = "";
 	const char *directory = resource->fs.directory;
 	struct mounted mounted;
-	struct taken taken = { 0 };
 	struct err ignored;
 
-	if (taken_read(keeper, resource, &taken) && mounts_at(taken.point, &mounted))
-		return check(keeper, resource, err);
-	if (folder_make(directory, 0755) || !realpath(directory, point))
+	snprintf(handle, sizeof handle, "/proc/%d/fd/%d", (int)getpid(), folder);
+	if (!point_find(handle, point))
 		return err_set(err, RC_CONFIG, "check fs_directory", "%s: %s", directory,
 			       strerror(errno));
 	if (mounts_at(point, &mounted))
@@ -234,9 +247,31 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 	    (device_number(source, number, &ignored) == 0 && device_prepare(resource, source, err)))
 		return err->rc;
 	snprintf(mark, sizeof mark, "%s\n%s\n%s", number, source, point);
-	if (storage_mark(keeper, resource, mark, err) || mount_run(keeper, resource, source, err))
+	if (storage_mark(keeper, resource, mark, err) ||
+	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
 		return err->rc;
-	return check(keeper, resource, err);
+	if (!point_find(handle, after) || strcmp(point, after) == 0)
+		return 0;
+	snprintf(mark, sizeof mark, "%s\n%s\n%s", number, source, after);
+	storage_mark(keeper, resource, mark, &ignored);
+	return err_set(err, RC_STATE, "see who may write the folders above it",
+		       "%s: was renamed during the mount", directory);
+}
+
+static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
+	struct mounted mounted;
+	struct taken taken = { 0 };
+	int folder, is_foreign, rc;
+
+	if (taken_read(keeper, resource, &taken) && mounts_at(taken.point, &mounted))
+		return check(keeper, resource, err);
+	folder = trust_folder_open(resource->fs.directory, 0755, &is_foreign, err);
+	if (folder < 0)
+		return err->rc;
+	rc = folder_mount(keeper, resource, folder, is_foreign, err);
+	close(folder);
+	return rc ?: check(keeper, resource, err);
 }
 
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "host/cluster_file.h"
+#include "host/confine.h"
 
 enum { VALIDATE_SECONDS = 60, WORDS_BYTES = 600 };
 
@@ -98,6 +99,17 @@ static int resource_validate(const struct resource *resource)
 	return status != 0;
 }
 
+/* A folder that is missing is made at the start. */
+static int log_validate(struct err *err)
+{
+	const int folder = keeper_log_folder(package.log_file ?: "/", 0, err);
+
+	if (folder < 0)
+		return err->rc == RC_CONFIG ? RC_CONFIG : 0;
+	close(folder);
+	return 0;
+}
+
 static int validate(void)
 {
 	char words[WORDS_BYTES], *text = NULL;
@@ -107,7 +119,7 @@ static int validate(void)
 	log_begin(NULL);
 	if (getdelim(&text, &room, '\0', stdin) < 0 && text)
 		text[0] = '\0';
-	if (files_read(text, &err)) {
+	if (files_read(text, &err) || log_validate(&err)) {
 		fprintf(stderr, "%s\n", error_words(&err, words, sizeof words));
 		return 1;
 	}
@@ -147,6 +159,7 @@ int main(int argc, char **argv)
 	struct flock own = { .l_type = F_WRLCK, .l_start = 1, .l_len = 1 };
 	struct flock inherited = { .l_type = F_UNLCK };
 
+	confine_secrets();
 	inheritance_drop();
 	if (argc == 2 && strcmp(argv[1], "--validate") == 0)
 		return validate();

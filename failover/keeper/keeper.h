@@ -29,7 +29,7 @@ static inline unsigned item_of(const struct keeper *keeper, const struct resourc
 void log_begin(const char *path);
 
 /* A new descriptor that appends. It is that of /dev/null if there is no room. */
-int log_open(void);
+int log_open(int mode); /* O_RDWR; O_WRONLY for what may run as another user */
 
 /* Keep it within its bound. Returns when to call again. */
 mono_t log_trim(void);

@@ -145,7 +145,7 @@ static pid_t child_start(const struct launch *launch, int out, int log, struct e
 
 pid_t launch_start(const struct launch *launch, struct err *err)
 {
-	const int log = log_open();
+	const int log = log_open(O_WRONLY);
 	const pid_t pid = child_start(launch, log, log, err);
 
 	close(log);
@@ -174,7 +174,7 @@ static void last_words(int log, off_t from, char *words, size_t size)
 
 int launch_run(const struct launch *launch, struct err *err)
 {
-	const int log = launch->is_quiet ? open("/dev/null", O_RDWR | O_CLOEXEC) : log_open();
+	const int log = launch->is_quiet ? open("/dev/null", O_RDWR | O_CLOEXEC) : log_open(O_RDWR);
 	const int out = launch->out ? memfd_create("out", MFD_CLOEXEC) : log;
 	const off_t from = lseek(log, 0, SEEK_END);
 	const pid_t pid = child_start(launch, out, log, err);

@@ -19,7 +19,6 @@
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 #include "host/daemon.h"
-#include "host/file.h"
 
 enum { LOG_BYTES = 1 << 20, ROOM_BYTES = 64 << 10, TRIM_MS = 3000, TRIM_SOON_MS = 200 };
 
@@ -28,30 +27,22 @@ static int in_memory = -1;
 
 void log_begin(const char *path)
 {
+	struct err ignored;
+	int folder;
+
 	if (!path) {
 		in_memory = memfd_create("log", MFD_CLOEXEC);
 		return;
 	}
 	snprintf(log_path, sizeof log_path, "%s", path);
-	folder_make_for(path, 0700);
+	folder = keeper_log_folder(path, 0700, &ignored);
+	if (folder >= 0)
+		close(folder);
 }
 
-/* Its folder may be another user's: no link may lead root to some other file. */
-static int plain_open(const char *path, int flags)
+int log_open(int mode)
 {
-	const int fd = open(path, flags | O_CREAT | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC,
-			    0600);
-	struct stat st;
-
-	if (fd < 0 || (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 1))
-		return fd;
-	close(fd);
-	return -1;
-}
-
-int log_open(void)
-{
-	const int fd = in_memory < 0 ? plain_open(log_path, O_RDWR | O_APPEND)
+	const int fd = in_memory < 0 ? keeper_log_open(log_path, mode | O_CREAT | O_APPEND)
 				     : fcntl(in_memory, F_DUPFD_CLOEXEC, 0);
 	struct statvfs disk;
 
@@ -66,7 +57,7 @@ int log_open(void)
 void keeper_say(const char *fmt, ...)
 {
 	char text[DAEMON_TEXT_BYTES], date[32];
-	const int fd = log_open();
+	const int fd = log_open(O_WRONLY);
 	struct timespec now;
 	struct tm parts;
 	va_list ap;
@@ -90,11 +81,11 @@ mono_t log_trim(void)
 	if (lstat(log_path, &st) || st.st_size <= LOG_BYTES)
 		return mono_add_ms(clock_now(), TRIM_MS);
 	snprintf(path, sizeof path, "%s.1", log_path);
-	unlink(path);
-	fd = plain_open(log_path, O_RDWR);
-	older = plain_open(path, O_WRONLY | O_EXCL);
+	fd = keeper_log_open(log_path, O_RDWR);
+	older = keeper_log_open(path, O_WRONLY | O_CREAT);
 	from = st.st_size - LOG_BYTES;
 	if (older >= 0) {
+		(void)!ftruncate(older, 0);
 		sendfile(older, fd, &from, LOG_BYTES);
 		close(older);
 	}

@@ -13,9 +13,33 @@ enum { WORDS_MAX = 64, READY_FIRST_MS = 10, READY_MAX_MS = 1000 };
 
 struct command_line {
 	struct launch launch;
-	char text[PACKAGE_TEXT_MAX];
+	char text[PACKAGE_TEXT_MAX], program[PACKAGE_TEXT_MAX];
 	const char *argv[WORDS_MAX + 1];
 };
+
+/* The path with which a command begins; NULL if there is none, or if only the shell can tell. */
+static const char *program_read(const char *command, char program[PACKAGE_TEXT_MAX])
+{
+	static const char ends[] = " \t\n|&;<>()";
+	const char *at = command;
+	size_t length = 0;
+	char quote = 0;
+
+	if (strncmp(at, "exec ", 5) == 0)
+		at += 5 + strspn(at + 5, " \t");
+	for (; *at && (quote || !strchr(ends, *at)) && length + 1 < PACKAGE_TEXT_MAX; at++) {
+		if (*at == quote)
+			quote = 0;
+		else if (!quote && strchr("'\"", *at))
+			quote = *at;
+		else if (quote != '\'' && strchr("$`\\*?[{", *at))
+			return NULL;
+		else
+			program[length++] = *at;
+	}
+	program[length] = '\0';
+	return program[0] == '/' ? program : NULL;
+}
 
 /* A path with plain words runs without a shell, so that the program itself is the main process. */
 static void command_read(struct command_line *line, const char *command, const char *user)
@@ -29,9 +53,8 @@ static void command_read(struct command_line *line, const char *command, const c
 	while (count < WORDS_MAX &&
 	       (line->argv[count] = strtok_r(count ? NULL : line->text, " \t", &rest)))
 		count++;
-	if (line->text[0] == '/' && !strpbrk(line->text, special))
-		line->launch.trusted = line->text;
-	if (!line->launch.trusted || count == WORDS_MAX || strpbrk(command, special))
+	line->launch.trusted = program_read(command, line->program);
+	if (command[0] != '/' || count == WORDS_MAX || strpbrk(command, special))
 		memcpy(line->argv, (const char *[]){ "/bin/sh", "-c", command, NULL },
 		       4 * sizeof(char *));
 }
@@ -46,7 +69,7 @@ static int service_validate(const struct keeper *keeper, const struct resource *
 		if (!commands[i])
 			continue;
 		command_read(&line, commands[i], resource->service.user);
-		if (program_is_away(keeper, line.text))
+		if (line.launch.trusted && program_is_away(keeper, line.program))
 			line.launch.trusted = NULL;
 		line.launch.argv = (const char *[]){ "/bin/sh", "-n", "-c", commands[i], NULL };
 		line.launch.is_quoted = 1;

@@ -1,0 +1,83 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# intruders.bats - the user of a service tries to become root through the keeper. He owns the folder $U, and root $R.
+# shellcheck disable=SC2016
+
+bats_require_minimum_version 1.5.0
+load keeper
+
+setup_file() { box_up; }
+teardown_file() { box_down; }
+
+folders() {
+	U=/run/$P.user R=/run/$P.root
+	inside install -d -o nobody "$U"
+	inside mkdir "$R"
+}
+
+as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
+
+@test "a user's link does not lead the log into root's folder" {
+	folders
+	as_user ln -s "$R" "$U/logs"
+	for file in logs/db.log logs/deeper/db.log own/db.log; do
+		start "script_log_file $U/$file" 'service_name s' 'service_user nobody' 'service_cmd "echo mine; exec sleep 1001"'
+		eventually pid_of 'sleep 1001'
+		halt
+		[ -z "$(inside ls "$R")" ]
+	done
+	inside grep -x mine "$U/own/db.log"
+	run -1 validate "script_log_file $U/logs/db.log"
+	[[ $output == *"another user"* ]]
+}
+
+@test "a user's link does not lead a mount onto root's folder; root's link does" {
+	folders
+	as_user ln -s "$R" "$U/wal"
+	start 'fs_name none' 'fs_type tmpfs' "fs_directory $U/wal"
+	await '[hr]*'
+	run ! as_user touch "$R/mine"
+	await 'halted * ended*another user*'
+	inside ln -s "$R" "$R.link"
+	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R.link/new/"
+	await 'running*'
+	inside mountpoint "$R/new"
+}
+
+@test "a mount point that becomes a link at the last moment is not followed" {
+	folders
+	script mount "mv $U/wal $U/moved" "ln -s $R $U/wal" 'exec /bin/mount "$@"'
+	PATH=$T:$PATH start 'fs_name none' 'fs_type tmpfs' "fs_directory $U/wal"
+	await 'halted * ended*'
+	inside test -L "$U/wal"
+	run ! inside mountpoint "$R"
+	run ! inside mountpoint "$U/moved"
+}
+
+@test "a service cannot read what root's scripts have logged" {
+	folders
+	script talks 'echo swordfish'
+	start "external_script $T/talks" 'service_name s' 'service_user nobody' \
+		"service_cmd \"cat <&2 >$U/read; exec sleep 1001\""
+	eventually pid_of 'sleep 1001'
+	logged swordfish
+	run -1 inside grep swordfish "$U/read"
+}
+
+@test "root runs no program of a user, however the command goes on" {
+	folders
+	as_user cp /bin/true "$U/true"
+	for command in "$U/true" "$U/true;:" "$U/true>/dev/null" "'$U/true' x" "exec $U/true"; do
+		run -1 validate 'service_name s' "service_cmd \"$command\""
+		echo "$command: $output"
+		[[ $output == *"another user"* ]]
+	done
+}
+
+@test "a keeper leaves no core file, for it has read the passwords of fence devices" {
+	ulimit -Sc "$(ulimit -Hc)"
+	start 'service_name s' 'service_cmd /bin/sleep 1001'
+	await 'running*'
+	inside grep -E 'core file size +0 ' "/proc/$(inside pgrep -oxf "holdfast-keeper $P")/limits"
+}
