@@ -215,8 +215,9 @@ void machine_lease_heard(const json_t *progress)
 	if (!member_is(progress, "progress", "lease"))
 		return;
 	lease.until.ns = member_number(progress, "until_ns");
-	lease.stop_by = json_is_integer(stop_by) ? (mono_t){ json_integer_value(stop_by) }
-						 : MONO_NEVER;
+	lease.stop_by = MONO_NEVER;
+	if (json_is_integer(stop_by))
+		lease.stop_by.ns = json_integer_value(stop_by);
 }
 
 static void detach_answered(void *context, const json_t *answer, const struct err *err)
