@@ -517,6 +517,19 @@ static int resource_order(const void *left, const void *right)
 	return (int)a->line - (int)b->line;
 }
 
+/* Would two mounts destroy it? A server's export, a bind mount and "tmpfs" are no disks. */
+static int fs_is_exclusive(const struct resource *r)
+{
+	const char *type = r->fs.type ?: "";
+
+	if (strcmp(type, "gfs2") == 0 || strcmp(type, "ocfs2") == 0 ||
+	    strstr(r->fs.mount_options ?: "", "bind"))
+		return 0;
+	if (r->name[0] == '/')
+		return r->name[1] != '/';
+	return r->name[strspn(r->name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
+}
+
 static int resources_finish(struct parse *p)
 {
 	struct package *package = p->package;
@@ -542,6 +555,11 @@ static int resources_finish(struct parse *p)
 		if (package->type != PACKAGE_FAILOVER && r->kind == RESOURCE_VOLUMES)
 			return fail_at(p, r->line, "put it into a failover package",
 				       "a volume group cannot be active on many nodes");
+		if (package->copies > 1 && r->kind == RESOURCE_FILE_SYSTEM && fs_is_exclusive(r))
+			return fail_at(
+				p, r->line,
+				"put it into a failover package, or a local disk into /etc/fstab",
+				"a disk cannot be mounted on many nodes, but as gfs2 or ocfs2");
 		for (const struct resource *other = package->resources; other < r; other++)
 			if (package_resources_clash(r, other) ||
 			    (r->kind >= RESOURCE_AGENT && other->kind >= RESOURCE_AGENT &&

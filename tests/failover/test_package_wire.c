@@ -86,6 +86,8 @@ static void faults_name_their_line(void **state)
 		{ "vg v\nvg /dev/v", "f:3: this resource stands in line 2" },
 		{ "agent_name a\nagent_type ocf:..:x", "f:3: agent_type" },
 		{ "module_name ecmt/oracle/oracle", "f:2: module_name: a toolkit" },
+		{ "package_type multi_node\nfs_name /dev/sdb\nfs_directory /a", "f:3: a disk" },
+		{ "package_type multi_node\nfs_name UUID=1\nfs_directory /a", "f:3: a disk" },
 		{ "vxvm_dg d", "f:2: vxvm_dg" },
 		{ "package_type multi_node\nip_address ::2", "f:3: an address" },
 		{ "pev_a \"hush", "f:2: quote" },
