@@ -86,11 +86,10 @@ static enum turn_action detached_report(struct copy *copy, const struct turn *tu
 		copy->state = COPY_HALTING;
 		return TURN_STOP;
 	}
-	if (fact->is_by_hand || turn->is_detaching || node == NODE_LEAVING) {
-		copy->state = COPY_DETACHED;
+	/* S5: the order may never be given. Until it is, the end of this node proves nothing of the copy. */
+	copy->state = COPY_DETACHED;
+	if (fact->is_by_hand || turn->is_detaching || node == NODE_LEAVING || fact->must_rest)
 		return TURN_NOTHING;
-	}
-	copy->state = COPY_STARTING;
 	return TURN_ATTACH;
 }
 

@@ -24,7 +24,7 @@ struct turn_fact {
 	uint8_t is_by_hand;
 	uint8_t is_forgiven;	    /* failure_window has passed */
 	uint8_t is_overdue;	    /* successor_halt_timeout has passed */
-	uint8_t must_rest;	    /* it has just failed here */
+	uint8_t must_rest;	    /* it has just failed here, or got no lease */
 	uint8_t lacks, can_promote; /* as in struct copy */
 	int32_t promotion;
 };

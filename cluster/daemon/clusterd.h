@@ -246,6 +246,9 @@ void clusterd_call_end(struct rpc_call **slot, json_t *fields, const struct err 
 int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
 		 void *context, struct err *err);
 
+/* Was a package ever configured? */
+int clusterd_has_packages(const struct clusterd *daemon);
+
 /* Who has asked: "user@node". */
 const char *clusterd_asker(const struct rpc_call *call);
 

@@ -9,7 +9,10 @@
 #include "cluster/client/clusterd_client_io.h"
 #include "cluster/daemon/clusterd.h"
 #include "cluster/remote/remote.h"
+#include "host/clock.h"
 #include "host/json.h"
+
+enum { FRESH_MS = 2000 }; /* a verdict that no `apply` has taken is dropped after this */
 
 /* Of users, and of root. A connection has room for so many requests only, and root must always get through. */
 static struct rpc_link links[2];
@@ -59,6 +62,71 @@ static void tell_run(struct clusterd *daemon, struct rpc_call *call)
 	rpc_call_ok(call, NULL);
 }
 
+/* ---- a new cluster file must fit the packages that run ---- */
+
+static struct {
+	json_t *question;
+	int is_awaited;
+	mono_t fresh_until;
+	struct err err;
+} verdict;
+
+static void judged(void *daemon, const json_t *answer, const struct err *err)
+{
+	(void)answer;
+	verdict.is_awaited = 0;
+	if (err && err->rc == RC_BUSY)
+		return; /* it is asked again with the next tick */
+	verdict.err = err ? *err : (struct err){ 0 };
+	verdict.fresh_until = mono_add_ms(clock_now(), FRESH_MS);
+	((struct clusterd *)daemon)->has_changed = 1;
+}
+
+static void guards_compare(const struct cluster_conf *a, const struct cluster_conf *b,
+			   json_t *differing)
+{
+	for (unsigned g = 0; g < a->guards_count; g++)
+		if (!cluster_guards_same(a, b, a->guards[g].lock))
+			json_object_set_new(differing, a->guards[g].lock, json_true());
+}
+
+static json_t *question_make(const struct cluster_conf *now, const struct cluster_conf *next)
+{
+	json_t *guards = json_object(), *removed = json_object();
+
+	guards_compare(now, next, guards);
+	guards_compare(next, now, guards);
+	FOR_EACH_NODE (n, now->node_set & ~next->node_set)
+		json_object_set_new(removed, now->nodes[n].name, json_true());
+	return json_pack("{s:o, s:o}", "guards", guards, "removed", removed);
+}
+
+static int allows(struct clusterd *daemon, const struct cluster_conf *next, struct err *err)
+{
+	json_t *question;
+	int is_answered;
+
+	if (!clusterd_has_packages(daemon) || (cluster_guards_same(daemon->conf, next, NULL) &&
+					       !(daemon->conf->node_set & ~next->node_set)))
+		return 0;
+	if (verdict.is_awaited)
+		return CLUSTERD_NOT_YET;
+	question = question_make(daemon->conf, next);
+	is_answered = json_equal(question, verdict.question) &&
+		      mono_before(clock_now(), verdict.fresh_until);
+	json_decref(verdict.question);
+	verdict.question = question;
+	verdict.fresh_until = (mono_t){ 0 };
+	if (is_answered) {
+		*err = verdict.err;
+		return err->rc;
+	}
+	if (clusterd_ask(daemon, "packages-allow", json_copy(question), judged, daemon, err))
+		return err->rc;
+	verdict.is_awaited = 1;
+	return CLUSTERD_NOT_YET;
+}
+
 static const struct clusterd_op ops[] = {
 	{ "packages", pass, ROLE_MONITOR, 0 },
 	{ "package-here", pass, ROLE_MONITOR, 0 },
@@ -81,8 +149,10 @@ static const struct clusterd_op ops[] = {
 	{ "package-delete", pass, ROLE_ROOT, 0 },
 	{ "package-validate", pass, ROLE_ROOT, 0 },
 	{ "package-adopt", pass, ROLE_ROOT, 0 },
+	{ "packages-by-hand", pass, ROLE_ROOT, 0 },
+	{ "packages-allow", pass, ROLE_ROOT, 0 },
 	{ "package-tell", tell_run, ROLE_ROOT, 0 },
 	{ 0 },
 };
 
-const struct clusterd_part packages_part = { .ops = ops };
+const struct clusterd_part packages_part = { .ops = ops, .allows = allows };

@@ -225,10 +225,14 @@ static void tick(struct clusterd *daemon, mono_t now)
 					  absence_written, daemon, &err) == 0;
 }
 
+int clusterd_has_packages(const struct clusterd *daemon)
+{
+	return version_until(&daemon->node.log.log, UINT64_MAX) != 0;
+}
+
 static void status(struct clusterd *daemon, json_t *answer)
 {
-	json_object_set_new(answer, "packages",
-			    json_boolean(version_until(&daemon->node.log.log, UINT64_MAX)));
+	json_object_set_new(answer, "packages", json_boolean(clusterd_has_packages(daemon)));
 }
 
 static const struct clusterd_op ops[] = {

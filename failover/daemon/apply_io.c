@@ -69,13 +69,14 @@ static int running_check(struct change *change, unsigned p)
 	for (unsigned r = 0;
 	     old && is_anywhere(&change->world.states[p]) && r < old->resources_count; r++) {
 		const struct resource *it = &old->resources[r];
-		const int is_process = it->kind == RESOURCE_PRE_SCRIPT ||
-				       it->kind >= RESOURCE_SCRIPT;
+		const int may_be_renamed = it->kind == RESOURCE_PRE_SCRIPT ||
+					   (it->kind >= RESOURCE_SCRIPT &&
+					    it->kind != RESOURCE_UNIT);
 		int stays = 0;
 
 		for (unsigned s = 0; s < next->resources_count; s++)
 			stays |= next->resources[s].kind == it->kind &&
-				 (is_process || strcmp(next->resources[s].name, it->name) == 0);
+				 (may_be_renamed || strcmp(next->resources[s].name, it->name) == 0);
 		if (!stays)
 			return err_set(&change->err, RC_STATE, "stop it first",
 				       "package %s: runs, and still uses %s", old->name, it->name);

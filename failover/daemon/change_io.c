@@ -273,19 +273,16 @@ static int adopt(struct change *change)
 			       first_of(self));
 	state->is_halted = 0;
 	state->last_node = (uint8_t)packaged.self;
-	state->copies[packaged.self] = (struct copy){ .state = COPY_STARTING };
+	/* S5: it stays detached until it rests on the lease. The write proves that the mirror is current. */
+	state->copies[packaged.self] = (struct copy){ .state = COPY_DETACHED };
+	table_mode_out(&change->out, packaged.self, packaged.incarnations[packaged.self],
+		       packaged.modes[packaged.self]);
 	return done(change, "gives the cluster", " on ", self);
 }
 
 static int adopted(struct change *change)
 {
-	struct local *local = machine_local(packaged.world.packages[change->p]->name);
-	struct keeper_order order = local->order;
-
-	order.is_by_hand = 0;
-	order.wanted = COPY_RUNNING;
-	order.epoch = (uint64_t)packaged.epoch;
-	return machine_order(local, &order, &change->err);
+	return machine_adopt(machine_local(packaged.world.packages[change->p]->name), &change->err);
 }
 
 const struct change_op change_ops[] = {

@@ -121,12 +121,22 @@ static const struct {
 	[COPY_BLOCKED] = { 10, 1, "unknown" },
 };
 
-/* The log follows the view a moment later. */
+static int is_taken_back(unsigned p)
+{
+	const struct local *local = machine_local(packaged.world.packages[p]->name);
+
+	return local->has_keeper && !local->order.is_by_hand &&
+	       local->order.wanted == COPY_RUNNING && !machine_is_detaching();
+}
+
+/* The log follows the view, and the order to attach, a moment later. */
 static enum copy_state copy_state_of(unsigned p, unsigned n)
 {
 	const enum copy_state state = packaged.world.states[p].copies[n].state;
 	const enum plan_node_state node = packaged.world.nodes[n].state;
 
+	if (state == COPY_DETACHED && n == packaged.self && is_taken_back(p))
+		return COPY_STARTING;
 	if (state == COPY_HALTED || state == COPY_DETACHED)
 		return state;
 	if (node == NODE_DOWN || (n == packaged.self && !packaged.since))
@@ -373,6 +383,41 @@ static void plan_run(struct rpc_call *call)
 	rpc_call_ok(call, answer);
 }
 
+/* S5: the next node would rely on a lock and on keys that the present copy does not have. */
+static int cluster_change_check(const json_t *request, struct err *err)
+{
+	if (!packaged.is_current || !packaged.world.is_quorate)
+		return err_set(err, RC_BUSY, "try again", "packaged: has not read the log yet");
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		FOR_EACH_NAMED_NODE (n) {
+			const char *name = packaged.world.packages[p]->name;
+			const enum copy_state state = copy_state_of(p, n);
+
+			if (state && json_object_get(json_object_get(request, "guards"), name))
+				return err_set(
+					err, RC_STATE, "stop it, and apply again",
+					"GUARDED_DISK: cannot change while package %s is %s on %s",
+					name, copy_state_word(state), node_name(n));
+			if (state &&
+			    json_object_get(json_object_get(request, "removed"), node_name(n)))
+				return err_set(err, RC_STATE,
+					       "move it away, or see holdfast package forget",
+					       "%s cannot be removed: package %s is %s there",
+					       node_name(n), name, copy_state_word(state));
+		}
+	return 0;
+}
+
+static void allow_run(struct rpc_call *call)
+{
+	struct err err;
+
+	if (cluster_change_check(call->request, &err))
+		rpc_call_fail(call, &err);
+	else
+		rpc_call_ok(call, NULL);
+}
+
 /* ---- what takes time ---- */
 
 struct errand {
@@ -501,6 +546,8 @@ static void validate_run(struct rpc_call *call)
 
 const struct look_op look_ops[] = {
 	{ "packages", packages_run, NULL },
+	{ "packages-by-hand", machine_hand_run, NULL },
+	{ "packages-allow", allow_run, NULL },
 	{ "package-here", NULL, here_run },
 	{ "package-why", NULL, why_run },
 	{ "package-plan", plan_run, NULL },

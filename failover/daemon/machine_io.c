@@ -168,6 +168,8 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		.is_overdue = (uint8_t)turn_is_due(local->overdue_at),
 		.must_rest = !turn_is_due(mono_add_ms(local->failed_at, REST_MS)),
 	};
+	if (fact->state == COPY_DETACHED)
+		fact->must_rest = !turn_is_due(mono_add_ms(lease.again_at, REST_MS));
 	/* What goes wrong when the lease ends says nothing of the package. */
 	if (!local->has_keeper || fact->is_by_hand || !mono_is_never(local->order.stop_by))
 		return;
@@ -246,7 +248,8 @@ static int lease_is_over(void)
 {
 	if (lease.is_evicted)
 		return 1;
-	if (mono_is_never(lease.stop_by) || !is_due(lease.until))
+	/* What is frozen goes on without quorum, unless its node is to halt. */
+	if ((mono_is_never(lease.stop_by) && !packaged.is_halting) || !is_due(lease.until))
 		return 0;
 	if (mono_before(lease.doubted_at, lease.until))
 		lease.doubted_at = clock_now();
@@ -330,6 +333,32 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 		if (machine_order(local, &order, &err) == 0)
 			tell(local, DAEMON_INFO, orders[action].verb, why);
 	}
+}
+
+/* ---- by hand ---- */
+
+void machine_hand_run(struct rpc_call *call)
+{
+	json_t *names = json_array();
+
+	for (const struct local *local = locals; local; local = local->next)
+		if (state_of(local) != COPY_HALTED && local->order.is_by_hand)
+			json_array_append_new(names, json_string(local->name));
+	rpc_call_ok(call, json_pack("{s:o}", "names", names));
+}
+
+int machine_adopt(struct local *local, struct err *err)
+{
+	struct keeper_order order = local->order;
+
+	if (!lease_is_held())
+		return err_set(err, RC_STATE, "see holdfast status",
+			       "package %s: still runs by hand, for this node has no lease",
+			       local->name);
+	order.is_by_hand = 0;
+	order.wanted = COPY_RUNNING;
+	order.epoch = (uint64_t)packaged.epoch;
+	return machine_order(local, &order, err);
 }
 
 /* ---- live detach ---- */

@@ -7,6 +7,7 @@
  *	mirror_io.c	the log and the view, as a world for the planner
  *	machine_io.c	the keepers of this machine, and the lease on which they rest
  *	turn_io.c	writes the log, and then acts
+ *	hand_io.c	what other nodes run by hand
  *	change_io.c	what admins ask to be changed
  *	apply_io.c	the files of packages that they bring
  *	look_io.c	what they ask to see
@@ -116,6 +117,15 @@ int machine_gives_up(void);
 
 void machine_detach_run(struct rpc_call *call);
 void machine_attach_run(struct rpc_call *call);
+void machine_hand_run(struct rpc_call *call);
+
+/* Let what runs by hand rest on the lease. */
+int machine_adopt(struct local *local, struct err *err);
+
+/* ---- hand_io.c ---- */
+
+/* Enter as detached what other nodes run by hand. Returns 0 while some answer is missing. */
+int hands_enter(struct plan_world *world);
 
 /* ---- turn_io.c ---- */
 

@@ -167,6 +167,7 @@ static void turn_take(void)
 	change_begin();
 	turn.self = self;
 	turn.may_start = !is_forming() && all_have_told();
+	turn.may_start &= hands_enter(&change.world);
 	turn.is_detaching = machine_is_detaching();
 	FOR_EACH_PACKAGE (p, &packaged.world) {
 		machine_fact(p, &turn.facts[p]);

@@ -147,6 +147,7 @@ static void a_detached_copy_is_attached_unless_declared_ended(void **state)
 	assert_int_equal(report(COPY_RUNNING), TURN_DETACH);
 	turn.is_detaching = 0;
 	assert_int_equal(report(COPY_DETACHED), TURN_ATTACH);
+	assert_int_equal(copy->state, COPY_DETACHED);
 	copy->state = COPY_HALTED;
 	assert_int_equal(report(COPY_DETACHED), TURN_STOP);
 }

@@ -1,0 +1,77 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# changes.bats - what changes under a package that runs: its file, the cluster file, and whether it rests on the lease.
+
+# shellcheck disable=SC2154 # run sets $output
+
+bats_require_minimum_version 1.5.0
+load cluster
+
+setup_file() { cluster_begin 2 --bmc --set 'MEMBER_TIMEOUT 3s' --set 'NO_QUORUM_POLICY freeze'; }
+
+# conf_try NODE SED-SCRIPT
+conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf" | jq -Rs .)"; }
+
+@test "S5: a package that runs without a lock gets no guarded disk" {
+	package db
+	runs_on a db
+	run ! conf_try a "1a GUARDED_DISK db $PWD/disk"
+	[[ $output == *"while package db"* ]]
+	conf_try a "1a GUARDED_DISK other $PWD/disk"
+	op a package-stop 'name: "db"'
+	eventually conf_try a "1a GUARDED_DISK db $PWD/disk"
+}
+
+@test "a detached package keeps its node, and outlasts a change of the halted cluster" {
+	package db
+	runs_on a db
+	on a cmhaltnode -d
+	whole b
+	run ! conf_try b '/^NODE_NAME a/,/^NODE_NAME b/c NODE_NAME b\nNODE_ID 2'
+	[[ $output == *"package db is detached there"* ]]
+	on b cmhaltnode
+	sed '1a NETWORK_POLLING_INTERVAL 3s' "$NODES/cluster.conf" >next.conf
+	chmod 600 next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	on a cmruncl
+	whole a b
+	runs_on a db
+	started 'db a'
+}
+
+@test "a unit stays in the file of a package that has started with it" {
+	package db 'service_name slow' 'service_cmd "/bin/sleep 900"' 'service_ready_cmd /bin/false' 'systemd_unit one'
+	eventually started 'db a'
+	run ! op a package-apply "texts: [$(sed 's/unit one/unit two/' db.conf | jq -Rs .)]"
+	[[ $output == *"still uses one"* ]]
+}
+
+@test "S5: a cluster that forms does not start what a halted node runs by hand" {
+	package db
+	runs_on a db
+	op a halt
+	runs_on b db
+	op b halt
+	eventually on a holdfast package break-glass -y db </dev/null
+	op b run
+	eventually package_is b db '.settled and .on != []'
+	package_is b db '.state == "detached" and .on == ["a"]'
+	op a run
+	whole a b
+	on a holdfast package give-back db
+	runs_on a db
+	started 'db a,db b,db a'
+}
+
+@test "a node that is frozen without quorum can be halted" {
+	package db
+	runs_on a db
+	nodes away lock a
+	nodes power off b
+	await a '.quorate | not'
+	op a halt 'wait_ms: 1' || true
+	eventually has_said 'package db has stopped on a'
+	await a '.state == "halted"'
+	added=()
+}
