@@ -226,6 +226,10 @@ static int add(struct admin *admin)
 	    files_await_packaged(admin) || files_check(admin) ||
 	    (disks.count && disks_guard(admin, files.packages[0])))
 		return admin->err.rc;
+	if (addresses.count && !files.packages[0]->subnets_count)
+		admin_say(admin, "note",
+			  "note: to move it when its address loses the link, say "
+			  "--set monitored_subnet=SUBNET");
 	return files_apply(admin);
 }
 

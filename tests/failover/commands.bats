@@ -59,6 +59,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	# shellcheck disable=SC2016
 	local command=(-- sh -c 'echo "<$1>"; exec sleep 3600' - "it's \$HOME")
 	says 0 'Would start one on a' package "${add[@]}" --preview "${command[@]}"
+	says 0 'note: .*monitored_subnet' package "${add[@]}" --preview "${command[@]}"
 	says 2 'one' package list one
 	says 0 'one is running on a' package "${add[@]}" "${command[@]}"
 	has_address a 10.13.2.77
