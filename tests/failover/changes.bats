@@ -47,21 +47,24 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	[[ $output == *"still uses one"* ]]
 }
 
-@test "S5: a cluster that forms does not start what a halted node runs by hand" {
+# b halts last, so it forms the cluster before a is in.
+@test "S5: a cluster that forms does not start what another node runs by hand" {
 	package db
-	runs_on a db
+	package web
+	runs_on a web
+	eventually test -e "$NODES/a/state/packages/db.conf" -a -e "$NODES/b/state/packages/web.conf"
 	op a halt
 	runs_on b db
+	runs_on b web
 	op b halt
-	eventually on a holdfast package break-glass -y db </dev/null
-	op b run
-	eventually package_is b db '.settled and .on != []'
-	package_is b db '.state == "detached" and .on == ["a"]'
-	op a run
-	whole a b
+	on a holdfast package break-glass -y db </dev/null
+	on b holdfast package break-glass -y web </dev/null
+	on a cmruncl
+	eventually package_is b db '.settled and .state == "detached" and .on == ["a"]'
+	eventually package_is a web '.settled and .state == "detached" and .on == ["b"]'
 	on a holdfast package give-back db
+	on b holdfast package give-back web
 	runs_on a db
-	started 'db a,db b,db a'
 }
 
 @test "a node that is frozen without quorum can be halted" {
@@ -73,5 +76,6 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	op a halt 'wait_ms: 1' || true
 	eventually has_said 'package db has stopped on a'
 	await a '.state == "halted"'
+	# shellcheck disable=SC2034 # the teardown has no cluster to remove it from
 	added=()
 }

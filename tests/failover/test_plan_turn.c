@@ -152,6 +152,19 @@ static void a_detached_copy_is_attached_unless_declared_ended(void **state)
 	assert_int_equal(report(COPY_DETACHED), TURN_STOP);
 }
 
+static void a_lost_node_proves_nothing_of_a_copy_by_hand(void **state)
+{
+	(void)state;
+	world.nodes[A] = (struct plan_node){ .state = NODE_LOST, .proven = PROVEN_DATA };
+	assert_int_equal(plan_proven(&world, 0), PROVEN_DATA);
+	fact->is_by_hand = 1;
+	report(COPY_RUNNING);
+	assert_int_equal(copy->state, COPY_DETACHED);
+	world.nodes[A].state = NODE_DOWN;
+	turn = (struct turn){ .self = B, .may_start = 1 };
+	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
+}
+
 static void a_node_that_leaves_is_not_remembered(void **state)
 {
 	(void)state;
@@ -188,6 +201,7 @@ int main(void)
 		cmocka_unit_test_setup(a_request_outlasts_a_lost_start, begin),
 		cmocka_unit_test_setup(a_rebooted_machine_does_not_vouch, begin),
 		cmocka_unit_test_setup(a_detached_copy_is_attached_unless_declared_ended, begin),
+		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
 		cmocka_unit_test_setup(a_node_that_leaves_is_not_remembered, begin),
 		cmocka_unit_test_setup(unrest_ends_until_something_changes, begin),
 	};
