@@ -2,6 +2,7 @@
  *
  * program_io.c - what the drivers of scripts, agents and services have in common; see keeper.h.
  */
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -15,10 +16,30 @@
 
 enum { LOOK_MAX_MS = 50 };
 
+/* Agents of addresses, storage and guests. What they leave on a lost node has no lifetime, and no ejection ends it. */
+static const char lasting_agents[] =
+	"@(IPaddr*|IPv6addr|IPsrcaddr|VIPArip|SendArp|iface-*|Filesystem|LVM*|*raid*|ZFS|crypt|"
+	"vdo-vol|iSCSI*|nvmet-*|AoEtarget|VirtualDomain|Xen|lxc|ManageVE|vmware)";
+
+static int acts_beyond_disks(const struct keeper *keeper, const struct resource *resource)
+{
+	const char *name;
+
+	/* A control script that runs whole adds addresses and mounts by itself. */
+	if (resource->kind != RESOURCE_AGENT)
+		return resource->kind == RESOURCE_SCRIPT && resource->script.is_legacy;
+	name = strrchr(resource->agent.type, ':') + 1;
+	for (unsigned i = 0; strcmp(name, "Filesystem") == 0 && i < resource->settings_count; i++)
+		if (strcmp(resource->settings[i].name, "device") == 0)
+			return !storage_is_guarded(keeper, resource->settings[i].value ?: "");
+	return fnmatch(lasting_agents, name, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+}
+
 /* S5: with the lock won, the old processes can store nothing. */
 unsigned program_needs(const struct keeper *keeper, const struct resource *resource)
 {
-	(void)resource;
+	if (resource && acts_beyond_disks(keeper, resource))
+		return PROVEN_PROCESSES;
 	return storage_guards(keeper) ? 0 : PROVEN_PROCESSES;
 }
 

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * test_program_io.c - which proof a program waits for, in a package whose guarded disk is /guarded.
+ *
+ * LINK: keeperclient failover/keeper/program_io.c
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "failover/keeper/keeper.h"
+#include "failover/keeper/storage.h"
+
+#define AGENT "agent_name x\nagent_type "
+
+unsigned storage_guards(const struct keeper *keeper)
+{
+	(void)keeper;
+	return 1;
+}
+
+int storage_is_guarded(const struct keeper *keeper, const char *path)
+{
+	(void)keeper;
+	return strcmp(path, "/guarded") == 0;
+}
+
+static unsigned needs(const char *lines)
+{
+	static struct package package;
+	struct err err;
+	char text[256];
+
+	snprintf(text, sizeof text, "package_name p\n%s\n", lines);
+	assert_int_equal(package_read(&package, "f", text, strlen(text), &err), 0);
+	return program_needs(&(struct keeper){ .package = &package }, package.resources);
+}
+
+static void an_ejection_ends_no_address_and_no_other_mount(void **state)
+{
+	(void)state;
+	assert_int_equal(needs(AGENT "ocf:heartbeat:pgsql"), 0);
+	assert_int_equal(needs(AGENT "ocf:heartbeat:Filesystem\nagent_parameter device /guarded"),
+			 0);
+	assert_int_equal(needs("customer_script /control"), 0);
+	assert_int_equal(needs(AGENT "ocf:heartbeat:Filesystem\nagent_parameter device /other"),
+			 PROVEN_PROCESSES);
+	assert_int_equal(needs(AGENT "ocf:heartbeat:IPaddr2"), PROVEN_PROCESSES);
+	assert_int_equal(needs(AGENT "heartbeat:Raid1"), PROVEN_PROCESSES);
+	assert_int_equal(needs("run_script /control"), PROVEN_PROCESSES);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_ejection_ends_no_address_and_no_other_mount),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
