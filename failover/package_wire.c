@@ -548,7 +548,7 @@ static int resources_finish(struct parse *p)
 		if (r->kind == RESOURCE_SERVICE && !r->service.command && !p->open[RESOURCE_SCRIPT])
 			return fail_at(p, r->line, "add it below this line",
 				       "service_cmd is missing");
-		if (package->type == PACKAGE_MULTI_NODE && r->kind == RESOURCE_ADDRESS)
+		if (package->type != PACKAGE_FAILOVER && r->kind == RESOURCE_ADDRESS)
 			return fail_at(p, r->line,
 				       "put it into a failover package that depends on this one",
 				       "an address cannot be on many nodes");

@@ -90,6 +90,7 @@ static void faults_name_their_line(void **state)
 		{ "package_type multi_node\nfs_name UUID=1\nfs_directory /a", "f:3: a disk" },
 		{ "vxvm_dg d", "f:2: vxvm_dg" },
 		{ "package_type multi_node\nip_address ::2", "f:3: an address" },
+		{ "package_type promotable\nip_address ::2", "f:3: an address" },
 		{ "pev_a \"hush", "f:2: quote" },
 	};
 	char many[2 * PACKAGE_TEXT_MAX] = "";
