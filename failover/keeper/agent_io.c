@@ -4,6 +4,7 @@
  *
  * S1: a start and a stop count only when the agent's monitor confirms them.
  */
+#include <glob.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -181,6 +182,22 @@ static int is_unfit(int status)
 	return status >= OCF_ARGUMENTS && status <= OCF_NOT_CONFIGURED;
 }
 
+/* Debian enables an init script when it installs it. */
+static int boot_check(const struct agent *agent, struct err *err)
+{
+	char pattern[PATH_MAX];
+	glob_t links;
+
+	snprintf(pattern, sizeof pattern, "/etc/rc[2-5S].d/S[0-9][0-9]%s", basename(agent->path));
+	if (glob(pattern, 0, NULL, &links))
+		return 0;
+	err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
+		"it is enabled by %s, so a boot would start it without the cluster",
+		links.gl_pathv[0]);
+	globfree(&links);
+	return err->rc;
+}
+
 static int agent_validate(const struct keeper *keeper, const struct resource *resource,
 			  struct err *err)
 {
@@ -189,7 +206,7 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 
 	agent_prepare(&agent, keeper, resource);
 	if (agent.form != AGENT_OCF)
-		return trust_check(agent.path, TRUST_PROGRAM, err);
+		return trust_check(agent.path, TRUST_PROGRAM, err) ?: boot_check(&agent, err);
 	status = agent_run(&agent, "validate-all", resource->monitor_ms, 0, err);
 	if (status == OCF_SUCCESS || status == OCF_UNIMPLEMENTED)
 		return 0;
@@ -203,6 +220,21 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	return err->rc;
 }
 
+static resource_call agent_stop;
+
+/* S11: what was started without the cluster is outside the control group, and a start would leave it there. */
+static int stray_stop(struct agent *agent, const struct keeper *keeper, struct err *err)
+{
+	const int status = agent_look(agent, 0, err);
+
+	if (status != OCF_SUCCESS && status != OCF_PROMOTED)
+		return 0;
+	keeper_say("agent %s: it runs already, and is stopped first", agent->resource->name);
+	if (agent_stop(keeper, agent->resource, err) == 0)
+		return 0;
+	return err_set(err, RC_CANCELLED, "stop it by hand", "it runs already, and does not stop");
+}
+
 static int agent_start(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
@@ -211,6 +243,8 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	int status;
 
 	agent_prepare(&agent, keeper, resource);
+	if (stray_stop(&agent, keeper, err))
+		return err->rc;
 	status = agent_run(&agent, "start", resource->start_ms, 0, err);
 	if (status < 0)
 		return status;

@@ -276,6 +276,20 @@ agent() {
 	validate "${mount[@]}" 'dependency_name m' 'dependency_condition m = up'
 }
 
+@test "an init script must not start at boot, and what runs already is stopped first" {
+	agent stray 'rm -f stuck; kill "$(<pid)"'
+	inside sh -c 'mkdir -p /etc/rc2.d; ln -s ../init.d/stray /etc/rc2.d/S01stray'
+	run -1 validate 'agent_name x' 'agent_type lsb:stray'
+	[[ $output == *"it is enabled"* ]]
+	inside mv /etc/rc2.d/{S,K}01stray
+	validate 'agent_name x' 'agent_type lsb:stray'
+	touch "$T/stuck"
+	start 'agent_name x' 'agent_type lsb:stray'
+	await 'running*'
+	[ "$(grep -v status "$T/trace" | paste -sd,)" = 'stray stop,stray start' ]
+	halt
+}
+
 @test "a stop that fails is repeated, then its processes are killed, then it is blocked" {
 	agent bad 'echo "ocf-exit-reason:it will not" >&2; exit 1'
 	start 'agent_name x' 'agent_type ocf:test:bad'
