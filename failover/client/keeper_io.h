@@ -18,6 +18,8 @@
 #include "base/mono.h"
 #include "failover/state_wire.h"
 
+enum halt_reason { HALT_BY_ADMIN, HALT_BY_FAILURE, HALT_BY_PLAN };
+
 struct keeper_order {
 	/* COPY_RUNNING, COPY_PROMOTED; COPY_HALTED, which also cuts a start short; or COPY_DETACHED: all goes on without
 	 * any daemon, and the keeper ends. */
@@ -28,6 +30,7 @@ struct keeper_order {
 	int is_maintained; /* watch, but neither restart nor fail */
 	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */
 	unsigned resets;   /* when it changes, restarts count from 0 */
+	enum halt_reason halt_reason;
 	char reset_service[CLUSTER_WORD_BYTES]; /* those of this one; "": of all */
 };
 

@@ -301,6 +301,18 @@ static void give_up(const struct local *local, const char *why)
 		reboot_at = mono_add_ms(reboot_at, 2 * (int64_t)packaged.world.conf->watchdog_ms);
 }
 
+static enum halt_reason halt_reason_of(const struct local *local, const struct package_state *state)
+{
+	const struct copy *copy = &state->copies[packaged.self];
+	int is_asked = packaged.is_halting || state->is_halted || copy->is_halted;
+
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+		is_asked |= state->copies[n].is_asked;
+	if (local->report.failure || (copy->lacks && !is_asked))
+		return HALT_BY_FAILURE;
+	return is_asked ? HALT_BY_ADMIN : HALT_BY_PLAN;
+}
+
 void machine_act(unsigned p, enum turn_action action, const char *why)
 {
 	static const struct {
@@ -330,6 +342,7 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 		local->has_keeper = 0;
 	} else if (order.wanted != COPY_HALTED) {
 		order.wanted = orders[action].wanted;
+		order.halt_reason = halt_reason_of(local, &packaged.world.states[p]);
 		if (machine_order(local, &order, &err) == 0)
 			tell(local, DAEMON_INFO, orders[action].verb, why);
 	}

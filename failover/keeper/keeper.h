@@ -56,6 +56,7 @@ int known_open(const struct known *known);
 int service_open(const struct keeper *keeper, unsigned item, struct known *process);
 
 struct launch {
+	const char *name; /* in messages; NULL: argv[0] */
 	const char *const *argv;
 	const char *trusted; /* a program to check, with the rights of `user` */
 	const char *user;

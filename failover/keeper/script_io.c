@@ -2,14 +2,27 @@
  *
  * script_io.c - the driver of scripts that were written for Serviceguard. Caller: call_io.c.
  */
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "failover/environment_wire.h"
 #include "failover/keeper/keeper.h"
+#include "host/file.h"
 #include "host/trust.h"
 
 enum { SCRIPT_ELSEWHERE = 2 }; /* the exit status by which another node may try */
+
+/* Where Serviceguard runs, sh has arrays and [[, and its templates use them. Debian's sh does not. */
+static int is_for_sh(const char *path)
+{
+	char head[64];
+
+	if (file_read(path, head, sizeof head) <= 0 || head[0] == '\177')
+		return 0;
+	return strncmp(head, "#!", 2) != 0 ||
+	       fnmatch("#!*( )?(/usr)/?(s)bin/sh*( )\n*", head, FNM_EXTMATCH) == 0;
+}
 
 static int script_run(const struct keeper *keeper, const struct resource *resource,
 		      const char *path, const char *verb, struct err *err)
@@ -17,12 +30,15 @@ static int script_run(const struct keeper *keeper, const struct resource *resour
 	static char variables[ENVIRONMENT_BYTES];
 	const char *const plain[] = { path, verb, NULL };
 	const char *const customer[] = { "customer-script", path, verb, NULL };
-	const struct launch launch = { .argv = resource->script.is_customer ? customer : plain,
-				       .trusted = resource->script.is_customer ? NULL : path,
-				       .is_quoted = strcmp(verb, "validate") == 0 };
+	const char *const by_bash[] = { "/bin/bash", "--posix", path, verb, NULL };
+	struct launch launch = { .argv = customer,
+				 .name = path,
+				 .is_quoted = strcmp(verb, "validate") == 0 };
 
-	if (resource->script.is_customer && trust_check(path, TRUST_FILE, err))
+	if (trust_check(path, resource->script.is_customer ? TRUST_FILE : TRUST_PROGRAM, err))
 		return RC_UNSUPPORTED;
+	if (!resource->script.is_customer)
+		launch.argv = is_for_sh(path) ? by_bash : plain;
 	/* For sg_source_pkg_env: the environment cannot carry arrays. */
 	environment_write(keeper->package, getenv("SG_SCRIPT_LOG_FILE"), variables);
 	environment_set("SG_PACKAGE_VARIABLES", "%s", variables);
@@ -59,6 +75,13 @@ static int script_start(const struct keeper *keeper, const struct resource *reso
 static int script_stop(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
+	static const char *const reasons[] = { "user_halt", "failure", "automatic_halt" };
+	const struct keeper_order *order = &keeper->order;
+	/* A halt without an order follows a failure. One in haste follows the end of the lease. */
+	const int is_orderly = order->wanted == COPY_HALTED && mono_is_never(order->stop_by);
+
+	environment_set("SG_HALT_REASON", "%s",
+			reasons[is_orderly ? order->halt_reason : HALT_BY_FAILURE]);
 	return script_run(keeper, resource, resource->script.halt ?: resource->name, "stop", err)
 		       ? err->rc
 		       : 0;

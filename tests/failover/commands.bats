@@ -101,11 +101,16 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 
 @test "after a failover, status tells how to allow the node again, and explain how long it took" {
 	mkfifo end
-	package add frail -- cat "$PWD/end"
+	printf '%s\n' '#!/bin/sh' "echo \$SG_HALT_REASON >>$PWD/why" >script
+	chmod 755 script
+	package add frail --set "external_script=$PWD/script" -- cat "$PWD/end"
 	echo >end
 	eventually runs frail b
 	says 1 'cmmodpkg -e -n a frail' on a holdfast status
 	eventually says 0 'in short: package frail runs on b, .* after it was lost on a' on a holdfast explain
+	on a cmmodpkg -e -n a frail
+	package move frail a
+	[ "$(xargs <why)" = 'failure user_halt' ]
 	drop frail
 }
 
@@ -131,7 +136,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 		}
 		function customer_defined_halt_cmds
 		{
-			echo halt >>$PWD/calls
+			echo \$SG_HALT_REASON >>$PWD/calls
 		}
 		# END OF CUSTOMER DEFINED FUNCTIONS
 		echo rest >>$PWD/calls
@@ -153,7 +158,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	on a cmmodpkg -e old
 	on a cmmodpkg -d -n a old
 	says 1 'nowhere to go' on a cmmovepkg old
-	[ "$(xargs <calls)" = "halt run" ]
+	[ "$(xargs <calls)" = "user_halt run" ]
 	has_address b 10.13.1.78
 	on a cmmodpkg -R -s nap old
 	on a cmviewcl -v -p old | diff - <(

@@ -213,6 +213,32 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	trace_is "run /data $P,halt control"
 }
 
+@test "a legacy control script starts and stops its toolkit" {
+	printf '%s\n' 'HA_APP_SERVER="post-IP"' "customer_defined_run_cmds() { echo run >>$T/trace; }" >"$T/control"
+	start "customer_script $T/control"
+	await 'halted start none ended*'
+	script toolkit.sh
+	start "customer_script $T/control"
+	await 'running*'
+	halt
+	trace_is 'toolkit.sh start,run,toolkit.sh stop'
+}
+
+@test "a script for sh has arrays, and learns why it is halted" {
+	script bad 'exit 1'
+	for head in '#!/bin/sh' '# none'; do
+		printf '%s\n' "$head" 'set -e; A[1]=$1' "[[ \${A[1]} != stop ]] || echo \$SG_HALT_REASON >>$T/why" >"$T/sh"
+		chmod 755 "$T/sh"
+		validate "external_script $T/sh"
+	done
+	start "external_script $T/sh"
+	await 'running*'
+	halt
+	start "external_script $T/sh" "external_script $T/bad"
+	await 'halted start none ended*'
+	[ "$(xargs <"$T/why")" = 'user_halt failure' ]
+}
+
 @test "the log is bounded, and a full disk stops nothing" {
 	start 'service_name s' 'service_cmd "yes | head -c 3000000; exec sleep 1002"'
 	eventually pid_of 'sleep 1002'
