@@ -10,6 +10,7 @@ enum {
 	LOOK_FIRST_MS = 20,
 	LOOK_MOST_MS = 300,
 	TELL_EVERY_MS = 3000,
+	LINGER_MS = 1000,
 	OUTAGE_MS = 60000, /* for so long daemons may restart, and views change */
 };
 
@@ -160,6 +161,23 @@ static int has_halted_badly(const json_t *package, const json_t *former)
 	return 0;
 }
 
+/* It may run, and yet have failed on its way there. */
+static void failures_tell(struct admin *admin, const json_t *package, const json_t *former)
+{
+	json_t *copy;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		const char *name = member_text(package, "name"), *node = member_text(copy, "name");
+
+		if (member_number(copy, "failures") >
+		    member_number(member_named(former, "nodes", node), "failures"))
+			admin_say(admin, "warning",
+				  "warning: %s has failed on %s; see holdfast package log %s", name,
+				  node, name);
+	}
+}
+
 static int outcome_judge(struct admin *admin, const json_t *package, const json_t *former,
 			 enum change_goal goal)
 {
@@ -169,7 +187,9 @@ static int outcome_judge(struct admin *admin, const json_t *package, const json_
 	char on[ADMIN_NAMES_BYTES], why[300] = "", next[96], text[1200];
 	json_t *object = json_deep_copy(package);
 
-	member_list(package, "on", on, sizeof on);
+	package_where(package, on);
+	if (is_good)
+		failures_tell(admin, package, former);
 	if (!is_good || (goal == GOAL_NO_FAULT && !on[0]))
 		reason_find(package, !is_good, why, sizeof why);
 	snprintf(text, sizeof text, "%s %s %s%s%s%s%s%s", name,
@@ -227,6 +247,7 @@ static json_t *survey_await(struct admin *admin, mono_t deadline)
 static json_t *settled_await(struct admin *admin, const json_t *names, const json_t *before)
 {
 	mono_t deadline = admin_deadline(admin), tell_at = mono_add_ms(clock_now(), TELL_EVERY_MS);
+	mono_t calm_at = MONO_NEVER;
 	json_t *last = json_incref((json_t *)before);
 	char why[300], told[sizeof why] = "";
 
@@ -238,9 +259,13 @@ static json_t *settled_await(struct admin *admin, const json_t *names, const jso
 		change_tell(admin, last ?: now, now);
 		json_decref(last);
 		last = now;
-		if (!busy)
+		calm_at = busy ? MONO_NEVER
+			       : mono_min(calm_at,
+					  mono_add_ms(clock_now(),
+						      change_given.lingers ? LINGER_MS : 0));
+		if (!busy && (!now || mono_reached(clock_now(), mono_min(calm_at, deadline))))
 			return now;
-		if (mono_reached(clock_now(), deadline)) {
+		if (busy && mono_reached(clock_now(), deadline)) {
 			ADMIN_FAIL(admin, RC_TIMEOUT,
 				   "the cluster goes on with it; see holdfast package plan",
 				   "waited in vain for package %s, which is %s",
@@ -248,7 +273,7 @@ static json_t *settled_await(struct admin *admin, const json_t *names, const jso
 			json_decref(now);
 			return NULL;
 		}
-		if (mono_reached(clock_now(), tell_at)) {
+		if (busy && mono_reached(clock_now(), tell_at)) {
 			reason_find(busy, 0, why, sizeof why);
 			if (why[0] && strcmp(why, told) != 0)
 				admin_say(admin, "waiting", "  waiting for %s (%s)",

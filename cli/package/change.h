@@ -22,6 +22,7 @@ enum change_goal {
 extern struct change_given {
 	const char *nodes[CLUSTER_NODES_MAX];
 	unsigned nodes_count;
+	int lingers; /* watch a moment longer: a service with a wrong setting ends at once */
 } change_given;
 
 #define CHANGE_NODES(at_most)                                                                      \

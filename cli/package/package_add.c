@@ -222,6 +222,7 @@ static int disks_guard(struct admin *admin, const struct package *package)
 static int add(struct admin *admin)
 {
 	files.only_new = !replaces;
+	change_given.lingers = 1;
 	if ((files.paths_count ? files_read(admin) : line_read(admin)) ||
 	    files_await_packaged(admin) || files_check(admin) ||
 	    (disks.count && disks_guard(admin, files.packages[0])))

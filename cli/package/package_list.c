@@ -33,8 +33,7 @@ static int list(struct admin *admin)
 			{ member_text(it, "status"),
 			  member_is(it, "status", "up") ? STYLE_GOOD : STYLE_WARN },
 			{ member_text(it, "state"), STYLE_PLAIN },
-			{ member_count(it, "on") ? member_list(it, "on", on, sizeof on) : "-",
-			  STYLE_PLAIN },
+			{ member_count(it, "on") ? package_where(it, on) : "-", STYLE_PLAIN },
 			{ remark(it), STYLE_PLAIN },
 		};
 

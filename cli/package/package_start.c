@@ -18,6 +18,7 @@ static int start_one(struct admin *admin, const char *name)
 
 static int start(struct admin *admin)
 {
+	change_given.lingers = 1;
 	return change_each(admin, start_one);
 }
 

@@ -175,6 +175,26 @@ int package_has_copy(const json_t *package, const char *node, const char *state)
 	return 0;
 }
 
+const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES])
+{
+	json_t *rest, *node;
+	size_t i, used;
+
+	json_array_foreach (json_object_get(package, "on"), i, node) {
+		if (!member_is(package, "state", "promoted") || member_count(package, "on") == 1 ||
+		    !package_has_copy(package, json_string_value(node), "promoted"))
+			continue;
+		used = (size_t)snprintf(text, ADMIN_NAMES_BYTES, "%.64s, unpromoted on ",
+					json_string_value(node));
+		rest = json_deep_copy(package);
+		json_array_remove(json_object_get(rest, "on"), i);
+		member_list(rest, "on", text + used, ADMIN_NAMES_BYTES - used);
+		json_decref(rest);
+		return text;
+	}
+	return member_list(package, "on", text, ADMIN_NAMES_BYTES);
+}
+
 void steps_tell(struct admin *admin, const json_t *answer)
 {
 	json_t *it;

@@ -41,6 +41,9 @@ json_t *package_config(struct admin *admin, const char *name);
 /* Of one of "packages": has it, on this node or with NULL on any, a copy in this state? */
 int package_has_copy(const json_t *package, const char *node, const char *state);
 
+/* Its nodes, as they read behind its state: "a, b", or "b, unpromoted on a". */
+const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES]);
+
 /* The `steps` of an answer, and its `stranded`. */
 void steps_tell(struct admin *admin, const json_t *answer);
 

@@ -47,8 +47,7 @@ static void package_look(struct survey *survey, const json_t *it)
 	size_t i;
 
 	survey_part(survey, "package", member_text(it, "name"), member_text(it, "state"), "%s%s",
-		    runs ? "on " : "",
-		    runs ? member_list(it, "on", on, sizeof on) : member_text(it, "why"));
+		    runs ? "on " : "", runs ? package_where(it, on) : member_text(it, "why"));
 	json_array_foreach (json_object_get(it, "nodes"), i, copy) {
 		copy_look(survey, it, copy);
 	}

@@ -99,6 +99,16 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package remove --yes bad
 }
 
+@test "the outcome names a failure on the way, and the copy that is promoted" {
+	# shellcheck disable=SC2016
+	printf '%s\n' '#!/bin/sh' '[ $1$SG_NODE != starta ] || exit 2' >script
+	chmod 755 script
+	says 0 'warning: picky has failed on a' package add picky --set "external_script=$PWD/script"
+	package add two --set package_type=promotable --agent ocf:heartbeat:Stateful
+	eventually says 0 'promoted +(a, unpromoted on b|b, unpromoted on a)' package list two
+	drop picky two
+}
+
 @test "after a failover, status tells how to allow the node again, and explain how long it took" {
 	mkfifo end
 	printf '%s\n' '#!/bin/sh' "echo \$SG_HALT_REASON >>$PWD/why" >script
