@@ -2,6 +2,8 @@
  *
  * cmviewcl.c - show the state of the cluster, its nodes and its packages.
  */
+#include <fnmatch.h>
+
 #include "cli/cluster/draft.h"
 #include "cli/cm/commands.h"
 #include "cli/cm/view_packages.h"
@@ -13,7 +15,7 @@ enum { FORMAT_TABLE, FORMAT_LINE, FORMAT_JSON };
 enum { LIMIT_ALL, LIMIT_CLUSTER, LIMIT_NODE, LIMIT_PACKAGE };
 
 static struct {
-	unsigned format, limit, names_count, packages_count;
+	unsigned format, limit, only_config, names_count, packages_count;
 	const char *names[CLUSTER_NODES_MAX], *packages[PACKAGES_MAX];
 } given;
 
@@ -23,6 +25,8 @@ static const struct option_row options[] = {
 	  .words = "table|line|json" },
 	{ "limit", 'l', "PART", "all, cluster, node or package", .choice = &given.limit,
 	  .words = "all|cluster|node|package" },
+	{ "select", 's', "KIND", "all, or config: lines without status",
+	  .choice = &given.only_config, .words = "all|config" },
 	{ "node", 'n', "NODE", "only these", .list = given.names, .count = &given.names_count,
 	  .most = CLUSTER_NODES_MAX },
 	{ "package", 'p', "PACKAGE", "only these", .list = given.packages,
@@ -98,21 +102,31 @@ static const char *channel_status(const json_t *own, unsigned channel)
 	return status;
 }
 
+static json_t *interface_json(const json_t *own, const struct cluster_address *address,
+			      unsigned channel)
+{
+	const char *name = address->interface;
+	json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(own, "interfaces"), i, it) {
+		if (!name && member_is(it, "address", address->ip ?: "") &&
+		    member_text(it, "name")[0])
+			name = member_text(it, "name");
+	}
+	return json_pack("{s:o, s:s, s:s*, s:b}", "name",
+			 name ? json_string(name) : json_sprintf("lan%u", channel + 1), "status",
+			 channel_status(own, channel), "ip_address", address->ip, "heartbeat", 1);
+}
+
 static json_t *interfaces_json(const struct survey *survey, unsigned n)
 {
 	const struct cluster_conf *conf = &survey->applied.conf;
 	const struct cluster_node *node = &conf->nodes[n];
 	json_t *all = json_array();
 
-	for (unsigned c = 0; c < conf->heartbeats_count; c++) {
-		const struct cluster_address *it = &node->heartbeats[c];
-
-		json_array_append_new(all, json_pack("{s:o, s:s, s:s*, s:b}", "name",
-						     it->interface ? json_string(it->interface)
-								   : json_sprintf("lan%u", c + 1),
-						     "status", channel_status(survey->own[n], c),
-						     "ip_address", it->ip, "heartbeat", 1));
-	}
+	for (unsigned c = 0; c < conf->heartbeats_count; c++)
+		json_array_append_new(all, interface_json(survey->own[n], &node->heartbeats[c], c));
 	if (node->serial)
 		json_array_append_new(
 			all, json_pack("{s:s, s:s, s:b}", "name", node->serial, "status",
@@ -168,8 +182,13 @@ static json_t *cluster_json(const struct survey *survey, nodes_t shown)
 
 	FOR_EACH_NODE (n, survey->admin->nodes) {
 		json_t *node = node_json(survey, n);
+		const int is_whole = is_all_up(node) && member_is_true(node, "replica");
 
-		is_well &= is_all_up(node) && member_is_true(node, "replica");
+		json_object_set_new(node, "summary",
+				    json_string(is_whole			  ? "ok"
+						: member_is(node, "status", "up") ? "degraded"
+										  : "critical"));
+		is_well &= is_whole;
 		is_starting |= member_is(node, "state", "reforming");
 		is_unknown |= member_is(node, "state", "unknown");
 		if (nodes_have(shown, n))
@@ -190,13 +209,21 @@ static json_t *cluster_json(const struct survey *survey, nodes_t shown)
 
 static void lines_show(struct output *out, const char *prefix, json_t *object)
 {
+	static const char of_status[] =
+		"@(status|state|summary|incarnation|coordinator|replica|owner|autorun|"
+		"switching|restart_count|satisfied)";
 	json_t *value, *item;
 	const char *key;
 	char inner[1024];
 	size_t i;
 
 	json_object_foreach (object, key, value) {
-		if (json_is_integer(value))
+		if (given.only_config && fnmatch(of_status, key, FNM_EXTMATCH) == 0)
+			continue;
+		if (strcmp(key, "ip_address") == 0 && json_is_string(value))
+			output_line(out, STYLE_PLAIN, "%s%s:%s|name=%s", prefix, key,
+				    json_string_value(value), json_string_value(value));
+		else if (json_is_integer(value))
 			output_line(out, STYLE_PLAIN, "%s%s=%lld", prefix, key,
 				    json_integer_value(value));
 		else if (!json_is_array(value))
@@ -301,6 +328,8 @@ static int packages_add(struct admin *admin, json_t *cluster)
 		is_well &= !member_is(it, "state", "failed") && !member_is(it, "state", "blocked");
 		for (unsigned n = 0; n < given.names_count; n++)
 			is_chosen |= view_is_on(it, given.names[n]);
+		if (given.format == FORMAT_LINE && !admin->cli->json)
+			view_nest_by_resource(it);
 		if (is_chosen && are_shown)
 			json_array_append(member_made(cluster, "package", json_array), it);
 	}
@@ -359,6 +388,8 @@ static int view(struct admin *admin)
 
 static int run(struct cli *cli)
 {
+	if (given.only_config && given.format != FORMAT_LINE)
+		return cli_usage(cli, "-s config needs -f line");
 	cli->json |= given.format == FORMAT_JSON;
 	return admin_run(cli, view);
 }

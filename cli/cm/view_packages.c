@@ -79,6 +79,20 @@ static int is_satisfied(const struct package_dependency *it, const json_t *other
 	return is_met != (it->condition == NEEDS_DOWN);
 }
 
+static void style_add(json_t *view, const struct package *package)
+{
+	json_object_set_new(view, "style", json_string("modular"));
+	for (unsigned i = 0; i < package->resources_count; i++) {
+		const struct resource *it = &package->resources[i];
+
+		if (it->kind == RESOURCE_SCRIPT && (it->script.is_legacy || it->script.is_customer))
+			json_object_update_new(view,
+					       json_pack("{s:s, s:s, s:s}", "style", "legacy",
+							 "run_script", it->name, "halt_script",
+							 it->script.halt ?: it->name));
+	}
+}
+
 static void details_add(const struct admin *admin, const json_t *survey, json_t *view)
 {
 	static struct package package;
@@ -98,6 +112,7 @@ static void details_add(const struct admin *admin, const json_t *survey, json_t 
 		cli_warn(admin->cli, "no details of package %s: %s", name, err.text);
 		return;
 	}
+	style_add(view, &package);
 	json_object_update_new(
 		view, json_pack("{s:s*, s:s, s:s, s:o}", "description", package.description,
 				"failover_policy",
@@ -176,6 +191,32 @@ json_t *view_packages(const struct admin *admin, const json_t *survey, int with_
 	}
 	json_decref(whole);
 	return all;
+}
+
+static void item_nest(json_t *package, const char *list, json_t *item, json_t *node)
+{
+	json_t *whole = (json_t *)member_named(package, list, member_text(item, "name"));
+
+	if (!whole) {
+		whole = json_pack("{s:s}", "name", member_text(item, "name"));
+		json_array_append_new(member_made(package, list, json_array), whole);
+	}
+	json_object_set(item, "name", json_object_get(node, "name"));
+	json_array_append(member_made(whole, "node", json_array), item);
+}
+
+void view_nest_by_resource(json_t *package)
+{
+	json_t *node, *list;
+	const char *key;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "node"), i, node) {
+		json_object_foreach (node, key, list) {
+			for (; json_array_size(list); json_array_remove(list, 0))
+				item_nest(package, key, json_array_get(list, 0), node);
+		}
+	}
 }
 
 int view_is_on(const json_t *package, const char *node)

@@ -19,4 +19,7 @@ int view_owned_show(struct output *out, const json_t *packages, const char *node
 /* Those with many copies, and those that run nowhere. */
 void view_others_show(struct output *out, const json_t *packages);
 
+/* For -f line, where Serviceguard says "service:S|node:N|status". The table cannot be shown afterwards. */
+void view_nest_by_resource(json_t *package);
+
 #endif
