@@ -518,6 +518,7 @@ static const struct row rows[] = {
 	{ "NETWORK_AUTO_FAILBACK", .why = why_bonding },
 	{ "VOLUME_GROUP", .why = "data disks are named by GUARDED_DISK" },
 	{ "MAX_CONFIGURED_PACKAGES", .why = "there is always room for 300" },
+	{ "LOAD_BALANCING", .why = "failover_policy and weights of packages spread them" },
 	{ "SITE_NAME", .why = why_sites },
 	{ "SITE", .why = why_sites },
 };

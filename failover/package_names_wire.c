@@ -187,7 +187,8 @@ const struct package_row package_rows[] = {
 	{ "service_start_timeout", FORM_DECIMAL, OF(SERVICE, start_ms), "service",
 	  "seconds to start", SECONDS("60", 1) },
 	{ "service_halt_timeout", FORM_DECIMAL, OF(SERVICE, halt_ms), "service",
-	  "seconds to stop, before it is killed", SECONDS("30", 0) },
+	  "seconds to stop, before it is killed", SECONDS("30", 0),
+	  .words = "none=0|unlimited=2000000000" },
 
 	{ "module_name", FORM_MODULE, .help = "all modules are built in" },
 	{ "module_version", IGNORED("all modules are built in") },
@@ -197,6 +198,7 @@ const struct package_row package_rows[] = {
 	{ "concurrent_mount_and_umount_operations", IGNORED(fixed_order) },
 	{ "enable_threaded_vgchange", IGNORED(fixed_order) },
 	{ "log_level", IGNORED("the log always has every step") },
+	{ "service_halt_on_maintenance", IGNORED("services go on; cmhaltserv halts one") },
 	{ "vgchange_cmd", IGNORED("activation is always exclusive") },
 	{ "cvm_activation_cmd", IGNORED(only_lvm) },
 	{ "vxvol_cmd", IGNORED(only_lvm) },

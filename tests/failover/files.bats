@@ -31,6 +31,12 @@ setup() {
 	[ "$(grep -c 'note: operation_sequence has no effect' <<<"$output")" -eq 1 ]
 }
 
+@test "a service may have the words of other releases of Serviceguard" {
+	echo 'package_name p' >p
+	printf 'service_name %s\nservice_cmd true\nservice_halt_timeout %s\nservice_halt_on_maintenance no\n' a none b unlimited >>p
+	cmcheckconf -k -P p
+}
+
 @test "a legacy package becomes a modular one, unless others can write its script" {
 	install -m 755 "$samples/control" control
 	printf '%s\n' 'PACKAGE_NAME old' "RUN_SCRIPT $PWD/control" >old
