@@ -105,18 +105,21 @@ static const char *channel_status(const json_t *own, unsigned channel)
 static json_t *interface_json(const json_t *own, const struct cluster_address *address,
 			      unsigned channel)
 {
-	const char *name = address->interface;
+	const char *name = address->interface, *status = channel_status(own, channel);
 	json_t *it;
 	size_t i;
 
 	json_array_foreach (json_object_get(own, "interfaces"), i, it) {
-		if (!name && member_is(it, "address", address->ip ?: "") &&
-		    member_text(it, "name")[0])
+		if (!member_is(it, "address", address->ip ?: ""))
+			continue;
+		if (!name && member_text(it, "name")[0])
 			name = member_text(it, "name");
+		if (strcmp(status, "unknown") == 0)
+			status = member_text(it, "state");
 	}
 	return json_pack("{s:o, s:s, s:s*, s:b}", "name",
 			 name ? json_string(name) : json_sprintf("lan%u", channel + 1), "status",
-			 channel_status(own, channel), "ip_address", address->ip, "heartbeat", 1);
+			 status, "ip_address", address->ip, "heartbeat", 1);
 }
 
 static json_t *interfaces_json(const struct survey *survey, unsigned n)
