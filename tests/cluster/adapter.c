@@ -253,7 +253,7 @@ int main(int argc, char **argv)
 	if (argc != 4)
 		errx(2, "usage: adapter NAME INITIATOR URL");
 	snprintf(device, sizeof device, ADAPTER_FOLDER "%s", argv[1]);
-	snprintf(file, sizeof file, "%s" ADAPTER_SUFFIX, device);
+	snprintf(file, sizeof file, ADAPTER_FILE, argv[1]);
 	snprintf(node, sizeof node, "%s.new", device);
 	session_open(argv[2], argv[3]);
 	mkdir(ADAPTER_FOLDER, 0755);

@@ -8,9 +8,10 @@
 #include <stdint.h>
 #include <sys/ioctl.h>
 
-/* The device FOLDER/NAME takes commands at the file FOLDER/NAME.lun. */
+/* The device FOLDER/NAME takes commands at the file FOLDER/.NAME. That must not begin with the device's path: the agent
+ * Filesystem unmounts whatever does. */
 #define ADAPTER_FOLDER "/run/shared/"
-#define ADAPTER_SUFFIX ".lun"
+#define ADAPTER_FILE ADAPTER_FOLDER ".%.64s"
 
 struct adapter_command {
 	uint8_t cdb[16], cdb_bytes, is_write, status;

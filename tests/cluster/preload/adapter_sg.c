@@ -24,7 +24,7 @@ static int command_pass(const char *device, struct sg_io_hdr *io)
 	memcpy(command.cdb, io->cmdp, command.cdb_bytes);
 	if (command.is_write)
 		memcpy(command.data, io->dxferp, command.bytes);
-	snprintf(path, sizeof path, "%s" ADAPTER_SUFFIX, device);
+	snprintf(path, sizeof path, ADAPTER_FILE, device + strlen(ADAPTER_FOLDER));
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return -1;
