@@ -161,7 +161,7 @@ def drbd(lab):
         lab.check(b.run(command, within=PATIENCE, check=False).status != 0, "b has old data, and is refused")
     link.pass_(a, b)
     wait_mirrored(pair)
-    eventually(a, "holdfast package move data --node b")
+    eventually(a, "holdfast package move data")
     check_rows(b)
     fault = lab.now()
     pair.lose(b)
