@@ -177,6 +177,15 @@ static int stay_check(struct change *change, int node)
 			copy->state = plan->targets[p] >> (n - 1) & 1 ? copy->state ?: COPY_RUNNING
 								      : COPY_HALTED;
 		}
+	for (size_t i = 0; i < plan->steps_count; i++) {
+		const struct plan_step *step = &plan->steps[i];
+		struct copy *copy = &change->world.states[step->package].copies[step->node];
+
+		if (step->action == PLAN_PROMOTE)
+			copy->state = COPY_PROMOTED;
+		else if (step->action == PLAN_DEMOTE && copy->state)
+			copy->state = COPY_RUNNING;
+	}
 	plan = look_plan(&change->world);
 	if (!(plan->targets[change->p] & node)) {
 		rc = refused(change, plan, "would move back at once",

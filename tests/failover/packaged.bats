@@ -39,6 +39,17 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	started 'db a,web a,db b,web b'
 }
 
+@test "moved by hand, a package takes the promotion along that it follows" {
+	printf '%s\n' 'package_name m' 'package_type promotable' 'agent_name m' 'agent_type ocf:heartbeat:Stateful' \
+		'agent_monitor_timeout 100' >m.conf
+	added=(m)
+	on a holdfast package add m.conf
+	package data 'dependency_name m' 'dependency_condition m = promoted'
+	eventually package_is a data '.settled and .state == "running"'
+	on a holdfast package move data
+	started 'data a,data b' || started 'data b,data a'
+}
+
 @test "drill: a node is halted, and its packages move in order and stay there" {
 	package db
 	package web "${needs_db[@]}"
