@@ -380,6 +380,7 @@ static void leased(struct node *node, const struct view_action *lease)
 	const struct incarnation *it = node->daemon;
 	int64_t member_ms = node->member_ms;
 	int64_t lease_ms = 2 * member_ms + sim_earlier(member_ms / 2, 2000);
+	unsigned allowed = TAKEOVER_PROCESSES | (it->is_ejected ? 0 : TAKEOVER_DATA);
 
 	if (!it->first_epoch)
 		VIOLATED("two sides: n%u has a lease, and is in no view", node->number);
@@ -388,7 +389,10 @@ static void leased(struct node *node, const struct view_action *lease)
 	if (lease->until.ns - lease_ms * MS > sim_clock(&node->machine, it->dropped_at).ns)
 		VIOLATED("two sides: n%u renews its lease after view %llu has dropped it",
 			 node->number, (ull)it->dropped_epoch);
-	if (it->taken_over & ~(it->is_ejected ? TAKEOVER_DATA : 0))
+	/* A lease lasts longer than its addresses. One that comes late allows none. */
+	if (lease->addresses_until.ns > node_clock(node).ns)
+		allowed |= TAKEOVER_ADDRESSES;
+	if (it->taken_over & allowed)
 		VIOLATED("two sides: n%u starts what was taken over", node->number);
 }
 
