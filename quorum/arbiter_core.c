@@ -97,7 +97,9 @@ static int blocks_read(const struct arbiter_core *core, struct arbiter *arbiter,
 			reduced[n] = (struct store_block){ 0 };
 		}
 	arbiter->is_damaged = nodes_have(damaged, core->self);
-	store_answer_fill(&news->answer, reduced, core->self);
+	/* On one that is only wanted, "our" block may be another cluster's. It proves no rollback. */
+	if (arbiter->was_in_view)
+		store_answer_fill(&news->answer, reduced, core->self);
 	return !damaged;
 }
 

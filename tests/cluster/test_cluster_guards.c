@@ -171,6 +171,25 @@ static void arbiter_teaches_no_other_history(void **state)
 	assert_false(learns_forced(pair.epoch - 1));
 }
 
+static void wanted_arbiter_teaches_no_view(void **state)
+{
+	const struct view_settings wanted = { .arbiters = { 31 } };
+	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
+	struct view foreign = pair;
+	struct arbiter_core core;
+	struct arbiter_news news;
+	struct arbiter_out out;
+
+	(void)state;
+	foreign.epoch++;
+	store_block_expand(&(struct store_block){ 0 }, &foreign, &blocks[1]);
+	arbiter_core_init(&core, 1, 2000);
+	arbiter_core_step(&core, &(struct arbiter_facts){ .view = &pair, .wanted = &wanted }, &out);
+	arbiter_core_done(&core, start, &pair, 31, 0, blocks, &news);
+	assert_int_equal(news.view.epoch, 0);
+	assert_int_equal(arbiter_core_working(&core, &wanted), 0);
+}
+
 /* Does an heir of n1 renew in the view that names incarnation 11? */
 static int heir_renews(struct view_core *core, uint32_t stopped)
 {
@@ -344,6 +363,7 @@ int main(void)
 		cmocka_unit_test(peer_with_a_later_view_renews_no_lease),
 		cmocka_unit_test(unsaved_decision_keeps_its_proposers),
 		cmocka_unit_test(arbiter_teaches_no_other_history),
+		cmocka_unit_test(wanted_arbiter_teaches_no_view),
 		cmocka_unit_test(evicted_node_has_no_quorum),
 		cmocka_unit_test(forced_view_counts_from_no_sign_of_life),
 		cmocka_unit_test(bounds_tell_the_longest_timeout),

@@ -324,6 +324,19 @@ FAULT(arbiters_change)
 	world_arbiters_change(world, n[0]);
 }
 
+/* A former cluster with the same nodes stopped using it at the same epoch, after it had proposed a view. */
+FAULT(arbiter_reused)
+{
+	const struct view *view = oracle_newest(world);
+	const unsigned slot = view->coordinator - 1u;
+	struct store_block left = { 2, NODES_MAX + slot, NODES_MAX + slot, *view };
+
+	(void)n;
+	left.value.epoch++;
+	world_arbiters_change(world, 1);
+	store_block_expand(&left, view, &world->arbiters[world->last_arbiter].blocks[slot]);
+}
+
 FAULT(votes_change)
 {
 	struct view_request request = { VIEW_CONFIGURE, 0, oracle_newest(world)->settings };
@@ -410,6 +423,7 @@ const struct fault cluster_faults[] = {
 	{ "n%u is backed up", "n", WEATHER_SCRIPTED, backed_up },
 	{ "the daemon of n%u restarts on its backup in %u ms", "", WEATHER_SCRIPTED, restored_under_heir },
 	{ "the daemon of n%u restarts with a timeout of %u ms", "", WEATHER_SCRIPTED, retimed },
+	{ "the operator changes to an arbiter of a former cluster", "", WEATHER_SCRIPTED, arbiter_reused },
 	{ "a client sets k%u to %u bytes", "", WEATHER_SCRIPTED, append },
 	{ "the operator says create on n%u, and that n%u is off", "", WEATHER_SCRIPTED, create_without },
 	{ "the operator overrides on n%u, and says that n%u is off", "", WEATHER_SCRIPTED, override },
