@@ -9,12 +9,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/nsfs.h>
 #include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
@@ -210,6 +212,16 @@ static void space_look(pid_t pid, void *context)
 		snprintf(mounts->spaces[mounts->spaces_count++], TEXT_BYTES, "%s", space);
 }
 
+/* A process in a chroot sees only a part of its namespace. */
+static void whole_space_look(pid_t pid, void *context)
+{
+	char path[64], root[2];
+
+	snprintf(path, sizeof path, "/proc/%d/root", (int)pid);
+	if (readlink(path, root, sizeof root) == 1)
+		space_look(pid, context);
+}
+
 static void mounts_free(struct mounts *mounts)
 {
 	for (size_t i = 0; i < mounts->count; i++)
@@ -337,7 +349,7 @@ static int unmount_here(const struct mount *mount, int self)
 	fd = mount_open(mount, self);
 	if (fd < 0)
 		return ESTALE;
-	/* The descriptor would keep it busy. Nobody can rename a mount point of his namespace. */
+	/* The descriptor would keep it busy. */
 	close(fd);
 	return umount2(strrchr(mount->point, '/') + 1, UMOUNT_NOFOLLOW) ? errno : 0;
 }
@@ -436,9 +448,11 @@ static int has_mapped(const struct mounts *mounts, pid_t pid)
 			 strtoul(rest + 1, NULL, 10));
 		snprintf(path, sizeof path, "/proc/%d/maps", (int)pid);
 		file = fopen(path, "re");
-		while (file && getline(&line, &room, file) > 0)
+		while (file && getline(&line, &room, file) > 0) {
+			line[strcspn(line, "/[")] = '\0';
 			if (strstr(line, device))
 				_exit(1);
+		}
 		_exit(0);
 	}
 	return child > 0 && child_wait(child, MAPS_MS) == 1;
@@ -471,7 +485,29 @@ static void user_end(pid_t pid, void *context)
 	kill(pid, ending->signal);
 }
 
-/* A mount in a user's own namespace can be locked. It goes only when the processes of that namespace end. */
+/* Does its namespace belong to a user namespace below ours? Only there are mounts locked. EINVAL alone does not
+ * prove it: the owner of the folder above can swap the mount point for a plain folder. */
+static int may_be_locked(const struct mount *mount)
+{
+	struct stat theirs, ours;
+	char path[64];
+	int space, owner, differs;
+
+	snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)mount->pid);
+	space = open(path, O_RDONLY | O_CLOEXEC);
+	if (space < 0)
+		return 0;
+	owner = ioctl(space, NS_GET_USERNS);
+	close(space);
+	if (owner < 0)
+		return 0;
+	differs = fstat(owner, &theirs) == 0 && stat("/proc/self/ns/user", &ours) == 0 &&
+		  theirs.st_ino != ours.st_ino;
+	close(owner);
+	return differs;
+}
+
+/* A locked mount goes only when the processes of its namespace end. */
 static void space_end(pid_t pid, void *context)
 {
 	const struct mount *mount = context;
@@ -489,14 +525,11 @@ void mounts_end(const char *number, const char *point, int signal, int deep)
 	static struct mounts mounts;
 	/* A memory map tells its file system, and not its mount. */
 	struct ending ending = { &mounts, signal, deep && !point };
-	char own[TEXT_BYTES] = "";
 	int is_busy = 0;
 	mono_t until;
 
 	mounts = (struct mounts){ .number = number, .point = point };
-	/* The machine's own namespace is never emptied of processes. Process 1 may refuse to tell it. */
-	if (space_of(1, own))
-		space_of(getpid(), own);
+	processes_each(whole_space_look, &mounts);
 	processes_each(space_look, &mounts);
 	until = mono_add_ms(clock_now(), ROUND_MS);
 	/* The last is on top of the others. */
@@ -506,7 +539,7 @@ void mounts_end(const char *number, const char *point, int signal, int deep)
 
 		if (error == 0)
 			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
-		else if (error == EINVAL && signal == SIGKILL && strcmp(mount->space, own) != 0 &&
+		else if (error == EINVAL && signal == SIGKILL && may_be_locked(mount) &&
 			 is_still_there(&mounts, mount))
 			processes_each(space_end, mount);
 		is_busy |= error != 0;

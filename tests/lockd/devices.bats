@@ -318,3 +318,73 @@ with_sysfs() { unshare --mount sh -c 'mount --bind sys /sys/dev && exec "$@"' sh
 	ln -s "$spare" alias
 	run_on c --device "$dir/alias" x -- true
 }
+
+# apart: run the script on stdin with processes and mounts of its own; $1 is the device
+apart() {
+	{ declare -f until_true is_over && cat; } >script
+	unshare --pid --fork --kill-child --mount-proc bash -e script "$device" 3>&-
+}
+
+@test "a user swaps the mount point for a plain folder: the services of the machine are not killed" {
+	strace -V
+	mkdir -p home/data home/plain
+	chown -R 65534 home
+	# His namespace lacks the mount, so there he may rename its point.
+	cat >swap.py <<-'PY'
+		import ctypes, os
+		print(flush=True)
+		left = 20
+		while True:
+		    if os.read(4, 1) in b"()" and left:
+		        left -= 1
+		        assert ctypes.CDLL(None).renameat2(-100, b"data", -100, b"plain", 2) == 0
+	PY
+	mkfifo calls
+	apart <<-'SH'
+		(cd home && exec setpriv --reuid 65534 --regid 65534 --clear-groups unshare --map-root-user --mount \
+			/usr/bin/python3 -) <swap.py >swapper 4<>calls &
+		until_true test -s swapper
+		mount "$1" home/data
+		unshare --mount sh -c 'touch serves; exec sleep 1000' &
+		service=$!
+		until_true test -e serves
+		umount home/data
+		# strace tells him of each unmount, and lets him win the race.
+		strace -f -qq -o calls -e trace=umount2 -e signal=none -e inject=umount2:delay_enter=50ms \
+			lockd --free --lease=100 "$1" &
+		until_true is_over $!
+		! is_over "$service"
+	SH
+}
+
+@test "a process that maps a file with the device's number in its name is not killed" {
+	apart <<-'SH'
+		mount "$1" point
+		name="at $(stat -c '0x%t 0x%T' "$1" | xargs printf '%02x:%02x') sharp"
+		echo 'import ctypes, os, sys, time
+		fd = os.open(sys.argv[1], os.O_RDONLY | os.O_CREAT)
+		ctypes.CDLL(None).mmap(None, 4096, 1, 1, fd, None)
+		os.close(fd)
+		print(flush=True)
+		time.sleep(1000)' >map.py
+		python3 map.py "$name" >other &
+		other=$!
+		python3 map.py point/file >user &
+		until_true test -s other -a -s user
+		until_true lockd --free --lease=100 "$1"
+		! is_over "$other"
+	SH
+}
+
+@test "the first process of a namespace is in a chroot: the mount is found through the next" {
+	mkdir -p jail/tmp
+	apart <<-'SH'
+		mount "$1" point
+		mount -t tmpfs none jail/tmp
+		unshare --mount python3 -c 'import os, time
+		if os.fork(): os.chroot("jail"); print(flush=True)
+		time.sleep(1000)' >jailed &
+		until_true test -s jailed
+		lockd --free --lease=100 "$1"
+	SH
+}
