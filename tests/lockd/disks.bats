@@ -260,7 +260,8 @@ target() {
 	if [[ $HOLDFAST_BIN != */build-san/bin ]]; then
 		grep -E '^Uid:[[:space:]]65533[[:space:]]65533[[:space:]]65533' "/proc/$session/status"
 		grep -E '^CapEff:[[:space:]]0+$' "/proc/$session/status"
-		grep -E '^Seccomp:[[:space:]]2$' "/proc/$session/status"
+		# One filter is the unit's. It must have more.
+		[ "$(grep ^Seccomp_filters: "/proc/$session/status")" != "$(grep ^Seccomp_filters: "/proc/${pid[a]}/status")" ]
 	fi
 	kill -KILL "$session"
 	until_true logged a 'logged in again'

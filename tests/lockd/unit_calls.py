@@ -32,7 +32,7 @@ def main():
     library.seccomp_init.restype = ctypes.c_void_p
     context = ctypes.c_void_p(library.seccomp_init(REFUSE))
     for group in groups + ["@default"]:
-        for call in set(calls_of(group)):
+        for call in set(calls_of(group)) if group.startswith("@") else [group]:
             number = library.seccomp_syscall_resolve_name(call.encode())
             # One that this machine does not have is no loss.
             if number >= 0 and library.seccomp_rule_add(context, ALLOW, number, 0) not in (0, -17):
