@@ -277,15 +277,17 @@ int confine_late_writes(void)
 
 /* ---- root ---- */
 
-/* With the last user that is root go all capabilities. */
 static int root_drop(void)
 {
-	if (geteuid() != 0)
-		return 0;
-	if (setgroups(0, NULL) || setresgid(CONFINE_ID, CONFINE_ID, CONFINE_ID) ||
-	    setresuid(CONFINE_ID, CONFINE_ID, CONFINE_ID))
+	struct __user_cap_header_struct head = { .version = _LINUX_CAPABILITY_VERSION_3 };
+	struct __user_cap_data_struct none[2] = { 0 };
+
+	if (geteuid() == 0 &&
+	    (setgroups(0, NULL) || setresgid(CONFINE_ID, CONFINE_ID, CONFINE_ID) ||
+	     setresuid(CONFINE_ID, CONFINE_ID, CONFINE_ID)))
 		return errno;
-	return 0;
+	/* A unit may give capabilities to any user, or let them outlast root. */
+	return syscall(__NR_capset, &head, none) ? errno : 0;
 }
 
 int confine_network(void)

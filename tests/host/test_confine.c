@@ -13,10 +13,13 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/capability.h>
+#include <linux/securebits.h>
 #include <linux/sockios.h>
 #include <signal.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/resource.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -40,20 +43,27 @@ static const struct {
 	{ SYS_setpriority, 0, 0 },	 { SYS_sched_setscheduler, 0, 0 },
 	{ SYS_sched_setattr, 0, 0 },	 { SYS_sched_setparam, 0, 0 },
 	{ SYS_sched_setaffinity, 0, 0 }, { SYS_ioprio_set, 0, 0 },
-	{ SYS_setpgid, 0, 0 },
+	{ SYS_setpgid, 0, 0 },		 { SYS_execve, 0, 0 },
+	{ SYS_execveat, 0, 0 },
 };
 
 /* In a confined process: 0, or the number of what was not as it should be. */
 static int look(pid_t other)
 {
 	struct rlimit limit;
+	struct __user_cap_header_struct head = { .version = _LINUX_CAPABILITY_VERSION_3 };
+	struct __user_cap_data_struct left[2] = { 0 };
 	char path[64];
 
+	/* The change of user takes no capability now, as under AmbientCapabilities= of a unit. */
+	prctl(PR_SET_SECUREBITS, SECBIT_NO_SETUID_FIXUP, 0, 0, 0);
 	if (confine_network())
 		return 1;
 	/* The sanitizers' own work would be refused: there, nothing is. */
 	if (syscall(SYS_keyctl, 0, 0, 0) == 0 || errno != EPERM)
 		return NOT_CONFINED;
+	if (syscall(SYS_capget, &head, left) || left[0].permitted || left[1].permitted)
+		return 8;
 	if (kill(other, 0) == 0 || errno != EPERM)
 		return 2;
 	if (syscall(SYS_tgkill, other, other, 0) == 0 || errno != EPERM)
