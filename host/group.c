@@ -269,6 +269,15 @@ int group_enter(const char *name, pid_t pid)
 	return file_write(hierarchy, name, "all/cgroup.procs", text);
 }
 
+void group_leave(const char *name)
+{
+	char path[PATH_BYTES];
+
+	if (note_get(name, NOTE_PATH, path, sizeof path) == 0)
+		file_write(unified, path, "../cgroup.procs", "0");
+	file_write(hierarchy, name, "../cgroup.procs", "0");
+}
+
 int group_hold(const char *name)
 {
 	int fd = openat(hierarchy, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

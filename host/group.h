@@ -50,6 +50,9 @@ int group_name_ok(const char *name);
 /* Put a process into it. 0, or -errno. */
 int group_enter(const char *name, pid_t pid);
 
+/* Move this process back to where the group was made. Only before it has run any command. */
+void group_leave(const char *name);
+
 /* Send a signal to all that is in it. What is born meanwhile may be missed. */
 void group_signal(const char *name, int signal);
 

@@ -70,8 +70,14 @@ static void __attribute__((noreturn)) child_run(const struct lock_command *comma
 	/* What was typed for the command must not meet this program's own handling of signals. */
 	signals_default();
 	setpgid(0, 0);
-	if (read(gate, &begin, sizeof begin) != sizeof begin)
+	if (read(gate, &begin, sizeof begin) != sizeof begin) {
+		/* If `lock run` was killed while it waited, nobody else removes the group. */
+		if (command->group[0]) {
+			group_leave(command->group);
+			group_remove(command->group);
+		}
 		_exit(LOCK_EXIT_FAILED);
+	}
 	devices_refresh(command->cli);
 	if (command->group[0] && confine_late_writes())
 		cli_warn(command->cli, "io_uring stays open to the command: a write of it may land "

@@ -467,3 +467,15 @@ not_taken() {
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock run -127 holdfast lock run x -- $'/no/\xe2\x80\xaex'
 	[[ $output == *"/no/?x: cannot be run"* ]]
 }
+
+@test "lock run is killed while it waits: its control group goes" {
+	both
+	hold
+	HOLDFAST_LOCKD_SOCKET=$dir/b.sock holdfast lock run "$mine" -- true 2>waiter.err 3>&- &
+	waiter=$!
+	others+=("$waiter")
+	until_true grep -q waiting waiter.err
+	group=$(group_of "$(pgrep -P "$waiter")")
+	kill -KILL "$waiter"
+	until_true in_hierarchy test ! -e "/mnt/$group"
+}
