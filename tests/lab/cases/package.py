@@ -120,7 +120,8 @@ def detached(lab):
         b.run(f"systemctl restart {daemon}", within=PATIENCE)
         pair.check_undisturbed(f"a restart of {daemon}")
     b.run(f"holdfast package detach && systemctl stop {' '.join(DAEMONS)}", within=PATIENCE)
-    b.run(f"! pidof holdfast-keeper {' '.join(DAEMONS)} && ip address | grep -A1 10.1.0.100 | grep 'valid_lft forever'")
+    # Not watchdogd: the kernel has a thread of that name.
+    b.run("! pidof holdfast-keeper packaged clusterd lockd && ip address | grep -A1 10.1.0.100 | grep 'valid_lft forever'")
     pair.wait_stored("b")
     b.run("systemctl start clusterd && holdfast package attach", within=PATIENCE)
     b.run("holdfast lock show db | grep held", within=PATIENCE)
