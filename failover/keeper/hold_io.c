@@ -44,6 +44,7 @@ static struct {
 	enum hold_state state;
 	enum wish wish;
 	enum mark mark;
+	int is_ending;
 	struct err why;
 	int events, timer; /* an epoll descriptor, and a timerfd in it */
 	struct rpc_client *link;
@@ -222,9 +223,12 @@ static void progress_take(const json_t *line)
 	else if (!member_is(line, "progress", "lease"))
 		err_set(&hold.why, RC_BUSY, "see holdfast status", "lock %s: %s", name,
 			text[0] ? text : "the lock disks do not answer");
-	/* When the lease ends, packaged orders the halt. That is no failure of the package. */
-	if (member_is(line, "progress", "end") && !member_is(line, "why", "view") &&
-	    hold.wish == WISH_HOLD)
+	if (!member_is(line, "progress", "end") || hold.wish != WISH_HOLD)
+		return;
+	hold.is_ending = member_is(line, "why", "view");
+	if (hold.is_ending)
+		keeper_say("%s", hold.why.text);
+	else
 		end_as(HOLD_LOST);
 }
 
@@ -452,6 +456,11 @@ enum hold_state hold_look(struct err *why)
 	link_read();
 	*why = hold.why;
 	return hold.state;
+}
+
+int hold_is_ending(void)
+{
+	return hold.is_ending;
 }
 
 void hold_release(const struct keeper *keeper)

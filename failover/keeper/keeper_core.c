@@ -347,6 +347,10 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
 	case KEEP_LOCK:
 		core->lock = event->lock;
 		keep_word(core->lock_why, "%s", event->text);
+		/* That is no failure of the package. packaged may have seen only the renewal, and order nothing. */
+		if (event->is_ending &&
+		    (core->run.phase == COPY_STARTING || core->run.phase == COPY_RUNNING))
+			keep_halt_begin(core);
 		if (event->lock == LOCK_LOST)
 			lock_lost(core, event->text);
 		break;

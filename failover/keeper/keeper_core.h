@@ -104,6 +104,7 @@ struct keep_event {
 	unsigned item;
 	enum keep_outcome outcome;
 	enum keep_lock lock;
+	int is_ending; /* the lock, with the lease */
 	const char *text;
 	struct keep_order order;
 	unsigned wish;

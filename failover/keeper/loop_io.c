@@ -106,11 +106,11 @@ static struct keep_event lock_event(void)
 						[HOLD_LOST] = LOCK_LOST,
 						[HOLD_RELEASING] = LOCK_PENDING };
 	static struct err why;
+	const enum keep_lock lock = locks[hold_look(&why)];
 
-	why.text[0] = '\0';
-	return (struct keep_event){ .kind = KEEP_LOCK,
-				    .lock = locks[hold_look(&why)],
-				    .text = why.text };
+	return (struct keep_event){
+		.kind = KEEP_LOCK, .lock = lock, .is_ending = hold_is_ending(), .text = why.text
+	};
 }
 
 /* Returns the event that follows. */

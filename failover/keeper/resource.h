@@ -61,6 +61,9 @@ int hold_descriptor(void);
 /* `why` says what it waits for, or how it was lost. */
 enum hold_state hold_look(struct err *why);
 
+/* Has lockd seen the lease end? Then it ends the package, even if a renewal follows. */
+int hold_is_ending(void);
+
 /* Each leads to HOLD_NONE, after which another node may take the guarded disks. The first frees the devices. The second
  * is for when that fails: it takes the disks from whatever is left (S11); RC_UNSUPPORTED: they are not all guarded. */
 void hold_release(const struct keeper *keeper);

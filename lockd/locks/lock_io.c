@@ -254,6 +254,9 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 			lockd_say(locks->lockd, DAEMON_WARN,
 				  "lock %s: its command is being killed (%s)", ask->name,
 				  why_text(locks, action->why));
+		/* A lockd that stood still has not asked first. The keeper must not blame the package. */
+		if (action->why == LOCK_WHY_VIEW && lock_run_package(ask->run))
+			lock_say_end(ask, action);
 		lock_run_end(ask->run);
 		break;
 	case LOCK_ACTION_GUARD:
