@@ -27,6 +27,7 @@ static struct {
 	int is_attached; /* on this connection, unless the answer says otherwise */
 	int may_be_attached;
 	int is_evicted;
+	int is_ending; /* it is over, and packages are still stopping */
 	mono_t until, stop_by, again_at;
 	mono_t doubted_at; /* since then it seems to be over */
 } lease;
@@ -561,6 +562,7 @@ void machine_settle(void)
 			local_end(local);
 		local_revive(local);
 	}
+	lease.is_ending = is_over && resting;
 	detaching_settle(resting);
 	if (!packaged.clusterd.client)
 		return;
@@ -584,6 +586,11 @@ int machine_begin(struct err *err)
 	if (file_read(detaching.path, text, sizeof text) > 0)
 		detaching.since = strtoll(text, NULL, 10);
 	return keepers_watch(&packaged.loop, keeper_changed, err);
+}
+
+int machine_is_ending(void)
+{
+	return lease.is_ending;
 }
 
 int machine_gives_up(void)

@@ -114,6 +114,7 @@ int machine_order(struct local *local, const struct keeper_order *order, struct 
 int machine_is_detaching(void);
 json_t *machine_names(void); /* of the packages that are not halted here */
 int machine_gives_up(void);
+int machine_is_ending(void); /* its packages, for the lease is over */
 
 void machine_detach_run(struct rpc_call *call);
 void machine_attach_run(struct rpc_call *call);

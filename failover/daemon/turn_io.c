@@ -260,13 +260,14 @@ static void request_take(void)
 	write_begin(1);
 }
 
-/* A node that has a membership and no quorum may be restarting its clusterd, or changing its view. */
+/* A node that has a membership and no quorum may be restarting its clusterd, or changing its view.
+ * But an agent that sets a value in its stop must not wait until the watchdog resets the machine. */
 static void requests_expire(void)
 {
 	const int is_out = packaged.is_current && !packaged.since;
 	struct err err;
 
-	while (requests && (is_out || is_due(requests->deadline))) {
+	while (requests && (is_out || machine_is_ending() || is_due(requests->deadline))) {
 		if (requests->answer)
 			err_set(&err, RC_TIMEOUT,
 				"see holdfast status, and look whether it has happened",
