@@ -187,3 +187,15 @@ int packages_check(const struct package *const *packages, size_t count,
 	}
 	return circles_check(&all, err);
 }
+
+int package_has_lock(const struct package *package, const struct cluster_conf *conf)
+{
+	for (unsigned g = 0; g < conf->guards_count; g++)
+		if (strcmp(conf->guards[g].lock, package->name) == 0)
+			return 1;
+	for (unsigned r = 0; r < package->resources_count; r++)
+		if (package->resources[r].kind == RESOURCE_VOLUMES ||
+		    package->resources[r].kind == RESOURCE_FILE_SYSTEM)
+			return conf->disks_count && package->type == PACKAGE_FAILOVER;
+	return 0;
+}

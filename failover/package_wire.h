@@ -161,6 +161,9 @@ size_t package_write(const struct package *package, int secrets, char text[PACKA
 int packages_check(const struct package *const *packages, size_t count,
 		   const struct cluster_conf *conf, struct err *err);
 
+/* Does it run under the lock of its name? */
+int package_has_lock(const struct package *package, const struct cluster_conf *conf);
+
 /* Would a keeper do the same for both? */
 int package_runs_same(const struct package *a, const struct package *b);
 

@@ -83,6 +83,8 @@ static enum why start_bar(const struct plan_world *world, const struct item *ite
 		return WHY_NOT_LISTED;
 	if (copy->is_disabled)
 		return WHY_DISABLED;
+	if (copy->lacks == FAILURE_DISK)
+		return WHY_NO_DISK;
 	return copy->lacks ? WHY_NO_NETWORK : WHY_NONE;
 }
 
@@ -122,7 +124,7 @@ static void copies_read(const struct planner *p, struct item *item)
 			item->stays |= item->alive & bit;
 		if (!item->bars[n].kind)
 			item->starts |= bit;
-		if (copy->lacks == FAILURE_NETWORK)
+		if (copy->lacks == FAILURE_NETWORK || copy->lacks == FAILURE_DISK)
 			item->offline |= bit;
 		if (copy->is_asked)
 			item->asked |= item->starts & ~item->alive & bit;

@@ -33,6 +33,7 @@ enum why {
 	WHY_DISABLED,
 	WHY_THRESHOLD,
 	WHY_NO_NETWORK,
+	WHY_NO_DISK,
 	WHY_NO_VALUE,
 	WHY_NEEDS_UNKNOWN,
 	WHY_NEEDS,
@@ -112,7 +113,7 @@ struct item {
 	uint16_t alive;		  /* they start or run */
 	uint16_t stuck;		  /* no step can touch them */
 	uint16_t stays, starts;	  /* where it may, if it is enabled or asked */
-	uint16_t offline;	  /* where it lacks its network */
+	uint16_t offline;	  /* where it lacks its network or a disk */
 	uint16_t asked;
 	uint16_t refused; /* asked in vain */
 	int is_stranded;  /* it found no node in an earlier round, so it has no say */

@@ -106,7 +106,7 @@ const char *failure_word(enum failure failure)
 {
 	static const char *const words[FAILURES] = {
 		"none", "service",	"start",   "start here", "start timeout",
-		"halt", "halt timeout", "network", "resource",
+		"halt", "halt timeout", "network", "resource",	 "disk",
 	};
 
 	return words[failure];

@@ -39,6 +39,7 @@ enum failure {
 	FAILURE_HALT_TIMEOUT,
 	FAILURE_NETWORK,
 	FAILURE_VALUE,
+	FAILURE_DISK, /* the lock disk or a guarded one is out of reach, before the start */
 	FAILURES,
 };
 
@@ -51,7 +52,7 @@ struct copy {
 	uint8_t state;	     /* enum copy_state */
 	uint8_t failure;     /* the last one here */
 	uint8_t failures;    /* at the package's threshold the node is barred */
-	uint8_t lacks;	     /* FAILURE_NETWORK or FAILURE_VALUE: it cannot run here at present */
+	uint8_t lacks;	     /* FAILURE_NETWORK, _VALUE or _DISK: it cannot run here at present */
 	uint8_t is_disabled; /* by the admin: it does not start here, and stays if it runs */
 	uint8_t is_halted;   /* by the admin: this one of many copies stops */
 	uint8_t is_asked;    /* by the admin: it is to start here, or to move here, once */

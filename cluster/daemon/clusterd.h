@@ -246,6 +246,9 @@ void clusterd_call_end(struct rpc_call **slot, json_t *fields, const struct err 
 int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
 		 void *context, struct err *err);
 
+/* Its keys are the locks whose disks lockd has not reached for a while; "*": all. Borrowed; may be NULL. */
+json_t *clusterd_unreached(void);
+
 /* Was a package ever configured? */
 int clusterd_has_packages(const struct clusterd *daemon);
 

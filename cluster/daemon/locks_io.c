@@ -16,6 +16,8 @@
 
 #define DEPENDANT "lockd"
 
+enum { UNREACHED_MS = 5000 }; /* a shorter absence of disks changes no plan */
+
 static struct {
 	struct rpc_link link;
 	int is_asking;
@@ -23,6 +25,11 @@ static struct {
 	int is_refused;	       /* the alarm is raised */
 	json_t *told, *answer; /* the last ones on this connection; NULL: none */
 } locks;
+
+static struct {
+	json_t *seen, *lasting;
+	mono_t since;
+} unreached;
 
 /* ---- what lockd is told ---- */
 
@@ -188,13 +195,30 @@ static void link_ended(void *context, const struct err *err)
 	locks.told = locks.answer = NULL;
 }
 
+static void unreached_look(struct clusterd *daemon, mono_t now)
+{
+	json_t *names = locks.answer ? json_incref(json_object_get(locks.answer, "unreached"))
+				     : json_pack("{s:b}", "*", 1);
+
+	if (!daemon->lease.is_held || !json_equal(names, unreached.seen))
+		unreached.since = now;
+	json_decref(unreached.seen);
+	unreached.seen = names;
+	if (json_equal(names, unreached.lasting) ||
+	    (json_object_size(names) && mono_diff_ms(unreached.since, now) < UNREACHED_MS))
+		return;
+	json_decref(unreached.lasting);
+	unreached.lasting = json_incref(names);
+	daemon->has_changed = 1;
+}
+
 static void tick(struct clusterd *daemon, mono_t now)
 {
 	struct err err;
 
-	(void)now;
 	if (!daemon->conf->disks_count && !lease_is_attached(daemon, DEPENDANT))
 		return;
+	unreached_look(daemon, now);
 	if (!locks.link.client)
 		rpc_link_ask(&locks.link, "subscribe", json_pack("{s:[s]}", "events", "view"), NULL,
 			     NULL, &err);
@@ -204,6 +228,11 @@ static void tick(struct clusterd *daemon, mono_t now)
 }
 
 /* ---- for others ---- */
+
+json_t *clusterd_unreached(void)
+{
+	return unreached.lasting;
+}
 
 /* `holdfast lock run` asks while there is no lockd. */
 static void lease_run(struct clusterd *daemon, struct rpc_call *call)

@@ -151,6 +151,16 @@ int machine_order(struct local *local, const struct keeper_order *order, struct 
 	return 0;
 }
 
+/* S8: what has started runs on without the lock disk. */
+static int lacks_disk(const struct package *package, const struct local *local)
+{
+	return (!local->has_keeper || local->report.state == COPY_HALTED ||
+		local->report.state == COPY_STARTING || local->order.wanted == COPY_HALTED) &&
+	       (json_object_get(packaged.unreached, "*") ||
+		json_object_get(packaged.unreached, package->name)) &&
+	       package_has_lock(package, packaged.world.conf);
+}
+
 void machine_fact(unsigned p, struct turn_fact *fact)
 {
 	const struct package *package = packaged.world.packages[p];
@@ -166,6 +176,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		.is_forgiven = has_failed && package->failure_window_ms &&
 			       turn_is_due(
 				       mono_add_ms(local->failed_at, package->failure_window_ms)),
+		.lacks = lacks_disk(package, local) ? FAILURE_DISK : FAILURE_NONE,
 		.is_overdue = (uint8_t)turn_is_due(local->overdue_at),
 		.must_rest = !turn_is_due(mono_add_ms(local->failed_at, REST_MS)),
 	};

@@ -56,6 +56,7 @@ extern struct packaged {
 	enum table_mode modes[CLUSTER_NODES_MAX + 1];
 	char *texts[PACKAGES_MAX];
 	json_t *values[VALUES_MAX];
+	json_t *unreached; /* its keys are locks that this node cannot take; "*": all */
 } packaged;
 
 /* ---- packaged.c ---- */

@@ -57,18 +57,6 @@ static struct {
 
 /* ---- small steps ---- */
 
-static int is_needed(const struct keeper *keeper)
-{
-	const struct package *package = keeper->package;
-	int has_data = 0;
-
-	for (unsigned i = 0; i < package->resources_count; i++)
-		has_data |= package->resources[i].kind == RESOURCE_VOLUMES ||
-			    package->resources[i].kind == RESOURCE_FILE_SYSTEM;
-	return storage_guards(keeper) ||
-	       (has_data && keeper->conf->disks_count && package->type == PACKAGE_FAILOVER);
-}
-
 static int watch(int fd, int change)
 {
 	return epoll_ctl(hold.events, change, fd, &(struct epoll_event){ .events = EPOLLIN });
@@ -403,7 +391,7 @@ static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err
 	storage_marked(keeper, NULL, mark, sizeof mark);
 	for (hold.mark = MARKS - 1; hold.mark && strcmp(mark, marks[hold.mark]) != 0;)
 		hold.mark--;
-	if (!hold.mark && !is_needed(keeper)) {
+	if (!hold.mark && !package_has_lock(keeper->package, keeper->conf)) {
 		hold.state = wish == WISH_HOLD ? HOLD_HELD : HOLD_NONE;
 		return 0;
 	}

@@ -40,6 +40,23 @@ static int is_resting(const struct lockd_locks *locks)
 	return 0;
 }
 
+/* The keys are the locks whose disks this node does not reach; "*": all. */
+static json_t *unreached_make(const struct lockd_locks *locks)
+{
+	json_t *names = json_object();
+
+	if (mono_reached(clock_now(), lockd_lease_until(locks->lockd)))
+		json_object_set_new(names, "*", json_true());
+	for (unsigned g = 0; g < locks->guards_count; g++) {
+		const struct guard *guard = locks->guards[g].guard;
+
+		for (unsigned d = 0; d < guard->units_count; d++)
+			if (!pr_io_facts(guard->units[d].io)->paths_up)
+				json_object_set_new(names, guard->lock, json_true());
+	}
+	return names;
+}
+
 static json_t *report_make(const struct lockd_locks *locks)
 {
 	json_t *held = json_array();
@@ -50,9 +67,9 @@ static json_t *report_make(const struct lockd_locks *locks)
 			json_array_append_new(held, json_string(ask->name));
 	for (unsigned i = 0; i < NODES_MAX; i++)
 		seen |= (uint64_t)(locks->peers[i].state != LOCK_PEER_NEVER) << i;
-	return json_pack("{s:b, s:b, s:b, s:o, s:I}", "wanted", is_wanted(locks), "resting",
+	return json_pack("{s:b, s:b, s:b, s:o, s:I, s:o}", "wanted", is_wanted(locks), "resting",
 			 is_resting(locks), "ejected", lock_guards_ejected(locks), "held", held,
-			 "seen", (json_int_t)seen);
+			 "seen", (json_int_t)seen, "unreached", unreached_make(locks));
 }
 
 void lock_view_report(struct lockd_locks *locks)

@@ -1,0 +1,65 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# three.bats - packages on three machines, when a node lives and yet cannot do its part. The package db has a guarded disk.
+
+# shellcheck disable=SC2154 # run sets $output
+
+bats_require_minimum_version 1.5.0
+load cluster
+
+setup_file() { cluster_begin 3 --guard --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'STOP_TIMEOUT 15s'; }
+
+# lacking NODES: wait until just these lack a disk of db
+lacking() { eventually package_is a db "[.nodes[] | select(.lacks == \"disk\") | .name] | join(\" \") == \"$1\""; }
+
+db_on_a() {
+	package db 'auto_run no'
+	eventually op a package-start 'name: "db", nodes: ["a"], enable: true'
+	runs_on a db
+}
+
+now() { cut -d . -f 1 /proc/uptime; }
+is_past() { [ "$(now)" -gt "$1" ]; }
+
+@test "a lease that ends for lockd alone is no failure of the package" {
+	db_on_a
+	op a package-set 'name: "db", enabled: false, nodes: ["b", "c"]'
+	nodes signal STOP a lockd
+	eventually is_past $(($(status_of a '.timing.lease_ms / 1000 | ceil') + $(now) + 1))
+	nodes signal CONT a lockd
+	eventually started 'db a,db a'
+	runs_on a db
+	package_is a db '.nodes[0].failures == 0'
+}
+
+@test "a takeover passes a node by that does not reach the data disk" {
+	db_on_a
+	nodes away data b
+	service_kill a db
+	runs_on c db
+	nodes back data b
+	lacking ''
+	started 'db a,db c'
+}
+
+@test "while the lock disk is away, a move is refused" {
+	db_on_a
+	nodes away lock a b c
+	lacking 'b c'
+	run ! op a package-move 'name: "db"'
+	[[ $output == *"has nowhere to go"*"lock disk"* ]]
+	nodes back lock a b c
+	eventually op a package-move 'name: "db", node: "b"'
+	runs_on b db
+	started 'db a,db b'
+}
+
+@test "an agent that sets its score stops without quorum, and costs no reset" {
+	printf '%s\n' 'package_name m' 'package_type promotable' 'agent_name m' 'agent_type ocf:heartbeat:Stateful' \
+		'agent_monitor_timeout 100' >m.conf
+	on a holdfast package add m.conf
+	nodes power off b c
+	eventually has_said 'package m has stopped on a|a: reset by'
+	run ! has_said 'a: reset by'
+}
