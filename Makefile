@@ -196,11 +196,11 @@ $(eval $(call program,fence_pill,fence-agents/pill,holdfast-agent lockdclient ho
 $(eval $(call program,fence_testing,fence-agents/testing,holdfast-agent host base,))
 $(eval $(call program,holdfast,$(CLI_FOLDERS),kit fencer snmpdev meatware watch keeperclient lockdclient clusterclient stream lockd diskhb disk host base,jansson libuv blkid))
 
-AGENTS := $(filter fence_%,$(ALL_PROGRAMS))
+FENCE_AGENTS := $(filter fence_%,$(ALL_PROGRAMS))
 
 # Other names of an agent, each with its own metadata and manual.
 PDU_LINKS := fence_ups fence_blade fence_switch
-AGENT_LINKS := $(if $(filter fence_pdu,$(AGENTS)),$(PDU_LINKS))
+AGENT_LINKS := $(if $(filter fence_pdu,$(FENCE_AGENTS)),$(PDU_LINKS))
 DEVICES := $(wildcard fence-agents/devices/*.conf)
 
 $(AGENT_LINKS:%=$(B)/bin/%): $(B)/bin/fence_pdu
@@ -327,7 +327,7 @@ FORCE:
 #
 # An agent's manual is made by the agent itself, from its option table.
 
-AGENT_PAGES := $(patsubst %,$(B)/man/%.8,$(AGENTS) $(AGENT_LINKS))
+AGENT_PAGES := $(patsubst %,$(B)/man/%.8,$(FENCE_AGENTS) $(AGENT_LINKS))
 WRITTEN_PAGES := $(wildcard docs/man/*.[1-8])
 
 $(B)/man/%.8: $(B)/bin/%
@@ -542,7 +542,7 @@ uninstall:
 
 stage: run-all $(GENERATED)
 	@rm -rf $(STAGE)
-	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(AGENTS:%=$(B)/bin/%) $(B)/bin/watchdogd $(B)/bin/lockd $(B)/bin/clusterd
+	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(FENCE_AGENTS:%=$(B)/bin/%) $(B)/bin/watchdogd $(B)/bin/lockd $(B)/bin/clusterd
 	$(Q)$(foreach l,$(AGENT_LINKS),ln -s fence_pdu $(STAGE)$(SBINDIR)/$l &&) :
 	$(Q)$(INSTALL) -t $(STAGE)$(BINDIR) $(B)/bin/holdfast
 	$(Q)$(foreach l,$(CM_LINKS),ln -s holdfast $(STAGE)$(BINDIR)/$l &&) :
