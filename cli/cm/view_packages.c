@@ -144,32 +144,42 @@ static void details_add(const struct admin *admin, const json_t *survey, json_t 
 	}
 }
 
+static json_t *copy_json(const json_t *copy, int is_first)
+{
+	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "name", member_text(copy, "name"),
+			 "status", member_is_true(copy, "up") ? "up" : "down", "state",
+			 member_text(copy, "state"), "switching", switch_word(copy, "switching"),
+			 "last_halt_failed",
+			 strstr(member_text(copy, "failure"), "halt") ? "yes" : "no", "type",
+			 is_first ? "Primary" : "Alternate");
+}
+
 static json_t *package_json(const json_t *it)
 {
 	int is_up = member_is(it, "status", "up"),
-	    is_well = member_is_true(it, "auto_run") && !member_is_true(it, "maintenance");
+	    may_switch = member_is_true(it, "auto_run") && !member_is_true(it, "maintenance");
+	int is_well = may_switch, usable = 0;
 	json_t *nodes = json_array(), *copy;
 	char on[ADMIN_NAMES_BYTES];
 	size_t i;
 
 	json_array_foreach (json_object_get(it, "nodes"), i, copy) {
 		is_well &= member_is_true(copy, "up") && member_is_true(copy, "switching");
-		json_array_append_new(nodes, json_pack("{s:s, s:s, s:s, s:s, s:s}", "name",
-						       member_text(copy, "name"), "status",
-						       member_is_true(copy, "up") ? "up" : "down",
-						       "state", member_text(copy, "state"),
-						       "switching", switch_word(copy, "switching"),
-						       "type", i ? "Alternate" : "Primary"));
+		usable += member_is_true(copy, "up") &&
+			  (member_has(it, "on", member_text(copy, "name")) ||
+			   (member_is_true(copy, "switching") && !member_text(copy, "lacks")[0]));
+		json_array_append_new(nodes, copy_json(copy, i == 0));
 	}
 	return json_pack(
-		"{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:o}", "name", member_text(it, "name"), "type",
-		member_text(it, "type"), "status", member_text(it, "status"), "state",
+		"{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:o}", "name", member_text(it, "name"),
+		"type", member_text(it, "type"), "status", member_text(it, "status"), "state",
 		member_is_true(it, "maintenance") ? "maintenance" : member_text(it, "state"),
 		"summary",
 		!is_up	  ? "critical"
 		: is_well ? "ok"
 			  : "degraded",
-		"autorun", switch_word(it, "auto_run"), "owner",
+		"highly_available", is_up && may_switch && usable > 1 ? "yes" : "no", "autorun",
+		switch_word(it, "auto_run"), "owner",
 		member_count(it, "on") ? member_list(it, "on", on, sizeof on) : "unowned", "node",
 		nodes);
 }

@@ -166,7 +166,9 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'Would start old on a' on a cmmodpkg -e -t old
 	says 0 'cmmodpkg -e old' on b cmrunpkg old
 	on a cmmodpkg -e old
+	says 0 '^highly_available=yes$' on a cmviewcl -f line -p old
 	on a cmmodpkg -d -n a old
+	says 0 '^highly_available=no$' on a cmviewcl -f line -p old
 	says 1 'nowhere to go' on a cmmovepkg old
 	[ "$(xargs <calls)" = "user_halt run" ]
 	has_address b 10.13.1.78

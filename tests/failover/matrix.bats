@@ -82,7 +82,10 @@ resource_fails() {
 @test "run script, exit 2, fail fast" { run_exits yes 2; }
 @test "run script, timeout" { run_hangs no; }
 @test "run script, timeout, fail fast" { run_hangs yes; }
-@test "halt script, exit 1" { halt_fails no 'exit 1' 'exits with 1'; }
+@test "halt script, exit 1" {
+	halt_fails no 'exit 1' 'exits with 1'
+	[[ $(on b cmviewcl -v -f line -p db) == *'node:a|last_halt_failed=yes'*'node:b|last_halt_failed=no'* ]]
+}
 @test "halt script, exit 1, fail fast" { halt_fails yes 'exit 1' 'exits with 1'; }
 @test "halt script, timeout" { halt_fails no 'sleep 900' 'times out'; }
 @test "halt script, timeout, fail fast" { halt_fails yes 'sleep 900' 'times out'; }
