@@ -326,6 +326,7 @@ int control_script_merge(const struct package *package, const char *path, const 
 	int has_arrays = 0;
 
 	text[0] = '\0';
+	s.variables[s.count++] = (struct variable){ "SGCONF", PACKAGE_SGCONF, script };
 	do
 		s.at += strspn(s.at, " \t\r\n;");
 	while (*s.at && command_read(&s));

@@ -11,6 +11,9 @@
 
 #include "failover/package_wire.h"
 
+/* $SGCONF, where an admin of Serviceguard keeps the scripts of packages. */
+#define PACKAGE_SGCONF "/etc/cmcluster"
+
 /* What a line is about. The first ones are those of enum resource_kind. */
 enum package_part {
 	PART_WHOLE = RESOURCE_KINDS,
@@ -82,6 +85,9 @@ int package_line_next(const struct package *package, size_t *at, struct package_
 
 /* As in a file, with its newline. Size and result are as with snprintf. */
 size_t package_line_write(const struct package_line *line, char *out, size_t size);
+
+/* Write out the $SGCONF with which a path or a command begins, in place. */
+void package_sgconf_expand(enum package_form form, char *value, size_t size);
 
 /* What a number or a choice may be: "1 to 3000, no_priority". Else "". */
 void package_row_values(const struct package_row *row, char *out, size_t size);

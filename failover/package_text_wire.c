@@ -97,3 +97,21 @@ int package_runs_same(const struct package *a, const struct package *b)
 			return 0;
 	return !keeper_line_next(b, &in_b, &of_b);
 }
+
+void package_sgconf_expand(enum package_form form, char *value, size_t size)
+{
+	static const char *const heads[] = { "$SGCONF/", "${SGCONF}/" };
+	static const char folder[] = PACKAGE_SGCONF "/";
+
+	if (form != FORM_PATH && form != FORM_COMMAND &&
+	    (form < FORM_RUN_SCRIPT || form > FORM_CUSTOMER_SCRIPT))
+		return;
+	for (size_t i = 0; i < sizeof heads / sizeof *heads; i++) {
+		const size_t length = strlen(heads[i]);
+
+		if (strncmp(value, heads[i], length) != 0 || strlen(value) + sizeof folder > size)
+			continue;
+		memmove(value + sizeof folder - 1, value + length, strlen(value + length) + 1);
+		memcpy(value, folder, sizeof folder - 1);
+	}
+}

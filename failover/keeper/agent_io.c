@@ -35,6 +35,7 @@ enum { SETTLE_FIRST_MS = 50, SETTLE_MAX_MS = 1600 };
 struct agent {
 	enum { AGENT_OCF, AGENT_LSB, AGENT_HEARTBEAT } form;
 	const struct resource *resource;
+	int probed; /* its state before the start */
 	char path[PATH_MAX], said[1024];
 };
 
@@ -80,7 +81,6 @@ static void ocf_prepare(struct agent *agent, const struct keeper *keeper, const 
 	environment_set("OCF_EXIT_REASON_PREFIX", "ocf-exit-reason:");
 	/* Agents choose the options of crm_attribute by it. */
 	environment_set("OCF_RESKEY_crm_feature_set", "3.16.1");
-	environment_set("HA_SBIN_DIR", "%s", getenv("SGCONF"));
 	environment_set("HA_debug", "0");
 	META("on_node", "%s", keeper->conf->nodes[keeper->self].name);
 	META("on_node_uuid", "%u", keeper->self);
@@ -198,6 +198,27 @@ static int boot_check(const struct agent *agent, struct err *err)
 	return err->rc;
 }
 
+static int probe_is_clear(struct agent *agent)
+{
+	struct err ignored;
+	const int status = agent_look(agent, 0, &ignored);
+
+	return status == OCF_NOT_RUNNING || status == OCF_SUCCESS || status == OCF_PROMOTED;
+}
+
+/* An agent that refuses a device is believed. */
+static int names_missing_file(const struct resource *resource)
+{
+	for (unsigned i = 0; i < resource->settings_count; i++) {
+		const char *value = resource->settings[i].value;
+
+		if (value && *value == '/' && strncmp(value, "/dev/", 5) != 0 &&
+		    access(value, F_OK))
+			return 1;
+	}
+	return 0;
+}
+
 static int agent_validate(const struct keeper *keeper, const struct resource *resource,
 			  struct err *err)
 {
@@ -210,8 +231,11 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	status = agent_run(&agent, "validate-all", resource->monitor_ms, 0, err);
 	if (status == OCF_SUCCESS || status == OCF_UNIMPLEMENTED)
 		return 0;
+	/* Pacemaker never asks for it, so faults last there: nginx refuses its own defaults. */
+	if (status == OCF_ARGUMENTS && probe_is_clear(&agent))
+		return 0;
 	/* What it misses may come with a resource or a package that starts before it. */
-	if (status > 0 && status != OCF_NOT_CONFIGURED &&
+	if (status > 0 && (status != OCF_NOT_CONFIGURED || names_missing_file(resource)) &&
 	    (item_of(keeper, resource) > 1 || keeper->package->dependencies_count))
 		return 0;
 	for (unsigned i = 0; status > 0 && i < resource->settings_count; i++)
@@ -225,9 +249,8 @@ static resource_call agent_stop;
 /* S11: what was started without the cluster is outside the control group, and a start would leave it there. */
 static int stray_stop(struct agent *agent, const struct keeper *keeper, struct err *err)
 {
-	const int status = agent_look(agent, 0, err);
-
-	if (status != OCF_SUCCESS && status != OCF_PROMOTED)
+	agent->probed = agent_look(agent, 0, err);
+	if (agent->probed != OCF_SUCCESS && agent->probed != OCF_PROMOTED)
 		return 0;
 	keeper_say("agent %s: it runs already, and is stopped first", agent->resource->name);
 	if (agent_stop(keeper, agent->resource, err) == 0)
@@ -258,9 +281,14 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 		agent_run(&agent, "stop", resource->halt_ms, 0, &later);
 		return RC_UNSUPPORTED;
 	}
-	return status || agent_settle(&agent, OCF_NOT_RUNNING, resource->monitor_every_ms, err)
-		       ? RC_STATE
-		       : 0;
+	if (!status && !agent_settle(&agent, OCF_NOT_RUNNING, resource->monitor_every_ms, err))
+		return 0;
+	/* Nor can an init script that has never known its state: postgresql without a database. */
+	if (agent.form == AGENT_LSB && agent.probed == OCF_ERROR &&
+	    agent_run(&agent, "stop", resource->halt_ms, 0, &later) == 0 &&
+	    agent_look(&agent, 0, &later) == OCF_ERROR)
+		return RC_UNSUPPORTED;
+	return RC_STATE;
 }
 
 static int role_check(const struct keeper *keeper, const struct resource *resource, int wanted,

@@ -11,6 +11,7 @@
 
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
+#include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/program.h"
 
@@ -75,7 +76,8 @@ int program_environment(const struct keeper *keeper, struct err *err)
 		strcpy(path, "/usr/bin");
 	environment_set("PATH", "%s:%s:%s", compat, getenv("PATH"), path);
 	environment_set("SGSBIN", "%s", path);
-	environment_set("SGCONF", "%s", compat);
+	environment_set("HA_SBIN_DIR", "%s", compat);
+	environment_set("SGCONF", "%s", access(PACKAGE_SGCONF, F_OK) ? compat : PACKAGE_SGCONF);
 	environment_set("SGCONFFILE", "%s/cmcluster.conf", compat);
 	environment_set("SG_UTILS", "%s/scripts/mscripts/utils.sh", compat);
 	environment_set("SG_PACKAGE", "%s", package->name);

@@ -187,6 +187,16 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	logged "sg: start $P /bin/sleep 1001 it's \$(so)"
 }
 
+@test "SGCONF is the folder of the admin's scripts" {
+	script own '. "$SGCONFFILE"' '[ "$0" = "$SGCONF/p/own" ]'
+	# The other tests must not see that folder.
+	text 'external_script $SGCONF/p/own' | inside unshare --mount sh -ec '
+		mount -t tmpfs -o mode=755 etc /etc
+		install -Dt /etc/cmcluster/p "$0"
+		holdfast-keeper --validate' "$T/own"
+	trace_is 'own validate'
+}
+
 @test "of a legacy control script only the customer's functions run" {
 	cat >"$T/control" <<-END
 		. /etc/cmcluster.conf
@@ -314,6 +324,31 @@ agent() {
 	await 'running*'
 	[ "$(grep -v status "$T/trace" | paste -sd,)" = 'stray stop,stray start' ]
 	halt
+}
+
+@test "an init script that never knew its state fails to start, and is blocked only if its stop fails" {
+	script unsure 'case $1 in status) exit 4 ;; stop) [ ! -e stuck ] ;; start) exit 1 ;; esac'
+	inside install -Dt /etc/init.d "$T/unsure"
+	start 'agent_name x' 'agent_type lsb:unsure'
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted start here none'* ]]
+	touch "$T/stuck"
+	start 'agent_name x' 'agent_type lsb:unsure'
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == blocked* ]]
+	inside sed -i 's/exit 4/exit 3/' /etc/init.d/unsure
+}
+
+@test "validate-all does not refuse an agent that may well start" {
+	local strict=('agent_name x' "agent_type ocf:$T/strict")
+	script strict '[ $1 = monitor ] && exit ${OCF_RESKEY_probe:-7}' 'exit $OCF_RESKEY_status'
+	validate "${strict[@]}" 'agent_parameter status 2'
+	run -1 validate "${strict[@]}" 'agent_parameter status 2' 'agent_parameter probe 2'
+	strict+=('agent_parameter status 6')
+	validate "${SLEEPER[@]}" "${strict[@]}" 'agent_parameter file /run/none-yet'
+	run -1 validate "${SLEEPER[@]}" "${strict[@]}" 'agent_parameter file /etc/passwd'
+	run -1 validate "${SLEEPER[@]}" "${strict[@]}" 'agent_parameter file /dev/none'
+	run -1 validate "${strict[@]}" 'agent_parameter file /run/none-yet'
 }
 
 @test "a stop that fails is repeated, then its processes are killed, then it is blocked" {

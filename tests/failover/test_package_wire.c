@@ -187,6 +187,22 @@ static void arrays_become_resources(void **state)
 		      "service_name b\nservice_cmd b\nservice_restart 2\nservice_halt_timeout 9\n");
 }
 
+static void sgconf_is_written_out(void **state)
+{
+	(void)state;
+	assert_int_equal(read_as(&p, "p",
+				 "run_script $SGCONF/r\nhalt_script ${SGCONF}/h\n"
+				 "service_name s\nservice_cmd \"$SGCONF/s $X\"\npev_a $SGCONF/a"),
+			 0);
+	assert_string_equal(p.resources[0].name, "/etc/cmcluster/r");
+	assert_string_equal(p.resources[0].script.halt, "/etc/cmcluster/h");
+	assert_string_equal(p.resources[1].service.command, "/etc/cmcluster/s $X");
+	assert_string_equal(p.environment[0].value, "$SGCONF/a");
+	refused(read_as(&p, "p", "external_script $SGCONFIG/x"), "absolute");
+	assert_int_equal(merge("SERVICE_NAME[0]=b SERVICE_CMD[0]=$SGCONF/b" CUSTOMER), 1);
+	assert_non_null(strstr(text, "service_cmd /etc/cmcluster/b\n"));
+}
+
 static void other_scripts_are_simply_run(void **state)
 {
 	(void)state;
@@ -223,6 +239,7 @@ int main(void)
 		cmocka_unit_test(placement_is_nothing_to_a_keeper),
 		cmocka_unit_test(rules_across_packages),
 		cmocka_unit_test(arrays_become_resources),
+		cmocka_unit_test(sgconf_is_written_out),
 		cmocka_unit_test(other_scripts_are_simply_run),
 		cmocka_unit_test(no_array_is_guessed_or_dropped),
 	};
