@@ -294,7 +294,9 @@ $(B)/bin/lockd: $(B)/obj/lockd/daemon/lockd.o $(call archives_of,$(LOCKD_LIBRARI
 
 # ---- objects and archives ------------------------------------------------------------------------
 
-compile = $(CC) $(ALL_CPPFLAGS) $(call pkg_cflags,$(FOLDER_PACKAGES_$(patsubst %/,%,$(dir $<)))) \
+# Helpers lie beside unit tests, and the demo builds some where cmocka is not installed.
+source_packages = $(FOLDER_PACKAGES_$(patsubst %/,%,$(dir $<))) $(if $(filter test_%,$(notdir $<)),cmocka)
+compile = $(CC) $(ALL_CPPFLAGS) $(call pkg_cflags,$(source_packages)) \
 	$(ALL_CFLAGS) $(or $(PIC),-fPIE) -MMD -MP -c -o $@ $<
 
 $(B)/obj/%.o: %.c $(B)/.flags
@@ -358,7 +360,7 @@ UNIT_SOURCES := $(wildcard tests/*/test_*.c)
 # Device simulators and the like, for the bats suites.
 HELPER_SOURCES := $(filter-out $(UNIT_SOURCES),$(wildcard tests/fence-agents/*.c tests/watchdog/*.c \
 	tests/cluster/*.c tests/failover/*.c tests/lab/programs/*.c tests/bench/programs/*.c))
-$(call folder_packages,$(sort $(patsubst %/,%,$(dir $(UNIT_SOURCES)))),cmocka jansson libuv)
+$(call folder_packages,$(sort $(patsubst %/,%,$(dir $(UNIT_SOURCES)))),jansson libuv)
 $(eval $(call library,sim,tests/sim,base,cmocka jansson libuv))
 
 $(foreach t,$(UNIT_SOURCES),$(eval $(call test_program,$t,$(call linked_by,$t) tests/sim/only.c,cmocka)))

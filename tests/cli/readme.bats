@@ -44,6 +44,11 @@ blocks() {
 	diff /dev/null <(grep -Fxv -f demo excerpt)
 }
 
+@test "the demo is built without the library of the unit tests" {
+	printf '#!/bin/sh\n[ "$2" != cmocka ] && exec pkg-config "$@"\n' >"$BATS_TEST_TMPDIR/pkg-config"
+	make -C "$root" -n run-demo B="$BATS_TEST_TMPDIR/build" PKG_CONFIG="sh $BATS_TEST_TMPDIR/pkg-config" >/dev/null
+}
+
 @test "the commands of a service that moves run" {
 	nodes_setup
 	needs_database
