@@ -32,7 +32,8 @@ static void stage_begin(struct guard_core *core, enum guard_stage stage, mono_t 
 		struct guard_disk *disk = &core->disks[d];
 
 		disk->is_outdated = disk->job != GUARD_JOB_NONE;
-		disk->is_seen = 0;
+		/* A machine that has never had a key has nothing to look for. */
+		disk->is_seen = stage == GUARD_RELEASING && core->memory.key == 0;
 		disk->look_at = core->now;
 	}
 }

@@ -69,6 +69,17 @@ static void ejected_machine_takes_nothing(void **state)
 	assert_int_equal(out.actions[0].kind, GUARD_ACTION_EJECTED);
 }
 
+static void release_without_a_key_asks_no_disk(void **state)
+{
+	(void)state;
+	begin((struct guard_memory){ .is_ejected = 1 });
+	STEP(.kind = GUARD_EVENT_TAKE, .key = OURS);
+	STEP(.kind = GUARD_EVENT_RELEASE);
+	assert_int_equal(out.count, 1);
+	assert_int_equal(out.actions[0].kind, GUARD_ACTION_RELEASED);
+	assert_false(out.actions[0].is_clean);
+}
+
 static void dirty_machine_keeps_its_key(void **state)
 {
 	(void)state;
@@ -146,6 +157,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(ejected_machine_takes_nothing),
+		cmocka_unit_test(release_without_a_key_asks_no_disk),
 		cmocka_unit_test(dirty_machine_keeps_its_key),
 		cmocka_unit_test(only_path_never_registers_again),
 		cmocka_unit_test(other_type_is_a_loss),
