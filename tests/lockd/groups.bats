@@ -146,7 +146,8 @@ tracer() {
 	# The first process of the namespace.
 	inside() {
 		for inner in $(in_hierarchy cat "/mnt/$(group_of "$(cat backend1)")/all/cgroup.procs"); do
-			[ "$(readlink "/proc/$inner/ns/pid")" = "$(readlink /proc/self/ns/pid)" ] || return 0
+			space=$(readlink "/proc/$inner/ns/pid") || continue
+			[ "$space" = "$(readlink /proc/self/ns/pid)" ] || return 0
 		done
 		return 1
 	}
