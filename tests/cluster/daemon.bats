@@ -61,8 +61,9 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	nodes cut b c
 	await c '.lease.stop == "no quorum"'
 	nodes restart c clusterd || true
-	logged a 'proven of c'
-	grep -E 'c: reset by|proven of c' "$NODES/log" | head -1 | grep 'reset by'
+	# Its addresses expire sooner.
+	logged a 'proven of c.*all that it had'
+	grep -E 'c: reset by|proven of c.*all that it had' "$NODES/log" | head -1 | grep 'reset by'
 }
 
 @test "a full disk costs the vote and nothing else; a truncated file is replaced" {
