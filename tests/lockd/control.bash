@@ -27,6 +27,9 @@ groups_clean() {
 		    clusters.add(int.from_bytes(bytes.fromhex(text), "big", signed=True))
 		# Inner groups first: they keep the outer ones.
 		for group in sorted(glob.glob("/mnt/**/lock.*", recursive=True), key=len, reverse=True):
+		    # The machines of nodes.sh clean up after themselves, and may be those of a demo that runs meanwhile.
+		    if group.startswith("/mnt/room."):
+		        continue
 		    try:
 		        if not sys.argv[1:] and "user.holdfast.lock" not in os.listxattr(group):
 		            if os.path.exists(group + "/all"):
