@@ -25,6 +25,8 @@ do_supply() {
 		mkdir -p "$groups" "$home/run"
 		addresses_forget "$1"
 		ports "$1" up
+		# An address that was asked for in vain while the ports were down would fail the first connection.
+		ip -n "$1" neighbour flush all
 		say "$1: boots"
 		(
 			echo 0 >"$groups/cgroup.procs"
