@@ -3,7 +3,7 @@
  * fence_confirm.c - ask before a power cut that may be a mistake.
  *
  * It asks for --all, for this machine itself, for an outlet that may feed another machine, and for
- * every real test.
+ * every real test. A real test of this machine itself is refused.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,12 +11,14 @@
 
 #include "base/hostlist.h"
 #include "cli/common/ask.h"
+#include "cli/common/members.h"
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_outlets.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "fence-agents/fencer/agent_catalog.h"
 #include "host/machine.h"
 
-enum { NAMES_MAX = 1024, ANSWER_MAX = 300 };
+enum { NAMES_MAX = 1024, ANSWER_MAX = 300, STATUS_MS = 2000 };
 
 /* Is the target the machine that this runs on? */
 static int target_is_self(const struct fence_target *target)
@@ -63,12 +65,39 @@ static int answer_is(const struct fence_run *run, const char *prompt, const char
 	return CLI_EXIT_NOT;
 }
 
+/* Without a clusterd there is nothing to say. */
+static void members_warn(const struct fence_run *run)
+{
+	json_t *status = NULL;
+	struct err err;
+
+	if (rpc_client_ask(&clusterd_daemon, "status", NULL, STATUS_MS, &status, &err) != 0)
+		return;
+	for (size_t i = 0; i < run->targets_count; i++) {
+		const char *name = run->conf->targets[run->targets[i]].name;
+
+		if (member_has(status, "members", name))
+			cli_warn(run->cli,
+				 "warning: %s is in use, as a member of the cluster; "
+				 "cmhaltnode -f %s moves its packages first",
+				 name, name);
+	}
+	json_decref(status);
+}
+
 int fence_confirm(const struct fence_run *run, enum fencer_op op)
 {
 	const char *self = self_find(run);
 	int is_test = op == FENCER_TEST_REAL, is_cut = op == FENCER_OFF || op == FENCER_REBOOT;
 	char names[NAMES_MAX], wanted[ANSWER_MAX];
 
+	if (is_test && self)
+		return cli_usage(run->cli,
+				 "%s is this machine, and nobody would switch it on again; "
+				 "test it for real from another one",
+				 self);
+	if (is_test)
+		members_warn(run);
 	if (run->cli->yes || !(is_test || (is_cut && (fence_given.all || self))))
 		return 0;
 	if (!ask_is_possible())
@@ -85,6 +114,8 @@ int fence_confirm(const struct fence_run *run, enum fencer_op op)
 		!self			 ? ""
 		: run->targets_count > 1 ? "; this machine itself is among them"
 					 : "; it is this machine itself");
+	if (self && op == FENCER_REBOOT)
+		fputs("What is off when this machine goes off may stay so.\n", stderr);
 	if (run->targets_count == 1 || !(is_test || fence_given.all)) {
 		const char *name = self ? self : run->conf->targets[run->targets[0]].name;
 
