@@ -106,7 +106,7 @@ void fence_proofs_note(struct fence_proofs *proofs, const struct fence_history_r
 	proof_note(proofs, record);
 }
 
-int fence_proofs_load(struct fence_proofs *proofs, const struct fence_conf *conf, struct err *err)
+int fence_proofs_begin(struct fence_proofs *proofs, const struct fence_conf *conf, struct err *err)
 {
 	/* NOLINTNEXTLINE(bugprone-sizeof-expression): an array of pointers, one for each target */
 	struct fence_past **pasts = calloc(conf->targets_count + 1, sizeof(struct fence_past *));
@@ -122,6 +122,13 @@ int fence_proofs_load(struct fence_proofs *proofs, const struct fence_conf *conf
 		fence_proofs_free(proofs);
 		return err_set(err, RC_INTERNAL, NULL, "out of memory");
 	}
+	return 0;
+}
+
+int fence_proofs_load(struct fence_proofs *proofs, const struct fence_conf *conf, struct err *err)
+{
+	if (fence_proofs_begin(proofs, conf, err))
+		return err->rc;
 	return fence_history_read(conf->history_path, proof_note, proofs, &proofs->skipped, err);
 }
 

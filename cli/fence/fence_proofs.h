@@ -6,7 +6,7 @@
  * A real attempt is an off, a reboot or a test for real. The latest one decides, unless it was
  * cancelled or the power was already off. A proof belongs to one device (fence_identity.h) and its
  * plugs; it is void when either changes. The last try may also be a test that switched nothing.
- * Ownership: fence_proofs_load() makes it, fence_proofs_free() frees it.
+ * Ownership: fence_proofs_begin() or _load() makes it, fence_proofs_free() frees it.
  */
 #ifndef HOLDFAST_CLI_FENCE_PROOFS_H
 #define HOLDFAST_CLI_FENCE_PROOFS_H
@@ -38,6 +38,8 @@ struct fence_proofs {
 	size_t skipped;		   /* lines of the history that could not be read */
 };
 
+/* Without any record, or with those of this machine's history. */
+int fence_proofs_begin(struct fence_proofs *proofs, const struct fence_conf *conf, struct err *err);
 int fence_proofs_load(struct fence_proofs *proofs, const struct fence_conf *conf, struct err *err);
 void fence_proofs_free(struct fence_proofs *proofs);
 

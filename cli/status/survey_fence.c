@@ -4,6 +4,9 @@
  *
  * No device is contacted: a login can take many seconds, and --watch would repeat it for ever. The
  * history tells how each device did when it was last tried.
+ *
+ * In a cluster any node may have to fence any other, with its own network and its own files. So a failure stands until
+ * the same node has had a success. What a node has tried on itself does not count.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -12,6 +15,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "base/cluster_conf.h"
 #include "cli/common/date.h"
 #include "cli/common/members.h"
 #include "cli/common/options.h"
@@ -22,15 +26,29 @@
 #include "fence-agents/fencer/agent_catalog.h"
 #include "fence-agents/fencer/fence_effect.h"
 
-#define TEST "holdfast fence test NAMES"
-#define TEST_FOR_REAL "holdfast fence test --for-real NAMES (cuts the power)"
+static const struct advice {
+	const char *test, *test_for_real, *mend;
+} alone = { "holdfast fence test NAMES", "holdfast fence test --for-real NAMES (cuts the power)",
+	    "mend it, then: holdfast fence test --for-real NAMES (cuts the power)" },
+  clustered = {
+	  "on each node: holdfast fence test NAMES",
+	  "one NODE at a time: cmhaltnode -f NODE, then on another: "
+	  "holdfast fence test --for-real NODE (cuts the power)",
+	  "mend it, then on another node: holdfast fence test --for-real NAMES (cuts the power)"
+  };
 
 /* From the worst to the best. A level is as good as its worst device, a target as its best level. */
 enum grade { GRADE_BROKEN, GRADE_UNTESTED, GRADE_ANSWERS, GRADE_PROVEN };
 
 struct evidence {
 	const struct fence_conf *conf;
-	struct fence_proofs proofs;
+	const struct advice *advice;
+	struct fence_proofs proofs; /* of all nodes together */
+	struct tester {
+		const char *node;
+		struct fence_proofs proofs;
+	} testers[CLUSTER_NODES_MAX];
+	size_t testers_count;
 	struct fence_doubts doubts;
 };
 
@@ -74,7 +92,7 @@ static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, stru
 	struct err err = { 0 };
 	char *path = agent_find(device->agent, &err);
 
-	fault->next = TEST;
+	fault->next = e->advice->test;
 	if (!path) {
 		snprintf(fault->text, sizeof fault->text, "%s: %s", device->name, err.text);
 		fault->next = "holdfast fence agents";
@@ -84,7 +102,14 @@ static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, stru
 	if (past->failure_s) {
 		snprintf(fault->text, sizeof fault->text, "%s failed when it last had to fence: %s",
 			 device->name, past->failure);
-		fault->next = "mend it, then: " TEST_FOR_REAL;
+		fault->next = e->advice->mend;
+		return GRADE_BROKEN;
+	}
+	for (const struct tester *it = e->testers; it < e->testers + e->testers_count; it++) {
+		if (!it->proofs.pasts[t][leg].fault[0])
+			continue;
+		snprintf(fault->text, sizeof fault->text, "%s failed when %s last tried it: %s",
+			 device->name, it->node, it->proofs.pasts[t][leg].fault);
 		return GRADE_BROKEN;
 	}
 	if (past->fault[0]) {
@@ -181,7 +206,7 @@ static void target_look(struct survey *survey, const struct evidence *e, size_t 
 			    worst_fault.next, "%s", worst_fault.text);
 	else if (best == GRADE_ANSWERS)
 		survey_find(survey, SURVEY_ADVICE, "a device that answers need not obey",
-			    TEST_FOR_REAL, "not fenced for real in the last %u days",
+			    e->advice->test_for_real, "not fenced for real in the last %u days",
 			    e->conf->test_age_days);
 }
 
@@ -192,32 +217,55 @@ static int record_compare(const json_t *a, const json_t *b)
 	return order ? order : strcmp(member_text(a, "node"), member_text(b, "node"));
 }
 
-/* In a cluster, a device is mostly tried from another node than its own. */
-static int proofs_load(const struct survey *survey, struct fence_proofs *proofs,
-		       const struct fence_conf *conf, struct err *err)
+/* Notes the records of one node, and adds them to `all`. */
+static int tester_add(struct evidence *e, const char *node, const json_t *answer, json_t *all,
+		      struct err *err)
+{
+	struct tester *tester = &e->testers[e->testers_count++];
+	struct fence_history_record record;
+	json_t *object;
+	size_t i;
+
+	tester->node = node;
+	if (fence_proofs_begin(&tester->proofs, e->conf, err))
+		return err->rc;
+	json_array_foreach (json_object_get(answer, "records"), i, object) {
+		if (!fence_history_parse(object, &record) || strcmp(record.target, node) == 0)
+			continue;
+		fence_proofs_note(&tester->proofs, &record);
+		json_object_set_new(object, "node", json_string(node));
+		json_array_append(all, object);
+	}
+	return 0;
+}
+
+static int evidence_load(const struct survey *survey, struct evidence *e,
+			 const struct fence_conf *conf, struct err *err)
 {
 	json_t *records, *answer, *object;
 	struct fence_history_record record;
 	const char *node;
 	size_t i;
 
-	if (fence_proofs_load(proofs, conf, err))
+	e->conf = conf;
+	e->advice = survey->is_clustered ? &clustered : &alone;
+	if (json_object_size(survey->fences) == 0)
+		return fence_proofs_load(&e->proofs, conf, err);
+	if (fence_proofs_begin(&e->proofs, conf, err))
 		return err->rc;
-	/* The digests have our own latest records too, so the newest of all comes last. */
 	records = json_array();
 	json_object_foreach (survey->fences, node, answer) {
-		json_array_foreach (json_object_get(answer, "records"), i, object) {
-			json_object_set_new(object, "node", json_string(node));
-			json_array_append(records, object);
-		}
+		if (e->testers_count < CLUSTER_NODES_MAX &&
+		    tester_add(e, node, answer, records, err))
+			break;
 	}
 	array_sort(records, record_compare);
 	json_array_foreach (records, i, object) {
 		if (fence_history_parse(object, &record))
-			fence_proofs_note(proofs, &record);
+			fence_proofs_note(&e->proofs, &record);
 	}
 	json_decref(records);
-	return 0;
+	return err->rc;
 }
 
 void survey_fence(struct survey *survey)
@@ -231,7 +279,7 @@ void survey_fence(struct survey *survey)
 		survey_part(survey, "fence", "", "not used", "there is no %s", path);
 		return;
 	}
-	if (fence_conf_load(path, &conf, &err) || proofs_load(survey, &e.proofs, conf, &err)) {
+	if (fence_conf_load(path, &conf, &err) || evidence_load(survey, &e, conf, &err)) {
 		survey_part(survey, "fence", "", "unknown", "%s", path);
 		survey_find(survey,
 			    survey->lockd || survey->cluster ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
@@ -241,13 +289,14 @@ void survey_fence(struct survey *survey)
 	} else if (conf->targets_count == 0) {
 		survey_part(survey, "fence", "", "not used", "%s has no target", path);
 	} else {
-		e.conf = conf;
 		fence_doubts_of_file(&e.doubts, conf);
 		survey->out->lost |= e.doubts.lost;
 		for (size_t t = 0; t < conf->targets_count; t++)
 			target_look(survey, &e, t);
 		fence_doubts_free(&e.doubts);
 	}
+	for (size_t i = 0; i < e.testers_count; i++)
+		fence_proofs_free(&e.testers[i].proofs);
 	fence_proofs_free(&e.proofs);
 	fence_conf_free(conf);
 }

@@ -64,6 +64,26 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 	[ "$(shows b explain 'in short: b' | wc -l)" -eq 1 ]
 }
 
+@test "a node that cannot fence its peer is not hidden by that peer's own test" {
+	cluster 2 --bmc "${patient[@]}"
+	on a holdfast fence test --all
+	run -1 on a holdfast status
+	[[ $output == *"fence a: a device was never tested"*"on each node: holdfast fence test a"* ]]
+	on b ip route add unreachable 10.13.0.101
+	run -1 on b holdfast fence test a
+	on a holdfast fence test a
+	run -1 on a holdfast status
+	[[ $output == *"fence a: bmc-a failed when b last tried it"* ]]
+	on b ip route del unreachable 10.13.0.101
+	on b holdfast fence test a
+	eventually both_say_ok
+
+	run -2 on a holdfast fence test --for-real --yes a,b
+	[[ $output == *"a is this machine"* ]]
+	nodes powered a
+	nodes powered b
+}
+
 @test "the program hears of each event; a full disk costs lines only; a reader outlives a restart" {
 	cat >program <<-END
 		#!/bin/sh
