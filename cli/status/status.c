@@ -56,7 +56,8 @@ static json_t *answer_make(const struct cli *cli, struct output *out, enum surve
 	survey_losses(&survey);
 	if (!anything_is_used(&survey))
 		survey_find(&survey, SURVEY_UNPROTECTED, "nothing stops a node that has failed",
-			    "man holdfast.conf (fence devices), man watchdogd, man lockd",
+			    "holdfast cluster create --help; for fence devices alone: man "
+			    "holdfast.conf",
 			    "nothing is set up on this machine");
 	*level = survey.level;
 	return survey_end(&survey);

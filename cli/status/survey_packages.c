@@ -59,9 +59,7 @@ static void package_look(struct survey *survey, const json_t *it)
 		     "mend what holdfast package log shows, then: holdfast package start");
 	else if (!runs && (member_is_true(it, "auto_run") || member_is(it, "state", "lost")) &&
 		 member_is_true(survey->packages, "quorate"))
-		survey_find(survey, SURVEY_DEGRADED, "its service is down",
-			    "holdfast package why PACKAGE; holdfast package plan",
-			    "it runs nowhere");
+		tell(survey, it, "it runs nowhere", "its service is down", "holdfast package why");
 	else if (member_is(it, "status", "up") && !member_is_true(it, "auto_run"))
 		tell(survey, it, "its auto_run is disabled", "it does not fail over",
 		     "cmmodpkg -e");

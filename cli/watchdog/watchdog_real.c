@@ -133,7 +133,8 @@ static int refuse_clients(const struct cli *cli, const struct watchdog_view *vie
 	for (size_t i = 0; i < view->clients_count; i++)
 		cli_warn(cli, "client %s (process %" PRIu32 ") relies on watchdogd",
 			 view->clients[i].name, view->clients[i].pid);
-	return refuse(cli, "stop the clients first: they would be killed in their work");
+	return refuse(cli, "stop the clients first: they would be killed in their work (in a "
+			   "cluster: cmhaltnode -f)");
 }
 
 static int real_check(const struct cli *cli, const struct watchdog_view *view, enum watch_test by)
