@@ -20,7 +20,8 @@ enum { LOOK_MAX_MS = 50 };
 /* Agents of addresses, storage and guests. What they leave on a lost node has no lifetime, and no ejection ends it. */
 static const char lasting_agents[] =
 	"@(IPaddr*|IPv6addr|IPsrcaddr|VIPArip|SendArp|iface-*|Filesystem|LVM*|*raid*|ZFS|crypt|"
-	"vdo-vol|iSCSI*|nvmet-*|AoEtarget|VirtualDomain|Xen|lxc|ManageVE|vmware)";
+	"vdo-vol|iSCSI*|nvmet-*|AoEtarget|drbd*|*-move*|aws?ip|ocivip|openstack-*|"
+	"VirtualDomain|Xen|lxc|ManageVE|vmware|docker*|podman|rkt|OCF)";
 
 static int acts_beyond_disks(const struct keeper *keeper, const struct resource *resource)
 {
@@ -29,7 +30,7 @@ static int acts_beyond_disks(const struct keeper *keeper, const struct resource 
 	/* A control script that runs whole adds addresses and mounts by itself. */
 	if (resource->kind != RESOURCE_AGENT)
 		return resource->kind == RESOURCE_SCRIPT && resource->script.is_legacy;
-	name = strrchr(resource->agent.type, ':') + 1;
+	name = basename(strrchr(resource->agent.type, ':') + 1);
 	for (unsigned i = 0; strcmp(name, "Filesystem") == 0 && i < resource->settings_count; i++)
 		if (strcmp(resource->settings[i].name, "device") == 0)
 			return !storage_is_guarded(keeper, resource->settings[i].value ?: "");

@@ -50,6 +50,8 @@ static void an_ejection_ends_no_address_and_no_other_mount(void **state)
 	assert_int_equal(needs(AGENT "ocf:heartbeat:Filesystem\nagent_parameter device /other"),
 			 PROVEN_PROCESSES);
 	assert_int_equal(needs(AGENT "ocf:heartbeat:IPaddr2"), PROVEN_PROCESSES);
+	assert_int_equal(needs(AGENT "ocf:/opt/agents/IPaddr2"), PROVEN_PROCESSES);
+	assert_int_equal(needs(AGENT "ocf:linbit:drbd"), PROVEN_PROCESSES);
 	assert_int_equal(needs(AGENT "heartbeat:Raid1"), PROVEN_PROCESSES);
 	assert_int_equal(needs("run_script /control"), PROVEN_PROCESSES);
 }
