@@ -108,18 +108,36 @@ static const struct clusterd_op *op_find(const char *name)
 	return NULL;
 }
 
+/* The ops take all that is not true for false. A "preview":1 would then be carried out. */
+static int flags_check(const json_t *request, struct err *err)
+{
+	static const char *const flags[] = {
+		"preview",     "paused",   "enable",  "enabled",
+		"maintenance", "only_new", "forever", "with_dependants"
+	};
+
+	for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
+		const json_t *flag = json_object_get(request, flags[i]);
+
+		if (flag && !json_is_boolean(flag) && !json_is_null(flag))
+			return err_set(err, RC_CONFIG, "give true or false",
+				       "request: \"%s\" is no boolean", flags[i]);
+	}
+	return 0;
+}
+
 static void call_run(struct rpc_call *call)
 {
 	const struct clusterd_op *op = op_find(call->op);
 	struct err err;
 
-	if (!op) {
+	if (!op)
 		err_set(&err, RC_UNSUPPORTED, "see docs/clusterd-protocol.md",
 			"request: this clusterd knows no op \"%s\"", call->op);
+	if (!op || flags_check(call->request, &err))
 		rpc_call_fail(call, &err);
-		return;
-	}
-	role_admit(call->owner, op, call);
+	else
+		role_admit(call->owner, op, call);
 }
 
 /* S6: the lease first, then what somebody wants of it. */

@@ -44,6 +44,9 @@ int look_nodes(const json_t *request, const char *member, struct err *err)
 	const size_t count = json_is_string(given) ? 1 : json_array_size(given);
 	int nodes = 0;
 
+	if (given && !json_is_null(given) && !json_is_string(given) && !json_is_array(given))
+		return err_set(err, RC_CONFIG, "give a name, or an array of names",
+			       "request: \"%s\" names no node", member);
 	for (size_t i = 0; i < count; i++) {
 		const char *name = json_string_value(json_array_get(given, i) ?: given) ?: "";
 		const unsigned n = cluster_conf_node(packaged.world.conf, name);

@@ -31,6 +31,10 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	runs_on a web
 	run -0 op b package-move 'name: "db", preview: true'
 	[ "$(jq -r '[.steps[] | "\(.action) \(.package)"] | join(",")' <<<"$output")" = "stop web,stop db,start db,start web" ]
+	for wrong in 'preview: 1' 'preview: "true"' 'nodes: 2'; do
+		run ! op b package-stop "name: \"web\", $wrong"
+		[[ $output == *'"cause":"config"'* ]]
+	done
 	package_is a db '.settled and .on == ["a"]'
 	run ! op b package-stop 'name: "db"'
 	[[ $output == *"is needed by web"* ]]
