@@ -293,6 +293,7 @@ static void table_show(struct admin *admin, const json_t *cluster)
 	size_t i;
 
 	if (json_object_get(cluster, "name")) {
+		output_line(out, STYLE_PLAIN, "%s", "");
 		row_show(out, 0, "CLUSTER", "STATUS", "");
 		row_show(out, 0, member_text(cluster, "name"), member_text(cluster, "status"), "");
 	}

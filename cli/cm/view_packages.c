@@ -123,7 +123,7 @@ static void details_add(const struct admin *admin, const json_t *survey, json_t 
 				package.priority ? json_sprintf("%u", package.priority)
 						 : json_string("no_priority")));
 	json_array_foreach (json_object_get(view, "node"), i, node) {
-		json_t *here = member_is(node, "status", "up")
+		json_t *here = member_is(node, "available", "yes")
 				       ? package_here(name, member_text(node, "name"), &err)
 				       : NULL;
 
@@ -144,10 +144,14 @@ static void details_add(const struct admin *admin, const json_t *survey, json_t 
 	}
 }
 
-static json_t *copy_json(const json_t *copy, int is_first)
+/* As in Serviceguard, `status` is that of the package there, and `available` that of the node. */
+static json_t *copy_json(const json_t *package, const json_t *copy, int is_first)
 {
-	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s}", "name", member_text(copy, "name"),
-			 "status", member_is_true(copy, "up") ? "up" : "down", "state",
+	const char *name = member_text(copy, "name");
+
+	return json_pack("{s:s, s:s, s:s, s:s, s:s, s:s, s:s}", "name", name, "status",
+			 member_has(package, "on", name) ? member_text(package, "status") : "down",
+			 "available", member_is_true(copy, "up") ? "yes" : "no", "state",
 			 member_text(copy, "state"), "switching", switch_word(copy, "switching"),
 			 "last_halt_failed",
 			 strstr(member_text(copy, "failure"), "halt") ? "yes" : "no", "type",
@@ -168,7 +172,7 @@ static json_t *package_json(const json_t *it)
 		usable += member_is_true(copy, "up") &&
 			  (member_has(it, "on", member_text(copy, "name")) ||
 			   (member_is_true(copy, "switching") && !member_text(copy, "lacks")[0]));
-		json_array_append_new(nodes, copy_json(copy, i == 0));
+		json_array_append_new(nodes, copy_json(it, copy, i == 0));
 	}
 	return json_pack(
 		"{s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:s, s:o}", "name", member_text(it, "name"),
@@ -293,8 +297,8 @@ static void details_show(struct output *out, const json_t *package)
 		     "NODE_TYPE    STATUS       SWITCHING    NAME");
 	json_array_foreach (nodes, i, node) {
 		LINE("      %-12s %-12s %-12s %-12s %s", member_text(node, "type"),
-		     member_text(node, "status"), member_text(node, "switching"),
-		     member_text(node, "name"),
+		     member_is(node, "available", "yes") ? "up" : "down",
+		     member_text(node, "switching"), member_text(node, "name"),
 		     member_is(node, "state", "promoted")	      ? "(promoted)"
 		     : view_is_on(package, member_text(node, "name")) ? "(current)"
 								      : "");

@@ -47,7 +47,7 @@ int mirror_find(const char *name, struct err *err)
 		if (strcmp(packaged.world.packages[p]->name, name) == 0)
 			return (int)p;
 	return err_set(err, RC_CONFIG, "holdfast package list shows them",
-		       "%.64s: is no package of this cluster", name);
+		       "%.64s: is not a configured package name", name);
 }
 
 /* ---- writing ---- */

@@ -86,6 +86,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	on b cmruncl --timeout 120
 	eventually shows c summary=ok
 	diff <(on c cmviewcl) - <<-'END'
+
 	CLUSTER        STATUS
 	sg             up
 

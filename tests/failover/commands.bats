@@ -196,6 +196,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 		TABLE
 	)
 	says 0 '^package:old.service:nap.node:b.status=up$' on a cmviewcl -v -f line
+	says 0 '^package:old.node:a.status=down$' on a cmviewcl -v -f line
 	[[ $output == *'node:a|interface:eth1|ip_address:10.13.1.1|name=10.13.1.1'*'node:a|summary='* ]]
 	says 0 "^package:old.run_script=$PWD/control.sh" on a cmviewcl -v -f line -s config
 	[[ $output != *status=* ]]
