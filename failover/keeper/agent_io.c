@@ -30,12 +30,15 @@ enum {
 	OCF_DEGRADED_PROMOTED,
 };
 
+enum { LSB_NOT_RUNNING = 3 }; /* LSB Core 5.0, 22.2; 1 and 2 say that it has died */
+
 enum { SETTLE_FIRST_MS = 50, SETTLE_MAX_MS = 1600 };
 
 struct agent {
 	enum { AGENT_OCF, AGENT_LSB, AGENT_HEARTBEAT } form;
 	const struct resource *resource;
-	int probed; /* its state before the start */
+	int probed;    /* its state before the start */
+	int is_unsure; /* the last look took an answer for "not running" that may be an error */
 	char path[PATH_MAX], said[1024];
 };
 
@@ -142,17 +145,20 @@ static int agent_look(struct agent *agent, uint32_t every_ms, struct err *err)
 	int status = agent_run(agent, agent->form == AGENT_OCF ? "monitor" : "status",
 			       agent->resource->monitor_ms, every_ms, err);
 
+	agent->is_unsure = 0;
 	/* Heartbeat 1 went by the words alone. */
 	if (agent->form == AGENT_HEARTBEAT && status >= 0 && status < 126) {
 		const int denies = strcasestr(agent->said, "not running") ||
 				   strcasestr(agent->said, "stopped");
 
+		agent->is_unsure = !denies && status != LSB_NOT_RUNNING &&
+				   status != OCF_NOT_RUNNING;
 		status = !denies && (strcasestr(agent->said, "running") ||
 				     strstr(agent->said, "OK"))
 				 ? OCF_SUCCESS
 				 : OCF_NOT_RUNNING;
 	} else if (agent->form != AGENT_OCF && status > 0) {
-		status = status <= 3 ? OCF_NOT_RUNNING : OCF_ERROR;
+		status = status <= LSB_NOT_RUNNING ? OCF_NOT_RUNNING : OCF_ERROR;
 	} else if (status == OCF_DEGRADED || status == OCF_DEGRADED_PROMOTED) {
 		status = status == OCF_DEGRADED ? OCF_SUCCESS : OCF_PROMOTED;
 	}
@@ -337,10 +343,17 @@ int agent_demote(const struct keeper *keeper, const struct resource *resource, s
 	return agent_check(keeper, resource, err);
 }
 
+/* S1: without a stop that has succeeded, only a clear answer counts. */
+static int is_surely_stopped(struct agent *agent)
+{
+	struct err ignored;
+
+	return agent_look(agent, 0, &ignored) == OCF_NOT_RUNNING && !agent->is_unsure;
+}
+
 static int agent_stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	struct agent agent;
-	struct err later;
 	int status;
 
 	agent_prepare(&agent, keeper, resource);
@@ -350,7 +363,7 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 			agent_run(&agent, "demote", resource->halt_ms, 0, err);
 	}
 	if (agent_run(&agent, "stop", resource->halt_ms, 0, err))
-		return agent_look(&agent, 0, &later) == OCF_NOT_RUNNING ? 0 : RC_STATE;
+		return is_surely_stopped(&agent) ? 0 : RC_STATE;
 	status = agent_settle(&agent, OCF_SUCCESS, 0, err);
 	if (status == OCF_SUCCESS)
 		err_set(err, RC_STATE, "see the package's log", "it still runs");
@@ -363,8 +376,7 @@ int agent_stop_killed(const struct keeper *keeper, const struct resource *resour
 	struct agent agent;
 
 	agent_prepare(&agent, keeper, resource);
-	return agent_look(&agent, 0, err) == OCF_NOT_RUNNING ? 0
-							     : agent_stop(keeper, resource, err);
+	return is_surely_stopped(&agent) ? 0 : agent_stop(keeper, resource, err);
 }
 
 const struct resource_driver agent_driver = {

@@ -39,6 +39,10 @@ static int script_run(const struct keeper *keeper, const struct resource *resour
 		return RC_UNSUPPORTED;
 	if (!resource->script.is_customer)
 		launch.argv = is_for_sh(path) ? by_bash : plain;
+	if (resource->script.is_legacy || resource->script.is_customer) {
+		environment_set("PACKAGE", "%s", keeper->package->name);
+		environment_set("NODE", "%s", keeper->conf->nodes[keeper->self].name);
+	}
 	/* For sg_source_pkg_env: the environment cannot carry arrays. */
 	environment_write(keeper->package, getenv("SG_SCRIPT_LOG_FILE"), variables);
 	environment_set("SG_PACKAGE_VARIABLES", "%s", variables);

@@ -264,7 +264,7 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 }
 
 @test "cmrunserv and cmhaltserv: in a control script, and by the admin" {
-	script control 'cmgetpkgenv $SG_PACKAGE >env' '[ "$1" = start ] || exec cmhaltserv old' \
+	script control 'cmgetpkgenv ${NODE:+$PACKAGE} >env' '[ "$1" = start ] || exec cmhaltserv old' \
 		'cmrunserv -r 1 old ">>/dev/null 2>&1 exec sleep 1002"'
 	start "run_script $T/control" 'service_name old'
 	await 'running none none alive up/0 up/0 '
@@ -304,6 +304,20 @@ agent() {
 	grep -x 'good one start' "$T/trace"
 	start 'agent_name x' 'agent_type ocf:test:missing'
 	await 'halted start here none ended*No such file*'
+}
+
+@test "a Heartbeat-1 script that can neither stop nor tell its state has not stopped" {
+	script lame '[ ! -e broken ] || { echo "ERROR: Program is not installed"; exit 1; }' \
+		'case $1 in start) touch on ;; stop) rm -f on ;; *) [ -e on ] && echo running ;; esac'
+	inside install -Dt /etc/ha.d/resource.d "$T/lame"
+	start 'agent_name x' 'agent_type heartbeat:lame'
+	await 'running*'
+	touch "$T/broken"
+	ask tell halted
+	await 'blocked*'
+	rm "$T/broken"
+	await 'halted*'
+	[ ! -e "$T/on" ]
 }
 
 @test "the device of a file system may come with a package that it depends on" {
