@@ -46,6 +46,12 @@ static char *text_load(struct admin *admin, const char *path, int may_be_program
 	return NULL;
 }
 
+/* What it says will run as root. */
+static char *trusted_load(struct admin *admin, const char *path)
+{
+	return trust_check(path, TRUST_FILE, &admin->err) ? NULL : text_load(admin, path, 0);
+}
+
 static int script_merge(struct admin *admin, struct package *package, const char *path)
 {
 	char *script = text_load(admin, path, 1), text[PACKAGE_TEXT_MAX], origin[256];
@@ -111,7 +117,7 @@ int files_add(struct admin *admin, const char *path, const char *text)
 
 static int file_add(struct admin *admin, const char *path)
 {
-	char *text = text_load(admin, path, 0);
+	char *text = trusted_load(admin, path);
 	int rc = text ? files_add(admin, path, text) : RC_CONFIG;
 
 	free(text);
@@ -120,7 +126,7 @@ static int file_add(struct admin *admin, const char *path)
 
 static int list_add(struct admin *admin)
 {
-	char *list = text_load(admin, files.list_path, 0), *rest = list;
+	char *list = trusted_load(admin, files.list_path), *rest = list;
 	int rc = list ? 0 : RC_CONFIG;
 
 	while (rc == 0 && rest) {

@@ -26,6 +26,18 @@ setup() {
 	./control start
 }
 
+@test "a file that another user can write is refused, and so is such a list" {
+	cmmakepkg -n all all
+	echo all >list
+	cmcheckconf -k -p list
+	for file in list all; do
+		chmod o+w "$file"
+		run -1 cmcheckconf -k -p list
+		[[ $output == *"$file"*chmod* ]]
+		chmod o-w "$file"
+	done
+}
+
 @test "a file of Serviceguard is read, and what has no effect is said once" {
 	run -0 cmcheckconf -k -P "$samples/modular"
 	[ "$(grep -c 'note: operation_sequence has no effect' <<<"$output")" -eq 1 ]
