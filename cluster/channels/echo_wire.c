@@ -30,6 +30,6 @@ int echo_is_reply(const uint8_t *data, size_t bytes, int is_v6, uint64_t token)
 
 	if (bytes != header + ECHO_BYTES || data[header] != (is_v6 ? V6_REPLY : V4_REPLY))
 		return 0;
-	in = bytes_in(data + header + 4, 8);
+	in = bytes_in(data + header + ECHO_TOKEN_AT, 8);
 	return bytes_get64(&in) == token;
 }

@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { ECHO_BYTES = 12, ECHO_REPLY_BYTES_MAX = 60 + ECHO_BYTES };
+enum { ECHO_TOKEN_AT = 4, ECHO_BYTES = 12, ECHO_REPLY_BYTES_MAX = 60 + ECHO_BYTES };
 
 void echo_out(uint8_t data[ECHO_BYTES], int is_v6, uint64_t token);
 

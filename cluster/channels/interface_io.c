@@ -7,6 +7,7 @@
  */
 #include <errno.h>
 #include <ifaddrs.h>
+#include <linux/filter.h>
 #include <net/if.h>
 #include <stdio.h>
 #include <sys/ioctl.h>
@@ -248,6 +249,29 @@ static struct interface *interface_in(const char *subnet)
 	return best;
 }
 
+/* A raw socket gets all ICMP of the machine. Any user can cause enough of that to crowd out our answers. */
+static void others_filter(int fd, int is_v6)
+{
+	uint8_t echo[ECHO_BYTES];
+	uint32_t token;
+
+	echo_out(echo, is_v6, polling.token);
+	memcpy(&token, echo + ECHO_TOKEN_AT, sizeof token);
+
+	struct sock_filter code[] = {
+		/* X is the length of the header of IP. */
+		BPF_STMT(is_v6 ? BPF_LDX | BPF_IMM : BPF_LDX | BPF_B | BPF_MSH, 0),
+		BPF_STMT(BPF_LD | BPF_W | BPF_IND, ECHO_TOKEN_AT),
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, ntohl(token), 0, 1),
+		BPF_STMT(BPF_RET | BPF_K, UINT32_MAX),
+		BPF_STMT(BPF_RET | BPF_K, 0),
+	};
+
+	setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER,
+		   &(struct sock_fprog){ sizeof code / sizeof *code, code },
+		   sizeof(struct sock_fprog));
+}
+
 static void target_add(struct target *target, const struct cluster_target *conf)
 {
 	struct interface *it = interface_in(conf->subnet);
@@ -261,7 +285,9 @@ static void target_add(struct target *target, const struct cluster_target *conf)
 		daemon_log(DAEMON_WARN, "POLLING_TARGET %s: %s; run clusterd with CAP_NET_RAW",
 			   conf->ip, strerror(errno));
 		target->through = NULL;
+		return;
 	}
+	others_filter(it->fd, is_v6(&it->address));
 }
 
 static int begin(struct clusterd *daemon, struct err *err)

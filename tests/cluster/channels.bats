@@ -85,6 +85,10 @@ follows_formula() {
 		--set "SUBNET 10.13.1.0" --set "IP_MONITOR ON" --set "POLLING_TARGET 10.13.1.254" \
 		--set "SUBNET fd13:2::/64" --set "IP_MONITOR ON" --set "POLLING_TARGET fd13:2::254"
 	hears lan2 up
+	# The errors that this causes must not fill the socket at which the targets answer.
+	on a python3 -Sc 'import socket
+for _ in range(5000): socket.socket(type=socket.SOCK_DGRAM).sendto(bytes(500), ("10.13.1.1", 9))'
+	[ "$(on a awk 'NR > 1 { print $NF }' /proc/net/raw)" = 0 ]
 	nodes unplug b 1
 	nodes room ip link set b2 nomaster
 	interface b 0 down "eth1 has no carrier"
