@@ -80,10 +80,10 @@ static int space_of(pid_t pid, char text[TEXT_BYTES])
 	return got > 0 ? 0 : -1;
 }
 
-/* The mount of an open file, from its entry in fdinfo; -1: not known. */
-static long mount_id_read(int folder, const char *fdinfo)
+/* A number of an open file, from its entry in fdinfo; -1: not known. */
+static long fdinfo_read(int folder, const char *fdinfo, const char *name)
 {
-	char text[512];
+	char text[1024];
 	const char *at;
 	ssize_t got;
 	int fd = openat(folder, fdinfo, O_RDONLY | O_CLOEXEC);
@@ -93,8 +93,13 @@ static long mount_id_read(int folder, const char *fdinfo)
 	got = read(fd, text, sizeof text - 1);
 	close(fd);
 	text[got > 0 ? got : 0] = '\0';
-	at = strstr(text, "mnt_id:");
-	return at ? strtol(at + strlen("mnt_id:"), NULL, 10) : -1;
+	at = strstr(text, name);
+	return at ? strtol(at + strlen(name), NULL, 10) : -1;
+}
+
+static long mount_id_read(int folder, const char *fdinfo)
+{
+	return fdinfo_read(folder, fdinfo, "mnt_id:");
 }
 
 /* ---- what is mounted ---- */
@@ -393,7 +398,16 @@ static int is_one(const struct mounts *mounts, const char *fdinfo)
 	return mount_find(mounts, mount_id_read(AT_FDCWD, fdinfo)) != NULL;
 }
 
-static int has_open(const struct mounts *mounts, pid_t pid)
+/* A socket's queue and an io_uring hold files that /proc does not name. */
+static int hides_files(const struct mounts *mounts, const char *fdinfo)
+{
+	(void)mounts;
+	return fdinfo_read(AT_FDCWD, fdinfo, "scm_fds:") > 0 ||
+	       fdinfo_read(AT_FDCWD, fdinfo, "UserFiles:") > 0;
+}
+
+static int has_open(const struct mounts *mounts, pid_t pid,
+		    int (*is_meant)(const struct mounts *mounts, const char *fdinfo))
 {
 	char path[600];
 	const struct dirent *entry;
@@ -404,7 +418,7 @@ static int has_open(const struct mounts *mounts, pid_t pid)
 	folder = opendir(path);
 	while (folder && !found && (entry = readdir(folder))) {
 		snprintf(path, sizeof path, "/proc/%d/fdinfo/%s", (int)pid, entry->d_name);
-		found = entry->d_name[0] != '.' && is_one(mounts, path);
+		found = entry->d_name[0] != '.' && is_meant(mounts, path);
 	}
 	if (folder)
 		closedir(folder);
@@ -458,10 +472,51 @@ static int has_mapped(const struct mounts *mounts, pid_t pid)
 	return child > 0 && child_wait(child, MAPS_MS) == 1;
 }
 
+static int uses_openly(const struct mounts *mounts, pid_t pid)
+{
+	return stands_in(mounts, pid) || has_open(mounts, pid, is_one);
+}
+
+/* A thread may have a folder and descriptors of its own. Root's daemons are not suspected of hiding a file. */
+static int may_use_in_secret(const struct mounts *mounts, pid_t pid)
+{
+	const struct dirent *entry;
+	struct stat owner;
+	char path[64];
+	int found = 0;
+	DIR *threads;
+
+	snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
+	threads = opendir(path);
+	if (!threads)
+		return 0;
+	if (fstat(dirfd(threads), &owner) != 0)
+		owner.st_uid = 0;
+	while (!found && (entry = readdir(threads))) {
+		const pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		found = thread && (uses_openly(mounts, thread) ||
+				   (owner.st_uid != 0 && has_open(mounts, thread, hides_files)));
+	}
+	closedir(threads);
+	return found;
+}
+
 struct ending {
 	const struct mounts *mounts;
-	int signal, deep;
+	int signal;
+	enum mounts_search search;
 };
+
+static int is_user(const struct ending *ending, pid_t pid)
+{
+	const struct mounts *mounts = ending->mounts;
+
+	/* A memory map tells its file system, and not its mount. */
+	return uses_openly(mounts, pid) ||
+	       (ending->search >= MOUNTS_MAPPED && !mounts->point && has_mapped(mounts, pid)) ||
+	       (ending->search == MOUNTS_HIDDEN && may_use_in_secret(mounts, pid));
+}
 
 static void user_end(pid_t pid, void *context)
 {
@@ -470,9 +525,7 @@ static void user_end(pid_t pid, void *context)
 	ssize_t got;
 	int fd;
 
-	if (pid == 1 || pid == getpid() ||
-	    !(stands_in(ending->mounts, pid) || has_open(ending->mounts, pid) ||
-	      (ending->deep && has_mapped(ending->mounts, pid))))
+	if (pid == 1 || pid == getpid() || !is_user(ending, pid))
 		return;
 	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -520,11 +573,10 @@ static void space_end(pid_t pid, void *context)
 
 /* ---- all of it ---- */
 
-void mounts_end(const char *number, const char *point, int signal, int deep)
+void mounts_end(const char *number, const char *point, int signal, enum mounts_search search)
 {
 	static struct mounts mounts;
-	/* A memory map tells its file system, and not its mount. */
-	struct ending ending = { &mounts, signal, deep && !point };
+	struct ending ending = { &mounts, signal, search };
 	int is_busy = 0;
 	mono_t until;
 

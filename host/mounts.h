@@ -14,10 +14,17 @@
 
 #include <sys/types.h>
 
+/* Who counts as a user of a mount. Each includes those before it. */
+enum mounts_search {
+	MOUNTS_OPEN,   /* descriptors, folder, root and program */
+	MOUNTS_MAPPED, /* memory maps */
+	MOUNTS_HIDDEN, /* threads, and users who hold files that cannot be seen; it may hit a bystander */
+};
+
 /* `number`: "8:16", as in sysfs. `signal`: for processes that keep it from being unmounted, 0: none.
- * `deep`: look at memory maps too. A user can make this call as slow as he likes.
+ * A user can make this call as slow as he likes.
  * `point`: only the mounts on this folder, for the file system has others that must stay; NULL: all. */
-void mounts_end(const char *number, const char *point, int signal, int deep);
+void mounts_end(const char *number, const char *point, int signal, enum mounts_search search);
 
 /* A child whose unmount has outlasted its time and SIGKILL, and has not ended yet. 0: none. */
 pid_t mounts_late(void);

@@ -281,7 +281,8 @@ int keeper_log_open(const char *path, int flags)
 	fd = openat(folder, slash ? slash + 1 : path,
 		    flags | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, 0600);
 	close(folder);
-	if (fd < 0 || (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 1))
+	if (fd < 0 || (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) && st.st_nlink == 1 &&
+		       st.st_uid == geteuid()))
 		return fd;
 	close(fd);
 	errno = EPERM;

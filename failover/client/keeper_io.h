@@ -77,7 +77,7 @@ int keepers_watch(uv_loop_t *loop, void (*changed)(const char *name), struct err
 void keeper_log_path(const char *name, const char *log_file, char *path, size_t size);
 
 /* A log may lie below another user's folder. No link of his leads these to some other place.
- * The first is trust_folder_open() of its folder. The second is open(2) of a plain file. */
+ * The first is trust_folder_open() of its folder. The second is open(2) of a plain file of our own. */
 int keeper_log_folder(const char *path, mode_t mode, struct err *err);
 int keeper_log_open(const char *path, int flags);
 

@@ -26,8 +26,9 @@ enum {
 	FSCK_CORRECTED = 3, /* the bits of fsck(8) that leave no error */
 	MOUNT_AGAIN_MS = 1000,
 	AGAIN_MS = 100,
-	GRACE_ROUNDS = 10, /* between SIGTERM and SIGKILL */
-	KILL_ROUNDS = 30,  /* for each try */
+	GRACE_ROUNDS = 10,	/* between SIGTERM and SIGKILL */
+	KILL_ROUNDS = 30,	/* for each try */
+	SUSPICIOUS_ROUNDS = 10, /* the last of all */
 };
 
 /* ---- tools ---- */
@@ -275,7 +276,7 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 }
 
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */
-static int remains_end(const struct taken *taken, int signal)
+static int remains_end(const struct taken *taken, int signal, enum mounts_search search)
 {
 	char number[DEVICE_NUMBER_BYTES];
 	struct mounted mounted;
@@ -284,9 +285,9 @@ static int remains_end(const struct taken *taken, int signal)
 	if (device_number(taken->source, number, &ignored) == 0 &&
 	    strcmp(number, taken->number) == 0 &&
 	    device_is_free(taken->source, &ignored) == RC_BUSY)
-		mounts_end(number, NULL, signal, signal == SIGKILL);
+		mounts_end(number, NULL, signal, search);
 	else if (mounts_at(taken->point, &mounted))
-		mounts_end(mounted.number, taken->point, signal, 0);
+		mounts_end(mounted.number, taken->point, signal, search);
 	else
 		return 0;
 	return 1;
@@ -300,6 +301,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	struct mounted mounted;
 	struct taken taken = { 0 };
 	struct err ignored;
+	enum mounts_search search = MOUNTS_OPEN;
 	int signal = SIGTERM;
 
 	if (!taken_read(keeper, resource, &taken))
@@ -308,12 +310,15 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	word_add(&command, taken.point);
 	if (mounts_at(taken.point, &mounted))
 		keeper_run(command.argv, NULL, 0, &ignored);
-	for (uint64_t round = 0; remains_end(&taken, signal); round += !mounts_late()) {
+	for (uint64_t round = 0; remains_end(&taken, signal, search); round += !mounts_late()) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
 				       "look for an NFS export, a loop device or a swap file on it",
 				       "%s: stays in use", resource->fs.directory);
 		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
+		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
+		if (signal)
+			search = round + SUSPICIOUS_ROUNDS < rounds ? MOUNTS_MAPPED : MOUNTS_HIDDEN;
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
 	storage_unmark(keeper, resource);

@@ -19,6 +19,7 @@
 
 #include "host/cluster_file.h"
 #include "host/confine.h"
+#include "host/trust.h"
 
 enum { VALIDATE_SECONDS = 60, WORDS_BYTES = 600 };
 
@@ -99,15 +100,12 @@ static int resource_validate(const struct resource *resource)
 	return status != 0;
 }
 
-/* A folder that is missing is made at the start. */
+/* What is missing is made at the start. */
 static int log_validate(struct err *err)
 {
-	const int folder = keeper_log_folder(package.log_file ?: "/", 0, err);
-
-	if (folder < 0)
-		return err->rc == RC_CONFIG ? RC_CONFIG : 0;
-	close(folder);
-	return 0;
+	return package.log_file && trust_check(package.log_file, TRUST_FILE, err) == RC_CONFIG
+		       ? RC_CONFIG
+		       : 0;
 }
 
 static int validate(void)

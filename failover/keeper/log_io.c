@@ -78,12 +78,14 @@ mono_t log_trim(void)
 	int fd, older;
 	off_t from;
 
-	if (lstat(log_path, &st) || st.st_size <= LOG_BYTES)
+	/* fallocate() takes blocks and leaves the size. */
+	if (lstat(log_path, &st) ||
+	    (st.st_size <= LOG_BYTES && st.st_blocks <= 4 * LOG_BYTES / 512))
 		return mono_add_ms(clock_now(), TRIM_MS);
 	snprintf(path, sizeof path, "%s.1", log_path);
 	fd = keeper_log_open(log_path, O_RDWR);
 	older = keeper_log_open(path, O_WRONLY | O_CREAT);
-	from = st.st_size - LOG_BYTES;
+	from = st.st_size > LOG_BYTES ? st.st_size - LOG_BYTES : 0;
 	if (older >= 0) {
 		(void)!ftruncate(older, 0);
 		sendfile(older, fd, &from, LOG_BYTES);

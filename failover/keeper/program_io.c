@@ -14,6 +14,7 @@
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/program.h"
+#include "host/trust.h"
 
 enum { LOOK_MAX_MS = 50 };
 
@@ -85,7 +86,9 @@ int program_environment(const struct keeper *keeper, struct err *err)
 	environment_set("SG_PACKAGE_NAME", "%s", package->name);
 	environment_set("SG_NODE", "%s", keeper->conf->nodes[keeper->self].name);
 	keeper_log_path(package->name, package->log_file, path, sizeof path);
-	environment_set("SG_SCRIPT_LOG_FILE", "%s", path);
+	/* Root's scripts open it by this path, so no user may have a say in where that leads. */
+	environment_set("SG_SCRIPT_LOG_FILE", "%s",
+			trust_check(path, TRUST_FILE, &ignored) ? "/dev/null" : path);
 	environment_set("HOLDFAST_EPOCH", "%" PRIu64, keeper->order.epoch);
 	for (unsigned i = 0; i < package->environment_count; i++)
 		environment_set(package->environment[i].name, "%s",

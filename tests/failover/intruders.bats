@@ -18,18 +18,42 @@ folders() {
 
 as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 
-@test "a user's link does not lead the log into root's folder" {
+@test "a log that a user can replace is refused, and root's scripts do not get its path" {
 	folders
+	script talks 'echo secret >>"$SG_SCRIPT_LOG_FILE"; echo secret'
 	as_user ln -s "$R" "$U/logs"
-	for file in logs/db.log logs/deeper/db.log own/db.log; do
-		start "script_log_file $U/$file" 'service_name s' 'service_user nobody' 'service_cmd "echo mine; exec sleep 1001"'
-		eventually pid_of 'sleep 1001'
+	as_user ln -s "$R/victim" "$U/db.log"
+	inside install -d -m 1777 "$R.sticky"
+	as_user touch "$R.sticky/db.log"
+	for file in "$U"/{logs/db.log,logs/deeper/db.log,db.log} "$R.sticky/db.log"; do
+		start "script_log_file $file" "external_script $T/talks"
+		await 'running*'
 		halt
 		[ -z "$(inside ls "$R")" ]
 	done
-	inside grep -x mine "$U/own/db.log"
-	run -1 validate "script_log_file $U/logs/db.log"
-	[[ $output == *"another user"* ]]
+	inside test ! -s "$R.sticky/db.log"
+	for file in logs/db.log own/db.log; do
+		run -1 validate "script_log_file $U/$file"
+		[[ $output == *"another user"* ]]
+	done
+}
+
+@test "a descriptor in flight does not keep a file system mounted" {
+	folders
+	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
+	await 'running*'
+	as_user /usr/bin/python3 -Sc 'if True:
+		import os, socket, sys, time
+		pair = socket.socketpair()
+		fd = os.open(sys.argv[1], os.O_PATH)
+		socket.send_fds(pair[0], [b"x"], [fd])
+		os.close(fd)
+		if os.fork() == 0:
+			time.sleep(900)' "$R" >/dev/null 2>&1 3>&-
+	ask tell halted
+	await '@(halted|blocked)*'
+	run ! inside mountpoint "$R"
+	[[ $(ask read) == 'halted none none'* ]]
 }
 
 @test "a user's link does not lead a mount onto root's folder; root's link does" {
