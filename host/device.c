@@ -38,6 +38,23 @@ int device_number(const char *path, char number[DEVICE_NUMBER_BYTES], struct err
 	return 0;
 }
 
+int device_of_generic(const char *path, char node[DEVICE_NODE_BYTES])
+{
+	char pattern[96], number[DEVICE_NUMBER_BYTES];
+	struct stat found;
+	glob_t blocks;
+
+	if (stat(path, &found) != 0 || !S_ISCHR(found.st_mode))
+		return -1;
+	number_print(found.st_rdev, number);
+	snprintf(pattern, sizeof pattern, "/sys/dev/char/%s/device/block/*", number);
+	if (glob(pattern, 0, NULL, &blocks) != 0)
+		return -1;
+	snprintf(node, DEVICE_NODE_BYTES, "/dev%s", strrchr(blocks.gl_pathv[0], '/'));
+	globfree(&blocks);
+	return 0;
+}
+
 /* A file of the device's folder in sysfs, without its last newline. Returns whether it is there. */
 static int attribute_read(const char *number, const char *name, char *text, size_t size)
 {

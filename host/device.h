@@ -23,6 +23,9 @@ int device_number(const char *path, char number[DEVICE_NUMBER_BYTES], struct err
 /* The kernel's own node for a number, "/dev/sdb". 0, or -1: there is none. */
 int device_node(const char *number, char node[DEVICE_NODE_BYTES]);
 
+/* The block device of the disk that a /dev/sgN stands for. 0, or -1: it is something else. */
+int device_of_generic(const char *path, char node[DEVICE_NODE_BYTES]);
+
 /* A number is reused, the sequence number of its disk ("diskseq") is not. 0: unknown, as before Linux 5.15.
  * This call never waits. */
 uint64_t device_sequence(const char *number);

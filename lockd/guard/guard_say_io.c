@@ -6,6 +6,8 @@
 
 #include <sys/stat.h>
 
+#include "host/device.h"
+
 #define REBOOT_TEXT "reboot this machine: it may hold old data in memory, and stays out until then"
 
 /* NULL: none. */
@@ -60,8 +62,11 @@ json_t *guard_devices_json(const struct guard *guard)
 
 	for (unsigned d = 0; d < guard->units_count; d++) {
 		const char *url = guard->units[d].url;
+		char node[DEVICE_NODE_BYTES];
 
-		if (url[0] == '/' && (stat(url, &found) != 0 || S_ISBLK(found.st_mode)))
+		if (url[0] == '/' && device_of_generic(url, node) == 0)
+			json_array_append_new(devices, json_string(node));
+		else if (url[0] == '/' && (stat(url, &found) != 0 || S_ISBLK(found.st_mode)))
 			json_array_append_new(devices, json_string(url));
 	}
 	return devices;

@@ -37,7 +37,7 @@ def serve(lab):
     data = a.run("ls /sys/class/scsi_generic/sg1/device/block").out
     a.put("/tmp/service", f"set -e\n{ARRAY}\n{VOLUME}\nmke2fs /dev/dm-0; mount -t ext4 /dev/dm-0 /mnt\n"
                           "echo mounted; exec sleep 1000")
-    command = a.start(f"exec holdfast lock run --device /dev/{data} db -- sh /tmp/service {data}", name="command")
+    command = a.start(f"exec holdfast lock run db -- sh /tmp/service {data}", name="command")
     command.wait_line("mounted", within=60)
     a.run("sg_persist --read-reservation /dev/sg1 | grep 'Write Exclusive'")
     a.run("kill -KILL $(pidof lockd)")
@@ -46,9 +46,10 @@ def serve(lab):
     a.run("systemctl restart watchdogd lockd", within=60)
     lab.check(command.status is None, "the command goes on under the lockd that systemd started anew")
     a.run(f"kill -KILL {command.pid}")
-    a.run(f"holdfast lock run --wait 40 db -- sh -c '! ls /sys/block/{data}/holders | grep .'", within=60)
     a.wait_mark("volume data: removed")
     a.wait_mark("array md0: stopped")
+    lab.until(lambda: a.run("holdfast lock run db -- true", check=False).status == 0, 60, "the disk to be free")
+    a.run(f"! ls /sys/block/{data}/holders | grep .")
     a.run("systemctl stop lockd watchdogd", within=60)
     a.run("grep -x inactive /sys/class/watchdog/watchdog0/state")
 
