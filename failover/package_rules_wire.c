@@ -27,12 +27,33 @@ static const char *without_dev(const char *name)
 	return strncmp(name, "/dev/", 5) == 0 ? name + 5 : name;
 }
 
+/* Of ocf:PROVIDER:NAME and of ocf:/PATH. */
+static const char *agent_file(const char *type)
+{
+	return (strrchr(type, '/') ?: strrchr(type, ':')) + 1;
+}
+
+/* An OCF agent names its files after its instance, and an init script has only one. */
+static int agents_clash(const struct resource *a, const struct resource *b)
+{
+	const char *of_a = a->agent.type, *of_b = b->agent.type;
+
+	if (!of_a || !of_b || *of_a != *of_b)
+		return 0;
+	if (*of_a == 'l')
+		return strcmp(of_a, of_b) == 0;
+	return *of_a == 'o' && strcmp(a->name, b->name) == 0 &&
+	       strcmp(agent_file(of_a), agent_file(of_b)) == 0;
+}
+
 int package_resources_clash(const struct resource *a, const struct resource *b)
 {
 	if (a->kind != b->kind)
 		return 0;
 	if (a->kind == RESOURCE_ADDRESS)
 		return addresses_same(a->name, b->name);
+	if (a->kind == RESOURCE_AGENT)
+		return agents_clash(a, b);
 	/* A name like "tmpfs" is no device. */
 	if (a->kind == RESOURCE_FILE_SYSTEM)
 		return strcmp(a->fs.directory, b->fs.directory) == 0 ||

@@ -90,16 +90,15 @@ static void subnet_address_put(FILE *out, const char *given)
 	line_put(out, "ip_address", ip);
 }
 
-static void agent_put(FILE *out, const char *given, unsigned index)
+static void agent_put(FILE *out, const char *package, const char *given, unsigned index)
 {
 	char words[WORD_BYTES], name[CLUSTER_WORD_BYTES + 8], *rest = words;
-	const char *type, *colon;
+	const char *type;
 
 	snprintf(words, sizeof words, "%s", given);
 	type = strsep(&rest, ",");
-	colon = strrchr(type, ':');
-	snprintf(name, sizeof name, "%.36s%.0u", colon ? colon + 1 : "agent",
-		 index ? index + 1 : 0);
+	/* No other package may have this instance. */
+	snprintf(name, sizeof name, "%.30s-agent%.0u", package, index ? index + 1 : 0);
 	line_put(out, "agent_name", name);
 	line_put(out, "agent_type", type);
 	while (rest) {
@@ -144,7 +143,7 @@ static void package_put(FILE *out, const struct cli *cli)
 		if (strchr(addresses.items[i], '/'))
 			subnet_address_put(out, addresses.items[i]);
 	for (unsigned i = 0; i < agents.count; i++)
-		agent_put(out, agents.items[i], i);
+		agent_put(out, cli->args[0], agents.items[i], i);
 	lines_put(out, "systemd_unit", &units);
 	if (cli->args[1]) {
 		line_put(out, "service_name", cli->args[0]);
@@ -241,6 +240,10 @@ int package_add_run(struct cli *cli)
 	for (unsigned i = 0; i < mounts.count; i++)
 		if (!strstr(mounts.items[i], ":/"))
 			return cli_usage(cli, "--fs takes DEVICE:/DIRECTORY");
+	if (agents.count && cli->args[1] && cli->args[1][strcspn(cli->args[1], "=/")] == '=')
+		return cli_usage(cli,
+				 "a parameter follows its agent after a comma: --agent TYPE,%s",
+				 cli->args[1]);
 	if (cli->args_count == 1 && !user &&
 	    !(groups.count + mounts.count + addresses.count + agents.count + units.count +
 	      nodes.count + settings.count))
