@@ -21,7 +21,8 @@ static const char *const clauses[WHYS] = {
 	[WHY_COPY_HALTED] = "the admin has halted it on $N",
 	[WHY_NOT_ENABLED] = "auto_run is off, so only the admin starts or moves it",
 	[WHY_DISABLED] = "its switching to $N is disabled",
-	[WHY_THRESHOLD] = "it has failed on $N, and has reached its migration_threshold there",
+	[WHY_THRESHOLD] =
+		"it has failed on $N as often as it may (migration_threshold); its log tells why",
 	[WHY_NO_DISK] = "lockd on $N does not reach the lock disk, or a guarded disk",
 	[WHY_NO_NETWORK] = "a network that it needs is down on $N",
 	[WHY_NO_VALUE] = "a generic resource that it needs is not up on $N",

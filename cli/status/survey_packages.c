@@ -46,6 +46,12 @@ static void package_look(struct survey *survey, const json_t *it)
 	const json_t *copy;
 	size_t i;
 
+	if (runs && !member_is_true(survey->packages, "quorate") &&
+	    !member_is(it, "state", "detached")) {
+		survey_part(survey, "package", member_text(it, "name"), "unknown",
+			    "was on %s when this node last had quorum", package_where(it, on));
+		return;
+	}
 	survey_part(survey, "package", member_text(it, "name"), member_text(it, "state"), "%s%s",
 		    runs ? "on " : "", runs ? package_where(it, on) : member_text(it, "why"));
 	json_array_foreach (json_object_get(it, "nodes"), i, copy) {
@@ -60,6 +66,10 @@ static void package_look(struct survey *survey, const json_t *it)
 	else if (!runs && (member_is_true(it, "auto_run") || member_is(it, "state", "lost")) &&
 		 member_is_true(survey->packages, "quorate"))
 		tell(survey, it, "it runs nowhere", "its service is down", "holdfast package why");
+	else if (member_is(it, "type", "promotable") && member_is(it, "state", "running") &&
+		 member_is_true(it, "settled"))
+		tell(survey, it, "no copy is promoted; its agent must give one a score",
+		     "what needs the promoted copy is down", "holdfast package log");
 	else if (member_is(it, "status", "up") && !member_is_true(it, "auto_run"))
 		tell(survey, it, "its auto_run is disabled", "it does not fail over",
 		     "cmmodpkg -e");

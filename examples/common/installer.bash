@@ -109,7 +109,7 @@ installer_run() {
 	[ "$EUID" -eq 0 ] || die "only root can add a package"
 	for file in "${files[@]}"; do
 		! holdfast package list "$(name_in "$file")" &>/dev/null ||
-			die "the package $(name_in "$file") exists; choose another --name"
+			die "the package $(name_in "$file") exists; choose another --name, or see holdfast package remove"
 	done
 	examine
 	cd /

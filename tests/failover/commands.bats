@@ -106,7 +106,13 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'warning: picky has failed on a' package add picky --set "external_script=$PWD/script"
 	package add two --set package_type=promotable --agent ocf:heartbeat:Stateful
 	eventually says 0 'promoted +(a, unpromoted on b|b, unpromoted on a)' package list two
-	drop picky two
+	# Two packages with one agent are two instances.
+	package add three --set package_type=promotable --agent ocf:heartbeat:Dummy
+	package add four --agent ocf:heartbeat:Dummy
+	says 0 'running' package list three
+	on a holdfast status | grep 'package three: no copy is promoted'
+	says 2 'after a comma' package add five --agent ocf:heartbeat:Dummy state=/run/five
+	drop picky two three four
 }
 
 @test "after a failover, status tells how to allow the node again, and explain how long it took" {
