@@ -5,8 +5,10 @@
  * Callers: agents that a keeper runs, by links of those names. Attributes are the values of packaged. Options are
  * read by getopt_long(3), as the originals do: agents abbreviate them, and count on optional arguments.
  */
+#include <fcntl.h>
 #include <getopt.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "cluster/client/clusterd_client_io.h"
 #include "host/json.h"
@@ -33,6 +35,18 @@ _Noreturn static void refuse(void)
 	fail(EXIT_USAGE, "it serves only what agents commonly ask; see docs/keeper.md");
 }
 
+/* Tell the keeper, which then does not count the check. */
+static void unreached_note(void)
+{
+	const char *path = getenv("HOLDFAST_UNREACHED");
+	const int fd = path ? open(path, O_WRONLY | O_CLOEXEC) : -1;
+
+	if (fd < 0)
+		return;
+	(void)!write(fd, "!", 1);
+	close(fd);
+}
+
 /* The answer lasts until the next call. */
 static const json_t *ask(const char *op, json_t *fields)
 {
@@ -40,8 +54,11 @@ static const json_t *ask(const char *op, json_t *fields)
 	struct err err;
 
 	json_decref(answer);
-	if (rpc_client_ask(&clusterd_daemon, op, fields, ASK_MS, &answer, &err))
+	if (rpc_client_ask(&clusterd_daemon, op, fields, ASK_MS, &answer, &err)) {
+		if (err.rc == RC_UNREACHABLE || err.rc == RC_TIMEOUT || err.rc == RC_STATE)
+			unreached_note();
 		fail(err.rc == RC_UNREACHABLE ? EXIT_DISCONNECTED : 1, err.text);
+	}
 	return answer;
 }
 

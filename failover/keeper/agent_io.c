@@ -7,6 +7,7 @@
 #include <glob.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -37,8 +38,9 @@ enum { SETTLE_FIRST_MS = 50, SETTLE_MAX_MS = 1600 };
 struct agent {
 	enum { AGENT_OCF, AGENT_LSB, AGENT_HEARTBEAT } form;
 	const struct resource *resource;
-	int probed;    /* its state before the start */
-	int is_unsure; /* the last look took an answer for "not running" that may be an error */
+	int probed;	/* its state before the start */
+	int is_unsure;	/* the last look took an answer for "not running" that may be an error */
+	int was_unsure; /* so did the look before the start */
 	char path[PATH_MAX], said[1024];
 };
 
@@ -256,6 +258,7 @@ static resource_call agent_stop;
 static int stray_stop(struct agent *agent, const struct keeper *keeper, struct err *err)
 {
 	agent->probed = agent_look(agent, 0, err);
+	agent->was_unsure = agent->probed == OCF_NOT_RUNNING && agent->is_unsure;
 	if (agent->probed != OCF_SUCCESS && agent->probed != OCF_PROMOTED)
 		return 0;
 	keeper_say("agent %s: it runs already, and is stopped first", agent->resource->name);
@@ -294,11 +297,27 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	    agent_run(&agent, "stop", resource->halt_ms, 0, &later) == 0 &&
 	    agent_look(&agent, 0, &later) == OCF_ERROR)
 		return RC_UNSUPPORTED;
+	/* Nor a script of Heartbeat 1 that has never given a clear answer. */
+	if (agent.was_unsure) {
+		agent_run(&agent, "stop", resource->halt_ms, 0, &later);
+		if (agent_look(&agent, 0, &later) == OCF_NOT_RUNNING)
+			return RC_UNSUPPORTED;
+	}
 	return RC_STATE;
 }
 
-static int role_check(const struct keeper *keeper, const struct resource *resource, int wanted,
-		      struct err *err)
+/* holdfast-crm writes to this file when it reaches no daemon. */
+static int unreached_open(void)
+{
+	const int fd = memfd_create("unreached", MFD_CLOEXEC);
+
+	if (fd >= 0)
+		environment_set("HOLDFAST_UNREACHED", "/proc/%d/fd/%d", (int)getpid(), fd);
+	return fd;
+}
+
+static int role_look(const struct keeper *keeper, const struct resource *resource, int wanted,
+		     struct err *err)
 {
 	struct agent agent;
 
@@ -306,6 +325,24 @@ static int role_check(const struct keeper *keeper, const struct resource *resour
 	if (keeper->package->type == PACKAGE_PROMOTABLE)
 		META("role", "%s", wanted == OCF_PROMOTED ? "Promoted" : "Unpromoted");
 	return agent_look(&agent, resource->monitor_every_ms, err) == wanted ? 0 : RC_STATE;
+}
+
+/* Many agents fail when they cannot set an attribute. A restart of our daemons must not cost their packages. */
+static int role_check(const struct keeper *keeper, const struct resource *resource, int wanted,
+		      struct err *err)
+{
+	const int unreached = unreached_open();
+	int rc = role_look(keeper, resource, wanted, err);
+
+	if (unreached < 0)
+		return rc;
+	if (rc && lseek(unreached, 0, SEEK_END) > 0) {
+		keeper_say("agent %s: this check does not count, for it could not reach packaged",
+			   resource->name);
+		rc = 0;
+	}
+	close(unreached);
+	return rc;
 }
 
 static int agent_check(const struct keeper *keeper, const struct resource *resource,
@@ -327,7 +364,7 @@ int agent_promote(const struct keeper *keeper, const struct resource *resource, 
 	agent_prepare(&agent, keeper, resource);
 	if (agent_run(&agent, "promote", resource->start_ms, 0, err))
 		return RC_STATE;
-	return agent_check_promoted(keeper, resource, err);
+	return role_look(keeper, resource, OCF_PROMOTED, err);
 }
 
 int agent_demote(const struct keeper *keeper, const struct resource *resource, struct err *err)
@@ -340,7 +377,7 @@ int agent_demote(const struct keeper *keeper, const struct resource *resource, s
 	/* Some can only demote by stopping. */
 	if (agent_look(&agent, 0, err) == OCF_NOT_RUNNING)
 		return agent_start(keeper, resource, err);
-	return agent_check(keeper, resource, err);
+	return role_look(keeper, resource, OCF_SUCCESS, err);
 }
 
 /* S1: without a stop that has succeeded, only a clear answer counts. */

@@ -212,7 +212,7 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 		{
 		false
 		test_return 52
-		echo halt \${0##*/} >>$T/trace
+		print halt \${0##*/} >>$T/trace
 		}
 		echo vendor >>$T/trace
 	END
@@ -318,6 +318,27 @@ agent() {
 	rm "$T/broken"
 	await 'halted*'
 	[ ! -e "$T/on" ]
+}
+
+@test "a Heartbeat-1 script that has never worked here fails to start, and blocks nothing" {
+	script unfit 'echo "ERROR: Program is not installed"; exit 5'
+	inside install -Dt /etc/ha.d/resource.d "$T/unfit"
+	start 'agent_name x' 'agent_type heartbeat:unfit'
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted start here none'* ]]
+}
+
+@test "a check does not count in which the agent could not reach the daemons" {
+	script teller 'case $1 in start) touch up; exit ;; stop) rm up; exit ;; esac' '[ -e up ] || exit 7' '[ ! -e broken ] || exit 1' \
+		'[ ! -e tells ] || HOLDFAST_CLUSTERD_SOCKET=/run/none attrd_updater -n x -U 1 || exit 1'
+	start 'agent_name x' "agent_type ocf:$T/teller" 'agent_monitor_interval 0.1'
+	await 'running*'
+	touch "$T/tells"
+	eventually logged 'does not count'
+	[[ $(ask read) == running* ]]
+	touch "$T/broken"
+	await '@(failing|halt)*'
+	rm "$T/broken" "$T/tells"
 }
 
 @test "the device of a file system may come with a package that it depends on" {
