@@ -239,11 +239,15 @@ static void add(struct script *s, const char *name, const char *value)
 static void service_add(struct script *s, unsigned i)
 {
 	const char *restart = item(s, "SERVICE_RESTART", i);
+	char count[NAME_BYTES];
 
 	add(s, "service_cmd", item(s, "SERVICE_CMD", i));
-	if (restart)
-		add(s, "service_restart",
-		    restart[1] == 'R' ? "unlimited" : restart + 2 + strspn(restart + 2, " "));
+	if (!restart)
+		return;
+	snprintf(count, sizeof count, "%s", restart + 2 + strspn(restart + 2, " "));
+	for (size_t end = strlen(count); end && count[end - 1] == ' '; end--)
+		count[end - 1] = '\0';
+	add(s, "service_restart", restart[1] == 'R' ? "unlimited" : count);
 }
 
 static int is_service(const struct package_line *line, const char *name)
@@ -335,7 +339,8 @@ int control_script_merge(const struct package *package, const char *path, const 
 	for (size_t i = 0; i < s.count; i++)
 		has_arrays |= is_item(&s.variables[i], leading);
 	/* With commands, but not from Serviceguard's template: it uses its arrays itself. */
-	if (!has_arrays || (s.has_commands && !strstr(s.at, "customer_defined_")))
+	if ((!has_arrays && !strstr(script, "END OF CUSTOMER DEFINED FUNCTIONS")) ||
+	    (s.has_commands && !strstr(s.at, "customer_defined_")))
 		return 0;
 	for (size_t i = 0; i < s.count; i++)
 		if (item_check(&s.variables[i], path, script, err))

@@ -158,6 +158,15 @@ static json_t *copy_json(const json_t *package, const json_t *copy, int is_first
 			 is_first ? "Primary" : "Alternate");
 }
 
+/* Parsers count the columns, so a list has no blank. */
+static const char *owners(const json_t *package, char text[ADMIN_NAMES_BYTES])
+{
+	member_list(package, "on", text, ADMIN_NAMES_BYTES);
+	for (char *blank; (blank = strchr(text, ' '));)
+		memmove(blank, blank + 1, strlen(blank));
+	return text[0] ? text : "unowned";
+}
+
 static json_t *package_json(const json_t *it)
 {
 	int is_up = member_is(it, "status", "up"),
@@ -183,9 +192,7 @@ static json_t *package_json(const json_t *it)
 		: is_well ? "ok"
 			  : "degraded",
 		"highly_available", is_up && may_switch && usable > 1 ? "yes" : "no", "autorun",
-		switch_word(it, "auto_run"), "owner",
-		member_count(it, "on") ? member_list(it, "on", on, sizeof on) : "unowned", "node",
-		nodes);
+		switch_word(it, "auto_run"), "owner", owners(it, on), "node", nodes);
 }
 
 json_t *view_packages(const struct admin *admin, const json_t *survey, int with_details)

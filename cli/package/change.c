@@ -4,6 +4,8 @@
  */
 #include "cli/package/change.h"
 
+#include <stdlib.h>
+
 #include "host/clock.h"
 
 enum {
@@ -367,7 +369,9 @@ int change_one(struct admin *admin, const char *name, const char *op, json_t *fi
 	names = names_involved(name, answer, before);
 	if (rc == 0 && cm_given.is_preview)
 		steps_tell(admin, answer);
-	else if (rc == 0 && (goal != GOAL_SETTLED || member_count(answer, "steps")))
+	/* The steps may be waiting for the very script that asks. */
+	else if (rc == 0 && (goal != GOAL_SETTLED ||
+			     (member_count(answer, "steps") && !getenv("SG_PACKAGE_NAME"))))
 		rc = outcomes_await(admin, names, 1, before, goal);
 	json_decref(names);
 	json_decref(answer);

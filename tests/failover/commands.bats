@@ -115,6 +115,17 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	drop picky two three four
 }
 
+@test "a script enables a package that waits for its own" {
+	printf '%s\n' '#!/bin/sh' '[ "$1" != stop ] || cmmodpkg -e standby' >script
+	chmod 755 script
+	package add prod --set "external_script=$PWD/script" --set priority=1
+	package add standby --set auto_run=no --set dependency_name=d --set 'dependency_condition=prod = down' \
+		--set dependency_location=all_nodes -- sleep 900
+	on a cmhaltpkg --timeout 60 prod
+	eventually says 0 running package list standby
+	drop standby prod
+}
+
 @test "after a failover, status tells how to allow the node again, and explain how long it took" {
 	mkfifo end
 	printf '%s\n' '#!/bin/sh' "echo \$SG_HALT_REASON >>$PWD/why" >script

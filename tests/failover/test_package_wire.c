@@ -183,7 +183,7 @@ static void arrays_become_resources(void **state)
 		      "VG[0]=v\nLV[0]=/dev/${VG[0]}/l; FS[0]=$D; FS_MOUNT_OPT[0]=\"-o rw\"\n"
 		      "if x; then y; fi\nIP[0]=10.0.0.9\nSUBNET[0]=10.0.0.0\n"
 		      "SERVICE_NAME[0]=a SERVICE_CMD[0]=\"$D/a \\\n1\" SERVICE_RESTART[0]=-R\n"
-		      "SERVICE_NAME[1]=b SERVICE_CMD[1]=b SERVICE_RESTART[1]='-r 2'" CUSTOMER),
+		      "SERVICE_NAME[1]=b SERVICE_CMD[1]=b SERVICE_RESTART[1]='-r 2 '" CUSTOMER),
 		1);
 	assert_string_equal(
 		text, "package_name p\ncustomer_script /s\nvg v\n"
@@ -191,6 +191,7 @@ static void arrays_become_resources(void **state)
 		      "ip_subnet 10.0.0.0\nip_address 10.0.0.9\n"
 		      "service_name a\nservice_cmd \"/o/a 1\"\nservice_restart unlimited\n"
 		      "service_name b\nservice_cmd b\nservice_restart 2\nservice_halt_timeout 9\n");
+	assert_int_equal(merge(CUSTOMER "\n# END OF CUSTOMER DEFINED FUNCTIONS\n"), 1);
 }
 
 static void sgconf_is_written_out(void **state)
