@@ -11,8 +11,8 @@
 
 int program_find(const char *name, char path[PATH_MAX], struct err *err)
 {
-	static const char *const folders[] = { "", "../libexec/holdfast/", "../bin/",
-					       "../../bin/", "../../sbin/" };
+	static const char *const folders[] = { "", "../libexec/holdfast/", "../bin/", "../../bin/",
+					       "../../sbin/" };
 	char own[PATH_MAX];
 	ssize_t length = readlink("/proc/self/exe", own, sizeof own - 1);
 	char *slash = length > 0 ? memrchr(own, '/', (size_t)length) : NULL;
