@@ -38,6 +38,14 @@ static void view_learn(struct dispatch *node, const struct view *view)
 	TELL(node, .kind = DISPATCH_VIEW, .view = view);
 }
 
+static void diverged_tell(struct dispatch *node, unsigned peer)
+{
+	if (nodes_have(node->diverged, peer))
+		return;
+	node->diverged |= node_bit(peer);
+	TELL(node, .kind = DISPATCH_DIVERGED, .peer = peer);
+}
+
 /* After an override two histories may exist, and their epochs do not tell which one counts. A node that
  * has a part in one never changes to the other. */
 static void view_offered(struct dispatch *node, unsigned from, const struct view *view)
@@ -47,12 +55,10 @@ static void view_offered(struct dispatch *node, unsigned from, const struct view
 					  own->incarnations[node->self]) ||
 		       view_names_store(own, node->self, node->store.image.version.identity);
 
-	if (view->epoch <= own->epoch || !has_part || view_descends(view, own->epoch)) {
+	if (view->epoch <= own->epoch || !has_part || view_descends(view, own->epoch))
 		view_learn(node, view);
-	} else if (!nodes_have(node->diverged, from)) {
-		node->diverged |= node_bit(from);
-		TELL(node, .kind = DISPATCH_DIVERGED, .peer = from);
-	}
+	else
+		diverged_tell(node, from);
 }
 
 static int is_of_other_era(const struct dispatch *node, const struct report *report)
@@ -96,6 +102,7 @@ static void store_facts_gather(const struct dispatch *node, struct store_facts *
 {
 	facts->witnesses = view_core_witnesses(&node->views);
 	facts->arbiters_vouch = arbiter_core_vouches(&node->arbiters, &node->views.view);
+	facts->hears_other_era = mono_before(node->now, node->foreign_until);
 	FOR_EACH_NODE (n, node->peers)
 		if (node->channels[n].best != CHANNEL_DOWN)
 			facts->hears_other_era |= is_of_other_era(node, &node->views.reports[n]);
@@ -413,7 +420,7 @@ int dispatch_start(struct dispatch *node, mono_t now, const struct dispatch_conf
 	node->context = context;
 	node->self = own->self;
 	node->send = node->peers = own->nodes & ~node_bit(own->self);
-	node->now = node->beat_at = now;
+	node->now = node->beat_at = node->foreign_until = now;
 	FOR_EACH_NODE (n, node->peers)
 		channel_core_init(&node->channels[n], own->incarnation, config->channels,
 				  own->member_ms);
@@ -444,7 +451,7 @@ void dispatch_tick(struct dispatch *node, mono_t now)
 int dispatch_receive(struct dispatch *node, mono_t now, unsigned from, unsigned channel,
 		     const uint8_t *data, size_t bytes)
 {
-	enum channel_verdict verdict;
+	enum channel_verdict verdict = CHANNEL_IGNORE;
 	struct message message;
 	int rc = peer_message_in(data, bytes, &message);
 
@@ -452,8 +459,14 @@ int dispatch_receive(struct dispatch *node, mono_t now, unsigned from, unsigned 
 		return RC_CONFIG;
 	if (rc || !event_begin(node, now))
 		return rc;
-	takeover_core_heard(&node->takeover, now, from);
-	verdict = channel_step(node, from, channel, &message.head);
+	/* S12: its epochs say nothing about ours. So it counts as silent, and is answered nothing. */
+	if (view_is_foreign(&node->views.view, message.report.epoch, message.report.creation)) {
+		node->foreign_until = mono_add_ms(now, node->views.config.member_ms);
+		diverged_tell(node, from);
+	} else {
+		takeover_core_heard(&node->takeover, now, from);
+		verdict = channel_step(node, from, channel, &message.head);
+	}
 	if (verdict != CHANNEL_IGNORE)
 		message_take(node, from, &message, verdict == CHANNEL_NEWEST);
 	/* The copy from a second channel changes nothing, and only puts deadlines off. */

@@ -100,6 +100,7 @@ struct dispatch {
 	int is_unsettled; /* a core has learned something since the others were stepped */
 	int woke_late, has_ended;
 	nodes_t awaited, diverged; /* as told */
+	mono_t foreign_until;	   /* so long a node of another creation counts as heard */
 	nodes_t stalled;
 	int has_addresses; /* the caller sets it; see timing_address_needs_replies() */
 	int is_unplugged;  /* likewise; see view_facts */

@@ -47,7 +47,9 @@ static int heartbeat_in(struct bytes_in *in, struct message *message)
 	head->stamp.ns = (int64_t)bytes_get64(in);
 	head->echo_incarnation = bytes_get32(in);
 	head->echo.ns = (int64_t)bytes_get64(in);
-	report->epoch = bytes_get64(in);
+	report->epoch = bytes_get32(in);
+	report->epoch |= (uint64_t)bytes_get16(in) << 32;
+	report->creation = bytes_get16(in);
 	report->suspects = bytes_get16(in);
 	report->declared_off = bytes_get16(in);
 	report->bounds.reset_ms = bytes_get32(in);
@@ -63,7 +65,7 @@ static int heartbeat_in(struct bytes_in *in, struct message *message)
 	report->store.stopped = bytes_get32(in);
 	report->follows = bytes_get32(in);
 	report->store.proposers = bytes_get16(in);
-	if (!head->incarnation || !report->store.version.identity || report->epoch > VIEW_EPOCH_MAX)
+	if (!head->incarnation || !report->store.version.identity)
 		return RC_PROTOCOL;
 	return message->parts && !report->epoch ? RC_PROTOCOL : 0;
 }
@@ -88,7 +90,9 @@ static void heartbeat_out(struct bytes_out *out, const struct message *message)
 	bytes_put64(out, (uint64_t)head->stamp.ns);
 	bytes_put32(out, head->echo_incarnation);
 	bytes_put64(out, (uint64_t)head->echo.ns);
-	bytes_put64(out, report->epoch);
+	bytes_put32(out, (uint32_t)report->epoch);
+	bytes_put16(out, (uint16_t)(report->epoch >> 32));
+	bytes_put16(out, report->creation);
 	bytes_put16(out, report->suspects);
 	bytes_put16(out, report->declared_off);
 	bytes_put32(out, report->bounds.reset_ms);

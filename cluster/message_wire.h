@@ -52,6 +52,7 @@ struct report {
 		follows; /* it has taken on what so many incarnations before it ran; see view_core.h */
 	enum node_state state;
 	uint64_t epoch;	      /* of the newest view that it knows; parts are about this view */
+	uint16_t creation;    /* of that view */
 	nodes_t suspects;     /* silent on all channels for M */
 	nodes_t shaky;	      /* of late, there was a moment with no channel up */
 	nodes_t declared_off; /* by an operator on this node, just now */

@@ -362,6 +362,7 @@ void view_core_view(struct view_core *core, const struct view *view)
 	core->clique = core->declared_off = 0;
 	core->is_claiming = core->has_claimed = core->has_decreed = core->is_recorded = 0;
 	report->epoch = view->epoch;
+	report->creation = view->creation;
 	report->declared_off = 0;
 	if (report->state == NODE_JOINING && is_named(core))
 		report->state = NODE_MEMBER;

@@ -276,6 +276,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 
 	*next = (struct view){ .epoch = view->epoch + 1,
 			       .forced_from = view->forced_from,
+			       .creation = view->creation,
 			       .settings = view->settings,
 			       .members = (plan->clique & ~census.departing) | heirs,
 			       .replicas = heirs };
@@ -325,6 +326,8 @@ void view_plan_decree(const struct view_core *core, nodes_t members, struct view
 
 	*next = (struct view){ .epoch = decree_epoch(core),
 			       .forced_from = view->epoch,
+			       .creation = view->epoch ? view->creation
+						       : (uint16_t)core->config.incarnation,
 			       .settings = view->epoch ? view->settings : core->config.settings,
 			       .members = members,
 			       .replicas = node_bit(self) };

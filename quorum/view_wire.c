@@ -69,7 +69,9 @@ int view_in(struct bytes_in *in, struct view *view)
 	view->epoch |= (uint64_t)bytes_get16(in) << 32;
 	view->forced_from = view->epoch - bytes_get32(in);
 	view->forced_from -= (uint64_t)bytes_get8(in) << 32;
-	view->settings.config_hash = bytes_get64(in);
+	view->settings.config_hash = bytes_get32(in);
+	view->settings.config_hash |= (uint64_t)bytes_get16(in) << 32;
+	view->creation = bytes_get16(in);
 	for (unsigned a = 0; a < VIEW_ARBITERS_MAX; a++)
 		view->settings.arbiters[a] = bytes_get64(in);
 	view->bounds.reset_ms = bytes_get32(in);
@@ -96,7 +98,9 @@ void view_out(struct bytes_out *out, const struct view *view)
 	bytes_put16(out, (uint16_t)(view->epoch >> 32));
 	bytes_put32(out, (uint32_t)(view->epoch - view->forced_from));
 	bytes_put8(out, (uint8_t)((view->epoch - view->forced_from) >> 32));
-	bytes_put64(out, view->settings.config_hash);
+	bytes_put32(out, (uint32_t)view->settings.config_hash);
+	bytes_put16(out, (uint16_t)(view->settings.config_hash >> 32));
+	bytes_put16(out, view->creation);
 	for (unsigned a = 0; a < VIEW_ARBITERS_MAX; a++)
 		bytes_put64(out, view->settings.arbiters[a]);
 	bytes_put32(out, view->bounds.reset_ms);

@@ -35,6 +35,9 @@ enum {
 #define VIEW_ERA_EPOCHS UINT64_C(1000000000)
 #define VIEW_EPOCH_MAX ((UINT64_C(1) << 48) - 1)
 
+/* So much of the hash of a configuration fits into a view. */
+#define VIEW_HASH_MASK ((UINT64_C(1) << 48) - 1)
+
 /* In view_bounds: time proves nothing. */
 #define VIEW_UNBOUNDED UINT32_MAX
 
@@ -66,7 +69,7 @@ static inline unsigned nodes_count(nodes_t nodes)
 
 /* What the admin chooses. */
 struct view_settings {
-	uint64_t config_hash;
+	uint64_t config_hash;		      /* within VIEW_HASH_MASK */
 	uint64_t arbiters[VIEW_ARBITERS_MAX]; /* identities, the first 0, 1 or 3; 0: none */
 	uint8_t votes[VIEW_SLOTS];
 };
@@ -80,6 +83,7 @@ struct view_bounds {
 struct view {
 	uint64_t epoch;	      /* from 1; 0: no view, and all else is zero */
 	uint64_t forced_from; /* the epoch from which this era was forced; 0 in the first */
+	uint16_t creation; /* drawn for a first view, and kept by all that follow from it (S12) */
 	struct view_settings settings;
 	struct view_bounds bounds; /* the largest of all members and lost nodes */
 	nodes_t members;
@@ -95,6 +99,12 @@ struct view {
 static inline int view_names_store(const struct view *view, unsigned node, uint32_t identity)
 {
 	return identity && view->stores[node] == identity;
+}
+
+/* Is a view of this epoch and creation that of another cluster? Each create counts its epochs anew. */
+static inline int view_is_foreign(const struct view *own, uint64_t epoch, uint16_t creation)
+{
+	return own->epoch && epoch && creation != own->creation;
 }
 
 static inline int view_same_era(uint64_t a, uint64_t b)

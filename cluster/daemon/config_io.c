@@ -441,7 +441,8 @@ static void status(struct clusterd *daemon, json_t *answer)
 	json_object_set_new(answer, "config",
 			    json_pack("{s:o, s:b}", "hash", hash_json(daemon->config_hash),
 				      "in_force",
-				      daemon->view->settings.config_hash == daemon->config_hash));
+				      daemon->view->settings.config_hash ==
+					      (daemon->config_hash & VIEW_HASH_MASK)));
 }
 
 static const struct clusterd_op ops[] = {

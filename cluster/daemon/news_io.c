@@ -131,7 +131,7 @@ static void store_tell(struct clusterd *daemon, const struct dispatch_news *it)
 	if (it->kind == DISPATCH_DIVERGED)
 		err_set(&err, RC_STATE,
 			"halt the node whose history is to go, and remove this file there",
-			"%s: %s has another history since an override", path,
+			"%s: %s has another history, since an override or a create", path,
 			clusterd_name(daemon, it->peer));
 	else if (it->kind == DISPATCH_UNSAVED)
 		err_set(&err, RC_STATE, "make room, and look whether it has happened",

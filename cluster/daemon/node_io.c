@@ -142,7 +142,7 @@ const struct clusterd_arbiter *node_settings(const struct clusterd *daemon,
 {
 	const struct cluster_conf *conf = daemon->conf;
 
-	*settings = (struct view_settings){ .config_hash = daemon->config_hash };
+	*settings = (struct view_settings){ .config_hash = daemon->config_hash & VIEW_HASH_MASK };
 	FOR_EACH_NODE (n, conf->node_set)
 		settings->votes[n] = (uint8_t)conf->nodes[n].votes;
 	for (unsigned a = 0; a < conf->arbiters_count; a++) {

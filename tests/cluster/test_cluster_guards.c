@@ -146,7 +146,7 @@ static void unsaved_decision_keeps_its_proposers(void **state)
 }
 
 /* Does n1 learn a view from its arbiter that was forced from this epoch? */
-static int learns_forced(uint64_t forced_from)
+static int learns_forced(uint64_t forced_from, uint16_t creation)
 {
 	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
 	struct view view = pair, forced = pair;
@@ -157,6 +157,7 @@ static int learns_forced(uint64_t forced_from)
 	view.settings.arbiters[0] = 31;
 	forced.epoch = VIEW_ERA_EPOCHS;
 	forced.forced_from = forced_from;
+	forced.creation = creation;
 	store_block_expand(&(struct store_block){ 0 }, &forced, &blocks[1]);
 	arbiter_core_init(&core, 1, 2000);
 	arbiter_core_step(&core, &(struct arbiter_facts){ .view = &view }, &out);
@@ -167,8 +168,9 @@ static int learns_forced(uint64_t forced_from)
 static void arbiter_teaches_no_other_history(void **state)
 {
 	(void)state;
-	assert_true(learns_forced(pair.epoch));
-	assert_false(learns_forced(pair.epoch - 1));
+	assert_true(learns_forced(pair.epoch, pair.creation));
+	assert_false(learns_forced(pair.epoch - 1, pair.creation));
+	assert_false(learns_forced(pair.epoch, pair.creation + 1));
 }
 
 static void wanted_arbiter_teaches_no_view(void **state)

@@ -1,0 +1,184 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ * LINK: cluster
+ *
+ * test_dispatch.c - three dispatchers on a network without faults, for what the simulator does not have:
+ * a second create, and a node with another configuration.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "cluster/dispatch.h"
+
+enum { NODES = 3, ALL = 7, MEMBER_MS = 2000, STEP_MS = 20, LETTERS_MAX = 256 };
+
+static struct machine {
+	struct dispatch node;
+	int is_on, is_saving;
+	nodes_t diverged, proven;
+	size_t bytes;
+	uint8_t file[MEMBER_BYTES_MAX];
+} machines[NODES + 1];
+
+static struct letter {
+	unsigned from, to;
+	size_t bytes;
+	uint8_t data[MESSAGE_BYTES_MAX];
+} letters[LETTERS_MAX];
+
+static unsigned sent, delivered, starts;
+static mono_t now;
+
+static void op_send(void *context, unsigned to, const uint8_t *data, size_t bytes)
+{
+	const struct machine *machine = context;
+	struct letter *letter = &letters[sent++ % LETTERS_MAX];
+
+	assert_true(sent - delivered < LETTERS_MAX);
+	*letter = (struct letter){ .from = machine->node.self, .to = to, .bytes = bytes };
+	memcpy(letter->data, data, bytes);
+}
+
+static void op_save(void *context, const uint8_t *data, size_t bytes)
+{
+	struct machine *machine = context;
+
+	memcpy(machine->file, data, bytes);
+	machine->bytes = bytes;
+	machine->is_saving = 1;
+}
+
+static void op_tell(void *context, const struct dispatch_news *news)
+{
+	struct machine *machine = context;
+
+	if (news->kind == DISPATCH_DIVERGED)
+		machine->diverged |= node_bit(news->peer);
+	if (news->kind == DISPATCH_PROVEN)
+		machine->proven |= node_bit(news->proof->node);
+}
+
+static void boot(unsigned self, nodes_t nodes, uint32_t auto_start_ms)
+{
+	static const struct dispatch_ops ops = { .send = op_send,
+						 .save = op_save,
+						 .tell = op_tell };
+	const uint32_t number = ++starts * 1000;
+	const struct dispatch_config config = { .view = { .self = self,
+							  .nodes = nodes,
+							  .incarnation = number,
+							  .member_ms = MEMBER_MS,
+							  .auto_start_ms = auto_start_ms,
+							  .watchdog_ms = 1000,
+							  .settings.votes = { 0, 1, 1, 1 } },
+						.channels = 1,
+						.new_store = number };
+	struct machine *it = &machines[self];
+
+	it->is_on = 1;
+	it->is_saving = 0;
+	it->diverged = it->proven = 0;
+	assert_int_equal(dispatch_start(&it->node, now, &config, &ops, it, it->file, it->bytes), 0);
+}
+
+static void seconds_pass(unsigned seconds)
+{
+	for (unsigned ms = 0; ms < 1000 * seconds; ms += STEP_MS) {
+		now = mono_add_ms(now, STEP_MS);
+		for (unsigned until = sent; delivered != until; delivered++) {
+			const struct letter *it = &letters[delivered % LETTERS_MAX];
+
+			if (machines[it->to].is_on)
+				dispatch_receive(&machines[it->to].node, now, it->from, 0, it->data,
+						 it->bytes);
+		}
+		FOR_EACH_NODE (n, ALL) {
+			struct machine *it = &machines[n];
+
+			if (it->is_on && it->is_saving) {
+				it->is_saving = 0;
+				dispatch_saved(&it->node, now, 0);
+			}
+			if (it->is_on)
+				dispatch_tick(&it->node, now);
+		}
+	}
+}
+
+static const struct view *view_of(unsigned node)
+{
+	return &machines[node].node.views.view;
+}
+
+/* These lose their files, and form a cluster. The others are off. */
+static void create(nodes_t nodes)
+{
+	const unsigned first = nodes_after(nodes, 0);
+
+	FOR_EACH_NODE (n, ALL)
+		machines[n].is_on = 0;
+	FOR_EACH_NODE (n, nodes) {
+		machines[n].bytes = 0;
+		boot(n, nodes, 0);
+	}
+	assert_int_equal(dispatch_request(&machines[first].node, now,
+					  &(struct view_request){ .kind = VIEW_CREATE }),
+			 0);
+	seconds_pass(10);
+	assert_int_equal(view_of(first)->replicas, nodes);
+}
+
+static void node_of_a_deleted_cluster_overthrows_nobody(void **state)
+{
+	uint16_t creation;
+
+	(void)state;
+	create(ALL);
+	for (unsigned i = 0; i < 4; i++) {
+		boot(3, ALL, 0);
+		seconds_pass(20);
+	}
+	create(3);
+	creation = view_of(1)->creation;
+	boot(1, ALL, 0);
+	seconds_pass(20);
+	assert_true(view_of(1)->epoch < view_of(3)->epoch);
+
+	boot(3, ALL, 0);
+	seconds_pass(20);
+	assert_true(machines[1].node.views.is_quorate && machines[2].node.views.is_quorate);
+	assert_int_equal(view_of(1)->members, 3);
+	assert_int_equal(view_of(1)->creation, creation);
+	assert_false(machines[3].node.views.is_quorate);
+	assert_int_equal(machines[1].diverged, node_bit(3));
+	assert_int_equal(machines[3].diverged, node_bit(1));
+}
+
+/* n2 and n3 are a quorum of their last view, and each other's witnesses. */
+static void deleted_cluster_does_not_start_beside_the_new_one(void **state)
+{
+	(void)state;
+	create(ALL);
+	create(1);
+	boot(1, ALL, MEMBER_MS);
+	boot(2, ALL, 2 * MEMBER_MS);
+	boot(3, ALL, 2 * MEMBER_MS);
+	seconds_pass(20);
+	assert_false(machines[2].node.views.is_quorate);
+	machines[1].is_on = 0;
+	seconds_pass(20);
+	assert_true(machines[2].node.views.is_quorate);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(node_of_a_deleted_cluster_overthrows_nobody),
+		cmocka_unit_test(deleted_cluster_does_not_start_beside_the_new_one),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
