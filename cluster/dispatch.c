@@ -143,6 +143,7 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.woke_late = node->woke_late,
 		.stalled = node->stalled,
 		.is_unplugged = node->is_unplugged,
+		.keeps_old_config = node->keeps_old_config,
 		.lagging = node->log.lagging,
 		.ended = node->takeover.ended,
 		.has_power = node->takeover.config.has_power,
@@ -201,7 +202,8 @@ static void takeover_step(struct dispatch *node)
 	nodes_t ended = node->takeover.ended;
 	struct takeover_out out;
 
-	takeover_core_step(&node->takeover, node->now, node->views.is_quorate, &out);
+	takeover_core_step(&node->takeover, node->now,
+			   node->views.is_quorate && !node->has_old_config, &out);
 	for (size_t i = 0; i < out.count; i++) {
 		if (out.actions[i].kind == TAKEOVER_ASK)
 			node->ops->fence(node->context, &out.actions[i]);

@@ -104,6 +104,9 @@ struct dispatch {
 	nodes_t stalled;
 	int has_addresses; /* the caller sets it; see timing_address_needs_replies() */
 	int is_unplugged;  /* likewise; see view_facts */
+	/* Likewise. With another configuration than that of its log a node neither fences nor proves (S5):
+	 * it may not know all disks and devices. If that lasts, it lets another replica coordinate. */
+	int has_old_config, keeps_old_config;
 	/* Messages. */
 	uint64_t serial;
 	uint32_t beat;

@@ -14,7 +14,7 @@ enum {
 	FLAG_SLOW = 16,
 	FLAG_QUORATE = 32,
 	FLAG_DECIDING = 64,
-	FLAGS_ALL = 127,
+	FLAG_OLD_CONFIG = 128,
 	PARTS_OF_STORE = MESSAGE_REQUEST | MESSAGE_ANSWER,
 	PARTS_ALL = MESSAGE_VIEW | PARTS_OF_STORE | MESSAGE_CHUNK,
 	CHUNK_HEAD_BYTES = 24,
@@ -31,7 +31,7 @@ static int heartbeat_in(struct bytes_in *in, struct message *message)
 	unsigned flags = bytes_get8(in), state = bytes_get8(in);
 
 	message->parts = bytes_get8(in);
-	if (flags & ~FLAGS_ALL || state > NODE_EVICTED || message->parts & ~PARTS_ALL)
+	if (state > NODE_EVICTED || message->parts & ~PARTS_ALL)
 		return RC_PROTOCOL;
 	head->knows_receiver = !!(flags & FLAG_KNOWS_RECEIVER);
 	head->wants_reply = !!(flags & FLAG_WANTS_REPLY);
@@ -40,6 +40,7 @@ static int heartbeat_in(struct bytes_in *in, struct message *message)
 	report->store.is_slow = !!(flags & FLAG_SLOW);
 	report->store.is_deciding = !!(flags & FLAG_DECIDING);
 	report->is_quorate = !!(flags & FLAG_QUORATE);
+	report->keeps_old_config = !!(flags & FLAG_OLD_CONFIG);
 	report->state = state;
 	report->incarnation = head->incarnation = bytes_get32(in);
 	head->serial = bytes_get64(in);
@@ -81,6 +82,7 @@ static void heartbeat_out(struct bytes_out *out, const struct message *message)
 				(report->store.is_trusted ? FLAG_TRUSTED : 0) |
 				(report->store.is_slow ? FLAG_SLOW : 0) |
 				(report->store.is_deciding ? FLAG_DECIDING : 0) |
+				(report->keeps_old_config ? FLAG_OLD_CONFIG : 0) |
 				(report->is_quorate ? FLAG_QUORATE : 0));
 	bytes_put8(out, (uint8_t)report->state);
 	bytes_put8(out, (uint8_t)message->parts);

@@ -58,6 +58,7 @@ struct report {
 	nodes_t declared_off; /* by an operator on this node, just now */
 	uint8_t is_quorate;   /* it has a lease */
 	uint8_t is_proposing; /* it claims the next view, or is about to make one without a quorum */
+	uint8_t keeps_old_config; /* it fails to take the configuration of the log */
 	struct view_bounds bounds;
 	struct store_report store;
 	struct log_report log;

@@ -407,6 +407,7 @@ void view_core_step(struct view_core *core, const struct view_facts *facts, stru
 	core->deadline = MONO_NEVER;
 	report->store = facts->store;
 	report->log = facts->log;
+	report->keeps_old_config = (uint8_t)facts->keeps_old_config;
 	core->written_after[core->config.self] = facts->beat_at;
 	if (core->request.kind != VIEW_NO_REQUEST)
 		view_request_step(core, facts, out);

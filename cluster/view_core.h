@@ -85,17 +85,18 @@ enum view_outcome {
 /* What the other cores know. */
 struct view_facts {
 	mono_t now;
-	mono_t beat_at;	   /* when the last heartbeat went out */
-	int woke_late;	   /* this process has stood still (S6) */
-	nodes_t heard;	   /* some channel is not down */
-	nodes_t steady;	   /* some channel is up */
-	nodes_t stalled;   /* they seem not to write to the lock disk; a hint that may be wrong */
-	int is_unplugged;  /* no heartbeat interface has a carrier */
-	nodes_t lagging;   /* replicas that do not confirm entries */
-	nodes_t ended;	   /* lost nodes of which all is proven */
-	nodes_t has_power; /* nodes with a fence device */
-	int64_t drain_ms;  /* so long a write may land after its machine has ended, on our clock */
-	int is_saving;	   /* the member's file is about to change */
+	mono_t beat_at;	  /* when the last heartbeat went out */
+	int woke_late;	  /* this process has stood still (S6) */
+	nodes_t heard;	  /* some channel is not down */
+	nodes_t steady;	  /* some channel is up */
+	nodes_t stalled;  /* they seem not to write to the lock disk; a hint that may be wrong */
+	int is_unplugged; /* no heartbeat interface has a carrier */
+	int keeps_old_config; /* as in struct report */
+	nodes_t lagging;      /* replicas that do not confirm entries */
+	nodes_t ended;	      /* lost nodes of which all is proven */
+	nodes_t has_power;    /* nodes with a fence device */
+	int64_t drain_ms; /* so long a write may land after its machine has ended, on our clock */
+	int is_saving;	  /* the member's file is about to change */
 	unsigned arbiters_working; /* of the view */
 	unsigned wanted_working;   /* of view_core_wanted() */
 	struct store_report store;

@@ -231,6 +231,13 @@ static unsigned turn_among(const struct view_core *core, nodes_t heirs)
 	return self == first ? 0 : nodes_count(heirs & (first | (self - 1)));
 }
 
+/* A coordinator with an old configuration proves nothing. So a replica that has the new one takes its place. */
+static int relieves_coordinator(const struct view_core *core)
+{
+	return core->reports[core->view.coordinator].keeps_old_config &&
+	       !core->reports[core->config.self].keeps_old_config;
+}
+
 /* A node without cables can serve nobody, so it lets the other side go first. That side may notice a heartbeat
  * later, gets one to decide, and waits for one more if it is the worse side. That is only worth it
  * for a side that can win. */
@@ -288,6 +295,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 
 	/* A ballot that was begun stops log and leases. It is completed, if only with the same view. */
 	plan->is_due = view_differs(view, next) || core->has_claimed || census.pending & serving;
+	plan->is_due |= relieves_coordinator(core);
 	/* Nodes that we do not hear may be the better side. It gets the first try. */
 	plan->is_worse = clique_best(&graph, view->members) != plan->clique;
 	plan->turn = turn_among(core, heirs);

@@ -180,6 +180,9 @@ void node_stalled(struct clusterd *daemon, nodes_t stalled, int is_unplugged);
 /* See dispatch.has_addresses. */
 void node_has_addresses(struct clusterd *daemon, int has_addresses);
 
+/* See dispatch.has_old_config. A hook may call this. */
+void node_has_old_config(struct clusterd *daemon, int has, int keeps);
+
 /* ---- dependants (lease_io.c) ---- */
 
 /* Something under this name is about to rest on the lease, until lease_detach(). That outlives the process: whoever

@@ -6,7 +6,7 @@
  *     So a change that is cut short changes nothing.
  *  2. A node whose file differs from the committed text writes that text, and executes itself anew.
  *  3. The coordinator then has a view decided with the new votes, arbiters and hash.
- * A node that was away does step 2 when it returns.
+ * A node that was away does step 2 when it returns. Until it has, a node gives no proof and takes no lock.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -141,6 +141,21 @@ static int log_is_current(const struct clusterd *daemon)
 
 /* ---- step 2 ---- */
 
+/* S5. The hash in the view comes too late: other nodes use a text as soon as it is committed. And a replica
+ * may not know yet that it is, so any text in the log counts. */
+static void file_compare(struct clusterd *daemon)
+{
+	static mono_t patient_until;
+	const uint64_t hash = head_until(daemon, UINT64_MAX).hash;
+	const int is_old = hash && hash != daemon->config_hash;
+
+	if (is_old != daemon->node.has_old_config) {
+		patient_until = mono_add_ms(clock_now(), daemon->conf->member_ms);
+		daemon->has_changed = 1;
+	}
+	node_has_old_config(daemon, is_old, is_old && mono_reached(clock_now(), patient_until));
+}
+
 static void write_run(uv_work_t *work)
 {
 	const struct cluster_file *file = &((struct clusterd *)work->data)->file;
@@ -149,7 +164,8 @@ static void write_run(uv_work_t *work)
 	if (file_replace(cluster_file_path(former, CLUSTER_FILE_FORMER), file->text, file->bytes) ||
 	    file_replace(file->path, writing.text, writing.head.bytes))
 		err_set(&writing.err, RC_INTERNAL,
-			"this node keeps its old configuration until that is mended",
+			"until that is mended this node keeps its old configuration, takes no lock "
+			"and fences nobody",
 			"%s: cannot be written: %s", file->path, strerror(errno));
 }
 
@@ -347,6 +363,7 @@ static void changed(struct clusterd *daemon)
 	struct head head = head_until(daemon, UINT64_MAX);
 	int coordinates = clusterd_coordinates(daemon);
 
+	file_compare(daemon);
 	if (coordinates && daemon->node.log.is_frozen)
 		return; /* until the next view */
 	if (coordinates && !head.hash)
@@ -361,6 +378,13 @@ static void changed(struct clusterd *daemon)
 		settings_follow(daemon);
 	if (head.hash != daemon->config_hash && mono_reached(clock_now(), writing.again_at))
 		write_begin(daemon, &head);
+}
+
+/* A new coordinator begins its proofs in the very step in which it learns its view. */
+static void news(struct clusterd *daemon, const struct dispatch_news *it)
+{
+	if (it->kind == DISPATCH_VIEW || it->kind == DISPATCH_COMMITTED)
+		file_compare(daemon);
 }
 
 static void tick(struct clusterd *daemon, mono_t now)
@@ -454,5 +478,5 @@ static const struct clusterd_op ops[] = {
 };
 
 const struct clusterd_part config_part = {
-	.ops = ops, .begin = begin, .tick = tick, .changed = changed, .status = status
+	.ops = ops, .begin = begin, .tick = tick, .news = news, .changed = changed, .status = status
 };

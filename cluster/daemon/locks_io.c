@@ -80,6 +80,8 @@ static json_t *closed_json(const struct clusterd *daemon)
 		return json_string("the end of this node's former boot is not proven yet");
 	if (clusterd_is_paused(daemon, daemon->self))
 		return json_string("this node is paused");
+	if (daemon->node.has_old_config)
+		return json_string("this node has not taken the new configuration yet");
 	if (!has_disk_of_view(daemon))
 		return json_string(
 			"the lock disk of this node is not known to be that of the cluster");

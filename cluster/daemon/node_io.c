@@ -360,6 +360,12 @@ void node_has_addresses(struct clusterd *daemon, int has_addresses)
 	daemon->node.has_addresses = has_addresses;
 }
 
+void node_has_old_config(struct clusterd *daemon, int has, int keeps)
+{
+	daemon->node.has_old_config = has;
+	daemon->node.keeps_old_config = keeps;
+}
+
 void node_arbiter_done(struct clusterd *daemon, uint64_t identity, int rc,
 		       const struct paxos_block *blocks)
 {

@@ -238,7 +238,12 @@ static void confirm_run(struct clusterd *daemon, struct rpc_call *call)
 	struct err err = { 0 };
 	unsigned node = node_named(daemon, json_object_get(call->request, "node"), &err);
 
-	if (node && node_confirm(daemon, (uint64_t)member_number(call->request, "epoch"), node))
+	if (node && daemon->node.has_old_config)
+		err_set(&err, RC_STATE, "see holdfast explain",
+			"%s: has not taken the new configuration yet, and so proves nothing",
+			clusterd_name(daemon, daemon->self));
+	else if (node &&
+		 node_confirm(daemon, (uint64_t)member_number(call->request, "epoch"), node))
 		err_set(&err, RC_STATE, "look again: holdfast status",
 			"%s: is not lost in that view, or the view has changed",
 			clusterd_name(daemon, node));

@@ -106,6 +106,24 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	nobody_was_harmed
 }
 
+@test "a node that cannot take a configuration yields, takes no lock and proves nothing until it can" {
+	local file=/var/lib/holdfast/cluster.conf
+	cluster 2 --set 'MEMBER_TIMEOUT 3s' --set 'STOP_TIMEOUT 1s'
+	on a mount --bind "$file" "$file"
+	eventually applied a '$a # new'
+	logged a 'keeps its old configuration'
+	await b '.config.in_force and .coordinator == "b"'
+	members a b
+	run ! on a holdfast lock run --wait 0 web -- true
+	[[ $output == *"has not taken the new configuration"* ]]
+
+	nodes power off b
+	await a '.lost == ["b"] and .quorate'
+	[[ $(nodes ask a confirm "\"node\":\"b\",\"epoch\":$(status_of a .epoch)") == *"proves nothing"* ]]
+	on a umount "$file"
+	await a '.config.in_force'
+}
+
 @test "power that fails is asked again and proves nothing; a human comes last; an operator's word ends it" {
 	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s' --set 'FENCE_RETRIES 0'
 	eventually applied a "s/FENCE_LEVEL\s*1/FENCE_LEVEL 1 human\nFENCE_LEVEL 2/

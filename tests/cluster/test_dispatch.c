@@ -173,11 +173,50 @@ static void deleted_cluster_does_not_start_beside_the_new_one(void **state)
 	assert_true(machines[2].node.views.is_quorate);
 }
 
+static void old_configuration_proves_nothing(void **state)
+{
+	(void)state;
+	create(ALL);
+	machines[1].node.has_old_config = 1;
+	machines[3].is_on = 0;
+	seconds_pass(60);
+	assert_int_equal(view_of(1)->lost, node_bit(3));
+	assert_int_equal(machines[1].proven | machines[2].proven, 0);
+	machines[1].node.has_old_config = 0;
+	seconds_pass(60);
+	assert_int_equal(view_of(1)->lost, 0);
+}
+
+static void old_configuration_yields_to_a_new_one_only(void **state)
+{
+	uint64_t epoch;
+
+	(void)state;
+	create(ALL);
+	epoch = view_of(1)->epoch;
+	FOR_EACH_NODE (n, ALL)
+		machines[n].node.has_old_config = machines[n].node.keeps_old_config = 1;
+	seconds_pass(20);
+	assert_int_equal(view_of(1)->epoch, epoch);
+	machines[3].node.has_old_config = machines[3].node.keeps_old_config = 0;
+	seconds_pass(20);
+	assert_int_equal(view_of(1)->epoch, epoch + 1);
+	assert_int_equal(view_of(1)->coordinator, 3);
+	assert_int_equal(view_of(1)->replicas, ALL);
+
+	machines[2].is_on = 0;
+	seconds_pass(60);
+	assert_int_equal(machines[3].proven, node_bit(2));
+	assert_int_equal(view_of(1)->lost, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(node_of_a_deleted_cluster_overthrows_nobody),
 		cmocka_unit_test(deleted_cluster_does_not_start_beside_the_new_one),
+		cmocka_unit_test(old_configuration_proves_nothing),
+		cmocka_unit_test(old_configuration_yields_to_a_new_one_only),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
