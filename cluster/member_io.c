@@ -9,18 +9,30 @@
 #include "base/rc.h"
 #include "host/file.h"
 
-int member_io_load(const char *path, uint8_t data[MEMBER_BYTES_MAX + 1], size_t *bytes,
+static uint32_t checksum_of(const uint8_t *data, size_t bytes)
+{
+	uint32_t checksum = 0;
+
+	if (bytes >= sizeof checksum)
+		memcpy(&checksum, data + bytes - sizeof checksum, sizeof checksum);
+	return checksum;
+}
+
+int member_io_load(struct member_io *io, uint8_t data[MEMBER_BYTES_MAX + 1], size_t *bytes,
 		   struct err *err)
 {
-	ssize_t got = file_read(path, (char *)data, MEMBER_BYTES_MAX + 1);
+	ssize_t got = file_read(io->path, (char *)data, MEMBER_BYTES_MAX + 1);
+	uint32_t checksum = got > 0 ? checksum_of(data, (size_t)got) : 0;
+	int is_durable = checksum && checksum == *io->flushed;
 
 	*bytes = 0;
 	if (got < 0 && errno == ENOENT)
 		return 0;
 	/* A process that was killed may have left the name unflushed, and all that we read counts as saved. */
-	if (got < 0 || folder_sync_of(path) != 0)
+	if (got < 0 || (!is_durable && folder_sync_of(io->path) != 0))
 		return err_set(err, RC_INTERNAL, "mend that, or remove it to join with a new store",
-			       "%s: cannot be read: %s", path, strerror(errno));
+			       "%s: cannot be read: %s", io->path, strerror(errno));
+	*io->flushed = checksum;
 	*bytes = (size_t)got;
 	return 0;
 }
@@ -42,6 +54,8 @@ static void save_done(uv_work_t *work, int status)
 	if (io->error)
 		rc = err_set(&err, RC_INTERNAL, "this node loses its vote until that is mended",
 			     "%s: cannot be saved: %s", io->path, strerror(io->error));
+	else
+		*io->flushed = checksum_of(io->data, io->bytes);
 	io->saved(io->context, rc, &err);
 }
 

@@ -13,19 +13,22 @@
 #include "base/err.h"
 #include "cluster/member_wire.h"
 
-/* The caller fills in the first three, and keeps all of it until `saved` is called. */
+/* The caller fills in the first four, and keeps all of it until `saved` is called. */
 struct member_io {
 	const char *path;
 	void (*saved)(void *context, int rc, const struct err *err); /* on the thread of the loop */
 	void *context;
+	uint32_t *
+		flushed; /* checksum of the last file that was durable; it is kept for a boot. 0: none */
 	uv_work_t work;
 	const uint8_t *data;
 	size_t bytes;
 	int error;
 };
 
-/* *bytes is 0 if there is no file. One that cannot be read is RC_INTERNAL, never a new store. */
-int member_io_load(const char *path, uint8_t data[MEMBER_BYTES_MAX + 1], size_t *bytes,
+/* *bytes is 0 if there is no file. One that cannot be read is RC_INTERNAL, never a new store.
+ * It waits for the disk, unless the file is known to be durable. */
+int member_io_load(struct member_io *io, uint8_t data[MEMBER_BYTES_MAX + 1], size_t *bytes,
 		   struct err *err);
 
 /* One save at a time. `data` must stay as it is until `saved` is called. */

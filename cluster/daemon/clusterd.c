@@ -2,8 +2,11 @@
  *
  * clusterd.c - the daemon that makes this machine a node of a cluster: main, signals, the loop.
  *
- * SIGTERM halts the node in order, and then ends the daemon. SIGUSR1 ends the daemon at once and stops nothing: the
+ * SIGTERM halts the node in order, and then ends the daemon. SIGUSR1 ends the daemon and stops nothing: the
  * next clusterd takes on the lease, and has to come before that ends.
+ *
+ * A restart waits for a save that is under way. Otherwise the next clusterd would have to wait for the disk, and
+ * no heartbeat would go out meanwhile.
  */
 #include "cluster/daemon/clusterd.h"
 
@@ -31,6 +34,7 @@ enum {
 static struct clusterd clusterd;
 static uv_timer_t ticker, farewell;
 static char own_path[PATH_MAX];
+static int is_restarting; /* by SIGUSR1 */
 
 static struct {
 	unsigned priority;
@@ -69,28 +73,13 @@ static void parts_end(void)
 }
 
 /* Not exit(): it would wait for a worker on a disk that hangs. */
-static void signalled(uv_signal_t *handle, int number)
-{
-	(void)handle;
-	if (number == SIGUSR1) {
-		daemon_log(DAEMON_INFO, "ends for a restart; what runs goes on");
-		parts_end();
-		_exit(0);
-	}
-	clusterd.is_ending = 1;
-	notify_send("STOPPING=1");
-}
-
-static void farewell_over(uv_timer_t *timer)
+static void restart(void)
 {
 	char priority[16];
 
-	(void)timer;
 	parts_end();
-	if (clusterd.is_ending && clusterd.state == CLUSTERD_HALTED) {
-		unlink(clusterd.socket);
+	if (is_restarting)
 		_exit(0);
-	}
 	if (clusterd.is_ending)
 		return;
 	snprintf(priority, sizeof priority, "%u", given.priority);
@@ -99,6 +88,30 @@ static void farewell_over(uv_timer_t *timer)
 	daemon_log(DAEMON_FAULT, "%s: %s; restart clusterd for the new configuration", own_path,
 		   strerror(errno));
 	clusterd.is_outdated = 0;
+}
+
+static void signalled(uv_signal_t *handle, int number)
+{
+	(void)handle;
+	if (number == SIGUSR1) {
+		daemon_log(DAEMON_INFO, "ends for a restart; what runs goes on");
+		is_restarting = 1;
+		node_between_saves(restart);
+		return;
+	}
+	clusterd.is_ending = 1;
+	notify_send("STOPPING=1");
+}
+
+static void farewell_over(uv_timer_t *timer)
+{
+	(void)timer;
+	if (clusterd.is_ending && clusterd.state == CLUSTERD_HALTED) {
+		parts_end();
+		unlink(clusterd.socket);
+		_exit(0);
+	}
+	node_between_saves(restart);
 }
 
 /* ---- the loop ---- */

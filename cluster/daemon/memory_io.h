@@ -27,6 +27,7 @@ struct memory {
 	uint8_t is_idle;		 /* it was started only to take a configuration */
 	mono_t addresses_until;		 /* as in struct view_action */
 	struct view_bounds named_bounds; /* as in struct view_config */
+	uint32_t flushed;		 /* as in struct member_io */
 };
 
 /* RC_BUSY: another clusterd runs. The memory stays until the process ends. */

@@ -30,6 +30,7 @@ static struct {
 	char path[PATH_MAX];
 	struct member_io file;
 	int is_saving, save_failed, is_rolled_back;
+	void (*after_save)(void);
 	/* Requests to arbiters: those under way, and those that fail when the loop turns. */
 	struct {
 		uint64_t identity;
@@ -50,8 +51,12 @@ static void op_send(void *daemon, unsigned to, const uint8_t *data, size_t bytes
 static void saved(void *context, int rc, const struct err *err)
 {
 	struct clusterd *daemon = context;
+	void (*after_save)(void) = node.after_save;
 
 	node.is_saving = 0;
+	node.after_save = NULL;
+	if (after_save)
+		after_save();
 	if (rc && !node.save_failed)
 		clusterd_alarm(daemon, "store", err);
 	node.save_failed = rc != 0;
@@ -224,7 +229,7 @@ static int incarnation_begin(struct clusterd *daemon, struct err *err)
 		return err_set(err, RC_INTERNAL, "remove it", "%s: %s", node.path, strerror(errno));
 	node.is_rolled_back = 0;
 	if (lease_prepare(daemon, &watchdog_ms, err) ||
-	    member_io_load(node.path, file, &bytes, err))
+	    member_io_load(&node.file, file, &bytes, err))
 		return err->rc;
 	config_make(daemon, watchdog_ms, &config);
 	node.refused_count = 0;
@@ -333,6 +338,14 @@ int node_check(const struct clusterd *daemon, struct err *err)
 		       clusterd_name(daemon, daemon->self));
 }
 
+void node_between_saves(void (*run)(void))
+{
+	if (node.is_saving)
+		node.after_save = run;
+	else
+		run();
+}
+
 int node_left_alone(void)
 {
 	return !node.has_left;
@@ -430,7 +443,8 @@ static int begin(struct clusterd *daemon, struct err *err)
 
 	node.file = (struct member_io){ .path = cluster_file_path(node.path, CLUSTER_FILE_MEMBER),
 					.saved = saved,
-					.context = daemon };
+					.context = daemon,
+					.flushed = &daemon->memory->flushed };
 	node.has_left = 1;
 	return error ? err_set(err, RC_INTERNAL, NULL, "no timer: %s", strerror(-error)) : 0;
 }

@@ -22,6 +22,10 @@ int node_check(const struct clusterd *daemon, struct err *err);
 /* Did the last incarnation leave without the others taking note? */
 int node_left_alone(void);
 
+/* Call `run` now, or else when the save that is under way has ended, and before the next begins. A later call
+ * replaces one that waits. */
+void node_between_saves(void (*run)(void));
+
 /* As the calls of dispatch.h; RC_STATE while no incarnation runs. */
 int node_append(struct clusterd *daemon, struct log_entry *entry);
 int node_request(struct clusterd *daemon, const struct view_request *request);

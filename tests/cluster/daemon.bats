@@ -88,6 +88,28 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	nobody_was_harmed
 }
 
+# start_stuck NODE: its clusterd, whose flushes hang until the folder of its state loses the sticky bit
+start_stuck() {
+	chmod +t "$NODES/$1/state"
+	LD_PRELOAD=$HOLDFAST_BUILD/tests/faulty_sync.so ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 \
+		nodes start "$1" clusterd
+}
+
+@test "a restart waits for a slow save, and the next clusterd does not wait for the disk" {
+	cluster 1 --lock none --set 'MEMBER_TIMEOUT 3s'
+	nodes signal USR1 a clusterd
+	eventually test ! -e "$NODES/a/run/clusterd.started"
+	start_stuck a
+	NODES_PATIENCE=30 await a '.quorate and .nodes[0].slow'
+	nodes signal USR1 a clusterd
+	nodes is a .quorate
+	chmod -t "$NODES/a/state"
+	eventually test ! -e "$NODES/a/run/clusterd.started"
+	start_stuck a
+	await a '.quorate and .nodes[0].slow'
+	nobody_was_harmed
+}
+
 @test "a configuration reaches a node that was away, and one that would split the cluster is refused" {
 	cluster 3 --lock none --set 'MEMBER_TIMEOUT 4s'
 	attach b
