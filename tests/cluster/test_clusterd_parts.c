@@ -1,0 +1,475 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ * LINK: cluster rpc cluster/daemon/node_io.c cluster/daemon/lease_io.c cluster/daemon/log_io.c
+ * LINK: cluster/daemon/proof_io.c cluster/daemon/power_io.c cluster/daemon/reservation_io.c
+ *
+ * test_clusterd_parts.c - the parts of clusterd that turn answers into proofs and leases (S1, S4, S5).
+ *
+ * They run with the real dispatcher. Clock, disk, lockd, fencer and watchdogd are this file's.
+ * n1 has most votes, and n2 never answers.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <stdlib.h>
+#include <cmocka.h>
+
+#include "base/timing_cluster.h"
+#include "cluster/daemon/memory_io.h"
+#include "cluster/daemon/node_io.h"
+#include "cluster/member_io.h"
+#include "host/boot_timer.h"
+#include "host/clock.h"
+#include "host/program.h"
+#include "watchdog/client/watch_since_io.h"
+
+enum { MEMBER_MS = 2000, DRAIN_MS = 3000, STEP_MS = 50, QUESTIONS_MAX = 64 };
+
+static struct clusterd it;
+static struct cluster_conf conf;
+static struct memory memory;
+static mono_t now;
+
+static struct {
+	struct store_image image; /* of the file */
+	struct member_io *saving;
+	int disk_hangs, watchdog_refuses, was_rolled_back;
+	struct takeover_action ask; /* the last */
+	rpc_done *answer;	    /* of lockd */
+	void *questions[QUESTIONS_MAX];
+	unsigned questions_count;
+	child_done fencer_ends;
+	void *fencer;
+} world;
+
+/* ---- the machine ---- */
+
+mono_t clock_now(void)
+{
+	return now;
+}
+
+int boot_timer_init(struct boot_timer *timer, uv_loop_t *loop,
+		    void (*fired)(struct boot_timer *timer), void *data)
+{
+	(void)timer, (void)loop, (void)fired, (void)data;
+	return 0;
+}
+
+void boot_timer_set(struct boot_timer *timer, mono_t when)
+{
+	(void)timer, (void)when;
+}
+
+int member_io_load(struct member_io *io, uint8_t data[MEMBER_BYTES_MAX + 1], size_t *bytes,
+		   struct err *err)
+{
+	static struct log empty;
+
+	(void)io, (void)err;
+	*bytes = member_out(data, 1, &world.image, &empty);
+	return 0;
+}
+
+void member_io_save(struct member_io *io, uv_loop_t *loop, const uint8_t *data, size_t bytes)
+{
+	(void)loop, (void)data, (void)bytes;
+	world.saving = io;
+}
+
+int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done *done,
+		 void *context, struct err *err)
+{
+	(void)link, (void)op, (void)err;
+	json_decref(fields);
+	assert_true(world.questions_count < QUESTIONS_MAX);
+	world.answer = done;
+	world.questions[world.questions_count++] = context;
+	return 0;
+}
+
+int program_find(const char *name, char path[PATH_MAX], struct err *err)
+{
+	(void)err;
+	snprintf(path, PATH_MAX, "%s", name);
+	return 0;
+}
+
+struct child *child_start(struct child_host *host, const struct child_spec *spec, child_done done,
+			  void *arg, struct err *err)
+{
+	(void)host, (void)spec, (void)err;
+	world.fencer_ends = done;
+	world.fencer = arg;
+	return arg;
+}
+
+void child_kill(struct child *child, int hard)
+{
+	(void)child, (void)hard;
+}
+
+int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns,
+			    struct holdfast_watchdog_terms *terms)
+{
+	(void)watchdog, (void)since_ns;
+	*terms = (struct holdfast_watchdog_terms){ .device_ms = conf.watchdog_ms,
+						   .proof = HOLDFAST_WATCHDOG_PROOF_HARDWARE };
+	return world.watchdog_refuses ? -1 : 0;
+}
+
+int watch_open_since(const char *name, uint32_t deadline_ms, int64_t since_ns,
+		     struct holdfast_watchdog **watchdog, struct holdfast_watchdog_terms *terms)
+{
+	(void)name, (void)deadline_ms;
+	*watchdog = (void *)&world;
+	return holdfast_watchdog_renew(*watchdog, since_ns, terms);
+}
+
+int holdfast_watchdog_open(const char *name, uint32_t deadline_ms,
+			   struct holdfast_watchdog **watchdog,
+			   struct holdfast_watchdog_terms *terms)
+{
+	return watch_open_since(name, deadline_ms, now.ns, watchdog, terms);
+}
+
+int holdfast_watchdog_close(struct holdfast_watchdog *watchdog)
+{
+	(void)watchdog;
+	return 0;
+}
+
+/* ---- the rest of clusterd ---- */
+
+const char *clusterd_name(const struct clusterd *daemon, unsigned node)
+{
+	(void)daemon;
+	return node == 1 ? "n1" : "n2";
+}
+
+int clusterd_coordinates(const struct clusterd *daemon)
+{
+	return daemon->lease.is_held && view_core_is_coordinator(&daemon->node.views);
+}
+
+struct clusterd_arbiter *clusterd_arbiter_of(struct clusterd *daemon, uint64_t identity)
+{
+	(void)daemon, (void)identity;
+	return NULL;
+}
+
+void clusterd_event(struct clusterd *daemon, const char *kind, enum daemon_weight weight,
+		    json_t *fields, const char *fmt, ...)
+{
+	(void)daemon, (void)kind, (void)weight, (void)fmt;
+	json_decref(fields);
+}
+
+void clusterd_alarm(struct clusterd *daemon, const char *what, const struct err *err)
+{
+	(void)daemon, (void)what, (void)err;
+}
+
+json_t *clusterd_why(const struct err *err)
+{
+	(void)err;
+	abort();
+}
+
+void clusterd_call_keep(struct rpc_call **slot, struct rpc_call *call)
+{
+	(void)slot, (void)call;
+	abort();
+}
+
+void clusterd_call_end(struct rpc_call **slot, json_t *fields, const struct err *err)
+{
+	(void)slot, (void)fields, (void)err;
+	abort();
+}
+
+int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
+		 void *context, struct err *err)
+{
+	(void)daemon;
+	return rpc_link_ask(NULL, op, fields, done, context, err);
+}
+
+static int ask_note(struct clusterd *daemon, const struct takeover_action *ask)
+{
+	(void)daemon;
+	world.ask = *ask;
+	return 0;
+}
+
+static void news_note(struct clusterd *daemon, const struct dispatch_news *news)
+{
+	(void)daemon;
+	world.was_rolled_back |= news->kind == DISPATCH_ROLLED_BACK;
+}
+
+static const struct clusterd_part note_part = { .news = news_note, .fence = ask_note };
+extern const struct clusterd_part node_part, log_part, proof_part, power_part, reservation_part;
+const struct clusterd_part *const clusterd_parts[] = { &note_part,  &node_part,	 &log_part,
+						       &proof_part, &power_part, &reservation_part,
+						       NULL };
+
+static void settle(void)
+{
+	it.has_changed = 1;
+	for (node_settle(&it); it.has_changed; node_settle(&it)) {
+		it.has_changed = 0;
+		FOR_EACH_PART (part, changed)
+			part->changed(&it);
+	}
+}
+
+static void save_end(void)
+{
+	struct member_io *io = world.saving;
+
+	world.saving = NULL;
+	if (io)
+		io->saved(io->context, 0, NULL);
+}
+
+static void time_passes(unsigned ms)
+{
+	for (unsigned passed = 0; passed < ms; passed += STEP_MS) {
+		now = mono_add_ms(now, STEP_MS);
+		if (!world.disk_hangs)
+			save_end();
+		settle();
+	}
+}
+
+/* ---- what a test can do ---- */
+
+/* To all that it was asked. NULL: the connection ends. */
+static void lockd_answers(const char *state)
+{
+	const struct err err = { .rc = RC_UNREACHABLE };
+	json_t *answer = state ? json_pack("{s:s}", "state", state) : NULL;
+
+	while (world.questions_count)
+		world.answer(world.questions[--world.questions_count], answer, state ? NULL : &err);
+	json_decref(answer);
+}
+
+static void fencer_exits(int status)
+{
+	void *fencer = world.fencer;
+
+	assert_non_null(fencer);
+	world.fencer = NULL;
+	world.fencer_ends(fencer, &(struct child_result){ .exit_status = status });
+}
+
+static void until_asked(void)
+{
+	world.ask.token = 0;
+	for (unsigned steps = 0; !world.ask.token; steps++) {
+		assert_true(steps < 1000);
+		time_passes(STEP_MS);
+	}
+}
+
+static unsigned proven(void)
+{
+	return proof_of(&it, 2).resources;
+}
+
+/* The next step begins an heir, whose file has a view of both nodes. */
+static int begin(void **state)
+{
+	static uint32_t incarnation;
+	struct err err;
+
+	(void)state;
+	incarnation += 100;
+	now = mono_add_ms(now, 60000);
+	memset(&world, 0, sizeof world);
+	world.image = (struct store_image){ .version = { 21, 5, 9 },
+					    .view = { .epoch = 5,
+						      .settings.votes = { 0, 2, 1 },
+						      .bounds = { VIEW_UNBOUNDED, VIEW_UNBOUNDED },
+						      .members = 3,
+						      .replicas = 3,
+						      .coordinator = 1,
+						      .incarnations = { 0, incarnation, 12 },
+						      .stores = { 0, 21, 22 } } };
+	memory = (struct memory){ .first = incarnation,
+				  .incarnation = incarnation,
+				  .member_since = 5,
+				  .trusted = world.image.version };
+	conf = (struct cluster_conf){ .member_ms = MEMBER_MS,
+				      .drain_ms = DRAIN_MS,
+				      .fence_ms = 60000,
+				      .node_set = 3,
+				      .guards[0].lock = "db" };
+	it.conf = &conf;
+	it.memory = &memory;
+	it.view = &it.node.views.view;
+	it.self = it.channels = 1;
+	return node_part.begin(&it, &err);
+}
+
+/* The parts keep their state from test to test, so nothing may stay under way. */
+static int end(void **state)
+{
+	(void)state;
+	memory.is_halted = 1;
+	lease_core_end(&memory.lease, LEASE_EVICTED);
+	settle();
+	save_end();
+	lockd_answers(NULL);
+	if (world.fencer)
+		fencer_exits(1);
+	settle();
+	return 0;
+}
+
+/* ---- the tests ---- */
+
+static void silence_of_lockd_proves_nothing(void **state)
+{
+	(void)state;
+	conf.guards_count = 1;
+	until_asked();
+	time_passes(timing_view_claim_ms(MEMBER_MS) + MEMBER_MS);
+	assert_int_equal(world.ask.failures, 1);
+	assert_int_equal(proven(), 0);
+}
+
+static void error_of_lockd_proves_nothing(void **state)
+{
+	(void)state;
+	conf.guards_count = 1;
+	until_asked();
+	lockd_answers(NULL);
+	time_passes(MEMBER_MS);
+	assert_int_equal(proven(), 0);
+	lockd_answers("excluded");
+	time_passes(MEMBER_MS);
+	assert_int_equal(proven(), TAKEOVER_DATA);
+}
+
+static void killed_fencer_proves_nothing(void **state)
+{
+	(void)state;
+	conf.nodes[2].has_power = 1;
+	until_asked();
+	fencer_exits(-1);
+	time_passes(2 * DRAIN_MS);
+	assert_int_equal(proven(), 0);
+}
+
+static void power_proves_after_the_drain(void **state)
+{
+	(void)state;
+	conf.nodes[2].has_power = 1;
+	until_asked();
+	fencer_exits(0);
+	time_passes(DRAIN_MS - STEP_MS);
+	assert_int_equal(proven(), 0);
+	time_passes(MEMBER_MS);
+	assert_int_equal(proven(), TAKEOVER_ALL);
+}
+
+/* The node may have returned in between, in views that we have missed. */
+static void proof_counts_in_its_view_only(void **state)
+{
+	static struct view later;
+
+	(void)state;
+	conf.guards_count = 1;
+	until_asked();
+	lockd_answers("excluded");
+	time_passes(MEMBER_MS);
+	assert_int_equal(proven(), TAKEOVER_DATA);
+	later = *it.view;
+	later.epoch += 3;
+	it.view = &later;
+	assert_int_equal(proven(), 0);
+}
+
+static void answer_to_a_former_incarnation_proves_nothing(void **state)
+{
+	struct takeover_action former;
+
+	conf.guards_count = 1;
+	until_asked();
+	former = world.ask;
+	end(state);
+	begin(state);
+	conf.guards_count = 1;
+	until_asked();
+	node_fence_done(&it, &former, PROOF_PROVEN, NULL);
+	time_passes(MEMBER_MS);
+	assert_int_equal(proven(), 0);
+	node_fence_done(&it, &world.ask, PROOF_PROVEN, NULL);
+	time_passes(MEMBER_MS);
+	assert_int_equal(proven(), TAKEOVER_DATA);
+}
+
+static void lease_ends_if_the_watchdog_refuses(void **state)
+{
+	(void)state;
+	conf.watchdog_ms = 1000;
+	time_passes(3 * MEMBER_MS);
+	assert_true(it.lease.is_held);
+	world.watchdog_refuses = 1;
+	time_passes(timing_lease_ms(MEMBER_MS));
+	assert_true(it.node.views.is_quorate);
+	assert_false(it.lease.is_held);
+}
+
+static void put_done(void *context, int rc)
+{
+	*(int *)context = rc;
+}
+
+static void entry_is_acknowledged_when_it_is_saved(void **state)
+{
+	static int rc = 1;
+
+	(void)state;
+	time_passes(3 * MEMBER_MS);
+	world.disk_hangs = 1;
+	assert_int_equal(log_put(&it, KEY_PAUSED, "", 1, put_done, &rc), 0);
+	time_passes(MEMBER_MS / 2);
+	assert_int_equal(rc, 1);
+	world.disk_hangs = 0;
+	time_passes(MEMBER_MS / 2);
+	assert_int_equal(rc, 0);
+}
+
+static void file_that_is_older_than_in_this_boot_is_given_up(void **state)
+{
+	(void)state;
+	world.image.version.generation--;
+	time_passes(STEP_MS);
+	assert_true(world.was_rolled_back);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(silence_of_lockd_proves_nothing),
+		TEST(error_of_lockd_proves_nothing),
+		TEST(killed_fencer_proves_nothing),
+		TEST(power_proves_after_the_drain),
+		TEST(proof_counts_in_its_view_only),
+		TEST(answer_to_a_former_incarnation_proves_nothing),
+		TEST(lease_ends_if_the_watchdog_refuses),
+		TEST(entry_is_acknowledged_when_it_is_saved),
+		TEST(file_that_is_older_than_in_this_boot_is_given_up),
+	};
+
+	/* A file that is given up is removed. */
+	setenv("HOLDFAST_STATE_DIR", "/nonexistent", 1);
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
