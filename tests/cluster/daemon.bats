@@ -132,7 +132,7 @@ start_stuck() {
 	local file=/var/lib/holdfast/cluster.conf
 	cluster 2 --set 'MEMBER_TIMEOUT 3s' --set 'STOP_TIMEOUT 1s'
 	on a mount --bind "$file" "$file"
-	eventually applied a '$a # new'
+	eventually applied a '1i # new'
 	logged a 'keeps its old configuration'
 	await b '.config.in_force and .coordinator == "b"'
 	members a b

@@ -17,9 +17,9 @@ enum { NODES = 3, ALL = 7, MEMBER_MS = 2000, STEP_MS = 20, LETTERS_MAX = 256 };
 
 static struct machine {
 	struct dispatch node;
+	size_t bytes;
 	int is_on, is_saving;
 	nodes_t diverged, proven;
-	size_t bytes;
 	uint8_t file[MEMBER_BYTES_MAX];
 } machines[NODES + 1];
 
