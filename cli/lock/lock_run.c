@@ -58,7 +58,8 @@ struct run {
 	struct rpc_client *client;
 	json_t *status; /* of lockd; the names of the data disks point into it */
 	int signals, linked;
-	int is_back; /* lockd was asked to go on, and has not said yes yet */
+	int is_back;	/* lockd was asked to go on, and has not said yes yet */
+	int is_orderly; /* the command has succeeded by itself, and left no process */
 	enum phase phase;
 	json_int_t lock_id, unlock_id;
 	json_int_t epoch; /* of the term; 0: it rests on no view */
@@ -351,6 +352,8 @@ static void command_look(struct run *run)
 		run->exit = LOCK_EXIT_FAILED;
 		run->phase = PHASE_OVER;
 	}
+	run->is_orderly = run->phase == PHASE_RUN && run->command.status == 0 &&
+			  lock_command_is_gone(&run->command);
 	run_end(run, 0, mono_add_ms(clock_now(), GRACE_MS));
 }
 
@@ -417,8 +420,10 @@ static void unlock(struct run *run)
 	} else if (!run->linked) {
 		run->linked = 1;
 		link_lost(run, "");
-	} else if (rpc_client_post(run->client, "unlock", json_pack("{s:s}", "name", run->name),
-				   &run->unlock_id, &err)) {
+	} else if (rpc_client_post(
+			   run->client, "unlock",
+			   json_pack("{s:s, s:b}", "name", run->name, "orderly", run->is_orderly),
+			   &run->unlock_id, &err)) {
 		link_lost(run, err.text);
 	}
 	run->give_up = mono_add_ms(clock_now(), UNLOCK_MS);

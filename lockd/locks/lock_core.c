@@ -389,8 +389,10 @@ static void job_event_take(struct lock_core *core, const struct lock_event *even
 {
 	switch (event->kind) {
 	case LOCK_EVENT_UNLOCK:
-		if (job->stage == LOCK_STAGE_HELD || job->stage == LOCK_STAGE_ENDING)
-			lock_job_kill(job, out, LOCK_WHY_NONE)->is_ended = 1;
+		if (job->stage != LOCK_STAGE_HELD && job->stage != LOCK_STAGE_ENDING)
+			break;
+		job->is_orderly = event->is_orderly;
+		lock_job_kill(job, out, LOCK_WHY_NONE)->is_ended = 1;
 		break;
 	case LOCK_EVENT_DETACH:
 		if (job->stage != LOCK_STAGE_HELD)
@@ -413,8 +415,11 @@ static void job_event_take(struct lock_core *core, const struct lock_event *even
 		job_drop(core, job, out, LOCK_WHY_GONE);
 		break;
 	case LOCK_EVENT_EMPTY:
-		if (job->stage == LOCK_STAGE_KILL)
-			lock_job_unguard(core, job, out);
+		if (job->stage != LOCK_STAGE_KILL)
+			break;
+		if (job->guard && core->guards[job->guard - 1].has_session && !job->is_orderly)
+			job->is_unsettled = 1;
+		lock_job_unguard(core, job, out);
 		break;
 	case LOCK_EVENT_READ:
 		read_take(core, event, job, out);

@@ -48,6 +48,10 @@
  * Such a term may end before its ejection is done. So it names the nodes whose ejection it owes, and each term
  * inherits them until one has taken the disks. Only a node that can eject them may follow it, or an operator.
  *
+ * An empty control group proves that the kernel has finished the command's writes. It proves nothing of a session
+ * of the command itself (S7). So unless such a command has ended in order, its release is unsettled, and the next
+ * holder drains.
+ *
  * ---- The lease ----
  *
  * A lock rests on the heartbeat's lease until no process of its command is left. The command gets SIGTERM when
@@ -119,6 +123,7 @@ struct lock_guard_facts {
 	int is_ready;  /* every disk answers */
 	int is_barred; /* this node must not have them: it was ejected, or they are wrongly named */
 	int is_by_hand;	 /* each disk shows a key that was set by hand, and no other */
+	int has_session; /* the command reaches a disk by an initiator of its own */
 	uint32_t digest; /* as in struct lock_term */
 	unsigned disks;
 	const uint64_t *registered; /* for each disk; bit n-1: it shows a key of node n */
@@ -178,6 +183,7 @@ struct lock_event {
 	uint64_t confirmed; /* BREAK: the term whose holder the operator vouches for; 0: none */
 	uint32_t slot;	    /* ADOPT */
 	int is_package;	    /* ACQUIRE */
+	int is_orderly;	    /* UNLOCK: the command has succeeded, and left no process */
 	/* READ, CLAIMED; ADOPT */
 	uint64_t token;
 	int rc;	       /* READ: 0, or why nothing is known */
@@ -285,6 +291,7 @@ struct lock_job {
 	uint16_t victim;
 	uint64_t lost_in;
 	uint64_t epoch_least; /* it claims nothing before this view is known */
+	int is_orderly;	      /* as in its LOCK_EVENT_UNLOCK */
 	int is_fenced;	      /* a fence agent has taken its term */
 	int is_unsettled; /* writes to the data disks may be under way that no guard has ended */
 	int was_guarded;  /* the term before had data disks */

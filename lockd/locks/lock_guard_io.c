@@ -247,6 +247,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 		told_core.digest += crc32c(facts->id, strlen(facts->id));
 		link->registered[d] = nodes_registered(guard, facts);
 		told_core.is_by_hand &= is_by_hand(guard, facts);
+		told_core.has_session |= facts->is_session;
 		all_reserve &= facts->reserves == 1;
 		if (facts->paths_up == 0 && told_core.is_ready) {
 			told_core.is_ready = 0;

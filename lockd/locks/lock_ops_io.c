@@ -250,6 +250,7 @@ static void unlock_run(struct rpc_call *call)
 	call->data = ask;
 	call->gone = call_gone;
 	event.job = ask->id;
+	event.is_orderly = json_is_true(json_object_get(call->request, "orderly"));
 	lock_step(locks, &event);
 }
 

@@ -83,7 +83,9 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 
 @test "a halt hands over, and a paused node takes nothing" {
 	cluster 2 --guard
+	on b holdfast lock run db -- true
 	holds a db
+	run ! grep 'ejected key' "$NODES/log"
 	waits b db
 	nodes ask a pause '"node":"a","paused":true'
 	want a web
@@ -96,7 +98,8 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	run ! grep proof b.db.said
 	logged a 'asked to end \(this node halts\)'
 	logged b 'lock db: taken by root@b'
-	run ! grep 'ejected key' "$NODES/log"
+	# Its disk is an iscsi:// one, and the command was ended by a signal.
+	says b db 'writes under way were waited for'
 	nodes ask a run
 	members a b
 	[ ! -e a.web.pid ]

@@ -392,3 +392,19 @@ teardown() { guard_teardown; }
 	run -1 holdfast lock break db </dev/null
 	[[ $output == *"b (node 2) is off"*"You vouch for a (node 1)"* ]]
 }
+
+@test "writes of a command's own session are waited for, unless it has ended in order" {
+	waited="writes under way were waited for"
+	nodes a b
+	lock a run db -- true
+	run -0 lock b run db -- true
+	[[ $output != *"$waited"* ]]
+	holds a
+	kill -KILL "${runner[a]}"
+	run -137 lock b run db -- sh -c 'kill -KILL $$'
+	[[ $output == *"$waited"* ]]
+	run -0 lock a run db -- sh -c 'sleep 1000 &'
+	[[ $output == *"$waited"* ]]
+	run -0 lock b run db -- true
+	[[ $output == *"$waited"* ]]
+}
