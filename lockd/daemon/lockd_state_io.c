@@ -31,6 +31,7 @@ enum { KEEPER_STACK_BYTES = 64 * 1024, KEEPER_PATIENCE_MS = 1000, CLUSTERS_KEPT 
 struct shared {
 	struct hb_former former;
 	struct witness_memory memory;
+	int survives;
 };
 
 /* What the next boot finds. */
@@ -306,6 +307,11 @@ static int last_open(struct lockd_state *state, const struct lockd *lockd, struc
 struct hb_former *lockd_state_last(const struct lockd *lockd)
 {
 	return &lockd->state->last->former;
+}
+
+int *lockd_state_survives(const struct lockd *lockd)
+{
+	return &lockd->state->last->survives;
 }
 
 /* ---- start and end ---- */

@@ -35,6 +35,10 @@ void lockd_state_keep(struct lockd *lockd, uint32_t incarnation);
 /* Of the process before this one, until the first heartbeat is written; never NULL. */
 struct hb_former *lockd_state_last(const struct lockd *lockd);
 
+/* Not 0: no heartbeat of this boot promises any more that the end of its lease resets the machine. It
+ * outlasts the process; never NULL. */
+int *lockd_state_survives(const struct lockd *lockd);
+
 /* Once an interval: keep the marks if they have changed; never waits for the file system. */
 void lockd_state_look(struct lockd *lockd);
 

@@ -10,6 +10,7 @@
 
 #include "base/timing.h"
 #include "host/clock.h"
+#include "lockd/daemon/lockd_state_io.h"
 #include "watchdog/client/watch_link_io.h"
 #include "watchdog/client/watch_since_io.h"
 #include "watchdog/client/watchdog.h"
@@ -95,9 +96,12 @@ int lockd_watch_open(struct lockd *lockd, struct err *err)
 	if (rc)
 		return rc;
 	watch->renewed = since = clock_now();
+	if (lockd->options.expiry == LOCKD_EXPIRY_NODE)
+		*lockd_state_survives(lockd) = 0;
+	else if (mono_is_never(former))
+		*lockd_state_survives(lockd) = 1;
 	/* Others rely on the reset at the end of the former's lease, until this one has its own (S5). */
-	if ((lockd->options.expiry == LOCKD_EXPIRY_NODE || lockd->resting > 0) &&
-	    !mono_is_never(former)) {
+	if ((!*lockd_state_survives(lockd) || lockd->resting > 0) && !mono_is_never(former)) {
 		watch->is_owed = 1;
 		since = mono_min(since, mono_add_ms(former, -(int64_t)lockd->options.lease_ms));
 	}
@@ -163,7 +167,7 @@ static mono_t renewal_from(const struct lockd *lockd, mono_t now)
 		return none;
 	if (stamp.ns != none.ns && mono_reached(now, mono_add_ms(stamp, options->lease_ms)))
 		stamp = none; /* S6: it has ended, whoever has noticed */
-	if (options->expiry == LOCKD_EXPIRY_NODE)
+	if (!*lockd_state_survives(lockd))
 		return lockd->watch->is_owed || stage >= HB_STAGE_JOIN ? stamp : now;
 	if (lockd->resting > 0)
 		return stamp;
@@ -199,6 +203,9 @@ void lockd_watch_look(struct lockd *lockd, mono_t now)
 	if (lockd->heartbeat && hb_io_core(lockd->heartbeat)->stage >= HB_STAGE_JOIN &&
 	    hb_io_core(lockd->heartbeat)->stage < HB_STAGE_ENDED)
 		watch->is_owed = 1;
+	/* Our own heartbeat has replaced the former's promise on a majority. */
+	if (lockd->is_active && lockd->options.expiry == LOCKD_EXPIRY_LOCKS)
+		*lockd_state_survives(lockd) = 1;
 	from = renewal_from(lockd, now);
 	if (from.ns == INT64_MIN)
 		return;
@@ -224,8 +231,7 @@ int lockd_watch_may_rest(const struct lockd *lockd, mono_t stamp)
 
 int lockd_watch_is_owed(const struct lockd *lockd)
 {
-	return lockd->watch->client && lockd->options.expiry == LOCKD_EXPIRY_NODE &&
-	       lockd->watch->is_owed;
+	return lockd->watch->client && !*lockd_state_survives(lockd) && lockd->watch->is_owed;
 }
 
 /* ---- the end ---- */

@@ -19,6 +19,8 @@
  *     disks resets nobody (S8).
  *  3. A lock may be taken only if the last s is not later than the lease's stamp.
  *  4. While commands of a former lockd are left, its deadline runs on until there is a lease.
+ *  5. The same holds if a former lockd said no goodbye, and may have had --expiry node. Peers go by
+ *     what the disks say, not by our options.
  *
  * With --cluster lockd does not register, and publishes no watchdog. Its locks rest on clusterd's
  * registration, and nobody may conclude anything from its silence (S8).

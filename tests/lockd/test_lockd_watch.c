@@ -14,6 +14,7 @@
 #include <cmocka.h>
 
 #include "host/clock.h"
+#include "lockd/daemon/lockd_state_io.h"
 #include "lockd/daemon/lockd_watch_io.h"
 #include "watchdog/client/watch_link_io.h"
 #include "watchdog/client/watch_since_io.h"
@@ -35,6 +36,14 @@ static mono_t stamp; /* of the last heartbeat */
 mono_t lockd_lease_until(const struct lockd *of)
 {
 	return mono_add_ms(stamp, of->options.lease_ms);
+}
+
+int *lockd_state_survives(const struct lockd *of)
+{
+	static int survives;
+
+	(void)of;
+	return &survives;
 }
 
 void daemon_log(enum daemon_weight weight, const char *fmt, ...)
@@ -152,6 +161,7 @@ static int end(void **state)
 {
 	(void)state;
 	lockd.resting = 0;
+	lockd.is_active = 0;
 	has_former = 0;
 	lockd_watch_close(&lockd);
 	return 0;
@@ -202,6 +212,47 @@ static void a_restart_under_a_lock_keeps_the_deadline(void **state)
 	assert_true(client.since_ns <= mono_add_ms(clock_now(), -OLD_MS).ns);
 }
 
+/* A lockd follows one that said no goodbye, and has no lease yet. */
+static void follow(enum lockd_expiry expiry)
+{
+	struct err err = { 0 };
+
+	lockd.has_left = 1; /* only to free it */
+	lockd_watch_close(&lockd);
+	lockd.has_left = 0;
+	has_former = 1;
+	lockd.options.expiry = expiry;
+	assert_int_equal(lockd_watch_open(&lockd, &err), 0);
+	stamp = mono_add_ms(clock_now(), -2 * (int64_t)LEASE_MS);
+	lockd_watch_look(&lockd, clock_now());
+}
+
+/* The disks still say that the end of the lease resets this machine, and a fencer believes them. */
+static void a_promised_reset_outlasts_the_option(void **state)
+{
+	(void)state;
+	follow(LOCKD_EXPIRY_NODE);
+	for (int i = 0; i < 2; i++) {
+		follow(LOCKD_EXPIRY_LOCKS);
+		assert_true(client.since_ns <= mono_add_ms(clock_now(), -OLD_MS).ns);
+		assert_true(lockd_watch_is_owed(&lockd));
+	}
+	lockd.is_active = 1;
+	stamp = clock_now();
+	lockd_watch_look(&lockd, stamp);
+	assert_false(lockd_watch_is_owed(&lockd));
+}
+
+static void an_idle_restart_owes_nothing(void **state)
+{
+	const mono_t before = clock_now();
+
+	(void)state;
+	follow(LOCKD_EXPIRY_LOCKS);
+	assert_true(client.since_ns >= before.ns);
+	assert_false(lockd_watch_is_owed(&lockd));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -211,6 +262,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(no_lock_while_renewals_are_refused, begin, end),
 		cmocka_unit_test_setup_teardown(a_restart_under_a_lock_keeps_the_deadline, begin,
 						end),
+		cmocka_unit_test_setup_teardown(a_promised_reset_outlasts_the_option, begin, end),
+		cmocka_unit_test_setup_teardown(an_idle_restart_owes_nothing, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
