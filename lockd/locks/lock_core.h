@@ -40,8 +40,8 @@
  * Such a lock has a guard (lockd/guard/guard_core.h). The guard takes the disks between the decision and the start
  * of the command, and gives them back between its end and the release.
  *
- * If the holder guards the same disks as we do, and each of them shows its key, we do not wait until it is over.
- * We claim the next term after a silence of member_timeout_ms, its or ours, and the ejection is the proof (S5).
+ * If the holder guards the same disks as we do, and each of them shows the key of its term, we do not wait until it is
+ * over. We claim the next term after a silence of member_timeout_ms, its or ours. The ejection is the proof (S5).
  * That timeout protects no data; it only spares healthy nodes. So silence counts only while our own heartbeats are
  * steady: after an outage of the lock disk, every node looks silent.
  *
@@ -119,6 +119,12 @@ enum lock_fate {
 
 /* ---- what is known of the data disks of a lock ---- */
 
+/* The keys that a disk shows. */
+struct lock_keys {
+	const uint64_t *keys;
+	unsigned count;
+};
+
 struct lock_guard_facts {
 	int is_ready;  /* every disk answers */
 	int is_barred; /* this node must not have them: it was ejected, or they are wrongly named */
@@ -126,7 +132,9 @@ struct lock_guard_facts {
 	int has_session; /* the command reaches a disk by an initiator of its own */
 	uint32_t digest; /* as in struct lock_term */
 	unsigned disks;
-	const uint64_t *registered; /* for each disk; bit n-1: it shows a key of node n */
+	uint32_t key_cluster; /* of every key of this lock */
+	int keeps_key; /* a package has gone on without the lock, and keeps its key in our next term */
+	const struct lock_keys *keys; /* for each disk */
 };
 
 /* ---- the core ---- */
@@ -382,6 +390,9 @@ struct lock_verdict lock_core_verdict(const struct lock_core *core, const struct
 /* Has the holder's node begun an incarnation that does not continue the holder, as after a reboot? */
 int lock_core_is_replaced(const struct lock_core *core, const struct lock_term *term,
 			  const struct lock_peer *peers);
+
+/* The number of a term as a key has it. Never 0, which would say "by hand". */
+uint16_t lock_key_term(uint64_t term);
 
 /* Where the search for a name begins. */
 uint32_t lock_name_slot(const char *name, uint32_t slots);

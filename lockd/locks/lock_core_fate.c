@@ -7,6 +7,7 @@
 #include "base/crc32c.h"
 #include "base/timing_peer.h"
 #include "lockd/locks/lock_core_parts.h"
+#include "reservations/pr_wire.h"
 
 void lock_peers_see(struct lock_core *core, const struct lock_peer *peers)
 {
@@ -187,12 +188,37 @@ static int has_same_disks(const struct lock_guard_facts *guard, const struct loc
 	return said->guard != 0 && said->guard == guard->digest;
 }
 
-/* A copy of a disk may have its identifier, but not its registrations (S12). For our own term we saw them before. */
+uint16_t lock_key_term(uint64_t term)
+{
+	return (uint16_t)term ? (uint16_t)term : UINT16_MAX;
+}
+
+/* A holder's key must be of that very term. Of an owed ejection only the node is known. */
+static int shows_writer(const struct lock_guard_facts *guard, unsigned d, uint64_t term,
+			const struct lock_term *said)
+{
+	const uint64_t in_any_term = said->kind == LOCK_HELD ? said->owed : lock_term_writers(said);
+
+	for (unsigned i = 0; i < guard->keys[d].count; i++) {
+		const uint64_t key = guard->keys[d].keys[i];
+		const uint16_t node = pr_key_node(key);
+
+		if (pr_key_cluster(key) != guard->key_cluster || node < 1 || node > NODES_MAX)
+			continue;
+		if (in_any_term >> (node - 1) & 1 ||
+		    (node == said->node && pr_key_incarnation(key) == lock_key_term(term)))
+			return 1;
+	}
+	return 0;
+}
+
+/* A copy of a disk may have its identifier and old keys, but none that came later (S12). For our own term we saw
+ * them before. */
 int lock_can_eject(const struct lock_core *core, const struct lock_guard_facts *guard,
-		   const struct lock_term *said)
+		   uint64_t term, const struct lock_term *said)
 {
 	for (unsigned d = 0; d < guard->disks && !lock_term_is_ours(core, said); d++)
-		if (!(guard->registered[d] & lock_term_writers(said)))
+		if (!shows_writer(guard, d, term, said))
 			return 0;
 	return has_same_disks(guard, said);
 }
@@ -210,9 +236,9 @@ struct lock_verdict lock_core_verdict(const struct lock_core *core, const struct
 					      .proof = LOCK_PROOF_OPERATOR };
 	if (said->epoch)
 		return lock_view_verdict(core, peers, guard,
-					 lock_term_is_held_here(core, slot, term), said);
+					 lock_term_is_held_here(core, slot, term), term, said);
 	verdict.fate = fate;
-	if (lock_can_eject(core, guard, said) && (fate != LOCK_FATE_OURS || said->owed)) {
+	if (lock_can_eject(core, guard, term, said) && (fate != LOCK_FATE_OURS || said->owed)) {
 		verdict.proof = LOCK_PROOF_RESERVATION;
 		if (fate != LOCK_FATE_PENDING && fate != LOCK_FATE_UNPROVABLE)
 			return verdict;

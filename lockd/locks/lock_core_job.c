@@ -263,6 +263,9 @@ static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_
 	}
 	job->term = term;
 	job->value.guard = guard_of(core, job)->digest;
+	/* Our key will be of an earlier term, and must count all the same. */
+	if (job->value.guard && guard_of(core, job)->keeps_key && !job->is_break)
+		job->value.owed |= UINT64_C(1) << (core->config.node - 1);
 	job_sign(core, job);
 	job_submit(core, job, out);
 }
@@ -633,7 +636,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 	else if (said->kind == LOCK_DETACHED)
 		detached_judge(core, job, out, peers, term, said);
 	else if (said->kind == LOCK_HELD ||
-		 (said->owed && !lock_can_eject(core, guard_of(core, job), said)))
+		 (said->owed && !lock_can_eject(core, guard_of(core, job), term, said)))
 		held_judge(core, job, out, peers, term, said);
 	else
 		free_judge(core, job, out, term, said);

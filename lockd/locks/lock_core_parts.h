@@ -46,9 +46,9 @@ void lock_peers_see(struct lock_core *core, const struct lock_peer *peers);
 /* Is it a term of this boot of this machine? */
 int lock_term_is_ours(const struct lock_core *core, const struct lock_term *term);
 
-/* Would taking our data disks stop the writes of the holder of `said`? */
+/* Would taking our data disks stop the writes of the holder of `said`, which is term `term`? */
 int lock_can_eject(const struct lock_core *core, const struct lock_guard_facts *guard,
-		   const struct lock_term *said);
+		   uint64_t term, const struct lock_term *said);
 
 /* The nodes that may write under that term, or under earlier ones; bit n-1: node n. */
 uint64_t lock_term_writers(const struct lock_term *said);
@@ -79,6 +79,6 @@ struct lock_verdict lock_view_fate(const struct lock_core *core, const struct lo
 				   const struct lock_term *said);
 struct lock_verdict lock_view_verdict(const struct lock_core *core, const struct lock_peer *peers,
 				      const struct lock_guard_facts *guard, int is_held_here,
-				      const struct lock_term *said);
+				      uint64_t term, const struct lock_term *said);
 
 #endif

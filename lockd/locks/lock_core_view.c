@@ -139,14 +139,14 @@ struct lock_verdict lock_view_fate(const struct lock_core *core, const struct lo
 
 struct lock_verdict lock_view_verdict(const struct lock_core *core, const struct lock_peer *peers,
 				      const struct lock_guard_facts *guard, int is_held_here,
-				      const struct lock_term *said)
+				      uint64_t term, const struct lock_term *said)
 {
 	const struct lock_verdict verdict = lock_view_fate(core, peers, said);
 	const enum lock_fate fate = verdict.fate;
 
 	if (fate == LOCK_FATE_UNPROVABLE)
 		return verdict;
-	if (lock_can_eject(core, guard, said) && (fate != LOCK_FATE_OURS || said->owed))
+	if (lock_can_eject(core, guard, term, said) && (fate != LOCK_FATE_OURS || said->owed))
 		return verdict_of(fate == LOCK_FATE_PENDING ? LOCK_FATE_OVER : fate,
 				  LOCK_PROOF_RESERVATION);
 	if (!said->owed || is_held_here ||

@@ -68,11 +68,10 @@ static void told(void *context, const struct guard_action *action)
 void lock_guard_take(struct lock_ask *ask, const struct lock_action *action)
 {
 	const struct lock_core *core = &ask->locks->core;
-	const uint16_t term = (uint16_t)action->term; /* 0 would say "by hand" */
 	struct guard_event event = {
 		.kind = GUARD_EVENT_TAKE,
 		.key = pr_key_make(guard_key_cluster(ask->guard->guard), core->config.node,
-				   term ? term : UINT16_MAX),
+				   lock_key_term(action->term)),
 		.is_package = lock_run_package(ask->run) != NULL,
 		.is_unsettled = action->is_unsettled,
 		.former = action->holder ? action->holder->node : 0,
@@ -237,7 +236,10 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 	struct lock_guard_facts told_core = { .is_ready = 1,
 					      .is_by_hand = 1,
 					      .disks = guard->units_count,
-					      .registered = link->registered };
+					      .key_cluster = guard_key_cluster(guard),
+					      .keeps_key = guard->core.memory.is_dirty &&
+							   guard->core.memory.is_detached,
+					      .keys = link->keys };
 	int all_reserve = 1;
 
 	for (unsigned d = 0; d < guard->units_count; d++) {
@@ -245,7 +247,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 
 		/* A sum, so that the order of the options does not matter. */
 		told_core.digest += crc32c(facts->id, strlen(facts->id));
-		link->registered[d] = nodes_registered(guard, facts);
+		link->keys[d] = (struct lock_keys){ facts->keys, facts->keys_count };
 		told_core.is_by_hand &= is_by_hand(guard, facts);
 		told_core.has_session |= facts->is_session;
 		all_reserve &= facts->reserves == 1;

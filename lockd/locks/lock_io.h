@@ -27,9 +27,9 @@ struct lock_guard {
 	uint32_t job; /* 0: none */
 	uint32_t slot;
 	uint64_t term;
-	uint64_t registered[GUARD_DISKS_MAX]; /* of its struct lock_guard_facts */
-	struct err why;			      /* of LOCK_WHY_GUARD */
-	unsigned missing;		      /* of LOCK_TOLD_GUARD: a disk that does not answer */
+	struct lock_keys keys[GUARD_DISKS_MAX]; /* of its struct lock_guard_facts */
+	struct err why;				/* of LOCK_WHY_GUARD */
+	unsigned missing; /* of LOCK_TOLD_GUARD: a disk that does not answer */
 };
 
 /* A job of the core, and who asked for it. */

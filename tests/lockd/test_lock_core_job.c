@@ -15,9 +15,10 @@
 
 enum { TERM = 5 };
 
-static const uint64_t registered[] = { 4 }; /* node 3 */
+static const uint64_t key = UINT64_C(0x900030002); /* of node 3, in term 2 */
+static const struct lock_keys keys = { &key, 1 };
 static const struct lock_guard_facts guard = {
-	.is_ready = 1, .disks = 1, .digest = 7, .registered = registered
+	.is_ready = 1, .disks = 1, .digest = 7, .key_cluster = 9, .keys = &keys
 };
 static const struct lock_peer peers[3];
 static const struct lock_term released = {
@@ -79,11 +80,38 @@ static void owed_ejection_is_passed_on(void **state)
 
 	(void)state;
 	said.guard = guard.digest;
-	said.owed = registered[0];
+	said.owed = 4;
 	begin(LOCK_STAGE_READ);
 	lock_job_judge(&core, job, &out, peers, TERM, &said);
 	assert_int_equal(job->stage, LOCK_STAGE_CLAIM);
 	assert_true(job->value.owed & said.owed);
+}
+
+/* The disk may be an old copy, which the holder has left (S12). */
+static void key_of_an_old_term_proves_nothing(void **state)
+{
+	const struct lock_term said = { .kind = LOCK_HELD, .node = 3, .guard = guard.digest };
+
+	(void)state;
+	begin(LOCK_STAGE_READ);
+	assert_true(lock_can_eject(&core, &guard, 2, &said));
+	assert_false(lock_can_eject(&core, &guard, TERM, &said));
+}
+
+static void key_of_a_detached_package_counts(void **state)
+{
+	struct lock_guard_facts detached = guard;
+	struct lock_term said;
+
+	(void)state;
+	begin(LOCK_STAGE_READ);
+	detached.keeps_key = 1;
+	core.guards = &detached;
+	core.config.node = 3;
+	lock_job_judge(&core, job, &out, peers, TERM, &released);
+	said = job->value;
+	begin(LOCK_STAGE_READ);
+	assert_true(lock_can_eject(&core, &guard, TERM + 1, &said));
 }
 
 int main(void)
@@ -92,6 +120,8 @@ int main(void)
 		cmocka_unit_test(start_needs_lease_and_incarnation),
 		cmocka_unit_test(ejection_counts_while_the_command_ends),
 		cmocka_unit_test(owed_ejection_is_passed_on),
+		cmocka_unit_test(key_of_an_old_term_proves_nothing),
+		cmocka_unit_test(key_of_a_detached_package_counts),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -116,7 +116,8 @@ struct lw_node {
 	int has_no_guard; /* its lockd was not told of them */
 	struct guard_core guard;
 	struct lock_guard_facts guard_facts;
-	uint64_t registered[LW_DATA_DISKS];
+	uint64_t registered[LW_DATA_DISKS]; /* bit n-1: it shows a key of node n */
+	struct lock_keys keys[LW_DATA_DISKS];
 	struct guard_memory guard_memory;
 	uint32_t guard_boot, guard_job, guard_slot;
 	uint64_t guard_term;

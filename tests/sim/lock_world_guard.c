@@ -261,7 +261,8 @@ const struct lock_guard_facts *lw_guard_look(const struct lw_world *world, struc
 		.is_barred = node->guard.memory.is_ejected,
 		.digest = 1,
 		.disks = LW_DATA_DISKS,
-		.registered = node->registered,
+		.key_cluster = KEY_CLUSTER,
+		.keys = node->keys,
 	};
 	for (unsigned d = 0; d < LW_DATA_DISKS; d++) {
 		uint64_t nodes = 0;
@@ -270,6 +271,7 @@ const struct lock_guard_facts *lw_guard_look(const struct lw_world *world, struc
 			if (world->data[d].keys[m])
 				nodes |= UINT64_C(1) << (pr_key_node(world->data[d].keys[m]) - 1);
 		node->registered[d] = nodes;
+		node->keys[d] = (struct lock_keys){ world->data[d].keys, LW_MACHINES };
 	}
 	return &node->guard_facts;
 }
