@@ -264,6 +264,13 @@ void hb_slot_write(struct hb_core *core, struct hb_out *out, unsigned d)
 
 /* ---- rounds ---- */
 
+static int is_of_this_boot(const struct hb_config *c, const struct heartbeat_record *own)
+{
+	return own->head.verdict == RECORD_OK &&
+	       memcmp(own->machine, c->machine, MACHINE_ID_BYTES) == 0 &&
+	       memcmp(own->boot, c->boot, MACHINE_ID_BYTES) == 0;
+}
+
 /* What a read shows of our own slot. Returns whether the read counts. */
 static int own_look(struct hb_core *core, struct hb_out *out, unsigned d,
 		    const struct heartbeat_record *own)
@@ -280,6 +287,10 @@ static int own_look(struct hb_core *core, struct hb_out *out, unsigned d,
 		if (core->stage == HB_STAGE_LEAVE) {
 			/* The goodbye was heard: the slot has a new owner. */
 			hb_core_end(core, out, HB_NOTE_LEFT, core->slot.beat.head.incarnation);
+			return 0;
+		}
+		if (is_of_this_boot(&core->config, own)) {
+			hb_core_end(core, out, HB_NOTE_COPY, core->slot.beat.head.incarnation);
 			return 0;
 		}
 		note = hb_note_add(out, HB_NOTE_SLOT_TAKEN, d);
@@ -389,10 +400,7 @@ static int is_sentenced(const struct hb_core *core, const struct hb_view *view)
 	const struct hb_config *c = &core->config;
 	const struct heartbeat_record *own = &view->slots[c->node - 1].beat;
 
-	return own->head.verdict == RECORD_OK && own->state == SLOT_DYING &&
-	       own->head.nonce != c->nonce &&
-	       memcmp(own->machine, c->machine, MACHINE_ID_BYTES) == 0 &&
-	       memcmp(own->boot, c->boot, MACHINE_ID_BYTES) == 0;
+	return is_of_this_boot(c, own) && own->state == SLOT_DYING && own->head.nonce != c->nonce;
 }
 
 /* Does our slot show a record that bears our nonce and that we never wrote to this disk? */

@@ -93,6 +93,7 @@
  *  - So each node remembers what it wrote last on a disk, by its number and the moment in it. If it finds a
  *    record in its slot that bears its nonce and that it never wrote, there are two of it. It ends before it
  *    writes again.
+ *  - The same holds for a later process of its own boot in its slot: the original has restarted since.
  *  - For the same reason the boot's id does not prove that a former process of this node wrote a record. The
  *    record must be one that this process is known to have written (struct hb_former). Otherwise its owner is
  *    waited for like any other machine.

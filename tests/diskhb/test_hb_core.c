@@ -195,6 +195,8 @@ static void forge(char **words)
 	slot.beat.state = SLOT_ACTIVE;
 	slot.beat.head.sequence = (uint64_t)number(words[2]);
 	slot.beat.head.nonce = (uint32_t)number(words[3]);
+	if (slot.beat.head.nonce != machine->config.nonce)
+		slot.beat.machine[0] ^= 0xff; /* of another machine */
 	if (words[4])
 		slot.beat.head.incarnation = (uint32_t)number(words[4]);
 	hb_slot_out(&world.areas[d], &slot, machine->words.records, 0,
