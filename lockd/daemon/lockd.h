@@ -118,7 +118,7 @@ struct lockd_part {
 	/* The lease was looked at (once an interval, and when it ends): `until` is its end,
 	 * a moment before all others when there is none. */
 	void (*lease)(struct lockd *lockd, mono_t now, mono_t until);
-	/* A pill that ends this node was accepted: drop everything now. */
+	/* A pill that ends this node was accepted, or it is superseded: drop everything now. */
 	void (*dying)(struct lockd *lockd);
 	/* An orderly stop is wanted: give back what can be given back. 0: nothing is held any more.
 	 * Otherwise it is called again until it is so, or the daemon's patience ends. */
@@ -177,6 +177,7 @@ struct lockd {
 	int is_stopping;	   /* an orderly stop is under way */
 	int has_left;		   /* the goodbye is on the disks */
 	int is_evicted;		   /* the slot is another machine's */
+	int is_superseded;	   /* and nothing of this one may reach a shared disk any more */
 	int is_ended, exit_status; /* main leaves its loop */
 	int is_restarting;	   /* and executes lockd anew */
 	unsigned resting;	   /* lockd_rest_begin() less lockd_rest_end() */

@@ -142,6 +142,29 @@ static void slot_lost(struct lockd *lockd)
 	lockd->is_evicted = 1;
 }
 
+static void parts_drop(struct lockd *lockd)
+{
+	for (size_t i = 0; lockd_parts[i]; i++)
+		if (lockd_parts[i]->dying)
+			lockd_parts[i]->dying(lockd);
+}
+
+/* Another machine goes on as this node (S12). It may rely on our key, and our caches may be older than the disks.
+ * So kill all, and give nothing back. */
+static void supersede(struct lockd *lockd)
+{
+	lockd->is_superseded = 1;
+	parts_drop(lockd);
+}
+
+/* Under clusterd the view says which machine is this node. */
+static void slot_taken(struct lockd *lockd)
+{
+	slot_lost(lockd);
+	if (!lockd->options.cluster)
+		supersede(lockd);
+}
+
 static void die(struct lockd *lockd);
 
 /* Everything that runs here runs elsewhere too, or did before this machine was set back. Only a reset makes
@@ -149,6 +172,7 @@ static void die(struct lockd *lockd);
 static void copy_found(struct lockd *lockd)
 {
 	slot_lost(lockd);
+	supersede(lockd);
 	if (lockd->options.watchdog)
 		die(lockd);
 }
@@ -249,9 +273,7 @@ static void pill_noted(struct lockd *lockd, const struct hb_note *note, const ch
 static void die(struct lockd *lockd)
 {
 	lockd->is_dying = 1;
-	for (size_t i = 0; lockd_parts[i]; i++)
-		if (lockd_parts[i]->dying)
-			lockd_parts[i]->dying(lockd);
+	parts_drop(lockd);
 	lockd_watch_die(lockd);
 }
 
@@ -285,11 +307,13 @@ static void note_own(struct lockd *lockd, const struct note *kept)
 	case HB_NOTE_REFUSED:
 		if (note->value == HB_REFUSED_DYING)
 			sentence_found(lockd);
+		else if (note->value == HB_REFUSED_ALIVE)
+			slot_taken(lockd);
 		else
 			slot_lost(lockd);
 		return;
 	case HB_NOTE_SLOT_TAKEN:
-		slot_lost(lockd);
+		slot_taken(lockd);
 		return;
 	case HB_NOTE_COPY:
 		copy_found(lockd);

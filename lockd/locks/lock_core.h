@@ -165,7 +165,7 @@ enum lock_event_kind {
 	LOCK_EVENT_GUARDED, /* job: the data disks are ours; with an rc they are not, or no longer */
 	LOCK_EVENT_UNGUARDED, /* job: they are given back; with an rc our writes may be under way */
 	LOCK_EVENT_STOP,      /* an orderly stop: give all back */
-	LOCK_EVENT_DROP,      /* this node is about to be reset: kill all, give nothing back */
+	LOCK_EVENT_DROP,      /* about to be reset, or superseded: kill all, give nothing back */
 	LOCK_EVENT_VIEW,      /* view */
 	LOCK_EVENT_DETACH,    /* job: its package goes on without the lock, and keeps the disks */
 	LOCK_EVENT_REVOKE, /* job: what is left of its package does not end, and is to be ejected */

@@ -361,6 +361,19 @@ static void freeing_begin(struct lock_run *run)
 	run->freeing = NULL;
 }
 
+/* S12: an unmount or a flush would write old pages over those of the machine that goes on. Only a reset keeps the
+ * kernel from doing the same. */
+static void devices_abandon(struct lock_run *run)
+{
+	daemon_log(DAEMON_FAULT,
+		   "lock %s: its devices are left as they are, for their caches are stale; "
+		   "reset this machine, and do not shut it down",
+		   run->name);
+	lockd_give_up(run->lockd, "it has stale caches of a lock's devices");
+	json_decref(run->devices);
+	run->devices = NULL;
+}
+
 /* ---- one look after the other ---- */
 
 static void look_done(uv_work_t *work, int status)
@@ -382,7 +395,9 @@ static void look_done(uv_work_t *work, int status)
 		run->over(run->context, NULL);
 		return;
 	}
-	if (!run->is_left && !run->freeing && mono_reached(now, run->free_at))
+	if (run->devices && !run->is_left && !run->freeing && run->lockd->is_superseded)
+		devices_abandon(run);
+	else if (!run->is_left && !run->freeing && mono_reached(now, run->free_at))
 		freeing_begin(run);
 	if (run->freeing)
 		freeing_watch(run->freeing, now);

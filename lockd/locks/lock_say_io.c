@@ -199,6 +199,8 @@ static const char *why_text(const struct lock_ask *ask, enum lock_why why)
 	};
 	const char *hindrance = lock_view_hindrance(ask->locks);
 
+	if (why == LOCK_WHY_DYING && ask->locks->lockd->is_superseded)
+		return "another machine, or a copy of this one, goes on as this node";
 	if (hindrance && (why == LOCK_WHY_VIEW || why == LOCK_WHY_LEASE))
 		return hindrance;
 	return texts[why];

@@ -388,3 +388,12 @@ apart() {
 		lockd --free --lease=100 "$1"
 	SH
 }
+
+@test "a restored machine does not write its stale cache by an unmount" {
+	hold
+	"$here/twin.py" disk1 3>&- &
+	others+=($!)
+	ends a 1
+	logged a "its devices are left as they are"
+	mountpoint point
+}

@@ -408,3 +408,13 @@ teardown() { guard_teardown; }
 	run -0 lock b run db -- true
 	[[ $output == *"$waited"* ]]
 }
+
+@test "a restored machine leaves the key that its original relies on" {
+	nodes a
+	holds a
+	"$here/twin.py" disk1 3>&- &
+	others+=($!)
+	ends a 1
+	ran a 121
+	keys_are 1 "$(cat a.key)"
+}
