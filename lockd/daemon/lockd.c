@@ -56,6 +56,8 @@ static void signalled(uv_signal_t *handle, int number)
 	(void)handle;
 	if (number == SIGUSR1) {
 		daemon_log(DAEMON_INFO, "ends for a restart; the commands of its locks run on");
+		/* S8: the next one may not start, for want of its disks. */
+		lockd_watch_hand_over(&lockd);
 		_exit(0);
 	}
 	lockd.is_restarting = 0;

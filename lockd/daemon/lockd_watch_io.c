@@ -192,6 +192,12 @@ static void terms_look(struct lockd *lockd, uint32_t before_ms)
 		    json_pack("{s:s, s:i}", "state", "changed", "timeout_ms", (int)now_ms));
 }
 
+static int has_begun_to_write(const struct lockd *lockd)
+{
+	return lockd->heartbeat && hb_io_core(lockd->heartbeat)->stage >= HB_STAGE_JOIN &&
+	       hb_io_core(lockd->heartbeat)->stage < HB_STAGE_ENDED;
+}
+
 void lockd_watch_look(struct lockd *lockd, mono_t now)
 {
 	struct lockd_watch *watch = lockd->watch;
@@ -200,8 +206,7 @@ void lockd_watch_look(struct lockd *lockd, mono_t now)
 
 	if (!watch->client)
 		return;
-	if (lockd->heartbeat && hb_io_core(lockd->heartbeat)->stage >= HB_STAGE_JOIN &&
-	    hb_io_core(lockd->heartbeat)->stage < HB_STAGE_ENDED)
+	if (has_begun_to_write(lockd))
 		watch->is_owed = 1;
 	/* Our own heartbeat has replaced the former's promise on a majority. */
 	if (lockd->is_active && lockd->options.expiry == LOCKD_EXPIRY_LOCKS)
@@ -231,7 +236,8 @@ int lockd_watch_may_rest(const struct lockd *lockd, mono_t stamp)
 
 int lockd_watch_is_owed(const struct lockd *lockd)
 {
-	return lockd->watch->client && !*lockd_state_survives(lockd) && lockd->watch->is_owed;
+	return lockd->watch->client && !*lockd_state_survives(lockd) &&
+	       (lockd->watch->is_owed || has_begun_to_write(lockd));
 }
 
 /* ---- the end ---- */
@@ -269,16 +275,25 @@ json_t *lockd_watch_json(const struct lockd *lockd)
 			 watch_expiry_word(watch->expiry));
 }
 
+static int is_relied_on(const struct lockd *lockd)
+{
+	return lockd->is_dying || lockd->resting > 0 ||
+	       (lockd_watch_is_owed(lockd) && !lockd->has_left);
+}
+
+void lockd_watch_hand_over(struct lockd *lockd)
+{
+	if (lockd->watch && !is_relied_on(lockd))
+		lockd_watch_close(lockd);
+}
+
 void lockd_watch_close(struct lockd *lockd)
 {
 	struct lockd_watch *watch = lockd->watch;
-	int is_relied_on;
 
 	if (!watch)
 		return;
-	is_relied_on = lockd->is_dying || lockd->resting > 0 ||
-		       (lockd_watch_is_owed(lockd) && !lockd->has_left);
-	if (watch->client && is_relied_on) {
+	if (watch->client && is_relied_on(lockd)) {
 		/* The process ends with the connection open, which is no goodbye. */
 		daemon_log(DAEMON_FAULT, "ends without goodbye to watchdogd: others rely on this "
 					 "machine's reset, and it comes");

@@ -56,6 +56,9 @@ void lockd_watch_die(struct lockd *lockd);
 /* "watchdog" of the status. */
 json_t *lockd_watch_json(const struct lockd *lockd);
 
+/* The process is about to end for a restart. Say goodbye, or leave the deadline to the next one. */
+void lockd_watch_hand_over(struct lockd *lockd);
+
 /* Say goodbye, if nothing relies on this node's reset any more. */
 void lockd_watch_close(struct lockd *lockd);
 

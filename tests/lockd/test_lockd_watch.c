@@ -23,7 +23,7 @@ enum { LEASE_MS = 10000, OLD_MS = 5000 /* a heartbeat is overdue, and the lease 
 
 struct holdfast_watchdog {
 	int64_t since_ns; /* of the last renewal */
-	int refuses;
+	int refuses, has_left;
 };
 
 static struct holdfast_watchdog client;
@@ -134,7 +134,7 @@ int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns
 
 int holdfast_watchdog_close(struct holdfast_watchdog *watchdog)
 {
-	(void)watchdog;
+	watchdog->has_left = 1;
 	return 0;
 }
 
@@ -253,6 +253,18 @@ static void an_idle_restart_owes_nothing(void **state)
 	assert_false(lockd_watch_is_owed(&lockd));
 }
 
+static void no_goodbye_under_a_lock(void **state)
+{
+	(void)state;
+	lockd.resting = 1;
+	lockd_watch_hand_over(&lockd);
+	lockd_watch_close(&lockd);
+	assert_false(client.has_left);
+	lockd.resting = 0;
+	lockd_watch_hand_over(&lockd);
+	assert_true(client.has_left);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -264,6 +276,7 @@ int main(void)
 						end),
 		cmocka_unit_test_setup_teardown(a_promised_reset_outlasts_the_option, begin, end),
 		cmocka_unit_test_setup_teardown(an_idle_restart_owes_nothing, begin, end),
+		cmocka_unit_test_setup_teardown(no_goodbye_under_a_lock, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

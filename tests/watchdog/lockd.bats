@@ -167,6 +167,16 @@ petted_for() {
 	run ! has_fired
 }
 
+@test "a restart says goodbye, unless others rely on the reset" {
+	watchdogd
+	node a 1 --lease 40s
+	in_jail kill -USR1 "$(cat "$dir/a.pid")"
+	until_true status_of '.clients == []'
+	node b 2 --expiry node --lease 40s
+	in_jail kill -USR1 "$(cat "$dir/b.pid")"
+	until_true status_of '.clients[0].connected == 0'
+}
+
 @test "a lockd that stands still resets the machine" {
 	watchdogd
 	node a 1
