@@ -131,9 +131,9 @@ static void link_lost(struct run *run, const char *why)
 		run_end(run, LOCK_EXIT_NO_LOCKD, MONO_NEVER);
 		break;
 	case PHASE_UNLOCK:
-		lock_run_say(run->cli, "the command has ended, but lockd is gone: the lock stays "
-				       "this node's until "
-				       "its lease is over");
+		lock_run_say(run->cli,
+			     "the command has ended while no lockd was connected: the next "
+			     "one releases the lock, or else the end of the lease does");
 		run->phase = PHASE_OVER;
 		break;
 	case PHASE_END:

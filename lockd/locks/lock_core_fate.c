@@ -20,10 +20,14 @@ void lock_peers_see(struct lock_core *core, const struct lock_peer *peers)
 }
 
 /* A holder was last alive at `from`. When must its watchdog have reset it? */
-static mono_t gone_at(const struct lock_core *core, const struct lock_term *term, mono_t from)
+static mono_t gone_at(const struct lock_core *core, const struct lock_term *term,
+		      const struct lock_peer *peer, mono_t from)
 {
+	/* A later lockd may have adopted the term, under a longer lease. */
+	const uint32_t lease_ms = peer->lease_ms > term->lease_ms ? peer->lease_ms : term->lease_ms;
+
 	return mono_add_ms(from,
-			   timing_peer_gone_ms(term->lease_ms, term->watchdog_ms, term->grain_ms,
+			   timing_peer_gone_ms(lease_ms, term->watchdog_ms, term->grain_ms,
 					       core->config.drain_ms, core->config.drift_ppm));
 }
 
@@ -82,13 +86,14 @@ static enum lock_fate fate_seen(const struct lock_core *core, const struct lock_
 		if (peer->watchdog_ms == 0)
 			return LOCK_FATE_UNPROVABLE;
 		/* Our own lease says that the disks were read within its length. */
-		*at = mono_add_ms(gone_at(core, term, peer->changed_at), core->config.lease_ms);
+		*at = mono_add_ms(gone_at(core, term, peer, peer->changed_at),
+				  core->config.lease_ms);
 		return mono_reached(core->now, *at) ? LOCK_FATE_OVER : LOCK_FATE_PENDING;
 	case LOCK_PEER_SUSPECT:
 		if (peer->watchdog_ms == 0)
 			return LOCK_FATE_UNPROVABLE;
 		/* The heartbeat's core says when, after reads that prove it. */
-		*at = gone_at(core, term, peer->changed_at);
+		*at = gone_at(core, term, peer, peer->changed_at);
 		return LOCK_FATE_PENDING;
 	case LOCK_PEER_ALIVE:
 	case LOCK_PEER_NEVER:
@@ -134,7 +139,7 @@ static enum lock_fate fate_of(const struct lock_core *core, const struct lock_te
 	if (lock_core_is_replaced(core, term, peers))
 		return fate_replaced(core, term, core->seen_at[term->node - 1], at);
 	/* We see no heartbeat of the holder: we have not read one yet, or the disk has lost it. */
-	if (mono_reached(core->now, gone_at(core, term, core->joined_at)))
+	if (mono_reached(core->now, gone_at(core, term, peer, core->joined_at)))
 		return LOCK_FATE_UNPROVABLE;
 	return LOCK_FATE_ALIVE;
 }

@@ -27,9 +27,7 @@
 enum {
 	POLL_MS = 250,
 	POLL_TOGETHER = 8, /* with more jobs than this, each reads its slot less often */
-	TERM_PART = 3,	   /* a command gets SIGTERM when 1/3 of the lease is left */
-
-	LEASE_PART = 10, /* clients hear of a renewal once it adds 1/10 of the lease */
+	LEASE_PART = 10,   /* clients hear of a renewal once it adds 1/10 of the lease */
 };
 
 struct lockd_locks *lockd_locks_of(struct lockd *lockd)
@@ -195,6 +193,16 @@ static void event_lock(struct lock_ask *ask, const char *state, const char *why)
 		    json_pack("{s:s, s:s, s:s}", "name", ask->name, "state", state, "why", why));
 }
 
+/* The margins belong to the lease: the next lockd may have another --lease. */
+static void lease_note(struct lock_ask *ask)
+{
+	const struct lock_lease lease = lock_core_lease(&ask->locks->core);
+
+	ask->told_until = ask->note.until = lease.until;
+	ask->note.term_left_ms = lease.term_left_ms;
+	ask->note.kill_left_ms = lease.kill_left_ms;
+}
+
 /* Note the lock on the control group first, because the command starts as soon as the client hears of it. */
 static int granted(struct lock_ask *ask, const struct lock_action *action)
 {
@@ -202,12 +210,11 @@ static int granted(struct lock_ask *ask, const struct lock_action *action)
 	struct err err;
 
 	ask->is_held = 1;
-	ask->told_until = lock_core_lease(&ask->locks->core).until;
 	ask->note = (struct lock_note){ .slot = action->slot,
 					.term = action->term,
 					.incarnation = ask->locks->core.incarnation,
-					.epoch = action->epoch,
-					.until = ask->told_until };
+					.epoch = action->epoch };
+	lease_note(ask);
 	snprintf(ask->note.name, sizeof ask->note.name, "%s", ask->name);
 	text_clean(ask->note.by, sizeof ask->note.by, by, strlen(by));
 	event_lock(ask, "held", "none");
@@ -483,7 +490,7 @@ void lock_begin_core(struct lockd_locks *locks)
 		.steady_ms = MIN(MAX(heartbeat->member_timeout_ms / 2, 3 * heartbeat->interval_ms),
 				 heartbeat->lease_ms),
 		.slots = lockd->super.locks_max,
-		.term_left_ms = heartbeat->lease_ms / TERM_PART,
+		.term_left_ms = heartbeat->lease_ms / LOCK_TERM_PART,
 		.kill_left_ms = heartbeat->lease_ms / LOCK_KILL_PART,
 		.poll_ms = POLL_MS,
 	};
@@ -548,14 +555,14 @@ void lock_leases_tell(struct lockd_locks *locks, mono_t now)
 		if (!ask->is_held || !(ask->is_resting || (ask->call && !ask->is_over)) ||
 		    !mono_before(now, until) || !is_worth_telling(ask, until))
 			continue;
-		ask->told_until = ask->note.until = until;
+		lease_note(ask);
 		if (!ask->note.epoch && lock_run_note(ask->run, &ask->note, &err))
 			daemon_log(DAEMON_WARN, "lock %s: %s", ask->name, err.text);
 		if (!ask->call || ask->is_over)
 			continue;
 		/* A client that does not read may be dropped here. */
 		locks->is_stepping = 1;
-		lock_say_lease(ask, until);
+		lock_say_lease(ask);
 		locks->is_stepping = 0;
 	}
 	tick(locks);

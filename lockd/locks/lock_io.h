@@ -16,7 +16,8 @@
 #include "lockd/locks/lock_run_io.h"
 #include "lockd/locks/lock_slot_io.h"
 
-enum { LOCK_KILL_PART = 6 }; /* a command is killed when 1/6 of the lease is left */
+/* A command gets SIGTERM when 1/3 of the lease is left, and SIGKILL at 1/6. */
+enum { LOCK_TERM_PART = 3, LOCK_KILL_PART = 6 };
 
 struct lock_list;
 
@@ -47,6 +48,7 @@ struct lock_ask {
 	int is_held, is_resting, is_over;
 	int is_old;	       /* of a former lockd; the core does not know it yet */
 	int is_adopted;	       /* of a former lockd, whether the core knows it or not */
+	int is_killed;	       /* while it was old; the log has said why */
 	struct lock_note note; /* once it was granted */
 	int is_empty, is_gone; /* the core is still to be told */
 	mono_t told_until;     /* the end of the lease, as told to the client */
@@ -102,7 +104,7 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action);
 void lock_say_ejecting(struct lock_ask *ask, const struct lock_action *action);
 void lock_say_end(struct lock_ask *ask, const struct lock_action *action);
 void lock_say_left(struct lock_ask *ask, const char *left);
-void lock_say_lease(struct lock_ask *ask, mono_t until);
+void lock_say_lease(struct lock_ask *ask);
 
 /* The final answers of an ask. */
 void lock_say_done(struct lock_ask *ask, const struct lock_action *action);

@@ -27,6 +27,11 @@ static void *old_found(struct lock_run *run, const struct lock_note *note, void 
 
 	ask->run = run;
 	ask->note = *note;
+	/* An older lockd noted no margins. */
+	if (!note->kill_left_ms) {
+		ask->note.term_left_ms = locks->lockd->options.lease_ms / LOCK_TERM_PART;
+		ask->note.kill_left_ms = locks->lockd->options.lease_ms / LOCK_KILL_PART;
+	}
 	ask->is_old = ask->is_adopted = ask->is_held = ask->is_resting = 1;
 	locks->lockd->resting++;
 	daemon_log(DAEMON_INFO, "lock %s: taken over from a former lockd", ask->name);
@@ -51,18 +56,29 @@ static void alone_look(struct lock_ask *ask)
 	ask->is_gone = 1; /* told with the next step */
 }
 
+static void old_kill(struct lock_ask *ask, const char *why)
+{
+	if (!ask->is_killed && ask->is_resting)
+		lockd_say(ask->locks->lockd, DAEMON_WARN,
+			  "lock %s: its command is being killed (%s)", ask->name, why);
+	ask->is_killed = 1;
+	lock_run_end(ask->run);
+}
+
 void lock_old_look(struct lockd_locks *locks, mono_t now)
 {
 	struct lockd *lockd = locks->lockd;
-	int64_t kill_left_ms = lockd->options.lease_ms / LOCK_KILL_PART;
 
 	for (struct lock_ask *ask = locks->asks; ask; ask = ask->next) {
 		const int is_timed = ask->is_old && !ask->note.epoch;
 		const int is_misplaced = ask->is_old && !ask->note.epoch != !lockd->options.cluster;
+		const mono_t kill_at = mono_add_ms(ask->note.until,
+						   -(int64_t)ask->note.kill_left_ms);
 
-		if (is_misplaced ||
-		    (is_timed && mono_reached(now, mono_add_ms(ask->note.until, -kill_left_ms))))
-			lock_run_end(ask->run);
+		if (is_misplaced)
+			old_kill(ask, "it rests on another kind of lease");
+		else if (is_timed && mono_reached(now, kill_at))
+			old_kill(ask, "the lease of the former lockd ends");
 		else if (ask->is_adopted || (ask->is_held && lock_run_package(ask->run)))
 			alone_look(ask);
 	}
@@ -144,5 +160,5 @@ void lock_resume_run(struct rpc_call *call)
 	lock_ask_attach(ask, call);
 	/* From here on it is told of each lease. The note has none of a view. */
 	if (!ask->note.epoch || ask->told_until.ns)
-		lock_say_lease(ask, ask->note.until);
+		lock_say_lease(ask);
 }

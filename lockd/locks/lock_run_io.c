@@ -118,6 +118,11 @@ int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err
 		(json_int_t)note->until.ns, "client", (json_int_t)run->client.pid, "client_start",
 		(json_int_t)run->client.start, "leader", (json_int_t)run->leader.pid,
 		"leader_start", (json_int_t)run->leader.start);
+	if (object)
+		json_object_update_new(object,
+				       json_pack("{s:I, s:I}", "term_left_ms",
+						 (json_int_t)note->term_left_ms, "kill_left_ms",
+						 (json_int_t)note->kill_left_ms));
 	if (object && note->epoch)
 		json_object_set_new(object, "epoch", json_integer((json_int_t)note->epoch));
 	if (object && run->devices)
@@ -162,6 +167,8 @@ static int note_read(const char *text, struct lock_run *run, struct lock_note *n
 				    .epoch = (uint64_t)member_number(object, "epoch"),
 				    .incarnation = (uint32_t)member_number(object, "incarnation"),
 				    .until = { member_number(object, "until_ns") } };
+	note->term_left_ms = (uint32_t)member_number(object, "term_left_ms");
+	note->kill_left_ms = (uint32_t)member_number(object, "kill_left_ms");
 	snprintf(note->name, sizeof note->name, "%s", name);
 	snprintf(note->by, sizeof note->by, "%s", by);
 	snprintf(run->name, sizeof run->name, "%s", name);

@@ -220,11 +220,13 @@ void lock_say_left(struct lock_ask *ask, const char *left)
 		rpc_call_progress(ask->call, "left", json_pack("{s:s}", "text", left));
 }
 
-void lock_say_lease(struct lock_ask *ask, mono_t until)
+void lock_say_lease(struct lock_ask *ask)
 {
+	const struct lock_note *note = &ask->note;
+	const struct lock_lease noted = { note->until, note->term_left_ms, note->kill_left_ms };
+
 	rpc_call_progress(ask->call, "lease",
-			  ask->note.epoch ? lease_json(lock_core_lease(&ask->locks->core))
-					  : json_pack("{s:I}", "until_ns", (json_int_t)until.ns));
+			  lease_json(note->epoch ? lock_core_lease(&ask->locks->core) : noted));
 }
 
 /* ---- the end ---- */

@@ -412,3 +412,21 @@ at_terminal() { HOLDFAST_LOCKD_SOCKET=$dir/b.sock script -qefc "holdfast lock $*
 	nodes
 	ask a '{"op":"lock","name":"x","pid":99999,"devices":["/dev/null"]}' | jq -e '.error | contains("needs a control group")'
 }
+
+@test "a restart with a longer or a shorter lease ends no command" {
+	timing+=(--lease 30s)
+	nodes
+	lock_start a run x -- sh -c 'echo $$ >"$PID_FILE"; until [ -e end ]; do sleep 0.1; done'
+	until_true began
+	for lease in 600s 9s; do
+		: >run.err
+		kill -USR1 "${pid[a]}"
+		ends a 0
+		daemon a 1 --lease "$lease"
+		until_true grep -q 'lockd is back' run.err
+		# By the time that another lock has come and gone, the new lease is told.
+		lock a run y -- sleep 0.2
+	done
+	touch end
+	wait "$runner"
+}

@@ -114,6 +114,25 @@ static void key_of_a_detached_package_counts(void **state)
 	assert_true(lock_can_eject(&core, &guard, TERM + 1, &said));
 }
 
+static void adopted_term_has_the_longer_lease(void **state)
+{
+	const struct lock_term said = {
+		.kind = LOCK_HELD, .node = 2, .incarnation = 1, .lease_ms = 900, .watchdog_ms = 100
+	};
+	const struct lock_peer undead[3] = { [1] = { .state = LOCK_PEER_DEAD,
+						     .undead = 1,
+						     .incarnation = 2,
+						     .first = 1,
+						     .lease_ms = 60000,
+						     .watchdog_ms = 100 } };
+
+	(void)state;
+	begin(LOCK_STAGE_READ);
+	core.now = mono_add_ms(core.now, undead[1].lease_ms);
+	assert_int_equal(lock_core_verdict(&core, undead, &guard, 0, TERM, &said).fate,
+			 LOCK_FATE_PENDING);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -122,6 +141,7 @@ int main(void)
 		cmocka_unit_test(owed_ejection_is_passed_on),
 		cmocka_unit_test(key_of_an_old_term_proves_nothing),
 		cmocka_unit_test(key_of_a_detached_package_counts),
+		cmocka_unit_test(adopted_term_has_the_longer_lease),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
