@@ -84,3 +84,15 @@ agent() {
 	ran a 121
 	guard_is a ejected
 }
+
+@test "off waits for the drain where another holder may just have ejected the node" {
+	holds b
+	printf '%s\n' node=b action=off plug=a "socket=$dir/b.sock" "state_dir=$dir/lun" cluster=1 nodes=a:1,b:2 \
+		"devices=$tgt_url/1 $tgt_url/2" drain=600 power_timeout=700 verbose=1 >options
+	fence_lun <options >off.log 2>&1 3>&- &
+	off=$!
+	others+=("$off")
+	has_answered() { logged off "may still be on their way" || is_over "$off"; }
+	until_true has_answered
+	logged off "may still be on their way"
+}

@@ -324,6 +324,7 @@ default_of() {
 # posted; each pill that comes is a line in $dir/sent.
 #	moot		the pill was for the boot before, and was not delivered to it; the next one is
 #	newer		the pill is for the new boot, of which lockd had not told yet
+#	survives	the pill was delivered to the boot before, which outlives its lease
 told_lockd() {
 	python3 - "$dir/told.sock" "$1" "$dir/sent" 3>&- <<-'PYTHON' &
 	import json, socketserver, sys, threading
@@ -342,6 +343,8 @@ told_lockd() {
 	            self.tell(progress="delivered", **letter)
 	            begun.set()
 	            threading.Event().wait()
+	        if case == "survives":
+	            self.tell(progress="delivered", **letter)
 	        begun.set()
 	        seen.wait()
 	        self.tell(ok=True, outcome="gone", to=2, peer_state="alive")
@@ -355,7 +358,8 @@ told_lockd() {
 	                anew = begun.is_set()
 	                self.tell(ok=True, peers=[{
 	                    "node": 2, "name": "n2", "state": "alive", "incarnation": 6 if anew else 5,
-	                    "first": 6 if anew else 5, "gone_ms": 60000}])
+	                    "first": 6 if anew else 5, "survives": case == "survives",
+	                    "gone_ms": 100 if case == "survives" else 60000}])
 	                if anew:
 	                    seen.set()
 	            else:
@@ -382,6 +386,12 @@ told_lockd() {
 	pill 1 off -n n2 --socket "$dir/told.sock" --power-timeout 2
 	json '.off_proven == false and .cause == "timeout"'
 	[ "$(paste -sd' ' "$dir/sent")" = off ]
+}
+
+@test "another boot in its slot proves nothing of a victim that survives its lease" {
+	told_lockd survives
+	pill 1 off -n n2 --socket "$dir/told.sock" --power-timeout 2
+	json '.off_proven == false and .cause == "timeout"'
 }
 
 @test "disable and enable are words of fabric agents, and send nothing" {

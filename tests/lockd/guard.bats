@@ -418,3 +418,13 @@ teardown() { guard_teardown; }
 	ran a 121
 	keys_are 1 "$(cat a.key)"
 }
+
+@test "no command starts if the next lockd would not know that the machine is dirty" {
+	# The limit below must not hit the lock disk, so that is no file.
+	holdfast disk init --name alpha "$tgt_url/3"
+	serve "$tgt_url/3"
+	nodes a
+	prlimit --pid "${pid[a]}" --fsize=0:
+	run -120 lock a run db -- true
+	[[ $output == *"cannot be noted"* ]]
+}

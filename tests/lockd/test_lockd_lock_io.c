@@ -42,6 +42,8 @@ static unsigned claims, rests, failed;
 static int failed_rc;
 static void (*at_rest)(void);
 static mono_t lease_until;
+static const struct lock_note *former; /* of a command that a former lockd has left */
+static unsigned kills;
 
 /* ---- the daemon ---- */
 
@@ -208,7 +210,10 @@ void lock_slots_close(struct lock_slots *slots)
 int lock_runs_find(struct lockd *of, lock_run_found *found, lock_run_over *over, void *context,
 		   struct err *err)
 {
-	(void)of, (void)found, (void)over, (void)context, (void)err;
+	(void)of, (void)over, (void)err;
+	if (former)
+		found(NULL, former, context);
+	former = NULL;
 	return 0;
 }
 
@@ -263,6 +268,7 @@ int lock_run_open(struct lockd *of, const struct lock_run_setup *setup, lock_run
 void lock_run_end(struct lock_run *run)
 {
 	(void)run;
+	kills++;
 }
 
 const char *lock_run_package(const struct lock_run *run)
@@ -296,7 +302,7 @@ static int begin(void **state)
 
 	(void)state;
 	reads_count = 0;
-	claims = rests = failed = 0;
+	claims = rests = failed = kills = 0;
 	at_rest = NULL;
 	lease_until = mono_add_ms(clock_now(), LEASE_MS);
 	lockd.loop = (uv_loop_t){ 0 };
@@ -431,6 +437,22 @@ static void a_crowd_looks_less_often(void **state)
 	}
 }
 
+static void an_old_command_ends_before_its_own_lease(void **state)
+{
+	static const struct lock_note noted = { .name = "x",
+						.until = { 3000 * MONO_NS_PER_MS },
+						.kill_left_ms = 500 };
+	struct err err = { 0 };
+
+	(void)state;
+	former = &noted;
+	assert_int_equal(lock_old_find(data, &err), 0);
+	lock_old_look(data, mono_add_ms(noted.until, -501));
+	assert_int_equal(kills, 0);
+	lock_old_look(data, mono_add_ms(noted.until, -500));
+	assert_int_equal(kills, 1);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -438,6 +460,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(the_node_dies_while_a_lock_is_claimed, begin, end),
 		cmocka_unit_test_setup_teardown(a_list_ends_when_the_node_begins_anew, begin, end),
 		cmocka_unit_test_setup_teardown(a_crowd_looks_less_often, begin, end),
+		cmocka_unit_test_setup_teardown(an_old_command_ends_before_its_own_lease, begin,
+						end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

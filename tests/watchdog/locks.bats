@@ -305,3 +305,11 @@ data_disk() {
 	until_true traced '^sysrq b$'
 	grep -q 'given up: an unmount or a flush' "$dir/a.log"
 }
+
+@test "no lock is taken while watchdogd takes no renewal" {
+	signal_daemon KILL
+	is_refused() { "$here/../lockd/ask.py" "$dir/a.sock" '{"op":"status"}' | jq -e '.watchdog.state == "refused"'; }
+	until_true is_refused
+	run -120 lock a run --wait 0 x -- true
+	[[ $output == *"the watchdog was renewed"* ]]
+}
