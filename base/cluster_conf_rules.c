@@ -127,9 +127,11 @@ static int rule_guards(struct cluster_parse *p)
 
 		for (unsigned i = 0; i < g; i++)
 			if (strcmp(guard->url, conf->guards[i].url) == 0)
-				return FAIL(p, guard->line, "give a disk to one lock only",
-					    "this disk is guarded in line %u already",
-					    conf->guards[i].line);
+				return FAIL(p, guard->line,
+					    "give a disk to one lock only, and the package the "
+					    "name of that lock",
+					    "this disk is guarded in line %u already, for %s",
+					    conf->guards[i].line, conf->guards[i].lock);
 		EACH_NODE (node, p)
 			for (unsigned i = 0; i < conf->disks_count; i++)
 				if (strcmp(guard->url, node->disks[i]) == 0)

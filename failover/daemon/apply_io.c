@@ -26,7 +26,8 @@ static int slot_choose(struct change *change, const struct package *package)
 			continue;
 		if (brought[p] ||
 		    (member_is_true(change->request, "only_new") && !change->is_repeated))
-			return err_set(&change->err, RC_CONFIG, "take another name",
+			return err_set(&change->err, RC_CONFIG,
+				       "take another name, or give --replace",
 				       "package %s: exists already", old->name);
 		if (old->type != package->type && is_anywhere(&change->world.states[p]))
 			return err_set(&change->err, RC_STATE, "stop it first",

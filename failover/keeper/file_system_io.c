@@ -174,6 +174,8 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	if (stat(resource->fs.directory, &found) == 0 && !S_ISDIR(found.st_mode))
 		return err_set(err, RC_CONFIG, "check fs_directory", "%s: is no directory",
 			       resource->fs.directory);
+	if (storage_owner_check(keeper, resource->name, err))
+		return err->rc;
 	/* What starts before it may bring its source. */
 	if (resource != keeper->package->resources || keeper->package->dependencies_count)
 		return 0;
@@ -244,7 +246,7 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (mounts_at(point, &mounted))
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	if (source_find(resource, source, err) ||
+	if (source_find(resource, source, err) || storage_owner_check(keeper, source, err) ||
 	    (device_number(source, number, &ignored) == 0 && device_prepare(resource, source, err)))
 		return err->rc;
 	snprintf(mark, sizeof mark, "%s\n%s\n%s", number, source, point);

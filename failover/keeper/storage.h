@@ -18,6 +18,10 @@ unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_
 /* Does the block device lie wholly on them? */
 int storage_is_guarded(const struct keeper *keeper, const char *path);
 
+/* RC_CONFIG: the device lies on a disk of another lock, and the package does not run with that lock's package. Its
+ * writes would be refused, and that lock's release would unmount it. */
+int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err);
+
 /* A mark says that this package has taken a resource, or with NULL its lock. What has none is somebody else's, and
  * no stop touches it. A mark is a short text in the package's folder. storage_marked() returns whether it is there. */
 int storage_mark(const struct keeper *keeper, const struct resource *resource, const char *text,

@@ -21,19 +21,60 @@ unsigned storage_guards(const struct keeper *keeper)
 	return count;
 }
 
+/* The block device of a guarded disk, or what may be one when it appears; NULL: it has none. */
+static const char *device_of(const struct cluster_conf *conf, unsigned g)
+{
+	static char nodes[CLUSTER_GUARDS_MAX][DEVICE_NODE_BYTES];
+	const char *url = conf->guards[g].url;
+	struct stat found;
+
+	if (url[0] != '/')
+		return NULL;
+	if (device_of_generic(url, nodes[g]) == 0)
+		return nodes[g];
+	return stat(url, &found) != 0 || S_ISBLK(found.st_mode) ? url : NULL;
+}
+
 unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_GUARDS_MAX])
 {
 	unsigned count = 0;
 
-	for (unsigned g = 0; g < keeper->conf->guards_count; g++) {
-		const struct cluster_guard *guard = &keeper->conf->guards[g];
-		struct stat found;
-
-		if (strcmp(guard->lock, keeper->package->name) == 0 && guard->url[0] == '/' &&
-		    (stat(guard->url, &found) != 0 || S_ISBLK(found.st_mode)))
-			paths[count++] = guard->url;
-	}
+	for (unsigned g = 0; g < keeper->conf->guards_count; g++)
+		if (strcmp(keeper->conf->guards[g].lock, keeper->package->name) == 0 &&
+		    (paths[count] = device_of(keeper->conf, g)))
+			count++;
 	return count;
+}
+
+static int is_own_or_needed(const struct package *package, const char *lock)
+{
+	for (unsigned d = 0; d < package->dependencies_count; d++)
+		if (package->dependencies[d].condition != NEEDS_DOWN &&
+		    package->dependencies[d].location == ON_SAME_NODE &&
+		    strcmp(package->dependencies[d].package, lock) == 0)
+			return 1;
+	return strcmp(package->name, lock) == 0;
+}
+
+int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err)
+{
+	char number[DEVICE_NUMBER_BYTES], disk[1][DEVICE_NUMBER_BYTES];
+	struct err ignored;
+
+	if (device_number(path, number, &ignored))
+		return 0;
+	for (unsigned g = 0; g < keeper->conf->guards_count; g++) {
+		const char *lock = keeper->conf->guards[g].lock,
+			   *device = device_of(keeper->conf, g);
+
+		if (device && !is_own_or_needed(keeper->package, lock) &&
+		    device_number(device, disk[0], &ignored) == 0 &&
+		    device_lies_on(number, disk, 1))
+			return err_set(err, RC_CONFIG,
+				       "give the package that name, or change that GUARDED_DISK",
+				       "%s: is guarded for %s", path, lock);
+	}
+	return 0;
 }
 
 int storage_is_guarded(const struct keeper *keeper, const char *path)

@@ -69,6 +69,8 @@ nothing_is_lost() {
 
 @test "a package outlasts its keeper, each daemon and a new guarded disk, and a halt waits for it" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	run ! on a holdfast package add other --fs /dev/shared/db:/run/other
+	[[ $output == *"/dev/shared/db: is guarded for db"* ]]
 	printf '#!/bin/sh\n[ $1 != stop ] || touch /run/db/stopped\n' >script
 	chmod +x script
 	db_add "external_script $PWD/script"
