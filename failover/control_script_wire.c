@@ -182,6 +182,11 @@ static void late_items_read(struct script *s)
 	s->at = rest;
 }
 
+static int is_blank(const char *text)
+{
+	return !text[strspn(text, " ")];
+}
+
 static int item_check(const struct variable *it, const char *path, const char *script,
 		      struct err *err)
 {
@@ -203,8 +208,8 @@ static int item_check(const struct variable *it, const char *path, const char *s
 			       "any if or loop",
 			       "%s:%u: %s: cannot be known without running the script", path, line,
 			       it->name);
-	if (is_item(it, "SERVICE_RESTART") && strcmp(value, "-R") != 0 &&
-	    strncmp(value, "-r", 2) != 0)
+	if (is_item(it, "SERVICE_RESTART") && !is_blank(value) && strncmp(value, "-r", 2) != 0 &&
+	    (strncmp(value, "-R", 2) != 0 || !is_blank(value + 2)))
 		return err_set(err, RC_CONFIG, "write \"-r COUNT\" or \"-R\"",
 			       "%s:%u: %s: not a number of restarts", path, line, it->name);
 	return 0;
@@ -242,7 +247,7 @@ static void service_add(struct script *s, unsigned i)
 	char count[NAME_BYTES];
 
 	add(s, "service_cmd", item(s, "SERVICE_CMD", i));
-	if (!restart)
+	if (!restart || is_blank(restart))
 		return;
 	snprintf(count, sizeof count, "%s", restart + 2 + strspn(restart + 2, " "));
 	for (size_t end = strlen(count); end && count[end - 1] == ' '; end--)

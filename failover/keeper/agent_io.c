@@ -239,8 +239,10 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	status = agent_run(&agent, "validate-all", resource->monitor_ms, 0, err);
 	if (status == OCF_SUCCESS || status == OCF_UNIMPLEMENTED)
 		return 0;
-	/* Pacemaker never asks for it, so faults last there: nginx refuses its own defaults. */
-	if (status == OCF_ARGUMENTS && probe_is_clear(&agent))
+	/* Pacemaker never asks for it, so faults last there: nginx and SysInfo refuse their own defaults. */
+	if ((status == OCF_ARGUMENTS ||
+	     (status == OCF_NOT_CONFIGURED && !resource->settings_count)) &&
+	    probe_is_clear(&agent))
 		return 0;
 	/* What it misses may come with a resource or a package that starts before it. */
 	if (status > 0 && (status != OCF_NOT_CONFIGURED || names_missing_file(resource)) &&

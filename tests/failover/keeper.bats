@@ -223,6 +223,29 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	trace_is "run /data $P,halt control"
 }
 
+@test "a legacy start that fails is undone; the admin's own numbers count only with a case" {
+	cat >"$T/control" <<-END
+		function customer_defined_run_cmds
+		{
+		set -A STEPS one two
+		echo \${STEPS[1]} >>$T/trace
+		false; test_return 60
+		echo on >>$T/trace
+		false; test_return 61
+		echo never >>$T/trace
+		}
+		function customer_defined_halt_cmds
+		{
+		echo undone >>$T/trace
+		}
+		# END OF CUSTOMER DEFINED FUNCTIONS
+		61) exit 1 ;;
+	END
+	start "customer_script $T/control"
+	await 'halted start none ended*'
+	trace_is 'two,on,undone'
+}
+
 @test "a legacy control script starts and stops its toolkit" {
 	printf '%s\n' 'HA_APP_SERVER="post-IP"' "customer_defined_run_cmds() { echo run >>$T/trace; }" >"$T/control"
 	start "customer_script $T/control"
@@ -379,6 +402,8 @@ agent() {
 	script strict '[ $1 = monitor ] && exit ${OCF_RESKEY_probe:-7}' 'exit $OCF_RESKEY_status'
 	validate "${strict[@]}" 'agent_parameter status 2'
 	run -1 validate "${strict[@]}" 'agent_parameter status 2' 'agent_parameter probe 2'
+	script bare '[ $1 = monitor ] && exit 7' 'exit 6'
+	validate 'agent_name x' "agent_type ocf:$T/bare"
 	strict+=('agent_parameter status 6')
 	validate "${SLEEPER[@]}" "${strict[@]}" 'agent_parameter file /run/none-yet'
 	run -1 validate "${SLEEPER[@]}" "${strict[@]}" 'agent_parameter file /etc/passwd'

@@ -182,7 +182,7 @@ static void arrays_become_resources(void **state)
 		merge(". /etc/cmcluster.conf\nexport D='/o' # it's\n#VG[1]=no\nMD[0]=\"\"\n"
 		      "VG[0]=v\nLV[0]=/dev/${VG[0]}/l; FS[0]=$D; FS_MOUNT_OPT[0]=\"-o rw\"\n"
 		      "if x; then y; fi\nIP[0]=10.0.0.9\nSUBNET[0]=10.0.0.0\n"
-		      "SERVICE_NAME[0]=a SERVICE_CMD[0]=\"$D/a \\\n1\" SERVICE_RESTART[0]=-R\n"
+		      "SERVICE_NAME[0]=a SERVICE_CMD[0]=\"$D/a \\\n1\" SERVICE_RESTART[0]='-R '\n"
 		      "SERVICE_NAME[1]=b SERVICE_CMD[1]=b SERVICE_RESTART[1]='-r 2 '" CUSTOMER),
 		1);
 	assert_string_equal(
