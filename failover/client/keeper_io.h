@@ -41,6 +41,7 @@ struct keeper_report {
 	enum failure failure;	   /* of the start, or while it ran */
 	enum failure halt_failure; /* also if a rougher means has worked */
 	int fails_fast;		   /* the resource that failed has this setting */
+	int has_leftovers;	   /* perhaps, even when HALTED: a script has not cleared up */
 	int is_alive;		   /* the keeper */
 	unsigned restarts;	   /* of all its resources together */
 	char text[256];		   /* what it does or waits for; or what has failed */

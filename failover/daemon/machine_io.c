@@ -4,6 +4,7 @@
  *
  * packaged is attached to the lease from before the first start until the last package has halted or is detached. When the
  * lease ends it stops them all at once, without the log. If it fails to, the watchdog resets the machine.
+ * A script that has not cleared up is such a failure, until the log knows of it.
  */
 #include <errno.h>
 #include <sys/reboot.h>
@@ -84,6 +85,15 @@ static int rests_on_lease(const struct local *local)
 	       !(local->report.state == COPY_DETACHED && local->order.wanted == COPY_DETACHED);
 }
 
+/* S5: only its failure in the log keeps the package from starting elsewhere. The report is forgotten once that is committed. */
+static int owes_failure(const struct local *local)
+{
+	struct err err;
+
+	return local->has_keeper && local->report.has_leftovers && !local->order.is_by_hand &&
+	       (!packaged.world.is_quorate || mirror_find(local->name, &err) >= 0);
+}
+
 static void tell(const struct local *local, enum daemon_weight weight, const char *verb,
 		 const char *why)
 {
@@ -120,6 +130,10 @@ static void report_tell(struct local *local)
 		tell(local, DAEMON_FAULT, "cannot be stopped", now->text);
 	else if (now->state != told->state && verbs[now->state])
 		tell(local, DAEMON_INFO, verbs[now->state], "");
+	if (now->state != told->state && !now->state && owes_failure(local) &&
+	    !packaged.world.is_quorate)
+		tell(local, DAEMON_FAULT, "may have left something",
+		     "unless quorum returns, this machine must be reset");
 }
 
 static void keeper_changed(const char *name)
@@ -182,8 +196,9 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 	};
 	if (fact->state == COPY_DETACHED)
 		fact->must_rest = !turn_is_due(mono_add_ms(lease.again_at, REST_MS));
-	/* What goes wrong when the lease ends says nothing of the package. */
-	if (!local->has_keeper || fact->is_by_hand || !mono_is_never(local->order.stop_by))
+	/* What goes wrong when the lease ends says nothing of the package, unless something is left. */
+	if (!local->has_keeper || fact->is_by_hand ||
+	    (!mono_is_never(local->order.stop_by) && !local->report.has_leftovers))
 		return;
 	fact->failure = (uint8_t)local->report.failure;
 	fact->halt_failure = (uint8_t)local->report.halt_failure;
@@ -556,6 +571,7 @@ void machine_settle(void)
 {
 	const int is_over = lease_is_over();
 	const struct local *resting = NULL;
+	int must_stay = reboot_at.ns || (turn_is_writing() && packaged.world.is_quorate);
 
 	if (reboot_at.ns && is_due(reboot_at)) {
 		reboot(RB_AUTOBOOT);
@@ -566,6 +582,7 @@ void machine_settle(void)
 	if (packaged.has_changed && packaged.is_current && packaged.world.is_quorate)
 		orders_update();
 	for (struct local *local = locals; local; local = local->next) {
+		must_stay |= owes_failure(local);
 		if (!rests_on_lease(local))
 			continue;
 		resting = local;
@@ -579,7 +596,7 @@ void machine_settle(void)
 		return;
 	if (resting && is_due(lease.again_at))
 		machine_lease_want();
-	else if (!resting && (!turn_is_writing() || !packaged.world.is_quorate) && !reboot_at.ns)
+	else if (!resting && !must_stay)
 		lease_leave();
 }
 

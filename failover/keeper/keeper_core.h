@@ -71,7 +71,8 @@ struct keep_run {
 	enum copy_state phase;
 	enum failure failure, halt_failure;
 	int fails_fast;
-	int is_rough; /* nothing is asked to stop any more */
+	int has_leftovers; /* perhaps: the stop of a script has failed, or its start has timed out */
+	int is_rough;	   /* nothing is asked to stop any more */
 	int is_blocked, is_attaching, is_by_hand;
 	int64_t start_spent_ns;
 	mono_t halt_until;

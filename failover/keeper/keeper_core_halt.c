@@ -64,7 +64,7 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 	if (kind_is_script(keep_kind(core, item)) && !it->is_refused &&
 	    (!it->is_cancelled || it->is_late || core->run.halt_failure)) {
 		halt_failed(core, it->is_late, why);
-		it->is_refused = 1;
+		it->is_refused = core->run.has_leftovers = 1;
 		return;
 	}
 	it->has_hung |= it->is_cancelled;

@@ -159,6 +159,7 @@ static void start_time_look(struct keeper_core *core)
 			continue;
 		keep_word(why, "%s has not started within run_script_timeout", KEEP_NAME(core, i));
 		core->items[i].is_refused = kind_is_script(keep_kind(core, i));
+		core->run.has_leftovers |= core->items[i].is_refused;
 	}
 	keep_fail(core, 0, FAILURE_START_TIMEOUT, why);
 }

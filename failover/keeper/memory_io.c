@@ -11,9 +11,22 @@
 #define ITEM(member) FIELD(struct keep_item, member)
 
 static const struct field run_fields[] = {
-	RUN(phase),	 RUN(failure),	    RUN(halt_failure), RUN(fails_fast),	    RUN(is_rough),
-	RUN(is_blocked), RUN(is_attaching), RUN(is_by_hand),   RUN(start_spent_ns), RUN(halt_until),
-	RUN(resets),	 RUN(restarts),	    RUN(why),	       RUN(halt_why),	    { 0 },
+	RUN(phase),
+	RUN(failure),
+	RUN(halt_failure),
+	RUN(fails_fast),
+	RUN(is_rough),
+	RUN(is_blocked),
+	RUN(is_attaching),
+	RUN(is_by_hand),
+	RUN(start_spent_ns),
+	RUN(halt_until),
+	RUN(resets),
+	RUN(restarts),
+	RUN(why),
+	RUN(halt_why),
+	RUN(has_leftovers),
+	{ 0 },
 };
 
 static const struct field item_fields[] = {
@@ -104,6 +117,7 @@ int report_save(const struct keeper_core *core)
 					.failure = core->run.failure,
 					.halt_failure = core->run.halt_failure,
 					.fails_fast = core->run.fails_fast,
+					.has_leftovers = core->run.has_leftovers,
 					.restarts = core->run.restarts };
 	json_t *record, *resources = json_array();
 

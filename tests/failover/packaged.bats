@@ -91,6 +91,26 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	whole a b
 }
 
+db_with_bad_stop() {
+	# shellcheck disable=SC2016
+	printf '%s\n' '#!/bin/sh' '[ $1$SG_NODE != stopa ]' >script
+	chmod +x script
+	package db "external_script $PWD/script"
+	runs_on a db
+}
+
+@test "S5: a loser whose halt script fails is reset before its package moves" {
+	db_with_bad_stop
+	nodes away lock a
+	nodes cut a b
+	runs_on b db
+	nodes back lock a
+	nodes heal a b
+	nodes power on a
+	whole a b
+	said | grep -E 'a: reset by|db starts on b' | head -1 | grep reset
+}
+
 @test "packaged is killed at any point, and takes up what runs" {
 	package db
 	for node in b a b a; do

@@ -227,6 +227,24 @@ static void haste_is_no_failure(void **state)
 	assert_int_equal(core.run.halt_failure, FAILURE_NONE);
 }
 
+static void a_script_that_has_not_cleared_up_may_have_left_something(void **state)
+{
+	(void)state;
+	running(SCRIPT, 0);
+	order.stop_by = mono_add_ms(now, 4000);
+	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
+	THEN(after(2000), "cancel1 kill-all");
+	THEN(ends(1, OUTCOME_VANISHED), "kill1");
+	assert_false(core.run.has_leftovers);
+	THEN(after(60000), "cancel1");
+	THEN(ends(1, OUTCOME_VANISHED), "clear1");
+	assert_true(core.run.has_leftovers);
+	begin("run_script_timeout 10\n" SCRIPT, 0, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	THEN(after(10000), "cancel1 [halting]");
+	assert_true(core.run.has_leftovers);
+}
+
 /* ---- random events ---- */
 
 static struct sim sim;
@@ -352,6 +370,7 @@ int main(void)
 		cmocka_unit_test(a_lost_lock_kills_at_once),
 		cmocka_unit_test(the_ladder_of_a_stop),
 		cmocka_unit_test(haste_is_no_failure),
+		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
 		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
 	};
 
