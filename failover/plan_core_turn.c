@@ -67,11 +67,17 @@ static int is_fatal(const struct package *package, const struct turn_fact *fact)
 
 static void copy_follow_node(struct copy *copy, enum plan_node_state node)
 {
+	/* A node that has halted in order still has what a failed stop has left. */
+	const int keeps_failure = node == NODE_DOWN && !copy->state &&
+				  (copy->failure == FAILURE_HALT ||
+				   copy->failure == FAILURE_HALT_TIMEOUT);
+
 	if (copy->state == COPY_DETACHED)
 		return;
 	if (node == NODE_DOWN || node == NODE_LOST)
 		*copy = (struct copy){ .state = node == NODE_LOST && copy->state ? COPY_LOST
 										 : COPY_HALTED,
+				       .failure = keeps_failure ? copy->failure : FAILURE_NONE,
 				       .is_disabled = copy->is_disabled,
 				       .is_halted = copy->is_halted };
 	else if (copy->state == COPY_LOST)

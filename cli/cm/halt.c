@@ -150,9 +150,33 @@ static int packages_stop(struct admin *admin, nodes_t nodes, json_t **survey, no
 	}
 }
 
+/* The packaged of a halted node knows the log as it was when the node left. */
+static int stops_judge(struct admin *admin, unsigned node, const json_t *before)
+{
+	struct err ignored;
+	json_t *now = packages_pages("packages", json_pack("{s:s}", "on", admin->names[node]),
+				     "packages", &ignored);
+	json_t *it;
+	size_t i;
+	int rc = 0;
+
+	json_array_foreach (json_object_get(before, "packages"), i, it) {
+		const char *name = member_text(it, "name");
+
+		if (member_has(it, "on", admin->names[node]) &&
+		    change_has_halted_badly(member_named(now, "packages", name), it))
+			rc = ADMIN_FAIL(admin, RC_STATE,
+					"see holdfast package log, and clear away what it has left",
+					"package %s did not stop in order", name);
+	}
+	json_decref(now);
+	return rc;
+}
+
 static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 {
 	json_t *moving = packages_on(admin, is_forced ? *survey : NULL, nodes);
+	json_t *before = json_incref(*survey);
 	nodes_t early = 0, halted = 0;
 	int rc = json_array_size(moving) ? packages_stop(admin, nodes, survey, &early) : 0;
 
@@ -164,6 +188,9 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 	    admin_listed(admin, "members") & ~nodes &&
 	    change_await(admin, moving, *survey, GOAL_NO_FAULT))
 		cli_fail(admin->cli, &admin->err);
+	FOR_EACH_NODE (n, json_array_size(moving) ? nodes : 0)
+		rc = rc ?: stops_judge(admin, n, before);
+	json_decref(before);
 	json_decref(moving);
 	return rc;
 }

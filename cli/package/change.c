@@ -147,8 +147,7 @@ static int is_reached(const json_t *package, const json_t *former, enum change_g
 		!json_equal(json_object_get(package, "on"), json_object_get(former, "on")));
 }
 
-/* Has a stop failed since then? A rougher means may have ended it all the same. */
-static int has_halted_badly(const json_t *package, const json_t *former)
+int change_has_halted_badly(const json_t *package, const json_t *former)
 {
 	json_t *copy;
 	size_t i;
@@ -185,7 +184,7 @@ static int outcome_judge(struct admin *admin, const json_t *package, const json_
 {
 	const char *name = member_text(package, "name");
 	int is_good = is_reached(package, former, goal) &&
-		      !(goal == GOAL_DOWN && has_halted_badly(package, former));
+		      !(goal == GOAL_DOWN && change_has_halted_badly(package, former));
 	char on[ADMIN_NAMES_BYTES], why[300] = "", next[96], text[1200];
 	json_t *object = json_deep_copy(package);
 

@@ -55,4 +55,7 @@ int change_move(struct admin *admin, const char *name);
 int change_delete(struct admin *admin, const char *name);
 int change_maintenance(struct admin *admin, const char *name, int is_on);
 
+/* Has a stop failed since `former`? A rougher means may have ended it all the same. */
+int change_has_halted_badly(const json_t *package, const json_t *former);
+
 #endif

@@ -111,6 +111,21 @@ db_with_bad_stop() {
 	said | grep -E 'a: reset by|db starts on b' | head -1 | grep reset
 }
 
+@test "a halt script that fails while its node halts moves nothing, and the command says so" {
+	db_with_bad_stop
+	run on a cmhaltnode -f
+	op a run
+	whole a b
+	[[ $status == 1 && $output == *'db did not stop in order'* ]]
+	package_is b db '.state == "failed" and (.auto_run | not)'
+	on a holdfast package start db
+	run on b cmhaltcl -f
+	on a cmruncl
+	whole a b
+	[[ $status == 1 && $output == *'db did not stop in order'* ]]
+	started 'db a,db a'
+}
+
 @test "packaged is killed at any point, and takes up what runs" {
 	package db
 	for node in b a b a; do
