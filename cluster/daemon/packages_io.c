@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "cluster/client/clusterd_client_io.h"
+#include "cluster/client/keepers_io.h"
 #include "cluster/daemon/clusterd.h"
 #include "cluster/remote/remote.h"
 #include "host/clock.h"
@@ -60,6 +61,19 @@ static void tell_run(struct clusterd *daemon, struct rpc_call *call)
 			       json_incref(fields), "%s", member_text(event, "text"));
 	}
 	rpc_call_ok(call, NULL);
+}
+
+/* S1: it is not passed on, for a node without packaged may run something by hand. */
+static void by_hand_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	struct err err;
+	json_t *answer = keepers_by_hand(&err);
+
+	(void)daemon;
+	if (answer)
+		rpc_call_ok(call, answer);
+	else
+		rpc_call_fail(call, &err);
 }
 
 /* ---- a new cluster file must fit the packages that run ---- */
@@ -149,7 +163,7 @@ static const struct clusterd_op ops[] = {
 	{ "package-delete", pass, ROLE_ROOT, 0 },
 	{ "package-validate", pass, ROLE_ROOT, 0 },
 	{ "package-adopt", pass, ROLE_ROOT, 0 },
-	{ "packages-by-hand", pass, ROLE_ROOT, 0 },
+	{ "packages-by-hand", by_hand_run, ROLE_ROOT, 0 },
 	{ "packages-allow", pass, ROLE_ROOT, 0 },
 	{ "package-tell", tell_run, ROLE_ROOT, 0 },
 	{ 0 },

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cluster/client/keepers_io.h"
 #include "failover/client/keeper_io.h"
 #include "host/json.h"
 
@@ -75,10 +76,8 @@ void fields_unpack(const struct field *fields, void *to, const json_t *object)
 
 const char *keeper_path(char path[PATH_MAX], const char *name, const char *file)
 {
-	const char *root = getenv("HOLDFAST_PACKAGES_DIR");
-
-	snprintf(path, PATH_MAX, "%s%s%s%s%s", root ? root : "/run/holdfast/packages",
-		 *name ? "/" : "", name, *file ? "/" : "", file);
+	snprintf(path, PATH_MAX, "%s%s%s%s%s", keepers_folder(), *name ? "/" : "", name,
+		 *file ? "/" : "", file);
 	return path;
 }
 

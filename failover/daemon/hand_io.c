@@ -3,64 +3,112 @@
  * hand_io.c - finds packages that were started by hand on other nodes. Caller: turn_io.c.
  *
  * The log knows nothing of them, and their node need not be a member. A start by hand needs all other nodes halted or
- * off. So a node asks the others once in each membership, before its first start (S5).
+ * off. So a node asks the others once in each membership, before its first start (S5). A member tells the log by itself,
+ * unless it has no packaged. Then its clusterd is asked until it answers.
  */
 #include "failover/daemon/packaged.h"
 
-enum { ANSWER_MS = 10000 }; /* for a packaged that hangs; clusterd gives a silent node up sooner */
+enum {
+	ANSWER_MS = 10000, /* for a node that hangs; clusterd gives a silent one up sooner */
+	ASK_AGAIN_MS = 1000,
+};
+
+struct peer {
+	json_t *names; /* its keys are packages that the log does not show there yet */
+	unsigned awaited;
+	uint32_t asked, answered; /* its incarnation at that question */
+	mono_t again_at;
+};
 
 static struct {
 	struct rpc_link link;
 	json_int_t since;
 	mono_t until;
-	unsigned awaited;
-	json_t *names[CLUSTER_NODES_MAX +
-		      1]; /* its keys are packages that the log does not show there yet */
+	struct peer peers[CLUSTER_NODES_MAX + 1];
 } survey;
 
 static void answered(void *context, const json_t *answer, const struct err *err)
 {
-	json_t **names = context, *name;
+	struct peer *peer = context;
+	json_t *name;
 	size_t i;
 
-	(void)err;
-	json_decref(*names);
-	*names = json_object();
-	json_array_foreach (json_object_get(answer, "names"), i, name) {
-		json_object_set_new(*names, json_string_value(name), json_true());
-	}
-	survey.awaited--;
+	peer->awaited--;
 	packaged.has_changed = 1;
+	if (err)
+		return;
+	peer->answered = peer->asked;
+	json_decref(peer->names);
+	peer->names = json_object();
+	json_array_foreach (json_object_get(answer, "names"), i, name) {
+		json_object_set_new(peer->names, json_string_value(name), json_true());
+	}
+}
+
+static void peer_ask(unsigned n)
+{
+	struct peer *peer = &survey.peers[n];
+	struct err err;
+
+	peer->asked = peer->awaited ? 0 : packaged.incarnations[n];
+	peer->again_at = mono_add_ms(clock_now(), ASK_AGAIN_MS);
+	if (rpc_link_ask(&survey.link, "packages-by-hand", json_pack("{s:s}", "on", node_name(n)),
+			 answered, peer, &err) == 0)
+		peer->awaited++;
 }
 
 static void survey_begin(void)
 {
-	struct err err;
-
 	survey.link.loop = &packaged.loop;
 	survey.link.daemon = packaged.clusterd.daemon;
 	survey.since = packaged.since;
 	survey.until = mono_add_ms(clock_now(), ANSWER_MS);
-	FOR_EACH_NAMED_NODE (n)
-		if (n != packaged.self && rpc_link_ask(&survey.link, "packages-by-hand",
-						       json_pack("{s:s}", "on", node_name(n)),
-						       answered, &survey.names[n], &err) == 0)
-			survey.awaited++;
+	FOR_EACH_NAMED_NODE (n) {
+		json_object_clear(survey.peers[n].names);
+		if (n != packaged.self)
+			peer_ask(n);
+	}
+}
+
+/* Returns 0 while its answer is missing. */
+static int peer_settle(unsigned n)
+{
+	struct peer *peer = &survey.peers[n];
+	const enum table_mode mode = packaged.modes[n];
+
+	/* What it has told the log is newer. */
+	if (packaged.incarnations[n] && (mode == TABLE_SERVING || mode == TABLE_LEAVING)) {
+		json_object_clear(peer->names);
+		peer->answered = packaged.incarnations[n];
+		return 1;
+	}
+	if (!packaged.incarnations[n] || mode != TABLE_ABSENT ||
+	    peer->answered == packaged.incarnations[n])
+		return !peer->awaited || turn_is_due(survey.until);
+	while (!peer->awaited && turn_is_due(peer->again_at))
+		peer_ask(n);
+	return 0;
 }
 
 int hands_enter(struct plan_world *world)
 {
+	int is_whole = 1;
+
 	if (survey.since != packaged.since)
 		survey_begin();
-	FOR_EACH_PACKAGE (p, world)
-		FOR_EACH_NAMED_NODE (n) {
+	FOR_EACH_NAMED_NODE (n) {
+		json_t *names = survey.peers[n].names;
+
+		is_whole &= n == packaged.self || peer_settle(n);
+		FOR_EACH_PACKAGE (p, world) {
 			struct copy *copy = &world->states[p].copies[n];
 
-			if (!json_object_get(survey.names[n], world->packages[p]->name))
+			if (!json_object_get(names, world->packages[p]->name))
 				continue;
 			if (copy->state == COPY_DETACHED)
-				json_object_del(survey.names[n], world->packages[p]->name);
+				json_object_del(names, world->packages[p]->name);
 			copy->state = COPY_DETACHED;
 		}
-	return !survey.awaited || turn_is_due(survey.until);
+	}
+	return is_whole;
 }

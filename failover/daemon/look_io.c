@@ -549,7 +549,6 @@ static void validate_run(struct rpc_call *call)
 
 const struct look_op look_ops[] = {
 	{ "packages", packages_run, NULL },
-	{ "packages-by-hand", machine_hand_run, NULL },
 	{ "packages-allow", allow_run, NULL },
 	{ "package-here", NULL, here_run },
 	{ "package-why", NULL, why_run },

@@ -377,16 +377,6 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 
 /* ---- by hand ---- */
 
-void machine_hand_run(struct rpc_call *call)
-{
-	json_t *names = json_array();
-
-	for (const struct local *local = locals; local; local = local->next)
-		if (state_of(local) != COPY_HALTED && local->order.is_by_hand)
-			json_array_append_new(names, json_string(local->name));
-	rpc_call_ok(call, json_pack("{s:o}", "names", names));
-}
-
 int machine_adopt(struct local *local, struct err *err)
 {
 	struct keeper_order order = local->order;

@@ -119,7 +119,6 @@ int machine_is_ending(void); /* its packages, for the lease is over */
 
 void machine_detach_run(struct rpc_call *call);
 void machine_attach_run(struct rpc_call *call);
-void machine_hand_run(struct rpc_call *call);
 
 /* Let what runs by hand rest on the lease. */
 int machine_adopt(struct local *local, struct err *err);

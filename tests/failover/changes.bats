@@ -67,6 +67,26 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	runs_on a db
 }
 
+# glass_ready: db is known on both nodes, and they are halted
+glass_ready() {
+	package db
+	runs_on a db
+	eventually test -e "$NODES/a/state/packages/db.conf" -a -e "$NODES/b/state/packages/db.conf"
+	on a cmhaltcl -f
+}
+
+@test "S1: what runs by hand on a member without packaged is not started again" {
+	glass_ready
+	on a holdfast package break-glass -y db </dev/null
+	nodes kill a packaged
+	on b cmruncl
+	eventually package_is b db '.settled and .on != []'
+	nodes start a packaged
+	package_is b db '.state == "detached" and .on == ["a"]'
+	eventually on a holdfast package give-back db
+	started 'db a,db a'
+}
+
 @test "a node that is frozen without quorum can be halted" {
 	package db
 	runs_on a db

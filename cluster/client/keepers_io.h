@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * keepers_io.h - what runs by hand on this machine, as the keepers' folders tell it (failover/client/folder_io.h).
+ *
+ * Callers: clusterd, which must answer that even when packaged does not run; and those who own the folders.
+ */
+#ifndef HOLDFAST_KEEPERS_IO_H
+#define HOLDFAST_KEEPERS_IO_H
+
+#include <jansson.h>
+
+#include "base/err.h"
+
+/* $HOLDFAST_PACKAGES_DIR, or /run/holdfast/packages. */
+const char *keepers_folder(void);
+
+/* The answer to `packages-by-hand`; NULL with *err. */
+json_t *keepers_by_hand(struct err *err);
+
+#endif
