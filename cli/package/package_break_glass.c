@@ -4,12 +4,17 @@
  *
  * Each other node must be halted and say that the package is not there, or be fenced, or be vouched for (S5). The
  * package's list of nodes is not relied on: this machine's file may be old.
+ *
+ * A node claims the start before it looks at the others for the last time, and keeps the claim until the package is there.
+ * So of two that start at once, one at least sees the other.
  */
 #include <errno.h>
+#include <unistd.h>
 
 #include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
 #include "cli/package/by_hand.h"
+#include "cluster/client/keepers_io.h"
 #include "failover/package_wire.h"
 #include "host/address.h"
 #include "host/file.h"
@@ -90,6 +95,21 @@ static int answer_judge(struct admin *admin, const json_t *status)
 	return rc;
 }
 
+/* clusterd answers this from the files. packaged may not have noticed them yet. */
+static int claim_judge(struct admin *admin, unsigned node)
+{
+	const char *name = admin->cli->args[0];
+	json_t *answer = NULL;
+	int rc = admin_ask(admin, node, "packages-by-hand", NULL, &answer);
+
+	if (rc == 0 && (member_is_true(answer, "claimed") || member_has(answer, "names", name)))
+		rc = ADMIN_FAIL(admin, RC_STATE, "agree on one node, and try again",
+				"%s may run %s: somebody starts a package by hand there",
+				admin->names[node], name);
+	json_decref(answer);
+	return rc;
+}
+
 /* Refuse if a node that can be heard may run it. *silent are those that cannot be asked. */
 static int nodes_look(struct admin *admin, nodes_t *silent)
 {
@@ -104,7 +124,7 @@ static int nodes_look(struct admin *admin, nodes_t *silent)
 	FOR_EACH_NODE (n, admin->nodes & ~node_bit(admin->self)) {
 		json_t *status = admin_status(admin, n);
 
-		rc = status ? answer_judge(admin, status) : 0;
+		rc = status ? answer_judge(admin, status) ?: claim_judge(admin, n) : 0;
 		*silent &= status ? ~node_bit(n) : UINT16_MAX;
 		json_decref(status);
 		if (rc)
@@ -113,14 +133,14 @@ static int nodes_look(struct admin *admin, nodes_t *silent)
 	return 0;
 }
 
-static int proof_get(struct admin *admin, nodes_t silent)
+static int claimed_start(struct admin *admin, nodes_t silent, nodes_t vouched, const char *text,
+			 const struct keeper_order *order)
 {
 	char proof[3 * ADMIN_NAMES_BYTES];
-	nodes_t vouched, silent_now;
+	nodes_t silent_now;
 
 	/* A human may take long, so all is looked at again. */
-	if (admin_consent(admin, "Take this risk?") || absent_prove(admin, silent, &vouched) ||
-	    nodes_look(admin, &silent_now))
+	if (nodes_look(admin, &silent_now))
 		return admin->err.rc;
 	if (silent_now & ~silent)
 		return ADMIN_FAIL(admin, RC_STATE, "try again", "%s has fallen silent meanwhile",
@@ -128,7 +148,7 @@ static int proof_get(struct admin *admin, nodes_t silent)
 	snprintf(proof, sizeof proof, "; fenced: %s; vouched for: %s",
 		 ADMIN_NAMES(admin, silent & ~vouched), ADMIN_NAMES(admin, vouched));
 	by_hand_record(admin, "starts", proof);
-	return 0;
+	return keeper_start(admin->cli->args[0], text, order, &admin->err);
 }
 
 static int glass_break(struct admin *admin)
@@ -139,7 +159,8 @@ static int glass_break(struct admin *admin)
 	const char *name = admin->cli->args[0];
 	struct keeper_report report;
 	char text[PACKAGE_TEXT_MAX];
-	nodes_t silent;
+	nodes_t silent, vouched;
+	int claim, rc;
 
 	if (by_hand_begin(admin, &applied) || nodes_look(admin, &silent) ||
 	    text_load(admin, name, text))
@@ -163,8 +184,14 @@ static int glass_break(struct admin *admin)
 		return 0;
 	}
 	order.epoch = (uint64_t)member_number(admin->status, "epoch");
-	if (proof_get(admin, silent) || keeper_start(name, text, &order, &admin->err) ||
-	    by_hand_await(admin, COPY_RUNNING))
+	if (admin_consent(admin, "Take this risk?") || absent_prove(admin, silent, &vouched))
+		return admin->err.rc;
+	claim = keepers_claim(&admin->err);
+	if (claim < 0)
+		return claim;
+	rc = claimed_start(admin, silent, vouched, text, &order);
+	close(claim);
+	if (rc || by_hand_await(admin, COPY_RUNNING))
 		return admin->err.rc;
 	admin_say(
 		admin, "done",

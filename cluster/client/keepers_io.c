@@ -6,15 +6,51 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
 
+#include "host/file.h"
 #include "host/json.h"
 
 const char *keepers_folder(void)
 {
 	return getenv("HOLDFAST_PACKAGES_DIR") ?: "/run/holdfast/packages";
+}
+
+static int claim_open(int flags)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof path, "%s/.claim", keepers_folder());
+	return open(path, flags | O_RDONLY | O_CLOEXEC, 0600);
+}
+
+int keepers_claim(struct err *err)
+{
+	const int fd = folder_make(keepers_folder(), 0755) ? -1 : claim_open(O_CREAT);
+
+	if (fd >= 0 && flock(fd, LOCK_SH) == 0)
+		return fd;
+	err_set(err, RC_INTERNAL, "make room there", "%s: %s", keepers_folder(), strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return err->rc;
+}
+
+static int is_claimed(void)
+{
+	const int fd = claim_open(0);
+	int is_held;
+
+	if (fd < 0)
+		return errno != ENOENT;
+	is_held = flock(fd, LOCK_EX | LOCK_NB) != 0;
+	close(fd);
+	return is_held;
 }
 
 /* -1: the record cannot be read. */
@@ -40,6 +76,8 @@ static int runs_by_hand(const char *name)
 
 json_t *keepers_by_hand(struct err *err)
 {
+	/* In this order: a claim ends only when the folder is there. */
+	const int has_claim = is_claimed();
 	DIR *all = opendir(keepers_folder());
 	const struct dirent *entry;
 	json_t *names;
@@ -54,5 +92,5 @@ json_t *keepers_by_hand(struct err *err)
 			json_array_append_new(names, json_string(entry->d_name));
 	if (all)
 		closedir(all);
-	return json_pack("{s:o}", "names", names);
+	return json_pack("{s:o, s:b}", "names", names, "claimed", has_claim);
 }

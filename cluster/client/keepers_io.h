@@ -14,6 +14,9 @@
 /* $HOLDFAST_PACKAGES_DIR, or /run/holdfast/packages. */
 const char *keepers_folder(void);
 
+/* Show other nodes that a start by hand is about to happen here, until the descriptor is closed. Or a negative code. */
+int keepers_claim(struct err *err);
+
 /* The answer to `packages-by-hand`; NULL with *err. */
 json_t *keepers_by_hand(struct err *err);
 

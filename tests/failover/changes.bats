@@ -87,6 +87,23 @@ glass_ready() {
 	started 'db a,db a'
 }
 
+@test "S5: a start by hand claims first, and then yields to the claim of another node" {
+	glass_ready
+	exec {on_a}>"$NODES/a/run/packages/.claim" {on_b}>"$NODES/b/run/packages/.claim"
+	flock -x "$on_b"
+	on b holdfast package break-glass -y db </dev/null >refusal 2>&1 {on_a}>&- {on_b}>&- &
+	local glass=$!
+	is_held_up() { on b sh -c 'ls -l /proc/[0-9]*/fd' 2>&1 {on_a}>&- {on_b}>&- | grep /.claim || ! kill -0 $glass; }
+	eventually is_held_up
+	flock -s "$on_a"
+	flock -u "$on_b"
+	wait $glass || true
+	exec {on_a}>&- {on_b}>&-
+	on a cmruncl
+	grep 'somebody starts a package by hand' refusal
+	runs_on a db
+}
+
 @test "a node that is frozen without quorum can be halted" {
 	package db
 	runs_on a db
