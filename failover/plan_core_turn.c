@@ -99,6 +99,21 @@ static enum turn_action detached_report(struct copy *copy, const struct turn *tu
 	return TURN_ATTACH;
 }
 
+/* S5: the order to attach is given, but the end of this node still proves nothing of the copy. The planner leaves a detached
+ * copy alone, so its stop is decided here. */
+static enum turn_action attaching_report(struct copy *copy, const struct turn_fact *fact,
+					 enum plan_node_state node)
+{
+	const int is_declared_ended = copy->state == COPY_HALTED || copy->state == COPY_HALTING;
+
+	copy->state = is_declared_ended ? COPY_HALTING : COPY_DETACHED;
+	if (fact->state == COPY_HALTING || fact->state == COPY_BLOCKED)
+		return TURN_NOTHING;
+	return is_declared_ended || fact->state == COPY_FAILING || node == NODE_LEAVING
+		       ? TURN_STOP
+		       : TURN_NOTHING;
+}
+
 static enum turn_action own_report(struct plan_world *world, const struct turn *turn, unsigned p)
 {
 	const struct package *package = world->packages[p];
@@ -120,6 +135,8 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 		copy->failure = fact->halt_failure ?: fact->failure;
 		return TURN_GIVE_UP;
 	}
+	if (fact->is_unleased && fact->state)
+		return attaching_report(copy, fact, world->nodes[turn->self].state);
 	/* It counts before the copy has stopped, so that the plan shows at once where it goes. */
 	if (copy->state && (!fact->state || fact->state == COPY_FAILING) && !is_counted)
 		failure_count(package, state, copy, fact->failure);

@@ -16,10 +16,15 @@
 #include "host/json.h"
 
 const struct field keeper_report_fields[] = {
-	FIELD(struct keeper_report, state),	    FIELD(struct keeper_report, failure),
-	FIELD(struct keeper_report, halt_failure),  FIELD(struct keeper_report, fails_fast),
-	FIELD(struct keeper_report, has_leftovers), FIELD(struct keeper_report, restarts),
-	FIELD(struct keeper_report, text),	    { 0 },
+	FIELD(struct keeper_report, state),
+	FIELD(struct keeper_report, failure),
+	FIELD(struct keeper_report, halt_failure),
+	FIELD(struct keeper_report, fails_fast),
+	FIELD(struct keeper_report, has_leftovers),
+	FIELD(struct keeper_report, is_unleased),
+	FIELD(struct keeper_report, restarts),
+	FIELD(struct keeper_report, text),
+	{ 0 },
 };
 
 const struct field keeper_wish_fields[] = {

@@ -128,7 +128,8 @@ static void report_tell(struct local *local)
 		tell(local, DAEMON_WARN, "did not stop in order", now->text);
 	if (now->state != told->state && now->state == COPY_BLOCKED)
 		tell(local, DAEMON_FAULT, "cannot be stopped", now->text);
-	else if (now->state != told->state && verbs[now->state])
+	else if (now->state != told->state && verbs[now->state] &&
+		 (now->state != COPY_DETACHED || local->order.wanted == COPY_DETACHED))
 		tell(local, DAEMON_INFO, verbs[now->state], "");
 	if (now->state != told->state && !now->state && owes_failure(local) &&
 	    !packaged.world.is_quorate)
@@ -187,6 +188,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		.has_keeper = (uint8_t)local->has_keeper,
 		.state = (uint8_t)state_of(local),
 		.is_by_hand = local->has_keeper && local->order.is_by_hand,
+		.is_unleased = local->report.is_unleased || local->report.state == COPY_DETACHED,
 		.is_forgiven = has_failed && package->failure_window_ms &&
 			       turn_is_due(
 				       mono_add_ms(local->failed_at, package->failure_window_ms)),

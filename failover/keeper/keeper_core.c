@@ -270,10 +270,9 @@ static void order_take(struct keeper_core *core, const struct keep_order *order)
 	}
 	if (returns && run->phase != COPY_HALTING)
 		core->asked = ACT_NONE;
-	if (returns && run->phase == COPY_DETACHED) {
+	if (returns && run->phase == COPY_DETACHED)
 		run->phase = COPY_RUNNING;
-		run->is_attaching = 1;
-	}
+	run->is_attaching |= returns;
 	run->resets = order->resets;
 	run->is_by_hand = order->is_by_hand;
 	core->order = *order;

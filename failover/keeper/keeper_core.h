@@ -155,6 +155,7 @@ mono_t keep_deadline(const struct keeper_core *core);
 
 /* For the report. */
 enum copy_state keep_state(const struct keeper_core *core);
+int keep_is_unleased(const struct keeper_core *core); /* some of it may outlast the lease */
 void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES]);
 
 /* "service db". Returns `text`. */

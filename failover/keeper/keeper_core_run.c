@@ -272,6 +272,16 @@ void keep_run_on(struct keeper_core *core)
 		role_on(core);
 }
 
+int keep_is_unleased(const struct keeper_core *core)
+{
+	const struct keep_run *run = &core->run;
+	int is_unleased = run->is_by_hand || run->is_attaching || run->phase == COPY_DETACHED;
+
+	for (unsigned i = 1; i <= core->count; i++)
+		is_unleased |= core->items[i].is_detached || core->items[i].call == CALL_DETACH;
+	return is_unleased;
+}
+
 enum copy_state keep_state(const struct keeper_core *core)
 {
 	if (core->run.phase == COPY_HALTING && core->run.is_blocked)

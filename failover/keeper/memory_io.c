@@ -118,6 +118,7 @@ int report_save(const struct keeper_core *core)
 					.halt_failure = core->run.halt_failure,
 					.fails_fast = core->run.fails_fast,
 					.has_leftovers = core->run.has_leftovers,
+					.is_unleased = keep_is_unleased(core),
 					.restarts = core->run.restarts };
 	json_t *record, *resources = json_array();
 

@@ -245,6 +245,22 @@ static void a_script_that_has_not_cleared_up_may_have_left_something(void **stat
 	assert_true(core.run.has_leftovers);
 }
 
+static void what_is_given_back_is_unleased_until_it_is_attached(void **state)
+{
+	(void)state;
+	running(ADDRESS, 1);
+	assert_false(keep_is_unleased(&core));
+	order.is_by_hand = 1;
+	tell(COPY_RUNNING, PROVEN_ALL);
+	assert_true(keep_is_unleased(&core));
+	order.is_by_hand = 0;
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "lock [detached]");
+	THEN(LOCK(LOCK_HELD), "attach1");
+	assert_true(keep_is_unleased(&core));
+	THEN(DONE(1), "[running]");
+	assert_false(keep_is_unleased(&core));
+}
+
 /* ---- random events ---- */
 
 static struct sim sim;
@@ -371,6 +387,7 @@ int main(void)
 		cmocka_unit_test(the_ladder_of_a_stop),
 		cmocka_unit_test(haste_is_no_failure),
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
+		cmocka_unit_test(what_is_given_back_is_unleased_until_it_is_attached),
 		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
 	};
 

@@ -152,6 +152,25 @@ static void a_detached_copy_is_attached_unless_declared_ended(void **state)
 	assert_int_equal(report(COPY_DETACHED), TURN_STOP);
 }
 
+static void a_copy_stays_detached_until_all_of_it_is_attached(void **state)
+{
+	(void)state;
+	copy->state = COPY_DETACHED;
+	fact->is_unleased = 1;
+	assert_int_equal(report(COPY_STARTING), TURN_NOTHING);
+	assert_int_equal(copy->state, COPY_DETACHED);
+	world.nodes[A].state = NODE_LEAVING;
+	assert_int_equal(report(COPY_STARTING), TURN_STOP);
+	world.nodes[A].state = NODE_UP;
+	fact->failure = FAILURE_SERVICE;
+	assert_int_equal(report(COPY_FAILING), TURN_STOP);
+	assert_int_equal(report(COPY_HALTING), TURN_NOTHING);
+	assert_int_equal(copy->state, COPY_DETACHED);
+	assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+	assert_int_equal(copy->failures, 1);
+	assert_int_equal(plan.targets[0], B);
+}
+
 static void a_lost_node_proves_nothing_of_a_copy_by_hand(void **state)
 {
 	(void)state;
@@ -201,6 +220,7 @@ int main(void)
 		cmocka_unit_test_setup(a_request_outlasts_a_lost_start, begin),
 		cmocka_unit_test_setup(a_rebooted_machine_does_not_vouch, begin),
 		cmocka_unit_test_setup(a_detached_copy_is_attached_unless_declared_ended, begin),
+		cmocka_unit_test_setup(a_copy_stays_detached_until_all_of_it_is_attached, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
 		cmocka_unit_test_setup(a_node_that_leaves_is_not_remembered, begin),
 		cmocka_unit_test_setup(unrest_ends_until_something_changes, begin),

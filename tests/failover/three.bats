@@ -14,7 +14,7 @@ setup_file() { cluster_begin 3 --guard --watchdog 60 --set 'MEMBER_TIMEOUT 3s' -
 lacking() { eventually package_is a db "[.nodes[] | select(.lacks == \"disk\") | .name] | join(\" \") == \"$1\""; }
 
 db_on_a() {
-	package db 'auto_run no'
+	package db 'auto_run no' "$@"
 	eventually op a package-start 'name: "db", nodes: ["a"], enable: true'
 	runs_on a db
 }
@@ -53,6 +53,23 @@ is_past() { [ "$(now)" -gt "$1" ]; }
 	eventually op a package-move 'name: "db", node: "b"'
 	runs_on b db
 	started 'db a,db b'
+}
+
+@test "S5: a package is detached for the others until its address has a lifetime again" {
+	db_on_a 'ip_subnet 10.13.1.0' 'ip_address 10.13.1.100'
+	op a package-detach
+	nodes away lock a
+	op a package-attach
+	waits() { op a package-here 'name: "db"' | grep 'waits for its lock'; }
+	eventually waits
+	# Turns and requests alternate, so a has told the log what it knows.
+	op a package-set 'name: "db", enabled: false, nodes: ["b"]'
+	op a package-set 'name: "db", enabled: false, nodes: ["c"]'
+	run package_is b db '.state == "detached"'
+	nodes back lock a
+	runs_on a db
+	[ "$status" = 0 ]
+	on a ip -o address show to 10.13.1.100 | grep -E 'valid_lft [0-9]+sec'
 }
 
 @test "an agent that sets its score stops without quorum, and costs no reset" {
