@@ -96,7 +96,7 @@ static enum why fixed_why(const struct planner *p, const struct item *item, unsi
 	if (item->in[COPY_BLOCKED] & bit)
 		return WHY_BLOCKED;
 	if (item->in[COPY_DETACHED] & bit)
-		return WHY_DETACHED;
+		return item->state->copies[node].is_unseen ? WHY_UNSEEN : WHY_DETACHED;
 	if (item->present & p->nodes[NODE_ABSENT] & bit)
 		return WHY_NODE_ABSENT;
 	if (!p->world->is_quorate && item->alive & bit && !stay_bar(p->world, item, node))

@@ -50,6 +50,7 @@ enum why {
 	WHY_BLOCKED,
 	WHY_UNDER_BLOCKED,
 	WHY_DETACHED,
+	WHY_UNSEEN,
 	/* What speaks for a node, the weightiest first. */
 	WHY_ASKED,
 	WHY_PARTNERS,

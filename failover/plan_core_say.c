@@ -40,6 +40,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_BLOCKED] = "it could not be stopped on $N, and may still run there",
 	[WHY_UNDER_BLOCKED] = "$P needs it, and could not be stopped on $N",
 	[WHY_DETACHED] = "it runs detached on $N",
+	[WHY_UNSEEN] = "an earlier boot of $N left it detached; see holdfast package forget",
 	[WHY_ASKED] = "the admin has asked for it on $N",
 	[WHY_PARTNERS] = "more of the packages that must be with it can run on $N",
 	[WHY_NETWORK] = "a network or disk is down where it has run, and up on $N",

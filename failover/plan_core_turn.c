@@ -128,6 +128,10 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	copy->promotion = fact->promotion;
 	if (fact->is_forgiven)
 		copy->failures = 0;
+	/* S12: this machine has rebooted, or it is a clone and the original runs on. Only an operator knows which. */
+	copy->is_unseen = copy->state == COPY_DETACHED && !fact->has_keeper;
+	if (copy->is_unseen)
+		return TURN_NOTHING;
 	if (fact->state == COPY_DETACHED || (fact->is_by_hand && fact->state))
 		return detached_report(copy, turn, fact, world->nodes[turn->self].state);
 	if (copy->state && !state->is_maintained && is_fatal(package, fact)) {

@@ -9,6 +9,7 @@
  *  1. A node starts a keeper only after its own write has said STARTING, and under the lease of the same membership.
  *  2. A write is refused if the log or the view has changed since the plan. So the plan saw all other copies.
  *  3. A copy becomes HALTED only by its own node, when nothing is left; or when the view says that the node has ended.
+ *     A detached copy needs the report of its keeper for that, or an operator's word.
  *  4. While another copy is not HALTED, the planner starts nothing without the proof that the package needs.
  * A write that is lost or refused does no harm: the next turn begins with what is really on the machine.
  */

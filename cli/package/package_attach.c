@@ -41,7 +41,7 @@ static int nodes_attach(struct admin *admin, nodes_t nodes, json_t *seen)
 		if (mono_reached(clock_now(), deadline))
 			return ADMIN_FAIL(
 				admin, RC_TIMEOUT,
-				"what was started by hand needs holdfast package give-back",
+				"see holdfast package why; what runs by hand needs give-back",
 				"waited in vain for %s to attach", ADMIN_NAMES(admin, nodes));
 		clock_sleep_until(mono_add_ms(clock_now(), 100));
 	}

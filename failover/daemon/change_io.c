@@ -253,11 +253,16 @@ static int forget(struct change *change)
 	if (node < 0)
 		return node;
 	copy = &change->world.states[change->p].copies[n];
-	if (packaged.incarnations[n] || (copy->state != COPY_DETACHED && !change->is_repeated))
-		return err_set(&change->err, RC_STATE, "see holdfast package list",
-			       "package %s: is not detached on a node %s that is down",
-			       name_of(change), first_of(node));
-	copy->state = COPY_HALTED;
+	if (copy->state == COPY_DETACHED ? packaged.incarnations[n] && !copy->is_unseen
+					 : !change->is_repeated)
+		return err_set(
+			&change->err, RC_STATE, "see holdfast package list",
+			"package %s: is not detached on a node %s that is down, or has rebooted",
+			name_of(change), first_of(node));
+	json_object_set_new(change->answer, "unseen", json_boolean(copy->is_unseen));
+	if (copy->state == COPY_DETACHED)
+		copy->state = COPY_HALTED;
+	copy->is_unseen = 0;
 	return done(change, "vouches for the end of", " on ", node);
 }
 

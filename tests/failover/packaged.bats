@@ -183,6 +183,22 @@ db_with_bad_stop() {
 	runs_on b db
 }
 
+@test "S12: a node that comes back without its detached package needs an operator's word" {
+	package db
+	runs_on a db
+	on a cmhaltnode -d
+	nodes power off a
+	nodes power on a
+	eventually op a run
+	whole a b
+	eventually package_is b db '.nodes[0].unseen'
+	on b holdfast package why db | grep 'holdfast package forget'
+	run ! on b holdfast package forget db a <<<yes
+	started 'db a'
+	on b holdfast package forget db a <<<a
+	runs_on a db
+}
+
 @test "in maintenance a dead service moves nothing, and is started again afterwards" {
 	package db
 	runs_on a db

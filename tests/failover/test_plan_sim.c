@@ -288,6 +288,25 @@ static void trouble(unsigned p, unsigned n)
 	}
 }
 
+/* The operator knows that the machine has rebooted. Returns whether there was work. */
+static int unseen_forget(unsigned n)
+{
+	int is_busy = 0;
+
+	WORLD_EACH_PACKAGE (p, w) {
+		struct copy *copy = &w->log.states[p].copies[n];
+
+		if (!copy->is_unseen)
+			continue;
+		sim_say(sim, "the operator vouches for the end of p%u on n%u", p, n);
+		copy->state = COPY_HALTED;
+		copy->is_unseen = 0;
+		w->log.version++;
+		is_busy = 1;
+	}
+	return is_busy;
+}
+
 static void calm(void)
 {
 	sim_say(sim, "calm");
@@ -301,6 +320,7 @@ static void calm(void)
 			w->machines[n].is_detaching = 0;
 			is_busy |= w->log.nodes[n].state != NODE_UP;
 			node_recover(n);
+			is_busy |= unseen_forget(n);
 			is_busy |= machine_go(n);
 			if (w->machines[n].stage)
 				machine_go(n);

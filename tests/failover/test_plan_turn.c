@@ -171,6 +171,19 @@ static void a_copy_stays_detached_until_all_of_it_is_attached(void **state)
 	assert_int_equal(plan.targets[0], B);
 }
 
+static void another_boot_does_not_vouch_for_a_detached_copy(void **state)
+{
+	(void)state;
+	copy->state = COPY_DETACHED;
+	fact->has_keeper = 0;
+	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
+	assert_true(copy->state == COPY_DETACHED && copy->is_unseen);
+	assert_int_equal(plan.steps_count, 0);
+	fact->has_keeper = 1;
+	assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+	assert_true(copy->state == COPY_HALTED && !copy->is_unseen);
+}
+
 static void a_lost_node_proves_nothing_of_a_copy_by_hand(void **state)
 {
 	(void)state;
@@ -221,6 +234,7 @@ int main(void)
 		cmocka_unit_test_setup(a_rebooted_machine_does_not_vouch, begin),
 		cmocka_unit_test_setup(a_detached_copy_is_attached_unless_declared_ended, begin),
 		cmocka_unit_test_setup(a_copy_stays_detached_until_all_of_it_is_attached, begin),
+		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
 		cmocka_unit_test_setup(a_node_that_leaves_is_not_remembered, begin),
 		cmocka_unit_test_setup(unrest_ends_until_something_changes, begin),
