@@ -8,12 +8,15 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/text.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/client/keeper_io.h"
 #include "host/json.h"
+
+enum { RESERVE_BYTES = 128 * 1024, PAGE_BYTES = 4096 };
 
 const struct field keeper_report_fields[] = {
 	FIELD(struct keeper_report, state),
@@ -94,7 +97,32 @@ const char *keeper_numbered(const char *file, unsigned number)
 	return name;
 }
 
-int keeper_file_put(const char *name, const char *file, const char *text)
+void keeper_reserve(const char *name)
+{
+	char path[PATH_MAX];
+	const int fd = open(keeper_path(path, name, "reserve"), O_WRONLY | O_CREAT | O_CLOEXEC,
+			    0600);
+
+	if (fd < 0)
+		return;
+	posix_fallocate(fd, 0, RESERVE_BYTES);
+	close(fd);
+}
+
+/* No more than is needed: whatever has filled the file system may take the rest. Returns 0 if none is left. */
+static int reserve_spend(const char *name, size_t bytes)
+{
+	const off_t needed = (off_t)(bytes / PAGE_BYTES + 1) * PAGE_BYTES;
+	char path[PATH_MAX];
+	struct stat st;
+	const int is_spent = stat(keeper_path(path, name, "reserve"), &st) == 0 && st.st_size &&
+			     truncate(path, st.st_size > needed ? st.st_size - needed : 0) == 0;
+
+	errno = ENOSPC;
+	return is_spent;
+}
+
+static int file_put(const char *name, const char *file, const char *text)
 {
 	char path[PATH_MAX], fresh[PATH_MAX + 16];
 	const size_t bytes = strlen(text);
@@ -112,6 +140,14 @@ int keeper_file_put(const char *name, const char *file, const char *text)
 	close(fd);
 	errno = error;
 	return error ? -1 : 0;
+}
+
+int keeper_file_put(const char *name, const char *file, const char *text)
+{
+	while (file_put(name, file, text))
+		if (errno != ENOSPC || !reserve_spend(name, strlen(text)))
+			return -1;
+	return 0;
 }
 
 int keeper_record_put(const char *name, const char *file, json_t *record)

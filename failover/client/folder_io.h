@@ -11,6 +11,7 @@
  *	order		struct keeper_order			the same
  *	wish.N		struct keeper_wish for resource N	by cmrunserv and cmhaltserv
  *	bell		a FIFO: one of these has changed
+ *	reserve		room for all others, when the file system is full
  *	alive		locked while a keeper lives
  *	report		struct keeper_report			by the keeper
  *	memory		what the next keeper must know		the same
@@ -60,6 +61,9 @@ const char *keeper_path(char path[PATH_MAX], const char *name, const char *file)
 
 /* "FILE.N"; it lasts until the next call. */
 const char *keeper_numbered(const char *file, unsigned number);
+
+/* As far as there is room. */
+void keeper_reserve(const char *name);
 
 /* 0, or -1 with errno. The second takes the reference. */
 int keeper_file_put(const char *name, const char *file, const char *text);

@@ -131,6 +131,7 @@ static int folder_fill(const char *name, const char *text, const struct keeper_o
 	    keeper_record_put(name, "order", fields_pack(order_fields, order)) ||
 	    keeper_record_put(name, "report", fields_pack(keeper_report_fields, &first)))
 		return folder_failed(name, err);
+	keeper_reserve(name);
 	return 0;
 }
 

@@ -377,6 +377,7 @@ static int memory_begin(struct err *err)
 
 static void news_write(void)
 {
+	static int was_stuck;
 	char note[2];
 
 	/* With a note, the group is lockd's to remove. */
@@ -385,6 +386,9 @@ static void news_write(void)
 		group_remove(memory.group);
 	progress_say();
 	has_news = calls_begin() != 0;
+	if (has_news && !was_stuck)
+		keeper_say("cannot report or act, and tries again; is %s full?", keeper->folder);
+	was_stuck = has_news;
 }
 
 int keeper_loop(struct keeper *own, struct err *err)

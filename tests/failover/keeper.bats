@@ -77,6 +77,17 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	halt 'service none'
 }
 
+@test "when /run is full, a dead service is still reported, and the package halts" {
+	export HOLDFAST_PACKAGES_DIR=/run/small
+	inside mount --mkdir -t tmpfs -o size=512k,mode=755 small /run/small
+	start "${SLEEPER[@]}"
+	await 'running*'
+	run ! inside dd if=/dev/zero of=/run/small/.fill bs=4k count=200
+	inside kill "$(eventually pid_of '/bin/sleep 1001')"
+	await 'failing service*'
+	halt 'service none'
+}
+
 @test "in maintenance nothing fails, and afterwards all runs again" {
 	text "${SLEEPER[@]}" | ask start running maintained=1
 	await 'running*'
