@@ -68,6 +68,19 @@ static int dependants_check(struct admin *admin, const json_t *status, const jso
 	return 0;
 }
 
+/* The addresses of packages are detached by now. Those that still rest on the lease are of cmmodnet. */
+static void addresses_warn(struct admin *admin, unsigned node)
+{
+	json_t *status = admin_status(admin, node);
+
+	if (member_has(json_object_get(status, "lease"), "dependants", "addresses"))
+		admin_say(admin, "warning",
+			  "warning: %s loses the addresses that cmmodnet has added; "
+			  "only an ip_address stays",
+			  admin->names[node]);
+	json_decref(status);
+}
+
 /* All, or none. */
 static int nodes_detach(struct admin *admin, nodes_t nodes)
 {
@@ -92,6 +105,8 @@ static int nodes_detach(struct admin *admin, nodes_t nodes)
 				  cm_given.is_preview ? "would stay" : "stays", admin->names[n]);
 		}
 		json_decref(answer);
+		if (!cm_given.is_preview)
+			addresses_warn(admin, n);
 	}
 	return 0;
 }

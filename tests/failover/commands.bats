@@ -263,7 +263,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'Would start web on b' on a cmhaltnode -f -t
 	says 0 'web would stay on a' on a cmhaltnode -d -t
 	before=$(starts)
-	package detach
+	on a cmmodnet -a -i 10.13.1.79 10.13.1.0
+	says 0 'warning: a loses the addresses that cmmodnet' package detach
 	says 1 'runs on a without the cluster' on b holdfast status
 	says 1 'a is not off' on b holdfast package forget web a <<<a
 	nodes stop a
@@ -283,7 +284,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 1 'this node has quorum' on b holdfast package break-glass -y web
 	on b cmhaltnode
 	says 1 'a may run web' on b holdfast package break-glass -y web
-	on a cmhaltcl -d
+	run -0 on a cmhaltcl -d
+	[[ $output != *cmmodnet* ]]
 	# Fresh daemons know nothing of the log.
 	nodes stop a
 	nodes start a
