@@ -104,6 +104,44 @@ glass_ready() {
 	runs_on a db
 }
 
+# glass_unheard: a is halted and runs db by hand, and b goes on without knowing that. break-glass would refuse.
+glass_unheard() {
+	op a halt
+	whole b
+	on a "$HOLDFAST_BUILD/tests/keeper_ask" start db running by_hand=1 <db.conf
+	eventually started 'db a'
+}
+
+@test "S5: nothing starts until a node that joins has told what it runs" {
+	package db 'auto_run no'
+	glass_unheard
+	nodes kill a packaged
+	op a run
+	members a b
+	op b package-start 'name: "db", nodes: ["b"]' || true
+	eventually package_is b db '.settled and .on != []'
+	nodes start a packaged
+	eventually on a holdfast package give-back db
+	started 'db a'
+}
+
+@test "S5: a package that the cluster has started too is not given back" {
+	package db 'auto_run no'
+	glass_unheard
+	op b package-start 'name: "db", nodes: ["b"]'
+	runs_on b db
+	rm twice
+	# It would stop its copy.
+	nodes kill b packaged
+	op a run
+	whole a b
+	eventually package_is a db '.nodes[0].state == "detached"'
+	run op a package-adopt 'name: "db"'
+	nodes start b packaged
+	[[ $output == *'runs on b too'* ]]
+	on a holdfast package give-back --stop db
+}
+
 @test "a node that is frozen without quorum can be halted" {
 	package db
 	runs_on a db

@@ -69,6 +69,29 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	await 'halted start here none ended*exit status 3*'
 }
 
+@test "S11: in a package with disks there is no io_uring" {
+	script ring "python3 -Sc 'import ctypes; c = ctypes.CDLL(None, use_errno=True); c.syscall(425, 1, None); print(ctypes.get_errno())' >errno"
+	start 'fs_name scratch' 'fs_directory /run/scratch' 'fs_type tmpfs' "external_script $T/ring"
+	await 'running*'
+	[ "$(<"$T/errno")" = 38 ] # ENOSYS
+}
+
+@test "fsck does not see what this node has read while another wrote" {
+	local device held
+	truncate -s 4M "$T/old.disk"
+	mkfs.ext4 -q "$T/new.disk" 4M
+	device=$(losetup --find --show "$T/old.disk") || skip "needs loop devices"
+	# The cache lasts while the device is open, and the device goes with its last user.
+	exec {held}<"$device"
+	losetup --detach "$device"
+	cat "$device" >/dev/null
+	dd if="$T/new.disk" of="$T/old.disk" conv=notrunc
+	start "fs_name $device" 'fs_directory /run/fresh' 'fs_type ext4'
+	await '@(running|halted)*'
+	exec {held}<&-
+	[[ $(ask read) == running* ]]
+}
+
 @test "restarts are counted, and then the package fails" {
 	script dies 'exit 3'
 	start "${SLEEPER[@]}" 'service_name t' "service_cmd $T/dies" 'service_restart 1'

@@ -72,11 +72,49 @@ is_past() { [ "$(now)" -gt "$1" ]; }
 	on a ip -o address show to 10.13.1.100 | grep -E 'valid_lft [0-9]+sec'
 }
 
-@test "an agent that sets its score stops without quorum, and costs no reset" {
+@test "S5: with the lock won, a file system on no guarded disk still waits for its proof" {
+	db_on_a 'fs_name scratch' 'fs_directory /run/scratch' 'fs_type tmpfs'
+	nodes power off a
+	b_says() { op b package-here 'name: "db"' | grep -E "$1"; }
+	eventually b_says 'waits for proof|"state":"running"'
+	run b_says 'scratch waits for proof'
+	eventually on b holdfast cluster confirm a <<<a
+	runs_on b db
+	nodes power on a
+	whole a b c
+	[ "$status" = 0 ]
+}
+
+@test "S4: nothing starts before packaged is attached to the lease" {
+	local n others=()
+	await a '.lease.dependants == []'
+	for n in {1..16}; do
+		nodes ask a attach "\"name\":\"other$n\"" >/dev/null &
+		others+=($!)
+	done
+	await a '.lease.dependants | length == 16'
+	package web
+	eventually package_is b web '.on == ["a"]'
+	op a package-set 'name: "web", enabled: false, nodes: ["b"]'
+	op a package-set 'name: "web", enabled: false, nodes: ["c"]'
+	run op a package-here 'name: "web"'
+	for n in {1..16}; do nodes ask a detach "\"name\":\"other$n\""; done
+	wait "${others[@]}"
+	runs_on a web
+	[[ $output == *'"state":"halted"'* ]]
+}
+
+@test "without quorum an agent that sets its score stops, a keeper that hangs is killed, and neither costs a reset" {
+	package web
+	runs_on a web
+	# shellcheck disable=SC2034 # the teardown has no cluster to remove it from
+	added=()
+	on a kill -STOP "$(on a pgrep -oxf 'holdfast-keeper web')"
 	printf '%s\n' 'package_name m' 'package_type promotable' 'agent_name m' 'agent_type ocf:heartbeat:Stateful' \
 		'agent_monitor_timeout 100' >m.conf
 	on a holdfast package add m.conf
 	nodes power off b c
 	eventually has_said 'package m has stopped on a|a: reset by'
+	eventually has_said 'package web has stopped on a|a: reset by'
 	run ! has_said 'a: reset by'
 }
