@@ -424,6 +424,15 @@ static int engine_answers(const struct session *s)
 	return handle != NULL;
 }
 
+/* S1: the library checks the security of an answer only if the answer itself says that it is of version 3. */
+static int is_as_secure(const netsnmp_session *base, const netsnmp_pdu *answer)
+{
+	if (base->version != SNMP_VERSION_3)
+		return 1;
+	return answer->version == SNMP_VERSION_3 && answer->securityModel == SNMP_SEC_MODEL_USM &&
+	       answer->securityLevel >= base->securityLevel;
+}
+
 /* Send and wait. The answer, whose error-status may be anything, is the caller's to free; NULL with
  * *err filled. The PDU is the library's from here on. */
 static netsnmp_pdu *exchange(struct session *s, netsnmp_pdu *pdu, int once, struct err *err)
@@ -444,6 +453,12 @@ static netsnmp_pdu *exchange(struct session *s, netsnmp_pdu *pdu, int once, stru
 		return NULL;
 	}
 	status = snmp_sess_synch_response(s->handle, pdu, &answer);
+	if (status == STAT_SUCCESS && answer && !is_as_secure(base, answer)) {
+		snmp_free_pdu(answer);
+		err_set(err, RC_AUTH, "see who answers at this address",
+			"an answer was not authenticated as the question was");
+		return NULL;
+	}
 	if (status == STAT_SUCCESS && answer) {
 		s->answered = 1;
 		return answer;

@@ -242,6 +242,16 @@ v3=(snmp_version=3 username=admin password=authsecret snmp_auth_prot=SHA snmp_pr
 	[ "$(truth $A.12.3.5.1.1.4.1)" = 2 ]
 }
 
+@test "version 3: an answer that claims another version, and so needs no key, is not believed" {
+	start apc-rpdu apc-rpdu
+	"$BATS_TEST_DIRNAME/snmp_downgrade.py" "$port" >"$dir/between" 3>&- &
+	local between=$!
+	for _ in {1..600}; do [ -s "$dir/between" ] || sleep 0.1; done
+	port=$(<"$dir/between") agent off plug=1 snmp_version=3 username=auth password=authsecret snmp_sec_level=authNoPriv
+	kill "$between"
+	fails auth "not authenticated"
+}
+
 @test "version 3: wrong keys, an unknown user, a level or a right that the user lacks" {
 	start apc-rpdu apc-rpdu
 	agent off plug=1 "${v3[@]}" password=wrongpassword login_timeout=1
