@@ -268,3 +268,15 @@ pr() {
 	[ "$(complete_words holdfast pr keys some)" = somefile ]
 	[ "$(complete_words holdfast pr reserve --key 0)" = "" ]
 }
+
+@test "a target that skips mutual CHAP, or makes up its proof, is refused" {
+	(umask 077 && echo 'CHAP * user secret-of-ours box secret-of-theirs' >chap)
+	for key in X=1 "CHAP_R=0x$(printf %032d 0)" "CHAP_R=0x$(printf %032d 1)"; do
+		rm -f impostor
+		"$BATS_TEST_DIRNAME/iscsi_impostor.py" "$key" >impostor 3>&- &
+		wait_for test -s impostor
+		HOLDFAST_CHAP_FILE=$PWD/chap run ! holdfast pr keys "iscsi://user@127.0.0.1:$(<impostor)/iqn.2026-11.test:x/1"
+		wait $!
+		[[ $output == *"did not prove who it is"* ]]
+	done
+}

@@ -37,6 +37,8 @@
 #define LOOK "look at the network and at the target"
 
 enum {
+	LOG_LEVEL_OF_KEYS = 6, /* at which libiscsi logs those of a login */
+	CHAP_DIGITS = 32,      /* MD5; RFC 7143, 12.1.3 */
 	KEEPALIVE_IDLE_S = 5,
 	KEEPALIVE_INTERVAL_S = 2,
 	KEEPALIVE_COUNT = 3,
@@ -154,6 +156,22 @@ static void isid_set(struct iscsi_context *context, const uint8_t isid[6])
 	}
 }
 
+/* libiscsi compares a CHAP_R that it gets with what it expects, and that is zeros until it has sent its challenge.
+ * It also lets a target skip the security stage. Only its log tells what has come. */
+static int has_chap_response;
+
+static void login_overhear(int level, const char *message)
+{
+	static const char head[] = "TargetLoginReply: CHAP_R=0x";
+
+	(void)level;
+	if (strncmp(message, head, sizeof head - 1) != 0)
+		return;
+	message += sizeof head - 1;
+	has_chap_response = strspn(message, "0123456789abcdefABCDEF") == CHAP_DIGITS &&
+			    strspn(message, "0") < CHAP_DIGITS;
+}
+
 static int context_create(struct iscsi_session *session)
 {
 	const struct iscsi_lun *url = &session->start->url;
@@ -177,8 +195,12 @@ static int context_create(struct iscsi_session *session)
 		iscsi_set_initiator_username_pwd(context, url->user, url->password);
 	else if (!session->is_stage_skipped)
 		iscsi_set_initiator_username_pwd(context, NOBODY, NOBODY);
-	if (url->target_user[0] != '\0')
+	has_chap_response = 0;
+	if (url->target_user[0] != '\0') {
 		iscsi_set_target_username_pwd(context, url->target_user, url->target_password);
+		iscsi_set_log_fn(context, login_overhear);
+		iscsi_set_log_level(context, LOG_LEVEL_OF_KEYS);
+	}
 	return 0;
 }
 
@@ -192,6 +214,12 @@ static int login_status(const char *text)
 	return open ? (int)strtol(open + 1, NULL, 10) : 0;
 }
 
+static int target_unproven(struct iscsi_session *session)
+{
+	return lose(session, RC_AUTH, "check target user and password; is it the right target?",
+		    "the target did not prove who it is (mutual CHAP)");
+}
+
 static int login_refused(struct iscsi_session *session)
 {
 	char why[384];
@@ -200,9 +228,7 @@ static int login_refused(struct iscsi_session *session)
 	/* Mutual CHAP: libiscsi itself refuses the target, so that there is no status. */
 	if (session->start->url.target_user[0] != '\0' && status == 0 &&
 	    strstr(session->wait.said, "CHAP"))
-		return lose(session, RC_AUTH,
-			    "check target user and password; is it the right target?",
-			    "the target did not prove who it is (mutual CHAP)");
+		return target_unproven(session);
 	switch (status) {
 	case LOGIN_NOT_AUTHENTICATED:
 		return lose(session, RC_AUTH,
@@ -277,8 +303,11 @@ static int login_once(struct iscsi_session *session, char portal[ISCSI_PORTAL_BY
 	end = session_pump(session, session->start->until);
 	if (end != PUMP_DONE)
 		return login_lost(session, end, "login");
+	iscsi_set_log_level(session->context, 0);
 	if (session->wait.status == SCSI_STATUS_GOOD)
-		return 0;
+		return session->start->url.target_user[0] && !has_chap_response
+			       ? target_unproven(session)
+			       : 0;
 	if (session->wait.status != (int)SCSI_STATUS_REDIRECT)
 		return login_refused(session);
 	snprintf(portal, ISCSI_PORTAL_BYTES, "%s", iscsi_get_target_address(session->context));
