@@ -450,6 +450,14 @@ void dispatch_tick(struct dispatch *node, mono_t now)
 		event_end(node);
 }
 
+/* S12: a peer has heard this incarnation at a moment that is yet to come. So the machine was set back. */
+static void rollback_notice(struct dispatch *node, const struct message_head *head)
+{
+	if (head->echo_incarnation == node->views.config.incarnation &&
+	    mono_before(node->now, head->echo))
+		node->is_unsettled = node->store.is_rolled_back = 1;
+}
+
 int dispatch_receive(struct dispatch *node, mono_t now, unsigned from, unsigned channel,
 		     const uint8_t *data, size_t bytes)
 {
@@ -467,6 +475,7 @@ int dispatch_receive(struct dispatch *node, mono_t now, unsigned from, unsigned 
 		diverged_tell(node, from);
 	} else {
 		takeover_core_heard(&node->takeover, now, from);
+		rollback_notice(node, &message.head);
 		verdict = channel_step(node, from, channel, &message.head);
 	}
 	if (verdict != CHANNEL_IGNORE)

@@ -180,15 +180,19 @@ void lease_renew(struct clusterd *daemon, const struct view_action *action)
 {
 	int is_watched = daemon->memory->published_ms && !mono_is_never(action->stop_by);
 	int was_refused = watchdog.why.rc != 0;
+	struct lease_core *lease = &daemon->memory->lease;
 
 	if (!is_watched) {
 		watchdog_release(daemon);
 	} else if (watchdog_renew(daemon, action)) {
 		if (!was_refused)
 			clusterd_alarm(daemon, "watchdog", &watchdog.why);
+		/* A lease from under the policy freeze must get an end all the same: peers count on one now. */
+		if (mono_is_never(lease->stop_by))
+			lease_core_renew(lease, lease->until, action->stop_by, 0);
 		return;
 	}
-	lease_core_renew(&daemon->memory->lease, action->until, action->stop_by,
+	lease_core_renew(lease, action->until, action->stop_by,
 			 is_watched && daemon->conf->policy == CLUSTER_SUICIDE);
 }
 

@@ -12,6 +12,7 @@
 
 #include "base/rc.h"
 #include "base/timing_cluster.h"
+#include "cluster/channel_core.h"
 #include "cluster/log_core.h"
 #include "cluster/takeover_core.h"
 #include "cluster/view_core.h"
@@ -298,6 +299,34 @@ static void declared_off_counts_in_its_view_only(void **state)
 	assert_int_equal(core.declared_off, 4);
 }
 
+static void node_that_is_heard_is_not_declared_off(void **state)
+{
+	const struct report report = { .incarnation = 12, .epoch = 5, .declared_off = 7 };
+	struct view_core core;
+
+	(void)state;
+	begin(&core);
+	view_core_view(&core, &pair);
+	does(&core, &report, VIEW_CLAIM);
+	assert_int_equal(core.declared_off, 4);
+}
+
+static void late_message_brings_no_former_incarnation_back(void **state)
+{
+	struct message_head head = { .incarnation = 13, .serial = 1, .echo_incarnation = 11 };
+	struct channel_event event = { .now = mono_add_ms(start, 100), .head = &head };
+	struct channel_core core;
+	struct channel_out out;
+
+	(void)state;
+	channel_core_init(&core, 11, 1, 2000);
+	channel_core_step(&core, &event, &out);
+	head.incarnation = 12;
+	channel_core_step(&core, &event, &out);
+	assert_int_equal(out.verdict, CHANNEL_IGNORE);
+	assert_int_equal(core.incarnation, 13);
+}
+
 static void word_on_an_earlier_view_is_refused(void **state)
 {
 	struct takeover_core core;
@@ -371,6 +400,8 @@ int main(void)
 		cmocka_unit_test(bounds_tell_the_longest_timeout),
 		cmocka_unit_test(no_decree_while_another_proposes),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),
+		cmocka_unit_test(node_that_is_heard_is_not_declared_off),
+		cmocka_unit_test(late_message_brings_no_former_incarnation_back),
 		cmocka_unit_test(late_chunk_makes_no_copy_whole),
 		cmocka_unit_test(word_on_an_earlier_view_is_refused),
 		cmocka_unit_test(unreserved_counts_for_its_request_only),

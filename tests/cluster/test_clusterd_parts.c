@@ -425,6 +425,17 @@ static void lease_ends_if_the_watchdog_refuses(void **state)
 	assert_false(it.lease.is_held);
 }
 
+static void frozen_lease_ends_though_the_watchdog_refuses(void **state)
+{
+	(void)state;
+	conf.watchdog_ms = 1000;
+	time_passes(3 * MEMBER_MS);
+	memory.lease.stop_by = MONO_NEVER;
+	world.watchdog_refuses = 1;
+	time_passes(timing_lease_ms(MEMBER_MS));
+	assert_non_null(it.lease.stop);
+}
+
 static void put_done(void *context, int rc)
 {
 	*(int *)context = rc;
@@ -465,6 +476,7 @@ int main(void)
 		TEST(proof_counts_in_its_view_only),
 		TEST(answer_to_a_former_incarnation_proves_nothing),
 		TEST(lease_ends_if_the_watchdog_refuses),
+		TEST(frozen_lease_ends_though_the_watchdog_refuses),
 		TEST(entry_is_acknowledged_when_it_is_saved),
 		TEST(file_that_is_older_than_in_this_boot_is_given_up),
 	};

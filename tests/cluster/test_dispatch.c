@@ -2,7 +2,7 @@
  * LINK: cluster
  *
  * test_dispatch.c - three dispatchers on a network without faults, for what the simulator does not have:
- * a second create, and a node with another configuration.
+ * a second create, a node with another configuration, and one that is set back with its memory and its clock.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -18,6 +18,7 @@ enum { NODES = 3, ALL = 7, MEMBER_MS = 2000, STEP_MS = 20, LETTERS_MAX = 256 };
 static struct machine {
 	struct dispatch node;
 	size_t bytes;
+	int64_t behind_ms; /* its clock */
 	int is_on, is_saving;
 	nodes_t diverged, proven;
 	uint8_t file[MEMBER_BYTES_MAX];
@@ -31,6 +32,11 @@ static struct letter {
 
 static unsigned sent, delivered, starts;
 static mono_t now;
+
+static mono_t clock_of(const struct machine *machine)
+{
+	return mono_add_ms(now, -machine->behind_ms);
+}
 
 static void op_send(void *context, unsigned to, const uint8_t *data, size_t bytes)
 {
@@ -80,6 +86,7 @@ static void boot(unsigned self, nodes_t nodes, uint32_t auto_start_ms)
 
 	it->is_on = 1;
 	it->is_saving = 0;
+	it->behind_ms = 0;
 	it->diverged = it->proven = 0;
 	assert_int_equal(dispatch_start(&it->node, now, &config, &ops, it, it->file, it->bytes), 0);
 }
@@ -92,7 +99,8 @@ static void seconds_pass(unsigned seconds)
 			const struct letter *it = &letters[delivered % LETTERS_MAX];
 
 			if (machines[it->to].is_on)
-				dispatch_receive(&machines[it->to].node, now, it->from, 0, it->data,
+				dispatch_receive(&machines[it->to].node,
+						 clock_of(&machines[it->to]), it->from, 0, it->data,
 						 it->bytes);
 		}
 		FOR_EACH_NODE (n, ALL) {
@@ -100,10 +108,10 @@ static void seconds_pass(unsigned seconds)
 
 			if (it->is_on && it->is_saving) {
 				it->is_saving = 0;
-				dispatch_saved(&it->node, now, 0);
+				dispatch_saved(&it->node, clock_of(it), 0);
 			}
 			if (it->is_on)
-				dispatch_tick(&it->node, now);
+				dispatch_tick(&it->node, clock_of(it));
 		}
 	}
 }
@@ -173,6 +181,21 @@ static void deleted_cluster_does_not_start_beside_the_new_one(void **state)
 	assert_true(machines[2].node.views.is_quorate);
 }
 
+static void restored_memory_ends_when_it_hears_a_peer(void **state)
+{
+	static struct machine snapshot;
+
+	(void)state;
+	create(3);
+	snapshot = machines[1];
+	seconds_pass(40);
+	machines[1] = snapshot;
+	machines[1].behind_ms = 40000;
+	seconds_pass(1);
+	assert_true(machines[1].node.has_ended);
+	assert_false(machines[2].node.has_ended);
+}
+
 static void old_configuration_proves_nothing(void **state)
 {
 	(void)state;
@@ -215,6 +238,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(node_of_a_deleted_cluster_overthrows_nobody),
 		cmocka_unit_test(deleted_cluster_does_not_start_beside_the_new_one),
+		cmocka_unit_test(restored_memory_ends_when_it_hears_a_peer),
 		cmocka_unit_test(old_configuration_proves_nothing),
 		cmocka_unit_test(old_configuration_yields_to_a_new_one_only),
 	};
