@@ -98,6 +98,9 @@ gives() { [[ $(get "$1") == $2 ]]; }
 	eventually gives 10.13.1.2 '*X-Served-By: b*hello'
 	run -1 example web --address 10.13.1.100
 	[[ $output == *'web-servers exists'* ]]
+	added+=(second second-servers)
+	run ! example web --name second --address 10.13.1.104 --root /run/pages
+	on a holdfast package log second-servers | grep 'another program listens on port 80'
 	on a sh -c 'rm -r /run/pages && xargs kill -KILL </run/holdfast-web/web-servers/pid'
 	eventually gives 10.13.1.100 '*X-Served-By: b*hello'
 }
