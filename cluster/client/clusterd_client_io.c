@@ -12,7 +12,7 @@ const struct rpc_daemon clusterd_daemon = {
 	.name = "clusterd",
 	.socket = "/run/holdfast/clusterd.sock",
 	.variable = "HOLDFAST_CLUSTERD_SOCKET",
-	.start = "start it: systemctl start clusterd",
+	.start = "start it: systemctl start clusterd (without a cluster: holdfast cluster create)",
 	.look = "see journalctl -u clusterd",
 };
 

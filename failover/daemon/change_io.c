@@ -205,7 +205,9 @@ static int move(struct change *change)
 	if (node < 0 || detached_refuse(change))
 		return change->err.rc;
 	if (change->world.packages[change->p]->copies > 1)
-		return err_set(&change->err, RC_UNSUPPORTED, "stop and start them node by node",
+		return err_set(&change->err, RC_UNSUPPORTED,
+			       "stop and start them node by node; to promote another, move a "
+			       "package that needs the promoted one",
 			       "package %s: has many copies", name_of(change));
 	if (state->is_halted || (!running_on(state) && !change->is_repeated))
 		return err_set(&change->err, RC_STATE, "holdfast package start starts it",

@@ -158,7 +158,7 @@ static void lockd_ask(const char *wish)
 			   "wish", wish, "group", hold.keeper->group, "command", "(package)", "by",
 			   "packaged", "devices", devices);
 	json_object_set_new(fields, "guards", json_integer(storage_guards(hold.keeper)));
-	err_set(&hold.why, RC_BUSY, NULL, "lock %s: lockd has not answered yet",
+	err_set(&hold.why, RC_BUSY, NULL, "lock %s: lockd has been asked",
 		hold.keeper->package->name);
 	if (rpc_client_post(hold.link, "keep", fields, &id, &hold.why) ||
 	    watch(rpc_client_fd(hold.link), EPOLL_CTL_ADD))
