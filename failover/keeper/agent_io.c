@@ -99,7 +99,6 @@ static void ocf_prepare(struct agent *agent, const struct keeper *keeper, const 
 			 setting->name);
 		environment_set(variable, "%s", setting->value ?: "");
 	}
-	mkdir("/run/resource-agents", 01755);
 }
 
 static void agent_prepare(struct agent *agent, const struct keeper *keeper,
@@ -116,6 +115,8 @@ static void agent_prepare(struct agent *agent, const struct keeper *keeper,
 		snprintf(agent->path, sizeof agent->path, "/etc/init.d/%s", name);
 	/* S11: else an init script hands over to systemd, and its daemon is outside the control group. */
 	environment_set("SYSTEMCTL_SKIP_REDIRECT", "1");
+	environment_set("_SYSTEMCTL_SKIP_REDIRECT", "1"); /* for pg_ctlcluster */
+	mkdir("/run/resource-agents", 01755);
 }
 
 /* Returns as launch_run(). A monitor with the interval 0 is a probe: the resource may well be stopped. */

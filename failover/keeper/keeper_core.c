@@ -110,6 +110,7 @@ static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum 
 {
 	const enum resource_kind kind = keep_kind(core, item);
 	const struct resource *resource;
+	int64_t looks_ms;
 
 	if (call == CALL_CLEAR || (call == CALL_KILL && kind == RESOURCE_SERVICE))
 		return keep_after(core, KEEP_KILL_MS);
@@ -121,13 +122,15 @@ static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum 
 	if (kind_is_device(kind))
 		return keep_after(core, KEEP_DEVICE_MS);
 	resource = keep_resource(core, item);
+	/* An agent's monitor runs before and after each change. That is not the change's own time. */
+	looks_ms = kind == RESOURCE_AGENT ? 2 * (int64_t)resource->monitor_ms : 0;
 	if (call == CALL_START || call == CALL_PROMOTE)
-		return keep_after(core, resource->start_ms);
+		return mono_add_ms(keep_after(core, resource->start_ms), looks_ms);
 	/* For a service, SIGKILL after its time is part of a good stop. */
 	if (call == CALL_KILL || (call == CALL_STOP && kind == RESOURCE_SERVICE))
-		return mono_add_ms(keep_after(core, resource->halt_ms), KEEP_KILL_MS);
+		return mono_add_ms(keep_after(core, resource->halt_ms), KEEP_KILL_MS + looks_ms);
 	if (call == CALL_STOP || call == CALL_DEMOTE)
-		return keep_after(core, resource->halt_ms);
+		return mono_add_ms(keep_after(core, resource->halt_ms), looks_ms);
 	return keep_after(core, resource->monitor_ms ? resource->monitor_ms : KEEP_DEVICE_MS);
 }
 

@@ -262,7 +262,8 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 		function customer_defined_run_cmds
 		{
 		set -A STEPS one two
-		echo \${STEPS[1]} >>$T/trace
+		echo \${STEPS[1]} | read step
+		print -r -- \$step >>$T/trace
 		false; test_return 60
 		echo on >>$T/trace
 		false; test_return 61
@@ -396,6 +397,15 @@ agent() {
 	touch "$T/broken"
 	await '@(failing|halt)*'
 	rm "$T/broken" "$T/tells"
+}
+
+@test "an agent's monitors have their own time, and no init script is to hand over to systemd" {
+	script patient 'case $1 in start) echo "$SYSTEMCTL_SKIP_REDIRECT$_SYSTEMCTL_SKIP_REDIRECT" >up ;; stop) rm up ;;' \
+		'*) sleep 0.3; [ -e up ] || exit 7 ;; esac'
+	start 'agent_name x' "agent_type ocf:$T/patient" 'agent_start_timeout 0.2' 'agent_halt_timeout 0.2'
+	await '@(running|halted*ended|blocked)*'
+	[ "$(<"$T/up")" = 11 ]
+	halt
 }
 
 @test "the device of a file system may come with a package that it depends on" {
