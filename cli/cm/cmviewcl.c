@@ -214,7 +214,7 @@ static void lines_show(struct output *out, const char *prefix, json_t *object)
 {
 	static const char of_status[] =
 		"@(status|state|summary|incarnation|coordinator|replica|owner|autorun|"
-		"switching|restart_count|satisfied|highly_available|last_halt_failed)";
+		"available|switching|restart_count|satisfied|highly_available|last_halt_failed)";
 	json_t *value, *item;
 	const char *key;
 	char inner[1024];
