@@ -72,6 +72,8 @@
  *  2. One of these disks holds the pill. So the node has seen it, and renews nothing any more
  *     (hb_core.h).
  *  3. Otherwise t <= p, and the node is reset by p + L + W + g (K3).
+ *  4. A later incarnation ignores the pill, and may take over the watchdog before that. But it has written
+ *     to q disks by then. So the claim needs reads of q disks after that time which do not show one.
  *
  * Two kinds of nodes do not keep to K3:
  *  - One that publishes W = 0. Nothing of the above but `silent` is applied to it.

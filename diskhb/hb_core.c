@@ -688,7 +688,7 @@ mono_t hb_core_deadline(const struct hb_core *core)
 		/* When it has come and reads are missing, the next read decides. */
 		if (mono_before(core->now, dead_at))
 			next = mono_min(next, dead_at);
-		if (letter->in_use && !letter->expired)
+		if (letter->in_use && mono_before(core->now, letter->expires))
 			next = mono_min(next, letter->expires);
 	}
 	return next;

@@ -213,6 +213,10 @@ void hb_letters_expire(struct hb_core *core, struct hb_out *out)
 
 		if (!letter->in_use || letter->expired || !mono_reached(core->now, letter->expires))
 			continue;
+		/* A lockd that was restarted in time ignores the pill and renews the watchdog. It has written
+		 * to q disks by now, so these reads have made the letter moot (S1). */
+		if (!mono_reached(hb_core_peer_read_at(core, to), letter->expires))
+			continue;
 		/* It stays where it is: whoever reads it late is still meant. */
 		letter->expired = 1;
 		letter_note(core, out, to, HB_MAIL_EXPIRED);

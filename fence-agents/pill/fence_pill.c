@@ -19,7 +19,8 @@
  * These are no proof:
  *  - the silence of a node that publishes no watchdog, or that the end of its lease does not reset;
  *  - a goodbye;
- *  - another incarnation of the same boot: the daemon was restarted, and the pill is sent to the new one;
+ *  - another incarnation of the same boot: the daemon was restarted, and the pill is sent to the new one,
+ *    even if it was acknowledged or has expired;
  *  - another boot of the same machine, by itself: a clone looks the same;
  *  - a write that failed, or that only one disk of three shows.
  */
@@ -339,6 +340,10 @@ static int fencing_look(struct fence_ctx *ctx, struct fencing *fencing, const st
 	if (news.incarnation != fencing->victim.incarnation &&
 	    news.incarnation == node->incarnation)
 		fencing->victim = *node;
+	/* The same boot goes on with another lockd, whatever became of the pill. */
+	if ((news.stage == PILL_ACCEPTED || news.stage == PILL_EXPIRED) &&
+	    node->incarnation > fencing->victim.incarnation && !is_replaced(fencing, node))
+		news.stage = PILL_GONE;
 	switch (news.stage) {
 	case PILL_POSTING:
 	case PILL_POSTED:

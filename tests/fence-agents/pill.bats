@@ -325,10 +325,12 @@ default_of() {
 #	moot		the pill was for the boot before, and was not delivered to it; the next one is
 #	newer		the pill is for the new boot, of which lockd had not told yet
 #	survives	the pill was delivered to the boot before, which outlives its lease
+#	accepted, expired	that became of the pill, but only its lockd begins anew, on the same boot
 told_lockd() {
 	python3 - "$dir/told.sock" "$1" "$dir/sent" 3>&- <<-'PYTHON' &
 	import json, socketserver, sys, threading
 	path, case, sent = sys.argv[1:]
+	same_boot = case in ("accepted", "expired")
 	begun, seen, pills = threading.Event(), threading.Event(), []
 	class Client(socketserver.StreamRequestHandler):
 	    def tell(self, **fields):
@@ -343,11 +345,11 @@ told_lockd() {
 	            self.tell(progress="delivered", **letter)
 	            begun.set()
 	            threading.Event().wait()
-	        if case == "survives":
+	        if case == "survives" or same_boot:
 	            self.tell(progress="delivered", **letter)
 	        begun.set()
 	        seen.wait()
-	        self.tell(ok=True, outcome="gone", to=2, peer_state="alive")
+	        self.tell(ok=True, outcome=case if same_boot else "gone", to=2, peer_state="alive")
 	    def handle(self):
 	        for line in self.rfile:
 	            request = json.loads(line)
@@ -358,8 +360,8 @@ told_lockd() {
 	                anew = begun.is_set()
 	                self.tell(ok=True, peers=[{
 	                    "node": 2, "name": "n2", "state": "alive", "incarnation": 6 if anew else 5,
-	                    "first": 6 if anew else 5, "survives": case == "survives",
-	                    "gone_ms": 100 if case == "survives" else 60000}])
+	                    "first": 6 if anew and not same_boot else 5, "survives": case == "survives",
+	                    "gone_ms": 100 if case == "survives" or same_boot else 60000}])
 	                if anew:
 	                    seen.set()
 	            else:
@@ -392,6 +394,16 @@ told_lockd() {
 	told_lockd survives
 	pill 1 off -n n2 --socket "$dir/told.sock" --power-timeout 2
 	json '.off_proven == false and .cause == "timeout"'
+}
+
+@test "a pill that was acknowledged or has expired proves nothing while the same boot goes on" {
+	for outcome in accepted expired; do
+		rm -f "$dir/told.sock" "$dir/sent"
+		told_lockd "$outcome"
+		pill 1 off -n n2 --socket "$dir/told.sock" --power-timeout 2
+		json '.off_proven == false and .cause == "timeout"'
+		[ "$(paste -sd' ' "$dir/sent")" = "off off" ]
+	done
 }
 
 @test "disable and enable are words of fabric agents, and send nothing" {
