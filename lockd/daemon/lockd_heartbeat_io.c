@@ -117,6 +117,9 @@ static void noted(const struct hb_note *note, void *context)
 
 	if (!kept)
 		abort();
+	/* Here, for the acknowledgement is written before the note is handed out (S1). */
+	if (note->kind == HB_NOTE_PILL && note->pill >= SLOT_PILL_CRASH && note->rc == 0)
+		lockd_state_dying_note(shell->lockd);
 	kept->note = *note;
 	hb_note_text(note, kept->line, sizeof kept->line);
 	if (note->text)
@@ -620,9 +623,16 @@ int lockd_heartbeat_begin(struct lockd *lockd, struct err *err)
 	uv_check_start(&shell->check, check_called);
 	lockd->heartbeat_shell = shell;
 	rc = heartbeat_start(lockd, err);
-	if (rc == 0)
-		boot_timer_set(&shell->tick, clock_now());
-	return rc;
+	if (rc)
+		return rc;
+	/* The disks that this lockd reaches may not show it. */
+	if (lockd_state_is_dying(lockd)) {
+		daemon_log(DAEMON_FAULT,
+			   "a former lockd has accepted a pill that ends this machine");
+		sentence_found(lockd);
+	}
+	boot_timer_set(&shell->tick, clock_now());
+	return 0;
 }
 
 static void handle_closed(struct lockd_heartbeat *shell)

@@ -23,6 +23,7 @@
 #include "base/crc32c.h"
 #include "host/clock.h"
 #include "host/file.h"
+#include "host/machine.h"
 #include "host/trust.h"
 
 enum { KEEPER_STACK_BYTES = 64 * 1024, KEEPER_PATIENCE_MS = 1000, CLUSTERS_KEPT = 64 };
@@ -32,6 +33,7 @@ struct shared {
 	struct hb_former former;
 	struct witness_memory memory;
 	int survives;
+	uint8_t dying_boot[MACHINE_BYTES]; /* by its id, for a run directory may outlast the boot */
 };
 
 /* What the next boot finds. */
@@ -47,6 +49,7 @@ struct lockd_state {
 	int lock_fd;
 	char lock_path[PATH_MAX], path[PATH_MAX], decisions_path[PATH_MAX];
 	uint32_t incarnation;
+	uint8_t boot[MACHINE_BYTES];
 	struct decisions kept;
 	struct shared *last;   /* shared, or else: */
 	struct shared forgets; /* with the process */
@@ -314,6 +317,16 @@ int *lockd_state_survives(const struct lockd *lockd)
 	return &lockd->state->last->survives;
 }
 
+void lockd_state_dying_note(const struct lockd *lockd)
+{
+	memcpy(lockd->state->last->dying_boot, lockd->state->boot, MACHINE_BYTES);
+}
+
+int lockd_state_is_dying(const struct lockd *lockd)
+{
+	return memcmp(lockd->state->last->dying_boot, lockd->state->boot, MACHINE_BYTES) == 0;
+}
+
 /* ---- start and end ---- */
 
 uint64_t lockd_state_cluster(const struct lockd *lockd)
@@ -342,6 +355,7 @@ uint64_t lockd_state_cluster(const struct lockd *lockd)
 int lockd_state_open(struct lockd *lockd, struct err *err)
 {
 	struct lockd_state *state = calloc(1, sizeof *state);
+	uint8_t machine[MACHINE_BYTES];
 	int rc;
 
 	if (!state)
@@ -361,6 +375,8 @@ int lockd_state_open(struct lockd *lockd, struct err *err)
 	for (unsigned d = 0; rc == 0 && d < lockd->disks_count; d++)
 		if (lockd->disks[d].disk)
 			rc = cluster_follow(lockd, lockd->disks[d].disk, err);
+	if (rc == 0)
+		rc = machine_identify(machine, state->boot, err);
 	if (rc == 0)
 		rc = last_open(state, lockd, err);
 	if (rc)

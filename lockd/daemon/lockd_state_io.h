@@ -39,6 +39,10 @@ struct hb_former *lockd_state_last(const struct lockd *lockd);
  * outlasts the process; never NULL. */
 int *lockd_state_survives(const struct lockd *lockd);
 
+/* This boot has accepted a pill that ends the machine. The note outlasts the process. */
+void lockd_state_dying_note(const struct lockd *lockd);
+int lockd_state_is_dying(const struct lockd *lockd);
+
 /* Once an interval: keep the marks if they have changed; never waits for the file system. */
 void lockd_state_look(struct lockd *lockd);
 

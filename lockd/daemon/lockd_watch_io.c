@@ -101,7 +101,8 @@ int lockd_watch_open(struct lockd *lockd, struct err *err)
 	else if (mono_is_never(former))
 		*lockd_state_survives(lockd) = 1;
 	/* Others rely on the reset at the end of the former's lease, until this one has its own (S5). */
-	if ((!*lockd_state_survives(lockd) || lockd->resting > 0) && !mono_is_never(former)) {
+	if ((!*lockd_state_survives(lockd) || lockd->resting > 0 || lockd_state_is_dying(lockd)) &&
+	    !mono_is_never(former)) {
 		watch->is_owed = 1;
 		since = mono_min(since, mono_add_ms(former, -(int64_t)lockd->options.lease_ms));
 	}

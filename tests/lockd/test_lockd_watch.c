@@ -28,7 +28,7 @@ struct holdfast_watchdog {
 
 static struct holdfast_watchdog client;
 static struct lockd lockd;
-static int has_former, is_former_next;
+static int has_former, is_former_next, was_dying;
 static mono_t stamp; /* of the last heartbeat */
 
 /* ---- the rest of lockd ---- */
@@ -44,6 +44,12 @@ int *lockd_state_survives(const struct lockd *of)
 
 	(void)of;
 	return &survives;
+}
+
+int lockd_state_is_dying(const struct lockd *of)
+{
+	(void)of;
+	return was_dying;
 }
 
 void daemon_log(enum daemon_weight weight, const char *fmt, ...)
@@ -162,7 +168,7 @@ static int end(void **state)
 	(void)state;
 	lockd.resting = 0;
 	lockd.is_active = 0;
-	has_former = 0;
+	has_former = was_dying = 0;
 	lockd_watch_close(&lockd);
 	return 0;
 }
@@ -208,6 +214,18 @@ static void a_restart_under_a_lock_keeps_the_deadline(void **state)
 	lockd_watch_close(&lockd);
 	has_former = 1;
 	lockd.resting = 1;
+	assert_int_equal(lockd_watch_open(&lockd, &err), 0);
+	assert_true(client.since_ns <= mono_add_ms(clock_now(), -OLD_MS).ns);
+}
+
+/* The sender of the pill counts from the acknowledgement. */
+static void a_restart_after_a_pill_keeps_the_deadline(void **state)
+{
+	struct err err = { 0 };
+
+	(void)state;
+	lockd_watch_close(&lockd);
+	has_former = was_dying = 1;
 	assert_int_equal(lockd_watch_open(&lockd, &err), 0);
 	assert_true(client.since_ns <= mono_add_ms(clock_now(), -OLD_MS).ns);
 }
@@ -273,6 +291,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_holder_renews_from_its_heartbeat, begin, end),
 		cmocka_unit_test_setup_teardown(no_lock_while_renewals_are_refused, begin, end),
 		cmocka_unit_test_setup_teardown(a_restart_under_a_lock_keeps_the_deadline, begin,
+						end),
+		cmocka_unit_test_setup_teardown(a_restart_after_a_pill_keeps_the_deadline, begin,
 						end),
 		cmocka_unit_test_setup_teardown(a_promised_reset_outlasts_the_option, begin, end),
 		cmocka_unit_test_setup_teardown(an_idle_restart_owes_nothing, begin, end),

@@ -232,6 +232,22 @@ dying() {
 	until_true grep -q 'lockd-1-[0-9a-f]*-pill: LATE' "$dir/log"
 }
 
+@test "the lockd that follows acts on an acknowledged pill that its disks do not show" {
+	watchdogd
+	node a 1
+	node b 2 --watchdog off
+	until_true sees b 1 alive
+	ask b '{"op":"send","to":1,"pill":"reset"}' >/dev/null
+	until_true traced '^sysrq b$'
+	in_jail kill -KILL "$(cat "$dir/a.pid")"
+	until_true eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
+	"$here/../lockd/record.py" "$dir/disk" $((4096 + 140)) 02 4096
+	# The fake device has fired, and its watchdogd takes no clients any more.
+	node_start a 1 --watchdog off
+	until_true node_is a dying
+	[ "$(grep -c 'active, incarnation' "$dir/a.log")" -eq 1 ]
+}
+
 @test "off and crash are accepted where watchdogd does them, and declined elsewhere" {
 	watchdogd
 	node a 1
