@@ -17,6 +17,7 @@
  */
 #include <string.h>
 
+#include "host/clock.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/locks/lock_io.h"
 
@@ -24,11 +25,17 @@ static void *old_found(struct lock_run *run, const struct lock_note *note, void 
 {
 	struct lockd_locks *locks = context;
 	struct lock_ask *ask = lock_ask_make(locks, note->name);
+	const struct lockd_options *options = &locks->lockd->options;
+	const mono_t deadline = mono_add_ms(clock_now(), options->lease_ms);
+	/* watchdogd grants this lockd no more than its own lease. The command must end before that reset. */
+	const int is_cut = options->watchdog && !note->epoch && mono_before(deadline, note->until);
 
 	ask->run = run;
 	ask->note = *note;
+	if (is_cut)
+		ask->note.until = deadline;
 	/* An older lockd noted no margins. */
-	if (!note->kill_left_ms) {
+	if (is_cut || !note->kill_left_ms) {
 		ask->note.term_left_ms = locks->lockd->options.lease_ms / LOCK_TERM_PART;
 		ask->note.kill_left_ms = locks->lockd->options.lease_ms / LOCK_KILL_PART;
 	}

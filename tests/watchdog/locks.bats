@@ -313,3 +313,18 @@ data_disk() {
 	run -120 lock a run --wait 0 x -- true
 	[[ $output == *"the watchdog was renewed"* ]]
 }
+
+@test "a restart with a shorter lease, and the disk takes no writes: the command ends, not the machine" {
+	signal TERM a
+	until_true eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
+	lease=60s node a 1
+	held_by_the_deaf
+	signal KILL a
+	# The limit would hit a log in a file too.
+	in_jail prlimit --fsize=4096 lockd --disk "$dir/disk" --node 1 --name a --socket "$dir/a.sock" \
+		--state "$dir/state" --run-dir "$dir/run" --priority 0 --interval 50 --io-timeout 300 \
+		--member-timeout 2s --lease 5s --drain 0 2> >(cat >>"$dir/a.log" 3>&-) &
+	others+=($!)
+	until_true eval 'has_fired || ! command_runs'
+	petted_for 8
+}
