@@ -264,6 +264,10 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 		/* A lockd that stood still has not asked first. The keeper must not blame the package. */
 		if (action->why == LOCK_WHY_VIEW && lock_run_package(ask->run))
 			lock_say_end(ask, action);
+		/* No reservation keeps our old pages from the next holder's data. */
+		if (!ask->guard &&
+		    (action->why == LOCK_WHY_TAKEN || action->why == LOCK_WHY_BROKEN))
+			lock_run_stale_set(ask->run);
 		lock_run_end(ask->run);
 		break;
 	case LOCK_ACTION_GUARD:

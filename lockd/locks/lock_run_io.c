@@ -66,6 +66,7 @@ struct lock_run {
 	int is_left;   /* by the last look */
 	int is_stuck;  /* and that for some time */
 	int has_inner; /* no process is left, but a lock that the command took */
+	int is_stale;  /* another node may have written to its devices */
 	mono_t tell_at, give_up_at;
 	mono_t free_at;	  /* the next `lockd --free` begins no earlier */
 	int64_t pause_ms; /* between the last two */
@@ -402,7 +403,8 @@ static void look_done(uv_work_t *work, int status)
 		run->over(run->context, NULL);
 		return;
 	}
-	if (run->devices && !run->is_left && !run->freeing && run->lockd->is_superseded)
+	if (run->devices && !run->is_left && !run->freeing &&
+	    (run->is_stale || run->lockd->is_superseded))
 		devices_abandon(run);
 	else if (!run->is_left && !run->freeing && mono_reached(now, run->free_at))
 		freeing_begin(run);
@@ -564,6 +566,11 @@ void lock_run_end(struct lock_run *run)
 	run->tell_at = mono_add_ms(now, TELL_MS);
 	run->give_up_at = give_up_time(run, now);
 	look_begin(run);
+}
+
+void lock_run_stale_set(struct lock_run *run)
+{
+	run->is_stale = 1;
 }
 
 void lock_run_disown(struct lock_run *run)

@@ -80,6 +80,9 @@ int lock_run_is_alone(const struct lock_run *run);
 /* Is `leader` the first process of this run, and `client` its parent? */
 int lock_run_is_of(const struct lock_run *run, pid_t leader, pid_t client);
 
+/* Another node may have written to its devices. They will not be unmounted or flushed; the node is given up. */
+void lock_run_stale_set(struct lock_run *run);
+
 /* End all that is left of the command, then call its lock_run_over, even if that was called before. */
 void lock_run_end(struct lock_run *run);
 

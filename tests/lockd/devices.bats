@@ -397,3 +397,26 @@ apart() {
 	logged a "its devices are left as they are"
 	mountpoint point
 }
+
+@test "a paused holder whose lock was broken does not write its stale cache by an unmount" {
+	stop a
+	daemon a 1 --lease 300s --member-timeout 2s
+	hold
+	kill -STOP "${pid[a]}"
+	until_true sees b 1 suspect
+	HOLDFAST_LOCKD_SOCKET=$dir/b.sock python3 - <<-'PY'
+		import os, pty
+		child, terminal = pty.fork()
+		if child == 0:
+		    os.execvp("holdfast", ["holdfast", "lock", "break", "x"])
+		said = b""
+		while b"to break it: " not in said:
+		    said += os.read(terminal, 4096)
+		os.write(terminal, b"x\n")
+		assert os.waitpid(child, 0)[1] == 0
+	PY
+	kill -CONT "${pid[a]}"
+	until_true is_over "$runner"
+	logged a "its devices are left as they are"
+	mountpoint point
+}
