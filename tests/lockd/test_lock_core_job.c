@@ -98,6 +98,17 @@ static void key_of_an_old_term_proves_nothing(void **state)
 	assert_false(lock_can_eject(&core, &guard, TERM, &said));
 }
 
+static void key_of_another_lock_proves_nothing(void **state)
+{
+	const struct lock_term said = { .kind = LOCK_HELD, .node = 3, .guard = guard.digest };
+	struct lock_guard_facts other = guard;
+
+	(void)state;
+	begin(LOCK_STAGE_READ);
+	other.key_cluster++;
+	assert_false(lock_can_eject(&core, &other, 2, &said));
+}
+
 static void key_of_a_detached_package_counts(void **state)
 {
 	struct lock_guard_facts detached = guard;
@@ -140,6 +151,7 @@ int main(void)
 		cmocka_unit_test(ejection_counts_while_the_command_ends),
 		cmocka_unit_test(owed_ejection_is_passed_on),
 		cmocka_unit_test(key_of_an_old_term_proves_nothing),
+		cmocka_unit_test(key_of_another_lock_proves_nothing),
 		cmocka_unit_test(key_of_a_detached_package_counts),
 		cmocka_unit_test(adopted_term_has_the_longer_lease),
 	};

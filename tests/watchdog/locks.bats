@@ -328,3 +328,15 @@ data_disk() {
 	until_true eval 'has_fired || ! command_runs'
 	petted_for 8
 }
+
+@test "another machine takes the slot: the device stays mounted, and the machine is reset for its caches" {
+	data_disk
+	lock_start a run --device "$dir/nodes/loop" x -- sh -c '
+		mount "$0" "$1/point" && touch "$1/mounted" && exec sleep 1000' "$dir/nodes/loop" "$dir"
+	until_true test -e "$dir/mounted"
+	"$here/../lockd/twin.py" "$dir/disk" other 3>&- &
+	others+=($!)
+	until_true grep -q 'given up: it has stale caches' "$dir/a.log"
+	until_true traced '^sysrq b$'
+	in_jail mountpoint "$dir/point"
+}
