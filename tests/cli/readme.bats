@@ -45,6 +45,7 @@ blocks() {
 }
 
 @test "the demo is built without the library of the unit tests" {
+	# shellcheck disable=SC2016 # for the script
 	printf '#!/bin/sh\n[ "$2" != cmocka ] && exec pkg-config "$@"\n' >"$BATS_TEST_TMPDIR/pkg-config"
 	make -C "$root" -n run-demo B="$BATS_TEST_TMPDIR/build" PKG_CONFIG="sh $BATS_TEST_TMPDIR/pkg-config" >/dev/null
 }

@@ -116,6 +116,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 }
 
 @test "a script enables a package that waits for its own" {
+	# shellcheck disable=SC2016 # for the script
 	printf '%s\n' '#!/bin/sh' '[ "$1" != stop ] || cmmodpkg -e standby' >script
 	chmod 755 script
 	package add prod --set "external_script=$PWD/script" --set priority=1
