@@ -18,7 +18,7 @@ group_of() { sed -n 's|^[0-9]*:name=holdfast:/\(.*\)/all$|\1|p' "/proc/$1/cgroup
 # groups_clean: remove the empty groups of requests that were killed before they got a lock; only while no test runs
 groups_clean() {
 	in_hierarchy python3 - "$@" 2>/dev/null <<-'PY' || true
-		import glob, json, os, signal, sys, time
+		import contextlib, glob, json, os, signal, sys, time
 		clusters = set()
 		for path in glob.glob(sys.argv[1] + "/disk*") if sys.argv[1:] else []:
 		    with open(path, "rb") as disk:
@@ -39,7 +39,9 @@ groups_clean() {
 		        until = time.monotonic() + 10
 		        while os.path.exists(group + "/all") and time.monotonic() < until:
 		            for pid in open(group + "/all/cgroup.procs").read().split():
-		                os.kill(int(pid), signal.SIGKILL)
+		                # It may have ended by itself since the list was read.
+		                with contextlib.suppress(ProcessLookupError):
+		                    os.kill(int(pid), signal.SIGKILL)
 		            try:
 		                os.rmdir(group + "/all")
 		            except OSError:

@@ -480,3 +480,19 @@ not_taken() {
 	kill -KILL "$waiter"
 	until_true in_hierarchy test ! -e "/mnt/$group"
 }
+
+@test "the teardown of these tests removes a group whose processes come and go" {
+	group=/mnt/lock.$(printf %08x%08x "$SRANDOM" "$SRANDOM")
+	for _ in {1..20}; do
+		in_hierarchy python3 - "$group" $$ <<-'PY'
+			import os, sys
+			os.makedirs(sys.argv[1] + "/all")
+			os.setxattr(sys.argv[1], "user.holdfast.lock", b'{"cluster":%d,"node":9}' % int(sys.argv[2]))
+			os.setxattr(sys.argv[1], "user.holdfast.v2", b"none")
+		PY
+		in_hierarchy sh -c 'echo $$ >"$0/all/cgroup.procs"
+			for _ in 1 2 3 4; do timeout 5 sh -c "while :; do sleep 0.005; done" & done' "$group" 3>&-
+		groups_clean /nowhere "$(printf %016x $$)"
+		in_hierarchy test ! -e "$group"
+	done
+}
