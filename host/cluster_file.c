@@ -4,11 +4,13 @@
  */
 #include "host/cluster_file.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "host/file.h"
@@ -59,13 +61,47 @@ int cluster_file_load(struct cluster_file *file, const char *name, struct err *e
 		       ?: self_find(file, err);
 }
 
+int cluster_file_bind(struct err *err)
+{
+	char path[PATH_MAX], uuid[64], here[128], noted[sizeof here];
+	const int has_member = access(cluster_file_path(path, CLUSTER_FILE_MEMBER), F_OK) == 0;
+	struct stat folder;
+
+	if (stat(cluster_file_path(path, "."), &folder) != 0)
+		return err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
+	if (file_read("/sys/class/dmi/id/product_uuid", uuid, sizeof uuid) <= 0)
+		strcpy(uuid, "none");
+	/* Of this number, kernels have printed the letters in either case. */
+	for (char *c = uuid; *c; c++)
+		*c = (char)tolower((unsigned char)*c);
+	snprintf(here, sizeof here, "uuid %.*s inode %llu\n", (int)strcspn(uuid, "\n"), uuid,
+		 (unsigned long long)folder.st_ino);
+	if (file_read(cluster_file_path(path, CLUSTER_FILE_MACHINE), noted, sizeof noted) >= 0) {
+		if (strcmp(noted, here) == 0)
+			return 0;
+		if (has_member)
+			return err_set(
+				err, RC_STATE,
+				"if it has replaced that machine for good, remove this file; "
+				"if that one can still run, remove the cluster key here",
+				"%s: this machine runs on a copy of another one's disk", path);
+	} else if (errno != ENOENT) {
+		return err_set(err, RC_INTERNAL, "mend that", "%s: cannot be read: %s", path,
+			       strerror(errno));
+	}
+	/* A full disk must not keep the node out. The next start tries again. */
+	(void)file_replace(path, here, strlen(here));
+	return 0;
+}
+
 int cluster_file_remove(struct err *err)
 {
 	/* The applied file goes late, so that a removal that was cut short can be repeated. */
-	static const char *const names[] = { CLUSTER_FILE_MEMBER,  CLUSTER_FILE_SEEN,
-					     CLUSTER_FILE_FORMER,  CLUSTER_FILE_KEYS,
-					     EVENT_FILE,	   EVENT_FILE_OLDER,
-					     CLUSTER_FILE_APPLIED, CLUSTER_FILE_NAME };
+	static const char *const names[] = { CLUSTER_FILE_MEMBER, CLUSTER_FILE_MACHINE,
+					     CLUSTER_FILE_SEEN,	  CLUSTER_FILE_FORMER,
+					     CLUSTER_FILE_KEYS,	  EVENT_FILE,
+					     EVENT_FILE_OLDER,	  CLUSTER_FILE_APPLIED,
+					     CLUSTER_FILE_NAME };
 	char path[PATH_MAX];
 	glob_t packages = { 0 };
 

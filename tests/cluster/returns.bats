@@ -42,12 +42,49 @@ old_node_waits() {
 	writes a
 }
 
+# The spare machine c gets the disk of b.
+b_is_copied() {
+	cp -a "$NODES"/b/{etc,state} "$NODES/c"
+	echo b >"$NODES/c/state/node-name"
+}
+
+@test "a copy of the winner's disk makes no cluster with the loser of a split" {
+	scenario 2 tgtd --spares 1
+	b_is_copied
+	nodes away lock a c
+	nodes cut a b
+	members b
+	await a '.quorate | not'
+	for lan in 1 2; do
+		on c ip address add "10.13.$lan.2/24" dev "eth$lan"
+		on a ip neighbour replace "10.13.$lan.2" lladdr "02:13:00:00:$lan:3" nud permanent dev "eth$lan"
+	done
+	nodes start c watchdogd clusterd
+	await c '.members == ["a"] or (.why | test("runs on a copy"))'
+	beats_pass b 5
+	nodes is a '.quorate | not'
+}
+
+@test "another machine with the node's disk takes part when the operator says that it is the node" {
+	scenario 2 file
+	nodes stop b clusterd
+	members a
+	on b sh -c 'mount -t tmpfs firmware /sys/class && mkdir -p /sys/class/dmi/id &&
+		echo 0a5e1c3d-0000-4000-8000-000000000001 >/sys/class/dmi/id/product_uuid'
+	nodes start b clusterd
+	await b '.why | test("runs on a copy")'
+	on b rm /var/lib/holdfast/machine
+	members a b
+	grep -q 0a5e1c3d "$NODES/b/state/machine"
+}
+
 @test "a copy of a member halts itself, and displaces nobody; nor does a node with a wrong key" {
 	scenario 2 file --spares 1
 	serves b a
-	cp -a "$NODES"/b/{etc,state} "$NODES/c"
-	echo b >"$NODES/c/state/node-name"
+	b_is_copied
 	sed -i 's/\(HEARTBEAT_IP .*\)2$/\13/' "$NODES/c/state/cluster.conf"
+	# As if its operator had called it a replacement.
+	rm "$NODES/c/state/machine"
 	nodes start c
 	logged a "b is alive, and a second machine uses its name, from 10.13...3; "
 	logged c "a hears another machine with the name b, so this one halts"
