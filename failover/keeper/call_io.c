@@ -148,6 +148,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, unsigned item,
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL))
 		item_clear(keeper, item);
+	if (rc == START_NOT_UNDONE)
+		return OUTCOME_NOT_UNDONE;
 	if (is_program(resource) && (rc == RC_UNSUPPORTED || rc == RC_CANCELLED))
 		return rc == RC_CANCELLED ? OUTCOME_HOPELESS : OUTCOME_REFUSED;
 	return rc ? OUTCOME_FAILED : OUTCOME_DONE;

@@ -16,6 +16,9 @@
 /* The start of these four may return RC_UNSUPPORTED for OUTCOME_REFUSED, and RC_CANCELLED for OUTCOME_HOPELESS. */
 extern const struct resource_driver script_driver, agent_driver, unit_driver, service_driver;
 
+/* What they may return beside the codes of base/rc.h. */
+enum { START_NOT_UNDONE = -100 };
+
 resource_call agent_promote, agent_demote, agent_check_promoted, agent_stop_killed, unit_kill;
 
 static inline unsigned item_of(const struct keeper *keeper, const struct resource *resource)

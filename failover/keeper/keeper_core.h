@@ -38,9 +38,10 @@ enum keep_call {
 enum keep_outcome {
 	OUTCOME_DONE,
 	OUTCOME_FAILED,
-	OUTCOME_REFUSED,  /* a start has failed, and no stop is to follow */
-	OUTCOME_HOPELESS, /* the same, and no other node would do better */
-	OUTCOME_VANISHED, /* somebody has killed the child that made the call */
+	OUTCOME_REFUSED,    /* a start has failed, and no stop is to follow */
+	OUTCOME_HOPELESS,   /* the same, and no other node would do better */
+	OUTCOME_VANISHED,   /* somebody has killed the child that made the call */
+	OUTCOME_NOT_UNDONE, /* a start has failed, and so has the one stop that it gets */
 };
 
 enum keep_state { ITEM_DOWN, ITEM_UNKNOWN, ITEM_UP };
@@ -71,8 +72,8 @@ struct keep_run {
 	enum copy_state phase;
 	enum failure failure, halt_failure;
 	int fails_fast;
-	int has_leftovers; /* perhaps: the stop of a script has failed, or its start has timed out */
-	int is_rough;	   /* nothing is asked to stop any more */
+	int has_leftovers; /* perhaps: a script's stop or undoing has failed, or its start has timed out */
+	int is_rough; /* nothing is asked to stop any more */
 	int is_blocked, is_attaching, is_by_hand;
 	int64_t start_spent_ns;
 	mono_t halt_until;

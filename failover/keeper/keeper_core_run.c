@@ -69,6 +69,15 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 		it->has_started = 1;
 		return;
 	}
+	/* S11: that is a failed halt, which keeps the package from starting elsewhere. */
+	if (outcome == OUTCOME_NOT_UNDONE) {
+		it->is_refused = core->run.has_leftovers = 1;
+		core->run.halt_failure = core->run.halt_failure ?: FAILURE_HALT;
+		keep_fail(core, item, FAILURE_START, why);
+		if (!*core->run.why)
+			keep_word(core->run.why, "%s", why);
+		return;
+	}
 	it->is_refused |= outcome == OUTCOME_REFUSED || outcome == OUTCOME_HOPELESS;
 	/* A mount that was cut short may still come about. Its tools must be gone before the stop looks. */
 	if (it->is_cancelled && kind_is_device(keep_kind(core, item)))

@@ -11,7 +11,11 @@
 #include "host/file.h"
 #include "host/trust.h"
 
-enum { SCRIPT_ELSEWHERE = 2 }; /* the exit status by which another node may try */
+/* Exit statuses of a start. */
+enum {
+	SCRIPT_ELSEWHERE = 2,	   /* another node may try */
+	CUSTOMER_NOT_UNDONE = 125, /* see compat/customer-script */
+};
 
 /* Where Serviceguard runs, sh has arrays and [[, and its templates use them. Debian's sh does not. */
 static int is_for_sh(const char *path)
@@ -70,6 +74,11 @@ static int script_start(const struct keeper *keeper, const struct resource *reso
 
 	if (status <= 0)
 		return status;
+	if (resource->script.is_customer && status == CUSTOMER_NOT_UNDONE) {
+		err_set(err, RC_STATE, "clear up by hand before you start the package again",
+			"undoing it has failed too");
+		return START_NOT_UNDONE;
+	}
 	/* One that was killed has said nothing about other nodes, and has undone nothing. */
 	if (status > 128 && status < 128 + NSIG)
 		return RC_STATE;

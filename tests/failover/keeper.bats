@@ -281,6 +281,17 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	trace_is 'two,on,undone'
 }
 
+@test "S11: a legacy start that cannot be undone is a failed halt" {
+	for undo in 'false; test_return 52' 'exit 2'; do
+		printf '%s\n' 'customer_defined_run_cmds() { false; test_return 51; }' \
+			"customer_defined_halt_cmds() { echo undo >>$T/trace; $undo; }" >"$T/control"
+		start "customer_script $T/control"
+		await 'halted*ended*'
+		[[ $(ask read) == 'halted start halt ended'* ]]
+	done
+	trace_is undo,undo
+}
+
 @test "a legacy control script starts and stops its toolkit" {
 	printf '%s\n' 'HA_APP_SERVER="post-IP"' "customer_defined_run_cmds() { echo run >>$T/trace; }" >"$T/control"
 	start "customer_script $T/control"

@@ -243,6 +243,11 @@ static void a_script_that_has_not_cleared_up_may_have_left_something(void **stat
 	THEN(LOCK(LOCK_HELD), "start1");
 	THEN(after(10000), "cancel1 [halting]");
 	assert_true(core.run.has_leftovers);
+	begin(SCRIPT, 0, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	THEN(ends(1, OUTCOME_NOT_UNDONE), "clear1 [halting]");
+	assert_true(core.run.has_leftovers);
+	assert_int_equal(core.run.halt_failure, FAILURE_HALT);
 }
 
 static void what_is_given_back_is_unleased_until_it_is_attached(void **state)
