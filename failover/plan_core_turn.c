@@ -144,7 +144,7 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	/* It counts before the copy has stopped, so that the plan shows at once where it goes. */
 	if (copy->state && (!fact->state || fact->state == COPY_FAILING) && !is_counted)
 		failure_count(package, state, copy, fact->failure);
-	if (copy->state && !fact->state && has_script(package))
+	if (copy->state && !fact->state && (has_script(package) || fact->has_leftovers))
 		failure_count(package, state, copy, fact->halt_failure);
 	/* The wish stands until a keeper is there, for a start may be lost with its answer. */
 	if (copy->state && fact->has_keeper && copy->state != COPY_HALTING &&

@@ -22,6 +22,7 @@
 struct turn_fact {
 	uint8_t has_keeper;				  /* or the last report of one */
 	uint8_t state, failure, halt_failure, fails_fast; /* as that says */
+	uint8_t has_leftovers;				  /* perhaps, though it has halted */
 	uint8_t is_by_hand;
 	uint8_t is_unleased;	    /* some of it would outlast the lease */
 	uint8_t is_forgiven;	    /* failure_window has passed */

@@ -270,6 +270,22 @@ static int stray_stop(struct agent *agent, const struct keeper *keeper, struct e
 	return err_set(err, RC_CANCELLED, "stop it by hand", "it runs already, and does not stop");
 }
 
+/* After the failed start of a Heartbeat-1 script that has never given a clear answer. S1: if its stop fails too, nothing
+ * is proven. The admin decides then, for the usual means would reset one node after the other. */
+static int unsure_undo(struct agent *agent, struct err *err)
+{
+	struct err later;
+	const int status = agent_run(agent, "stop", agent->resource->halt_ms, 0, &later);
+
+	if (agent_look(agent, 0, &later) != OCF_NOT_RUNNING)
+		return RC_STATE;
+	if (status == 0 || !agent->is_unsure)
+		return RC_UNSUPPORTED;
+	snprintf(err->next, sizeof err->next,
+		 "its stop has failed too: clear up by hand before you start the package again");
+	return START_NOT_UNDONE;
+}
+
 static int agent_start(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
@@ -300,13 +316,7 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	    agent_run(&agent, "stop", resource->halt_ms, 0, &later) == 0 &&
 	    agent_look(&agent, 0, &later) == OCF_ERROR)
 		return RC_UNSUPPORTED;
-	/* Nor a script of Heartbeat 1 that has never given a clear answer. */
-	if (agent.was_unsure) {
-		agent_run(&agent, "stop", resource->halt_ms, 0, &later);
-		if (agent_look(&agent, 0, &later) == OCF_NOT_RUNNING)
-			return RC_UNSUPPORTED;
-	}
-	return RC_STATE;
+	return agent.was_unsure ? unsure_undo(&agent, err) : RC_STATE;
 }
 
 /* holdfast-crm writes to this file when it reaches no daemon. */

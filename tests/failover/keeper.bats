@@ -389,12 +389,16 @@ agent() {
 	[ ! -e "$T/on" ]
 }
 
-@test "a Heartbeat-1 script that has never worked here fails to start, and blocks nothing" {
-	script unfit 'echo "ERROR: Program is not installed"; exit 5'
+@test "S1: a Heartbeat-1 script that has never worked here blocks nothing, and has stopped only if its stop says so" {
+	script unfit '[ "$1" != stop ] || [ -e stuck ] || exit 0' 'echo "ERROR: Program is not installed"; exit 5'
 	inside install -Dt /etc/ha.d/resource.d "$T/unfit"
 	start 'agent_name x' 'agent_type heartbeat:unfit'
 	await '@(halted*ended|blocked)*'
 	[[ $(ask read) == 'halted start here none'* ]]
+	touch "$T/stuck"
+	start 'agent_name x' 'agent_type heartbeat:unfit'
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted start halt'* ]]
 }
 
 @test "a check does not count in which the agent could not reach the daemons" {

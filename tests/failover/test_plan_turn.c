@@ -79,6 +79,18 @@ static void the_failure_matrix_holds(void **state)
 		}
 }
 
+static void what_an_agent_may_have_left_keeps_the_package_down(void **state)
+{
+	(void)state;
+	package.resources[0].kind = RESOURCE_AGENT;
+	copy->state = COPY_HALTING;
+	fact->halt_failure = FAILURE_HALT;
+	fact->has_leftovers = 1;
+	assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+	assert_int_equal(copy->failure, FAILURE_HALT);
+	assert_int_equal(plan.targets[0], 0);
+}
+
 static void a_failure_counts_at_once_and_once(void **state)
 {
 	static const enum copy_state reports[] = { COPY_FAILING, COPY_FAILING, COPY_HALTING,
@@ -227,6 +239,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(the_failure_matrix_holds, begin),
+		cmocka_unit_test_setup(what_an_agent_may_have_left_keeps_the_package_down, begin),
 		cmocka_unit_test_setup(a_failure_counts_at_once_and_once, begin),
 		cmocka_unit_test_setup(a_blocked_stop_costs_the_node_unless_told_otherwise, begin),
 		cmocka_unit_test_setup(a_lost_network_resets_only_if_another_node_has_it, begin),
