@@ -350,9 +350,10 @@ static int role_check(const struct keeper *keeper, const struct resource *resour
 	if (unreached < 0)
 		return rc;
 	if (rc && lseek(unreached, 0, SEEK_END) > 0) {
-		keeper_say("agent %s: this check does not count, for it could not reach packaged",
-			   resource->name);
-		rc = 0;
+		snprintf(err->next, sizeof err->next,
+			 "it could not reach packaged; that does not count for the first %d s",
+			 KEEP_EXCUSE_MS / 1000);
+		rc = CHECK_UNREACHED;
 	}
 	close(unreached);
 	return rc;

@@ -121,9 +121,10 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 		[CALL_DETACH] = driver->detach,
 		[CALL_ATTACH] = driver->attach,
 	};
+	const int rc = it->call == CALL_ATTACH ? optional(check, keeper, resource, err) : 0;
 
-	if (it->call == CALL_ATTACH && optional(check, keeper, resource, err))
-		return RC_STATE;
+	if (rc)
+		return rc == CHECK_UNREACHED ? rc : RC_STATE;
 	if (it->call == CALL_KILL && driver == &unit_driver)
 		unit_kill(keeper, resource, err);
 	return optional(calls[it->call], keeper, resource, err);
@@ -148,6 +149,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, unsigned item,
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL))
 		item_clear(keeper, item);
+	if (rc == CHECK_UNREACHED)
+		return OUTCOME_UNREACHED;
 	if (rc == START_NOT_UNDONE)
 		return OUTCOME_NOT_UNDONE;
 	if (is_program(resource) && (rc == RC_UNSUPPORTED || rc == RC_CANCELLED))

@@ -17,7 +17,7 @@
 extern const struct resource_driver script_driver, agent_driver, unit_driver, service_driver;
 
 /* What they may return beside the codes of base/rc.h. */
-enum { START_NOT_UNDONE = -100 };
+enum { START_NOT_UNDONE = -100, CHECK_UNREACHED = -101 };
 
 resource_call agent_promote, agent_demote, agent_check_promoted, agent_stop_killed, unit_kill;
 

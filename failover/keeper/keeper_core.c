@@ -80,6 +80,10 @@ void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES])
 		if (core->items[i].call && core->items[i].call != CALL_CHECK)
 			keep_word(text, "%s: %s is under way", KEEP_NAME(core, i),
 				  keep_call_word(core->items[i].call));
+	for (unsigned i = 1; !*text && i <= core->count; i++)
+		if (core->items[i].state == ITEM_UP && core->items[i].excused_until.ns)
+			keep_word(text, "%s: its check fails, and cannot reach packaged",
+				  KEEP_NAME(core, i));
 }
 
 /* ---- calls ---- */
@@ -173,14 +177,29 @@ static mono_t check_time(const struct keeper_core *core, unsigned item)
 	}
 }
 
+/* Returns 0 once the time for that is over. A check is made then, whatever the interval. */
+static int excuse(struct keeper_core *core, struct keep_item *it)
+{
+	if (!it->excused_until.ns)
+		it->excused_until = keep_after(core, KEEP_EXCUSE_MS);
+	if (mono_reached(core->now, it->excused_until))
+		return 0;
+	it->check_at = mono_min(it->check_at, it->excused_until);
+	return 1;
+}
+
 /* A call on an item that is up. */
-static void tended(struct keeper_core *core, unsigned item, enum keep_call call, int is_done,
-		   const char *why)
+static void tended(struct keeper_core *core, unsigned item, enum keep_call call,
+		   enum keep_outcome outcome, const char *why)
 {
 	struct keep_item *it = &core->items[item];
+	const int is_done = outcome == OUTCOME_DONE;
 
 	if (call == CALL_CHECK || call == CALL_ATTACH) {
 		it->is_detached = 0;
+		if (outcome == OUTCOME_UNREACHED && excuse(core, it))
+			return;
+		it->excused_until = (mono_t){ 0 };
 		if (is_done)
 			it->is_ill = 0;
 		else
@@ -225,7 +244,7 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 	else if (call == CALL_STOP || call == CALL_KILL || call == CALL_CLEAR)
 		keep_stopped(core, item, outcome, why);
 	else if (it->state == ITEM_UP)
-		tended(core, item, call, outcome == OUTCOME_DONE, why);
+		tended(core, item, call, outcome, why);
 }
 
 static void calls_expire(struct keeper_core *core)

@@ -20,6 +20,9 @@
 
 enum { KEEP_ITEMS = PACKAGE_RESOURCES_MAX + 1, KEEP_TEXT_BYTES = 256 };
 
+/* For so long checks with OUTCOME_UNREACHED do not count: time enough to restart the daemons. */
+enum { KEEP_EXCUSE_MS = 120000 };
+
 /* The numbers of these four enums are kept in files: only append. */
 enum keep_call {
 	CALL_NONE,
@@ -42,6 +45,7 @@ enum keep_outcome {
 	OUTCOME_HOPELESS,   /* the same, and no other node would do better */
 	OUTCOME_VANISHED,   /* somebody has killed the child that made the call */
 	OUTCOME_NOT_UNDONE, /* a start has failed, and so has the one stop that it gets */
+	OUTCOME_UNREACHED,  /* a check has failed, in which the agent could not reach the daemons */
 };
 
 enum keep_state { ITEM_DOWN, ITEM_UNKNOWN, ITEM_UP };
@@ -60,6 +64,7 @@ struct keep_item {
 	int has_hung; /* in a stop */
 	unsigned restarts, restarts_max;
 	mono_t window_ends, start_at;
+	mono_t excused_until;	  /* 0: its last check has counted */
 	unsigned wish, wish_done; /* serials of cmrunserv and cmhaltserv */
 	int is_off;		  /* it is not to run */
 	/* The next keeper begins these with 0. */

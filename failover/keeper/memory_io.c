@@ -30,13 +30,30 @@ static const struct field run_fields[] = {
 };
 
 static const struct field item_fields[] = {
-	ITEM(state),	    ITEM(call),		ITEM(rung),	   ITEM(until),
-	ITEM(is_cancelled), ITEM(is_late),
+	ITEM(state),
+	ITEM(call),
+	ITEM(rung),
+	ITEM(until),
+	ITEM(is_cancelled),
+	ITEM(is_late),
 
-	ITEM(is_touched),   ITEM(is_refused),	ITEM(has_started), ITEM(is_deferred),
-	ITEM(is_promoted),  ITEM(is_detached),	ITEM(is_ill),	   ITEM(has_hung),
-	ITEM(restarts),	    ITEM(restarts_max), ITEM(window_ends), ITEM(start_at),
-	ITEM(wish),	    ITEM(wish_done),	ITEM(is_off),	   { 0 },
+	ITEM(is_touched),
+	ITEM(is_refused),
+	ITEM(has_started),
+	ITEM(is_deferred),
+	ITEM(is_promoted),
+	ITEM(is_detached),
+	ITEM(is_ill),
+	ITEM(has_hung),
+	ITEM(restarts),
+	ITEM(restarts_max),
+	ITEM(window_ends),
+	ITEM(start_at),
+	ITEM(wish),
+	ITEM(wish_done),
+	ITEM(is_off),
+	ITEM(excused_until),
+	{ 0 },
 };
 
 int memory_load(struct memory *memory)

@@ -408,7 +408,7 @@ agent() {
 	await 'running*'
 	touch "$T/tells"
 	eventually logged 'does not count'
-	[[ $(ask read) == running* ]]
+	await 'running*cannot reach packaged'
 	touch "$T/broken"
 	await '@(failing|halt)*'
 	rm "$T/broken" "$T/tells"

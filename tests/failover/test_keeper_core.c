@@ -250,6 +250,22 @@ static void a_script_that_has_not_cleared_up_may_have_left_something(void **stat
 	assert_int_equal(core.run.halt_failure, FAILURE_HALT);
 }
 
+static void a_check_without_the_daemons_is_excused_for_a_while(void **state)
+{
+	(void)state;
+	running(AGENT "agent_monitor_interval 100\n", 0);
+	THEN(after(100000), "check1");
+	THEN(ends(1, OUTCOME_UNREACHED), "");
+	THEN(after(100000), "check1");
+	THEN(DONE(1), "");
+	for (int i = 0; i < 2; i++) {
+		THEN(after(100000), "check1");
+		THEN(ends(1, OUTCOME_UNREACHED), "");
+	}
+	THEN(after(KEEP_EXCUSE_MS - 100000), "check1");
+	THEN(ends(1, OUTCOME_UNREACHED), "[failing]");
+}
+
 static void what_is_given_back_is_unleased_until_it_is_attached(void **state)
 {
 	(void)state;
@@ -392,6 +408,7 @@ int main(void)
 		cmocka_unit_test(the_ladder_of_a_stop),
 		cmocka_unit_test(haste_is_no_failure),
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
+		cmocka_unit_test(a_check_without_the_daemons_is_excused_for_a_while),
 		cmocka_unit_test(what_is_given_back_is_unleased_until_it_is_attached),
 		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
 	};
