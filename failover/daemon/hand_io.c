@@ -4,13 +4,14 @@
  *
  * The log knows nothing of them, and their node need not be a member. A start by hand needs all other nodes halted or
  * off. So a node asks the others once in each membership, before its first start (S5). A member tells the log by itself,
- * unless it has no packaged. Then its clusterd is asked until it answers.
+ * unless it has no packaged. Then its clusterd is asked until it answers. No time proves anything here, so the admin is told.
  */
 #include "failover/daemon/packaged.h"
 
 enum {
 	ANSWER_MS = 10000, /* for a node that hangs; clusterd gives a silent one up sooner */
 	ASK_AGAIN_MS = 1000,
+	TELL_MS = 3000, /* before a missing answer is worth an event */
 };
 
 struct peer {
@@ -18,6 +19,9 @@ struct peer {
 	unsigned awaited;
 	uint32_t asked, answered; /* its incarnation at that question */
 	mono_t again_at;
+	struct err err; /* of the last question */
+	mono_t tell_at; /* 0: it holds nothing up */
+	int is_told;
 };
 
 static struct {
@@ -35,6 +39,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 
 	peer->awaited--;
 	packaged.has_changed = 1;
+	peer->err = err ? *err : (struct err){ 0 };
 	if (err)
 		return;
 	peer->answered = peer->asked;
@@ -90,6 +95,44 @@ static int peer_settle(unsigned n)
 	return 0;
 }
 
+static const char *peer_words(unsigned n)
+{
+	static char text[DAEMON_TEXT_BYTES];
+	const struct err *err = &survey.peers[n].err;
+
+	snprintf(text, sizeof text,
+		 "%s has no packaged, and does not tell what runs there by hand (%s); "
+		 "start packaged there, or see that nothing runs there and halt that node",
+		 node_name(n), err->rc ? err->text : "no answer");
+	return text;
+}
+
+static void peer_watch(unsigned n, int holds_up)
+{
+	struct peer *peer = &survey.peers[n];
+
+	if (!holds_up) {
+		peer->tell_at = (mono_t){ 0 };
+		peer->is_told = 0;
+		return;
+	}
+	if (!peer->tell_at.ns)
+		peer->tell_at = mono_add_ms(clock_now(), TELL_MS);
+	if (peer->is_told || !turn_is_due(peer->tell_at))
+		return;
+	peer->is_told = 1;
+	packaged_tell(DAEMON_WARN, json_object(), "nothing starts on %s: %s",
+		      node_name(packaged.self), peer_words(n));
+}
+
+const char *hands_wait(void)
+{
+	FOR_EACH_NAMED_NODE (n)
+		if (survey.peers[n].is_told && packaged.world.is_quorate)
+			return peer_words(n);
+	return NULL;
+}
+
 int hands_enter(struct plan_world *world)
 {
 	int is_whole = 1;
@@ -98,8 +141,11 @@ int hands_enter(struct plan_world *world)
 		survey_begin();
 	FOR_EACH_NAMED_NODE (n) {
 		json_t *names = survey.peers[n].names;
+		const int is_settled = n == packaged.self || peer_settle(n);
 
-		is_whole &= n == packaged.self || peer_settle(n);
+		is_whole &= is_settled;
+		peer_watch(n, !is_settled && packaged.incarnations[n] &&
+				      packaged.modes[n] == TABLE_ABSENT);
 		FOR_EACH_PACKAGE (p, world) {
 			struct copy *copy = &world->states[p].copies[n];
 

@@ -93,18 +93,20 @@ void look_steps(const struct plan_world *world, size_t from, json_t *answer)
 	json_object_set_new(answer, "steps", json_array());
 	for (size_t i = from; i < plan->steps_count; i++) {
 		const struct plan_step *step = &plan->steps[i];
+		const char *hindrance = step->action == PLAN_START || step->action == PLAN_PROMOTE
+						? hands_wait()
+						: NULL;
 
-		if (!look_page_add(
-			    answer, "steps",
-			    json_pack("{s:s, s:s, s:s, s:b, s:s, s:s*}", "action",
-				      actions[step->action], "package",
-				      world->packages[step->package]->name, "node",
-				      node_name(step->node), "ready", step->is_ready, "why",
-				      plan_say(world, step->package, step->reason, why), "waits",
-				      step->is_ready
-					      ? NULL
-					      : plan_say(world, step->package, step->waits, waits)),
-			    i))
+		if (!step->is_ready)
+			hindrance = plan_say(world, step->package, step->waits, waits);
+		if (!look_page_add(answer, "steps",
+				   json_pack("{s:s, s:s, s:s, s:b, s:s, s:s*}", "action",
+					     actions[step->action], "package",
+					     world->packages[step->package]->name, "node",
+					     node_name(step->node), "ready", !hindrance, "why",
+					     plan_say(world, step->package, step->reason, why),
+					     "waits", hindrance),
+				   i))
 			break;
 	}
 }
@@ -219,6 +221,8 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	if (foremost == COPY_HALTED && (plan->targets[p] || has_failed))
 		word = plan->targets[p] ? "start_wait" : "failed";
 	look_why(&packaged.world, plan, p, listed, why, sizeof why);
+	if (plan->targets[p] && hands_wait())
+		snprintf(why, sizeof why, "%s", hands_wait());
 	return json_pack("{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:o}", "name",
 			 package->name, "type", types[package->type], "status",
 			 foremost && !packaged.world.is_quorate ? "unknown"
@@ -329,11 +333,16 @@ static void why_run(struct rpc_call *call, unsigned p)
 	json_t *nodes = json_array();
 	char why[PLAN_TEXT_BYTES];
 
-	FOR_EACH_NAMED_NODE (n)
+	FOR_EACH_NAMED_NODE (n) {
+		const int is_chosen = plan->targets[p] >> (n - 1) & 1;
+		const char *hindrance = is_chosen && !copy_state_of(p, n) ? hands_wait() : NULL;
+
 		json_array_append_new(
-			nodes, json_pack("{s:s, s:b, s:s}", "name", node_name(n), "chosen",
-					 plan->targets[p] >> (n - 1) & 1, "why",
-					 plan_say(&packaged.world, p, plan->why[p][n], why)));
+			nodes,
+			json_pack("{s:s, s:b, s:s}", "name", node_name(n), "chosen", is_chosen,
+				  "why",
+				  hindrance ?: plan_say(&packaged.world, p, plan->why[p][n], why)));
+	}
 	rpc_call_ok(call, json_pack("{s:o}", "nodes", nodes));
 }
 

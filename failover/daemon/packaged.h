@@ -128,6 +128,9 @@ int machine_adopt(struct local *local, struct err *err);
 /* Enter as detached what other nodes run by hand. Returns 0 while some answer is missing. */
 int hands_enter(struct plan_world *world);
 
+/* Why nothing starts, and what to do; NULL unless a member's answer is overdue. It lasts until the next call. */
+const char *hands_wait(void);
+
 /* ---- turn_io.c ---- */
 
 void turn_settle(void);

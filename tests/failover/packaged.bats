@@ -155,6 +155,29 @@ db_with_bad_stop() {
 	started 'db a'
 }
 
+@test "S1: a member that cannot tell what runs there by hand holds up starts, and that is said" {
+	local folder=$NODES/a/run/packages
+	absent_are() { op b packages | grep -F "\"absent\":[$1]"; }
+	package web 'auto_run no'
+	nodes kill a packaged
+	eventually absent_are '"a"'
+	mv "$folder" "$folder.away"
+	touch "$folder"
+	nodes kill b packaged
+	nodes start b packaged
+	eventually op b package-start 'name: "web", nodes: ["b"]'
+	run eventually has_said 'nothing starts on b: a has no packaged.*start packaged'
+	{ op b packages && op b package-plan && op b package-why 'name: "web"'; } >answers || true
+	rm "$folder"
+	mv "$folder.away" "$folder"
+	runs_on b web
+	nodes start a packaged
+	eventually absent_are ''
+	[ "$status" = 0 ]
+	grep '"state":"start_wait"' answers
+	[ "$(grep -c 'a has no packaged' answers)" = 3 ]
+}
+
 @test "S5: a write from an old table or an old view is refused" {
 	package db
 	runs_on a db
