@@ -139,6 +139,8 @@ const struct package_row package_rows[] = {
 	{ "agent_type", FORM_AGENT, OF(AGENT, agent.type), "agent",
 	  "ocf:PROVIDER:NAME, ocf:/PATH, lsb:NAME or heartbeat:NAME", .is_needed = 1 },
 	{ "agent_parameter", FORM_PARAMETER, OF(AGENT, settings), "agent", .help = "NAME VALUE" },
+	{ "agent_disks_only", FORM_CHOICE, OF(AGENT, agent.is_disks_only), "agent",
+	  "without the guarded disks it can do no harm", YES_NO("no") },
 	{ "agent_restart", FORM_NUMBER, OF(AGENT, restarts), "agent",
 	  "restarts before the package fails", RESTARTS },
 	{ "agent_restart_window", FORM_DECIMAL, OF(AGENT, restart_window_ms), "agent",

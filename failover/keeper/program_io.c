@@ -18,24 +18,23 @@
 
 enum { LOOK_MAX_MS = 50 };
 
-/* Agents of addresses, storage and guests. What they leave on a lost node has no lifetime, and no ejection ends it. */
-static const char lasting_agents[] =
-	"@(IPaddr*|IPv6addr|IPsrcaddr|VIPArip|SendArp|iface-*|Filesystem|LVM*|*raid*|ZFS|crypt|"
-	"vdo-vol|iSCSI*|nvmet-*|AoEtarget|drbd*|*-move*|aws?ip|ocivip|openstack-*|"
-	"VirtualDomain|Xen|lxc|ManageVE|vmware|docker*|podman|rkt|OCF)";
+/* Agents that only run a server, or nothing. Any other may leave on a lost node what no ejection ends: an address, say. */
+static const char harmless_agents[] =
+	"ocf:heartbeat:@(pgsql|mysql|oracle|oralsnr|apache|nginx|symlink|Delay|Dummy)";
 
 static int acts_beyond_disks(const struct keeper *keeper, const struct resource *resource)
 {
-	const char *name;
-
 	/* A control script that runs whole adds addresses and mounts by itself. */
 	if (resource->kind != RESOURCE_AGENT)
 		return resource->kind == RESOURCE_SCRIPT && resource->script.is_legacy;
-	name = basename(strrchr(resource->agent.type, ':') + 1);
-	for (unsigned i = 0; strcmp(name, "Filesystem") == 0 && i < resource->settings_count; i++)
+	if (resource->agent.is_disks_only)
+		return 0;
+	if (strcmp(resource->agent.type, "ocf:heartbeat:Filesystem") != 0)
+		return fnmatch(harmless_agents, resource->agent.type, FNM_EXTMATCH) != 0;
+	for (unsigned i = 0; i < resource->settings_count; i++)
 		if (strcmp(resource->settings[i].name, "device") == 0)
 			return !storage_is_guarded(keeper, resource->settings[i].value ?: "");
-	return fnmatch(lasting_agents, name, FNM_EXTMATCH | FNM_CASEFOLD) == 0;
+	return 1;
 }
 
 /* S5: with the lock won, the old processes can store nothing. */

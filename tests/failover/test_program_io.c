@@ -56,10 +56,21 @@ static void an_ejection_ends_no_address_and_no_other_mount(void **state)
 	assert_int_equal(needs("run_script /control"), PROVEN_PROCESSES);
 }
 
+static void an_unknown_agent_waits_unless_the_file_vouches(void **state)
+{
+	(void)state;
+	assert_int_equal(needs(AGENT "ocf:heartbeat:Route"), PROVEN_PROCESSES);
+	assert_int_equal(needs(AGENT "ocf:acme:pgsql"), PROVEN_PROCESSES);
+	assert_int_equal(needs(AGENT "ocf:/opt/agent"), PROVEN_PROCESSES);
+	assert_int_equal(needs(AGENT "lsb:billing"), PROVEN_PROCESSES);
+	assert_int_equal(needs(AGENT "ocf:/opt/agent\nagent_disks_only yes"), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_ejection_ends_no_address_and_no_other_mount),
+		cmocka_unit_test(an_unknown_agent_waits_unless_the_file_vouches),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
