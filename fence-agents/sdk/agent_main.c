@@ -8,13 +8,16 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "fence-agents/sdk/agent_internal.h"
 #include "host/clock.h"
 #include "host/confine.h"
+#include "host/trust.h"
 
 static const char *base_name(const char *path)
 {
@@ -62,6 +65,30 @@ static int action_choose(struct fence_ctx *ctx)
 	return 0;
 }
 
+/* No link of another user may lead root to a file of that user's choice. Returns -1 with errno. */
+static int append_open(const char *path)
+{
+	const char *name = base_name(path);
+	char way[PATH_MAX];
+	struct err ignored;
+	struct stat st;
+	int folder, fd;
+
+	snprintf(way, sizeof way, "%.*s.", (int)(name - path), path);
+	folder = trust_folder_open(way, 0, NULL, &ignored);
+	if (folder < 0)
+		return -1;
+	/* Without waiting: a FIFO that nobody reads must not hold up a fence action. */
+	fd = openat(folder, name,
+		    O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+	close(folder);
+	if (fd < 0 || (fstat(fd, &st) == 0 && st.st_nlink <= 1))
+		return fd;
+	close(fd);
+	errno = EMLINK;
+	return -1;
+}
+
 static void debug_open(struct fence_ctx *ctx)
 {
 	const char *path = fence_opt(ctx, "debug_file");
@@ -70,8 +97,7 @@ static void debug_open(struct fence_ctx *ctx)
 	ctx->verbose = fence_opt_bool(ctx, "verbose");
 	if (!path || !*path)
 		return;
-	/* Without waiting: a FIFO that nobody reads must not hold up a fence action. */
-	fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0600);
+	fd = append_open(path);
 	ctx->debug_file = fd < 0 ? NULL : fdopen(fd, "a");
 	if (!ctx->debug_file)
 		fence_warn(ctx, "debug_file=%s: %s", path, strerror(errno));

@@ -220,6 +220,22 @@ plug_state() { awk -v n="$1" '$1 == n { print $2 }' "$store"; }
 	[[ $stderr == *"debug_file="* ]]
 }
 
+@test "a debug file is not reached by a link that a user may have placed" {
+	mkdir -m 777 "$dir/open"
+	mkdir "$dir/private"
+	touch "$dir/private/precious"
+	ln -s "$dir/private" "$dir/open/logs"
+	ln "$dir/private/precious" "$dir/open/hard"
+	for file in logs/precious hard; do
+		act status --debug-file "$dir/open/$file"
+		[ "$status" -eq 0 ]
+		[ ! -s "$dir/private/precious" ]
+		[[ $stderr == *"debug_file="* ]]
+	done
+	act status --debug-file "$dir/open/log"
+	[ -s "$dir/open/log" ]
+}
+
 @test "what input and devices say moves no cursor" {
 	run --separate-stderr "$agent" <<<$'bad\e[2Jkey=1\naction=list\nstate_file='"$store"
 	[[ $stderr != *$'\e'* ]]
