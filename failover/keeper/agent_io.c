@@ -267,7 +267,14 @@ static int stray_stop(struct agent *agent, const struct keeper *keeper, struct e
 	keeper_say("agent %s: it runs already, and is stopped first", agent->resource->name);
 	if (agent_stop(keeper, agent->resource, err) == 0)
 		return 0;
-	return err_set(err, RC_CANCELLED, "stop it by hand", "it runs already, and does not stop");
+	return err_set(err, RC_STATE, "stop it by hand", "it runs already, and does not stop");
+}
+
+static int not_undone(struct err *err)
+{
+	snprintf(err->next, sizeof err->next,
+		 "its stop has failed too: clear up by hand before you start the package again");
+	return START_NOT_UNDONE;
 }
 
 /* After the failed start of a Heartbeat-1 script that has never given a clear answer. S1: if its stop fails too, nothing
@@ -281,9 +288,7 @@ static int unsure_undo(struct agent *agent, struct err *err)
 		return RC_STATE;
 	if (status == 0 || !agent->is_unsure)
 		return RC_UNSUPPORTED;
-	snprintf(err->next, sizeof err->next,
-		 "its stop has failed too: clear up by hand before you start the package again");
-	return START_NOT_UNDONE;
+	return not_undone(err);
 }
 
 static int agent_start(const struct keeper *keeper, const struct resource *resource,
@@ -295,7 +300,7 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 
 	agent_prepare(&agent, keeper, resource);
 	if (stray_stop(&agent, keeper, err))
-		return err->rc;
+		return START_NOT_UNDONE;
 	status = agent_run(&agent, "start", resource->start_ms, 0, err);
 	if (status < 0)
 		return status;
@@ -306,7 +311,10 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 
 		if (state != OCF_NOT_RUNNING && !is_unfit(state))
 			return RC_STATE;
-		agent_run(&agent, "stop", resource->halt_ms, 0, &later);
+		/* S1: one of start, monitor and stop must say that nothing is there. */
+		if (agent_run(&agent, "stop", resource->halt_ms, 0, &later) && is_unfit(state) &&
+		    !is_unfit(status))
+			return not_undone(err);
 		return RC_UNSUPPORTED;
 	}
 	if (!status && !agent_settle(&agent, OCF_NOT_RUNNING, resource->monitor_every_ms, err))

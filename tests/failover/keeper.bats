@@ -456,6 +456,17 @@ agent() {
 	inside sed -i 's/exit 4/exit 3/' /etc/init.d/unsure
 }
 
+@test "S1: an agent that may have left something at a start has not halted in order" {
+	script deaf '[ "$1" = monitor ]'
+	script spoilt '[ ! -e spoilt.on ] || exit 6' '[ "$1" = start ] || exit 7' 'touch spoilt.on' 'exit 1'
+	for name in deaf spoilt; do
+		start 'agent_name x' "agent_type ocf:$T/$name"
+		await '@(halted*ended|blocked)*'
+		ask read | cut -d ' ' -f 1-3 >>"$T/ends"
+	done
+	[ "$(paste -sd, "$T/ends")" = 'halted start halt,halted start halt' ]
+}
+
 @test "validate-all does not refuse an agent that may well start" {
 	local strict=('agent_name x' "agent_type ocf:$T/strict")
 	script strict '[ $1 = monitor ] && exit ${OCF_RESKEY_probe:-7}' 'exit $OCF_RESKEY_status'
