@@ -61,6 +61,19 @@ static int text_take(struct change *change, const json_t *text)
 	return 0;
 }
 
+/* S5: the proof that an agent or a script waits for depends on what it is, and not on its name. */
+static int stands_for(const struct resource *next, const struct resource *old)
+{
+	if (next->kind != old->kind)
+		return 0;
+	if (old->kind == RESOURCE_AGENT)
+		return strcmp(next->agent.type, old->agent.type) == 0;
+	if (old->kind == RESOURCE_SCRIPT)
+		return next->script.is_legacy || !old->script.is_legacy;
+	return old->kind == RESOURCE_PRE_SCRIPT || old->kind == RESOURCE_SERVICE ||
+	       strcmp(next->name, old->name) == 0;
+}
+
 /* A copy runs as its file said when it started. Proofs, and the rule that no two packages share a resource, go by the
  * file in the log. So that file must go on naming all that the copy may use. */
 static int running_check(struct change *change, unsigned p)
@@ -70,14 +83,10 @@ static int running_check(struct change *change, unsigned p)
 	for (unsigned r = 0;
 	     old && is_anywhere(&change->world.states[p]) && r < old->resources_count; r++) {
 		const struct resource *it = &old->resources[r];
-		const int may_be_renamed = it->kind == RESOURCE_PRE_SCRIPT ||
-					   (it->kind >= RESOURCE_SCRIPT &&
-					    it->kind != RESOURCE_UNIT);
 		int stays = 0;
 
 		for (unsigned s = 0; s < next->resources_count; s++)
-			stays |= next->resources[s].kind == it->kind &&
-				 (may_be_renamed || strcmp(next->resources[s].name, it->name) == 0);
+			stays |= stands_for(&next->resources[s], it);
 		if (!stays)
 			return err_set(&change->err, RC_STATE, "stop it first",
 				       "package %s: runs, and still uses %s", old->name, it->name);

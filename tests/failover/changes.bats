@@ -47,6 +47,19 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	[[ $output == *"still uses one"* ]]
 }
 
+@test "S5: an agent or a whole control script does not yield to one that needs less proof while its package runs" {
+	printf '%s\n' '#!/bin/sh' >control
+	chmod 755 control
+	package db "run_script $PWD/control" 'service_name slow' 'service_cmd "/bin/sleep 900"' 'service_ready_cmd /bin/false' \
+		'agent_name x' 'agent_type ocf:heartbeat:IPaddr2'
+	eventually started 'db a'
+	for change in s/IPaddr2/Dummy/ s/run_script/external_script/; do
+		run ! op a package-apply "texts: [$(sed "$change" db.conf | jq -Rs .)]"
+		[[ $output == *"still uses"* ]]
+	done
+	op a package-apply "texts: [$(sed 's/agent_name x/agent_name y/' db.conf | jq -Rs .)]"
+}
+
 # b halts last, so it forms the cluster before a is in.
 @test "S5: a cluster that forms does not start what another node runs by hand" {
 	package db
