@@ -4,18 +4,20 @@
  */
 #include "host/cluster_file.h"
 
-#include <ctype.h>
 #include <errno.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "host/file.h"
 #include "host/machine.h"
 #include "host/trust.h"
+
+enum { NOTE_BYTES = 128 };
 
 const char *cluster_file_path(char path[PATH_MAX], const char *name)
 {
@@ -61,36 +63,50 @@ int cluster_file_load(struct cluster_file *file, const char *name, struct err *e
 		       ?: self_find(file, err);
 }
 
-int cluster_file_bind(struct err *err)
+static int note_make(char note[NOTE_BYTES], struct err *err)
 {
-	char path[PATH_MAX], uuid[64], here[128], noted[sizeof here];
-	const int has_member = access(cluster_file_path(path, CLUSTER_FILE_MEMBER), F_OK) == 0;
+	char path[PATH_MAX], uuid[64];
 	struct stat folder;
 
 	if (stat(cluster_file_path(path, "."), &folder) != 0)
 		return err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
 	if (file_read("/sys/class/dmi/id/product_uuid", uuid, sizeof uuid) <= 0)
-		strcpy(uuid, "none");
-	/* Of this number, kernels have printed the letters in either case. */
-	for (char *c = uuid; *c; c++)
-		*c = (char)tolower((unsigned char)*c);
-	snprintf(here, sizeof here, "uuid %.*s inode %llu\n", (int)strcspn(uuid, "\n"), uuid,
+		snprintf(uuid, sizeof uuid, "none");
+	snprintf(note, NOTE_BYTES, "uuid %.*s inode %llu\n", (int)strcspn(uuid, "\n"), uuid,
 		 (unsigned long long)folder.st_ino);
-	if (file_read(cluster_file_path(path, CLUSTER_FILE_MACHINE), noted, sizeof noted) >= 0) {
-		if (strcmp(noted, here) == 0)
-			return 0;
-		if (has_member)
-			return err_set(
-				err, RC_STATE,
-				"if it has replaced that machine for good, remove this file; "
-				"if that one can still run, remove the cluster key here",
-				"%s: this machine runs on a copy of another one's disk", path);
-	} else if (errno != ENOENT) {
-		return err_set(err, RC_INTERNAL, "mend that", "%s: cannot be read: %s", path,
-			       strerror(errno));
-	}
-	/* A full disk must not keep the node out. The next start tries again. */
-	(void)file_replace(path, here, strlen(here));
+	return 0;
+}
+
+int cluster_file_check_machine(struct err *err)
+{
+	char path[PATH_MAX], here[NOTE_BYTES], noted[NOTE_BYTES];
+
+	if (file_read(cluster_file_path(path, CLUSTER_FILE_MACHINE), noted, sizeof noted) < 0)
+		return errno == ENOENT ? 0
+				       : err_set(err, RC_INTERNAL, NULL, "%s: cannot be read: %s",
+						 path, strerror(errno));
+	if (note_make(here, err))
+		return err->rc;
+	/* Kernels have printed the UUID in either case. */
+	if (strcasecmp(noted, here) == 0)
+		return 0;
+	return err_set(err, RC_CONFIG,
+		       "only if it has replaced that machine for good: remove this file, and "
+		       "systemctl start clusterd",
+		       "%s: this machine runs on a copy of another one's disk", path);
+}
+
+int cluster_file_note_machine(struct err *err)
+{
+	char path[PATH_MAX], note[NOTE_BYTES];
+
+	if (access(cluster_file_path(path, CLUSTER_FILE_MACHINE), F_OK) == 0)
+		return cluster_file_check_machine(err);
+	if (note_make(note, err))
+		return err->rc;
+	if (file_replace(path, note, strlen(note)) != 0)
+		return err_set(err, RC_INTERNAL, "make room there", "%s: cannot be written: %s",
+			       path, strerror(errno));
 	return 0;
 }
 

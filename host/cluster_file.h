@@ -18,7 +18,7 @@
 #define CLUSTER_FILE_SEEN "arbiters-seen" /* how far servers and etcd had come */
 #define CLUSTER_FILE_NAME "node-name"	  /* which node this is; without it, the host's name */
 #define CLUSTER_FILE_MEMBER "member"	  /* store and log */
-#define CLUSTER_FILE_MACHINE "machine"	  /* where the member's file was made */
+#define CLUSTER_FILE_MACHINE "machine"	  /* where this folder was made */
 #define CLUSTER_FILE_KEYS "network-keys"  /* after a rotation; a new node needs a copy */
 #define EVENT_FILE "events"		  /* cluster/client/event.h */
 #define EVENT_FILE_OLDER "events.1"
@@ -39,11 +39,13 @@ const char *cluster_file_path(char path[PATH_MAX], const char *name);
  * or does not name this node. RC_INTERNAL: it cannot be read. */
 int cluster_file_load(struct cluster_file *file, const char *name, struct err *err);
 
-/* S12: a member's file is a vote, and a copy of it would be a second one. So the folder notes where that file
- * was made: the UUID of the machine (SMBIOS 3.x, 7.2.1), if it has one, and the folder's inode. Without a member's
- * file or a note, the note is written now. RC_STATE: it names another machine or folder. RC_INTERNAL: it cannot
- * be read. */
-int cluster_file_bind(struct err *err);
+/* S12: a copy of this folder would be a second node with the same vote and slot. So the folder notes where it
+ * was made: the UUID of the machine (SMBIOS 3, 7.2.1), if it has one, and its own inode.
+ * RC_CONFIG: the note names another machine or folder. RC_INTERNAL: it cannot be read. */
+int cluster_file_check_machine(struct err *err);
+
+/* The same, and a missing note is written. RC_INTERNAL also if that fails. */
+int cluster_file_note_machine(struct err *err);
 
 /* Make this node forget its cluster. The cluster key stays. */
 int cluster_file_remove(struct err *err);

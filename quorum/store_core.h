@@ -21,7 +21,7 @@
  * be an old one. That is why a cluster waits for all after a power failure. The wait ends early at an
  * operator's word, or after AUTO_START_TIMEOUT if a peer or the arbiters vouch: time alone is no
  * witness. A rollback that only the absent could tell goes unnoticed. So would a copy of a file whose
- * node still runs among the absent: cluster_file_bind() keeps that out.
+ * node still runs among the absent: host/cluster_file.h keeps that out.
  */
 #ifndef HOLDFAST_STORE_CORE_H
 #define HOLDFAST_STORE_CORE_H

@@ -20,12 +20,18 @@ static void silence_explain(struct survey *survey, const struct err *err)
 {
 	const int is_stopped = err->rc == RC_UNREACHABLE;
 	char path[PATH_MAX];
+	struct err copy;
 
 	if (is_stopped && access(cluster_file_path(path, CLUSTER_FILE_APPLIED), F_OK) != 0)
 		return;
 	survey->is_clustered = 1;
 	survey_part(survey, "cluster", "", "unknown", "clusterd %s",
 		    is_stopped ? "does not run" : "could not be asked");
+	if (is_stopped && cluster_file_check_machine(&copy) == RC_CONFIG) {
+		survey_find(survey, SURVEY_UNPROTECTED, "it takes no part", copy.next, "%s",
+			    copy.text);
+		return;
+	}
 	survey_find(survey, SURVEY_UNPROTECTED,
 		    is_stopped ? "this node takes no part; what it still runs ends with its lease"
 			       : "nothing is known about the cluster",

@@ -6,6 +6,7 @@
 #include "cluster/channels/channels.h"
 #include "cluster/channels/session_core.h"
 #include "cluster/daemon/memory_io.h"
+#include "cluster/daemon/node_io.h"
 #include "host/clock.h"
 #include "host/machine.h"
 
@@ -192,7 +193,11 @@ static enum packet_fate authentic_take(struct clusterd *daemon, unsigned channel
 	struct session_event event = { clock_now(), channel,
 				       is_from_home(daemon, from, channel, source), packet };
 	struct session_out out;
+	struct err err;
 
+	/* S12: a copy that has halted must not win the session of the node that runs. */
+	if (node_check(daemon, &err))
+		return PACKET_STALE;
 	session_core_step(&peer->sessions, &event, &out);
 	if (out.reply)
 		reply(daemon, &event, source, &out);

@@ -232,6 +232,12 @@ static int begin(struct err *err)
 	pthread_atfork(NULL, NULL, priority_drop);
 	if (configure(err) || memory_open(&clusterd.memory, clusterd.socket, err))
 		return err->rc;
+	if (cluster_file_note_machine(err)) {
+		/* An heir is on the machine of the incarnation that it follows, and must renew its lease. */
+		if (!clusterd.memory->first)
+			return err->rc;
+		daemon_log(DAEMON_WARN, "%s; %s", err->text, err->next);
+	}
 	if (given.halted && !clusterd.memory->incarnation)
 		clusterd.memory->is_halted = 1;
 	loop_begin();

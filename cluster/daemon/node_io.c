@@ -228,9 +228,6 @@ static int incarnation_begin(struct clusterd *daemon, struct err *err)
 	if (node.is_rolled_back && unlink(node.path) != 0 && errno != ENOENT)
 		return err_set(err, RC_INTERNAL, "remove it", "%s: %s", node.path, strerror(errno));
 	node.is_rolled_back = 0;
-	/* An heir is on the machine of the incarnation that it follows. */
-	if (!daemon->memory->first && cluster_file_bind(err))
-		return err->rc;
 	if (lease_prepare(daemon, &watchdog_ms, err) ||
 	    member_io_load(&node.file, file, &bytes, err))
 		return err->rc;

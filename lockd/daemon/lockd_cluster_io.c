@@ -80,7 +80,7 @@ int lockd_cluster_read(struct lockd_options *options, struct err *err)
 	const struct cluster_conf *conf;
 
 	file_has_changed();
-	if (file_load(&applied, err))
+	if (file_load(&applied, err) || cluster_file_check_machine(err))
 		return err->rc;
 	conf = &applied->conf;
 	options->node = applied->self;

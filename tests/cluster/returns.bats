@@ -59,10 +59,11 @@ b_is_copied() {
 		on c ip address add "10.13.$lan.2/24" dev "eth$lan"
 		on a ip neighbour replace "10.13.$lan.2" lladdr "02:13:00:00:$lan:3" nud permanent dev "eth$lan"
 	done
-	nodes start c watchdogd clusterd
-	await c '.members == ["a"] or (.why | test("runs on a copy"))'
+	nodes start c
+	logged c '(clusterd: .*runs on a copy|view . has a;)'
 	beats_pass b 5
 	nodes is a '.quorate | not'
+	logged c 'lockd: .*runs on a copy'
 }
 
 @test "another machine with the node's disk takes part when the operator says that it is the node" {
@@ -72,10 +73,33 @@ b_is_copied() {
 	on b sh -c 'mount -t tmpfs firmware /sys/class && mkdir -p /sys/class/dmi/id &&
 		echo 0a5e1c3d-0000-4000-8000-000000000001 >/sys/class/dmi/id/product_uuid'
 	nodes start b clusterd
-	await b '.why | test("runs on a copy")'
+	logged b 'runs on a copy'
+	run ! on b holdfast status
+	[[ $output == *"runs on a copy"*"remove this file"* ]]
 	on b rm /var/lib/holdfast/machine
+	nodes start b clusterd
 	members a b
 	grep -q 0a5e1c3d "$NODES/b/state/machine"
+
+	on b rm /var/lib/holdfast/machine
+	nodes restart b clusterd
+	grep -q 0a5e1c3d "$NODES/b/state/machine"
+}
+
+@test "a copy that has halted does not displace the node, though it has won its address on one network" {
+	scenario 2 file --spares 1
+	b_is_copied
+	rm "$NODES/c/state/machine"
+	on c ip address add 10.13.1.2/24 dev eth1
+	on a ip neighbour replace 10.13.1.2 lladdr 02:13:00:00:1:3 nud permanent dev eth1
+	on c setsid --fork clusterd --halted >>"$NODES/log" 2>&1
+	await c '.state == "halted"'
+	nodes stop b clusterd
+	nodes restart a clusterd
+	await c '[.packets[0].received[]] | add > 4'
+	nodes is a '.packets[0].received.accepted == 0'
+	nodes start b clusterd
+	members a b
 }
 
 @test "a copy of a member halts itself, and displaces nobody; nor does a node with a wrong key" {

@@ -35,6 +35,7 @@ static struct {
 	struct store_image image; /* of the file */
 	struct member_io *saving;
 	int disk_hangs, watchdog_refuses, was_rolled_back;
+	uint32_t watchdog_late_ms;
 	struct takeover_action ask; /* the last */
 	rpc_done *answer;	    /* of lockd */
 	void *questions[QUESTIONS_MAX];
@@ -114,7 +115,8 @@ int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns
 			    struct holdfast_watchdog_terms *terms)
 {
 	(void)watchdog, (void)since_ns;
-	*terms = (struct holdfast_watchdog_terms){ .device_ms = conf.watchdog_ms,
+	*terms = (struct holdfast_watchdog_terms){ .device_ms = conf.watchdog_ms +
+								world.watchdog_late_ms,
 						   .proof = HOLDFAST_WATCHDOG_PROOF_HARDWARE };
 	return world.watchdog_refuses ? -1 : 0;
 }
@@ -425,6 +427,47 @@ static void lease_ends_if_the_watchdog_refuses(void **state)
 	assert_false(it.lease.is_held);
 }
 
+static void lease_ends_if_the_watchdog_is_slower_than_published(void **state)
+{
+	(void)state;
+	conf.watchdog_ms = 1000;
+	time_passes(3 * MEMBER_MS);
+	world.watchdog_late_ms = 1;
+	time_passes(timing_lease_ms(MEMBER_MS));
+	assert_false(it.lease.is_held);
+}
+
+static void cores_get_the_times_of_the_configuration(void **state)
+{
+	(void)state;
+	conf.watchdog_ms = 7000;
+	conf.stop_ms = 1500;
+	conf.drift_ppm = 300;
+	time_passes(STEP_MS);
+	assert_int_equal(it.node.views.config.watchdog_ms, 7000);
+	assert_int_equal(it.node.views.config.stop_ms, 1500);
+	assert_int_equal(it.node.takeover.config.drift_ppm, 300);
+	assert_int_equal(it.node.takeover.config.drain_ms, DRAIN_MS);
+}
+
+static void policy_suicide_makes_the_lease_fatal(void **state)
+{
+	(void)state;
+	conf.watchdog_ms = 1000;
+	conf.policy = CLUSTER_SUICIDE;
+	time_passes(3 * MEMBER_MS);
+	assert_true(memory.lease.is_fatal);
+	memory.lease.is_fatal = 0; /* or the incarnation would not end */
+}
+
+static void store_needs_its_witnesses_after_a_halt(void **state)
+{
+	(void)state;
+	memory.first = 0;
+	time_passes(3 * MEMBER_MS);
+	assert_false(it.node.store.is_trusted);
+}
+
 static void frozen_lease_ends_though_the_watchdog_refuses(void **state)
 {
 	(void)state;
@@ -476,6 +519,10 @@ int main(void)
 		TEST(proof_counts_in_its_view_only),
 		TEST(answer_to_a_former_incarnation_proves_nothing),
 		TEST(lease_ends_if_the_watchdog_refuses),
+		TEST(lease_ends_if_the_watchdog_is_slower_than_published),
+		TEST(cores_get_the_times_of_the_configuration),
+		TEST(policy_suicide_makes_the_lease_fatal),
+		TEST(store_needs_its_witnesses_after_a_halt),
 		TEST(frozen_lease_ends_though_the_watchdog_refuses),
 		TEST(entry_is_acknowledged_when_it_is_saved),
 		TEST(file_that_is_older_than_in_this_boot_is_given_up),
