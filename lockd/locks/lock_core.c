@@ -406,7 +406,7 @@ static void job_event_take(struct lock_core *core, const struct lock_event *even
 			break;
 		job->is_fenced = 1;
 		job->is_looked_at = 0;
-		job->value.owed = lock_term_writers(&job->value);
+		lock_job_owe_own(core, job);
 		job->value.guard = core->guards[job->guard - 1].digest;
 		job->value.proof = LOCK_PROOF_RESERVATION;
 		lock_job_unguard(core, job, out);

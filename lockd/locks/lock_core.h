@@ -47,6 +47,7 @@
  *
  * Such a term may end before its ejection is done. So it names the nodes whose ejection it owes, and each term
  * inherits them until one has taken the disks. Only a node that can eject them may follow it, or an operator.
+ * It also names the term of their oldest key. A disk that shows only older keys may be a copy, and proves nothing (S12).
  *
  * An empty control group proves that the kernel has finished the command's writes. It proves nothing of a session
  * of the command itself (S7). So unless such a command has ended in order, its release is unsettled, and the next
@@ -134,6 +135,7 @@ struct lock_guard_facts {
 	unsigned disks;
 	uint32_t key_cluster; /* of every key of this lock */
 	int keeps_key; /* a package has gone on without the lock, and keeps its key in our next term */
+	uint64_t key;		      /* the last one of this node */
 	const struct lock_keys *keys; /* for each disk */
 };
 

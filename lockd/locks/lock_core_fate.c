@@ -198,23 +198,72 @@ uint16_t lock_key_term(uint64_t term)
 	return (uint16_t)term ? (uint16_t)term : UINT16_MAX;
 }
 
-/* A holder's key must be of that very term. Of an owed ejection only the node is known. */
+/* How many terms before `term` was a key of `key_term` made? Keys count modulo 2^16. */
+static uint16_t key_age(uint16_t key_term, uint64_t term)
+{
+	return (uint16_t)(lock_key_term(term) - key_term);
+}
+
+/* A holder's key must be of that very term. That of an owed ejection may be as old as the term says. */
+static int is_writers(const struct lock_guard_facts *guard, uint64_t key, uint64_t term,
+		      const struct lock_term *said)
+{
+	const uint64_t earlier = said->kind == LOCK_HELD ? said->owed : lock_term_writers(said);
+	const uint16_t node = pr_key_node(key), key_term = pr_key_incarnation(key);
+
+	if (pr_key_cluster(key) != guard->key_cluster || node < 1 || node > NODES_MAX)
+		return 0;
+	if (node == said->node && pr_key_incarnation(key) == lock_key_term(term))
+		return 1;
+	if (!(earlier >> (node - 1) & 1))
+		return 0;
+	return !said->owed_from ||
+	       (key_term && key_age(key_term, term) <= key_age(said->owed_from, term));
+}
+
 static int shows_writer(const struct lock_guard_facts *guard, unsigned d, uint64_t term,
 			const struct lock_term *said)
 {
-	const uint64_t in_any_term = said->kind == LOCK_HELD ? said->owed : lock_term_writers(said);
-
-	for (unsigned i = 0; i < guard->keys[d].count; i++) {
-		const uint64_t key = guard->keys[d].keys[i];
-		const uint16_t node = pr_key_node(key);
-
-		if (pr_key_cluster(key) != guard->key_cluster || node < 1 || node > NODES_MAX)
-			continue;
-		if (in_any_term >> (node - 1) & 1 ||
-		    (node == said->node && pr_key_incarnation(key) == lock_key_term(term)))
+	for (unsigned i = 0; i < guard->keys[d].count; i++)
+		if (is_writers(guard, guard->keys[d].keys[i], term, said))
 			return 1;
-	}
 	return 0;
+}
+
+/* The earlier of two values of owed_from. */
+static uint16_t from_earlier(uint16_t a, uint16_t b, uint64_t term)
+{
+	if (!a || !b)
+		return 0;
+	return key_age(a, term) > key_age(b, term) ? a : b;
+}
+
+/* A key gives way only to a later one. So the disks will show none that is older than those they show now. */
+uint16_t lock_owed_from(const struct lock_guard_facts *guard, uint64_t term,
+			const struct lock_term *said)
+{
+	uint16_t from = lock_key_term(term);
+
+	for (unsigned d = 0; d < guard->disks; d++) {
+		if (!shows_writer(guard, d, term, said))
+			return said->owed_from;
+		for (unsigned i = 0; i < guard->keys[d].count; i++) {
+			const uint64_t key = guard->keys[d].keys[i];
+
+			if (is_writers(guard, key, term, said))
+				from = from_earlier(from, pr_key_incarnation(key), term);
+		}
+	}
+	return from;
+}
+
+void lock_job_owe_own(const struct lock_core *core, struct lock_job *job)
+{
+	const uint16_t own = pr_key_incarnation(core->guards[job->guard - 1].key);
+
+	job->value.owed_from = job->value.owed ? from_earlier(job->value.owed_from, own, job->term)
+					       : own;
+	job->value.owed |= UINT64_C(1) << (core->config.node - 1);
 }
 
 /* A copy of a disk may have its identifier and old keys, but none that came later (S12). For our own term we saw

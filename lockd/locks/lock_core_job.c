@@ -265,7 +265,7 @@ static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_
 	job->value.guard = guard_of(core, job)->digest;
 	/* Our key will be of an earlier term, and must count all the same. */
 	if (job->value.guard && guard_of(core, job)->keeps_key && !job->is_break)
-		job->value.owed |= UINT64_C(1) << (core->config.node - 1);
+		lock_job_owe_own(core, job);
 	job_sign(core, job);
 	job_submit(core, job, out);
 }
@@ -361,6 +361,7 @@ static void job_start(struct lock_core *core, struct lock_job *job, struct lock_
 	job->is_detached = 0;
 	job->is_unsettled = 0;
 	job->value.owed = 0;
+	job->value.owed_from = 0;
 	if (job->lost_in)
 		lock_job_done(job, out, LOCK_DONE_EXCLUDED, 0);
 	if (job->victim) {
@@ -474,6 +475,8 @@ static void holder_judge(const struct lock_core *core, struct lock_job *job,
 	job->value.owed = verdict.proof == LOCK_PROOF_RESERVATION && !job->is_break
 				  ? lock_term_writers(said)
 				  : 0;
+	job->value.owed_from = job->value.owed ? lock_owed_from(guard_of(core, job), term, said)
+					       : 0;
 }
 
 /* A fencer wants the victim off the disks, alive or not. */
@@ -537,6 +540,8 @@ static void free_judge(struct lock_core *core, struct lock_job *job, struct lock
 	}
 	job->is_unsettled = !was_released || job->victim;
 	job->value.owed = said && said->owed ? lock_term_writers(said) : 0;
+	job->value.owed_from = said && said->owed ? lock_owed_from(guard_of(core, job), term, said)
+						  : 0;
 	job->value.proof = was_released ? LOCK_PROOF_RELEASE : said->proof;
 	if (excluded_in)
 		job->value.proof = said->proof;

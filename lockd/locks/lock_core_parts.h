@@ -53,6 +53,13 @@ int lock_can_eject(const struct lock_core *core, const struct lock_guard_facts *
 /* The nodes that may write under that term, or under earlier ones; bit n-1: node n. */
 uint64_t lock_term_writers(const struct lock_term *said);
 
+/* owed_from of a term that follows `said`, and owes the ejection of its writers. */
+uint16_t lock_owed_from(const struct lock_guard_facts *guard, uint64_t term,
+			const struct lock_term *said);
+
+/* The job's next term owes the ejection of this node's own key. */
+void lock_job_owe_own(const struct lock_core *core, struct lock_job *job);
+
 /* What the heartbeat says of that very holder. LOCK_PEER_NEVER: nothing that can be believed. */
 enum lock_peer_state lock_holder_state(const struct lock_core *core, const struct lock_term *said,
 				       const struct lock_peer *peers);

@@ -239,6 +239,7 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 					      .key_cluster = guard_key_cluster(guard),
 					      .keeps_key = guard->core.memory.is_dirty &&
 							   guard->core.memory.is_detached,
+					      .key = guard->core.memory.key,
 					      .keys = link->keys };
 	int all_reserve = 1;
 

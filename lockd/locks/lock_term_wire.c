@@ -29,6 +29,8 @@ const char *lock_proof_word(enum lock_proof proof)
 /* A lockd that knows no views must not read a term that rests on one. */
 static uint8_t version_of(const struct lock_term *term)
 {
+	if (term->owed && term->owed_from)
+		return LOCK_VALUE_VERSION_OWED;
 	return term->epoch || term->proof == LOCK_PROOF_VIEW ? LOCK_VALUE_VERSION_VIEW
 							     : LOCK_VALUE_VERSION;
 }
@@ -55,8 +57,10 @@ uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *t
 	bytes_put32(&out, term->member_timeout_ms);
 	bytes_put64(&out, term->owed);
 	bytes_put8(&out, term->is_fence);
-	if (version_of(term) == LOCK_VALUE_VERSION_VIEW)
+	if (version_of(term) >= LOCK_VALUE_VERSION_VIEW)
 		bytes_put64(&out, term->epoch);
+	if (version_of(term) == LOCK_VALUE_VERSION_OWED)
+		bytes_put16(&out, term->owed_from);
 	bytes_put_block(&out, term->name, name);
 	bytes_put_block(&out, term->by, by);
 	bytes_put_block(&out, term->command, command);
@@ -102,10 +106,13 @@ static int value_get(struct bytes_in *in, struct lock_term *term)
 	term->member_timeout_ms = bytes_get32(in);
 	term->owed = bytes_get64(in);
 	term->is_fence = bytes_get8(in);
-	if (version == LOCK_VALUE_VERSION_VIEW && bytes_left(in) >= LOCK_VALUE_EPOCH_BYTES)
+	if (version >= LOCK_VALUE_VERSION_VIEW) {
+		if (bytes_left(in) < LOCK_VALUE_EPOCH_BYTES)
+			return -1;
 		term->epoch = bytes_get64(in);
-	else if (version != LOCK_VALUE_VERSION)
-		return -1;
+	}
+	if (version == LOCK_VALUE_VERSION_OWED && bytes_left(in) >= LOCK_VALUE_OWED_BYTES)
+		term->owed_from = bytes_get16(in);
 	if (version != version_of(term) || name > LOCK_NAME_MAX || by > LOCK_BY_MAX ||
 	    command > LOCK_COMMAND_MAX || bytes_left(in) != name + by + command)
 		return -1;

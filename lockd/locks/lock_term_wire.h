@@ -20,10 +20,12 @@ enum {
 	LOCK_COMMAND_MAX = 49,
 	LOCK_VALUE_VERSION = 2,
 	LOCK_VALUE_VERSION_VIEW = 3, /* an epoch follows the head */
+	LOCK_VALUE_VERSION_OWED = 4, /* and owed_from follows the epoch */
 	LOCK_VALUE_HEAD_BYTES = 50,
 	LOCK_VALUE_EPOCH_BYTES = 8,
-	LOCK_VALUE_MAX = LOCK_VALUE_HEAD_BYTES + LOCK_VALUE_EPOCH_BYTES + LOCK_NAME_MAX +
-			 LOCK_BY_MAX + LOCK_COMMAND_MAX,
+	LOCK_VALUE_OWED_BYTES = 2,
+	LOCK_VALUE_MAX = LOCK_VALUE_HEAD_BYTES + LOCK_VALUE_EPOCH_BYTES + LOCK_VALUE_OWED_BYTES +
+			 LOCK_NAME_MAX + LOCK_BY_MAX + LOCK_COMMAND_MAX,
 };
 
 enum lock_kind { LOCK_HELD = 1, LOCK_RELEASED, LOCK_BROKEN, LOCK_DETACHED, LOCK_KINDS };
@@ -46,6 +48,7 @@ struct lock_term {
 	uint8_t is_unsettled; /* LOCK_RELEASED: writes to the data disks may still be under way */
 	uint8_t is_fence;     /* a fence agent asked for it: the holder before counts as ejected */
 	uint64_t owed; /* bit n-1: node n held the lock before, and may not have been ejected yet */
+	uint16_t owed_from; /* the term of their oldest key, as a key has it; 0: not known */
 	uint16_t node;
 	uint32_t incarnation;
 	uint32_t lease_ms, watchdog_ms, grain_ms; /* L, W, g of that incarnation */

@@ -369,6 +369,13 @@ static void bytes(void **state)
 	assert_int_equal(lock_value_in(golden, sizeof golden, &back), 0);
 	assert_memory_equal(&back, &term, sizeof term);
 
+	term.owed_from = 0x0102;
+	assert_int_equal(lock_value_out(value, &term), sizeof golden + 10);
+	assert_int_equal(value[0], 4);
+	assert_memory_equal(value + 50, "\0\0\0\0\0\0\0\0\2\1db", 12);
+	for (size_t length = 0; length < sizeof golden + 10; length++)
+		assert_int_equal(lock_value_in(value, length, &back), -1);
+
 	term.epoch = 7;
 	memset(term.name, 'n', LOCK_NAME_MAX);
 	memset(term.by, 'b', LOCK_BY_MAX);

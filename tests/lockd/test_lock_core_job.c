@@ -12,6 +12,7 @@
 
 #include "base/rc.h"
 #include "lockd/locks/lock_core_parts.h"
+#include "reservations/pr_wire.h"
 
 enum { TERM = 5 };
 
@@ -98,6 +99,67 @@ static void key_of_an_old_term_proves_nothing(void **state)
 	assert_false(lock_can_eject(&core, &guard, TERM, &said));
 }
 
+/* Does a disk with only this key prove an ejection, after `said` was decided as `term`? */
+static int key_counts(uint16_t node, uint64_t key_term, uint64_t term, const struct lock_term *said)
+{
+	const uint64_t shown = pr_key_make(9, node, key_term ? lock_key_term(key_term) : 0);
+	struct lock_guard_facts disk = guard;
+
+	disk.keys = &(struct lock_keys){ &shown, 1 };
+	begin(LOCK_STAGE_READ);
+	core.config.node = 4;
+	return lock_can_eject(&core, &disk, term, said);
+}
+
+/* The term that `node` claims to eject the holder of `said`, when the disk shows this key. */
+static struct lock_term takeover(uint16_t node, uint64_t shown, uint64_t term,
+				 struct lock_term said)
+{
+	struct lock_guard_facts disk = guard;
+
+	disk.keys = &(struct lock_keys){ &shown, 1 };
+	begin(LOCK_STAGE_READ);
+	core.config.node = node;
+	core.guards = &disk;
+	job->victim = said.node;
+	lock_job_judge(&core, job, &out, peers, term, &said);
+	core.guards = &guard;
+	assert_int_equal(job->stage, LOCK_STAGE_CLAIM);
+	return job->value;
+}
+
+static void old_key_of_an_ejected_node_proves_nothing(void **state)
+{
+	const struct lock_term held = {
+		.kind = LOCK_HELD, .name = "db", .node = 3, .incarnation = 1, .guard = guard.digest
+	};
+	const uint64_t terms[] = { TERM, UINT16_MAX - 1, UINT16_MAX + 2, 3 * UINT16_MAX + 2 };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof terms / sizeof *terms; i++) {
+		const uint64_t t = terms[i], first = pr_key_make(9, 3, lock_key_term(t));
+		struct lock_term won = takeover(1, first, t, held), next;
+
+		assert_true(key_counts(3, t, t + 1, &won));
+		assert_true(key_counts(1, t + 1, t + 1, &won));
+		assert_false(key_counts(3, t - 2, t + 1, &won));
+		assert_false(key_counts(3, 0, t + 1, &won));
+		/* The winner has not reached the disk. */
+		next = takeover(2, first, t + 1, won);
+		assert_true(key_counts(3, t, t + 2, &next));
+		assert_true(key_counts(2, t + 2, t + 2, &next));
+		/* It has, so a row of takeovers does not keep old keys valid. */
+		next = takeover(2, pr_key_make(9, 1, lock_key_term(t + 1)), t + 1, won);
+		assert_true(key_counts(1, t + 1, t + 2, &next));
+		assert_true(!key_counts(3, t, t + 2, &next) ||
+			    lock_key_term(t) == lock_key_term(t + 1));
+		/* It has given up. */
+		won.kind = LOCK_RELEASED;
+		assert_true(key_counts(1, t + 1, t + 2, &won));
+		assert_false(key_counts(1, t - 2, t + 2, &won));
+	}
+}
+
 static void key_of_another_lock_proves_nothing(void **state)
 {
 	const struct lock_term said = { .kind = LOCK_HELD, .node = 3, .guard = guard.digest };
@@ -117,12 +179,14 @@ static void key_of_a_detached_package_counts(void **state)
 	(void)state;
 	begin(LOCK_STAGE_READ);
 	detached.keeps_key = 1;
+	detached.key = key;
 	core.guards = &detached;
 	core.config.node = 3;
 	lock_job_judge(&core, job, &out, peers, TERM, &released);
 	said = job->value;
 	begin(LOCK_STAGE_READ);
 	assert_true(lock_can_eject(&core, &guard, TERM + 1, &said));
+	assert_false(key_counts(3, 1, TERM + 1, &said));
 }
 
 static void adopted_term_has_the_longer_lease(void **state)
@@ -151,6 +215,7 @@ int main(void)
 		cmocka_unit_test(ejection_counts_while_the_command_ends),
 		cmocka_unit_test(owed_ejection_is_passed_on),
 		cmocka_unit_test(key_of_an_old_term_proves_nothing),
+		cmocka_unit_test(old_key_of_an_ejected_node_proves_nothing),
 		cmocka_unit_test(key_of_another_lock_proves_nothing),
 		cmocka_unit_test(key_of_a_detached_package_counts),
 		cmocka_unit_test(adopted_term_has_the_longer_lease),
