@@ -74,6 +74,10 @@
  * If a clock is beyond rho, the claim may fail. Then one of the two ends at its next round, for it reads before
  * it writes.
  *
+ * One unfinished claim is not waited for: that of an earlier process of this boot, while the lease of the former
+ * process still lasts (struct hb_handover). It can hide no rival's claim. By step 10 there is none before that lease
+ * is over. Only a copy of this very boot (below) may have claimed sooner; then one of the two ends at its next round.
+ *
  * Under clusterd WATCH is shorter after a crash, because the node has no arbiter meanwhile. The slot is also free if:
  *  - a view has admitted this boot, and the end of the former one is proven (S5); and
  *  - another boot of this machine wrote it last, and it has not changed since we look; and
@@ -148,6 +152,12 @@ struct hb_former {
 	uint64_t sequence; /* at least that of its last write */
 };
 
+/* More of that memory. It spares a node its wait when a process is killed during its claim. */
+struct hb_handover {
+	mono_t lease_until;   /* of the former process at its last write; 0: it had none, or left */
+	uint32_t claim_nonce; /* of the process that has claimed last */
+};
+
 struct hb_config {
 	uint16_t node; /* 1..nodes_max; of an observer 0 */
 	int observer;  /* read only: no slot, no mail; peers are never concluded dead */
@@ -159,6 +169,7 @@ struct hb_config {
 	uint32_t incarnation; /* at least this one */
 	/* The caller knows that this process has ended, and has ended all that it ran. */
 	struct hb_former former;
+	struct hb_handover handover;
 	uint32_t interval_ms, io_timeout_ms;
 	uint32_t member_timeout_ms; /* M: silence that makes a peer suspect */
 	uint32_t lease_ms;	    /* L */
@@ -416,6 +427,10 @@ mono_t hb_core_deadline(const struct hb_core *core);
 
 /* Until when our own lease lasts; a moment before all others while there is none. */
 mono_t hb_core_lease_until(const struct hb_core *core);
+
+/* Update it before a write of the core is submitted. */
+void hb_handover_keep(const struct hb_core *core, const struct hb_action *action,
+		      struct hb_handover *handover);
 
 /* Our incarnation once the claim is decided; 0 before. */
 uint32_t hb_core_incarnation(const struct hb_core *core);

@@ -76,6 +76,25 @@ void hb_holder_look(struct hb_core *core, struct hb_disk *disk, const struct hb_
 	disk->own_print = view->beat_print;
 }
 
+void hb_handover_keep(const struct hb_core *core, const struct hb_action *action,
+		      struct hb_handover *handover)
+{
+	if (action->kind == HB_ACTION_WRITE_CLAIM)
+		handover->claim_nonce = core->config.nonce;
+	else if (action->kind == HB_ACTION_WRITE_SLOT)
+		handover->lease_until = core->stage == HB_STAGE_ACTIVE ? hb_core_lease_until(core)
+								       : (mono_t){ 0 };
+}
+
+/* Its process has ended, and it hides no claim of a rival. */
+static int claim_is_dead(const struct hb_core *core, const struct record_head *claim)
+{
+	const struct hb_handover *handover = &core->config.handover;
+
+	return core->follows && claim->nonce == handover->claim_nonce &&
+	       mono_before(core->now, handover->lease_until);
+}
+
 /* A claim that may still become a heartbeat, for all that this disk shows. */
 static int claim_is_open(const struct hb_core *core, const struct hb_disk *disk)
 {
@@ -85,6 +104,8 @@ static int claim_is_open(const struct hb_core *core, const struct hb_disk *disk)
 		return 0;
 	if (disk->claim.verdict != RECORD_OK || holder->head.verdict != RECORD_OK)
 		return 1;
+	if (claim_is_dead(core, &disk->claim))
+		return 0;
 	return disk->claim.incarnation > holder->head.incarnation ||
 	       (disk->claim.incarnation == holder->head.incarnation &&
 		disk->claim.nonce != holder->head.nonce);

@@ -30,7 +30,8 @@ struct hb_io {
 	uint64_t refused_token[DISKS_MAX];
 	struct words *words;
 	struct hb_former *last;
-	struct witness *witness; /* NULL: none */
+	struct hb_handover *handover; /* NULL: none */
+	struct witness *witness;      /* NULL: none */
 	hb_io_noted *noted;
 	void *context;
 	int stepping;
@@ -80,6 +81,8 @@ static void request_submit(struct hb_io *io, const struct hb_action *action)
 		return;
 	}
 	layout = &disk->area->layout;
+	if (io->handover)
+		hb_handover_keep(&io->core, action, io->handover);
 	switch (action->kind) {
 	case HB_ACTION_READ:
 	case HB_ACTION_READ_CLAIMS:
@@ -247,6 +250,11 @@ void hb_io_watchdog_set(struct hb_io *io, uint32_t watchdog_ms, uint32_t grain_m
 				  .grain_ms = grain_ms };
 
 	step(io, &event);
+}
+
+void hb_io_handover_set(struct hb_io *io, struct hb_handover *handover)
+{
+	io->handover = handover;
 }
 
 void hb_io_witness_set(struct hb_io *io, struct witness *witness)

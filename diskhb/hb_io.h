@@ -61,6 +61,9 @@ void hb_io_watchdog_set(struct hb_io *io, uint32_t watchdog_ms, uint32_t grain_m
 /* Add a line to the last words, with the time of now. */
 void hb_io_say(struct words *words, const char *text);
 
+/* From now on it is updated like `last`. It outlives `io`. */
+void hb_io_handover_set(struct hb_io *io, struct hb_handover *handover);
+
 /* From now on heartbeats carry the marks of `witness`, which outlives `io`. It learns of all that are read, and
  * whom a grant waits for. */
 void hb_io_witness_set(struct hb_io *io, struct witness *witness);

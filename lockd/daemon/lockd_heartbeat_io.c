@@ -57,6 +57,7 @@ static int config_make(struct lockd *lockd, struct err *err)
 		.incarnation = lockd_state_incarnation(lockd) + 1,
 		/* The lock of the slot is held for as long as this process lives. */
 		.former = *lockd_state_last(lockd),
+		.handover = *lockd_state_handover(lockd),
 		.interval_ms = options->interval_ms,
 		.io_timeout_ms = options->io_timeout_ms,
 		.member_timeout_ms = options->member_timeout_ms,
@@ -95,9 +96,11 @@ static int heartbeat_start(struct lockd *lockd, struct err *err)
 		rc = hb_io_create(&lockd->loop, &lockd->config, disks, lockd_state_last(lockd),
 				  &lockd->words, noted, lockd->heartbeat_shell, &lockd->heartbeat,
 				  err);
-	if (rc == 0)
-		hb_io_witness_set(lockd->heartbeat, &lockd->witness);
-	return rc;
+	if (rc)
+		return rc;
+	hb_io_witness_set(lockd->heartbeat, &lockd->witness);
+	hb_io_handover_set(lockd->heartbeat, lockd_state_handover(lockd));
+	return 0;
 }
 
 static void heartbeat_drop(struct lockd *lockd)

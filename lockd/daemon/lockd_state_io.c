@@ -34,6 +34,7 @@ struct shared {
 	struct witness_memory memory;
 	int survives;
 	uint8_t dying_boot[MACHINE_BYTES]; /* by its id, for a run directory may outlast the boot */
+	struct hb_handover handover;
 };
 
 /* What the next boot finds. */
@@ -310,6 +311,11 @@ static int last_open(struct lockd_state *state, const struct lockd *lockd, struc
 struct hb_former *lockd_state_last(const struct lockd *lockd)
 {
 	return &lockd->state->last->former;
+}
+
+struct hb_handover *lockd_state_handover(const struct lockd *lockd)
+{
+	return &lockd->state->last->handover;
 }
 
 int *lockd_state_survives(const struct lockd *lockd)

@@ -34,6 +34,7 @@ void lockd_state_keep(struct lockd *lockd, uint32_t incarnation);
 
 /* Of the process before this one, until the first heartbeat is written; never NULL. */
 struct hb_former *lockd_state_last(const struct lockd *lockd);
+struct hb_handover *lockd_state_handover(const struct lockd *lockd);
 
 /* Not 0: no heartbeat of this boot promises any more that the end of its lease resets the machine. It
  * outlasts the process; never NULL. */

@@ -219,6 +219,7 @@ static void request_start(struct world *world, struct machine *machine,
 							&machine->hardware, action->deadline) },
 					.with_claims = action->kind == HB_ACTION_READ_CLAIMS,
 					.incarnation = machine->core.slot.beat.head.incarnation };
+	hb_handover_keep(&machine->core, action, &machine->handover);
 	switch (action->kind) {
 	case HB_ACTION_READ:
 	case HB_ACTION_READ_CLAIMS:
@@ -353,6 +354,7 @@ static void process_begin(struct world *world, struct machine *machine)
 	machine->config.boot[0] = machine->machine_id;
 	machine->config.nonce = world->nonces++;
 	machine->config.former = machine->former;
+	machine->config.handover = machine->handover;
 	machine->config.incarnation = machine->stored_incarnation + 1;
 	machine->state = MACHINE_RUNNING;
 	machine->hardware.paused_until_ns = 0;
