@@ -650,6 +650,10 @@ void hb_core_step(struct hb_core *core, const struct hb_event *event, struct hb_
 	case HB_EVENT_ADMITTED:
 		core->is_admitted = 1;
 		break;
+	case HB_EVENT_TAKEOVER:
+		for (size_t i = 0; i < NODES_MAX; i++)
+			core->peers[i].is_succeeded = 1;
+		break;
 	case HB_EVENT_HURRY:
 		hurry(core);
 		break;

@@ -125,6 +125,12 @@
  * An incarnation may write again after it was dead or had left. Then its machine stood still with its clock,
  * or it is a copy. Others have taken over from it, so the core sends it a reset pill unasked.
  *
+ * With a key there is one exception, for a stranger can feign silence by putting a heartbeat back. A dead peer
+ * is alive again, and gets no pill, if nothing has relied on its death:
+ *  - It publishes SLOT_FLAG_SURVIVES, so nobody takes its machine for reset.
+ *  - We have seen it alive, and have taken nothing over since its last record (HB_EVENT_TAKEOVER).
+ * Another node that has taken over sends its own pill. A later takeover needs the whole silence anew.
+ *
  * Ownership: memory is the caller's; no allocation. A view is used only during the step.
  */
 #ifndef HOLDFAST_HB_CORE_H
@@ -160,6 +166,7 @@ struct hb_handover {
 
 struct hb_config {
 	uint16_t node; /* 1..nodes_max; of an observer 0 */
+	int is_keyed;  /* only nodes can make records */
 	int observer;  /* read only: no slot, no mail; peers are never concluded dead */
 	uint16_t nodes_max;
 	unsigned disks; /* 1..3 */
@@ -196,6 +203,7 @@ enum hb_event_kind {
 	HB_EVENT_WATCHDOG, /* another W and g for the next heartbeats */
 	HB_EVENT_EJECTED,  /* SLOT_FLAG_EJECTED for all further heartbeats */
 	HB_EVENT_ADMITTED, /* a view has this boot as a member, and all former ones as ended */
+	HB_EVENT_TAKEOVER, /* this node is about to claim what a silent one may hold */
 	HB_EVENT_HURRY,	   /* somebody waits for news: the next round comes early */
 	HB_EVENT_LEAVE,	   /* say goodbye; only when nothing needs the lease any more */
 };
@@ -282,7 +290,7 @@ enum hb_peer_state {
 	HB_PEER_NEVER,	 /* no record yet */
 	HB_PEER_ALIVE,	 /* its record changed less than M ago */
 	HB_PEER_SUSPECT, /* silent for M, or a record that has not changed since we look */
-	HB_PEER_DEAD,	 /* by lease, proven; for this incarnation final */
+	HB_PEER_DEAD,	 /* by lease, proven; for this incarnation final, but see "Pills" */
 	HB_PEER_LEFT,	 /* said goodbye; for this incarnation final */
 };
 
@@ -338,6 +346,7 @@ struct hb_peer {
 	int was_alive;		      /* we have seen its record change */
 	int duplicate;		      /* told */
 	int undead;		      /* told */
+	int is_succeeded;	      /* we may have taken over from it since that record */
 	int ordered;		      /* it was sent a reset for that */
 };
 

@@ -30,6 +30,13 @@ static void peer_becomes(struct hb_core *core, struct hb_out *out, uint16_t node
 	hb_letter_moot(core, out, node);
 }
 
+/* May something have relied on the death of this peer? */
+static int death_is_final(const struct hb_core *core, const struct hb_peer *peer)
+{
+	return !core->config.is_keyed || !(peer->last.flags & SLOT_FLAG_SURVIVES) ||
+	       !peer->was_alive || peer->is_succeeded || peer->undead || peer->duplicate;
+}
+
 /* A newer heartbeat of a peer. `changed`: this disk showed another one before. Only that proves that the
  * peer has written since we began to look. */
 static void peer_writes(struct hb_core *core, struct hb_out *out, uint16_t node,
@@ -38,11 +45,13 @@ static void peer_writes(struct hb_core *core, struct hb_out *out, uint16_t node,
 	struct hb_peer *peer = &core->peers[node - 1];
 	int restarted = peer->state != HB_PEER_NEVER &&
 			seen->head.incarnation != peer->last.head.incarnation;
-	int final = peer->state == HB_PEER_DEAD || peer->state == HB_PEER_LEFT;
+	int final = (peer->state == HB_PEER_DEAD && death_is_final(core, peer)) ||
+		    peer->state == HB_PEER_LEFT;
 	enum hb_peer_state state = changed ? HB_PEER_ALIVE : HB_PEER_SUSPECT;
 
 	peer->last = *seen;
 	peer->changed_at = core->now;
+	peer->is_succeeded = 0;
 	if (restarted)
 		peer->undead = peer->duplicate = peer->ordered = 0;
 	if (final && !restarted) {

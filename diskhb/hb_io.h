@@ -48,7 +48,7 @@ int hb_io_create(uv_loop_t *loop, const struct hb_config *config, const struct h
 /* An answer of disk `d`. 1: it was ours. */
 int hb_io_answer(struct hb_io *io, unsigned d, const struct disk_answer *answer);
 
-/* SEND, WITHDRAW, PUBLISH, EJECTED, LEAVE; `now` is filled in. */
+/* SEND, WITHDRAW, PUBLISH, EJECTED, TAKEOVER, LEAVE; `now` is filled in. */
 void hb_io_event(struct hb_io *io, struct hb_event *event);
 
 /* Disk `d` is there now, or is missing now; not from a note. */

@@ -54,6 +54,7 @@ static int config_make(struct lockd *lockd, struct err *err)
 		.node = options->node,
 		.nodes_max = lockd->super.nodes_max,
 		.disks = lockd->disks_count,
+		.is_keyed = lockd->key.is_set,
 		.incarnation = lockd_state_incarnation(lockd) + 1,
 		/* The lock of the slot is held for as long as this process lives. */
 		.former = *lockd_state_last(lockd),

@@ -16,6 +16,7 @@
 #include "host/clock.h"
 #include "host/machine.h"
 #include "lockd/daemon/lockd.h"
+#include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_parts.h"
 #include "quorum/paxos_io.h"
 
@@ -357,6 +358,7 @@ static void claim_run(struct rpc_call *call)
 	struct wait *wait = NULL;
 	struct err err = { 0 };
 
+	lockd_heartbeat_event(lockd_of(call), &(struct hb_event){ .kind = HB_EVENT_TAKEOVER });
 	if (claim_read(call, &epoch, &value, &timeout_ms, &err) == 0 &&
 	    ready_check(claims, &err) == 0)
 		wait = wait_add(claims, call, timeout_ms, &err);

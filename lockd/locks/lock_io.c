@@ -170,6 +170,10 @@ static void claim_do(struct lockd_locks *locks, const struct lock_action *action
 	struct lock_ask *ask = ask_find(locks, action->job);
 	struct err err;
 
+	if ((action->value->kind == LOCK_HELD || action->value->kind == LOCK_BROKEN) &&
+	    action->value->proof != LOCK_PROOF_RELEASE)
+		lockd_heartbeat_event(locks->lockd,
+				      &(struct hb_event){ .kind = HB_EVENT_TAKEOVER });
 	if (action->value->kind == LOCK_HELD && !ask->is_resting) {
 		int rc = lockd_rest_begin(locks->lockd, &err);
 

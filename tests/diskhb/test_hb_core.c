@@ -238,6 +238,8 @@ static void happens(char **words)
 		machine_event(&world, machine, &leave);
 	else if (strcmp(what, "hurry") == 0)
 		machine_event(&world, machine, &(struct hb_event){ .kind = HB_EVENT_HURRY });
+	else if (strcmp(what, "takeover") == 0)
+		machine_event(&world, machine, &(struct hb_event){ .kind = HB_EVENT_TAKEOVER });
 	else if (strcmp(what, "admitted") == 0)
 		machine_event(&world, machine, &(struct hb_event){ .kind = HB_EVENT_ADMITTED });
 	else if (strcmp(what, "send") == 0)
@@ -277,6 +279,8 @@ static void setting(char **words)
 		config.accepts = (uint32_t)value;
 	else if (strcmp(what, "survives") == 0)
 		config.flags = value ? SLOT_FLAG_SURVIVES : 0;
+	else if (strcmp(what, "keyed") == 0)
+		config.is_keyed = value;
 	else if (strcmp(what, "io-timeout") == 0)
 		config.io_timeout_ms = (uint32_t)value;
 	else {

@@ -340,3 +340,39 @@ data_disk() {
 	until_true traced '^sysrq b$'
 	in_jail mountpoint "$dir/point"
 }
+
+# beat_of_a FILE: a's heartbeat as it is on the disk; beat_put FILE: and back
+beat_of_a() { dd if="$dir/disk" of="$dir/$1" bs=4096 skip=1 count=1 iflag=direct status=none; }
+beat_put() { dd if="$dir/$1" of="$dir/disk" bs=4096 seek=1 conv=notrunc oflag=direct status=none; }
+beat_after() { beat_of_a "$2" && ! cmp -s -n 512 "$dir/$1" "$dir/$2"; }
+
+@test "with a key, heartbeats that are held back get a node a reset pill only after a takeover" {
+	for name in a b; do
+		signal TERM $name
+		until_true eval "! in_jail kill -0 '$(cat "$dir/$name.pid")' 2>/dev/null"
+	done
+	export HOLDFAST_KEY_FILE=$dir/key
+	holdfast key new
+	holdfast disk init --name alpha --force alpha "$dir/disk"
+	: >"$dir/b.log"
+	lease=120s node b 2 --watchdog off
+	node a 1
+	held_by_the_deaf
+	until_true grep -q 'node 1: alive' "$dir/b.log"
+	signal STOP b
+	until_true in_jail grep -q '^State:.T' "/proc/$(cat "$dir/b.pid")/status"
+	beat_of_a 0
+	for n in 1 2 3; do
+		until_true beat_after $((n - 1)) $n
+	done
+	signal KILL a
+	beat_put 1
+	signal CONT b
+	until_true grep -q 'node 1: dead' "$dir/b.log"
+	beat_put 2
+	until_true grep -qE 'node 1: alive, was dead|writes again' "$dir/b.log"
+	run ! grep 'pill' "$dir/b.log"
+	lock b run x -- true
+	beat_put 3
+	until_true grep -q 'pill to node 1: reset: posted' "$dir/b.log"
+}
