@@ -29,6 +29,7 @@ static void *old_found(struct lock_run *run, const struct lock_note *note, void 
 	const mono_t deadline = mono_add_ms(clock_now(), options->lease_ms);
 	/* watchdogd grants this lockd no more than its own lease. The command must end before that reset. */
 	const int is_cut = options->watchdog && !note->epoch && mono_before(deadline, note->until);
+	struct err err;
 
 	ask->run = run;
 	ask->note = *note;
@@ -39,6 +40,9 @@ static void *old_found(struct lock_run *run, const struct lock_note *note, void 
 		ask->note.term_left_ms = locks->lockd->options.lease_ms / LOCK_TERM_PART;
 		ask->note.kill_left_ms = locks->lockd->options.lease_ms / LOCK_KILL_PART;
 	}
+	/* The next lockd inherits that deadline, so note it before watchdogd hears of it. */
+	if (is_cut && lock_run_note(run, &ask->note, &err))
+		daemon_log(DAEMON_WARN, "lock %s: %s", ask->name, err.text);
 	ask->is_old = ask->is_adopted = ask->is_held = ask->is_resting = 1;
 	locks->lockd->resting++;
 	daemon_log(DAEMON_INFO, "lock %s: taken over from a former lockd", ask->name);

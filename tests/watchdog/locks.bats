@@ -376,3 +376,23 @@ beat_after() { beat_of_a "$2" && ! cmp -s -n 512 "$dir/$1" "$dir/$2"; }
 	beat_put 3
 	until_true grep -q 'pill to node 1: reset: posted' "$dir/b.log"
 }
+
+@test "two restarts with a shorter lease, and the disk takes no writes: the command ends, not the machine" {
+	signal TERM a
+	until_true eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
+	lease=60s node a 1
+	held_by_the_deaf
+	# The last one inherits the short deadline, whatever its own lease is.
+	for length in 12s 60s; do
+		signal KILL a
+		# The limit would hit a log in a file too.
+		in_jail sh -c 'echo $$ >"$0"; exec "$@"' "$dir/a.pid" prlimit --fsize=4096 lockd --disk "$dir/disk" \
+			--node 1 --name a --socket "$dir/a.sock" --state "$dir/state" --run-dir "$dir/run" --priority 0 \
+			--interval 50 --io-timeout 300 --member-timeout 2s --lease $length --drain 0 \
+			2> >(cat >>"$dir/a-$length.log" 3>&-) &
+		others+=($!)
+		until_true grep -qs 'claim void' "$dir/a-$length.log"
+	done
+	until_true eval 'has_fired || ! command_runs'
+	petted_for 8
+}
