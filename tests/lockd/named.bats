@@ -413,19 +413,26 @@ at_terminal() { HOLDFAST_LOCKD_SOCKET=$dir/b.sock script -qefc "holdfast lock $*
 	ask a '{"op":"lock","name":"x","pid":99999,"devices":["/dev/null"]}' | jq -e '.error | contains("needs a control group")'
 }
 
+# noted_lease_is SECONDS: the command's control group has the margins of that lease
+noted_lease_is() {
+	in_hierarchy python3 -c 'import os, sys; print(os.getxattr(sys.argv[1], "user.holdfast.lock").decode())' \
+		"/mnt/$(group_of "$(<"$PID_FILE")")" | jq -e ".term_left_ms == $1 * 1000 / 3" >/dev/null
+}
+
 @test "a restart with a longer or a shorter lease ends no command" {
 	timing+=(--lease 30s)
 	nodes
 	lock_start a run x -- sh -c 'echo $$ >"$PID_FILE"; until [ -e end ]; do sleep 0.1; done'
 	until_true began
-	for lease in 600s 9s; do
+	for lease in 600 9; do
 		: >run.err
 		kill -USR1 "${pid[a]}"
 		ends a 0
-		daemon a 1 --lease "$lease"
+		daemon a 1 --lease "${lease}s"
 		until_true grep -q 'lockd is back' run.err
-		# By the time that another lock has come and gone, the new lease is told.
-		lock a run y -- sleep 0.2
+		until_true noted_lease_is "$lease"
+		# lockd notes a lease and tells it in one go, so it is told before this answer.
+		is_active a
 	done
 	touch end
 	wait "$runner"
