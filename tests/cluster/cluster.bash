@@ -57,10 +57,30 @@ on_node() { in_room "$BATS_TEST_DIRNAME/enter.sh" "$(<"$room/node$1/pid")" "${@:
 
 all_are_online() { on_node 1 crm_mon -1 2>/dev/null | grep -F 'Online: [ node1 node2 node3 ]'; }
 
-# All nodes are there, and the cluster has nothing left to do.
+all_are_unfenced() { [ "$(on_node 1 cibadmin --query --scope status | grep -cF 'name="#node-unfenced"')" = 3 ]; }
+
+# Only the designated controller is ever in that state.
+controller_is_idle() {
+	local n
+	for n in 1 2 3; do
+		! on_node 1 crmadmin --status "node$n" 2>&1 | grep -F S_IDLE || return 0
+	done
+	return 1
+}
+
+no_fencing_is_pending() {
+	local history
+	history=$(on_node 1 stonith_admin --history '*' --verbose --output-as xml) && [[ $history != *'status="pending"'* ]]
+}
+
+# All nodes are there, and the cluster has nothing left to do. crm_resource judges by the CIB alone, so it misses
+# an unfencing that is under way. That one would undo a test's cut, or take the test's own request along when it fails.
 cluster_settles() {
 	until_true all_are_online
+	until_true all_are_unfenced
 	on_node 1 crm_resource --wait --timeout=180
+	until_true controller_is_idle
+	until_true no_fencing_is_pending
 }
 
 # How often the power of a node was cut so far.

@@ -34,6 +34,20 @@ fence() {
 	on_node 1 stonith_admin "$@"
 }
 
+# unfence N: Pacemaker would merge it with a like request that is pending, and not carry it out.
+unfence() {
+	until_true no_fencing_is_pending
+	fence --unfence "node$1"
+}
+
+# outlets_of_2_are STATE: on both strips; 1 is on, 2 is off.
+outlets_of_2_are() {
+	local strip
+	for strip in a b; do
+		[ "$(grep ' state .*\.12\.3\.5\.1\.1\.4\.2 ' "$room/pdu-$strip/log" | tail -1 | cut -d' ' -f4)" = "$1" ]
+	done
+}
+
 @test "unfencing: every node that joined has registered a key of its own on the disk" {
 	local n
 	for n in 1 2 3; do
@@ -48,7 +62,7 @@ fence() {
 	fence --fence node2
 	until_true is_off 2
 	run ! on_node 2 true
-	fence --unfence node2
+	unfence 2
 	cluster_settles
 	until_true eval "[ -n \"\$(key_of 2)\" ] && [ \"\$(key_of 2)\" != $key ]"
 }
@@ -64,15 +78,13 @@ fence() {
 }
 
 @test "levels: with a dead BMC both power strips are cut, and turned on again" {
-	local strip
 	in_room "$BATS_TEST_DIRNAME/../fence-agents/bmc.sh" stop "$room/room2"
 	fence --fence node2
 	until_true is_off 2
-	for strip in a b; do
-		[ "$(grep ' state .*\.2 ' "$room/pdu-$strip/log" | tail -1 | cut -d' ' -f4)" = 2 ]
-	done
+	outlets_of_2_are 2
 	agents_said | grep -F 'fence_ipmi: 10.77.0.102: nothing listens on UDP port 623'
-	fence --unfence node2
+	unfence 2
+	outlets_of_2_are 1
 	until_true all_are_online
 	in_room env BMC_ADDRESS=10.77.0.102 BMC_PORT=623 "$BATS_TEST_DIRNAME/../fence-agents/bmc.sh" start "$room/room2" 1
 }
@@ -104,5 +116,5 @@ fence() {
 	until_true is_off 3
 	grep -h 'fence_ipmi_off_1of2.*terminated with signal 9' "$room"/node?/log
 	in_room "$BATS_TEST_DIRNAME/../fence-agents/bmc.sh" mode "$room/bmc3" normal
-	fence --unfence node3
+	unfence 3
 }
