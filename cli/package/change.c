@@ -13,6 +13,8 @@ enum {
 	LOOK_MOST_MS = 300,
 	TELL_EVERY_MS = 3000,
 	LINGER_MS = 1000,
+	LOG_LINES = 10,
+	LOGS_MOST = 2,	   /* a wrong setting fails alike on all nodes */
 	OUTAGE_MS = 60000, /* for so long daemons may restart, and views change */
 };
 
@@ -162,6 +164,57 @@ int change_has_halted_badly(const json_t *package, const json_t *former)
 	return 0;
 }
 
+static void log_tell(struct admin *admin, const char *name, const char *node)
+{
+	struct err err = { 0 };
+	json_t *answer = packages_pages(
+		"package-log", json_pack("{s:s, s:s}", "name", name, "on", node), "", &err);
+	const char *text = member_text(answer, "text"), *line = text + strlen(text);
+
+	for (int count = 0; line > text; line--)
+		if (line[-1] == '\n' && count++ == LOG_LINES)
+			break;
+	if (!answer)
+		admin_say(
+			admin, "next",
+			"Its log on %s could not be read (%s). Run there: holdfast package log -n "
+			"%s %s",
+			node, err.text, node, name);
+	else if (*line)
+		admin_say(admin, "note", "The log of %s on %s ends with:", name, node);
+	while (*line) {
+		const size_t length = strcspn(line, "\n");
+
+		admin_say(admin, "note", "  %.*s", (int)length, line);
+		line += length + (line[length] == '\n');
+	}
+	json_decref(answer);
+}
+
+static int is_given(const char *node)
+{
+	for (unsigned i = 0; i < change_given.nodes_count; i++)
+		if (strcmp(change_given.nodes[i], node) == 0)
+			return 1;
+	return !change_given.nodes_count;
+}
+
+/* Of the nodes on which it was to start, and has failed. */
+static void logs_tell(struct admin *admin, const json_t *package)
+{
+	unsigned count = 0;
+	json_t *copy;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		const char *node = member_text(copy, "name");
+
+		if (member_text(copy, "failure")[0] && !is_up(package, node) && is_given(node) &&
+		    count++ < LOGS_MOST)
+			log_tell(admin, member_text(package, "name"), node);
+	}
+}
+
 /* It may run, and yet have failed on its way there. */
 static void failures_tell(struct admin *admin, const json_t *package, const json_t *former)
 {
@@ -191,6 +244,8 @@ static int outcome_judge(struct admin *admin, const json_t *package, const json_
 	package_where(package, on);
 	if (is_good)
 		failures_tell(admin, package, former);
+	else if (goal != GOAL_DOWN)
+		logs_tell(admin, package);
 	if (!is_good || (goal == GOAL_NO_FAULT && !on[0]))
 		reason_find(package, !is_good, why, sizeof why);
 	snprintf(text, sizeof text, "%s %s %s%s%s%s%s%s", name,

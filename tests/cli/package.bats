@@ -1,0 +1,55 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# package.bats - what the commands for packages make of answers that are made up.
+# With real daemons: tests/failover/commands.bats.
+
+bats_require_minimum_version 1.5.0
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	export PATH=$HOLDFAST_BIN:$PATH HOLDFAST_STATE_DIR=$PWD HOLDFAST_CLUSTERD_SOCKET=$PWD/sock
+	umask 077
+	echo a >node-name
+	cluster_file
+	answer status '{cluster: "demo", name: "a", node: 1, state: "member", quorate: true, epoch: 2, packages: true,
+		coordinator: "a", members: ["a", "b"], lost: [], watchdog: {timeout_ms: 2000},
+		nodes: [{name: "a", node: 1}, {name: "b", node: 2}] | map(. + {state: "member", reset_ms: 13000})}'
+	packages '{name: "db"}'
+	"$BATS_TEST_DIRNAME/clusterd_canned.py" "$PWD/sock" "$PWD" 3>&- &
+	daemon=$!
+	for _ in {1..900}; do [ -S sock ] || sleep 0.1; done
+}
+
+teardown() {
+	kill "$daemon"
+	wait "$daemon" || true
+}
+
+# cluster_file [LINE OF a...]
+cluster_file() {
+	printf '%s\n' 'CLUSTER_NAME demo' 'QS_HOST 10.0.0.9' 'NODE_NAME a' 'HEARTBEAT_IP 10.0.0.1' "$@" \
+		'NODE_NAME b' 'HEARTBEAT_IP 10.0.0.2' >cluster.conf
+	jq -Rs '{text: .}' cluster.conf >a.public-config
+}
+
+# answer OP OBJECT: of both nodes
+answer() { jq -n "$2" | tee "a.$1" >"b.$1"; }
+
+# packages OBJECTS: how each differs from one that runs on a
+packages() {
+	answer packages '{quorate: true, packages: ['"$1"'] | map({type: "failover", status: "up", state: "running",
+		on: ["a"], settled: true, auto_run: true,
+		nodes: [{name: "a", up: true, state: "running"}, {name: "b", up: true, state: "halted"}]} + .)}'
+}
+
+@test "a failed start shows the end of the log, or tells where it is" {
+	packages '{name: "db", status: "down", state: "failed", on: [],
+		nodes: [{name: ("a", "b"), up: true, state: "halted", failure: "start"}]}'
+	answer package-start '{}'
+	jq -n '{text: [range(30) | "line \(.)\n"] | add}' >a.package-log
+	run -1 cmrunpkg -a db
+	[[ $output == *$'on a ends with:\n  line 20\n'*$'  line 29\n'*'Run there: holdfast package log -n b db'* ]]
+	run -1 cmrunpkg -n b db
+	[[ $output != *'line 29'* ]]
+}
