@@ -4,6 +4,7 @@
  */
 #include "cli/package/packages.h"
 
+#include "base/forecast.h"
 #include "cli/common/completion.h"
 #include "cluster/client/clusterd_client_io.h"
 
@@ -195,6 +196,76 @@ const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES])
 	return member_list(package, "on", text, ADMIN_NAMES_BYTES);
 }
 
+static int conf_fetch(struct admin *admin, struct cluster_conf *conf)
+{
+	json_t *answer = NULL;
+	const int rc = admin_ask(admin, 0, "public-config", NULL, &answer)
+			       ?: cluster_conf_read(conf, "the configuration in force",
+						    member_text(answer, "text"),
+						    strlen(member_text(answer, "text")),
+						    &admin->err);
+
+	json_decref(answer);
+	return rc;
+}
+
+/* From the last heartbeat of a node until its watchdog has proven its end, at most; 0: it never does. */
+static int64_t watchdog_most_ms(struct admin *admin, const struct cluster_conf *conf, unsigned n)
+{
+	const nodes_t members = admin_listed(admin, "members");
+	json_t *own = nodes_have(members, n) ? admin_status(admin, n) : NULL;
+	const json_int_t ms = member_number(json_object_get(own, "watchdog"), "timeout_ms");
+	const struct forecast_failure failure = {
+		.members = (uint16_t)(members | node_bit(n)),
+		.side = (uint16_t)(members & ~node_bit(n)),
+		.coordinator = cluster_conf_node(conf, member_text(admin->status, "coordinator")),
+		.watchdog_ms = ms <= conf->watchdog_ms ? (uint32_t)ms : 0,
+	};
+	struct forecast forecast;
+
+	json_decref(own);
+	forecast_make(&forecast, conf, &failure);
+	return forecast.reset_ms && member_number(admin_node(admin, n), "reset_ms") > 0
+		       ? forecast.proofs[FORECAST_WATCHDOG].total.most_ms
+		       : 0;
+}
+
+/* The planner says "fence" for any proof that a lost node has ended (S5). */
+static void fence_tell(struct admin *admin, json_t *step)
+{
+	static struct cluster_conf conf;
+	const char *node = member_text(step, "node"), *why = member_text(step, "why");
+	const int is_known = (admin->status || admin_look(admin) == 0) &&
+			     conf_fetch(admin, &conf) == 0;
+	const unsigned n = is_known ? cluster_conf_node(&conf, node) : 0;
+	const int64_t ms = n && !conf.nodes[n].has_power ? watchdog_most_ms(admin, &conf, n) : 0;
+
+	if (!n) {
+		output_line(&admin->out, STYLE_PLAIN,
+			    "Would wait for the proof that %s is off: %s.", node, why);
+	} else if (conf.nodes[n].has_power) {
+		output_line(&admin->out, STYLE_PLAIN, "Would fence %s: %s.", node, why);
+		object_put_text(&admin->out, step, "means", "device");
+	} else if (ms) {
+		output_line(&admin->out, STYLE_PLAIN, "Would wait for the watchdog of %s: %s.",
+			    node, why);
+		output_line(&admin->out, STYLE_FAINT,
+			    "  (%s has no fence device; at most %.1f s from its last heartbeat)",
+			    node, (double)ms / 1e3);
+		object_put_text(&admin->out, step, "means", "watchdog");
+		object_put_integer(&admin->out, step, "most_ms", ms);
+	} else {
+		output_line(&admin->out, STYLE_WARN,
+			    "Would wait for an operator, without limit: %s.", why);
+		output_line(
+			&admin->out, STYLE_FAINT,
+			"  (no fence device or watchdog proves its end; once it is off: holdfast "
+			"cluster confirm %s)",
+			node);
+		object_put_text(&admin->out, step, "means", "operator");
+	}
+}
+
 void steps_tell(struct admin *admin, const json_t *answer)
 {
 	json_t *it;
@@ -202,8 +273,7 @@ void steps_tell(struct admin *admin, const json_t *answer)
 
 	json_array_foreach (json_object_get(answer, "steps"), i, it) {
 		if (member_is(it, "action", "fence"))
-			output_line(&admin->out, STYLE_PLAIN, "Would fence %s: %s.",
-				    member_text(it, "node"), member_text(it, "why"));
+			fence_tell(admin, it);
 		else
 			output_line(&admin->out, STYLE_PLAIN, "Would %s %s on %s: %s.",
 				    member_text(it, "action"), member_text(it, "package"),

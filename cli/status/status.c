@@ -17,7 +17,7 @@
 #include "host/clock.h"
 #include "host/json.h"
 
-enum { STATUS_EXIT_UNPROTECTED = 4, WATCH_EVERY_MS = 1000, USUAL_ROWS = 24 };
+enum { STATUS_EXIT_UNPROTECTED = 4, WATCH_EVERY_MS = 1000, USUAL_ROWS = 24, LOSS_WIDTH = 100 };
 
 static int watches;
 
@@ -97,33 +97,64 @@ static void findings_print(struct output *out, const json_t *answer, int advice)
 	}
 }
 
+static struct output_cell state_cell(const json_t *part)
+{
+	const enum output_style style = level_style(part, "level");
+
+	return (struct output_cell){ member_text(part, "state"),
+				     style == STYLE_GOOD ? STYLE_PLAIN : style };
+}
+
+static void part_print(struct output *out, const json_t *part)
+{
+	const struct output_cell cells[] = {
+		{ member_text(part, "part"), STYLE_PLAIN },
+		{ member_text(part, "name"), STYLE_PLAIN },
+		state_cell(part),
+		{ member_text(part, "detail"), STYLE_PLAIN },
+	};
+
+	output_row(out, cells, 4);
+}
+
+/* Each clause of its detail has a row. */
+static void loss_print(struct output *out, const json_t *part)
+{
+	char detail[2048], *rest = detail;
+	struct output_cell cells[3] = { { member_text(part, "name"), STYLE_PLAIN },
+					state_cell(part) };
+
+	snprintf(detail, sizeof detail, "%s", member_text(part, "detail"));
+	while (rest) {
+		rest += strspn(rest, " ");
+		cells[2].text = strsep(&rest, ";");
+		output_row(out, cells, 3);
+		cells[0].text = cells[1].text = "";
+	}
+}
+
 /* Either the losses, which need no first column, or all other parts. */
 static void parts_print(struct output *out, const json_t *answer, int losses)
 {
 	static const char *const headings[][4] = { { "PART", "NAME", "STATE", "DETAIL" },
 						   { "IF IT DIED NOW", "RESULT", "HOW" } };
-	const size_t columns = losses ? 3 : 4;
+	const size_t width = out->width;
 	const json_t *part;
 	size_t i;
 
+	if (losses && (!width || width > LOSS_WIDTH))
+		out->width = LOSS_WIDTH;
 	json_array_foreach (json_object_get(answer, "parts"), i, part) {
-		enum output_style style = level_style(part, "level");
-		const struct output_cell cells[] = {
-			{ member_text(part, "part"), STYLE_PLAIN },
-			{ member_text(part, "name"), STYLE_PLAIN },
-			{ member_text(part, "state"), style == STYLE_GOOD ? STYLE_PLAIN : style },
-			{ member_text(part, "detail"), STYLE_PLAIN },
-		};
-
 		if (member_is(part, "part", "loss") != losses)
 			continue;
 		if (!out->in_table) {
 			output_line(out, STYLE_PLAIN, "%s", "");
-			output_begin(out, headings[losses], columns);
+			output_begin(out, headings[losses], losses ? 3 : 4);
 		}
-		output_row(out, cells + losses, columns);
+		(losses ? loss_print : part_print)(out, part);
 	}
 	output_end(out);
+	out->width = width;
 }
 
 static void answer_print(struct output *out, json_t *answer)

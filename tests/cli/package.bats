@@ -53,3 +53,15 @@ packages() {
 	run -1 cmrunpkg -n b db
 	[[ $output != *'line 29'* ]]
 }
+
+@test "a preview fences only by a device, and else tells what is waited for" {
+	answer package-plan '{steps: [{action: "fence", node: "a", why: "a is lost"}]}'
+	run -0 holdfast package plan --lose a
+	[[ $output == 'Would wait for the watchdog of a: a is lost.'*'at most '*' s from its last heartbeat)' ]]
+	answer status "$(jq '.nodes[].reset_ms = null' a.status)"
+	run -0 holdfast package plan --lose a
+	[[ $output == 'Would wait for an operator'*'holdfast cluster confirm a)' ]]
+	cluster_file 'FENCE_LEVEL 1 bmc'
+	run -0 holdfast package plan --lose a
+	[ "$output" = 'Would fence a: a is lost.' ]
+}

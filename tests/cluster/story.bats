@@ -29,7 +29,7 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 	on a holdfast fence test b
 	on b holdfast fence test a
 	eventually both_say_ok
-	grep 'b  *takeover  a would go on.*power proves all in' a.txt
+	grep -A1 'b  *takeover  a would go on' a.txt | grep 'power proves all in'
 	on a holdfast cluster metrics | /usr/bin/python3 -c 'if True:
 		import sys
 		from prometheus_client.openmetrics.parser import text_string_to_metric_families as parse
