@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cli/package/parameters.h"
 #include "failover/control_script_wire.h"
 #include "host/clock.h"
 #include "host/file.h"
@@ -268,8 +269,18 @@ int files_await_packaged(struct admin *admin)
 	return 0;
 }
 
+static int agents_check(struct admin *admin)
+{
+	for (size_t i = 0; i < files.count; i++)
+		if (parameters_check(admin, files.packages[i]))
+			return admin->err.rc;
+	return 0;
+}
+
 int files_check_alone(struct admin *admin, const struct cluster_conf *conf)
 {
+	if (agents_check(admin))
+		return admin->err.rc;
 	admin_say(admin, "note", "note: the nodes validate the packages when those are applied");
 	return packages_check((const struct package *const *)files.packages, files.count, conf,
 			      &admin->err);
@@ -287,6 +298,8 @@ int files_check(struct admin *admin)
 			admin, "note",
 			"note: %s, so the rules across packages are checked when they are applied",
 			next ? "these are too many for one change" : "this node has no quorum");
+	if (agents_check(admin))
+		return admin->err.rc;
 	FOR_EACH_NODE (n, admin->nodes)
 		if (node_validate(admin, n))
 			return admin->err.rc;

@@ -65,3 +65,32 @@ packages() {
 	run -0 holdfast package plan --lose a
 	[ "$output" = 'Would fence a: a is lost.' ]
 }
+
+@test "the parameters of an agent are checked against its metadata, if it is trusted" {
+	cat >agent <<-AGENT
+		#!/bin/sh
+		touch $PWD/asked
+		echo '<resource-agent><parameters><!-- <parameter name="gone" required="1"> -->
+		<parameter required = "1" name="datadir"><content default=""/></parameter>
+		<parameter name="dir" required="1"><deprecated><replaced-with name="datadir"/></deprecated></parameter>
+		<parameter name="port" required="1"><content type="integer" default="5432"/></parameter>
+		</parameters></resource-agent>'
+	AGENT
+	chmod 700 agent
+	answer package-apply '{}'
+	answer package-validate '{}'
+	check() {
+		printf '%s\n' 'package_name new' 'agent_name x' "agent_type ocf:$PWD/agent" "${@/#/agent_parameter }" >new.conf
+		cmcheckconf -P new.conf
+	}
+	run -1 check 'datadri /srv'
+	[[ $output == *'no parameter datadri; did you mean datadir?'*'lacks required parameters: datadir;'* ]]
+	run -0 check 'datadir /srv' 'colour red'
+	[[ $output == *$'no parameter colour\n'* ]]
+	run -0 check 'dir /srv' 'OCF_CHECK_LEVEL 10'
+	[[ $output != *warning* ]]
+	rm asked
+	chmod 777 agent
+	run -0 check
+	[[ $output == *'are not checked'* && ! -e asked ]]
+}
