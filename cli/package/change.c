@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 
+#include "failover/package_wire.h"
 #include "host/clock.h"
 
 enum {
@@ -452,10 +453,68 @@ int change_each(struct admin *admin, int (*one)(struct admin *admin, const char 
 	return rc;
 }
 
+/* Does this one of a survey run, and must it be where the promoted copy of `name` is? */
+static int is_follower(const json_t *survey, const json_t *it, const char *name)
+{
+	static struct package package;
+	struct err ignored;
+	json_t *answer;
+	int rc;
+
+	if (!member_is(it, "type", "failover") || !member_is(it, "state", "running"))
+		return 0;
+	answer = packages_pages("package-public-config",
+				json_pack("{s:s, s:O*}", "name", member_text(it, "name"), "on",
+					  json_object_get(survey, "asked")),
+				"", &ignored);
+	rc = package_read(&package, "", member_text(answer, "text"),
+			  strlen(member_text(answer, "text")), &ignored);
+	json_decref(answer);
+	for (unsigned d = 0; rc == 0 && d < package.dependencies_count; d++)
+		if (package.dependencies[d].condition == NEEDS_PROMOTED &&
+		    package.dependencies[d].location == ON_SAME_NODE &&
+		    strcmp(package.dependencies[d].package, name) == 0)
+			return 1;
+	return 0;
+}
+
+/* The planner takes no request for a promotion. But it promotes the copy on the node to which a follower is moved.
+ * The name is the survey's; NULL with admin->err. */
+static const char *follower_find(struct admin *admin, const json_t *survey, const char *name)
+{
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey, "packages"), i, it) {
+		if (!is_follower(survey, it, name))
+			continue;
+		admin_say(admin, "note", "The promotion of %s moves with %s, which follows it.",
+			  name, member_text(it, "name"));
+		return member_text(it, "name");
+	}
+	ADMIN_FAIL(
+		admin, RC_STATE,
+		"let one follow it (dependency_condition PACKAGE = promoted), or stop that copy: "
+		"holdfast package stop -n NODE",
+		"package %s: its promotion moves only with a package that follows it, and none "
+		"runs",
+		name);
+	return NULL;
+}
+
 int change_move(struct admin *admin, const char *name)
 {
-	return change_one(admin, name, "package-move",
-			  json_pack("{s:s*}", "node", change_given.nodes[0]), GOAL_ELSEWHERE);
+	json_t *survey = packages_survey(admin->status, NULL, &admin->err);
+	const json_t *package = member_named(survey, "packages", name);
+	int rc;
+
+	if (member_count(package, "on") > 1 && package_has_copy(package, NULL, "promoted"))
+		name = follower_find(admin, survey, name);
+	rc = name ? change_one(admin, name, "package-move",
+			       json_pack("{s:s*}", "node", change_given.nodes[0]), GOAL_ELSEWHERE)
+		  : admin->err.rc;
+	json_decref(survey);
+	return rc;
 }
 
 int change_delete(struct admin *admin, const char *name)

@@ -4,37 +4,87 @@
  */
 #include "cli/package/cmd_package.h"
 
+/* Give each node that is up the score that its agent has set. */
+static int scores_add(struct admin *admin, const json_t *survey, const json_t *package,
+		      json_t *nodes)
+{
+	json_t *answer = packages_pages(
+		"values",
+		json_pack("{s:o, s:O*}", "name",
+			  json_sprintf("promotion:%s", member_text(package, "name")), "on",
+			  json_object_get(survey, "asked")),
+		"values", &admin->err);
+	json_t *node, *value;
+	size_t i, k;
+
+	if (!answer)
+		return admin->err.rc;
+	json_array_foreach (nodes, i, node) {
+		const char *name = member_text(node, "name");
+
+		object_put_boolean(&admin->out, node, "promoted",
+				   package_has_copy(package, name, "promoted"));
+		json_array_foreach (json_object_get(answer, "values"), k, value) {
+			if (member_is(value, "node", name) &&
+			    member_is_true(member_named(package, "nodes", name), "up"))
+				json_object_set(node, "promotion_score",
+						json_object_get(value, "value"));
+		}
+	}
+	json_decref(answer);
+	return 0;
+}
+
+static void nodes_show(struct output *out, json_t *nodes, int is_promotable)
+{
+	static const char *const headings[][4] = { { "NODE", "CHOSEN", "WHY" },
+						   { "NODE", "CHOSEN", "PROMOTION SCORE", "WHY" } };
+	const size_t columns = is_promotable ? 4 : 3;
+	json_t *it;
+	size_t i;
+
+	output_begin(out, headings[is_promotable], columns);
+	json_array_foreach (nodes, i, it) {
+		const int is_chosen = member_is_true(it, "chosen");
+		char score[64];
+		struct output_cell cells[4] = {
+			{ member_text(it, "name"), STYLE_PLAIN },
+			{ is_chosen ? "yes" : "no", is_chosen ? STYLE_GOOD : STYLE_PLAIN },
+			{ score, STYLE_PLAIN },
+		};
+
+		snprintf(score, sizeof score, "%.32s%s",
+			 json_string_value(json_object_get(it, "promotion_score")) ?: "none",
+			 member_is_true(it, "promoted") ? " (promoted)" : "");
+		cells[columns - 1].text = member_text(it, "why");
+		output_row(out, cells, columns);
+		object_put_text(out, it, "kind", "why");
+		output_object(out, json_incref(it));
+	}
+	output_end(out);
+}
+
 static int why(struct admin *admin)
 {
-	static const char *const headings[] = { "NODE", "CHOSEN", "WHY" };
 	const char *name = admin->cli->args[0];
-	json_t *survey = packages_named(admin, &name, 1), *answer = NULL, *it;
-	size_t i;
+	json_t *survey = packages_named(admin, &name, 1), *answer = NULL;
+	const json_t *package = member_named(survey, "packages", name);
+	const int is_promotable = member_is(package, "type", "promotable");
+	int rc;
 
 	if (survey)
 		answer = packages_pages("package-why",
 					json_pack("{s:s, s:O*}", "name", name, "on",
 						  json_object_get(survey, "asked")),
 					"nodes", &admin->err);
-	json_decref(survey);
-	if (!answer)
-		return admin->err.rc;
-	output_begin(&admin->out, headings, 3);
-	json_array_foreach (json_object_get(answer, "nodes"), i, it) {
-		const int is_chosen = member_is_true(it, "chosen");
-		const struct output_cell cells[] = {
-			{ member_text(it, "name"), STYLE_PLAIN },
-			{ is_chosen ? "yes" : "no", is_chosen ? STYLE_GOOD : STYLE_PLAIN },
-			{ member_text(it, "why"), STYLE_PLAIN },
-		};
-
-		output_row(&admin->out, cells, 3);
-		object_put_text(&admin->out, it, "kind", "why");
-		output_object(&admin->out, json_incref(it));
-	}
-	output_end(&admin->out);
+	rc = answer ? 0 : admin->err.rc;
+	if (rc == 0 && is_promotable)
+		rc = scores_add(admin, survey, package, json_object_get(answer, "nodes"));
+	if (rc == 0)
+		nodes_show(&admin->out, json_object_get(answer, "nodes"), is_promotable);
 	json_decref(answer);
-	return 0;
+	json_decref(survey);
+	return rc;
 }
 
 int package_why_run(struct cli *cli)

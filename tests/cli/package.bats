@@ -94,3 +94,14 @@ packages() {
 	run -0 check
 	[[ $output == *'are not checked'* && ! -e asked ]]
 }
+
+@test "why shows the scores for promotion, and no promotion moves without a follower" {
+	packages '{name: "db", type: "promotable", on: ["a", "b"],
+		nodes: [{name: "a", up: true, state: "promoted"}, {name: "b", up: true, state: "running"}]}'
+	answer package-why '{nodes: [{name: ("a", "b"), chosen: true, why: "so"}]}'
+	answer values '{values: [{node: "a", value: "10"}]}'
+	run -0 holdfast package why db
+	[ "$(xargs <<<"$output")" = 'NODE CHOSEN PROMOTION SCORE WHY a yes 10 (promoted) so b yes none so' ]
+	run -1 holdfast package move db b
+	[[ $output == *'only with a package that follows it'* ]]
+}

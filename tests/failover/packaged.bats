@@ -52,6 +52,11 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	eventually package_is a data '.settled and .state == "running"'
 	on a holdfast package move data
 	started 'data a,data b' || started 'data b,data a'
+	local first
+	first=$(sed -n '1s/.* //p' services.trace)
+	on a holdfast package move m "$first"
+	package_is a m ".nodes | any(.name == \"$first\" and .state == \"promoted\")"
+	on a holdfast package why m | grep -E "^$first +yes +[0-9]+ .promoted"
 }
 
 @test "drill: a node is halted, and its packages move in order and stay there" {
