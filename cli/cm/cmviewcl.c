@@ -3,6 +3,7 @@
  * cmviewcl.c - show the state of the cluster, its nodes and its packages.
  */
 #include <fnmatch.h>
+#include <sys/param.h>
 
 #include "cli/cluster/draft.h"
 #include "cli/cm/commands.h"
@@ -12,19 +13,20 @@
 
 enum { ANSWER_MS = 20000 };
 enum { FORMAT_TABLE, FORMAT_LINE, FORMAT_JSON };
-enum { LIMIT_ALL, LIMIT_CLUSTER, LIMIT_NODE, LIMIT_PACKAGE };
+enum { PART_CLUSTER = 1, PART_NODE = 2, PART_PACKAGE = 4, PART_ALL = 7, LIMITS_MAX = 8 };
 
 static struct {
-	unsigned format, limit, only_config, names_count, packages_count;
-	const char *names[CLUSTER_NODES_MAX], *packages[PACKAGES_MAX];
+	unsigned format, parts, only_config, limits_count, names_count, packages_count;
+	const char *limits[LIMITS_MAX], *names[CLUSTER_NODES_MAX], *packages[PACKAGES_MAX];
 } given;
 
 static const struct option_row options[] = {
 	{ .rows = cm_verbose_options },
 	{ "format", 'f', "FORMAT", "table, line or json", .choice = &given.format,
 	  .words = "table|line|json" },
-	{ "limit", 'l', "PART", "all, cluster, node or package", .choice = &given.limit,
-	  .words = "all|cluster|node|package" },
+	{ "limit", 'l', "PART", "all, cluster, node, package or group; it may be repeated",
+	  .list = given.limits, .count = &given.limits_count, .most = LIMITS_MAX,
+	  .words = "all|cluster|node|package|group" },
 	{ "select", 's', "KIND", "all, or config: lines without status",
 	  .choice = &given.only_config, .words = "all|config" },
 	{ "node", 'n', "NODE", "only these", .list = given.names, .count = &given.names_count,
@@ -245,12 +247,14 @@ static void lines_show(struct output *out, const char *prefix, json_t *object)
 	}
 }
 
-/* ---- -f table; its columns are fixed, as scripts for Serviceguard expect ---- */
+/* ---- -f table; its columns are Serviceguard's, and wider only for a name that does not fit ---- */
+
+static int name_width = 14; /* of the cluster and its nodes */
 
 static void row_show(struct output *out, int indent, const char *a, const char *b, const char *c)
 {
-	output_line(out, STYLE_PLAIN, "%*s%-*s %-12s %s", indent, "", indent > 2 ? 12 : 14, a, b,
-		    c);
+	output_line(out, STYLE_PLAIN, "%*s%-*s %-12s %s", indent, "", indent > 2 ? 12 : name_width,
+		    a, b, c);
 }
 
 static void heading_show(struct output *out, const char *title, const char *first, const char *last)
@@ -292,6 +296,9 @@ static void table_show(struct admin *admin, const json_t *cluster)
 	json_t *node;
 	size_t i;
 
+	name_width = view_names_width(json_object_get(cluster, "node"),
+				      MAX(name_width, (int)strlen(member_text(cluster, "name"))));
+	view_widths_fit(packages);
 	if (json_object_get(cluster, "name")) {
 		output_line(out, STYLE_PLAIN, "%s", "");
 		row_show(out, 0, "CLUSTER", "STATUS", "");
@@ -306,7 +313,7 @@ static void table_show(struct admin *admin, const json_t *cluster)
 			details_show(out, node);
 		needs_heading = view_owned_show(out, packages, member_text(node, "name"));
 	}
-	if (!json_object_get(cluster, "node"))
+	if (!member_count(cluster, "node"))
 		FOR_EACH_NODE (n, admin->nodes)
 			view_owned_show(out, packages, admin->names[n]);
 	view_others_show(out, packages);
@@ -316,12 +323,12 @@ static void table_show(struct admin *admin, const json_t *cluster)
 
 static int packages_add(struct admin *admin, json_t *cluster)
 {
-	const int are_shown = given.limit == LIMIT_ALL || given.limit == LIMIT_PACKAGE;
+	const int are_shown = (given.parts & PART_PACKAGE) != 0;
 	json_t *survey = packages_named(admin, given.packages, given.packages_count), *all, *it;
 	int is_well = survey && !member_count(survey, "absent");
 	size_t i;
 
-	if (!survey && (given.packages_count || given.limit == LIMIT_PACKAGE))
+	if (!survey && (given.packages_count || (are_shown && given.parts != PART_ALL)))
 		return admin->err.rc;
 	if (!survey)
 		cli_warn(admin->cli, "the packages are not known: %s", admin->err.text);
@@ -350,10 +357,10 @@ static void cluster_show(struct admin *admin, json_t *cluster)
 	       *packages = json_object_get(cluster, "package");
 	json_t *shown, *only = NULL;
 
-	if (given.packages_count || given.limit == LIMIT_PACKAGE) {
+	if (given.packages_count || given.parts == PART_PACKAGE) {
 		shown = json_pack("{s:O*}", "package", packages);
 		only = given.packages_count == 1 ? json_array_get(packages, 0) : NULL;
-	} else if (given.names_count || given.limit == LIMIT_NODE) {
+	} else if (given.names_count || !(given.parts & PART_CLUSTER)) {
 		shown = json_pack("{s:O, s:O*}", "node", nodes, "package", packages);
 		only = given.names_count == 1 ? json_array_get(nodes, 0) : NULL;
 	} else {
@@ -376,7 +383,8 @@ static int view(struct admin *admin)
 
 	if (draft_fetch(admin, &survey.applied, cm_given.cluster) || admin_look(admin) ||
 	    admin_choose(admin, given.names, given.names_count,
-			 given.limit == LIMIT_CLUSTER ? 0 : admin->nodes, &chosen))
+			 given.parts & PART_NODE || given.parts == PART_PACKAGE ? admin->nodes : 0,
+			 &chosen))
 		return admin->err.rc;
 	nodes_ask(&survey);
 	cluster = cluster_json(&survey, chosen);
@@ -390,8 +398,36 @@ static int view(struct admin *admin)
 	return rc;
 }
 
+/* The parts that a word of -l stands for, or -1. */
+static int parts_of(const char *word)
+{
+	static const struct {
+		const char *word;
+		int parts;
+	} limits[] = {
+		{ "all", PART_ALL },   { "cluster", PART_CLUSTER },
+		{ "node", PART_NODE }, { "package", PART_PACKAGE },
+		{ "group", 0 }, /* Holdfast has none of Serviceguard's groups */
+	};
+
+	for (size_t i = 0; i < sizeof limits / sizeof *limits; i++)
+		if (strcmp(word, limits[i].word) == 0)
+			return limits[i].parts;
+	return -1;
+}
+
 static int run(struct cli *cli)
 {
+	given.parts = given.limits_count ? 0 : PART_ALL;
+	for (unsigned i = 0; i < given.limits_count; i++) {
+		const int parts = parts_of(given.limits[i]);
+
+		if (parts < 0)
+			return cli_usage(
+				cli, "--limit %s: expected all, cluster, node, package or group",
+				given.limits[i]);
+		given.parts |= (unsigned)parts;
+	}
 	if (given.only_config && given.format != FORMAT_LINE)
 		return cli_usage(cli, "-s config needs -f line");
 	cli->json |= given.format == FORMAT_JSON;

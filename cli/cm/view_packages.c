@@ -4,6 +4,8 @@
  */
 #include "cli/cm/view_packages.h"
 
+#include <sys/param.h>
+
 #include "cli/cm/commands.h"
 #include "failover/package_wire.h"
 
@@ -248,13 +250,51 @@ int view_is_on(const json_t *package, const char *node)
 	       (copy && !member_is(copy, "state", "halted") && !member_is(copy, "state", "lost"));
 }
 
-/* ---- the table; its columns are fixed, as scripts for Serviceguard expect ---- */
+/* ---- the table; its columns are Serviceguard's, and wider only for a name that does not fit ---- */
 
-static void section_show(struct output *out, const char *title, const char *headings)
+static struct {
+	int package, node, dependency;
+} widths = { 12, 12, 20 };
+
+int view_names_width(const json_t *array, int least)
+{
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (array, i, it) {
+		least = MAX(least, (int)strlen(member_text(it, "name")));
+	}
+	return least;
+}
+
+void view_widths_fit(const json_t *packages)
+{
+	const json_t *it;
+	size_t i;
+
+	widths.package = view_names_width(packages, widths.package);
+	json_array_foreach (packages, i, it) {
+		const json_t *nodes = json_object_get(it, "node");
+
+		widths.node = view_names_width(nodes, widths.node);
+		widths.dependency = view_names_width(
+			json_object_get(json_array_get(nodes, 0), "dependency"), widths.dependency);
+	}
+}
+
+static void section_show(struct output *out, const char *title)
 {
 	LINE("%s", "");
 	LINE("      %s:", title);
-	LINE("      %s", headings);
+}
+
+static void items_heading_show(struct output *out, int is_owner)
+{
+	section_show(out, "Script_Parameters");
+	if (is_owner)
+		LINE("      ITEM       STATUS   MAX_RESTARTS  RESTARTS   NAME");
+	else
+		LINE("      ITEM       STATUS   %-*s NAME", widths.node, "NODE_NAME");
 }
 
 static void items_show(struct output *out, const json_t *node, int is_owner, int *has_begun)
@@ -268,19 +308,16 @@ static void items_show(struct output *out, const json_t *node, int is_owner, int
 	for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++) {
 		json_array_foreach (json_object_get(node, kinds[k][0]), i, it) {
 			if (!(*has_begun)++)
-				section_show(out, "Script_Parameters",
-					     is_owner ? "ITEM       STATUS   MAX_RESTARTS  "
-							"RESTARTS   NAME"
-						      : "ITEM       STATUS   NODE_NAME    NAME");
+				items_heading_show(out, is_owner);
 			if (is_owner)
 				LINE("      %-10s %-8s %12s %9lld   %s", kinds[k][1],
 				     member_text(it, "status"),
 				     k ? "0" : member_text(it, "restart_limit"),
 				     member_number(it, "restart_count"), member_text(it, "name"));
 			else
-				LINE("      %-10s %-8s %-12s %s", kinds[k][1],
-				     member_text(it, "status"), member_text(node, "name"),
-				     member_text(it, "name"));
+				LINE("      %-10s %-8s %-*s %s", kinds[k][1],
+				     member_text(it, "status"), widths.node,
+				     member_text(node, "name"), member_text(it, "name"));
 		}
 	}
 }
@@ -293,30 +330,33 @@ static void details_show(struct output *out, const json_t *package)
 	int has_begun = 0;
 	size_t i, k;
 
-	section_show(out, "Policy_Parameters", "POLICY_NAME     CONFIGURED_VALUE");
+	section_show(out, "Policy_Parameters");
+	LINE("      POLICY_NAME     CONFIGURED_VALUE");
 	LINE("      Failover        %s", member_text(package, "failover_policy"));
 	LINE("      Failback        %s", member_text(package, "failback_policy"));
 	json_array_foreach (nodes, i, node) {
 		if (!owner || node == owner)
 			items_show(out, node, node == owner, &has_begun);
 	}
-	section_show(out, "Node_Switching_Parameters",
-		     "NODE_TYPE    STATUS       SWITCHING    NAME");
+	section_show(out, "Node_Switching_Parameters");
+	LINE("      NODE_TYPE    STATUS       SWITCHING    NAME");
 	json_array_foreach (nodes, i, node) {
-		LINE("      %-12s %-12s %-12s %-12s %s", member_text(node, "type"),
+		LINE("      %-12s %-12s %-12s %-*s %s", member_text(node, "type"),
 		     member_is(node, "available", "yes") ? "up" : "down",
-		     member_text(node, "switching"), member_text(node, "name"),
+		     member_text(node, "switching"), widths.node, member_text(node, "name"),
 		     member_is(node, "state", "promoted")	      ? "(promoted)"
 		     : view_is_on(package, member_text(node, "name")) ? "(current)"
 								      : "");
 	}
 	json_array_foreach (nodes, i, node) {
 		json_array_foreach (json_object_get(node, "dependency"), k, it) {
-			if (i + k == 0)
-				section_show(out, "Dependency_Parameters",
-					     "DEPENDENCY_NAME      NODE_NAME    SATISFIED");
-			LINE("      %-20s %-12s %s", member_text(it, "name"),
-			     member_text(node, "name"), member_text(it, "satisfied"));
+			if (i + k == 0) {
+				section_show(out, "Dependency_Parameters");
+				LINE("      %-*s %-*s SATISFIED", widths.dependency,
+				     "DEPENDENCY_NAME", widths.node, "NODE_NAME");
+			}
+			LINE("      %-*s %-*s %s", widths.dependency, member_text(it, "name"),
+			     widths.node, member_text(node, "name"), member_text(it, "satisfied"));
 		}
 	}
 }
@@ -329,10 +369,12 @@ static void package_show(struct output *out, const json_t *it, const char *title
 	}
 	if (is_first || cm_given.is_verbose) {
 		LINE("%s", "");
-		LINE("    PACKAGE      STATUS       STATE        AUTO_RUN     NODE");
+		LINE("    %-*s STATUS       STATE        AUTO_RUN     NODE", widths.package,
+		     "PACKAGE");
 	}
-	LINE("    %-12s %-12s %-12s %-12s %s", member_text(it, "name"), member_text(it, "status"),
-	     member_text(it, "state"), member_text(it, "autorun"), member_text(it, "owner"));
+	LINE("    %-*s %-12s %-12s %-12s %s", widths.package, member_text(it, "name"),
+	     member_text(it, "status"), member_text(it, "state"), member_text(it, "autorun"),
+	     member_text(it, "owner"));
 	if (cm_given.is_verbose)
 		details_show(out, it);
 }

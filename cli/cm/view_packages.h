@@ -13,6 +13,12 @@ json_t *view_packages(const struct admin *admin, const json_t *survey, int with_
 /* Is one of them on this node? */
 int view_is_on(const json_t *package, const char *node);
 
+/* The length of the longest `name` in an array, or `least`. */
+int view_names_width(const json_t *array, int least);
+
+/* Before their table: widen its columns for these. */
+void view_widths_fit(const json_t *packages);
+
 /* Their table: the failover packages of a node. Returns whether there was one. */
 int view_owned_show(struct output *out, const json_t *packages, const char *node);
 

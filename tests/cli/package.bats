@@ -105,3 +105,28 @@ packages() {
 	run -1 holdfast package move db b
 	[[ $output == *'only with a package that follows it'* ]]
 }
+
+@test "cmviewcl: long names keep the columns, and -l may be repeated" {
+	sed -i 's/^NODE_NAME b/&-in-the-other-room/' cluster.conf
+	answer status "$(sed 's/"b"/"b-in-the-other-room"/' a.status)"
+	packages '{name: ("db", "accounting-database")}'
+	cmviewcl -l node -l package -l group | diff - <(
+		cat <<-'TABLE'
+
+			  NODE                STATUS       STATE
+			  a                   up           running
+
+			    PACKAGE             STATUS       STATE        AUTO_RUN     NODE
+			    db                  up           running      enabled      a
+			    accounting-database up           running      enabled      a
+
+			  NODE                STATUS       STATE
+			  b-in-the-other-room up           running
+		TABLE
+	)
+	run -0 cmviewcl -l cluster -l package
+	[[ $output == *demo*accounting* && $output != *other-room* ]]
+	run -0 cmviewcl -l group
+	[ "$output" = '' ]
+	run -1 cmviewcl -l nodes
+}
