@@ -27,6 +27,7 @@
 #include "cli/cm/commands.h"
 #include "cli/common/command.h"
 #include "cli/common/completion.h"
+#include "cli/common/hints.h"
 #include "cli/common/options.h"
 #include "cli/device/cmd_device.h"
 #include "cli/disk/cmd_disk.h"
@@ -246,10 +247,12 @@ static void help_print(const struct cli *cli)
 
 static int command_unknown(const struct cli *cli, const char *word)
 {
-	const char *names[COMMANDS_MAX];
+	const char *names[COMMANDS_MAX], *hint = hint_find(cli->name, word);
 	size_t count = 0;
 	long near;
 
+	if (hint)
+		return cli_usage(cli, "unknown subcommand \"%s\"; %s", word, hint);
 	for (const struct command *c = cli->command->subcommands; c->name && count < COMMANDS_MAX;
 	     c++)
 		names[count++] = c->name;

@@ -130,3 +130,18 @@ packages() {
 	[ "$output" = '' ]
 	run -1 cmviewcl -l nodes
 }
+
+@test "a subcommand that other tools have names the one that does it" {
+	while IFS='|' read -r words wanted; do
+		read -ra args <<<"$words"
+		run -2 holdfast "${args[@]}"
+		[[ $output == *"$wanted"* ]]
+	done <<-'LIST'
+		package restart db|package stop PACKAGE, then holdfast package start
+		package status|holdfast package list
+		package cleanup db|forgets its failures
+		resource move db|holdfast package
+		cluster standby a|cmhaltnode -f
+		package stat|did you mean "start"
+	LIST
+}
