@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "cli/package/differences.h"
 #include "cli/package/parameters.h"
 #include "failover/control_script_wire.h"
 #include "host/clock.h"
@@ -286,6 +287,21 @@ int files_check_alone(struct admin *admin, const struct cluster_conf *conf)
 			      &admin->err);
 }
 
+/* It only informs, so its failure refuses nothing. */
+static void changes_tell(struct admin *admin)
+{
+	struct err ignored;
+	json_t *survey = packages_survey(admin->status, NULL, &ignored);
+
+	for (size_t i = 0; i < files.count; i++)
+		if (member_named(survey, "packages", files.packages[i]->name) &&
+		    differences_tell(admin, files.packages[i]))
+			admin_say(admin, "note",
+				  "note: what changes in package %s is not known: %s",
+				  files.packages[i]->name, admin->err.text);
+	json_decref(survey);
+}
+
 int files_check(struct admin *admin)
 {
 	size_t next = 0;
@@ -303,6 +319,8 @@ int files_check(struct admin *admin)
 	FOR_EACH_NODE (n, admin->nodes)
 		if (node_validate(admin, n))
 			return admin->err.rc;
+	if (member_is_true(admin->status, "quorate"))
+		changes_tell(admin);
 	return 0;
 }
 

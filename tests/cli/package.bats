@@ -145,3 +145,21 @@ packages() {
 		package stat|did you mean "start"
 	LIST
 }
+
+@test "cmapplyconf tells what changes in a package, and no secret" {
+	printf '%s\n' 'package_name db' 'priority 5' 'service_name s' 'service_cmd "/bin/db -p old-hush"' 'service_restart 1' >db.conf
+	answer package-config "$(jq -Rs '{text: .}' db.conf)"
+	answer package-apply '{changed: ["db"]}'
+	answer package-validate '{}'
+	run -0 cmapplyconf -f -P db.conf
+	[[ $output != *Changes* ]]
+	sed -i '/priority/d; s/old-/new-/; $a service_user db' db.conf
+	run -0 cmapplyconf -f -P db.conf
+	diff <(head -n 5 <<<"$output") - <<-'LINES'
+		Changes to package db:
+		  - priority 5
+		  - service_cmd (not shown)
+		  + service_cmd (not shown)
+		  + service_user db
+	LINES
+}

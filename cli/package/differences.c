@@ -1,0 +1,89 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * differences.c - what a file changes in a package; see differences.h.
+ */
+#include "cli/package/differences.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+/* The lines of a package's file, as a new array. */
+static json_t *lines_of(const struct package *package, int secrets)
+{
+	char text[PACKAGE_TEXT_MAX], *rest = text;
+	json_t *lines = json_array();
+
+	package_write(package, secrets, text);
+	while (rest && *rest)
+		json_array_append_new(lines, json_string(strsep(&rest, "\n")));
+	return lines;
+}
+
+/* Of a line that the file without secrets lacks, only the name is shown. */
+static void line_tell(struct admin *admin, char sign, const json_t *line,
+		      const struct package *package)
+{
+	static const char parameter[] = "agent_parameter ";
+	json_t *public = json_pack("{s:o}", "lines", lines_of(package, 0));
+	const char *text = json_string_value(line);
+	const size_t head = strncmp(text, parameter, strlen(parameter)) == 0 ? strlen(parameter)
+									     : 0;
+
+	if (member_has(public, "lines", text))
+		admin_say(admin, "difference", "  %c %s", sign, text);
+	else
+		admin_say(admin, "difference", "  %c %.*s (not shown)", sign,
+			  (int)(head + strcspn(text + head, " ")), text);
+	json_decref(public);
+}
+
+/* What is not in the longest sequence of lines that both have. */
+static void lines_compare(struct admin *admin, const struct package *now,
+			  const struct package *next)
+{
+	json_t *a = lines_of(now, 1), *b = lines_of(next, 1);
+	const size_t rows = json_array_size(a), columns = json_array_size(b), width = columns + 1;
+	/* At i * width + k: the length of that sequence, from line i of a and line k of b on. */
+	unsigned *common = calloc((rows + 1) * width, sizeof *common);
+
+	if (!common)
+		abort();
+	for (size_t i = rows; i--;)
+		for (size_t k = columns; k--;)
+			common[i * width + k] = json_equal(json_array_get(a, i),
+							   json_array_get(b, k))
+							? common[(i + 1) * width + k + 1] + 1
+							: MAX(common[(i + 1) * width + k],
+							      common[i * width + k + 1]);
+	if (!json_equal(a, b))
+		admin_say(admin, "difference", "Changes to package %s:", next->name);
+	for (size_t i = 0, k = 0; i < rows || k < columns;) {
+		if (json_equal(json_array_get(a, i), json_array_get(b, k))) {
+			i++;
+			k++;
+		} else if (k == columns ||
+			   (i < rows && common[(i + 1) * width + k] >= common[i * width + k + 1])) {
+			line_tell(admin, '-', json_array_get(a, i++), now);
+		} else {
+			line_tell(admin, '+', json_array_get(b, k++), next);
+		}
+	}
+	free(common);
+	json_decref(a);
+	json_decref(b);
+}
+
+int differences_tell(struct admin *admin, const struct package *next)
+{
+	static struct package now;
+	json_t *answer = NULL;
+	const int rc = admin_ask(admin, 0, "package-config", json_pack("{s:s}", "name", next->name),
+				 &answer)
+			       ?: package_read(&now, next->name, member_text(answer, "text"),
+					       strlen(member_text(answer, "text")), &admin->err);
+
+	json_decref(answer);
+	if (rc == 0)
+		lines_compare(admin, &now, next);
+	return rc;
+}

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * differences.h - the lines in which the file of a package differs from the one in force. Caller: files.c.
+ */
+#ifndef HOLDFAST_CLI_PACKAGE_DIFFERENCES_H
+#define HOLDFAST_CLI_PACKAGE_DIFFERENCES_H
+
+#include "cli/package/packages.h"
+#include "failover/package_wire.h"
+
+/* For a package that exists. It says nothing if there are none, and shows no secret. 0, or a code with admin->err. */
+int differences_tell(struct admin *admin, const struct package *next);
+
+#endif
