@@ -163,3 +163,11 @@ packages() {
 		  + service_user db
 	LINES
 }
+
+@test "the logs of the nodes are merged by time" {
+	local day='2026-12-25 10:00'
+	jq -n --arg d "$day" '{text: "\($d):01.000 one\nplain\n\($d):03.000 three\n"}' >a.package-log
+	jq -n --arg d "$day" '{text: "\($d):02.000 two\n\($d):00.000 set-back\n\($d):04.000 four\n"}' >b.package-log
+	run -0 holdfast package log db
+	[ "$(awk '{print $1 $NF}' <<<"$output" | xargs)" = 'a:one a:plain b:two b:set-back a:three b:four' ]
+}
