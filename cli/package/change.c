@@ -165,12 +165,33 @@ int change_has_halted_badly(const json_t *package, const json_t *former)
 	return 0;
 }
 
+/* Where the last halt begins in a log, or else its end. The lines of a halt would push out those with the cause. */
+static const char *halt_find(const char *text, const char *name)
+{
+	const char *end = text + strlen(text), *halt = end;
+	char halting[128], starting[128];
+
+	snprintf(halting, sizeof halting, " package %s is halting", name);
+	snprintf(starting, sizeof starting, " package %s is starting", name);
+	for (const char *line = text; line < end;) {
+		const size_t length = strcspn(line, "\n");
+
+		if (memmem(line, length, starting, strlen(starting)))
+			halt = end;
+		else if (halt == end && line > text &&
+			 memmem(line, length, halting, strlen(halting)))
+			halt = line;
+		line += length + (line[length] == '\n');
+	}
+	return halt;
+}
+
 static void log_tell(struct admin *admin, const char *name, const char *node)
 {
 	struct err err = { 0 };
 	json_t *answer = packages_pages(
 		"package-log", json_pack("{s:s, s:s}", "name", name, "on", node), "", &err);
-	const char *text = member_text(answer, "text"), *line = text + strlen(text);
+	const char *text = member_text(answer, "text"), *end = halt_find(text, name), *line = end;
 
 	for (int count = 0; line > text; line--)
 		if (line[-1] == '\n' && count++ == LOG_LINES)
@@ -181,9 +202,9 @@ static void log_tell(struct admin *admin, const char *name, const char *node)
 			"Its log on %s could not be read (%s). Run there: holdfast package log -n "
 			"%s %s",
 			node, err.text, node, name);
-	else if (*line)
-		admin_say(admin, "note", "The log of %s on %s ends with:", name, node);
-	while (*line) {
+	else if (line < end)
+		admin_say(admin, "note", "From the log of %s on %s:", name, node);
+	while (line < end) {
 		const size_t length = strcspn(line, "\n");
 
 		admin_say(admin, "note", "  %.*s", (int)length, line);

@@ -47,9 +47,9 @@ packages() {
 	packages '{name: "db", status: "down", state: "failed", on: [],
 		nodes: [{name: ("a", "b"), up: true, state: "halted", failure: "start"}]}'
 	answer package-start '{}'
-	jq -n '{text: [range(30) | "line \(.)\n"] | add}' >a.package-log
+	jq -n '{text: [(range(30) | "line \(.)\n"), "10:00 package db is halting\n"] | add}' >a.package-log
 	run -1 cmrunpkg -a db
-	[[ $output == *$'on a ends with:\n  line 20\n'*$'  line 29\n'*'Run there: holdfast package log -n b db'* ]]
+	[[ $output == *$'db on a:\n  line 20\n'*$'  line 29\nIts log on b'*'Run there: holdfast package log -n b db'* ]]
 	run -1 cmrunpkg -n b db
 	[[ $output != *'line 29'* ]]
 }

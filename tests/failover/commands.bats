@@ -92,7 +92,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	rm "$NODES/b/etc/no-validate"
 	says 1 'bad has failed .on a: .*script' package add bad --set "external_script=$PWD/script"
 	says 1 'bad has failed' package start bad
-	[[ $output == *'on a ends with:'*'  asked to start'* ]]
+	[[ $output == *'log of bad on a:'*'  asked to start'* ]]
 	says 1 'package bad: it has failed' on b holdfast status
 	[[ $output == *"web would go to b"* ]]
 	mv "$NODES/a/etc/no-start" "$NODES/a/etc/no-stop"
