@@ -13,5 +13,6 @@ int package_move_run(struct cli *cli)
 {
 	if (cli->args_count == 2)
 		change_given.nodes[change_given.nodes_count++] = cli->args[--cli->args_count];
+	change_given.lingers = 1;
 	return change_run(cli, move);
 }
