@@ -92,7 +92,12 @@ void package_sgconf_expand(enum package_form form, char *value, size_t size);
 /* What a number or a choice may be: "1 to 3000, no_priority". Else "". */
 void package_row_values(const struct package_row *row, char *out, size_t size);
 
-/* Are both the same volumes, device, mount point, address, unit or instance of an agent? */
-int package_resources_clash(const struct resource *a, const struct resource *b);
+/* The volumes, device, mount point, address, unit or instance of an agent that both take; NULL: none. */
+const char *package_resources_clash(const struct resource *a, const struct resource *b);
+
+/* The value of a parameter, if the resource is an OCF agent with this file name. NULL: it is not, has no such
+ * parameter, or its value is withheld. */
+const char *package_agent_setting(const struct resource *resource, const char *agent,
+				  const char *name);
 
 #endif

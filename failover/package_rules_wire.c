@@ -46,38 +46,103 @@ static int agents_clash(const struct resource *a, const struct resource *b)
 	       strcmp(agent_file(of_a), agent_file(of_b)) == 0;
 }
 
-int package_resources_clash(const struct resource *a, const struct resource *b)
+const char *package_agent_setting(const struct resource *resource, const char *agent,
+				  const char *name)
 {
-	if (a->kind != b->kind)
-		return 0;
-	if (a->kind == RESOURCE_ADDRESS)
-		return addresses_same(a->name, b->name);
-	if (a->kind == RESOURCE_AGENT)
-		return agents_clash(a, b);
-	/* A name like "tmpfs" is no device. */
-	if (a->kind == RESOURCE_FILE_SYSTEM)
-		return strcmp(a->fs.directory, b->fs.directory) == 0 ||
-		       (strpbrk(a->name, "/=") && strcmp(a->name, b->name) == 0);
-	return (a->kind == RESOURCE_VOLUMES || a->kind == RESOURCE_UNIT) &&
-	       strcmp(without_dev(a->name), without_dev(b->name)) == 0;
+	if (resource->kind != RESOURCE_AGENT || !resource->agent.type ||
+	    strncmp(resource->agent.type, "ocf:", 4) != 0 ||
+	    strcmp(agent_file(resource->agent.type), agent) != 0)
+		return NULL;
+	for (unsigned i = 0; i < resource->settings_count; i++)
+		if (strcmp(resource->settings[i].name, name) == 0)
+			return resource->settings[i].value;
+	return NULL;
+}
+
+/* What a resource takes, by itself or as one of the usual agents for that; NULL: nothing. */
+
+static const char *address_of(const struct resource *r)
+{
+	const char *nic = package_agent_setting(r, "IPaddr2", "nic");
+	const char *ip = package_agent_setting(r, "IPaddr2", "ip")
+				 ?: package_agent_setting(r, "IPaddr", "ip")
+				 ?: package_agent_setting(r, "IPv6addr", "ipv6addr");
+	uint8_t bytes[CLUSTER_IP_BYTES];
+
+	if (r->kind == RESOURCE_ADDRESS)
+		return r->name;
+	/* The servers behind an LVS director have its address too, on their loopback interface. */
+	return ip && cluster_conf_ip(ip, bytes) && !(nic && strcmp(nic, "lo") == 0) ? ip : NULL;
+}
+
+static const char *mount_point_of(const struct resource *r)
+{
+	return r->kind == RESOURCE_FILE_SYSTEM
+		       ? r->fs.directory
+		       : package_agent_setting(r, "Filesystem", "directory");
+}
+
+/* A name like "tmpfs" is no device. Nor is the folder or server that an agent mounts. */
+static const char *device_of(const struct resource *r)
+{
+	const char *device = package_agent_setting(r, "Filesystem", "device");
+
+	if (r->kind == RESOURCE_FILE_SYSTEM)
+		return strpbrk(r->name, "/=") ? r->name : NULL;
+	return device && (without_dev(device) != device || strchr(device, '=')) ? device : NULL;
+}
+
+static const char *volume_group_of(const struct resource *r)
+{
+	const char *name = r->kind == RESOURCE_VOLUMES
+				   ? r->name
+				   : package_agent_setting(r, "LVM", "volgrpname");
+
+	/* With lvname, LVM-activate takes one volume alone. */
+	if (!name && !package_agent_setting(r, "LVM-activate", "lvname"))
+		name = package_agent_setting(r, "LVM-activate", "vgname");
+	return name ? without_dev(name) : NULL;
+}
+
+static const char *if_same(const char *a, const char *b)
+{
+	return a && b && strcmp(a, b) == 0 ? a : NULL;
+}
+
+const char *package_resources_clash(const struct resource *a, const struct resource *b)
+{
+	const char *address = address_of(a), *other = address ? address_of(b) : NULL;
+
+	if (other && addresses_same(address, other))
+		return address;
+	if (a->kind == RESOURCE_AGENT && b->kind == RESOURCE_AGENT && agents_clash(a, b))
+		return a->name;
+	if (a->kind == RESOURCE_UNIT && b->kind == RESOURCE_UNIT)
+		return if_same(a->name, b->name);
+	if (address)
+		return NULL;
+	return if_same(device_of(a), device_of(b))
+		       ?: if_same(mount_point_of(a), mount_point_of(b))
+		       ?: if_same(volume_group_of(a), volume_group_of(b));
 }
 
 static int pair_check(const struct package *a, const struct package *b, struct err *err)
 {
 	if (strcmp(a->name, b->name) == 0)
 		return err_set(err, RC_CONFIG, "rename one", "two packages are called %s", a->name);
-	for (unsigned i = 0; i < a->resources_count; i++)
-		for (unsigned k = 0; k < b->resources_count; k++)
-			if (package_resources_clash(&a->resources[i], &b->resources[k]))
+	for (unsigned i = 0; i < a->resources_count; i++) {
+		for (unsigned k = 0; k < b->resources_count; k++) {
+			const char *what = package_resources_clash(&a->resources[i],
+								   &b->resources[k]);
+
+			if (what)
 				return err_set(err, RC_CONFIG,
 					       "a resource belongs to one package; let the other "
 					       "depend on that",
-					       "package %s: %s%s is in package %s too", a->name,
-					       a->resources[i].name,
-					       a->resources[i].kind == RESOURCE_FILE_SYSTEM
-						       ? " or its mount point"
-						       : "",
+					       "package %s: %s is in package %s too", a->name, what,
 					       b->name);
+		}
+	}
 	return 0;
 }
 
@@ -108,14 +173,13 @@ static int cluster_check(const struct package *package, const struct cluster_con
 				       name);
 	}
 	for (unsigned i = 0; i < package->resources_count; i++) {
-		const struct resource *r = &package->resources[i];
-		const char *owner = r->kind == RESOURCE_ADDRESS ? address_owner(conf, r->name)
-								: NULL;
+		const char *address = address_of(&package->resources[i]);
+		const char *owner = address ? address_owner(conf, address) : NULL;
 
 		if (owner)
 			return err_set(err, RC_CONFIG, "give the package an address of its own",
 				       "package %s: %s is an address of node %s", package->name,
-				       r->name, owner);
+				       address, owner);
 	}
 	for (unsigned i = 0; i < conf->guards_count; i++)
 		if (package->type != PACKAGE_FAILOVER &&

@@ -214,13 +214,23 @@ static int may_run_on(const struct package *package, const char *node)
 	return may;
 }
 
+/* An agent's validate-all may write, and a preview changes nothing. */
+static int is_spared(const struct package *package)
+{
+	for (unsigned i = 0; cm_given.is_preview && i < package->resources_count; i++)
+		if (package->resources[i].kind == RESOURCE_AGENT &&
+		    strncmp(package->resources[i].agent.type, "ocf:", 4) == 0)
+			return 1;
+	return 0;
+}
+
 static int node_validate(struct admin *admin, unsigned node)
 {
 	for (size_t i = 0; i < files.count; i++) {
 		const struct package *package = files.packages[i];
 		struct err why;
 
-		if (!may_run_on(package, admin->names[node]))
+		if (!may_run_on(package, admin->names[node]) || is_spared(package))
 			continue;
 		if (cm_given.is_verbose)
 			admin_say(admin, "checking", "Validating package %s on %s.", package->name,
@@ -316,6 +326,12 @@ int files_check(struct admin *admin)
 			next ? "these are too many for one change" : "this node has no quorum");
 	if (agents_check(admin))
 		return admin->err.rc;
+	for (size_t i = 0; i < files.count; i++)
+		if (is_spared(files.packages[i]))
+			admin_say(admin, "note",
+				  "note: the nodes validate %s only when it is applied, for its "
+				  "agents may write",
+				  files.packages[i]->name);
 	FOR_EACH_NODE (n, admin->nodes)
 		if (node_validate(admin, n))
 			return admin->err.rc;

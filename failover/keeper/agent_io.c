@@ -12,6 +12,8 @@
 #include <unistd.h>
 
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/storage.h"
+#include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/trust.h"
 
@@ -228,6 +230,19 @@ static int names_missing_file(const struct resource *resource)
 	return 0;
 }
 
+/* What an agent must not be called with at all. The validation of pgsql, for one, edits the database's files. */
+static int settings_check(const struct keeper *keeper, const struct resource *resource,
+			  struct err *err)
+{
+	const char *device = package_agent_setting(resource, "Filesystem", "device");
+	const char *mode = package_agent_setting(resource, "pgsql", "rep_mode");
+
+	if (mode && (strcmp(mode, "sync") == 0 || strcmp(mode, "async") == 0))
+		return err_set(err, RC_CONFIG, "keep the database on a shared disk, or on DRBD",
+			       "rep_mode %s needs Pacemaker's notify, which Holdfast lacks", mode);
+	return device ? storage_owner_check(keeper, device, err) : 0;
+}
+
 static int agent_validate(const struct keeper *keeper, const struct resource *resource,
 			  struct err *err)
 {
@@ -237,6 +252,8 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	agent_prepare(&agent, keeper, resource);
 	if (agent.form != AGENT_OCF)
 		return trust_check(agent.path, TRUST_PROGRAM, err) ?: boot_check(&agent, err);
+	if (settings_check(keeper, resource, err))
+		return err->rc;
 	status = agent_run(&agent, "validate-all", resource->monitor_ms, 0, err);
 	if (status == OCF_SUCCESS || status == OCF_UNIMPLEMENTED)
 		return 0;
@@ -298,6 +315,8 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	struct err later;
 	int status;
 
+	if (settings_check(keeper, resource, err))
+		return RC_UNSUPPORTED;
 	agent_prepare(&agent, keeper, resource);
 	if (stray_stop(&agent, keeper, err))
 		return START_NOT_UNDONE;

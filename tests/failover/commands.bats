@@ -88,6 +88,10 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	SCRIPT
 	chmod 755 script
 	touch "$NODES/b/etc/no-validate" "$NODES/a/etc/no-start"
+	printf '#!/bin/sh\necho "$1" >>%s\n' "$PWD/asked" >agent
+	chmod 755 agent
+	says 0 'Would add' package add tried --preview --agent "ocf:$PWD/agent"
+	[ "$(<asked)" = meta-data ]
 	says 2 'package bad on b: ' package add bad --set "external_script=$PWD/script"
 	rm "$NODES/b/etc/no-validate"
 	says 1 'bad has failed .on a: .*script' package add bad --set "external_script=$PWD/script"

@@ -71,6 +71,8 @@ nothing_is_lost() {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	run ! on a holdfast package add other --fs /dev/shared/db:/run/other
 	[[ $output == *"/dev/shared/db: is guarded for db"* ]]
+	run ! on a holdfast package add other --agent ocf:heartbeat:Filesystem,device=/dev/shared/db,directory=/run/other,fstype=ext4
+	[[ $output == *"/dev/shared/db: is guarded for db"* ]]
 	printf '#!/bin/sh\n[ $1 != stop ] || touch /run/db/stopped\n' >script
 	chmod +x script
 	db_add "external_script $PWD/script"

@@ -481,6 +481,12 @@ agent() {
 	run -1 validate "${strict[@]}" 'agent_parameter file /run/none-yet'
 }
 
+@test "pgsql is not even asked to validate a replication, for that edits the database's files" {
+	script pgsql "touch $T/asked"
+	run -1 validate 'agent_name x' "agent_type ocf:$T/pgsql" 'agent_parameter rep_mode sync'
+	[[ $output == *"rep_mode sync needs"* && ! -e $T/asked ]]
+}
+
 @test "a stop that fails is repeated, then its processes are killed, then it is blocked" {
 	agent bad 'echo "ocf-exit-reason:it will not" >&2; exit 1'
 	start 'agent_name x' 'agent_type ocf:test:bad'

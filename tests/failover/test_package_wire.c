@@ -130,6 +130,8 @@ static void placement_is_nothing_to_a_keeper(void **state)
 	assert_true(package_runs_same(&p, &q));
 }
 
+#define AGENT(name) "agent_name x\nagent_type ocf:heartbeat:" name "\nagent_parameter "
+
 static void rules_across_packages(void **state)
 {
 	static const struct cluster_conf conf = { .node_set = 1,
@@ -138,6 +140,13 @@ static void rules_across_packages(void **state)
 								.heartbeats[0].ip = "10.0.0.1" } };
 	static const char *const cases[][3] = {
 		{ "ip_address fd00::1", "ip_address fd00:0::1", "in package p too" },
+		{ "ip_address fd00::1", AGENT("IPaddr2") "ip fd00:0::1",
+		  "::1 is in package p too" },
+		{ "vg data", AGENT("LVM-activate") "vgname data", "data is in package p too" },
+		{ "fs_name /dev/sdb\nfs_directory /a", AGENT("Filesystem") "device /dev/sdb",
+		  "/dev/sdb is in package p too" },
+		{ "fs_name /dev/sdb\nfs_directory /a", AGENT("Filesystem") "directory /a",
+		  "/a is in package p too" },
 		{ "fs_name /a\nfs_directory /x", "fs_name /a\nfs_directory /y",
 		  "in package p too" },
 		{ "agent_name x\nagent_type ocf:heartbeat:Dummy",
@@ -147,6 +156,9 @@ static void rules_across_packages(void **state)
 		{ "agent_name x\nagent_type lsb:nginx", "agent_name y\nagent_type lsb:nginx",
 		  "in package p too" },
 		{ "ip_address 10.0.0.1", "", "an address of node a" },
+		{ AGENT("IPaddr2") "ip 10.0.0.1", "", "an address of node a" },
+		{ "ip_address 10.0.0.5", AGENT("IPaddr2") "ip 10.0.0.5\nagent_parameter nic lo",
+		  NULL },
 		{ "node_name z", "", "no node z" },
 		{ "dependency_name d\ndependency_condition z = up", "", "would not exist" },
 		{ "dependency_name d\ndependency_condition q = up",
