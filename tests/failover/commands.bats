@@ -88,7 +88,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	SCRIPT
 	chmod 755 script
 	touch "$NODES/b/etc/no-validate" "$NODES/a/etc/no-start"
-	printf '#!/bin/sh\necho "$1" >>%s\n' "$PWD/asked" >agent
+	printf '#!/bin/sh\necho "%s" >>%s\n' "\$1" "$PWD/asked" >agent
 	chmod 755 agent
 	says 0 'Would add' package add tried --preview --agent "ocf:$PWD/agent"
 	[ "$(<asked)" = meta-data ]
