@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/package_names_wire.h"
@@ -144,6 +145,23 @@ static int agent_run(struct agent *agent, const char *action, uint32_t ms, uint3
 	return launch_run(&launch, err);
 }
 
+static int is_init_script(const struct agent *agent)
+{
+	return agent->form != AGENT_OCF && strncmp(agent->path, "/etc/init.d/", 12) == 0;
+}
+
+static void answer_quote(const struct agent *agent, struct err *err)
+{
+	char words[64];
+
+	text_clean(words, sizeof words, agent->said, strcspn(agent->said, "\n"));
+	err_set(err, RC_STATE, "see the package's log",
+		"its status says \"%s\", and neither \"running\" nor \"OK\"", words);
+	if (is_init_script(agent))
+		snprintf(err->next, sizeof err->next, "write lsb:%.60s to go by its exit status",
+			 basename(agent->path));
+}
+
 /* The state, as OCF numbers it. */
 static int agent_look(struct agent *agent, uint32_t every_ms, struct err *err)
 {
@@ -167,7 +185,9 @@ static int agent_look(struct agent *agent, uint32_t every_ms, struct err *err)
 	} else if (status == OCF_DEGRADED || status == OCF_DEGRADED_PROMOTED) {
 		status = status == OCF_DEGRADED ? OCF_SUCCESS : OCF_PROMOTED;
 	}
-	if (status == OCF_NOT_RUNNING)
+	if (status == OCF_NOT_RUNNING && agent->is_unsure && *agent->said)
+		answer_quote(agent, err);
+	else if (status == OCF_NOT_RUNNING)
 		err_set(err, RC_STATE, "see the package's log", "it does not run");
 	else if (status == OCF_SUCCESS || status == OCF_PROMOTED)
 		err_set(err, RC_STATE, "see the package's log", "it runs, and is %spromoted",
@@ -284,7 +304,8 @@ static int stray_stop(struct agent *agent, const struct keeper *keeper, struct e
 	keeper_say("agent %s: it runs already, and is stopped first", agent->resource->name);
 	if (agent_stop(keeper, agent->resource, err) == 0)
 		return 0;
-	return err_set(err, RC_STATE, "stop it by hand", "it runs already, and does not stop");
+	return err_set(err, RC_STATE, "stop it by hand, or the process that is mistaken for it",
+		       "it runs already, and does not stop");
 }
 
 static int not_undone(struct err *err)
@@ -429,9 +450,11 @@ static int is_surely_stopped(struct agent *agent)
 	return agent_look(agent, 0, &ignored) == OCF_NOT_RUNNING && !agent->is_unsure;
 }
 
+/* Many an init script takes any process of a name for its daemon, and every user can start one. */
 static int agent_stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	struct agent agent;
+	struct err ignored;
 	int status;
 
 	agent_prepare(&agent, keeper, resource);
@@ -440,11 +463,17 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 		if (status == OCF_PROMOTED || status == OCF_FAILED_PROMOTED)
 			agent_run(&agent, "demote", resource->halt_ms, 0, err);
 	}
-	if (agent_run(&agent, "stop", resource->halt_ms, 0, err))
-		return is_surely_stopped(&agent) ? 0 : RC_STATE;
+	if (agent_run(&agent, "stop", resource->halt_ms, 0, err)) {
+		status = agent_look(&agent, 0, &ignored);
+		if (status == OCF_SUCCESS && is_init_script(&agent))
+			return STOP_STILL_SEEN;
+		return status == OCF_NOT_RUNNING && !agent.is_unsure ? 0 : RC_STATE;
+	}
 	status = agent_settle(&agent, OCF_SUCCESS, 0, err);
 	if (status == OCF_SUCCESS)
 		err_set(err, RC_STATE, "see the package's log", "it still runs");
+	if (status == OCF_SUCCESS && agent.form != AGENT_OCF)
+		return STOP_STILL_SEEN;
 	return status == OCF_NOT_RUNNING || is_unfit(status) ? 0 : RC_STATE;
 }
 

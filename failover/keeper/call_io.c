@@ -151,6 +151,14 @@ static enum keep_outcome call_make(const struct keeper *keeper, unsigned item,
 		item_clear(keeper, item);
 	if (rc == CHECK_UNREACHED)
 		return OUTCOME_UNREACHED;
+	/* S11: it may have escaped, so it must not start elsewhere. It may be a look-alike, which must not cost the node. */
+	if (rc == STOP_STILL_SEEN && it->call == CALL_KILL) {
+		err_set(err, RC_STATE,
+			"look for a process of that name outside the package before you start it "
+			"again",
+			"its status says that it runs, though none of its processes is left");
+		return OUTCOME_NOT_UNDONE;
+	}
 	if (rc == START_NOT_UNDONE)
 		return OUTCOME_NOT_UNDONE;
 	if (is_program(resource) && (rc == RC_UNSUPPORTED || rc == RC_CANCELLED))

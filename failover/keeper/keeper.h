@@ -17,7 +17,12 @@
 extern const struct resource_driver script_driver, agent_driver, unit_driver, service_driver;
 
 /* What they may return beside the codes of base/rc.h. */
-enum { START_NOT_UNDONE = -100, CHECK_UNREACHED = -101 };
+enum {
+	START_NOT_UNDONE = -100,
+	CHECK_UNREACHED = -101,
+	STOP_STILL_SEEN =
+		-102, /* an init script says that it runs, perhaps of somebody else's process */
+};
 
 resource_call agent_promote, agent_demote, agent_check_promoted, agent_stop_killed, unit_kill;
 

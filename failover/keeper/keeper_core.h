@@ -44,8 +44,8 @@ enum keep_outcome {
 	OUTCOME_REFUSED,    /* a start has failed, and no stop is to follow */
 	OUTCOME_HOPELESS,   /* the same, and no other node would do better */
 	OUTCOME_VANISHED,   /* somebody has killed the child that made the call */
-	OUTCOME_NOT_UNDONE, /* a start has failed, and so has the one stop that it gets */
-	OUTCOME_UNREACHED,  /* a check has failed, in which the agent could not reach the daemons */
+	OUTCOME_NOT_UNDONE, /* a start or a stop has failed, and may have left what no call can end */
+	OUTCOME_UNREACHED, /* a check has failed, in which the agent could not reach the daemons */
 };
 
 enum keep_state { ITEM_DOWN, ITEM_UNKNOWN, ITEM_UP };

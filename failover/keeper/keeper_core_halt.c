@@ -60,6 +60,13 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		it->is_refused = item == 0;
 		return;
 	}
+	if (outcome == OUTCOME_NOT_UNDONE) {
+		core->run.halt_failure = core->run.halt_failure ?: FAILURE_HALT;
+		keep_word(core->run.halt_why, "%s", why);
+		core->run.has_leftovers = it->is_refused = 1;
+		keep_fail(core, item, FAILURE_SERVICE, why);
+		return;
+	}
 	/* A script that has had its turn gets no other. The failure keeps the package from starting elsewhere. */
 	if (kind_is_script(keep_kind(core, item)) && !it->is_refused &&
 	    (!it->is_cancelled || it->is_late || core->run.halt_failure)) {

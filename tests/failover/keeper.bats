@@ -443,6 +443,36 @@ agent() {
 	halt
 }
 
+@test "S11: an init script that sees a process outside its control group has a failed halt, and is not blocked" {
+	agent alike 'kill "$(<pid)"; [ ! -e stuck ]'
+	start 'agent_name x' 'agent_type lsb:alike'
+	await 'running*'
+	touch "$T/stuck"
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	rm "$T/stuck"
+	[[ $(ask read) == 'halted none halt ended'*'none of its processes is left'* ]]
+}
+
+@test "the same holds if its stop says that all is well" {
+	agent content 'kill "$(<pid)"; true'
+	start 'agent_name x' 'agent_type heartbeat:content'
+	await 'running*'
+	touch "$T/stuck"
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	rm "$T/stuck"
+	[[ $(ask read) == 'halted none halt ended'*'none of its processes is left'* ]]
+}
+
+@test "an init script that is taken for one of Heartbeat 1 is quoted" {
+	script wordy 'case $1 in start) touch on ;; stop) rm -f on ;; *) [ -e on ] || exit 3; echo "main: online" ;; esac'
+	inside install -Dt /etc/init.d "$T/wordy"
+	start 'agent_name x' 'agent_type heartbeat:wordy'
+	await 'halted*ended*'
+	[[ $(ask read) == *'says "main: online"'*lsb:wordy* ]]
+}
+
 @test "an init script that never knew its state fails to start, and is blocked only if its stop fails" {
 	script unsure 'case $1 in status) exit 4 ;; stop) [ ! -e stuck ] ;; start) exit 1 ;; esac'
 	inside install -Dt /etc/init.d "$T/unsure"

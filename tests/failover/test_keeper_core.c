@@ -248,6 +248,16 @@ static void a_script_that_has_not_cleared_up_may_have_left_something(void **stat
 	THEN(ends(1, OUTCOME_NOT_UNDONE), "clear1 [halting]");
 	assert_true(core.run.has_leftovers);
 	assert_int_equal(core.run.halt_failure, FAILURE_HALT);
+	/* An init script that cannot be stopped for a restart is not started again. */
+	running(AGENT "agent_monitor_interval 100\nagent_restart 1\n", 0);
+	THEN(after(100000), "check1");
+	THEN(ends(1, OUTCOME_FAILED), "stop1");
+	THEN(ends(1, OUTCOME_FAILED), "stop1");
+	THEN(ends(1, OUTCOME_FAILED), "kill1");
+	ends(1, OUTCOME_NOT_UNDONE);
+	assert_int_equal(core.run.phase, COPY_FAILING);
+	assert_true(core.run.has_leftovers);
+	assert_int_equal(core.run.halt_failure, FAILURE_HALT);
 }
 
 static void a_check_without_the_daemons_is_excused_for_a_while(void **state)
