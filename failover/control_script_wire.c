@@ -46,8 +46,21 @@ static int is_among(const char *words, const char *word, size_t length)
 	return 0;
 }
 
+static int is_array(const char *name, size_t length)
+{
+	return is_among(leading, name, length) || is_among(following, name, length) ||
+	       is_among(foreign, name, length);
+}
+
+/* To a shell, the name of an array alone is its item 0. */
 static const char *value_of(const struct script *s, const char *name, size_t length)
 {
+	char first[NAME_BYTES];
+
+	if (is_array(name, length)) {
+		length = (size_t)snprintf(first, sizeof first, "%.*s[0]", (int)length, name);
+		name = first;
+	}
 	for (size_t i = s->count; i-- > 0;)
 		if (strlen(s->variables[i].name) == length &&
 		    strncmp(s->variables[i].name, name, length) == 0)
@@ -108,6 +121,26 @@ static const char *word_read(struct script *s)
 	return s->is_unknown || s->is_full || quote ? NULL : word;
 }
 
+static void variable_add(struct script *s, const struct variable *it)
+{
+	s->is_full |= s->count == VARIABLES_MAX;
+	if (!s->is_full)
+		s->variables[s->count++] = *it;
+}
+
+/* Behind `set`. With -A or +A, ksh fills a whole array. That is refused like NAME=(...). */
+static void set_read(struct script *s, const char *at)
+{
+	struct variable it = { .at = at };
+
+	at += strspn(at, " \t");
+	if (strncmp(at, "-A", 2) != 0 && strncmp(at, "+A", 2) != 0)
+		return;
+	at += 2 + strspn(at + 2, " \t");
+	snprintf(it.name, sizeof it.name, "%.*s[@]", (int)strspn(at, NAME_CHARS), at);
+	variable_add(s, &it);
+}
+
 /* Returns 0 if none stands here. */
 static int assignment_read(struct script *s, int is_sure)
 {
@@ -119,14 +152,14 @@ static int assignment_read(struct script *s, int is_sure)
 	if (!length || s->at[length] != '=')
 		return 0;
 	snprintf(it.name, sizeof it.name, "%.*s%s", (int)length, s->at,
-		 s->at[length + 1] == '(' ? "[@]" : "");
+		 s->at[length + 1] == '('  ? "[@]"
+		 : is_array(s->at, length) ? "[0]"
+					   : "");
 	s->at += length + 1;
 	it.value = word_read(s);
 	if (!is_sure)
 		it.value = NULL;
-	s->is_full |= s->count == VARIABLES_MAX;
-	if (!s->is_full)
-		s->variables[s->count++] = it;
+	variable_add(s, &it);
 	return 1;
 }
 
@@ -144,6 +177,8 @@ static int command_read(struct script *s)
 		if (is_first && (is_among("function", word, length) ||
 				 strncmp(word + length + strspn(word + length, " "), "()", 2) == 0))
 			return 0;
+		if (is_among("set", word, length))
+			set_read(s, word + length);
 		s->depth += is_first && is_among("if case for while until", word, length);
 		s->depth -= is_first && s->depth && is_among("fi esac done", word, length);
 		s->depth += *word == '{';
@@ -241,18 +276,27 @@ static void add(struct script *s, const char *name, const char *value)
 		line_add(s, &(struct package_line){ &row, "", value });
 }
 
+/* The vendor's code uses these without quotes, so blanks around them do no harm there. */
+static void trimmed_add(struct script *s, const char *name, const char *value)
+{
+	char trimmed[PACKAGE_TEXT_MAX];
+
+	if (!value)
+		return;
+	snprintf(trimmed, sizeof trimmed, "%s", value + strspn(value, " "));
+	for (size_t end = strlen(trimmed); end && trimmed[end - 1] == ' '; end--)
+		trimmed[end - 1] = '\0';
+	add(s, name, trimmed);
+}
+
 static void service_add(struct script *s, unsigned i)
 {
 	const char *restart = item(s, "SERVICE_RESTART", i);
-	char count[NAME_BYTES];
 
 	add(s, "service_cmd", item(s, "SERVICE_CMD", i));
 	if (!restart || is_blank(restart))
 		return;
-	snprintf(count, sizeof count, "%s", restart + 2 + strspn(restart + 2, " "));
-	for (size_t end = strlen(count); end && count[end - 1] == ' '; end--)
-		count[end - 1] = '\0';
-	add(s, "service_restart", restart[1] == 'R' ? "unlimited" : count);
+	trimmed_add(s, "service_restart", restart[1] == 'R' ? "unlimited" : restart + 2);
 }
 
 static int is_service(const struct package_line *line, const char *name)
@@ -325,7 +369,7 @@ static void resources_add(struct script *s)
 	for (size_t g = 0; g < sizeof groups / sizeof *groups; g++)
 		for (unsigned i = 0; i < INDEX_MAX; i++)
 			for (size_t k = 0; groups[g][k][0] && item(s, needed[g], i); k++)
-				add(s, groups[g][k][1], item(s, groups[g][k][0], i));
+				trimmed_add(s, groups[g][k][1], item(s, groups[g][k][0], i));
 }
 
 int control_script_merge(const struct package *package, const char *path, const char *script,

@@ -234,7 +234,7 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 @test "of a legacy control script only the customer's functions run" {
 	cat >"$T/control" <<-END
 		. /etc/cmcluster.conf
-		FS[0]=/data
+		FS[0]=/run/legacy
 		function customer_defined_run_cmds
 		{
 		{
@@ -251,10 +251,25 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 		echo vendor >>$T/trace
 	END
 	validate "customer_script $T/control"
-	start "customer_script $T/control"
+	start "customer_script $T/control" 'fs_name legacy' 'fs_directory /run/legacy' 'fs_type tmpfs'
 	await 'running*'
 	halt 'none halt'
-	trace_is "run /data $P,halt control"
+	trace_is "run /run/legacy $P,halt control"
+}
+
+@test "a legacy control script does not start without what its arrays name" {
+	printf '%s\n' ". $T/more" "customer_defined_run_cmds() { echo run >>$T/trace; }" >"$T/control"
+	for line in 'FS[3]=/run/lost' 'IP=192.0.2.9' 'set -A VG lost' 'SERVICE_NAME=(s lost)' 'MD[0]=/dev/md0'; do
+		echo "$line" >"$T/more"
+		start "customer_script $T/control" "${SLEEPER[@]}"
+		await '@(running|halted*ended)*'
+		[[ $(ask read) == 'halted start here none'* ]]
+	done
+	logged 'FS.3.=/run/lost is no resource'
+	echo 'SERVICE_NAME[2]="s "; LV[0]=/dev/raw; IP[0]=""' >"$T/more"
+	start "customer_script $T/control" "${SLEEPER[@]}"
+	await '@(running|halted*ended)*'
+	trace_is run
 }
 
 @test "a legacy start that fails is undone; the admin's own numbers count only with a case" {

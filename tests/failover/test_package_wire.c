@@ -204,6 +204,9 @@ static void arrays_become_resources(void **state)
 		      "service_name a\nservice_cmd \"/o/a 1\"\nservice_restart unlimited\n"
 		      "service_name b\nservice_cmd b\nservice_restart 2\nservice_halt_timeout 9\n");
 	assert_int_equal(merge(CUSTOMER "\n# END OF CUSTOMER DEFINED FUNCTIONS\n"), 1);
+	assert_int_equal(merge("set -A OWN a\nVG=v; VG[1]=${VG}2\nIP[0]=\"10.0.0.9 \"" CUSTOMER),
+			 1);
+	assert_non_null(strstr(text, "vg v\nvg v2\nip_address 10.0.0.9\n"));
 }
 
 static void sgconf_is_written_out(void **state)
@@ -236,6 +239,9 @@ static void no_array_is_guessed_or_dropped(void **state)
 		"\nVG[0]=$UNSET" CUSTOMER,
 		"\nVG[$i]=v" CUSTOMER,
 		"\nVG=(a b)" CUSTOMER,
+		"\nset -A VG a b" CUSTOMER,
+		"VG[0]=v\nset  +A\tIP 10.0.0.9" CUSTOMER,
+		"\nVG=$(x)" CUSTOMER,
 		"if x; then\nVG[0]=v; fi" CUSTOMER,
 		"A=1; x && A=2\nVG[0]=$A" CUSTOMER,
 		"VG[0]=v\nMD[0]=/dev/md0" CUSTOMER,
