@@ -15,7 +15,7 @@
 
 /* Exit statuses of the originals. */
 enum { EXIT_USAGE = 64, EXIT_DISCONNECTED = 102, EXIT_NO_SUCH = 105 };
-enum { ASK_MS = 10000, NAME_BYTES = 256 };
+enum { ASK_MS = 10000, NAME_BYTES = 256, SCORE_INFINITY = 1000000 };
 
 static const char *tool;
 
@@ -73,10 +73,10 @@ static const char *variable(const char *name)
 
 /* ---- attributes ---- */
 
-/* A package has one score for promotion, which Pacemaker would call master-RESOURCE. */
-static void name_settle(void)
+/* A package has one score for promotion, which Pacemaker would call master-RESOURCE. Returns the name of the value. */
+static const char *name_settle(void)
 {
-	static char name[NAME_BYTES];
+	static char name[NAME_BYTES], score[NAME_BYTES];
 	const char *own = getenv("OCF_RESOURCE_INSTANCE");
 
 	if (given.name && strncmp(given.name, "master-", 7) == 0 && own &&
@@ -91,23 +91,60 @@ static void name_settle(void)
 			 given.name);
 	else
 		refuse();
-	given.name = name;
+	if (!given.name) {
+		snprintf(score, sizeof score, "master-%s", own ?: variable("SG_PACKAGE_NAME"));
+		given.name = score;
+	}
 	if (!given.node || strcmp(given.node, "localhost") == 0 || strcmp(given.node, "auto") == 0)
 		given.node = variable("SG_NODE");
+	return name;
+}
+
+static const json_t *values_ask(const char *name, const char *node)
+{
+	return json_object_get(ask("values", json_pack("{ss,ss*}", "name", name, "node", node)),
+			       "values");
+}
+
+static long score_bound(long score)
+{
+	return score > SCORE_INFINITY	 ? SCORE_INFINITY
+	       : score < -SCORE_INFINITY ? -SCORE_INFINITY
+					 : score;
+}
+
+/* What is no number counts as 0. */
+static long score_read(const char *text)
+{
+	if (strcmp(text + (*text == '+' || *text == '-'), "INFINITY") == 0)
+		return *text == '-' ? -SCORE_INFINITY : SCORE_INFINITY;
+	return score_bound(strtol(text, NULL, 10));
+}
+
+/* "value++" and "value+=N" add to what is there. */
+static const char *value_expand(const char *name, const char *value)
+{
+	static char sum[24];
+	long score;
+
+	if (strcmp(value, "value++") != 0 && strncmp(value, "value+=", 7) != 0)
+		return value;
+	score = score_read(member_text(json_array_get(values_ask(name, given.node), 0), "value"));
+	score += value[6] == '+' ? 1 : score_read(value + 7);
+	snprintf(sum, sizeof sum, "%ld", score_bound(score));
+	return sum;
 }
 
 /* Returns NULL after a change, else the values that were asked for. */
 static const json_t *attribute_do(int is_forever)
 {
-	name_settle();
+	const char *name = name_settle(), *value;
+
 	if (!given.value && !given.deletes)
-		return json_object_get(
-			ask("values", json_pack("{ss,ss*}", "name", given.name, "node",
-						given.is_for_all ? NULL : given.node)),
-			"values");
-	ask("value-set",
-	    json_pack("{ss,ss,ss?,sb}", "name", given.name, "node", given.node, "value",
-		      given.deletes ? NULL : given.value, "forever", is_forever));
+		return values_ask(name, given.is_for_all ? NULL : given.node);
+	value = given.deletes ? NULL : value_expand(name, given.value);
+	ask("value-set", json_pack("{ss,ss,ss?,sb}", "name", name, "node", given.node, "value",
+				   value, "forever", is_forever));
 	return NULL;
 }
 

@@ -119,3 +119,15 @@ needs_link() { unshare --net sh -c "ip link add name one type veth && ip link ad
 	[ "$(crm crm_node -l) $(crm crm_node -q) $(crm crm_node -n)" = '1 a member 1 a' ]
 	run -64 crm crm_node -R a
 }
+
+@test "value++ counts, and a query has the name that was asked for" {
+	crm crm_attribute -N a -n count -v value++
+	crm crm_attribute -N a -n count -v value+=4
+	[ "$(crm crm_attribute -N a -n count -Gq)" = 5 ]
+	crm attrd_updater -n count -U value+=INFINITY
+	[ "$(crm crm_attribute -N a -n count -Gq)" = 1000000 ]
+	crm crm_attribute -N a -z -n cpu -v 4
+	[ "$(crm crm_attribute -N a -z -n cpu -G)" = 'scope=nodes  name=cpu value=4' ]
+	crm crm_master -l reboot -v 7
+	[ "$(crm crm_master -l reboot -G)" = 'scope=status  name=master-x value=7' ]
+}
