@@ -141,6 +141,20 @@ static int is_agent(const char *text)
 	       (strncmp(text, "lsb:", 4) == 0 || strncmp(text, "heartbeat:", 10) == 0);
 }
 
+/* Pacemaker's shells take the first two forms. */
+static int agent_refuse(struct parse *p, const char *value)
+{
+	char remedy[160] = "write ocf:PROVIDER:NAME, lsb:NAME or heartbeat:NAME";
+
+	if (strncmp(value, "systemd:", 8) == 0)
+		snprintf(remedy, sizeof remedy, "write systemd_unit %.50s, or say --unit %.50s",
+			 value + 8, value + 8);
+	else if (*value && !value[strspn(value, ALNUM "._-")])
+		snprintf(remedy, sizeof remedy, "did you mean ocf:heartbeat:%.50s, or lsb:%.50s?",
+			 value, value);
+	return fail(p, "not an agent", remedy);
+}
+
 static int text_check(struct parse *p, enum package_form form, const char *value)
 {
 	uint8_t ip[CLUSTER_IP_BYTES];
@@ -161,8 +175,7 @@ static int text_check(struct parse *p, enum package_form form, const char *value
 	if (form == FORM_IP_SUBNET && !is_subnet(value))
 		return fail(p, "not a subnet", "write it as 192.0.2.0 or 192.0.2.0/24");
 	if (form == FORM_AGENT && !is_agent(value))
-		return fail(p, "not an agent",
-			    "write ocf:PROVIDER:NAME, lsb:NAME or heartbeat:NAME");
+		return agent_refuse(p, value);
 	return 0;
 }
 

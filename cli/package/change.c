@@ -538,11 +538,26 @@ int change_move(struct admin *admin, const char *name)
 	return rc;
 }
 
+/* Nobody is to confirm what will be refused. packaged has the last word. */
+static int halted_check(struct admin *admin, const char *name)
+{
+	json_t *survey = packages_named(admin, &name, 1);
+	int rc = survey ? 0 : admin->err.rc;
+
+	if (survey && member_count(member_named(survey, "packages", name), "on"))
+		rc = ADMIN_FAIL(admin, RC_STATE, "stop it first", "package %s: is not halted",
+				name);
+	json_decref(survey);
+	return rc;
+}
+
 int change_delete(struct admin *admin, const char *name)
 {
 	char question[96];
 
 	snprintf(question, sizeof question, "Delete the configuration of package %s?", name);
+	if (!cm_given.is_preview && !admin->cli->yes && halted_check(admin, name))
+		return admin->err.rc;
 	if ((!cm_given.is_preview && admin_consent(admin, question)) ||
 	    change_ask(admin, name, "package-delete", NULL, NULL))
 		return admin->err.rc;

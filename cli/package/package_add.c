@@ -233,6 +233,17 @@ static int add(struct admin *admin)
 	return files_apply(admin);
 }
 
+/* Pacemaker's names have hyphens. */
+static int hyphens_refuse(struct cli *cli, const char *setting)
+{
+	char name[64];
+
+	snprintf(name, sizeof name, "%.*s", (int)strcspn(setting, "= "), setting);
+	for (char *c = name; (c = strchr(c, '-'));)
+		*c = '_';
+	return cli_usage(cli, "the name of a setting has no hyphen; did you mean %s?", name);
+}
+
 int package_add_run(struct cli *cli)
 {
 	if (!cli->args_count)
@@ -240,6 +251,9 @@ int package_add_run(struct cli *cli)
 	for (unsigned i = 0; i < mounts.count; i++)
 		if (!strstr(mounts.items[i], ":/"))
 			return cli_usage(cli, "--fs takes DEVICE:/DIRECTORY");
+	for (unsigned i = 0; i < settings.count; i++)
+		if (settings.items[i][strcspn(settings.items[i], "-= ")] == '-')
+			return hyphens_refuse(cli, settings.items[i]);
 	if (agents.count && cli->args[1] && cli->args[1][strcspn(cli->args[1], "=/")] == '=')
 		return cli_usage(cli,
 				 "a parameter follows its agent after a comma: --agent TYPE,%s",

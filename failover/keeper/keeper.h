@@ -88,6 +88,9 @@ int launch_run(const struct launch *launch, struct err *err);
 /* "exit status 3", from a status of waitpid(2). It lasts until the next call. */
 const char *launch_end_words(int status);
 
+/* The same for the main process of a service, with a hint if it may have become a daemon (service_io.c). */
+const char *service_end_words(int status);
+
 /* ---- program_io.c: what scripts, agents and services have in common ---- */
 
 unsigned program_needs(const struct keeper *keeper, const struct resource *resource);

@@ -285,7 +285,7 @@ static void service_look(unsigned item)
 		return;
 	status = end_status(process.pid);
 	snprintf(text, sizeof text, "it has ended%s%s", status == -1 ? "" : " with ",
-		 status == -1 ? "" : launch_end_words(status));
+		 status == -1 ? "" : service_end_words(status));
 	item_say(item, text, "");
 	step((struct keep_event){ .kind = KEEP_DIED, .item = item, .text = text });
 }

@@ -86,6 +86,12 @@ int service_open(const struct keeper *keeper, unsigned item, struct known *proce
 	return known_open(process);
 }
 
+const char *service_end_words(int status)
+{
+	return status ? launch_end_words(status)
+		      : "exit status 0, but a service must stay in the foreground";
+}
+
 static int service_check(const struct keeper *keeper, const struct resource *resource,
 			 struct err *err)
 {
@@ -99,7 +105,7 @@ static int service_check(const struct keeper *keeper, const struct resource *res
 	}
 	if (process.pid > 0 && waitpid(process.pid, &status, WNOHANG) > 0)
 		return err_set(err, RC_STATE, "see the package's log", "it has ended with %s",
-			       launch_end_words(status));
+			       service_end_words(status));
 	return err_set(err, RC_STATE, "see the package's log", "it has ended");
 }
 

@@ -77,6 +77,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package show one --file >one.conf
 	says 0 'unchanged' package add --replace "$PWD/one.conf"
 	says 1 'stop it first' package remove --yes one
+	says 1 'stop it first' package remove one </dev/null
 	drop one
 }
 
@@ -88,7 +89,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	SCRIPT
 	chmod 755 script
 	touch "$NODES/b/etc/no-validate" "$NODES/a/etc/no-start"
-	printf '#!/bin/sh\necho "%s" >>%s\n' "\$1" "$PWD/asked" >agent
+	# shellcheck disable=SC2016
+	printf '#!/bin/sh\necho "$1" >>%s\n' "$PWD/asked" >agent
 	chmod 755 agent
 	says 0 'Would add' package add tried --preview --agent "ocf:$PWD/agent"
 	[ "$(<asked)" = meta-data ]

@@ -59,6 +59,31 @@ setup() {
 	run -1 cmcheckconf -k -P old
 }
 
+@test "the agents of the examples declare the parameters that their packages give" {
+	local file agent name
+	for file in lvs/director nfs/package drbd/mirror; do
+		agent=$root/examples/${file%/*}/agent
+		run -0 env -i "$agent" meta-data
+		python3 -c 'import sys, xml.dom.minidom as x; x.parse(sys.stdin)' <<<"$output"
+		while read -r _ name _; do
+			[[ $output == *"<parameter name=\"$name\""* ]]
+		done < <(grep ^agent_parameter "$root/examples/$file.conf")
+		run -6 env -i "$agent" validate-all
+		[[ $output == *'is missing' ]]
+	done
+}
+
+@test "the words of Pacemaker get a hint" {
+	local case
+	for case in 'agent_type Dummy|ocf:heartbeat:Dummy' 'agent_type systemd:nginx|--unit nginx'; do
+		printf '%s\n' 'package_name p' 'agent_name x' "${case%|*}" >p
+		run -1 cmcheckconf -k -P p
+		[[ $output == *"${case#*|}"* ]]
+	done
+	run -2 holdfast package add p --set migration-threshold=3 -- true
+	[[ $output == *'mean migration_threshold'* ]]
+}
+
 @test "the manual has every name" {
 	local name
 	for name in $(cmmakepkg -v 0 -m all -m legacy | grep -oE '^#?[a-z_]+' | tr -d '#'); do

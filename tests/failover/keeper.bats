@@ -69,6 +69,15 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	await 'halted start here none ended*exit status 3*'
 }
 
+@test "a service that ends with exit status 0 is told to stay in the foreground" {
+	start 'service_name s' 'service_cmd /bin/true' 'service_ready_cmd /bin/false'
+	await 'halted*ended*'
+	[[ $(ask read) == *'status 0'*foreground* ]]
+	start 'service_name s' 'service_cmd /bin/true'
+	await 'failing*'
+	[[ $(ask read) == *'status 0'*foreground* ]]
+}
+
 @test "S11: in a package with disks there is no io_uring" {
 	script ring "python3 -Sc 'import ctypes; c = ctypes.CDLL(None, use_errno=True); c.syscall(425, 1, None); print(ctypes.get_errno())' >errno"
 	start 'fs_name scratch' 'fs_directory /run/scratch' 'fs_type tmpfs' "external_script $T/ring"
