@@ -95,6 +95,17 @@ uint64_t device_sequence(const char *number)
 	return 0;
 }
 
+int device_is_gone(const char *number, uint64_t sequence)
+{
+	const uint64_t now = device_sequence(number);
+	char path[64];
+
+	snprintf(path, sizeof path, "/sys/dev/block/%s", number);
+	if (access(path, F_OK) != 0)
+		return errno == ENOENT && access("/sys/dev/block", F_OK) == 0;
+	return sequence && now && now != sequence;
+}
+
 /* The fifth field: the kernel's Documentation/block/stat.rst. */
 uint64_t device_writes(const char *number)
 {

@@ -30,6 +30,10 @@ int device_of_generic(const char *path, char node[DEVICE_NODE_BYTES]);
  * This call never waits. */
 uint64_t device_sequence(const char *number);
 
+/* Has the device left the kernel, or has its number gone to another disk? `sequence`: as it was then; 0: unknown.
+ * This call never waits. */
+int device_is_gone(const char *number, uint64_t sequence);
+
 /* How many writes it has completed. 0: unknown. This call never waits. */
 uint64_t device_writes(const char *number);
 

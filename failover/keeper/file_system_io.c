@@ -138,19 +138,46 @@ static int source_find(const struct resource *resource, char source[PATH_MAX], s
 struct taken {
 	char text[PATH_MAX];
 	const char *number; /* of the block device; "": the source is none */
+	uint64_t sequence;  /* of its disk; 0: unknown */
 	const char *source, *point;
 };
 
 static int taken_read(const struct keeper *keeper, const struct resource *resource,
 		      struct taken *taken)
 {
-	char *rest = taken->text;
+	char *rest = taken->text, *device;
 
 	storage_marked(keeper, resource, taken->text, sizeof taken->text);
-	taken->number = strsep(&rest, "\n");
+	device = strsep(&rest, "\n");
+	taken->number = strsep(&device, " ");
+	taken->sequence = device ? strtoull(device, NULL, 10) : 0;
 	taken->source = strsep(&rest, "\n");
 	taken->point = rest;
 	return rest != NULL;
+}
+
+static int taken_write(const struct keeper *keeper, const struct resource *resource,
+		       const char *number, const char *source, const char *point, struct err *err)
+{
+	char mark[3 * PATH_MAX];
+
+	snprintf(mark, sizeof mark, "%s %llu\n%s\n%s", number,
+		 number[0] ? (unsigned long long)device_sequence(number) : 0, source, point);
+	return storage_mark(keeper, resource, mark, err);
+}
+
+/* S11: the name may be a link that is gone, or leads elsewhere by now. The number stays while a mount has the device. */
+static int taken_may_be_used(const struct taken *taken)
+{
+	char number[DEVICE_NUMBER_BYTES], node[DEVICE_NODE_BYTES];
+	struct err ignored;
+
+	if (device_number(taken->source, number, &ignored) == 0 &&
+	    strcmp(number, taken->number) == 0)
+		return device_is_free(taken->source, &ignored) == RC_BUSY;
+	if (!taken->number[0] || device_is_gone(taken->number, taken->sequence))
+		return 0;
+	return device_node(taken->number, node) != 0 || device_is_free(node, &ignored) != 0;
 }
 
 /* ---- the driver ---- */
@@ -233,7 +260,7 @@ static int point_find(const char *handle, char point[PATH_MAX])
 static int folder_mount(const struct keeper *keeper, const struct resource *resource, int folder,
 			int is_foreign, struct err *err)
 {
-	char source[PATH_MAX], point[PATH_MAX], after[PATH_MAX], mark[3 * PATH_MAX];
+	char source[PATH_MAX], point[PATH_MAX], after[PATH_MAX];
 	char handle[48], number[DEVICE_NUMBER_BYTES] = "";
 	const char *directory = resource->fs.directory;
 	struct mounted mounted;
@@ -249,14 +276,12 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (source_find(resource, source, err) || storage_owner_check(keeper, source, err) ||
 	    (device_number(source, number, &ignored) == 0 && device_prepare(resource, source, err)))
 		return err->rc;
-	snprintf(mark, sizeof mark, "%s\n%s\n%s", number, source, point);
-	if (storage_mark(keeper, resource, mark, err) ||
+	if (taken_write(keeper, resource, number, source, point, err) ||
 	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
 		return err->rc;
 	if (!point_find(handle, after) || strcmp(point, after) == 0)
 		return 0;
-	snprintf(mark, sizeof mark, "%s\n%s\n%s", number, source, after);
-	storage_mark(keeper, resource, mark, &ignored);
+	taken_write(keeper, resource, number, source, after, &ignored);
 	return err_set(err, RC_STATE, "see who may write the folders above it",
 		       "%s: was renamed during the mount", directory);
 }
@@ -280,14 +305,10 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */
 static int remains_end(const struct taken *taken, int signal, enum mounts_search search)
 {
-	char number[DEVICE_NUMBER_BYTES];
 	struct mounted mounted;
-	struct err ignored;
 
-	if (device_number(taken->source, number, &ignored) == 0 &&
-	    strcmp(number, taken->number) == 0 &&
-	    device_is_free(taken->source, &ignored) == RC_BUSY)
-		mounts_end(number, NULL, signal, search);
+	if (taken_may_be_used(taken))
+		mounts_end(taken->number, NULL, signal, search);
 	else if (mounts_at(taken->point, &mounted))
 		mounts_end(mounted.number, taken->point, signal, search);
 	else

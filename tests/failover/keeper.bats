@@ -101,6 +101,23 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	[[ $(ask read) == running* ]]
 }
 
+@test "S11: a mount in another namespace is ended, though the link to its device is gone" {
+	local device held
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	inside ln -s "$device" /run/link
+	start 'fs_name /run/link' 'fs_directory /run/linked' 'fs_type ext4'
+	await 'running*'
+	exec {held}<&-
+	inside setsid -f unshare --mount sh -c 'cd /run/linked && exec sleep 1077' &>/dev/null
+	eventually pid_of 'sleep 1077'
+	inside rm /run/link
+	halt
+	run ! inside sh -c 'cat /proc/[0-9]*/mounts 2>/dev/null | grep /run/linked'
+}
+
 @test "restarts are counted, and then the package fails" {
 	script dies 'exit 3'
 	start "${SLEEPER[@]}" 'service_name t' "service_cmd $T/dies" 'service_restart 1'
