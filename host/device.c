@@ -151,6 +151,38 @@ int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsig
 	return lies;
 }
 
+void devices_on_each(char (*disks)[DEVICE_NUMBER_BYTES], unsigned count,
+		     void (*found)(const char *node, void *context), void *context)
+{
+	glob_t all = { 0 };
+
+	glob("/sys/dev/block/*", 0, NULL, &all);
+	for (size_t i = 0; i < all.gl_pathc; i++) {
+		const char *number = strrchr(all.gl_pathv[i], '/') + 1;
+		char node[DEVICE_NODE_BYTES];
+		int is_other = 1;
+
+		for (unsigned d = 0; d < count; d++)
+			is_other &= strcmp(number, disks[d]) != 0;
+		if (is_other && device_lies_on(number, disks, count) &&
+		    device_node(number, node) == 0)
+			found(node, context);
+	}
+	globfree(&all);
+}
+
+int device_is_below_another(const char *number)
+{
+	char pattern[80];
+	glob_t found = { 0 };
+	int is_below;
+
+	snprintf(pattern, sizeof pattern, "/sys/dev/block/%s/{.,..}/holders/*", number);
+	is_below = glob(pattern, GLOB_BRACE, NULL, &found) == 0;
+	globfree(&found);
+	return is_below;
+}
+
 /* The device behind a loop device or its file, 0: none. `file` may be gone or of another namespace, so it
  * comes second. */
 static dev_t loop_backing(int fd, const char *file)

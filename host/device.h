@@ -49,6 +49,13 @@ int device_has_no_loop(const char *path, const char *number, struct err *err);
 /* Does all of the device lie on these disks, through partitions, volumes and arrays? This call never waits. */
 int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count);
 
+/* Call `found` for each other device that lies on them. */
+void devices_on_each(char (*disks)[DEVICE_NUMBER_BYTES], unsigned count,
+		     void (*found)(const char *node, void *context), void *context);
+
+/* Is another device made of it, or of its disk? So it is with a path of a multipath device. This call never waits. */
+int device_is_below_another(const char *number);
+
 /* 0: nothing claims it; RC_BUSY; RC_UNREACHABLE. */
 int device_is_free(const char *path, struct err *err);
 

@@ -119,19 +119,28 @@ static int mount_run(const struct keeper *keeper, const struct resource *resourc
 
 /* ---- what it is ---- */
 
-/* The path behind UUID= and its like. Anything else stays as it is. */
-static int source_find(const struct resource *resource, char source[PATH_MAX], struct err *err)
+static int is_tag(const char *name)
 {
-	const char *name = resource->name;
+	return name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
+}
 
-	snprintf(source, PATH_MAX, "%s", name);
-	if (name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] != '=')
-		return 0;
-	if (keeper_run((const char *[]){ "findfs", name, NULL }, source, PATH_MAX, err))
-		return err_set(err, RC_CONFIG, "see blkid", "%s: no device of this node has it",
-			       name);
-	source[strcspn(source, "\n")] = '\0';
-	return 0;
+/* The path behind UUID= and its like. Anything else stays as it is. */
+static int source_find(const struct keeper *keeper, const struct resource *resource,
+		       char source[PATH_MAX], struct err *err)
+{
+	snprintf(source, PATH_MAX, "%s", resource->name);
+	return is_tag(resource->name) ? storage_tag_find(keeper, resource->name, source, err) : 0;
+}
+
+/* S12: is it the device that is meant? */
+static int source_check(const struct keeper *keeper, const struct resource *resource,
+			const char *source, struct err *err)
+{
+	if (storage_owner_check(keeper, source, err) || storage_copy_check(keeper, source, err))
+		return err->rc;
+	return is_tag(resource->name) && !storage_is_guarded(keeper, source)
+		       ? storage_tag_check(resource->name, err)
+		       : 0;
 }
 
 /* The mark. A file system that has failed may not even tell where its directory is. */
@@ -188,7 +197,8 @@ static unsigned needs(const struct keeper *keeper, const struct resource *resour
 	char source[PATH_MAX];
 	struct err ignored;
 
-	if (source_find(resource, source, &ignored) == 0 && storage_is_guarded(keeper, source))
+	if (source_find(keeper, resource, source, &ignored) == 0 &&
+	    storage_is_guarded(keeper, source))
 		return 0;
 	return group ? volumes_driver.needs(keeper, group) : PROVEN_PROCESSES;
 }
@@ -206,7 +216,7 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	/* What starts before it may bring its source. */
 	if (resource != keeper->package->resources || keeper->package->dependencies_count)
 		return 0;
-	if (source_find(resource, source, err))
+	if (source_find(keeper, resource, source, err))
 		return err->rc;
 	if (source[0] == '/' && source[1] != '/' && stat(source, &found))
 		return err_set(err, RC_CONFIG, "check fs_name, and name its volume group with vg",
@@ -273,7 +283,8 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (mounts_at(point, &mounted))
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	if (source_find(resource, source, err) || storage_owner_check(keeper, source, err) ||
+	if (source_find(keeper, resource, source, err) ||
+	    source_check(keeper, resource, source, err) ||
 	    (device_number(source, number, &ignored) == 0 && device_prepare(resource, source, err)))
 		return err->rc;
 	if (taken_write(keeper, resource, number, source, point, err) ||

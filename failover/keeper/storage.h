@@ -2,10 +2,12 @@
  *
  * storage.h - what the lock, the volume groups and the file systems of a package share.
  *
- * Callers: hold_io.c, volumes_io.c, file_system_io.c.
+ * Callers: copies_io.c, hold_io.c, volumes_io.c, file_system_io.c.
  */
 #ifndef HOLDFAST_KEEPER_STORAGE_H
 #define HOLDFAST_KEEPER_STORAGE_H
+
+#include <limits.h>
 
 #include "failover/keeper/resource.h"
 
@@ -21,6 +23,21 @@ int storage_is_guarded(const struct keeper *keeper, const char *path);
 /* RC_CONFIG: the device lies on a disk of another lock, and the package does not run with that lock's package. Its
  * writes would be refused, and that lock's release would unmount it. */
 int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err);
+
+/* ---- copies of disks (copies_io.c). `tag`: "UUID=..." and its like. These calls read disks, and may wait. ---- */
+
+/* The device that has the tag. Those on the guarded disks come first; RC_CONFIG: several of these have it, or no
+ * device at all. */
+int storage_tag_find(const struct keeper *keeper, const char *tag, char path[PATH_MAX],
+		     struct err *err);
+
+/* RC_CONFIG: several disks of this node have the tag. */
+int storage_tag_check(const char *tag, struct err *err);
+
+/* RC_CONFIG: the device is not guarded, but has the UUID of one that is. */
+int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err);
+
+/* ---- marks ---- */
 
 /* A mark says that this package has taken a resource, or with NULL its lock. What has none is somebody else's, and
  * no stop touches it. A mark is a short text in the package's folder. storage_marked() returns whether it is there. */

@@ -68,6 +68,8 @@ static int is_active(const struct resource *resource)
 struct group_facts {
 	char owner[ID_BYTES]; /* its system ID; empty: none */
 	int activates_itself, is_guarded;
+	int has_copy; /* S12: LVM has taken a copy for a guarded disk */
+	struct err why_copy;
 };
 
 /* LVM prints a line for each physical volume. */
@@ -100,6 +102,8 @@ static int group_read(const struct keeper *keeper, const struct resource *resour
 		snprintf(facts->owner, sizeof facts->owner, "%s", owner + strspn(owner, " "));
 		facts->activates_itself = strcmp(activates, "0") != 0;
 		facts->is_guarded &= storage_is_guarded(keeper, line);
+		if (!facts->has_copy)
+			facts->has_copy = storage_copy_check(keeper, line, &facts->why_copy) != 0;
 	}
 	return 0;
 }
@@ -146,6 +150,10 @@ static int group_own(const struct keeper *keeper, const struct resource *resourc
 
 	if (own_id_read(resource, id, err) || group_read(keeper, resource, &facts, err))
 		return err->rc;
+	if (facts.has_copy) {
+		*err = facts.why_copy;
+		return err->rc;
+	}
 	snprintf(allowed, sizeof allowed, "local/extra_system_ids=[\"%s\"]",
 		 facts.owner[0] ? facts.owner : id);
 	if (strcmp(id, facts.owner) != 0 &&

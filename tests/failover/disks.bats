@@ -47,7 +47,7 @@ must() { eventually is_done "$@"; }
 db_add() {
 	local text
 	text=$(printf '%s\n' 'package_name db' 'node_name a' 'node_name b' "script_log_file $PWD/db.log" \
-		'fs_name /dev/shared/db' 'fs_directory /run/db' 'fs_type ext4' "$@" \
+		"fs_name ${SOURCE:-/dev/shared/db}" 'fs_directory /run/db' 'fs_type ext4' "$@" \
 		'service_name writer' "service_cmd \"exec /usr/bin/python3 -S $PWD/writer.py\"" | jq -Rs .)
 	must a package-apply "\"texts\":[$text]"
 }
@@ -119,6 +119,32 @@ nothing_is_lost() {
 	on a umount --lazy /run/db
 	noted '/run/db: is not mounted'
 	eventually db_says a '.on == []'
+}
+
+@test "S12: a package does not run on a copy of its guarded disk" {
+	local copy held node uuid
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	uuid=$(on a blkid -p -s UUID -o value /dev/shared/db)
+	cp --sparse=always "$NODES/db.shared" copy.disk
+	copy=$(losetup --find --show copy.disk)
+	# The device goes with its last user.
+	exec {held}<"$copy"
+	losetup --detach "$copy"
+	on a sh -c "mknod /dev/shared/copy b $(stat -c '%Hr %Lr' "$copy")"
+	for node in a b; do on "$node" mount --mkdir -t tmpfs links /dev/disk/by-uuid; done
+	on a ln -s /dev/shared/copy "/dev/disk/by-uuid/$uuid"
+	on b ln -s /dev/shared/db "/dev/disk/by-uuid/$uuid"
+	SOURCE=/dev/disk/by-uuid/$uuid db_add
+	eventually test -s story
+	story_is 'b starts'
+	noted 'is a copy of the guarded /dev/shared/db'
+	runs_on b
+	on b holdfast package stop db
+	SOURCE=UUID=$uuid db_add
+	on a holdfast package start db
+	runs_on a
+	nothing_is_lost a
+	exec {held}<&-
 }
 
 @test "a node that stands still is ejected with one drain, and its writes fail" {

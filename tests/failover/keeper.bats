@@ -118,6 +118,25 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	run ! inside sh -c 'cat /proc/[0-9]*/mounts 2>/dev/null | grep /run/linked'
 }
 
+@test "S12: a label that two disks have is refused" {
+	local one other first second
+	mkfs.ext4 -q -L twin "$T/disk" 4M
+	cp "$T/disk" "$T/copy"
+	one=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {first}<"$one"
+	losetup --detach "$one"
+	other=$(losetup --find --show "$T/copy")
+	exec {second}<"$other"
+	losetup --detach "$other"
+	# The tools look at no other disk of this machine.
+	script findfs "echo $one"
+	script blkid "exec $(command -v blkid) \"\$@\" $one $other"
+	PATH=$T:$PATH start 'fs_name LABEL=twin' 'fs_directory /run/twin' 'fs_type ext4'
+	await '@(running|halted)*'
+	exec {first}<&- {second}<&-
+	[[ $(ask read) == halted*'LABEL=twin: both'* ]]
+}
+
 @test "restarts are counted, and then the package fails" {
 	script dies 'exit 3'
 	start "${SLEEPER[@]}" 'service_name t' "service_cmd $T/dies" 'service_restart 1'

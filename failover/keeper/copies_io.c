@@ -1,0 +1,134 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * copies_io.c - tell a disk from its snapshots and clones; see storage.h.
+ *
+ * S12: a copy has the UUID and the label of its original. udev and findfs name the one that they saw last. A package
+ * that ran on a copy would have lost all that was written since.
+ */
+#include <string.h>
+
+#include "failover/keeper/storage.h"
+#include "host/device.h"
+
+enum { BLKID_NOTHING = 2, UUID_BYTES = 160, LIST_BYTES = 8192 };
+
+/* Without its cache, which may be older than the disk. It is no fault if nothing is found. */
+static int blkid_ask(const char *output, const char *match, const char *path, char *out,
+		     size_t size, struct err *err)
+{
+	const char *argv[] = { "blkid", "-c", "/dev/null", "-o", output, match, path, NULL };
+	struct err why;
+	const int status = keeper_run(argv, out, size, &why);
+
+	if (status == 0 || status == BLKID_NOTHING)
+		return 0;
+	*err = why;
+	return err->rc;
+}
+
+/* A line for each device that has the tag. `path`: the only one to look at; NULL: all. */
+static int bearers_list(const char *tag, const char *path, char *out, size_t size, struct err *err)
+{
+	char match[PACKAGE_TEXT_MAX];
+
+	snprintf(match, sizeof match, "--match-token=%s", tag);
+	return blkid_ask("device", match, path, out, size, err);
+}
+
+static int ambiguous(const char *tag, const char *one, const char *other, struct err *err)
+{
+	return err_set(err, RC_CONFIG, "name the device as /dev/disk/by-id or /dev/mapper has it",
+		       "%s: both %.200s and %.200s have it", tag, one, other);
+}
+
+struct search {
+	const char *tag;
+	char found[PATH_MAX]; /* "": none */
+	int rc;
+	struct err *err;
+};
+
+static void device_search(const char *path, void *context)
+{
+	struct search *search = context;
+	char line[8] = "";
+
+	if (search->rc == 0)
+		search->rc = bearers_list(search->tag, path, line, sizeof line, search->err);
+	if (search->rc || !line[0])
+		return;
+	if (search->found[0])
+		search->rc = ambiguous(search->tag, search->found, path, search->err);
+	else
+		snprintf(search->found, sizeof search->found, "%s", path);
+}
+
+/* The guarded disks, and their partitions, volumes and arrays. The paths of a multipath device are not among them. */
+static int guarded_search(const struct keeper *keeper, struct search *search)
+{
+	char disks[CLUSTER_GUARDS_MAX][DEVICE_NUMBER_BYTES] = { "" };
+	const char *paths[CLUSTER_GUARDS_MAX];
+	const unsigned count = storage_devices(keeper, paths);
+	struct err ignored;
+
+	for (unsigned i = 0; i < count; i++)
+		if (device_number(paths[i], disks[i], &ignored) == 0)
+			device_search(paths[i], search);
+	if (count)
+		devices_on_each(disks, count, device_search, search);
+	return search->rc;
+}
+
+int storage_tag_find(const struct keeper *keeper, const char *tag, char path[PATH_MAX],
+		     struct err *err)
+{
+	struct search search = { .tag = tag, .err = err };
+
+	if (guarded_search(keeper, &search))
+		return search.rc;
+	snprintf(path, PATH_MAX, "%s", search.found);
+	if (!path[0] && keeper_run((const char *[]){ "findfs", tag, NULL }, path, PATH_MAX, err))
+		return err_set(err, RC_CONFIG, "see blkid", "%s: no device of this node has it",
+			       tag);
+	path[strcspn(path, "\n")] = '\0';
+	return 0;
+}
+
+int storage_tag_check(const char *tag, struct err *err)
+{
+	char list[LIST_BYTES] = "", *rest = list, number[DEVICE_NUMBER_BYTES];
+	const char *first = NULL;
+	struct err ignored;
+
+	if (bearers_list(tag, NULL, list, sizeof list, err))
+		return err->rc;
+	for (const char *path; (path = strsep(&rest, "\n"));) {
+		if (device_number(path, number, &ignored) || device_is_below_another(number))
+			continue;
+		if (first)
+			return ambiguous(tag, first, path, err);
+		first = path;
+	}
+	return 0;
+}
+
+int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err)
+{
+	char number[DEVICE_NUMBER_BYTES], uuid[UUID_BYTES] = "", tag[UUID_BYTES + 8];
+	struct search search = { .tag = tag, .err = err };
+	struct err ignored;
+
+	if (!storage_guards(keeper) || device_number(path, number, &ignored) ||
+	    storage_is_guarded(keeper, path))
+		return 0;
+	if (blkid_ask("value", "--match-tag=UUID", path, uuid, sizeof uuid, err))
+		return err->rc;
+	if (!uuid[0])
+		return 0;
+	snprintf(tag, sizeof tag, "UUID=%.*s", (int)strcspn(uuid, "\n"), uuid);
+	if (guarded_search(keeper, &search) || !search.found[0])
+		return search.rc;
+	return err_set(err, RC_CONFIG, "name the guarded disk, or give the copy a UUID of its own",
+		       "%.200s: is a copy of the guarded %.200s, or another path to it", path,
+		       search.found);
+}

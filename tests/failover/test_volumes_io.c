@@ -1,0 +1,102 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * test_volumes_io.c - what follows from the physical volumes that LVM reports.
+ *
+ * LINK: keeperclient failover/keeper/volumes_io.c
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "failover/keeper/storage.h"
+
+static const struct resource group = { .kind = RESOURCE_VOLUMES, .name = "holdfast-none" };
+static const struct keeper nobody;
+static const char *report;
+static int changes;
+
+int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
+{
+	(void)err;
+	if (out)
+		snprintf(out, size, "%s", strcmp(argv[1], "vgs") ? "  system ID: a\n" : report);
+	else
+		changes++;
+	return 0;
+}
+
+void keeper_say(const char *fmt, ...)
+{
+	(void)fmt;
+}
+
+unsigned storage_guards(const struct keeper *keeper)
+{
+	(void)keeper;
+	return 1;
+}
+
+int storage_is_guarded(const struct keeper *keeper, const char *path)
+{
+	(void)keeper;
+	return strcmp(path, "/guarded") == 0;
+}
+
+int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err)
+{
+	(void)keeper;
+	return strcmp(path, "/copy") ? 0 : err_set(err, RC_CONFIG, NULL, "a copy");
+}
+
+int storage_mark(const struct keeper *keeper, const struct resource *resource, const char *text,
+		 struct err *err)
+{
+	(void)keeper, (void)resource, (void)text, (void)err;
+	return 0;
+}
+
+int storage_marked(const struct keeper *keeper, const struct resource *resource, char *text,
+		   size_t size)
+{
+	(void)keeper, (void)resource, (void)size;
+	text[0] = '\0';
+	return 0;
+}
+
+void storage_unmark(const struct keeper *keeper, const struct resource *resource)
+{
+	(void)keeper, (void)resource;
+}
+
+static void an_ejection_is_enough_only_if_all_disks_are_guarded(void **state)
+{
+	(void)state;
+	report = "  b,0,/guarded\n";
+	assert_int_equal(volumes_driver.needs(&nobody, &group), 0);
+	report = "  b,0,/other\n  b,0,/guarded\n";
+	assert_int_equal(volumes_driver.needs(&nobody, &group), PROVEN_PROCESSES);
+}
+
+static void a_group_on_a_copy_is_not_touched(void **state)
+{
+	struct err err;
+
+	(void)state;
+	report = "  b,0,/copy\n  b,0,/guarded\n";
+	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
+	assert_int_equal(changes, 0);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_ejection_is_enough_only_if_all_disks_are_guarded),
+		cmocka_unit_test(a_group_on_a_copy_is_not_touched),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
