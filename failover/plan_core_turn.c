@@ -25,13 +25,14 @@ static const struct consequence {
 };
 
 static void failure_count(const struct package *package, struct package_state *state,
-			  struct copy *copy, uint8_t failure)
+			  struct copy *copy, uint8_t failure, int has_leftovers)
 {
 	const struct consequence *it = &matrix[failure];
 
 	if (failure)
 		copy->failure = failure;
-	if (state->is_maintained)
+	/* S11: what may be left here keeps the package from starting elsewhere, in maintenance too. */
+	if (state->is_maintained && !(it->disables && has_leftovers))
 		return;
 	if (it->counts && copy->failures < COPY_BARRED - 1)
 		copy->failures++;
@@ -143,9 +144,9 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 		return attaching_report(copy, fact, world->nodes[turn->self].state);
 	/* It counts before the copy has stopped, so that the plan shows at once where it goes. */
 	if (copy->state && (!fact->state || fact->state == COPY_FAILING) && !is_counted)
-		failure_count(package, state, copy, fact->failure);
+		failure_count(package, state, copy, fact->failure, fact->has_leftovers);
 	if (copy->state && !fact->state && (has_script(package) || fact->has_leftovers))
-		failure_count(package, state, copy, fact->halt_failure);
+		failure_count(package, state, copy, fact->halt_failure, 1);
 	/* The wish stands until a keeper is there, for a start may be lost with its answer. */
 	if (copy->state && fact->has_keeper && copy->state != COPY_HALTING &&
 	    copy->state != COPY_FAILING)

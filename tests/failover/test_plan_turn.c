@@ -91,6 +91,32 @@ static void what_an_agent_may_have_left_keeps_the_package_down(void **state)
 	assert_int_equal(plan.targets[0], 0);
 }
 
+static void a_failed_halt_ends_a_move_in_maintenance_too(void **state)
+{
+	for (int is_maintained = 0; is_maintained < 2; is_maintained++) {
+		begin(state);
+		flags->is_maintained = is_maintained != 0;
+		flags->copies[B].is_asked = 1;
+		copy->state = COPY_HALTING;
+		fact->halt_failure = FAILURE_HALT;
+		assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+		assert_false(flags->is_enabled);
+		assert_int_equal(plan.targets[0], 0);
+	}
+}
+
+static void in_maintenance_a_failed_start_counts_only_with_leftovers(void **state)
+{
+	for (int has_leftovers = 0; has_leftovers < 2; has_leftovers++) {
+		begin(state);
+		flags->is_maintained = 1;
+		fact->failure = FAILURE_START_TIMEOUT;
+		fact->has_leftovers = has_leftovers != 0;
+		report(COPY_HALTED);
+		assert_int_equal(flags->is_enabled, !has_leftovers);
+	}
+}
+
 static void a_failure_counts_at_once_and_once(void **state)
 {
 	static const enum copy_state reports[] = { COPY_FAILING, COPY_FAILING, COPY_HALTING,
@@ -240,6 +266,9 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(the_failure_matrix_holds, begin),
 		cmocka_unit_test_setup(what_an_agent_may_have_left_keeps_the_package_down, begin),
+		cmocka_unit_test_setup(a_failed_halt_ends_a_move_in_maintenance_too, begin),
+		cmocka_unit_test_setup(in_maintenance_a_failed_start_counts_only_with_leftovers,
+				       begin),
 		cmocka_unit_test_setup(a_failure_counts_at_once_and_once, begin),
 		cmocka_unit_test_setup(a_blocked_stop_costs_the_node_unless_told_otherwise, begin),
 		cmocka_unit_test_setup(a_lost_network_resets_only_if_another_node_has_it, begin),
