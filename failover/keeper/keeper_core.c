@@ -196,7 +196,9 @@ static void tended(struct keeper_core *core, unsigned item, enum keep_call call,
 	const int is_done = outcome == OUTCOME_DONE;
 
 	if (call == CALL_CHECK || call == CALL_ATTACH) {
-		it->is_detached = 0;
+		/* S5: an address has no lifetime until it is attached. Maintenance does not stop it. */
+		if (call == CALL_ATTACH && (is_done || keep_kind(core, item) != RESOURCE_ADDRESS))
+			it->is_detached = 0;
 		if (outcome == OUTCOME_UNREACHED && excuse(core, it))
 			return;
 		it->excused_until = (mono_t){ 0 };

@@ -192,7 +192,10 @@ static void item_tend(struct keeper_core *core, unsigned item)
 			item_start(core, item);
 		}
 	} else if (it->is_detached) {
-		if (is_held && core->order.wanted != COPY_DETACHED)
+		const int has_failed = it->is_ill && keep_kind(core, item) == RESOURCE_ADDRESS;
+
+		if (is_held && core->order.wanted != COPY_DETACHED &&
+		    (!has_failed || keep_is_due(core, it->check_at)))
 			keep_call(core, item, CALL_ATTACH);
 	} else if (is_held && keep_is_due(core, it->check_at)) {
 		keep_call(core, item, CALL_CHECK);

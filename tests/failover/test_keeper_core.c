@@ -292,6 +292,39 @@ static void what_is_given_back_is_unleased_until_it_is_attached(void **state)
 	assert_false(keep_is_unleased(&core));
 }
 
+static void an_address_is_detached_until_its_attach_succeeds(void **state)
+{
+	(void)state;
+	running(ADDRESS, 1);
+	order.is_maintained = 1;
+	THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
+	THEN(DONE(1), "unlock");
+	THEN(LOCK(LOCK_NONE), "[detached]");
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "lock");
+	THEN(LOCK(LOCK_HELD), "attach1");
+	THEN(FAILS(1), "");
+	assert_true(keep_is_unleased(&core));
+	THEN(after(10000), "attach1");
+	THEN(FAILS(1), "");
+	order.is_maintained = 0;
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "attach1");
+	THEN(DONE(1), "[running]");
+	assert_false(keep_is_unleased(&core));
+}
+
+static void a_check_is_no_attach(void **state)
+{
+	(void)state;
+	running(ADDRESS, 1);
+	order.is_by_hand = 1;
+	tell(COPY_RUNNING, PROVEN_ALL);
+	THEN(after(10000), "check1");
+	order.is_by_hand = 0;
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "lock [detached]");
+	THEN(DONE(1), "");
+	THEN(LOCK(LOCK_HELD), "attach1");
+}
+
 /* ---- random events ---- */
 
 static struct sim sim;
@@ -420,6 +453,8 @@ int main(void)
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
 		cmocka_unit_test(a_check_without_the_daemons_is_excused_for_a_while),
 		cmocka_unit_test(what_is_given_back_is_unleased_until_it_is_attached),
+		cmocka_unit_test(an_address_is_detached_until_its_attach_succeeds),
+		cmocka_unit_test(a_check_is_no_attach),
 		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
 	};
 
