@@ -126,6 +126,36 @@ const char *package_resources_clash(const struct resource *a, const struct resou
 		       ?: if_same(volume_group_of(a), volume_group_of(b));
 }
 
+static int is_below(const char *inner, const char *outer)
+{
+	size_t length = strlen(outer);
+
+	while (length && outer[length - 1] == '/')
+		length--;
+	return strncmp(inner, outer, length) == 0 && inner[length] == '/';
+}
+
+/* The unmount of the outer file system ends the inner one, and its mount hides it. */
+static int nesting_check(const struct package *inner, const struct package *outer, struct err *err)
+{
+	if (package_runs_with(inner, outer->name))
+		return 0;
+	for (unsigned i = 0; i < inner->resources_count; i++) {
+		const char *point = mount_point_of(&inner->resources[i]);
+
+		for (unsigned k = 0; point && k < outer->resources_count; k++) {
+			const char *above = mount_point_of(&outer->resources[k]);
+
+			if (above && is_below(point, above))
+				return err_set(err, RC_CONFIG,
+					       "let it depend on that package, with same_node",
+					       "package %s: %s lies in %s of package %s",
+					       inner->name, point, above, outer->name);
+		}
+	}
+	return 0;
+}
+
 static int pair_check(const struct package *a, const struct package *b, struct err *err)
 {
 	if (strcmp(a->name, b->name) == 0)
@@ -143,7 +173,7 @@ static int pair_check(const struct package *a, const struct package *b, struct e
 					       b->name);
 		}
 	}
-	return 0;
+	return nesting_check(a, b, err) ?: nesting_check(b, a, err);
 }
 
 static const char *address_owner(const struct cluster_conf *conf, const char *ip)
@@ -271,6 +301,16 @@ int packages_check(const struct package *const *packages, size_t count,
 				return RC_CONFIG;
 	}
 	return circles_check(&all, err);
+}
+
+int package_runs_with(const struct package *package, const char *name)
+{
+	for (unsigned d = 0; d < package->dependencies_count; d++)
+		if (package->dependencies[d].condition != NEEDS_DOWN &&
+		    package->dependencies[d].location == ON_SAME_NODE &&
+		    strcmp(package->dependencies[d].package, name) == 0)
+			return 1;
+	return strcmp(package->name, name) == 0;
 }
 
 int package_has_lock(const struct package *package, const struct cluster_conf *conf)

@@ -165,6 +165,9 @@ int packages_check(const struct package *const *packages, size_t count,
 /* Does it run under the lock of its name? */
 int package_has_lock(const struct package *package, const struct cluster_conf *conf);
 
+/* Is that its own name, or does it need that package up on the same node? */
+int package_runs_with(const struct package *package, const char *name);
+
 /* Would a keeper do the same for both? */
 int package_runs_same(const struct package *a, const struct package *b);
 

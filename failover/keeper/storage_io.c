@@ -46,16 +46,6 @@ unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_
 	return count;
 }
 
-static int is_own_or_needed(const struct package *package, const char *lock)
-{
-	for (unsigned d = 0; d < package->dependencies_count; d++)
-		if (package->dependencies[d].condition != NEEDS_DOWN &&
-		    package->dependencies[d].location == ON_SAME_NODE &&
-		    strcmp(package->dependencies[d].package, lock) == 0)
-			return 1;
-	return strcmp(package->name, lock) == 0;
-}
-
 int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err)
 {
 	char number[DEVICE_NUMBER_BYTES], disk[1][DEVICE_NUMBER_BYTES];
@@ -67,7 +57,7 @@ int storage_owner_check(const struct keeper *keeper, const char *path, struct er
 		const char *lock = keeper->conf->guards[g].lock,
 			   *device = device_of(keeper->conf, g);
 
-		if (device && !is_own_or_needed(keeper->package, lock) &&
+		if (device && !package_runs_with(keeper->package, lock) &&
 		    device_number(device, disk[0], &ignored) == 0 &&
 		    device_lies_on(number, disk, 1))
 			return err_set(err, RC_CONFIG,
