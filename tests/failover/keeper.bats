@@ -156,6 +156,27 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	halt 'service none'
 }
 
+@test "nothing starts that the next keeper would not know of" {
+	local memory=/run/holdfast/packages/$P/memory
+	script post
+	text "external_script $T/post" | ask start running proven=3
+	await 'starting * waits for proof*'
+	eventually inside sh -c "rm -f $memory && mkdir $memory"
+	ask tell running
+	await '@(running|halting|halted)*'
+	inside rmdir "$memory"
+	logged 'cannot be written'
+	run ! grep start "$T/trace"
+}
+
+@test "a report that cannot be read does not say halted" {
+	start "${SLEEPER[@]}"
+	await 'running*'
+	keeper_kill
+	inside sh -c "echo '{' >/run/holdfast/packages/$P/report"
+	[[ $(ask read) == starting*'cannot be read'* ]]
+}
+
 @test "in maintenance nothing fails, and afterwards all runs again" {
 	text "${SLEEPER[@]}" | ask start running maintained=1
 	await 'running*'

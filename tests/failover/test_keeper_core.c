@@ -325,6 +325,23 @@ static void a_check_is_no_attach(void **state)
 	THEN(LOCK(LOCK_HELD), "attach1");
 }
 
+static void a_promotion_waits_for_its_proof(void **state)
+{
+	(void)state;
+	running("package_type promotable\n" AGENT, 0);
+	THEN(tell(COPY_PROMOTED, 0), "[promoting]");
+	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "promote1");
+}
+
+static void a_mount_that_is_cut_short_is_killed_before_its_stop(void **state)
+{
+	(void)state;
+	begin(DISK, 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	THEN(tell(COPY_HALTED, 0), "cancel1 [halting]");
+	THEN(ends(1, OUTCOME_VANISHED), "kill1");
+}
+
 /* ---- random events ---- */
 
 static struct sim sim;
@@ -455,6 +472,8 @@ int main(void)
 		cmocka_unit_test(what_is_given_back_is_unleased_until_it_is_attached),
 		cmocka_unit_test(an_address_is_detached_until_its_attach_succeeds),
 		cmocka_unit_test(a_check_is_no_attach),
+		cmocka_unit_test(a_promotion_waits_for_its_proof),
+		cmocka_unit_test(a_mount_that_is_cut_short_is_killed_before_its_stop),
 		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
 	};
 

@@ -1,0 +1,98 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * test_hold_io.c - a package gives up its lock while no lockd runs. It has one guarded disk.
+ *
+ * LINK: keeperclient lockdclient failover/keeper/hold_io.c
+ */
+#include <poll.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include <cmocka.h>
+
+#include "failover/keeper/storage.h"
+#include "host/device.h"
+
+enum { PATIENCE_MS = 60000 };
+
+static char mark[16] = "held";
+static int is_mounted = 1;
+
+int device_is_free(const char *path, struct err *err)
+{
+	return is_mounted ? err_set(err, RC_BUSY, NULL, "%s: is in use", path) : 0;
+}
+
+void keeper_say(const char *fmt, ...)
+{
+	(void)fmt;
+}
+
+unsigned storage_guards(const struct keeper *keeper)
+{
+	(void)keeper;
+	return 1;
+}
+
+unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_GUARDS_MAX])
+{
+	(void)keeper;
+	paths[0] = "/guarded";
+	return 1;
+}
+
+int storage_mark(const struct keeper *keeper, const struct resource *resource, const char *text,
+		 struct err *err)
+{
+	(void)keeper, (void)resource, (void)err;
+	snprintf(mark, sizeof mark, "%s", text);
+	return 0;
+}
+
+int storage_marked(const struct keeper *keeper, const struct resource *resource, char *text,
+		   size_t size)
+{
+	(void)keeper, (void)resource;
+	return snprintf(text, size, "%s", mark) > 0;
+}
+
+void storage_unmark(const struct keeper *keeper, const struct resource *resource)
+{
+	(void)keeper, (void)resource;
+	mark[0] = '\0';
+}
+
+static enum hold_state news_await(void)
+{
+	struct pollfd news = { .fd = hold_descriptor(), .events = POLLIN };
+	struct err why;
+
+	assert_int_equal(poll(&news, 1, PATIENCE_MS), 1);
+	return hold_look(&why);
+}
+
+static void the_lock_stays_while_its_disk_is_in_use(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static const struct keeper keeper = { .package = &package };
+
+	(void)state;
+	setenv("HOLDFAST_LOCKD_SOCKET", "/nonexistent/lockd.sock", 1);
+	hold_release(&keeper);
+	assert_int_equal(news_await(), HOLD_RELEASING);
+	is_mounted = 0;
+	assert_int_equal(news_await(), HOLD_NONE);
+	assert_string_equal(mark, "");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(the_lock_stays_while_its_disk_is_in_use),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
