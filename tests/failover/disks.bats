@@ -160,6 +160,17 @@ nothing_is_lost() {
 	[[ $(grep -A1 'won in term' db.log | tail -n 2) =~ term\ 2.*drained|term\ 4.*reserved ]]
 }
 
+@test "a package that is frozen stops when its node learns that the others have gone on" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s' --set 'NO_QUORUM_POLICY freeze'
+	# It has no lock, so lockd does not end it.
+	must a package-apply '"texts":["package_name web\nnode_name a\nservice_name s\nservice_cmd \"/bin/sleep 1078\""]'
+	eventually on a pgrep -xf '/bin/sleep 1078'
+	on a sh -c 'kill -STOP $(pidof lockd clusterd)'
+	members b
+	on a sh -c 'kill -CONT $(pidof lockd clusterd)'
+	eventually on a sh -c '! pgrep -xf "/bin/sleep 1078"'
+}
+
 @test "a detached package keeps its disk through the loss of another node" {
 	cluster 3 --packages --shared db --watchdog none
 	db_add
