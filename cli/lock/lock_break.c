@@ -162,9 +162,11 @@ static int operator_vouches(const struct cli *cli, const char *name, const json_
 			"nothing proves that its command has ended%s%s.\n"
 			"By breaking the lock you vouch that %s is switched off, or that nothing "
 			"of that\n"
-			"command runs there any more and will not run again. If that is not so, "
-			"two nodes\n"
-			"will do at the same time what this lock was to prevent.\n",
+			"command runs there any more and will not run again, and that the lock's "
+			"devices\n"
+			"are unmounted there. If that is not so, two nodes will do at the same "
+			"time\n"
+			"what this lock was to prevent.\n",
 			name, holder, named_absence_text(answer),
 			member_text(answer, "command")[0] ? ": " : "",
 			member_text(answer, "command"), holder);

@@ -154,6 +154,16 @@ int lock_guard_is_partial(const struct lock_guard *link)
 	return 0;
 }
 
+int lock_guard_protects(const struct lock_guard *link)
+{
+	if (!link || (!link->guard->core.memory.is_dirty && !link->guard->core.memory.is_ejected))
+		return 0;
+	for (unsigned d = 0; d < link->guard->units_count; d++)
+		if (pr_io_facts(link->guard->units[d].io)->reserves != 1)
+			return 0;
+	return 1;
+}
+
 static const char *hash_text(uint32_t hash, char text[HASH_TEXT_BYTES])
 {
 	snprintf(text, HASH_TEXT_BYTES, "%08x", (unsigned)hash);

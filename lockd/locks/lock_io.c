@@ -82,7 +82,7 @@ void lock_peers_look(struct lockd_locks *locks)
 
 /* ---- asks ---- */
 
-static struct lock_ask *ask_find(struct lockd_locks *locks, uint32_t id)
+struct lock_ask *lock_ask_find(struct lockd_locks *locks, uint32_t id)
 {
 	struct lock_ask *ask = locks->asks;
 
@@ -167,7 +167,7 @@ static void claim_done(uint64_t token, const struct lock_slot_answer *answer, vo
 
 static void claim_do(struct lockd_locks *locks, const struct lock_action *action)
 {
-	struct lock_ask *ask = ask_find(locks, action->job);
+	struct lock_ask *ask = lock_ask_find(locks, action->job);
 	struct err err;
 
 	if ((action->value->kind == LOCK_HELD || action->value->kind == LOCK_BROKEN) &&
@@ -244,7 +244,7 @@ static const char *why_text(const struct lockd_locks *locks, enum lock_why why)
 
 static void action_do(struct lockd_locks *locks, const struct lock_action *action)
 {
-	struct lock_ask *ask = ask_find(locks, action->job);
+	struct lock_ask *ask = lock_ask_find(locks, action->job);
 
 	/* Job 0 has no client: the core releases a leftover term. */
 	assert(ask || action->job == 0);
@@ -269,7 +269,7 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 		if (action->why == LOCK_WHY_VIEW && lock_run_package(ask->run))
 			lock_say_end(ask, action);
 		/* No reservation keeps our old pages from the next holder's data. */
-		if (!ask->guard &&
+		if (!lock_guard_protects(ask->guard) &&
 		    (action->why == LOCK_WHY_TAKEN || action->why == LOCK_WHY_BROKEN))
 			lock_run_stale_set(ask->run);
 		lock_run_end(ask->run);

@@ -49,6 +49,8 @@ struct lock_ask {
 	int is_old;	       /* of a former lockd; the core does not know it yet */
 	int is_adopted;	       /* of a former lockd, whether the core knows it or not */
 	int is_killed;	       /* while it was old; the log has said why */
+	int is_in_doubt;       /* it was found after its lease, and its lock is not read yet */
+	uint32_t reading_in;   /* the incarnation in which that read is under way; 0: none */
 	struct lock_note note; /* once it was granted */
 	int is_empty, is_gone; /* the core is still to be told */
 	mono_t told_until;     /* the end of the lease, as told to the client */
@@ -156,6 +158,8 @@ void lock_guards_report(struct lockd_locks *locks);
 int lock_guards_ejected(const struct lockd_locks *locks);
 /* Is one of its disks known to have no reservations? */
 int lock_guard_is_partial(const struct lock_guard *link);
+/* Has this machine taken its disks, and is each known to have reservations? `link` may be NULL. */
+int lock_guard_protects(const struct lock_guard *link);
 /* A new incarnation has begun: reads of the former one get no answer. */
 void lock_guards_join(struct lockd_locks *locks);
 /* "guards" of the status; a new reference. */
@@ -187,6 +191,8 @@ void lock_keep_run(struct rpc_call *call);
 /* ---- lock_io.c ---- */
 
 struct lock_ask *lock_ask_make(struct lockd_locks *locks, const char *name);
+/* NULL: it is gone. */
+struct lock_ask *lock_ask_find(struct lockd_locks *locks, uint32_t id);
 void lock_ask_free(struct lockd_locks *locks, struct lock_ask *ask);
 /* Make the core, unless it is there. */
 void lock_begin_core(struct lockd_locks *locks);

@@ -12,6 +12,10 @@
  * is ended at once. When this lockd gets its first lease, the core adopts all commands, and releases the locks of
  * those that have ended.
  *
+ * If that lease was over before this lockd began, another node may have had the lock since. The processes are killed
+ * as always. But devices that no reservation protects wait until the lock has been read. If a later term exists, their
+ * caches are stale, and they are left as they are (S12).
+ *
  * Under clusterd they rest on its lease all the time, and `lock run` asks it while there is no lockd. The core adopts
  * them with the first view, whatever the disks do. A command that rests on the other kind of lease is ended.
  */
@@ -20,6 +24,39 @@
 #include "host/clock.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/locks/lock_io.h"
+
+static void doubt_set(struct lock_ask *ask, int is_in_doubt)
+{
+	ask->is_in_doubt = is_in_doubt;
+	lock_run_doubt_set(ask->run, is_in_doubt);
+}
+
+static void doubt_read(uint64_t token, const struct lock_slot_answer *answer, void *context)
+{
+	struct lock_ask *ask = lock_ask_find(context, (uint32_t)token);
+
+	if (!ask || !ask->is_in_doubt)
+		return;
+	ask->reading_in = 0;
+	if (answer->rc && answer->over < ask->note.term)
+		return;
+	if ((answer->rc || answer->term > ask->note.term) && !lock_guard_protects(ask->guard))
+		lock_run_stale_set(ask->run);
+	doubt_set(ask, 0);
+}
+
+/* The core does not read the lock of a command that is being killed. */
+static void doubt_look(struct lock_ask *ask)
+{
+	struct lockd_locks *locks = ask->locks;
+
+	if (lock_guard_protects(ask->guard)) {
+		doubt_set(ask, 0);
+	} else if (locks->core.incarnation && ask->reading_in != locks->core.incarnation) {
+		ask->reading_in = locks->core.incarnation;
+		lock_slot_read(locks->slots, ask->note.slot, ask->id, doubt_read, locks);
+	}
+}
 
 static void *old_found(struct lock_run *run, const struct lock_note *note, void *context)
 {
@@ -33,6 +70,8 @@ static void *old_found(struct lock_run *run, const struct lock_note *note, void 
 
 	ask->run = run;
 	ask->note = *note;
+	if (!note->epoch && lock_run_devices(run) && mono_reached(clock_now(), note->until))
+		doubt_set(ask, 1);
 	if (is_cut)
 		ask->note.until = deadline;
 	/* An older lockd noted no margins. */
@@ -86,6 +125,8 @@ void lock_old_look(struct lockd_locks *locks, mono_t now)
 		const mono_t kill_at = mono_add_ms(ask->note.until,
 						   -(int64_t)ask->note.kill_left_ms);
 
+		if (ask->is_in_doubt)
+			doubt_look(ask);
 		if (is_misplaced)
 			old_kill(ask, "it rests on another kind of lease");
 		else if (is_timed && mono_reached(now, kill_at))

@@ -63,10 +63,11 @@ struct lock_run {
 	uv_work_t work;
 	struct boot_timer again;
 	int has_timer, is_working, is_freed, is_over;
-	int is_left;   /* by the last look */
-	int is_stuck;  /* and that for some time */
-	int has_inner; /* no process is left, but a lock that the command took */
-	int is_stale;  /* another node may have written to its devices */
+	int is_left;	 /* by the last look */
+	int is_stuck;	 /* and that for some time */
+	int has_inner;	 /* no process is left, but a lock that the command took */
+	int is_stale;	 /* another node may have written to its devices */
+	int is_in_doubt; /* whether it is stale; its devices wait */
 	mono_t tell_at, give_up_at;
 	mono_t free_at;	  /* the next `lockd --free` begins no earlier */
 	int64_t pause_ms; /* between the last two */
@@ -259,6 +260,8 @@ static void left_tell(struct lock_run *run, mono_t now)
 	else if (run->is_left)
 		snprintf(text, sizeof text, "a process of its command does not end (%s%s)",
 			 run->group[0] ? "control group " : "it has no control group", run->group);
+	else if (run->is_in_doubt)
+		snprintf(text, sizeof text, "its devices wait until the lock has been read");
 	else
 		snprintf(text, sizeof text, "its devices are still in use");
 	daemon_log(DAEMON_WARN, "lock %s: not free yet: %s", run->name, text);
@@ -406,7 +409,8 @@ static void look_done(uv_work_t *work, int status)
 	if (run->devices && !run->is_left && !run->freeing &&
 	    (run->is_stale || run->lockd->is_superseded))
 		devices_abandon(run);
-	else if (!run->is_left && !run->freeing && mono_reached(now, run->free_at))
+	else if (!run->is_left && !run->freeing && !run->is_in_doubt &&
+		 mono_reached(now, run->free_at))
 		freeing_begin(run);
 	if (run->freeing)
 		freeing_watch(run->freeing, now);
@@ -571,6 +575,11 @@ void lock_run_end(struct lock_run *run)
 void lock_run_stale_set(struct lock_run *run)
 {
 	run->is_stale = 1;
+}
+
+void lock_run_doubt_set(struct lock_run *run, int is_in_doubt)
+{
+	run->is_in_doubt = is_in_doubt;
 }
 
 void lock_run_disown(struct lock_run *run)

@@ -83,6 +83,9 @@ int lock_run_is_of(const struct lock_run *run, pid_t leader, pid_t client);
 /* Another node may have written to its devices. They will not be unmounted or flushed; the node is given up. */
 void lock_run_stale_set(struct lock_run *run);
 
+/* While it is in doubt whether they are stale, its processes are ended, and its devices wait. */
+void lock_run_doubt_set(struct lock_run *run, int is_in_doubt);
+
 /* End all that is left of the command, then call its lock_run_over, even if that was called before. */
 void lock_run_end(struct lock_run *run);
 

@@ -398,11 +398,8 @@ apart() {
 	mountpoint point
 }
 
-@test "a paused holder whose lock was broken does not write its stale cache by an unmount" {
-	stop a
-	daemon a 1 --lease 300s --member-timeout 2s
-	hold
-	kill -STOP "${pid[a]}"
+# break_on_b: a is silent, and an operator vouches for it
+break_on_b() {
 	until_true sees b 1 suspect
 	HOLDFAST_LOCKD_SOCKET=$dir/b.sock python3 - <<-'PY'
 		import os, pty
@@ -415,8 +412,52 @@ apart() {
 		os.write(terminal, b"x\n")
 		assert os.waitpid(child, 0)[1] == 0
 	PY
+}
+
+# paused_and_broken OPTION...: of a's lockd
+paused_and_broken() {
+	stop a
+	daemon a 1 --lease 300s --member-timeout 2s "$@"
+	hold
+	kill -STOP "${pid[a]}"
+	break_on_b
 	kill -CONT "${pid[a]}"
 	until_true is_over "$runner"
 	logged a "its devices are left as they are"
 	mountpoint point
+}
+
+@test "a paused holder whose lock was broken does not write its stale cache by an unmount" {
+	paused_and_broken
+}
+
+@test "a guard without reservations does not excuse a stale cache" {
+	paused_and_broken --guard "x=$device"
+}
+
+# crashed_for_a_lease: a holds x, and its lockd is gone for longer than the lease that it noted
+crashed_for_a_lease() {
+	hold
+	crash a
+	until_true is_over "$runner"
+	# Its lease began before the crash.
+	local over
+	over=$(awk '{ print $1 + 2 }' /proc/uptime)
+	until_true awk -v over="$over" '{ exit $1 <= over }' /proc/uptime
+	mountpoint point
+}
+
+@test "a lockd that begins after a break does not write the stale cache by an unmount" {
+	crashed_for_a_lease
+	break_on_b
+	daemon a 1
+	until_true eval 'logged a "its devices are left as they are" || logged a "point: unmounted"'
+	mountpoint point
+}
+
+@test "a lockd that begins after the lease unmounts when the lock is still its own" {
+	crashed_for_a_lease
+	daemon a 1
+	free_on_b
+	logged a "$dir/point: unmounted"
 }

@@ -43,7 +43,7 @@ static int failed_rc;
 static void (*at_rest)(void);
 static mono_t lease_until;
 static const struct lock_note *former; /* of a command that a former lockd has left */
-static unsigned kills;
+static unsigned kills, stales, takeovers;
 
 /* ---- the daemon ---- */
 
@@ -248,7 +248,8 @@ int lock_run_is_of(const struct lock_run *run, pid_t leader, pid_t client)
 
 int lockd_heartbeat_event(struct lockd *of, struct hb_event *event)
 {
-	(void)of, (void)event;
+	(void)of;
+	takeovers += event->kind == HB_EVENT_TAKEOVER;
 	return 0;
 }
 
@@ -268,6 +269,12 @@ int lock_run_open(struct lockd *of, const struct lock_run_setup *setup, lock_run
 void lock_run_stale_set(struct lock_run *run)
 {
 	(void)run;
+	stales++;
+}
+
+void lock_run_doubt_set(struct lock_run *run, int is_in_doubt)
+{
+	(void)run, (void)is_in_doubt;
 }
 
 void lock_run_end(struct lock_run *run)
@@ -307,7 +314,7 @@ static int begin(void **state)
 
 	(void)state;
 	reads_count = 0;
-	claims = rests = failed = kills = 0;
+	claims = rests = failed = kills = stales = takeovers = 0;
 	at_rest = NULL;
 	lease_until = mono_add_ms(clock_now(), LEASE_MS);
 	lockd.loop = (uv_loop_t){ 0 };
@@ -350,14 +357,18 @@ static void ask(struct rpc_call *call, unsigned number)
 	call->request = NULL;
 }
 
-static void answer_free(void)
+static void answer_with(const struct lock_slot_answer *answer)
 {
-	const struct lock_slot_answer nothing = { .rc = 0 };
 	const struct read read = reads[0];
 
 	assert_true(reads_count > 0);
 	memmove(reads, reads + 1, --reads_count * sizeof reads[0]);
-	read.done(read.token, &nothing, read.context);
+	read.done(read.token, answer, read.context);
+}
+
+static void answer_free(void)
+{
+	answer_with(&(struct lock_slot_answer){ .rc = 0 });
 }
 
 /* ---- tests ---- */
@@ -458,6 +469,61 @@ static void an_old_command_ends_before_its_own_lease(void **state)
 	assert_int_equal(kills, 1);
 }
 
+static const struct lock_term of_node_2 = {
+	.kind = LOCK_HELD, .name = "x", .node = 2, .incarnation = 1
+};
+
+static void a_taken_lock_leaves_stale_caches(void **state)
+{
+	const struct lock_note noted = {
+		.name = "x", .term = 1, .incarnation = 1, .until = lease_until
+	};
+	struct err err = { 0 };
+
+	(void)state;
+	former = &noted;
+	assert_int_equal(lock_old_find(data, &err), 0);
+	lock_old_join(data);
+	assert_int_equal(stales, 0);
+	answer_with(&(struct lock_slot_answer){ .term = 2, .told = &of_node_2 });
+	assert_int_equal(kills, 1);
+	assert_int_equal(stales, 1);
+}
+
+/* The heartbeat must know: if the holder writes again, it gets a pill (S12). */
+static void a_break_counts_as_a_takeover(void **state)
+{
+	struct lockd_locks *locks = data;
+	json_t *request = json_pack("{s:s}", "name", "x");
+	struct rpc_call call = { .request = request };
+
+	(void)state;
+	locks->peers[1] = (struct lock_peer){ .state = LOCK_PEER_DEAD, .incarnation = 1 };
+	run(&call, "break");
+	json_decref(request);
+	call.request = NULL;
+	answer_with(&(struct lock_slot_answer){ .term = 1, .told = &of_node_2 });
+	assert_int_equal(claims, 1);
+	assert_int_equal(takeovers, 1);
+}
+
+/* A term that owes the ejection of our own key names the term of that key (S12). */
+static void the_core_is_told_our_key(void **state)
+{
+	static struct guard guard;
+	struct lockd_locks *locks = data;
+
+	(void)state;
+	guard.lockd = &lockd;
+	guard.lock = "x";
+	guard.core.memory.key = 0x900010002;
+	locks->guards[0] = (struct lock_guard){ .locks = locks, .guard = &guard };
+	locks->guards_count = 1;
+	lock_guards_look(locks);
+	locks->guards_count = 0;
+	assert_int_equal(locks->guard_facts[0].key, guard.core.memory.key);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -467,6 +533,9 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_crowd_looks_less_often, begin, end),
 		cmocka_unit_test_setup_teardown(an_old_command_ends_before_its_own_lease, begin,
 						end),
+		cmocka_unit_test_setup_teardown(a_taken_lock_leaves_stale_caches, begin, end),
+		cmocka_unit_test_setup_teardown(a_break_counts_as_a_takeover, begin, end),
+		cmocka_unit_test_setup_teardown(the_core_is_told_our_key, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
