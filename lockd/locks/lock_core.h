@@ -42,6 +42,7 @@
  *
  * If the holder guards the same disks as we do, and each of them shows the key of its term, we do not wait until it is
  * over. We claim the next term after a silence of member_timeout_ms, its or ours. The ejection is the proof (S5).
+ * A later lockd may have adopted the term with slower heartbeats. So we also wait as long as those may take.
  * That timeout protects no data; it only spares healthy nodes. So silence counts only while our own heartbeats are
  * steady: after an outage of the lock disk, every node looks silent.
  *
@@ -103,6 +104,7 @@ struct lock_peer {
 	enum lock_peer_state state;
 	uint32_t incarnation, first; /* first: as in its heartbeat; 0: nothing is said */
 	uint32_t lease_ms, watchdog_ms, grain_ms;
+	uint32_t interval_ms, io_timeout_ms;
 	mono_t changed_at; /* our first sight of its newest record */
 	int undead;	   /* DEAD, LEFT: it has written since, so its commands may still run */
 	int is_off;	   /* its power was proven off after our first sight of its newest record */

@@ -165,6 +165,9 @@ static mono_t eject_at(const struct lock_core *core, const struct lock_term *ter
 {
 	const struct lock_peer *peer = &peers[term->node - 1];
 	const uint32_t own_ms = core->config.member_timeout_ms;
+	const uint32_t timeout_ms = term->member_timeout_ms > own_ms ? term->member_timeout_ms
+								     : own_ms;
+	int64_t round_ms;
 	mono_t silent_from = core->steady_from;
 
 	/* Another incarnation has its slot, or its heartbeats were never to be seen. */
@@ -173,8 +176,9 @@ static mono_t eject_at(const struct lock_core *core, const struct lock_term *ter
 		return core->now;
 	if (mono_before(silent_from, peer->changed_at))
 		silent_from = peer->changed_at;
-	return mono_add_ms(silent_from,
-			   term->member_timeout_ms > own_ms ? term->member_timeout_ms : own_ms);
+	/* A later lockd may have adopted the term, with slower heartbeats. */
+	round_ms = peer->interval_ms + 2 * (int64_t)peer->io_timeout_ms;
+	return mono_add_ms(silent_from, round_ms > timeout_ms ? round_ms : timeout_ms);
 }
 
 uint64_t lock_term_writers(const struct lock_term *said)

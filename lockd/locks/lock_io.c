@@ -72,6 +72,8 @@ void lock_peers_look(struct lockd_locks *locks)
 					    .lease_ms = peer->last.lease_ms,
 					    .watchdog_ms = peer->last.watchdog_ms,
 					    .grain_ms = peer->last.grain_ms,
+					    .interval_ms = peer->last.interval_ms,
+					    .io_timeout_ms = peer->last.io_timeout_ms,
 					    .changed_at = peer->changed_at,
 					    .undead = peer->undead,
 					    .is_off = off.confirmed.last != 0,

@@ -208,6 +208,28 @@ static void adopted_term_has_the_longer_lease(void **state)
 			 LOCK_FATE_PENDING);
 }
 
+static void adopted_term_has_the_slower_heartbeat(void **state)
+{
+	const struct lock_term said = { .kind = LOCK_HELD,
+					.node = 3,
+					.incarnation = 1,
+					.guard = guard.digest,
+					.member_timeout_ms = 1000 };
+	const struct lock_peer slow[3] = { [2] = { .state = LOCK_PEER_SUSPECT,
+						   .incarnation = 2,
+						   .first = 1,
+						   .interval_ms = 3000,
+						   .io_timeout_ms = 500 } };
+
+	(void)state;
+	begin(LOCK_STAGE_READ);
+	core.now = mono_add_ms(core.now, 3999);
+	assert_int_equal(lock_core_verdict(&core, slow, &guard, 0, 2, &said).fate,
+			 LOCK_FATE_PENDING);
+	core.now = mono_add_ms(core.now, 1);
+	assert_int_equal(lock_core_verdict(&core, slow, &guard, 0, 2, &said).fate, LOCK_FATE_OVER);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -219,6 +241,7 @@ int main(void)
 		cmocka_unit_test(key_of_another_lock_proves_nothing),
 		cmocka_unit_test(key_of_a_detached_package_counts),
 		cmocka_unit_test(adopted_term_has_the_longer_lease),
+		cmocka_unit_test(adopted_term_has_the_slower_heartbeat),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
