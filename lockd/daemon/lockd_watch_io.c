@@ -79,6 +79,24 @@ static int watchdogd_query(const char *name, unsigned *expiry, mono_t *former, s
 	return error ? RC_STATE : 0;
 }
 
+/* With --watchdog off nobody would renew the deadline that a former lockd has left. */
+static int former_check(struct lockd *lockd, const char *name, struct err *err)
+{
+	mono_t former = MONO_NEVER;
+	struct err ignored;
+	unsigned expiry;
+
+	if (lockd_state_is_dying(lockd) || watchdogd_query(name, &expiry, &former, &ignored) ||
+	    mono_is_never(former))
+		return 0;
+	return err_set(err, RC_CONFIG,
+		       "start lockd with its watchdog at once, and stop it in order before you "
+		       "change that",
+		       "--watchdog off: the former lockd said no goodbye to watchdogd, which "
+		       "resets this machine in %lld ms",
+		       (long long)mono_left_ms(clock_now(), former));
+}
+
 int lockd_watch_open(struct lockd *lockd, struct err *err)
 {
 	struct lockd_watch *watch = calloc(1, sizeof *watch);
@@ -89,9 +107,11 @@ int lockd_watch_open(struct lockd *lockd, struct err *err)
 	if (!watch)
 		abort();
 	lockd->watch = watch;
-	if (!lockd->options.watchdog || lockd->options.cluster)
+	if (lockd->options.cluster)
 		return 0;
 	client_name(lockd, "", name);
+	if (!lockd->options.watchdog)
+		return former_check(lockd, name, err);
 	rc = watchdogd_query(name, &watch->expiry, &former, err);
 	if (rc)
 		return rc;

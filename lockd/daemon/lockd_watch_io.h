@@ -34,7 +34,8 @@
 
 #include "lockd/daemon/lockd.h"
 
-/* Register; with --watchdog off nothing. May wait for watchdogd, so it comes before the heartbeat. */
+/* Register. May wait for watchdogd, so it comes before the heartbeat. With --watchdog off it only
+ * fails if the deadline of a former lockd still runs. */
 int lockd_watch_open(struct lockd *lockd, struct err *err);
 
 /* W, 0 without a watchdog; the kinds of pills that can be acted on. */

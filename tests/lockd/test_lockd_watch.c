@@ -10,6 +10,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 #include <cmocka.h>
 
@@ -140,7 +141,8 @@ int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns
 
 int holdfast_watchdog_close(struct holdfast_watchdog *watchdog)
 {
-	watchdog->has_left = 1;
+	if (watchdog)
+		watchdog->has_left = 1;
 	return 0;
 }
 
@@ -283,6 +285,20 @@ static void no_goodbye_under_a_lock(void **state)
 	assert_true(client.has_left);
 }
 
+static void watchdog_off_is_refused_while_a_deadline_runs(void **state)
+{
+	struct err err = { 0 };
+
+	(void)state;
+	lockd_watch_close(&lockd);
+	lockd.options.watchdog = 0;
+	assert_int_equal(lockd_watch_open(&lockd, &err), 0);
+	lockd_watch_close(&lockd);
+	has_former = 1;
+	assert_int_equal(lockd_watch_open(&lockd, &err), RC_CONFIG);
+	assert_non_null(strstr(err.text, "resets this machine in"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -297,6 +313,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_promised_reset_outlasts_the_option, begin, end),
 		cmocka_unit_test_setup_teardown(an_idle_restart_owes_nothing, begin, end),
 		cmocka_unit_test_setup_teardown(no_goodbye_under_a_lock, begin, end),
+		cmocka_unit_test_setup_teardown(watchdog_off_is_refused_while_a_deadline_runs,
+						begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
