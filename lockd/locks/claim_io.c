@@ -358,7 +358,6 @@ static void claim_run(struct rpc_call *call)
 	struct wait *wait = NULL;
 	struct err err = { 0 };
 
-	lockd_heartbeat_event(lockd_of(call), &(struct hb_event){ .kind = HB_EVENT_TAKEOVER });
 	if (claim_read(call, &epoch, &value, &timeout_ms, &err) == 0 &&
 	    ready_check(claims, &err) == 0)
 		wait = wait_add(claims, call, timeout_ms, &err);
@@ -366,6 +365,7 @@ static void claim_run(struct rpc_call *call)
 		rpc_call_fail(call, &err);
 		return;
 	}
+	lockd_heartbeat_event(lockd_of(call), &(struct hb_event){ .kind = HB_EVENT_TAKEOVER });
 	wait->is_claim = 1;
 	wait->epoch = (uint64_t)epoch;
 	wait->value = value;

@@ -346,7 +346,8 @@ beat_of_a() { dd if="$dir/disk" of="$dir/$1" bs=4096 skip=1 count=1 iflag=direct
 beat_put() { dd if="$dir/$1" of="$dir/disk" bs=4096 seek=1 conv=notrunc oflag=direct status=none; }
 beat_after() { beat_of_a "$2" && ! cmp -s -n 512 "$dir/$1" "$dir/$2"; }
 
-@test "with a key, heartbeats that are held back get a node a reset pill only after a takeover" {
+# held_back: with a key; b holds a for dead, and a's heartbeats 2 and 3 are still to come
+held_back() {
 	for name in a b; do
 		signal TERM $name
 		until_true eval "! in_jail kill -0 '$(cat "$dir/$name.pid")' 2>/dev/null"
@@ -369,11 +370,25 @@ beat_after() { beat_of_a "$2" && ! cmp -s -n 512 "$dir/$1" "$dir/$2"; }
 	beat_put 1
 	signal CONT b
 	until_true grep -q 'node 1: dead' "$dir/b.log"
+}
+
+@test "with a key, heartbeats that are held back get a node a reset pill only after a takeover" {
+	held_back
+	# A claim that is refused is none.
+	run "$here/../lockd/ask.py" "$dir/b.sock" '{"op":"claim"}'
+	[[ $output == *epoch* ]]
 	beat_put 2
 	until_true grep -qE 'node 1: alive, was dead|writes again' "$dir/b.log"
-	run ! grep 'pill' "$dir/b.log"
+	run ! grep -E 'pill|writes again' "$dir/b.log"
 	lock b run x -- true
 	beat_put 3
+	until_true grep -q 'pill to node 1: reset: posted' "$dir/b.log"
+}
+
+@test "with a key, a claim of the cluster lock counts as a takeover" {
+	held_back
+	lock b claim --epoch 1
+	beat_put 2
 	until_true grep -q 'pill to node 1: reset: posted' "$dir/b.log"
 }
 
