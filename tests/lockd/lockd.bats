@@ -65,6 +65,14 @@ one_disk() {
 	state_is b '.incarnation == 2'
 }
 
+@test "a lockd that is killed leaves the nonce of its claim to the next one" {
+	one_disk
+	daemon a 1
+	crash a
+	# struct hb_handover is the last in that file. A nonce is never 0.
+	[ "$(tail -c 8 run/*.last | od -An -tu4 -N4)" -ne 0 ]
+}
+
 @test "three disks: a round of writes and reads on each" {
 	cluster alpha disk1 disk2 disk3
 	serve disk3 disk1 disk2
