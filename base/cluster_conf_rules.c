@@ -122,6 +122,9 @@ static int rule_guards(struct cluster_parse *p)
 {
 	const struct cluster_conf *conf = p->conf;
 
+	if (conf->guards_count && !conf->disks_count)
+		return FAIL(p, conf->guards[0].line, "add a CLUSTER_LOCK_LUN of its own",
+			    "a guarded disk needs a lock disk, which decides who may write it");
 	for (unsigned g = 0; g < conf->guards_count; g++) {
 		const struct cluster_guard *guard = &conf->guards[g];
 

@@ -120,6 +120,8 @@ static void each_rule_names_line_and_remedy(void **state)
 		{ TWO "GUARDED_DISK db iscsi://u%secret@h/t/1\n",
 		  "f:7: GUARDED_DISK: has a password" },
 		{ TWO "GUARDED_DISK db /lock\n", "f:7: all nodes write the lock disk" },
+		{ NAME "QS_HOST q\nGUARDED_DISK db /d\n" A B,
+		  "f:3: a guarded disk needs a lock disk" },
 		{ TWO "GUARDED_DISK x /d\nGUARDED_DISK y /d\n",
 		  "f:8: this disk is guarded in line 7" },
 		{ TWO "SUBNET 10.0.0.0\nPOLLING_TARGET 10.0.0.9\n",
