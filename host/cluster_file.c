@@ -17,6 +17,8 @@
 #include "host/machine.h"
 #include "host/trust.h"
 
+#define UUID_PATH "/sys/class/dmi/id/product_uuid"
+
 enum { NOTE_BYTES = 128 };
 
 const char *cluster_file_path(char path[PATH_MAX], const char *name)
@@ -67,10 +69,15 @@ static int note_make(char note[NOTE_BYTES], struct err *err)
 {
 	char path[PATH_MAX], uuid[64];
 	struct stat folder;
+	ssize_t got;
 
 	if (stat(cluster_file_path(path, "."), &folder) != 0)
 		return err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
-	if (file_read("/sys/class/dmi/id/product_uuid", uuid, sizeof uuid) <= 0)
+	got = file_read(UUID_PATH, uuid, sizeof uuid);
+	if (got < 0 && errno != ENOENT)
+		return err_set(err, RC_INTERNAL, errno == EACCES ? "become root" : NULL,
+			       "%s: cannot be read: %s", UUID_PATH, strerror(errno));
+	if (got <= 0)
 		snprintf(uuid, sizeof uuid, "none");
 	snprintf(note, NOTE_BYTES, "uuid %.*s inode %llu\n", (int)strcspn(uuid, "\n"), uuid,
 		 (unsigned long long)folder.st_ino);

@@ -84,6 +84,10 @@ b_is_copied() {
 	on b rm /var/lib/holdfast/machine
 	nodes restart b clusterd
 	grep -q 0a5e1c3d "$NODES/b/state/machine"
+
+	on b sh -c 'cd /sys/class/dmi/id && rm product_uuid && mkdir product_uuid'
+	nodes restart b clusterd
+	logged b 'product_uuid: cannot be read'
 }
 
 @test "a copy that has halted does not displace the node, though it has won its address on one network" {
