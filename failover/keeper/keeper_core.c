@@ -198,7 +198,7 @@ static void tended(struct keeper_core *core, unsigned item, enum keep_call call,
 	if (call == CALL_CHECK || call == CALL_ATTACH) {
 		/* S5: an address has no lifetime until it is attached. Maintenance does not stop it. */
 		if (call == CALL_ATTACH && (is_done || keep_kind(core, item) != RESOURCE_ADDRESS))
-			it->is_detached = 0;
+			it->is_detached = it->is_half_detached = 0;
 		if (outcome == OUTCOME_UNREACHED && excuse(core, it))
 			return;
 		it->excused_until = (mono_t){ 0 };
@@ -208,6 +208,7 @@ static void tended(struct keeper_core *core, unsigned item, enum keep_call call,
 			keep_fault(core, item, why);
 	} else if (call == CALL_DETACH) {
 		it->is_detached = is_done;
+		it->is_half_detached = !is_done;
 		if (!is_done) {
 			keep_word(core->detach_why, "%s", why);
 			core->again_at = keep_after(core, KEEP_AGAIN_MS);

@@ -60,8 +60,9 @@ struct keep_item {
 	int is_touched; /* it needs a stop, even if it is DOWN */
 	int is_refused; /* it gets none */
 	int has_started, is_deferred, is_promoted, is_detached;
-	int is_ill;   /* it has failed during maintenance */
-	int has_hung; /* in a stop */
+	int is_half_detached; /* a detach has failed: it needs another one, or an attach */
+	int is_ill;	      /* it has failed during maintenance */
+	int has_hung;	      /* in a stop */
 	unsigned restarts, restarts_max;
 	mono_t window_ends, start_at;
 	mono_t excused_until;	  /* 0: its last check has counted */

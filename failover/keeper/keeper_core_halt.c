@@ -57,6 +57,7 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		it->state = ITEM_DOWN;
 		it->rung = RUNG_STOP;
 		it->is_touched = it->is_promoted = it->is_detached = it->is_ill = it->has_hung = 0;
+		it->is_half_detached = 0;
 		it->is_refused = item == 0;
 		return;
 	}

@@ -181,6 +181,7 @@ static void item_tend(struct keeper_core *core, unsigned item)
 	const int is_held = core->lock == LOCK_HELD;
 
 	window_look(core, it);
+	it->is_detached |= it->is_half_detached && core->order.wanted != COPY_DETACHED;
 	if (it->call)
 		return;
 	if (it->state == ITEM_UNKNOWN) {
@@ -290,7 +291,8 @@ int keep_is_unleased(const struct keeper_core *core)
 	int is_unleased = run->is_by_hand || run->is_attaching || run->phase == COPY_DETACHED;
 
 	for (unsigned i = 1; i <= core->count; i++)
-		is_unleased |= core->items[i].is_detached || core->items[i].call == CALL_DETACH;
+		is_unleased |= core->items[i].is_detached || core->items[i].is_half_detached ||
+			       core->items[i].call == CALL_DETACH;
 	return is_unleased;
 }
 

@@ -43,6 +43,7 @@ static const struct field item_fields[] = {
 	ITEM(is_deferred),
 	ITEM(is_promoted),
 	ITEM(is_detached),
+	ITEM(is_half_detached),
 	ITEM(is_ill),
 	ITEM(has_hung),
 	ITEM(restarts),

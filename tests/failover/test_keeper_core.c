@@ -312,6 +312,20 @@ static void an_address_is_detached_until_its_attach_succeeds(void **state)
 	assert_false(keep_is_unleased(&core));
 }
 
+static void a_detach_that_failed_is_undone_too(void **state)
+{
+	(void)state;
+	running(ADDRESS, 1);
+	THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
+	THEN(FAILS(1), "");
+	assert_true(keep_is_unleased(&core));
+	THEN(after(3000), "detach1");
+	THEN(FAILS(1), "");
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "attach1");
+	THEN(DONE(1), "");
+	assert_false(keep_is_unleased(&core));
+}
+
 static void a_check_is_no_attach(void **state)
 {
 	(void)state;
@@ -471,6 +485,7 @@ int main(void)
 		cmocka_unit_test(a_check_without_the_daemons_is_excused_for_a_while),
 		cmocka_unit_test(what_is_given_back_is_unleased_until_it_is_attached),
 		cmocka_unit_test(an_address_is_detached_until_its_attach_succeeds),
+		cmocka_unit_test(a_detach_that_failed_is_undone_too),
 		cmocka_unit_test(a_check_is_no_attach),
 		cmocka_unit_test(a_promotion_waits_for_its_proof),
 		cmocka_unit_test(a_mount_that_is_cut_short_is_killed_before_its_stop),
