@@ -2,7 +2,8 @@
  *
  * agent_io.c - the driver of OCF agents, LSB init scripts, and resource scripts of Heartbeat 1. Caller: call_io.c.
  *
- * S1: a start and a stop count only when the agent's monitor confirms them.
+ * S1: a start counts only when the agent's monitor confirms it. A stop counts only when the monitor answers, and does not
+ * contradict it; the caller then empties the control group.
  */
 #include <glob.h>
 #include <stdlib.h>
@@ -127,7 +128,9 @@ static int agent_run(struct agent *agent, const char *action, uint32_t ms, uint3
 		     struct err *err)
 {
 	const char *argv[PACKAGE_SETTINGS_MAX + 3] = { agent->path };
+	char name[NAME_MAX + 16];
 	struct launch launch = { .argv = argv,
+				 .name = name,
 				 .trusted = agent->path,
 				 .is_quoted = 1,
 				 .out_bytes = sizeof agent->said };
@@ -137,6 +140,7 @@ static int agent_run(struct agent *agent, const char *action, uint32_t ms, uint3
 	     i++)
 		argv[count++] = agent->resource->settings[i].value ?: "";
 	argv[count] = action;
+	snprintf(name, sizeof name, "%.*s %s", NAME_MAX, basename(agent->path), action);
 	if (strcmp(action, "status") == 0)
 		launch.out = agent->said;
 	META("name", "%s", action);
@@ -474,7 +478,8 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 		err_set(err, RC_STATE, "see the package's log", "it still runs");
 	if (status == OCF_SUCCESS && agent.form != AGENT_OCF)
 		return STOP_STILL_SEEN;
-	return status == OCF_NOT_RUNNING || is_unfit(status) ? 0 : RC_STATE;
+	/* The pid file of a dead daemon is an error to the monitor of rsyncd or vsftpd, and their stop leaves it. */
+	return status == OCF_NOT_RUNNING || status == OCF_ERROR || is_unfit(status) ? 0 : RC_STATE;
 }
 
 /* A stop that hangs is no longer in the way once the processes are killed. */

@@ -567,6 +567,17 @@ agent() {
 	inside sed -i 's/exit 4/exit 3/' /etc/init.d/unsure
 }
 
+@test "a stop that has succeeded counts, though the monitor stumbles over what the dead daemon left" {
+	script stale 'case $1 in start) touch on ;; stop) ;; *) [ ! -e died ] || exit 1; [ -e on ] || exit 7 ;; esac'
+	start 'agent_name x' "agent_type ocf:$T/stale" 'agent_monitor_interval 0.1'
+	await 'running*'
+	touch "$T/died"
+	await 'failing*stale monitor ended with exit status 1*'
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted service none'* ]]
+}
+
 @test "S1: an agent that may have left something at a start has not halted in order" {
 	script deaf '[ "$1" = monitor ]'
 	script spoilt '[ ! -e spoilt.on ] || exit 6' '[ "$1" = start ] || exit 7' 'touch spoilt.on' 'exit 1'
