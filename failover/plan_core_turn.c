@@ -64,6 +64,16 @@ static int is_fatal(const struct package *package, const struct turn_fact *fact)
 		(matrix[fact->failure].resets || matrix[fact->halt_failure].resets));
 }
 
+/* A reset heals neither what cannot start, nor what has cost this node a reset before. Without the bar, which outlasts
+ * the reset, such a package would reset its nodes in turn for ever. */
+static void reset_count(struct copy *copy, const struct turn_fact *fact)
+{
+	if (copy->has_reset || fact->failure == FAILURE_START ||
+	    fact->failure == FAILURE_START_HERE || fact->failure == FAILURE_START_TIMEOUT)
+		copy->failures = COPY_BARRED;
+	copy->has_reset = 1;
+}
+
 /* ---- reports ---- */
 
 static void copy_follow_node(struct copy *copy, enum plan_node_state node)
@@ -72,6 +82,7 @@ static void copy_follow_node(struct copy *copy, enum plan_node_state node)
 	const int keeps_failure = node == NODE_DOWN && !copy->state &&
 				  (copy->failure == FAILURE_HALT ||
 				   copy->failure == FAILURE_HALT_TIMEOUT);
+	const int keeps_bar = copy->has_reset && copy->failures == COPY_BARRED;
 
 	if (copy->state == COPY_DETACHED)
 		return;
@@ -79,6 +90,8 @@ static void copy_follow_node(struct copy *copy, enum plan_node_state node)
 		*copy = (struct copy){ .state = node == NODE_LOST && copy->state ? COPY_LOST
 										 : COPY_HALTED,
 				       .failure = keeps_failure ? copy->failure : FAILURE_NONE,
+				       .failures = keeps_bar ? COPY_BARRED : 0,
+				       .has_reset = copy->has_reset,
 				       .is_disabled = copy->is_disabled,
 				       .is_halted = copy->is_halted };
 	else if (copy->state == COPY_LOST)
@@ -136,6 +149,8 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	if (fact->state == COPY_DETACHED || (fact->is_by_hand && fact->state))
 		return detached_report(copy, turn, fact, world->nodes[turn->self].state);
 	if (copy->state && !state->is_maintained && is_fatal(package, fact)) {
+		if (fact->state == COPY_BLOCKED && copy->state != COPY_BLOCKED)
+			reset_count(copy, fact);
 		copy->state = COPY_BLOCKED;
 		copy->failure = fact->halt_failure ?: fact->failure;
 		return TURN_GIVE_UP;
@@ -147,6 +162,8 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 		failure_count(package, state, copy, fact->failure, fact->has_leftovers);
 	if (copy->state && !fact->state && (has_script(package) || fact->has_leftovers))
 		failure_count(package, state, copy, fact->halt_failure, 1);
+	if (copy->state && !fact->state && fact->has_keeper)
+		copy->has_reset = 0;
 	/* The wish stands until a keeper is there, for a start may be lost with its answer. */
 	if (copy->state && fact->has_keeper && copy->state != COPY_HALTING &&
 	    copy->state != COPY_FAILING)

@@ -36,8 +36,10 @@ static void copy_look(struct survey *survey, const json_t *package, const json_t
 			    "it runs on %s without the cluster", node);
 	} else if (member_count(package, "on") && !member_is_true(copy, "switching") &&
 		   member_number(copy, "failures")) {
+		const char *failure = member_text(copy, "failure");
+
 		snprintf(cause, sizeof cause, "it has failed on %s (%s)", node,
-			 member_text(copy, "failure"));
+			 *failure ? failure : "see holdfast explain");
 		snprintf(command, sizeof command, "mend the cause, then: cmmodpkg -e -n %s", node);
 		tell(survey, package, cause, "it does not return there", command);
 	}

@@ -143,6 +143,34 @@ static void a_blocked_stop_costs_the_node_unless_told_otherwise(void **state)
 	assert_int_equal(plan.steps_count, 0);
 }
 
+/* Returns whether a may run it again. */
+static int reset_and_return(uint8_t failure)
+{
+	copy->state = COPY_HALTING;
+	*fact = (struct turn_fact){ .has_keeper = 1, .failure = failure };
+	assert_int_equal(report(COPY_BLOCKED), TURN_GIVE_UP);
+	assert_int_equal(report(COPY_BLOCKED), TURN_GIVE_UP);
+	*fact = (struct turn_fact){ 0 };
+	world.nodes[B].state = NODE_DOWN;
+	world.nodes[A].state = NODE_LOST;
+	report(COPY_HALTED);
+	world.nodes[A].state = NODE_DOWN;
+	report(COPY_HALTED);
+	world.nodes[A].state = NODE_UP;
+	return report(COPY_HALTED) == TURN_START;
+}
+
+static void a_package_does_not_reset_its_nodes_for_ever(void **state)
+{
+	assert_false(reset_and_return(FAILURE_START_HERE));
+	begin(state);
+	assert_true(reset_and_return(FAILURE_SERVICE));
+	fact->has_keeper = 1;
+	assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+	assert_true(reset_and_return(FAILURE_SERVICE));
+	assert_false(reset_and_return(FAILURE_SERVICE));
+}
+
 static void a_lost_network_resets_only_if_another_node_has_it(void **state)
 {
 	(void)state;
@@ -271,6 +299,7 @@ int main(void)
 				       begin),
 		cmocka_unit_test_setup(a_failure_counts_at_once_and_once, begin),
 		cmocka_unit_test_setup(a_blocked_stop_costs_the_node_unless_told_otherwise, begin),
+		cmocka_unit_test_setup(a_package_does_not_reset_its_nodes_for_ever, begin),
 		cmocka_unit_test_setup(a_lost_network_resets_only_if_another_node_has_it, begin),
 		cmocka_unit_test_setup(a_request_outlasts_a_lost_start, begin),
 		cmocka_unit_test_setup(a_rebooted_machine_does_not_vouch, begin),
