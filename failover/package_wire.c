@@ -106,6 +106,10 @@ static int set_number(struct parse *p, const char *value)
 
 	if (number < 0) {
 		package_row_values(p->row, remedy + 6, sizeof remedy - 6);
+		/* The help has the unit. */
+		if (p->row->form == FORM_DECIMAL)
+			snprintf(remedy + strlen(remedy), sizeof remedy - strlen(remedy), " (%s)",
+				 p->row->help);
 		return fail(p, "not a value that it may have", remedy);
 	}
 	*(uint32_t *)field(p, p->row) = (uint32_t)number;

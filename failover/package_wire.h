@@ -28,6 +28,11 @@ enum {
 
 /* A package starts its resources in this order, and stops them in the opposite one. From RESOURCE_AGENT on the order
  * is that of the file. */
+/* The next step for an admin who wants to change a package. */
+#define PACKAGE_EDIT_HINT                                                                          \
+	"holdfast package show --file PACKAGE >FILE, edit it, then holdfast package add "          \
+	"--replace FILE"
+
 enum resource_kind {
 	RESOURCE_PRE_SCRIPT,  /* external_pre_script */
 	RESOURCE_VOLUMES,     /* vg */

@@ -73,17 +73,39 @@ static void lines_compare(struct admin *admin, const struct package *now,
 	json_decref(b);
 }
 
-int differences_tell(struct admin *admin, const struct package *next)
+static struct package in_force;
+
+static int in_force_fetch(struct admin *admin, const char *name)
 {
-	static struct package now;
 	json_t *answer = NULL;
-	const int rc = admin_ask(admin, 0, "package-config", json_pack("{s:s}", "name", next->name),
+	const int rc = admin_ask(admin, 0, "package-config", json_pack("{s:s}", "name", name),
 				 &answer)
-			       ?: package_read(&now, next->name, member_text(answer, "text"),
+			       ?: package_read(&in_force, name, member_text(answer, "text"),
 					       strlen(member_text(answer, "text")), &admin->err);
 
 	json_decref(answer);
-	if (rc == 0)
-		lines_compare(admin, &now, next);
 	return rc;
+}
+
+int differences_tell(struct admin *admin, const struct package *next)
+{
+	if (in_force_fetch(admin, next->name))
+		return admin->err.rc;
+	lines_compare(admin, &in_force, next);
+	return 0;
+}
+
+int differences_lost(struct admin *admin, const struct package *next, const char **lost)
+{
+	int spare[RESOURCE_KINDS] = { 0 };
+
+	*lost = NULL;
+	if (in_force_fetch(admin, next->name))
+		return admin->err.rc;
+	for (unsigned i = 0; i < next->resources_count; i++)
+		spare[next->resources[i].kind]++;
+	for (unsigned i = 0; i < in_force.resources_count && !*lost; i++)
+		if (--spare[in_force.resources[i].kind] < 0)
+			*lost = in_force.resources[i].name;
+	return 0;
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * differences.h - the lines in which the file of a package differs from the one in force. Caller: files.c.
+ * differences.h - the lines in which the file of a package differs from the one in force. Callers: files.c, package_add.c.
  */
 #ifndef HOLDFAST_CLI_PACKAGE_DIFFERENCES_H
 #define HOLDFAST_CLI_PACKAGE_DIFFERENCES_H
@@ -10,5 +10,9 @@
 
 /* For a package that exists. It says nothing if there are none, and shows no secret. 0, or a code with admin->err. */
 int differences_tell(struct admin *admin, const struct package *next);
+
+/* For a package that exists. If `next` has fewer resources of some kind, *lost names one of that kind; else it is NULL. The
+ * name lasts until the next call. 0, or a code with admin->err. */
+int differences_lost(struct admin *admin, const struct package *next, const char **lost);
 
 #endif

@@ -8,7 +8,9 @@
 
 #include "base/conf.h"
 #include "cli/cm/check.h"
+#include "cli/package/differences.h"
 #include "cli/package/files.h"
+#include "failover/package_names_wire.h"
 
 #include "cli/package/cmd_package.h"
 
@@ -218,30 +220,62 @@ static int disks_guard(struct admin *admin, const struct package *package)
 	return rc;
 }
 
+/* Options describe a whole package. But who gives a few of them with --replace may mean to change just those. */
+static int losses_refuse(struct admin *admin, const struct package *package)
+{
+	json_t *survey = packages_survey(admin->status, NULL, &admin->err);
+	const int exists = member_named(survey, "packages", package->name) != NULL;
+	const char *lost = NULL;
+
+	if (!survey)
+		return admin->err.rc;
+	json_decref(survey);
+	if (exists && differences_lost(admin, package, &lost))
+		return admin->err.rc;
+	return lost ? ADMIN_FAIL(admin, RC_CONFIG, PACKAGE_EDIT_HINT,
+				 "package %s would lose %s: these options replace all of it",
+				 package->name, lost)
+		    : 0;
+}
+
 static int add(struct admin *admin)
 {
+	const int is_line = !files.paths_count;
+
 	files.only_new = !replaces;
 	change_given.lingers = 1;
-	if ((files.paths_count ? files_read(admin) : line_read(admin)) ||
-	    files_await_packaged(admin) || files_check(admin) ||
-	    (disks.count && disks_guard(admin, files.packages[0])))
+	if ((is_line ? line_read(admin) : files_read(admin)) || files_await_packaged(admin) ||
+	    (is_line && replaces && losses_refuse(admin, files.packages[0])) ||
+	    files_check(admin) || (disks.count && disks_guard(admin, files.packages[0])))
 		return admin->err.rc;
 	if (addresses.count && !files.packages[0]->subnets_count)
 		admin_say(admin, "note",
-			  "note: to move it when its address loses the link, say "
-			  "--set monitored_subnet=SUBNET");
+			  "note: to move it when its address loses the link, it needs a "
+			  "monitored_subnet; see holdfast-package.conf(5)");
 	return files_apply(admin);
 }
 
 /* Pacemaker's names have hyphens. */
 static int hyphens_refuse(struct cli *cli, const char *setting)
 {
-	char name[64];
+	static const char *const ours[][2] = { { "resource_stickiness", "stickiness" },
+					       { "failure_timeout", "failure_window" },
+					       { "clone_max", "copies" } };
+	char given[64];
+	const char *name = given;
 
-	snprintf(name, sizeof name, "%.*s", (int)strcspn(setting, "= "), setting);
-	for (char *c = name; (c = strchr(c, '-'));)
+	snprintf(given, sizeof given, "%.*s", (int)strcspn(setting, "= "), setting);
+	for (char *c = given; (c = strchr(c, '-'));)
 		*c = '_';
-	return cli_usage(cli, "the name of a setting has no hyphen; did you mean %s?", name);
+	for (size_t i = 0; i < sizeof ours / sizeof *ours; i++)
+		if (strcmp(given, ours[i][0]) == 0)
+			name = ours[i][1];
+	for (const struct package_row *row = package_rows; row->name; row++)
+		if (strcmp(row->name, name) == 0)
+			return cli_usage(
+				cli, "the name of a setting has no hyphen; did you mean %s?", name);
+	return cli_usage(cli,
+			 "the name of a setting has no hyphen; holdfast-package.conf(5) has all");
 }
 
 int package_add_run(struct cli *cli)

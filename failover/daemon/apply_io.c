@@ -26,8 +26,7 @@ static int slot_choose(struct change *change, const struct package *package)
 			continue;
 		if (brought[p] ||
 		    (member_is_true(change->request, "only_new") && !change->is_repeated))
-			return err_set(&change->err, RC_CONFIG,
-				       "take another name, or give --replace",
+			return err_set(&change->err, RC_CONFIG, "to change it: " PACKAGE_EDIT_HINT,
 				       "package %s: exists already", old->name);
 		if (old->type != package->type && is_anywhere(&change->world.states[p]))
 			return err_set(&change->err, RC_STATE, "stop it first",

@@ -64,7 +64,10 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'one is running on a' package "${add[@]}" "${command[@]}"
 	has_address a 10.13.2.77
 	eventually says 0 "^a: .*<it's .HOME>" package log one
-	says 2 'exists already' package "${add[@]}" "${command[@]}"
+	says 2 'exists already.*show --file' package "${add[@]}" "${command[@]}"
+	says 2 'would lose 10.13.2.77.*show --file' package add one --replace --set priority=1
+	says 2 'did you mean stickiness' package add two --set resource-stickiness=1
+	says 2 'seconds for the whole start' package add two --set run_script_timeout=10s
 	says 2 'is in package one too' package add two --address 10.13.2.77
 	says 0 'up +service one .0 of 2 restarts' package show one
 	says 0 'Would start one on b' package plan --lose a
