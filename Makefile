@@ -551,6 +551,7 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-iscsi $(B)/bin/holdfast-users $(B)/bin/holdfast-power $(B)/bin/holdfast-etcd
 	$(Q)$(INSTALL) -t $(STAGE)$(LIBEXECDIR)/holdfast $(B)/bin/holdfast-keeper
 	$(Q)cp -RP --preserve=mode $(COMPAT) $(STAGE)$(LIBEXECDIR)/holdfast
+	$(Q)sed -i '/^SGSBIN=/s|/usr/bin|$(BINDIR)|' $(STAGE)$(LIBEXECDIR)/holdfast/compat/cmcluster.conf
 	$(Q)$(INSTALL) -t $(STAGE)$(SBINDIR) $(B)/bin/arbiterd $(B)/bin/packaged
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(UNITDIR) $(filter %.service %.timer %.target,$(GENERATED))
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/holdfast/devices $(DEVICES)
