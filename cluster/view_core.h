@@ -72,6 +72,7 @@ struct view_request {
 	enum view_request_kind kind;
 	nodes_t declared_off;	       /* CREATE, OVERRIDE */
 	struct view_settings settings; /* CONFIGURE */
+	uint16_t drawn;		       /* CREATE, OVERRIDE: random, and new for each request */
 };
 
 enum view_outcome {

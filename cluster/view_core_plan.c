@@ -287,6 +287,9 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 			       .settings = view->settings,
 			       .members = (plan->clique & ~census.departing) | heirs,
 			       .replicas = heirs };
+	/* An era that is used up leads into the next. */
+	if (!view_same_era(next->epoch, view->epoch))
+		next->forced_from = view->epoch;
 	if (view_core_is_coordinator(core)) {
 		admit(core, facts, &census, &graph, next);
 		settings_choose(core, facts, next);
@@ -308,22 +311,20 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 			plan->is_disputed = 1;
 }
 
+/* S2: two histories must not share an era. No file can tell which eras were used: it may be new, or
+ * restored. So the era is drawn. The absent of a create may know a former cluster, so it draws too. */
 static uint64_t decree_epoch(const struct view_core *core)
 {
-	/* Beyond what a few overrides reach, and within what a view's bytes hold. */
-	enum { DRAWN_ERA_FIRST = 90, DRAWN_ERAS = 1000 };
-	uint64_t era = core->view.epoch / VIEW_ERA_EPOCHS;
+	enum { ERAS_SKIPPED = 1024 };
+	/* Above all that the absent can have decided. */
+	uint64_t era = core->view.epoch / VIEW_ERA_EPOCHS + ERAS_SKIPPED;
 
-	if (core->view.epoch) {
-		/* Above all that the absent can have decided, and not what another node would choose. */
-		era += (core->config.self + VIEW_NODES_MAX - 1 - era % VIEW_NODES_MAX) %
-			       VIEW_NODES_MAX +
-		       1;
-	} else if (core->declared_off) {
-		/* The absent may know a former cluster. Its views must not pass for ours. */
-		era = DRAWN_ERA_FIRST + core->config.incarnation % DRAWN_ERAS;
-	}
-	return era ? era * VIEW_ERA_EPOCHS : 1;
+	if (!core->view.epoch && !core->declared_off)
+		return 1;
+	/* Never what another node would choose. */
+	era += (core->config.self + VIEW_NODES_MAX - 1 - era % VIEW_NODES_MAX) % VIEW_NODES_MAX + 1;
+	era += (uint64_t)core->request.drawn * VIEW_NODES_MAX;
+	return era * VIEW_ERA_EPOCHS;
 }
 
 void view_plan_decree(const struct view_core *core, nodes_t members, struct view *next)

@@ -27,7 +27,7 @@ static int request_check(const struct view_core *core, const struct view_request
 			return RC_CONFIG;
 		return core->view.epoch ? RC_STATE : 0;
 	case VIEW_OVERRIDE:
-		if (core->view.epoch > VIEW_EPOCH_MAX - (VIEW_NODES_MAX + 1) * VIEW_ERA_EPOCHS)
+		if (core->view.epoch > VIEW_EPOCH_MAX - VIEW_JUMP_EPOCHS_MAX)
 			return RC_STATE;
 		return !core->view.epoch || core->is_quorate ? RC_STATE : 0;
 	case VIEW_CONFIGURE:
@@ -137,7 +137,7 @@ static void decree_step(struct view_core *core, const struct view_facts *facts,
 		return;
 	if (view_is_quorum(view, replicas, facts->arbiters_working))
 		return; /* the word has ended the wait for all, and a claim does the rest */
-	/* A node that has lost its file has nothing to keep, and may have forced this very epoch before. */
+	/* A node that has lost its file has nothing to keep. */
 	if (view->epoch && best & self && !replicas && !facts->log.saved.epoch &&
 	    core->request.declared_off)
 		best = core->request.declared_off;

@@ -31,8 +31,11 @@ enum {
 	VIEW_BYTES = 200,
 };
 
-/* A view that an operator forces begins a new era: its epoch is a multiple of this. */
-#define VIEW_ERA_EPOCHS UINT64_C(1000000000)
+/* An era is so many epochs. A view that an operator forces begins one that is drawn by chance. So
+ * an epoch tells its history wherever it is kept: in stores, logs, reports and locks. */
+#define VIEW_ERA_EPOCHS UINT64_C(1000000)
+/* A forced view is at most so far ahead. The bytes of a view hold that distance and an era more. */
+#define VIEW_JUMP_EPOCHS_MAX (1050000 * VIEW_ERA_EPOCHS)
 #define VIEW_EPOCH_MAX ((UINT64_C(1) << 48) - 1)
 
 /* So much of the hash of a configuration fits into a view. */
@@ -82,7 +85,7 @@ struct view_bounds {
 
 struct view {
 	uint64_t epoch;	      /* from 1; 0: no view, and all else is zero */
-	uint64_t forced_from; /* the epoch from which this era was forced; 0 in the first */
+	uint64_t forced_from; /* the last epoch before this era; 0 in the first */
 	uint16_t creation; /* drawn for a first view, and kept by all that follow from it (S12) */
 	struct view_settings settings;
 	struct view_bounds bounds; /* the largest of all members and lost nodes */

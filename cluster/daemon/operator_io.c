@@ -9,6 +9,7 @@
 #include "cluster/daemon/node_io.h"
 #include "host/clock.h"
 #include "host/json.h"
+#include "host/machine.h"
 
 enum {
 	ARBITER_PATIENCE_MS = 60000, /* lockd may have only just begun */
@@ -142,6 +143,9 @@ static int decree_refused(const struct clusterd *daemon, int rc, struct err *err
 	if (daemon->lease.is_held)
 		return err_set(err, rc, "for a lost node there is holdfast cluster confirm",
 			       "%s: has quorum, and needs no override", name);
+	if (daemon->view->epoch > VIEW_EPOCH_MAX - VIEW_JUMP_EPOCHS_MAX)
+		return err_set(err, rc, "start the absent nodes, or create the cluster anew",
+			       "%s: overrides have used up the epochs", name);
 	return err_set(err, rc, "see holdfast status", "%s: has no view to go on from", name);
 }
 
@@ -195,6 +199,7 @@ static void decree_run(struct clusterd *daemon, struct rpc_call *call)
 	else
 		command_tell(daemon, call, "forms the cluster of", daemon->conf->node_set);
 	clusterd_call_keep(&decree.call, call);
+	machine_random(&request.drawn, sizeof request.drawn);
 	decree.request = request;
 	decree.until = mono_add_ms(clock_now(), ARBITER_PATIENCE_MS);
 	decree_try(daemon, clock_now());

@@ -284,6 +284,41 @@ static void no_decree_while_another_proposes(void **state)
 	assert_true(does(&core, &report, VIEW_DECREE));
 }
 
+/* The view that n1 forces without n3, which has most votes. n2 is there, in this state. */
+static struct view forced_view(uint64_t from, uint16_t drawn, enum node_state state)
+{
+	const struct report report = { .incarnation = 12, .epoch = from, .state = state };
+	const struct view_request override = { .kind = VIEW_OVERRIDE,
+					       .declared_off = 4,
+					       .drawn = drawn };
+	struct view view = pair;
+	struct view_core core;
+
+	view.epoch = from;
+	view.members = view.replicas = 7;
+	view.settings.votes[3] = 3;
+	begin(&core);
+	view_core_view(&core, &view);
+	if (view_core_request(&core, start, &override))
+		return (struct view){ 0 };
+	assert_true(does(&core, &report, VIEW_DECREE));
+	return core.proposal;
+}
+
+static void drawn_era_stays_within_its_bounds(void **state)
+{
+	const uint64_t last = VIEW_EPOCH_MAX - VIEW_JUMP_EPOCHS_MAX;
+
+	(void)state;
+	for (uint64_t from = last - VIEW_NODES_MAX * VIEW_ERA_EPOCHS; from <= last;
+	     from += VIEW_ERA_EPOCHS) {
+		assert_true(forced_view(from, 0, NODE_MEMBER).epoch > from + 1000000000);
+		assert_in_range(forced_view(from, UINT16_MAX, NODE_MEMBER).epoch, from,
+				from + VIEW_JUMP_EPOCHS_MAX);
+	}
+	assert_int_equal(forced_view(last + 1, 0, NODE_MEMBER).epoch, 0);
+}
+
 static void declared_off_counts_in_its_view_only(void **state)
 {
 	struct report report = { .incarnation = 12, .epoch = 4, .declared_off = 4 };
@@ -399,6 +434,7 @@ int main(void)
 		cmocka_unit_test(forced_view_counts_from_no_sign_of_life),
 		cmocka_unit_test(bounds_tell_the_longest_timeout),
 		cmocka_unit_test(no_decree_while_another_proposes),
+		cmocka_unit_test(drawn_era_stays_within_its_bounds),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),
 		cmocka_unit_test(node_that_is_heard_is_not_declared_off),
 		cmocka_unit_test(late_message_brings_no_former_incarnation_back),

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "cluster/dispatch.h"
+#include "cluster/member_wire.h"
 
 enum { NODES = 3, ALL = 7, MEMBER_MS = 2000, STEP_MS = 20, LETTERS_MAX = 256 };
 
@@ -233,6 +234,27 @@ static void old_configuration_yields_to_a_new_one_only(void **state)
 	assert_int_equal(view_of(1)->lost, 0);
 }
 
+static void used_up_era_leads_into_the_next(void **state)
+{
+	(void)state;
+	create(ALL);
+	FOR_EACH_NODE (n, ALL) {
+		struct machine *it = &machines[n];
+		struct store_image image = { .version = it->node.store.saved, .view = *view_of(n) };
+
+		image.version.epoch = image.view.epoch = VIEW_ERA_EPOCHS - 1;
+		it->bytes = member_out(it->file, n, &image, &it->node.log.log);
+		boot(n, ALL, 0);
+	}
+	seconds_pass(30);
+	assert_true(view_of(1)->epoch >= VIEW_ERA_EPOCHS);
+	assert_int_equal(view_of(1)->replicas, ALL);
+	FOR_EACH_NODE (n, ALL) {
+		assert_true(machines[n].node.views.is_quorate);
+		assert_int_equal(machines[n].diverged, 0);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -241,6 +263,7 @@ int main(void)
 		cmocka_unit_test(restored_memory_ends_when_it_hears_a_peer),
 		cmocka_unit_test(old_configuration_proves_nothing),
 		cmocka_unit_test(old_configuration_yields_to_a_new_one_only),
+		cmocka_unit_test(used_up_era_leads_into_the_next),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -339,7 +339,8 @@ FAULT(arbiter_reused)
 
 FAULT(votes_change)
 {
-	struct view_request request = { VIEW_CONFIGURE, 0, oracle_newest(world)->settings };
+	struct view_request request = { .kind = VIEW_CONFIGURE,
+					.settings = oracle_newest(world)->settings };
 
 	request.settings.votes[n[0]] = (uint8_t)n[1];
 	node_request(world_coordinator(world), &request);

@@ -110,11 +110,18 @@ void node_leave(struct node *node, int64_t away_ns)
 
 int node_request(struct node *node, const struct view_request *request)
 {
+	struct view_request asked = *request;
+	unsigned seed;
 	int rc;
 
 	if (!node || !node_is_awake(node))
 		return RC_UNREACHABLE;
-	rc = dispatch_request(&node->dispatch, node_clock(node), request);
+	seed = node->world->script->seed;
+	/* The draws of a node differ by an odd step, so that none repeats. Without a seed they count up. */
+	if (asked.declared_off || asked.kind == VIEW_OVERRIDE)
+		asked.drawn = (uint16_t)(25173 * seed * node->number +
+					 (40502 * seed + 1) * node->draws++);
+	rc = dispatch_request(&node->dispatch, node_clock(node), &asked);
 	if (rc)
 		SAY(node->world, TOPIC_MACHINES, "n%u refuses: %s", node->number, rc_word(rc));
 	node_stepped(node);
@@ -392,7 +399,8 @@ static void arbiters_make(struct cluster_world *world, unsigned count, struct vi
 
 void world_arbiters_change(struct cluster_world *world, unsigned count)
 {
-	struct view_request request = { VIEW_CONFIGURE, 0, oracle_newest(world)->settings };
+	struct view_request request = { .kind = VIEW_CONFIGURE,
+					.settings = oracle_newest(world)->settings };
 
 	arbiters_make(world, count, &request.settings);
 	node_request(world_coordinator(world), &request);
@@ -466,7 +474,7 @@ static void operator_goes(struct sim *sim, struct sim_event *event)
 			world_arbiters_change(world, 1);
 			break;
 		}
-	/* docs/views.md forbids an override on a restored file that no witness has checked. */
+	/* docs/views.md warns of an override on a restored file that no witness has checked. */
 	if (!oracle_can_decide(world) &&
 	    !(world->nodes[oracle_best_left(world)].is_unchecked && switched_off(world)))
 		node_request(&world->nodes[oracle_best_left(world)],

@@ -94,6 +94,7 @@ struct node {
 	int64_t starts_at, tick_at, gives_up_at;
 	int64_t away_ns;  /* after it has left */
 	struct view view; /* as told */
+	unsigned draws;	  /* for the operator's requests */
 	/* Faults. */
 	int64_t unfed_until, held_until, full_until, slow_until, slow_ns, blind_until;
 	unsigned member_ms;	/* of its next daemon */
