@@ -146,6 +146,66 @@ static void unsaved_decision_keeps_its_proposers(void **state)
 	assert_true(nodes_have(store_core_report(&core, pair.epoch).proposers, 2));
 }
 
+/* n2 is reinstalled. The store that the view names may still come back from a backup. */
+static void witness_of_a_named_store_is_kept(void **state)
+{
+	const struct store_image image = { .version.identity = 21,
+					   .view = pair,
+					   .witnessed[2] = { 22, 5, 9 } };
+	const struct store_version fresh = { .identity = 23 };
+	struct store_core core;
+
+	(void)state;
+	store_core_init(&core, start, 1, &image, 2000, 0);
+	store_core_heard(&core, 2, &fresh, NULL);
+	assert_int_equal(core.image.witnessed[2].identity, 22);
+	store_core_view(&core, &(struct view){ .epoch = pair.epoch + 1 });
+	store_core_heard(&core, 2, &fresh, NULL);
+	assert_int_equal(core.image.witnessed[2].identity, 23);
+}
+
+static void untrusted_store_answers_no_request(void **state)
+{
+	const struct store_image image = { .version.identity = 21, .view = pair };
+	const struct store_request read = { .token = 7 };
+	struct store_answer answer;
+	struct store_core core;
+
+	(void)state;
+	store_core_init(&core, start, 1, &image, 2000, 0);
+	store_core_request(&core, 2, pair.epoch, &read);
+	assert_false(store_core_answer(&core, 2, &answer));
+	store_core_resume(&core, &image.version);
+	store_core_request(&core, 2, pair.epoch, &read);
+	assert_true(store_core_answer(&core, 2, &answer));
+}
+
+/* Is an arbiter that shows this epoch a witness for n1, which is in the second era? */
+static int arbiter_vouches(uint64_t epoch)
+{
+	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
+	struct view view = pair, shown = pair;
+	struct arbiter_core core;
+	struct arbiter_news news;
+	struct arbiter_out out;
+
+	view.epoch += VIEW_ERA_EPOCHS;
+	view.settings.arbiters[0] = 31;
+	shown.epoch = epoch;
+	store_block_expand(&(struct store_block){ 0 }, &shown, &blocks[1]);
+	arbiter_core_init(&core, 1, 2000);
+	arbiter_core_step(&core, &(struct arbiter_facts){ .view = &view }, &out);
+	arbiter_core_done(&core, start, &view, 31, 0, blocks, &news);
+	return arbiter_core_vouches(&core, &view);
+}
+
+static void arbiter_of_another_era_is_no_witness(void **state)
+{
+	(void)state;
+	assert_true(arbiter_vouches(VIEW_ERA_EPOCHS));
+	assert_false(arbiter_vouches(pair.epoch));
+}
+
 /* Does n1 learn a view from its arbiter that was forced from this epoch? */
 static int learns_forced(uint64_t forced_from, uint16_t creation)
 {
@@ -319,6 +379,42 @@ static void drawn_era_stays_within_its_bounds(void **state)
 	assert_int_equal(forced_view(last + 1, 0, NODE_MEMBER).epoch, 0);
 }
 
+static void forced_view_admits_no_node_that_has_stopped(void **state)
+{
+	(void)state;
+	assert_int_equal(forced_view(pair.epoch, 0, NODE_MEMBER).members, 3);
+	assert_int_equal(forced_view(pair.epoch, 0, NODE_LEAVING).members, 1);
+	assert_int_equal(forced_view(pair.epoch, 0, NODE_EVICTED).members, 1);
+}
+
+/* The arbiter fails during a claim of n1. The claim is cancelled before a view is forced. */
+static void no_decree_during_an_own_claim(void **state)
+{
+	const struct view_request override = { .kind = VIEW_OVERRIDE, .declared_off = 2 };
+	struct view_facts facts = { .arbiters_working = 1,
+				    .store = { .version.identity = 21, .is_trusted = 1 } };
+	struct view view = pair;
+	struct view_core core;
+	struct view_out out;
+
+	(void)state;
+	view.settings.arbiters[0] = 31;
+	begin(&core);
+	view_core_view(&core, &view);
+	while (!core.is_claiming && mono_diff_ms(start, facts.now) < 20000) {
+		facts.now = facts.beat_at = mono_add_ms(facts.now, 100);
+		view_core_step(&core, &facts, &out);
+	}
+	assert_true(core.is_claiming);
+	assert_int_equal(view_core_request(&core, facts.now, &override), 0);
+	facts.now = mono_add_ms(facts.now, 100);
+	facts.arbiters_working = 0;
+	view_core_step(&core, &facts, &out);
+	assert_false(core.has_decreed || core.is_claiming);
+	view_core_step(&core, &facts, &out);
+	assert_true(core.has_decreed);
+}
+
 static void declared_off_counts_in_its_view_only(void **state)
 {
 	struct report report = { .incarnation = 12, .epoch = 4, .declared_off = 4 };
@@ -435,6 +531,11 @@ int main(void)
 		cmocka_unit_test(bounds_tell_the_longest_timeout),
 		cmocka_unit_test(no_decree_while_another_proposes),
 		cmocka_unit_test(drawn_era_stays_within_its_bounds),
+		cmocka_unit_test(forced_view_admits_no_node_that_has_stopped),
+		cmocka_unit_test(no_decree_during_an_own_claim),
+		cmocka_unit_test(witness_of_a_named_store_is_kept),
+		cmocka_unit_test(untrusted_store_answers_no_request),
+		cmocka_unit_test(arbiter_of_another_era_is_no_witness),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),
 		cmocka_unit_test(node_that_is_heard_is_not_declared_off),
 		cmocka_unit_test(late_message_brings_no_former_incarnation_back),

@@ -11,6 +11,7 @@
 
 #include <cmocka.h>
 
+#include "base/rc.h"
 #include "cluster/dispatch.h"
 #include "cluster/member_wire.h"
 
@@ -255,6 +256,52 @@ static void used_up_era_leads_into_the_next(void **state)
 	}
 }
 
+/* n1 restarts. Is n2 its witness, if n2 is so many views ahead and has not sent them yet? */
+static int peer_vouches(unsigned ahead)
+{
+	struct message message = { .head = { .serial = 1, .knows_receiver = 1 } };
+	struct dispatch *node = &machines[1].node;
+	uint8_t data[MESSAGE_BYTES_MAX];
+
+	create(3);
+	boot(1, 3, 0);
+	message.report = machines[2].node.views.reports[2];
+	message.report.epoch += ahead;
+	message.head.incarnation = message.report.incarnation;
+	message.head.echo_incarnation = node->views.config.incarnation;
+	message.head.stamp = message.head.echo = now;
+	assert_int_equal(dispatch_receive(node, now, 2, 0, data, peer_message_out(data, &message)),
+			 0);
+	return nodes_have(node->store.vouched, 2);
+}
+
+/* Its view may name witnesses that ours does not. */
+static void peer_with_a_later_view_is_no_witness(void **state)
+{
+	(void)state;
+	assert_true(peer_vouches(0));
+	assert_false(peer_vouches(1));
+}
+
+static int append_at(mono_t at)
+{
+	return dispatch_append(&machines[1].node, at,
+			       &(struct log_entry){ .key = 1, .value = (const uint8_t *)"" });
+}
+
+static void append_needs_quorum_and_a_lease(void **state)
+{
+	(void)state;
+	create(ALL);
+	assert_int_equal(append_at(now), 0);
+	/* It wakes late, and has not yet noticed the end of its lease. */
+	assert_int_equal(append_at(machines[1].node.views.lease_until), RC_STATE);
+
+	create(ALL);
+	dispatch_leave(&machines[1].node, now);
+	assert_int_equal(append_at(now), RC_STATE);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -264,6 +311,8 @@ int main(void)
 		cmocka_unit_test(old_configuration_proves_nothing),
 		cmocka_unit_test(old_configuration_yields_to_a_new_one_only),
 		cmocka_unit_test(used_up_era_leads_into_the_next),
+		cmocka_unit_test(peer_with_a_later_view_is_no_witness),
+		cmocka_unit_test(append_needs_quorum_and_a_lease),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
