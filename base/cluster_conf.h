@@ -142,11 +142,15 @@ struct cluster_conf {
 	struct cluster_capacity capacities[CLUSTER_CAPACITIES_MAX];
 	struct cluster_ignored ignored[CLUSTER_IGNORED_MAX];
 	unsigned ignored_count;
+	/* The first breach of a rule that earlier versions lacked; rc 0: none. Whoever takes a new configuration
+	 * must refuse it for this. One in force only gets a warning: a daemon that did not start would get its
+	 * node reset. */
+	struct err flaw;
 	char words[CLUSTER_CONF_BYTES_MAX];
 };
 
 /* Read a text, and check every rule that needs nothing else. Returns 0, or RC_CONFIG with the first fault,
- * which names `path`, the line and the remedy. */
+ * which names `path`, the line and the remedy. For a new configuration, see `flaw` too. */
 int cluster_conf_read(struct cluster_conf *conf, const char *path, const char *text, size_t bytes,
 		      struct err *err);
 

@@ -122,9 +122,6 @@ static int rule_guards(struct cluster_parse *p)
 {
 	const struct cluster_conf *conf = p->conf;
 
-	if (conf->guards_count && !conf->disks_count)
-		return FAIL(p, conf->guards[0].line, "add a CLUSTER_LOCK_LUN of its own",
-			    "a guarded disk needs a lock disk, which decides who may write it");
 	for (unsigned g = 0; g < conf->guards_count; g++) {
 		const struct cluster_guard *guard = &conf->guards[g];
 
@@ -238,6 +235,67 @@ static int rule_capacities(struct cluster_parse *p)
 	return 0;
 }
 
+/* Is this http://ADDRESS[:PORT][/], with a loopback address in numbers? A name could lead anywhere. */
+static int url_is_loopback(const char *url)
+{
+	char ip[16];
+	uint8_t bytes[CLUSTER_IP_BYTES];
+	int at = 0;
+
+	if (strncmp(url, "http://[::1]", 12) == 0)
+		at = 12;
+	else if (sscanf(url, "http://%15[0-9.]%n", ip, &at) != 1 || !cluster_conf_ip(ip, bytes) ||
+		 bytes[0] != 127)
+		return 0;
+	url += at;
+	if (*url == ':')
+		url += 1 + strspn(url + 1, "0123456789");
+	url += *url == '/';
+	return !*url || *url == ',';
+}
+
+/* S2: a proxy that gives each half its own copy of the key lets both win. libcurl takes no scheme for http. */
+static int rule_tls(struct cluster_parse *p)
+{
+	for (unsigned a = 0; a < p->conf->arbiters_count; a++) {
+		const struct cluster_arbiter *it = &p->conf->arbiters[a];
+
+		for (const char *url = it->address; it->kind == CLUSTER_ETCD && *url;) {
+			const int length = (int)strcspn(url, ",");
+
+			if (strncmp(url, "https://", 8) != 0 && !url_is_loopback(url))
+				return FAIL(p, it->line,
+					    "write https://HOST:PORT; http:// is only for "
+					    "127.0.0.1 and [::1]",
+					    "ETCD_URL: \"%.*s\" is without TLS, so whoever is on "
+					    "the path can split the cluster",
+					    length, url);
+			url += length + (url[length] == ',');
+		}
+	}
+	return 0;
+}
+
+static int rule_guards_lock(struct cluster_parse *p)
+{
+	const struct cluster_conf *conf = p->conf;
+
+	if (conf->guards_count && !conf->disks_count)
+		return FAIL(p, conf->guards[0].line, "add a CLUSTER_LOCK_LUN of its own",
+			    "a guarded disk needs a lock disk, which decides who may write it");
+	return 0;
+}
+
+/* A rule that is added belongs here, if a configuration in force may break it. */
+static void flaw_find(const struct cluster_parse *p)
+{
+	struct cluster_parse noting = *p;
+
+	noting.err = &p->conf->flaw;
+	if (rule_tls(&noting) == 0)
+		rule_guards_lock(&noting);
+}
+
 /* A node without NODE_ID gets the lowest number that is free. */
 static int nodes_number(struct cluster_parse *p)
 {
@@ -275,5 +333,6 @@ int cluster_rules_check(struct cluster_parse *p)
 	for (size_t i = 0; i < sizeof rules / sizeof *rules; i++)
 		if (rules[i](p))
 			return RC_CONFIG;
+	flaw_find(p);
 	return 0;
 }

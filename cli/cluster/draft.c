@@ -58,6 +58,13 @@ int draft_check(struct admin *admin, struct cluster_file *draft)
 	return 0;
 }
 
+int draft_new_check(struct admin *admin, const struct cluster_file *draft)
+{
+	if (draft->conf.flaw.rc)
+		admin->err = draft->conf.flaw;
+	return draft->conf.flaw.rc;
+}
+
 /* Serviceguard's templates are mostly comments. If those do not fit, their lines are left empty. */
 static int text_read(struct admin *admin, struct cluster_file *draft)
 {

@@ -29,6 +29,9 @@ void draft_set(struct cluster_file *draft, const char *name, const char *value, 
 /* Fill draft->conf from the text. */
 int draft_check(struct admin *admin, struct cluster_file *draft);
 
+/* Refuse a checked draft for what only a configuration in force may have: conf.flaw. */
+int draft_new_check(struct admin *admin, const struct cluster_file *draft);
+
 /* Ask the agents of the file that the fence devices came from. has_power then means that a level cuts power (S9). */
 int draft_power_check(struct admin *admin, struct cluster_file *draft, const char *path);
 

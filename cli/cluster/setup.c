@@ -187,8 +187,8 @@ int setup_found(struct admin *admin, struct cluster_file *draft)
 	if (draft_number(admin, draft, NULL))
 		return admin->err.rc;
 	if (draft_is_applied() ? resume_check(admin, draft)
-			       : setup_self(admin, &draft->conf) || key_make(admin) ||
-					 setup_disks(admin, &draft->conf, 0))
+			       : draft_new_check(admin, draft) || setup_self(admin, &draft->conf) ||
+					 key_make(admin) || setup_disks(admin, &draft->conf, 0))
 		return admin->err.rc;
 	for (const struct cluster_arbiter *it = draft->conf.arbiters;
 	     it < draft->conf.arbiters + draft->conf.arbiters_count; it++)

@@ -214,6 +214,11 @@ int check_run(struct admin *admin, struct check *check)
 	if (draft_number(admin, draft, has_applied ? &applied->conf : NULL))
 		return admin->err.rc;
 	check->is_same |= strcmp(draft->text, applied->text) == 0;
+	if (!check->is_same && draft_new_check(admin, draft))
+		return admin->err.rc;
+	if (draft->conf.flaw.rc)
+		admin_say(admin, "warning", "warning: %s; %s", draft->conf.flaw.text,
+			  draft->conf.flaw.next);
 	if (check->shows_chain)
 		chain_show(&admin->out, &draft->conf);
 	if (check->is_quick)

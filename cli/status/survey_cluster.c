@@ -114,6 +114,7 @@ static void report_look(struct survey *survey, const json_t *report)
 {
 	const json_t *watchdog = json_object_get(report, "watchdog");
 	const json_t *events = json_object_get(report, "events");
+	const char *flaw = member_text(json_object_get(report, "config"), "flaw");
 
 	if (member_is(watchdog, "state", "refused"))
 		survey_find(survey, SURVEY_UNPROTECTED, "it gets no lease, and may be reset",
@@ -124,6 +125,9 @@ static void report_look(struct survey *survey, const json_t *report)
 		survey_find(survey, SURVEY_DEGRADED, "the former votes and arbiters still count",
 			    "holdfast status --watch; if it stays so: holdfast explain",
 			    "its configuration is not in force yet");
+	if (flaw[0])
+		survey_find(survey, SURVEY_DEGRADED, "no change is accepted that leaves this so",
+			    "cmgetconf FILE; mend it; cmapplyconf -C FILE", "%s", flaw);
 	if (member_text(events, "program_why")[0])
 		survey_find(survey, SURVEY_DEGRADED, "you may not be told of a failure",
 			    "on NAMES: mend it; the next event tries it again", "EVENT_PROGRAM %s",

@@ -302,6 +302,10 @@ static int apply_check(struct clusterd *daemon, const json_t *request, struct er
 			       "the configuration is longer than %d bytes", CLUSTER_CONF_BYTES_MAX);
 	if (cluster_conf_read(&next, "the configuration", text, strlen(text), err))
 		return err->rc;
+	if (next.flaw.rc) {
+		*err = next.flaw;
+		return err->rc;
+	}
 	return change_check(daemon, err);
 }
 
@@ -449,6 +453,7 @@ static void delete_run(struct clusterd *daemon, struct rpc_call *call)
 static int begin(struct clusterd *daemon, struct err *err)
 {
 	static const char purpose[] = "holdfast configuration hash";
+	const struct err *flaw = &daemon->conf->flaw;
 	struct cluster_key key = { 0 };
 
 	if (cluster_key_read(NULL, &key, err))
@@ -457,14 +462,16 @@ static int begin(struct clusterd *daemon, struct err *err)
 			   key.bytes, sizeof key.bytes);
 	cluster_key_wipe(&key);
 	daemon->config_hash = hash_of(daemon->file.text, daemon->file.bytes);
+	if (flaw->rc)
+		daemon_log(DAEMON_WARN, "%s; %s", flaw->text, flaw->next);
 	return 0;
 }
 
 static void status(struct clusterd *daemon, json_t *answer)
 {
 	json_object_set_new(answer, "config",
-			    json_pack("{s:o, s:b}", "hash", hash_json(daemon->config_hash),
-				      "in_force",
+			    json_pack("{s:o, s:o?, s:b}", "hash", hash_json(daemon->config_hash),
+				      "flaw", clusterd_why(&daemon->conf->flaw), "in_force",
 				      daemon->view->settings.config_hash ==
 					      (daemon->config_hash & VIEW_HASH_MASK)));
 }

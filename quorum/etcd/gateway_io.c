@@ -214,6 +214,8 @@ int gateway_open(const struct gateway_config *config, struct err *err)
 	gateway.curl = curl_easy_init();
 	if (!gateway.curl)
 		abort();
+	/* By default libcurl verifies certificate and host name, and follows no redirect. It finds no proxy,
+	 * because this process has no environment. */
 	curl_easy_setopt(gateway.curl, CURLOPT_PROTOCOLS_STR, "http,https");
 	curl_easy_setopt(gateway.curl, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(gateway.curl, CURLOPT_CONNECTTIMEOUT_MS, config->timeout_ms);

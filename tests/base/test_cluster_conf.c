@@ -120,8 +120,6 @@ static void each_rule_names_line_and_remedy(void **state)
 		{ TWO "GUARDED_DISK db iscsi://u%secret@h/t/1\n",
 		  "f:7: GUARDED_DISK: has a password" },
 		{ TWO "GUARDED_DISK db /lock\n", "f:7: all nodes write the lock disk" },
-		{ NAME "QS_HOST q\nGUARDED_DISK db /d\n" A B,
-		  "f:3: a guarded disk needs a lock disk" },
 		{ TWO "GUARDED_DISK x /d\nGUARDED_DISK y /d\n",
 		  "f:8: this disk is guarded in line 7" },
 		{ TWO "SUBNET 10.0.0.0\nPOLLING_TARGET 10.0.0.9\n",
@@ -132,6 +130,35 @@ static void each_rule_names_line_and_remedy(void **state)
 	(void)state;
 	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
 		bad(cases[i][0], cases[i][1]);
+}
+
+static const char *flaw_of_etcd(const char *urls)
+{
+	char text[512];
+
+	snprintf(text, sizeof text, NAME "ETCD_URL %s\n" A B, urls);
+	good(text);
+	return conf.flaw.text;
+}
+
+static void later_rules_leave_a_file_readable(void **state)
+{
+	static const char *const exposed[] = {
+		"http://10.0.0.9:2379",	     "http://localhost",	"http://127.0.0.1.evil",
+		"http://127.0.0.1.",	     "http://127.0.0.1:1.evil", "http://0127.0.0.1",
+		"http://127.100.100.1001",   "http://[::1].evil",	"http://[::11]",
+		"https://h,http://h",	     "https://h,HTTP://h",	"https://h,h:2379",
+		"http://127.0.0.1,http://h",
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof exposed / sizeof *exposed; i++)
+		if (!strstr(flaw_of_etcd(exposed[i]), "f:2: ETCD_URL: "))
+			fail_msg("%s passes", exposed[i]);
+	assert_string_equal(flaw_of_etcd("https://h:1,http://127.9.0.1:2/,http://[::1]:3"), "");
+	bad(NAME "ETCD_URL http://127.0.0.1:1@evil\n" A B, "f:2: ETCD_URL: not a URL");
+	good(NAME "QS_HOST q\nGUARDED_DISK db /d\n" A B);
+	assert_non_null(strstr(conf.flaw.text, "f:3: a guarded disk needs a lock disk"));
 }
 
 static void no_fencing_no_start(void **state)
@@ -206,6 +233,7 @@ int main(void)
 		cmocka_unit_test(nodes_get_numbers_and_disks),
 		cmocka_unit_test(capacities_are_shared_by_name),
 		cmocka_unit_test(each_rule_names_line_and_remedy),
+		cmocka_unit_test(later_rules_leave_a_file_readable),
 		cmocka_unit_test(no_fencing_no_start),
 		cmocka_unit_test(the_forecast_agrees_with_the_weights_of_a_view),
 		cmocka_unit_test(the_chain_adds_up),

@@ -33,6 +33,11 @@ create() {
 		"reservation 2000 power 2501 watchdog 14513 lifetime 3854" ]
 }
 
+@test "no cluster is made with a guarded disk and no lock disk" {
+	run ! holdfast cluster create a=127.0.0.1 b=127.0.0.2 --node a --quorum-server 127.0.0.3 --guard db=/d --timeout 0.1
+	[[ $output == *"needs a lock disk"* && ! -e state/cluster.conf ]]
+}
+
 @test "a template of Serviceguard with all its comments keeps its line numbers" {
 	{ seq -f '# line %g of a long explanation' 1000 && cat serviceguard.conf; } >long.conf
 	run -0 cmcheckconf -k -C long.conf

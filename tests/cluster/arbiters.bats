@@ -9,9 +9,15 @@ bats_require_minimum_version 1.5.0
 source "$BATS_TEST_DIRNAME/nodes.bash"
 
 ROOM=10.13.0.254
-ETCD=http://$ROOM:2379
+ETCD=https://$ROOM:2379
+PLAIN=http://$ROOM:2378
 
-setup() { nodes_setup; }
+setup() {
+	nodes_setup
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /O=etcd -keyout etcd.key \
+		-out etcd.pem -addext "subjectAltName=IP:$ROOM" 2>/dev/null
+	CA="ETCD_CA_FILE $PWD/etcd.pem"
+}
 
 teardown() { nodes_teardown; }
 
@@ -38,7 +44,8 @@ server() {
 }
 
 etcd_serve() {
-	serve etcd etcd --data-dir etcd --listen-client-urls "$ETCD" --advertise-client-urls "$ETCD" \
+	serve etcd etcd --data-dir etcd --listen-client-urls "$ETCD,$PLAIN" --advertise-client-urls "$ETCD" \
+		--cert-file etcd.pem --key-file etcd.key \
 		--listen-peer-urls http://127.0.0.1:2380 --heartbeat-interval 20 --election-timeout 200
 }
 
@@ -98,7 +105,7 @@ is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"o
 	etcd_serve
 	nodes form
 	settled
-	sed "s,^QS_HOST.*,ETCD_URL $ETCD," "$NODES/cluster.conf" >next.conf
+	sed "s,^QS_HOST.*,ETCD_URL $ETCD\n$CA," "$NODES/cluster.conf" >next.conf
 	eventually is_applied
 	both '.arbiters[0].kind == "etcd"'
 	settled
@@ -107,8 +114,28 @@ is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"o
 	split_has_one_winner
 }
 
+@test "etcd without TLS is refused in a new file; one in force runs with a warning until it is mended" {
+	two "ETCD_URL $PLAIN"
+	etcd_serve
+	nodes form
+	settled
+	{ cat "$NODES/cluster.conf" && echo 'STOP_TIMEOUT 9s'; } >next.conf
+	[[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"ok":false'*'without TLS'* ]]
+	run ! on a cmcheckconf -k -C "$PWD/next.conf"
+	[[ $output == *next.conf:*'without TLS'*https://* ]]
+	run -0 on a cmcheckconf
+	[[ $output == *warning*'without TLS'* ]]
+	run on a holdfast status
+	[[ $output == *'without TLS'* ]]
+	logged a 'without TLS'
+	sed -i "s,^ETCD_URL.*,ETCD_URL $ETCD\n$CA," next.conf
+	eventually is_applied
+	both '.config.flaw == null and (.arbiters | length) == 1'
+	settled
+}
+
 @test "three arbiters: one decides no split, two do" {
-	two "QS_HOST $ROOM" "QS_HOST fd13:0::254" "QS_PORT 1239" "ETCD_URL $ETCD"
+	two "QS_HOST $ROOM" "QS_HOST fd13:0::254" "QS_PORT 1239" "ETCD_URL $ETCD" "$CA"
 	server 1238
 	server 1239
 	etcd_serve

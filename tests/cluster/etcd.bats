@@ -57,6 +57,14 @@ certificate() {
 	[[ $output == *"restored from a backup"* ]]
 }
 
+@test "a trusted certificate for another host is refused" {
+	host=127.0.0.1 certificate other
+	curl_options=(--insecure)
+	etcd_start https --cert-file other.pem --key-file other.key
+	run -1 client --ca "$PWD/other.pem"
+	[[ $output == auth:*"subject name"* ]]
+}
+
 @test "TLS both ways and a user: each is checked" {
 	certificate ca
 	certificate stranger
@@ -70,7 +78,7 @@ certificate() {
 	echo swordfish >password
 	echo sardine >wrong
 	store+=(--ca "$PWD/ca.pem" --cert "$PWD/ours.pem" --key "$PWD/ours.key" --user root --password "$PWD/password")
-	[ "$(blocks --writes 2)" = 1:2.2 ]
+	[ "$(https_proxy="http://$host:1" no_proxy='' blocks --writes 2)" = 1:2.2 ]
 	# A change of the password ends all tokens, and the client logs in again.
 	writer_start --writes 1000000 --epoch 3
 	soon grep -q 1:3.1 written
