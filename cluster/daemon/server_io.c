@@ -160,6 +160,7 @@ static int begin(struct clusterd *daemon, struct err *err)
 					     .topics = event_kinds,
 					     .owner = daemon,
 					     .woke = woke,
+					     .rank = role_rank,
 					     .run = call_run };
 
 	return rpc_server_open(&daemon->server, &daemon->loop, &service, err);

@@ -21,6 +21,9 @@ void role_admit(struct clusterd *daemon, const struct clusterd_op *op, struct rp
 /* Run a call here, or pass it on. Its member "as" says who has asked. */
 void remote_route(struct clusterd *daemon, const struct clusterd_op *op, struct rpc_call *call);
 
+/* The role of a user on this node, by the last lookup of names; for rpc_service.rank. */
+unsigned role_rank(void *daemon, uid_t uid);
+
 /* Does the member "as" of this request name root? */
 int role_is_root(const json_t *request);
 

@@ -3,7 +3,7 @@
  * role_io.c - the role of whoever asks, by USER_NAME, USER_HOST and USER_ROLE; see remote.h.
  *
  * The kernel tells a user's number, and the configuration has names. A directory service may hang, so a child
- * looks them up: all at once, when a user asks and the last result is old. Root never waits for that.
+ * looks them up: all at once, when a user connects or asks and the last result is old. Root never waits for that.
  */
 #include <stdlib.h>
 
@@ -64,6 +64,12 @@ static json_t *user_name(const struct cluster_conf *conf, uid_t uid)
 	return json_sprintf("#%u", (unsigned)uid);
 }
 
+static json_t *as_make(struct clusterd *daemon, uid_t uid)
+{
+	return json_pack("{s:o, s:s}", "user", user_name(daemon->conf, uid), "host",
+			 clusterd_name(daemon, daemon->self));
+}
+
 static void judge(struct clusterd *daemon, const struct clusterd_op *op, struct rpc_call *call)
 {
 	static const char *const roles[] = { "", "MONITOR", "PACKAGE_ADMIN", "FULL_ADMIN", "root" };
@@ -72,10 +78,7 @@ static void judge(struct clusterd *daemon, const struct clusterd_op *op, struct 
 	/* Root alone may speak for another. */
 	if (!rpc_is_privileged(call->uid) || !json_object_get(call->request, "as")) {
 		json_object_del((json_t *)call->request, "as");
-		json_object_set_new((json_t *)call->request, "as",
-				    json_pack("{s:o, s:s}", "user",
-					      user_name(daemon->conf, call->uid), "host",
-					      clusterd_name(daemon, daemon->self)));
+		json_object_set_new((json_t *)call->request, "as", as_make(daemon, call->uid));
 	}
 	if (role_of(daemon->conf, call->request) >= op->role) {
 		remote_route(daemon, op, call);
@@ -124,8 +127,9 @@ static void looked_up(void *context, const struct child_result *result)
 	users.waiting_count = 0;
 }
 
-static void lookup_begin(struct clusterd *daemon, mono_t now)
+static void lookup_renew(struct clusterd *daemon)
 {
+	const mono_t now = clock_now();
 	const char *args[CLUSTER_USERS_MAX + 3] = { "--", "passwd" }, **next = args + 2;
 	const struct child_spec spec = { .path = "/usr/bin/getent",
 					 .args = args,
@@ -133,6 +137,8 @@ static void lookup_begin(struct clusterd *daemon, mono_t now)
 					 .deadline = mono_add_ms(now, LOOKUP_MS) };
 	struct err err;
 
+	if (users.is_looking || !mono_reached(now, users.fresh_until))
+		return;
 	users.fresh_until = mono_add_ms(now, FRESH_MS);
 	for (unsigned i = 0; i < daemon->conf->users_count; i++)
 		if (daemon->conf->users[i].name)
@@ -144,14 +150,24 @@ static void lookup_begin(struct clusterd *daemon, mono_t now)
 		daemon_log(DAEMON_WARN, "users cannot be looked up: %s", err.text);
 }
 
+unsigned role_rank(void *context, uid_t uid)
+{
+	struct clusterd *daemon = context;
+	json_t *request = json_pack("{s:o}", "as", as_make(daemon, uid));
+	const enum cluster_role role = role_of(daemon->conf, request);
+
+	json_decref(request);
+	lookup_renew(daemon);
+	return role;
+}
+
 void role_admit(struct clusterd *daemon, const struct clusterd_op *op, struct rpc_call *call)
 {
 	int is_user = !rpc_is_privileged(call->uid);
-	mono_t now = clock_now();
 	struct err err;
 
-	if (is_user && !users.is_looking && mono_reached(now, users.fresh_until))
-		lookup_begin(daemon, now);
+	if (is_user)
+		lookup_renew(daemon);
 	if (!is_user || !users.is_looking) {
 		judge(daemon, op, call);
 	} else if (users.waiting_count < WAITING_MAX) {

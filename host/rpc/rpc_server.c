@@ -435,16 +435,41 @@ int rpc_is_privileged(uid_t uid)
 	return uid == 0 || uid == geteuid();
 }
 
-static int has_room(const struct rpc_peer *newcomer)
+/* Drop the newest client of the lowest rank, if that is below the newcomer's. Returns whether one goes. */
+static int user_displace(const struct rpc_server *server, unsigned rank)
+{
+	struct rpc_peer *lowest = NULL;
+
+	for (struct rpc_peer *peer = server->peers; peer && rank; peer = peer->next) {
+		unsigned its;
+
+		if (rpc_is_privileged(peer->uid) || peer->is_doomed || peer->is_last)
+			continue;
+		its = server->service.rank(server->service.owner, peer->uid);
+		if (its < rank) {
+			rank = its;
+			lowest = peer;
+		}
+	}
+	if (lowest)
+		peer_doom(lowest);
+	return lowest != NULL;
+}
+
+static int room_find(const struct rpc_peer *newcomer)
 {
 	const struct rpc_server *server = newcomer->server;
-	unsigned same = 0;
+	unsigned same = 0, rank;
 
 	if (rpc_is_privileged(newcomer->uid))
 		return server->count <= CLIENTS_MAX;
 	for (const struct rpc_peer *peer = server->peers; peer; peer = peer->next)
 		same += peer->uid == newcomer->uid;
-	return same <= USER_CLIENTS_MAX && server->count <= CLIENTS_MAX / 2;
+	if (same > USER_CLIENTS_MAX)
+		return 0;
+	/* Asked also while there is room, so that the service knows its users before it is full. */
+	rank = server->service.rank(server->service.owner, newcomer->uid);
+	return server->count <= CLIENTS_MAX / 2 || user_displace(server, rank);
 }
 
 static struct rpc_peer *peer_new(struct rpc_server *server)
@@ -476,7 +501,7 @@ static void peer_admit(struct rpc_peer *peer, const struct ucred *who)
 		err_set(&err, RC_PRIVILEGE, "ask as root", "%s: serves root and its own user alone",
 			server->service.name);
 		line_refuse(peer, &none, &err, 1);
-	} else if (!has_room(peer)) {
+	} else if (!room_find(peer)) {
 		err_set(&err, RC_BUSY, "try again", "%s: has %u clients", server->service.name,
 			server->count < CLIENTS_MAX ? server->count - 1 : CLIENTS_MAX);
 		line_refuse(peer, &none, &err, 1);
@@ -642,6 +667,7 @@ int rpc_server_open(struct rpc_server **opened, uv_loop_t *loop, const struct rp
 
 	if (!server)
 		abort();
+	assert(!service->serves_all || service->rank);
 	server->service = *service;
 	uv_pipe_init(loop, &server->pipe, 0);
 	uv_idle_init(loop, &server->sweep);

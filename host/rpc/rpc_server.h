@@ -61,6 +61,8 @@ struct rpc_service {
 	void *owner;
 	void (*woke)(
 		void *owner); /* or NULL. Before requests are read: the process may have stood still */
+	/* With serves_all. When there is no room, a user displaces a client of a lower rank. */
+	unsigned (*rank)(void *owner, uid_t uid);
 	void (*run)(struct rpc_call *call); /* answers once, now or later */
 };
 

@@ -115,6 +115,37 @@ refused='.cause == "privilege"'
 	PYTHON
 }
 
+@test "users with a lower role, or none, do not keep an admin out" {
+	nodes up 2 --set $'USER_NAME bin\nUSER_ROLE FULL_ADMIN\nUSER_NAME daemon\nUSER_ROLE MONITOR'
+	says .ok nodes ask a status
+	on a python3 - <<-'PYTHON'
+		import os, pwd, socket, time
+		def connect(uid):
+		    os.seteuid(uid)
+		    peer = socket.socket(socket.AF_UNIX)
+		    peer.connect("/run/holdfast/clusterd.sock.users")
+		    os.seteuid(0)
+		    peer.settimeout(90)
+		    return peer
+		def is_served(peer):
+		    try:
+		        peer.send(b'{"v":1,"id":1,"op":"status"}\n')
+		        return b'"ok":true' in peer.makefile("rb").readline()
+		    except OSError:
+		        return False
+		def enter(name):
+		    end = time.monotonic() + 30
+		    while not is_served(peer := connect(pwd.getpwnam(name).pw_uid)):
+		        assert time.monotonic() < end, name + " is kept out"
+		    return peer
+		idle = [connect(2000 + i) for i in range(40)]
+		held = [enter("daemon"), enter("bin")]
+		idle += [connect(3000 + i) for i in range(40)]
+		assert b'"busy"' in idle[-1].recv(1000)
+		assert all(map(is_served, held))
+	PYTHON
+}
+
 @test "a descriptor that a user sends along does not hold clusterd up" {
 	nodes up 2 --set $'USER_NAME bin\nUSER_ROLE MONITOR'
 	says .ok nodes ask a status
