@@ -92,6 +92,9 @@ int hb_core_init(struct hb_core *core, const struct hb_config *config, mono_t no
 	assert(config->observer || (config->nonce && config->name[0]));
 	memset(core, 0, sizeof *core);
 	core->config = *config;
+	/* The disks may hide the former's heartbeats now, and show them later. */
+	if (config->incarnation <= config->former.incarnation)
+		core->config.incarnation = config->former.incarnation + 1;
 	records_init(core, config);
 	core->stage = config->observer ? HB_STAGE_OBSERVE : HB_STAGE_WATCH;
 	core->now = now;

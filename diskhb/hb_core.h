@@ -106,6 +106,12 @@
  * ended on this very machine. The last answers for what they held: it runs on, or is released. Only the
  * node itself can know this. Others must conclude nothing from the ids of machine and boot.
  *
+ * ---- Our own old records ----
+ *
+ * A stranger without the key can put back any record that this node has ever written. None may pass for a copy's.
+ *  - No incarnation is used twice in a boot. The caller notes it before each heartbeat (struct hb_former), and
+ *    the next process takes a larger one. So an old heartbeat of this boot is merely stale.
+ *
  * ---- Pills ----
  *
  * A node has at most one pill posted for each addressee.

@@ -203,13 +203,18 @@ static void forge(char **words)
 		    world.media[d].bytes + disk_layout_slot_at(machine->node));
 }
 
-/* Of the first disk: save MACHINE, replay MACHINE */
-static void slot_copy(const char *name, int is_replay)
+/* Slot and claim of the first disk: save MACHINE [COPY], replay MACHINE [COPY] */
+static void slot_copy(char **words, int is_replay)
 {
-	static uint8_t saved[SLOT_BYTES];
-	uint8_t *slot = world.media[0].bytes + disk_layout_slot_at(machine_named(name)->node);
+	static uint8_t copies[3][SLOT_BYTES + RECORD_BYTES];
+	uint8_t *saved = copies[number(words[1])];
+	uint16_t node = machine_named(words[0])->node;
+	uint8_t *slot = world.media[0].bytes + disk_layout_slot_at(node);
+	uint8_t *claim = world.media[0].bytes + disk_layout_claim_at(&world.areas[0].layout, node);
 
 	memcpy(is_replay ? slot : saved, is_replay ? saved : slot, SLOT_BYTES);
+	saved += SLOT_BYTES;
+	memcpy(is_replay ? claim : saved, is_replay ? saved : claim, RECORD_BYTES);
 }
 
 /* What happens at a moment. */
@@ -253,7 +258,7 @@ static void happens(char **words)
 	else if (strcmp(what, "forge") == 0)
 		forge(words + 1);
 	else if (strcmp(what, "save") == 0 || strcmp(what, "replay") == 0)
-		slot_copy(words[1], what[0] == 'r');
+		slot_copy(words + 1, what[0] == 'r');
 	else if (strcmp(what, "io") == 0)
 		world.io_in_trace = 1;
 	else if (strcmp(what, "end") != 0) {
