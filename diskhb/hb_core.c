@@ -274,6 +274,12 @@ static int is_of_this_boot(const struct hb_config *c, const struct heartbeat_rec
 	       memcmp(own->boot, c->boot, MACHINE_ID_BYTES) == 0;
 }
 
+/* May this machine have written it, and have forgotten that? */
+static int is_before_memory(const struct hb_config *c, const struct heartbeat_record *own)
+{
+	return c->is_keyed && own->stamp_ns < (uint64_t)c->remembered_since.ns;
+}
+
 /* What a read shows of our own slot. Returns whether the read counts. */
 static int own_look(struct hb_core *core, struct hb_out *out, unsigned d,
 		    const struct heartbeat_record *own)
@@ -292,7 +298,7 @@ static int own_look(struct hb_core *core, struct hb_out *out, unsigned d,
 			hb_core_end(core, out, HB_NOTE_LEFT, core->slot.beat.head.incarnation);
 			return 0;
 		}
-		if (is_of_this_boot(&core->config, own)) {
+		if (is_of_this_boot(&core->config, own) && !is_before_memory(&core->config, own)) {
 			hb_core_end(core, out, HB_NOTE_COPY, core->slot.beat.head.incarnation);
 			return 0;
 		}

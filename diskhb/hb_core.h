@@ -111,6 +111,8 @@
  * A stranger without the key can put back any record that this node has ever written. None may pass for a copy's.
  *  - No incarnation is used twice in a boot. The caller notes it before each heartbeat (struct hb_former), and
  *    the next process takes a larger one. So an old heartbeat of this boot is merely stale.
+ *  - That memory may begin late, for the run directory may be full. With a key, a heartbeat that is stamped earlier
+ *    counts as another machine's. A copy of that memory goes on from its clock, so it stamps none such.
  *
  * ---- Pills ----
  *
@@ -183,6 +185,7 @@ struct hb_config {
 	/* The caller knows that this process has ended, and has ended all that it ran. */
 	struct hb_former former;
 	struct hb_handover handover;
+	mono_t remembered_since; /* `former` knows of all heartbeats of this boot from then on */
 	uint32_t interval_ms, io_timeout_ms;
 	uint32_t member_timeout_ms; /* M: silence that makes a peer suspect */
 	uint32_t lease_ms;	    /* L */

@@ -59,6 +59,7 @@ static int config_make(struct lockd *lockd, struct err *err)
 		/* The lock of the slot is held for as long as this process lives. */
 		.former = *lockd_state_last(lockd),
 		.handover = *lockd_state_handover(lockd),
+		.remembered_since = lockd_state_since(lockd),
 		.interval_ms = options->interval_ms,
 		.io_timeout_ms = options->io_timeout_ms,
 		.member_timeout_ms = options->member_timeout_ms,

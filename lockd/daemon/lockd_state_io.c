@@ -35,6 +35,8 @@ struct shared {
 	int survives;
 	uint8_t dying_boot[MACHINE_BYTES]; /* by its id, for a run directory may outlast the boot */
 	struct hb_handover handover;
+	mono_t since; /* when this memory began, on that boot: */
+	uint8_t since_boot[MACHINE_BYTES];
 };
 
 /* What the next boot finds. */
@@ -305,7 +307,18 @@ static int last_open(struct lockd_state *state, const struct lockd *lockd, struc
 			"%s: cannot be shared; after a restart lockd waits until its old lease is "
 			"over",
 			path);
+	if (memcmp(state->last->since_boot, state->boot, MACHINE_BYTES) != 0) {
+		state->last->since = clock_now();
+		/* In this order, for the process may be killed between the two. */
+		atomic_signal_fence(memory_order_seq_cst);
+		memcpy(state->last->since_boot, state->boot, MACHINE_BYTES);
+	}
 	return 0;
+}
+
+mono_t lockd_state_since(const struct lockd *lockd)
+{
+	return lockd->state->last->since;
 }
 
 struct hb_former *lockd_state_last(const struct lockd *lockd)

@@ -36,6 +36,9 @@ void lockd_state_keep(struct lockd *lockd, uint32_t incarnation);
 struct hb_former *lockd_state_last(const struct lockd *lockd);
 struct hb_handover *lockd_state_handover(const struct lockd *lockd);
 
+/* When that memory began. What this boot wrote earlier is not known. */
+mono_t lockd_state_since(const struct lockd *lockd);
+
 /* Not 0: no heartbeat of this boot promises any more that the end of its lease resets the machine. It
  * outlasts the process; never NULL. */
 int *lockd_state_survives(const struct lockd *lockd);

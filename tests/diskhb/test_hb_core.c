@@ -217,6 +217,16 @@ static void slot_copy(char **words, int is_replay)
 	memcpy(is_replay ? claim : saved, is_replay ? saved : claim, RECORD_BYTES);
 }
 
+/* As with a run directory that is full: forget MACHINE */
+static void forget(const char *name)
+{
+	struct machine *machine = machine_named(name);
+
+	machine->former = (struct hb_former){ 0 };
+	machine->handover = (struct hb_handover){ 0 };
+	machine->remembered_since = sim_clock(&machine->hardware, world.sim.now_ns);
+}
+
 /* What happens at a moment. */
 static void happens(char **words)
 {
@@ -231,6 +241,8 @@ static void happens(char **words)
 		machine_restart(&world, machine);
 	else if (strcmp(what, "kill") == 0)
 		machine_kill(&world, machine);
+	else if (strcmp(what, "forget") == 0)
+		forget(words[1]);
 	else if (strcmp(what, "reset") == 0)
 		machine_reset(&world, machine);
 	else if (strcmp(what, "pause") == 0)

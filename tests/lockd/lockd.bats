@@ -69,8 +69,8 @@ one_disk() {
 	one_disk
 	daemon a 1
 	crash a
-	# struct hb_handover is the last in that file. A nonce is never 0.
-	[ "$(tail -c 8 run/*.last | od -An -tu4 -N4)" -ne 0 ]
+	# struct hb_handover ends 24 bytes before that file does. A nonce is never 0.
+	[ "$(tail -c 32 run/*.last | od -An -tu4 -N4)" -ne 0 ]
 }
 
 @test "three disks: a round of writes and reads on each" {

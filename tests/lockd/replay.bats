@@ -221,3 +221,15 @@ holds() {
 	claim a 2 | grep unknown
 	cmp -i $((FIRST * 512)) -n $((ALL * 512)) disk1 /dev/zero
 }
+
+# Node 1's slot has the sectors 8 to 15.
+@test "a heartbeat of this boot that lockd has forgotten is put back: that is no copy" {
+	daemon a 1
+	killed a
+	cp disk1 first
+	rm -r run state
+	put old 0 "$FIRST"
+	daemon a 1
+	until_true eval 'put first 8 8; grep -qE "never wrote|was taken" a.log'
+	run ! logged a 'never wrote'
+}

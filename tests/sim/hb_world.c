@@ -355,6 +355,7 @@ static void process_begin(struct world *world, struct machine *machine)
 	machine->config.nonce = world->nonces++;
 	machine->config.former = machine->former;
 	machine->config.handover = machine->handover;
+	machine->config.remembered_since = machine->remembered_since;
 	machine->config.incarnation = machine->stored_incarnation + 1;
 	machine->state = MACHINE_RUNNING;
 	machine->hardware.paused_until_ns = 0;
@@ -373,6 +374,7 @@ void machine_start(struct world *world, struct machine *machine)
 	assert(machine->state == MACHINE_OFF);
 	machine->boots++;
 	machine->former = (struct hb_former){ 0 };
+	machine->remembered_since = (mono_t){ 0 };
 	process_begin(world, machine);
 }
 

@@ -64,6 +64,7 @@ struct machine {
 	uint32_t stored_incarnation; /* on its own disk, as lockd keeps it */
 	struct hb_former former;     /* in the memory of this boot, the same */
 	struct hb_handover handover; /* as in a run directory that outlasts the boot */
+	mono_t remembered_since;
 	uint32_t joined; /* incarnation whose heartbeats it has written; 0: none that holds */
 	int acted;	 /* on a pill */
 	struct slot_pill posted[NODES_MAX]; /* as last written to a disk, or posted */
