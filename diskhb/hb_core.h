@@ -113,6 +113,8 @@
  *    the next process takes a larger one. So an old heartbeat of this boot is merely stale.
  *  - That memory may begin late, for the run directory may be full. With a key, a heartbeat that is stamped earlier
  *    counts as another machine's. A copy of that memory goes on from its clock, so it stamps none such.
+ *  - With a key, WATCH refuses nobody for the former process's heartbeats, or for those of lower incarnations.
+ *    They can only prolong the wait. And a CHECK that fails is void: WATCH then sees whether a rival lives.
  *
  * ---- Pills ----
  *
@@ -385,6 +387,7 @@ struct hb_disk {
 		claim; /* of our slot's heartbeat and claim, as it showed them last */
 	uint32_t own_print, claim_print;
 	unsigned own_changes;
+	unsigned rival_changes; /* those that cannot be a replay of what this boot knows */
 	/* What it last showed of each peer, and when it was last read clearly. */
 	uint8_t verdicts[NODES_MAX];
 	uint32_t nonces[NODES_MAX];

@@ -32,6 +32,12 @@ static int is_formers(const struct hb_config *c, const struct heartbeat_record *
 	       memcmp(own->boot, c->boot, MACHINE_ID_BYTES) == 0;
 }
 
+/* With a key, a stranger can put back what this boot has written, or has written over. */
+static int may_be_replayed(const struct hb_config *c, const struct heartbeat_record *own)
+{
+	return c->is_keyed && (own->head.incarnation < c->former.incarnation || is_formers(c, own));
+}
+
 static void holder_found(struct hb_core *core, const struct heartbeat_record *own)
 {
 	const struct hb_config *c = &core->config;
@@ -56,8 +62,10 @@ void hb_holder_look(struct hb_core *core, struct hb_disk *disk, const struct hb_
 		if (own->head.incarnation > core->highest)
 			core->highest = own->head.incarnation;
 		if (disk->ever_read && !same && own->state != SLOT_LEFT &&
-		    own->head.nonce != core->config.nonce)
+		    own->head.nonce != core->config.nonce) {
 			disk->own_changes++;
+			disk->rival_changes += !may_be_replayed(&core->config, own);
+		}
 		if (holder->head.verdict != RECORD_OK ||
 		    own->head.incarnation > holder->head.incarnation ||
 		    (own->head.incarnation == holder->head.incarnation &&
@@ -248,7 +256,7 @@ void hb_claim_decide(struct hb_core *core, struct hb_out *out)
 			hb_core_end(core, out, HB_NOTE_REFUSED, HB_REFUSED_NEWER);
 			return;
 		}
-		if (core->disks[d].own_changes >= 2) {
+		if (core->disks[d].rival_changes >= 2) {
 			hb_core_end(core, out, HB_NOTE_REFUSED, HB_REFUSED_ALIVE);
 			return;
 		}
@@ -328,6 +336,15 @@ static void join_start(struct hb_core *core, struct hb_out *out)
 		mono_add_ms(first, core->config.lease_ms));
 }
 
+/* One record that is put back would do that too. So with a key WATCH looks whether a rival lives. */
+static void check_fails(struct hb_core *core, struct hb_out *out, enum hb_refusal why)
+{
+	if (core->config.is_keyed)
+		hb_claim_void(core, out, RC_STATE);
+	else
+		hb_core_end(core, out, HB_NOTE_REFUSED, why);
+}
+
 /* After each answer of CHECK. */
 void hb_check_decide(struct hb_core *core, struct hb_out *out)
 {
@@ -347,7 +364,7 @@ void hb_check_decide(struct hb_core *core, struct hb_out *out)
 	else if (open > 0)
 		return;
 	else if (foreign > 0)
-		hb_core_end(core, out, HB_NOTE_REFUSED, HB_REFUSED_RACE);
+		check_fails(core, out, HB_REFUSED_RACE);
 	else
 		hb_claim_void(core, out, RC_STATE);
 }
@@ -375,7 +392,7 @@ void hb_check_read(struct hb_core *core, struct hb_out *out, unsigned d, const s
 	hb_inherit_look(core, view);
 	/* Somebody wrote a heartbeat after the read that found the slot free. */
 	if (own->head.verdict == RECORD_NEWER || core->holder_changed_at.ns > before.ns) {
-		hb_core_end(core, out, HB_NOTE_REFUSED, HB_REFUSED_ALIVE);
+		check_fails(core, out, HB_REFUSED_ALIVE);
 		return;
 	}
 	disk->checked = 1;
