@@ -143,11 +143,28 @@ static void end(struct lockd *lockd, int status)
 
 /* The slot is ours no more, or never was. What rests on it is ended by its own; the watchdog sees
  * to it. */
-static void slot_lost(struct lockd *lockd)
+static void evict(struct lockd *lockd)
 {
 	heartbeat_drop(lockd);
 	lockd->heartbeat_shell->again_at = MONO_NEVER;
 	lockd->is_evicted = 1;
+}
+
+static void heartbeat_again(struct lockd *lockd)
+{
+	lockd->heartbeat_shell->again_at = mono_add_ms(clock_now(), lockd->options.interval_ms);
+}
+
+/* Old records that were put back may look like a rival. Under clusterd no command rests on the slot, so it is
+ * just watched anew (S8). */
+static void slot_lost(struct lockd *lockd)
+{
+	if (!lockd->options.cluster) {
+		evict(lockd);
+		return;
+	}
+	heartbeat_drop(lockd);
+	heartbeat_again(lockd);
 }
 
 static void parts_drop(struct lockd *lockd)
@@ -179,7 +196,7 @@ static void die(struct lockd *lockd);
  * an end of that; without a watchdog it is at least what rests on the lease. */
 static void copy_found(struct lockd *lockd)
 {
-	slot_lost(lockd);
+	evict(lockd);
 	supersede(lockd);
 	if (lockd->options.watchdog)
 		die(lockd);
@@ -196,8 +213,7 @@ static void lease_lost(struct lockd *lockd)
 	if (is_reset_due)
 		daemon_log(DAEMON_FAULT, "no renewal any more: the watchdog resets this machine");
 	else
-		lockd->heartbeat_shell->again_at = mono_add_ms(clock_now(),
-							       lockd->options.interval_ms);
+		heartbeat_again(lockd);
 }
 
 static void activated(struct lockd *lockd, uint32_t incarnation)
@@ -243,7 +259,8 @@ static void name_look(struct lockd *lockd, uint16_t node)
 		return;
 	lockd_say(lockd, DAEMON_FAULT,
 		  "node %u is called \"%s\" too; give each a --name of its own", node, name);
-	if (lockd->is_active || lockd->is_stopping)
+	/* A cluster file has no name twice. So these may be old records of ours, put back. */
+	if (lockd->is_active || lockd->is_stopping || lockd->options.cluster)
 		return;
 	/* In order, for a heartbeat may be out already. */
 	lockd->heartbeat_shell->stop_status = STATUS_OPTIONS;

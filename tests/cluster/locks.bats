@@ -81,6 +81,38 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	eventually lockd_is b '.state == "active"'
 }
 
+# put IMAGE SECTOR COUNT: these sectors of it over those of the lock disk. The slot of a has 8 to 15.
+put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" conv=notrunc,fsync status=none; }
+
+@test "old records that look like another machine's do not end lockd" {
+	cluster 1
+	eventually lockd_is a '.state == "active"'
+	for image in first second; do
+		nodes stop a lockd
+		cp "$NODES/lock.disk" "$image"
+		[ "$image" = first ] || { put first 0 152 && rm "$NODES"/a/run/*.last "$NODES"/a/state/*.incarnation; }
+		nodes start a lockd
+		eventually lockd_is a '.state == "active" and .incarnation == 2'
+	done
+	eventually eval 'put second 8 8; grep -q "slot 1 was taken" "$NODES/log"'
+	put second 8 8
+	eventually lockd_is a '.state == "active" and .incarnation == 3'
+}
+
+@test "heartbeats with its name in another slot do not end lockd" {
+	cluster 1
+	nodes stop a lockd
+	# As if it had once had another number, and these were put back.
+	on a lockd --disk "$NODES/lock.disk" --node 3 --name a --watchdog off --interval 20 --socket "$PWD/3.sock" \
+		--state "$PWD/3" --run-dir "$PWD/3" 2>3.said 3>&- &
+	clients+=($!)
+	eventually grep -q 'active, incarnation' 3.said
+	nodes start a lockd
+	logged a 'is called "a" too'
+	eventually eval 'lockd_is a ".state == \"active\"" || grep "name is taken" "$NODES/log"'
+	run ! grep 'name is taken' "$NODES/log"
+}
+
 @test "a halt hands over, and a paused node takes nothing" {
 	cluster 2 --guard
 	on b holdfast lock run db -- true
