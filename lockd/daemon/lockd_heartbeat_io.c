@@ -221,7 +221,6 @@ static void activated(struct lockd *lockd, uint32_t incarnation)
 	char status[160];
 
 	lockd->is_active = 1;
-	lockd_state_keep(lockd, incarnation);
 	lockd_event(
 		lockd, LOCKD_TOPIC_LEASE,
 		json_pack("{s:s, s:I}", "state", "active", "incarnation", (json_int_t)incarnation));
@@ -420,10 +419,21 @@ static void notes_hand_out(struct lockd *lockd)
 	shell->is_handing_out = 0;
 }
 
+/* As soon as its claim has landed. The file is then written while the claim waits, before any heartbeat. */
+static void incarnation_keep(struct lockd *lockd)
+{
+	const struct hb_core *core = lockd->heartbeat ? hb_io_core(lockd->heartbeat) : NULL;
+
+	if (core && core->stage >= HB_STAGE_WAIT &&
+	    hb_core_incarnation(core) > lockd_state_incarnation(lockd))
+		lockd_state_keep(lockd, hb_core_incarnation(core));
+}
+
 static void check_called(uv_check_t *check)
 {
 	struct lockd *lockd = check->data;
 
+	incarnation_keep(lockd);
 	if (lockd->witness.has_waited) {
 		lockd->witness.has_waited = 0;
 		lockd_heartbeat_event(lockd, &(struct hb_event){ .kind = HB_EVENT_HURRY });

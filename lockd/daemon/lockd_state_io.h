@@ -7,7 +7,7 @@
  *
  * The lock proves that no other process of this boot serves this slot of this cluster. It is a
  * flock() on a file in the run directory, so that it ends with the process, however that ends. The
- * last incarnation is only a hint: the disks know it too.
+ * last incarnation is kept for the next boot. The disks know it too, unless older records were put back.
  * The last write is noted in shared memory for the next lockd. With it, that lockd tells its
  * predecessor's record from one that a copy of this machine wrote (hb_core.h).
  *

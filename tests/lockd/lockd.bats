@@ -73,6 +73,15 @@ one_disk() {
 	[ "$(tail -c 32 run/*.last | od -An -tu4 -N4)" -ne 0 ]
 }
 
+@test "an incarnation is kept for the next boot before its first heartbeat" {
+	one_disk
+	# The claim window becomes a minute.
+	"$here/record.py" disk1 132 60ea0000 0
+	daemon_start a 1
+	until_true eval 'grep -sqx 1 state/*.incarnation'
+	state_is a '.state == "claiming"'
+}
+
 @test "three disks: a round of writes and reads on each" {
 	cluster alpha disk1 disk2 disk3
 	serve disk3 disk1 disk2
