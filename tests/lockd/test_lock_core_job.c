@@ -230,6 +230,31 @@ static void adopted_term_has_the_slower_heartbeat(void **state)
 	assert_int_equal(lock_core_verdict(&core, slow, &guard, 0, 2, &said).fate, LOCK_FATE_OVER);
 }
 
+static void taking_the_disks_rests_on_the_lease(void **state)
+{
+	(void)state;
+	begin(LOCK_STAGE_GUARD);
+	assert_true(lock_core_job_rests(&core, job->id));
+}
+
+static void taking_the_disks_ends_before_the_lease(void **state)
+{
+	struct lock_event tick = { .kind = LOCK_EVENT_TICK, .peers = peers, .guards = &guard };
+
+	(void)state;
+	begin(LOCK_STAGE_GUARD);
+	job->order = core.next_order++;
+	tick.lease_until = core.lease_until;
+	tick.now = mono_add_ms(core.now, core.config.lease_ms - core.config.term_left_ms - 1);
+	lock_core_step(&core, &tick, &out);
+	assert_int_equal(job->stage, LOCK_STAGE_GUARD);
+	tick.now = mono_add_ms(tick.now, 1);
+	assert_int_equal(lock_core_deadline(&core).ns, tick.now.ns);
+	lock_core_step(&core, &tick, &out);
+	assert_int_equal(job->stage, LOCK_STAGE_UNGUARD);
+	assert_int_equal(job->why, LOCK_WHY_LEASE);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -242,6 +267,8 @@ int main(void)
 		cmocka_unit_test(key_of_a_detached_package_counts),
 		cmocka_unit_test(adopted_term_has_the_longer_lease),
 		cmocka_unit_test(adopted_term_has_the_slower_heartbeat),
+		cmocka_unit_test(taking_the_disks_rests_on_the_lease),
+		cmocka_unit_test(taking_the_disks_ends_before_the_lease),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
