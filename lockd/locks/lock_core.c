@@ -360,6 +360,7 @@ static void sweep_take(struct lock_core *core, const struct lock_event *event, s
 		core->sweep_at = mono_add_ms(core->now, core->config.poll_ms);
 		return;
 	}
+	lock_core_term_see(core, core->sweep_slot, event->term, core->now);
 	if (event->term && said->kind == LOCK_HELD && said->incarnation != core->incarnation &&
 	    (lock_term_is_ours(core, said) || is_of_former_membership(core, event)) &&
 	    !lock_term_is_held_here(core, core->sweep_slot, event->term)) {

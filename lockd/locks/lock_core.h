@@ -32,6 +32,10 @@
  *    "ended"). Another boot of the same machine shortens nothing, because a clone looks the same (S12).
  * Time proves nothing of a holder without a watchdog. An operator can vouch for it.
  *
+ * Terms and heartbeats are read apart, so a term may name an incarnation that we have not seen yet, even of this
+ * node. Such a holder counts as alive until a round of our heartbeat has begun after our first sight of the term.
+ * Its silence counts from that sight.
+ *
  * All incarnations of one boot are one holder. A new lockd adopts the commands that still run (lock_run_io.h). It
  * looks at every slot once, and releases the terms that no command runs under.
  *
@@ -327,6 +331,12 @@ struct lock_job {
 	mono_t at;
 };
 
+/* Our first sight of the term that a slot has shown last. */
+struct lock_term_sight {
+	uint64_t term;
+	mono_t at;
+};
+
 struct lock_core {
 	struct lock_config config;
 	uint32_t incarnation, first; /* 0: none yet */
@@ -348,6 +358,7 @@ struct lock_core {
 	/* Our first sight of the incarnation that each node shows. */
 	uint32_t seen[NODES_MAX];
 	mono_t seen_at[NODES_MAX];
+	struct lock_term_sight terms_seen[LOCK_SLOTS_MAX];
 };
 
 void lock_core_init(struct lock_core *core, const struct lock_config *config, mono_t now);
@@ -384,6 +395,9 @@ struct lock_verdict {
 	mono_t at; /* when the holder is over if it stays silent; MONO_NEVER: not known */
 	enum lock_proof proof; /* that the next term would have */
 };
+
+/* A read has shown this term. Call it for reads that the core has not asked for, before a verdict. */
+void lock_core_term_see(struct lock_core *core, uint32_t slot, uint64_t term, mono_t now);
 
 /* What a waiter on this node concludes about the holder of `said`, which is term `term` of `slot`.
  * `guard` describes our data disks of that lock; zeros: there are none. */

@@ -19,6 +19,36 @@ void lock_peers_see(struct lock_core *core, const struct lock_peer *peers)
 	}
 }
 
+void lock_core_term_see(struct lock_core *core, uint32_t slot, uint64_t term, mono_t now)
+{
+	if (core->terms_seen[slot].term != term)
+		core->terms_seen[slot] = (struct lock_term_sight){ term, now };
+}
+
+/* Since when have we looked for the heartbeats of that term's holder? */
+static mono_t sought_from(const struct lock_core *core, uint32_t slot, uint64_t term)
+{
+	const struct lock_term_sight *sight = &core->terms_seen[slot];
+
+	if (sight->term != term)
+		return core->now;
+	return mono_before(sight->at, core->joined_at) ? core->joined_at : sight->at;
+}
+
+/* Is the term newer than the heartbeats that we have read? Our lease tells when our last good round began. */
+static int is_ahead(const struct lock_core *core, const struct lock_term *term,
+		    const struct lock_peer *peers, mono_t from)
+{
+	uint32_t known = 0;
+
+	if (term->node == core->config.node)
+		known = core->incarnation;
+	else if (term->node <= core->config.nodes_max)
+		known = peers[term->node - 1].incarnation;
+	return term->incarnation > known &&
+	       !mono_before(from, lock_lease_less(core, core->config.lease_ms));
+}
+
 /* A holder was last alive at `from`. When must its watchdog have reset it? */
 static mono_t gone_at(const struct lock_core *core, const struct lock_term *term,
 		      const struct lock_peer *peer, mono_t from)
@@ -116,14 +146,16 @@ int lock_core_is_replaced(const struct lock_core *core, const struct lock_term *
 	       !is_followed(term, peer->incarnation, peer->first);
 }
 
-/* The fate of a holder if nobody ejects it. */
+/* The fate of a holder if nobody ejects it. `from` is as sought_from() says. */
 static enum lock_fate fate_of(const struct lock_core *core, const struct lock_term *term,
-			      const struct lock_peer *peers, mono_t *at)
+			      const struct lock_peer *peers, mono_t from, mono_t *at)
 {
 	const struct lock_config *own = &core->config;
 	const struct lock_peer *peer;
 
 	*at = MONO_NEVER;
+	if (is_ahead(core, term, peers, from))
+		return LOCK_FATE_ALIVE;
 	if (term->node == own->node) {
 		if (lock_term_is_ours(core, term))
 			return LOCK_FATE_OURS;
@@ -138,8 +170,8 @@ static enum lock_fate fate_of(const struct lock_core *core, const struct lock_te
 		return LOCK_FATE_OVER;
 	if (lock_core_is_replaced(core, term, peers))
 		return fate_replaced(core, term, core->seen_at[term->node - 1], at);
-	/* We see no heartbeat of the holder: we have not read one yet, or the disk has lost it. */
-	if (mono_reached(core->now, gone_at(core, term, peer, core->joined_at)))
+	/* The disks have lost the heartbeat of the holder. If it lives, it writes another. */
+	if (mono_reached(core->now, gone_at(core, term, peer, from)))
 		return LOCK_FATE_UNPROVABLE;
 	return LOCK_FATE_ALIVE;
 }
@@ -161,21 +193,20 @@ static enum lock_proof proof_of(const struct lock_core *core, const struct lock_
 
 /* The first moment at which a silent or replaced holder may be ejected. */
 static mono_t eject_at(const struct lock_core *core, const struct lock_term *term,
-		       const struct lock_peer *peers)
+		       const struct lock_peer *peers, mono_t from)
 {
 	const struct lock_peer *peer = &peers[term->node - 1];
 	const uint32_t own_ms = core->config.member_timeout_ms;
 	const uint32_t timeout_ms = term->member_timeout_ms > own_ms ? term->member_timeout_ms
 								     : own_ms;
 	int64_t round_ms;
-	mono_t silent_from = core->steady_from;
+	mono_t silent_from;
 
-	/* Another incarnation has its slot, or its heartbeats were never to be seen. */
-	if (term->node == core->config.node || term->node > core->config.nodes_max ||
-	    !is_followed(term, peer->incarnation, peer->first))
+	if (term->node == core->config.node || lock_core_is_replaced(core, term, peers))
 		return core->now;
-	if (mono_before(silent_from, peer->changed_at))
-		silent_from = peer->changed_at;
+	silent_from = is_followed(term, peer->incarnation, peer->first) ? peer->changed_at : from;
+	if (mono_before(silent_from, core->steady_from))
+		silent_from = core->steady_from;
 	/* A later lockd may have adopted the term, with slower heartbeats. */
 	round_ms = peer->interval_ms + 2 * (int64_t)peer->io_timeout_ms;
 	return mono_add_ms(silent_from, round_ms > timeout_ms ? round_ms : timeout_ms);
@@ -286,13 +317,15 @@ struct lock_verdict lock_core_verdict(const struct lock_core *core, const struct
 				      uint64_t term, const struct lock_term *said)
 {
 	struct lock_verdict verdict = { .proof = LOCK_PROOF_WATCHDOG };
-	const enum lock_fate fate = fate_of(core, said, peers, &verdict.at);
+	const mono_t from = sought_from(core, slot, term);
+	const enum lock_fate fate = fate_of(core, said, peers, from, &verdict.at);
 
 	if (said->kind == LOCK_DETACHED)
 		return (struct lock_verdict){ .fate = LOCK_FATE_UNPROVABLE,
 					      .at = MONO_NEVER,
 					      .proof = LOCK_PROOF_OPERATOR };
-	if (said->epoch)
+	/* Without clusterd only a heartbeat shows that a member lives. */
+	if (said->epoch && (core->config.is_clustered || !is_ahead(core, said, peers, from)))
 		return lock_view_verdict(core, peers, guard,
 					 lock_term_is_held_here(core, slot, term), term, said);
 	verdict.fate = fate;
@@ -300,7 +333,7 @@ struct lock_verdict lock_core_verdict(const struct lock_core *core, const struct
 		verdict.proof = LOCK_PROOF_RESERVATION;
 		if (fate != LOCK_FATE_PENDING && fate != LOCK_FATE_UNPROVABLE)
 			return verdict;
-		verdict.at = eject_at(core, said, peers);
+		verdict.at = eject_at(core, said, peers, from);
 		verdict.fate = mono_reached(core->now, verdict.at) ? LOCK_FATE_OVER
 								   : LOCK_FATE_PENDING;
 		return verdict;

@@ -606,6 +606,7 @@ static void detached_judge(struct lock_core *core, struct lock_job *job, struct 
 void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		    const struct lock_peer *peers, uint64_t term, const struct lock_term *said)
 {
+	lock_core_term_see(core, job->slot, term, core->now);
 	if (job->is_release) {
 		/* Any later term has ended ours. */
 		if (term > job->term)

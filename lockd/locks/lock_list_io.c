@@ -64,6 +64,7 @@ static json_t *term_json(struct lock_list *list, uint64_t term, const struct loc
 				   lockd_node_name(locks->lockd, said->node), "since_s",
 				   (json_int_t)said->wall_s, "by", said->by);
 
+	lock_core_term_see(&locks->core, list->slot, term, clock_now());
 	if (said->kind == LOCK_HELD || said->owed) {
 		lock_put_verdict(locks, object, list->slot, term, said);
 	} else if (said->kind == LOCK_BROKEN) {

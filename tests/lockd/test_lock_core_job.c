@@ -255,6 +255,102 @@ static void taking_the_disks_ends_before_the_lease(void **state)
 	assert_int_equal(job->why, LOCK_WHY_LEASE);
 }
 
+/* A step at `ms`. Our last credited round of heartbeats has begun at `round_ms`. */
+static void tick_at(int64_t ms, int64_t round_ms, const struct lock_peer *shown)
+{
+	const struct lock_event tick = { .kind = LOCK_EVENT_TICK,
+					 .now = mono_add_ms((mono_t){ 0 }, ms),
+					 .lease_until = mono_add_ms(
+						 (mono_t){ 0 }, round_ms + core.config.lease_ms),
+					 .peers = shown,
+					 .guards = &guard };
+
+	lock_core_step(&core, &tick, &out);
+}
+
+/* A new job reads `said` as term 2 at that moment, and finds this fate. */
+static enum lock_fate fate_at(int64_t ms, int64_t round_ms, const struct lock_peer *shown,
+			      const struct lock_term *said)
+{
+	job->stage = LOCK_STAGE_NONE;
+	tick_at(ms, round_ms, shown);
+	*job = (struct lock_job){ .stage = LOCK_STAGE_READ,
+				  .guard = said->guard != 0,
+				  .wait_until = MONO_NEVER,
+				  .value = { .kind = LOCK_HELD, .name = "db" } };
+	lock_job_judge(&core, job, &out, shown, 2, said);
+	return job->fate;
+}
+
+static void waiter_begin(void)
+{
+	begin(LOCK_STAGE_NONE);
+	core.config.steady_ms = core.config.lease_ms;
+}
+
+/* Node 3 has said goodbye as incarnation 1. We have read no heartbeat of the holder of its term. */
+static const struct lock_peer left[3] = { [2] = { .state = LOCK_PEER_LEFT, .incarnation = 1 } };
+static const struct lock_term unseen = {
+	.kind = LOCK_HELD, .name = "db", .node = 3, .incarnation = 2, .lease_ms = 500
+};
+
+static void unseen_holder_is_waited_for(void **state)
+{
+	(void)state;
+	waiter_begin();
+	assert_int_equal(fate_at(9000, 9000, left, &unseen), LOCK_FATE_ALIVE);
+	assert_int_equal(fate_at(9499, 9400, left, &unseen), LOCK_FATE_ALIVE);
+	assert_int_equal(fate_at(9500, 9400, left, &unseen), LOCK_FATE_UNPROVABLE);
+}
+
+static void unseen_holder_needs_a_later_round(void **state)
+{
+	(void)state;
+	waiter_begin();
+	assert_int_equal(fate_at(9000, 8990, left, &unseen), LOCK_FATE_ALIVE);
+	assert_int_equal(fate_at(9500, 8990, left, &unseen), LOCK_FATE_ALIVE);
+}
+
+static void unseen_holder_has_its_member_timeout(void **state)
+{
+	struct lock_term said = unseen;
+
+	(void)state;
+	said.guard = guard.digest;
+	said.member_timeout_ms = 700;
+	waiter_begin();
+	tick_at(8000, 8000, left);
+	tick_at(8500, 8500, left);
+	assert_int_equal(fate_at(9000, 9000, left, &said), LOCK_FATE_ALIVE);
+	assert_int_equal(fate_at(9699, 9600, left, &said), LOCK_FATE_PENDING);
+	assert_int_equal(fate_at(9700, 9600, left, &said), LOCK_FATE_OVER);
+}
+
+/* This machine stood still with its clock, and another has its slot. Our next round will show that. */
+static void later_incarnation_of_this_node_lives(void **state)
+{
+	struct lock_term said = unseen;
+
+	(void)state;
+	said.node = 1;
+	said.watchdog_ms = 100;
+	waiter_begin();
+	assert_int_equal(fate_at(9000, 8990, peers, &said), LOCK_FATE_ALIVE);
+	/* The slot is ours after all. */
+	assert_int_equal(fate_at(9200, 9100, peers, &said), LOCK_FATE_OVER);
+}
+
+static void unseen_member_lives_without_clusterd(void **state)
+{
+	struct lock_term said = unseen;
+
+	(void)state;
+	said.epoch = 4;
+	waiter_begin();
+	assert_int_equal(fate_at(9000, 8990, left, &said), LOCK_FATE_ALIVE);
+	assert_int_equal(fate_at(9200, 9100, left, &said), LOCK_FATE_UNPROVABLE);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -269,6 +365,11 @@ int main(void)
 		cmocka_unit_test(adopted_term_has_the_slower_heartbeat),
 		cmocka_unit_test(taking_the_disks_rests_on_the_lease),
 		cmocka_unit_test(taking_the_disks_ends_before_the_lease),
+		cmocka_unit_test(unseen_holder_is_waited_for),
+		cmocka_unit_test(unseen_holder_needs_a_later_round),
+		cmocka_unit_test(unseen_holder_has_its_member_timeout),
+		cmocka_unit_test(later_incarnation_of_this_node_lives),
+		cmocka_unit_test(unseen_member_lives_without_clusterd),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

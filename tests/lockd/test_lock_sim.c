@@ -21,7 +21,8 @@
 
 #include "tests/sim/lock_world.h"
 
-enum { RUNS = 60, GUARDED_RUNS = 45, VIEW_RUNS = 20, STORM_MS = 12000, CALM_MS = 9000 };
+enum { RUNS = 60, GUARDED_RUNS = 45, RESTART_RUNS = 10, VIEW_RUNS = 20 };
+enum { STORM_MS = 12000, CALM_MS = 9000 };
 
 static struct lw_world world;
 /* What happened in all runs: a simulation in which nothing happens proves nothing. */
@@ -275,6 +276,37 @@ static void no_old_write_lands(void **state)
 		assert_true(grants > 5 * GUARDED_RUNS && ejections > GUARDED_RUNS / 4);
 }
 
+/* Node 1 restarts in order and asks at once. Node 2 has run for long, and misses some of its rounds. */
+static void restarts_one(uint64_t seed)
+{
+	lw_init(&world, 2, seed);
+	lw_boot(&world, 1);
+	lw_boot(&world, 2);
+	lw_run(&world, 2000);
+	for (int i = 0; i < 4; i++) {
+		lw_stop(&world, 1);
+		lw_run(&world, sim_ms(&world.sim) + 2 * BEAT_MS + dice(BEAT_MS));
+		lw_restart(&world, 1);
+		lw_disk(&world, 2, chance(500));
+		lw_run(&world, world.nodes[0].join_ms);
+		lw_ask(&world, 1, "db", -1, 400, 0, 0);
+		lw_run(&world, sim_ms(&world.sim) + dice(4 * BEAT_MS));
+		lw_disk(&world, 2, 1);
+		lw_ask(&world, 2, "db", -1, 1, 0, 0);
+		lw_run(&world, sim_ms(&world.sim) + 800);
+	}
+	grants += world.grants;
+}
+
+static void restarts_eject_nobody(void **state)
+{
+	(void)state;
+	grants = 0;
+	sim_play(&world.sim, RESTART_RUNS, restarts_one);
+	if (sim_runs(RESTART_RUNS) >= RESTART_RUNS)
+		assert_true(grants >= 8 * RESTART_RUNS);
+}
+
 static void view_event(int is_mixed)
 {
 	const unsigned node = any_node(), what = dice(16);
@@ -346,6 +378,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = { cmocka_unit_test(random_faults),
 					    cmocka_unit_test(no_old_write_lands),
+					    cmocka_unit_test(restarts_eject_nobody),
 					    cmocka_unit_test(locks_rest_on_views) };
 
 	return cmocka_run_group_tests_name("lock_sim", tests, NULL, NULL);

@@ -44,7 +44,31 @@ int lw_rests(const struct lw_world *world, const struct lw_node *node)
 	return 0;
 }
 
+static int is_healthy(const struct lw_world *world, const struct lw_node *node)
+{
+	return node->state == LW_UP && node->lease_is_there &&
+	       sim_ms(&world->sim) - node->steady_ms <= BEAT_MS;
+}
+
 /* ---- actions of the core ---- */
+
+/* The oracle "healthy". A term of a view has the oracle "spared". */
+static void claim_check(struct lw_world *world, const struct lw_node *node,
+			const struct lock_action *action)
+{
+	const struct lw_slot *slot = &world->slots[action->slot];
+	const struct lock_term *before;
+	const struct lw_node *holder;
+
+	if (action->term < 2 || action->term != slot->last + 1)
+		return;
+	before = &slot->terms[slot->last - 1];
+	holder = &world->nodes[before->node - 1];
+	if (before->kind == LOCK_HELD && !before->epoch && holder != node &&
+	    before->incarnation == holder->incarnation && is_healthy(world, holder))
+		sim_violated(&world->sim, "node %u claims %s, which the healthy node %u holds",
+			     node->node, before->name, holder->node);
+}
 
 static const char *result_word(enum lock_result result)
 {
@@ -101,6 +125,8 @@ static void action_do(struct lw_world *world, struct lw_node *node,
 
 	if (node->is_clustered)
 		lw_views_check(world, node, action);
+	if (action->kind == LOCK_ACTION_CLAIM)
+		claim_check(world, node, action);
 	switch (action->kind) {
 	case LOCK_ACTION_READ:
 	case LOCK_ACTION_CLAIM:
@@ -214,6 +240,8 @@ static void peer_look(struct lw_world *world, struct lw_node *node, const struct
 
 static void beat(struct lw_world *world, struct lw_node *node)
 {
+	if (is_healthy(world, node))
+		node->steady_ms = sim_ms(&world->sim);
 	for (unsigned i = 0; i < world->nodes_count; i++)
 		if (i + 1 != node->node)
 			peer_look(world, node, &world->nodes[i]);
@@ -261,6 +289,7 @@ static void join(struct lw_world *world, struct lw_node *node)
 	node->lease_is_there = 1;
 	node->published = 1;
 	node->left = 0;
+	node->steady_ms = sim_ms(&world->sim);
 	beat(world, node);
 	event.incarnation = node->incarnation;
 	event.first = node->first;

@@ -18,6 +18,7 @@
  *	terms	later holders have larger terms
  *	data	the lock "db" has data disks. Its processes may overlap, but no write of an earlier term
  *		lands after a command has started, and the holder of the newest term is never ejected
+ *	healthy	nobody claims the lock of another node whose incarnation has never missed a beat
  *	once	a name has one slot
  *	next	nobody claims a term whose predecessor is undecided
  *	still	nobody is reset when nothing of it runs under a lock (S8)
@@ -95,6 +96,7 @@ struct lw_node {
 	int published, left;
 	uint64_t sequence;
 	int64_t stamp_ms;     /* of the last good beat; -1: none in this incarnation */
+	int64_t steady_ms;    /* of its last beat, while this incarnation has missed none */
 	int lease_is_there;   /* the heartbeat has not given the incarnation up */
 	int64_t renewed_ms;   /* what the watchdog counts from; -1: not registered */
 	int64_t join_ms;      /* when it may become active */
