@@ -198,6 +198,8 @@ static void core_join(struct lock_core *core, const struct lock_event *event, st
 		return;
 	core->incarnation = event->incarnation;
 	core->first = event->first;
+	if (event->former)
+		lock_former_keep(core, core->config.node, event->former, event->first);
 	core->joined_at = core->now;
 	core->sweep_token = 0;
 	for (size_t i = 0; i < LOCK_JOBS_MAX; i++) {

@@ -31,6 +31,8 @@
  *  - An incarnation that does not follow it has its slot, and its watchdog must have reset it (timing_peer.h,
  *    "ended"). Another boot of the same machine shortens nothing, because a clone looks the same (S12).
  * Time proves nothing of a holder without a watchdog. An operator can vouch for it.
+ * The watchdog may change under a term. So the last heartbeat that we have seen of the holder counts too, and the
+ * longer timeout wins. A lockd that starts after the holder was replaced has only the term.
  *
  * Terms and heartbeats are read apart, so a term may name an incarnation that we have not seen yet, even of this
  * node. Such a holder counts as alive until a round of our heartbeat has begun after our first sight of the term.
@@ -91,6 +93,7 @@ enum {
 	LOCK_JOBS_MAX = 64,
 	LOCK_ACTIONS_MAX = 6 * LOCK_JOBS_MAX,
 	LOCK_STOP_GRACE_MS = 5000, /* for commands, when lockd stops */
+	LOCK_FORMERS_MAX = 4,	   /* different watchdogs of a node's replaced incarnations */
 	LOCK_BREAK_TRIES = 8,	   /* of a break whose outcome stays unknown */
 };
 
@@ -188,7 +191,9 @@ struct lock_event {
 	const struct lock_guard_facts *guards; /* in every event: of guard i + 1 */
 	uint64_t wall_s;		       /* in every event; for humans */
 	uint32_t incarnation, first;	       /* JOINED */
-	const struct lock_view *view;	       /* VIEW */
+	const struct lock_peer
+		*former; /* JOINED: the last heartbeat in our slot before; NULL: none */
+	const struct lock_view *view; /* VIEW */
 	uint32_t job;
 	/* ACQUIRE, BREAK */
 	const char *name, *by, *command;
@@ -337,6 +342,12 @@ struct lock_term_sight {
 	mono_t at;
 };
 
+/* The watchdog that the replaced incarnations first..last of a node have published last. */
+struct lock_former {
+	uint32_t first, last; /* 0: none */
+	uint32_t watchdog_ms, grain_ms;
+};
+
 struct lock_core {
 	struct lock_config config;
 	uint32_t incarnation, first; /* 0: none yet */
@@ -355,9 +366,10 @@ struct lock_core {
 	uint64_t sweep_token; /* 0: no read is under way */
 	mono_t sweep_at;
 	struct lock_job jobs[LOCK_JOBS_MAX];
-	/* Our first sight of the incarnation that each node shows. */
-	uint32_t seen[NODES_MAX];
+	/* What each node has shown last, and our first sight of that incarnation. */
+	struct lock_peer seen[NODES_MAX];
 	mono_t seen_at[NODES_MAX];
+	struct lock_former formers[NODES_MAX][LOCK_FORMERS_MAX]; /* the newest first */
 	struct lock_term_sight terms_seen[LOCK_SLOTS_MAX];
 };
 

@@ -9,13 +9,37 @@
 #include "lockd/locks/lock_core_parts.h"
 #include "reservations/pr_wire.h"
 
+void lock_former_keep(struct lock_core *core, uint16_t node, const struct lock_peer *former,
+		      uint32_t first)
+{
+	struct lock_former *kept = core->formers[node - 1];
+
+	if (former->state == LOCK_PEER_NEVER ||
+	    (former->state == LOCK_PEER_LEFT && !former->undead) ||
+	    (first != 0 && first <= former->incarnation))
+		return;
+	/* Reboots with the same watchdog share an entry, so they push nothing out. */
+	if (!kept->last || kept->watchdog_ms != former->watchdog_ms ||
+	    kept->grain_ms != former->grain_ms) {
+		memmove(kept + 1, kept, (LOCK_FORMERS_MAX - 1) * sizeof *kept);
+		*kept = (struct lock_former){ .first = former->first ? former->first
+								     : former->incarnation,
+					      .watchdog_ms = former->watchdog_ms,
+					      .grain_ms = former->grain_ms };
+	}
+	kept->last = former->incarnation;
+}
+
 void lock_peers_see(struct lock_core *core, const struct lock_peer *peers)
 {
-	for (size_t i = 0; i < core->config.nodes_max; i++) {
-		if (peers[i].state == LOCK_PEER_NEVER || peers[i].incarnation == core->seen[i])
+	for (uint16_t i = 0; i < core->config.nodes_max; i++) {
+		if (peers[i].state == LOCK_PEER_NEVER)
 			continue;
-		core->seen[i] = peers[i].incarnation;
-		core->seen_at[i] = core->now;
+		if (peers[i].incarnation != core->seen[i].incarnation) {
+			lock_former_keep(core, i + 1, &core->seen[i], peers[i].first);
+			core->seen_at[i] = core->now;
+		}
+		core->seen[i] = peers[i];
 	}
 }
 
@@ -49,15 +73,20 @@ static int is_ahead(const struct lock_core *core, const struct lock_term *term,
 	       !mono_before(from, lock_lease_less(core, core->config.lease_ms));
 }
 
+static uint32_t longer(uint32_t a_ms, uint32_t b_ms)
+{
+	return a_ms > b_ms ? a_ms : b_ms;
+}
+
 /* A holder was last alive at `from`. When must its watchdog have reset it? */
 static mono_t gone_at(const struct lock_core *core, const struct lock_term *term,
 		      const struct lock_peer *peer, mono_t from)
 {
-	/* A later lockd may have adopted the term, under a longer lease. */
-	const uint32_t lease_ms = peer->lease_ms > term->lease_ms ? peer->lease_ms : term->lease_ms;
-
+	/* A later lockd may have adopted the term, under a longer lease. The watchdog may have changed too. */
 	return mono_add_ms(from,
-			   timing_peer_gone_ms(lease_ms, term->watchdog_ms, term->grain_ms,
+			   timing_peer_gone_ms(longer(term->lease_ms, peer->lease_ms),
+					       longer(term->watchdog_ms, peer->watchdog_ms),
+					       longer(term->grain_ms, peer->grain_ms),
 					       core->config.drain_ms, core->config.drift_ppm));
 }
 
@@ -94,11 +123,22 @@ static int was_cut_off(const struct lock_term *term, const struct lock_peer *pee
 static enum lock_fate fate_replaced(const struct lock_core *core, const struct lock_term *term,
 				    mono_t from, mono_t *at)
 {
+	uint32_t watchdog_ms = term->watchdog_ms, grain_ms = term->grain_ms;
+
 	if (term->watchdog_ms == 0)
 		return LOCK_FATE_UNPROVABLE;
-	*at = mono_add_ms(from,
-			  timing_peer_ended_ms(term->watchdog_ms, term->grain_ms,
-					       core->config.drain_ms, core->config.drift_ppm));
+	for (size_t i = 0; i < LOCK_FORMERS_MAX; i++) {
+		const struct lock_former *former = &core->formers[term->node - 1][i];
+
+		if (!former->last || !is_followed(term, former->last, former->first))
+			continue;
+		if (former->watchdog_ms == 0)
+			return LOCK_FATE_UNPROVABLE;
+		watchdog_ms = longer(watchdog_ms, former->watchdog_ms);
+		grain_ms = longer(grain_ms, former->grain_ms);
+	}
+	*at = mono_add_ms(from, timing_peer_ended_ms(watchdog_ms, grain_ms, core->config.drain_ms,
+						     core->config.drift_ppm));
 	return mono_reached(core->now, *at) ? LOCK_FATE_OVER : LOCK_FATE_PENDING;
 }
 

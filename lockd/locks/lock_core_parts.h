@@ -43,6 +43,10 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 /* Take notice of new incarnations. */
 void lock_peers_see(struct lock_core *core, const struct lock_peer *peers);
 
+/* A new incarnation with this `first` has the node's slot. Keep what `former` has published, if that may still run. */
+void lock_former_keep(struct lock_core *core, uint16_t node, const struct lock_peer *former,
+		      uint32_t first);
+
 /* Is it a term of this boot of this machine? */
 int lock_term_is_ours(const struct lock_core *core, const struct lock_term *term);
 

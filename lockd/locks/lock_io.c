@@ -82,6 +82,19 @@ void lock_peers_look(struct lockd_locks *locks)
 	}
 }
 
+/* The heartbeat that we have found in our slot before we claimed it. */
+static struct lock_peer former_of(const struct heartbeat_record *found)
+{
+	if (found->head.verdict != RECORD_OK)
+		return (struct lock_peer){ .state = LOCK_PEER_NEVER };
+	return (struct lock_peer){ .state = found->state == SLOT_LEFT ? LOCK_PEER_LEFT
+								      : LOCK_PEER_SUSPECT,
+				   .incarnation = found->head.incarnation,
+				   .first = found->first,
+				   .watchdog_ms = found->watchdog_ms,
+				   .grain_ms = found->grain_ms };
+}
+
 /* ---- asks ---- */
 
 struct lock_ask *lock_ask_find(struct lockd_locks *locks, uint32_t id)
@@ -515,6 +528,7 @@ static void part_noted(struct lockd *lockd, const struct hb_note *note)
 {
 	struct lockd_locks *locks = lockd_locks_of(lockd);
 	struct lock_event event = { .kind = LOCK_EVENT_JOINED };
+	struct lock_peer former;
 
 	if (note->kind != HB_NOTE_ACTIVE) {
 		if (note->kind != HB_NOTE_LEASE_LOST && note->kind != HB_NOTE_SLOT_TAKEN &&
@@ -531,8 +545,11 @@ static void part_noted(struct lockd *lockd, const struct hb_note *note)
 	lock_lists_fail(locks);
 	lock_slots_join(locks->slots, (uint32_t)note->value, lockd->config.nonce);
 	event.incarnation = (uint32_t)note->value;
-	if (lockd->heartbeat)
+	if (lockd->heartbeat) {
 		event.first = hb_io_core(lockd->heartbeat)->slot.beat.first;
+		former = former_of(&hb_io_core(lockd->heartbeat)->holder);
+		event.former = &former;
+	}
 	lock_step(locks, &event);
 	if (lockd->options.cluster) {
 		lock_guards_join(locks);

@@ -351,6 +351,48 @@ static void unseen_member_lives_without_clusterd(void **state)
 	assert_int_equal(fate_at(9200, 9100, left, &said), LOCK_FATE_UNPROVABLE);
 }
 
+/* Node 3 took its term with a watchdog of 100 ms, and has published this one since. Others replace it at 1000. */
+static enum lock_fate replaced_fate_at(int64_t ms, uint32_t watchdog_ms, uint32_t reboots)
+{
+	struct lock_peer shown[3] = { [2] = { .state = LOCK_PEER_ALIVE,
+					      .incarnation = 3,
+					      .first = 2,
+					      .watchdog_ms = watchdog_ms } };
+	struct lock_term said = unseen;
+
+	said.watchdog_ms = 100;
+	waiter_begin();
+	tick_at(0, 0, shown);
+	shown[2].watchdog_ms = 100;
+	while (reboots--) {
+		shown[2].first = ++shown[2].incarnation;
+		tick_at(1000, 1000, shown);
+	}
+	return fate_at(ms, ms, shown, &said);
+}
+
+static void replaced_holder_has_its_last_watchdog(void **state)
+{
+	(void)state;
+	assert_int_equal(replaced_fate_at(1499, 500, 1), LOCK_FATE_PENDING);
+	assert_int_equal(replaced_fate_at(1500, 500, 1), LOCK_FATE_OVER);
+	assert_int_equal(replaced_fate_at(1099, 50, 1), LOCK_FATE_PENDING);
+	assert_int_equal(replaced_fate_at(9000, 0, 1), LOCK_FATE_UNPROVABLE);
+	assert_int_equal(replaced_fate_at(9000, 0, 20), LOCK_FATE_UNPROVABLE);
+}
+
+static void undead_holder_has_its_last_watchdog(void **state)
+{
+	const struct lock_peer undead[3] = { [2] = { .state = LOCK_PEER_DEAD,
+						     .undead = 1,
+						     .incarnation = 2,
+						     .watchdog_ms = 60000 } };
+
+	(void)state;
+	waiter_begin();
+	assert_int_equal(fate_at(60000, 60000, undead, &unseen), LOCK_FATE_PENDING);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -370,6 +412,8 @@ int main(void)
 		cmocka_unit_test(unseen_holder_has_its_member_timeout),
 		cmocka_unit_test(later_incarnation_of_this_node_lives),
 		cmocka_unit_test(unseen_member_lives_without_clusterd),
+		cmocka_unit_test(replaced_holder_has_its_last_watchdog),
+		cmocka_unit_test(undead_holder_has_its_last_watchdog),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -247,6 +247,13 @@ static void beat(struct lw_world *world, struct lw_node *node)
 			peer_look(world, node, &world->nodes[i]);
 	node->stamp_ms = sim_ms(&world->sim);
 	node->sequence++;
+	node->last = (struct lock_peer){ .state = LOCK_PEER_SUSPECT,
+					 .incarnation = node->incarnation,
+					 .first = node->first,
+					 .watchdog_ms = node->has_watchdog
+								? world->config.watchdog_ms
+								: 0,
+					 .grain_ms = world->config.grain_ms };
 }
 
 /* Whose `lock run` lives goes on, the others are ended. */
@@ -280,7 +287,9 @@ void lw_adopt(struct lw_world *world, struct lw_node *node)
 
 static void join(struct lw_world *world, struct lw_node *node)
 {
-	struct lock_event event = { .kind = LOCK_EVENT_JOINED };
+	const struct lock_peer former = node->last;
+	struct lock_event event = { .kind = LOCK_EVENT_JOINED,
+				    .former = node->left ? NULL : &former };
 
 	node->incarnation++;
 	if (node->first == 0)

@@ -95,13 +95,14 @@ struct lw_node {
 	/* What it publishes. */
 	int published, left;
 	uint64_t sequence;
-	int64_t stamp_ms;     /* of the last good beat; -1: none in this incarnation */
-	int64_t steady_ms;    /* of its last beat, while this incarnation has missed none */
-	int lease_is_there;   /* the heartbeat has not given the incarnation up */
-	int64_t renewed_ms;   /* what the watchdog counts from; -1: not registered */
-	int64_t join_ms;      /* when it may become active */
-	int is_new;	      /* this lockd never was */
-	int64_t inherited_ms; /* stamp of the former lockd's lease */
+	struct lock_peer last; /* as its own next incarnation finds it */
+	int64_t stamp_ms;      /* of the last good beat; -1: none in this incarnation */
+	int64_t steady_ms;     /* of its last beat, while this incarnation has missed none */
+	int lease_is_there;    /* the heartbeat has not given the incarnation up */
+	int64_t renewed_ms;    /* what the watchdog counts from; -1: not registered */
+	int64_t join_ms;       /* when it may become active */
+	int is_new;	       /* this lockd never was */
+	int64_t inherited_ms;  /* stamp of the former lockd's lease */
 	struct lock_core core;
 	struct lock_peer peers[LW_NODES];
 	uint64_t seen_sequence[LW_NODES];
