@@ -393,6 +393,18 @@ static void undead_holder_has_its_last_watchdog(void **state)
 	assert_int_equal(fate_at(60000, 60000, undead, &unseen), LOCK_FATE_PENDING);
 }
 
+/* We have started after the holder was replaced, and never saw its heartbeat. */
+static void term_without_watchdog_proves_nothing(void **state)
+{
+	const struct lock_peer rebooted[3] = {
+		[2] = { .state = LOCK_PEER_ALIVE, .incarnation = 3, .first = 3, .watchdog_ms = 100 }
+	};
+
+	(void)state;
+	waiter_begin();
+	assert_int_equal(fate_at(9000, 9000, rebooted, &unseen), LOCK_FATE_UNPROVABLE);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -414,6 +426,7 @@ int main(void)
 		cmocka_unit_test(unseen_member_lives_without_clusterd),
 		cmocka_unit_test(replaced_holder_has_its_last_watchdog),
 		cmocka_unit_test(undead_holder_has_its_last_watchdog),
+		cmocka_unit_test(term_without_watchdog_proves_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
