@@ -523,6 +523,67 @@ static const char *follower_find(struct admin *admin, const json_t *survey, cons
 	return NULL;
 }
 
+/* By the status of a clusterd. A lockd that is only joining is worth the wait. */
+static int misses_lock_disk(const json_t *status)
+{
+	int misses = member_is(json_object_get(status, "unreached"), "*", "cut off");
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "arbiters"), i, it) {
+		misses |= member_is(it, "kind", "disk") && member_is(it, "state", "down");
+	}
+	return misses;
+}
+
+/* The lock is released on the lock disk, and taken there and on the guarded disks. */
+static int step_check(struct admin *admin, const json_t *step)
+{
+	const char *name = member_text(step, "package"), *node = member_text(step, "node");
+	const char *missed = NULL;
+
+	FOR_EACH_NODE (n, admin_listed(admin, "members")) {
+		json_t *status = strcmp(admin->names[n], node) == 0 ? admin_status(admin, n) : NULL;
+
+		if (misses_lock_disk(status))
+			missed = "the lock disk";
+		else if (member_is(step, "action", "start") &&
+			 json_object_get(json_object_get(status, "unreached"), name))
+			missed = "a guarded disk";
+		json_decref(status);
+	}
+	if (!missed)
+		return 0;
+	return ADMIN_FAIL(admin, RC_STATE, "mend the disk first; see holdfast status",
+			  "package %s: cannot move now (lockd on %s does not reach %s)", name, node,
+			  missed);
+}
+
+/* The planner ignores a short absence of disks. But a move that is asked for would stop what cannot start again. */
+static int move_check(struct admin *admin, const json_t *survey, const char *name)
+{
+	json_t *step, *answer = NULL;
+	size_t i;
+	int rc;
+
+	rc = admin_ask(admin, 0, "package-move",
+		       json_pack("{s:s, s:s*, s:b, s:O*}", "name", name, "node",
+				 change_given.nodes[0], "preview", 1, "on",
+				 json_object_get(survey, "asked")),
+		       &answer);
+	was_refused = rc == RC_STATE || rc == RC_CONFIG;
+	json_array_foreach (json_object_get(answer, "steps"), i, step) {
+		const char *other = member_text(step, "package");
+		const json_t *package = member_named(survey, "packages", other);
+
+		if (rc == 0 && member_is_true(package, "locked") &&
+		    (strcmp(other, name) == 0 || member_is_true(package, "settled")))
+			rc = step_check(admin, step);
+	}
+	json_decref(answer);
+	return rc;
+}
+
 int change_move(struct admin *admin, const char *name)
 {
 	json_t *survey = packages_survey(admin->status, NULL, &admin->err);
@@ -531,9 +592,11 @@ int change_move(struct admin *admin, const char *name)
 
 	if (member_count(package, "on") > 1 && package_has_copy(package, NULL, "promoted"))
 		name = follower_find(admin, survey, name);
-	rc = name ? change_one(admin, name, "package-move",
-			       json_pack("{s:s*}", "node", change_given.nodes[0]), GOAL_ELSEWHERE)
-		  : admin->err.rc;
+	rc = name && move_check(admin, survey, name) == 0
+		     ? change_one(admin, name, "package-move",
+				  json_pack("{s:s*}", "node", change_given.nodes[0]),
+				  GOAL_ELSEWHERE)
+		     : admin->err.rc;
 	json_decref(survey);
 	return rc;
 }

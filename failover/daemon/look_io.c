@@ -223,14 +223,14 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	look_why(&packaged.world, plan, p, listed, why, sizeof why);
 	if (plan->targets[p] && hands_wait())
 		snprintf(why, sizeof why, "%s", hands_wait());
-	return json_pack("{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:o}", "name",
-			 package->name, "type", types[package->type], "status",
-			 foremost && !packaged.world.is_quorate ? "unknown"
-								: shown[foremost].status,
-			 "state", word, "why", json_array_size(on) ? NULL : why, "on", on,
-			 "auto_run", state->is_enabled, "maintenance", state->is_maintained,
-			 "guarded", is_guarded(package->name), "halted", state->is_halted,
-			 "settled", is_settled, "nodes", copies);
+	return json_pack(
+		"{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:b, s:o}", "name",
+		package->name, "type", types[package->type], "status",
+		foremost && !packaged.world.is_quorate ? "unknown" : shown[foremost].status,
+		"state", word, "why", json_array_size(on) ? NULL : why, "on", on, "auto_run",
+		state->is_enabled, "maintenance", state->is_maintained, "guarded",
+		is_guarded(package->name), "locked", package_has_lock(package, packaged.world.conf),
+		"halted", state->is_halted, "settled", is_settled, "nodes", copies);
 }
 
 static void packages_run(struct rpc_call *call)
@@ -282,6 +282,12 @@ static void here_run(struct rpc_call *call, unsigned p)
 		report = machine_local(package->name)->report;
 		report.state = COPY_HALTED;
 	}
+	/* Without its disks lockd still names the holder that it has read last. */
+	if (report.state == COPY_STARTING &&
+	    packaged.world.states[p].copies[packaged.self].lacks == FAILURE_DISK)
+		snprintf(report.text, sizeof report.text,
+			 "lockd does not reach the lock disk, or a guarded disk; see holdfast "
+			 "status");
 	text_clean(report.text, sizeof report.text, report.text, strlen(report.text));
 	answer = json_pack("{s:s, s:s, s:o, s:b}", "state", copy_state_word(report.state), "text",
 			   report.text, "resources", resources ?: json_array(), "outdated",

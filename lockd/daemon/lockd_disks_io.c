@@ -454,23 +454,37 @@ void lockd_disks_look(struct lockd *lockd, mono_t now)
 	}
 }
 
+static const char *path_word(const struct path *path)
+{
+	return path->state != PATH_OPEN ? "missing"
+	       : path->slot->is_lost	? "lost"
+	       : path->outstanding > 0	? "hangs"
+	       : path->slot->is_failed	? "failed"
+					: "good";
+}
+
+int lockd_disks_work(const struct lockd *lockd)
+{
+	unsigned good = 0;
+
+	for (unsigned i = 0; lockd->paths && i < lockd->options.disks_count; i++)
+		good += strcmp(path_word(&lockd->paths->paths[i]), "good") == 0;
+	return 2 * good > lockd->options.disks_count;
+}
+
 static json_t *path_json(const struct path *path)
 {
 	json_t *object = json_object();
 	const struct lockd_disk *slot = path->slot;
 
 	if (path->state != PATH_OPEN) {
-		json_object_set_new(object, "state", json_string("missing"));
+		json_object_set_new(object, "state", json_string(path_word(path)));
 		json_object_set_new(object, "why", json_string(path->err.text));
 		return object;
 	}
 	json_object_set_new(object, "disk", json_integer(slot->index + 1));
 	json_object_set_new(object, "url", json_string(disk_name(path->disk)));
-	json_object_set_new(object, "state",
-			    json_string(slot->is_lost		? "lost"
-					: path->outstanding > 0 ? "hangs"
-					: slot->is_failed	? "failed"
-								: "good"));
+	json_object_set_new(object, "state", json_string(path_word(path)));
 	json_object_set_new(object, "forged",
 			    json_boolean(mono_before(clock_now(), slot->forged_until)));
 	json_object_set_new(object, "id", json_string(disk_facts(path->disk)->id));

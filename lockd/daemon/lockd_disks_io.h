@@ -27,6 +27,9 @@ const struct lockd_disk *lockd_disk_given(const struct lockd *lockd, unsigned i)
  * are begun anew. */
 void lockd_disks_look(struct lockd *lockd, mono_t now);
 
+/* Are most of them "good" in the status? The lease outlasts that. */
+int lockd_disks_work(const struct lockd *lockd);
+
 /* "disks" of the status: an array. */
 json_t *lockd_disks_json(const struct lockd *lockd);
 

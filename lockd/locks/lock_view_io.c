@@ -11,6 +11,7 @@
  */
 #include "host/clock.h"
 #include "host/json.h"
+#include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/locks/lock_io.h"
 
@@ -45,8 +46,10 @@ static json_t *unreached_make(const struct lockd_locks *locks)
 {
 	json_t *names = json_object();
 
-	if (mono_reached(clock_now(), lockd_lease_until(locks->lockd)))
-		json_object_set_new(names, "*", json_true());
+	if (!lockd_disks_work(locks->lockd))
+		json_object_set_new(names, "*", json_string("cut off"));
+	else if (mono_reached(clock_now(), lockd_lease_until(locks->lockd)))
+		json_object_set_new(names, "*", json_string("no lease"));
 	for (unsigned g = 0; g < locks->guards_count; g++) {
 		const struct guard *guard = locks->guards[g].guard;
 

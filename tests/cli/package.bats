@@ -171,3 +171,24 @@ packages() {
 	run -0 holdfast package log db
 	[ "$(awk '{print $1 $NF}' <<<"$output" | xargs)" = 'a:one a:plain b:two b:set-back a:three b:four' ]
 }
+
+@test "a move is refused while a node of it misses a disk that the package needs" {
+	packages '{name: "db", locked: true}'
+	answer package-move '{steps: [{action: "stop", node: "a"}, {action: "start", node: "b"}] | map(.package = "db")}'
+	misses() { jq ".unreached = $2" "$1.status" >next && mv next "$1.status"; }
+	misses b '{"*": "cut off"}'
+	run -1 holdfast package move db b
+	[[ $output == *'lockd on b does not reach the lock disk'* ]]
+	misses b '{db: true}'
+	run -1 cmmovepkg db
+	[[ $output == *'lockd on b does not reach a guarded disk'* ]]
+	misses b '{"*": "no lease", other: true}'
+	misses a '{db: true}'
+	holdfast package move --preview db b
+	misses a '{"*": "cut off"}'
+	run -1 holdfast package move --preview db b
+	misses a '{} | .arbiters = [{kind: "disk", state: "down"}]'
+	run -1 holdfast package move --preview db b
+	packages '{name: "db"}'
+	holdfast package move --preview db b
+}

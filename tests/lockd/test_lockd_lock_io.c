@@ -17,6 +17,7 @@
 #include <cmocka.h>
 
 #include "host/clock.h"
+#include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_off_io.h"
 #include "lockd/daemon/lockd_parts.h"
@@ -58,6 +59,12 @@ struct off_memory lockd_off_memory(struct lockd *daemon, uint16_t node)
 	(void)daemon;
 	(void)node;
 	return (struct off_memory){ 0 };
+}
+
+int lockd_disks_work(const struct lockd *of)
+{
+	(void)of;
+	return 1;
 }
 
 mono_t lockd_lease_until(const struct lockd *of)
