@@ -324,3 +324,13 @@ int package_has_lock(const struct package *package, const struct cluster_conf *c
 			return conf->disks_count && package->type == PACKAGE_FAILOVER;
 	return 0;
 }
+
+int resource_is_on_disks(const struct resource *resource)
+{
+	const char *name = resource->name;
+
+	if (resource->kind != RESOURCE_FILE_SYSTEM)
+		return resource->kind == RESOURCE_VOLUMES;
+	return strncmp(name, "/dev/", 5) == 0 ||
+	       name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
+}

@@ -170,6 +170,9 @@ int packages_check(const struct package *const *packages, size_t count,
 /* Does it run under the lock of its name? */
 int package_has_lock(const struct package *package, const struct cluster_conf *conf);
 
+/* Is it a volume group, or a file system that is named by a block device or by UUID= and its like? */
+int resource_is_on_disks(const struct resource *resource);
+
 /* Is that its own name, or does it need that package up on the same node? */
 int package_runs_with(const struct package *package, const char *name);
 

@@ -145,6 +145,7 @@ static int apply(struct admin *admin)
 		return admin->err.rc;
 	if (!files.count)
 		return 0;
+	files_advise(admin, check.path ? &check.draft.conf : NULL);
 	if (cm_given.is_preview && check.path && !check.applied.conf.name)
 		return files_check_alone(admin, &check.draft.conf);
 	if (admin_look(admin))

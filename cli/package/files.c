@@ -182,6 +182,55 @@ int files_read(struct admin *admin)
 	return 0;
 }
 
+/* ---- advice ---- */
+
+/* A disk may be guarded under the name of a package that this one runs with. */
+static int is_guarded(const struct package *package, const struct resource *resource,
+		      const struct cluster_conf *conf)
+{
+	for (unsigned g = 0; g < conf->guards_count; g++)
+		if (strcmp(conf->guards[g].lock, package->name) == 0 ||
+		    (package_runs_with(package, conf->guards[g].lock) &&
+		     strcmp(conf->guards[g].url, resource->name) == 0))
+			return 1;
+	return 0;
+}
+
+static void guards_advise(struct admin *admin, const struct package *package,
+			  const struct cluster_conf *conf)
+{
+	const char *risk = "only a fence device keeps a lost node from writing";
+
+	FOR_EACH_NODE (n, conf->node_set)
+		if (!conf->nodes[n].has_power)
+			risk = "if its node fails, only time proves its end, which fails for a "
+			       "paused machine";
+	for (unsigned i = 0; i < package->resources_count; i++) {
+		const struct resource *it = &package->resources[i];
+
+		if (!resource_is_on_disks(it) || is_guarded(package, it, conf))
+			continue;
+		admin_say(admin, "warning",
+			  "warning: package %s gets no reservations: %s; add to the cluster file "
+			  "%s\"GUARDED_DISK %s DISK\" for each disk of %s",
+			  package->name, risk, conf->disks_count ? "" : "a lock disk, and ",
+			  package->name, it->name);
+		return;
+	}
+}
+
+void files_advise(struct admin *admin, const struct cluster_conf *conf)
+{
+	static struct cluster_conf in_force;
+
+	if (files.is_advised || !files.count || (!conf && packages_conf_fetch(admin, &in_force)))
+		return;
+	files.is_advised = 1;
+	for (size_t i = 0; i < files.count; i++)
+		if (files.packages[i]->type == PACKAGE_FAILOVER)
+			guards_advise(admin, files.packages[i], conf ?: &in_force);
+}
+
 /* ---- the cluster ---- */
 
 /* One request, with the packages from *next on that fit. */
@@ -364,6 +413,9 @@ int files_apply(struct admin *admin)
 	size_t next = 0, told = 0;
 	int rc;
 
+	/* A preview has not guarded the disks that `package add --disk` names. */
+	if (!cm_given.is_preview)
+		files_advise(admin, NULL);
 	do {
 		json_t *answer = NULL;
 

@@ -14,7 +14,7 @@
 extern struct files {
 	const char *paths[PACKAGES_MAX], *list_path; /* as given */
 	unsigned paths_count;
-	int only_new, is_quiet;
+	int only_new, is_quiet, is_advised;
 	int start_later; /* the cluster has only met to take them */
 	struct package *packages[PACKAGES_MAX];
 	size_t count;
@@ -27,6 +27,9 @@ int files_read(struct admin *admin);
 
 /* The same for a text. */
 int files_add(struct admin *admin, const char *path, const char *text);
+
+/* Warn, once, of each whose data lies on disks that are not guarded. `conf` NULL: the one in force, if clusterd tells it. */
+void files_advise(struct admin *admin, const struct cluster_conf *conf);
 
 /* Look, and wait until packaged serves on each member. It is a moment behind a clusterd that has restarted. */
 int files_await_packaged(struct admin *admin);

@@ -196,7 +196,7 @@ const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES])
 	return member_list(package, "on", text, ADMIN_NAMES_BYTES);
 }
 
-static int conf_fetch(struct admin *admin, struct cluster_conf *conf)
+int packages_conf_fetch(struct admin *admin, struct cluster_conf *conf)
 {
 	json_t *answer = NULL;
 	const int rc = admin_ask(admin, 0, "public-config", NULL, &answer)
@@ -236,7 +236,7 @@ static void fence_tell(struct admin *admin, json_t *step)
 	static struct cluster_conf conf;
 	const char *node = member_text(step, "node"), *why = member_text(step, "why");
 	const int is_known = (admin->status || admin_look(admin) == 0) &&
-			     conf_fetch(admin, &conf) == 0;
+			     packages_conf_fetch(admin, &conf) == 0;
 	const unsigned n = is_known ? cluster_conf_node(&conf, node) : 0;
 	const int64_t ms = n && !conf.nodes[n].has_power ? watchdog_most_ms(admin, &conf, n) : 0;
 

@@ -44,6 +44,9 @@ int package_has_copy(const json_t *package, const char *node, const char *state)
 /* Its nodes, as they read behind its state: "a, b", or "b, unpromoted on a". */
 const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES]);
 
+/* The cluster file in force, without secrets. */
+int packages_conf_fetch(struct admin *admin, struct cluster_conf *conf);
+
 /* The `steps` of an answer, and its `stranded`. */
 void steps_tell(struct admin *admin, const json_t *answer);
 

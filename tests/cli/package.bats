@@ -192,3 +192,19 @@ packages() {
 	packages '{name: "db"}'
 	holdfast package move --preview db b
 }
+
+@test "check and apply warn of each package whose disks are not guarded" {
+	sed -i 's/^QS_HOST.*/GUARDED_DISK db \/dev\/db/; /^HEARTBEAT_IP/a CLUSTER_LOCK_LUN /dev/lock' cluster.conf
+	jq -Rs '{text: .}' cluster.conf >a.public-config
+	answer package-apply '{}'
+	answer package-validate '{}'
+	answer package-config '{text: "package_name db"}'
+	printf '%s\n' 'package_name db' 'vg data' >db
+	printf '%s\n' 'package_name lvm' 'vg other' >lvm
+	printf '%s\n' 'package_name fs' 'fs_name UUID=1' 'fs_directory /a' 'fs_type ext4' >fs
+	printf '%s\n' 'package_name nfs' 'fs_name host:/b' 'fs_directory /b' 'fs_type nfs' >nfs
+	for command in cmcheckconf 'cmapplyconf -f'; do
+		$command -P db -P lvm -P fs -P nfs >said 2>&1
+		[ "$(grep -o 'only time proves.*GUARDED_DISK [a-z]*' said | awk '{print $NF}' | xargs)" = 'lvm fs' ]
+	done
+}
