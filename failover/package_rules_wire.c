@@ -334,3 +334,38 @@ int resource_is_on_disks(const struct resource *resource)
 	return strncmp(name, "/dev/", 5) == 0 ||
 	       name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
 }
+
+static enum resource_reach agent_reach(const char *type)
+{
+	/* These only run a server, or nothing. Any other may leave on a lost node what no ejection ends: an address, say. */
+	static const char *const harmless[] = { "pgsql", "mysql",   "oracle", "oralsnr", "apache",
+						"nginx", "symlink", "Delay",  "Dummy" };
+	static const char provider[] = "ocf:heartbeat:";
+
+	if (strncmp(type, provider, sizeof provider - 1) != 0)
+		return REACH_BEYOND_DISKS;
+	type += sizeof provider - 1;
+	for (size_t i = 0; i < sizeof harmless / sizeof *harmless; i++)
+		if (strcmp(type, harmless[i]) == 0)
+			return REACH_DISKS;
+	return strcmp(type, "Filesystem") == 0 ? REACH_OF_DEVICE : REACH_BEYOND_DISKS;
+}
+
+enum resource_reach resource_reach(const struct resource *resource)
+{
+	switch (resource->kind) {
+	case RESOURCE_VOLUMES:
+	case RESOURCE_FILE_SYSTEM:
+		return resource_is_on_disks(resource) ? REACH_OF_DEVICE : REACH_BEYOND_DISKS;
+	case RESOURCE_ADDRESS:
+		return REACH_ADDRESS;
+	case RESOURCE_SCRIPT:
+		/* A control script that runs whole adds addresses and mounts by itself. */
+		return resource->script.is_legacy ? REACH_BEYOND_DISKS : REACH_DISKS;
+	case RESOURCE_AGENT:
+		return resource->agent.is_disks_only ? REACH_DISKS
+						     : agent_reach(resource->agent.type);
+	default:
+		return REACH_DISKS;
+	}
+}

@@ -173,6 +173,16 @@ int package_has_lock(const struct package *package, const struct cluster_conf *c
 /* Is it a volume group, or a file system that is named by a block device or by UUID= and its like? */
 int resource_is_on_disks(const struct resource *resource);
 
+/* S5: what a resource may leave on a lost node, as far as the file tells. */
+enum resource_reach {
+	REACH_DISKS,	    /* nothing that outlasts the ejection from the guarded disks */
+	REACH_OF_DEVICE,    /* the same if its device lies on them; only its node knows that */
+	REACH_ADDRESS,	    /* an address with a lifetime */
+	REACH_BEYOND_DISKS, /* anything */
+};
+
+enum resource_reach resource_reach(const struct resource *resource);
+
 /* Is that its own name, or does it need that package up on the same node? */
 int package_runs_with(const struct package *package, const char *name);
 

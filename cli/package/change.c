@@ -94,33 +94,6 @@ void change_tell(struct admin *admin, const json_t *before, const json_t *now)
 	fflush(stdout);
 }
 
-/* The words of the keepers that are busy or have failed; else those of the planner. */
-static void reason_find(const json_t *package, int of_failures, char *text, size_t size)
-{
-	json_t *copy;
-	size_t i;
-
-	text[0] = '\0';
-	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
-		size_t used = strlen(text);
-		struct err ignored;
-		json_t *here;
-
-		if (!member_is_true(copy, "up") || member_is(copy, "state", "running") ||
-		    (member_is(copy, "state", "halted") &&
-		     !(of_failures && member_text(copy, "failure")[0])))
-			continue;
-		here = package_here(member_text(package, "name"), member_text(copy, "name"),
-				    &ignored);
-		if (member_text(here, "text")[0])
-			snprintf(text + used, size - used, "%son %s: %s", used ? "; " : "",
-				 member_text(copy, "name"), member_text(here, "text"));
-		json_decref(here);
-	}
-	if (!text[0])
-		snprintf(text, size, "%s", member_text(package, "why"));
-}
-
 /* ---- the outcome ---- */
 
 static int is_up(const json_t *package, const char *node)
@@ -269,7 +242,7 @@ static int outcome_judge(struct admin *admin, const json_t *package, const json_
 	else if (goal != GOAL_DOWN)
 		logs_tell(admin, package);
 	if (!is_good || (goal == GOAL_NO_FAULT && !on[0]))
-		reason_find(package, !is_good, why, sizeof why);
+		package_reason(package, !is_good, why, sizeof why);
 	snprintf(text, sizeof text, "%s %s %s%s%s%s%s%s", name,
 		 member_is(package, "state", "failed") ? "has" : "is",
 		 member_is(package, "state", "start_wait") ? "waiting"
@@ -352,7 +325,7 @@ static json_t *settled_await(struct admin *admin, const json_t *names, const jso
 			return NULL;
 		}
 		if (busy && mono_reached(clock_now(), tell_at)) {
-			reason_find(busy, 0, why, sizeof why);
+			package_reason(busy, 0, why, sizeof why);
 			if (why[0] && strcmp(why, told) != 0)
 				admin_say(admin, "waiting", "  waiting for %s (%s)",
 					  member_text(busy, "name"), why);

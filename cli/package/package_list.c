@@ -4,8 +4,13 @@
  */
 #include "cli/package/cmd_package.h"
 
-static const char *remark(const json_t *package)
+static const char *remark(const json_t *package, char *text, size_t size)
 {
+	if (member_is(package, "state", "starting")) {
+		package_reason(package, 0, text, size);
+		if (text[0])
+			return text;
+	}
 	if (member_is_true(package, "maintenance"))
 		return "in maintenance";
 	if (member_count(package, "on") && !member_is_true(package, "auto_run"))
@@ -27,14 +32,14 @@ static int list(struct admin *admin)
 		return admin->err.rc;
 	output_begin(&admin->out, headings, 5);
 	json_array_foreach (json_object_get(survey, "packages"), i, it) {
-		char on[ADMIN_NAMES_BYTES];
+		char on[ADMIN_NAMES_BYTES], why[300];
 		const struct output_cell cells[] = {
 			{ member_text(it, "name"), STYLE_PLAIN },
 			{ member_text(it, "status"),
 			  member_is(it, "status", "up") ? STYLE_GOOD : STYLE_WARN },
 			{ member_text(it, "state"), STYLE_PLAIN },
 			{ member_count(it, "on") ? package_where(it, on) : "-", STYLE_PLAIN },
-			{ remark(it), STYLE_PLAIN },
+			{ remark(it, why, sizeof why), STYLE_PLAIN },
 		};
 
 		output_row(&admin->out, cells, 5);

@@ -196,6 +196,32 @@ const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES])
 	return member_list(package, "on", text, ADMIN_NAMES_BYTES);
 }
 
+void package_reason(const json_t *package, int of_failures, char *text, size_t size)
+{
+	json_t *copy;
+	size_t i;
+
+	text[0] = '\0';
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		size_t used = strlen(text);
+		struct err ignored;
+		json_t *here;
+
+		if (!member_is_true(copy, "up") || member_is(copy, "state", "running") ||
+		    (member_is(copy, "state", "halted") &&
+		     !(of_failures && member_text(copy, "failure")[0])))
+			continue;
+		here = package_here(member_text(package, "name"), member_text(copy, "name"),
+				    &ignored);
+		if (member_text(here, "text")[0])
+			snprintf(text + used, size - used, "%son %s: %s", used ? "; " : "",
+				 member_text(copy, "name"), member_text(here, "text"));
+		json_decref(here);
+	}
+	if (!text[0])
+		snprintf(text, size, "%s", member_text(package, "why"));
+}
+
 int packages_conf_fetch(struct admin *admin, struct cluster_conf *conf)
 {
 	json_t *answer = NULL;
@@ -280,6 +306,8 @@ void steps_tell(struct admin *admin, const json_t *answer)
 				    member_text(it, "node"), member_text(it, "why"));
 		if (member_text(it, "waits")[0])
 			output_line(&admin->out, STYLE_FAINT, "  (%s)", member_text(it, "waits"));
+		if (json_object_get(it, "then_waits"))
+			fence_tell(admin, json_object_get(it, "then_waits"));
 		object_put_text(&admin->out, it, "kind", "step");
 		output_object(&admin->out, json_incref(it));
 	}

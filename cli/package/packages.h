@@ -44,6 +44,9 @@ int package_has_copy(const json_t *package, const char *node, const char *state)
 /* Its nodes, as they read behind its state: "a, b", or "b, unpromoted on a". */
 const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES]);
 
+/* The words of its keepers that are busy, or also of those that have failed; else those of the planner. */
+void package_reason(const json_t *package, int of_failures, char *text, size_t size);
+
 /* The cluster file in force, without secrets. */
 int packages_conf_fetch(struct admin *admin, struct cluster_conf *conf);
 

@@ -81,6 +81,37 @@ void look_why(const struct plan_world *world, const struct plan *plan, unsigned 
 		snprintf(text, size, "%s", first);
 }
 
+static int is_guarded(const char *name)
+{
+	for (unsigned g = 0; g < packaged.world.conf->guards_count; g++)
+		if (strcmp(packaged.world.conf->guards[g].lock, name) == 0)
+			return 1;
+	return 0;
+}
+
+/* S5: a package with guarded disks starts at once, and its keeper then holds a resource back. NULL: it does not. */
+static json_t *later_wait(const struct plan_world *world, const struct plan_step *step)
+{
+	const struct package *package = world->packages[step->package];
+	unsigned lost = 0;
+
+	if (step->action != PLAN_START || package->waits_for_all || !is_guarded(package->name) ||
+	    plan_proven(world, step->package) & PROVEN_PROCESSES)
+		return NULL;
+	FOR_EACH_NAMED_NODE (n)
+		if (world->nodes[n].state == NODE_LOST &&
+		    world->states[step->package].copies[n].state)
+			lost = n;
+	for (unsigned r = 0; lost && r < package->resources_count; r++)
+		if (resource_reach(&package->resources[r]) == REACH_BEYOND_DISKS)
+			return json_pack(
+				"{s:s, s:o}", "node", node_name(lost), "why",
+				json_sprintf("%s of %s starts only when nothing runs on %s",
+					     package->resources[r].name, package->name,
+					     node_name(lost)));
+	return NULL;
+}
+
 void look_steps(const struct plan_world *world, size_t from, json_t *answer)
 {
 	static const char *const actions[] = {
@@ -100,12 +131,13 @@ void look_steps(const struct plan_world *world, size_t from, json_t *answer)
 		if (!step->is_ready)
 			hindrance = plan_say(world, step->package, step->waits, waits);
 		if (!look_page_add(answer, "steps",
-				   json_pack("{s:s, s:s, s:s, s:b, s:s, s:s*}", "action",
+				   json_pack("{s:s, s:s, s:s, s:b, s:s, s:s*, s:o*}", "action",
 					     actions[step->action], "package",
 					     world->packages[step->package]->name, "node",
 					     node_name(step->node), "ready", !hindrance, "why",
 					     plan_say(world, step->package, step->reason, why),
-					     "waits", hindrance),
+					     "waits", hindrance, "then_waits",
+					     later_wait(world, step)),
 				   i))
 			break;
 	}
@@ -181,14 +213,6 @@ static json_t *copies_make(unsigned p, unsigned *listed)
 			json_array_append_new(copies, copy_make(p, n));
 		}
 	return copies;
-}
-
-static int is_guarded(const char *name)
-{
-	for (unsigned g = 0; g < packaged.world.conf->guards_count; g++)
-		if (strcmp(packaged.world.conf->guards[g].lock, name) == 0)
-			return 1;
-	return 0;
 }
 
 static json_t *package_make(const struct plan *plan, unsigned p)

@@ -2,7 +2,6 @@
  *
  * program_io.c - what the drivers of scripts, agents and services have in common; see keeper.h.
  */
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -18,19 +17,12 @@
 
 enum { LOOK_MAX_MS = 50 };
 
-/* Agents that only run a server, or nothing. Any other may leave on a lost node what no ejection ends: an address, say. */
-static const char harmless_agents[] =
-	"ocf:heartbeat:@(pgsql|mysql|oracle|oralsnr|apache|nginx|symlink|Delay|Dummy)";
-
 static int acts_beyond_disks(const struct keeper *keeper, const struct resource *resource)
 {
-	/* A control script that runs whole adds addresses and mounts by itself. */
-	if (resource->kind != RESOURCE_AGENT)
-		return resource->kind == RESOURCE_SCRIPT && resource->script.is_legacy;
-	if (resource->agent.is_disks_only)
-		return 0;
-	if (strcmp(resource->agent.type, "ocf:heartbeat:Filesystem") != 0)
-		return fnmatch(harmless_agents, resource->agent.type, FNM_EXTMATCH) != 0;
+	const enum resource_reach reach = resource_reach(resource);
+
+	if (reach != REACH_OF_DEVICE)
+		return reach == REACH_BEYOND_DISKS;
 	for (unsigned i = 0; i < resource->settings_count; i++)
 		if (strcmp(resource->settings[i].name, "device") == 0)
 			return !storage_is_guarded(keeper, resource->settings[i].value ?: "");

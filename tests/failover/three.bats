@@ -78,15 +78,19 @@ is_past() { [ "$(now)" -gt "$1" ]; }
 
 @test "S5: with the lock won, a file system on no guarded disk still waits for its proof" {
 	db_on_a 'fs_name scratch' 'fs_directory /run/scratch' 'fs_type tmpfs'
+	on b holdfast package plan --lose a >foretold
 	nodes power off a
 	b_says() { op b package-here 'name: "db"' | grep -E "$1"; }
 	eventually b_says 'waits for proof|"state":"running"'
+	on b holdfast package list db >listed
 	run b_says 'scratch waits for proof'
 	eventually on b holdfast cluster confirm a <<<a
 	runs_on b db
 	nodes power on a
 	whole a b c
 	[ "$status" = 0 ]
+	grep 'Would wait for the watchdog of a: scratch of db' foretold
+	grep 'starting .*scratch waits for proof' listed
 }
 
 @test "S4: nothing starts before packaged is attached to the lease" {
