@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "cli/common/date.h"
+#include "cli/common/members.h"
 #include "cli/lock/health.h"
 #include "cli/lock/named.h"
 #include "cli/status/survey.h"
@@ -200,13 +201,29 @@ static void guard_look(struct survey *survey, const json_t *guard)
 			    "systemctl reboot", "this node was ejected from the data disks");
 }
 
+/* packaged takes the lock of a package. A `lock run` would compete with it. Returns NULL for any other lock. */
+static const char *package_next(const struct survey *survey, const json_t *lock,
+				char next[TEXT_BYTES])
+{
+	const char *name = member_text(lock, "name");
+
+	if (!member_is(lock, "command", "(package)") &&
+	    !member_is_true(member_named(survey->packages, "packages", name), "locked"))
+		return NULL;
+	snprintf(next, TEXT_BYTES, "holdfast package why %s", name);
+	return next;
+}
+
 /* The holder is neither this node nor alive. */
 static void absence_look(struct survey *survey, const json_t *lock, const char *node)
 {
 	const char *absence = named_absence_text(lock);
 	const char *next = "holdfast lock run NAMES -- COMMAND";
+	char text[TEXT_BYTES];
 
-	if (member_is_true(lock, "barred"))
+	if (package_next(survey, lock, text))
+		next = text;
+	else if (member_is_true(lock, "barred"))
 		next = "on a node that can have the data disks: holdfast lock run NAMES -- COMMAND";
 	else if (member_number(lock, "waiters") > 0)
 		next = "holdfast lock show NAMES";
@@ -270,11 +287,13 @@ static void lock_look(struct survey *survey, const json_t *lock)
 
 static void given_up_look(struct survey *survey, const json_t *lock)
 {
+	char text[TEXT_BYTES];
+	const char *next = package_next(survey, lock, text) ?: "holdfast lock run NAMES -- COMMAND";
+
 	survey_part(survey, "lock", member_text(lock, "name"), "released", "by %s",
 		    member_text(lock, "node_name"));
 	survey_find(survey, SURVEY_DEGRADED, "the holder before may still write",
-		    member_is_true(lock, "by_ejection") ? "holdfast lock run NAMES -- COMMAND"
-							: "holdfast lock break NAMES",
+		    member_is_true(lock, "by_ejection") ? next : "holdfast lock break NAMES",
 		    "a takeover was given up");
 }
 

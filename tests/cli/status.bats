@@ -115,6 +115,7 @@ canned() {
 		.disks[].state = "lost" | .held_here = ["db"];UNPROTECTED;too few disks;by this node, while its lease lasts
 		.name = "n2" | .dead_ms = 0 | .peers[0] += {name: "n1", watchdog_ms: 0};DEGRADED;n[1-2]: no watchdog;not known here
 		.locks[0] += {fate: "over", by_ejection: false, waiters: 0};DEGRADED;no node has taken over;lock run db
+		.locks[0] += {fate: "pending", waiters: 0, command: "(package)"};DEGRADED;is silent;package why db
 		.locks[0].fate = "unprovable";UNPROTECTED;nothing proves;lock break db
 		.unread = 1;DEGRADED;could not be read;lock list
 		.peers[0].state = "left";DEGRADED;the only node;start lockd
