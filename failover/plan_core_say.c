@@ -7,7 +7,7 @@
 
 #include "failover/plan_core_parts.h"
 
-/* $N is the reason's node. Its `other` is a package ($P), a capacity ($C) or a dependency ($D). */
+/* $S is the package itself, $N the reason's node. Its `other` is a package ($P), a capacity ($C) or a dependency ($D). */
 static const char *const clauses[WHYS] = {
 	[WHY_NONE] = "",
 	[WHY_NOT_LISTED] = "its node list does not allow $N",
@@ -21,8 +21,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_COPY_HALTED] = "the admin has halted it on $N",
 	[WHY_NOT_ENABLED] = "auto_run is off, so only the admin starts or moves it",
 	[WHY_DISABLED] = "its switching to $N is disabled",
-	[WHY_THRESHOLD] =
-		"it has failed on $N as often as it may (migration_threshold); its log tells why",
+	[WHY_THRESHOLD] = "it has failed on $N; to allow it there again: cmmodpkg -e -n $N $S",
 	[WHY_NO_DISK] = "lockd on $N does not reach the lock disk, or a guarded disk",
 	[WHY_NO_NETWORK] = "a network that it needs is down on $N",
 	[WHY_NO_VALUE] = "a generic resource that it needs is not up on $N",
@@ -76,6 +75,8 @@ static const char *word_of(const struct plan_world *world, unsigned package,
 	switch (letter) {
 	case 'N':
 		return world->conf->nodes[reason.node].name ?: "a removed node";
+	case 'S':
+		return world->packages[package]->name;
 	case 'P':
 		return world->packages[reason.other]->name;
 	case 'C':
@@ -95,7 +96,7 @@ const char *plan_say(const struct plan_world *world, unsigned package, struct pl
 	size_t used = 0;
 
 	assert(reason.kind < WHYS);
-	/* A clause has two names at most, so it fits. */
+	/* A clause has two names, or three and few words, so it fits. */
 	for (const char *c = clauses[reason.kind]; *c; c++)
 		if (*c == '$')
 			used += (size_t)snprintf(text + used, PLAN_TEXT_BYTES - used, "%.64s",
