@@ -361,8 +361,26 @@ static void details_show(struct output *out, const json_t *package)
 	}
 }
 
+/* Its owners with a mark on the promoted one, and still without a blank. */
+static const char *owners_marked(const json_t *package, char *text, size_t size)
+{
+	char names[ADMIN_NAMES_BYTES], *rest = names;
+	size_t used = 0;
+
+	snprintf(names, sizeof names, "%s", member_text(package, "owner"));
+	for (const char *name; used < size && (name = strsep(&rest, ","));)
+		used += (size_t)snprintf(
+			text + used, size - used, "%s%s%s", used ? "," : "", name,
+			member_is(member_named(package, "node", name), "state", "promoted")
+				? "(promoted)"
+				: "");
+	return text;
+}
+
 static void package_show(struct output *out, const json_t *it, const char *title, int is_first)
 {
+	char on[ADMIN_NAMES_BYTES + 32];
+
 	if (is_first && title) {
 		LINE("%s", "");
 		LINE("%s", title);
@@ -374,7 +392,7 @@ static void package_show(struct output *out, const json_t *it, const char *title
 	}
 	LINE("    %-*s %-12s %-12s %-12s %s", widths.package, member_text(it, "name"),
 	     member_text(it, "status"), member_text(it, "state"), member_text(it, "autorun"),
-	     member_text(it, "owner"));
+	     owners_marked(it, on, sizeof on));
 	if (cm_given.is_verbose)
 		details_show(out, it);
 }

@@ -84,6 +84,26 @@ static json_t *text_json(const struct package *package)
 	return json_string(text);
 }
 
+/* A stock file of Serviceguard has many such names, so they share a line. */
+static void ignored_tell(struct admin *admin, const struct package *package, const char *path)
+{
+	const struct cluster_ignored *ignored = package->ignored;
+	char names[1024];
+	size_t used = 0;
+
+	for (unsigned i = 0; i < package->ignored_count && used < sizeof names; i++)
+		if (cm_given.is_verbose || package->ignored_count == 1)
+			admin_say(admin, "note", "%s:%u: note: %s has no effect: %s", path,
+				  ignored[i].line, ignored[i].name, ignored[i].why);
+		else
+			used += (size_t)snprintf(names + used, sizeof names - used, "%s%s",
+						 used ? ", " : "", ignored[i].name);
+	if (used)
+		admin_say(admin, "note",
+			  "%s: note: these have no effect: %s; cmcheckconf -v tells why", path,
+			  names);
+}
+
 int files_add(struct admin *admin, const char *path, const char *text)
 {
 	struct package *package = files.count < PACKAGES_MAX ? malloc(sizeof *package) : NULL;
@@ -95,10 +115,8 @@ int files_add(struct admin *admin, const char *path, const char *text)
 	files.packages[files.count++] = package;
 	if (package_read(package, path, text, strlen(text), &admin->err))
 		return RC_CONFIG;
-	for (unsigned i = 0; i < package->ignored_count && !files.is_quiet; i++)
-		admin_say(admin, "note", "%s:%u: note: %s has no effect: %s", path,
-			  package->ignored[i].line, package->ignored[i].name,
-			  package->ignored[i].why);
+	if (!files.is_quiet)
+		ignored_tell(admin, package, path);
 	for (size_t i = 0; i + 1 < files.count; i++)
 		if (strcmp(files.packages[i]->name, package->name) == 0)
 			return ADMIN_FAIL(admin, RC_CONFIG, "name one file for each",

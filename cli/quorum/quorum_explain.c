@@ -63,7 +63,9 @@ static void row_show(struct admin *admin, const struct outcome *outcome, nodes_t
 	for (unsigned m = 0; m < FORECAST_METHODS; m++) {
 		const struct forecast_proof *proof = &forecast->proofs[m];
 
-		cells[3 + m].text = proof->is_possible ? span_text(proof->total, spans[m]) : "-";
+		snprintf(spans[m], sizeof spans[m], "%.1f to %.1f s",
+			 (double)proof->total.least_ms / 1e3, (double)proof->total.most_ms / 1e3);
+		cells[3 + m].text = proof->is_possible ? spans[m] : "-";
 		if (proof->is_possible)
 			json_array_append_new(chains, span_chain_json(forecast, proof));
 	}

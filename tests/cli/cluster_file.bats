@@ -62,6 +62,7 @@ create() {
 	[ "$(winners 'east1 + quorum server')" = east2+west1+west2 ]
 	[ "$(winners 'east1, east2 | west1, west2')" = "east1+east2 west1+west2" ]
 	holdfast quorum explain two-rooms.conf | grep -E '^east1, east2 \| west1, west2 \+ the arbiter +nobody'
+	holdfast quorum explain two-rooms.conf | grep -E '^east1 .* [0-9]+\.[0-9] to [0-9]+\.[0-9] s'
 	# shellcheck disable=SC2046 # a list of words
 	cmquerycl $(seq 16 | sed 's/.*/-n n&=10.0.0.&/') -C large.conf
 	holdfast quorum explain large.conf | grep '^32752 more splits'

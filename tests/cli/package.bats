@@ -208,3 +208,10 @@ packages() {
 		[ "$(grep -o 'only time proves.*GUARDED_DISK [a-z]*' said | awk '{print $NF}' | xargs)" = 'lvm fs' ]
 	done
 }
+
+@test "cmviewcl tells which copy is promoted" {
+	packages '{name: "db", type: "promotable", state: "promoted", on: ["a", "b"],
+		nodes: [{name: "a", up: true, state: "running"}, {name: "b", up: true, state: "promoted"}]}'
+	cmviewcl | grep -E ' promoted +enabled +a,b\(promoted\)$'
+	cmviewcl -f line | grep 'owner=a,b$'
+}

@@ -40,6 +40,9 @@ setup() {
 
 @test "a file of Serviceguard is read, and what has no effect is said once" {
 	run -0 cmcheckconf -k -P "$samples/modular"
+	[ "$(grep -c 'no effect' <<<"$output")" -eq 1 ]
+	[[ $output == *'no effect: '*', operation_sequence, '* ]]
+	run -0 cmcheckconf -v -k -P "$samples/modular"
 	[ "$(grep -c 'note: operation_sequence has no effect' <<<"$output")" -eq 1 ]
 }
 
