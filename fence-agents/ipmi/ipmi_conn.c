@@ -9,7 +9,8 @@
  *  - a datagram within an RMCP+ session that carries no integrity code although the cipher suite
  *    has one (IPMI 2.0 section 13.28.4): the library would take it, and so anybody who can forge
  *    an address could say "power is off";
- *  - an Open Session Response with other algorithms than asked for, which the library obeys;
+ *  - an Open Session Response with other algorithms than asked for, which the library obeys, also
+ *    under the payload type of another message;
  *  - whatever is not IPMI.
  *
  * One connection at a time: the library's callbacks find it through `active`.

@@ -104,6 +104,13 @@ static void read_open(const uint8_t *msg, size_t bytes, struct ipmi_packet *pack
 	packet->confidentiality = msg[32] & 0x3f;
 }
 
+/* Does it have the three records of algorithms of table 13-10? In a RAKP 2 four of these bytes are random. */
+static int is_like_open(const uint8_t *msg, size_t bytes)
+{
+	return bytes >= OPEN_RSP_BYTES && msg[12] == 0 && msg[15] == 8 && msg[20] == 1 &&
+	       msg[23] == 8 && msg[28] == 2 && msg[31] == 8;
+}
+
 static void read_v20(const uint8_t *data, size_t bytes, struct ipmi_packet *packet)
 {
 	const uint8_t *msg = data + V20_HEADER_BYTES;
@@ -122,12 +129,14 @@ static void read_v20(const uint8_t *data, size_t bytes, struct ipmi_packet *pack
 		packet->stage = IPMI_STAGE_SESSION;
 		return;
 	}
-	if (length < 2) {
+	/* Outside of a session there is no key yet, and the library would crash on its lack. */
+	if (length < 2 || packet->encrypted || packet->authenticated) {
 		packet->kind = IPMI_PACKET_FOREIGN;
 		return;
 	}
 	packet->status = msg[1];
-	switch (data[1] & 0x3f) {
+	/* The library finds the request of an answer by its tag alone, whatever the type says. */
+	switch (is_like_open(msg, length) ? PAYLOAD_OPEN_RSP : data[1] & 0x3f) {
 	case PAYLOAD_OPEN_RSP:
 		read_open(msg, length, packet);
 		break;

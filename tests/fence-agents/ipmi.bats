@@ -624,6 +624,12 @@ never_lies() {
 	[ "$(truth "$(<"$bmc/port")")" = on ]
 }
 
+@test "network: nor are they under the type of another message" {
+	network from:disguise
+	agent off
+	fails unsupported 'other algorithms than cipher suite 3'
+}
+
 @test "network: IPv6 through the proxy" {
 	[ -d "$bmcs_v6" ] || skip "no ::1 on this machine"
 	listen_on=::1 network from:drop-every=3

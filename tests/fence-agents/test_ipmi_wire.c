@@ -165,6 +165,9 @@ static void test_rakp(void **state)
 	assert_int_equal(p.cut, 0);
 	p = PACKET(V20(0x15, 0, 7), 3, 0, 0, 0, 1, 0, 0);
 	assert_int_equal(p.cut, 1);
+	/* "authenticated", before there is a key */
+	p = PACKET(V20(0x40 | 0x15, 0, 8), 3, 0, 0, 0, 1, 0, 0, 0);
+	assert_int_equal(p.kind, IPMI_PACKET_FOREIGN);
 }
 
 static void test_session_v20(void **state)

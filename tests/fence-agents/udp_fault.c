@@ -16,6 +16,7 @@
  *	corrupt-every=N	flip one bit of each Nth, a different one each time
  *	garbage-every=N	replace each Nth with noise of the same length
  *	downgrade	(from) strike the algorithms from an RMCP+ Open Session Response
+ *	disguise	(from) and give it the payload type of RAKP 2
  *	forge-off	(from) before each answer within an RMCP+ session, deliver forged replies to
  *			Get Chassis Status without integrity code that say "power is off"
  */
@@ -39,7 +40,7 @@ enum direction { TO, FROM };
 struct rules {
 	long drop_one, drop_every, drop_first, drop_after, delay_ms, truncate, corrupt_every,
 		garbage_every;
-	int duplicate, reorder, forge_off, downgrade;
+	int duplicate, reorder, forge_off, downgrade, disguise;
 	long count; /* datagrams so far */
 };
 
@@ -162,8 +163,10 @@ static void pass(enum direction direction, struct client *client, uint8_t *data,
 
 	if (r->forge_off)
 		forge_off(client, data, bytes);
-	if (r->downgrade && bytes >= 16 + 36 && data[4] == 6 && data[5] == 0x11)
+	if (r->downgrade && bytes >= 16 + 36 && data[4] == 6 && data[5] == 0x11) {
 		data[16 + 16] = data[16 + 24] = data[16 + 32] = 0;
+		data[5] = r->disguise ? 0x13 : 0x11;
+	}
 	if (count == r->drop_one || is_nth(count, r->drop_every) || count <= r->drop_first ||
 	    (r->drop_after > 0 && count > r->drop_after))
 		return;
@@ -252,6 +255,8 @@ static void rule_read(const char *text)
 		r->reorder = 1;
 	else if (r && strcmp(name, ":downgrade") == 0)
 		r->downgrade = 1;
+	else if (r && strcmp(name, ":disguise") == 0)
+		r->downgrade = r->disguise = 1;
 	else if (r && strcmp(name, ":forge-off") == 0)
 		r->forge_off = 1;
 	else {
