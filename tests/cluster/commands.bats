@@ -52,6 +52,9 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	grep -x '    holdfast cluster join 10.13.1.1' invited
 	token=0000-0000-0000-0000-0000-0000 run -1 joins b
 	[[ $output == *"another token"* ]]
+	install -m 666 /dev/stdin open.token <<<"$token"
+	run ! joins b --token-file "$PWD/open.token"
+	[[ $output == *chmod* ]]
 	truncate -s 64M "$NODES/b/etc/disk"
 	on b holdfast disk init --name a-b "$disk"
 	run -1 joins b
