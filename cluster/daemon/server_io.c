@@ -126,6 +126,17 @@ static int flags_check(const json_t *request, struct err *err)
 	return 0;
 }
 
+/* Any other op would be carried out. */
+static int preview_check(const struct rpc_call *call, struct err *err)
+{
+	if (!json_is_true(json_object_get(call->request, "preview")) ||
+	    strcmp(call->op, "apply") == 0 || strncmp(call->op, "package", 7) == 0 ||
+	    strncmp(call->op, "value", 5) == 0)
+		return 0;
+	return err_set(err, RC_UNSUPPORTED, "see docs/clusterd-protocol.md",
+		       "request: \"%s\" has no preview", call->op);
+}
+
 static void call_run(struct rpc_call *call)
 {
 	const struct clusterd_op *op = op_find(call->op);
@@ -134,7 +145,7 @@ static void call_run(struct rpc_call *call)
 	if (!op)
 		err_set(&err, RC_UNSUPPORTED, "see docs/clusterd-protocol.md",
 			"request: this clusterd knows no op \"%s\"", call->op);
-	if (!op || flags_check(call->request, &err))
+	if (!op || flags_check(call->request, &err) || preview_check(call, &err))
 		rpc_call_fail(call, &err);
 	else
 		role_admit(call->owner, op, call);
