@@ -65,7 +65,7 @@ static enum why fault_bar(const struct item *item, unsigned node)
 	const struct copy *copy = &item->state->copies[node];
 
 	if (copy->failures && copy->failures >= item->package->threshold)
-		return WHY_THRESHOLD;
+		return copy_is_barred_by_reset(copy) ? WHY_RESET : WHY_THRESHOLD;
 	return copy->lacks == FAILURE_VALUE ? WHY_NO_VALUE : WHY_NONE;
 }
 

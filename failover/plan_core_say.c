@@ -22,6 +22,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_NOT_ENABLED] = "auto_run is off, so only the admin starts or moves it",
 	[WHY_DISABLED] = "its switching to $N is disabled",
 	[WHY_THRESHOLD] = "it has failed on $N; to allow it there again: cmmodpkg -e -n $N $S",
+	[WHY_RESET] = "it has reset $N, and may do so again; first mend what its log tells",
 	[WHY_NO_DISK] = "lockd on $N does not reach the lock disk, or a guarded disk",
 	[WHY_NO_NETWORK] = "a network that it needs is down on $N",
 	[WHY_NO_VALUE] = "a generic resource that it needs is not up on $N",

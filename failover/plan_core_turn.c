@@ -82,7 +82,6 @@ static void copy_follow_node(struct copy *copy, enum plan_node_state node)
 	const int keeps_failure = node == NODE_DOWN && !copy->state &&
 				  (copy->failure == FAILURE_HALT ||
 				   copy->failure == FAILURE_HALT_TIMEOUT);
-	const int keeps_bar = copy->has_reset && copy->failures == COPY_BARRED;
 
 	if (copy->state == COPY_DETACHED)
 		return;
@@ -90,7 +89,7 @@ static void copy_follow_node(struct copy *copy, enum plan_node_state node)
 		*copy = (struct copy){ .state = node == NODE_LOST && copy->state ? COPY_LOST
 										 : COPY_HALTED,
 				       .failure = keeps_failure ? copy->failure : FAILURE_NONE,
-				       .failures = keeps_bar ? COPY_BARRED : 0,
+				       .failures = copy_is_barred_by_reset(copy) ? COPY_BARRED : 0,
 				       .has_reset = copy->has_reset,
 				       .is_disabled = copy->is_disabled,
 				       .is_halted = copy->is_halted };
@@ -140,7 +139,7 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	copy->lacks = fact->lacks;
 	copy->can_promote = fact->can_promote;
 	copy->promotion = fact->promotion;
-	if (fact->is_forgiven)
+	if (fact->is_forgiven && !copy_is_barred_by_reset(copy))
 		copy->failures = 0;
 	/* S12: this machine has rebooted, or it is a clone and the original runs on. Only an operator knows which. */
 	copy->is_unseen = copy->state == COPY_DETACHED && !fact->has_keeper;
@@ -149,7 +148,7 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	if (fact->state == COPY_DETACHED || (fact->is_by_hand && fact->state))
 		return detached_report(copy, turn, fact, world->nodes[turn->self].state);
 	if (copy->state && !state->is_maintained && is_fatal(package, fact)) {
-		if (fact->state == COPY_BLOCKED && copy->state != COPY_BLOCKED)
+		if (copy->state != COPY_BLOCKED)
 			reset_count(copy, fact);
 		copy->state = COPY_BLOCKED;
 		copy->failure = fact->halt_failure ?: fact->failure;

@@ -58,10 +58,16 @@ struct copy {
 	uint8_t is_asked;    /* by the admin: it is to start here, or to move here, once */
 	uint8_t can_promote; /* its agent has given a score */
 	uint8_t is_unseen; /* it is detached, and the machine that is its node now has no trace of it */
-	uint8_t has_reset; /* its node, for it was blocked; it has not halted there in order since */
+	uint8_t has_reset; /* its node; it has not halted there in order since */
 	uint8_t unused[2]; /* no padding: copies are compared as bytes */
 	int32_t promotion;
 };
+
+/* Only the admin lifts this bar: neither a reboot nor failure_window does. */
+static inline int copy_is_barred_by_reset(const struct copy *copy)
+{
+	return copy->has_reset && copy->failures == COPY_BARRED;
+}
 
 struct package_state {
 	uint8_t is_enabled;    /* AUTO_RUN: it starts and moves without being asked */

@@ -163,12 +163,24 @@ static int reset_and_return(uint8_t failure)
 static void a_package_does_not_reset_its_nodes_for_ever(void **state)
 {
 	assert_false(reset_and_return(FAILURE_START_HERE));
+	fact->is_forgiven = 1;
+	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
 	begin(state);
 	assert_true(reset_and_return(FAILURE_SERVICE));
 	fact->has_keeper = 1;
 	assert_int_equal(report(COPY_HALTED), TURN_FORGET);
 	assert_true(reset_and_return(FAILURE_SERVICE));
 	assert_false(reset_and_return(FAILURE_SERVICE));
+}
+
+static void nor_does_one_that_fails_fast(void **state)
+{
+	(void)state;
+	copy->has_reset = 1;
+	fact->failure = FAILURE_SERVICE;
+	fact->fails_fast = 1;
+	assert_int_equal(report(COPY_FAILING), TURN_GIVE_UP);
+	assert_int_equal(copy->failures, COPY_BARRED);
 }
 
 static void a_lost_network_resets_only_if_another_node_has_it(void **state)
@@ -300,6 +312,7 @@ int main(void)
 		cmocka_unit_test_setup(a_failure_counts_at_once_and_once, begin),
 		cmocka_unit_test_setup(a_blocked_stop_costs_the_node_unless_told_otherwise, begin),
 		cmocka_unit_test_setup(a_package_does_not_reset_its_nodes_for_ever, begin),
+		cmocka_unit_test_setup(nor_does_one_that_fails_fast, begin),
 		cmocka_unit_test_setup(a_lost_network_resets_only_if_another_node_has_it, begin),
 		cmocka_unit_test_setup(a_request_outlasts_a_lost_start, begin),
 		cmocka_unit_test_setup(a_rebooted_machine_does_not_vouch, begin),
