@@ -345,7 +345,9 @@ static int outcomes_await(struct admin *admin, const json_t *names, size_t count
 
 	if (!now)
 		return admin->err.rc;
-	for (size_t i = 0; i < json_array_size(names); i++) {
+	/* The last line is about a package that the admin has named. */
+	for (size_t n = 0; n < json_array_size(names); n++) {
+		const size_t i = (n + count) % json_array_size(names);
 		const char *name = json_string_value(json_array_get(names, i));
 		const json_t *package = member_named(now, "packages", name);
 

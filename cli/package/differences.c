@@ -107,5 +107,7 @@ int differences_lost(struct admin *admin, const struct package *next, const char
 	for (unsigned i = 0; i < in_force.resources_count && !*lost; i++)
 		if (--spare[in_force.resources[i].kind] < 0)
 			*lost = in_force.resources[i].name;
+	if (!*lost && in_force.dependencies_count > next->dependencies_count)
+		*lost = "a dependency";
 	return 0;
 }
