@@ -439,6 +439,11 @@ int dispatch_start(struct dispatch *node, mono_t now, const struct dispatch_conf
 	return 0;
 }
 
+int dispatch_trust_lasts(const struct dispatch *node)
+{
+	return node->store.is_trusted && !node->views.reports[node->self].needs_era;
+}
+
 mono_t dispatch_deadline(const struct dispatch *node)
 {
 	return node->deadline;

@@ -132,6 +132,9 @@ int dispatch_start(struct dispatch *node, mono_t now, const struct dispatch_conf
 
 /* When dispatch_tick() is due. Every call may change that. */
 mono_t dispatch_deadline(const struct dispatch *node);
+
+/* May the next daemon of this boot be given store.saved as `trusted`? */
+int dispatch_trust_lasts(const struct dispatch *node);
 void dispatch_tick(struct dispatch *node, mono_t now);
 
 /* An authenticated datagram. An error is that of peer_message_in(), or RC_CONFIG for a sender that is no

@@ -15,6 +15,7 @@ enum {
 	FLAG_QUORATE = 32,
 	FLAG_DECIDING = 64,
 	FLAG_OLD_CONFIG = 128,
+	STATE_NEEDS_ERA = 128,
 	PARTS_OF_STORE = MESSAGE_REQUEST | MESSAGE_ANSWER,
 	PARTS_ALL = MESSAGE_VIEW | PARTS_OF_STORE | MESSAGE_CHUNK,
 	CHUNK_HEAD_BYTES = 24,
@@ -31,6 +32,8 @@ static int heartbeat_in(struct bytes_in *in, struct message *message)
 	unsigned flags = bytes_get8(in), state = bytes_get8(in);
 
 	message->parts = bytes_get8(in);
+	report->needs_era = !!(state & STATE_NEEDS_ERA);
+	state &= ~(unsigned)STATE_NEEDS_ERA;
 	if (state > NODE_EVICTED || message->parts & ~PARTS_ALL)
 		return RC_PROTOCOL;
 	head->knows_receiver = !!(flags & FLAG_KNOWS_RECEIVER);
@@ -84,7 +87,7 @@ static void heartbeat_out(struct bytes_out *out, const struct message *message)
 				(report->store.is_deciding ? FLAG_DECIDING : 0) |
 				(report->keeps_old_config ? FLAG_OLD_CONFIG : 0) |
 				(report->is_quorate ? FLAG_QUORATE : 0));
-	bytes_put8(out, (uint8_t)report->state);
+	bytes_put8(out, (uint8_t)(report->state | (report->needs_era ? STATE_NEEDS_ERA : 0)));
 	bytes_put8(out, (uint8_t)message->parts);
 	bytes_put32(out, head->incarnation);
 	bytes_put64(out, head->serial);

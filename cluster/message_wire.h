@@ -56,6 +56,7 @@ struct report {
 	nodes_t suspects;     /* silent on all channels for M */
 	nodes_t shaky;	      /* of late, there was a moment with no channel up */
 	nodes_t declared_off; /* by an operator on this node, just now */
+	uint8_t needs_era;    /* it has heard such a word in this era; see view_core.h */
 	uint8_t is_quorate;   /* it has a lease */
 	uint8_t is_proposing; /* it claims the next view, or is about to make one without a quorum */
 	uint8_t keeps_old_config; /* it fails to take the configuration of the log */

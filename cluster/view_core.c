@@ -217,6 +217,8 @@ static void suspects_step(struct view_core *core, const struct view_facts *facts
 	FOR_EACH_NODE (n, (nodes_t)~silent)
 		if (core->reports[n].epoch == core->view.epoch)
 			core->declared_off |= core->reports[n].declared_off & silent;
+	if (core->declared_off && core->view.epoch)
+		own(core)->needs_era = 1;
 }
 
 nodes_t view_core_witnesses(const struct view_core *core)
@@ -358,6 +360,8 @@ void view_core_view(struct view_core *core, const struct view *view)
 	struct report *report = own(core);
 
 	assert(view->epoch > core->view.epoch);
+	if (!view_same_era(view->epoch, core->view.epoch))
+		report->needs_era = 0;
 	core->view = *view;
 	core->clique = core->declared_off = 0;
 	core->is_claiming = core->has_claimed = core->has_decreed = core->is_recorded = 0;

@@ -23,6 +23,15 @@
  *     restart. That contradicts (b).
  * Hence whoever learns of a view without the member may count that member's bounds from then (S5).
  *
+ * ---- An override ----
+ *
+ * The operator's word takes the place of witnesses. So the view may be an old one, whose successors only the absent know.
+ * Hence the word always leads into a new era, whether a view is forced or a quorum decides it.
+ *  1. A node that hears the word needs an era. It reports that until it is in another one, even if the request fails.
+ *  2. Whoever sees that of a replica proposes only the first view of a drawn era.
+ *  3. Meanwhile the trust in the store does not pass to the next daemon, which would not know of the word.
+ * A quorum never decrees: the rest of it might miss the decree, and go on in the old view.
+ *
  * ---- A daemon that restarts ----
  *
  * A new incarnation may follow the former one of the same boot: it takes on its services, with their lease and
@@ -81,6 +90,7 @@ enum view_outcome {
 	VIEW_NOT_OFF,	/* `nodes` were declared off, and answer */
 	VIEW_ELSEWHERE, /* `nodes` have a better log, or were asked too: go there */
 	VIEW_OVERTAKEN, /* another view has come first */
+	VIEW_OUTVOTED,	/* `nodes` have less log, but could go on without this node */
 };
 
 /* What the other cores know. */

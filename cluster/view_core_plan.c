@@ -249,6 +249,30 @@ static unsigned turns_yielded(const struct view *view, const struct view_facts *
 	return plan->is_worse != 0;
 }
 
+/* S2: two histories must not share an era. No file can tell which eras were used: it may be new, or
+ * restored. So the era is drawn. */
+static uint64_t era_draw(const struct view_core *core, uint16_t drawn)
+{
+	enum { ERAS_SKIPPED = 1024 };
+	/* Above all that the absent can have decided. */
+	uint64_t era = core->view.epoch / VIEW_ERA_EPOCHS + ERAS_SKIPPED;
+
+	/* Never what another node would choose. */
+	era += (core->config.self + VIEW_NODES_MAX - 1 - era % VIEW_NODES_MAX) % VIEW_NODES_MAX + 1;
+	era += (uint64_t)drawn * VIEW_NODES_MAX;
+	return era * VIEW_ERA_EPOCHS;
+}
+
+/* The node that claims may not be the one that was asked. Its incarnation is as random as a request. */
+static uint64_t claim_epoch(const struct view_core *core, const struct census *census)
+{
+	FOR_EACH_NODE (n, view_core_named_stores(core, census->informed))
+		if (core->reports[n].needs_era &&
+		    core->view.epoch <= VIEW_EPOCH_MAX - VIEW_JUMP_EPOCHS_MAX)
+			return era_draw(core, (uint16_t)core->config.incarnation);
+	return core->view.epoch + 1;
+}
+
 void view_plan_make(const struct view_core *core, const struct view_facts *facts,
 		    struct view_plan *plan)
 {
@@ -281,13 +305,13 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	    view_votes(view, heirs) == 0 || view->epoch == VIEW_EPOCH_MAX)
 		return;
 
-	*next = (struct view){ .epoch = view->epoch + 1,
+	*next = (struct view){ .epoch = claim_epoch(core, &census),
 			       .forced_from = view->forced_from,
 			       .creation = view->creation,
 			       .settings = view->settings,
 			       .members = (plan->clique & ~census.departing) | heirs,
 			       .replicas = heirs };
-	/* An era that is used up leads into the next. */
+	/* An era may be drawn, or be used up and lead into the next. */
 	if (!view_same_era(next->epoch, view->epoch))
 		next->forced_from = view->epoch;
 	if (view_core_is_coordinator(core)) {
@@ -298,7 +322,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 
 	/* A ballot that was begun stops log and leases. It is completed, if only with the same view. */
 	plan->is_due = view_differs(view, next) || core->has_claimed || census.pending & serving;
-	plan->is_due |= relieves_coordinator(core);
+	plan->is_due |= relieves_coordinator(core) || next->epoch != view->epoch + 1;
 	/* Nodes that we do not hear may be the better side. It gets the first try. */
 	plan->is_worse = clique_best(&graph, view->members) != plan->clique;
 	plan->turn = turn_among(core, heirs);
@@ -311,29 +335,16 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 			plan->is_disputed = 1;
 }
 
-/* S2: two histories must not share an era. No file can tell which eras were used: it may be new, or
- * restored. So the era is drawn. The absent of a create may know a former cluster, so it draws too. */
-static uint64_t decree_epoch(const struct view_core *core)
-{
-	enum { ERAS_SKIPPED = 1024 };
-	/* Above all that the absent can have decided. */
-	uint64_t era = core->view.epoch / VIEW_ERA_EPOCHS + ERAS_SKIPPED;
-
-	if (!core->view.epoch && !core->declared_off)
-		return 1;
-	/* Never what another node would choose. */
-	era += (core->config.self + VIEW_NODES_MAX - 1 - era % VIEW_NODES_MAX) % VIEW_NODES_MAX + 1;
-	era += (uint64_t)core->request.drawn * VIEW_NODES_MAX;
-	return era * VIEW_ERA_EPOCHS;
-}
-
 void view_plan_decree(const struct view_core *core, nodes_t members, struct view *next)
 {
 	const struct view *view = &core->view;
 	unsigned self = core->config.self;
 	nodes_t lost = view->lost;
 
-	*next = (struct view){ .epoch = decree_epoch(core),
+	/* The absent of a create may know a former cluster, so it draws too. */
+	*next = (struct view){ .epoch = view->epoch || core->declared_off
+						? era_draw(core, core->request.drawn)
+						: 1,
 			       .forced_from = view->epoch,
 			       .creation = view->epoch ? view->creation
 						       : (uint16_t)core->config.incarnation,

@@ -96,16 +96,40 @@ static nodes_t decree_awaits(const struct view_core *core, const struct view_fac
 	return awaited | (others & ~facts->heard);
 }
 
-/* Of these replicas, those with votes if there are any. One of them decrees: it has the log, and
- * the others are then too few to go on in the old view. */
-static nodes_t entitled(const struct view *view, nodes_t replicas)
+/* Those of the present nodes whose log may go on: the best, for any file may be a backup. Among
+ * equals, replicas come first, and of them those with votes. */
+static nodes_t entitled(const struct view_core *core, nodes_t present)
 {
-	nodes_t voting = 0;
+	nodes_t best = view_core_best_logs(core, present);
+	nodes_t replicas = view_core_named_stores(core, best), voting = 0;
 
 	FOR_EACH_NODE (n, replicas)
-		if (view->settings.votes[n])
+		if (core->view.settings.votes[n])
 			voting |= node_bit(n);
-	return voting ? voting : replicas;
+	return voting ?: replicas ?: best;
+}
+
+/* Ends the request if it would lose the best log, or could split the present nodes. */
+static int is_refused(struct view_core *core, const struct view_facts *facts, struct view_out *out)
+{
+	const struct view *view = &core->view;
+	nodes_t self = node_bit(core->config.self), absent = core->request.declared_off;
+	nodes_t replicas = view_core_named_stores(core, facts->heard | self);
+	nodes_t best = entitled(core, facts->heard | self);
+
+	/* A claim keeps the best log if that has votes. With nobody absent, it needs no word. */
+	if (view_is_quorum(view, replicas, facts->arbiters_working) &&
+	    (!absent || view_votes(view, best & replicas)))
+		return 0;
+	/* A node that has lost its file has nothing to keep. */
+	if (view->epoch && best & self && !replicas && !facts->log.saved.epoch && absent)
+		best = core->request.declared_off;
+	if (!(best & self))
+		request_end(core, VIEW_ELSEWHERE, best, out);
+	/* S2: the others may miss a decree, and an arbiter may return to them. */
+	else if (view_is_quorum(view, replicas & ~self, view_arbiters(&view->settings)))
+		request_end(core, VIEW_OUTVOTED, replicas & ~self, out);
+	return core->request.kind == VIEW_NO_REQUEST;
 }
 
 static void decree_step(struct view_core *core, const struct view_facts *facts,
@@ -114,8 +138,6 @@ static void decree_step(struct view_core *core, const struct view_facts *facts,
 	const struct view *view = &core->view;
 	nodes_t self = node_bit(core->config.self), members = self;
 	nodes_t replicas = view_core_named_stores(core, facts->heard | self);
-	nodes_t best = replicas ? entitled(view, replicas)
-				: view_core_best_logs(core, facts->heard | self);
 
 	/* Of two that create at once, the higher number gives way. */
 	FOR_EACH_NODE (n, facts->heard & (self - 1))
@@ -129,22 +151,16 @@ static void decree_step(struct view_core *core, const struct view_facts *facts,
 	if (core->request.declared_off &&
 	    !view_core_reached(core, facts->now, mono_add_ms(core->requested_at, facts->drain_ms)))
 		return;
+	/* The word makes stores trusted, and that cannot be taken back. So the logs are compared first. */
+	if (decree_awaits(core, facts) || is_refused(core, facts, out))
+		return;
 	core->reports[core->config.self].declared_off = core->request.declared_off;
-	if (decree_awaits(core, facts) || !facts->store.is_trusted || facts->store.is_slow ||
-	    core->is_claiming)
+	if (!facts->store.is_trusted || facts->store.is_slow || core->is_claiming)
 		return;
 	if (!view->epoch && facts->wanted_working < view_arbiters(&core->config.settings))
 		return;
 	if (view_is_quorum(view, replicas, facts->arbiters_working))
 		return; /* the word has ended the wait for all, and a claim does the rest */
-	/* A node that has lost its file has nothing to keep. */
-	if (view->epoch && best & self && !replicas && !facts->log.saved.epoch &&
-	    core->request.declared_off)
-		best = core->request.declared_off;
-	if (!(best & self)) {
-		request_end(core, VIEW_ELSEWHERE, best, out);
-		return;
-	}
 	FOR_EACH_NODE (n, facts->heard)
 		if (view->epoch && core->reports[n].state < NODE_LEAVING)
 			members |= node_bit(n);

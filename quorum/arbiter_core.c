@@ -74,6 +74,7 @@ static int decision_read(struct arbiter *arbiter, const struct view *view,
 		if (view->epoch && !arbiter->was_in_view)
 			return 0;
 		if (store_value_view(&newest->decided, newest->decided_epoch, &decided) ||
+		    decided.epoch != newest->decided_epoch ||
 		    view_is_foreign(view, decided.epoch, decided.creation) ||
 		    !view_descends(&decided, view->epoch))
 			return 0;

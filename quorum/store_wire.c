@@ -37,7 +37,7 @@ int store_value_view(const struct paxos_value *value, uint64_t epoch, struct vie
 {
 	struct bytes_in in = bytes_in(value->data, VIEW_BYTES);
 
-	if (value->bytes != VIEW_BYTES || view_in(&in, view) || view->epoch != epoch)
+	if (value->bytes != VIEW_BYTES || view_in(&in, view) || !view_succeeds(view, epoch - 1))
 		return RC_PROTOCOL;
 	return 0;
 }
@@ -90,7 +90,7 @@ int store_block_in(struct bytes_in *in, uint64_t epoch, struct store_block *bloc
 	block->bal = bytes_get64(in);
 	if (!ballots_ok(block))
 		return RC_PROTOCOL;
-	if (block->bal && (view_in(in, &block->value) || block->value.epoch != epoch + 1))
+	if (block->bal && (view_in(in, &block->value) || !view_succeeds(&block->value, epoch)))
 		return RC_PROTOCOL;
 	return 0;
 }

@@ -98,7 +98,7 @@ void store_block_out(struct bytes_out *out, const struct store_block *block);
 void store_version_in(struct bytes_in *in, struct store_version *version);
 void store_version_out(struct bytes_out *out, const struct store_version *version);
 
-/* The view in a value of Disk Paxos; it must be of `epoch`. */
+/* The view in a value of Disk Paxos; it must be of `epoch`, or begin an era in its place. */
 int store_value_view(const struct paxos_value *value, uint64_t epoch, struct view *view);
 
 /* A whole block in a line of JSON: its record in hexadecimal digits, as of node 1 in cluster 1, at

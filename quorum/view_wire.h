@@ -31,7 +31,7 @@ enum {
 	VIEW_BYTES = 200,
 };
 
-/* An era is so many epochs. A view that an operator forces begins one that is drawn by chance. So
+/* An era is so many epochs. An override begins one that is drawn by chance. So
  * an epoch tells its history wherever it is kept: in stores, logs, reports and locks. */
 #define VIEW_ERA_EPOCHS UINT64_C(1000000)
 /* A forced view is at most so far ahead. The bytes of a view hold that distance and an era more. */
@@ -113,6 +113,13 @@ static inline int view_is_foreign(const struct view *own, uint64_t epoch, uint16
 static inline int view_same_era(uint64_t a, uint64_t b)
 {
 	return a / VIEW_ERA_EPOCHS == b / VIEW_ERA_EPOCHS;
+}
+
+/* May `next` be the successor of view `epoch`? It has the next number, or begins an era. */
+static inline int view_succeeds(const struct view *next, uint64_t epoch)
+{
+	return next->epoch == epoch + 1 ||
+	       (next->forced_from == epoch && next->epoch % VIEW_ERA_EPOCHS == 0);
 }
 
 /* Is view `epoch` known to be in the past of `later`? A higher number alone does not say so. */

@@ -132,13 +132,12 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	if (rc == 0)
 		admin_say(admin, "overridden", "The cluster goes on without %s, in view %lld.",
 			  ADMIN_NAMES(admin, absent), member_number(answer, "epoch"));
-	if (rc == 0 && epoch &&
-	    (uint64_t)member_number(answer, "epoch") / VIEW_ERA_EPOCHS !=
-		    (uint64_t)epoch / VIEW_ERA_EPOCHS)
-		admin_say(admin, "warning",
-			  "This view was forced. Before %s may return, see RETURNING in "
-			  "holdfast-cluster(8).",
-			  ADMIN_NAMES(admin, absent));
+	if (rc == 0 && epoch && absent)
+		admin_say(
+			admin, "warning",
+			"An override begins a new history. Before %s may return, see RETURNING in "
+			"holdfast-cluster(8).",
+			ADMIN_NAMES(admin, absent));
 	json_decref(answer);
 	return rc;
 }

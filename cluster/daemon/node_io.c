@@ -313,7 +313,7 @@ void node_settle(struct clusterd *daemon)
 	verdict = lease_look(daemon);
 	if (verdict.is_over)
 		incarnation_end(daemon, clock_now(), verdict.stop);
-	if (node.is_running && daemon->node.store.is_trusted && !daemon->node.has_ended)
+	if (node.is_running && dispatch_trust_lasts(&daemon->node) && !daemon->node.has_ended)
 		memory->trusted = daemon->node.store.saved;
 	daemon->has_changed |= daemon->state != state_of(daemon, wants_halt) ||
 			       before.is_held != daemon->lease.is_held ||

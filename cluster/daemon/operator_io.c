@@ -228,6 +228,11 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 	case VIEW_ELSEWHERE:
 		err_set(&err, RC_STATE, "ask there", "%s: knows more, or was asked too", nodes);
 		break;
+	case VIEW_OUTVOTED:
+		err_set(&err, RC_STATE, "switch them off too, and override again",
+			"%s: has less of the log than this node, but could go on without it",
+			nodes);
+		break;
 	case VIEW_OVERTAKEN:
 		err_set(&err, RC_STATE, "see holdfast status", "another view has come first");
 		break;

@@ -13,6 +13,7 @@
 #include "base/rc.h"
 #include "base/timing_cluster.h"
 #include "cluster/channel_core.h"
+#include "cluster/dispatch.h"
 #include "cluster/log_core.h"
 #include "cluster/takeover_core.h"
 #include "cluster/view_core.h"
@@ -415,6 +416,98 @@ static void no_decree_during_an_own_claim(void **state)
 	assert_true(core.has_decreed);
 }
 
+/* n1 is asked to go on without n3, which has most votes. */
+static void override_begin(struct view_core *core)
+{
+	const struct view_request override = { .kind = VIEW_OVERRIDE, .declared_off = 4 };
+	struct view view = pair;
+
+	view.members = view.replicas = 7;
+	view.settings.votes[3] = 3;
+	begin(core);
+	view_core_view(core, &view);
+	assert_int_equal(view_core_request(core, start, &override), 0);
+}
+
+static void no_decree_beside_a_node_in_another_view(void **state)
+{
+	struct report report = { .incarnation = 12, .epoch = pair.epoch + 1 };
+	struct view_core core;
+
+	(void)state;
+	override_begin(&core);
+	assert_false(does(&core, &report, VIEW_DECREE));
+	report.epoch = pair.epoch - 1;
+	assert_false(does(&core, &report, VIEW_DECREE));
+	report.epoch = pair.epoch;
+	assert_true(does(&core, &report, VIEW_DECREE));
+}
+
+/* n1 has the best log and no vote. n2 has half of the votes, and the arbiter is away. */
+static void no_decree_beside_a_half_that_may_go_on(void **state)
+{
+	const struct view_request override = { .kind = VIEW_OVERRIDE, .declared_off = 4 };
+	const struct report report = { .incarnation = 12,
+				       .epoch = pair.epoch,
+				       .store.version.identity = 22 };
+	const mono_t now = mono_add_ms(start, 3000);
+	const struct view_facts facts = { .now = now,
+					  .heard = 2,
+					  .log.saved = { pair.epoch, 1 },
+					  .store = { .version.identity = 21, .is_trusted = 1 } };
+	struct view view = pair;
+	struct view_core core;
+	struct view_out out;
+
+	(void)state;
+	view.members = view.replicas = 7;
+	view.settings = (struct view_settings){ .votes = { 0, 0, 1, 1 }, .arbiters = { 31 } };
+	begin(&core);
+	view_core_view(&core, &view);
+	assert_int_equal(view_core_request(&core, start, &override), 0);
+	view_core_report(&core, 2, &report, now);
+	view_core_step(&core, &facts, &out);
+	assert_false(core.has_decreed);
+	assert_int_equal(out.actions[0].outcome, VIEW_OUTVOTED);
+}
+
+/* n1 has not heard the word itself, and all else is as the view has it. */
+static void replica_that_needs_an_era_gets_one(void **state)
+{
+	const struct report report = { .incarnation = 12,
+				       .epoch = pair.epoch,
+				       .needs_era = 1,
+				       .store = { .version.identity = 22, .is_trusted = 1 } };
+	struct view_core core;
+
+	(void)state;
+	begin(&core);
+	view_core_view(&core, &pair);
+	does(&core, &report, VIEW_CLAIM);
+	assert_false(view_same_era(core.proposal.epoch, pair.epoch));
+	assert_true(view_succeeds(&core.proposal, pair.epoch));
+}
+
+static void need_for_an_era_outlasts_the_word(void **state)
+{
+	static struct dispatch node = { .self = 1, .store.is_trusted = 1 };
+	struct report report = { .incarnation = 12, .epoch = pair.epoch, .declared_off = 4 };
+	struct view view = pair;
+
+	(void)state;
+	begin(&node.views);
+	view_core_view(&node.views, &view);
+	does(&node.views, &report, VIEW_CLAIM);
+	report.declared_off = 0;
+	report.epoch = ++view.epoch;
+	view_core_view(&node.views, &view);
+	does(&node.views, &report, VIEW_CLAIM);
+	assert_false(dispatch_trust_lasts(&node));
+	view.epoch = VIEW_ERA_EPOCHS;
+	view_core_view(&node.views, &view);
+	assert_true(dispatch_trust_lasts(&node));
+}
+
 static void declared_off_counts_in_its_view_only(void **state)
 {
 	struct report report = { .incarnation = 12, .epoch = 4, .declared_off = 4 };
@@ -536,6 +629,10 @@ int main(void)
 		cmocka_unit_test(witness_of_a_named_store_is_kept),
 		cmocka_unit_test(untrusted_store_answers_no_request),
 		cmocka_unit_test(arbiter_of_another_era_is_no_witness),
+		cmocka_unit_test(no_decree_beside_a_node_in_another_view),
+		cmocka_unit_test(no_decree_beside_a_half_that_may_go_on),
+		cmocka_unit_test(replica_that_needs_an_era_gets_one),
+		cmocka_unit_test(need_for_an_era_outlasts_the_word),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),
 		cmocka_unit_test(node_that_is_heard_is_not_declared_off),
 		cmocka_unit_test(late_message_brings_no_former_incarnation_back),

@@ -58,6 +58,21 @@ static void longest_message(void **state)
 	assert_int_equal(peer_message_in(data, MESSAGE_BYTES_MAX, &message), RC_UNSUPPORTED);
 }
 
+static void longest_jump_and_the_need_for_it(void **state)
+{
+	(void)state;
+	message_load(CORPUS "ballot");
+	message.report.needs_era = 1;
+	message.view.forced_from = 7;
+	message.view.epoch = message.report.epoch = 7 + VIEW_JUMP_EPOCHS_MAX;
+	message.parts = MESSAGE_VIEW;
+	assert_int_equal(peer_message_in(again, peer_message_out(again, &message), &message), 0);
+	assert_int_equal(message.view.epoch, 7 + VIEW_JUMP_EPOCHS_MAX);
+	assert_int_equal(message.view.forced_from, 7);
+	assert_int_equal(again[2], 128 | message.report.state);
+	assert_true(message.report.needs_era);
+}
+
 static void chunk(void **state)
 {
 	(void)state;
@@ -99,6 +114,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(longest_message),
+		cmocka_unit_test(longest_jump_and_the_need_for_it),
 		cmocka_unit_test(chunk),
 		cmocka_unit_test(file_is_whole_or_refused),
 	};

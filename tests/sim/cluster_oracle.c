@@ -100,19 +100,15 @@ unsigned oracle_best_left(struct cluster_world *world)
 
 	EACH_NODE (node, world) {
 		const struct log_position *log = &node->dispatch.log.saved;
-		uint64_t rank = log->epoch * WORLD_ENTRIES + log->length + 1;
+		uint64_t rank = 3 * (log->epoch * WORLD_ENTRIES + log->length) + 1;
 
+		if (has_its_store(node, view))
+			rank += view->settings.votes[node->number] ? 2 : 1;
 		if (node->is_on && rank > most) {
 			most = rank;
 			best = node->number;
 		}
 	}
-	EACH_NODE (node, world)
-		if (node->is_on && has_its_store(node, view)) {
-			best = node->number;
-			if (view->settings.votes[best])
-				break;
-		}
 	return best;
 }
 
@@ -458,7 +454,7 @@ static void forced(struct node *node, const struct view *view)
 	FOR_EACH_NODE (n, view->declared_off)
 		if (!known(world, world->nodes[n].file.epoch))
 			world->nodes[n].void_epoch = world->nodes[n].file.epoch;
-	if (has_its_store(node, oracle_newest(world)))
+	if (has_its_store(node, oracle_newest(world)) && !node->is_restored)
 		return;
 	world->history_epoch = view->epoch;
 	EACH_NODE (it, world)
@@ -477,7 +473,8 @@ static void decided(struct node *node, const struct view *view)
 {
 	struct cluster_world *world = node->world;
 	const struct known_view *same = known(world, view->epoch);
-	const struct known_view *before = known(world, view->epoch - 1);
+	const struct known_view *before = known(
+		world, view->epoch % VIEW_ERA_EPOCHS ? view->epoch - 1 : view->forced_from);
 
 	if (same && !views_agree(&same->view, view))
 		VIOLATED("two successors: n%u has another view %llu", node->number,
@@ -492,7 +489,9 @@ static void decided(struct node *node, const struct view *view)
 		forced(node, view);
 	else if (view->epoch != oracle_newest(world)->epoch + 1)
 		VIOLATED("two successors: view %llu follows an override", (ull)view->epoch);
-	else if (view->epoch > 1 && (!before || !wins(&before->view, before->with_successor)))
+	/* A decree has one replica. */
+	if ((view->epoch % VIEW_ERA_EPOCHS ? view->epoch > 1 : nodes_count(view->replicas) > 1) &&
+	    (!before || !wins(&before->view, before->with_successor)))
 		VIOLATED("no quorum: view %llu was decided by too few stores", (ull)view->epoch);
 	assert(world->views_count < WORLD_VIEWS);
 	world->views[world->views_count] = (struct known_view){ .view = *view };

@@ -49,8 +49,8 @@ static enum topic membership_add(char *text, const struct node *node,
 		[VIEW_EVICTED] = "is evicted", [VIEW_LEFT] = "has left",
 		[VIEW_OUTCOME] = "answers: ",
 	};
-	static const char *const outcomes[] = { "done", "timed out", "not off", "ask elsewhere",
-						"overtaken" };
+	static const char *const outcomes[] = { "done",		 "timed out", "not off",
+						"ask elsewhere", "overtaken", "outvoted" };
 
 	ADD(text, "%s%s", kinds[action->kind],
 	    action->kind == VIEW_OUTCOME ? outcomes[action->outcome] : "");

@@ -179,6 +179,8 @@ static void membership_obey(struct node *node, const struct view_action *action)
 		node->gives_up_at = now + world_vary(world, 0, WORLD_STOP_MS * MS);
 	} else if (action->kind == VIEW_LEFT) {
 		node->gives_up_at = now;
+	} else if (action->kind == VIEW_OUTCOME && action->outcome == VIEW_OUTVOTED) {
+		world->outvoting |= action->nodes;
 	}
 }
 
@@ -240,7 +242,7 @@ static void heir_make(struct node *node, struct dispatch_config *config)
 	config->view.follows = ++heir->follows;
 	config->view.member_since = heir->member_since;
 	config->view.named_bounds = heir->named_bounds;
-	if (node->dispatch.store.is_trusted)
+	if (dispatch_trust_lasts(&node->dispatch))
 		config->trusted = node->dispatch.store.saved;
 	node->former->is_followed = 1;
 	node->former = NULL;
@@ -442,12 +444,39 @@ static int can_be_fenced(struct cluster_world *world, unsigned lost)
 	return 0;
 }
 
-/* The operator does only what the cluster cannot do by itself. */
+/* Does the operator override rather than wait for machines that are off? They then stay off for a while.
+ * They keep their files, so they must not be able to make a second cluster (docs/views.md). */
+static int is_impatient(struct cluster_world *world)
+{
+	const struct cluster_script *script = world->script;
+	const struct view *view = oracle_newest(world);
+	nodes_t off = switched_off(world);
+
+	if (script->weather != WEATHER_RUIN || !view->epoch || !off ||
+	    world->sim.now_ns >= MS * script->until_ms)
+		return 0;
+	if (script->auto_start_ms &&
+	    view_is_quorum(view, off & view->replicas, view_arbiters(&view->settings)))
+		return 0;
+	EACH_NODE (node, world)
+		if (node->is_quorate ||
+		    (node->file.epoch && !oracle_knows(world, node->file.epoch)))
+			return 0;
+	if (!chance(500))
+		return 0;
+	FOR_EACH_NODE (n, off)
+		node_off(&world->nodes[n],
+			 world->sim.now_ns + MS * (3 * script->member_ms + 2 * WORLD_DRAIN_MS));
+	return 1;
+}
+
+/* But for that, the operator does only what the cluster cannot do by itself. */
 static void operator_goes(struct sim *sim, struct sim_event *event)
 {
 	struct cluster_world *world = (struct cluster_world *)sim;
 	const struct cluster_script *script = world->script;
 	const struct view *view = oracle_newest(world);
+	struct node *best;
 
 	FOR_EACH_NODE (n, view->lost)
 		if (view->bounds.reset_ms == VIEW_UNBOUNDED && !can_be_fenced(world, n))
@@ -461,6 +490,12 @@ static void operator_goes(struct sim *sim, struct sim_event *event)
 			file_erase(node);
 		}
 	world->diverged = 0;
+	FOR_EACH_NODE (n, world->outvoting) {
+		SAY(world, TOPIC_FAULTS, "the operator switches n%u off", n);
+		node_off(&world->nodes[n],
+			 sim->now_ns + MS * (8 * script->member_ms + 2 * WORLD_DRAIN_MS));
+	}
+	world->outvoting = 0;
 	if (world->is_ruined && oracle_is_whole(world))
 		world->is_ruined = 0;
 	if (script->weather == WEATHER_RUIN && chance(300)) {
@@ -474,12 +509,13 @@ static void operator_goes(struct sim *sim, struct sim_event *event)
 			world_arbiters_change(world, 1);
 			break;
 		}
-	/* docs/views.md warns of an override on a restored file that no witness has checked. */
-	if (!oracle_can_decide(world) &&
-	    !(world->nodes[oracle_best_left(world)].is_unchecked && switched_off(world)))
-		node_request(&world->nodes[oracle_best_left(world)],
-			     &(struct view_request){ .kind = VIEW_OVERRIDE,
-						     .declared_off = switched_off(world) });
+	best = &world->nodes[oracle_best_left(world)];
+	/* An override that does not know of an earlier one makes two histories (docs/views.md). */
+	if ((!switched_off(world) ||
+	     best->view.epoch / VIEW_ERA_EPOCHS == view->epoch / VIEW_ERA_EPOCHS) &&
+	    (!oracle_can_decide(world) || is_impatient(world)))
+		node_request(best, &(struct view_request){ .kind = VIEW_OVERRIDE,
+							   .declared_off = switched_off(world) });
 	sim_at(sim, sim->now_ns + 2 * MS * script->member_ms, operator_goes, sizeof *event);
 }
 

@@ -136,7 +136,8 @@ struct cluster_world {
 	uint64_t last_arbiter;
 	nodes_t culprits; /* those that the last fault names */
 	int64_t overridden_at;
-	nodes_t diverged; /* named in an alarm since the operator last looked */
+	nodes_t diverged;  /* named in an alarm since the operator last looked */
+	nodes_t outvoting; /* named in the refusal of an override since then */
 	int64_t power_lies_until, reservations_fail_until;
 	int is_ruined; /* a store was destroyed, and the cluster has not been whole since */
 	uint32_t last_value;
