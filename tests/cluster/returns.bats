@@ -37,8 +37,11 @@ old_node_waits() {
 	run ! on a holdfast cluster override b </dev/null
 	[[ $output == *"no proof that b is off"* ]]
 	nodes is a '.quorate | not'
-	on a holdfast cluster override b <<<b
+	run -0 on a holdfast cluster override b <<<b
+	[[ $output == *"see RETURNING"* ]]
 	members a
+	# Without a random draw the era is below 1041. One draw in 65536 is that, too.
+	nodes is a '.epoch >= 1041000000'
 	writes a
 }
 
