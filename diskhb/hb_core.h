@@ -106,6 +106,11 @@
  * ended on this very machine. The last answers for what they held: it runs on, or is released. Only the
  * node itself can know this. Others must conclude nothing from the ids of machine and boot.
  *
+ * Peers take an incarnation that does not follow as proof that the former lease is over. So while that lease lasts
+ * (struct hb_handover), a new process either follows or waits:
+ *  - It also follows if the slot is empty or shows a lower incarnation. By step 10 no rival has had the slot since.
+ *  - If the slot shows any other process, even its goodbye, WATCH lasts until that lease is over.
+ *
  * ---- Our own old records ----
  *
  * A stranger without the key can put back any record that this node has ever written. None may pass for a copy's.
@@ -170,7 +175,7 @@ struct hb_former {
 
 /* More of that memory. It spares a node its wait when a process is killed during its claim. */
 struct hb_handover {
-	mono_t lease_until;   /* of the former process at its last write; 0: it had none, or left */
+	mono_t lease_until; /* the last lease of this boot, at the last write; 0: none, or it left */
 	uint32_t claim_nonce; /* of the process that has claimed last */
 };
 
@@ -423,7 +428,7 @@ struct hb_core {
 	struct claim_record claim;	/* our latest attempt */
 	struct heartbeat_record holder; /* the newest heartbeat in our slot that is not ours */
 	mono_t holder_changed_at;	/* ns < 0: no holder to wait for */
-	int follows;			/* the holder is the former process */
+	int follows;			/* the former process had the slot last */
 	int is_admitted;
 	mono_t claims_changed_at; /* ns < 0: no unfinished claim */
 	mono_t hurry_at;	  /* no early round before */

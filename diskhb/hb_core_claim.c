@@ -89,6 +89,10 @@ void hb_handover_keep(const struct hb_core *core, const struct hb_action *action
 {
 	if (action->kind == HB_ACTION_WRITE_CLAIM)
 		handover->claim_nonce = core->config.nonce;
+	else if (action->kind == HB_ACTION_WRITE_SLOT && core->stage == HB_STAGE_JOIN)
+		/* Commands may still rest on the former lease. Rivals now go by the length of ours. */
+		handover->lease_until = mono_min(handover->lease_until,
+						 mono_add_ms(core->now, core->config.lease_ms));
 	else if (action->kind == HB_ACTION_WRITE_SLOT)
 		handover->lease_until = core->stage == HB_STAGE_ACTIVE ? hb_core_lease_until(core)
 								       : (mono_t){ 0 };
@@ -181,6 +185,13 @@ static int64_t silence_ms(const struct hb_core *core)
 	return timing_peer_silent_ms(holder->lease_ms, holder->io_timeout_ms, c->drift_ppm);
 }
 
+/* Do the disks hide the former process, while its lease still keeps all rivals out? */
+static int is_former_hidden(const struct hb_core *core)
+{
+	return core->holder.head.incarnation < core->config.former.incarnation &&
+	       mono_before(core->now, core->config.handover.lease_until);
+}
+
 /* From when on reads may decide that the slot is free; a moment in the past when nothing hinders. */
 static mono_t slot_free_at(const struct hb_core *core)
 {
@@ -189,6 +200,11 @@ static mono_t slot_free_at(const struct hb_core *core)
 
 	if (moment_is(core->holder_changed_at))
 		free_at = mono_add_ms(core->holder_changed_at, silence_ms(core));
+	/* Peers take an incarnation that does not follow as proof that the former lease is over (S5). */
+	if (!core->follows && !is_former_hidden(core) &&
+	    mono_before(core->now, core->config.handover.lease_until) &&
+	    mono_before(free_at, core->config.handover.lease_until))
+		free_at = core->config.handover.lease_until;
 	for (unsigned d = 0; d < core->config.disks; d++)
 		is_open |= claim_is_open(core, &core->disks[d]);
 	if (is_open) {
@@ -221,6 +237,7 @@ static void claim_start(struct hb_core *core, struct hb_out *out)
 	core->slot.beat.head.incarnation = core->highest + 1 > core->config.incarnation
 						   ? core->highest + 1
 						   : core->config.incarnation;
+	core->follows |= is_former_hidden(core);
 	core->slot.beat.first = core->follows ? core->config.former.first
 					      : core->slot.beat.head.incarnation;
 	core->slot.beat.head.sequence = 0;

@@ -309,6 +309,7 @@ static int last_open(struct lockd_state *state, const struct lockd *lockd, struc
 			path);
 	if (memcmp(state->last->since_boot, state->boot, MACHINE_BYTES) != 0) {
 		state->last->since = clock_now();
+		state->last->handover = (struct hb_handover){ 0 }; /* by another boot's clock */
 		/* In this order, for the process may be killed between the two. */
 		atomic_signal_fence(memory_order_seq_cst);
 		memcpy(state->last->since_boot, state->boot, MACHINE_BYTES);

@@ -385,6 +385,61 @@ static void requests_do_not_grow_with_the_nodes(void **state)
 		}
 }
 
+/* ---- slots that were set back ---- */
+
+/* Copy 0 of n1's slot is empty, copy 1 is its goodbye. It is killed as incarnation 2, and then this happens. */
+static const struct hb_core *restarted_after(const char *text)
+{
+	char all[512];
+
+	snprintf(all, sizeof all,
+		 "at 0 save n1 0\nat 0 start n1\nat 500 leave n1\nat 1400 save n1 1\n"
+		 "at 1400 kill n1\nat 1401 restart n1\nat 2400 kill n1\n%s",
+		 text);
+	scenario_play(all);
+	return &world.machines[0].core;
+}
+
+static void line_outlasts_a_slot_that_was_set_back(void **state)
+{
+	static const char *const texts[] = {
+		"at 2400 replay n1 0\nat 2401 restart n1\nat 3000 end",
+		"at 2400 replay n1 1\nat 2401 restart n1\nat 3000 end",
+		/* The process between is killed after its first heartbeat. */
+		("at 2401 restart n1\nat 2624 kill n1\nat 2700 replay n1 1\nat 2701 restart n1\n"
+		 "at 3300 end"),
+	};
+	const struct hb_core *core;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof texts / sizeof *texts; i++) {
+		core = restarted_after(texts[i]);
+		assert_int_equal(core->stage, HB_STAGE_ACTIVE);
+		assert_int_equal(core->slot.beat.first, core->config.former.first);
+	}
+	/* After the lease another machine may have had the slot. */
+	core = restarted_after("at 2400 replay n1 1\nat 6000 restart n1\nat 6600 end");
+	assert_int_equal(core->slot.beat.first, 3);
+}
+
+static void broken_line_waits_for_the_former_lease(void **state)
+{
+	const struct hb_core *core = restarted_after("");
+	struct hb_slot slot = core->slot;
+
+	(void)state;
+	slot.beat.state = SLOT_LEFT;
+	slot.beat.head.incarnation = 7;
+	hb_slot_out(&world.areas[0], &slot, world.machines[0].words.records, 0,
+		    world.media[0].bytes + disk_layout_slot_at(1));
+	machine_restart(&world, &world.machines[0]);
+	hb_world_run(&world, 4500);
+	assert_int_equal(core->stage, HB_STAGE_WATCH);
+	hb_world_run(&world, 6000);
+	assert_int_equal(core->stage, HB_STAGE_ACTIVE);
+	assert_int_equal(core->slot.beat.first, 8);
+}
+
 /* ---- tokens ---- */
 
 /* A completion counts once, and only the one that is waited for (S7). */
@@ -488,6 +543,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(requests_do_not_grow_with_the_nodes),
 		cmocka_unit_test(bad_configurations_are_refused),
+		cmocka_unit_test(line_outlasts_a_slot_that_was_set_back),
+		cmocka_unit_test(broken_line_waits_for_the_former_lease),
 		cmocka_unit_test(other_completions_are_passed_over),
 	};
 	int failed = golden_run("hb_core", "tests/diskhb/hb_core.traces", scenario_plays);

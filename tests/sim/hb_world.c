@@ -374,6 +374,7 @@ void machine_start(struct world *world, struct machine *machine)
 	assert(machine->state == MACHINE_OFF);
 	machine->boots++;
 	machine->former = (struct hb_former){ 0 };
+	machine->handover = (struct hb_handover){ 0 };
 	machine->remembered_since = (mono_t){ 0 };
 	process_begin(world, machine);
 }
