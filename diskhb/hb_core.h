@@ -121,6 +121,12 @@
  *  - With a key, WATCH refuses nobody for the former process's heartbeats, or for those of lower incarnations.
  *    They can only prolong the wait. And a CHECK that fails is void: WATCH then sees whether a rival lives.
  *
+ * ---- A node that begins too low ----
+ *
+ * A node that has lost its state and its slot begins again at incarnation 1. A peer that remembers a higher one cannot
+ * tell these heartbeats from old ones that are put back. So they change no state of the peer, and cause no pill. They
+ * are only noted (struct hb_lower). Whoever takes something over from such an incarnation must wait for their silence too.
+ *
  * ---- Pills ----
  *
  * A node has at most one pill posted for each addressee.
@@ -354,6 +360,14 @@ enum hb_stage {
 	HB_STAGE_ENDED,
 };
 
+/* Heartbeats below a peer's newest incarnation. Each number is the largest that they have shown. */
+struct hb_lower {
+	uint32_t incarnation; /* 0: none was seen */
+	uint32_t interval_ms, io_timeout_ms, lease_ms, watchdog_ms, grain_ms;
+	int lacks_watchdog; /* one of them had none */
+	mono_t changed_at;  /* our first sight of the last one */
+};
+
 struct hb_peer {
 	enum hb_peer_state state;
 	struct heartbeat_record last; /* its newest heartbeat */
@@ -364,6 +378,10 @@ struct hb_peer {
 	int undead;		      /* told */
 	int is_succeeded;	      /* we may have taken over from it since that record */
 	int ordered;		      /* it was sent a reset for that */
+	/* See "A node that begins too low". */
+	uint32_t former_nonce; /* of the process that we have seen before `last` */
+	int is_set_back;       /* a disk has shown an empty slot or a lower incarnation since */
+	struct hb_lower lower;
 };
 
 enum hb_path { HB_PATH_IDLE, HB_PATH_READ, HB_PATH_WRITE, HB_PATH_STUCK };

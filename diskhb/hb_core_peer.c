@@ -49,6 +49,10 @@ static void peer_writes(struct hb_core *core, struct hb_out *out, uint16_t node,
 		    peer->state == HB_PEER_LEFT;
 	enum hb_peer_state state = changed ? HB_PEER_ALIVE : HB_PEER_SUSPECT;
 
+	if (restarted) {
+		peer->former_nonce = peer->last.head.nonce;
+		peer->is_set_back = 0;
+	}
 	peer->last = *seen;
 	peer->changed_at = core->now;
 	peer->is_succeeded = 0;
@@ -69,6 +73,34 @@ static void peer_writes(struct hb_core *core, struct hb_out *out, uint16_t node,
 	else if (!changed && !restarted && peer->state == HB_PEER_ALIVE)
 		state = HB_PEER_ALIVE; /* news from a disk that was away */
 	peer_becomes(core, out, node, state, restarted);
+}
+
+static void raise_to(uint32_t *value, uint32_t least)
+{
+	if (*value < least)
+		*value = least;
+}
+
+/* A heartbeat below the peer's newest incarnation. It was put back, or its writer began too low and lives. */
+static void lower_look(struct hb_core *core, struct hb_peer *peer,
+		       const struct heartbeat_record *seen, int changed)
+{
+	struct hb_lower *lower = &peer->lower;
+
+	if (seen->head.nonce == peer->former_nonce)
+		return; /* a slow disk, or a late write */
+	peer->is_set_back = 1;
+	if (!changed || seen->state == SLOT_LEFT)
+		return;
+	/* A replay must shorten no wait. */
+	raise_to(&lower->incarnation, seen->head.incarnation);
+	raise_to(&lower->interval_ms, seen->interval_ms);
+	raise_to(&lower->io_timeout_ms, seen->io_timeout_ms);
+	raise_to(&lower->lease_ms, seen->lease_ms);
+	raise_to(&lower->watchdog_ms, seen->watchdog_ms);
+	raise_to(&lower->grain_ms, seen->grain_ms);
+	lower->lacks_watchdog |= seen->watchdog_ms == 0;
+	lower->changed_at = core->now;
 }
 
 static int is_forged(const struct hb_slot *slot)
@@ -96,8 +128,12 @@ void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t
 	disk->verdicts[node - 1] = (uint8_t)seen->head.verdict;
 	if (counts && seen->head.verdict <= RECORD_OK)
 		disk->clear_at[node - 1] = disk->read_at;
+	if (seen->head.verdict == RECORD_EMPTY && peer->state != HB_PEER_NEVER)
+		peer->is_set_back = 1;
 	if (seen->head.verdict == RECORD_OK) {
 		int known = peer->state != HB_PEER_NEVER;
+		int changed = disk->ever_read && (seen->head.nonce != disk->nonces[node - 1] ||
+						  seen->head.sequence != disk->sequences[node - 1]);
 		int same = known && seen->head.incarnation == peer->last.head.incarnation &&
 			   seen->head.nonce == peer->last.head.nonce;
 
@@ -109,9 +145,10 @@ void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t
 				hb_note_add(out, HB_NOTE_PEER_DUPLICATE, d)->node = node;
 			peer->duplicate = 1;
 			/* Whichever of the two wrote it: somebody lives. */
-			if (disk->ever_read && (seen->head.nonce != disk->nonces[node - 1] ||
-						seen->head.sequence != disk->sequences[node - 1]))
+			if (changed)
 				peer_writes(core, out, node, seen, 1);
+		} else if (seen->head.incarnation < peer->last.head.incarnation) {
+			lower_look(core, peer, seen, changed);
 		}
 		disk->nonces[node - 1] = seen->head.nonce;
 		disk->sequences[node - 1] = seen->head.sequence;

@@ -134,6 +134,7 @@ static void job_adopt(struct lock_core *core, const struct lock_event *event, st
 	job->guard = event->guard;
 	job->slot = event->slot;
 	job->term = event->term;
+	job->is_unsettled = event->is_unsettled;
 	job->stage = LOCK_STAGE_HELD;
 	job->look_at = core->now; /* is it still held? */
 	/* Other nodes may regard that incarnation as over. Or the term rests on the other kind of lease. */

@@ -38,6 +38,10 @@
  * node. Such a holder counts as alive until a round of our heartbeat has begun after our first sight of the term.
  * Its silence counts from that sight.
  *
+ * A node that has lost its state and its slot uses incarnations again, and a term does not say which process it is of.
+ * So if heartbeats of a lower incarnation appear, no term up to that incarnation is over until they too were silent for
+ * "gone". And once a slot was seen set back, every term of its node waits for a round, as above.
+ *
  * All incarnations of one boot are one holder. A new lockd adopts the commands that still run (lock_run_io.h). It
  * looks at every slot once, and releases the terms that no command runs under.
  *
@@ -116,6 +120,9 @@ struct lock_peer {
 	int undead;	   /* DEAD, LEFT: it has written since, so its commands may still run */
 	int is_off;	   /* its power was proven off after our first sight of its newest record */
 	uint32_t off_first, off_last; /* these earlier incarnations were proven off; 0: none */
+	int is_set_back; /* its slot was seen empty, or older: it may use an incarnation again */
+	/* Heartbeats of lower incarnations that came later. NULL: none. Only numbers and changed_at are set. */
+	const struct lock_peer *lower;
 };
 
 /* What has become of a holder? */
@@ -203,6 +210,7 @@ struct lock_event {
 	mono_t wait_until;  /* ACQUIRE: MONO_NEVER to wait for ever */
 	uint64_t confirmed; /* BREAK: the term whose holder the operator vouches for; 0: none */
 	uint32_t slot;	    /* ADOPT */
+	int is_unsettled;   /* ADOPT: it has data disks that no guard of ours will give back */
 	int is_package;	    /* ACQUIRE */
 	int is_orderly;	    /* UNLOCK: the command has succeeded, and left no process */
 	/* READ, CLAIMED; ADOPT */

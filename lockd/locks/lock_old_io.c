@@ -153,6 +153,7 @@ static void old_adopt(struct lockd_locks *locks, struct lock_ask *ask)
 	memcpy(term.by, ask->note.by, sizeof term.by);
 	lock_guard_adopt(ask);
 	event.guard = lock_guard_number(ask);
+	event.is_unsettled = json_object_get(locks->abandoned, ask->name) != NULL;
 	ask->is_old = 0;
 	/* The core releases the lock of a command that has ended, and ends that of an ejected node. */
 	ask->is_gone = !ask->is_resting ||

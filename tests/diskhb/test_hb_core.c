@@ -440,6 +440,43 @@ static void broken_line_waits_for_the_former_lease(void **state)
 	assert_int_equal(core->slot.beat.first, 8);
 }
 
+/* n2 has seen incarnation 2 leave. Then n1 is installed anew, and its slot is zeroed. */
+static void node_that_begins_too_low_is_noted(void **state)
+{
+	const struct hb_peer *peer;
+
+	(void)state;
+	scenario_play("at 0 save n1\nat 0 start n1\nat 0 start n2\nat 900 kill n1\n"
+		      "at 901 restart n1\nat 1500 leave n1\nat 2400 reset n1\nat 2400 replay n1");
+	peer = hb_core_peer(&world.machines[1].core, 1);
+	assert_false(peer->is_set_back);
+	hb_world_run(&world, 3000);
+	assert_true(peer->is_set_back);
+	assert_int_equal(peer->lower.incarnation, 0);
+	world.machines[0].stored_incarnation = 0;
+	machine_start(&world, &world.machines[0]);
+	hb_world_run(&world, 6000);
+	assert_int_equal(hb_core_incarnation(&world.machines[0].core), 1);
+	assert_int_equal(world.machines[0].core.stage, HB_STAGE_ACTIVE);
+	assert_int_equal(peer->lower.incarnation, 1);
+	assert_int_equal(peer->lower.lease_ms, plain.lease_ms);
+	assert_true(mono_diff_ms(peer->lower.changed_at, world.machines[1].core.now) < 600);
+	machine_kill(&world, &world.machines[0]);
+	hb_world_run(&world, 8000);
+	assert_true(mono_diff_ms(peer->lower.changed_at, world.machines[1].core.now) > 1000);
+}
+
+/* Only a key rules out that the stamp is forged. */
+static void early_stamp_needs_a_key(void **state)
+{
+	(void)state;
+	assert_non_null(
+		strstr(scenario_play("at 0 save n1 0\nat 0 start n1\nat 223 save n1 1\n"
+				     "at 223 kill n1\nat 300 replay n1 0\nat 301 forget n1\n"
+				     "at 301 restart n1\nat 1400 replay n1 1\nat 2200 end"),
+		       "it was copied"));
+}
+
 /* ---- tokens ---- */
 
 /* A completion counts once, and only the one that is waited for (S7). */
@@ -545,6 +582,8 @@ int main(void)
 		cmocka_unit_test(bad_configurations_are_refused),
 		cmocka_unit_test(line_outlasts_a_slot_that_was_set_back),
 		cmocka_unit_test(broken_line_waits_for_the_former_lease),
+		cmocka_unit_test(node_that_begins_too_low_is_noted),
+		cmocka_unit_test(early_stamp_needs_a_key),
 		cmocka_unit_test(other_completions_are_passed_over),
 	};
 	int failed = golden_run("hb_core", "tests/diskhb/hb_core.traces", scenario_plays);
