@@ -137,7 +137,8 @@
  *    delivered again, with a new deadline.
  *  - It is acknowledged when the addressee says so in its own slot.
  *  - It stays until it is acknowledged or withdrawn, or its addressee is gone.
- *  - A new incarnation takes over its predecessor's pills that end other nodes.
+ *  - A new incarnation takes over its predecessor's pills that end other nodes. It leaves out those that this boot
+ *    is known to have taken back (struct hb_handover), for the outbox may be an old one.
  *
  * A node that has accepted a pill that ends it renews its lease no more, whatever became of the sender.
  * Nor does a later process of the same boot, because others may have read the ack. If any disk shows that
@@ -179,8 +180,9 @@ struct hb_former {
 	uint64_t sequence; /* at least that of its last write */
 };
 
-/* More of that memory. It spares a node its wait when a process is killed during its claim. */
+/* More of that memory: what the next process must know when the disks do not show it. */
 struct hb_handover {
+	uint64_t spared;    /* bit n-1: the last write had no pill that ends node n */
 	mono_t lease_until; /* the last lease of this boot, at the last write; 0: none, or it left */
 	uint32_t claim_nonce; /* of the process that has claimed last */
 };

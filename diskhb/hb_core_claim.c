@@ -84,9 +84,21 @@ void hb_holder_look(struct hb_core *core, struct hb_disk *disk, const struct hb_
 	disk->own_print = view->beat_print;
 }
 
+static uint64_t spared_by(const struct outbox_record *outbox)
+{
+	uint64_t spared = 0;
+
+	for (size_t i = 0; i < NODES_MAX; i++)
+		if (outbox->pills[i].kind < SLOT_PILL_CRASH)
+			spared |= UINT64_C(1) << i;
+	return spared;
+}
+
 void hb_handover_keep(const struct hb_core *core, const struct hb_action *action,
 		      struct hb_handover *handover)
 {
+	if (action->kind == HB_ACTION_WRITE_SLOT)
+		handover->spared = spared_by(&action->slot->outbox);
 	if (action->kind == HB_ACTION_WRITE_CLAIM)
 		handover->claim_nonce = core->config.nonce;
 	else if (action->kind == HB_ACTION_WRITE_SLOT && core->stage == HB_STAGE_JOIN)

@@ -58,12 +58,18 @@ static uint16_t letter_id(struct hb_core *core)
 
 void hb_letters_inherit(struct hb_core *core)
 {
+	const struct hb_config *c = &core->config;
+	/* A later outbox is another machine's, and our memory says nothing of it. */
+	const uint64_t spared = core->inherited.head.incarnation <= c->former.incarnation
+					? c->handover.spared
+					: 0;
+
 	memset(core->slot.outbox.pills, 0, sizeof core->slot.outbox.pills);
 	memset(&core->slot.acks, 0, sizeof core->slot.acks);
 	memset(core->letters, 0, sizeof core->letters);
 	for (uint16_t to = 1; to <= core->config.nodes_max; to++)
 		if (core->inherited.pills[to - 1].kind >= SLOT_PILL_CRASH &&
-		    to != core->config.node)
+		    to != core->config.node && !(spared >> (to - 1) & 1))
 			letter_post(core, to,
 				    (enum slot_pill_kind)core->inherited.pills[to - 1].kind,
 				    core->inherited.pills[to - 1].incarnation, letter_id(core), 0);

@@ -477,6 +477,16 @@ static void early_stamp_needs_a_key(void **state)
 		       "it was copied"));
 }
 
+static void old_outbox_brings_no_pill_back(void **state)
+{
+	(void)state;
+	scenario_play("keyed 1\nat 0 start n1\nat 0 start n2\nat 2000 pause n2 2000\n"
+		      "at 2000 send n1 n2 reset\nat 2400 save n1\nat 2400 withdraw n1 n2\n"
+		      "at 2800 kill n1\nat 2800 replay n1\nat 2801 restart n1\nat 4800 end");
+	assert_int_equal(world.machines[0].core.stage, HB_STAGE_ACTIVE);
+	assert_int_equal(world.machines[1].core.stage, HB_STAGE_ACTIVE);
+}
+
 /* ---- tokens ---- */
 
 /* A completion counts once, and only the one that is waited for (S7). */
@@ -584,6 +594,7 @@ int main(void)
 		cmocka_unit_test(broken_line_waits_for_the_former_lease),
 		cmocka_unit_test(node_that_begins_too_low_is_noted),
 		cmocka_unit_test(early_stamp_needs_a_key),
+		cmocka_unit_test(old_outbox_brings_no_pill_back),
 		cmocka_unit_test(other_completions_are_passed_over),
 	};
 	int failed = golden_run("hb_core", "tests/diskhb/hb_core.traces", scenario_plays);
