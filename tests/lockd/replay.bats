@@ -233,3 +233,19 @@ holds() {
 	until_true eval 'put first 8 8; grep -qE "never wrote|was taken" a.log'
 	run ! logged a 'never wrote'
 }
+
+# Node 1's claim has the sector 136.
+@test "a node that is installed anew on an erased slot keeps its lock" {
+	both
+	stop a
+	daemon a 1
+	stop a
+	until_true state_is b '.peers | any(.state == "left" and .incarnation == 2)'
+	put old 8 8
+	put old 136 1
+	mkdir new
+	daemon a 1 --state "$dir/new" --run-dir "$dir/new"
+	logged a 'active, incarnation 1'
+	holds a
+	run -120 lock b run --no-cgroup --wait 1 db -- true
+}
