@@ -193,8 +193,16 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 	json_t *moving = packages_on(admin, is_forced ? *survey : NULL, nodes);
 	json_t *before = json_incref(*survey);
 	nodes_t early = 0, halted = 0;
-	int rc = json_array_size(moving) ? packages_stop(admin, nodes, survey, &early) : 0;
+	const nodes_t unproven = admin_listed(admin, "lost") & admin_listed(admin, "members") &
+				 nodes;
+	int rc;
 
+	if (unproven)
+		admin_say(admin, "waiting",
+			  "  the end of what ran on %s before the reboot is not proven yet; the "
+			  "halt may wait for that",
+			  ADMIN_NAMES(admin, unproven));
+	rc = json_array_size(moving) ? packages_stop(admin, nodes, survey, &early) : 0;
 	rc = rc ?: admin_ask_all(admin, nodes & ~early, "halt", &halted);
 	FOR_EACH_NODE (n, early | halted)
 		admin_say(admin, "halted", "Node %s is halted.", admin->names[n]);

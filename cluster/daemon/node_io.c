@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/timing_cluster.h"
+#include "base/timing_peer.h"
 #include "cluster/daemon/lease_io.h"
 #include "cluster/daemon/memory_io.h"
 #include "cluster/daemon/proof_io.h"
@@ -26,6 +27,7 @@ static struct {
 	mono_t again_at; /* and when it is tried again */
 	int is_leaving, has_left;
 	mono_t leave_by;
+	mono_t view_at; /* when the present view was learned */
 	/* The member's file. */
 	char path[PATH_MAX];
 	struct member_io file;
@@ -115,6 +117,7 @@ static void op_tell(void *context, const struct dispatch_news *news)
 	struct memory *memory = daemon->memory;
 
 	if (news->kind == DISPATCH_VIEW) {
+		node.view_at = clock_now();
 		if (news->view->incarnations[daemon->self] == memory->incarnation) {
 			memory->named_bounds = daemon->node.views.reports[daemon->self].bounds;
 			memory->member_since = memory->member_since ?: news->view->epoch;
@@ -255,12 +258,31 @@ static void incarnation_try(struct clusterd *daemon, mono_t now)
 	node.why = err;
 }
 
+/* After a crash the former incarnation is lost, and only our membership keeps the others from cutting our power for
+ * its proof. So a halt waits as long as time needs for that proof. Each coordinator begins it anew. */
+static int awaits_own_proof(const struct clusterd *daemon, mono_t now)
+{
+	const struct cluster_conf *conf = daemon->conf;
+	const struct view *view = daemon->view;
+	const int64_t proof_ms = (int64_t)view->bounds.reset_ms + conf->drain_ms + conf->fence_ms +
+				 timing_view_claim_ms(conf->member_ms);
+
+	return nodes_have(view->lost & view->members, daemon->self) &&
+	       conf->nodes[daemon->self].has_power && !daemon->is_ejected &&
+	       view->bounds.reset_ms != VIEW_UNBOUNDED &&
+	       mono_before(now, daemon->memory->lease.until) &&
+	       mono_before(now,
+			   mono_add_ms(node.view_at, timing_stretch_ms(proof_ms, conf->drift_ppm)));
+}
+
 /* All dependants have stopped. After a halt the others are told, so that nobody is fenced. */
 static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop why)
 {
 	struct memory *memory = daemon->memory;
 
 	if (node.is_running && why == LEASE_HALT && !node.is_leaving) {
+		if (awaits_own_proof(daemon, now))
+			return;
 		node.is_leaving = 1;
 		node.leave_by = mono_add_ms(now, timing_view_claim_ms(daemon->conf->member_ms));
 		/* A node that no view names has nobody to wait for. */

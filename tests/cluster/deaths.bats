@@ -45,3 +45,13 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	nodes is b ".epoch > $epoch"
 	serves b
 }
+
+@test "a node that is halted right after its reboot keeps its power" {
+	cluster 2 --bmc --watchdog 4 --set 'MEMBER_TIMEOUT 2s'
+	nodes power off a b
+	nodes power on a b
+	members a b
+	on b cmhaltnode
+	await a '.members == ["a"] and .lost == []'
+	run ! grep 'cutting the power' "$NODES/log"
+}
