@@ -99,6 +99,14 @@ static void lost_look(struct survey *survey, const json_t *node)
 				member_text(attempt, "means"), member_number(attempt, "failures"),
 				member_text(attempt, "why"));
 	}
+	/* Its ejection fails at first, while lockd is still joining. */
+	if (member_has(survey->cluster, "members", member_text(node, "name")) &&
+	    member_number(node, "reset_ms") > 0) {
+		survey_find(survey, SURVEY_DEGRADED,
+			    "what it ran before starts again once its end is proven",
+			    "holdfast status --watch", "it is back after a crash%s", why);
+		return;
+	}
 	survey_find(survey, ends_by_itself ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
 		    ends_by_itself ? "these are taken over once their end is proven"
 				   : "these are not taken over until fencing works, or you act",
