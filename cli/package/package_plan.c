@@ -20,6 +20,21 @@ const struct option_row package_plan_options[] = {
 	{ 0 },
 };
 
+/* The planner takes the quorum of the rest for granted. */
+static void quorum_warn(struct admin *admin)
+{
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(admin->status, "arbiters"), i, it) {
+		if (member_is(it, "state", "down"))
+			admin_say(admin, "warning",
+				  "warning: %s is down, so the rest may lose quorum and start "
+				  "nothing; see holdfast status",
+				  member_text(it, "name"));
+	}
+}
+
 static int plan(struct admin *admin)
 {
 	nodes_t nodes[VERBS];
@@ -40,6 +55,8 @@ static int plan(struct admin *admin)
 	if (!answer)
 		return admin->err.rc;
 	steps_tell(admin, answer);
+	if (nodes[0])
+		quorum_warn(admin);
 	json_decref(answer);
 	return 0;
 }

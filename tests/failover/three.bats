@@ -51,6 +51,8 @@ is_past() { [ "$(now)" -gt "$1" ]; }
 	run -1 on a holdfast package move --preview db b
 	[[ $output == *"does not reach the lock disk"* ]]
 	lacking 'b c'
+	is_doubted() { on b holdfast package plan --lose a 2>&1 | grep 'may lose quorum'; }
+	eventually is_doubted
 	run ! op a package-move 'name: "db"'
 	[[ $output == *"has nowhere to go"*"lock disk"* ]]
 	nodes back lock a b c
