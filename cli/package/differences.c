@@ -109,5 +109,7 @@ int differences_lost(struct admin *admin, const struct package *next, const char
 			*lost = in_force.resources[i].name;
 	if (!*lost && in_force.dependencies_count > next->dependencies_count)
 		*lost = "a dependency";
+	if (!*lost && in_force.waits_for_all && !next->waits_for_all)
+		*lost = "takeover_proof all";
 	return 0;
 }
