@@ -570,6 +570,7 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -m 644 cli/common/completion.zsh $(STAGE)$(DATADIR)/zsh/site-functions/_holdfast
 	$(Q)$(INSTALL) -m 644 cli/common/completion.fish $(STAGE)$(DATADIR)/fish/vendor_completions.d/holdfast.fish
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast LICENSES/*.txt
+	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast/docs docs/*.md docs/*.svg
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast/examples docs/examples/*.conf examples/*.conf
 	$(Q)for file in examples/README.md examples/*/*; do \
 		$(INSTALL) -m $$([ -x $$file ] && echo 755 || echo 644) $$file $(STAGE)$(DATADIR)/holdfast/$$file || exit; done
