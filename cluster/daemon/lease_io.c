@@ -176,9 +176,10 @@ int lease_reset_machine(const struct clusterd *daemon)
 
 /* ---- the lease ---- */
 
-void lease_renew(struct clusterd *daemon, const struct view_action *action)
+void lease_renew(struct clusterd *daemon, const struct view_action *action, int has_stopped)
 {
-	int is_watched = daemon->memory->published_ms && !mono_is_never(action->stop_by);
+	int is_watched = !has_stopped && daemon->memory->published_ms &&
+			 !mono_is_never(action->stop_by);
 	int was_refused = watchdog.why.rc != 0;
 	struct lease_core *lease = &daemon->memory->lease;
 

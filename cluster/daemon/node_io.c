@@ -25,6 +25,7 @@ static struct {
 	int is_running;
 	struct err why;	 /* no incarnation can begin, */
 	mono_t again_at; /* and when it is tried again */
+	int has_stopped; /* it halts, and nothing rests on the lease any more */
 	int is_leaving, has_left;
 	mono_t leave_by;
 	mono_t view_at; /* when the present view was learned */
@@ -124,7 +125,7 @@ static void op_tell(void *context, const struct dispatch_news *news)
 		}
 	} else if (news->kind == DISPATCH_MEMBERSHIP) {
 		if (news->membership->kind == VIEW_LEASE)
-			lease_renew(daemon, news->membership);
+			lease_renew(daemon, news->membership, node.has_stopped);
 		if (news->membership->kind == VIEW_EVICTED)
 			lease_core_end(&memory->lease, LEASE_EVICTED);
 		node.has_left |= news->membership->kind == VIEW_LEFT;
@@ -281,6 +282,8 @@ static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop
 	struct memory *memory = daemon->memory;
 
 	if (node.is_running && why == LEASE_HALT && !node.is_leaving) {
+		node.has_stopped = 1;
+		memory->lease.is_fatal = 0;
 		if (awaits_own_proof(daemon, now))
 			return;
 		node.is_leaving = 1;
@@ -289,13 +292,12 @@ static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop
 		if (!report_answers_for(&daemon->node.views.reports[daemon->self],
 					daemon->view->incarnations[daemon->self]))
 			node.has_left = 1;
-		memory->lease.is_fatal = 0;
 		dispatch_leave(&daemon->node, now);
 	}
 	if (node.is_leaving && (!node.has_left || node.is_saving) &&
 	    mono_before(now, node.leave_by))
 		return;
-	node.is_running = node.is_leaving = 0;
+	node.is_running = node.has_stopped = node.is_leaving = 0;
 	memory->first = 0;
 	memory->member_since = 0;
 	memory->lease = (struct lease_core){ 0 };

@@ -55,3 +55,15 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	await a '.members == ["a"] and .lost == []'
 	run ! grep 'cutting the power' "$NODES/log"
 }
+
+@test "that halt ends when the quorum does, also under the policy suicide" {
+	cluster 2 --bmc --watchdog 20 --set 'MEMBER_TIMEOUT 2s' --set 'NO_QUORUM_POLICY suicide'
+	nodes power off a b
+	nodes power on a b
+	members a b
+	run ! on b cmhaltnode --timeout 1
+	nodes away lock b
+	nodes power off a
+	await b '.state == "halted"'
+	nodes powered b
+}
