@@ -46,8 +46,7 @@ is_past() { [ "$(now)" -gt "$1" ]; }
 @test "while the lock disk is away, a move is refused" {
 	db_on_a
 	nodes away lock a b c
-	is_cut_off() { on b holdfast status | grep 'lockd .*cut off'; }
-	eventually is_cut_off
+	await b '.unreached["*"] == "cut off"'
 	run -1 on a holdfast package move --preview db b
 	[[ $output == *"does not reach the lock disk"* ]]
 	lacking 'b c'
