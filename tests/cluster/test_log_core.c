@@ -110,6 +110,15 @@ static void late_chunk_hides_no_key(void **state)
 }
 
 /* Rule 3: a node that has restarted receives the log again, and may have more than was committed. */
+/* It has put a value forward for the next view. */
+static void frozen_follower_takes_nothing(void **state)
+{
+	(void)state;
+	two.is_frozen = 1;
+	assert_true(chunk_pass());
+	assert_int_equal(log_core_own_report(&two).received.epoch, 0);
+}
+
 static void shorter_copy_replaces_nothing(void **state)
 {
 	(void)state;
@@ -144,6 +153,7 @@ int main(void)
 		cmocka_unit_test_setup(full_log_can_be_changed_and_emptied, fill),
 		cmocka_unit_test_setup(copy_that_overflows_begins_again, fill),
 		cmocka_unit_test_setup(late_chunk_hides_no_key, fill),
+		cmocka_unit_test_setup(frozen_follower_takes_nothing, fill),
 		cmocka_unit_test_setup(shorter_copy_replaces_nothing, fill),
 		cmocka_unit_test_setup(only_the_named_incarnation_confirms, fill),
 	};
