@@ -127,6 +127,9 @@
  * tell these heartbeats from old ones that are put back. So they change no state of the peer, and cause no pill. They
  * are only noted (struct hb_lower). Whoever takes something over from such an incarnation must wait for their silence too.
  *
+ * The same holds for a machine that is put back to its former process. But one write of that process may land late on
+ * each disk. So its heartbeats are noted from the second one on, if their sequence rises.
+ *
  * ---- Pills ----
  *
  * A node has at most one pill posted for each addressee.
@@ -370,6 +373,13 @@ struct hb_lower {
 	mono_t changed_at;  /* our first sight of the last one */
 };
 
+/* The process of a peer that we have seen before its newest one. */
+struct hb_peer_former {
+	uint32_t nonce;
+	uint64_t sequence;	  /* its last one then */
+	uint64_t late[DISKS_MAX]; /* of its last write that came later; 0: none */
+};
+
 struct hb_peer {
 	enum hb_peer_state state;
 	struct heartbeat_record last; /* its newest heartbeat */
@@ -381,8 +391,8 @@ struct hb_peer {
 	int is_succeeded;	      /* we may have taken over from it since that record */
 	int ordered;		      /* it was sent a reset for that */
 	/* See "A node that begins too low". */
-	uint32_t former_nonce; /* of the process that we have seen before `last` */
-	int is_set_back;       /* a disk has shown an empty slot or a lower incarnation since */
+	struct hb_peer_former former;
+	int is_set_back; /* a disk has shown an empty slot or a lower incarnation since */
 	struct hb_lower lower;
 };
 

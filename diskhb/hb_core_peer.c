@@ -50,7 +50,8 @@ static void peer_writes(struct hb_core *core, struct hb_out *out, uint16_t node,
 	enum hb_peer_state state = changed ? HB_PEER_ALIVE : HB_PEER_SUSPECT;
 
 	if (restarted) {
-		peer->former_nonce = peer->last.head.nonce;
+		peer->former = (struct hb_peer_former){ .nonce = peer->last.head.nonce,
+							.sequence = peer->last.head.sequence };
 		peer->is_set_back = 0;
 	}
 	peer->last = *seen;
@@ -81,14 +82,31 @@ static void raise_to(uint32_t *value, uint32_t least)
 		*value = least;
 }
 
+/* Disk `d` shows a heartbeat of the peer's former process. Does that process still write? If it has ended, each disk
+ * may catch up with what we know, and take one late write. */
+static int former_goes_on(struct hb_peer *peer, unsigned d, const struct record_head *head,
+			  int was_shown)
+{
+	const uint64_t late = peer->former.late[d];
+
+	if (was_shown && !late && head->sequence <= peer->former.sequence)
+		return 0;
+	peer->is_set_back |= !was_shown;
+	peer->former.late[d] = head->sequence;
+	return late && head->sequence > late;
+}
+
 /* A heartbeat below the peer's newest incarnation. It was put back, or its writer began too low and lives. */
-static void lower_look(struct hb_core *core, struct hb_peer *peer,
+static void lower_look(struct hb_core *core, unsigned d, uint16_t node,
 		       const struct heartbeat_record *seen, int changed)
 {
+	struct hb_peer *peer = &core->peers[node - 1];
 	struct hb_lower *lower = &peer->lower;
+	const int was_shown = core->disks[d].nonces[node - 1] == seen->head.nonce;
 
-	if (seen->head.nonce == peer->former_nonce)
-		return; /* a slow disk, or a late write */
+	if (seen->head.nonce == peer->former.nonce &&
+	    !(changed && former_goes_on(peer, d, &seen->head, was_shown)))
+		return;
 	peer->is_set_back = 1;
 	if (!changed || seen->state == SLOT_LEFT)
 		return;
@@ -148,7 +166,7 @@ void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t
 			if (changed)
 				peer_writes(core, out, node, seen, 1);
 		} else if (seen->head.incarnation < peer->last.head.incarnation) {
-			lower_look(core, peer, seen, changed);
+			lower_look(core, d, node, seen, changed);
 		}
 		disk->nonces[node - 1] = seen->head.nonce;
 		disk->sequences[node - 1] = seen->head.sequence;

@@ -466,6 +466,58 @@ static void node_that_begins_too_low_is_noted(void **state)
 	assert_true(mono_diff_ms(peer->lower.changed_at, world.machines[1].core.now) > 1000);
 }
 
+/* n2 has seen incarnation 1 of n1 up to sequence 100, and then the goodbye of incarnation 2. */
+static const struct hb_peer *left_after_a_restart(void)
+{
+	scenario_play("at 0 start n1\nat 0 start n2\nat 900 kill n1\nat 910 forge 1 n1 100 7 2\n"
+		      "at 1400 restart n1\nat 6000 leave n1\nat 7000 end");
+	assert_int_equal(hb_core_peer(&world.machines[1].core, 1)->state, HB_PEER_LEFT);
+	return hb_core_peer(&world.machines[1].core, 1);
+}
+
+/* n1's slot shows this heartbeat for two rounds. */
+static void beat_show(uint32_t incarnation, uint32_t nonce, uint64_t sequence, uint32_t watchdog_ms)
+{
+	struct hb_slot slot = world.machines[0].core.slot;
+
+	slot.beat.state = SLOT_ACTIVE;
+	slot.beat.head.incarnation = slot.beat.first = incarnation;
+	slot.beat.head.nonce = nonce;
+	slot.beat.head.sequence = sequence;
+	slot.beat.watchdog_ms = watchdog_ms;
+	hb_slot_out(&world.areas[0], &slot, world.machines[0].words.records, 0,
+		    world.media[0].bytes + disk_layout_slot_at(1));
+	hb_world_run(&world, world.sim.now_ns / MONO_NS_PER_MS + 2 * (int64_t)plain.interval_ms);
+}
+
+/* The snapshot may be older than the last heartbeat that n2 has seen. */
+static void former_process_that_goes_on_is_noted(void **state)
+{
+	(void)state;
+	for (uint64_t sequence = 1; sequence <= 101; sequence += 100) {
+		const struct hb_peer *peer = left_after_a_restart();
+
+		beat_show(2, 7, sequence, 0);
+		assert_int_equal(peer->lower.incarnation, 0); /* a late write */
+		beat_show(2, 7, sequence + 1, 0);
+		assert_int_equal(peer->lower.incarnation, 2);
+		assert_true(peer->is_set_back);
+	}
+}
+
+static void lower_heartbeats_shorten_no_wait(void **state)
+{
+	const struct hb_peer *peer = left_after_a_restart();
+
+	(void)state;
+	beat_show(1, 8, 1, 9000);
+	assert_false(peer->lower.lacks_watchdog);
+	beat_show(1, 8, 2, 0);
+	beat_show(1, 8, 3, 1000);
+	assert_int_equal(peer->lower.watchdog_ms, 9000);
+	assert_true(peer->lower.lacks_watchdog);
+}
+
 /* Only a key rules out that the stamp is forged. */
 static void early_stamp_needs_a_key(void **state)
 {
@@ -593,6 +645,8 @@ int main(void)
 		cmocka_unit_test(line_outlasts_a_slot_that_was_set_back),
 		cmocka_unit_test(broken_line_waits_for_the_former_lease),
 		cmocka_unit_test(node_that_begins_too_low_is_noted),
+		cmocka_unit_test(former_process_that_goes_on_is_noted),
+		cmocka_unit_test(lower_heartbeats_shorten_no_wait),
 		cmocka_unit_test(early_stamp_needs_a_key),
 		cmocka_unit_test(old_outbox_brings_no_pill_back),
 		cmocka_unit_test(other_completions_are_passed_over),
