@@ -126,6 +126,7 @@
  * A node that has lost its state and its slot begins again at incarnation 1. A peer that remembers a higher one cannot
  * tell these heartbeats from old ones that are put back. So they change no state of the peer, and cause no pill. They
  * are only noted (struct hb_lower). Whoever takes something over from such an incarnation must wait for their silence too.
+ * After a goodbye this includes another process with the very incarnation that has left, unless a copy is known.
  *
  * The same holds for a machine that is put back to its former process. But one write of that process may land late on
  * each disk. So its heartbeats are noted from the second one on, if their sequence rises.
@@ -365,7 +366,7 @@ enum hb_stage {
 	HB_STAGE_ENDED,
 };
 
-/* Heartbeats below a peer's newest incarnation. Each number is the largest that they have shown. */
+/* Heartbeats of a peer that may have begun too low. Each number is the largest that they have shown. */
 struct hb_lower {
 	uint32_t incarnation; /* 0: none was seen */
 	uint32_t interval_ms, io_timeout_ms, lease_ms, watchdog_ms, grain_ms;

@@ -96,7 +96,7 @@ static int former_goes_on(struct hb_peer *peer, unsigned d, const struct record_
 	return late && head->sequence > late;
 }
 
-/* A heartbeat below the peer's newest incarnation. It was put back, or its writer began too low and lives. */
+/* A heartbeat that is_lower(). It was put back, or its writer began too low and lives. */
 static void lower_look(struct hb_core *core, unsigned d, uint16_t node,
 		       const struct heartbeat_record *seen, int changed)
 {
@@ -119,6 +119,13 @@ static void lower_look(struct hb_core *core, unsigned d, uint16_t node,
 	raise_to(&lower->grain_ms, seen->grain_ms);
 	lower->lacks_watchdog |= seen->watchdog_ms == 0;
 	lower->changed_at = core->now;
+}
+
+/* A goodbye frees the slot. Another process that then has the same incarnation began too low, and is no duplicate. */
+static int is_lower(const struct hb_peer *peer, const struct record_head *head)
+{
+	return head->incarnation < peer->last.head.incarnation ||
+	       (peer->state == HB_PEER_LEFT && !peer->undead && !peer->duplicate);
 }
 
 static int is_forged(const struct hb_slot *slot)
@@ -158,15 +165,15 @@ void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t
 		if (!known || seen->head.incarnation > peer->last.head.incarnation ||
 		    (same && seen->head.sequence > peer->last.head.sequence)) {
 			peer_writes(core, out, node, seen, disk->ever_read);
-		} else if (!same && seen->head.incarnation == peer->last.head.incarnation) {
+		} else if (!same && is_lower(peer, &seen->head)) {
+			lower_look(core, d, node, seen, changed);
+		} else if (!same) {
 			if (!peer->duplicate)
 				hb_note_add(out, HB_NOTE_PEER_DUPLICATE, d)->node = node;
 			peer->duplicate = 1;
 			/* Whichever of the two wrote it: somebody lives. */
 			if (changed)
 				peer_writes(core, out, node, seen, 1);
-		} else if (seen->head.incarnation < peer->last.head.incarnation) {
-			lower_look(core, d, node, seen, changed);
 		}
 		disk->nonces[node - 1] = seen->head.nonce;
 		disk->sequences[node - 1] = seen->head.sequence;

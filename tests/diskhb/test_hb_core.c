@@ -518,6 +518,33 @@ static void lower_heartbeats_shorten_no_wait(void **state)
 	assert_true(peer->lower.lacks_watchdog);
 }
 
+static void other_process_after_a_goodbye_gets_no_pill(void **state)
+{
+	const struct hb_peer *peer = left_after_a_restart();
+	const struct record_head left = peer->last.head;
+
+	(void)state;
+	beat_show(left.incarnation, 8, 1, 2000);
+	beat_show(left.incarnation, 8, 2, 2000);
+	assert_false(world.machines[1].core.letters[0].in_use);
+	assert_int_equal(peer->lower.incarnation, left.incarnation);
+	assert_true(peer->is_set_back);
+	/* The process that has left is undead. */
+	beat_show(left.incarnation, left.nonce, left.sequence + 1, 2000);
+	assert_true(world.machines[1].core.letters[0].in_use);
+}
+
+static void duplicate_that_outlasts_a_goodbye_gets_a_pill(void **state)
+{
+	(void)state;
+	scenario_play("at 0 start n1\nat 0 start n2\nat 900 kill n1\nat 901 restart n1\n"
+		      "at 1500 pause n1 600\nat 1520 save n1\nat 1520 forge 1 n1 1 7\n"
+		      "at 2000 replay n1\nat 2600 leave n1\nat 3500 end");
+	assert_int_equal(hb_core_peer(&world.machines[1].core, 1)->state, HB_PEER_LEFT);
+	beat_show(2, 7, 2, 2000);
+	assert_true(world.machines[1].core.letters[0].in_use);
+}
+
 /* Only a key rules out that the stamp is forged. */
 static void early_stamp_needs_a_key(void **state)
 {
@@ -647,6 +674,8 @@ int main(void)
 		cmocka_unit_test(node_that_begins_too_low_is_noted),
 		cmocka_unit_test(former_process_that_goes_on_is_noted),
 		cmocka_unit_test(lower_heartbeats_shorten_no_wait),
+		cmocka_unit_test(other_process_after_a_goodbye_gets_no_pill),
+		cmocka_unit_test(duplicate_that_outlasts_a_goodbye_gets_a_pill),
 		cmocka_unit_test(early_stamp_needs_a_key),
 		cmocka_unit_test(old_outbox_brings_no_pill_back),
 		cmocka_unit_test(other_completions_are_passed_over),
