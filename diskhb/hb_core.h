@@ -137,6 +137,7 @@
  *  - It is delivered when q disks show it in our slot. A disk counts only if its last write succeeded.
  *  - From then on the addressee acts on it, or its watchdog fires within the time `pill`.
  *  - There is no such deadline if the addressee publishes no watchdog, or SLOT_FLAG_SURVIVES.
+ *  - A node that began too low does not take the pill. So it does not expire while such a node may run.
  *  - A late write of our predecessor may hide the pill on a disk. If fewer than q disks are left, it is
  *    delivered again, with a new deadline.
  *  - It is acknowledged when the addressee says so in its own slot.
@@ -371,6 +372,7 @@ struct hb_lower {
 	uint32_t incarnation; /* 0: none was seen */
 	uint32_t interval_ms, io_timeout_ms, lease_ms, watchdog_ms, grain_ms;
 	int lacks_watchdog; /* one of them had none */
+	int may_survive;    /* silence proves no reset; only until the newest incarnation writes */
 	mono_t changed_at;  /* our first sight of the last one */
 };
 
@@ -496,6 +498,9 @@ const struct hb_peer *hb_core_peer(const struct hb_core *core, uint16_t node);
 
 /* The node's slot was read on a majority of the disks at this moment or later. */
 mono_t hb_core_peer_read_at(const struct hb_core *core, uint16_t node);
+
+/* May the machine that wrote lower heartbeats still run? Then the peer's state says nothing of its power (S1). */
+int hb_core_lower_may_run(const struct hb_core *core, uint16_t node);
 
 const char *hb_peer_state_word(enum hb_peer_state state);
 

@@ -57,6 +57,7 @@ static void peer_writes(struct hb_core *core, struct hb_out *out, uint16_t node,
 	peer->last = *seen;
 	peer->changed_at = core->now;
 	peer->is_succeeded = 0;
+	peer->lower.may_survive = 0;
 	if (restarted)
 		peer->undead = peer->duplicate = peer->ordered = 0;
 	if (final && !restarted) {
@@ -108,8 +109,12 @@ static void lower_look(struct hb_core *core, unsigned d, uint16_t node,
 	    !(changed && former_goes_on(peer, d, &seen->head, was_shown)))
 		return;
 	peer->is_set_back = 1;
-	if (!changed || seen->state == SLOT_LEFT)
+	if (!changed)
 		return;
+	if (seen->state == SLOT_LEFT) {
+		lower->may_survive |= lower->incarnation != 0;
+		return;
+	}
 	/* A replay must shorten no wait. */
 	raise_to(&lower->incarnation, seen->head.incarnation);
 	raise_to(&lower->interval_ms, seen->interval_ms);
@@ -118,6 +123,7 @@ static void lower_look(struct hb_core *core, unsigned d, uint16_t node,
 	raise_to(&lower->watchdog_ms, seen->watchdog_ms);
 	raise_to(&lower->grain_ms, seen->grain_ms);
 	lower->lacks_watchdog |= seen->watchdog_ms == 0;
+	lower->may_survive |= seen->watchdog_ms == 0 || (seen->flags & SLOT_FLAG_SURVIVES);
 	lower->changed_at = core->now;
 }
 
@@ -229,6 +235,23 @@ mono_t hb_core_peer_read_at(const struct hb_core *core, uint16_t node)
 	for (unsigned d = 0; d < DISKS_MAX; d++)
 		moments[d] = core->disks[d].clear_at[node - 1];
 	return hb_moment_of_quorum(core, moments);
+}
+
+int hb_core_lower_may_run(const struct hb_core *core, uint16_t node)
+{
+	const struct hb_lower *lower = &core->peers[node - 1].lower;
+	const struct hb_config *c = &core->config;
+	const int64_t silent_ms = timing_peer_silent_ms(lower->lease_ms, lower->io_timeout_ms,
+							c->drift_ppm);
+	const int64_t gone_ms = timing_peer_gone_ms(lower->lease_ms, lower->watchdog_ms,
+						    lower->grain_ms, c->drain_ms, c->drift_ppm);
+
+	if (lower->incarnation == 0)
+		return 0;
+	return lower->may_survive ||
+	       mono_before(
+		       hb_core_peer_read_at(core, node),
+		       mono_add_ms(lower->changed_at, gone_ms > silent_ms ? gone_ms : silent_ms));
 }
 
 /* Were q disks read late enough that no newer record can have been missed? */

@@ -545,6 +545,23 @@ static void duplicate_that_outlasts_a_goodbye_gets_a_pill(void **state)
 	assert_true(world.machines[1].core.letters[0].in_use);
 }
 
+static void pill_does_not_expire_beside_lower_heartbeats(void **state)
+{
+	(void)state;
+	for (uint32_t watchdog_ms = 0; watchdog_ms <= 2000; watchdog_ms += 2000) {
+		const struct hb_letter *letter = &world.machines[1].core.letters[0];
+
+		scenario_play("at 0 start n1\nat 0 start n2\nat 900 kill n1\nat 901 restart n1\n"
+			      "at 2000 kill n1\nat 2000 send n2 n1 reset\nat 6000 end");
+		beat_show(1, 8, 1, watchdog_ms);
+		hb_world_run(&world, 12000);
+		assert_true(letter->delivered);
+		assert_false(letter->expired);
+		hb_world_run(&world, 14000);
+		assert_int_equal(letter->expired, watchdog_ms > 0);
+	}
+}
+
 /* Only a key rules out that the stamp is forged. */
 static void early_stamp_needs_a_key(void **state)
 {
@@ -676,6 +693,7 @@ int main(void)
 		cmocka_unit_test(lower_heartbeats_shorten_no_wait),
 		cmocka_unit_test(other_process_after_a_goodbye_gets_no_pill),
 		cmocka_unit_test(duplicate_that_outlasts_a_goodbye_gets_a_pill),
+		cmocka_unit_test(pill_does_not_expire_beside_lower_heartbeats),
 		cmocka_unit_test(early_stamp_needs_a_key),
 		cmocka_unit_test(old_outbox_brings_no_pill_back),
 		cmocka_unit_test(other_completions_are_passed_over),

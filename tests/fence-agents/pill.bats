@@ -320,12 +320,27 @@ default_of() {
 	[ "$(resets)" -eq 0 ]
 }
 
+@test "a node that is installed anew after its goodbye shows as lower, and is not reset" {
+	cluster --expiry node
+	signal_victim TERM
+	until_true peer '.state == "left" and .lower == false'
+	until_true eval '! signal_victim 0 2>/dev/null'
+	# Its slot and its claim.
+	dd if=/dev/zero of="$dir/a" bs=4096 seek=2 count=1 conv=notrunc,fsync status=none
+	dd if=/dev/zero of="$dir/a" bs=512 seek=$(($(od -An -tu8 -j228 -N8 "$dir/a") / 512 + 1)) count=1 \
+		conv=notrunc,fsync status=none
+	victim_begin --expiry node --state "$dir/s3" --run-dir "$dir/r3"
+	until_true peer '.lower and .incarnation == 1 and .undead == false'
+	[ "$(resets)" -eq 0 ]
+}
+
 # told_lockd CASE: a lockd that says what the test wants. Node 2 begins anew with another boot once a pill was
 # posted; each pill that comes is a line in $dir/sent.
 #	moot		the pill was for the boot before, and was not delivered to it; the next one is
 #	newer		the pill is for the new boot, of which lockd had not told yet
 #	survives	the pill was delivered to the boot before, which outlives its lease
 #	accepted, expired	that became of the pill, but only its lockd begins anew, on the same boot
+#	lower		it is dead by lease and the pill expires, but there are lower heartbeats
 told_lockd() {
 	python3 - "$dir/told.sock" "$1" "$dir/sent" 3>&- <<-'PYTHON' &
 	import json, socketserver, sys, threading
@@ -345,6 +360,9 @@ told_lockd() {
 	            self.tell(progress="delivered", **letter)
 	            begun.set()
 	            threading.Event().wait()
+	        if case == "lower":
+	            self.tell(progress="delivered", **letter)
+	            return self.tell(ok=True, outcome="expired", to=2, peer_state="dead by lease")
 	        if case == "survives" or same_boot:
 	            self.tell(progress="delivered", **letter)
 	        begun.set()
@@ -356,6 +374,9 @@ told_lockd() {
 	            self.number = request["id"]
 	            if request["op"] == "send":
 	                self.send(request)
+	            elif request["op"] == "peers" and case == "lower":
+	                self.tell(ok=True, peers=[{"node": 2, "name": "n2", "state": "dead by lease",
+	                                           "incarnation": 5, "gone_ms": 100, "lower": True}])
 	            elif request["op"] == "peers":
 	                anew = begun.is_set()
 	                self.tell(ok=True, peers=[{
@@ -404,6 +425,13 @@ told_lockd() {
 		json '.off_proven == false and .cause == "timeout"'
 		[ "$(paste -sd' ' "$dir/sent")" = "off off" ]
 	done
+}
+
+@test "nothing proves a node off beside lower heartbeats" {
+	told_lockd lower
+	pill 1 status -n n2 --socket "$dir/told.sock"
+	pill 1 off -n n2 --socket "$dir/told.sock" --power-timeout 1
+	json '.off_proven == false and (.message | contains("began too low"))'
 }
 
 @test "disable and enable are words of fabric agents, and send nothing" {
