@@ -583,6 +583,37 @@ static void old_outbox_brings_no_pill_back(void **state)
 	assert_int_equal(world.machines[1].core.stage, HB_STAGE_ACTIVE);
 }
 
+/* Another machine has had the slot since, and has posted the pill. */
+static void later_outbox_keeps_its_pill(void **state)
+{
+	struct hb_slot slot;
+
+	(void)state;
+	scenario_play("at 0 start n1\nat 900 kill n1");
+	slot = world.machines[0].core.slot;
+	slot.beat.state = SLOT_LEFT;
+	slot.beat.head.incarnation = 7;
+	slot.outbox.pills[1] = (struct slot_pill){ .incarnation = 1,
+						   .id = 1,
+						   .kind = SLOT_PILL_RESET };
+	hb_slot_out(&world.areas[0], &slot, world.machines[0].words.records, 0,
+		    world.media[0].bytes + disk_layout_slot_at(1));
+	machine_restart(&world, &world.machines[0]);
+	hb_world_run(&world, 6000);
+	assert_int_equal(world.machines[0].core.slot.outbox.pills[1].kind, SLOT_PILL_RESET);
+}
+
+static void join_cuts_a_longer_former_lease(void **state)
+{
+	static struct hb_core core = { .stage = HB_STAGE_JOIN, .config.lease_ms = 3000 };
+	const struct hb_action action = { .kind = HB_ACTION_WRITE_SLOT, .slot = &core.slot };
+	struct hb_handover handover = { .lease_until = mono_add_ms(core.now, 9000) };
+
+	(void)state;
+	hb_handover_keep(&core, &action, &handover);
+	assert_int_equal(mono_diff_ms(core.now, handover.lease_until), 3000);
+}
+
 /* ---- tokens ---- */
 
 /* A completion counts once, and only the one that is waited for (S7). */
@@ -696,6 +727,8 @@ int main(void)
 		cmocka_unit_test(pill_does_not_expire_beside_lower_heartbeats),
 		cmocka_unit_test(early_stamp_needs_a_key),
 		cmocka_unit_test(old_outbox_brings_no_pill_back),
+		cmocka_unit_test(later_outbox_keeps_its_pill),
+		cmocka_unit_test(join_cuts_a_longer_former_lease),
 		cmocka_unit_test(other_completions_are_passed_over),
 	};
 	int failed = golden_run("hb_core", "tests/diskhb/hb_core.traces", scenario_plays);

@@ -441,6 +441,20 @@ static void goodbye_is_not_of_a_process_that_began_too_low(void **state)
 	}
 }
 
+/* The process that began too low was restarted, and has adopted the term. */
+static void lower_heartbeats_cover_earlier_terms(void **state)
+{
+	const struct lock_peer lower = { .incarnation = 3,
+					 .changed_at = { 9000 * MONO_NS_PER_MS } };
+	const struct lock_peer shown[3] = {
+		[2] = { .state = LOCK_PEER_LEFT, .incarnation = 4, .first = 1, .lower = &lower }
+	};
+
+	(void)state;
+	waiter_begin();
+	assert_int_not_equal(fate_at(9100, 9100, shown, &unseen), LOCK_FATE_OVER);
+}
+
 static void slot_that_was_set_back_needs_a_later_round(void **state)
 {
 	const struct lock_peer shown[3] = {
@@ -571,6 +585,7 @@ int main(void)
 		cmocka_unit_test(undead_holder_has_its_last_watchdog),
 		cmocka_unit_test(term_without_watchdog_proves_nothing),
 		cmocka_unit_test(goodbye_is_not_of_a_process_that_began_too_low),
+		cmocka_unit_test(lower_heartbeats_cover_earlier_terms),
 		cmocka_unit_test(slot_that_was_set_back_needs_a_later_round),
 		cmocka_unit_test(slot_that_was_set_back_leaves_a_member_to_the_view),
 		cmocka_unit_test(replaced_holder_has_its_last_grain),
