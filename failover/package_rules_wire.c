@@ -313,6 +313,19 @@ int package_runs_with(const struct package *package, const char *name)
 	return strcmp(package->name, name) == 0;
 }
 
+int package_may_run_on(const struct package *package, const char *node)
+{
+	int may = 0;
+
+	for (unsigned i = 0; i < package->nodes_count; i++) {
+		if (strcmp(package->nodes[i].name, node) == 0)
+			return package->nodes[i].score > -PACKAGE_INFINITY;
+		if (strcmp(package->nodes[i].name, "*") == 0)
+			may = package->nodes[i].score > -PACKAGE_INFINITY;
+	}
+	return may;
+}
+
 int package_has_lock(const struct package *package, const struct cluster_conf *conf)
 {
 	for (unsigned g = 0; g < conf->guards_count; g++)
@@ -325,14 +338,34 @@ int package_has_lock(const struct package *package, const struct cluster_conf *c
 	return 0;
 }
 
-int resource_is_on_disks(const struct resource *resource)
+static int is_block_device(const char *name)
 {
-	const char *name = resource->name;
-
-	if (resource->kind != RESOURCE_FILE_SYSTEM)
-		return resource->kind == RESOURCE_VOLUMES;
 	return strncmp(name, "/dev/", 5) == 0 ||
 	       name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
+}
+
+struct resource_use resource_use(const struct resource *resource)
+{
+	const char *device = device_of(resource);
+	const char *group = volume_group_of(resource)
+				    ?: package_agent_setting(resource, "LVM-activate", "vgname");
+	const char *volume = package_agent_setting(resource, "LVM-activate", "lvname");
+
+	return (struct resource_use){ .device = device && is_block_device(device) ? device : NULL,
+				      .group = group ? without_dev(group) : NULL,
+				      .volume = volume && *volume ? volume : NULL,
+				      .address = address_of(resource) };
+}
+
+int package_is_probed(const struct package *package)
+{
+	for (unsigned r = 0; r < package->resources_count; r++) {
+		const struct resource_use use = resource_use(&package->resources[r]);
+
+		if (use.device || use.group || use.address)
+			return package->type == PACKAGE_FAILOVER;
+	}
+	return 0;
 }
 
 static enum resource_reach agent_reach(const char *type)
@@ -355,8 +388,9 @@ enum resource_reach resource_reach(const struct resource *resource)
 {
 	switch (resource->kind) {
 	case RESOURCE_VOLUMES:
+		return REACH_OF_DEVICE;
 	case RESOURCE_FILE_SYSTEM:
-		return resource_is_on_disks(resource) ? REACH_OF_DEVICE : REACH_BEYOND_DISKS;
+		return is_block_device(resource->name) ? REACH_OF_DEVICE : REACH_BEYOND_DISKS;
 	case RESOURCE_ADDRESS:
 		return REACH_ADDRESS;
 	case RESOURCE_SCRIPT:

@@ -170,8 +170,20 @@ int packages_check(const struct package *const *packages, size_t count,
 /* Does it run under the lock of its name? */
 int package_has_lock(const struct package *package, const struct cluster_conf *conf);
 
-/* Is it a volume group, or a file system that is named by a block device or by UUID= and its like? */
-int resource_is_on_disks(const struct resource *resource);
+/* Do its lines `node_name` allow that node? */
+int package_may_run_on(const struct package *package, const char *node);
+
+/* What a resource uses that two nodes must not use at once, by itself or as one of the usual agents. NULL: none. */
+struct resource_use {
+	const char *device;	    /* of a file system: a block device, or UUID= and its like */
+	const char *group, *volume; /* of LVM; without a volume, the whole group */
+	const char *address;
+};
+
+struct resource_use resource_use(const struct resource *resource);
+
+/* Is it a failover package that uses any of those? */
+int package_is_probed(const struct package *package);
 
 /* S5: what a resource may leave on a lost node, as far as the file tells. */
 enum resource_reach {

@@ -3,6 +3,7 @@
  * cmmodpkg.c - change the switching of packages, their maintenance mode or their restarts.
  */
 #include "cli/package/change.h"
+#include "cli/package/probe.h"
 
 static int enables, disables, resets;
 static const char *maintenance, *service;
@@ -52,6 +53,7 @@ static int modify_one(struct admin *admin, const char *name)
 	if (maintenance)
 		return change_maintenance(admin, name, strcmp(maintenance, "on") == 0);
 	if (admin_choose(admin, change_given.nodes, change_given.nodes_count, 0, &nodes) ||
+	    (enables && probe_applied(admin, name)) ||
 	    change_one(admin, name, "package-set",
 		       json_pack("{s:b, s:o*}", "enabled", enables, "nodes", change_nodes()),
 		       GOAL_SETTLED))

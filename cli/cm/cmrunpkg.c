@@ -3,6 +3,7 @@
  * cmrunpkg.c - start packages.
  */
 #include "cli/package/change.h"
+#include "cli/package/probe.h"
 
 static int anywhere;
 
@@ -30,6 +31,8 @@ static int start_one(struct admin *admin, const char *name)
 		rc = ADMIN_FAIL(admin, RC_STATE, "cmmovepkg moves it",
 				"package %s is already running on %s", name,
 				member_list(package, "on", on, sizeof on));
+	else if (probe_applied(admin, name))
+		rc = admin->err.rc;
 	else
 		rc = change_one(admin, name, "package-start",
 				json_pack("{s:o*}", "nodes", change_nodes()), GOAL_UP);

@@ -9,6 +9,7 @@
 
 #include "cli/package/differences.h"
 #include "cli/package/parameters.h"
+#include "cli/package/probe.h"
 #include "failover/control_script_wire.h"
 #include "host/clock.h"
 #include "host/file.h"
@@ -203,13 +204,13 @@ int files_read(struct admin *admin)
 /* ---- advice ---- */
 
 /* A disk may be guarded under the name of a package that this one runs with. */
-static int is_guarded(const struct package *package, const struct resource *resource,
+static int is_guarded(const struct package *package, const char *disk,
 		      const struct cluster_conf *conf)
 {
 	for (unsigned g = 0; g < conf->guards_count; g++)
 		if (strcmp(conf->guards[g].lock, package->name) == 0 ||
 		    (package_runs_with(package, conf->guards[g].lock) &&
-		     strcmp(conf->guards[g].url, resource->name) == 0))
+		     strcmp(conf->guards[g].url, disk) == 0))
 			return 1;
 	return 0;
 }
@@ -224,15 +225,16 @@ static void guards_advise(struct admin *admin, const struct package *package,
 			risk = "if its node fails, only time proves its end, which fails for a "
 			       "paused machine";
 	for (unsigned i = 0; i < package->resources_count; i++) {
-		const struct resource *it = &package->resources[i];
+		const struct resource_use use = resource_use(&package->resources[i]);
+		const char *disk = use.device ?: use.group;
 
-		if (!resource_is_on_disks(it) || is_guarded(package, it, conf))
+		if (!disk || is_guarded(package, disk, conf))
 			continue;
 		admin_say(admin, "warning",
 			  "warning: package %s gets no reservations: %s; add to the cluster file "
 			  "%s\"GUARDED_DISK %s DISK\" for each disk of %s",
 			  package->name, risk, conf->disks_count ? "" : "a lock disk, and ",
-			  package->name, it->name);
+			  package->name, disk);
 		return;
 	}
 }
@@ -268,19 +270,6 @@ static int batch_submit(struct admin *admin, size_t *next, int is_preview, json_
 			 answer);
 }
 
-static int may_run_on(const struct package *package, const char *node)
-{
-	int may = 0;
-
-	for (unsigned i = 0; i < package->nodes_count; i++) {
-		if (strcmp(package->nodes[i].name, node) == 0)
-			return package->nodes[i].score > -PACKAGE_INFINITY;
-		if (strcmp(package->nodes[i].name, "*") == 0)
-			may = package->nodes[i].score > -PACKAGE_INFINITY;
-	}
-	return may;
-}
-
 /* An agent's validate-all may write, and a preview changes nothing. */
 static int is_spared(const struct package *package)
 {
@@ -297,7 +286,7 @@ static int node_validate(struct admin *admin, unsigned node)
 		const struct package *package = files.packages[i];
 		struct err why;
 
-		if (!may_run_on(package, admin->names[node]) || is_spared(package))
+		if (!package_may_run_on(package, admin->names[node]) || is_spared(package))
 			continue;
 		if (cm_given.is_verbose)
 			admin_say(admin, "checking", "Validating package %s on %s.", package->name,
@@ -402,8 +391,12 @@ int files_check(struct admin *admin)
 	FOR_EACH_NODE (n, admin->nodes)
 		if (node_validate(admin, n))
 			return admin->err.rc;
-	if (member_is_true(admin->status, "quorate"))
-		changes_tell(admin);
+	if (!member_is_true(admin->status, "quorate"))
+		return 0;
+	for (size_t i = 0; i < files.count; i++)
+		if (probe_file(admin, files.packages[i]))
+			return admin->err.rc;
+	changes_tell(admin);
 	return 0;
 }
 

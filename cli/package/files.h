@@ -37,7 +37,7 @@ int files_await_packaged(struct admin *admin);
 /* For a cluster that does not exist yet. */
 int files_check_alone(struct admin *admin, const struct cluster_conf *conf);
 
-/* Ask the cluster whether it would take them, and each node whether it could start them. Tell what they change. */
+/* Ask the cluster whether it would take them, and each node whether it could start them (probe.h too). Tell what they change. */
 int files_check(struct admin *admin);
 
 /* After that: apply them, and wait for the new ones. With -t it tells the steps. */

@@ -3,6 +3,7 @@
  * package_start.c - `holdfast package start`: start packages, forget their failures, and let them fail over.
  */
 #include "cli/package/cmd_package.h"
+#include "cli/package/probe.h"
 
 const struct option_row package_start_options[] = {
 	{ "node", 'n', "NODE", "there; default: on the best", CHANGE_NODES(CLUSTER_NODES_MAX) },
@@ -12,6 +13,8 @@ const struct option_row package_start_options[] = {
 
 static int start_one(struct admin *admin, const char *name)
 {
+	if (probe_applied(admin, name))
+		return admin->err.rc;
 	return change_one(admin, name, "package-start",
 			  json_pack("{s:o*, s:b}", "nodes", change_nodes(), "enable", 1), GOAL_UP);
 }

@@ -11,7 +11,7 @@
 #include "failover/daemon/packaged.h"
 #include "host/program.h"
 
-enum { LOG_PAGE_BYTES = 8000, VALIDATE_MS = 300000 };
+enum { LOG_PAGE_BYTES = 8000, VALIDATE_MS = 300000, PROBE_MS = 10000 };
 
 /* ---- what several ops share ---- */
 
@@ -570,21 +570,58 @@ static void validated(void *errand, const struct child_result *result)
 	errand_end(errand, NULL, &err);
 }
 
-static void validate_run(struct rpc_call *call)
+static void keeper_ask(struct rpc_call *call, const char *option, const char *text, int64_t ms,
+		       child_done done)
 {
 	struct errand *it = errand_begin(call);
-	const char *text = member_text(call->request, "text");
 	const struct child_spec spec = { .path = it->path,
-					 .args = (const char *const[]){ "--validate", NULL },
+					 .args = (const char *const[]){ option, NULL },
 					 .input = text,
 					 .input_bytes = strlen(text),
 					 .output_max = 1024,
-					 .deadline = mono_add_ms(clock_now(), VALIDATE_MS) };
+					 .deadline = mono_add_ms(clock_now(), ms) };
 	struct err err;
 
 	if (program_find("holdfast-keeper", it->path, &err) ||
-	    !child_start(&packaged.children, &spec, validated, it, &err))
+	    !child_start(&packaged.children, &spec, done, it, &err))
 		errand_end(it, NULL, &err);
+}
+
+static void validate_run(struct rpc_call *call)
+{
+	keeper_ask(call, "--validate", member_text(call->request, "text"), VALIDATE_MS, validated);
+}
+
+/* The keeper prints nothing, or a line with what it has found and a line with the cure. */
+static void probed(void *errand, const struct child_result *result)
+{
+	const size_t first = strcspn(result->out, "\n");
+	const char *second = result->out + first + (result->out[first] != '\0');
+	struct err err = { 0 };
+	char found[sizeof err.text], cure[sizeof err.next];
+
+	text_clean(found, sizeof found, result->out, first);
+	text_clean(cure, sizeof cure, second, strcspn(second, "\n"));
+	if (result->exit_status)
+		err_set(&err, RC_STATE, NULL, "its probe has %s",
+			result->timed_out ? "not ended in time" : "failed");
+	errand_end(errand, json_pack("{s:s, s:s}", "found", found, "cure", cure), &err);
+}
+
+static void probe_text_run(struct rpc_call *call)
+{
+	keeper_ask(call, "--probe", member_text(call->request, "text"), PROBE_MS, probed);
+}
+
+static void probe_run(struct rpc_call *call, unsigned p)
+{
+	char text[PACKAGE_TEXT_MAX];
+
+	package_write(packaged.world.packages[p], 1, text);
+	if (package_is_probed(packaged.world.packages[p]))
+		keeper_ask(call, "--probe", text, PROBE_MS, probed);
+	else
+		rpc_call_ok(call, NULL);
 }
 
 const struct look_op look_ops[] = {
@@ -598,6 +635,8 @@ const struct look_op look_ops[] = {
 	{ "package-public-config", NULL, config_run },
 	{ "package-reset", NULL, reset_run },
 	{ "package-validate", validate_run, NULL },
+	{ "package-probe", NULL, probe_run },
+	{ "package-probe-text", probe_text_run, NULL },
 	{ "package-detach", machine_detach_run, NULL },
 	{ "package-attach", machine_attach_run, NULL },
 	{ "values", values_run, NULL },

@@ -4,6 +4,7 @@
  *
  *	holdfast-keeper NAME		started by keeper_start() alone
  *	holdfast-keeper --validate	could the package on stdin start here? Exit 0, or 1 with a line on stderr.
+ *	holdfast-keeper --probe		is anything of it in use here? Then a line on stdout says what, and one the cure.
  */
 #include "failover/keeper/keeper.h"
 
@@ -108,7 +109,8 @@ static int log_validate(struct err *err)
 		       : 0;
 }
 
-static int validate(void)
+/* Returns the exit status. */
+static int stdin_read(void)
 {
 	char words[WORDS_BYTES], *text = NULL;
 	struct err err = { 0 };
@@ -122,6 +124,26 @@ static int validate(void)
 		return 1;
 	}
 	keeper.folder = keeper.group = "";
+	return 0;
+}
+
+static int probe(void)
+{
+	struct err found = { 0 };
+	int rc;
+
+	if (stdin_read())
+		return 1;
+	rc = probe_package(&keeper, &found);
+	if (rc == RC_BUSY)
+		printf("%s\n%s\n", found.text, found.next);
+	return rc && rc != RC_BUSY;
+}
+
+static int validate(void)
+{
+	if (stdin_read())
+		return 1;
 	for (unsigned i = 0; i < package.resources_count; i++)
 		if (resource_validate(&package.resources[i]))
 			return 1;
@@ -161,6 +183,8 @@ int main(int argc, char **argv)
 	inheritance_drop();
 	if (argc == 2 && strcmp(argv[1], "--validate") == 0)
 		return validate();
+	if (argc == 2 && strcmp(argv[1], "--probe") == 0)
+		return probe();
 	if (argc == 2 && argv[1][0] != '-' && fcntl(KEEPER_ALIVE_FD, F_SETLK, &own) == 0 &&
 	    fcntl(KEEPER_ALIVE_FD, F_OFD_SETLK, &inherited) == 0)
 		return keep(argv[1]);

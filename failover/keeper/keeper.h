@@ -144,6 +144,11 @@ int memory_load(struct memory *memory);
 int memory_save(const struct memory *memory);
 int report_save(const struct keeper_core *core);
 
+/* ---- probe_io.c ---- */
+
+/* For a package without a copy here. RC_BUSY: this machine uses its device, volume group or address all the same. */
+int probe_package(const struct keeper *keeper, struct err *err);
+
 /* ---- loop_io.c ---- */
 
 /* Keep the package until it has halted, or is detached. It fails only before it has done anything. */

@@ -2,7 +2,7 @@
  *
  * storage.h - what the lock, the volume groups and the file systems of a package share.
  *
- * Callers: copies_io.c, hold_io.c, volumes_io.c, file_system_io.c.
+ * Callers: copies_io.c, hold_io.c, probe_io.c, volumes_io.c, file_system_io.c.
  */
 #ifndef HOLDFAST_KEEPER_STORAGE_H
 #define HOLDFAST_KEEPER_STORAGE_H
@@ -49,5 +49,8 @@ void storage_unmark(const struct keeper *keeper, const struct resource *resource
 
 /* The package's volume group in which this path names a volume; NULL: none. */
 const struct resource *volumes_of(const struct keeper *keeper, const char *path);
+
+/* Is that volume of the group active on this machine, or with NULL any? */
+int volumes_are_active(const char *group, const char *volume);
 
 #endif

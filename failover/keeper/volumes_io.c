@@ -16,12 +16,21 @@
 enum { ID_BYTES = 160, PREFIX_BYTES = 264, REPORT_BYTES = 8192, STOP_TRIES = 5, AGAIN_MS = 200 };
 
 /* The device mapper calls a volume "GROUP-VOLUME", and doubles each hyphen in both. */
-static int is_volume_of(const char *group, const char *mapped)
+static const char *name_skip(const char *name, const char *mapped)
 {
-	for (; *group; group++)
-		if (*mapped++ != *group || (*group == '-' && *mapped++ != '-'))
-			return 0;
-	return mapped[0] == '-' && mapped[1] != '-';
+	for (; *name; name++)
+		if (*mapped++ != *name || (*name == '-' && *mapped++ != '-'))
+			return NULL;
+	return mapped;
+}
+
+/* `volume` NULL: any. */
+static int is_volume_of(const char *group, const char *volume, const char *mapped)
+{
+	mapped = name_skip(group, mapped);
+	if (!mapped || mapped[0] != '-' || mapped[1] == '-')
+		return 0;
+	return !volume || ((mapped = name_skip(volume, mapped + 1)) && !strcspn(mapped, "\n"));
 }
 
 static const char *group_name(const struct resource *resource)
@@ -40,14 +49,14 @@ const struct resource *volumes_of(const struct keeper *keeper, const char *path)
 		snprintf(folder, sizeof folder, "/dev/%s/", group_name(resource));
 		if (strncmp(path, folder, strlen(folder)) == 0 ||
 		    (strncmp(path, "/dev/mapper/", 12) == 0 &&
-		     is_volume_of(group_name(resource), path + 12)))
+		     is_volume_of(group_name(resource), NULL, path + 12)))
 			return resource;
 	}
 	return NULL;
 }
 
 /* The kernel is asked, for LVM would read every disk. */
-static int is_active(const struct resource *resource)
+int volumes_are_active(const char *group, const char *volume)
 {
 	glob_t found = { 0 };
 	int has_volume = 0;
@@ -57,10 +66,15 @@ static int is_active(const struct resource *resource)
 		char name[PREFIX_BYTES];
 
 		has_volume |= file_read(found.gl_pathv[i], name, sizeof name) > 0 &&
-			      is_volume_of(group_name(resource), name);
+			      is_volume_of(group, volume, name);
 	}
 	globfree(&found);
 	return has_volume;
+}
+
+static int is_active(const struct resource *resource)
+{
+	return volumes_are_active(group_name(resource), NULL);
 }
 
 /* ---- asking LVM ---- */

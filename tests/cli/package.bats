@@ -198,14 +198,20 @@ packages() {
 	jq -Rs '{text: .}' cluster.conf >a.public-config
 	answer package-apply '{}'
 	answer package-validate '{}'
+	answer package-probe-text '{}'
 	answer package-config '{text: "package_name db"}'
 	printf '%s\n' 'package_name db' 'vg data' >db
 	printf '%s\n' 'package_name lvm' 'vg other' >lvm
 	printf '%s\n' 'package_name fs' 'fs_name UUID=1' 'fs_directory /a' 'fs_type ext4' >fs
 	printf '%s\n' 'package_name nfs' 'fs_name host:/b' 'fs_directory /b' 'fs_type nfs' >nfs
+	agent() { printf '%s\n' "package_name $1" "agent_name $1" "agent_type ocf:/none/$2" "agent_parameter $3" >"$1"; }
+	agent mount Filesystem 'device /dev/x'
+	agent share Filesystem 'device host:/a=b'
+	agent old LVM 'volgrpname old'
+	agent one LVM-activate $'vgname new\nagent_parameter lvname one'
 	for command in cmcheckconf 'cmapplyconf -f'; do
-		$command -P db -P lvm -P fs -P nfs >said 2>&1
-		[ "$(grep -o 'only time proves.*GUARDED_DISK [a-z]*' said | awk '{print $NF}' | xargs)" = 'lvm fs' ]
+		$command -P db -P lvm -P fs -P nfs -P mount -P share -P old -P one >said 2>&1
+		[ "$(grep -o 'only time proves.*GUARDED_DISK [a-z]*' said | awk '{print $NF}' | xargs)" = 'lvm fs mount old one' ]
 	done
 }
 

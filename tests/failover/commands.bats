@@ -110,6 +110,24 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package remove --yes bad
 }
 
+@test "neither apply nor start takes an address that a node has outside the package" {
+	local add=(add twice --agent 'ocf:heartbeat:IPaddr2,ip=10.13.1.140')
+	local found='package twice: on b, .*10.13.1.140 is up.*ip address del'
+	on b ip address add 10.13.1.140/24 dev eth1
+	says 1 "$found" package "${add[@]}"
+	on b ip address del 10.13.1.140/24 dev eth1
+	package "${add[@]}"
+	package "${add[@]}" --replace --set priority=7
+	package stop twice
+	on b ip address add 10.13.1.140/24 dev eth1
+	says 1 "$found" package start twice
+	says 1 "$found" on a cmrunpkg twice
+	says 1 "$found" on a cmmodpkg -e twice
+	on b ip address del 10.13.1.140/24 dev eth1
+	package start twice
+	drop twice
+}
+
 @test "the outcome names a failure on the way, and the copy that is promoted" {
 	# shellcheck disable=SC2016
 	printf '%s\n' '#!/bin/sh' '[ $1$SG_NODE != starta ] || exit 2' >script

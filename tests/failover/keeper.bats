@@ -641,3 +641,47 @@ agent() {
 	rm "$T/hold"
 	halt
 }
+
+probe() { printf '%s\n' "package_name $P" "$@" | inside holdfast-keeper --probe; }
+
+# finds WORDS LINE...; no words: nothing
+finds() {
+	run -0 probe "${@:2}"
+	echo "$output"
+	if [ -n "$1" ]; then [[ $output == *"$1"* ]]; else [ -z "$output" ]; fi
+}
+
+@test "a probe finds a device that is mounted" {
+	[ -e /dev/loop-control ] || skip "needs loop devices"
+	local agent=('agent_name x' 'agent_type ocf:heartbeat:Filesystem') device uuid
+	uuid=$(</proc/sys/kernel/random/uuid)
+	mkfs.ext4 -q -U "$uuid" "$T/disk" 4M
+	inside mount --mkdir -o loop "$T/disk" /run/by-hand
+	device=$(inside findmnt -no SOURCE /run/by-hand)
+	finds "$device is mounted" "fs_name $device" 'fs_directory /run/other'
+	finds "$device is mounted" "${agent[@]}" "agent_parameter device $device"
+	finds '' 'package_type multi_node' "${agent[@]}" "agent_parameter device $device"
+	# On a node that is not the package's, the same name may be another disk.
+	finds '' 'node_name b' "fs_name $device" 'fs_directory /run/other'
+	finds "$uuid is mounted" 'node_name b' "fs_name UUID=$uuid" 'fs_directory /run/other'
+	inside umount /run/by-hand
+	finds '' "fs_name UUID=$uuid" 'fs_directory /run/other'
+}
+
+@test "a probe finds active volumes, and addresses but for those on lo" {
+	local lvm=('agent_name x' 'agent_type ocf:heartbeat:LVM-activate' 'agent_parameter vgname my-vg')
+	inside mount -t tmpfs none /sys/block
+	inside sh -c 'mkdir -p /sys/block/dm-0/dm; echo my--vg-a--b >/sys/block/dm-0/dm/name'
+	finds 'my-vg is active' 'vg /dev/my-vg'
+	finds 'my-vg is active' 'agent_name x' 'agent_type ocf:heartbeat:LVM' 'agent_parameter volgrpname my-vg'
+	finds 'my-vg is active' "${lvm[@]}"
+	finds 'my-vg/a-b is active' "${lvm[@]}" 'agent_parameter lvname a-b'
+	finds '' "${lvm[@]}" 'agent_parameter lvname a'
+	finds '' 'vg my'
+	inside umount /sys/block
+	inside ip link add probed type veth
+	inside ip address add fd00::7/64 dev probed
+	finds 'is up on probed' 'agent_name x' 'agent_type ocf:heartbeat:IPv6addr' 'agent_parameter ipv6addr fd00:0::7'
+	inside ip link del probed
+	finds '' 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2' 'agent_parameter ip 127.0.0.1'
+}

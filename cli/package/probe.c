@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * probe.c - ask the nodes for what is in use outside its package; see probe.h.
+ */
+#include "cli/package/probe.h"
+
+/* Without quorum nobody knows, and nothing starts. */
+static int runs_nowhere(const struct admin *admin, const char *name)
+{
+	struct err ignored;
+	json_t *survey = packages_survey(admin->status, NULL, &ignored);
+	const int is_so = member_is_true(survey, "quorate") &&
+			  !member_count(member_named(survey, "packages", name), "on");
+
+	json_decref(survey);
+	return is_so;
+}
+
+/* Takes the fields. */
+static int nodes_probe(struct admin *admin, nodes_t nodes, const char *name, const char *op,
+		       json_t *fields)
+{
+	int rc = 0;
+
+	if (!runs_nowhere(admin, name))
+		nodes = 0;
+	FOR_EACH_NODE (n, nodes) {
+		json_t *answer = NULL;
+
+		if (admin_ask(admin, n, op, json_deep_copy(fields), &answer)) {
+			if (nodes_have(admin_listed(admin, "members"), n))
+				admin_say(admin, "warning",
+					  "warning: package %s was not probed on %s: %s", name,
+					  admin->names[n], admin->err.text);
+		} else if (member_text(answer, "found")[0] && runs_nowhere(admin, name)) {
+			/* The second look is for a package that the cluster has started meanwhile. */
+			rc = ADMIN_FAIL(admin, RC_STATE, member_text(answer, "cure"),
+					"package %s: on %s, outside the cluster, %s", name,
+					admin->names[n], member_text(answer, "found"));
+		}
+		json_decref(answer);
+		if (rc)
+			break;
+	}
+	json_decref(fields);
+	return rc;
+}
+
+int probe_file(struct admin *admin, const struct package *package)
+{
+	char text[PACKAGE_TEXT_MAX];
+
+	if (!package_is_probed(package))
+		return 0;
+	package_write(package, 1, text);
+	return nodes_probe(admin, admin->nodes, package->name, "package-probe-text",
+			   json_pack("{s:s}", "text", text));
+}
+
+int probe_applied(struct admin *admin, const char *name)
+{
+	return nodes_probe(admin, admin_listed(admin, "members"), name, "package-probe",
+			   json_pack("{s:s}", "name", name));
+}

@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * probe_io.c - is the device, volume group or address of a package in use on this machine? Caller: keeper.c.
+ *
+ * The kernel is asked, and no agent: many a monitor says "running" on every node. Nothing is changed.
+ */
+#include <net/if.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "failover/keeper/keeper.h"
+#include "failover/keeper/storage.h"
+#include "host/device.h"
+#include "host/net/netlink_io.h"
+
+static int begins_with(const char *text, const char *head)
+{
+	return strncmp(text, head, strlen(head)) == 0;
+}
+
+/* Any other name may mean a disk of its own on a node that is not the package's. */
+static int is_unique(const char *device)
+{
+	return begins_with(device, "UUID=") || begins_with(device, "/dev/disk/by-uuid/") ||
+	       begins_with(device, "/dev/disk/by-id/");
+}
+
+/* An exclusive open sees the mounts of all namespaces. A device that is missing is not in use. */
+static int device_probe(const struct keeper *keeper, const char *device, struct err *err)
+{
+	char path[PATH_MAX];
+	struct err ignored;
+
+	snprintf(path, sizeof path, "%s", device);
+	if ((device[0] != '/' && storage_tag_find(keeper, device, path, &ignored)) ||
+	    device_is_free(path, &ignored) != RC_BUSY)
+		return 0;
+	return err_set(err, RC_BUSY, "unmount it there, and take it out of /etc/fstab",
+		       "%s is mounted or in use", device);
+}
+
+static int group_probe(const struct resource_use *use, struct err *err)
+{
+	if (!volumes_are_active(use->group, use->volume))
+		return 0;
+	if (use->volume)
+		return err_set(err, RC_BUSY,
+			       "there: lvchange -an, and lvchange --setautoactivation n",
+			       "volume %s/%s is active", use->group, use->volume);
+	return err_set(err, RC_BUSY, "there: vgchange -an, and vgchange --setautoactivation n",
+		       "volume group %s is active", use->group);
+}
+
+/* IPaddr2 with lvs_support keeps a stopped address on the loopback interface. */
+static int address_probe(const char *address, struct err *err)
+{
+	char interface[IFNAMSIZ];
+	struct netlink_address *all;
+	size_t count;
+	struct ip ip;
+	int rc;
+
+	if (ip_read(&ip, address))
+		return 0;
+	rc = netlink_addresses(&all, &count);
+	if (rc)
+		rc = err_set(err, RC_INTERNAL, NULL, "address %s: %s", address, strerror(-rc));
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		if (ip_same(&all[i].ip, &ip) && if_indextoname(all[i].device, interface) &&
+		    strcmp(interface, "lo") != 0)
+			rc = err_set(err, RC_BUSY, "remove it there with ip address del",
+				     "address %s is up on %s", address, interface);
+	free(all);
+	return rc;
+}
+
+int probe_package(const struct keeper *keeper, struct err *err)
+{
+	const struct package *package = keeper->package;
+	const int is_its_node = package_may_run_on(package, keeper->conf->nodes[keeper->self].name);
+
+	/* From the last on, for that is the order in which the admin must end them. */
+	for (unsigned r = package_is_probed(package) ? package->resources_count : 0; r--;) {
+		const struct resource_use use = resource_use(&package->resources[r]);
+
+		if ((use.address && address_probe(use.address, err)) ||
+		    (use.device && (is_its_node || is_unique(use.device)) &&
+		     device_probe(keeper, use.device, err)) ||
+		    (use.group && is_its_node && group_probe(&use, err)))
+			return err->rc;
+	}
+	return 0;
+}
