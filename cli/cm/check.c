@@ -133,6 +133,26 @@ static void changes_tell(struct admin *admin, const struct cluster_conf *now,
 			  next->name);
 }
 
+/* A reservation outlasts its lock, and nobody takes over one of a disk that is not guarded. */
+static void unguarded_advise(struct admin *admin, const struct cluster_conf *now,
+			     const struct cluster_conf *next)
+{
+	for (unsigned g = 0; g < now->guards_count; g++) {
+		const char *url = now->guards[g].url;
+		int stays = 0;
+
+		for (unsigned k = 0; k < next->guards_count; k++)
+			stays |= strcmp(next->guards[k].url, url) == 0;
+		if (!stays)
+			admin_say(admin, "warning",
+				  "warning: %s loses its GUARDED_DISK but may stay reserved, which "
+				  "keeps other nodes from writing; unless it is guarded under "
+				  "another path, free it after the change: holdfast pr clear "
+				  "--for-real --register --key KEY %s (holdfast pr keys tells KEY)",
+				  url, url);
+	}
+}
+
 int check_submit(struct admin *admin, const struct check *check, int is_preview, json_t **answer)
 {
 	const char *hash = member_text(json_object_get(admin->status, "config"), "hash");
@@ -228,6 +248,8 @@ int check_run(struct admin *admin, struct check *check)
 		return admin->err.rc;
 	if (has_applied || cm_given.is_verbose)
 		changes_tell(admin, &applied->conf, &draft->conf);
+	if (has_applied)
+		unguarded_advise(admin, &applied->conf, &draft->conf);
 	return 0;
 }
 

@@ -278,7 +278,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	local before
 	before=$(starts)
 	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin cluster.conf
-	on a cmapplyconf -f -C "$PWD/cluster.conf"
+	says 0 'warning: .* stay reserved.*holdfast pr clear' on a cmapplyconf -f -C "$PWD/cluster.conf"
 	package add store --disk "$(nodes url data)" --timeout 90 -- sleep 3600
 	is store '.guarded and .status == "up"'
 	says 0 '^GUARDED_DISK +store iscsi' on b cmgetconf
