@@ -443,6 +443,38 @@ static void no_decree_beside_a_node_in_another_view(void **state)
 	assert_true(does(&core, &report, VIEW_DECREE));
 }
 
+/* Else a later silence of that node would end its loss without a proof (S5). */
+static void word_ends_with_its_request(void **state)
+{
+	const struct report report = { .incarnation = 12, .epoch = pair.epoch };
+	struct view_facts facts = { .now = mono_add_ms(start, 3000), .heard = 2 };
+	struct view_core core;
+	struct view_out out;
+
+	(void)state;
+	override_begin(&core);
+	facts.store.version.identity = 21;
+	view_core_report(&core, 2, &report, facts.now);
+	view_core_step(&core, &facts, &out);
+	assert_int_equal(core.reports[1].declared_off, 4);
+	facts.heard |= 4;
+	view_core_step(&core, &facts, &out);
+	assert_int_equal(core.request.kind, VIEW_NO_REQUEST);
+	assert_int_equal(core.reports[1].declared_off, 0);
+}
+
+static void value_must_succeed_the_view(void **state)
+{
+	struct paxos_value value = { .bytes = VIEW_BYTES };
+	struct bytes_out out = bytes_out(value.data, VIEW_BYTES);
+	struct view view;
+
+	(void)state;
+	view_out(&out, &pair);
+	assert_int_equal(store_value_view(&value, pair.epoch, &view), 0);
+	assert_int_equal(store_value_view(&value, pair.epoch + 1, &view), RC_PROTOCOL);
+}
+
 /* n1 has the best log and no vote. n2 has half of the votes, and the arbiter is away. */
 static void no_decree_beside_a_half_that_may_go_on(void **state)
 {
@@ -479,10 +511,12 @@ static void replica_that_needs_an_era_gets_one(void **state)
 				       .needs_era = 1,
 				       .store = { .version.identity = 22, .is_trusted = 1 } };
 	struct view_core core;
+	struct view view = pair;
 
 	(void)state;
 	begin(&core);
-	view_core_view(&core, &pair);
+	view.bounds = core.reports[1].bounds;
+	view_core_view(&core, &view);
 	does(&core, &report, VIEW_CLAIM);
 	assert_false(view_same_era(core.proposal.epoch, pair.epoch));
 	assert_true(view_succeeds(&core.proposal, pair.epoch));
@@ -633,6 +667,8 @@ int main(void)
 		cmocka_unit_test(no_decree_beside_a_half_that_may_go_on),
 		cmocka_unit_test(replica_that_needs_an_era_gets_one),
 		cmocka_unit_test(need_for_an_era_outlasts_the_word),
+		cmocka_unit_test(word_ends_with_its_request),
+		cmocka_unit_test(value_must_succeed_the_view),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),
 		cmocka_unit_test(node_that_is_heard_is_not_declared_off),
 		cmocka_unit_test(late_message_brings_no_former_incarnation_back),
