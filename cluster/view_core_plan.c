@@ -298,6 +298,9 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	/* The last votes do not leave: nobody could decide anything after them. */
 	if (view_votes(view, heirs & ~census.departing))
 		heirs &= ~census.departing;
+	/* The word may have made a backup trusted, and missed the node with the best log. That one must be there too. */
+	if (core->reports[self].needs_era && !(heirs & view_core_best_logs(core, census.informed)))
+		return;
 	/* Rule 8: the store gives the right to claim. A side that cannot win does not try, for the
 	 * others would have to adopt its value if they saw it. */
 	if (!nodes_have(heirs, self) || plan->clique & ~census.informed ||
