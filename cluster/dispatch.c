@@ -150,6 +150,7 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.drain_ms = timing_stretch_ms(node->takeover.config.drain_ms,
 					      node->takeover.config.drift_ppm),
 		.is_saving = node->store.is_saving,
+		.lacks_witness = node->store.lacks_witness,
 		.arbiters_working = arbiter_core_working(arbiters, &view->settings),
 		.wanted_working = arbiter_core_working(arbiters, view_core_wanted(&node->views)),
 		.store = store_core_report(&node->store, view->epoch),
@@ -441,7 +442,8 @@ int dispatch_start(struct dispatch *node, mono_t now, const struct dispatch_conf
 
 int dispatch_trust_lasts(const struct dispatch *node)
 {
-	return node->store.is_trusted && !node->views.reports[node->self].needs_era;
+	return node->store.is_trusted && !node->views.reports[node->self].needs_era &&
+	       !view_core_may_be_backup(&node->views);
 }
 
 mono_t dispatch_deadline(const struct dispatch *node)

@@ -26,6 +26,14 @@ int view_core_is_coordinator(const struct view_core *core)
 	return core->view.coordinator == core->config.self && is_named(core);
 }
 
+int view_core_may_be_backup(const struct view_core *core)
+{
+	const struct report *report = &core->reports[core->config.self];
+
+	return (report->needs_era || core->lacks_witness) &&
+	       !report_answers_for(report, core->view.incarnations[core->config.self]);
+}
+
 nodes_t view_core_named_stores(const struct view_core *core, nodes_t nodes)
 {
 	nodes_t named = 0;
@@ -411,6 +419,7 @@ void view_core_step(struct view_core *core, const struct view_facts *facts, stru
 	core->deadline = MONO_NEVER;
 	report->store = facts->store;
 	report->log = facts->log;
+	core->lacks_witness = facts->lacks_witness;
 	report->keeps_old_config = (uint8_t)facts->keeps_old_config;
 	core->written_after[core->config.self] = facts->beat_at;
 	if (core->request.kind != VIEW_NO_REQUEST)

@@ -130,6 +130,20 @@ static nodes_t maybe_restored(const struct view_core *core, nodes_t heirs)
 	return view_votes(&core->view, heirs & ~nodes) ? nodes : 0;
 }
 
+/* The log of whoever claims goes on. So a backup leaves the claim to a node that has shown a better log, even if
+ * that node is not trusted yet, or has fallen silent. Only the operator's word gives that log up. */
+static int yields_to_a_better_log(const struct view_core *core)
+{
+	nodes_t shown = 0;
+
+	if (!view_core_may_be_backup(core))
+		return 0;
+	FOR_EACH_NODE (n, (core->config.nodes | core->view.members) & ~core->declared_off)
+		if (core->reports[n].epoch == core->view.epoch)
+			shown |= node_bit(n);
+	return !nodes_have(view_core_best_logs(core, shown), core->config.self);
+}
+
 /* With a newcomer for which time proves nothing, a member that waits for that proof would be fenced. */
 static int spoils_a_proof(const struct view_core *core, unsigned newcomer)
 {
@@ -298,8 +312,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	/* The last votes do not leave: nobody could decide anything after them. */
 	if (view_votes(view, heirs & ~census.departing))
 		heirs &= ~census.departing;
-	/* The word may have made a backup trusted, and missed the node with the best log. That one must be there too. */
-	if (core->reports[self].needs_era && !(heirs & view_core_best_logs(core, census.informed)))
+	if (yields_to_a_better_log(core))
 		return;
 	/* Rule 8: the store gives the right to claim. A side that cannot win does not try, for the
 	 * others would have to adopt its value if they saw it. */

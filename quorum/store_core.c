@@ -103,6 +103,7 @@ static void trust_check(struct store_core *core, mono_t now, const struct store_
 	if (mono_is_never(core->listens_until) &&
 	    (!core->awaited || (core->has_waited && is_backed))) {
 		core->is_trusted = 1;
+		core->lacks_witness = core->awaited != 0;
 		core->awaited = 0;
 	}
 }

@@ -47,6 +47,7 @@ struct store_core {
 	struct store_image image;
 	/* Trust. */
 	int is_trusted, is_rolled_back, has_waited;
+	int lacks_witness; /* the timeout has ended the wait */
 	nodes_t vouched;
 	nodes_t awaited; /* witnesses that have yet to answer */
 	mono_t listens_until, waits_until;

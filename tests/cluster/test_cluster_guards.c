@@ -542,6 +542,23 @@ static void need_for_an_era_outlasts_the_word(void **state)
 	assert_true(dispatch_trust_lasts(&node));
 }
 
+static void trust_by_timeout_lasts_only_once_named(void **state)
+{
+	static struct dispatch node = { .self = 1, .store.is_trusted = 1 };
+	struct view view = pair;
+
+	(void)state;
+	begin(&node.views);
+	node.views.lacks_witness = 1;
+	view.incarnations[1] += 100;
+	view_core_view(&node.views, &view);
+	assert_false(dispatch_trust_lasts(&node));
+	view = pair;
+	view.epoch++;
+	view_core_view(&node.views, &view);
+	assert_true(dispatch_trust_lasts(&node));
+}
+
 static void declared_off_counts_in_its_view_only(void **state)
 {
 	struct report report = { .incarnation = 12, .epoch = 4, .declared_off = 4 };
@@ -667,6 +684,7 @@ int main(void)
 		cmocka_unit_test(no_decree_beside_a_half_that_may_go_on),
 		cmocka_unit_test(replica_that_needs_an_era_gets_one),
 		cmocka_unit_test(need_for_an_era_outlasts_the_word),
+		cmocka_unit_test(trust_by_timeout_lasts_only_once_named),
 		cmocka_unit_test(word_ends_with_its_request),
 		cmocka_unit_test(value_must_succeed_the_view),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),

@@ -112,6 +112,25 @@ unsigned oracle_best_left(struct cluster_world *world)
 	return best;
 }
 
+/* Has a restored node forgotten nothing but entries, which a peer has shown it since? */
+int oracle_can_catch_up(struct node *node)
+{
+	struct cluster_world *world = node->world;
+	const struct known_view *it = known(world, node->file.epoch);
+
+	if (!it || &it->view != oracle_newest(world) || it->with_successor)
+		return 0;
+	EACH_NODE (peer, world) {
+		const struct report *report = &node->dispatch.views.reports[peer->number];
+
+		if (peer != node && report->epoch == it->view.epoch &&
+		    report->log.saved.epoch == it->view.epoch &&
+		    report->log.saved.length >= world->acknowledged)
+			return 1;
+	}
+	return 0;
+}
+
 int oracle_is_whole(struct cluster_world *world)
 {
 	const struct view *view = oracle_newest(world);

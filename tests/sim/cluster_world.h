@@ -219,6 +219,7 @@ const struct view *oracle_newest(const struct cluster_world *world);
 int oracle_knows(struct cluster_world *world, uint64_t epoch);
 int oracle_is_whole(struct cluster_world *world);
 int oracle_can_decide(struct cluster_world *world);
+int oracle_can_catch_up(struct node *node);
 unsigned oracle_best_left(struct cluster_world *world);
 int oracle_has_ended(struct cluster_world *world, unsigned node, uint64_t epoch);
 
