@@ -95,8 +95,8 @@ void package_row_values(const struct package_row *row, char *out, size_t size);
 /* The volumes, device, mount point, address, unit or instance of an agent that both take; NULL: none. */
 const char *package_resources_clash(const struct resource *a, const struct resource *b);
 
-/* The value of a parameter, if the resource is an OCF agent with this file name. NULL: it is not, has no such
- * parameter, or its value is withheld. */
+/* The value of a parameter, if the resource is an OCF agent with this file name, or its script of Heartbeat 1.
+ * NULL: it is not, has no such parameter, or its value is empty or withheld. */
 const char *package_agent_setting(const struct resource *resource, const char *agent,
 				  const char *name);
 

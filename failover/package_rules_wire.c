@@ -2,6 +2,7 @@
  *
  * package_rules_wire.c - the rules across packages and the cluster file; see packages_check() in package_wire.h.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "failover/package_names_wire.h"
@@ -14,12 +15,21 @@ struct all {
 	uint8_t needs_count[PACKAGES_MAX];
 };
 
+/* A script of Heartbeat 1 takes ADDRESS/BITS/INTERFACE. */
+static size_t address_read(const char *text, uint8_t bytes[CLUSTER_IP_BYTES])
+{
+	char address[64];
+
+	snprintf(address, sizeof address, "%.*s", (int)strcspn(text, "/"), text);
+	return cluster_conf_ip(address, bytes);
+}
+
 static int addresses_same(const char *a, const char *b)
 {
 	uint8_t of_a[CLUSTER_IP_BYTES], of_b[CLUSTER_IP_BYTES];
-	size_t bytes = cluster_conf_ip(a, of_a);
+	size_t bytes = address_read(a, of_a);
 
-	return bytes == cluster_conf_ip(b, of_b) && memcmp(of_a, of_b, bytes) == 0;
+	return bytes == address_read(b, of_b) && memcmp(of_a, of_b, bytes) == 0;
 }
 
 static const char *without_dev(const char *name)
@@ -46,24 +56,50 @@ static int agents_clash(const struct resource *a, const struct resource *b)
 	       strcmp(agent_file(of_a), agent_file(of_b)) == 0;
 }
 
+/* The scripts of Heartbeat 1 pass their arguments on to the OCF agent of the same name, as these parameters. */
+static const char *argument_name(unsigned index, const char *script)
+{
+	static const char *const scripts[][3] = { { "Filesystem", "device", "directory" },
+						  { "IPaddr", "ip" },
+						  { "IPaddr2", "ip" },
+						  { "IPv6addr", "ipv6addr" },
+						  { "LVM", "volgrpname" } };
+
+	for (size_t i = 0; index < 2 && i < sizeof scripts / sizeof *scripts; i++)
+		if (strcmp(scripts[i][0], script) == 0)
+			return scripts[i][1 + index] ?: "";
+	return "";
+}
+
 const char *package_agent_setting(const struct resource *resource, const char *agent,
 				  const char *name)
 {
-	if (resource->kind != RESOURCE_AGENT || !resource->agent.type ||
-	    strncmp(resource->agent.type, "ocf:", 4) != 0 ||
-	    strcmp(agent_file(resource->agent.type), agent) != 0)
+	const char *type = resource->kind == RESOURCE_AGENT ? resource->agent.type : NULL;
+
+	if (!type || *type == 'l' || strcmp(agent_file(type), agent) != 0)
 		return NULL;
-	for (unsigned i = 0; i < resource->settings_count; i++)
-		if (strcmp(resource->settings[i].name, name) == 0)
-			return resource->settings[i].value;
+	for (unsigned i = 0; i < resource->settings_count; i++) {
+		const struct package_setting *it = &resource->settings[i];
+
+		if (strcmp(*type == 'o' ? it->name : argument_name(i, agent), name) == 0)
+			return it->value && *it->value ? it->value : NULL;
+	}
 	return NULL;
 }
 
 /* What a resource takes, by itself or as one of the usual agents for that; NULL: nothing. */
 
-static const char *address_of(const struct resource *r)
+/* The servers behind an LVS director have its address too, on their loopback interface. */
+static int is_on_loopback(const struct resource *r)
 {
 	const char *nic = package_agent_setting(r, "IPaddr2", "nic");
+	const char *rest = strstr(package_agent_setting(r, "IPaddr2", "ip") ?: "", "/lo");
+
+	return (nic && strcmp(nic, "lo") == 0) || (rest && strcspn(rest + 1, ":/") == 2);
+}
+
+static const char *address_of(const struct resource *r)
+{
 	const char *ip = package_agent_setting(r, "IPaddr2", "ip")
 				 ?: package_agent_setting(r, "IPaddr", "ip")
 				 ?: package_agent_setting(r, "IPv6addr", "ipv6addr");
@@ -71,8 +107,7 @@ static const char *address_of(const struct resource *r)
 
 	if (r->kind == RESOURCE_ADDRESS)
 		return r->name;
-	/* The servers behind an LVS director have its address too, on their loopback interface. */
-	return ip && cluster_conf_ip(ip, bytes) && !(nic && strcmp(nic, "lo") == 0) ? ip : NULL;
+	return ip && address_read(ip, bytes) && !is_on_loopback(r) ? ip : NULL;
 }
 
 static const char *mount_point_of(const struct resource *r)
@@ -353,7 +388,7 @@ struct resource_use resource_use(const struct resource *resource)
 
 	return (struct resource_use){ .device = device && is_block_device(device) ? device : NULL,
 				      .group = group ? without_dev(group) : NULL,
-				      .volume = volume && *volume ? volume : NULL,
+				      .volume = volume,
 				      .address = address_of(resource) };
 }
 

@@ -177,7 +177,7 @@ int package_may_run_on(const struct package *package, const char *node);
 struct resource_use {
 	const char *device;	    /* of a file system: a block device, or UUID= and its like */
 	const char *group, *volume; /* of LVM; without a volume, the whole group */
-	const char *address;
+	const char *address;	    /* a slash and more may follow it */
 };
 
 struct resource_use resource_use(const struct resource *resource);

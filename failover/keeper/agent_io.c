@@ -274,10 +274,10 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	int status;
 
 	agent_prepare(&agent, keeper, resource);
-	if (agent.form != AGENT_OCF)
-		return trust_check(agent.path, TRUST_PROGRAM, err) ?: boot_check(&agent, err);
 	if (settings_check(keeper, resource, err))
 		return err->rc;
+	if (agent.form != AGENT_OCF)
+		return trust_check(agent.path, TRUST_PROGRAM, err) ?: boot_check(&agent, err);
 	status = agent_run(&agent, "validate-all", resource->monitor_ms, 0, err);
 	if (status == OCF_SUCCESS || status == OCF_UNIMPLEMENTED)
 		return 0;

@@ -52,14 +52,15 @@ static int group_probe(const struct resource_use *use, struct err *err)
 }
 
 /* IPaddr2 with lvs_support keeps a stopped address on the loopback interface. */
-static int address_probe(const char *address, struct err *err)
+static int address_probe(const char *given, struct err *err)
 {
-	char interface[IFNAMSIZ];
+	char interface[IFNAMSIZ], address[64];
 	struct netlink_address *all;
 	size_t count;
 	struct ip ip;
 	int rc;
 
+	snprintf(address, sizeof address, "%.*s", (int)strcspn(given, "/"), given);
 	if (ip_read(&ip, address))
 		return 0;
 	rc = netlink_addresses(&all, &count);

@@ -122,6 +122,18 @@ static void secrets_are_left_out(void **state)
 	assert_true(package_runs_same(&p, &q));
 }
 
+static void withheld_values_do_not_clash(void **state)
+{
+	(void)state;
+	assert_int_equal(read_as(&p, "p",
+				 "agent_name a\nagent_type ocf:heartbeat:Filesystem\n"
+				 "agent_parameter directory /a\n"
+				 "agent_name b\nagent_type ocf:heartbeat:Filesystem\n"
+				 "agent_parameter directory /b"),
+			 0);
+	assert_int_equal(package_read(&q, "f", text, package_write(&p, 0, text), &err), 0);
+}
+
 static void placement_is_nothing_to_a_keeper(void **state)
 {
 	(void)state;
@@ -131,6 +143,7 @@ static void placement_is_nothing_to_a_keeper(void **state)
 }
 
 #define AGENT(name) "agent_name x\nagent_type ocf:heartbeat:" name "\nagent_parameter "
+#define SCRIPT(name) "agent_name x\nagent_type heartbeat:" name "\nagent_parameter "
 
 static void rules_across_packages(void **state)
 {
@@ -167,6 +180,18 @@ static void rules_across_packages(void **state)
 		{ AGENT("IPaddr2") "ip 10.0.0.1", "", "an address of node a" },
 		{ "ip_address 10.0.0.5", AGENT("IPaddr2") "ip 10.0.0.5\nagent_parameter nic lo",
 		  NULL },
+		{ "ip_address 10.0.0.5", SCRIPT("IPaddr") "a 10.0.0.5", "in package p too" },
+		{ SCRIPT("IPaddr") "a 10.0.0.5/8", SCRIPT("IPaddr2") "b 10.0.0.5/24/eth0",
+		  "in package p too" },
+		{ SCRIPT("IPaddr2") "a 10.0.0.5/24", SCRIPT("IPaddr2") "a 10.0.0.6/24", NULL },
+		{ "ip_address 10.0.0.5", SCRIPT("IPaddr2") "a 10.0.0.5/32/lo:0", NULL },
+		{ "ip_address fd00::1", SCRIPT("IPv6addr") "a fd00::1/64", "in package p too" },
+		{ SCRIPT("IPaddr2") "a 10.0.0.1/24", "", "an address of node a" },
+		{ "vg data", SCRIPT("LVM") "a data", "data is in package p too" },
+		{ "fs_name /dev/sdb\nfs_directory /a", SCRIPT("Filesystem") "a /dev/sdb",
+		  "/dev/sdb is in package p too" },
+		{ "fs_name x\nfs_directory /a", SCRIPT("Filesystem") "a y\nagent_parameter b /a",
+		  "/a is in package p too" },
 		{ "node_name z", "", "no node z" },
 		{ "dependency_name d\ndependency_condition z = up", "", "would not exist" },
 		{ "dependency_name d\ndependency_condition q = up",
@@ -269,6 +294,7 @@ int main(void)
 		cmocka_unit_test(values_reach_their_fields),
 		cmocka_unit_test(faults_name_their_line),
 		cmocka_unit_test(secrets_are_left_out),
+		cmocka_unit_test(withheld_values_do_not_clash),
 		cmocka_unit_test(placement_is_nothing_to_a_keeper),
 		cmocka_unit_test(rules_across_packages),
 		cmocka_unit_test(arrays_become_resources),
