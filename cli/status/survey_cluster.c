@@ -14,6 +14,9 @@
 
 enum { ANSWER_MS = 5000, TEXT_BYTES = 1024 };
 
+/* The pauses between attempts double. So many failures take 31 heartbeats, and lockd has joined by then. */
+enum { EARLY_FAILURES = 6 };
+
 #define NOTHING_RUNS "it runs nothing, and cannot take over"
 
 static void silence_explain(struct survey *survey, const struct err *err)
@@ -79,6 +82,7 @@ static void lost_look(struct survey *survey, const json_t *node)
 				 !member_text(json_object_get(node, "proof"), "data")[0];
 	int ends_by_itself = member_number(node, "reset_ms") > 0 && !needs_device;
 	char open[TEXT_BYTES], why[TEXT_BYTES] = "";
+	int keeps_failing = 0;
 	const json_t *attempt;
 	size_t i;
 
@@ -91,6 +95,7 @@ static void lost_look(struct survey *survey, const json_t *node)
 	if (member_count(node, "fencing") == 0 && member_is_true(node, "has_power"))
 		ends_by_itself = 1; /* the drain */
 	json_array_foreach (json_object_get(node, "fencing"), i, attempt) {
+		keeps_failing |= member_number(attempt, "failures") >= EARLY_FAILURES;
 		if (member_number(attempt, "failures") == 0)
 			ends_by_itself = 1;
 		else
@@ -102,9 +107,15 @@ static void lost_look(struct survey *survey, const json_t *node)
 	/* Its ejection fails at first, while lockd is still joining. */
 	if (member_has(survey->cluster, "members", member_text(node, "name")) &&
 	    member_number(node, "reset_ms") > 0) {
-		survey_find(survey, SURVEY_DEGRADED,
-			    "what it ran before starts again once its end is proven",
-			    "holdfast status --watch", "it is back after a crash%s", why);
+		const int is_stuck = keeps_failing && !ends_by_itself;
+
+		survey_find(survey, is_stuck ? SURVEY_UNPROTECTED : SURVEY_DEGRADED,
+			    is_stuck ? "what it ran before stays down until its old key is ejected"
+				     : "what it ran before starts again once its end is proven",
+			    is_stuck ? "on the coordinator: mend lockd or its data disks; see "
+				       "holdfast lock status"
+				     : "holdfast status --watch",
+			    "it is back after a crash%s", why);
 		return;
 	}
 	survey_find(survey, ends_by_itself ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,

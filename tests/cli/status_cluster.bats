@@ -88,6 +88,16 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 	says UNPROTECTED 'data, addresses, processes; fencing by power has failed 3 time(s): no answer' 'holdfast cluster confirm b'
 }
 
+@test "a member that is back after a crash is UNPROTECTED once its ejection keeps failing" {
+	local back='.lost = ["b"] | .guards = 1 | .nodes[1].fencing = [{means: "reservation", failures: 2, why: "no path"}]'
+	canned "$back"
+	run holdfast status --json
+	jq -e '.findings[] | select(.cause | test("back after a crash")) | .level == "DEGRADED"' <<<"$output"
+	canned "$back | .nodes[1].fencing[0].failures = 6"
+	says UNPROTECTED 'back after a crash; fencing by reservation has failed 6 time(s): no path' 'until its old key is ejected'
+	[[ $output != *'switch it off'* ]]
+}
+
 @test "without quorum, and without clusterd" {
 	canned '.quorate = false | .why = "a waits for b; start it"'
 	says UNPROTECTED 'a waits for b' 'next: start it'
