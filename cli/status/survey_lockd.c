@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "cli/common/date.h"
@@ -247,11 +248,23 @@ static void absence_look(struct survey *survey, const json_t *lock, const char *
 			    member_is_true(lock, "restarted") ? absence : "is gone");
 }
 
+/* A standby reads the keys of the data disks once a second. The time is of the holder's wall clock: if that
+ * differs from ours, the alarm is only raised too early. */
+static int is_just_taken(const json_t *lock)
+{
+	enum { KEYS_READ_S = 3 };
+
+	return llabs(time(NULL) - member_number(lock, "since_s")) <= KEYS_READ_S;
+}
+
 /* Do reservations enforce the lock against its holder? */
 static void enforcement_look(struct survey *survey, const json_t *lock, const char *node)
 {
 	const char *effect = "this node cannot take the lock over by ejection";
 	const int has_disks = member_is_true(lock, "guarded");
+	const int lacks_key = has_disks && member_is(lock, "fate", "alive") &&
+			      !member_is_true(lock, "by_ejection") &&
+			      !member_is_true(lock, "barred");
 
 	if (!member_is_true(lock, member_is(lock, "fate", "ours") ? "guarded" : "by_ejection"))
 		survey->is_guarded = 0;
@@ -260,8 +273,12 @@ static void enforcement_look(struct survey *survey, const json_t *lock, const ch
 			    "its holder %s guards %s", node,
 			    has_disks ? "other data disks than this node, or they have lost its key"
 				      : "no data disks that reserve");
-	else if (has_disks && member_is(lock, "fate", "alive") &&
-		 !member_is_true(lock, "by_ejection") && !member_is_true(lock, "barred"))
+	else if (lacks_key && is_just_taken(lock))
+		survey_find(survey, SURVEY_ADVICE,
+			    "it is not known yet whether the disks enforce it",
+			    "holdfast status --watch",
+			    "its holder %s is new, and its key has not been read yet", node);
+	else if (lacks_key)
 		survey_find(survey, SURVEY_DEGRADED, effect,
 			    "if it stays so, check that --guard names no copy of the disks",
 			    "the data disks show no key of its holder %s", node);

@@ -91,6 +91,12 @@ canned() {
 	says UNPROTECTED "node1: bmc failed when it last had to fence" "cannot be fenced"
 }
 
+@test "a key that cannot have been read yet is no alarm" {
+	is_calm() { canned '.locks[0] += {by_ejection: false, since_s: (now | floor)}' && holdfast status >said; }
+	until_true is_calm
+	grep 'has not been read yet' said
+}
+
 @test "each thing that lockd can report has its headline and its next step" {
 	local filter state cause next
 	while IFS=';' read -r filter state cause next; do
@@ -111,6 +117,7 @@ canned() {
 		del(.guards[0].disks[0].reserves);DEGRADED;not examined;protected by watchdog
 		.locks[0].fate = "pending";DEGRADED;b (2) is silent;lock show db
 		.locks[0].by_ejection = false;DEGRADED;show no key of its holder;no copy
+		.locks[0] += {by_ejection: false, since_s: (now - 60 | floor)};DEGRADED;show no key of its holder;no copy
 		.locks[0] += {fate: "over", barred: true};DEGRADED;is silent;on a node that can
 		.disks[].state = "lost" | .held_here = ["db"];UNPROTECTED;too few disks;by this node, while its lease lasts
 		.name = "n2" | .dead_ms = 0 | .peers[0] += {name: "n1", watchdog_ms: 0};DEGRADED;n[1-2]: no watchdog;not known here
