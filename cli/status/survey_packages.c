@@ -4,8 +4,9 @@
  */
 #include "cli/package/packages.h"
 #include "cli/status/survey.h"
+#include "cluster/client/clusterd_client_io.h"
 
-enum { TEXT_BYTES = 1024, NAMED_MAX = 4 };
+enum { TEXT_BYTES = 1024, NAMED_MAX = 4, HERE_MS = 2000 };
 
 /* The command gets the package's own name: NAMES would become a host list, which it does not take. */
 static void tell(struct survey *survey, const json_t *package, const char *cause,
@@ -63,7 +64,10 @@ static void package_look(struct survey *survey, const json_t *it)
 	json_array_foreach (json_object_get(it, "nodes"), i, copy) {
 		copy_look(survey, it, copy);
 	}
-	if (member_is_true(it, "maintenance"))
+	if (member_is_true(it, "maintenance") && runs)
+		tell(survey, it, "it is in maintenance", "nothing restarts or moves it",
+		     "holdfast package maintain --off");
+	else if (member_is_true(it, "maintenance"))
 		survey_find(survey, SURVEY_ADVICE, "nothing restarts or moves it",
 			    "holdfast package maintain --off PACKAGE", "it is in maintenance");
 	else if (member_is(it, "state", "failed") || member_is(it, "state", "failing"))
@@ -81,6 +85,25 @@ static void package_look(struct survey *survey, const json_t *it)
 		     "cmmodpkg -e");
 }
 
+/* `heres`: by name of node, its answer to "packages-here". */
+static void services_look(struct survey *survey, const json_t *package, json_t *heres)
+{
+	char next[TEXT_BYTES];
+	const char *node;
+	json_t *here;
+
+	json_object_foreach (heres, node, here) {
+		const char *service = member_text(json_object_get(here, "halted_services"),
+						  member_text(package, "name"));
+
+		if (!service[0])
+			continue;
+		snprintf(next, sizeof next, "on %s: cmrunserv %s", node, service);
+		survey_find(survey, SURVEY_DEGRADED, "nothing restarts that service", next,
+			    "its service %s is halted on %s", service, node);
+	}
+}
+
 static void absence_tell(struct survey *survey, const char *node, const char *why)
 {
 	survey_part(survey, "packaged", node, "absent", "%s", why);
@@ -91,6 +114,7 @@ static void absence_tell(struct survey *survey, const char *node, const char *wh
 void survey_packages(struct survey *survey)
 {
 	struct err err = { 0 };
+	json_t *heres = NULL;
 	const json_t *it;
 	size_t i;
 
@@ -102,9 +126,13 @@ void survey_packages(struct survey *survey)
 			    i, it) {
 		absence_tell(survey, json_string_value(it) ?: "", survey->packages ? "" : err.text);
 	}
+	if (member_count(survey->packages, "packages"))
+		heres = clusterd_ask_all(survey->cluster, "packages-here", HERE_MS);
 	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {
 		package_look(survey, it);
+		services_look(survey, it, heres);
 	}
+	json_decref(heres);
 }
 
 static void fate_tell(const json_t *fates, const char *key, const char *fate, const char *node,

@@ -46,6 +46,7 @@ struct keeper_report {
 	int is_alive;		   /* the keeper */
 	unsigned restarts;	   /* of all its resources together */
 	char text[256];		   /* what it does or waits for; or what has failed */
+	char halted_service[CLUSTER_WORD_BYTES]; /* the first that cmhaltserv has halted */
 };
 
 /* Start a keeper. With a text it begins anew, and the report says STARTING from now on. With NULL it takes up what a

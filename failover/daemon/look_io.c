@@ -626,6 +626,7 @@ static void probe_run(struct rpc_call *call, unsigned p)
 
 const struct look_op look_ops[] = {
 	{ "packages", packages_run, NULL },
+	{ "packages-here", machine_here_run, NULL },
 	{ "packages-allow", allow_run, NULL },
 	{ "package-here", NULL, here_run },
 	{ "package-why", NULL, why_run },

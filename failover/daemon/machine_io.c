@@ -438,6 +438,20 @@ json_t *machine_names(void)
 	return names;
 }
 
+/* The answer has no pages, so it names only the first few. A halt script may halt services too. */
+void machine_here_run(struct rpc_call *call)
+{
+	enum { NAMED_MAX = 32 };
+	json_t *halted = json_object();
+
+	for (const struct local *local = locals; local; local = local->next)
+		if (local->report.halted_service[0] && json_object_size(halted) < NAMED_MAX &&
+		    (state_of(local) == COPY_RUNNING || state_of(local) == COPY_PROMOTED))
+			json_object_set_new(halted, local->name,
+					    json_string(local->report.halted_service));
+	rpc_call_ok(call, json_pack("{s:o}", "halted_services", halted));
+}
+
 static json_t *detached_list(void)
 {
 	return json_pack("{s:o}", "detached", machine_names());

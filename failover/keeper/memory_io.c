@@ -141,6 +141,10 @@ int report_save(const struct keeper_core *core)
 	json_t *record, *resources = json_array();
 
 	keep_text(core, report.text);
+	for (unsigned i = core->count; i > 0; i--)
+		if (core->items[i].is_off && core->items[i].wish)
+			snprintf(report.halted_service, sizeof report.halted_service, "%s",
+				 core->package->resources[i - 1].name);
 	for (unsigned i = 1; i <= core->count; i++)
 		json_array_append_new(resources, resource_pack(core, i));
 	record = fields_pack(keeper_report_fields, &report);

@@ -107,6 +107,23 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 	HOLDFAST_CLUSTERD_SOCKET=$dir/none run -1 holdfast cluster events
 }
 
+# package FILTER: db runs on b
+package() {
+	canned '.packages = true'
+	echo '{"steps": [], "stranded": []}' >"$dir/a.package-plan"
+	jq -n '{quorate: true, packages: [{name: "db", type: "failover", status: "up", state: "running", on: ["b"],
+		auto_run: true} | '"$1"']}' >"$dir/a.packages"
+}
+
+@test "a package that runs in maintenance is DEGRADED" {
+	package .
+	says OK
+	package '.maintenance = true'
+	says DEGRADED 'package db: it is in maintenance' 'holdfast package maintain --off db'
+	package '. + {maintenance: true, status: "down", state: "halted", on: []}'
+	says OK 'it is in maintenance'
+}
+
 @test "events begin with the proofs that hold, and none of a node that is back" {
 	proofs() { holdfast cluster events --once | jq -sc 'map(select(.event == "proof") | [.means, .complete])'; }
 	canned "$lost"' | .nodes[1].proof = {data: "reservation"}'

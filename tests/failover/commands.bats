@@ -70,6 +70,11 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 2 'seconds for the whole start' package add two --set run_script_timeout=10s
 	says 2 'is in package one too' package add two --address 10.13.2.77
 	says 0 'up +service one .0 of 2 restarts' package show one
+	on a cmhaltserv one
+	eventually says 1 'package one: its service one is halted on a' on b holdfast status
+	on a cmrunserv one
+	is_not_told() { run on b holdfast status && [[ $output == *'one  '*running* && $output != *'is halted'* ]]; }
+	eventually is_not_told
 	says 0 'Would start one on b' package plan --lose a
 	says 0 'Would stop one on a' package move one --preview
 	runs one a
