@@ -86,8 +86,8 @@ int package_line_next(const struct package *package, size_t *at, struct package_
 /* As in a file, with its newline. Size and result are as with snprintf. */
 size_t package_line_write(const struct package_line *line, char *out, size_t size);
 
-/* Write out the $SGCONF with which a path or a command begins, in place. */
-void package_sgconf_expand(enum package_form form, char *value, size_t size);
+/* Give a value the spelling in which it is kept, in place: $SGCONF written out, a time in seconds, "ocf:" for "ocf::". */
+void package_value_normalize(const struct package_row *row, char *value, size_t size);
 
 /* What a number or a choice may be: "1 to 3000, no_priority". Else "". */
 void package_row_values(const struct package_row *row, char *out, size_t size);

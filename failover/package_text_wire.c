@@ -4,6 +4,7 @@
  */
 #include <assert.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -98,7 +99,7 @@ int package_runs_same(const struct package *a, const struct package *b)
 	return !keeper_line_next(b, &in_b, &of_b);
 }
 
-void package_sgconf_expand(enum package_form form, char *value, size_t size)
+static void sgconf_expand(enum package_form form, char *value, size_t size)
 {
 	static const char *const heads[] = { "$SGCONF/", "${SGCONF}/" };
 	static const char folder[] = PACKAGE_SGCONF "/";
@@ -114,4 +115,41 @@ void package_sgconf_expand(enum package_form form, char *value, size_t size)
 		memmove(value + sizeof folder - 1, value + length, strlen(value + length) + 1);
 		memcpy(value, folder, sizeof folder - 1);
 	}
+}
+
+/* What is no time with a unit stays as it is, and is judged by the reader. */
+static void unit_convert(char *value, size_t size)
+{
+	static const struct {
+		const char *name;
+		unsigned ms;
+	} units[] = {
+		{ "ms", 1 }, { "s", 1000 }, { "m", 60000 }, { "min", 60000 }, { "h", 3600000 }
+	};
+	const size_t digits = strspn(value, "0123456789"), length = strspn(value, "0123456789.");
+
+	if (length > digits && strcmp(value + length, "s") == 0)
+		value[length] = '\0';
+	for (size_t i = 0; digits && digits < 10 && i < sizeof units / sizeof *units; i++) {
+		unsigned long long ms;
+
+		if (strcmp(value + digits, units[i].name) != 0)
+			continue;
+		ms = strtoull(value, NULL, 10) * units[i].ms;
+		if (ms % 1000)
+			snprintf(value, size, "%llu.%03llu", ms / 1000, ms % 1000);
+		else
+			snprintf(value, size, "%llu", ms / 1000);
+		return;
+	}
+}
+
+void package_value_normalize(const struct package_row *row, char *value, size_t size)
+{
+	if (row->form == FORM_AGENT && strncmp(value, "ocf::", 5) == 0)
+		memmove(value + 4, value + 5, strlen(value + 5) + 1);
+	else if (row->form == FORM_DECIMAL && row->part != PART_WEIGHT)
+		unit_convert(value, size);
+	else
+		sgconf_expand(row->form, value, size);
 }

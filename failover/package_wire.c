@@ -463,7 +463,7 @@ static void line_split(const struct parse *p, char key[VALUE_BYTES], char value[
 
 	snprintf(key, VALUE_BYTES, "%s", form >= FORM_NODE ? conf_word(&p->reader, has_key) : "");
 	words_join(&p->reader, has_key ? 2 : 1, value);
-	package_sgconf_expand(form, value, VALUE_BYTES);
+	package_value_normalize(p->row, value, VALUE_BYTES);
 	for (char *c = key; form == FORM_VARIABLE && *c; c++)
 		*c = (char)toupper((unsigned char)*c);
 	if (form == FORM_CONDITION) {

@@ -69,6 +69,25 @@ static void values_reach_their_fields(void **state)
 	assert_string_equal(p.resources[3].name, "u");
 }
 
+static void spellings_of_pacemaker_are_read(void **state)
+{
+	(void)state;
+	assert_int_equal(read_as(&p, "p",
+				 "failure_window 1h\nagent_name x\nagent_type ocf::heartbeat:X\n"
+				 "agent_monitor_interval 30s\nagent_monitor_timeout 1050ms\n"
+				 "agent_start_timeout 2min\nagent_halt_timeout 1.5s"),
+			 0);
+	assert_int_equal(read_as(&q, "p",
+				 "failure_window 3600\nagent_name x\nagent_type ocf:heartbeat:X\n"
+				 "agent_monitor_interval 30\nagent_monitor_timeout 1.050\n"
+				 "agent_start_timeout 120\nagent_halt_timeout 1.5"),
+			 0);
+	assert_true(package_runs_same(&p, &q) && p.failure_window_ms == 3600000);
+	refused(read_as(&p, "p", "run_script_timeout 1.5m"), "f:2: run_script_timeout");
+	refused(read_as(&p, "p", "run_script_timeout s"), "f:2: run_script_timeout");
+	refused(read_as(&p, "p", "weight_name w\nweight_value 1s"), "f:3: weight_value");
+}
+
 static void faults_name_their_line(void **state)
 {
 	static const char *const cases[][2] = {
@@ -292,6 +311,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(defaults_are_filled_in),
 		cmocka_unit_test(values_reach_their_fields),
+		cmocka_unit_test(spellings_of_pacemaker_are_read),
 		cmocka_unit_test(faults_name_their_line),
 		cmocka_unit_test(secrets_are_left_out),
 		cmocka_unit_test(withheld_values_do_not_clash),
