@@ -95,6 +95,18 @@ packages() {
 	[[ $output == *'are not checked'* && ! -e asked ]]
 }
 
+@test "add --replace drops neither a dependency nor takeover_proof all" {
+	answer package-config '{text: "package_name db\ndependency_name d\ndependency_condition low = up\n"}'
+	run -2 holdfast package add db --replace --set priority=1
+	[[ $output == *'db would lose a dependency'* ]]
+	answer package-config '{text: "package_name db\ntakeover_proof all\n"}'
+	run -2 holdfast package add db --replace --set priority=1
+	[[ $output == *'db would lose takeover_proof all'* ]]
+	answer package-apply '{}'
+	answer package-validate '{}'
+	run -0 holdfast package add db --replace --preview --set takeover_proof=all
+}
+
 @test "why shows the scores for promotion, and no promotion moves without a follower" {
 	packages '{name: "db", type: "promotable", on: ["a", "b"],
 		nodes: [{name: "a", up: true, state: "promoted"}, {name: "b", up: true, state: "running"}]}'

@@ -40,6 +40,8 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	done
 	run -1 on a clusterd --socket /run/holdfast/second.sock
 	[[ $output == *"another clusterd runs"* ]]
+	"$BATS_TEST_DIRNAME/../lockd/ask.py" "$NODES/a/run/clusterd.sock" 'raw:{"v":1,"id":1,"op":"run","preview":true}' |
+		jq -e '.error | test("has no preview")'
 
 	nodes signal TERM a clusterd
 	await a '.state == "stopping" and .lease.stop == "halt"'

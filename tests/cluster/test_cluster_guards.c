@@ -235,6 +235,27 @@ static void arbiter_teaches_no_other_history(void **state)
 	assert_false(learns_forced(pair.epoch, pair.creation + 1));
 }
 
+/* A forced view also succeeds the one that it was forced from. It is not the decision of the next epoch. */
+static void arbiter_teaches_no_view_under_another_epoch(void **state)
+{
+	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
+	struct view view = pair, forced = pair;
+	struct arbiter_core core;
+	struct arbiter_news news;
+	struct arbiter_out out;
+
+	(void)state;
+	view.settings.arbiters[0] = 31;
+	forced.epoch = VIEW_ERA_EPOCHS;
+	forced.forced_from = pair.epoch;
+	store_block_expand(&(struct store_block){ 0 }, &forced, &blocks[1]);
+	blocks[1].decided_epoch = pair.epoch + 1;
+	arbiter_core_init(&core, 1, 2000);
+	arbiter_core_step(&core, &(struct arbiter_facts){ .view = &view }, &out);
+	arbiter_core_done(&core, start, &view, 31, 0, blocks, &news);
+	assert_int_equal(news.view.epoch, 0);
+}
+
 static void wanted_arbiter_teaches_no_view(void **state)
 {
 	const struct view_settings wanted = { .arbiters = { 31 } };
@@ -669,6 +690,7 @@ int main(void)
 		cmocka_unit_test(peer_with_a_later_view_renews_no_lease),
 		cmocka_unit_test(unsaved_decision_keeps_its_proposers),
 		cmocka_unit_test(arbiter_teaches_no_other_history),
+		cmocka_unit_test(arbiter_teaches_no_view_under_another_epoch),
 		cmocka_unit_test(wanted_arbiter_teaches_no_view),
 		cmocka_unit_test(evicted_node_has_no_quorum),
 		cmocka_unit_test(forced_view_counts_from_no_sign_of_life),
