@@ -64,13 +64,17 @@ static int state_text(const json_t *answer, char *text, size_t size)
 {
 	size_t i, disks = json_array_size(json_object_get(answer, "disks"));
 	size_t good = health_disks_good(answer);
+	/* S8: under clusterd, locks rest on the lease of the view. */
+	const char *without_majority = json_object_get(answer, "view")
+					       ? "DEGRADED (takes no new lock)"
+					       : "LOSING ITS LEASE";
 	const json_t *guard;
 
 	if (good < disks) {
 		snprintf(text, size, "%s, %zu of %zu disks work",
 			 !member_is(answer, "state", "active") ? member_text(answer, "state")
 			 : health_has_majority(answer)	       ? "DEGRADED"
-							       : "LOSING ITS LEASE",
+							       : without_majority,
 			 good, disks);
 		return 0;
 	}

@@ -91,6 +91,15 @@ canned() {
 	says UNPROTECTED "node1: bmc failed when it last had to fence" "cannot be fenced"
 }
 
+@test "under clusterd the loss of the lock disks ends no lease" {
+	canned '.disks[].state = "lost"'
+	run -1 holdfast lock status
+	[[ ${lines[0]} == *'LOSING ITS LEASE, 0 of 3'* ]]
+	canned '.disks[].state = "lost" | .view = {}'
+	run -1 holdfast lock status
+	[[ ${lines[0]} == *'DEGRADED (takes no new lock), 0 of 3'* ]]
+}
+
 @test "a key that cannot have been read yet is no alarm" {
 	is_calm() { canned '.locks[0] += {by_ejection: false, since_s: (now | floor)}' && holdfast status >said; }
 	until_true is_calm
