@@ -263,6 +263,18 @@ static int command_unknown(const struct cli *cli, const char *word)
 	return cli_usage(cli, "unknown subcommand \"%s\"", word);
 }
 
+static int command_missing(const struct cli *cli)
+{
+	char names[HELP_BYTES] = "";
+	size_t used = 0;
+
+	for (const struct command *c = cli->command->subcommands; c->name && used < sizeof names;
+	     c++)
+		used += (size_t)snprintf(names + used, sizeof names - used, "%s%s",
+					 used ? ", " : "", c->name);
+	return cli_usage(cli, "which subcommand? There are: %s", names);
+}
+
 /* Go down to the subcommand of that name. 0, or the exit status after a message. */
 static int command_enter(struct cli *cli, const char *name)
 {
@@ -411,7 +423,7 @@ static int command_dispatch(struct cli *cli, int argc, char **argv)
 	if (cli->version)
 		return version_print();
 	if (cli->command->subcommands)
-		return cli_usage(cli, "which subcommand?");
+		return command_missing(cli);
 	if (cli->takes_disks)
 		disks_resolve(argv, words);
 	if (cli->conf_option)

@@ -51,7 +51,7 @@ load fence
 			return 1
 		}
 	done <<-'LIST'
-	|which subcommand?
+	|which subcommand? There are: status, explain, cluster,
 	fense|unknown subcommand "fense"; did you mean "fence"?
 	fence|which subcommand?
 	fence offf node1|unknown subcommand "offf"; did you mean "off"?
