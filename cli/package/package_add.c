@@ -130,13 +130,18 @@ static void command_put(FILE *out, char *const *argv)
 	line_put(out, "service_cmd", line);
 }
 
+/* A comment before each part names its option, for option_cite(). */
 static void package_put(FILE *out, const struct cli *cli)
 {
 	line_put(out, "package_name", cli->args[0]);
+	fputs("#--node\n", out);
 	lines_put(out, "node_name", &nodes);
+	fputs("#--vg\n", out);
 	lines_put(out, "vg", &groups);
+	fputs("#--fs\n", out);
 	for (unsigned i = 0; i < mounts.count; i++)
 		mount_put(out, mounts.items[i]);
+	fputs("#--address\n", out);
 	/* An ip_subnet holds for all addresses that follow. */
 	for (unsigned i = 0; i < addresses.count; i++)
 		if (!strchr(addresses.items[i], '/'))
@@ -144,20 +149,48 @@ static void package_put(FILE *out, const struct cli *cli)
 	for (unsigned i = 0; i < addresses.count; i++)
 		if (strchr(addresses.items[i], '/'))
 			subnet_address_put(out, addresses.items[i]);
+	fputs("#--agent\n", out);
 	for (unsigned i = 0; i < agents.count; i++)
 		agent_put(out, cli->args[0], agents.items[i], i);
+	fputs("#--unit\n", out);
 	lines_put(out, "systemd_unit", &units);
+	fputs("#COMMAND\n", out);
 	if (cli->args[1]) {
 		line_put(out, "service_name", cli->args[0]);
 		command_put(out, cli->args + 1);
 	}
+	fputs("#--user\n", out);
 	line_put(out, "service_user", user);
+	fputs("#--set\n", out);
 	for (unsigned i = 0; i < settings.count; i++) {
 		const char *it = settings.items[i];
 		size_t length = strcspn(it, "= ");
 
 		fprintf(out, "%.*s %s\n", (int)length, it, it + length + (it[length] != '\0'));
 	}
+}
+
+#define MADE_FILE "the options"
+
+/* The reader names a line of the text, which the admin has never seen. */
+static void option_cite(struct err *err, const char *text)
+{
+	const struct err said = *err;
+	const char *option = MADE_FILE;
+	unsigned long line;
+	char *rest;
+
+	if (strncmp(said.text, MADE_FILE ":", sizeof MADE_FILE) != 0)
+		return;
+	for (line = strtoul(said.text + sizeof MADE_FILE, &rest, 10); line > 0 && *text; line--) {
+		if (*text == '#')
+			option = text + 1;
+		text += strcspn(text, "\n");
+		text += *text == '\n';
+	}
+	if (*rest == ':')
+		err_set(err, said.rc, said.next, "%.*s%s", (int)strcspn(option, "\n"), option,
+			rest);
 }
 
 static int line_read(struct admin *admin)
@@ -170,9 +203,11 @@ static int line_read(struct admin *admin)
 	if (out)
 		package_put(out, admin->cli);
 	if (out && fclose(out) == 0)
-		rc = files_add(admin, "the file made of these options", text);
+		rc = files_add(admin, MADE_FILE, text);
 	else
 		rc = ADMIN_FAIL(admin, RC_INTERNAL, NULL, "out of memory");
+	if (rc && text)
+		option_cite(&admin->err, text);
 	free(text);
 	return rc;
 }

@@ -67,7 +67,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 2 'exists already.*show --file' package "${add[@]}" "${command[@]}"
 	says 2 'would lose 10.13.2.77.*show --file' package add one --replace --set priority=1
 	says 2 'did you mean stickiness' package add two --set resource-stickiness=1
-	says 2 'seconds for the whole start' package add two --set run_script_timeout=10d
+	says 2 ': --set: run_script_timeout: .*seconds for the whole start' package add two --set run_script_timeout=10d
+	says 2 ': --address: ip_address: not an address' package add two --vg v --address here --unit u
 	says 2 'is in package one too' package add two --address 10.13.2.77
 	says 0 'up +service one .0 of 2 restarts' package show one
 	on a cmhaltserv one
