@@ -235,8 +235,10 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 		if (copy != COPY_HALTED && copy != COPY_LOST)
 			json_array_append_new(on, json_string(node_name(n)));
 		is_settled &= shown[copy].is_steady;
+		/* A halted cluster forgets the other failures only when it runs again. */
 		has_failed |= state->copies[n].failure &&
-			      (!state->is_halted || state->copies[n].failure == FAILURE_HALT ||
+			      ((!state->is_halted && packaged.since) ||
+			       state->copies[n].failure == FAILURE_HALT ||
 			       state->copies[n].failure == FAILURE_HALT_TIMEOUT);
 	}
 	for (size_t i = 0; i < plan->steps_count; i++)

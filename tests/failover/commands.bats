@@ -177,6 +177,21 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	drop frail
 }
 
+@test "a halted cluster shows its packages as halted, also one that had failed over" {
+	mkfifo end
+	package add frail -- cat "$PWD/end"
+	echo >end
+	eventually runs frail b
+	on a cmhaltcl -f
+	for node in a b; do
+		says 0 'frail +down +halted' on $node cmviewcl
+		[[ $output =~ web\ +down\ +halted ]]
+	done
+	on a cmruncl
+	drop frail
+	eventually package move web a
+}
+
 @test "a member without packaged is DEGRADED, seen from either node" {
 	nodes kill b packaged
 	eventually says 1 'packaged +b +absent' on a holdfast status
