@@ -209,8 +209,11 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 	/* The halt has worked, whatever becomes of the packages elsewhere. */
 	if (rc == 0 && member_is_true(admin->status, "quorate") &&
 	    admin_listed(admin, "members") & ~nodes &&
-	    change_await(admin, moving, *survey, GOAL_NO_FAULT))
+	    change_await(admin, moving, *survey, GOAL_NO_FAULT)) {
 		cli_fail(admin->cli, &admin->err);
+		cli_warn(admin->cli, "the halt itself has worked, but not every package is known "
+				     "to run again; see cmviewcl");
+	}
 	FOR_EACH_NODE (n, json_array_size(moving) ? nodes : 0)
 		rc = rc ?: stops_judge(admin, n, before);
 	json_decref(before);

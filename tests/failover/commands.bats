@@ -324,9 +324,16 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	await a true
 	says 0 'web is running on a' package attach --timeout 90
 	[ "$(starts)" -eq "$before" ]
+	# shellcheck disable=SC2016
+	printf '%s\n' '#!/bin/sh' '[ "$1" != start ] || test -e /etc/holdfast/picky' >picky
+	chmod 755 picky
+	touch "$NODES/a/etc/picky"
+	package add picky -n a -n b --set "external_script=$PWD/picky"
 	says 0 'web is running on b' on a cmhaltnode -f
+	[[ $output == *'package picky has failed'*'the halt itself has worked'* ]]
 	runs web b
 	on a cmrunnode
+	package remove --yes picky
 	eventually package move web a
 }
 
