@@ -256,10 +256,7 @@ void hb_slot_write(struct hb_core *core, struct hb_out *out, unsigned d)
 				: core->stage == HB_STAGE_LEAVE ? SLOT_LEFT
 				: core->stage == HB_STAGE_DYING ? SLOT_DYING
 								: SLOT_ACTIVE;
-	core->slot.beat.seen = 0;
-	for (size_t i = 0; i < NODES_MAX; i++)
-		if (core->peers[i].state == HB_PEER_ALIVE)
-			core->slot.beat.seen |= UINT64_C(1) << i;
+	hb_peers_tell(core);
 	disk->writing = core->slot.beat.head.sequence;
 	hb_request_add(core, out, HB_ACTION_WRITE_SLOT, d, core->config.io_timeout_ms)->slot =
 		&core->slot;
@@ -326,6 +323,20 @@ static int own_look(struct hb_core *core, struct hb_out *out, unsigned d,
 	return 0;
 }
 
+/* Peers that know a later incarnation of this node take ours for over, whatever our slot shows (S12). */
+static void known_look(struct hb_core *core, struct hb_out *out, const struct hb_view *view)
+{
+	const uint32_t own = core->slot.beat.head.incarnation;
+	const uint32_t known = hb_known_incarnation(core, view);
+
+	if (core->stage == HB_STAGE_ENDED || known <= own)
+		return;
+	if (core->stage == HB_STAGE_LEAVE)
+		hb_core_end(core, out, HB_NOTE_LEFT, own);
+	else
+		hb_core_end(core, out, HB_NOTE_SLOT_TAKEN, known);
+}
+
 /* The lease, a goodbye or a join may be complete by a credit. */
 static void credit_look(struct hb_core *core, struct hb_out *out)
 {
@@ -352,6 +363,7 @@ static void round_read(struct hb_core *core, struct hb_out *out, unsigned d,
 	mono_t good_before = disk->good_at;
 	int counts = own_look(core, out, d, own);
 
+	known_look(core, out, view);
 	if (core->stage == HB_STAGE_ENDED)
 		return;
 	if (counts) {

@@ -85,7 +85,7 @@
  * The theorem does not cover this. No command rests on this lease there, and the view admits one machine for each
  * node. A copy outside of the view shows by its heartbeat. If its disk hangs that long, it ends at its next read.
  *
- * The new incarnation is larger than any that was seen on q disks, in heartbeats and in claims. So
+ * The new incarnation is larger than any that was seen on q disks, in heartbeats, claims and acks. So
  * whatever a former owner has in flight is older wherever it lands: peers pass it over, and the
  * owner writes over it.
  *
@@ -121,15 +121,20 @@
  *  - With a key, WATCH refuses nobody for the former process's heartbeats, or for those of lower incarnations.
  *    They can only prolong the wait. And a CHECK that fails is void: WATCH then sees whether a rival lives.
  *
- * ---- A node that begins too low ----
+ * ---- A node that has lost its slot ----
  *
- * A node that has lost its state and its slot begins again at incarnation 1. A peer that remembers a higher one cannot
- * tell these heartbeats from old ones that are put back. So they change no state of the peer, and cause no pill. They
- * are only noted (struct hb_lower). Whoever takes something over from such an incarnation must wait for their silence too.
- * After a goodbye this includes another process with the very incarnation that has left, unless a copy is known.
- *
- * The same holds for a machine that is put back to its former process. But one write of that process may land late on
- * each disk. So its heartbeats are noted from the second one on, if their sequence rises.
+ * A node may lose both its state and its slot: it is installed anew, or restored. A peer still remembers its incarnation
+ * N. It cannot tell lower heartbeats from old ones that are put back, so it passes them over. Hence the node must not
+ * begin at or below N. Each write of a slot tells, in the acks, the newest incarnation that was seen of every peer.
+ *  1. A peer acts only under its lease. So a write of it that began less than L ago is on q disks.
+ *  2. That write tells all that the peer knew by then. Of what it saw before its first write, it keeps only what the
+ *     disks still show.
+ *  3. WATCH and CHECK read q disks. So they find N, and the new incarnation is larger.
+ *  4. If the slot does not show N, its owner is waited for as if it was damaged. So N's lease is over, as peers assume.
+ *     And the new incarnation follows no process of this boot that is older than N.
+ * This fails if the peer's slot is put back too, or if it has first seen N after its last write. The peer's next write
+ * mends both. So every round looks at the acks, and a node ends when they name a later incarnation than its own. That
+ * also ends a process that was restored with its memory. docs/format-disk.md lists what is left.
  *
  * ---- Pills ----
  *
@@ -276,7 +281,7 @@ enum hb_note_kind {
 	HB_NOTE_ACTIVE,	    /* value: incarnation */
 	HB_NOTE_REFUSED,    /* E; see enum hb_refusal in value */
 	HB_NOTE_LEASE_LOST, /* E */
-	HB_NOTE_SLOT_TAKEN, /* E: another machine's record was found in our slot */
+	HB_NOTE_SLOT_TAKEN, /* E: another machine's record is in our slot; or value: a later incarnation that peers know */
 	HB_NOTE_COPY, /* E: a record of ours that we never wrote was: this machine was copied */
 	HB_NOTE_LEFT, /* E: the goodbye is on a majority */
 	/* Of a disk. */
@@ -393,7 +398,6 @@ struct hb_peer {
 	int undead;		      /* told */
 	int is_succeeded;	      /* we may have taken over from it since that record */
 	int ordered;		      /* it was sent a reset for that */
-	/* See "A node that begins too low". */
 	struct hb_peer_former former;
 	int is_set_back; /* a disk has shown an empty slot or a lower incarnation since */
 	struct hb_lower lower;
@@ -462,6 +466,9 @@ struct hb_core {
 	struct heartbeat_record holder; /* the newest heartbeat in our slot that is not ours */
 	mono_t holder_changed_at;	/* ns < 0: no holder to wait for */
 	int follows;			/* the former process had the slot last */
+	uint32_t joined;		/* our last incarnation that has written a heartbeat */
+	uint32_t foreign;		/* the highest that peers know, if it is not of this boot */
+	mono_t foreign_at;		/* our first sight of that */
 	int is_admitted;
 	mono_t claims_changed_at; /* ns < 0: no unfinished claim */
 	mono_t hurry_at;	  /* no early round before */

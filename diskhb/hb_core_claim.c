@@ -148,24 +148,42 @@ void hb_claim_look(struct hb_core *core, struct hb_disk *disk, const struct hb_v
 		core->claims_changed_at = core->now;
 }
 
-static void highest_raise(struct hb_core *core, uint32_t incarnation)
+static void incarnation_raise(uint32_t *highest, uint32_t incarnation)
 {
 	/* Ignore a number that leaves no larger one. */
-	if (core->highest < incarnation && incarnation < UINT32_MAX - 1)
-		core->highest = incarnation;
+	if (*highest < incarnation && incarnation < UINT32_MAX - 1)
+		*highest = incarnation;
 }
 
-/* Where our own records are damaged, others may still know by which incarnation we wrote last. */
+/* The highest incarnation of this node that the acks of its peers name; 0: none. */
+uint32_t hb_known_incarnation(const struct hb_core *core, const struct hb_view *view)
+{
+	uint32_t known = 0;
+
+	/* A record that is not good has zeros. */
+	for (unsigned i = 0; i < core->config.nodes_max; i++)
+		incarnation_raise(&known,
+				  view->slots[i].acks.acks[core->config.node - 1].incarnation);
+	return known;
+}
+
+/* Where our own records are lost, others still know by which incarnation this node wrote last. */
 static void highest_look(struct hb_core *core, const struct hb_view *view)
 {
-	unsigned own = core->config.node - 1u;
+	const uint32_t known = hb_known_incarnation(core, view);
 
-	highest_raise(core, view->own_incarnation);
-	for (unsigned i = 0; i < core->config.nodes_max; i++) {
-		/* Zeros where the record is not good. */
-		highest_raise(core, view->slots[i].outbox.pills[own].incarnation);
-		highest_raise(core, view->slots[i].acks.acks[own].incarnation);
+	incarnation_raise(&core->highest, known);
+	incarnation_raise(&core->highest, view->own_incarnation);
+	for (unsigned i = 0; i < core->config.nodes_max; i++)
+		incarnation_raise(&core->highest,
+				  view->slots[i].outbox.pills[core->config.node - 1].incarnation);
+	if (known > core->config.former.incarnation && known > core->joined &&
+	    known > core->foreign) {
+		core->foreign = known;
+		core->foreign_at = core->now;
 	}
+	if (core->foreign)
+		core->follows = 0;
 }
 
 void hb_inherit_look(struct hb_core *core, const struct hb_view *view)
@@ -200,33 +218,46 @@ static int64_t silence_ms(const struct hb_core *core)
 /* Do the disks hide the former process, while its lease still keeps all rivals out? */
 static int is_former_hidden(const struct hb_core *core)
 {
-	return core->holder.head.incarnation < core->config.former.incarnation &&
+	return !core->foreign && core->holder.head.incarnation < core->config.former.incarnation &&
 	       mono_before(core->now, core->config.handover.lease_until);
+}
+
+/* Do peers know an owner of our slot that the disks do not show? */
+static int is_owner_hidden(const struct hb_core *core)
+{
+	return core->foreign > core->holder.head.incarnation;
+}
+
+static mono_t later(mono_t a, mono_t b)
+{
+	return mono_before(a, b) ? b : a;
 }
 
 /* From when on reads may decide that the slot is free; a moment in the past when nothing hinders. */
 static mono_t slot_free_at(const struct hb_core *core)
 {
+	const struct hb_config *c = &core->config;
 	mono_t free_at = MOMENT_NONE;
 	int is_open = 0;
 
 	if (moment_is(core->holder_changed_at))
 		free_at = mono_add_ms(core->holder_changed_at, silence_ms(core));
+	/* Its lease is not known. Assume that it is as long as ours. */
+	if (is_owner_hidden(core))
+		free_at = later(free_at,
+				mono_add_ms(core->foreign_at,
+					    timing_peer_silent_ms(c->lease_ms, c->io_timeout_ms,
+								  c->drift_ppm)));
 	/* Peers take an incarnation that does not follow as proof that the former lease is over (S5). */
 	if (!core->follows && !is_former_hidden(core) &&
-	    mono_before(core->now, core->config.handover.lease_until) &&
-	    mono_before(free_at, core->config.handover.lease_until))
-		free_at = core->config.handover.lease_until;
-	for (unsigned d = 0; d < core->config.disks; d++)
+	    mono_before(core->now, c->handover.lease_until))
+		free_at = later(free_at, c->handover.lease_until);
+	for (unsigned d = 0; d < c->disks; d++)
 		is_open |= claim_is_open(core, &core->disks[d]);
-	if (is_open) {
-		mono_t settled = mono_add_ms(core->claims_changed_at,
-					     timing_claim_watch_ms(core->config.claim_window_ms,
-								   core->config.drift_ppm));
-
-		if (mono_before(free_at, settled))
-			free_at = settled;
-	}
+	if (is_open)
+		free_at = later(free_at, mono_add_ms(core->claims_changed_at,
+						     timing_claim_watch_ms(c->claim_window_ms,
+									   c->drift_ppm)));
 	return free_at;
 }
 
@@ -350,6 +381,8 @@ static void join_start(struct hb_core *core, struct hb_out *out)
 	/* If it comes to nothing, the next attempt is another incarnation, whatever the disks show. */
 	if (core->highest < core->slot.beat.head.incarnation)
 		core->highest = core->slot.beat.head.incarnation;
+	core->joined = core->slot.beat.head.incarnation;
+	hb_peers_forget(core);
 	hb_letters_inherit(core);
 	for (unsigned d = 0; d < core->config.disks; d++) {
 		struct hb_disk *disk = &core->disks[d];
@@ -412,6 +445,7 @@ void hb_check_read(struct hb_core *core, struct hb_out *out, unsigned d, const s
 	struct hb_disk *disk = &core->disks[d];
 	const struct heartbeat_record *own = &view->slots[core->config.node - 1].beat;
 	mono_t before = core->holder_changed_at;
+	const uint32_t foreign = core->foreign;
 
 	if (is_damaged(own->head.verdict) &&
 	    (!head_same(&disk->own, &own->head) || disk->own_print != view->beat_print))
@@ -422,6 +456,10 @@ void hb_check_read(struct hb_core *core, struct hb_out *out, unsigned d, const s
 	/* Somebody wrote a heartbeat after the read that found the slot free. */
 	if (own->head.verdict == RECORD_NEWER || core->holder_changed_at.ns > before.ns) {
 		check_fails(core, out, HB_REFUSED_ALIVE);
+		return;
+	}
+	if (core->foreign != foreign && is_owner_hidden(core)) {
+		hb_claim_void(core, out, RC_STATE);
 		return;
 	}
 	disk->checked = 1;

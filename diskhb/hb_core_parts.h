@@ -47,6 +47,8 @@ void hb_undead_reset(struct hb_core *core, struct hb_out *out, uint16_t to);
 /* hb_core_peer.c */
 void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t node,
 		  const struct hb_slot *theirs, int counts);
+void hb_peers_tell(struct hb_core *core);
+void hb_peers_forget(struct hb_core *core);
 void hb_forged_look(struct hb_core *core, struct hb_out *out, unsigned d,
 		    const struct hb_view *view);
 mono_t hb_peer_dead_at(const struct hb_core *core, const struct hb_peer *peer);
@@ -56,6 +58,7 @@ void hb_peers_age(struct hb_core *core, struct hb_out *out);
 /* hb_core_claim.c */
 void hb_holder_look(struct hb_core *core, struct hb_disk *disk, const struct hb_view *view);
 void hb_claim_look(struct hb_core *core, struct hb_disk *disk, const struct hb_view *view);
+uint32_t hb_known_incarnation(const struct hb_core *core, const struct hb_view *view);
 void hb_inherit_look(struct hb_core *core, const struct hb_view *view);
 void hb_claim_void(struct hb_core *core, struct hb_out *out, int rc);
 void hb_claim_decide(struct hb_core *core, struct hb_out *out);

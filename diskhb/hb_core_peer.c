@@ -190,6 +190,37 @@ void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t
 	}
 }
 
+/* What our next write says of the peers. An ack to an earlier incarnation has no reader any more. */
+void hb_peers_tell(struct hb_core *core)
+{
+	core->slot.beat.seen = 0;
+	for (size_t i = 0; i < NODES_MAX; i++) {
+		const uint32_t incarnation = core->peers[i].last.head.incarnation;
+		struct slot_ack *ack = &core->slot.acks.acks[i];
+
+		if (core->peers[i].state == HB_PEER_ALIVE)
+			core->slot.beat.seen |= UINT64_C(1) << i;
+		if (ack->incarnation < incarnation)
+			*ack = (struct slot_ack){ .incarnation = incarnation };
+	}
+}
+
+/* Before our first heartbeat no peer could read what we know of it. So keep only what a disk of our claim still
+ * shows: the peer may have begun anew below that. */
+void hb_peers_forget(struct hb_core *core)
+{
+	for (size_t i = 0; i < NODES_MAX; i++) {
+		int is_shown = 0;
+
+		for (unsigned d = 0; d < core->config.disks; d++)
+			is_shown |= core->disks[d].mine &&
+				    core->disks[d].verdicts[i] != RECORD_EMPTY &&
+				    core->disks[d].nonces[i] == core->peers[i].last.head.nonce;
+		if (!is_shown)
+			core->peers[i] = (struct hb_peer){ 0 };
+	}
+}
+
 /* Report records that were written without the cluster's key. They count as damage. The owner of the slot
  * overwrites them, so they may come and go with every read. */
 void hb_forged_look(struct hb_core *core, struct hb_out *out, unsigned d,

@@ -146,8 +146,15 @@ char *hb_note_text(const struct hb_note *note, char *text, size_t size)
 		snprintf(text, size, "lease lost");
 		break;
 	case HB_NOTE_SLOT_TAKEN:
-		snprintf(text, size, "slot %u was taken by another machine (%.*s)", note->node,
-			 (int)note->text_bytes, note->text_bytes ? note->text : "");
+		if (note->value)
+			snprintf(text, size,
+				 "slot %u was erased or put back: other nodes know the later "
+				 "incarnation %u",
+				 note->node, (unsigned)note->value);
+		else
+			snprintf(text, size, "slot %u was taken by another machine (%.*s)",
+				 note->node, (int)note->text_bytes,
+				 note->text_bytes ? note->text : "");
 		break;
 	case HB_NOTE_COPY:
 		snprintf(text, size,

@@ -186,7 +186,7 @@ void outbox_out(uint8_t block[RECORD_BYTES], const struct outbox_record *record)
 static int ack_ok(const struct slot_ack *ack)
 {
 	if (ack->result == SLOT_ACK_NONE)
-		return ack->id == 0 && ack->incarnation == 0;
+		return ack->id == 0;
 	return ack->result < SLOT_ACK_RESULTS && ack->id != 0 && ack->incarnation != 0;
 }
 

@@ -7,7 +7,7 @@
  *
  *	0	heartbeat	who, since when, in which state, how long its lease lasts
  *	512	outbox		for each other node one pill: what that node is asked to do
- *	1024	acks		for each other node its last pill that was received
+ *	1024	acks		for each other node its newest incarnation, and the last pill received from that
  *	1536	message		the text of pills that have one
  *	2048	last words	four records, a ring of lines
  *
@@ -111,7 +111,7 @@ struct outbox_record {
 };
 
 struct slot_ack {
-	uint32_t incarnation; /* of the sender */
+	uint32_t incarnation; /* of the sender: the newest that was seen, also without a pill */
 	uint16_t id;
 	uint8_t result; /* enum slot_ack_result */
 };

@@ -84,7 +84,7 @@ poke() { "$BATS_TEST_DIRNAME/../lockd/record.py" "$@"; }
 	[[ $output == *'no node has written yet'* ]]
 	run -0 holdfast disk show --json "$folder/a"
 	jq -e '.kind == "disk" and .cluster == "alpha" and .index == 1 and .disks == 1 and .nodes == 4
-		and .sector_bytes == 512 and .version == 3 and .initialisations == 1 and
+		and .sector_bytes == 512 and .version == 4 and .initialisations == 1 and
 		(.cluster_id | length) == 16' <<<"$output"
 }
 
@@ -232,13 +232,13 @@ poke() { "$BATS_TEST_DIRNAME/../lockd/record.py" "$@"; }
 
 @test "a disk of a newer or an older format" {
 	prepared c
-	poke c 4 0200 0
-	refused 2 'of format version 2, this program knows version 3; stop Holdfast on all nodes' \
+	poke c 4 0300 0
+	refused 2 'of format version 3, this program knows version 4; stop Holdfast on all nodes' \
 		holdfast disk show "$folder/c"
 	holdfast disk init --name alpha --force older "$folder/c"
 	prepared a
-	poke a 4 0400 0
-	refused 2 'of format version 4, this program knows version 3; use the holdfast of the node' \
+	poke a 4 0500 0
+	refused 2 'of format version 5, this program knows version 4; use the holdfast of the node' \
 		holdfast disk test --tx "$folder/a"
 	refused 2 '(newer)' holdfast disk init --name alpha --force alpha "$folder/a"
 	prepared b

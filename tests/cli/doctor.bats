@@ -142,14 +142,14 @@ slot_of_this_machine() {
 	cp a damaged
 	printf '\377' | dd of=damaged bs=1 seek=50 conv=notrunc status=none
 	cp a newer
-	poke newer 4 04 0
+	poke newer 4 05 0
 	cp a cut
 	truncate -s 20K cut
 	sha256sum a b damaged newer cut >before
 	doctor 1 "$folder/damaged"
 	found unfit superblock 'damaged'
 	doctor 1 "$folder/newer"
-	found unfit superblock 'of format version 4'
+	found unfit superblock 'of format version 5'
 	doctor 1 "$folder/cut"
 	found unfit superblock 'its records take'
 	doctor 1 "$folder/absent" "$folder/a"

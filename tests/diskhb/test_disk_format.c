@@ -420,10 +420,10 @@ static void what_is_wrong_with_a_record_is_told_apart(void **state)
 
 /* By Python's hashlib, with the key 00 01 02 ... 1f, on the first and the second disk. */
 static const uint8_t golden_hashes[2][SEAL_BYTES] = {
-	{ 0xd7, 0xe6, 0x34, 0x32, 0x03, 0xba, 0x63, 0xf7, 0x08, 0xb9, 0x0d, 0xae, 0x6f, 0x84, 0x8d,
-	  0x07 },
-	{ 0x40, 0xc6, 0x6d, 0x8c, 0x6b, 0xee, 0xbc, 0xd5, 0x56, 0x58, 0x75, 0xe6, 0xa0, 0xc0, 0x5b,
-	  0xab },
+	{ 0x9e, 0x78, 0xf0, 0xbb, 0x25, 0x81, 0x83, 0xbe, 0x8e, 0x31, 0x73, 0xe9, 0x28, 0x43, 0x15,
+	  0xf4 },
+	{ 0xa4, 0x30, 0x28, 0x0c, 0xea, 0x2a, 0xd0, 0xf9, 0x30, 0xa6, 0x9c, 0x63, 0xd2, 0xc9, 0xd4,
+	  0x39 },
 };
 
 static struct cluster_key key_make(void)
@@ -870,7 +870,7 @@ static void document_has_the_magics_and_limits(void **state)
 					       "| 1024 | `HFak`",
 					       "| 1536 | `HFms`",
 					       "| 2048 | `HFlw`",
-					       "Version 3." };
+					       "Version 4." };
 
 	(void)state;
 	for (size_t i = 0; i < sizeof phrases / sizeof phrases[0]; i++)
@@ -887,7 +887,7 @@ static void document_has_the_magics_and_limits(void **state)
 	assert_int_equal(SLOT_MESSAGE_AT, 1536);
 	assert_int_equal(SLOT_WORDS_AT, 2048);
 	assert_int_equal(SLOT_WORDS_AT + SLOT_WORDS_RECORDS * RECORD_BYTES, SLOT_BYTES);
-	assert_int_equal(RECORD_VERSION, 3);
+	assert_int_equal(RECORD_VERSION, 4);
 }
 
 /* ---- layout ---- */

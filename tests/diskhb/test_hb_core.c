@@ -245,6 +245,8 @@ static void happens(char **words)
 		forget(words[1]);
 	else if (strcmp(what, "reset") == 0)
 		machine_reset(&world, machine);
+	else if (strcmp(what, "install") == 0)
+		machine_install(&world, machine);
 	else if (strcmp(what, "pause") == 0)
 		machine_pause(&world, machine, number(words[2]));
 	else if (strcmp(what, "freeze") == 0)
@@ -440,30 +442,108 @@ static void broken_line_waits_for_the_former_lease(void **state)
 	assert_int_equal(core->slot.beat.first, 8);
 }
 
-/* n2 has seen incarnation 2 leave. Then n1 is installed anew, and its slot is zeroed. */
-static void node_that_begins_too_low_is_noted(void **state)
+/* n2 has seen incarnation 2 of n1. Copy 0 of n1's slot is empty, copy 1 is of incarnation 1. Then this happens. */
+static const struct hb_core *known_until(const char *text)
 {
-	const struct hb_peer *peer;
+	char all[512];
+
+	snprintf(all, sizeof all,
+		 "at 0 save n1 0\nat 0 start n1\nat 0 start n2\nat 900 save n1 1\nat 900 kill n1\n"
+		 "at 901 restart n1\n%s",
+		 text);
+	scenario_play(all);
+	assert_string_equal(world.sim.violation, "");
+	return &world.machines[0].core;
+}
+
+/* n2 would take the terms of a lower incarnation for over. */
+static void new_installation_begins_above_what_peers_know(void **state)
+{
+	const struct hb_core *core = known_until(
+		"at 1500 leave n1\nat 2400 install n1\nat 2400 replay n1 0\nat 2400 start n1\n"
+		"at 8000 end");
 
 	(void)state;
-	scenario_play("at 0 save n1\nat 0 start n1\nat 0 start n2\nat 900 kill n1\n"
-		      "at 901 restart n1\nat 1500 leave n1\nat 2400 reset n1\nat 2400 replay n1");
-	peer = hb_core_peer(&world.machines[1].core, 1);
-	assert_false(peer->is_set_back);
-	hb_world_run(&world, 3000);
-	assert_true(peer->is_set_back);
-	assert_int_equal(peer->lower.incarnation, 0);
-	world.machines[0].stored_incarnation = 0;
-	machine_start(&world, &world.machines[0]);
-	hb_world_run(&world, 6000);
-	assert_int_equal(hb_core_incarnation(&world.machines[0].core), 1);
+	assert_int_equal(core->stage, HB_STAGE_ACTIVE);
+	assert_int_equal(hb_core_incarnation(core), 3);
+	assert_int_equal(core->slot.beat.first, 3);
+	assert_int_equal(hb_core_peer(&world.machines[1].core, 1)->state, HB_PEER_ALIVE);
+}
+
+static void new_installation_is_no_duplicate(void **state)
+{
+	const struct hb_core *core = known_until(
+		"at 2000 install n1\nat 9000 replay n1 1\nat 9000 start n1\nat 16000 end");
+
+	(void)state;
+	assert_false(hb_core_peer(&world.machines[1].core, 1)->duplicate);
+	assert_int_equal(world.machines[0].state, MACHINE_RUNNING);
+	assert_int_equal(core->stage, HB_STAGE_ACTIVE);
+}
+
+/* Peers take the new incarnation as proof that the lease of the old one is over. */
+static void erased_owner_is_waited_for(void **state)
+{
+	const struct hb_core *core = known_until(
+		"at 2000 pause n1 9000\nat 2100 replay n1 0\nat 2100 start n1b\nat 5000 end");
+
+	(void)state;
+	assert_int_equal(core->stage, HB_STAGE_ACTIVE);
+	assert_int_equal(world.machines[2].core.stage, HB_STAGE_WATCH);
+}
+
+/* n2's slot is erased too, and n2 is slow to write it again. */
+static void node_that_began_too_low_gives_way(void **state)
+{
+	static const struct {
+		int pause_ms;
+		enum hb_stage stage;
+	} cases[] = { { 200, HB_STAGE_WATCH }, { 1500, HB_STAGE_ENDED } };
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		char text[256];
+
+		snprintf(text, sizeof text,
+			 "at 2000 install n1\nat 2100 pause n2 %d\nat 2100 replay n1 0\n"
+			 "at 2100 replay n2 0\nat 2200 start n1",
+			 cases[i].pause_ms);
+		known_until(text);
+		world.machines[0].excused_until_ns = SIM_NEVER;
+		hb_world_run(&world, 4500);
+		assert_int_equal(world.machines[0].core.stage, cases[i].stage);
+	}
+}
+
+/* Incarnation 1 is put back with its memory. What incarnation 2 has held is not its own. */
+static void restored_process_ends_and_is_not_followed(void **state)
+{
+	const struct hb_core *core;
+
+	(void)state;
+	scenario_play(
+		"at 0 start n1\nat 0 start n2\nat 900 save n1\nat 900 copy n1 n1b\n"
+		"at 900 freeze n1b 3000\nat 900 kill n1\nat 901 restart n1\nat 2000 reset n1\n"
+		"at 3000 replay n1\nat 4500 end");
+	core = &world.machines[2].core;
+	assert_int_equal(core->stage, HB_STAGE_ENDED);
+	machine_kill(&world, &world.machines[2]);
+	machine_restart(&world, &world.machines[2]);
+	hb_world_run(&world, 10000);
+	assert_int_equal(core->stage, HB_STAGE_ACTIVE);
+	assert_int_equal(core->slot.beat.first, 3);
+}
+
+/* n2 sees incarnation 2 only while it cannot write, so n1 cannot know that. */
+static void what_was_never_told_is_forgotten(void **state)
+{
+	(void)state;
+	scenario_play("at 0 save n1\nat 0 start n1\nat 0 disk 1 n2 fails-writes\nat 0 start n2\n"
+		      "at 900 kill n1\nat 901 restart n1\nat 2000 install n1\nat 2100 replay n1\n"
+		      "at 2100 start n1\nat 4000 disk 1 n2 good\nat 7000 end");
 	assert_int_equal(world.machines[0].core.stage, HB_STAGE_ACTIVE);
-	assert_int_equal(peer->lower.incarnation, 1);
-	assert_int_equal(peer->lower.lease_ms, plain.lease_ms);
-	assert_true(mono_diff_ms(peer->lower.changed_at, world.machines[1].core.now) < 600);
-	machine_kill(&world, &world.machines[0]);
-	hb_world_run(&world, 8000);
-	assert_true(mono_diff_ms(peer->lower.changed_at, world.machines[1].core.now) > 1000);
+	assert_int_equal(world.machines[1].core.stage, HB_STAGE_ACTIVE);
+	assert_int_equal(hb_core_peer(&world.machines[1].core, 1)->state, HB_PEER_ALIVE);
 }
 
 /* n2 has seen incarnation 1 of n1 up to sequence 100, and then the goodbye of incarnation 2. */
@@ -719,7 +799,12 @@ int main(void)
 		cmocka_unit_test(bad_configurations_are_refused),
 		cmocka_unit_test(line_outlasts_a_slot_that_was_set_back),
 		cmocka_unit_test(broken_line_waits_for_the_former_lease),
-		cmocka_unit_test(node_that_begins_too_low_is_noted),
+		cmocka_unit_test(new_installation_begins_above_what_peers_know),
+		cmocka_unit_test(new_installation_is_no_duplicate),
+		cmocka_unit_test(erased_owner_is_waited_for),
+		cmocka_unit_test(node_that_began_too_low_gives_way),
+		cmocka_unit_test(restored_process_ends_and_is_not_followed),
+		cmocka_unit_test(what_was_never_told_is_forgotten),
 		cmocka_unit_test(former_process_that_goes_on_is_noted),
 		cmocka_unit_test(lower_heartbeats_shorten_no_wait),
 		cmocka_unit_test(other_process_after_a_goodbye_gets_no_pill),

@@ -22,6 +22,7 @@ enum {
 	STEP_MS = 150,
 	HEAL_MS = 25000,
 	SEEDS = 120,
+	INSTALL_SEEDS = 30,
 	RACES = 2000,
 	DRIFT_PPM = 2000
 };
@@ -163,6 +164,38 @@ static void something_happens(void)
 								    : (enum path_mood)between(1, 4);
 }
 
+/* Slot and claim of each node, as they once were. */
+static uint8_t backups[NODES_MAX][DISKS_MAX][SLOT_BYTES + RECORD_BYTES];
+
+static void backup_copy(uint16_t node, int is_put_back)
+{
+	for (unsigned d = 0; d < world.disks; d++) {
+		uint8_t *saved = backups[node - 1][d];
+		uint8_t *slot = world.media[d].bytes + disk_layout_slot_at(node);
+		uint8_t *claim = world.media[d].bytes +
+				 disk_layout_claim_at(&world.areas[d].layout, node);
+
+		memcpy(is_put_back ? slot : saved, is_put_back ? saved : slot, SLOT_BYTES);
+		saved += SLOT_BYTES;
+		memcpy(is_put_back ? claim : saved, is_put_back ? saved : claim, RECORD_BYTES);
+	}
+}
+
+/* A node is installed anew or restored: it loses its state, and its slot is erased or put back. */
+static void something_is_installed(void)
+{
+	const uint16_t node = (uint16_t)between(1, world.nodes_max);
+
+	if (chance(5))
+		backup_copy(node, 0);
+	if (!chance(15))
+		return;
+	for (size_t i = 0; i < world.machines_count; i++)
+		if (world.machines[i].node == node)
+			machine_install(&world, &world.machines[i]);
+	backup_copy(node, 1);
+}
+
 static void world_choose(uint64_t seed)
 {
 	struct hb_config config = { .interval_ms = 250,
@@ -272,19 +305,38 @@ static void note_count(struct world *w, struct machine *machine, const struct hb
 	shown.gone += note->mail == HB_MAIL_GONE;
 }
 
-static void seed_play(uint64_t seed)
+static void chaos_play(uint64_t seed, int has_installs)
 {
 	world_choose(seed);
 	world.noted = note_count;
 	for (int64_t ms = STEP_MS; ms <= CHAOS_MS && !world.sim.violation[0]; ms += STEP_MS) {
 		hb_world_run(&world, ms);
 		something_happens();
+		if (has_installs)
+			something_is_installed();
 	}
 	if (!world.sim.violation[0])
 		world_heal();
 	if (!world.sim.violation[0])
 		healed_check();
 	hb_world_free(&world);
+}
+
+static void seed_play(uint64_t seed)
+{
+	chaos_play(seed, 0);
+}
+
+static void installs_play(uint64_t seed)
+{
+	memset(backups, 0, sizeof backups);
+	chaos_play(seed, 1);
+}
+
+static void no_installation_begins_too_low(void **state)
+{
+	(void)state;
+	sim_play(&world.sim, INSTALL_SEEDS, installs_play);
 }
 
 static void no_seed_violates_anything(void **state)
@@ -374,6 +426,7 @@ int main(void)
 		cmocka_unit_test(no_race_has_two_winners),
 		cmocka_unit_test(no_seed_violates_anything),
 		cmocka_unit_test(the_seeds_met_everything),
+		cmocka_unit_test(no_installation_begins_too_low),
 	};
 
 	return cmocka_run_group_tests_name("hb_sim", tests, NULL, NULL);

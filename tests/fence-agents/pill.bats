@@ -320,17 +320,17 @@ default_of() {
 	[ "$(resets)" -eq 0 ]
 }
 
-@test "a node that is installed anew after its goodbye shows as lower, and is not reset" {
+@test "a node that is installed anew begins above its former incarnation, and is not reset" {
 	cluster --expiry node
 	signal_victim TERM
-	until_true peer '.state == "left" and .lower == false'
+	until_true peer '.state == "left" and .incarnation == 1'
 	until_true eval '! signal_victim 0 2>/dev/null'
 	# Its slot and its claim.
 	dd if=/dev/zero of="$dir/a" bs=4096 seek=2 count=1 conv=notrunc,fsync status=none
 	dd if=/dev/zero of="$dir/a" bs=512 seek=$(($(od -An -tu8 -j228 -N8 "$dir/a") / 512 + 1)) count=1 \
 		conv=notrunc,fsync status=none
 	victim_begin --expiry node --state "$dir/s3" --run-dir "$dir/r3"
-	until_true peer '.lower and .incarnation == 1 and .undead == false'
+	until_true peer '.state == "alive" and .first == 2 and .duplicate == false'
 	[ "$(resets)" -eq 0 ]
 }
 

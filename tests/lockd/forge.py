@@ -15,7 +15,7 @@ import time
 sys.dont_write_bytecode = True  # nothing generated in the source folders
 from record import RECORD_BYTES, seal  # noqa: E402
 
-VERSION, SLOT_BYTES, NONCE = 3, 4096, 0x5eed
+VERSION, SLOT_BYTES, NONCE = 4, 4096, 0x5eed
 
 
 def header(disk, magic, node, at, incarnation, sequence=1):

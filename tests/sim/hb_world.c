@@ -158,6 +158,20 @@ static void dead_check(struct world *world, const struct machine *observer,
 	}
 }
 
+static void above_check(struct world *world, const struct machine *machine, uint32_t incarnation)
+{
+	for (size_t i = 0; i < world->machines_count && !is_excused(world, machine); i++) {
+		const struct machine *peer = &world->machines[i];
+		const struct record_head *known = &peer->core.peers[machine->node - 1].last.head;
+
+		if (machine_is_owner(world, peer) && known->incarnation >= incarnation &&
+		    known->nonce != machine->config.nonce)
+			sim_violated(&world->sim,
+				     "n%u is active by incarnation %u, but n%u knows %u",
+				     machine->node, incarnation, peer->node, known->incarnation);
+	}
+}
+
 /* Does this disk show a pill of that kind in the sender's outbox, for that reader? */
 static int pill_lies(const struct world *world, const struct machine *sender, unsigned d,
 		     uint16_t to, const struct slot_pill *pill)
@@ -272,8 +286,10 @@ static void note_take(struct world *world, struct machine *machine, const struct
 		mail_check(world, machine, note);
 	if (note->kind == HB_NOTE_COPY && !world->has_copies)
 		sim_violated(&world->sim, "n%u takes itself for a copy", machine->node);
-	if (note->kind == HB_NOTE_ACTIVE)
+	if (note->kind == HB_NOTE_ACTIVE) {
+		above_check(world, machine, (uint32_t)note->value);
 		machine->stored_incarnation = (uint32_t)note->value;
+	}
 	for (size_t i = 0; note->kind == HB_NOTE_ACTIVE && !is_excused(world, machine) &&
 			   i < world->told_dead_count;
 	     i++)
@@ -438,6 +454,12 @@ void machine_reset(struct world *world, struct machine *machine)
 	machine->state = MACHINE_OFF;
 	machine->hardware.reset_at_ns = SIM_NEVER;
 	sim_say(&world->sim, "%s is reset", called(world, machine));
+}
+
+void machine_install(struct world *world, struct machine *machine)
+{
+	machine_reset(world, machine);
+	machine->stored_incarnation = 0;
 }
 
 void machine_pause(struct world *world, struct machine *machine, int64_t ms)

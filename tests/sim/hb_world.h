@@ -17,6 +17,8 @@
  *		incarnation is reset (or its process was ended) and nothing of it can land any
  *		more; no lease begins by an incarnation that somebody has held for dead
  *	owners	at no moment two machines hold a lease by one node id
+ *	above	no lease begins below an incarnation that a peer with a lease remembers, or at another
+ *		process's
  *	pill	delivered only if a majority of the disks hold it; expired only if its reader has
  *		acted on it, or is reset, or has ended
  *	copy	no machine takes itself for a copy when there is none
@@ -109,6 +111,8 @@ void machine_start(struct world *world, struct machine *machine);
 void machine_restart(struct world *world, struct machine *machine);
 void machine_kill(struct world *world, struct machine *machine);
 void machine_reset(struct world *world, struct machine *machine);
+/* Reset it; it loses its state directory. */
+void machine_install(struct world *world, struct machine *machine);
 void machine_pause(struct world *world, struct machine *machine, int64_t ms);
 /* With its clock. */
 void machine_freeze(struct world *world, struct machine *machine, int64_t ms);
