@@ -142,7 +142,6 @@
  *  - It is delivered when q disks show it in our slot. A disk counts only if its last write succeeded.
  *  - From then on the addressee acts on it, or its watchdog fires within the time `pill`.
  *  - There is no such deadline if the addressee publishes no watchdog, or SLOT_FLAG_SURVIVES.
- *  - A node that began too low does not take the pill. So it does not expire while such a node may run.
  *  - A late write of our predecessor may hide the pill on a disk. If fewer than q disks are left, it is
  *    delivered again, with a new deadline.
  *  - It is acknowledged when the addressee says so in its own slot.
@@ -372,22 +371,6 @@ enum hb_stage {
 	HB_STAGE_ENDED,
 };
 
-/* Heartbeats of a peer that may have begun too low. Each number is the largest that they have shown. */
-struct hb_lower {
-	uint32_t incarnation; /* 0: none was seen */
-	uint32_t interval_ms, io_timeout_ms, lease_ms, watchdog_ms, grain_ms;
-	int lacks_watchdog; /* one of them had none */
-	int may_survive;    /* silence proves no reset; only until the newest incarnation writes */
-	mono_t changed_at;  /* our first sight of the last one */
-};
-
-/* The process of a peer that we have seen before its newest one. */
-struct hb_peer_former {
-	uint32_t nonce;
-	uint64_t sequence;	  /* its last one then */
-	uint64_t late[DISKS_MAX]; /* of its last write that came later; 0: none */
-};
-
 struct hb_peer {
 	enum hb_peer_state state;
 	struct heartbeat_record last; /* its newest heartbeat */
@@ -398,9 +381,6 @@ struct hb_peer {
 	int undead;		      /* told */
 	int is_succeeded;	      /* we may have taken over from it since that record */
 	int ordered;		      /* it was sent a reset for that */
-	struct hb_peer_former former;
-	int is_set_back; /* a disk has shown an empty slot or a lower incarnation since */
-	struct hb_lower lower;
 };
 
 enum hb_path { HB_PATH_IDLE, HB_PATH_READ, HB_PATH_WRITE, HB_PATH_STUCK };
@@ -505,9 +485,6 @@ const struct hb_peer *hb_core_peer(const struct hb_core *core, uint16_t node);
 
 /* The node's slot was read on a majority of the disks at this moment or later. */
 mono_t hb_core_peer_read_at(const struct hb_core *core, uint16_t node);
-
-/* May the machine that wrote lower heartbeats still run? Then the peer's state says nothing of its power (S1). */
-int hb_core_lower_may_run(const struct hb_core *core, uint16_t node);
 
 const char *hb_peer_state_word(enum hb_peer_state state);
 

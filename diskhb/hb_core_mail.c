@@ -223,8 +223,6 @@ void hb_letters_expire(struct hb_core *core, struct hb_out *out)
 		 * to q disks by now, so these reads have made the letter moot (S1). */
 		if (!mono_reached(hb_core_peer_read_at(core, to), letter->expires))
 			continue;
-		if (hb_core_lower_may_run(core, to))
-			continue;
 		/* It stays where it is: whoever reads it late is still meant. */
 		letter->expired = 1;
 		letter_note(core, out, to, HB_MAIL_EXPIRED);

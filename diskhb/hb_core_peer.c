@@ -49,15 +49,9 @@ static void peer_writes(struct hb_core *core, struct hb_out *out, uint16_t node,
 		    peer->state == HB_PEER_LEFT;
 	enum hb_peer_state state = changed ? HB_PEER_ALIVE : HB_PEER_SUSPECT;
 
-	if (restarted) {
-		peer->former = (struct hb_peer_former){ .nonce = peer->last.head.nonce,
-							.sequence = peer->last.head.sequence };
-		peer->is_set_back = 0;
-	}
 	peer->last = *seen;
 	peer->changed_at = core->now;
 	peer->is_succeeded = 0;
-	peer->lower.may_survive = 0;
 	if (restarted)
 		peer->undead = peer->duplicate = peer->ordered = 0;
 	if (final && !restarted) {
@@ -75,63 +69,6 @@ static void peer_writes(struct hb_core *core, struct hb_out *out, uint16_t node,
 	else if (!changed && !restarted && peer->state == HB_PEER_ALIVE)
 		state = HB_PEER_ALIVE; /* news from a disk that was away */
 	peer_becomes(core, out, node, state, restarted);
-}
-
-static void raise_to(uint32_t *value, uint32_t least)
-{
-	if (*value < least)
-		*value = least;
-}
-
-/* Disk `d` shows a heartbeat of the peer's former process. Does that process still write? If it has ended, each disk
- * may catch up with what we know, and take one late write. */
-static int former_goes_on(struct hb_peer *peer, unsigned d, const struct record_head *head,
-			  int was_shown)
-{
-	const uint64_t late = peer->former.late[d];
-
-	if (was_shown && !late && head->sequence <= peer->former.sequence)
-		return 0;
-	peer->is_set_back |= !was_shown;
-	peer->former.late[d] = head->sequence;
-	return late && head->sequence > late;
-}
-
-/* A heartbeat that is_lower(). It was put back, or its writer began too low and lives. */
-static void lower_look(struct hb_core *core, unsigned d, uint16_t node,
-		       const struct heartbeat_record *seen, int changed)
-{
-	struct hb_peer *peer = &core->peers[node - 1];
-	struct hb_lower *lower = &peer->lower;
-	const int was_shown = core->disks[d].nonces[node - 1] == seen->head.nonce;
-
-	if (seen->head.nonce == peer->former.nonce &&
-	    !(changed && former_goes_on(peer, d, &seen->head, was_shown)))
-		return;
-	peer->is_set_back = 1;
-	if (!changed)
-		return;
-	if (seen->state == SLOT_LEFT) {
-		lower->may_survive |= lower->incarnation != 0;
-		return;
-	}
-	/* A replay must shorten no wait. */
-	raise_to(&lower->incarnation, seen->head.incarnation);
-	raise_to(&lower->interval_ms, seen->interval_ms);
-	raise_to(&lower->io_timeout_ms, seen->io_timeout_ms);
-	raise_to(&lower->lease_ms, seen->lease_ms);
-	raise_to(&lower->watchdog_ms, seen->watchdog_ms);
-	raise_to(&lower->grain_ms, seen->grain_ms);
-	lower->lacks_watchdog |= seen->watchdog_ms == 0;
-	lower->may_survive |= seen->watchdog_ms == 0 || (seen->flags & SLOT_FLAG_SURVIVES);
-	lower->changed_at = core->now;
-}
-
-/* A goodbye frees the slot. Another process that then has the same incarnation began too low, and is no duplicate. */
-static int is_lower(const struct hb_peer *peer, const struct record_head *head)
-{
-	return head->incarnation < peer->last.head.incarnation ||
-	       (peer->state == HB_PEER_LEFT && !peer->undead && !peer->duplicate);
 }
 
 static int is_forged(const struct hb_slot *slot)
@@ -159,8 +96,6 @@ void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t
 	disk->verdicts[node - 1] = (uint8_t)seen->head.verdict;
 	if (counts && seen->head.verdict <= RECORD_OK)
 		disk->clear_at[node - 1] = disk->read_at;
-	if (seen->head.verdict == RECORD_EMPTY && peer->state != HB_PEER_NEVER)
-		peer->is_set_back = 1;
 	if (seen->head.verdict == RECORD_OK) {
 		int known = peer->state != HB_PEER_NEVER;
 		int changed = disk->ever_read && (seen->head.nonce != disk->nonces[node - 1] ||
@@ -171,9 +106,7 @@ void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t
 		if (!known || seen->head.incarnation > peer->last.head.incarnation ||
 		    (same && seen->head.sequence > peer->last.head.sequence)) {
 			peer_writes(core, out, node, seen, disk->ever_read);
-		} else if (!same && is_lower(peer, &seen->head)) {
-			lower_look(core, d, node, seen, changed);
-		} else if (!same) {
+		} else if (!same && seen->head.incarnation == peer->last.head.incarnation) {
 			if (!peer->duplicate)
 				hb_note_add(out, HB_NOTE_PEER_DUPLICATE, d)->node = node;
 			peer->duplicate = 1;
@@ -266,23 +199,6 @@ mono_t hb_core_peer_read_at(const struct hb_core *core, uint16_t node)
 	for (unsigned d = 0; d < DISKS_MAX; d++)
 		moments[d] = core->disks[d].clear_at[node - 1];
 	return hb_moment_of_quorum(core, moments);
-}
-
-int hb_core_lower_may_run(const struct hb_core *core, uint16_t node)
-{
-	const struct hb_lower *lower = &core->peers[node - 1].lower;
-	const struct hb_config *c = &core->config;
-	const int64_t silent_ms = timing_peer_silent_ms(lower->lease_ms, lower->io_timeout_ms,
-							c->drift_ppm);
-	const int64_t gone_ms = timing_peer_gone_ms(lower->lease_ms, lower->watchdog_ms,
-						    lower->grain_ms, c->drain_ms, c->drift_ppm);
-
-	if (lower->incarnation == 0)
-		return 0;
-	return lower->may_survive ||
-	       mono_before(
-		       hb_core_peer_read_at(core, node),
-		       mono_add_ms(lower->changed_at, gone_ms > silent_ms ? gone_ms : silent_ms));
 }
 
 /* Were q disks read late enough that no newer record can have been missed? */

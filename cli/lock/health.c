@@ -30,8 +30,6 @@ const char *health_peer_word(const json_t *status, const json_t *peer)
 		return "unknown";
 	if (member_is(peer, "power_off", "confirmed"))
 		return "off";
-	if (member_is_true(peer, "lower") && !member_is(peer, "state", "alive"))
-		return "began too low";
 	if (member_is(peer, "state", "suspect") && !member_is_true(peer, "was_alive"))
 		return "not seen alive";
 	return member_text(peer, "state");

@@ -102,12 +102,6 @@ static void peer_look(struct survey *survey, const json_t *peer)
 			    "it cannot take that lock over until it has rebooted",
 			    "on NAMES: systemctl reboot",
 			    "it was ejected from the data disks of a lock");
-	if (strcmp(state, "began too low") == 0) {
-		survey_find(survey, SURVEY_DEGRADED, "no pill reaches it",
-			    "restart lockd on this node",
-			    "it may run with an incarnation that began too low");
-		return;
-	}
 	if (!health_has_majority(survey->lockd) || member_is(peer, "state", "alive") ||
 	    member_is(peer, "state", "left"))
 		return;
@@ -134,7 +128,7 @@ void survey_nodes(struct survey *survey)
 		survey_find(survey, SURVEY_UNPROTECTED, "this machine is about to be reset",
 			    "holdfast watchdog status", "lockd cannot renew its watchdog");
 	json_array_foreach (peers, i, peer) {
-		others += !member_is(peer, "state", "left") || member_is_true(peer, "lower");
+		others += !member_is(peer, "state", "left");
 	}
 	if (others == 0 && member_is(status, "state", "active") && health_has_majority(status))
 		survey_find(survey, SURVEY_DEGRADED, "nobody takes over if it fails",

@@ -89,8 +89,7 @@ static int status_take(struct fence_ctx *ctx, json_t *status)
 					  lun_unit_first(lun, guarded)->name, lun->units[i].name);
 	rc = number_check(ctx, status);
 	for (size_t p = 0; rc == 0 && p < json_array_size(peers); p++)
-		if (strcmp(member_text(json_array_get(peers, p), "state"), "left") != 0 ||
-		    member_is_true(json_array_get(peers, p), "lower"))
+		if (strcmp(member_text(json_array_get(peers, p), "state"), "left") != 0)
 			rc = number_check(ctx, json_array_get(peers, p));
 	lun->lockd = json_incref(status);
 	return rc;

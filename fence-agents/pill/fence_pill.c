@@ -19,7 +19,6 @@
  * These are no proof:
  *  - the silence of a node that publishes no watchdog, or that the end of its lease does not reset;
  *  - a goodbye;
- *  - any of the above while a machine that began too low may run (`lower` in docs/lockd-protocol.md);
  *  - another incarnation of the same boot: the daemon was restarted, and the pill is sent to the new one,
  *    even if it was acknowledged or has expired;
  *  - another boot of the same machine, by itself: a clone looks the same;
@@ -83,8 +82,7 @@ struct node {
 	char name[NAME_BYTES];
 	int64_t incarnation, first; /* first: see diskhb/hb_core.h, Copies */
 	int is_alive, is_dead, is_left;
-	int is_odd;    /* undead, or written by two machines */
-	int has_lower; /* a machine that began too low may run; no pill reaches it */
+	int is_odd; /* undead, or written by two machines */
 	int survives;
 	int64_t gone_ms; /* 0: nothing resets it */
 };
@@ -134,7 +132,6 @@ static void node_in(const json_t *peer, struct node *node)
 			       .is_left = strcmp(state, "left") == 0,
 			       .is_odd = member_is_true(peer, "undead") ||
 					 member_is_true(peer, "duplicate"),
-			       .has_lower = member_is_true(peer, "lower"),
 			       .survives = member_is_true(peer, "survives"),
 			       .gone_ms = member_number(peer, "gone_ms") };
 	snprintf(node->name, sizeof node->name, "%s", member_text(peer, "name"));
@@ -227,8 +224,6 @@ static enum power_state state_as_seen(const struct node *node)
 		return POWER_UNKNOWN;
 	if (node->is_alive)
 		return POWER_ON;
-	if (node->has_lower)
-		return POWER_UNKNOWN;
 	/* Of a node that its lease does not reset, lockd never concludes more than that it holds nothing. */
 	return node->is_dead && !node->survives && node->gone_ms > 0 ? POWER_OFF : POWER_UNKNOWN;
 }
@@ -341,11 +336,6 @@ static int fencing_look(struct fence_ctx *ctx, struct fencing *fencing, const st
 		fencing->is_told = 1;
 	}
 	*state = POWER_PENDING;
-	if (node->has_lower && mono_reached(clock_now(), fencing->reason_at))
-		return fence_fail(
-			ctx, RC_TIMEOUT, "fence it by other means",
-			"%s may run with an incarnation that began too low, which no pill reaches",
-			node->name);
 	/* It had begun anew before the pill was posted, and that was not known then. */
 	if (news.incarnation != fencing->victim.incarnation &&
 	    news.incarnation == node->incarnation)
@@ -383,8 +373,6 @@ static int fencing_look(struct fence_ctx *ctx, struct fencing *fencing, const st
 	case PILL_FAILED:
 		return letter_failed(ctx, fencing, &news);
 	}
-	if (*state == POWER_OFF && node->has_lower)
-		*state = POWER_PENDING;
 	if (*state != POWER_OFF && mono_reached(clock_now(), fencing->reason_at))
 		return time_is_up(ctx, fencing, &news);
 	return 0;

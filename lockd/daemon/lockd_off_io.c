@@ -12,7 +12,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/timing_peer.h"
 #include "host/clock.h"
 #include "lockd/daemon/lockd_parts.h"
 #include "lockd/daemon/off_core.h"
@@ -42,10 +41,6 @@ static struct off_facts facts_of(const struct lockd *lockd, uint16_t node)
 		.io_timeout_ms = peer->last.io_timeout_ms,
 		.changed_at = peer->changed_at,
 		.has_copy = peer->duplicate || peer->undead,
-		.lower_silent_at = mono_add_ms(peer->lower.changed_at,
-					       timing_peer_silent_ms(peer->lower.lease_ms,
-								     peer->lower.io_timeout_ms,
-								     own->drift_ppm)),
 		.read_at = hb_core_peer_read_at(core, node),
 		.round_ms = own->interval_ms + 2 * own->io_timeout_ms,
 		.drain_ms = own->drain_ms,

@@ -118,9 +118,6 @@ static json_t *peer_json(struct lockd *lockd, uint16_t node, const struct hb_pee
 	json_object_set_new(object, "was_alive", json_boolean(peer->was_alive));
 	if (off)
 		json_object_set_new(object, "power_off", json_string(off));
-	json_object_set_new(
-		object, "lower",
-		json_boolean(hb_core_lower_may_run(hb_io_core(lockd->heartbeat), node)));
 	put_end(lockd, peer, object);
 	return object;
 }

@@ -22,8 +22,6 @@ enum off_verdict off_judge(const struct off_proof *proof, const struct off_facts
 	if (mono_before(facts->read_at, mono_add_ms(grace_end, drain_ms)) ||
 	    mono_before(facts->read_at, mono_add_ms(facts->changed_at, silent_ms)))
 		return OFF_CHECKING;
-	if (mono_before(facts->read_at, facts->lower_silent_at))
-		return OFF_CHECKING;
 	return OFF_CONFIRMED;
 }
 

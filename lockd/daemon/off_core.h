@@ -12,8 +12,7 @@
  *  3. A majority of the disks was read after the grace and the drain. So the node's last writes have
  *     landed, and no heartbeat was missed.
  *  4. These reads also show that the node's lease is over (`silent` in base/timing_peer.h). So a
- *     node that still has power and was only slow cannot go on under its locks. The same holds for a
- *     process that began too low. Its heartbeats void nothing, for they may be replays.
+ *     node that still has power and was only slow cannot go on under its locks.
  *  5. A proof is void for a node that has a copy: the cut may have hit only one of the two (S12).
  *  6. After a void proof the caller takes no other for that node. It would come from the same wrong outlet.
  *  7. A confirmed proof still holds for its own boot after the node has booted again. It is dropped if
@@ -34,9 +33,8 @@ struct off_proof {
 struct off_facts {
 	/* From the node's newest heartbeat. */
 	uint32_t incarnation, first, lease_ms, io_timeout_ms;
-	mono_t changed_at;	/* our first sight of it */
-	int has_copy;		/* two machines wrote its slot, or it wrote after its end */
-	mono_t lower_silent_at; /* the end of `silent` for its lower heartbeats */
+	mono_t changed_at; /* our first sight of it */
+	int has_copy;	   /* two machines wrote its slot, or it wrote after its end */
 	/* Our own. */
 	mono_t read_at; /* its slot was read on a majority of the disks since then */
 	uint32_t round_ms, drain_ms, drift_ppm; /* round_ms: the longest time between two reads */

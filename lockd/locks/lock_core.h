@@ -38,9 +38,8 @@
  * node. Such a holder counts as alive until a round of our heartbeat has begun after our first sight of the term.
  * Its silence counts from that sight.
  *
- * A node that has lost its state and its slot uses incarnations again, and a term does not say which process it is of.
- * So if heartbeats of a lower incarnation appear, no term up to that incarnation is over until they too were silent for
- * "gone". And once a slot was seen set back, every term of its node waits for a round, as above.
+ * A term names no process, only its incarnation. That is enough: a node that has lost its state and its slot begins above
+ * the incarnation that we know (diskhb/hb_core.h).
  *
  * All incarnations of one boot are one holder. A new lockd adopts the commands that still run (lock_run_io.h). It
  * looks at every slot once, and releases the terms that no command runs under.
@@ -120,9 +119,6 @@ struct lock_peer {
 	int undead;	   /* DEAD, LEFT: it has written since, so its commands may still run */
 	int is_off;	   /* its power was proven off after our first sight of its newest record */
 	uint32_t off_first, off_last; /* these earlier incarnations were proven off; 0: none */
-	int is_set_back; /* its slot was seen empty, or older: it may use an incarnation again */
-	/* Heartbeats of lower incarnations that came later. NULL: none. Only numbers and changed_at are set. */
-	const struct lock_peer *lower;
 };
 
 /* What has become of a holder? */

@@ -67,7 +67,7 @@ static int is_ahead(const struct lock_core *core, const struct lock_term *term,
 
 	if (term->node == core->config.node)
 		known = core->incarnation;
-	else if (term->node <= core->config.nodes_max && !peers[term->node - 1].is_set_back)
+	else if (term->node <= core->config.nodes_max)
 		known = peers[term->node - 1].incarnation;
 	return term->incarnation > known &&
 	       !mono_before(from, lock_lease_less(core, core->config.lease_ms));
@@ -110,9 +110,6 @@ enum lock_peer_state lock_holder_state(const struct lock_core *core, const struc
 
 	if (said->node == core->config.node || said->node > core->config.nodes_max ||
 	    peer->undead || !is_followed(said, peer->incarnation, peer->first))
-		return LOCK_PEER_NEVER;
-	/* The goodbye may be of another process with that incarnation. */
-	if (peer->state == LOCK_PEER_LEFT && peer->is_set_back)
 		return LOCK_PEER_NEVER;
 	return peer->state;
 }
@@ -189,9 +186,9 @@ int lock_core_is_replaced(const struct lock_core *core, const struct lock_term *
 	       !is_followed(term, peer->incarnation, peer->first);
 }
 
-/* The fate of a holder by the newest incarnation of its node. */
-static enum lock_fate fate_by_newest(const struct lock_core *core, const struct lock_term *term,
-				     const struct lock_peer *peers, mono_t from, mono_t *at)
+/* The fate of a holder if nobody ejects it. `from` is as sought_from() says. */
+static enum lock_fate fate_of(const struct lock_core *core, const struct lock_term *term,
+			      const struct lock_peer *peers, mono_t from, mono_t *at)
 {
 	const struct lock_config *own = &core->config;
 	const struct lock_peer *peer;
@@ -232,47 +229,6 @@ static mono_t overdue_at(const struct lock_core *core, const struct lock_term *t
 	return mono_add_ms(from, round_ms > timeout_ms ? round_ms : timeout_ms);
 }
 
-/* The heartbeats of a process that began too low, if the term may be of it; or NULL. */
-static const struct lock_peer *lower_find(const struct lock_core *core,
-					  const struct lock_term *term,
-					  const struct lock_peer *peers)
-{
-	const struct lock_peer *lower = term->node <= core->config.nodes_max
-						? peers[term->node - 1].lower
-						: NULL;
-
-	return lower && term->incarnation <= lower->incarnation ? lower : NULL;
-}
-
-/* The fate of a holder if nobody ejects it. `from` is as sought_from() says. */
-static enum lock_fate fate_of(const struct lock_core *core, const struct lock_term *term,
-			      const struct lock_peer *peers, mono_t from, mono_t *at)
-{
-	const enum lock_fate fate = fate_by_newest(core, term, peers, from, at);
-	const struct lock_peer *lower = lower_find(core, term, peers);
-	mono_t gone;
-
-	if (!lower || fate == LOCK_FATE_ALIVE)
-		return fate;
-	/* Two processes may have had that incarnation. Both must be over (S12). Our own lease says that the disks
-	 * were read within its length. */
-	gone = mono_add_ms(gone_at(core, term, lower, lower->changed_at), core->config.lease_ms);
-	if (mono_before(core->now,
-			mono_min(gone, overdue_at(core, term, lower, lower->changed_at)))) {
-		*at = MONO_NEVER;
-		return LOCK_FATE_ALIVE;
-	}
-	if (fate == LOCK_FATE_UNPROVABLE || lower->watchdog_ms == 0) {
-		*at = MONO_NEVER;
-		return LOCK_FATE_UNPROVABLE;
-	}
-	if (mono_reached(core->now, gone))
-		return fate;
-	if (fate == LOCK_FATE_OVER || mono_before(*at, gone))
-		*at = gone;
-	return LOCK_FATE_PENDING;
-}
-
 /* What proves that the holder is over. */
 static enum lock_proof proof_of(const struct lock_core *core, const struct lock_term *term,
 				const struct lock_peer *peers)
@@ -281,8 +237,6 @@ static enum lock_proof proof_of(const struct lock_core *core, const struct lock_
 
 	if (lock_term_is_ours(core, term))
 		return LOCK_PROOF_RELEASE;
-	if (lower_find(core, term, peers))
-		return LOCK_PROOF_WATCHDOG;
 	if (term->node == core->config.node || !is_followed(term, peer->incarnation, peer->first))
 		return was_cut_off(term, peer) ? LOCK_PROOF_POWER : LOCK_PROOF_WATCHDOG;
 	if (peer->state == LOCK_PEER_LEFT && !peer->undead)

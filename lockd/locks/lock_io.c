@@ -54,17 +54,6 @@ static enum lock_peer_state state_of(enum hb_peer_state state)
 	return LOCK_PEER_NEVER;
 }
 
-static struct lock_peer lower_of(const struct hb_lower *lower)
-{
-	return (struct lock_peer){ .incarnation = lower->incarnation,
-				   .lease_ms = lower->lease_ms,
-				   .watchdog_ms = lower->lacks_watchdog ? 0 : lower->watchdog_ms,
-				   .grain_ms = lower->grain_ms,
-				   .interval_ms = lower->interval_ms,
-				   .io_timeout_ms = lower->io_timeout_ms,
-				   .changed_at = lower->changed_at };
-}
-
 /* Without our own heartbeat the last facts stay, so no live peer comes to count as over. */
 void lock_peers_look(struct lockd_locks *locks)
 {
@@ -89,12 +78,7 @@ void lock_peers_look(struct lockd_locks *locks)
 					    .undead = peer->undead,
 					    .is_off = off.confirmed.last != 0,
 					    .off_first = off.ended.first,
-					    .off_last = off.ended.last,
-					    .is_set_back = peer->is_set_back };
-		if (peer->lower.incarnation) {
-			locks->lowers[node - 1] = lower_of(&peer->lower);
-			fact->lower = &locks->lowers[node - 1];
-		}
+					    .off_last = off.ended.last };
 	}
 }
 

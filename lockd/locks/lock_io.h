@@ -78,7 +78,6 @@ struct lockd_locks {
 	struct lock_core core;
 	int is_core_there; /* from the first incarnation or view on */
 	struct lock_peer peers[NODES_MAX];
-	struct lock_peer lowers[NODES_MAX]; /* what `lower` of each points to */
 	struct lock_out out;
 	struct lock_slots *slots;
 	struct lock_ask *asks;

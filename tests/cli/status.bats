@@ -138,7 +138,6 @@ canned() {
 		.peers[0].state = "suspect";DEGRADED;heartbeat has stopped;disk lastwords /d
 		.peers[0] += {state: "suspect", power_off: "confirmed"};DEGRADED;was fenced;fence on b
 		.peers[0].power_off = "void";UNPROTECTED;another machine;fence list
-		.peers[0] += {state: "left", lower: true};DEGRADED;began too low;restart lockd
 		.peers[0].duplicate = true;UNPROTECTED;two machines;switch it off
 		.peers[0].watchdog_ms = 0;DEGRADED;node b: no watchdog;run watchdogd
 		.peers[0].watchdog_ms = 0 | .locks[0] += {guarded: false, by_ejection: false};UNPROTECTED;node b;protected by nothing

@@ -546,17 +546,8 @@ static void what_was_never_told_is_forgotten(void **state)
 	assert_int_equal(hb_core_peer(&world.machines[1].core, 1)->state, HB_PEER_ALIVE);
 }
 
-/* n2 has seen incarnation 1 of n1 up to sequence 100, and then the goodbye of incarnation 2. */
-static const struct hb_peer *left_after_a_restart(void)
-{
-	scenario_play("at 0 start n1\nat 0 start n2\nat 900 kill n1\nat 910 forge 1 n1 100 7 2\n"
-		      "at 1400 restart n1\nat 6000 leave n1\nat 7000 end");
-	assert_int_equal(hb_core_peer(&world.machines[1].core, 1)->state, HB_PEER_LEFT);
-	return hb_core_peer(&world.machines[1].core, 1);
-}
-
 /* n1's slot shows this heartbeat for two rounds. */
-static void beat_show(uint32_t incarnation, uint32_t nonce, uint64_t sequence, uint32_t watchdog_ms)
+static void beat_show(uint32_t incarnation, uint32_t nonce, uint64_t sequence)
 {
 	struct hb_slot slot = world.machines[0].core.slot;
 
@@ -564,54 +555,9 @@ static void beat_show(uint32_t incarnation, uint32_t nonce, uint64_t sequence, u
 	slot.beat.head.incarnation = slot.beat.first = incarnation;
 	slot.beat.head.nonce = nonce;
 	slot.beat.head.sequence = sequence;
-	slot.beat.watchdog_ms = watchdog_ms;
 	hb_slot_out(&world.areas[0], &slot, world.machines[0].words.records, 0,
 		    world.media[0].bytes + disk_layout_slot_at(1));
 	hb_world_run(&world, world.sim.now_ns / MONO_NS_PER_MS + 2 * (int64_t)plain.interval_ms);
-}
-
-/* The snapshot may be older than the last heartbeat that n2 has seen. */
-static void former_process_that_goes_on_is_noted(void **state)
-{
-	(void)state;
-	for (uint64_t sequence = 1; sequence <= 101; sequence += 100) {
-		const struct hb_peer *peer = left_after_a_restart();
-
-		beat_show(2, 7, sequence, 0);
-		assert_int_equal(peer->lower.incarnation, 0); /* a late write */
-		beat_show(2, 7, sequence + 1, 0);
-		assert_int_equal(peer->lower.incarnation, 2);
-		assert_true(peer->is_set_back);
-	}
-}
-
-static void lower_heartbeats_shorten_no_wait(void **state)
-{
-	const struct hb_peer *peer = left_after_a_restart();
-
-	(void)state;
-	beat_show(1, 8, 1, 9000);
-	assert_false(peer->lower.lacks_watchdog);
-	beat_show(1, 8, 2, 0);
-	beat_show(1, 8, 3, 1000);
-	assert_int_equal(peer->lower.watchdog_ms, 9000);
-	assert_true(peer->lower.lacks_watchdog);
-}
-
-static void other_process_after_a_goodbye_gets_no_pill(void **state)
-{
-	const struct hb_peer *peer = left_after_a_restart();
-	const struct record_head left = peer->last.head;
-
-	(void)state;
-	beat_show(left.incarnation, 8, 1, 2000);
-	beat_show(left.incarnation, 8, 2, 2000);
-	assert_false(world.machines[1].core.letters[0].in_use);
-	assert_int_equal(peer->lower.incarnation, left.incarnation);
-	assert_true(peer->is_set_back);
-	/* The process that has left is undead. */
-	beat_show(left.incarnation, left.nonce, left.sequence + 1, 2000);
-	assert_true(world.machines[1].core.letters[0].in_use);
 }
 
 static void duplicate_that_outlasts_a_goodbye_gets_a_pill(void **state)
@@ -621,25 +567,8 @@ static void duplicate_that_outlasts_a_goodbye_gets_a_pill(void **state)
 		      "at 1500 pause n1 600\nat 1520 save n1\nat 1520 forge 1 n1 1 7\n"
 		      "at 2000 replay n1\nat 2600 leave n1\nat 3500 end");
 	assert_int_equal(hb_core_peer(&world.machines[1].core, 1)->state, HB_PEER_LEFT);
-	beat_show(2, 7, 2, 2000);
+	beat_show(2, 7, 2);
 	assert_true(world.machines[1].core.letters[0].in_use);
-}
-
-static void pill_does_not_expire_beside_lower_heartbeats(void **state)
-{
-	(void)state;
-	for (uint32_t watchdog_ms = 0; watchdog_ms <= 2000; watchdog_ms += 2000) {
-		const struct hb_letter *letter = &world.machines[1].core.letters[0];
-
-		scenario_play("at 0 start n1\nat 0 start n2\nat 900 kill n1\nat 901 restart n1\n"
-			      "at 2000 kill n1\nat 2000 send n2 n1 reset\nat 6000 end");
-		beat_show(1, 8, 1, watchdog_ms);
-		hb_world_run(&world, 12000);
-		assert_true(letter->delivered);
-		assert_false(letter->expired);
-		hb_world_run(&world, 14000);
-		assert_int_equal(letter->expired, watchdog_ms > 0);
-	}
 }
 
 /* Only a key rules out that the stamp is forged. */
@@ -805,11 +734,7 @@ int main(void)
 		cmocka_unit_test(node_that_began_too_low_gives_way),
 		cmocka_unit_test(restored_process_ends_and_is_not_followed),
 		cmocka_unit_test(what_was_never_told_is_forgotten),
-		cmocka_unit_test(former_process_that_goes_on_is_noted),
-		cmocka_unit_test(lower_heartbeats_shorten_no_wait),
-		cmocka_unit_test(other_process_after_a_goodbye_gets_no_pill),
 		cmocka_unit_test(duplicate_that_outlasts_a_goodbye_gets_a_pill),
-		cmocka_unit_test(pill_does_not_expire_beside_lower_heartbeats),
 		cmocka_unit_test(early_stamp_needs_a_key),
 		cmocka_unit_test(old_outbox_brings_no_pill_back),
 		cmocka_unit_test(later_outbox_keeps_its_pill),

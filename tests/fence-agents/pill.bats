@@ -340,7 +340,6 @@ default_of() {
 #	newer		the pill is for the new boot, of which lockd had not told yet
 #	survives	the pill was delivered to the boot before, which outlives its lease
 #	accepted, expired	that became of the pill, but only its lockd begins anew, on the same boot
-#	lower		it is dead by lease and the pill expires, but there are lower heartbeats
 told_lockd() {
 	python3 - "$dir/told.sock" "$1" "$dir/sent" 3>&- <<-'PYTHON' &
 	import json, socketserver, sys, threading
@@ -360,9 +359,6 @@ told_lockd() {
 	            self.tell(progress="delivered", **letter)
 	            begun.set()
 	            threading.Event().wait()
-	        if case == "lower":
-	            self.tell(progress="delivered", **letter)
-	            return self.tell(ok=True, outcome="expired", to=2, peer_state="dead by lease")
 	        if case == "survives" or same_boot:
 	            self.tell(progress="delivered", **letter)
 	        begun.set()
@@ -374,9 +370,6 @@ told_lockd() {
 	            self.number = request["id"]
 	            if request["op"] == "send":
 	                self.send(request)
-	            elif request["op"] == "peers" and case == "lower":
-	                self.tell(ok=True, peers=[{"node": 2, "name": "n2", "state": "dead by lease",
-	                                           "incarnation": 5, "gone_ms": 100, "lower": True}])
 	            elif request["op"] == "peers":
 	                anew = begun.is_set()
 	                self.tell(ok=True, peers=[{
@@ -425,13 +418,6 @@ told_lockd() {
 		json '.off_proven == false and .cause == "timeout"'
 		[ "$(paste -sd' ' "$dir/sent")" = "off off" ]
 	done
-}
-
-@test "nothing proves a node off beside lower heartbeats" {
-	told_lockd lower
-	pill 1 status -n n2 --socket "$dir/told.sock"
-	pill 1 off -n n2 --socket "$dir/told.sock" --power-timeout 1
-	json '.off_proven == false and (.message | contains("began too low"))'
 }
 
 @test "disable and enable are words of fabric agents, and send nothing" {

@@ -405,82 +405,6 @@ static void term_without_watchdog_proves_nothing(void **state)
 	assert_int_equal(fate_at(9000, 9000, rebooted, &unseen), LOCK_FATE_UNPROVABLE);
 }
 
-/* Node 3 has left as incarnation `known`. A process that began too low holds the term, and wrote last at 9000. */
-static enum lock_fate lower_fate_at(int64_t ms, uint32_t known, uint32_t watchdog_ms,
-				    uint32_t digest)
-{
-	const struct lock_peer lower = { .incarnation = 2,
-					 .lease_ms = 500,
-					 .watchdog_ms = watchdog_ms,
-					 .changed_at = { 9000 * MONO_NS_PER_MS } };
-	const struct lock_peer shown[3] = { [2] = { .state = LOCK_PEER_LEFT,
-						    .incarnation = known,
-						    .first = known == 3 ? 1 : known,
-						    .lower = &lower } };
-	struct lock_term said = unseen;
-
-	said.watchdog_ms = 100;
-	said.member_timeout_ms = 300;
-	said.guard = digest;
-	waiter_begin();
-	for (int64_t at = 0; at < ms; at += 500)
-		tick_at(at, at, shown);
-	return fate_at(ms, ms, shown, &said);
-}
-
-static void goodbye_is_not_of_a_process_that_began_too_low(void **state)
-{
-	(void)state;
-	for (uint32_t known = 3; known <= 4; known++) {
-		assert_int_equal(lower_fate_at(9299, known, 100, 0), LOCK_FATE_ALIVE);
-		assert_int_equal(lower_fate_at(10499, known, 100, 0), LOCK_FATE_PENDING);
-		assert_int_equal(lower_fate_at(10500, known, 100, 0), LOCK_FATE_OVER);
-		assert_int_equal(lower_fate_at(20000, known, 0, 0), LOCK_FATE_UNPROVABLE);
-		assert_int_equal(lower_fate_at(9299, known, 100, guard.digest), LOCK_FATE_ALIVE);
-		assert_int_equal(lower_fate_at(9300, known, 100, guard.digest), LOCK_FATE_OVER);
-	}
-}
-
-/* The process that began too low was restarted, and has adopted the term. */
-static void lower_heartbeats_cover_earlier_terms(void **state)
-{
-	const struct lock_peer lower = { .incarnation = 3,
-					 .changed_at = { 9000 * MONO_NS_PER_MS } };
-	const struct lock_peer shown[3] = {
-		[2] = { .state = LOCK_PEER_LEFT, .incarnation = 4, .first = 1, .lower = &lower }
-	};
-
-	(void)state;
-	waiter_begin();
-	assert_int_not_equal(fate_at(9100, 9100, shown, &unseen), LOCK_FATE_OVER);
-}
-
-static void slot_that_was_set_back_needs_a_later_round(void **state)
-{
-	const struct lock_peer shown[3] = {
-		[2] = { .state = LOCK_PEER_LEFT, .incarnation = 2, .is_set_back = 1 }
-	};
-
-	(void)state;
-	waiter_begin();
-	assert_int_equal(fate_at(9000, 8990, shown, &unseen), LOCK_FATE_ALIVE);
-	assert_int_equal(fate_at(9200, 9100, shown, &unseen), LOCK_FATE_OVER);
-}
-
-static void slot_that_was_set_back_leaves_a_member_to_the_view(void **state)
-{
-	struct lock_peer shown[3] = { [2] = { .state = LOCK_PEER_LEFT, .incarnation = 2 } };
-	struct lock_term said = unseen;
-
-	(void)state;
-	said.epoch = 4;
-	waiter_begin();
-	core.config.is_clustered = 1;
-	assert_int_equal(lock_view_fate(&core, shown, &said).fate, LOCK_FATE_OVER);
-	shown[2].is_set_back = 1;
-	assert_int_equal(lock_view_fate(&core, shown, &said).fate, LOCK_FATE_ALIVE);
-}
-
 /* Node 3 was last seen as `former`, and is replaced at 1000. Its term names a watchdog of 100 ms. */
 static enum lock_fate fate_after(struct lock_peer former, int64_t ms)
 {
@@ -584,10 +508,6 @@ int main(void)
 		cmocka_unit_test(replaced_holder_has_its_last_watchdog),
 		cmocka_unit_test(undead_holder_has_its_last_watchdog),
 		cmocka_unit_test(term_without_watchdog_proves_nothing),
-		cmocka_unit_test(goodbye_is_not_of_a_process_that_began_too_low),
-		cmocka_unit_test(lower_heartbeats_cover_earlier_terms),
-		cmocka_unit_test(slot_that_was_set_back_needs_a_later_round),
-		cmocka_unit_test(slot_that_was_set_back_leaves_a_member_to_the_view),
 		cmocka_unit_test(replaced_holder_has_its_last_grain),
 		cmocka_unit_test(goodbye_of_an_undead_holder_is_void),
 		cmocka_unit_test(command_of_a_broken_line_is_killed),

@@ -531,30 +531,6 @@ static void the_core_is_told_our_key(void **state)
 	assert_int_equal(locks->guard_facts[0].key, guard.core.memory.key);
 }
 
-static void the_core_is_told_of_lower_heartbeats(void **state)
-{
-	struct lockd_locks *locks = data;
-	const struct lockd before = lockd;
-	/* Room for a struct hb_io, of which only the core is used. */
-	void *io = calloc(2, sizeof(struct hb_core));
-	struct hb_core *core = (struct hb_core *)(uintptr_t)hb_io_core(io);
-
-	(void)state;
-	core->config.nodes_max = 2;
-	core->peers[1].is_set_back = 1;
-	core->peers[1].lower = (struct hb_lower){
-		.incarnation = 1, .watchdog_ms = 100, .lacks_watchdog = 1, .changed_at = { 7 }
-	};
-	lockd.heartbeat = io;
-	lockd.is_active = 1;
-	lock_peers_look(locks);
-	lockd = before;
-	free(io);
-	assert_true(locks->peers[1].is_set_back);
-	assert_int_equal(locks->peers[1].lower->watchdog_ms, 0);
-	assert_int_equal(locks->peers[1].lower->changed_at.ns, 7);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -567,7 +543,6 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_taken_lock_leaves_stale_caches, begin, end),
 		cmocka_unit_test_setup_teardown(a_break_counts_as_a_takeover, begin, end),
 		cmocka_unit_test_setup_teardown(the_core_is_told_our_key, begin, end),
-		cmocka_unit_test_setup_teardown(the_core_is_told_of_lower_heartbeats, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

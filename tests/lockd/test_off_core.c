@@ -54,19 +54,6 @@ static void the_disks_must_agree(void **state)
 	}
 }
 
-static void a_lower_process_must_be_silent_too(void **state)
-{
-	const struct off_proof proof = { 7, at(100000) };
-	struct off_facts facts = { .incarnation = 7,
-				   .lower_silent_at = at(200000),
-				   .read_at = at(199999) };
-
-	(void)state;
-	assert_int_equal(off_judge(&proof, &facts), OFF_CHECKING);
-	facts.read_at = at(200000);
-	assert_int_equal(off_judge(&proof, &facts), OFF_CONFIRMED);
-}
-
 /* One story; each row follows the one before. */
 static void only_confirmed_boots_are_remembered(void **state)
 {
@@ -104,7 +91,6 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_disks_must_agree),
-		cmocka_unit_test(a_lower_process_must_be_silent_too),
 		cmocka_unit_test(only_confirmed_boots_are_remembered),
 	};
 
