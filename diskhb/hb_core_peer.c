@@ -139,7 +139,7 @@ void hb_peers_tell(struct hb_core *core)
 }
 
 /* Before our first heartbeat no peer could read what we know of it. So keep only what a disk of our claim still
- * shows: the peer may have begun anew below that. */
+ * shows: the peer may have begun anew below that, or with that very incarnation. A real duplicate shows again. */
 void hb_peers_forget(struct hb_core *core)
 {
 	for (size_t i = 0; i < NODES_MAX; i++) {
@@ -149,7 +149,7 @@ void hb_peers_forget(struct hb_core *core)
 			is_shown |= core->disks[d].mine &&
 				    core->disks[d].verdicts[i] != RECORD_EMPTY &&
 				    core->disks[d].nonces[i] == core->peers[i].last.head.nonce;
-		if (!is_shown)
+		if (!is_shown || core->peers[i].duplicate)
 			core->peers[i] = (struct hb_peer){ 0 };
 	}
 }

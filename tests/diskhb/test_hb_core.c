@@ -546,6 +546,18 @@ static void what_was_never_told_is_forgotten(void **state)
 	assert_int_equal(hb_core_peer(&world.machines[1].core, 1)->state, HB_PEER_ALIVE);
 }
 
+/* The same, but n2 holds incarnation 2 for dead, and n1 uses that very one again. */
+static void what_was_never_told_brings_no_pill(void **state)
+{
+	(void)state;
+	scenario_play("at 0 start n1\nat 0 disk 1 n2 fails-writes\nat 0 start n2\nat 900 save n1\n"
+		      "at 900 kill n1\nat 901 restart n1\nat 2000 install n1\nat 9000 replay n1\n"
+		      "at 9000 start n1\nat 15000 disk 1 n2 good\nat 18000 end");
+	assert_int_equal(hb_core_incarnation(&world.machines[0].core), 2);
+	assert_int_equal(world.machines[0].state, MACHINE_RUNNING);
+	assert_int_equal(hb_core_peer(&world.machines[1].core, 1)->state, HB_PEER_ALIVE);
+}
+
 /* n1's slot shows this heartbeat for two rounds. */
 static void beat_show(uint32_t incarnation, uint32_t nonce, uint64_t sequence)
 {
@@ -734,6 +746,7 @@ int main(void)
 		cmocka_unit_test(node_that_began_too_low_gives_way),
 		cmocka_unit_test(restored_process_ends_and_is_not_followed),
 		cmocka_unit_test(what_was_never_told_is_forgotten),
+		cmocka_unit_test(what_was_never_told_brings_no_pill),
 		cmocka_unit_test(duplicate_that_outlasts_a_goodbye_gets_a_pill),
 		cmocka_unit_test(early_stamp_needs_a_key),
 		cmocka_unit_test(old_outbox_brings_no_pill_back),

@@ -140,6 +140,10 @@ static void dead_check(struct world *world, const struct machine *observer,
 {
 	const struct machine *machine = incarnation_lives(world, note->node, (uint32_t)note->value);
 
+	/* Before its first write it has told nobody, so the incarnation may be used again. It will forget this one. */
+	if (machine && !observer->core.joined &&
+	    machine->config.nonce != hb_core_peer(&observer->core, note->node)->last.head.nonce)
+		return;
 	assert(world->told_dead_count < TOLD_MAX);
 	world->told_dead[world->told_dead_count].nonce =
 		hb_core_peer(&observer->core, note->node)->last.head.nonce;
