@@ -95,6 +95,9 @@ void package_row_values(const struct package_row *row, char *out, size_t size);
 /* The volumes, device, mount point, address, unit or instance of an agent that both take; NULL: none. */
 const char *package_resources_clash(const struct resource *a, const struct resource *b);
 
+/* Do two resources of one kind take the same address, volumes and mount point, and two agents the same device? */
+int package_resources_take_the_same(const struct resource *a, const struct resource *b);
+
 /* The value of a parameter, if the resource is an OCF agent with this file name, or its script of Heartbeat 1.
  * NULL: it is not, has no such parameter, or its value is empty or withheld. */
 const char *package_agent_setting(const struct resource *resource, const char *agent,

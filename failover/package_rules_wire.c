@@ -161,6 +161,23 @@ const char *package_resources_clash(const struct resource *a, const struct resou
 		       ?: if_same(volume_group_of(a), volume_group_of(b));
 }
 
+static int is_same(const char *a, const char *b)
+{
+	return a == b || if_same(a, b);
+}
+
+int package_resources_take_the_same(const struct resource *a, const struct resource *b)
+{
+	const struct resource_use of_a = resource_use(a), of_b = resource_use(b);
+
+	return (of_a.address && of_b.address ? addresses_same(of_a.address, of_b.address)
+					     : of_a.address == of_b.address) &&
+	       is_same(of_a.group, of_b.group) && is_same(of_a.volume, of_b.volume) &&
+	       is_same(mount_point_of(a), mount_point_of(b)) &&
+	       is_same(package_agent_setting(a, "Filesystem", "device"),
+		       package_agent_setting(b, "Filesystem", "device"));
+}
+
 static int is_below(const char *inner, const char *outer)
 {
 	size_t length = strlen(outer);

@@ -3,6 +3,7 @@
  * apply_io.c - files of packages go into the log, or out of it; see packaged.h.
  */
 #include "failover/daemon/packaged.h"
+#include "failover/package_names_wire.h"
 
 enum { TEXTS_BYTES_MAX = 256 * 1024 }; /* their share of the log */
 
@@ -63,7 +64,7 @@ static int text_take(struct change *change, const json_t *text)
 /* S5: the proof that an agent or a script waits for depends on what it is, and not on its name. */
 static int stands_for(const struct resource *next, const struct resource *old)
 {
-	if (next->kind != old->kind)
+	if (next->kind != old->kind || !package_resources_take_the_same(next, old))
 		return 0;
 	if (old->kind == RESOURCE_AGENT)
 		return strcmp(next->agent.type, old->agent.type) == 0;
@@ -78,17 +79,21 @@ static int stands_for(const struct resource *next, const struct resource *old)
 static int running_check(struct change *change, unsigned p)
 {
 	const struct package *old = packaged.world.packages[p], *next = brought[p];
+	uint8_t is_spent[PACKAGE_RESOURCES_MAX] = { 0 };
 
 	for (unsigned r = 0;
 	     old && is_anywhere(&change->world.states[p]) && r < old->resources_count; r++) {
 		const struct resource *it = &old->resources[r];
-		int stays = 0;
+		unsigned s = 0;
 
-		for (unsigned s = 0; s < next->resources_count; s++)
-			stays |= stands_for(&next->resources[s], it);
-		if (!stays)
+		while (s < next->resources_count &&
+		       (is_spent[s] || !stands_for(&next->resources[s], it)))
+			s++;
+		if (s == next->resources_count)
 			return err_set(&change->err, RC_STATE, "stop it first",
 				       "package %s: runs, and still uses %s", old->name, it->name);
+		/* What most agents use is unknown. So each needs a successor of its own. */
+		is_spent[s] = it->kind == RESOURCE_AGENT;
 	}
 	return 0;
 }

@@ -60,6 +60,23 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	op a package-apply "texts: [$(sed 's/agent_name x/agent_name y/' db.conf | jq -Rs .)]"
 }
 
+@test "S5: a package that runs gives up nothing that its agents use" {
+	package db 'service_name slow' 'service_cmd "/bin/sleep 900"' 'service_ready_cmd /bin/false'
+	eventually started 'db a'
+	printf '%s\n' 'fs_name none' 'fs_directory /run/zero' 'fs_type tmpfs' \
+		'agent_name f' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter device /dev/one' 'agent_parameter directory /two' \
+		'agent_name l' 'agent_type ocf:heartbeat:LVM-activate' 'agent_parameter vgname three' 'agent_parameter lvname four' \
+		'agent_name i' 'agent_type ocf:heartbeat:IPaddr2' 'agent_parameter ip fd13::101' 'agent_parameter cidr_netmask 64' \
+		'agent_name d' 'agent_type ocf:heartbeat:Dummy' 'agent_name last' 'agent_type ocf:heartbeat:Dummy' >>db.conf
+	op a package-apply "texts: [$(jq -Rs . db.conf)]"
+	for change in s:/run/zero:/other: s:/dev/one:/dev/other: 's:/two$:/other:' 's/ three/ other/' 's/ four/ other/' \
+		s/::101/::102/ '/agent_name last/,+1d'; do
+		run ! op a package-apply "texts: [$(sed "$change" db.conf | jq -Rs .)]"
+		[[ $output == *"still uses"* ]]
+	done
+	op a package-apply "texts: [$(sed 's/::101/::0101/; s/netmask 64/netmask 96/' db.conf | jq -Rs .)]"
+}
+
 # b halts last, so it forms the cluster before a is in.
 @test "S5: a cluster that forms does not start what another node runs by hand" {
 	package db
