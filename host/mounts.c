@@ -20,12 +20,12 @@
 #include <sys/mount.h>
 #include <sys/pidfd.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "host/clock.h"
 #include "host/daemon.h"
+#include "host/mounted.h"
 
 enum {
 	MOUNTS_MAX = 1024,
@@ -104,36 +104,11 @@ static long mount_id_read(int folder, const char *fdinfo)
 
 /* ---- what is mounted ---- */
 
-/* Of "\040" and the like. */
-static void octal_decode(char *text)
-{
-	char *to = text;
-
-	for (; *text; text++) {
-		if (text[0] == '\\' && text[1] && text[2] && text[3]) {
-			const char digits[] = { text[1], text[2], text[3], '\0' };
-
-			*to++ = (char)strtol(digits, NULL, 8);
-			text += 3;
-		} else {
-			*to++ = *text;
-		}
-	}
-	*to = '\0';
-}
-
-/* Behind " - ": "TYPE SOURCE OPTIONS". btrfs shows a number of its own instead of the device's. */
 static int source_is(const char *rest, const char *number)
 {
-	char path[256] = "", text[32];
-	struct stat stat_now;
+	char device[DEVICE_NUMBER_BYTES];
 
-	/* No other type: any user can mount some, of any source. */
-	if (!rest || sscanf(rest, " - btrfs %255s", path) != 1 || path[0] != '/' ||
-	    stat(path, &stat_now) != 0 || !S_ISBLK(stat_now.st_mode))
-		return 0;
-	snprintf(text, sizeof text, "%u:%u", major(stat_now.st_rdev), minor(stat_now.st_rdev));
-	return strcmp(text, number) == 0;
+	return mounted_btrfs_device(rest, device) && strcmp(device, number) == 0;
 }
 
 static const struct mount *mount_find(const struct mounts *mounts, long id)
@@ -157,7 +132,7 @@ static void mount_add(struct mounts *mounts, pid_t pid, const char *space, char 
 		words[i] = strsep(&line, " ");
 	if (!words[4] || !rest || mounts->count == MOUNTS_MAX)
 		return;
-	octal_decode(words[4]);
+	mounted_path_decode(words[4]);
 	if ((strcmp(words[2], mounts->number) != 0 && !source_is(rest, mounts->number)) ||
 	    (mounts->point && strcmp(words[4], mounts->point) != 0)) {
 		parent = mount_find(mounts, strtol(words[1], NULL, 10));
@@ -244,44 +219,6 @@ static int is_still_there(const struct mounts *mounts, const struct mount *mount
 	space_read(&now, mount->pid, mount->space);
 	found = mount_find(&now, mount->id) != NULL;
 	mounts_free(&now);
-	return found;
-}
-
-/* Newer kernels leave "rw" on an ext4 that has failed, and add a word. */
-static int options_allow_writes(char *options)
-{
-	for (const char *word; (word = strsep(&options, ", \n"));)
-		if (strcmp(word, "ro") == 0 || strcmp(word, "emergency_ro") == 0 ||
-		    strcmp(word, "shutdown") == 0)
-			return 0;
-	return 1;
-}
-
-int mounts_at(const char *point, struct mounted *topmost)
-{
-	FILE *file = fopen("/proc/self/mountinfo", "re");
-	char *line = NULL;
-	size_t room = 0;
-	int found = 0;
-
-	while (file && getline(&line, &room, file) > 0) {
-		char *words[6], *rest = line;
-
-		for (size_t i = 0; i < 6; i++)
-			words[i] = strsep(&rest, " ");
-		if (!rest)
-			continue;
-		octal_decode(words[4]);
-		if (strcmp(words[4], point) != 0)
-			continue;
-		found = 1;
-		snprintf(topmost->number, sizeof topmost->number, "%s", words[2]);
-		topmost->is_writable = options_allow_writes(words[5]) &&
-				       options_allow_writes(strrchr(rest, ' '));
-	}
-	free(line);
-	if (file)
-		fclose(file);
 	return found;
 }
 

@@ -29,12 +29,4 @@ void mounts_end(const char *number, const char *point, int signal, enum mounts_s
 /* A child whose unmount has outlasted its time and SIGKILL, and has not ended yet. 0: none. */
 pid_t mounts_late(void);
 
-struct mounted {
-	char number[24]; /* of its file system */
-	int is_writable;
-};
-
-/* Is something mounted on this folder, as this process sees it? The path has no links. No file system is asked. */
-int mounts_at(const char *point, struct mounted *topmost);
-
 #endif

@@ -6,6 +6,9 @@
  *
  * A block device must be free before the mount. So all its later mounts stem from ours, and the stop ends them all
  * (S11). Other sources (NFS, a bind mount) may share their file system, and only the mount on the directory is ended.
+ *
+ * An admin may mount something else on the directory, in maintenance or while the package is detached. So the mark says what
+ * was mounted. Anything else fails the check (S12), and the stop leaves it alone unless it covers the package's mount.
  */
 #include <errno.h>
 #include <limits.h>
@@ -18,6 +21,7 @@
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 #include "host/device.h"
+#include "host/mounted.h"
 #include "host/mounts.h"
 #include "host/trust.h"
 
@@ -148,6 +152,7 @@ struct taken {
 	char text[PATH_MAX];
 	const char *number; /* of the block device; "": the source is none */
 	uint64_t sequence;  /* of its disk; 0: unknown */
+	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
 	const char *source, *point;
 };
 
@@ -159,19 +164,22 @@ static int taken_read(const struct keeper *keeper, const struct resource *resour
 	storage_marked(keeper, resource, taken->text, sizeof taken->text);
 	device = strsep(&rest, "\n");
 	taken->number = strsep(&device, " ");
-	taken->sequence = device ? strtoull(device, NULL, 10) : 0;
+	taken->sequence = device ? strtoull(device, &device, 10) : 0;
+	taken->origin = device ? (uint32_t)strtoul(device, NULL, 10) : 0;
 	taken->source = strsep(&rest, "\n");
 	taken->point = rest;
 	return rest != NULL;
 }
 
 static int taken_write(const struct keeper *keeper, const struct resource *resource,
-		       const char *number, const char *source, const char *point, struct err *err)
+		       const char *number, uint32_t origin, const char *source, const char *point,
+		       struct err *err)
 {
 	char mark[3 * PATH_MAX];
 
-	snprintf(mark, sizeof mark, "%s %llu\n%s\n%s", number,
-		 number[0] ? (unsigned long long)device_sequence(number) : 0, source, point);
+	snprintf(mark, sizeof mark, "%s %llu %u\n%s\n%s", number,
+		 number[0] ? (unsigned long long)device_sequence(number) : 0, origin, source,
+		 point);
 	return storage_mark(keeper, resource, mark, err);
 }
 
@@ -187,6 +195,53 @@ static int taken_may_be_used(const struct taken *taken)
 	if (!taken->number[0] || device_is_gone(taken->number, taken->sequence))
 		return 0;
 	return device_node(taken->number, node) != 0 || device_is_free(node, &ignored) != 0;
+}
+
+static int taken_is(const struct taken *taken, const struct mounted *mounted)
+{
+	const uint64_t sequence = taken->sequence ? device_sequence(taken->number) : 0;
+
+	if (!taken->origin)
+		return 1;
+	if (sequence && sequence != taken->sequence)
+		return 0;
+	return mounted->origin == taken->origin &&
+	       (!mounted->btrfs[0] || !taken->number[0] || mounted_is_of(mounted, taken->number));
+}
+
+/* A volume that was activated again may have another number. Is the mount what a start would make now? */
+static int is_renumbered(const struct keeper *keeper, const struct resource *resource,
+			 const struct taken *taken, const struct mounted *mounted,
+			 char source[PATH_MAX], char number[DEVICE_NUMBER_BYTES])
+{
+	struct err ignored;
+
+	return taken->number[0] &&
+	       (device_is_gone(taken->number, taken->sequence) || !taken_may_be_used(taken)) &&
+	       source_find(keeper, resource, source, &ignored) == 0 &&
+	       device_number(source, number, &ignored) == 0 && mounted_is_of(mounted, number) &&
+	       source_check(keeper, resource, source, &ignored) == 0;
+}
+
+/* Read the mark, after it has learnt what is mounted. Returns how many mounts the directory has. */
+static size_t taken_look(const struct keeper *keeper, const struct resource *resource,
+			 struct taken *taken, struct mounted stack[MOUNTED_MAX])
+{
+	const size_t count = taken_read(keeper, resource, taken) ? mounted_at(taken->point, stack)
+								 : 0;
+	const struct mounted *top = &stack[count ? count - 1 : 0];
+	char source[PATH_MAX], number[DEVICE_NUMBER_BYTES];
+	struct err ignored;
+
+	if (count && !taken->origin)
+		taken_write(keeper, resource, taken->number, top->origin, taken->source,
+			    taken->point, &ignored);
+	else if (count && !taken_is(taken, top) &&
+		 is_renumbered(keeper, resource, taken, top, source, number))
+		taken_write(keeper, resource, number, top->origin, source, taken->point, &ignored);
+	else
+		return count;
+	return taken_read(keeper, resource, taken) ? count : 0;
 }
 
 /* ---- the driver ---- */
@@ -227,14 +282,19 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 static int check(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	const char *directory = resource->fs.directory, *options = resource->fs.mount_options;
-	struct mounted mounted;
+	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
+	const size_t count = taken_look(keeper, resource, &taken, stack);
 	struct stat found;
 
-	if (!taken_read(keeper, resource, &taken) || !mounts_at(taken.point, &mounted))
+	if (!count)
 		return err_set(err, RC_STATE, NULL, "%s: is not mounted", directory);
-	if (!mounted.is_writable && !list_has(options, "ro") && !list_has(options, "-oro") &&
-	    !list_has(options, "-r"))
+	if (!taken_is(&taken, &stack[count - 1]))
+		return err_set(err, RC_STATE,
+			       "see findmnt, save what was written there, and unmount it",
+			       "%s: something else is mounted there", directory);
+	if (!stack[count - 1].is_writable && !list_has(options, "ro") &&
+	    !list_has(options, "-oro") && !list_has(options, "-r"))
 		return err_set(err, RC_STATE, "see dmesg", "%s: has become read-only", directory);
 	if (stat(taken.point, &found))
 		return err_set(err, RC_STATE, "see dmesg", "%s: %s", directory, strerror(errno));
@@ -273,37 +333,37 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	char source[PATH_MAX], point[PATH_MAX], after[PATH_MAX];
 	char handle[48], number[DEVICE_NUMBER_BYTES] = "";
 	const char *directory = resource->fs.directory;
-	struct mounted mounted;
+	struct mounted stack[MOUNTED_MAX];
 	struct err ignored;
 
 	snprintf(handle, sizeof handle, "/proc/%d/fd/%d", (int)getpid(), folder);
 	if (!point_find(handle, point))
 		return err_set(err, RC_CONFIG, "check fs_directory", "%s: %s", directory,
 			       strerror(errno));
-	if (mounts_at(point, &mounted))
+	if (mounted_at(point, stack))
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
 	if (source_find(keeper, resource, source, err) ||
 	    source_check(keeper, resource, source, err) ||
 	    (device_number(source, number, &ignored) == 0 && device_prepare(resource, source, err)))
 		return err->rc;
-	if (taken_write(keeper, resource, number, source, point, err) ||
+	if (taken_write(keeper, resource, number, 0, source, point, err) ||
 	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
 		return err->rc;
 	if (!point_find(handle, after) || strcmp(point, after) == 0)
 		return 0;
-	taken_write(keeper, resource, number, source, after, &ignored);
+	taken_write(keeper, resource, number, 0, source, after, &ignored);
 	return err_set(err, RC_STATE, "see who may write the folders above it",
 		       "%s: was renamed during the mount", directory);
 }
 
 static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	struct mounted mounted;
+	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
 	int folder, is_foreign, rc;
 
-	if (taken_read(keeper, resource, &taken) && mounts_at(taken.point, &mounted))
+	if (taken_read(keeper, resource, &taken) && mounted_at(taken.point, stack))
 		return check(keeper, resource, err);
 	folder = trust_folder_open(resource->fs.directory, 0755, &is_foreign, err);
 	if (folder < 0)
@@ -313,15 +373,25 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 	return rc ?: check(keeper, resource, err);
 }
 
+static const struct mounted *own_find(const struct taken *taken, const struct mounted *stack,
+				      size_t count)
+{
+	while (count--)
+		if (taken_is(taken, &stack[count]))
+			return &stack[count];
+	return NULL;
+}
+
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */
 static int remains_end(const struct taken *taken, int signal, enum mounts_search search)
 {
-	struct mounted mounted;
+	struct mounted stack[MOUNTED_MAX];
+	const struct mounted *own = own_find(taken, stack, mounted_at(taken->point, stack));
 
 	if (taken_may_be_used(taken))
 		mounts_end(taken->number, NULL, signal, search);
-	else if (mounts_at(taken->point, &mounted))
-		mounts_end(mounted.number, taken->point, signal, search);
+	else if (own)
+		mounts_end(own->number, taken->point, signal, search);
 	else
 		return 0;
 	return 1;
@@ -332,18 +402,26 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	const uint64_t rounds = GRACE_ROUNDS +
 				KILL_ROUNDS * ((uint64_t)keeper->package->umount_retries + 1);
 	struct command command = { .argv = { "umount" }, .count = 1 };
-	struct mounted mounted;
+	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
+	const size_t count = taken_look(keeper, resource, &taken, stack);
 	struct err ignored;
 	enum mounts_search search = MOUNTS_OPEN;
 	int signal = SIGTERM;
 
-	if (!taken_read(keeper, resource, &taken))
+	if (!taken.point)
 		return 0;
 	options_add(&command, resource->fs.umount_options);
 	word_add(&command, taken.point);
-	if (mounts_at(taken.point, &mounted))
+	if (count && taken_is(&taken, &stack[count - 1]))
 		keeper_run(command.argv, NULL, 0, &ignored);
+	else if (own_find(&taken, stack, count))
+		keeper_say("%s: another mount covers the package's, and is unmounted with it",
+			   taken.point);
+	else if (count)
+		keeper_say("%s: what is there is not the package's, and stays mounted; unmount it "
+			   "before the next start here",
+			   taken.point);
 	for (uint64_t round = 0; remains_end(&taken, signal, search); round += !mounts_late()) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,

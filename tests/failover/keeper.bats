@@ -118,8 +118,8 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	run ! inside sh -c 'cat /proc/[0-9]*/mounts 2>/dev/null | grep /run/linked'
 }
 
-@test "S12: a label that two disks have is refused" {
-	local one other first second
+# twins: two loop devices, $one and $other, with the same file system. They go with their last user.
+twins() {
 	mkfs.ext4 -q -L twin "$T/disk" 4M
 	cp "$T/disk" "$T/copy"
 	one=$(losetup --find --show "$T/disk") || skip "needs loop devices"
@@ -128,6 +128,62 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	other=$(losetup --find --show "$T/copy")
 	exec {second}<"$other"
 	losetup --detach "$other"
+}
+
+# remounted SOURCE TYPE OPTIONS ARGUMENT...: while the package is detached, the admin mounts that instead
+remounted() {
+	text "fs_name $1" "fs_directory /run/$P" "fs_type $2" "fs_mount_opt $3" | ask start detached
+	await 'detached*ended*'
+	inside umount "/run/$P"
+	inside mount "${@:4}" "/run/$P"
+	ask adopt running
+	await '@(running|failing|halted)*'
+}
+
+is_left_alone() {
+	[[ $(ask read) == *'something else is mounted there'* ]]
+	halt 'service none'
+	logged 'stays mounted'
+	inside umount "/run/$P"
+}
+
+@test "S12: a mount of something else is not the package's, and outlasts its stop" {
+	local one other first second
+	twins
+	inside mkdir /run/here /run/there
+	remounted "$one" ext4 rw "$other"
+	is_left_alone
+	remounted /run/here none bind --bind /run/there
+	is_left_alone
+	remounted mine tmpfs rw -t tmpfs theirs
+	is_left_alone
+	exec {first}<&- {second}<&-
+}
+
+@test "what the admin has mounted again is the package's, also under a new number, and under another mount" {
+	local one other first second
+	twins
+	remounted "$one" ext4 rw "$one"
+	[[ $(ask read) == running* ]]
+	halt
+	inside ln -s "$one" "/run/$P.link"
+	script mount "[ \$# != 2 ] || ln -sfn $other /run/$P.link" 'exec /bin/mount "$@"' # the admin's has two arguments
+	PATH=$T:$PATH remounted "/run/$P.link" ext4 rw "$other"
+	[[ $(ask read) == running* ]]
+	halt
+	remounted mine tmpfs rw -t tmpfs mine
+	[[ $(ask read) == running* ]]
+	inside mount -t tmpfs theirs "/run/$P"
+	ask tell halted
+	await 'halted * none ended*'
+	logged 'covers'
+	run ! inside mountpoint "/run/$P"
+	exec {first}<&- {second}<&-
+}
+
+@test "S12: a label that two disks have is refused" {
+	local one other first second
+	twins
 	# The tools look at no other disk of this machine.
 	script findfs "echo $one"
 	script blkid "exec $(command -v blkid) \"\$@\" $one $other"

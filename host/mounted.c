@@ -1,0 +1,131 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * mounted.c - what is mounted on a folder; see mounted.h.
+ */
+#include "host/mounted.h"
+
+#include <glob.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/crc32c.h"
+#include "host/file.h"
+
+void mounted_path_decode(char *text)
+{
+	char *to = text;
+
+	for (; *text; text++) {
+		if (text[0] == '\\' && text[1] && text[2] && text[3]) {
+			const char digits[] = { text[1], text[2], text[3], '\0' };
+
+			*to++ = (char)strtol(digits, NULL, 8);
+			text += 3;
+		} else {
+			*to++ = *text;
+		}
+	}
+	*to = '\0';
+}
+
+int mounted_btrfs_device(const char *rest, char number[DEVICE_NUMBER_BYTES])
+{
+	char path[256] = "";
+	struct err ignored;
+
+	/* No other type: any user can mount some, of any source. */
+	return rest && sscanf(rest, " - btrfs %255s", path) == 1 && path[0] == '/' &&
+	       device_number(path, number, &ignored) == 0;
+}
+
+/* Newer kernels leave "rw" on an ext4 that has failed, and add a word. */
+static int options_allow_writes(char *options)
+{
+	for (const char *word; (word = strsep(&options, ", \n"));)
+		if (strcmp(word, "ro") == 0 || strcmp(word, "emergency_ro") == 0 ||
+		    strcmp(word, "shutdown") == 0)
+			return 0;
+	return 1;
+}
+
+/* A number with major 0 is made up for each mount, and is reused. Then the source tells more. That of a btrfs is any of
+ * its devices, by any name. */
+static uint32_t origin_of(const char *number, const char *root, const char *rest)
+{
+	char type[32] = "", source[1024] = "", text[2 * PATH_MAX];
+
+	if (sscanf(rest, " - %31s %1023s", type, source) != 2 || strcmp(type, "btrfs") == 0)
+		source[0] = '\0';
+	snprintf(text, sizeof text, "%s %s", strncmp(number, "0:", 2) == 0 ? source : number, root);
+	return crc32c(text, strlen(text)) ?: 1;
+}
+
+/* "ID PARENT 98:0 ROOT POINT OPTIONS shared:1 - TYPE SOURCE OPTIONS" */
+size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX])
+{
+	FILE *file = fopen("/proc/self/mountinfo", "re");
+	char *line = NULL;
+	size_t room = 0, count = 0;
+
+	while (file && getline(&line, &room, file) > 0) {
+		char *words[5], *next = line, *rest = strstr(line, " - ");
+		struct mounted *it;
+
+		for (size_t i = 0; i < 5; i++)
+			words[i] = strsep(&next, " ");
+		if (!next || !rest)
+			continue;
+		mounted_path_decode(words[4]);
+		if (strcmp(words[4], point) != 0)
+			continue;
+		count += count < MOUNTED_MAX;
+		it = &stack[count - 1];
+		*it = (struct mounted){ .origin = origin_of(words[2], words[3], rest) };
+		snprintf(it->number, sizeof it->number, "%s", words[2]);
+		mounted_btrfs_device(rest, it->btrfs);
+		rest = strrchr(rest, ' ');
+		it->is_writable = options_allow_writes(strsep(&next, " ")) &&
+				  options_allow_writes(rest);
+	}
+	free(line);
+	if (file)
+		fclose(file);
+	return count;
+}
+
+/* The folder in sysfs of the mounted btrfs that has this device; "": none has it. */
+static void btrfs_find(const char *number, char folder[PATH_MAX])
+{
+	char text[DEVICE_NUMBER_BYTES];
+	glob_t all;
+
+	folder[0] = '\0';
+	if (glob("/sys/fs/btrfs/*/devices/*/dev", 0, NULL, &all) != 0)
+		return;
+	for (size_t i = 0; i < all.gl_pathc; i++) {
+		const char *path = all.gl_pathv[i];
+
+		if (file_read(path, text, sizeof text) <= 0)
+			continue;
+		text[strcspn(text, "\n")] = '\0';
+		if (strcmp(text, number) == 0)
+			snprintf(folder, PATH_MAX, "%.*s", (int)(strstr(path, "/devices/") - path),
+				 path);
+	}
+	globfree(&all);
+}
+
+int mounted_is_of(const struct mounted *mounted, const char *number)
+{
+	char one[PATH_MAX], other[PATH_MAX];
+
+	if (!mounted->btrfs[0])
+		return strcmp(mounted->number, number) == 0;
+	if (strcmp(mounted->btrfs, number) == 0)
+		return 1;
+	btrfs_find(mounted->btrfs, one);
+	btrfs_find(number, other);
+	return one[0] && strcmp(one, other) == 0;
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * mounted.h - what is mounted on a folder, as proc_pid_mountinfo(5) tells it.
+ *
+ * Callers: the keeper, for a file system; mounts.c.
+ */
+#ifndef HOLDFAST_MOUNTED_H
+#define HOLDFAST_MOUNTED_H
+
+#include <stddef.h>
+
+#include "host/device.h"
+
+struct mounted {
+	char number[DEVICE_NUMBER_BYTES]; /* of its file system */
+	int is_writable;
+	/* A checksum of what is mounted, never 0. It is the same when that is mounted again. It does not tell the devices of a
+	 * btrfs apart. */
+	uint32_t origin;
+	char btrfs
+		[DEVICE_NUMBER_BYTES]; /* the number of one of its devices; "": it is no btrfs, or that is unknown */
+};
+
+enum { MOUNTED_MAX = 16 };
+
+/* What is mounted on this folder, as this process sees it? Returns how many; the last is the topmost. The path has no links.
+ * No mounted file system is asked. */
+size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX]);
+
+/* Is it a file system on this block device? */
+int mounted_is_of(const struct mounted *mounted, const char *number);
+
+/* Decode "\040" and the like in a field of the mount table. */
+void mounted_path_decode(char *text);
+
+/* btrfs shows a number of its own instead of the device's. `rest`: " - TYPE SOURCE OPTIONS". Returns 0 for other types. */
+int mounted_btrfs_device(const char *rest, char number[DEVICE_NUMBER_BYTES]);
+
+#endif
