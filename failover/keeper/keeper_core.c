@@ -289,7 +289,8 @@ static void order_take(struct keeper_core *core, const struct keep_order *order)
 		    (!*order->reset_service ||
 		     strcmp(order->reset_service, keep_resource(core, i)->name) == 0))
 			it->restarts = 0;
-		if (it->is_ill && core->order.is_maintained && !order->is_maintained)
+		if ((it->is_ill || keep_kind(core, i) == RESOURCE_FILE_SYSTEM) &&
+		    core->order.is_maintained && !order->is_maintained)
 			it->check_at = core->now;
 		it->is_detached |= returns && it->is_touched;
 	}

@@ -175,6 +175,16 @@ static void start_time_look(struct keeper_core *core)
 
 /* ---- running ---- */
 
+/* S12: after maintenance something else may be mounted. So no program starts again while a mount is in doubt. */
+static int has_its_mounts(const struct keeper_core *core, unsigned item)
+{
+	for (unsigned i = 1; i < item && !kind_is_device(keep_kind(core, item)); i++)
+		if (keep_kind(core, i) == RESOURCE_FILE_SYSTEM &&
+		    (core->items[i].call || core->items[i].state != ITEM_UP))
+			return 0;
+	return 1;
+}
+
 static void item_tend(struct keeper_core *core, unsigned item)
 {
 	struct keep_item *it = &core->items[item];
@@ -188,7 +198,7 @@ static void item_tend(struct keeper_core *core, unsigned item)
 		keep_stop(core, item);
 	} else if (it->state == ITEM_DOWN) {
 		if (it->has_started && !it->is_off && is_held && keep_is_due(core, it->start_at) &&
-		    is_proven(core, item)) {
+		    has_its_mounts(core, item) && is_proven(core, item)) {
 			it->start_at = keep_after(core, START_PAUSE_MS);
 			item_start(core, item);
 		}

@@ -127,6 +127,22 @@ static void a_database_starts_ahead_of_its_address(void **state)
 	THEN(DONE(2), "[running]");
 }
 
+static void after_maintenance_the_mounts_are_checked_first(void **state)
+{
+	(void)state;
+	for (int is_well = 0; is_well < 2; is_well++) {
+		running(DISK SERVICE, 1);
+		order.is_maintained = 1;
+		tell(COPY_RUNNING, PROVEN_ALL);
+		DIES(2);
+		order.is_maintained = 0;
+		THEN(tell(COPY_RUNNING, PROVEN_ALL), "check1 check2");
+		THEN(FAILS(2), "stop2");
+		THEN(DONE(2), "");
+		THEN(is_well ? DONE(1) : FAILS(1), is_well ? "start2" : "[failing]");
+	}
+}
+
 static void some_wait_for_the_address(void **state)
 {
 	static const char *const texts[] = { (ADDRESS SCRIPT SERVICE),
@@ -475,6 +491,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
+		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(some_wait_for_the_address),
 		cmocka_unit_test(waiting_for_proof_is_not_timed),
 		cmocka_unit_test(restarts_count_in_a_window),
