@@ -6,7 +6,8 @@
  * package's list of nodes is not relied on: this machine's file may be old.
  *
  * A node claims the start before it looks at the others for the last time, and keeps the claim until the package is there.
- * So of two that start at once, one at least sees the other.
+ * So of two that start at once, one at least sees the other. A cluster that forms meanwhile waits for the claim to end
+ * (failover/daemon/hand_io.c).
  */
 #include <errno.h>
 #include <unistd.h>
@@ -133,10 +134,9 @@ static int nodes_look(struct admin *admin, nodes_t *silent)
 	return 0;
 }
 
-static int claimed_start(struct admin *admin, nodes_t silent, nodes_t vouched, const char *text,
+static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 			 const struct keeper_order *order)
 {
-	char proof[3 * ADMIN_NAMES_BYTES];
 	nodes_t silent_now;
 
 	/* A human may take long, so all is looked at again. */
@@ -145,10 +145,28 @@ static int claimed_start(struct admin *admin, nodes_t silent, nodes_t vouched, c
 	if (silent_now & ~silent)
 		return ADMIN_FAIL(admin, RC_STATE, "try again", "%s has fallen silent meanwhile",
 				  ADMIN_NAMES(admin, silent_now & ~silent));
-	snprintf(proof, sizeof proof, "; fenced: %s; vouched for: %s",
-		 ADMIN_NAMES(admin, silent & ~vouched), ADMIN_NAMES(admin, vouched));
-	by_hand_record(admin, "starts", proof);
 	return keeper_start(admin->cli->args[0], text, order, &admin->err);
+}
+
+/* The record may wait for a slow disk. So it comes before the claim and the last look. */
+static int recorded_start(struct admin *admin, nodes_t silent, nodes_t vouched, const char *text,
+			  const struct keeper_order *order)
+{
+	char more[3 * ADMIN_NAMES_BYTES];
+	int claim, rc;
+
+	snprintf(more, sizeof more, "; fenced: %s; vouched for: %s",
+		 ADMIN_NAMES(admin, silent & ~vouched), ADMIN_NAMES(admin, vouched));
+	by_hand_record(admin, "starts", more);
+	claim = keepers_claim(&admin->err);
+	rc = claim < 0 ? claim : claimed_start(admin, silent, text, order);
+	if (claim >= 0)
+		close(claim);
+	if (rc) {
+		snprintf(more, sizeof more, ": %.400s", admin->err.text);
+		by_hand_record(admin, "gives up starting", more);
+	}
+	return rc;
 }
 
 static int glass_break(struct admin *admin)
@@ -160,7 +178,6 @@ static int glass_break(struct admin *admin)
 	struct keeper_report report;
 	char text[PACKAGE_TEXT_MAX];
 	nodes_t silent, vouched;
-	int claim, rc;
 
 	if (by_hand_begin(admin, &applied) || nodes_look(admin, &silent) ||
 	    text_load(admin, name, text))
@@ -186,12 +203,8 @@ static int glass_break(struct admin *admin)
 	order.epoch = (uint64_t)member_number(admin->status, "epoch");
 	if (admin_consent(admin, "Take this risk?") || absent_prove(admin, silent, &vouched))
 		return admin->err.rc;
-	claim = keepers_claim(&admin->err);
-	if (claim < 0)
-		return claim;
-	rc = claimed_start(admin, silent, vouched, text, &order);
-	close(claim);
-	if (rc || by_hand_await(admin, COPY_RUNNING))
+	if (recorded_start(admin, silent, vouched, text, &order) ||
+	    by_hand_await(admin, COPY_RUNNING))
 		return admin->err.rc;
 	admin_say(
 		admin, "done",

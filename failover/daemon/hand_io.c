@@ -3,8 +3,14 @@
  * hand_io.c - finds packages that were started by hand on other nodes. Caller: turn_io.c.
  *
  * The log knows nothing of them, and their node need not be a member. A start by hand needs all other nodes halted or
- * off. So a node asks the others once in each membership, before its first start (S5). A member tells the log by itself,
- * unless it has no packaged. Then its clusterd is asked until it answers. No time proves anything here, so the admin is told.
+ * off. So a node asks all nodes, itself too, in each membership before its first start (S5):
+ *
+ *  1. A start by hand makes its claim before it looks at the others for the last time, and keeps it until the package is there.
+ *  2. If that look comes after this node became a member, the start is refused.
+ *  3. Otherwise the answer shows the claim or the package. A node with a claim is asked again. A claim ends with its process.
+ *  4. A member with packaged tells the log by itself, and is asked again until it has. For other nodes this one does that.
+ *
+ * A member is asked until it answers. No time proves anything here, so the admin is told.
  */
 #include "failover/daemon/packaged.h"
 
@@ -15,7 +21,8 @@ enum {
 };
 
 struct peer {
-	json_t *names; /* its keys are packages that the log does not show there yet */
+	json_t *names;	 /* its keys are packages that the log does not show there yet */
+	int is_starting; /* it has a claim, or a package that it has yet to tell the log */
 	unsigned awaited;
 	uint32_t asked, answered; /* its incarnation at that question */
 	mono_t again_at;
@@ -43,6 +50,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	if (err)
 		return;
 	peer->answered = peer->asked;
+	peer->is_starting = member_is_true(answer, "claimed");
 	json_decref(peer->names);
 	peer->names = json_object();
 	json_array_foreach (json_object_get(answer, "names"), i, name) {
@@ -70,27 +78,42 @@ static void survey_begin(void)
 	survey.until = mono_add_ms(clock_now(), ANSWER_MS);
 	FOR_EACH_NAMED_NODE (n) {
 		json_object_clear(survey.peers[n].names);
-		if (n != packaged.self)
-			peer_ask(n);
+		survey.peers[n].answered = 0;
+		peer_ask(n);
 	}
 }
 
-/* Returns 0 while its answer is missing. */
+static int log_lacks(const json_t *names, unsigned n)
+{
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		if (json_object_get(names, packaged.world.packages[p]->name) &&
+		    !packaged.world.states[p].copies[n].state)
+			return 1;
+	return 0;
+}
+
+/* One that has not told the log anything yet holds up starts by that alone. */
+static int must_answer(unsigned n)
+{
+	return packaged.incarnations[n] && packaged.modes[n] != TABLE_UNTOLD;
+}
+
+/* Returns 0 while its answer is missing, or is not its last word. */
 static int peer_settle(unsigned n)
 {
 	struct peer *peer = &survey.peers[n];
-	const enum table_mode mode = packaged.modes[n];
+	const uint32_t incarnation = packaged.incarnations[n];
 
-	/* What it has told the log is newer. */
-	if (packaged.incarnations[n] && (mode == TABLE_SERVING || mode == TABLE_LEAVING)) {
+	/* The names may be older than what it has told the log. */
+	if (n == packaged.self || (must_answer(n) && packaged.modes[n] != TABLE_ABSENT)) {
+		peer->is_starting |= log_lacks(peer->names, n);
 		json_object_clear(peer->names);
-		peer->answered = packaged.incarnations[n];
-		return 1;
 	}
-	if (!packaged.incarnations[n] || mode != TABLE_ABSENT ||
-	    peer->answered == packaged.incarnations[n])
+	if (!incarnation && peer->err.rc)
+		peer->is_starting = 0;
+	if (!peer->is_starting && (!must_answer(n) || peer->answered == incarnation))
 		return !peer->awaited || turn_is_due(survey.until);
-	while (!peer->awaited && turn_is_due(peer->again_at))
+	while (!peer->awaited && (peer->asked != incarnation || turn_is_due(peer->again_at)))
 		peer_ask(n);
 	return 0;
 }
@@ -98,12 +121,23 @@ static int peer_settle(unsigned n)
 static const char *peer_words(unsigned n)
 {
 	static char text[DAEMON_TEXT_BYTES];
-	const struct err *err = &survey.peers[n].err;
+	const struct peer *peer = &survey.peers[n];
+	const char *why = peer->err.rc ? peer->err.text : "no answer";
 
-	snprintf(text, sizeof text,
-		 "%s has no packaged, and does not tell what runs there by hand (%s); "
-		 "start packaged there, or see that nothing runs there and halt that node",
-		 node_name(n), err->rc ? err->text : "no answer");
+	if (peer->is_starting)
+		snprintf(text, sizeof text,
+			 "somebody starts a package by hand on %s; let that break-glass finish, or "
+			 "end it",
+			 node_name(n));
+	else if (packaged.modes[n] == TABLE_ABSENT)
+		snprintf(text, sizeof text,
+			 "%s has no packaged, and does not tell what runs there by hand (%s); "
+			 "start packaged there, or see that nothing runs there and halt that node",
+			 node_name(n), why);
+	else
+		snprintf(text, sizeof text,
+			 "%s does not tell what runs there by hand (%s); see holdfast status",
+			 node_name(n), why);
 	return text;
 }
 
@@ -141,11 +175,10 @@ int hands_enter(struct plan_world *world)
 		survey_begin();
 	FOR_EACH_NAMED_NODE (n) {
 		json_t *names = survey.peers[n].names;
-		const int is_settled = n == packaged.self || peer_settle(n);
+		const int is_settled = peer_settle(n);
 
 		is_whole &= is_settled;
-		peer_watch(n, !is_settled && packaged.incarnations[n] &&
-				      packaged.modes[n] == TABLE_ABSENT);
+		peer_watch(n, !is_settled && (must_answer(n) || survey.peers[n].is_starting));
 		FOR_EACH_PACKAGE (p, world) {
 			struct copy *copy = &world->states[p].copies[n];
 

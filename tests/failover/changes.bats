@@ -134,6 +134,58 @@ glass_ready() {
 	runs_on a db
 }
 
+@test "S5: a start by hand is refused if a node falls silent before the last look" {
+	glass_ready
+	exec {on_b}>"$NODES/b/run/packages/.claim"
+	flock -x "$on_b"
+	on b holdfast package break-glass -y db </dev/null >refusal 2>&1 {on_b}>&- &
+	local glass=$!
+	is_at_claim() { on b sh -c 'ls -l /proc/[0-9]*/fd' 2>&1 {on_b}>&- | grep /.claim || ! kill -0 "$glass"; }
+	eventually is_at_claim
+	nodes stop a clusterd
+	flock -u "$on_b"
+	exec {on_b}>&-
+	! wait "$glass" || on b holdfast package give-back --stop db
+	nodes start a clusterd
+	await a true
+	on a cmruncl
+	grep 'a has fallen silent meanwhile' refusal
+	grep 'gives up starting package db by hand on b: a has fallen silent' "$NODES/b/state/events"*
+	runs_on a db
+}
+
+@test "S5: a cluster that forms during a start by hand waits for its outcome" {
+	glass_ready
+	exec {claim}>"$NODES/a/run/packages/.claim"
+	flock -s "$claim"
+	on b cmruncl
+	is_decided() { ! started 'db a' || { has_said 'nothing starts on a: somebody' && has_said 'nothing starts on b: somebody'; }; }
+	eventually is_decided
+	run on a "$HOLDFAST_BUILD/tests/keeper_ask" start db running by_hand=1 <db.conf
+	flock -u "$claim"
+	exec {claim}>&-
+	whole a b
+	[ "$status" = 0 ]
+	eventually on a holdfast package give-back db
+	runs_on a db
+	started 'db a,db a'
+}
+
+@test "S5: nothing starts while a member has yet to tell the log what runs there by hand" {
+	package db 'auto_run no'
+	nodes signal STOP a packaged
+	on a "$HOLDFAST_BUILD/tests/keeper_ask" start db running by_hand=1 <db.conf
+	nodes kill b packaged
+	nodes start b packaged
+	eventually package_is b db true
+	op b package-start 'name: "db", nodes: ["b"]' || true
+	is_settled() { has_said 'package db starts|nothing starts on b' || package_is b db '.on != []'; }
+	eventually is_settled
+	nodes signal CONT a packaged
+	eventually on a holdfast package give-back db
+	started 'db a'
+}
+
 # glass_unheard: a is halted and runs db by hand, and b goes on without knowing that. break-glass would refuse.
 glass_unheard() {
 	op a halt
