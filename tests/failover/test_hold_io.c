@@ -88,10 +88,30 @@ static void the_lock_stays_while_its_disk_is_in_use(void **state)
 	assert_string_equal(mark, "");
 }
 
+static void a_release_without_lockd_waits_for_the_disk_too(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static const struct keeper keeper = { .package = &package };
+	static const char *const marks[] = { "detached", "by hand" };
+	struct err why;
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		snprintf(mark, sizeof mark, "%s", marks[i]);
+		is_mounted = 1;
+		hold_release(&keeper);
+		assert_int_equal(news_await(), HOLD_RELEASING);
+		assert_int_equal(hold_look(&why), HOLD_RELEASING);
+		assert_string_equal(why.text, "/guarded: is in use");
+		assert_string_equal(mark, marks[i]);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_lock_stays_while_its_disk_is_in_use),
+		cmocka_unit_test(a_release_without_lockd_waits_for_the_disk_too),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

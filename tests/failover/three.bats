@@ -106,11 +106,17 @@ is_past() { [ "$(now)" -gt "$1" ]; }
 	eventually package_is b web '.on == ["a"]'
 	op a package-set 'name: "web", enabled: false, nodes: ["b"]'
 	op a package-set 'name: "web", enabled: false, nodes: ["c"]'
+	package hand 'auto_run no'
+	on a "$HOLDFAST_BUILD/tests/keeper_ask" start hand running by_hand=1 <hand.conf
+	eventually package_is a hand '.state == "detached"'
+	op a package-adopt 'name: "hand"' >adoption || true
 	run op a package-here 'name: "web"'
 	for n in {1..16}; do nodes ask a detach "\"name\":\"other$n\""; done
 	wait "${others[@]}"
 	runs_on a web
+	eventually on a holdfast package give-back --stop hand
 	[[ $output == *'"state":"halted"'* ]]
+	grep 'this node has no lease' adoption
 }
 
 @test "without quorum an agent that sets its score stops, a keeper that hangs is killed, and neither costs a reset" {

@@ -15,10 +15,12 @@ setup_file() {
 	GROUP=$(mktemp -d "$(findmnt -fno TARGET -t cgroup2 || echo /none)/units.XXXXXX") || skip "no control groups of version 2"
 	inside install -D /dev/stdin /run/bin/systemctl <<-'END'
 		#!/bin/sh
+		while [ -e /run/hang ] && [ "$1" = show ]; do sleep 0.05; done
 		HOME=/run/home XDG_RUNTIME_DIR=/run/home exec /bin/systemctl --user "$@"
 	END
 	inside mkdir -p /run/home /run/systemd/system
 	unit plain 'ExecStart=/bin/sleep 1001'
+	unit later 'ExecStart=/bin/sleep 1003'
 	unit enabled 'ExecStart=/bin/sleep 1001'
 	unit leaky 'ExecStart=/bin/sh -c "sleep 1002 & exec sleep 1001"' KillMode=process
 	unit deaf 'ExecStart=/bin/sleep 1001' KillSignal=SIGCONT TimeoutStopSec=infinity Restart=always
@@ -63,4 +65,15 @@ teardown_file() {
 	await 'running*'
 	halt 'none halt timeout'
 	is_gone '/bin/sleep 1001'
+}
+
+@test "S11: when all must end at once, a unit does not wait for the stop of a later one" {
+	start 'systemd_unit plain' 'systemd_unit later' 'unit_halt_timeout 900'
+	await 'running*'
+	inside touch /run/hang
+	ask tell halted stop_ms=1
+	KEEPER_PATIENCE=${KEEPER_PATIENCE:-30} run eventually is_gone '/bin/sleep 1001'
+	inside rm /run/hang
+	[ "$status" = 0 ]
+	await 'halted * ended*'
 }
