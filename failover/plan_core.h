@@ -54,7 +54,7 @@ struct plan_step {
 
 enum {
 	PLAN_STEPS_MAX = (4 * PACKAGES_MAX + 1) * CLUSTER_NODES_MAX,
-	PLAN_TEXT_BYTES = 256,
+	PLAN_TEXT_BYTES = 384,
 };
 
 struct plan {

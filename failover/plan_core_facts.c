@@ -94,7 +94,7 @@ static enum why fixed_why(const struct planner *p, const struct item *item, unsi
 	uint16_t bit = node_bit(node);
 
 	if (item->in[COPY_BLOCKED] & bit)
-		return WHY_BLOCKED;
+		return item->left & bit ? WHY_LEFTOVERS : WHY_BLOCKED;
 	if (item->in[COPY_DETACHED] & bit)
 		return item->state->copies[node].is_unseen ? WHY_UNSEEN : WHY_DETACHED;
 	if (item->present & p->nodes[NODE_ABSENT] & bit)
@@ -108,6 +108,12 @@ static void copies_read(const struct planner *p, struct item *item)
 {
 	EACH_NODE (n, ALL_NODES)
 		item->in[state_of(p->world, item->index, n)] |= node_bit(n);
+	/* S11: what a halted copy may have left counts as that copy, whatever becomes of its node. */
+	EACH_NODE (n, item->in[COPY_HALTED])
+		if (item->state->copies[n].has_leftovers)
+			item->left |= node_bit(n);
+	item->in[COPY_HALTED] &= ~item->left;
+	item->in[COPY_BLOCKED] |= item->left;
 	item->present = (uint16_t) ~(item->in[COPY_HALTED] | item->in[COPY_LOST]);
 	item->alive = item->present &
 		      ~(item->in[COPY_FAILING] | item->in[COPY_HALTING] | item->in[COPY_BLOCKED]);
@@ -117,7 +123,7 @@ static void copies_read(const struct planner *p, struct item *item)
 		enum why fault = fault_bar(item, n);
 		uint16_t bit = node_bit(n);
 
-		item->bars[n] = because(fixed ?: stay ?: fault ?: start_bar(p->world, item, n), n, 0);
+		item->bars[n] = because(fixed ?: stay ?: fault ?: start_bar(p->world, item, n), n, item->index);
 		if (fixed)
 			item->stuck |= bit;
 		else if (!stay && (!fault || item->state->is_maintained))

@@ -78,6 +78,8 @@ static struct plan_reason rivals_misfit(const struct planner *p, const struct it
 		/* If both run there already, the first to choose stays. */
 		uint16_t held = rival->is_placed || item->stays & nodes ? 0 : rival->holds & nodes;
 
+		if (rival->left & nodes)
+			return rival->bars[node_first(rival->left & nodes)];
 		if (taken || (held && rival->priority <= item->priority))
 			return because(kind == LINK_APART ? WHY_APART : WHY_EXCLUSIVE,
 				       node_first(taken ?: held), link->other);

@@ -50,6 +50,7 @@ enum why {
 	WHY_RESTLESS,
 	WHY_BLOCKED,
 	WHY_UNDER_BLOCKED,
+	WHY_LEFTOVERS,
 	WHY_DETACHED,
 	WHY_UNSEEN,
 	/* What speaks for a node, the weightiest first. */
@@ -113,6 +114,7 @@ struct item {
 	uint16_t in[COPY_STATES]; /* COPY_LOST: those whose end is not proven */
 	uint16_t present;	  /* all but the halted and the lost */
 	uint16_t alive;		  /* they start or run */
+	uint16_t left;		  /* halted with leftovers; they count as COPY_BLOCKED */
 	uint16_t stuck;		  /* no step can touch them */
 	uint16_t stays, starts;	  /* where it may, if it is enabled or asked */
 	uint16_t offline;	  /* where it lacks its network or a disk */

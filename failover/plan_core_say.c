@@ -39,6 +39,8 @@ static const char *const clauses[WHYS] = {
 	[WHY_RESTLESS] = "$P has gone down again and again, so nothing moves for now",
 	[WHY_BLOCKED] = "it could not be stopped on $N, and may still run there",
 	[WHY_UNDER_BLOCKED] = "$P needs it, and could not be stopped on $N",
+	[WHY_LEFTOVERS] =
+		"$P may have left something on $N; clear it away, then: cmmodpkg -e -n $N $P",
 	[WHY_DETACHED] = "it runs detached on $N",
 	[WHY_UNSEEN] = "an earlier boot of $N left it detached; see holdfast package forget",
 	[WHY_ASKED] = "the admin has asked for it on $N",
@@ -97,7 +99,7 @@ const char *plan_say(const struct plan_world *world, unsigned package, struct pl
 	size_t used = 0;
 
 	assert(reason.kind < WHYS);
-	/* A clause has two names, or three and few words, so it fits. */
+	/* A clause has four names at most, and few words, so it fits. */
 	for (const char *c = clauses[reason.kind]; *c; c++)
 		if (*c == '$')
 			used += (size_t)snprintf(text + used, PLAN_TEXT_BYTES - used, "%.64s",

@@ -56,6 +56,11 @@ static int has_script(const struct package *package)
 	return 0;
 }
 
+static int may_have_left(const struct package *package, const struct turn_fact *fact)
+{
+	return fact->has_leftovers || (fact->halt_failure && has_script(package));
+}
+
 static int is_fatal(const struct package *package, const struct turn_fact *fact)
 {
 	return (fact->state == COPY_BLOCKED && !package->blocks) ||
@@ -78,10 +83,11 @@ static void reset_count(struct copy *copy, const struct turn_fact *fact)
 
 static void copy_follow_node(struct copy *copy, enum plan_node_state node)
 {
-	/* A node that has halted in order still has what a failed stop has left. */
-	const int keeps_failure = node == NODE_DOWN && !copy->state &&
-				  (copy->failure == FAILURE_HALT ||
-				   copy->failure == FAILURE_HALT_TIMEOUT);
+	/* A node that has halted in order still has what a failed stop has left. So may a lost one: leftovers rest on no
+	 * lease, so its watchdog may have been idle. */
+	const int keeps_failure = copy->has_leftovers || (node == NODE_DOWN && !copy->state &&
+							  (copy->failure == FAILURE_HALT ||
+							   copy->failure == FAILURE_HALT_TIMEOUT));
 
 	if (copy->state == COPY_DETACHED)
 		return;
@@ -91,6 +97,7 @@ static void copy_follow_node(struct copy *copy, enum plan_node_state node)
 				       .failure = keeps_failure ? copy->failure : FAILURE_NONE,
 				       .failures = copy_is_barred_by_reset(copy) ? COPY_BARRED : 0,
 				       .has_reset = copy->has_reset,
+				       .has_leftovers = copy->has_leftovers,
 				       .is_disabled = copy->is_disabled,
 				       .is_halted = copy->is_halted };
 	else if (copy->state == COPY_LOST)
@@ -159,8 +166,10 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	/* It counts before the copy has stopped, so that the plan shows at once where it goes. */
 	if (copy->state && (!fact->state || fact->state == COPY_FAILING) && !is_counted)
 		failure_count(package, state, copy, fact->failure, fact->has_leftovers);
-	if (copy->state && !fact->state && (has_script(package) || fact->has_leftovers))
+	if (copy->state && !fact->state && may_have_left(package, fact)) {
 		failure_count(package, state, copy, fact->halt_failure, 1);
+		copy->has_leftovers = 1;
+	}
 	if (copy->state && !fact->state && fact->has_keeper)
 		copy->has_reset = 0;
 	/* The wish stands until a keeper is there, for a start may be lost with its answer. */

@@ -58,8 +58,9 @@ struct copy {
 	uint8_t is_asked;    /* by the admin: it is to start here, or to move here, once */
 	uint8_t can_promote; /* its agent has given a score */
 	uint8_t is_unseen; /* it is detached, and the machine that is its node now has no trace of it */
-	uint8_t has_reset; /* its node; it has not halted there in order since */
-	uint8_t unused[2]; /* no padding: copies are compared as bytes */
+	uint8_t has_reset;     /* its node; it has not halted there in order since */
+	uint8_t has_leftovers; /* perhaps, though it has halted. Only the admin clears this (S11). */
+	uint8_t unused;	       /* no padding: copies are compared as bytes */
 	int32_t promotion;
 };
 

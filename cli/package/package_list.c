@@ -6,6 +6,14 @@
 
 static const char *remark(const json_t *package, char *text, size_t size)
 {
+	const char *left = package_leftovers_node(package);
+
+	if (left) {
+		snprintf(text, size,
+			 "may have left something on %s; clear it away, then: cmmodpkg -e -n %s %s",
+			 left, left, member_text(package, "name"));
+		return text;
+	}
 	if (member_is(package, "state", "starting")) {
 		package_reason(package, 0, text, size);
 		if (text[0])

@@ -176,6 +176,18 @@ int package_has_copy(const json_t *package, const char *node, const char *state)
 	return 0;
 }
 
+const char *package_leftovers_node(const json_t *package)
+{
+	json_t *copy;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		if (member_is_true(copy, "leftovers"))
+			return member_text(copy, "name");
+	}
+	return NULL;
+}
+
 const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES])
 {
 	json_t *rest, *node;

@@ -41,6 +41,9 @@ json_t *package_config(struct admin *admin, const char *name);
 /* Of one of "packages": has it, on this node or with NULL on any, a copy in this state? */
 int package_has_copy(const json_t *package, const char *node, const char *state);
 
+/* The first node on which it may have left something; NULL: none. */
+const char *package_leftovers_node(const json_t *package);
+
 /* Its nodes, as they read behind its state: "a, b", or "b, unpromoted on a". */
 const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES]);
 

@@ -27,6 +27,11 @@ static void copy_look(struct survey *survey, const json_t *package, const json_t
 		snprintf(cause, sizeof cause, "it could not be stopped on %s", node);
 		tell(survey, package, cause, "it cannot start elsewhere",
 		     "free what it holds, or reboot that node; holdfast package log");
+	} else if (member_is_true(copy, "leftovers")) {
+		snprintf(cause, sizeof cause, "it may have left something on %s", node);
+		snprintf(command, sizeof command, "clear it away, then: cmmodpkg -e -n %s", node);
+		tell(survey, package, cause,
+		     "that counts as a copy, and may hold up starts and promotions", command);
 	} else if (member_is_true(copy, "unseen")) {
 		snprintf(cause, sizeof cause, "an earlier boot of %s left it detached", node);
 		tell(survey, package, cause, "it starts nowhere",
@@ -77,7 +82,7 @@ static void package_look(struct survey *survey, const json_t *it)
 		 member_is_true(survey->packages, "quorate"))
 		tell(survey, it, "it runs nowhere", "its service is down", "holdfast package why");
 	else if (member_is(it, "type", "promotable") && member_is(it, "state", "running") &&
-		 member_is_true(it, "settled"))
+		 member_is_true(it, "settled") && !package_leftovers_node(it))
 		tell(survey, it, "no copy is promoted; its agent must give one a score",
 		     "what needs the promoted copy is down", "holdfast package log");
 	else if (member_is(it, "status", "up") && !member_is_true(it, "auto_run"))

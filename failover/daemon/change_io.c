@@ -101,6 +101,18 @@ static int nodes_ask(struct change *change, int nodes, const char *what)
 	return nodes ? refused(change, plan, what, nodes) : 0;
 }
 
+/* S11: the admin's word that nothing is left there. */
+static void leftovers_forget(struct package_state *state, int nodes)
+{
+	FOR_EACH_NODE_OF (n, nodes)
+		state->copies[n].has_leftovers = 0;
+}
+
+static int is_failover(const struct change *change)
+{
+	return change->world.packages[change->p]->type == PACKAGE_FAILOVER;
+}
+
 static int start(struct change *change)
 {
 	struct package_state *state = &change->world.states[change->p];
@@ -120,6 +132,10 @@ static int start(struct change *change)
 		if (enables)
 			state->copies[n].failures = 0;
 	}
+	if (is_failover(change))
+		leftovers_forget(state, ALL_NODES);
+	else if (enables)
+		leftovers_forget(state, nodes ?: ALL_NODES);
 	nodes = nodes ?: nodes_choose(change, 0, "can start nowhere");
 	if (nodes < 0 || nodes_ask(change, nodes, "cannot start there"))
 		return change->err.rc;
@@ -140,7 +156,7 @@ static int stop(struct change *change)
 			       "package %s: does not run on %s", name_of(change),
 			       first_of(nodes & ~running_on(state)));
 	memcpy(before, look_plan(&change->world)->targets, sizeof before);
-	if (change->world.packages[change->p]->type == PACKAGE_FAILOVER)
+	if (is_failover(change))
 		nodes = 0;
 	FOR_EACH_NODE_OF (n, nodes ?: ALL_NODES) {
 		state->copies[n].is_asked = 0;
@@ -239,6 +255,8 @@ static int set(struct change *change)
 		if (json_is_true(enabled))
 			state->copies[n].failures = state->copies[n].is_halted = 0;
 	}
+	if (json_is_true(enabled))
+		leftovers_forget(state, !nodes && is_failover(change) ? ALL_NODES : nodes);
 	if (!nodes) {
 		state->is_enabled = json_is_true(enabled);
 		state->is_halted &= !state->is_enabled;

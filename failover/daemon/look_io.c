@@ -186,14 +186,15 @@ static json_t *copy_make(unsigned p, unsigned n)
 	const struct copy *copy = &packaged.world.states[p].copies[n];
 	const uint32_t threshold = MIN(packaged.world.packages[p]->threshold, COPY_BARRED);
 
-	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*, s:o*}", "name", node_name(n), "up",
-			 packaged.incarnations[n] != 0, "state",
+	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*, s:o*, s:o*}", "name", node_name(n),
+			 "up", packaged.incarnations[n] != 0, "state",
 			 copy_state_word(copy_state_of(p, n)), "switching",
 			 !copy->is_disabled && copy->failures < threshold, "failures",
 			 copy->failures == COPY_BARRED ? 1 : copy->failures, "failure",
 			 copy->failure ? failure_word(copy->failure) : NULL, "lacks",
 			 copy->lacks ? failure_word(copy->lacks) : NULL, "unseen",
-			 copy->is_unseen ? json_true() : NULL);
+			 copy->is_unseen ? json_true() : NULL, "leftovers",
+			 copy->has_leftovers ? json_true() : NULL);
 }
 
 static json_t *copies_make(unsigned p, unsigned *listed)

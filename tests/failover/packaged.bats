@@ -131,6 +131,22 @@ db_with_bad_stop() {
 	started 'db a,db a'
 }
 
+@test "S11: what a failed halt has left holds a rival back, until the admin clears it" {
+	local next='cmmodpkg -e -n a db'
+	db_with_bad_stop
+	package rival 'priority 1' 'dependency_name db' 'dependency_condition db = down' 'dependency_location all_nodes'
+	eventually package_is b db '.nodes[0].leftovers'
+	package_is b rival '.settled and .on == []'
+	on b holdfast package why rival | grep "$next"
+	on b holdfast package list db | grep "$next"
+	run on b holdfast status
+	[[ $output == *'it may have left something on a'* ]]
+	on b cmmodpkg -e -n b db
+	package_is b db '.nodes[0].leftovers'
+	on b cmmodpkg -e -n a db
+	eventually started 'db a,rival a'
+}
+
 @test "packaged is killed at any point, and takes up what runs" {
 	package db
 	for node in b a b a; do

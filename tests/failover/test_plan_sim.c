@@ -24,7 +24,7 @@ static struct plan_world seen;
 static struct plan plan;
 static int is_stormy;
 static uint16_t started[WORLD_PACKAGES];
-static unsigned met[TURN_GIVE_UP + 1], moves, unrests;
+static unsigned met[TURN_GIVE_UP + 1], moves, unrests, clearings;
 
 static const char *const verbs[] = { "",       "start",	 "stop",   "promote",	 "demote",
 				     "detach", "attach", "forget", "give up for" };
@@ -44,17 +44,27 @@ static void node_become(unsigned n, enum plan_node_state state, unsigned proven)
 	w->log.version++;
 }
 
+/* A node holds its lease only until it has forgotten a failed stop. After that its watchdog may be idle. */
+static void machine_end(unsigned n)
+{
+	WORLD_EACH_PACKAGE (p, w)
+		if (w->machines[n].keepers[p].has_leftovers)
+			w->left[n][p] = LEFT_NOTHING;
+	w->machines[n] = (struct package_machine){ 0 };
+}
+
 static void machine_die(unsigned n)
 {
-	w->machines[n] = (struct package_machine){ 0 };
+	machine_end(n);
 	node_become(n, NODE_LOST, 0);
 }
 
 static int keepers_are_idle(unsigned n)
 {
 	WORLD_EACH_PACKAGE (p, w)
-		if (w->machines[n].keepers[p].state &&
-		    w->machines[n].keepers[p].state != COPY_DETACHED)
+		if (w->machines[n].keepers[p].has_leftovers ||
+		    (w->machines[n].keepers[p].state &&
+		     w->machines[n].keepers[p].state != COPY_DETACHED))
 			return 0;
 	return w->machines[n].stage == WRITE_NONE;
 }
@@ -67,7 +77,7 @@ static void node_recover(unsigned n)
 	if (node->state == NODE_LOST && !node->proven) {
 		node_become(n, NODE_LOST, PROVEN_DATA | PROVEN_ADDRESSES);
 	} else if (node->state == NODE_LOST && node->proven != PROVEN_ALL) {
-		w->machines[n] = (struct package_machine){ 0 };
+		machine_end(n);
 		node_become(n, NODE_LOST, PROVEN_ALL);
 	} else if (node->state == NODE_LOST ||
 		   (node->state == NODE_LEAVING && keepers_are_idle(n))) {
@@ -99,6 +109,11 @@ static int keeper_go(unsigned p, unsigned n)
 	} else if (is_stormy && before == COPY_HALTING && chance(80)) {
 		keeper->state = COPY_BLOCKED;
 		keeper->halt_failure = FAILURE_HALT;
+	} else if (is_stormy && before == COPY_HALTING && chance(80)) {
+		sim_say(sim, "    p%u leaves something on n%u", p, n);
+		keeper->halt_failure = FAILURE_HALT;
+		keeper->has_leftovers = 1;
+		w->left[n][p] = w->machines[n].is_promoted[p] ? LEFT_PROMOTED : LEFT_COPY;
 	}
 	if (keeper->state <= COPY_RUNNING)
 		w->machines[n].is_promoted[p] = 0;
@@ -125,6 +140,7 @@ static void keeper_obey(unsigned p, unsigned n, enum turn_action action)
 		machine_die(n);
 	} else if (action == TURN_FORGET) {
 		keeper->has_keeper = keeper->failure = keeper->halt_failure = 0;
+		keeper->has_leftovers = 0;
 	} else if (keeper->state == COPY_DETACHED && action == TURN_STOP) {
 		sim_violated(sim, "the log has forgotten the detached p%u on n%u", p, n);
 	} else if (keeper->state >= orders[action].first && keeper->state <= orders[action].last) {
@@ -245,6 +261,19 @@ static void ask(unsigned p, unsigned n)
 	w->log.version++;
 }
 
+/* The admin knows only what the log tells. Returns whether there was work. */
+static int leftovers_clear(unsigned p, unsigned n)
+{
+	if (!w->log.states[p].copies[n].has_leftovers)
+		return 0;
+	sim_say(sim, "the admin clears away what p%u has left on n%u", p, n);
+	w->left[n][p] = LEFT_NOTHING;
+	w->log.states[p].copies[n].has_leftovers = 0;
+	w->log.version++;
+	clearings++;
+	return 1;
+}
+
 static void flags_change(unsigned p, unsigned n)
 {
 	struct package_state *state = &w->log.states[p];
@@ -254,6 +283,7 @@ static void flags_change(unsigned p, unsigned n)
 	state->is_maintained = chance(150);
 	state->copies[n].is_disabled = chance(200);
 	state->copies[n].failures = 0;
+	leftovers_clear(p, n);
 	w->log.version++;
 	sim_say(sim, "p%u: enabled %d, halted %d, maintained %d, disabled on n%u %d", p,
 		state->is_enabled, state->is_halted, state->is_maintained, n,
@@ -321,6 +351,8 @@ static void calm(void)
 			is_busy |= w->log.nodes[n].state != NODE_UP;
 			node_recover(n);
 			is_busy |= unseen_forget(n);
+			WORLD_EACH_PACKAGE (p, w)
+				is_busy |= leftovers_clear(p, n);
 			is_busy |= machine_go(n);
 			if (w->machines[n].stage)
 				machine_go(n);
@@ -400,6 +432,7 @@ static void no_seed_breaks_a_rule(void **state)
 	for (unsigned action = TURN_START; action <= TURN_GIVE_UP; action++)
 		assert_true(met[action] >= 20);
 	assert_true(moves >= 100);
+	assert_true(clearings >= 20);
 	/* Packages come to rest by their own choice, but for rare tangles. */
 	assert_true(unrests <= sim_runs(RUNS) / 2000);
 }

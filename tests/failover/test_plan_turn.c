@@ -91,6 +91,72 @@ static void what_an_agent_may_have_left_keeps_the_package_down(void **state)
 	assert_int_equal(plan.targets[0], 0);
 }
 
+static void stop_fails(void)
+{
+	copy->state = COPY_HALTING;
+	fact->halt_failure = FAILURE_HALT;
+	fact->has_leftovers = 1;
+	assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+	*fact = (struct turn_fact){ 0 };
+}
+
+static void leftovers_count_as_a_copy_whatever_becomes_of_the_node(void **state)
+{
+	static const enum plan_node_state fates[] = { NODE_UP, NODE_DOWN, NODE_LOST, NODE_UP };
+
+	(void)state;
+	package.type = PACKAGE_MULTI_NODE;
+	stop_fails();
+	fact->is_forgiven = 1;
+	for (size_t i = 0; i < sizeof fates / sizeof *fates; i++) {
+		world.nodes[A] = (struct plan_node){ fates[i], PROVEN_ALL };
+		report(COPY_HALTED);
+		assert_int_equal(plan.steps_count, 0);
+		assert_int_equal(copy->failure, FAILURE_HALT);
+	}
+	package.copies = 2;
+	report(COPY_HALTED);
+	assert_int_equal(plan.targets[0], B);
+}
+
+static void leftovers_hold_a_rival_back(void **state)
+{
+	static const struct package rival = { .name = "y",
+					      .copies = 1,
+					      .nodes = { { "b", 0 } },
+					      .nodes_count = 1,
+					      .dependencies = { { .package = "db",
+								  .condition = NEEDS_DOWN,
+								  .location = ON_ALL_NODES } },
+					      .dependencies_count = 1 };
+	char text[PLAN_TEXT_BYTES];
+
+	(void)state;
+	world.packages[1] = &rival;
+	world.states[1].is_enabled = 1;
+	stop_fails();
+	assert_int_equal(plan.steps_count, 0);
+	assert_string_equal(
+		plan_say(&world, 1, plan.why[1][B], text),
+		"db may have left something on a; clear it away, then: cmmodpkg -e -n a db");
+	copy->has_leftovers = 0;
+	report(COPY_HALTED);
+	assert_int_equal(plan.targets[1], B);
+}
+
+static void leftovers_hold_a_promotion_back(void **state)
+{
+	(void)state;
+	package.type = PACKAGE_PROMOTABLE;
+	package.copies = 2;
+	flags->copies[B] = (struct copy){ .state = COPY_RUNNING, .can_promote = 1 };
+	stop_fails();
+	assert_int_equal(plan.steps_count, 0);
+	copy->has_leftovers = 0;
+	report(COPY_HALTED);
+	assert_true(plan.steps[0].action == PLAN_PROMOTE && plan.steps[0].is_ready);
+}
+
 static void a_failed_halt_ends_a_move_in_maintenance_too(void **state)
 {
 	for (int is_maintained = 0; is_maintained < 2; is_maintained++) {
@@ -100,7 +166,7 @@ static void a_failed_halt_ends_a_move_in_maintenance_too(void **state)
 		copy->state = COPY_HALTING;
 		fact->halt_failure = FAILURE_HALT;
 		assert_int_equal(report(COPY_HALTED), TURN_FORGET);
-		assert_false(flags->is_enabled);
+		assert_false(flags->is_enabled || flags->copies[B].is_asked);
 		assert_int_equal(plan.targets[0], 0);
 	}
 }
@@ -306,6 +372,10 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test_setup(the_failure_matrix_holds, begin),
 		cmocka_unit_test_setup(what_an_agent_may_have_left_keeps_the_package_down, begin),
+		cmocka_unit_test_setup(leftovers_count_as_a_copy_whatever_becomes_of_the_node,
+				       begin),
+		cmocka_unit_test_setup(leftovers_hold_a_rival_back, begin),
+		cmocka_unit_test_setup(leftovers_hold_a_promotion_back, begin),
 		cmocka_unit_test_setup(a_failed_halt_ends_a_move_in_maintenance_too, begin),
 		cmocka_unit_test_setup(in_maintenance_a_failed_start_counts_only_with_leftovers,
 				       begin),

@@ -80,6 +80,7 @@ void package_world_begin(struct package_world *w)
 	sim_begin(&w->sim);
 	memset(&w->log, 0, sizeof w->log);
 	memset(w->machines, 0, sizeof w->machines);
+	memset(w->left, 0, sizeof w->left);
 	w->nodes = 2 + dice(WORLD_NODES - 1);
 	w->count = 1 + dice(WORLD_PACKAGES);
 	w->conf = (struct cluster_conf){ .node_set = (uint16_t)((1 << w->nodes) - 1),
@@ -113,6 +114,11 @@ static int is_there(const struct package_world *w, unsigned p, unsigned n)
 	return w->machines[n].keepers[p].state != COPY_HALTED;
 }
 
+static int holds(const struct package_world *w, unsigned p, unsigned n)
+{
+	return is_there(w, p, n) || w->left[n][p];
+}
+
 static const struct package_dependency *dependency_of(const struct package_world *w, unsigned p,
 						      unsigned q)
 {
@@ -130,7 +136,7 @@ static const char *clash(const struct package_world *w, unsigned p, unsigned n)
 	unsigned copies = 0, weight = 0;
 
 	WORLD_EACH_NODE (m, w)
-		copies += (m == n || is_there(w, p, m)) &&
+		copies += (m == n || holds(w, p, m)) &&
 			  !(is_guarded && w->log.nodes[m].state == NODE_LOST);
 	if (copies > w->packages[p].copies)
 		return "too many copies";
@@ -144,7 +150,7 @@ static const char *clash(const struct package_world *w, unsigned p, unsigned n)
 			     (it->condition == NEEDS_UP && it->location == ON_DIFFERENT_NODE)))
 			continue;
 		WORLD_EACH_NODE (m, w)
-			if (is_there(w, q, m) && (m == n || it->location == ON_ALL_NODES))
+			if (holds(w, q, m) && (m == n || it->location == ON_ALL_NODES))
 				return "beside a rival";
 	}
 	return weight > w->conf.nodes[n].limits[0].value ? "beyond the capacity" : NULL;
@@ -159,6 +165,7 @@ void package_world_judge(struct package_world *w)
 			if (is_there(w, p, n) && clash(w, p, n))
 				sim_violated(&w->sim, "p%u on n%u: %s", p, n, clash(w, p, n));
 			promoted += is_there(w, p, n) && w->machines[n].is_promoted[p];
+			promoted += w->left[n][p] == LEFT_PROMOTED;
 		}
 		if (promoted > 1)
 			sim_violated(&w->sim, "p%u is promoted twice", p);

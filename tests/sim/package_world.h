@@ -38,6 +38,8 @@ struct package_world {
 		packages[WORLD_PACKAGES]; /* "p0", "p1"...; each depends on earlier ones only */
 	struct package_log log;
 	struct package_machine machines[WORLD_NODES + 1];
+	/* What a failed stop has left. No keeper knows of it for long. */
+	enum { LEFT_NOTHING, LEFT_COPY, LEFT_PROMOTED } left[WORLD_NODES + 1][WORLD_PACKAGES];
 };
 
 #define WORLD_EACH_NODE(n, w) for (unsigned n = 1; n <= (w)->nodes; n++)
