@@ -63,6 +63,9 @@ static int may_have_left(const struct package *package, const struct turn_fact *
 
 static int is_fatal(const struct package *package, const struct turn_fact *fact)
 {
+	/* The operator has seen that failure, perhaps long ago. */
+	if (fact->is_by_hand)
+		return 0;
 	return (fact->state == COPY_BLOCKED && !package->blocks) ||
 	       (fact->failure == FAILURE_SERVICE && fact->fails_fast) ||
 	       (package->node_fails_fast &&
@@ -142,6 +145,8 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	struct copy *copy = &state->copies[turn->self];
 	const int is_counted = copy->state >= COPY_FAILING && copy->state <= COPY_BLOCKED &&
 			       copy->failure == fact->failure;
+	/* The log may never have heard of a copy that ran by hand. */
+	const int has_ended = !fact->state && (copy->state || fact->is_by_hand);
 
 	copy->lacks = fact->lacks;
 	copy->can_promote = fact->can_promote;
@@ -164,9 +169,9 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	if (fact->is_unleased && fact->state)
 		return attaching_report(copy, fact, world->nodes[turn->self].state);
 	/* It counts before the copy has stopped, so that the plan shows at once where it goes. */
-	if (copy->state && (!fact->state || fact->state == COPY_FAILING) && !is_counted)
+	if ((has_ended || (copy->state && fact->state == COPY_FAILING)) && !is_counted)
 		failure_count(package, state, copy, fact->failure, fact->has_leftovers);
-	if (copy->state && !fact->state && may_have_left(package, fact)) {
+	if (has_ended && may_have_left(package, fact)) {
 		failure_count(package, state, copy, fact->halt_failure, 1);
 		copy->has_leftovers = 1;
 	}

@@ -14,6 +14,31 @@ const struct option_row package_give_back_options[] = {
 	{ 0 },
 };
 
+/* With quorum packaged takes the keeper's last report away, once the log has it. */
+static int stop_judge(struct admin *admin, const char *name)
+{
+	const char *node = admin->names[admin->self];
+	struct keeper_report report = { 0 };
+	struct err ignored;
+
+	if (keeper_read(name, &report, NULL)) {
+		json_t *survey = packages_survey(NULL, name, &ignored),
+		       *here = package_here(name, node, &ignored);
+		const json_t *copy = member_named(member_named(survey, "packages", name), "nodes",
+						  node);
+
+		report = (struct keeper_report){ .has_leftovers = member_is_true(copy,
+										 "leftovers") };
+		snprintf(report.text, sizeof report.text, "%s", member_text(here, "text"));
+		json_decref(here);
+		json_decref(survey);
+	}
+	if (!report.halt_failure && !report.has_leftovers)
+		return 0;
+	return ADMIN_FAIL(admin, RC_STATE, "clear away what it has left, before it starts anywhere",
+			  "package %s did not stop in order: %s", name, report.text);
+}
+
 static int stop(struct admin *admin, const char *name, struct keeper_order *order)
 {
 	int rc;
@@ -27,7 +52,7 @@ static int stop(struct admin *admin, const char *name, struct keeper_order *orde
 	order->is_by_hand = 1;
 	/* Its keeper may have ended. */
 	rc = keeper_tell(name, order, &admin->err) ?: keeper_start(name, NULL, order, &admin->err);
-	if ((rc && rc != RC_BUSY) || by_hand_await(admin, COPY_HALTED))
+	if ((rc && rc != RC_BUSY) || by_hand_await(admin, COPY_HALTED) || stop_judge(admin, name))
 		return admin->err.rc;
 	admin_say(admin, "done", "Package %s has stopped on this node.", name);
 	return 0;

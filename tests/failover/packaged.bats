@@ -147,6 +147,22 @@ db_with_bad_stop() {
 	eventually started 'db a,rival a'
 }
 
+@test "S11: a stop by hand that fails is told, and reaches the log" {
+	db_with_bad_stop
+	on a cmhaltnode -d
+	run on a holdfast package give-back --stop db
+	op a run
+	whole a b
+	[[ $status == 1 && $output == *'db did not stop in order'*'exit status 1'* ]]
+	eventually package_is b db '.state == "failed" and .nodes[0].leftovers'
+	on a holdfast package start db
+	op a package-detach
+	run on a holdfast package give-back --stop db
+	op a package-attach
+	[[ $status == 1 && $output == *'db did not stop in order'*'exit status 1'* ]]
+	started 'db a,db a'
+}
+
 @test "packaged is killed at any point, and takes up what runs" {
 	package db
 	for node in b a b a; do

@@ -157,6 +157,21 @@ static void leftovers_hold_a_promotion_back(void **state)
 	assert_true(plan.steps[0].action == PLAN_PROMOTE && plan.steps[0].is_ready);
 }
 
+/* The log knows it as detached, or not at all. */
+static void a_failed_stop_by_hand_counts_and_resets_nothing(void **state)
+{
+	for (int is_known = 0; is_known < 2; is_known++) {
+		begin(state);
+		package.node_fails_fast = 1;
+		copy->state = is_known ? COPY_DETACHED : COPY_HALTED;
+		fact->is_by_hand = fact->has_leftovers = 1;
+		fact->halt_failure = FAILURE_HALT_TIMEOUT;
+		assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+		assert_true(copy->has_leftovers && !flags->is_enabled);
+		assert_int_equal(plan.steps_count, 0);
+	}
+}
+
 static void a_failed_halt_ends_a_move_in_maintenance_too(void **state)
 {
 	for (int is_maintained = 0; is_maintained < 2; is_maintained++) {
@@ -376,6 +391,7 @@ int main(void)
 				       begin),
 		cmocka_unit_test_setup(leftovers_hold_a_rival_back, begin),
 		cmocka_unit_test_setup(leftovers_hold_a_promotion_back, begin),
+		cmocka_unit_test_setup(a_failed_stop_by_hand_counts_and_resets_nothing, begin),
 		cmocka_unit_test_setup(a_failed_halt_ends_a_move_in_maintenance_too, begin),
 		cmocka_unit_test_setup(in_maintenance_a_failed_start_counts_only_with_leftovers,
 				       begin),
