@@ -270,6 +270,21 @@ is_left_alone() {
 	trace_is 'slow start,slow stop'
 }
 
+@test "S11: the next keeper remembers that a script has left something" {
+	script slow '[ $1 = stop ] || exit 0' "$UNTIL_TOLD"
+	script bad '[ $1 != stop ]'
+	start "external_script $T/slow" "external_script $T/bad"
+	await 'running*'
+	ask tell halted
+	eventually trace_is 'slow start,bad start,bad stop,slow stop'
+	keeper_kill
+	touch "$T/stop.go"
+	eventually is_gone "holdfast-keeper $P"
+	ask adopt halted
+	await 'halted none halt ended*'
+	inside grep -q '"has_leftovers":1' "/run/holdfast/packages/$P/report"
+}
+
 @test "what has died while it was detached is found" {
 	text "${SLEEPER[@]}" | ask start detached
 	await 'detached*ended*'

@@ -232,6 +232,9 @@ db_with_bad_stop() {
 	package db
 	runs_on a db
 	op a package-detach
+	eventually package_is b db '.state == "detached"'
+	run ! op b package-forget 'name: "db", node: "a"'
+	[[ $output == *'that is down, or has rebooted'* ]]
 	nodes stop a
 	whole b
 	package_is b db '.settled and .state == "detached"'
