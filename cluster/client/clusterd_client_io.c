@@ -8,6 +8,9 @@
 #include "host/clock.h"
 #include "host/json.h"
 
+/* A halted node sends no heartbeats, but it answers. */
+enum { UNHEARD_MS = 500 };
+
 const struct rpc_daemon clusterd_daemon = {
 	.name = "clusterd",
 	.socket = "/run/holdfast/clusterd.sock",
@@ -37,10 +40,22 @@ static int is_heard(const json_t *status, const json_t *node)
 	return member_is(status, "name", member_text(node, "name"));
 }
 
+int clusterd_is_silent(const json_t *status, const char *name)
+{
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "nodes"), i, node) {
+		if (member_is(node, "name", name))
+			return !member_is(status, "state", "halted") && !is_heard(status, node);
+	}
+	return 0;
+}
+
 json_t *clusterd_ask_all(const json_t *status, const char *op, int64_t timeout_ms)
 {
 	const mono_t late = mono_add_ms(clock_now(), timeout_ms);
-	const mono_t soon = mono_add_ms(clock_now(), timeout_ms / 10);
+	const mono_t soon = mono_add_ms(clock_now(), UNHEARD_MS);
 	const json_t *nodes = json_object_get(status, "nodes");
 	json_t *answers = json_object(), *answer;
 	json_int_t ids[CLUSTER_NODES_MAX] = { 0 };

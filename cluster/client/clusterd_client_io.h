@@ -14,8 +14,11 @@ extern const struct rpc_daemon clusterd_daemon;
 /* Only clusterd talks to it. */
 extern const struct rpc_daemon packaged_daemon;
 
+/* Does the clusterd of this status hear that node on no network? One that is halted does not listen, and cannot tell. */
+int clusterd_is_silent(const json_t *status, const char *name);
+
 /* Ask all nodes of a status at once, for an op that only looks. Returns a new object with the good answers by
- * the names of the nodes. A node that the status does not hear gets a tenth of the time. */
+ * the names of the nodes. A node that the status does not hear gets half a second. */
 json_t *clusterd_ask_all(const json_t *status, const char *op, int64_t timeout_ms);
 
 #endif
