@@ -222,17 +222,34 @@ static int is_blank(const char *text)
 	return !text[strspn(text, " ")];
 }
 
+static void script_read(struct script *s)
+{
+	s->variables[s->count++] = (struct variable){ "SGCONF", PACKAGE_SGCONF, s->at };
+	do
+		s->at += strspn(s->at, " \t\r\n;");
+	while (*s->at && command_read(s));
+	s->has_commands |= *s->at != '\0';
+	late_items_read(s);
+}
+
+static unsigned line_of(const struct variable *it, const char *script)
+{
+	unsigned line = 1;
+
+	for (const char *c = script; c < it->at; c++)
+		line += *c == '\n';
+	return line;
+}
+
 static int item_check(const struct variable *it, const char *path, const char *script,
 		      struct err *err)
 {
 	const char *index = it->name + strcspn(it->name, "["), *value = it->value;
+	const unsigned line = line_of(it, script);
 	char plain[NAME_BYTES];
-	unsigned line = 1;
 
 	if (!is_item(it, leading) && !is_item(it, following) && !is_item(it, foreign))
 		return 0;
-	for (const char *c = script; c < it->at; c++)
-		line += *c == '\n';
 	snprintf(plain, sizeof plain, "[%lu]", strtoul(index + 1, NULL, 10) % INDEX_MAX);
 	if (is_item(it, foreign))
 		return err_set(err, RC_CONFIG, "start it with an external_pre_script or an agent",
@@ -379,12 +396,7 @@ int control_script_merge(const struct package *package, const char *path, const 
 	int has_arrays = 0;
 
 	text[0] = '\0';
-	s.variables[s.count++] = (struct variable){ "SGCONF", PACKAGE_SGCONF, script };
-	do
-		s.at += strspn(s.at, " \t\r\n;");
-	while (*s.at && command_read(&s));
-	s.has_commands |= *s.at != '\0';
-	late_items_read(&s);
+	script_read(&s);
 	for (size_t i = 0; i < s.count; i++)
 		has_arrays |= is_item(&s.variables[i], leading);
 	/* With commands, but not from Serviceguard's template: it uses its arrays itself. */
@@ -401,4 +413,87 @@ int control_script_merge(const struct package *package, const char *path, const 
 		return err_set(err, RC_CONFIG, "divide the package", "%s: has too many settings",
 			       path);
 	return 1;
+}
+
+/* ---- comparing ---- */
+
+/* Without blanks around it, "/dev/" before it and slashes behind it. Returns the length of what is left. */
+static size_t name_bare(const char **name)
+{
+	size_t length;
+
+	*name += strspn(*name, " \t");
+	*name += strncmp(*name, "/dev/", 5) == 0 ? 5 : 0;
+	length = strlen(*name);
+	while (length && strchr(" \t/", (*name)[length - 1]))
+		length--;
+	return length;
+}
+
+static int is_resource(const struct package *package, const struct variable *it)
+{
+	static const char *const arrays[RESOURCE_KINDS] = {
+		[RESOURCE_VOLUMES] = "VG",
+		[RESOURCE_FILE_SYSTEM] = "LV FS",
+		[RESOURCE_ADDRESS] = "IP",
+		[RESOURCE_SERVICE] = "SERVICE_NAME",
+	};
+	const char *value = it->value;
+	const size_t length = name_bare(&value);
+
+	for (unsigned r = 0; r < package->resources_count; r++) {
+		const struct resource *resource = &package->resources[r];
+		const char *name;
+
+		if (!is_item(it, arrays[resource->kind] ?: ""))
+			continue;
+		name = is_item(it, "FS") ? resource->fs.directory : resource->name;
+		if (name_bare(&name) == length && strncmp(name, value, length) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+static enum script_flaw item_compare(const struct script *s, const struct variable *it,
+				     const struct package *package)
+{
+	if (!is_item(it, leading) && !is_item(it, "FS") && !is_item(it, foreign))
+		return SCRIPT_FITS;
+	/* The last assignment counts. */
+	if (value_of(s, it->name, strlen(it->name)) != it->value)
+		return SCRIPT_FITS;
+	if (!it->value)
+		return SCRIPT_DIFFERS;
+	if (is_blank(it->value) || is_resource(package, it) ||
+	    (is_item(it, "LV") && !item(s, "FS", (unsigned)strtoul(it->name + 3, NULL, 10))))
+		return SCRIPT_FITS;
+	return is_item(it, "IP SERVICE_NAME") ? SCRIPT_DIFFERS : SCRIPT_NO_START;
+}
+
+enum script_flaw control_script_compare(const struct package *package, const char *path,
+					const char *script, struct err *err)
+{
+	struct script s = { .at = script };
+	enum script_flaw worst = SCRIPT_FITS;
+
+	script_read(&s);
+	for (const struct variable *it = s.variables; it < s.variables + s.count; it++) {
+		const enum script_flaw flaw = item_compare(&s, it, package);
+
+		if (flaw <= worst)
+			continue;
+		worst = flaw;
+		if (it->value)
+			err_set(err, RC_CONFIG,
+				"undo the edit, or cmapplyconf -P with the package's original file",
+				"%s:%u: %s=%s is no resource of the package", path,
+				line_of(it, script), it->name, it->value);
+		else
+			err_set(err, RC_CONFIG,
+				"write it out, then cmapplyconf -P with the package's original "
+				"file",
+				"%s:%u: %s is known only at the start, which it may fail", path,
+				line_of(it, script), it->name);
+	}
+	return worst;
 }

@@ -2,7 +2,8 @@
  *
  * control_script_wire.h - turns the arrays of a legacy control script into lines of a package file.
  *
- * Callers: the commands that check and apply packages. The script is read up to its first function, and never run.
+ * Callers: the commands that check and apply packages, and the keeper.
+ * The script is read up to its first function, and never run.
  * A value may use variables that were plainly set before it. What only a shell could know is refused.
  *
  * Pure: no I/O, no clock, no allocation.
@@ -16,5 +17,18 @@
  * script, and is simply to be run; or RC_CONFIG. */
 int control_script_merge(const struct package *package, const char *path, const char *script,
 			 char text[PACKAGE_TEXT_MAX], struct err *err);
+
+/* What a script that has changed since the apply does to its package. From the best to the worst. */
+enum script_flaw {
+	SCRIPT_FITS,
+	SCRIPT_DIFFERS,	 /* the package starts as it was applied */
+	SCRIPT_NO_START, /* it names storage that the package lacks */
+	SCRIPT_BROKEN,	 /* it cannot be run, so a halt fails too */
+};
+
+/* Do the arrays of its customer_script name only resources of the package? *err tells of the worst item.
+ * It foretells the check of compat/customer-script, as far as that needs no shell. Never SCRIPT_BROKEN. */
+enum script_flaw control_script_compare(const struct package *package, const char *path,
+					const char *script, struct err *err);
 
 #endif

@@ -455,3 +455,14 @@ enum resource_reach resource_reach(const struct resource *resource)
 		return REACH_DISKS;
 	}
 }
+
+const struct resource *package_control_script(const struct package *package)
+{
+	for (unsigned r = 0; r < package->resources_count; r++) {
+		const struct resource *it = &package->resources[r];
+
+		if (it->kind == RESOURCE_SCRIPT && (it->script.is_legacy || it->script.is_customer))
+			return it;
+	}
+	return NULL;
+}

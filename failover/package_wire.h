@@ -185,6 +185,9 @@ struct resource_use resource_use(const struct resource *resource);
 /* Is it a failover package that uses any of those? */
 int package_is_probed(const struct package *package);
 
+/* Its run_script or customer_script; NULL if it has none. */
+const struct resource *package_control_script(const struct package *package);
+
 /* S5: what a resource may leave on a lost node, as far as the file tells. */
 enum resource_reach {
 	REACH_DISKS,	    /* nothing that outlasts the ejection from the guarded disks */

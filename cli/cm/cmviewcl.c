@@ -369,6 +369,9 @@ static int packages_add(struct admin *admin, json_t *cluster)
 		cli_warn(admin->cli, "the packages are not known: %s", admin->err.text);
 	if (!member_is_true(survey, "quorate") && member_is(admin->status, "state", "halted"))
 		survey_update(admin, survey);
+	/* The table has no column that depends on them. */
+	if (given.format == FORMAT_LINE || admin->cli->json)
+		packages_scripts_add(admin->status, survey);
 	all = view_packages(admin, survey, are_shown && (cm_given.is_verbose || admin->cli->json));
 	json_array_foreach (all, i, it) {
 		int is_chosen = !given.names_count;

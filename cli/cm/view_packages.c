@@ -179,10 +179,14 @@ static json_t *package_json(const json_t *it)
 	size_t i;
 
 	json_array_foreach (json_object_get(it, "nodes"), i, copy) {
-		is_well &= member_is_true(copy, "up") && member_is_true(copy, "switching");
+		const json_t *script = json_object_get(copy, "script");
+
+		is_well &= member_is_true(copy, "up") && member_is_true(copy, "switching") &&
+			   !script;
 		usable += member_is_true(copy, "up") &&
 			  (member_has(it, "on", member_text(copy, "name")) ||
-			   (member_is_true(copy, "switching") && !member_text(copy, "lacks")[0]));
+			   (member_is_true(copy, "switching") && !member_text(copy, "lacks")[0] &&
+			    !script_fails_start(script)));
 		json_array_append_new(nodes, copy_json(it, copy, i == 0));
 	}
 	return json_pack(

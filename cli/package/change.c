@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#include "failover/package_wire.h"
+#include "cli/package/probe.h"
 #include "host/clock.h"
 
 enum {
@@ -551,8 +551,10 @@ static int move_check(struct admin *admin, const json_t *survey, const char *nam
 		const char *other = member_text(step, "package");
 		const json_t *package = member_named(survey, "packages", other);
 
-		if (rc == 0 && member_is_true(package, "locked") &&
-		    (strcmp(other, name) == 0 || member_is_true(package, "settled")))
+		if (rc || (strcmp(other, name) != 0 && !member_is_true(package, "settled")))
+			continue;
+		rc = probe_step(admin, step);
+		if (rc == 0 && member_is_true(package, "locked"))
 			rc = step_check(admin, step);
 	}
 	json_decref(answer);

@@ -60,7 +60,8 @@ json_t *packages_survey(const json_t *status, const char *name, struct err *err)
 		struct err ignored;
 		json_t *other;
 
-		if (member_is_true(status, "quorate") && !member_has(status, "members", asked))
+		if (clusterd_is_silent(status, asked) ||
+		    (member_is_true(status, "quorate") && !member_has(status, "members", asked)))
 			continue;
 		other = packages_pages("packages",
 				       json_pack("{s:s*, s:s}", "name", name, "on", asked),
@@ -144,6 +145,48 @@ json_t *package_here(const char *package, const char *node, struct err *err)
 {
 	return packages_pages("package-here", json_pack("{s:s, s:s}", "name", package, "on", node),
 			      "resources", err);
+}
+
+json_t *package_script(const json_t *status, const char *package, const char *node)
+{
+	struct err err = { 0 };
+	json_t *answer, *flaw;
+
+	if (clusterd_is_silent(status, node))
+		return NULL;
+	answer = packages_pages("package-script",
+				json_pack("{s:s, s:s}", "name", package, "on", node), "", &err);
+	if (err.rc == RC_STATE)
+		return json_pack("{s:s, s:s}", "found", err.text, "cure",
+				 "see whether the script can be read there");
+	flaw = member_text(answer, "found")[0]
+		       ? json_pack("{s:s, s:s, s:s}", "found", member_text(answer, "found"), "cure",
+				   member_text(answer, "cure"), "effect",
+				   member_text(answer, "effect"))
+		       : NULL;
+	json_decref(answer);
+	return flaw;
+}
+
+int script_fails_start(const json_t *script)
+{
+	return member_is(script, "effect", "no start") || member_is(script, "effect", "broken");
+}
+
+void packages_scripts_add(const json_t *status, json_t *survey)
+{
+	json_t *package, *copy;
+	size_t i, k;
+
+	json_array_foreach (json_object_get(survey, "packages"), i, package) {
+		json_array_foreach (json_object_get(package, "nodes"), k, copy) {
+			if (member_is_true(package, "legacy") && member_is_true(copy, "up"))
+				json_object_set_new(copy, "script",
+						    package_script(status,
+								   member_text(package, "name"),
+								   member_text(copy, "name")));
+		}
+	}
 }
 
 json_t *package_config(struct admin *admin, const char *name)
@@ -304,6 +347,25 @@ static void fence_tell(struct admin *admin, json_t *step)
 	}
 }
 
+static void step_tell(struct admin *admin, json_t *step)
+{
+	const char *name = member_text(step, "package"), *node = member_text(step, "node");
+	json_t *script = member_is_true(step, "legacy") && member_is(step, "action", "start")
+				 ? package_script(admin->status, name, node)
+				 : NULL;
+
+	if (script_fails_start(script))
+		output_line(&admin->out, STYLE_WARN, "Would fail to start %s on %s.", name, node);
+	else
+		output_line(&admin->out, STYLE_PLAIN, "Would %s %s on %s: %s.",
+			    member_text(step, "action"), name, node, member_text(step, "why"));
+	if (!script)
+		return;
+	output_line(&admin->out, STYLE_WARN, "  (%s; %s)", member_text(script, "found"),
+		    member_text(script, "cure"));
+	json_object_set_new(step, "script", script);
+}
+
 void steps_tell(struct admin *admin, const json_t *answer)
 {
 	json_t *it;
@@ -313,9 +375,7 @@ void steps_tell(struct admin *admin, const json_t *answer)
 		if (member_is(it, "action", "fence"))
 			fence_tell(admin, it);
 		else
-			output_line(&admin->out, STYLE_PLAIN, "Would %s %s on %s: %s.",
-				    member_text(it, "action"), member_text(it, "package"),
-				    member_text(it, "node"), member_text(it, "why"));
+			step_tell(admin, it);
 		if (member_text(it, "waits")[0])
 			output_line(&admin->out, STYLE_FAINT, "  (%s)", member_text(it, "waits"));
 		if (json_object_get(it, "then_waits"))

@@ -35,6 +35,16 @@ json_t *packages_left_on(const char *node, struct err *err);
 /* The answer to "package-here" of a node; NULL if it gives none. */
 json_t *package_here(const char *package, const char *node, struct err *err);
 
+/* The answer to "package-script" of a node, if it has found a flaw; else NULL. A probe that fails is a flaw without an
+ * `effect`. A node that is silent by clusterd's `status` is not asked. */
+json_t *package_script(const json_t *status, const char *package, const char *node);
+
+/* Would this answer, or NULL, fail a start? */
+int script_fails_start(const json_t *script);
+
+/* Ask that for all legacy packages of a survey. Each of their `nodes` with a flaw gets it as `script`. */
+void packages_scripts_add(const json_t *status, json_t *survey);
+
 /* The file of a package: without secrets, and with a comment that says so, for all but root. NULL with admin->err. */
 json_t *package_config(struct admin *admin, const char *name);
 

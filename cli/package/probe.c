@@ -62,3 +62,20 @@ int probe_applied(struct admin *admin, const char *name)
 	return nodes_probe(admin, admin_listed(admin, "members"), name, "package-probe",
 			   json_pack("{s:s}", "name", name));
 }
+
+int probe_step(struct admin *admin, const json_t *step)
+{
+	const char *name = member_text(step, "package"), *node = member_text(step, "node");
+	json_t *script = member_is_true(step, "legacy") && !member_is(step, "action", "fence")
+				 ? package_script(admin->status, name, node)
+				 : NULL;
+	int rc = 0;
+
+	if (member_is(step, "action", "start") ? script_fails_start(script)
+					       : member_is(script, "effect", "broken"))
+		rc = ADMIN_FAIL(admin, RC_STATE, member_text(script, "cure"),
+				"package %s: cannot move now (on %s, %s)", name, node,
+				member_text(script, "found"));
+	json_decref(script);
+	return rc;
+}

@@ -2,7 +2,7 @@
  *
  * probe.h - does a node use the device, volume group or address of a package that runs nowhere?
  *
- * Callers: the commands that apply or start packages, after admin_look(). Both calls return 0, or RC_STATE with
+ * Callers: the commands that apply or start packages, after admin_look(). The calls return 0, or RC_STATE with
  * admin->err if a node does. A member that cannot tell gets a warning: one sick node must not keep a package down.
  */
 #ifndef HOLDFAST_CLI_PACKAGE_PROBE_H
@@ -16,5 +16,8 @@ int probe_file(struct admin *admin, const struct package *package);
 
 /* For a package of the cluster. Only members are asked, so that no start waits for a dead node. */
 int probe_applied(struct admin *admin, const char *name);
+
+/* For a step of a move: would the control script on its node fail it? */
+int probe_step(struct admin *admin, const json_t *step);
 
 #endif

@@ -51,6 +51,23 @@ static void copy_look(struct survey *survey, const json_t *package, const json_t
 	}
 }
 
+static void script_look(struct survey *survey, const json_t *script, const char *node)
+{
+	if (script_fails_start(script))
+		survey_find(
+			survey, SURVEY_DEGRADED,
+			member_is(script, "effect", "broken")
+				? "a failover to that node would fail, and so would a halt there"
+				: "a failover to that node would fail",
+			member_text(script, "cure"), "it cannot start on %s: %s", node,
+			member_text(script, "found"));
+	else if (script)
+		survey_find(survey, SURVEY_DEGRADED, "it gets only the resources that were applied",
+			    member_text(script, "cure"), "its control script %s on %s: %s",
+			    member_is(script, "effect", "differs") ? "differs" : "is not known",
+			    node, member_text(script, "found"));
+}
+
 static void package_look(struct survey *survey, const json_t *it)
 {
 	const int runs = member_count(it, "on") > 0;
@@ -68,6 +85,7 @@ static void package_look(struct survey *survey, const json_t *it)
 		    runs ? "on " : "", runs ? package_where(it, on) : member_text(it, "why"));
 	json_array_foreach (json_object_get(it, "nodes"), i, copy) {
 		copy_look(survey, it, copy);
+		script_look(survey, json_object_get(copy, "script"), member_text(copy, "name"));
 	}
 	if (member_is_true(it, "maintenance") && runs)
 		tell(survey, it, "it is in maintenance", "nothing restarts or moves it",
@@ -126,6 +144,7 @@ void survey_packages(struct survey *survey)
 	if (!member_is_true(survey->cluster, "packages"))
 		return;
 	survey->packages = packages_survey(survey->cluster, NULL, &err);
+	packages_scripts_add(survey->cluster, survey->packages);
 	json_array_foreach (survey->packages ? json_object_get(survey->packages, "absent")
 					     : json_object_get(survey->cluster, "members"),
 			    i, it) {
@@ -172,8 +191,16 @@ void survey_packages_lose(struct survey *survey, const char *node)
 	}
 	starts = member_made(row, "starts", json_object);
 	json_array_foreach (json_object_get(plan, "steps"), i, it) {
-		if (member_is(it, "action", "start") || member_is(it, "action", "promote"))
-			member_add(starts, member_text(it, "node"), member_text(it, "package"));
+		const char *name = member_text(it, "package"), *to = member_text(it, "node");
+		const json_t *copy = member_named(member_named(survey->packages, "packages", name),
+						  "nodes", to);
+
+		if (!member_is(it, "action", "start") && !member_is(it, "action", "promote"))
+			continue;
+		if (script_fails_start(json_object_get(copy, "script")))
+			survey_clause(text, sizeof text, "; ", "%s would fail on %s", name, to);
+		else
+			member_add(starts, to, name);
 	}
 	json_object_foreach (starts, target, it) {
 		fate_tell(starts, target, "go to ", target, text);

@@ -148,6 +148,7 @@ static const struct clusterd_op ops[] = {
 	{ "package-why", pass, ROLE_MONITOR, 0 },
 	{ "package-plan", pass, ROLE_MONITOR, 0 },
 	{ "package-public-config", pass, ROLE_MONITOR, 0 },
+	{ "package-script", pass, ROLE_MONITOR, 0 },
 	{ "values", pass, ROLE_MONITOR, 0 },
 	{ "package-log", pass, ROLE_PACKAGE_ADMIN, 0 },
 	{ "package-start", pass, ROLE_PACKAGE_ADMIN, 0 },

@@ -89,6 +89,12 @@ static int is_guarded(const char *name)
 	return 0;
 }
 
+/* NULL, or true: "package-script" is worth asking. */
+static json_t *legacy_flag(const struct package *package)
+{
+	return package_control_script(package) ? json_true() : NULL;
+}
+
 /* S5: a package with guarded disks starts at once, and its keeper then holds a resource back. NULL: it does not. */
 static json_t *later_wait(const struct plan_world *world, const struct plan_step *step)
 {
@@ -131,13 +137,14 @@ void look_steps(const struct plan_world *world, size_t from, json_t *answer)
 		if (!step->is_ready)
 			hindrance = plan_say(world, step->package, step->waits, waits);
 		if (!look_page_add(answer, "steps",
-				   json_pack("{s:s, s:s, s:s, s:b, s:s, s:s*, s:o*}", "action",
-					     actions[step->action], "package",
+				   json_pack("{s:s, s:s, s:s, s:b, s:s, s:s*, s:o*, s:o*}",
+					     "action", actions[step->action], "package",
 					     world->packages[step->package]->name, "node",
 					     node_name(step->node), "ready", !hindrance, "why",
 					     plan_say(world, step->package, step->reason, why),
 					     "waits", hindrance, "then_waits",
-					     later_wait(world, step)),
+					     later_wait(world, step), "legacy",
+					     legacy_flag(world->packages[step->package])),
 				   i))
 			break;
 	}
@@ -250,14 +257,15 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	look_why(&packaged.world, plan, p, listed, why, sizeof why);
 	if (plan->targets[p] && hands_wait())
 		snprintf(why, sizeof why, "%s", hands_wait());
-	return json_pack(
-		"{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:b, s:o}", "name",
-		package->name, "type", types[package->type], "status",
-		foremost && !packaged.world.is_quorate ? "unknown" : shown[foremost].status,
-		"state", word, "why", json_array_size(on) ? NULL : why, "on", on, "auto_run",
-		state->is_enabled, "maintenance", state->is_maintained, "guarded",
-		is_guarded(package->name), "locked", package_has_lock(package, packaged.world.conf),
-		"halted", state->is_halted, "settled", is_settled, "nodes", copies);
+	return json_pack("{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:b, s:o*, s:o}",
+			 "name", package->name, "type", types[package->type], "status",
+			 foremost && !packaged.world.is_quorate ? "unknown"
+								: shown[foremost].status,
+			 "state", word, "why", json_array_size(on) ? NULL : why, "on", on,
+			 "auto_run", state->is_enabled, "maintenance", state->is_maintained,
+			 "guarded", is_guarded(package->name), "locked",
+			 package_has_lock(package, packaged.world.conf), "halted", state->is_halted,
+			 "settled", is_settled, "legacy", legacy_flag(package), "nodes", copies);
 }
 
 static void packages_run(struct rpc_call *call)
@@ -595,20 +603,26 @@ static void validate_run(struct rpc_call *call)
 	keeper_ask(call, "--validate", member_text(call->request, "text"), VALIDATE_MS, validated);
 }
 
-/* The keeper prints nothing, or a line with what it has found and a line with the cure. */
+/* The keeper prints nothing, or a line for each of these members. */
 static void probed(void *errand, const struct child_result *result)
 {
-	const size_t first = strcspn(result->out, "\n");
-	const char *second = result->out + first + (result->out[first] != '\0');
+	static const char *const members[] = { "found", "cure", "effect" };
+	const char *line = result->out;
+	json_t *answer = json_object();
 	struct err err = { 0 };
-	char found[sizeof err.text], cure[sizeof err.next];
+	char text[sizeof err.text];
 
-	text_clean(found, sizeof found, result->out, first);
-	text_clean(cure, sizeof cure, second, strcspn(second, "\n"));
+	for (size_t i = 0; i < sizeof members / sizeof *members; i++) {
+		const size_t length = strcspn(line, "\n");
+
+		text_clean(text, sizeof text, line, length);
+		json_object_set_new(answer, members[i], json_string(text));
+		line += length + (line[length] != '\0');
+	}
 	if (result->exit_status)
 		err_set(&err, RC_STATE, NULL, "its probe has %s",
 			result->timed_out ? "not ended in time" : "failed");
-	errand_end(errand, json_pack("{s:s, s:s}", "found", found, "cure", cure), &err);
+	errand_end(errand, answer, &err);
 }
 
 static void probe_text_run(struct rpc_call *call)
@@ -627,6 +641,14 @@ static void probe_run(struct rpc_call *call, unsigned p)
 		rpc_call_ok(call, NULL);
 }
 
+static void script_run(struct rpc_call *call, unsigned p)
+{
+	char text[PACKAGE_TEXT_MAX];
+
+	package_write(packaged.world.packages[p], 1, text);
+	keeper_ask(call, "--script", text, PROBE_MS, probed);
+}
+
 const struct look_op look_ops[] = {
 	{ "packages", packages_run, NULL },
 	{ "packages-here", machine_here_run, NULL },
@@ -641,6 +663,7 @@ const struct look_op look_ops[] = {
 	{ "package-validate", validate_run, NULL },
 	{ "package-probe", NULL, probe_run },
 	{ "package-probe-text", probe_text_run, NULL },
+	{ "package-script", NULL, script_run },
 	{ "package-detach", machine_detach_run, NULL },
 	{ "package-attach", machine_attach_run, NULL },
 	{ "values", values_run, NULL },

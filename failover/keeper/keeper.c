@@ -5,6 +5,7 @@
  *	holdfast-keeper NAME		started by keeper_start() alone
  *	holdfast-keeper --validate	could the package on stdin start here? Exit 0, or 1 with a line on stderr.
  *	holdfast-keeper --probe		is anything of it in use here? Then a line on stdout says what, and one the cure.
+ *	holdfast-keeper --script	has its control script a flaw here? Then the same two lines, and one for the effect.
  */
 #include "failover/keeper/keeper.h"
 
@@ -18,6 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "host/cluster_file.h"
 #include "host/confine.h"
 #include "host/trust.h"
@@ -140,6 +142,24 @@ static int probe(void)
 	return rc && rc != RC_BUSY;
 }
 
+static int script(void)
+{
+	static const char *const effects[] = { [SCRIPT_DIFFERS] = "differs",
+					       [SCRIPT_NO_START] = "no start",
+					       [SCRIPT_BROKEN] = "broken" };
+	struct err found = { 0 };
+	enum script_flaw flaw;
+
+	if (stdin_read())
+		return 1;
+	flaw = probe_script(&keeper, &found);
+	text_clean(found.text, sizeof found.text, found.text, strlen(found.text));
+	if (flaw)
+		printf("%s\n%s\n%s\n", found.text,
+		       found.next[0] ? found.next : "put the whole script there", effects[flaw]);
+	return 0;
+}
+
 static int validate(void)
 {
 	if (stdin_read())
@@ -185,6 +205,8 @@ int main(int argc, char **argv)
 		return validate();
 	if (argc == 2 && strcmp(argv[1], "--probe") == 0)
 		return probe();
+	if (argc == 2 && strcmp(argv[1], "--script") == 0)
+		return script();
 	if (argc == 2 && argv[1][0] != '-' && fcntl(KEEPER_ALIVE_FD, F_SETLK, &own) == 0 &&
 	    fcntl(KEEPER_ALIVE_FD, F_OFD_SETLK, &inherited) == 0)
 		return keep(argv[1]);

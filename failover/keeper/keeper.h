@@ -9,6 +9,7 @@
 #define HOLDFAST_KEEPER_H
 
 #include "failover/client/folder_io.h"
+#include "failover/control_script_wire.h"
 #include "failover/keeper/keeper_core.h"
 #include "failover/keeper/resource.h"
 #include "host/group.h"
@@ -148,6 +149,9 @@ int report_save(const struct keeper_core *core);
 
 /* For a package without a copy here. RC_BUSY: this machine uses its device, volume group or address all the same. */
 int probe_package(const struct keeper *keeper, struct err *err);
+
+/* Is its control script on this machine still as it was applied? *err tells of a flaw. The script is not run. */
+enum script_flaw probe_script(const struct keeper *keeper, struct err *err);
 
 /* ---- loop_io.c ---- */
 

@@ -3,6 +3,7 @@
  * probe_io.c - is the device, volume group or address of a package in use on this machine? Caller: keeper.c.
  *
  * The kernel is asked, and no agent: many a monitor says "running" on every node. Nothing is changed.
+ * A second probe looks whether a control script has changed since it was applied.
  */
 #include <net/if.h>
 #include <stdlib.h>
@@ -11,6 +12,7 @@
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "host/device.h"
+#include "host/file.h"
 #include "host/net/netlink_io.h"
 
 static int begins_with(const char *text, const char *head)
@@ -91,4 +93,19 @@ int probe_package(const struct keeper *keeper, struct err *err)
 			return err->rc;
 	}
 	return 0;
+}
+
+enum script_flaw probe_script(const struct keeper *keeper, struct err *err)
+{
+	static char text[1 << 20];
+	const struct resource *script = package_control_script(keeper->package);
+
+	if (!script)
+		return SCRIPT_FITS;
+	if (program_environment(keeper, err) || driver_of(script)->validate(keeper, script, err))
+		return SCRIPT_BROKEN;
+	/* What is valid and cannot be read lies on a file system of the package. */
+	if (!script->script.is_customer || file_read(script->name, text, sizeof text) < 0)
+		return SCRIPT_FITS;
+	return control_script_compare(keeper->package, script->name, text, err);
 }

@@ -234,6 +234,20 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'Would start old on a' on a cmmodpkg -e -t old
 	says 0 'cmmodpkg -e old' on b cmrunpkg old
 	on a cmmodpkg -e old
+	# The script is edited, and not applied.
+	cp control.sh applied.sh
+	sed -i '2a FS[1]=/run/new; LV[1]=/dev/new' control.sh
+	says 1 "old: it cannot start on a: $PWD/control.sh:3: FS.1.=/run/new is no resource" on b holdfast status
+	[[ $output == *'cmapplyconf -P'* && $output == *'old would fail on a'* && $output != *'old would go'* ]]
+	says 0 '^highly_available=no$' on a cmviewcl -f line -p old
+	says 0 'Would fail to start old on a' package plan --lose b
+	says 1 'cannot move now .on a, .*FS.1.' on a cmmovepkg -t old
+	says 1 'cannot move now' on a cmmovepkg old
+	rm control.sh
+	says 1 'cannot move now .on b, .*control.sh' on a cmmovepkg old
+	sed '2a IP[1]=10.13.1.79; SUBNET[1]=10.13.1.0' applied.sh >control.sh
+	says 1 'old: its control script differs on a: .*IP.1.=10.13.1.79' on b holdfast status
+	says 0 'Would start old on a' on a cmmovepkg -t old
 	says 0 '^highly_available=yes$' on a cmviewcl -f line -p old
 	on a cmmodpkg -d -n a old
 	says 0 '^highly_available=no$' on a cmviewcl -f line -p old

@@ -394,19 +394,21 @@ is_left_alone() {
 	trace_is "run /run/legacy $P,halt control"
 }
 
-@test "a legacy control script does not start without what its arrays name" {
+@test "a legacy control script does not start without the disks that its arrays name, but without the rest" {
 	printf '%s\n' ". $T/more" "customer_defined_run_cmds() { echo run >>$T/trace; }" >"$T/control"
-	for line in 'FS[3]=/run/lost' 'IP=192.0.2.9' 'set -A VG lost' 'SERVICE_NAME=(s lost)' 'MD[0]=/dev/md0'; do
+	for line in 'FS[3]=/run/lost' 'set -A VG lost' 'IP=192.0.2.9; MD[0]=/dev/md0'; do
 		echo "$line" >"$T/more"
 		start "customer_script $T/control" "${SLEEPER[@]}"
 		await '@(running|halted*ended)*'
 		[[ $(ask read) == 'halted start here none'* ]]
 	done
 	logged 'FS.3.=/run/lost is no resource'
-	echo 'SERVICE_NAME[2]="s "; LV[0]=/dev/raw; IP[0]=""' >"$T/more"
+	echo 'SERVICE_NAME=("s " lost); LV[0]=/dev/raw; FS[1]=""; IP=192.0.2.8' >"$T/more"
 	start "customer_script $T/control" "${SLEEPER[@]}"
 	await '@(running|halted*ended)*'
 	trace_is run
+	logged 'IP.0.=192.0.2.8 is no resource of the package, which starts without it'
+	logged 'SERVICE_NAME.1.=lost is no resource'
 }
 
 @test "a legacy start that fails is undone; the admin's own numbers count only with a case" {

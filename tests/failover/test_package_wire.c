@@ -306,6 +306,38 @@ static void no_array_is_guessed_or_dropped(void **state)
 		refused(merge(cases[i]), "/s:2: ");
 }
 
+static void edits_are_judged(void **state)
+{
+	static const struct {
+		const char *edit;
+		enum script_flaw flaw;
+	} cases[] = {
+		{ "", SCRIPT_FITS },
+		{ "VG[0]=/dev/v; FS[0]='/o/ '; LV[1]=/dev/raw; IP[1]=' '", SCRIPT_FITS },
+		{ "VG[1]=w; VG[1]=", SCRIPT_FITS },
+		{ "IP[1]=10.0.0.8", SCRIPT_DIFFERS },
+		{ "SERVICE_NAME[1]=v", SCRIPT_DIFFERS },
+		{ "FS[1]=$(x)", SCRIPT_DIFFERS },
+		{ "IP[1]=10.0.0.8; VG[1]=w; IP[2]=10.0.0.7", SCRIPT_NO_START },
+		{ "LV[0]=/dev/v/l2", SCRIPT_NO_START },
+		{ "FS=/p", SCRIPT_NO_START },
+		{ "MD[0]=/dev/md0", SCRIPT_NO_START },
+	};
+	static const char head[] = "VG[0]=v; LV[0]=/dev/v/l; FS[0]=/o; IP[0]=10.0.0.9\n"
+				   "SUBNET[0]=10.0.0.0; SERVICE_NAME[0]=b; SERVICE_CMD[0]=b\n";
+	char script[512];
+
+	(void)state;
+	snprintf(script, sizeof script, "%s" CUSTOMER, head);
+	assert_int_equal(merge(script), 1);
+	assert_int_equal(package_read(&p, "p", text, strlen(text), &err), 0);
+	for (size_t i = 0; i < COUNT(cases); i++) {
+		snprintf(script, sizeof script, "%s%s" CUSTOMER, head, cases[i].edit);
+		assert_int_equal(control_script_compare(&p, "/s", script, &err), cases[i].flaw);
+		assert_true(!cases[i].flaw || strstr(err.text, "/s:3: "));
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -321,6 +353,7 @@ int main(void)
 		cmocka_unit_test(sgconf_is_written_out),
 		cmocka_unit_test(other_scripts_are_simply_run),
 		cmocka_unit_test(no_array_is_guessed_or_dropped),
+		cmocka_unit_test(edits_are_judged),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
