@@ -135,7 +135,7 @@ static const struct command root_commands[] = {
 static const struct command root = {
 	.name = "holdfast",
 	.args = "SUBCOMMAND",
-	.summary = "hardware fencing and shared-storage arbitration",
+	.summary = "failover clusters, with fencing and shared-storage arbitration",
 	.subcommands = root_commands,
 };
 
