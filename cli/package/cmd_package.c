@@ -12,7 +12,7 @@ const struct command package_commands[] = {
 	  .summary = "make a package of a file or of one line, check it on all nodes, and start it",
 	  .details =
 		  "holdfast package add db --disk /dev/mapper/db --fs /dev/mapper/db:/srv/db \\\n"
-		  "    --address 192.0.2.10 --unit postgresql@15-main",
+		  "    --address 192.0.2.10 --unit orders",
 	  .options = package_add_options,
 	  .complete = completion_files,
 	  .run = package_add_run },

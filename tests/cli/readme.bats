@@ -55,10 +55,17 @@ blocks() {
 	needs_database
 	cluster 2 --packages --shared db
 	on a holdfast lock run db -- "$root/tests/drill/database.sh" create
+	# As after a crash elsewhere: the lock files name a process of the same user.
+	on a sh -c 'setpriv --reuid postgres sleep 600 >/dev/null 2>&1 3>&- & echo $! >/run/clash'
+	# shellcheck disable=SC2016 # for that shell
+	on a holdfast lock run db -- sh -ec 'mount /dev/shared/db /run/db
+		for file in postmaster.pid .s.PGSQL.5432.lock; do install -o postgres /run/clash /run/db/pg/$file; done
+		umount /run/db'
 	blocks bash | sed 's,/dev/mapper/data,/dev/shared/db,g; s,/srv/,/run/,g; s,10\.0\.0\.,10.13.1.,' >commands
 	on a bash -ex commands
 	eventually nodes room pg_isready --host 10.13.1.100
 	on b mountpoint /run/db
+	on a holdfast package list --json db | jq -se '[.[0].nodes[].failures] == [0, 0]'
 }
 
 @test "the commands of the tour run" {

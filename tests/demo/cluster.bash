@@ -38,7 +38,12 @@ short() { sed -u "s|$lock|LOCK|g; s|/dev/shared/db|DATA|g; s|$dir/||g; s|$PWD/||
 
 # typed NODE COMMAND...: show it, and run it there
 typed() {
-	{ echo "$1\$ ${*:2}" && nodes on "$@" </dev/null; } 2>&1 | short
+	local word line="$1\$"
+	for word in "${@:2}"; do
+		[[ $word != *' '* ]] || word="'$word'"
+		line+=" $word"
+	done
+	{ echo "$line" && nodes on "$@" </dev/null; } 2>&1 | short
 	return "${PIPESTATUS[0]}"
 }
 
@@ -72,7 +77,7 @@ database_start() {
 	say "A database with its disk and its address is a package. A client writes numbered rows to it, and never stops."
 	if [ "$database" = postgres ]; then
 		nodes on a tests/drill/database.sh create
-		service=(--user postgres -- "$programs/postgres" -D /run/db/pg)
+		service=(--user postgres -- sh -c "rm -f /run/db/pg/postmaster.pid /run/db/sockets/.s.*; exec $programs/postgres -D /run/db/pg")
 	fi
 	typed a holdfast package add db --disk /dev/shared/db --fs /dev/shared/db:/run/db --address 10.13.1.100 "${service[@]}"
 	: >"$rows"

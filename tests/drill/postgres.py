@@ -33,7 +33,7 @@ for process in /proc/[0-9]*; do
 	echo "term $HOLDFAST_LOCK_TERM on node $HOLDFAST_LOCK_NODE begins, and ${process#/proc/} still runs" >>violations
 done
 echo "$HOLDFAST_LOCK_NODE $HOLDFAST_LOCK_TERM" >>starts
-rm -f data/postmaster.pid
+rm -f data/postmaster.pid socket/.s.PGSQL.*
 exec setpriv --reuid postgres --regid postgres --init-groups "$2/postgres" -D "$1/data" -k "$1/socket" \
 	-c listen_addresses= -c logging_collector=off -c max_connections=20 -c shared_buffers=16MB
 """
