@@ -182,7 +182,7 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	    copy->state != COPY_FAILING)
 		copy->is_asked = 0;
 	copy->state = fact->state;
-	if (turn->is_detaching && fact->state == COPY_RUNNING) {
+	if (turn->is_detaching && copy_is_steady(fact->state)) {
 		copy->state = COPY_DETACHED;
 		return TURN_DETACH;
 	}

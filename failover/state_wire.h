@@ -28,6 +28,12 @@ enum copy_state {
 	COPY_STATES,
 };
 
+/* It runs, and its role is not changing. Only such a copy can be detached. */
+static inline int copy_is_steady(enum copy_state state)
+{
+	return state == COPY_RUNNING || state == COPY_PROMOTED;
+}
+
 /* The rows of the failure matrix (docs/packages.md). */
 enum failure {
 	FAILURE_NONE,

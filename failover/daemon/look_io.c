@@ -170,7 +170,7 @@ static int is_taken_back(unsigned p)
 	const struct local *local = machine_local(packaged.world.packages[p]->name);
 
 	return local->has_keeper && !local->order.is_by_hand &&
-	       local->order.wanted == COPY_RUNNING && !machine_is_detaching();
+	       copy_is_steady(local->order.wanted) && !machine_is_detaching();
 }
 
 /* The log follows the view, and the order to attach, a moment later. */

@@ -74,8 +74,10 @@ static enum copy_state state_of(const struct local *local)
 		return COPY_HALTING;
 	if (is == COPY_DETACHED && wanted != COPY_DETACHED)
 		return COPY_STARTING;
-	if (is == COPY_RUNNING && wanted != COPY_RUNNING)
-		return wanted == COPY_DETACHED ? COPY_DETACHED : COPY_PROMOTING;
+	if (is >= COPY_RUNNING && is <= COPY_DEMOTING && wanted == COPY_DETACHED)
+		return COPY_DETACHED;
+	if (is == COPY_RUNNING && wanted == COPY_PROMOTED)
+		return COPY_PROMOTING;
 	return is == COPY_PROMOTED && wanted == COPY_RUNNING ? COPY_DEMOTING : is;
 }
 
@@ -371,7 +373,10 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 		keeper_forget(local->name);
 		local->has_keeper = 0;
 	} else if (order.wanted != COPY_HALTED) {
-		order.wanted = orders[action].wanted;
+		if (action == TURN_DETACH)
+			order.was_promoted = order.wanted == COPY_PROMOTED;
+		order.wanted = action == TURN_ATTACH && order.was_promoted ? COPY_PROMOTED
+									   : orders[action].wanted;
 		order.halt_reason = halt_reason_of(local, &packaged.world.states[p]);
 		if (machine_order(local, &order, &err) == 0)
 			tell(local, DAEMON_INFO, orders[action].verb, why);
@@ -414,6 +419,18 @@ static void detaching_gone(struct rpc_call *call)
 	detaching.call = NULL;
 }
 
+static int unsteady_refuse(const struct local *local, struct err *err)
+{
+	char next[sizeof err->next];
+
+	snprintf(next, sizeof next, "%s; see holdfast package show %s",
+		 state_of(local) == COPY_BLOCKED ? "free what it holds, or reboot this node"
+						 : "try again when that is over",
+		 local->name);
+	return err_set(err, RC_STATE, next, "package %s: cannot be detached while it is %s",
+		       local->name, copy_state_word(state_of(local)));
+}
+
 static int detaching_check(struct err *err)
 {
 	if (!packaged.world.is_quorate || detaching.call)
@@ -421,10 +438,9 @@ static int detaching_check(struct err *err)
 			       node_name(packaged.self),
 			       detaching.call ? "is detaching already" : "has no quorum");
 	for (const struct local *local = locals; local; local = local->next)
-		if (rests_on_lease(local) && state_of(local) != COPY_RUNNING)
-			return err_set(err, RC_STATE, "wait until it runs, or move it away",
-				       "package %s: cannot be detached while it is %s", local->name,
-				       copy_state_word(state_of(local)));
+		if (rests_on_lease(local) && !copy_is_steady(state_of(local)) &&
+		    state_of(local) != COPY_DETACHED)
+			return unsteady_refuse(local, err);
 	return 0;
 }
 

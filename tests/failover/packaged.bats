@@ -59,6 +59,26 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	on a holdfast package why m | grep -E "^$first +yes +[0-9]+ .promoted"
 }
 
+@test "live detach keeps the promoted copy, and the address that follows it" {
+	local first other
+	added=(ip m)
+	on a holdfast package add m --set package_type=promotable --agent ocf:heartbeat:Stateful
+	on a holdfast package add ip --address 10.13.1.150 --set dependency_name=m --set 'dependency_condition=m = promoted'
+	first=$(op a packages 'name: "ip"' | jq -r '.packages[0].on[0]')
+	other=$(tr ab ba <<<"$first")
+	on "$first" holdfast package detach
+	whole "$other"
+	package_is "$other" m '.settled and ([.nodes[].state] | sort) == ["detached", "running"]'
+	package_is "$other" ip ".settled and .on == [\"$first\"]"
+	on "$first" holdfast package attach
+	on a cmhaltcl -d
+	on a cmruncl
+	runs_on "$first" ip
+	eventually package_is a m '.settled and ([.nodes[].state] | sort) == ["promoted", "running"]'
+	[ "$(said | grep -c 'package m is being promoted')" = 1 ]
+	run ! has_said 'package (m|ip) (is being demoted|stops|has failed)'
+}
+
 @test "drill: a node is halted, and its packages move in order and stay there" {
 	package db
 	package web "${needs_db[@]}"

@@ -363,6 +363,25 @@ static void a_promotion_waits_for_its_proof(void **state)
 	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "promote1");
 }
 
+static void a_role_outlasts_a_detach_or_the_copy_fails(void **state)
+{
+	(void)state;
+	for (int has_changed = 0; has_changed < 2; has_changed++) {
+		running("package_type promotable\n" AGENT "agent_restart 3\n", 0);
+		tell(COPY_PROMOTED, PROVEN_ALL);
+		THEN(DONE(1), "[promoted]");
+		THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
+		THEN(DONE(1), "unlock");
+		THEN(LOCK(LOCK_NONE), "[detached]");
+		THEN(tell(COPY_PROMOTED, PROVEN_ALL), "lock");
+		THEN(LOCK(LOCK_HELD), "attach1");
+		if (has_changed)
+			THEN(FAILS(1), "[failing]");
+		else
+			THEN(DONE(1), "[promoted]");
+	}
+}
+
 static void a_mount_that_is_cut_short_is_killed_before_its_stop(void **state)
 {
 	(void)state;
@@ -505,6 +524,7 @@ int main(void)
 		cmocka_unit_test(a_detach_that_failed_is_undone_too),
 		cmocka_unit_test(a_check_is_no_attach),
 		cmocka_unit_test(a_promotion_waits_for_its_proof),
+		cmocka_unit_test(a_role_outlasts_a_detach_or_the_copy_fails),
 		cmocka_unit_test(a_mount_that_is_cut_short_is_killed_before_its_stop),
 		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
 	};

@@ -24,7 +24,7 @@ static struct plan_world seen;
 static struct plan plan;
 static int is_stormy;
 static uint16_t started[WORLD_PACKAGES];
-static unsigned met[TURN_GIVE_UP + 1], moves, unrests, clearings;
+static unsigned met[TURN_GIVE_UP + 1], moves, unrests, clearings, promoted_attaches;
 
 static const char *const verbs[] = { "",       "start",	 "stop",   "promote",	 "demote",
 				     "detach", "attach", "forget", "give up for" };
@@ -130,7 +130,7 @@ static void keeper_obey(unsigned p, unsigned n, enum turn_action action)
 		[TURN_STOP] = { COPY_STARTING, COPY_FAILING, COPY_HALTING },
 		[TURN_PROMOTE] = { COPY_RUNNING, COPY_RUNNING, COPY_PROMOTING },
 		[TURN_DEMOTE] = { COPY_PROMOTED, COPY_PROMOTED, COPY_DEMOTING },
-		[TURN_DETACH] = { COPY_RUNNING, COPY_RUNNING, COPY_DETACHED },
+		[TURN_DETACH] = { COPY_RUNNING, COPY_PROMOTED, COPY_DETACHED },
 		[TURN_ATTACH] = { COPY_DETACHED, COPY_DETACHED, COPY_RUNNING },
 	};
 	struct turn_fact *keeper = &w->machines[n].keepers[p];
@@ -148,6 +148,10 @@ static void keeper_obey(unsigned p, unsigned n, enum turn_action action)
 		keeper->state = orders[action].after;
 		w->machines[n].is_promoted[p] |= action == TURN_PROMOTE;
 		started[p] |= (action == TURN_START) << (n - 1);
+		if (action == TURN_ATTACH && w->machines[n].is_promoted[p]) {
+			keeper->state = COPY_PROMOTED;
+			promoted_attaches++;
+		}
 	}
 }
 
@@ -433,6 +437,7 @@ static void no_seed_breaks_a_rule(void **state)
 		assert_true(met[action] >= 20);
 	assert_true(moves >= 100);
 	assert_true(clearings >= 20);
+	assert_true(promoted_attaches >= 3);
 	/* Packages come to rest by their own choice, but for rare tangles. */
 	assert_true(unrests <= sim_runs(RUNS) / 2000);
 }

@@ -311,6 +311,27 @@ static void a_detached_copy_is_attached_unless_declared_ended(void **state)
 	assert_int_equal(report(COPY_DETACHED), TURN_STOP);
 }
 
+static void a_promoted_copy_is_detached_and_no_other_is_promoted(void **state)
+{
+	(void)state;
+	package.type = PACKAGE_PROMOTABLE;
+	package.copies = 2;
+	copy->state = COPY_PROMOTED;
+	flags->copies[B].state = COPY_RUNNING;
+	turn.is_detaching = 1;
+	fact->can_promote = 1;
+	assert_int_equal(report(COPY_PROMOTED), TURN_DETACH);
+	assert_int_equal(copy->state, COPY_DETACHED);
+	turn.self = B;
+	turn.is_detaching = 0;
+	for (int node = NODE_DOWN; node <= NODE_LOST; node++) {
+		world.nodes[A] = (struct plan_node){ node, PROVEN_ALL };
+		assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
+	}
+	copy->state = COPY_HALTED;
+	assert_int_equal(report(COPY_RUNNING), TURN_PROMOTE);
+}
+
 static void a_copy_stays_detached_until_all_of_it_is_attached(void **state)
 {
 	(void)state;
@@ -403,6 +424,7 @@ int main(void)
 		cmocka_unit_test_setup(a_request_outlasts_a_lost_start, begin),
 		cmocka_unit_test_setup(a_rebooted_machine_does_not_vouch, begin),
 		cmocka_unit_test_setup(a_detached_copy_is_attached_unless_declared_ended, begin),
+		cmocka_unit_test_setup(a_promoted_copy_is_detached_and_no_other_is_promoted, begin),
 		cmocka_unit_test_setup(a_copy_stays_detached_until_all_of_it_is_attached, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
