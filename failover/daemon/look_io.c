@@ -81,7 +81,7 @@ void look_why(const struct plan_world *world, const struct plan *plan, unsigned 
 		snprintf(text, size, "%s", first);
 }
 
-static int is_guarded(const char *name)
+int look_is_guarded(const char *name)
 {
 	for (unsigned g = 0; g < packaged.world.conf->guards_count; g++)
 		if (strcmp(packaged.world.conf->guards[g].lock, name) == 0)
@@ -89,8 +89,7 @@ static int is_guarded(const char *name)
 	return 0;
 }
 
-/* NULL, or true: "package-script" is worth asking. */
-static json_t *legacy_flag(const struct package *package)
+json_t *look_legacy_flag(const struct package *package)
 {
 	return package_control_script(package) ? json_true() : NULL;
 }
@@ -101,8 +100,8 @@ static json_t *later_wait(const struct plan_world *world, const struct plan_step
 	const struct package *package = world->packages[step->package];
 	unsigned lost = 0;
 
-	if (step->action != PLAN_START || package->waits_for_all || !is_guarded(package->name) ||
-	    plan_proven(world, step->package) & PROVEN_PROCESSES)
+	if (step->action != PLAN_START || package->waits_for_all ||
+	    !look_is_guarded(package->name) || plan_proven(world, step->package) & PROVEN_PROCESSES)
 		return NULL;
 	FOR_EACH_NAMED_NODE (n)
 		if (world->nodes[n].state == NODE_LOST &&
@@ -144,192 +143,13 @@ void look_steps(const struct plan_world *world, size_t from, json_t *answer)
 					     plan_say(world, step->package, step->reason, why),
 					     "waits", hindrance, "then_waits",
 					     later_wait(world, step), "legacy",
-					     legacy_flag(world->packages[step->package])),
+					     look_legacy_flag(world->packages[step->package])),
 				   i))
 			break;
 	}
 }
 
-/* ---- packages ---- */
-
-/* Of a package's copies, the one with the highest rank speaks for it. */
-static const struct {
-	int rank, is_steady;
-	const char *status;
-} shown[COPY_STATES] = {
-	[COPY_HALTED] = { 0, 1, "down" },	[COPY_LOST] = { 1, 1, "unknown" },
-	[COPY_HALTING] = { 2, 0, "halting" },	[COPY_FAILING] = { 3, 0, "halting" },
-	[COPY_STARTING] = { 4, 0, "starting" }, [COPY_DETACHED] = { 5, 1, "up" },
-	[COPY_DEMOTING] = { 6, 0, "up" },	[COPY_RUNNING] = { 7, 1, "up" },
-	[COPY_PROMOTING] = { 8, 0, "up" },	[COPY_PROMOTED] = { 9, 1, "up" },
-	[COPY_BLOCKED] = { 10, 1, "unknown" },
-};
-
-static int is_taken_back(unsigned p)
-{
-	const struct local *local = machine_local(packaged.world.packages[p]->name);
-
-	return local->has_keeper && !local->order.is_by_hand &&
-	       copy_is_steady(local->order.wanted) && !machine_is_detaching();
-}
-
-/* The log follows the view, and the order to attach, a moment later. */
-static enum copy_state copy_state_of(unsigned p, unsigned n)
-{
-	const enum copy_state state = packaged.world.states[p].copies[n].state;
-	const enum plan_node_state node = packaged.world.nodes[n].state;
-
-	if (state == COPY_DETACHED && n == packaged.self && is_taken_back(p))
-		return COPY_STARTING;
-	if (state == COPY_HALTED || state == COPY_DETACHED)
-		return state;
-	if (node == NODE_DOWN || (n == packaged.self && !packaged.since))
-		return COPY_HALTED;
-	return node == NODE_LOST ? COPY_LOST : state;
-}
-
-static json_t *copy_make(unsigned p, unsigned n)
-{
-	const struct copy *copy = &packaged.world.states[p].copies[n];
-	const uint32_t threshold = MIN(packaged.world.packages[p]->threshold, COPY_BARRED);
-
-	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*, s:o*, s:o*}", "name", node_name(n),
-			 "up", packaged.incarnations[n] != 0, "state",
-			 copy_state_word(copy_state_of(p, n)), "switching",
-			 !copy->is_disabled && copy->failures < threshold, "failures",
-			 copy->failures == COPY_BARRED ? 1 : copy->failures, "failure",
-			 copy->failure ? failure_word(copy->failure) : NULL, "lacks",
-			 copy->lacks ? failure_word(copy->lacks) : NULL, "unseen",
-			 copy->is_unseen ? json_true() : NULL, "leftovers",
-			 copy->has_leftovers ? json_true() : NULL);
-}
-
-static json_t *copies_make(unsigned p, unsigned *listed)
-{
-	const struct package *package = packaged.world.packages[p];
-	json_t *copies = json_array();
-
-	*listed = 0;
-	for (unsigned i = 0; i < package->nodes_count; i++)
-		FOR_EACH_NAMED_NODE (n) {
-			const char *name = package->nodes[i].name;
-
-			if (*listed >> (n - 1) & 1 ||
-			    (strcmp(name, "*") != 0 && strcmp(name, node_name(n)) != 0))
-				continue;
-			*listed |= 1U << (n - 1);
-			json_array_append_new(copies, copy_make(p, n));
-		}
-	return copies;
-}
-
-static json_t *package_make(const struct plan *plan, unsigned p)
-{
-	static const char *const types[] = { "failover", "multi_node", "promotable" };
-	const struct package *package = packaged.world.packages[p];
-	const struct package_state *state = &packaged.world.states[p];
-	enum copy_state foremost = COPY_HALTED;
-	int is_settled = 1, has_failed = 0;
-	unsigned listed;
-	json_t *on = json_array(), *copies = copies_make(p, &listed);
-	const char *word;
-	char why[600];
-
-	FOR_EACH_NAMED_NODE (n) {
-		const enum copy_state copy = copy_state_of(p, n);
-
-		if (shown[copy].rank > shown[foremost].rank)
-			foremost = copy;
-		if (copy != COPY_HALTED && copy != COPY_LOST)
-			json_array_append_new(on, json_string(node_name(n)));
-		is_settled &= shown[copy].is_steady;
-		/* A halted cluster forgets the other failures only when it runs again. */
-		has_failed |= state->copies[n].failure &&
-			      ((!state->is_halted && packaged.since) ||
-			       state->copies[n].failure == FAILURE_HALT ||
-			       state->copies[n].failure == FAILURE_HALT_TIMEOUT);
-	}
-	for (size_t i = 0; i < plan->steps_count; i++)
-		is_settled &= plan->steps[i].package != p;
-	word = copy_state_word(foremost);
-	if (foremost == COPY_HALTED && (plan->targets[p] || has_failed))
-		word = plan->targets[p] ? "start_wait" : "failed";
-	look_why(&packaged.world, plan, p, listed, why, sizeof why);
-	if (plan->targets[p] && hands_wait())
-		snprintf(why, sizeof why, "%s", hands_wait());
-	return json_pack("{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:b, s:o*, s:o}",
-			 "name", package->name, "type", types[package->type], "status",
-			 foremost && !packaged.world.is_quorate ? "unknown"
-								: shown[foremost].status,
-			 "state", word, "why", json_array_size(on) ? NULL : why, "on", on,
-			 "auto_run", state->is_enabled, "maintenance", state->is_maintained,
-			 "guarded", is_guarded(package->name), "locked",
-			 package_has_lock(package, packaged.world.conf), "halted", state->is_halted,
-			 "settled", is_settled, "legacy", legacy_flag(package), "nodes", copies);
-}
-
-static void packages_run(struct rpc_call *call)
-{
-	const char *name = member_text(call->request, "name");
-	const struct plan *plan = look_plan(&packaged.world);
-	json_t *answer;
-	struct err err;
-	const int only = name[0] ? mirror_find(name, &err) : 0;
-
-	if (only < 0) {
-		rpc_call_fail(call, &err);
-		return;
-	}
-	answer = json_pack("{s:b, s:[], s:[]}", "quorate", packaged.world.is_quorate, "absent",
-			   "packages");
-	if (!packaged.world.is_quorate)
-		json_object_set_new(answer, "here", machine_names());
-	FOR_EACH_NAMED_NODE (n)
-		if (packaged.world.nodes[n].state == NODE_ABSENT)
-			json_array_append_new(json_object_get(answer, "absent"),
-					      json_string(node_name(n)));
-	FOR_EACH_PACKAGE (p, &packaged.world)
-		if ((name[0] ? p == (unsigned)only : p >= member_number(call->request, "from")) &&
-		    !look_page_add(answer, "packages", package_make(plan, p), p))
-			break;
-	rpc_call_ok(call, answer);
-}
-
-static int is_outdated(const struct package *package)
-{
-	static struct package started;
-	char *text = keeper_text(package->name);
-	struct err err;
-	const int differs = text && (package_read(&started, "", text, strlen(text), &err) ||
-				     !package_runs_same(&started, package));
-
-	free(text);
-	return differs;
-}
-
-static void here_run(struct rpc_call *call, unsigned p)
-{
-	const struct package *package = packaged.world.packages[p];
-	json_t *resources = NULL, *answer;
-	struct keeper_report report;
-
-	if (keeper_read(package->name, &report, &resources)) {
-		report = machine_local(package->name)->report;
-		report.state = COPY_HALTED;
-	}
-	/* Without its disks lockd still names the holder that it has read last. */
-	if (report.state == COPY_STARTING &&
-	    packaged.world.states[p].copies[packaged.self].lacks == FAILURE_DISK)
-		snprintf(report.text, sizeof report.text,
-			 "lockd does not reach the lock disk, or a guarded disk; see holdfast "
-			 "status");
-	text_clean(report.text, sizeof report.text, report.text, strlen(report.text));
-	answer = json_pack("{s:s, s:s, s:o, s:b}", "state", copy_state_word(report.state), "text",
-			   report.text, "resources", resources ?: json_array(), "outdated",
-			   is_outdated(package));
-	value_show(package, answer);
-	rpc_call_ok(call, answer);
-}
+/* ---- one package ---- */
 
 static void config_run(struct rpc_call *call, unsigned p)
 {
@@ -650,10 +470,10 @@ static void script_run(struct rpc_call *call, unsigned p)
 }
 
 const struct look_op look_ops[] = {
-	{ "packages", packages_run, NULL },
+	{ "packages", list_packages_run, NULL },
 	{ "packages-here", machine_here_run, NULL },
 	{ "packages-allow", allow_run, NULL },
-	{ "package-here", NULL, here_run },
+	{ "package-here", NULL, list_here_run },
 	{ "package-why", NULL, why_run },
 	{ "package-plan", plan_run, NULL },
 	{ "package-log", NULL, log_run },

@@ -11,6 +11,7 @@
  *	change_io.c	what admins ask to be changed
  *	apply_io.c	the files of packages that they bring
  *	look_io.c	what they ask to see
+ *	list_io.c	of that, where packages run
  *	value_io.c	values of nodes, and monitored subnets
  *	spare_io.c	copies of the package files, for a start without the cluster
  *
@@ -190,8 +191,21 @@ int look_nodes(const json_t *request, const char *member, struct err *err);
 void look_why(const struct plan_world *world, const struct plan *plan, unsigned p, unsigned nodes,
 	      char *text, size_t size);
 
+int look_is_guarded(const char *name);
+
+/* NULL, or true: "package-script" is worth asking. */
+json_t *look_legacy_flag(const struct package *package);
+
 int apply_work_out(struct change *change);
 int delete_work_out(struct change *change);
+
+/* ---- list_io.c ---- */
+
+/* As it is shown: the log, and what this node knows better. */
+enum copy_state copy_state_of(unsigned p, unsigned n);
+
+void list_packages_run(struct rpc_call *call);
+void list_here_run(struct rpc_call *call, unsigned p);
 
 /* ---- value_io.c ---- */
 
