@@ -14,6 +14,11 @@ static const char *remark(const json_t *package, char *text, size_t size)
 			 left, left, member_text(package, "name"));
 		return text;
 	}
+	if (member_text(package, "by_hand")[0]) {
+		snprintf(text, size, "runs by hand on %s; see holdfast package give-back",
+			 member_text(package, "by_hand"));
+		return text;
+	}
 	if (member_is(package, "state", "starting")) {
 		package_reason(package, 0, text, size);
 		if (text[0])

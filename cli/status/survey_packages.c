@@ -36,6 +36,10 @@ static void copy_look(struct survey *survey, const json_t *package, const json_t
 		snprintf(cause, sizeof cause, "an earlier boot of %s left it detached", node);
 		tell(survey, package, cause, "it starts nowhere",
 		     "if that machine has rebooted or is off: holdfast package forget");
+	} else if (member_is(package, "by_hand", node)) {
+		snprintf(cause, sizeof cause, "it runs by hand on %s", node);
+		tell(survey, package, cause, "it does not fail over",
+		     "with quorum: holdfast package give-back");
 	} else if (member_is(copy, "state", "detached")) {
 		survey_find(survey, SURVEY_DEGRADED, "it does not fail over",
 			    "on that node: holdfast package attach, or give-back",

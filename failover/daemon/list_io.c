@@ -28,12 +28,22 @@ static int is_taken_back(unsigned p)
 	       copy_is_steady(local->order.wanted) && !machine_is_detaching();
 }
 
+/* Without quorum the log cannot learn of it. */
+static int runs_by_hand(unsigned p)
+{
+	const struct local *local = machine_local(packaged.world.packages[p]->name);
+
+	return local->has_keeper && local->order.is_by_hand && local->report.state;
+}
+
 /* The log follows the view, and the order to attach, a moment later. */
 enum copy_state copy_state_of(unsigned p, unsigned n)
 {
 	const enum copy_state state = packaged.world.states[p].copies[n].state;
 	const enum plan_node_state node = packaged.world.nodes[n].state;
 
+	if (n == packaged.self && runs_by_hand(p))
+		return COPY_DETACHED;
 	if (state == COPY_DETACHED && n == packaged.self && is_taken_back(p))
 		return COPY_STARTING;
 	if (state == COPY_HALTED || state == COPY_DETACHED)
@@ -87,7 +97,7 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	int is_settled = 1, has_failed = 0;
 	unsigned listed;
 	json_t *on = json_array(), *copies = copies_make(p, &listed);
-	const char *word;
+	const char *word, *status;
 	char why[600];
 
 	FOR_EACH_NAMED_NODE (n) {
@@ -106,6 +116,11 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	}
 	for (size_t i = 0; i < plan->steps_count; i++)
 		is_settled &= plan->steps[i].package != p;
+	status = foremost && !packaged.world.is_quorate ? "unknown" : shown[foremost].status;
+	if (runs_by_hand(p) && !packaged.world.is_quorate) {
+		foremost = COPY_DETACHED;
+		status = shown[machine_local(package->name)->report.state].status;
+	}
 	word = copy_state_word(foremost);
 	if (foremost == COPY_HALTED && (plan->targets[p] || has_failed))
 		word = plan->targets[p] ? "start_wait" : "failed";
@@ -113,14 +128,15 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	if (plan->targets[p] && hands_wait())
 		snprintf(why, sizeof why, "%s", hands_wait());
 	return json_pack(
-		"{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:b, s:o*, s:o}", "name",
-		package->name, "type", types[package->type], "status",
-		foremost && !packaged.world.is_quorate ? "unknown" : shown[foremost].status,
-		"state", word, "why", json_array_size(on) ? NULL : why, "on", on, "auto_run",
+		"{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:b, s:o, s:s*, s:o*}",
+		"name", package->name, "type", types[package->type], "status", status, "state",
+		word, "why", json_array_size(on) ? NULL : why, "on", on, "auto_run",
 		state->is_enabled, "maintenance", state->is_maintained, "guarded",
 		look_is_guarded(package->name), "locked",
 		package_has_lock(package, packaged.world.conf), "halted", state->is_halted,
-		"settled", is_settled, "legacy", look_legacy_flag(package), "nodes", copies);
+		"settled", is_settled, "nodes", copies, "by_hand",
+		runs_by_hand(p) ? node_name(packaged.self) : NULL, "legacy",
+		look_legacy_flag(package));
 }
 
 void list_packages_run(struct rpc_call *call)

@@ -393,6 +393,9 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	nodes start a
 	await a true
 	nodes ask a run
+	eventually says 0 'web +up +detached +a +runs by hand on a' package list
+	on a cmviewcl | grep -E 'web +up +detached'
+	on a holdfast status | grep 'runs by hand on a'
 	nodes power on b
 	members a b
 	eventually is web '.state == "detached"'
