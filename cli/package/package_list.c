@@ -4,7 +4,7 @@
  */
 #include "cli/package/cmd_package.h"
 
-static const char *remark(const json_t *package, char *text, size_t size)
+static const char *remark(struct admin *admin, const json_t *package, char *text, size_t size)
 {
 	const char *left = package_leftovers_node(package);
 
@@ -19,6 +19,8 @@ static const char *remark(const json_t *package, char *text, size_t size)
 			 member_text(package, "by_hand"));
 		return text;
 	}
+	if (member_text(package, "awaits")[0])
+		return packages_proof_wait(admin, member_text(package, "awaits"), text, size);
 	if (member_is(package, "state", "starting")) {
 		package_reason(package, 0, text, size);
 		if (text[0])
@@ -52,7 +54,7 @@ static int list(struct admin *admin)
 			  member_is(it, "status", "up") ? STYLE_GOOD : STYLE_WARN },
 			{ member_text(it, "state"), STYLE_PLAIN },
 			{ member_count(it, "on") ? package_where(it, on) : "-", STYLE_PLAIN },
-			{ remark(it, why, sizeof why), STYLE_PLAIN },
+			{ remark(admin, it, why, sizeof why), STYLE_PLAIN },
 		};
 
 		output_row(&admin->out, cells, 5);

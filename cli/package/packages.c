@@ -311,23 +311,55 @@ static int64_t watchdog_most_ms(struct admin *admin, const struct cluster_conf *
 		       : 0;
 }
 
-/* The planner says "fence" for any proof that a lost node has ended (S5). */
-static void fence_tell(struct admin *admin, json_t *step)
+enum means { MEANS_UNKNOWN, MEANS_DEVICE, MEANS_WATCHDOG, MEANS_OPERATOR };
+
+/* What proves that a lost node has ended (S5). `ms` gets the bound of its watchdog. */
+static enum means means_find(struct admin *admin, const char *node, int64_t *ms)
 {
 	static struct cluster_conf conf;
-	const char *node = member_text(step, "node"), *why = member_text(step, "why");
 	const int is_known = (admin->status || admin_look(admin) == 0) &&
 			     packages_conf_fetch(admin, &conf) == 0;
 	const unsigned n = is_known ? cluster_conf_node(&conf, node) : 0;
-	const int64_t ms = n && !conf.nodes[n].has_power ? watchdog_most_ms(admin, &conf, n) : 0;
 
-	if (!n) {
+	*ms = n && !conf.nodes[n].has_power ? watchdog_most_ms(admin, &conf, n) : 0;
+	if (!n)
+		return MEANS_UNKNOWN;
+	return conf.nodes[n].has_power ? MEANS_DEVICE : *ms ? MEANS_WATCHDOG : MEANS_OPERATOR;
+}
+
+const char *packages_proof_wait(struct admin *admin, const char *node, char *text, size_t size)
+{
+	int64_t ms;
+	const enum means means = means_find(admin, node, &ms);
+
+	if (means == MEANS_WATCHDOG)
+		snprintf(text, size,
+			 "waits for the watchdog of %s: at most %.1f s from its last heartbeat",
+			 node, (double)ms / 1e3);
+	else if (means == MEANS_OPERATOR)
+		snprintf(text, size,
+			 "waits for an operator; once %s is off: holdfast cluster confirm %s", node,
+			 node);
+	else
+		snprintf(text, size, "waits until %s is %s", node,
+			 means == MEANS_DEVICE ? "fenced" : "proven to be off");
+	return text;
+}
+
+/* The planner says "fence" for any proof. */
+static void fence_tell(struct admin *admin, json_t *step)
+{
+	const char *node = member_text(step, "node"), *why = member_text(step, "why");
+	int64_t ms;
+	const enum means means = means_find(admin, node, &ms);
+
+	if (means == MEANS_UNKNOWN) {
 		output_line(&admin->out, STYLE_PLAIN,
 			    "Would wait for the proof that %s is off: %s.", node, why);
-	} else if (conf.nodes[n].has_power) {
+	} else if (means == MEANS_DEVICE) {
 		output_line(&admin->out, STYLE_PLAIN, "Would fence %s: %s.", node, why);
 		object_put_text(&admin->out, step, "means", "device");
-	} else if (ms) {
+	} else if (means == MEANS_WATCHDOG) {
 		output_line(&admin->out, STYLE_PLAIN, "Would wait for the watchdog of %s: %s.",
 			    node, why);
 		output_line(&admin->out, STYLE_FAINT,

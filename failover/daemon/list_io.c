@@ -88,6 +88,25 @@ static json_t *copies_make(unsigned p, unsigned *listed)
 	return copies;
 }
 
+/* Replaces `why` if a start is planned and waits. Returns the lost node whose end it waits for, or NULL. */
+static const char *wait_tell(const struct plan *plan, unsigned p, char *why, size_t size)
+{
+	const struct plan_step *step = plan->steps, *end = step + plan->steps_count;
+	char text[PLAN_TEXT_BYTES];
+	const char *waits;
+
+	while (step < end && (step->package != p || step->action != PLAN_START))
+		step++;
+	if (step == end)
+		return NULL;
+	waits = step->is_ready ? turn_wait() : plan_say(&packaged.world, p, step->waits, text);
+	if (waits)
+		snprintf(why, size, "its start on %s waits: %s", node_name(step->node), waits);
+	return !step->is_ready && packaged.world.nodes[step->waits.node].state == NODE_LOST
+		       ? node_name(step->waits.node)
+		       : NULL;
+}
+
 static json_t *package_make(const struct plan *plan, unsigned p)
 {
 	static const char *const types[] = { "failover", "multi_node", "promotable" };
@@ -97,7 +116,7 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	int is_settled = 1, has_failed = 0;
 	unsigned listed;
 	json_t *on = json_array(), *copies = copies_make(p, &listed);
-	const char *word, *status;
+	const char *word, *status, *awaited;
 	char why[600];
 
 	FOR_EACH_NAMED_NODE (n) {
@@ -125,18 +144,19 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	if (foremost == COPY_HALTED && (plan->targets[p] || has_failed))
 		word = plan->targets[p] ? "start_wait" : "failed";
 	look_why(&packaged.world, plan, p, listed, why, sizeof why);
+	awaited = wait_tell(plan, p, why, sizeof why);
 	if (plan->targets[p] && hands_wait())
 		snprintf(why, sizeof why, "%s", hands_wait());
-	return json_pack(
-		"{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:b, s:o, s:s*, s:o*}",
-		"name", package->name, "type", types[package->type], "status", status, "state",
-		word, "why", json_array_size(on) ? NULL : why, "on", on, "auto_run",
-		state->is_enabled, "maintenance", state->is_maintained, "guarded",
-		look_is_guarded(package->name), "locked",
-		package_has_lock(package, packaged.world.conf), "halted", state->is_halted,
-		"settled", is_settled, "nodes", copies, "by_hand",
-		runs_by_hand(p) ? node_name(packaged.self) : NULL, "legacy",
-		look_legacy_flag(package));
+	return json_pack("{s:s, s:s, s:s, s:s, s:s*, s:o, s:b, s:b, s:b, s:b, s:b, s:b, s:o, s:s*, "
+			 "s:s*, s:o*}",
+			 "name", package->name, "type", types[package->type], "status", status,
+			 "state", word, "why", json_array_size(on) ? NULL : why, "on", on,
+			 "auto_run", state->is_enabled, "maintenance", state->is_maintained,
+			 "guarded", look_is_guarded(package->name), "locked",
+			 package_has_lock(package, packaged.world.conf), "halted", state->is_halted,
+			 "settled", is_settled, "nodes", copies, "awaits", awaited, "by_hand",
+			 runs_by_hand(p) ? node_name(packaged.self) : NULL, "legacy",
+			 look_legacy_flag(package));
 }
 
 void list_packages_run(struct rpc_call *call)

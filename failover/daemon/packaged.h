@@ -138,6 +138,9 @@ const char *hands_wait(void);
 void turn_settle(void);
 int turn_is_writing(void);
 
+/* What all starts wait for at present; NULL: nothing. */
+const char *turn_wait(void);
+
 /* Has the moment come? If not, there will be a turn then. */
 int turn_is_due(mono_t when);
 

@@ -111,6 +111,19 @@ static int is_forming(void)
 	return packaged.has_newcomers && !turn_is_due(until);
 }
 
+const char *turn_wait(void)
+{
+	if (hands_wait() || !packaged.world.is_quorate)
+		return hands_wait();
+	if (!all_have_told())
+		return "a member has not told yet what runs there";
+	if (turn.may_start)
+		return NULL;
+	return packaged.has_newcomers
+		       ? "more nodes are joining"
+		       : "the other nodes are asked whether they run a package by hand";
+}
+
 static void overdue_watch(const struct plan *plan)
 {
 	uint8_t waits[PACKAGES_MAX] = { 0 };

@@ -66,6 +66,18 @@ packages() {
 	[ "$output" = 'Would fence a: a is lost.' ]
 }
 
+@test "the list tells which proof a takeover waits for" {
+	packages '{name: "db", status: "unknown", state: "lost", on: [], awaits: "a"}'
+	run -0 holdfast package list
+	[[ $output == *'waits for the watchdog of a: at most '*' s from its last heartbeat' ]]
+	answer status "$(jq '.nodes[].reset_ms = null' a.status)"
+	run -0 holdfast package list
+	[[ $output == *'waits for an operator'*'holdfast cluster confirm a' ]]
+	cluster_file 'FENCE_LEVEL 1 bmc'
+	run -0 holdfast package list
+	[[ $output == *'waits until a is fenced' ]]
+}
+
 @test "the parameters of an agent are checked against its metadata, if it is trusted" {
 	cat >agent <<-AGENT
 		#!/bin/sh
