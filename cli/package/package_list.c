@@ -3,10 +3,33 @@
  * package_list.c - `holdfast package list`: which packages there are, and where they run.
  */
 #include "cli/package/cmd_package.h"
+#include "cluster/client/clusterd_client_io.h"
+
+enum { REMARK_MS = 2000 }; /* a remark is not worth a long wait */
+
+/* Only the node of a copy knows with which file that has started. */
+static void outdated_mark(struct admin *admin, json_t *survey)
+{
+	FOR_EACH_NODE (n, admin_listed(admin, "members")) {
+		json_t *answer = NULL, *it;
+		struct err ignored;
+		size_t i;
+
+		rpc_client_ask(&clusterd_daemon, "packages-outdated",
+			       json_pack("{s:s}", "on", admin->names[n]), REMARK_MS, &answer,
+			       &ignored);
+		json_array_foreach (json_object_get(survey, "packages"), i, it) {
+			if (member_has(answer, "names", member_text(it, "name")))
+				json_object_set_new(it, "outdated", json_true());
+		}
+		json_decref(answer);
+	}
+}
 
 static const char *remark(struct admin *admin, const json_t *package, char *text, size_t size)
 {
 	const char *left = package_leftovers_node(package);
+	const char *words = member_text(package, "why");
 
 	if (left) {
 		snprintf(text, size,
@@ -27,10 +50,14 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 			return text;
 	}
 	if (member_is_true(package, "maintenance"))
-		return "in maintenance";
-	if (member_count(package, "on") && !member_is_true(package, "auto_run"))
-		return "will not fail over: auto_run is disabled";
-	return member_text(package, "why");
+		words = "in maintenance";
+	else if (member_count(package, "on") && !member_is_true(package, "auto_run"))
+		words = "will not fail over: auto_run is disabled";
+	if (!member_is_true(package, "outdated"))
+		return words;
+	snprintf(text, size, "%s%sruns as an earlier file said, until its next start", words,
+		 words[0] ? "; " : "");
+	return text;
 }
 
 static int list(struct admin *admin)
@@ -45,6 +72,8 @@ static int list(struct admin *admin)
 				admin->cli->args_count);
 	if (!survey)
 		return admin->err.rc;
+	if (member_is_true(survey, "quorate"))
+		outdated_mark(admin, survey);
 	output_begin(&admin->out, headings, 5);
 	json_array_foreach (json_object_get(survey, "packages"), i, it) {
 		char on[ADMIN_NAMES_BYTES], why[300];

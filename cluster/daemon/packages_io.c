@@ -144,6 +144,7 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 static const struct clusterd_op ops[] = {
 	{ "packages", pass, ROLE_MONITOR, 0 },
 	{ "packages-here", pass, ROLE_MONITOR, 0 },
+	{ "packages-outdated", pass, ROLE_MONITOR, 0 },
 	{ "package-here", pass, ROLE_MONITOR, 0 },
 	{ "package-why", pass, ROLE_MONITOR, 0 },
 	{ "package-plan", pass, ROLE_MONITOR, 0 },

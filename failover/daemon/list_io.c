@@ -221,3 +221,13 @@ void list_here_run(struct rpc_call *call, unsigned p)
 	value_show(package, answer);
 	rpc_call_ok(call, answer);
 }
+
+void list_outdated_run(struct rpc_call *call)
+{
+	json_t *names = json_array();
+
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		if (copy_state_of(p, packaged.self) && is_outdated(packaged.world.packages[p]))
+			json_array_append_new(names, json_string(packaged.world.packages[p]->name));
+	rpc_call_ok(call, json_pack("{s:o}", "names", names));
+}

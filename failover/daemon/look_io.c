@@ -472,6 +472,7 @@ static void script_run(struct rpc_call *call, unsigned p)
 const struct look_op look_ops[] = {
 	{ "packages", list_packages_run, NULL },
 	{ "packages-here", machine_here_run, NULL },
+	{ "packages-outdated", list_outdated_run, NULL },
 	{ "packages-allow", allow_run, NULL },
 	{ "package-here", NULL, list_here_run },
 	{ "package-why", NULL, why_run },

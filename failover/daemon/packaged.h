@@ -208,6 +208,7 @@ int delete_work_out(struct change *change);
 enum copy_state copy_state_of(unsigned p, unsigned n);
 
 void list_packages_run(struct rpc_call *call);
+void list_outdated_run(struct rpc_call *call);
 void list_here_run(struct rpc_call *call, unsigned p);
 
 /* ---- value_io.c ---- */

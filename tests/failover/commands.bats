@@ -85,6 +85,10 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'holdfast_package_node_state.package="one",node="b",state="running". 1' on a holdfast cluster metrics
 	package show one --file >one.conf
 	says 0 'unchanged' package add --replace "$PWD/one.conf"
+	is one '.outdated | not'
+	sed -i 's/sleep 3600/sleep 3599/' one.conf
+	package add --replace "$PWD/one.conf"
+	says 0 'running +b +runs as an earlier file said' package list one
 	says 1 'stop it first' package remove --yes one
 	says 1 'stop it first' package remove one </dev/null
 	drop one
