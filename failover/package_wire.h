@@ -26,13 +26,13 @@ enum {
 	PACKAGE_INFINITY = 1000000, /* as a score, and as "unlimited" */
 };
 
-/* A package starts its resources in this order, and stops them in the opposite one. From RESOURCE_AGENT on the order
- * is that of the file. */
-/* The next step for an admin who wants to change a package. */
+/* The next step for an admin who wants to change a package. A format, for its name. */
 #define PACKAGE_EDIT_HINT                                                                          \
-	"holdfast package show --file PACKAGE >FILE, edit it, then holdfast package add "          \
+	"holdfast package show --file %.64s >FILE, edit it, then holdfast package add "            \
 	"--replace FILE"
 
+/* A package starts its resources in this order, and stops them in the opposite one. From RESOURCE_AGENT on the order
+ * is that of the file. */
 enum resource_kind {
 	RESOURCE_PRE_SCRIPT,  /* external_pre_script */
 	RESOURCE_VOLUMES,     /* vg */

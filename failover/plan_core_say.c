@@ -7,7 +7,8 @@
 
 #include "failover/plan_core_parts.h"
 
-/* $S is the package itself, $N the reason's node. Its `other` is a package ($P), a capacity ($C) or a dependency ($D). */
+/* $S is the package itself, $N the reason's node. Its `other` is a package ($P), a capacity ($C) or a dependency ($D).
+ * $G lists its generic resources. */
 static const char *const clauses[WHYS] = {
 	[WHY_NONE] = "",
 	[WHY_NOT_LISTED] = "its node list does not allow $N",
@@ -25,7 +26,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_RESET] = "it has reset $N, and may do so again; first mend what its log tells",
 	[WHY_NO_DISK] = "lockd on $N does not reach the lock disk, or a guarded disk",
 	[WHY_NO_NETWORK] = "a network that it needs is down on $N",
-	[WHY_NO_VALUE] = "a generic resource that it needs is not up on $N",
+	[WHY_NO_VALUE] = "a generic resource that it needs is not up on $N$G",
 	[WHY_NEEDS_UNKNOWN] = "it needs $D, and there is no such package",
 	[WHY_NEEDS] = "it needs $P, which can run nowhere",
 	[WHY_NEEDS_HERE] = "it needs $P, which $R on $N",
@@ -72,8 +73,22 @@ static const char *const clauses[WHYS] = {
 	[WHY_AWAITS_ROOM] = "others must first free some $C on $N",
 };
 
+enum { WORD_BYTES = 65 };
+
+/* The log does not say which of several it is. */
+static const char *criteria_list(const struct package *package, char text[WORD_BYTES])
+{
+	size_t used = 0;
+
+	text[0] = '\0';
+	for (unsigned c = 0; c < package->criteria_count && used < WORD_BYTES; c++)
+		used += (size_t)snprintf(text + used, WORD_BYTES - used, "%s%s", c ? " or " : ": ",
+					 package->criteria[c].name);
+	return text;
+}
+
 static const char *word_of(const struct plan_world *world, unsigned package,
-			   struct plan_reason reason, char letter)
+			   struct plan_reason reason, char letter, char text[WORD_BYTES])
 {
 	switch (letter) {
 	case 'N':
@@ -84,6 +99,8 @@ static const char *word_of(const struct plan_world *world, unsigned package,
 		return world->packages[reason.other]->name;
 	case 'C':
 		return world->conf->capacities[reason.other].name;
+	case 'G':
+		return criteria_list(world->packages[package], text);
 	case 'D':
 		return world->packages[package]->dependencies[reason.other].package;
 	default:
@@ -96,6 +113,7 @@ static const char *word_of(const struct plan_world *world, unsigned package,
 const char *plan_say(const struct plan_world *world, unsigned package, struct plan_reason reason,
 		     char text[PLAN_TEXT_BYTES])
 {
+	char word[WORD_BYTES];
 	size_t used = 0;
 
 	assert(reason.kind < WHYS);
@@ -103,7 +121,7 @@ const char *plan_say(const struct plan_world *world, unsigned package, struct pl
 	for (const char *c = clauses[reason.kind]; *c; c++)
 		if (*c == '$')
 			used += (size_t)snprintf(text + used, PLAN_TEXT_BYTES - used, "%.64s",
-						 word_of(world, package, reason, *++c));
+						 word_of(world, package, reason, *++c, word));
 		else
 			text[used++] = *c;
 	text[used] = '\0';

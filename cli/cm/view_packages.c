@@ -257,8 +257,10 @@ int view_is_on(const json_t *package, const char *node)
 /* ---- the table; its columns are Serviceguard's, and wider only for a name that does not fit ---- */
 
 static struct {
-	int package, node, dependency;
-} widths = { 12, 12, 20 };
+	int package, node, dependency, item;
+} widths = { 12, 12, 20, 10 };
+
+static const char generic_resource[] = "Generic Resource";
 
 int view_names_width(const json_t *array, int least)
 {
@@ -283,6 +285,8 @@ void view_widths_fit(const json_t *packages)
 		widths.node = view_names_width(nodes, widths.node);
 		widths.dependency = view_names_width(
 			json_object_get(json_array_get(nodes, 0), "dependency"), widths.dependency);
+		if (member_count(json_array_get(nodes, 0), "generic_resource"))
+			widths.item = (int)strlen(generic_resource);
 	}
 }
 
@@ -296,16 +300,17 @@ static void items_heading_show(struct output *out, int is_owner)
 {
 	section_show(out, "Script_Parameters");
 	if (is_owner)
-		LINE("      ITEM       STATUS   MAX_RESTARTS  RESTARTS   NAME");
+		LINE("      %-*s STATUS   MAX_RESTARTS  RESTARTS   NAME", widths.item, "ITEM");
 	else
-		LINE("      ITEM       STATUS   %-*s NAME", widths.node, "NODE_NAME");
+		LINE("      %-*s STATUS   %-*s NAME", widths.item, "ITEM", widths.node,
+		     "NODE_NAME");
 }
 
 static void items_show(struct output *out, const json_t *node, int is_owner, int *has_begun)
 {
 	static const char *const kinds[][2] = { { "service", "Service" },
 						{ "subnet", "Subnet" },
-						{ "generic_resource", "Generic Resource" } };
+						{ "generic_resource", generic_resource } };
 	json_t *it;
 	size_t i;
 
@@ -314,12 +319,12 @@ static void items_show(struct output *out, const json_t *node, int is_owner, int
 			if (!(*has_begun)++)
 				items_heading_show(out, is_owner);
 			if (is_owner)
-				LINE("      %-10s %-8s %12s %9lld   %s", kinds[k][1],
+				LINE("      %-*s %-8s %12s %9lld   %s", widths.item, kinds[k][1],
 				     member_text(it, "status"),
 				     k ? "0" : member_text(it, "restart_limit"),
 				     member_number(it, "restart_count"), member_text(it, "name"));
 			else
-				LINE("      %-10s %-8s %-*s %s", kinds[k][1],
+				LINE("      %-*s %-8s %-*s %s", widths.item, kinds[k][1],
 				     member_text(it, "status"), widths.node,
 				     member_text(node, "name"), member_text(it, "name"));
 		}

@@ -258,6 +258,7 @@ static int disks_guard(struct admin *admin, const struct package *package)
 /* Options describe a whole package. But who gives a few of them with --replace may mean to change just those. */
 static int losses_refuse(struct admin *admin, const struct package *package)
 {
+	char next[sizeof admin->err.next];
 	json_t *survey = packages_survey(admin->status, NULL, &admin->err);
 	const int exists = member_named(survey, "packages", package->name) != NULL;
 	const char *lost = NULL;
@@ -267,7 +268,8 @@ static int losses_refuse(struct admin *admin, const struct package *package)
 	json_decref(survey);
 	if (exists && differences_lost(admin, package, &lost))
 		return admin->err.rc;
-	return lost ? ADMIN_FAIL(admin, RC_CONFIG, PACKAGE_EDIT_HINT,
+	snprintf(next, sizeof next, PACKAGE_EDIT_HINT, package->name);
+	return lost ? ADMIN_FAIL(admin, RC_CONFIG, next,
 				 "package %s would lose %s: these options replace all of it",
 				 package->name, lost)
 		    : 0;

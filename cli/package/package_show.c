@@ -42,7 +42,7 @@ static void copy_show(struct admin *admin, const char *name, json_t *copy)
 		    member_is_true(copy, "up") ? "" : "; the node is down",
 		    member_is_true(copy, "switching") ? "" : "; it may not start here");
 	if (member_text(copy, "failure")[0])
-		output_line(out, STYLE_WARN, "    last failure: %s", member_text(copy, "failure"));
+		output_line(out, STYLE_WARN, "    last failure: %s", package_failure_words(copy));
 	if (member_text(here, "text")[0])
 		output_line(out, STYLE_PLAIN, "    %s", member_text(here, "text"));
 	if (member_is_true(here, "outdated"))

@@ -251,6 +251,26 @@ const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES])
 	return member_list(package, "on", text, ADMIN_NAMES_BYTES);
 }
 
+const char *package_failure_words(const json_t *copy)
+{
+	static const char *const words[][2] = {
+		{ "service", "a resource failed while it ran" },
+		{ "start", "its start failed" },
+		{ "start here", "its start failed" },
+		{ "start timeout", "its start took too long" },
+		{ "halt", "its stop failed" },
+		{ "halt timeout", "its stop took too long" },
+		{ "network", "a network was down" },
+		{ "resource", "a generic resource was not up" },
+		{ "disk", "a disk was out of reach" },
+	};
+
+	for (size_t i = 0; i < sizeof words / sizeof *words; i++)
+		if (member_is(copy, "failure", words[i][0]))
+			return words[i][1];
+	return member_text(copy, "failure");
+}
+
 void package_reason(const json_t *package, int of_failures, char *text, size_t size)
 {
 	json_t *copy;

@@ -57,6 +57,9 @@ const char *package_leftovers_node(const json_t *package);
 /* Its nodes, as they read behind its state: "a, b", or "b, unpromoted on a". */
 const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES]);
 
+/* The last failure of one of its "nodes", as a clause; "": none. */
+const char *package_failure_words(const json_t *copy);
+
 /* The words of its keepers that are busy, or also of those that have failed; else those of the planner. */
 void package_reason(const json_t *package, int of_failures, char *text, size_t size);
 

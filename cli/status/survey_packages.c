@@ -46,7 +46,7 @@ static void copy_look(struct survey *survey, const json_t *package, const json_t
 			    "it runs on %s without the cluster", node);
 	} else if (member_count(package, "on") && !member_is_true(copy, "switching") &&
 		   member_number(copy, "failures")) {
-		const char *failure = member_text(copy, "failure");
+		const char *failure = package_failure_words(copy);
 
 		snprintf(cause, sizeof cause, "it has failed on %s (%s)", node,
 			 *failure ? failure : "see holdfast explain");
@@ -75,7 +75,7 @@ static void script_look(struct survey *survey, const json_t *script, const char 
 static void package_look(struct survey *survey, const json_t *it)
 {
 	const int runs = member_count(it, "on") > 0;
-	char on[ADMIN_NAMES_BYTES];
+	char on[ADMIN_NAMES_BYTES], next[TEXT_BYTES];
 	const json_t *copy;
 	size_t i;
 
@@ -91,12 +91,13 @@ static void package_look(struct survey *survey, const json_t *it)
 		copy_look(survey, it, copy);
 		script_look(survey, json_object_get(copy, "script"), member_text(copy, "name"));
 	}
+	snprintf(next, sizeof next, "holdfast package maintain --off %s", member_text(it, "name"));
 	if (member_is_true(it, "maintenance") && runs)
 		tell(survey, it, "it is in maintenance", "nothing restarts or moves it",
 		     "holdfast package maintain --off");
 	else if (member_is_true(it, "maintenance"))
-		survey_find(survey, SURVEY_ADVICE, "nothing restarts or moves it",
-			    "holdfast package maintain --off PACKAGE", "it is in maintenance");
+		survey_find(survey, SURVEY_ADVICE, "nothing restarts or moves it", next,
+			    "it is in maintenance");
 	else if (member_is(it, "state", "failed") || member_is(it, "state", "failing"))
 		tell(survey, it, "it has failed", "its service is down",
 		     "mend what holdfast package log shows, then: holdfast package start");
@@ -222,7 +223,10 @@ void survey_packages_lose(struct survey *survey, const char *node)
 	}
 	fate_tell(plan, "surprises", "run nowhere", "", stranded);
 	if (stranded[0])
-		survey_find(survey, SURVEY_DEGRADED, "no other node could take over",
-			    "holdfast package why PACKAGE", "%s", stranded);
+		tell(survey,
+		     member_named(survey->packages, "packages",
+				  json_string_value(
+					  json_array_get(json_object_get(plan, "surprises"), 0))),
+		     stranded, "no other node could take over", "holdfast package why");
 	json_decref(plan);
 }

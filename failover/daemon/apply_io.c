@@ -20,6 +20,9 @@ static int is_anywhere(const struct package_state *state)
 
 static int slot_choose(struct change *change, const struct package *package)
 {
+	char next[sizeof change->err.next];
+
+	snprintf(next, sizeof next, "to change it: " PACKAGE_EDIT_HINT, package->name);
 	FOR_EACH_PACKAGE (p, &change->world) {
 		const struct package *old = change->world.packages[p];
 
@@ -27,8 +30,8 @@ static int slot_choose(struct change *change, const struct package *package)
 			continue;
 		if (brought[p] ||
 		    (member_is_true(change->request, "only_new") && !change->is_repeated))
-			return err_set(&change->err, RC_CONFIG, "to change it: " PACKAGE_EDIT_HINT,
-				       "package %s: exists already", old->name);
+			return err_set(&change->err, RC_CONFIG, next, "package %s: exists already",
+				       old->name);
 		if (old->type != package->type && is_anywhere(&change->world.states[p]))
 			return err_set(&change->err, RC_STATE, "stop it first",
 				       "package %s: cannot change its type while it runs",

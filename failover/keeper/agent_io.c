@@ -159,7 +159,7 @@ static void answer_quote(const struct agent *agent, struct err *err)
 	char words[64];
 
 	text_clean(words, sizeof words, agent->said, strcspn(agent->said, "\n"));
-	err_set(err, RC_STATE, "see the package's log",
+	err_set(err, RC_STATE, SEE_LOG,
 		"its status says \"%s\", and neither \"running\" nor \"OK\"", words);
 	if (is_init_script(agent))
 		snprintf(err->next, sizeof err->next, "write lsb:%.60s to go by its exit status",
@@ -192,10 +192,9 @@ static int agent_look(struct agent *agent, uint32_t every_ms, struct err *err)
 	if (status == OCF_NOT_RUNNING && agent->is_unsure && *agent->said)
 		answer_quote(agent, err);
 	else if (status == OCF_NOT_RUNNING)
-		err_set(err, RC_STATE, "see the package's log", "it does not run");
+		err_set(err, RC_STATE, SEE_LOG, "it does not run");
 	else if (status == OCF_SUCCESS || status == OCF_PROMOTED)
-		err_set(err, RC_STATE, "see the package's log", "it runs, and is %spromoted",
-			status ? "" : "not ");
+		err_set(err, RC_STATE, SEE_LOG, "it runs, and is %spromoted", status ? "" : "not ");
 	return status;
 }
 
@@ -475,7 +474,7 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 	}
 	status = agent_settle(&agent, OCF_SUCCESS, 0, err);
 	if (status == OCF_SUCCESS)
-		err_set(err, RC_STATE, "see the package's log", "it still runs");
+		err_set(err, RC_STATE, SEE_LOG, "it still runs");
 	if (status == OCF_SUCCESS && agent.form != AGENT_OCF)
 		return STOP_STILL_SEEN;
 	/* The pid file of a dead daemon is an error to the monitor of rsyncd or vsftpd, and their stop leaves it. */

@@ -93,8 +93,8 @@ static int fsck_run(const struct resource *resource, const char *source, struct 
 	word_add(&command, source);
 	status = keeper_run(command.argv, NULL, 0, err);
 	if (status > FSCK_CORRECTED)
-		return err_set(err, RC_STATE, "the package's log has what it said",
-			       "%s: fsck has ended with status %d", resource->name, status);
+		return err_set(err, RC_STATE, SEE_LOG, "%s: fsck has ended with status %d",
+			       resource->name, status);
 	return status < 0 ? status : 0;
 }
 

@@ -195,9 +195,9 @@ int launch_run(const struct launch *launch, struct err *err)
 	if (pid < 0)
 		return pid;
 	if (status)
-		err_set(err, RC_STATE, *words ? NULL : "see the package's log",
-			"%s ended with %s%s%s", basename(launch->name ?: launch->argv[0]),
-			launch_end_words(status), *words ? ": " : "", words);
+		err_set(err, RC_STATE, *words ? NULL : SEE_LOG, "%s ended with %s%s%s",
+			basename(launch->name ?: launch->argv[0]), launch_end_words(status),
+			*words ? ": " : "", words);
 	return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 

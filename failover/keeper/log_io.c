@@ -56,6 +56,7 @@ int log_open(int mode)
 
 void keeper_say(const char *fmt, ...)
 {
+	static const char hint[] = "; " SEE_LOG;
 	char text[DAEMON_TEXT_BYTES], date[32];
 	const int fd = log_open(O_WRONLY);
 	struct timespec now;
@@ -65,6 +66,8 @@ void keeper_say(const char *fmt, ...)
 	va_start(ap, fmt);
 	daemon_format(text, fmt, ap);
 	va_end(ap);
+	for (char *at; (at = strstr(text, hint));)
+		memmove(at, at + strlen(hint), strlen(at) - strlen(hint) + 1);
 	clock_gettime(CLOCK_REALTIME, &now);
 	strftime(date, sizeof date, "%F %T", localtime_r(&now.tv_sec, &parts));
 	dprintf(fd, "%s.%03ld %s\n", date, now.tv_nsec / 1000000, text);

@@ -41,6 +41,9 @@ struct resource_driver {
 
 extern const struct resource_driver volumes_driver, file_system_driver, address_driver;
 
+/* The next step of an error. The log itself leaves it out. */
+#define SEE_LOG "see the package's log"
+
 /* A line for the package's log. */
 void keeper_say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
 

@@ -104,9 +104,9 @@ static int service_check(const struct keeper *keeper, const struct resource *res
 		return 0;
 	}
 	if (process.pid > 0 && waitpid(process.pid, &status, WNOHANG) > 0)
-		return err_set(err, RC_STATE, "see the package's log", "it has ended with %s",
+		return err_set(err, RC_STATE, SEE_LOG, "it has ended with %s",
 			       service_end_words(status));
-	return err_set(err, RC_STATE, "see the package's log", "it has ended");
+	return err_set(err, RC_STATE, SEE_LOG, "it has ended");
 }
 
 /* Pauses grow slowly: a quick service is seen soon, and a slow one is not asked often. */

@@ -155,6 +155,20 @@ packages() {
 	run -1 cmviewcl -l nodes
 }
 
+@test "cmviewcl: a generic resource keeps the columns" {
+	answer package-public-config '{text: "package_name db\nnode_name *\ngeneric_resource_name san\n"}'
+	answer package-here '{values: [{name: "san", status: "up"}]}'
+	run -0 cmviewcl -v -p db
+	[[ $output == *$'ITEM             STATUS '*$'\n      Generic Resource up '* ]]
+}
+
+@test "a failure is told in words, and a next step names its package" {
+	packages '{name: "db", maintenance: true, nodes: [{name: "a", up: true, state: "running", switching: true},
+		{name: "b", up: true, state: "halted", failures: 1, failure: "start here"}]}'
+	run holdfast status
+	[[ $output == *'it has failed on b (its start failed)'* && $output == *'maintain --off db'* ]]
+}
+
 @test "a subcommand that other tools have names the one that does it" {
 	while IFS='|' read -r words wanted; do
 		read -ra args <<<"$words"

@@ -64,8 +64,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'one is running on a' package "${add[@]}" "${command[@]}"
 	has_address a 10.13.2.77
 	eventually says 0 "^a: .*<it's .HOME>" package log one
-	says 2 'exists already.*show --file' package "${add[@]}" "${command[@]}"
-	says 2 'would lose 10.13.2.77.*show --file' package add one --replace --set priority=1
+	says 2 'exists already.*show --file one ' package "${add[@]}" "${command[@]}"
+	says 2 'would lose 10.13.2.77.*show --file one ' package add one --replace --set priority=1
 	says 2 'did you mean stickiness' package add two --set resource-stickiness=1
 	says 2 ': --set: run_script_timeout: .*seconds for the whole start' package add two --set run_script_timeout=10d
 	says 2 ': --address: ip_address: not an address' package add two --vg v --address here --unit u

@@ -67,6 +67,8 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 @test "a service that ends before it is ready has failed to start here" {
 	start 'service_name s' 'service_cmd exit 3' 'service_ready_cmd /bin/false'
 	await 'halted start here none ended*exit status 3*'
+	logged 'exit status 3'
+	run ! logged "see the package's log"
 }
 
 @test "a service that ends with exit status 0 is told to stay in the foreground" {
