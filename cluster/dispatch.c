@@ -150,7 +150,6 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.drain_ms = timing_stretch_ms(node->takeover.config.drain_ms,
 					      node->takeover.config.drift_ppm),
 		.is_saving = node->store.is_saving,
-		.lacks_witness = node->store.lacks_witness,
 		.arbiters_working = arbiter_core_working(arbiters, &view->settings),
 		.wanted_working = arbiter_core_working(arbiters, view_core_wanted(&node->views)),
 		.store = store_core_report(&node->store, view->epoch),
@@ -173,6 +172,7 @@ static void view_step(struct dispatch *node)
 	view_facts_gather(node, &facts);
 	view_core_step(&node->views, &facts, &out);
 	node->is_unsettled |= node->views.declared_off != declared_off;
+	log_core_borrow(&node->log, view_core_lender(&node->views, facts.heard));
 	for (size_t i = 0; i < out.count; i++) {
 		const struct view_action *action = &out.actions[i];
 
@@ -336,7 +336,7 @@ static void message_take(struct dispatch *node, unsigned from, const struct mess
 	if (message->parts & MESSAGE_ANSWER)
 		dispatch_paxos_answer(node, &message->answer);
 	if (message->parts & MESSAGE_CHUNK)
-		log_core_chunk(&node->log, report, &message->chunk);
+		log_core_chunk(&node->log, from, report, &message->chunk);
 }
 
 /* ---- before and after each event ---- */
@@ -442,8 +442,7 @@ int dispatch_start(struct dispatch *node, mono_t now, const struct dispatch_conf
 
 int dispatch_trust_lasts(const struct dispatch *node)
 {
-	return node->store.is_trusted && !node->views.reports[node->self].needs_era &&
-	       !view_core_may_be_backup(&node->views);
+	return node->store.is_trusted && !node->views.reports[node->self].needs_era;
 }
 
 mono_t dispatch_deadline(const struct dispatch *node)
@@ -513,6 +512,7 @@ void dispatch_arbiter_done(struct dispatch *node, mono_t now, uint64_t identity,
 	if (!event_begin(node, now))
 		return;
 	arbiter_core_done(&node->arbiters, now, &node->views.view, identity, rc, blocks, &news);
+	store_core_outrun(&node->store, news.own_epoch);
 	dispatch_paxos_answer(node, &news.answer);
 	view_learn(node, &news.view);
 	event_end(node);

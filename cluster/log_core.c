@@ -69,7 +69,8 @@ void log_core_view(struct log_core *core, const struct view *view, int is_coordi
 	core->is_coordinator = is_coordinator;
 	core->is_frozen = 0;
 	core->acknowledged = core->committing = 0;
-	core->lagging = 0;
+	core->lagging = core->borrowers = 0;
+	core->lender = 0;
 	for (unsigned n = 1; n <= VIEW_NODES_MAX; n++)
 		core->followers[n] = (struct log_follower){ .lags_at = MONO_NEVER };
 	if (is_coordinator) {
@@ -82,6 +83,14 @@ void log_core_view(struct log_core *core, const struct view *view, int is_coordi
 void log_core_freeze(struct log_core *core)
 {
 	core->is_frozen = 1;
+}
+
+void log_core_borrow(struct log_core *core, unsigned lender)
+{
+	/* Another lender's log may end before what has come so far is whole. */
+	if (lender && lender != core->lender)
+		log_empty(&core->incoming, 0);
+	core->lender = lender;
 }
 
 void log_core_saving(struct log_core *core)
@@ -143,25 +152,29 @@ int log_core_append(struct log_core *core, struct log_entry *entry)
 	return 0;
 }
 
+/* The coordinator sends what it has saved. What another node holds, a coordinator has saved before. */
 int log_core_next_chunk(const struct log_core *core, unsigned to, struct log_chunk *chunk)
 {
 	const struct log *log = &core->log;
-	struct log_position received = core->followers[to].received;
+	const struct log_position end = core->is_coordinator ? core->saved : log->position;
+	const struct log_position received = core->followers[to].received;
 	struct bytes_in in = bytes_in(log->entries, log->bytes);
 	struct log_entry entry;
 
-	if (!core->is_coordinator || core->saved.epoch != core->view.epoch ||
-	    !log_is_before(received, core->saved))
+	if (!(core->is_coordinator || nodes_have(core->borrowers, to)) ||
+	    core->saved.epoch != log->position.epoch || !log_is_before(received, end))
 		return 0;
 	*chunk = (struct log_chunk){ .entries = log->entries };
-	chunk->after = chunk->last = received.epoch == core->view.epoch ? received.length : 0;
-	chunk->whole_at = core->inherited > log->committed ? core->inherited : log->committed;
+	chunk->after = chunk->last = received.epoch == end.epoch ? received.length : 0;
+	chunk->whole_at = core->is_coordinator ? core->inherited : end.length;
+	if (chunk->whole_at < log->committed)
+		chunk->whole_at = log->committed;
 	while (log_entry_in(&in, &entry)) {
 		if (entry.index <= chunk->after) {
 			chunk->entries = in.at;
 			continue;
 		}
-		if (entry.index > core->saved.length || in.at - chunk->entries > LOG_CHUNK_MAX)
+		if (entry.index > end.length || in.at - chunk->entries > LOG_CHUNK_MAX)
 			break;
 		chunk->bytes = (uint16_t)(in.at - chunk->entries);
 		chunk->last = entry.index;
@@ -213,6 +226,13 @@ static void coordinate(struct log_core *core, mono_t now)
 
 /* ---- the others ---- */
 
+static int is_of_coordinator(const struct log_core *core, unsigned from,
+			     const struct report *report)
+{
+	return from == core->view.coordinator && report->epoch == core->view.epoch &&
+	       report->incarnation == core->view.incarnations[from];
+}
+
 /* Rule 3: the copy replaces the log in one step, and only if it is greater. */
 static void incoming_adopt(struct log_core *core)
 {
@@ -228,21 +248,29 @@ static void incoming_adopt(struct log_core *core)
 	core->pending.save = 1;
 }
 
-void log_core_chunk(struct log_core *core, const struct report *report,
+static int takes_chunks(const struct log_core *core, unsigned from, const struct report *report)
+{
+	/* Rule 1 does not bind a borrower, for it acknowledges nothing (rule 4). */
+	if (core->lender)
+		return from == core->lender;
+	return is_of_coordinator(core, from, report) && !core->is_frozen;
+}
+
+void log_core_chunk(struct log_core *core, unsigned from, const struct report *report,
 		    const struct log_chunk *chunk)
 {
 	struct log *incoming = &core->incoming;
 
-	if (core->is_coordinator || core->is_frozen)
+	if (!takes_chunks(core, from, report))
 		return;
-	if (incoming->position.epoch != report->epoch) {
+	if (incoming->position.epoch != report->log.saved.epoch) {
 		if (chunk->after)
 			return;
-		log_empty(incoming, report->epoch);
+		log_empty(incoming, report->log.saved.epoch);
 	}
 	if (chunk->after != incoming->position.length)
 		return;
-	core->pending.send |= node_bit(core->view.coordinator);
+	core->pending.send |= node_bit(from);
 	log_commit(incoming, report->log.committed);
 	if (incoming->bytes + chunk->bytes > LOG_BYTES_MAX) {
 		log_empty(incoming, 0); /* it holds what the coordinator has dropped since */
@@ -261,15 +289,30 @@ void log_core_chunk(struct log_core *core, const struct report *report,
 		incoming_adopt(core);
 }
 
+static void borrower_report(struct log_core *core, unsigned from, const struct report *report)
+{
+	struct log_follower *follower = &core->followers[from];
+
+	core->borrowers &= ~node_bit(from);
+	if (!report_is_of_restarted_replica(report, &core->view, from) ||
+	    !log_is_before(report->log.saved, core->saved))
+		return;
+	core->borrowers |= node_bit(from);
+	if (log_is_before(follower->received, report->log.received))
+		core->pending.send |= node_bit(from);
+	follower->received = report->log.received;
+}
+
 /* ---- both ---- */
 
 void log_core_report(struct log_core *core, unsigned from, const struct report *report)
 {
-	if (core->is_coordinator)
+	if (core->is_coordinator) {
 		follower_report(core, from, report);
-	else if (report->incarnation == core->view.incarnations[from] &&
-		 from == core->view.coordinator && report->epoch == core->view.epoch &&
-		 core->log.position.epoch == core->view.epoch)
+		return;
+	}
+	borrower_report(core, from, report);
+	if (is_of_coordinator(core, from, report) && core->log.position.epoch == core->view.epoch)
 		log_commit(&core->log, report->log.committed);
 }
 

@@ -19,6 +19,12 @@
  *     coordinator, or the log of a later one, which has the entries by step 2.
  *
  * An entry that was not committed when its view ended may be committed by the next one, or vanish.
+ *
+ * ---- A replica that has restarted ----
+ *
+ * Its file may be a backup, of which step 2 is not true, and the witnesses of that may be absent. So
+ * it is no replica of the next view, and claims none, while any node has shown a greater log. It
+ * borrows that log from whoever has it: the coordinator may be gone. By step 4 that loses nothing.
  */
 #ifndef HOLDFAST_LOG_CORE_H
 #define HOLDFAST_LOG_CORE_H
@@ -46,6 +52,8 @@ struct log_core {
 	uint64_t told; /* log_out.committed, last time */
 	struct log_out pending;
 	uint64_t whole_at, committed_at; /* the greatest of all chunks in `incoming` */
+	unsigned lender;		 /* see log_core_borrow() */
+	nodes_t borrowers;		 /* replicas that have restarted with less log than ours */
 	/* The coordinator's. */
 	uint64_t inherited;    /* the length at which the view began */
 	uint64_t acknowledged; /* by all other replicas */
@@ -63,8 +71,11 @@ void log_core_init(struct log_core *core, unsigned self, uint32_t member_ms);
 /* A view was learned. */
 void log_core_view(struct log_core *core, const struct view *view, int is_coordinator);
 
-/* This node proposes a successor of the view. Until the next view it accepts and commits nothing. */
+/* This node proposes a successor of the view. Until the next view it confirms and commits nothing. */
 void log_core_freeze(struct log_core *core);
+
+/* Take chunks from this node alone; 0: from the coordinator. Only for a replica that has restarted. */
+void log_core_borrow(struct log_core *core, unsigned lender);
 
 /* Add an entry, and set its index. RC_STATE: this node is not the coordinator. RC_BUSY: the view is
  * changing, or the log is full until earlier entries are committed. RC_CONFIG: the value is too long,
@@ -73,7 +84,7 @@ int log_core_append(struct log_core *core, struct log_entry *entry);
 
 /* The newest report of a peer; a chunk of the present view, with the report that it came with. */
 void log_core_report(struct log_core *core, unsigned from, const struct report *report);
-void log_core_chunk(struct log_core *core, const struct report *report,
+void log_core_chunk(struct log_core *core, unsigned from, const struct report *report,
 		    const struct log_chunk *chunk);
 
 /* core->log has been handed to the disk; that save has succeeded. */

@@ -71,6 +71,15 @@ static inline int report_answers_for(const struct report *report, uint32_t incar
 	return incarnation && report->incarnation - incarnation <= report->follows;
 }
 
+/* Does `view` name the store of that node, and an incarnation that it does not follow? Its file may be a backup. */
+static inline int report_is_of_restarted_replica(const struct report *report,
+						 const struct view *view, unsigned node)
+{
+	return report->epoch == view->epoch &&
+	       view_names_store(view, node, report->store.version.identity) &&
+	       !report_answers_for(report, view->incarnations[node]);
+}
+
 enum message_part {
 	MESSAGE_VIEW = 1,
 	MESSAGE_REQUEST = 2,

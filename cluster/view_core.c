@@ -26,14 +26,6 @@ int view_core_is_coordinator(const struct view_core *core)
 	return core->view.coordinator == core->config.self && is_named(core);
 }
 
-int view_core_may_be_backup(const struct view_core *core)
-{
-	const struct report *report = &core->reports[core->config.self];
-
-	return (report->needs_era || core->lacks_witness) &&
-	       !report_answers_for(report, core->view.incarnations[core->config.self]);
-}
-
 nodes_t view_core_named_stores(const struct view_core *core, nodes_t nodes)
 {
 	nodes_t named = 0;
@@ -53,6 +45,45 @@ nodes_t view_core_best_logs(const struct view_core *core, nodes_t nodes)
 			if (log_is_before(core->reports[a].log.saved, core->reports[b].log.saved))
 				best &= ~node_bit(a);
 	return best;
+}
+
+/* Those of `nodes` whose newest report is of this view, with a log of its history. */
+static nodes_t with_our_log(const struct view_core *core, nodes_t nodes)
+{
+	nodes_t ours = 0;
+
+	FOR_EACH_NODE (n, nodes)
+		if (core->reports[n].epoch == core->view.epoch &&
+		    view_descends(&core->view, core->reports[n].log.saved.epoch))
+			ours |= node_bit(n);
+	return ours;
+}
+
+nodes_t view_core_behind(const struct view_core *core)
+{
+	const nodes_t shown = (core->config.nodes | core->view.members) & ~core->declared_off;
+	nodes_t behind = 0;
+
+	FOR_EACH_NODE (n, core->view.replicas)
+		if (report_is_of_restarted_replica(&core->reports[n], &core->view, n) &&
+		    !nodes_have(view_core_best_logs(core, with_our_log(core, shown) | node_bit(n)),
+				n))
+			behind |= node_bit(n);
+	return behind;
+}
+
+unsigned view_core_lender(const struct view_core *core, nodes_t heard)
+{
+	const unsigned self = core->config.self, coordinator = core->view.coordinator;
+	nodes_t best;
+
+	if (!report_is_of_restarted_replica(&core->reports[self], &core->view, self))
+		return 0;
+	if (nodes_have(heard, coordinator) &&
+	    core->reports[coordinator].incarnation == core->view.incarnations[coordinator])
+		return coordinator;
+	best = view_core_best_logs(core, with_our_log(core, heard) | node_bit(self));
+	return nodes_have(best, self) ? 0 : nodes_after(best, 0);
 }
 
 nodes_t view_core_unconfirmed(const struct view_core *core, nodes_t nodes, mono_t since)
@@ -419,7 +450,6 @@ void view_core_step(struct view_core *core, const struct view_facts *facts, stru
 	core->deadline = MONO_NEVER;
 	report->store = facts->store;
 	report->log = facts->log;
-	core->lacks_witness = facts->lacks_witness;
 	report->keeps_old_config = (uint8_t)facts->keeps_old_config;
 	core->written_after[core->config.self] = facts->beat_at;
 	if (core->request.kind != VIEW_NO_REQUEST)

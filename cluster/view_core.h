@@ -106,9 +106,8 @@ struct view_facts {
 	nodes_t lagging;      /* replicas that do not confirm entries */
 	nodes_t ended;	      /* lost nodes of which all is proven */
 	nodes_t has_power;    /* nodes with a fence device */
-	int64_t drain_ms;  /* so long a write may land after its machine has ended, on our clock */
-	int is_saving;	   /* the member's file is about to change */
-	int lacks_witness; /* our store was trusted at AUTO_START_TIMEOUT */
+	int64_t drain_ms; /* so long a write may land after its machine has ended, on our clock */
+	int is_saving;	  /* the member's file is about to change */
 	unsigned arbiters_working; /* of the view */
 	unsigned wanted_working;   /* of view_core_wanted() */
 	struct store_report store;
@@ -155,7 +154,6 @@ struct view_core {
 	int is_quorate;
 	mono_t lease_until;
 	int is_recorded;      /* replicas with most votes have saved the view (rule 9) */
-	int lacks_witness;    /* as in the facts */
 	int end_is_told;      /* EVICTED or LEFT */
 	nodes_t declared_off; /* here, or on a node that we hear */
 	/* The change of view. */
@@ -195,8 +193,8 @@ mono_t view_core_deadline(const struct view_core *core);
 /* Does the view name this incarnation as its coordinator? */
 int view_core_is_coordinator(const struct view_core *core);
 
-/* Was our store trusted without all witnesses, and has no view named this incarnation since? */
-int view_core_may_be_backup(const struct view_core *core);
+/* Whose log this node is to copy, if it is a replica that has restarted; else 0. See log_core.h. */
+unsigned view_core_lender(const struct view_core *core, nodes_t heard);
 
 /* The nodes that could tell if our store was rolled back; see store_core.h. */
 nodes_t view_core_witnesses(const struct view_core *core);

@@ -119,31 +119,6 @@ static nodes_t to_be_fenced(const struct view *view, const struct view_facts *fa
 	return 0;
 }
 
-/* Replicas that have restarted with less log than another. Their files may be backups, so they catch up first. */
-static nodes_t maybe_restored(const struct view_core *core, nodes_t heirs)
-{
-	nodes_t behind = heirs & ~view_core_best_logs(core, heirs), nodes = 0;
-
-	FOR_EACH_NODE (n, behind)
-		if (!report_answers_for(&core->reports[n], core->view.incarnations[n]))
-			nodes |= node_bit(n);
-	return view_votes(&core->view, heirs & ~nodes) ? nodes : 0;
-}
-
-/* The log of whoever claims goes on. So a backup leaves the claim to a node that has shown a better log, even if
- * that node is not trusted yet, or has fallen silent. Only the operator's word gives that log up. */
-static int yields_to_a_better_log(const struct view_core *core)
-{
-	nodes_t shown = 0;
-
-	if (!view_core_may_be_backup(core))
-		return 0;
-	FOR_EACH_NODE (n, (core->config.nodes | core->view.members) & ~core->declared_off)
-		if (core->reports[n].epoch == core->view.epoch)
-			shown |= node_bit(n);
-	return !nodes_have(view_core_best_logs(core, shown), core->config.self);
-}
-
 /* With a newcomer for which time proves nothing, a member that waits for that proof would be fenced. */
 static int spoils_a_proof(const struct view_core *core, unsigned newcomer)
 {
@@ -307,13 +282,11 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 
 	/* Over a shaky link nobody can tell whose fault it is that a replica lags. */
 	heirs = serving & ~(facts->lagging & ~core->reports[self].shaky);
-	heirs &= ~maybe_restored(core, heirs);
+	heirs &= ~view_core_behind(core);
 	census.departing |= to_be_fenced(view, facts, heirs & ~census.departing);
 	/* The last votes do not leave: nobody could decide anything after them. */
 	if (view_votes(view, heirs & ~census.departing))
 		heirs &= ~census.departing;
-	if (yields_to_a_better_log(core))
-		return;
 	/* Rule 8: the store gives the right to claim. A side that cannot win does not try, for the
 	 * others would have to adopt its value if they saw it. */
 	if (!nodes_have(heirs, self) || plan->clique & ~census.informed ||

@@ -117,9 +117,8 @@ static int is_refused(struct view_core *core, const struct view_facts *facts, st
 	nodes_t replicas = view_core_named_stores(core, facts->heard | self);
 	nodes_t best = entitled(core, facts->heard | self);
 
-	/* A claim keeps the best log if that has votes. With nobody absent, it needs no word. */
-	if (view_is_quorum(view, replicas, facts->arbiters_working) &&
-	    (!absent || view_votes(view, best & replicas)))
+	/* A quorum copies the best log before it claims. */
+	if (view_is_quorum(view, replicas, facts->arbiters_working))
 		return 0;
 	/* A node that has lost its file has nothing to keep. */
 	if (view->epoch && best & self && !replicas && !facts->log.saved.epoch && absent)

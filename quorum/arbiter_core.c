@@ -100,8 +100,10 @@ static int blocks_read(const struct arbiter_core *core, struct arbiter *arbiter,
 		}
 	arbiter->is_damaged = nodes_have(damaged, core->self);
 	/* On one that is only wanted, "our" block may be another cluster's. It proves no rollback. */
-	if (arbiter->was_in_view)
+	if (arbiter->was_in_view) {
 		store_answer_fill(&news->answer, reduced, core->self);
+		news->own_epoch = blocks[core->self - 1].decided_epoch;
+	}
 	return !damaged;
 }
 

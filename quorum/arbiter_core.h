@@ -59,6 +59,7 @@ struct arbiter_out {
 struct arbiter_news {
 	struct view view;	    /* a newer view; epoch 0: none */
 	struct store_answer answer; /* for the proposer; token 0: none */
+	uint64_t own_epoch;	    /* of the view in our own block; 0: not known */
 };
 
 enum arbiter_health { ARBITER_UNTRIED, ARBITER_GOOD, ARBITER_BAD };

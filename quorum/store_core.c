@@ -89,6 +89,13 @@ void store_core_compare(struct store_core *core, uint64_t epoch, uint64_t sequen
 		core->is_rolled_back = 1;
 }
 
+void store_core_outrun(struct store_core *core, uint64_t epoch)
+{
+	if (!core->is_trusted && is_named(core, core->image.view.epoch) &&
+	    epoch > core->saved.epoch)
+		core->is_rolled_back = 1;
+}
+
 static void trust_check(struct store_core *core, mono_t now, const struct store_facts *facts)
 {
 	int is_backed = (core->vouched || facts->arbiters_vouch) && !facts->hears_other_era;
@@ -103,7 +110,6 @@ static void trust_check(struct store_core *core, mono_t now, const struct store_
 	if (mono_is_never(core->listens_until) &&
 	    (!core->awaited || (core->has_waited && is_backed))) {
 		core->is_trusted = 1;
-		core->lacks_witness = core->awaited != 0;
 		core->awaited = 0;
 	}
 }

@@ -47,7 +47,6 @@ struct store_core {
 	struct store_image image;
 	/* Trust. */
 	int is_trusted, is_rolled_back, has_waited;
-	int lacks_witness; /* the timeout has ended the wait */
 	nodes_t vouched;
 	nodes_t awaited; /* witnesses that have yet to answer */
 	mono_t listens_until, waits_until;
@@ -81,6 +80,9 @@ void store_core_heard(struct store_core *core, unsigned from, const struct store
 
 /* Another store shows this block of ours. Ours is written first, so it must not be newer. */
 void store_core_compare(struct store_core *core, uint64_t epoch, uint64_t sequence);
+
+/* Our block on an arbiter tells of view `epoch`. A view is saved before it is written there. */
+void store_core_outrun(struct store_core *core, uint64_t epoch);
 
 /* A request about the successor of view `epoch`. It may be repeated. */
 void store_core_request(struct store_core *core, unsigned from, uint64_t epoch,

@@ -182,7 +182,8 @@ static void untrusted_store_answers_no_request(void **state)
 }
 
 /* Is an arbiter that shows this epoch a witness for n1, which is in the second era? */
-static int arbiter_vouches(uint64_t epoch)
+/* Does the first of so many arbiters make a witness, if it shows this epoch? */
+static int arbiter_vouches(unsigned count, uint64_t epoch)
 {
 	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
 	struct view view = pair, shown = pair;
@@ -191,7 +192,8 @@ static int arbiter_vouches(uint64_t epoch)
 	struct arbiter_out out;
 
 	view.epoch += VIEW_ERA_EPOCHS;
-	view.settings.arbiters[0] = 31;
+	for (unsigned a = 0; a < count; a++)
+		view.settings.arbiters[a] = 31 + a;
 	shown.epoch = epoch;
 	store_block_expand(&(struct store_block){ 0 }, &shown, &blocks[1]);
 	arbiter_core_init(&core, 1, 2000);
@@ -203,8 +205,14 @@ static int arbiter_vouches(uint64_t epoch)
 static void arbiter_of_another_era_is_no_witness(void **state)
 {
 	(void)state;
-	assert_true(arbiter_vouches(VIEW_ERA_EPOCHS));
-	assert_false(arbiter_vouches(pair.epoch));
+	assert_true(arbiter_vouches(1, VIEW_ERA_EPOCHS));
+	assert_false(arbiter_vouches(1, pair.epoch));
+}
+
+static void only_most_arbiters_are_a_witness(void **state)
+{
+	(void)state;
+	assert_false(arbiter_vouches(3, VIEW_ERA_EPOCHS));
 }
 
 /* Does n1 learn a view from its arbiter that was forced from this epoch? */
@@ -563,23 +571,6 @@ static void need_for_an_era_outlasts_the_word(void **state)
 	assert_true(dispatch_trust_lasts(&node));
 }
 
-static void trust_by_timeout_lasts_only_once_named(void **state)
-{
-	static struct dispatch node = { .self = 1, .store.is_trusted = 1 };
-	struct view view = pair;
-
-	(void)state;
-	begin(&node.views);
-	node.views.lacks_witness = 1;
-	view.incarnations[1] += 100;
-	view_core_view(&node.views, &view);
-	assert_false(dispatch_trust_lasts(&node));
-	view = pair;
-	view.epoch++;
-	view_core_view(&node.views, &view);
-	assert_true(dispatch_trust_lasts(&node));
-}
-
 static void declared_off_counts_in_its_view_only(void **state)
 {
 	struct report report = { .incarnation = 12, .epoch = 4, .declared_off = 4 };
@@ -661,7 +652,10 @@ static void chunk_give(struct log_core *core, uint64_t after, uint32_t index, ui
 					 .value = (const uint8_t *)"" };
 
 	log_entry_out(&out, &entry);
-	log_core_chunk(core, &(struct report){ .epoch = pair.epoch },
+	log_core_chunk(core, 1,
+		       &(struct report){ .incarnation = 11,
+					 .epoch = pair.epoch,
+					 .log.saved.epoch = pair.epoch },
 		       &(struct log_chunk){ after, index, whole_at, sizeof data, data });
 }
 
@@ -702,11 +696,11 @@ int main(void)
 		cmocka_unit_test(witness_of_a_named_store_is_kept),
 		cmocka_unit_test(untrusted_store_answers_no_request),
 		cmocka_unit_test(arbiter_of_another_era_is_no_witness),
+		cmocka_unit_test(only_most_arbiters_are_a_witness),
 		cmocka_unit_test(no_decree_beside_a_node_in_another_view),
 		cmocka_unit_test(no_decree_beside_a_half_that_may_go_on),
 		cmocka_unit_test(replica_that_needs_an_era_gets_one),
 		cmocka_unit_test(need_for_an_era_outlasts_the_word),
-		cmocka_unit_test(trust_by_timeout_lasts_only_once_named),
 		cmocka_unit_test(word_ends_with_its_request),
 		cmocka_unit_test(value_must_succeed_the_view),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),

@@ -42,7 +42,7 @@ static int chunk_pass(void)
 	if (!log_core_next_chunk(&one, 2, &chunk))
 		return 0;
 	report.log = log_core_own_report(&one);
-	log_core_chunk(&two, &report, &chunk);
+	log_core_chunk(&two, 1, &report, &chunk);
 	return 1;
 }
 
@@ -105,7 +105,7 @@ static void late_chunk_hides_no_key(void **state)
 	log_core_report(&one, 2, &(struct report){ .epoch = 1, .log = log_core_own_report(&two) });
 	assert_true(log_core_next_chunk(&one, 2, &late));
 	late.whole_at = old.log.committed;
-	log_core_chunk(&two, &old, &late);
+	log_core_chunk(&two, 1, &old, &late);
 	assert_int_equal(two.log.committed, keys + 1);
 }
 

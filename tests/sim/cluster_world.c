@@ -185,12 +185,13 @@ static void membership_obey(struct node *node, const struct view_action *action)
 }
 
 /* After the timeout a restored store may be trusted on the word of a witness that knows too little.
- * Unless it can catch up, nothing is promised then (docs/views.md), so the file is taken away. */
+ * Unless it can catch up, nothing is promised then (docs/views.md), so a seed takes the file away. */
 static void wait_ends(struct node *node)
 {
 	int64_t timeout_ns = node->world->script->auto_start_ms * MS * 99 / 100;
 
-	if (node->is_unchecked && timeout_ns && !oracle_can_catch_up(node) &&
+	if (node->is_unchecked && timeout_ns && node->world->script->weather != WEATHER_SCRIPTED &&
+	    !oracle_can_catch_up(node) &&
 	    node->world->sim.now_ns >= node->started_at + timeout_ns) {
 		SAY(node->world, TOPIC_FAULTS, "(the restored file of n%u is removed)",
 		    node->number);
