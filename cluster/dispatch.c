@@ -168,11 +168,13 @@ static void view_step(struct dispatch *node)
 	nodes_t declared_off = node->views.declared_off;
 	struct view_facts facts;
 	struct view_out out;
+	unsigned lender;
 
 	view_facts_gather(node, &facts);
 	view_core_step(&node->views, &facts, &out);
 	node->is_unsettled |= node->views.declared_off != declared_off;
-	log_core_borrow(&node->log, view_core_lender(&node->views, facts.heard));
+	lender = view_core_lender(&node->views, facts.heard);
+	log_core_borrow(&node->log, lender, node->views.reports[lender].incarnation);
 	for (size_t i = 0; i < out.count; i++) {
 		const struct view_action *action = &out.actions[i];
 
@@ -442,7 +444,8 @@ int dispatch_start(struct dispatch *node, mono_t now, const struct dispatch_conf
 
 int dispatch_trust_lasts(const struct dispatch *node)
 {
-	return node->store.is_trusted && !node->views.reports[node->self].needs_era;
+	return node->store.is_trusted && !node->views.reports[node->self].needs_era &&
+	       !view_core_better_logs(&node->views, node->self);
 }
 
 mono_t dispatch_deadline(const struct dispatch *node)

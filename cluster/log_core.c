@@ -85,12 +85,13 @@ void log_core_freeze(struct log_core *core)
 	core->is_frozen = 1;
 }
 
-void log_core_borrow(struct log_core *core, unsigned lender)
+void log_core_borrow(struct log_core *core, unsigned lender, uint32_t incarnation)
 {
-	/* Another lender's log may end before what has come so far is whole. */
-	if (lender && lender != core->lender)
+	/* Another lender's log may end before what has come so far is whole. So may that of one that has restarted. */
+	if (lender && (lender != core->lender || incarnation != core->lender_incarnation))
 		log_empty(&core->incoming, 0);
 	core->lender = lender;
+	core->lender_incarnation = incarnation;
 }
 
 void log_core_saving(struct log_core *core)
@@ -161,10 +162,11 @@ int log_core_next_chunk(const struct log_core *core, unsigned to, struct log_chu
 	struct bytes_in in = bytes_in(log->entries, log->bytes);
 	struct log_entry entry;
 
-	if (!(core->is_coordinator || nodes_have(core->borrowers, to)) ||
-	    core->saved.epoch != log->position.epoch || !log_is_before(received, end))
+	if (core->is_coordinator ? end.epoch != core->view.epoch : !nodes_have(core->borrowers, to))
 		return 0;
-	*chunk = (struct log_chunk){ .entries = log->entries };
+	if (!log_is_before(received, end))
+		return 0;
+	*chunk = (struct log_chunk){ .epoch = end.epoch, .entries = log->entries };
 	chunk->after = chunk->last = received.epoch == end.epoch ? received.length : 0;
 	chunk->whole_at = core->is_coordinator ? core->inherited : end.length;
 	if (chunk->whole_at < log->committed)
@@ -261,12 +263,12 @@ void log_core_chunk(struct log_core *core, unsigned from, const struct report *r
 {
 	struct log *incoming = &core->incoming;
 
-	if (!takes_chunks(core, from, report))
+	if (!takes_chunks(core, from, report) || !view_descends(&core->view, chunk->epoch))
 		return;
-	if (incoming->position.epoch != report->log.saved.epoch) {
+	if (incoming->position.epoch != chunk->epoch) {
 		if (chunk->after)
 			return;
-		log_empty(incoming, report->log.saved.epoch);
+		log_empty(incoming, chunk->epoch);
 	}
 	if (chunk->after != incoming->position.length)
 		return;

@@ -53,7 +53,8 @@ struct log_core {
 	struct log_out pending;
 	uint64_t whole_at, committed_at; /* the greatest of all chunks in `incoming` */
 	unsigned lender;		 /* see log_core_borrow() */
-	nodes_t borrowers;		 /* replicas that have restarted with less log than ours */
+	uint32_t lender_incarnation;
+	nodes_t borrowers; /* replicas that have restarted with less log than ours */
 	/* The coordinator's. */
 	uint64_t inherited;    /* the length at which the view began */
 	uint64_t acknowledged; /* by all other replicas */
@@ -75,7 +76,7 @@ void log_core_view(struct log_core *core, const struct view *view, int is_coordi
 void log_core_freeze(struct log_core *core);
 
 /* Take chunks from this node alone; 0: from the coordinator. Only for a replica that has restarted. */
-void log_core_borrow(struct log_core *core, unsigned lender);
+void log_core_borrow(struct log_core *core, unsigned lender, uint32_t incarnation);
 
 /* Add an entry, and set its index. RC_STATE: this node is not the coordinator. RC_BUSY: the view is
  * changing, or the log is full until earlier entries are committed. RC_CONFIG: the value is too long,

@@ -41,8 +41,9 @@ struct log {
 	uint8_t entries[LOG_BYTES_MAX];
 };
 
-/* What the coordinator has of the entries above `after`, up to and with `last`. */
+/* What the sender has of the entries above `after`, up to and with `last`. */
 struct log_chunk {
+	uint64_t epoch; /* of its log */
 	uint64_t after, last;
 	uint64_t whole_at; /* a copy of this length lacks nothing that may be committed */
 	uint16_t bytes;

@@ -18,7 +18,7 @@ enum {
 	STATE_NEEDS_ERA = 128,
 	PARTS_OF_STORE = MESSAGE_REQUEST | MESSAGE_ANSWER,
 	PARTS_ALL = MESSAGE_VIEW | PARTS_OF_STORE | MESSAGE_CHUNK,
-	CHUNK_HEAD_BYTES = 24,
+	CHUNK_HEAD_BYTES = 32,
 };
 
 _Static_assert(MESSAGE_HEARTBEAT_BYTES + VIEW_BYTES + CHUNK_HEAD_BYTES + LOG_CHUNK_MAX <=
@@ -140,6 +140,7 @@ static int chunk_in(struct bytes_in *in, struct log_chunk *chunk)
 {
 	if (bytes_left(in) < CHUNK_HEAD_BYTES || bytes_left(in) > CHUNK_HEAD_BYTES + LOG_CHUNK_MAX)
 		return RC_PROTOCOL;
+	chunk->epoch = bytes_get64(in);
 	chunk->after = bytes_get64(in);
 	chunk->last = bytes_get64(in);
 	chunk->whole_at = bytes_get64(in);
@@ -187,6 +188,7 @@ size_t peer_message_out(uint8_t data[MESSAGE_BYTES_MAX], const struct message *m
 	if (message->parts & MESSAGE_ANSWER)
 		blocks_out(&out, message->answer.token, message->answer.blocks, STORE_SHOWN);
 	if (message->parts & MESSAGE_CHUNK) {
+		bytes_put64(&out, message->chunk.epoch);
 		bytes_put64(&out, message->chunk.after);
 		bytes_put64(&out, message->chunk.last);
 		bytes_put64(&out, message->chunk.whole_at);

@@ -18,7 +18,7 @@
 #include "quorum/store_wire.h"
 
 enum {
-	MESSAGE_VERSION = 1,
+	MESSAGE_VERSION = 2,
 	MESSAGE_HEARTBEAT_BYTES = 152, /* a message without parts */
 	/* With a view, a request and an answer. A chunk takes the place of the last two. */
 	MESSAGE_BYTES_MAX = MESSAGE_HEARTBEAT_BYTES + VIEW_BYTES + 2 * 8 +

@@ -59,17 +59,15 @@ static nodes_t with_our_log(const struct view_core *core, nodes_t nodes)
 	return ours;
 }
 
-nodes_t view_core_behind(const struct view_core *core)
+nodes_t view_core_better_logs(const struct view_core *core, unsigned node)
 {
 	const nodes_t shown = (core->config.nodes | core->view.members) & ~core->declared_off;
-	nodes_t behind = 0;
+	nodes_t best;
 
-	FOR_EACH_NODE (n, core->view.replicas)
-		if (report_is_of_restarted_replica(&core->reports[n], &core->view, n) &&
-		    !nodes_have(view_core_best_logs(core, with_our_log(core, shown) | node_bit(n)),
-				n))
-			behind |= node_bit(n);
-	return behind;
+	if (!report_is_of_restarted_replica(&core->reports[node], &core->view, node))
+		return 0;
+	best = view_core_best_logs(core, with_our_log(core, shown) | node_bit(node));
+	return nodes_have(best, node) ? 0 : best;
 }
 
 unsigned view_core_lender(const struct view_core *core, nodes_t heard)

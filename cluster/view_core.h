@@ -193,6 +193,9 @@ mono_t view_core_deadline(const struct view_core *core);
 /* Does the view name this incarnation as its coordinator? */
 int view_core_is_coordinator(const struct view_core *core);
 
+/* If `node` is a replica that has restarted: who has shown the best log, if that is not its own. They may be silent now. */
+nodes_t view_core_better_logs(const struct view_core *core, unsigned node);
+
 /* Whose log this node is to copy, if it is a replica that has restarted; else 0. See log_core.h. */
 unsigned view_core_lender(const struct view_core *core, nodes_t heard);
 

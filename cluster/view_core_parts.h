@@ -32,9 +32,6 @@ nodes_t view_core_named_stores(const struct view_core *core, nodes_t nodes);
 /* Those of `nodes` that have saved the newest log. */
 nodes_t view_core_best_logs(const struct view_core *core, nodes_t nodes);
 
-/* Replicas that have restarted with less log than some node has shown, even one that is silent now. */
-nodes_t view_core_behind(const struct view_core *core);
-
 /* Those of `nodes`, but for this one, that have not answered since a moment. */
 nodes_t view_core_unconfirmed(const struct view_core *core, nodes_t nodes, mono_t since);
 

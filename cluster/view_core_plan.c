@@ -282,7 +282,10 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 
 	/* Over a shaky link nobody can tell whose fault it is that a replica lags. */
 	heirs = serving & ~(facts->lagging & ~core->reports[self].shaky);
-	heirs &= ~view_core_behind(core);
+	/* S12: a file that may be a backup catches up first. */
+	FOR_EACH_NODE (n, serving)
+		if (view_core_better_logs(core, n))
+			heirs &= ~node_bit(n);
 	census.departing |= to_be_fenced(view, facts, heirs & ~census.departing);
 	/* The last votes do not leave: nobody could decide anything after them. */
 	if (view_votes(view, heirs & ~census.departing))

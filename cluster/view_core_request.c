@@ -194,7 +194,10 @@ void view_request_step(struct view_core *core, const struct view_facts *facts, s
 	} else if (view_core_reached(core, facts->now,
 				     mono_add_ms(core->request_until,
 						 request->declared_off ? facts->drain_ms : 0))) {
-		request_end(core, VIEW_TIMED_OUT, decree_awaits(core, facts), out);
+		request_end(core, VIEW_TIMED_OUT,
+			    decree_awaits(core, facts)
+				    ?: view_core_better_logs(core, core->config.self),
+			    out);
 	} else {
 		decree_step(core, facts, out);
 	}

@@ -179,6 +179,7 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 	const struct view *view = daemon->view;
 	nodes_t silent = daemon->conf->node_set & ~heard(daemon);
 	nodes_t awaited = view->epoch ? daemon->node.awaited | (view->replicas & silent) : silent;
+	const nodes_t lenders = view_core_better_logs(&daemon->node.views, daemon->self) & silent;
 	struct clusterd_list list;
 
 	if (node_check(daemon, why))
@@ -193,6 +194,11 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 	else if (!view->epoch)
 		err_set(why, RC_STATE, "start the other nodes; cmruncl forms a new cluster",
 			"%s knows no view yet", name);
+	else if (lenders)
+		err_set(why, RC_STATE,
+			"start or reconnect it; holdfast cluster override gives those entries up",
+			"%s waits for %s, whose log has entries that its own lacks", name,
+			clusterd_list(daemon, lenders, &list));
 	else if (awaited)
 		err_set(why, RC_STATE,
 			"start or reconnect them; if they are off: holdfast cluster override",
@@ -203,7 +209,7 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 			"%s was lost, and joins when the end of what it ran is proven", name);
 	else
 		err_set(why, RC_STATE, NULL, "%s waits for a view that admits it", name);
-	return awaited;
+	return awaited | lenders;
 }
 
 static json_t *timing_json(const struct cluster_conf *conf)

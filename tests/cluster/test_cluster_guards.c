@@ -571,6 +571,43 @@ static void need_for_an_era_outlasts_the_word(void **state)
 	assert_true(dispatch_trust_lasts(&node));
 }
 
+/* n1 has the log of the view. Does n2 wait for it, with an empty one and this incarnation? */
+static int is_behind(uint32_t incarnation, uint64_t log_epoch)
+{
+	struct view_core core;
+
+	begin(&core);
+	view_core_view(&core, &pair);
+	core.reports[1].log.saved = (struct log_position){ log_epoch, 1 };
+	core.reports[2] = (struct report){ .incarnation = incarnation,
+					   .epoch = pair.epoch,
+					   .store.version.identity = 22 };
+	return view_core_better_logs(&core, 2) != 0;
+}
+
+static void only_a_restarted_replica_waits_and_only_for_our_history(void **state)
+{
+	(void)state;
+	assert_true(is_behind(99, pair.epoch));
+	assert_false(is_behind(12, pair.epoch));
+	assert_false(is_behind(99, VIEW_ERA_EPOCHS));
+}
+
+/* Rule 1 does not bind a borrower. */
+static void named_incarnation_borrows_nothing(void **state)
+{
+	struct view_core core;
+
+	(void)state;
+	begin(&core);
+	view_core_view(&core, &pair);
+	core.reports[1].store.version.identity = 21;
+	core.reports[2] = (struct report){ .epoch = pair.epoch, .log.saved = { pair.epoch, 1 } };
+	assert_int_equal(view_core_lender(&core, 2), 0);
+	core.reports[1].incarnation = 99;
+	assert_int_equal(view_core_lender(&core, 2), 2);
+}
+
 static void declared_off_counts_in_its_view_only(void **state)
 {
 	struct report report = { .incarnation = 12, .epoch = 4, .declared_off = 4 };
@@ -652,11 +689,9 @@ static void chunk_give(struct log_core *core, uint64_t after, uint32_t index, ui
 					 .value = (const uint8_t *)"" };
 
 	log_entry_out(&out, &entry);
-	log_core_chunk(core, 1,
-		       &(struct report){ .incarnation = 11,
-					 .epoch = pair.epoch,
-					 .log.saved.epoch = pair.epoch },
-		       &(struct log_chunk){ after, index, whole_at, sizeof data, data });
+	log_core_chunk(
+		core, 1, &(struct report){ .incarnation = 11, .epoch = pair.epoch },
+		&(struct log_chunk){ pair.epoch, after, index, whole_at, sizeof data, data });
 }
 
 /* Entry 4 has superseded entry 1. The second chunk was sent before that. */
@@ -701,6 +736,8 @@ int main(void)
 		cmocka_unit_test(no_decree_beside_a_half_that_may_go_on),
 		cmocka_unit_test(replica_that_needs_an_era_gets_one),
 		cmocka_unit_test(need_for_an_era_outlasts_the_word),
+		cmocka_unit_test(only_a_restarted_replica_waits_and_only_for_our_history),
+		cmocka_unit_test(named_incarnation_borrows_nothing),
 		cmocka_unit_test(word_ends_with_its_request),
 		cmocka_unit_test(value_must_succeed_the_view),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),

@@ -77,6 +77,7 @@ static void chunk(void **state)
 {
 	(void)state;
 	message_load(CORPUS "chunk");
+	assert_int_equal(message.chunk.epoch, 7);
 	assert_int_equal(message.chunk.last, 4);
 	assert_memory_equal(message.chunk.entries + LOG_ENTRY_HEAD_BYTES, "hi", 2);
 }

@@ -35,7 +35,9 @@ static int set(uint32_t key, uint16_t bytes)
 /* Returns 0 when node 2 needs none. */
 static int chunk_pass(void)
 {
-	struct report report = { .epoch = 1, .log = log_core_own_report(&two) };
+	struct report report = { .epoch = 1,
+				 .store.version.identity = 22,
+				 .log = log_core_own_report(&two) };
 	struct log_chunk chunk;
 
 	log_core_report(&one, 2, &report);
@@ -109,7 +111,6 @@ static void late_chunk_hides_no_key(void **state)
 	assert_int_equal(two.log.committed, keys + 1);
 }
 
-/* Rule 3: a node that has restarted receives the log again, and may have more than was committed. */
 /* It has put a value forward for the next view. */
 static void frozen_follower_takes_nothing(void **state)
 {
@@ -119,6 +120,7 @@ static void frozen_follower_takes_nothing(void **state)
 	assert_int_equal(log_core_own_report(&two).received.epoch, 0);
 }
 
+/* Rule 3: a node that has restarted receives the log again, and may have more than was committed. */
 static void shorter_copy_replaces_nothing(void **state)
 {
 	(void)state;
@@ -147,6 +149,54 @@ static void only_the_named_incarnation_confirms(void **state)
 	assert_int_equal(one.log.committed, keys + 1);
 }
 
+/* ---- node 2 has restarted, and borrows from node 1, which is no coordinator any more ---- */
+
+static const struct view orphaned = { .epoch = 1,
+				      .members = 7,
+				      .replicas = 7,
+				      .coordinator = 3,
+				      .incarnations = { 0, 11, 12, 13 },
+				      .stores = { 0, 21, 22, 23 } };
+
+static int lend(void **state)
+{
+	fill(state);
+	log_core_view(&one, &orphaned, 0);
+	log_core_view(&two, &orphaned, 0);
+	log_core_borrow(&two, 1, 11);
+	return 0;
+}
+
+static void borrowed_log_counts_only_when_whole(void **state)
+{
+	(void)state;
+	one.log.committed = 0; /* a follower may not know of any commit */
+	for (unsigned i = 1; i < keys; i++)
+		assert_true(chunk_pass());
+	assert_int_equal(two.log.position.length, 0);
+	assert_true(chunk_pass());
+	assert_int_equal(two.log.position.length, keys);
+}
+
+static void borrower_begins_again_with_another_lender(void **state)
+{
+	(void)state;
+	assert_true(chunk_pass());
+	log_core_borrow(&two, 1, 11);
+	assert_int_equal(two.incoming.position.length, 1);
+	log_core_borrow(&two, 3, 11);
+	assert_true(chunk_pass());
+	assert_int_equal(two.incoming.position.length, 0);
+}
+
+static void log_of_another_history_is_not_borrowed(void **state)
+{
+	(void)state;
+	one.log.position.epoch = VIEW_ERA_EPOCHS;
+	assert_true(chunk_pass());
+	assert_int_equal(two.incoming.position.length, 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -156,6 +206,9 @@ int main(void)
 		cmocka_unit_test_setup(frozen_follower_takes_nothing, fill),
 		cmocka_unit_test_setup(shorter_copy_replaces_nothing, fill),
 		cmocka_unit_test_setup(only_the_named_incarnation_confirms, fill),
+		cmocka_unit_test_setup(borrowed_log_counts_only_when_whole, lend),
+		cmocka_unit_test_setup(borrower_begins_again_with_another_lender, lend),
+		cmocka_unit_test_setup(log_of_another_history_is_not_borrowed, lend),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
