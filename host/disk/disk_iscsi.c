@@ -38,7 +38,6 @@ struct iscsi_disk {
 	struct disk_wake *wake;
 	struct iscsi_start start; /* what a login needs; with its secrets */
 	struct scsi_unit unit;
-	struct disk_facts facts;
 	struct iscsi_process process;
 	struct err lost; /* why there is no process */
 };
@@ -281,7 +280,6 @@ static int iscsi_open(const struct disk_spec *spec, mono_t deadline, struct disk
 	}
 	facts->kind = DISK_ISCSI;
 	facts->is_direct = 1;
-	disk->facts = *facts;
 	*backend = disk;
 	return 0;
 }
@@ -298,24 +296,17 @@ static void iscsi_exec(void *backend, const struct disk_job *job, struct disk_re
 static int iscsi_reinstate(void *backend, mono_t deadline, struct err *err)
 {
 	struct iscsi_disk *disk = backend;
-	char id[DISK_ID_BYTES], why[DISK_ID_BYTES + 64];
 	int rc;
 
 	iscsi_process_kill(&disk->process);
 	rc = session_login(disk, deadline, err);
 	if (rc != 0)
 		return rc;
-	rc = scsi_unit_identity(&disk->unit, deadline, &disk->facts, id, err);
+	rc = scsi_unit_recognize(&disk->unit, deadline, err);
 	if (rc != 0) {
 		iscsi_process_kill(&disk->process);
 		disk->lost = *err;
-		return rc;
 	}
-	if (strcmp(id, disk->facts.id) == 0)
-		return 0;
-	snprintf(why, sizeof why, "leads to another disk now (%s)", id);
-	rc = lose(disk, RC_CONFIG, "find out which disk is meant", why);
-	*err = disk->lost;
 	return rc;
 }
 

@@ -43,6 +43,7 @@ enum {
 	ATTENTIONS_MAX = 16,
 	INQUIRY_BYTES = 96,
 	VPD_BYTES = 1024,
+	IDENTITY_EVERY_MS = 5000,
 };
 
 /* ---- decoders ---- */
@@ -215,8 +216,9 @@ static int inquire(struct scsi_unit *unit, int page, uint8_t *data, uint16_t byt
 	return ask(unit, "INQUIRY", &command, until, result);
 }
 
-int scsi_unit_identity(struct scsi_unit *unit, mono_t until, const struct disk_facts *facts,
-		       char id[DISK_ID_BYTES], struct err *err)
+/* Needs no registration and clears no unit attention (SPC-4, 5.14). */
+static int identity_read(struct scsi_unit *unit, mono_t until, const struct disk_facts *facts,
+			 char id[DISK_ID_BYTES], struct err *err)
 {
 	uint8_t data[VPD_BYTES];
 	struct disk_result result;
@@ -237,6 +239,19 @@ int scsi_unit_identity(struct scsi_unit *unit, mono_t until, const struct disk_f
 	}
 	return err_set(err, RC_UNSUPPORTED, "set a SCSI id or serial number on the target",
 		       "%s: the disk has no identity (VPD pages 0x83 and 0x80)", unit->name);
+}
+
+int scsi_unit_recognize(struct scsi_unit *unit, mono_t until, struct err *err)
+{
+	char id[DISK_ID_BYTES];
+
+	if (identity_read(unit, until, &unit->facts, id, err))
+		return err->rc;
+	if (strcmp(id, unit->facts.id) != 0)
+		return err_set(err, RC_CONFIG, "find out which disk is meant",
+			       "%s: leads to another disk now (%s)", unit->name, id);
+	unit->identify_at = mono_add_ms(clock_now(), IDENTITY_EVERY_MS);
+	return 0;
 }
 
 static int read_capacity(struct scsi_unit *unit, mono_t until, struct disk_facts *facts,
@@ -321,13 +336,15 @@ int scsi_unit_open(struct scsi_unit *unit, mono_t until, struct disk_facts *fact
 	}
 	rc = scsi_inquiry_decode(data, result.bytes, unit->name, facts, err);
 	if (rc == 0)
-		rc = scsi_unit_identity(unit, until, facts, facts->id, err);
+		rc = identity_read(unit, until, facts, facts->id, err);
 	if (rc == 0)
 		rc = read_capacity(unit, until, facts, err);
 	if (rc == 0)
 		rc = read_mode(unit, until, facts, err);
 	unit->sector_bytes = facts->sector_bytes;
 	facts->has_scsi = 1;
+	unit->facts = *facts;
+	unit->identify_at = mono_add_ms(clock_now(), IDENTITY_EVERY_MS);
 	return rc;
 }
 
@@ -377,7 +394,10 @@ static void transfer(struct scsi_unit *unit, const struct disk_job *job, struct 
 	int is_write = job->op == DISK_WRITE;
 	const char *what = is_write ? "WRITE" : "READ";
 	uint32_t done = 0;
+	const int is_in_doubt = mono_reached(clock_now(), unit->identify_at);
 
+	if (is_in_doubt)
+		result->rc = scsi_unit_recognize(unit, MONO_NEVER, &result->err);
 	while (done < job->bytes && result->rc == 0) {
 		uint32_t left = job->bytes - done;
 		struct scsi_command command = {
@@ -387,7 +407,7 @@ static void transfer(struct scsi_unit *unit, const struct disk_job *job, struct 
 		};
 
 		/* The caller has had his answer: do not send the rest behind it. */
-		if (done > 0 && mono_reached(clock_now(), job->deadline)) {
+		if ((done > 0 || is_in_doubt) && mono_reached(clock_now(), job->deadline)) {
 			disk_result_fail(result, RC_TIMEOUT, NULL,
 					 "%s: %s stopped after %u of %u bytes", unit->name, what,
 					 done, job->bytes);
@@ -429,6 +449,8 @@ void scsi_unit_exec(struct scsi_unit *unit, const struct disk_job *job, struct d
 		break;
 	}
 	}
+	if (result->rc || result->status != SCSI_GOOD)
+		unit->identify_at = clock_now();
 	/* When the end of a read is not known, nothing of it can land any more either. */
 	if (job->op == DISK_READ || job->op == DISK_FLUSH)
 		result->is_outstanding = 0;

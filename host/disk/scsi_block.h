@@ -8,6 +8,9 @@
  * Every write is durable when it is answered (SBC-3): with FUA where the device has it, else with
  * SYNCHRONIZE CACHE behind it, or with neither when there is no write cache.
  *
+ * A target may put another logical unit behind a path while the session lasts, such as a copy (S12). It tells so by a
+ * unit attention. So reads and writes ask for the identity again after any command that has failed, and every 5 s.
+ *
  * The decoders are pure; their input is hostile.
  */
 #ifndef HOLDFAST_SCSI_BLOCK_H
@@ -42,6 +45,8 @@ struct scsi_unit {
 	scsi_transport *transport;
 	void *device;
 	const char *name;
+	struct disk_facts facts; /* as read when it was opened */
+	mono_t identify_at;
 	uint32_t sector_bytes;
 	int has_fua;   /* DPOFUA of the mode parameter header (SBC-3, 6.4.1) */
 	int has_cache; /* WCE of the caching mode page (SBC-3, 6.4.5) */
@@ -50,9 +55,8 @@ struct scsi_unit {
 /* Read everything about the unit, but facts->kind and is_direct. */
 int scsi_unit_open(struct scsi_unit *unit, mono_t until, struct disk_facts *facts, struct err *err);
 
-/* Read its identity alone. Needs no registration and clears no unit attention (SPC-4, 5.14). */
-int scsi_unit_identity(struct scsi_unit *unit, mono_t until, const struct disk_facts *facts,
-		       char id[DISK_ID_BYTES], struct err *err);
+/* Is it still the unit that was opened? RC_CONFIG: it is another. Clears no unit attention. */
+int scsi_unit_recognize(struct scsi_unit *unit, mono_t until, struct err *err);
 
 /* Do a job. */
 void scsi_unit_exec(struct scsi_unit *unit, const struct disk_job *job, struct disk_result *result);

@@ -275,6 +275,17 @@ static void session_look(struct path *path, const struct disk_answer *answer)
 	}
 }
 
+/* The heartbeat tells only that a disk fails. What needs the admin is told in full, once. */
+static void fault_tell(struct path *path, const struct disk_answer *answer)
+{
+	if (answer->kind != DISK_DONE || answer->rc != RC_CONFIG || path->told.rc ||
+	    path->slot->is_lost)
+		return;
+	path->told = *answer->err;
+	lockd_say(path->lockd, DAEMON_WARN, "%s; %s", path->told.text,
+		  path->told.next[0] ? path->told.next : "it is tried again");
+}
+
 static void answer_count(struct path *path, const struct disk_answer *answer)
 {
 	if (answer->kind == DISK_LATE) {
@@ -315,6 +326,7 @@ static void answered(struct disk *disk, const struct disk_answer *answer, void *
 						RECORD_BYTES) != 0;
 	answer_count(path, answer);
 	session_look(path, answer);
+	fault_tell(path, answer);
 	lockd_answered(path->lockd, path->slot->index, answer);
 }
 

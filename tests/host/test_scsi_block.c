@@ -231,6 +231,39 @@ static void test_old_device(void **state)
 	assert_non_null(strstr(err.text, "no identity"));
 }
 
+/* S12: the target puts a copy behind the path. */
+static void test_unit_is_swapped(void **state)
+{
+	struct device device = {
+		.sectors = 100, .sector_bytes = 512, .lacks_page_83 = 1, .serial = '7'
+	};
+	uint8_t data[512] = { 0 };
+	const struct disk_job job = {
+		.op = DISK_WRITE, .data = data, .bytes = sizeof data, .deadline = MONO_NEVER
+	};
+	const int rcs[] = { RC_BUSY, RC_CONFIG, RC_CONFIG };
+	struct disk_result result;
+	struct disk_facts facts;
+	struct scsi_unit unit;
+	struct err err;
+
+	(void)state;
+	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
+	device.serial = '8';
+	device.attentions = 1;
+	for (size_t i = 0; i < sizeof rcs / sizeof *rcs; i++) {
+		disk_result_init(&result);
+		scsi_unit_exec(&unit, &job, &result);
+		assert_int_equal(result.rc, rcs[i]);
+	}
+	assert_non_null(strstr(result.err.text, "another disk now"));
+	assert_int_equal(device.log[device.count - 1].cdb[0], 0x12);
+	device.serial = '7';
+	disk_result_init(&result);
+	scsi_unit_exec(&unit, &job, &result);
+	assert_int_equal(result.rc, 0);
+}
+
 static void test_header_of_another_page(void **state)
 {
 	struct device device = ordinary;
@@ -330,6 +363,7 @@ static struct disk_result run(struct device *device, const struct device *like, 
 	};
 	struct disk_result result;
 	struct scsi_unit unit = { .transport = transport,
+				  .identify_at = MONO_NEVER,
 				  .device = device,
 				  .name = "d",
 				  .sector_bytes = like->sector_bytes,
@@ -443,6 +477,7 @@ static void test_deadline_between_pieces(void **state)
 	};
 	struct device device = ordinary;
 	struct scsi_unit unit = { .transport = transport,
+				  .identify_at = MONO_NEVER,
 				  .device = &device,
 				  .name = "d",
 				  .sector_bytes = 512,
@@ -525,7 +560,9 @@ static void test_no_answer(void **state)
 static void test_own_commands(void **state)
 {
 	struct device device = ordinary;
-	struct scsi_unit unit = { .transport = transport, .device = &device, .name = "d" };
+	struct scsi_unit unit = {
+		.transport = transport, .identify_at = MONO_NEVER, .device = &device, .name = "d"
+	};
 	const struct disk_job job = { .op = DISK_SCSI,
 				      .deadline = MONO_NEVER,
 				      .cdb = { 0x5e, 1 },
@@ -552,6 +589,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(test_ordinary),
 		cmocka_unit_test(test_old_device),
+		cmocka_unit_test(test_unit_is_swapped),
 		cmocka_unit_test(test_header_of_another_page),
 		cmocka_unit_test(test_attentions_at_opening),
 		cmocka_unit_test(test_odd_sectors),
