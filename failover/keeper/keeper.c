@@ -6,6 +6,7 @@
  *	holdfast-keeper --validate	could the package on stdin start here? Exit 0, or 1 with a line on stderr.
  *	holdfast-keeper --probe		is anything of it in use here? Then a line on stdout says what, and one the cure.
  *	holdfast-keeper --script	has its control script a flaw here? Then the same two lines, and one for the effect.
+ *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-script.
  */
 #include "failover/keeper/keeper.h"
 
@@ -170,6 +171,17 @@ static int validate(void)
 	return 0;
 }
 
+static int trust(const char *path)
+{
+	char words[WORDS_BYTES];
+	struct err err = { 0 };
+
+	if (trust_check(path, TRUST_FILE, &err) == 0)
+		return 0;
+	fprintf(stderr, "%s\n", error_words(&err, words, sizeof words));
+	return 1;
+}
+
 static int keep(const char *name)
 {
 	static char folder[PATH_MAX];
@@ -207,6 +219,8 @@ int main(int argc, char **argv)
 		return probe();
 	if (argc == 2 && strcmp(argv[1], "--script") == 0)
 		return script();
+	if (argc == 3 && strcmp(argv[1], "--trust") == 0)
+		return trust(argv[2]);
 	if (argc == 2 && argv[1][0] != '-' && fcntl(KEEPER_ALIVE_FD, F_SETLK, &own) == 0 &&
 	    fcntl(KEEPER_ALIVE_FD, F_OFD_SETLK, &inherited) == 0)
 		return keep(argv[1]);

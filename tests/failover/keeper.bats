@@ -459,6 +459,27 @@ is_left_alone() {
 	trace_is 'toolkit.sh start,run,toolkit.sh stop'
 }
 
+@test "a toolkit below a folder of another user is not run" {
+	mkdir "$T/app"
+	script app/kit
+	for pair in HA_APP_SERVER='"pre-IP"':toolkit.sh HA_NFS_SCRIPT_EXTENSION=db:hanfs.db; do
+		printf '%s\n' "${pair%:*}" 'customer_defined_run_cmds() { :; }' >"$T/control"
+		ln -s app/kit "$T/${pair#*:}"
+		chown root "$T/app"
+		start "customer_script $T/control"
+		await 'running*'
+		chown 54321 "$T/app"
+		halt 'none halt'
+		run -1 validate "customer_script $T/control"
+		[[ $output == *"app: this folder belongs to another user"*"chown root"* ]]
+		start "customer_script $T/control"
+		await 'halted start none ended*'
+	done
+	trace_is 'app/kit start,app/kit start'
+	echo 'customer_defined_run_cmds() { :; }' >"$T/control"
+	validate "customer_script $T/control"
+}
+
 @test "a script for sh has arrays, and learns why it is halted" {
 	script bad 'exit 1'
 	for head in '#!/bin/sh' '# none'; do
