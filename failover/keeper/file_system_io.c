@@ -21,6 +21,7 @@
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 #include "host/device.h"
+#include "host/mount_point.h"
 #include "host/mounted.h"
 #include "host/mounts.h"
 #include "host/trust.h"
@@ -33,6 +34,7 @@ enum {
 	GRACE_ROUNDS = 10,	/* between SIGTERM and SIGKILL */
 	KILL_ROUNDS = 30,	/* for each try */
 	SUSPICIOUS_ROUNDS = 10, /* the last of all */
+	DETACHED_ROUNDS = 5,	/* the last of those */
 };
 
 /* ---- tools ---- */
@@ -397,6 +399,23 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 	return 1;
 }
 
+/* A user can keep a copy of the mount in a namespace that has no process. */
+static void copies_detach(const struct taken *taken)
+{
+	struct mounted stack[MOUNTED_MAX];
+	int rc;
+
+	if (mounted_at(taken->point, stack))
+		return;
+	rc = mount_point_replace(taken->point);
+	if (rc)
+		keeper_say("%s: cannot be made anew, to detach it in other mount namespaces: %s; "
+			   "keep it empty, and the folder above it writable",
+			   taken->point, strerror(-rc));
+	else
+		keeper_say("%s: made anew, to detach it in other mount namespaces", taken->point);
+}
+
 static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	const uint64_t rounds = GRACE_ROUNDS +
@@ -431,6 +450,8 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
 		if (signal)
 			search = round + SUSPICIOUS_ROUNDS < rounds ? MOUNTS_MAPPED : MOUNTS_HIDDEN;
+		if (round + DETACHED_ROUNDS == rounds)
+			copies_detach(&taken);
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
 	storage_unmark(keeper, resource);

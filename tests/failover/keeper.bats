@@ -120,6 +120,30 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	run ! inside sh -c 'cat /proc/[0-9]*/mounts 2>/dev/null | grep /run/linked'
 }
 
+@test "S11: a user's mount namespace without processes does not keep a mount" {
+	local device held before user=(setpriv --reuid 54321 --regid 54321 --clear-groups)
+	"${user[@]}" unshare -Urm true || skip "needs user namespaces"
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	inside install -d -m 700 -o 54322 /run/closed
+	inside install -d -m 2751 -o 54322 -g 54323 /run/closed/db
+	inside python3 -c 'import os; os.setxattr("/run/closed/db", "trusted.x", b"y")'
+	before=$(inside stat -c '%n %a %u %g' /run/closed/db)
+	start "fs_name $device" 'fs_directory /run/closed/db' 'fs_type ext4' 'fs_umount_retry_count 0'
+	await 'running*'
+	exec {held}<&-
+	inside setsid -f "${user[@]}" bash -c 'exec 4< <(exec unshare -Urm sh -c "echo; exec sleep 1078")
+		read -r <&4 && exec 5</proc/$!/ns/mnt && kill $! && exec sleep 1079' &>/dev/null
+	eventually pid_of 'sleep 1079'
+	eventually is_gone 'sleep 1078'
+	halt
+	[ "$(inside find /run/closed -mindepth 1 -printf '%p %m %U %G')" = "$before" ]
+	inside python3 -c 'import os; assert os.getxattr("/run/closed/db", "trusted.x") == b"y"'
+	inside kill "$(pid_of 'sleep 1079')"
+}
+
 # twins: two loop devices, $one and $other, with the same file system. They go with their last user.
 twins() {
 	mkfs.ext4 -q -L twin "$T/disk" 4M

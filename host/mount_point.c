@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * mount_point.c - see mount_point.h.
+ */
+#include "host/mount_point.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "host/trust.h"
+
+enum { FOLDER_FLAGS = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
+
+/* The owner of the folder above can swap ours for another. None with contents may change its owner. */
+static int is_fresh(DIR *folder)
+{
+	struct stat st;
+	int entries = 0;
+
+	if (fstat(dirfd(folder), &st) || st.st_uid != geteuid() || st.st_mode & (S_IRWXG | S_IRWXO))
+		return 0;
+	while (entries <= 2 && readdir(folder))
+		entries++;
+	return entries == 2;
+}
+
+/* 0, or -1 with errno. */
+static int attributes_copy(int from, int to)
+{
+	static char names[XATTR_LIST_MAX], value[XATTR_SIZE_MAX];
+	const ssize_t length = flistxattr(from, names, sizeof names);
+	struct stat st;
+
+	if ((length < 0 && errno != ENOTSUP) || fstat(from, &st))
+		return -1;
+	/* It may have inherited these. */
+	fremovexattr(to, "system.posix_acl_access");
+	fremovexattr(to, "system.posix_acl_default");
+	for (const char *name = names; name - names < length; name += strlen(name) + 1) {
+		const ssize_t size = fgetxattr(from, name, value, sizeof value);
+
+		if (size < 0 || fsetxattr(to, name, value, (size_t)size, 0))
+			return -1;
+	}
+	return fchown(to, st.st_uid, st.st_gid) || fchmod(to, st.st_mode & 07777) ? -1 : fsync(to);
+}
+
+/* Put the new folder `path` in the place of `name`. */
+static int folder_replace(int parent, const char *name, const char *path)
+{
+	const int old = openat(parent, name, FOLDER_FLAGS);
+	const int fd = old < 0 ? -1 : open(path, FOLDER_FLAGS);
+	DIR *fresh = fd < 0 ? NULL : fdopendir(fd);
+	int rc = 0;
+
+	if (fresh && !is_fresh(fresh))
+		rc = -ESTALE;
+	else if (!fresh || attributes_copy(old, fd) || renameat(AT_FDCWD, path, parent, name))
+		rc = -errno;
+	if (fresh)
+		closedir(fresh);
+	else if (fd >= 0)
+		close(fd);
+	if (old >= 0)
+		close(old);
+	return rc;
+}
+
+int mount_point_replace(const char *point)
+{
+	const char *slash = strrchr(point, '/');
+	char path[PATH_MAX];
+	struct err ignored;
+	int parent, rc;
+
+	if (!slash)
+		return -EINVAL;
+	snprintf(path, sizeof path, "%.*s", (int)(slash + 1 - point), point);
+	parent = trust_folder_open(path, 0, NULL, &ignored);
+	if (parent < 0)
+		return -errno;
+	snprintf(path, sizeof path, "/proc/self/fd/%d/.holdfast-XXXXXX", parent);
+	rc = mkdtemp(path) ? folder_replace(parent, slash + 1, path) : -errno;
+	if (rc)
+		rmdir(path);
+	close(parent);
+	return rc;
+}
