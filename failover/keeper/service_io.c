@@ -2,6 +2,7 @@
  *
  * service_io.c - the driver of services: commands that stay in the foreground. Caller: call_io.c.
  */
+#include <ctype.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -17,14 +18,44 @@ struct command_line {
 	const char *argv[WORDS_MAX + 1];
 };
 
+static const char ends[] = " \t\n|&;<>()";
+
+/* Where the command begins, behind the words NAME=value. NULL if only the shell can tell. */
+static const char *assignments_skip(const char *at)
+{
+	for (;;) {
+		const char *word = at + strspn(at, " \t");
+		char quote = 0;
+
+		for (at = word; isalnum((unsigned char)*at) || *at == '_';)
+			at++;
+		if (at == word || *at != '=')
+			return word;
+		for (; *at && (quote || !strchr(ends, *at)); at++) {
+			if (*at == quote)
+				quote = 0;
+			else if (quote == '\'')
+				continue;
+			else if (!quote && strchr("'\"", *at))
+				quote = *at;
+			else if (*at == '\\' && at[1])
+				at++;
+			else if (*at == '`' || (*at == '$' && at[1] == '(') ||
+				 (*at == '$' && at[1] == '{' && at[strcspn(at, "} \t'\"")] != '}'))
+				return NULL;
+		}
+	}
+}
+
 /* The path with which a command begins; NULL if there is none, or if only the shell can tell. */
 static const char *program_read(const char *command, char program[PACKAGE_TEXT_MAX])
 {
-	static const char ends[] = " \t\n|&;<>()";
-	const char *at = command;
+	const char *at = assignments_skip(command);
 	size_t length = 0;
 	char quote = 0;
 
+	if (!at)
+		return NULL;
 	if (strncmp(at, "exec ", 5) == 0)
 		at += 5 + strspn(at + 5, " \t");
 	for (; *at && (quote || !strchr(ends, *at)) && length + 1 < PACKAGE_TEXT_MAX; at++) {

@@ -370,6 +370,11 @@ is_left_alone() {
 	start 'service_name s' "service_cmd $T/open"
 	await 'halted start here none ended*another user*'
 	[ ! -e "$T/trace" ]
+	for before in X=1 "X='a b' _y2=\$HOME/a\\ b exec"; do
+		run -1 validate 'service_name s' "service_cmd $before $T/open"
+		[[ $output == *"belongs to another user"* ]]
+	done
+	validate 'service_name s' "service_cmd X='a $T/open' Y=\${Z:-a $T/open } /bin/true"
 	run -1 validate "${SLEEPER[@]}" 'service_user nosuch'
 	[ "$output" = "service s: there is no user nosuch; add it on each node" ]
 }
