@@ -299,7 +299,8 @@ struct errand {
 	struct rpc_call *call; /* NULL: the client has gone */
 	char path[PATH_MAX], text[LOG_PAGE_BYTES];
 	off_t offset;
-	ssize_t bytes; /* or -errno */
+	ssize_t bytes;	     /* or -errno */
+	struct errand *next; /* in `scripts` */
 };
 
 static void errand_gone(struct rpc_call *call)
@@ -401,8 +402,9 @@ static void validated(void *errand, const struct child_result *result)
 	errand_end(errand, NULL, &err);
 }
 
-static void keeper_ask(struct rpc_call *call, const char *option, const char *text, int64_t ms,
-		       child_done done)
+/* Returns NULL if the call has failed already. */
+static struct errand *keeper_ask(struct rpc_call *call, const char *option, const char *text,
+				 int64_t ms, child_done done)
 {
 	struct errand *it = errand_begin(call);
 	const struct child_spec spec = { .path = it->path,
@@ -413,9 +415,11 @@ static void keeper_ask(struct rpc_call *call, const char *option, const char *te
 					 .deadline = mono_add_ms(clock_now(), ms) };
 	struct err err;
 
-	if (program_find("holdfast-keeper", it->path, &err) ||
-	    !child_start(&packaged.children, &spec, done, it, &err))
-		errand_end(it, NULL, &err);
+	if (!program_find("holdfast-keeper", it->path, &err) &&
+	    child_start(&packaged.children, &spec, done, it, &err))
+		return it;
+	errand_end(it, NULL, &err);
+	return NULL;
 }
 
 static void validate_run(struct rpc_call *call)
@@ -461,12 +465,41 @@ static void probe_run(struct rpc_call *call, unsigned p)
 		rpc_call_ok(call, NULL);
 }
 
+/* Who waits for "package-script". Their text is the name of the package. */
+static struct errand *scripts;
+
+static void script_probed(void *errand, const struct child_result *result)
+{
+	const struct errand *first = errand;
+
+	for (struct errand **at = &scripts, *it; (it = *at);) {
+		if (strcmp(it->text, first->text) != 0) {
+			at = &it->next;
+			continue;
+		}
+		*at = it->next;
+		if (it != first)
+			probed(it, result);
+	}
+	probed(errand, result);
+}
+
+/* Any MONITOR may ask. So a package has one keeper at a time for this, and all who wait get its answer. */
 static void script_run(struct rpc_call *call, unsigned p)
 {
+	const struct package *package = packaged.world.packages[p];
+	struct errand *it = scripts;
 	char text[PACKAGE_TEXT_MAX];
 
-	package_write(packaged.world.packages[p], 1, text);
-	keeper_ask(call, "--script", text, PROBE_MS, probed);
+	while (it && strcmp(it->text, package->name) != 0)
+		it = it->next;
+	package_write(package, 1, text);
+	it = it ? errand_begin(call) : keeper_ask(call, "--script", text, PROBE_MS, script_probed);
+	if (!it)
+		return;
+	snprintf(it->text, sizeof it->text, "%s", package->name);
+	it->next = scripts;
+	scripts = it;
 }
 
 const struct look_op look_ops[] = {

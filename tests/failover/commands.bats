@@ -251,6 +251,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 1 'cannot move now .on b, .*control.sh' on a cmmovepkg old
 	sed '2a IP[1]=10.13.1.79; SUBNET[1]=10.13.1.0' applied.sh >control.sh
 	says 1 'old: its control script differs on a: .*IP.1.=10.13.1.79' on b holdfast status
+	# Those who ask at once share one keeper.
+	[ "$(on a sh -c 'for _ in 1 2 3 4 5 6; do holdfast status & done; wait' | grep -c 'old: its control script differs on a')" = 6 ]
 	says 0 'Would start old on a' on a cmmovepkg -t old
 	says 0 '^highly_available=yes$' on a cmviewcl -f line -p old
 	on a cmmodpkg -d -n a old
