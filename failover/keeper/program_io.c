@@ -69,6 +69,8 @@ int program_environment(const struct keeper *keeper, struct err *err)
 		strcpy(path, "/usr/bin");
 	environment_set("PATH", "%s:%s:%s", compat, getenv("PATH"), path);
 	environment_set("SGSBIN", "%s", path);
+	environment_set("SGLBIN", "%s", path);
+	environment_set("SGRUN", "/run/holdfast");
 	environment_set("HA_SBIN_DIR", "%s", compat);
 	environment_set("SGCONF", "%s", access(PACKAGE_SGCONF, F_OK) ? compat : PACKAGE_SGCONF);
 	environment_set("SGCONFFILE", "%s/cmcluster.conf", compat);

@@ -380,7 +380,9 @@ is_left_alone() {
 }
 
 @test "an external script has the functions and variables of Serviceguard" {
-	script sg '. "${SGCONFFILE:=/etc/cmcluster.conf}"' '. "$SGCONF/scripts/mscripts/utils.sh"' '. "$SG_UTILS"' \
+	# Most scripts do not read cmcluster.conf if they have SG_UTILS.
+	script sg 'had=${!SG*}' '. "${SGCONFFILE:=/etc/cmcluster.conf}"' \
+		'[ "$had" = "${!SG*}" ] || exit 1' '. "$SGCONF/scripts/mscripts/utils.sh"' '. "$SG_UTILS"' \
 		'sg_source_pkg_env $*' 'sg_log 0 "$1 $SG_PACKAGE_NAME ${SG_SERVICE_CMD[0]} $PEV_X"' '[ -n "$PEV_X" ]'
 	run -1 validate "external_script $T/sg" "${SLEEPER[@]}"
 	[[ $output == "script $T/sg: "*"validate $P /bin/sleep 1001" ]]
