@@ -18,6 +18,7 @@
 
 #include "base/text.h"
 #include "failover/keeper/keeper.h"
+#include "host/file.h"
 #include "host/process.h"
 #include "host/trust.h"
 
@@ -78,6 +79,20 @@ static int user_become(const char *name, struct err *err)
 	return 0;
 }
 
+/* The kernel says ENOENT also of a script that is there, if its interpreter is not. */
+static int exec_explain(const char *path, int error, struct err *err)
+{
+	char head[256], word[256], interpreter[256];
+
+	if (error != ENOENT || path[0] != '/' || file_read(path, head, sizeof head) <= 0 ||
+	    sscanf(head, "#! %255[^ \t\n]", word) != 1)
+		return err_set(err, RC_CONFIG, "install it on each node", "%s: %s", path,
+			       strerror(error));
+	text_clean(interpreter, sizeof interpreter, word, strlen(word));
+	return err_set(err, RC_CONFIG, "install it on each node", "%s: its interpreter %s: %s",
+		       path, interpreter, strerror(error));
+}
+
 /* It returns only if it has failed. */
 static int child_become(const struct launch *launch, struct err *err)
 {
@@ -105,8 +120,7 @@ static int child_become(const struct launch *launch, struct err *err)
 	prctl(PR_SET_PDEATHSIG, launch->record ? 0 : SIGKILL);
 	close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
 	execvp(launch->argv[0], (char *const *)launch->argv);
-	return err_set(err, RC_CONFIG, "install it on each node", "%s: %s", launch->argv[0],
-		       strerror(errno));
+	return exec_explain(launch->argv[0], errno, err);
 }
 
 /* ---- in the caller ---- */

@@ -377,6 +377,9 @@ is_left_alone() {
 	validate 'service_name s' "service_cmd X='a $T/open' Y=\${Z:-a $T/open } /bin/true"
 	run -1 validate "${SLEEPER[@]}" 'service_user nosuch'
 	[ "$output" = "service s: there is no user nosuch; add it on each node" ]
+	printf '#! /no/ksh -p\n' | install /dev/stdin "$T/ksh"
+	run -1 validate "external_script $T/ksh"
+	[[ $output == *"$T/ksh: its interpreter /no/ksh: No such file or directory; install it on each node" ]]
 }
 
 @test "an external script has the functions and variables of Serviceguard" {
