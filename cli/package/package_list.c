@@ -26,6 +26,23 @@ static void outdated_mark(struct admin *admin, json_t *survey)
 	}
 }
 
+/* The failures on nodes where it may still start. Status tells of the other nodes. */
+static void failures_append(const json_t *package, char *text, size_t size)
+{
+	const json_t *copy;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		const long long count = member_number(copy, "failures");
+		const size_t used = strlen(text);
+
+		if (count && member_is_true(copy, "switching"))
+			snprintf(text + used, size - used, "%s%lld failure%s on %s",
+				 used ? "; " : "", count, count == 1 ? "" : "s",
+				 member_text(copy, "name"));
+	}
+}
+
 static const char *remark(struct admin *admin, const json_t *package, char *text, size_t size)
 {
 	const char *left = package_leftovers_node(package);
@@ -53,10 +70,12 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 		words = "in maintenance";
 	else if (member_count(package, "on") && !member_is_true(package, "auto_run"))
 		words = "will not fail over: auto_run is disabled";
-	if (!member_is_true(package, "outdated"))
-		return words;
-	snprintf(text, size, "%s%sruns as an earlier file said, until its next start", words,
-		 words[0] ? "; " : "");
+	if (member_is_true(package, "outdated"))
+		snprintf(text, size, "%s%sruns as an earlier file said, until its next start",
+			 words, words[0] ? "; " : "");
+	else
+		snprintf(text, size, "%s", words);
+	failures_append(package, text, size);
 	return text;
 }
 
@@ -76,7 +95,7 @@ static int list(struct admin *admin)
 		outdated_mark(admin, survey);
 	output_begin(&admin->out, headings, 5);
 	json_array_foreach (json_object_get(survey, "packages"), i, it) {
-		char on[ADMIN_NAMES_BYTES], why[300];
+		char on[ADMIN_NAMES_BYTES], why[1024];
 		const struct output_cell cells[] = {
 			{ member_text(it, "name"), STYLE_PLAIN },
 			{ member_text(it, "status"),

@@ -31,6 +31,7 @@ static void item_show(struct output *out, const char *kind, const json_t *it)
 static void copy_show(struct admin *admin, const char *name, json_t *copy)
 {
 	const char *node = member_text(copy, "name");
+	const long long failures = member_number(copy, "failures");
 	json_t *here = member_is_true(copy, "up") || member_is(admin->status, "name", node)
 			       ? package_here(name, node, &admin->err)
 			       : NULL,
@@ -43,6 +44,9 @@ static void copy_show(struct admin *admin, const char *name, json_t *copy)
 		    member_is_true(copy, "switching") ? "" : "; it may not start here");
 	if (member_text(copy, "failure")[0])
 		output_line(out, STYLE_WARN, "    last failure: %s", package_failure_words(copy));
+	if (failures && member_is_true(copy, "switching"))
+		output_line(out, STYLE_WARN, "    %lld %s towards migration_threshold", failures,
+			    failures == 1 ? "failure here counts" : "failures here count");
 	if (member_text(here, "text")[0])
 		output_line(out, STYLE_PLAIN, "    %s", member_text(here, "text"));
 	if (member_is_true(here, "outdated"))

@@ -66,6 +66,15 @@ packages() {
 	[ "$output" = 'Would fence a: a is lost.' ]
 }
 
+@test "list and show count the failures that have not barred a node yet" {
+	packages '{name: "db", auto_run: false, nodes: [{name: "a", state: "running", switching: true, failures: 2},
+		{name: "b", state: "halted", switching: false, failures: 1}]}'
+	run -0 holdfast package list
+	[[ $output == *'auto_run is disabled; 2 failures on a' ]]
+	run -0 holdfast package show db
+	[[ $output == *'2 failures here count towards migration_threshold'*'on b: '*'may not start here' ]]
+}
+
 @test "the list tells which proof a takeover waits for" {
 	packages '{name: "db", status: "unknown", state: "lost", on: [], awaits: "a"}'
 	run -0 holdfast package list
