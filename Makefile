@@ -571,6 +571,8 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -m 644 cli/common/completion.fish $(STAGE)$(DATADIR)/fish/vendor_completions.d/holdfast.fish
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast LICENSES/*.txt
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast/docs docs/*.md docs/*.svg
+	$(Q)sed -Ei -e 's|\]\(\.\./(examples/README\.md)|](../../../holdfast/\1|g' \
+		-e 's|\[([^]]*)\]\(\.\./([^.][^)]*)\)|\1 (`\2` in the source)|g' $(STAGE)$(DATADIR)/doc/holdfast/docs/*.md
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast/examples docs/examples/*.conf examples/*.conf
 	$(Q)for file in examples/README.md examples/*/*; do \
 		$(INSTALL) -m $$([ -x $$file ] && echo 755 || echo 644) $$file $(STAGE)$(DATADIR)/holdfast/$$file || exit; done

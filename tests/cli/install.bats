@@ -121,6 +121,9 @@ check_agent() {
 		share/doc/holdfast/{GPL-2.0-or-later.txt,docs/packages.md}; do
 		[ -s "$prefix/$file" ] || { echo "not there: $file"; false; }
 	done
+	while IFS=: read -r file link; do
+		[ -e "${file%/*}/$link" ] || { echo "dead link in $file: $link"; false; }
+	done < <(grep -roP --include='*.md' '\]\(\K[^):#]+(?=[)#])' "$prefix/share")
 	# Nothing outside the prefix.
 	[ "$(find "$root" -type f -not -path "$prefix/*" | wc -l)" -eq 0 ]
 }
