@@ -3,9 +3,11 @@
  * fence_test.c - `holdfast fence test`: find out whether targets can be fenced.
  */
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_change.h"
+#include "host/cluster_file.h"
 
 /* Targets that a test for real found switched off. */
 struct found_off {
@@ -94,6 +96,7 @@ static int targets_test(struct fence_run *run, enum fencer_op op, const struct f
 	struct fencer_report *report = NULL;
 	struct fence_proofs before = { 0 };
 	struct err err = { 0 };
+	char path[PATH_MAX];
 	int status, restored = 0;
 
 	/* Where the history cannot be read, the verdict says so. */
@@ -107,6 +110,9 @@ static int targets_test(struct fence_run *run, enum fencer_op op, const struct f
 	if (found->count > 0 && !report->cancelled)
 		restored = off_restore(run, found, report);
 	status = fence_verdict_show(run, report);
+	if (op == FENCER_TEST && access(cluster_file_path(path, CLUSTER_FILE_APPLIED), F_OK) == 0)
+		output_line(&run->out, STYLE_PLAIN,
+			    "That is as seen from this node; test on each node.");
 	if (before.pasts)
 		fence_change_warn(run, &before, report);
 	fence_proofs_free(&before);

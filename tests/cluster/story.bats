@@ -66,7 +66,8 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 
 @test "a node that cannot fence its peer is not hidden by that peer's own test" {
 	cluster 2 --bmc "${patient[@]}"
-	on a holdfast fence test --all
+	run -0 on a holdfast fence test --all
+	[[ $output == *'from this node; test on each node'* ]]
 	run -1 on a holdfast status
 	[[ $output == *"fence a: a device was never tested"*"on each node: holdfast fence test a"* ]]
 	on b ip route add unreachable 10.13.0.101
