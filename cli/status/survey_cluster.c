@@ -17,7 +17,7 @@ enum { ANSWER_MS = 5000, TEXT_BYTES = 1024 };
 /* The pauses between attempts double. So many failures take 31 heartbeats, and lockd has joined by then. */
 enum { EARLY_FAILURES = 6 };
 
-#define NOTHING_RUNS "it runs nothing, and cannot take over"
+#define NOTHING_STARTS "it starts nothing, and cannot take over"
 
 static void silence_explain(struct survey *survey, const struct err *err)
 {
@@ -229,10 +229,10 @@ static void node_look(struct survey *survey, const json_t *node)
 	else if (strcmp(state, "member") == 0)
 		member_look(survey, node, report);
 	else if (strcmp(state, "halted") == 0)
-		survey_find(survey, SURVEY_DEGRADED, NOTHING_RUNS, "on NAMES: cmrunnode",
+		survey_find(survey, SURVEY_DEGRADED, NOTHING_STARTS, "on NAMES: cmrunnode",
 			    "it is halted");
 	else if (member_is_true(survey->cluster, "quorate") && !is_lost)
-		survey_find(survey, SURVEY_DEGRADED, NOTHING_RUNS, "holdfast explain", "it is %s",
+		survey_find(survey, SURVEY_DEGRADED, NOTHING_STARTS, "holdfast explain", "it is %s",
 			    state);
 	report_look(survey, report);
 }
