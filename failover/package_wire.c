@@ -518,9 +518,9 @@ static int line_read(struct parse *p)
 			    "start the application with an agent, a unit or an external_script");
 	if (form >= FORM_MODULE)
 		return line_ignore(p, p->row->help);
-	if (strcmp(p->row->name, "script_log_file") == 0 && value[0] != '/')
-		return line_ignore(p,
-				   "it is no absolute path; `holdfast package log` shows the log");
+	if (strcmp(p->row->name, "script_log_file") == 0 && (value[0] != '/' || strchr(value, '$')))
+		return line_ignore(p, "it is no absolute path, or has a variable; `holdfast "
+				      "package log` shows the log");
 	return place_check(p) ?: line_keep(p);
 }
 

@@ -272,6 +272,9 @@ static void sgconf_is_written_out(void **state)
 	assert_string_equal(p.resources[0].script.halt, "/etc/cmcluster/h");
 	assert_string_equal(p.resources[1].service.command, "/etc/cmcluster/s $X");
 	assert_string_equal(p.environment[0].value, "$SGCONF/a");
+	assert_int_equal(read_as(&p, "p", "script_log_file /run/$SG_PACKAGE.log"), 0);
+	assert_null(p.log_file);
+	assert_int_equal(p.ignored_count, 1);
 	refused(read_as(&p, "p", "external_script $SGCONFIG/x"), "absolute");
 	assert_int_equal(merge("SERVICE_NAME[0]=b SERVICE_CMD[0]=$SGCONF/b" CUSTOMER), 1);
 	assert_non_null(strstr(text, "service_cmd /etc/cmcluster/b\n"));
