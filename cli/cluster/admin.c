@@ -46,6 +46,16 @@ void admin_say(struct admin *admin, const char *kind, const char *format, ...)
 	fflush(stdout);
 }
 
+static const char *consent_hint(const struct command *command)
+{
+	const struct option_row *row;
+
+	for (size_t i = 0; (row = option_at(command->options, i)); i++)
+		if (row->letter == 'f' && strcmp(row->name, "yes") == 0)
+			return "say -f or --yes";
+	return "say --yes";
+}
+
 int admin_consent(struct admin *admin, const char *question)
 {
 	char prompt[256], line[16];
@@ -53,8 +63,8 @@ int admin_consent(struct admin *admin, const char *question)
 	if (admin->cli->yes)
 		return 0;
 	if (!ask_is_possible())
-		return ADMIN_FAIL(admin, RC_CANCELLED, "say --yes", "no terminal to ask: \"%s\"",
-				  question);
+		return ADMIN_FAIL(admin, RC_CANCELLED, consent_hint(admin->cli->command),
+				  "no terminal to ask: \"%s\"", question);
 	snprintf(prompt, sizeof prompt, "%s (y/n) ", question);
 	if (ask_line(prompt, line, sizeof line) &&
 	    (strcmp(line, "y") == 0 || strcmp(line, "yes") == 0))

@@ -23,6 +23,7 @@ setup() {
 	eventually nodes is b true
 	printf '%s\n' 'package_name web' 'ip_address 10.13.1.100' 'service_name web' \
 		"service_cmd \"echo \$RANDOM >>$NODES/starts; exec sleep 3601\"" 'service_ready_cmd pgrep -xf "sleep 3601"' >web.conf
+	says 1 'say -f or --yes' on a cmapplyconf -P "$PWD/web.conf" </dev/null
 	on a cmapplyconf -f -P "$PWD/web.conf" --timeout 90
 	[ ! -e "$NODES/starts" ]
 	on a cmruncl --timeout 90
