@@ -436,10 +436,13 @@ void steps_tell(struct admin *admin, const json_t *answer)
 		output_object(&admin->out, json_incref(it));
 	}
 	json_array_foreach (json_object_get(answer, "stranded"), i, it) {
-		output_line(&admin->out, STYLE_WARN, "Package %s would run nowhere.",
-			    json_string_value(it) ?: "");
-		output_object(&admin->out,
-			      json_pack("{s:s, s:O}", "kind", "stranded", "package", it));
+		const char *name = json_string_value(it) ?: "";
+		const char *why = member_text(json_object_get(answer, "reasons"), name);
+
+		output_line(&admin->out, STYLE_WARN, "Package %s would run nowhere%s%s.", name,
+			    why[0] ? ": " : "", why);
+		output_object(&admin->out, json_pack("{s:s, s:O, s:s}", "kind", "stranded",
+						     "package", it, "why", why));
 	}
 	if (!member_count(answer, "steps") && !member_count(answer, "stranded"))
 		admin_say(admin, "preview", "No package would start or stop.");

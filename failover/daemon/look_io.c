@@ -228,6 +228,22 @@ static int world_suppose(struct plan_world *world, const json_t *request, struct
 	return 0;
 }
 
+/* The first page of steps and the names of all packages leave little room for reasons. */
+static void stranded_add(const struct plan_world *world, const struct plan *plan, unsigned p,
+			 json_t *answer)
+{
+	enum { REASONS_BYTES = 3000 };
+	json_t *reasons = json_object_get(answer, "reasons");
+	const char *name = world->packages[p]->name;
+	char why[600];
+
+	json_array_append_new(json_object_get(answer, "stranded"), json_string(name));
+	if (json_dumpb(reasons, NULL, 0, JSON_COMPACT) > REASONS_BYTES)
+		return;
+	look_why(world, plan, p, ~0U, why, sizeof why);
+	json_object_set_new(reasons, name, json_string(why));
+}
+
 static void plan_run(struct rpc_call *call)
 {
 	static struct plan_world world;
@@ -241,7 +257,7 @@ static void plan_run(struct rpc_call *call)
 		rpc_call_fail(call, &err);
 		return;
 	}
-	answer = json_pack("{s:[]}", "stranded");
+	answer = json_pack("{s:[], s:{}}", "stranded", "reasons");
 	plan = look_plan(&world);
 	FOR_EACH_PACKAGE (p, &world) {
 		int runs = 0;
@@ -250,8 +266,7 @@ static void plan_run(struct rpc_call *call)
 			runs |= copy_state_of(p, n) >= COPY_STARTING &&
 				copy_state_of(p, n) <= COPY_DEMOTING;
 		if (!from && runs && !plan->targets[p])
-			json_array_append_new(json_object_get(answer, "stranded"),
-					      json_string(world.packages[p]->name));
+			stranded_add(&world, plan, p, answer);
 	}
 	look_steps(&world, from, answer);
 	rpc_call_ok(call, answer);

@@ -78,6 +78,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	is_not_told() { run on b holdfast status && [[ $output == *'one  '*running* && $output != *'is halted'* ]]; }
 	eventually is_not_told
 	says 0 'Would start one on b' package plan --lose a
+	says 0 'one would run nowhere: .*b is paused' package plan --lose a --pause b
 	says 0 'Would stop one on a' package move one --preview
 	runs one a
 	package move one --json | jq -se 'last | .ok and .on == ["b"]'
