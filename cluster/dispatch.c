@@ -442,10 +442,13 @@ int dispatch_start(struct dispatch *node, mono_t now, const struct dispatch_conf
 	return 0;
 }
 
-int dispatch_trust_lasts(const struct dispatch *node)
+/* The next daemon would know neither of an operator's word nor of a better log. */
+struct store_version dispatch_trusted(const struct dispatch *node)
 {
-	return node->store.is_trusted && !node->views.reports[node->self].needs_era &&
-	       !view_core_better_logs(&node->views, node->self);
+	if (node->store.is_trusted && !node->views.reports[node->self].needs_era &&
+	    !view_core_better_logs(&node->views, node->self))
+		return node->store.saved;
+	return (struct store_version){ 0 };
 }
 
 mono_t dispatch_deadline(const struct dispatch *node)

@@ -132,10 +132,10 @@ int dispatch_start(struct dispatch *node, mono_t now, const struct dispatch_conf
 
 /* When dispatch_tick() is due. Every call may change that. */
 mono_t dispatch_deadline(const struct dispatch *node);
-
-/* May the next daemon of this boot be given store.saved as `trusted`? */
-int dispatch_trust_lasts(const struct dispatch *node);
 void dispatch_tick(struct dispatch *node, mono_t now);
+
+/* What the next daemon of this boot is given as `trusted`; zeros: it asks the witnesses again. Every call may change that. */
+struct store_version dispatch_trusted(const struct dispatch *node);
 
 /* An authenticated datagram. An error is that of peer_message_in(), or RC_CONFIG for a sender that is no
  * peer; such a datagram leaves no trace. */

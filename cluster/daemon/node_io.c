@@ -337,8 +337,8 @@ void node_settle(struct clusterd *daemon)
 	verdict = lease_look(daemon);
 	if (verdict.is_over)
 		incarnation_end(daemon, clock_now(), verdict.stop);
-	if (node.is_running && dispatch_trust_lasts(&daemon->node) && !daemon->node.has_ended)
-		memory->trusted = daemon->node.store.saved;
+	if (node.is_running && !daemon->node.has_ended)
+		memory->trusted = dispatch_trusted(&daemon->node);
 	daemon->has_changed |= daemon->state != state_of(daemon, wants_halt) ||
 			       before.is_held != daemon->lease.is_held ||
 			       before.stop != daemon->lease.stop;

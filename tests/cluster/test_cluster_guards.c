@@ -553,7 +553,8 @@ static void replica_that_needs_an_era_gets_one(void **state)
 
 static void need_for_an_era_outlasts_the_word(void **state)
 {
-	static struct dispatch node = { .self = 1, .store.is_trusted = 1 };
+	static struct dispatch node = { .self = 1,
+					.store = { .is_trusted = 1, .saved.identity = 21 } };
 	struct report report = { .incarnation = 12, .epoch = pair.epoch, .declared_off = 4 };
 	struct view view = pair;
 
@@ -565,10 +566,10 @@ static void need_for_an_era_outlasts_the_word(void **state)
 	report.epoch = ++view.epoch;
 	view_core_view(&node.views, &view);
 	does(&node.views, &report, VIEW_CLAIM);
-	assert_false(dispatch_trust_lasts(&node));
+	assert_false(dispatch_trusted(&node).identity);
 	view.epoch = VIEW_ERA_EPOCHS;
 	view_core_view(&node.views, &view);
-	assert_true(dispatch_trust_lasts(&node));
+	assert_true(dispatch_trusted(&node).identity);
 }
 
 /* n1 has the log of the view. Does n2 wait for it, with an empty one and this incarnation? */
@@ -591,6 +592,23 @@ static void only_a_restarted_replica_waits_and_only_for_our_history(void **state
 	assert_true(is_behind(99, pair.epoch));
 	assert_false(is_behind(12, pair.epoch));
 	assert_false(is_behind(99, VIEW_ERA_EPOCHS));
+}
+
+static void claim_takes_the_vote_of_a_peer_that_is_behind(void **state)
+{
+	const struct report report = { .incarnation = 99,
+				       .epoch = pair.epoch,
+				       .store = { .version.identity = 22, .is_trusted = 1 } };
+	struct view_core core;
+
+	(void)state;
+	begin(&core);
+	view_core_view(&core, &pair);
+	core.config.nodes |= node_bit(3);
+	core.reports[3] = (struct report){ .epoch = pair.epoch, .log.saved = { pair.epoch, 1 } };
+	does(&core, &report, VIEW_CLAIM);
+	assert_int_equal(core.proposal.members, 3);
+	assert_int_equal(core.proposal.replicas, 1);
 }
 
 /* Rule 1 does not bind a borrower. */
@@ -738,6 +756,7 @@ int main(void)
 		cmocka_unit_test(need_for_an_era_outlasts_the_word),
 		cmocka_unit_test(only_a_restarted_replica_waits_and_only_for_our_history),
 		cmocka_unit_test(named_incarnation_borrows_nothing),
+		cmocka_unit_test(claim_takes_the_vote_of_a_peer_that_is_behind),
 		cmocka_unit_test(word_ends_with_its_request),
 		cmocka_unit_test(value_must_succeed_the_view),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),

@@ -35,7 +35,7 @@ static int set(uint32_t key, uint16_t bytes)
 /* Returns 0 when node 2 needs none. */
 static int chunk_pass(void)
 {
-	struct report report = { .epoch = 1,
+	struct report report = { .epoch = one.view.epoch,
 				 .store.version.identity = 22,
 				 .log = log_core_own_report(&two) };
 	struct log_chunk chunk;
@@ -149,6 +149,25 @@ static void only_the_named_incarnation_confirms(void **state)
 	assert_int_equal(one.log.committed, keys + 1);
 }
 
+/* An override has gone back in history, so an index is committed a second time. */
+static void readers_hear_of_a_shorter_history(void **state)
+{
+	struct view forced = view;
+	struct log_out out;
+
+	(void)state;
+	two.log.position = (struct log_position){ 1, keys + 5 };
+	two.told = keys + 5;
+	forced.epoch = VIEW_ERA_EPOCHS;
+	log_core_view(&one, &forced, 1);
+	log_core_view(&two, &forced, 0);
+	assert_int_equal(set(0, 0), 0);
+	while (chunk_pass())
+		;
+	log_core_step(&two, (mono_t){ 0 }, &out);
+	assert_int_equal(out.committed, keys + 1);
+}
+
 /* ---- node 2 has restarted, and borrows from node 1, which is no coordinator any more ---- */
 
 static const struct view orphaned = { .epoch = 1,
@@ -206,6 +225,7 @@ int main(void)
 		cmocka_unit_test_setup(frozen_follower_takes_nothing, fill),
 		cmocka_unit_test_setup(shorter_copy_replaces_nothing, fill),
 		cmocka_unit_test_setup(only_the_named_incarnation_confirms, fill),
+		cmocka_unit_test_setup(readers_hear_of_a_shorter_history, fill),
 		cmocka_unit_test_setup(borrowed_log_counts_only_when_whole, lend),
 		cmocka_unit_test_setup(borrower_begins_again_with_another_lender, lend),
 		cmocka_unit_test_setup(log_of_another_history_is_not_borrowed, lend),

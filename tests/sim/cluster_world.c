@@ -243,8 +243,7 @@ static void heir_make(struct node *node, struct dispatch_config *config)
 	config->view.follows = ++heir->follows;
 	config->view.member_since = heir->member_since;
 	config->view.named_bounds = heir->named_bounds;
-	if (dispatch_trust_lasts(&node->dispatch))
-		config->trusted = node->dispatch.store.saved;
+	config->trusted = dispatch_trusted(&node->dispatch);
 	node->former->is_followed = 1;
 	node->former = NULL;
 }
