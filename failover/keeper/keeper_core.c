@@ -146,6 +146,8 @@ void keep_call(struct keeper_core *core, unsigned item, enum keep_call call)
 	it->call = call;
 	it->until = call_deadline(core, item, call);
 	it->is_cancelled = it->is_late = 0;
+	/* A check that is asked for from now on follows this call. */
+	it->check_at = MONO_NEVER;
 	keep_act(core, ACT_CALL, item);
 }
 
@@ -233,14 +235,16 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 	if (!call)
 		return;
 	it->call = CALL_NONE;
+	it->check_at = mono_min(it->check_at, check_time(core, item));
 	/* All is as before the call, so it is made again. */
 	if (outcome == OUTCOME_VANISHED && !it->is_cancelled && ++it->vanished <= VANISHED_MAX) {
 		if (call == CALL_START && core->run.phase != COPY_HALTING)
 			it->state = ITEM_DOWN;
+		if (call == CALL_CHECK)
+			it->check_at = core->now;
 		return;
 	}
 	it->vanished = 0;
-	it->check_at = check_time(core, item);
 	keep_word(why, "%s: %s %s%s", KEEP_NAME(core, item), keep_call_word(call),
 		  it->is_late ? "has timed out" : "has failed: ", it->is_late ? "" : text);
 	if (call == CALL_DEFER && outcome == OUTCOME_DONE)
@@ -347,6 +351,8 @@ static void wish_take(struct keeper_core *core, const struct keep_event *event)
 		it->state = ITEM_UNKNOWN;
 	if (it->is_off)
 		return;
+	if (it->state == ITEM_DOWN)
+		keep_check_before(core, event->item);
 	it->has_started = 1;
 	it->restarts = 0;
 	it->restarts_max = event->restarts < 0 ? keep_resource(core, event->item)->restarts

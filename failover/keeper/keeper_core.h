@@ -7,6 +7,7 @@
  *
  * What always holds:
  *  - S5: nothing starts without the package's lock, nor before what it needs is proven.
+ *  - S12: a program starts again only when all before it has passed a check since its end.
  *  - S11: HALTED is said only when each item is gone, or has lost its disks, and the lock is given up.
  *
  * Ownership: the struct is the caller's. The next keeper goes on from a copy of `run` and `items`.

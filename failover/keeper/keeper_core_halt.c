@@ -58,7 +58,9 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		it->rung = RUNG_STOP;
 		it->is_touched = it->is_promoted = it->is_detached = it->is_ill = it->has_hung = 0;
 		it->is_half_detached = 0;
+		it->excused_until = (mono_t){ 0 };
 		it->is_refused = item == 0;
+		keep_check_before(core, item);
 		return;
 	}
 	if (outcome == OUTCOME_NOT_UNDONE) {

@@ -175,12 +175,55 @@ static void start_time_look(struct keeper_core *core)
 
 /* ---- running ---- */
 
-/* S12: after maintenance something else may be mounted. So no program starts again while a mount is in doubt. */
-static int has_its_mounts(const struct keeper_core *core, unsigned item)
+/* Does a restart of `item` rely on `earlier`? What has not begun yet counts only if it is a mount: an address may be
+ * deferred, and a script may call cmrunserv. */
+static int relies_on(const struct keeper_core *core, unsigned item, unsigned earlier)
 {
-	for (unsigned i = 1; i < item && !kind_is_device(keep_kind(core, item)); i++)
-		if (keep_kind(core, i) == RESOURCE_FILE_SYSTEM &&
-		    (core->items[i].call || core->items[i].state != ITEM_UP))
+	const struct keep_item *it = &core->items[earlier];
+	const enum resource_kind kind = keep_kind(core, earlier);
+
+	return !kind_is_device(keep_kind(core, item)) && !kind_is_script(kind) && !it->is_off &&
+	       (it->has_started || it->call || kind == RESOURCE_FILE_SYSTEM);
+}
+
+void keep_check_before(struct keeper_core *core, unsigned item)
+{
+	for (unsigned i = 1; i < item; i++)
+		if (relies_on(core, item, i))
+			core->items[i].check_at = core->now;
+}
+
+/* S12: a program that starts without its mount writes into the bare directory. Checks that are due have begun. */
+static int is_all_well_before(struct keeper_core *core, unsigned item)
+{
+	for (unsigned i = 1; i < item; i++) {
+		const struct keep_item *it = &core->items[i];
+		const int is_well = it->state == ITEM_UP && !it->is_ill && !it->excused_until.ns;
+
+		if (!relies_on(core, item, i) || (is_well && !it->call))
+			continue;
+		if (!is_well && !*core->doing)
+			keep_word(core->doing, "%s starts when %s is up", KEEP_NAME(core, item),
+				  KEEP_NAME(core, i));
+		return 0;
+	}
+	return 1;
+}
+
+/* S12: an agent or a unit may be a mount. So all that follows it is down while it restarts. */
+static int is_in_restart(const struct keeper_core *core, unsigned item)
+{
+	for (unsigned i = 1; i <= item; i++)
+		if ((keep_kind(core, i) == RESOURCE_AGENT || keep_kind(core, i) == RESOURCE_UNIT) &&
+		    core->items[i].has_started && core->items[i].state != ITEM_UP)
+			return 1;
+	return 0;
+}
+
+static int is_all_down_after(const struct keeper_core *core, unsigned item)
+{
+	while (item++ < core->count)
+		if (core->items[item].state != ITEM_DOWN)
 			return 0;
 	return 1;
 }
@@ -194,19 +237,21 @@ static void item_tend(struct keeper_core *core, unsigned item)
 	it->is_detached |= it->is_half_detached && core->order.wanted != COPY_DETACHED;
 	if (it->call)
 		return;
-	if (it->state == ITEM_UNKNOWN) {
+	if (it->state != ITEM_DOWN && is_in_restart(core, item)) {
+		if (is_all_down_after(core, item))
+			keep_stop(core, item);
+	} else if (it->state == ITEM_UNKNOWN) {
 		keep_stop(core, item);
 	} else if (it->state == ITEM_DOWN) {
 		if (it->has_started && !it->is_off && is_held && keep_is_due(core, it->start_at) &&
-		    has_its_mounts(core, item) && is_proven(core, item)) {
+		    is_all_well_before(core, item) && is_proven(core, item)) {
 			it->start_at = keep_after(core, START_PAUSE_MS);
 			item_start(core, item);
 		}
-	} else if (it->is_detached) {
+	} else if (it->is_detached && core->order.wanted != COPY_DETACHED) {
 		const int has_failed = it->is_ill && keep_kind(core, item) == RESOURCE_ADDRESS;
 
-		if (is_held && core->order.wanted != COPY_DETACHED &&
-		    (!has_failed || keep_is_due(core, it->check_at)))
+		if (is_held && (!has_failed || keep_is_due(core, it->check_at)))
 			keep_call(core, item, CALL_ATTACH);
 	} else if (is_held && keep_is_due(core, it->check_at)) {
 		keep_call(core, item, CALL_CHECK);
@@ -240,7 +285,7 @@ static void role_on(struct keeper_core *core)
 	const unsigned i = role_next(core, promotes);
 
 	if (i && core->items[i].state == ITEM_UP && !core->items[i].call &&
-	    (!promotes || is_proven(core, i)))
+	    !is_in_restart(core, i) && (!promotes || is_proven(core, i)))
 		keep_call(core, i, promotes ? CALL_PROMOTE : CALL_DEMOTE);
 }
 

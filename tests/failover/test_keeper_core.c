@@ -115,6 +115,18 @@ static void running(const char *lines, int is_guarded)
 	assert_int_equal(keep_state(&core), COPY_RUNNING);
 }
 
+static const char *maintain(int is_on)
+{
+	order.is_maintained = is_on;
+	return tell(order.wanted, order.proven);
+}
+
+static const char *wish(unsigned item, int is_to_run)
+{
+	return step((struct keep_event){
+		.kind = KEEP_WISH, .item = item, .is_to_run = is_to_run, .restarts = -1 });
+}
+
 static void a_database_starts_ahead_of_its_address(void **state)
 {
 	(void)state;
@@ -139,6 +151,7 @@ static void after_maintenance_the_mounts_are_checked_first(void **state)
 		THEN(tell(COPY_RUNNING, PROVEN_ALL), "check1 check2");
 		THEN(FAILS(2), "stop2");
 		THEN(DONE(2), "");
+		THEN(DONE(1), "check1");
 		THEN(is_well ? DONE(1) : FAILS(1), is_well ? "start2" : "[failing]");
 	}
 }
@@ -391,6 +404,71 @@ static void a_mount_that_is_cut_short_is_killed_before_its_stop(void **state)
 	THEN(ends(1, OUTCOME_VANISHED), "kill1");
 }
 
+static void a_restart_waits_for_fresh_checks(void **state)
+{
+	(void)state;
+	running(DISK SCRIPT AGENT SERVICE "service_restart 3\n", 1);
+	THEN(DIES(4), "stop4");
+	THEN(DONE(4), "check1 check3");
+	THEN(ends(1, OUTCOME_VANISHED), "check1");
+	THEN(ends(3, OUTCOME_UNREACHED), "");
+	THEN(DONE(1), "");
+	THEN(after(60000), "check1 check3");
+	THEN(DONE(3), "");
+	THEN(DONE(1), "start4");
+	/* What cmhaltserv has halted is not waited for. */
+	running(DISK SERVICE "service_name t\nservice_cmd /t\n", 1);
+	THEN(wish(2, 0), "stop2");
+	THEN(DONE(2), "check1");
+	THEN(DONE(1), "");
+	THEN(wish(3, 0), "stop3");
+	THEN(DONE(3), "check1");
+	THEN(DONE(1), "");
+	THEN(wish(3, 1), "check1");
+	THEN(DONE(1), "start3");
+	/* Nor is an address that waits for its proof. */
+	begin(ADDRESS SERVICE "service_restart 1\n", 1, 0);
+	THEN(LOCK(LOCK_HELD), "defer1");
+	THEN(DONE(1), "start2");
+	THEN(DONE(2), "");
+	THEN(DIES(2), "stop2");
+	THEN(DONE(2), "start2");
+	/* What is detached already is checked too. */
+	running(DISK SERVICE "service_restart 1\n", 1);
+	THEN(DIES(2), "stop2");
+	THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
+	THEN(DONE(1), "");
+	THEN(DONE(2), "check1");
+	THEN(DONE(1), "start2");
+}
+
+static void what_follows_an_agent_restarts_with_it(void **state)
+{
+	(void)state;
+	running(AGENT "agent_restart 1\n" SERVICE "service_name t\nservice_cmd /t\n", 0);
+	THEN(after(60000), "check1");
+	THEN(FAILS(1), "stop3");
+	THEN(DONE(3), "stop2");
+	THEN(DONE(2), "stop1");
+	THEN(DONE(1), "start1");
+	THEN(DONE(1), "start2");
+	THEN(DONE(2), "start3");
+	assert_int_equal(core.run.restarts, 1);
+	/* Both were ended by hand. */
+	running(AGENT SERVICE, 0);
+	maintain(1);
+	DIES(2);
+	THEN(after(60000), "check1");
+	THEN(FAILS(1), "");
+	THEN(wish(2, 1), "stop2");
+	THEN(DONE(2), "check1");
+	THEN(FAILS(1), "");
+	THEN(maintain(0), "check1");
+	THEN(FAILS(1), "stop1");
+	THEN(DONE(1), "start1");
+	THEN(DONE(1), "start2");
+}
+
 /* ---- random events ---- */
 
 static struct sim sim;
@@ -526,6 +604,8 @@ int main(void)
 		cmocka_unit_test(a_promotion_waits_for_its_proof),
 		cmocka_unit_test(a_role_outlasts_a_detach_or_the_copy_fails),
 		cmocka_unit_test(a_mount_that_is_cut_short_is_killed_before_its_stop),
+		cmocka_unit_test(a_restart_waits_for_fresh_checks),
+		cmocka_unit_test(what_follows_an_agent_restarts_with_it),
 		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
 	};
 
