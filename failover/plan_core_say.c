@@ -70,6 +70,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_AWAITS_START] = "$P must first start on $N",
 	[WHY_AWAITS_DEMOTE] = "$P must first be demoted on $N",
 	[WHY_AWAITS_PROMOTE] = "$P must first be promoted on $N",
+	[WHY_AWAITS_ROLE] = "the role of $P must first be checked on $N",
 	[WHY_AWAITS_ROOM] = "others must first free some $C on $N",
 };
 

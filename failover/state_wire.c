@@ -44,7 +44,7 @@ void state_out(struct bytes_out *out, const struct package_state *state)
 		bytes_put8(out, (uint8_t)(copy->is_disabled | copy->is_halted << 1 |
 					  copy->is_asked << 2 | copy->can_promote << 3 |
 					  copy->is_unseen << 4 | copy->has_reset << 5 |
-					  copy->has_leftovers << 6));
+					  copy->has_leftovers << 6 | copy->is_role_unsure << 7));
 		bytes_put32(out, (uint32_t)copy->promotion);
 	}
 }
@@ -67,6 +67,7 @@ static int copy_in(struct bytes_in *in, struct copy *copy)
 	copy->is_unseen = flags >> 4 & 1;
 	copy->has_reset = flags >> 5 & 1;
 	copy->has_leftovers = flags >> 6 & 1;
+	copy->is_role_unsure = flags >> 7 & 1;
 	copy->promotion = (int32_t)bytes_get32(in);
 	return copy->state < COPY_STATES && copy->failure < FAILURES && copy->lacks < FAILURES;
 }

@@ -66,8 +66,8 @@ struct copy {
 	uint8_t is_unseen; /* it is detached, and the machine that is its node now has no trace of it */
 	uint8_t has_reset;     /* its node; it has not halted there in order since */
 	uint8_t has_leftovers; /* perhaps, though it has halted. Only the admin clears this (S11). */
-	uint8_t unused;	       /* no padding: copies are compared as bytes */
-	int32_t promotion;
+	uint8_t is_role_unsure; /* in maintenance or after a detach, until its role is checked */
+	int32_t promotion;	/* no padding before it: copies are compared as bytes */
 };
 
 /* Only the admin lifts this bar: neither a reboot nor failure_window does. */

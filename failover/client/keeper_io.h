@@ -44,6 +44,7 @@ struct keeper_report {
 	int fails_fast;		   /* the resource that failed has this setting */
 	int has_leftovers;	   /* perhaps, even when HALTED: a script has not cleared up */
 	int is_unleased;	   /* some of it is still detached, or as it was started by hand */
+	int is_role_unsure;	   /* as in struct copy */
 	int is_alive;		   /* the keeper */
 	unsigned restarts;	   /* of all its resources together */
 	char text[256];		   /* what it does or waits for; or what has failed */

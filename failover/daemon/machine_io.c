@@ -191,6 +191,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		.state = (uint8_t)state_of(local),
 		.is_by_hand = local->has_keeper && local->order.is_by_hand,
 		.is_unleased = local->report.is_unleased || local->report.state == COPY_DETACHED,
+		.is_role_unsure = local->has_keeper && local->report.is_role_unsure,
 		.is_forgiven = has_failed && package->failure_window_ms &&
 			       turn_is_due(
 				       mono_add_ms(local->failed_at, package->failure_window_ms)),

@@ -207,7 +207,7 @@ static void tended(struct keeper_core *core, unsigned item, enum keep_call call,
 		if (is_done)
 			it->is_ill = 0;
 		/* S5: a restart would promote it, though the admin may have promoted another meanwhile. */
-		else if (call == CALL_ATTACH && it->is_promoted && !core->order.is_maintained)
+		else if (it->is_role_unsure && it->is_promoted && !core->order.is_maintained)
 			keep_fail(core, item, FAILURE_SERVICE, why);
 		else
 			keep_fault(core, item, why);
@@ -230,6 +230,7 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 {
 	struct keep_item *it = &core->items[item];
 	const enum keep_call call = it->call;
+	const int is_outdated = !mono_is_never(it->check_at); /* a newer check is asked for */
 	char why[KEEP_TEXT_BYTES];
 
 	if (!call)
@@ -245,6 +246,11 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 		return;
 	}
 	it->vanished = 0;
+	/* Each of these sees the role. */
+	if (outcome == OUTCOME_DONE &&
+	    (call == CALL_START || call == CALL_CHECK || call == CALL_ATTACH) &&
+	    !core->order.is_maintained && !is_outdated)
+		it->is_role_unsure = 0;
 	keep_word(why, "%s: %s %s%s", KEEP_NAME(core, item), keep_call_word(call),
 		  it->is_late ? "has timed out" : "has failed: ", it->is_late ? "" : text);
 	if (call == CALL_DEFER && outcome == OUTCOME_DONE)
@@ -296,8 +302,10 @@ static void order_take(struct keeper_core *core, const struct keep_order *order)
 		    (!*order->reset_service ||
 		     strcmp(order->reset_service, keep_resource(core, i)->name) == 0))
 			it->restarts = 0;
-		if ((it->is_ill || keep_kind(core, i) == RESOURCE_FILE_SYSTEM) &&
-		    core->order.is_maintained && !order->is_maintained)
+		it->is_role_unsure |= keep_has_roles(core, i) && (order->is_maintained || returns);
+		if ((it->is_ill || it->is_role_unsure ||
+		     keep_kind(core, i) == RESOURCE_FILE_SYSTEM) &&
+		    (returns || (core->order.is_maintained && !order->is_maintained)))
 			it->check_at = core->now;
 		it->is_detached |= returns && it->is_touched;
 	}

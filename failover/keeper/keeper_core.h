@@ -63,6 +63,7 @@ struct keep_item {
 	int has_started, is_deferred, is_promoted, is_detached;
 	int is_half_detached; /* a detach has failed: it needs another one, or an attach */
 	int is_ill;	      /* it has failed during maintenance */
+	int is_role_unsure;   /* no check has passed since the admin was free to change it */
 	int has_hung;	      /* in a stop */
 	unsigned restarts, restarts_max;
 	mono_t window_ends, start_at;
@@ -164,6 +165,7 @@ mono_t keep_deadline(const struct keeper_core *core);
 /* For the report. */
 enum copy_state keep_state(const struct keeper_core *core);
 int keep_is_unleased(const struct keeper_core *core); /* some of it may outlast the lease */
+int keep_is_role_unsure(const struct keeper_core *core);
 void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES]);
 
 /* "service db". Returns `text`. */

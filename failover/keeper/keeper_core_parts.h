@@ -52,6 +52,7 @@ void keep_cancel(struct keeper_core *core, unsigned item);
 void keep_run_on(struct keeper_core *core);
 void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
 		  const char *why);
+int keep_has_roles(const struct keeper_core *core, unsigned item);
 void keep_check_before(struct keeper_core *core, unsigned item);
 void keep_fault(struct keeper_core *core, unsigned item, const char *why);
 void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, const char *why);

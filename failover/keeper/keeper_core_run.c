@@ -258,7 +258,7 @@ static void item_tend(struct keeper_core *core, unsigned item)
 	}
 }
 
-static int has_roles(const struct keeper_core *core, unsigned item)
+int keep_has_roles(const struct keeper_core *core, unsigned item)
 {
 	return core->package->type == PACKAGE_PROMOTABLE &&
 	       keep_kind(core, item) == RESOURCE_AGENT &&
@@ -272,8 +272,9 @@ static unsigned role_next(const struct keeper_core *core, int promotes)
 		const unsigned i = promotes ? n : core->count + 1 - n;
 		const struct keep_item *it = &core->items[i];
 
-		if (has_roles(core, i) && (it->is_promoted != promotes ||
-					   it->call == CALL_PROMOTE || it->call == CALL_DEMOTE))
+		if (keep_has_roles(core, i) &&
+		    (it->is_promoted != promotes || it->call == CALL_PROMOTE ||
+		     it->call == CALL_DEMOTE))
 			return i;
 	}
 	return 0;
@@ -285,8 +286,29 @@ static void role_on(struct keeper_core *core)
 	const unsigned i = role_next(core, promotes);
 
 	if (i && core->items[i].state == ITEM_UP && !core->items[i].call &&
-	    !is_in_restart(core, i) && (!promotes || is_proven(core, i)))
+	    !is_in_restart(core, i) &&
+	    (!promotes || (!core->items[i].is_role_unsure && is_proven(core, i))))
 		keep_call(core, i, promotes ? CALL_PROMOTE : CALL_DEMOTE);
+}
+
+/* S5: the planner orders no promotion while a role is unsure. So this order is older, and another copy may be promoted. */
+static void old_order_look(struct keeper_core *core)
+{
+	char why[KEEP_TEXT_BYTES];
+
+	if (core->order.wanted != COPY_PROMOTED || core->order.is_maintained)
+		return;
+	for (unsigned i = 1; i <= core->count; i++) {
+		const struct keep_item *it = &core->items[i];
+
+		if (!it->is_role_unsure || it->is_promoted || it->call == CALL_PROMOTE)
+			continue;
+		keep_word(why,
+			  "%s: is not promoted after maintenance or a detach, and another copy may "
+			  "be",
+			  KEEP_NAME(core, i));
+		keep_fail(core, i, FAILURE_SERVICE, why);
+	}
 }
 
 static void detach_on(struct keeper_core *core)
@@ -319,6 +341,9 @@ void keep_run_on(struct keeper_core *core)
 			keep_act(core, ACT_LOCK, 0);
 		return;
 	}
+	old_order_look(core);
+	if (!is_alive(core))
+		return;
 	for (unsigned i = 1; i <= core->count; i++) {
 		item_tend(core, i);
 		is_detached |= core->items[i].is_detached;
@@ -349,6 +374,15 @@ int keep_is_unleased(const struct keeper_core *core)
 		is_unleased |= core->items[i].is_detached || core->items[i].is_half_detached ||
 			       core->items[i].call == CALL_DETACH;
 	return is_unleased;
+}
+
+int keep_is_role_unsure(const struct keeper_core *core)
+{
+	int is_unsure = 0;
+
+	for (unsigned i = 1; i <= core->count; i++)
+		is_unsure |= core->items[i].is_role_unsure;
+	return is_unsure;
 }
 
 enum copy_state keep_state(const struct keeper_core *core)

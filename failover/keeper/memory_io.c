@@ -54,6 +54,7 @@ static const struct field item_fields[] = {
 	ITEM(wish_done),
 	ITEM(is_off),
 	ITEM(excused_until),
+	ITEM(is_role_unsure),
 	{ 0 },
 };
 
@@ -137,6 +138,7 @@ int report_save(const struct keeper_core *core)
 					.fails_fast = core->run.fails_fast,
 					.has_leftovers = core->run.has_leftovers,
 					.is_unleased = keep_is_unleased(core),
+					.is_role_unsure = keep_is_role_unsure(core),
 					.restarts = core->run.restarts };
 	json_t *record, *resources = json_array();
 

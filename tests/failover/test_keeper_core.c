@@ -376,13 +376,18 @@ static void a_promotion_waits_for_its_proof(void **state)
 	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "promote1");
 }
 
+static void promoted(void)
+{
+	running("package_type promotable\n" AGENT "agent_restart 3\n", 0);
+	tell(COPY_PROMOTED, PROVEN_ALL);
+	THEN(DONE(1), "[promoted]");
+}
+
 static void a_role_outlasts_a_detach_or_the_copy_fails(void **state)
 {
 	(void)state;
 	for (int has_changed = 0; has_changed < 2; has_changed++) {
-		running("package_type promotable\n" AGENT "agent_restart 3\n", 0);
-		tell(COPY_PROMOTED, PROVEN_ALL);
-		THEN(DONE(1), "[promoted]");
+		promoted();
 		THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
 		THEN(DONE(1), "unlock");
 		THEN(LOCK(LOCK_NONE), "[detached]");
@@ -467,6 +472,61 @@ static void what_follows_an_agent_restarts_with_it(void **state)
 	THEN(FAILS(1), "stop1");
 	THEN(DONE(1), "start1");
 	THEN(DONE(1), "start2");
+}
+
+static void no_promotion_on_an_order_from_before_maintenance(void **state)
+{
+	(void)state;
+	/* The admin has demoted it, and a check has seen that or not. */
+	for (int is_seen = 0; is_seen < 2; is_seen++) {
+		promoted();
+		maintain(1);
+		if (is_seen) {
+			THEN(after(60000), "check1");
+			THEN(FAILS(1), "");
+		}
+		THEN(maintain(0), "check1");
+		THEN(FAILS(1), "[failing]");
+	}
+	/* It was in a restart when maintenance began. */
+	promoted();
+	THEN(after(60000), "check1");
+	THEN(FAILS(1), "stop1");
+	THEN(DONE(1), "start1 [promoting]");
+	maintain(1);
+	THEN(DONE(1), "");
+	THEN(maintain(0), "[failing]");
+	/* Once its role is confirmed, the cluster promotes no other during a restart. */
+	promoted();
+	maintain(1);
+	THEN(maintain(0), "check1");
+	THEN(DONE(1), "");
+	THEN(after(60000), "check1");
+	THEN(FAILS(1), "stop1");
+	THEN(DONE(1), "start1 [promoting]");
+	THEN(DONE(1), "promote1");
+}
+
+static void a_role_is_unsure_until_a_check_after_maintenance(void **state)
+{
+	(void)state;
+	for (int has_changed = 0; has_changed < 2; has_changed++) {
+		running("package_type promotable\n" AGENT "agent_restart 3\n", 0);
+		assert_false(keep_is_role_unsure(&core));
+		maintain(1);
+		THEN(after(60000), "check1");
+		THEN(DONE(1), "");
+		THEN(after(60000), "check1");
+		THEN(maintain(0), "");
+		THEN(DONE(1), "check1");
+		if (has_changed) {
+			THEN(FAILS(1), "stop1");
+			THEN(DONE(1), "start1");
+		}
+		assert_true(keep_is_role_unsure(&core));
+		THEN(DONE(1), "");
+		assert_false(keep_is_role_unsure(&core));
+	}
 }
 
 /* ---- random events ---- */
@@ -606,6 +666,8 @@ int main(void)
 		cmocka_unit_test(a_mount_that_is_cut_short_is_killed_before_its_stop),
 		cmocka_unit_test(a_restart_waits_for_fresh_checks),
 		cmocka_unit_test(what_follows_an_agent_restarts_with_it),
+		cmocka_unit_test(no_promotion_on_an_order_from_before_maintenance),
+		cmocka_unit_test(a_role_is_unsure_until_a_check_after_maintenance),
 		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
 	};
 

@@ -157,6 +157,26 @@ static void leftovers_hold_a_promotion_back(void **state)
 	assert_true(plan.steps[0].action == PLAN_PROMOTE && plan.steps[0].is_ready);
 }
 
+static void a_role_that_is_unsure_holds_a_promotion_back(void **state)
+{
+	uint8_t bytes[256];
+	struct bytes_out out = bytes_out(bytes, sizeof bytes);
+	struct bytes_in in = bytes_in(bytes, sizeof bytes);
+
+	(void)state;
+	package.type = PACKAGE_PROMOTABLE;
+	package.copies = 2;
+	flags->copies[B] = (struct copy){ .state = COPY_RUNNING, .can_promote = 1 };
+	fact->is_role_unsure = 1;
+	report(COPY_RUNNING);
+	state_out(&out, flags);
+	assert_true(state_in(&in, flags) && copy->is_role_unsure);
+	assert_true(plan.steps[0].action == PLAN_PROMOTE && !plan.steps[0].is_ready);
+	fact->is_role_unsure = 0;
+	report(COPY_RUNNING);
+	assert_true(plan.steps[0].action == PLAN_PROMOTE && plan.steps[0].is_ready);
+}
+
 /* The log knows it as detached, or not at all. */
 static void a_failed_stop_by_hand_counts_and_resets_nothing(void **state)
 {
@@ -412,6 +432,7 @@ int main(void)
 				       begin),
 		cmocka_unit_test_setup(leftovers_hold_a_rival_back, begin),
 		cmocka_unit_test_setup(leftovers_hold_a_promotion_back, begin),
+		cmocka_unit_test_setup(a_role_that_is_unsure_holds_a_promotion_back, begin),
 		cmocka_unit_test_setup(a_failed_stop_by_hand_counts_and_resets_nothing, begin),
 		cmocka_unit_test_setup(a_failed_halt_ends_a_move_in_maintenance_too, begin),
 		cmocka_unit_test_setup(in_maintenance_a_failed_start_counts_only_with_leftovers,
