@@ -193,8 +193,15 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 
 	if (result.pid)
 		return result.pid;
-	if (read(KEEPER_ALIVE_FD, &is_known, 1) != 1)
-		_exit(CALL_EXIT + OUTCOME_VANISHED);
+	result.pid = getpid();
+	/* The next keeper may not know of this call, and still need the result of the one before. */
+	if (read(KEEPER_ALIVE_FD, &is_known, 1) != 1) {
+		result.outcome = OUTCOME_NOT_BEGUN;
+		snprintf(result.text, sizeof result.text, "its keeper has ended before it began");
+		keeper_record_put(keeper->package->name, keeper_numbered("not-begun", item),
+				  fields_pack(call_result_fields, &result));
+		_exit(CALL_EXIT + OUTCOME_NOT_BEGUN);
+	}
 	close(KEEPER_ALIVE_FD);
 	if (!is_known && (it->call == CALL_START || it->call == CALL_PROMOTE)) {
 		err_set(&err, RC_INTERNAL, "make room there", "%s cannot be written",
@@ -204,7 +211,6 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 			package_clear(keeper);
 		result.outcome = item ? call_make(keeper, item, it, &err) : OUTCOME_DONE;
 	}
-	result.pid = getpid();
 	if (result.outcome != OUTCOME_DONE)
 		error_words(&err, result.text, sizeof result.text);
 	if (result.outcome != OUTCOME_DONE || it->call != CALL_CHECK)

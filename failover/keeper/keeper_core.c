@@ -225,6 +225,15 @@ static void tended(struct keeper_core *core, unsigned item, enum keep_call call,
 	}
 }
 
+/* S11: our own drivers go on from what they find. A script or an agent may have done half, which only its stop undoes. */
+static int may_repeat(enum resource_kind kind, enum keep_call call, enum keep_outcome outcome)
+{
+	if ((kind_is_script(kind) || kind == RESOURCE_AGENT) &&
+	    (call == CALL_START || call == CALL_PROMOTE || call == CALL_DEMOTE))
+		return outcome == OUTCOME_NOT_BEGUN;
+	return outcome == OUTCOME_NOT_BEGUN || outcome == OUTCOME_VANISHED;
+}
+
 static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
 		      const char *text)
 {
@@ -237,8 +246,8 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 		return;
 	it->call = CALL_NONE;
 	it->check_at = mono_min(it->check_at, check_time(core, item));
-	/* All is as before the call, so it is made again. */
-	if (outcome == OUTCOME_VANISHED && !it->is_cancelled && ++it->vanished <= VANISHED_MAX) {
+	if (may_repeat(keep_kind(core, item), call, outcome) && !it->is_cancelled &&
+	    ++it->vanished <= VANISHED_MAX) {
 		if (call == CALL_START && core->run.phase != COPY_HALTING)
 			it->state = ITEM_DOWN;
 		if (call == CALL_CHECK)

@@ -47,6 +47,7 @@ enum keep_outcome {
 	OUTCOME_VANISHED,   /* somebody has killed the child that made the call */
 	OUTCOME_NOT_UNDONE, /* a start or a stop has failed, and may have left what no call can end */
 	OUTCOME_UNREACHED, /* a check has failed, in which the agent could not reach the daemons */
+	OUTCOME_NOT_BEGUN, /* the keeper was killed before it let the child begin */
 };
 
 enum keep_state { ITEM_DOWN, ITEM_UNKNOWN, ITEM_UP };

@@ -254,6 +254,9 @@ static void call_look(unsigned item)
 	status = end_status(pid);
 	keeper_record_read(keeper->package->name, keeper_numbered("result", item),
 			   call_result_fields, &result);
+	if (result.pid != pid)
+		keeper_record_read(keeper->package->name, keeper_numbered("not-begun", item),
+				   call_result_fields, &result);
 	if (status != -1 && WIFEXITED(status) && WEXITSTATUS(status) == CALL_EXIT)
 		result = (struct call_result){ pid, OUTCOME_DONE, "" };
 	if (!pid || result.pid != pid)

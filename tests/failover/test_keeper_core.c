@@ -529,6 +529,24 @@ static void a_role_is_unsure_until_a_check_after_maintenance(void **state)
 	}
 }
 
+static void a_start_that_has_vanished_is_stopped(void **state)
+{
+	(void)state;
+	for (int is_agent = 0; is_agent < 2; is_agent++) {
+		begin(is_agent ? AGENT : SCRIPT, 0, PROVEN_ALL);
+		THEN(LOCK(LOCK_HELD), "start1");
+		THEN(ends(1, OUTCOME_NOT_BEGUN), "start1");
+		THEN(ends(1, OUTCOME_VANISHED), "stop1 [halting]");
+		assert_int_equal(core.run.failure, FAILURE_START_HERE);
+	}
+	running("package_type promotable\n" AGENT, 0);
+	tell(COPY_PROMOTED, PROVEN_ALL);
+	THEN(ends(1, OUTCOME_VANISHED), "[failing]");
+	begin(SERVICE, 0, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	THEN(ends(1, OUTCOME_VANISHED), "start1");
+}
+
 /* ---- random events ---- */
 
 static struct sim sim;
@@ -668,6 +686,7 @@ int main(void)
 		cmocka_unit_test(what_follows_an_agent_restarts_with_it),
 		cmocka_unit_test(no_promotion_on_an_order_from_before_maintenance),
 		cmocka_unit_test(a_role_is_unsure_until_a_check_after_maintenance),
+		cmocka_unit_test(a_start_that_has_vanished_is_stopped),
 		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
 	};
 
