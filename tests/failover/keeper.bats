@@ -186,6 +186,23 @@ is_left_alone() {
 	exec {first}<&- {second}<&-
 }
 
+@test "S12: another disk under the same number is not the package's" {
+	local one other first second mark
+	twins
+	[ -e "/sys/block/${one##*/}/diskseq" ] || skip "needs Linux 5.15"
+	inside ln -s "$one" "/run/$P.link"
+	text "fs_name /run/$P.link" "fs_directory /run/$P" 'fs_type ext4' | ask start detached
+	await 'detached*ended*'
+	# Others could take a loop device that is free. So the disk stays, and the mark tells of a former one.
+	mark=/run/holdfast/packages/$P/taken.0
+	inside ln -sfn "$(inside readlink "$mark" | sed -E '1s/ [0-9]+ / 99999999 /')" "$mark"
+	inside ln -sfn "$other" "/run/$P.link"
+	ask adopt running
+	await '@(running|failing|halted)*'
+	is_left_alone
+	exec {first}<&- {second}<&-
+}
+
 @test "what the admin has mounted again is the package's, also under a new number, and under another mount" {
 	local one other first second
 	twins
@@ -334,6 +351,17 @@ is_left_alone() {
 	await 'halted start timeout none ended*'
 	run ! grep stop "$T/trace"
 	is_gone 'sleep 1002'
+}
+
+@test "S11: a script whose start is killed is stopped, also if its caller is killed" {
+	for victim in '$$' '$PPID'; do
+		script shot '[ "$1" = start ] || exit 0' "kill -KILL $victim" 'exec sleep 1002'
+		start "external_script $T/shot"
+		await 'halted*ended*'
+		[[ $(ask read) == 'halted start here none'* ]]
+		trace_is 'shot start,shot stop'
+		rm "$T/trace"
+	done
 }
 
 @test "a halt script that fails or hangs is told, and runs once" {
