@@ -210,7 +210,7 @@ static struct plan_reason promotion_wait(struct stepper *s, const struct item *i
 	if (rivals)
 		return because(rivals & item->alive ? WHY_AWAITS_DEMOTE : WHY_AWAITS_STOP,
 			       node_first(rivals & item->alive ?: rivals), item->index);
-	/* S5: the admin may have promoted it by hand. */
+	/* S5: the admin may have promoted it by hand. Or it restarts, and its score is old. */
 	EACH_NODE (n, item->present)
 		if (item->state->copies[n].is_role_unsure)
 			return because(WHY_AWAITS_ROLE, n, item->index);

@@ -66,7 +66,7 @@ struct copy {
 	uint8_t is_unseen; /* it is detached, and the machine that is its node now has no trace of it */
 	uint8_t has_reset;     /* its node; it has not halted there in order since */
 	uint8_t has_leftovers; /* perhaps, though it has halted. Only the admin clears this (S11). */
-	uint8_t is_role_unsure; /* in maintenance or after a detach, until its role is checked */
+	uint8_t is_role_unsure; /* from maintenance, a detach or a restart until its role is checked */
 	int32_t promotion;	/* no padding before it: copies are compared as bytes */
 };
 

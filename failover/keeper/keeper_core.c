@@ -206,9 +206,6 @@ static void tended(struct keeper_core *core, unsigned item, enum keep_call call,
 		it->excused_until = (mono_t){ 0 };
 		if (is_done)
 			it->is_ill = 0;
-		/* S5: a restart would promote it, though the admin may have promoted another meanwhile. */
-		else if (it->is_role_unsure && it->is_promoted && !core->order.is_maintained)
-			keep_fail(core, item, FAILURE_SERVICE, why);
 		else
 			keep_fault(core, item, why);
 	} else if (call == CALL_DETACH) {

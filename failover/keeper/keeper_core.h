@@ -64,8 +64,8 @@ struct keep_item {
 	int has_started, is_deferred, is_promoted, is_detached;
 	int is_half_detached; /* a detach has failed: it needs another one, or an attach */
 	int is_ill;	      /* it has failed during maintenance */
-	int is_role_unsure;   /* no check has passed since the admin was free to change it */
-	int has_hung;	      /* in a stop */
+	int is_role_unsure; /* no check has passed since a fault, or since the admin was free to change it */
+	int has_hung; /* in a stop */
 	unsigned restarts, restarts_max;
 	mono_t window_ends, start_at;
 	mono_t excused_until;	  /* 0: its last check has counted */

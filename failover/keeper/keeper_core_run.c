@@ -29,11 +29,29 @@ void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, co
 	core->run.fails_fast = item && keep_resource(core, item)->fails_fast;
 }
 
+/* S12: an agent or a unit may be a mount. So all that follows it is down while it restarts. */
+static int restarts_what_follows(const struct keeper_core *core, unsigned item)
+{
+	return keep_kind(core, item) == RESOURCE_AGENT || keep_kind(core, item) == RESOURCE_UNIT;
+}
+
 /* The window opens with the first restart. */
 static void window_look(struct keeper_core *core, struct keep_item *it)
 {
 	if (it->restarts && keep_is_due(core, it->window_ends))
 		it->restarts = 0;
+}
+
+/* Only the planner orders a promotion after a restart: scores change, and dependants stop first. Returns whether the restart
+ * of this item would end one. */
+static int roles_doubt(struct keeper_core *core, unsigned item)
+{
+	int has_roles = 0;
+
+	for (unsigned i = item; restarts_what_follows(core, item) && i <= core->count; i++)
+		if (keep_has_roles(core, i))
+			has_roles = core->items[i].is_role_unsure = 1;
+	return has_roles && core->order.wanted == COPY_PROMOTED;
 }
 
 void keep_fault(struct keeper_core *core, unsigned item, const char *why)
@@ -44,6 +62,8 @@ void keep_fault(struct keeper_core *core, unsigned item, const char *why)
 
 	it->is_ill = core->order.is_maintained && is_alive(core);
 	it->state = it->is_ill ? ITEM_UP : ITEM_UNKNOWN;
+	if (!it->is_ill && roles_doubt(core, item))
+		keep_fail(core, item, FAILURE_SERVICE, why);
 	/* What the admin has stopped during maintenance starts again, and has not failed. */
 	if (it->is_ill || !is_alive(core) || (was_ill && resource->kind >= RESOURCE_ADDRESS))
 		return;
@@ -210,12 +230,11 @@ static int is_all_well_before(struct keeper_core *core, unsigned item)
 	return 1;
 }
 
-/* S12: an agent or a unit may be a mount. So all that follows it is down while it restarts. */
 static int is_in_restart(const struct keeper_core *core, unsigned item)
 {
 	for (unsigned i = 1; i <= item; i++)
-		if ((keep_kind(core, i) == RESOURCE_AGENT || keep_kind(core, i) == RESOURCE_UNIT) &&
-		    core->items[i].has_started && core->items[i].state != ITEM_UP)
+		if (restarts_what_follows(core, i) && core->items[i].has_started &&
+		    core->items[i].state != ITEM_UP)
 			return 1;
 	return 0;
 }
@@ -304,8 +323,8 @@ static void old_order_look(struct keeper_core *core)
 		if (!it->is_role_unsure || it->is_promoted || it->call == CALL_PROMOTE)
 			continue;
 		keep_word(why,
-			  "%s: is not promoted after maintenance or a detach, and another copy may "
-			  "be",
+			  "%s: is not promoted after maintenance, a detach or a restart, and "
+			  "another copy may be",
 			  KEEP_NAME(core, i));
 		keep_fail(core, i, FAILURE_SERVICE, why);
 	}

@@ -488,23 +488,30 @@ static void no_promotion_on_an_order_from_before_maintenance(void **state)
 		THEN(maintain(0), "check1");
 		THEN(FAILS(1), "[failing]");
 	}
-	/* It was in a restart when maintenance began. */
-	promoted();
+	/* Its promotion had to wait for a check when maintenance began. */
+	running("package_type promotable\n" AGENT, 0);
 	THEN(after(60000), "check1");
-	THEN(FAILS(1), "stop1");
-	THEN(DONE(1), "start1 [promoting]");
+	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "[promoting]");
 	maintain(1);
 	THEN(DONE(1), "");
 	THEN(maintain(0), "[failing]");
-	/* Once its role is confirmed, the cluster promotes no other during a restart. */
+}
+
+/* Its agent may withdraw its score when it starts again. */
+static void a_promoted_copy_does_not_restart_in_place(void **state)
+{
+	(void)state;
 	promoted();
-	maintain(1);
-	THEN(maintain(0), "check1");
-	THEN(DONE(1), "");
+	THEN(after(60000), "check1");
+	THEN(FAILS(1), "[failing]");
+	/* Nor is a copy promoted by the score that it had before a restart. */
+	running("package_type promotable\n" AGENT "agent_restart 3\n", 0);
 	THEN(after(60000), "check1");
 	THEN(FAILS(1), "stop1");
-	THEN(DONE(1), "start1 [promoting]");
-	THEN(DONE(1), "promote1");
+	THEN(DONE(1), "start1");
+	assert_true(keep_is_role_unsure(&core));
+	THEN(DONE(1), "");
+	assert_false(keep_is_role_unsure(&core));
 }
 
 static void a_role_is_unsure_until_a_check_after_maintenance(void **state)
@@ -685,6 +692,7 @@ int main(void)
 		cmocka_unit_test(a_restart_waits_for_fresh_checks),
 		cmocka_unit_test(what_follows_an_agent_restarts_with_it),
 		cmocka_unit_test(no_promotion_on_an_order_from_before_maintenance),
+		cmocka_unit_test(a_promoted_copy_does_not_restart_in_place),
 		cmocka_unit_test(a_role_is_unsure_until_a_check_after_maintenance),
 		cmocka_unit_test(a_start_that_has_vanished_is_stopped),
 		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
