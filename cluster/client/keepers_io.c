@@ -53,8 +53,8 @@ static int is_claimed(void)
 	return is_held;
 }
 
-/* -1: the record cannot be read. */
-static json_int_t number_read(const char *name, const char *file, const char *member)
+/* -1: the record cannot be read. `missing`: there is none. */
+static json_int_t number_read(const char *name, const char *file, const char *member, int missing)
 {
 	char path[PATH_MAX];
 	json_t *record;
@@ -62,16 +62,18 @@ static json_int_t number_read(const char *name, const char *file, const char *me
 
 	snprintf(path, sizeof path, "%s/%s/%s", keepers_folder(), name, file);
 	record = json_load_file(path, 0, NULL);
-	number = record ? member_number(record, member) : -1;
+	if (!record)
+		return access(path, F_OK) && (errno == ENOENT || errno == ENOTDIR) ? missing : -1;
+	number = member_number(record, member);
 	json_decref(record);
 	return number;
 }
 
-/* State 0 is halted. S1: a report that cannot be read does not say so. */
+/* State 0 is halted. S1: a record that cannot be read rules nothing out. */
 static int runs_by_hand(const char *name)
 {
-	return number_read(name, "order", "is_by_hand") > 0 &&
-	       number_read(name, "report", "state") != 0;
+	return number_read(name, "order", "is_by_hand", 0) != 0 &&
+	       number_read(name, "report", "state", -1) != 0;
 }
 
 json_t *keepers_by_hand(struct err *err)

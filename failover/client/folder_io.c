@@ -162,6 +162,13 @@ int keeper_record_put(const char *name, const char *file, json_t *record)
 	return failed;
 }
 
+int keeper_lacks(const char *name, const char *file)
+{
+	char path[PATH_MAX];
+
+	return access(keeper_path(path, name, file), F_OK) && (errno == ENOENT || errno == ENOTDIR);
+}
+
 json_t *keeper_record(const char *name, const char *file)
 {
 	char path[PATH_MAX];
@@ -172,7 +179,7 @@ json_t *keeper_record(const char *name, const char *file)
 int keeper_record_read(const char *name, const char *file, const struct field *fields, void *to)
 {
 	json_t *record = keeper_record(name, file);
-	const int rc = record ? 0 : RC_STATE;
+	const int rc = record ? 0 : keeper_lacks(name, file) ? RC_STATE : RC_INTERNAL;
 
 	fields_unpack(fields, to, record);
 	json_decref(record);
@@ -191,16 +198,17 @@ void keeper_ring(const char *name)
 	close(fd);
 }
 
-void keepers_each(void (*found)(const char *name))
+int keepers_each(void (*found)(const char *name))
 {
 	char path[PATH_MAX];
 	DIR *all = opendir(keeper_path(path, "", ""));
 	const struct dirent *entry;
 
 	if (!all)
-		return;
+		return -1;
 	while ((entry = readdir(all)))
 		if (entry->d_name[0] != '.')
 			found(entry->d_name);
 	closedir(all);
+	return 0;
 }

@@ -69,15 +69,18 @@ void keeper_reserve(const char *name);
 int keeper_file_put(const char *name, const char *file, const char *text);
 int keeper_record_put(const char *name, const char *file, json_t *record);
 
-/* NULL: there is none. */
+/* S1: is it certain that there is no such file? One that cannot be read may say anything. */
+int keeper_lacks(const char *name, const char *file);
+
+/* NULL: there is none, or it cannot be read. */
 json_t *keeper_record(const char *name, const char *file);
 
-/* The same into a struct. Returns 0, or RC_STATE with zeros in the fields. */
+/* The same into a struct. RC_STATE: there is none. RC_INTERNAL: it cannot be read. Both leave zeros in the fields. */
 int keeper_record_read(const char *name, const char *file, const struct field *fields, void *to);
 
 void keeper_ring(const char *name);
 
-/* Call `found` for each package that has a folder. */
-void keepers_each(void (*found)(const char *name));
+/* Call `found` for each package that has a folder. 0, or -1 with errno. */
+int keepers_each(void (*found)(const char *name));
 
 #endif

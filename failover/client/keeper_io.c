@@ -150,7 +150,7 @@ int keeper_start(const char *name, const char *text, const struct keeper_order *
 
 	if (program_find("holdfast-keeper", program, err))
 		return err->rc;
-	if (!text && access(keeper_path(path, name, "report"), F_OK))
+	if (!text && keeper_lacks(name, "report"))
 		return err_set(err, RC_STATE, NULL, "package %s is not on this machine", name);
 	if (mkdir(keeper_path(path, name, ""), 0700) && folder_make(path, 0700))
 		return folder_failed(name, err);
@@ -192,16 +192,16 @@ int keeper_read(const char *name, struct keeper_report *report, json_t **resourc
 	const int is_alive = keeper_pid(name) != 0;
 	json_t *record = keeper_record(name, "report");
 	json_t *list = json_object_get(record, "resources");
-	char path[PATH_MAX];
 
 	memset(report, 0, sizeof *report);
-	if (!record && access(keeper_path(path, name, "report"), F_OK))
+	if (!record && keeper_lacks(name, "report"))
 		return RC_STATE;
 	fields_unpack(keeper_report_fields, report, record);
 	/* S1: what cannot be read has not halted. */
 	if (!record || report->state >= COPY_STATES || report->failure >= FAILURES ||
 	    report->halt_failure >= FAILURES)
 		*report = (struct keeper_report){ .state = COPY_STARTING,
+						  .is_unread = 1,
 						  .text = "its report cannot be read" };
 	report->is_alive = is_alive;
 	if (resources)
@@ -309,7 +309,7 @@ static void folder_watch(const char *name)
 		json_object_set_new(watch.names, key, json_string(name));
 	else if (errno == ENOSPC || errno == ENOMEM)
 		watch.is_in_doubt = 1;
-	if (access(keeper_path(path, name, "report"), F_OK) == 0)
+	if (!keeper_lacks(name, "report"))
 		watch.changed(name);
 }
 
@@ -321,7 +321,8 @@ static void after_end(uv_timer_t *timer)
 			json_array_remove(children, i);
 	if (watch.is_in_doubt) {
 		watch.is_in_doubt = 0;
-		keepers_each(folder_watch);
+		if (keepers_each(folder_watch))
+			watch.is_in_doubt = 1;
 	}
 	if (watch.is_in_doubt)
 		uv_timer_start(timer, after_end, AFTER_END_MS, 0);
@@ -382,7 +383,9 @@ int keepers_watch(uv_loop_t *loop, void (*changed)(const char *name), struct err
 			       "%s: cannot be watched: %s", path, strerror(errno));
 	watch.names = json_object();
 	watch.changed = changed;
-	watch.is_in_doubt = 1;
+	/* S1: the caller takes what it is not told of for halted. */
+	if (keepers_each(folder_watch))
+		return folder_failed("", err);
 	uv_poll_start(&watch.poll, UV_READABLE, events_read);
 	uv_timer_init(loop, &watch.after_end);
 	after_end(&watch.after_end);

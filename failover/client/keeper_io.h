@@ -46,6 +46,7 @@ struct keeper_report {
 	int is_unleased;	   /* some of it is still detached, or as it was started by hand */
 	int is_role_unsure;	   /* as in struct copy */
 	int is_alive;		   /* the keeper */
+	int is_unread;		   /* the report cannot be read, and STARTING stands in for it */
 	unsigned restarts;	   /* of all its resources together */
 	char text[256];		   /* what it does or waits for; or what has failed */
 	char halted_service[CLUSTER_WORD_BYTES]; /* the first that cmhaltserv has halted */
@@ -58,7 +59,7 @@ int keeper_start(const char *name, const char *text, const struct keeper_order *
 
 int keeper_tell(const char *name, const struct keeper_order *order, struct err *err);
 
-/* The last order. RC_STATE: there is none. */
+/* The last order. RC_STATE: there is none. RC_INTERNAL: it cannot be read. */
 int keeper_order_read(const char *name, struct keeper_order *order);
 
 /* RC_STATE: nothing of this package is on this machine. `resources` may be NULL; else it gets a new array with `kind`,

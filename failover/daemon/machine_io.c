@@ -19,6 +19,7 @@ enum {
 	REST_MS = 1000, /* between a failure and the next start here, and between two keepers */
 	LAST_WORDS_MS = 500, /* before a reset */
 	DETACH_MS = 60000,
+	UNREAD_MS = 5000, /* for files that cannot be read; then the last known order counts */
 };
 
 static struct local *locals;
@@ -143,18 +144,40 @@ static void keeper_changed(const char *name)
 {
 	struct local *local = machine_local(name);
 	const int was_known = local->has_keeper;
+	const mono_t unread_since = local->unread_since;
 	struct keeper_report report;
+	struct keeper_order order;
+	int has_order;
 
 	packaged.has_changed = 1;
+	local->unread_since = (mono_t){ 0 };
 	local->has_keeper = keeper_read(name, &report, NULL) == 0;
 	if (!local->has_keeper)
 		return;
 	local->report = report;
-	if (keeper_order_read(name, &local->order))
+	has_order = keeper_order_read(name, &order) == 0;
+	if (has_order)
+		local->order = order;
+	else if (!was_known)
 		local->order = (struct keeper_order){ .stop_by = MONO_NEVER };
+	if (!has_order || report.is_unread) {
+		local->unread_since = unread_since.ns ? unread_since : clock_now();
+		local->read_at = mono_add_ms(clock_now(), REST_MS / 4);
+		if (!unread_since.ns)
+			daemon_log(DAEMON_WARN, "package %s: its %s cannot be read; trying again",
+				   name, has_order ? "report" : "order");
+	}
 	if (was_known)
 		report_tell(local);
 	local->told = report;
+}
+
+int machine_is_unsure(void)
+{
+	for (const struct local *local = locals; local; local = local->next)
+		if (local->unread_since.ns && !is_due(mono_add_ms(local->unread_since, UNREAD_MS)))
+			return 1;
+	return 0;
 }
 
 int machine_order(struct local *local, const struct keeper_order *order, struct err *err)
@@ -562,7 +585,8 @@ static void local_revive(struct local *local)
 {
 	struct err err;
 
-	while (!local->report.is_alive && !local->killing.data && is_due(local->revive_at)) {
+	while (!local->report.is_alive && !local->killing.data &&
+	       (local->is_killed || !machine_is_unsure()) && is_due(local->revive_at)) {
 		local->revive_at = mono_add_ms(clock_now(), REST_MS);
 		if (keeper_start(local->name, NULL, &local->order, &err) == 0)
 			local->report.is_alive = 1;
@@ -603,9 +627,12 @@ void machine_settle(void)
 			   strerror(errno));
 		reboot_at = MONO_NEVER;
 	}
-	if (packaged.has_changed && packaged.is_current && packaged.world.is_quorate)
+	if (packaged.has_changed && packaged.is_current && packaged.world.is_quorate &&
+	    !machine_is_unsure())
 		orders_update();
 	for (struct local *local = locals; local; local = local->next) {
+		while (local->unread_since.ns && is_due(local->read_at))
+			keeper_changed(local->name);
 		must_stay |= owes_failure(local);
 		if (!rests_on_lease(local))
 			continue;

@@ -98,6 +98,8 @@ struct local {
 	struct keeper_order order;
 	struct keeper_report report, told;
 	mono_t failed_at, revive_at, overdue_at;
+	mono_t unread_since,
+		read_at; /* of its order or report, and the next try; 0: both were read */
 	uv_work_t killing;
 	int is_killed;
 };
@@ -117,6 +119,7 @@ int machine_is_detaching(void);
 void machine_here_run(struct rpc_call *call);
 json_t *machine_names(void); /* of the packages that are not halted here */
 int machine_gives_up(void);
+int machine_is_unsure(void); /* an order or a report cannot be read just now */
 int machine_is_ending(void); /* its packages, for the lease is over */
 
 void machine_detach_run(struct rpc_call *call);

@@ -327,8 +327,8 @@ static int write_settle(void)
 void turn_settle(void)
 {
 	requests_expire();
-	if (!packaged.is_current || !packaged.world.is_quorate || !subnets_settle() ||
-	    !write_settle())
+	if (!packaged.is_current || !packaged.world.is_quorate || machine_is_unsure() ||
+	    !subnets_settle() || !write_settle())
 		return;
 	/* Turns and requests alternate, so that neither starves. */
 	if ((packaged.has_changed || is_due(turn_at)) && (writing.is_request || !requests))

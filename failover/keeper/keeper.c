@@ -199,7 +199,7 @@ static int keep(const char *name)
 		return 0;
 	keeper_say("no keeper can run: %s", error_words(&err, report.text, sizeof report.text));
 	/* Without a memory nothing was ever started. With one, the next keeper tries again, but not at once. */
-	if (access(keeper_path(path, name, "memory"), F_OK))
+	if (keeper_lacks(name, "memory"))
 		keeper_record_put(name, "report", fields_pack(keeper_report_fields, &report));
 	else
 		sleep(1);

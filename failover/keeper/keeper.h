@@ -138,8 +138,8 @@ struct memory {
 	struct known callers[KEEP_ITEMS]; /* the children that make calls */
 };
 
-/* Returns whether a former keeper has left one. */
-int memory_load(struct memory *memory);
+/* Returns whether a former keeper has left one, or an error if that cannot be read. */
+int memory_load(struct memory *memory, struct err *err);
 
 /* Each writes only what has changed. 0, or -1 with errno. */
 int memory_save(const struct memory *memory);

@@ -39,7 +39,8 @@ static struct {
 } ends[ENDS_MAX];
 static unsigned ends_count;
 
-static int has_news; /* that are not written down yet */
+static int has_news;   /* that are not written down yet */
+static mono_t read_at; /* the next try, if the order could not be read */
 
 /* ---- children ---- */
 
@@ -220,8 +221,11 @@ static void bell_answer(void)
 	char rings[256];
 
 	(void)!read(fds[FD_BELL].fd, rings, sizeof rings);
+	read_at = MONO_NEVER;
 	if (keeper_order_read(name, &fresh) == 0)
 		keeper->order = fresh;
+	else
+		read_at = mono_add_ms(clock_now(), AGAIN_MS);
 	step((struct keep_event){ .kind = KEEP_ORDER,
 				  .order = { order->wanted, order->proven, order->resets,
 					     order->stop_by, order->is_maintained,
@@ -300,7 +304,7 @@ static void news_take(void)
 		children_reap();
 	if (fds[FD_HOLD].revents)
 		step(lock_event());
-	if (fds[FD_BELL].revents)
+	if (fds[FD_BELL].revents || mono_reached(clock_now(), read_at))
 		bell_answer();
 	for (unsigned i = 0; i <= core->count; i++) {
 		call_look(i);
@@ -350,6 +354,8 @@ static int fds_open(struct err *err)
 
 static int memory_begin(struct err *err)
 {
+	int is_known;
+
 	keep_init(core, keeper->package);
 	keeper->group = memory.group;
 	core->is_guarded = storage_guards(keeper) != 0;
@@ -359,7 +365,10 @@ static int memory_begin(struct err *err)
 
 		core->needs[i] = driver_of(resource)->needs(keeper, resource);
 	}
-	if (memory_load(&memory)) {
+	is_known = memory_load(&memory, err);
+	if (is_known < 0)
+		return is_known;
+	if (is_known) {
 		keeper_say("a new keeper takes up what is here");
 		for (unsigned i = 0; i <= core->count; i++)
 			CALLER(i).fd = known_open(&memory.callers[i]);
@@ -411,7 +420,7 @@ int keeper_loop(struct keeper *own, struct err *err)
 			return 0;
 		if (mono_reached(clock_now(), trim_at))
 			trim_at = log_trim();
-		wake = mono_min(keep_deadline(core),
+		wake = mono_min(mono_min(keep_deadline(core), read_at),
 				has_news ? mono_add_ms(clock_now(), AGAIN_MS) : trim_at);
 		fds[FD_HOLD].fd = hold_descriptor();
 		poll(fds, FD_ITEMS + 2 * (core->count + 1), (int)mono_left_ms(clock_now(), wake));

@@ -58,13 +58,22 @@ static const struct field item_fields[] = {
 	{ 0 },
 };
 
-int memory_load(struct memory *memory)
+int memory_load(struct memory *memory, struct err *err)
 {
 	struct keeper_core *core = &memory->core;
 	json_t *record = keeper_record(core->package->name, "memory");
+	char path[PATH_MAX];
 
-	if (!record)
+	if (!record && keeper_lacks(core->package->name, "memory"))
 		return 0;
+	/* S11: it alone names the control group of what runs. */
+	if (!group_name_ok(member_text(record, "group")) ||
+	    json_array_size(json_object_get(record, "items")) <= core->count) {
+		json_decref(record);
+		return err_set(err, RC_INTERNAL, "if that lasts, reboot this node",
+			       "%s: cannot be read, or is damaged",
+			       keeper_path(path, core->package->name, "memory"));
+	}
 	snprintf(memory->group, sizeof memory->group, "%s", member_text(record, "group"));
 	fields_unpack(run_fields, &core->run, record);
 	for (unsigned i = 0; i <= core->count; i++) {

@@ -165,11 +165,17 @@ static int service_start(const struct keeper *keeper, const struct resource *res
 	const unsigned item = item_of(keeper, resource);
 	struct command_line line;
 	struct keeper_wish wish;
+	struct known process;
 
 	environment_set("SG_SERVICE", "%s", resource->name);
 	if (service_check(keeper, resource, err)) {
-		keeper_record_read(keeper->package->name, keeper_numbered("wish", item),
-				   keeper_wish_fields, &wish);
+		/* S1: a former start may have left its process. */
+		if (keeper_record_read(keeper->package->name, keeper_numbered("process", item),
+				       known_fields, &process) == RC_INTERNAL ||
+		    keeper_record_read(keeper->package->name, keeper_numbered("wish", item),
+				       keeper_wish_fields, &wish) == RC_INTERNAL)
+			return err_set(err, RC_STATE, "check memory and the limit of open files",
+				       "its records in %s cannot be read", keeper->folder);
 		if (!*wish.command && !resource->service.command)
 			return err_set(err, RC_UNSUPPORTED, "give one to cmrunserv",
 				       "it has no command");

@@ -276,6 +276,38 @@ is_left_alone() {
 	[[ $(ask read) == starting*'cannot be read'* ]]
 }
 
+@test "S11: a memory that cannot be read is no first start, and an order is read again" {
+	local folder=/run/holdfast/packages/$P pid
+	start "${SLEEPER[@]}"
+	await 'running*'
+	pid=$(eventually pid_of '/bin/sleep 1001')
+	keeper_kill
+	inside sh -c "cd $folder && cp memory good && echo '{' >memory"
+	ask adopt running
+	is_decided() { logged 'memory: cannot be read' || [ "$(log | grep -c 'is running')" = 2 ]; }
+	eventually is_decided
+	[ "$(pid_of '/bin/sleep 1001')" = "$pid" ]
+	await 'running none none ended*'
+	inside mv "$folder/good" "$folder/memory"
+	ask adopt running
+	eventually logged 'takes up'
+	# The bell rings only while the order is damaged.
+	inside python3 - "$folder" <<-'PYTHON'
+		import fcntl, json, os, sys, termios, time
+		os.chdir(sys.argv[1])
+		order = json.load(open("order"))
+		os.truncate("order", 1)
+		bell = os.open("bell", os.O_RDWR)
+		for ring in range(2):
+		    os.write(bell, b"x")
+		    while any(fcntl.ioctl(bell, termios.FIONREAD, bytes(4))):
+		        time.sleep(0.01)
+		open("order", "w").write(json.dumps(order | {"wanted": 0}))
+	PYTHON
+	await 'halted none none ended*'
+	is_gone '/bin/sleep 1001'
+}
+
 @test "in maintenance nothing fails, and afterwards all runs again" {
 	text "${SLEEPER[@]}" | ask start running maintained=1
 	await 'running*'

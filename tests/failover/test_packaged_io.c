@@ -1,0 +1,254 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * test_packaged_io.c - packaged's turns and keepers, with the test in the place of clusterd and of the keeper.
+ *
+ * LINK: failover/daemon/turn_io.c failover/daemon/machine_io.c keeperclient watch rpc pkg:libsodium
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "cluster/client/keepers_io.h"
+#include "failover/client/folder_io.h"
+#include "failover/daemon/packaged.h"
+
+struct packaged packaged;
+
+static char folder[] = "/tmp/holdfast-test-XXXXXX";
+static struct cluster_conf conf = { .member_ms = 600000, .nodes[1].name = "a" };
+static struct package package;
+static struct local *db;
+
+/* The last "table-put". */
+static struct {
+	void (*answered)(void *context, const json_t *answer, const struct err *err);
+	void *context;
+} put;
+
+/* ---- the rest of packaged ---- */
+
+int rpc_link_ask(struct rpc_link *link, const char *op, json_t *members,
+		 void (*answered)(void *context, const json_t *answer, const struct err *err),
+		 void *context, struct err *err)
+{
+	(void)link, (void)err;
+	json_decref(members);
+	if (strcmp(op, "table-put") == 0) {
+		put.answered = answered;
+		put.context = context;
+	}
+	return 0;
+}
+
+int is_due(mono_t when)
+{
+	return mono_reached(clock_now(), when);
+}
+
+void packaged_tell(enum daemon_weight weight, json_t *fields, const char *fmt, ...)
+{
+	(void)weight, (void)fmt;
+	json_decref(fields);
+}
+
+const char *node_name(unsigned node)
+{
+	return conf.nodes[node].name;
+}
+
+void *allocated(void *memory)
+{
+	return memory;
+}
+
+int mirror_find(const char *name, struct err *err)
+{
+	(void)name, (void)err;
+	return 0;
+}
+
+int mirror_states_out(struct bytes_out *out, const struct plan_world *next)
+{
+	(void)out, (void)next;
+	return 1;
+}
+
+int hands_enter(struct plan_world *world)
+{
+	(void)world;
+	return 1;
+}
+
+const char *hands_wait(void)
+{
+	return NULL;
+}
+
+void look_steps(const struct plan_world *world, size_t from, json_t *answer)
+{
+	(void)world, (void)from, (void)answer;
+}
+
+void values_tidy(struct bytes_out *out)
+{
+	(void)out;
+}
+
+int subnets_settle(void)
+{
+	return 1;
+}
+
+void value_fact(const struct package *of, struct turn_fact *fact)
+{
+	(void)of, (void)fact;
+}
+
+/* ---- tests ---- */
+
+static enum copy_state state_told(void)
+{
+	struct turn_fact fact;
+
+	machine_fact(0, &fact);
+	return fact.state;
+}
+
+static void report_put(enum copy_state state)
+{
+	const struct keeper_report report = { .state = state };
+
+	assert_int_equal(
+		keeper_record_put("db", "report", fields_pack(keeper_report_fields, &report)), 0);
+	uv_run(&packaged.loop, UV_RUN_NOWAIT);
+}
+
+static void order_put(enum copy_state wanted)
+{
+	/* By hand, so that no keeper is started for it. */
+	const struct keeper_order order = { .wanted = wanted,
+					    .stop_by = MONO_NEVER,
+					    .is_by_hand = 1 };
+	struct err err;
+
+	assert_int_equal(keeper_tell("db", &order, &err), 0);
+}
+
+static void put_answer(const struct err *err)
+{
+	json_t *answer = json_pack("{s:I}", "version", ++packaged.version);
+
+	put.answered(put.context, answer, err);
+	json_decref(answer);
+}
+
+static void an_order_that_cannot_be_read_is_no_halt(void **state)
+{
+	struct err err;
+	json_t *by_hand;
+
+	(void)state;
+	order_put(COPY_RUNNING);
+	report_put(COPY_RUNNING);
+	assert_int_equal(keeper_file_put("db", "order", "{"), 0);
+	report_put(COPY_RUNNING);
+	assert_int_equal(state_told(), COPY_RUNNING);
+	by_hand = keepers_by_hand(&err);
+	assert_true(json_array_size(json_object_get(by_hand, "names")));
+	json_decref(by_hand);
+	order_put(COPY_PROMOTED);
+	db->read_at = clock_now();
+	machine_settle();
+	assert_int_equal(state_told(), COPY_PROMOTING);
+	assert_false(machine_is_unsure());
+}
+
+static void the_claim_of_a_start_by_hand_is_no_package(void **state)
+{
+	char path[PATH_MAX];
+	struct err err;
+
+	(void)state;
+	close(keepers_claim(&err));
+	uv_run(&packaged.loop, UV_RUN_NOWAIT);
+	assert_int_equal(unlink(keeper_path(path, ".claim", "")), 0);
+	assert_false(machine_local(".claim")->has_keeper);
+}
+
+static void a_copy_is_demoting_until_its_keeper_says_otherwise(void **state)
+{
+	(void)state;
+	order_put(COPY_RUNNING);
+	report_put(COPY_PROMOTED);
+	assert_int_equal(state_told(), COPY_DEMOTING);
+	report_put(COPY_DEMOTING);
+	assert_int_equal(state_told(), COPY_DEMOTING);
+	report_put(COPY_RUNNING);
+	assert_int_equal(state_told(), COPY_RUNNING);
+}
+
+/* The action is to forget a halted copy. */
+static void only_a_write_committed_in_this_view_is_acted_on(void **state)
+{
+	(void)state;
+	order_put(COPY_HALTED);
+	report_put(COPY_HALTED);
+	turn_settle();
+	assert_non_null(put.answered);
+	put_answer(&(struct err){ .rc = RC_STATE });
+	turn_settle();
+	assert_true(db->has_keeper);
+	put_answer(NULL);
+	packaged.epoch++;
+	turn_settle();
+	assert_true(db->has_keeper);
+	put_answer(NULL);
+	turn_settle();
+	assert_false(db->has_keeper);
+}
+
+static int begin(void **state)
+{
+	static const char text[] = "package_name db\nnode_name a\n";
+	char path[PATH_MAX];
+	struct err err;
+
+	(void)state;
+	if (!mkdtemp(folder) || setenv("HOLDFAST_PACKAGES_DIR", folder, 1) ||
+	    mkdir(keeper_path(path, "db", ""), 0700) || uv_loop_init(&packaged.loop) ||
+	    package_read(&package, "db", text, strlen(text), &err))
+		return -1;
+	packaged.socket = folder;
+	packaged.world.conf = &conf;
+	packaged.world.packages[0] = &package;
+	packaged.world.nodes[1].state = NODE_UP;
+	packaged.modes[1] = TABLE_SERVING;
+	packaged.self = packaged.incarnations[1] = 1;
+	packaged.version = packaged.is_current = packaged.world.is_quorate = 1;
+	db = machine_local("db");
+	return machine_begin(&err);
+}
+
+static int end(void **state)
+{
+	(void)state;
+	keeper_forget("db");
+	return rmdir(folder);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(an_order_that_cannot_be_read_is_no_halt),
+		cmocka_unit_test(the_claim_of_a_start_by_hand_is_no_package),
+		cmocka_unit_test(a_copy_is_demoting_until_its_keeper_says_otherwise),
+		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
+	};
+
+	return cmocka_run_group_tests(tests, begin, end);
+}
