@@ -79,13 +79,11 @@ static int stands_for(const struct resource *next, const struct resource *old)
 
 /* A copy runs as its file said when it started. Proofs, and the rule that no two packages share a resource, go by the
  * file in the log. So that file must go on naming all that the copy may use. */
-static int running_check(struct change *change, unsigned p)
+static const struct resource *first_unnamed(const struct package *old, const struct package *next)
 {
-	const struct package *old = packaged.world.packages[p], *next = brought[p];
 	uint8_t is_spent[PACKAGE_RESOURCES_MAX] = { 0 };
 
-	for (unsigned r = 0;
-	     old && is_anywhere(&change->world.states[p]) && r < old->resources_count; r++) {
+	for (unsigned r = 0; r < old->resources_count; r++) {
 		const struct resource *it = &old->resources[r];
 		unsigned s = 0;
 
@@ -93,11 +91,46 @@ static int running_check(struct change *change, unsigned p)
 		       (is_spent[s] || !stands_for(&next->resources[s], it)))
 			s++;
 		if (s == next->resources_count)
-			return err_set(&change->err, RC_STATE, "stop it first",
-				       "package %s: runs, and still uses %s", old->name, it->name);
+			return it;
 		/* What most agents use is unknown. So each needs a successor of its own. */
 		is_spent[s] = it->kind == RESOURCE_AGENT;
 	}
+	return NULL;
+}
+
+static int running_check(struct change *change, unsigned p)
+{
+	const struct package *old = packaged.world.packages[p];
+	const struct resource *it = old && is_anywhere(&change->world.states[p])
+					    ? first_unnamed(old, brought[p])
+					    : NULL;
+
+	return it ? err_set(&change->err, RC_STATE, "stop it first",
+			    "package %s: runs, and still uses %s", old->name, it->name)
+		  : 0;
+}
+
+int apply_adoption_check(struct change *change)
+{
+	static struct package started;
+	const struct package *logged = change->world.packages[change->p];
+	char *text = keeper_text(logged->name), next[sizeof change->err.next];
+	const int is_read = text &&
+			    package_read(&started, "", text, strlen(text), &change->err) == 0;
+	const struct resource *it = is_read ? first_unnamed(&started, logged) : NULL;
+
+	free(text);
+	snprintf(next, sizeof next, "holdfast package give-back --stop %s, and then start it",
+		 logged->name);
+	if (!is_read)
+		return err_set(&change->err, RC_STATE, next,
+			       "package %s: the file with which it was started cannot be read",
+			       logged->name);
+	if (it)
+		return err_set(&change->err, RC_STATE, next,
+			       "package %s: was started from an old file, and uses %s as the "
+			       "cluster's file does not",
+			       logged->name, it->name);
 	return 0;
 }
 

@@ -301,6 +301,8 @@ static int adopt(struct change *change)
 	    change->world.packages[change->p]->copies)
 		return err_set(&change->err, RC_STATE, "stop it here, now",
 			       "package %s: runs on %s too", name_of(change), first_of(others));
+	if (apply_adoption_check(change))
+		return change->err.rc;
 	if (change->world.nodes[packaged.self].state == NODE_LOST)
 		return err_set(&change->err, RC_BUSY, "try again",
 			       "node %s: the end of its former boot is not proven yet",

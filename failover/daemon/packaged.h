@@ -205,6 +205,9 @@ json_t *look_legacy_flag(const struct package *package);
 int apply_work_out(struct change *change);
 int delete_work_out(struct change *change);
 
+/* Does the file in the log name all that this node's copy uses? */
+int apply_adoption_check(struct change *change);
+
 /* ---- list_io.c ---- */
 
 /* As it is shown: the log, and what this node knows better. */

@@ -224,6 +224,16 @@ glass_unheard() {
 	on a holdfast package give-back --stop db
 }
 
+@test "S5: a copy that uses what the log does not name is not given back" {
+	package db 'auto_run no'
+	printf '%s\n' 'fs_name none' 'fs_directory /run/former' 'fs_type tmpfs' | cat db.conf - |
+		on a "$HOLDFAST_BUILD/tests/keeper_ask" start db running by_hand=1
+	eventually started 'db a'
+	run on a holdfast package give-back db
+	on a holdfast package give-back --stop db
+	[[ $status == 1 && $output == *'from an old file'*'give-back --stop db'* ]]
+}
+
 @test "a node that is frozen without quorum can be halted" {
 	package db
 	runs_on a db
