@@ -3,7 +3,8 @@
  * package_break_glass.c - `holdfast package break-glass`: start a package by hand, when no cluster can be formed.
  *
  * Each other node must be halted and say that the package is not there, or be fenced, or be vouched for (S5). The
- * package's list of nodes is not relied on: this machine's file may be old.
+ * package's list of nodes is not relied on: this machine's file may be old. What a failed stop may have left, on any
+ * node, needs the operator's word that it is cleared away (S11).
  *
  * A node claims the start before it looks at the others for the last time, and keeps the claim until the package is there.
  * So of two that start at once, one at least sees the other. A cluster that forms meanwhile waits for the claim to end
@@ -14,6 +15,7 @@
 
 #include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
+#include "cli/common/ask.h"
 #include "cli/package/by_hand.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/package_wire.h"
@@ -31,6 +33,9 @@ const struct option_row package_break_glass_options[] = {
 };
 
 static struct cluster_file applied;
+
+/* Where the package may have left something, by all looks so far; and where the operator has cleared that away. */
+static nodes_t left, cleared;
 
 static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TEXT_MAX])
 {
@@ -111,21 +116,58 @@ static int claim_judge(struct admin *admin, unsigned node)
 	return rc;
 }
 
+static int leftovers_ask(struct admin *admin, unsigned node, struct err *err)
+{
+	json_t *answer = packages_pages(
+		"package-leftovers",
+		json_pack("{s:s, s:s}", "name", admin->cli->args[0], "on", admin->names[node]), "",
+		err);
+	const int rc = answer ? 0 : err->rc;
+
+	left |= (nodes_t)member_number(answer, "nodes") & admin->nodes;
+	json_decref(answer);
+	return rc;
+}
+
+static int leftovers_vouch(struct admin *admin)
+{
+	char prompt[160], line[128];
+
+	FOR_EACH_NODE (n, left) {
+		snprintf(prompt, sizeof prompt,
+			 "Type \"%s is clear\" if nothing is left there: ", admin->names[n]);
+		if (!ask_or_read(prompt, line, sizeof line) ||
+		    strncmp(line, admin->names[n], strlen(admin->names[n])) != 0 ||
+		    strcmp(line + strlen(admin->names[n]), " is clear") != 0)
+			return ADMIN_FAIL(
+				admin, RC_CANCELLED,
+				"clear it away, and then type that node's name and \"is clear\"",
+				"package %s may have left something on %s", admin->cli->args[0],
+				admin->names[n]);
+		cleared |= node_bit(n);
+	}
+	return 0;
+}
+
 /* Refuse if a node that can be heard may run it. *silent are those that cannot be asked. */
 static int nodes_look(struct admin *admin, nodes_t *silent)
 {
 	int rc = admin_look(admin);
+	struct err ignored;
 
+	left |= (nodes_t)keeper_leftovers(admin->cli->args[0], admin->self) & admin->nodes;
 	*silent = admin->nodes & ~node_bit(admin->self);
 	if (rc)
 		return rc == RC_UNREACHABLE ? others_knock(admin, *silent) : rc;
 	if (member_is_true(admin->status, "quorate"))
 		return ADMIN_FAIL(admin, RC_STATE, "use holdfast package start",
 				  "this node has quorum");
+	/* This node needs no packaged. */
+	leftovers_ask(admin, admin->self, &ignored);
 	FOR_EACH_NODE (n, admin->nodes & ~node_bit(admin->self)) {
 		json_t *status = admin_status(admin, n);
 
-		rc = status ? answer_judge(admin, status) ?: claim_judge(admin, n) : 0;
+		rc = status ? answer_judge(admin, status) ?: claim_judge(admin, n) ?: leftovers_ask(admin, n, &admin->err) : 0;
 		*silent &= status ? ~node_bit(n) : UINT16_MAX;
 		json_decref(status);
 		if (rc)
@@ -145,6 +187,9 @@ static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 	if (silent_now & ~silent)
 		return ADMIN_FAIL(admin, RC_STATE, "try again", "%s has fallen silent meanwhile",
 				  ADMIN_NAMES(admin, silent_now & ~silent));
+	if (left & ~cleared)
+		return ADMIN_FAIL(admin, RC_STATE, "try again", "a stop has failed on %s meanwhile",
+				  ADMIN_NAMES(admin, left & ~cleared));
 	return keeper_start(admin->cli->args[0], text, order, &admin->err);
 }
 
@@ -152,11 +197,13 @@ static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 static int recorded_start(struct admin *admin, nodes_t silent, nodes_t vouched, const char *text,
 			  const struct keeper_order *order)
 {
-	char more[3 * ADMIN_NAMES_BYTES];
+	char more[4 * ADMIN_NAMES_BYTES];
 	int claim, rc;
 
-	snprintf(more, sizeof more, "; fenced: %s; vouched for: %s",
-		 ADMIN_NAMES(admin, silent & ~vouched), ADMIN_NAMES(admin, vouched));
+	snprintf(more, sizeof more, "; fenced: %s; vouched for: %s%s%s",
+		 ADMIN_NAMES(admin, silent & ~vouched), ADMIN_NAMES(admin, vouched),
+		 cleared ? "; leftovers cleared away on: " : "",
+		 cleared ? ADMIN_NAMES(admin, cleared) : "");
 	by_hand_record(admin, "starts", more);
 	claim = keepers_claim(&admin->err);
 	rc = claim < 0 ? claim : claimed_start(admin, silent, text, order);
@@ -194,6 +241,11 @@ static int glass_break(struct admin *admin)
 	admin_say(admin, "warning",
 		  "Its file is the last that this node has seen. The cluster may have had a newer "
 		  "one.");
+	if (left)
+		admin_say(admin, "warning",
+			  "A stop has failed, and may have left something on %s. Go and look. Your "
+			  "word is recorded.",
+			  ADMIN_NAMES(admin, left));
 	if (cm_given.is_preview) {
 		admin_say(admin, "preview", "Would start it%s%s.",
 			  silent ? ", after proof that nothing runs on " : "",
@@ -201,7 +253,8 @@ static int glass_break(struct admin *admin)
 		return 0;
 	}
 	order.epoch = (uint64_t)member_number(admin->status, "epoch");
-	if (admin_consent(admin, "Take this risk?") || absent_prove(admin, silent, &vouched))
+	if (admin_consent(admin, "Take this risk?") || leftovers_vouch(admin) ||
+	    absent_prove(admin, silent, &vouched))
 		return admin->err.rc;
 	if (recorded_start(admin, silent, vouched, text, &order) ||
 	    by_hand_await(admin, COPY_RUNNING))

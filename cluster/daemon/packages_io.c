@@ -167,6 +167,7 @@ static const struct clusterd_op ops[] = {
 	{ "package-delete", pass, ROLE_ROOT, 0 },
 	{ "package-validate", pass, ROLE_ROOT, 0 },
 	{ "package-probe-text", pass, ROLE_ROOT, 0 },
+	{ "package-leftovers", pass, ROLE_ROOT, 0 },
 	{ "package-adopt", pass, ROLE_ROOT, 0 },
 	{ "packages-by-hand", by_hand_run, ROLE_ROOT, 0 },
 	{ "packages-allow", pass, ROLE_ROOT, 0 },

@@ -224,6 +224,23 @@ char *keeper_text(const char *name)
 	return NULL;
 }
 
+unsigned keeper_leftovers(const char *name, unsigned self)
+{
+	char file[NAME_MAX], path[PATH_MAX], text[16];
+	struct keeper_report report;
+	unsigned nodes = 0;
+
+	snprintf(file, sizeof file, "packages/%s.left", name);
+	/* S1: a file that makes no sense may name any node. */
+	if (file_read(cluster_file_path(path, file), text, sizeof text) >= 0)
+		nodes = (unsigned)strtoul(text, NULL, 10) ?: UINT16_MAX;
+	else if (errno != ENOENT)
+		nodes = UINT16_MAX;
+	if (keeper_read(name, &report, NULL) == 0 && report.has_leftovers)
+		nodes |= 1U << (self - 1);
+	return nodes;
+}
+
 void keeper_kill(const char *name)
 {
 	static int has_groups;

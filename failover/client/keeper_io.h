@@ -69,6 +69,10 @@ int keeper_read(const char *name, struct keeper_report *report, json_t **resourc
 /* The text with which it was started; free() it. NULL: none. */
 char *keeper_text(const char *name);
 
+/* The nodes on which it may have left something, as far as this machine's files know; node n is bit n - 1. They are
+ * those of packages/NAME.left in the state folder, and `self` if the last report says so. This may wait for the disk. */
+unsigned keeper_leftovers(const char *name, unsigned self);
+
 /* For a keeper that does not obey: SIGKILL to it and to all processes of its package. This may wait. */
 void keeper_kill(const char *name);
 

@@ -286,6 +286,23 @@ static int forget(struct change *change)
 	return done(change, "vouches for the end of", " on ", node);
 }
 
+/* S11: what another node may have left counts as a copy. The planner would stop this one for it. */
+static int leftovers_refuse(struct change *change, int others)
+{
+	const int left = mirror_leftovers(&change->world.states[change->p]) &
+			 ~(1 << (packaged.self - 1));
+	char next[sizeof change->err.next];
+
+	if (!left || (unsigned)__builtin_popcount((unsigned)(others | left)) <
+			     change->world.packages[change->p]->copies)
+		return 0;
+	snprintf(next, sizeof next, "clear it away, then: cmmodpkg -e -n %s %s", first_of(left),
+		 name_of(change));
+	return err_set(&change->err, RC_STATE, next,
+		       "package %s: may have left something on %s, so it still runs by hand",
+		       name_of(change), first_of(left));
+}
+
 static int adopt(struct change *change)
 {
 	struct package_state *state = &change->world.states[change->p];
@@ -301,7 +318,7 @@ static int adopt(struct change *change)
 	    change->world.packages[change->p]->copies)
 		return err_set(&change->err, RC_STATE, "stop it here, now",
 			       "package %s: runs on %s too", name_of(change), first_of(others));
-	if (apply_adoption_check(change))
+	if (leftovers_refuse(change, others) || apply_adoption_check(change))
 		return change->err.rc;
 	if (change->world.nodes[packaged.self].state == NODE_LOST)
 		return err_set(&change->err, RC_BUSY, "try again",

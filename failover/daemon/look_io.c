@@ -522,6 +522,7 @@ const struct look_op look_ops[] = {
 	{ "packages-here", machine_here_run, NULL },
 	{ "packages-outdated", list_outdated_run, NULL },
 	{ "packages-allow", allow_run, NULL },
+	{ "package-leftovers", spares_leftovers_run, NULL },
 	{ "package-here", NULL, list_here_run },
 	{ "package-why", NULL, why_run },
 	{ "package-plan", plan_run, NULL },

@@ -50,6 +50,16 @@ int mirror_find(const char *name, struct err *err)
 		       "%.64s: is not a configured package name", name);
 }
 
+int mirror_leftovers(const struct package_state *state)
+{
+	int nodes = 0;
+
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+		if (state->copies[n].has_leftovers)
+			nodes |= 1 << (n - 1);
+	return nodes;
+}
+
 /* ---- writing ---- */
 
 static int head_out(struct bytes_out *out, unsigned p, unsigned bank, size_t length,
@@ -134,12 +144,15 @@ static int slot_read(unsigned p, char text[PACKAGE_TEXT_MAX], struct package_sta
 /* A slot that cannot be read has a text and no package. It is neither planned with nor used again. */
 static void slot_take(unsigned p)
 {
+	const int left = mirror_leftovers(&packaged.world.states[p]);
 	char text[PACKAGE_TEXT_MAX];
 	struct package *package;
 	struct err err;
 
 	if (!slot_read(p, text, &packaged.world.states[p]))
 		snprintf(text, sizeof text, "unreadable");
+	if (left != mirror_leftovers(&packaged.world.states[p]))
+		spares_outdate();
 	if (strcmp(text, packaged.texts[p] ?: "") == 0)
 		return;
 	spares_outdate();

@@ -13,7 +13,7 @@
  *	look_io.c	what they ask to see
  *	list_io.c	of that, where packages run
  *	value_io.c	values of nodes, and monitored subnets
- *	spare_io.c	copies of the package files, for a start without the cluster
+ *	spare_io.c	copies of the package files and of their leftovers, for a start without the cluster
  *
  * It keeps nothing that is not in the log or in a keeper's files. So it may be killed at any point.
  */
@@ -81,6 +81,9 @@ void mirror_settle(void);
 
 /* Its slot; RC_CONFIG: there is none. */
 int mirror_find(const char *name, struct err *err);
+
+/* The nodes on which it may have left something: node n is bit n - 1. */
+int mirror_leftovers(const struct package_state *state);
 
 /* Entries for a write. Each returns 0 if the page is full. */
 int mirror_states_out(struct bytes_out *out, const struct plan_world *next);
@@ -235,5 +238,6 @@ void value_show(const struct package *package, json_t *answer);
 
 void spares_outdate(void);
 void spares_settle(void);
+void spares_leftovers_run(struct rpc_call *call);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
  * spare_io.c - keeps each package's file as packages/NAME.conf in the state folder, for a start without the cluster.
+ * Beside it NAME.left has the nodes on which the package may have left something, if there are any.
  *
  * Caller: the loop. A worker writes, so a slow or full disk delays nothing.
  */
@@ -22,6 +23,13 @@ static struct {
 	int error;
 } spares;
 
+static int is_spare(const char *file)
+{
+	const char *ending = strrchr(file, '.') ?: "";
+
+	return strcmp(ending, ".conf") == 0 || strcmp(ending, ".left") == 0;
+}
+
 static void others_remove(void)
 {
 	DIR *folder = opendir(spares.folder);
@@ -30,8 +38,7 @@ static void others_remove(void)
 	if (!folder)
 		return;
 	while ((entry = readdir(folder)))
-		if (strcmp(strrchr(entry->d_name, '.') ?: "", ".conf") == 0 &&
-		    !json_object_get(spares.texts, entry->d_name))
+		if (is_spare(entry->d_name) && !json_object_get(spares.texts, entry->d_name))
 			unlinkat(dirfd(folder), entry->d_name, 0);
 	closedir(folder);
 }
@@ -84,8 +91,26 @@ void spares_settle(void)
 	spares.texts = json_object();
 	cluster_file_path(spares.folder, "packages");
 	FOR_EACH_PACKAGE (p, &packaged.world) {
+		const int left = mirror_leftovers(&packaged.world.states[p]);
+
+		snprintf(name, sizeof name, "%s.left", packaged.world.packages[p]->name);
+		if (left)
+			json_object_set_new(spares.texts, name, json_sprintf("%d\n", left));
 		snprintf(name, sizeof name, "%s.conf", packaged.world.packages[p]->name);
 		json_object_set_new(spares.texts, name, json_string(packaged.texts[p]));
 	}
 	uv_queue_work(&packaged.loop, &spares.work, work, worked);
+}
+
+/* The mirror may be empty, or ahead of the files. */
+void spares_leftovers_run(struct rpc_call *call)
+{
+	const char *name = member_text(call->request, "name");
+	struct err ignored;
+	const int p = mirror_find(name, &ignored);
+	int nodes = p < 0 ? 0 : mirror_leftovers(&packaged.world.states[p]);
+
+	if (cluster_conf_is_name(name))
+		nodes |= (int)keeper_leftovers(name, packaged.self);
+	rpc_call_ok(call, json_pack("{s:i}", "nodes", nodes));
 }

@@ -167,6 +167,39 @@ db_with_bad_stop() {
 	eventually started 'db a,rival a'
 }
 
+@test "S11: break-glass needs a word for what a failed halt has left, and give-back waits for the log" {
+	local glass=(on b holdfast package break-glass -y db) mark=$NODES/b/state/packages/db.left
+	db_with_bad_stop
+	op a package-stop 'name: "db"'
+	eventually test -e "$mark" -a -e "$NODES/a/state/packages/db.left"
+	on a cmhaltcl -f
+	# Fresh daemons know nothing of the log. First b knows nothing at all, and then it alone knows.
+	nodes stop a
+	nodes start a
+	mv "$mark" .
+	nodes stop b
+	nodes start b
+	is_warned() { "${glass[@]}" --preview 2>&1 | grep -E 'left something|Would start'; }
+	await a true && await b true
+	eventually is_warned >told
+	mv db.left "$mark"
+	rm "$NODES/a/state/packages/db.left"
+	run "${glass[@]}" <<<a
+	local refusal="$status $output"
+	[ "$status" = 0 ] || "${glass[@]}" <<<'a is clear'
+	on a cmruncl
+	whole a b
+	run on b holdfast package give-back db
+	on b cmmodpkg -e -n a db
+	on b holdfast package give-back db
+	grep 'left something on a' told
+	[[ $refusal == 1*'db may have left something on a'* ]]
+	[[ $status == 1 && $output == *'still runs by hand'*'cmmodpkg -e -n a db'* ]]
+	runs_on b db
+	started 'db a,db b'
+	eventually test ! -e "$mark"
+}
+
 @test "S11: a stop by hand that fails is told, and reaches the log" {
 	db_with_bad_stop
 	on a cmhaltnode -d
