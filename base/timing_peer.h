@@ -58,11 +58,13 @@
  * ---- ended: another incarnation has the node's slot ----
  *
  * Claim. The machine of the former incarnation is reset, and its last write has landed, W + g + D
- * after our first sight of the later one.
- *  1. A node joins only in a free slot: its owner has left, or its lease was over (`silent`).
- *  2. So the former lease ended before the later incarnation wrote its first heartbeat, and we saw
- *     that heartbeat afterwards.
- *  3. Petting stopped with the lease (K3). The reset follows within W + g, the last write within D.
+ * after our first sight of the later one, f. This needs a former lease that was over by f.
+ *  1. Petting stopped with the lease (K3). The reset follows within W + g, the last write within D.
+ *  2. The later incarnation does not prove that the lease was over. It waits for the owner that it
+ *     finds (`silent`), but the slot may have been erased.
+ *  3. So we must have seen the goodbye or the whole silence ourselves. Otherwise `gone` must hold too.
+ *  4. If we have not seen the silence begin, f stands for o. The former incarnation reads before it
+ *     writes, and ends when it finds the later one. So its last stamp is at most f.
  * What the two incarnations say of themselves does not matter: a copy of a machine has its ids.
  *
  * ---- pill: the node has read its reset pill, or is reset ----

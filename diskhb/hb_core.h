@@ -106,7 +106,7 @@
  * ended on this very machine. The last answers for what they held: it runs on, or is released. Only the
  * node itself can know this. Others must conclude nothing from the ids of machine and boot.
  *
- * Peers take an incarnation that does not follow as proof that the former lease is over. So while that lease lasts
+ * Peers may take an incarnation that does not follow as proof that the former lease is over. So while that lease lasts
  * (struct hb_handover), a new process either follows or waits:
  *  - It also follows if the slot is empty or shows a lower incarnation. By step 10 no rival has had the slot since.
  *  - If the slot shows any other process, even its goodbye, WATCH lasts until that lease is over.
@@ -130,9 +130,11 @@
  *  2. That write tells all that the peer knew by then. Of what it saw before its first write, it keeps only what the
  *     disks still show.
  *  3. WATCH and CHECK read q disks. So they find N, and the new incarnation is larger.
- *  4. If the slot does not show N, its owner is waited for as if it was damaged. So N's lease is over, as peers assume.
- *     And the new incarnation follows no process of this boot that is older than N.
- * This fails if the peer's slot is put back too, or if it has first seen N after its last write. The peer's next write
+ *  4. If the slot does not show N, its owner is waited for as if it was damaged. And the new incarnation follows no
+ *     process of this boot that is older than N.
+ * N's lease may be longer than that wait, and no peer may know N. So locks count that lease themselves ("ended" in
+ * base/timing_peer.h).
+ * Step 3 fails if the peer's slot is put back too, or if it has first seen N after its last write. The peer's next write
  * mends both. So every round looks at the acks, and a node ends when they name a later incarnation than its own. That
  * also ends a process that was restored with its memory. docs/format-disk.md lists what is left.
  *

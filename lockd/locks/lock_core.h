@@ -30,9 +30,11 @@
  *    paused with its clock, and the wait begins anew.
  *  - An incarnation that does not follow it has its slot, and its watchdog must have reset it (timing_peer.h,
  *    "ended"). Another boot of the same machine shortens nothing, because a clone looks the same (S12).
+ *    The newcomer may have found the slot erased. So the holder's lease counts too, unless we have seen its goodbye or
+ *    its whole silence. It counts from the start of the silence that we have seen, or else from the replacement.
  * Time proves nothing of a holder without a watchdog. An operator can vouch for it.
- * The watchdog may change under a term. So the last heartbeat that we have seen of the holder counts too, and the
- * longer timeout wins. A lockd that starts after the holder was replaced has only the term.
+ * Lease and watchdog may change under a term. So the last heartbeat that we have seen of the holder counts too, and the
+ * longer time wins. A lockd that starts after the holder was replaced has only the term.
  *
  * Terms and heartbeats are read apart, so a term may name an incarnation that we have not seen yet, even of this
  * node. Such a holder counts as alive until a round of our heartbeat has begun after our first sight of the term.
@@ -346,10 +348,17 @@ struct lock_term_sight {
 	mono_t at;
 };
 
-/* The watchdog that the replaced incarnations first..last of a node have published last. */
+/* The watchdog that the replaced incarnations first..last of a node have published last, and their longest lease. */
 struct lock_former {
 	uint32_t first, last; /* 0: none */
-	uint32_t watchdog_ms, grain_ms;
+	uint32_t lease_ms, watchdog_ms, grain_ms;
+};
+
+/* What we have seen of the end of incarnations first..last, which a node has replaced last. */
+struct lock_silence {
+	uint32_t first, last; /* as in their heartbeat; last 0: none */
+	int is_lease_over;    /* they said goodbye, or were silent for their whole lease */
+	mono_t from;	      /* otherwise: they have renewed nothing since */
 };
 
 struct lock_core {
@@ -374,6 +383,7 @@ struct lock_core {
 	struct lock_peer seen[NODES_MAX];
 	mono_t seen_at[NODES_MAX];
 	struct lock_former formers[NODES_MAX][LOCK_FORMERS_MAX]; /* the newest first */
+	struct lock_silence silences[NODES_MAX];
 	struct lock_term_sight terms_seen[LOCK_SLOTS_MAX];
 };
 

@@ -9,14 +9,39 @@
 #include "lockd/locks/lock_core_parts.h"
 #include "reservations/pr_wire.h"
 
+static uint32_t longer(uint32_t a_ms, uint32_t b_ms)
+{
+	return a_ms > b_ms ? a_ms : b_ms;
+}
+
+/* What have we seen of the silence of `former`, which is replaced now? */
+static struct lock_silence silence_of(const struct lock_core *core, uint16_t node,
+				      const struct lock_peer *former)
+{
+	const int has_ended = former->state == LOCK_PEER_DEAD || former->state == LOCK_PEER_LEFT;
+	struct lock_silence silence = { .first = former->first,
+					.last = former->incarnation,
+					.from = core->now };
+
+	/* Our heartbeat has waited for the owner that it found in our slot. */
+	silence.is_lease_over = node == core->config.node || (has_ended && !former->undead);
+	/* During a gap in our rounds it may have written heartbeats that are erased now. */
+	if (former->state == LOCK_PEER_SUSPECT)
+		silence.from = mono_before(former->changed_at, core->steady_from)
+				       ? core->steady_from
+				       : former->changed_at;
+	return silence;
+}
+
 void lock_former_keep(struct lock_core *core, uint16_t node, const struct lock_peer *former,
 		      uint32_t first)
 {
 	struct lock_former *kept = core->formers[node - 1];
 
-	if (former->state == LOCK_PEER_NEVER ||
-	    (former->state == LOCK_PEER_LEFT && !former->undead) ||
-	    (first != 0 && first <= former->incarnation))
+	if (former->state == LOCK_PEER_NEVER || (first != 0 && first <= former->incarnation))
+		return;
+	core->silences[node - 1] = silence_of(core, node, former);
+	if (former->state == LOCK_PEER_LEFT && !former->undead)
 		return;
 	/* Reboots with the same watchdog share an entry, so they push nothing out. */
 	if (!kept->last || kept->watchdog_ms != former->watchdog_ms ||
@@ -28,6 +53,7 @@ void lock_former_keep(struct lock_core *core, uint16_t node, const struct lock_p
 					      .grain_ms = former->grain_ms };
 	}
 	kept->last = former->incarnation;
+	kept->lease_ms = longer(kept->lease_ms, former->lease_ms);
 }
 
 void lock_peers_see(struct lock_core *core, const struct lock_peer *peers)
@@ -71,11 +97,6 @@ static int is_ahead(const struct lock_core *core, const struct lock_term *term,
 		known = peers[term->node - 1].incarnation;
 	return term->incarnation > known &&
 	       !mono_before(from, lock_lease_less(core, core->config.lease_ms));
-}
-
-static uint32_t longer(uint32_t a_ms, uint32_t b_ms)
-{
-	return a_ms > b_ms ? a_ms : b_ms;
 }
 
 /* A holder was last alive at `from`. When must its watchdog have reset it? */
@@ -123,7 +144,12 @@ static int was_cut_off(const struct lock_term *term, const struct lock_peer *pee
 static enum lock_fate fate_replaced(const struct lock_core *core, const struct lock_term *term,
 				    mono_t from, mono_t *at)
 {
-	uint32_t watchdog_ms = term->watchdog_ms, grain_ms = term->grain_ms;
+	const struct lock_config *own = &core->config;
+	const struct lock_silence *silence = &core->silences[term->node - 1];
+	const int is_seen = silence->last && is_followed(term, silence->last, silence->first);
+	uint32_t lease_ms = term->lease_ms, watchdog_ms = term->watchdog_ms,
+		 grain_ms = term->grain_ms;
+	mono_t gone;
 
 	if (term->watchdog_ms == 0)
 		return LOCK_FATE_UNPROVABLE;
@@ -134,11 +160,18 @@ static enum lock_fate fate_replaced(const struct lock_core *core, const struct l
 			continue;
 		if (former->watchdog_ms == 0)
 			return LOCK_FATE_UNPROVABLE;
+		lease_ms = longer(lease_ms, former->lease_ms);
 		watchdog_ms = longer(watchdog_ms, former->watchdog_ms);
 		grain_ms = longer(grain_ms, former->grain_ms);
 	}
-	*at = mono_add_ms(from, timing_peer_ended_ms(watchdog_ms, grain_ms, core->config.drain_ms,
-						     core->config.drift_ppm));
+	*at = mono_add_ms(
+		from, timing_peer_ended_ms(watchdog_ms, grain_ms, own->drain_ms, own->drift_ppm));
+	/* A newcomer that found the slot erased has not waited for the holder's lease (S5). */
+	gone = mono_add_ms(is_seen ? silence->from : from,
+			   timing_peer_gone_ms(lease_ms, watchdog_ms, grain_ms, own->drain_ms,
+					       own->drift_ppm));
+	if (!(is_seen && silence->is_lease_over) && mono_before(*at, gone))
+		*at = gone;
 	return mono_reached(core->now, *at) ? LOCK_FATE_OVER : LOCK_FATE_PENDING;
 }
 

@@ -91,6 +91,7 @@ static struct lock_peer former_of(const struct heartbeat_record *found)
 								      : LOCK_PEER_SUSPECT,
 				   .incarnation = found->head.incarnation,
 				   .first = found->first,
+				   .lease_ms = found->lease_ms,
 				   .watchdog_ms = found->watchdog_ms,
 				   .grain_ms = found->grain_ms };
 }

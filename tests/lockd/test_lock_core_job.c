@@ -361,6 +361,7 @@ static enum lock_fate replaced_fate_at(int64_t ms, uint32_t watchdog_ms, uint32_
 	struct lock_term said = unseen;
 
 	said.watchdog_ms = 100;
+	said.lease_ms = 0;
 	waiter_begin();
 	tick_at(0, 0, shown);
 	shown[2].watchdog_ms = 100;
@@ -422,7 +423,7 @@ static enum lock_fate fate_after(struct lock_peer former, int64_t ms)
 
 static void replaced_holder_has_its_last_grain(void **state)
 {
-	const struct lock_peer former = { .state = LOCK_PEER_ALIVE,
+	const struct lock_peer former = { .state = LOCK_PEER_DEAD,
 					  .watchdog_ms = 100,
 					  .grain_ms = 400 };
 
@@ -439,6 +440,78 @@ static void goodbye_of_an_undead_holder_is_void(void **state)
 	assert_int_equal(fate_after(former, 9000), LOCK_FATE_OVER);
 	former.undead = 1;
 	assert_int_equal(fate_after(former, 9000), LOCK_FATE_UNPROVABLE);
+}
+
+/* The holder's slot may have been erased. Then the newcomer has not waited for its lease of 500 ms (S5). */
+static void replaced_holder_keeps_its_lease(void **state)
+{
+	static const struct {
+		enum lock_peer_state state;
+		int undead;
+		uint32_t lease_ms;
+		int64_t changed_ms, round_ms, over_ms;
+	} rows[] = {
+		{ LOCK_PEER_NEVER, 0, 500, 0, 500, 1600 },
+		{ LOCK_PEER_ALIVE, 0, 500, 0, 500, 1600 },
+		{ LOCK_PEER_SUSPECT, 0, 500, 0, 500, 1100 }, /* an ordinary reboot */
+		{ LOCK_PEER_SUSPECT, 0, 500, 700, 500, 1300 },
+		{ LOCK_PEER_SUSPECT, 0, 3000, 0, 500, 3100 }, /* adopted, with a longer lease */
+		{ LOCK_PEER_SUSPECT, 0, 500, 0, 0, 1600 },    /* our own rounds had a gap */
+		{ LOCK_PEER_DEAD, 0, 500, 0, 0, 1100 },
+		{ LOCK_PEER_DEAD, 1, 500, 700, 500, 1600 },
+		{ LOCK_PEER_LEFT, 0, 500, 700, 0, 1100 },
+	};
+	struct lock_term said = unseen;
+
+	(void)state;
+	said.watchdog_ms = 100;
+	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+		struct lock_peer shown[3] = {
+			[2] = { .state = rows[i].state,
+				.undead = rows[i].undead,
+				.incarnation = said.incarnation,
+				.lease_ms = rows[i].lease_ms,
+				.watchdog_ms = 100,
+				.changed_at = mono_add_ms((mono_t){ 0 }, rows[i].changed_ms) }
+		};
+
+		waiter_begin();
+		tick_at(700, rows[i].round_ms, shown);
+		shown[2] = (struct lock_peer){ .state = LOCK_PEER_ALIVE,
+					       .incarnation = 3,
+					       .first = 3 };
+		tick_at(1000, 1000, shown);
+		assert_int_equal(fate_at(1000, 1000, shown, &said), LOCK_FATE_PENDING);
+		assert_int_equal(job->at.ns / MONO_NS_PER_MS, rows[i].over_ms);
+	}
+}
+
+/* The heartbeat waits only for the owner that it finds in our slot. */
+static void erased_holder_of_our_slot_keeps_its_lease(void **state)
+{
+	struct lock_term said = unseen;
+
+	(void)state;
+	said.node = 1;
+	said.watchdog_ms = 100;
+	for (uint32_t found = 0; found <= 3; found++) {
+		const struct lock_peer former = { .state = found ? LOCK_PEER_SUSPECT
+								 : LOCK_PEER_NEVER,
+						  .incarnation = found,
+						  .first = found,
+						  .watchdog_ms = 100 };
+		const struct lock_event joined = { .kind = LOCK_EVENT_JOINED,
+						   .incarnation = 4,
+						   .first = 4,
+						   .former = &former,
+						   .peers = peers };
+
+		waiter_begin();
+		lock_core_step(&core, &joined, &out);
+		assert_int_equal(fate_at(0, 0, peers, &said), LOCK_FATE_PENDING);
+		assert_int_equal(job->at.ns / MONO_NS_PER_MS,
+				 found == said.incarnation ? 100 : 600);
+	}
 }
 
 /* Incarnation 2, whose line begins at `first`, adopts a command of incarnation 1. */
@@ -510,6 +583,8 @@ int main(void)
 		cmocka_unit_test(term_without_watchdog_proves_nothing),
 		cmocka_unit_test(replaced_holder_has_its_last_grain),
 		cmocka_unit_test(goodbye_of_an_undead_holder_is_void),
+		cmocka_unit_test(replaced_holder_keeps_its_lease),
+		cmocka_unit_test(erased_holder_of_our_slot_keeps_its_lease),
 		cmocka_unit_test(command_of_a_broken_line_is_killed),
 		cmocka_unit_test(release_without_the_former_guard_is_unsettled),
 	};
