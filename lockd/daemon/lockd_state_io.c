@@ -32,7 +32,7 @@ enum { KEEPER_STACK_BYTES = 64 * 1024, KEEPER_PATIENCE_MS = 1000, CLUSTERS_KEPT 
 struct shared {
 	struct hb_former former;
 	struct witness_memory memory;
-	int survives;
+	int survives; /* as lockd_state_survives() says; the next process goes by survives_path */
 	uint8_t dying_boot[MACHINE_BYTES]; /* by its id, for a run directory may outlast the boot */
 	struct hb_handover handover;
 	mono_t since; /* when this memory began, on that boot: */
@@ -50,7 +50,7 @@ static atomic_uint keepers;
 
 struct lockd_state {
 	int lock_fd;
-	char lock_path[PATH_MAX], path[PATH_MAX], decisions_path[PATH_MAX];
+	char lock_path[PATH_MAX], path[PATH_MAX], decisions_path[PATH_MAX], survives_path[PATH_MAX];
 	uint32_t incarnation;
 	uint8_t boot[MACHINE_BYTES];
 	struct decisions kept;
@@ -307,6 +307,7 @@ static int last_open(struct lockd_state *state, const struct lockd *lockd, struc
 			"%s: cannot be shared; after a restart lockd waits until its old lease is "
 			"over",
 			path);
+	state->last->survives = access(state->survives_path, F_OK) == 0;
 	if (memcmp(state->last->since_boot, state->boot, MACHINE_BYTES) != 0) {
 		state->last->since = clock_now();
 		state->last->handover = (struct hb_handover){ 0 }; /* by another boot's clock */
@@ -332,14 +333,41 @@ struct hb_handover *lockd_state_handover(const struct lockd *lockd)
 	return &lockd->state->last->handover;
 }
 
-int *lockd_state_survives(const struct lockd *lockd)
+int lockd_state_survives(const struct lockd *lockd)
 {
-	return &lockd->state->last->survives;
+	return lockd->state->last->survives;
+}
+
+/* An empty file needs no room in a full run directory. Without it, the next lockd keeps to our deadline. */
+void lockd_state_survives_set(const struct lockd *lockd)
+{
+	struct lockd_state *state = lockd->state;
+
+	if (state->last->survives)
+		return;
+	state->last->survives = 1;
+	if (!lockd_state_is_dying(lockd) && mknod(state->survives_path, S_IFREG | 0600, 0) != 0)
+		daemon_log(DAEMON_WARN,
+			   "%s: %s; a crash of lockd may reset this machine: make room there",
+			   state->survives_path, strerror(errno));
+}
+
+int lockd_state_survives_clear(const struct lockd *lockd, struct err *err)
+{
+	struct lockd_state *state = lockd->state;
+
+	state->last->survives = 0;
+	if (unlink(state->survives_path) != 0 && errno != ENOENT)
+		return err_set(err, RC_INTERNAL, "remove it, or give another --run-dir", "%s: %s",
+			       state->survives_path, strerror(errno));
+	return 0;
 }
 
 void lockd_state_dying_note(const struct lockd *lockd)
 {
 	memcpy(lockd->state->last->dying_boot, lockd->state->boot, MACHINE_BYTES);
+	/* In a full run directory that note ends with the process. The deadline must stay (S4). */
+	unlink(lockd->state->survives_path);
 }
 
 int lockd_state_is_dying(const struct lockd *lockd)
@@ -384,12 +412,16 @@ int lockd_state_open(struct lockd *lockd, struct err *err)
 	state->lock_fd = -1;
 	snprintf(state->lock_path, sizeof state->lock_path, "%s/lockd-%016" PRIx64 "-%u.lock",
 		 lockd->options.run_dir, lockd->super.head.cluster, lockd->options.node);
+	snprintf(state->survives_path, sizeof state->survives_path,
+		 "%s/lockd-%016" PRIx64 "-%u.survives", lockd->options.run_dir,
+		 lockd->super.head.cluster, lockd->options.node);
 	snprintf(state->path, sizeof state->path, "%s/lockd-%016" PRIx64 "-%u.incarnation",
 		 lockd->options.state_dir, lockd->super.head.cluster, lockd->options.node);
 	snprintf(state->decisions_path, sizeof state->decisions_path,
 		 "%s/lockd-%016" PRIx64 "-%u.decisions", lockd->options.state_dir,
 		 lockd->super.head.cluster, lockd->options.node);
-	if (is_exposed(state->path, err) || is_exposed(state->decisions_path, err))
+	if (is_exposed(state->path, err) || is_exposed(state->decisions_path, err) ||
+	    is_exposed(state->survives_path, err))
 		return RC_CONFIG;
 	rc = lock_take(state, lockd, err);
 	for (unsigned d = 0; rc == 0 && d < lockd->disks_count; d++)

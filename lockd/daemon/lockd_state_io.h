@@ -40,8 +40,10 @@ struct hb_handover *lockd_state_handover(const struct lockd *lockd);
 mono_t lockd_state_since(const struct lockd *lockd);
 
 /* Not 0: no heartbeat of this boot promises any more that the end of its lease resets the machine. It
- * outlasts the process; never NULL. */
-int *lockd_state_survives(const struct lockd *lockd);
+ * outlasts the process, also in a full run directory. */
+int lockd_state_survives(const struct lockd *lockd);
+void lockd_state_survives_set(const struct lockd *lockd);
+int lockd_state_survives_clear(const struct lockd *lockd, struct err *err);
 
 /* This boot has accepted a pill that ends the machine. The note outlasts the process. */
 void lockd_state_dying_note(const struct lockd *lockd);

@@ -117,11 +117,13 @@ int lockd_watch_open(struct lockd *lockd, struct err *err)
 		return rc;
 	watch->renewed = since = clock_now();
 	if (lockd->options.expiry == LOCKD_EXPIRY_NODE)
-		*lockd_state_survives(lockd) = 0;
+		rc = lockd_state_survives_clear(lockd, err);
 	else if (mono_is_never(former))
-		*lockd_state_survives(lockd) = 1;
+		lockd_state_survives_set(lockd);
+	if (rc)
+		return rc;
 	/* Others rely on the reset at the end of the former's lease, until this one has its own (S5). */
-	if ((!*lockd_state_survives(lockd) || lockd->resting > 0 || lockd_state_is_dying(lockd)) &&
+	if ((!lockd_state_survives(lockd) || lockd->resting > 0 || lockd_state_is_dying(lockd)) &&
 	    !mono_is_never(former)) {
 		watch->is_owed = 1;
 		since = mono_min(since, mono_add_ms(former, -(int64_t)lockd->options.lease_ms));
@@ -188,7 +190,7 @@ static mono_t renewal_from(const struct lockd *lockd, mono_t now)
 		return none;
 	if (stamp.ns != none.ns && mono_reached(now, mono_add_ms(stamp, options->lease_ms)))
 		stamp = none; /* S6: it has ended, whoever has noticed */
-	if (!*lockd_state_survives(lockd))
+	if (!lockd_state_survives(lockd))
 		return lockd->watch->is_owed || stage >= HB_STAGE_JOIN ? stamp : now;
 	if (lockd->resting > 0)
 		return stamp;
@@ -231,7 +233,7 @@ void lockd_watch_look(struct lockd *lockd, mono_t now)
 		watch->is_owed = 1;
 	/* Our own heartbeat has replaced the former's promise on a majority. */
 	if (lockd->is_active && lockd->options.expiry == LOCKD_EXPIRY_LOCKS)
-		*lockd_state_survives(lockd) = 1;
+		lockd_state_survives_set(lockd);
 	from = renewal_from(lockd, now);
 	if (from.ns == INT64_MIN)
 		return;
@@ -257,7 +259,7 @@ int lockd_watch_may_rest(const struct lockd *lockd, mono_t stamp)
 
 int lockd_watch_is_owed(const struct lockd *lockd)
 {
-	return lockd->watch->client && !*lockd_state_survives(lockd) &&
+	return lockd->watch->client && !lockd_state_survives(lockd) &&
 	       (lockd->watch->is_owed || has_begun_to_write(lockd));
 }
 

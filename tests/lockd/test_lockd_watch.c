@@ -29,7 +29,7 @@ struct holdfast_watchdog {
 
 static struct holdfast_watchdog client;
 static struct lockd lockd;
-static int has_former, is_former_next, was_dying;
+static int has_former, is_former_next, was_dying, survives;
 static mono_t stamp; /* of the last heartbeat */
 
 /* ---- the rest of lockd ---- */
@@ -39,12 +39,23 @@ mono_t lockd_lease_until(const struct lockd *of)
 	return mono_add_ms(stamp, of->options.lease_ms);
 }
 
-int *lockd_state_survives(const struct lockd *of)
+int lockd_state_survives(const struct lockd *of)
 {
-	static int survives;
-
 	(void)of;
-	return &survives;
+	return survives;
+}
+
+void lockd_state_survives_set(const struct lockd *of)
+{
+	(void)of;
+	survives = 1;
+}
+
+int lockd_state_survives_clear(const struct lockd *of, struct err *err)
+{
+	(void)of, (void)err;
+	survives = 0;
+	return 0;
 }
 
 int lockd_state_is_dying(const struct lockd *of)

@@ -137,6 +137,31 @@ petted_for() {
 	until_true traced '^sysrq b$'
 }
 
+@test "a full run directory: the lockd that follows a killed one owes a reset only after expiry node" {
+	local expiry number=0
+	watchdogd
+	mkdir "$dir/run"
+	in_jail mount -t tmpfs -o size=4k,mode=755 none "$dir/run"
+	in_jail fallocate -l 4k "$dir/run/fill"
+	for expiry in locks node; do
+		number=$((number + 1))
+		# What this first one leaves must not count after one with expiry node.
+		node "$expiry" $number --lease 40s
+		in_jail kill -TERM "$(cat "$dir/$expiry.pid")"
+		wait "${others[-1]}"
+		node "$expiry" $number --lease 40s --expiry "$expiry"
+		grep -q 'cannot be shared' "$dir/$expiry.log"
+		in_jail kill -KILL "$(cat "$dir/$expiry.pid")"
+		wait "${others[-1]}" || true
+		: >"$dir/$expiry.log"
+		node_start "$expiry" $number --lease 40s
+		until_true grep -q 'slot watched' "$dir/$expiry.log"
+		in_jail kill -USR1 "$(cat "$dir/$expiry.pid")"
+		wait "${others[-1]}" || true
+	done
+	until_true status_of '.clients | length == 1 and .[0].name[:8] == "lockd-2-"'
+}
+
 @test "expiry node: a lockd that follows a killed one, and gets no lease in time, prevents no reset" {
 	watchdogd
 	node a 1 --expiry node
