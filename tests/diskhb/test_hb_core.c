@@ -16,6 +16,7 @@
 
 #include <cmocka.h>
 
+#include "diskhb/hb_core_parts.h"
 #include "tests/sim/golden.h"
 #include "tests/sim/hb_world.h"
 
@@ -481,7 +482,7 @@ static void new_installation_is_no_duplicate(void **state)
 	assert_int_equal(core->stage, HB_STAGE_ACTIVE);
 }
 
-/* Peers take the new incarnation as proof that the lease of the old one is over. */
+/* The lease of the old incarnation may still run. */
 static void erased_owner_is_waited_for(void **state)
 {
 	const struct hb_core *core = known_until(
@@ -532,6 +533,54 @@ static void restored_process_ends_and_is_not_followed(void **state)
 	hb_world_run(&world, 10000);
 	assert_int_equal(core->stage, HB_STAGE_ACTIVE);
 	assert_int_equal(core->slot.beat.first, 3);
+}
+
+/* The same with an empty slot, and a former lease that outlasts the wait for incarnation 2. */
+static void hidden_process_is_not_followed_past_a_later_one(void **state)
+{
+	struct hb_core *core = &world.machines[2].core;
+
+	(void)state;
+	scenario_play(
+		"at 0 save n1\nat 0 start n1\nat 0 start n2\nat 900 copy n1 n1b\n"
+		"at 900 freeze n1b 3000\nat 900 kill n1\nat 901 restart n1\nat 2000 reset n1\n"
+		"at 3000 kill n1b\nat 3000 replay n1\nat 4000 restart n1b");
+	core->config.handover.lease_until = mono_add_ms(core->now, 6000);
+	hb_world_run(&world, 9500);
+	assert_int_equal(core->stage, HB_STAGE_WATCH);
+	hb_world_run(&world, 12000);
+	assert_int_equal(core->stage, HB_STAGE_ACTIVE);
+	assert_int_equal(core->slot.beat.first, 3);
+}
+
+/* Heartbeat and claim are erased, and there is no peer. Terms of incarnation 1 must not pass for ours. */
+static void rest_of_the_slot_tells_the_incarnation(void **state)
+{
+	(void)state;
+	scenario_play("at 0 start n1\nat 900 install n1");
+	memset(world.media[0].bytes + disk_layout_slot_at(1), 0, RECORD_BYTES);
+	memset(world.media[0].bytes + disk_layout_claim_at(&world.areas[0].layout, 1), 0,
+	       RECORD_BYTES);
+	happens((char *[WORDS_MAX]){ "start", "n1" });
+	hb_world_run(&world, 6000);
+	assert_int_equal(hb_core_incarnation(&world.machines[0].core), 2);
+}
+
+/* A disk without our claim may not have been read since the peer began anew. */
+static void only_disks_of_the_claim_keep_a_peer(void **state)
+{
+	static struct hb_core core = { .config.disks = 3 };
+
+	(void)state;
+	core.disks[0].mine = core.disks[1].mine = 1;
+	core.disks[2].verdicts[1] = RECORD_OK;
+	core.disks[2].nonces[1] = 7;
+	for (int mine = 0; mine <= 1; mine++) {
+		core.disks[2].mine = mine;
+		core.peers[1] = (struct hb_peer){ .state = HB_PEER_SUSPECT, .last.head.nonce = 7 };
+		hb_peers_forget(&core);
+		assert_int_equal(core.peers[1].state, mine ? HB_PEER_SUSPECT : HB_PEER_NEVER);
+	}
 }
 
 /* n2 sees incarnation 2 only while it cannot write, so n1 cannot know that. */
@@ -745,6 +794,9 @@ int main(void)
 		cmocka_unit_test(erased_owner_is_waited_for),
 		cmocka_unit_test(node_that_began_too_low_gives_way),
 		cmocka_unit_test(restored_process_ends_and_is_not_followed),
+		cmocka_unit_test(hidden_process_is_not_followed_past_a_later_one),
+		cmocka_unit_test(rest_of_the_slot_tells_the_incarnation),
+		cmocka_unit_test(only_disks_of_the_claim_keep_a_peer),
 		cmocka_unit_test(what_was_never_told_is_forgotten),
 		cmocka_unit_test(what_was_never_told_brings_no_pill),
 		cmocka_unit_test(duplicate_that_outlasts_a_goodbye_gets_a_pill),

@@ -143,6 +143,17 @@ static void disk_stays_reserved_after_a_takeover(void **state)
 	assert_false(core.memory.found_open);
 }
 
+/* Whoever has ejected us from one disk has yet to take the others. Until then they must stay reserved. */
+static void ejected_machine_opens_no_disk(void **state)
+{
+	(void)state;
+	begin((struct guard_memory){ .key = OURS, .is_dirty = 1, .found_open = 1 });
+	STEP(.kind = GUARD_EVENT_TICK);
+	shows(&theirs);
+	assert_true(core.memory.is_ejected);
+	assert_false(core.memory.found_open);
+}
+
 static void old_answer_about_the_term_is_ignored(void **state)
 {
 	(void)state;
@@ -163,6 +174,7 @@ int main(void)
 		cmocka_unit_test(other_type_is_a_loss),
 		cmocka_unit_test(mere_registrant_is_drained),
 		cmocka_unit_test(disk_stays_reserved_after_a_takeover),
+		cmocka_unit_test(ejected_machine_opens_no_disk),
 		cmocka_unit_test(old_answer_about_the_term_is_ignored),
 	};
 

@@ -230,6 +230,17 @@ static void adopted_term_has_the_slower_heartbeat(void **state)
 	assert_int_equal(lock_core_verdict(&core, slow, &guard, 0, 2, &said).fate, LOCK_FATE_OVER);
 }
 
+static void leftovers_have_the_longer_lease(void **state)
+{
+	struct lock_term said = { .kind = LOCK_HELD, .node = 1, .lease_ms = 5000 };
+
+	(void)state;
+	begin(LOCK_STAGE_READ);
+	assert_int_equal(mono_diff_ms(core.began_at, lock_leftovers_over_at(&core, &said)), 5000);
+	said.lease_ms = 100;
+	assert_int_equal(mono_diff_ms(core.began_at, lock_leftovers_over_at(&core, &said)), 900);
+}
+
 static void taking_the_disks_rests_on_the_lease(void **state)
 {
 	(void)state;
@@ -571,6 +582,7 @@ int main(void)
 		cmocka_unit_test(key_of_a_detached_package_counts),
 		cmocka_unit_test(adopted_term_has_the_longer_lease),
 		cmocka_unit_test(adopted_term_has_the_slower_heartbeat),
+		cmocka_unit_test(leftovers_have_the_longer_lease),
 		cmocka_unit_test(taking_the_disks_rests_on_the_lease),
 		cmocka_unit_test(taking_the_disks_ends_before_the_lease),
 		cmocka_unit_test(unseen_holder_is_waited_for),

@@ -23,7 +23,7 @@
 #include "lockd/daemon/lockd_parts.h"
 #include "lockd/locks/lock_io.h"
 
-enum { SLOTS = 4, LEASE_MS = 60000, READS_MAX = 256, WAITERS = 60 };
+enum { SLOTS = 4, LEASE_MS = 60000, DRAIN_MS = 700, READS_MAX = 256, WAITERS = 60 };
 
 struct read {
 	uint64_t token;
@@ -33,7 +33,7 @@ struct read {
 
 static struct lockd lockd = {
 	.super = { .nodes_max = 2, .locks_max = SLOTS },
-	.config = { .node = 1, .lease_ms = LEASE_MS },
+	.config = { .node = 1, .lease_ms = LEASE_MS, .drain_ms = DRAIN_MS },
 	.options = { .node = 1, .lease_ms = LEASE_MS, .run_dir = "/nonexistent" },
 };
 static void *data;
@@ -47,6 +47,20 @@ static const struct lock_note *former; /* of a command that a former lockd has l
 static unsigned kills, stales, takeovers;
 
 /* ---- the daemon ---- */
+
+struct hb_io {
+	struct hb_core core;
+};
+
+const struct hb_core *hb_io_core(const struct hb_io *io)
+{
+	return &io->core;
+}
+
+void hb_io_event(struct hb_io *io, struct hb_event *event)
+{
+	(void)io, (void)event;
+}
 
 void **lockd_data(struct lockd *of, const struct lockd_part *part)
 {
@@ -531,6 +545,30 @@ static void the_core_is_told_our_key(void **state)
 	assert_int_equal(locks->guard_facts[0].key, guard.core.memory.key);
 }
 
+/* A dead holder that writes again may still run its commands (S12). */
+static void the_core_is_told_of_the_undead(void **state)
+{
+	static struct hb_io io;
+	struct lockd_locks *locks = data;
+
+	(void)state;
+	io.core.config.nodes_max = 2;
+	io.core.peers[1] = (struct hb_peer){ .state = HB_PEER_DEAD, .undead = 1 };
+	lockd.heartbeat = &io;
+	lockd.is_active = 1;
+	lock_peers_look(locks);
+	lockd.heartbeat = NULL;
+	lockd.is_active = 0;
+	assert_true(locks->peers[1].undead);
+}
+
+/* A lock passes on by time only when the last write of its holder has landed (S7). */
+static void the_core_is_told_the_drain(void **state)
+{
+	(void)state;
+	assert_int_equal(((struct lockd_locks *)data)->core.config.drain_ms, DRAIN_MS);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -543,6 +581,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_taken_lock_leaves_stale_caches, begin, end),
 		cmocka_unit_test_setup_teardown(a_break_counts_as_a_takeover, begin, end),
 		cmocka_unit_test_setup_teardown(the_core_is_told_our_key, begin, end),
+		cmocka_unit_test_setup_teardown(the_core_is_told_of_the_undead, begin, end),
+		cmocka_unit_test_setup_teardown(the_core_is_told_the_drain, begin, end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

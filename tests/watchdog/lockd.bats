@@ -71,10 +71,10 @@ petted_for() {
 
 @test "it registers, renews, and says goodbye" {
 	watchdogd
-	node a 1
+	node a 1 --drain 5s
 	ask a '{"op":"status"}' >"$dir/status"
 	jq -e '.watchdog.state == "renewed" and .watchdog.proof == "hardware" and .watchdog.timeout_ms == 1000
-		and .watchdog.bound_ms == 6000 and .dead_ms > 6000 and (has("pill_ms") | not)' "$dir/status"
+		and .watchdog.bound_ms == 6000 and .dead_ms > 11000 and (has("pill_ms") | not)' "$dir/status"
 	status_of '.clients | length == 1 and .[0].name[:8] == "lockd-1-" and .[0].deadline_ms == 4000'
 	in_jail kill -TERM "$(cat "$dir/a.pid")"
 	until_true status_of '.clients == []'
@@ -159,7 +159,8 @@ petted_for() {
 		in_jail kill -USR1 "$(cat "$dir/$expiry.pid")"
 		wait "${others[-1]}" || true
 	done
-	until_true status_of '.clients | length == 1 and .[0].name[:8] == "lockd-2-"'
+	until_true status_of '.clients | all(.connected == 0)'
+	status_of '.clients | length == 1 and .[0].name[:8] == "lockd-2-"'
 }
 
 @test "expiry node: a lockd that follows a killed one, and gets no lease in time, prevents no reset" {
