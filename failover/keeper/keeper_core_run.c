@@ -105,6 +105,10 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 	if (!it->has_started && !it->is_off)
 		keep_fail(core, item,
 			  outcome == OUTCOME_HOPELESS ? FAILURE_START : FAILURE_START_HERE, why);
+	/* No copy is promoted while this one restarts. So it gets one try. */
+	else if (!it->is_off && restarts_what_follows(core, item) && keep_is_role_unsure(core) &&
+		 !core->order.is_maintained)
+		keep_fail(core, item, FAILURE_SERVICE, why);
 	else if (!it->is_off)
 		keep_fault(core, item, why);
 }

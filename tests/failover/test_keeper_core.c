@@ -512,6 +512,11 @@ static void a_promoted_copy_does_not_restart_in_place(void **state)
 	assert_true(keep_is_role_unsure(&core));
 	THEN(DONE(1), "");
 	assert_false(keep_is_role_unsure(&core));
+	/* One that cannot restart must not hold up the others. */
+	THEN(after(60000), "check1");
+	THEN(FAILS(1), "stop1");
+	THEN(DONE(1), "start1");
+	THEN(FAILS(1), "[failing]");
 }
 
 static void a_role_is_unsure_until_a_check_after_maintenance(void **state)
