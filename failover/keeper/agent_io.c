@@ -253,6 +253,18 @@ static int names_missing_file(const struct resource *resource)
 	return 0;
 }
 
+/* Without notify and crm_mon their copies run and look well, but replicate nothing. */
+static int replicates_through_pacemaker(const char *type)
+{
+	static const char *const agents[] = { "galera", "mariadb", "mysql", "redis" };
+	const char *name = basename(strrchr(type, ':') + 1);
+
+	for (size_t i = 0; *type == 'o' && i < sizeof agents / sizeof *agents; i++)
+		if (strcmp(name, agents[i]) == 0)
+			return 1;
+	return 0;
+}
+
 /* What an agent must not be called with at all. The validation of pgsql, for one, edits the database's files. */
 static int settings_check(const struct keeper *keeper, const struct resource *resource,
 			  struct err *err)
@@ -263,6 +275,10 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 	if (mode && (strcmp(mode, "sync") == 0 || strcmp(mode, "async") == 0))
 		return err_set(err, RC_CONFIG, "keep the database on a shared disk, or on DRBD",
 			       "rep_mode %s needs Pacemaker's notify, which Holdfast lacks", mode);
+	if (keeper->package->type == PACKAGE_PROMOTABLE &&
+	    replicates_through_pacemaker(resource->agent.type))
+		return err_set(err, RC_CONFIG, "keep the database on a shared disk, or on DRBD",
+			       "its replication needs Pacemaker, so no copy would get the data");
 	return device ? storage_owner_check(keeper, device, err) : 0;
 }
 
@@ -362,11 +378,12 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	}
 	if (!status && !agent_settle(&agent, OCF_NOT_RUNNING, resource->monitor_every_ms, err))
 		return 0;
-	/* Nor can an init script that has never known its state: postgresql without a database. */
-	if (agent.form == AGENT_LSB && agent.probed == OCF_ERROR &&
-	    agent_run(&agent, "stop", resource->halt_ms, 0, &later) == 0 &&
-	    agent_look(&agent, 0, &later) == OCF_ERROR)
-		return RC_UNSUPPORTED;
+	/* Nor can a script that has never known its state: postgresql without a database, or one that misses a program. */
+	if (agent.form != AGENT_OCF && agent.probed == OCF_ERROR) {
+		status = agent_run(&agent, "stop", resource->halt_ms, 0, &later);
+		if (agent_look(&agent, 0, &later) == OCF_ERROR)
+			return status == 0 ? RC_UNSUPPORTED : not_undone(err);
+	}
 	return agent.was_unsure ? unsure_undo(&agent, err) : RC_STATE;
 }
 

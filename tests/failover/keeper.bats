@@ -672,6 +672,16 @@ agent() {
 	[[ $(ask read) == 'halted start halt'* ]]
 }
 
+@test "a script that exits with 255 whatever it is asked blocks nothing, and leaves the rest to the admin" {
+	script broken 'echo "ERROR: a program is missing"; exit 255'
+	inside install -Dt /etc/init.d "$T/broken"
+	for type in lsb heartbeat; do
+		start 'agent_name x' "agent_type $type:broken"
+		await '@(halted*ended|blocked)*'
+		[[ $(ask read) == 'halted start halt'* ]]
+	done
+}
+
 @test "a check does not count in which the agent could not reach the daemons" {
 	script teller 'case $1 in start) touch up; exit ;; stop) rm up; exit ;; esac' '[ -e up ] || exit 7' '[ ! -e broken ] || exit 1' \
 		'[ ! -e tells ] || HOLDFAST_CLUSTERD_SOCKET=/run/none attrd_updater -n x -U 1 || exit 1'
@@ -744,7 +754,7 @@ agent() {
 	[[ $(ask read) == *'says "main: online"'*lsb:wordy* ]]
 }
 
-@test "an init script that never knew its state fails to start, and is blocked only if its stop fails" {
+@test "an init script that never knew its state fails to start, and counts as stopped only if its stop says so" {
 	script unsure 'case $1 in status) exit 4 ;; stop) [ ! -e stuck ] ;; start) exit 1 ;; esac'
 	inside install -Dt /etc/init.d "$T/unsure"
 	start 'agent_name x' 'agent_type lsb:unsure'
@@ -753,7 +763,7 @@ agent() {
 	touch "$T/stuck"
 	start 'agent_name x' 'agent_type lsb:unsure'
 	await '@(halted*ended|blocked)*'
-	[[ $(ask read) == blocked* ]]
+	[[ $(ask read) == 'halted start halt'* ]]
 	inside sed -i 's/exit 4/exit 3/' /etc/init.d/unsure
 }
 
@@ -797,6 +807,10 @@ agent() {
 	script pgsql "touch $T/asked"
 	run -1 validate 'agent_name x' "agent_type ocf:$T/pgsql" 'agent_parameter rep_mode sync'
 	[[ $output == *"rep_mode sync needs"* && ! -e $T/asked ]]
+	script redis true
+	validate 'agent_name x' "agent_type ocf:$T/redis"
+	run -1 validate 'package_type promotable' 'agent_name x' "agent_type ocf:$T/redis"
+	[[ $output == *"its replication needs Pacemaker"* ]]
 }
 
 @test "a stop that fails is repeated, then its processes are killed, then it is blocked" {
