@@ -79,6 +79,20 @@ static int is_forged(const struct hb_slot *slot)
 	       slot->message.head.verdict == RECORD_FORGED;
 }
 
+/* Did this disk show the peer's last process at our read before, and shows zeros or an older record now? */
+static int is_set_back(const struct hb_disk *disk, const struct hb_peer *peer, uint16_t node,
+		       const struct record_head *seen)
+{
+	if (disk->verdicts[node - 1] == RECORD_EMPTY ||
+	    disk->nonces[node - 1] != peer->last.head.nonce)
+		return 0;
+	if (seen->verdict != RECORD_OK)
+		return seen->verdict == RECORD_EMPTY;
+	return seen->nonce == peer->last.head.nonce
+		       ? seen->sequence < disk->sequences[node - 1]
+		       : seen->incarnation < peer->last.head.incarnation;
+}
+
 void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t node,
 		  const struct hb_slot *theirs, int counts)
 {
@@ -93,6 +107,10 @@ void hb_peer_look(struct hb_core *core, struct hb_out *out, unsigned d, uint16_t
 		note->node = node;
 		note->value = seen->head.verdict;
 	}
+	/* S5: that may hide heartbeats which we have not seen. So the silence begins anew. */
+	if ((peer->state == HB_PEER_ALIVE || peer->state == HB_PEER_SUSPECT) &&
+	    is_set_back(disk, peer, node, &seen->head))
+		peer->changed_at = core->now;
 	disk->verdicts[node - 1] = (uint8_t)seen->head.verdict;
 	if (counts && seen->head.verdict <= RECORD_OK)
 		disk->clear_at[node - 1] = disk->read_at;

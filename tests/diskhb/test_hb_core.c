@@ -457,6 +457,23 @@ static const struct hb_core *known_until(const char *text)
 	return &world.machines[0].core;
 }
 
+/* n1 has written on while n2 stood still. Zeros, or an old heartbeat, hide that. */
+static void slot_that_is_set_back_begins_the_silence_anew(void **state)
+{
+	const struct hb_peer *peer = &world.machines[1].core.peers[0];
+	char text[128];
+
+	(void)state;
+	for (int copy = 0; copy < 2; copy++) {
+		snprintf(text, sizeof text,
+			 "at 2000 pause n2 800\nat 2700 kill n1\nat 2750 replay n1 %d\nat 4000 end",
+			 copy);
+		known_until(text);
+		assert_in_range(mono_diff_ms(peer->changed_at, world.machines[1].core.now), 700,
+				1250);
+	}
+}
+
 /* n2 would take the terms of a lower incarnation for over. */
 static void new_installation_begins_above_what_peers_know(void **state)
 {
@@ -792,6 +809,7 @@ int main(void)
 		cmocka_unit_test(new_installation_begins_above_what_peers_know),
 		cmocka_unit_test(new_installation_is_no_duplicate),
 		cmocka_unit_test(erased_owner_is_waited_for),
+		cmocka_unit_test(slot_that_is_set_back_begins_the_silence_anew),
 		cmocka_unit_test(node_that_began_too_low_gives_way),
 		cmocka_unit_test(restored_process_ends_and_is_not_followed),
 		cmocka_unit_test(hidden_process_is_not_followed_past_a_later_one),
