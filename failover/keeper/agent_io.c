@@ -378,8 +378,8 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	}
 	if (!status && !agent_settle(&agent, OCF_NOT_RUNNING, resource->monitor_every_ms, err))
 		return 0;
-	/* Nor can a script that has never known its state: postgresql without a database, or one that misses a program. */
-	if (agent.form != AGENT_OCF && agent.probed == OCF_ERROR) {
+	/* Nor can one that has never known its state: postgresql without a database, or one that misses a program. */
+	if (agent.probed == OCF_ERROR) {
 		status = agent_run(&agent, "stop", resource->halt_ms, 0, &later);
 		if (agent_look(&agent, 0, &later) == OCF_ERROR)
 			return status == 0 ? RC_UNSUPPORTED : not_undone(err);

@@ -672,7 +672,7 @@ agent() {
 	[[ $(ask read) == 'halted start halt'* ]]
 }
 
-@test "a script that exits with 255 whatever it is asked blocks nothing, and leaves the rest to the admin" {
+@test "a script or an agent that fails whatever it is asked blocks nothing, and leaves the rest to the admin" {
 	script broken 'echo "ERROR: a program is missing"; exit 255'
 	inside install -Dt /etc/init.d "$T/broken"
 	for type in lsb heartbeat; do
@@ -680,6 +680,10 @@ agent() {
 		await '@(halted*ended|blocked)*'
 		[[ $(ask read) == 'halted start halt'* ]]
 	done
+	script lame 'exit 1'
+	start 'agent_name x' "agent_type ocf:$T/lame"
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted start halt'* ]]
 }
 
 @test "a check does not count in which the agent could not reach the daemons" {
