@@ -219,6 +219,16 @@ static void disk_recovers(struct hb_core *core, struct hb_out *out, unsigned d)
 
 /* ---- requests ---- */
 
+/* On a quick disk the last credited round is at most two intervals old. */
+static mono_t behind_at(const struct hb_core *core, const struct hb_disk *disk)
+{
+	const struct hb_config *c = &core->config;
+
+	if (!moment_is(disk->good_at))
+		return core->now;
+	return mono_add_ms(disk->good_at, 2 * (int64_t)c->interval_ms + c->io_timeout_ms / 2);
+}
+
 struct hb_action *hb_request_add(struct hb_core *core, struct hb_out *out, enum hb_action_kind kind,
 				 unsigned d, int64_t timeout_ms)
 {
@@ -231,6 +241,7 @@ struct hb_action *hb_request_add(struct hb_core *core, struct hb_out *out, enum 
 	disk->is_claim = kind == HB_ACTION_READ_CLAIMS || kind == HB_ACTION_WRITE_CLAIM;
 	disk->token = action->token = core->next_token++;
 	action->deadline = mono_add_ms(core->now, timeout_ms);
+	action->urgent_at = behind_at(core, disk);
 	return action;
 }
 

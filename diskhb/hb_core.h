@@ -14,6 +14,9 @@
  *  - A node that finds another's record in its slot stops before it writes again.
  *  - The ack of a pill leaves with the write that follows.
  *
+ * Others use the disk too. On a slow one their requests would use up the lease. So when the credits of a disk are half
+ * an io-timeout behind, our requests go first. They do not always, or the others would starve.
+ *
  * A round is credited when it was answered in time and the next read of that disk shows what it wrote. So a
  * lost or misdirected write renews nothing. A read is stale if it shows our slot older than the disk has
  * confirmed. A stale read does not count.
@@ -348,6 +351,7 @@ struct hb_action {
 	unsigned disk;
 	uint64_t token;
 	mono_t deadline;
+	mono_t urgent_at;		  /* from then on it goes before the requests of others */
 	const struct hb_slot *slot;	  /* WRITE_SLOT: valid until the next step */
 	const struct claim_record *claim; /* WRITE_CLAIM: as long */
 	struct hb_note note;

@@ -69,6 +69,7 @@ static void request_submit(struct hb_io *io, const struct hb_action *action)
 	const struct hb_io_disk *disk = &io->disks[action->disk];
 	const struct disk_layout *layout;
 	struct disk_request request = { .token = action->token | io->generation | HB_IO_TOKEN_BIT,
+					.urgent_at = action->urgent_at,
 					.deadline = action->deadline };
 	struct hb_slot slot;
 	struct err err;

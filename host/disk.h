@@ -16,6 +16,9 @@
  * has is_outstanding set. DISK_LATE tells the outcome later, with the same token. Until then other
  * requests for this path wait, and may time out.
  *
+ * Requests are done in the order of their submission, but urgent ones first. After an urgent request the
+ * worker waits until its answer is told, so that nothing comes between it and one that the handler submits.
+ *
  * An iSCSI path does not log in again by itself: a new session is a new start for reservations, and
  * only the caller knows what to do about it. Once the session is lost, requests are answered
  * RC_UNREACHABLE until disk_reinstate() was called and its login worked. A write or SCSI command
@@ -83,6 +86,7 @@ struct disk_request {
 	uint64_t token; /* chosen by the caller, echoed */
 	enum disk_op op;
 	mono_t deadline;
+	mono_t urgent_at; /* it is urgent from then on; zero: never */
 	uint64_t sector;  /* READ, WRITE: first sector */
 	uint32_t bytes;	  /* READ, WRITE: whole sectors; SCSI: length of the data */
 	const void *data; /* WRITE, SCSI to the device: copied before disk_submit() returns */

@@ -113,8 +113,11 @@ static void tell(struct disk *disk, struct slot *slot, const struct disk_answer 
 	pthread_mutex_unlock(&disk->path->lock);
 	disk->handler(disk, answer, disk->context);
 	pthread_mutex_lock(&disk->path->lock);
-	if (is_over)
-		slot->state = SLOT_FREE;
+	if (!is_over)
+		return;
+	slot->state = SLOT_FREE;
+	if (!mono_is_never(slot->urgent_at) && path_first(disk->path, SLOT_QUEUED))
+		path_wake(disk->path);
 }
 
 void disk_arm(struct disk *disk)

@@ -32,7 +32,8 @@ enum slot_state { SLOT_FREE, SLOT_QUEUED, SLOT_RUNNING, SLOT_LIMBO, SLOT_ENDED, 
 struct slot {
 	enum slot_state state;
 	int is_answered; /* DISK_DONE was told */
-	uint64_t order;	 /* of submission */
+	mono_t urgent_at;
+	uint64_t order; /* of submission */
 	uint64_t token;
 	mono_t taken_at; /* when it became RUNNING; not later than result.submitted_at */
 	struct disk_job job;

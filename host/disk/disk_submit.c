@@ -110,6 +110,7 @@ static void slot_fill(struct slot *slot, const struct disk_request *request)
 		     (request->op == DISK_SCSI && request->direction == DISK_TO_DEVICE);
 
 	slot->is_answered = 0;
+	slot->urgent_at = request->urgent_at.ns ? request->urgent_at : MONO_NEVER;
 	slot->token = request->token;
 	job->op = request->op;
 	job->deadline = request->deadline;

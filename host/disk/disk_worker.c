@@ -198,6 +198,25 @@ static void do_reinstate(struct path *path, void *backend)
 	path_notify(path);
 }
 
+/* NULL: there is nothing to do yet. The lock is held. */
+static struct slot *slot_next(struct path *path)
+{
+	const mono_t now = clock_now();
+	struct slot *urgent = NULL;
+	int is_untold = 0;
+
+	for (size_t i = 0; i < PATH_SLOTS; i++) {
+		struct slot *slot = &path->slots[i];
+
+		if (slot->state == SLOT_FREE || !mono_reached(now, slot->urgent_at))
+			continue;
+		is_untold |= slot->state == SLOT_ENDED || slot->state == SLOT_TELLING;
+		if (slot->state == SLOT_QUEUED && (!urgent || slot->order < urgent->order))
+			urgent = slot;
+	}
+	return urgent || is_untold ? urgent : path_first(path, SLOT_QUEUED);
+}
+
 static void worker_turn(struct path *path, void *backend)
 {
 	pthread_mutex_lock(&path->lock);
@@ -206,7 +225,7 @@ static void worker_turn(struct path *path, void *backend)
 
 		if (path->is_reinstate_wanted) {
 			do_reinstate(path, backend);
-		} else if ((slot = path_first(path, SLOT_QUEUED))) {
+		} else if ((slot = slot_next(path))) {
 			do_slot(path, backend, slot);
 		} else {
 			pthread_mutex_unlock(&path->lock);

@@ -44,7 +44,6 @@ enum {
 	INQUIRY_BYTES = 96,
 	VPD_BYTES = 1024,
 	IDENTITY_EVERY_MS = 5000,
-	SLOW_MS = 250,
 };
 
 /* ---- decoders ---- */
@@ -431,9 +430,6 @@ static void transfer(struct scsi_unit *unit, const struct disk_job *job, struct 
 
 void scsi_unit_exec(struct scsi_unit *unit, const struct disk_job *job, struct disk_result *result)
 {
-	const mono_t slow_at = mono_add_ms(clock_now(), SLOW_MS);
-	mono_t now;
-
 	switch (job->op) {
 	case DISK_READ:
 	case DISK_WRITE:
@@ -453,12 +449,8 @@ void scsi_unit_exec(struct scsi_unit *unit, const struct disk_job *job, struct d
 		break;
 	}
 	}
-	now = clock_now();
-	/* A slow disk needs its time for the heartbeat. So it is asked only when it gives a cause. */
-	if ((result->rc && result->rc != RC_TIMEOUT) || result->status != SCSI_GOOD)
-		unit->identify_at = now;
-	else if (mono_reached(now, slow_at) && mono_before(now, unit->identify_at))
-		unit->identify_at = mono_add_ms(now, IDENTITY_EVERY_MS);
+	if (result->rc || result->status != SCSI_GOOD)
+		unit->identify_at = clock_now();
 	/* When the end of a read is not known, nothing of it can land any more either. */
 	if (job->op == DISK_READ || job->op == DISK_FLUSH)
 		result->is_outstanding = 0;

@@ -9,8 +9,7 @@
  * SYNCHRONIZE CACHE behind it, or with neither when there is no write cache.
  *
  * A target may put another logical unit behind a path while the session lasts, such as a copy (S12). It tells so by a
- * unit attention. So reads and writes ask for the identity again after any command that has failed, and every 5 s
- * while the unit is quick.
+ * unit attention. So reads and writes ask for the identity again after any command that has failed, and every 5 s.
  *
  * The decoders are pure; their input is hostile.
  */

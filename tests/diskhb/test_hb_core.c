@@ -388,6 +388,20 @@ static void requests_do_not_grow_with_the_nodes(void **state)
 		}
 }
 
+static void requests_are_urgent_on_a_slow_disk_alone(void **state)
+{
+	uint64_t urgents;
+
+	(void)state;
+	scenario_play("at 0 start n1\nat 2000 start n2\n");
+	urgents = world.machines[0].urgents;
+	hb_world_run(&world, 4000);
+	assert_int_equal(world.machines[0].urgents, urgents);
+	moods[0][0].latency_ms = 300;
+	hb_world_run(&world, 6000);
+	assert_true(world.machines[0].urgents > urgents);
+}
+
 /* ---- slots that were set back ---- */
 
 /* Copy 0 of n1's slot is empty, copy 1 is its goodbye. It is killed as incarnation 2, and then this happens. */
@@ -803,6 +817,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(requests_do_not_grow_with_the_nodes),
+		cmocka_unit_test(requests_are_urgent_on_a_slow_disk_alone),
 		cmocka_unit_test(bad_configurations_are_refused),
 		cmocka_unit_test(line_outlasts_a_slot_that_was_set_back),
 		cmocka_unit_test(broken_line_waits_for_the_former_lease),

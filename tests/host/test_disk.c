@@ -215,6 +215,8 @@ static void await_exec(size_t count)
 
 /* ---- requests ---- */
 
+enum { URGENT = 1000000 }; /* tokens from here on */
+
 static void world_start(struct disk_world *world)
 {
 	world_init(world);
@@ -227,6 +229,7 @@ static int submit(struct disk_world *world, uint64_t token, enum disk_op op, uin
 	uint8_t data[512];
 	const struct disk_request request = { .token = token,
 					      .op = op,
+					      .urgent_at = { token >= URGENT },
 					      .deadline = deadline,
 					      .sector = sector,
 					      .bytes = op == DISK_FLUSH ? 0 : 512,
@@ -538,6 +541,35 @@ static void test_submit_in_handler(void **state)
 	await_workers();
 }
 
+static void submit_second_half(struct disk_world *world, const struct disk_answer *answer)
+{
+	if (answer->token == URGENT)
+		assert_int_equal(submit(world, URGENT + 1, DISK_WRITE, 0, MONO_NEVER), 0);
+}
+
+/* As a round of the heartbeat, behind the reads of many locks. */
+static void test_urgent_ones_pass(void **state)
+{
+	const uint64_t expected[] = { 1, URGENT, URGENT + 1, 2, 3 };
+	struct disk_world world;
+
+	(void)state;
+	fake_set(&fake.is_shut, 1);
+	world_start(&world);
+	world.react = submit_second_half;
+	for (uint64_t i = 1; i <= 3; i++)
+		assert_int_equal(submit(&world, i, DISK_READ, i, MONO_NEVER), 0);
+	await_exec(1);
+	assert_int_equal(submit(&world, URGENT, DISK_READ, 0, MONO_NEVER), 0);
+	fake_set(&fake.is_shut, 0);
+	await_exec(2);
+	world_await(&world, 5);
+	for (size_t i = 0; i < 5; i++)
+		expect(&world, i, DISK_DONE, expected[i], 0);
+	world_end(&world);
+	await_workers();
+}
+
 /* ---- opening ---- */
 
 static void test_open_fails(void **state)
@@ -764,6 +796,7 @@ int main(void)
 		cmocka_unit_test_setup(test_close_tells_what_is_known, fake_reset),
 		cmocka_unit_test_setup(test_close_in_handler, fake_reset),
 		cmocka_unit_test_setup(test_submit_in_handler, fake_reset),
+		cmocka_unit_test_setup(test_urgent_ones_pass, fake_reset),
 		cmocka_unit_test_setup(test_open_fails, fake_reset),
 		cmocka_unit_test_setup(test_open_hangs, fake_reset),
 		cmocka_unit_test_setup(test_reinstate, fake_reset),

@@ -238,6 +238,7 @@ static void request_start(struct world *world, struct machine *machine,
 					.with_claims = action->kind == HB_ACTION_READ_CLAIMS,
 					.incarnation = machine->core.slot.beat.head.incarnation };
 	hb_handover_keep(&machine->core, action, &machine->handover);
+	machine->urgents += mono_reached(machine->core.now, action->urgent_at);
 	switch (action->kind) {
 	case HB_ACTION_READ:
 	case HB_ACTION_READ_CLAIMS:

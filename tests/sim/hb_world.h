@@ -73,6 +73,7 @@ struct machine {
 	int left;			    /* said goodbye; its watchdog is let go */
 	struct hb_request requests[DISKS_MAX];
 	uint64_t reads, writes;
+	uint64_t urgents; /* requests that were urgent at once */
 };
 
 struct world {
