@@ -147,6 +147,23 @@ static void node_judge(struct planner *p, struct item *item, unsigned node, int 
 	policy_judge(leader, node, others, is_sticky, offer);
 }
 
+/* Those of `nodes` that would have room for the follower beside a copy of `item`. */
+static uint16_t follower_room(const struct planner *p, const struct item *item,
+			      const struct item *follower, uint16_t nodes)
+{
+	struct load loads[CLUSTER_NODES_MAX + 1];
+
+	if (!p->world->conf->capacities_count)
+		return nodes;
+	memcpy(loads, p->firm, sizeof loads);
+	if (!item->is_placed)
+		plan_load(loads, item, nodes & ~item->holds & ~item->fixed, 1);
+	EACH_NODE (n, nodes & ~follower->stays & ~follower->fixed)
+		if (plan_exceeds(p, follower, n, &p->placed[n], &loads[n]))
+			nodes &= ~node_bit(n);
+	return nodes;
+}
+
 /* A package of many copies is in no group. It counts the dependants that only a copy here would serve. */
 static int followers_count(const struct planner *p, const struct item *item, unsigned node,
 			   uint16_t chosen, int is_promoted)
@@ -155,7 +172,8 @@ static int followers_count(const struct planner *p, const struct item *item, uns
 
 	EACH_LINK (link, p, item, LINK_NEEDED) {
 		const struct item *follower = &p->items[link->other];
-		uint16_t wanted = follower->dragged ?: follower->common & ~follower->offline ?: follower->common;
+		uint16_t fits = follower_room(p, item, follower, follower->common);
+		uint16_t wanted = follower->dragged ?: fits & ~follower->offline ?: fits;
 
 		if (link->location != ON_SAME_NODE || (is_promoted && !link->is_promoted) ||
 		    !item_has_say(follower) || wanted & chosen || !(wanted & node_bit(node)))
