@@ -71,20 +71,27 @@ static const union ip_address *home_of(const struct clusterd *daemon, unsigned n
 }
 
 /* An address names the channel. Its number would differ between nodes while a subnet is being removed. */
-static struct packet_place place_of(unsigned to, const union ip_address *at)
+static struct packet_place place_of(unsigned to, const union ip_address *at,
+				    const union ip_address *from)
 {
 	struct packet_place place = { .cluster = packets.cluster, .to = (uint8_t)to };
 
-	if (at)
-		place.channel = at->any.sa_family == AF_INET ? crc32c(&at->v4.sin_addr, 4)
-							     : crc32c(&at->v6.sin6_addr, 16);
+	if (!at || !from)
+		return place;
+	if (at->any.sa_family == AF_INET) {
+		place.channel = crc32c(&at->v4.sin_addr, 4);
+		memcpy(place.source, &from->v4.sin_addr, 4);
+	} else {
+		place.channel = crc32c(&at->v6.sin6_addr, 16);
+		memcpy(place.source, &from->v6.sin6_addr, 16);
+	}
 	return place;
 }
 
-static void send_on(unsigned to, unsigned channel, const union ip_address *address,
-		    const struct packet *packet)
+static void send_on(const struct clusterd *daemon, unsigned to, unsigned channel,
+		    const union ip_address *address, const struct packet *packet)
 {
-	struct packet_place place = place_of(to, address);
+	struct packet_place place = place_of(to, address, home_of(daemon, daemon->self, channel));
 	struct traffic *traffic = &packets.traffic[channel];
 	uint8_t data[PACKET_BYTES_MAX];
 	size_t bytes = packet_seal(data, &clusterd_ring()->keys[0], &place, packet);
@@ -112,7 +119,7 @@ static void send_on_all(const struct clusterd *daemon, unsigned to, struct packe
 {
 	packet_sign(daemon, to, packet);
 	for (unsigned c = 0; c < daemon->channels; c++)
-		send_on(to, c, home_of(daemon, to, c), packet);
+		send_on(daemon, to, c, home_of(daemon, to, c), packet);
 }
 
 static void message_send(struct clusterd *daemon, unsigned to, const uint8_t *data, size_t bytes)
@@ -181,7 +188,7 @@ static void reply(const struct clusterd *daemon, const struct session_event *eve
 		send_on_all(daemon, to, &greeting);
 	} else {
 		packet_sign(daemon, to, &greeting);
-		send_on(to, event->channel, source, &greeting);
+		send_on(daemon, to, event->channel, source, &greeting);
 	}
 }
 
@@ -233,7 +240,8 @@ static void silence_explain(struct clusterd *daemon, unsigned channel,
 void packet_receive(struct clusterd *daemon, unsigned channel, const union ip_address *source,
 		    const uint8_t *data, size_t bytes)
 {
-	struct packet_place place = place_of(daemon->self, home_of(daemon, daemon->self, channel));
+	struct packet_place place = place_of(daemon->self, home_of(daemon, daemon->self, channel),
+					     source);
 	struct packet packet = { 0 };
 	enum packet_fate fate = packet_open(data, bytes, clusterd_ring(), &place, &packet);
 

@@ -18,9 +18,13 @@ enum {
 };
 
 static void session_key(const struct ring_key *key, const uint8_t *head,
-			uint8_t derived[RING_KEY_BYTES])
+			const struct packet_place *place, uint8_t derived[RING_KEY_BYTES])
 {
-	ring_derive(key, "holdfast packet", head + CONTEXT_AT, CONTEXT_BYTES, derived);
+	uint8_t context[CONTEXT_BYTES + sizeof place->source];
+
+	memcpy(context, head + CONTEXT_AT, CONTEXT_BYTES);
+	memcpy(context + CONTEXT_BYTES, place->source, sizeof place->source);
+	ring_derive(key, "holdfast packet", context, sizeof context, derived);
 }
 
 size_t packet_seal(uint8_t data[PACKET_BYTES_MAX], const struct ring_key *key,
@@ -50,7 +54,7 @@ size_t packet_seal(uint8_t data[PACKET_BYTES_MAX], const struct ring_key *key,
 		bytes_put_block(&out, packet->boot, PACKET_BOOT_BYTES);
 	}
 	bytes = (size_t)(out.at - body);
-	session_key(key, data, derived);
+	session_key(key, data, place, derived);
 	crypto_aead_xchacha20poly1305_ietf_encrypt(body, NULL, body, bytes, data, PACKET_HEAD_BYTES,
 						   NULL, data + NONCE_AT, derived);
 	explicit_bzero(derived, sizeof derived);
@@ -58,13 +62,13 @@ size_t packet_seal(uint8_t data[PACKET_BYTES_MAX], const struct ring_key *key,
 }
 
 static enum packet_fate body_open(const uint8_t *data, size_t bytes, const struct ring_key *key,
-				  struct packet *packet)
+				  const struct packet_place *place, struct packet *packet)
 {
 	struct bytes_in in = bytes_in(packet->message, bytes - PACKET_EXTRA_BYTES);
 	uint8_t derived[RING_KEY_BYTES];
 	int failed;
 
-	session_key(key, data, derived);
+	session_key(key, data, place, derived);
 	failed = crypto_aead_xchacha20poly1305_ietf_decrypt(
 		packet->message, NULL, NULL, data + PACKET_HEAD_BYTES, bytes - PACKET_HEAD_BYTES,
 		data, PACKET_HEAD_BYTES, data + NONCE_AT, derived);
@@ -110,5 +114,5 @@ enum packet_fate packet_open(const uint8_t *data, size_t bytes, const struct rin
 		return PACKET_MALFORMED;
 	if (!key)
 		return generation < ring->keys[0].generation ? PACKET_OLD_KEY : PACKET_WRONG_KEY;
-	return body_open(data, bytes, key, packet);
+	return body_open(data, bytes, key, place, packet);
 }

@@ -5,8 +5,8 @@
  * Callers: packet_io.c, session_core.c. docs/format-cluster.md has the bytes.
  *
  * The cipher is XChaCha20-Poly1305. Its key is derived from a key of the ring for one session, which is
- * one run of one clusterd. The seal covers cluster, sender, receiver and channel, so a packet is good
- * nowhere else. It does not prove that a packet is new: session_core.h does.
+ * one run of one clusterd. The seal covers cluster, sender, receiver, channel and the sender's address, so a
+ * packet is good nowhere else, and from nowhere else. It does not prove that a packet is new: session_core.h does.
  *
  * Pure: no I/O, no clock, no allocation.
  */
@@ -17,7 +17,7 @@
 #include "cluster/message_wire.h"
 
 enum {
-	PACKET_VERSION = 1,
+	PACKET_VERSION = 2,
 	PACKET_HEAD_BYTES = 46,
 	PACKET_EXTRA_BYTES = PACKET_HEAD_BYTES + 16,
 	PACKET_BYTES_MAX = PACKET_EXTRA_BYTES + MESSAGE_BYTES_MAX,
@@ -55,6 +55,7 @@ struct packet_place {
 	uint32_t cluster,
 		channel; /* checksums of the cluster's name and of the receiver's address */
 	uint8_t to;
+	uint8_t source[16]; /* the sender's address, filled up with zeros; sealed, but not sent */
 };
 
 struct packet {

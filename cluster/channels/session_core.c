@@ -58,7 +58,11 @@ static void from_present(struct session_core *core, const struct session_event *
 		out->fate = PACKET_REPLAYED;
 		return;
 	}
-	core->heard_at = event->now;
+	/* What one channel has held back must not keep an ended session alive. */
+	if (packet->counter > core->newest) {
+		core->newest = packet->counter;
+		core->heard_at = event->now;
+	}
 	out->fate = PACKET_ACCEPTED;
 	out->reply = replies[packet->kind];
 	out->is_refused = packet->kind == PACKET_REFUSE && packet->echo == core->own;
@@ -104,7 +108,7 @@ static void session_take(struct session_core *core, const struct session_event *
 	core->rival_is_duplicate = 0;
 	core->former = core->present;
 	core->present = packet->session;
-	core->proof_counter = packet->counter;
+	core->proof_counter = core->newest = packet->counter;
 	core->heard_at = event->now;
 	memcpy(core->boot, packet->boot, PACKET_BOOT_BYTES);
 	memset(core->windows, 0, sizeof core->windows);

@@ -42,7 +42,7 @@ struct session_core {
 	int rival_is_duplicate;
 	/* Of the present session. */
 	uint8_t boot[PACKET_BOOT_BYTES];
-	uint64_t proof_counter;
+	uint64_t proof_counter, newest; /* counters, on any channel */
 	mono_t heard_at;
 	struct session_window windows[SESSION_CHANNELS];
 };

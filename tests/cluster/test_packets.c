@@ -92,6 +92,16 @@ static void a_quick_reboot_waits_and_is_no_duplicate(void **state)
 	PROOF(20, 3, ACCEPTED);
 }
 
+static void late_copies_keep_no_reboot_out(void **state)
+{
+	(void)state;
+	MESSAGE(10, 8, ACCEPTED);
+	event.now = mono_add_ms(event.now, MEMBER_MS);
+	event.channel = 1;
+	MESSAGE(10, 7, ACCEPTED);
+	PROOF(20, 1, ACCEPTED);
+}
+
 static void a_duplicate_displaces_nobody(void **state)
 {
 	(void)state;
@@ -129,8 +139,11 @@ static void a_refusal_is_for_one_session(void **state)
 static void every_bit_is_sealed(void **state)
 {
 	struct packet got, sent = { .kind = PACKET_ASK, .from = 1, .session = 3, .challenge = 7 };
-	struct packet_place place = { 1, 2, 3 },
-			    others[] = { { 0, 2, 3 }, { 1, 0, 3 }, { 1, 2, 0 } };
+	struct packet_place place = { 1, 2, 3, { 10, 0, 0, 1 } },
+			    relayed = { 1, 2, 3, { 10, 0, 0, 9 } },
+			    others[] = { { 0, 2, 3, { 0 } },
+					 { 1, 0, 3, { 0 } },
+					 { 1, 2, 0, { 0 } } };
 	uint8_t data[PACKET_BYTES_MAX];
 	struct ring ring;
 	size_t bytes;
@@ -138,6 +151,7 @@ static void every_bit_is_sealed(void **state)
 	(void)state;
 	ring_first(&ring, &(struct cluster_key){ .is_set = 1 });
 	bytes = packet_seal(data, ring.keys, &place, &sent);
+	assert_int_equal(packet_open(data, bytes, &ring, &relayed, &got), PACKET_FORGED);
 	assert_int_equal(packet_open(data, bytes, &ring, &place, &got), PACKET_ACCEPTED);
 	assert_int_equal(got.challenge, 7);
 	for (size_t i = 0; i < 3; i++)
@@ -181,6 +195,7 @@ int main(void)
 		STORY(a_message_counts_once_on_each_channel),
 		STORY(a_restart_is_heard_and_its_past_leaves_no_state),
 		STORY(a_quick_reboot_waits_and_is_no_duplicate),
+		STORY(late_copies_keep_no_reboot_out),
 		STORY(a_duplicate_displaces_nobody),
 		STORY(a_copy_of_the_same_boot_gives_way),
 		STORY(a_refusal_is_for_one_session),
