@@ -4,6 +4,7 @@
  *
  * A package has a say in where others run: it lends them its priority, draws its group, and holds its node.
  * If it then finds no node itself, others would move for nothing. So all choose again, without its say.
+ * They also do if it leaves its node anyway. Else one would avoid that node now, and move there afterwards.
  */
 #include <string.h>
 
@@ -47,6 +48,19 @@ static int stranded_find(struct planner *p)
 	return had_say;
 }
 
+static int vacated_find(struct planner *p)
+{
+	int has_found = 0;
+
+	for (unsigned i = 0; i < p->count; i++) {
+		struct item *item = p->order[i];
+
+		has_found |= item->vacates & item->holds;
+		item->vacated |= item->vacates;
+	}
+	return has_found;
+}
+
 void plan_make(const struct plan_world *world, struct plan *plan)
 {
 	struct planner p = { .world = world, .plan = plan };
@@ -58,7 +72,8 @@ void plan_make(const struct plan_world *world, struct plan *plan)
 	do {
 		plan_order(&p);
 		plan_place(&p);
-	} while (++rounds < ROUNDS_MAX && (requests_refuse(&p) || stranded_find(&p)));
+	} while (++rounds < ROUNDS_MAX &&
+		 (requests_refuse(&p) || stranded_find(&p) || vacated_find(&p)));
 	for (unsigned i = 0; i < p.count; i++) {
 		const struct item *item = p.order[i];
 

@@ -122,6 +122,7 @@ struct item {
 	uint16_t asked;
 	uint16_t refused; /* asked in vain */
 	int is_stranded;  /* it found no node in an earlier round, so it has no say */
+	uint16_t vacated; /* it left these nodes of its own accord in an earlier round */
 
 	/* Of one round. */
 	uint16_t fixed;	   /* stuck, steady, or in maintenance */
@@ -131,8 +132,9 @@ struct item {
 	uint16_t possible; /* where it could run if it had no rival */
 	uint16_t priority; /* its own, or that of a dependant */
 	struct item *group, *next_member;
-	uint16_t common; /* possible for its whole group */
-	uint16_t holds;	 /* it runs there, and has not chosen yet */
+	uint16_t common;  /* possible for its whole group */
+	uint16_t holds;	  /* it runs there, and has not chosen yet */
+	uint16_t vacates; /* it could stay there, and prefers another node */
 	uint16_t targets, promoted;
 	uint16_t kept, kept_promoted; /* those of them that go on without a break */
 	struct plan_reason why_promoted;

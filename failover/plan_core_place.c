@@ -354,6 +354,10 @@ static void item_place(struct planner *p, struct item *item)
 			open |= node_bit(n);
 	}
 	take(p, item, nodes_choose(p, item, open));
+	EACH_LINK (link, p, item, LINK_NEEDS)
+		if (link->location == ON_SAME_NODE)
+			open |= p->items[link->other].vacates;
+	item->vacates = item->targets ? item->stays & open & ~item->targets : 0;
 	if (item->package->type == PACKAGE_PROMOTABLE)
 		promoted_place(p, item);
 }
@@ -371,6 +375,7 @@ void plan_place(struct planner *p)
 		item->targets = item->kept = item->promoted = item->kept_promoted = 0;
 		item->is_placed = 0;
 		item->holds = item_has_say(item) ? item->stays & item->possible & ~item->fixed : 0;
+		item->holds &= ~item->vacated;
 		if (item->dragged && item_is_single(item))
 			item->holds &= item->dragged;
 		plan_load(p->placed, item, item->fixed, 1);
