@@ -311,6 +311,19 @@ class Outcome:
     def score(self, service):
         return sum(p.scores[n] + p.stickiness * (n in p.on) for p in service for n in self.on[p.name])
 
+    def displaces(self, service):
+        """How many lesser packages must leave the nodes to which it goes: rivals, or for lack of room."""
+        case, count = self.case, 0
+        for n in {n for p in service for n in self.on[p.name] - set(p.on)}:
+            lesser = [q for q in case.packages if q.priority > service[0].priority and n in q.on]
+            here = [p for p in case.packages if p.priority <= service[0].priority and n in self.on[p.name]]
+            count += any(q.apart == p.name for p in service for q in lesser if p in here)
+            count += sum(p.weight for p in lesser + here) > case.capacity
+        return count
+
+    def promotion(self, service):
+        return sum(p.promotion[n] for p in service for n in self.promoted[p.name])
+
     def places(self, service):
         return [(self.on[p.name], self.promoted[p.name]) for p in service]
 
@@ -333,6 +346,10 @@ def verdict(case, ours, theirs):
         return None
     if ours.stops(first) < theirs.stops(first) and ours.stops(case.packages) < theirs.stops(case.packages):
         return "no-displacing-for-comfort"
+    if ours.displaces(first) < theirs.displaces(first):
+        return "no-displacing-for-comfort"
+    if ours.promotion(first) > theirs.promotion(first):
+        return "best-promotion"
     if first[0].copies > 1 and ours.score(first[:1]) > theirs.score(first[:1]):
         return "copies-choose"
     if more < less:
