@@ -312,12 +312,12 @@ class Outcome:
         return sum(p.scores[n] + p.stickiness * (n in p.on) for p in service for n in self.on[p.name])
 
     def displaces(self, service):
-        """How many lesser packages must leave the nodes to which it goes: rivals, or for lack of room."""
+        """How much must leave the nodes to which it goes: lesser rivals by importance, or others for lack of room."""
         case, count = self.case, 0
         for n in {n for p in service for n in self.on[p.name] - set(p.on)}:
             lesser = [q for q in case.packages if q.priority > service[0].priority and n in q.on]
             here = [p for p in case.packages if p.priority <= service[0].priority and n in self.on[p.name]]
-            count += any(q.apart == p.name for p in service for q in lesser if p in here)
+            count += sum(10 ** (4 - q.priority) for p in service for q in lesser if p in here and q.apart == p.name)
             count += sum(p.weight for p in lesser + here) > case.capacity
         return count
 
