@@ -235,6 +235,8 @@ int lockd_options_parse(struct lockd_options *options, int argc, char **argv, st
 
 /* ---- algebra ---- */
 
+enum { LEASE_INTERVALS = 15 };
+
 int lockd_options_check(const struct lockd_options *o, uint32_t claim_window_ms, struct err *err)
 {
 	uint32_t round_ms = o->interval_ms + 2 * o->io_timeout_ms;
@@ -247,6 +249,12 @@ int lockd_options_check(const struct lockd_options *o, uint32_t claim_window_ms,
 			       "lease >= 2 interval + 3 io-timeout does not hold: %u ms < 2 x %u + "
 			       "3 x %u = %u ms",
 			       o->lease_ms, o->interval_ms, o->io_timeout_ms, credit_ms);
+	/* lockd renews the watchdog once an interval. That must happen between the SIGKILL of a command and the end of
+	 * the lease, which are a sixth of it apart. */
+	if (o->lease_ms < LEASE_INTERVALS * o->interval_ms)
+		return err_set(err, RC_CONFIG, "lengthen --lease, or shorten --interval",
+			       "lease >= %d interval does not hold: %u ms < %u ms", LEASE_INTERVALS,
+			       o->lease_ms, LEASE_INTERVALS * o->interval_ms);
 	/* Else a node whose disk takes the time that it may take is suspect. */
 	if (o->member_timeout_ms <= round_ms)
 		return err_set(err, RC_CONFIG, "lengthen --member-timeout, or shorten --io-timeout",

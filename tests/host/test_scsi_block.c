@@ -264,6 +264,27 @@ static void test_unit_is_swapped(void **state)
 	assert_int_equal(result.rc, 0);
 }
 
+static void test_no_write_after_a_late_identity(void **state)
+{
+	uint8_t data[512] = { 0 };
+	const struct disk_job job = {
+		.op = DISK_WRITE, .data = data, .bytes = sizeof data, .deadline = clock_now()
+	};
+	struct device device = ordinary;
+	struct disk_result result;
+	struct disk_facts facts;
+	struct scsi_unit unit;
+	struct err err;
+
+	(void)state;
+	assert_int_equal(open_device(&device, &unit, &facts, &err), 0);
+	unit.identify_at = clock_now();
+	disk_result_init(&result);
+	scsi_unit_exec(&unit, &job, &result);
+	assert_int_equal(result.rc, RC_TIMEOUT);
+	assert_int_equal(device.log[device.count - 1].cdb[0], 0x12);
+}
+
 static void test_header_of_another_page(void **state)
 {
 	struct device device = ordinary;
@@ -590,6 +611,7 @@ int main(void)
 		cmocka_unit_test(test_ordinary),
 		cmocka_unit_test(test_old_device),
 		cmocka_unit_test(test_unit_is_swapped),
+		cmocka_unit_test(test_no_write_after_a_late_identity),
 		cmocka_unit_test(test_header_of_another_page),
 		cmocka_unit_test(test_attentions_at_opening),
 		cmocka_unit_test(test_odd_sectors),

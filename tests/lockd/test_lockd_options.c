@@ -133,6 +133,8 @@ static void test_algebra(void **state)
 	assert_int_equal(parse("--interval 100 --io-timeout 1000 --lease 3200"), 0);
 	refused("--interval 100 --io-timeout 1000 --lease 3199",
 		"3199 ms < 2 x 100 + 3 x 1000 = 3200 ms");
+	assert_int_equal(parse("--interval 1s --io-timeout 500 --lease 15s"), 0);
+	refused("--interval 1s --io-timeout 500 --lease 14999", "14999 ms < 15000 ms");
 	assert_int_equal(parse("--interval 100 --io-timeout 1000 --member-timeout 2101"), 0);
 	refused("--interval 100 --io-timeout 1000 --member-timeout 2100",
 		"2100 ms <= 100 + 2 x 1000 = 2100 ms");
@@ -161,7 +163,7 @@ static void test_core_agrees(void **state)
 	static struct hb_core core;
 	static const char *const words[] = {
 		"",
-		"--interval 20 --io-timeout 1 --lease 100",
+		"--interval 20 --io-timeout 1 --lease 300",
 		"--interval 100 --io-timeout 1000 --lease 3200 --member-timeout 2101",
 		"--interval 3s --io-timeout 100s --member-timeout 300s --lease 3600s",
 	};

@@ -83,7 +83,7 @@ def lockd(counting, interval_ms, io_timeout_ms):
     watchdog = guest.start(f"exec watchdogd --timeout {TIMEOUT}", name="watchdogd")
     watchdog.wait_line("petting every")
     daemon = guest.start(f"mkdir -p /run/holdfast /var/lib/holdfast; exec lockd --disk /dev/vda "
-                         f"--node 1 --interval {interval_ms} --io-timeout {io_timeout_ms}",
+                         f"--node 1 --lease 15s --interval {interval_ms} --io-timeout {io_timeout_ms}",
                          name="lockd")
     daemon.wait_line("active", within=60)
     counting.count(f"lockd and watchdogd, {interval_ms} ms", ("lockd", "watchdogd"), "vda")
