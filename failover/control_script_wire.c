@@ -389,19 +389,33 @@ static void resources_add(struct script *s)
 				trimmed_add(s, groups[g][k][1], item(s, groups[g][k][0], i));
 }
 
+/* One with commands that is not from Serviceguard's template uses its arrays itself. */
+static int is_template(const struct script *s, const char *script)
+{
+	int has_arrays = 0;
+
+	for (size_t i = 0; i < s->count; i++)
+		has_arrays |= is_item(&s->variables[i], leading);
+	return (has_arrays || strstr(script, CONTROL_SCRIPT_END)) &&
+	       (!s->has_commands || strstr(s->at, "customer_defined_"));
+}
+
+int control_script_is_template(const char *script)
+{
+	struct script s = { .at = script };
+
+	script_read(&s);
+	return is_template(&s, script);
+}
+
 int control_script_merge(const struct package *package, const char *path, const char *script,
 			 char text[PACKAGE_TEXT_MAX], struct err *err)
 {
 	struct script s = { .at = script, .text = text };
-	int has_arrays = 0;
 
 	text[0] = '\0';
 	script_read(&s);
-	for (size_t i = 0; i < s.count; i++)
-		has_arrays |= is_item(&s.variables[i], leading);
-	/* With commands, but not from Serviceguard's template: it uses its arrays itself. */
-	if ((!has_arrays && !strstr(script, "END OF CUSTOMER DEFINED FUNCTIONS")) ||
-	    (s.has_commands && !strstr(s.at, "customer_defined_")))
+	if (!is_template(&s, script))
 		return 0;
 	for (size_t i = 0; i < s.count; i++)
 		if (item_check(&s.variables[i], path, script, err))

@@ -13,6 +13,12 @@
 
 #include "failover/package_wire.h"
 
+/* In a comment behind the customer's functions. */
+#define CONTROL_SCRIPT_END "END OF CUSTOMER DEFINED FUNCTIONS"
+
+/* Would control_script_merge() take it? */
+int control_script_is_template(const char *script);
+
 /* Write the package, with the arrays of `script` in the place of its run_script `path`. Returns 1; 0 if this is no such
  * script, and is simply to be run; or RC_CONFIG. */
 int control_script_merge(const struct package *package, const char *path, const char *script,

@@ -3,6 +3,7 @@
  * script_io.c - the driver of scripts that were written for Serviceguard. Caller: call_io.c.
  */
 #include <fnmatch.h>
+#include <regex.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,8 +29,47 @@ static int is_for_sh(const char *path)
 	       fnmatch("#!*( )?(/usr)/?(s)bin/sh*( )\n*", head, FNM_EXTMATCH) == 0;
 }
 
+/* As compat/customer-script finds them. */
+static int has_customer_functions(const char *text)
+{
+	static const char head[] = "^[ \t]*(function[ \t]+customer_defined_(run|halt)_cmds|"
+				   "customer_defined_(run|halt)_cmds[ \t]*\\()";
+	regex_t pattern;
+	int has;
+
+	if (regcomp(&pattern, head, REG_EXTENDED | REG_NEWLINE | REG_NOSUB))
+		abort();
+	has = regexec(&pattern, text, 0, NULL, 0) == 0;
+	regfree(&pattern);
+	return has;
+}
+
+/* Does only the customer's part of its halt_script run? That script need not be of the run script's kind.
+ * S11: a run script that runs whole mounts by itself, and the customer's part unmounts nothing. So a template whose
+ * arrays name more than the package's resources runs whole. Then the result is RC_CONFIG, with *err. */
+static int halt_is_customer(const struct keeper *keeper, const struct resource *resource,
+			    struct err *err)
+{
+	static char text[1 << 20];
+	const char *path = resource->script.halt;
+	struct err ignored;
+
+	if (trust_check(path, TRUST_FILE, &ignored) || file_read(path, text, sizeof text) < 0 ||
+	    !has_customer_functions(text))
+		return 0;
+	if (resource->script.is_customer)
+		return 1;
+	if (!control_script_is_template(text))
+		return 0;
+	if (control_script_compare(keeper->package, path, text, err) == SCRIPT_FITS)
+		return 1;
+	snprintf(err->next, sizeof err->next,
+		 "make this template the run_script too, or write a plain halt script");
+	return RC_CONFIG;
+}
+
 static int script_run(const struct keeper *keeper, const struct resource *resource,
-		      const char *path, const char *verb, struct err *err)
+		      const char *path, int is_customer, const char *verb, struct err *err)
 {
 	static char variables[ENVIRONMENT_BYTES];
 	const char *const plain[] = { path, verb, NULL };
@@ -39,9 +79,9 @@ static int script_run(const struct keeper *keeper, const struct resource *resour
 				 .name = path,
 				 .is_quoted = strcmp(verb, "validate") == 0 };
 
-	if (trust_check(path, resource->script.is_customer ? TRUST_FILE : TRUST_PROGRAM, err))
+	if (trust_check(path, is_customer ? TRUST_FILE : TRUST_PROGRAM, err))
 		return RC_UNSUPPORTED;
-	if (!resource->script.is_customer)
+	if (!is_customer)
 		launch.argv = is_for_sh(path) ? by_bash : plain;
 	if (resource->script.is_legacy || resource->script.is_customer) {
 		environment_set("PACKAGE", "%s", keeper->package->name);
@@ -53,24 +93,39 @@ static int script_run(const struct keeper *keeper, const struct resource *resour
 	return launch_run(&launch, err);
 }
 
+static int halt_validate(const struct keeper *keeper, const struct resource *resource,
+			 struct err *err)
+{
+	const char *path = resource->script.halt;
+	const int is_customer = halt_is_customer(keeper, resource, err);
+
+	if (is_customer <= 0)
+		return is_customer ?: trust_check(path, TRUST_PROGRAM, err);
+	return script_run(keeper, resource, path, 1, "validate", err);
+}
+
 static int script_validate(const struct keeper *keeper, const struct resource *resource,
 			   struct err *err)
 {
 	const char *halt = resource->script.halt;
 
-	if (halt && !program_is_away(keeper, halt) && trust_check(halt, TRUST_PROGRAM, err))
+	if (halt && !program_is_away(keeper, halt) && halt_validate(keeper, resource, err))
 		return err->rc;
 	if (resource->kind == RESOURCE_SCRIPT && program_is_away(keeper, resource->name))
 		return 0;
 	if (resource->script.is_legacy && !resource->script.is_customer)
 		return trust_check(resource->name, TRUST_PROGRAM, err);
-	return script_run(keeper, resource, resource->name, "validate", err) ? err->rc : 0;
+	return script_run(keeper, resource, resource->name, resource->script.is_customer,
+			  "validate", err)
+		       ? err->rc
+		       : 0;
 }
 
 static int script_start(const struct keeper *keeper, const struct resource *resource,
 			struct err *err)
 {
-	const int status = script_run(keeper, resource, resource->name, "start", err);
+	const int status = script_run(keeper, resource, resource->name,
+				      resource->script.is_customer, "start", err);
 
 	if (status <= 0)
 		return status;
@@ -92,10 +147,14 @@ static int script_stop(const struct keeper *keeper, const struct resource *resou
 	const struct keeper_order *order = &keeper->order;
 	/* A halt without an order follows a failure. One in haste follows the end of the lease. */
 	const int is_orderly = order->wanted == COPY_HALTED && mono_is_never(order->stop_by);
+	const char *halt = resource->script.halt;
+	struct err ignored;
+	const int is_customer = halt ? halt_is_customer(keeper, resource, &ignored) == 1
+				     : resource->script.is_customer;
 
 	environment_set("SG_HALT_REASON", "%s",
 			reasons[is_orderly ? order->halt_reason : HALT_BY_FAILURE]);
-	return script_run(keeper, resource, resource->script.halt ?: resource->name, "stop", err)
+	return script_run(keeper, resource, halt ?: resource->name, is_customer, "stop", err)
 		       ? err->rc
 		       : 0;
 }

@@ -490,6 +490,27 @@ is_left_alone() {
 	trace_is "run /run/legacy $P,halt control"
 }
 
+@test "a halt script is run as what it is, whatever the run script is" {
+	printf '%s\n' "customer_defined_run_cmds() { echo run >>$T/trace; }" "customer_defined_halt_cmds() { echo halt >>$T/trace; }" \
+		'# END OF CUSTOMER DEFINED FUNCTIONS' "echo vendor >>$T/trace" >"$T/control"
+	script plain '# like customer_defined_halt_cmds()'
+	local one=("customer_script $T/control" "halt_script $T/plain") other=("run_script $T/plain" "halt_script $T/control")
+	validate "${one[@]}"
+	validate "${other[@]}"
+	start "${one[@]}"
+	await 'running*'
+	halt
+	start "${other[@]}"
+	await 'running*'
+	halt
+	trace_is 'run,plain stop,plain start,halt'
+	sed -i '1i IP[0]=10.0.0.9' "$T/control"
+	run -1 validate "${other[@]}"
+	[[ $output == *'IP[0]=10.0.0.9 is no resource'* ]]
+	echo 'customer_defined_halt_cmds() {' >"$T/plain"
+	run -1 validate "${one[@]}"
+}
+
 @test "a legacy control script does not start without the disks that its arrays name, but without the rest" {
 	printf '%s\n' ". $T/more" "customer_defined_run_cmds() { echo run >>$T/trace; }" >"$T/control"
 	for line in 'FS[3]=/run/lost' 'set -A VG lost' 'IP=192.0.2.9; MD[0]=/dev/md0'; do
