@@ -14,6 +14,7 @@
 #include <pthread.h>
 #include <sodium/utils.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -46,14 +47,16 @@ static int area_get(struct etcd_reply *reply, struct err *err)
 	return rc;
 }
 
-/* 1: it is put, at read->revision; 0: the key has changed since it was read; less: *err. */
-static int area_put(struct etcd_reply *read, struct err *err)
+/* 1: it is put, at read->revision; 0: the key has changed since it was read; less: *err.
+ * A trial has a condition that never holds. etcd judges room and permission all the same, but keeps no revision:
+ * by default it never compacts those, and trials would fill it. */
+static int area_put(struct etcd_reply *read, int is_trial, struct err *err)
 {
 	uint8_t data[NETSTORE_AREA_BYTES_MAX];
 	json_t *value = base64(data, netstore_area_out(data, &read->area));
 	json_t *unchanged = json_pack("[{s:O, s:s, s:s, s:o}]", "key", key, "target", "MOD",
-				      "result", "EQUAL", "mod_revision",
-				      json_sprintf("%" PRIu64, read->modified));
+				      "result", is_trial ? "LESS" : "EQUAL", "mod_revision",
+				      json_sprintf("%" PRIu64, is_trial ? 0 : read->modified));
 	json_t *put = json_pack("[{s:{s:O, s:o}}]", "request_put", "key", key, "value", value);
 	json_t *answer = gateway_post(
 		"kv/txn", json_pack("{s:o, s:o}", "compare", unchanged, "success", put), err);
@@ -80,12 +83,16 @@ static void request_serve(const struct netstore_request *request, struct netstor
 			reply.area.origin = reply.cluster;
 			while (!reply.area.identity)
 				machine_random(&reply.area.identity, sizeof reply.area.identity);
-			area_put(&reply, err);
+			area_put(&reply, 0, err);
 			continue;
 		}
 		if (netstore_judge(&reply.area, request, err) == 0 && request->node) {
+			const int is_there = nodes_have(reply.area.used, request->node) &&
+					     memcmp(reply.area.records[request->node - 1],
+						    request->record, RECORD_BYTES) == 0;
+
 			netstore_apply(&reply.area, request);
-			if (area_put(&reply, err) != 1)
+			if (area_put(&reply, is_there, err) != 1 && (!is_there || err->rc))
 				continue;
 		}
 		answer->revision = reply.revision;

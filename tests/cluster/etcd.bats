@@ -41,6 +41,18 @@ certificate() {
 	[[ $output == timeout:* ]]
 }
 
+@test "a block that is written again takes no room, and is refused by an etcd that is full" {
+	local before
+	etcd_start http
+	client --writes 1 --sequence 5
+	before=$(etcd_ask maintenance/status '{}' | jq -c .header)
+	client --writes 1 --sequence 5
+	[ "$(etcd_ask maintenance/status '{}' | jq .header.revision)" = "$(jq .revision <<<"$before")" ]
+	etcd_ask maintenance/alarm "$(jq '{action: "ACTIVATE", alarm: "NOSPACE", memberID: .member_id}' <<<"$before")"
+	run -1 client --writes 1 --sequence 5
+	[[ $output == *"space exceeded"* ]]
+}
+
 @test "a deleted key is a new store; a damaged one, or one from another etcd cluster, is refused" {
 	etcd_start http
 	old=$(client)
