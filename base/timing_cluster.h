@@ -110,6 +110,12 @@ static inline uint32_t timing_resend_ms(uint32_t member_ms)
 	return timing_beat_ms(member_ms) / 8;
 }
 
+/* An arbiter is written as often as this, to see that it still takes writes. */
+static inline int64_t timing_rewrite_ms(uint32_t member_ms)
+{
+	return 10 * (int64_t)member_ms;
+}
+
 /* A node that starts, or wakes late, listens so long before it concludes anything from silence. */
 static inline uint32_t timing_listen_ms(uint32_t member_ms)
 {

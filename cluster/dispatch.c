@@ -216,6 +216,14 @@ static void takeover_step(struct dispatch *node)
 	node->is_unsettled |= node->takeover.ended != ended;
 }
 
+static int members_answer(const struct dispatch *node)
+{
+	FOR_EACH_NODE (n, node->views.view.members & ~node_bit(node->self))
+		if (node->channels[n].best != CHANNEL_UP)
+			return 0;
+	return 1;
+}
+
 static void arbiter_step(struct dispatch *node)
 {
 	const struct view *view = &node->views.view;
@@ -225,6 +233,7 @@ static void arbiter_step(struct dispatch *node)
 		.wanted = view_core_wanted(&node->views),
 		.own = store_core_own_block(&node->store, view->epoch),
 		.is_recorded = node->views.is_recorded,
+		.is_calm = members_answer(node),
 	};
 	struct arbiter_out out;
 

@@ -33,7 +33,9 @@ static void slots_take(struct arbiter_core *core, mono_t now, const struct view_
 	for (unsigned a = 0; settings && a < VIEW_ARBITERS_MAX && settings->arbiters[a]; a++)
 		if (!find(core, settings->arbiters[a]) && core->count < ARBITER_SLOTS)
 			core->arbiters[core->count++] = (struct arbiter){
-				.identity = settings->arbiters[a], .poll_at = now
+				.identity = settings->arbiters[a],
+				.poll_at = now,
+				.rewrite_at = mono_add_ms(now, timing_rewrite_ms(core->member_ms)),
 			};
 }
 
@@ -153,6 +155,14 @@ static struct arbiter_action *action_add(struct arbiter_out *out, enum arbiter_a
 	return &out->actions[out->count++];
 }
 
+/* The proposer goes first, and an arbiter that is not the view's is left alone. */
+static int is_rewrite_due(const struct arbiter *arbiter, const struct arbiter_facts *facts)
+{
+	return facts->is_calm && !arbiter->request.token &&
+	       mono_reached(facts->now, arbiter->rewrite_at) &&
+	       is_among(&facts->view->settings, arbiter->identity);
+}
+
 /* The block that the arbiter should be written now, if any. Every write follows a read: a node that
  * was rolled back finds out before it overwrites what it has forgotten. */
 static const struct store_block *block_due(const struct arbiter *arbiter,
@@ -162,7 +172,7 @@ static const struct store_block *block_due(const struct arbiter *arbiter,
 		return NULL;
 	if (arbiter->request.token && store_is_write(&arbiter->request))
 		return &arbiter->request.block;
-	if (arbiter->is_damaged || arbiter->write_failed ||
+	if (arbiter->is_damaged || arbiter->write_failed || is_rewrite_due(arbiter, facts) ||
 	    (arbiter->epoch < facts->view->epoch && !arbiter->request.token))
 		return facts->own;
 	return NULL;
@@ -183,8 +193,10 @@ static void request_next(const struct arbiter_core *core, struct arbiter *arbite
 				store_is_write(&arbiter->request) == arbiter->is_writing;
 	arbiter->poll_at = facts->now;
 	arbiter->late_at = mono_add_ms(facts->now, core->member_ms);
-	if (block)
+	if (block) {
 		arbiter->written = facts->view->epoch;
+		arbiter->rewrite_at = mono_add_ms(facts->now, timing_rewrite_ms(core->member_ms));
+	}
 	action_add(out, block ? ARBITER_WRITE : ARBITER_READ, arbiter)->block = block;
 }
 

@@ -9,6 +9,13 @@
  * lacks the present view, or shows our block damaged, is written our block. So is one that has left
  * the view: whoever comes with an older view learns the newer one there, and decides nothing.
  *
+ * A read does not tell whether an arbiter still takes writes. So it is written our block every 10 M.
+ * That takes nothing back (S2, S7):
+ *  1. The block is the saved one of our own store, and the proposer writes there first.
+ *  2. So no block that we have sent to an arbiter is newer.
+ *  3. It is one of this core's requests, and these land in order.
+ * It is put off while a member is silent, so a claim does not find it under way.
+ *
  * ---- What every kind of arbiter must do ----
  *
  *  - Keep one paxos_block for each node. A write is durable when it is answered.
@@ -33,6 +40,7 @@ struct arbiter_facts {
 	const struct view_settings *wanted; /* its arbiters are tried too; may be NULL */
 	const struct store_block *own;	    /* NULL: this node may not write now */
 	int is_recorded;		    /* a quorum of the view's stores has the view */
+	int is_calm;			    /* all members answer */
 };
 
 enum arbiter_action_kind {
@@ -74,7 +82,7 @@ struct arbiter {
 	int write_failed;
 	uint64_t epoch;	  /* the newest view that it has shown */
 	uint64_t written; /* the newest view that it was written */
-	mono_t poll_at, late_at;
+	mono_t poll_at, late_at, rewrite_at;
 	struct store_request request; /* of the proposer; it stays until it has succeeded */
 	int is_requested;	      /* it is what is under way */
 };
