@@ -200,21 +200,41 @@ static int is_item(const struct variable *it, const char *arrays)
 	       (!it->value || it->value[0]);
 }
 
-/* An item behind the first function must not go unnoticed. Those of the template's own code have no number. */
+/* NAME[NUMBER]= or NAME[NUMBER]+=. The items that the template's own code sets have no number. */
+static void late_item_read(struct script *s, const char *at)
+{
+	const size_t length = strspn(at, NAME_CHARS);
+	const size_t digits = at[length] == '[' ? strspn(at + length + 1, "0123456789") : 0;
+	const char *end = at + length + 1 + digits;
+	struct variable it = { .at = at };
+
+	if (!digits || !is_array(at, length) ||
+	    (strncmp(end, "]=", 2) != 0 && strncmp(end, "]+=", 3) != 0))
+		return;
+	snprintf(it.name, sizeof it.name, "%.*s", (int)(end + 1 - at), at);
+	variable_add(s, &it);
+}
+
+/* An item behind the first function must not go unnoticed. A quote ends with its line, or an apostrophe in a
+ * here-document would hide the rest. */
 static void late_items_read(struct script *s)
 {
-	const char *rest = s->at;
+	char quote = 0, before = '\n';
 
-	for (const char *line = strchr(rest, '\n'); line; line = strchr(line + 1, '\n')) {
-		size_t length;
-
-		s->at = line + 1 + strspn(line + 1, " \t");
-		length = strspn(s->at, NAME_CHARS);
-		if (is_among(leading, s->at, length) && s->at[length] == '[' &&
-		    strspn(s->at + length + 1, "0123456789"))
-			assignment_read(s, 0);
+	for (const char *c = s->at; *c; before = *c++) {
+		if (*c == '\n' || *c == quote)
+			quote = 0;
+		else if (*c == '\\' && c[1] && quote != '\'')
+			c++;
+		else if (!quote && (*c == '"' || *c == '\''))
+			quote = *c;
+		else if (quote || !strchr(" \t\n;&|()", before))
+			continue;
+		else if (*c == '#')
+			c += strcspn(c, "\n") - 1;
+		else
+			late_item_read(s, c);
 	}
-	s->at = rest;
 }
 
 static int is_blank(const char *text)

@@ -301,12 +301,19 @@ static void no_array_is_guessed_or_dropped(void **state)
 		"A=1; x && A=2\nVG[0]=$A" CUSTOMER,
 		"VG[0]=v\nMD[0]=/dev/md0" CUSTOMER,
 		"VG[0]=v; f() { :; }\nVG[1]=late" CUSTOMER,
+		"VG[0]=v; f() { :; }\nFS_MOUNT_OPT[0]='-o ro'" CUSTOMER,
+		"VG[0]=v; f() { :; }\nA=\"#\"; SERVICE_CMD[0]+=x" CUSTOMER,
+		"VG[0]=v; f() { :; }\ntypeset IP[0]=10.0.0.9" CUSTOMER,
+		"VG[0]=v\nf() { :; };MD[0]=/dev/md0" CUSTOMER,
 		"x && {\nVG[0]=v\n}" CUSTOMER,
 	};
 
 	(void)state;
 	for (size_t i = 0; i < COUNT(cases); i++)
 		refused(merge(cases[i]), "/s:2: ");
+	assert_int_equal(merge("VG[0]=v" CUSTOMER "\n# it's IP[0]=x\nFS_MOUNT_OPT[$F]=x; RLV[0]=x\n"
+			       "echo \"set IP[0]=x\" ${IP[0]} # LV[0]=x\n[ x = FS[0] ]; IP=$(x)"),
+			 1);
 }
 
 static void edits_are_judged(void **state)
