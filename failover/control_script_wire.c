@@ -449,6 +449,57 @@ int control_script_merge(const struct package *package, const char *path, const 
 	return 1;
 }
 
+/* ---- variables without effect ---- */
+
+static const char *ignored_why(const char *name)
+{
+	for (const struct package_row *row = package_rows; row->name; row++)
+		if (strcmp(row->name, name) == 0)
+			return row->help;
+	return name;
+}
+
+unsigned control_script_ignored(const char *script,
+				struct cluster_ignored ignored[CONTROL_SCRIPT_IGNORED_MAX])
+{
+	static const char no_raid[] = "start an array with an external_pre_script or an agent";
+	/* Each with the name that it has in a package file, or else with the reason. */
+	static const char *const names[CONTROL_SCRIPT_IGNORED_MAX][2] = {
+		{ "VGCHANGE", "vgchange_cmd" },
+		{ "CVM_ACTIVATION_CMD", "cvm_activation_cmd" },
+		{ "VXVOL", "vxvol_cmd" },
+		{ "VXVM_DG_RETRY", "vxvm_dg_retry" },
+		{ "DEACTIVATION_RETRY_COUNT", "deactivation_retry_count" },
+		{ "KILL_PROCESSES_ACCESSING_RAW_DEVICES", "kill_processes_accessing_raw_devices" },
+		{ "CONCURRENT_VGCHANGE_OPERATIONS", "concurrent_vgchange_operations" },
+		{ "CONCURRENT_FSCK_OPERATIONS", "concurrent_fsck_operations" },
+		{ "CONCURRENT_MOUNT_AND_UMOUNT_OPERATIONS",
+		  "concurrent_mount_and_umount_operations" },
+		{ "ENABLE_THREADED_VGCHANGE", "enable_threaded_vgchange" },
+		{ "RAIDTAB", no_raid },
+		{ "RAIDSTART", no_raid },
+		{ "RAIDSTOP", no_raid },
+		{ "GFS", "FS_TYPE alone says what a file system is" },
+		{ "DATA_REP", "switch replicated storage in an external_pre_script" },
+	};
+	struct script s = { .at = script };
+	unsigned count = 0;
+
+	script_read(&s);
+	for (size_t n = 0; n < CONTROL_SCRIPT_IGNORED_MAX; n++) {
+		size_t i = s.count;
+
+		while (i && strcmp(s.variables[i - 1].name, names[n][0]) != 0)
+			i--;
+		if (i && (!s.variables[i - 1].value || s.variables[i - 1].value[0]))
+			ignored[count++] = (struct cluster_ignored){
+				names[n][0], ignored_why(names[n][1]),
+				line_of(&s.variables[i - 1], script)
+			};
+	}
+	return count;
+}
+
 /* ---- comparing ---- */
 
 /* Without blanks around it, "/dev/" before it and slashes behind it. Returns the length of what is left. */

@@ -24,6 +24,12 @@ int control_script_is_template(const char *script);
 int control_script_merge(const struct package *package, const char *path, const char *script,
 			 char text[PACKAGE_TEXT_MAX], struct err *err);
 
+enum { CONTROL_SCRIPT_IGNORED_MAX = 15 };
+
+/* The variables of the template that it sets, and that only the vendor's code would use. Returns how many. */
+unsigned control_script_ignored(const char *script,
+				struct cluster_ignored ignored[CONTROL_SCRIPT_IGNORED_MAX]);
+
 /* What a script that has changed since the apply does to its package. From the best to the worst. */
 enum script_flaw {
 	SCRIPT_FITS,

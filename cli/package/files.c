@@ -55,12 +55,35 @@ static char *trusted_load(struct admin *admin, const char *path)
 	return trust_check(path, TRUST_FILE, &admin->err) ? NULL : text_load(admin, path, 0);
 }
 
+/* A stock file of Serviceguard has many such names, so they share a line. */
+static void ignored_tell(struct admin *admin, const struct cluster_ignored *ignored, unsigned count,
+			 const char *path)
+{
+	char names[1024];
+	size_t used = 0;
+
+	for (unsigned i = 0; i < count && used < sizeof names; i++)
+		if (cm_given.is_verbose || count == 1)
+			admin_say(admin, "note", "%s:%u: note: %s has no effect: %s", path,
+				  ignored[i].line, ignored[i].name, ignored[i].why);
+		else
+			used += (size_t)snprintf(names + used, sizeof names - used, "%s%s",
+						 used ? ", " : "", ignored[i].name);
+	if (used)
+		admin_say(admin, "note",
+			  "%s: note: these have no effect: %s; cmcheckconf -v tells why", path,
+			  names);
+}
+
 static int script_merge(struct admin *admin, struct package *package, const char *path)
 {
 	char *script = text_load(admin, path, 1), text[PACKAGE_TEXT_MAX], origin[256];
 	int rc = script ? control_script_merge(package, path, script, text, &admin->err)
 			: RC_CONFIG;
+	struct cluster_ignored ignored[CONTROL_SCRIPT_IGNORED_MAX];
 
+	if (rc > 0 && !files.is_quiet)
+		ignored_tell(admin, ignored, control_script_ignored(script, ignored), path);
 	free(script);
 	if (rc <= 0)
 		return rc;
@@ -85,26 +108,6 @@ static json_t *text_json(const struct package *package)
 	return json_string(text);
 }
 
-/* A stock file of Serviceguard has many such names, so they share a line. */
-static void ignored_tell(struct admin *admin, const struct package *package, const char *path)
-{
-	const struct cluster_ignored *ignored = package->ignored;
-	char names[1024];
-	size_t used = 0;
-
-	for (unsigned i = 0; i < package->ignored_count && used < sizeof names; i++)
-		if (cm_given.is_verbose || package->ignored_count == 1)
-			admin_say(admin, "note", "%s:%u: note: %s has no effect: %s", path,
-				  ignored[i].line, ignored[i].name, ignored[i].why);
-		else
-			used += (size_t)snprintf(names + used, sizeof names - used, "%s%s",
-						 used ? ", " : "", ignored[i].name);
-	if (used)
-		admin_say(admin, "note",
-			  "%s: note: these have no effect: %s; cmcheckconf -v tells why", path,
-			  names);
-}
-
 int files_add(struct admin *admin, const char *path, const char *text)
 {
 	struct package *package = files.count < PACKAGES_MAX ? malloc(sizeof *package) : NULL;
@@ -117,7 +120,7 @@ int files_add(struct admin *admin, const char *path, const char *text)
 	if (package_read(package, path, text, strlen(text), &admin->err))
 		return RC_CONFIG;
 	if (!files.is_quiet)
-		ignored_tell(admin, package, path);
+		ignored_tell(admin, package->ignored, package->ignored_count, path);
 	for (size_t i = 0; i + 1 < files.count; i++)
 		if (strcmp(files.packages[i]->name, package->name) == 0)
 			return ADMIN_FAIL(admin, RC_CONFIG, "name one file for each",

@@ -212,7 +212,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 		IP[0]=10.13.1.78; SUBNET[0]="10.13.1.0"
 		SERVICE_NAME[0]=nap
 		SERVICE_CMD[0]="/bin/sleep 3600"
-		SERVICE_RESTART[0]="-r 2"
+		SERVICE_RESTART[0]="-r 2"; VGCHANGE="vgchange -a r"; RAIDTAB=""
 		function customer_defined_run_cmds
 		{
 			echo run >>$PWD/calls
@@ -229,6 +229,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	printf '%s\n' 'PACKAGE_NAME old' 'NODE_NAME a' 'NODE_NAME b' {RUN,HALT}"_SCRIPT $PWD/control.sh" \
 		'SERVICE_NAME nap' 'SERVICE_HALT_TIMEOUT 300' 'SUBNET 10.13.1.0' 'LOCAL_LAN_FAILOVER_ALLOWED YES' >old.conf
 	says 0 'old.conf:9: note: local_lan_failover_allowed has no effect' on a cmcheckconf -P "$PWD/old.conf"
+	[[ $output == *'control.sh:5: note: VGCHANGE has no effect: activation is always exclusive'* ]]
 	on a cmapplyconf -f -P "$PWD/old.conf"
 	on a cmmovepkg -n a old
 	: >calls
