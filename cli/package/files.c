@@ -5,7 +5,9 @@
 #include "cli/package/files.h"
 
 #include <errno.h>
+#include <regex.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "cli/package/differences.h"
 #include "cli/package/parameters.h"
@@ -13,6 +15,7 @@
 #include "failover/control_script_wire.h"
 #include "host/clock.h"
 #include "host/file.h"
+#include "host/program.h"
 #include "host/trust.h"
 
 enum {
@@ -108,6 +111,48 @@ static json_t *text_json(const struct package *package)
 	return json_string(text);
 }
 
+/* Only a warning: the script may never get there. One that is not on this machine is the nodes' to judge. */
+static void missing_commands_tell(struct admin *admin, const char *path)
+{
+	static const char call[] = "^[^#]*\\$\\{?SG[SL]BIN\\}?\"?/([[:alnum:]_.-]+)";
+	static char text[FILE_BYTES];
+	char folder[PATH_MAX], command[2 * PATH_MAX], *rest = text;
+	struct err ignored;
+	regmatch_t found[2];
+	regex_t pattern;
+
+	if (trust_check(path, TRUST_FILE, &ignored) || file_read(path, text, sizeof text) < 0 ||
+	    program_find("holdfast", folder, &ignored) || regcomp(&pattern, call, REG_EXTENDED))
+		return;
+	*strrchr(folder, '/') = '\0';
+	for (unsigned number = 1; rest; number++) {
+		char *line = strsep(&rest, "\n");
+
+		if (strstr(line, CONTROL_SCRIPT_END))
+			break;
+		if (regexec(&pattern, line, 2, found, 0) != 0 || line[found[1].rm_eo] == '$')
+			continue;
+		line[found[1].rm_eo] = '\0';
+		snprintf(command, sizeof command, "%s/%s", folder, line + found[1].rm_so);
+		if (access(command, F_OK))
+			admin_say(admin, "warning", "%s:%u: warning: Holdfast has no command %s",
+				  path, number, line + found[1].rm_so);
+	}
+	regfree(&pattern);
+}
+
+static void scripts_advise(struct admin *admin, const struct package *package)
+{
+	for (unsigned i = 0; i < package->resources_count; i++) {
+		const struct resource *it = &package->resources[i];
+
+		if (it->kind == RESOURCE_SCRIPT || it->kind == RESOURCE_PRE_SCRIPT)
+			missing_commands_tell(admin, it->name);
+		if (it->kind == RESOURCE_SCRIPT && it->script.halt)
+			missing_commands_tell(admin, it->script.halt);
+	}
+}
+
 int files_add(struct admin *admin, const char *path, const char *text)
 {
 	struct package *package = files.count < PACKAGES_MAX ? malloc(sizeof *package) : NULL;
@@ -131,6 +176,8 @@ int files_add(struct admin *admin, const char *path, const char *text)
 			script = package->resources[i].name;
 	if (script && script_merge(admin, package, script))
 		return admin->err.rc;
+	if (!files.is_quiet)
+		scripts_advise(admin, package);
 	written = text_json(package);
 	if (!written)
 		return ADMIN_FAIL(admin, RC_CONFIG, "convert it with iconv", "%s: is not UTF-8",

@@ -220,16 +220,19 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 		}
 		function customer_defined_halt_cmds
 		{
+			true || \$SGSBIN/cmviewcl
+			true || \${SGSBIN}/cmeval
 			echo \$SG_HALT_REASON >>$PWD/calls
 		}
 		# END OF CUSTOMER DEFINED FUNCTIONS
-		echo rest >>$PWD/calls
+		echo rest >>$PWD/calls; \$SGSBIN/cmversion
 	SCRIPT
 	chmod 755 control.sh
 	printf '%s\n' 'PACKAGE_NAME old' 'NODE_NAME a' 'NODE_NAME b' {RUN,HALT}"_SCRIPT $PWD/control.sh" \
 		'SERVICE_NAME nap' 'SERVICE_HALT_TIMEOUT 300' 'SUBNET 10.13.1.0' 'LOCAL_LAN_FAILOVER_ALLOWED YES' >old.conf
 	says 0 'old.conf:9: note: local_lan_failover_allowed has no effect' on a cmcheckconf -P "$PWD/old.conf"
 	[[ $output == *'control.sh:5: note: VGCHANGE has no effect: activation is always exclusive'* ]]
+	[ "$(grep -o 'has no command.*' <<<"$output")" = 'has no command cmeval' ]
 	on a cmapplyconf -f -P "$PWD/old.conf"
 	on a cmmovepkg -n a old
 	: >calls
