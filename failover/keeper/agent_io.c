@@ -282,6 +282,19 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 	return device ? storage_owner_check(keeper, device, err) : 0;
 }
 
+/* Could what starts before it bring what validate-all has missed? An address brings no file and no program. */
+static int may_be_cured(const struct keeper *keeper, const struct resource *resource, int status)
+{
+	const int wants_file = status == OCF_NOT_INSTALLED || status == OCF_NOT_CONFIGURED;
+
+	if (status == OCF_NOT_CONFIGURED && !names_missing_file(resource))
+		return 0;
+	for (const struct resource *it = keeper->package->resources; it < resource; it++)
+		if (it->kind != RESOURCE_ADDRESS || !wants_file)
+			return 1;
+	return keeper->package->dependencies_count > 0;
+}
+
 static int agent_validate(const struct keeper *keeper, const struct resource *resource,
 			  struct err *err)
 {
@@ -301,9 +314,7 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	     (status == OCF_NOT_CONFIGURED && !resource->settings_count)) &&
 	    probe_is_clear(&agent))
 		return 0;
-	/* What it misses may come with a resource or a package that starts before it. */
-	if (status > 0 && (status != OCF_NOT_CONFIGURED || names_missing_file(resource)) &&
-	    (item_of(keeper, resource) > 1 || keeper->package->dependencies_count))
+	if (status > 0 && may_be_cured(keeper, resource, status))
 		return 0;
 	for (unsigned i = 0; status > 0 && i < resource->settings_count; i++)
 		if (program_is_away(keeper, resource->settings[i].value ?: ""))

@@ -821,6 +821,9 @@ agent() {
 	run -1 validate "${strict[@]}" 'agent_parameter status 2' 'agent_parameter probe 2'
 	script bare '[ $1 = monitor ] && exit 7' 'exit 6'
 	validate 'agent_name x' "agent_type ocf:$T/bare"
+	inside sh -c 'ip link add v type veth; ip address add 10.9.9.1/24 dev v; ip link set v up'
+	validate 'ip_address 10.9.9.9' "${strict[@]}" 'agent_parameter status 1'
+	run -1 validate 'ip_address 10.9.9.9' "${strict[@]}" 'agent_parameter status 5'
 	strict+=('agent_parameter status 6')
 	validate "${SLEEPER[@]}" "${strict[@]}" 'agent_parameter file /run/none-yet'
 	run -1 validate "${SLEEPER[@]}" "${strict[@]}" 'agent_parameter file /etc/passwd'
