@@ -5,6 +5,7 @@
  * A value is a JSON object in the log: `node` (0: the cluster), `name`, `value`, and `boot` unless it lasts for ever. A value
  * that another node has set has an empty `boot` until its own node fills that in.
  */
+#include "base/text.h"
 #include "failover/daemon/packaged.h"
 #include "host/machine.h"
 
@@ -153,6 +154,30 @@ static void failures_foresee(struct plan_world *world, unsigned node, const char
 				world->states[p].copies[node].lacks = FAILURE_VALUE;
 }
 
+/* Monitors set values all the time. One is worth an event if a package's criterion changes by it. */
+static void deed_note(struct change *change, unsigned node, const char *name, const char *value)
+{
+	const unsigned v = value_find(node, name);
+	const char *was = v < VALUES_MAX && !is_stale(packaged.values[v])
+				  ? member_text(packaged.values[v], "value")
+				  : "unknown";
+	int matters = strncmp(name, "promotion:", 10) == 0 && strcmp(was, value) != 0;
+
+	FOR_EACH_PACKAGE (p, &change->world)
+		for (unsigned c = 0; c < change->world.packages[p]->criteria_count; c++) {
+			const struct package_criterion *it =
+				&change->world.packages[p]->criteria[c];
+
+			matters |= strcmp(it->name, name) == 0 &&
+				   criterion_holds(it, was) != criterion_holds(it, value);
+		}
+	if (!matters)
+		return;
+	snprintf(change->deed, sizeof change->deed, "sets %.56s to %.40s on %s", name, value,
+		 node_name(node));
+	text_clean(change->deed, sizeof change->deed, change->deed, strlen(change->deed));
+}
+
 int value_work_out(struct change *change)
 {
 	const char *name = member_text(change->request, "name");
@@ -170,6 +195,8 @@ int value_work_out(struct change *change)
 	if (node && member_is_true(change->request, "preview"))
 		failures_foresee(&change->world, (unsigned)node, name,
 				 json_string_value(given) ?: "unknown");
+	if (node)
+		deed_note(change, (unsigned)node, name, json_string_value(given) ?: "unknown");
 	v = value_find((unsigned)node, name);
 	if (json_is_null(given)) {
 		if (v < VALUES_MAX)

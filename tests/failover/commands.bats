@@ -314,6 +314,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 '^unknown$' on a cmgetresource -r room
 	on a cmsetresource -r room 5
 	eventually runs top b
+	grep 'sets room to 5 on a' "$NODES/log"
 	says 0 '^5$' on b cmgetresource -r room -n a
 	says 1 'needed by top' on a cmhaltpkg low
 	on a cmhaltpkg low top
