@@ -27,6 +27,9 @@ static int set(struct admin *admin)
 				cm_given.is_preview),
 		      &answer))
 		return admin->err.rc;
+	if (member_is_true(answer, "unused"))
+		admin_say(admin, "warning", "warning: no package has the generic resource %s",
+			  name);
 	if (cm_given.is_preview)
 		steps_tell(admin, answer);
 	else if (cm_given.is_verbose || admin->cli->json)

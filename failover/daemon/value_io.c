@@ -178,6 +178,15 @@ static void deed_note(struct change *change, unsigned node, const char *name, co
 	text_clean(change->deed, sizeof change->deed, change->deed, strlen(change->deed));
 }
 
+static int is_criterion(const struct plan_world *world, const char *name)
+{
+	FOR_EACH_PACKAGE (p, world)
+		for (unsigned c = 0; c < world->packages[p]->criteria_count; c++)
+			if (strcmp(world->packages[p]->criteria[c].name, name) == 0)
+				return 1;
+	return 0;
+}
+
 int value_work_out(struct change *change)
 {
 	const char *name = member_text(change->request, "name");
@@ -197,6 +206,8 @@ int value_work_out(struct change *change)
 				 json_string_value(given) ?: "unknown");
 	if (node)
 		deed_note(change, (unsigned)node, name, json_string_value(given) ?: "unknown");
+	if (!is_criterion(&change->world, name))
+		json_object_set_new(change->answer, "unused", json_true());
 	v = value_find((unsigned)node, name);
 	if (json_is_null(given)) {
 		if (v < VALUES_MAX)

@@ -312,7 +312,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 '^ +d +a +yes' on a cmviewcl -v -p top
 	says 0 'Would start low on b' on a cmsetresource -t -r room 5
 	says 0 '^unknown$' on a cmgetresource -r room
-	on a cmsetresource -r room 5
+	says 0 'no package has the generic resource rom' on a cmsetresource -r rom 5
+	says 0 '^$' on a cmsetresource -r room 5
 	eventually runs top b
 	grep 'sets room to 5 on a' "$NODES/log"
 	says 0 '^5$' on b cmgetresource -r room -n a
