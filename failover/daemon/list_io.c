@@ -36,6 +36,16 @@ static int runs_by_hand(unsigned p)
 	return local->has_keeper && local->order.is_by_hand && local->report.state;
 }
 
+/* Without quorum the log cannot learn of that either. */
+static int has_halted_unlogged(unsigned p)
+{
+	const enum copy_state state = packaged.world.states[p].copies[packaged.self].state;
+
+	return !packaged.world.is_quorate && packaged.since && state != COPY_HALTED &&
+	       state != COPY_DETACHED && state != COPY_BLOCKED &&
+	       machine_has_halted(packaged.world.packages[p]->name);
+}
+
 /* The log follows the view, and the order to attach, a moment later. */
 enum copy_state copy_state_of(unsigned p, unsigned n)
 {
@@ -48,7 +58,8 @@ enum copy_state copy_state_of(unsigned p, unsigned n)
 		return COPY_STARTING;
 	if (state == COPY_HALTED || state == COPY_DETACHED)
 		return state;
-	if (node == NODE_DOWN || (n == packaged.self && !packaged.since))
+	if (node == NODE_DOWN ||
+	    (n == packaged.self && (!packaged.since || has_halted_unlogged(p))))
 		return COPY_HALTED;
 	return node == NODE_LOST ? COPY_LOST : state;
 }
@@ -135,7 +146,10 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	}
 	for (size_t i = 0; i < plan->steps_count; i++)
 		is_settled &= plan->steps[i].package != p;
-	status = foremost && !packaged.world.is_quorate ? "unknown" : shown[foremost].status;
+	/* Others may have started what has halted here. */
+	status = (foremost && !packaged.world.is_quorate) || has_halted_unlogged(p)
+			 ? "unknown"
+			 : shown[foremost].status;
 	if (runs_by_hand(p) && !packaged.world.is_quorate) {
 		foremost = COPY_DETACHED;
 		status = shown[machine_local(package->name)->report.state].status;

@@ -468,6 +468,11 @@ static int detaching_check(struct err *err)
 	return 0;
 }
 
+int machine_has_halted(const char *name)
+{
+	return !machine_is_unsure() && state_of(machine_local(name)) == COPY_HALTED;
+}
+
 json_t *machine_names(void)
 {
 	json_t *names = json_array();

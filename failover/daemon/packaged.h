@@ -121,6 +121,7 @@ int machine_order(struct local *local, const struct keeper_order *order, struct 
 int machine_is_detaching(void);
 void machine_here_run(struct rpc_call *call);
 json_t *machine_names(void); /* of the packages that are not halted here */
+int machine_has_halted(const char *name);
 int machine_gives_up(void);
 int machine_is_unsure(void); /* an order or a report cannot be read just now */
 int machine_is_ending(void); /* its packages, for the lease is over */
