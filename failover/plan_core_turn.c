@@ -202,9 +202,6 @@ static enum turn_action stop_claim(struct plan_world *world, const struct plan_s
 	const int has_failed = copy->state == COPY_FAILING;
 
 	copy->state = COPY_HALTING;
-	/* When the cluster starts again, its list counts. */
-	if (is_leaving)
-		state->last_node = 0;
 	if (!copy->lacks || has_failed || is_leaving || state->is_halted || copy->is_halted ||
 	    state->is_maintained)
 		return TURN_STOP;
@@ -284,6 +281,17 @@ static void unrest_count(struct plan_world *world, const struct plan *plan,
 
 /* ---- the turn ---- */
 
+void plan_join(struct plan_world *world, unsigned node)
+{
+	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
+		struct package_state *state = &world->states[p];
+		const uint8_t copy = state->copies[node].state;
+
+		if (state->last_node == node && (copy == COPY_HALTED || copy == COPY_LOST))
+			state->last_node = 0;
+	}
+}
+
 void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 {
 	const enum plan_node_state own = world->nodes[turn->self].state;
@@ -304,6 +312,8 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 		else if (turn->facts[p].is_by_hand && turn->facts[p].state)
 			world->states[p].copies[turn->self].state = COPY_DETACHED;
 	}
+	if (turn->is_first)
+		plan_join(world, turn->self);
 	plan_make(world, plan);
 	unrest_count(world, plan, went_down);
 	for (size_t i = 0; i < plan->steps_count; i++) {

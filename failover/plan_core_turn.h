@@ -47,6 +47,7 @@ enum turn_action {
 struct turn {
 	unsigned self;
 	int may_start; /* every member has told what it runs */
+	int is_first;  /* this node has not told yet */
 	int is_detaching;
 	struct turn_fact facts[PACKAGES_MAX];
 	/* The outcome. */
@@ -54,6 +55,10 @@ struct turn {
 	uint8_t is_step[PACKAGES_MAX]; /* of the plan; then it has a reason */
 	struct plan_reason reasons[PACKAGES_MAX];
 };
+
+/* A node that joins is no longer where anything ran last. So the lists count when a cluster starts. The last write of a
+ * node that leaves may be lost, but nothing starts before the first write of each member. */
+void plan_join(struct plan_world *world, unsigned node);
 
 /* `world` comes as the log has it, and leaves with the states that are to be written. */
 void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan);

@@ -207,6 +207,15 @@ static void why_run(struct rpc_call *call, unsigned p)
 	rpc_call_ok(call, json_pack("{s:o}", "nodes", nodes));
 }
 
+/* As after its first turn. The log may not have learnt that its copies have stopped. */
+static void join_suppose(struct plan_world *world, unsigned n)
+{
+	FOR_EACH_PACKAGE (p, world)
+		if (world->states[p].copies[n].state != COPY_DETACHED)
+			world->states[p].copies[n].state = COPY_HALTED;
+	plan_join(world, n);
+}
+
 static int world_suppose(struct plan_world *world, const json_t *request, struct err *err)
 {
 	static const char *const members[] = { [NODE_UP] = "join",
@@ -220,10 +229,14 @@ static int world_suppose(struct plan_world *world, const json_t *request, struct
 		if (nodes < 0)
 			return nodes;
 		world->is_quorate |= nodes && state == NODE_UP;
-		FOR_EACH_NAMED_NODE (n)
-			if (nodes >> (n - 1) & 1 &&
-			    (state == NODE_UP || world->nodes[n].state != NODE_DOWN))
+		FOR_EACH_NAMED_NODE (n) {
+			if (!(nodes >> (n - 1) & 1))
+				continue;
+			if (state == NODE_UP || world->nodes[n].state != NODE_DOWN)
 				world->nodes[n] = (struct plan_node){ .state = state };
+			if (state == NODE_UP && (!packaged.since || !packaged.incarnations[n]))
+				join_suppose(world, n);
+		}
 	}
 	return 0;
 }

@@ -94,6 +94,15 @@ static int all_have_told(void)
 	return 1;
 }
 
+/* What the log says of a node that has halted may be out of date, until that node has told again. */
+static int is_at_work(unsigned p, unsigned n)
+{
+	const enum copy_state state = copy_state_of(p, n);
+
+	return state == COPY_LOST || state == COPY_DETACHED ||
+	       (state && state != COPY_HALTING && packaged.modes[n] != TABLE_UNTOLD);
+}
+
 /* When a cluster starts, one node is often in before the others. It must not take their packages. */
 static int is_forming(void)
 {
@@ -105,8 +114,7 @@ static int is_forming(void)
 	since = packaged.since;
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		FOR_EACH_NAMED_NODE (n)
-			if (packaged.world.states[p].copies[n].state &&
-			    packaged.world.states[p].copies[n].state != COPY_HALTING)
+			if (is_at_work(p, n))
 				until = (mono_t){ 0 };
 	return packaged.has_newcomers && !turn_is_due(until);
 }
@@ -181,6 +189,8 @@ static void turn_take(void)
 	turn.self = self;
 	turn.may_start = !is_forming() && all_have_told();
 	turn.may_start &= hands_enter(&change.world);
+	turn.is_first = packaged.modes[self] == TABLE_UNTOLD ||
+			packaged.modes[self] == TABLE_ABSENT;
 	turn.is_detaching = machine_is_detaching();
 	FOR_EACH_PACKAGE (p, &packaged.world) {
 		machine_fact(p, &turn.facts[p]);

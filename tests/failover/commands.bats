@@ -188,14 +188,16 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package add frail -- cat "$PWD/end"
 	echo >end
 	eventually runs frail b
+	package move web b
 	on a cmhaltcl -f
 	for node in a b; do
 		says 0 'frail +down +halted' on $node cmviewcl
 		[[ $output =~ web\ +down\ +halted ]]
 	done
+	says 0 'Would start web on a' on a cmruncl -t
 	on a cmruncl
+	eventually runs web a
 	drop frail
-	eventually package move web a
 }
 
 @test "a member without packaged is DEGRADED, seen from either node" {

@@ -397,12 +397,19 @@ static void a_lost_node_proves_nothing_of_a_copy_by_hand(void **state)
 	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
 }
 
-static void a_node_that_leaves_is_not_remembered(void **state)
+static void a_node_that_joins_is_not_remembered(void **state)
 {
 	(void)state;
-	world.nodes[A].state = NODE_LEAVING;
-	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
-	assert_int_equal(flags->last_node, 0);
+	package.stickiness = 100;
+	package.nodes[0] = (struct package_node){ "b", 0 };
+	package.nodes[package.nodes_count++] = (struct package_node){ "a", 0 };
+	turn.is_first = 1;
+	report(COPY_RUNNING);
+	assert_int_equal(flags->last_node, A);
+	/* It has halted, and all its writes of that were lost. */
+	fact->has_keeper = 0;
+	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
+	assert_int_equal(plan.targets[0], B);
 }
 
 /* It prefers b, and is found on a again and again. */
@@ -449,7 +456,7 @@ int main(void)
 		cmocka_unit_test_setup(a_copy_stays_detached_until_all_of_it_is_attached, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
-		cmocka_unit_test_setup(a_node_that_leaves_is_not_remembered, begin),
+		cmocka_unit_test_setup(a_node_that_joins_is_not_remembered, begin),
 		cmocka_unit_test_setup(unrest_ends_until_something_changes, begin),
 	};
 
