@@ -5,6 +5,7 @@
 #include "host/address.h"
 
 #include <ifaddrs.h>
+#include <net/if.h>
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
@@ -71,22 +72,37 @@ int address_towards(const char *peer, char ip[ADDRESS_TEXT_BYTES])
 	return rc;
 }
 
-int address_is_local(const char *ip)
+/* The flags of all interfaces that have it, and IFF_UP if there is any. */
+static unsigned interface_flags(const char *ip)
 {
 	uint8_t wanted[CLUSTER_IP_BYTES], found[CLUSTER_IP_BYTES];
 	size_t bytes = cluster_conf_ip(ip, wanted);
-	int is_local = is_loopback(ip);
+	unsigned flags = 0;
 	char text[ADDRESS_TEXT_BYTES];
 	struct ifaddrs *all;
 
 	if (!bytes || getifaddrs(&all) != 0)
 		return 0;
 	for (const struct ifaddrs *it = all; it; it = it->ifa_next)
-		is_local |= it->ifa_addr && text_of(it->ifa_addr, text) == 0 &&
-			    cluster_conf_ip(text, found) == bytes &&
-			    memcmp(found, wanted, bytes) == 0;
+		if (it->ifa_addr && text_of(it->ifa_addr, text) == 0 &&
+		    cluster_conf_ip(text, found) == bytes && memcmp(found, wanted, bytes) == 0)
+			flags |= it->ifa_flags | IFF_UP;
 	freeifaddrs(all);
-	return is_local;
+	return flags;
+}
+
+int address_is_local(const char *ip)
+{
+	uint8_t bytes[CLUSTER_IP_BYTES];
+
+	return cluster_conf_ip(ip, bytes) && (is_loopback(ip) || interface_flags(ip));
+}
+
+int address_lacks_link(const char *ip)
+{
+	const unsigned flags = interface_flags(ip);
+
+	return flags && !(flags & IFF_RUNNING);
 }
 
 int address_listens(const char *ip, unsigned port, int timeout_ms)

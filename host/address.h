@@ -2,7 +2,8 @@
  *
  * address.h - the address of a host, and whether an address is this machine's.
  *
- * Callers: the commands that make a cluster. They may block, so no daemon calls them.
+ * Callers: the commands that make a cluster. They may block, so no daemon calls them, but for
+ * address_lacks_link().
  */
 #ifndef HOLDFAST_ADDRESS_H
 #define HOLDFAST_ADDRESS_H
@@ -16,6 +17,9 @@ int address_of_host(const char *host, char ip[ADDRESS_TEXT_BYTES]);
 int address_towards(const char *peer, char ip[ADDRESS_TEXT_BYTES]);
 
 int address_is_local(const char *ip);
+
+/* Is it on an interface of this machine, and that has no link? It asks only the kernel. */
+int address_lacks_link(const char *ip);
 
 /* Does something take a TCP connection there, within that time? */
 int address_listens(const char *ip, unsigned port, int timeout_ms);

@@ -114,7 +114,7 @@ static void package_look(struct survey *survey, const json_t *it)
 }
 
 /* `heres`: by name of node, its answer to "packages-here". */
-static void services_look(struct survey *survey, const json_t *package, json_t *heres)
+static void resources_look(struct survey *survey, const json_t *package, json_t *heres)
 {
 	char next[TEXT_BYTES];
 	const char *node;
@@ -123,7 +123,14 @@ static void services_look(struct survey *survey, const json_t *package, json_t *
 	json_object_foreach (heres, node, here) {
 		const char *service = member_text(json_object_get(here, "halted_services"),
 						  member_text(package, "name"));
+		const char *address = member_text(json_object_get(here, "unlinked"),
+						  member_text(package, "name"));
 
+		if (address[0])
+			survey_find(survey, SURVEY_DEGRADED, "its clients have lost it",
+				    "mend the link, or: holdfast package move; with a "
+				    "monitored_subnet it moves by itself",
+				    "its address %s has no link on %s", address, node);
 		if (!service[0])
 			continue;
 		snprintf(next, sizeof next, "on %s: cmrunserv %s", node, service);
@@ -159,7 +166,7 @@ void survey_packages(struct survey *survey)
 		heres = clusterd_ask_all(survey->cluster, "packages-here", HERE_MS);
 	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {
 		package_look(survey, it);
-		services_look(survey, it, heres);
+		resources_look(survey, it, heres);
 	}
 	json_decref(heres);
 }

@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "failover/daemon/packaged.h"
+#include "host/address.h"
 
 /* Of a package's copies, the one with the highest rank speaks for it. */
 static const struct {
@@ -215,12 +216,18 @@ static int is_outdated(const struct package *package)
 void list_here_run(struct rpc_call *call, unsigned p)
 {
 	const struct package *package = packaged.world.packages[p];
-	json_t *resources = NULL, *answer;
+	json_t *resources = NULL, *answer, *it;
 	struct keeper_report report;
+	size_t i;
 
 	if (keeper_read(package->name, &report, &resources)) {
 		report = machine_local(package->name)->report;
 		report.state = COPY_HALTED;
+	}
+	json_array_foreach (resources, i, it) {
+		if (member_is(it, "kind", "address") && member_is(it, "status", "up") &&
+		    address_lacks_link(member_text(it, "name")))
+			json_object_set_new(it, "status", json_string("no link"));
 	}
 	/* Without its disks lockd still names the holder that it has read last. */
 	if (report.state == COPY_STARTING &&

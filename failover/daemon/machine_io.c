@@ -12,6 +12,7 @@
 
 #include "base/timing_cluster.h"
 #include "failover/daemon/packaged.h"
+#include "host/address.h"
 #include "host/file.h"
 #include "watchdog/client/watchdog.h"
 
@@ -487,14 +488,25 @@ json_t *machine_names(void)
 void machine_here_run(struct rpc_call *call)
 {
 	enum { NAMED_MAX = 32 };
-	json_t *halted = json_object();
+	json_t *halted = json_object(), *unlinked = json_object();
 
 	for (const struct local *local = locals; local; local = local->next)
 		if (local->report.halted_service[0] && json_object_size(halted) < NAMED_MAX &&
 		    (state_of(local) == COPY_RUNNING || state_of(local) == COPY_PROMOTED))
 			json_object_set_new(halted, local->name,
 					    json_string(local->report.halted_service));
-	rpc_call_ok(call, json_pack("{s:o}", "halted_services", halted));
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		const struct package *package = packaged.world.packages[p];
+
+		for (unsigned r = 0;
+		     copy_state_of(p, packaged.self) && r < package->resources_count; r++)
+			if (package->resources[r].kind == RESOURCE_ADDRESS &&
+			    json_object_size(unlinked) < NAMED_MAX &&
+			    address_lacks_link(package->resources[r].name))
+				json_object_set_new(unlinked, package->name,
+						    json_string(package->resources[r].name));
+	}
+	rpc_call_ok(call, json_pack("{s:o, s:o}", "halted_services", halted, "unlinked", unlinked));
 }
 
 static json_t *detached_list(void)

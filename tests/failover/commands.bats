@@ -72,6 +72,11 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 2 ': --address: ip_address: not an address' package add two --vg v --address here --unit u
 	says 2 'is in package one too' package add two --address 10.13.2.77
 	says 0 'up +service one .0 of 2 restarts' package show one
+	nodes unplug a 2
+	eventually says 0 'no link +address 10.13.2.77' package show one
+	run on b holdfast status
+	nodes plug a 2
+	[[ $output == *'package one: its address 10.13.2.77 has no link on a'* ]]
 	on a cmhaltserv one
 	eventually says 1 'package one: its service one is halted on a' on b holdfast status
 	on a cmrunserv one
