@@ -96,7 +96,8 @@ static const char *channel_status(const json_t *own, unsigned channel)
 	json_array_foreach (json_object_get(own, "nodes"), i, peer) {
 		const json_t *it = json_array_get(json_object_get(peer, "channels"), channel);
 
-		if (member_is(it, "state", "up"))
+		if (member_is(it, "state", "up") ||
+		    (member_is(it, "state", "degraded") && member_is_true(peer, "just_met")))
 			return "up";
 		if (member_is(it, "state", "degraded"))
 			status = "degraded";

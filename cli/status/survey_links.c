@@ -35,6 +35,9 @@ static void channel_look(struct survey *survey, const char *name)
 			    !member_has(survey->cluster, "members", member_text(report, "name")))
 				continue;
 			links++;
+			if (member_is(link, "state", "degraded") &&
+			    member_is_true(peer, "just_met"))
+				continue;
 			down += member_is(link, "state", "down");
 			if (!member_is(link, "state", "up") && ++bad <= 4)
 				survey_clause(text, sizeof text, ", ", "%s from %s to %s",
@@ -49,7 +52,7 @@ static void channel_look(struct survey *survey, const char *name)
 		return;
 	}
 	survey_part(survey, "channel", name, down == links ? "down" : "degraded",
-		    "%u of %u directions work", links - bad, links);
+		    "%u of %u directions work without loss", links - bad, links);
 	survey_find(
 		survey, SURVEY_DEGRADED,
 		is_disk ? "a node that is cut off cannot be told from a dead one"

@@ -8,6 +8,7 @@
 #include "cluster/daemon/memory_io.h"
 #include "cluster/daemon/node_io.h"
 #include "cluster/daemon/proof_io.h"
+#include "host/clock.h"
 
 /* ---- words ---- */
 
@@ -151,6 +152,11 @@ static json_t *node_json(const struct clusterd *daemon, unsigned node, int is_he
 		is_heard && daemon->node.views.reports[node].store.is_slow, "reset_ms",
 		reset_ms && reset_ms != VIEW_UNBOUNDED ? json_integer(reset_ms) : json_null(),
 		"channels", channels);
+	/* Every channel passes through "degraded" on its way up. */
+	if (node != daemon->self && is_heard &&
+	    mono_diff_ms(daemon->node.channels[node].first_heard_at, clock_now()) <
+		    daemon->conf->member_ms)
+		json_object_set_new(status, "just_met", json_true());
 	proof_status(daemon, node, status);
 	return status;
 }

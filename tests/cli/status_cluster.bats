@@ -70,6 +70,10 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 	says UNPROTECTED 'loss of a:' 'arbiter 1: it does not answer b: refused' 'a outage' 'b takeover'
 	canned . '.nodes[0].channels[0].state = "degraded"'
 	says DEGRADED 'channel lan1: degraded from b to a'
+	canned . '.nodes[0] += {just_met: true} | .nodes[0].channels[0].state = "degraded"'
+	says OK
+	canned . '.nodes[0] += {just_met: true} | .nodes[0].channels[0].state = "down"'
+	says DEGRADED 'channel lan1: down from b to a'
 	canned . '.interfaces = [{name: "eth1", state: "down", why: "no carrier"}]'
 	says DEGRADED 'interface b:eth1: no carrier'
 	rm "$dir/b.status"
