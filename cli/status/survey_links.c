@@ -104,7 +104,10 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 		const json_t *seen = json_array_get(json_object_get(report, "arbiters"), index);
 
 		reached += member_is(seen, "state", "up");
-		if (!member_is(seen, "state", "down"))
+		/* A node that boots has not opened it yet. Its own row tells that it is not in. */
+		if (!member_is(seen, "state", "down") ||
+		    (member_is(report, "state", "joining") &&
+		     member_is_true(survey->cluster, "quorate")))
 			continue;
 		survey_clause(without, sizeof without, ", ", "%s", member_text(report, "name"));
 		why = why[0] ? why : member_text(seen, "why");
@@ -115,8 +118,13 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 		    : reached	? "degraded"
 				: "down",
 		    "%s %s", member_text(arbiter, "kind"), member_text(arbiter, "name"));
-	snprintf(next, sizeof next, "bring %s back, or name another with cmapplyconf",
-		 member_text(arbiter, "name"));
+	if (reached)
+		snprintf(next, sizeof next, "other nodes reach it; on %s: %s", without,
+			 member_is(arbiter, "kind", "disk") ? "holdfast lock status"
+							    : "check the network");
+	else
+		snprintf(next, sizeof next, "bring %s back, or name another with cmapplyconf",
+			 member_text(arbiter, "name"));
 	if (without[0])
 		survey_find(survey, SURVEY_DEGRADED,
 			    "nothing stops while the nodes talk, but it breaks no tie", next,

@@ -67,7 +67,10 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 
 @test "faults that only the other node sees" {
 	canned . '.arbiters[0] += {state: "down", why: "refused"}'
-	says UNPROTECTED 'loss of a:' 'arbiter 1: it does not answer b: refused' 'a outage' 'b takeover'
+	says UNPROTECTED 'loss of a:' 'arbiter 1: it does not answer b: refused' 'other nodes reach it; on b' 'a outage' 'b takeover'
+	canned '.members = ["a"] | .nodes[1].state = "joining"' '.state = "joining" | .quorate = false | .arbiters[0].state = "down"'
+	run holdfast status
+	[[ $output == *'node b: it is joining'* && $output != *'arbiter 1:'* ]]
 	canned . '.nodes[0].channels[0].state = "degraded"'
 	says DEGRADED 'channel lan1: degraded from b to a'
 	canned . '.nodes[0] += {just_met: true} | .nodes[0].channels[0].state = "degraded"'
