@@ -322,41 +322,6 @@ static void table_show(struct admin *admin, const json_t *cluster)
 
 /* ---- what was asked for ---- */
 
-static void copy_clear(json_t *package, const char *node)
-{
-	json_t *on = json_object_get(package, "on");
-
-	for (size_t i = json_array_size(on); i--;)
-		if (strcmp(json_string_value(json_array_get(on, i)) ?: "", node) == 0)
-			json_array_remove(on, i);
-	json_object_set_new((json_t *)member_named(package, "nodes", node), "state",
-			    json_string("halted"));
-	if (!json_array_size(on))
-		json_object_update_new(
-			package, json_pack("{s:s, s:s}", "status", "down", "state", "halted"));
-}
-
-/* A halted node knows the log as it was when it left. Those that left later tell what they still have. */
-static void survey_update(const struct admin *admin, json_t *survey)
-{
-	FOR_EACH_NODE (n, admin->nodes & ~node_bit(admin->self)) {
-		const char *node = admin->names[n];
-		json_t *names = packages_on(admin, survey, node_bit(n)), *it;
-		struct err ignored;
-		json_t *left = json_array_size(names) ? packages_left_on(node, &ignored) : NULL;
-		size_t i;
-
-		json_array_foreach (json_object_get(survey, "packages"), i, it) {
-			if (left && member_has(it, "on", node) &&
-			    !package_has_copy(it, node, "detached") &&
-			    !member_has(left, "here", member_text(it, "name")))
-				copy_clear(it, node);
-		}
-		json_decref(left);
-		json_decref(names);
-	}
-}
-
 static int packages_add(struct admin *admin, json_t *cluster)
 {
 	const int are_shown = (given.parts & PART_PACKAGE) != 0;
@@ -368,8 +333,7 @@ static int packages_add(struct admin *admin, json_t *cluster)
 		return admin->err.rc;
 	if (!survey)
 		cli_warn(admin->cli, "the packages are not known: %s", admin->err.text);
-	if (!member_is_true(survey, "quorate") && member_is(admin->status, "state", "halted"))
-		survey_update(admin, survey);
+	packages_update(admin->status, survey);
 	/* The table has no column that depends on them. */
 	if (given.format == FORMAT_LINE || admin->cli->json)
 		packages_scripts_add(admin->status, survey);

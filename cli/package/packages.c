@@ -141,6 +141,47 @@ json_t *packages_left_on(const char *node, struct err *err)
 	return NULL;
 }
 
+static void copy_clear(json_t *package, const char *node)
+{
+	json_t *on = json_object_get(package, "on");
+
+	for (size_t i = json_array_size(on); i--;)
+		if (strcmp(json_string_value(json_array_get(on, i)) ?: "", node) == 0)
+			json_array_remove(on, i);
+	json_object_set_new((json_t *)member_named(package, "nodes", node), "state",
+			    json_string("halted"));
+	if (!json_array_size(on))
+		json_object_update_new(
+			package, json_pack("{s:s, s:s}", "status", "down", "state", "halted"));
+}
+
+void packages_update(const json_t *status, json_t *survey)
+{
+	const json_t *peer;
+	size_t n;
+
+	if (member_is_true(survey, "quorate") || !member_is(status, "state", "halted"))
+		return;
+	json_array_foreach (json_object_get(status, "nodes"), n, peer) {
+		const char *node = member_text(peer, "name");
+		json_t *left = NULL, *it;
+		struct err ignored;
+		size_t i;
+
+		json_array_foreach (json_object_get(survey, "packages"), i, it) {
+			if (member_is(status, "name", node) || !member_has(it, "on", node) ||
+			    package_has_copy(it, node, "detached"))
+				continue;
+			left = left ?: packages_left_on(node, &ignored);
+			if (!left)
+				break;
+			if (!member_has(left, "here", member_text(it, "name")))
+				copy_clear(it, node);
+		}
+		json_decref(left);
+	}
+}
+
 json_t *package_here(const char *package, const char *node, struct err *err)
 {
 	return packages_pages("package-here", json_pack("{s:s, s:s}", "name", package, "on", node),

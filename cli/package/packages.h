@@ -32,6 +32,9 @@ json_t *packages_on(const struct admin *admin, const json_t *survey, nodes_t nod
 /* Of a halted node: an answer whose `here` names what still runs there. NULL with *err. */
 json_t *packages_left_on(const char *node, struct err *err);
 
+/* A halted node knows the log as it was when it left. Those that left later tell what they still have. Only for display. */
+void packages_update(const json_t *status, json_t *survey);
+
 /* The answer to "package-here" of a node; NULL if it gives none. */
 json_t *package_here(const char *package, const char *node, struct err *err);
 

@@ -54,6 +54,19 @@ static int report_is_better(const json_t *one, const json_t *best)
 		(order == 0 && member_is(one, "coordinator", member_text(one, "name"))));
 }
 
+static int all_are_halted(const struct survey *survey)
+{
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey->cluster, "nodes"), i, node) {
+		if (!member_is(json_object_get(survey->reports, member_text(node, "name")), "state",
+			       "halted"))
+			return 0;
+	}
+	return 1;
+}
+
 /* ---- a node that is lost ---- */
 
 /* The resources with a proof, or those without. */
@@ -228,7 +241,7 @@ static void node_look(struct survey *survey, const json_t *node)
 			    "on NAMES: systemctl reboot", "it was ejected from the data disks");
 	else if (strcmp(state, "member") == 0)
 		member_look(survey, node, report);
-	else if (strcmp(state, "halted") == 0)
+	else if (strcmp(state, "halted") == 0 && !all_are_halted(survey))
 		survey_find(survey, SURVEY_DEGRADED, NOTHING_STARTS, "on NAMES: cmrunnode",
 			    "it is halted");
 	else if (member_is_true(survey->cluster, "quorate") && !is_lost)
@@ -240,7 +253,8 @@ static void node_look(struct survey *survey, const json_t *node)
 static void view_look(struct survey *survey)
 {
 	const json_t *status = survey->cluster;
-	const char *why = member_text(status, "why");
+	const char *why = all_are_halted(survey) ? "all nodes are halted; cmruncl"
+						 : member_text(status, "why");
 	const size_t length = strcspn(why, ";");
 
 	if (member_is_true(status, "quorate")) {

@@ -156,6 +156,7 @@ void survey_packages(struct survey *survey)
 	if (!member_is_true(survey->cluster, "packages"))
 		return;
 	survey->packages = packages_survey(survey->cluster, NULL, &err);
+	packages_update(survey->cluster, survey->packages);
 	packages_scripts_add(survey->cluster, survey->packages);
 	json_array_foreach (survey->packages ? json_object_get(survey->packages, "absent")
 					     : json_object_get(survey->cluster, "members"),

@@ -75,6 +75,14 @@ packages() {
 	[[ $output == *'2 failures here count towards migration_threshold'*'on b: '*'may not start here' ]]
 }
 
+@test "a node that has halted first asks the others what they still run" {
+	answer status "$(jq '.state = "halted" | .quorate = false' a.status)"
+	packages '{name: ("db", "vip"), status: "unknown", state: "halting", on: ["b"], nodes: [{name: "b", state: "halting"}]}'
+	answer packages "$(jq '.quorate = false | .here = ["db"]' a.packages)"
+	run -0 holdfast package list
+	[[ $output =~ db\ +unknown\ +halting\ +b.*vip\ +down\ +halted ]]
+}
+
 @test "the list tells which proof a takeover waits for" {
 	packages '{name: "db", status: "unknown", state: "lost", on: [], awaits: "a"}'
 	run -0 holdfast package list

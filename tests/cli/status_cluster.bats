@@ -108,6 +108,9 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 @test "without quorum, and without clusterd" {
 	canned '.quorate = false | .why = "a waits for b; start it"'
 	says UNPROTECTED 'a waits for b' 'next: start it'
+	canned '.quorate = false | .state = "halted" | .why = "a is halted; cmrunnode"'
+	says UNPROTECTED 'all nodes are halted' 'next: cmruncl'
+	[[ $output != *cmrunnode* ]]
 	HOLDFAST_CLUSTERD_SOCKET=$dir/none says UNPROTECTED 'systemctl start clusterd'
 	HOLDFAST_CLUSTERD_SOCKET=$dir/none run -1 --separate-stderr holdfast cluster metrics
 	[[ $output == *$'\nholdfast_up 0\n# EOF' ]]
