@@ -327,8 +327,10 @@ static json_t *settled_await(struct admin *admin, const json_t *names, const jso
 		if (busy && mono_reached(clock_now(), tell_at)) {
 			package_reason(busy, 0, why, sizeof why);
 			if (why[0] && strcmp(why, told) != 0)
-				admin_say(admin, "waiting", "  waiting for %s (%s)",
-					  member_text(busy, "name"), why);
+				admin_say(admin, "waiting", "  waiting for %s (%s)%s%s",
+					  member_text(busy, "name"), why,
+					  told[0] ? "" : "; see holdfast package log -f ",
+					  told[0] ? "" : member_text(busy, "name"));
 			memcpy(told, why, sizeof told);
 			tell_at = mono_add_ms(clock_now(), TELL_EVERY_MS);
 		}

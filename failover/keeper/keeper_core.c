@@ -68,6 +68,24 @@ const char *keep_name(const struct keeper_core *core, unsigned item, char text[K
 	return text;
 }
 
+static mono_t call_deadline(const struct keeper_core *core, unsigned item, enum keep_call call);
+
+/* It names the whole limit, so that the text stays the same while the call lasts. */
+static void call_word(const struct keeper_core *core, unsigned item, char text[KEEP_TEXT_BYTES])
+{
+	const enum keep_call call = core->items[item].call;
+	mono_t until = call_deadline(core, item, call);
+	char limit[48] = "";
+
+	if (call == CALL_START && core->run.phase == COPY_STARTING)
+		until = mono_min(until, keep_after(core, core->package->run_ms));
+	if (!mono_is_never(until))
+		snprintf(limit, sizeof limit, ", for %lld s at most",
+			 ((long long)mono_diff_ms(core->now, until) + 999) / 1000);
+	keep_word(text, "%s: %s is under way%s", KEEP_NAME(core, item), keep_call_word(call),
+		  limit);
+}
+
 void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES])
 {
 	const struct keep_run *run = &core->run;
@@ -78,8 +96,7 @@ void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES])
 		keep_word(text, "%s", core->doing);
 	for (unsigned i = 0; !*text && i <= core->count; i++)
 		if (core->items[i].call && core->items[i].call != CALL_CHECK)
-			keep_word(text, "%s: %s is under way", KEEP_NAME(core, i),
-				  keep_call_word(core->items[i].call));
+			call_word(core, i, text);
 	for (unsigned i = 1; !*text && i <= core->count; i++)
 		if (core->items[i].state == ITEM_UP && core->items[i].excused_until.ns)
 			keep_word(text, "%s: its check fails, and cannot reach packaged",

@@ -59,7 +59,7 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	script ready '[ -e go ]'
 	start "${SLEEPER[@]}" "service_ready_cmd $T/ready" 'service_name t' 'service_cmd /bin/sleep 1002'
 	eventually test -e "$T/trace"
-	await 'starting * unknown/0 down/0 service s: start is under way'
+	await 'starting * unknown/0 down/0 service s: start is under way, for [1-9]* s at most'
 	touch "$T/go"
 	await 'running*'
 }
