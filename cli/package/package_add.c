@@ -92,6 +92,18 @@ static void subnet_address_put(FILE *out, const char *given)
 	line_put(out, "ip_address", ip);
 }
 
+/* As strsep() with a comma. A comma behind a backslash stays in the word. */
+static char *word_take(char **rest)
+{
+	char *word = *rest, *from = word, *to = word;
+
+	for (; *from && *from != ','; *to++ = *from++)
+		from += from[0] == '\\' && from[1] == ',';
+	*rest = *from ? from + 1 : NULL;
+	*to = '\0';
+	return word;
+}
+
 static void agent_put(FILE *out, const char *package, const char *given, unsigned index)
 {
 	char words[WORD_BYTES], name[CLUSTER_WORD_BYTES + 8], *rest = words;
@@ -104,7 +116,7 @@ static void agent_put(FILE *out, const char *package, const char *given, unsigne
 	line_put(out, "agent_name", name);
 	line_put(out, "agent_type", type);
 	while (rest) {
-		char *value = strsep(&rest, ",");
+		char *value = word_take(&rest);
 		const char *key = strsep(&value, "=");
 
 		fputs("agent_parameter ", out);

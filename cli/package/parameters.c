@@ -11,6 +11,7 @@
 
 #include "base/nearest.h"
 #include "cli/common/members.h"
+#include "cli/package/files.h"
 #include "host/child.h"
 #include "host/clock.h"
 #include "host/trust.h"
@@ -177,6 +178,11 @@ static void unknown_tell(struct admin *admin, const struct package *package,
 	admin_say(admin, "warning", "warning: package %s: %s has no parameter %s%s%s%s",
 		  package->name, agent->agent.type, name, near < 0 ? "" : "; did you mean ",
 		  near < 0 ? "" : names[near], near < 0 ? "" : "?");
+	if (!files.paths_count && name != agent->settings[0].name)
+		admin_say(admin, "note",
+			  "note: if that is part of the value before it, write a backslash before "
+			  "the comma: "
+			  "--agent 'TYPE,options=one\\,two'");
 }
 
 /* By its own name, or by one that it has replaced. */

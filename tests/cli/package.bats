@@ -118,6 +118,10 @@ packages() {
 	[[ $output == *$'no parameter colour\n'* ]]
 	run -0 check 'dir /srv' 'OCF_CHECK_LEVEL 10'
 	[[ $output != *warning* ]]
+	run -0 holdfast package add new --preview --agent "ocf:$PWD/agent,datadir=size=1m,mode=700"
+	[[ $output == *'no parameter mode'*'write a backslash before the comma'* ]]
+	run -0 holdfast package add new --preview --agent "ocf:$PWD/agent,port=size=1m\\,mode=700,datadir=/srv"
+	[[ $output != *warning* ]]
 	rm asked
 	chmod 777 agent
 	run -0 check
