@@ -35,6 +35,23 @@ static int scores_add(struct admin *admin, const json_t *survey, const json_t *p
 	return 0;
 }
 
+/* The planner gives a node that has lost a comparison the merit of the winner. */
+static const char *why_word(const json_t *nodes, const json_t *node, char *text, size_t size)
+{
+	const char *why = member_text(node, "why");
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (nodes, i, it) {
+		if (member_is_true(node, "chosen") || !member_is_true(it, "chosen") ||
+		    !member_is(it, "why", why))
+			continue;
+		snprintf(text, size, "%s is chosen instead", member_text(it, "name"));
+		return text;
+	}
+	return why;
+}
+
 static void nodes_show(struct output *out, json_t *nodes, int is_promotable)
 {
 	static const char *const headings[][4] = { { "NODE", "CHOSEN", "WHY" },
@@ -46,7 +63,7 @@ static void nodes_show(struct output *out, json_t *nodes, int is_promotable)
 	output_begin(out, headings[is_promotable], columns);
 	json_array_foreach (nodes, i, it) {
 		const int is_chosen = member_is_true(it, "chosen");
-		char score[64];
+		char score[64], why[128];
 		struct output_cell cells[4] = {
 			{ member_text(it, "name"), STYLE_PLAIN },
 			{ is_chosen ? "yes" : "no", is_chosen ? STYLE_GOOD : STYLE_PLAIN },
@@ -56,7 +73,7 @@ static void nodes_show(struct output *out, json_t *nodes, int is_promotable)
 		snprintf(score, sizeof score, "%.32s%s",
 			 json_string_value(json_object_get(it, "promotion_score")) ?: "none",
 			 member_is_true(it, "promoted") ? " (promoted)" : "");
-		cells[columns - 1].text = member_text(it, "why");
+		cells[columns - 1].text = why_word(nodes, it, why, sizeof why);
 		output_row(out, cells, columns);
 		object_put_text(out, it, "kind", "why");
 		output_object(out, json_incref(it));

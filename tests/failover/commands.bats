@@ -89,6 +89,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package move one --json | jq -se 'last | .ok and .on == ["b"]'
 	has_address b 10.13.2.77
 	says 0 '^b +yes' package why one
+	[[ $output == *'b is chosen instead'* ]]
 	says 0 'holdfast_package_node_state.package="one",node="b",state="running". 1' on a holdfast cluster metrics
 	package show one --file >one.conf
 	says 0 'unchanged' package add --replace "$PWD/one.conf"
