@@ -293,7 +293,7 @@ static void table_show(struct admin *admin, const json_t *cluster)
 {
 	const json_t *packages = json_object_get(cluster, "package");
 	struct output *out = &admin->out;
-	int needs_heading = 1;
+	int needs_heading = 1, rows = 0;
 	json_t *node;
 	size_t i;
 
@@ -312,11 +312,11 @@ static void table_show(struct admin *admin, const json_t *cluster)
 			 member_text(node, "state"));
 		if (cm_given.is_verbose)
 			details_show(out, node);
-		needs_heading = view_owned_show(out, packages, member_text(node, "name"));
+		needs_heading = view_owned_show(out, packages, member_text(node, "name"), 0);
 	}
 	if (!member_count(cluster, "node"))
 		FOR_EACH_NODE (n, admin->nodes)
-			view_owned_show(out, packages, admin->names[n]);
+			rows = view_owned_show(out, packages, admin->names[n], rows);
 	view_others_show(out, packages);
 }
 

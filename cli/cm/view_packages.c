@@ -406,9 +406,8 @@ static void package_show(struct output *out, const json_t *it, const char *title
 		details_show(out, it);
 }
 
-int view_owned_show(struct output *out, const json_t *packages, const char *node)
+int view_owned_show(struct output *out, const json_t *packages, const char *node, int count)
 {
-	int count = 0;
 	json_t *it;
 	size_t i;
 
@@ -416,7 +415,7 @@ int view_owned_show(struct output *out, const json_t *packages, const char *node
 		if (member_is(it, "type", "failover") && view_is_on(it, node))
 			package_show(out, it, NULL, count++ == 0);
 	}
-	return count > 0;
+	return count;
 }
 
 void view_others_show(struct output *out, const json_t *packages)

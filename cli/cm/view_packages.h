@@ -19,8 +19,8 @@ int view_names_width(const json_t *array, int least);
 /* Before their table: widen its columns for these. */
 void view_widths_fit(const json_t *packages);
 
-/* Their table: the failover packages of a node. Returns whether there was one. */
-int view_owned_show(struct output *out, const json_t *packages, const char *node);
+/* Their table: the failover packages of a node. `count` rows stand in it already; returns how many do now. */
+int view_owned_show(struct output *out, const json_t *packages, const char *node, int count);
 
 /* Those with many copies, and those that run nowhere. */
 void view_others_show(struct output *out, const json_t *packages);

@@ -176,6 +176,12 @@ packages() {
 	run -1 cmviewcl -l nodes
 }
 
+@test "cmviewcl: packages without their nodes are one table" {
+	packages '{name: "db"}, {name: "web", on: ["b"], nodes: [{name: "b", up: true, state: "running"}]}'
+	run -0 cmviewcl -l package
+	[[ $output == *PACKAGE*db*web* && $output != *PACKAGE*PACKAGE* ]]
+}
+
 @test "cmviewcl: a generic resource keeps the columns" {
 	answer package-public-config '{text: "package_name db\nnode_name *\ngeneric_resource_name san\n"}'
 	answer package-here '{values: [{name: "san", status: "up"}]}'
