@@ -152,7 +152,7 @@ static int packages_stop(struct admin *admin, nodes_t nodes, json_t **survey, no
 	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS))) {
 		json_t *now = packages_survey(admin->status, NULL, &admin->err);
 
-		change_tell(admin, *survey, now);
+		change_tell(admin, NULL, *survey, now);
 		json_decref(*survey);
 		*survey = now;
 		rc = is_stopping(admin, now, nodes);

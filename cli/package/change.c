@@ -63,7 +63,19 @@ int change_run(struct cli *cli, int (*work)(struct admin *admin))
 
 /* ---- progress ---- */
 
-void change_tell(struct admin *admin, const json_t *before, const json_t *now)
+static int is_among(const json_t *names, const char *name)
+{
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (names, i, it) {
+		if (strcmp(json_string_value(it), name) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+void change_tell(struct admin *admin, const json_t *names, const json_t *before, const json_t *now)
 {
 	json_t *package, *copy;
 	size_t i, k;
@@ -74,6 +86,8 @@ void change_tell(struct admin *admin, const json_t *before, const json_t *now)
 			const char *name = member_text(package, "name");
 			const json_t *former = member_named(before, "packages", name);
 
+			if (names && !is_among(names, name))
+				continue;
 			json_array_foreach (json_object_get(package, "nodes"), k, copy) {
 				const char *node = member_text(copy, "name"),
 					   *state = member_text(copy, "state");
@@ -307,7 +321,7 @@ static json_t *settled_await(struct admin *admin, const json_t *names, const jso
 		json_t *now = survey_await(admin, deadline);
 		const json_t *busy = busy_find(now, names);
 
-		change_tell(admin, last ?: now, now);
+		change_tell(admin, names, last ?: now, now);
 		json_decref(last);
 		last = now;
 		calm_at = busy ? MONO_NEVER

@@ -47,8 +47,8 @@ int change_each(struct admin *admin, int (*one)(struct admin *admin, const char 
 int change_await(struct admin *admin, const json_t *names, const json_t *before,
 		 enum change_goal goal);
 
-/* Tell each copy whose state differs between two surveys. */
-void change_tell(struct admin *admin, const json_t *before, const json_t *now);
+/* Tell each copy whose state differs between two surveys: of the packages of the array `names`, or of all if that is NULL. */
+void change_tell(struct admin *admin, const json_t *names, const json_t *before, const json_t *now);
 
 /* What both front ends ask alike. */
 int change_move(struct admin *admin, const char *name);
