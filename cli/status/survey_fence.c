@@ -84,11 +84,23 @@ static int leg_is_doubted(const struct evidence *e, size_t t, size_t leg, struct
 	return 0;
 }
 
+/* Whose tests of this target count; NULL: those of this machine. */
+static const char *testers_word(const struct evidence *e, size_t t)
+{
+	const char *word = NULL;
+
+	for (size_t i = 0; i < e->testers_count; i++)
+		if (strcmp(e->testers[i].node, e->conf->targets[t].name) != 0)
+			word = word ? "any other node" : e->testers[i].node;
+	return word;
+}
+
 /* Fills *fault for a grade below GRADE_ANSWERS. */
 static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, struct fault *fault)
 {
 	const struct fence_device *device = &e->conf->devices[e->conf->targets[t].legs[leg].device];
 	const struct fence_past *past = &e->proofs.pasts[t][leg];
+	const char *tester = testers_word(e, t);
 	struct err err = { 0 };
 	char *path = agent_find(device->agent, &err);
 
@@ -121,9 +133,10 @@ static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, stru
 		return GRADE_BROKEN;
 	if (is_recent(e->conf, past->tried_s))
 		return is_recent(e->conf, past->success_s) ? GRADE_PROVEN : GRADE_ANSWERS;
-	snprintf(fault->text, sizeof fault->text, "a device %s",
+	snprintf(fault->text, sizeof fault->text, "a device %s%s%s",
 		 past->tried_s ? "was last tested longer ago than FENCE_TEST_AGE"
-			       : "was never tested");
+			       : "was never tested",
+		 tester && !past->tried_s ? " from " : "", tester && !past->tried_s ? tester : "");
 	return GRADE_UNTESTED;
 }
 

@@ -69,7 +69,7 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 	run -0 on a holdfast fence test --all
 	[[ $output == *'from this node; test on each node'* ]]
 	run -1 on a holdfast status
-	[[ $output == *"fence a: a device was never tested"*"on each node: holdfast fence test a"* ]]
+	[[ $output == *"fence a: a device was never tested from b"*"on each node: holdfast fence test a"* ]]
 	on b ip route add unreachable 10.13.0.101
 	run -1 on b holdfast fence test a
 	on a holdfast fence test a
