@@ -65,7 +65,8 @@ static json_t *answer_make(const struct cli *cli, struct output *out, enum surve
 
 static enum output_style level_style(const json_t *object, const char *key)
 {
-	if (member_is(object, key, survey_level_word(SURVEY_UNPROTECTED)))
+	if (member_is(object, key, survey_level_word(SURVEY_UNPROTECTED)) ||
+	    member_is(object, key, survey_level_word(SURVEY_UNKNOWN)))
 		return STYLE_BAD;
 	return member_is(object, key, survey_level_word(SURVEY_DEGRADED)) ? STYLE_WARN : STYLE_GOOD;
 }
@@ -252,7 +253,7 @@ int status_command(struct cli *cli)
 	answer = answer_make(cli, &out, &level);
 	answer_print(&out, answer);
 	json_decref(answer);
-	if (level == SURVEY_UNPROTECTED)
+	if (level >= SURVEY_UNKNOWN)
 		return output_finish(&out, cli, STATUS_EXIT_UNPROTECTED);
 	return output_finish(&out, cli, level == SURVEY_OK ? CLI_EXIT_OK : CLI_EXIT_NOT);
 }

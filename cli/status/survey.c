@@ -16,7 +16,7 @@ enum { TEXT_BYTES = 1024 };
 
 const char *survey_level_word(enum survey_level level)
 {
-	static const char *const words[] = { "OK", "ADVICE", "DEGRADED", "UNPROTECTED" };
+	static const char *const words[] = { "OK", "ADVICE", "DEGRADED", "UNKNOWN", "UNPROTECTED" };
 
 	return words[level];
 }

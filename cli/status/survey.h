@@ -16,6 +16,7 @@ enum survey_level {
 	SURVEY_OK,
 	SURVEY_ADVICE,	    /* could be better; the headline stays OK */
 	SURVEY_DEGRADED,    /* something has failed, or was never tested */
+	SURVEY_UNKNOWN,	    /* this user may not ask a daemon */
 	SURVEY_UNPROTECTED, /* the failure of a node could not be handled */
 };
 
@@ -57,7 +58,7 @@ void survey_clause(char *text, size_t size, const char *between, const char *fmt
 /* Put the finding with that cause behind the others of its level. */
 void survey_demote(struct survey *survey, const char *cause);
 
-/* "OK", "ADVICE", "DEGRADED", "UNPROTECTED" */
+/* "OK", "ADVICE", "DEGRADED", "UNKNOWN", "UNPROTECTED" */
 const char *survey_level_word(enum survey_level level);
 
 /* The subjects, in the order in which they must be called. */

@@ -35,7 +35,7 @@ static void silence_explain(struct survey *survey, const struct err *err)
 			    copy.text);
 		return;
 	}
-	survey_find(survey, SURVEY_UNPROTECTED,
+	survey_find(survey, err->rc == RC_PRIVILEGE ? SURVEY_UNKNOWN : SURVEY_UNPROTECTED,
 		    is_stopped ? "this node takes no part; what it still runs ends with its lease"
 			       : "nothing is known about the cluster",
 		    is_stopped		      ? "systemctl start clusterd"

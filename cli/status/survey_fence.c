@@ -295,7 +295,9 @@ void survey_fence(struct survey *survey)
 	if (fence_conf_load(path, &conf, &err) || evidence_load(survey, &e, conf, &err)) {
 		survey_part(survey, "fence", "", "unknown", "%s", path);
 		survey_find(survey,
-			    survey->lockd || survey->cluster ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
+			    survey->lockd || survey->cluster		   ? SURVEY_DEGRADED
+			    : geteuid() && survey->level == SURVEY_UNKNOWN ? SURVEY_UNKNOWN
+									   : SURVEY_UNPROTECTED,
 			    conf ? "it is not known whether the fence devices work"
 				 : "no machine can be fenced from here",
 			    err.next[0] ? err.next : "holdfast fence list", "%s", err.text);

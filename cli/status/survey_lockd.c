@@ -54,7 +54,7 @@ static void silence_explain(struct survey *survey, const struct err *err)
 {
 	if (err->rc != RC_UNREACHABLE) {
 		survey_part(survey, "lockd", "", "unknown", "it could not be asked");
-		survey_find(survey, SURVEY_UNPROTECTED,
+		survey_find(survey, err->rc == RC_PRIVILEGE ? SURVEY_UNKNOWN : SURVEY_UNPROTECTED,
 			    "nothing is known about disks, locks and other nodes",
 			    err->rc == RC_PRIVILEGE ? "sudo holdfast status"
 						    : "journalctl -u lockd",

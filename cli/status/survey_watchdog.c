@@ -12,6 +12,7 @@
 
 static void silence_explain(struct survey *survey, int error, const char *why)
 {
+	const int is_denied = error == -EACCES || error == -EPERM;
 	int is_needed = survey->lockd &&
 			!member_is(json_object_get(survey->lockd, "watchdog"), "state", "off");
 
@@ -21,11 +22,9 @@ static void silence_explain(struct survey *survey, int error, const char *why)
 		return;
 	}
 	survey_part(survey, "watchdog", "", "unknown", "watchdogd could not be asked");
-	survey_find(survey, SURVEY_UNPROTECTED,
+	survey_find(survey, is_denied ? SURVEY_UNKNOWN : SURVEY_UNPROTECTED,
 		    "it is not known whether, or when, this machine is reset",
-		    error == -EACCES || error == -EPERM ? "sudo holdfast status"
-							: "journalctl -u watchdogd",
-		    "%s", why);
+		    is_denied ? "sudo holdfast status" : "journalctl -u watchdogd", "%s", why);
 }
 
 static int reset_was_proven(const struct watchdog_view *view)

@@ -81,6 +81,8 @@ refused='.cause == "privilege"'
 	# The commands find the users' socket.
 	on b cp "$HOLDFAST_BIN/holdfast" /run/holdfast-copy
 	run_as nobody b /run/holdfast-copy cluster metrics | grep quorate
+	run -4 run_as nobody b /run/holdfast-copy status
+	[ "${lines[0]}" = ' state:  UNKNOWN' ]
 }
 
 @test "a user who takes all that he can get keeps root from nothing" {
