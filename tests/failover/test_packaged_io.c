@@ -78,6 +78,11 @@ int mirror_states_out(struct bytes_out *out, const struct plan_world *next)
 	return 1;
 }
 
+enum copy_state copy_state_of(unsigned p, unsigned n)
+{
+	return packaged.world.states[p].copies[n].state;
+}
+
 int hands_enter(struct plan_world *world)
 {
 	(void)world;
