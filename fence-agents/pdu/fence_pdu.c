@@ -432,6 +432,12 @@ static int op_list(struct fence_ctx *ctx, fence_list_cb cb, void *arg)
 	"text, "                                                                                   \
 	"and a device drops requests with a wrong one: that looks like no answer at all.\n"        \
 	"\n"                                                                                       \
+	"A passphrase of version 3 proves only that a device knows it. Whoever is on the path "    \
+	"can lead the "                                                                            \
+	"agent to another device with the same one, whose outlet is then switched and proven "     \
+	"off. So give "                                                                            \
+	"each device its own passphrase, or set snmp_engine_id=; verbose=1 shows the ID.\n"        \
+	"\n"                                                                                       \
 	"The action probe switches nothing. Reading does not tell whether the community or the "   \
 	"user may write, so where the profile knows an object for it, such as the name of the "    \
 	"outlet, probe sets that to the value it has. Where there is none probe says so; test it " \

@@ -104,6 +104,12 @@ const struct fence_option pdu_options[] = {
 		.desc = "Program that prints the encryption passphrase",
 	},
 	{
+		.name = "snmp_engine_id",
+		.type = FENCE_OPT_STRING,
+		.desc = "Engine ID that the device must have, in hexadecimal digits (SNMP version "
+			"3)",
+	},
+	{
 		.name = "community_file",
 		.type = FENCE_OPT_STRING,
 		.desc = "File whose first line is the community; must belong to root or the caller "
@@ -136,6 +142,27 @@ static int check_passphrase(struct fence_ctx *ctx, const char *option)
 			  option, PASSPHRASE_BYTES_MIN);
 }
 
+static const char *engine_digits(const struct fence_ctx *ctx)
+{
+	const char *text = pdu_option_text(ctx, "snmp_engine_id");
+
+	return strncasecmp(text, "0x", 2) == 0 ? text + 2 : text;
+}
+
+static int check_engine(struct fence_ctx *ctx)
+{
+	const char *digits = engine_digits(ctx);
+	const size_t count = strspn(digits, "0123456789abcdefABCDEF");
+
+	if (!*pdu_option_text(ctx, "snmp_engine_id") ||
+	    (!digits[count] && count % 2 == 0 && count / 2 >= ENGINE_BYTES_MIN &&
+	     count / 2 <= ENGINE_BYTES_MAX))
+		return 0;
+	return fence_fail(ctx, RC_CONFIG, "without it, verbose=1 shows the device's",
+			  "snmp_engine_id= is not %d to %d pairs of hexadecimal digits",
+			  ENGINE_BYTES_MIN, ENGINE_BYTES_MAX);
+}
+
 /* Secrets are not loaded yet when only the words are checked; what is there must fit. */
 static int check_v3(struct fence_ctx *ctx)
 {
@@ -153,7 +180,7 @@ static int check_v3(struct fence_ctx *ctx)
 	if (*pdu_option_text(ctx, "snmp_priv_passwd") && strcasecmp(level, "authPriv") != 0)
 		return fence_fail(ctx, RC_CONFIG, "give password= too, or drop snmp_priv_passwd=",
 				  "an encryption passphrase is of no use with %s", level);
-	return 0;
+	return check_engine(ctx);
 }
 
 int pdu_options_want_v3(const struct fence_ctx *ctx)
@@ -168,7 +195,12 @@ int pdu_options_check(struct fence_ctx *ctx)
 	if (fence_opt_bool(ctx, "inet4_only") && fence_opt_bool(ctx, "inet6_only"))
 		return fence_fail(ctx, RC_CONFIG, "drop one of them",
 				  "inet4_only and inet6_only exclude each other");
-	return pdu_options_want_v3(ctx) ? check_v3(ctx) : 0;
+	if (pdu_options_want_v3(ctx))
+		return check_v3(ctx);
+	if (*pdu_option_text(ctx, "snmp_engine_id"))
+		return fence_fail(ctx, RC_CONFIG, "give username= and password=, or drop it",
+				  "snmp_engine_id= needs SNMP version 3");
+	return 0;
 }
 
 void pdu_login_fill(const struct fence_ctx *ctx, const struct profile *profile,
@@ -188,6 +220,7 @@ void pdu_login_fill(const struct fence_ctx *ctx, const struct profile *profile,
 	login->auth_pass = pdu_option_text(ctx, "password");
 	login->priv_prot = pdu_option_text(ctx, "snmp_priv_prot");
 	login->priv_pass = pdu_option_text(ctx, "snmp_priv_passwd");
+	login->engine = engine_digits(ctx);
 }
 
 int pdu_login_check(struct fence_ctx *ctx, const struct session_login *login)

@@ -11,6 +11,8 @@
 #include "fence-agents/sdk/agent.h"
 #include "fence-agents/snmp/profile_wire.h"
 
+enum { ENGINE_BYTES_MIN = 5, ENGINE_BYTES_MAX = 32 }; /* SnmpEngineID, RFC 3411 section 5 */
+
 struct session_login {
 	const char *host;
 	const char *port;
@@ -23,6 +25,7 @@ struct session_login {
 	const char *auth_pass;
 	const char *priv_prot; /* DES, AES, AES192, AES256 */
 	const char *priv_pass;
+	const char *engine; /* hexadecimal digits; "": any */
 };
 
 extern const struct fence_option pdu_options[];

@@ -59,6 +59,9 @@ static int no_answer(const struct cause_facts *facts, struct err *err)
 			       "no answer to the command, though the device answers questions");
 	if (facts->answered)
 		return err_set(err, RC_TIMEOUT, NULL, "the device stopped answering");
+	if (facts->engine_answers && *facts->login->engine)
+		return err_set(err, RC_AUTH, "check snmp_engine_id= and snmp_priv_passwd=",
+			       "the device ignores the login (another engine ID, or a wrong key)");
 	if (facts->engine_answers)
 		return err_set(
 			err, RC_AUTH, "check snmp_priv_passwd= and snmp_priv_prot=",

@@ -26,6 +26,7 @@ struct session {
 	const struct session_login *login;
 	enum profile_version version;
 	void *handle; /* of the library's single-session interface */
+	u_char engine[ENGINE_BYTES_MAX];
 	int answered;
 	int is_trial; /* the SET under way commands nothing */
 	int offer_bulk;
@@ -187,6 +188,28 @@ static int user_fill(const struct session_login *login, netsnmp_session *base, s
 			"snmp_priv_passwd", err);
 }
 
+/* S1, S12: keys are made for one engine (RFC 3414 section 2.6). Unless it is named, that is whichever answers. */
+static void engine_fill(struct session *s, netsnmp_session *base)
+{
+	const char *digits = s->login->engine;
+
+	for (; *digits; digits += 2) {
+		const char pair[] = { digits[0], digits[1], '\0' };
+
+		s->engine[base->securityEngineIDLen++] = (u_char)strtoul(pair, NULL, 16);
+		base->securityEngineID = s->engine;
+	}
+}
+
+static void engine_tell(const struct session *s, const netsnmp_session *base)
+{
+	char text[2 * ENGINE_BYTES_MAX + 1] = "";
+
+	for (size_t i = 0; i < base->securityEngineIDLen && i < ENGINE_BYTES_MAX; i++)
+		snprintf(text + 2 * i, 3, "%02x", base->securityEngineID[i]);
+	fence_debug(s->ctx, "engine ID %s", text);
+}
+
 /* ---- time ---- */
 
 static int64_t left_ms(const struct session *s)
@@ -296,6 +319,7 @@ int session_open(struct fence_ctx *ctx, const struct session_login *login,
 	snmp_sess_init(&base);
 	base.version = versions[version];
 	if (version == PROFILE_V3) {
+		engine_fill(s, &base);
 		rc = user_fill(login, &base, err);
 	} else {
 		base.community = (u_char *)login->community;
@@ -408,7 +432,8 @@ static int engine_answers(const struct session *s)
 	struct err err;
 	void *handle;
 
-	if (s->version != PROFILE_V3 || strcasecmp(s->login->level, "authPriv") != 0)
+	if (s->version != PROFILE_V3 ||
+	    (strcasecmp(s->login->level, "authPriv") != 0 && !*s->login->engine))
 		return 0;
 	snmp_sess_init(&base);
 	base.version = SNMP_VERSION_3;
@@ -430,7 +455,10 @@ static int is_as_secure(const netsnmp_session *base, const netsnmp_pdu *answer)
 	if (base->version != SNMP_VERSION_3)
 		return 1;
 	return answer->version == SNMP_VERSION_3 && answer->securityModel == SNMP_SEC_MODEL_USM &&
-	       answer->securityLevel >= base->securityLevel;
+	       answer->securityLevel >= base->securityLevel &&
+	       answer->securityEngineIDLen == base->securityEngineIDLen &&
+	       memcmp(answer->securityEngineID, base->securityEngineID,
+		      base->securityEngineIDLen) == 0;
 }
 
 /* Send and wait. The answer, whose error-status may be anything, is the caller's to free; NULL with
@@ -460,6 +488,8 @@ static netsnmp_pdu *exchange(struct session *s, netsnmp_pdu *pdu, int once, stru
 		return NULL;
 	}
 	if (status == STAT_SUCCESS && answer) {
+		if (!s->answered && s->version == PROFILE_V3)
+			engine_tell(s, base);
 		s->answered = 1;
 		return answer;
 	}

@@ -252,6 +252,17 @@ v3=(snmp_version=3 username=admin password=authsecret snmp_auth_prot=SHA snmp_pr
 	fails auth "not authenticated"
 }
 
+@test "version 3: another device with the same passphrases is not switched" {
+	start apc-rpdu apc-rpdu
+	agent off plug=1 "${v3[@]}" snmp_engine_id=80001f8804686f6c6466617375 login_timeout=1
+	fails auth engine
+	[ "$(truth $A.12.3.5.1.1.4.1)" = 1 ]
+	agent off plug=1 "${v3[@]}" snmp_engine_id=0x80001F8804686F6C6466617374
+	holds '.off_proven'
+	agent status plug=1 "${v3[@]}" verbose=1
+	[[ $stderr == *"engine ID 80001f8804686f6c6466617374"* ]]
+}
+
 @test "version 3: wrong keys, an unknown user, a level or a right that the user lacks" {
 	start apc-rpdu apc-rpdu
 	agent off plug=1 "${v3[@]}" password=wrongpassword login_timeout=1
