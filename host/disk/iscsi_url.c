@@ -209,6 +209,12 @@ static int secret_search(struct conf_reader *reader, struct iscsi_lun *parsed, c
 			return err_set(err, RC_CONFIG,
 				       "write CHAP target user password [target-user password]",
 				       "%s:%u: is not a CHAP line", file, reader->line);
+		/* RFC 7143, 9.2.1: a false target could have its challenge answered by another login of ours. */
+		if (reader->words_count == 6 && is_our_secret(reader, parsed) &&
+		    strcmp(conf_word(reader, 3), conf_word(reader, 5)) == 0)
+			return err_set(err, RC_CONFIG, "give the target another one",
+				       "%s:%u: both sides have the same password", file,
+				       reader->line);
 		if (is_our_secret(reader, parsed))
 			return secret_take(reader, parsed) == 0
 				       ? 1

@@ -327,6 +327,8 @@ static void test_chap_file(void **state)
 	refuse(chap_url("hannah@"), RC_CONFIG, "open to others");
 	secrets_write("CHAP * otto wrong-secret\n", 0600);
 	refuse(chap_url("hannah@"), RC_CONFIG, "no password for user \"hannah\"");
+	secrets_write("CHAP * hannah wrong-secret box wrong-secret\n", 0600);
+	refuse(chap_url("hannah@"), RC_CONFIG, "the same password");
 	secrets_write("CHAP * hannah\n", 0600);
 	refuse(chap_url("hannah@"), RC_CONFIG, "not a CHAP line");
 	secrets_write("CHAP * hannah \"wrong-secret\n", 0600);
