@@ -96,7 +96,8 @@ static const struct fence_option options[] = {
 	{ .name = "state_dir",
 	  .type = FENCE_OPT_STRING,
 	  .def = "/run/holdfast",
-	  .desc = "Folder where this node remembers which keys it registered in this boot" },
+	  .desc = "Folder where this node remembers which keys it registered in this boot; only "
+		  "root may write it" },
 	{ .name = "shell_timeout",
 	  .type = FENCE_OPT_SECONDS,
 	  .def = "6",

@@ -4,7 +4,8 @@
  *
  * Caller: disk_iscsi.c starts it for each login; see iscsi_talk.h for what they say to each other. Before it
  * hears of a target it has given up root, real-time priority and most system calls. Whoever takes it over can
- * tell lies about the contents of that one disk, as the target itself could, and nothing more.
+ * tell lies about the contents of that one disk, as the target itself could. He can also still open
+ * connections, and read what every user can.
  *
  * Signals: all are blocked by the disk. It ends when its socket closes, or with the thread that started it.
  */
