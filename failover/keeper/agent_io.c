@@ -211,6 +211,12 @@ static int agent_settle(struct agent *agent, int former, uint32_t every_ms, stru
 	return status;
 }
 
+/* Of a start, promotion or demotion that has not exited with 0. */
+static int change_failed(int status)
+{
+	return status > 128 && status < 128 + NSIG ? CHANGE_KILLED : RC_STATE;
+}
+
 static int is_unfit(int status)
 {
 	return status >= OCF_ARGUMENTS && status <= OCF_NOT_CONFIGURED;
@@ -374,6 +380,8 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	status = agent_run(&agent, "start", resource->start_ms, 0, err);
 	if (status < 0)
 		return status;
+	if (change_failed(status) == CHANGE_KILLED)
+		return CHANGE_KILLED;
 	/* An agent that cannot work here cannot confirm a stop either. That must not cost the node. */
 	if (status && agent.form == AGENT_OCF &&
 	    (is_unfit(status) || is_unfit(agent_look(&agent, 0, &later)))) {
@@ -453,20 +461,24 @@ int agent_check_promoted(const struct keeper *keeper, const struct resource *res
 int agent_promote(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	struct agent agent;
+	int status;
 
 	agent_prepare(&agent, keeper, resource);
-	if (agent_run(&agent, "promote", resource->start_ms, 0, err))
-		return RC_STATE;
+	status = agent_run(&agent, "promote", resource->start_ms, 0, err);
+	if (status)
+		return change_failed(status);
 	return role_look(keeper, resource, OCF_PROMOTED, err);
 }
 
 int agent_demote(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	struct agent agent;
+	int status;
 
 	agent_prepare(&agent, keeper, resource);
-	if (agent_run(&agent, "demote", resource->halt_ms, 0, err))
-		return RC_STATE;
+	status = agent_run(&agent, "demote", resource->halt_ms, 0, err);
+	if (status)
+		return change_failed(status);
 	/* Some can only demote by stopping. */
 	if (agent_look(&agent, 0, err) == OCF_NOT_RUNNING)
 		return agent_start(keeper, resource, err);

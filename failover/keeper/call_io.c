@@ -136,7 +136,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, unsigned item,
 	const struct resource *resource = &keeper->package->resources[item - 1];
 	int rc;
 
-	if (it->call == CALL_KILL || it->call == CALL_CLEAR)
+	if (it->call == CALL_KILL || it->call == CALL_CLEAR ||
+	    (it->call == CALL_STOP && it->is_midway))
 		item_clear(keeper, item);
 	if (it->call == CALL_CLEAR)
 		return OUTCOME_DONE;
@@ -151,6 +152,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, unsigned item,
 		item_clear(keeper, item);
 	if (rc == CHECK_UNREACHED)
 		return OUTCOME_UNREACHED;
+	if (rc == CHANGE_KILLED)
+		return OUTCOME_VANISHED;
 	/* S11: it may have escaped, so it must not start elsewhere. It may be a look-alike, which must not cost the node. */
 	if (rc == STOP_STILL_SEEN && it->call == CALL_KILL) {
 		err_set(err, RC_STATE,

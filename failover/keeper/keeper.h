@@ -23,6 +23,7 @@ enum {
 	CHECK_UNREACHED = -101,
 	STOP_STILL_SEEN =
 		-102, /* an init script says that it runs, perhaps of somebody else's process */
+	CHANGE_KILLED = -103, /* a signal has ended an agent, and perhaps not its children */
 };
 
 resource_call agent_promote, agent_demote, agent_check_promoted, agent_stop_killed, unit_kill;

@@ -248,6 +248,18 @@ static int may_repeat(enum resource_kind kind, enum keep_call call, enum keep_ou
 	return outcome == OUTCOME_NOT_BEGUN || outcome == OUTCOME_VANISHED;
 }
 
+/* S11: what such a call has begun could come about after the stop has looked. The stop of a unit or a service ends all of it.
+ * A change of role that has ended by itself leaves a daemon, which is worth an orderly stop. */
+static int may_go_on(const struct keeper_core *core, unsigned item, enum keep_outcome outcome)
+{
+	const struct keep_item *it = &core->items[item];
+
+	if (it->call == CALL_START)
+		return keep_kind(core, item) < RESOURCE_UNIT;
+	return (it->call == CALL_PROMOTE || it->call == CALL_DEMOTE) &&
+	       (it->is_cancelled || outcome == OUTCOME_VANISHED);
+}
+
 static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
 		      const char *text)
 {
@@ -258,6 +270,8 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 
 	if (!call)
 		return;
+	it->is_midway = outcome != OUTCOME_DONE &&
+			(it->is_midway || may_go_on(core, item, outcome));
 	it->call = CALL_NONE;
 	it->check_at = mono_min(it->check_at, check_time(core, item));
 	if (may_repeat(keep_kind(core, item), call, outcome) && !it->is_cancelled &&

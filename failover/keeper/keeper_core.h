@@ -8,6 +8,7 @@
  * What always holds:
  *  - S5: nothing starts without the package's lock, nor before what it needs is proven.
  *  - S12: a program starts again only when all before it has passed a check since its end.
+ *  - S11: no stop begins while a start that has failed, or a change that was cut short, still has processes.
  *  - S11: HALTED is said only when each item is gone, or has lost its disks, and the lock is given up.
  *
  * Ownership: the struct is the caller's. The next keeper goes on from a copy of `run` and `items`.
@@ -44,7 +45,7 @@ enum keep_outcome {
 	OUTCOME_FAILED,
 	OUTCOME_REFUSED,    /* a start has failed, and no stop is to follow */
 	OUTCOME_HOPELESS,   /* the same, and no other node would do better */
-	OUTCOME_VANISHED,   /* somebody has killed the child that made the call */
+	OUTCOME_VANISHED,   /* somebody has killed the child that made the call, or its agent */
 	OUTCOME_NOT_UNDONE, /* a start or a stop has failed, and may have left what no call can end */
 	OUTCOME_UNREACHED, /* a check has failed, in which the agent could not reach the daemons */
 	OUTCOME_NOT_BEGUN, /* the keeper was killed before it let the child begin */
@@ -61,6 +62,7 @@ struct keep_item {
 	int is_cancelled, is_late;
 	int is_touched; /* it needs a stop, even if it is DOWN */
 	int is_refused; /* it gets none */
+	int is_midway;	/* a change may still go on, so its processes are killed before the stop */
 	int has_started, is_deferred, is_promoted, is_detached;
 	int is_half_detached; /* a detach has failed: it needs another one, or an attach */
 	int is_ill;	      /* it has failed during maintenance */

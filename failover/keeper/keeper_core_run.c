@@ -99,9 +99,6 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 		return;
 	}
 	it->is_refused |= outcome == OUTCOME_REFUSED || outcome == OUTCOME_HOPELESS;
-	/* A mount that was cut short may still come about. Its tools must be gone before the stop looks. */
-	if (it->is_cancelled && kind_is_device(keep_kind(core, item)))
-		it->rung = RUNG_KILL;
 	if (!it->has_started && !it->is_off)
 		keep_fail(core, item,
 			  outcome == OUTCOME_HOPELESS ? FAILURE_START : FAILURE_START_HERE, why);

@@ -55,6 +55,7 @@ static const struct field item_fields[] = {
 	ITEM(is_off),
 	ITEM(excused_until),
 	ITEM(is_role_unsure),
+	ITEM(is_midway),
 	{ 0 },
 };
 

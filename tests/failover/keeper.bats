@@ -385,15 +385,28 @@ is_left_alone() {
 	is_gone 'sleep 1002'
 }
 
-@test "S11: a script whose start is killed is stopped, also if its caller is killed" {
-	for victim in '$$' '$PPID'; do
-		script shot '[ "$1" = start ] || exit 0' "kill -KILL $victim" 'exec sleep 1002'
+@test "S11: a script whose start is killed is stopped, after all that the start has left" {
+	for shot in 'kill -KILL $$' 'kill -KILL $PPID' 'touch begun'; do
+		script shot '[ "$1" = start ] || { ! grep -qs . "/proc/$(<pid)/cmdline"; exit; }' \
+			'setsid sleep 1002 & echo $! >pid' "$shot" 'wait'
 		start "external_script $T/shot"
+		[[ $shot == kill* ]] || { eventually test -e "$T/begun" && ask tell halted; }
 		await 'halted*ended*'
-		[[ $(ask read) == 'halted start here none'* ]]
+		[[ $(ask read) == 'halted '@(start here|none)' none'* ]]
 		trace_is 'shot start,shot stop'
 		rm "$T/trace"
 	done
+}
+
+@test "S11: so is an agent whose promotion is killed" {
+	script shot 'case $1 in start) touch on ;; monitor) [ -e on ] || exit 7 ;;' \
+		'promote) setsid sleep 1002 & echo $! >pid; kill -KILL $$ ;;' \
+		'stop) grep -qs . "/proc/$(<pid)/cmdline" || rm on ;; esac'
+	start 'package_type promotable' 'agent_name x' "agent_type ocf:$T/shot"
+	await 'running*'
+	ask tell promoted
+	await 'failing*'
+	halt 'service none'
 }
 
 @test "a halt script that fails or hangs is told, and runs once" {

@@ -400,13 +400,32 @@ static void a_role_outlasts_a_detach_or_the_copy_fails(void **state)
 	}
 }
 
-static void a_mount_that_is_cut_short_is_killed_before_its_stop(void **state)
+static void what_is_cut_short_is_killed_before_its_stop(void **state)
 {
+	static const char *const texts[] = { DISK, SCRIPT, AGENT, SERVICE };
+
 	(void)state;
-	begin(DISK, 1, PROVEN_ALL);
-	THEN(LOCK(LOCK_HELD), "start1");
+	for (size_t i = 0; i < 4; i++) {
+		begin(texts[i], 1, PROVEN_ALL);
+		THEN(LOCK(LOCK_HELD), "start1");
+		THEN(tell(COPY_HALTED, 0), "cancel1 [halting]");
+		THEN(ends(1, OUTCOME_VANISHED), "stop1");
+		assert_int_equal(core.items[1].is_midway, i < 3);
+	}
+	for (int is_late = 0; is_late < 2; is_late++) {
+		promoted();
+		THEN(tell(COPY_RUNNING, PROVEN_ALL), "demote1 [demoting]");
+		if (is_late)
+			THEN(after(3600000), "cancel1");
+		THEN(FAILS(1), "[failing]");
+		assert_int_equal(core.items[1].is_midway, is_late);
+	}
+	/* A check changes nothing. */
+	running(AGENT, 0);
+	THEN(after(60000), "check1");
 	THEN(tell(COPY_HALTED, 0), "cancel1 [halting]");
-	THEN(ends(1, OUTCOME_VANISHED), "kill1");
+	THEN(ends(1, OUTCOME_VANISHED), "stop1");
+	assert_false(core.items[1].is_midway);
 }
 
 static void a_restart_waits_for_fresh_checks(void **state)
@@ -693,7 +712,7 @@ int main(void)
 		cmocka_unit_test(a_check_is_no_attach),
 		cmocka_unit_test(a_promotion_waits_for_its_proof),
 		cmocka_unit_test(a_role_outlasts_a_detach_or_the_copy_fails),
-		cmocka_unit_test(a_mount_that_is_cut_short_is_killed_before_its_stop),
+		cmocka_unit_test(what_is_cut_short_is_killed_before_its_stop),
 		cmocka_unit_test(a_restart_waits_for_fresh_checks),
 		cmocka_unit_test(what_follows_an_agent_restarts_with_it),
 		cmocka_unit_test(no_promotion_on_an_order_from_before_maintenance),
