@@ -42,9 +42,7 @@ enum { SETTLE_FIRST_MS = 50, SETTLE_MAX_MS = 1600 };
 struct agent {
 	enum { AGENT_OCF, AGENT_LSB, AGENT_HEARTBEAT } form;
 	const struct resource *resource;
-	int probed;	/* its state before the start */
-	int is_unsure;	/* the last look took an answer for "not running" that may be an error */
-	int was_unsure; /* so did the look before the start */
+	int is_unsure; /* the last look took an answer for "not running" that may be an error */
 	char path[PATH_MAX], said[1024];
 };
 
@@ -333,36 +331,15 @@ static resource_call agent_stop;
 /* S11: what was started without the cluster is outside the control group, and a start would leave it there. */
 static int stray_stop(struct agent *agent, const struct keeper *keeper, struct err *err)
 {
-	agent->probed = agent_look(agent, 0, err);
-	agent->was_unsure = agent->probed == OCF_NOT_RUNNING && agent->is_unsure;
-	if (agent->probed != OCF_SUCCESS && agent->probed != OCF_PROMOTED)
+	const int status = agent_look(agent, 0, err);
+
+	if (status != OCF_SUCCESS && status != OCF_PROMOTED)
 		return 0;
 	keeper_say("agent %s: it runs already, and is stopped first", agent->resource->name);
 	if (agent_stop(keeper, agent->resource, err) == 0)
 		return 0;
 	return err_set(err, RC_STATE, "stop it by hand, or the process that is mistaken for it",
 		       "it runs already, and does not stop");
-}
-
-static int not_undone(struct err *err)
-{
-	snprintf(err->next, sizeof err->next,
-		 "its stop has failed too: clear up by hand before you start the package again");
-	return START_NOT_UNDONE;
-}
-
-/* After the failed start of a Heartbeat-1 script that has never given a clear answer. S1: if its stop fails too, nothing
- * is proven. The admin decides then, for the usual means would reset one node after the other. */
-static int unsure_undo(struct agent *agent, struct err *err)
-{
-	struct err later;
-	const int status = agent_run(agent, "stop", agent->resource->halt_ms, 0, &later);
-
-	if (agent_look(agent, 0, &later) != OCF_NOT_RUNNING)
-		return RC_STATE;
-	if (status == 0 || !agent->is_unsure)
-		return RC_UNSUPPORTED;
-	return not_undone(err);
 }
 
 static int agent_start(const struct keeper *keeper, const struct resource *resource,
@@ -376,34 +353,20 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 		return RC_UNSUPPORTED;
 	agent_prepare(&agent, keeper, resource);
 	if (stray_stop(&agent, keeper, err))
-		return START_NOT_UNDONE;
+		return RC_STATE;
 	status = agent_run(&agent, "start", resource->start_ms, 0, err);
 	if (status < 0)
 		return status;
-	if (change_failed(status) == CHANGE_KILLED)
-		return CHANGE_KILLED;
-	/* An agent that cannot work here cannot confirm a stop either. That must not cost the node. */
-	if (status && agent.form == AGENT_OCF &&
-	    (is_unfit(status) || is_unfit(agent_look(&agent, 0, &later)))) {
-		const int state = agent_look(&agent, 0, &later);
-
-		if (state != OCF_NOT_RUNNING && !is_unfit(state))
-			return RC_STATE;
-		/* S1: one of start, monitor and stop must say that nothing is there. */
-		if (agent_run(&agent, "stop", resource->halt_ms, 0, &later) && is_unfit(state) &&
-		    !is_unfit(status))
-			return not_undone(err);
+	/* It says that it cannot work here, so it cannot confirm a stop either. Another node may try. */
+	if (agent.form == AGENT_OCF && is_unfit(status) &&
+	    is_unfit(agent_look(&agent, 0, &later))) {
+		agent_run(&agent, "stop", resource->halt_ms, 0, &later);
 		return RC_UNSUPPORTED;
 	}
-	if (!status && !agent_settle(&agent, OCF_NOT_RUNNING, resource->monitor_every_ms, err))
-		return 0;
-	/* Nor can one that has never known its state: postgresql without a database, or one that misses a program. */
-	if (agent.probed == OCF_ERROR) {
-		status = agent_run(&agent, "stop", resource->halt_ms, 0, &later);
-		if (agent_look(&agent, 0, &later) == OCF_ERROR)
-			return status == 0 ? RC_UNSUPPORTED : not_undone(err);
-	}
-	return agent.was_unsure ? unsure_undo(&agent, err) : RC_STATE;
+	if (status)
+		return change_failed(status);
+	return agent_settle(&agent, OCF_NOT_RUNNING, resource->monitor_every_ms, err) ? RC_STATE
+										      : 0;
 }
 
 /* holdfast-crm writes to this file when it reaches no daemon. */

@@ -10,6 +10,7 @@
  *  - S12: a program starts again only when all before it has passed a check since its end.
  *  - S11: no stop begins while a start that has failed, or a change that was cut short, still has processes.
  *  - S11: HALTED is said only when each item is gone, or has lost its disks, and the lock is given up.
+ *    Only with has_leftovers may something be left that is no process.
  *
  * Ownership: the struct is the caller's. The next keeper goes on from a copy of `run` and `items`.
  */
@@ -67,7 +68,8 @@ struct keep_item {
 	int is_half_detached; /* a detach has failed: it needs another one, or an attach */
 	int is_ill;	      /* it has failed during maintenance */
 	int is_role_unsure; /* no check has passed since a fault, or since the admin was free to change it */
-	int has_hung; /* in a stop */
+	int is_given_up; /* it has never worked here, and neither does its stop */
+	int has_hung;	 /* in a stop */
 	unsigned restarts, restarts_max;
 	mono_t window_ends, start_at;
 	mono_t excused_until;	  /* 0: its last check has counted */
@@ -83,8 +85,8 @@ struct keep_run {
 	enum copy_state phase;
 	enum failure failure, halt_failure;
 	int fails_fast;
-	int has_leftovers; /* perhaps: a script's stop or undoing has failed, or its start has timed out */
-	int is_rough; /* nothing is asked to stop any more */
+	int has_leftovers; /* perhaps: a script or an agent has not confirmed its end */
+	int is_rough;	   /* nothing is asked to stop any more */
 	int is_blocked, is_attaching, is_by_hand;
 	int64_t start_spent_ns;
 	mono_t halt_until;

@@ -4,6 +4,7 @@
  *
  *	1. Stop each resource. Try once more, unless it is a script, or its time is up.
  *	2. Kill its processes, and stop what is left. Try that twice too, then go on with the next resource.
+ *	   An agent that has never worked here ends with its processes, and may have left something.
  *	3. Take the disks away, if a takeover would need no more than that of what is left.
  *	4. Say BLOCKED, and go on trying from step 2.
  */
@@ -54,6 +55,7 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 	const int is_halting = core->run.phase == COPY_HALTING;
 
 	if (outcome == OUTCOME_DONE) {
+		core->run.has_leftovers |= it->is_given_up;
 		it->state = ITEM_DOWN;
 		it->rung = RUNG_STOP;
 		it->is_touched = it->is_promoted = it->is_detached = it->is_ill = it->has_hung = 0;
@@ -86,8 +88,15 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 	if (is_halting &&
 	    (it->rung == RUNG_STUCK || (it->rung == RUNG_KILL && !core->run.is_rough)))
 		halt_failed(core, it->is_late, why);
-	if (it->rung == RUNG_STUCK)
-		keep_fail(core, item, FAILURE_SERVICE, why);
+	if (it->rung != RUNG_STUCK)
+		return;
+	keep_fail(core, item, FAILURE_SERVICE, why);
+	/* It may be just as broken on the next node, and a reset would cost one after the other. So the admin decides (S11).
+	 * Processes that do not end are a fault of this machine, and still block. */
+	if (keep_kind(core, item) == RESOURCE_AGENT && !it->has_started && !it->is_refused) {
+		it->is_given_up = it->is_refused = 1;
+		it->rung = RUNG_KILL_AGAIN;
+	}
 }
 
 void keep_roughen(struct keeper_core *core)

@@ -56,6 +56,7 @@ static const struct field item_fields[] = {
 	ITEM(excused_until),
 	ITEM(is_role_unsure),
 	ITEM(is_midway),
+	ITEM(is_given_up),
 	{ 0 },
 };
 

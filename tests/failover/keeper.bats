@@ -703,7 +703,7 @@ agent() {
 	touch "$T/stuck"
 	start 'agent_name x' 'agent_type heartbeat:unfit'
 	await '@(halted*ended|blocked)*'
-	[[ $(ask read) == 'halted start halt'* ]]
+	[[ $(ask read) == 'halted start here halt'* ]]
 }
 
 @test "a script or an agent that fails whatever it is asked blocks nothing, and leaves the rest to the admin" {
@@ -712,12 +712,17 @@ agent() {
 	for type in lsb heartbeat; do
 		start 'agent_name x' "agent_type $type:broken"
 		await '@(halted*ended|blocked)*'
-		[[ $(ask read) == 'halted start halt'* ]]
+		[[ $(ask read) == 'halted start here halt'* ]]
 	done
-	script lame 'exit 1'
+	for code in 1 9 127 139; do
+		script lame "exit $code"
+		start 'agent_name x' "agent_type ocf:$T/lame"
+		await '@(halted*ended|blocked)*'
+		[[ $(ask read) == 'halted start here halt'* ]]
+	done
+	script lame 'exit 5'
 	start 'agent_name x' "agent_type ocf:$T/lame"
-	await '@(halted*ended|blocked)*'
-	[[ $(ask read) == 'halted start halt'* ]]
+	await 'halted start here none ended*'
 }
 
 @test "a check does not count in which the agent could not reach the daemons" {
@@ -801,7 +806,7 @@ agent() {
 	touch "$T/stuck"
 	start 'agent_name x' 'agent_type lsb:unsure'
 	await '@(halted*ended|blocked)*'
-	[[ $(ask read) == 'halted start halt'* ]]
+	[[ $(ask read) == 'halted start here halt'* ]]
 	inside sed -i 's/exit 4/exit 3/' /etc/init.d/unsure
 }
 
@@ -822,9 +827,9 @@ agent() {
 	for name in deaf spoilt; do
 		start 'agent_name x' "agent_type ocf:$T/$name"
 		await '@(halted*ended|blocked)*'
-		ask read | cut -d ' ' -f 1-3 >>"$T/ends"
+		ask read | cut -d ' ' -f 1-4 >>"$T/ends"
 	done
-	[ "$(paste -sd, "$T/ends")" = 'halted start halt,halted start halt' ]
+	[ "$(paste -sd, "$T/ends")" = 'halted start here halt,halted start here halt' ]
 }
 
 @test "validate-all does not refuse an agent that may well start" {

@@ -243,6 +243,26 @@ static void the_ladder_of_a_stop(void **state)
 	THEN(LOCK(LOCK_NONE), "[halted]");
 }
 
+static void an_agent_that_has_never_worked_blocks_only_by_its_processes(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 4; i++) {
+		const int is_guarded = i & 1, is_empty = i & 2;
+
+		begin(AGENT, is_guarded, PROVEN_ALL);
+		THEN(LOCK(LOCK_HELD), "start1");
+		THEN(FAILS(1), "stop1 [halting]");
+		THEN(after(3600000), "cancel1");
+		THEN(FAILS(1), "kill1");
+		THEN(after(3600000), "cancel1");
+		THEN(FAILS(1), "clear1");
+		THEN(is_empty ? DONE(1) : FAILS(1), "clear0");
+		THEN(DONE(0), is_empty ? "release" : is_guarded ? "revoke" : "[blocked]");
+		assert_int_equal(core.run.has_leftovers, !!is_empty);
+		assert_int_equal(core.run.halt_failure, FAILURE_HALT_TIMEOUT);
+	}
+}
+
 static void haste_is_no_failure(void **state)
 {
 	(void)state;
@@ -703,6 +723,7 @@ int main(void)
 		cmocka_unit_test(restarts_count_in_a_window),
 		cmocka_unit_test(a_lost_lock_kills_at_once),
 		cmocka_unit_test(the_ladder_of_a_stop),
+		cmocka_unit_test(an_agent_that_has_never_worked_blocks_only_by_its_processes),
 		cmocka_unit_test(haste_is_no_failure),
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
 		cmocka_unit_test(a_check_without_the_daemons_is_excused_for_a_while),
