@@ -287,7 +287,7 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 	if (outcome == OUTCOME_DONE &&
 	    (call == CALL_START || call == CALL_CHECK || call == CALL_ATTACH) &&
 	    !core->order.is_maintained && !is_outdated)
-		it->is_role_unsure = 0;
+		it->is_role_unsure = it->is_unchecked = 0;
 	keep_word(why, "%s: %s %s%s", KEEP_NAME(core, item), keep_call_word(call),
 		  it->is_late ? "has timed out" : "has failed: ", it->is_late ? "" : text);
 	if (call == CALL_DEFER && outcome == OUTCOME_DONE)
@@ -340,8 +340,8 @@ static void order_take(struct keeper_core *core, const struct keep_order *order)
 		     strcmp(order->reset_service, keep_resource(core, i)->name) == 0))
 			it->restarts = 0;
 		it->is_role_unsure |= keep_has_roles(core, i) && (order->is_maintained || returns);
-		if ((it->is_ill || it->is_role_unsure ||
-		     keep_kind(core, i) == RESOURCE_FILE_SYSTEM) &&
+		it->is_unchecked |= order->is_maintained;
+		if (!kind_is_script(keep_kind(core, i)) &&
 		    (returns || (core->order.is_maintained && !order->is_maintained)))
 			it->check_at = core->now;
 		it->is_detached |= returns && it->is_touched;

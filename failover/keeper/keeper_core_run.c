@@ -58,14 +58,16 @@ void keep_fault(struct keeper_core *core, unsigned item, const char *why)
 {
 	const struct resource *resource = keep_resource(core, item);
 	struct keep_item *it = &core->items[item];
-	const int was_ill = it->is_ill;
+	const int is_excused = it->is_ill || it->is_unchecked;
 
 	it->is_ill = core->order.is_maintained && is_alive(core);
+	it->is_unchecked = it->is_ill;
 	it->state = it->is_ill ? ITEM_UP : ITEM_UNKNOWN;
+	/* What the admin has done is no reason to fail fast. */
 	if (!it->is_ill && roles_doubt(core, item))
-		keep_fail(core, item, FAILURE_SERVICE, why);
+		keep_fail(core, is_excused ? 0 : item, FAILURE_SERVICE, why);
 	/* What the admin has stopped during maintenance starts again, and has not failed. */
-	if (it->is_ill || !is_alive(core) || (was_ill && resource->kind >= RESOURCE_ADDRESS))
+	if (it->is_ill || !is_alive(core) || (is_excused && resource->kind >= RESOURCE_ADDRESS))
 		return;
 	window_look(core, it);
 	if (it->restarts >= it->restarts_max && it->restarts_max < PACKAGE_INFINITY) {
@@ -327,7 +329,7 @@ static void old_order_look(struct keeper_core *core)
 			  "%s: is not promoted after maintenance, a detach or a restart, and "
 			  "another copy may be",
 			  KEEP_NAME(core, i));
-		keep_fail(core, i, FAILURE_SERVICE, why);
+		keep_fail(core, 0, FAILURE_SERVICE, why);
 	}
 }
 

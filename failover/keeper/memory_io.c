@@ -57,6 +57,7 @@ static const struct field item_fields[] = {
 	ITEM(is_role_unsure),
 	ITEM(is_midway),
 	ITEM(is_given_up),
+	ITEM(is_unchecked),
 	{ 0 },
 };
 

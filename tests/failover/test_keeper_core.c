@@ -156,6 +156,32 @@ static void after_maintenance_the_mounts_are_checked_first(void **state)
 	}
 }
 
+static void the_first_check_after_maintenance_is_excused(void **state)
+{
+	(void)state;
+	for (int is_stopped = 0; is_stopped < 2; is_stopped++)
+		for (int is_agent = 0; is_agent < 2; is_agent++) {
+			running(is_agent ? AGENT : ADDRESS, 0);
+			maintain(1);
+			THEN(maintain(0), "check1");
+			if (is_stopped) {
+				THEN(FAILS(1), "stop1");
+				THEN(DONE(1), "start1");
+			}
+			THEN(DONE(1), "");
+			THEN(after(60000), "check1");
+			THEN(FAILS(1), "[failing]");
+		}
+	/* A promoted copy must fail, but its node has done nothing wrong. */
+	running("package_type promotable\n" AGENT "agent_fail_fast_enabled yes\n", 0);
+	tell(COPY_PROMOTED, PROVEN_ALL);
+	DONE(1);
+	maintain(1);
+	THEN(maintain(0), "check1");
+	THEN(FAILS(1), "[failing]");
+	assert_false(core.run.fails_fast);
+}
+
 static void some_wait_for_the_address(void **state)
 {
 	static const char *const texts[] = { (ADDRESS SCRIPT SERVICE),
@@ -718,6 +744,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
+		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
 		cmocka_unit_test(some_wait_for_the_address),
 		cmocka_unit_test(waiting_for_proof_is_not_timed),
 		cmocka_unit_test(restarts_count_in_a_window),
