@@ -212,7 +212,7 @@ static struct plan_reason promotion_wait(struct stepper *s, const struct item *i
 			       node_first(rivals & item->alive ?: rivals), item->index);
 	/* S5: the admin may have promoted it by hand. Or it restarts, and its score is old. */
 	EACH_NODE (n, item->present)
-		if (item->state->copies[n].is_role_unsure)
+		if (item->state->copies[n].is_role_unsure || item->state->copies[n].is_untold)
 			return because(WHY_AWAITS_ROLE, n, item->index);
 	return starting ? because(WHY_AWAITS_START, node_first(starting), item->index) : NO_REASON;
 }

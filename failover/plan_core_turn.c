@@ -151,6 +151,7 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	copy->lacks = fact->lacks;
 	copy->can_promote = fact->can_promote;
 	copy->is_role_unsure = fact->is_role_unsure;
+	copy->is_untold &= fact->state && !fact->is_maintained;
 	copy->promotion = fact->promotion;
 	if (fact->is_forgiven && !copy_is_barred_by_reset(copy))
 		copy->failures = 0;

@@ -24,6 +24,7 @@ struct turn_fact {
 	uint8_t state, failure, halt_failure, fails_fast; /* as that says */
 	uint8_t has_leftovers;				  /* perhaps, though it has halted */
 	uint8_t is_by_hand;
+	uint8_t is_maintained;			    /* its keeper knows that */
 	uint8_t is_unleased;			    /* some of it would outlast the lease */
 	uint8_t is_forgiven;			    /* failure_window has passed */
 	uint8_t is_overdue;			    /* successor_halt_timeout has passed */

@@ -67,7 +67,9 @@ struct copy {
 	uint8_t has_reset;     /* its node; it has not halted there in order since */
 	uint8_t has_leftovers; /* perhaps, though it has halted. Only the admin clears this (S11). */
 	uint8_t is_role_unsure; /* from maintenance, a detach or a restart until its role is checked */
-	int32_t promotion;	/* no padding before it: copies are compared as bytes */
+	uint8_t is_untold; /* maintenance has begun, and its keeper has not confirmed that yet */
+	uint8_t spare[3];
+	int32_t promotion; /* no padding before it: copies are compared as bytes */
 };
 
 /* Only the admin lifts this bar: neither a reboot nor failure_window does. */

@@ -45,6 +45,7 @@ struct keeper_report {
 	int has_leftovers;	   /* perhaps, even when HALTED: a script has not cleared up */
 	int is_unleased;	   /* some of it is still detached, or as it was started by hand */
 	int is_role_unsure;	   /* as in struct copy */
+	int is_maintained;	   /* as in the last order that it has read */
 	int is_alive;		   /* the keeper */
 	int is_unread;		   /* the report cannot be read, and STARTING stands in for it */
 	unsigned restarts;	   /* of all its resources together */

@@ -234,6 +234,21 @@ static int move(struct change *change)
 	return done(change, "moves", " to ", node);
 }
 
+/* A keeper hears of it from the packaged of its node, which may end at any moment. So each copy has to confirm it. */
+static int maintenance_begin(struct change *change)
+{
+	struct package_state *state = &change->world.states[change->p];
+
+	FOR_EACH_NODE_OF (n, nodes_in(state, COPY_STARTING, COPY_BLOCKED))
+		if (change->world.nodes[n].state == NODE_ABSENT)
+			return err_set(&change->err, RC_STATE, "start packaged there",
+				       "package %s: is on %s, whose packaged does not answer",
+				       name_of(change), node_name(n));
+	FOR_EACH_NODE_OF (n, nodes_in(state, COPY_STARTING, COPY_DETACHED))
+		state->copies[n].is_untold = 1;
+	return 0;
+}
+
 static int set(struct change *change)
 {
 	const json_t *enabled = json_object_get(change->request, "enabled");
@@ -243,6 +258,8 @@ static int set(struct change *change)
 
 	if (nodes < 0)
 		return nodes;
+	if (json_is_true(maintenance) && !state->is_maintained && maintenance_begin(change))
+		return change->err.rc;
 	if (maintenance) {
 		state->is_maintained = json_is_true(maintenance);
 		done(change, state->is_maintained ? "begins maintenance of" : "ends maintenance of",

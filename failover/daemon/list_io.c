@@ -138,7 +138,8 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 			foremost = copy;
 		if (copy != COPY_HALTED && copy != COPY_LOST)
 			json_array_append_new(on, json_string(node_name(n)));
-		is_settled &= shown[copy].is_steady;
+		is_settled &= shown[copy].is_steady &&
+			      !(copy_is_steady(copy) && state->copies[n].is_untold);
 		/* A halted cluster forgets the other failures only when it runs again. */
 		has_failed |= state->copies[n].failure &&
 			      ((!state->is_halted && packaged.since) ||

@@ -214,6 +214,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		.has_keeper = (uint8_t)local->has_keeper,
 		.state = (uint8_t)state_of(local),
 		.is_by_hand = local->has_keeper && local->order.is_by_hand,
+		.is_maintained = local->order.is_maintained && local->report.is_maintained,
 		.is_unleased = local->report.is_unleased || local->report.state == COPY_DETACHED,
 		.is_role_unsure = local->has_keeper && local->report.is_role_unsure,
 		.is_forgiven = has_failed && package->failure_window_ms &&
@@ -625,7 +626,9 @@ static void orders_update(void)
 		if (!rests_on_lease(local) || !packaged.world.states[p].copies[packaged.self].state)
 			continue;
 		order.proven |= plan_proven(&packaged.world, p);
-		order.is_maintained = packaged.world.states[p].is_maintained;
+		/* S5: a keeper learns of a maintenance even if that is over. Then it checks what the admin has left. */
+		order.is_maintained = packaged.world.states[p].is_maintained ||
+				      packaged.world.states[p].copies[packaged.self].is_untold;
 		if (order.proven != local->order.proven ||
 		    order.is_maintained != local->order.is_maintained)
 			machine_order(local, &order, &err);

@@ -151,6 +151,7 @@ int report_save(const struct keeper_core *core)
 					.has_leftovers = core->run.has_leftovers,
 					.is_unleased = keep_is_unleased(core),
 					.is_role_unsure = keep_is_role_unsure(core),
+					.is_maintained = core->order.is_maintained,
 					.restarts = core->run.restarts };
 	json_t *record, *resources = json_array();
 

@@ -177,6 +177,27 @@ static void a_role_that_is_unsure_holds_a_promotion_back(void **state)
 	assert_true(plan.steps[0].action == PLAN_PROMOTE && plan.steps[0].is_ready);
 }
 
+/* Its packaged was away during all of the maintenance. */
+static void so_does_a_keeper_that_has_not_heard_of_maintenance(void **state)
+{
+	uint8_t bytes[256];
+	struct bytes_out out = bytes_out(bytes, sizeof bytes);
+	struct bytes_in in = bytes_in(bytes, sizeof bytes);
+
+	(void)state;
+	package.type = PACKAGE_PROMOTABLE;
+	package.copies = 2;
+	flags->copies[B] = (struct copy){ .state = COPY_RUNNING, .can_promote = 1 };
+	copy->is_untold = 1;
+	state_out(&out, flags);
+	assert_true(state_in(&in, flags));
+	report(COPY_RUNNING);
+	assert_true(plan.steps[0].action == PLAN_PROMOTE && !plan.steps[0].is_ready);
+	fact->is_maintained = 1;
+	report(COPY_RUNNING);
+	assert_true(plan.steps[0].action == PLAN_PROMOTE && plan.steps[0].is_ready);
+}
+
 /* The log knows it as detached, or not at all. */
 static void a_failed_stop_by_hand_counts_and_resets_nothing(void **state)
 {
@@ -440,6 +461,7 @@ int main(void)
 		cmocka_unit_test_setup(leftovers_hold_a_rival_back, begin),
 		cmocka_unit_test_setup(leftovers_hold_a_promotion_back, begin),
 		cmocka_unit_test_setup(a_role_that_is_unsure_holds_a_promotion_back, begin),
+		cmocka_unit_test_setup(so_does_a_keeper_that_has_not_heard_of_maintenance, begin),
 		cmocka_unit_test_setup(a_failed_stop_by_hand_counts_and_resets_nothing, begin),
 		cmocka_unit_test_setup(a_failed_halt_ends_a_move_in_maintenance_too, begin),
 		cmocka_unit_test_setup(in_maintenance_a_failed_start_counts_only_with_leftovers,
