@@ -55,8 +55,12 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 		return text;
 	}
 	if (member_text(package, "by_hand")[0]) {
-		snprintf(text, size, "runs by hand on %s; see holdfast package give-back",
-			 member_text(package, "by_hand"));
+		const int is_ending = member_is(package, "status", "halting") ||
+				      member_is(package, "status", "unknown");
+
+		snprintf(text, size, "%s by hand on %s; see holdfast package give-back%s",
+			 is_ending ? "has failed or halts" : "runs",
+			 member_text(package, "by_hand"), is_ending ? " --stop" : "");
 		return text;
 	}
 	if (member_text(package, "awaits")[0])

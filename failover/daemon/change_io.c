@@ -331,6 +331,13 @@ static int adopt(struct change *change)
 		return err_set(&change->err, RC_STATE, "see holdfast package list",
 			       "package %s: does not run by hand on %s", name_of(change),
 			       first_of(self));
+	/* Its failure may be old, and must not reset the node now. */
+	if (local->order.wanted == COPY_HALTED ||
+	    (local->report.state >= COPY_FAILING && local->report.state <= COPY_BLOCKED))
+		return err_set(&change->err, RC_STATE,
+			       "end it with holdfast package give-back --stop, then start it",
+			       "package %s: %s by hand on %s", name_of(change),
+			       local->report.failure ? "has failed" : "is halting", first_of(self));
 	if ((unsigned)__builtin_popcount((unsigned)others) >=
 	    change->world.packages[change->p]->copies)
 		return err_set(&change->err, RC_STATE, "stop it here, now",

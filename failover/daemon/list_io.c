@@ -152,7 +152,7 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 	status = (foremost && !packaged.world.is_quorate) || has_halted_unlogged(p)
 			 ? "unknown"
 			 : shown[foremost].status;
-	if (runs_by_hand(p) && !packaged.world.is_quorate) {
+	if (runs_by_hand(p) && (!packaged.world.is_quorate || foremost == COPY_DETACHED)) {
 		foremost = COPY_DETACHED;
 		status = shown[machine_local(package->name)->report.state].status;
 	}

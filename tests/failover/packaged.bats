@@ -200,6 +200,22 @@ db_with_bad_stop() {
 	eventually test ! -e "$mark"
 }
 
+@test "a copy that has failed by hand is not up, and is not taken back" {
+	package db 'service_fail_fast_enabled yes'
+	runs_on a db
+	on a cmhaltcl -f
+	rm db.a.pid
+	on a holdfast package break-glass -y db
+	service_kill a db
+	on a cmruncl
+	whole a b
+	eventually package_is a db '.status == "halting"'
+	on a holdfast package list | grep 'has failed or halts by hand on a'
+	run on a holdfast package give-back db
+	on a holdfast package give-back --stop db
+	[[ $status == 1 && $output == *'has failed by hand on a'*'--stop'* ]]
+}
+
 @test "S11: a stop by hand that fails is told, and reaches the log" {
 	db_with_bad_stop
 	on a cmhaltnode -d
