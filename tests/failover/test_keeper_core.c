@@ -503,6 +503,10 @@ static void a_restart_waits_for_fresh_checks(void **state)
 	THEN(DONE(2), "");
 	THEN(DIES(2), "stop2");
 	THEN(DONE(2), "start2");
+	/* But a file system is, which a script's cmrunserv may be ahead of. */
+	begin("external_pre_script /e\n" DISK SERVICE, 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	THEN(wish(3, 1), "");
 	/* What is detached already is checked too. */
 	running(DISK SERVICE "service_restart 1\n", 1);
 	THEN(DIES(2), "stop2");
@@ -604,6 +608,19 @@ static void a_role_is_unsure_until_a_check_after_maintenance(void **state)
 		THEN(DONE(1), "");
 		assert_false(keep_is_role_unsure(&core));
 	}
+}
+
+static void no_role_changes_while_an_earlier_agent_restarts(void **state)
+{
+	(void)state;
+	running("package_type promotable\nagent_name m\nagent_type lsb:m\nagent_restart 1\n" AGENT
+			SERVICE,
+		0);
+	THEN(after(60000), "check1 check2");
+	THEN(FAILS(1), "stop3");
+	/* This check has seen the role, so only the restart is in the way. */
+	THEN(DONE(2), "");
+	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "[promoting]");
 }
 
 static void a_start_that_has_vanished_is_stopped(void **state)
@@ -766,6 +783,7 @@ int main(void)
 		cmocka_unit_test(no_promotion_on_an_order_from_before_maintenance),
 		cmocka_unit_test(a_promoted_copy_does_not_restart_in_place),
 		cmocka_unit_test(a_role_is_unsure_until_a_check_after_maintenance),
+		cmocka_unit_test(no_role_changes_while_an_earlier_agent_restarts),
 		cmocka_unit_test(a_start_that_has_vanished_is_stopped),
 		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
 	};

@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/reboot.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -16,6 +17,7 @@
 #include "cluster/client/keepers_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
+#include "watchdog/client/watchdog.h"
 
 struct packaged packaged;
 
@@ -112,6 +114,22 @@ int subnets_settle(void)
 void value_fact(const struct package *of, struct turn_fact *fact)
 {
 	(void)of, (void)fact;
+}
+
+/* ---- the machine, which no test may reset ---- */
+
+int holdfast_watchdog_open(const char *name, uint32_t deadline_ms,
+			   struct holdfast_watchdog **watchdog,
+			   struct holdfast_watchdog_terms *terms)
+{
+	(void)name, (void)deadline_ms, (void)watchdog, (void)terms;
+	return 0;
+}
+
+int reboot(int howto)
+{
+	(void)howto;
+	return -1;
 }
 
 /* ---- tests ---- */
@@ -217,6 +235,23 @@ static void only_a_write_committed_in_this_view_is_acted_on(void **state)
 	assert_false(db->has_keeper);
 }
 
+/* One turn may have both. The last test, for there is no way back. */
+static void nothing_goes_up_once_the_node_has_given_up(void **state)
+{
+	char path[PATH_MAX];
+
+	(void)state;
+	mkdir(keeper_path(path, "db", ""), 0700);
+	machine_lease_want();
+	db->order.wanted = COPY_RUNNING;
+	machine_act(0, TURN_PROMOTE, "");
+	assert_int_equal(db->order.wanted, COPY_PROMOTED);
+	machine_act(0, TURN_GIVE_UP, "");
+	machine_act(0, TURN_DEMOTE, "");
+	machine_act(0, TURN_PROMOTE, "");
+	assert_int_equal(db->order.wanted, COPY_RUNNING);
+}
+
 static int begin(void **state)
 {
 	static const char text[] = "package_name db\nnode_name a\n";
@@ -253,6 +288,7 @@ int main(void)
 		cmocka_unit_test(the_claim_of_a_start_by_hand_is_no_package),
 		cmocka_unit_test(a_copy_is_demoting_until_its_keeper_says_otherwise),
 		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
+		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
 	};
 
 	return cmocka_run_group_tests(tests, begin, end);

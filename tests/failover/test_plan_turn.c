@@ -144,6 +144,17 @@ static void leftovers_hold_a_rival_back(void **state)
 	assert_int_equal(plan.targets[1], B);
 }
 
+static void no_promotion_until_all_members_have_told(void **state)
+{
+	(void)state;
+	package.type = PACKAGE_PROMOTABLE;
+	fact->can_promote = 1;
+	turn.may_start = 0;
+	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
+	turn.may_start = 1;
+	assert_int_equal(report(COPY_RUNNING), TURN_PROMOTE);
+}
+
 static void leftovers_hold_a_promotion_back(void **state)
 {
 	(void)state;
@@ -459,6 +470,7 @@ int main(void)
 		cmocka_unit_test_setup(leftovers_count_as_a_copy_whatever_becomes_of_the_node,
 				       begin),
 		cmocka_unit_test_setup(leftovers_hold_a_rival_back, begin),
+		cmocka_unit_test_setup(no_promotion_until_all_members_have_told, begin),
 		cmocka_unit_test_setup(leftovers_hold_a_promotion_back, begin),
 		cmocka_unit_test_setup(a_role_that_is_unsure_holds_a_promotion_back, begin),
 		cmocka_unit_test_setup(so_does_a_keeper_that_has_not_heard_of_maintenance, begin),
