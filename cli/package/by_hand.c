@@ -50,6 +50,14 @@ void by_hand_record(struct admin *admin, const char *verb, const char *more)
 	cli_warn(admin->cli, "this is recorded in the system's log alone: %s", err.text);
 }
 
+/* With quorum the cluster may start it again between two looks. */
+static int is_replaced(const char *name)
+{
+	struct keeper_order order;
+
+	return keeper_order_read(name, &order) == 0 && !order.is_by_hand;
+}
+
 int by_hand_await(struct admin *admin, enum copy_state wanted)
 {
 	const char *name = admin->cli->args[0];
@@ -58,7 +66,8 @@ int by_hand_await(struct admin *admin, enum copy_state wanted)
 	char told[sizeof report.text] = "";
 
 	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS))) {
-		if (keeper_read(name, &report, NULL))
+		if (keeper_read(name, &report, NULL) ||
+		    (wanted == COPY_HALTED && is_replaced(name)))
 			report = (struct keeper_report){ .state = COPY_HALTED };
 		if (report.state == wanted && (wanted != COPY_HALTED || !report.is_alive))
 			return 0;
