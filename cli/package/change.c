@@ -623,10 +623,46 @@ int change_delete(struct admin *admin, const char *name)
 	return 0;
 }
 
+/* A node whose keeper has not confirmed the maintenance; NULL: none. */
+static const char *untold_find(const json_t *package)
+{
+	json_t *copy;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		if (member_is_true(copy, "untold"))
+			return member_text(copy, "name");
+	}
+	return NULL;
+}
+
+static int keepers_await(struct admin *admin, const char *name)
+{
+	const mono_t deadline = admin_deadline(admin);
+
+	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_FIRST_MS))) {
+		json_t *survey = survey_await(admin, deadline);
+		const char *node = untold_find(member_named(survey, "packages", name));
+		int rc = survey ? 0 : admin->err.rc;
+
+		if (node &&
+		    (member_has(survey, "absent", node) || mono_reached(clock_now(), deadline)))
+			rc = ADMIN_FAIL(admin, RC_STATE,
+					"see that packaged runs there, and ask again",
+					"package %s: its keeper on %s has not heard of the "
+					"maintenance, and may restart it",
+					name, node);
+		json_decref(survey);
+		if (rc || !node)
+			return rc;
+	}
+}
+
 int change_maintenance(struct admin *admin, const char *name, int is_on)
 {
 	if (change_one(admin, name, "package-set", json_pack("{s:b}", "maintenance", is_on),
-		       GOAL_SETTLED))
+		       GOAL_SETTLED) ||
+	    (is_on && !cm_given.is_preview && keepers_await(admin, name)))
 		return admin->err.rc;
 	if (!cm_given.is_preview)
 		admin_say(admin, "done", "Package %s is %s.", name,

@@ -70,15 +70,16 @@ static json_t *copy_make(unsigned p, unsigned n)
 	const struct copy *copy = &packaged.world.states[p].copies[n];
 	const uint32_t threshold = MIN(packaged.world.packages[p]->threshold, COPY_BARRED);
 
-	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*, s:o*, s:o*}", "name", node_name(n),
-			 "up", packaged.incarnations[n] != 0, "state",
+	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*, s:o*, s:o*, s:o*}", "name",
+			 node_name(n), "up", packaged.incarnations[n] != 0, "state",
 			 copy_state_word(copy_state_of(p, n)), "switching",
 			 !copy->is_disabled && copy->failures < threshold, "failures",
 			 copy->failures == COPY_BARRED ? 1 : copy->failures, "failure",
 			 copy->failure ? failure_word(copy->failure) : NULL, "lacks",
 			 copy->lacks ? failure_word(copy->lacks) : NULL, "unseen",
 			 copy->is_unseen ? json_true() : NULL, "leftovers",
-			 copy->has_leftovers ? json_true() : NULL);
+			 copy->has_leftovers ? json_true() : NULL, "untold",
+			 copy->is_untold && copy->state != COPY_DETACHED ? json_true() : NULL);
 }
 
 static json_t *copies_make(unsigned p, unsigned *listed)
@@ -138,8 +139,7 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 			foremost = copy;
 		if (copy != COPY_HALTED && copy != COPY_LOST)
 			json_array_append_new(on, json_string(node_name(n)));
-		is_settled &= shown[copy].is_steady &&
-			      !(copy_is_steady(copy) && state->copies[n].is_untold);
+		is_settled &= shown[copy].is_steady;
 		/* A halted cluster forgets the other failures only when it runs again. */
 		has_failed |= state->copies[n].failure &&
 			      ((!state->is_halted && packaged.since) ||

@@ -252,18 +252,17 @@ db_with_bad_stop() {
 	package db
 	runs_on a db
 	nodes kill a packaged
-	# Its keeper misses this maintenance, unless that is refused already.
-	if op b package-set 'name: "db", maintenance: true'; then
-		package_is b db '.settled | not'
-		op b package-set 'name: "db", maintenance: false'
-	fi
+	run on b holdfast package maintain db
+	local early="$status $output"
+	op b package-set 'name: "db", maintenance: false'
 	op b package-apply 'texts: ["package_name web\nnode_name a\nnode_name b\nservice_name w\nservice_cmd \"/bin/sleep 900\"\n"]'
 	added+=(web)
 	runs_on b web
 	has_said 'packaged does not answer'
 	run op b package-set 'name: "db", maintenance: true'
 	nodes start a packaged
-	[[ $output == *'is on a, whose packaged does not answer'* ]]
+	[[ $output == *'is on a, whose packaged does not answer'* && $early == 1*packaged* ]]
+	eventually package_is b db '.nodes[0].untold | not'
 	runs_on a db
 	started 'db a'
 }
