@@ -401,12 +401,14 @@ is_left_alone() {
 @test "S11: so is an agent whose promotion is killed" {
 	script shot 'case $1 in start) touch on ;; monitor) [ -e on ] || exit 7 ;;' \
 		'promote) setsid sleep 1002 & echo $! >pid; kill -KILL $$ ;;' \
-		'stop) grep -qs . "/proc/$(<pid)/cmdline" || rm on ;; esac'
+		'stop) grep -qs . "/proc/$(<pid)/cmdline" || rm -f on ;; esac'
 	start 'package_type promotable' 'agent_name x' "agent_type ocf:$T/shot"
 	await 'running*'
 	ask tell promoted
 	await 'failing*'
-	halt 'service none'
+	ask tell halted
+	await 'halted*ended*'
+	[[ $(ask read) == 'halted service none'* ]]
 }
 
 @test "a halt script that fails or hangs is told, and runs once" {
