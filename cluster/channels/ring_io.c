@@ -255,6 +255,11 @@ static void status_add(struct clusterd *daemon, json_t *status)
 	json_object_set_new(status, "keys", ring_json());
 }
 
+static int is_writing(void)
+{
+	return keys.is_saving;
+}
+
 static const struct clusterd_op ops[] = {
 	{ "key-offer", op_offer, ROLE_ROOT, 0 },
 	{ "key-add", op_add, ROLE_ROOT, 0 },
@@ -263,4 +268,9 @@ static const struct clusterd_op ops[] = {
 	{ 0 },
 };
 
-const struct clusterd_part ring_part = { .ops = ops, .begin = begin, .status = status_add };
+const struct clusterd_part ring_part = {
+	.ops = ops,
+	.begin = begin,
+	.is_writing = is_writing,
+	.status = status_add,
+};

@@ -5,8 +5,8 @@
  * SIGTERM halts the node in order, and then ends the daemon. SIGUSR1 ends the daemon and stops nothing: the
  * next clusterd takes on the lease, and has to come before that ends.
  *
- * A restart waits for a save that is under way. Otherwise the next clusterd would have to wait for the disk, and
- * no heartbeat would go out meanwhile.
+ * A process neither ends nor executes while one of its threads waits for a disk, and no heartbeat would go out
+ * meanwhile. So before a restart the loop goes on until no thread writes.
  */
 #include "cluster/daemon/clusterd.h"
 
@@ -34,7 +34,7 @@ enum {
 static struct clusterd clusterd;
 static uv_timer_t ticker, farewell;
 static char own_path[PATH_MAX];
-static int is_restarting; /* by SIGUSR1 */
+static int is_replaced; /* by SIGUSR1 */
 
 static struct {
 	unsigned priority;
@@ -77,17 +77,20 @@ static void restart(void)
 {
 	char priority[16];
 
-	parts_end();
-	if (is_restarting)
-		_exit(0);
-	if (clusterd.is_ending)
+	if (clusterd.is_ending && !is_replaced)
 		return;
+	FOR_EACH_PART (part, is_writing)
+		if (part->is_writing())
+			return;
+	parts_end();
+	if (is_replaced)
+		_exit(0);
 	snprintf(priority, sizeof priority, "%u", given.priority);
 	execl(own_path, program_invocation_name, "--socket", clusterd.socket, "--priority",
 	      priority, (char *)NULL);
 	daemon_log(DAEMON_FAULT, "%s: %s; restart clusterd for the new configuration", own_path,
 		   strerror(errno));
-	clusterd.is_outdated = 0;
+	clusterd.is_outdated = clusterd.is_restarting = 0;
 }
 
 static void signalled(uv_signal_t *handle, int number)
@@ -95,8 +98,7 @@ static void signalled(uv_signal_t *handle, int number)
 	(void)handle;
 	if (number == SIGUSR1) {
 		daemon_log(DAEMON_INFO, "ends for a restart; what runs goes on");
-		is_restarting = 1;
-		node_between_saves(restart);
+		is_replaced = clusterd.is_restarting = 1;
 		return;
 	}
 	clusterd.is_ending = 1;
@@ -111,7 +113,7 @@ static void farewell_over(uv_timer_t *timer)
 		unlink(clusterd.socket);
 		_exit(0);
 	}
-	node_between_saves(restart);
+	clusterd.is_restarting |= clusterd.is_outdated;
 }
 
 /* ---- the loop ---- */
@@ -152,6 +154,8 @@ static void settle(uv_prepare_t *handle)
 	if ((clusterd.is_ending ? clusterd.state == CLUSTERD_HALTED : clusterd.is_outdated) &&
 	    !uv_is_active((uv_handle_t *)&farewell))
 		uv_timer_start(&farewell, farewell_over, FAREWELL_MS, 0);
+	if (clusterd.is_restarting)
+		node_between_saves(restart);
 }
 
 static void loop_begin(void)

@@ -62,6 +62,8 @@ struct clusterd_part {
 	void (*changed)(struct clusterd *daemon);
 	/* An event of this node, as subscribers get it. */
 	void (*event)(struct clusterd *daemon, const json_t *event);
+	/* Has it work for a thread on the disk of the state? A restart waits for that. */
+	int (*is_writing)(void);
 	/* The process is about to end. This hook alone may wait, until the deadline. */
 	void (*end)(struct clusterd *daemon, mono_t deadline);
 	/* Add to the answer of `status`. */
@@ -124,6 +126,7 @@ struct clusterd {
 	int has_changed;       /* set it to have `changed` called before the loop sleeps */
 	int is_ending;	       /* halt, and then exit */
 	int is_outdated;       /* the file has changed: execute anew */
+	int is_restarting; /* as soon as no part writes: begin no work that can be done without */
 	enum clusterd_state state;
 	struct clusterd_lease lease;
 	int is_ejected; /* from data disks: it leaves, and stays out until it has rebooted (S10) */

@@ -40,7 +40,7 @@ static struct {
 /* Step 2. */
 static struct {
 	uv_work_t work;
-	int is_busy;
+	int is_busy, is_queued;
 	mono_t again_at;
 	struct err err;
 	uint64_t alarmed; /* of this hash */
@@ -174,6 +174,7 @@ static void write_done(uv_work_t *work, int status)
 	struct clusterd *daemon = work->data;
 
 	(void)status;
+	writing.is_queued = 0;
 	if (!writing.err.rc) {
 		clusterd_event(daemon, "config", DAEMON_INFO,
 			       json_pack("{s:o}", "hash", hash_json(writing.head.hash)),
@@ -203,10 +204,16 @@ static void write_begin(struct clusterd *daemon, const struct head *head)
 	    cluster_conf_node(&next, name) != daemon->self)
 		err_set(err, RC_CONFIG, "halt it, and run cmdeleteconf there",
 			"the new configuration has no node %s", name);
-	if (err->rc)
-		write_done(&writing.work, 0);
-	else
+	writing.is_queued = !err->rc;
+	if (writing.is_queued)
 		uv_queue_work(&daemon->loop, &writing.work, write_run, write_done);
+	else
+		write_done(&writing.work, 0);
+}
+
+static int is_writing(void)
+{
+	return writing.is_queued;
 }
 
 /* ---- step 3 ---- */
@@ -485,5 +492,11 @@ static const struct clusterd_op ops[] = {
 };
 
 const struct clusterd_part config_part = {
-	.ops = ops, .begin = begin, .tick = tick, .news = news, .changed = changed, .status = status
+	.ops = ops,
+	.begin = begin,
+	.tick = tick,
+	.news = news,
+	.changed = changed,
+	.is_writing = is_writing,
+	.status = status,
 };

@@ -25,6 +25,7 @@ struct batch {
 };
 
 static struct {
+	const struct clusterd *daemon;
 	char path[PATH_MAX];
 	struct errands errands;
 	uv_timer_t timer;
@@ -95,6 +96,9 @@ void event_file_add(const json_t *line)
 
 int event_file_then(struct errand *errand, struct err *err)
 {
+	/* Readers must not put off a restart for ever. */
+	if (file.daemon->is_restarting)
+		return err_set(err, RC_BUSY, "try again", "clusterd is about to restart");
 	if (errands_open(&file.errands) >= READS_MAX)
 		return err_set(err, RC_BUSY, "try again, or look at its disk",
 			       "%s: too many requests wait for it", file.path);
@@ -106,6 +110,7 @@ int event_file_then(struct errand *errand, struct err *err)
 static int file_begin(struct clusterd *daemon, struct err *err)
 {
 	cluster_file_path(file.path, EVENT_FILE);
+	file.daemon = daemon;
 	file.counts = json_object();
 	uv_timer_init(&daemon->loop, &file.timer);
 	return errands_begin(&file.errands, &daemon->loop, err);
@@ -138,6 +143,12 @@ static void file_status(struct clusterd *daemon, json_t *status)
 				      file.why.rc ? json_string(file.why.text) : NULL));
 }
 
+/* A batch that is being filled counts, so that a restart has nothing left to flush. */
+static int file_is_writing(void)
+{
+	return file.batch || errands_open(&file.errands);
+}
+
 static void file_end(struct clusterd *daemon, mono_t deadline)
 {
 	(void)daemon;
@@ -149,5 +160,6 @@ const struct clusterd_part event_file_part = {
 	.begin = file_begin,
 	.event = file_event,
 	.status = file_status,
+	.is_writing = file_is_writing,
 	.end = file_end,
 };

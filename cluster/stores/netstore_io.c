@@ -185,8 +185,13 @@ static void tick(struct clusterd *daemon, mono_t now)
 		if (store->arbiter && !store->link.is_busy &&
 		    identity_is_due(daemon, store->arbiter))
 			store_link_ask(&store->link, 0, 0, NULL);
-	if (file.is_due && !file.is_saving && !daemon->is_ending)
+	if (file.is_due && !file.is_saving && !daemon->is_ending && !daemon->is_restarting)
 		file_save();
+}
+
+static int is_writing(void)
+{
+	return file.is_saving;
 }
 
 static int begin(struct clusterd *daemon, struct err *err)
@@ -212,6 +217,6 @@ static int begin(struct clusterd *daemon, struct err *err)
 	return 0;
 }
 
-const struct clusterd_part netstore_part = { .begin = begin,
-					     .tick = tick,
-					     .arbiter = request_begin };
+const struct clusterd_part netstore_part = {
+	.begin = begin, .is_writing = is_writing, .tick = tick, .arbiter = request_begin
+};

@@ -109,6 +109,18 @@ start_stuck() {
 	eventually test ! -e "$NODES/a/run/clusterd.started"
 	start_stuck a
 	await a '.quorate and .nodes[0].slow'
+
+	# Likewise for the file of events. A halted node writes no other.
+	chmod -t "$NODES/a/state"
+	nodes ask a halt
+	nodes ask a history
+	chmod +t "$NODES/a/state/events"
+	nodes ask a run
+	nodes ask a halt
+	nodes signal USR1 a clusterd
+	[[ $(nodes ask a history) == *"about to restart"* ]]
+	chmod -t "$NODES/a/state/events"
+	eventually test ! -e "$NODES/a/run/clusterd.started"
 	nobody_was_harmed
 }
 
