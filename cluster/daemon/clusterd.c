@@ -14,6 +14,7 @@
 #include <pthread.h>
 #include <sched.h>
 #include <sodium.h>
+#include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -34,6 +35,7 @@ enum {
 static struct clusterd clusterd;
 static uv_timer_t ticker, farewell;
 static char own_path[PATH_MAX];
+static int signals_fd;
 static int is_replaced; /* by SIGUSR1 */
 
 static struct {
@@ -93,10 +95,14 @@ static void restart(void)
 	clusterd.is_outdated = clusterd.is_restarting = 0;
 }
 
-static void signalled(uv_signal_t *handle, int number)
+static void signalled(uv_poll_t *handle, int status, int events)
 {
-	(void)handle;
-	if (number == SIGUSR1) {
+	struct signalfd_siginfo info;
+
+	(void)handle, (void)status, (void)events;
+	if (read(signals_fd, &info, sizeof info) != sizeof info)
+		return;
+	if (info.ssi_signo == SIGUSR1) {
 		daemon_log(DAEMON_INFO, "ends for a restart; what runs goes on");
 		is_replaced = clusterd.is_restarting = 1;
 		return;
@@ -158,21 +164,32 @@ static void settle(uv_prepare_t *handle)
 		node_between_saves(restart);
 }
 
+/* They stay blocked in all threads, and so across an exec: one that comes then waits for the next program.
+ * libuv unblocks them in children. */
+static void signals_block(void)
+{
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGTERM);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGUSR1);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	signals_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+}
+
 static void loop_begin(void)
 {
-	static const int numbers[] = { SIGTERM, SIGINT, SIGUSR1 };
-	static uv_signal_t signals[sizeof numbers / sizeof *numbers];
+	static uv_poll_t signals;
 	static uv_prepare_t before_sleep;
 
-	if (uv_loop_init(&clusterd.loop) != 0 || sodium_init() < 0)
+	if (uv_loop_init(&clusterd.loop) != 0 || sodium_init() < 0 || signals_fd < 0 ||
+	    uv_poll_init(&clusterd.loop, &signals, signals_fd) != 0)
 		abort();
 	/* A file that has reached its limit is an error of the write. */
 	signal(SIGXFSZ, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
-	for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++) {
-		uv_signal_init(&clusterd.loop, &signals[i]);
-		uv_signal_start(&signals[i], signalled, numbers[i]);
-	}
+	uv_poll_start(&signals, UV_READABLE, signalled);
 	uv_prepare_init(&clusterd.loop, &before_sleep);
 	uv_prepare_start(&before_sleep, settle);
 	uv_timer_init(&clusterd.loop, &farewell);
@@ -231,6 +248,7 @@ static int begin(struct err *err)
 {
 	size_t size = sizeof own_path;
 
+	signals_block();
 	uv_exepath(own_path, &size);
 	daemon_harden((int)given.priority);
 	pthread_atfork(NULL, NULL, priority_drop);

@@ -124,6 +124,23 @@ start_stuck() {
 	nobody_was_harmed
 }
 
+@test "SIGTERM while clusterd executes itself anew halts the node in order" {
+	local program=$HOLDFAST_BUILD/bin/clusterd
+	cluster 1 --lock none --set 'MEMBER_TIMEOUT 6s'
+	cp "$program" "$NODES/clusterd"
+	install /dev/stdin "$NODES/between" <<-END
+		#!/usr/bin/python3 -S
+		import os, sys
+		os.kill(os.getpid(), 15)
+		os.execv("$NODES/clusterd", sys.argv)
+	END
+	on a mount --bind "$NODES/between" "$program"
+	eventually applied a '1i # new'
+	eventually test ! -e "$NODES/a/run/clusterd.started"
+	run ! grep 'clusterd has ended with status [1-9]' "$NODES/log"
+	[[ $(on a holdfast watchdog status) != *clusterd-* ]]
+}
+
 @test "a configuration reaches a node that was away, and one that would split the cluster is refused" {
 	cluster 3 --lock none --set 'MEMBER_TIMEOUT 4s'
 	attach b
