@@ -144,6 +144,7 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.stalled = node->stalled,
 		.is_unplugged = node->is_unplugged,
 		.keeps_old_config = node->keeps_old_config,
+		.removed = node->removed,
 		.lagging = node->log.lagging,
 		.ended = node->takeover.ended,
 		.has_power = node->takeover.config.has_power,

@@ -103,6 +103,7 @@ struct view_facts {
 	nodes_t stalled;  /* they seem not to write to the lock disk; a hint that may be wrong */
 	int is_unplugged; /* no heartbeat interface has a carrier */
 	int keeps_old_config; /* as in struct report */
+	nodes_t removed;      /* the configuration of the log lacks them, and ours does not yet */
 	nodes_t lagging;      /* replicas that do not confirm entries */
 	nodes_t ended;	      /* lost nodes of which all is proven */
 	nodes_t has_power;    /* nodes with a fence device */

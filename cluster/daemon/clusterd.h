@@ -184,7 +184,7 @@ void node_stalled(struct clusterd *daemon, nodes_t stalled, int is_unplugged);
 void node_has_addresses(struct clusterd *daemon, int has_addresses);
 
 /* See dispatch.has_old_config. A hook may call this. */
-void node_has_old_config(struct clusterd *daemon, int has, int keeps);
+void node_has_old_config(struct clusterd *daemon, int has, int keeps, nodes_t removed);
 
 /* ---- dependants (lease_io.c) ---- */
 

@@ -28,7 +28,8 @@ _Static_assert(CLUSTER_CONF_BYTES_MAX <= BANK_ENTRIES * LOG_VALUE_MAX, "a bank h
 struct head {
 	unsigned bank;
 	uint32_t bytes;
-	uint64_t hash; /* 0: the log has no configuration */
+	uint64_t hash;	/* 0: the log has no configuration */
+	uint64_t index; /* of its entry */
 };
 
 static struct {
@@ -82,6 +83,7 @@ static struct head head_until(const struct clusterd *daemon, uint64_t index)
 	head.bank = bytes_get8(&in) & 1;
 	head.bytes = bytes_get32(&in);
 	head.hash = bytes_get64(&in);
+	head.index = entry.index;
 	return head;
 }
 
@@ -117,7 +119,8 @@ static int text_get(const struct clusterd *daemon, const struct head *head,
 	struct log_entry entry;
 	size_t at = 0;
 
-	while (at < head->bytes && log_get(daemon, bank_key(head->bank, at), &entry) &&
+	while (at < head->bytes &&
+	       log_get_until(daemon, bank_key(head->bank, at), head->index, &entry) &&
 	       entry.bytes && at + entry.bytes <= CLUSTER_CONF_BYTES_MAX) {
 		memcpy(text + at, entry.value, entry.bytes);
 		at += entry.bytes;
@@ -141,19 +144,39 @@ static int log_is_current(const struct clusterd *daemon)
 
 /* ---- step 2 ---- */
 
+/* They must not be admitted any more: after the change nobody could hear them, or fence them. Any other node may
+ * join meanwhile. It may be the one that can take the configuration when this one cannot. */
+static nodes_t removed_by(const struct clusterd *daemon, const struct head *head)
+{
+	static char text[CLUSTER_CONF_BYTES_MAX];
+	static uint64_t judged;
+	static nodes_t removed;
+	struct err ignored;
+
+	if (judged == head->hash)
+		return removed;
+	judged = head->hash;
+	removed = 0;
+	if (!text_get(daemon, head, text, &ignored) &&
+	    !cluster_conf_read(&next, "the new configuration", text, head->bytes, &ignored))
+		removed = daemon->conf->node_set & ~next.node_set;
+	return removed;
+}
+
 /* S5. The hash in the view comes too late: other nodes use a text as soon as it is committed. And a replica
  * may not know yet that it is, so any text in the log counts. */
 static void file_compare(struct clusterd *daemon)
 {
 	static mono_t patient_until;
-	const uint64_t hash = head_until(daemon, UINT64_MAX).hash;
-	const int is_old = hash && hash != daemon->config_hash;
+	const struct head head = head_until(daemon, UINT64_MAX);
+	const int is_old = head.hash && head.hash != daemon->config_hash;
 
 	if (is_old != daemon->node.has_old_config) {
 		patient_until = mono_add_ms(clock_now(), daemon->conf->member_ms);
 		daemon->has_changed = 1;
 	}
-	node_has_old_config(daemon, is_old, is_old && mono_reached(clock_now(), patient_until));
+	node_has_old_config(daemon, is_old, is_old && mono_reached(clock_now(), patient_until),
+			    is_old ? removed_by(daemon, &head) : 0);
 }
 
 static void write_run(uv_work_t *work)
@@ -341,6 +364,9 @@ static void apply_try(struct clusterd *daemon)
 	}
 	if (rc == CLUSTERD_NOT_YET)
 		return;
+	/* The dispatcher takes a step with each entry, and could admit a node in that of the head. */
+	if (!rc)
+		node_has_old_config(daemon, 0, 0, daemon->conf->node_set & ~next.node_set);
 	if (!rc && (rc = text_put(daemon, text, strlen(text), apply_done)))
 		log_failed(rc, &err);
 	if (rc) {

@@ -397,10 +397,11 @@ void node_has_addresses(struct clusterd *daemon, int has_addresses)
 	daemon->node.has_addresses = has_addresses;
 }
 
-void node_has_old_config(struct clusterd *daemon, int has, int keeps)
+void node_has_old_config(struct clusterd *daemon, int has, int keeps, nodes_t removed)
 {
 	daemon->node.has_old_config = has;
 	daemon->node.keeps_old_config = keeps;
+	daemon->node.removed = removed;
 }
 
 void node_arbiter_done(struct clusterd *daemon, uint64_t identity, int rc,

@@ -212,6 +212,22 @@ static void old_configuration_proves_nothing(void **state)
 	assert_int_equal(view_of(1)->lost, 0);
 }
 
+static void node_that_is_being_removed_is_not_admitted(void **state)
+{
+	(void)state;
+	create(ALL);
+	dispatch_leave(&machines[2].node, now);
+	dispatch_leave(&machines[3].node, now);
+	seconds_pass(5);
+	assert_int_equal(view_of(1)->members, node_bit(1));
+	machines[1].node.has_old_config = 1;
+	machines[1].node.removed = node_bit(3);
+	boot(2, ALL, 0);
+	boot(3, ALL, 0);
+	seconds_pass(20);
+	assert_int_equal(view_of(1)->members, node_bit(1) | node_bit(2));
+}
+
 static void old_configuration_yields_to_a_new_one_only(void **state)
 {
 	uint64_t epoch;
@@ -309,6 +325,7 @@ int main(void)
 		cmocka_unit_test(deleted_cluster_does_not_start_beside_the_new_one),
 		cmocka_unit_test(restored_memory_ends_when_it_hears_a_peer),
 		cmocka_unit_test(old_configuration_proves_nothing),
+		cmocka_unit_test(node_that_is_being_removed_is_not_admitted),
 		cmocka_unit_test(old_configuration_yields_to_a_new_one_only),
 		cmocka_unit_test(used_up_era_leads_into_the_next),
 		cmocka_unit_test(peer_with_a_later_view_is_no_witness),
