@@ -11,7 +11,7 @@ static int halt(struct admin *admin)
 
 	if (admin_look(admin) || admin_choose_args(admin, node_bit(admin->self), &nodes))
 		return admin->err.rc;
-	return halt_nodes(admin, nodes);
+	return halt_nodes(admin, nodes, 0);
 }
 
 static int run(struct cli *cli)

@@ -68,6 +68,47 @@ static int dependants_check(struct admin *admin, const json_t *status, const jso
 	return 0;
 }
 
+/* The nodes whose votes count now, by the status of one of them. */
+static nodes_t voters_of(const json_t *status)
+{
+	nodes_t voters = 0;
+	json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "nodes"), i, it) {
+		const json_int_t node = member_number(it, "node");
+
+		if (node >= 1 && node <= VIEW_NODES_MAX && member_is_true(it, "replica") &&
+		    member_number(it, "votes") && !member_is_true(it, "slow"))
+			voters |= node_bit((unsigned)node);
+	}
+	return member_is_true(status, "quorate") ? voters : 0;
+}
+
+/* The last votes do not leave the view. So members that stay without them lose their quorum. */
+static int votes_check(struct admin *admin, const json_t *status, nodes_t nodes, nodes_t *stranded)
+{
+	const nodes_t voters = voters_of(status);
+
+	if (*stranded || !voters || voters & ~nodes)
+		return 0;
+	FOR_EACH_NODE (n, admin->nodes & ~nodes)
+		if (member_has(status, "members", admin->names[n]))
+			*stranded |= node_bit(n);
+	if (*stranded && !is_forced)
+		return ADMIN_FAIL(admin, RC_STATE,
+				  halt_detaches ? "see holdfast status, or halt all"
+						: "see holdfast status, halt all, or say -f",
+				  "%s would lose quorum: no vote that counts would stay",
+				  ADMIN_NAMES(admin, *stranded));
+	if (*stranded)
+		admin_say(admin, "warning",
+			  "warning: no vote that counts stays, so %s will lose quorum: what runs "
+			  "there stops, or NO_QUORUM_POLICY resets the machine",
+			  ADMIN_NAMES(admin, *stranded));
+	return 0;
+}
+
 /* The addresses of packages are detached by now. Those that still rest on the lease are of cmmodnet. */
 static void addresses_warn(struct admin *admin, unsigned node)
 {
@@ -221,12 +262,12 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 	return rc;
 }
 
-int halt_nodes(struct admin *admin, nodes_t nodes)
+int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 {
 	const int has_packages = member_is_true(admin->status, "packages") ||
 				 (nodes & ~node_bit(admin->self) &&
 				  packages_may_exist(admin->status));
-	nodes_t running = 0;
+	nodes_t running = 0, stranded = 0;
 	json_t *survey;
 	int rc = 0;
 
@@ -237,15 +278,18 @@ int halt_nodes(struct admin *admin, nodes_t nodes)
 		json_t *status = rc ? NULL : admin_status(admin, n);
 
 		rc = status ? dependants_check(admin, status, survey) : admin->err.rc;
+		if (rc == 0 && !is_all)
+			rc = votes_check(admin, status, nodes, &stranded);
 		running |= member_is(status, "state", "halted") ? 0 : node_bit(n);
 		json_decref(status);
 	}
 	if (rc == 0 && halt_detaches && member_count(survey, "packages"))
 		rc = nodes_detach(admin, running);
 	if (rc == 0 && cm_given.is_preview) {
-		admin_say(admin, "preview", "Would halt %s, and leave %s in the cluster.",
+		admin_say(admin, "preview", "Would halt %s, and leave %s %s.",
 			  ADMIN_NAMES(admin, nodes),
-			  ADMIN_NAMES(admin, admin_listed(admin, "members") & ~nodes));
+			  ADMIN_NAMES(admin, admin_listed(admin, "members") & ~nodes),
+			  stranded ? "without quorum" : "in the cluster");
 		if (!halt_detaches)
 			packages_foretell(admin, "halt", nodes);
 	} else if (rc == 0) {

@@ -12,7 +12,8 @@
 extern const struct option_row halt_options[];
 extern int halt_detaches; /* -d */
 
-/* All at once, so that nothing moves to a node that is about to halt. Without -f none may run anything. */
-int halt_nodes(struct admin *admin, nodes_t nodes);
+/* All at once, so that nothing moves to a node that is about to halt. Without -f none may run anything,
+ * and no member may stay behind without quorum, unless the whole cluster is to halt (is_all). */
+int halt_nodes(struct admin *admin, nodes_t nodes, int is_all);
 
 #endif

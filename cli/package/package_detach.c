@@ -12,7 +12,7 @@ static int detach(struct admin *admin)
 	if (admin_look(admin) || admin_choose_args(admin, node_bit(admin->self), &nodes))
 		return admin->err.rc;
 	halt_detaches = 1;
-	return halt_nodes(admin, nodes);
+	return halt_nodes(admin, nodes, 0);
 }
 
 int package_detach_run(struct cli *cli)

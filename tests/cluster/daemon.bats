@@ -78,6 +78,10 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	logged b 'member: cannot be saved'
 	run -1 on b holdfast status
 	[[ $output == *DEGRADED* ]]
+	run -1 on a cmhaltnode a c
+	[[ $output == *"b would lose quorum"* ]]
+	[[ $(on a cmhaltnode -tf a c 2>&1) == *warning:*"leave b without quorum"* ]]
+	on a cmhaltnode -t a b
 	on b prlimit --pid "$pid" --fsize=unlimited
 	members a b c
 
