@@ -125,9 +125,18 @@ static int text_get(const struct clusterd *daemon, const struct head *head,
 		memcpy(text + at, entry.value, entry.bytes);
 		at += entry.bytes;
 	}
-	if (at != head->bytes || hash_of(text, at) != head->hash)
+	if (at != head->bytes)
 		return err_set(err, RC_PROTOCOL, "apply it again",
 			       "the configuration in the log is not whole");
+	/* The entries have checksums, so it is the key that differs. */
+	if (hash_of(text, at) != head->hash)
+		return err_set(
+			err, RC_STATE,
+			"put the former key back, or make the cluster anew: \"Another key\" in "
+			"man holdfast-key",
+			"%s: the cluster was made with another key, so this node takes no lock "
+			"and fences nobody",
+			cluster_key_path());
 	return 0;
 }
 
@@ -316,6 +325,7 @@ static int apply_check(struct clusterd *daemon, const json_t *request, struct er
 {
 	const json_t *replaces = json_object_get(request, "replaces");
 	const char *text = member_text(request, "text");
+	const uint64_t logged = head_until(daemon, UINT64_MAX).hash;
 	json_t *hash = hash_json(daemon->config_hash);
 	int is_stale = replaces && !json_equal(replaces, hash);
 
@@ -325,7 +335,11 @@ static int apply_check(struct clusterd *daemon, const json_t *request, struct er
 	if (is_stale)
 		return err_set(err, RC_STATE, "look at it with cmgetconf",
 			       "the configuration has changed meanwhile");
-	if (writing.is_busy || head_until(daemon, UINT64_MAX).hash != daemon->config_hash)
+	if (!writing.is_busy && writing.err.rc && writing.head.hash == logged) {
+		*err = writing.err;
+		return err->rc;
+	}
+	if (writing.is_busy || logged != daemon->config_hash)
 		return err_set(err, RC_BUSY, "try again", "another change is under way");
 	if (strlen(text) > CLUSTER_CONF_BYTES_MAX)
 		return err_set(err, RC_CONFIG, "leave out its comments",

@@ -181,6 +181,16 @@ start_stuck() {
 	await a '.config.in_force'
 }
 
+@test "a node whose log was made with another key says so" {
+	cluster 1 --lock none --set 'MEMBER_TIMEOUT 6s'
+	eventually grep -q CLUSTER_NAME "$NODES/a/state/member"
+	rm "$NODES/a/etc/key"
+	on a holdfast key new
+	nodes restart a clusterd
+	logged a 'made with another key.*man holdfast-key'
+	[[ $(apply a '1i # new') == *"made with another key"* ]]
+}
+
 @test "power that fails is asked again and proves nothing; a human comes last; an operator's word ends it" {
 	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s' --set 'FENCE_RETRIES 0'
 	eventually applied a "s/FENCE_LEVEL\s*1/FENCE_LEVEL 1 human\nFENCE_LEVEL 2/
