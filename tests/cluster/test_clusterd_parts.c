@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  * LINK: cluster rpc cluster/daemon/node_io.c cluster/daemon/lease_io.c cluster/daemon/log_io.c
  * LINK: cluster/daemon/proof_io.c cluster/daemon/power_io.c cluster/daemon/reservation_io.c
+ * LINK: cluster/daemon/locks_io.c cluster/daemon/config_io.c
  *
  * test_clusterd_parts.c - the parts of clusterd that turn answers into proofs and leases (S1, S4, S5).
  *
@@ -19,8 +20,10 @@
 #include "cluster/daemon/memory_io.h"
 #include "cluster/daemon/node_io.h"
 #include "cluster/member_io.h"
+#include "diskhb/key_io.h"
 #include "host/boot_timer.h"
 #include "host/clock.h"
+#include "host/json.h"
 #include "host/program.h"
 #include "watchdog/client/watch_since_io.h"
 
@@ -42,6 +45,9 @@ static struct {
 	unsigned questions_count;
 	child_done fencer_ends;
 	void *fencer;
+	int fencer_is_killed, watchdog_is_harmless, arbiter_is_asked, writes;
+	char closed[128]; /* why lockd may start no command */
+	struct err applied;
 } world;
 
 /* ---- the machine ---- */
@@ -82,11 +88,46 @@ void member_io_save(struct member_io *io, uv_loop_t *loop, const uint8_t *data, 
 int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done *done,
 		 void *context, struct err *err)
 {
-	(void)link, (void)op, (void)err;
+	(void)link;
+	if (strcmp(op, "view") == 0) {
+		snprintf(world.closed, sizeof world.closed, "%s", member_text(fields, "closed"));
+		json_decref(fields);
+		return err_set(err, RC_UNREACHABLE, NULL, "no answer follows");
+	}
 	json_decref(fields);
+	if (strcmp(op, "subscribe") == 0) {
+		link->client = (void *)&world;
+		return 0;
+	}
 	assert_true(world.questions_count < QUESTIONS_MAX);
 	world.answer = done;
 	world.questions[world.questions_count++] = context;
+	return 0;
+}
+
+int cluster_key_read(const char *path, struct cluster_key *key, struct err *err)
+{
+	(void)path, (void)key, (void)err;
+	return 0;
+}
+
+void cluster_key_wipe(struct cluster_key *key)
+{
+	(void)key;
+}
+
+const char *cluster_key_path(void)
+{
+	return "key";
+}
+
+/* The write of a configuration, which fails. */
+int uv_queue_work(uv_loop_t *loop, uv_work_t *work, uv_work_cb run, uv_after_work_cb done)
+{
+	(void)loop;
+	world.writes++;
+	run(work);
+	done(work, 0);
 	return 0;
 }
 
@@ -109,6 +150,7 @@ struct child *child_start(struct child_host *host, const struct child_spec *spec
 void child_kill(struct child *child, int hard)
 {
 	(void)child, (void)hard;
+	world.fencer_is_killed = 1;
 }
 
 int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns,
@@ -118,6 +160,8 @@ int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns
 	*terms = (struct holdfast_watchdog_terms){ .device_ms = conf.watchdog_ms +
 								world.watchdog_late_ms,
 						   .proof = HOLDFAST_WATCHDOG_PROOF_HARDWARE };
+	if (world.watchdog_is_harmless)
+		terms->proof = HOLDFAST_WATCHDOG_PROOF_NONE;
 	return world.watchdog_refuses ? -1 : 0;
 }
 
@@ -157,8 +201,25 @@ int clusterd_coordinates(const struct clusterd *daemon)
 
 struct clusterd_arbiter *clusterd_arbiter_of(struct clusterd *daemon, uint64_t identity)
 {
-	(void)daemon, (void)identity;
-	return NULL;
+	return identity == daemon->arbiters[0].identity ? daemon->arbiters : NULL;
+}
+
+int clusterd_is_paused(const struct clusterd *daemon, unsigned node)
+{
+	(void)daemon, (void)node;
+	return 0;
+}
+
+const char *clusterd_list(const struct clusterd *daemon, nodes_t nodes, struct clusterd_list *list)
+{
+	(void)daemon, (void)nodes, (void)list;
+	return "some";
+}
+
+const char *clusterd_asker(const struct rpc_call *call)
+{
+	(void)call;
+	return "root";
 }
 
 void clusterd_event(struct clusterd *daemon, const char *kind, enum daemon_weight weight,
@@ -181,14 +242,14 @@ json_t *clusterd_why(const struct err *err)
 
 void clusterd_call_keep(struct rpc_call **slot, struct rpc_call *call)
 {
-	(void)slot, (void)call;
-	abort();
+	*slot = call;
 }
 
 void clusterd_call_end(struct rpc_call **slot, json_t *fields, const struct err *err)
 {
-	(void)slot, (void)fields, (void)err;
-	abort();
+	*slot = NULL;
+	json_decref(fields);
+	world.applied = err ? *err : (struct err){ 0 };
 }
 
 int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
@@ -211,11 +272,21 @@ static void news_note(struct clusterd *daemon, const struct dispatch_news *news)
 	world.was_rolled_back |= news->kind == DISPATCH_ROLLED_BACK;
 }
 
-static const struct clusterd_part note_part = { .news = news_note, .fence = ask_note };
-extern const struct clusterd_part node_part, log_part, proof_part, power_part, reservation_part;
-const struct clusterd_part *const clusterd_parts[] = { &note_part,  &node_part,	 &log_part,
-						       &proof_part, &power_part, &reservation_part,
-						       NULL };
+static int arbiter_note(struct clusterd *daemon, struct clusterd_arbiter *arbiter,
+			uint64_t identity, const struct paxos_block *block)
+{
+	(void)daemon, (void)arbiter, (void)identity, (void)block;
+	return world.arbiter_is_asked = 1;
+}
+
+static const struct clusterd_part note_part = { .news = news_note,
+						.arbiter = arbiter_note,
+						.fence = ask_note };
+extern const struct clusterd_part node_part, log_part, proof_part, power_part, reservation_part,
+	locks_part, config_part;
+const struct clusterd_part *const clusterd_parts[] = { &note_part,   &node_part,  &log_part,
+						       &proof_part,  &power_part, &reservation_part,
+						       &config_part, NULL };
 
 static void settle(void)
 {
@@ -282,6 +353,46 @@ static unsigned proven(void)
 	return proof_of(&it, 2).resources;
 }
 
+static const char *why_closed(void)
+{
+	conf.disks_count = 1;
+	locks_part.tick(&it, now);
+	locks_part.changed(&it);
+	return world.closed;
+}
+
+#define HEAD "CLUSTER_NAME c\nMEMBER_TIMEOUT 2s\nQS_HOST 10.0.0.9\n"
+#define N1 "NODE_NAME n1\nHEARTBEAT_IP 10.0.0.1\n"
+#define N2 "NODE_NAME n2\nHEARTBEAT_IP 10.0.0.2\n"
+
+/* Both nodes, from a text. It returns when n2 is lost. */
+static void configured(void)
+{
+	static const char text[] = HEAD "FENCE_TIMEOUT 60\n" N1 N2;
+	struct err err;
+
+	if (cluster_conf_read(&conf, "text", text, strlen(text), &err))
+		fail_msg("%s", err.text);
+	time_passes(3 * MEMBER_MS);
+	assert_int_equal(it.view->lost, node_bit(2));
+}
+
+/* Returns the refusal, or "". */
+static const char *apply(const char *text)
+{
+	static struct rpc_call call;
+	const struct clusterd_op *op = config_part.ops;
+	json_t *request = json_pack("{s:s}", "text", text);
+
+	while (strcmp(op->name, "apply") != 0)
+		op++;
+	call.request = request;
+	op->run(&it, &call);
+	settle();
+	json_decref(request);
+	return world.applied.text;
+}
+
 /* The next step begins an heir, whose file has a view of both nodes. */
 static int begin(void **state)
 {
@@ -314,6 +425,8 @@ static int begin(void **state)
 	it.memory = &memory;
 	it.view = &it.node.views.view;
 	it.self = it.channels = 1;
+	it.arbiters_count = 0;
+	assert_int_equal(config_part.begin(&it, &err), 0);
 	return node_part.begin(&it, &err);
 }
 
@@ -355,6 +468,27 @@ static void error_of_lockd_proves_nothing(void **state)
 	lockd_answers("excluded");
 	time_passes(MEMBER_MS);
 	assert_int_equal(proven(), TAKEOVER_DATA);
+}
+
+static void holder_that_does_not_vouch_proves_nothing(void **state)
+{
+	(void)state;
+	conf.guards_count = 1;
+	until_asked();
+	lockd_answers("held");
+	time_passes(MEMBER_MS);
+	assert_int_equal(proven(), 0);
+}
+
+static void cut_ends_when_it_is_no_longer_wanted(void **state)
+{
+	(void)state;
+	conf.nodes[2].has_power = 1;
+	until_asked();
+	assert_false(world.fencer_is_killed);
+	memory.is_halted = 1;
+	time_passes(2 * MEMBER_MS);
+	assert_true(world.fencer_is_killed);
 }
 
 static void killed_fencer_proves_nothing(void **state)
@@ -413,6 +547,35 @@ static void answer_to_a_former_incarnation_proves_nothing(void **state)
 	node_fence_done(&it, &world.ask, PROOF_PROVEN, NULL);
 	time_passes(MEMBER_MS);
 	assert_int_equal(proven(), TAKEOVER_DATA);
+}
+
+static void arbiter_answers_no_later_incarnation(void **state)
+{
+	mono_t stepped_at;
+
+	it.arbiters_count = 1;
+	it.arbiters[0].identity = world.image.view.settings.arbiters[0] = 77;
+	time_passes(MEMBER_MS);
+	assert_true(world.arbiter_is_asked);
+	end(state);
+	begin(state);
+	it.arbiters_count = 1;
+	world.image.view.settings.arbiters[0] = 77;
+	time_passes(MEMBER_MS);
+	stepped_at = it.node.now;
+	now = mono_add_ms(now, 1);
+	node_arbiter_done(&it, 77, RC_TIMEOUT, NULL);
+	assert_int_equal(it.node.now.ns, stepped_at.ns);
+}
+
+static void lease_ends_if_the_watchdog_resets_nothing(void **state)
+{
+	(void)state;
+	conf.watchdog_ms = 1000;
+	time_passes(3 * MEMBER_MS);
+	world.watchdog_is_harmless = 1;
+	time_passes(timing_lease_ms(MEMBER_MS));
+	assert_false(it.lease.is_held);
 }
 
 static void lease_ends_if_the_watchdog_refuses(void **state)
@@ -507,6 +670,49 @@ static void file_that_is_older_than_in_this_boot_is_given_up(void **state)
 	assert_true(world.was_rolled_back);
 }
 
+static void locks_need_the_disk_of_the_view_and_a_proven_past(void **state)
+{
+	static const struct cluster_arbiter disk = { .kind = CLUSTER_DISK };
+	static struct view view;
+
+	(void)state;
+	time_passes(3 * MEMBER_MS);
+	view = *it.view;
+	it.view = &view;
+	conf.arbiters_count = 1;
+	it.arbiters[0] = (struct clusterd_arbiter){ .conf = &disk, .identity = 77 };
+	view.settings.arbiters[0] = 77;
+	assert_non_null(strstr(why_closed(), "shows no lockd")); /* the last of the checks */
+	view.settings.arbiters[0] = 78;
+	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
+	view.lost |= node_bit(1);
+	assert_non_null(strstr(why_closed(), "former boot"));
+}
+
+static void lost_node_stays_and_keeps_its_times(void **state)
+{
+	(void)state;
+	configured();
+	assert_non_null(strstr(apply(HEAD "FENCE_TIMEOUT 60\n" N1), "n2 cannot be removed"));
+	assert_non_null(strstr(apply(HEAD "FENCE_TIMEOUT 50\n" N1 N2), "cannot be lowered"));
+}
+
+static void configuration_is_written_when_it_is_committed(void **state)
+{
+	(void)state;
+	configured();
+	assert_int_equal(node_confirm(&it, it.view->epoch, 2), 0);
+	time_passes(10 * MEMBER_MS);
+	world.disk_hangs = 1;
+	assert_string_equal(apply(HEAD N1), "");
+	time_passes(MEMBER_MS / 4);
+	assert_int_equal(it.node.removed, node_bit(2));
+	assert_int_equal(world.writes, 0);
+	world.disk_hangs = 0;
+	time_passes(MEMBER_MS / 4);
+	assert_int_equal(world.writes, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -514,10 +720,14 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(silence_of_lockd_proves_nothing),
 		TEST(error_of_lockd_proves_nothing),
+		TEST(holder_that_does_not_vouch_proves_nothing),
+		TEST(cut_ends_when_it_is_no_longer_wanted),
 		TEST(killed_fencer_proves_nothing),
 		TEST(power_proves_after_the_drain),
 		TEST(proof_counts_in_its_view_only),
 		TEST(answer_to_a_former_incarnation_proves_nothing),
+		TEST(arbiter_answers_no_later_incarnation),
+		TEST(lease_ends_if_the_watchdog_resets_nothing),
 		TEST(lease_ends_if_the_watchdog_refuses),
 		TEST(lease_ends_if_the_watchdog_is_slower_than_published),
 		TEST(cores_get_the_times_of_the_configuration),
@@ -525,6 +735,9 @@ int main(void)
 		TEST(store_needs_its_witnesses_after_a_halt),
 		TEST(frozen_lease_ends_though_the_watchdog_refuses),
 		TEST(entry_is_acknowledged_when_it_is_saved),
+		TEST(locks_need_the_disk_of_the_view_and_a_proven_past),
+		TEST(lost_node_stays_and_keeps_its_times),
+		TEST(configuration_is_written_when_it_is_committed),
 		TEST(file_that_is_older_than_in_this_boot_is_given_up),
 	};
 
