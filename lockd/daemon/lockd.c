@@ -39,11 +39,13 @@ enum {
 	EXIT_OPTIONS = 2,
 	/* How long handles may take to close. A disk that hangs keeps its own. */
 	LAST_TURNS_MS = 1500,
+	RESTART_AGAIN_MS = 10,
 };
 
 /* Static: some memory must not be freed at the end, and leak checkers find it through this. */
 static struct lockd lockd;
 static uv_signal_t signals[3];
+static uv_timer_t restart;
 
 static int fail(const struct err *err)
 {
@@ -51,14 +53,27 @@ static int fail(const struct err *err)
 	return err->rc == RC_CONFIG ? EXIT_OPTIONS : EXIT_FAULT;
 }
 
+/* A thread that waits for a disk keeps the process, and so the next lockd away. Until its files are written this
+ * one serves. A shared disk may hang for good, so there it is enough that the clients learn of the end. */
+static void restart_try(uv_timer_t *timer)
+{
+	(void)timer;
+	if (lockd_state_drain(&lockd))
+		return;
+	/* S8: the next one may not start, for want of its disks. */
+	lockd_watch_hand_over(&lockd);
+	rpc_server_hang_up(lockd.server);
+	_exit(0);
+}
+
 static void signalled(uv_signal_t *handle, int number)
 {
 	(void)handle;
 	if (number == SIGUSR1) {
 		daemon_log(DAEMON_INFO, "ends for a restart; the commands of its locks run on");
-		/* S8: the next one may not start, for want of its disks. */
-		lockd_watch_hand_over(&lockd);
-		_exit(0);
+		restart_try(&restart);
+		uv_timer_start(&restart, restart_try, RESTART_AGAIN_MS, RESTART_AGAIN_MS);
+		return;
 	}
 	lockd.is_restarting = 0;
 	lockd_lease_look(&lockd);
@@ -69,6 +84,7 @@ static void signals_watch(void)
 {
 	static const int numbers[] = { SIGTERM, SIGINT, SIGUSR1 };
 
+	uv_timer_init(&lockd.loop, &restart);
 	signal(SIGPIPE, SIG_IGN);
 	/* A file that has reached its limit is an error of the write. */
 	signal(SIGXFSZ, SIG_IGN);
@@ -137,6 +153,7 @@ static void finish(void)
 	for (size_t i = 0; i < sizeof signals / sizeof signals[0]; i++)
 		if (uv_is_active((uv_handle_t *)&signals[i]))
 			uv_close((uv_handle_t *)&signals[i], NULL);
+	uv_close((uv_handle_t *)&restart, NULL);
 	uv_timer_init(&lockd.loop, &limit);
 	uv_timer_start(&limit, last_turn_over, LAST_TURNS_MS, 0);
 	uv_unref((uv_handle_t *)&limit);

@@ -49,7 +49,7 @@ struct decisions {
 static atomic_uint keepers;
 
 struct lockd_state {
-	int lock_fd;
+	int lock_fd, is_draining;
 	char lock_path[PATH_MAX], path[PATH_MAX], decisions_path[PATH_MAX], survives_path[PATH_MAX];
 	uint32_t incarnation;
 	uint8_t boot[MACHINE_BYTES];
@@ -224,11 +224,19 @@ void lockd_state_look(struct lockd *lockd)
 {
 	struct decisions *kept = &lockd->state->kept;
 
-	if (keepers > 0 || memcmp(&kept->memory, lockd->witness.memory, sizeof kept->memory) == 0)
+	if (keepers > 0 || lockd->state->is_draining ||
+	    memcmp(&kept->memory, lockd->witness.memory, sizeof kept->memory) == 0)
 		return;
 	kept->memory = *lockd->witness.memory;
 	kept->checksum = crc32c(&kept->memory, sizeof kept->memory);
 	keep(lockd->state->decisions_path, "decisions", kept, sizeof *kept);
+}
+
+int lockd_state_drain(struct lockd *lockd)
+{
+	if (lockd->state)
+		lockd->state->is_draining = 1;
+	return keepers > 0;
 }
 
 static void keepers_wait(void)

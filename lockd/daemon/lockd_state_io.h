@@ -52,6 +52,9 @@ int lockd_state_is_dying(const struct lockd *lockd);
 /* Once an interval: keep the marks if they have changed; never waits for the file system. */
 void lockd_state_look(struct lockd *lockd);
 
+/* Before a restart: leave the marks to the next lockd. Returns 1 while a file is still being written. */
+int lockd_state_drain(struct lockd *lockd);
+
 void lockd_state_close(struct lockd *lockd);
 
 #endif

@@ -94,11 +94,11 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	nobody_was_harmed
 }
 
-# start_stuck NODE: its clusterd, whose flushes hang until the folder of its state loses the sticky bit
+# start_stuck NODE [DAEMON]: its clusterd, or that daemon, whose flushes hang until the folder of its state loses the sticky bit
 start_stuck() {
 	chmod +t "$NODES/$1/state"
 	LD_PRELOAD=$HOLDFAST_BUILD/tests/faulty_sync.so ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0 \
-		nodes start "$1" clusterd
+		nodes start "$1" "${2:-clusterd}"
 }
 
 @test "a restart waits for a slow save, and the next clusterd does not wait for the disk" {
@@ -126,6 +126,18 @@ start_stuck() {
 	chmod -t "$NODES/a/state/events"
 	eventually test ! -e "$NODES/a/run/clusterd.started"
 	nobody_was_harmed
+}
+
+@test "a restart of lockd waits for its own files, and it serves meanwhile" {
+	cluster 1 --set 'MEMBER_TIMEOUT 6s'
+	nodes stop a lockd
+	start_stuck a lockd
+	on a holdfast lock run --wait 60 web -- true
+	nodes signal USR1 a lockd
+	logged a 'lockd: ends for a restart'
+	on a holdfast lock run --wait 10 web -- true
+	chmod -t "$NODES/a/state"
+	eventually test ! -e "$NODES/a/run/lockd.started"
 }
 
 @test "SIGTERM while clusterd executes itself anew halts the node in order" {
