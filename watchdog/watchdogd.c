@@ -236,6 +236,8 @@ static int start(void)
 	if (status)
 		return status;
 	resetter_open(device_is_file(&devices[0]) ? &devices[0] : NULL, options.expiry);
+	/* lockd kills whoever stands on the file system of a lock that it releases. */
+	(void)!chdir("/");
 	start_tell();
 	notify_send("READY=1");
 	return 0;

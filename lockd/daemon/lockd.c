@@ -111,7 +111,7 @@ static int begin(struct err *err)
 
 	if (rc == 0)
 		rc = lockd.options.cluster ? lockd_cluster_disks_open(&lockd, err)
-					   : lockd_disks_open(&lockd, err);
+					   : lockd_disks_open(&lockd, 0, err);
 	if (rc == 0)
 		rc = lockd_options_check(&lockd.options, lockd.super.claim_window_ms, err);
 	if (rc == 0)
@@ -172,6 +172,8 @@ static int serve(void)
 	struct err err = { 0 };
 	int status;
 
+	/* Whoever stands on the file system of a lock is killed at its release. */
+	(void)!chdir("/");
 	words_init(&lockd.words);
 	signals_watch();
 	daemon_harden(lockd.options.priority);

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "base/timing_cluster.h"
@@ -183,31 +184,48 @@ static int super_keep(struct lockd *lockd, struct err *err)
 	return 0;
 }
 
-/* Returns 1 if lockd can start by it. */
-static int super_recall(struct lockd *lockd)
+/* Else the next lockd would start by it again, if its new disks are slow. */
+static void super_forget(struct lockd *lockd)
+{
+	char path[PATH_MAX];
+
+	if (lockd->has_new_disks)
+		unlink(super_path(lockd, path));
+}
+
+/* Returns 1 if there is one. */
+static int super_find(const struct lockd *lockd, struct super_record *super,
+		      struct disk_layout *layout)
 {
 	char path[PATH_MAX], block[RECORD_BYTES + 1];
-	struct super_record super;
-	struct disk_layout layout;
 	struct err ignored;
 
-	if (trust_check(super_path(lockd, path), TRUST_FILE, &ignored) ||
-	    file_read(path, block, sizeof block) != RECORD_BYTES ||
-	    super_in((const uint8_t *)block, &super, &layout) != RECORD_OK ||
-	    super.disks_count != lockd->options.disks_count)
-		return 0;
+	return !trust_check(super_path(lockd, path), TRUST_FILE, &ignored) &&
+	       file_read(path, block, sizeof block) == RECORD_BYTES &&
+	       super_in((const uint8_t *)block, super, layout) == RECORD_OK &&
+	       super->disks_count == lockd->options.disks_count;
+}
+
+/* Returns 1 if lockd can start by it. */
+static int super_recall(struct lockd *lockd, const struct super_record *super,
+			const struct disk_layout *layout)
+{
 	if (lockd->disks_count)
-		return lockd->super.head.cluster == super.head.cluster;
-	lockd->disks_count = super.disks_count;
-	lockd->super = super;
-	lockd->layout = layout;
+		return lockd->super.head.cluster == super->head.cluster;
+	lockd->disks_count = super->disks_count;
+	lockd->super = *super;
+	lockd->layout = *layout;
 	return 1;
 }
 
 static const struct lockd_op ops[] = { { .name = "say", .run = say_run }, { .name = NULL } };
 
 const struct lockd_part lockd_cluster_part = {
-	.name = "cluster", .ops = ops, .begin = super_keep, .lease = file_look
+	.name = "cluster",
+	.ops = ops,
+	.begin = super_keep,
+	.lease = file_look,
+	.end = super_forget,
 };
 
 /* ---- waiting for the disks ---- */
@@ -224,13 +242,16 @@ static void wait_tick(uv_timer_t *timer)
 int lockd_cluster_disks_open(struct lockd *lockd, struct err *err)
 {
 	static uv_timer_t timer;
+	struct super_record super;
+	struct disk_layout layout;
+	const int is_known = super_find(lockd, &super, &layout);
 
 	/* clusterd starts after us, and may go on without the disks (S8). */
 	notify_send("READY=1\nSTATUS=opening the lock disks");
-	if (lockd_disks_open(lockd, err) == 0)
+	if (lockd_disks_open(lockd, is_known, err) == 0)
 		return 0;
 	daemon_log(DAEMON_FAULT, "waiting for the lock disks: %s; %s", err->text, err->next);
-	if (super_recall(lockd))
+	if (is_known && super_recall(lockd, &super, &layout))
 		return 0;
 	uv_timer_init(&lockd->loop, &timer);
 	timer.data = lockd;

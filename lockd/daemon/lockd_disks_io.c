@@ -8,6 +8,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "diskhb/area.h"
 #include "host/clock.h"
@@ -23,6 +24,7 @@ _Static_assert((HB_IO_TOKEN_MASK & (TOKEN_OPEN | TOKEN_PARTS)) == 0 && !(TOKEN_O
 enum {
 	OPEN_TIMEOUT_MS = 5000,
 	RETRY_MS = 5000,
+	GRACE_LEAST_MS = 250,
 	REINSTATE_EVERY_MS = 1000,
 	/* A request of an iSCSI session that has not come back after so many of its timeouts: a new login
 	 * makes the target forget it. */
@@ -113,6 +115,7 @@ static int expected_judge(const struct path *path, const struct hb_area *area, s
 	if (!lockd->state || area_set_check(areas, names, 2, 1, err) == 0)
 		return 0;
 	lockd->is_restarting |= !lockd->is_stopping;
+	lockd->has_new_disks = 1;
 	lockd_stop(lockd, "its lock disks were made anew");
 	return err->rc;
 }
@@ -407,7 +410,32 @@ static const struct err *paths_judge(const struct lockd_paths *paths, unsigned c
 	return open > count / 2 ? NULL : missing;
 }
 
-int lockd_disks_open(struct lockd *lockd, struct err *err)
+static void grace_ends(uv_timer_t *timer)
+{
+	*(int *)timer->data = 1;
+	uv_stop(timer->loop);
+}
+
+/* The commands of a former lockd wait for this one. So a disk that hangs must not hold it up. */
+static void paths_await(struct lockd *lockd, int are_optional)
+{
+	static uv_timer_t grace;
+	const unsigned count = lockd->options.disks_count;
+	int is_over = 0;
+
+	while (!are_optional && !paths_settled(lockd->paths, count) &&
+	       paths_judge(lockd->paths, count))
+		uv_run(&lockd->loop, UV_RUN_ONCE);
+	uv_timer_init(&lockd->loop, &grace);
+	grace.data = &is_over;
+	uv_update_time(&lockd->loop);
+	uv_timer_start(&grace, grace_ends, MAX(lockd->options.interval_ms, GRACE_LEAST_MS), 0);
+	while (!is_over && !paths_settled(lockd->paths, count))
+		uv_run(&lockd->loop, UV_RUN_ONCE);
+	uv_close((uv_handle_t *)&grace, NULL);
+}
+
+int lockd_disks_open(struct lockd *lockd, int are_optional, struct err *err)
 {
 	unsigned count = lockd->options.disks_count;
 	const struct err *why;
@@ -424,10 +452,11 @@ int lockd_disks_open(struct lockd *lockd, struct err *err)
 		path->lockd = lockd;
 		path->url = lockd->options.disks[i];
 		path->reinstate_next = (mono_t){ 0 };
+		err_set(&path->err, RC_TIMEOUT, "it is waited for",
+			"disk number %u has not answered yet", i + 1);
 		path_open(path);
 	}
-	while (!paths_settled(lockd->paths, count))
-		uv_run(&lockd->loop, UV_RUN_ONCE);
+	paths_await(lockd, are_optional);
 	lockd->paths->is_starting = 0;
 	why = paths_judge(lockd->paths, count);
 	if (why) {
@@ -435,7 +464,7 @@ int lockd_disks_open(struct lockd *lockd, struct err *err)
 		return why->rc;
 	}
 	for (unsigned i = 0; i < count; i++)
-		if (lockd->paths->paths[i].state != PATH_OPEN)
+		if (lockd->paths->paths[i].state == PATH_SHUT)
 			path_shut(&lockd->paths->paths[i], &lockd->paths->paths[i].err);
 	return 0;
 }

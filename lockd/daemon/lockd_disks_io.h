@@ -13,9 +13,10 @@
 
 #include "lockd/daemon/lockd.h"
 
-/* Open all, waiting at most about twice the timeout of opening; fill lockd->super, layout, disks.
+/* Open all; fill lockd->super, layout, disks. A majority is waited for, at most about twice the timeout of opening.
+ * The others get an interval more, and join later. With `are_optional` all are such others.
  * 0; RC_CONFIG: a disk is not to be used; else too few could be opened. */
-int lockd_disks_open(struct lockd *lockd, struct err *err);
+int lockd_disks_open(struct lockd *lockd, int are_optional, struct err *err);
 
 /* After that has failed: are enough of them open now? */
 int lockd_disks_suffice(const struct lockd *lockd);

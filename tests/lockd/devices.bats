@@ -117,6 +117,11 @@ free_on_b() {
 	ln -s ../host home/user
 	kill -KILL "$runner"
 	until_true logged a "not free yet"
+	# The next lockd still finds the note of the lock.
+	crash a
+	: >a.log
+	daemon a 1
+	until_true logged a "not free yet"
 	mountpoint host/data
 	run env HOLDFAST_LOCKD_SOCKET="$dir/a.sock" holdfast status --json
 	jq -e '.findings[] | select(.names == ["x"]) | .cause | test("devices are still in use")' <<<"$output"

@@ -211,7 +211,11 @@ target() {
 	is_active a
 	is_active b
 	sees a 2 alive
+	stop b
+	daemon b 2 --nexus 1
+	state_is b '.disks[2].why | test("has not answered yet")'
 	kill -CONT "$tgt_pid"
+	until_true logged b 'disk 3 is there'
 	until_true state_is a '[.disks[] | select(.state == "good")] | length == 3'
 	state_is a '.incarnation == 1'
 }

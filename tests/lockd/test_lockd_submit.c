@@ -112,7 +112,7 @@ static int begin(void **state)
 	lockd.options = (struct lockd_options){
 		.disks = { path }, .disks_count = 1, .node = 1, .io_timeout_ms = LONG_MS
 	};
-	rc = lockd_disks_open(&lockd, &err);
+	rc = lockd_disks_open(&lockd, 0, &err);
 	unlink(path);
 	if (rc)
 		fail_msg("%s", err.text);
