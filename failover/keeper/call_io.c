@@ -54,6 +54,18 @@ static void item_clear(const struct keeper *keeper, unsigned item)
 	}
 }
 
+/* A stop that only sends a signal cuts its daemon short. The admin should know. */
+static void remains_tell(const struct keeper *keeper, unsigned item)
+{
+	char group[GROUP_NAME_BYTES];
+
+	group_derive(keeper->group, item, 1, group);
+	if (!group_close(group))
+		keeper_say("%s: its stop has left processes, which are killed; let it wait for "
+			   "their end",
+			   keeper->package->resources[item - 1].name);
+}
+
 static void package_clear(const struct keeper *keeper)
 {
 	for (unsigned i = 1; i <= keeper->package->resources_count; i++)
@@ -148,6 +160,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, unsigned item,
 	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
 		confine_late_writes();
 	rc = driver_call(keeper, resource, it, err);
+	if (rc == 0 && it->call == CALL_STOP && driver_of(resource) == &script_driver)
+		remains_tell(keeper, item);
 	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL))
 		item_clear(keeper, item);
 	if (rc == CHECK_UNREACHED)

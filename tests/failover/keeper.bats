@@ -411,6 +411,17 @@ is_left_alone() {
 	[[ $(ask read) == 'halted service none'* ]]
 }
 
+@test "a script whose stop leaves its daemon is named, and no other" {
+	script tidy true
+	script hasty '[ "$1" != start ] || setsid sleep 1002 &'
+	start "external_script $T/tidy" "external_script $T/hasty"
+	await 'running*'
+	ask tell halted
+	await 'halted*ended*'
+	logged 'hasty: its stop has left processes'
+	run ! logged 'tidy: its stop has left'
+}
+
 @test "a halt script that fails or hangs is told, and runs once" {
 	script bad '[ "$1" = start ]'
 	start "external_script $T/bad"
