@@ -111,25 +111,65 @@ static json_t *text_json(const struct package *package)
 	return json_string(text);
 }
 
+/* Does the text behind the customer's part define this function, and the customer's part not? */
+static int is_cut_off(const char *text, const char *end, const char *name)
+{
+	char definition[256];
+	regmatch_t found;
+	regex_t pattern;
+	int is;
+
+	snprintf(definition, sizeof definition, "^[ \t]*(function[ \t]+%s\\>|%s[ \t]*\\(\\))", name,
+		 name);
+	if (strcmp(name, "test_return") == 0 ||
+	    regcomp(&pattern, definition, REG_EXTENDED | REG_NEWLINE))
+		return 0;
+	is = regexec(&pattern, text, 1, &found, 0) == 0 && text + found.rm_so > end;
+	regfree(&pattern);
+	return is;
+}
+
+/* The first word of a line of the customer's part, which ends at `end`. */
+static void first_word_judge(struct admin *admin, const char *path, unsigned number,
+			     const char *line, const char *text, const char *end)
+{
+	char word[64], after = '\0';
+
+	if (sscanf(line, " %63[A-Za-z0-9_]%c", word, &after) < 1 || after == '=' || after == '[')
+		return;
+	if (is_cut_off(text, end, word))
+		admin_say(admin, "warning",
+			  "%s:%u: warning: %s is defined behind the customer's part, which alone "
+			  "is read; move it up",
+			  path, number, word);
+	else if (strcmp(word, "whence") == 0)
+		admin_say(admin, "warning",
+			  "%s:%u: warning: bash runs this, and has no whence; write command -v",
+			  path, number);
+}
+
 /* Only a warning: the script may never get there. One that is not on this machine is the nodes' to judge. */
 static void missing_commands_tell(struct admin *admin, const char *path)
 {
 	static const char call[] = "^[^#]*\\$\\{?SG[SL]BIN\\}?\"?/([[:alnum:]_.-]+)";
-	static char text[FILE_BYTES];
-	char folder[PATH_MAX], command[2 * PATH_MAX], *rest = text;
+	static char text[FILE_BYTES], lines[FILE_BYTES];
+	char folder[PATH_MAX], command[2 * PATH_MAX], *rest = lines;
 	struct err ignored;
 	regmatch_t found[2];
 	regex_t pattern;
+	const char *end;
 
 	if (trust_check(path, TRUST_FILE, &ignored) || file_read(path, text, sizeof text) < 0 ||
 	    program_find("holdfast", folder, &ignored) || regcomp(&pattern, call, REG_EXTENDED))
 		return;
 	*strrchr(folder, '/') = '\0';
+	end = strstr(text, CONTROL_SCRIPT_END);
+	snprintf(lines, sizeof lines, "%.*s", end ? (int)(end - text) : FILE_BYTES, text);
 	for (unsigned number = 1; rest; number++) {
 		char *line = strsep(&rest, "\n");
 
-		if (strstr(line, CONTROL_SCRIPT_END))
-			break;
+		if (end)
+			first_word_judge(admin, path, number, line, text, end);
 		if (regexec(&pattern, line, 2, found, 0) != 0 || line[found[1].rm_eo] == '$')
 			continue;
 		line[found[1].rm_eo] = '\0';

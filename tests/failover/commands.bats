@@ -230,10 +230,12 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 		{
 			true || \$SGSBIN/cmviewcl
 			true || \${SGSBIN}/cmeval
+			stop_app
 			echo \$SG_HALT_REASON >>$PWD/calls
 		}
 		# END OF CUSTOMER DEFINED FUNCTIONS
 		echo rest >>$PWD/calls; \$SGSBIN/cmversion
+		stop_app() { :; }
 	SCRIPT
 	chmod 755 control.sh
 	printf '%s\n' 'PACKAGE_NAME old' 'NODE_NAME a' 'NODE_NAME b' {RUN,HALT}"_SCRIPT $PWD/control.sh" \
@@ -241,6 +243,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'old.conf:9: note: local_lan_failover_allowed has no effect' on a cmcheckconf -P "$PWD/old.conf"
 	[[ $output == *'control.sh:5: note: VGCHANGE has no effect: activation is always exclusive'* ]]
 	[ "$(grep -o 'has no command.*' <<<"$output")" = 'has no command cmeval' ]
+	[ "$(grep -o '[^ ]* is defined behind' <<<"$output")" = 'stop_app is defined behind' ]
 	on a cmapplyconf -f -P "$PWD/old.conf"
 	on a cmmovepkg -n a old
 	: >calls
