@@ -44,28 +44,23 @@ static int has_customer_functions(const char *text)
 	return has;
 }
 
-/* Does only the customer's part of its halt_script run? That script need not be of the run script's kind.
- * S11: a run script that runs whole mounts by itself, and the customer's part unmounts nothing. So a template whose
- * arrays name more than the package's resources runs whole. Then the result is RC_CONFIG, with *err. */
-static int halt_is_customer(const struct keeper *keeper, const struct resource *resource,
-			    struct err *err)
+/* The text of its halt_script, if that has the customer's functions; else NULL. */
+static const char *halt_control_read(const struct resource *resource)
 {
 	static char text[1 << 20];
 	const char *path = resource->script.halt;
 	struct err ignored;
 
-	if (trust_check(path, TRUST_FILE, &ignored) || file_read(path, text, sizeof text) < 0 ||
-	    !has_customer_functions(text))
-		return 0;
-	if (resource->script.is_customer)
-		return 1;
-	if (!control_script_is_template(text))
-		return 0;
-	if (control_script_compare(keeper->package, path, text, err) == SCRIPT_FITS)
-		return 1;
-	snprintf(err->next, sizeof err->next,
-		 "make this template the run_script too, or write a plain halt script");
-	return RC_CONFIG;
+	if (trust_check(path, TRUST_FILE, &ignored) || file_read(path, text, sizeof text) < 0)
+		return NULL;
+	return has_customer_functions(text) ? text : NULL;
+}
+
+/* S11: a run script that runs whole mounts by itself, and the customer's part unmounts nothing. */
+static int halt_is_customer(const struct resource *resource)
+{
+	return resource->script.is_customer &&
+	       (!resource->script.halt || halt_control_read(resource));
 }
 
 static int script_run(const struct keeper *keeper, const struct resource *resource,
@@ -97,11 +92,17 @@ static int halt_validate(const struct keeper *keeper, const struct resource *res
 			 struct err *err)
 {
 	const char *path = resource->script.halt;
-	const int is_customer = halt_is_customer(keeper, resource, err);
+	const char *text = halt_control_read(resource);
 
-	if (is_customer <= 0)
-		return is_customer ?: trust_check(path, TRUST_PROGRAM, err);
-	return script_run(keeper, resource, path, 1, "validate", err);
+	if (halt_is_customer(resource))
+		return script_run(keeper, resource, path, 1, "validate", err);
+	/* It would have to run whole, and the vendor's code does not work here. */
+	if (text && control_script_is_template(text) && strcmp(path, resource->name) != 0)
+		return err_set(
+			err, RC_CONFIG,
+			"make this template the run_script too, or write a plain halt script",
+			"%s: is a control script, and the run script is none", path);
+	return trust_check(path, TRUST_PROGRAM, err);
 }
 
 static int script_validate(const struct keeper *keeper, const struct resource *resource,
@@ -148,13 +149,11 @@ static int script_stop(const struct keeper *keeper, const struct resource *resou
 	/* A halt without an order follows a failure. One in haste follows the end of the lease. */
 	const int is_orderly = order->wanted == COPY_HALTED && mono_is_never(order->stop_by);
 	const char *halt = resource->script.halt;
-	struct err ignored;
-	const int is_customer = halt ? halt_is_customer(keeper, resource, &ignored) == 1
-				     : resource->script.is_customer;
 
 	environment_set("SG_HALT_REASON", "%s",
 			reasons[is_orderly ? order->halt_reason : HALT_BY_FAILURE]);
-	return script_run(keeper, resource, halt ?: resource->name, is_customer, "stop", err)
+	return script_run(keeper, resource, halt ?: resource->name, halt_is_customer(resource),
+			  "stop", err)
 		       ? err->rc
 		       : 0;
 }

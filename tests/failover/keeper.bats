@@ -522,17 +522,12 @@ is_left_alone() {
 	script plain '# like customer_defined_halt_cmds()'
 	local one=("customer_script $T/control" "halt_script $T/plain") other=("run_script $T/plain" "halt_script $T/control")
 	validate "${one[@]}"
-	validate "${other[@]}"
 	start "${one[@]}"
 	await 'running*'
 	halt
-	start "${other[@]}"
-	await 'running*'
-	halt
-	trace_is 'run,plain stop,plain start,halt'
-	sed -i '1i IP[0]=10.0.0.9' "$T/control"
+	trace_is 'run,plain stop'
 	run -1 validate "${other[@]}"
-	[[ $output == *'IP[0]=10.0.0.9 is no resource'* ]]
+	[[ $output == *'make this template the run_script too'* ]]
 	echo 'customer_defined_halt_cmds() {' >"$T/plain"
 	run -1 validate "${one[@]}"
 }
