@@ -244,6 +244,13 @@ static int maintenance_begin(struct change *change)
 			return err_set(&change->err, RC_STATE, "start packaged there",
 				       "package %s: is on %s, whose packaged does not answer",
 				       name_of(change), node_name(n));
+	/* A keeper that was started by hand takes no orders. */
+	FOR_EACH_NODE_OF (n, nodes_in(state, COPY_DETACHED, COPY_DETACHED))
+		if (packaged.incarnations[n] && !state->copies[n].is_unseen)
+			return err_set(&change->err, RC_STATE,
+				       "if it runs by hand, first run holdfast package give-back",
+				       "package %s: is not attached on %s", name_of(change),
+				       node_name(n));
 	FOR_EACH_NODE_OF (n, nodes_in(state, COPY_STARTING, COPY_DETACHED))
 		state->copies[n].is_untold = 1;
 	return 0;

@@ -92,6 +92,8 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	on a cmruncl
 	eventually package_is b db '.settled and .state == "detached" and .on == ["a"]'
 	eventually package_is a web '.settled and .state == "detached" and .on == ["b"]'
+	run ! on b holdfast package maintain db
+	[[ $output == *'is not attached on a'* ]]
 	on a holdfast package give-back db
 	on b holdfast package give-back web
 	runs_on a db
