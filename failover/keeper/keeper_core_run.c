@@ -26,7 +26,9 @@ void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, co
 		return;
 	}
 	core->run.phase = COPY_FAILING;
-	core->run.fails_fast = item && keep_resource(core, item)->fails_fast;
+	/* What an attach finds has happened while nobody watched, perhaps by the admin's hand. */
+	core->run.fails_fast = item && keep_resource(core, item)->fails_fast &&
+			       !core->run.is_attaching;
 }
 
 /* S12: an agent or a unit may be a mount. So all that follows it is down while it restarts. */
@@ -63,6 +65,8 @@ void keep_fault(struct keeper_core *core, unsigned item, const char *why)
 	it->is_ill = core->order.is_maintained && is_alive(core);
 	it->is_unchecked = it->is_ill;
 	it->state = it->is_ill ? ITEM_UP : ITEM_UNKNOWN;
+	/* S11: the admin may start what was refused, and then it needs its stop. */
+	it->is_refused &= !it->is_ill;
 	/* What the admin has done is no reason to fail fast. */
 	if (!it->is_ill && roles_doubt(core, item))
 		keep_fail(core, is_excused ? 0 : item, FAILURE_SERVICE, why);

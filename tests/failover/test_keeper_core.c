@@ -182,6 +182,31 @@ static void the_first_check_after_maintenance_is_excused(void **state)
 	assert_false(core.run.fails_fast);
 }
 
+static void what_is_started_by_hand_after_a_refused_restart_gets_its_stop(void **state)
+{
+	(void)state;
+	running(AGENT "agent_restart unlimited\n", 0);
+	THEN(after(60000), "check1");
+	THEN(FAILS(1), "stop1");
+	THEN(DONE(1), "start1");
+	maintain(1);
+	THEN(ends(1, OUTCOME_REFUSED), "");
+	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
+}
+
+static void what_an_attach_finds_does_not_fail_fast(void **state)
+{
+	(void)state;
+	running(AGENT "agent_fail_fast_enabled yes\n", 0);
+	order.is_by_hand = 1;
+	tell(COPY_RUNNING, PROVEN_ALL);
+	order.is_by_hand = 0;
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "lock [detached]");
+	THEN(LOCK(LOCK_HELD), "attach1");
+	THEN(FAILS(1), "[failing]");
+	assert_false(core.run.fails_fast);
+}
+
 static void some_wait_for_the_address(void **state)
 {
 	static const char *const texts[] = { (ADDRESS SCRIPT SERVICE),
@@ -287,6 +312,14 @@ static void an_agent_that_has_never_worked_blocks_only_by_its_processes(void **s
 		assert_int_equal(core.run.has_leftovers, !!is_empty);
 		assert_int_equal(core.run.halt_failure, FAILURE_HALT_TIMEOUT);
 	}
+	/* A mount is never given up. */
+	begin(DISK, 0, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	while (core.items[1].call) {
+		assert_int_not_equal(core.items[1].call, CALL_CLEAR);
+		FAILS(1);
+	}
+	assert_false(core.items[1].is_given_up);
 }
 
 static void haste_is_no_failure(void **state)
@@ -558,12 +591,13 @@ static void no_promotion_on_an_order_from_before_maintenance(void **state)
 		THEN(FAILS(1), "[failing]");
 	}
 	/* Its promotion had to wait for a check when maintenance began. */
-	running("package_type promotable\n" AGENT, 0);
+	running("package_type promotable\n" AGENT "agent_fail_fast_enabled yes\n", 0);
 	THEN(after(60000), "check1");
 	THEN(tell(COPY_PROMOTED, PROVEN_ALL), "[promoting]");
 	maintain(1);
 	THEN(DONE(1), "");
 	THEN(maintain(0), "[failing]");
+	assert_false(core.run.fails_fast);
 }
 
 /* Its agent may withdraw its score when it starts again. */
@@ -762,6 +796,8 @@ int main(void)
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
+		cmocka_unit_test(what_is_started_by_hand_after_a_refused_restart_gets_its_stop),
+		cmocka_unit_test(what_an_attach_finds_does_not_fail_fast),
 		cmocka_unit_test(some_wait_for_the_address),
 		cmocka_unit_test(waiting_for_proof_is_not_timed),
 		cmocka_unit_test(restarts_count_in_a_window),
