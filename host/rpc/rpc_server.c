@@ -696,19 +696,6 @@ static void server_closed(uv_handle_t *handle)
 		free(server);
 }
 
-void rpc_server_hang_up(const struct rpc_server *server)
-{
-	int fd;
-
-	if (!server)
-		return;
-	if (uv_fileno((const uv_handle_t *)&server->pipe, &fd) == 0)
-		shutdown(fd, SHUT_RDWR);
-	for (const struct rpc_peer *peer = server->peers; peer; peer = peer->next)
-		if (!peer->relay && uv_fileno((const uv_handle_t *)&peer->pipe, &fd) == 0)
-			shutdown(fd, SHUT_RDWR);
-}
-
 void rpc_server_users_close(struct rpc_server *server)
 {
 	rpc_users_close(server->users);

@@ -86,10 +86,6 @@ void rpc_relay_begin(struct rpc_peer **peer, struct rpc_server *server, const ch
 		     size_t length, rpc_relay *relay, void *context);
 void rpc_relay_end(struct rpc_peer *peer);
 
-/* Just before _exit(): let clients see the end now, though a thread may keep the process and its sockets. No
- * callback runs. */
-void rpc_server_hang_up(const struct rpc_server *server);
-
 /* Serve unprivileged users no more. Their socket is removed. */
 void rpc_server_users_close(struct rpc_server *server);
 

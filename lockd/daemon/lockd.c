@@ -53,17 +53,16 @@ static int fail(const struct err *err)
 	return err->rc == RC_CONFIG ? EXIT_OPTIONS : EXIT_FAULT;
 }
 
-/* A thread that waits for a disk keeps the process, and so the next lockd away. Until its files are written this
- * one serves. A shared disk may hang for good, so there it is enough that the clients learn of the end. */
+/* This one serves until its files are written, and its blocks of Paxos: the next one relies on that (S7). A shared disk
+ * may hang for good, so other requests are not waited for. */
 static void restart_try(uv_timer_t *timer)
 {
 	(void)timer;
-	if (lockd_state_drain(&lockd))
+	if (lockd_disks_may_land(&lockd) || lockd_state_drain(&lockd))
 		return;
 	/* S8: the next one may not start, for want of its disks. */
 	lockd_watch_hand_over(&lockd);
-	rpc_server_hang_up(lockd.server);
-	_exit(0);
+	daemon_exit();
 }
 
 static void signalled(uv_signal_t *handle, int number)
@@ -75,6 +74,7 @@ static void signalled(uv_signal_t *handle, int number)
 		uv_timer_start(&restart, restart_try, RESTART_AGAIN_MS, RESTART_AGAIN_MS);
 		return;
 	}
+	uv_timer_stop(&restart);
 	lockd.is_restarting = 0;
 	lockd_lease_look(&lockd);
 	lockd_stop(&lockd, number == SIGTERM ? "told to by SIGTERM" : "told to by SIGINT");

@@ -26,6 +26,7 @@ setup() {
 }
 
 teardown() {
+	[ -z "${frozen:-}" ] || fsfreeze --unfreeze "$frozen"
 	lockd_teardown
 	for point in point home home/user/data host/user/data host/data host; do
 		while mountpoint -q "$dir/$point"; do umount --lazy "$dir/$point" || break; done
@@ -138,6 +139,28 @@ free_on_b() {
 	daemon a 1
 	free_on_b
 	logged a "$dir/point: unmounted"
+}
+
+@test "one lock disk of three hangs in the kernel: a restart keeps the command" {
+	mount "$device" point
+	cluster beta disk2 disk3 point/disk4
+	serve disk2 disk3 point/disk4
+	timing+=(--member-timeout 10s --lease 30s)
+	daemon c 1
+	run_on c x -- sh -c 'touch begun; exec sleep 1000' 2>run.err 3>&- &
+	others+=("$!")
+	until_true test -e begun
+	# The last write of the claim must not be what hangs.
+	requests=$(ask c '{"op":"status"}' | jq '.disks[2].requests')
+	until_true state_is c ".disks[2].requests > $requests + 10"
+	fsfreeze --freeze point
+	frozen=$dir/point
+	until_true state_is c '.disks[2].state == "hangs"'
+	others+=("${pid[c]}")
+	kill -USR1 "${pid[c]}"
+	until_true is_over "${pid[c]}"
+	daemon c 1
+	until_true grep -q 'lockd is back, and the lock still held' run.err
 }
 
 @test "a device that is in use already, and what is none: refused" {
