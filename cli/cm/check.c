@@ -153,6 +153,22 @@ static void unguarded_advise(struct admin *admin, const struct cluster_conf *now
 	}
 }
 
+/* Keys carry the identifier of the lock disks, and a key outlasts its lock. */
+static void foreign_advise(struct admin *admin, const struct cluster_conf *now,
+			   const struct cluster_conf *next)
+{
+	if (!now->disks_count || cluster_disks_same(now, next))
+		return;
+	for (unsigned g = 0; g < next->guards_count; g++)
+		admin_say(
+			admin, "warning",
+			"warning: with a new lock disk, an old key on a guarded disk keeps "
+			"%s from starting on any node; after the change, and while it is "
+			"halted, free the disk: holdfast pr clear --for-real --register --key KEY "
+			"%s (holdfast pr keys tells KEY)",
+			next->guards[g].lock, next->guards[g].url);
+}
+
 int check_submit(struct admin *admin, const struct check *check, int is_preview, json_t **answer)
 {
 	const char *hash = member_text(json_object_get(admin->status, "config"), "hash");
@@ -248,8 +264,10 @@ int check_run(struct admin *admin, struct check *check)
 		return admin->err.rc;
 	if (has_applied || cm_given.is_verbose)
 		changes_tell(admin, &applied->conf, &draft->conf);
-	if (has_applied)
+	if (has_applied) {
 		unguarded_advise(admin, &applied->conf, &draft->conf);
+		foreign_advise(admin, &applied->conf, &draft->conf);
+	}
 	return 0;
 }
 

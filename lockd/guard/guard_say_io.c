@@ -4,6 +4,8 @@
  */
 #include "lockd/guard/guard_say_io.h"
 
+#include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 
 #include "host/device.h"
@@ -24,12 +26,17 @@ static const struct err *unit_problem(const struct guard_unit *unit)
 
 static const struct err *foreign_explain(const char *disk, uint64_t key, struct err *err)
 {
-	char text[PR_KEY_TEXT_BYTES];
+	char text[PR_KEY_TEXT_BYTES], next[sizeof err->next];
 
-	err_set(err, RC_CONFIG,
-		"check --guard; if nobody else uses the disk, see holdfast pr clear",
-		"%s: another lock, cluster or program uses it, with the key %s", disk,
-		pr_key_text(key, text));
+	/* That key works on any node, also on the one that has registered it. The disk comes first, so that a
+	 * line which was cut short names no other. */
+	snprintf(next, sizeof next,
+		 "check --guard; if nobody else uses it: holdfast pr clear %.100s --key %s "
+		 "--register "
+		 "--for-real",
+		 strlen(disk) <= 100 ? disk : "DISK", pr_key_text(key, text));
+	err_set(err, RC_CONFIG, next,
+		"%s: another lock, cluster or program uses it, with the key %s", disk, text);
 	return err;
 }
 

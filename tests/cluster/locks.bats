@@ -218,12 +218,12 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	on b kill "$(<b.db.pid)"
 	await b '.locks == []'
 	on b holdfast lock list | grep 'BY    COMMAND'
-	apply "s|LOCK_LUN .*|LOCK_LUN $PWD/new.disk|"
+	on a cmgetconf | sed "s|LOCK_LUN .*|LOCK_LUN $PWD/new.disk|" | install -m 600 /dev/stdin new.conf
+	run -0 on a cmapplyconf -f -C "$PWD/new.conf"
+	[[ $output == *"warning: with a new lock disk"*"pr clear --for-real --register --key KEY $(nodes url data)"* ]]
 	eventually lockd_is a '.disks[0].url | endswith("new.disk")'
-	want a db
-	says a db 'holdfast pr clear'
-	ends a db
-	on a holdfast pr clear --for-real -y --register --key 0x1 "$(nodes url data)"
+	run -120 on a holdfast lock run db -- true
+	on a sh -c "$(grep -o 'holdfast pr clear .*' <<<"$output")"
 	holds a db
 }
 
