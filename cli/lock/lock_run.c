@@ -204,6 +204,8 @@ static void progress_take(struct run *run, const json_t *object)
 		lock_run_say_waiting(run->cli, word, object);
 	} else if (strcmp(word, "left") == 0) {
 		told_left(run, member_text(object, "text"));
+	} else if (strcmp(word, "paths") == 0) {
+		lock_run_say(run->cli, member_text(object, "text"));
 	} else if (strcmp(word, "lease") == 0) {
 		if (run->is_back)
 			lock_run_say(run->cli, "lockd is back, and the lock still held");

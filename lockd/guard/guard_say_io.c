@@ -177,24 +177,30 @@ void guard_action_explain(const struct guard *guard, const struct guard_action *
 			"%s: did not become this node's alone in time", disk);
 }
 
-void guard_paths_log(struct guard *guard)
+void guard_paths_log(struct guard *guard, void (*tell)(void *context, const char *text),
+		     void *context)
 {
+	char text[1024];
+
 	for (unsigned d = 0; d < guard->units_count; d++) {
 		struct guard_unit *unit = &guard->units[d];
 		const struct pr_facts *facts = pr_io_facts(unit->io);
 
 		if (facts->problem.rc &&
 		    (!unit->is_degraded || facts->paths_up != unit->paths_logged)) {
+			snprintf(text, sizeof text, "data disk %s is %s, %u of %u paths work: %s",
+				 facts->name, facts->paths_up ? "degraded" : "lost",
+				 facts->paths_up, facts->paths, facts->problem.text);
 			lockd_say(guard->lockd, facts->paths_up ? DAEMON_WARN : DAEMON_FAULT,
-				  "lock %s: data disk %s is %s, %u of %u paths work: %s",
-				  guard->lock, facts->name, facts->paths_up ? "degraded" : "lost",
-				  facts->paths_up, facts->paths, facts->problem.text);
+				  "lock %s: %s", guard->lock, text);
+			tell(context, text);
 			unit->is_degraded = 1;
 		} else if (unit->is_degraded && !facts->problem.rc &&
 			   facts->paths_up == facts->paths) {
-			lockd_say(guard->lockd, DAEMON_INFO,
-				  "lock %s: data disk %s is back, with %u path(s)", guard->lock,
-				  facts->name, facts->paths);
+			snprintf(text, sizeof text, "data disk %s is back, with %u path(s)",
+				 facts->name, facts->paths);
+			lockd_say(guard->lockd, DAEMON_INFO, "lock %s: %s", guard->lock, text);
+			tell(context, text);
 			unit->is_degraded = 0;
 		}
 		unit->paths_logged = facts->paths_up;

@@ -31,7 +31,8 @@ void guard_ejection_explain(struct err *err);
 /* The same for one disk, of which another guard's file tells. Returns RC_CONFIG. */
 int guard_former_explain(const char *disk, int is_ejected, struct err *err);
 
-/* Log the disks and paths that were lost, or have come back, since the last call. */
-void guard_paths_log(struct guard *guard);
+/* Log the disks and paths that were lost, or have come back, since the last call. tell() gets each line too. */
+void guard_paths_log(struct guard *guard, void (*tell)(void *context, const char *text),
+		     void *context);
 
 #endif

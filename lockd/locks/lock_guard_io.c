@@ -338,12 +338,23 @@ int lock_guards_ejected(const struct lockd_locks *locks)
 	return is_ejected;
 }
 
+/* To `lock run`, if it holds the lock. A package has its own watch on its disks. */
+static void paths_tell(void *context, const char *text)
+{
+	const struct lock_guard *link = context;
+
+	for (struct lock_ask *ask = link->locks->asks; ask; ask = ask->next)
+		if (ask->guard == link && ask->is_held && ask->call && ask->run &&
+		    !lock_run_package(ask->run))
+			rpc_call_progress(ask->call, "paths", json_pack("{s:s}", "text", text));
+}
+
 void lock_guards_report(struct lockd_locks *locks)
 {
 	struct hb_io *heartbeat = locks->lockd->heartbeat;
 
 	for (unsigned g = 0; g < locks->guards_count; g++) {
-		guard_paths_log(locks->guards[g].guard);
+		guard_paths_log(locks->guards[g].guard, paths_tell, &locks->guards[g]);
 		guard_ejection_recall(locks->guards[g].guard);
 	}
 	if (lock_guards_ejected(locks) && heartbeat &&

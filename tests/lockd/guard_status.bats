@@ -61,6 +61,7 @@ tells() {
 	state_is b '.peers[0].ejected == false'
 	tgt_kill data
 	until_true logged b "data disk $tgt_url/1 is lost"
+	until_true logged a.run "db: data disk $tgt_url/1 is lost"
 	tgt_start data iqn.2026-01.test:data data1 data2 data3
 	until_true logged b "data disk $tgt_url/1 is back"
 	until_true tells b "node a: it was ejected"
