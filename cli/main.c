@@ -399,13 +399,27 @@ static int completion_run(struct cli *cli)
 	return CLI_EXIT_OK;
 }
 
+/* Where the second argument stands; argc if there is none before "--". */
+static int second_find(const struct option_row *rows, int argc, char **argv)
+{
+	for (int at = 0, seen = 0; at < argc && strcmp(argv[at], "--") != 0;) {
+		if (argv[at][0] == '-' && argv[at][1])
+			at += options_span(rows, argc - at, argv + at);
+		else if (seen++)
+			return at;
+		else
+			at++;
+	}
+	return argc;
+}
+
 static int command_dispatch(struct cli *cli, int argc, char **argv)
 {
 	struct option_row all[ROWS_MAX] = { { .rows = options_always } };
 	struct option_row own[OWN_ROWS];
 	struct err err = { 0 };
 	size_t count = 1;
-	int words;
+	int words, ours;
 
 	command_root(cli);
 	rows_collect(cli->command, all, &count);
@@ -413,7 +427,8 @@ static int command_dispatch(struct cli *cli, int argc, char **argv)
 	if (argc < 0)
 		return CLI_EXIT_USAGE;
 	rows_own(cli->command, own);
-	words = options_read(cli->command->subcommands ? all : own, all, argc, argv, &err);
+	ours = cli->command->takes_command ? second_find(own, argc, argv) : argc;
+	words = options_read(cli->command->subcommands ? all : own, all, ours, argv, &err);
 	if (cli->help) {
 		help_print(cli);
 		return CLI_EXIT_OK;
@@ -424,6 +439,9 @@ static int command_dispatch(struct cli *cli, int argc, char **argv)
 		return version_print();
 	if (cli->command->subcommands)
 		return command_missing(cli);
+	while (ours < argc)
+		argv[words++] = argv[ours++];
+	argv[words] = NULL;
 	if (cli->takes_disks)
 		disks_resolve(argv, words);
 	if (cli->conf_option)

@@ -61,6 +61,7 @@ struct command {
 	int two_means_off; /* see above */
 	int usage_exit;	   /* what CLI_EXIT_USAGE gives here; 0: 2 */
 	int takes_disks;   /* of an area: arguments are disks, and may be relative paths */
+	int takes_command; /* its second argument begins a command, whose options are not ours */
 	void (*complete)(const struct cli *cli); /* arguments, for a shell: completion.h */
 	int (*run)(struct cli *cli);		 /* NULL where there are subcommands */
 	const struct command *subcommands;	 /* ends with .name == NULL */

@@ -62,6 +62,7 @@ const struct command lock_commands[] = {
 		  "HOLDFAST_LOCK_NAME,\nHOLDFAST_LOCK_NODE and HOLDFAST_LOCK_TERM in its "
 		  "environment; the term grows with each\nholder and serves as a fencing token.",
 	  .options = lock_run_options,
+	  .takes_command = 1,
 	  .complete = run_complete,
 	  .exits =
 		  "that of COMMAND, 128 and the number of the signal that ended it, or\n"

@@ -53,6 +53,14 @@ granted() {
 	until_true test -e "$dir/begun"
 }
 
+@test "without --, options end where the command begins" {
+	says "$(granted 'now(60000)')"
+	holdfast lock run x --wait 7 echo hi --wait 3 -p -- --help >"$dir/run.out" 3>&- &
+	others+=("$!")
+	until_true grep -qx 'hi --wait 3 -p -- --help' "$dir/run.out"
+	grep wait_ms "$dir/asked"
+}
+
 lease() { echo '{"progress":"lease","until_ns":'"$1"'}'; }
 
 # deaf [&]: the command notes SIGTERM and goes on, and notes SIGUSR1 and ends; with & it is a leftover
