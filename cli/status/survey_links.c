@@ -98,6 +98,7 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 	char name[NAME_BYTES], without[TEXT_BYTES] = "", next[TEXT_BYTES];
 	const char *why = "";
 	unsigned reached = 0;
+	int all_watch = 1;
 
 	for (size_t n = 0; n < member_count(survey->cluster, "nodes"); n++) {
 		const json_t *report = report_at(survey, n);
@@ -111,6 +112,8 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 			continue;
 		survey_clause(without, sizeof without, ", ", "%s", member_text(report, "name"));
 		why = why[0] ? why : member_text(seen, "why");
+		/* The words of lockd/daemon/lockd_server_io.c. */
+		all_watch &= strstr(member_text(seen, "why"), "on its disks (watching)") != NULL;
 	}
 	snprintf(name, sizeof name, "%zu", index + 1);
 	survey_part(survey, "arbiter", name,
@@ -122,6 +125,10 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 		snprintf(next, sizeof next, "other nodes reach it; on %s: %s", without,
 			 member_is(arbiter, "kind", "disk") ? "holdfast lock status"
 							    : "check the network");
+	else if (all_watch)
+		snprintf(next, sizeof next,
+			 "wait: lockd watches its slot before it uses it; if it stays so: holdfast "
+			 "lock status");
 	else
 		snprintf(next, sizeof next, "bring %s back, or name another with cmapplyconf",
 			 member_text(arbiter, "name"));

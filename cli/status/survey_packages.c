@@ -95,6 +95,10 @@ static void package_look(struct survey *survey, const json_t *it)
 	if (member_is_true(it, "maintenance") && runs)
 		tell(survey, it, "it is in maintenance", "nothing restarts or moves it",
 		     "holdfast package maintain --off");
+	else if (member_is_true(it, "maintenance") && member_is_true(it, "auto_run"))
+		tell(survey, it, "it is in maintenance, and runs nowhere",
+		     "its service is down, and nothing starts it",
+		     "holdfast package maintain --off");
 	else if (member_is_true(it, "maintenance"))
 		survey_find(survey, SURVEY_ADVICE, "nothing restarts or moves it", next,
 			    "it is in maintenance");
@@ -105,7 +109,8 @@ static void package_look(struct survey *survey, const json_t *it)
 		 member_is_true(survey->packages, "quorate"))
 		tell(survey, it, "it runs nowhere", "its service is down", "holdfast package why");
 	else if (member_is(it, "type", "promotable") && member_is(it, "state", "running") &&
-		 member_is_true(it, "settled") && !package_leftovers_node(it))
+		 member_is_true(it, "settled") && !package_leftovers_node(it) &&
+		 !package_has_copy(it, NULL, "detached"))
 		tell(survey, it, "no copy is promoted; its agent must give one a score",
 		     "what needs the promoted copy is down", "holdfast package log");
 	else if (member_is(it, "status", "up") && !member_is_true(it, "auto_run"))

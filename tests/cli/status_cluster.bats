@@ -125,13 +125,29 @@ package() {
 		auto_run: true} | '"$1"']}' >"$dir/a.packages"
 }
 
-@test "a package that runs in maintenance is DEGRADED" {
+@test "a package in maintenance is DEGRADED, unless the admin has stopped it" {
 	package .
 	says OK
 	package '.maintenance = true'
 	says DEGRADED 'package db: it is in maintenance' 'holdfast package maintain --off db'
 	package '. + {maintenance: true, status: "down", state: "halted", on: []}'
+	says DEGRADED 'package db: it is in maintenance, and runs nowhere' 'holdfast package maintain --off db'
+	package '. + {maintenance: true, status: "down", state: "halted", on: [], auto_run: false}'
 	says OK 'it is in maintenance'
+}
+
+@test "a detached copy may be the promoted one" {
+	package '. + {type: "promotable", settled: true, nodes: [{name: "a", state: "detached"}, {name: "b", state: "running"}]}'
+	says DEGRADED 'it runs on a without the cluster'
+	run holdfast status
+	[[ $output != *'no copy is promoted'* ]]
+}
+
+@test "a lock disk is not called away while lockd watches its slot" {
+	canned '.arbiters[0] += {kind: "disk", state: "down", why: "node 1: is not active on its disks (watching)"}'
+	says UNPROTECTED 'arbiter 1:' 'next: wait: lockd watches its slot'
+	canned '.arbiters[0] += {kind: "disk", state: "down", why: "node 1: is not active on its disks (watching)"}' '.arbiters[0].why = "gone"'
+	says UNPROTECTED 'arbiter 1:' 'next: bring qs back'
 }
 
 @test "events begin with the proofs that hold, and none of a node that is back" {
