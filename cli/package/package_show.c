@@ -16,6 +16,7 @@ const struct option_row package_show_options[] = {
 static void item_show(struct output *out, const char *kind, const json_t *it)
 {
 	const json_t *most = json_object_get(it, "restarts_max");
+	const char *type = member_text(it, "type");
 	char restarts[80] = "";
 
 	if (json_is_null(most))
@@ -24,8 +25,9 @@ static void item_show(struct output *out, const char *kind, const json_t *it)
 	else if (json_integer_value(most))
 		snprintf(restarts, sizeof restarts, " (%lld of %lld restarts)",
 			 member_number(it, "restarts"), json_integer_value(most));
-	output_line(out, STYLE_PLAIN, "    %-7s %s %s%s", member_text(it, "status"), kind,
-		    member_text(it, "name"), restarts);
+	output_line(out, STYLE_PLAIN, "    %-7s %s %s%s%s%s%s", member_text(it, "status"), kind,
+		    member_text(it, "name"), type[0] ? " (" : "", type, type[0] ? ")" : "",
+		    restarts);
 }
 
 static void copy_show(struct admin *admin, const char *name, json_t *copy)

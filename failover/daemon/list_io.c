@@ -214,6 +214,16 @@ static int is_outdated(const struct package *package)
 	return differs;
 }
 
+static void agent_type_put(const struct package *package, json_t *told)
+{
+	for (unsigned r = 0; r < package->resources_count; r++) {
+		const struct resource *it = &package->resources[r];
+
+		if (it->kind == RESOURCE_AGENT && member_is(told, "name", it->name))
+			json_object_set_new(told, "type", json_string(it->agent.type));
+	}
+}
+
 void list_here_run(struct rpc_call *call, unsigned p)
 {
 	const struct package *package = packaged.world.packages[p];
@@ -229,6 +239,8 @@ void list_here_run(struct rpc_call *call, unsigned p)
 		if (member_is(it, "kind", "address") && member_is(it, "status", "up") &&
 		    address_lacks_link(member_text(it, "name")))
 			json_object_set_new(it, "status", json_string("no link"));
+		if (member_is(it, "kind", "agent") && !is_outdated(package))
+			agent_type_put(package, it);
 	}
 	/* Without its disks lockd still names the holder that it has read last. */
 	if (report.state == COPY_STARTING &&

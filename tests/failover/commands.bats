@@ -157,6 +157,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package add three --set package_type=promotable --agent ocf:heartbeat:Dummy
 	package add four --agent ocf:heartbeat:Dummy
 	says 0 'running' package list three
+	says 0 'agent four-agent .ocf:heartbeat:Dummy.' package show four
 	on a holdfast status | grep 'package three: no copy is promoted'
 	says 2 'after a comma' package add five --agent ocf:heartbeat:Dummy state=/run/five
 	drop picky two three four
