@@ -490,22 +490,43 @@ int files_check(struct admin *admin)
 	return 0;
 }
 
+/* The output of cmgetconf has the resources that were applied, and not those that the control script has now. */
+static void script_tell(struct admin *admin, const json_t *package)
+{
+	json_t *copy, *script = NULL;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		const char *node = member_text(copy, "name");
+
+		if (script || !member_is_true(package, "legacy") || !member_is_true(copy, "up"))
+			continue;
+		script = package_script(admin->status, member_text(package, "name"), node);
+		if (script)
+			admin_say(admin, "warning", "warning: on %s, %s; %s", node,
+				  member_text(script, "found"), member_text(script, "cure"));
+	}
+	json_decref(script);
+}
+
 static void applied_tell(struct admin *admin, const json_t *answer, const json_t *before,
 			 const char *name)
 {
 	const char *kind = cm_given.is_preview ? "preview" : "change";
 
-	if (member_has(answer, "added", name))
+	if (member_has(answer, "added", name)) {
 		admin_say(admin, kind, "%s package %s.",
 			  cm_given.is_preview ? "Would add" : "Added", name);
-	else if (member_has(answer, "changed", name))
+	} else if (member_has(answer, "changed", name)) {
 		admin_say(admin, kind, "%s package %s.%s",
 			  cm_given.is_preview ? "Would modify" : "Modified", name,
 			  member_count(member_named(before, "packages", name), "on")
 				  ? " Changed resources count from its next start."
 				  : "");
-	else
+	} else {
 		admin_say(admin, "same", "Package %s is unchanged.", name);
+		script_tell(admin, member_named(before, "packages", name));
+	}
 }
 
 int files_apply(struct admin *admin)

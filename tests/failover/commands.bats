@@ -269,6 +269,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 1 'cannot move now .on b, .*control.sh' on a cmmovepkg old
 	sed '2a IP[1]=10.13.1.79; SUBNET[1]=10.13.1.0' applied.sh >control.sh
 	says 1 'old: its control script differs on a: .*IP.1.=10.13.1.79' on b holdfast status
+	on a cmgetconf -p old | install -m 600 /dev/stdin got.conf
+	says 0 "warning: on a, .*IP.1.=10.13.1.79.*original file" on a cmapplyconf -f -P "$PWD/got.conf"
 	# Those who ask at once share one keeper.
 	[ "$(on a sh -c 'for _ in 1 2 3 4 5 6; do holdfast status & done; wait' | grep -c 'old: its control script differs on a')" = 6 ]
 	says 0 'Would start old on a' on a cmmovepkg -t old
