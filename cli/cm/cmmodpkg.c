@@ -46,6 +46,32 @@ static int reset_one(struct admin *admin, const char *name)
 	return rc;
 }
 
+/* AUTO_RUN leaves the switching of nodes as it is. This only informs, so its failure refuses nothing. */
+static void barred_tell(struct admin *admin, const char *name)
+{
+	struct err ignored;
+	json_t *survey = packages_survey(admin->status, name, &ignored), *copy;
+	char names[ADMIN_NAMES_BYTES] = "", flags[2 * ADMIN_NAMES_BYTES] = "";
+	size_t i;
+
+	json_array_foreach (json_object_get(member_named(survey, "packages", name), "nodes"), i,
+			    copy) {
+		const size_t named = strlen(names), flagged = strlen(flags);
+
+		if (!json_is_false(json_object_get(copy, "switching")))
+			continue;
+		snprintf(names + named, sizeof names - named, "%s%s", named ? ", " : "",
+			 member_text(copy, "name"));
+		snprintf(flags + flagged, sizeof flags - flagged, " -n %s",
+			 member_text(copy, "name"));
+	}
+	if (names[0])
+		admin_say(admin, "next",
+			  "It still may not start on %s. To allow that: cmmodpkg -e%s %s", names,
+			  flags, name);
+	json_decref(survey);
+}
+
 static int modify_one(struct admin *admin, const char *name)
 {
 	nodes_t nodes;
@@ -62,6 +88,8 @@ static int modify_one(struct admin *admin, const char *name)
 		admin_say(admin, "done", "%s switching of package %s%s%s.",
 			  enables ? "Enabled" : "Disabled", name, nodes ? " to " : "",
 			  nodes ? ADMIN_NAMES(admin, nodes) : "");
+	if (enables && !nodes && !cm_given.is_preview)
+		barred_tell(admin, name);
 	return 0;
 }
 

@@ -54,6 +54,17 @@ packages() {
 	[[ $output != *'line 29'* ]]
 }
 
+@test "cmmodpkg -e names the nodes that stay barred" {
+	answer package-set '{}'
+	answer package-probe '{}'
+	packages '{name: "db", nodes: [{name: ("a", "b"), up: true, state: "halted", switching: false}]}'
+	run -0 cmmodpkg -e db
+	[[ $output == *'still may not start on a, b. To allow that: cmmodpkg -e -n a -n b db' ]]
+	packages '{name: "db", nodes: [{name: ("a", "b"), up: true, state: "halted", switching: true}]}'
+	run -0 cmmodpkg -e db
+	[ "$output" = 'Enabled switching of package db.' ]
+}
+
 @test "a preview fences only by a device, and else tells what is waited for" {
 	answer package-plan '{steps: [{action: "fence", node: "a", why: "a is lost"}]}'
 	run -0 holdfast package plan --lose a
