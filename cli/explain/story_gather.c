@@ -2,7 +2,9 @@
  *
  * story_gather.c - fetch what nodes, the log, fence histories and lock disks remember; see story.h.
  */
+#include <errno.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "base/text.h"
 #include "cli/disk/disk_lastwords.h"
@@ -259,6 +261,9 @@ int story_gather(struct story *story, const struct cli *cli, struct err *err)
 	    !has_file) {
 		if (why.rc != RC_UNREACHABLE)
 			*err = why;
+		else if (access(file.path, F_OK) != 0 && errno == ENOENT)
+			snprintf(err->next, sizeof err->next,
+				 "with lockd alone, see holdfast disk lastwords DISK");
 		return err->rc;
 	}
 	snprintf(story->cluster, sizeof story->cluster, "%s",

@@ -108,4 +108,5 @@ tells_the_loss() {
 	run -2 holdfast explain --html --json
 	rm "$dir/cluster.conf"
 	run -1 holdfast explain
+	[[ $output == *'holdfast disk lastwords'* ]]
 }
