@@ -3,7 +3,8 @@
  * clusterd.c - the daemon that makes this machine a node of a cluster: main, signals, the loop.
  *
  * SIGTERM halts the node in order, and then ends the daemon. SIGUSR1 ends the daemon and stops nothing: the
- * next clusterd takes on the lease, and has to come before that ends.
+ * next clusterd takes on the lease, and has to come before that ends. SIGTERM wins over SIGUSR1, in
+ * either order: after it no next clusterd comes.
  *
  * A process neither ends nor executes while one of its threads waits for a disk, and no heartbeat would go out
  * meanwhile. So before a restart the loop goes on until no thread writes.
@@ -79,7 +80,7 @@ static void restart(void)
 {
 	char priority[16];
 
-	if (clusterd.is_ending && !is_replaced)
+	if (clusterd.is_ending)
 		return;
 	FOR_EACH_PART (part, is_writing)
 		if (part->is_writing())
@@ -102,12 +103,15 @@ static void signalled(uv_poll_t *handle, int status, int events)
 	(void)handle, (void)status, (void)events;
 	if (read(signals_fd, &info, sizeof info) != sizeof info)
 		return;
+	if (clusterd.is_ending)
+		return;
 	if (info.ssi_signo == SIGUSR1) {
 		daemon_log(DAEMON_INFO, "ends for a restart; what runs goes on");
 		is_replaced = clusterd.is_restarting = 1;
 		return;
 	}
 	clusterd.is_ending = 1;
+	clusterd.is_restarting = 0;
 	notify_send("STOPPING=1");
 }
 

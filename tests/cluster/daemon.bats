@@ -126,6 +126,25 @@ start_stuck() {
 	chmod -t "$NODES/a/state/events"
 	eventually test ! -e "$NODES/a/run/clusterd.started"
 	nobody_was_harmed
+
+	# SIGTERM calls a waiting restart off.
+	start_stuck a
+	chmod -t "$NODES/a/state"
+	nodes ask a run
+	await a .quorate
+	attach a
+	chmod +t "$NODES/a/state"
+	nodes ask a pause '"node":"a","paused":true' >/dev/null 2>&1 3>&- &
+	await a '.nodes[0].slow'
+	nodes signal USR1 a clusterd
+	nodes signal TERM a clusterd
+	await a '.lease.stop == "halt"'
+	chmod -t "$NODES/a/state"
+	await a '.nodes[0].slow | not'
+	nodes ask a detach '"name":"db"'
+	eventually test ! -e "$NODES/a/run/clusterd.started"
+	wait $! || :
+	[[ $(on a holdfast watchdog status) != *clusterd-* ]]
 }
 
 @test "a restart of lockd waits for its own files, and it serves meanwhile" {
