@@ -50,6 +50,7 @@ static struct {
 } writing;
 
 static struct cluster_conf next; /* one that is being judged */
+static mono_t view_at;		 /* when the present view was learned */
 
 /* The hash is shown to all, and must not help to guess a password in the text. */
 static uint8_t hash_key[crypto_generichash_KEYBYTES];
@@ -262,19 +263,54 @@ static void settings_follow(struct clusterd *daemon)
 
 /* ---- step 1 ---- */
 
-/* Nodes change one after the other, and must hear each other meanwhile. */
-static int keeps_a_channel(const struct cluster_conf *now, nodes_t members)
+static int address_stays(const struct cluster_address *now, const struct cluster_address *then)
 {
+	return strcmp(now->ip, then->ip) == 0 &&
+	       (!then->interface ||
+		(now->interface && strcmp(now->interface, then->interface) == 0));
+}
+
+/* How many heartbeat subnets stay as they are for all of these? */
+static unsigned channels_kept(const struct cluster_conf *now, nodes_t members)
+{
+	unsigned kept = 0;
+
 	for (unsigned c = 0; c < now->heartbeats_count && c < next.heartbeats_count; c++) {
 		int same = now->port == next.port;
 
 		FOR_EACH_NODE (n, members)
-			same &= strcmp(now->nodes[n].heartbeats[c].ip,
-				       next.nodes[n].heartbeats[c].ip) == 0;
-		if (same)
-			return 1;
+			same &= address_stays(&now->nodes[n].heartbeats[c],
+					      &next.nodes[n].heartbeats[c]);
+		kept += same;
 	}
-	return nodes_count(members) == 1;
+	return kept;
+}
+
+/* Nodes change one after the other, and must hear each other meanwhile. The subnet that stays is one of our
+ * file, so all members must have that file. One that lacks it says so only after M. */
+static int channels_check(const struct clusterd *daemon, int is_preview, struct err *err)
+{
+	const struct cluster_conf *now = daemon->conf;
+	const nodes_t members = daemon->view->members & now->node_set;
+	const unsigned kept = channels_kept(now, members);
+
+	if (nodes_count(members) == 1 || kept == now->heartbeats_count)
+		return 0;
+	if (!kept)
+		return err_set(
+			err, RC_STATE,
+			"change one subnet at a time and keep the port, or halt the nodes that "
+			"change",
+			"HEARTBEAT_IP, NETWORK_INTERFACE: no heartbeat subnet would stay as it is");
+	FOR_EACH_NODE (n, members)
+		if (daemon->node.views.reports[n].keeps_old_config)
+			return err_set(
+				err, RC_STATE, "see holdfast status there; mend that, or halt it",
+				"heartbeats cannot change: %s has not taken the last configuration",
+				clusterd_name(daemon, n));
+	if (!is_preview && mono_diff_ms(view_at, clock_now()) < 2 * (int64_t)now->member_ms)
+		return CLUSTERD_NOT_YET;
+	return 0;
 }
 
 static int change_check(struct clusterd *daemon, struct err *err)
@@ -303,9 +339,6 @@ static int change_check(struct clusterd *daemon, struct err *err)
 	if (!votes)
 		return err_set(err, RC_STATE, "start a node with votes first",
 			       "NODE_VOTES: no running node would have a vote");
-	if (!keeps_a_channel(now, view->members & now->node_set))
-		return err_set(err, RC_STATE, "change one subnet at a time, and keep the port",
-			       "HEARTBEAT_IP: no heartbeat subnet would stay as it is");
 	/* A request to fence it was made with the present times, and has to be waited out by them. */
 	if (view->lost && (next.fence_ms < now->fence_ms || next.member_ms < now->member_ms))
 		return err_set(err, RC_STATE, "wait until its end is proven",
@@ -350,7 +383,8 @@ static int apply_check(struct clusterd *daemon, const json_t *request, struct er
 		*err = next.flaw;
 		return err->rc;
 	}
-	return change_check(daemon, err);
+	return change_check(daemon, err)
+		       ?: channels_check(daemon, member_is_true(request, "preview"), err);
 }
 
 static void apply_done(void *daemon, int rc)
@@ -434,6 +468,8 @@ static void changed(struct clusterd *daemon)
 /* A new coordinator begins its proofs in the very step in which it learns its view. */
 static void news(struct clusterd *daemon, const struct dispatch_news *it)
 {
+	if (it->kind == DISPATCH_VIEW)
+		view_at = clock_now();
 	if (it->kind == DISPATCH_VIEW || it->kind == DISPATCH_COMMITTED)
 		file_compare(daemon);
 }

@@ -180,6 +180,7 @@ start_stuck() {
 	cluster 3 --lock none --set 'MEMBER_TIMEOUT 4s'
 	attach b
 	[[ $(apply b 's/10\.13\./10.14./') == *"no heartbeat subnet would stay"* ]]
+	[[ $(apply b 's/eth\([12]\)/other\1/') == *"no heartbeat subnet would stay"* ]]
 	[[ $(apply b 's/^CLUSTER_NAME.*/CLUSTER_NAME other/') == *cmdeleteconf* ]]
 	nodes stop c clusterd
 	members a b
@@ -204,6 +205,7 @@ start_stuck() {
 	members a b
 	run ! on a holdfast lock run --wait 0 web -- true
 	[[ $output == *"has not taken the new configuration"* ]]
+	[[ $(apply b 's/10\.13\.2\./10.14.2./') == *"a has not taken the last configuration"* ]]
 
 	nodes power off b
 	await a '.lost == ["b"] and .quorate'
