@@ -125,7 +125,8 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 		if (rc)
 			return rc;
 	}
-	if (absent_prove(admin, silent, &vouched))
+	if (admin_nodes_check(admin, admin->nodes & ~silent) ||
+	    absent_prove(admin, silent, &vouched))
 		return admin->err.rc;
 	rc = admin_ask(admin, asked, epoch ? "override" : "create",
 		       json_pack("{s:o}", "declared_off", admin_array(admin, absent)), &answer);

@@ -265,6 +265,41 @@ static nodes_t named(const struct admin *admin, const char *name)
 	return 0;
 }
 
+/* Is our file proven to be no older than theirs? A node that has not run since its start tells no epoch. */
+static int is_current(const json_t *ours, const json_t *theirs)
+{
+	const int in_force = member_is_true(json_object_get(ours, "config"), "in_force");
+	const json_int_t own = member_number(ours, "epoch"), other = member_number(theirs, "epoch");
+
+	if (member_is_true(ours, "quorate"))
+		return in_force || own > other;
+	return in_force && other && own >= other;
+}
+
+int admin_nodes_check(struct admin *admin, nodes_t asked)
+{
+	FOR_EACH_NODE (n, asked & ~node_bit(admin->self)) {
+		json_t *status = admin_status(admin, n), *node;
+		int rc = status ? 0 : admin->err.rc;
+		size_t i;
+
+		json_array_foreach (json_object_get(status, "nodes"), i, node) {
+			if (!named(admin, member_text(node, "name")) &&
+			    !is_current(admin->status, status))
+				rc = ADMIN_FAIL(
+					admin, RC_STATE,
+					"run this command there, or let both join first: cmrunnode",
+					"%s knows a node %s, which the configuration of this node "
+					"lacks",
+					admin->names[n], member_text(node, "name"));
+		}
+		json_decref(status);
+		if (rc)
+			return rc;
+	}
+	return 0;
+}
+
 int admin_choose(struct admin *admin, const char *const *names, size_t count, nodes_t otherwise,
 		 nodes_t *nodes)
 {

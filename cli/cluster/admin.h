@@ -69,6 +69,10 @@ nodes_t admin_silent(struct admin *admin, nodes_t nodes);
 /* Take the status of this node, and the names in it. */
 int admin_look(struct admin *admin);
 
+/* For a command that is about all nodes, after admin_look(). A node that was halted while another was added
+ * has an old list of them. RC_STATE: one of `asked` knows a node that this one lacks, and may be right. */
+int admin_nodes_check(struct admin *admin, nodes_t asked);
+
 /* Take the names of a file instead. */
 void admin_know(struct admin *admin, const struct cluster_conf *conf);
 

@@ -70,6 +70,8 @@ static int meeting_hold(struct admin *admin, nodes_t removed, int (*work)(struct
 	struct err why;
 	int rc;
 
+	if (admin_nodes_check(admin, admin->nodes))
+		return admin->err.rc;
 	admin_say(admin, "waiting", "The nodes meet to take the change. Nothing starts on them.");
 	rc = admin_ask_all(admin, admin->nodes, "run-idle", &started) || setup_first_view(admin) ||
 	     admin_await_members(admin, admin->nodes) ||

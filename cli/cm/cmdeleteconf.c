@@ -95,6 +95,8 @@ static int forget(struct admin *admin)
 	FOR_EACH_NODE (n, nodes)
 		if (halted_check(admin, n) || detached_check(admin, n))
 			return admin->err.rc;
+	if (admin_nodes_check(admin, nodes))
+		return admin->err.rc;
 	if (cm_given.is_preview) {
 		admin_say(admin, "preview", "Would delete the configuration on %s.", names);
 		return 0;

@@ -16,7 +16,8 @@ static int halt(struct admin *admin)
 	unsure = silent;
 	if (member_is_true(admin->status, "quorate"))
 		unsure &= admin_listed(admin, "members") | admin_listed(admin, "lost");
-	if (halt_nodes(admin, admin->nodes & ~silent, 1))
+	if (admin_nodes_check(admin, admin->nodes & ~silent) ||
+	    halt_nodes(admin, admin->nodes & ~silent, 1))
 		return admin->err.rc;
 	if (unsure)
 		return ADMIN_FAIL(admin, RC_UNREACHABLE, "run cmhaltnode there",

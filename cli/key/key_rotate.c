@@ -83,7 +83,8 @@ static int rotate(struct admin *admin)
 {
 	struct rotation it = { 0 };
 
-	if (admin_look(admin) || rotation_plan(admin, &it))
+	if (admin_look(admin) || rotation_plan(admin, &it) ||
+	    admin_nodes_check(admin, admin->nodes))
 		return admin->err.rc;
 	if (it.is_resumed)
 		admin_say(admin, "resumed", "finishing the rotation to network key %lld",

@@ -173,7 +173,7 @@ static int nodes_look(struct admin *admin, nodes_t *silent)
 		if (rc)
 			return rc;
 	}
-	return 0;
+	return admin_nodes_check(admin, admin->nodes & ~*silent);
 }
 
 static int claimed_start(struct admin *admin, nodes_t silent, const char *text,

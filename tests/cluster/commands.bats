@@ -160,7 +160,8 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	sed 's/^NODE_NAME a/NODE_NAME c\nHEARTBEAT_IP 10.13.1.3\nHEARTBEAT_IP 10.13.2.3\n&/' old.conf >new.conf
 	on b cmcheckconf -C "$PWD/new.conf" | grep 'Adding node c'
 	cmp old.conf "$NODES/a/state/cluster.conf"
-	on b cmapplyconf -f --timeout 120 -C "$PWD/new.conf"
+	on b cmhaltnode
+	on a cmapplyconf -f --timeout 120 -C "$PWD/new.conf"
 	[ "$(on a cmviewconf -j | jq -j '.node[] | .name, .id')" = a1b2c3 ]
 
 	inviting a holdfast cluster invite c
@@ -169,6 +170,17 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	nodes start c
 	wait $!
 	invited
+	members a c
+
+	# b does not know c.
+	run -1 on b holdfast key rotate
+	[[ $output == *"a knows a node c"* ]]
+	run -1 on b cmhaltcl -f
+	[[ $output == *"a knows a node c"* ]]
+	on a cmhaltnode
+	run -1 on b cmdeleteconf -f
+	[[ $output == *"a knows a node c"* ]]
+	on a cmrunnode --timeout 120 a b
 	members a b c
 
 	truncate -s 64M "$NODES/next.disk"
