@@ -36,8 +36,11 @@ int absent_vouch(struct admin *admin, unsigned node)
 		return RC_STATE;
 	fprintf(stderr,
 		"Nothing proves that %s is off. If it runs, or is only paused, two nodes will\n"
-		"write the same data. Go and look. Your word is recorded.\n",
-		name);
+		"write the same data. Go and look. Your word is recorded.\n%s",
+		name,
+		member_is_true(admin->status, "quorate")
+			? ""
+			: "Nodes that were added while this one was away must be off too.\n");
 	if (ask_or_read("Type its name if it is off: ", line, sizeof line) &&
 	    strcmp(line, name) == 0)
 		return !has_clusterd ? 0 : admin_look(admin) ?: silence_check(admin, node);
@@ -76,6 +79,13 @@ static int is_fenced(struct admin *admin, unsigned node)
 	return fence_operate(&fence, FENCER_OFF, power_cut) == CLI_EXIT_OK;
 }
 
+int absent_strangers_check(struct admin *admin, const json_t *status)
+{
+	const char *why = member_text(status, "stranger");
+
+	return why[0] ? ADMIN_FAIL(admin, RC_STATE, NULL, "%s", why) : 0;
+}
+
 int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 {
 	*vouched = 0;
@@ -111,9 +121,12 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 {
 	json_t *status = admin_status(admin, asked), *answer = NULL;
 	json_int_t epoch = member_number(status, "epoch");
-	int rc = status ? 0 : admin->err.rc;
+	int rc = status ? absent_strangers_check(admin, status) : admin->err.rc;
 	nodes_t silent = 0, vouched;
 
+	/* clusterd refuses both too, but only after the power was cut. */
+	if (rc == 0 && member_text(status, "outdated")[0])
+		rc = ADMIN_FAIL(admin, RC_STATE, NULL, "%s", member_text(status, "outdated"));
 	json_decref(status);
 	if (rc)
 		return rc;

@@ -12,6 +12,9 @@
 /* The operator types the node's name, at the terminal or on stdin. A node that shows life is refused. */
 int absent_vouch(struct admin *admin, unsigned node);
 
+/* RC_STATE: by this status, a node is heard that the configuration lacks. Nobody could vouch for it. */
+int absent_strangers_check(struct admin *admin, const json_t *status);
+
 /* Each of these is fenced, or else vouched for. If one shows life, none is touched. */
 int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched);
 

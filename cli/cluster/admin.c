@@ -288,7 +288,8 @@ int admin_nodes_check(struct admin *admin, nodes_t asked)
 			    !is_current(admin->status, status))
 				rc = ADMIN_FAIL(
 					admin, RC_STATE,
-					"run this command there, or let both join first: cmrunnode",
+					"run this command there, or see ADDED NODES in "
+					"holdfast-cluster(8)",
 					"%s knows a node %s, which the configuration of this node "
 					"lacks",
 					admin->names[n], member_text(node, "name"));

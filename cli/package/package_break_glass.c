@@ -162,6 +162,8 @@ static int nodes_look(struct admin *admin, nodes_t *silent)
 	if (member_is_true(admin->status, "quorate"))
 		return ADMIN_FAIL(admin, RC_STATE, "use holdfast package start",
 				  "this node has quorum");
+	if (absent_strangers_check(admin, admin->status))
+		return admin->err.rc;
 	/* This node needs no packaged. */
 	leftovers_ask(admin, admin->self, &ignored);
 	FOR_EACH_NODE (n, admin->nodes & ~node_bit(admin->self)) {

@@ -56,6 +56,13 @@ static struct {
 	uint8_t boot[MACHINE_BYTES];
 	struct peer peers[CLUSTER_NODES_MAX + 1];
 	struct traffic traffic[SESSION_CHANNELS];
+	mono_t began_at;
+	/* The last authentic packet of a node that the configuration lacks. */
+	struct {
+		unsigned node;
+		mono_t until;
+		char from[INET6_ADDRSTRLEN];
+	} stranger;
 } packets;
 
 static int is_peer(const struct clusterd *daemon, unsigned node)
@@ -237,6 +244,32 @@ static void silence_explain(struct clusterd *daemon, unsigned channel,
 			alarm_raise(daemon, n, fate, source, now);
 }
 
+/* It may be a replay, for such a node has no session. But the seal covers its address, which a filter can drop. */
+static void stranger_note(const struct clusterd *daemon, unsigned node,
+			  const union ip_address *source)
+{
+	packets.stranger.node = node;
+	packets.stranger.until = mono_add_ms(clock_now(), daemon->conf->member_ms);
+	strcpy(packets.stranger.from, "the serial line");
+	if (source)
+		uv_ip_name(&source->any, packets.stranger.from, sizeof packets.stranger.from);
+}
+
+int packet_strangers_check(const struct clusterd *daemon, struct err *err)
+{
+	if (mono_before(clock_now(), packets.stranger.until))
+		return err_set(err, RC_STATE,
+			       "work on that node, or switch it off; see ADDED NODES in "
+			       "holdfast-cluster(8)",
+			       "%s hears node %u from %s, which its configuration lacks: the "
+			       "cluster may run there",
+			       clusterd_name(daemon, daemon->self), packets.stranger.node,
+			       packets.stranger.from);
+	if (mono_diff_ms(packets.began_at, clock_now()) < daemon->conf->member_ms)
+		return CLUSTERD_NOT_YET;
+	return 0;
+}
+
 void packet_receive(struct clusterd *daemon, unsigned channel, const union ip_address *source,
 		    const uint8_t *data, size_t bytes)
 {
@@ -245,6 +278,8 @@ void packet_receive(struct clusterd *daemon, unsigned channel, const union ip_ad
 	struct packet packet = { 0 };
 	enum packet_fate fate = packet_open(data, bytes, clusterd_ring(), &place, &packet);
 
+	if (fate == PACKET_ACCEPTED && !daemon->conf->nodes[packet.from].name)
+		stranger_note(daemon, packet.from, source);
 	if (fate == PACKET_ACCEPTED && !is_peer(daemon, packet.from))
 		fate = PACKET_FOREIGN;
 	if (fate == PACKET_ACCEPTED)
@@ -270,6 +305,7 @@ static int begin(struct clusterd *daemon, struct err *err)
 {
 	uint8_t machine[MACHINE_BYTES];
 
+	packets.began_at = clock_now();
 	packets.cluster = crc32c(daemon->conf->name, strlen(daemon->conf->name));
 	while (!packets.session)
 		machine_random(&packets.session, sizeof packets.session);

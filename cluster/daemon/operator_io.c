@@ -149,6 +149,19 @@ static int decree_refused(const struct clusterd *daemon, int rc, struct err *err
 	return err_set(err, rc, "see holdfast status", "%s: has no view to go on from", name);
 }
 
+/* S2: the operator's word covers only the nodes that this one knows. */
+static int word_check(const struct clusterd *daemon, struct err *err)
+{
+	const struct view_request *request = &decree.request;
+	int rc;
+
+	if (daemon->lease.is_held || request->kind == VIEW_NO_REQUEST ||
+	    (request->kind == VIEW_CREATE && !request->declared_off))
+		return 0;
+	rc = packet_strangers_check(daemon, err);
+	return rc < 0 ? rc : clusterd_view_check(daemon, err) ?: rc;
+}
+
 static void decree_try(struct clusterd *daemon, mono_t now)
 {
 	const struct clusterd_arbiter *silent = NULL;
@@ -157,7 +170,10 @@ static void decree_try(struct clusterd *daemon, mono_t now)
 
 	if (!decree.call)
 		return;
-	if (node_check(daemon, &err)) {
+	rc = node_check(daemon, &err) ?: word_check(daemon, &err);
+	if (rc == CLUSTERD_NOT_YET)
+		return;
+	if (rc) {
 		clusterd_call_end(&decree.call, NULL, &err);
 		return;
 	}

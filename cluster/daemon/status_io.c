@@ -79,6 +79,20 @@ int clusterd_coordinates(const struct clusterd *daemon)
 	       view_core_is_coordinator(&daemon->node.views);
 }
 
+int clusterd_view_check(const struct clusterd *daemon, struct err *err)
+{
+	const nodes_t unknown = (daemon->view->members | daemon->view->lost) &
+				~daemon->conf->node_set;
+
+	if (!unknown)
+		return 0;
+	return err_set(err, RC_STATE,
+		       "if it does not join, copy the newer file: ADDED NODES in "
+		       "holdfast-cluster(8)",
+		       "the cluster has gone on with node %u, which the configuration of %s lacks",
+		       nodes_after(unknown, 0), clusterd_name(daemon, daemon->self));
+}
+
 int clusterd_is_paused(const struct clusterd *daemon, unsigned node)
 {
 	struct log_entry entry;
@@ -194,6 +208,8 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 		err_set(why, RC_STATE, NULL, "%s is %s", name, clusterd_state_word(daemon->state));
 		return 0;
 	}
+	if (!daemon->node.views.is_quorate && clusterd_view_check(daemon, why))
+		return awaited | lenders;
 	if (daemon->node.views.is_quorate)
 		err_set(why, RC_STATE, "see holdfast watchdog status",
 			"the watchdog of %s does not take its lease", name);
@@ -234,7 +250,7 @@ json_t *clusterd_status(struct clusterd *daemon)
 	const struct cluster_conf *conf = daemon->conf;
 	const struct view *view = daemon->view;
 	json_t *nodes = json_array(), *arbiters = json_array(), *status;
-	struct err why = { 0 };
+	struct err why = { 0 }, outdated = { 0 }, stranger = { 0 };
 	nodes_t awaited = daemon->lease.is_held ? 0 : wait_explain(daemon, &why);
 
 	FOR_EACH_NODE (n, conf->node_set)
@@ -256,6 +272,11 @@ json_t *clusterd_status(struct clusterd *daemon)
 			       json_pack("{s:o, s:i, s:b, s:o, s:o}", "timing", timing_json(conf),
 					 "guards", (int)conf->guards_count, "ejected",
 					 daemon->is_ejected, "nodes", nodes, "arbiters", arbiters));
+	clusterd_view_check(daemon, &outdated);
+	packet_strangers_check(daemon, &stranger);
+	json_object_update_new(status,
+			       json_pack("{s:o*, s:o*}", "outdated", clusterd_why(&outdated),
+					 "stranger", clusterd_why(&stranger)));
 	FOR_EACH_PART (part, status)
 		part->status(daemon, status);
 	return status;

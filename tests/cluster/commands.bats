@@ -180,7 +180,14 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	on a cmhaltnode
 	run -1 on b cmdeleteconf -f
 	[[ $output == *"a knows a node c"* ]]
-	on a cmrunnode --timeout 120 a b
+	nodes ask b run
+	await b '.stranger and .outdated and (.why | test("gone on with node 3"))'
+	run -1 on b holdfast cluster override <<<a
+	[[ $output == *"b hears node 3 from 10.13."* ]]
+	[[ $(nodes ask b override '"declared_off":["a"]') == *"b hears node 3"* ]]
+	cp "$NODES"/{c,b}/state/cluster.conf
+	nodes restart b clusterd
+	on a cmrunnode --timeout 120
 	members a b c
 
 	truncate -s 64M "$NODES/next.disk"
