@@ -19,6 +19,7 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/pidfd.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -34,6 +35,8 @@ enum {
 	UNMOUNT_MS = 2000,
 	ROUND_MS = 2 * UNMOUNT_MS, /* a user can make many mounts that hang */
 	MAPS_MS = 200,
+	SEARCH_MS = 250, /* a longer search goes on beside the next ones */
+	SEARCHES_MAX = 256,
 	TEXT_BYTES = 64,
 };
 
@@ -80,13 +83,13 @@ static int space_of(pid_t pid, char text[TEXT_BYTES])
 	return got > 0 ? 0 : -1;
 }
 
-/* A number of an open file, from its entry in fdinfo; -1: not known. */
-static long fdinfo_read(int folder, const char *fdinfo, const char *name)
+/* A number from a file of /proc; -1: not known. */
+static long number_read(int folder, const char *path, const char *name)
 {
 	char text[1024];
 	const char *at;
 	ssize_t got;
-	int fd = openat(folder, fdinfo, O_RDONLY | O_CLOEXEC);
+	int fd = openat(folder, path, O_RDONLY | O_CLOEXEC);
 
 	if (fd < 0)
 		return -1;
@@ -99,7 +102,7 @@ static long fdinfo_read(int folder, const char *fdinfo, const char *name)
 
 static long mount_id_read(int folder, const char *fdinfo)
 {
-	return fdinfo_read(folder, fdinfo, "mnt_id:");
+	return number_read(folder, fdinfo, "mnt_id:");
 }
 
 /* ---- what is mounted ---- */
@@ -209,14 +212,15 @@ static void mounts_free(struct mounts *mounts)
 	mounts->count = 0;
 }
 
-/* Or has it gone with another, by propagation? */
-static int is_still_there(const struct mounts *mounts, const struct mount *mount)
+/* As this process sees it. The kernel gives the id of a mount that has gone to the next one. */
+static int is_still_there(const struct mounts *mounts, const struct mount *mount, pid_t pid)
 {
 	static struct mounts now;
 	int found;
 
 	now.number = mounts->number;
-	space_read(&now, mount->pid, mount->space);
+	now.point = mounts->point;
+	space_read(&now, pid, mount->space);
 	found = mount_find(&now, mount->id) != NULL;
 	mounts_free(&now);
 	return found;
@@ -224,14 +228,23 @@ static int is_still_there(const struct mounts *mounts, const struct mount *mount
 
 /* ---- unmounting ---- */
 
-/* Wait for a child for so long; then it is killed. Returns its exit status, -1: none. */
-static int child_wait(pid_t child, int ms)
+/* Does it end within that time? */
+static int child_ends(pid_t child, int ms)
 {
 	struct pollfd fd = { .fd = pidfd_open(child, 0), .events = POLLIN };
-	int status = 0, is_over = fd.fd >= 0 && poll(&fd, 1, ms) == 1;
+	const int is_over = fd.fd >= 0 && poll(&fd, 1, ms) == 1;
 
 	if (fd.fd >= 0)
 		close(fd.fd);
+	return is_over;
+}
+
+/* Wait for a child for so long; then it is killed. Returns its exit status, -1: none. */
+static int child_wait(pid_t child, int ms)
+{
+	const int is_over = child_ends(child, ms);
+	int status = 0;
+
 	if (!is_over)
 		kill(child, SIGKILL);
 	/* One that hangs in the kernel is left there. */
@@ -330,32 +343,51 @@ static int unmount(const struct mount *mount)
 
 /* ---- users ---- */
 
-static int is_one(const struct mounts *mounts, const char *fdinfo)
+static int is_one(const struct mounts *mounts, pid_t pid, const char *fdinfo)
 {
-	return mount_find(mounts, mount_id_read(AT_FDCWD, fdinfo)) != NULL;
+	const struct mount *mount = mount_find(mounts, mount_id_read(AT_FDCWD, fdinfo));
+
+	return mount &&
+	       (is_still_there(mounts, mount, mount->pid) || is_still_there(mounts, mount, pid));
+}
+
+/* The fdinfo of an epoll set can wait for a user's own file system. So only those are read that may tell something. */
+static int is_open_there(const struct mounts *mounts, pid_t pid, const char *link,
+			 const char *fdinfo)
+{
+	return link[0] == '/' && is_one(mounts, pid, fdinfo);
 }
 
 /* A socket's queue and an io_uring hold files that /proc does not name. */
-static int hides_files(const struct mounts *mounts, const char *fdinfo)
+static int hides_files(const struct mounts *mounts, pid_t pid, const char *link, const char *fdinfo)
 {
-	(void)mounts;
-	return fdinfo_read(AT_FDCWD, fdinfo, "scm_fds:") > 0 ||
-	       fdinfo_read(AT_FDCWD, fdinfo, "UserFiles:") > 0;
+	(void)mounts, (void)pid;
+	if (strncmp(link, "socket:", 7) == 0)
+		return number_read(AT_FDCWD, fdinfo, "scm_fds:") > 0;
+	return strcmp(link, "anon_inode:[io_uring]") == 0 &&
+	       number_read(AT_FDCWD, fdinfo, "UserFiles:") > 0;
 }
 
 static int has_open(const struct mounts *mounts, pid_t pid,
-		    int (*is_meant)(const struct mounts *mounts, const char *fdinfo))
+		    int (*is_meant)(const struct mounts *mounts, pid_t pid, const char *link,
+				    const char *fdinfo))
 {
 	char path[600];
 	const struct dirent *entry;
 	int found = 0;
 	DIR *folder;
 
-	snprintf(path, sizeof path, "/proc/%d/fdinfo", (int)pid);
+	snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
 	folder = opendir(path);
 	while (folder && !found && (entry = readdir(folder))) {
+		char link[TEXT_BYTES] = "";
+
+		/* A path may be too long to tell. */
+		if (readlinkat(dirfd(folder), entry->d_name, link, sizeof link - 1) < 0 &&
+		    errno == ENAMETOOLONG)
+			link[0] = '/';
 		snprintf(path, sizeof path, "/proc/%d/fdinfo/%s", (int)pid, entry->d_name);
-		found = entry->d_name[0] != '.' && is_meant(mounts, path);
+		found = is_meant(mounts, pid, link, path);
 	}
 	if (folder)
 		closedir(folder);
@@ -377,7 +409,7 @@ static int stands_in(const struct mounts *mounts, pid_t pid)
 		if (fd < 0)
 			continue;
 		snprintf(path, sizeof path, "/proc/self/fdinfo/%d", fd);
-		found = is_one(mounts, path);
+		found = is_one(mounts, pid, path);
 		close(fd);
 	}
 	return found;
@@ -411,7 +443,7 @@ static int has_mapped(const struct mounts *mounts, pid_t pid)
 
 static int uses_openly(const struct mounts *mounts, pid_t pid)
 {
-	return stands_in(mounts, pid) || has_open(mounts, pid, is_one);
+	return stands_in(mounts, pid) || has_open(mounts, pid, is_open_there);
 }
 
 /* A thread may have a folder and descriptors of its own. Root's daemons are not suspected of hiding a file. */
@@ -439,10 +471,17 @@ static int may_use_in_secret(const struct mounts *mounts, pid_t pid)
 	return found;
 }
 
+struct suspect {
+	pid_t pid;
+	uid_t uid;
+};
+
 struct ending {
 	const struct mounts *mounts;
 	int signal;
 	enum mounts_search search;
+	struct suspect *suspects;
+	size_t count;
 };
 
 static int is_user(const struct ending *ending, pid_t pid)
@@ -455,14 +494,13 @@ static int is_user(const struct ending *ending, pid_t pid)
 	       (ending->search == MOUNTS_HIDDEN && may_use_in_secret(mounts, pid));
 }
 
-static void user_end(pid_t pid, void *context)
+static void user_end(const struct ending *ending, pid_t pid)
 {
-	const struct ending *ending = context;
 	char path[64], name[64] = "";
 	ssize_t got;
 	int fd;
 
-	if (pid == 1 || pid == getpid() || !is_user(ending, pid))
+	if (!is_user(ending, pid))
 		return;
 	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -474,6 +512,85 @@ static void user_end(pid_t pid, void *context)
 		   ending->mounts->all[0].point, ending->signal == SIGKILL ? "killed" : "SIGTERM");
 	kill(pid, ending->signal);
 }
+
+/* ---- one search for each uid ---- */
+
+/* The children that still search, and whose processes. */
+static struct suspect searches[SEARCHES_MAX];
+static size_t searches_count;
+
+static int is_searching(pid_t pid, uid_t uid)
+{
+	for (size_t i = 0; i < searches_count; i++)
+		if (searches[i].pid == pid || searches[i].uid == uid)
+			return 1;
+	return 0;
+}
+
+/* By the real uid: anybody can run a program whose effective one is root's. */
+static void suspect_add(pid_t pid, void *context)
+{
+	struct ending *ending = context;
+	char path[64];
+	long uid;
+
+	snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+	uid = number_read(AT_FDCWD, path, "\nUid:");
+	if (uid < 0 || pid == 1 || pid == getpid() || is_searching(pid, (uid_t)uid))
+		return;
+	ending->suspects = reallocarray(ending->suspects, ending->count + 1,
+					sizeof *ending->suspects);
+	if (!ending->suspects)
+		abort();
+	ending->suspects[ending->count++] = (struct suspect){ pid, (uid_t)uid };
+}
+
+static int suspects_compare(const void *left, const void *right)
+{
+	const struct suspect *a = left, *b = right;
+
+	return a->uid != b->uid ? (a->uid > b->uid) - (a->uid < b->uid) : a->pid - b->pid;
+}
+
+/* Search the suspects from..to in a child. It must not outlive us: the device may be mounted again by then. */
+static void search_begin(const struct ending *ending, size_t from, size_t to)
+{
+	const pid_t parent = getpid(), child = searches_count < SEARCHES_MAX ? fork() : -1;
+
+	if (child == 0) {
+		closefrom(STDERR_FILENO + 1);
+		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
+			for (size_t i = from; i < to; i++)
+				user_end(ending, ending->suspects[i].pid);
+		_exit(0);
+	}
+	if (child < 0)
+		return;
+	if (child_ends(child, SEARCH_MS))
+		waitpid(child, NULL, 0);
+	else
+		searches[searches_count++] = (struct suspect){ child, ending->suspects[from].uid };
+}
+
+/* A user can make the search of his own processes as slow as he likes. That must not delay the search of others. */
+static void users_end(struct ending *ending)
+{
+	for (size_t i = searches_count; i-- > 0;)
+		if (waitpid(searches[i].pid, NULL, WNOHANG) != 0)
+			searches[i] = searches[--searches_count];
+	processes_each(suspect_add, ending);
+	if (!ending->suspects)
+		return;
+	qsort(ending->suspects, ending->count, sizeof *ending->suspects, suspects_compare);
+	for (size_t from = 0, to = 1; to <= ending->count; to++)
+		if (to == ending->count || ending->suspects[to].uid != ending->suspects[from].uid) {
+			search_begin(ending, from, to);
+			from = to;
+		}
+	free(ending->suspects);
+}
+
+/* ---- locked mounts ---- */
 
 /* Does its namespace belong to a user namespace below ours? Only there are mounts locked. EINVAL alone does not
  * prove it: the owner of the folder above can swap the mount point for a plain folder. */
@@ -513,7 +630,7 @@ static void space_end(pid_t pid, void *context)
 void mounts_end(const char *number, const char *point, int signal, enum mounts_search search)
 {
 	static struct mounts mounts;
-	struct ending ending = { &mounts, signal, search };
+	struct ending ending = { .mounts = &mounts, .signal = signal, .search = search };
 	int is_busy = 0;
 	mono_t until;
 
@@ -529,11 +646,11 @@ void mounts_end(const char *number, const char *point, int signal, enum mounts_s
 		if (error == 0)
 			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
 		else if (error == EINVAL && signal == SIGKILL && may_be_locked(mount) &&
-			 is_still_there(&mounts, mount))
+			 is_still_there(&mounts, mount, mount->pid))
 			processes_each(space_end, mount);
 		is_busy |= error != 0;
 	}
 	if (is_busy && signal)
-		processes_each(user_end, &ending);
+		users_end(&ending);
 	mounts_free(&mounts);
 }

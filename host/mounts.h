@@ -22,7 +22,7 @@ enum mounts_search {
 };
 
 /* `number`: "8:16", as in sysfs. `signal`: for processes that keep it from being unmounted, 0: none.
- * A user can make this call as slow as he likes.
+ * A slow search of one user's processes goes on in a child, which ends with the caller's thread.
  * `point`: only the mounts on this folder, for the file system has others that must stay; NULL: all. */
 void mounts_end(const char *number, const char *point, int signal, enum mounts_search search);
 
