@@ -316,6 +316,13 @@ static int lease_is_over(void)
 
 /* ---- steps ---- */
 
+/* S5: a keeper learns of a maintenance even if that is over. Then it checks what the admin has left. */
+static int is_maintained_here(unsigned p)
+{
+	return packaged.world.states[p].is_maintained ||
+	       packaged.world.states[p].copies[packaged.self].is_untold;
+}
+
 static void start(struct local *local, unsigned p, const char *why)
 {
 	const struct keeper_order order = {
@@ -404,6 +411,7 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 		order.wanted = action == TURN_ATTACH && order.was_promoted ? COPY_PROMOTED
 									   : orders[action].wanted;
 		order.halt_reason = halt_reason_of(local, &packaged.world.states[p]);
+		order.is_maintained = is_maintained_here(p);
 		if (machine_order(local, &order, &err) == 0)
 			tell(local, DAEMON_INFO, orders[action].verb, why);
 	}
@@ -626,9 +634,7 @@ static void orders_update(void)
 		if (!rests_on_lease(local) || !packaged.world.states[p].copies[packaged.self].state)
 			continue;
 		order.proven |= plan_proven(&packaged.world, p);
-		/* S5: a keeper learns of a maintenance even if that is over. Then it checks what the admin has left. */
-		order.is_maintained = packaged.world.states[p].is_maintained ||
-				      packaged.world.states[p].copies[packaged.self].is_untold;
+		order.is_maintained = is_maintained_here(p);
 		if (order.proven != local->order.proven ||
 		    order.is_maintained != local->order.is_maintained)
 			machine_order(local, &order, &err);
