@@ -127,6 +127,13 @@ void keep_halt_begin(struct keeper_core *core)
 			keep_cancel(core, i);
 		if (it->rung == RUNG_STUCK)
 			it->rung = RUNG_KILL_AGAIN;
+		/* S11: it waited for a restart, and the admin may have started it in maintenance. It counts as never
+		 * started, for it may lack its mount: then a stop that fails must not cost the node. */
+		if (it->is_unchecked && it->has_started && !it->is_touched &&
+		    (keep_kind(core, i) == RESOURCE_AGENT || keep_kind(core, i) == RESOURCE_UNIT)) {
+			it->is_touched = 1;
+			it->has_started = 0;
+		}
 	}
 }
 

@@ -75,9 +75,11 @@ void keep_fault(struct keeper_core *core, unsigned item, const char *why)
 		return;
 	window_look(core, it);
 	if (it->restarts >= it->restarts_max && it->restarts_max < PACKAGE_INFINITY) {
-		keep_fail(core, item,
-			  resource->kind == RESOURCE_ADDRESS ? FAILURE_NETWORK : FAILURE_SERVICE,
-			  why);
+		/* A failure of the network may reset the node. */
+		const int is_network = resource->kind == RESOURCE_ADDRESS &&
+				       !core->run.is_attaching;
+
+		keep_fail(core, item, is_network ? FAILURE_NETWORK : FAILURE_SERVICE, why);
 		return;
 	}
 	if (it->restarts++ == 0)

@@ -194,17 +194,35 @@ static void what_is_started_by_hand_after_a_refused_restart_gets_its_stop(void *
 	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
 }
 
+static void so_does_what_waits_for_the_restart_of_another(void **state)
+{
+	(void)state;
+	running(AGENT "agent_restart unlimited\nagent_name b\nagent_type ocf:p:b\n", 0);
+	THEN(after(60000), "check1 check2");
+	THEN(DONE(2), "");
+	THEN(FAILS(1), "stop2");
+	THEN(DONE(2), "stop1");
+	THEN(DONE(1), "start1");
+	maintain(1);
+	THEN(FAILS(1), "");
+	THEN(tell(COPY_HALTED, 0), "stop2 [halting]");
+	THEN(DONE(2), "stop1");
+}
+
 static void what_an_attach_finds_does_not_fail_fast(void **state)
 {
 	(void)state;
-	running(AGENT "agent_fail_fast_enabled yes\n", 0);
-	order.is_by_hand = 1;
-	tell(COPY_RUNNING, PROVEN_ALL);
-	order.is_by_hand = 0;
-	THEN(tell(COPY_RUNNING, PROVEN_ALL), "lock [detached]");
-	THEN(LOCK(LOCK_HELD), "attach1");
-	THEN(FAILS(1), "[failing]");
-	assert_false(core.run.fails_fast);
+	for (int is_agent = 0; is_agent < 2; is_agent++) {
+		running(is_agent ? AGENT "agent_fail_fast_enabled yes\n" : ADDRESS, 0);
+		order.is_by_hand = 1;
+		tell(COPY_RUNNING, PROVEN_ALL);
+		order.is_by_hand = 0;
+		THEN(tell(COPY_RUNNING, PROVEN_ALL), "lock [detached]");
+		THEN(LOCK(LOCK_HELD), "attach1");
+		THEN(FAILS(1), "[failing]");
+		assert_false(core.run.fails_fast);
+		assert_int_equal(core.run.failure, FAILURE_SERVICE);
+	}
 }
 
 static void some_wait_for_the_address(void **state)
@@ -797,6 +815,7 @@ int main(void)
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
 		cmocka_unit_test(what_is_started_by_hand_after_a_refused_restart_gets_its_stop),
+		cmocka_unit_test(so_does_what_waits_for_the_restart_of_another),
 		cmocka_unit_test(what_an_attach_finds_does_not_fail_fast),
 		cmocka_unit_test(some_wait_for_the_address),
 		cmocka_unit_test(waiting_for_proof_is_not_timed),

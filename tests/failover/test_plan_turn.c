@@ -271,6 +271,9 @@ static void a_blocked_stop_costs_the_node_unless_told_otherwise(void **state)
 {
 	(void)state;
 	assert_int_equal(report(COPY_BLOCKED), TURN_GIVE_UP);
+	world.states[0].is_maintained = 1;
+	assert_int_equal(report(COPY_BLOCKED), TURN_NOTHING);
+	world.states[0].is_maintained = 0;
 	package.blocks = 1;
 	assert_int_equal(report(COPY_BLOCKED), TURN_NOTHING);
 	assert_int_equal(plan.steps_count, 0);
