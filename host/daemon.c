@@ -4,7 +4,6 @@
  */
 #include "host/daemon.h"
 
-#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <malloc.h>
@@ -14,7 +13,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
@@ -118,20 +116,4 @@ void daemon_harden(int priority)
 			"real-time priority %d: %s; a busy machine may make it late: run it as "
 			"root, where cgroups limit real-time outside of them; or give --priority 0",
 			priority, strerror(errno));
-}
-
-void daemon_exit(void)
-{
-	DIR *all = opendir("/proc/self/fd");
-
-	/* Sockets first: the next process begins when it gets a lock, and must find them dead. None is closed, for other
-	 * threads may still use its number. */
-	for (int unlocks = 0; all && unlocks < 2; unlocks++, rewinddir(all))
-		for (const struct dirent *entry; (entry = readdir(all));) {
-			const int fd = (int)strtol(entry->d_name, NULL, 10);
-
-			if (fd > STDERR_FILENO && fcntl(fd, F_GETFD) == FD_CLOEXEC)
-				(void)(unlocks ? flock(fd, LOCK_UN) : shutdown(fd, SHUT_RDWR));
-		}
-	_exit(0);
 }

@@ -25,8 +25,4 @@ void daemon_format(char text[DAEMON_TEXT_BYTES], const char *fmt, va_list ap)
  * (0: none). What fails is logged. */
 void daemon_harden(int priority);
 
-/* End the process now. A thread that hangs in the kernel keeps it and its descriptors. So file locks and connections are
- * given up first: clients see the end, and the next process can begin. Inherited descriptors are left alone. */
-_Noreturn void daemon_exit(void);
-
 #endif

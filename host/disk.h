@@ -148,6 +148,10 @@ int disk_submit(struct disk *disk, const struct disk_request *request, struct er
  * longer for that. */
 void disk_close(struct disk *disk);
 
+/* Is a worker of this process waiting for its disk, also for a closed one? The process could not end before it.
+ * iSCSI sessions do not count: their waits end with it. */
+int disk_any_waits(void);
+
 /* iSCSI: drop the session and log in anew with the same ISID, so that the target disposes of the
  * old session's tasks (RFC 7143, 6.3.5 session reinstatement). Returns at once. Open requests are
  * answered RC_UNREACHABLE, and new ones wait for the login. If the login fails, all requests fail

@@ -127,6 +127,7 @@ int log_start(const int *devices, size_t devices_count, const char *marker)
 		return error;
 	}
 	if (pid == 0) {
+		(void)!chdir("/");
 		signal(SIGTERM, SIG_IGN);
 		signal(SIGINT, SIG_IGN);
 		signal(SIGHUP, SIG_IGN);

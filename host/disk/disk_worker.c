@@ -26,6 +26,20 @@ enum {
 	POLL_AT_MOST_MS = 1000,
 };
 
+/* Workers in a call that the kernel may keep. */
+static atomic_int waiting;
+
+static void waiting_add(const struct path *path, int count)
+{
+	if (!path->ops->reinstate)
+		waiting += count;
+}
+
+int disk_any_waits(void)
+{
+	return waiting > 0;
+}
+
 int disk_wait(const struct disk_wake *wake, int fd, short events, mono_t until)
 {
 	struct pollfd fds[2] = { { .fd = wake->fd, .events = POLLIN },
@@ -128,8 +142,10 @@ static int worker_open(struct path *path, void **backend)
 	int rc;
 
 	path->spec.url = path->url;
+	waiting_add(path, 1);
 	rc = path->ops->open(&path->spec, mono_add_ms(clock_now(), timeout_ms), &facts, backend,
 			     &err);
+	waiting_add(path, -1);
 	path->spec.url = NULL;
 	explicit_bzero(path->url, strlen(path->url));
 	pthread_mutex_lock(&path->lock);
@@ -163,7 +179,9 @@ static void do_slot(struct path *path, void *backend, struct slot *slot)
 	slot->taken_at = clock_now();
 	pthread_mutex_unlock(&path->lock);
 	disk_result_init(&slot->result);
+	waiting_add(path, 1);
 	run_job(path, backend, slot);
+	waiting_add(path, -1);
 	ended_at = clock_now();
 	pthread_mutex_lock(&path->lock);
 	slot->ended_at = ended_at;

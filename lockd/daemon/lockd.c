@@ -40,6 +40,7 @@ enum {
 	/* How long handles may take to close. A disk that hangs keeps its own. */
 	LAST_TURNS_MS = 1500,
 	RESTART_AGAIN_MS = 10,
+	RESTART_TRIES_A_SECOND = 1000 / RESTART_AGAIN_MS,
 };
 
 /* Static: some memory must not be freed at the end, and leak checkers find it through this. */
@@ -53,16 +54,24 @@ static int fail(const struct err *err)
 	return err->rc == RC_CONFIG ? EXIT_OPTIONS : EXIT_FAULT;
 }
 
-/* This one serves until its files are written, and its blocks of Paxos: the next one relies on that (S7). A shared disk
- * may hang for good, so other requests are not waited for. */
+/* A thread that waits for a disk keeps the process. Neither systemd nor the lock of the slot lets the next lockd start
+ * beside it, and its write may still land (S7). So this one serves until no thread waits. */
 static void restart_try(uv_timer_t *timer)
 {
+	static unsigned tries;
+
 	(void)timer;
-	if (lockd_disks_may_land(&lockd) || lockd_state_drain(&lockd))
+	if (disk_any_waits() || lockd_state_drain(&lockd)) {
+		if (++tries == RESTART_TRIES_A_SECOND)
+			daemon_log(DAEMON_WARN,
+				   "the restart waits for a disk; see holdfast status");
+		if (tries % RESTART_TRIES_A_SECOND == 0)
+			notify_send("EXTEND_TIMEOUT_USEC=90000000");
 		return;
+	}
 	/* S8: the next one may not start, for want of its disks. */
 	lockd_watch_hand_over(&lockd);
-	daemon_exit();
+	_exit(0);
 }
 
 static void signalled(uv_signal_t *handle, int number)

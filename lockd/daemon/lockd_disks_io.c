@@ -54,7 +54,6 @@ struct path {
 	int contradicts; /* its superblock is good, and does not fit its device, the other disks or the options */
 	mono_t reinstate_next;
 	unsigned parts;	      /* their requests that are not answered */
-	unsigned part_writes; /* their writes that have not ended */
 	unsigned outstanding; /* requests that were answered, and may still land */
 	mono_t outstanding_since;
 	int64_t took_ns, took_most_ns; /* the heartbeat's requests: the last one, the longest */
@@ -323,8 +322,6 @@ static void answered(struct disk *disk, const struct disk_answer *answer, void *
 		return;
 	if (answer->kind == DISK_DONE && (answer->token & TOKEN_PARTS))
 		path->parts--;
-	if ((answer->token & TOKEN_PARTS) && answer->op == DISK_WRITE && !answer->is_outstanding)
-		path->part_writes--;
 	/* Each read of the heartbeat begins with the superblock. */
 	if ((answer->token & HB_IO_TOKEN_BIT) && answer->kind == DISK_DONE &&
 	    answer->op == DISK_READ && answer->rc == 0)
@@ -380,22 +377,9 @@ int lockd_submit(struct lockd *lockd, unsigned d, const struct disk_request *req
 		return err_set(err, RC_BUSY, NULL, "disk %u: %u requests wait already", d + 1,
 			       path->parts);
 	rc = disk_submit(path->disk, request, err);
-	if (rc)
-		return rc;
-	path->parts++;
-	path->part_writes += request->op == DISK_WRITE;
-	return 0;
-}
-
-int lockd_disks_may_land(const struct lockd *lockd)
-{
-	for (unsigned i = 0; lockd->paths && i < lockd->options.disks_count; i++) {
-		const struct path *path = &lockd->paths->paths[i];
-
-		if (path->part_writes && path->disk && disk_facts(path->disk)->kind != DISK_ISCSI)
-			return 1;
-	}
-	return 0;
+	if (rc == 0)
+		path->parts++;
+	return rc;
 }
 
 static int paths_settled(const struct lockd_paths *paths, unsigned count)

@@ -18,9 +18,6 @@
  * 0; RC_CONFIG: a disk is not to be used; else too few could be opened. */
 int lockd_disks_open(struct lockd *lockd, int are_optional, struct err *err);
 
-/* Is a write of a part under way that could land behind those of the next lockd? Not over iSCSI: the next login ends it. */
-int lockd_disks_may_land(const struct lockd *lockd);
-
 /* After that has failed: are enough of them open now? */
 int lockd_disks_suffice(const struct lockd *lockd);
 

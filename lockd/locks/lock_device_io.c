@@ -17,6 +17,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -282,6 +283,8 @@ int lock_devices_free(char *const *devices, uint32_t lease_ms)
 	const struct sched_param plain = { 0 };
 	int status = 0;
 
+	/* The next lockd may give the device to another command. */
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
 	/* lockd's own priority is for the heartbeat. */
 	sched_setscheduler(0, SCHED_OTHER, &plain);
 	for (; *devices; devices++) {

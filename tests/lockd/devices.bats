@@ -141,7 +141,7 @@ free_on_b() {
 	logged a "$dir/point: unmounted"
 }
 
-@test "one lock disk of three hangs in the kernel: a restart keeps the command" {
+@test "one lock disk of three hangs in the kernel: a restart waits, and keeps the command" {
 	mount "$device" point
 	cluster beta disk2 disk3 point/disk4
 	serve disk2 disk3 point/disk4
@@ -150,15 +150,15 @@ free_on_b() {
 	run_on c x -- sh -c 'touch begun; exec sleep 1000' 2>run.err 3>&- &
 	others+=("$!")
 	until_true test -e begun
-	# The last write of the claim must not be what hangs.
-	requests=$(ask c '{"op":"status"}' | jq '.disks[2].requests')
-	until_true state_is c ".disks[2].requests > $requests + 10"
 	fsfreeze --freeze point
 	frozen=$dir/point
 	until_true state_is c '.disks[2].state == "hangs"'
-	others+=("${pid[c]}")
 	kill -USR1 "${pid[c]}"
-	until_true is_over "${pid[c]}"
+	until_true logged c 'the restart waits for a disk'
+	state_is c '.held_here == ["x"]'
+	fsfreeze --unfreeze point
+	frozen=
+	ends c 0
 	daemon c 1
 	until_true grep -q 'lockd is back, and the lock still held' run.err
 }

@@ -85,25 +85,6 @@ static void parts_leave_room(void **state)
 	}
 }
 
-static void a_write_may_land_until_it_has_ended(void **state)
-{
-	static const uint8_t data[512];
-	const struct disk_request request = { .token = LOCKD_TOKEN_LOCKS | 1,
-					      .op = DISK_WRITE,
-					      .sector = FILE_BYTES / sizeof data - 1,
-					      .bytes = sizeof data,
-					      .data = data,
-					      .deadline = mono_add_ms(clock_now(), LONG_MS) };
-	struct err err;
-
-	(void)state;
-	assert_int_equal(lockd_submit(&lockd, 0, &request, &err), 0);
-	assert_true(lockd_disks_may_land(&lockd));
-	for (answers = 0; !answers;)
-		uv_run(&lockd.loop, UV_RUN_ONCE);
-	assert_false(lockd_disks_may_land(&lockd));
-}
-
 static int begin(void **state)
 {
 	static uint8_t block[RECORD_BYTES];
@@ -149,8 +130,7 @@ static int end(void **state)
 
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(parts_leave_room),
-					    cmocka_unit_test(a_write_may_land_until_it_has_ended) };
+	const struct CMUnitTest tests[] = { cmocka_unit_test(parts_leave_room) };
 
 	return cmocka_run_group_tests(tests, begin, end);
 }
