@@ -287,7 +287,7 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 	if (outcome == OUTCOME_DONE &&
 	    (call == CALL_START || call == CALL_CHECK || call == CALL_ATTACH) &&
 	    !core->order.is_maintained && !is_outdated)
-		it->is_role_unsure = it->is_unchecked = 0;
+		it->is_role_unsure = it->is_unchecked = it->is_unconfirmed = 0;
 	keep_word(why, "%s: %s %s%s", KEEP_NAME(core, item), keep_call_word(call),
 		  it->is_late ? "has timed out" : "has failed: ", it->is_late ? "" : text);
 	if (call == CALL_DEFER && outcome == OUTCOME_DONE)
@@ -341,6 +341,7 @@ static void order_take(struct keeper_core *core, const struct keep_order *order)
 			it->restarts = 0;
 		it->is_role_unsure |= keep_has_roles(core, i) && (order->is_maintained || returns);
 		it->is_unchecked |= order->is_maintained;
+		it->is_unconfirmed |= order->is_maintained || returns;
 		if (!kind_is_script(keep_kind(core, i)) &&
 		    (returns || (core->order.is_maintained && !order->is_maintained)))
 			it->check_at = core->now;

@@ -68,6 +68,7 @@ struct keep_item {
 	int is_half_detached; /* a detach has failed: it needs another one, or an attach */
 	int is_ill;	      /* it has failed during maintenance */
 	int is_unchecked;     /* since maintenance, in which the admin was free to stop it */
+	int is_unconfirmed;   /* no start or check has passed since maintenance or a detach */
 	int is_role_unsure; /* no check has passed since a fault, or since the admin was free to change it */
 	int is_given_up; /* it has never worked here, and neither does its stop */
 	int has_hung;	 /* in a stop */

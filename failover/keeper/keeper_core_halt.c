@@ -92,8 +92,10 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		return;
 	keep_fail(core, item, FAILURE_SERVICE, why);
 	/* It may be just as broken on the next node, and a reset would cost one after the other. So the admin decides (S11).
-	 * Processes that do not end are a fault of this machine, and still block. */
-	if (keep_kind(core, item) == RESOURCE_AGENT && !it->has_started && !it->is_refused) {
+	 * So he does if he may have taken away what it needs. Processes that do not end are a fault of this machine, and
+	 * still block. */
+	if (keep_kind(core, item) == RESOURCE_AGENT && (!it->has_started || it->is_unconfirmed) &&
+	    !it->is_refused) {
 		it->is_given_up = it->is_refused = 1;
 		it->rung = RUNG_KILL_AGAIN;
 	}
@@ -127,13 +129,10 @@ void keep_halt_begin(struct keeper_core *core)
 			keep_cancel(core, i);
 		if (it->rung == RUNG_STUCK)
 			it->rung = RUNG_KILL_AGAIN;
-		/* S11: it waited for a restart, and the admin may have started it in maintenance. It counts as never
-		 * started, for it may lack its mount: then a stop that fails must not cost the node. */
-		if (it->is_unchecked && it->has_started && !it->is_touched &&
-		    (keep_kind(core, i) == RESOURCE_AGENT || keep_kind(core, i) == RESOURCE_UNIT)) {
-			it->is_touched = 1;
-			it->has_started = 0;
-		}
+		/* S11: it waited for a restart, and the admin may have started it in maintenance. */
+		it->is_touched |= it->is_unchecked && it->has_started &&
+				  (keep_kind(core, i) == RESOURCE_AGENT ||
+				   keep_kind(core, i) == RESOURCE_UNIT);
 	}
 }
 

@@ -58,6 +58,7 @@ static const struct field item_fields[] = {
 	ITEM(is_midway),
 	ITEM(is_given_up),
 	ITEM(is_unchecked),
+	ITEM(is_unconfirmed),
 	{ 0 },
 };
 

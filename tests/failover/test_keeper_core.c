@@ -209,6 +209,21 @@ static void so_does_what_waits_for_the_restart_of_another(void **state)
 	THEN(DONE(2), "stop1");
 }
 
+static void an_agent_that_has_lost_its_mount_in_maintenance_does_not_block(void **state)
+{
+	(void)state;
+	running(DISK AGENT, 0);
+	maintain(1);
+	THEN(maintain(0), "check1 check2");
+	THEN(FAILS(2), "stop2");
+	THEN(FAILS(1), "[failing]");
+	tell(COPY_HALTED, 0);
+	while (core.items[2].call != CALL_CLEAR)
+		FAILS(2);
+	THEN(DONE(2), "stop1");
+	assert_true(core.run.has_leftovers);
+}
+
 static void what_an_attach_finds_does_not_fail_fast(void **state)
 {
 	(void)state;
@@ -816,6 +831,7 @@ int main(void)
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
 		cmocka_unit_test(what_is_started_by_hand_after_a_refused_restart_gets_its_stop),
 		cmocka_unit_test(so_does_what_waits_for_the_restart_of_another),
+		cmocka_unit_test(an_agent_that_has_lost_its_mount_in_maintenance_does_not_block),
 		cmocka_unit_test(what_an_attach_finds_does_not_fail_fast),
 		cmocka_unit_test(some_wait_for_the_address),
 		cmocka_unit_test(waiting_for_proof_is_not_timed),
