@@ -36,6 +36,7 @@ enum {
 	ROUND_MS = 2 * UNMOUNT_MS, /* a user can make many mounts that hang */
 	MAPS_MS = 200,
 	SEARCH_MS = 250, /* a longer search goes on beside the next ones */
+	SEARCH_PATIENCE_MS = 20000,
 	SEARCHES_MAX = 256,
 	TEXT_BYTES = 64,
 };
@@ -515,16 +516,30 @@ static void user_end(const struct ending *ending, pid_t pid)
 
 /* ---- one search for each uid ---- */
 
-/* The children that still search, and whose processes. */
-static struct suspect searches[SEARCHES_MAX];
+/* The children that still search: whose processes, and for which device. */
+static struct search {
+	pid_t pid;
+	uid_t uid;
+	char number[DEVICE_NUMBER_BYTES];
+} searches[SEARCHES_MAX];
 static size_t searches_count;
 
-static int is_searching(pid_t pid, uid_t uid)
+static int is_searching(const struct mounts *mounts, pid_t pid, uid_t uid)
 {
 	for (size_t i = 0; i < searches_count; i++)
-		if (searches[i].pid == pid || searches[i].uid == uid)
+		if (searches[i].pid == pid ||
+		    (searches[i].uid == uid && strcmp(searches[i].number, mounts->number) == 0))
 			return 1;
 	return 0;
+}
+
+int mounts_searches_await(void)
+{
+	const mono_t until = mono_add_ms(clock_now(), SEARCH_PATIENCE_MS);
+
+	for (size_t i = 0; i < searches_count; i++)
+		child_ends(searches[i].pid, (int)mono_left_ms(clock_now(), until));
+	return searches_count > 0;
 }
 
 /* By the real uid: anybody can run a program whose effective one is root's. */
@@ -536,7 +551,7 @@ static void suspect_add(pid_t pid, void *context)
 
 	snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
 	uid = number_read(AT_FDCWD, path, "\nUid:");
-	if (uid < 0 || pid == 1 || pid == getpid() || is_searching(pid, (uid_t)uid))
+	if (uid < 0 || pid == 1 || pid == getpid() || is_searching(ending->mounts, pid, (uid_t)uid))
 		return;
 	ending->suspects = reallocarray(ending->suspects, ending->count + 1,
 					sizeof *ending->suspects);
@@ -566,10 +581,14 @@ static void search_begin(const struct ending *ending, size_t from, size_t to)
 	}
 	if (child < 0)
 		return;
-	if (child_ends(child, SEARCH_MS))
+	if (child_ends(child, SEARCH_MS)) {
 		waitpid(child, NULL, 0);
-	else
-		searches[searches_count++] = (struct suspect){ child, ending->suspects[from].uid };
+		return;
+	}
+	searches[searches_count] = (struct search){ .pid = child,
+						    .uid = ending->suspects[from].uid };
+	snprintf(searches[searches_count++].number, DEVICE_NUMBER_BYTES, "%s",
+		 ending->mounts->number);
 }
 
 /* A user can make the search of his own processes as slow as he likes. That must not delay the search of others. */

@@ -26,6 +26,9 @@ enum mounts_search {
  * `point`: only the mounts on this folder, for the file system has others that must stay; NULL: all. */
 void mounts_end(const char *number, const char *point, int signal, enum mounts_search search);
 
+/* Before giving up: wait for those searches, 20 s at most. Returns whether there was one. */
+int mounts_searches_await(void);
+
 /* A child whose unmount has outlasted its time and SIGKILL, and has not ended yet. 0: none. */
 pid_t mounts_late(void);
 

@@ -450,6 +450,8 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
 		if (signal)
 			search = round + SUSPICIOUS_ROUNDS < rounds ? MOUNTS_MAPPED : MOUNTS_HIDDEN;
+		if (round + SUSPICIOUS_ROUNDS == rounds || round + DETACHED_ROUNDS == rounds)
+			mounts_searches_await();
 		if (round + DETACHED_ROUNDS == rounds)
 			copies_detach(&taken);
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));

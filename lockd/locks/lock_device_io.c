@@ -212,7 +212,7 @@ static int device_free(const char *path, const char *number, uint64_t sequence, 
 		       struct err *err)
 {
 	const mono_t begin = clock_now(), kill_at = mono_add_ms(begin, grace_ms);
-	int signal = 0, was_asked = 0, deep = 0;
+	int signal = 0, was_asked = 0, deep = 0, awaited = 0;
 	char folder[64];
 
 	if (access("/sys/dev/block", F_OK) != 0)
@@ -227,8 +227,10 @@ static int device_free(const char *path, const char *number, uint64_t sequence, 
 			return err->rc = 0;
 		if (device_check(path, number, sequence, err) != RC_BUSY)
 			return err->rc;
-		/* However slow the steps are, the last one is taken. */
-		if (deep && mono_reached(now, mono_add_ms(begin, FREE_MS))) {
+		/* However slow the steps are, the last one is taken. A slow search may be of an earlier step, so
+		 * another may follow it, and then the unmount. */
+		if (deep && mono_reached(now, mono_add_ms(begin, FREE_MS)) &&
+		    (awaited++ == 2 || !mounts_searches_await())) {
 			unmounts_wait();
 			return err_set(err, RC_BUSY, "end what uses it, or reset this machine",
 				       "%s: is still in use", path);
