@@ -59,9 +59,12 @@ static int fail(const struct err *err)
 static void restart_try(uv_timer_t *timer)
 {
 	static unsigned tries;
+	/* The next one could not start, and so not end the commands in place of a reset. */
+	const int is_needed = !lockd.options.cluster && lockd.resting > 0 &&
+			      !lockd_disks_work(&lockd);
 
 	(void)timer;
-	if (disk_any_waits() || lockd_state_drain(&lockd)) {
+	if (is_needed || disk_any_waits() || lockd_state_drain(&lockd)) {
 		if (++tries == RESTART_TRIES_A_SECOND)
 			daemon_log(DAEMON_WARN,
 				   "the restart waits for a disk; see holdfast status");
