@@ -122,7 +122,7 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 				: "down",
 		    "%s %s", member_text(arbiter, "kind"), member_text(arbiter, "name"));
 	if (reached)
-		snprintf(next, sizeof next, "other nodes reach it; on %s: %s", without,
+		snprintf(next, sizeof next, "other nodes reach it; on %.600s: %s", without,
 			 member_is(arbiter, "kind", "disk") ? "holdfast lock status"
 							    : "check the network");
 	else if (all_watch)
