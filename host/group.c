@@ -376,6 +376,14 @@ static struct members all_signal(const char *name, int signal)
 	return all;
 }
 
+int group_looks_empty(const char *name)
+{
+	const struct members all = members_read(name, "cgroup.procs");
+
+	free(all.pids);
+	return all.count == 0;
+}
+
 void group_signal(const char *name, int signal)
 {
 	free(all_signal(name, signal).pids);

@@ -300,6 +300,26 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 		tended(core, item, call, outcome, why);
 }
 
+/* S11: the agent finds a daemon that the admin has started just as well. Its children would outlive its crash. */
+static void call_ended(struct keeper_core *core, const struct keep_event *event)
+{
+	struct keep_item *it = &core->items[event->item];
+	const int has_processes = event->has_processes[event->item];
+	const int only_looks = it->call == CALL_CHECK || it->call == CALL_ATTACH;
+
+	if (event->outcome == OUTCOME_DONE && only_looks && it->is_unconfirmed && it->has_daemon &&
+	    !has_processes) {
+		it->is_unchecked = 1;
+		if (!it->is_ill)
+			keep_act(core, ACT_TELL_STRAY, event->item);
+		call_done(core, event->item, OUTCOME_FAILED, "it runs outside its control group");
+		return;
+	}
+	if (event->outcome == OUTCOME_DONE && !(only_looks && it->is_unconfirmed))
+		it->has_daemon = has_processes;
+	call_done(core, event->item, event->outcome, event->text);
+}
+
 static void calls_expire(struct keeper_core *core)
 {
 	for (unsigned i = 0; i <= core->count; i++) {
@@ -318,8 +338,9 @@ static void calls_expire(struct keeper_core *core)
 
 /* ---- events ---- */
 
-static void order_take(struct keeper_core *core, const struct keep_order *order)
+static void order_take(struct keeper_core *core, const struct keep_event *event)
 {
+	const struct keep_order *order = &event->order;
 	struct keep_run *run = &core->run;
 	const int returns = (run->is_by_hand && !order->is_by_hand) ||
 			    (run->phase == COPY_DETACHED && order->wanted != COPY_DETACHED);
@@ -340,6 +361,9 @@ static void order_take(struct keeper_core *core, const struct keep_order *order)
 		     strcmp(order->reset_service, keep_resource(core, i)->name) == 0))
 			it->restarts = 0;
 		it->is_role_unsure |= keep_has_roles(core, i) && (order->is_maintained || returns);
+		/* What has ended before maintenance was a helper of the start. */
+		if (order->is_maintained && !it->is_unconfirmed && !returns)
+			it->has_daemon &= event->has_processes[i];
 		it->is_unchecked |= order->is_maintained;
 		it->is_unconfirmed |= order->is_maintained || returns;
 		if (!kind_is_script(keep_kind(core, i)) &&
@@ -414,10 +438,10 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
 		calls_expire(core);
 		break;
 	case KEEP_ORDER:
-		order_take(core, &event->order);
+		order_take(core, event);
 		break;
 	case KEEP_DONE:
-		call_done(core, event->item, event->outcome, event->text);
+		call_ended(core, event);
 		break;
 	case KEEP_DIED:
 		keep_word(why, "%s: %s", KEEP_NAME(core, event->item), event->text);

@@ -8,6 +8,7 @@
  * What always holds:
  *  - S5: nothing starts without the package's lock, nor before what it needs is proven.
  *  - S12: a program starts again only when all before it has passed a check since its end.
+ *  - S11: a daemon that has left its control group in maintenance or a detach starts again inside it.
  *  - S11: no stop begins while a start that has failed, or a change that was cut short, still has processes.
  *  - S11: HALTED is said only when each item is gone, or has lost its disks, and the lock is given up.
  *    Only with has_leftovers may something be left that is no process.
@@ -70,6 +71,7 @@ struct keep_item {
 	int is_unchecked;     /* since maintenance, in which the admin was free to stop it */
 	int is_unconfirmed;   /* no start or check has passed since maintenance or a detach */
 	int is_role_unsure; /* no check has passed since a fault, or since the admin was free to change it */
+	int has_daemon; /* an agent that had processes in its control group when it was last watched */
 	int is_given_up; /* it has never worked here, and neither does its stop */
 	int has_hung;	 /* in a stop */
 	unsigned restarts, restarts_max;
@@ -124,6 +126,8 @@ struct keep_event {
 	int is_ending; /* the lock, with the lease */
 	const char *text;
 	struct keep_order order;
+	/* With KEEP_ORDER and KEEP_DONE, for each item: an agent with processes in its control group. */
+	unsigned char has_processes[KEEP_ITEMS];
 	unsigned wish;
 	int is_to_run, restarts;
 };
@@ -133,6 +137,7 @@ enum keep_act {
 	ACT_CALL,
 	ACT_CANCEL, /* kill the child of the call; KEEP_DONE follows if it ends */
 	ACT_KILL_ALL,
+	ACT_TELL_STRAY, /* in the log: the daemon of `item` is outside its control group */
 	/* KEEP_LOCK or KEEP_REFUSED must be the next event after each of these. */
 	ACT_LOCK,
 	ACT_RELEASE,

@@ -137,12 +137,26 @@ static struct keep_event lock_act(enum keep_act act)
 	return (struct keep_event){ .kind = KEEP_REFUSED, .text = text };
 }
 
+static void processes_look(struct keep_event *event)
+{
+	char group[GROUP_NAME_BYTES];
+
+	for (unsigned i = 1; i <= core->count; i++) {
+		if (keeper->package->resources[i - 1].kind != RESOURCE_AGENT ||
+		    (event->kind != KEEP_ORDER && (event->kind != KEEP_DONE || event->item != i)))
+			continue;
+		group_derive(keeper->group, i, 1, group);
+		event->has_processes[i] = !group_looks_empty(group);
+	}
+}
+
 static void step(struct keep_event event)
 {
 	struct keep_out out;
 	int has_event = 1;
 
 	has_news = 1;
+	processes_look(&event);
 	while (has_event) {
 		has_event = 0;
 		event.now = clock_now();
@@ -164,6 +178,11 @@ static void step(struct keep_event event)
 			case ACT_KILL_ALL:
 				calls_kill_all(keeper, core);
 				keeper_say("kills all its processes");
+				break;
+			case ACT_TELL_STRAY:
+				keeper_say("agent %s: it runs outside its control group, and is "
+					   "restarted unless in maintenance",
+					   keeper->package->resources[item - 1].name);
 				break;
 			default:
 				event = lock_act(out.actions[i].act);

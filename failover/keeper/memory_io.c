@@ -59,6 +59,7 @@ static const struct field item_fields[] = {
 	ITEM(is_given_up),
 	ITEM(is_unchecked),
 	ITEM(is_unconfirmed),
+	ITEM(has_daemon),
 	{ 0 },
 };
 

@@ -688,6 +688,23 @@ agent() {
 	await 'halted start here none ended*No such file*'
 }
 
+@test "S11: a daemon that was started by hand starts again in its control group, and that is not counted" {
+	script daemon 'case $1 in' 'start) setsid -f sleep 1031 ;;' 'stop) pkill -xf "sleep 1031" || true ;;' \
+		'monitor) pgrep -xf "sleep 1031" || exit 7 ;;' 'esac'
+	start 'agent_name d' "agent_type ocf:$T/daemon"
+	await 'running*'
+	ask tell detached
+	await 'detached*ended*'
+	inside kill "$(pid_of 'sleep 1031')"
+	eventually is_gone 'sleep 1031'
+	inside setsid -f sleep 1031
+	eventually pid_of 'sleep 1031'
+	ask adopt running
+	eventually logged 'outside its control group'
+	await 'running none none alive up/0 '
+	inside grep 'name=holdfast:/.' "/proc/$(pid_of 'sleep 1031')/cgroup"
+}
+
 @test "a Heartbeat-1 script that can neither stop nor tell its state has not stopped" {
 	script lame '[ ! -e broken ] || { echo "ERROR: Program is not installed"; exit 1; }' \
 		'case $1 in start) touch on ;; stop) rm -f on ;; *) [ -e on ] && echo running ;; esac'

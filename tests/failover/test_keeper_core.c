@@ -29,11 +29,12 @@ static struct keeper_core core;
 static struct keep_order order;
 static struct keep_out out;
 static mono_t now;
+static int has_processes; /* item 1 */
 
 /* Returns the actions, and the state if that has changed. */
 static const char *step(struct keep_event event)
 {
-	static const char *const acts[] = { "",	    "",	       "cancel", "kill-all",
+	static const char *const acts[] = { "",	    "",	       "cancel", "kill-all", "stray",
 					    "lock", "release", "revoke", "unlock" };
 	static char told[512];
 	const enum copy_state before = keep_state(&core);
@@ -41,6 +42,7 @@ static const char *step(struct keep_event event)
 
 	event.now = now;
 	event.text = "why";
+	event.has_processes[1] = (unsigned char)has_processes;
 	keep_step(&core, &event, &out);
 	told[1] = '\0';
 	for (unsigned i = 0; i < out.count; i++) {
@@ -180,6 +182,28 @@ static void the_first_check_after_maintenance_is_excused(void **state)
 	THEN(maintain(0), "check1");
 	THEN(FAILS(1), "[failing]");
 	assert_false(core.run.fails_fast);
+}
+
+static void a_daemon_outside_its_group_starts_again_inside(void **state)
+{
+	(void)state;
+	has_processes = 1;
+	running(AGENT, 0);
+	maintain(1);
+	has_processes = 0;
+	THEN(after(60000), "check1");
+	THEN(DONE(1), "stray");
+	THEN(maintain(0), "check1");
+	THEN(DONE(1), "stop1");
+	THEN(DONE(1), "start1");
+	assert_int_equal(core.run.restarts, 0);
+	/* What has ended before maintenance was no daemon. */
+	has_processes = 1;
+	THEN(DONE(1), "");
+	has_processes = 0;
+	maintain(1);
+	THEN(maintain(0), "check1");
+	THEN(DONE(1), "");
 }
 
 static void what_is_started_by_hand_after_a_refused_restart_gets_its_stop(void **state)
@@ -829,6 +853,7 @@ int main(void)
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
+		cmocka_unit_test(a_daemon_outside_its_group_starts_again_inside),
 		cmocka_unit_test(what_is_started_by_hand_after_a_refused_restart_gets_its_stop),
 		cmocka_unit_test(so_does_what_waits_for_the_restart_of_another),
 		cmocka_unit_test(an_agent_that_has_lost_its_mount_in_maintenance_does_not_block),
