@@ -623,26 +623,15 @@ int change_delete(struct admin *admin, const char *name)
 	return 0;
 }
 
-/* A node whose keeper has not confirmed the maintenance; NULL: none. */
-static const char *untold_find(const json_t *package)
-{
-	json_t *copy;
-	size_t i;
-
-	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
-		if (member_is_true(copy, "untold"))
-			return member_text(copy, "name");
-	}
-	return NULL;
-}
-
+/* Until each keeper has confirmed the maintenance. */
 static int keepers_await(struct admin *admin, const char *name)
 {
 	const mono_t deadline = admin_deadline(admin);
 
 	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_FIRST_MS))) {
 		json_t *survey = survey_await(admin, deadline);
-		const char *node = untold_find(member_named(survey, "packages", name));
+		const char *node = package_flagged_node(member_named(survey, "packages", name),
+							"untold");
 		int rc = survey ? 0 : admin->err.rc;
 
 		if (node &&

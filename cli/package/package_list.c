@@ -45,7 +45,7 @@ static void failures_append(const json_t *package, char *text, size_t size)
 
 static const char *remark(struct admin *admin, const json_t *package, char *text, size_t size)
 {
-	const char *left = package_leftovers_node(package);
+	const char *left = package_flagged_node(package, "leftovers");
 	const char *words = member_text(package, "why");
 
 	if (left) {

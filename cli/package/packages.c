@@ -260,13 +260,13 @@ int package_has_copy(const json_t *package, const char *node, const char *state)
 	return 0;
 }
 
-const char *package_leftovers_node(const json_t *package)
+const char *package_flagged_node(const json_t *package, const char *flag)
 {
 	json_t *copy;
 	size_t i;
 
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
-		if (member_is_true(copy, "leftovers"))
+		if (member_is_true(copy, flag))
 			return member_text(copy, "name");
 	}
 	return NULL;

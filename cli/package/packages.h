@@ -54,8 +54,8 @@ json_t *package_config(struct admin *admin, const char *name);
 /* Of one of "packages": has it, on this node or with NULL on any, a copy in this state? */
 int package_has_copy(const json_t *package, const char *node, const char *state);
 
-/* The first node on which it may have left something; NULL: none. */
-const char *package_leftovers_node(const json_t *package);
+/* The first node whose copy has that flag, such as "leftovers"; NULL: none. */
+const char *package_flagged_node(const json_t *package, const char *flag);
 
 /* Its nodes, as they read behind its state: "a, b", or "b, unpromoted on a". */
 const char *package_where(const json_t *package, char text[ADMIN_NAMES_BYTES]);

@@ -109,7 +109,7 @@ static void package_look(struct survey *survey, const json_t *it)
 		 member_is_true(survey->packages, "quorate"))
 		tell(survey, it, "it runs nowhere", "its service is down", "holdfast package why");
 	else if (member_is(it, "type", "promotable") && member_is(it, "state", "running") &&
-		 member_is_true(it, "settled") && !package_leftovers_node(it) &&
+		 member_is_true(it, "settled") && !package_flagged_node(it, "leftovers") &&
 		 !package_has_copy(it, NULL, "detached"))
 		tell(survey, it, "no copy is promoted; its agent must give one a score",
 		     "what needs the promoted copy is down", "holdfast package log");
