@@ -147,6 +147,9 @@ static void ticked(uv_timer_t *timer)
 	(void)timer;
 	node_settle(&clusterd);
 	notify_alive(now);
+	/* The restart waits for a disk. If systemd killed us for that, the heartbeats would end. */
+	if (is_replaced && clusterd.is_restarting)
+		notify_send("EXTEND_TIMEOUT_USEC=90000000");
 	strays_reap();
 	FOR_EACH_PART (part, tick)
 		part->tick(&clusterd, now);
