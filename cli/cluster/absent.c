@@ -48,6 +48,22 @@ int absent_vouch(struct admin *admin, unsigned node)
 			  "no proof that %s is off", name);
 }
 
+int absent_vouch_reboot(struct admin *admin, const char *name)
+{
+	char line[128];
+
+	fprintf(stderr,
+		"Nothing proves that %s has rebooted. If it is a copy of a machine that still "
+		"runs,\n"
+		"two will write the same data. Go and look. Your word is recorded.\n",
+		name);
+	if (ask_or_read("Type its name if the earlier boot has ended: ", line, sizeof line) &&
+	    strcmp(line, name) == 0)
+		return 0;
+	return ADMIN_FAIL(admin, RC_CANCELLED, "make sure, and then type its name",
+			  "no proof that the earlier boot of %s has ended", name);
+}
+
 /* A level that only cuts a disk or a port leaves the machine running. */
 static int power_cut(struct fence_run *run, enum fencer_op op)
 {
@@ -102,27 +118,12 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 	return 0;
 }
 
-/* A node that answers needs no proof if it is halted, and knows no newer view. */
-static int answer_check(struct admin *admin, const json_t *status, json_int_t epoch)
-{
-	const char *name = member_text(status, "name");
-
-	if (!member_is(status, "state", "halted"))
-		return ADMIN_FAIL(admin, RC_STATE, "wait for it, or halt it: cmhaltnode",
-				  "%s is not off: its clusterd answers", name);
-	if (member_number(status, "epoch") > epoch)
-		return ADMIN_FAIL(admin, RC_STATE, "start it too: cmrunnode",
-				  "%s was in the cluster last, and alone has its newest state",
-				  name);
-	return 0;
-}
-
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 {
 	json_t *status = admin_status(admin, asked), *answer = NULL;
 	json_int_t epoch = member_number(status, "epoch");
 	int rc = status ? absent_strangers_check(admin, status) : admin->err.rc;
-	nodes_t silent = 0, vouched;
+	nodes_t answering, vouched;
 
 	/* clusterd refuses both too, but only after the power was cut. */
 	if (rc == 0 && member_text(status, "outdated")[0])
@@ -130,16 +131,15 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	json_decref(status);
 	if (rc)
 		return rc;
-	FOR_EACH_NODE (n, absent) {
-		status = admin_status(admin, n);
-		rc = status ? answer_check(admin, status, epoch) : 0;
-		silent |= status ? 0 : node_bit(n);
-		json_decref(status);
-		if (rc)
-			return rc;
-	}
-	if (admin_nodes_check(admin, admin->nodes & ~silent) ||
-	    absent_prove(admin, silent, &vouched))
+	/* S3, S5: a halted node may have the newest log, and may run what it has detached. */
+	answering = absent & ~admin_silent(admin, absent);
+	if (answering)
+		return ADMIN_FAIL(admin, RC_STATE,
+				  "start it: cmrunnode; to run without it: cmhaltnode, cmruncl -n",
+				  "%s is not off: its clusterd answers",
+				  ADMIN_NAMES(admin, answering));
+	if (admin_nodes_check(admin, admin->nodes & ~absent) ||
+	    absent_prove(admin, absent, &vouched))
 		return admin->err.rc;
 	rc = admin_ask(admin, asked, epoch ? "override" : "create",
 		       json_pack("{s:o}", "declared_off", admin_array(admin, absent)), &answer);

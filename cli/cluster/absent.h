@@ -12,13 +12,16 @@
 /* The operator types the node's name, at the terminal or on stdin. A node that shows life is refused. */
 int absent_vouch(struct admin *admin, unsigned node);
 
+/* The same for a node that is back: its earlier boot has ended (S12). */
+int absent_vouch_reboot(struct admin *admin, const char *name);
+
 /* RC_STATE: by this status, a node is heard that the configuration lacks. Nobody could vouch for it. */
 int absent_strangers_check(struct admin *admin, const json_t *status);
 
 /* Each of these is fenced, or else vouched for. If one shows life, none is touched. */
 int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched);
 
-/* Let `asked` go on without these nodes. Each is halted and says so, or is fenced, or is vouched for. */
+/* Let `asked` go on without these nodes. Each is fenced, or vouched for. One that answers is refused. */
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * cluster_confirm.c - `holdfast cluster confirm`: the operator's word that a lost node is off.
+ * cluster_confirm.c - `holdfast cluster confirm`: the operator's word that a lost node is off, or that its earlier boot is over.
  */
 #include "cli/cluster/absent.h"
 #include "cli/cluster/cmd_cluster.h"
@@ -10,6 +10,7 @@ static int confirm(struct admin *admin)
 	const char *name = admin->cli->args[0];
 	json_int_t epoch;
 	nodes_t node;
+	int is_back;
 
 	if (admin_look(admin) || admin_choose_args(admin, 0, &node))
 		return admin->err.rc;
@@ -21,11 +22,16 @@ static int confirm(struct admin *admin)
 				  name);
 	/* The word is about the view that the operator saw, however long he takes. */
 	epoch = member_number(admin->status, "epoch");
-	if (absent_vouch(admin, nodes_after(node, 0)) ||
+	is_back = (node & admin_listed(admin, "members")) != 0;
+	if ((is_back ? absent_vouch_reboot(admin, name)
+		     : absent_vouch(admin, nodes_after(node, 0))) ||
 	    admin_ask(admin, 0, "confirm", json_pack("{s:s, s:I}", "node", name, "epoch", epoch),
 		      NULL))
 		return admin->err.rc;
-	admin_say(admin, "confirmed", "%s counts as off. What it ran may start elsewhere.", name);
+	admin_say(admin, "confirmed",
+		  is_back ? "The earlier boot of %s counts as ended. What it ran may start again."
+			  : "%s counts as off. What it ran may start elsewhere.",
+		  name);
 	return 0;
 }
 

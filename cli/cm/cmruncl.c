@@ -21,16 +21,11 @@ static const struct option_row options[] = {
 	{ 0 },
 };
 
-/* *best is the node that knows the newest view; of equals, its coordinator. */
-static int down_check(struct admin *admin, nodes_t nodes, unsigned *best)
+static int down_check(struct admin *admin, nodes_t nodes)
 {
-	json_int_t best_rank = -1;
-
 	FOR_EACH_NODE (n, nodes) {
 		json_t *status = admin_status(admin, n);
-		json_int_t rank = 2 * member_number(status, "epoch") +
-				  member_is(status, "coordinator", admin->names[n]);
-		int is_up = member_is_true(status, "quorate");
+		const int is_up = member_is_true(status, "quorate");
 
 		if (!status)
 			return ADMIN_FAIL(admin, admin->err.rc,
@@ -40,22 +35,88 @@ static int down_check(struct admin *admin, nodes_t nodes, unsigned *best)
 		if (is_up)
 			return ADMIN_FAIL(admin, RC_STATE, "cmrunnode adds a node to it",
 					  "the cluster is already running on %s", admin->names[n]);
+	}
+	return 0;
+}
+
+/* *halted are those of the nodes that answer. */
+static int halted_find(struct admin *admin, nodes_t nodes, nodes_t *halted)
+{
+	*halted = 0;
+	FOR_EACH_NODE (n, nodes) {
+		json_t *status = admin_status(admin, n);
+		const int is_halted = member_is(status, "state", "halted");
+		const int is_ejected = member_is_true(status, "ejected");
+
+		if (!status)
+			continue;
+		json_decref(status);
+		if (!is_halted)
+			return ADMIN_FAIL(admin, RC_STATE, "wait for it, or halt it: cmhaltnode",
+					  "%s is not off: its clusterd answers", admin->names[n]);
+		if (is_ejected)
+			return ADMIN_FAIL(admin, RC_STATE, "reboot it, or switch it off",
+					  "%s was ejected from its data disks", admin->names[n]);
+		*halted |= node_bit(n);
+	}
+	return 0;
+}
+
+/* The node that knows the newest view; of equals, its coordinator. */
+static unsigned best_find(struct admin *admin, nodes_t nodes)
+{
+	json_int_t best_rank = -1;
+	unsigned best = 0;
+
+	FOR_EACH_NODE (n, nodes) {
+		json_t *status = admin_status(admin, n);
+		const json_int_t rank = 2 * member_number(status, "epoch") +
+					member_is(status, "coordinator", admin->names[n]);
+
+		json_decref(status);
 		if (rank > best_rank) {
 			best_rank = rank;
-			*best = n;
+			best = n;
 		}
 	}
+	return best;
+}
+
+/* S3: a halted node may alone know what was changed or detached last. So it takes part until the others have the log. */
+static int part_start(struct admin *admin, nodes_t nodes, nodes_t halted)
+{
+	const nodes_t silent = admin->nodes & ~nodes & ~halted;
+	nodes_t running, idle = 0;
+	struct err why;
+	int rc;
+
+	if (halted)
+		admin_say(admin, "waiting",
+			  "For a moment %s takes part, to hand over its log. Nothing starts there.",
+			  ADMIN_NAMES(admin, halted));
+	rc = admin_ask_all(admin, nodes, "run", &running) ||
+	     admin_ask_all(admin, halted, "run-idle", &idle) ||
+	     (silent ? absent_override(admin, best_find(admin, nodes | halted), silent)
+		     : setup_first_view(admin)) ||
+	     admin_await_members(admin, nodes);
+	why = admin->err;
+	if (admin_ask_all(admin, idle, "halt", &idle) && !rc)
+		return admin->err.rc;
+	admin->err = why;
+	if (rc || admin_await_members(admin, nodes))
+		return admin->err.rc;
+	admin_say(admin, "formed", "Cluster %s is up, with %s.",
+		  member_text(admin->status, "cluster"), ADMIN_NAMES(admin, nodes));
 	return 0;
 }
 
 static int start(struct admin *admin)
 {
-	nodes_t nodes, absent, running;
-	unsigned best = 0;
+	nodes_t nodes, absent, halted;
 
 	if ((cm_given.is_preview ? admin_look : setup_start)(admin) ||
 	    admin_choose(admin, names, names_count, admin->nodes, &nodes) ||
-	    down_check(admin, nodes, &best) || admin_nodes_check(admin, nodes))
+	    down_check(admin, nodes) || admin_nodes_check(admin, nodes))
 		return admin->err.rc;
 	absent = admin->nodes & ~nodes;
 	if (cm_given.is_preview) {
@@ -69,9 +130,9 @@ static int start(struct admin *admin)
 		admin_say(admin, "waiting", "Waiting for the cluster to form ...");
 	if (!absent)
 		return setup_form(admin);
-	if (admin_ask_all(admin, nodes, "run", &running) || absent_override(admin, best, absent))
+	if (halted_find(admin, absent, &halted) || admin_nodes_check(admin, halted))
 		return admin->err.rc;
-	return admin_await_members(admin, nodes);
+	return part_start(admin, nodes, halted);
 }
 
 static int run(struct cli *cli)

@@ -3,25 +3,7 @@
  * package_forget.c - `holdfast package forget`: give your word that a package which was left detached has ended.
  */
 #include "cli/cluster/absent.h"
-#include "cli/common/ask.h"
 #include "cli/package/cmd_package.h"
-
-/* S12: the node answers, and has no trace of the package. So would a clone. */
-static int reboot_vouch(struct admin *admin, const char *node)
-{
-	char line[128];
-
-	fprintf(stderr,
-		"Nothing proves that %s has rebooted. If it is a copy of a machine that still "
-		"runs,\n"
-		"two will write the same data. Go and look. Your word is recorded.\n",
-		node);
-	if (ask_or_read("Type its name if the earlier boot has ended: ", line, sizeof line) &&
-	    strcmp(line, node) == 0)
-		return 0;
-	return ADMIN_FAIL(admin, RC_CANCELLED, "make sure, and then type its name",
-			  "no proof that the earlier boot of %s has ended", node);
-}
 
 static int forget(struct admin *admin)
 {
@@ -37,14 +19,15 @@ static int forget(struct admin *admin)
 		json_decref(answer);
 		return admin->err.rc;
 	}
+	/* S12: the node answers, and has no trace of the package. So would a clone. */
 	is_unseen = member_is_true(answer, "unseen");
 	json_decref(answer);
 	/* A halted node sends no heartbeats. */
 	if (!is_unseen && !admin_silent(admin, nodes))
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package attach",
 				  "%s is not off: its clusterd answers", node);
-	if (!cm_given.is_preview &&
-	    (is_unseen ? reboot_vouch(admin, node) : absent_vouch(admin, nodes_after(nodes, 0))))
+	if (!cm_given.is_preview && (is_unseen ? absent_vouch_reboot(admin, node)
+					       : absent_vouch(admin, nodes_after(nodes, 0))))
 		return admin->err.rc;
 	return change_one(admin, name, "package-forget", json_pack("{s:s}", "node", node),
 			  GOAL_NO_FAULT);

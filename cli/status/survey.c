@@ -136,6 +136,7 @@ static void finding_name(struct survey *survey, json_t *finding)
 {
 	const json_t *array = json_object_get(finding, "names");
 	const char *next = member_text(finding, "next"), *mark = strstr(next, "NAMES");
+	const char *first = strstr(next, "FIRST_NAME");
 	size_t count = json_array_size(array);
 	const char **names = calloc(count + 1, sizeof *names);
 	char list[TEXT_BYTES], text[3 * TEXT_BYTES];
@@ -148,6 +149,10 @@ static void finding_name(struct survey *survey, json_t *finding)
 		names[i] = json_string_value(json_array_get(array, i));
 	qsort(names, count, sizeof *names, name_compare);
 	hostlist_fold(names, count, list, sizeof list);
+	if (first && count) {
+		snprintf(text, sizeof text, "%.*s%s", (int)(first - next), next, names[0]);
+		object_put_text(survey->out, finding, "next", text);
+	}
 	free(names);
 	snprintf(text, sizeof text, "%s %s: %s",
 		 member_is(finding, "part", "loss") ? "loss of" : member_text(finding, "part"),

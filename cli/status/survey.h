@@ -47,7 +47,7 @@ void survey_part(struct survey *survey, const char *part, const char *name, cons
 		 const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 
 /* Add a finding about the latest row. The format gives its cause. Equal findings about several
- * machines become one. In `next`, "NAMES" stands for the names of the rows. */
+ * machines become one. In `next`, "NAMES" stands for the names of the rows, and "FIRST_NAME" at its end for one. */
 void survey_find(struct survey *survey, enum survey_level level, const char *effect,
 		 const char *next, const char *fmt, ...) __attribute__((format(printf, 5, 6)));
 

@@ -95,6 +95,7 @@ static void lost_look(struct survey *survey, const json_t *node)
 				 !member_text(json_object_get(node, "proof"), "data")[0];
 	int ends_by_itself = member_number(node, "reset_ms") > 0 && !needs_device;
 	char open[TEXT_BYTES], why[TEXT_BYTES] = "";
+	const int is_back = member_has(survey->cluster, "members", member_text(node, "name"));
 	int keeps_failing = 0;
 	const json_t *attempt;
 	size_t i;
@@ -117,9 +118,17 @@ static void lost_look(struct survey *survey, const json_t *node)
 				member_text(attempt, "means"), member_number(attempt, "failures"),
 				member_text(attempt, "why"));
 	}
+	if (is_back && member_number(node, "reset_ms") <= 0) {
+		survey_find(survey, SURVEY_UNPROTECTED,
+			    "what it ran before stays down until it is fenced, or you act",
+			    "if its earlier boot has ended: holdfast cluster confirm FIRST_NAME",
+			    "it is back after a crash, and no watchdog proves the end of its "
+			    "earlier boot%s",
+			    why);
+		return;
+	}
 	/* Its ejection fails at first, while lockd is still joining. */
-	if (member_has(survey->cluster, "members", member_text(node, "name")) &&
-	    member_number(node, "reset_ms") > 0) {
+	if (is_back) {
 		const int is_stuck = keeps_failing && !ends_by_itself;
 
 		survey_find(survey, is_stuck ? SURVEY_UNPROTECTED : SURVEY_DEGRADED,
@@ -134,8 +143,9 @@ static void lost_look(struct survey *survey, const json_t *node)
 	survey_find(survey, ends_by_itself ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
 		    ends_by_itself ? "these are taken over once their end is proven"
 				   : "these are not taken over until fencing works, or you act",
-		    ends_by_itself ? "holdfast status --watch"
-				   : "switch it off yourself, then: holdfast cluster confirm NAMES",
+		    ends_by_itself
+			    ? "holdfast status --watch"
+			    : "switch it off yourself, then: holdfast cluster confirm FIRST_NAME",
 		    "it was lost, and may still use its %s%s", open, why);
 }
 

@@ -70,7 +70,8 @@ static int idle_check(const struct clusterd *daemon, struct err *err)
 	if (!daemon->memory->is_idle)
 		return 0;
 	return err_set(err, RC_STATE, "if that was interrupted: cmhaltcl, and then cmruncl",
-		       "%s was started only for cmapplyconf", clusterd_name(daemon, daemon->self));
+		       "%s was started only for cmapplyconf or cmruncl -n",
+		       clusterd_name(daemon, daemon->self));
 }
 
 static void run_run(struct clusterd *daemon, struct rpc_call *call)
@@ -82,7 +83,7 @@ static void run_run(struct clusterd *daemon, struct rpc_call *call)
 		busy(call, &err);
 	} else if (daemon->memory->is_halted) {
 		daemon->memory->is_idle = is_idle;
-		command_tell(daemon, call, is_idle ? "starts, only to configure it," : "starts",
+		command_tell(daemon, call, is_idle ? "starts, only for its log," : "starts",
 			     node_bit(daemon->self));
 		daemon->memory->is_halted = 0;
 		node_settle(daemon);
@@ -332,7 +333,7 @@ static void tick(struct clusterd *daemon, mono_t now)
 
 static const struct clusterd_op ops[] = {
 	{ "run", run_run, ROLE_FULL_ADMIN, 0 },
-	{ "run-idle", run_run, ROLE_ROOT, 0 },
+	{ "run-idle", run_run, ROLE_FULL_ADMIN, 0 },
 	{ "halt", halt_run, ROLE_FULL_ADMIN, 0 },
 	{ "create", decree_run, ROLE_ROOT, 0 },
 	{ "override", decree_run, ROLE_FULL_ADMIN, 0 },

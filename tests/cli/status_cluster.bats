@@ -103,6 +103,9 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 	canned "$back | .nodes[1].fencing[0].failures = 6"
 	says UNPROTECTED 'back after a crash; fencing by reservation has failed 6 time(s): no path' 'until its old key is ejected'
 	[[ $output != *'switch it off'* ]]
+	canned '.lost = ["a", "b"] | .nodes[].reset_ms = null'
+	says UNPROTECTED 'no watchdog proves the end of its earlier boot' 'holdfast cluster confirm a'
+	[[ $output != *'confirm a,b'* ]]
 }
 
 @test "without quorum, and without clusterd" {

@@ -46,6 +46,19 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	serves b
 }
 
+@test "without watchdogs, the operator confirms that the earlier boot of a member has ended" {
+	scenario 2 tgtd --watchdog none
+	nodes power off a b
+	nodes power on a b
+	await a '.quorate and .members == ["a", "b"] and .lost == ["a", "b"]'
+	run -1 on a holdfast cluster confirm a </dev/null
+	[[ $output == *"no proof that the earlier boot of a has ended"* ]]
+	on a holdfast cluster confirm b <<<b
+	await a '.lost == ["a"]'
+	on a holdfast cluster confirm a <<<a
+	await a '.lost == []'
+}
+
 @test "a node that is halted right after its reboot keeps its power" {
 	cluster 2 --bmc --watchdog 4 --set 'MEMBER_TIMEOUT 2s'
 	nodes power off a b

@@ -40,6 +40,27 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	started 'db a'
 }
 
+@test "S5: a node that starts alone learns what a halted one has detached since" {
+	package db
+	runs_on a db
+	on b cmhaltnode
+	whole a
+	on a cmhaltnode -d
+	nodes ask b run
+	run -1 on b holdfast cluster override </dev/null
+	[[ $output == *"a is not off: its clusterd answers"* ]]
+	run -1 on a cmruncl -n a </dev/null
+	[[ $output == *"b is not off: its clusterd answers"* ]]
+	on b cmruncl -n b </dev/null
+	whole b
+	nodes is a '.state == "halted"'
+	eventually package_is b db '.settled and .state == "detached"'
+	on a cmrunnode
+	whole a b
+	runs_on a db
+	started 'db a'
+}
+
 @test "a unit stays in the file of a package that has started with it" {
 	package db 'service_name slow' 'service_cmd "/bin/sleep 900"' 'service_ready_cmd /bin/false' 'systemd_unit one'
 	eventually started 'db a'
