@@ -89,7 +89,10 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	[[ $output == *"Input/output error"* ]]
 	[ "$(blocks)" = "" ]
 	run -1 holdfast arbiter list
+	server_start env LD_PRELOAD="$HOLDFAST_BUILD/tests/faulty_sync.so"
+	run -1 client
 	chmod u-x folder/demo.area
+	server_start
 	[ "$(blocks --writes 1)" = 1:2.1 ]
 	holdfast arbiter list
 }

@@ -45,7 +45,7 @@ proof_is() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"$
 applied() { output=$(nodes ask a apply "\"text\":$1") && [[ $output != *'"busy"'* ]]; }
 apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs .)"; }
 
-@test "a command outlasts the lock disk, and restarts of both daemons without it" {
+@test "a command outlasts the lock disk, and restarts of all daemons without it" {
 	cluster 2 --lock tgtd --guard
 	holds a db
 	waits b db
@@ -53,12 +53,15 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	logged a 'lease.* lost'
 	nodes restart a lockd
 	logged a 'waiting for the lock disks'
+	nodes restart a watchdogd
 	nodes restart a clusterd
 	nodes back lock a
 	says a db 'lockd is back'
 	eventually lockd_is a '.state == "active"'
 	runs a db
 	[ ! -e b.db.pid ]
+	nodes ask a lock-lease "\"epoch\":$(status_of a .epoch)" | grep until_ns
+	nodes ask a lock-lease '"epoch":0' | grep 'does not rest on'
 	nodes restart b lockd
 	on a kill "$(<a.db.pid)"
 	starts b db

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
  * faulty_sync.c - for LD_PRELOAD: fdatasync() of a file waits while its mode has the sticky bit, and fails
- * while its owner may execute it. fsync() waits in the same way, also that of a folder.
+ * while its owner may execute it. fsync() does the same, but that of a folder only waits.
  */
 #include <errno.h>
 #include <sys/stat.h>
@@ -19,14 +19,13 @@ static mode_t mode_await(int fd)
 
 int fsync(int fd)
 {
-	mode_await(fd);
-	return (int)syscall(SYS_fsync, fd);
+	const mode_t mode = mode_await(fd);
+
+	errno = EIO;
+	return S_ISREG(mode) && (mode & S_IXUSR) ? -1 : (int)syscall(SYS_fsync, fd);
 }
 
 int fdatasync(int fd)
 {
-	mode_t mode = mode_await(fd);
-
-	errno = EIO;
-	return mode & S_IXUSR ? -1 : fsync(fd);
+	return fsync(fd);
 }

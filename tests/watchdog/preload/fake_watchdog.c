@@ -26,14 +26,11 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-enum { FDS_MAX = 1024, FAKE_MAJOR = 247, TEXT_MAX = 512 };
-
-static char is_fake[FDS_MAX];
+enum { FAKE_MAJOR = 247, TEXT_MAX = 512 };
 
 /* glibc's headers have several declarations for these names. */
 typedef int (*open_call)(const char *, int, ...);
 typedef ssize_t (*write_call)(int, const void *, size_t);
-typedef int (*close_call)(int);
 typedef int (*stat_call)(const char *, struct stat *);
 
 static void *real(const char *name)
@@ -105,20 +102,27 @@ static int fake_open(const char *name, int flags)
 	fd = socket(AF_UNIX, SOCK_SEQPACKET | (flags & O_CLOEXEC ? SOCK_CLOEXEC : 0), 0);
 	if (fd < 0)
 		return -1;
-	if (fd >= FDS_MAX || connect(fd, (struct sockaddr *)&address, sizeof address) != 0 ||
+	if (connect(fd, (struct sockaddr *)&address, sizeof address) != 0 ||
 	    ask(fd, request, NULL) != 0) {
 		error = errno;
-		REAL(close_call, "close")(fd);
+		close(fd);
 		errno = error;
 		return -1;
 	}
-	is_fake[fd] = 1;
 	return fd;
 }
 
+/* Also one that a former watchdogd has handed over. */
 static int fd_is_fake(int fd)
 {
-	return fd >= 0 && fd < FDS_MAX && is_fake[fd];
+	struct sockaddr_un peer = { 0 };
+	socklen_t bytes = sizeof peer - 1;
+	const int error = errno;
+	const int is_fake = getpeername(fd, (struct sockaddr *)&peer, &bytes) == 0 &&
+			    peer.sun_family == AF_UNIX && strstr(peer.sun_path, "devices.sock");
+
+	errno = error;
+	return is_fake;
 }
 
 /* ---- what is taken over ---- */
@@ -139,13 +143,6 @@ int open(const char *path, int flags, ...)
 }
 
 int open64(const char *path, int flags, ...) __attribute__((alias("open")));
-
-int close(int fd)
-{
-	if (fd_is_fake(fd))
-		is_fake[fd] = 0;
-	return REAL(close_call, "close")(fd);
-}
 
 /* What may be petted by a write is sent as text: printable, and cut. */
 ssize_t write(int fd, const void *data, size_t size)
