@@ -9,6 +9,7 @@
 #		and their time as a multiple of one write and one read
 #	idle	resident memory of lockd, and its processor time when nothing happens
 #	locks	join, lock, and takeover from a dead node on a fresh disk, beside sanlock
+#	abort	takeover with a guarded disk on LIO, which has PREEMPT AND ABORT and runs in a guest
 #	guest	what a node asks of its disk by the second, beside sbd and sanlock: in a guest of the lab,
 #		where all three have a watchdog of their own and the disk's own statistics count
 #
@@ -20,14 +21,14 @@ set -eu
 cd "$(dirname "$0")/../.."
 export HOLDFAST_BIN=${HOLDFAST_BIN:-$PWD/build/bin}
 export HOLDFAST_BUILD=${HOLDFAST_BUILD:-${HOLDFAST_BIN%/bin}}
-[ $# -gt 0 ] || set -- claims idle locks guest
+[ $# -gt 0 ] || set -- claims idle locks abort guest
 here=()
 for part; do
 	case $part in
 	claims | idle | locks) here+=("$part") ;;
-	guest) ;;
+	abort | guest) ;;
 	*)
-		echo "shared_disk.sh: no part \"$part\"; there are claims, idle, locks and guest" >&2
+		echo "shared_disk.sh: no part \"$part\"; there are claims, idle, locks, abort and guest" >&2
 		exit 2
 		;;
 	esac
@@ -45,6 +46,13 @@ if [ ${#here[@]} -gt 0 ] && [ "$(id -u)" -eq 0 ]; then
 elif [ ${#here[@]} -gt 0 ]; then
 	echo "${here[*]}: not measured, tgtd wants root."
 	echo
+fi
+
+if [[ " $* " == *" abort "* ]]; then
+	mkdir -p "$dir"/abort/{jail,work}
+	BENCH_FOLDER=$dir/abort tests/lab/run tests/bench/shared_disk/abort.py >"$dir/log" 2>&1 ||
+		{ tail "$dir/log" && status=1; }
+	cat "$dir/abort/table" || true
 fi
 
 [[ " $* " == *" guest "* ]] || exit "$status"

@@ -7,6 +7,7 @@ To be run in tests/watchdog/jail.sh. RUNS (20) of whatever is quick, SECONDS_IDL
 
 import os
 import pathlib
+import random
 import re
 import shutil
 import struct
@@ -20,7 +21,7 @@ sys.dont_write_bytecode = True  # nothing generated in the source folders
 import ours  # noqa: E402
 import sanlock  # noqa: E402
 from count_iscsi import Counter  # noqa: E402
-from world import (HELPERS, Failed, Target, children, effort, end_all, kill,  # noqa: E402
+from world import (BIN, HELPERS, Failed, Target, children, effort, end_all, kill,  # noqa: E402
                    make_file, median, memory_folder, now, resident_kib, run, seconds, table,
                    times, until)
 
@@ -32,7 +33,7 @@ ROUNDS = 200
 HEARTBEAT_S = 5
 QUIET_S, PAUSE_S = 0.2, 0.02  # after a claim: nothing more comes; between two claims
 COSTS = ("reads", "writes")
-WATCHDOGS = 16  # devices, one for each node of all measurements
+WATCHDOGS = 16 + 2 * RUNS  # devices, one for each node of all measurements
 STAMP_OF_NODE_1_AT = 4096 + 164  # docs/format-disk.md
 DRAIN_S = 2  # the default
 DATE = shutil.which("date")
@@ -109,6 +110,7 @@ class Pair:
         self.init_s = ours.init([disk])
         self.one = ours.Node(folder, [disk], 1, watchdogs, *options)
         self.join_s = self.one.join()
+        time.sleep(random.uniform(0, INTERVAL_MS / 1000))  # the phase between their heartbeats
         self.two = ours.Node(folder, [disk], 2, watchdogs, *options)
         self.second_s = self.two.join()
         self.status = self.one.status()
@@ -146,6 +148,20 @@ def guarded_takeover(folder: pathlib.Path, watchdogs: ours.Watchdogs) -> Pair:
     pair.take_over()
     target.end()
     return pair
+
+
+def show_abort(folder: pathlib.Path, watchdogs: ours.Watchdogs, url: str) -> None:
+    """The same on a LUN that has PREEMPT AND ABORT, with a new pair each time."""
+    samples = []
+    for number in range(RUNS):
+        pair = Pair(folder / f"abort{number}", watchdogs, "--guard", f"{ours.LOCK}={url}")
+        pair.take_over()
+        samples.append(pair.silent_s)
+        run([BIN / "holdfast", "pr", "clear", "--register", "--key", "0x1", "--for-real", "--yes", url])
+    goal = pair.status["member_timeout_ms"] / 1000 + 0.3
+    table([f"A guarded disk on LIO, {RUNS} runs", "least", "median", "most", "goal"],
+          [["last sign of life to first line of the command",
+            *map(seconds, (min(samples), median(samples), max(samples), goal))]], [48, 9, 9, 9, 9])
 
 
 def acquire(kinds: list) -> list[float]:
@@ -434,7 +450,9 @@ def main() -> int:
     try:
         ours.key_new(folder)
         watchdogs = ours.Watchdogs(folder, WATCHDOGS)
-        if not sanlock.is_installed():
+        if parts == ["abort"]:
+            show_abort(folder, watchdogs, os.environ["ABORTING_LUN"])
+        elif not sanlock.is_installed():
             print("sanlock is not installed: nothing to compare with.\n")
         elif parts != ["claims"]:
             peer = Sanlock(folder)

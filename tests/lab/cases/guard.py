@@ -208,6 +208,18 @@ def handover(lab):
     lab.check(not b.can_write(), "the disk stays reserved, and b stays out")
 
 
+@case("ten takeovers from a holder that lost its power, measured", bound=600, guests=3)
+def takeover_times(lab):
+    cluster, holder, other = pair(lab)
+    holder.take()
+    for _ in range(10):
+        cluster.take_over(holder, other, holder.guest.power_cut, "power cut")
+        holder.guest.wait_down(by="power-cut")
+        holder.guest.power_on()
+        holder.join()
+        holder, other = other, holder
+
+
 @case("an ejected node with a dirty ext4 loses its lock, is not reset, stays out, and returns by a "
       "reboot", bound=400, guests=3)
 def dirty_ext4(lab):
