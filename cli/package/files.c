@@ -479,7 +479,9 @@ int files_check(struct admin *admin)
 				  "agents may write",
 				  files.packages[i]->name);
 	FOR_EACH_NODE (n, admin->nodes)
-		if (node_validate(admin, n))
+		if (node_validate(admin, n) ||
+		    probe_aliases(admin, n, (const struct package *const *)files.packages,
+				  files.count))
 			return admin->err.rc;
 	if (!member_is_true(admin->status, "quorate"))
 		return 0;

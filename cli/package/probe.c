@@ -57,6 +57,61 @@ int probe_file(struct admin *admin, const struct package *package)
 			   json_pack("{s:s}", "text", text));
 }
 
+static int is_among(const char *name, const struct package *const *packages, size_t count)
+{
+	while (count--)
+		if (strcmp(packages[count]->name, name) == 0)
+			return 1;
+	return 0;
+}
+
+int probe_aliases(struct admin *admin, unsigned node, const struct package *const *packages,
+		  size_t count)
+{
+	json_t *taken =
+		json_object(); /* by the number of a device: a package, and its name for it */
+	char text[PACKAGE_TEXT_MAX];
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		const char *name = packages[i]->name, *user;
+		json_t *answer = NULL, *device, *other;
+		size_t d;
+
+		if (!package_may_run_on(packages[i], admin->names[node]))
+			continue;
+		package_write(packages[i], 1, text);
+		/* The validation has told of a node that does not answer. */
+		if (admin_ask(admin, node, "package-devices", json_pack("{s:s}", "text", text),
+			      &answer))
+			count = i;
+		json_array_foreach (json_object_get(answer, "devices"), d, device) {
+			const char *number = member_text(device, "number");
+			json_t *users = json_object_get(device, "users"),
+			       *earlier = json_object_get(taken, number);
+
+			json_object_update(users, earlier);
+			json_object_foreach (users, user, other) {
+				if (strcmp(user, name) != 0 && (json_object_get(earlier, user) ||
+								!is_among(user, packages, count)))
+					rc = ADMIN_FAIL(admin, RC_CONFIG,
+							"a resource belongs to one package; let "
+							"the other depend on that",
+							"package %s: on %s, %s is the same device "
+							"as %s of package %s",
+							name, admin->names[node],
+							member_text(device, "name"),
+							json_string_value(other), user);
+			}
+			json_object_set_new(taken, number,
+					    json_pack("{s:s}", name, member_text(device, "name")));
+		}
+		json_decref(answer);
+	}
+	json_decref(taken);
+	return rc;
+}
+
 int probe_applied(struct admin *admin, const char *name)
 {
 	return nodes_probe(admin, admin_listed(admin, "members"), name, "package-probe",

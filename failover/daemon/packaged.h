@@ -11,6 +11,7 @@
  *	change_io.c	what admins ask to be changed
  *	apply_io.c	the files of packages that they bring
  *	look_io.c	what they ask to see
+ *	alias_io.c	which names lead to the same device
  *	list_io.c	of that, where packages run
  *	value_io.c	values of nodes, and monitored subnets
  *	spare_io.c	copies of the package files and of their leftovers, for a start without the cluster
@@ -205,6 +206,10 @@ int look_is_guarded(const char *name);
 
 /* NULL, or true: "package-script" is worth asking. */
 json_t *look_legacy_flag(const struct package *package);
+
+/* ---- alias_io.c ---- */
+
+void alias_devices_run(struct rpc_call *call);
 
 int apply_work_out(struct change *change);
 int delete_work_out(struct change *change);

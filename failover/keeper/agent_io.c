@@ -283,7 +283,12 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 	    replicates_through_pacemaker(resource->agent.type))
 		return err_set(err, RC_CONFIG, "keep the database on a shared disk, or on DRBD",
 			       "its replication needs Pacemaker, so no copy would get the data");
-	return device ? storage_owner_check(keeper, device, err) : 0;
+	if (!device)
+		return 0;
+	return storage_owner_check(keeper, device, err)
+		       ?: storage_whole_check(
+				  keeper, device,
+				  package_agent_setting(resource, "Filesystem", "options"), err);
 }
 
 /* Could what starts before it bring what validate-all has missed? An address brings no file and no program. */

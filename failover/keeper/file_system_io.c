@@ -73,6 +73,11 @@ static int list_has(const char *list, const char *word)
 	return 0;
 }
 
+static int is_read_only(const char *options)
+{
+	return list_has(options, "ro") || list_has(options, "-oro") || list_has(options, "-r");
+}
+
 static void type_add(struct command *command, const struct resource *resource)
 {
 	if (!resource->fs.type || !resource->fs.type[0])
@@ -147,6 +152,19 @@ static int source_check(const struct keeper *keeper, const struct resource *reso
 	return is_tag(resource->name) && !storage_is_guarded(keeper, source)
 		       ? storage_tag_check(resource->name, err)
 		       : 0;
+}
+
+/* S11: its loop device has no name here, so the stop could not find all its mounts. */
+static int image_check(const struct resource *resource, struct err *err)
+{
+	const char *options = resource->fs.mount_options;
+	struct stat found;
+
+	if (is_read_only(options) || resource->name[0] != '/' || stat(resource->name, &found) ||
+	    !S_ISREG(found.st_mode))
+		return 0;
+	return err_set(err, RC_CONFIG, "put the file system on a block device, or mount it with ro",
+		       "%s: is an image file, whose stop cannot be proven", resource->name);
 }
 
 /* The mark. A file system that has failed may not even tell where its directory is. */
@@ -268,7 +286,8 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	if (stat(resource->fs.directory, &found) == 0 && !S_ISDIR(found.st_mode))
 		return err_set(err, RC_CONFIG, "check fs_directory", "%s: is no directory",
 			       resource->fs.directory);
-	if (storage_owner_check(keeper, resource->name, err))
+	if (storage_owner_check(keeper, resource->name, err) || image_check(resource, err) ||
+	    storage_whole_check(keeper, resource->name, resource->fs.mount_options, err))
 		return err->rc;
 	/* What starts before it may bring its source. */
 	if (resource != keeper->package->resources || keeper->package->dependencies_count)
@@ -295,8 +314,7 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 		return err_set(err, RC_STATE,
 			       "see findmnt, save what was written there, and unmount it",
 			       "%s: something else is mounted there", directory);
-	if (!stack[count - 1].is_writable && !list_has(options, "ro") &&
-	    !list_has(options, "-oro") && !list_has(options, "-r"))
+	if (!stack[count - 1].is_writable && !is_read_only(options))
 		return err_set(err, RC_STATE, "see dmesg", "%s: has become read-only", directory);
 	if (stat(taken.point, &found))
 		return err_set(err, RC_STATE, "see dmesg", "%s: %s", directory, strerror(errno));
@@ -346,7 +364,8 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
 	if (source_find(keeper, resource, source, err) ||
-	    source_check(keeper, resource, source, err) ||
+	    source_check(keeper, resource, source, err) || image_check(resource, err) ||
+	    storage_whole_check(keeper, source, resource->fs.mount_options, err) ||
 	    (device_number(source, number, &ignored) == 0 && device_prepare(resource, source, err)))
 		return err->rc;
 	if (taken_write(keeper, resource, number, 0, source, point, err) ||

@@ -24,6 +24,11 @@ int storage_is_guarded(const struct keeper *keeper, const char *path);
  * writes would be refused, and that lock's release would unmount it. */
 int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err);
 
+/* S5. RC_CONFIG: the package would start on the ejection alone, but the file system on this guarded device has other devices.
+ * `options` are those of the mount, or NULL. It reads the disk, and may wait (superblock_io.c). */
+int storage_whole_check(const struct keeper *keeper, const char *path, const char *options,
+			struct err *err);
+
 /* ---- copies of disks (copies_io.c). `tag`: "UUID=..." and its like. These calls read disks, and may wait. ---- */
 
 /* The device that has the tag. Those on the guarded disks come first; RC_CONFIG: several of these have it, or no

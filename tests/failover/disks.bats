@@ -147,6 +147,30 @@ nothing_is_lost() {
 	exec {held}<&-
 }
 
+@test "an external journal, an image file and one disk under two names are refused" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	conf() { printf '%s\n' "package_name $1" 'node_name a' "fs_name $2" "fs_directory /run/$1" 'auto_run no' "${@:3}" >"$1.conf"; }
+	on a debugfs -w -R 'ssv journal_inum 0' /dev/shared/db
+	conf db /dev/shared/db
+	run -1 on a cmcheckconf -P db.conf
+	[[ $output == *"has another device"*"takeover_proof all"* ]]
+	conf db /dev/shared/db 'takeover_proof all'
+	on a cmapplyconf -f -P db.conf
+	touch image
+	conf image "$PWD/image"
+	run -1 on a cmcheckconf -P image.conf
+	[[ $output == *"is an image file"* ]]
+	on a sh -c 'mknod /dev/shared/x b 7 250 && ln -s x /dev/shared/y'
+	conf x /dev/shared/x
+	conf y /dev/shared/y
+	run -1 on a cmcheckconf -P x.conf -P y.conf
+	[[ $output == *"/dev/shared/y is the same device as /dev/shared/x of package x"* ]]
+	on a cmapplyconf -f -P x.conf
+	run -1 on a cmcheckconf -P y.conf
+	[[ $output == *"same device"* ]]
+	on a cmcheckconf -P x.conf
+}
+
 @test "a node that stands still is ejected with one drain, and its writes fail" {
 	cluster 2 --packages --shared db --watchdog none
 	db_add

@@ -26,6 +26,12 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	trace_is 'pre start,post start,post stop,pre stop'
 }
 
+@test "S5: an address waits until the former node has lost it" {
+	text 'ip_address 10.9.9.9' | ask start running proven=1
+	await 'starting * waits for proof that the former node has lost its addresses*'
+	halt
+}
+
 @test "nothing survives a stop, and nothing else is killed" {
 	script wild 'trap "" TERM' '(setsid sleep 1002 &)' 'exec sleep 1003'
 	script leaves '(setsid sleep 1004 &)'
@@ -183,6 +189,15 @@ is_left_alone() {
 	is_left_alone
 	remounted mine tmpfs rw -t tmpfs theirs
 	is_left_alone
+	exec {first}<&- {second}<&-
+}
+
+@test "a file system that fsck cannot mend is not mounted" {
+	local one other first second
+	twins
+	script fsck 'exit 4'
+	PATH=$T:$PATH start "fs_name $one" "fs_directory /run/$P" 'fs_type ext4'
+	await 'halted start here none ended*fsck has ended with status 4*'
 	exec {first}<&- {second}<&-
 }
 

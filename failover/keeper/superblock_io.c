@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * superblock_io.c - does a file system write to more devices than the one that names it? See storage.h.
+ *
+ * It is asked during a takeover, so the superblock is read here, and not by a program.
+ */
+#include <endian.h>
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "failover/keeper/storage.h"
+
+/* Offsets on the device: "ext4 Data Structures and Algorithms", 3.1, and struct btrfs_super_block. */
+enum {
+	EXT_MAGIC_AT = 1024 + 0x38,
+	EXT_COMPAT_AT = 1024 + 0x5c,
+	EXT_JOURNAL_INODE_AT = 1024 + 0xe0,
+	EXT_MAGIC = 0xef53,
+	EXT_HAS_JOURNAL = 4,
+	BTRFS_MAGIC_AT = 0x10040,
+	BTRFS_DEVICES_AT = 0x10088,
+};
+
+/* Little-endian; 0 if it cannot be read. The mount fails then. */
+static uint64_t field_read(int fd, off_t at, size_t bytes)
+{
+	uint64_t value = 0;
+
+	return pread(fd, &value, bytes, at) == (ssize_t)bytes ? le64toh(value) : 0;
+}
+
+static int superblock_names_more(const char *path)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	char magic[8];
+	int has_more;
+
+	if (fd < 0)
+		return 0;
+	if (field_read(fd, EXT_MAGIC_AT, 2) == EXT_MAGIC)
+		has_more = (field_read(fd, EXT_COMPAT_AT, 4) & EXT_HAS_JOURNAL) &&
+			   !field_read(fd, EXT_JOURNAL_INODE_AT, 4);
+	else
+		has_more = pread(fd, magic, sizeof magic, BTRFS_MAGIC_AT) == sizeof magic &&
+			   memcmp(magic, "_BHRfS_M", sizeof magic) == 0 &&
+			   field_read(fd, BTRFS_DEVICES_AT, 8) > 1;
+	close(fd);
+	return has_more;
+}
+
+int storage_whole_check(const struct keeper *keeper, const char *path, const char *options,
+			struct err *err)
+{
+	/* XFS does not mount without them. */
+	const int is_named = options && (strstr(options, "logdev=") || strstr(options, "rtdev="));
+
+	if (keeper->package->waits_for_all || !storage_is_guarded(keeper, path) ||
+	    !(is_named || superblock_names_more(path)))
+		return 0;
+	return err_set(err, RC_CONFIG, "set takeover_proof all",
+		       "%.200s: its file system has another device, as for a journal, to which "
+		       "an ejected node could go on writing",
+		       path);
+}
