@@ -26,11 +26,17 @@ static int silence_check(struct admin *admin, unsigned node)
 	return 0;
 }
 
+static int is_typed(const char *prompt, const char *name)
+{
+	char line[128];
+
+	return ask_or_read(prompt, line, sizeof line) && strcmp(line, name) == 0;
+}
+
 int absent_vouch(struct admin *admin, unsigned node)
 {
 	const char *name = admin->names[node];
 	const int has_clusterd = json_object_get(admin->status, "state") != NULL;
-	char line[128];
 
 	if (silence_check(admin, node))
 		return RC_STATE;
@@ -41,8 +47,7 @@ int absent_vouch(struct admin *admin, unsigned node)
 		member_is_true(admin->status, "quorate")
 			? ""
 			: "Nodes that were added while this one was away must be off too.\n");
-	if (ask_or_read("Type its name if it is off: ", line, sizeof line) &&
-	    strcmp(line, name) == 0)
+	if (is_typed("Type its name if it is off: ", name))
 		return !has_clusterd ? 0 : admin_look(admin) ?: silence_check(admin, node);
 	return ADMIN_FAIL(admin, RC_CANCELLED, "switch it off, and then type its name",
 			  "no proof that %s is off", name);
@@ -50,15 +55,12 @@ int absent_vouch(struct admin *admin, unsigned node)
 
 int absent_vouch_reboot(struct admin *admin, const char *name)
 {
-	char line[128];
-
 	fprintf(stderr,
 		"Nothing proves that %s has rebooted. If it is a copy of a machine that still "
 		"runs,\n"
 		"two will write the same data. Go and look. Your word is recorded.\n",
 		name);
-	if (ask_or_read("Type its name if the earlier boot has ended: ", line, sizeof line) &&
-	    strcmp(line, name) == 0)
+	if (is_typed("Type its name if the earlier boot has ended: ", name))
 		return 0;
 	return ADMIN_FAIL(admin, RC_CANCELLED, "make sure, and then type its name",
 			  "no proof that the earlier boot of %s has ended", name);
