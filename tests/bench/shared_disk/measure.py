@@ -22,8 +22,8 @@ import ours  # noqa: E402
 import sanlock  # noqa: E402
 from count_iscsi import Counter  # noqa: E402
 from world import (BIN, HELPERS, Failed, Target, children, effort, end_all, kill,  # noqa: E402
-                   make_file, median, memory_folder, now, resident_kib, run, seconds, table,
-                   times, until)
+                   make_file, median, memory_folder, now, resident_kib, run, seconds, start,
+                   table, times, until)
 
 RUNS = int(os.environ.get("RUNS", "20"))
 SECONDS = int(os.environ.get("SECONDS_IDLE", "30"))
@@ -417,6 +417,9 @@ def show_idle(folder: pathlib.Path, watchdogs: ours.Watchdogs, peer: Sanlock | N
         node.join()
     watched = {what: node.lockd.pid for what, node in nodes.items()}
     watched["  and its holdfast-iscsi"], = children(watched["lockd, one iSCSI LUN"])
+    files = [make_file(folder / f"bare{number}.disk", 1) for number in range(3)]
+    bare = start([HELPERS / "bare_beat", INTERVAL_MS, *files], folder / "bare.log")
+    watched["the I/O of three files alone"] = bare.pid
     if peer:
         watched["sanlock, one file"] = peer.hosts[1].daemon.pid
     # One lease after its start lockd reads every named lock, once. That is not idleness.
@@ -436,6 +439,7 @@ core. sanlock renews every 20 s, and has locked none of its memory here.
 """)
     for node in nodes.values():
         node.end()
+    kill(bare)
     target.end()
 
 
