@@ -8,6 +8,8 @@
 #include "cli/fence/fence.h"
 #include "fence-agents/fencer/fence_effect.h"
 
+enum { CUT_ROUNDS = 2 }; /* after so many, the operator must look */
+
 static int silence_check(struct admin *admin, unsigned node)
 {
 	json_t *channel;
@@ -77,24 +79,41 @@ static int power_cut(struct fence_run *run, enum fencer_op op)
 	return CLI_EXIT_NOT;
 }
 
-static int is_fenced(struct admin *admin, unsigned node)
+static int power_read(struct fence_run *run, enum fencer_op op)
+{
+	struct fencer_report *report = NULL;
+	int is_off;
+
+	if (!fence_target_keep_power(run->conf, &run->conf->targets[run->targets[0]]) ||
+	    fence_report_make(run, op, 1, &report))
+		return CLI_EXIT_NOT;
+	is_off = report->targets[0].rc == 0 && report->targets[0].state == POWER_OFF;
+	return fence_report_end(run, report, is_off ? CLI_EXIT_OK : CLI_EXIT_NOT);
+}
+
+/* FENCER_OFF cuts its power, FENCER_STATUS only looks. */
+static int is_off_after(struct admin *admin, unsigned node, enum fencer_op op)
 {
 	char *args[] = { admin->names[node], NULL };
 	struct cli fence = *admin->cli;
+
+	fence.args = args;
+	fence.args_count = 1;
+	fence.timeout_ms = 0;
+	return fence_operate(&fence, op, op == FENCER_OFF ? power_cut : power_read) == CLI_EXIT_OK;
+}
+
+static int may_cut(struct admin *admin, unsigned node)
+{
 	char question[96];
 
 	if (!member_is_true(admin_node(admin, node), "has_power"))
 		return 0;
 	snprintf(question, sizeof question, "Cut the power of %s?", admin->names[node]);
-	if (admin_consent(admin, question)) {
-		cli_warn(admin->cli, "%s is not fenced; --yes would cut its power",
-			 admin->names[node]);
-		return 0;
-	}
-	fence.args = args;
-	fence.args_count = 1;
-	fence.timeout_ms = 0;
-	return fence_operate(&fence, FENCER_OFF, power_cut) == CLI_EXIT_OK;
+	if (admin_consent(admin, question) == 0)
+		return 1;
+	cli_warn(admin->cli, "%s is not fenced; --yes would cut its power", admin->names[node]);
+	return 0;
 }
 
 int absent_strangers_check(struct admin *admin, const json_t *status)
@@ -104,18 +123,32 @@ int absent_strangers_check(struct admin *admin, const json_t *status)
 	return why[0] ? ADMIN_FAIL(admin, RC_STATE, NULL, "%s", why) : 0;
 }
 
+/* S2, S5: the silent nodes may be a cluster, which switches on again whom it has fenced. So all must be off at one time.
+ * The last step is therefore a read of each device, with no question and no cut after it. */
 int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 {
+	nodes_t open = silent, cuttable = 0;
+
 	*vouched = 0;
 	FOR_EACH_NODE (n, silent)
 		if (silence_check(admin, n))
 			return RC_STATE;
-	FOR_EACH_NODE (n, silent) {
-		if (is_fenced(admin, n))
-			continue;
-		if (absent_vouch(admin, n))
-			return admin->err.rc;
-		*vouched |= node_bit(n);
+	FOR_EACH_NODE (n, silent)
+		cuttable |= may_cut(admin, n) ? node_bit(n) : 0;
+	for (unsigned round = 0; open; round++) {
+		FOR_EACH_NODE (n, open & cuttable)
+			if (round >= CUT_ROUNDS || !is_off_after(admin, n, FENCER_OFF))
+				cuttable &= ~node_bit(n);
+		FOR_EACH_NODE (n, open & ~cuttable)
+			if (absent_vouch(admin, n))
+				return admin->err.rc;
+		*vouched |= open & ~cuttable;
+		open = 0;
+		FOR_EACH_NODE (n, nodes_count(silent) > 1 ? cuttable : 0)
+			open |= is_off_after(admin, n, FENCER_STATUS) ? 0 : node_bit(n);
+		if (open)
+			cli_warn(admin->cli, "%s: is not read as off any more",
+				 ADMIN_NAMES(admin, open));
 	}
 	return 0;
 }

@@ -18,7 +18,7 @@ int absent_vouch_reboot(struct admin *admin, const char *name);
 /* RC_STATE: by this status, a node is heard that the configuration lacks. Nobody could vouch for it. */
 int absent_strangers_check(struct admin *admin, const json_t *status);
 
-/* Each of these is fenced, or else vouched for. If one shows life, none is touched. */
+/* Each of these is fenced, or else vouched for, until all are off at once. If one shows life, none is touched. */
 int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched);
 
 /* Let `asked` go on without these nodes. Each is fenced, or vouched for. One that answers is refused. */

@@ -235,3 +235,32 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	on a holdfast cluster confirm b <<<b
 	await a '.nodes[1].proof.processes == "operator"'
 }
+
+@test "S5: an override cuts a node again that was switched on while it asked about another" {
+	cluster 3 --bmc --set 'POWER_ON_AFTER_FENCE no'
+	sed '/FENCE_LEVEL 1 bmc-c/d' "$NODES/cluster.conf" >next.conf
+	chmod 600 next.conf
+	on a cmapplyconf -f --timeout 120 -C "$PWD/next.conf"
+	nodes power off a b c
+	nodes power on a
+	await a 'all(.nodes[].channels[]; .state == "down") and .arbiters[0].state == "up"'
+	rm "$NODES/b/bmc1/switch"
+	# shellcheck disable=SC2094 # it answers what the command asks
+	{
+		eventually grep -qs 'Nothing proves that c is off' said
+		echo 1 >"$NODES/b/bmc1/power"
+		echo c
+	} | on a holdfast cluster override --yes --timeout 120 >said 2>&1
+	grep 'b: is not read as off any more' said
+	[ "$(<"$NODES/b/bmc1/power")" = 0 ]
+	members a
+}
+
+@test "S5: a level that may only cut a port is no proof that a node is off" {
+	printf '%s\n' '#!/bin/sh' 'grep -q action=status && exit 2' 'exit 0' >fence_port
+	chmod 755 fence_port
+	printf '%s\n' 'FENCE_DEVICE port' "FENCE_AGENT $PWD/fence_port" 'NODE_NAME b' 'FENCE_LEVEL 1 port' >port.conf
+	chmod 600 port.conf
+	run -1 "$HOLDFAST_BIN/holdfast-power" off "$PWD/port.conf" b 9000000000000000
+	[[ $output == "no level is known to switch its power"* ]]
+}
