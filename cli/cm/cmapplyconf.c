@@ -26,6 +26,20 @@ static const struct option_row options[] = {
 	{ 0 },
 };
 
+/* Can that node still reach this one with the file that it has? */
+static int is_in_reach(const struct admin *admin, unsigned node)
+{
+	const struct cluster_conf *now = &check.applied.conf, *next = &check.draft.conf;
+	int shares = 0;
+
+	for (unsigned c = 0; c < now->heartbeats_count && c < next->heartbeats_count; c++)
+		shares |= strcmp(now->nodes[node].heartbeats[c].ip,
+				 next->nodes[node].heartbeats[c].ip) == 0 &&
+			  strcmp(now->nodes[admin->self].heartbeats[c].ip,
+				 next->nodes[admin->self].heartbeats[c].ip ?: "") == 0;
+	return shares && now->port == next->port;
+}
+
 static int change(struct admin *admin)
 {
 	const struct cluster_conf *next = &check.draft.conf;
@@ -47,7 +61,12 @@ static int change(struct admin *admin)
 	admin_say(admin, "done", "The configuration is in force on %s.",
 		  ADMIN_NAMES(admin, members));
 	FOR_EACH_NODE (n, next->node_set & admin->nodes & ~members)
-		admin_say(admin, "next", "%s takes it when it returns.", admin->names[n]);
+		admin_say(admin, "next",
+			  is_in_reach(admin, n)
+				  ? "%s takes it when it returns."
+				  : "%s cannot return with its old file. Copy this one to it: see "
+				    "ADDED NODES in holdfast-cluster(8).",
+			  admin->names[n]);
 	FOR_EACH_NODE (n, next->node_set & ~admin->nodes)
 		admin_say(admin, "next", "Let the new node join: holdfast cluster invite %s",
 			  next->nodes[n].name);
