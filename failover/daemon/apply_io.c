@@ -70,7 +70,9 @@ static int stands_for(const struct resource *next, const struct resource *old)
 	if (next->kind != old->kind || !package_resources_take_the_same(next, old))
 		return 0;
 	if (old->kind == RESOURCE_AGENT)
-		return strcmp(next->agent.type, old->agent.type) == 0;
+		return strcmp(next->agent.type, old->agent.type) == 0 &&
+		       (resource_reach(next) == resource_reach(old) ||
+			resource_reach(next) == REACH_BEYOND_DISKS);
 	if (old->kind == RESOURCE_SCRIPT)
 		return next->script.is_legacy || !old->script.is_legacy;
 	return old->kind == RESOURCE_PRE_SCRIPT || old->kind == RESOURCE_SERVICE ||
@@ -101,10 +103,14 @@ static const struct resource *first_unnamed(const struct package *old, const str
 static int running_check(struct change *change, unsigned p)
 {
 	const struct package *old = packaged.world.packages[p];
-	const struct resource *it = old && is_anywhere(&change->world.states[p])
-					    ? first_unnamed(old, brought[p])
-					    : NULL;
+	const struct resource *it;
 
+	if (!old || !is_anywhere(&change->world.states[p]))
+		return 0;
+	if (old->waits_for_all && !brought[p]->waits_for_all)
+		return err_set(&change->err, RC_STATE, "stop it first",
+			       "package %s: runs, and still needs takeover_proof all", old->name);
+	it = first_unnamed(old, brought[p]);
 	return it ? err_set(&change->err, RC_STATE, "stop it first",
 			    "package %s: runs, and still uses %s", old->name, it->name)
 		  : 0;
@@ -126,11 +132,11 @@ int apply_adoption_check(struct change *change)
 		return err_set(&change->err, RC_STATE, next,
 			       "package %s: the file with which it was started cannot be read",
 			       logged->name);
-	if (it)
+	if (it || (started.waits_for_all && !logged->waits_for_all))
 		return err_set(&change->err, RC_STATE, next,
 			       "package %s: was started from an old file, and uses %s as the "
 			       "cluster's file does not",
-			       logged->name, it->name);
+			       logged->name, it ? it->name : "takeover_proof");
 	return 0;
 }
 

@@ -286,7 +286,7 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 	if (!device)
 		return 0;
 	return storage_owner_check(keeper, device, err)
-		       ?: storage_whole_check(
+		       ?: file_system_source_check(
 				  keeper, device,
 				  package_agent_setting(resource, "Filesystem", "options"), err);
 }
@@ -357,7 +357,7 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	if (settings_check(keeper, resource, err))
 		return RC_UNSUPPORTED;
 	agent_prepare(&agent, keeper, resource);
-	if (stray_stop(&agent, keeper, err))
+	if (stray_stop(&agent, keeper, err) || file_system_agent_take(keeper, resource, err))
 		return RC_STATE;
 	status = agent_run(&agent, "start", resource->start_ms, 0, err);
 	if (status < 0)

@@ -162,8 +162,12 @@ static enum keep_outcome call_make(const struct keeper *keeper, unsigned item,
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && it->call == CALL_STOP && driver_of(resource) == &script_driver)
 		remains_tell(keeper, item);
-	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL))
+	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL)) {
 		item_clear(keeper, item);
+		if (resource->kind == RESOURCE_AGENT &&
+		    file_system_agent_end(keeper, resource, err))
+			return OUTCOME_FAILED;
+	}
 	if (rc == CHECK_UNREACHED)
 		return OUTCOME_UNREACHED;
 	if (rc == CHANGE_KILLED)

@@ -2,7 +2,7 @@
  *
  * file_system_io.c - a file system as a resource: `fs_name`.
  *
- * Caller: the keeper, through file_system_driver.
+ * Caller: the keeper, through file_system_driver; agent_io.c, for the agent Filesystem.
  *
  * A block device must be free before the mount. So all its later mounts stem from ours, and the stop ends them all
  * (S11). Other sources (NFS, a bind mount) may share their file system, and only the mount on the directory is ended.
@@ -19,6 +19,7 @@
 #include <unistd.h>
 
 #include "failover/keeper/storage.h"
+#include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/mount_point.h"
@@ -136,11 +137,11 @@ static int is_tag(const char *name)
 }
 
 /* The path behind UUID= and its like. Anything else stays as it is. */
-static int source_find(const struct keeper *keeper, const struct resource *resource,
-		       char source[PATH_MAX], struct err *err)
+static int name_resolve(const struct keeper *keeper, const char *name, char source[PATH_MAX],
+			struct err *err)
 {
-	snprintf(source, PATH_MAX, "%s", resource->name);
-	return is_tag(resource->name) ? storage_tag_find(keeper, resource->name, source, err) : 0;
+	snprintf(source, PATH_MAX, "%s", name);
+	return is_tag(name) ? storage_tag_find(keeper, name, source, err) : 0;
 }
 
 /* S12: is it the device that is meant? */
@@ -154,17 +155,24 @@ static int source_check(const struct keeper *keeper, const struct resource *reso
 		       : 0;
 }
 
-/* S11: its loop device has no name here, so the stop could not find all its mounts. */
-static int image_check(const struct resource *resource, struct err *err)
+/* S11: a loop device that mount(8) makes has no name here, so the stop could not find all its mounts. */
+int file_system_source_check(const struct keeper *keeper, const char *source, const char *options,
+			     struct err *err)
 {
-	const char *options = resource->fs.mount_options;
+	const char *words = options ?: "";
+	const int is_bound = list_has(words, "bind") || list_has(words, "--bind");
 	struct stat found;
 
-	if (is_read_only(options) || resource->name[0] != '/' || stat(resource->name, &found) ||
-	    !S_ISREG(found.st_mode))
-		return 0;
-	return err_set(err, RC_CONFIG, "put the file system on a block device, or mount it with ro",
-		       "%s: is an image file, whose stop cannot be proven", resource->name);
+	if (!is_read_only(words) &&
+	    (list_has(words, "loop") || strstr(words, "-oloop") || strstr(words, "loop=") ||
+	     strstr(words, "offset=") || strstr(words, "sizelimit=") ||
+	     (!is_bound && source[0] == '/' && stat(source, &found) == 0 &&
+	      S_ISREG(found.st_mode))))
+		return err_set(err, RC_CONFIG, "mount a block device directly, or mount it with ro",
+			       "%.200s: would be mounted through a loop device, whose end cannot "
+			       "be proven",
+			       source);
+	return storage_whole_check(keeper, source, options, err);
 }
 
 /* The mark. A file system that has failed may not even tell where its directory is. */
@@ -174,6 +182,7 @@ struct taken {
 	uint64_t sequence;  /* of its disk; 0: unknown */
 	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
 	const char *source, *point;
+	int is_device_only; /* no other mount on the point is the package's */
 };
 
 static int taken_read(const struct keeper *keeper, const struct resource *resource,
@@ -238,7 +247,7 @@ static int is_renumbered(const struct keeper *keeper, const struct resource *res
 
 	return taken->number[0] &&
 	       (device_is_gone(taken->number, taken->sequence) || !taken_may_be_used(taken)) &&
-	       source_find(keeper, resource, source, &ignored) == 0 &&
+	       name_resolve(keeper, resource->name, source, &ignored) == 0 &&
 	       device_number(source, number, &ignored) == 0 && mounted_is_of(mounted, number) &&
 	       source_check(keeper, resource, source, &ignored) == 0;
 }
@@ -272,7 +281,7 @@ static unsigned needs(const struct keeper *keeper, const struct resource *resour
 	char source[PATH_MAX];
 	struct err ignored;
 
-	if (source_find(keeper, resource, source, &ignored) == 0 &&
+	if (name_resolve(keeper, resource->name, source, &ignored) == 0 &&
 	    storage_is_guarded(keeper, source))
 		return 0;
 	return group ? volumes_driver.needs(keeper, group) : PROVEN_PROCESSES;
@@ -286,13 +295,13 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	if (stat(resource->fs.directory, &found) == 0 && !S_ISDIR(found.st_mode))
 		return err_set(err, RC_CONFIG, "check fs_directory", "%s: is no directory",
 			       resource->fs.directory);
-	if (storage_owner_check(keeper, resource->name, err) || image_check(resource, err) ||
-	    storage_whole_check(keeper, resource->name, resource->fs.mount_options, err))
+	if (storage_owner_check(keeper, resource->name, err) ||
+	    file_system_source_check(keeper, resource->name, resource->fs.mount_options, err))
 		return err->rc;
 	/* What starts before it may bring its source. */
 	if (resource != keeper->package->resources || keeper->package->dependencies_count)
 		return 0;
-	if (source_find(keeper, resource, source, err))
+	if (name_resolve(keeper, resource->name, source, err))
 		return err->rc;
 	if (source[0] == '/' && source[1] != '/' && stat(source, &found))
 		return err_set(err, RC_CONFIG, "check fs_name, and name its volume group with vg",
@@ -363,9 +372,9 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (mounted_at(point, stack))
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	if (source_find(keeper, resource, source, err) ||
-	    source_check(keeper, resource, source, err) || image_check(resource, err) ||
-	    storage_whole_check(keeper, source, resource->fs.mount_options, err) ||
+	if (name_resolve(keeper, resource->name, source, err) ||
+	    source_check(keeper, resource, source, err) ||
+	    file_system_source_check(keeper, source, resource->fs.mount_options, err) ||
 	    (device_number(source, number, &ignored) == 0 && device_prepare(resource, source, err)))
 		return err->rc;
 	if (taken_write(keeper, resource, number, 0, source, point, err) ||
@@ -411,7 +420,7 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 
 	if (taken_may_be_used(taken))
 		mounts_end(taken->number, NULL, signal, search);
-	else if (own)
+	else if (own && !taken->is_device_only)
 		mounts_end(own->number, taken->point, signal, search);
 	else
 		return 0;
@@ -435,17 +444,39 @@ static void copies_detach(const struct taken *taken)
 		keeper_say("%s: made anew, to detach it in other mount namespaces", taken->point);
 }
 
-static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
+/* End all its mounts and their users, the mildest way first. */
+static int remains_await(const struct keeper *keeper, const struct taken *taken, struct err *err)
 {
 	const uint64_t rounds = GRACE_ROUNDS +
 				KILL_ROUNDS * ((uint64_t)keeper->package->umount_retries + 1);
+	enum mounts_search search = MOUNTS_OPEN;
+	int signal = SIGTERM;
+
+	for (uint64_t round = 0; remains_end(taken, signal, search); round += !mounts_late()) {
+		if (round == rounds)
+			return err_set(err, RC_BUSY,
+				       "look for an NFS export, a loop device or a swap file on it",
+				       "%.200s: stays in use", taken->point);
+		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
+		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
+		if (signal)
+			search = round + SUSPICIOUS_ROUNDS < rounds ? MOUNTS_MAPPED : MOUNTS_HIDDEN;
+		if (round + SUSPICIOUS_ROUNDS == rounds || round + DETACHED_ROUNDS == rounds)
+			mounts_searches_await();
+		if (round + DETACHED_ROUNDS == rounds)
+			copies_detach(taken);
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+	return 0;
+}
+
+static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
+{
 	struct command command = { .argv = { "umount" }, .count = 1 };
 	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
 	const size_t count = taken_look(keeper, resource, &taken, stack);
 	struct err ignored;
-	enum mounts_search search = MOUNTS_OPEN;
-	int signal = SIGTERM;
 
 	if (!taken.point)
 		return 0;
@@ -460,21 +491,8 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 		keeper_say("%s: what is there is not the package's, and stays mounted; unmount it "
 			   "before the next start here",
 			   taken.point);
-	for (uint64_t round = 0; remains_end(&taken, signal, search); round += !mounts_late()) {
-		if (round == rounds)
-			return err_set(err, RC_BUSY,
-				       "look for an NFS export, a loop device or a swap file on it",
-				       "%s: stays in use", resource->fs.directory);
-		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
-		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
-		if (signal)
-			search = round + SUSPICIOUS_ROUNDS < rounds ? MOUNTS_MAPPED : MOUNTS_HIDDEN;
-		if (round + SUSPICIOUS_ROUNDS == rounds || round + DETACHED_ROUNDS == rounds)
-			mounts_searches_await();
-		if (round + DETACHED_ROUNDS == rounds)
-			copies_detach(&taken);
-		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
-	}
+	if (remains_await(keeper, &taken, err))
+		return err->rc;
 	storage_unmark(keeper, resource);
 	return 0;
 }
@@ -486,3 +504,32 @@ const struct resource_driver file_system_driver = {
 	.check = check,
 	.stop = stop,
 };
+
+/* ---- the agent Filesystem ---- */
+
+int file_system_agent_take(const struct keeper *keeper, const struct resource *resource,
+			   struct err *err)
+{
+	const char *device = resource_use(resource).device;
+	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
+	char source[PATH_MAX], point[PATH_MAX], number[DEVICE_NUMBER_BYTES];
+	struct err ignored;
+
+	/* The agent says what is wrong. A device that is in use is somebody else's. */
+	if (!device || !directory || name_resolve(keeper, device, source, &ignored) ||
+	    device_number(source, number, &ignored) || device_is_free(source, &ignored))
+		return 0;
+	return taken_write(keeper, resource, number, 0, source,
+			   realpath(directory, point) ?: directory, err);
+}
+
+int file_system_agent_end(const struct keeper *keeper, const struct resource *resource,
+			  struct err *err)
+{
+	struct taken taken = { .is_device_only = 1 };
+
+	if (taken_read(keeper, resource, &taken) && remains_await(keeper, &taken, err))
+		return err->rc;
+	storage_unmark(keeper, resource);
+	return 0;
+}

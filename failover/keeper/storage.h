@@ -29,6 +29,16 @@ int storage_owner_check(const struct keeper *keeper, const char *path, struct er
 int storage_whole_check(const struct keeper *keeper, const char *path, const char *options,
 			struct err *err);
 
+/* ---- file_system_io.c ---- */
+
+/* RC_CONFIG: the end of a mount of this source with these options (or NULL) could not be proven. */
+int file_system_source_check(const struct keeper *keeper, const char *source, const char *options,
+			     struct err *err);
+
+/* S11: the agent Filesystem unmounts in one mount namespace. So its device is marked before its start, and after its stop all
+ * other mounts of that device are ended. For other agents both do nothing. */
+resource_call file_system_agent_take, file_system_agent_end;
+
 /* ---- copies of disks (copies_io.c). `tag`: "UUID=..." and its like. These calls read disks, and may wait. ---- */
 
 /* The device that has the tag. Those on the guarded disks come first; RC_CONFIG: several of these have it, or no

@@ -72,11 +72,11 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	printf '%s\n' '#!/bin/sh' >control
 	chmod 755 control
 	package db "run_script $PWD/control" 'service_name slow' 'service_cmd "/bin/sleep 900"' 'service_ready_cmd /bin/false' \
-		'agent_name x' 'agent_type ocf:heartbeat:IPaddr2'
+		'takeover_proof all' 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2'
 	eventually started 'db a'
-	for change in s/IPaddr2/Dummy/ s/run_script/external_script/; do
+	for change in s/IPaddr2/Dummy/ s/run_script/external_script/ /takeover_proof/d '/agent_type/a agent_disks_only yes'; do
 		run ! op a package-apply "texts: [$(sed "$change" db.conf | jq -Rs .)]"
-		[[ $output == *"still uses"* ]]
+		[[ $output == *"runs, and still"* ]]
 	done
 	op a package-apply "texts: [$(sed 's/agent_name x/agent_name y/' db.conf | jq -Rs .)]"
 }

@@ -150,16 +150,32 @@ nothing_is_lost() {
 @test "an external journal, an image file and one disk under two names are refused" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	conf() { printf '%s\n' "package_name $1" 'node_name a' "fs_name $2" "fs_directory /run/$1" 'auto_run no' "${@:3}" >"$1.conf"; }
-	on a debugfs -w -R 'ssv journal_inum 0' /dev/shared/db
-	conf db /dev/shared/db
-	run -1 on a cmcheckconf -P db.conf
-	[[ $output == *"has another device"*"takeover_proof all"* ]]
+	has_another() {
+		conf db /dev/shared/db "$@"
+		run -1 on a cmcheckconf -P db.conf
+		[[ $output == *"has another device"*"takeover_proof all"* ]]
+	}
+	has_another 'fs_mount_opt "-o logdev=/dev/log"'
+	# Only the start can tell of a disk that changes after the package was applied.
+	conf db /dev/shared/db "script_log_file $PWD/db.log"
+	on a cmapplyconf -f -P db.conf
+	on a holdfast lock run db -- debugfs -w -R 'ssv journal_inum 0' /dev/shared/db
+	has_another
+	run -1 on a holdfast package start db
+	noted 'has another device'
+	# The head of a btrfs on two devices.
+	on a holdfast lock run db -- python3 -c 'import os; disk = os.open("/dev/shared/db", os.O_WRONLY | os.O_SYNC)
+os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + bytes([2] + 7 * [0]), 0x10040)'
+	has_another
 	conf db /dev/shared/db 'takeover_proof all'
 	on a cmapplyconf -f -P db.conf
 	touch image
 	conf image "$PWD/image"
 	run -1 on a cmcheckconf -P image.conf
-	[[ $output == *"is an image file"* ]]
+	[[ $output == *"through a loop device"* ]]
+	conf db /dev/shared/db 'takeover_proof all' 'fs_mount_opt "-o loop"'
+	run -1 on a cmcheckconf -P db.conf
+	[[ $output == *"through a loop device"* ]]
 	on a sh -c 'mknod /dev/shared/x b 7 250 && ln -s x /dev/shared/y'
 	conf x /dev/shared/x
 	conf y /dev/shared/y

@@ -192,6 +192,21 @@ is_left_alone() {
 	exec {first}<&- {second}<&-
 }
 
+@test "S11: after the stop of the agent Filesystem, its device is mounted in no namespace" {
+	local one other first second
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	twins
+	start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device $one" \
+		"agent_parameter directory /run/$P" 'agent_parameter fstype ext4'
+	await 'running*'
+	inside setsid -f unshare --mount sleep 1041
+	pid=$(eventually pid_of 'sleep 1041')
+	halt
+	run ! inside grep "^$one " "/proc/$pid/mounts"
+	inside kill "$pid" || true
+	exec {first}<&- {second}<&-
+}
+
 @test "a file system that fsck cannot mend is not mounted" {
 	local one other first second
 	twins
