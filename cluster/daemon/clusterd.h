@@ -235,6 +235,11 @@ struct clusterd_proof proof_of(const struct clusterd *daemon, unsigned node);
 
 const char *proof_means_word(enum takeover_means means);
 
+/* ---- the configuration (config_io.c) ---- */
+
+/* Bit c: channel c would stay as it is, for all members. */
+unsigned config_channels_kept(const struct clusterd *daemon, const struct cluster_conf *then);
+
 /* ---- clients (server_io.c) ---- */
 
 /* Tell of an event: the journal, subscribers, and the parts. `kind` and `fields` (taken; may be NULL) are those of

@@ -30,7 +30,7 @@
 	X(remote)	/* remote/remote_io.c */ \
 	X(power)	/* daemon/power_io.c */ \
 	X(locks)	/* daemon/locks_io.c */ \
-	X(locks_apply)	/* daemon/locks_apply_io.c */ \
+	X(survey)	/* daemon/survey_io.c */ \
 	X(reservation)	/* daemon/reservation_io.c */ \
 	X(table)	/* daemon/table_io.c */ \
 	X(packages)	/* daemon/packages_io.c */ \

@@ -270,24 +270,21 @@ static int address_stays(const struct cluster_address *now, const struct cluster
 		(now->interface && strcmp(now->interface, then->interface) == 0));
 }
 
-/* How many heartbeat subnets stay as they are for all of these? *working: of those, how many reach all. */
-static unsigned channels_kept(const struct clusterd *daemon, nodes_t members, unsigned *working)
+unsigned config_channels_kept(const struct clusterd *daemon, const struct cluster_conf *then)
 {
 	const struct cluster_conf *now = daemon->conf;
-	unsigned kept = 0;
+	unsigned kept = now->port == then->port ? (1U << daemon->channels) - 1 : 0;
 
-	*working = 0;
-	for (unsigned c = 0; c < now->heartbeats_count && c < next.heartbeats_count; c++) {
-		int same = now->port == next.port, works = 1;
+	FOR_EACH_NODE (n, daemon->view->members & now->node_set) {
+		const struct cluster_node *was = &now->nodes[n], *will = &then->nodes[n];
 
-		FOR_EACH_NODE (n, members) {
-			same &= address_stays(&now->nodes[n].heartbeats[c],
-					      &next.nodes[n].heartbeats[c]);
-			works &= n == daemon->self ||
-				 daemon->node.channels[n].channels[c].state != CHANNEL_DOWN;
-		}
-		kept += same;
-		*working += same && works;
+		for (unsigned c = 0; c < now->heartbeats_count; c++)
+			if (c >= then->heartbeats_count ||
+			    !address_stays(&was->heartbeats[c], &will->heartbeats[c]))
+				kept &= ~(1U << c);
+		if (now->heartbeats_count != then->heartbeats_count ||
+		    strcmp(was->serial ?: "", will->serial ?: "") != 0)
+			kept &= ~(1U << now->heartbeats_count);
 	}
 	return kept;
 }
@@ -298,10 +295,10 @@ static int channels_check(const struct clusterd *daemon, int is_preview, struct 
 {
 	const struct cluster_conf *now = daemon->conf;
 	const nodes_t members = daemon->view->members & now->node_set;
-	unsigned working;
-	const unsigned kept = channels_kept(daemon, members, &working);
+	const unsigned subnets = (1U << now->heartbeats_count) - 1;
+	const unsigned kept = config_channels_kept(daemon, &next) & subnets;
 
-	if (nodes_count(members) == 1 || kept == now->heartbeats_count)
+	if (nodes_count(members) == 1 || kept == subnets)
 		return 0;
 	if (!kept)
 		return err_set(
@@ -309,10 +306,6 @@ static int channels_check(const struct clusterd *daemon, int is_preview, struct 
 			"change one subnet at a time and keep the port, or halt the nodes that "
 			"change",
 			"HEARTBEAT_IP, NETWORK_INTERFACE: no heartbeat subnet would stay as it is");
-	if (!working)
-		return err_set(err, RC_STATE, "see holdfast status, and mend that network first",
-			       "HEARTBEAT_IP, NETWORK_INTERFACE: no subnet that would stay reaches "
-			       "all members");
 	FOR_EACH_NODE (n, members)
 		if (daemon->node.views.reports[n].keeps_old_config)
 			return err_set(

@@ -131,6 +131,8 @@ cable() { nodes room setsid --fork "$BATS_TEST_DIRNAME/nodes/cable.py" "$NODES"/
 	hears serial up
 	nodes cut a b
 	hears lan1 down
+	hears lan2 down
+	nodes ask a apply "\"text\":$(sed /SERIAL_DEVICE_FILE/d "$NODES/cluster.conf" | jq -Rs .)" | grep 'on a channel that would stay'
 	nodes restart b clusterd
 	nobody_was_lost
 }

@@ -182,10 +182,10 @@ start_stuck() {
 	[[ $(apply b 's/10\.13\./10.14./') == *"no heartbeat subnet would stay"* ]]
 	[[ $(apply b 's/eth\([12]\)/other\1/') == *"no heartbeat subnet would stay"* ]]
 	[[ $(apply b 's/^CLUSTER_NAME.*/CLUSTER_NAME other/') == *cmdeleteconf* ]]
-	nodes cut a c 1
-	await a '.coordinator == "a" and .nodes[2].channels[0].state == "down"'
-	[[ $(apply a 's/10\.13\.2/10.14.2/') == *"no subnet that would stay reaches"* ]]
-	nodes heal a c 1
+	nodes cut b c 1
+	await b '.nodes[2].channels[0].state == "down"'
+	[[ $(apply a 's/10\.13\.2/10.14.2/') == *"b is not known to hear c on a channel that would stay"* ]]
+	nodes heal b c 1
 	nodes stop c clusterd
 	members a b
 	eventually applied b 's/MEMBER_TIMEOUT 4s/MEMBER_TIMEOUT 3s/'
