@@ -43,29 +43,50 @@ static const char *agent_file(const char *type)
 	return (strrchr(type, '/') ?: strrchr(type, ':')) + 1;
 }
 
-/* An OCF agent names its files after its instance, and an init script has only one. */
+/* An OCF agent names its files after its instance. */
 static int agents_clash(const struct resource *a, const struct resource *b)
 {
 	const char *of_a = a->agent.type, *of_b = b->agent.type;
 
-	if (!of_a || !of_b || *of_a != *of_b)
-		return 0;
-	if (*of_a == 'l')
-		return strcmp(of_a, of_b) == 0;
-	return *of_a == 'o' && strcmp(a->name, b->name) == 0 &&
+	return of_a && of_b && *of_a == 'o' && *of_b == 'o' && strcmp(a->name, b->name) == 0 &&
 	       strcmp(agent_file(of_a), agent_file(of_b)) == 0;
+}
+
+/* A service of the system has one instance, whether it is named as a unit or by its init script. NULL: it is none. */
+static const char *service_of(const struct resource *r, size_t *length)
+{
+	const char *type = r->kind == RESOURCE_AGENT ? r->agent.type : NULL;
+	const char *name = r->kind == RESOURCE_UNIT ? r->name : NULL, *suffix;
+
+	if (type && (*type == 'l' || (*type == 'h' && !r->settings_count)))
+		name = agent_file(type);
+	if (!name)
+		return NULL;
+	suffix = strrchr(name, '.');
+	*length = suffix && strcmp(suffix, ".service") == 0 ? (size_t)(suffix - name)
+							    : strlen(name);
+	return name;
+}
+
+static int services_clash(const struct resource *a, const struct resource *b)
+{
+	size_t length = 0, other_length = 0;
+	const char *name = service_of(a, &length), *other = service_of(b, &other_length);
+
+	return name && other && length == other_length && strncmp(name, other, length) == 0;
 }
 
 /* The scripts of Heartbeat 1 pass their arguments on to the OCF agent of the same name, as these parameters. */
 static const char *argument_name(unsigned index, const char *script)
 {
-	static const char *const scripts[][3] = { { "Filesystem", "device", "directory" },
+	static const char *const scripts[][5] = { { "Filesystem", "device", "directory", "fstype",
+						    "options" },
 						  { "IPaddr", "ip" },
 						  { "IPaddr2", "ip" },
 						  { "IPv6addr", "ipv6addr" },
 						  { "LVM", "volgrpname" } };
 
-	for (size_t i = 0; index < 2 && i < sizeof scripts / sizeof *scripts; i++)
+	for (size_t i = 0; index < 4 && i < sizeof scripts / sizeof *scripts; i++)
 		if (strcmp(scripts[i][0], script) == 0)
 			return scripts[i][1 + index] ?: "";
 	return "";
@@ -131,17 +152,25 @@ static const char *volume_group_of(const struct resource *r)
 {
 	const char *name = r->kind == RESOURCE_VOLUMES
 				   ? r->name
-				   : package_agent_setting(r, "LVM", "volgrpname");
+				   : package_agent_setting(r, "LVM", "volgrpname")
+					     ?: package_agent_setting(r, "LVM-activate", "vgname");
 
-	/* With lvname, LVM-activate takes one volume alone. */
-	if (!name && !package_agent_setting(r, "LVM-activate", "lvname"))
-		name = package_agent_setting(r, "LVM-activate", "vgname");
 	return name ? without_dev(name) : NULL;
 }
 
 static const char *if_same(const char *a, const char *b)
 {
 	return a && b && strcmp(a, b) == 0 ? a : NULL;
+}
+
+/* Two volumes of one group are apart. */
+static const char *volumes_clash(const struct resource *a, const struct resource *b)
+{
+	const struct resource_use of_a = resource_use(a), of_b = resource_use(b);
+
+	return of_a.volume && of_b.volume && !if_same(of_a.volume, of_b.volume)
+		       ? NULL
+		       : if_same(of_a.group, of_b.group);
 }
 
 const char *package_resources_clash(const struct resource *a, const struct resource *b)
@@ -152,13 +181,13 @@ const char *package_resources_clash(const struct resource *a, const struct resou
 		return address;
 	if (a->kind == RESOURCE_AGENT && b->kind == RESOURCE_AGENT && agents_clash(a, b))
 		return a->name;
-	if (a->kind == RESOURCE_UNIT && b->kind == RESOURCE_UNIT)
-		return if_same(a->name, b->name);
+	if (services_clash(a, b))
+		return a->name;
 	if (address)
 		return NULL;
 	return if_same(device_of(a), device_of(b))
 		       ?: if_same(mount_point_of(a), mount_point_of(b))
-		       ?: if_same(volume_group_of(a), volume_group_of(b));
+		       ?: volumes_clash(a, b);
 }
 
 static int is_same(const char *a, const char *b)
@@ -399,12 +428,10 @@ static int is_block_device(const char *name)
 struct resource_use resource_use(const struct resource *resource)
 {
 	const char *device = device_of(resource);
-	const char *group = volume_group_of(resource)
-				    ?: package_agent_setting(resource, "LVM-activate", "vgname");
 	const char *volume = package_agent_setting(resource, "LVM-activate", "lvname");
 
 	return (struct resource_use){ .device = device && is_block_device(device) ? device : NULL,
-				      .group = group ? without_dev(group) : NULL,
+				      .group = volume_group_of(resource),
 				      .volume = volume,
 				      .address = address_of(resource) };
 }

@@ -285,6 +285,9 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 			       "its replication needs Pacemaker, so no copy would get the data");
 	if (!device)
 		return 0;
+	if (*device == '-')
+		return err_set(err, RC_CONFIG, "name it as /dev/disk/by-uuid or by-label has it",
+			       "device %.100s: only mount knows which device that is", device);
 	return storage_owner_check(keeper, device, err)
 		       ?: file_system_source_check(
 				  keeper, device,

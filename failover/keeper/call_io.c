@@ -159,6 +159,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, unsigned item,
 	/* S11: writes by io_uring could outlast the group. */
 	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
 		confine_late_writes();
+	file_system_agent_follow(keeper, resource);
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && it->call == CALL_STOP && driver_of(resource) == &script_driver)
 		remains_tell(keeper, item);

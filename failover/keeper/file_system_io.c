@@ -145,14 +145,13 @@ static int name_resolve(const struct keeper *keeper, const char *name, char sour
 }
 
 /* S12: is it the device that is meant? */
-static int source_check(const struct keeper *keeper, const struct resource *resource,
-			const char *source, struct err *err)
+static int source_check(const struct keeper *keeper, const char *name, const char *source,
+			struct err *err)
 {
 	if (storage_owner_check(keeper, source, err) || storage_copy_check(keeper, source, err))
 		return err->rc;
-	return is_tag(resource->name) && !storage_is_guarded(keeper, source)
-		       ? storage_tag_check(resource->name, err)
-		       : 0;
+	return is_tag(name) && !storage_is_guarded(keeper, source) ? storage_tag_check(name, err)
+								   : 0;
 }
 
 /* S11: a loop device that mount(8) makes has no name here, so the stop could not find all its mounts. */
@@ -239,17 +238,17 @@ static int taken_is(const struct taken *taken, const struct mounted *mounted)
 }
 
 /* A volume that was activated again may have another number. Is the mount what a start would make now? */
-static int is_renumbered(const struct keeper *keeper, const struct resource *resource,
-			 const struct taken *taken, const struct mounted *mounted,
-			 char source[PATH_MAX], char number[DEVICE_NUMBER_BYTES])
+static int is_renumbered(const struct keeper *keeper, const char *name, const struct taken *taken,
+			 const struct mounted *mounted, char source[PATH_MAX],
+			 char number[DEVICE_NUMBER_BYTES])
 {
 	struct err ignored;
 
 	return taken->number[0] &&
 	       (device_is_gone(taken->number, taken->sequence) || !taken_may_be_used(taken)) &&
-	       name_resolve(keeper, resource->name, source, &ignored) == 0 &&
+	       name_resolve(keeper, name, source, &ignored) == 0 &&
 	       device_number(source, number, &ignored) == 0 && mounted_is_of(mounted, number) &&
-	       source_check(keeper, resource, source, &ignored) == 0;
+	       source_check(keeper, name, source, &ignored) == 0;
 }
 
 /* Read the mark, after it has learnt what is mounted. Returns how many mounts the directory has. */
@@ -266,7 +265,7 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 		taken_write(keeper, resource, taken->number, top->origin, taken->source,
 			    taken->point, &ignored);
 	else if (count && !taken_is(taken, top) &&
-		 is_renumbered(keeper, resource, taken, top, source, number))
+		 is_renumbered(keeper, resource->name, taken, top, source, number))
 		taken_write(keeper, resource, number, top->origin, source, taken->point, &ignored);
 	else
 		return count;
@@ -373,7 +372,7 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
 	if (name_resolve(keeper, resource->name, source, err) ||
-	    source_check(keeper, resource, source, err) ||
+	    source_check(keeper, resource->name, source, err) ||
 	    file_system_source_check(keeper, source, resource->fs.mount_options, err) ||
 	    (device_number(source, number, &ignored) == 0 && device_prepare(resource, source, err)))
 		return err->rc;
@@ -510,7 +509,7 @@ const struct resource_driver file_system_driver = {
 int file_system_agent_take(const struct keeper *keeper, const struct resource *resource,
 			   struct err *err)
 {
-	const char *device = resource_use(resource).device;
+	const char *device = package_agent_setting(resource, "Filesystem", "device");
 	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
 	char source[PATH_MAX], point[PATH_MAX], number[DEVICE_NUMBER_BYTES];
 	struct err ignored;
@@ -521,6 +520,21 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 		return 0;
 	return taken_write(keeper, resource, number, 0, source,
 			   realpath(directory, point) ?: directory, err);
+}
+
+void file_system_agent_follow(const struct keeper *keeper, const struct resource *resource)
+{
+	const char *device = package_agent_setting(resource, "Filesystem", "device");
+	char source[PATH_MAX], number[DEVICE_NUMBER_BYTES];
+	struct mounted stack[MOUNTED_MAX];
+	struct taken taken = { 0 };
+	struct err ignored;
+	const size_t count = device && taken_read(keeper, resource, &taken)
+				     ? mounted_at(taken.point, stack)
+				     : 0;
+
+	if (count && is_renumbered(keeper, device, &taken, &stack[count - 1], source, number))
+		taken_write(keeper, resource, number, 0, source, taken.point, &ignored);
 }
 
 int file_system_agent_end(const struct keeper *keeper, const struct resource *resource,

@@ -39,6 +39,9 @@ int file_system_source_check(const struct keeper *keeper, const char *source, co
  * other mounts of that device are ended. For other agents both do nothing. */
 resource_call file_system_agent_take, file_system_agent_end;
 
+/* The admin may have mounted the device again under another number. Then the mark follows. */
+void file_system_agent_follow(const struct keeper *keeper, const struct resource *resource);
+
 /* ---- copies of disks (copies_io.c). `tag`: "UUID=..." and its like. These calls read disks, and may wait. ---- */
 
 /* The device that has the tag. Those on the guarded disks come first; RC_CONFIG: several of these have it, or no

@@ -196,8 +196,23 @@ is_left_alone() {
 	local one other first second
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
 	twins
-	start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device $one" \
-		"agent_parameter directory /run/$P" 'agent_parameter fstype ext4'
+	local agent=('agent_name f' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter directory /run/$P" 'agent_parameter fstype ext4')
+	run -1 validate "${agent[@]}" 'agent_parameter device "-L twin"'
+	[[ $output == *'only mount knows'* ]]
+	# A mount that was there before is not the package's.
+	inside setsid -f unshare --mount sh -c "mount --mkdir $one /run/$P.mine && exec sleep 1040"
+	pid=$(eventually pid_of 'sleep 1040')
+	start "${agent[@]}" "agent_parameter device $one"
+	await 'running*'
+	halt
+	inside nsenter --target "$pid" --mount umount "/run/$P.mine"
+	inside kill "$pid"
+	# The device comes back under another number.
+	inside ln -s "$other" "/run/$P.link"
+	text "${agent[@]}" "agent_parameter device /run/$P.link" | ask start detached
+	await 'detached*ended*'
+	inside sh -c "umount /run/$P && ln -sfn $one /run/$P.link && mount $one /run/$P"
+	ask adopt running
 	await 'running*'
 	inside setsid -f unshare --mount sleep 1041
 	pid=$(eventually pid_of 'sleep 1041')
