@@ -239,6 +239,20 @@ static int add_setting(struct parse *p, const char *name, const char *value)
 	return 0;
 }
 
+/* The checks would go by its first value, and the agent by its last. */
+static int add_parameter(struct parse *p, const char *name, const char *value)
+{
+	const struct resource *resource = p->open[p->row->part];
+
+	if (name[strspn(name, ALNUM "_-.")])
+		return fail(p, "not a name", "write the name, a blank, then the value");
+	for (unsigned i = 0; i < resource->settings_count; i++)
+		if (strcmp(resource->settings[i].name, name) == 0)
+			return fail(p, "its agent has that parameter already",
+				    "remove one of them");
+	return add_setting(p, name, value);
+}
+
 static int add_route(struct parse *p, const char *to, const char *gateway)
 {
 	if ((strcmp(to, "default") != 0 && text_check(p, FORM_IP_SUBNET, to)) ||
@@ -300,9 +314,7 @@ static int set(struct parse *p, const char *key, const char *value)
 	case FORM_NODE:
 		return add_node(p, key, value);
 	case FORM_PARAMETER:
-		if (key[strspn(key, ALNUM "_-.")])
-			return fail(p, "not a name", "write the name, a blank, then the value");
-		return add_setting(p, key, value);
+		return add_parameter(p, key, value);
 	case FORM_ROUTE:
 		return add_route(p, key, value);
 	case FORM_VARIABLE:

@@ -45,6 +45,7 @@ static struct {
 	enum wish wish;
 	enum mark mark;
 	int is_ending;
+	int is_left; /* WISH_REVOKE: a resource has not stopped */
 	struct err why;
 	int events, timer; /* an epoll descriptor, and a timerfd in it */
 	struct rpc_client *link;
@@ -235,7 +236,8 @@ static void answer_take(const json_t *line)
 		mark_set(MARK_NONE);
 		end_as(HOLD_NONE);
 	} else if (hold.wish == WISH_RELEASE || hold.wish == WISH_REVOKE) {
-		if (rc == RC_BUSY)
+		/* S11: a free device does not show that what is left has ended. */
+		if (rc == RC_BUSY || (hold.is_left && rc && rc != RC_STATE))
 			try_in(AGAIN_MS);
 		else
 			release_finish();
@@ -390,6 +392,7 @@ static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err
 	char mark[16];
 
 	hold.keeper = keeper;
+	hold.is_left = wish == WISH_REVOKE && hold.wish != WISH_RELEASE;
 	hold.wish = wish;
 	storage_marked(keeper, NULL, mark, sizeof mark);
 	for (hold.mark = MARKS - 1; hold.mark && strcmp(mark, marks[hold.mark]) != 0;)

@@ -159,10 +159,17 @@ static void lock_await(struct keeper_core *core)
 		return;
 	keep_word(why, "its lock is not released in time: %s", core->lock_why);
 	halt_failed(core, 1, why);
-	if (core->asked == ACT_RELEASE && is_revocable(core, 0))
+	if (core->asked == ACT_RELEASE && is_revocable(core, 0)) {
 		keep_act(core, ACT_REVOKE, 0);
-	else
-		core->run.is_blocked = 1;
+		return;
+	}
+	keep_block(core);
+	/* Its disks cannot be taken. So the stop of what is left is tried again. */
+	for (unsigned i = 1; i <= core->count; i++)
+		if (core->items[i].is_touched) {
+			core->asked = ACT_LOCK;
+			keep_is_due(core, core->again_at);
+		}
 }
 
 static void halt_time_look(struct keeper_core *core)

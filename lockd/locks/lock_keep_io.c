@@ -58,6 +58,12 @@ static int absent_serve(struct lockd_locks *locks, struct rpc_call *call, struct
 	return 0;
 }
 
+static int revoke_refuse(const char *name, struct err *err)
+{
+	return err_set(err, RC_UNSUPPORTED, NULL,
+		       "lock %.64s: no reservation can keep this node from its disks", name);
+}
+
 /* Prepare what ends the term, and choose the event for it. */
 static int end_prepare(struct lock_ask *ask, const json_t *request, struct lock_event *event,
 		       struct err *err)
@@ -76,9 +82,7 @@ static int end_prepare(struct lock_ask *ask, const json_t *request, struct lock_
 	} else if (member_is(request, "wish", "revoke") && ask->is_resting) {
 		lock_guards_look(locks);
 		if (!ask->guard || !locks->guard_facts[ask->guard - locks->guards].digest)
-			return err_set(err, RC_UNSUPPORTED, NULL,
-				       "lock %s: no reservation can keep this node from its disks",
-				       ask->name);
+			return revoke_refuse(ask->name, err);
 		event->kind = LOCK_EVENT_REVOKE;
 	}
 	return 0;
@@ -90,6 +94,7 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 	const int holds = member_is(request, "wish", "hold") ||
 			  member_is(request, "wish", "resume");
 	struct lock_ask *ask = ask_find(locks, request);
+	const struct lock_guard *link = lock_guard_find(locks, member_text(request, "name"));
 	struct lock_event event = { .kind = LOCK_EVENT_TICK };
 
 	if (!locks->lockd->options.cluster)
@@ -99,6 +104,9 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 	    !member_is(request, "wish", "detach") && !member_is(request, "wish", "revoke"))
 		return err_set(err, RC_CONFIG, "see docs/lockd-protocol.md",
 			       "request: \"wish\" is not known");
+	/* S11: also when the lock is over, for the keeper may know of more than its group. */
+	if (member_is(request, "wish", "revoke") && link && lock_guard_is_partial(link))
+		return revoke_refuse(member_text(request, "name"), err);
 	if (!ask || ask->is_over)
 		return absent_serve(locks, call, err);
 	if (ask->is_old)

@@ -286,3 +286,15 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	is_shut_out a
 	nothing_is_lost b
 }
+
+@test "S11: a disk that cannot reserve is not taken from what does not stop" {
+	truncate -s 1M plain
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s' --set "GUARDED_DISK db $PWD/plain"
+	printf '%s\n' '#!/bin/sh' 'case $1 in start) touch /run/on ;; stop) [ ! -e /run/on ] ;; monitor) [ -e /run/on ] || exit 7 ;; esac' >vm
+	chmod 755 vm
+	on a holdfast package add db --node a --node b --set "script_log_file=$PWD/db.log" --agent "ocf:$PWD/vm" --set agent_disks_only=yes
+	must a package-move '"name":"db"'
+	noted 'takes the disks away'
+	eventually db_says a 'tostring | test("no reservation can keep")'
+	run ! grep 'is halted' db.log
+}

@@ -199,6 +199,8 @@ is_left_alone() {
 	local agent=('agent_name f' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter directory /run/$P" 'agent_parameter fstype ext4')
 	run -1 validate "${agent[@]}" 'agent_parameter device "-L twin"'
 	[[ $output == *'only mount knows'* ]]
+	run -1 validate "${agent[@]}" "agent_parameter device $one" "agent_parameter device $other"
+	[[ $output == *'has that parameter already'* ]]
 	# A mount that was there before is not the package's.
 	inside setsid -f unshare --mount sh -c "mount --mkdir $one /run/$P.mine && exec sleep 1040"
 	pid=$(eventually pid_of 'sleep 1040')

@@ -342,6 +342,8 @@ static void the_ladder_of_a_stop(void **state)
 	THEN(ladder(DISK, 1), "revoke");
 	THEN(LOCK(LOCK_PENDING), "");
 	THEN(after(60000), "[blocked]");
+	THEN(after(3000), "kill1");
+	THEN(FAILS(1), "revoke");
 	THEN(LOCK(LOCK_NONE), "[halted]");
 	THEN(ladder(ADDRESS, 1), "[blocked]");
 	THEN(ladder("takeover_proof all\n" AGENT, 1), "[blocked]");

@@ -421,9 +421,17 @@ static void another_boot_does_not_vouch_for_a_detached_copy(void **state)
 
 static void a_lost_node_proves_nothing_of_a_copy_by_hand(void **state)
 {
+	const struct plan_node other = world.nodes[B];
+
 	(void)state;
 	world.nodes[A] = (struct plan_node){ .state = NODE_LOST, .proven = PROVEN_DATA };
 	assert_int_equal(plan_proven(&world, 0), PROVEN_DATA);
+	/* Each lost node that had it must be proven. */
+	world.nodes[B] = (struct plan_node){ .state = NODE_LOST, .proven = PROVEN_ALL };
+	world.states[0].copies[B].state = COPY_RUNNING;
+	assert_int_equal(plan_proven(&world, 0), PROVEN_DATA);
+	world.nodes[B] = other;
+	world.states[0].copies[B].state = COPY_HALTED;
 	fact->is_by_hand = 1;
 	report(COPY_RUNNING);
 	assert_int_equal(copy->state, COPY_DETACHED);
