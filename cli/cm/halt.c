@@ -263,6 +263,32 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 	return rc;
 }
 
+/* The last votes wait for nobody. So members without a vote stop first, or they would lose their lease while they do. */
+static int cluster_halt(struct admin *admin, nodes_t nodes, json_t **survey)
+{
+	const nodes_t voters = voters_of(admin->status);
+	const nodes_t first = voters && !halt_detaches
+				      ? admin_listed(admin, "members") & nodes & ~voters
+				      : 0;
+	struct err why;
+	int rc;
+
+	if (!first)
+		return nodes_halt(admin, nodes, survey);
+	rc = nodes_halt(admin, first, survey);
+	why = admin->err;
+	if (rc == RC_TIMEOUT || admin_look(admin))
+		return admin->err.rc;
+	if (*survey) {
+		json_decref(*survey);
+		*survey = packages_survey(admin->status, NULL, &admin->err);
+	}
+	if (nodes_halt(admin, nodes & ~first, survey))
+		return admin->err.rc;
+	admin->err = why;
+	return rc;
+}
+
 int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 {
 	const int has_packages = member_is_true(admin->status, "packages") ||
@@ -294,7 +320,7 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 		if (!halt_detaches)
 			packages_foretell(admin, "halt", nodes);
 	} else if (rc == 0) {
-		rc = nodes_halt(admin, nodes, &survey);
+		rc = (is_all ? cluster_halt : nodes_halt)(admin, nodes, &survey);
 	}
 	json_decref(survey);
 	return rc;

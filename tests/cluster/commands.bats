@@ -264,3 +264,12 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	run -1 "$HOLDFAST_BIN/holdfast-power" off "$PWD/port.conf" b 9000000000000000
 	[[ $output == "no level is known to switch its power"* ]]
 }
+
+@test "cmhaltcl halts a node without a vote first, so that it has a lease while it stops" {
+	cluster 2 "${calm[@]}"
+	sed '/^NODE_NAME b/a NODE_VOTES 0' "$NODES/cluster.conf" >next.conf
+	chmod 600 next.conf
+	on a cmapplyconf -f --timeout 120 -C "$PWD/next.conf"
+	run -0 on a cmhaltcl -f
+	[[ $output == *'Node b is halted'*'Node a is halted'* ]]
+}
