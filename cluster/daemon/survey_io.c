@@ -84,7 +84,9 @@ static int hears(const struct clusterd *daemon, unsigned kept, unsigned node, un
 
 			if ((kept >> c & 1) &&
 			    member_is(channel, "name", clusterd_channel_name(daemon, c)) &&
-			    !member_is(channel, "state", "down"))
+			    (member_is(channel, "state", "up") ||
+			     (member_is(channel, "state", "degraded") &&
+			      member_is_true(it, "just_met"))))
 				return 1;
 		}
 	}
