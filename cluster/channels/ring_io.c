@@ -214,7 +214,7 @@ static void op_retire(struct clusterd *daemon, struct rpc_call *call)
 
 /* ---- the part ---- */
 
-static int ring_load(struct err *err)
+static int ring_load(struct ring *ring, struct err *err)
 {
 	uint8_t data[RING_FILE_BYTES_MAX + 1];
 	int rc = 0, fd = trust_open(keys.path, TRUST_SECRET, err);
@@ -224,29 +224,46 @@ static int ring_load(struct err *err)
 		return err->rc;
 	bytes = read(fd, data, sizeof data);
 	close(fd);
-	if (bytes < 0 || ring_in(data, (size_t)bytes, &keys.ring) != 0)
+	if (bytes < 0 || ring_in(data, (size_t)bytes, ring) != 0)
 		rc = err_set(err, RC_CONFIG, "copy it from another node", "%s: is damaged",
 			     keys.path);
 	explicit_bzero(data, sizeof data);
 	return rc;
 }
 
-static int begin(struct clusterd *daemon, struct err *err)
+static int ring_read(struct ring *ring, struct err *err)
 {
 	struct cluster_key key;
 
-	(void)daemon;
 	if (access(cluster_file_path(keys.path, CLUSTER_FILE_KEYS), F_OK) == 0 || errno != ENOENT)
-		return ring_load(err);
+		return ring_load(ring, err);
 	if (cluster_key_read(NULL, &key, err))
 		return err->rc;
 	if (!key.is_set)
 		return err_set(err, RC_CONFIG,
 			       "copy it from another node, or make one: holdfast key new",
 			       "%s: is missing, and a cluster needs a key", cluster_key_path());
-	ring_first(&keys.ring, &key);
+	ring_first(ring, &key);
 	cluster_key_wipe(&key);
 	return 0;
+}
+
+static int begin(struct clusterd *daemon, struct err *err)
+{
+	(void)daemon;
+	return ring_read(&keys.ring, err);
+}
+
+/* The cluster key is read beside the ring too, for the hash of the configuration. */
+static int would_begin(struct err *err)
+{
+	struct cluster_key key = { 0 };
+	struct ring ring;
+	const int rc = ring_read(&ring, err) ?: cluster_key_read(NULL, &key, err);
+
+	explicit_bzero(&ring, sizeof ring);
+	cluster_key_wipe(&key);
+	return rc;
 }
 
 static void status_add(struct clusterd *daemon, json_t *status)
@@ -271,6 +288,7 @@ static const struct clusterd_op ops[] = {
 const struct clusterd_part ring_part = {
 	.ops = ops,
 	.begin = begin,
+	.would_begin = would_begin,
 	.is_writing = is_writing,
 	.status = status_add,
 };

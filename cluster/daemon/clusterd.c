@@ -75,6 +75,24 @@ static void parts_end(void)
 		part->end(&clusterd, deadline);
 }
 
+/* If the next clusterd did not start, nobody would renew the watchdog. So this one stays, and asks again. */
+static int heir_would_fail(void)
+{
+	static struct cluster_file file;
+	static struct err told;
+	struct err err = { 0 };
+
+	if (cluster_file_load(&file, CLUSTER_FILE_APPLIED, &err) == 0) {
+		FOR_EACH_PART (part, would_begin)
+			if (part->would_begin(&err))
+				break;
+	}
+	if (err.rc && strcmp(err.text, told.text) != 0)
+		clusterd_alarm(&clusterd, "restart", &err);
+	told = err;
+	return err.rc;
+}
+
 /* Not exit(): it would wait for a worker on a disk that hangs. */
 static void restart(void)
 {
@@ -85,6 +103,10 @@ static void restart(void)
 	FOR_EACH_PART (part, is_writing)
 		if (part->is_writing())
 			return;
+	if (clusterd.memory->first && heir_would_fail()) {
+		clusterd.is_restarting = 0;
+		return;
+	}
 	parts_end();
 	if (is_replaced)
 		_exit(0);
@@ -123,7 +145,7 @@ static void farewell_over(uv_timer_t *timer)
 		unlink(clusterd.socket);
 		_exit(0);
 	}
-	clusterd.is_restarting |= clusterd.is_outdated;
+	clusterd.is_restarting |= !clusterd.is_ending && (clusterd.is_outdated || is_replaced);
 }
 
 /* ---- the loop ---- */
@@ -147,8 +169,8 @@ static void ticked(uv_timer_t *timer)
 	(void)timer;
 	node_settle(&clusterd);
 	notify_alive(now);
-	/* The restart waits for a disk. If systemd killed us for that, the heartbeats would end. */
-	if (is_replaced && clusterd.is_restarting)
+	/* The restart waits. If systemd killed us for that, the heartbeats would end. */
+	if (is_replaced && !clusterd.is_ending)
 		notify_send("EXTEND_TIMEOUT_USEC=90000000");
 	strays_reap();
 	FOR_EACH_PART (part, tick)
@@ -164,7 +186,8 @@ static void settle(uv_prepare_t *handle)
 		FOR_EACH_PART (part, changed)
 			part->changed(&clusterd);
 	}
-	if ((clusterd.is_ending ? clusterd.state == CLUSTERD_HALTED : clusterd.is_outdated) &&
+	if ((clusterd.is_ending ? clusterd.state == CLUSTERD_HALTED
+				: clusterd.is_outdated || is_replaced) &&
 	    !uv_is_active((uv_handle_t *)&farewell))
 		uv_timer_start(&farewell, farewell_over, FAREWELL_MS, 0);
 	if (clusterd.is_restarting)

@@ -24,6 +24,9 @@ static int file_own(const char *path, struct err *err)
 	mono_t until = mono_add_ms(clock_now(), PATIENCE_MS);
 	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 
+	/* A node whose disk has become read-only must still be able to restart. */
+	if (fd < 0 && errno == EROFS)
+		fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 	if (fd < 0)
 		return err_set(err, RC_INTERNAL, "run clusterd as root", "%s: %s", path,
 			       strerror(errno));

@@ -54,7 +54,17 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	nodes restart a lockd
 	logged a 'waiting for the lock disks'
 	nodes restart a watchdogd
-	nodes restart a clusterd
+	# A restart waits while the next clusterd could not start.
+	on a chmod 640 /etc/holdfast/key
+	nodes signal USR1 a clusterd
+	logged a 'clusterd: /etc/holdfast/key'
+	nodes is a .quorate
+	on a chmod 600 /etc/holdfast/key
+	eventually test ! -e "$NODES/a/run/clusterd.started"
+	on a mount --bind -o ro /var/lib/holdfast /var/lib/holdfast
+	nodes start a clusterd
+	await a .quorate
+	on a umount --lazy /var/lib/holdfast
 	nodes back lock a
 	says a db 'lockd is back'
 	eventually lockd_is a '.state == "active"'
