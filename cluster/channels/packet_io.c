@@ -32,8 +32,7 @@ static const struct {
 			       "compare \"holdfast key show\" on both, copy the key files of a "
 			       "member to the other node, and restart its daemons" },
 	[PACKET_DUPLICATE] = { "duplicate node", "is alive, and a second machine uses its name",
-			       "that machine is ignored: switch it off, or remove its "
-			       "/var/lib/holdfast" },
+			       "that machine is ignored: cut its power, without a shutdown" },
 };
 
 struct peer {
