@@ -16,6 +16,14 @@ static int runs_nowhere(const struct admin *admin, const char *name)
 	return is_so;
 }
 
+/* After a request that has failed. A node that is down is no news. */
+static void unprobed_warn(struct admin *admin, const char *name, unsigned node)
+{
+	if (nodes_have(admin_listed(admin, "members"), node))
+		admin_say(admin, "warning", "warning: package %s was not probed on %s: %s", name,
+			  admin->names[node], admin->err.text);
+}
+
 /* Takes the fields. */
 static int nodes_probe(struct admin *admin, nodes_t nodes, const char *name, const char *op,
 		       json_t *fields)
@@ -28,10 +36,7 @@ static int nodes_probe(struct admin *admin, nodes_t nodes, const char *name, con
 		json_t *answer = NULL;
 
 		if (admin_ask(admin, n, op, json_deep_copy(fields), &answer)) {
-			if (nodes_have(admin_listed(admin, "members"), n))
-				admin_say(admin, "warning",
-					  "warning: package %s was not probed on %s: %s", name,
-					  admin->names[n], admin->err.text);
+			unprobed_warn(admin, name, n);
 		} else if (member_text(answer, "found")[0] && runs_nowhere(admin, name)) {
 			/* The second look is for a package that the cluster has started meanwhile. */
 			rc = ADMIN_FAIL(admin, RC_STATE, member_text(answer, "cure"),
@@ -68,8 +73,8 @@ static int is_among(const char *name, const struct package *const *packages, siz
 int probe_aliases(struct admin *admin, unsigned node, const struct package *const *packages,
 		  size_t count)
 {
-	json_t *taken =
-		json_object(); /* by the number of a device: a package, and its name for it */
+	/* By the number of a device: a package, and its name for it. */
+	json_t *taken = json_object();
 	char text[PACKAGE_TEXT_MAX];
 	int rc = 0;
 
@@ -81,10 +86,12 @@ int probe_aliases(struct admin *admin, unsigned node, const struct package *cons
 		if (!package_may_run_on(packages[i], admin->names[node]))
 			continue;
 		package_write(packages[i], 1, text);
-		/* The validation has told of a node that does not answer. */
 		if (admin_ask(admin, node, "package-devices", json_pack("{s:s}", "text", text),
-			      &answer))
-			count = i;
+			      &answer)) {
+			unprobed_warn(admin, name, node);
+			json_decref(answer);
+			break;
+		}
 		json_array_foreach (json_object_get(answer, "devices"), d, device) {
 			const char *number = member_text(device, "number");
 			json_t *users = json_object_get(device, "users"),

@@ -119,6 +119,7 @@ packages() {
 	chmod 700 agent
 	answer package-apply '{}'
 	answer package-validate '{}'
+	answer package-devices '{}'
 	check() {
 		printf '%s\n' 'package_name new' 'agent_name x' "agent_type ocf:$PWD/agent" "${@/#/agent_parameter }" >new.conf
 		cmcheckconf -P new.conf
@@ -148,6 +149,7 @@ packages() {
 	[[ $output == *'db would lose takeover_proof all'* ]]
 	answer package-apply '{}'
 	answer package-validate '{}'
+	answer package-devices '{}'
 	run -0 holdfast package add db --replace --preview --set takeover_proof=all
 }
 
@@ -227,6 +229,7 @@ packages() {
 	answer package-config "$(jq -Rs '{text: .}' db.conf)"
 	answer package-apply '{changed: ["db"]}'
 	answer package-validate '{}'
+	answer package-devices '{}'
 	run -0 cmapplyconf -f -P db.conf
 	[[ $output != *Changes* ]]
 	sed -i '/priority/d; s/old-/new-/; $a service_user db' db.conf
@@ -274,6 +277,7 @@ packages() {
 	jq -Rs '{text: .}' cluster.conf >a.public-config
 	answer package-apply '{}'
 	answer package-validate '{}'
+	answer package-devices '{}'
 	answer package-probe-text '{}'
 	answer package-config '{text: "package_name db"}'
 	printf '%s\n' 'package_name db' 'vg data' >db
