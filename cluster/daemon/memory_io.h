@@ -23,8 +23,8 @@ struct memory {
 	struct store_version trusted;
 	uint32_t armed_ms; /* the deadline that is registered at watchdogd; 0: none */
 	struct lease_core lease;
-	uint32_t published_ms;		 /* the W that peers count on; 0: none */
-	uint8_t is_idle;		 /* it was started only to take a configuration */
+	uint32_t published_ms; /* the W that peers count on; 0: none */
+	uint8_t is_idle; /* it was started only to take a configuration, or to hand over its log */
 	mono_t addresses_until;		 /* as in struct view_action */
 	struct view_bounds named_bounds; /* as in struct view_config */
 	uint32_t flushed;		 /* as in struct member_io */

@@ -11,8 +11,8 @@
  *	change_io.c	what admins ask to be changed
  *	apply_io.c	the files of packages that they bring
  *	look_io.c	what they ask to see
- *	alias_io.c	which names lead to the same device
  *	list_io.c	of that, where packages run
+ *	alias_io.c	which names lead to the same device
  *	value_io.c	values of nodes, and monitored subnets
  *	spare_io.c	copies of the package files and of their leftovers, for a start without the cluster
  *
@@ -207,8 +207,7 @@ int look_is_guarded(const char *name);
 /* NULL, or true: "package-script" is worth asking. */
 json_t *look_legacy_flag(const struct package *package);
 
-/* ---- alias_io.c ---- */
-
+/* The op "package-devices" (alias_io.c). */
 void alias_devices_run(struct rpc_call *call);
 
 int apply_work_out(struct change *change);

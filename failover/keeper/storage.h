@@ -2,7 +2,7 @@
  *
  * storage.h - what the lock, the volume groups and the file systems of a package share.
  *
- * Callers: copies_io.c, hold_io.c, probe_io.c, volumes_io.c, file_system_io.c.
+ * Callers: the files of holdfast-keeper that touch disks, and call_io.c.
  */
 #ifndef HOLDFAST_KEEPER_STORAGE_H
 #define HOLDFAST_KEEPER_STORAGE_H
