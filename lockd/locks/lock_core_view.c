@@ -121,10 +121,10 @@ struct lock_verdict lock_view_fate(const struct lock_core *core, const struct lo
 
 	if (lock_term_is_ours(core, said))
 		return verdict_of(LOCK_FATE_OURS, LOCK_PROOF_RELEASE);
-	if (on_disk == LOCK_PEER_LEFT)
-		return verdict_of(LOCK_FATE_OVER, LOCK_PROOF_RELEASE);
 	if (!core->config.is_clustered && on_disk != LOCK_PEER_ALIVE)
-		return verdict_of(LOCK_FATE_UNPROVABLE, LOCK_PROOF_VIEW);
+		return on_disk == LOCK_PEER_LEFT
+			       ? verdict_of(LOCK_FATE_OVER, LOCK_PROOF_RELEASE)
+			       : verdict_of(LOCK_FATE_UNPROVABLE, LOCK_PROOF_VIEW);
 	if (view->epoch < said->epoch)
 		return verdict_of(LOCK_FATE_ALIVE, LOCK_PROOF_VIEW);
 	if (set_has(unproven(view), said->node))

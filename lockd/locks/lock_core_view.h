@@ -28,7 +28,8 @@
  *  4. It does not start later (H2). So the conclusion holds however stale v is.
  *  5. A lost node may be ejected at once. guard_core.h needs no premise for that, and covers a paused machine.
  *  6. Any other member counts as alive. If the term is of its former membership, it releases the term itself.
- * A goodbye on the disks ends a holder as ever. Silence there proves nothing, also to a lockd without --cluster.
+ * A goodbye on the disks proves nothing: a copy of the node may have taken the slot while the node lacked them (S12).
+ * Only a lockd without --cluster, which has no view, goes by it. Silence there proves nothing to anybody.
  * A term without an epoch is of such a lockd, and everybody judges it by lock_core.h.
  *
  * ---- Excluding the lost nodes of view v from the data disks ----

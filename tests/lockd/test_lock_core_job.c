@@ -453,6 +453,25 @@ static void goodbye_of_an_undead_holder_is_void(void **state)
 	assert_int_equal(fate_after(former, 9000), LOCK_FATE_UNPROVABLE);
 }
 
+static void goodbye_does_not_outweigh_the_view(void **state)
+{
+	const struct lock_term said = {
+		.kind = LOCK_HELD, .name = "db", .node = 3, .incarnation = 1, .epoch = 4
+	};
+
+	(void)state;
+	waiter_begin();
+	assert_int_equal(lock_view_fate(&core, left, &said).fate, LOCK_FATE_OVER);
+	core.config.is_clustered = 1;
+	core.view = (struct lock_view){ .epoch = 5, .since = 1, .members = 5 };
+	assert_int_equal(lock_view_fate(&core, left, &said).fate, LOCK_FATE_ALIVE);
+	core.view.members = 1;
+	core.view.lost = 4;
+	assert_int_equal(lock_view_fate(&core, left, &said).fate, LOCK_FATE_PENDING);
+	core.view.lost = 0;
+	assert_int_equal(lock_view_fate(&core, left, &said).fate, LOCK_FATE_OVER);
+}
+
 /* The holder's slot may have been erased. Then the newcomer has not waited for its lease of 500 ms (S5). */
 static void replaced_holder_keeps_its_lease(void **state)
 {
@@ -595,6 +614,7 @@ int main(void)
 		cmocka_unit_test(term_without_watchdog_proves_nothing),
 		cmocka_unit_test(replaced_holder_has_its_last_grain),
 		cmocka_unit_test(goodbye_of_an_undead_holder_is_void),
+		cmocka_unit_test(goodbye_does_not_outweigh_the_view),
 		cmocka_unit_test(replaced_holder_keeps_its_lease),
 		cmocka_unit_test(erased_holder_of_our_slot_keeps_its_lease),
 		cmocka_unit_test(command_of_a_broken_line_is_killed),
