@@ -332,17 +332,15 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 		       : 0;
 }
 
-static int device_prepare(const struct resource *resource, const char *source, struct err *err)
+static int device_prepare(const char *name, const char *source, struct err *err)
 {
 	const int rc = device_is_free(source, err);
 
 	if (rc == RC_BUSY)
 		return err_set(err, rc, "unmount it, and take it out of /etc/fstab",
-			       "%s: is mounted or used elsewhere on this node", resource->name);
+			       "%s: is mounted or used elsewhere on this node", name);
 	/* This node may have read it while another one wrote. */
-	if (rc || device_flush(source, err))
-		return err->rc;
-	return fsck_run(resource, source, err);
+	return rc ?: device_flush(source, err);
 }
 
 /* Returns 0 if the folder has no name any more. */
@@ -374,7 +372,8 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (name_resolve(keeper, resource->name, source, err) ||
 	    source_check(keeper, resource->name, source, err) ||
 	    file_system_source_check(keeper, source, resource->fs.mount_options, err) ||
-	    (device_number(source, number, &ignored) == 0 && device_prepare(resource, source, err)))
+	    (device_number(source, number, &ignored) == 0 &&
+	     (device_prepare(resource->name, source, err) || fsck_run(resource, source, err))))
 		return err->rc;
 	if (taken_write(keeper, resource, number, 0, source, point, err) ||
 	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
@@ -514,10 +513,14 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	char source[PATH_MAX], point[PATH_MAX], number[DEVICE_NUMBER_BYTES];
 	struct err ignored;
 
-	/* The agent says what is wrong. A device that is in use is somebody else's. */
-	if (!device || !directory || name_resolve(keeper, device, source, &ignored) ||
-	    device_number(source, number, &ignored) || device_is_free(source, &ignored))
+	if (!device || !directory)
 		return 0;
+	if (name_resolve(keeper, device, source, err))
+		return err->rc;
+	if (device_number(source, number, &ignored))
+		return 0;
+	if (device_prepare(device, source, err))
+		return err->rc;
 	return taken_write(keeper, resource, number, 0, source,
 			   realpath(directory, point) ?: directory, err);
 }

@@ -35,8 +35,8 @@ int storage_whole_check(const struct keeper *keeper, const char *path, const cha
 int file_system_source_check(const struct keeper *keeper, const char *source, const char *options,
 			     struct err *err);
 
-/* S11: the agent Filesystem unmounts in one mount namespace. So its device is marked before its start, and after its stop all
- * other mounts of that device are ended. For other agents both do nothing. */
+/* S11: the agent Filesystem unmounts in one mount namespace. So its device must be free and is marked before its start, and
+ * after its stop all other mounts of that device are ended. For other agents both do nothing. */
 resource_call file_system_agent_take, file_system_agent_end;
 
 /* The admin may have mounted the device again under another number. Then the mark follows. */

@@ -5,6 +5,7 @@
  * It is asked during a takeover, so the superblock is read here, and not by a program.
  */
 #include <endian.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <unistd.h>
@@ -22,31 +23,34 @@ enum {
 	BTRFS_DEVICES_AT = 0x10088,
 };
 
-/* Little-endian; 0 if it cannot be read. The mount fails then. */
-static uint64_t field_read(int fd, off_t at, size_t bytes)
+static const uint64_t btrfs_magic = UINT64_C(0x4d5f53665248425f); /* "_BHRfS_M" */
+
+/* Little-endian. What lies behind the end of the device is 0. */
+static uint64_t field_read(int fd, off_t at, size_t bytes, int *error)
 {
 	uint64_t value = 0;
 
-	return pread(fd, &value, bytes, at) == (ssize_t)bytes ? le64toh(value) : 0;
+	if (pread(fd, &value, bytes, at) < 0)
+		*error = errno;
+	return le64toh(value);
 }
 
+/* Returns 1, 0, or -errno. */
 static int superblock_names_more(const char *path)
 {
 	const int fd = open(path, O_RDONLY | O_CLOEXEC);
-	char magic[8];
-	int has_more;
+	int has_more, error = 0;
 
 	if (fd < 0)
-		return 0;
-	if (field_read(fd, EXT_MAGIC_AT, 2) == EXT_MAGIC)
-		has_more = (field_read(fd, EXT_COMPAT_AT, 4) & EXT_HAS_JOURNAL) &&
-			   !field_read(fd, EXT_JOURNAL_INODE_AT, 4);
+		return -errno;
+	if (field_read(fd, EXT_MAGIC_AT, 2, &error) == EXT_MAGIC)
+		has_more = (field_read(fd, EXT_COMPAT_AT, 4, &error) & EXT_HAS_JOURNAL) &&
+			   !field_read(fd, EXT_JOURNAL_INODE_AT, 4, &error);
 	else
-		has_more = pread(fd, magic, sizeof magic, BTRFS_MAGIC_AT) == sizeof magic &&
-			   memcmp(magic, "_BHRfS_M", sizeof magic) == 0 &&
-			   field_read(fd, BTRFS_DEVICES_AT, 8) > 1;
+		has_more = field_read(fd, BTRFS_MAGIC_AT, 8, &error) == btrfs_magic &&
+			   field_read(fd, BTRFS_DEVICES_AT, 8, &error) > 1;
 	close(fd);
-	return has_more;
+	return error ? -error : has_more;
 }
 
 int storage_whole_check(const struct keeper *keeper, const char *path, const char *options,
@@ -54,9 +58,16 @@ int storage_whole_check(const struct keeper *keeper, const char *path, const cha
 {
 	/* XFS does not mount without them. */
 	const int is_named = options && (strstr(options, "logdev=") || strstr(options, "rtdev="));
+	int has_more;
 
-	if (keeper->package->waits_for_all || !storage_is_guarded(keeper, path) ||
-	    !(is_named || superblock_names_more(path)))
+	if (keeper->package->waits_for_all || !storage_is_guarded(keeper, path))
+		return 0;
+	has_more = is_named ?: superblock_names_more(path);
+	if (has_more < 0)
+		return err_set(err, RC_UNREACHABLE, "check the device",
+			       "%.200s: its superblock cannot be read: %s", path,
+			       strerror(-has_more));
+	if (!has_more)
 		return 0;
 	return err_set(err, RC_CONFIG, "set takeover_proof all",
 		       "%.200s: its file system has another device, as for a journal, to which "

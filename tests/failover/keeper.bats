@@ -205,8 +205,7 @@ is_left_alone() {
 	inside setsid -f unshare --mount sh -c "mount --mkdir $one /run/$P.mine && exec sleep 1040"
 	pid=$(eventually pid_of 'sleep 1040')
 	start "${agent[@]}" "agent_parameter device $one"
-	await 'running*'
-	halt
+	await 'halted start*is mounted or used elsewhere*'
 	inside nsenter --target "$pid" --mount umount "/run/$P.mine"
 	inside kill "$pid"
 	# The device comes back under another number.
