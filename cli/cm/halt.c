@@ -230,6 +230,25 @@ static int stops_judge(struct admin *admin, unsigned node, const json_t *before)
 	return rc;
 }
 
+/* A halted node whose last view still names it beside others has left without their answer. */
+static void unnoticed_warn(struct admin *admin, unsigned node, nodes_t halting)
+{
+	const struct err why = admin->err;
+	json_t *status = admin_status(admin, node);
+	nodes_t members = 0;
+
+	FOR_EACH_NODE (n, admin->nodes)
+		if (member_has(status, "members", admin->names[n]))
+			members |= node_bit(n);
+	if (nodes_have(members, node) && members & ~halting)
+		admin_say(admin, "warning",
+			  "warning: %s did not confirm that %s has left, and may count it as lost; "
+			  "see holdfast status there",
+			  ADMIN_NAMES(admin, members & ~halting), admin->names[node]);
+	json_decref(status);
+	admin->err = why;
+}
+
 static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 {
 	json_t *moving = packages_on(admin, is_forced ? *survey : NULL, nodes);
@@ -246,8 +265,12 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 			  ADMIN_NAMES(admin, unproven));
 	rc = json_array_size(moving) ? packages_stop(admin, nodes, survey, &early) : 0;
 	rc = rc ?: admin_ask_all(admin, nodes & ~early, "halt", &halted);
-	FOR_EACH_NODE (n, early | halted)
+	FOR_EACH_NODE (n, early | halted) {
 		admin_say(admin, "halted", "Node %s is halted.", admin->names[n]);
+		if (nodes_have(admin_listed(admin, "members"), n) &&
+		    member_is_true(admin->status, "quorate"))
+			unnoticed_warn(admin, n, nodes);
+	}
 	/* The halt has worked, whatever becomes of the packages elsewhere. */
 	if (rc == 0 && member_is_true(admin->status, "quorate") &&
 	    admin_listed(admin, "members") & ~nodes &&

@@ -370,11 +370,6 @@ void node_between_saves(void (*run)(void))
 		run();
 }
 
-int node_left_alone(void)
-{
-	return !node.has_left;
-}
-
 /* ---- events for the dispatcher ---- */
 
 int node_receive(struct clusterd *daemon, unsigned from, unsigned channel, const uint8_t *data,
@@ -470,7 +465,6 @@ static int begin(struct clusterd *daemon, struct err *err)
 					.saved = saved,
 					.context = daemon,
 					.flushed = &daemon->memory->flushed };
-	node.has_left = 1;
 	return error ? err_set(err, RC_INTERNAL, NULL, "no timer: %s", strerror(-error)) : 0;
 }
 

@@ -19,9 +19,6 @@ void node_settle(struct clusterd *daemon);
 /* Does an incarnation run? If not, daemon->node is stale, and the error says why. */
 int node_check(const struct clusterd *daemon, struct err *err);
 
-/* Did the last incarnation leave without the others taking note? */
-int node_left_alone(void);
-
 /* Call `run` now, or else when the save that is under way has ended, and before the next begins. A later call
  * replaces one that waits. */
 void node_between_saves(void (*run)(void));

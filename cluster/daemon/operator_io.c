@@ -314,7 +314,7 @@ static void changed(struct clusterd *daemon)
 	if (daemon->state == CLUSTERD_HALTED && daemon->memory->is_halted)
 		daemon->memory->is_idle = 0;
 	if (halting && daemon->state == CLUSTERD_HALTED)
-		clusterd_call_end(&halting, json_pack("{s:b}", "alone", node_left_alone()), NULL);
+		clusterd_call_end(&halting, json_object(), NULL);
 	if (pausing.call && !pausing.is_put) {
 		int rc = log_put(daemon, pausing.key, &pausing.value, 1, pause_done, NULL);
 

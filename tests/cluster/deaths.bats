@@ -64,9 +64,17 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	nodes power off a b
 	nodes power on a b
 	members a b
-	on b cmhaltnode
+	[[ $(on b cmhaltnode 2>&1) == *'Node b is halted.' ]]
 	await a '.members == ["a"] and .lost == []'
 	run ! grep 'cutting the power' "$NODES/log"
+}
+
+@test "a halt that the others do not confirm is told" {
+	cluster 3 --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	nodes signal STOP a clusterd
+	nodes signal STOP c clusterd
+	run -0 on b cmhaltnode
+	[[ $output == *'c did not confirm that b has left'* ]]
 }
 
 @test "that halt ends when the quorum does, also under the policy suicide" {
