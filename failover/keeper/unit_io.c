@@ -11,22 +11,31 @@
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 
-enum { SHOWN_BYTES = 2048, EMPTY_MS = 3000, EMPTY_AGAIN_MS = 50 };
+enum { SHOWN_BYTES = 2048, ANSWER_MS = 3000, EMPTY_MS = 3000, AGAIN_MS = 50 };
 
-static int systemctl(const char *verb, const char *option, const struct resource *unit, char *out,
+static int systemctl(const char *verb, const char *option, const char *name, char *out,
 		     struct err *err)
 {
-	const char *const argv[] = { "systemctl", verb, option, "--", unit->name, NULL };
+	const char *const argv[] = { "systemctl", verb, option, "--", name, NULL };
 
 	return keeper_run(argv, out, SHOWN_BYTES - 1, err) ? RC_STATE : 0;
 }
 
-/* Each line of `shown` has a newline before it too. */
-static int unit_show(const struct resource *unit, char shown[SHOWN_BYTES], struct err *err)
+/* Each line of `shown` has a newline before it too. systemd does not answer while it re-executes itself. */
+static int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 {
+	const mono_t until = mono_add_ms(clock_now(), ANSWER_MS);
+
 	shown[0] = '\n';
-	return systemctl("show", "--property=LoadState,ActiveState,UnitFileState,ControlGroup",
-			 unit, shown + 1, err);
+	while (systemctl("show",
+			 "--property=LoadState,ActiveState,SubState,UnitFileState,ControlGroup,"
+			 "TriggeredBy",
+			 name, shown + 1, err)) {
+		if (mono_reached(clock_now(), until))
+			return err->rc;
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+	return 0;
 }
 
 static int is_down(const char *shown)
@@ -34,20 +43,46 @@ static int is_down(const char *shown)
 	return strstr(shown, "\nActiveState=inactive\n") || strstr(shown, "\nActiveState=failed\n");
 }
 
+static int is_enabled(const char *shown)
+{
+	return strstr(shown, "\nUnitFileState=enabled") != NULL;
+}
+
+/* A socket, a timer or a path starts its unit too. `shown` is that unit's, and is cut up. */
+static int triggers_check(char *shown, struct err *err)
+{
+	static const char key[] = "\nTriggeredBy=";
+	char *names = strstr(shown, key), other[SHOWN_BYTES];
+
+	if (!names)
+		return 0;
+	names += sizeof key - 1;
+	names[strcspn(names, "\n")] = '\0';
+	for (const char *name; (name = strsep(&names, " ")) && *name;) {
+		if (unit_show(name, other, err))
+			return err->rc;
+		if (is_enabled(other))
+			return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
+				       "%.100s is enabled, and would start it without the cluster",
+				       name);
+	}
+	return 0;
+}
+
 static int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 
 	(void)keeper;
-	if (unit_show(unit, shown, err))
+	if (unit_show(unit->name, shown, err))
 		return err->rc;
 	if (!strstr(shown, "\nLoadState=loaded\n"))
 		return err_set(err, RC_CONFIG, "see systemctl status",
 			       "it is unknown, masked or faulty");
-	if (strstr(shown, "\nUnitFileState=enabled"))
+	if (is_enabled(shown))
 		return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
 			       "it is enabled, so systemd would start it without the cluster");
-	return 0;
+	return triggers_check(shown, err);
 }
 
 static int unit_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
@@ -61,8 +96,11 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 		 strchr(unit->name, '.') ? "" : ".service");
 	if (lstat(shown, &st) == 0)
 		return 0;
-	if (unit_show(unit, shown, err))
+	if (unit_show(unit->name, shown, err))
 		return err->rc;
+	if (strstr(shown, "\nSubState=auto-restart"))
+		return err_set(err, RC_STATE, "see systemctl status",
+			       "it has ended, and waits for its Restart=");
 	return is_down(shown) ? err_set(err, RC_STATE, "see systemctl status", "it is not active")
 			      : 0;
 }
@@ -71,7 +109,7 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 {
 	if (unit_validate(keeper, unit, err))
 		return RC_UNSUPPORTED;
-	return systemctl("start", "--no-ask-password", unit, NULL, err)
+	return systemctl("start", "--no-ask-password", unit->name, NULL, err)
 		       ?: unit_check(keeper, unit, err);
 }
 
@@ -79,8 +117,8 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	(void)keeper;
-	systemctl("stop", "--no-block", unit, NULL, err);
-	return systemctl("kill", "--signal=KILL", unit, NULL, err);
+	systemctl("stop", "--no-block", unit->name, NULL, err);
+	return systemctl("kill", "--signal=KILL", unit->name, NULL, err);
 }
 
 static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
@@ -88,22 +126,22 @@ static int unit_stop(const struct keeper *keeper, const struct resource *unit, s
 	char shown[SHOWN_BYTES];
 	mono_t until;
 
-	systemctl("stop", "--no-ask-password", unit, NULL, err);
+	systemctl("stop", "--no-ask-password", unit->name, NULL, err);
 	until = mono_add_ms(clock_now(), EMPTY_MS);
-	while (unit_show(unit, shown, err) == 0) {
+	while (unit_show(unit->name, shown, err) == 0) {
 		if (!is_down(shown))
 			return err_set(err, RC_STATE, "see systemctl status", "it is still active");
 		if (!strstr(shown, "\nControlGroup=/")) {
 			/* Restarts are for the package to count. */
 			if (strstr(shown, "\nActiveState=failed\n"))
-				systemctl("reset-failed", "--quiet", unit, NULL, err);
+				systemctl("reset-failed", "--quiet", unit->name, NULL, err);
 			return 0;
 		}
 		if (mono_reached(clock_now(), until))
 			return err_set(err, RC_STATE, "see systemctl status",
 				       "processes of it are left");
 		unit_kill(keeper, unit, err);
-		clock_sleep_until(mono_add_ms(clock_now(), EMPTY_AGAIN_MS));
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
 	return err->rc;
 }

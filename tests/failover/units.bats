@@ -15,6 +15,7 @@ setup_file() {
 	GROUP=$(mktemp -d "$(findmnt -fno TARGET -t cgroup2 || echo /none)/units.XXXXXX") || skip "no control groups of version 2"
 	inside install -D /dev/stdin /run/bin/systemctl <<-'END'
 		#!/bin/sh
+		[ "$1" != show ] || ! rm /run/stumble 2>/dev/null || exit 1
 		while [ -e /run/hang ] && [ "$1" = show ]; do sleep 0.05; done
 		HOME=/run/home XDG_RUNTIME_DIR=/run/home exec /bin/systemctl --user "$@"
 	END
@@ -22,6 +23,9 @@ setup_file() {
 	unit plain 'ExecStart=/bin/sleep 1001'
 	unit later 'ExecStart=/bin/sleep 1003'
 	unit enabled 'ExecStart=/bin/sleep 1001'
+	unit looping 'ExecStart=/bin/sleep 1004' Restart=always RestartSec=1h
+	unit timed 'ExecStart=/bin/sleep 1001'
+	printf '%s\n' '[Install]' WantedBy=timers.target '[Timer]' OnActiveSec=1d | inside install -m644 /dev/stdin /run/systemd/user/timed.timer
 	unit leaky 'ExecStart=/bin/sh -c "sleep 1002 & exec sleep 1001"' KillMode=process
 	unit deaf 'ExecStart=/bin/sleep 1001' KillSignal=SIGCONT TimeoutStopSec=infinity Restart=always
 	inside setsid -f sh -c 'echo 0 >"$GROUP/cgroup.procs" && exec unshare --cgroup --mount sh -c "
@@ -29,6 +33,7 @@ setup_file() {
 		exec env -i HOME=/run/home XDG_RUNTIME_DIR=/run/home /lib/systemd/systemd --user"'
 	eventually inside test -S /run/home/systemd/private
 	eventually inside systemctl enable enabled
+	inside systemctl enable --now timed.timer
 }
 
 teardown_file() {
@@ -45,8 +50,19 @@ teardown_file() {
 	is_gone '/bin/sleep 1001'
 }
 
+@test "a unit that waits for its own restart has failed" {
+	start 'systemd_unit looping' 'unit_monitor_interval 0.2'
+	await 'running*'
+	inside kill -KILL "$(eventually pid_of '/bin/sleep 1004')"
+	await 'failing *waits for its Restart=*'
+	halt 'service none'
+}
+
 @test "an enabled or unknown unit is refused" {
+	inside touch /run/stumble
 	validate 'systemd_unit plain'
+	run -1 validate 'systemd_unit timed'
+	[[ $output == *'timed.timer is enabled'* ]]
 	run -1 validate 'systemd_unit nosuch'
 	start 'systemd_unit enabled'
 	await 'halted start here none ended*is enabled*'
