@@ -82,6 +82,17 @@ static int has_disks(const struct keeper *keeper)
 	return 0;
 }
 
+/* Is it the first to start that could use a disk? */
+static int is_first(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
+{
+	const struct resource *resources = keeper->package->resources;
+
+	for (unsigned i = 1; i <= core->count; i++)
+		if (resources[i - 1].kind != RESOURCE_ADDRESS && core->items[i].state == ITEM_UP)
+			return 0;
+	return core->items[item].call == CALL_START && resources[item - 1].kind != RESOURCE_ADDRESS;
+}
+
 static int group_choose(const struct keeper *keeper, const struct resource *resource,
 			enum keep_call call, struct err *err)
 {
@@ -142,9 +153,10 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 	return optional(calls[it->call], keeper, resource, err);
 }
 
-static enum keep_outcome call_make(const struct keeper *keeper, unsigned item,
-				   const struct keep_item *it, struct err *err)
+static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,
+				   unsigned item, struct err *err)
 {
+	const struct keep_item *it = &core->items[item];
 	const struct resource *resource = &keeper->package->resources[item - 1];
 	int rc;
 
@@ -154,6 +166,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, unsigned item,
 	if (it->call == CALL_CLEAR)
 		return OUTCOME_DONE;
 	if (group_choose(keeper, resource, it->call, err) ||
+	    (is_first(keeper, core, item) && storage_refresh(keeper, err)) ||
 	    (is_program(resource) && program_environment(keeper, err)))
 		return is_program(resource) ? OUTCOME_REFUSED : OUTCOME_FAILED;
 	/* S11: writes by io_uring could outlast the group. */
@@ -231,7 +244,7 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 	} else if (group_begin(&err) == 0) {
 		if (item == 0)
 			package_clear(keeper);
-		result.outcome = item ? call_make(keeper, item, it, &err) : OUTCOME_DONE;
+		result.outcome = item ? call_make(keeper, core, item, &err) : OUTCOME_DONE;
 	}
 	if (result.outcome != OUTCOME_DONE)
 		error_words(&err, result.text, sizeof result.text);

@@ -45,13 +45,14 @@ static struct {
 	enum wish wish;
 	enum mark mark;
 	int is_ending;
-	int is_left; /* WISH_REVOKE: a resource has not stopped */
+	int is_left;	/* WISH_REVOKE: a resource has not stopped */
+	int is_written; /* `lockd --free` has run since the wish */
 	struct err why;
 	int events, timer; /* an epoll descriptor, and a timerfd in it */
 	struct rpc_client *link;
 	int is_freed;	   /* lockd has said on this link that nothing is left */
 	const char *asked; /* of lockd, or of the tool */
-	int tool;	   /* the output of `lockd --by-hand`; -1: none runs */
+	int tool;	   /* the output of `lockd --by-hand` or `--free`; -1: none runs */
 	pid_t tool_pid;
 	char said[512]; /* its last line */
 } hold = { .events = -1, .tool = -1 };
@@ -121,6 +122,23 @@ static int devices_are_free(void)
 	return 1;
 }
 
+static void tool_begin(const char *deed);
+
+/* S5: a dirty page that stays here could land on what the next holder writes. The daemon sees to that in its own release.
+ * 0: a step has begun, and next_try() follows it. */
+static int devices_are_written(void)
+{
+	const char *paths[CLUSTER_GUARDS_MAX];
+
+	if (!devices_are_free())
+		try_in(AGAIN_MS);
+	else if (!hold.is_written && storage_devices(hold.keeper, paths))
+		tool_begin("free");
+	else
+		return 1;
+	return 0;
+}
+
 /* S11: lockd may not have known of the package. */
 static void release_finish(void)
 {
@@ -146,10 +164,10 @@ static void lockd_ask(const char *wish)
 	if (rpc_client_open(&hold.link, &lockd_daemon, NULL, mono_add_ms(clock_now(), CONNECT_MS),
 			    &hold.why)) {
 		/* The next lockd releases a lock whose control group is gone. */
-		if (hold.wish == WISH_RELEASE && hold.why.rc == RC_UNREACHABLE)
-			release_finish();
-		else
+		if (hold.wish != WISH_RELEASE || hold.why.rc != RC_UNREACHABLE)
 			try_in(AGAIN_MS);
+		else if (hold.mark == MARK_NONE || devices_are_written())
+			release_finish();
 		return;
 	}
 	devices = count ? json_array() : NULL;
@@ -271,7 +289,9 @@ static void link_read(void)
 
 static void tool_ended(int is_done)
 {
-	if (strcmp(hold.asked, "release") == 0) {
+	if (strcmp(hold.asked, "free") == 0) {
+		hold.is_written = 1;
+	} else if (strcmp(hold.asked, "release") == 0) {
 		if (!is_done)
 			keeper_say("%s; other nodes can take the disks only by hand",
 				   hold.why.text);
@@ -287,19 +307,23 @@ static void tool_ended(int is_done)
 
 static int tool_spawn(char *program)
 {
-	char *argv[] = { program, "--by-hand", (char *)hold.asked,
-			 (char *)hold.keeper->package->name, NULL };
+	const char *argv[CLUSTER_GUARDS_MAX + 4] = { program, "--by-hand", hold.asked,
+						     hold.keeper->package->name };
 	posix_spawn_file_actions_t actions;
 	int pair[2], error;
 
+	if (strcmp(hold.asked, "free") == 0) {
+		argv[1] = "--free";
+		argv[2 + storage_devices(hold.keeper, argv + 2)] = NULL;
+	}
 	if (pipe2(pair, O_CLOEXEC | O_NONBLOCK))
 		return err_set(&hold.why, RC_INTERNAL, NULL, "no pipe: %s", strerror(errno));
 	posix_spawn_file_actions_init(&actions);
 	posix_spawn_file_actions_adddup2(&actions, pair[1], STDOUT_FILENO);
 	posix_spawn_file_actions_adddup2(&actions, pair[1], STDERR_FILENO);
-	error = watch(pair[0], EPOLL_CTL_ADD)
-			? errno
-			: posix_spawn(&hold.tool_pid, program, &actions, NULL, argv, environ);
+	error = watch(pair[0], EPOLL_CTL_ADD) ? errno
+					      : posix_spawn(&hold.tool_pid, program, &actions, NULL,
+							    (char *const *)argv, environ);
 	posix_spawn_file_actions_destroy(&actions);
 	close(pair[1]);
 	if (error) {
@@ -316,7 +340,7 @@ static void tool_begin(const char *deed)
 	char program[PATH_MAX];
 
 	hold.asked = deed;
-	err_set(&hold.why, RC_BUSY, NULL, "lockd --by-hand %s: has not finished", deed);
+	err_set(&hold.why, RC_BUSY, NULL, "lockd is still to %s the disks", deed);
 	if (!storage_guards(hold.keeper))
 		tool_ended(1);
 	else if (program_find("lockd", program, &hold.why) || tool_spawn(program))
@@ -379,12 +403,10 @@ static void next_try(void)
 		release_finish();
 	else if (hold.wish == WISH_REVOKE)
 		lockd_ask("revoke");
-	else if (hold.mark >= MARK_DETACHED && !devices_are_free())
-		try_in(AGAIN_MS);
-	else if (hold.mark >= MARK_DETACHED)
-		tool_begin("release");
-	else
+	else if (hold.mark < MARK_DETACHED)
 		lockd_ask("release");
+	else if (devices_are_written())
+		tool_begin("release");
 }
 
 static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err)
@@ -394,6 +416,7 @@ static int wish_set(const struct keeper *keeper, enum wish wish, struct err *err
 	hold.keeper = keeper;
 	hold.is_left = wish == WISH_REVOKE && hold.wish != WISH_RELEASE;
 	hold.wish = wish;
+	hold.is_written = 0;
 	storage_marked(keeper, NULL, mark, sizeof mark);
 	for (hold.mark = MARKS - 1; hold.mark && strcmp(mark, marks[hold.mark]) != 0;)
 		hold.mark--;

@@ -17,6 +17,9 @@ unsigned storage_guards(const struct keeper *keeper);
 /* Those that are block devices, or are missing and may be. Returns their number. */
 unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_GUARDS_MAX]);
 
+/* S5: this node may have read them while another one wrote, and lockd keeps them open. Drop what it has cached. It may wait. */
+int storage_refresh(const struct keeper *keeper, struct err *err);
+
 /* Does the block device lie wholly on them? */
 int storage_is_guarded(const struct keeper *keeper, const char *path);
 

@@ -46,6 +46,16 @@ unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_
 	return count;
 }
 
+int storage_refresh(const struct keeper *keeper, struct err *err)
+{
+	const char *paths[CLUSTER_GUARDS_MAX];
+
+	for (unsigned i = storage_devices(keeper, paths); i-- > 0;)
+		if (access(paths[i], F_OK) == 0 && device_flush(paths[i], err))
+			return err->rc;
+	return 0;
+}
+
 int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err)
 {
 	char number[DEVICE_NUMBER_BYTES], disk[1][DEVICE_NUMBER_BYTES];

@@ -187,6 +187,28 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on a cmcheckconf -P x.conf
 }
 
+@test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {
+	cat >bare.py <<-EOF
+		import os, socket, time
+		disk, name = os.open("/dev/shared/db", os.O_RDWR), socket.gethostname()
+		found = os.pread(disk, 1, 512).decode().strip("\0")
+		os.pwrite(disk, name.encode(), 512)
+		print(name, "finds", found or "nothing", file=open("$PWD/story", "a"), flush=True)
+		time.sleep(600)
+	EOF
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on b dd if=/dev/shared/db of=/dev/null count=8
+	on a holdfast package add db --node a --node b -- /usr/bin/python3 -S "$PWD/bare.py"
+	eventually story_is 'a finds nothing'
+	on a holdfast package move db b
+	eventually story_is 'a finds nothing,b finds a'
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	eventually story_is 'a finds nothing,b finds a,a finds b'
+	on a holdfast package give-back --stop db
+	[ "$(dd if="$NODES/db.shared" bs=1 skip=512 count=1 status=none)" = a ]
+}
+
 @test "a node that stands still is ejected with one drain, and its writes fail" {
 	cluster 2 --packages --shared db --watchdog none
 	db_add

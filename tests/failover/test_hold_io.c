@@ -15,11 +15,21 @@
 
 #include "failover/keeper/storage.h"
 #include "host/device.h"
+#include "host/program.h"
 
 enum { PATIENCE_MS = 60000 };
 
 static char mark[16] = "held";
-static int is_mounted = 1;
+static int is_mounted = 1, frees;
+
+/* The only tool that these tests come to is `lockd --free`. */
+int program_find(const char *name, char path[PATH_MAX], struct err *err)
+{
+	(void)name, (void)err;
+	frees++;
+	snprintf(path, PATH_MAX, "/bin/true");
+	return 0;
+}
 
 int device_is_free(const char *path, struct err *err)
 {
@@ -78,13 +88,17 @@ static void the_lock_stays_while_its_disk_is_in_use(void **state)
 {
 	static const struct package package = { .name = "db" };
 	static const struct keeper keeper = { .package = &package };
+	struct err why;
 
 	(void)state;
 	setenv("HOLDFAST_LOCKD_SOCKET", "/nonexistent/lockd.sock", 1);
 	hold_release(&keeper);
 	assert_int_equal(news_await(), HOLD_RELEASING);
 	is_mounted = 0;
-	assert_int_equal(news_await(), HOLD_NONE);
+	while (news_await() == HOLD_RELEASING)
+		;
+	assert_int_equal(hold_look(&why), HOLD_NONE);
+	assert_int_equal(frees, 1);
 	assert_string_equal(mark, "");
 }
 
