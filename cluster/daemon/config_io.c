@@ -338,6 +338,13 @@ static int change_check(struct clusterd *daemon, struct err *err)
 				err, RC_STATE, "halt it first",
 				"%s cannot be removed: it is a member, or not proven to have ended",
 				name);
+		/* The next daemon would not wait out a request to cut its power. */
+		if (nodes_have(view->lost, n) && now->nodes[n].has_power &&
+		    !next.nodes[n].has_power)
+			return err_set(
+				err, RC_STATE,
+				"wait until its end is proven, or see holdfast cluster confirm",
+				"FENCE_LEVEL: %s cannot lose its last one while it is lost", name);
 		votes += number && nodes_have(view->replicas, n) ? next.nodes[n].votes : 0;
 	}
 	if (!votes)

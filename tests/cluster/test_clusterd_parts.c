@@ -606,7 +606,10 @@ static void cores_get_the_times_of_the_configuration(void **state)
 	conf.watchdog_ms = 7000;
 	conf.stop_ms = 1500;
 	conf.drift_ppm = 300;
+	conf.nodes[2].has_power = 1;
+	conf.fence_ms = 77000;
 	time_passes(STEP_MS);
+	assert_int_equal(it.node.takeover.config.request_ms, 77000);
 	assert_int_equal(it.node.views.config.watchdog_ms, 7000);
 	assert_int_equal(it.node.views.config.stop_ms, 1500);
 	assert_int_equal(it.node.takeover.config.drift_ppm, 300);
