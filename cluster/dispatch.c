@@ -602,7 +602,7 @@ void dispatch_leave(struct dispatch *node, mono_t now)
 
 	if (!event_begin(node, now))
 		return;
-	view_core_leave(&node->views);
+	view_core_leave(&node->views, now);
 	if (report_answers_for(&node->views.reports[node->self], named))
 		store_core_stopped(&node->store, named);
 	event_end(node);

@@ -279,9 +279,29 @@ static int is_recorded(const struct view_core *core)
 	return view_is_quorum(&core->view, view_core_named_stores(core, saved), 0);
 }
 
+/* May a claim still name this node, because it began before its proposer heard that the node leaves? */
+static int may_be_admitted(const struct view_core *core, const struct view_facts *facts)
+{
+	FOR_EACH_NODE (n, core->view.replicas & facts->heard)
+		if (!mono_before(core->unnamed_left_at, core->written_after[n]) ||
+		    core->reports[n].is_proposing || core->reports[n].store.proposers)
+			return !mono_is_never(core->unnamed_left_at);
+	return 0;
+}
+
+static int is_unheeded(const struct view_core *core, const struct view_facts *facts)
+{
+	FOR_EACH_NODE (n, facts->heard)
+		if (core->reports[n].is_quorate)
+			return 0;
+	return !mono_is_never(core->unnamed_left_at) && !may_be_admitted(core, facts);
+}
+
 /* Rule 9: a node that leaves serves its store until the view without it is safe elsewhere. */
 static int has_left(const struct view_core *core, const struct view_facts *facts)
 {
+	if (may_be_admitted(core, facts))
+		return 0;
 	if (core->view.epoch && !nodes_have(core->view.members, core->config.self))
 		return core->is_recorded;
 	FOR_EACH_NODE (n, core->view.members)
@@ -294,6 +314,7 @@ static void end_step(struct view_core *core, const struct view_facts *facts, str
 {
 	enum node_state state = own(core)->state;
 
+	core->is_unheeded = is_unheeded(core, facts);
 	if (core->end_is_told)
 		return;
 	if (state == NODE_EVICTED || (state == NODE_LEAVING && has_left(core, facts))) {
@@ -386,6 +407,7 @@ void view_core_init(struct view_core *core, mono_t now, const struct view_config
 				    .patient_until = mono_add_ms(now, config->member_ms),
 				    .named_by = mono_add_ms(now, timing_beat_ms(config->member_ms)),
 				    .lease_until = now,
+				    .unnamed_left_at = MONO_NEVER,
 				    .deadline = now };
 	*own(core) = (struct report){ .incarnation = config->incarnation,
 				      .follows = config->follows,
@@ -405,6 +427,8 @@ void view_core_view(struct view_core *core, const struct view *view)
 	report->epoch = view->epoch;
 	report->creation = view->creation;
 	report->declared_off = 0;
+	if (is_named(core))
+		core->unnamed_left_at = MONO_NEVER;
 	if (report->state == NODE_JOINING && is_named(core))
 		report->state = NODE_MEMBER;
 	if (report->state == NODE_MEMBER && !is_named(core))
@@ -433,8 +457,10 @@ void view_core_claim_failed(struct view_core *core)
 	core->clique = 0;
 }
 
-void view_core_leave(struct view_core *core)
+void view_core_leave(struct view_core *core, mono_t now)
 {
+	if (!report_answers_for(own(core), core->view.incarnations[core->config.self]))
+		core->unnamed_left_at = now;
 	if (own(core)->state != NODE_EVICTED)
 		own(core)->state = NODE_LEAVING;
 	core->is_quorate = 0;

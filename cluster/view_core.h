@@ -154,6 +154,8 @@ struct view_core {
 	mono_t deadline;
 	int is_quorate;
 	mono_t lease_until;
+	mono_t unnamed_left_at; /* when it began to leave, while no view names it; else MONO_NEVER */
+	int is_unheeded; /* and it hears no cluster that runs or forms: VIEW_LEFT is not worth a wait */
 	int is_recorded;      /* replicas with most votes have saved the view (rule 9) */
 	int end_is_told;      /* EVICTED or LEFT */
 	nodes_t declared_off; /* here, or on a node that we hear */
@@ -180,7 +182,7 @@ void view_core_report(struct view_core *core, unsigned from, const struct report
 void view_core_claim_failed(struct view_core *core);
 
 /* All services of this node have stopped for good. VIEW_LEFT follows if the others can go on. */
-void view_core_leave(struct view_core *core);
+void view_core_leave(struct view_core *core, mono_t now);
 
 /* 0: VIEW_OUTCOME follows. RC_BUSY: another request is under way. RC_CONFIG: it makes no sense.
  * RC_STATE: CREATE with a view; OVERRIDE without one, or with quorum; CONFIGURE not on the

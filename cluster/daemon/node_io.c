@@ -288,12 +288,10 @@ static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop
 			return;
 		node.is_leaving = 1;
 		node.leave_by = mono_add_ms(now, timing_view_claim_ms(daemon->conf->member_ms));
-		/* A node that no view names has nobody to wait for. */
-		if (!report_answers_for(&daemon->node.views.reports[daemon->self],
-					daemon->view->incarnations[daemon->self]))
-			node.has_left = 1;
 		dispatch_leave(&daemon->node, now);
 	}
+	if (node.is_leaving && daemon->node.views.is_unheeded)
+		node.has_left = 1;
 	if (node.is_leaving && (!node.has_left || node.is_saving) &&
 	    mono_before(now, node.leave_by))
 		return;

@@ -21,7 +21,7 @@ static struct machine {
 	struct dispatch node;
 	size_t bytes;
 	int64_t behind_ms; /* its clock */
-	int is_on, is_saving;
+	int is_on, is_saving, is_stuck;
 	nodes_t diverged, proven;
 	uint8_t file[MEMBER_BYTES_MAX];
 } machines[NODES + 1];
@@ -65,6 +65,8 @@ static void op_tell(void *context, const struct dispatch_news *news)
 
 	if (news->kind == DISPATCH_DIVERGED)
 		machine->diverged |= node_bit(news->peer);
+	if (news->kind == DISPATCH_MEMBERSHIP && news->membership->kind == VIEW_LEFT)
+		machine->is_on = 0;
 	if (news->kind == DISPATCH_PROVEN)
 		machine->proven |= node_bit(news->proof->node);
 }
@@ -93,9 +95,9 @@ static void boot(unsigned self, nodes_t nodes, uint32_t auto_start_ms)
 	assert_int_equal(dispatch_start(&it->node, now, &config, &ops, it, it->file, it->bytes), 0);
 }
 
-static void seconds_pass(unsigned seconds)
+static void ms_pass(unsigned span_ms)
 {
-	for (unsigned ms = 0; ms < 1000 * seconds; ms += STEP_MS) {
+	for (unsigned ms = 0; ms < span_ms; ms += STEP_MS) {
 		now = mono_add_ms(now, STEP_MS);
 		for (unsigned until = sent; delivered != until; delivered++) {
 			const struct letter *it = &letters[delivered % LETTERS_MAX];
@@ -108,7 +110,7 @@ static void seconds_pass(unsigned seconds)
 		FOR_EACH_NODE (n, ALL) {
 			struct machine *it = &machines[n];
 
-			if (it->is_on && it->is_saving) {
+			if (it->is_on && it->is_saving && !it->is_stuck) {
 				it->is_saving = 0;
 				dispatch_saved(&it->node, clock_of(it), 0);
 			}
@@ -116,6 +118,11 @@ static void seconds_pass(unsigned seconds)
 				dispatch_tick(&it->node, clock_of(it));
 		}
 	}
+}
+
+static void seconds_pass(unsigned seconds)
+{
+	ms_pass(1000 * seconds);
 }
 
 static const struct view *view_of(unsigned node)
@@ -228,6 +235,28 @@ static void node_that_is_being_removed_is_not_admitted(void **state)
 	assert_int_equal(view_of(1)->members, node_bit(1) | node_bit(2));
 }
 
+/* The view that admits it gives it half of the votes. */
+static void newcomer_that_leaves_waits_for_the_claim(void **state)
+{
+	(void)state;
+	create(ALL);
+	dispatch_leave(&machines[2].node, now);
+	dispatch_leave(&machines[3].node, now);
+	seconds_pass(5);
+	boot(2, ALL, 0);
+	for (unsigned i = 0; i < 1000 && !machines[1].node.views.is_claiming; i++)
+		ms_pass(STEP_MS);
+	assert_int_equal(machines[1].node.views.proposal.replicas, node_bit(1) | node_bit(2));
+	machines[1].is_stuck = 1;
+	dispatch_leave(&machines[2].node, now);
+	ms_pass(MEMBER_MS / 2);
+	machines[1].is_stuck = 0;
+	seconds_pass(20);
+	assert_false(machines[2].is_on);
+	assert_int_equal(view_of(1)->members | view_of(1)->lost, node_bit(1));
+	assert_true(machines[1].node.views.is_quorate);
+}
+
 static void old_configuration_yields_to_a_new_one_only(void **state)
 {
 	uint64_t epoch;
@@ -326,6 +355,7 @@ int main(void)
 		cmocka_unit_test(restored_memory_ends_when_it_hears_a_peer),
 		cmocka_unit_test(old_configuration_proves_nothing),
 		cmocka_unit_test(node_that_is_being_removed_is_not_admitted),
+		cmocka_unit_test(newcomer_that_leaves_waits_for_the_claim),
 		cmocka_unit_test(old_configuration_yields_to_a_new_one_only),
 		cmocka_unit_test(used_up_era_leads_into_the_next),
 		cmocka_unit_test(peer_with_a_later_view_is_no_witness),
