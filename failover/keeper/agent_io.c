@@ -350,6 +350,17 @@ static int stray_stop(struct agent *agent, const struct keeper *keeper, struct e
 		       "it runs already, and does not stop");
 }
 
+/* A probe costs as much as a start, and a takeover waits for it. An address has no process, and a free device no mount. */
+static int start_prepare(struct agent *agent, const struct keeper *keeper, struct err *err)
+{
+	const struct resource *resource = agent->resource;
+	const struct resource_use use = resource_use(resource);
+
+	if (use.address || (use.device && file_system_agent_take(keeper, resource, err) == 0))
+		return 0;
+	return stray_stop(agent, keeper, err) ?: file_system_agent_take(keeper, resource, err);
+}
+
 static int agent_start(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
@@ -360,7 +371,7 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	if (settings_check(keeper, resource, err))
 		return RC_UNSUPPORTED;
 	agent_prepare(&agent, keeper, resource);
-	if (stray_stop(&agent, keeper, err) || file_system_agent_take(keeper, resource, err))
+	if (start_prepare(&agent, keeper, err))
 		return RC_STATE;
 	status = agent_run(&agent, "start", resource->start_ms, 0, err);
 	if (status < 0)
