@@ -214,6 +214,16 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	await a '.nodes[1].channels[-1].state == "up"'
 	run -1 on a holdfast cluster override --yes <<<b
 	[[ $output == *'b is not off: it shows life on the channel "disk"'* ]]
+	nodes signal STOP b lockd
+	await a '.nodes[1].channels[-1].state == "down"'
+	# shellcheck disable=SC2094 # it wakes while the command asks
+	{
+		eventually grep -qs 'Nothing proves that b is off' said
+		nodes signal CONT b lockd
+		await a '.nodes[1].channels[-1].state == "up"' >&2
+		echo b
+	} | on a holdfast cluster override >said 2>&1 || true
+	grep 'b is not off: it shows life' said
 	nodes kill b lockd
 	await a '.nodes[1].channels[-1].state == "down"'
 	run -1 on a holdfast cluster override <<<yes

@@ -242,6 +242,8 @@ start_stuck() {
 	nodes is a '.nodes[1].fencing[0].why | test("level 2: bmc-b.*level 1: human")'
 	[[ $(apply a 's/MEMBER_TIMEOUT 3s/MEMBER_TIMEOUT 2s/') == *"cannot be lowered while b is lost"* ]]
 	[[ $(apply a '/^\s*FENCE_LEVEL/d; s/^WATCHDOG_TIMEOUT.*//') == *"b cannot lose its last one"* ]]
+	run -1 on a "$HOLDFAST_BIN/holdfast-power" off "$NODES/a/state/cluster.conf" b 1
+	[[ $output == *"the request has expired"* ]]
 	[[ $(nodes ask a confirm '"node":"b","epoch":1') == *"view has changed"* ]]
 	nodes ask a confirm "\"node\":\"b\",\"epoch\":$(status_of a .epoch)"
 	await a '.lost == [] and .nodes[1].proof.processes == "operator"'
@@ -273,6 +275,16 @@ start_stuck() {
 	# On a slow machine the reset comes first.
 	nodes start a clusterd || true
 	logged a 'reset by its watchdog'
+}
+
+@test "what clusterd remembers of a boot does not outlast it" {
+	cluster 1 --lock none
+	nodes ask a halt
+	nodes stop a clusterd
+	# Another boot has left the file, as in a folder that is no tmpfs.
+	on a sh -c 'sed -i "s/$(cut -c-8 /proc/sys/kernel/random/boot_id)/00000000/" /run/holdfast/clusterd.sock.memory'
+	nodes start a clusterd
+	await a '.state != "halted"'
 }
 
 @test "a halt tells what it waits for, and a goodbye that watchdogd has missed is said again" {

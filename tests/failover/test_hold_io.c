@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * test_hold_io.c - a package gives up its lock while no lockd runs. It has one guarded disk.
+ * test_hold_io.c - what a keeper does about its lock, without a real lockd. It has one guarded disk.
  *
  * LINK: keeperclient lockdclient failover/keeper/hold_io.c
  */
@@ -10,6 +10,10 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
@@ -121,11 +125,42 @@ static void a_release_without_lockd_waits_for_the_disk_too(void **state)
 	}
 }
 
+/* S10: "hold" would win a lock that was lost meanwhile, under a mount that is stale by then. */
+static void the_next_keeper_only_resumes(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static const struct keeper keeper = { .package = &package, .group = "group" };
+	const int server = socket(AF_UNIX, SOCK_STREAM, 0);
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	char folder[] = "/tmp/hold.XXXXXX", request[1024] = "";
+	struct err why;
+	int client;
+
+	(void)state;
+	assert_non_null(mkdtemp(folder));
+	snprintf(address.sun_path, sizeof address.sun_path, "%s/lockd.sock", folder);
+	assert_int_equal(bind(server, (struct sockaddr *)&address, sizeof address), 0);
+	assert_int_equal(listen(server, 1), 0);
+	setenv("HOLDFAST_LOCKD_SOCKET", address.sun_path, 1);
+	snprintf(mark, sizeof mark, "held");
+	assert_int_equal(hold_begin(&keeper, &why), 0);
+	assert_int_equal(news_await(), HOLD_WAITING);
+	unlink(address.sun_path);
+	rmdir(folder);
+	assert_int_equal(poll(&(struct pollfd){ server, POLLIN, 0 }, 1, PATIENCE_MS), 1);
+	client = accept(server, NULL, NULL);
+	assert_true(read(client, request, sizeof request - 1) > 0);
+	assert_non_null(strstr(request, "\"resume\""));
+	close(client);
+	close(server);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_lock_stays_while_its_disk_is_in_use),
 		cmocka_unit_test(a_release_without_lockd_waits_for_the_disk_too),
+		cmocka_unit_test(the_next_keeper_only_resumes),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
