@@ -11,7 +11,7 @@
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 
-enum { SHOWN_BYTES = 2048, ANSWER_MS = 3000, EMPTY_MS = 3000, AGAIN_MS = 50 };
+enum { SHOWN_BYTES = 8192, ANSWER_MS = 3000, EMPTY_MS = 3000, AGAIN_MS = 50 };
 
 static int systemctl(const char *verb, const char *option, const char *name, char *out,
 		     struct err *err)
@@ -29,7 +29,7 @@ static int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 	shown[0] = '\n';
 	while (systemctl("show",
 			 "--property=LoadState,ActiveState,SubState,UnitFileState,ControlGroup,"
-			 "TriggeredBy",
+			 "TriggeredBy,WantedBy,RequiredBy",
 			 name, shown + 1, err)) {
 		if (mono_reached(clock_now(), until))
 			return err->rc;
@@ -48,32 +48,49 @@ static int is_enabled(const char *shown)
 	return strstr(shown, "\nUnitFileState=enabled") != NULL;
 }
 
-/* A socket, a timer or a path starts its unit too. `shown` is that unit's, and is cut up. */
-static int triggers_check(char *shown, struct err *err)
+/* Call `visit` with each unit that a line of `shown` names, until it fails. */
+static int names_each(const char *shown, const char *key, const struct keeper *keeper,
+		      int (*visit)(const struct keeper *keeper, const char *name, struct err *err),
+		      struct err *err)
 {
-	static const char key[] = "\nTriggeredBy=";
-	char *names = strstr(shown, key), other[SHOWN_BYTES];
+	const char *line = strstr(shown, key);
+	char text[SHOWN_BYTES], *names = text;
 
-	if (!names)
-		return 0;
-	names += sizeof key - 1;
-	names[strcspn(names, "\n")] = '\0';
-	for (const char *name; (name = strsep(&names, " ")) && *name;) {
-		if (unit_show(name, other, err))
+	line = line ? line + strlen(key) : "";
+	snprintf(text, sizeof text, "%.*s", (int)strcspn(line, "\n"), line);
+	for (const char *name; (name = strsep(&names, " ")) && *name;)
+		if (visit(keeper, name, err))
 			return err->rc;
-		if (is_enabled(other))
-			return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
-				       "%.100s is enabled, and would start it without the cluster",
-				       name);
-	}
 	return 0;
+}
+
+static int starter_check(const struct keeper *keeper, const char *name, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+
+	(void)keeper;
+	if (unit_show(name, shown, err))
+		return err->rc;
+	if (!is_enabled(shown))
+		return 0;
+	return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
+		       "%.100s is enabled, and would start it without the cluster", name);
+}
+
+/* A socket that the unit has pulled in would start it again. One that the package names has its own stop. */
+static int trigger_stop(const struct keeper *keeper, const char *name, struct err *err)
+{
+	for (unsigned i = 0; i < keeper->package->resources_count; i++)
+		if (keeper->package->resources[i].kind == RESOURCE_UNIT &&
+		    strcmp(keeper->package->resources[i].name, name) == 0)
+			return 0;
+	return systemctl("stop", "--no-ask-password", name, NULL, err);
 }
 
 static int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 
-	(void)keeper;
 	if (unit_show(unit->name, shown, err))
 		return err->rc;
 	if (!strstr(shown, "\nLoadState=loaded\n"))
@@ -82,7 +99,9 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 	if (is_enabled(shown))
 		return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
 			       "it is enabled, so systemd would start it without the cluster");
-	return triggers_check(shown, err);
+	return names_each(shown, "\nTriggeredBy=", keeper, starter_check, err)
+		       ?: names_each(shown, "\nWantedBy=", keeper, starter_check, err)
+		       ?: names_each(shown, "\nRequiredBy=", keeper, starter_check, err);
 }
 
 static int unit_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
@@ -126,6 +145,9 @@ static int unit_stop(const struct keeper *keeper, const struct resource *unit, s
 	char shown[SHOWN_BYTES];
 	mono_t until;
 
+	if (unit_show(unit->name, shown, err) == 0 &&
+	    names_each(shown, "\nTriggeredBy=", keeper, trigger_stop, err))
+		return err->rc;
 	systemctl("stop", "--no-ask-password", unit->name, NULL, err);
 	until = mono_add_ms(clock_now(), EMPTY_MS);
 	while (unit_show(unit->name, shown, err) == 0) {

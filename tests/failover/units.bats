@@ -22,7 +22,10 @@ setup_file() {
 	inside mkdir -p /run/home /run/systemd/system
 	unit plain 'ExecStart=/bin/sleep 1001'
 	unit later 'ExecStart=/bin/sleep 1003'
-	unit enabled 'ExecStart=/bin/sleep 1001'
+	unit enabled 'ExecStart=/bin/sleep 1006' '[Unit]' Wants=wanted.service
+	unit wanted 'ExecStart=/bin/sleep 1006'
+	unit called 'ExecStart=/bin/sleep 1005' '[Unit]' Requires=called.socket
+	printf '%s\n' '[Socket]' ListenStream=/run/called | inside install -m644 /dev/stdin /run/systemd/user/called.socket
 	unit looping 'ExecStart=/bin/sleep 1004' Restart=always RestartSec=1h
 	unit timed 'ExecStart=/bin/sleep 1001'
 	printf '%s\n' '[Install]' WantedBy=timers.target '[Timer]' OnActiveSec=1d | inside install -m644 /dev/stdin /run/systemd/user/timed.timer
@@ -32,7 +35,7 @@ setup_file() {
 		mount --bind $GROUP /sys/fs/cgroup &&
 		exec env -i HOME=/run/home XDG_RUNTIME_DIR=/run/home /lib/systemd/systemd --user"'
 	eventually inside test -S /run/home/systemd/private
-	eventually inside systemctl enable enabled
+	eventually inside systemctl enable --now enabled
 	inside systemctl enable --now timed.timer
 }
 
@@ -63,9 +66,19 @@ teardown_file() {
 	validate 'systemd_unit plain'
 	run -1 validate 'systemd_unit timed'
 	[[ $output == *'timed.timer is enabled'* ]]
+	run -1 validate 'systemd_unit wanted'
+	[[ $output == *'enabled.service is enabled'* ]]
 	run -1 validate 'systemd_unit nosuch'
 	start 'systemd_unit enabled'
 	await 'halted start here none ended*is enabled*'
+}
+
+@test "the socket of a unit stops with it" {
+	start 'systemd_unit called'
+	await 'running*'
+	inside systemctl is-active called.socket
+	halt
+	run -3 inside systemctl is-active called.socket
 }
 
 @test "what systemd would leave running is killed" {
