@@ -161,6 +161,8 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 			facts->heard |= node_bit(n);
 		if (node->channels[n].best == CHANNEL_UP)
 			facts->steady |= node_bit(n);
+		if (node->store.saved.generation < node->heard_in[n])
+			facts->untried |= node_bit(n);
 	}
 }
 
@@ -322,6 +324,19 @@ static void peers_send(struct dispatch *node)
 	node->send = node->ask = 0;
 }
 
+/* An idle store does not notice that its disk is full. A claim would then wait in it, and admit the newcomer when that has
+ * long gone. So each newcomer costs one save first. */
+static void newcomer_notice(struct dispatch *node, unsigned from, const struct report *report)
+{
+	const struct view *view = &node->views.view;
+
+	if (report->incarnation == node->views.reports[from].incarnation ||
+	    nodes_have(view->members, from) || !nodes_have(view->replicas, node->self))
+		return;
+	node->heard_in[from] = node->store.image.version.generation + 1;
+	store_core_touch(&node->store);
+}
+
 static void message_take(struct dispatch *node, unsigned from, const struct message *message,
 			 int is_newest)
 {
@@ -337,6 +352,7 @@ static void message_take(struct dispatch *node, unsigned from, const struct mess
 
 		store_core_heard(&node->store, from, &report->store.version,
 				 vouches ? &message->witnessed : NULL);
+		newcomer_notice(node, from, report);
 		view_core_report(&node->views, from, report, message->head.echo);
 		log_core_report(&node->log, from, report);
 	}

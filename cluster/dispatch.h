@@ -99,6 +99,8 @@ struct dispatch {
 	mono_t now, deadline;
 	int is_unsettled; /* a core has learned something since the others were stepped */
 	int woke_late, has_ended;
+	uint64_t heard_in
+		[VIEW_SLOTS]; /* the first generation of our store after each newcomer was heard */
 	nodes_t awaited, diverged; /* as told */
 	mono_t foreign_until;	   /* so long a node of another creation counts as heard */
 	nodes_t stalled;

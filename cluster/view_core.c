@@ -289,12 +289,16 @@ static int may_be_admitted(const struct view_core *core, const struct view_facts
 	return 0;
 }
 
-static int is_unheeded(const struct view_core *core, const struct view_facts *facts)
+static int is_unheeded(struct view_core *core, const struct view_facts *facts)
 {
+	/* An heir listens first: the incarnation that it follows may have been heard. */
+	if (mono_is_never(core->unnamed_left_at) ||
+	    (core->config.follows && !view_core_reached(core, facts->now, core->patient_until)))
+		return 0;
 	FOR_EACH_NODE (n, facts->heard)
 		if (core->reports[n].is_quorate)
 			return 0;
-	return !mono_is_never(core->unnamed_left_at) && !may_be_admitted(core, facts);
+	return !may_be_admitted(core, facts);
 }
 
 /* Rule 9: a node that leaves serves its store until the view without it is safe elsewhere. */

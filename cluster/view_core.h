@@ -104,6 +104,7 @@ struct view_facts {
 	int is_unplugged; /* no heartbeat interface has a carrier */
 	int keeps_old_config; /* as in struct report */
 	nodes_t removed;      /* the configuration of the log lacks them, and ours does not yet */
+	nodes_t untried;      /* newcomers since whose first report our store has not been saved */
 	nodes_t lagging;      /* replicas that do not confirm entries */
 	nodes_t ended;	      /* lost nodes of which all is proven */
 	nodes_t has_power;    /* nodes with a fence device */

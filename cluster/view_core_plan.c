@@ -139,7 +139,7 @@ static void admit(const struct view_core *core, const struct view_facts *facts,
 	unsigned arbiters = view_arbiters(&view->settings);
 
 	/* Who knows a view in which it is not lost has outlived all that was done to fence it. */
-	FOR_EACH_NODE (n, ready & ~(view->members | view->lost | facts->removed))
+	FOR_EACH_NODE (n, ready & ~(view->members | view->lost | facts->removed | facts->untried))
 		if (!(graph->apart[n] & next->members) && !spoils_a_proof(core, n))
 			next->members |= node_bit(n);
 	next->replicas |= ready & next->members;

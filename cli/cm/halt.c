@@ -230,21 +230,16 @@ static int stops_judge(struct admin *admin, unsigned node, const json_t *before)
 	return rc;
 }
 
-/* A halted node whose last view still names it beside others has left without their answer. */
-static void unnoticed_warn(struct admin *admin, unsigned node, nodes_t halting)
+static void unnoticed_warn(struct admin *admin, unsigned node)
 {
 	const struct err why = admin->err;
 	json_t *status = admin_status(admin, node);
-	nodes_t members = 0;
 
-	FOR_EACH_NODE (n, admin->nodes)
-		if (member_has(status, "members", admin->names[n]))
-			members |= node_bit(n);
-	if (nodes_have(members, node) && members & ~halting)
+	if (member_is_true(status, "left_alone"))
 		admin_say(admin, "warning",
-			  "warning: %s did not confirm that %s has left, and may count it as lost; "
-			  "see holdfast status there",
-			  ADMIN_NAMES(admin, members & ~halting), admin->names[node]);
+			  "warning: the others did not confirm that %s has left; they may lose "
+			  "their quorum, or fence it; see holdfast status there",
+			  admin->names[node]);
 	json_decref(status);
 	admin->err = why;
 }
@@ -267,9 +262,7 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 	rc = rc ?: admin_ask_all(admin, nodes & ~early, "halt", &halted);
 	FOR_EACH_NODE (n, early | halted) {
 		admin_say(admin, "halted", "Node %s is halted.", admin->names[n]);
-		if (nodes_have(admin_listed(admin, "members"), n) &&
-		    member_is_true(admin->status, "quorate"))
-			unnoticed_warn(admin, n, nodes);
+		unnoticed_warn(admin, n);
 	}
 	/* The halt has worked, whatever becomes of the packages elsewhere. */
 	if (rc == 0 && member_is_true(admin->status, "quorate") &&

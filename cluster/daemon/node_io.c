@@ -26,7 +26,7 @@ static struct {
 	struct err why;	 /* no incarnation can begin, */
 	mono_t again_at; /* and when it is tried again */
 	int has_stopped; /* it halts, and nothing rests on the lease any more */
-	int is_leaving, has_left;
+	int is_leaving, has_left, has_left_alone;
 	mono_t leave_by;
 	mono_t view_at; /* when the present view was learned */
 	/* The member's file. */
@@ -295,6 +295,8 @@ static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop
 	if (node.is_leaving && (!node.has_left || node.is_saving) &&
 	    mono_before(now, node.leave_by))
 		return;
+	if (node.is_running)
+		node.has_left_alone = node.is_leaving && !node.has_left;
 	node.is_running = node.has_stopped = node.is_leaving = 0;
 	memory->first = 0;
 	memory->member_since = 0;
@@ -366,6 +368,11 @@ void node_between_saves(void (*run)(void))
 		node.after_save = run;
 	else
 		run();
+}
+
+int node_left_alone(void)
+{
+	return node.has_left_alone && !node.is_running;
 }
 
 /* ---- events for the dispatcher ---- */

@@ -32,4 +32,7 @@ int node_confirm(struct clusterd *daemon, uint64_t epoch, unsigned lost);
 const struct clusterd_arbiter *node_settings(const struct clusterd *daemon,
 					     struct view_settings *settings);
 
+/* Did the last incarnation give up waiting for the others to take note of its halt? */
+int node_left_alone(void);
+
 #endif

@@ -272,6 +272,8 @@ json_t *clusterd_status(struct clusterd *daemon)
 			       json_pack("{s:o, s:i, s:b, s:o, s:o}", "timing", timing_json(conf),
 					 "guards", (int)conf->guards_count, "ejected",
 					 daemon->is_ejected, "nodes", nodes, "arbiters", arbiters));
+	if (node_left_alone())
+		json_object_set_new(status, "left_alone", json_true());
 	clusterd_view_check(daemon, &outdated);
 	packet_strangers_check(daemon, &stranger);
 	json_object_update_new(status,

@@ -74,7 +74,7 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	nodes signal STOP a clusterd
 	nodes signal STOP c clusterd
 	run -0 on b cmhaltnode
-	[[ $output == *'c did not confirm that b has left'* ]]
+	[[ $output == *'did not confirm that b has left'* ]]
 }
 
 @test "that halt ends when the quorum does, also under the policy suicide" {

@@ -257,6 +257,24 @@ static void newcomer_that_leaves_waits_for_the_claim(void **state)
 	assert_true(machines[1].node.views.is_quorate);
 }
 
+static void store_that_cannot_be_saved_admits_nobody(void **state)
+{
+	(void)state;
+	create(ALL);
+	dispatch_leave(&machines[2].node, now);
+	dispatch_leave(&machines[3].node, now);
+	seconds_pass(20);
+	machines[1].is_stuck = 1;
+	boot(2, ALL, 0);
+	seconds_pass(10);
+	machines[2].is_on = 0;
+	seconds_pass(5);
+	machines[1].is_stuck = 0;
+	seconds_pass(20);
+	assert_int_equal(view_of(1)->members | view_of(1)->lost, node_bit(1));
+	assert_true(machines[1].node.views.is_quorate);
+}
+
 static void old_configuration_yields_to_a_new_one_only(void **state)
 {
 	uint64_t epoch;
@@ -356,6 +374,7 @@ int main(void)
 		cmocka_unit_test(old_configuration_proves_nothing),
 		cmocka_unit_test(node_that_is_being_removed_is_not_admitted),
 		cmocka_unit_test(newcomer_that_leaves_waits_for_the_claim),
+		cmocka_unit_test(store_that_cannot_be_saved_admits_nobody),
 		cmocka_unit_test(old_configuration_yields_to_a_new_one_only),
 		cmocka_unit_test(used_up_era_leads_into_the_next),
 		cmocka_unit_test(peer_with_a_later_view_is_no_witness),
