@@ -407,11 +407,19 @@ int package_may_run_on(const struct package *package, const char *node)
 	return may;
 }
 
+unsigned package_guards(const struct package *package, const struct cluster_conf *conf)
+{
+	unsigned count = 0;
+
+	for (unsigned g = 0; g < conf->guards_count; g++)
+		count += strcmp(conf->guards[g].lock, package->name) == 0;
+	return count;
+}
+
 int package_has_lock(const struct package *package, const struct cluster_conf *conf)
 {
-	for (unsigned g = 0; g < conf->guards_count; g++)
-		if (strcmp(conf->guards[g].lock, package->name) == 0)
-			return 1;
+	if (package_guards(package, conf))
+		return 1;
 	for (unsigned r = 0; r < package->resources_count; r++)
 		if (package->resources[r].kind == RESOURCE_VOLUMES ||
 		    package->resources[r].kind == RESOURCE_FILE_SYSTEM)

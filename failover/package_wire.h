@@ -167,6 +167,9 @@ size_t package_write(const struct package *package, int secrets, char text[PACKA
 int packages_check(const struct package *const *packages, size_t count,
 		   const struct cluster_conf *conf, struct err *err);
 
+/* How many GUARDED_DISKs it has. */
+unsigned package_guards(const struct package *package, const struct cluster_conf *conf);
+
 /* Does it run under the lock of its name? */
 int package_has_lock(const struct package *package, const struct cluster_conf *conf);
 

@@ -143,7 +143,9 @@ static void overdue_watch(const struct plan *plan)
 		const struct package *package = packaged.world.packages[p];
 		struct local *local = machine_local(package->name);
 
-		if (!waits[p] || package->successor_halt_ms == UINT32_MAX) {
+		/* S11: a dependant may use the guarded disks, so it ends before their release. */
+		if (!waits[p] || package->successor_halt_ms == UINT32_MAX ||
+		    package_guards(package, packaged.world.conf)) {
 			local->overdue_at = MONO_NEVER;
 		} else if (mono_is_never(local->overdue_at)) {
 			local->overdue_at = mono_add_ms(clock_now(), package->successor_halt_ms);

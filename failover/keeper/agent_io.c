@@ -355,9 +355,10 @@ static int start_prepare(struct agent *agent, const struct keeper *keeper, struc
 {
 	const struct resource *resource = agent->resource;
 	const struct resource_use use = resource_use(resource);
+	const int rc = file_system_agent_take(keeper, resource, err);
 
-	if (use.address || (use.device && file_system_agent_take(keeper, resource, err) == 0))
-		return 0;
+	if (rc == RC_UNSUPPORTED || use.address || (use.device && rc == 0))
+		return rc;
 	return stray_stop(agent, keeper, err) ?: file_system_agent_take(keeper, resource, err);
 }
 
@@ -371,8 +372,9 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	if (settings_check(keeper, resource, err))
 		return RC_UNSUPPORTED;
 	agent_prepare(&agent, keeper, resource);
-	if (start_prepare(&agent, keeper, err))
-		return RC_STATE;
+	status = start_prepare(&agent, keeper, err);
+	if (status)
+		return status == RC_UNSUPPORTED ? status : RC_STATE;
 	status = agent_run(&agent, "start", resource->start_ms, 0, err);
 	if (status < 0)
 		return status;
@@ -384,8 +386,9 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	}
 	if (status)
 		return change_failed(status);
-	return agent_settle(&agent, OCF_NOT_RUNNING, resource->monitor_every_ms, err) ? RC_STATE
-										      : 0;
+	if (agent_settle(&agent, OCF_NOT_RUNNING, resource->monitor_every_ms, err))
+		return RC_STATE;
+	return file_system_agent_check(keeper, resource, err);
 }
 
 /* holdfast-crm writes to this file when it reaches no daemon. */
@@ -431,7 +434,8 @@ static int role_check(const struct keeper *keeper, const struct resource *resour
 static int agent_check(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
-	return role_check(keeper, resource, OCF_SUCCESS, err);
+	return file_system_agent_check(keeper, resource, err)
+		       ?: role_check(keeper, resource, OCF_SUCCESS, err);
 }
 
 int agent_check_promoted(const struct keeper *keeper, const struct resource *resource,

@@ -82,15 +82,12 @@ static int has_disks(const struct keeper *keeper)
 	return 0;
 }
 
-/* Is it the first to start that could use a disk? */
-static int is_first(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
+static int is_first_start(const struct keeper_core *core, unsigned item)
 {
-	const struct resource *resources = keeper->package->resources;
-
 	for (unsigned i = 1; i <= core->count; i++)
-		if (resources[i - 1].kind != RESOURCE_ADDRESS && core->items[i].state == ITEM_UP)
+		if (core->items[i].state == ITEM_UP)
 			return 0;
-	return core->items[item].call == CALL_START && resources[item - 1].kind != RESOURCE_ADDRESS;
+	return core->items[item].call == CALL_START;
 }
 
 static int group_choose(const struct keeper *keeper, const struct resource *resource,
@@ -166,13 +163,15 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	if (it->call == CALL_CLEAR)
 		return OUTCOME_DONE;
 	if (group_choose(keeper, resource, it->call, err) ||
-	    (is_first(keeper, core, item) && storage_refresh(keeper, err)) ||
+	    (is_first_start(core, item) && storage_refresh(keeper, err)) ||
 	    (is_program(resource) && program_environment(keeper, err)))
 		return is_program(resource) ? OUTCOME_REFUSED : OUTCOME_FAILED;
 	/* S11: writes by io_uring could outlast the group. */
 	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
 		confine_late_writes();
-	file_system_agent_follow(keeper, resource);
+	/* For the mark's sake. */
+	if (it->call == CALL_STOP || it->call == CALL_KILL)
+		file_system_agent_check(keeper, resource, err);
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && it->call == CALL_STOP && driver_of(resource) == &script_driver)
 		remains_tell(keeper, item);

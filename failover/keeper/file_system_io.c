@@ -258,6 +258,8 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 	const size_t count = taken_read(keeper, resource, taken) ? mounted_at(taken->point, stack)
 								 : 0;
 	const struct mounted *top = &stack[count ? count - 1 : 0];
+	const char *name = package_agent_setting(resource, "Filesystem", "device")
+				   ?: resource->name;
 	char source[PATH_MAX], number[DEVICE_NUMBER_BYTES];
 	struct err ignored;
 
@@ -265,11 +267,19 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 		taken_write(keeper, resource, taken->number, top->origin, taken->source,
 			    taken->point, &ignored);
 	else if (count && !taken_is(taken, top) &&
-		 is_renumbered(keeper, resource->name, taken, top, source, number))
+		 is_renumbered(keeper, name, taken, top, source, number))
 		taken_write(keeper, resource, number, top->origin, source, taken->point, &ignored);
 	else
 		return count;
 	return taken_read(keeper, resource, taken) ? count : 0;
+}
+
+static int top_check(const struct taken *taken, const struct mounted *top, struct err *err)
+{
+	if (taken_is(taken, top))
+		return 0;
+	return err_set(err, RC_STATE, "see findmnt, save what was written there, and unmount it",
+		       "%.200s: something else is mounted there", taken->point);
 }
 
 /* ---- the driver ---- */
@@ -318,10 +328,8 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 
 	if (!count)
 		return err_set(err, RC_STATE, NULL, "%s: is not mounted", directory);
-	if (!taken_is(&taken, &stack[count - 1]))
-		return err_set(err, RC_STATE,
-			       "see findmnt, save what was written there, and unmount it",
-			       "%s: something else is mounted there", directory);
+	if (top_check(&taken, &stack[count - 1], err))
+		return err->rc;
 	if (!stack[count - 1].is_writable && !is_read_only(options))
 		return err_set(err, RC_STATE, "see dmesg", "%s: has become read-only", directory);
 	if (stat(taken.point, &found))
@@ -510,8 +518,11 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 {
 	const char *device = package_agent_setting(resource, "Filesystem", "device");
 	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
-	char source[PATH_MAX], point[PATH_MAX], number[DEVICE_NUMBER_BYTES];
+	char source[PATH_MAX], path[PATH_MAX], number[DEVICE_NUMBER_BYTES];
+	struct mounted stack[MOUNTED_MAX];
+	const char *point;
 	struct err ignored;
+	size_t count;
 
 	if (!device || !directory)
 		return 0;
@@ -519,25 +530,25 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 		return err->rc;
 	if (device_number(source, number, &ignored))
 		return 0;
-	if (device_prepare(device, source, err))
-		return err->rc;
-	return taken_write(keeper, resource, number, 0, source,
-			   realpath(directory, point) ?: directory, err);
+	point = realpath(directory, path) ?: directory;
+	count = mounted_at(point, stack);
+	if (count && !mounted_is_of(&stack[count - 1], number))
+		return err_set(err, RC_UNSUPPORTED, "unmount it, and take it out of /etc/fstab",
+			       "%s: something is mounted there already", directory);
+	return device_prepare(device, source, err)
+		       ?: taken_write(keeper, resource, number, 0, source, point, err);
 }
 
-void file_system_agent_follow(const struct keeper *keeper, const struct resource *resource)
+int file_system_agent_check(const struct keeper *keeper, const struct resource *resource,
+			    struct err *err)
 {
-	const char *device = package_agent_setting(resource, "Filesystem", "device");
-	char source[PATH_MAX], number[DEVICE_NUMBER_BYTES];
 	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
-	struct err ignored;
-	const size_t count = device && taken_read(keeper, resource, &taken)
-				     ? mounted_at(taken.point, stack)
+	const size_t count = package_agent_setting(resource, "Filesystem", "device")
+				     ? taken_look(keeper, resource, &taken, stack)
 				     : 0;
 
-	if (count && is_renumbered(keeper, device, &taken, &stack[count - 1], source, number))
-		taken_write(keeper, resource, number, 0, source, taken.point, &ignored);
+	return count ? top_check(&taken, &stack[count - 1], err) : 0;
 }
 
 int file_system_agent_end(const struct keeper *keeper, const struct resource *resource,

@@ -46,7 +46,7 @@ static struct {
 	enum mark mark;
 	int is_ending;
 	int is_left;	/* WISH_REVOKE: a resource has not stopped */
-	int is_written; /* `lockd --free` has run since the wish */
+	int is_written; /* `lockd --free` has succeeded since the wish */
 	struct err why;
 	int events, timer; /* an epoll descriptor, and a timerfd in it */
 	struct rpc_client *link;
@@ -122,6 +122,17 @@ static int devices_are_free(void)
 	return 1;
 }
 
+static unsigned devices_present(const char *paths[CLUSTER_GUARDS_MAX])
+{
+	const unsigned count = storage_devices(hold.keeper, paths);
+	unsigned present = 0;
+
+	for (unsigned i = 0; i < count; i++)
+		if (access(paths[i], F_OK) == 0)
+			paths[present++] = paths[i];
+	return present;
+}
+
 static void tool_begin(const char *deed);
 
 /* S5: a dirty page that stays here could land on what the next holder writes. The daemon sees to that in its own release.
@@ -132,7 +143,7 @@ static int devices_are_written(void)
 
 	if (!devices_are_free())
 		try_in(AGAIN_MS);
-	else if (!hold.is_written && storage_devices(hold.keeper, paths))
+	else if (!hold.is_written && devices_present(paths))
 		tool_begin("free");
 	else
 		return 1;
@@ -289,9 +300,15 @@ static void link_read(void)
 
 static void tool_ended(int is_done)
 {
-	if (strcmp(hold.asked, "free") == 0) {
-		hold.is_written = 1;
-	} else if (strcmp(hold.asked, "release") == 0) {
+	const int was_free = strcmp(hold.asked, "free") == 0;
+
+	if (was_free && (is_done || hold.mark < MARK_DETACHED)) {
+		hold.is_written = is_done;
+		try_in(is_done ? 0 : ORDER_MS);
+		return;
+	}
+	/* S10: with its key on the disks, this node counts as ejected once another takes them. */
+	if (was_free || strcmp(hold.asked, "release") == 0) {
 		if (!is_done)
 			keeper_say("%s; other nodes can take the disks only by hand",
 				   hold.why.text);
@@ -314,7 +331,7 @@ static int tool_spawn(char *program)
 
 	if (strcmp(hold.asked, "free") == 0) {
 		argv[1] = "--free";
-		argv[2 + storage_devices(hold.keeper, argv + 2)] = NULL;
+		argv[2 + devices_present(argv + 2)] = NULL;
 	}
 	if (pipe2(pair, O_CLOEXEC | O_NONBLOCK))
 		return err_set(&hold.why, RC_INTERNAL, NULL, "no pipe: %s", strerror(errno));

@@ -17,7 +17,8 @@ unsigned storage_guards(const struct keeper *keeper);
 /* Those that are block devices, or are missing and may be. Returns their number. */
 unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_GUARDS_MAX]);
 
-/* S5: this node may have read them while another one wrote, and lockd keeps them open. Drop what it has cached. It may wait. */
+/* S5: this node may have read them while another one wrote, and lockd keeps them open. Drop what it has cached of them,
+ * and of those of the packages that it runs with. It may wait. */
 int storage_refresh(const struct keeper *keeper, struct err *err);
 
 /* Does the block device lie wholly on them? */
@@ -39,11 +40,13 @@ int file_system_source_check(const struct keeper *keeper, const char *source, co
 			     struct err *err);
 
 /* S11: the agent Filesystem unmounts in one mount namespace. So its device must be free and is marked before its start, and
- * after its stop all other mounts of that device are ended. For other agents both do nothing. */
+ * after its stop all other mounts of that device are ended. For other agents both do nothing.
+ * RC_UNSUPPORTED: something else is mounted on its directory, and its stop would unmount that. */
 resource_call file_system_agent_take, file_system_agent_end;
 
-/* The admin may have mounted the device again under another number. Then the mark follows. */
-void file_system_agent_follow(const struct keeper *keeper, const struct resource *resource);
+/* S12: the agent takes any mount on its directory for its own. This tells. If the admin has mounted the device again under
+ * another number, the mark follows. */
+resource_call file_system_agent_check;
 
 /* ---- copies of disks (copies_io.c). `tag`: "UUID=..." and its like. These calls read disks, and may wait. ---- */
 

@@ -14,11 +14,7 @@
 
 unsigned storage_guards(const struct keeper *keeper)
 {
-	unsigned count = 0;
-
-	for (unsigned g = 0; g < keeper->conf->guards_count; g++)
-		count += strcmp(keeper->conf->guards[g].lock, keeper->package->name) == 0;
-	return count;
+	return package_guards(keeper->package, keeper->conf);
 }
 
 /* The block device of a guarded disk, or what may be one when it appears; NULL: it has none. */
@@ -48,11 +44,15 @@ unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_
 
 int storage_refresh(const struct keeper *keeper, struct err *err)
 {
-	const char *paths[CLUSTER_GUARDS_MAX];
+	for (unsigned g = 0; g < keeper->conf->guards_count; g++) {
+		const char *device = device_of(keeper->conf, g);
 
-	for (unsigned i = storage_devices(keeper, paths); i-- > 0;)
-		if (access(paths[i], F_OK) == 0 && device_flush(paths[i], err))
+		/* What is mounted was refreshed before that. */
+		if (device && package_runs_with(keeper->package, keeper->conf->guards[g].lock) &&
+		    access(device, F_OK) == 0 && device_is_free(device, err) != RC_BUSY &&
+		    device_flush(device, err))
 			return err->rc;
+	}
 	return 0;
 }
 

@@ -250,7 +250,7 @@ int main(int argc, char **argv)
 		return 0;
 	}
 	if (lockd.options.frees)
-		return lock_devices_free(argv + 1, lockd.options.lease_ms);
+		return lock_devices_free(argv + 1, lockd.options.lease_ms) ?: puts("done") == EOF;
 	if (!lockd.options.socket)
 		lockd.options.socket = socket && *socket ? socket : LOCKD_SOCKET_PATH;
 	if (uv_loop_init(&lockd.loop) != 0)

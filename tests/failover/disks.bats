@@ -209,6 +209,25 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	[ "$(dd if="$NODES/db.shared" bs=1 skip=512 count=1 status=none)" = a ]
 }
 
+@test "a dependant on the bare disk finds no stale cache, and ends before the release" {
+	cat >bare.py <<-EOF
+		import os, signal, socket, time
+		disk, name = os.open("/dev/shared/db", os.O_RDWR), socket.gethostname()
+		signal.signal(signal.SIGTERM, lambda *_: (time.sleep(1), os.pwrite(disk, name.encode(), 512), os._exit(0)))
+		print(name, "finds", os.pread(disk, 1, 512).decode().strip("\0") or "nothing", file=open("$PWD/story", "a"), flush=True)
+		time.sleep(600)
+	EOF
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on b dd if=/dev/shared/db of=/dev/null count=8
+	printf '%s\n' 'package_name db' 'node_name a' 'node_name b' 'successor_halt_timeout 0.1' >db.conf
+	printf '%s\n' 'package_name app' 'node_name a' 'node_name b' 'dependency_name db' 'dependency_condition db = up' \
+		'dependency_location same_node' 'service_name bare' "service_cmd \"exec /usr/bin/python3 -S $PWD/bare.py\"" >app.conf
+	must a package-apply "\"texts\":[$(jq -Rs . db.conf),$(jq -Rs . app.conf)]"
+	eventually story_is 'a finds nothing'
+	on a holdfast package move db b
+	eventually story_is 'a finds nothing,b finds a'
+}
+
 @test "a node that stands still is ejected with one drain, and its writes fail" {
 	cluster 2 --packages --shared db --watchdog none
 	db_add

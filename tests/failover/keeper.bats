@@ -208,6 +208,17 @@ is_left_alone() {
 	await 'halted start*is mounted or used elsewhere*'
 	inside nsenter --target "$pid" --mount umount "/run/$P.mine"
 	inside kill "$pid"
+	# S12: the agent takes any mount on its directory for its own.
+	inside mount --mkdir -t tmpfs none "/run/$P"
+	start "${agent[@]}" "agent_parameter device $one"
+	await 'halted start*something is mounted there already*'
+	inside umount "/run/$P"
+	start "${agent[@]}" "agent_parameter device $one" 'agent_monitor_interval 0.2'
+	await 'running*'
+	inside mount -t tmpfs none "/run/$P"
+	await 'failing*something else is mounted there*'
+	halt 'service none'
+	inside umount "/run/$P" || true
 	# The device comes back under another number.
 	inside ln -s "$other" "/run/$P.link"
 	text "${agent[@]}" "agent_parameter device /run/$P.link" | ask start detached

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -26,12 +27,15 @@ enum { PATIENCE_MS = 60000 };
 static char mark[16] = "held";
 static int is_mounted = 1, frees;
 
-/* The only tool that these tests come to is `lockd --free`. */
+/* The only tool that these tests come to is `lockd --free`. It fails once, and then prints "done". */
 int program_find(const char *name, char path[PATH_MAX], struct err *err)
 {
+	static const char script[] = "#!/bin/sh\necho done\n";
+	const int fd = memfd_create("lockd", 0);
+
 	(void)name, (void)err;
-	frees++;
-	snprintf(path, PATH_MAX, "/bin/true");
+	assert_true(write(fd, script, strlen(script)) > 0);
+	snprintf(path, PATH_MAX, frees++ ? "/proc/self/fd/%d" : "/bin/false", fd);
 	return 0;
 }
 
@@ -54,7 +58,7 @@ unsigned storage_guards(const struct keeper *keeper)
 unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_GUARDS_MAX])
 {
 	(void)keeper;
-	paths[0] = "/guarded";
+	paths[0] = "/dev/null";
 	return 1;
 }
 
@@ -102,7 +106,7 @@ static void the_lock_stays_while_its_disk_is_in_use(void **state)
 	while (news_await() == HOLD_RELEASING)
 		;
 	assert_int_equal(hold_look(&why), HOLD_NONE);
-	assert_int_equal(frees, 1);
+	assert_int_equal(frees, 2);
 	assert_string_equal(mark, "");
 }
 
@@ -120,7 +124,7 @@ static void a_release_without_lockd_waits_for_the_disk_too(void **state)
 		hold_release(&keeper);
 		assert_int_equal(news_await(), HOLD_RELEASING);
 		assert_int_equal(hold_look(&why), HOLD_RELEASING);
-		assert_string_equal(why.text, "/guarded: is in use");
+		assert_string_equal(why.text, "/dev/null: is in use");
 		assert_string_equal(mark, marks[i]);
 	}
 }
