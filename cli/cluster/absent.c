@@ -7,6 +7,7 @@
 #include "cli/common/ask.h"
 #include "cli/fence/fence.h"
 #include "fence-agents/fencer/fence_effect.h"
+#include "host/clock.h"
 
 enum { CUT_ROUNDS = 2 }; /* after so many, the operator must look */
 
@@ -28,6 +29,14 @@ static int silence_check(struct admin *admin, unsigned node)
 	return 0;
 }
 
+/* A question or a cut takes time, and the node may have come back meanwhile. */
+static int silence_check_anew(struct admin *admin, unsigned node)
+{
+	const int has_clusterd = json_object_get(admin->status, "state") != NULL;
+
+	return !has_clusterd ? 0 : admin_look(admin) ?: silence_check(admin, node);
+}
+
 static int is_typed(const char *prompt, const char *name)
 {
 	char line[128];
@@ -38,7 +47,6 @@ static int is_typed(const char *prompt, const char *name)
 int absent_vouch(struct admin *admin, unsigned node)
 {
 	const char *name = admin->names[node];
-	const int has_clusterd = json_object_get(admin->status, "state") != NULL;
 
 	if (silence_check(admin, node))
 		return RC_STATE;
@@ -50,7 +58,7 @@ int absent_vouch(struct admin *admin, unsigned node)
 			? ""
 			: "Nodes that were added while this one was away must be off too.\n");
 	if (is_typed("Type its name if it is off: ", name))
-		return !has_clusterd ? 0 : admin_look(admin) ?: silence_check(admin, node);
+		return silence_check_anew(admin, node);
 	return ADMIN_FAIL(admin, RC_CANCELLED, "switch it off, and then type its name",
 			  "no proof that %s is off", name);
 }
@@ -127,6 +135,9 @@ int absent_strangers_check(struct admin *admin, const json_t *status)
  * The last step is therefore a read of each device, with no question and no cut after it. */
 int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 {
+	/* Daemons that have just started have not heard anybody yet. */
+	const mono_t listened_at = mono_add_ms(
+		clock_now(), member_number(json_object_get(admin->status, "timing"), "member_ms"));
 	nodes_t open = silent, cuttable = 0;
 
 	*vouched = 0;
@@ -135,7 +146,12 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 			return RC_STATE;
 	FOR_EACH_NODE (n, silent)
 		cuttable |= may_cut(admin, n) ? node_bit(n) : 0;
+	if (cuttable)
+		clock_sleep_until(listened_at);
 	for (unsigned round = 0; open; round++) {
+		FOR_EACH_NODE (n, open & cuttable ? open : 0)
+			if (silence_check_anew(admin, n))
+				return admin->err.rc;
 		FOR_EACH_NODE (n, open & cuttable)
 			if (round >= CUT_ROUNDS || !is_off_after(admin, n, FENCER_OFF))
 				cuttable &= ~node_bit(n);

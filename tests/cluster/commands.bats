@@ -246,6 +246,23 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	await a '.nodes[1].proof.processes == "operator"'
 }
 
+@test "an override does not cut a node that has come back during its question" {
+	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 2s'
+	on a cmhaltcl
+	nodes stop b
+	nodes ask a run
+	await a 'all(.nodes[1].channels[]; .state == "down")'
+	# shellcheck disable=SC2094 # it answers what the command asks
+	{
+		eventually grep -qs 'Cut the power of b' said
+		nodes start b >&2
+		await a '.nodes[1].channels[-1].state == "up"' >&2
+		echo y
+	} | on a script -qec 'holdfast cluster override' /dev/null >said 2>&1 || true
+	grep 'b is not off: it shows life' said
+	nodes powered b
+}
+
 @test "S5: an override cuts a node again that was switched on while it asked about another" {
 	cluster 3 --bmc --set 'POWER_ON_AFTER_FENCE no'
 	sed '/FENCE_LEVEL 1 bmc-c/d' "$NODES/cluster.conf" >next.conf
