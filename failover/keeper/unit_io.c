@@ -29,7 +29,7 @@ static int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 	shown[0] = '\n';
 	while (systemctl("show",
 			 "--property=LoadState,ActiveState,SubState,UnitFileState,ControlGroup,"
-			 "TriggeredBy,WantedBy,RequiredBy",
+			 "Triggers,TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy",
 			 name, shown + 1, err)) {
 		if (mono_reached(clock_now(), until))
 			return err->rc;
@@ -48,49 +48,71 @@ static int is_enabled(const char *shown)
 	return strstr(shown, "\nUnitFileState=enabled") != NULL;
 }
 
-/* Call `visit` with each unit that a line of `shown` names, until it fails. */
-static int names_each(const char *shown, const char *key, const struct keeper *keeper,
-		      int (*visit)(const struct keeper *keeper, const char *name, struct err *err),
-		      struct err *err)
+/* The place of a unit in the package; NULL: it does not name it. */
+static const struct resource *named(const struct keeper *keeper, const char *name)
+{
+	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
+		const struct resource *it = &keeper->package->resources[i];
+		const size_t length = it->kind == RESOURCE_UNIT ? strlen(it->name) : 0;
+
+		if (length && strncmp(it->name, name, length) == 0 &&
+		    (!name[length] || strcmp(name + length, ".service") == 0))
+			return it;
+	}
+	return NULL;
+}
+
+/* The units that a line of `shown` names. */
+struct names {
+	char text[SHOWN_BYTES], *rest;
+};
+
+static const char *names_next(struct names *names)
+{
+	const char *name = strsep(&names->rest, " ");
+
+	return name && *name ? name : NULL;
+}
+
+static const char *names_first(struct names *names, const char *shown, const char *key)
 {
 	const char *line = strstr(shown, key);
-	char text[SHOWN_BYTES], *names = text;
 
 	line = line ? line + strlen(key) : "";
-	snprintf(text, sizeof text, "%.*s", (int)strcspn(line, "\n"), line);
-	for (const char *name; (name = strsep(&names, " ")) && *name;)
-		if (visit(keeper, name, err))
-			return err->rc;
+	snprintf(names->text, sizeof names->text, "%.*s", (int)strcspn(line, "\n"), line);
+	names->rest = names->text;
+	return names_next(names);
+}
+
+#define FOR_EACH_NAME(name, names, shown, key)                                                     \
+	for (const char *name = names_first(names, shown, key); name; name = names_next(names))
+
+static int starters_check(const char *shown, struct err *err)
+{
+	static const char *const keys[] = { "\nTriggeredBy=", "\nWantedBy=", "\nRequiredBy=",
+					    "\nBoundBy=", "\nUpheldBy=" };
+	char other[SHOWN_BYTES];
+	struct names names;
+
+	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+		FOR_EACH_NAME (name, &names, shown, keys[k]) {
+			if (unit_show(name, other, err))
+				return err->rc;
+			if (is_enabled(other))
+				return err_set(
+					err, RC_CONFIG, "run systemctl disable --now on each node",
+					"%.100s is enabled, and would start it without the cluster",
+					name);
+		}
+	}
 	return 0;
-}
-
-static int starter_check(const struct keeper *keeper, const char *name, struct err *err)
-{
-	char shown[SHOWN_BYTES];
-
-	(void)keeper;
-	if (unit_show(name, shown, err))
-		return err->rc;
-	if (!is_enabled(shown))
-		return 0;
-	return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
-		       "%.100s is enabled, and would start it without the cluster", name);
-}
-
-/* A socket that the unit has pulled in would start it again. One that the package names has its own stop. */
-static int trigger_stop(const struct keeper *keeper, const char *name, struct err *err)
-{
-	for (unsigned i = 0; i < keeper->package->resources_count; i++)
-		if (keeper->package->resources[i].kind == RESOURCE_UNIT &&
-		    strcmp(keeper->package->resources[i].name, name) == 0)
-			return 0;
-	return systemctl("stop", "--no-ask-password", name, NULL, err);
 }
 
 static int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 
+	(void)keeper;
 	if (unit_show(unit->name, shown, err))
 		return err->rc;
 	if (!strstr(shown, "\nLoadState=loaded\n"))
@@ -99,9 +121,25 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 	if (is_enabled(shown))
 		return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
 			       "it is enabled, so systemd would start it without the cluster");
-	return names_each(shown, "\nTriggeredBy=", keeper, starter_check, err)
-		       ?: names_each(shown, "\nWantedBy=", keeper, starter_check, err)
-		       ?: names_each(shown, "\nRequiredBy=", keeper, starter_check, err);
+	return starters_check(shown, err);
+}
+
+/* Is it the trigger of a later unit that is down? Then that one's check tells, and its start starts both. */
+static int is_down_with_later(const struct keeper *keeper, const struct resource *unit,
+			      const char *shown)
+{
+	char other[SHOWN_BYTES];
+	struct names names;
+	struct err ignored;
+
+	FOR_EACH_NAME (name, &names, shown, "\nTriggers=") {
+		const struct resource *later = named(keeper, name);
+
+		if (later && later > unit && unit_show(name, other, &ignored) == 0 &&
+		    !strstr(other, "\nActiveState=active\n"))
+			return 1;
+	}
+	return 0;
 }
 
 static int unit_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
@@ -109,7 +147,6 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 	char shown[SHOWN_BYTES];
 	struct stat st;
 
-	(void)keeper;
 	/* systemd has this link while a service is active. To ask costs a hundred times more. */
 	snprintf(shown, sizeof shown, "/run/systemd/units/invocation:%s%s", unit->name,
 		 strchr(unit->name, '.') ? "" : ".service");
@@ -120,52 +157,96 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 	if (strstr(shown, "\nSubState=auto-restart"))
 		return err_set(err, RC_STATE, "see systemctl status",
 			       "it has ended, and waits for its Restart=");
-	return is_down(shown) ? err_set(err, RC_STATE, "see systemctl status", "it is not active")
-			      : 0;
+	if (!is_down(shown) || is_down_with_later(keeper, unit, shown))
+		return 0;
+	return err_set(err, RC_STATE, "see systemctl status", "it is not active");
+}
+
+/* At a restart, the unit's stop has stopped them. systemd may have forgotten them since, so each is asked. */
+static int triggers_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	struct names names;
+
+	for (const struct resource *it = keeper->package->resources; it < unit; it++) {
+		if (it->kind != RESOURCE_UNIT || !strchr(it->name, '.') ||
+		    strstr(it->name, ".service"))
+			continue;
+		if (unit_show(it->name, shown, err))
+			return err->rc;
+		FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
+			if (is_down(shown) && named(keeper, name) == unit &&
+			    systemctl("start", "--no-ask-password", it->name, NULL, err))
+				return RC_STATE;
+	}
+	return 0;
 }
 
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	if (unit_validate(keeper, unit, err))
 		return RC_UNSUPPORTED;
-	return systemctl("start", "--no-ask-password", unit->name, NULL, err)
+	return triggers_start(keeper, unit, err)
+		       ?: systemctl("start", "--no-ask-password", unit->name, NULL, err)
 		       ?: unit_check(keeper, unit, err);
 }
 
 /* The stop comes first, so that Restart= does not bring it back. */
+static int name_kill(const char *name, struct err *err)
+{
+	systemctl("stop", "--no-block", name, NULL, err);
+	return systemctl("kill", "--signal=KILL", name, NULL, err);
+}
+
 int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	(void)keeper;
-	systemctl("stop", "--no-block", unit->name, NULL, err);
-	return systemctl("kill", "--signal=KILL", unit->name, NULL, err);
+	return name_kill(unit->name, err);
 }
 
-static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
+static int name_stop(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 	mono_t until;
 
-	if (unit_show(unit->name, shown, err) == 0 &&
-	    names_each(shown, "\nTriggeredBy=", keeper, trigger_stop, err))
-		return err->rc;
-	systemctl("stop", "--no-ask-password", unit->name, NULL, err);
+	systemctl("stop", "--no-ask-password", name, NULL, err);
 	until = mono_add_ms(clock_now(), EMPTY_MS);
-	while (unit_show(unit->name, shown, err) == 0) {
+	while (unit_show(name, shown, err) == 0) {
 		if (!is_down(shown))
-			return err_set(err, RC_STATE, "see systemctl status", "it is still active");
+			return err_set(err, RC_STATE, "see systemctl status",
+				       "%.100s is still active", name);
 		if (!strstr(shown, "\nControlGroup=/")) {
 			/* Restarts are for the package to count. */
 			if (strstr(shown, "\nActiveState=failed\n"))
-				systemctl("reset-failed", "--quiet", unit->name, NULL, err);
+				systemctl("reset-failed", "--quiet", name, NULL, err);
 			return 0;
 		}
 		if (mono_reached(clock_now(), until))
 			return err_set(err, RC_STATE, "see systemctl status",
-				       "processes of it are left");
-		unit_kill(keeper, unit, err);
+				       "processes of %.100s are left", name);
+		name_kill(name, err);
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
 	return err->rc;
+}
+
+/* S11: a socket, a timer or a path would start the unit again. And what such a unit has started must not outlast it. */
+static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	struct names names;
+
+	if (unit_show(unit->name, shown, err))
+		return err->rc;
+	FOR_EACH_NAME (name, &names, shown, "\nTriggeredBy=")
+		if (name_stop(name, err))
+			return err->rc;
+	if (name_stop(unit->name, err))
+		return err->rc;
+	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
+		if (!named(keeper, name) && name_stop(name, err))
+			return err->rc;
+	return 0;
 }
 
 const struct resource_driver unit_driver = {

@@ -26,6 +26,8 @@ setup_file() {
 	unit wanted 'ExecStart=/bin/sleep 1006'
 	unit called 'ExecStart=/bin/sleep 1005' '[Unit]' Requires=called.socket
 	printf '%s\n' '[Socket]' ListenStream=/run/called | inside install -m644 /dev/stdin /run/systemd/user/called.socket
+	unit eager 'ExecStart=/bin/sleep 1007'
+	printf '%s\n' '[Path]' PathExists=/run | inside install -m644 /dev/stdin /run/systemd/user/eager.path
 	unit looping 'ExecStart=/bin/sleep 1004' Restart=always RestartSec=1h
 	unit timed 'ExecStart=/bin/sleep 1001'
 	printf '%s\n' '[Install]' WantedBy=timers.target '[Timer]' OnActiveSec=1d | inside install -m644 /dev/stdin /run/systemd/user/timed.timer
@@ -79,6 +81,21 @@ teardown_file() {
 	inside systemctl is-active called.socket
 	halt
 	run -3 inside systemctl is-active called.socket
+	start 'systemd_unit called.socket'
+	await 'running*'
+	inside systemctl start called
+	halt
+	is_gone '/bin/sleep 1005'
+}
+
+@test "S11: a trigger that the package names does not start the unit again after its stop" {
+	start 'systemd_unit eager.path' 'unit_monitor_interval 900' 'systemd_unit eager' 'unit_restart 1' 'unit_monitor_interval 0.2'
+	await 'running*'
+	inside systemctl stop eager.path eager
+	await 'running none none alive up/0 up/1 '
+	eventually inside systemctl -q is-active eager.path
+	halt
+	is_gone '/bin/sleep 1007'
 }
 
 @test "what systemd would leave running is killed" {
