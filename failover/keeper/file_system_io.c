@@ -530,6 +530,14 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 		return err->rc;
 	if (device_number(source, number, &ignored))
 		return 0;
+	/* The agent would make it, perhaps below a link. The mark needs its real name. */
+	if (access(directory, F_OK) != 0) {
+		const int folder = trust_folder_open(directory, 0755, NULL, err);
+
+		if (folder < 0)
+			return err->rc;
+		close(folder);
+	}
 	point = realpath(directory, path) ?: directory;
 	count = mounted_at(point, stack);
 	if (count && !mounted_is_of(&stack[count - 1], number))
