@@ -29,7 +29,6 @@ struct sight {
 	int is_listed;	   /* for clusterd */
 	int is_stationary; /* it is in the kernel, and none of ours */
 	unsigned device;   /* where it floats; 0: nowhere */
-	struct ip as_it_floats;
 };
 
 static const char *home(void)
@@ -78,10 +77,8 @@ static int look(const struct resource *resource, struct sight *sight, struct err
 		if (!ip_same(&all[i].ip, &it->ip))
 			continue;
 		sight->is_stationary |= !all[i].is_floating;
-		if (all[i].is_floating) {
+		if (all[i].is_floating)
 			sight->device = all[i].device;
-			sight->as_it_floats = all[i].ip;
-		}
 	}
 	own = floating_subnet(all, count, &it->ip);
 	if (own && if_indextoname(own->device, it->interfaces[FLOATING_PRIMARY]))
@@ -224,6 +221,33 @@ static int silence_await(int fd, const struct lan *lan, const struct ip *ip, str
 	return 0;
 }
 
+static int is_in_place(const struct floating *it, const struct netlink_address *copy)
+{
+	for (unsigned side = 0; side < FLOATING_SIDES; side++)
+		if (it->interfaces[side][0] && if_nametoindex(it->interfaces[side]) == copy->device)
+			return copy->ip.prefix == it->ip.prefix;
+	return 0;
+}
+
+/* S5: the subnet may have changed its interface or its prefix under a lasting address. Nobody gives that copy a lifetime. */
+static int strays_remove(const struct floating *it, int spares_those_in_place, struct err *err)
+{
+	struct netlink_address *all;
+	size_t count;
+	int rc = netlink_addresses(&all, &count);
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		if (all[i].is_floating && ip_same(&all[i].ip, &it->ip) &&
+		    !(spares_those_in_place && is_in_place(it, &all[i])))
+			rc = netlink_address_remove(all[i].device, &all[i].ip);
+	free(all);
+	if (rc)
+		return err_set(err, RC_INTERNAL, "remove it with ip address del",
+			       "address %s: cannot be removed: %s", IP_TEXT(&it->ip),
+			       strerror(-rc));
+	return 0;
+}
+
 static int lasting_put(const struct sight *sight, enum floating_side side, const struct lan *lan,
 		       struct err *err)
 {
@@ -253,7 +277,9 @@ int address_start(const struct resource *resource, enum address_life life, struc
 		return err_set(err, RC_STATE, "check its cable; cmmodnet -e enables it",
 			       "address %s: %s has no link, or is disabled", resource->name,
 			       sight.it.interfaces[side]);
-	if (!sight.device) {
+	if (sight.device) {
+		rc = strays_remove(&sight.it, 1, err);
+	} else {
 		fd = lan_probe_open(&lan, &sight.it.ip);
 		rc = silence_await(fd, &lan, &sight.it.ip, err);
 	}
@@ -301,11 +327,7 @@ int address_stop(const struct resource *resource, struct err *err)
 	for (unsigned side = 0; side < FLOATING_SIDES && !sight.is_stationary; side++)
 		if (floating_remove(&sight.it, side, err))
 			rc = err->rc;
-	/* A lasting one may be on an interface that has since lost its subnet. */
-	if (sight.device && netlink_address_remove(sight.device, &sight.as_it_floats))
-		return err_set(err, RC_INTERNAL, "remove it with ip address del",
-			       "address %s: cannot be removed", resource->name);
-	return rc;
+	return (sight.device ? strays_remove(&sight.it, 0, err) : 0) ?: rc;
 }
 
 int address_interface_disable(const char *interface, int is_disabled, struct err *err)

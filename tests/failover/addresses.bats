@@ -149,6 +149,20 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	lacks a 10.13.1.57
 }
 
+@test "S5: an attach leaves no lasting copy, also where the prefix of the subnet has changed" {
+	on a ip address add 10.99.0.1/24 dev eth1
+	driver a by-hand 10.99.0.50
+	on a sh -c 'echo 1 >/proc/sys/net/ipv4/conf/eth1/promote_secondaries'
+	on a ip address add 10.99.0.1/23 dev eth1
+	on a ip address del 10.99.0.1/24 dev eth1
+	driver a attach 10.99.0.50
+	[[ $(on a ip -o address show to 10.99.0.50) != *forever* ]]
+	has a 10.99.0.50 'valid_lft [0-9]+sec'
+	driver a stop 10.99.0.50
+	lacks a 10.99.0.50
+	on a ip address del 10.99.0.1/23 dev eth1
+}
+
 @test "a change of the view has the addresses announced again" {
 	is_quiet() { is_mistaken 10.13.1.60 && beats_pass a 3 && ! is_corrected 10.13.1.60; }
 	driver a start 10.13.1.60
