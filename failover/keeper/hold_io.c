@@ -19,6 +19,7 @@
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 #include "host/device.h"
+#include "host/group.h"
 #include "host/json.h"
 #include "host/program.h"
 #include "lockd/client/lockd_client_io.h"
@@ -150,6 +151,13 @@ static int devices_are_written(void)
 	return 0;
 }
 
+/* lockd releases a lock whose control group is gone, also the next lockd. It keeps that of an empty group. */
+static void group_give_up(void)
+{
+	if (group_close(hold.keeper->group))
+		group_remove(hold.keeper->group);
+}
+
 /* S11: lockd may not have known of the package. */
 static void release_finish(void)
 {
@@ -174,11 +182,12 @@ static void lockd_ask(const char *wish)
 	hold.asked = wish;
 	if (rpc_client_open(&hold.link, &lockd_daemon, NULL, mono_add_ms(clock_now(), CONNECT_MS),
 			    &hold.why)) {
-		/* The next lockd releases a lock whose control group is gone. */
-		if (hold.wish != WISH_RELEASE || hold.why.rc != RC_UNREACHABLE)
+		if (hold.wish != WISH_RELEASE || hold.why.rc != RC_UNREACHABLE) {
 			try_in(AGAIN_MS);
-		else if (hold.mark == MARK_NONE || devices_are_written())
+		} else if (hold.mark == MARK_NONE || devices_are_written()) {
+			group_give_up();
 			release_finish();
+		}
 		return;
 	}
 	devices = count ? json_array() : NULL;
@@ -312,6 +321,8 @@ static void tool_ended(int is_done)
 		if (!is_done)
 			keeper_say("%s; other nodes can take the disks only by hand",
 				   hold.why.text);
+		if (is_done)
+			group_give_up();
 		mark_set(MARK_NONE);
 	} else if (hold.wish == WISH_HOLD && is_done) {
 		mark_set(hold.keeper->order.is_by_hand ? MARK_BY_HAND : MARK_HANDED);

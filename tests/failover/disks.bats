@@ -97,6 +97,18 @@ nothing_is_lost() {
 	nothing_is_lost b
 }
 
+@test "a package that halts while lockd is away gives up its lock" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	db_add
+	runs_on a
+	nodes kill a lockd
+	on a holdfast package stop db
+	nodes start a lockd
+	eventually on b holdfast package start db --node b
+	runs_on b
+	nothing_is_lost b
+}
+
 @test "a file system in use is refused, its users end with it, and its loss is noticed" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	mkdir common

@@ -95,7 +95,7 @@ static enum hold_state news_await(void)
 static void the_lock_stays_while_its_disk_is_in_use(void **state)
 {
 	static const struct package package = { .name = "db" };
-	static const struct keeper keeper = { .package = &package };
+	static const struct keeper keeper = { .package = &package, .group = "group" };
 	struct err why;
 
 	(void)state;
@@ -113,7 +113,7 @@ static void the_lock_stays_while_its_disk_is_in_use(void **state)
 static void a_release_without_lockd_waits_for_the_disk_too(void **state)
 {
 	static const struct package package = { .name = "db" };
-	static const struct keeper keeper = { .package = &package };
+	static const struct keeper keeper = { .package = &package, .group = "group" };
 	static const char *const marks[] = { "detached", "by hand" };
 	struct err why;
 
