@@ -210,7 +210,7 @@ enum clusterd_key {
 	KEY_CONFIG = 1,	       /* which bank is in force */
 	KEY_CONFIG_BANKS = 64, /* two of 32 entries: 50 KiB */
 	KEY_PROOFS = 128,      /* + node */
-	KEY_PAUSED = 160,      /* + node */
+	KEY_PAUSED = 160,      /* + node: 0 or 1, then its name */
 	KEY_EVENTS = 1024,     /* up to 1024 keys: 24 KiB */
 	KEY_TABLE =
 		8192, /* packaged's: 256 KiB of files, 48 of values, and the states; 520 KiB in all */

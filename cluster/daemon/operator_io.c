@@ -29,7 +29,7 @@ static struct {
 static struct {
 	struct rpc_call *call;
 	uint32_t key;
-	uint8_t value;
+	char value[1 + CLUSTER_WORD_BYTES];
 	int is_put;
 } pausing;
 
@@ -301,8 +301,9 @@ static void pause_run(struct clusterd *daemon, struct rpc_call *call)
 		return;
 	}
 	pausing.key = KEY_PAUSED + node;
-	pausing.value = (uint8_t)member_is_true(call->request, "paused");
-	command_tell(daemon, call, pausing.value ? "pauses" : "resumes", node_bit(node));
+	pausing.value[0] = (char)member_is_true(call->request, "paused");
+	snprintf(pausing.value + 1, sizeof pausing.value - 1, "%s", clusterd_name(daemon, node));
+	command_tell(daemon, call, pausing.value[0] ? "pauses" : "resumes", node_bit(node));
 	clusterd_call_keep(&pausing.call, call);
 	daemon->has_changed = 1;
 }
@@ -316,7 +317,8 @@ static void changed(struct clusterd *daemon)
 	if (halting && daemon->state == CLUSTERD_HALTED)
 		clusterd_call_end(&halting, json_object(), NULL);
 	if (pausing.call && !pausing.is_put) {
-		int rc = log_put(daemon, pausing.key, &pausing.value, 1, pause_done, NULL);
+		int rc = log_put(daemon, pausing.key, pausing.value, 1 + strlen(pausing.value + 1),
+				 pause_done, NULL);
 
 		pausing.is_put = rc == 0;
 		if (rc && rc != RC_BUSY)

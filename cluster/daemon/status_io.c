@@ -95,11 +95,16 @@ int clusterd_view_check(const struct clusterd *daemon, struct err *err)
 
 int clusterd_is_paused(const struct clusterd *daemon, unsigned node)
 {
+	const char *name = clusterd_name(daemon, node);
 	struct log_entry entry;
 
 	if (daemon->memory->is_idle)
 		return 1;
-	return log_get(daemon, KEY_PAUSED + node, &entry) && entry.bytes && entry.value[0];
+	if (!log_get(daemon, KEY_PAUSED + node, &entry) || !entry.bytes || !entry.value[0])
+		return 0;
+	/* The number may have been a removed node's. An earlier version wrote no name. */
+	return entry.bytes == 1 || (entry.bytes == 1 + strlen(name) &&
+				    memcmp(entry.value + 1, name, strlen(name)) == 0);
 }
 
 /* This node, and those that answer; none while no incarnation runs. */
