@@ -119,26 +119,33 @@ static int log_in(struct err *err)
 }
 
 /* A token ends when etcd restarts, or its users change. */
-static json_t *member_post(const char *path, const json_t *body, struct err *err)
+static json_t *member_post(const char *path, const json_t *body, long timeout_ms, struct err *err)
 {
 	if (!gateway.login || gateway.token) {
-		json_t *answer = post(path, body, gateway.timeout_ms, err);
+		json_t *answer = post(path, body, timeout_ms, err);
 
 		if (answer || !gateway.login || err->rc != RC_AUTH)
 			return answer;
 	}
-	return log_in(err) ? NULL : post(path, body, gateway.timeout_ms, err);
+	return log_in(err) ? NULL : post(path, body, timeout_ms, err);
 }
 
+/* The members share one timeout first, so that those of a lost site do not use up the lease. If none was that quick, each gets it whole. */
 json_t *gateway_post(const char *path, json_t *body, struct err *err)
 {
 	struct err last, told = { 0 };
 	json_t *answer = NULL;
+	unsigned tries = gateway.count;
 
-	for (unsigned i = 0; i < gateway.count; i++) {
-		answer = member_post(path, body, &last);
+	for (unsigned i = 0; i < tries; i++) {
+		const int is_hurried = i < gateway.count && gateway.count > 1;
+
+		answer = member_post(path, body,
+				     gateway.timeout_ms / (is_hurried ? gateway.count : 1), &last);
 		if (answer)
 			break;
+		if (is_hurried && last.rc == RC_TIMEOUT)
+			tries = 2 * gateway.count;
 		/* A refusal says more than another member's silence. */
 		if (told.rc != RC_AUTH)
 			told = last;
