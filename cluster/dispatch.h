@@ -99,13 +99,14 @@ struct dispatch {
 	mono_t now, deadline;
 	int is_unsettled; /* a core has learned something since the others were stepped */
 	int woke_late, has_ended;
-	uint64_t heard_in
-		[VIEW_SLOTS]; /* the first generation of our store after each newcomer was heard */
+	/* The first generation of our store after each newcomer was heard. */
+	uint64_t heard_in[VIEW_SLOTS];
 	nodes_t awaited, diverged; /* as told */
 	mono_t foreign_until;	   /* so long a node of another creation counts as heard */
 	nodes_t stalled;
 	int has_addresses; /* the caller sets it; see timing_address_needs_replies() */
 	int is_unplugged;  /* likewise; see view_facts */
+	nodes_t on_disk;   /* likewise; see store_facts */
 	/* Likewise. With another configuration than that of its log a node neither fences nor proves (S5):
 	 * it may not know all disks and devices. If that lasts, it lets another replica coordinate. */
 	int has_old_config, keeps_old_config;

@@ -2,8 +2,8 @@
  *
  * disk_channel_io.c - the part of clusterd that shows whether a peer still writes its slot on the lock disks.
  *
- * Caller: the list of parts. The channel carries no message, and no decision waits for it. It tells a node that is
- * cut off from one that is dead, and a dead one gets no head start in the claim for the next view.
+ * Caller: the list of parts. The channel carries no message. It tells a node that is cut off from one that is dead.
+ * A dead one gets no head start in the claim for the next view, and AUTO_START_TIMEOUT gives up no living one.
  */
 #include "cluster/channels/channels.h"
 #include "cluster/daemon/clusterd.h"
@@ -67,8 +67,13 @@ static void peer_look(struct clusterd *daemon, unsigned node, mono_t now)
 
 static void peers_look(struct clusterd *daemon, mono_t now)
 {
-	FOR_EACH_NODE (n, daemon->conf->node_set & ~node_bit(daemon->self))
+	nodes_t seen = 0;
+
+	FOR_EACH_NODE (n, daemon->conf->node_set & ~node_bit(daemon->self)) {
 		peer_look(daemon, n, now);
+		seen |= channel.peers[n].is_up ? node_bit(n) : 0;
+	}
+	daemon->node.on_disk = seen;
 }
 
 static void peers_told(void *context, const json_t *answer, const struct err *err)

@@ -275,6 +275,22 @@ static void store_that_cannot_be_saved_admits_nobody(void **state)
 	assert_true(machines[1].node.views.is_quorate);
 }
 
+/* It may have gone on by an override, and have removed the two. */
+static void timeout_gives_up_no_node_that_is_seen_on_disk(void **state)
+{
+	(void)state;
+	create(ALL);
+	machines[1].is_on = 0;
+	boot(2, ALL, 5000);
+	boot(3, ALL, 5000);
+	machines[2].node.on_disk = machines[3].node.on_disk = node_bit(1);
+	seconds_pass(30);
+	assert_false(machines[2].node.views.is_quorate);
+	machines[2].node.on_disk = machines[3].node.on_disk = 0;
+	seconds_pass(10);
+	assert_true(machines[2].node.views.is_quorate);
+}
+
 static void old_configuration_yields_to_a_new_one_only(void **state)
 {
 	uint64_t epoch;
@@ -375,6 +391,7 @@ int main(void)
 		cmocka_unit_test(node_that_is_being_removed_is_not_admitted),
 		cmocka_unit_test(newcomer_that_leaves_waits_for_the_claim),
 		cmocka_unit_test(store_that_cannot_be_saved_admits_nobody),
+		cmocka_unit_test(timeout_gives_up_no_node_that_is_seen_on_disk),
 		cmocka_unit_test(old_configuration_yields_to_a_new_one_only),
 		cmocka_unit_test(used_up_era_leads_into_the_next),
 		cmocka_unit_test(peer_with_a_later_view_is_no_witness),
