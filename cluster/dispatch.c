@@ -101,7 +101,7 @@ static void log_step(struct dispatch *node)
 static void store_facts_gather(const struct dispatch *node, struct store_facts *facts)
 {
 	facts->witnesses = view_core_witnesses(&node->views);
-	facts->on_disk = node->on_disk;
+	facts->alive = node->on_disk | node->garbled;
 	facts->arbiters_vouch = arbiter_core_vouches(&node->arbiters, &node->views.view);
 	facts->hears_other_era = mono_before(node->now, node->foreign_until);
 	FOR_EACH_NODE (n, node->peers)

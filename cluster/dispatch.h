@@ -106,7 +106,8 @@ struct dispatch {
 	nodes_t stalled;
 	int has_addresses; /* the caller sets it; see timing_address_needs_replies() */
 	int is_unplugged;  /* likewise; see view_facts */
-	nodes_t on_disk;   /* likewise; see store_facts */
+	/* Likewise. Signs of life that are no messages: writes to the lock disk, and packets that cannot be read. */
+	nodes_t on_disk, garbled;
 	/* Likewise. With another configuration than that of its log a node neither fences nor proves (S5):
 	 * it may not know all disks and devices. If that lasts, it lets another replica coordinate. */
 	int has_old_config, keeps_old_config;

@@ -109,7 +109,7 @@ static void trust_check(struct store_core *core, mono_t now, const struct store_
 		core->listens_until = MONO_NEVER;
 	if (mono_is_never(core->listens_until) &&
 	    (!core->awaited ||
-	     (core->has_waited && is_backed && !(core->awaited & facts->on_disk)))) {
+	     (core->has_waited && is_backed && !(core->awaited & facts->alive)))) {
 		core->is_trusted = 1;
 		core->awaited = 0;
 	}

@@ -32,7 +32,7 @@
 /* These matter until the store is trusted. */
 struct store_facts {
 	nodes_t witnesses;
-	nodes_t on_disk; /* they write to the lock disk, so they may be a cluster */
+	nodes_t alive; /* they show life without an answer, so they may be a cluster */
 	int arbiters_vouch;
 	int hears_other_era; /* a peer answers that may be another cluster */
 };

@@ -42,6 +42,7 @@ struct peer {
 	unsigned
 		greeted; /* bits: kinds of greetings that went on all channels since the last tick */
 	mono_t quiet_until[PACKET_FATES];
+	mono_t garbled_until; /* it is silent, but something came from its address */
 };
 
 struct traffic {
@@ -239,8 +240,10 @@ static void silence_explain(struct clusterd *daemon, unsigned channel,
 
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
 		if (is_peer(daemon, n) && is_from_home(daemon, n, channel, source) &&
-		    !session_core_hears(&packets.peers[n].sessions, now))
+		    !session_core_hears(&packets.peers[n].sessions, now)) {
 			alarm_raise(daemon, n, fate, source, now);
+			packets.peers[n].garbled_until = mono_add_ms(now, daemon->conf->member_ms);
+		}
 }
 
 /* It may be a replay, for such a node has no session. But the seal covers its address, which a filter can drop. */
@@ -320,10 +323,12 @@ static int begin(struct clusterd *daemon, struct err *err)
 
 static void tick(struct clusterd *daemon, mono_t now)
 {
-	(void)daemon;
-	(void)now;
-	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+	daemon->node.garbled = 0;
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++) {
 		packets.peers[n].greeted = 0;
+		if (mono_before(now, packets.peers[n].garbled_until))
+			daemon->node.garbled |= node_bit(n);
+	}
 }
 
 static void status_add(struct clusterd *daemon, json_t *status)
