@@ -282,6 +282,7 @@ start_stuck() {
 	nodes ask a halt
 	nodes stop a clusterd
 	# Another boot has left the file, as in a folder that is no tmpfs.
+	# shellcheck disable=SC2016 # for the node's shell
 	on a sh -c 'sed -i "s/$(cut -c-8 /proc/sys/kernel/random/boot_id)/00000000/" /run/holdfast/clusterd.sock.memory'
 	nodes start a clusterd
 	await a '.state != "halted"'
