@@ -40,6 +40,7 @@ struct clusterd_arbiter {
 	const char *name; /* for humans */
 	int is_former;
 	uint64_t identity; /* what it last said; 0: it has never answered. Its part sets it. */
+	int is_in_doubt;   /* a disk: lockd has gone since, and the next may have another */
 	struct err why;	   /* its last failure. Its part sets it. */
 	enum arbiter_health health;
 };

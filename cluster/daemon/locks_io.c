@@ -7,7 +7,7 @@
  *
  * Locks on different lock disks do not exclude each other, and a command outlives its lock disk. So a node takes a
  * lock only on disks that are arbiters of its view, and to which every member and lost node has written. A lockd
- * that comes to other disks keeps no command.
+ * that comes to other disks keeps no command. It says goodbye on those that it leaves, so an old goodbye does not count.
  */
 #include "cluster/daemon/clusterd.h"
 #include "host/clock.h"
@@ -62,6 +62,7 @@ static int has_disk_of_view(const struct clusterd *daemon)
 	for (unsigned a = 0; a < daemon->conf->arbiters_count; a++)
 		for (unsigned v = 0; v < view_arbiters(&daemon->view->settings); v++)
 			if (daemon->arbiters[a].conf->kind == CLUSTER_DISK &&
+			    !daemon->arbiters[a].is_in_doubt &&
 			    daemon->arbiters[a].identity == daemon->view->settings.arbiters[v])
 				return 1;
 	return 0;

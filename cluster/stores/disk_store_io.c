@@ -47,6 +47,8 @@ static void identities_told(void *context, const json_t *answer, const struct er
 		} else if (identity[0]) {
 			arbiter->identity = strtoull(identity, NULL, 16);
 			arbiter->why = (struct err){ 0 };
+			daemon->has_changed |= arbiter->is_in_doubt;
+			arbiter->is_in_doubt = 0;
 		} else {
 			disks.are_known = 0;
 			err_set(&arbiter->why, RC_UNREACHABLE, "see holdfast lock status",
@@ -72,6 +74,8 @@ static void link_ended(void *context, const struct err *err)
 	(void)context;
 	(void)err;
 	disks.are_known = 0;
+	for (unsigned i = 0; i < disks.daemon->arbiters_count; i++)
+		disks.daemon->arbiters[i].is_in_doubt = 1;
 }
 
 /* ---- blocks ---- */

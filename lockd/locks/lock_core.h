@@ -118,6 +118,7 @@ struct lock_peer {
 	uint32_t lease_ms, watchdog_ms, grain_ms;
 	uint32_t interval_ms, io_timeout_ms;
 	mono_t changed_at; /* our first sight of its newest record */
+	int was_alive;	   /* we have seen its record change */
 	int undead;	   /* DEAD, LEFT: it has written since, so its commands may still run */
 	int is_off;	   /* its power was proven off after our first sight of its newest record */
 	uint32_t off_first, off_last; /* these earlier incarnations were proven off; 0: none */

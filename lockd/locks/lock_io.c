@@ -75,6 +75,7 @@ void lock_peers_look(struct lockd_locks *locks)
 					    .interval_ms = peer->last.interval_ms,
 					    .io_timeout_ms = peer->last.io_timeout_ms,
 					    .changed_at = peer->changed_at,
+					    .was_alive = peer->was_alive,
 					    .undead = peer->undead,
 					    .is_off = off.confirmed.last != 0,
 					    .off_first = off.ended.first,

@@ -60,6 +60,12 @@ static json_t *unreached_make(const struct lockd_locks *locks)
 	return names;
 }
 
+/* S12: after a goodbye that we have only found, its node may hold locks on another disk. */
+static int is_seen(const struct lock_peer *peer)
+{
+	return peer->state != LOCK_PEER_NEVER && (peer->state != LOCK_PEER_LEFT || peer->was_alive);
+}
+
 static json_t *report_make(const struct lockd_locks *locks)
 {
 	json_t *held = json_array();
@@ -69,7 +75,7 @@ static json_t *report_make(const struct lockd_locks *locks)
 		if (ask->is_resting && ask->run)
 			json_array_append_new(held, json_string(ask->name));
 	for (unsigned i = 0; i < NODES_MAX; i++)
-		seen |= (uint64_t)(locks->peers[i].state != LOCK_PEER_NEVER) << i;
+		seen |= (uint64_t)is_seen(&locks->peers[i]) << i;
 	return json_pack("{s:b, s:b, s:b, s:o, s:I, s:o}", "wanted", is_wanted(locks), "resting",
 			 is_resting(locks), "ejected", lock_guards_ejected(locks), "held", held,
 			 "seen", (json_int_t)seen, "unreached", unreached_make(locks));

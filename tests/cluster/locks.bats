@@ -257,4 +257,11 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	nodes stop b lockd
 	nodes start b lockd
 	starts a web
+	# S12: a goodbye that was only found may be that on a former lock disk.
+	nodes stop b lockd
+	nodes restart a lockd
+	eventually lockd_is a '.state == "active" and (.view | tostring | contains("shows no lockd of b"))'
+	runs a web
+	nodes start b lockd
+	holds a other
 }
