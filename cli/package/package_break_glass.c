@@ -18,6 +18,7 @@
 #include "cli/common/ask.h"
 #include "cli/package/by_hand.h"
 #include "cluster/client/keepers_io.h"
+#include "failover/client/folder_io.h"
 #include "failover/package_wire.h"
 #include "host/address.h"
 #include "host/file.h"
@@ -37,22 +38,83 @@ static struct cluster_file applied;
 /* Where the package may have left something, by all looks so far; and where the operator has cleared that away. */
 static nodes_t left, cleared;
 
-static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TEXT_MAX])
+static int file_load(const char *name, char text[PACKAGE_TEXT_MAX], struct package *package,
+		     struct err *err)
 {
-	static struct package package;
 	char file[PACKAGE_NAME_BYTES + 16], path[PATH_MAX];
 
 	snprintf(file, sizeof file, "packages/%s.conf", name);
 	if (file_read(cluster_file_path(path, file), text, PACKAGE_TEXT_MAX) < 0)
-		return ADMIN_FAIL(admin, RC_CONFIG, "this node knows no such package", "%s: %s",
-				  path, strerror(errno));
-	if (trust_check(path, TRUST_FILE, &admin->err) ||
-	    package_read(&package, path, text, strlen(text), &admin->err))
+		return err_set(err, RC_CONFIG, "this node knows no such package", "%s: %s", path,
+			       strerror(errno));
+	return trust_check(path, TRUST_FILE, err)
+		       ?: package_read(package, path, text, strlen(text), err);
+}
+
+static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TEXT_MAX])
+{
+	static struct package package;
+
+	if (file_load(name, text, &package, &admin->err))
 		return admin->err.rc;
 	for (unsigned i = 0; i < package.dependencies_count; i++)
 		admin_say(admin, "warning", "warning: nothing looks after its dependency on %s",
 			  package.dependencies[i].package);
+	if (package.type == PACKAGE_PROMOTABLE)
+		admin_say(admin, "warning", "warning: its copy starts, and is not promoted");
 	return 0;
+}
+
+/* By the file that this node has: must `other` be down while `name` runs? */
+static int excludes(const char *name, const char *other, int is_same_node)
+{
+	static struct package package;
+	static char text[PACKAGE_TEXT_MAX];
+	struct err ignored;
+
+	if (file_load(name, text, &package, &ignored))
+		return 0;
+	for (unsigned i = 0; i < package.dependencies_count; i++) {
+		const struct package_dependency *it = &package.dependencies[i];
+
+		if (it->condition == NEEDS_DOWN && strcmp(it->package, other) == 0 &&
+		    (is_same_node || it->location != ON_SAME_NODE))
+			return 1;
+	}
+	return 0;
+}
+
+/* `other` runs on `node`. The rule binds both packages, whichever file has it. */
+static int rival_check(struct admin *admin, const char *other, const char *node)
+{
+	const char *name = admin->cli->args[0];
+	const int is_here = strcmp(node, admin->names[admin->self]) == 0;
+
+	if (!excludes(name, other, is_here) && !excludes(other, name, is_here))
+		return 0;
+	return ADMIN_FAIL(admin, RC_STATE, "stop it there: holdfast package give-back --stop",
+			  "package %s still runs on %s, and excludes %s", other, node, name);
+}
+
+static struct {
+	struct admin *admin;
+	int rc;
+} rivals;
+
+static void keeper_found(const char *name)
+{
+	struct keeper_report report;
+
+	if (!rivals.rc && keeper_read(name, &report, NULL) == 0 && report.state != COPY_HALTED)
+		rivals.rc = rival_check(rivals.admin, name,
+					rivals.admin->names[rivals.admin->self]);
+}
+
+static int local_rivals_check(struct admin *admin)
+{
+	rivals.admin = admin;
+	keepers_each(keeper_found);
+	return rivals.rc;
 }
 
 /* Without a clusterd of its own, this node can only knock at the others. It makes up the status that fencing needs. */
@@ -97,6 +159,11 @@ static int answer_judge(struct admin *admin, const json_t *status)
 	else if (member_has(here, "here", name))
 		rc = ADMIN_FAIL(admin, RC_STATE, "stop it there: holdfast package give-back --stop",
 				"package %s still runs on %s", name, node);
+	for (size_t i = 0; rc == 0 && i < member_count(here, "here"); i++)
+		rc = rival_check(admin,
+				 json_string_value(json_array_get(json_object_get(here, "here"), i))
+					 ?: "",
+				 node);
 	json_decref(here);
 	return rc;
 }
@@ -184,7 +251,7 @@ static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 	nodes_t silent_now;
 
 	/* A human may take long, so all is looked at again. */
-	if (nodes_look(admin, &silent_now))
+	if (nodes_look(admin, &silent_now) || local_rivals_check(admin))
 		return admin->err.rc;
 	if (silent_now & ~silent)
 		return ADMIN_FAIL(admin, RC_STATE, "try again", "%s has fallen silent meanwhile",
@@ -229,7 +296,7 @@ static int glass_break(struct admin *admin)
 	nodes_t silent, vouched;
 
 	if (by_hand_begin(admin, &applied) || nodes_look(admin, &silent) ||
-	    text_load(admin, name, text))
+	    text_load(admin, name, text) || local_rivals_check(admin))
 		return admin->err.rc;
 	if (keeper_read(name, &report, NULL) == 0 && report.state != COPY_HALTED)
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package give-back",

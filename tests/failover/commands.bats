@@ -382,6 +382,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 
 @test "break-glass is refused while a package may run elsewhere" {
 	members a b
+	package add rival --set auto_run=no --set priority=9 --set dependency_name=d --set 'dependency_condition=web = down' \
+		--set dependency_location=all_nodes -- /bin/sleep 900
 	says 1 'this node has quorum' on b holdfast package break-glass -y web
 	on b cmhaltnode
 	says 1 'a may run web' on b holdfast package break-glass -y web
@@ -392,6 +394,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	nodes start a
 	eventually says 1 'a still runs package web' on b cmdeleteconf -t
 	says 1 'web still runs on a' on b holdfast package break-glass -y web
+	says 1 'web still runs on a, and excludes rival' on b holdfast package break-glass -y rival
+	says 1 'web still runs on a, and excludes rival' on a holdfast package break-glass -y rival
 	nodes stop b
 	says 1 'a may run the package' on b holdfast package break-glass -y web
 	nodes start b
@@ -401,6 +405,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	eventually says 0 '^Would start it.$' on b holdfast package break-glass --preview web
 	on a cmruncl
 	eventually package move web a
+	eventually package remove -y rival
 }
 
 @test "break-glass needs a proof and no daemon, is recorded, and is given back without a restart" {
