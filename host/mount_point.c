@@ -8,9 +8,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -18,6 +20,29 @@
 #include "host/trust.h"
 
 enum { FOLDER_FLAGS = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC };
+
+/* Returns whether it was immutable before, or -errno. */
+static int immutable_set(int folder, int is_immutable)
+{
+	int before, after;
+
+	if (ioctl(folder, FS_IOC_GETFLAGS, &before))
+		return -errno;
+	after = is_immutable ? before | FS_IMMUTABLE_FL : before & ~FS_IMMUTABLE_FL;
+	if (after != before && ioctl(folder, FS_IOC_SETFLAGS, &after))
+		return -errno;
+	return (before & FS_IMMUTABLE_FL) != 0;
+}
+
+int mount_point_close(int folder)
+{
+	const int fd = openat(folder, ".", FOLDER_FLAGS);
+	const int rc = fd < 0 ? -errno : immutable_set(fd, 1);
+
+	if (fd >= 0)
+		close(fd);
+	return rc < 0 ? rc : 0;
+}
 
 /* The owner of the folder above can swap ours for another. None with contents may change its owner. */
 static int is_fresh(DIR *folder)
@@ -59,12 +84,15 @@ static int folder_replace(int parent, const char *name, const char *path)
 	const int old = openat(parent, name, FOLDER_FLAGS);
 	const int fd = old < 0 ? -1 : open(path, FOLDER_FLAGS);
 	DIR *fresh = fd < 0 ? NULL : fdopendir(fd);
+	const int was_immutable = fresh && immutable_set(old, 0) == 1;
 	int rc = 0;
 
 	if (fresh && !is_fresh(fresh))
 		rc = -ESTALE;
 	else if (!fresh || attributes_copy(old, fd) || renameat(AT_FDCWD, path, parent, name))
 		rc = -errno;
+	if (was_immutable)
+		immutable_set(rc ? old : fd, 1);
 	if (fresh)
 		closedir(fresh);
 	else if (fd >= 0)

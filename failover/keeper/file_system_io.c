@@ -351,6 +351,17 @@ static int device_prepare(const char *name, const char *source, struct err *err)
 	return rc ?: device_flush(source, err);
 }
 
+/* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that. */
+static void bare_close(int folder, const char *point)
+{
+	const int rc = mount_point_close(folder);
+
+	if (rc)
+		keeper_say("%s: cannot be made immutable: %s; what is written there while nothing "
+			   "is mounted stays on this node",
+			   point, strerror(-rc));
+}
+
 /* Returns 0 if the folder has no name any more. */
 static int point_find(const char *handle, char point[PATH_MAX])
 {
@@ -383,6 +394,8 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	    (device_number(source, number, &ignored) == 0 &&
 	     (device_prepare(resource->name, source, err) || fsck_run(resource, source, err))))
 		return err->rc;
+	if (number[0])
+		bare_close(folder, point);
 	if (taken_write(keeper, resource, number, 0, source, point, err) ||
 	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
 		return err->rc;
@@ -523,6 +536,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	const char *point;
 	struct err ignored;
 	size_t count;
+	int folder;
 
 	if (!device || !directory)
 		return 0;
@@ -532,8 +546,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 		return 0;
 	/* The agent would make it, perhaps below a link. The mark needs its real name. */
 	if (access(directory, F_OK) != 0) {
-		const int folder = trust_folder_open(directory, 0755, NULL, err);
-
+		folder = trust_folder_open(directory, 0755, NULL, err);
 		if (folder < 0)
 			return err->rc;
 		close(folder);
@@ -543,8 +556,14 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	if (count && !mounted_is_of(&stack[count - 1], number))
 		return err_set(err, RC_UNSUPPORTED, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	return device_prepare(device, source, err)
-		       ?: taken_write(keeper, resource, number, 0, source, point, err);
+	if (device_prepare(device, source, err))
+		return err->rc;
+	folder = trust_folder_open(point, 0, NULL, &ignored);
+	if (folder >= 0) {
+		bare_close(folder, point);
+		close(folder);
+	}
+	return taken_write(keeper, resource, number, 0, source, point, err);
 }
 
 int file_system_agent_check(const struct keeper *keeper, const struct resource *resource,
