@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 #include <cmocka.h>
 
@@ -54,6 +55,14 @@ mono_t device_clock(void)
 		next_text = NULL;
 	}
 	return (mono_t){ boot_ms * MONO_NS_PER_MS };
+}
+
+/* The wall clock follows ours. At some times of day the real one agrees with the file, up to a time zone. */
+int clock_gettime(clockid_t clock, struct timespec *time)
+{
+	(void)clock;
+	*time = (struct timespec){ NOON + boot_ms / 1000, boot_ms % 1000 * MONO_NS_PER_MS };
+	return 0;
 }
 
 void log_line(const char *fmt, ...)
