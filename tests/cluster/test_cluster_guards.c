@@ -165,6 +165,20 @@ static void witness_of_a_named_store_is_kept(void **state)
 	assert_int_equal(core.image.witnessed[2].identity, 23);
 }
 
+static void witness_of_a_later_save_tells_a_backup(void **state)
+{
+	const struct store_image image = { .version = { 21, 5, 9 }, .view = pair };
+	const struct store_version its = { .identity = 22 }, later = { 21, 5, 10 };
+	struct store_core core;
+
+	(void)state;
+	store_core_init(&core, start, 1, &image, 2000, 0);
+	store_core_heard(&core, 2, &its, &image.version);
+	assert_false(core.is_rolled_back);
+	store_core_heard(&core, 2, &its, &later);
+	assert_true(core.is_rolled_back);
+}
+
 static void untrusted_store_answers_no_request(void **state)
 {
 	const struct store_image image = { .version.identity = 21, .view = pair };
@@ -747,6 +761,7 @@ int main(void)
 		cmocka_unit_test(forced_view_admits_no_node_that_has_stopped),
 		cmocka_unit_test(no_decree_during_an_own_claim),
 		cmocka_unit_test(witness_of_a_named_store_is_kept),
+		cmocka_unit_test(witness_of_a_later_save_tells_a_backup),
 		cmocka_unit_test(untrusted_store_answers_no_request),
 		cmocka_unit_test(arbiter_of_another_era_is_no_witness),
 		cmocka_unit_test(only_most_arbiters_are_a_witness),
