@@ -38,13 +38,20 @@ static struct cluster_file applied;
 /* Where the package may have left something, by all looks so far; and where the operator has cleared that away. */
 static nodes_t left, cleared;
 
+static const char *file_path(char path[PATH_MAX], const char *name)
+{
+	char file[PACKAGE_NAME_BYTES + 16];
+
+	snprintf(file, sizeof file, "packages/%s.conf", name);
+	return cluster_file_path(path, file);
+}
+
 static int file_load(const char *name, char text[PACKAGE_TEXT_MAX], struct package *package,
 		     struct err *err)
 {
-	char file[PACKAGE_NAME_BYTES + 16], path[PATH_MAX];
+	char path[PATH_MAX];
 
-	snprintf(file, sizeof file, "packages/%s.conf", name);
-	if (file_read(cluster_file_path(path, file), text, PACKAGE_TEXT_MAX) < 0)
+	if (file_read(file_path(path, name), text, PACKAGE_TEXT_MAX) < 0)
 		return err_set(err, RC_CONFIG, "this node knows no such package", "%s: %s", path,
 			       strerror(errno));
 	return trust_check(path, TRUST_FILE, err)
@@ -65,15 +72,17 @@ static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TE
 	return 0;
 }
 
-/* By the file that this node has: must `other` be down while `name` runs? */
-static int excludes(const char *name, const char *other, int is_same_node)
+/* By the file that this node has, if any: must `other` be down while `name` runs? -1: that file cannot be read. */
+static int excludes(const char *name, const char *other, int is_same_node, struct err *err)
 {
 	static struct package package;
 	static char text[PACKAGE_TEXT_MAX];
-	struct err ignored;
+	char path[PATH_MAX];
 
-	if (file_load(name, text, &package, &ignored))
+	if (access(file_path(path, name), F_OK) && errno == ENOENT)
 		return 0;
+	if (file_load(name, text, &package, err))
+		return -1;
 	for (unsigned i = 0; i < package.dependencies_count; i++) {
 		const struct package_dependency *it = &package.dependencies[i];
 
@@ -89,9 +98,16 @@ static int rival_check(struct admin *admin, const char *other, const char *node)
 {
 	const char *name = admin->cli->args[0];
 	const int is_here = strcmp(node, admin->names[admin->self]) == 0;
+	struct err why;
+	const int verdict = excludes(name, other, is_here, &why)
+				    ?: excludes(other, name, is_here, &why);
 
-	if (!excludes(name, other, is_here) && !excludes(other, name, is_here))
+	if (!verdict)
 		return 0;
+	if (verdict < 0)
+		return ADMIN_FAIL(admin, RC_STATE, "mend that file, or stop that package",
+				  "package %s still runs on %s, and may exclude %s: %s", other,
+				  node, name, why.text);
 	return ADMIN_FAIL(admin, RC_STATE, "stop it there: holdfast package give-back --stop",
 			  "package %s still runs on %s, and excludes %s", other, node, name);
 }
@@ -113,7 +129,10 @@ static void keeper_found(const char *name)
 static int local_rivals_check(struct admin *admin)
 {
 	rivals.admin = admin;
-	keepers_each(keeper_found);
+	if (keepers_each(keeper_found) && errno != ENOENT)
+		return ADMIN_FAIL(admin, RC_STATE, "mend that folder",
+				  "%s: %s, so another package may run here", keepers_folder(),
+				  strerror(errno));
 	return rivals.rc;
 }
 

@@ -396,6 +396,11 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 1 'web still runs on a' on b holdfast package break-glass -y web
 	says 1 'web still runs on a, and excludes rival' on b holdfast package break-glass -y rival
 	says 1 'web still runs on a, and excludes rival' on a holdfast package break-glass -y rival
+	echo nonsense >>"$NODES/b/state/packages/web.conf"
+	sed -i.whole /^dependency/d "$NODES/b/state/packages/rival.conf"
+	says 1 'web still runs on a, and may exclude rival' on b holdfast package break-glass -y rival
+	sed -i '$d' "$NODES/b/state/packages/web.conf"
+	mv "$NODES"/b/state/packages/rival.conf{.whole,}
 	nodes stop b
 	says 1 'a may run the package' on b holdfast package break-glass -y web
 	nodes start b
