@@ -558,11 +558,11 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 			       "%s: something is mounted there already", directory);
 	if (device_prepare(device, source, err))
 		return err->rc;
-	folder = trust_folder_open(point, 0, NULL, &ignored);
-	if (folder >= 0) {
-		bare_close(folder, point);
-		close(folder);
-	}
+	folder = trust_folder_open(point, 0, NULL, err);
+	if (folder < 0)
+		return err->rc;
+	bare_close(folder, point);
+	close(folder);
 	return taken_write(keeper, resource, number, 0, source, point, err);
 }
 
