@@ -318,12 +318,11 @@ static void tool_ended(int is_done)
 	}
 	/* S10: with its key on the disks, this node counts as ejected once another takes them. */
 	if (was_free || strcmp(hold.asked, "release") == 0) {
-		if (!is_done)
-			keeper_say("%s; other nodes can take the disks only by hand",
-				   hold.why.text);
+		mark_set(MARK_NONE);
 		if (is_done)
 			group_give_up();
-		mark_set(MARK_NONE);
+		else
+			end_as(HOLD_LOST);
 	} else if (hold.wish == WISH_HOLD && is_done) {
 		mark_set(hold.keeper->order.is_by_hand ? MARK_BY_HAND : MARK_HANDED);
 		hold.state = HOLD_HELD;

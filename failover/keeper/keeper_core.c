@@ -455,7 +455,7 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
 		if (event->is_ending &&
 		    (core->run.phase == COPY_STARTING || core->run.phase == COPY_RUNNING))
 			keep_halt_begin(core);
-		if (event->lock == LOCK_LOST)
+		if (event->lock == LOCK_LOST && core->asked != ACT_RELEASE)
 			lock_lost(core, event->text);
 		break;
 	case KEEP_REFUSED:

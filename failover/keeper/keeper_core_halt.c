@@ -149,7 +149,12 @@ static void lock_await(struct keeper_core *core)
 {
 	char why[KEEP_TEXT_BYTES];
 
-	if (core->lock == LOCK_NONE) {
+	if (core->lock == LOCK_LOST) {
+		keep_word(why, "its disks are not released, and can be taken only by hand: %s",
+			  core->lock_why);
+		halt_failed(core, 0, why);
+	}
+	if (core->lock == LOCK_NONE || core->lock == LOCK_LOST) {
 		core->run.phase = COPY_HALTED;
 		return;
 	}

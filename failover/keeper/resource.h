@@ -68,7 +68,8 @@ enum hold_state hold_look(struct err *why);
 int hold_is_ending(void);
 
 /* Each leads to HOLD_NONE, after which another node may take the guarded disks. The first frees the devices. The second
- * is for when that fails: it takes the disks from whatever is left (S11); RC_UNSUPPORTED: they are not all guarded. */
+ * is for when that fails: it takes the disks from whatever is left (S11); RC_UNSUPPORTED: they are not all guarded.
+ * A release without lockd may end in HOLD_LOST: the key stays on the disks. */
 void hold_release(const struct keeper *keeper);
 int hold_revoke(const struct keeper *keeper, struct err *err);
 

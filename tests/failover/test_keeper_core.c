@@ -351,6 +351,14 @@ static void the_ladder_of_a_stop(void **state)
 	THEN(after(3000), "kill1");
 	THEN(DONE(1), "release");
 	THEN(LOCK(LOCK_NONE), "[halted]");
+	/* A release by hand has left the key on the disks. */
+	running(DISK, 1);
+	tell(COPY_HALTED, PROVEN_ALL);
+	DONE(1);
+	THEN(DONE(0), "release");
+	THEN(LOCK(LOCK_LOST), "[halted]");
+	assert_int_equal(core.run.halt_failure, FAILURE_HALT);
+	assert_int_equal(core.run.failure, FAILURE_NONE);
 }
 
 static void an_agent_that_has_never_worked_blocks_only_by_its_processes(void **state)
