@@ -6,8 +6,8 @@
  * or wants a lock. lockd/locks/lock_core_view.h and lock_view_io.c prove that this is safe.
  *
  * Locks on different lock disks do not exclude each other, and a command outlives its lock disk. So a node takes a
- * lock only on disks that are arbiters of its view, and to which every member and lost node has written. A lockd
- * that comes to other disks keeps no command. It says goodbye on those that it leaves, so an old goodbye does not count.
+ * lock only on disks that are arbiters of its view, on which it has seen every member write, and which hold a record
+ * of every lost node. A lockd that comes to other disks keeps no command.
  */
 #include "cluster/daemon/clusterd.h"
 #include "host/clock.h"
@@ -72,7 +72,8 @@ static int has_disk_of_view(const struct clusterd *daemon)
 static json_t *closed_json(const struct clusterd *daemon)
 {
 	const struct view *view = daemon->view;
-	const nodes_t unseen = (view->members | view->lost) & ~member_number(locks.answer, "seen");
+	const nodes_t unfound = view->lost & ~member_number(locks.answer, "found");
+	const nodes_t unseen = (view->members | unfound) & ~member_number(locks.answer, "seen");
 	struct clusterd_list list;
 
 	if (stop_reason(daemon))

@@ -60,25 +60,28 @@ static json_t *unreached_make(const struct lockd_locks *locks)
 	return names;
 }
 
-/* S12: after a goodbye that we have only found, its node may hold locks on another disk. */
-static int is_seen(const struct lock_peer *peer)
+/* S12: a record that does not change may be one that its node has left on a former lock disk. A goodbye most likely is. */
+static int is_found(const struct lock_peer *peer)
 {
-	return peer->state != LOCK_PEER_NEVER && (peer->state != LOCK_PEER_LEFT || peer->was_alive);
+	return peer->state != LOCK_PEER_NEVER && peer->state != LOCK_PEER_LEFT;
 }
 
 static json_t *report_make(const struct lockd_locks *locks)
 {
 	json_t *held = json_array();
-	uint64_t seen = UINT64_C(1) << (locks->lockd->options.node - 1);
+	uint64_t seen = UINT64_C(1) << (locks->lockd->options.node - 1), found = 0;
 
 	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
 		if (ask->is_resting && ask->run)
 			json_array_append_new(held, json_string(ask->name));
-	for (unsigned i = 0; i < NODES_MAX; i++)
-		seen |= (uint64_t)is_seen(&locks->peers[i]) << i;
-	return json_pack("{s:b, s:b, s:b, s:o, s:I, s:o}", "wanted", is_wanted(locks), "resting",
-			 is_resting(locks), "ejected", lock_guards_ejected(locks), "held", held,
-			 "seen", (json_int_t)seen, "unreached", unreached_make(locks));
+	for (unsigned i = 0; i < NODES_MAX; i++) {
+		seen |= (uint64_t)(locks->peers[i].was_alive != 0) << i;
+		found |= (uint64_t)is_found(&locks->peers[i]) << i;
+	}
+	return json_pack("{s:b, s:b, s:b, s:o, s:I, s:I, s:o}", "wanted", is_wanted(locks),
+			 "resting", is_resting(locks), "ejected", lock_guards_ejected(locks),
+			 "held", held, "seen", (json_int_t)seen, "found", (json_int_t)found,
+			 "unreached", unreached_make(locks));
 }
 
 void lock_view_report(struct lockd_locks *locks)

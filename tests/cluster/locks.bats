@@ -264,4 +264,12 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	runs a web
 	nodes start b lockd
 	holds a other
+	# Nor does a record count that no longer changes.
+	nodes kill b lockd
+	nodes restart a lockd
+	eventually lockd_is a '.state == "active" and (.view | tostring | contains("shows no lockd of b"))'
+	want a third
+	says a third 'shows no lockd of b'
+	nodes start b lockd
+	starts a third
 }
