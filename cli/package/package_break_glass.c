@@ -58,11 +58,29 @@ static int file_load(const char *name, char text[PACKAGE_TEXT_MAX], struct packa
 		       ?: package_read(package, path, text, strlen(text), err);
 }
 
+/* S5: it may use the guarded disks of what it runs with, and only a start of that package takes them. */
+static int disks_check(struct admin *admin, const struct package *package)
+{
+	for (unsigned g = 0; g < applied.conf.guards_count; g++) {
+		const char *lock = applied.conf.guards[g].lock;
+		struct keeper_report report;
+
+		if (strcmp(lock, package->name) == 0 || !package_runs_with(package, lock))
+			continue;
+		if (keeper_read(lock, &report, NULL) ||
+		    (report.state != COPY_RUNNING && report.state != COPY_DETACHED))
+			return ADMIN_FAIL(admin, RC_STATE, "start that package by hand first",
+					  "package %s needs %s here, which has guarded disks",
+					  package->name, lock);
+	}
+	return 0;
+}
+
 static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TEXT_MAX])
 {
 	static struct package package;
 
-	if (file_load(name, text, &package, &admin->err))
+	if (file_load(name, text, &package, &admin->err) || disks_check(admin, &package))
 		return admin->err.rc;
 	for (unsigned i = 0; i < package.dependencies_count; i++)
 		admin_say(admin, "warning", "warning: nothing looks after its dependency on %s",

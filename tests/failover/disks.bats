@@ -240,6 +240,9 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	eventually story_is 'a finds nothing'
 	on a holdfast package move db b
 	eventually story_is 'a finds nothing,b finds a'
+	on a cmhaltcl -f
+	run -1 on a holdfast package break-glass -y app
+	[[ $output == *'app needs db here, which has guarded disks'* ]]
 }
 
 @test "a node that stands still is ejected with one drain, and its writes fail" {
