@@ -46,12 +46,18 @@ static void failures_append(const json_t *package, char *text, size_t size)
 static const char *remark(struct admin *admin, const json_t *package, char *text, size_t size)
 {
 	const char *left = package_flagged_node(package, "leftovers");
+	const char *unseen = package_flagged_node(package, "unseen");
 	const char *words = member_text(package, "why");
 
 	if (left) {
 		snprintf(text, size,
 			 "may have left something on %s; clear it away, then: cmmodpkg -e -n %s %s",
 			 left, left, member_text(package, "name"));
+		return text;
+	}
+	if (unseen) {
+		snprintf(text, size, "%s has come back without it; see holdfast package forget",
+			 unseen);
 		return text;
 	}
 	if (member_text(package, "by_hand")[0]) {

@@ -331,6 +331,7 @@ db_with_bad_stop() {
 	whole a b
 	eventually package_is b db '.nodes[0].unseen'
 	on b holdfast package why db | grep 'holdfast package forget'
+	on b holdfast package list db | grep 'a has come back without it; see holdfast package forget'
 	run ! on b holdfast package forget db a <<<yes
 	started 'db a'
 	on b holdfast package forget db a <<<a
