@@ -189,6 +189,7 @@ static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
 	    view_core_reached(core, now, core->lease_until))
 		return;
 	core->is_quorate = 1;
+	core->is_refused = 0;
 	action = view_core_act(out, VIEW_LEASE);
 	action->until = core->lease_until;
 	action->stop_by = config->policy == VIEW_FREEZE
@@ -461,6 +462,12 @@ void view_core_claim_failed(struct view_core *core)
 	core->clique = 0;
 }
 
+void view_core_lease_refused(struct view_core *core)
+{
+	core->is_refused = 1;
+	own(core)->is_quorate = 0;
+}
+
 void view_core_leave(struct view_core *core, mono_t now)
 {
 	if (!report_answers_for(own(core), core->view.incarnations[core->config.self]))
@@ -490,7 +497,7 @@ void view_core_step(struct view_core *core, const struct view_facts *facts, stru
 	end_step(core, facts, out);
 	if (nodes_have(core->view.replicas, core->config.self) && !core->has_decreed)
 		change_step(core, facts, out);
-	report->is_quorate = (uint8_t)core->is_quorate;
+	report->is_quorate = core->is_quorate && !core->is_refused;
 	report->is_proposing = core->is_claiming || core->request.kind != VIEW_NO_REQUEST;
 }
 

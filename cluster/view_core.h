@@ -40,6 +40,7 @@
  *     of the lease asks nothing else of it. So peers may count on those bounds, whichever of the two they have heard.
  *  2. A view that drops the node names it as lost, whichever of the two it named before.
  *  3. An heir that learns of such a view is evicted. So the services never come back in under a new name.
+ *  4. Views keep the former bounds until the heir reports a lease. It reports none that its watchdog has refused.
  */
 #ifndef HOLDFAST_VIEW_CORE_H
 #define HOLDFAST_VIEW_CORE_H
@@ -154,6 +155,7 @@ struct view_core {
 	mono_t named_by;      /* an heir waits so long for its view, and then renews without it */
 	mono_t deadline;
 	int is_quorate;
+	int is_refused; /* the last VIEW_LEASE */
 	mono_t lease_until;
 	mono_t unnamed_left_at; /* when it began to leave, while no view names it; else MONO_NEVER */
 	int is_unheeded; /* and it hears no cluster that runs or forms: VIEW_LEFT is not worth a wait */
@@ -181,6 +183,9 @@ void view_core_report(struct view_core *core, unsigned from, const struct report
 		      mono_t echo);
 
 void view_core_claim_failed(struct view_core *core);
+
+/* The watchdog has not taken the last VIEW_LEASE. Services still rest on a former lease, which may be longer. */
+void view_core_lease_refused(struct view_core *core);
 
 /* All services of this node have stopped for good. VIEW_LEFT follows if the others can go on. */
 void view_core_leave(struct view_core *core, mono_t now);

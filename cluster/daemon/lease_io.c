@@ -176,7 +176,7 @@ int lease_reset_machine(const struct clusterd *daemon)
 
 /* ---- the lease ---- */
 
-void lease_renew(struct clusterd *daemon, const struct view_action *action, int has_stopped)
+int lease_renew(struct clusterd *daemon, const struct view_action *action, int has_stopped)
 {
 	int is_watched = !has_stopped && daemon->memory->published_ms &&
 			 !mono_is_never(action->stop_by);
@@ -191,10 +191,11 @@ void lease_renew(struct clusterd *daemon, const struct view_action *action, int 
 		/* A lease from under the policy freeze must get an end all the same: peers count on one now. */
 		if (mono_is_never(lease->stop_by))
 			lease_core_renew(lease, lease->until, action->stop_by, 0);
-		return;
+		return 0;
 	}
 	lease_core_renew(lease, action->until, action->stop_by,
 			 is_watched && daemon->conf->policy == CLUSTER_SUICIDE);
+	return 1;
 }
 
 static void dependant_tell(const struct clusterd *daemon, struct dependant *it)

@@ -14,8 +14,9 @@
  * not what the configuration demands (S9), nor what this member had before its restart. */
 int lease_prepare(struct clusterd *daemon, uint32_t *watchdog_ms, struct err *err);
 
-/* A VIEW_LEASE. It counts only if the watchdog takes it, unless a halt has stopped all that could rest on it. */
-void lease_renew(struct clusterd *daemon, const struct view_action *action, int has_stopped);
+/* A VIEW_LEASE. It counts only if the watchdog takes it, unless a halt has stopped all that could rest on it.
+ * Returns whether it counts. */
+int lease_renew(struct clusterd *daemon, const struct view_action *action, int has_stopped);
 
 /* Bring daemon->lease, the watchdog and the dependants up to date. */
 struct lease_verdict lease_look(struct clusterd *daemon);

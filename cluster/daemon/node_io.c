@@ -124,8 +124,9 @@ static void op_tell(void *context, const struct dispatch_news *news)
 			memory->member_since = memory->member_since ?: news->view->epoch;
 		}
 	} else if (news->kind == DISPATCH_MEMBERSHIP) {
-		if (news->membership->kind == VIEW_LEASE)
-			lease_renew(daemon, news->membership, node.has_stopped);
+		if (news->membership->kind == VIEW_LEASE &&
+		    !lease_renew(daemon, news->membership, node.has_stopped))
+			view_core_lease_refused(&daemon->node.views);
 		if (news->membership->kind == VIEW_EVICTED)
 			lease_core_end(&memory->lease, LEASE_EVICTED);
 		node.has_left |= news->membership->kind == VIEW_LEFT;

@@ -21,7 +21,7 @@ static struct machine {
 	struct dispatch node;
 	size_t bytes;
 	int64_t behind_ms; /* its clock */
-	int is_on, is_saving, is_stuck;
+	int is_on, is_saving, is_stuck, refuses_leases;
 	nodes_t diverged, proven;
 	uint8_t file[MEMBER_BYTES_MAX];
 } machines[NODES + 1];
@@ -67,6 +67,9 @@ static void op_tell(void *context, const struct dispatch_news *news)
 		machine->diverged |= node_bit(news->peer);
 	if (news->kind == DISPATCH_MEMBERSHIP && news->membership->kind == VIEW_LEFT)
 		machine->is_on = 0;
+	if (news->kind == DISPATCH_MEMBERSHIP && news->membership->kind == VIEW_LEASE &&
+	    machine->refuses_leases)
+		view_core_lease_refused(&machine->node.views);
 	if (news->kind == DISPATCH_PROVEN)
 		machine->proven |= node_bit(news->proof->node);
 }
@@ -291,6 +294,38 @@ static void timeout_gives_up_no_node_that_is_seen_on_disk(void **state)
 	assert_true(machines[2].node.views.is_quorate);
 }
 
+/* The daemon restarts with a watchdog that is twice as fast. */
+static void heir_start(unsigned self)
+{
+	struct machine *it = &machines[self];
+	struct dispatch_config config = { .view = it->node.views.config, .channels = 1 };
+
+	config.view.incarnation++;
+	config.view.follows = 1;
+	config.view.member_since = view_of(self)->epoch;
+	config.view.watchdog_ms /= 2;
+	assert_int_equal(
+		dispatch_start(&it->node, now, &config, it->node.ops, it, it->file, it->bytes), 0);
+	seconds_pass(10);
+}
+
+static void bounds_stay_wide_while_a_watchdog_refuses_the_new_lease(void **state)
+{
+	uint32_t before;
+
+	(void)state;
+	create(ALL);
+	before = view_of(1)->bounds.reset_ms;
+	machines[3].refuses_leases = 1;
+	FOR_EACH_NODE (n, ALL)
+		heir_start(n);
+	assert_int_equal(view_of(1)->incarnations[3], machines[3].node.views.config.incarnation);
+	assert_int_equal(view_of(1)->bounds.reset_ms, before);
+	machines[3].refuses_leases = 0;
+	seconds_pass(10);
+	assert_true(view_of(1)->bounds.reset_ms < before);
+}
+
 static void old_configuration_yields_to_a_new_one_only(void **state)
 {
 	uint64_t epoch;
@@ -393,6 +428,7 @@ int main(void)
 		cmocka_unit_test(store_that_cannot_be_saved_admits_nobody),
 		cmocka_unit_test(timeout_gives_up_no_node_that_is_seen_on_disk),
 		cmocka_unit_test(old_configuration_yields_to_a_new_one_only),
+		cmocka_unit_test(bounds_stay_wide_while_a_watchdog_refuses_the_new_lease),
 		cmocka_unit_test(used_up_era_leads_into_the_next),
 		cmocka_unit_test(peer_with_a_later_view_is_no_witness),
 		cmocka_unit_test(append_needs_quorum_and_a_lease),
