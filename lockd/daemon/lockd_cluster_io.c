@@ -14,6 +14,7 @@
 
 #include "base/text.h"
 #include "base/timing_cluster.h"
+#include "diskhb/key_io.h"
 #include "host/clock.h"
 #include "host/cluster_file.h"
 #include "host/file.h"
@@ -126,6 +127,22 @@ static int may_commands_stay(struct lockd *lockd, const struct cluster_file *nex
 	return 1;
 }
 
+/* Without its key the next lockd would end at once. */
+static int key_is_readable(const struct lockd *lockd)
+{
+	static int was_told;
+	struct cluster_key key = { 0 };
+	struct err err;
+	const int rc = cluster_key_read(lockd->options.key_file, &key, &err);
+
+	cluster_key_wipe(&key);
+	if (rc && !was_told)
+		daemon_log(DAEMON_FAULT, "%s; %s; lockd keeps the options that it has until then",
+			   err.text, err.next);
+	was_told = rc != 0;
+	return rc == 0;
+}
+
 static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 {
 	struct cluster_file *next;
@@ -142,9 +159,13 @@ static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 	} else if (rc || !may_commands_stay(lockd, next)) {
 		lockd->is_restarting = 1;
 		lockd_stop(lockd, rc ? err.text : "the cluster file names other disks");
-	} else if (!is_same(&applied->conf, &next->conf)) {
+	} else if (is_same(&applied->conf, &next->conf)) {
+		/* Nothing of it concerns lockd. */
+	} else if (key_is_readable(lockd)) {
 		daemon_log(DAEMON_INFO, "restarting: the cluster file has changed");
 		lockd->is_restarting = lockd->is_ended = 1;
+	} else {
+		memset(&seen, 0, sizeof seen); /* look again */
 	}
 	free(next);
 }

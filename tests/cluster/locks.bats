@@ -224,7 +224,10 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	[[ $output == *'GUARDED_DISK: cannot change while b holds lock db'* ]]
 	apply "s|LOCK_LUN .*|LOCK_LUN $PWD/new.disk|"
 	[[ $output == *'CLUSTER_LOCK_LUN: cannot change while b holds lock db'* ]]
+	on b chmod 640 /etc/holdfast/key
 	apply '1a MEMBER_TIMEOUT 3s'
+	logged b 'lockd: /etc/holdfast/key.*keeps the options that it has until then'
+	on b chmod 600 /etc/holdfast/key
 	eventually lockd_is b '.io_timeout_ms == 3000 and .state == "active" and .view.attached'
 	await a '.timing.member_ms == 3000 and .config.in_force'
 	runs b db
