@@ -105,22 +105,31 @@ int address_lacks_link(const char *ip)
 	return flags && !(flags & IFF_RUNNING);
 }
 
-int address_listens(const char *ip, unsigned port, int timeout_ms)
+static int connects(const struct addrinfo *to, int timeout_ms)
 {
-	const struct addrinfo hints = { .ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM };
 	const struct timeval limit = { timeout_ms / 1000, timeout_ms % 1000 * 1000L };
-	struct addrinfo *found;
-	char service[16];
-	int fd, listens;
+	const int fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	const int is_taken = fd >= 0 &&
+			     setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
+			     connect(fd, to->ai_addr, to->ai_addrlen) == 0;
 
-	snprintf(service, sizeof service, "%u", port);
-	if (getaddrinfo(ip, service, &hints, &found) != 0)
-		return 0;
-	fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
-	listens = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit) == 0 &&
-		  connect(fd, found->ai_addr, found->ai_addrlen) == 0;
 	if (fd >= 0)
 		close(fd);
+	return is_taken;
+}
+
+int address_listens(const char *host, unsigned port, int timeout_ms)
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
+	struct addrinfo *found;
+	char service[16];
+	int listens = 0;
+
+	snprintf(service, sizeof service, "%u", port);
+	if (getaddrinfo(host, service, &hints, &found) != 0)
+		return 0;
+	for (const struct addrinfo *it = found; it && !listens; it = it->ai_next)
+		listens = connects(it, timeout_ms);
 	freeaddrinfo(found);
 	return listens;
 }

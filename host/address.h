@@ -21,7 +21,7 @@ int address_is_local(const char *ip);
 /* Is it on an interface of this machine, and that has no link? It asks only the kernel. */
 int address_lacks_link(const char *ip);
 
-/* Does something take a TCP connection there, within that time? */
-int address_listens(const char *ip, unsigned port, int timeout_ms);
+/* Does something take a TCP connection there? The time is for each address of the host. */
+int address_listens(const char *host, unsigned port, int timeout_ms);
 
 #endif

@@ -8,9 +8,10 @@
 #include "cli/cluster/setup.h"
 #include "cli/cluster/span.h"
 #include "cli/cm/commands.h"
+#include "host/address.h"
 #include "host/clock.h"
 
-enum { AGAIN_MS = 200, COLUMNS = 7 };
+enum { AGAIN_MS = 200, KNOCK_MS = 1500, COLUMNS = 7 };
 
 /* ---- the file alone ---- */
 
@@ -223,12 +224,32 @@ static int change_check(struct admin *admin, struct check *check)
 	return ADMIN_FAIL(admin, why.rc, why.next, "%s: %s", check->draft.path, why.text);
 }
 
+/* lockd leaves a lock disk at once, and does not wait until the arbiters that replace it have answered. */
+static int servers_check(struct admin *admin, const struct cluster_conf *next)
+{
+	for (unsigned a = 0; a < next->arbiters_count; a++) {
+		const struct cluster_arbiter *it = &next->arbiters[a];
+
+		if (it->kind == CLUSTER_SERVER &&
+		    !address_listens(it->address, it->port, KNOCK_MS) &&
+		    !(it->alternate && address_listens(it->alternate, it->port, KNOCK_MS)))
+			return ADMIN_FAIL(admin, RC_UNREACHABLE,
+					  "check the address, and start arbiterd there",
+					  "QS_HOST %s: nothing answers on port %u, and the lock "
+					  "disk would go",
+					  it->address, it->port);
+	}
+	return 0;
+}
+
 /* A lock disk that stays is not touched, so that its failure hinders no change (S8). */
 static int machine_check(struct admin *admin, struct check *check)
 {
 	const struct cluster_conf *next = &check->draft.conf, *now = &check->applied.conf;
 
 	if (setup_self(admin, next))
+		return admin->err.rc;
+	if (now->disks_count && !next->disks_count && servers_check(admin, next))
 		return admin->err.rc;
 	check->has_new_disks = next->disks_count != now->disks_count;
 	for (unsigned d = 0; d < next->disks_count && !check->has_new_disks; d++)

@@ -164,9 +164,11 @@ static void report_look(struct survey *survey, const json_t *report)
 			    member_text(watchdog, "why"));
 	if (member_is_true(report, "quorate") &&
 	    !member_is_true(json_object_get(report, "config"), "in_force"))
-		survey_find(survey, SURVEY_DEGRADED, "the former votes and arbiters still count",
-			    "holdfast status --watch; if it stays so: holdfast explain",
-			    "its configuration is not in force yet");
+		survey_find(
+			survey, SURVEY_DEGRADED,
+			"the former votes still count, and the former arbiters but for a lock disk",
+			"holdfast status --watch; if it stays so: holdfast explain",
+			"its configuration is not in force yet");
 	if (flaw[0])
 		survey_find(survey, SURVEY_DEGRADED, "no change is accepted that leaves this so",
 			    "cmgetconf FILE; mend it; cmapplyconf -C FILE", "%s", flaw);

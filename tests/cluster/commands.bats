@@ -157,6 +157,9 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 @test "a running cluster gets a node and another lock disk, and loses a node; numbers stay" {
 	cluster 2 --spares 1 "${calm[@]}"
 	on b cmgetconf "$PWD/old.conf"
+	sed 's/^CLUSTER_LOCK_LUN.*/QS_HOST 10.13.1.1/' old.conf >new.conf
+	run -1 on b cmcheckconf -C "$PWD/new.conf"
+	[[ $output == *'QS_HOST 10.13.1.1: nothing answers'* ]]
 	sed 's/^NODE_NAME a/NODE_NAME c\nHEARTBEAT_IP 10.13.1.3\nHEARTBEAT_IP 10.13.2.3\n&/' old.conf >new.conf
 	on b cmcheckconf -C "$PWD/new.conf" | grep 'Adding node c'
 	cmp old.conf "$NODES/a/state/cluster.conf"
