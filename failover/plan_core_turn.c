@@ -193,8 +193,8 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 
 /* ---- steps ---- */
 
-static enum turn_action stop_claim(struct plan_world *world, const struct plan_step *step,
-				   uint16_t targets)
+static enum turn_action stop_claim(struct plan_world *world, const struct turn_fact *fact,
+				   const struct plan_step *step, uint16_t targets)
 {
 	const struct package *package = world->packages[step->package];
 	struct package_state *state = &world->states[step->package];
@@ -210,7 +210,10 @@ static enum turn_action stop_claim(struct plan_world *world, const struct plan_s
 	if (copy->lacks == FAILURE_NETWORK && !targets)
 		return TURN_STOP;
 	copy->failure = copy->lacks;
-	return package->node_fails_fast && matrix[copy->lacks].resets ? TURN_GIVE_UP : TURN_STOP;
+	if (!package->node_fails_fast || !matrix[copy->lacks].resets || fact->is_lack_old)
+		return TURN_STOP;
+	reset_count(copy, fact);
+	return TURN_GIVE_UP;
 }
 
 static enum turn_action step_claim(struct plan_world *world, const struct turn *turn,
@@ -231,7 +234,7 @@ static enum turn_action step_claim(struct plan_world *world, const struct turn *
 		state->last_node = (uint8_t)turn->self;
 		return TURN_START;
 	case PLAN_STOP:
-		return stop_claim(world, step, targets);
+		return stop_claim(world, fact, step, targets);
 	case PLAN_PROMOTE:
 		if (!turn->may_start)
 			return TURN_NOTHING;

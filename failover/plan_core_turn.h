@@ -30,6 +30,7 @@ struct turn_fact {
 	uint8_t is_overdue;			    /* successor_halt_timeout has passed */
 	uint8_t must_rest;			    /* it has just failed here, or got no lease */
 	uint8_t lacks, can_promote, is_role_unsure; /* as in struct copy */
+	uint8_t is_lack_old; /* it was found so after maintenance, a detach or a new file, and nothing has failed */
 	int32_t promotion;
 };
 

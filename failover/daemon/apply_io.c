@@ -100,6 +100,22 @@ static const struct resource *first_unnamed(const struct package *old, const str
 	return NULL;
 }
 
+/* Generic resources count at once. */
+static int values_check(struct change *change, const struct package *old, unsigned p)
+{
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++) {
+		const char *name = value_lacking(brought[p], n);
+
+		if (change->world.states[p].copies[n].state && name && !value_lacking(old, n))
+			return err_set(
+				&change->err, RC_STATE,
+				"set it there with cmsetresource, or stop the package first",
+				"package %s: runs on %s, where generic resource %s is not up",
+				old->name, node_name(n), name);
+	}
+	return 0;
+}
+
 static int running_check(struct change *change, unsigned p)
 {
 	const struct package *old = packaged.world.packages[p];
@@ -113,7 +129,7 @@ static int running_check(struct change *change, unsigned p)
 	it = first_unnamed(old, brought[p]);
 	return it ? err_set(&change->err, RC_STATE, "stop it first",
 			    "package %s: runs, and still uses %s", old->name, it->name)
-		  : 0;
+		  : values_check(change, old, p);
 }
 
 int apply_adoption_check(struct change *change)

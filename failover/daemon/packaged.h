@@ -106,6 +106,8 @@ struct local {
 		read_at; /* of its order or report, and the next try; 0: both were read */
 	uv_work_t killing;
 	int is_killed;
+	uint32_t
+		sound_with; /* the checksum of the file under which it last lacked nothing; 0: none */
 };
 
 int machine_begin(struct err *err);
@@ -235,6 +237,9 @@ void values_tidy(struct bytes_out *out);
 
 /* Returns 0 while some monitored subnet has never been looked at. */
 int subnets_settle(void);
+
+/* The first generic resource of the package that is not up on that node; NULL: none. */
+const char *value_lacking(const struct package *package, unsigned node);
 
 void value_fact(const struct package *package, struct turn_fact *fact);
 void value_show(const struct package *package, json_t *answer);

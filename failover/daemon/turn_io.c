@@ -5,6 +5,7 @@
  * Caller: the loop. One write is under way at a time. It is over when the mirror shows it, so that neither the next turn nor
  * the admin sees what was before. failover/plan_core_turn.h has the proof.
  */
+#include "base/crc32c.h"
 #include "failover/daemon/packaged.h"
 
 enum { REQUEST_MS = 20000, FORMING_MS = 30000 };
@@ -176,6 +177,19 @@ static int actions_prepare(void)
 	return waits;
 }
 
+/* Only a loss that this daemon has seen happen may cost the node. */
+static void lack_judge(unsigned p, struct turn_fact *fact)
+{
+	struct local *local = machine_local(packaged.world.packages[p]->name);
+	const uint32_t file = crc32c(packaged.texts[p], strlen(packaged.texts[p])) | 1;
+
+	if (!fact->state || fact->is_unleased || packaged.world.states[p].is_maintained)
+		local->sound_with = 0;
+	else if (!fact->lacks)
+		local->sound_with = file;
+	fact->is_lack_old = local->sound_with != file;
+}
+
 static void turn_take(void)
 {
 	static struct plan plan;
@@ -197,6 +211,8 @@ static void turn_take(void)
 	FOR_EACH_PACKAGE (p, &packaged.world) {
 		machine_fact(p, &turn.facts[p]);
 		value_fact(packaged.world.packages[p], &turn.facts[p]);
+		if (packaged.world.packages[p]->node_fails_fast)
+			lack_judge(p, &turn.facts[p]);
 	}
 	plan_turn(&change.world, &turn, &plan);
 	overdue_watch(&plan);

@@ -48,9 +48,9 @@ static unsigned value_find(unsigned node, const char *name)
 	return v;
 }
 
-static const char *own_value(const char *name)
+static const char *value_of(unsigned node, const char *name)
 {
-	const unsigned v = value_find(packaged.self, name);
+	const unsigned v = value_find(node, name);
 
 	return v < VALUES_MAX && !is_stale(packaged.values[v])
 		       ? member_text(packaged.values[v], "value")
@@ -143,6 +143,15 @@ static int criterion_holds(const struct package_criterion *criterion, const char
 					: end != value && holds[criterion->test];
 }
 
+const char *value_lacking(const struct package *package, unsigned node)
+{
+	for (unsigned c = 0; c < package->criteria_count; c++)
+		if (!criterion_holds(&package->criteria[c],
+				     value_of(node, package->criteria[c].name)))
+			return package->criteria[c].name;
+	return NULL;
+}
+
 /* The node itself will say so. Saying it now lets a preview show what follows. */
 static void failures_foresee(struct plan_world *world, unsigned node, const char *name,
 			     const char *value)
@@ -157,10 +166,7 @@ static void failures_foresee(struct plan_world *world, unsigned node, const char
 /* Monitors set values all the time. One is worth an event if a package's criterion changes by it. */
 static void deed_note(struct change *change, unsigned node, const char *name, const char *value)
 {
-	const unsigned v = value_find(node, name);
-	const char *was = v < VALUES_MAX && !is_stale(packaged.values[v])
-				  ? member_text(packaged.values[v], "value")
-				  : "unknown";
+	const char *was = value_of(node, name);
 	int matters = strncmp(name, "promotion:", 10) == 0 && strcmp(was, value) != 0;
 
 	FOR_EACH_PACKAGE (p, &change->world)
@@ -289,7 +295,7 @@ static void promotion_fact(const struct package *package, struct turn_fact *fact
 	double score;
 
 	snprintf(name, sizeof name, "promotion:%s", package->name);
-	value = own_value(name);
+	value = value_of(packaged.self, name);
 	score = strtod(value, &end); /* it knows INFINITY */
 	fact->can_promote = end != value && score >= 0;
 	if (fact->can_promote)
@@ -301,9 +307,8 @@ void value_fact(const struct package *package, struct turn_fact *fact)
 	for (unsigned s = 0; s < package->subnets_count; s++)
 		if (json_is_false(json_object_get(subnets.up, package->subnets[s])))
 			fact->lacks = FAILURE_NETWORK;
-	for (unsigned c = 0; c < package->criteria_count; c++)
-		if (!criterion_holds(&package->criteria[c], own_value(package->criteria[c].name)))
-			fact->lacks = FAILURE_VALUE;
+	if (value_lacking(package, packaged.self))
+		fact->lacks = FAILURE_VALUE;
 	if (package->type == PACKAGE_PROMOTABLE)
 		promotion_fact(package, fact);
 }
@@ -328,7 +333,7 @@ void value_show(const struct package *package, json_t *answer)
 	}
 	for (unsigned c = 0; c < package->criteria_count; c++) {
 		const struct package_criterion *it = &package->criteria[c];
-		const char *value = own_value(it->name);
+		const char *value = value_of(packaged.self, it->name);
 
 		json_array_append_new(values, item_make(it->name, strcmp(value, "unknown") != 0,
 							criterion_holds(it, value)));

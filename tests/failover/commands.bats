@@ -331,6 +331,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	eventually runs top b
 	grep 'sets room to 5 on a' "$NODES/log"
 	says 0 '^5$' on b cmgetresource -r room -n a
+	printf '%s\n' 'generic_resource_name san' 'generic_resource_evaluation_type before_package_start' >>low
+	says 1 'low: runs on b, where generic resource san is not up' on a cmapplyconf -f -P "$PWD/low"
 	says 1 'needed by top' on a cmhaltpkg low
 	on a cmhaltpkg low top
 	on b cmrunpkg top low

@@ -74,6 +74,15 @@ resource_fails() {
 	row 'a generic resource is down'
 }
 
+@test "a generic resource that went down in maintenance does not fail fast" {
+	begin yes : : 'generic_resource_name kept'
+	on b holdfast package maintain db
+	op b value-set 'name: "kept", node: "a", value: "down"'
+	on b holdfast package maintain --off db
+	runs_on b db
+	run ! is_off a
+}
+
 @test "a service fails" { service_fails no; }
 @test "a service fails fast" { service_fails yes; }
 @test "run script, exit 1" { run_exits no 1; }

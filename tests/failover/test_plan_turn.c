@@ -328,7 +328,14 @@ static void a_lost_network_resets_only_if_another_node_has_it(void **state)
 	copy->failures = 1;
 	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
 	copy->failures = flags->copies[B].lacks = 0;
+	fact->is_lack_old = 1;
+	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
+	fact->is_lack_old = 0;
 	assert_int_equal(report(COPY_RUNNING), TURN_GIVE_UP);
+	/* The second reset bars the node. */
+	assert_false(copy_is_barred_by_reset(copy));
+	assert_int_equal(report(COPY_RUNNING), TURN_GIVE_UP);
+	assert_true(copy_is_barred_by_reset(copy));
 }
 
 static void a_request_outlasts_a_lost_start(void **state)
