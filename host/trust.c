@@ -320,15 +320,15 @@ static int is_at_end(const char *rest)
 	return !rest[strspn(rest, "/")];
 }
 
-/* Make the next folder of the way. If that fails, the step into it tells. */
-static void next_make(const struct walk *walk, mode_t last_mode)
+/* Make the next folder of the way. Returns 0, or the errno. */
+static int next_make(const struct walk *walk, mode_t last_mode)
 {
 	const char *word = walk->rest + strspn(walk->rest, "/");
 	const size_t length = strcspn(word, "/");
 	char name[NAME_MAX + 2];
 
 	snprintf(name, sizeof name, "%.*s", (int)length, word);
-	mkdirat(walk->folder, name, is_at_end(word + length) ? last_mode : 0755);
+	return mkdirat(walk->folder, name, is_at_end(word + length) ? last_mode : 0755) ? errno : 0;
 }
 
 int trust_folder_open(const char *path, mode_t mode, int *is_foreign, struct err *err)
@@ -337,7 +337,7 @@ int trust_folder_open(const char *path, mode_t mode, int *is_foreign, struct err
 	struct err ignored;
 	struct walk walk;
 	struct stat st = { 0 };
-	int foreign_seen = 0, rc = walk_begin(&walk, path, err);
+	int foreign_seen = 0, unmade = 0, rc = walk_begin(&walk, path, err);
 
 	walk.allows_foreign = 1;
 	if (rc == 0)
@@ -346,8 +346,7 @@ int trust_folder_open(const char *path, mode_t mode, int *is_foreign, struct err
 		/* In a sticky folder too, the next one may be a user's. */
 		foreign_seen |= folder_judge(&walk, &ignored) || fstat(walk.folder, &st) ||
 				st.st_mode & S_ISVTX;
-		if (mode)
-			next_make(&walk, mode);
+		unmade = mode ? next_make(&walk, mode) : 0;
 		rc = walk_step(&walk, name, &st, err);
 	}
 	if (is_foreign)
@@ -358,6 +357,11 @@ int trust_folder_open(const char *path, mode_t mode, int *is_foreign, struct err
 		close(walk.folder);
 	if (rc > 0)
 		failed(&walk, ENOTDIR, err);
+	else if (unmade && unmade != EEXIST)
+		failed(&walk, unmade, err);
+	if (unmade == EPERM)
+		snprintf(err->next, sizeof err->next,
+			 "if it lies in a former mount point, chattr -i that");
 	if (rc == RC_CONFIG) {
 		snprintf(err->next, sizeof err->next, "name a path without that link");
 		errno = ELOOP;

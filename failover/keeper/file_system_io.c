@@ -352,10 +352,16 @@ static int device_prepare(const char *name, const char *source, struct err *err)
 }
 
 /* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that. */
-static void bare_close(int folder, const char *point)
+static void bare_close(int folder, const char *point, const char *source)
 {
-	const int rc = mount_point_close(folder);
+	struct stat bare, found;
+	int rc;
 
+	/* tmpfs and its like store nothing. A folder that is bound to itself would stay closed. */
+	if (!strpbrk(source, "/:") || (fstat(folder, &bare) == 0 && stat(source, &found) == 0 &&
+				       bare.st_dev == found.st_dev && bare.st_ino == found.st_ino))
+		return;
+	rc = mount_point_close(folder);
 	if (rc)
 		keeper_say("%s: cannot be made immutable: %s; what is written there while nothing "
 			   "is mounted stays on this node",
@@ -394,8 +400,7 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	    (device_number(source, number, &ignored) == 0 &&
 	     (device_prepare(resource->name, source, err) || fsck_run(resource, source, err))))
 		return err->rc;
-	if (number[0])
-		bare_close(folder, point);
+	bare_close(folder, point, source);
 	if (taken_write(keeper, resource, number, 0, source, point, err) ||
 	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
 		return err->rc;
@@ -489,6 +494,25 @@ static int remains_await(const struct keeper *keeper, const struct taken *taken,
 	return 0;
 }
 
+/* S11: a lazy unmount would hide the users from the stop, and they would write on. */
+static void lazy_drop(struct command *command)
+{
+	size_t kept = 1;
+
+	for (size_t i = 1; i < command->count; i++) {
+		char *word = command->words + (command->argv[i] - command->words), *flag;
+		const int has_flags = word[0] == '-' && word[1] != '-';
+
+		/* What follows t, O or N is their argument. */
+		while (has_flags && *(flag = strpbrk(word, "ltON") ?: word) == 'l')
+			memmove(flag, flag + 1, strlen(flag));
+		if (strcmp(word, "-") != 0 && strncmp(word, "--la", 4) != 0)
+			command->argv[kept++] = word;
+	}
+	while (command->count > kept)
+		command->argv[--command->count] = NULL;
+}
+
 static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	struct command command = { .argv = { "umount" }, .count = 1 };
@@ -500,6 +524,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	if (!taken.point)
 		return 0;
 	options_add(&command, resource->fs.umount_options);
+	lazy_drop(&command);
 	word_add(&command, taken.point);
 	if (count && taken_is(&taken, &stack[count - 1]))
 		keeper_run(command.argv, NULL, 0, &ignored);
@@ -535,15 +560,17 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	struct mounted stack[MOUNTED_MAX];
 	const char *point;
 	struct err ignored;
+	struct stat found;
 	size_t count;
-	int folder;
+	int folder, is_device;
 
 	if (!device || !directory)
 		return 0;
 	if (name_resolve(keeper, device, source, err))
 		return err->rc;
-	if (device_number(source, number, &ignored))
-		return 0;
+	is_device = device_number(source, number, &ignored) == 0;
+	if (!is_device && stat(source, &found) == 0 && !S_ISDIR(found.st_mode))
+		return 0; /* a file is bound to a file */
 	/* The agent would make it, perhaps below a link. The mark needs its real name. */
 	if (access(directory, F_OK) != 0) {
 		folder = trust_folder_open(directory, 0755, NULL, err);
@@ -553,17 +580,19 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	}
 	point = realpath(directory, path) ?: directory;
 	count = mounted_at(point, stack);
+	if (count && !is_device)
+		return 0;
 	if (count && !mounted_is_of(&stack[count - 1], number))
 		return err_set(err, RC_UNSUPPORTED, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	if (device_prepare(device, source, err))
+	if (is_device && device_prepare(device, source, err))
 		return err->rc;
 	folder = trust_folder_open(point, 0, NULL, err);
 	if (folder < 0)
 		return err->rc;
-	bare_close(folder, point);
+	bare_close(folder, point, source);
 	close(folder);
-	return taken_write(keeper, resource, number, 0, source, point, err);
+	return is_device ? taken_write(keeper, resource, number, 0, source, point, err) : 0;
 }
 
 int file_system_agent_check(const struct keeper *keeper, const struct resource *resource,

@@ -106,7 +106,7 @@ nothing_is_lost() {
 	# S11: nor can a dependant write below the mount that has gone.
 	grep -q 'cannot be made immutable' db.log || run ! on a touch /run/db/stray
 	nodes start a lockd
-	eventually on b holdfast package start db --node b
+	eventually on b holdfast package start --timeout 30 db --node b
 	runs_on b
 	nothing_is_lost b
 }
@@ -115,7 +115,7 @@ nothing_is_lost() {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	mkdir common
 	on a sh -c 'mkdir /run/mine && mount -o ro /dev/shared/db /run/mine'
-	db_add "fs_name $PWD/common" 'fs_directory /run/common' 'fs_type none' 'fs_mount_opt "-o bind"'
+	db_add "fs_name $PWD/common" 'fs_directory /run/common' 'fs_type none' 'fs_mount_opt "-o bind"' 'fs_umount_opt "-vl --lazy"'
 	runs_on b
 	noted '/dev/shared/db: is in use'
 	# An open descriptor keeps what a has read.
@@ -129,6 +129,7 @@ nothing_is_lost() {
 	runs_on a
 	noted '/run/common: has become read-only'
 	on b sh -c 'for user in $(cat users); do [ ! -e /proc/$user/cwd ] || exit 1; done; [ -e /proc/$(cat bystander)/cwd ]'
+	run ! on b touch /run/common/below
 	nothing_is_lost a
 	on a umount --lazy /run/db
 	noted '/run/db: is not mounted'
