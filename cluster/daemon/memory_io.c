@@ -19,14 +19,14 @@
 enum { PATIENCE_MS = 2000, AGAIN_MS = 5 };
 
 /* Returns a descriptor that stays open for good, or an rc. A killed clusterd takes a moment to let go. */
-static int file_own(const char *path, struct err *err)
+static int file_own(const char *path, int access, struct err *err)
 {
 	mono_t until = mono_add_ms(clock_now(), PATIENCE_MS);
-	int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	/* A node whose disk is frozen, or has become read-only, must still be able to restart. */
+	int fd = open(path, access | O_CLOEXEC | O_NOFOLLOW);
 
-	/* A node whose disk has become read-only must still be able to restart. */
-	if (fd < 0 && errno == EROFS)
-		fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	if (fd < 0 && errno == ENOENT)
+		fd = open(path, access | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (fd < 0)
 		return err_set(err, RC_INTERNAL, "run clusterd as root", "%s: %s", path,
 			       strerror(errno));
@@ -47,11 +47,11 @@ int memory_open(struct memory **memory, const char *socket, struct err *err)
 	int fd, error;
 
 	if (machine_boot_text(boot, err) ||
-	    file_own(cluster_file_path(path, "clusterd.lock"), err) < 0)
+	    file_own(cluster_file_path(path, "clusterd.lock"), O_RDONLY, err) < 0)
 		return err->rc;
 	snprintf(path, sizeof path, "%s.memory", socket);
 	folder_make_for(path, 0755);
-	fd = file_own(path, err);
+	fd = file_own(path, O_RDWR, err);
 	if (fd < 0 || trust_check(path, TRUST_FILE, err))
 		return err->rc;
 	error = posix_fallocate(fd, 0, sizeof **memory);
