@@ -292,18 +292,36 @@ int check_run(struct admin *admin, struct check *check)
 	return 0;
 }
 
-static int is_in_force(const json_t *status, const void *hash)
+static struct {
+	const char *hash;
+	char former[32];
+	int is_overtaken;
+} awaited;
+
+static int is_in_force(const json_t *status, const void *context)
 {
 	const json_t *config = json_object_get(status, "config");
 
-	return member_is(config, "hash", hash) && member_is_true(config, "in_force") &&
-	       member_is_true(status, "quorate");
+	(void)context;
+	if (!member_is_true(config, "in_force") || !member_is_true(status, "quorate"))
+		return 0;
+	awaited.is_overtaken = !member_is(config, "hash", awaited.hash) &&
+			       !member_is(config, "hash", awaited.former);
+	return awaited.is_overtaken || member_is(config, "hash", awaited.hash);
 }
 
 int check_await(struct admin *admin, const char *hash)
 {
-	FOR_EACH_NODE (n, admin_listed(admin, "members"))
-		if (admin_await(admin, n, "put the configuration in force", is_in_force, hash))
+	awaited.hash = hash;
+	snprintf(awaited.former, sizeof awaited.former, "%s",
+		 member_text(json_object_get(admin->status, "config"), "hash"));
+	FOR_EACH_NODE (n, admin_listed(admin, "members")) {
+		if (admin_await(admin, n, "put the configuration in force", is_in_force, NULL))
 			return admin->err.rc;
+		if (awaited.is_overtaken)
+			return ADMIN_FAIL(admin, RC_STATE, "see cmgetconf",
+					  "another change has replaced this one on %s",
+					  admin->names[n]);
+	}
 	return 0;
 }
