@@ -154,6 +154,7 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.is_saving = node->store.is_saving,
 		.arbiters_working = arbiter_core_working(arbiters, &view->settings),
 		.wanted_working = arbiter_core_working(arbiters, view_core_wanted(&node->views)),
+		.arbiters_epoch = arbiter_core_highest(arbiters),
 		.store = store_core_report(&node->store, view->epoch),
 		.log = log_core_own_report(&node->log),
 	};

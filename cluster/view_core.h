@@ -113,6 +113,7 @@ struct view_facts {
 	int is_saving;	  /* the member's file is about to change */
 	unsigned arbiters_working; /* of the view */
 	unsigned wanted_working;   /* of view_core_wanted() */
+	uint64_t arbiters_epoch; /* the highest that one has shown, of whichever history; 0: none */
 	struct store_report store;
 	struct log_report log;
 };

@@ -21,7 +21,8 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 		    struct view_plan *plan);
 
 /* A view of this node as the only replica, with `members` as they report themselves. */
-void view_plan_decree(const struct view_core *core, nodes_t members, struct view *next);
+void view_plan_decree(const struct view_core *core, const struct view_facts *facts, nodes_t members,
+		      struct view *next);
 
 void view_request_step(struct view_core *core, const struct view_facts *facts,
 		       struct view_out *out);

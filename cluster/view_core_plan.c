@@ -238,27 +238,43 @@ static unsigned turns_yielded(const struct view *view, const struct view_facts *
 	return plan->is_worse != 0;
 }
 
-/* S2: two histories must not share an era. No file can tell which eras were used: it may be new, or
- * restored. So the era is drawn. */
-static uint64_t era_draw(const struct view_core *core, uint16_t drawn)
+/* This node's first era above all that the absent can have decided after that epoch. No other node would choose it. */
+static uint64_t era_after(const struct view_core *core, uint64_t epoch)
 {
 	enum { ERAS_SKIPPED = 1024 };
-	/* Above all that the absent can have decided. */
-	uint64_t era = core->view.epoch / VIEW_ERA_EPOCHS + ERAS_SKIPPED;
+	const uint64_t era = epoch / VIEW_ERA_EPOCHS + ERAS_SKIPPED;
 
-	/* Never what another node would choose. */
-	era += (core->config.self + VIEW_NODES_MAX - 1 - era % VIEW_NODES_MAX) % VIEW_NODES_MAX + 1;
-	era += (uint64_t)drawn * VIEW_NODES_MAX;
-	return era * VIEW_ERA_EPOCHS;
+	return era +
+	       (core->config.self + VIEW_NODES_MAX - 1 - era % VIEW_NODES_MAX) % VIEW_NODES_MAX + 1;
+}
+
+/* S2: two histories must not share an era. No file can tell which eras were used: it may be new, or restored. So the era
+ * is drawn. It lies above what the arbiters show, for they and the locks on them serve no lower epoch. One that was read
+ * allows a smaller draw. That leaves room for the override of a node that misses this one and the next. */
+static uint64_t era_draw(const struct view_core *core, const struct view_facts *facts,
+			 uint16_t drawn)
+{
+	enum { FEW_DRAWS = 4096 };
+	const uint64_t shown = facts->arbiters_epoch > core->view.epoch ? facts->arbiters_epoch
+									: core->view.epoch;
+	const uint64_t above = era_after(core, shown) +
+			       (uint64_t)(drawn % FEW_DRAWS) * VIEW_NODES_MAX;
+
+	if (facts->arbiters_epoch &&
+	    above * VIEW_ERA_EPOCHS <= core->view.epoch + VIEW_JUMP_EPOCHS_MAX)
+		return above * VIEW_ERA_EPOCHS;
+	return (era_after(core, core->view.epoch) + (uint64_t)drawn * VIEW_NODES_MAX) *
+	       VIEW_ERA_EPOCHS;
 }
 
 /* The node that claims may not be the one that was asked. Its incarnation is as random as a request. */
-static uint64_t claim_epoch(const struct view_core *core, const struct census *census)
+static uint64_t claim_epoch(const struct view_core *core, const struct view_facts *facts,
+			    const struct census *census)
 {
 	FOR_EACH_NODE (n, view_core_named_stores(core, census->informed))
 		if (core->reports[n].needs_era &&
 		    core->view.epoch <= VIEW_EPOCH_MAX - VIEW_JUMP_EPOCHS_MAX)
-			return era_draw(core, (uint16_t)core->config.incarnation);
+			return era_draw(core, facts, (uint16_t)core->config.incarnation);
 	return core->view.epoch + 1;
 }
 
@@ -297,7 +313,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	    view_votes(view, heirs) == 0 || view->epoch == VIEW_EPOCH_MAX)
 		return;
 
-	*next = (struct view){ .epoch = claim_epoch(core, &census),
+	*next = (struct view){ .epoch = claim_epoch(core, facts, &census),
 			       .forced_from = view->forced_from,
 			       .creation = view->creation,
 			       .settings = view->settings,
@@ -327,7 +343,8 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 			plan->is_disputed = 1;
 }
 
-void view_plan_decree(const struct view_core *core, nodes_t members, struct view *next)
+void view_plan_decree(const struct view_core *core, const struct view_facts *facts, nodes_t members,
+		      struct view *next)
 {
 	const struct view *view = &core->view;
 	unsigned self = core->config.self;
@@ -335,7 +352,7 @@ void view_plan_decree(const struct view_core *core, nodes_t members, struct view
 
 	/* The absent of a create may know a former cluster, so it draws too. */
 	*next = (struct view){ .epoch = view->epoch || core->declared_off
-						? era_draw(core, core->request.drawn)
+						? era_draw(core, facts, core->request.drawn)
 						: 1,
 			       .forced_from = view->epoch,
 			       .creation = view->epoch ? view->creation

@@ -164,7 +164,7 @@ static void decree_step(struct view_core *core, const struct view_facts *facts,
 		if (view->epoch && core->reports[n].state < NODE_LEAVING)
 			members |= node_bit(n);
 	core->declared_off = core->request.declared_off;
-	view_plan_decree(core, members, &core->proposal);
+	view_plan_decree(core, facts, members, &core->proposal);
 	core->has_decreed = 1;
 	view_core_act(out, VIEW_DECREE);
 }

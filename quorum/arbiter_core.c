@@ -59,6 +59,14 @@ void arbiter_core_request(struct arbiter_core *core, uint64_t identity,
 		arbiter->request = *request;
 }
 
+void arbiter_core_untry(struct arbiter_core *core, uint64_t identity)
+{
+	struct arbiter *arbiter = find(core, identity);
+
+	if (arbiter)
+		arbiter->health = arbiter->told = ARBITER_UNTRIED;
+}
+
 /* ---- answers ---- */
 
 /* The newest decision is accepted from any block. Returns 0 if it is no view of ours. */
@@ -77,12 +85,16 @@ static int decision_read(struct arbiter *arbiter, const struct view *view,
 			return 0;
 		if (store_value_view(&newest->decided, newest->decided_epoch, &decided) ||
 		    decided.epoch != newest->decided_epoch ||
-		    view_is_foreign(view, decided.epoch, decided.creation) ||
-		    !view_descends(&decided, view->epoch))
+		    view_is_foreign(view, decided.epoch, decided.creation))
 			return 0;
+		if (!view_descends(&decided, view->epoch)) {
+			arbiter->other_epoch = decided.epoch;
+			return 0;
+		}
 		news->view = decided;
 	}
 	arbiter->epoch = newest->decided_epoch;
+	arbiter->other_epoch = 0;
 	return 1;
 }
 
@@ -151,7 +163,8 @@ void arbiter_core_done(struct arbiter_core *core, mono_t now, const struct view 
 static struct arbiter_action *action_add(struct arbiter_out *out, enum arbiter_action_kind kind,
 					 const struct arbiter *arbiter)
 {
-	out->actions[out->count] = (struct arbiter_action){ kind, arbiter->identity, NULL };
+	out->actions[out->count] = (struct arbiter_action){ kind, arbiter->identity, NULL,
+							    arbiter->other_epoch != 0 };
 	return &out->actions[out->count++];
 }
 
@@ -267,6 +280,19 @@ unsigned arbiter_core_working(const struct arbiter_core *core, const struct view
 		count += is_among(settings, arbiter->identity) && arbiter->health == ARBITER_GOOD;
 	}
 	return count;
+}
+
+uint64_t arbiter_core_highest(const struct arbiter_core *core)
+{
+	uint64_t highest = 0;
+
+	for (unsigned i = 0; i < core->count; i++) {
+		const uint64_t epoch = core->arbiters[i].other_epoch ?: core->arbiters[i].epoch;
+
+		if (epoch > highest)
+			highest = epoch;
+	}
+	return highest;
 }
 
 int arbiter_core_vouches(const struct arbiter_core *core, const struct view *view)

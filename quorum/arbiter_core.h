@@ -56,6 +56,7 @@ struct arbiter_action {
 	enum arbiter_action_kind kind;
 	uint64_t identity;
 	const struct store_block *block; /* WRITE: valid until the next call */
+	int has_other_history;		 /* FAILS: that is why */
 };
 
 struct arbiter_out {
@@ -80,8 +81,9 @@ struct arbiter {
 	int is_read;	/* its last request was a read that succeeded */
 	int is_damaged; /* our block there */
 	int write_failed;
-	uint64_t epoch;	  /* the newest view that it has shown */
-	uint64_t written; /* the newest view that it was written */
+	uint64_t epoch;	      /* the newest view that it has shown */
+	uint64_t other_epoch; /* a higher one that it shows instead, of another history; 0: none */
+	uint64_t written;     /* the newest view that it was written */
 	mono_t poll_at, late_at, rewrite_at;
 	struct store_request request; /* of the proposer; it stays until it has succeeded */
 	int is_requested;	      /* it is what is under way */
@@ -103,6 +105,9 @@ void arbiter_core_view(struct arbiter_core *core, mono_t now, const struct view 
 void arbiter_core_request(struct arbiter_core *core, uint64_t identity,
 			  const struct store_request *request);
 
+/* Nothing has reached this arbiter so far. So its next answer tells how it is, also if that is a failure again. */
+void arbiter_core_untry(struct arbiter_core *core, uint64_t identity);
+
 /* A READ or WRITE has ended. blocks: of a READ with rc 0, node n at [n - 1], VIEW_NODES_MAX of them. */
 void arbiter_core_done(struct arbiter_core *core, mono_t now, const struct view *view,
 		       uint64_t identity, int rc, const struct paxos_block *blocks,
@@ -116,6 +121,9 @@ mono_t arbiter_core_deadline(const struct arbiter_core *core);
 /* How many arbiters of `settings` work. */
 unsigned arbiter_core_working(const struct arbiter_core *core,
 			      const struct view_settings *settings);
+
+/* The highest epoch that any has shown, of whichever history; 0: none. */
+uint64_t arbiter_core_highest(const struct arbiter_core *core);
 
 /* Were most arbiters of the view read, and know neither a later view nor another era? */
 int arbiter_core_vouches(const struct arbiter_core *core, const struct view *view);

@@ -6,6 +6,7 @@
 
 #include "cli/common/ask.h"
 #include "cli/fence/fence.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "fence-agents/fencer/fence_effect.h"
 #include "host/clock.h"
 
@@ -169,9 +170,36 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 	return 0;
 }
 
+static int has_read_disks(const json_t *status, const void *context)
+{
+	const json_t *arbiter;
+	size_t i;
+
+	(void)context;
+	json_array_foreach (json_object_get(status, "arbiters"), i, arbiter) {
+		if (clusterd_arbiter_is_coming(arbiter))
+			return 0;
+	}
+	return 1;
+}
+
+/* The lock disk may know later views, and serves no epoch below them. So a node that has just booted reads it first. */
+static json_t *informed_status(struct admin *admin, unsigned node)
+{
+	json_t *status = admin_status(admin, node);
+
+	if (!status || has_read_disks(status, NULL))
+		return status;
+	json_decref(status);
+	cli_warn(admin->cli, "lockd still watches its slot; the lock disk is read first");
+	return admin_await(admin, node, "read the lock disk", has_read_disks, NULL)
+		       ? NULL
+		       : admin_status(admin, node);
+}
+
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 {
-	json_t *status = admin_status(admin, asked), *answer = NULL;
+	json_t *status = informed_status(admin, asked), *answer = NULL;
 	json_int_t epoch = member_number(status, "epoch");
 	int rc = status ? absent_strangers_check(admin, status) : admin->err.rc;
 	nodes_t answering, vouched;

@@ -4,6 +4,7 @@
  */
 #include "cli/common/members.h"
 #include "cli/status/survey.h"
+#include "cluster/client/clusterd_client_io.h"
 
 enum { TEXT_BYTES = 768, NAME_BYTES = 128 };
 
@@ -112,8 +113,7 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 			continue;
 		survey_clause(without, sizeof without, ", ", "%s", member_text(report, "name"));
 		why = why[0] ? why : member_text(seen, "why");
-		/* The words of lockd/daemon/lockd_server_io.c. */
-		all_watch &= strstr(member_text(seen, "why"), "on its disks (watching)") != NULL;
+		all_watch &= clusterd_arbiter_is_coming(seen);
 	}
 	snprintf(name, sizeof name, "%zu", index + 1);
 	survey_part(survey, "arbiter", name,

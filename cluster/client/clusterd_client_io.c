@@ -88,3 +88,11 @@ json_t *clusterd_ask_all(const json_t *status, const char *op, int64_t timeout_m
 	rpc_client_close(client);
 	return answers;
 }
+
+/* The words are those of lockd/daemon/lockd_server_io.c. */
+int clusterd_arbiter_is_coming(const json_t *arbiter)
+{
+	const char *why = member_text(arbiter, "why");
+
+	return strstr(why, "on its disks (watching)") || strstr(why, "on its disks (claiming)");
+}

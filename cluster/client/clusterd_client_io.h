@@ -21,4 +21,7 @@ int clusterd_is_silent(const json_t *status, const char *name);
  * the names of the nodes. A node that the status does not hear gets half a second. */
 json_t *clusterd_ask_all(const json_t *status, const char *op, int64_t timeout_ms);
 
+/* Of an arbiter in a status: is it a lock disk that lockd will read once it has watched its slot? */
+int clusterd_arbiter_is_coming(const json_t *arbiter);
+
 #endif

@@ -113,6 +113,10 @@ static void arbiter_tell(struct clusterd *daemon, const struct arbiter_action *a
 	/* Until an arbiter has told its identity, its part alone knows how it is. */
 	if (!arbiter)
 		return;
+	if (fails && action->has_other_history)
+		err_set(&arbiter->why, RC_STATE, "format it anew",
+			"it has a higher epoch, of another history; see RETURNING in "
+			"holdfast-cluster(8)");
 	arbiter->health = fails ? ARBITER_BAD : ARBITER_GOOD;
 	clusterd_event(
 		daemon, "arbiter", fails ? DAEMON_FAULT : DAEMON_INFO,

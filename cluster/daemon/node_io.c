@@ -412,8 +412,12 @@ void node_arbiter_done(struct clusterd *daemon, uint64_t identity, int rc,
 		if (node.asked[a].identity != identity)
 			continue;
 		node.asked[a].identity = 0;
-		if (node.is_running && node.asked[a].incarnation == daemon->memory->incarnation)
-			dispatch_arbiter_done(&daemon->node, clock_now(), identity, rc, blocks);
+		if (!node.is_running || node.asked[a].incarnation != daemon->memory->incarnation)
+			break;
+		/* It may have failed before it had told its identity. */
+		if (daemon->arbiters[a].health == ARBITER_UNTRIED)
+			arbiter_core_untry(&daemon->node.arbiters, identity);
+		dispatch_arbiter_done(&daemon->node, clock_now(), identity, rc, blocks);
 		break;
 	}
 }

@@ -40,9 +40,29 @@ old_node_waits() {
 	run -0 on a holdfast cluster override b <<<b
 	[[ $output == *"see RETURNING"* ]]
 	members a
-	# Without a random draw the era is below 1041. One draw in 65536 is that, too.
+	# Without a random draw the era is below 1041. One draw in 4096 is that, too.
 	nodes is a '.epoch >= 1041000000'
 	writes a
+}
+
+@test "an override goes above those that it has missed, so that the locks go on" {
+	local missed
+	member=2s scenario 2 file
+	nodes power off a b
+	nodes power on b
+	await b '.arbiters[0].state != "unknown"'
+	on b holdfast cluster override a <<<a
+	on b cmhaltnode
+	on b cmruncl -f -n b <<<a
+	on b holdfast lock run db -- true
+	missed=$(status_of b .epoch)
+	nodes power off b
+	nodes power on a
+	await a '.arbiters[0] | .state == "down" and (.why | test("on its disks|another history"))'
+	on a holdfast cluster override b <<<b
+	await a ".epoch > $missed and .arbiters[0].state == \"up\""
+	on a holdfast lock run --wait 60 db -- true
+	logged a 'arbiter .* can break no tie'
 }
 
 # The spare machine c gets the disk of b.

@@ -16,7 +16,7 @@
 #include "cluster/dispatch.h"
 #include "cluster/log_core.h"
 #include "cluster/takeover_core.h"
-#include "cluster/view_core.h"
+#include "cluster/view_core_parts.h"
 #include "quorum/arbiter_core.h"
 #include "quorum/store_core.h"
 
@@ -409,6 +409,19 @@ static struct view forced_view(uint64_t from, uint16_t drawn, enum node_state st
 	return core.proposal;
 }
 
+static uint64_t epoch_beside_arbiter(uint64_t shown)
+{
+	const struct view_facts facts = { .arbiters_epoch = shown };
+	struct view_core core;
+	struct view next;
+
+	begin(&core);
+	view_core_view(&core, &pair);
+	core.request.drawn = UINT16_MAX;
+	view_plan_decree(&core, &facts, 1, &next);
+	return next.epoch;
+}
+
 static void drawn_era_stays_within_its_bounds(void **state)
 {
 	const uint64_t last = VIEW_EPOCH_MAX - VIEW_JUMP_EPOCHS_MAX;
@@ -421,6 +434,13 @@ static void drawn_era_stays_within_its_bounds(void **state)
 				from + VIEW_JUMP_EPOCHS_MAX);
 	}
 	assert_int_equal(forced_view(last + 1, 0, NODE_MEMBER).epoch, 0);
+	for (uint64_t shown = pair.epoch, missed = 0; missed < 20; missed++) {
+		const uint64_t next = epoch_beside_arbiter(shown);
+
+		assert_in_range(next, missed < 15 ? shown + 1 : pair.epoch,
+				pair.epoch + VIEW_JUMP_EPOCHS_MAX);
+		shown = next > shown ? next : shown;
+	}
 }
 
 static void forced_view_admits_no_node_that_has_stopped(void **state)
