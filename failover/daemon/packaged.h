@@ -241,7 +241,8 @@ int subnets_settle(void);
 /* The first generic resource of the package that is not up on that node; NULL: none. */
 const char *value_lacking(const struct package *package, unsigned node);
 
-void value_fact(const struct package *package, struct turn_fact *fact);
+/* Call it after machine_fact(). Returns whether the package has all that it needs here. */
+int value_fact(const struct package *package, struct turn_fact *fact);
 void value_show(const struct package *package, json_t *answer);
 
 /* ---- spare_io.c ---- */

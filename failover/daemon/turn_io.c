@@ -178,14 +178,14 @@ static int actions_prepare(void)
 }
 
 /* Only a loss that this daemon has seen happen may cost the node. */
-static void lack_judge(unsigned p, struct turn_fact *fact)
+static void lack_judge(unsigned p, int is_sound, struct turn_fact *fact)
 {
 	struct local *local = machine_local(packaged.world.packages[p]->name);
 	const uint32_t file = crc32c(packaged.texts[p], strlen(packaged.texts[p])) | 1;
 
 	if (!fact->state || fact->is_unleased || packaged.world.states[p].is_maintained)
 		local->sound_with = 0;
-	else if (!fact->lacks)
+	else if (is_sound)
 		local->sound_with = file;
 	fact->is_lack_old = local->sound_with != file;
 }
@@ -209,10 +209,12 @@ static void turn_take(void)
 			packaged.modes[self] == TABLE_ABSENT;
 	turn.is_detaching = machine_is_detaching();
 	FOR_EACH_PACKAGE (p, &packaged.world) {
+		int is_sound;
+
 		machine_fact(p, &turn.facts[p]);
-		value_fact(packaged.world.packages[p], &turn.facts[p]);
+		is_sound = value_fact(packaged.world.packages[p], &turn.facts[p]);
 		if (packaged.world.packages[p]->node_fails_fast)
-			lack_judge(p, &turn.facts[p]);
+			lack_judge(p, is_sound, &turn.facts[p]);
 	}
 	plan_turn(&change.world, &turn, &plan);
 	overdue_watch(&plan);

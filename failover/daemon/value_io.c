@@ -12,8 +12,9 @@
 enum { VALUES_BYTES_MAX = 48 * 1024, VALUE_BYTES_MAX = 600, BOOT_DIGITS = 8 };
 
 static struct {
-	json_t *up;    /* by name */
-	json_t *asked; /* names; NULL: no question is open */
+	json_t *up;	    /* by name */
+	json_t *changed_ns; /* by name: when it last went down, or came back */
+	json_t *asked;	    /* names; NULL: no question is open */
 	mono_t again_at;
 } subnets;
 
@@ -242,6 +243,9 @@ static void subnets_answered(void *context, const json_t *answer, const struct e
 		json_t *is = err ? was : json_array_get(json_object_get(answer, "up"), i);
 
 		packaged.has_changed |= !json_equal(is, was);
+		if (json_is_boolean(was) && !json_equal(is, was))
+			json_object_set_new(subnets.changed_ns, json_string_value(name),
+					    json_integer(clock_now().ns));
 		json_object_set(subnets.up, json_string_value(name), is ?: json_null());
 	}
 	json_decref(subnets.asked);
@@ -270,8 +274,10 @@ int subnets_settle(void)
 	json_t *wanted = json_object();
 	int is_complete = 1;
 
-	if (!subnets.up)
+	if (!subnets.up) {
 		subnets.up = json_object();
+		subnets.changed_ns = json_object();
+	}
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		for (unsigned s = 0; s < packaged.world.packages[p]->subnets_count; s++) {
 			const char *name = packaged.world.packages[p]->subnets[s];
@@ -302,15 +308,33 @@ static void promotion_fact(const struct package *package, struct turn_fact *fact
 		fact->promotion = score < PACKAGE_INFINITY ? (int32_t)score : PACKAGE_INFINITY;
 }
 
-void value_fact(const struct package *package, struct turn_fact *fact)
+/* When a switch fails or returns, the nodes notice that one after the other. Nothing may move in between. So a change that
+ * speaks for a move counts only when it has lasted: a loss where the package is, and a return where it is not. */
+static int subnet_is_lacking(const char *name, int is_here)
 {
-	for (unsigned s = 0; s < package->subnets_count; s++)
-		if (json_is_false(json_object_get(subnets.up, package->subnets[s])))
+	const int is_down = json_is_false(json_object_get(subnets.up, name));
+	const mono_t changed = { member_number(subnets.changed_ns, name) };
+
+	if (changed.ns &&
+	    !turn_is_due(mono_add_ms(changed, 2 * (int64_t)packaged.world.conf->polling_ms)))
+		return !is_here;
+	return is_down;
+}
+
+int value_fact(const struct package *package, struct turn_fact *fact)
+{
+	int is_down = 0;
+
+	for (unsigned s = 0; s < package->subnets_count; s++) {
+		is_down |= json_is_false(json_object_get(subnets.up, package->subnets[s]));
+		if (subnet_is_lacking(package->subnets[s], fact->state != COPY_HALTED))
 			fact->lacks = FAILURE_NETWORK;
+	}
 	if (value_lacking(package, packaged.self))
 		fact->lacks = FAILURE_VALUE;
 	if (package->type == PACKAGE_PROMOTABLE)
 		promotion_fact(package, fact);
+	return !is_down && !fact->lacks;
 }
 
 static json_t *item_make(const char *name, int is_known, int is_up)

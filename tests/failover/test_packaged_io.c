@@ -111,9 +111,10 @@ int subnets_settle(void)
 	return 1;
 }
 
-void value_fact(const struct package *of, struct turn_fact *fact)
+int value_fact(const struct package *of, struct turn_fact *fact)
 {
 	(void)of, (void)fact;
+	return 1;
 }
 
 /* ---- the machine, which no test may reset ---- */
