@@ -4,11 +4,14 @@
  */
 #include "host/mounted.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/crc32c.h"
 #include "host/file.h"
@@ -62,8 +65,15 @@ static uint32_t origin_of(const char *number, const char *root, const char *rest
 	return crc32c(text, strlen(text)) ?: 1;
 }
 
+static int is_below(const char *path, const char *folder)
+{
+	const size_t length = strlen(folder);
+
+	return strncmp(path, folder, length) == 0 && path[length] == '/';
+}
+
 /* "ID PARENT 98:0 ROOT POINT OPTIONS shared:1 - TYPE SOURCE OPTIONS" */
-size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX])
+static size_t table_read(const char *point, int wants_below, struct mounted stack[MOUNTED_MAX])
 {
 	FILE *file = fopen("/proc/self/mountinfo", "re");
 	char *line = NULL;
@@ -78,11 +88,12 @@ size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX])
 		if (!next || !rest)
 			continue;
 		mounted_path_decode(words[4]);
-		if (strcmp(words[4], point) != 0)
+		if (wants_below ? !is_below(words[4], point) : strcmp(words[4], point) != 0)
 			continue;
 		count += count < MOUNTED_MAX;
 		it = &stack[count - 1];
-		*it = (struct mounted){ .origin = origin_of(words[2], words[3], rest) };
+		*it = (struct mounted){ .id = strtoull(words[0], NULL, 10),
+					.origin = origin_of(words[2], words[3], rest) };
 		snprintf(it->number, sizeof it->number, "%s", words[2]);
 		mounted_btrfs_device(rest, it->btrfs);
 		rest = strrchr(rest, ' ');
@@ -93,6 +104,27 @@ size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX])
 	if (file)
 		fclose(file);
 	return count;
+}
+
+size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX])
+{
+	return table_read(point, 0, stack);
+}
+
+int mounted_below(const char *point)
+{
+	struct mounted some[MOUNTED_MAX];
+
+	return table_read(point, 1, some) > 0;
+}
+
+int mounted_is_hidden(const struct mounted *mounted, const char *point)
+{
+	struct statx found;
+
+	if (statx(AT_FDCWD, point, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, STATX_MNT_ID, &found))
+		return errno == ENOENT || errno == ENOTDIR;
+	return found.stx_mask & STATX_MNT_ID && found.stx_mnt_id != mounted->id;
 }
 
 /* The folder in sysfs of the mounted btrfs that has this device; "": none has it. */

@@ -13,6 +13,7 @@
 
 struct mounted {
 	char number[DEVICE_NUMBER_BYTES]; /* of its file system */
+	uint64_t id;			  /* of the mount */
 	int is_writable;
 	/* A checksum of what is mounted, never 0. It is the same when that is mounted again. It does not tell the devices of a
 	 * btrfs apart. */
@@ -26,6 +27,12 @@ enum { MOUNTED_MAX = 16 };
 /* What is mounted on this folder, as this process sees it? Returns how many; the last is the topmost. The path has no links.
  * No mounted file system is asked. */
 size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX]);
+
+/* Is anything mounted inside this folder? */
+int mounted_below(const char *point);
+
+/* Does the path lead elsewhere, for another mount covers a folder above it? */
+int mounted_is_hidden(const struct mounted *mounted, const char *point);
 
 /* Is it a file system on this block device? */
 int mounted_is_of(const struct mounted *mounted, const char *number);

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * mounts.c - mounts of a device and their users; see mounts.h.
+ * mounts.c - finds the mounts of a device in all namespaces, and unmounts them; see mounts.h.
  */
-#include "host/mounts.h"
+#include "host/mounts_parts.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -19,7 +19,6 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/pidfd.h>
-#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -29,39 +28,14 @@
 #include "host/mounted.h"
 
 enum {
-	MOUNTS_MAX = 1024,
-	SPACES_MAX = 1024,
 	READS_MAX = 4, /* of one mount table */
 	UNMOUNT_MS = 2000,
 	ROUND_MS = 2 * UNMOUNT_MS, /* a user can make many mounts that hang */
-	MAPS_MS = 200,
-	SEARCH_MS = 250, /* a longer search goes on beside the next ones */
-	SEARCH_PATIENCE_MS = 20000,
-	SEARCHES_MAX = 256,
-	TEXT_BYTES = 64,
-};
-
-struct mount {
-	long id;		/* of this mount, in all namespaces */
-	pid_t pid;		/* of one in its namespace */
-	char space[TEXT_BYTES]; /* "mnt:[4026531841]" */
-	char *point;
-	const struct mount
-		*parent; /* NULL for a mount of the device; else this one lies below it */
-	int is_shared;	 /* unmounts below it propagate */
-};
-
-struct mounts {
-	const char *number, *point;
-	struct mount all[MOUNTS_MAX];
-	size_t count;
-	char spaces[SPACES_MAX][TEXT_BYTES]; /* that were looked at */
-	size_t spaces_count;
 };
 
 /* ---- /proc ---- */
 
-static void processes_each(void (*found)(pid_t pid, void *context), void *context)
+void mounts_processes_each(void (*found)(pid_t pid, void *context), void *context)
 {
 	DIR *folder = opendir("/proc");
 	const struct dirent *entry;
@@ -84,8 +58,7 @@ static int space_of(pid_t pid, char text[TEXT_BYTES])
 	return got > 0 ? 0 : -1;
 }
 
-/* A number from a file of /proc; -1: not known. */
-static long number_read(int folder, const char *path, const char *name)
+long mounts_number_read(int folder, const char *path, const char *name)
 {
 	char text[1024];
 	const char *at;
@@ -103,7 +76,7 @@ static long number_read(int folder, const char *path, const char *name)
 
 static long mount_id_read(int folder, const char *fdinfo)
 {
-	return number_read(folder, fdinfo, "mnt_id:");
+	return mounts_number_read(folder, fdinfo, "mnt_id:");
 }
 
 /* ---- what is mounted ---- */
@@ -227,10 +200,17 @@ static int is_still_there(const struct mounts *mounts, const struct mount *mount
 	return found;
 }
 
+int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo)
+{
+	const struct mount *mount = mount_find(mounts, mount_id_read(AT_FDCWD, fdinfo));
+
+	return mount &&
+	       (is_still_there(mounts, mount, mount->pid) || is_still_there(mounts, mount, pid));
+}
+
 /* ---- unmounting ---- */
 
-/* Does it end within that time? */
-static int child_ends(pid_t child, int ms)
+int mounts_child_ends(pid_t child, int ms)
 {
 	struct pollfd fd = { .fd = pidfd_open(child, 0), .events = POLLIN };
 	const int is_over = fd.fd >= 0 && poll(&fd, 1, ms) == 1;
@@ -240,10 +220,9 @@ static int child_ends(pid_t child, int ms)
 	return is_over;
 }
 
-/* Wait for a child for so long; then it is killed. Returns its exit status, -1: none. */
-static int child_wait(pid_t child, int ms)
+int mounts_child_wait(pid_t child, int ms)
 {
-	const int is_over = child_ends(child, ms);
+	const int is_over = mounts_child_ends(child, ms);
 	int status = 0;
 
 	if (!is_over)
@@ -294,13 +273,15 @@ static int propagation_stop(const struct mount *from, int self)
 }
 
 /* In the mount's namespace. Never lazily: nobody could find the users of a detached mount. */
-static int unmount_here(const struct mount *mount, int self)
+static int unmount_here(const struct mounts *mounts, const struct mount *mount, int self)
 {
 	const struct mount *parent = mount->parent;
 	int fd;
 
-	/* After "mount --rbind /dev POINT/dev", the machine's /dev/pts would go with POINT/dev/pts. */
-	if (parent && parent->parent && parent->is_shared && propagation_stop(parent, self))
+	/* After "mount --rbind /dev POINT/dev", the machine's /dev/pts would go with POINT/dev/pts.
+	 * The mount on `point` may be such a bind itself. */
+	if (parent && (parent->parent || mounts->point) && parent->is_shared &&
+	    propagation_stop(parent, self))
 		return ESTALE;
 	fd = mount_open(mount, self);
 	if (fd < 0)
@@ -321,7 +302,7 @@ pid_t mounts_late(void)
 }
 
 /* 0, or an errno. ESTALE: its path does not lead to it now. */
-static int unmount(const struct mount *mount)
+static int unmount(const struct mounts *mounts, const struct mount *mount)
 {
 	pid_t child = fork();
 	int error;
@@ -334,279 +315,12 @@ static int unmount(const struct mount *mount)
 		fd = open(path, O_RDONLY | O_CLOEXEC);
 		if (self < 0 || fd < 0 || setns(fd, CLONE_NEWNS))
 			_exit(ESRCH);
-		_exit(unmount_here(mount, self));
+		_exit(unmount_here(mounts, mount, self));
 	}
-	error = child < 0 ? errno : child_wait(child, UNMOUNT_MS);
+	error = child < 0 ? errno : mounts_child_wait(child, UNMOUNT_MS);
 	if (error < 0 && late_count < MOUNTS_MAX)
 		late[late_count++] = child;
 	return error;
-}
-
-/* ---- users ---- */
-
-static int is_one(const struct mounts *mounts, pid_t pid, const char *fdinfo)
-{
-	const struct mount *mount = mount_find(mounts, mount_id_read(AT_FDCWD, fdinfo));
-
-	return mount &&
-	       (is_still_there(mounts, mount, mount->pid) || is_still_there(mounts, mount, pid));
-}
-
-/* The fdinfo of an epoll set can wait for a user's own file system. So only those are read that may tell something. */
-static int is_open_there(const struct mounts *mounts, pid_t pid, const char *link,
-			 const char *fdinfo)
-{
-	return link[0] == '/' && is_one(mounts, pid, fdinfo);
-}
-
-/* A socket's queue and an io_uring hold files that /proc does not name. */
-static int hides_files(const struct mounts *mounts, pid_t pid, const char *link, const char *fdinfo)
-{
-	(void)mounts, (void)pid;
-	if (strncmp(link, "socket:", 7) == 0)
-		return number_read(AT_FDCWD, fdinfo, "scm_fds:") > 0;
-	return strcmp(link, "anon_inode:[io_uring]") == 0 &&
-	       number_read(AT_FDCWD, fdinfo, "UserFiles:") > 0;
-}
-
-static int has_open(const struct mounts *mounts, pid_t pid,
-		    int (*is_meant)(const struct mounts *mounts, pid_t pid, const char *link,
-				    const char *fdinfo))
-{
-	char path[600];
-	const struct dirent *entry;
-	int found = 0;
-	DIR *folder;
-
-	snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
-	folder = opendir(path);
-	while (folder && !found && (entry = readdir(folder))) {
-		char link[TEXT_BYTES] = "";
-
-		/* A path may be too long to tell. */
-		if (readlinkat(dirfd(folder), entry->d_name, link, sizeof link - 1) < 0 &&
-		    errno == ENAMETOOLONG)
-			link[0] = '/';
-		snprintf(path, sizeof path, "/proc/%d/fdinfo/%s", (int)pid, entry->d_name);
-		found = is_meant(mounts, pid, link, path);
-	}
-	if (folder)
-		closedir(folder);
-	return found;
-}
-
-/* Its folder, its root, its program: O_PATH opens no file, and asks no file system. */
-static int stands_in(const struct mounts *mounts, pid_t pid)
-{
-	static const char *const links[] = { "cwd", "root", "exe" };
-	int found = 0;
-
-	for (size_t i = 0; !found && i < sizeof links / sizeof links[0]; i++) {
-		char path[64];
-		int fd;
-
-		snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, links[i]);
-		fd = open(path, O_PATH | O_CLOEXEC);
-		if (fd < 0)
-			continue;
-		snprintf(path, sizeof path, "/proc/self/fdinfo/%d", fd);
-		found = is_one(mounts, pid, path);
-		close(fd);
-	}
-	return found;
-}
-
-/* In a process of its own, for the map may be locked for as long as its owner likes. */
-static int has_mapped(const struct mounts *mounts, pid_t pid)
-{
-	pid_t child = fork();
-
-	if (child == 0) {
-		char path[64], device[32], *line = NULL, *rest;
-		unsigned long major = strtoul(mounts->number, &rest, 10);
-		size_t room = 0;
-		FILE *file;
-
-		/* "55d0-55d2 r--p 00000000 08:10 1234 PATH" */
-		snprintf(device, sizeof device, " %02lx:%02lx ", major,
-			 strtoul(rest + 1, NULL, 10));
-		snprintf(path, sizeof path, "/proc/%d/maps", (int)pid);
-		file = fopen(path, "re");
-		while (file && getline(&line, &room, file) > 0) {
-			line[strcspn(line, "/[")] = '\0';
-			if (strstr(line, device))
-				_exit(1);
-		}
-		_exit(0);
-	}
-	return child > 0 && child_wait(child, MAPS_MS) == 1;
-}
-
-static int uses_openly(const struct mounts *mounts, pid_t pid)
-{
-	return stands_in(mounts, pid) || has_open(mounts, pid, is_open_there);
-}
-
-/* A thread may have a folder and descriptors of its own. Root's daemons are not suspected of hiding a file. */
-static int may_use_in_secret(const struct mounts *mounts, pid_t pid)
-{
-	const struct dirent *entry;
-	struct stat owner;
-	char path[64];
-	int found = 0;
-	DIR *threads;
-
-	snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
-	threads = opendir(path);
-	if (!threads)
-		return 0;
-	if (fstat(dirfd(threads), &owner) != 0)
-		owner.st_uid = 0;
-	while (!found && (entry = readdir(threads))) {
-		const pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
-
-		found = thread && (uses_openly(mounts, thread) ||
-				   (owner.st_uid != 0 && has_open(mounts, thread, hides_files)));
-	}
-	closedir(threads);
-	return found;
-}
-
-struct suspect {
-	pid_t pid;
-	uid_t uid;
-};
-
-struct ending {
-	const struct mounts *mounts;
-	int signal;
-	enum mounts_search search;
-	struct suspect *suspects;
-	size_t count;
-};
-
-static int is_user(const struct ending *ending, pid_t pid)
-{
-	const struct mounts *mounts = ending->mounts;
-
-	/* A memory map tells its file system, and not its mount. */
-	return uses_openly(mounts, pid) ||
-	       (ending->search >= MOUNTS_MAPPED && !mounts->point && has_mapped(mounts, pid)) ||
-	       (ending->search == MOUNTS_HIDDEN && may_use_in_secret(mounts, pid));
-}
-
-static void user_end(const struct ending *ending, pid_t pid)
-{
-	char path[64], name[64] = "";
-	ssize_t got;
-	int fd;
-
-	if (!is_user(ending, pid))
-		return;
-	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	got = fd < 0 ? 0 : read(fd, name, sizeof name - 1);
-	if (fd >= 0)
-		close(fd);
-	name[got > 0 ? strcspn(name, "\n") : 0] = '\0';
-	daemon_log(DAEMON_WARN, "process %d (%s) uses %s: %s", (int)pid, name,
-		   ending->mounts->all[0].point, ending->signal == SIGKILL ? "killed" : "SIGTERM");
-	kill(pid, ending->signal);
-}
-
-/* ---- one search for each uid ---- */
-
-/* The children that still search: whose processes, and for which device. */
-static struct search {
-	pid_t pid;
-	uid_t uid;
-	char number[DEVICE_NUMBER_BYTES];
-} searches[SEARCHES_MAX];
-static size_t searches_count;
-
-static int is_searching(const struct mounts *mounts, pid_t pid, uid_t uid)
-{
-	for (size_t i = 0; i < searches_count; i++)
-		if (searches[i].pid == pid ||
-		    (searches[i].uid == uid && strcmp(searches[i].number, mounts->number) == 0))
-			return 1;
-	return 0;
-}
-
-int mounts_searches_await(void)
-{
-	const mono_t until = mono_add_ms(clock_now(), SEARCH_PATIENCE_MS);
-
-	for (size_t i = 0; i < searches_count; i++)
-		child_ends(searches[i].pid, (int)mono_left_ms(clock_now(), until));
-	return searches_count > 0;
-}
-
-/* By the real uid: anybody can run a program whose effective one is root's. */
-static void suspect_add(pid_t pid, void *context)
-{
-	struct ending *ending = context;
-	char path[64];
-	long uid;
-
-	snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
-	uid = number_read(AT_FDCWD, path, "\nUid:");
-	if (uid < 0 || pid == 1 || pid == getpid() || is_searching(ending->mounts, pid, (uid_t)uid))
-		return;
-	ending->suspects = reallocarray(ending->suspects, ending->count + 1,
-					sizeof *ending->suspects);
-	if (!ending->suspects)
-		abort();
-	ending->suspects[ending->count++] = (struct suspect){ pid, (uid_t)uid };
-}
-
-static int suspects_compare(const void *left, const void *right)
-{
-	const struct suspect *a = left, *b = right;
-
-	return a->uid != b->uid ? (a->uid > b->uid) - (a->uid < b->uid) : a->pid - b->pid;
-}
-
-/* Search the suspects from..to in a child. It must not outlive us: the device may be mounted again by then. */
-static void search_begin(const struct ending *ending, size_t from, size_t to)
-{
-	const pid_t parent = getpid(), child = searches_count < SEARCHES_MAX ? fork() : -1;
-
-	if (child == 0) {
-		closefrom(STDERR_FILENO + 1);
-		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
-			for (size_t i = from; i < to; i++)
-				user_end(ending, ending->suspects[i].pid);
-		_exit(0);
-	}
-	if (child < 0)
-		return;
-	if (child_ends(child, SEARCH_MS)) {
-		waitpid(child, NULL, 0);
-		return;
-	}
-	searches[searches_count] = (struct search){ .pid = child,
-						    .uid = ending->suspects[from].uid };
-	snprintf(searches[searches_count++].number, DEVICE_NUMBER_BYTES, "%s",
-		 ending->mounts->number);
-}
-
-/* A user can make the search of his own processes as slow as he likes. That must not delay the search of others. */
-static void users_end(struct ending *ending)
-{
-	for (size_t i = searches_count; i-- > 0;)
-		if (waitpid(searches[i].pid, NULL, WNOHANG) != 0)
-			searches[i] = searches[--searches_count];
-	processes_each(suspect_add, ending);
-	if (!ending->suspects)
-		return;
-	qsort(ending->suspects, ending->count, sizeof *ending->suspects, suspects_compare);
-	for (size_t from = 0, to = 1; to <= ending->count; to++)
-		if (to == ending->count || ending->suspects[to].uid != ending->suspects[from].uid) {
-			search_begin(ending, from, to);
-			from = to;
-		}
-	free(ending->suspects);
 }
 
 /* ---- locked mounts ---- */
@@ -649,27 +363,26 @@ static void space_end(pid_t pid, void *context)
 void mounts_end(const char *number, const char *point, int signal, enum mounts_search search)
 {
 	static struct mounts mounts;
-	struct ending ending = { .mounts = &mounts, .signal = signal, .search = search };
 	int is_busy = 0;
 	mono_t until;
 
 	mounts = (struct mounts){ .number = number, .point = point };
-	processes_each(whole_space_look, &mounts);
-	processes_each(space_look, &mounts);
+	mounts_processes_each(whole_space_look, &mounts);
+	mounts_processes_each(space_look, &mounts);
 	until = mono_add_ms(clock_now(), ROUND_MS);
 	/* The last is on top of the others. */
 	for (size_t i = mounts.count; i-- > 0;) {
 		struct mount *mount = &mounts.all[i];
-		int error = mono_reached(clock_now(), until) ? ETIMEDOUT : unmount(mount);
+		int error = mono_reached(clock_now(), until) ? ETIMEDOUT : unmount(&mounts, mount);
 
 		if (error == 0)
 			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
 		else if (error == EINVAL && signal == SIGKILL && may_be_locked(mount) &&
 			 is_still_there(&mounts, mount, mount->pid))
-			processes_each(space_end, mount);
+			mounts_processes_each(space_end, mount);
 		is_busy |= error != 0;
 	}
 	if (is_busy && signal)
-		users_end(&ending);
+		mounts_users_end(&mounts, signal, search);
 	mounts_free(&mounts);
 }

@@ -276,10 +276,25 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 
 static int top_check(const struct taken *taken, const struct mounted *top, struct err *err)
 {
-	if (taken_is(taken, top))
+	const char *next = "see findmnt, save what was written there, and unmount it";
+
+	if (!taken_is(taken, top))
+		return err_set(err, RC_STATE, next, "%.200s: something else is mounted there",
+			       taken->point);
+	if (mounted_is_hidden(top, taken->point))
+		return err_set(err, RC_STATE, next,
+			       "%.200s: is hidden by a mount on a folder above it", taken->point);
+	return 0;
+}
+
+/* A mount that is hidden takes no writes any more, and cannot be unmounted. */
+static int below_check(const char *point, struct err *err)
+{
+	if (!mounted_below(point))
 		return 0;
-	return err_set(err, RC_STATE, "see findmnt, save what was written there, and unmount it",
-		       "%.200s: something else is mounted there", taken->point);
+	return err_set(err, RC_UNSUPPORTED,
+		       "see findmnt; mount the outer one first, by a dependency",
+		       "%.200s: a mount there would hide another that lies inside", point);
 }
 
 /* ---- the driver ---- */
@@ -394,7 +409,7 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (mounted_at(point, stack))
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	if (name_resolve(keeper, resource->name, source, err) ||
+	if (below_check(point, err) || name_resolve(keeper, resource->name, source, err) ||
 	    source_check(keeper, resource->name, source, err) ||
 	    file_system_source_check(keeper, source, resource->fs.mount_options, err) ||
 	    (device_number(source, number, &ignored) == 0 &&
@@ -585,7 +600,8 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	if (count && !mounted_is_of(&stack[count - 1], number))
 		return err_set(err, RC_UNSUPPORTED, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	if (is_device && device_prepare(device, source, err))
+	if ((!count && below_check(point, err)) ||
+	    (is_device && device_prepare(device, source, err)))
 		return err->rc;
 	folder = trust_folder_open(point, 0, NULL, err);
 	if (folder < 0)

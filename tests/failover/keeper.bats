@@ -192,6 +192,36 @@ is_left_alone() {
 	exec {first}<&- {second}<&-
 }
 
+@test "the stop of a bind mount ends who has a socket or a map there, and spares the mounts of its source" {
+	local bind=('fs_name /run/t/srv' 'fs_directory /run/t/out' 'fs_type none' 'fs_mount_opt rbind')
+	inside sh -c 'mkdir /run/t && mount -t tmpfs --make-shared t /run/t && mkdir -p /run/t/srv/own /run/t/out/inner &&
+		mount -t tmpfs own /run/t/srv/own && touch /run/t/srv/own/kept && echo x >/run/t/srv/file &&
+		mount -t tmpfs inner /run/t/out/inner'
+	text "${bind[@]}" | ask start running
+	await 'halted*would hide another*'
+	inside umount /run/t/out/inner
+	start "${bind[@]}"
+	inside setsid -f python3 -c 'import os, socket; s = socket.socket(socket.AF_UNIX); s.bind("/run/t/out/socket")
+s.set_inheritable(True); os.execvp("sleep", ["sleep", "1041"])'
+	inside setsid -f python3 -c 'import mmap, os, time; f = open("/run/t/out/file", "r+"); m = mmap.mmap(f.fileno(), 1)
+os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
+	eventually pid_of 'sleep 1041'
+	eventually inside test -e /run/t/mapped
+	halt
+	is_gone 'sleep 1041'
+	inside test -e /run/t/srv/own/kept
+}
+
+@test "a mount that is hidden by one above it fails its check" {
+	text 'fs_name mine' 'fs_directory /run/above/db' 'fs_type tmpfs' | ask start detached
+	await 'detached*ended*'
+	inside sh -c 'mount -t tmpfs cover /run/above && mkdir /run/above/db'
+	ask adopt running
+	await 'failing*is hidden by a mount*'
+	inside umount /run/above
+	halt 'service none'
+}
+
 @test "S11: after the stop of the agent Filesystem, its device is mounted in no namespace" {
 	local one other first second
 	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"

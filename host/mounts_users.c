@@ -1,0 +1,352 @@
+/* SPDX-License-Identifier: LGPL-2.1-or-later
+ *
+ * mounts_users.c - finds the processes that keep a mount busy, and ends them; see mounts.h.
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <linux/sockios.h>
+#include <linux/un.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/ioctl.h>
+#include <sys/pidfd.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <sys/xattr.h>
+#include <unistd.h>
+
+#include "host/clock.h"
+#include "host/daemon.h"
+#include "host/device.h"
+#include "host/mounts_parts.h"
+
+enum {
+	MAPS_MS = 200,
+	SEARCH_MS = 250, /* a longer search goes on beside the next ones */
+	SEARCH_PATIENCE_MS = 20000,
+	SEARCHES_MAX = 256,
+};
+
+/* ---- one process ---- */
+
+/* Closes the descriptor, which is one of ours, or -1. */
+static int own_is_one(const struct mounts *mounts, pid_t pid, int fd)
+{
+	char fdinfo[64];
+	int found;
+
+	if (fd < 0)
+		return 0;
+	snprintf(fdinfo, sizeof fdinfo, "/proc/self/fdinfo/%d", fd);
+	found = mounts_have(mounts, pid, fdinfo);
+	close(fd);
+	return found;
+}
+
+/* The file to which a UNIX socket is bound; -1: none. Other sockets are not copied, for that changes their traffic class. */
+static int socket_file_open(pid_t pid, const char *fdinfo)
+{
+	const int number = (int)strtol(strrchr(fdinfo, '/') + 1, NULL, 10);
+	char path[64], protocol[32] = "";
+	int process, copy, file, domain;
+	socklen_t bytes = sizeof domain;
+
+	snprintf(path, sizeof path, "/proc/%d/fd/%d", (int)pid, number);
+	if (getxattr(path, "system.sockprotoname", protocol, sizeof protocol - 1) < 0 ||
+	    strncmp(protocol, "UNIX", 4) != 0 || (process = pidfd_open(pid, 0)) < 0)
+		return -1;
+	copy = pidfd_getfd(process, number, 0);
+	close(process);
+	if (copy < 0)
+		return -1;
+	/* Its owner may have swapped it for another file. */
+	file = getsockopt(copy, SOL_SOCKET, SO_DOMAIN, &domain, &bytes) == 0 && domain == AF_UNIX
+		       ? ioctl(copy, SIOCUNIXFILE)
+		       : -1;
+	close(copy);
+	return file;
+}
+
+/* The fdinfo of an epoll set can wait for a user's own file system. So only those are read that may tell something. */
+static int is_open_there(const struct mounts *mounts, pid_t pid, const char *link,
+			 const char *fdinfo)
+{
+	if (strncmp(link, "socket:", 7) == 0)
+		return own_is_one(mounts, pid, socket_file_open(pid, fdinfo));
+	return link[0] == '/' && mounts_have(mounts, pid, fdinfo);
+}
+
+/* A socket's queue and an io_uring hold files that /proc does not name. */
+static int hides_files(const struct mounts *mounts, pid_t pid, const char *link, const char *fdinfo)
+{
+	(void)mounts, (void)pid;
+	if (strncmp(link, "socket:", 7) == 0)
+		return mounts_number_read(AT_FDCWD, fdinfo, "scm_fds:") > 0;
+	return strcmp(link, "anon_inode:[io_uring]") == 0 &&
+	       mounts_number_read(AT_FDCWD, fdinfo, "UserFiles:") > 0;
+}
+
+static int has_open(const struct mounts *mounts, pid_t pid,
+		    int (*is_meant)(const struct mounts *mounts, pid_t pid, const char *link,
+				    const char *fdinfo))
+{
+	char path[600];
+	const struct dirent *entry;
+	int found = 0;
+	DIR *folder;
+
+	snprintf(path, sizeof path, "/proc/%d/fd", (int)pid);
+	folder = opendir(path);
+	while (folder && !found && (entry = readdir(folder))) {
+		char link[TEXT_BYTES] = "";
+
+		/* A path may be too long to tell. */
+		if (readlinkat(dirfd(folder), entry->d_name, link, sizeof link - 1) < 0 &&
+		    errno == ENAMETOOLONG)
+			link[0] = '/';
+		snprintf(path, sizeof path, "/proc/%d/fdinfo/%s", (int)pid, entry->d_name);
+		found = is_meant(mounts, pid, link, path);
+	}
+	if (folder)
+		closedir(folder);
+	return found;
+}
+
+/* Its folder, its root, its program: O_PATH opens no file, and asks no file system. */
+static int stands_in(const struct mounts *mounts, pid_t pid)
+{
+	static const char *const links[] = { "cwd", "root", "exe" };
+	int found = 0;
+
+	for (size_t i = 0; !found && i < sizeof links / sizeof links[0]; i++) {
+		char path[64];
+
+		snprintf(path, sizeof path, "/proc/%d/%s", (int)pid, links[i]);
+		found = own_is_one(mounts, pid, open(path, O_PATH | O_CLOEXEC));
+	}
+	return found;
+}
+
+/* "55d0-55d2 r--p 00000000 08:10 1234 PATH". This also finds a mount that was detached. */
+static int maps_device(const struct mounts *mounts, pid_t pid)
+{
+	char path[64], device[32], *line = NULL, *rest;
+	const unsigned long major = strtoul(mounts->number, &rest, 10);
+	size_t room = 0;
+	int found = 0;
+	FILE *file;
+
+	snprintf(device, sizeof device, " %02lx:%02lx ", major, strtoul(rest + 1, NULL, 10));
+	snprintf(path, sizeof path, "/proc/%d/maps", (int)pid);
+	file = fopen(path, "re");
+	if (!file)
+		return 0;
+	while (!found && getline(&line, &room, file) > 0) {
+		line[strcspn(line, "/[")] = '\0';
+		found = strstr(line, device) != NULL;
+	}
+	free(line);
+	fclose(file);
+	return found;
+}
+
+static int maps_mount(const struct mounts *mounts, pid_t pid)
+{
+	const struct dirent *entry;
+	char path[64];
+	int found = 0;
+	DIR *folder;
+
+	snprintf(path, sizeof path, "/proc/%d/map_files", (int)pid);
+	folder = opendir(path);
+	if (!folder)
+		return 0;
+	while (!found && (entry = readdir(folder)))
+		found = own_is_one(mounts, pid,
+				   openat(dirfd(folder), entry->d_name, O_PATH | O_CLOEXEC));
+	closedir(folder);
+	return found;
+}
+
+/* In a process of its own, for the map may be locked for as long as its owner likes. */
+static int has_mapped(const struct mounts *mounts, pid_t pid)
+{
+	const pid_t child = fork();
+
+	if (child == 0)
+		_exit((!mounts->point && maps_device(mounts, pid)) || maps_mount(mounts, pid));
+	return child > 0 && mounts_child_wait(child, MAPS_MS) == 1;
+}
+
+static int uses_openly(const struct mounts *mounts, pid_t pid)
+{
+	return stands_in(mounts, pid) || has_open(mounts, pid, is_open_there);
+}
+
+/* A thread may have a folder and descriptors of its own. Root's daemons are not suspected of hiding a file. */
+static int may_use_in_secret(const struct mounts *mounts, pid_t pid)
+{
+	const struct dirent *entry;
+	struct stat owner;
+	char path[64];
+	int found = 0;
+	DIR *threads;
+
+	snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
+	threads = opendir(path);
+	if (!threads)
+		return 0;
+	if (fstat(dirfd(threads), &owner) != 0)
+		owner.st_uid = 0;
+	while (!found && (entry = readdir(threads))) {
+		const pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		found = thread && (uses_openly(mounts, thread) ||
+				   (owner.st_uid != 0 && has_open(mounts, thread, hides_files)));
+	}
+	closedir(threads);
+	return found;
+}
+
+struct suspect {
+	pid_t pid;
+	uid_t uid;
+};
+
+struct ending {
+	const struct mounts *mounts;
+	int signal;
+	enum mounts_search search;
+	struct suspect *suspects;
+	size_t count;
+};
+
+static int is_user(const struct ending *ending, pid_t pid)
+{
+	const struct mounts *mounts = ending->mounts;
+
+	return uses_openly(mounts, pid) ||
+	       (ending->search >= MOUNTS_MAPPED && has_mapped(mounts, pid)) ||
+	       (ending->search == MOUNTS_HIDDEN && may_use_in_secret(mounts, pid));
+}
+
+static void user_end(const struct ending *ending, pid_t pid)
+{
+	char path[64], name[64] = "";
+	ssize_t got;
+	int fd;
+
+	if (!is_user(ending, pid))
+		return;
+	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	got = fd < 0 ? 0 : read(fd, name, sizeof name - 1);
+	if (fd >= 0)
+		close(fd);
+	name[got > 0 ? strcspn(name, "\n") : 0] = '\0';
+	daemon_log(DAEMON_WARN, "process %d (%s) uses %s: %s", (int)pid, name,
+		   ending->mounts->all[0].point, ending->signal == SIGKILL ? "killed" : "SIGTERM");
+	kill(pid, ending->signal);
+}
+
+/* ---- one search for each uid ---- */
+
+/* The children that still search: whose processes, and for which device. */
+static struct search {
+	pid_t pid;
+	uid_t uid;
+	char number[DEVICE_NUMBER_BYTES];
+} searches[SEARCHES_MAX];
+static size_t searches_count;
+
+static int is_searching(const struct mounts *mounts, pid_t pid, uid_t uid)
+{
+	for (size_t i = 0; i < searches_count; i++)
+		if (searches[i].pid == pid ||
+		    (searches[i].uid == uid && strcmp(searches[i].number, mounts->number) == 0))
+			return 1;
+	return 0;
+}
+
+int mounts_searches_await(void)
+{
+	const mono_t until = mono_add_ms(clock_now(), SEARCH_PATIENCE_MS);
+
+	for (size_t i = 0; i < searches_count; i++)
+		mounts_child_ends(searches[i].pid, (int)mono_left_ms(clock_now(), until));
+	return searches_count > 0;
+}
+
+/* By the real uid: anybody can run a program whose effective one is root's. */
+static void suspect_add(pid_t pid, void *context)
+{
+	struct ending *ending = context;
+	char path[64];
+	long uid;
+
+	snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
+	uid = mounts_number_read(AT_FDCWD, path, "\nUid:");
+	if (uid < 0 || pid == 1 || pid == getpid() || is_searching(ending->mounts, pid, (uid_t)uid))
+		return;
+	ending->suspects = reallocarray(ending->suspects, ending->count + 1,
+					sizeof *ending->suspects);
+	if (!ending->suspects)
+		abort();
+	ending->suspects[ending->count++] = (struct suspect){ pid, (uid_t)uid };
+}
+
+static int suspects_compare(const void *left, const void *right)
+{
+	const struct suspect *a = left, *b = right;
+
+	return a->uid != b->uid ? (a->uid > b->uid) - (a->uid < b->uid) : a->pid - b->pid;
+}
+
+/* Search the suspects from..to in a child. It must not outlive us: the device may be mounted again by then. */
+static void search_begin(const struct ending *ending, size_t from, size_t to)
+{
+	const pid_t parent = getpid(), child = searches_count < SEARCHES_MAX ? fork() : -1;
+
+	if (child == 0) {
+		closefrom(STDERR_FILENO + 1);
+		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
+			for (size_t i = from; i < to; i++)
+				user_end(ending, ending->suspects[i].pid);
+		_exit(0);
+	}
+	if (child < 0)
+		return;
+	if (mounts_child_ends(child, SEARCH_MS)) {
+		waitpid(child, NULL, 0);
+		return;
+	}
+	searches[searches_count] = (struct search){ .pid = child,
+						    .uid = ending->suspects[from].uid };
+	snprintf(searches[searches_count++].number, DEVICE_NUMBER_BYTES, "%s",
+		 ending->mounts->number);
+}
+
+/* A user can make the search of his own processes as slow as he likes. That must not delay the search of others. */
+void mounts_users_end(const struct mounts *mounts, int signal, enum mounts_search search)
+{
+	struct ending ending = { .mounts = mounts, .signal = signal, .search = search };
+
+	for (size_t i = searches_count; i-- > 0;)
+		if (waitpid(searches[i].pid, NULL, WNOHANG) != 0)
+			searches[i] = searches[--searches_count];
+	mounts_processes_each(suspect_add, &ending);
+	if (!ending.suspects)
+		return;
+	qsort(ending.suspects, ending.count, sizeof *ending.suspects, suspects_compare);
+	for (size_t from = 0, to = 1; to <= ending.count; to++)
+		if (to == ending.count || ending.suspects[to].uid != ending.suspects[from].uid) {
+			search_begin(&ending, from, to);
+			from = to;
+		}
+	free(ending.suspects);
+}
