@@ -55,7 +55,7 @@ static int options_allow_writes(char *options)
 
 /* A number with major 0 is made up for each mount, and is reused. Then the source tells more. That of a btrfs is any of
  * its devices, by any name. */
-static uint32_t origin_of(const char *number, const char *root, const char *rest)
+uint32_t mounted_origin(const char *number, const char *root, const char *rest)
 {
 	char type[32] = "", source[1024] = "", text[2 * PATH_MAX];
 
@@ -72,6 +72,16 @@ static int is_below(const char *path, const char *folder)
 	return strncmp(path, folder, length) == 0 && path[length] == '/';
 }
 
+/* Does the path lead elsewhere than to the mount with this id? */
+static int is_hidden(uint64_t id, const char *point)
+{
+	struct statx found;
+
+	if (statx(AT_FDCWD, point, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, STATX_MNT_ID, &found))
+		return errno == ENOENT || errno == ENOTDIR;
+	return found.stx_mask & STATX_MNT_ID && found.stx_mnt_id != id;
+}
+
 /* "ID PARENT 98:0 ROOT POINT OPTIONS shared:1 - TYPE SOURCE OPTIONS" */
 static size_t table_read(const char *point, int wants_below, struct mounted stack[MOUNTED_MAX])
 {
@@ -82,18 +92,21 @@ static size_t table_read(const char *point, int wants_below, struct mounted stac
 	while (file && getline(&line, &room, file) > 0) {
 		char *words[5], *next = line, *rest = strstr(line, " - ");
 		struct mounted *it;
+		uint64_t id;
 
 		for (size_t i = 0; i < 5; i++)
 			words[i] = strsep(&next, " ");
 		if (!next || !rest)
 			continue;
 		mounted_path_decode(words[4]);
-		if (wants_below ? !is_below(words[4], point) : strcmp(words[4], point) != 0)
+		id = strtoull(words[0], NULL, 10);
+		if (wants_below ? !is_below(words[4], point) || is_hidden(id, words[4])
+				: strcmp(words[4], point) != 0)
 			continue;
 		count += count < MOUNTED_MAX;
 		it = &stack[count - 1];
-		*it = (struct mounted){ .id = strtoull(words[0], NULL, 10),
-					.origin = origin_of(words[2], words[3], rest) };
+		*it = (struct mounted){ .id = id,
+					.origin = mounted_origin(words[2], words[3], rest) };
 		snprintf(it->number, sizeof it->number, "%s", words[2]);
 		mounted_btrfs_device(rest, it->btrfs);
 		rest = strrchr(rest, ' ');
@@ -118,13 +131,12 @@ int mounted_below(const char *point)
 	return table_read(point, 1, some) > 0;
 }
 
-int mounted_is_hidden(const struct mounted *mounted, const char *point)
+const struct mounted *mounted_visible(const char *point, const struct mounted *stack, size_t count)
 {
-	struct statx found;
-
-	if (statx(AT_FDCWD, point, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, STATX_MNT_ID, &found))
-		return errno == ENOENT || errno == ENOTDIR;
-	return found.stx_mask & STATX_MNT_ID && found.stx_mnt_id != mounted->id;
+	while (count--)
+		if (!is_hidden(stack[count].id, point))
+			return &stack[count];
+	return NULL;
 }
 
 /* The folder in sysfs of the mounted btrfs that has this device; "": none has it. */

@@ -28,17 +28,21 @@ enum { MOUNTED_MAX = 16 };
  * No mounted file system is asked. */
 size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX]);
 
-/* Is anything mounted inside this folder? */
-int mounted_below(const char *point);
+/* The one of those that the path leads to. NULL: a mount on a folder above hides them. It need not be the last, for
+ * propagation also makes copies that are hidden. This may ask the file systems on the path, and so may the next. */
+const struct mounted *mounted_visible(const char *point, const struct mounted *stack, size_t count);
 
-/* Does the path lead elsewhere, for another mount covers a folder above it? */
-int mounted_is_hidden(const struct mounted *mounted, const char *point);
+/* Does a path inside this folder lead to a mount? */
+int mounted_below(const char *point);
 
 /* Is it a file system on this block device? */
 int mounted_is_of(const struct mounted *mounted, const char *number);
 
 /* Decode "\040" and the like in a field of the mount table. */
 void mounted_path_decode(char *text);
+
+/* The origin, from fields of the mount table. `rest`: " - TYPE SOURCE OPTIONS". */
+uint32_t mounted_origin(const char *number, const char *root, const char *rest);
 
 /* btrfs shows a number of its own instead of the device's. `rest`: " - TYPE SOURCE OPTIONS". Returns 0 for other types. */
 int mounted_btrfs_device(const char *rest, char number[DEVICE_NUMBER_BYTES]);

@@ -111,7 +111,8 @@ static void mount_add(struct mounts *mounts, pid_t pid, const char *space, char 
 		return;
 	mounted_path_decode(words[4]);
 	if ((strcmp(words[2], mounts->number) != 0 && !source_is(rest, mounts->number)) ||
-	    (mounts->point && strcmp(words[4], mounts->point) != 0)) {
+	    (mounts->only && (strcmp(words[4], mounts->only->point) != 0 ||
+			      mounted_origin(words[2], words[3], rest) != mounts->only->origin))) {
 		parent = mount_find(mounts, strtol(words[1], NULL, 10));
 		if (!parent || parent->pid != pid)
 			return;
@@ -193,7 +194,7 @@ static int is_still_there(const struct mounts *mounts, const struct mount *mount
 	int found;
 
 	now.number = mounts->number;
-	now.point = mounts->point;
+	now.only = mounts->only;
 	space_read(&now, pid, mount->space);
 	found = mount_find(&now, mount->id) != NULL;
 	mounts_free(&now);
@@ -279,8 +280,8 @@ static int unmount_here(const struct mounts *mounts, const struct mount *mount, 
 	int fd;
 
 	/* After "mount --rbind /dev POINT/dev", the machine's /dev/pts would go with POINT/dev/pts.
-	 * The mount on `point` may be such a bind itself. */
-	if (parent && (parent->parent || mounts->point) && parent->is_shared &&
+	 * The mount of `only` may be such a bind itself. */
+	if (parent && (parent->parent || mounts->only) && parent->is_shared &&
 	    propagation_stop(parent, self))
 		return ESTALE;
 	fd = mount_open(mount, self);
@@ -360,13 +361,14 @@ static void space_end(pid_t pid, void *context)
 
 /* ---- all of it ---- */
 
-void mounts_end(const char *number, const char *point, int signal, enum mounts_search search)
+void mounts_end(const char *number, const struct mounts_only *only, int signal,
+		enum mounts_search search)
 {
 	static struct mounts mounts;
 	int is_busy = 0;
 	mono_t until;
 
-	mounts = (struct mounts){ .number = number, .point = point };
+	mounts = (struct mounts){ .number = number, .only = only };
 	mounts_processes_each(whole_space_look, &mounts);
 	mounts_processes_each(space_look, &mounts);
 	until = mono_add_ms(clock_now(), ROUND_MS);

@@ -12,6 +12,7 @@
 #ifndef HOLDFAST_MOUNTS_H
 #define HOLDFAST_MOUNTS_H
 
+#include <stdint.h>
 #include <sys/types.h>
 
 /* Who counts as a user of a mount. Each includes those before it. */
@@ -21,10 +22,17 @@ enum mounts_search {
 	MOUNTS_HIDDEN, /* threads, and users who hold files that cannot be seen; it may hit a bystander */
 };
 
+/* For a file system that has other mounts, which must stay. A container may have another of its folders on the same path. */
+struct mounts_only {
+	const char *point;
+	uint32_t origin; /* as in struct mounted */
+};
+
 /* `number`: "8:16", as in sysfs. `signal`: for processes that keep it from being unmounted, 0: none.
  * A slow search of one user's processes goes on in a child, which ends with the caller's thread.
- * `point`: only the mounts on this folder, for the file system has others that must stay; NULL: all. */
-void mounts_end(const char *number, const char *point, int signal, enum mounts_search search);
+ * `only` may be NULL. */
+void mounts_end(const char *number, const struct mounts_only *only, int signal,
+		enum mounts_search search);
 
 /* Before giving up: wait for those searches, 20 s at most. Returns whether there was one. */
 int mounts_searches_await(void);

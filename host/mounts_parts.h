@@ -20,7 +20,8 @@ struct mount {
 };
 
 struct mounts {
-	const char *number, *point;
+	const char *number;
+	const struct mounts_only *only;
 	struct mount all[MOUNTS_MAX];
 	size_t count;
 	char spaces[SPACES_MAX][TEXT_BYTES]; /* that were looked at */

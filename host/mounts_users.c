@@ -179,7 +179,7 @@ static int has_mapped(const struct mounts *mounts, pid_t pid)
 	const pid_t child = fork();
 
 	if (child == 0)
-		_exit((!mounts->point && maps_device(mounts, pid)) || maps_mount(mounts, pid));
+		_exit((!mounts->only && maps_device(mounts, pid)) || maps_mount(mounts, pid));
 	return child > 0 && mounts_child_wait(child, MAPS_MS) == 1;
 }
 

@@ -308,33 +308,35 @@ static void promotion_fact(const struct package *package, struct turn_fact *fact
 		fact->promotion = score < PACKAGE_INFINITY ? (int32_t)score : PACKAGE_INFINITY;
 }
 
-/* When a switch fails or returns, the nodes notice that one after the other. Nothing may move in between. So a change that
- * speaks for a move counts only when it has lasted: a loss where the package is, and a return where it is not. */
-static int subnet_is_lacking(const char *name, int is_here)
+/* When a switch fails or returns, the nodes notice that one after the other. Nothing may move in between. So until a change
+ * has lasted, a node keeps what it has and takes nothing new. */
+static int subnet_is_changing(const char *name)
 {
-	const int is_down = json_is_false(json_object_get(subnets.up, name));
 	const mono_t changed = { member_number(subnets.changed_ns, name) };
 
-	if (changed.ns &&
-	    !turn_is_due(mono_add_ms(changed, 2 * (int64_t)packaged.world.conf->polling_ms)))
-		return !is_here;
-	return is_down;
+	return changed.ns &&
+	       !turn_is_due(mono_add_ms(changed, 2 * (int64_t)packaged.world.conf->polling_ms));
 }
 
 int value_fact(const struct package *package, struct turn_fact *fact)
 {
-	int is_down = 0;
+	const int is_promoted = fact->state == COPY_PROMOTING || fact->state == COPY_PROMOTED;
+	int is_any_down = 0, is_any_changing = 0;
 
 	for (unsigned s = 0; s < package->subnets_count; s++) {
-		is_down |= json_is_false(json_object_get(subnets.up, package->subnets[s]));
-		if (subnet_is_lacking(package->subnets[s], fact->state != COPY_HALTED))
+		const int is_down = json_is_false(json_object_get(subnets.up, package->subnets[s]));
+		const int is_changing = subnet_is_changing(package->subnets[s]);
+
+		if (is_changing ? fact->state == COPY_HALTED : is_down)
 			fact->lacks = FAILURE_NETWORK;
+		is_any_down |= is_down;
+		is_any_changing |= is_changing;
 	}
 	if (value_lacking(package, packaged.self))
 		fact->lacks = FAILURE_VALUE;
-	if (package->type == PACKAGE_PROMOTABLE)
+	if (package->type == PACKAGE_PROMOTABLE && (is_promoted || !is_any_changing))
 		promotion_fact(package, fact);
-	return !is_down && !fact->lacks;
+	return !is_any_down && !fact->lacks;
 }
 
 static json_t *item_make(const char *name, int is_known, int is_up)

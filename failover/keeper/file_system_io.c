@@ -11,6 +11,7 @@
  * was mounted. Anything else fails the check (S12), and the stop leaves it alone unless it covers the package's mount.
  */
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -18,6 +19,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
@@ -274,17 +276,17 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 	return taken_read(keeper, resource, taken) ? count : 0;
 }
 
-static int top_check(const struct taken *taken, const struct mounted *top, struct err *err)
+static int top_check(const struct taken *taken, const struct mounted *stack, size_t count,
+		     struct err *err)
 {
-	const char *next = "see findmnt, save what was written there, and unmount it";
+	const struct mounted *top = mounted_visible(taken->point, stack, count);
 
-	if (!taken_is(taken, top))
-		return err_set(err, RC_STATE, next, "%.200s: something else is mounted there",
-			       taken->point);
-	if (mounted_is_hidden(top, taken->point))
-		return err_set(err, RC_STATE, next,
-			       "%.200s: is hidden by a mount on a folder above it", taken->point);
-	return 0;
+	if (top && taken_is(taken, top))
+		return 0;
+	return err_set(err, RC_STATE, "see findmnt, save what was written there, and unmount it",
+		       "%.200s: %s", taken->point,
+		       top ? "something else is mounted there"
+			   : "is hidden by a mount on a folder above it");
 }
 
 /* A mount that is hidden takes no writes any more, and cannot be unmounted. */
@@ -343,7 +345,7 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 
 	if (!count)
 		return err_set(err, RC_STATE, NULL, "%s: is not mounted", directory);
-	if (top_check(&taken, &stack[count - 1], err))
+	if (top_check(&taken, stack, count, err))
 		return err->rc;
 	if (!stack[count - 1].is_writable && !is_read_only(options))
 		return err_set(err, RC_STATE, "see dmesg", "%s: has become read-only", directory);
@@ -460,7 +462,8 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 	if (taken_may_be_used(taken))
 		mounts_end(taken->number, NULL, signal, search);
 	else if (own && !taken->is_device_only)
-		mounts_end(own->number, taken->point, signal, search);
+		mounts_end(own->number, &(struct mounts_only){ taken->point, own->origin }, signal,
+			   search);
 	else
 		return 0;
 	return 1;
@@ -489,8 +492,12 @@ static int remains_await(const struct keeper *keeper, const struct taken *taken,
 	const uint64_t rounds = GRACE_ROUNDS +
 				KILL_ROUNDS * ((uint64_t)keeper->package->umount_retries + 1);
 	enum mounts_search search = MOUNTS_OPEN;
+	const int log = log_open(O_WRONLY);
 	int signal = SIGTERM;
 
+	/* mounts_end() tells there whom it ends. */
+	dup2(log, STDERR_FILENO);
+	close(log);
 	for (uint64_t round = 0; remains_end(taken, signal, search); round += !mounts_late()) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
@@ -620,7 +627,7 @@ int file_system_agent_check(const struct keeper *keeper, const struct resource *
 				     ? taken_look(keeper, resource, &taken, stack)
 				     : 0;
 
-	return count ? top_check(&taken, &stack[count - 1], err) : 0;
+	return count ? top_check(&taken, stack, count, err) : 0;
 }
 
 int file_system_agent_end(const struct keeper *keeper, const struct resource *resource,

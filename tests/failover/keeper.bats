@@ -194,12 +194,16 @@ is_left_alone() {
 
 @test "the stop of a bind mount ends who has a socket or a map there, and spares the mounts of its source" {
 	local bind=('fs_name /run/t/srv' 'fs_directory /run/t/out' 'fs_type none' 'fs_mount_opt rbind')
-	inside sh -c 'mkdir /run/t && mount -t tmpfs --make-shared t /run/t && mkdir -p /run/t/srv/own /run/t/out/inner &&
+	inside sh -c 'mkdir /run/t && mount -t tmpfs --make-shared t /run/t &&
+		mkdir -p /run/t/srv/own /run/t/srv/other /run/t/out/inner &&
 		mount -t tmpfs own /run/t/srv/own && touch /run/t/srv/own/kept && echo x >/run/t/srv/file &&
 		mount -t tmpfs inner /run/t/out/inner'
 	text "${bind[@]}" | ask start running
 	await 'halted*would hide another*'
 	inside umount /run/t/out/inner
+	# A container has another folder on the same path.
+	inside setsid -f unshare --mount sh -c 'mount --bind /run/t/srv/other /run/t/out && cd /run/t/out && exec sleep 1043'
+	eventually pid_of 'sleep 1043'
 	start "${bind[@]}"
 	inside setsid -f python3 -c 'import os, socket; s = socket.socket(socket.AF_UNIX); s.bind("/run/t/out/socket")
 s.set_inheritable(True); os.execvp("sleep", ["sleep", "1041"])'
@@ -209,15 +213,20 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	eventually inside test -e /run/t/mapped
 	halt
 	is_gone 'sleep 1041'
+	logged '(sleep) uses /run/t/out'
+	pid_of 'sleep 1043'
 	inside test -e /run/t/srv/own/kept
 }
 
 @test "a mount that is hidden by one above it fails its check" {
+	# Below a shared folder that is bound to itself, each mount has a hidden copy. That is no fault.
+	inside sh -c 'mkdir /run/above && mount -t tmpfs --make-shared t /run/above && mount --bind /run/above /run/above'
 	text 'fs_name mine' 'fs_directory /run/above/db' 'fs_type tmpfs' | ask start detached
 	await 'detached*ended*'
 	inside sh -c 'mount -t tmpfs cover /run/above && mkdir /run/above/db'
 	ask adopt running
-	await 'failing*is hidden by a mount*'
+	await '@(running|failing)*'
+	[[ $(ask read) == *'is hidden by a mount'* ]]
 	inside umount /run/above
 	halt 'service none'
 }
