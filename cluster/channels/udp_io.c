@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <net/if.h>
 #include <netinet/ip.h>
+#include <stdlib.h>
 
 #include "cluster/channels/channels.h"
 #include "cluster/channels/packet_wire.h"
@@ -94,12 +95,29 @@ static void socket_tune(int fd)
 		setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof(int));
 }
 
-static int subnet_bind(const struct clusterd *daemon, unsigned channel, struct err *err)
+static int subnet_open(struct clusterd *daemon, struct subnet *subnet)
+{
+	subnet->fd = socket(subnet->nodes[daemon->self].any.sa_family,
+			    SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (subnet->fd < 0)
+		return -1;
+	if (uv_poll_init(&daemon->loop, &subnet->poll, subnet->fd) != 0)
+		abort();
+	socket_tune(subnet->fd);
+	subnet->poll.data = daemon;
+	uv_poll_start(&subnet->poll, UV_READABLE, readable);
+	return 0;
+}
+
+static int subnet_bind(struct clusterd *daemon, unsigned channel, struct err *err)
 {
 	const struct cluster_address *own = &daemon->conf->nodes[daemon->self].heartbeats[channel];
 	const union ip_address *address = udp_address(daemon->self, channel);
 	struct subnet *subnet = &subnets[channel];
 
+	if (subnet->fd < 0 && subnet_open(daemon, subnet))
+		return err_set(err, RC_UNREACHABLE, "check that the kernel has this version of IP",
+			       "has no socket for %s (%s)", own->ip, strerror(errno));
 	if (own->interface && socket_follow(subnet->fd, own->interface) != 0)
 		return err_set(err, RC_UNREACHABLE, "check NETWORK_INTERFACE with \"ip link\"",
 			       "cannot use %s (%s)", own->interface, strerror(errno));
@@ -138,6 +156,7 @@ static int begin(struct clusterd *daemon, struct err *err)
 {
 	const struct cluster_conf *conf = daemon->conf;
 
+	(void)err;
 	for (unsigned c = 0; c < conf->heartbeats_count; c++) {
 		struct subnet *subnet = &subnets[c];
 		struct err told_by_tick = { 0 };
@@ -146,16 +165,7 @@ static int begin(struct clusterd *daemon, struct err *err)
 			if (conf->nodes[n].name)
 				subnet->nodes[n] = ip_address_of(conf->nodes[n].heartbeats[c].ip,
 								 conf->port);
-		subnet->fd = socket(subnet->nodes[daemon->self].any.sa_family,
-				    SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-		if (subnet->fd < 0 || uv_poll_init(&daemon->loop, &subnet->poll, subnet->fd) != 0)
-			return err_set(err, RC_INTERNAL,
-				       "check that the kernel has this version of IP",
-				       "%s: no socket (%s)",
-				       conf->nodes[daemon->self].heartbeats[c].ip, strerror(errno));
-		socket_tune(subnet->fd);
-		subnet->poll.data = daemon;
-		uv_poll_start(&subnet->poll, UV_READABLE, readable);
+		subnet->fd = -1;
 		subnet_bind(daemon, c, &told_by_tick);
 	}
 	return 0;
