@@ -170,31 +170,40 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 	return 0;
 }
 
-static int has_read_disks(const json_t *status, const void *context)
+static int awaits_disk(const json_t *status)
 {
 	const json_t *arbiter;
 	size_t i;
 
-	(void)context;
 	json_array_foreach (json_object_get(status, "arbiters"), i, arbiter) {
 		if (clusterd_arbiter_is_coming(arbiter))
-			return 0;
+			return 1;
 	}
-	return 1;
+	return 0;
 }
 
-/* The lock disk may know later views, and serves no epoch below them. So a node that has just booted reads it first. */
+/* The lock disk may know later views, and serves no epoch below them. So a node that has just booted reads it first.
+ * lockd watches its slot for about seven timeouts; on a disk that takes no writes it never ends. */
 static json_t *informed_status(struct admin *admin, unsigned node)
 {
+	enum { TIMEOUTS = 10, TIMEOUT_LEAST_MS = 2000, LOOK_MS = 200 };
 	json_t *status = admin_status(admin, node);
+	const int64_t member_ms = member_number(json_object_get(status, "timing"), "member_ms");
+	const int64_t wait_ms = TIMEOUTS *
+				(member_ms > TIMEOUT_LEAST_MS ? member_ms : TIMEOUT_LEAST_MS);
+	const mono_t until = mono_min(admin_deadline(admin), mono_add_ms(clock_now(), wait_ms));
 
-	if (!status || has_read_disks(status, NULL))
-		return status;
-	json_decref(status);
-	cli_warn(admin->cli, "lockd still watches its slot; the lock disk is read first");
-	return admin_await(admin, node, "read the lock disk", has_read_disks, NULL)
-		       ? NULL
-		       : admin_status(admin, node);
+	if (awaits_disk(status))
+		cli_warn(admin->cli, "waiting up to %d s for lockd to read the lock disk",
+			 (int)(mono_left_ms(clock_now(), until) + 500) / 1000);
+	while (awaits_disk(status) && mono_before(clock_now(), until)) {
+		json_decref(status);
+		clock_sleep_until(mono_add_ms(clock_now(), LOOK_MS));
+		status = admin_status(admin, node);
+	}
+	if (awaits_disk(status))
+		cli_warn(admin->cli, "going on without the lock disk; see holdfast lock status");
+	return status;
 }
 
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
