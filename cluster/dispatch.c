@@ -16,6 +16,16 @@ static uint32_t beat_ms(const struct dispatch *node)
 	return timing_beat_ms(node->views.config.member_ms);
 }
 
+/* S5: the next start need not prove the end of an incarnation that has halted. A view may name it only after that. */
+static void stop_record(struct dispatch *node)
+{
+	const struct report *own = &node->views.reports[node->self];
+	const uint32_t named = node->views.view.incarnations[node->self];
+
+	if (report_answers_for(own, named))
+		store_core_stopped(&node->store, named);
+}
+
 /* A decided view is accepted from anyone. A quorum is needed to claim, not to learn. */
 static void view_learn(struct dispatch *node, const struct view *view)
 {
@@ -29,6 +39,8 @@ static void view_learn(struct dispatch *node, const struct view *view)
 	view_core_view(&node->views, view);
 	is_coordinator = view_core_is_coordinator(&node->views);
 	store_core_view(&node->store, view);
+	if (node->views.reports[node->self].state == NODE_LEAVING)
+		stop_record(node);
 	log_core_view(&node->log, view, is_coordinator);
 	takeover_core_view(&node->takeover, node->now, view, is_coordinator);
 	arbiter_core_view(&node->arbiters, node->now, view);
@@ -616,12 +628,9 @@ int dispatch_confirm(struct dispatch *node, mono_t now, uint64_t epoch, unsigned
 
 void dispatch_leave(struct dispatch *node, mono_t now)
 {
-	uint32_t named = node->views.view.incarnations[node->self];
-
 	if (!event_begin(node, now))
 		return;
 	view_core_leave(&node->views, now);
-	if (report_answers_for(&node->views.reports[node->self], named))
-		store_core_stopped(&node->store, named);
+	stop_record(node);
 	event_end(node);
 }

@@ -278,6 +278,15 @@ static uint64_t claim_epoch(const struct view_core *core, const struct view_fact
 	return core->view.epoch + 1;
 }
 
+/* An incarnation that halts before any view has named it may go at any moment. The next start would count it as lost. */
+static int names_a_leaver(const struct view_core *core, nodes_t departing)
+{
+	FOR_EACH_NODE (n, departing)
+		if (!report_answers_for(&core->reports[n], core->view.incarnations[n]))
+			return 1;
+	return 0;
+}
+
 void view_plan_make(const struct view_core *core, const struct view_facts *facts,
 		    struct view_plan *plan)
 {
@@ -329,8 +338,10 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	view_complete(core, view->lost & ~facts->ended, next);
 
 	/* A ballot that was begun stops log and leases. It is completed, if only with the same view. */
-	plan->is_due = view_differs(view, next) || core->has_claimed || census.pending & serving;
-	plan->is_due |= relieves_coordinator(core) || next->epoch != view->epoch + 1;
+	plan->is_due = core->has_claimed || census.pending & serving;
+	if (!names_a_leaver(core, next->members & census.departing))
+		plan->is_due |= view_differs(view, next) || relieves_coordinator(core) ||
+				next->epoch != view->epoch + 1;
 	/* Nodes that we do not hear may be the better side. It gets the first try. */
 	plan->is_worse = clique_best(&graph, view->members) != plan->clique;
 	plan->turn = turn_among(core, heirs);

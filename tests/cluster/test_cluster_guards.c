@@ -585,6 +585,27 @@ static void replica_that_needs_an_era_gets_one(void **state)
 	assert_true(view_succeeds(&core.proposal, pair.epoch));
 }
 
+/* n2 has restarted, and both halt. It may go before it learns of a view, and then cannot record its halt. */
+static void no_claim_names_who_has_halted(void **state)
+{
+	struct report report = { .incarnation = 99,
+				 .epoch = pair.epoch,
+				 .state = NODE_LEAVING,
+				 .store = { .version.identity = 22, .is_trusted = 1 } };
+	struct view_core core;
+
+	(void)state;
+	begin(&core);
+	view_core_view(&core, &pair);
+	view_core_leave(&core, start);
+	does(&core, &report, VIEW_CLAIM);
+	assert_false(core.clique);
+	/* A ballot that was begun is completed. */
+	report.store.proposers = 2;
+	does(&core, &report, VIEW_CLAIM);
+	assert_true(core.clique);
+}
+
 static void need_for_an_era_outlasts_the_word(void **state)
 {
 	static struct dispatch node = { .self = 1,
@@ -788,6 +809,7 @@ int main(void)
 		cmocka_unit_test(no_decree_beside_a_node_in_another_view),
 		cmocka_unit_test(no_decree_beside_a_half_that_may_go_on),
 		cmocka_unit_test(replica_that_needs_an_era_gets_one),
+		cmocka_unit_test(no_claim_names_who_has_halted),
 		cmocka_unit_test(need_for_an_era_outlasts_the_word),
 		cmocka_unit_test(only_a_restarted_replica_waits_and_only_for_our_history),
 		cmocka_unit_test(named_incarnation_borrows_nothing),

@@ -260,6 +260,35 @@ static void newcomer_that_leaves_waits_for_the_claim(void **state)
 	assert_true(machines[1].node.views.is_quorate);
 }
 
+static void all_leave(void)
+{
+	FOR_EACH_NODE (n, ALL)
+		dispatch_leave(&machines[n].node, now);
+	seconds_pass(20);
+	FOR_EACH_NODE (n, ALL)
+		assert_false(machines[n].is_on);
+}
+
+static void halt_at_any_moment_of_a_start_loses_nobody(void **state)
+{
+	(void)state;
+	create(ALL);
+	for (unsigned ms = 0; ms < 3 * MEMBER_MS; ms += STEP_MS) {
+		all_leave();
+		FOR_EACH_NODE (n, ALL)
+			boot(n, ALL, 0);
+		ms_pass(ms);
+		all_leave();
+		FOR_EACH_NODE (n, ALL)
+			boot(n, ALL, 0);
+		seconds_pass(10);
+		assert_int_equal(view_of(1)->members, ALL);
+		assert_int_equal(view_of(1)->lost | machines[1].proven | machines[2].proven |
+					 machines[3].proven,
+				 0);
+	}
+}
+
 static void store_that_cannot_be_saved_admits_nobody(void **state)
 {
 	(void)state;
@@ -425,6 +454,7 @@ int main(void)
 		cmocka_unit_test(old_configuration_proves_nothing),
 		cmocka_unit_test(node_that_is_being_removed_is_not_admitted),
 		cmocka_unit_test(newcomer_that_leaves_waits_for_the_claim),
+		cmocka_unit_test(halt_at_any_moment_of_a_start_loses_nobody),
 		cmocka_unit_test(store_that_cannot_be_saved_admits_nobody),
 		cmocka_unit_test(timeout_gives_up_no_node_that_is_seen_on_disk),
 		cmocka_unit_test(old_configuration_yields_to_a_new_one_only),
