@@ -22,15 +22,13 @@ static int systemctl(const char *verb, const char *option, const char *name, cha
 }
 
 /* Each line of `shown` has a newline before it too. systemd does not answer while it re-executes itself. */
-static int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
+static int properties_show(const char *name, const char *option, char shown[SHOWN_BYTES],
+			   struct err *err)
 {
 	const mono_t until = mono_add_ms(clock_now(), ANSWER_MS);
 
 	shown[0] = '\n';
-	while (systemctl("show",
-			 "--property=LoadState,ActiveState,SubState,UnitFileState,ControlGroup,"
-			 "Triggers,TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy",
-			 name, shown + 1, err)) {
+	while (systemctl("show", option, name, shown + 1, err)) {
 		if (mono_reached(clock_now(), until))
 			return err->rc;
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
@@ -38,9 +36,32 @@ static int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 	return 0;
 }
 
+static int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
+{
+	return properties_show(
+		name,
+		"--property=LoadState,ActiveState,SubState,UnitFileState,ControlGroup,Accept,"
+		"TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy",
+		shown, err);
+}
+
+/* Apart from the rest, for a socket lists each of its connections there. */
+static int triggers_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
+{
+	return properties_show(name, "--property=Triggers", shown, err);
+}
+
+/* Of all units that a pattern has matched. S1: what was cut off may be active. */
 static int is_down(const char *shown)
 {
-	return strstr(shown, "\nActiveState=inactive\n") || strstr(shown, "\nActiveState=failed\n");
+	static const char key[] = "\nActiveState=";
+
+	for (const char *at = shown; (at = strstr(at, key));) {
+		at += strlen(key);
+		if (strncmp(at, "inactive\n", 9) != 0 && strncmp(at, "failed\n", 7) != 0)
+			return 0;
+	}
+	return strlen(shown) + 2 < SHOWN_BYTES;
 }
 
 static int is_enabled(const char *shown)
@@ -125,14 +146,15 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 }
 
 /* Is it the trigger of a later unit that is down? Then that one's check tells, and its start starts both. */
-static int is_down_with_later(const struct keeper *keeper, const struct resource *unit,
-			      const char *shown)
+static int is_down_with_later(const struct keeper *keeper, const struct resource *unit)
 {
 	char other[SHOWN_BYTES];
 	struct names names;
 	struct err ignored;
 
-	FOR_EACH_NAME (name, &names, shown, "\nTriggers=") {
+	if (triggers_show(unit->name, other, &ignored))
+		return 0;
+	FOR_EACH_NAME (name, &names, other, "\nTriggers=") {
 		const struct resource *later = named(keeper, name);
 
 		if (later && later > unit && unit_show(name, other, &ignored) == 0 &&
@@ -157,7 +179,7 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 	if (strstr(shown, "\nSubState=auto-restart"))
 		return err_set(err, RC_STATE, "see systemctl status",
 			       "it has ended, and waits for its Restart=");
-	if (!is_down(shown) || is_down_with_later(keeper, unit, shown))
+	if (!is_down(shown) || is_down_with_later(keeper, unit))
 		return 0;
 	return err_set(err, RC_STATE, "see systemctl status", "it is not active");
 }
@@ -174,8 +196,12 @@ static int triggers_start(const struct keeper *keeper, const struct resource *un
 			continue;
 		if (unit_show(it->name, shown, err))
 			return err->rc;
+		if (!is_down(shown))
+			continue;
+		if (triggers_show(it->name, shown, err))
+			return err->rc;
 		FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
-			if (is_down(shown) && named(keeper, name) == unit &&
+			if (named(keeper, name) == unit &&
 			    systemctl("start", "--no-ask-password", it->name, NULL, err))
 				return RC_STATE;
 	}
@@ -198,10 +224,36 @@ static int name_kill(const char *name, struct err *err)
 	return systemctl("kill", "--signal=KILL", name, NULL, err);
 }
 
+/* What a socket, a timer or a path may have started, as a line "Triggers=". Connections come and go, so a pattern stands
+ * for their services. */
+static int triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
+{
+	const char *kind = strrchr(name, '.');
+
+	shown[0] = '\0';
+	if (!kind || strcmp(kind, ".service") == 0)
+		return 0;
+	if (unit_show(name, shown, err))
+		return err->rc;
+	if (!strstr(shown, "\nAccept=yes\n"))
+		return triggers_show(name, shown, err);
+	snprintf(shown, SHOWN_BYTES, "\nTriggers=%.*s@[0-9]*.service\n",
+		 (int)((strchr(name, '@') ?: kind) - name), name);
+	return 0;
+}
+
 int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
+	const int rc = name_kill(unit->name, err);
+	char shown[SHOWN_BYTES];
+	struct names names;
+
 	(void)keeper;
-	return name_kill(unit->name, err);
+	if (triggered_show(unit->name, shown, err))
+		return err->rc;
+	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
+		name_kill(name, err);
+	return rc;
 }
 
 static int name_stop(const char *name, struct err *err)
@@ -210,8 +262,11 @@ static int name_stop(const char *name, struct err *err)
 	mono_t until;
 
 	systemctl("stop", "--no-ask-password", name, NULL, err);
+	/* Else hundreds that were killed would fill the answer. */
+	if (strchr(name, '*'))
+		systemctl("reset-failed", "--quiet", name, NULL, err);
 	until = mono_add_ms(clock_now(), EMPTY_MS);
-	while (unit_show(name, shown, err) == 0) {
+	while (properties_show(name, "--property=ActiveState,ControlGroup", shown, err) == 0) {
 		if (!is_down(shown))
 			return err_set(err, RC_STATE, "see systemctl status",
 				       "%.100s is still active", name);
@@ -241,10 +296,11 @@ static int unit_stop(const struct keeper *keeper, const struct resource *unit, s
 	FOR_EACH_NAME (name, &names, shown, "\nTriggeredBy=")
 		if (name_stop(name, err))
 			return err->rc;
-	if (name_stop(unit->name, err))
+	if (name_stop(unit->name, err) || triggered_show(unit->name, shown, err))
 		return err->rc;
+	/* An earlier one has a stop of its own to come. A later one may have been started before its turn. */
 	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
-		if (!named(keeper, name) && name_stop(name, err))
+		if ((named(keeper, name) ?: unit) >= unit && name_stop(name, err))
 			return err->rc;
 	return 0;
 }

@@ -26,6 +26,8 @@ setup_file() {
 	unit wanted 'ExecStart=/bin/sleep 1006'
 	unit called 'ExecStart=/bin/sleep 1005' '[Unit]' Requires=called.socket
 	printf '%s\n' '[Socket]' ListenStream=/run/called | inside install -m644 /dev/stdin /run/systemd/user/called.socket
+	unit each@ 'ExecStart=/bin/sleep 1008' StandardInput=socket KillSignal=SIGCONT
+	printf '%s\n' '[Socket]' ListenStream=/run/each Accept=yes | inside install -m644 /dev/stdin /run/systemd/user/each.socket
 	unit eager 'ExecStart=/bin/sleep 1007'
 	printf '%s\n' '[Path]' PathExists=/run | inside install -m644 /dev/stdin /run/systemd/user/eager.path
 	unit looping 'ExecStart=/bin/sleep 1004' Restart=always RestartSec=1h
@@ -96,6 +98,24 @@ teardown_file() {
 	eventually inside systemctl -q is-active eager.path
 	halt
 	is_gone '/bin/sleep 1007'
+}
+
+@test "S11: a unit that its trigger has started before its turn is stopped" {
+	start 'systemd_unit eager.path' 'service_name s' 'service_cmd "/bin/sleep 1009"' 'service_ready_cmd /bin/false' \
+		'service_start_timeout 900' 'systemd_unit eager'
+	eventually pid_of '/bin/sleep 1007'
+	halt
+	is_gone '/bin/sleep 1007'
+}
+
+@test "S11: the services of a socket's connections are killed when all must end at once" {
+	start 'systemd_unit each.socket' 'unit_halt_timeout 900'
+	await 'running*'
+	inside python3 -c 'import socket; socket.socket(socket.AF_UNIX).connect("/run/each")'
+	eventually pid_of '/bin/sleep 1008'
+	ask tell halted stop_ms=1
+	KEEPER_PATIENCE=${KEEPER_PATIENCE:-30} await 'halted * ended*'
+	is_gone '/bin/sleep 1008'
 }
 
 @test "what systemd would leave running is killed" {
