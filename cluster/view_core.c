@@ -283,6 +283,8 @@ static int is_recorded(const struct view_core *core)
 /* May a claim still name this node, because it began before its proposer heard that the node leaves? */
 static int may_be_admitted(const struct view_core *core, const struct view_facts *facts)
 {
+	if (core->is_claiming || facts->store.proposers)
+		return !mono_is_never(core->unnamed_left_at);
 	FOR_EACH_NODE (n, core->view.replicas & facts->heard)
 		if (!mono_before(core->unnamed_left_at, core->written_after[n]) ||
 		    core->reports[n].is_proposing || core->reports[n].store.proposers)

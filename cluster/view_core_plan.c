@@ -338,10 +338,10 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	view_complete(core, view->lost & ~facts->ended, next);
 
 	/* A ballot that was begun stops log and leases. It is completed, if only with the same view. */
-	plan->is_due = core->has_claimed || census.pending & serving;
+	plan->is_due = (census.pending & serving) != 0;
 	if (!names_a_leaver(core, next->members & census.departing))
-		plan->is_due |= view_differs(view, next) || relieves_coordinator(core) ||
-				next->epoch != view->epoch + 1;
+		plan->is_due |= core->has_claimed || view_differs(view, next) ||
+				relieves_coordinator(core) || next->epoch != view->epoch + 1;
 	/* Nodes that we do not hear may be the better side. It gets the first try. */
 	plan->is_worse = clique_best(&graph, view->members) != plan->clique;
 	plan->turn = turn_among(core, heirs);

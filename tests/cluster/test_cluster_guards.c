@@ -606,6 +606,31 @@ static void no_claim_names_who_has_halted(void **state)
 	assert_true(core.clique);
 }
 
+/* Its own store holds a value that may name it. The next start would adopt that. */
+static void newcomer_waits_for_its_own_ballot(void **state)
+{
+	const mono_t now = mono_add_ms(start, 3000);
+	struct view_facts facts = {
+		.now = now,
+		.beat_at = now,
+		.store = { .version.identity = 21, .is_trusted = 1, .proposers = 1 }
+	};
+	struct view view = pair;
+	struct view_core core;
+	struct view_out out;
+
+	(void)state;
+	view.incarnations[1] = 5;
+	begin(&core);
+	view_core_view(&core, &view);
+	view_core_leave(&core, start);
+	view_core_step(&core, &facts, &out);
+	assert_false(core.is_unheeded);
+	facts.store.proposers = 0;
+	view_core_step(&core, &facts, &out);
+	assert_true(core.is_unheeded);
+}
+
 static void need_for_an_era_outlasts_the_word(void **state)
 {
 	static struct dispatch node = { .self = 1,
@@ -810,6 +835,7 @@ int main(void)
 		cmocka_unit_test(no_decree_beside_a_half_that_may_go_on),
 		cmocka_unit_test(replica_that_needs_an_era_gets_one),
 		cmocka_unit_test(no_claim_names_who_has_halted),
+		cmocka_unit_test(newcomer_waits_for_its_own_ballot),
 		cmocka_unit_test(need_for_an_era_outlasts_the_word),
 		cmocka_unit_test(only_a_restarted_replica_waits_and_only_for_our_history),
 		cmocka_unit_test(named_incarnation_borrows_nothing),

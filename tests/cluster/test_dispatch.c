@@ -260,11 +260,14 @@ static void newcomer_that_leaves_waits_for_the_claim(void **state)
 	assert_true(machines[1].node.views.is_quorate);
 }
 
-static void all_leave(void)
+/* One after the other, from `first` on. */
+static void all_leave(unsigned first, unsigned gap_ms)
 {
-	FOR_EACH_NODE (n, ALL)
-		dispatch_leave(&machines[n].node, now);
-	seconds_pass(20);
+	for (unsigned i = 0; i < NODES; i++) {
+		dispatch_leave(&machines[(first + i) % NODES + 1].node, now);
+		ms_pass(gap_ms);
+	}
+	seconds_pass(10);
 	FOR_EACH_NODE (n, ALL)
 		assert_false(machines[n].is_on);
 }
@@ -272,21 +275,22 @@ static void all_leave(void)
 static void halt_at_any_moment_of_a_start_loses_nobody(void **state)
 {
 	(void)state;
-	create(ALL);
-	for (unsigned ms = 0; ms < 3 * MEMBER_MS; ms += STEP_MS) {
-		all_leave();
-		FOR_EACH_NODE (n, ALL)
-			boot(n, ALL, 0);
-		ms_pass(ms);
-		all_leave();
-		FOR_EACH_NODE (n, ALL)
-			boot(n, ALL, 0);
-		seconds_pass(10);
-		assert_int_equal(view_of(1)->members, ALL);
-		assert_int_equal(view_of(1)->lost | machines[1].proven | machines[2].proven |
-					 machines[3].proven,
-				 0);
-	}
+	for (unsigned round = 0; round < 3 * NODES; round++)
+		for (unsigned ms = 0; ms < 2 * MEMBER_MS; ms += STEP_MS) {
+			create(ALL);
+			all_leave(0, 0);
+			FOR_EACH_NODE (n, ALL)
+				boot(n, ALL, 0);
+			ms_pass(ms);
+			all_leave(round % NODES, round / NODES * STEP_MS);
+			FOR_EACH_NODE (n, ALL)
+				boot(n, ALL, 0);
+			seconds_pass(10);
+			assert_int_equal(view_of(1)->members, ALL);
+			assert_int_equal(view_of(1)->lost | machines[1].proven |
+						 machines[2].proven | machines[3].proven,
+					 0);
+		}
 }
 
 static void store_that_cannot_be_saved_admits_nobody(void **state)
