@@ -90,6 +90,17 @@ static int is_first_start(const struct keeper_core *core, unsigned item)
 	return core->items[item].call == CALL_START;
 }
 
+/* A unit that runs already has its files open below the mounts that are to come. Addresses start beside the rest. */
+static int begins_package(const struct keeper_core *core, unsigned item)
+{
+	unsigned first = 1;
+
+	while (first < core->count && core->package->resources[first - 1].kind == RESOURCE_ADDRESS)
+		first++;
+	return item == first && core->items[item].call == CALL_START &&
+	       !core->items[item].has_started;
+}
+
 static int group_choose(const struct keeper *keeper, const struct resource *resource,
 			enum keep_call call, struct err *err)
 {
@@ -163,6 +174,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	if (it->call == CALL_CLEAR)
 		return OUTCOME_DONE;
 	if (group_choose(keeper, resource, it->call, err) ||
+	    (begins_package(core, item) && units_clear(keeper, resource, err)) ||
 	    (is_first_start(core, item) && storage_refresh(keeper, err)) ||
 	    (is_program(resource) && program_environment(keeper, err)))
 		return is_program(resource) ? OUTCOME_REFUSED : OUTCOME_FAILED;

@@ -28,6 +28,9 @@ enum {
 
 resource_call agent_promote, agent_demote, agent_check_promoted, agent_stop_killed, unit_kill;
 
+/* Stop the package's units that are active, from this resource on. */
+resource_call units_clear;
+
 static inline unsigned item_of(const struct keeper *keeper, const struct resource *resource)
 {
 	return (unsigned)(resource - keeper->package->resources) + 1;

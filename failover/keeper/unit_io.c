@@ -242,18 +242,39 @@ static int triggered_show(const char *name, char shown[SHOWN_BYTES], struct err 
 	return 0;
 }
 
+/* The next unit of the package, from this resource on, that is active though it has not been started; NULL: none, or an
+ * error. One that is enabled is the machine's, and its start is refused. */
+static const struct resource *stray_find(const struct keeper *keeper, const struct resource *from,
+					 struct err *err)
+{
+	char shown[SHOWN_BYTES];
+
+	err->rc = 0;
+	for (; from < keeper->package->resources + keeper->package->resources_count; from++) {
+		if (from->kind != RESOURCE_UNIT)
+			continue;
+		if (unit_show(from->name, shown, err))
+			return NULL;
+		err->rc = 0; /* of a try that was repeated */
+		if (!is_down(shown) && !is_enabled(shown))
+			return from;
+	}
+	return NULL;
+}
+
 int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	const int rc = name_kill(unit->name, err);
 	char shown[SHOWN_BYTES];
 	struct names names;
 
-	(void)keeper;
+	name_kill(unit->name, err);
 	if (triggered_show(unit->name, shown, err))
 		return err->rc;
 	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
 		name_kill(name, err);
-	return rc;
+	while ((unit = stray_find(keeper, unit + 1, err)))
+		name_kill(unit->name, err);
+	return err->rc;
 }
 
 static int name_stop(const char *name, struct err *err)
@@ -286,7 +307,7 @@ static int name_stop(const char *name, struct err *err)
 }
 
 /* S11: a socket, a timer or a path would start the unit again. And what such a unit has started must not outlast it. */
-static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
+static int alone_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 	struct names names;
@@ -296,13 +317,31 @@ static int unit_stop(const struct keeper *keeper, const struct resource *unit, s
 	FOR_EACH_NAME (name, &names, shown, "\nTriggeredBy=")
 		if (name_stop(name, err))
 			return err->rc;
+	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=")
+		if (named(keeper, name) && name_stop(name, err))
+			return err->rc;
 	if (name_stop(unit->name, err) || triggered_show(unit->name, shown, err))
 		return err->rc;
-	/* An earlier one has a stop of its own to come. A later one may have been started before its turn. */
 	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
-		if ((named(keeper, name) ?: unit) >= unit && name_stop(name, err))
+		if (!named(keeper, name) && name_stop(name, err))
 			return err->rc;
 	return 0;
+}
+
+int units_clear(const struct keeper *keeper, const struct resource *from, struct err *err)
+{
+	for (; (from = stray_find(keeper, from, err)); from++) {
+		keeper_say("unit %s: is active before its turn, and is stopped", from->name);
+		if (alone_stop(keeper, from, err))
+			break;
+	}
+	return err->rc;
+}
+
+/* S11: it may have pulled in or triggered later ones. If the start has not reached them, they get no stop of their own. */
+static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	return alone_stop(keeper, unit, err) ?: units_clear(keeper, unit + 1, err);
 }
 
 const struct resource_driver unit_driver = {

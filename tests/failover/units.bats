@@ -28,6 +28,8 @@ setup_file() {
 	printf '%s\n' '[Socket]' ListenStream=/run/called | inside install -m644 /dev/stdin /run/systemd/user/called.socket
 	unit each@ 'ExecStart=/bin/sleep 1008' StandardInput=socket KillSignal=SIGCONT
 	printf '%s\n' '[Socket]' ListenStream=/run/each Accept=yes | inside install -m644 /dev/stdin /run/systemd/user/each.socket
+	unit held 'ExecStart=/bin/sleep 1010' '[Unit]' StartLimitIntervalSec=0
+	printf '%s\n' '[Unit]' Upholds=held.service | inside install -m644 /dev/stdin /run/systemd/user/up.target
 	unit eager 'ExecStart=/bin/sleep 1007'
 	printf '%s\n' '[Path]' PathExists=/run | inside install -m644 /dev/stdin /run/systemd/user/eager.path
 	unit looping 'ExecStart=/bin/sleep 1004' Restart=always RestartSec=1h
@@ -116,6 +118,19 @@ teardown_file() {
 	ask tell halted stop_ms=1
 	KEEPER_PATIENCE=${KEEPER_PATIENCE:-30} await 'halted * ended*'
 	is_gone '/bin/sleep 1008'
+}
+
+@test "a unit that runs already is stopped before anything starts; one that is upheld stays down" {
+	local stray
+	inside systemctl start held
+	stray=$(eventually pid_of '/bin/sleep 1010')
+	script pre
+	start "external_pre_script $T/pre" 'systemd_unit up.target' 'systemd_unit held'
+	await 'running*'
+	logged 'held: is active before its turn'
+	[ "$(eventually pid_of '/bin/sleep 1010')" != "$stray" ]
+	halt
+	is_gone '/bin/sleep 1010'
 }
 
 @test "what systemd would leave running is killed" {
