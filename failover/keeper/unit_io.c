@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "failover/keeper/keeper.h"
+#include "failover/package_names_wire.h"
 #include "host/clock.h"
 
 enum { SHOWN_BYTES = 8192, ANSWER_MS = 3000, EMPTY_MS = 3000, AGAIN_MS = 50 };
@@ -38,11 +39,11 @@ static int properties_show(const char *name, const char *option, char shown[SHOW
 
 static int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 {
-	return properties_show(
-		name,
-		"--property=LoadState,ActiveState,SubState,UnitFileState,ControlGroup,Accept,"
-		"TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy",
-		shown, err);
+	return properties_show(name,
+			       "--property=Id,Job,RefuseManualStop,"
+			       "LoadState,ActiveState,SubState,UnitFileState,ControlGroup,Accept,"
+			       "TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy",
+			       shown, err);
 }
 
 /* Apart from the rest, for a socket lists each of its connections there. */
@@ -129,11 +130,46 @@ static int starters_check(const char *shown, struct err *err)
 	return 0;
 }
 
+static int is_mount(const struct resource *it)
+{
+	return it->kind == RESOURCE_UNIT
+		       ? strcmp(strrchr(it->name, '.') ?: "", ".mount") == 0
+		       : package_agent_setting(it, "Filesystem", "device") != NULL;
+}
+
+/* What it pulls in ahead of a mount would write below that mount. */
+static int order_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	static const char *const keys[] = { "\nWants=", "\nRequires=", "\nBindsTo=", "\nUpholds=",
+					    "\nTriggers=" };
+	const struct resource *mount = unit + 1,
+			      *end = keeper->package->resources + keeper->package->resources_count;
+	char shown[SHOWN_BYTES];
+	struct names names;
+
+	while (mount < end && !is_mount(mount))
+		mount++;
+	if (mount == end)
+		return 0;
+	if (properties_show(unit->name, "--property=Wants,Requires,BindsTo,Upholds,Triggers", shown,
+			    err))
+		return err->rc;
+	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+		FOR_EACH_NAME (name, &names, shown, keys[k])
+			if ((named(keeper, name) ?: unit) > mount)
+				return err_set(err, RC_CONFIG, "name the mount first",
+					       "it would start %.100s before %s is mounted", name,
+					       mount->name);
+	}
+	return 0;
+}
+
 static int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
+	struct names names;
+	const char *id;
 
-	(void)keeper;
 	if (unit_show(unit->name, shown, err))
 		return err->rc;
 	if (!strstr(shown, "\nLoadState=loaded\n"))
@@ -142,7 +178,14 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 	if (is_enabled(shown))
 		return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
 			       "it is enabled, so systemd would start it without the cluster");
-	return starters_check(shown, err);
+	if (strstr(shown, "\nRefuseManualStop=yes\n"))
+		return err_set(err, RC_CONFIG, "override that with systemctl edit",
+			       "it has RefuseManualStop=yes, so it could not be stopped");
+	/* systemd names it so wherever it tells of other units. */
+	id = names_first(&names, shown, "\nId=");
+	if (id && named(keeper, id) != unit)
+		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
+	return starters_check(shown, err) ?: order_check(keeper, unit, err);
 }
 
 /* Is it the trigger of a later unit that is down? Then that one's check tells, and its start starts both. */
@@ -242,7 +285,7 @@ static int triggered_show(const char *name, char shown[SHOWN_BYTES], struct err 
 	return 0;
 }
 
-/* The next unit of the package, from this resource on, that is active though it has not been started; NULL: none, or an
+/* The next unit of the package, from this resource on, that is active, has processes or waits to start; NULL: none, or an
  * error. One that is enabled is the machine's, and its start is refused. */
 static const struct resource *stray_find(const struct keeper *keeper, const struct resource *from,
 					 struct err *err)
@@ -256,7 +299,8 @@ static const struct resource *stray_find(const struct keeper *keeper, const stru
 		if (unit_show(from->name, shown, err))
 			return NULL;
 		err->rc = 0; /* of a try that was repeated */
-		if (!is_down(shown) && !is_enabled(shown))
+		if (!is_enabled(shown) && (!is_down(shown) || strstr(shown, "\nControlGroup=/") ||
+					   !strstr(shown, "\nJob=\n")))
 			return from;
 	}
 	return NULL;

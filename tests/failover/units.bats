@@ -30,6 +30,11 @@ setup_file() {
 	printf '%s\n' '[Socket]' ListenStream=/run/each Accept=yes | inside install -m644 /dev/stdin /run/systemd/user/each.socket
 	unit held 'ExecStart=/bin/sleep 1010' '[Unit]' StartLimitIntervalSec=0
 	printf '%s\n' '[Unit]' Upholds=held.service | inside install -m644 /dev/stdin /run/systemd/user/up.target
+	unit stubborn 'ExecStart=/bin/sleep 1001' '[Unit]' RefuseManualStop=yes
+	inside ln -s plain.service /run/systemd/user/nickname.service
+	unit slow Type=oneshot 'ExecStart=/bin/sleep 1011'
+	unit back 'ExecStart=/bin/sleep 1012' '[Unit]' Wants=slow.service After=slow.service
+	unit front 'ExecStart=/bin/sleep 1013' '[Unit]' Wants=back.service
 	unit eager 'ExecStart=/bin/sleep 1007'
 	printf '%s\n' '[Path]' PathExists=/run | inside install -m644 /dev/stdin /run/systemd/user/eager.path
 	unit looping 'ExecStart=/bin/sleep 1004' Restart=always RestartSec=1h
@@ -74,6 +79,12 @@ teardown_file() {
 	[[ $output == *'timed.timer is enabled'* ]]
 	run -1 validate 'systemd_unit wanted'
 	[[ $output == *'enabled.service is enabled'* ]]
+	run -1 validate 'systemd_unit stubborn'
+	[[ $output == *RefuseManualStop* ]]
+	run -1 validate 'systemd_unit nickname'
+	[[ $output == *'alias of plain.service'* ]]
+	run -1 validate 'systemd_unit front' 'systemd_unit srv.mount' 'systemd_unit back'
+	[[ $output == *'would start back.service before srv.mount'* ]]
 	run -1 validate 'systemd_unit nosuch'
 	start 'systemd_unit enabled'
 	await 'halted start here none ended*is enabled*'
@@ -131,6 +142,15 @@ teardown_file() {
 	[ "$(eventually pid_of '/bin/sleep 1010')" != "$stray" ]
 	halt
 	is_gone '/bin/sleep 1010'
+}
+
+@test "S11: a halt takes back the start of a later unit that waits in systemd's queue" {
+	start 'systemd_unit front' 'service_name s' 'service_cmd "/bin/sleep 1009"' 'service_ready_cmd /bin/false' \
+		'service_start_timeout 900' 'systemd_unit back'
+	eventually pid_of '/bin/sleep 1011'
+	halt
+	[ "$(inside systemctl show --property=Job back)" = Job= ]
+	inside systemctl stop slow
 }
 
 @test "what systemd would leave running is killed" {
