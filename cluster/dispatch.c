@@ -23,7 +23,7 @@ static void stop_record(struct dispatch *node)
 	const uint32_t named = node->views.view.incarnations[node->self];
 
 	if (report_answers_for(own, named))
-		store_core_stopped(&node->store, named);
+		store_core_stopped(&node->store, own->incarnation, named);
 }
 
 /* A decided view is accepted from anyone. A quorum is needed to claim, not to learn. */

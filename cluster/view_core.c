@@ -162,7 +162,7 @@ static int heir_may_renew(struct view_core *core, mono_t now)
 
 	return report->state == NODE_JOINING && config->member_since &&
 	       core->view.epoch >= config->member_since && report_answers_for(report, named) &&
-	       report->store.stopped != named &&
+	       !store_stop_covers(report->store.stopped, named) &&
 	       memcmp(&report->bounds, &config->named_bounds, sizeof report->bounds) == 0 &&
 	       view_core_reached(core, now, core->named_by);
 }

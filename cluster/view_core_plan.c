@@ -177,7 +177,7 @@ static void view_complete(const struct view_core *core, nodes_t lost, struct vie
 		const struct report *report = &core->reports[n];
 		int is_same = report_answers_for(report, view->incarnations[n]);
 		int stays = is_same && nodes_have(next->members, n);
-		int has_stopped = report->store.stopped == view->incarnations[n] ||
+		int has_stopped = store_stop_covers(report->store.stopped, view->incarnations[n]) ||
 				  (is_same && report->state == NODE_LEAVING);
 
 		if (!stays && !has_stopped)

@@ -163,11 +163,11 @@ const struct store_block *store_core_own_block(const struct store_core *core, ui
 
 /* ---- saves ---- */
 
-void store_core_stopped(struct store_core *core, uint32_t incarnation)
+void store_core_stopped(struct store_core *core, uint32_t incarnation, uint32_t named)
 {
-	if (core->image.view.incarnations[core->self] != incarnation)
+	if (core->image.view.incarnations[core->self] != named)
 		return; /* the view may still ask about an earlier one */
-	core->image.stopped = incarnation;
+	core->image.stopped = store_stop_covers(incarnation, named) ? incarnation : named;
 	core->is_dirty = 1;
 }
 

@@ -92,8 +92,8 @@ void store_core_request(struct store_core *core, unsigned from, uint64_t epoch,
 /* Take the answer for a node. Returns 0 if there is none yet. */
 int store_core_answer(struct store_core *core, unsigned to, struct store_answer *answer);
 
-/* This incarnation has stopped all for good. Its successors will tell so. */
-void store_core_stopped(struct store_core *core, uint32_t incarnation);
+/* This incarnation has stopped all for good. It is the one that the view names, or follows that. Its successors will tell so. */
+void store_core_stopped(struct store_core *core, uint32_t incarnation, uint32_t named);
 
 /* Something else in the same file has changed. */
 void store_core_touch(struct store_core *core);

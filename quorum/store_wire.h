@@ -106,4 +106,13 @@ int store_value_view(const struct paxos_value *value, uint64_t epoch, struct vie
 enum record_verdict store_text_in(const char *text, struct paxos_block *block);
 void store_text_out(char text[STORE_TEXT_BYTES], const struct paxos_block *block);
 
+/* S5: an heir has the number of its forerunner plus one, and its halt ends what they all ran. So it does not matter which of
+ * them an open ballot will name. Any other incarnation has a random number. */
+static inline int store_stop_covers(uint32_t stopped, uint32_t incarnation)
+{
+	enum { HEIRS_MOST = 4 };
+
+	return stopped && stopped - incarnation <= HEIRS_MOST;
+}
+
 #endif

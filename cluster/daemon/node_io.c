@@ -297,7 +297,7 @@ static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop
 	    mono_before(now, node.leave_by))
 		return;
 	if (node.is_running)
-		node.has_left_alone = node.is_leaving && !node.has_left;
+		node.has_left_alone = node.is_leaving && (!node.has_left || node.save_failed);
 	node.is_running = node.has_stopped = node.is_leaving = 0;
 	memory->first = 0;
 	memory->member_since = 0;

@@ -272,6 +272,16 @@ static void all_leave(unsigned first, unsigned gap_ms)
 		assert_false(machines[n].is_on);
 }
 
+static void all_start_without_a_loss(void)
+{
+	FOR_EACH_NODE (n, ALL)
+		boot(n, ALL, 0);
+	seconds_pass(10);
+	assert_int_equal(view_of(1)->members, ALL);
+	assert_int_equal(
+		view_of(1)->lost | machines[1].proven | machines[2].proven | machines[3].proven, 0);
+}
+
 static void halt_at_any_moment_of_a_start_loses_nobody(void **state)
 {
 	(void)state;
@@ -283,13 +293,35 @@ static void halt_at_any_moment_of_a_start_loses_nobody(void **state)
 				boot(n, ALL, 0);
 			ms_pass(ms);
 			all_leave(round % NODES, round / NODES * STEP_MS);
-			FOR_EACH_NODE (n, ALL)
-				boot(n, ALL, 0);
-			seconds_pass(10);
-			assert_int_equal(view_of(1)->members, ALL);
-			assert_int_equal(view_of(1)->lost | machines[1].proven |
-						 machines[2].proven | machines[3].proven,
-					 0);
+			all_start_without_a_loss();
+		}
+}
+
+/* The daemon restarts with a watchdog that is twice as fast. */
+static void heir_start(unsigned self)
+{
+	struct machine *it = &machines[self];
+	struct dispatch_config config = { .view = it->node.views.config, .channels = 1 };
+
+	config.trusted = dispatch_trusted(&it->node);
+	config.view.incarnation++;
+	config.view.follows = 1;
+	config.view.member_since = view_of(self)->epoch;
+	config.view.watchdog_ms /= 2;
+	assert_int_equal(
+		dispatch_start(&it->node, now, &config, it->node.ops, it, it->file, it->bytes), 0);
+}
+
+static void halt_at_any_moment_of_a_restart_loses_nobody(void **state)
+{
+	(void)state;
+	for (unsigned round = 0; round < 2 * NODES; round++)
+		for (unsigned ms = 0; ms < MEMBER_MS; ms += STEP_MS) {
+			create(ALL);
+			heir_start(round % NODES + 1);
+			ms_pass(ms);
+			all_leave(0, round / NODES * STEP_MS);
+			all_start_without_a_loss();
 		}
 }
 
@@ -327,21 +359,6 @@ static void timeout_gives_up_no_node_that_is_seen_on_disk(void **state)
 	assert_true(machines[2].node.views.is_quorate);
 }
 
-/* The daemon restarts with a watchdog that is twice as fast. */
-static void heir_start(unsigned self)
-{
-	struct machine *it = &machines[self];
-	struct dispatch_config config = { .view = it->node.views.config, .channels = 1 };
-
-	config.view.incarnation++;
-	config.view.follows = 1;
-	config.view.member_since = view_of(self)->epoch;
-	config.view.watchdog_ms /= 2;
-	assert_int_equal(
-		dispatch_start(&it->node, now, &config, it->node.ops, it, it->file, it->bytes), 0);
-	seconds_pass(10);
-}
-
 static void bounds_stay_wide_while_a_watchdog_refuses_the_new_lease(void **state)
 {
 	uint32_t before;
@@ -350,8 +367,10 @@ static void bounds_stay_wide_while_a_watchdog_refuses_the_new_lease(void **state
 	create(ALL);
 	before = view_of(1)->bounds.reset_ms;
 	machines[3].refuses_leases = 1;
-	FOR_EACH_NODE (n, ALL)
+	FOR_EACH_NODE (n, ALL) {
 		heir_start(n);
+		seconds_pass(10);
+	}
 	assert_int_equal(view_of(1)->incarnations[3], machines[3].node.views.config.incarnation);
 	assert_int_equal(view_of(1)->bounds.reset_ms, before);
 	machines[3].refuses_leases = 0;
@@ -459,6 +478,7 @@ int main(void)
 		cmocka_unit_test(node_that_is_being_removed_is_not_admitted),
 		cmocka_unit_test(newcomer_that_leaves_waits_for_the_claim),
 		cmocka_unit_test(halt_at_any_moment_of_a_start_loses_nobody),
+		cmocka_unit_test(halt_at_any_moment_of_a_restart_loses_nobody),
 		cmocka_unit_test(store_that_cannot_be_saved_admits_nobody),
 		cmocka_unit_test(timeout_gives_up_no_node_that_is_seen_on_disk),
 		cmocka_unit_test(old_configuration_yields_to_a_new_one_only),
