@@ -3,7 +3,7 @@
 #
 # changes.bats - what changes under a package that runs: its file, the cluster file, and whether it rests on the lease.
 
-# shellcheck disable=SC2154 # run sets $output
+# shellcheck disable=SC2154,SC2016 # run sets $output; a command is for another shell
 
 bats_require_minimum_version 1.5.0
 load cluster
@@ -62,6 +62,8 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 }
 
 @test "a unit stays in the file of a package that has started with it" {
+	# These machines have no systemd, and a start first asks whether the unit runs.
+	sed -i '1a case $1 in show) exec printf "ActiveState=inactive\\nJob=\\n" ;; esac' "$NODES/bin/systemctl"
 	package db 'service_name slow' 'service_cmd "/bin/sleep 900"' 'service_ready_cmd /bin/false' 'systemd_unit one'
 	eventually started 'db a'
 	run ! op a package-apply "texts: [$(sed 's/unit one/unit two/' db.conf | jq -Rs .)]"
