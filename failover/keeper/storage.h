@@ -41,7 +41,8 @@ int file_system_source_check(const struct keeper *keeper, const char *source, co
 
 /* S11: the agent Filesystem unmounts in one mount namespace. So its device must be free and is marked before its start, and
  * after its stop all other mounts of that device are ended. For other agents both do nothing.
- * RC_UNSUPPORTED: something else is mounted on its directory, and its stop would unmount that. */
+ * The first also makes its bare directory immutable.
+ * RC_UNSUPPORTED: something else is mounted on its directory or inside it. */
 resource_call file_system_agent_take, file_system_agent_end;
 
 /* S12: the agent takes any mount on its directory for its own. This tells. If the admin has mounted the device again under
