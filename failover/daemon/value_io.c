@@ -14,7 +14,8 @@ enum { VALUES_BYTES_MAX = 48 * 1024, VALUE_BYTES_MAX = 600, BOOT_DIGITS = 8 };
 static struct {
 	json_t *up;	    /* by name */
 	json_t *changed_ns; /* by name: when it last went down, or came back */
-	json_t *asked;	    /* names; NULL: no question is open */
+	json_t *unrest_ns; /* by name: the first change of those that have followed each other without a rest */
+	json_t *asked; /* names; NULL: no question is open */
 	mono_t again_at;
 } subnets;
 
@@ -231,6 +232,34 @@ int value_work_out(struct change *change)
 
 /* ---- subnets ---- */
 
+/* When a switch fails or returns, the nodes notice that one after the other. Nothing may move in between. */
+static int64_t rest_ms(void)
+{
+	return 2 * (int64_t)packaged.world.conf->polling_ms;
+}
+
+static int subnet_is_changing(const char *name)
+{
+	const mono_t changed = { member_number(subnets.changed_ns, name) };
+
+	return changed.ns && !turn_is_due(mono_add_ms(changed, rest_ms()));
+}
+
+static int subnet_flaps(const char *name)
+{
+	const mono_t changed = { member_number(subnets.changed_ns, name) },
+		     began = { member_number(subnets.unrest_ns, name) };
+
+	return subnet_is_changing(name) && mono_reached(changed, mono_add_ms(began, rest_ms()));
+}
+
+static void subnet_changed(const char *name)
+{
+	if (!subnet_is_changing(name))
+		json_object_set_new(subnets.unrest_ns, name, json_integer(clock_now().ns));
+	json_object_set_new(subnets.changed_ns, name, json_integer(clock_now().ns));
+}
+
 /* Without an answer a subnet stays as it was. */
 static void subnets_answered(void *context, const json_t *answer, const struct err *err)
 {
@@ -244,8 +273,7 @@ static void subnets_answered(void *context, const json_t *answer, const struct e
 
 		packaged.has_changed |= !json_equal(is, was);
 		if (json_is_boolean(was) && !json_equal(is, was))
-			json_object_set_new(subnets.changed_ns, json_string_value(name),
-					    json_integer(clock_now().ns));
+			subnet_changed(json_string_value(name));
 		json_object_set(subnets.up, json_string_value(name), is ?: json_null());
 	}
 	json_decref(subnets.asked);
@@ -277,6 +305,7 @@ int subnets_settle(void)
 	if (!subnets.up) {
 		subnets.up = json_object();
 		subnets.changed_ns = json_object();
+		subnets.unrest_ns = json_object();
 	}
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		for (unsigned s = 0; s < packaged.world.packages[p]->subnets_count; s++) {
@@ -308,24 +337,17 @@ static void promotion_fact(const struct package *package, struct turn_fact *fact
 		fact->promotion = score < PACKAGE_INFINITY ? (int32_t)score : PACKAGE_INFINITY;
 }
 
-/* When a switch fails or returns, the nodes notice that one after the other. Nothing may move in between. So until a change
- * has lasted, a node keeps what it has and takes nothing new. */
-static int subnet_is_changing(const char *name)
-{
-	const mono_t changed = { member_number(subnets.changed_ns, name) };
-
-	return changed.ns &&
-	       !turn_is_due(mono_add_ms(changed, 2 * (int64_t)packaged.world.conf->polling_ms));
-}
-
+/* Until the change of a subnet has lasted, a node keeps what it has and takes nothing new. One that flaps is down. */
 int value_fact(const struct package *package, struct turn_fact *fact)
 {
 	const int is_promoted = fact->state == COPY_PROMOTING || fact->state == COPY_PROMOTED;
 	int is_any_down = 0, is_any_changing = 0;
 
 	for (unsigned s = 0; s < package->subnets_count; s++) {
-		const int is_down = json_is_false(json_object_get(subnets.up, package->subnets[s]));
-		const int is_changing = subnet_is_changing(package->subnets[s]);
+		const char *name = package->subnets[s];
+		const int flaps = subnet_flaps(name);
+		const int is_down = flaps || json_is_false(json_object_get(subnets.up, name));
+		const int is_changing = !flaps && subnet_is_changing(name);
 
 		if (is_changing ? fact->state == COPY_HALTED : is_down)
 			fact->lacks = FAILURE_NETWORK;

@@ -103,3 +103,14 @@ resource_fails() {
 @test "loss of network" { network_fails no; }
 @test "loss of a resource" { resource_fails no; }
 @test "loss of a resource, fail fast" { resource_fails yes; }
+
+# Each state is shorter than twice NETWORK_POLLING_INTERVAL.
+flap() {
+	nodes room sh -c 'for i in 1 2 3 4 5 6 7 8; do ip link set a2 down; sleep 0.2; ip link set a2 up; sleep 0.2; done'
+	package_is b db '.on == ["b"]'
+}
+
+@test "a link that keeps flapping counts as lost" {
+	begin no : : 'monitored_subnet 10.13.2.0'
+	eventually flap
+}
