@@ -441,7 +441,9 @@ struct resource_use resource_use(const struct resource *resource)
 	return (struct resource_use){ .device = device && is_block_device(device) ? device : NULL,
 				      .group = volume_group_of(resource),
 				      .volume = volume,
-				      .address = address_of(resource) };
+				      .address = address_of(resource),
+				      .unit = resource->kind == RESOURCE_UNIT ? resource->name
+									      : NULL };
 }
 
 int package_is_probed(const struct package *package)
@@ -449,7 +451,7 @@ int package_is_probed(const struct package *package)
 	for (unsigned r = 0; r < package->resources_count; r++) {
 		const struct resource_use use = resource_use(&package->resources[r]);
 
-		if (use.device || use.group || use.address)
+		if (use.device || use.group || use.address || use.unit)
 			return package->type == PACKAGE_FAILOVER;
 	}
 	return 0;

@@ -181,6 +181,7 @@ struct resource_use {
 	const char *device;	    /* of a file system: a block device, or UUID= and its like */
 	const char *group, *volume; /* of LVM; without a volume, the whole group */
 	const char *address;	    /* a slash and more may follow it */
+	const char *unit;
 };
 
 struct resource_use resource_use(const struct resource *resource);

@@ -226,6 +226,8 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 	};
 	if (fact->state == COPY_DETACHED)
 		fact->must_rest = !turn_is_due(mono_add_ms(lease.again_at, REST_MS));
+	else if (fact->state == COPY_HALTED && drop_ins_delay(package))
+		fact->must_rest = 1;
 	/* What goes wrong by hand, or when the lease ends, says nothing of the package, unless something is left. */
 	if (!local->has_keeper || ((fact->is_by_hand || !mono_is_never(local->order.stop_by)) &&
 				   !local->report.has_leftovers))

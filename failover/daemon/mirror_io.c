@@ -156,6 +156,7 @@ static void slot_take(unsigned p)
 	if (strcmp(text, packaged.texts[p] ?: "") == 0)
 		return;
 	spares_outdate();
+	drop_ins_outdate();
 	free(packaged.texts[p]);
 	free((void *)packaged.world.packages[p]);
 	packaged.world.packages[p] = NULL;

@@ -141,6 +141,7 @@ static void settle(uv_prepare_t *handle)
 	(void)handle;
 	wake_at = MONO_NEVER;
 	mirror_settle();
+	drop_ins_settle();
 	machine_settle();
 	turn_settle();
 	machine_settle();

@@ -14,6 +14,7 @@
  *	list_io.c	of that, where packages run
  *	alias_io.c	which names lead to the same device
  *	value_io.c	values of nodes, and monitored subnets
+ *	drop_in_io.c	keeps systemd from starting the units of packages by itself
  *	spare_io.c	copies of the package files and of their leftovers, for a start without the cluster
  *
  * It keeps nothing that is not in the log or in a keeper's files. So it may be killed at any point.
@@ -244,6 +245,14 @@ const char *value_lacking(const struct package *package, unsigned node);
 /* Call it after machine_fact(). Returns whether the package has all that it needs here. */
 int value_fact(const struct package *package, struct turn_fact *fact);
 void value_show(const struct package *package, json_t *answer);
+
+/* ---- drop_in_io.c ---- */
+
+void drop_ins_outdate(void);
+void drop_ins_settle(void);
+
+/* Must its start wait? Until systemd has reloaded, its units could pull in those of other packages. */
+int drop_ins_delay(const struct package *package);
 
 /* ---- spare_io.c ---- */
 

@@ -508,7 +508,8 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 }
 
 /* A stop that hangs is no longer in the way once the processes are killed. */
-int agent_stop_killed(const struct keeper *keeper, const struct resource *resource, struct err *err)
+static int agent_stop_killed(const struct keeper *keeper, const struct resource *resource,
+			     struct err *err)
 {
 	struct agent agent;
 
@@ -522,4 +523,7 @@ const struct resource_driver agent_driver = {
 	.start = agent_start,
 	.check = agent_check,
 	.stop = agent_stop,
+	.stop_begin = file_system_agent_check, /* for the mark's sake */
+	.stop_hung = agent_stop_killed,
+	.stop_end = file_system_agent_end,
 };

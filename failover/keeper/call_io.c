@@ -134,6 +134,21 @@ static int optional(resource_call *call, const struct keeper *keeper,
 	return call ? call(keeper, resource, err) : 0;
 }
 
+static int strays_end(const struct keeper *keeper, struct err *err)
+{
+	unsigned kinds = 0;
+
+	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
+		const struct resource *it = &keeper->package->resources[i];
+
+		if (!(kinds & 1u << it->kind) &&
+		    optional(driver_of(it)->strays_end, keeper, it, err))
+			return err->rc;
+		kinds |= 1u << it->kind;
+	}
+	return 0;
+}
+
 static int driver_call(const struct keeper *keeper, const struct resource *resource,
 		       const struct keep_item *it, struct err *err)
 {
@@ -147,8 +162,7 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 		[CALL_DEMOTE] = agent_demote,
 		[CALL_STOP] = driver->stop,
 		/* An agent that was never asked to stop may have more to undo than processes. */
-		[CALL_KILL] = driver == &agent_driver && it->has_hung ? agent_stop_killed
-								      : driver->stop,
+		[CALL_KILL] = it->has_hung && driver->stop_hung ? driver->stop_hung : driver->stop,
 		[CALL_DETACH] = driver->detach,
 		[CALL_ATTACH] = driver->attach,
 	};
@@ -156,8 +170,10 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 
 	if (rc)
 		return rc == CHECK_UNREACHED ? rc : RC_STATE;
-	if (it->call == CALL_KILL && driver == &unit_driver)
-		unit_kill(keeper, resource, err);
+	if (it->call == CALL_STOP || it->call == CALL_KILL)
+		optional(driver->stop_begin, keeper, resource, err);
+	if (it->call == CALL_KILL)
+		optional(driver->kill, keeper, resource, err);
 	return optional(calls[it->call], keeper, resource, err);
 }
 
@@ -174,23 +190,19 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	if (it->call == CALL_CLEAR)
 		return OUTCOME_DONE;
 	if (group_choose(keeper, resource, it->call, err) ||
-	    (begins_package(core, item) && units_clear(keeper, resource, err)) ||
+	    (begins_package(core, item) && strays_end(keeper, err)) ||
 	    (is_first_start(core, item) && storage_refresh(keeper, err)) ||
 	    (is_program(resource) && program_environment(keeper, err)))
 		return is_program(resource) ? OUTCOME_REFUSED : OUTCOME_FAILED;
 	/* S11: writes by io_uring could outlast the group. */
 	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
 		confine_late_writes();
-	/* For the mark's sake. */
-	if (it->call == CALL_STOP || it->call == CALL_KILL)
-		file_system_agent_check(keeper, resource, err);
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && it->call == CALL_STOP && driver_of(resource) == &script_driver)
 		remains_tell(keeper, item);
 	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL)) {
 		item_clear(keeper, item);
-		if (resource->kind == RESOURCE_AGENT &&
-		    file_system_agent_end(keeper, resource, err))
+		if (optional(driver_of(resource)->stop_end, keeper, resource, err))
 			return OUTCOME_FAILED;
 	}
 	if (rc == CHECK_UNREACHED)
@@ -273,10 +285,10 @@ void calls_kill_all(const struct keeper *keeper, const struct keeper_core *core)
 	for (unsigned i = 1; i <= core->count; i++) {
 		const struct resource *resource = &keeper->package->resources[i - 1];
 
-		if (resource->kind == RESOURCE_UNIT && core->items[i].is_touched &&
+		if (driver_of(resource)->kill && core->items[i].is_touched &&
 		    !core->items[i].is_refused && child_fork(STDIN_FILENO) == 0) {
 			alarm(10);
-			_exit(unit_kill(keeper, resource, &err) != 0);
+			_exit(driver_of(resource)->kill(keeper, resource, &err) != 0);
 		}
 	}
 }

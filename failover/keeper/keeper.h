@@ -26,10 +26,10 @@ enum {
 	CHANGE_KILLED = -103, /* a signal has ended an agent, and perhaps not its children */
 };
 
-resource_call agent_promote, agent_demote, agent_check_promoted, agent_stop_killed, unit_kill;
+resource_call agent_promote, agent_demote, agent_check_promoted;
 
-/* Stop the package's units that are active, from this resource on. */
-resource_call units_clear;
+/* Without a question to systemd. 0 proves nothing. */
+int unit_is_seen_active(const char *name);
 
 static inline unsigned item_of(const struct keeper *keeper, const struct resource *resource)
 {
@@ -151,7 +151,7 @@ int report_save(const struct keeper_core *core);
 
 /* ---- probe_io.c ---- */
 
-/* For a package without a copy here. RC_BUSY: this machine uses its device, volume group or address all the same. */
+/* For a package without a copy here. RC_BUSY: this machine uses its device, volume group, address or unit all the same. */
 int probe_package(const struct keeper *keeper, struct err *err);
 
 /* Is its control script on this machine still as it was applied? *err tells of a flaw. The script is not run. */

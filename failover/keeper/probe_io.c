@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * probe_io.c - is the device, volume group or address of a package in use on this machine? Caller: keeper.c.
+ * probe_io.c - is the device, volume group, address or unit of a package in use on this machine? Caller: keeper.c.
  *
  * The kernel is asked, and no agent: many a monitor says "running" on every node. Nothing is changed.
  * A second probe looks whether a control script has changed since it was applied.
@@ -91,6 +91,9 @@ int probe_package(const struct keeper *keeper, struct err *err)
 		     device_probe(keeper, use.device, err)) ||
 		    (use.group && is_its_node && group_probe(&use, err)))
 			return err->rc;
+		if (use.unit && is_its_node && unit_is_seen_active(use.unit))
+			return err_set(err, RC_BUSY, "stop it there with systemctl disable --now",
+				       "unit %s is active", use.unit);
 	}
 	return 0;
 }

@@ -37,6 +37,15 @@ struct resource_driver {
 	resource_call *defer;  /* later resources are about to start ahead of this one */
 	resource_call *detach; /* from now on it must last without any daemon */
 	resource_call *attach; /* the way back, after `check` */
+	/* Before the package starts, at its first resource of this kind: end all of the kind that run already. */
+	resource_call *strays_end;
+	resource_call *
+		kill; /* what it runs outside the package's control group; without waiting for its end */
+	resource_call *stop_begin; /* before each stop; its result is ignored */
+	resource_call *
+		stop_hung; /* instead of `stop`, once a stop has hung and its processes are killed */
+	resource_call
+		*stop_end; /* once it has stopped and its processes are gone: end what is left */
 };
 
 extern const struct resource_driver volumes_driver, file_system_driver, address_driver;

@@ -3,11 +3,12 @@
  * unit_io.c - the driver of systemd units. Caller: call_io.c.
  *
  * Their processes are in systemd's control groups, not in ours. S11: a unit has stopped only when it is inactive and
- * systemd has removed its group, which it does once that is empty.
+ * systemd has removed its group, which it does once that is empty. Its permit goes first, so nothing can start it again.
  */
 #include <string.h>
 #include <sys/stat.h>
 
+#include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
@@ -137,19 +138,29 @@ static int is_mount(const struct resource *it)
 		       : package_agent_setting(it, "Filesystem", "device") != NULL;
 }
 
+static const struct resource *end_of(const struct keeper *keeper)
+{
+	return keeper->package->resources + keeper->package->resources_count;
+}
+
+/* The next one after the unit, or the end. */
+static const struct resource *mount_after(const struct keeper *keeper, const struct resource *unit)
+{
+	while (++unit < end_of(keeper) && !is_mount(unit))
+		;
+	return unit;
+}
+
 /* What it pulls in ahead of a mount would write below that mount. */
 static int order_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	static const char *const keys[] = { "\nWants=", "\nRequires=", "\nBindsTo=", "\nUpholds=",
 					    "\nTriggers=" };
-	const struct resource *mount = unit + 1,
-			      *end = keeper->package->resources + keeper->package->resources_count;
+	const struct resource *mount = mount_after(keeper, unit);
 	char shown[SHOWN_BYTES];
 	struct names names;
 
-	while (mount < end && !is_mount(mount))
-		mount++;
-	if (mount == end)
+	if (mount == end_of(keeper))
 		return 0;
 	if (properties_show(unit->name, "--property=Wants,Requires,BindsTo,Upholds,Triggers", shown,
 			    err))
@@ -207,15 +218,21 @@ static int is_down_with_later(const struct keeper *keeper, const struct resource
 	return 0;
 }
 
+/* systemd has this link while a service is active. To ask costs a hundred times more. */
+int unit_is_seen_active(const char *name)
+{
+	char path[PATH_MAX], id[UNIT_NAME_BYTES];
+	struct stat st;
+
+	snprintf(path, sizeof path, "/run/systemd/units/invocation:%s", unit_id(name, id));
+	return lstat(path, &st) == 0;
+}
+
 static int unit_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
-	struct stat st;
 
-	/* systemd has this link while a service is active. To ask costs a hundred times more. */
-	snprintf(shown, sizeof shown, "/run/systemd/units/invocation:%s%s", unit->name,
-		 strchr(unit->name, '.') ? "" : ".service");
-	if (lstat(shown, &st) == 0)
+	if (unit_is_seen_active(unit->name))
 		return 0;
 	if (unit_show(unit->name, shown, err))
 		return err->rc;
@@ -251,11 +268,31 @@ static int triggers_start(const struct keeper *keeper, const struct resource *un
 	return 0;
 }
 
+/* It may pull in later ones, as far as the next mount. What follows a mount must wait until that is there. */
+static int permits_give(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	const struct resource *last = is_mount(unit) ? unit : mount_after(keeper, unit);
+
+	for (const struct resource *it = unit; it <= last && it < end_of(keeper); it++)
+		if (it->kind == RESOURCE_UNIT && permit_give(it->name, err))
+			return err->rc;
+	return 0;
+}
+
+static int permits_withdraw(const struct keeper *keeper, const struct resource *from,
+			    struct err *err)
+{
+	for (; from < end_of(keeper); from++)
+		if (from->kind == RESOURCE_UNIT && permit_withdraw(from->name, err))
+			return err->rc;
+	return 0;
+}
+
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	if (unit_validate(keeper, unit, err))
 		return RC_UNSUPPORTED;
-	return triggers_start(keeper, unit, err)
+	return permits_give(keeper, unit, err) ?: triggers_start(keeper, unit, err)
 		       ?: systemctl("start", "--no-ask-password", unit->name, NULL, err)
 		       ?: unit_check(keeper, unit, err);
 }
@@ -293,7 +330,7 @@ static const struct resource *stray_find(const struct keeper *keeper, const stru
 	char shown[SHOWN_BYTES];
 
 	err->rc = 0;
-	for (; from < keeper->package->resources + keeper->package->resources_count; from++) {
+	for (; from < end_of(keeper); from++) {
 		if (from->kind != RESOURCE_UNIT)
 			continue;
 		if (unit_show(from->name, shown, err))
@@ -306,11 +343,12 @@ static const struct resource *stray_find(const struct keeper *keeper, const stru
 	return NULL;
 }
 
-int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
+static int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 	struct names names;
 
+	permits_withdraw(keeper, unit, err);
 	name_kill(unit->name, err);
 	if (triggered_show(unit->name, shown, err))
 		return err->rc;
@@ -372,8 +410,11 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 	return 0;
 }
 
-int units_clear(const struct keeper *keeper, const struct resource *from, struct err *err)
+/* Stop those that are active, from this resource on. */
+static int units_clear(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
+	if (permits_withdraw(keeper, from, err))
+		return err->rc;
 	for (; (from = stray_find(keeper, from, err)); from++) {
 		keeper_say("unit %s: is active before its turn, and is stopped", from->name);
 		if (alone_stop(keeper, from, err))
@@ -385,7 +426,7 @@ int units_clear(const struct keeper *keeper, const struct resource *from, struct
 /* S11: it may have pulled in or triggered later ones. If the start has not reached them, they get no stop of their own. */
 static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	return alone_stop(keeper, unit, err) ?: units_clear(keeper, unit + 1, err);
+	return permits_withdraw(keeper, unit, err) ?: alone_stop(keeper, unit, err) ?: units_clear(keeper, unit + 1, err);
 }
 
 const struct resource_driver unit_driver = {
@@ -394,4 +435,6 @@ const struct resource_driver unit_driver = {
 	.start = unit_start,
 	.check = unit_check,
 	.stop = unit_stop,
+	.strays_end = units_clear,
+	.kill = unit_kill,
 };

@@ -70,6 +70,31 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	[[ $output == *"still uses one"* ]]
 }
 
+@test "S11: systemd on each node demands a permit for a package's unit, before the package starts" {
+	local file=/run/systemd/system/orders.service.d/zz-holdfast.conf
+	sed -i "1a case \$1 in show) exec printf 'ActiveState=inactive\\\\nJob=\\\\n' ;; daemon-reload) \\
+		echo \$HOSTNAME >>$PWD/reloads; while [ -e $PWD/slow ]; do sleep 0.05; done; exit ;; esac" "$NODES/bin/systemctl"
+	touch slow
+	on a mkdir -p /run/systemd/system
+	on b mkdir -p /run/systemd/system
+	package db 'service_name slow' 'service_cmd "/bin/sleep 900"' 'service_ready_cmd /bin/false' 'systemd_unit orders'
+	package other
+	eventually started 'other a'
+	eventually grep -qx b reloads
+	run ! has_said 'package db starts'
+	rm slow
+	eventually started 'other a,db a'
+	on b grep -Fx 'AssertPathExists=|/run/holdfast/units/%n' $file
+	on b grep -Fx 'AssertPathExists=|!/var/lib/holdfast/cluster.conf' $file
+	on a holdfast package stop db
+	op a package-delete 'name: "db"'
+	added=(other)
+	eventually on b test ! -e "${file%/*}"
+	eventually on b test ! -e /run/holdfast/units/.unread
+	on a rm -r /run/systemd
+	on b rm -r /run/systemd
+}
+
 @test "S5: an agent or a whole control script does not yield to one that needs less proof while its package runs" {
 	printf '%s\n' '#!/bin/sh' >control
 	chmod 755 control

@@ -1039,6 +1039,14 @@ finds() {
 	finds '' "fs_name UUID=$uuid" 'fs_directory /run/other'
 }
 
+@test "a probe finds an active unit" {
+	inside mkdir -p /run/systemd/units
+	inside ln -s 0123 /run/systemd/units/invocation:orders.v2.service
+	finds 'unit orders.v2 is active' 'systemd_unit orders.v2'
+	inside rm -r /run/systemd
+	[ -z "$(probe 'node_name *' 'systemd_unit orders.v2')" ]
+}
+
 @test "a probe finds active volumes, and addresses but for those on lo" {
 	local lvm=('agent_name x' 'agent_type ocf:heartbeat:LVM-activate' 'agent_parameter vgname my-vg')
 	inside mount -t tmpfs none /sys/block

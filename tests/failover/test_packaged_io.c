@@ -63,6 +63,12 @@ const char *node_name(unsigned node)
 	return conf.nodes[node].name;
 }
 
+int drop_ins_delay(const struct package *it)
+{
+	(void)it;
+	return 0;
+}
+
 void *allocated(void *memory)
 {
 	return memory;

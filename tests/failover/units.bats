@@ -42,6 +42,12 @@ setup_file() {
 	printf '%s\n' '[Install]' WantedBy=timers.target '[Timer]' OnActiveSec=1d | inside install -m644 /dev/stdin /run/systemd/user/timed.timer
 	unit leaky 'ExecStart=/bin/sh -c "sleep 1002 & exec sleep 1001"' KillMode=process
 	unit deaf 'ExecStart=/bin/sleep 1001' KillSignal=SIGCONT TimeoutStopSec=infinity Restart=always
+	unit gated 'ExecStart=/bin/sleep 1014'
+	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
+	unit chain 'ExecStart=/bin/sleep 1016' '[Unit]' Wants=puller.service After=puller.service
+	# As packaged writes it; see changes.bats.
+	printf '%s\n' '[Unit]' 'AssertPathExists=|/run/holdfast/units/%n' "AssertPathExists=|!$HOLDFAST_STATE_DIR/cluster.conf" |
+		inside install -Dm644 /dev/stdin /run/systemd/user/gated.service.d/zz-holdfast.conf
 	inside setsid -f sh -c 'echo 0 >"$GROUP/cgroup.procs" && exec unshare --cgroup --mount sh -c "
 		mount --bind $GROUP /sys/fs/cgroup &&
 		exec env -i HOME=/run/home XDG_RUNTIME_DIR=/run/home /lib/systemd/systemd --user"'
@@ -177,4 +183,23 @@ teardown_file() {
 	inside rm /run/hang
 	[ "$status" = 0 ]
 	await 'halted * ended*'
+}
+
+@test "S11: a unit can be started only while its package has reached it, whoever asks" {
+	start 'systemd_unit gated'
+	await 'running*'
+	halt
+	run -1 inside systemctl start gated
+	start 'systemd_unit chain' 'service_name s' 'service_cmd "/bin/sleep 1009"' 'service_ready_cmd /bin/false' \
+		'service_start_timeout 900' 'systemd_unit srv.mount' 'systemd_unit gated'
+	eventually pid_of '/bin/sleep 1009'
+	is_gone '/bin/sleep 1014'
+	halt
+	inside systemctl stop puller
+	# This machine is no node any more.
+	mv "$HOLDFAST_STATE_DIR/cluster.conf" "$T"
+	run inside systemctl start gated
+	mv "$T/cluster.conf" "$HOLDFAST_STATE_DIR"
+	[ "$status" = 0 ]
+	inside systemctl stop gated
 }

@@ -86,6 +86,7 @@ class Served(Pair):
                                ("lvm vgchange -ay shared-data", "LVM on b refuses the group"),
                                ("dd if=/dev/zero of=/dev/sda count=1 oflag=direct", "the disk refuses b")):
             self.lab.check(self.b.run(command, within=PATIENCE, check=False).status != 0, claim)
+        self.b.run("systemctl start rows 2>&1 | grep 'Assertion failed'", within=PATIENCE)
 
 
 @case("LVM, ext4, an address and a unit move to the other node, and no row is lost", bound=1200, guests=2)
