@@ -20,6 +20,7 @@
 #include <unistd.h>
 
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/mount_tools_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
@@ -30,106 +31,12 @@
 #include "host/trust.h"
 
 enum {
-	WORDS_MAX = 64,
-	FSCK_CORRECTED = 3, /* the bits of fsck(8) that leave no error */
-	MOUNT_AGAIN_MS = 1000,
 	AGAIN_MS = 100,
 	GRACE_ROUNDS = 10,	/* between SIGTERM and SIGKILL */
 	KILL_ROUNDS = 30,	/* for each try */
 	SUSPICIOUS_ROUNDS = 10, /* the last of all */
 	DETACHED_ROUNDS = 5,	/* the last of those */
 };
-
-/* ---- tools ---- */
-
-struct command {
-	const char *argv[WORDS_MAX + 8];
-	size_t count;
-	char words[PACKAGE_TEXT_MAX];
-};
-
-static void word_add(struct command *command, const char *word)
-{
-	command->argv[command->count++] = word;
-}
-
-/* Once for a command. What is beyond WORDS_MAX stays one word, which the tool refuses. */
-static void options_add(struct command *command, const char *options)
-{
-	char *rest = command->words;
-
-	snprintf(command->words, sizeof command->words, "%s", options ? options : "");
-	for (const char *word; (word = strsep(&rest, command->count < WORDS_MAX ? " \t" : ""));)
-		if (word[0])
-			word_add(command, word);
-}
-
-static int list_has(const char *list, const char *word)
-{
-	while (list && *list) {
-		const size_t length = strcspn(list, ", ");
-
-		if (length == strlen(word) && strncmp(list, word, length) == 0)
-			return 1;
-		list += length + (list[length] != '\0');
-	}
-	return 0;
-}
-
-static int is_read_only(const char *options)
-{
-	return list_has(options, "ro") || list_has(options, "-oro") || list_has(options, "-r");
-}
-
-static void type_add(struct command *command, const struct resource *resource)
-{
-	if (!resource->fs.type || !resource->fs.type[0])
-		return;
-	word_add(command, "-t");
-	word_add(command, resource->fs.type);
-}
-
-static int fsck_run(const struct resource *resource, const char *source, struct err *err)
-{
-	const char *options = resource->fs.fsck_options;
-	struct command command = { .argv = { "fsck", "-T" }, .count = 2 };
-	int status;
-
-	/* These check themselves when they are mounted. */
-	if (resource->fs.type && list_has("xfs btrfs gfs2 ocfs2", resource->fs.type))
-		return 0;
-	type_add(&command, resource);
-	options_add(&command, options && options[0] ? options : "-a");
-	word_add(&command, source);
-	status = keeper_run(command.argv, NULL, 0, err);
-	if (status > FSCK_CORRECTED)
-		return err_set(err, RC_STATE, SEE_LOG, "%s: fsck has ended with status %d",
-			       resource->name, status);
-	return status < 0 ? status : 0;
-}
-
-/* `handle` stands for the directory, unless it is NULL. */
-static int mount_run(const struct keeper *keeper, const struct resource *resource,
-		     const char *source, const char *handle, struct err *err)
-{
-	const char *options = resource->fs.mount_options;
-	struct command command = { .argv = { "mount" }, .count = 1 };
-
-	type_add(&command, resource);
-	if (options && options[0] && options[0] != '-')
-		word_add(&command, "-o");
-	options_add(&command, options);
-	if (handle)
-		word_add(&command, "--no-canonicalize");
-	word_add(&command, source);
-	word_add(&command, handle ?: resource->fs.directory);
-	for (uint32_t tries = 0; keeper_run(command.argv, NULL, 0, err); tries++) {
-		if (tries == keeper->package->mount_retries)
-			return err->rc;
-		clock_sleep_until(mono_add_ms(clock_now(), MOUNT_AGAIN_MS));
-	}
-	return 0;
-}
 
 /* ---- what it is ---- */
 
@@ -161,11 +68,11 @@ int file_system_source_check(const struct keeper *keeper, const char *source, co
 			     struct err *err)
 {
 	const char *words = options ?: "";
-	const int is_bound = list_has(words, "bind") || list_has(words, "--bind");
+	const int is_bound = options_have(words, "bind") || options_have(words, "--bind");
 	struct stat found;
 
-	if (!is_read_only(words) &&
-	    (list_has(words, "loop") || strstr(words, "-oloop") || strstr(words, "loop=") ||
+	if (!options_are_read_only(words) &&
+	    (options_have(words, "loop") || strstr(words, "-oloop") || strstr(words, "loop=") ||
 	     strstr(words, "offset=") || strstr(words, "sizelimit=") ||
 	     (!is_bound && source[0] == '/' && stat(source, &found) == 0 &&
 	      S_ISREG(found.st_mode))))
@@ -280,9 +187,14 @@ static int top_check(const struct taken *taken, const struct mounted *stack, siz
 		     struct err *err)
 {
 	const struct mounted *top = mounted_visible(taken->point, stack, count);
+	struct stat found;
 
+	/* S1: where the kernel cannot tell, the mount has seemed visible. */
 	if (top && taken_is(taken, top))
-		return 0;
+		return stat(taken->point, &found)
+			       ? err_set(err, RC_STATE, "see dmesg", "%.200s: %s", taken->point,
+					 strerror(errno))
+			       : 0;
 	return err_set(err, RC_STATE, "see findmnt, save what was written there, and unmount it",
 		       "%.200s: %s", taken->point,
 		       top ? "something else is mounted there"
@@ -341,16 +253,13 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
 	const size_t count = taken_look(keeper, resource, &taken, stack);
-	struct stat found;
 
 	if (!count)
 		return err_set(err, RC_STATE, NULL, "%s: is not mounted", directory);
 	if (top_check(&taken, stack, count, err))
 		return err->rc;
-	if (!stack[count - 1].is_writable && !is_read_only(options))
+	if (!stack[count - 1].is_writable && !options_are_read_only(options))
 		return err_set(err, RC_STATE, "see dmesg", "%s: has become read-only", directory);
-	if (stat(taken.point, &found))
-		return err_set(err, RC_STATE, "see dmesg", "%s: %s", directory, strerror(errno));
 	/* The cache has answered all that, even if the disk hangs. */
 	return taken.number[0] && access(taken.source, F_OK) == 0
 		       ? device_answers(taken.source, err)
@@ -516,28 +425,8 @@ static int remains_await(const struct keeper *keeper, const struct taken *taken,
 	return 0;
 }
 
-/* S11: a lazy unmount would hide the users from the stop, and they would write on. */
-static void lazy_drop(struct command *command)
-{
-	size_t kept = 1;
-
-	for (size_t i = 1; i < command->count; i++) {
-		char *word = command->words + (command->argv[i] - command->words), *flag;
-		const int has_flags = word[0] == '-' && word[1] != '-';
-
-		/* What follows t, O or N is their argument. */
-		while (has_flags && *(flag = strpbrk(word, "ltON") ?: word) == 'l')
-			memmove(flag, flag + 1, strlen(flag));
-		if (strcmp(word, "-") != 0 && strncmp(word, "--la", 4) != 0)
-			command->argv[kept++] = word;
-	}
-	while (command->count > kept)
-		command->argv[--command->count] = NULL;
-}
-
 static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	struct command command = { .argv = { "umount" }, .count = 1 };
 	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
 	const size_t count = taken_look(keeper, resource, &taken, stack);
@@ -545,11 +434,8 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 
 	if (!taken.point)
 		return 0;
-	options_add(&command, resource->fs.umount_options);
-	lazy_drop(&command);
-	word_add(&command, taken.point);
 	if (count && taken_is(&taken, &stack[count - 1]))
-		keeper_run(command.argv, NULL, 0, &ignored);
+		umount_run(resource, taken.point, &ignored);
 	else if (own_find(&taken, stack, count))
 		keeper_say("%s: another mount covers the package's, and is unmounted with it",
 			   taken.point);

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * mount_tools_io.c - the command lines of fsck, mount and umount; see mount_tools_io.h.
+ */
+#include "failover/keeper/mount_tools_io.h"
+
+#include <string.h>
+
+#include "host/clock.h"
+
+enum {
+	WORDS_MAX = 64,
+	FSCK_CORRECTED = 3, /* the bits of fsck(8) that leave no error */
+	MOUNT_AGAIN_MS = 1000,
+};
+
+struct command {
+	const char *argv[WORDS_MAX + 8];
+	size_t count;
+	char words[PACKAGE_TEXT_MAX];
+};
+
+static void word_add(struct command *command, const char *word)
+{
+	command->argv[command->count++] = word;
+}
+
+/* Once for a command. What is beyond WORDS_MAX stays one word, which the tool refuses. */
+static void options_add(struct command *command, const char *options)
+{
+	char *rest = command->words;
+
+	snprintf(command->words, sizeof command->words, "%s", options ? options : "");
+	for (const char *word; (word = strsep(&rest, command->count < WORDS_MAX ? " \t" : ""));)
+		if (word[0])
+			word_add(command, word);
+}
+
+int options_have(const char *list, const char *word)
+{
+	while (list && *list) {
+		const size_t length = strcspn(list, ", ");
+
+		if (length == strlen(word) && strncmp(list, word, length) == 0)
+			return 1;
+		list += length + (list[length] != '\0');
+	}
+	return 0;
+}
+
+int options_are_read_only(const char *options)
+{
+	return options_have(options, "ro") || options_have(options, "-oro") ||
+	       options_have(options, "-r");
+}
+
+static void type_add(struct command *command, const struct resource *resource)
+{
+	if (!resource->fs.type || !resource->fs.type[0])
+		return;
+	word_add(command, "-t");
+	word_add(command, resource->fs.type);
+}
+
+int fsck_run(const struct resource *resource, const char *source, struct err *err)
+{
+	const char *options = resource->fs.fsck_options;
+	struct command command = { .argv = { "fsck", "-T" }, .count = 2 };
+	int status;
+
+	/* These check themselves when they are mounted. */
+	if (resource->fs.type && options_have("xfs btrfs gfs2 ocfs2", resource->fs.type))
+		return 0;
+	type_add(&command, resource);
+	options_add(&command, options && options[0] ? options : "-a");
+	word_add(&command, source);
+	status = keeper_run(command.argv, NULL, 0, err);
+	if (status > FSCK_CORRECTED)
+		return err_set(err, RC_STATE, SEE_LOG, "%s: fsck has ended with status %d",
+			       resource->name, status);
+	return status < 0 ? status : 0;
+}
+
+int mount_run(const struct keeper *keeper, const struct resource *resource, const char *source,
+	      const char *handle, struct err *err)
+{
+	const char *options = resource->fs.mount_options;
+	struct command command = { .argv = { "mount" }, .count = 1 };
+
+	type_add(&command, resource);
+	if (options && options[0] && options[0] != '-')
+		word_add(&command, "-o");
+	options_add(&command, options);
+	if (handle)
+		word_add(&command, "--no-canonicalize");
+	word_add(&command, source);
+	word_add(&command, handle ?: resource->fs.directory);
+	for (uint32_t tries = 0; keeper_run(command.argv, NULL, 0, err); tries++) {
+		if (tries == keeper->package->mount_retries)
+			return err->rc;
+		clock_sleep_until(mono_add_ms(clock_now(), MOUNT_AGAIN_MS));
+	}
+	return 0;
+}
+
+/* S11: a lazy unmount would hide the users from the stop, and they would write on. */
+static void lazy_drop(struct command *command)
+{
+	size_t kept = 1;
+
+	for (size_t i = 1; i < command->count; i++) {
+		char *word = command->words + (command->argv[i] - command->words), *flag;
+		const int has_flags = word[0] == '-' && word[1] != '-';
+
+		/* What follows t, O or N is their argument. */
+		while (has_flags && *(flag = strpbrk(word, "ltON") ?: word) == 'l')
+			memmove(flag, flag + 1, strlen(flag));
+		if (strcmp(word, "-") != 0 && strncmp(word, "--la", 4) != 0)
+			command->argv[kept++] = word;
+	}
+	while (command->count > kept)
+		command->argv[--command->count] = NULL;
+}
+
+int umount_run(const struct resource *resource, const char *point, struct err *err)
+{
+	struct command command = { .argv = { "umount" }, .count = 1 };
+
+	options_add(&command, resource->fs.umount_options);
+	lazy_drop(&command);
+	word_add(&command, point);
+	return keeper_run(command.argv, NULL, 0, err) ? err->rc : 0;
+}

@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * mount_tools_io.h - runs fsck, mount and umount with the options of a resource `fs_name`.
+ *
+ * Caller: file_system_io.c. Each call waits for its tool, and returns 0 or an rc with *err.
+ */
+#ifndef HOLDFAST_MOUNT_TOOLS_IO_H
+#define HOLDFAST_MOUNT_TOOLS_IO_H
+
+#include "failover/keeper/resource.h"
+
+/* Commas or spaces part the words of the list. It may be NULL. */
+int options_have(const char *list, const char *word);
+int options_are_read_only(const char *options);
+
+/* Errors that fsck has corrected are none. */
+int fsck_run(const struct resource *resource, const char *source, struct err *err);
+
+/* With the package's retries. `handle` stands for the directory, unless it is NULL. */
+int mount_run(const struct keeper *keeper, const struct resource *resource, const char *source,
+	      const char *handle, struct err *err);
+
+/* Once, and never lazily. */
+int umount_run(const struct resource *resource, const char *point, struct err *err);
+
+#endif
