@@ -80,7 +80,9 @@ enum view_request_kind {
 
 struct view_request {
 	enum view_request_kind kind;
-	nodes_t declared_off;	       /* CREATE, OVERRIDE */
+	nodes_t declared_off; /* CREATE, OVERRIDE */
+	/* OVERRIDE: all that these have run under a cluster has stopped in order, in their present boot */
+	nodes_t halted_clean;
 	struct view_settings settings; /* CONFIGURE */
 	uint16_t drawn;		       /* CREATE, OVERRIDE: random, and new for each request */
 };

@@ -374,7 +374,7 @@ void view_plan_decree(const struct view_core *core, const struct view_facts *fac
 	if (next->settings.votes[self] == 0)
 		next->settings.votes[self] = 1;
 	/* A node that has restarted may have been a member of views that only the absent know. */
-	FOR_EACH_NODE (n, members)
+	FOR_EACH_NODE (n, members & ~core->request.halted_clean)
 		if (view->epoch && !report_answers_for(&core->reports[n], view->incarnations[n]))
 			lost |= node_bit(n);
 	view_complete(core, lost, next);

@@ -206,6 +206,22 @@ static json_t *informed_status(struct admin *admin, unsigned node)
 	return status;
 }
 
+/* Ask it when the others are proven off: from then on none of these can become a member by itself. */
+static nodes_t halted_clean_find(struct admin *admin, nodes_t nodes)
+{
+	const struct err before = admin->err;
+	nodes_t clean = 0;
+
+	FOR_EACH_NODE (n, nodes) {
+		json_t *status = admin_status(admin, n);
+
+		clean |= member_is_true(status, "halted_clean") ? node_bit(n) : 0;
+		json_decref(status);
+	}
+	admin->err = before;
+	return clean;
+}
+
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 {
 	json_t *status = informed_status(admin, asked), *answer = NULL;
@@ -229,8 +245,11 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	if (admin_nodes_check(admin, admin->nodes & ~absent) ||
 	    absent_prove(admin, absent, &vouched))
 		return admin->err.rc;
-	rc = admin_ask(admin, asked, epoch ? "override" : "create",
-		       json_pack("{s:o}", "declared_off", admin_array(admin, absent)), &answer);
+	rc = admin_ask(
+		admin, asked, epoch ? "override" : "create",
+		json_pack("{s:o, s:o}", "declared_off", admin_array(admin, absent), "halted_clean",
+			  admin_array(admin, halted_clean_find(admin, admin->nodes & ~absent))),
+		&answer);
 	if (rc == 0)
 		admin_say(admin, "overridden", "The cluster goes on without %s, in view %lld.",
 			  ADMIN_NAMES(admin, absent), member_number(answer, "epoch"));

@@ -6,6 +6,7 @@
 #include "cli/cluster/setup.h"
 #include "cli/cm/commands.h"
 #include "cli/package/packages.h"
+#include "host/clock.h"
 
 static const char *names[CLUSTER_NODES_MAX];
 static unsigned names_count;
@@ -82,6 +83,24 @@ static unsigned best_find(struct admin *admin, nodes_t nodes)
 	return best;
 }
 
+/* One that has rebooted is lost, and keeps its power only if it halts as a member. The view may have dropped it. */
+static void idle_await(struct admin *admin, nodes_t idle)
+{
+	enum { WAIT_MS = 10000, LOOK_MS = 100 };
+	const mono_t until = mono_add_ms(clock_now(), WAIT_MS);
+
+	FOR_EACH_NODE (n, idle)
+		while (mono_before(clock_now(), until)) {
+			json_t *status = admin_status(admin, n);
+			const int waits = status && !member_is_true(status, "quorate");
+
+			json_decref(status);
+			if (!waits)
+				break;
+			clock_sleep_until(mono_add_ms(clock_now(), LOOK_MS));
+		}
+}
+
 /* S3: a halted node may alone know what was changed or detached last. So it takes part until the others have the log. */
 static int part_start(struct admin *admin, nodes_t nodes, nodes_t halted)
 {
@@ -100,6 +119,8 @@ static int part_start(struct admin *admin, nodes_t nodes, nodes_t halted)
 		     : setup_first_view(admin)) ||
 	     admin_await_members(admin, nodes);
 	why = admin->err;
+	if (rc == 0 && silent)
+		idle_await(admin, idle);
 	if (admin_ask_all(admin, idle, "halt", &idle) && !rc)
 		return admin->err.rc;
 	admin->err = why;

@@ -105,7 +105,8 @@ static int terms_check(uint32_t most_ms)
 			       "watchdogd: none of its devices would reset this machine");
 	if (watchdog.terms.device_ms > most_ms)
 		return err_set(&watchdog.why, RC_STATE,
-			       "lower the --timeout of watchdogd, or raise WATCHDOG_TIMEOUT",
+			       "lower the --timeout of watchdogd, or raise WATCHDOG_TIMEOUT: see "
+			       "cmapplyconf(8)",
 			       "watchdogd: its device takes %u ms, and the cluster counts on %u",
 			       watchdog.terms.device_ms, most_ms);
 	watchdog.why.rc = 0;

@@ -28,6 +28,8 @@ struct memory {
 	mono_t addresses_until;		 /* as in struct view_action */
 	struct view_bounds named_bounds; /* as in struct view_config */
 	uint32_t flushed;		 /* as in struct member_io */
+	/* A member of this boot has halted in order while it was not lost, and no incarnation has been a member since. */
+	uint8_t has_halted_clean;
 };
 
 /* RC_BUSY: another clusterd runs. The memory stays until the process ends. */

@@ -122,6 +122,7 @@ static void op_tell(void *context, const struct dispatch_news *news)
 		if (news->view->incarnations[daemon->self] == memory->incarnation) {
 			memory->named_bounds = daemon->node.views.reports[daemon->self].bounds;
 			memory->member_since = memory->member_since ?: news->view->epoch;
+			memory->has_halted_clean = 0;
 		}
 	} else if (news->kind == DISPATCH_MEMBERSHIP) {
 		if (news->membership->kind == VIEW_LEASE &&
@@ -298,6 +299,9 @@ static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop
 		return;
 	if (node.is_running)
 		node.has_left_alone = node.is_leaving && (!node.has_left || node.save_failed);
+	if (node.is_leaving && memory->member_since)
+		memory->has_halted_clean = !nodes_have(daemon->view->lost, daemon->self) &&
+					   !daemon->is_ejected;
 	node.is_running = node.has_stopped = node.is_leaving = 0;
 	memory->first = 0;
 	memory->member_since = 0;

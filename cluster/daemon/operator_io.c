@@ -203,6 +203,9 @@ static void decree_run(struct clusterd *daemon, struct rpc_call *call)
 	json_array_foreach (json_object_get(call->request, "declared_off"), i, name) {
 		request.declared_off |= node_bit(node_named(daemon, name, &err));
 	}
+	json_array_foreach (json_object_get(call->request, "halted_clean"), i, name) {
+		request.halted_clean |= node_bit(node_named(daemon, name, &err));
+	}
 	if (err.rc || (decree.call && busy(call, &err))) {
 		rpc_call_fail(call, &err);
 		return;

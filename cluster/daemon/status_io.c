@@ -279,6 +279,8 @@ json_t *clusterd_status(struct clusterd *daemon)
 					 daemon->is_ejected, "nodes", nodes, "arbiters", arbiters));
 	if (node_left_alone())
 		json_object_set_new(status, "left_alone", json_true());
+	if (daemon->memory->has_halted_clean)
+		json_object_set_new(status, "halted_clean", json_true());
 	clusterd_view_check(daemon, &outdated);
 	packet_strangers_check(daemon, &stranger);
 	json_object_update_new(status,
