@@ -5,15 +5,27 @@
  * Caller: the keeper, through volumes_driver. The group gets this node's system ID (lvmsystemid(7)), so LVM on other
  * nodes refuses it. That guards against mistakes. Against a node that was lost, the reservation or the proof of its end does.
  */
+#include <fcntl.h>
 #include <glob.h>
+#include <poll.h>
+#include <signal.h>
 #include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
 
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/file.h"
 
-enum { ID_BYTES = 160, PREFIX_BYTES = 264, REPORT_BYTES = 8192, STOP_TRIES = 5, AGAIN_MS = 200 };
+enum {
+	ID_BYTES = 160,
+	PREFIX_BYTES = 264,
+	REPORT_BYTES = 8192,
+	STOP_TRIES = 5,
+	AGAIN_MS = 200,
+	NEEDS_MS = 10000
+};
 
 /* The device mapper calls a volume "GROUP-VOLUME", and doubles each hyphen in both. */
 static const char *name_skip(const char *name, const char *mapped)
@@ -82,11 +94,9 @@ static int is_active(const struct resource *resource)
 struct group_facts {
 	char owner[ID_BYTES]; /* its system ID; empty: none */
 	int activates_itself, is_guarded;
-	int has_copy; /* S12: LVM has taken a copy for a guarded disk */
-	struct err why_copy;
 };
 
-/* LVM prints a line for each physical volume. */
+/* LVM prints a line for each physical volume. It is an error if one is another lock's, or a copy of a guarded disk (S12). */
 static int group_read(const struct keeper *keeper, const struct resource *resource,
 		      struct group_facts *facts, struct err *err)
 {
@@ -101,6 +111,7 @@ static int group_read(const struct keeper *keeper, const struct resource *resour
 			       group_name(resource),
 			       NULL };
 	char report[REPORT_BYTES] = "", *rest = report;
+	struct err refusal = { 0 };
 
 	*facts = (struct group_facts){ 0 };
 	if (keeper_run(argv, report, sizeof report, err) || !strchr(report, ','))
@@ -116,10 +127,12 @@ static int group_read(const struct keeper *keeper, const struct resource *resour
 		snprintf(facts->owner, sizeof facts->owner, "%s", owner + strspn(owner, " "));
 		facts->activates_itself = strcmp(activates, "0") != 0;
 		facts->is_guarded &= storage_is_guarded(keeper, line);
-		if (!facts->has_copy)
-			facts->has_copy = storage_copy_check(keeper, line, &facts->why_copy) != 0;
+		if (!refusal.rc && !storage_owner_check(keeper, line, &refusal))
+			storage_copy_check(keeper, line, &refusal);
 	}
-	return 0;
+	if (refusal.rc)
+		*err = refusal;
+	return refusal.rc;
 }
 
 static int own_id_read(const struct resource *resource, char id[ID_BYTES], struct err *err)
@@ -137,15 +150,42 @@ static int own_id_read(const struct resource *resource, char id[ID_BYTES], struc
 
 /* ---- the driver ---- */
 
+/* The keeper itself asks this, and LVM may hang on any disk. So a child asks, and is given up in time.
+ * When the lease has ended there is no time for that. */
 static unsigned needs(const struct keeper *keeper, const struct resource *resource)
 {
-	struct group_facts facts;
-	struct err ignored;
+	static int has_hung;
+	struct pollfd answer = { .events = POLLIN };
+	char is_guarded = 0;
+	int ends[2];
+	pid_t pid;
 
-	return storage_guards(keeper) && group_read(keeper, resource, &facts, &ignored) == 0 &&
-			       facts.is_guarded
-		       ? 0
-		       : PROVEN_PROCESSES;
+	if (has_hung || !storage_guards(keeper) || !mono_is_never(keeper->order.stop_by) ||
+	    pipe2(ends, O_CLOEXEC))
+		return PROVEN_PROCESSES;
+	pid = fork();
+	if (pid == 0) {
+		struct group_facts facts;
+		struct err ignored;
+
+		setpgid(0, 0);
+		prctl(PR_SET_NAME, "holdfast-call");
+		is_guarded = (char)(group_read(keeper, resource, &facts, &ignored) == 0 &&
+				    facts.is_guarded);
+		_exit(write(ends[1], &is_guarded, 1) != 1);
+	}
+	close(ends[1]);
+	answer.fd = ends[0];
+	has_hung = pid > 0 && poll(&answer, 1, NEEDS_MS) != 1;
+	if (has_hung) {
+		kill(-pid, SIGKILL);
+		keeper_say("volume group %s: LVM does not answer; its disks count as not guarded",
+			   resource->name);
+	}
+	if (has_hung || read(ends[0], &is_guarded, 1) != 1)
+		is_guarded = 0;
+	close(ends[0]);
+	return is_guarded ? 0 : PROVEN_PROCESSES;
 }
 
 static int validate(const struct keeper *keeper, const struct resource *resource, struct err *err)
@@ -164,10 +204,6 @@ static int group_own(const struct keeper *keeper, const struct resource *resourc
 
 	if (own_id_read(resource, id, err) || group_read(keeper, resource, &facts, err))
 		return err->rc;
-	if (facts.has_copy) {
-		*err = facts.why_copy;
-		return err->rc;
-	}
 	snprintf(allowed, sizeof allowed, "local/extra_system_ids=[\"%s\"]",
 		 facts.owner[0] ? facts.owner : id);
 	if (strcmp(id, facts.owner) != 0 &&

@@ -9,19 +9,22 @@
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include <cmocka.h>
 
 #include "failover/keeper/storage.h"
 
 static const struct resource group = { .kind = RESOURCE_VOLUMES, .name = "holdfast-none" };
-static const struct keeper nobody;
+static const struct keeper nobody = { .order.stop_by.ns = INT64_MAX };
 static const char *report;
 static int changes;
 
 int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 {
 	(void)err;
+	if (!report)
+		sleep(300);
 	if (out)
 		snprintf(out, size, "%s", strcmp(argv[1], "vgs") ? "  system ID: a\n" : report);
 	else
@@ -44,6 +47,12 @@ int storage_is_guarded(const struct keeper *keeper, const char *path)
 {
 	(void)keeper;
 	return strcmp(path, "/guarded") == 0;
+}
+
+int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err)
+{
+	(void)keeper;
+	return strcmp(path, "/foreign") ? 0 : err_set(err, RC_CONFIG, NULL, "another lock's");
 }
 
 int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err)
@@ -81,21 +90,31 @@ static void an_ejection_is_enough_only_if_all_disks_are_guarded(void **state)
 	assert_int_equal(volumes_driver.needs(&nobody, &group), PROVEN_PROCESSES);
 }
 
-static void a_group_on_a_copy_is_not_touched(void **state)
+static void a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched(void **state)
 {
 	struct err err;
 
 	(void)state;
 	report = "  b,0,/copy\n  b,0,/guarded\n";
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
+	report = "  b,0,/foreign\n  b,0,/guarded\n";
+	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
 	assert_int_equal(changes, 0);
+}
+
+static void lvm_that_hangs_is_given_up(void **state)
+{
+	(void)state;
+	report = NULL;
+	assert_int_equal(volumes_driver.needs(&nobody, &group), PROVEN_PROCESSES);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_ejection_is_enough_only_if_all_disks_are_guarded),
-		cmocka_unit_test(a_group_on_a_copy_is_not_touched),
+		cmocka_unit_test(a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched),
+		cmocka_unit_test(lvm_that_hangs_is_given_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
