@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/crc32c.h"
 #include "failover/package_names_wire.h"
 
 struct all {
@@ -425,6 +426,16 @@ int package_has_lock(const struct package *package, const struct cluster_conf *c
 		    package->resources[r].kind == RESOURCE_FILE_SYSTEM)
 			return conf->disks_count && package->type == PACKAGE_FAILOVER;
 	return 0;
+}
+
+uint32_t package_lock_sum(const struct package *package, const struct cluster_conf *conf)
+{
+	uint32_t sum = 0;
+
+	for (unsigned g = 0; g < conf->guards_count; g++)
+		if (strcmp(conf->guards[g].lock, package->name) == 0)
+			sum += crc32c(conf->guards[g].url, strlen(conf->guards[g].url));
+	return package_has_lock(package, conf) ? sum ?: 1 : 0;
 }
 
 static int is_block_device(const char *name)

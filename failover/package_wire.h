@@ -173,6 +173,9 @@ unsigned package_guards(const struct package *package, const struct cluster_conf
 /* Does it run under the lock of its name? */
 int package_has_lock(const struct package *package, const struct cluster_conf *conf);
 
+/* A checksum of that, and of its guarded disks in any order. 0: it has no lock. */
+uint32_t package_lock_sum(const struct package *package, const struct cluster_conf *conf);
+
 /* Do its lines `node_name` allow that node? */
 int package_may_run_on(const struct package *package, const char *node);
 

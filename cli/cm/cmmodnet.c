@@ -2,12 +2,15 @@
  *
  * cmmodnet.c - add, remove or test a floating address; let an interface count as failed.
  */
+#include <errno.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "cli/cm/commands.h"
 #include "cli/common/options.h"
 #include "cli/common/output.h"
 #include "failover/client/address_io.h"
+#include "failover/client/folder_io.h"
 #include "failover/client/keeper_io.h"
 
 static struct {
@@ -28,15 +31,18 @@ static const struct option_row options[] = {
 	{ 0 },
 };
 
-/* The script of a package that was started by hand has no lease to rest on. */
-static enum address_life life_wanted(void)
+/* The script of a package that was started by hand has no lease to rest on. S5: the cluster must not adopt such an address. */
+static int add(const struct resource *address, struct err *err)
 {
 	const char *package = getenv("SG_PACKAGE_NAME");
 	struct keeper_order order;
 
-	if (package && keeper_order_read(package, &order) == 0 && order.is_by_hand)
-		return ADDRESS_LASTING;
-	return ADDRESS_LEASED;
+	if (!package || keeper_order_read(package, &order) || !order.is_by_hand)
+		return address_start(address, ADDRESS_LEASED, err);
+	if (keeper_file_put(package, "lasting", ""))
+		return err_set(err, RC_INTERNAL, "make room in /run", "package %s: %s", package,
+			       strerror(errno));
+	return address_start(address, ADDRESS_LASTING, err);
 }
 
 static int act(const char *arg, const char **result, struct err *err)
@@ -54,8 +60,7 @@ static int act(const char *arg, const char **result, struct err *err)
 		return address_validate(&address, err);
 	}
 	*result = given.adds ? "added" : "removed";
-	return given.adds ? address_start(&address, life_wanted(), err)
-			  : address_stop(&address, err);
+	return given.adds ? add(&address, err) : address_stop(&address, err);
 }
 
 static int run(struct cli *cli)

@@ -76,12 +76,14 @@ static int disks_check(struct admin *admin, const struct package *package)
 	return 0;
 }
 
-static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TEXT_MAX])
+static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TEXT_MAX],
+		     struct keeper_order *order)
 {
 	static struct package package;
 
 	if (file_load(name, text, &package, &admin->err) || disks_check(admin, &package))
 		return admin->err.rc;
+	order->lock_sum = package_lock_sum(&package, &applied.conf);
 	for (unsigned i = 0; i < package.dependencies_count; i++)
 		admin_say(admin, "warning", "warning: nothing looks after its dependency on %s",
 			  package.dependencies[i].package);
@@ -333,7 +335,7 @@ static int glass_break(struct admin *admin)
 	nodes_t silent, vouched;
 
 	if (by_hand_begin(admin, &applied) || nodes_look(admin, &silent) ||
-	    text_load(admin, name, text) || local_rivals_check(admin))
+	    text_load(admin, name, text, &order) || local_rivals_check(admin))
 		return admin->err.rc;
 	if (keeper_read(name, &report, NULL) == 0 && report.state != COPY_HALTED)
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package give-back",

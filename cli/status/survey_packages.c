@@ -168,6 +168,10 @@ void survey_packages(struct survey *survey)
 			    i, it) {
 		absence_tell(survey, json_string_value(it) ?: "", survey->packages ? "" : err.text);
 	}
+	if (member_text(survey->packages, "held_up")[0])
+		survey_find(survey, SURVEY_DEGRADED, "no package starts or fails over",
+			    "see holdfast package list", "%s",
+			    member_text(survey->packages, "held_up"));
 	if (member_count(survey->packages, "packages"))
 		heres = clusterd_ask_all(survey->cluster, "packages-here", HERE_MS);
 	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {

@@ -13,6 +13,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "base/crc32c.h"
 #include "host/file.h"
 #include "host/json.h"
 
@@ -76,23 +77,40 @@ static int runs_by_hand(const char *name)
 	       number_read(name, "report", "state", -1) != 0;
 }
 
+/* -1: the file cannot be read. */
+static json_int_t text_sum(const char *name)
+{
+	static char text[1 << 16];
+	char path[PATH_MAX];
+	ssize_t bytes;
+
+	snprintf(path, sizeof path, "%s/%s/text", keepers_folder(), name);
+	bytes = file_read(path, text, sizeof text);
+	return bytes < 0 ? -1 : (json_int_t)crc32c(text, (size_t)bytes);
+}
+
 json_t *keepers_by_hand(struct err *err)
 {
 	/* In this order: a claim ends only when the folder is there. */
 	const int has_claim = is_claimed();
 	DIR *all = opendir(keepers_folder());
 	const struct dirent *entry;
-	json_t *names;
+	json_t *names, *sums;
 
 	if (!all && errno != ENOENT) {
 		err_set(err, RC_INTERNAL, NULL, "%s: %s", keepers_folder(), strerror(errno));
 		return NULL;
 	}
 	names = json_array();
+	sums = json_object();
 	while (all && (entry = readdir(all)))
-		if (entry->d_name[0] != '.' && runs_by_hand(entry->d_name))
+		if (entry->d_name[0] != '.' && runs_by_hand(entry->d_name)) {
 			json_array_append_new(names, json_string(entry->d_name));
+			json_object_set_new(sums, entry->d_name,
+					    json_integer(text_sum(entry->d_name)));
+		}
 	if (all)
 		closedir(all);
-	return json_pack("{s:o, s:b}", "names", names, "claimed", has_claim);
+	return json_pack("{s:o, s:o, s:b}", "names", names, "checksums", sums, "claimed",
+			 has_claim);
 }

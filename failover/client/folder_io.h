@@ -17,8 +17,9 @@
  *	memory		what the next keeper must know		the same
  *	result.N	how a call has ended			by the child that made it
  *	process.N	the main process of a service		by itself
+ *	lasting		an address has no lifetime		by cmmodnet, in a start by hand
  *
- * clusterd reads `is_by_hand` of the order and `state` of the report (cluster/client/keepers_io.h).
+ * clusterd reads the text, `is_by_hand` of the order and `state` of the report (cluster/client/keepers_io.h).
  */
 #ifndef HOLDFAST_FOLDER_IO_H
 #define HOLDFAST_FOLDER_IO_H

@@ -29,6 +29,7 @@ struct keeper_order {
 	mono_t stop_by;	   /* all must be over by then, however roughly; or MONO_NEVER */
 	int is_maintained; /* watch, but neither restart nor fail */
 	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */
+	uint32_t lock_sum; /* of a start by hand: package_lock_sum() at that time */
 	int was_promoted;  /* when it was last detached; it is attached in that role */
 	unsigned resets;   /* when it changes, restarts count from 0 */
 	enum halt_reason halt_reason;

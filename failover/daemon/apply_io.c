@@ -2,6 +2,7 @@
  *
  * apply_io.c - files of packages go into the log, or out of it; see packaged.h.
  */
+#include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
 #include "failover/package_names_wire.h"
 
@@ -153,6 +154,17 @@ int apply_adoption_check(struct change *change)
 			       "package %s: was started from an old file, and uses %s as the "
 			       "cluster's file does not",
 			       logged->name, it ? it->name : "takeover_proof");
+	if (machine_local(logged->name)->order.lock_sum !=
+	    package_lock_sum(&started, packaged.world.conf))
+		return err_set(&change->err, RC_STATE, next,
+			       "package %s: was started with other guarded disks or another lock "
+			       "than it has now",
+			       logged->name);
+	if (!keeper_lacks(logged->name, "lasting"))
+		return err_set(
+			&change->err, RC_STATE, next,
+			"package %s: has added an address with cmmodnet, which has no lifetime",
+			logged->name);
 	return 0;
 }
 

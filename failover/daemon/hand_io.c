@@ -9,9 +9,11 @@
  *  2. If that look comes after this node became a member, the start is refused.
  *  3. Otherwise the answer shows the claim or the package. A node with a claim is asked again. A claim ends with its process.
  *  4. A member with packaged tells the log by itself, and is asked again until it has. For other nodes this one does that.
+ *  5. A copy from a file that the log lacks may use what any package uses. Its node is asked again until that copy is gone.
  *
  * A member is asked until it answers. No time proves anything here, so the admin is told.
  */
+#include "base/crc32c.h"
 #include "failover/daemon/packaged.h"
 
 enum {
@@ -23,6 +25,8 @@ enum {
 struct peer {
 	json_t *names;	 /* its keys are packages that the log does not show there yet */
 	int is_starting; /* it has a claim, or a package that it has yet to tell the log */
+	char stranger
+		[PACKAGE_NAME_BYTES]; /* it runs there from a file that the log lacks; "": none */
 	unsigned awaited;
 	uint32_t asked, answered; /* its incarnation at that question */
 	mono_t again_at;
@@ -38,6 +42,22 @@ static struct {
 	struct peer peers[CLUSTER_NODES_MAX + 1];
 } survey;
 
+static void stranger_find(struct peer *peer, json_t *checksums)
+{
+	const char *name;
+	struct err ignored;
+	json_t *sum;
+
+	peer->stranger[0] = '\0';
+	json_object_foreach (checksums, name, sum) {
+		const int p = mirror_find(name, &ignored);
+
+		if (p < 0 ||
+		    json_integer_value(sum) != crc32c(packaged.texts[p], strlen(packaged.texts[p])))
+			snprintf(peer->stranger, sizeof peer->stranger, "%s", name);
+	}
+}
+
 static void answered(void *context, const json_t *answer, const struct err *err)
 {
 	struct peer *peer = context;
@@ -51,6 +71,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 		return;
 	peer->answered = peer->asked;
 	peer->is_starting = member_is_true(answer, "claimed");
+	stranger_find(peer, json_object_get(answer, "checksums"));
 	json_decref(peer->names);
 	peer->names = json_object();
 	json_array_foreach (json_object_get(answer, "names"), i, name) {
@@ -111,7 +132,8 @@ static int peer_settle(unsigned n)
 	}
 	if (!incarnation && peer->err.rc)
 		peer->is_starting = 0;
-	if (!peer->is_starting && (!must_answer(n) || peer->answered == incarnation))
+	if (!peer->is_starting && !peer->stranger[0] &&
+	    (!must_answer(n) || peer->answered == incarnation))
 		return !peer->awaited || turn_is_due(survey.until);
 	while (!peer->awaited && (peer->asked != incarnation || turn_is_due(peer->again_at)))
 		peer_ask(n);
@@ -124,7 +146,15 @@ static const char *peer_words(unsigned n)
 	const struct peer *peer = &survey.peers[n];
 	const char *why = peer->err.rc ? peer->err.text : "no answer";
 
-	if (peer->is_starting)
+	if (peer->stranger[0])
+		snprintf(text, sizeof text,
+			 "package %s runs by hand on %s, from a file that the cluster does not "
+			 "have; %s",
+			 peer->stranger, node_name(n),
+			 peer->err.rc
+				 ? "if that node is off, restart packaged here"
+				 : "there: holdfast package give-back, if need be with --stop");
+	else if (peer->is_starting)
 		snprintf(text, sizeof text,
 			 "somebody starts a package by hand on %s; let that break-glass finish, or "
 			 "end it",
@@ -178,7 +208,8 @@ int hands_enter(struct plan_world *world)
 		const int is_settled = peer_settle(n);
 
 		is_whole &= is_settled;
-		peer_watch(n, !is_settled && (must_answer(n) || survey.peers[n].is_starting));
+		peer_watch(n, !is_settled && (must_answer(n) || survey.peers[n].is_starting ||
+					      survey.peers[n].stranger[0]));
 		FOR_EACH_PACKAGE (p, world) {
 			struct copy *copy = &world->states[p].copies[n];
 

@@ -189,6 +189,8 @@ void list_packages_run(struct rpc_call *call)
 	}
 	answer = json_pack("{s:b, s:[], s:[]}", "quorate", packaged.world.is_quorate, "absent",
 			   "packages");
+	if (hands_wait())
+		json_object_set_new(answer, "held_up", json_string(hands_wait()));
 	if (!packaged.world.is_quorate)
 		json_object_set_new(answer, "here", machine_names());
 	FOR_EACH_NAMED_NODE (n)

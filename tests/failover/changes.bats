@@ -284,6 +284,53 @@ glass_unheard() {
 	[[ $status == 1 && $output == *'from an old file'*'give-back --stop db'* ]]
 }
 
+@test "S5: nothing starts beside a copy that runs by hand from a file that the log lacks" {
+	package db 'auto_run no'
+	op a halt
+	whole b
+	sed s/package_name.db/package_name\ former/ db.conf | on a "$HOLDFAST_BUILD/tests/keeper_ask" start former running by_hand=1
+	eventually started 'db a'
+	nodes kill b packaged
+	nodes start b packaged
+	eventually op b package-start 'name: "db", nodes: ["b"]'
+	eventually has_said 'nothing starts on b: package former runs by hand on a'
+	run on b holdfast status
+	[[ $output == *DEGRADED*'package former runs by hand'* ]]
+	started 'db a'
+	on a holdfast package give-back --stop former
+	runs_on b db
+	op a run
+	whole a b
+}
+
+@test "S5: a copy with another lock, or with an address of cmmodnet, is not given back" {
+	printf '%s\n' '#!/bin/sh' 'case $1 in start) o=-a ;; stop) o=-r ;; *) exit ;; esac' 'cmmodnet $o -i 10.13.1.61 10.13.1.0' >script
+	chmod 755 script
+	package db 'auto_run no' "external_script $PWD/script"
+	for cause in '1 another lock' '0 cmmodnet'; do
+		on a "$HOLDFAST_BUILD/tests/keeper_ask" start db running by_hand=1 "lock_sum=${cause%% *}" <db.conf
+		on a "$HOLDFAST_BUILD/tests/keeper_ask" await db 'running*'
+		run on a holdfast package give-back db
+		on a holdfast package give-back --stop db
+		[[ $status == 1 && $output == *"${cause#* }"*'give-back --stop db'* ]]
+		eventually package_is a db '.settled and .on == []'
+	done
+}
+
+@test "S5: a node that has halted in order is not lost to an override, and keeps its power" {
+	package db
+	runs_on a db
+	on a cmhaltnode -d
+	whole b
+	nodes power off b
+	eventually on a cmruncl -n a --yes </dev/null
+	run ! has_said 'lost: a'
+	runs_on a db
+	started 'db a'
+	nodes power on b
+	whole a b
+}
+
 @test "a node that is frozen without quorum can be halted" {
 	package db
 	runs_on a db
