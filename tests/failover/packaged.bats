@@ -59,6 +59,18 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	on a holdfast package why m | grep -E "^$first +yes +[0-9]+ .promoted"
 }
 
+@test "S11: a package is not moved from under a dependant in maintenance" {
+	package db
+	package web "${needs_db[@]}"
+	runs_on a web
+	op a package-set 'name: "web", maintenance: true'
+	run ! op a package-move 'name: "db"'
+	[[ $output == *'is needed on a by web'* ]]
+	op a package-set 'name: "web", maintenance: false'
+	op a package-move 'name: "db"'
+	runs_on b web
+}
+
 @test "live detach keeps the promoted copy, and the address that follows it" {
 	local first other
 	added=(ip m)
