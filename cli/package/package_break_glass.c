@@ -19,7 +19,7 @@
 #include "cli/package/by_hand.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/client/folder_io.h"
-#include "failover/package_wire.h"
+#include "failover/package_names_wire.h"
 #include "host/address.h"
 #include "host/file.h"
 #include "host/trust.h"
@@ -34,6 +34,7 @@ const struct option_row package_break_glass_options[] = {
 };
 
 static struct cluster_file applied;
+static struct package own; /* the one to start */
 
 /* Where the package may have left something, by all looks so far; and where the operator has cleared that away. */
 static nodes_t left, cleared;
@@ -79,15 +80,13 @@ static int disks_check(struct admin *admin, const struct package *package)
 static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TEXT_MAX],
 		     struct keeper_order *order)
 {
-	static struct package package;
-
-	if (file_load(name, text, &package, &admin->err) || disks_check(admin, &package))
+	if (file_load(name, text, &own, &admin->err) || disks_check(admin, &own))
 		return admin->err.rc;
-	order->lock_sum = package_lock_sum(&package, &applied.conf);
-	for (unsigned i = 0; i < package.dependencies_count; i++)
+	order->lock_sum = package_lock_sum(&own, &applied.conf);
+	for (unsigned i = 0; i < own.dependencies_count; i++)
 		admin_say(admin, "warning", "warning: nothing looks after its dependency on %s",
-			  package.dependencies[i].package);
-	if (package.type == PACKAGE_PROMOTABLE)
+			  own.dependencies[i].package);
+	if (own.type == PACKAGE_PROMOTABLE)
 		admin_say(admin, "warning", "warning: its copy starts, and is not promoted");
 	return 0;
 }
@@ -113,8 +112,33 @@ static int excludes(const char *name, const char *other, int is_same_node, struc
 	return 0;
 }
 
-/* `other` runs on `node`. The rule binds both packages, whichever file has it. */
-static int rival_check(struct admin *admin, const char *other, const char *node)
+/* S5: the two files may be of different times, and a disk may have passed from one package to the other in between. */
+static int clash_check(struct admin *admin, const char *other, const char *text, const char *node)
+{
+	static struct package started;
+	struct err why;
+
+	if (package_read(&started, other, text, strlen(text), &why))
+		return ADMIN_FAIL(
+			admin, RC_STATE, "stop it there: holdfast package give-back --stop",
+			"package %s still runs on %s, and does not tell what it uses", other, node);
+	for (unsigned i = 0; i < own.resources_count; i++)
+		for (unsigned k = 0; k < started.resources_count; k++) {
+			const char *what = package_resources_clash(&own.resources[i],
+								   &started.resources[k]);
+
+			if (what)
+				return ADMIN_FAIL(
+					admin, RC_STATE,
+					"stop it there: holdfast package give-back --stop",
+					"package %s still runs on %s, and uses %s too", other, node,
+					what);
+		}
+	return 0;
+}
+
+/* `other` runs on `node`, and was started with that text. A rule binds both packages, whichever file has it. */
+static int rival_check(struct admin *admin, const char *other, const char *text, const char *node)
 {
 	const char *name = admin->cli->args[0];
 	const int is_here = strcmp(node, admin->names[admin->self]) == 0;
@@ -123,7 +147,7 @@ static int rival_check(struct admin *admin, const char *other, const char *node)
 				    ?: excludes(other, name, is_here, &why);
 
 	if (!verdict)
-		return 0;
+		return strcmp(name, other) ? clash_check(admin, other, text, node) : 0;
 	if (verdict < 0)
 		return ADMIN_FAIL(admin, RC_STATE, "mend that file, or stop that package",
 				  "package %s still runs on %s, and may exclude %s: %s", other,
@@ -140,10 +164,12 @@ static struct {
 static void keeper_found(const char *name)
 {
 	struct keeper_report report;
+	char *text = keeper_text(name);
 
 	if (!rivals.rc && keeper_read(name, &report, NULL) == 0 && report.state != COPY_HALTED)
-		rivals.rc = rival_check(rivals.admin, name,
+		rivals.rc = rival_check(rivals.admin, name, text ?: "",
 					rivals.admin->names[rivals.admin->self]);
+	free(text);
 }
 
 static int local_rivals_check(struct admin *admin)
@@ -176,6 +202,27 @@ static int others_knock(struct admin *admin, nodes_t others)
 	return 0;
 }
 
+static json_t *copy_ask(const char *name, const char *node, struct err *err)
+{
+	return packages_pages("package-leftovers",
+			      json_pack("{s:s, s:s}", "name", name, "on", node), "", err);
+}
+
+static int remote_rivals_check(struct admin *admin, const json_t *names, const char *node)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < json_array_size(names); i++) {
+		const char *other = json_string_value(json_array_get(names, i)) ?: "";
+		struct err ignored;
+		json_t *copy = copy_ask(other, node, &ignored);
+
+		rc = rival_check(admin, other, member_text(copy, "text"), node);
+		json_decref(copy);
+	}
+	return rc;
+}
+
 /* Of a node that answers. */
 static int answer_judge(struct admin *admin, const json_t *status)
 {
@@ -198,11 +245,8 @@ static int answer_judge(struct admin *admin, const json_t *status)
 	else if (member_has(here, "here", name))
 		rc = ADMIN_FAIL(admin, RC_STATE, "stop it there: holdfast package give-back --stop",
 				"package %s still runs on %s", name, node);
-	for (size_t i = 0; rc == 0 && i < member_count(here, "here"); i++)
-		rc = rival_check(admin,
-				 json_string_value(json_array_get(json_object_get(here, "here"), i))
-					 ?: "",
-				 node);
+	else
+		rc = remote_rivals_check(admin, json_object_get(here, "here"), node);
 	json_decref(here);
 	return rc;
 }
@@ -218,16 +262,16 @@ static int claim_judge(struct admin *admin, unsigned node)
 		rc = ADMIN_FAIL(admin, RC_STATE, "agree on one node, and try again",
 				"%s may run %s: somebody starts a package by hand there",
 				admin->names[node], name);
+	if (rc == 0)
+		rc = remote_rivals_check(admin, json_object_get(answer, "names"),
+					 admin->names[node]);
 	json_decref(answer);
 	return rc;
 }
 
 static int leftovers_ask(struct admin *admin, unsigned node, struct err *err)
 {
-	json_t *answer = packages_pages(
-		"package-leftovers",
-		json_pack("{s:s, s:s}", "name", admin->cli->args[0], "on", admin->names[node]), "",
-		err);
+	json_t *answer = copy_ask(admin->cli->args[0], admin->names[node], err);
 	const int rc = answer ? 0 : err->rc;
 
 	left |= (nodes_t)member_number(answer, "nodes") & admin->nodes;
@@ -334,8 +378,8 @@ static int glass_break(struct admin *admin)
 	char text[PACKAGE_TEXT_MAX];
 	nodes_t silent, vouched;
 
-	if (by_hand_begin(admin, &applied) || nodes_look(admin, &silent) ||
-	    text_load(admin, name, text, &order) || local_rivals_check(admin))
+	if (by_hand_begin(admin, &applied) || text_load(admin, name, text, &order) ||
+	    nodes_look(admin, &silent) || local_rivals_check(admin))
 		return admin->err.rc;
 	if (keeper_read(name, &report, NULL) == 0 && report.state != COPY_HALTED)
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package give-back",

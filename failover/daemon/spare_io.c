@@ -109,8 +109,12 @@ void spares_leftovers_run(struct rpc_call *call)
 	struct err ignored;
 	const int p = mirror_find(name, &ignored);
 	int nodes = p < 0 ? 0 : mirror_leftovers(&packaged.world.states[p]);
+	char *text = NULL;
 
-	if (cluster_conf_is_name(name))
+	if (cluster_conf_is_name(name)) {
 		nodes |= (int)keeper_leftovers(name, packaged.self);
-	rpc_call_ok(call, json_pack("{s:i}", "nodes", nodes));
+		text = keeper_text(name);
+	}
+	rpc_call_ok(call, json_pack("{s:i, s:s*}", "nodes", nodes, "text", text));
+	free(text);
 }

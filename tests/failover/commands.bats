@@ -402,6 +402,9 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	sed -i.whole /^dependency/d "$NODES/b/state/packages/rival.conf"
 	says 1 'web still runs on a, and may exclude rival' on b holdfast package break-glass -y rival
 	sed -i '$d' "$NODES/b/state/packages/web.conf"
+	sed 's/^package_name.*/package_name former/' "$NODES/b/state/packages/web.conf" | install -m600 /dev/stdin "$NODES/b/state/packages/former.conf"
+	says 1 'web still runs on a, and uses .* too' on b holdfast package break-glass -y former
+	rm "$NODES/b/state/packages/former.conf"
 	mv "$NODES"/b/state/packages/rival.conf{.whole,}
 	nodes stop b
 	says 1 'a may run the package' on b holdfast package break-glass -y web
