@@ -19,7 +19,7 @@ extern const struct resource_driver script_driver, agent_driver, unit_driver, se
 
 /* What they may return beside the codes of base/rc.h. */
 enum {
-	START_NOT_UNDONE = -100,
+	NOT_UNDONE = -100, /* of a start or a stop: it may have left something */
 	CHECK_UNREACHED = -101,
 	STOP_STILL_SEEN =
 		-102, /* an init script says that it runs, perhaps of somebody else's process */

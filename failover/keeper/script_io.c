@@ -133,7 +133,7 @@ static int script_start(const struct keeper *keeper, const struct resource *reso
 	if (resource->script.is_customer && status == CUSTOMER_NOT_UNDONE) {
 		err_set(err, RC_STATE, "clear up by hand before you start the package again",
 			"undoing it has failed too");
-		return START_NOT_UNDONE;
+		return NOT_UNDONE;
 	}
 	/* One that was killed has said nothing about other nodes, and has undone nothing. */
 	if (status > 128 && status < 128 + NSIG)

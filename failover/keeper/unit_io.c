@@ -71,6 +71,24 @@ static int is_enabled(const char *shown)
 	return strstr(shown, "\nUnitFileState=enabled") != NULL;
 }
 
+static int remains_after_exit(const char *shown)
+{
+	return strstr(shown, "\nRemainAfterExit=yes\n") != NULL;
+}
+
+/* Each command of ExecStop= has a line that ends with how it has ended, or with "code=(null)". */
+static int has_failed_to_stop(const char *shown)
+{
+	static const char key[] = " ; code=";
+
+	for (const char *at = shown; (at = strstr(at, key));) {
+		at += strlen(key);
+		if (strncmp(at, "(null)", 6) != 0 && strncmp(at, "exited ; status=0", 17) != 0)
+			return 1;
+	}
+	return 0;
+}
+
 /* The place of a unit in the package; NULL: it does not name it. */
 static const struct resource *named(const struct keeper *keeper, const char *name)
 {
@@ -297,9 +315,17 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 		       ?: unit_check(keeper, unit, err);
 }
 
-/* The stop comes first, so that Restart= does not bring it back. */
+/* A stop keeps Restart= from bringing it back. But a unit that remains after its exit has done what only its ExecStop= undoes,
+ * and that must not be killed as soon as it has begun. */
 static int name_kill(const char *name, struct err *err)
 {
+	char shown[SHOWN_BYTES];
+
+	systemctl("kill", "--signal=KILL", name, NULL, err);
+	if (properties_show(name, "--property=RemainAfterExit,ActiveState", shown, err) == 0 &&
+	    !strchr(name, '*') && remains_after_exit(shown) &&
+	    strstr(shown, "\nActiveState=active\n"))
+		return 0;
 	systemctl("stop", "--no-block", name, NULL, err);
 	return systemctl("kill", "--signal=KILL", name, NULL, err);
 }
@@ -359,6 +385,32 @@ static int unit_kill(const struct keeper *keeper, const struct resource *unit, s
 	return err->rc;
 }
 
+static int ending_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
+{
+	return properties_show(name, "--property=ActiveState,RemainAfterExit,ExecStop", shown, err);
+}
+
+/* S11: its ExecStop= was all that could undo its start. */
+static int has_left_something(const char *shown)
+{
+	return has_failed_to_stop(shown) && remains_after_exit(shown) &&
+	       strstr(shown, "\nActiveState=failed\n");
+}
+
+/* Restarts are for the package to count. One that has left something stays failed, for whoever looks next. */
+static int failure_reset(const char *name, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+
+	if (ending_show(name, shown, err))
+		return err->rc;
+	if (has_failed_to_stop(shown))
+		keeper_say("unit %s: its ExecStop= has failed", name);
+	if (!has_left_something(shown))
+		systemctl("reset-failed", "--quiet", name, NULL, err);
+	return 0;
+}
+
 static int name_stop(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
@@ -373,12 +425,9 @@ static int name_stop(const char *name, struct err *err)
 		if (!is_down(shown))
 			return err_set(err, RC_STATE, "see systemctl status",
 				       "%.100s is still active", name);
-		if (!strstr(shown, "\nControlGroup=/")) {
-			/* Restarts are for the package to count. */
-			if (strstr(shown, "\nActiveState=failed\n"))
-				systemctl("reset-failed", "--quiet", name, NULL, err);
-			return 0;
-		}
+		if (!strstr(shown, "\nControlGroup=/"))
+			return strstr(shown, "\nActiveState=failed\n") ? failure_reset(name, err)
+								       : 0;
 		if (mono_reached(clock_now(), until))
 			return err_set(err, RC_STATE, "see systemctl status",
 				       "processes of %.100s are left", name);
@@ -426,7 +475,17 @@ static int units_clear(const struct keeper *keeper, const struct resource *from,
 /* S11: it may have pulled in or triggered later ones. If the start has not reached them, they get no stop of their own. */
 static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	return permits_withdraw(keeper, unit, err) ?: alone_stop(keeper, unit, err) ?: units_clear(keeper, unit + 1, err);
+	char shown[SHOWN_BYTES];
+
+	if (permits_withdraw(keeper, unit, err) || alone_stop(keeper, unit, err) ||
+	    units_clear(keeper, unit + 1, err) || ending_show(unit->name, shown, err))
+		return err->rc;
+	if (!has_left_something(shown))
+		return 0;
+	err_set(err, RC_STATE,
+		"see systemctl status, and clear up before you start the package again",
+		"its ExecStop= has failed");
+	return NOT_UNDONE;
 }
 
 const struct resource_driver unit_driver = {

@@ -42,6 +42,9 @@ setup_file() {
 	printf '%s\n' '[Install]' WantedBy=timers.target '[Timer]' OnActiveSec=1d | inside install -m644 /dev/stdin /run/systemd/user/timed.timer
 	unit leaky 'ExecStart=/bin/sh -c "sleep 1002 & exec sleep 1001"' KillMode=process
 	unit deaf 'ExecStart=/bin/sleep 1001' KillSignal=SIGCONT TimeoutStopSec=infinity Restart=always
+	unit botched Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true ExecStop=/bin/false
+	unit tidy Type=oneshot RemainAfterExit=yes ExecStart=/bin/true 'ExecStop=/bin/sleep 0.3' 'ExecStop=/bin/touch /run/tidied'
+	unit sloppy 'ExecStart=/bin/sleep 1017' ExecStop=/bin/false
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
 	unit chain 'ExecStart=/bin/sleep 1016' '[Unit]' Wants=puller.service After=puller.service
@@ -202,4 +205,24 @@ teardown_file() {
 	mv "$T/cluster.conf" "$HOLDFAST_STATE_DIR"
 	[ "$status" = 0 ]
 	inside systemctl stop gated
+}
+
+@test "S11: a failed ExecStop leaves something, if the unit has no process to show for its start" {
+	start 'systemd_unit sloppy'
+	await 'running*'
+	halt
+	logged 'ExecStop= has failed'
+	start 'systemd_unit botched'
+	await 'running*'
+	ask tell halted
+	await 'halted * halt ended*botched*ExecStop= has failed*'
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+}
+
+@test "when all must end at once, ExecStop still undoes what a unit has done" {
+	start 'systemd_unit tidy'
+	await 'running*'
+	ask tell halted stop_ms=1
+	await 'halted none none ended*'
+	inside test -e /run/tidied
 }
