@@ -5,6 +5,7 @@
 #include "cli/cluster/absent.h"
 
 #include "cli/common/ask.h"
+#include "cli/common/members.h"
 #include "cli/fence/fence.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "fence-agents/fencer/fence_effect.h"
@@ -222,6 +223,26 @@ static nodes_t halted_clean_find(struct admin *admin, nodes_t nodes)
 	return clean;
 }
 
+/* Only a node with the best log may force a view. If that is another one, the refusal names it. The proofs still hold. */
+static int decree_ask(struct admin *admin, unsigned asked, const char *op, nodes_t absent,
+		      json_t **answer)
+{
+	const nodes_t present = admin->nodes & ~absent;
+	json_t *request = json_pack("{s:o, s:o}", "declared_off", admin_array(admin, absent),
+				    "halted_clean",
+				    admin_array(admin, halted_clean_find(admin, present)));
+	int rc = admin_try(admin, asked, op, json_copy(request), answer);
+
+	FOR_EACH_NODE (n, rc && strcmp(op, "override") == 0 ? present : 0)
+		if (member_has(*answer, "better", admin->names[n])) {
+			json_decref(*answer);
+			rc = admin_try(admin, n, op, json_copy(request), answer);
+			break;
+		}
+	json_decref(request);
+	return rc;
+}
+
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 {
 	json_t *status = informed_status(admin, asked), *answer = NULL;
@@ -245,11 +266,7 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	if (admin_nodes_check(admin, admin->nodes & ~absent) ||
 	    absent_prove(admin, absent, &vouched))
 		return admin->err.rc;
-	rc = admin_ask(
-		admin, asked, epoch ? "override" : "create",
-		json_pack("{s:o, s:o}", "declared_off", admin_array(admin, absent), "halted_clean",
-			  admin_array(admin, halted_clean_find(admin, admin->nodes & ~absent))),
-		&answer);
+	rc = decree_ask(admin, asked, epoch ? "override" : "create", absent, &answer);
 	if (rc == 0)
 		admin_say(admin, "overridden", "The cluster goes on without %s, in view %lld.",
 			  ADMIN_NAMES(admin, absent), member_number(answer, "epoch"));

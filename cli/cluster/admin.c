@@ -120,7 +120,8 @@ int admin_ask(struct admin *admin, unsigned node, const char *op, json_t *fields
 			      answer, &admin->err);
 }
 
-static int answer_await(struct rpc_client *client, mono_t deadline, struct err *err)
+static int answer_await(struct rpc_client *client, mono_t deadline, json_t **answer,
+			struct err *err)
 {
 	int rc = 0, is_final = 0;
 
@@ -131,8 +132,28 @@ static int answer_await(struct rpc_client *client, mono_t deadline, struct err *
 		is_final = rc == 0 && !json_object_get(object, "progress");
 		if (is_final)
 			rc = rpc_answer_judge(object, err);
+		if (is_final && answer)
+			*answer = json_incref(object);
 		json_decref(object);
 	}
+	return rc;
+}
+
+int admin_try(struct admin *admin, unsigned node, const char *op, json_t *fields, json_t **answer)
+{
+	const mono_t deadline = mono_add_ms(clock_now(), wait_ms(admin));
+	struct rpc_client *client = NULL;
+	int rc = rpc_client_open(&client, &clusterd_daemon, NULL, deadline, &admin->err);
+	json_int_t id;
+
+	*answer = NULL;
+	if (rc) {
+		json_decref(fields);
+		return rc;
+	}
+	rc = rpc_client_post(client, op, addressed(admin, node, fields), &id, &admin->err)
+		     ?: answer_await(client, deadline, answer, &admin->err);
+	rpc_client_close(client);
 	return rc;
 }
 
@@ -154,7 +175,7 @@ int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *d
 					addressed(admin, n, json_pack("{s:I}", "wait_ms", wait_ms)),
 					&id, &errs[n]);
 	FOR_EACH_NODE (n, nodes) {
-		if (errs[n].rc == 0 && answer_await(clients[n], deadline, &errs[n]) == 0)
+		if (errs[n].rc == 0 && answer_await(clients[n], deadline, NULL, &errs[n]) == 0)
 			*done |= node_bit(n);
 		else
 			rc = ADMIN_FAIL(admin, errs[n].rc, errs[n].next, "%s %s: %s", op,

@@ -57,6 +57,9 @@ mono_t admin_deadline(const struct admin *admin);
 /* One request to the clusterd of a node. `fields` and `answer` may be NULL. */
 int admin_ask(struct admin *admin, unsigned node, const char *op, json_t *fields, json_t **answer);
 
+/* The same, but *answer gets a refusal too. It is NULL if nothing came. */
+int admin_try(struct admin *admin, unsigned node, const char *op, json_t *fields, json_t **answer);
+
 /* The same request to several nodes at once. *done are those that have carried it out. */
 int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *done);
 

@@ -380,6 +380,11 @@ int node_left_alone(void)
 	return node.has_left_alone && !node.is_running;
 }
 
+int node_cannot_save(void)
+{
+	return node.save_failed;
+}
+
 /* ---- events for the dispatcher ---- */
 
 int node_receive(struct clusterd *daemon, unsigned from, unsigned channel, const uint8_t *data,

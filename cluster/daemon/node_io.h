@@ -35,4 +35,7 @@ const struct clusterd_arbiter *node_settings(const struct clusterd *daemon,
 /* Did the last incarnation give up waiting for the others to take note of its halt? */
 int node_left_alone(void);
 
+/* Has the last save of the member's file failed? */
+int node_cannot_save(void);
+
 #endif

@@ -230,9 +230,18 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 	struct clusterd_list list;
 	struct err err = { 0 };
 	const char *nodes;
+	json_t *answer;
 
+	if (it->kind == DISPATCH_UNSAVED) {
+		err_set(&err, RC_STATE,
+			"make room, and keep the absent off: it may still take effect",
+			"%s: has not saved the request in time",
+			clusterd_name(daemon, daemon->self));
+		clusterd_call_end(&decree.call, NULL, &err);
+	}
 	if (it->kind != DISPATCH_MEMBERSHIP || it->membership->kind != VIEW_OUTCOME)
 		return;
+	answer = json_pack("{s:I}", "epoch", (json_int_t)daemon->view->epoch);
 	nodes = clusterd_list(daemon, it->membership->nodes, &list);
 	switch (it->membership->outcome) {
 	case VIEW_DONE:
@@ -247,6 +256,8 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 		break;
 	case VIEW_ELSEWHERE:
 		err_set(&err, RC_STATE, "ask there", "%s: knows more, or was asked too", nodes);
+		json_object_set_new(answer, "better",
+				    clusterd_names(daemon, it->membership->nodes));
 		break;
 	case VIEW_OUTVOTED:
 		err_set(&err, RC_STATE, "switch them off too, and override again",
@@ -257,8 +268,7 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 		err_set(&err, RC_STATE, "see holdfast status", "another view has come first");
 		break;
 	}
-	clusterd_call_end(&decree.call,
-			  json_pack("{s:I}", "epoch", (json_int_t)daemon->view->epoch), &err);
+	clusterd_call_end(&decree.call, answer, &err);
 }
 
 /* ---- confirm and pause ---- */

@@ -234,6 +234,9 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 	else if (nodes_have(view->lost, daemon->self))
 		err_set(why, RC_STATE, "see holdfast status on the coordinator",
 			"%s was lost, and joins when the end of what it ran is proven", name);
+	else if (node_cannot_save())
+		err_set(why, RC_STATE, "make room in its state folder",
+			"%s cannot save the log, and joins only when it has", name);
 	else
 		err_set(why, RC_STATE, NULL, "%s waits for a view that admits it", name);
 	return awaited | lenders;

@@ -249,6 +249,20 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	await a '.nodes[1].proof.processes == "operator"'
 }
 
+@test "an override goes to the node that has the best log" {
+	cluster 3 --bmc
+	on a cmhaltnode
+	on b cmmodnode -p b
+	on b cmhaltnode
+	nodes power off c
+	nodes ask a run
+	nodes ask b run
+	await a '.members == ["c"] and all(.nodes[2].channels[]; .state == "down")'
+	on a holdfast cluster override c --yes --timeout 120 </dev/null
+	logged b 'asks to go on'
+	members a b
+}
+
 @test "an override does not cut a node that has come back during its question" {
 	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 2s'
 	on a cmhaltcl
