@@ -188,8 +188,8 @@ static int packages_stop(struct admin *admin, nodes_t nodes, json_t **survey, no
 	if (rc != RC_TIMEOUT)
 		return rc;
 	admin_say(admin, "waiting",
-		  "  waiting for the packages on %s to stop, which needs packaged there; see "
-		  "holdfast package list",
+		  "  waiting for the packages on %s to stop; if that lasts, see holdfast package "
+		  "list, and whether packaged runs there",
 		  ADMIN_NAMES(admin, nodes & ~*halted));
 	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS))) {
 		json_t *now = packages_survey(admin->status, NULL, &admin->err);

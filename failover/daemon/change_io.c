@@ -91,14 +91,25 @@ static int nodes_ask(struct change *change, int nodes, const char *what)
 {
 	struct package_state *state = &change->world.states[change->p];
 	const int asked = nodes & ~running_on(state);
+	uint16_t before[PACKAGES_MAX];
 	const struct plan *plan;
 
+	memcpy(before, look_plan(&change->world)->targets, sizeof before);
 	FOR_EACH_NODE_OF (n, ALL_NODES)
 		if (change->world.packages[change->p]->copies == 1 || nodes >> (n - 1) & 1)
 			state->copies[n].is_asked = asked >> (n - 1) & 1;
 	plan = look_plan(&change->world);
 	nodes &= ~plan->targets[change->p];
-	return nodes ? refused(change, plan, what, nodes) : 0;
+	if (nodes)
+		return refused(change, plan, what, nodes);
+	FOR_EACH_PACKAGE (p, &change->world)
+		if (p != change->p && change->world.states[p].is_maintained &&
+		    running_on(&change->world.states[p]) & before[p] & ~plan->targets[p])
+			return err_set(&change->err, RC_STATE,
+				       "stop that package first, or end its maintenance",
+				       "package %s: would take %s along, which is in maintenance",
+				       name_of(change), change->world.packages[p]->name);
+	return 0;
 }
 
 /* S11: the admin's word that nothing is left there. */
@@ -168,8 +179,11 @@ static int stop(struct change *change)
 	}
 	plan = look_plan(&change->world);
 	FOR_EACH_PACKAGE (p, &change->world)
-		if (p != change->p && before[p] && !plan->targets[p] &&
-		    running_on(&change->world.states[p]) &&
+		if (p != change->p && running_on(&change->world.states[p]) &&
+		    ((before[p] && !plan->targets[p]) ||
+		     (package_runs_with(change->world.packages[p], name_of(change)) &&
+		      running_on(&change->world.states[p]) & running_on(state) &
+			      ~plan->targets[change->p])) &&
 		    !member_is_true(change->request, "with_dependants"))
 			return err_set(&change->err, RC_STATE, "stop that first",
 				       "package %s: is needed by %s", name_of(change),

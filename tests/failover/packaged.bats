@@ -65,7 +65,9 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	runs_on a web
 	op a package-set 'name: "web", maintenance: true'
 	run ! op a package-move 'name: "db"'
-	[[ $output == *'is needed on a by web'* ]]
+	[[ $output == *'would take web along'* ]]
+	run ! op a package-stop 'name: "db"'
+	[[ $output == *'is needed by web'* ]]
 	op a package-set 'name: "web", maintenance: false'
 	op a package-move 'name: "db"'
 	runs_on b web
