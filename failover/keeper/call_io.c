@@ -193,7 +193,9 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	    (begins_package(core, item) && strays_end(keeper, err)) ||
 	    (is_first_start(core, item) && storage_refresh(keeper, err)) ||
 	    (is_program(resource) && program_environment(keeper, err)))
-		return is_program(resource) ? OUTCOME_REFUSED : OUTCOME_FAILED;
+		return err->rc == NOT_UNDONE  ? OUTCOME_NOT_UNDONE
+		       : is_program(resource) ? OUTCOME_REFUSED
+					      : OUTCOME_FAILED;
 	/* S11: writes by io_uring could outlast the group. */
 	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
 		confine_late_writes();

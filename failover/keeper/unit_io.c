@@ -41,7 +41,7 @@ static int properties_show(const char *name, const char *option, char shown[SHOW
 static int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 {
 	return properties_show(name,
-			       "--property=Id,Job,RefuseManualStop,"
+			       "--property=Id,Job,RefuseManualStop,PAMName,"
 			       "LoadState,ActiveState,SubState,UnitFileState,ControlGroup,Accept,"
 			       "TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy",
 			       shown, err);
@@ -210,6 +210,10 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 	if (strstr(shown, "\nRefuseManualStop=yes\n"))
 		return err_set(err, RC_CONFIG, "override that with systemctl edit",
 			       "it has RefuseManualStop=yes, so it could not be stopped");
+	if (strstr(shown, "\nPAMName=") && !strstr(shown, "\nPAMName=\n"))
+		return err_set(
+			err, RC_CONFIG, "remove that, or run its program as a service",
+			"it has PAMName=, so its processes would leave it and outlast its stop");
 	/* systemd names it so wherever it tells of other units. */
 	id = names_first(&names, shown, "\nId=");
 	if (id && named(keeper, id) != unit)
@@ -397,6 +401,13 @@ static int has_left_something(const char *shown)
 	       strstr(shown, "\nActiveState=failed\n");
 }
 
+static int left_tell(const char *name, struct err *err)
+{
+	return err_set(err, NOT_UNDONE,
+		       "see systemctl status, and clear up before you start the package again",
+		       "ExecStop= of %.100s has failed", name);
+}
+
 /* Restarts are for the package to count. One that has left something stays failed, for whoever looks next. */
 static int failure_reset(const char *name, struct err *err)
 {
@@ -462,14 +473,18 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 /* Stop those that are active, from this resource on. */
 static int units_clear(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
+	char shown[SHOWN_BYTES];
+	const char *unclear = NULL;
+
 	if (permits_withdraw(keeper, from, err))
 		return err->rc;
 	for (; (from = stray_find(keeper, from, err)); from++) {
 		keeper_say("unit %s: is active before its turn, and is stopped", from->name);
-		if (alone_stop(keeper, from, err))
-			break;
+		if (alone_stop(keeper, from, err) || ending_show(from->name, shown, err))
+			return err->rc;
+		unclear = has_left_something(shown) ? from->name : unclear;
 	}
-	return err->rc;
+	return err->rc ?: unclear ? left_tell(unclear, err) : 0;
 }
 
 /* S11: it may have pulled in or triggered later ones. If the start has not reached them, they get no stop of their own. */
@@ -480,12 +495,7 @@ static int unit_stop(const struct keeper *keeper, const struct resource *unit, s
 	if (permits_withdraw(keeper, unit, err) || alone_stop(keeper, unit, err) ||
 	    units_clear(keeper, unit + 1, err) || ending_show(unit->name, shown, err))
 		return err->rc;
-	if (!has_left_something(shown))
-		return 0;
-	err_set(err, RC_STATE,
-		"see systemctl status, and clear up before you start the package again",
-		"its ExecStop= has failed");
-	return NOT_UNDONE;
+	return has_left_something(shown) ? left_tell(unit->name, err) : 0;
 }
 
 const struct resource_driver unit_driver = {

@@ -44,6 +44,8 @@ setup_file() {
 	unit deaf 'ExecStart=/bin/sleep 1001' KillSignal=SIGCONT TimeoutStopSec=infinity Restart=always
 	unit botched Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true ExecStop=/bin/false
 	unit tidy Type=oneshot RemainAfterExit=yes ExecStart=/bin/true 'ExecStop=/bin/sleep 0.3' 'ExecStop=/bin/touch /run/tidied'
+	unit needy 'ExecStart=/bin/sleep 1018' '[Unit]' Wants=botched.service After=botched.service
+	unit login 'ExecStart=/bin/sleep 1001' PAMName=login
 	unit sloppy 'ExecStart=/bin/sleep 1017' ExecStop=/bin/false
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
@@ -90,6 +92,8 @@ teardown_file() {
 	[[ $output == *'enabled.service is enabled'* ]]
 	run -1 validate 'systemd_unit stubborn'
 	[[ $output == *RefuseManualStop* ]]
+	run -1 validate 'systemd_unit login'
+	[[ $output == *PAMName* ]]
 	run -1 validate 'systemd_unit nickname'
 	[[ $output == *'alias of plain.service'* ]]
 	run -1 validate 'systemd_unit front' 'systemd_unit srv.mount' 'systemd_unit back'
@@ -215,8 +219,16 @@ teardown_file() {
 	start 'systemd_unit botched'
 	await 'running*'
 	ask tell halted
-	await 'halted * halt ended*botched*ExecStop= has failed*'
+	await 'halted * halt ended*ExecStop= of botched has failed*'
 	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+}
+
+@test "S11: so does that of a unit that was pulled in before its turn" {
+	start 'systemd_unit needy' 'service_name s' 'service_cmd "/bin/sleep 1009"' 'service_ready_cmd /bin/false' \
+		'service_start_timeout 900' 'systemd_unit botched'
+	eventually pid_of '/bin/sleep 1009'
+	ask tell halted
+	await 'halted * halt ended*ExecStop= of botched has failed*'
 }
 
 @test "when all must end at once, ExecStop still undoes what a unit has done" {
