@@ -8,6 +8,8 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <malloc.h>
+#include <sodium.h>
+#include <string.h>
 #include <sys/file.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -15,8 +17,12 @@
 #include "base/cluster_conf.h"
 #include "base/option.h"
 #include "host/confine.h"
+#include "host/file.h"
+#include "host/machine.h"
 #include "quorum/server/arbiterd_socket.h"
 #include "watchdog/client/notify_io.h"
+
+#define NOTE ".machine"
 
 static struct {
 	const char *folder, *address, *socket;
@@ -82,6 +88,31 @@ static int privileges_drop(int folder, const struct stat *about, struct err *err
 	return 0;
 }
 
+/* S12: a copy of the folder would break each tie a second time. So the folder notes its machine and its own inode. */
+static int folder_check(const struct stat *about, const uint8_t machine[MACHINE_BYTES],
+			struct err *err)
+{
+	char here[2 * MACHINE_BYTES + 48], noted[sizeof here], hex[2 * MACHINE_BYTES + 1];
+
+	snprintf(here, sizeof here, "machine %s inode %llu\n",
+		 sodium_bin2hex(hex, sizeof hex, machine, MACHINE_BYTES),
+		 (unsigned long long)about->st_ino);
+	if (file_read(NOTE, noted, sizeof noted) >= 0)
+		return strcmp(noted, here) == 0
+			       ? 0
+			       : err_set(err, RC_CONFIG, "see MOVING in arbiterd(8)",
+					 "%s: is a copy, or was made on another machine",
+					 given.folder);
+	if (errno != ENOENT)
+		return err_set(err, RC_INTERNAL, NULL, "%s/" NOTE ": %s", given.folder,
+			       strerror(errno));
+	if (file_replace(NOTE, here, strlen(here)))
+		daemon_log(DAEMON_WARN,
+			   "%s/" NOTE ": %s; a copy of this folder would not be noticed",
+			   given.folder, strerror(errno));
+	return 0;
+}
+
 /* No answer is ahead of the disk, so there is nothing to finish. */
 static void stop(int signal)
 {
@@ -98,6 +129,7 @@ static int serve(struct err *err)
 							     ?: rpc_daemon_socket(&arbiterd_daemon),
 					     .run = admin_run };
 	uv_loop_t *loop = uv_default_loop();
+	uint8_t machine[MACHINE_BYTES], boot[MACHINE_BYTES];
 	struct stat about = { 0 };
 	int folder = folder_take(&about, err);
 
@@ -106,11 +138,11 @@ static int serve(struct err *err)
 	signal(SIGTERM, stop);
 	signal(SIGUSR1, stop);
 	mallopt(M_ARENA_MAX, 1);
-	if (folder < 0 ||
+	if (folder < 0 || machine_identify(machine, boot, err) ||
 	    stream_listen(&listener, loop, &clients_service, given.address, &given.port, NULL,
 			  err) ||
 	    rpc_server_open(&admin, loop, &service, err) || privileges_drop(folder, &about, err) ||
-	    served_load(err))
+	    folder_check(&about, machine, err) || served_load(err))
 		return err->rc;
 	daemon_log(DAEMON_INFO, "serves at port %u", given.port);
 	notify_send("READY=1");

@@ -53,6 +53,12 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	[[ $output == *"others may read it"* ]]
 }
 
+@test "S12: a copy of its folder is not served" {
+	cp -a folder copy
+	run -2 timeout 60 arbiterd --folder copy --listen "$host" --port 0 --socket second
+	[[ $output == *"is a copy"* ]]
+}
+
 @test "a late write is refused, also after a restart" {
 	client --writes 1 --epoch 5 --sequence 7
 	server_start
