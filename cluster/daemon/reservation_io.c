@@ -131,7 +131,8 @@ static void exclusion_answer(struct exclusion *it)
 				it->err.rc ? it->err.text : "lockd has not answered in time");
 	} else if (it->unreserved) {
 		err_set(&it->err, RC_UNSUPPORTED, NULL,
-			"lock %s: a data disk has no reservations, so another proof is needed",
+			"lock %s: a data disk has no reservations, or is not its holder's, so "
+			"another proof is needed",
 			it->unreserved);
 		node_fence_unreserved(it->daemon, &it->ask, it->err.text);
 	} else {

@@ -508,6 +508,12 @@ static int is_guarded_here(const struct lock_core *core, uint32_t slot, uint64_t
 	return 0;
 }
 
+/* S12: to reserve ours would prove nothing of the holder's. */
+static int has_other_disks(const struct lock_guard_facts *guard, const struct lock_term *holder)
+{
+	return guard->is_ready && guard->digest && holder->guard && holder->guard != guard->digest;
+}
+
 /* Case c of an exclusion (lock_core_view.h). Returns whether the job has ended. */
 static int exclusion_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 			   uint64_t term)
@@ -518,6 +524,8 @@ static int exclusion_judge(struct lock_core *core, struct lock_job *job, struct 
 		job_end(core, job, out, LOCK_DONE_EXCLUDED);
 	else if (job->fate == LOCK_FATE_ALIVE)
 		job_end(core, job, out, LOCK_DONE_FREE);
+	else if (has_other_disks(guard_of(core, job), &job->holder))
+		job_end(core, job, out, LOCK_DONE_REFUSED);
 	return job->stage == LOCK_STAGE_NONE;
 }
 

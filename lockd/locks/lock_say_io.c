@@ -390,6 +390,10 @@ static json_t *success(const struct lock_ask *ask, const struct lock_action *act
 	case LOCK_DONE_EXCLUDED:
 		return json_pack("{s:s, s:s}", "name", ask->name, "state",
 				 lock_guard_is_partial(ask->guard) ? "unreserved" : "excluded");
+	case LOCK_DONE_REFUSED:
+		return ask->call && strcmp(ask->call->op, "exclude") == 0
+			       ? json_pack("{s:s, s:s}", "name", ask->name, "state", "unreserved")
+			       : NULL;
 	case LOCK_DONE_FREE:
 		return json_pack("{s:s, s:s, s:o*}", "name", ask->name, "state",
 				 action->holder ? "held" : "free", "holder_node",

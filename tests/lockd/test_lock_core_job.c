@@ -589,6 +589,27 @@ static void release_without_the_former_guard_is_unsettled(void **state)
 	}
 }
 
+static void other_disks_than_the_holders_exclude_nobody(void **state)
+{
+	const struct lock_term said = { .kind = LOCK_HELD,
+					.name = "db",
+					.node = 3,
+					.incarnation = 1,
+					.epoch = 1,
+					.guard = guard.digest + 1 };
+
+	(void)state;
+	begin(LOCK_STAGE_READ);
+	core.config.is_clustered = 1;
+	core.view = (struct lock_view){
+		.epoch = 2, .since = 1, .members = 1, .lost = 4, .proven_in[2] = 2
+	};
+	job->victim = 3;
+	job->lost_in = 2;
+	lock_job_judge(&core, job, &out, peers, TERM, &said);
+	assert_int_equal(out.actions[0].result, LOCK_DONE_REFUSED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -619,6 +640,7 @@ int main(void)
 		cmocka_unit_test(erased_holder_of_our_slot_keeps_its_lease),
 		cmocka_unit_test(command_of_a_broken_line_is_killed),
 		cmocka_unit_test(release_without_the_former_guard_is_unsettled),
+		cmocka_unit_test(other_disks_than_the_holders_exclude_nobody),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
