@@ -185,6 +185,7 @@ int machine_order(struct local *local, const struct keeper_order *order, struct 
 {
 	if (keeper_tell(local->name, order, err)) {
 		daemon_log(DAEMON_FAULT, "package %s: %s", local->name, err->text);
+		packaged.rest_until = mono_add_ms(clock_now(), REST_MS / 4);
 		return err->rc;
 	}
 	local->order = *order;

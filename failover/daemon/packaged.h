@@ -49,6 +49,7 @@ extern struct packaged {
 	const char *socket;
 	unsigned self;
 	int has_changed; /* set it to have a turn taken */
+	mono_t rest_until; /* no turn before: an order could not be written, and the next turn would repeat it */
 	/* Only mirror_io.c changes the rest. */
 	int is_current; /* it is what clusterd has said last */
 	struct plan_world world;

@@ -358,7 +358,7 @@ void turn_settle(void)
 {
 	requests_expire();
 	if (!packaged.is_current || !packaged.world.is_quorate || machine_is_unsure() ||
-	    !subnets_settle() || !write_settle())
+	    !subnets_settle() || !write_settle() || !is_due(packaged.rest_until))
 		return;
 	/* Turns and requests alternate, so that neither starves. */
 	if ((packaged.has_changed || is_due(turn_at)) && (writing.is_request || !requests))
