@@ -42,7 +42,8 @@ enum { SETTLE_FIRST_MS = 50, SETTLE_MAX_MS = 1600 };
 struct agent {
 	enum { AGENT_OCF, AGENT_LSB, AGENT_HEARTBEAT } form;
 	const struct resource *resource;
-	int is_unsure; /* the last look took an answer for "not running" that may be an error */
+	int is_unsure;	   /* the last look took an answer for "not running" that may be an error */
+	int may_be_broken; /* its status says "dead", as does a script that fails */
 	char path[PATH_MAX], said[1024];
 };
 
@@ -171,6 +172,7 @@ static int agent_look(struct agent *agent, uint32_t every_ms, struct err *err)
 			       agent->resource->monitor_ms, every_ms, err);
 
 	agent->is_unsure = 0;
+	agent->may_be_broken = agent->form == AGENT_LSB && status > 0 && status < LSB_NOT_RUNNING;
 	/* Heartbeat 1 went by the words alone. */
 	if (agent->form == AGENT_HEARTBEAT && status >= 0 && status < 126) {
 		const int denies = strcasestr(agent->said, "not running") ||
@@ -496,6 +498,11 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 		status = agent_look(&agent, 0, &ignored);
 		if (status == OCF_SUCCESS && is_init_script(&agent))
 			return STOP_STILL_SEEN;
+		if (agent.may_be_broken)
+			return err_set(err, NOT_UNDONE,
+				       "see its log, and clear up before you start it again",
+				       "its stop has failed, and its status does not say \"not "
+				       "running\" (3)");
 		return status == OCF_NOT_RUNNING && !agent.is_unsure ? 0 : RC_STATE;
 	}
 	status = agent_settle(&agent, OCF_SUCCESS, 0, err);

@@ -931,6 +931,24 @@ agent() {
 	inside sed -i 's/exit 4/exit 3/' /etc/init.d/unsure
 }
 
+@test "S1: an init script that dies of an error has not stopped" {
+	script brittle '[ ! -e broken ] || exit 2' 'case $1 in start) touch on ;; stop) rm on ;; *) [ -e on ] || exit 3 ;; esac'
+	inside install -Dt /etc/init.d "$T/brittle"
+	start 'agent_name x' 'agent_type lsb:brittle'
+	await 'running*'
+	touch "$T/broken"
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted '*' halt ended'*'its stop has failed'* ]]
+}
+
+@test "S1: a customer's function that bash gives up midway has failed" {
+	printf '%s\n' 'function customer_defined_run_cmds { :; }' 'function customer_defined_halt_cmds { echo $((08 - 1)); }' >"$T/control"
+	start "customer_script $T/control"
+	await 'running*'
+	halt 'none halt'
+}
+
 @test "a stop that has succeeded counts, though the monitor stumbles over what the dead daemon left" {
 	script stale 'case $1 in start) touch on ;; stop) ;; *) [ ! -e died ] || exit 1; [ -e on ] || exit 7 ;; esac'
 	start 'agent_name x' "agent_type ocf:$T/stale" 'agent_monitor_interval 0.1'
