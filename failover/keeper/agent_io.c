@@ -514,14 +514,17 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 	return status == OCF_NOT_RUNNING || status == OCF_ERROR || is_unfit(status) ? 0 : RC_STATE;
 }
 
-/* A stop that hangs is no longer in the way once the processes are killed. */
+/* A stop that hangs is no longer in the way once the processes are killed. S11: but the monitor may see only those, so an agent
+ * that may have done more must finish a stop. */
 static int agent_stop_killed(const struct keeper *keeper, const struct resource *resource,
 			     struct err *err)
 {
 	struct agent agent;
 
 	agent_prepare(&agent, keeper, resource);
-	return is_surely_stopped(&agent) ? 0 : agent_stop(keeper, resource, err);
+	return resource_reach(resource) != REACH_BEYOND_DISKS && is_surely_stopped(&agent)
+		       ? 0
+		       : agent_stop(keeper, resource, err);
 }
 
 const struct resource_driver agent_driver = {

@@ -5,6 +5,7 @@
  * Their processes are in systemd's control groups, not in ours. S11: a unit has stopped only when it is inactive and
  * systemd has removed its group, which it does once that is empty. Its permit goes first, so nothing can start it again.
  */
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -76,17 +77,33 @@ static int remains_after_exit(const char *shown)
 	return strstr(shown, "\nRemainAfterExit=yes\n") != NULL;
 }
 
-/* Each command of ExecStop= has a line that ends with how it has ended, or with "code=(null)". */
-static int has_failed_to_stop(const char *shown)
+/* Each command of ExecStop= has a line that ends with how it has ended, or with "code=(null)" if it has not run. */
+static int has_failed_to_stop(const char *shown, int counts_unrun)
 {
 	static const char key[] = " ; code=";
 
 	for (const char *at = shown; (at = strstr(at, key));) {
 		at += strlen(key);
-		if (strncmp(at, "(null)", 6) != 0 && strncmp(at, "exited ; status=0", 17) != 0)
+		if (strncmp(at, "(null)", 6) == 0 ? counts_unrun
+						  : strncmp(at, "exited ; status=0", 17) != 0)
 			return 1;
 	}
 	return 0;
+}
+
+static uint64_t number_of(const char *shown, const char *key)
+{
+	const char *line = strstr(shown, key);
+
+	return line ? strtoull(line + strlen(key), NULL, 10) : 0;
+}
+
+/* Has its last start succeeded? */
+static int has_been_active(const char *shown)
+{
+	const uint64_t active_us = number_of(shown, "\nActiveEnterTimestampMonotonic=");
+
+	return active_us && active_us >= number_of(shown, "\nInactiveExitTimestampMonotonic=");
 }
 
 /* The place of a unit in the package; NULL: it does not name it. */
@@ -384,20 +401,26 @@ static int unit_kill(const struct keeper *keeper, const struct resource *unit, s
 		return err->rc;
 	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
 		name_kill(name, err);
+	/* The ExecStop= of a later one may be under way. */
 	while ((unit = stray_find(keeper, unit + 1, err)))
-		name_kill(unit->name, err);
+		if (properties_show(unit->name, "--property=RemainAfterExit", shown, err) ||
+		    !remains_after_exit(shown))
+			name_kill(unit->name, err);
 	return err->rc;
 }
 
 static int ending_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 {
-	return properties_show(name, "--property=ActiveState,RemainAfterExit,ExecStop", shown, err);
+	return properties_show(name,
+			       "--property=LoadState,ActiveState,SubState,RemainAfterExit,ExecStop,"
+			       "ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic",
+			       shown, err);
 }
 
-/* S11: its ExecStop= was all that could undo its start. */
+/* S11: its ExecStop= was all that could undo its start. systemd skips that when the main process is killed. */
 static int has_left_something(const char *shown)
 {
-	return has_failed_to_stop(shown) && remains_after_exit(shown) &&
+	return has_failed_to_stop(shown, has_been_active(shown)) && remains_after_exit(shown) &&
 	       strstr(shown, "\nActiveState=failed\n");
 }
 
@@ -405,7 +428,7 @@ static int left_tell(const char *name, struct err *err)
 {
 	return err_set(err, NOT_UNDONE,
 		       "see systemctl status, and clear up before you start the package again",
-		       "ExecStop= of %.100s has failed", name);
+		       "ExecStop= of %.100s has failed, or has not run", name);
 }
 
 /* Restarts are for the package to count. One that has left something stays failed, for whoever looks next. */
@@ -415,7 +438,7 @@ static int failure_reset(const char *name, struct err *err)
 
 	if (ending_show(name, shown, err))
 		return err->rc;
-	if (has_failed_to_stop(shown))
+	if (has_failed_to_stop(shown, 0))
 		keeper_say("unit %s: its ExecStop= has failed", name);
 	if (!has_left_something(shown))
 		systemctl("reset-failed", "--quiet", name, NULL, err);
@@ -491,11 +514,17 @@ static int units_clear(const struct keeper *keeper, const struct resource *from,
 static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
+	int is_forgotten;
 
-	if (permits_withdraw(keeper, unit, err) || alone_stop(keeper, unit, err) ||
-	    units_clear(keeper, unit + 1, err) || ending_show(unit->name, shown, err))
+	if (permits_withdraw(keeper, unit, err) || ending_show(unit->name, shown, err))
 		return err->rc;
-	return has_left_something(shown) ? left_tell(unit->name, err) : 0;
+	/* It was masked or removed while it had no process, and its ExecStop= has gone with its file. */
+	is_forgotten = !strstr(shown, "\nLoadState=loaded\n") &&
+		       strstr(shown, "\nSubState=exited\n");
+	if (alone_stop(keeper, unit, err) || units_clear(keeper, unit + 1, err) ||
+	    ending_show(unit->name, shown, err))
+		return err->rc;
+	return is_forgotten || has_left_something(shown) ? left_tell(unit->name, err) : 0;
 }
 
 const struct resource_driver unit_driver = {

@@ -931,6 +931,16 @@ agent() {
 	inside sed -i 's/exit 4/exit 3/' /etc/init.d/unsure
 }
 
+@test "S11: a stop that was cut short runs again once the daemon is killed, for it may have more to undo" {
+	script slow 'case $1 in' 'start) touch left; setsid -f sleep 1032 ;;' \
+		'stop) while pgrep -xf "sleep 1032"; do sleep 0.1; done; rm -f left ;;' 'monitor) pgrep -xf "sleep 1032" || exit 7 ;;' 'esac'
+	start 'agent_name x' "agent_type ocf:$T/slow"
+	await 'running*'
+	ask tell halted stop_ms=1500
+	await 'halted * ended*'
+	[ ! -e "$T/left" ]
+}
+
 @test "S1: an init script that dies of an error has not stopped" {
 	script brittle '[ ! -e broken ] || exit 2' 'case $1 in start) touch on ;; stop) rm on ;; *) [ -e on ] || exit 3 ;; esac'
 	inside install -Dt /etc/init.d "$T/brittle"
