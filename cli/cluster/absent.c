@@ -54,11 +54,8 @@ int absent_vouch(struct admin *admin, unsigned node)
 		return RC_STATE;
 	fprintf(stderr,
 		"Nothing proves that %s is off. If it runs, or is only paused, two nodes will\n"
-		"write the same data. Go and look. Your word is recorded.\n%s",
-		name,
-		member_is_true(admin->status, "quorate")
-			? ""
-			: "Nodes that were added while this one was away must be off too.\n");
+		"write the same data. Go and look. Your word is recorded.\n",
+		name);
 	if (is_typed("Type its name if it is off: ", name))
 		return silence_check_anew(admin, node);
 	return ADMIN_FAIL(admin, RC_CANCELLED, "switch it off, and then type its name",
@@ -148,6 +145,8 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 			return RC_STATE;
 	FOR_EACH_NODE (n, silent)
 		cuttable |= may_cut(admin, n) ? node_bit(n) : 0;
+	if (silent && !member_is_true(admin->status, "quorate"))
+		fputs("Nodes that were added while this one was away must be off too.\n", stderr);
 	if (cuttable)
 		clock_sleep_until(listened_at);
 	for (unsigned round = 0; open; round++) {

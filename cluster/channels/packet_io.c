@@ -246,6 +246,15 @@ static void silence_explain(struct clusterd *daemon, unsigned channel,
 		}
 }
 
+/* S12: a new node may have the number of one that was removed. It has other addresses. */
+static int is_stranger(const struct clusterd *daemon, unsigned node, unsigned channel,
+		       const union ip_address *source)
+{
+	return !daemon->conf->nodes[node].name ||
+	       (is_peer(daemon, node) && !is_from_home(daemon, node, channel, source) &&
+		!session_core_hears(&packets.peers[node].sessions, clock_now()));
+}
+
 /* It may be a replay, for such a node has no session. But the seal covers its address, which a filter can drop. */
 static void stranger_note(const struct clusterd *daemon, unsigned node,
 			  const union ip_address *source)
@@ -280,7 +289,7 @@ void packet_receive(struct clusterd *daemon, unsigned channel, const union ip_ad
 	struct packet packet = { 0 };
 	enum packet_fate fate = packet_open(data, bytes, clusterd_ring(), &place, &packet);
 
-	if (fate == PACKET_ACCEPTED && !daemon->conf->nodes[packet.from].name)
+	if (fate == PACKET_ACCEPTED && is_stranger(daemon, packet.from, channel, source))
 		stranger_note(daemon, packet.from, source);
 	if (fate == PACKET_ACCEPTED && !is_peer(daemon, packet.from))
 		fate = PACKET_FOREIGN;

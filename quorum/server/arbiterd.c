@@ -22,7 +22,7 @@
 #include "quorum/server/arbiterd_socket.h"
 #include "watchdog/client/notify_io.h"
 
-#define NOTE ".machine"
+#define NOTE "machine"
 
 static struct {
 	const char *folder, *address, *socket;

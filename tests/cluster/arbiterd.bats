@@ -35,7 +35,7 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	holdfast arbiter remove --force other
 	run -1 client --cluster other
 	run -2 enrol ../outside
-	[ "$(ls folder)" = demo.area ]
+	[ "$(echo folder/*)" = "folder/demo.area folder/machine" ]
 	run -1 grep -F "$(<key)" <(holdfast arbiter key demo)
 	holdfast key new another
 	HOLDFAST_KEY_FILE=$PWD/another run -1 client

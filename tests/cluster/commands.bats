@@ -188,6 +188,10 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	run -1 on b holdfast cluster override <<<a
 	[[ $output == *"b hears node 3 from 10.13."* ]]
 	[[ $(nodes ask b override '"declared_off":["a"]') == *"b hears node 3"* ]]
+	# As if c had got the number of a node that was removed.
+	sed -E 's/(10\.13\.[12]\.)3$/\199/' "$NODES/c/state/cluster.conf" >"$NODES/b/state/cluster.conf"
+	nodes restart b clusterd
+	await b '.stranger // "" | test("hears node 3 from 10.13.")'
 	cp "$NODES"/{c,b}/state/cluster.conf
 	nodes restart b clusterd
 	on a cmrunnode --timeout 120
