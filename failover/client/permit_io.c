@@ -117,8 +117,9 @@ int permits_demand(json_t *packages, int is_complete, struct err *err)
 	err->rc = 0;
 	if (access(UNITS, F_OK) != 0)
 		return 0;
-	json_object_foreach (packages, id, package)
+	json_object_foreach (packages, id, package) {
 		drop_in_write(id, json_string_value(package), err);
+	}
 	if (is_complete)
 		others_remove(packages, err);
 	return err->rc;

@@ -494,7 +494,11 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 		if (status == OCF_PROMOTED || status == OCF_FAILED_PROMOTED)
 			agent_run(&agent, "demote", resource->halt_ms, 0, err);
 	}
-	if (agent_run(&agent, "stop", resource->halt_ms, 0, err)) {
+	status = agent_run(&agent, "stop", resource->halt_ms, 0, err);
+	/* It may have been killed midway, so it gets another try. */
+	if (status && change_failed(status) == CHANGE_KILLED)
+		return RC_STATE;
+	if (status) {
 		status = agent_look(&agent, 0, &ignored);
 		if (status == OCF_SUCCESS && is_init_script(&agent))
 			return STOP_STILL_SEEN;

@@ -11,6 +11,7 @@
 
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
+#include "failover/keeper/storage.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
 
@@ -210,6 +211,24 @@ static int order_check(const struct keeper *keeper, const struct resource *unit,
 	return 0;
 }
 
+/* Has it done what only its ExecStop= undoes? 1, 0, or an rc. It is an error if systemd would forget a stop that has failed. */
+static int needs_undoing(const char *name, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+
+	if (properties_show(name, "--property=RemainAfterExit,ExecStop,Restart,CollectMode", shown,
+			    err))
+		return err->rc;
+	if (!remains_after_exit(shown) || !strstr(shown, "\nExecStop={"))
+		return 0;
+	if (!strstr(shown, "\nRestart=no\n") || !strstr(shown, "\nCollectMode=inactive\n"))
+		return err_set(err, RC_CONFIG,
+			       "set Restart=no and CollectMode=inactive; unit_restart restarts it",
+			       "it has RemainAfterExit=yes, and systemd would hide an ExecStop= "
+			       "that has not run");
+	return 1;
+}
+
 static int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
@@ -235,6 +254,8 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 	id = names_first(&names, shown, "\nId=");
 	if (id && named(keeper, id) != unit)
 		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
+	if (needs_undoing(unit->name, err) < 0)
+		return err->rc;
 	return starters_check(shown, err) ?: order_check(keeper, unit, err);
 }
 
@@ -329,7 +350,9 @@ static int permits_withdraw(const struct keeper *keeper, const struct resource *
 
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	if (unit_validate(keeper, unit, err))
+	const int undoes = unit_validate(keeper, unit, err) ?: needs_undoing(unit->name, err);
+
+	if (undoes < 0 || (undoes && storage_mark(keeper, unit, "ExecStop", err)))
 		return RC_UNSUPPORTED;
 	return permits_give(keeper, unit, err) ?: triggers_start(keeper, unit, err)
 		       ?: systemctl("start", "--no-ask-password", unit->name, NULL, err)
@@ -412,7 +435,7 @@ static int unit_kill(const struct keeper *keeper, const struct resource *unit, s
 static int ending_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 {
 	return properties_show(name,
-			       "--property=LoadState,ActiveState,SubState,RemainAfterExit,ExecStop,"
+			       "--property=LoadState,ActiveState,RemainAfterExit,ExecStop,"
 			       "ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic",
 			       shown, err);
 }
@@ -513,18 +536,17 @@ static int units_clear(const struct keeper *keeper, const struct resource *from,
 /* S11: it may have pulled in or triggered later ones. If the start has not reached them, they get no stop of their own. */
 static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	char shown[SHOWN_BYTES];
-	int is_forgotten;
+	char shown[SHOWN_BYTES], mark[16];
 
-	if (permits_withdraw(keeper, unit, err) || ending_show(unit->name, shown, err))
+	if (permits_withdraw(keeper, unit, err) || alone_stop(keeper, unit, err) ||
+	    units_clear(keeper, unit + 1, err) || ending_show(unit->name, shown, err))
 		return err->rc;
-	/* It was masked or removed while it had no process, and its ExecStop= has gone with its file. */
-	is_forgotten = !strstr(shown, "\nLoadState=loaded\n") &&
-		       strstr(shown, "\nSubState=exited\n");
-	if (alone_stop(keeper, unit, err) || units_clear(keeper, unit + 1, err) ||
-	    ending_show(unit->name, shown, err))
-		return err->rc;
-	return is_forgotten || has_left_something(shown) ? left_tell(unit->name, err) : 0;
+	/* If it was masked or removed, its ExecStop= has gone with its file. */
+	if (has_left_something(shown) || (storage_marked(keeper, unit, mark, sizeof mark) &&
+					  !strstr(shown, "\nLoadState=loaded\n")))
+		return left_tell(unit->name, err);
+	storage_unmark(keeper, unit);
+	return 0;
 }
 
 const struct resource_driver unit_driver = {

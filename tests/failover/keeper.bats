@@ -959,6 +959,17 @@ agent() {
 	halt 'none halt'
 }
 
+@test "S1: so has a control script whose variables cannot be sourced" {
+	echo ONE=1 >"$T/variables"
+	printf '%s\n' ". $T/variables" 'function customer_defined_halt_cmds { :; }' >"$T/control"
+	start "customer_script $T/control"
+	await 'running*'
+	echo 'TWO="' >>"$T/variables"
+	halt 'none halt'
+	start "customer_script $T/control"
+	await 'halted start here*'
+}
+
 @test "a stop that has succeeded counts, though the monitor stumbles over what the dead daemon left" {
 	script stale 'case $1 in start) touch on ;; stop) ;; *) [ ! -e died ] || exit 1; [ -e on ] || exit 7 ;; esac'
 	start 'agent_name x' "agent_type ocf:$T/stale" 'agent_monitor_interval 0.1'

@@ -48,7 +48,8 @@ setup_file() {
 	unit login 'ExecStart=/bin/sleep 1001' PAMName=login
 	unit frail RemainAfterExit=yes 'ExecStart=/bin/sleep 1019' ExecStop=/bin/true
 	unit unborn Type=oneshot RemainAfterExit=yes ExecStart=/bin/false ExecStop=/bin/true
-	unit vanishing Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true
+	unit masking RemainAfterExit=yes 'ExecStart=/bin/sleep 1001' ExecStop=/bin/true Restart=always
+	unit vanishing RemainAfterExit=yes 'ExecStart=/bin/sleep 1020' ExecStop=/bin/true
 	unit sloppy 'ExecStart=/bin/sleep 1017' ExecStop=/bin/false
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
@@ -95,6 +96,8 @@ teardown_file() {
 	[[ $output == *'enabled.service is enabled'* ]]
 	run -1 validate 'systemd_unit stubborn'
 	[[ $output == *RefuseManualStop* ]]
+	run -1 validate 'systemd_unit masking'
+	[[ $output == *Restart=no* ]]
 	run -1 validate 'systemd_unit login'
 	[[ $output == *PAMName* ]]
 	run -1 validate 'systemd_unit nickname'
