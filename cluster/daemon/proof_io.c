@@ -26,6 +26,8 @@ static struct loss {
 	uint64_t epoch; /* the last view that we saw name it as lost */
 	int is_open;	/* that is the present one */
 	unsigned told;	/* resources */
+	uint32_t
+		spare; /* the incarnation that is a member meanwhile, as in takeover_core.h; 0: none */
 	/* The coordinator's. */
 	struct clusterd_proof own;
 	int is_unlogged;
@@ -103,6 +105,10 @@ static void view_learned(const struct clusterd *daemon, const struct view *view,
 
 	if ((is_lost || is_declared) && !loss->is_open)
 		*loss = (struct loss){ 0 };
+	/* S5: that one may have run things too. So the proofs begin anew, and what was told is of another loss. */
+	if (is_lost && loss->spare != view->incarnations[node])
+		loss->told = 0;
+	loss->spare = view->incarnations[node];
 	if (is_lost || is_declared)
 		loss->epoch = view->epoch;
 	loss->is_open = is_lost;

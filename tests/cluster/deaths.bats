@@ -59,6 +59,19 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	await a '.lost == []'
 }
 
+told_twice() { [ "$(grep -c "$1: clusterd: proven of $2: it has stopped" "$NODES/log")" -ge 2 ]; }
+
+@test "S5: a node that is lost again while its first loss is open needs new proofs, and they are told" {
+	cluster 2 --guard --watchdog 2 --set 'MEMBER_TIMEOUT 2s'
+	nodes power off a b
+	nodes away data
+	nodes power on a b
+	await a '.quorate and .members == ["a", "b"]'
+	eventually logged a 'proven of b: it has stopped'
+	nodes power off b
+	eventually told_twice a b
+}
+
 @test "a node that is halted right after its reboot keeps its power" {
 	cluster 2 --bmc --watchdog 4 --set 'MEMBER_TIMEOUT 2s'
 	nodes power off a b
