@@ -497,7 +497,7 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 	status = agent_run(&agent, "stop", resource->halt_ms, 0, err);
 	/* It may have been killed midway, so it gets another try. */
 	if (status && change_failed(status) == CHANGE_KILLED)
-		return RC_STATE;
+		status = agent_run(&agent, "stop", resource->halt_ms, 0, err);
 	if (status) {
 		status = agent_look(&agent, 0, &ignored);
 		if (status == OCF_SUCCESS && is_init_script(&agent))

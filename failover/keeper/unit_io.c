@@ -5,7 +5,6 @@
  * Their processes are in systemd's control groups, not in ours. S11: a unit has stopped only when it is inactive and
  * systemd has removed its group, which it does once that is empty. Its permit goes first, so nothing can start it again.
  */
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -79,32 +78,16 @@ static int remains_after_exit(const char *shown)
 }
 
 /* Each command of ExecStop= has a line that ends with how it has ended, or with "code=(null)" if it has not run. */
-static int has_failed_to_stop(const char *shown, int counts_unrun)
+static int has_failed_to_stop(const char *shown)
 {
 	static const char key[] = " ; code=";
 
 	for (const char *at = shown; (at = strstr(at, key));) {
 		at += strlen(key);
-		if (strncmp(at, "(null)", 6) == 0 ? counts_unrun
-						  : strncmp(at, "exited ; status=0", 17) != 0)
+		if (strncmp(at, "(null)", 6) != 0 && strncmp(at, "exited ; status=0", 17) != 0)
 			return 1;
 	}
 	return 0;
-}
-
-static uint64_t number_of(const char *shown, const char *key)
-{
-	const char *line = strstr(shown, key);
-
-	return line ? strtoull(line + strlen(key), NULL, 10) : 0;
-}
-
-/* Has its last start succeeded? */
-static int has_been_active(const char *shown)
-{
-	const uint64_t active_us = number_of(shown, "\nActiveEnterTimestampMonotonic=");
-
-	return active_us && active_us >= number_of(shown, "\nInactiveExitTimestampMonotonic=");
 }
 
 /* The place of a unit in the package; NULL: it does not name it. */
@@ -211,21 +194,30 @@ static int order_check(const struct keeper *keeper, const struct resource *unit,
 	return 0;
 }
 
-/* Has it done what only its ExecStop= undoes? 1, 0, or an rc. It is an error if systemd would forget a stop that has failed. */
+/* Has it done what only its ExecStop= undoes? 1, 0, or an rc. It is an error if that could fail unseen: systemd skips it in
+ * many ways when a main process ends. The unit that systemd makes of an init script has none. */
 static int needs_undoing(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 
-	if (properties_show(name, "--property=RemainAfterExit,ExecStop,Restart,CollectMode", shown,
-			    err))
+	if (properties_show(
+		    name,
+		    "--property=RemainAfterExit,ExecStop,Type,GuessMainPID,PIDFile,CollectMode",
+		    shown, err))
 		return err->rc;
 	if (!remains_after_exit(shown) || !strstr(shown, "\nExecStop={"))
 		return 0;
-	if (!strstr(shown, "\nRestart=no\n") || !strstr(shown, "\nCollectMode=inactive\n"))
-		return err_set(err, RC_CONFIG,
-			       "set Restart=no and CollectMode=inactive; unit_restart restarts it",
-			       "it has RemainAfterExit=yes, and systemd would hide an ExecStop= "
-			       "that has not run");
+	if (!strstr(shown, "\nType=oneshot\n") &&
+	    !(strstr(shown, "\nType=forking\n") && strstr(shown, "\nGuessMainPID=no\n") &&
+	      !strstr(shown, "\nPIDFile=/")))
+		return err_set(
+			err, RC_CONFIG,
+			"set RemainAfterExit=no, and undo its work in a unit with Type=oneshot",
+			"it has RemainAfterExit=yes and a main process, whose end would skip its "
+			"ExecStop=");
+	if (!strstr(shown, "\nCollectMode=inactive\n"))
+		return err_set(err, RC_CONFIG, "set CollectMode=inactive",
+			       "systemd would forget an ExecStop= that has failed");
 	return 1;
 }
 
@@ -434,16 +426,14 @@ static int unit_kill(const struct keeper *keeper, const struct resource *unit, s
 
 static int ending_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 {
-	return properties_show(name,
-			       "--property=LoadState,ActiveState,RemainAfterExit,ExecStop,"
-			       "ActiveEnterTimestampMonotonic,InactiveExitTimestampMonotonic",
+	return properties_show(name, "--property=LoadState,ActiveState,RemainAfterExit,ExecStop",
 			       shown, err);
 }
 
-/* S11: its ExecStop= was all that could undo its start. systemd skips that when the main process is killed. */
+/* S11: its ExecStop= was all that could undo its start. */
 static int has_left_something(const char *shown)
 {
-	return has_failed_to_stop(shown, has_been_active(shown)) && remains_after_exit(shown) &&
+	return has_failed_to_stop(shown) && remains_after_exit(shown) &&
 	       strstr(shown, "\nActiveState=failed\n");
 }
 
@@ -461,7 +451,7 @@ static int failure_reset(const char *name, struct err *err)
 
 	if (ending_show(name, shown, err))
 		return err->rc;
-	if (has_failed_to_stop(shown, 0))
+	if (has_failed_to_stop(shown))
 		keeper_say("unit %s: its ExecStop= has failed", name);
 	if (!has_left_something(shown))
 		systemctl("reset-failed", "--quiet", name, NULL, err);

@@ -961,13 +961,21 @@ agent() {
 
 @test "S1: so has a control script whose variables cannot be sourced" {
 	echo ONE=1 >"$T/variables"
-	printf '%s\n' ". $T/variables" 'function customer_defined_halt_cmds { :; }' >"$T/control"
+	printf '%s\n' "cd $T" '. variables' 'function customer_defined_halt_cmds { :; }' >"$T/control"
 	start "customer_script $T/control"
 	await 'running*'
 	echo 'TWO="' >>"$T/variables"
 	halt 'none halt'
 	start "customer_script $T/control"
 	await 'halted start here*'
+}
+
+@test "a stop that a signal ends runs once more, and then the monitor decides" {
+	script rash 'case $1 in start) touch on ;; stop) rm -f on; kill $$ ;; *) [ -e on ] || exit 7 ;; esac'
+	start 'agent_name x' "agent_type ocf:$T/rash"
+	await 'running*'
+	halt
+	[ "$(grep -c 'rash stop' "$T/trace")" = 2 ]
 }
 
 @test "a stop that has succeeded counts, though the monitor stumbles over what the dead daemon left" {

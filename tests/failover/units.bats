@@ -46,10 +46,9 @@ setup_file() {
 	unit tidy Type=oneshot RemainAfterExit=yes ExecStart=/bin/true 'ExecStop=/bin/sleep 0.3' 'ExecStop=/bin/touch /run/tidied'
 	unit needy 'ExecStart=/bin/sleep 1018' '[Unit]' Wants=botched.service After=botched.service
 	unit login 'ExecStart=/bin/sleep 1001' PAMName=login
-	unit frail RemainAfterExit=yes 'ExecStart=/bin/sleep 1019' ExecStop=/bin/true
 	unit unborn Type=oneshot RemainAfterExit=yes ExecStart=/bin/false ExecStop=/bin/true
-	unit masking RemainAfterExit=yes 'ExecStart=/bin/sleep 1001' ExecStop=/bin/true Restart=always
-	unit vanishing RemainAfterExit=yes 'ExecStart=/bin/sleep 1020' ExecStop=/bin/true
+	unit masking RemainAfterExit=yes 'ExecStart=/bin/sleep 1001' ExecStop=/bin/true
+	unit vanishing Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true
 	unit sloppy 'ExecStart=/bin/sleep 1017' ExecStop=/bin/false
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
@@ -97,7 +96,7 @@ teardown_file() {
 	run -1 validate 'systemd_unit stubborn'
 	[[ $output == *RefuseManualStop* ]]
 	run -1 validate 'systemd_unit masking'
-	[[ $output == *Restart=no* ]]
+	[[ $output == *'would skip its ExecStop='* ]]
 	run -1 validate 'systemd_unit login'
 	[[ $output == *PAMName* ]]
 	run -1 validate 'systemd_unit nickname'
@@ -229,14 +228,9 @@ teardown_file() {
 	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
 }
 
-@test "S11: so does an ExecStop that systemd skips, but for after a failed start" {
+@test "S11: so does a unit whose file has gone, but not one that has failed to start" {
 	start 'systemd_unit unborn'
 	await 'halted start* none ended*'
-	start 'systemd_unit frail' 'unit_monitor_interval 0.2'
-	await 'running*'
-	inside kill -KILL "$(eventually pid_of '/bin/sleep 1019')"
-	await 'failing*'
-	halt 'service halt'
 	start 'systemd_unit vanishing'
 	await 'running*'
 	inside rm /run/systemd/user/vanishing.service
