@@ -26,11 +26,10 @@ static struct loss {
 	uint64_t epoch; /* the last view that we saw name it as lost */
 	int is_open;	/* that is the present one */
 	unsigned told;	/* resources */
-	uint32_t
-		spare; /* the incarnation that is a member meanwhile, as in takeover_core.h; 0: none */
+	uint32_t spare; /* the incarnation that is a member meanwhile; 0: none */
 	/* The coordinator's. */
-	struct clusterd_proof own;
 	int is_unlogged;
+	struct clusterd_proof own;
 	char why[TAKEOVER_DEVICES][400];
 } losses[VIEW_SLOTS];
 
