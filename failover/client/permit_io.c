@@ -78,7 +78,6 @@ static void drop_in_write(const char *id, const char *package, struct err *err)
 		 "# packaged(8) has written this. The unit belongs to package %s, and starts only "
 		 "with it.\n"
 		 "[Unit]\n"
-		 "CollectMode=inactive\n" /* a failed stop must stay in sight */
 		 "AssertPathExists=|" PERMITS "%%n\n"
 		 "AssertPathExists=|!%s\n",
 		 package, cluster_file_path(conf, CLUSTER_FILE_APPLIED));

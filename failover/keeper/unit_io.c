@@ -10,11 +10,11 @@
 
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
-#include "failover/keeper/storage.h"
+#include "failover/keeper/unit.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
 
-enum { SHOWN_BYTES = 8192, ANSWER_MS = 3000, EMPTY_MS = 3000, AGAIN_MS = 50 };
+enum { ANSWER_MS = 3000, EMPTY_MS = 3000, AGAIN_MS = 50 };
 
 static int systemctl(const char *verb, const char *option, const char *name, char *out,
 		     struct err *err)
@@ -24,9 +24,9 @@ static int systemctl(const char *verb, const char *option, const char *name, cha
 	return keeper_run(argv, out, SHOWN_BYTES - 1, err) ? RC_STATE : 0;
 }
 
-/* Each line of `shown` has a newline before it too. systemd does not answer while it re-executes itself. */
-static int properties_show(const char *name, const char *option, char shown[SHOWN_BYTES],
-			   struct err *err)
+/* systemd does not answer while it re-executes itself. */
+int unit_properties_show(const char *name, const char *option, char shown[SHOWN_BYTES],
+			 struct err *err)
 {
 	const mono_t until = mono_add_ms(clock_now(), ANSWER_MS);
 
@@ -41,17 +41,18 @@ static int properties_show(const char *name, const char *option, char shown[SHOW
 
 static int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 {
-	return properties_show(name,
-			       "--property=Id,Job,RefuseManualStop,PAMName,"
-			       "LoadState,ActiveState,SubState,UnitFileState,ControlGroup,Accept,"
-			       "TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy",
-			       shown, err);
+	return unit_properties_show(
+		name,
+		"--property=Id,Job,RefuseManualStop,PAMName,"
+		"LoadState,ActiveState,SubState,UnitFileState,ControlGroup,Accept,"
+		"TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy",
+		shown, err);
 }
 
 /* Apart from the rest, for a socket lists each of its connections there. */
 static int triggers_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 {
-	return properties_show(name, "--property=Triggers", shown, err);
+	return unit_properties_show(name, "--property=Triggers", shown, err);
 }
 
 /* Of all units that a pattern has matched. S1: what was cut off may be active. */
@@ -181,8 +182,8 @@ static int order_check(const struct keeper *keeper, const struct resource *unit,
 
 	if (mount == end_of(keeper))
 		return 0;
-	if (properties_show(unit->name, "--property=Wants,Requires,BindsTo,Upholds,Triggers", shown,
-			    err))
+	if (unit_properties_show(unit->name, "--property=Wants,Requires,BindsTo,Upholds,Triggers",
+				 shown, err))
 		return err->rc;
 	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
 		FOR_EACH_NAME (name, &names, shown, keys[k])
@@ -192,33 +193,6 @@ static int order_check(const struct keeper *keeper, const struct resource *unit,
 					       mount->name);
 	}
 	return 0;
-}
-
-/* Has it done what only its ExecStop= undoes? 1, 0, or an rc. It is an error if that could fail unseen: systemd skips it in
- * many ways when a main process ends. The unit that systemd makes of an init script has none. */
-static int needs_undoing(const char *name, struct err *err)
-{
-	char shown[SHOWN_BYTES];
-
-	if (properties_show(
-		    name,
-		    "--property=RemainAfterExit,ExecStop,Type,GuessMainPID,PIDFile,CollectMode",
-		    shown, err))
-		return err->rc;
-	if (!remains_after_exit(shown) || !strstr(shown, "\nExecStop={"))
-		return 0;
-	if (!strstr(shown, "\nType=oneshot\n") &&
-	    !(strstr(shown, "\nType=forking\n") && strstr(shown, "\nGuessMainPID=no\n") &&
-	      !strstr(shown, "\nPIDFile=/")))
-		return err_set(
-			err, RC_CONFIG,
-			"set RemainAfterExit=no, and undo its work in a unit with Type=oneshot",
-			"it has RemainAfterExit=yes and a main process, whose end would skip its "
-			"ExecStop=");
-	if (!strstr(shown, "\nCollectMode=inactive\n"))
-		return err_set(err, RC_CONFIG, "set CollectMode=inactive",
-			       "systemd would forget an ExecStop= that has failed");
-	return 1;
 }
 
 static int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
@@ -246,7 +220,7 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 	id = names_first(&names, shown, "\nId=");
 	if (id && named(keeper, id) != unit)
 		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
-	if (needs_undoing(unit->name, err) < 0)
+	if (undo_is_needed(unit->name, err) < 0)
 		return err->rc;
 	return starters_check(shown, err) ?: order_check(keeper, unit, err);
 }
@@ -342,9 +316,7 @@ static int permits_withdraw(const struct keeper *keeper, const struct resource *
 
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	const int undoes = unit_validate(keeper, unit, err) ?: needs_undoing(unit->name, err);
-
-	if (undoes < 0 || (undoes && storage_mark(keeper, unit, "ExecStop", err)))
+	if (unit_validate(keeper, unit, err) || undo_watch(unit->name, err))
 		return RC_UNSUPPORTED;
 	return permits_give(keeper, unit, err) ?: triggers_start(keeper, unit, err)
 		       ?: systemctl("start", "--no-ask-password", unit->name, NULL, err)
@@ -358,7 +330,7 @@ static int name_kill(const char *name, struct err *err)
 	char shown[SHOWN_BYTES];
 
 	systemctl("kill", "--signal=KILL", name, NULL, err);
-	if (properties_show(name, "--property=RemainAfterExit,ActiveState", shown, err) == 0 &&
+	if (unit_properties_show(name, "--property=RemainAfterExit,ActiveState", shown, err) == 0 &&
 	    !strchr(name, '*') && remains_after_exit(shown) &&
 	    strstr(shown, "\nActiveState=active\n"))
 		return 0;
@@ -418,30 +390,10 @@ static int unit_kill(const struct keeper *keeper, const struct resource *unit, s
 		name_kill(name, err);
 	/* The ExecStop= of a later one may be under way. */
 	while ((unit = stray_find(keeper, unit + 1, err)))
-		if (properties_show(unit->name, "--property=RemainAfterExit", shown, err) ||
+		if (unit_properties_show(unit->name, "--property=RemainAfterExit", shown, err) ||
 		    !remains_after_exit(shown))
 			name_kill(unit->name, err);
 	return err->rc;
-}
-
-static int ending_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
-{
-	return properties_show(name, "--property=LoadState,ActiveState,RemainAfterExit,ExecStop",
-			       shown, err);
-}
-
-/* S11: its ExecStop= was all that could undo its start. */
-static int has_left_something(const char *shown)
-{
-	return has_failed_to_stop(shown) && remains_after_exit(shown) &&
-	       strstr(shown, "\nActiveState=failed\n");
-}
-
-static int left_tell(const char *name, struct err *err)
-{
-	return err_set(err, NOT_UNDONE,
-		       "see systemctl status, and clear up before you start the package again",
-		       "ExecStop= of %.100s has failed, or has not run", name);
 }
 
 /* Restarts are for the package to count. One that has left something stays failed, for whoever looks next. */
@@ -449,11 +401,11 @@ static int failure_reset(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 
-	if (ending_show(name, shown, err))
+	if (unit_properties_show(name, "--property=ExecStop", shown, err))
 		return err->rc;
 	if (has_failed_to_stop(shown))
 		keeper_say("unit %s: its ExecStop= has failed", name);
-	if (!has_left_something(shown))
+	if (!undo_is_owed(name))
 		systemctl("reset-failed", "--quiet", name, NULL, err);
 	return 0;
 }
@@ -468,7 +420,7 @@ static int name_stop(const char *name, struct err *err)
 	if (strchr(name, '*'))
 		systemctl("reset-failed", "--quiet", name, NULL, err);
 	until = mono_add_ms(clock_now(), EMPTY_MS);
-	while (properties_show(name, "--property=ActiveState,ControlGroup", shown, err) == 0) {
+	while (unit_properties_show(name, "--property=ActiveState,ControlGroup", shown, err) == 0) {
 		if (!is_down(shown))
 			return err_set(err, RC_STATE, "see systemctl status",
 				       "%.100s is still active", name);
@@ -490,6 +442,9 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 	char shown[SHOWN_BYTES];
 	struct names names;
 
+	/* Its file may have changed since its start. An error here must not keep it running. */
+	if (undo_watch(unit->name, err))
+		keeper_say("unit %s: %s", unit->name, err->text);
 	if (unit_show(unit->name, shown, err))
 		return err->rc;
 	FOR_EACH_NAME (name, &names, shown, "\nTriggeredBy=")
@@ -509,34 +464,48 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 /* Stop those that are active, from this resource on. */
 static int units_clear(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
-	char shown[SHOWN_BYTES];
-	const char *unclear = NULL;
-
 	if (permits_withdraw(keeper, from, err))
 		return err->rc;
 	for (; (from = stray_find(keeper, from, err)); from++) {
 		keeper_say("unit %s: is active before its turn, and is stopped", from->name);
-		if (alone_stop(keeper, from, err) || ending_show(from->name, shown, err))
+		if (alone_stop(keeper, from, err))
 			return err->rc;
-		unclear = has_left_something(shown) ? from->name : unclear;
 	}
-	return err->rc ?: unclear ? left_tell(unclear, err) : 0;
+	return err->rc;
+}
+
+/* S11: of units that are down, from this resource on. */
+static int leftovers_tell(const struct keeper *keeper, const struct resource *from, struct err *err)
+{
+	for (; from < end_of(keeper); from++)
+		if (from->kind == RESOURCE_UNIT && undo_is_owed(from->name))
+			return err_set(err, NOT_UNDONE,
+				       "see systemctl status, and clear up before you start the "
+				       "package again",
+				       "ExecStop= of %.100s has failed, or has not run",
+				       from->name);
+	return 0;
+}
+
+/* The package may start here, so somebody has cleared up what its last stop has left. Any of its units may be pulled in
+ * before its turn, so all are watched from now on. */
+static int units_prepare(const struct keeper *keeper, const struct resource *from, struct err *err)
+{
+	for (const struct resource *it = from; it < end_of(keeper); it++) {
+		if (it->kind != RESOURCE_UNIT)
+			continue;
+		undo_forget(it->name);
+		if (undo_watch(it->name, err))
+			return err->rc;
+	}
+	return units_clear(keeper, from, err) ?: leftovers_tell(keeper, from, err);
 }
 
 /* S11: it may have pulled in or triggered later ones. If the start has not reached them, they get no stop of their own. */
 static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	char shown[SHOWN_BYTES], mark[16];
-
-	if (permits_withdraw(keeper, unit, err) || alone_stop(keeper, unit, err) ||
-	    units_clear(keeper, unit + 1, err) || ending_show(unit->name, shown, err))
-		return err->rc;
-	/* If it was masked or removed, its ExecStop= has gone with its file. */
-	if (has_left_something(shown) || (storage_marked(keeper, unit, mark, sizeof mark) &&
-					  !strstr(shown, "\nLoadState=loaded\n")))
-		return left_tell(unit->name, err);
-	storage_unmark(keeper, unit);
-	return 0;
+	return permits_withdraw(keeper, unit, err) ?: alone_stop(keeper, unit, err)
+		       ?: units_clear(keeper, unit + 1, err) ?: leftovers_tell(keeper, unit, err);
 }
 
 const struct resource_driver unit_driver = {
@@ -545,6 +514,6 @@ const struct resource_driver unit_driver = {
 	.start = unit_start,
 	.check = unit_check,
 	.stop = unit_stop,
-	.strays_end = units_clear,
+	.strays_end = units_prepare,
 	.kill = unit_kill,
 };

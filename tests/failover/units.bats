@@ -19,7 +19,8 @@ setup_file() {
 		while [ -e /run/hang ] && [ "$1" = show ]; do sleep 0.05; done
 		HOME=/run/home XDG_RUNTIME_DIR=/run/home exec /bin/systemctl --user "$@"
 	END
-	inside mkdir -p /run/home /run/systemd/system
+	inside mkdir -p /run/home /run/systemd/user
+	inside ln -s user /run/systemd/system
 	unit plain 'ExecStart=/bin/sleep 1001'
 	unit later 'ExecStart=/bin/sleep 1003'
 	unit enabled 'ExecStart=/bin/sleep 1006' '[Unit]' Wants=wanted.service
@@ -49,6 +50,12 @@ setup_file() {
 	unit unborn Type=oneshot RemainAfterExit=yes ExecStart=/bin/false ExecStop=/bin/true
 	unit masking RemainAfterExit=yes 'ExecStart=/bin/sleep 1001' ExecStop=/bin/true
 	unit vanishing Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true
+	unit reloading Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true 'ExecReload=-/bin/sleep 1019'
+	unit bare Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true EnvironmentFile=/run/bare
+	unit edited Type=oneshot RemainAfterExit=yes ExecStart=/bin/true
+	unit overruled Type=oneshot RemainAfterExit=yes ExecStart=/bin/true
+	printf '%s\n' '[Service]' ExecStop= ExecStop=/bin/true | inside install -Dm644 /dev/stdin /run/systemd/user/overruled.service.d/zzz.conf
+	unit jailed Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true RootDirectory=/srv
 	unit sloppy 'ExecStart=/bin/sleep 1017' ExecStop=/bin/false
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
@@ -97,6 +104,8 @@ teardown_file() {
 	[[ $output == *RefuseManualStop* ]]
 	run -1 validate 'systemd_unit masking'
 	[[ $output == *'would skip its ExecStop='* ]]
+	run -1 validate 'systemd_unit jailed'
+	[[ $output == *'a root of its own'* ]]
 	run -1 validate 'systemd_unit login'
 	[[ $output == *PAMName* ]]
 	run -1 validate 'systemd_unit nickname'
@@ -244,6 +253,51 @@ teardown_file() {
 	eventually pid_of '/bin/sleep 1009'
 	ask tell halted
 	await 'halted * halt ended*ExecStop= of botched has failed*'
+}
+
+@test "S11: so does an ExecStop that systemd skips: during a reload, or for want of its environment" {
+	start 'systemd_unit reloading'
+	await 'running*'
+	inside systemctl reload --no-block reloading
+	eventually pid_of '/bin/sleep 1019'
+	halt '* halt'
+	inside touch /run/bare
+	start 'systemd_unit bare'
+	await 'running*'
+	inside rm /run/bare
+	halt '* halt'
+	inside touch /run/bare
+	start 'systemd_unit bare'
+	await 'running*'
+	halt
+}
+
+@test "S11: so does one that has failed in maintenance, though systemd has forgotten it" {
+	start 'systemd_unit botched'
+	await 'running*'
+	ask tell running maintained=1
+	inside systemctl stop botched
+	inside systemctl daemon-reload
+	inside systemctl reset-failed botched
+	ask tell halted
+	await 'halted * halt ended*ExecStop= of botched has failed*'
+}
+
+@test "S11: the watch on ExecStop follows the unit's file" {
+	start 'systemd_unit edited'
+	await 'running*'
+	unit edited Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/false
+	inside systemctl daemon-reload
+	halt '* halt'
+	unit edited 'ExecStart=/bin/sleep 1020'
+	inside systemctl daemon-reload
+	start 'systemd_unit edited' 'unit_monitor_interval 0.2'
+	await 'running*'
+	inside kill -KILL "$(eventually pid_of '/bin/sleep 1020')"
+	await 'failing *'
+	halt 'service none'
+	start 'systemd_unit overruled'
+	await 'halted start here none ended*a drop-in after*'
 }
 
 @test "when all must end at once, ExecStop still undoes what a unit has done" {

@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * unit_undo_io.c - the proof that a unit's ExecStop= has run to its end (S1, S11). Caller: unit_io.c; see unit.h.
+ *
+ * A unit that remains after its exit may have added an address or an export. No process shows that. systemd skips ExecStop=
+ * in many ways, and forgets how it has ended. So a drop-in adds two commands: the last of the start makes a file, the mark,
+ * and the last of the stop removes it. systemd gets to that one only if all commands before it have succeeded.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "failover/client/permit_io.h"
+#include "failover/keeper/keeper.h"
+#include "failover/keeper/unit.h"
+#include "host/file.h"
+
+#define MARKS "/run/holdfast/units/started/"
+#define DROP_IN "zz-holdfast-undo.conf"
+#define UNMARK "rm -f " MARKS
+
+/* "+" runs them as root. With "-" they cannot fail the unit: a start that fails gets no ExecStop=. */
+static const char drop_in[] =
+	"# Holdfast has written this. The file shows that ExecStop= has not run to its end.\n"
+	"[Service]\n"
+	"ExecStartPost=-+touch " MARKS "%n\n"
+	"ExecStop=-+" UNMARK "%n\n";
+
+static const char *mark_path(const char *name, char path[PATH_MAX])
+{
+	char id[UNIT_NAME_BYTES];
+
+	snprintf(path, PATH_MAX, MARKS "%s", unit_id(name, id));
+	return path;
+}
+
+int undo_is_owed(const char *name)
+{
+	char path[PATH_MAX];
+
+	return access(mark_path(name, path), F_OK) == 0;
+}
+
+void undo_forget(const char *name)
+{
+	char path[PATH_MAX];
+
+	unlink(mark_path(name, path));
+}
+
+struct stop {
+	char shown[SHOWN_BYTES];
+	int undoes;	    /* it remains after its exit, and has an ExecStop= of its own */
+	int has_unmark;	    /* systemd knows our command */
+	int ends_by_unmark; /* and no other follows */
+};
+
+/* Each command of ExecStop= has a line. */
+static int stop_show(const char *name, struct stop *stop, struct err *err)
+{
+	static const char key[] = "\nExecStop={";
+	int has_own = 0;
+
+	stop->has_unmark = stop->ends_by_unmark = 0;
+	if (unit_properties_show(name,
+				 "--property=RemainAfterExit,ExecStop,Type,GuessMainPID,PIDFile,"
+				 "RootDirectory,RootImage,ActiveState",
+				 stop->shown, err))
+		return err->rc;
+	if (strlen(stop->shown) + 2 >= SHOWN_BYTES)
+		return err_set(err, RC_CONFIG, "move its commands into a script",
+			       "ExecStop= of %.100s is too long", name);
+	for (const char *at = stop->shown; (at = strstr(at, key));) {
+		at += strlen(key);
+		stop->ends_by_unmark = memmem(at, strcspn(at, "\n"), UNMARK, strlen(UNMARK)) !=
+				       NULL;
+		stop->has_unmark |= stop->ends_by_unmark;
+		has_own |= !stop->ends_by_unmark;
+	}
+	stop->undoes = has_own && strstr(stop->shown, "\nRemainAfterExit=yes\n");
+	return 0;
+}
+
+int undo_is_needed(const char *name, struct err *err)
+{
+	struct stop stop;
+	const char *shown = stop.shown;
+
+	if (stop_show(name, &stop, err))
+		return err->rc;
+	if (!stop.undoes)
+		return 0;
+	/* The unit that systemd makes of an init script has no main process. */
+	if (!strstr(shown, "\nType=oneshot\n") &&
+	    !(strstr(shown, "\nType=forking\n") && strstr(shown, "\nGuessMainPID=no\n") &&
+	      !strstr(shown, "\nPIDFile=/")))
+		return err_set(
+			err, RC_CONFIG,
+			"set RemainAfterExit=no, and undo its work in a unit with Type=oneshot",
+			"it has RemainAfterExit=yes and a main process, whose end would skip its "
+			"ExecStop=");
+	if (strstr(shown, "\nRootDirectory=/") || strstr(shown, "\nRootImage=/"))
+		return err_set(err, RC_CONFIG, "call chroot in its commands instead",
+			       "it has a root of its own, where its ExecStop= cannot be watched");
+	return 1;
+}
+
+static int file_failed(const char *path, int rc, struct err *err)
+{
+	return err_set(err, RC_INTERNAL, "see df -i /run", "%.200s: %s", path, strerror(-rc));
+}
+
+static int drop_in_set(const char *name, int is_wanted, struct err *err)
+{
+	char path[PATH_MAX], id[UNIT_NAME_BYTES];
+	int rc = 0;
+
+	snprintf(path, sizeof path, "/run/systemd/system/%s.d/" DROP_IN, unit_id(name, id));
+	if (is_wanted)
+		rc = folder_make_for(path, 0755) ?: file_replace(path, drop_in, strlen(drop_in));
+	if (rc)
+		return file_failed(path, rc, err);
+	if (is_wanted ? chmod(path, 0644) : unlink(path) && errno != ENOENT)
+		return file_failed(path, -errno, err);
+	return keeper_run((const char *const[]){ "systemctl", "daemon-reload", NULL }, NULL, 0, err)
+		       ? err->rc
+		       : 0;
+}
+
+int undo_watch(const char *name, struct err *err)
+{
+	char path[PATH_MAX];
+	struct stop stop;
+	int rc;
+
+	if (stop_show(name, &stop, err))
+		return err->rc;
+	if (!stop.undoes)
+		return stop.has_unmark ? drop_in_set(name, 0, err) : 0;
+	rc = folder_make(MARKS, 0755);
+	/* It may have started without the drop-in. */
+	if (!rc && !undo_is_owed(name) &&
+	    (strstr(stop.shown, "\nActiveState=active\n") ||
+	     strstr(stop.shown, "\nActiveState=reloading\n")))
+		rc = mknod(mark_path(name, path), S_IFREG | 0644, 0) ? -errno : 0;
+	if (rc)
+		return file_failed(MARKS, rc, err);
+	if (!stop.ends_by_unmark && (drop_in_set(name, 1, err) || stop_show(name, &stop, err)))
+		return err->rc;
+	return stop.ends_by_unmark
+		       ? 0
+		       : err_set(err, RC_CONFIG, "see systemctl cat, and rename that drop-in",
+				 "a drop-in after " DROP_IN " sets ExecStop= of %.100s", name);
+}
