@@ -139,12 +139,18 @@ static void unguarded_advise(struct admin *admin, const struct cluster_conf *now
 			     const struct cluster_conf *next)
 {
 	for (unsigned g = 0; g < now->guards_count; g++) {
-		const char *url = now->guards[g].url;
-		int stays = 0;
+		const char *url = now->guards[g].url, *lock = NULL;
 
 		for (unsigned k = 0; k < next->guards_count; k++)
-			stays |= strcmp(next->guards[k].url, url) == 0;
-		if (!stays)
+			if (strcmp(next->guards[k].url, url) == 0)
+				lock = next->guards[k].lock;
+		if (lock && strcmp(lock, now->guards[g].lock) != 0)
+			admin_say(admin, "warning",
+				  "warning: %s passes from %s to %s, which cannot start while the "
+				  "old key is there; free it after the change: holdfast pr clear "
+				  "--for-real --register --key KEY %s (holdfast pr keys tells KEY)",
+				  url, now->guards[g].lock, lock, url);
+		if (!lock)
 			admin_say(admin, "warning",
 				  "warning: %s loses its GUARDED_DISK but may stay reserved, which "
 				  "keeps other nodes from writing; unless it is guarded under "

@@ -342,6 +342,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 @test "--disk changes the cluster file, and what runs goes on" {
 	local before
 	before=$(starts)
+	on a cmgetconf | sed 's/^GUARDED_DISK.*iscsi/GUARDED_DISK renamed iscsi/' | install -m 600 /dev/stdin cluster.conf
+	says 0 'warning: .* passes from .* to renamed.*holdfast pr clear' on a cmcheckconf -C "$PWD/cluster.conf"
 	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin cluster.conf
 	says 0 'warning: .* stay reserved.*holdfast pr clear' on a cmapplyconf -f -C "$PWD/cluster.conf"
 	package add store --disk "$(nodes url data)" --timeout 90 -- sleep 3600
