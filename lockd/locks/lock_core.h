@@ -254,17 +254,18 @@ enum lock_told {
 
 enum lock_result {
 	LOCK_DONE_RELEASED = 1,
-	LOCK_DONE_TIMEOUT,  /* not got in time; holder, fate, at as told last */
-	LOCK_DONE_FULL,	    /* every slot is bound to another name */
-	LOCK_DONE_LOST,	    /* held no more; why */
-	LOCK_DONE_DROPPED,  /* never held; why */
-	LOCK_DONE_BROKEN,   /* BREAK: done; holder: who held it */
-	LOCK_DONE_ABSENT,   /* BREAK: no lock of that name */
-	LOCK_DONE_FREE,	    /* BREAK: nobody holds it; with a victim: another node does */
-	LOCK_DONE_REFUSED,  /* BREAK: its holder lives; with a victim: that guards other disks */
-	LOCK_DONE_CONFIRM,  /* BREAK: cannot be proven; ask the operator; holder */
-	LOCK_DONE_UNKNOWN,  /* BREAK: disks do not answer; rc */
-	LOCK_DONE_EXCLUDED, /* with lost_in: the victim can write no more */
+	LOCK_DONE_TIMEOUT,   /* not got in time; holder, fate, at as told last */
+	LOCK_DONE_FULL,	     /* every slot is bound to another name */
+	LOCK_DONE_LOST,	     /* held no more; why */
+	LOCK_DONE_DROPPED,   /* never held; why */
+	LOCK_DONE_BROKEN,    /* BREAK: done; holder: who held it */
+	LOCK_DONE_ABSENT,    /* BREAK: no lock of that name */
+	LOCK_DONE_FREE,	     /* BREAK: nobody holds it; with a victim: another node does */
+	LOCK_DONE_REFUSED,   /* BREAK: its holder lives; with a victim: that guards other disks */
+	LOCK_DONE_ELSEWHERE, /* its holder has gone with it, and had other disks */
+	LOCK_DONE_CONFIRM,   /* BREAK: cannot be proven; ask the operator; holder */
+	LOCK_DONE_UNKNOWN,   /* BREAK: disks do not answer; rc */
+	LOCK_DONE_EXCLUDED,  /* with lost_in: the victim can write no more */
 };
 
 struct lock_action {

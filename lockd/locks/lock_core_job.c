@@ -514,6 +514,15 @@ static int has_other_disks(const struct lock_guard_facts *guard, const struct lo
 	return guard->is_ready && guard->digest && holder->guard && holder->guard != guard->digest;
 }
 
+/* Has a member gone with the lock, and are our disks not the ones that it had? Then we could not eject it, our command would
+ * work on other data, and its guard would count as an exclusion. The lock is for a node with the right disks. */
+static int is_for_other_disks(const struct lock_core *core, const struct lock_job *job)
+{
+	return core->config.is_clustered && job->holder.epoch &&
+	       job->holder.node != core->config.node && job->fate != LOCK_FATE_ALIVE &&
+	       has_other_disks(guard_of(core, job), &job->holder);
+}
+
 /* Case c of an exclusion (lock_core_view.h). Returns whether the job has ended. */
 static int exclusion_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 			   uint64_t term)
@@ -572,7 +581,13 @@ static void held_judge(struct lock_core *core, struct lock_job *job, struct lock
 		return;
 	}
 	if (job->is_break) {
+		if (job->fate == LOCK_FATE_OVER && is_for_other_disks(core, job))
+			job->fate = LOCK_FATE_UNPROVABLE;
 		break_judge(core, job, out, term);
+		return;
+	}
+	if (is_for_other_disks(core, job)) {
+		job_end(core, job, out, LOCK_DONE_ELSEWHERE);
 		return;
 	}
 	if (job->fate == LOCK_FATE_OVER ||

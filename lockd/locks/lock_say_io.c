@@ -356,6 +356,14 @@ static void failure_text(const struct lock_ask *ask, const struct lock_action *a
 	case LOCK_DONE_REFUSED:
 		refused_text(ask, action, err);
 		break;
+	case LOCK_DONE_ELSEWHERE:
+		err_set(err, RC_CONFIG,
+			"let GUARDED_DISK lead to the same disks on all nodes; if they were "
+			"replaced, use \"holdfast lock break\"",
+			"lock %s: not got: its last holder has not released it, and had other data "
+			"disks than this node",
+			ask->name);
+		break;
 	case LOCK_DONE_UNKNOWN:
 		err_set(err, RC_UNREACHABLE, "see holdfast lock list",
 			"lock %s: the disks do not answer (%s); it may be broken later", ask->name,

@@ -589,25 +589,45 @@ static void release_without_the_former_guard_is_unsettled(void **state)
 	}
 }
 
-static void other_disks_than_the_holders_exclude_nobody(void **state)
+/* Node 3 is lost, and its processes are proven to have ended. */
+static const struct lock_term *lost_with_other_disks(void)
 {
-	const struct lock_term said = { .kind = LOCK_HELD,
-					.name = "db",
-					.node = 3,
-					.incarnation = 1,
-					.epoch = 1,
-					.guard = guard.digest + 1 };
+	static struct lock_term said = {
+		.kind = LOCK_HELD, .name = "db", .node = 3, .incarnation = 1, .epoch = 1
+	};
 
-	(void)state;
 	begin(LOCK_STAGE_READ);
+	said.guard = guard.digest + 1;
 	core.config.is_clustered = 1;
 	core.view = (struct lock_view){
 		.epoch = 2, .since = 1, .members = 1, .lost = 4, .proven_in[2] = 2
 	};
+	return &said;
+}
+
+static void other_disks_than_the_holders_exclude_nobody(void **state)
+{
+	const struct lock_term *said = lost_with_other_disks();
+
+	(void)state;
 	job->victim = 3;
 	job->lost_in = 2;
-	lock_job_judge(&core, job, &out, peers, TERM, &said);
+	lock_job_judge(&core, job, &out, peers, TERM, said);
 	assert_int_equal(out.actions[0].result, LOCK_DONE_REFUSED);
+}
+
+static void lost_holder_is_not_followed_on_other_disks(void **state)
+{
+	const struct lock_term *said = lost_with_other_disks();
+
+	(void)state;
+	lock_job_judge(&core, job, &out, peers, TERM, said);
+	assert_int_equal(out.actions[0].result, LOCK_DONE_ELSEWHERE);
+
+	said = lost_with_other_disks();
+	job->is_break = 1;
+	lock_job_judge(&core, job, &out, peers, TERM, said);
+	assert_int_equal(out.actions[0].result, LOCK_DONE_CONFIRM);
 }
 
 int main(void)
@@ -641,6 +661,7 @@ int main(void)
 		cmocka_unit_test(command_of_a_broken_line_is_killed),
 		cmocka_unit_test(release_without_the_former_guard_is_unsettled),
 		cmocka_unit_test(other_disks_than_the_holders_exclude_nobody),
+		cmocka_unit_test(lost_holder_is_not_followed_on_other_disks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

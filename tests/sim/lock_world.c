@@ -72,9 +72,10 @@ static void claim_check(struct lw_world *world, const struct lw_node *node,
 
 static const char *result_word(enum lock_result result)
 {
-	static const char *const words[] = { "?",	"released", "timeout", "full", "lost",
-					     "dropped", "broken",   "absent",  "free", "refused",
-					     "confirm", "unknown",  "excluded" };
+	static const char *const words[] = { "?",	"released", "timeout",	 "full",
+					     "lost",	"dropped",  "broken",	 "absent",
+					     "free",	"refused",  "elsewhere", "confirm",
+					     "unknown", "excluded" };
 
 	return words[result];
 }
