@@ -357,7 +357,7 @@ static int triggered_show(const char *name, char shown[SHOWN_BYTES], struct err 
 }
 
 /* The next unit of the package, from this resource on, that is active, has processes or waits to start; NULL: none, or an
- * error. One that is enabled is the machine's, and its start is refused. */
+ * error. */
 static const struct resource *stray_find(const struct keeper *keeper, const struct resource *from,
 					 struct err *err)
 {
@@ -370,8 +370,8 @@ static const struct resource *stray_find(const struct keeper *keeper, const stru
 		if (unit_show(from->name, shown, err))
 			return NULL;
 		err->rc = 0; /* of a try that was repeated */
-		if (!is_enabled(shown) && (!is_down(shown) || strstr(shown, "\nControlGroup=/") ||
-					   !strstr(shown, "\nJob=\n")))
+		if (!is_down(shown) || strstr(shown, "\nControlGroup=/") ||
+		    !strstr(shown, "\nJob=\n"))
 			return from;
 	}
 	return NULL;
@@ -487,16 +487,19 @@ static int leftovers_tell(const struct keeper *keeper, const struct resource *fr
 	return 0;
 }
 
-/* The package may start here, so somebody has cleared up what its last stop has left. Any of its units may be pulled in
- * before its turn, so all are watched from now on. */
+/* Any unit may be pulled in before its turn. So all are validated and watched before the package touches anything: an enabled
+ * one is the machine's. The package may start here, so somebody has cleared up what its last stop has left. */
 static int units_prepare(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
+	struct err why;
+
 	for (const struct resource *it = from; it < end_of(keeper); it++) {
 		if (it->kind != RESOURCE_UNIT)
 			continue;
 		undo_forget(it->name);
-		if (undo_watch(it->name, err))
-			return err->rc;
+		if (unit_validate(keeper, it, &why) || undo_watch(it->name, &why))
+			return err_set(err, why.rc, why.next, "unit %.100s: %s", it->name,
+				       why.text);
 	}
 	return units_clear(keeper, from, err) ?: leftovers_tell(keeper, from, err);
 }

@@ -19,13 +19,13 @@
 
 #define MARKS "/run/holdfast/units/started/"
 #define DROP_IN "zz-holdfast-undo.conf"
-#define UNMARK "rm -f " MARKS
+#define UNMARK "/bin/rm -f " MARKS
 
 /* "+" runs them as root. With "-" they cannot fail the unit: a start that fails gets no ExecStop=. */
 static const char drop_in[] =
 	"# Holdfast has written this. The file shows that ExecStop= has not run to its end.\n"
 	"[Service]\n"
-	"ExecStartPost=-+touch " MARKS "%n\n"
+	"ExecStartPost=-+/bin/touch " MARKS "%n\n"
 	"ExecStop=-+" UNMARK "%n\n";
 
 static const char *mark_path(const char *name, char path[PATH_MAX])

@@ -57,6 +57,7 @@ setup_file() {
 	printf '%s\n' '[Service]' ExecStop= ExecStop=/bin/true | inside install -Dm644 /dev/stdin /run/systemd/user/overruled.service.d/zzz.conf
 	unit jailed Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true RootDirectory=/srv
 	unit sloppy 'ExecStart=/bin/sleep 1017' ExecStop=/bin/false
+	printf '%s\n' '[Mount]' What=tmpfs Where=/srv Type=tmpfs | inside install -m644 /dev/stdin /run/systemd/user/srv.mount
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
 	unit chain 'ExecStart=/bin/sleep 1016' '[Unit]' Wants=puller.service After=puller.service
@@ -115,6 +116,24 @@ teardown_file() {
 	run -1 validate 'systemd_unit nosuch'
 	start 'systemd_unit enabled'
 	await 'halted start here none ended*is enabled*'
+}
+
+@test "S11: an enabled unit is not pulled in and left running" {
+	unit late 'ExecStart=/bin/sleep 1021'
+	unit early 'ExecStart=/bin/sleep 1022' '[Unit]' Requires=late.service After=late.service
+	inside systemctl daemon-reload
+	start 'systemd_unit early' 'unit_restart 1' 'unit_monitor_interval 0.2' 'systemd_unit late'
+	await 'running*'
+	inside systemctl enable late
+	inside kill -KILL "$(eventually pid_of '/bin/sleep 1022')"
+	await '*late: *is enabled*'
+	halt '*'
+	is_gone '/bin/sleep 1021'
+	inside systemctl start late
+	start 'systemd_unit early' 'systemd_unit late'
+	await 'halted start here none ended*late: it is enabled*'
+	inside systemctl is-active late
+	inside systemctl disable --now late
 }
 
 @test "the socket of a unit stops with it" {
