@@ -34,6 +34,10 @@ static struct forecast_failure failure_of(const struct survey *survey, struct cl
 						    conf, member_text(status, "coordinator")) };
 	size_t i;
 
+	/* New arbiters count only when a view has them. */
+	conf->arbiters_count = (unsigned)member_number(json_object_get(status, "config"),
+						       "view_arbiters")
+				       ?: conf->arbiters_count;
 	json_array_foreach (json_object_get(status, "nodes"), i, node) {
 		const char *name = member_text(node, "name");
 		const json_t *report = json_object_get(survey->reports, name);

@@ -564,8 +564,10 @@ static int begin(struct clusterd *daemon, struct err *err)
 static void status(struct clusterd *daemon, json_t *answer)
 {
 	json_object_set_new(answer, "config",
-			    json_pack("{s:o, s:o?, s:b}", "hash", hash_json(daemon->config_hash),
-				      "flaw", clusterd_why(&daemon->conf->flaw), "in_force",
+			    json_pack("{s:o, s:i, s:o?, s:b}", "hash",
+				      hash_json(daemon->config_hash), "view_arbiters",
+				      (int)view_arbiters(&daemon->view->settings), "flaw",
+				      clusterd_why(&daemon->conf->flaw), "in_force",
 				      daemon->view->settings.config_hash ==
 					      (daemon->config_hash & VIEW_HASH_MASK)));
 }
