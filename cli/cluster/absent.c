@@ -123,6 +123,30 @@ static int may_cut(struct admin *admin, unsigned node)
 	return 0;
 }
 
+/* S12: the fence devices of an old file may switch other machines by now. Does a view, or a node that answers, show that
+ * there is another file? A node that was away and is alone cannot know. */
+static int file_is_doubted(struct admin *admin, nodes_t silent)
+{
+	const char *ours = member_text(json_object_get(admin->status, "config"), "hash");
+	const struct err before = admin->err;
+	int is_doubted = 0;
+
+	FOR_EACH_NODE (n, *ours ? admin->nodes & ~silent : 0) {
+		json_t *status = admin_status(admin, n);
+		const json_t *config = json_object_get(status, "config");
+
+		is_doubted |= config && (!member_is(config, "hash", ours) ||
+					 (member_number(status, "epoch") &&
+					  !member_is_true(config, "in_force")));
+		json_decref(status);
+	}
+	admin->err = before;
+	if (is_doubted)
+		cli_warn(admin->cli, "the configuration of this node may be out of date, so its "
+				     "fence devices are not used");
+	return is_doubted;
+}
+
 int absent_strangers_check(struct admin *admin, const json_t *status)
 {
 	const char *why = member_text(status, "stranger");
@@ -143,10 +167,12 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 	FOR_EACH_NODE (n, silent)
 		if (silence_check(admin, n))
 			return RC_STATE;
-	FOR_EACH_NODE (n, silent)
-		cuttable |= may_cut(admin, n) ? node_bit(n) : 0;
 	if (silent && !member_is_true(admin->status, "quorate"))
-		fputs("Nodes that were added while this one was away must be off too.\n", stderr);
+		fputs("Nodes that were added while this one was away must be off too.\n"
+		      "If fence devices have changed meanwhile, first copy the newer file here.\n",
+		      stderr);
+	FOR_EACH_NODE (n, silent && !file_is_doubted(admin, silent) ? silent : 0)
+		cuttable |= may_cut(admin, n) ? node_bit(n) : 0;
 	if (cuttable)
 		clock_sleep_until(listened_at);
 	for (unsigned round = 0; open; round++) {

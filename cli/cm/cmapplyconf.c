@@ -63,7 +63,8 @@ static int change(struct admin *admin)
 	FOR_EACH_NODE (n, next->node_set & admin->nodes & ~members)
 		admin_say(admin, "next",
 			  is_in_reach(admin, n)
-				  ? "%s takes it when it returns."
+				  ? "%s takes it when it returns. Until then an override there "
+				    "uses the old fence devices."
 				  : "%s cannot return with its old file. Copy this one to it: see "
 				    "ADDED NODES in holdfast-cluster(8).",
 			  admin->names[n]);

@@ -211,7 +211,8 @@ static void decree_run(struct clusterd *daemon, struct rpc_call *call)
 		return;
 	}
 	if (request.declared_off)
-		command_tell(daemon, call, "asks to go on, and vouches for the end of",
+		command_tell(daemon, call,
+			     "asks to go on, after a power cut or on his word, without",
 			     request.declared_off);
 	else if (request.kind == VIEW_OVERRIDE)
 		command_tell(daemon, call, "asks to go on without quorum on",

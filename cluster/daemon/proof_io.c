@@ -19,7 +19,9 @@ static const struct {
 			     "cutting the power of" },
 	[TAKEOVER_LIFETIME] = { "lifetime", "its addresses have expired", NULL },
 	[TAKEOVER_WATCHDOG] = { "watchdog", "it has stopped, or its watchdog has reset it", NULL },
-	[TAKEOVER_OPERATOR] = { "operator", "an operator says that it is off", NULL },
+	[TAKEOVER_OPERATOR] = { "operator",
+				"an operator has had it switched off, or says that it is off",
+				NULL },
 };
 
 static struct loss {

@@ -267,6 +267,17 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	members a b
 }
 
+@test "S12: an override cuts no power by a file that the last view does not have" {
+	cluster 2 --bmc
+	nodes power off a b
+	echo 'FENCE_RETRIES 2' | cat - "$NODES/a/state/cluster.conf" >other.conf
+	cat other.conf >"$NODES/a/state/cluster.conf"
+	nodes power on a
+	await a 'all(.nodes[].channels[]; .state == "down") and .arbiters[0].state == "up"'
+	run -1 on a holdfast cluster override --yes </dev/null
+	[[ $output == *'may be out of date'*'no proof that b is off'* ]]
+}
+
 @test "an override does not cut a node that has come back during its question" {
 	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 2s'
 	on a cmhaltcl
