@@ -111,7 +111,8 @@ static void job_begin(struct lock_core *core, const struct lock_event *event)
 	if (!job->is_break)
 		job->wait_until = event->wait_until;
 	job->value.kind = job->is_break ? LOCK_BROKEN : LOCK_HELD;
-	job->guard = event->guard;
+	job->guard = job->is_break ? 0 : event->guard;
+	job->named_guard = event->guard;
 	job->victim = event->victim;
 	job->epoch_least = job->lost_in = event->lost_in;
 	job->value.is_fence = event->victim != 0;

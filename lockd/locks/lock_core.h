@@ -147,6 +147,7 @@ struct lock_guard_facts {
 	int is_by_hand;	 /* each disk shows a key that was set by hand, and no other */
 	int has_session; /* the command reaches a disk by an initiator of its own */
 	uint32_t digest; /* as in struct lock_term */
+	uint32_t seen;	 /* the same, also if they do not reserve */
 	unsigned disks;
 	uint32_t key_cluster; /* of every key of this lock */
 	int keeps_key; /* a package has gone on without the lock, and keeps its key in our next term */
@@ -262,7 +263,7 @@ enum lock_result {
 	LOCK_DONE_ABSENT,    /* BREAK: no lock of that name */
 	LOCK_DONE_FREE,	     /* BREAK: nobody holds it; with a victim: another node does */
 	LOCK_DONE_REFUSED,   /* BREAK: its holder lives; with a victim: that guards other disks */
-	LOCK_DONE_ELSEWHERE, /* its holder has gone with it, and had other disks */
+	LOCK_DONE_ELSEWHERE, /* its URLs lead to other data disks here than in its last term */
 	LOCK_DONE_CONFIRM,   /* BREAK: cannot be proven; ask the operator; holder */
 	LOCK_DONE_UNKNOWN,   /* BREAK: disks do not answer; rc */
 	LOCK_DONE_EXCLUDED,  /* with lost_in: the victim can write no more */
@@ -315,7 +316,9 @@ struct lock_job {
 	uint32_t id;
 	uint64_t order;
 	int is_break, is_package;
-	int is_detached; /* its package runs without it, and a release says so */
+	unsigned named_guard; /* as `guard`, but also for a break, which takes no disks */
+	uint32_t last_guard;  /* the digest in the last term */
+	int is_detached;      /* its package runs without it, and a release says so */
 	unsigned guard;
 	uint16_t victim;
 	uint64_t lost_in;

@@ -303,7 +303,7 @@ static int is_dead_by_time(const struct lock_term *term, const struct lock_peer 
 
 static int has_same_disks(const struct lock_guard_facts *guard, const struct lock_term *said)
 {
-	return said->guard != 0 && said->guard == guard->digest;
+	return lock_disks_same(said->guard, guard->digest);
 }
 
 uint16_t lock_key_term(uint64_t term)

@@ -229,6 +229,19 @@ static void job_sign(const struct lock_core *core, struct lock_job *job)
 		job->value.epoch = core->view.epoch;
 }
 
+/* S12: do the same URLs lead to other disks than in the last term? Then a command would run without its data, and our guard
+ * would pass for the ejection of a holder that can still write. Only a break makes the lock forget its disks. */
+static int is_misled(const struct lock_core *core, const struct lock_job *job)
+{
+	const struct lock_guard_facts *guard;
+
+	if (!core->config.is_clustered || !job->named_guard)
+		return 0;
+	guard = &core->guards[job->named_guard - 1];
+	return guard->is_ready && lock_urls_same(job->last_guard, guard->seen) &&
+	       !lock_disks_same(job->last_guard, guard->seen);
+}
+
 /* Claim `term` for the job, or try later if something is in the way. */
 static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 		      uint64_t term)
@@ -259,6 +272,10 @@ static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_
 	if (!guard_of(core, job)->is_ready) {
 		lock_job_tell(job, out, LOCK_TOLD_GUARD, 0);
 		lock_job_seek(core, job, core->config.poll_ms);
+		return;
+	}
+	if (!job->is_break && is_misled(core, job)) {
+		job_end(core, job, out, job->lost_in ? LOCK_DONE_REFUSED : LOCK_DONE_ELSEWHERE);
 		return;
 	}
 	job->term = term;
@@ -511,16 +528,8 @@ static int is_guarded_here(const struct lock_core *core, uint32_t slot, uint64_t
 /* S12: to reserve ours would prove nothing of the holder's. */
 static int has_other_disks(const struct lock_guard_facts *guard, const struct lock_term *holder)
 {
-	return guard->is_ready && guard->digest && holder->guard && holder->guard != guard->digest;
-}
-
-/* Has a member gone with the lock, and are our disks not the ones that it had? Then we could not eject it, our command would
- * work on other data, and its guard would count as an exclusion. The lock is for a node with the right disks. */
-static int is_for_other_disks(const struct lock_core *core, const struct lock_job *job)
-{
-	return core->config.is_clustered && job->holder.epoch &&
-	       job->holder.node != core->config.node && job->fate != LOCK_FATE_ALIVE &&
-	       has_other_disks(guard_of(core, job), &job->holder);
+	return guard->is_ready && guard->digest && holder->guard &&
+	       !lock_disks_same(holder->guard, guard->digest);
 }
 
 /* Case c of an exclusion (lock_core_view.h). Returns whether the job has ended. */
@@ -547,6 +556,12 @@ static void free_judge(struct lock_core *core, struct lock_job *job, struct lock
 
 	job->holder.kind = 0;
 	job->was_guarded = said && said->guard != 0;
+	if (said && job->is_break && is_misled(core, job)) {
+		job->holder = *said;
+		job->fate = LOCK_FATE_OVER;
+		job_claim(core, job, out, term + 1);
+		return;
+	}
 	if (job->is_break) {
 		job_end(core, job, out, said ? LOCK_DONE_FREE : LOCK_DONE_ABSENT);
 		return;
@@ -581,13 +596,9 @@ static void held_judge(struct lock_core *core, struct lock_job *job, struct lock
 		return;
 	}
 	if (job->is_break) {
-		if (job->fate == LOCK_FATE_OVER && is_for_other_disks(core, job))
+		if (job->fate == LOCK_FATE_OVER && is_misled(core, job))
 			job->fate = LOCK_FATE_UNPROVABLE;
 		break_judge(core, job, out, term);
-		return;
-	}
-	if (is_for_other_disks(core, job)) {
-		job_end(core, job, out, LOCK_DONE_ELSEWHERE);
 		return;
 	}
 	if (job->fate == LOCK_FATE_OVER ||
@@ -648,6 +659,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 	}
 	job->in_doubt = 0;
 	job->is_detached = 0;
+	job->last_guard = term ? said->guard : 0;
 	if (term && job->epoch_least < said->epoch)
 		job->epoch_least = said->epoch;
 	if (guard_of(core, job)->is_barred) {

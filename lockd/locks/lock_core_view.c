@@ -153,7 +153,8 @@ struct lock_verdict lock_view_verdict(const struct lock_core *core, const struct
 	    (said->kind == LOCK_HELD && (fate == LOCK_FATE_ALIVE || fate == LOCK_FATE_PENDING)))
 		return verdict;
 	/* The term was to eject others, and a disk shows none of their keys. The target may have lost them. */
-	if (!core->config.is_clustered || said->guard != guard->digest)
+	if (!core->config.is_clustered ||
+	    (said->guard != guard->digest && !lock_disks_same(said->guard, guard->digest)))
 		return verdict_of(LOCK_FATE_UNPROVABLE, LOCK_PROOF_VIEW);
 	if (core->view.epoch < said->epoch || said->owed & unproven(&core->view))
 		return verdict_of(LOCK_FATE_PENDING, LOCK_PROOF_VIEW);

@@ -43,8 +43,8 @@
  *  2. The release has an epoch of at least v. So has the term of whoever finds this node lost instead.
  *  3. So all later terms are of later memberships (H1, H5).
  * The job follows only a holder that any waiter may follow. So it hits no member, however late it runs.
- * If that holder has guarded other disks than ours, the job ends and proves nothing. Nor does a command of ours follow that
- * holder, unless an operator has vouched for it. So the disks of c are the lost holder's.
+ * If that holder has guarded other disks than ours, the job ends and proves nothing. No term follows one whose URLs led to other
+ * disks, unless an operator breaks the lock. So the disks of a, b and c are the lost holder's.
  *
  * ---- Packages that run without their lock ----
  *

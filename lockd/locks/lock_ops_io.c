@@ -283,6 +283,7 @@ static void break_run(struct rpc_call *call)
 	event.name = name;
 	event.by = member_text(call->request, "by");
 	event.confirmed = confirm ? (uint64_t)term : 0;
+	event.guard = lock_guard_number(ask);
 	lock_step(locks, &event);
 }
 

@@ -81,7 +81,7 @@ static int guards_differ(const struct lock_guard_facts *ours, const struct lock_
 	if (holder->guard && !holder->epoch &&
 	    (fate == LOCK_FATE_PENDING || fate == LOCK_FATE_UNPROVABLE))
 		return proof != LOCK_PROOF_RESERVATION;
-	return holder->guard != ours->digest;
+	return (holder->guard || ours->digest) && !lock_disks_same(holder->guard, ours->digest);
 }
 
 static int ask_guards_differ(const struct lock_ask *ask, const struct lock_action *action)
@@ -360,8 +360,8 @@ static void failure_text(const struct lock_ask *ask, const struct lock_action *a
 		err_set(err, RC_CONFIG,
 			"let GUARDED_DISK lead to the same disks on all nodes; if they were "
 			"replaced, use \"holdfast lock break\"",
-			"lock %s: not got: its last holder has not released it, and had other data "
-			"disks than this node",
+			"lock %s: not got: the names of its data disks lead to other disks here "
+			"than for its last holder",
 			ask->name);
 		break;
 	case LOCK_DONE_UNKNOWN:

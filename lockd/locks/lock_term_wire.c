@@ -26,6 +26,23 @@ const char *lock_proof_word(enum lock_proof proof)
 	return (unsigned)proof < LOCK_PROOFS ? words[proof] : "?";
 }
 
+enum { DIGEST_URLS = 0xfff };
+
+uint32_t lock_digest(uint32_t ids, uint32_t urls)
+{
+	return (ids & ~(uint32_t)DIGEST_URLS) | (urls & DIGEST_URLS) | 1;
+}
+
+int lock_disks_same(uint32_t a, uint32_t b)
+{
+	return a && b && (a ^ b) <= DIGEST_URLS;
+}
+
+int lock_urls_same(uint32_t a, uint32_t b)
+{
+	return a && b && ((a ^ b) & DIGEST_URLS) == 0;
+}
+
 /* A lockd that knows no views must not read a term that rests on one. */
 static uint8_t version_of(const struct lock_term *term)
 {

@@ -61,6 +61,13 @@ struct lock_term {
 	char command[LOCK_COMMAND_MAX + 1]; /* LOCK_HELD: the program's name, for humans */
 };
 
+/* The digest of data disks, from the sums of the CRC-32C of their identifiers and of their URLs. It is never 0. */
+uint32_t lock_digest(uint32_t ids, uint32_t urls);
+
+/* Are two digests those of the same disks? Of the same URLs? 0 is the same as nothing. */
+int lock_disks_same(uint32_t a, uint32_t b);
+int lock_urls_same(uint32_t a, uint32_t b);
+
 /* Returns the length. */
 uint16_t lock_value_out(uint8_t value[LOCK_VALUE_MAX], const struct lock_term *term);
 

@@ -59,6 +59,7 @@ noted() { eventually grep -qsE "$1" db.log; }
 db_says() { nodes ask "$1" packages '"name":"db"' | jq -e ".packages[0] | $2" >/dev/null; }
 runs_on() { eventually db_says "$1" ".state == \"running\" and .on == [\"$1\"] and .settled" && writes "$1"; }
 holds_lock() { on "$1" holdfast lock show --json db | jq -e '.fate == "ours"' >/dev/null; }
+says_other_disks() { on "$1" holdfast lock show --json db | jq -e .guards_differ >/dev/null; }
 is_shut_out() { ! on "$1" dd if=/dev/zero of=/dev/shared/db count=1 oflag=direct; }
 is_excluded() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"reservation\""; }
 
@@ -326,6 +327,24 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	runs_on b
 	story_is ''
 	nothing_is_lost b
+}
+
+@test "S12: a name that leads to another disk starts nothing there, until the lock is broken" {
+	cluster 2 --packages --shared db --shared other --watchdog 5
+	must a apply "\"text\":$(grep -v 'GUARDED_DISK other' "$NODES/cluster.conf" | jq -Rs .)"
+	db_add
+	runs_on a
+	on b sh -c 'cd /run/shared; for f in db*; do mv "$f" "was-$f"; done; for f in other*; do ln -s "$f" "db${f#other}"; done'
+	nodes restart b lockd
+	eventually says_other_disks b
+	run ! on a holdfast package move db b
+	noted 'lead to other disks here'
+	runs_on a
+	story_is 'a starts,a starts'
+	on a holdfast package stop db
+	on b holdfast lock break db
+	on b holdfast package start db -n b
+	runs_on b
 }
 
 @test "a mount that cannot be ended loses its disk" {

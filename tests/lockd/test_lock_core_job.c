@@ -19,7 +19,7 @@ enum { TERM = 5 };
 static const uint64_t key = UINT64_C(0x900030002); /* of node 3, in term 2 */
 static const struct lock_keys keys = { &key, 1 };
 static const struct lock_guard_facts guard = {
-	.is_ready = 1, .disks = 1, .digest = 7, .key_cluster = 9, .keys = &keys
+	.is_ready = 1, .disks = 1, .digest = 7, .seen = 7, .key_cluster = 9, .keys = &keys
 };
 static const struct lock_peer peers[3];
 static const struct lock_term released = {
@@ -590,18 +590,22 @@ static void release_without_the_former_guard_is_unsettled(void **state)
 }
 
 /* Node 3 is lost, and its processes are proven to have ended. */
-static const struct lock_term *lost_with_other_disks(void)
+static struct lock_term *lost_with_other_disks(void)
 {
-	static struct lock_term said = {
-		.kind = LOCK_HELD, .name = "db", .node = 3, .incarnation = 1, .epoch = 1
-	};
+	static struct lock_term said = { .name = "db", .node = 3, .incarnation = 1, .epoch = 1 };
 
 	begin(LOCK_STAGE_READ);
-	said.guard = guard.digest + 1;
+	job->named_guard = 1;
+	said.kind = LOCK_HELD;
+	said.guard = lock_digest(0x1000, guard.digest);
 	core.config.is_clustered = 1;
-	core.view = (struct lock_view){
-		.epoch = 2, .since = 1, .members = 1, .lost = 4, .proven_in[2] = 2
-	};
+	core.view = (struct lock_view){ .epoch = 2,
+					.since = 1,
+					.members = 1,
+					.lost = 4,
+					.proven_in[2] = 2,
+					.is_attached = 1,
+					.until = MONO_NEVER };
 	return &said;
 }
 
@@ -616,18 +620,43 @@ static void other_disks_than_the_holders_exclude_nobody(void **state)
 	assert_int_equal(out.actions[0].result, LOCK_DONE_REFUSED);
 }
 
-static void lost_holder_is_not_followed_on_other_disks(void **state)
+static void same_urls_must_lead_to_the_same_disks(void **state)
 {
-	const struct lock_term *said = lost_with_other_disks();
+	struct lock_term *said;
 
 	(void)state;
-	lock_job_judge(&core, job, &out, peers, TERM, said);
-	assert_int_equal(out.actions[0].result, LOCK_DONE_ELSEWHERE);
+	for (unsigned kind = LOCK_HELD; kind < LOCK_KINDS; kind++) {
+		said = lost_with_other_disks();
+		said->kind = (uint8_t)kind;
+		job->is_package = 1;
+		lock_job_judge(&core, job, &out, peers, TERM, said);
+		assert_int_equal(out.actions[0].result, LOCK_DONE_ELSEWHERE);
+	}
 
 	said = lost_with_other_disks();
+	said->kind = LOCK_RELEASED;
+	said->guard = lock_digest(0x1000, guard.digest + 2);
+	lock_job_judge(&core, job, &out, peers, TERM, said);
+	assert_int_equal(out.actions[0].kind, LOCK_ACTION_CLAIM);
+}
+
+static void break_makes_the_lock_forget_its_disks(void **state)
+{
+	struct lock_term *said = lost_with_other_disks();
+
+	(void)state;
 	job->is_break = 1;
+	job->guard = 0;
 	lock_job_judge(&core, job, &out, peers, TERM, said);
 	assert_int_equal(out.actions[0].result, LOCK_DONE_CONFIRM);
+
+	said = lost_with_other_disks();
+	said->kind = LOCK_RELEASED;
+	job->is_break = 1;
+	job->guard = 0;
+	lock_job_judge(&core, job, &out, peers, TERM, said);
+	assert_int_equal(out.actions[0].kind, LOCK_ACTION_CLAIM);
+	assert_int_equal(out.actions[0].value->guard, 0);
 }
 
 int main(void)
@@ -661,7 +690,8 @@ int main(void)
 		cmocka_unit_test(command_of_a_broken_line_is_killed),
 		cmocka_unit_test(release_without_the_former_guard_is_unsettled),
 		cmocka_unit_test(other_disks_than_the_holders_exclude_nobody),
-		cmocka_unit_test(lost_holder_is_not_followed_on_other_disks),
+		cmocka_unit_test(same_urls_must_lead_to_the_same_disks),
+		cmocka_unit_test(break_makes_the_lock_forget_its_disks),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
