@@ -10,6 +10,7 @@
 #include "cluster/client/clusterd_client_io.h"
 #include "fence-agents/fencer/fence_effect.h"
 #include "host/clock.h"
+#include "host/cluster_file.h"
 
 enum { CUT_ROUNDS = 2 }; /* after so many, the operator must look */
 
@@ -123,7 +124,7 @@ static int may_cut(struct admin *admin, unsigned node)
 	return 0;
 }
 
-/* S12: the fence devices of an old file may switch other machines by now. Does a view, or a node that answers, show that
+/* S12: the fence devices of an old file may switch other machines by now. Does a log, a view or a node that answers show that
  * there is another file? A node that was away and is alone cannot know. */
 static int file_is_doubted(struct admin *admin, nodes_t silent)
 {
@@ -136,6 +137,7 @@ static int file_is_doubted(struct admin *admin, nodes_t silent)
 		const json_t *config = json_object_get(status, "config");
 
 		is_doubted |= config && (!member_is(config, "hash", ours) ||
+					 member_is_true(config, "log_differs") ||
 					 (member_number(status, "epoch") &&
 					  !member_is_true(config, "in_force")));
 		json_decref(status);
@@ -169,7 +171,8 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 			return RC_STATE;
 	if (silent && !member_is_true(admin->status, "quorate"))
 		fputs("Nodes that were added while this one was away must be off too.\n"
-		      "If fence devices have changed meanwhile, first copy the newer file here.\n",
+		      "If fence devices have changed meanwhile, cut no power, and apply the newer "
+		      "file afterwards.\n",
 		      stderr);
 	FOR_EACH_NODE (n, silent && !file_is_doubted(admin, silent) ? silent : 0)
 		cuttable |= may_cut(admin, n) ? node_bit(n) : 0;
@@ -268,12 +271,30 @@ static int decree_ask(struct admin *admin, unsigned asked, const char *op, nodes
 	return rc;
 }
 
+/* The nodes whose file the log will replace. Nobody can tell which of the two is newer. */
+static nodes_t unlogged_find(struct admin *admin, nodes_t nodes)
+{
+	const struct err before = admin->err;
+	nodes_t unlogged = 0;
+
+	FOR_EACH_NODE (n, nodes) {
+		json_t *status = admin_status(admin, n);
+
+		if (member_is_true(json_object_get(status, "config"), "log_differs"))
+			unlogged |= node_bit(n);
+		json_decref(status);
+	}
+	admin->err = before;
+	return unlogged;
+}
+
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 {
 	json_t *status = informed_status(admin, asked), *answer = NULL;
+	char former[PATH_MAX];
 	json_int_t epoch = member_number(status, "epoch");
 	int rc = status ? absent_strangers_check(admin, status) : admin->err.rc;
-	nodes_t answering, vouched;
+	nodes_t answering, vouched, unlogged;
 
 	/* clusterd refuses both too, but only after the power was cut. */
 	if (rc == 0 && member_text(status, "outdated")[0])
@@ -291,6 +312,7 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	if (admin_nodes_check(admin, admin->nodes & ~absent) ||
 	    absent_prove(admin, absent, &vouched))
 		return admin->err.rc;
+	unlogged = unlogged_find(admin, admin->nodes & ~absent);
 	rc = decree_ask(admin, asked, epoch ? "override" : "create", absent, &answer);
 	if (rc == 0)
 		admin_say(admin, "overridden", "The cluster goes on without %s, in view %lld.",
@@ -301,6 +323,13 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 			"An override begins a new history. Before %s may return, see RETURNING in "
 			"holdfast-cluster(8).",
 			ADMIN_NAMES(admin, absent));
+	if (rc == 0 && unlogged)
+		admin_say(admin, "warning",
+			  "warning: the configuration of the log replaces the file of %s. If that "
+			  "file "
+			  "was newer, run there at once: cmapplyconf -C %s",
+			  ADMIN_NAMES(admin, unlogged),
+			  cluster_file_path(former, CLUSTER_FILE_FORMER));
 	json_decref(answer);
 	return rc;
 }

@@ -564,8 +564,9 @@ static int begin(struct clusterd *daemon, struct err *err)
 static void status(struct clusterd *daemon, json_t *answer)
 {
 	json_object_set_new(answer, "config",
-			    json_pack("{s:o, s:i, s:o?, s:b}", "hash",
-				      hash_json(daemon->config_hash), "view_arbiters",
+			    json_pack("{s:o, s:b, s:i, s:o?, s:b}", "hash",
+				      hash_json(daemon->config_hash), "log_differs",
+				      daemon->node.has_old_config, "view_arbiters",
 				      (int)view_arbiters(&daemon->view->settings), "flaw",
 				      clusterd_why(&daemon->conf->flaw), "in_force",
 				      daemon->view->settings.config_hash ==

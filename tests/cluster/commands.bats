@@ -276,6 +276,10 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	await a 'all(.nodes[].channels[]; .state == "down") and .arbiters[0].state == "up"'
 	run -1 on a holdfast cluster override --yes </dev/null
 	[[ $output == *'may be out of date'*'no proof that b is off'* ]]
+	on a holdfast cluster override <<<b >said 2>&1
+	await a '.quorate and (.config.log_differs | not)'
+	on a sh -c "$(sed -n 's/.*run there at once: cmapplyconf/cmapplyconf -f/p' said)"
+	grep FENCE_RETRIES "$NODES/a/state/cluster.conf"
 }
 
 @test "an override does not cut a node that has come back during its question" {
