@@ -191,6 +191,11 @@ const struct pr_facts *pr_io_facts(const struct pr_io *io)
 	return pr_paths_facts(io->paths);
 }
 
+int pr_io_is_renamed(const struct pr_io *io)
+{
+	return pr_paths_is_renamed(io->paths);
+}
+
 static void timer_closed(struct boot_timer *timer)
 {
 	free(timer->data);

@@ -39,6 +39,9 @@ void pr_io_job(struct pr_io *io, const struct pr_io_job *job);
 /* Valid until the loop turns. */
 const struct pr_facts *pr_io_facts(const struct pr_io *io);
 
+/* As pr_paths_is_renamed(). */
+int pr_io_is_renamed(const struct pr_io *io);
+
 void pr_io_close(struct pr_io *io);
 
 #endif

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/text.h"
 #include "host/boot_timer.h"
@@ -46,9 +47,17 @@ struct pr_paths {
 	void *context;
 	struct boot_timer timer;
 	struct pr_facts facts;
+	dev_t named;	 /* the device that the URL led to when its paths were chosen; 0: none */
 	unsigned beyond; /* paths of the map for which there is no number */
 	struct path list[PR_PATHS_MAX];
 };
+
+static dev_t named_now(const struct pr_paths *paths)
+{
+	struct stat st;
+
+	return !paths->facts.is_session && stat(paths->address.url, &st) == 0 ? st.st_rdev : 0;
+}
 
 /* ---- one path ---- */
 
@@ -202,9 +211,12 @@ static void path_open(struct path *path)
 	const struct disk_options options = { .open_timeout_ms = OPEN_TIMEOUT_MS,
 					      .nexus = address->nexus };
 
-	if (mono_reached(clock_now(), path->open_at))
-		(void)disk_open_start(address->loop, path->url, &options, path_opened,
-				      path_answered, path, &path->opening, &path->err);
+	if (!mono_reached(clock_now(), path->open_at))
+		return;
+	if (path->url == address->url)
+		path->paths->named = named_now(path->paths);
+	(void)disk_open_start(address->loop, path->url, &options, path_opened, path_answered, path,
+			      &path->opening, &path->err);
 }
 
 /* A path can become another I_T nexus unseen: a hypervisor logs in anew, and the kernel takes the unit attention.
@@ -266,6 +278,7 @@ static void map_follow(struct pr_paths *paths, const struct multipath *map)
 		paths->facts.reserves = -1;
 		paths->facts.id[0] = '\0';
 	}
+	paths->named = named_now(paths);
 	memcpy(paths->facts.map, map->name, sizeof map->name);
 	for (struct path *path = paths->list; path < paths->list + PR_PATHS_MAX; path++) {
 		if (!path->url || path->pending > 0 || map_has(map, path->url))
@@ -296,6 +309,7 @@ static void timer_fired(struct boot_timer *timer)
 		map_follow(paths, &map);
 	for (unsigned i = 0; i < PR_PATHS_MAX; i++)
 		path_tend(&paths->list[i]);
+	paths->facts.stays_renamed = pr_paths_is_renamed(paths);
 	boot_timer_set(timer,
 		       mono_add_ms(clock_now(), paths->address.probe_ms ? paths->address.probe_ms
 									: PROBE_EVERY_MS));
@@ -337,6 +351,13 @@ int pr_paths_submit(struct pr_paths *paths, unsigned path, const struct disk_req
 	if (rc)
 		paths->list[path].is_up = 0;
 	return rc;
+}
+
+int pr_paths_is_renamed(const struct pr_paths *paths)
+{
+	const dev_t now = named_now(paths);
+
+	return now && now != paths->named;
 }
 
 const struct pr_facts *pr_paths_facts(struct pr_paths *paths)

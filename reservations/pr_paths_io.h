@@ -39,6 +39,7 @@ struct pr_facts {
 	char id[DISK_ID_BYTES];		/* disk_facts.id; empty: no path was open yet */
 	int is_session;			/* an iSCSI session of our own, which carries no data */
 	int reserves;			/* 1, 0, or -1 until the first answer; then it stays */
+	int stays_renamed; /* pr_paths_is_renamed() held when the paths were last chosen */
 	unsigned paths, paths_up;
 	uint64_t keys[PR_FACTS_KEYS_MAX]; /* the first registrations that the last probe read */
 	unsigned keys_count;
@@ -62,6 +63,10 @@ int pr_paths_open(const struct pr_address *address, const struct pr_paths_hooks 
 
 /* The token is not 0. Returns 0, or an error: then no answer comes, and the path is down. */
 int pr_paths_submit(struct pr_paths *paths, unsigned path, const struct disk_request *request);
+
+/* S12: does the URL lead to another device by now than the one that is open? Others would use that one. A multipath device is
+ * followed within a second. Any other is opened anew only when it has failed. */
+int pr_paths_is_renamed(const struct pr_paths *paths);
 
 /* Valid until the loop turns. */
 const struct pr_facts *pr_paths_facts(struct pr_paths *paths);

@@ -230,7 +230,7 @@ static void job_sign(const struct lock_core *core, struct lock_job *job)
 }
 
 /* S12: do the same URLs lead to other disks than in the last term? Then a command would run without its data, and our guard
- * would pass for the ejection of a holder that can still write. Only a break makes the lock forget its disks. */
+ * would pass for the ejection of a holder that can still write. Only an operator overrules that: by a break, or by taking the disks by hand. */
 static int is_misled(const struct lock_core *core, const struct lock_job *job)
 {
 	const struct lock_guard_facts *guard;
@@ -238,7 +238,8 @@ static int is_misled(const struct lock_core *core, const struct lock_job *job)
 	if (!core->config.is_clustered || !job->named_guard)
 		return 0;
 	guard = &core->guards[job->named_guard - 1];
-	return guard->is_ready && lock_urls_same(job->last_guard, guard->seen) &&
+	return guard->is_ready && !guard->is_by_hand &&
+	       lock_urls_same(job->last_guard, guard->seen) &&
 	       !lock_disks_same(job->last_guard, guard->seen);
 }
 

@@ -185,13 +185,18 @@ static int abandoned_disk_check(const struct lockd_locks *locks, struct guard_un
 	return guard_former_explain(facts->name, json_is_true(is_ejected), &unit->clash);
 }
 
-/* Does the disk serve something else too? A reservation would shut that out. */
+/* Does the disk serve something else too? A reservation would shut that out. Or would the command use another one? */
 static int clash_check(const struct lockd_locks *locks, struct guard_unit *unit)
 {
 	const struct lockd *lockd = locks->lockd;
 	const struct pr_facts *facts = pr_io_facts(unit->io);
 	char lasting[DISK_ID_BYTES];
 
+	unit->clash.rc = 0;
+	if (facts->stays_renamed && facts->paths_up)
+		return err_set(&unit->clash, RC_CONFIG, "if that is right, restart lockd",
+			       "%s: leads to another device now than the one that lockd has open",
+			       facts->name);
 	if (facts->reserves != 1)
 		return 0;
 	/* The identity of a partition contains that of its disk. */
@@ -240,6 +245,17 @@ static int is_by_hand(const struct guard *guard, const struct pr_facts *facts)
 	return facts->paths_up && nodes_registered(guard, facts);
 }
 
+/* S12: two disks may have each other's names. The nodes of a cluster have the same URLs, so there their order counts. */
+static uint32_t weight_of(const struct lock_guard *link, unsigned disk)
+{
+	const struct guard *guard = link->guard;
+	uint32_t weight = 1;
+
+	for (unsigned d = 0; link->locks->lockd->options.cluster && d < guard->units_count; d++)
+		weight += strcmp(guard->units[d].url, guard->units[disk].url) < 0 ? 2 : 0;
+	return weight;
+}
+
 static struct lock_guard_facts guard_look(struct lock_guard *link)
 {
 	struct guard *guard = link->guard;
@@ -258,13 +274,14 @@ static struct lock_guard_facts guard_look(struct lock_guard *link)
 		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
 
 		/* A sum, so that the order of the options does not matter. */
-		ids += crc32c(facts->id, strlen(facts->id));
+		ids += crc32c(facts->id, strlen(facts->id)) * weight_of(link, d);
 		urls += crc32c(guard->units[d].url, strlen(guard->units[d].url));
 		link->keys[d] = (struct lock_keys){ facts->keys, facts->keys_count };
 		told_core.is_by_hand &= is_by_hand(guard, facts);
 		told_core.has_session |= facts->is_session;
 		all_reserve &= facts->reserves == 1;
-		if (facts->paths_up == 0 && told_core.is_ready) {
+		if (told_core.is_ready && (facts->paths_up == 0 ||
+					   (!link->job && pr_io_is_renamed(guard->units[d].io)))) {
 			told_core.is_ready = 0;
 			link->missing = d;
 		}

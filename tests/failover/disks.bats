@@ -60,6 +60,9 @@ db_says() { nodes ask "$1" packages '"name":"db"' | jq -e ".packages[0] | $2" >/
 runs_on() { eventually db_says "$1" ".state == \"running\" and .on == [\"$1\"] and .settled" && writes "$1"; }
 holds_lock() { on "$1" holdfast lock show --json db | jq -e '.fate == "ours"' >/dev/null; }
 says_other_disks() { on "$1" holdfast lock show --json db | jq -e .guards_differ >/dev/null; }
+could_eject() { on "$1" holdfast lock show --json db | jq -e .by_ejection >/dev/null; }
+guards_name() { [[ $(on "$1" holdfast lock status) == */run/name* ]]; }
+is_barred() { [[ $(on "$1" holdfast status) == *"than the one that lockd has open"* ]]; }
 is_shut_out() { ! on "$1" dd if=/dev/zero of=/dev/shared/db count=1 oflag=direct; }
 is_excluded() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"reservation\""; }
 
@@ -331,10 +334,16 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 
 @test "S12: a name that leads to another disk starts nothing there, until the lock is broken" {
 	cluster 2 --packages --shared db --shared other --watchdog 5
-	must a apply "\"text\":$(grep -v 'GUARDED_DISK other' "$NODES/cluster.conf" | jq -Rs .)"
-	db_add
+	on a ln -s shared/db /run/name
+	on b ln -s shared/db /run/name
+	must a apply "\"text\":$(sed '/GUARDED_DISK other/d; s|/dev/shared/db|/run/name|' "$NODES/cluster.conf" | jq -Rs .)"
+	eventually guards_name a
+	eventually guards_name b
+	SOURCE=/run/name db_add
 	runs_on a
-	on b sh -c 'cd /run/shared; for f in db*; do mv "$f" "was-$f"; done; for f in other*; do ln -s "$f" "db${f#other}"; done'
+	eventually could_eject b
+	on b ln -sfn shared/other /run/name
+	eventually is_barred b
 	nodes restart b lockd
 	eventually says_other_disks b
 	run ! on a holdfast package move db b
@@ -345,6 +354,16 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on b holdfast lock break db
 	on b holdfast package start db -n b
 	runs_on b
+}
+
+@test "S12: nor do two disks that have each other's names" {
+	cluster 2 --packages --shared db --shared other --watchdog 5
+	must a apply "\"text\":$(sed 's/GUARDED_DISK other/GUARDED_DISK db/' "$NODES/cluster.conf" | jq -Rs .)"
+	db_add
+	runs_on a
+	on b sh -c 'cd /run/shared; for f in db*; do mv "$f" x; mv "other${f#db}" "$f"; mv x "other${f#db}"; done'
+	nodes restart b lockd
+	eventually says_other_disks b
 }
 
 @test "a mount that cannot be ended loses its disk" {
