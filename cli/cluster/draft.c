@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/conf.h"
+#include "cli/fence/fence_outlets.h"
 #include "fence-agents/fencer/fence_effect.h"
 
 enum { NUMBERS_BYTES = 512 }; /* what draft_number() may add */
@@ -106,6 +107,29 @@ static int power_judge(struct admin *admin, struct cluster_file *draft, struct f
 	return 0;
 }
 
+/* S5: to fence one node would switch another off, and pass for the proof. */
+static int outlets_judge(struct admin *admin, const struct cluster_file *draft,
+			 const struct fence_conf *fence)
+{
+	struct fence_doubts doubts;
+	char text[300];
+	int rc = 0;
+
+	fence_doubts_of_file(&doubts, fence);
+	for (size_t i = 0; !rc && i < doubts.count; i++) {
+		const struct fence_doubt *it = &doubts.items[i];
+
+		if (it->other == it->target || !fence_doubt_is_sure(fence, it))
+			continue;
+		fence_doubt_text(fence, it, text, sizeof text);
+		rc = ADMIN_FAIL(admin, RC_CONFIG, "give each node its own device or plug",
+				"%s:%u: %s", draft->path,
+				fence->targets[it->other].legs[it->other_leg].line, text);
+	}
+	fence_doubts_free(&doubts);
+	return rc;
+}
+
 int draft_power_check(struct admin *admin, struct cluster_file *draft, const char *path)
 {
 	struct fence_conf *fence = NULL;
@@ -113,7 +137,7 @@ int draft_power_check(struct admin *admin, struct cluster_file *draft, const cha
 
 	if (fence_conf_load(path, &fence, &admin->err))
 		return admin->err.rc;
-	rc = power_judge(admin, draft, fence);
+	rc = power_judge(admin, draft, fence) ?: outlets_judge(admin, draft, fence);
 	fence_conf_free(fence);
 	return rc;
 }

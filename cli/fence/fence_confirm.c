@@ -15,7 +15,6 @@
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_outlets.h"
 #include "cluster/client/clusterd_client_io.h"
-#include "fence-agents/fencer/agent_catalog.h"
 #include "host/machine.h"
 
 enum { NAMES_MAX = 1024, ANSWER_MAX = 300, STATUS_MS = 2000 };
@@ -180,24 +179,6 @@ static int run_has(const struct fence_run *run, size_t target)
 	return 0;
 }
 
-/* Is the device itself the plug? Without plugs in the file some agents take the name of the target, and
- * then two targets are two plugs. */
-static int device_is_plug(const struct fence_device *device)
-{
-	struct agent_info info;
-	struct err err = { 0 };
-	char *path = agent_find(device->agent, &err);
-	int is_plug;
-
-	if (!path)
-		return 0; /* the fencer will say so */
-	agent_info_load(path, &info, &err);
-	is_plug = info.valid && !info.takes_plug;
-	agent_info_clear(&info);
-	free(path);
-	return is_plug;
-}
-
 int fence_confirm_shared(const struct fence_run *run)
 {
 	struct fence_doubts doubts;
@@ -207,10 +188,9 @@ int fence_confirm_shared(const struct fence_run *run)
 	fence_doubts_of_file(&doubts, run->conf);
 	for (size_t i = 0; i < doubts.count; i++) {
 		struct fence_doubt doubt = doubts.items[i];
-		const struct fence_leg *leg = &run->conf->targets[doubt.target].legs[doubt.leg];
 
 		if (run_has(run, doubt.target) == run_has(run, doubt.other) ||
-		    (!doubt.plug[0] && !device_is_plug(&run->conf->devices[leg->device])))
+		    !fence_doubt_is_sure(run->conf, &doubt))
 			continue;
 		if (run_has(run, doubt.other)) {
 			doubt.target = doubts.items[i].other;

@@ -11,6 +11,7 @@
 
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_plugs.h"
+#include "fence-agents/fencer/agent_catalog.h"
 
 static struct fence_doubt *doubt_add(struct fence_doubts *doubts, size_t target, size_t leg,
 				     size_t other)
@@ -69,6 +70,30 @@ void fence_doubts_of_file(struct fence_doubts *doubts, const struct fence_conf *
 			for (size_t k = i; k < conf->targets_count; k++)
 				shared_find(doubts, &plugs, i, j, k);
 	fence_plugs_close(&plugs);
+}
+
+/* Is the device itself the plug? Without plugs in the file some agents take the name of the target, and
+ * then two targets are two plugs. */
+static int device_is_plug(const struct fence_device *device)
+{
+	struct agent_info info;
+	struct err err = { 0 };
+	char *path = agent_find(device->agent, &err);
+	int is_plug;
+
+	if (!path)
+		return 0; /* the fencer will say so */
+	agent_info_load(path, &info, &err);
+	is_plug = info.valid && !info.takes_plug;
+	agent_info_clear(&info);
+	free(path);
+	return is_plug;
+}
+
+int fence_doubt_is_sure(const struct fence_conf *conf, const struct fence_doubt *doubt)
+{
+	return doubt->plug[0] ||
+	       device_is_plug(&conf->devices[conf->targets[doubt->target].legs[doubt->leg].device]);
 }
 
 /* ---- names ---- */

@@ -40,6 +40,9 @@ void fence_doubts_find(struct fence_doubts *doubts, const struct fence_conf *con
 /* Outlets that the file has twice; each pair once. */
 void fence_doubts_of_file(struct fence_doubts *doubts, const struct fence_conf *conf);
 
+/* Of one of those: is it really one outlet? It may ask the agent for its metadata. */
+int fence_doubt_is_sure(const struct fence_conf *conf, const struct fence_doubt *doubt);
+
 void fence_doubts_free(struct fence_doubts *doubts);
 
 /* One sentence without a full stop. */

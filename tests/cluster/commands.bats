@@ -328,6 +328,13 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	[[ $output == "no level is known to switch its power"* ]]
 }
 
+@test "S5: one BMC for two nodes is refused" {
+	cluster 2 --bmc
+	sed 's/FENCE_LEVEL 1 bmc-b/FENCE_LEVEL 1 bmc-a/' "$NODES/cluster.conf" | install -m 600 /dev/stdin next.conf
+	run -1 on a cmapplyconf -f -C "$PWD/next.conf"
+	[[ $output == *'next.conf:'*': bmc-a cuts the power of both a and b; give each'* ]]
+}
+
 @test "cmhaltcl halts a node without a vote first, so that it has a lease while it stops" {
 	cluster 2 "${calm[@]}"
 	sed '/^NODE_NAME b/a NODE_VOTES 0' "$NODES/cluster.conf" >next.conf
