@@ -170,9 +170,11 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 		if (silence_check(admin, n))
 			return RC_STATE;
 	if (silent && !member_is_true(admin->status, "quorate"))
-		fputs("Nodes that were added while this one was away must be off too.\n"
-		      "If fence devices have changed meanwhile, cut no power, and apply the newer "
-		      "file afterwards.\n",
+		fputs("This node cannot know what has changed while it was away.\n"
+		      "  If it was removed, stop here: it would become a second cluster.\n"
+		      "  Nodes that were added must be off too.\n"
+		      "  If fence devices have changed, cut no power, and apply the newer file "
+		      "afterwards.\n",
 		      stderr);
 	FOR_EACH_NODE (n, silent && !file_is_doubted(admin, silent) ? silent : 0)
 		cuttable |= may_cut(admin, n) ? node_bit(n) : 0;

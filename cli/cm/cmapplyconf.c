@@ -72,7 +72,10 @@ static int change(struct admin *admin)
 		admin_say(admin, "next", "Let the new node join: holdfast cluster invite %s",
 			  next->nodes[n].name);
 	FOR_EACH_NODE (n, admin->nodes & ~next->node_set)
-		admin_say(admin, "next", "Run on %s: cmdeleteconf --local", admin->names[n]);
+		admin_say(admin, "next",
+			  "Run on %s: cmdeleteconf --local. Until then an override there would "
+			  "make a second cluster.",
+			  admin->names[n]);
 	if (admin->nodes & ~next->node_set && next->auto_start_ms && !next->disks_count)
 		admin_say(admin, "warning",
 			  "warning: with AUTO_START_TIMEOUT, removed nodes that an override has "

@@ -39,9 +39,10 @@ struct clusterd_arbiter {
 	const struct cluster_arbiter *conf;
 	const char *name; /* for humans */
 	int is_former;
-	uint64_t identity; /* what it last said; 0: it has never answered. Its part sets it. */
-	int is_in_doubt;   /* a disk: lockd has gone since, and the next may have another */
-	struct err why;	   /* its last failure. Its part sets it. */
+	uint64_t identity;     /* what it last said; 0: it has never answered. Its part sets it. */
+	int is_in_doubt;       /* a disk: lockd has gone since, and the next may have another */
+	int has_other_history; /* it shows a higher epoch, so another cluster may be using it */
+	struct err why;	       /* its last failure. Its part sets it. */
 	enum arbiter_health health;
 };
 

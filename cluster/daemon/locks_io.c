@@ -63,6 +63,7 @@ static int has_disk_of_view(const struct clusterd *daemon)
 		for (unsigned v = 0; v < view_arbiters(&daemon->view->settings); v++)
 			if (daemon->arbiters[a].conf->kind == CLUSTER_DISK &&
 			    !daemon->arbiters[a].is_in_doubt &&
+			    !daemon->arbiters[a].has_other_history &&
 			    daemon->arbiters[a].identity == daemon->view->settings.arbiters[v])
 				return 1;
 	return 0;

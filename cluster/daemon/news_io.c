@@ -114,9 +114,12 @@ static void arbiter_tell(struct clusterd *daemon, const struct arbiter_action *a
 	if (!arbiter)
 		return;
 	if (fails && action->has_other_history)
-		err_set(&arbiter->why, RC_STATE, "format it anew",
+		err_set(&arbiter->why, RC_STATE,
+			"make sure that no second cluster runs, then format it anew",
 			"it has a higher epoch, of another history; see RETURNING in "
 			"holdfast-cluster(8)");
+	arbiter->has_other_history = fails &&
+				     (arbiter->has_other_history || action->has_other_history);
 	arbiter->health = fails ? ARBITER_BAD : ARBITER_GOOD;
 	clusterd_event(
 		daemon, "arbiter", fails ? DAEMON_FAULT : DAEMON_INFO,
