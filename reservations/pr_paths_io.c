@@ -151,6 +151,8 @@ static void probe_answered(struct path *path, const struct disk_answer *answer)
 	} else {
 		err_set(&path->err, RC_UNREACHABLE, "check the target", "%s: READ KEYS: %s",
 			disk_name(path->disk), pr_reply_text(&reply, text, sizeof text));
+		/* S12: another unit may come in its place. An open tells. */
+		path->is_broken = !path->paths->facts.is_session;
 		path_becomes(path, 0);
 	}
 }

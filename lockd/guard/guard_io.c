@@ -56,6 +56,20 @@ static void job_begin(struct guard *guard, const struct guard_action *action)
 	pr_io_job(guard->units[action->disk].io, &job);
 }
 
+/* S12: has a former lockd taken other disks than this one? Then our key is not missing here: it never was here. */
+static int is_replaced(const struct guard_unit *unit)
+{
+	const struct guard *guard = unit->guard;
+	const struct pr_facts *facts = pr_io_facts(unit->io);
+
+	if (!guard->is_inherited || !guard->file.disks[0] || facts->reserves != 1)
+		return 0;
+	for (unsigned d = 0; d < GUARD_DISKS_MAX; d++)
+		if (guard->file.disks[d] == guard_disk_hash(facts->id))
+			return 0;
+	return 1;
+}
+
 /* After a restart a disk may not be known yet. Then the file has it from the take. */
 static void disks_note(struct guard *guard)
 {
@@ -64,7 +78,7 @@ static void disks_note(struct guard *guard)
 	for (unsigned d = 0; d < guard->units_count; d++) {
 		const struct pr_facts *facts = pr_io_facts(guard->units[d].io);
 
-		if (facts->reserves < 0)
+		if (facts->reserves < 0 || is_replaced(&guard->units[d]))
 			return;
 		disks[d] = guard_disk_hash(facts->id);
 	}
@@ -75,6 +89,7 @@ static void remember(struct guard *guard)
 {
 	struct err *err = &guard->file_failure;
 
+	guard->is_inherited &= guard->core.memory.is_dirty;
 	if (guard->core.memory.is_dirty) {
 		disks_note(guard);
 		guard->file.is_by_hand = 0;
@@ -206,6 +221,12 @@ static void job_done(const struct pr_result *result, const struct pr_core *engin
 		unit->is_persistent = engine->aptpl;
 	}
 	result_note(unit, &guard->core.disks[d], result);
+	/* That is as if the former disk did not answer. Nobody has ejected this node, so it stays in its cluster. */
+	if (is_replaced(unit)) {
+		event.sight = NULL;
+		err_set(&unit->failure, RC_STATE, "reboot this node before it takes the lock again",
+			"%s: has replaced a disk that this node could not release", facts->name);
+	}
 	guard_step(guard, &event);
 }
 
@@ -283,6 +304,7 @@ int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *
 	config.disks = made->units_count;
 	if (config.patience_ms < PATIENCE_LEAST_MS)
 		config.patience_ms = PATIENCE_LEAST_MS;
+	made->is_inherited = options->cluster && memory.is_dirty;
 	guard_core_init(&made->core, &config, &memory);
 	multipathd_begin(made);
 	boot_timer_set(&made->timer, guard_core_deadline(&made->core));

@@ -39,6 +39,7 @@ struct guard_unit {
 struct guard {
 	struct lockd *lockd;
 	const char *lock;
+	int is_inherited; /* in a cluster: a former lockd has taken the disks, and they are not released yet */
 	const struct guard_hooks *hooks;
 	void *context;
 	struct guard_core core;

@@ -62,7 +62,7 @@ holds_lock() { on "$1" holdfast lock show --json db | jq -e '.fate == "ours"' >/
 says_other_disks() { on "$1" holdfast lock show --json db | jq -e .guards_differ >/dev/null; }
 could_eject() { on "$1" holdfast lock show --json db | jq -e .by_ejection >/dev/null; }
 guards_name() { [[ $(on "$1" holdfast lock status) == */run/name* ]]; }
-is_barred() { [[ $(on "$1" holdfast status) == *"than the one that lockd has open"* ]]; }
+status_says() { [[ $(on "$1" holdfast status) == *"$2"* ]]; }
 is_shut_out() { ! on "$1" dd if=/dev/zero of=/dev/shared/db count=1 oflag=direct; }
 is_excluded() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"reservation\""; }
 
@@ -332,7 +332,8 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	nothing_is_lost b
 }
 
-@test "S12: a name that leads to another disk starts nothing there, until the lock is broken" {
+# The disk of db has the name /run/name on each node.
+named_disk_runs() {
 	cluster 2 --packages --shared db --shared other --watchdog 5
 	on a ln -s shared/db /run/name
 	on b ln -s shared/db /run/name
@@ -341,9 +342,15 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	eventually guards_name b
 	SOURCE=/run/name db_add
 	runs_on a
+}
+
+move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other disks here' db.log; }
+
+@test "S12: a name that leads to another disk starts nothing there, until the lock is broken" {
+	named_disk_runs
 	eventually could_eject b
 	on b ln -sfn shared/other /run/name
-	eventually is_barred b
+	eventually status_says b 'than the one that lockd has open'
 	nodes restart b lockd
 	eventually says_other_disks b
 	run ! on a holdfast package move db b
@@ -358,12 +365,29 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 
 @test "S12: nor do two disks that have each other's names" {
 	cluster 2 --packages --shared db --shared other --watchdog 5
-	must a apply "\"text\":$(sed 's/GUARDED_DISK other/GUARDED_DISK db/' "$NODES/cluster.conf" | jq -Rs .)"
-	db_add
+	for node in a b; do on $node ln -s shared/db /run/name; on $node ln -s shared/other /run/second; done
+	must a apply "\"text\":$(sed 's|/dev/shared/db|/run/name|; s|other /dev/shared/other|db /run/second|' "$NODES/cluster.conf" | jq -Rs .)"
+	eventually guards_name a
+	eventually guards_name b
+	SOURCE=/run/name db_add
 	runs_on a
-	on b sh -c 'cd /run/shared; for f in db*; do mv "$f" x; mv "other${f#db}" "$f"; mv x "other${f#db}"; done'
+	on b ln -sfn shared/other /run/name
+	on b ln -sfn shared/db /run/second
 	nodes restart b lockd
 	eventually says_other_disks b
+	eventually move_is_misled
+}
+
+@test "a dead disk is replaced without a reset of the node that held it" {
+	named_disk_runs
+	nodes room tgtadm --lld iscsi --tid 252 --mode logicalunit --op delete --lun 2
+	on a holdfast package stop db || true
+	for node in a b; do on $node ln -sfn shared/other /run/name; nodes restart $node lockd; done
+	eventually status_says a 'has replaced a disk that this node could not release'
+	eventually on b sh -c 'holdfast lock break db | grep broken'
+	eventually on b holdfast package start db -n b
+	writes b
+	members a b
 }
 
 @test "a mount that cannot be ended loses its disk" {
