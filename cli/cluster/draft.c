@@ -12,6 +12,7 @@
 #include "base/conf.h"
 #include "cli/fence/fence_outlets.h"
 #include "fence-agents/fencer/fence_effect.h"
+#include "host/disk/iscsi_url.h"
 
 enum { NUMBERS_BYTES = 512 }; /* what draft_number() may add */
 
@@ -61,6 +62,17 @@ int draft_check(struct admin *admin, struct cluster_file *draft)
 
 int draft_new_check(struct admin *admin, const struct cluster_file *draft)
 {
+	/* No node could ever be ejected from such a disk. */
+	for (unsigned g = 0; g < draft->conf.guards_count; g++) {
+		const struct cluster_guard *guard = &draft->conf.guards[g];
+		char where[PATH_MAX + 32];
+		struct iscsi_lun lun;
+
+		snprintf(where, sizeof where, "%s:%u: GUARDED_DISK", draft->path, guard->line);
+		if (iscsi_url_is(guard->url) &&
+		    iscsi_url_parse(guard->url, where, &lun, &admin->err))
+			return admin->err.rc;
+	}
 	if (draft->conf.flaw.rc)
 		admin->err = draft->conf.flaw;
 	return draft->conf.flaw.rc;

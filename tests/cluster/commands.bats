@@ -328,11 +328,14 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	[[ $output == "no level is known to switch its power"* ]]
 }
 
-@test "S5: one BMC for two nodes is refused" {
+@test "S5: one BMC for two nodes is refused, and so is a guarded disk that is no URL" {
 	cluster 2 --bmc
 	sed 's/FENCE_LEVEL 1 bmc-b/FENCE_LEVEL 1 bmc-a/' "$NODES/cluster.conf" | install -m 600 /dev/stdin next.conf
 	run -1 on a cmapplyconf -f -C "$PWD/next.conf"
 	[[ $output == *'next.conf:'*': bmc-a cuts the power of both a and b; give each'* ]]
+	echo 'GUARDED_DISK db iscsi://10.13.0.252/lun' | cat - "$NODES/cluster.conf" >next.conf
+	run -1 on a cmcheckconf -C "$PWD/next.conf"
+	[[ $output == *'next.conf:1: GUARDED_DISK'* ]]
 }
 
 @test "cmhaltcl halts a node without a vote first, so that it has a lease while it stops" {
