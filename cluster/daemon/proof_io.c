@@ -44,11 +44,17 @@ const char *proof_means_word(enum takeover_means means)
 
 static struct clusterd_proof logged(const struct clusterd *daemon, unsigned node)
 {
+	const char *name = clusterd_name(daemon, node);
 	struct clusterd_proof proof = { 0 };
 	struct log_entry entry;
 	struct bytes_in in;
 
 	if (!log_get(daemon, KEY_PROOFS + node, &entry) || entry.bytes < ENTRY_BYTES)
+		return proof;
+	/* S12: the number may have been a removed node's. An earlier version wrote no name. */
+	if (entry.bytes > ENTRY_BYTES &&
+	    (entry.bytes != ENTRY_BYTES + strlen(name) ||
+	     memcmp(entry.value + ENTRY_BYTES, name, strlen(name)) != 0))
 		return proof;
 	in = bytes_in(entry.value, entry.bytes);
 	proof.epoch = bytes_get64(&in);
@@ -64,14 +70,16 @@ static struct clusterd_proof logged(const struct clusterd *daemon, unsigned node
 static int own_log(struct clusterd *daemon, unsigned node)
 {
 	const struct clusterd_proof *proof = &losses[node].own;
-	uint8_t value[ENTRY_BYTES];
+	const char *name = clusterd_name(daemon, node);
+	uint8_t value[ENTRY_BYTES + CLUSTER_WORD_BYTES];
 	struct bytes_out out = bytes_out(value, sizeof value);
 
 	bytes_put64(&out, daemon->view->epoch);
 	bytes_put8(&out, (uint8_t)proof->resources);
 	for (unsigned r = 0; r < RESOURCES; r++)
 		bytes_put8(&out, (uint8_t)proof->means[r]);
-	return log_put(daemon, KEY_PROOFS + node, value, sizeof value, NULL, NULL);
+	bytes_put_block(&out, name, strlen(name));
+	return log_put(daemon, KEY_PROOFS + node, value, (size_t)(out.at - value), NULL, NULL);
 }
 
 struct clusterd_proof proof_of(const struct clusterd *daemon, unsigned node)
