@@ -197,6 +197,7 @@ static void result_note(struct guard_unit *unit, const struct guard_disk *disk,
 
 static void job_done(const struct pr_result *result, const struct pr_core *engine, void *context)
 {
+	static const struct guard_sight nothing = { .cannot_reserve = 1 };
 	struct guard_unit *unit = context;
 	struct guard *guard = unit->guard;
 	const struct pr_facts *facts = pr_io_facts(unit->io);
@@ -221,11 +222,14 @@ static void job_done(const struct pr_result *result, const struct pr_core *engin
 		unit->is_persistent = engine->aptpl;
 	}
 	result_note(unit, &guard->core.disks[d], result);
-	/* That is as if the former disk did not answer. Nobody has ejected this node, so it stays in its cluster. */
-	if (is_replaced(unit)) {
+	/* A release has nothing to do there, and what it has freed cannot write to the former disk. A holder goes on as if that
+	 * one did not answer. */
+	if (is_replaced(unit) && guard->core.stage == GUARD_RELEASING) {
+		event.sight = &nothing;
+	} else if (is_replaced(unit)) {
 		event.sight = NULL;
-		err_set(&unit->failure, RC_STATE, "reboot this node before it takes the lock again",
-			"%s: has replaced a disk that this node could not release", facts->name);
+		err_set(&unit->failure, RC_STATE, "stop what holds the lock",
+			"%s: is another disk than the one that was taken", facts->name);
 	}
 	guard_step(guard, &event);
 }

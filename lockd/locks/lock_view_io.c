@@ -54,7 +54,9 @@ static json_t *unreached_make(const struct lockd_locks *locks)
 		const struct guard *guard = locks->guards[g].guard;
 
 		for (unsigned d = 0; d < guard->units_count; d++)
-			if (!pr_io_facts(guard->units[d].io)->paths_up)
+			if (!pr_io_facts(guard->units[d].io)->paths_up ||
+			    (!locks->guards[g].job &&
+			     pr_io_facts(guard->units[d].io)->stays_renamed))
 				json_object_set_new(names, guard->lock, json_true());
 	}
 	return names;

@@ -353,8 +353,7 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	eventually status_says b 'than the one that lockd has open'
 	nodes restart b lockd
 	eventually says_other_disks b
-	run ! on a holdfast package move db b
-	noted 'lead to other disks here'
+	eventually move_is_misled
 	runs_on a
 	story_is 'a starts,a starts'
 	on a holdfast package stop db
@@ -383,11 +382,12 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	nodes room tgtadm --lld iscsi --tid 252 --mode logicalunit --op delete --lun 2
 	on a holdfast package stop db || true
 	for node in a b; do on $node ln -sfn shared/other /run/name; nodes restart $node lockd; done
-	eventually status_says a 'has replaced a disk that this node could not release'
 	eventually on b sh -c 'holdfast lock break db | grep broken'
 	eventually on b holdfast package start db -n b
 	writes b
 	members a b
+	eventually on b holdfast package move db a
+	writes a
 }
 
 @test "a mount that cannot be ended loses its disk" {
