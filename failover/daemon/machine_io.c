@@ -550,8 +550,16 @@ void machine_detach_run(struct rpc_call *call)
 
 void machine_attach_run(struct rpc_call *call)
 {
-	if (!member_is_true(call->request, "preview"))
+	struct err err;
+
+	if (!member_is_true(call->request, "preview")) {
 		detaching_cancel();
+		err_set(&err, RC_CANCELLED, NULL, "node %s: was attached again",
+			node_name(packaged.self));
+		if (detaching.call)
+			rpc_call_fail(detaching.call, &err);
+		detaching.call = NULL;
+	}
 	rpc_call_ok(call, NULL);
 }
 
