@@ -306,6 +306,14 @@ static int cluster_change_check(const json_t *request, struct err *err)
 					       "move it away, or see holdfast package forget",
 					       "%s cannot be removed: package %s is %s there",
 					       node_name(n), name, copy_state_word(state));
+			if (packaged.world.states[p].copies[n].has_leftovers &&
+			    json_object_get(json_object_get(request, "removed"), node_name(n)))
+				return err_set(
+					err, RC_STATE,
+					"clear up there, and say so: cmmodpkg -e -n NODE PACKAGE",
+					"%s cannot be removed: package %s may have left something "
+					"there",
+					node_name(n), name);
 		}
 	return 0;
 }
