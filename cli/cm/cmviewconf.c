@@ -130,7 +130,7 @@ static void value_show(struct output *out, int indent, const char *key, json_t *
 
 static int output_redirect(struct admin *admin)
 {
-	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
 
 	if (fd < 0)
 		return ADMIN_FAIL(admin, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
