@@ -331,26 +331,32 @@ static int next_make(const struct walk *walk, mode_t last_mode)
 	return mkdirat(walk->folder, name, is_at_end(word + length) ? last_mode : 0755) ? errno : 0;
 }
 
-int trust_folder_open(const char *path, mode_t mode, int *is_foreign, struct err *err)
+int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, struct err *err)
 {
 	char name[NAME_MAX + 1];
 	struct err ignored;
 	struct walk walk;
 	struct stat st = { 0 };
-	int foreign_seen = 0, unmade = 0, rc = walk_begin(&walk, path, err);
+	enum trust_way way = TRUST_WAY_OURS;
+	int unmade = 0, rc = walk_begin(&walk, path, err);
 
 	walk.allows_foreign = 1;
 	if (rc == 0)
 		rc = folder_enter(&walk, NULL, err);
 	while (rc == 0 && !is_at_end(walk.rest)) {
-		/* In a sticky folder too, the next one may be a user's. */
-		foreign_seen |= folder_judge(&walk, &ignored) || fstat(walk.folder, &st) ||
-				st.st_mode & S_ISVTX;
+		const int is_others = folder_judge(&walk, &ignored) || fstat(walk.folder, &st);
+		const int is_sticky = !is_others && st.st_mode & S_ISVTX;
+
 		unmade = mode ? next_make(&walk, mode) : 0;
 		rc = walk_step(&walk, name, &st, err);
+		/* In a sticky folder too, the next one may be a user's. */
+		if (is_others || (is_sticky && st.st_uid != 0))
+			way = TRUST_WAY_FOREIGN;
+		else if (is_sticky && way == TRUST_WAY_OURS)
+			way = TRUST_WAY_STICKY;
 	}
-	if (is_foreign)
-		*is_foreign = foreign_seen;
+	if (foreign)
+		*foreign = way;
 	if (rc == 0)
 		return walk.folder;
 	if (walk.folder >= 0)

@@ -32,9 +32,15 @@ int trust_open(const char *path, enum trust kind, struct err *err);
 /* The same without opening it: 0 or err->rc. */
 int trust_check(const char *path, enum trust kind, struct err *err);
 
+enum trust_way {
+	TRUST_WAY_OURS,
+	TRUST_WAY_STICKY, /* others can add names on it, but replace none of those that are there */
+	TRUST_WAY_FOREIGN, /* another user can rename a folder on it */
+};
+
 /* Open a folder with O_PATH, for root to write or mount there. Folders on the way may be other users', and then
- * *is_foreign (if not NULL) is 1. But no link is followed that they could have placed. What is missing is made, the last
+ * *foreign (if not NULL) says so. But no link is followed that they could have placed. What is missing is made, the last
  * folder with `mode`; 0 makes nothing. Returns as trust_open(). */
-int trust_folder_open(const char *path, mode_t mode, int *is_foreign, struct err *err);
+int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, struct err *err);
 
 #endif

@@ -290,7 +290,7 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 	if (*device == '-')
 		return err_set(err, RC_CONFIG, "name it as /dev/disk/by-uuid or by-label has it",
 			       "device %.100s: only mount knows which device that is", device);
-	return storage_owner_check(keeper, device, err)
+	return file_system_agent_validate(resource, err) ?: storage_owner_check(keeper, device, err)
 		       ?: file_system_source_check(
 				  keeper, device,
 				  package_agent_setting(resource, "Filesystem", "options"), err);

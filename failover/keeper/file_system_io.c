@@ -12,6 +12,7 @@
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -81,6 +82,50 @@ int file_system_source_check(const struct keeper *keeper, const char *source, co
 			       "be proven",
 			       source);
 	return storage_whole_check(keeper, source, options, err);
+}
+
+/* Could another user rename the folder, or one above it? It need not exist, and a mount on it is not touched. */
+static int is_exposed(const char *directory)
+{
+	enum trust_way way = TRUST_WAY_OURS;
+	char copy[PATH_MAX], inside[PATH_MAX + 2];
+	struct err ignored;
+	int folder;
+
+	snprintf(copy, sizeof copy, "%s", directory);
+	snprintf(inside, sizeof inside, "%s/.", dirname(copy));
+	folder = trust_folder_open(inside, 0, &way, &ignored);
+	if (folder >= 0)
+		close(folder);
+	return way == TRUST_WAY_FOREIGN;
+}
+
+static int exposed_refuse(const char *directory, const char *what, struct err *err)
+{
+	return err_set(
+		err, RC_CONFIG,
+		"mount it below folders of root, such as /srv, and put a link in its old place",
+		"%.200s: lies below a folder of another user, who could redirect %s", directory,
+		what);
+}
+
+/* S11: the stop finds such a mount only by its path. tmpfs and its like share nothing. */
+static int path_is_needed(const char *source)
+{
+	struct stat found;
+
+	return source[0] == '/'
+		       ? source[1] == '/' || (stat(source, &found) == 0 && !S_ISBLK(found.st_mode))
+		       : strchr(source, ':') && !is_tag(source);
+}
+
+int file_system_agent_validate(const struct resource *resource, struct err *err)
+{
+	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
+
+	return directory && is_exposed(directory)
+		       ? exposed_refuse(directory, "the agent's mount", err)
+		       : 0;
 }
 
 /* The mark. A file system that has failed may not even tell where its directory is. */
@@ -233,6 +278,8 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	if (stat(resource->fs.directory, &found) == 0 && !S_ISDIR(found.st_mode))
 		return err_set(err, RC_CONFIG, "check fs_directory", "%s: is no directory",
 			       resource->fs.directory);
+	if (path_is_needed(resource->name) && is_exposed(resource->fs.directory))
+		return exposed_refuse(resource->fs.directory, "a mount that has no device", err);
 	if (storage_owner_check(keeper, resource->name, err) ||
 	    file_system_source_check(keeper, resource->name, resource->fs.mount_options, err))
 		return err->rc;
@@ -305,7 +352,7 @@ static int point_find(const char *handle, char point[PATH_MAX])
 
 /* Another user could swap a folder of his for a link to /etc. So below such a folder the mount goes by the descriptor. */
 static int folder_mount(const struct keeper *keeper, const struct resource *resource, int folder,
-			int is_foreign, struct err *err)
+			enum trust_way way, struct err *err)
 {
 	char source[PATH_MAX], point[PATH_MAX], after[PATH_MAX];
 	char handle[48], number[DEVICE_NUMBER_BYTES] = "";
@@ -320,6 +367,8 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (mounted_at(point, stack))
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
+	if (way == TRUST_WAY_FOREIGN && path_is_needed(resource->name))
+		return exposed_refuse(directory, "a mount that has no device", err);
 	if (below_check(point, err) || name_resolve(keeper, resource->name, source, err) ||
 	    source_check(keeper, resource->name, source, err) ||
 	    file_system_source_check(keeper, source, resource->fs.mount_options, err) ||
@@ -328,7 +377,7 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 		return err->rc;
 	bare_close(folder, point, source);
 	if (taken_write(keeper, resource, number, 0, source, point, err) ||
-	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
+	    mount_run(keeper, resource, source, way != TRUST_WAY_OURS ? handle : NULL, err))
 		return err->rc;
 	if (!point_find(handle, after) || strcmp(point, after) == 0)
 		return 0;
@@ -341,14 +390,15 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 {
 	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
-	int folder, is_foreign, rc;
+	enum trust_way way;
+	int folder, rc;
 
 	if (taken_read(keeper, resource, &taken) && mounted_at(taken.point, stack))
 		return check(keeper, resource, err);
-	folder = trust_folder_open(resource->fs.directory, 0755, &is_foreign, err);
+	folder = trust_folder_open(resource->fs.directory, 0755, &way, err);
 	if (folder < 0)
 		return err->rc;
-	rc = folder_mount(keeper, resource, folder, is_foreign, err);
+	rc = folder_mount(keeper, resource, folder, way, err);
 	close(folder);
 	return rc ?: check(keeper, resource, err);
 }
@@ -434,15 +484,18 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 
 	if (!taken.point)
 		return 0;
-	if (count && taken_is(&taken, &stack[count - 1]))
-		umount_run(resource, taken.point, &ignored);
-	else if (own_find(&taken, stack, count))
+	if (count && taken_is(&taken, &stack[count - 1])) {
+		/* umount(8) would follow a link that a user has just put there. remains_await() does not. */
+		if (!is_exposed(taken.point))
+			umount_run(resource, taken.point, &ignored);
+	} else if (own_find(&taken, stack, count)) {
 		keeper_say("%s: another mount covers the package's, and is unmounted with it",
 			   taken.point);
-	else if (count)
+	} else if (count) {
 		keeper_say("%s: what is there is not the package's, and stays mounted; unmount it "
 			   "before the next start here",
 			   taken.point);
+	}
 	if (remains_await(keeper, &taken, err))
 		return err->rc;
 	storage_unmark(keeper, resource);
@@ -474,17 +527,26 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 
 	if (!device || !directory)
 		return 0;
+	if (file_system_agent_validate(resource, err))
+		return RC_UNSUPPORTED;
 	if (name_resolve(keeper, device, source, err))
 		return err->rc;
 	is_device = device_number(source, number, &ignored) == 0;
 	if (!is_device && stat(source, &found) == 0 && !S_ISDIR(found.st_mode))
 		return 0; /* a file is bound to a file */
 	/* The agent would make it, perhaps below a link. The mark needs its real name. */
-	if (access(directory, F_OK) != 0) {
-		folder = trust_folder_open(directory, 0755, NULL, err);
+	if (stat(directory, &found) || S_ISDIR(found.st_mode)) {
+		enum trust_way way;
+
+		folder = trust_folder_open(directory, 0755, &way, err);
 		if (folder < 0)
-			return err->rc;
+			return RC_UNSUPPORTED;
 		close(folder);
+		/* In a sticky folder it may be a user's. A mount on it cannot be renamed. */
+		if (way == TRUST_WAY_FOREIGN && !mounted_at(directory, stack)) {
+			exposed_refuse(directory, "the agent's mount", err);
+			return RC_UNSUPPORTED;
+		}
 	}
 	point = realpath(directory, path) ?: directory;
 	count = mounted_at(point, stack);

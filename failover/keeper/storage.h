@@ -39,6 +39,9 @@ int storage_whole_check(const struct keeper *keeper, const char *path, const cha
 int file_system_source_check(const struct keeper *keeper, const char *source, const char *options,
 			     struct err *err);
 
+/* RC_CONFIG: the agent Filesystem mounts by a path that another user could lead to /etc. */
+int file_system_agent_validate(const struct resource *resource, struct err *err);
+
 /* S11: the agent Filesystem unmounts in one mount namespace. So its device must be free and is marked before its start, and
  * after its stop all other mounts of that device are ended. For other agents both do nothing.
  * The first also makes its bare directory immutable.

@@ -79,6 +79,29 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	run ! inside mountpoint "$U/moved"
 }
 
+@test "below a user's folder nothing is mounted that goes by its path" {
+	folders
+	run -1 validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $U/data"
+	[[ $output == *'below a folder of another user'* ]]
+	start "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $U/data"
+	await 'halted * ended*below a folder of another user*'
+	as_user ln -s "$R" "$U/link"
+	start 'agent_name fs' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter device none' \
+		"agent_parameter directory $U/link" 'agent_parameter fstype tmpfs'
+	await 'halted * ended*below a folder of another user*'
+	run ! inside mountpoint "$R"
+}
+
+@test "umount is given no path that a user could redirect" {
+	folders
+	script umount "touch $R/called" 'exec /bin/umount "$@"'
+	PATH=$T:$PATH start 'fs_name none' 'fs_type tmpfs' "fs_directory $U/data"
+	await 'running*'
+	halt
+	run ! inside mountpoint "$U/data"
+	inside test ! -e "$R/called"
+}
+
 @test "a service cannot read what root's scripts have logged" {
 	folders
 	script talks 'echo swordfish'
