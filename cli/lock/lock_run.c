@@ -200,6 +200,13 @@ static void progress_take(struct run *run, const json_t *object)
 
 	if (run->phase == PHASE_WAIT && strcmp(word, "granted") == 0) {
 		told_granted(run, object);
+	} else if (run->phase == PHASE_WAIT && lock_run_given.wait_ms &&
+		   strcmp(word, "waiting") == 0 && member_is(object, "command", "(package)")) {
+		/* It would run in the midst of the next move or takeover, on the package's data. */
+		lock_run_say(run->cli,
+			     "its package holds it; stop that first: holdfast package stop");
+		run->exit = LOCK_EXIT_NOT_GOT;
+		run->phase = PHASE_OVER;
 	} else if (run->phase == PHASE_WAIT) {
 		lock_run_say_waiting(run->cli, word, object);
 	} else if (strcmp(word, "left") == 0) {

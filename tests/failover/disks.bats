@@ -349,6 +349,8 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 @test "S12: a name that leads to another disk starts nothing there, until the lock is broken" {
 	named_disk_runs
 	eventually could_eject b
+	run ! on b holdfast lock run db -- true
+	[[ $output == *'its package holds it'* ]]
 	on b ln -sfn shared/other /run/name
 	eventually status_says b 'than the one that lockd has open'
 	nodes restart b lockd
