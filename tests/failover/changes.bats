@@ -63,7 +63,7 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 
 @test "a unit stays in the file of a package that has started with it" {
 	# These machines have no systemd, and a start first asks whether the unit runs.
-	sed -i '1a case $1 in show) exec printf "ActiveState=inactive\\nJob=\\n" ;; esac' "$NODES/bin/systemctl"
+	sed -i '1a case $1 in show) exec printf "LoadState=loaded\\nActiveState=inactive\\nJob=\\n" ;; esac' "$NODES/bin/systemctl"
 	package db 'service_name slow' 'service_cmd "/bin/sleep 900"' 'service_ready_cmd /bin/false' 'systemd_unit one'
 	eventually started 'db a'
 	run ! op a package-apply "texts: [$(sed 's/unit one/unit two/' db.conf | jq -Rs .)]"
@@ -72,7 +72,7 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 
 @test "S11: systemd on each node demands a permit for a package's unit, before the package starts" {
 	local file=/run/systemd/system/orders.service.d/zz-holdfast.conf
-	sed -i "1a case \$1 in show) exec printf 'ActiveState=inactive\\\\nJob=\\\\n' ;; daemon-reload) \\
+	sed -i "1a case \$1 in show) exec printf 'LoadState=loaded\\\\nActiveState=inactive\\\\nJob=\\\\n' ;; daemon-reload) \\
 		echo \$HOSTNAME >>$PWD/reloads; while [ -e $PWD/slow ]; do sleep 0.05; done; exit ;; esac" "$NODES/bin/systemctl"
 	touch slow
 	on a mkdir -p /run/systemd/system
