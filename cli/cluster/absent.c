@@ -328,8 +328,7 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	if (rc == 0 && unlogged)
 		admin_say(admin, "warning",
 			  "warning: the configuration of the log replaces the file of %s. If that "
-			  "file "
-			  "was newer, run there at once: cmapplyconf -C %s",
+			  "file was newer, run there at once: cmapplyconf -C %s",
 			  ADMIN_NAMES(admin, unlogged),
 			  cluster_file_path(former, CLUSTER_FILE_FORMER));
 	json_decref(answer);

@@ -128,6 +128,9 @@ static int outlets_judge(struct admin *admin, const struct cluster_file *draft,
 	int rc = 0;
 
 	fence_doubts_of_file(&doubts, fence);
+	if (doubts.lost)
+		rc = ADMIN_FAIL(admin, RC_INTERNAL, NULL, "%s: no memory to compare its outlets",
+				draft->path);
 	for (size_t i = 0; !rc && i < doubts.count; i++) {
 		const struct fence_doubt *it = &doubts.items[i];
 
