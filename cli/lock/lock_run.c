@@ -573,7 +573,7 @@ struct lock_run_given lock_run_given = { .wait_ms = UINT32_MAX };
 
 const struct option_row lock_run_options[] = {
 	{ "wait", 0, "SECONDS",
-	  "wait for the lock so long, 0: not at all; default: for as long as it takes",
+	  "wait for the lock so long, 0: not at all; default: until got; never for a package",
 	  .seconds = &lock_run_given.wait_ms, .most = TIMEOUT_MAX_MS },
 	{ "device", 0, "PATH",
 	  "a block device that the lock protects: it is free only when nothing uses that; repeat "

@@ -44,7 +44,8 @@
  *  3. So all later terms are of later memberships (H1, H5).
  * The job follows only a holder that any waiter may follow. So it hits no member, however late it runs.
  * If that holder has guarded other disks than ours, the job ends and proves nothing. No term follows one whose URLs led to other
- * disks, unless an operator breaks the lock. So the disks of a, b and c are the lost holder's.
+ * disks. So the disks of a, b and c are the lost holder's, unless an operator has broken the lock, taken the disks by hand or
+ * changed their URLs.
  *
  * ---- Packages that run without their lock ----
  *
