@@ -124,25 +124,53 @@ static int may_cut(struct admin *admin, unsigned node)
 	return 0;
 }
 
-/* S12: the fence devices of an old file may switch other machines by now. Does a log, a view or a node that answers show that
- * there is another file? A node that was away and is alone cannot know. */
-static int file_is_doubted(struct admin *admin, nodes_t silent)
+/* Those of the nodes whose status passes the test. One that does not answer is not among them, and is no error. */
+static nodes_t nodes_where(struct admin *admin, nodes_t nodes,
+			   int (*test)(const struct admin *admin, const json_t *status))
 {
-	const char *ours = member_text(json_object_get(admin->status, "config"), "hash");
 	const struct err before = admin->err;
-	int is_doubted = 0;
+	nodes_t found = 0;
 
-	FOR_EACH_NODE (n, *ours ? admin->nodes & ~silent : 0) {
+	FOR_EACH_NODE (n, nodes) {
 		json_t *status = admin_status(admin, n);
-		const json_t *config = json_object_get(status, "config");
 
-		is_doubted |= config && (!member_is(config, "hash", ours) ||
-					 member_is_true(config, "log_differs") ||
-					 (member_number(status, "epoch") &&
-					  !member_is_true(config, "in_force")));
+		found |= status && test(admin, status) ? node_bit(n) : 0;
 		json_decref(status);
 	}
 	admin->err = before;
+	return found;
+}
+
+/* The log will replace its file. Nobody can tell which of the two is newer. */
+static int is_unlogged(const struct admin *admin, const json_t *status)
+{
+	(void)admin;
+	return member_is_true(json_object_get(status, "config"), "log_differs");
+}
+
+/* Ask it when the others are proven off: from then on the node cannot become a member by itself. */
+static int is_halted_clean(const struct admin *admin, const json_t *status)
+{
+	(void)admin;
+	return member_is_true(status, "halted_clean");
+}
+
+/* Does its file, its log or its view differ from our file? */
+static int shows_other_file(const struct admin *admin, const json_t *status)
+{
+	const char *ours = member_text(json_object_get(admin->status, "config"), "hash");
+	const json_t *config = json_object_get(status, "config");
+
+	return *ours && config &&
+	       (!member_is(config, "hash", ours) || is_unlogged(admin, status) ||
+		(member_number(status, "epoch") && !member_is_true(config, "in_force")));
+}
+
+/* S12: the fence devices of an old file may switch other machines by now. A node that was away and is alone cannot know. */
+static int file_is_doubted(struct admin *admin, nodes_t silent)
+{
+	const int is_doubted = nodes_where(admin, admin->nodes & ~silent, shows_other_file) != 0;
+
 	if (is_doubted)
 		cli_warn(admin->cli, "the configuration of this node may be out of date, so its "
 				     "fence devices are not used");
@@ -237,30 +265,14 @@ static json_t *informed_status(struct admin *admin, unsigned node)
 	return status;
 }
 
-/* Ask it when the others are proven off: from then on none of these can become a member by itself. */
-static nodes_t halted_clean_find(struct admin *admin, nodes_t nodes)
-{
-	const struct err before = admin->err;
-	nodes_t clean = 0;
-
-	FOR_EACH_NODE (n, nodes) {
-		json_t *status = admin_status(admin, n);
-
-		clean |= member_is_true(status, "halted_clean") ? node_bit(n) : 0;
-		json_decref(status);
-	}
-	admin->err = before;
-	return clean;
-}
-
 /* Only a node with the best log may force a view. If that is another one, the refusal names it. The proofs still hold. */
 static int decree_ask(struct admin *admin, unsigned asked, const char *op, nodes_t absent,
 		      json_t **answer)
 {
 	const nodes_t present = admin->nodes & ~absent;
-	json_t *request = json_pack("{s:o, s:o}", "declared_off", admin_array(admin, absent),
-				    "halted_clean",
-				    admin_array(admin, halted_clean_find(admin, present)));
+	json_t *request = json_pack(
+		"{s:o, s:o}", "declared_off", admin_array(admin, absent), "halted_clean",
+		admin_array(admin, nodes_where(admin, present, is_halted_clean)));
 	int rc = admin_try(admin, asked, op, json_copy(request), answer);
 
 	FOR_EACH_NODE (n, rc && strcmp(op, "override") == 0 ? present : 0)
@@ -271,23 +283,6 @@ static int decree_ask(struct admin *admin, unsigned asked, const char *op, nodes
 		}
 	json_decref(request);
 	return rc;
-}
-
-/* The nodes whose file the log will replace. Nobody can tell which of the two is newer. */
-static nodes_t unlogged_find(struct admin *admin, nodes_t nodes)
-{
-	const struct err before = admin->err;
-	nodes_t unlogged = 0;
-
-	FOR_EACH_NODE (n, nodes) {
-		json_t *status = admin_status(admin, n);
-
-		if (member_is_true(json_object_get(status, "config"), "log_differs"))
-			unlogged |= node_bit(n);
-		json_decref(status);
-	}
-	admin->err = before;
-	return unlogged;
 }
 
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
@@ -314,7 +309,7 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	if (admin_nodes_check(admin, admin->nodes & ~absent) ||
 	    absent_prove(admin, absent, &vouched))
 		return admin->err.rc;
-	unlogged = unlogged_find(admin, admin->nodes & ~absent);
+	unlogged = nodes_where(admin, admin->nodes & ~absent, is_unlogged);
 	rc = decree_ask(admin, asked, epoch ? "override" : "create", absent, &answer);
 	if (rc == 0)
 		admin_say(admin, "overridden", "The cluster goes on without %s, in view %lld.",
