@@ -12,10 +12,10 @@
 #include "cli/common/completion.h"
 #include "cli/fence/fence.h"
 
-enum { SUGGESTIONS_MAX = 5 };
+enum { SUGGESTIONS_MAX = 5, UNKNOWNS_TOLD = 3 };
 
 /* Say that a name is no target, and which ones it may have meant. */
-static int target_unknown(const struct fence_run *run, const char *name)
+static void target_unknown(const struct fence_run *run, const char *name)
 {
 	char near[512] = "";
 	size_t used = 0, found = 0;
@@ -35,22 +35,24 @@ static int target_unknown(const struct fence_run *run, const char *name)
 	else
 		cli_warn(run->cli, "no target \"%s\" in %s; see \"holdfast fence list\"", name,
 			 run->conf->path);
-	return CLI_EXIT_USAGE;
 }
 
 static int targets_find(struct fence_run *run, const struct hostlist *names)
 {
-	int status = 0;
+	size_t unknown = 0;
 
 	for (const char *name = hostlist_first(names); name; name = hostlist_next(names, name)) {
 		long target = fence_conf_target(run->conf, name);
 
-		if (target < 0)
-			status = target_unknown(run, name);
-		else
+		if (target >= 0)
 			run->targets[run->targets_count++] = (size_t)target;
+		else if (++unknown <= UNKNOWNS_TOLD)
+			target_unknown(run, name);
 	}
-	return status;
+	if (unknown > UNKNOWNS_TOLD)
+		cli_warn(run->cli, "%zu more of the names are unknown; see \"holdfast fence list\"",
+			 unknown - UNKNOWNS_TOLD);
+	return unknown ? CLI_EXIT_USAGE : 0;
 }
 
 int fence_names_expand(const struct cli *cli, struct hostlist *names, void **memory)

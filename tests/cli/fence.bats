@@ -85,6 +85,8 @@ load fence
 	[ ! -e pdu.state ]
 	run -2 --separate-stderr holdfast fence off zebra
 	[[ $stderr == *'no target "zebra"'*'see "holdfast fence list"'* ]]
+	run -2 --separate-stderr holdfast fence test 'node[1-64]'
+	[[ ${#stderr_lines[@]} = 4 && $stderr == *'55 more of the names are unknown'* ]]
 }
 
 @test "host lists: several, overlapping, each target once and in order" {
