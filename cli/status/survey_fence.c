@@ -281,6 +281,27 @@ static int evidence_load(const struct survey *survey, struct evidence *e,
 	return err->rc;
 }
 
+/* A node reads only the cluster's file. An admin who has followed the tour may believe in devices of the other one. */
+static void stray_look(struct survey *survey, const struct fence_conf *conf)
+{
+	struct fence_conf *stray = NULL;
+	struct err ignored = { 0 };
+
+	if (!survey->is_clustered || fence_conf_load(CONF_PATH_DEFAULT, &stray, &ignored))
+		return;
+	for (size_t t = 0; t < stray->targets_count; t++) {
+		const char *name = stray->targets[t].name;
+
+		if (!survey_is_node(survey, name) || fence_conf_target(conf, name) >= 0)
+			continue;
+		survey_part(survey, "fence", name, "ignored", "in " CONF_PATH_DEFAULT " alone");
+		survey_find(survey, SURVEY_ADVICE, "the cluster does not use them",
+			    "cmgetconf FILE, add them, cmapplyconf -C FILE",
+			    "its fence devices are not in the cluster's file");
+	}
+	fence_conf_free(stray);
+}
+
 void survey_fence(struct survey *survey)
 {
 	const char *path = survey->cli->conf_path;
@@ -310,6 +331,8 @@ void survey_fence(struct survey *survey)
 			target_look(survey, &e, t);
 		fence_doubts_free(&e.doubts);
 	}
+	if (conf)
+		stray_look(survey, conf);
 	for (size_t i = 0; i < e.testers_count; i++)
 		fence_proofs_free(&e.testers[i].proofs);
 	fence_proofs_free(&e.proofs);
