@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -13,6 +14,7 @@
 #include "cli/fence/fence_outlets.h"
 #include "fence-agents/fencer/fence_effect.h"
 #include "host/disk/iscsi_url.h"
+#include "host/trust.h"
 
 enum { NUMBERS_BYTES = 512 }; /* what draft_number() may add */
 
@@ -81,13 +83,17 @@ int draft_new_check(struct admin *admin, const struct cluster_file *draft)
 /* Serviceguard's templates are mostly comments. If those do not fit, their lines are left empty. */
 static int text_read(struct admin *admin, struct cluster_file *draft)
 {
-	FILE *file = fopen(draft->path, "re");
+	/* What it says will run as root, so the text must be that of the file which was judged. */
+	const int fd = trust_open(draft->path, TRUST_FILE, &admin->err);
+	FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
 	char line[CONF_LINE_MAX + 3];
 	struct stat st;
 	int is_long, has_failed;
 
+	if (fd < 0)
+		return admin->err.rc = RC_CONFIG;
 	if (!file)
-		return ADMIN_FAIL(admin, RC_CONFIG, NULL, "%s: %s", draft->path, strerror(errno));
+		abort();
 	is_long = fstat(fileno(file), &st) == 0 &&
 		  st.st_size > CLUSTER_CONF_BYTES_MAX - NUMBERS_BYTES;
 	draft->bytes = 0;

@@ -80,6 +80,9 @@ static void ignored_tell(struct admin *admin, const struct cluster_ignored *igno
 
 static int script_merge(struct admin *admin, struct package *package, const char *path)
 {
+	/* Its commands will run as root. It is judged before it is read, for a user could swap it in between. */
+	struct err distrust = { 0 };
+	const int is_trusted = trust_check(path, TRUST_FILE, &distrust) == 0;
 	char *script = text_load(admin, path, 1), text[PACKAGE_TEXT_MAX], origin[256];
 	int rc = script ? control_script_merge(package, path, script, text, &admin->err)
 			: RC_CONFIG;
@@ -90,9 +93,10 @@ static int script_merge(struct admin *admin, struct package *package, const char
 	free(script);
 	if (rc <= 0)
 		return rc;
-	/* Its commands will run as root. */
-	if (trust_check(path, TRUST_FILE, &admin->err))
-		return admin->err.rc;
+	if (!is_trusted) {
+		admin->err = distrust;
+		return distrust.rc;
+	}
 	if (!files.is_quiet)
 		admin_say(admin, "note",
 			  "%s: note: its arrays become resources of %s; apply the package again "
