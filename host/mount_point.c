@@ -104,19 +104,15 @@ static int folder_replace(int parent, const char *name, const char *path)
 
 int mount_point_replace(const char *point)
 {
-	const char *slash = strrchr(point, '/');
+	const char *name;
 	char path[PATH_MAX];
 	struct err ignored;
-	int parent, rc;
+	int rc, parent = trust_parent_open(point, 0, NULL, &name, &ignored);
 
-	if (!slash)
-		return -EINVAL;
-	snprintf(path, sizeof path, "%.*s", (int)(slash + 1 - point), point);
-	parent = trust_folder_open(path, 0, NULL, &ignored);
 	if (parent < 0)
 		return -errno;
 	snprintf(path, sizeof path, "/proc/self/fd/%d/.holdfast-XXXXXX", parent);
-	rc = mkdtemp(path) ? folder_replace(parent, slash + 1, path) : -errno;
+	rc = mkdtemp(path) ? folder_replace(parent, name, path) : -errno;
 	if (rc)
 		rmdir(path);
 	close(parent);

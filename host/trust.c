@@ -374,3 +374,25 @@ int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, st
 	}
 	return -1;
 }
+
+int trust_parent_open(const char *path, int makes, enum trust_way *foreign, const char **name,
+		      struct err *err)
+{
+	size_t length = strlen(path);
+	char way[PATH_MAX + 2];
+
+	while (length > 1 && path[length - 1] == '/')
+		length--;
+	while (length > 0 && path[length - 1] != '/')
+		length--;
+	if (name)
+		*name = path + length;
+	if (length >= PATH_MAX) {
+		err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(ENAMETOOLONG));
+		errno = ENAMETOOLONG;
+		return -1;
+	}
+	/* The dot makes the walk judge the folder itself. */
+	snprintf(way, sizeof way, "%.*s.", (int)length, path);
+	return trust_folder_open(way, makes ? 0755 : 0, foreign, err);
+}

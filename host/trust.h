@@ -43,4 +43,9 @@ enum trust_way {
  * folder with `mode`; 0 makes nothing. Returns as trust_open(). */
 int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, struct err *err);
 
+/* The same for the folder in which `path` stands; what is missing is made with 0755 if `makes`.
+ * *name (if not NULL) is the last word of the path, for openat(2). */
+int trust_parent_open(const char *path, int makes, enum trust_way *foreign, const char **name,
+		      struct err *err);
+
 #endif

@@ -5,13 +5,17 @@
 #include "cli/cluster/admin.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cli/common/ask.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "host/clock.h"
 #include "host/file.h"
+#include "host/trust.h"
 
 enum { ANSWER_MS = 30000, LOOK_EVERY_MS = 100, QUIET_MS = 5000 };
 
@@ -72,17 +76,51 @@ int admin_consent(struct admin *admin, const char *question)
 	return ADMIN_FAIL(admin, RC_CANCELLED, NULL, "nothing was changed");
 }
 
+/* No link of another user may lead root to a folder of that user's choice. */
+static int parent_open(struct admin *admin, const char *path, const char **name)
+{
+	const int folder = trust_parent_open(path, 0, NULL, name, &admin->err);
+
+	if (folder < 0 && admin->err.rc == RC_INTERNAL)
+		ADMIN_FAIL(admin, RC_INTERNAL, NULL, "%s: cannot be written: %s", path,
+			   strerror(errno));
+	return folder;
+}
+
 int admin_write(struct admin *admin, const char *path, const void *data, size_t bytes)
 {
+	char held[PATH_MAX];
+	const char *name;
 	struct stat st;
+	const int folder = parent_open(admin, path, &name);
+	int rc = 0;
 
+	if (folder < 0)
+		return admin->err.rc;
+	snprintf(held, sizeof held, "/proc/self/fd/%d/%s", folder, name);
 	/* Root must not replace /dev/stdout. */
-	if (lstat(path, &st) == 0 && !S_ISREG(st.st_mode))
-		return ADMIN_FAIL(admin, RC_CONFIG, "name another", "%s: is no plain file", path);
-	if (file_replace(path, data, bytes) == 0)
-		return 0;
-	return ADMIN_FAIL(admin, RC_INTERNAL, errno == EACCES ? "become root" : NULL,
-			  "%s: cannot be written: %s", path, strerror(errno));
+	if (lstat(held, &st) == 0 && !S_ISREG(st.st_mode))
+		rc = ADMIN_FAIL(admin, RC_CONFIG, "name another", "%s: is no plain file", path);
+	else if (file_replace(held, data, bytes))
+		rc = ADMIN_FAIL(admin, RC_INTERNAL, errno == EACCES ? "become root" : NULL,
+				"%s: cannot be written: %s", path, strerror(errno));
+	close(folder);
+	return rc;
+}
+
+int admin_create(struct admin *admin, const char *path, int flags, mode_t mode)
+{
+	const char *name;
+	const int folder = parent_open(admin, path, &name);
+	int fd;
+
+	if (folder < 0)
+		return -1;
+	fd = openat(folder, name, flags | O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, mode);
+	if (fd < 0)
+		ADMIN_FAIL(admin, RC_CONFIG, "name another file", "%s: %s", path, strerror(errno));
+	close(folder);
+	return fd;
 }
 
 int admin_cluster_check(struct admin *admin, const char *own, const char *asked)

@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <unistd.h>
 
 #include "cli/package/files.h"
 #include "failover/package_names_wire.h"
@@ -129,9 +130,10 @@ static int make(struct admin *admin)
 				.is_quiet = !path };
 	if (files_read(admin))
 		return admin->err.rc;
-	fd = path ? open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, is_script ? 0700 : 0600)
-		  : -1;
-	out = !path ? stdout : fd < 0 ? NULL : fdopen(fd, "w");
+	fd = path ? admin_create(admin, path, O_EXCL, is_script ? 0700 : 0600) : STDOUT_FILENO;
+	if (fd < 0)
+		return admin->err.rc;
+	out = path ? fdopen(fd, "w") : stdout;
 	if (out)
 		template_write(out);
 	if (!out || (path && (ferror(out) | fclose(out))))

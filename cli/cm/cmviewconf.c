@@ -2,7 +2,6 @@
  *
  * cmviewconf.c - show the configuration in force, with its defaults and without secrets.
  */
-#include <errno.h>
 #include <fcntl.h>
 #include <unistd.h>
 
@@ -130,10 +129,10 @@ static void value_show(struct output *out, int indent, const char *key, json_t *
 
 static int output_redirect(struct admin *admin)
 {
-	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0644);
+	int fd = admin_create(admin, path, O_TRUNC, 0644);
 
 	if (fd < 0)
-		return ADMIN_FAIL(admin, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
+		return admin->err.rc;
 	dup2(fd, STDOUT_FILENO);
 	close(fd);
 	output_init(&admin->out, admin->cli);

@@ -12,7 +12,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -88,13 +87,9 @@ int file_system_source_check(const struct keeper *keeper, const char *source, co
 static int is_exposed(const char *directory)
 {
 	enum trust_way way = TRUST_WAY_OURS;
-	char copy[PATH_MAX], inside[PATH_MAX + 2];
 	struct err ignored;
-	int folder;
+	const int folder = trust_parent_open(directory, 0, &way, NULL, &ignored);
 
-	snprintf(copy, sizeof copy, "%s", directory);
-	snprintf(inside, sizeof inside, "%s/.", dirname(copy));
-	folder = trust_folder_open(inside, 0, &way, &ignored);
 	if (folder >= 0)
 		close(folder);
 	return way == TRUST_WAY_FOREIGN;
@@ -119,13 +114,35 @@ static int path_is_needed(const char *source)
 		       : strchr(source, ':') && !is_tag(source);
 }
 
+/* The agent goes by the path, so nobody else may be able to change a name on it. In /tmp anybody can place the last one. */
+static int agent_point_check(const char *directory, int makes, struct err *err)
+{
+	enum trust_way way = TRUST_WAY_OURS;
+	struct stat found = { 0 };
+	struct err unmade;
+	const int folder = trust_parent_open(directory, makes, &way, NULL, &unmade);
+
+	if (folder >= 0) {
+		fstat(folder, &found);
+		close(folder);
+	}
+	if (way == TRUST_WAY_FOREIGN)
+		return exposed_refuse(directory, "the agent's mount", err);
+	if (found.st_mode & S_ISVTX && found.st_mode & (S_IWGRP | S_IWOTH))
+		return err_set(err, RC_CONFIG, "mount it in a folder of root, such as /srv",
+			       "%.200s: any user could put a link there, and redirect the agent's "
+			       "mount",
+			       directory);
+	if (folder < 0 && makes)
+		*err = unmade;
+	return folder < 0 && makes ? err->rc : 0;
+}
+
 int file_system_agent_validate(const struct resource *resource, struct err *err)
 {
 	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
 
-	return directory && is_exposed(directory)
-		       ? exposed_refuse(directory, "the agent's mount", err)
-		       : 0;
+	return directory ? agent_point_check(directory, 0, err) : 0;
 }
 
 /* The mark. A file system that has failed may not even tell where its directory is. */
@@ -522,12 +539,13 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	const char *point;
 	struct err ignored;
 	struct stat found;
+	enum trust_way way;
 	size_t count;
 	int folder, is_device;
 
 	if (!device || !directory)
 		return 0;
-	if (file_system_agent_validate(resource, err))
+	if (agent_point_check(directory, 0, err) || agent_point_check(directory, 1, err))
 		return RC_UNSUPPORTED;
 	if (name_resolve(keeper, device, source, err))
 		return err->rc;
@@ -535,18 +553,14 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	if (!is_device && stat(source, &found) == 0 && !S_ISDIR(found.st_mode))
 		return 0; /* a file is bound to a file */
 	/* The agent would make it, perhaps below a link. The mark needs its real name. */
-	if (stat(directory, &found) || S_ISDIR(found.st_mode)) {
-		enum trust_way way;
-
-		folder = trust_folder_open(directory, 0755, &way, err);
-		if (folder < 0)
-			return RC_UNSUPPORTED;
-		close(folder);
-		/* In a sticky folder it may be a user's. A mount on it cannot be renamed. */
-		if (way == TRUST_WAY_FOREIGN && !mounted_at(directory, stack)) {
-			exposed_refuse(directory, "the agent's mount", err);
-			return RC_UNSUPPORTED;
-		}
+	folder = trust_folder_open(directory, 0755, &way, err);
+	if (folder < 0)
+		return RC_UNSUPPORTED;
+	close(folder);
+	/* It may be root's link to a user's folder. */
+	if (way == TRUST_WAY_FOREIGN) {
+		exposed_refuse(directory, "the agent's mount", err);
+		return RC_UNSUPPORTED;
 	}
 	point = realpath(directory, path) ?: directory;
 	count = mounted_at(point, stack);

@@ -68,14 +68,11 @@ static int action_choose(struct fence_ctx *ctx)
 /* No link of another user may lead root to a file of that user's choice. Returns -1 with errno. */
 static int append_open(const char *path)
 {
-	const char *name = base_name(path);
-	char way[PATH_MAX];
+	const char *name;
 	struct err ignored;
 	struct stat st;
-	int folder, fd;
+	int fd, folder = trust_parent_open(path, 0, NULL, &name, &ignored);
 
-	snprintf(way, sizeof way, "%.*s.", (int)(name - path), path);
-	folder = trust_folder_open(way, 0, NULL, &ignored);
 	if (folder < 0)
 		return -1;
 	/* Without waiting: a FIFO that nobody reads must not hold up a fence action. */

@@ -112,9 +112,23 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 
 @test "nodes are paused, halted and started, one and all" {
 	cluster 2 "${calm[@]}"
+	printf '%s\n' 'FENCE_DEVICE bmc' 'FENCE_AGENT fence_testing' 'NODE_NAME b' 'FENCE_LEVEL 1 bmc' |
+		install -m 600 /dev/stdin "$NODES/a/etc/holdfast.conf"
+	run on a holdfast status
+	[[ $output == *"b: its fence devices are not in the cluster's file"* ]]
 	on b cmmodnode -p
 	eventually shows a 'node:b|state=paused'
 	on a cmmodnode -r b
+	mkdir kept
+	ln -s kept/file link
+	ln -s kept way
+	chown -h nobody way
+	run ! on a cmviewconf -o "$PWD/link"
+	for command in 'cmviewconf -o' cmgetconf cmmakepkg; do
+		# shellcheck disable=SC2086 # an option
+		run ! on a $command "$PWD/way/file"
+	done
+	rmdir kept
 	on a cmhaltnode -t b | grep 'Would halt b, and leave a'
 	eventually shows a 'node:b|state=running'
 	on a cmviewcl -v | grep -E '^    PRIMARY +\w+ +eth2$'
@@ -336,6 +350,13 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	echo 'GUARDED_DISK db iscsi://10.13.0.252/lun' | cat - "$NODES/cluster.conf" >next.conf
 	run -1 on a cmcheckconf -C "$PWD/next.conf"
 	[[ $output == *'next.conf:1: GUARDED_DISK'* ]]
+}
+
+@test "a file is judged before it is read, so that its owner cannot swap it afterwards" {
+	mkfifo -m 666 next.conf
+	chown nobody next.conf
+	run -2 timeout 60 "$HOLDFAST_BIN/holdfast" quorum explain next.conf
+	[[ $output == *'not a regular file'* ]]
 }
 
 @test "cmhaltcl halts a node without a vote first, so that it has a lease while it stops" {

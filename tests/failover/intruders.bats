@@ -92,6 +92,14 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	run ! inside mountpoint "$R"
 }
 
+@test "the agent Filesystem mounts nothing where any user can place a link" {
+	folders
+	inside install -d -m 1777 "$R.sticky"
+	start 'agent_name fs' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter device none' \
+		"agent_parameter directory $R.sticky/data/" 'agent_parameter fstype tmpfs'
+	await 'halted * ended*any user could put a link there*'
+}
+
 @test "umount is given no path that a user could redirect" {
 	folders
 	script umount "touch $R/called" 'exec /bin/umount "$@"'
