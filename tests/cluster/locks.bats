@@ -276,3 +276,28 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	nodes start b lockd
 	starts a third
 }
+
+@test "S12: a removed node leaves no proof to its number, and after its override no lock is taken beside it" {
+	cluster 3 --bmc --set 'POWER_ON_AFTER_FENCE no'
+	nodes power off c
+	await a '.members == ["a", "b"] and .lost == []'
+	apply '/^NODE_NAME c/,$d'
+	await a '.config.in_force and (.nodes | length) == 2'
+	apply '$a NODE_NAME d\nHEARTBEAT_IP 10.13.1.4\nHEARTBEAT_IP 10.13.2.4'
+	await a '.config.in_force and .nodes[2].node == 3'
+	nodes is a '.nodes[2].proof.processes != "power"'
+	apply '/^NODE_NAME d/,$d'
+	await a '.config.in_force and (.nodes | length) == 2 and .replicas == .members'
+	nodes power off a b
+	nodes power on c
+	await c '.arbiters[0].state != "unknown"'
+	printf '%s\n' a b | on c holdfast cluster override
+	on c holdfast lock run db -- true
+	nodes power off c
+	nodes power on a b
+	members a b
+	await a '.arbiters[0].why // "" | test("another history")'
+	eventually lockd_is a '.state == "active"'
+	run ! on a holdfast lock run --wait 2 other -- touch "$PWD/ran"
+	[ ! -e ran ]
+}

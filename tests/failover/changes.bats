@@ -40,6 +40,20 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	started 'db a'
 }
 
+@test "a node is not removed while a package may have left something there" {
+	printf '%s\n' '#!/bin/sh' '[ "$1" != stop ]' >stubborn
+	chmod 755 stubborn
+	package q 'package_type multi_node' 'copies 1' "external_script $PWD/stubborn"
+	runs_on a q
+	on a cmhaltnode -f || true
+	whole b
+	run ! conf_try b '/^NODE_NAME a/,/^NODE_NAME b/c NODE_NAME b\nNODE_ID 2'
+	echo '#!/bin/sh' >stubborn
+	on a cmrunnode
+	whole a b
+	[[ $output == *"package q may have left something there"* ]]
+}
+
 @test "S5: a node that starts alone learns what a halted one has detached since" {
 	package db
 	runs_on a db

@@ -54,7 +54,10 @@ is_past() { [ "$(now)" -gt "$1" ]; }
 	eventually is_doubted
 	run ! op a package-move 'name: "db"'
 	[[ $output == *"has nowhere to go"*"lock disk"* ]]
+	run ! on a holdfast package detach --timeout 2 a
 	nodes back lock a b c
+	lacking ''
+	on a holdfast package detach --preview a
 	eventually op a package-move 'name: "db", node: "b"'
 	runs_on b db
 	started 'db a,db b'
