@@ -7,14 +7,18 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/magic.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <unistd.h>
 
 enum { LINKS_MAX = 40, OWN_MAX = 32 };
 
 #define OTHERS_WRITE (S_IWGRP | S_IWOTH)
+#define WITHOUT_LINK "name a path without that link"
+#define MOUNTED_NOSYMFOLLOW 0x2000 /* in f_flags, statfs(2); glibc 2.36 has no name for it */
 
 /* On the way from / to the file. */
 struct walk {
@@ -24,6 +28,7 @@ struct walk {
 	int folder;
 	unsigned links;
 	int allows_foreign; /* folders of other users */
+	int is_for_mount;   /* see trust_mount_check() */
 	/* This program, and each folder on the way to it: who can write there has changed it already. */
 	char own_way[PATH_MAX];
 	struct own {
@@ -57,12 +62,16 @@ static mode_t writable_by(const struct walk *walk, const struct stat *st)
 	return others;
 }
 
-/* The command that mends it goes behind the error. Half a path would be another file. */
+/* The command that mends it goes behind the error. Half a path would be another file, and a user may have put shell
+ * commands into the name. */
 static int mend(struct err *err, const char *command, const char *name)
 {
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+				    "0123456789/._-+,:@=";
 	int length = snprintf(err->next, sizeof err->next, "run: %s %s", command, name);
 
-	if (length < 0 || (size_t)length >= sizeof err->next)
+	if (length < 0 || (size_t)length >= sizeof err->next || name[strspn(name, plain)] ||
+	    name[0] == '-')
 		snprintf(err->next, sizeof err->next, "run %s on it", command);
 	return err->rc;
 }
@@ -162,6 +171,25 @@ static int folder_enter(struct walk *walk, const char *name, struct err *err)
 	return walk->allows_foreign ? 0 : folder_judge(walk, err);
 }
 
+static int is_on_root_mount(int fd)
+{
+	struct statx its, root;
+
+	return statx(fd, "", AT_EMPTY_PATH, STATX_MNT_ID, &its) == 0 &&
+	       statx(AT_FDCWD, "/", 0, STATX_MNT_ID, &root) == 0 && its.stx_mask & STATX_MNT_ID &&
+	       its.stx_mnt_id == root.stx_mnt_id;
+}
+
+/* Whoever can write a disk chooses the owners of the links on it. */
+static int is_on_foreign_disk(const struct walk *walk, int link)
+{
+	struct statfs fs;
+
+	if (fstatfs(link, &fs) != 0 || fs.f_flags & MOUNTED_NOSYMFOLLOW)
+		return 1;
+	return walk->is_for_mount && fs.f_type != TMPFS_MAGIC && !is_on_root_mount(link);
+}
+
 /* What the link says comes before the rest. */
 static int link_follow(struct walk *walk, int link, const char *name, struct err *err)
 {
@@ -174,10 +202,12 @@ static int link_follow(struct walk *walk, int link, const char *name, struct err
 		return failed(walk, errno, err);
 	if (length == PATH_MAX || ++walk->links > LINKS_MAX)
 		return failed(walk, length == PATH_MAX ? ENAMETOOLONG : ELOOP, err);
-	if (!owner_ok(walk, &st)) {
-		snprintf(shown, sizeof shown, "%s/%s", walk->real, name);
+	snprintf(shown, sizeof shown, "%s/%s", walk->real, name);
+	if (!owner_ok(walk, &st))
 		return foreign("this link ", shown, &st, err);
-	}
+	if (is_on_foreign_disk(walk, link))
+		return err_set(err, RC_CONFIG, WITHOUT_LINK,
+			       "%s: this link lies on a disk that others may have written", shown);
 	/* The owner of a folder can rename root's links in it. */
 	if (walk->allows_foreign && folder_judge(walk, err))
 		return err->rc;
@@ -260,7 +290,7 @@ static int walk_begin(struct walk *walk, const char *path, struct err *err)
 	walk->path = path;
 	walk->folder = -1;
 	walk->links = 0;
-	walk->allows_foreign = 0;
+	walk->allows_foreign = walk->is_for_mount = 0;
 	own_find(walk);
 	if (!path[0])
 		return failed(walk, ENOENT, err);
@@ -369,7 +399,7 @@ int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, st
 		snprintf(err->next, sizeof err->next,
 			 "if it lies in a former mount point, chattr -i that");
 	if (rc == RC_CONFIG) {
-		snprintf(err->next, sizeof err->next, "name a path without that link");
+		snprintf(err->next, sizeof err->next, WITHOUT_LINK);
 		errno = ELOOP;
 	}
 	return -1;
@@ -395,4 +425,22 @@ int trust_parent_open(const char *path, int makes, enum trust_way *foreign, cons
 	/* The dot makes the walk judge the folder itself. */
 	snprintf(way, sizeof way, "%.*s.", (int)length, path);
 	return trust_folder_open(way, makes ? 0755 : 0, foreign, err);
+}
+
+int trust_mount_check(const char *path, struct err *err)
+{
+	char name[NAME_MAX + 1];
+	struct walk walk;
+	struct err why;
+	struct stat st;
+	int rc = walk_begin(&walk, path, &why);
+
+	walk.allows_foreign = walk.is_for_mount = 1;
+	if (rc == 0)
+		rc = folder_enter(&walk, NULL, &why);
+	while (rc == 0 && !is_at_end(walk.rest))
+		rc = walk_step(&walk, name, &st, &why);
+	if (walk.folder >= 0)
+		close(walk.folder);
+	return rc == RC_CONFIG ? err_set(err, rc, WITHOUT_LINK, "%s", why.text) : 0;
 }

@@ -9,6 +9,7 @@
  * such as /tmp may be open to all, because nobody can replace what others have there.
  * The way is walked one folder after the other, by descriptors, so that what was judged is what is
  * opened. The folders of this program are not checked: whoever can write there controls it anyway.
+ * No link is followed on a mount with the option nosymfollow.
  * If the caller is not root, the caller's own files may be group-writable.
  */
 #ifndef HOLDFAST_TRUST_H
@@ -47,5 +48,9 @@ int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, st
  * *name (if not NULL) is the last word of the path, for openat(2). */
 int trust_parent_open(const char *path, int makes, enum trust_way *foreign, const char **name,
 		      struct err *err);
+
+/* May root mount on this path, or from it? Its links must be root's, and lie on the root file system or in memory: any other
+ * disk may be a shared one. The path need not exist. Returns 0 or RC_CONFIG. */
+int trust_mount_check(const char *path, struct err *err);
 
 #endif

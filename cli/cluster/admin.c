@@ -108,15 +108,19 @@ int admin_write(struct admin *admin, const char *path, const void *data, size_t 
 	return rc;
 }
 
-int admin_create(struct admin *admin, const char *path, int flags, mode_t mode)
+int admin_create(struct admin *admin, const char *path, int replaces, mode_t mode)
 {
 	const char *name;
+	struct stat st;
 	const int folder = parent_open(admin, path, &name);
 	int fd;
 
 	if (folder < 0)
 		return -1;
-	fd = openat(folder, name, flags | O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, mode);
+	/* A file that a user has placed there would stay his. */
+	if (replaces && fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(st.st_mode))
+		unlinkat(folder, name, 0);
+	fd = openat(folder, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, mode);
 	if (fd < 0)
 		ADMIN_FAIL(admin, RC_CONFIG, "name another file", "%s: %s", path, strerror(errno));
 	close(folder);

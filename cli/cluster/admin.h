@@ -48,8 +48,9 @@ int admin_consent(struct admin *admin, const char *question);
 /* Replace a plain file, or make it; mode 0600. */
 int admin_write(struct admin *admin, const char *path, const void *data, size_t bytes);
 
-/* Open a file for output; `flags` is O_TRUNC or O_EXCL. -1 with admin->err. Neither follows another user's link. */
-int admin_create(struct admin *admin, const char *path, int flags, mode_t mode);
+/* Make a new file for output, and open it; if `replaces`, in the place of a plain one. -1 with admin->err.
+ * Neither function follows another user's link. */
+int admin_create(struct admin *admin, const char *path, int replaces, mode_t mode);
 
 /* RC_CONFIG if a cluster was asked for (else NULL), and this node is in another. */
 int admin_cluster_check(struct admin *admin, const char *own, const char *asked);

@@ -130,7 +130,7 @@ static int make(struct admin *admin)
 				.is_quiet = !path };
 	if (files_read(admin))
 		return admin->err.rc;
-	fd = path ? admin_create(admin, path, O_EXCL, is_script ? 0700 : 0600) : STDOUT_FILENO;
+	fd = path ? admin_create(admin, path, 0, is_script ? 0700 : 0600) : STDOUT_FILENO;
 	if (fd < 0)
 		return admin->err.rc;
 	out = path ? fdopen(fd, "w") : stdout;

@@ -2,7 +2,6 @@
  *
  * cmviewconf.c - show the configuration in force, with its defaults and without secrets.
  */
-#include <fcntl.h>
 #include <unistd.h>
 
 #include "base/timing_cluster.h"
@@ -129,7 +128,7 @@ static void value_show(struct output *out, int indent, const char *key, json_t *
 
 static int output_redirect(struct admin *admin)
 {
-	int fd = admin_create(admin, path, O_TRUNC, 0644);
+	int fd = admin_create(admin, path, 1, 0644);
 
 	if (fd < 0)
 		return admin->err.rc;

@@ -95,6 +95,14 @@ static int is_exposed(const char *directory)
 	return way == TRUST_WAY_FOREIGN;
 }
 
+/* Ask when all that starts before is mounted. */
+static int links_check(const char *source, const char *directory, struct err *err)
+{
+	if (source[0] == '/' && source[1] != '/' && trust_mount_check(source, err))
+		return err->rc;
+	return trust_mount_check(directory, err);
+}
+
 static int exposed_refuse(const char *directory, const char *what, struct err *err)
 {
 	return err_set(
@@ -412,6 +420,8 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 
 	if (taken_read(keeper, resource, &taken) && mounted_at(taken.point, stack))
 		return check(keeper, resource, err);
+	if (links_check(resource->name, resource->fs.directory, err))
+		return err->rc;
 	folder = trust_folder_open(resource->fs.directory, 0755, &way, err);
 	if (folder < 0)
 		return err->rc;
@@ -545,7 +555,8 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 
 	if (!device || !directory)
 		return 0;
-	if (agent_point_check(directory, 0, err) || agent_point_check(directory, 1, err))
+	if (links_check(device, directory, err) || agent_point_check(directory, 0, err) ||
+	    agent_point_check(directory, 1, err))
 		return RC_UNSUPPORTED;
 	if (name_resolve(keeper, device, source, err))
 		return err->rc;

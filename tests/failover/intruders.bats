@@ -69,6 +69,33 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	inside mountpoint "$R/new"
 }
 
+@test "whoever writes a disk cannot lead a mount onto root's folder, nor from it" {
+	folders
+	mkdir "$T/disk"
+	ln -s "$R" "$T/disk/wal"
+	mkfs.ext4 -q -d "$T/disk" "$T/image" 8M
+	inside mkdir "$R.disk"
+	inside mount -o loop "$T/image" "$R.disk" || skip "needs loop devices"
+	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R.disk/wal"
+	await 'halted * ended*a disk that others may have written*'
+	start "fs_name $R.disk/wal" 'fs_mount_opt "-o bind"' "fs_directory $R.export"
+	await 'halted * ended*a disk that others may have written*'
+	start 'agent_name fs' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter device none' \
+		"agent_parameter directory $R.disk/wal" 'agent_parameter fstype tmpfs'
+	await 'halted * ended*a disk that others may have written*'
+	inside mount -o remount,nosymfollow "$R.disk"
+	run -1 validate "script_log_file $R.disk/wal/log"
+	inside umount "$R.disk"
+}
+
+@test "no command is offered with a name that a user has chosen for the shell" {
+	folders
+	inside install -d -m 1777 "$R.sticky"
+	as_user touch "$R.sticky/x;id"
+	run -1 validate "external_script \"$R.sticky/x;id\""
+	[[ $output == *'run chown root on it'* ]]
+}
+
 @test "a mount point that becomes a link at the last moment is not followed" {
 	folders
 	script mount "mv $U/wal $U/moved" "ln -s $R $U/wal" 'exec /bin/mount "$@"'
