@@ -69,8 +69,8 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 			 member_text(package, "by_hand"), is_ending ? " --stop" : "");
 		return text;
 	}
-	if (member_text(package, "awaits")[0])
-		return packages_proof_wait(admin, member_text(package, "awaits"), text, size);
+	if (package_proof_wait(admin, package, text, size))
+		return text;
 	if (member_is(package, "state", "starting")) {
 		package_reason(package, 0, text, size);
 		if (text[0])

@@ -87,6 +87,7 @@ static int why(struct admin *admin)
 	json_t *survey = packages_named(admin, &name, 1), *answer = NULL;
 	const json_t *package = member_named(survey, "packages", name);
 	const int is_promotable = member_is(package, "type", "promotable");
+	char wait[256];
 	int rc;
 
 	if (survey)
@@ -99,6 +100,8 @@ static int why(struct admin *admin)
 		rc = scores_add(admin, survey, package, json_object_get(answer, "nodes"));
 	if (rc == 0)
 		nodes_show(&admin->out, json_object_get(answer, "nodes"), is_promotable);
+	if (rc == 0 && package_proof_wait(admin, package, wait, sizeof wait))
+		output_line(&admin->out, STYLE_WARN, "%s: %s.", name, wait);
 	json_decref(answer);
 	json_decref(survey);
 	return rc;

@@ -388,7 +388,7 @@ static enum means means_find(struct admin *admin, const char *node, int64_t *ms)
 	return conf.nodes[n].has_power ? MEANS_DEVICE : *ms ? MEANS_WATCHDOG : MEANS_OPERATOR;
 }
 
-const char *packages_proof_wait(struct admin *admin, const char *node, char *text, size_t size)
+static const char *proof_wait(struct admin *admin, const char *node, char *text, size_t size)
 {
 	int64_t ms;
 	const enum means means = means_find(admin, node, &ms);
@@ -405,6 +405,29 @@ const char *packages_proof_wait(struct admin *admin, const char *node, char *tex
 		snprintf(text, size, "waits until %s is %s", node,
 			 means == MEANS_DEVICE ? "fenced" : "proven to be off");
 	return text;
+}
+
+const char *package_proof_wait(struct admin *admin, const json_t *package, char *text, size_t size)
+{
+	const json_t *copy;
+	size_t i;
+
+	if (member_text(package, "awaits")[0])
+		return proof_wait(admin, member_text(package, "awaits"), text, size);
+	if (member_count(package, "on") || !member_is_true(package, "auto_run") ||
+	    (!admin->status && admin_look(admin)))
+		return NULL;
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		const char *node = member_text(copy, "name");
+
+		if (!member_has(admin->status, "members", node) ||
+		    !member_has(admin->status, "lost", node))
+			continue;
+		snprintf(text, size,
+			 "%s is back, and waits until the end of its former boot is proven", node);
+		return text;
+	}
+	return NULL;
 }
 
 /* The planner says "fence" for any proof. */

@@ -69,8 +69,8 @@ void package_reason(const json_t *package, int of_failures, char *text, size_t s
 /* The cluster file in force, without secrets. */
 int packages_conf_fetch(struct admin *admin, struct cluster_conf *conf);
 
-/* What a start waits for while this node is lost, in words. Returns `text`. */
-const char *packages_proof_wait(struct admin *admin, const char *node, char *text, size_t size);
+/* The proof that the start of this package waits for, in words. Returns `text`, or NULL if it waits for none. */
+const char *package_proof_wait(struct admin *admin, const json_t *package, char *text, size_t size);
 
 /* The `steps` of an answer, and its `stranded`. */
 void steps_tell(struct admin *admin, const json_t *answer);

@@ -104,6 +104,13 @@ packages() {
 	cluster_file 'FENCE_LEVEL 1 bmc'
 	run -0 holdfast package list
 	[[ $output == *'waits until a is fenced' ]]
+	answer package-why '{nodes: [{name: "b", chosen: true, why: "so"}]}'
+	run -0 holdfast package why db
+	[[ $output == *'db: waits until a is fenced.' ]]
+	packages '{name: "db", state: "lost", on: [], auto_run: true, nodes: [{name: "a"}]}'
+	answer status "$(jq '.lost = ["a"]' a.status)"
+	run -0 holdfast package list
+	[[ $output == *'a is back, and waits until the end of its former boot is proven' ]]
 }
 
 @test "the parameters of an agent are checked against its metadata, if it is trusted" {
