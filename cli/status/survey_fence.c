@@ -133,6 +133,12 @@ static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, stru
 		return GRADE_BROKEN;
 	if (is_recent(e->conf, past->tried_s))
 		return is_recent(e->conf, past->success_s) ? GRADE_PROVEN : GRADE_ANSWERS;
+	if (e->testers_count && !tester) {
+		snprintf(fault->text, sizeof fault->text,
+			 "no node answers that could have tested it");
+		fault->next = "bring another node back";
+		return GRADE_UNTESTED;
+	}
 	snprintf(fault->text, sizeof fault->text, "a device %s%s%s",
 		 past->tried_s ? "was last tested longer ago than FENCE_TEST_AGE"
 			       : "was never tested",

@@ -17,6 +17,19 @@ static const json_t *report_at(const struct survey *survey, size_t index)
 	return member_is(report, "state", "halted") ? NULL : report;
 }
 
+/* Without quorum a dead node stays a member. */
+static int is_gone(const struct survey *survey, const json_t *peer)
+{
+	const json_t *link;
+	size_t i;
+
+	json_array_foreach (json_object_get(peer, "channels"), i, link) {
+		if (!member_is(link, "state", "down"))
+			return 0;
+	}
+	return !member_is_true(survey->cluster, "quorate");
+}
+
 /* Only links between members count. That a node is down is said once, and not for each channel. */
 static void channel_look(struct survey *survey, const char *name)
 {
@@ -31,7 +44,7 @@ static void channel_look(struct survey *survey, const char *name)
 		json_array_foreach (json_object_get(report, "nodes"), i, peer) {
 			const json_t *link = member_named(peer, "channels", name);
 
-			if (!link ||
+			if (!link || is_gone(survey, peer) ||
 			    !member_has(survey->cluster, "members", member_text(peer, "name")) ||
 			    !member_has(survey->cluster, "members", member_text(report, "name")))
 				continue;
@@ -49,7 +62,7 @@ static void channel_look(struct survey *survey, const char *name)
 	}
 	if (!bad) {
 		survey_part(survey, "channel", name, links ? "up" : "idle", "%s",
-			    links ? "between all members" : "there is no other member");
+			    links ? "between all members" : "no other member is heard");
 		return;
 	}
 	survey_part(survey, "channel", name, down == links ? "down" : "degraded",

@@ -108,6 +108,16 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 	[[ $output != *'confirm a,b'* ]]
 }
 
+@test "a node that is gone is one cause: its channels are none, and its fence tests are not denied" {
+	sed -i '/^HEARTBEAT_IP 10.0.0.1/a FENCE_LEVEL 1 bmc' "$dir/cluster.conf"
+	printf '%s\n' 'FENCE_DEVICE bmc' 'FENCE_AGENT fence_testing' >>"$dir/cluster.conf"
+	echo '{"records": []}' >"$dir/a.fences"
+	canned '.quorate = false | .why = "a waits for b" | .nodes[0].has_power = true | .nodes[].channels[].state = "down"'
+	rm "$dir/b.status"
+	says UNPROTECTED 'a waits for b'
+	[[ $output == *'no node answers that could have tested it'* && $output != *'check cables'* ]]
+}
+
 @test "without quorum, and without clusterd" {
 	canned '.quorate = false | .why = "a waits for b; start it"'
 	says UNPROTECTED 'a waits for b' 'next: start it'
