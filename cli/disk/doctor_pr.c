@@ -21,6 +21,7 @@ static void ability_tell(struct doctor *doctor, const struct pr_ability *ability
 	const struct pr_capabilities *can = &ability->capabilities;
 	json_t *members = json_object();
 	const char *lacks = ability->lacks[0] ? ability->lacks : "none";
+	const int forgets = ability->has_capabilities && !can->persists;
 
 	object_put_boolean(&doctor->report.out, members, "scsi", 1);
 	object_put_text(&doctor->report.out, members, "lacks", lacks);
@@ -32,10 +33,9 @@ static void ability_tell(struct doctor *doctor, const struct pr_ability *ability
 				   can->all_target_ports);
 	}
 	report_find(&doctor->report, "reservations", ability->can_eject ? REPORT_GOOD : REPORT_NOTE,
-		    members, NULL, "lacks %s%s; %u keys registered, %s", lacks,
-		    ability->has_capabilities && !can->persists
-			    ? ", APTPL (a power loss of the target forgets all)"
-			    : "",
+		    members, NULL, "lacks %s%s%s; %u keys registered, %s",
+		    forgets ? ability->lacks : lacks, forgets && ability->lacks[0] ? ", " : "",
+		    forgets ? "APTPL (a power loss of the target forgets all)" : "",
 		    ability->keys_count, ability->is_held ? "reserved" : "not reserved");
 }
 
