@@ -280,6 +280,8 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 			it->state = ITEM_DOWN;
 		if (call == CALL_CHECK)
 			it->check_at = core->now;
+		/* S5: it may have taken an address's lifetime, and the order may change before it is repeated. */
+		it->is_half_detached |= call == CALL_DETACH;
 		return;
 	}
 	it->vanished = 0;
@@ -498,7 +500,8 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 
 		if (it->call)
 			core->wake = mono_min(core->wake, it->until);
-		if (it->state == (it->is_off ? ITEM_DOWN : ITEM_UP))
+		if (it->state == (it->is_off ? ITEM_DOWN : ITEM_UP) ||
+		    (it->wish != it->wish_done && !it->is_off && keep_waits_for_script(core, i)))
 			it->wish_done = it->wish;
 	}
 }

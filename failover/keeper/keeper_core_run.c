@@ -204,7 +204,7 @@ static void start_time_look(struct keeper_core *core)
 
 /* ---- running ---- */
 
-/* Does a restart of `item` rely on `earlier`? What has not begun yet counts only if it is a mount: an address may be
+/* Does a restart of `item` rely on `earlier`? What has not begun yet counts only if it may be a mount: an address may be
  * deferred, and a script may call cmrunserv. */
 static int relies_on(const struct keeper_core *core, unsigned item, unsigned earlier)
 {
@@ -212,7 +212,21 @@ static int relies_on(const struct keeper_core *core, unsigned item, unsigned ear
 	const enum resource_kind kind = keep_kind(core, earlier);
 
 	return !kind_is_device(keep_kind(core, item)) && !kind_is_script(kind) && !it->is_off &&
-	       (it->has_started || it->call || kind == RESOURCE_FILE_SYSTEM);
+	       (it->has_started || it->call || kind == RESOURCE_FILE_SYSTEM ||
+		restarts_what_follows(core, earlier));
+}
+
+int keep_waits_for_script(const struct keeper_core *core, unsigned item)
+{
+	int has_script = 0;
+
+	for (unsigned i = 1; i < item; i++) {
+		has_script |= kind_is_script(keep_kind(core, i)) &&
+			      core->items[i].call == CALL_START;
+		if (has_script && restarts_what_follows(core, i))
+			return 1;
+	}
+	return 0;
 }
 
 void keep_check_before(struct keeper_core *core, unsigned item)

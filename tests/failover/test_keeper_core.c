@@ -499,6 +499,11 @@ static void a_detach_that_failed_is_undone_too(void **state)
 	THEN(tell(COPY_RUNNING, PROVEN_ALL), "attach1");
 	THEN(DONE(1), "");
 	assert_false(keep_is_unleased(&core));
+	/* And one whose process has vanished after it was called off. */
+	running(ADDRESS, 1);
+	THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
+	tell(COPY_RUNNING, PROVEN_ALL);
+	THEN(ends(1, OUTCOME_VANISHED), "attach1");
 }
 
 static void a_check_is_no_attach(void **state)
@@ -607,6 +612,14 @@ static void a_restart_waits_for_fresh_checks(void **state)
 	begin("external_pre_script /e\n" DISK SERVICE, 1, PROVEN_ALL);
 	THEN(LOCK(LOCK_HELD), "start1");
 	THEN(wish(3, 1), "");
+	/* So is an agent. The script gets its answer, or each would wait for the other. */
+	begin(SCRIPT AGENT SERVICE, 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	THEN(step((struct keep_event){ .kind = KEEP_WISH, .item = 3, .is_to_run = 1, .wish = 7 }),
+	     "");
+	assert_int_equal(core.items[3].wish_done, 7);
+	THEN(DONE(1), "start2");
+	THEN(DONE(2), "start3");
 	/* What is detached already is checked too. */
 	running(DISK SERVICE "service_restart 1\n", 1);
 	THEN(DIES(2), "stop2");
