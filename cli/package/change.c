@@ -116,6 +116,13 @@ static int is_up(const json_t *package, const char *node)
 	       package_has_copy(package, node, "promoted");
 }
 
+/* S1: a lost copy may still run. NULL stands for any node. */
+static int may_run(const json_t *package, const char *node)
+{
+	return package_has_copy(package, node, "lost") ||
+	       (node ? member_has(package, "on", node) : member_count(package, "on") > 0);
+}
+
 static int is_reached(const json_t *package, const json_t *former, enum change_goal goal)
 {
 	if (goal == GOAL_SETTLED)
@@ -125,13 +132,13 @@ static int is_reached(const json_t *package, const json_t *former, enum change_g
 	if (goal == GOAL_NO_FAULT)
 		return !member_is(package, "state", "failed");
 	for (unsigned i = 0; i < change_given.nodes_count; i++)
-		if (goal == GOAL_DOWN ? member_has(package, "on", change_given.nodes[i])
+		if (goal == GOAL_DOWN ? may_run(package, change_given.nodes[i])
 				      : !is_up(package, change_given.nodes[i]))
 			return 0;
 	if (change_given.nodes_count)
 		return 1;
 	if (goal == GOAL_DOWN)
-		return member_count(package, "on") == 0;
+		return !may_run(package, NULL);
 	return is_up(package, NULL) &&
 	       (goal == GOAL_UP ||
 		!json_equal(json_object_get(package, "on"), json_object_get(former, "on")));

@@ -94,6 +94,13 @@ packages() {
 	[[ $output =~ db\ +unknown\ +halting\ +b.*vip\ +down\ +halted ]]
 }
 
+@test "S1: a package is not stopped while a copy is lost" {
+	packages '{name: "db", state: "lost", on: [], nodes: [{name: "a", state: "lost"}]}'
+	answer package-stop '{}'
+	run -1 holdfast package stop db
+	[[ $output == *'db is lost'* ]]
+}
+
 @test "the list tells which proof a takeover waits for" {
 	packages '{name: "db", status: "unknown", state: "lost", on: [], awaits: "a"}'
 	run -0 holdfast package list
