@@ -176,15 +176,23 @@ static void foreign_advise(struct admin *admin, const struct cluster_conf *now,
 			next->guards[g].lock, next->guards[g].url);
 }
 
+int check_look(struct admin *admin, struct check *check)
+{
+	if (admin_look(admin))
+		return admin->err.rc;
+	snprintf(check->replaces, sizeof check->replaces, "%s",
+		 member_text(json_object_get(admin->status, "config"), "hash"));
+	return 0;
+}
+
 int check_submit(struct admin *admin, const struct check *check, int is_preview, json_t **answer)
 {
-	const char *hash = member_text(json_object_get(admin->status, "config"), "hash");
 	mono_t deadline = admin_deadline(admin);
 
 	for (;;) {
 		int rc = admin_ask(admin, 0, "apply",
 				   json_pack("{s:s, s:s, s:b}", "text", check->draft.text,
-					     "replaces", hash, "preview", is_preview),
+					     "replaces", check->replaces, "preview", is_preview),
 				   answer);
 
 		if (rc != RC_BUSY || mono_reached(clock_now(), deadline))
@@ -210,7 +218,7 @@ static int change_check(struct admin *admin, struct check *check)
 {
 	struct err why;
 
-	if (admin_look(admin))
+	if (check_look(admin, check))
 		return admin->err.rc;
 	check->is_halted = check_all_halted(admin);
 	if (check->is_halted) {

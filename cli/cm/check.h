@@ -16,6 +16,7 @@ struct check {
 	/* The results. */
 	struct cluster_file draft;   /* with all NODE_IDs */
 	struct cluster_file applied; /* without a name if there is none */
+	char replaces[32];	     /* the hash of `applied` */
 	int is_same, has_new_disks;
 	int is_halted; /* all nodes are, so no coordinator has judged it */
 };
@@ -23,7 +24,10 @@ struct check {
 /* If it differs from an applied file, the coordinator has judged it, and admin->status is filled. */
 int check_run(struct admin *admin, struct check *check);
 
-/* The op "apply", repeated while another change is under way. */
+/* admin_look(), and note which file the change replaces. This node may get a newer one before the change is submitted. */
+int check_look(struct admin *admin, struct check *check);
+
+/* After check_look(): the op "apply", repeated while another change is under way. */
 int check_submit(struct admin *admin, const struct check *check, int is_preview, json_t **answer);
 
 /* Wait until all members have the file with this hash in force. */

@@ -115,6 +115,24 @@ static int meeting_hold(struct admin *admin, nodes_t removed, int (*work)(struct
 	return rc ? why.rc : 0;
 }
 
+/* S3: this node has the file already. Only a view knows whether the cluster has a newer one. */
+static int sameness_prove(struct admin *admin)
+{
+	return check_submit(admin, &check, 1, NULL) ?: change(admin);
+}
+
+static int same_apply(struct admin *admin)
+{
+	if (check_look(admin, &check))
+		return admin->err.rc;
+	if (check_all_halted(admin))
+		return meeting_hold(admin, 0, sameness_prove);
+	return ADMIN_FAIL(admin, RC_STATE, "start it with cmruncl or cmrunnode, and try again",
+			  "this node has that file, but without quorum it cannot know whether "
+			  "cluster %s has a newer one",
+			  check.draft.conf.name);
+}
+
 static int cluster_apply(struct admin *admin)
 {
 	check.shows_chain = cm_given.is_verbose;
@@ -138,7 +156,10 @@ static int cluster_apply(struct admin *admin)
 		return admin->err.rc;
 	if (member_is_true(admin->status, "quorate"))
 		return change(admin);
-	if (!member_number(admin->status, "epoch") && setup_found(admin, &check.draft))
+	/* A clusterd that has restarted while it was halted tells no epoch. */
+	if (member_number(admin->status, "epoch") || member_is(admin->status, "state", "halted"))
+		return same_apply(admin);
+	if (setup_found(admin, &check.draft))
 		return admin->err.rc;
 	admin_say(admin, "done", "The configuration is applied. Start the cluster: cmruncl");
 	return 0;

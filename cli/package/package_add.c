@@ -245,7 +245,7 @@ static int disks_guard(struct admin *admin, const struct package *package)
 	if (package->type != PACKAGE_FAILOVER)
 		return ADMIN_FAIL(admin, RC_CONFIG, NULL,
 				  "--disk is for a package that runs on one node");
-	if (admin_look(admin) || draft_fetch(admin, &check.draft, NULL))
+	if (check_look(admin, &check) || draft_fetch(admin, &check.draft, NULL))
 		return admin->err.rc;
 	if (check.draft.text[check.draft.bytes - 1] != '\n')
 		draft_add(&check.draft, "\n");

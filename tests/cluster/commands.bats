@@ -168,6 +168,21 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	members a
 }
 
+@test "S3: a halted node that has missed a change neither undoes it, nor calls its own file applied" {
+	cluster 2 "${calm[@]}"
+	on b cmgetconf "$PWD/old.conf"
+	on b cmhaltnode
+	sed s/120s/121s/ old.conf >new.conf
+	on a cmapplyconf -f --timeout 120 -C "$PWD/new.conf"
+	run ! on b cmapplyconf -f --timeout 120 -C "$PWD/old.conf"
+	[[ $output == *'cannot know whether'* ]]
+	on a cmhaltnode
+	run ! on b cmapplyconf -f --timeout 120 -C "$PWD/old.conf"
+	[[ $output == *'has changed meanwhile'* ]]
+	await b '.timing.stop_ms == 121000'
+	on b cmapplyconf -f --timeout 120 -C "$PWD/new.conf" | grep 'in force on a, b'
+}
+
 @test "a running cluster gets a node and another lock disk, and loses a node; numbers stay" {
 	cluster 2 --spares 1 "${calm[@]}"
 	on b cmgetconf "$PWD/old.conf"
