@@ -238,11 +238,13 @@ void arbiter_core_step(struct arbiter_core *core, const struct arbiter_facts *fa
 
 		if (arbiter->is_busy && mono_reached(facts->now, arbiter->late_at))
 			arbiter->health = ARBITER_BAD;
-		if (arbiter->told != arbiter->health)
+		if (arbiter->told != arbiter->health ||
+		    (arbiter->other_epoch && !arbiter->has_told_history))
 			action_add(out,
 				   arbiter->health == ARBITER_GOOD ? ARBITER_WORKS : ARBITER_FAILS,
 				   arbiter);
 		arbiter->told = arbiter->health;
+		arbiter->has_told_history = arbiter->other_epoch != 0;
 		arbiter->was_in_view |= is_among(&facts->view->settings, arbiter->identity);
 		if (!is_among(&facts->view->settings, arbiter->identity) &&
 		    !is_among(facts->wanted, arbiter->identity) && retire(arbiter, facts, out)) {

@@ -76,6 +76,7 @@ enum arbiter_health { ARBITER_UNTRIED, ARBITER_GOOD, ARBITER_BAD };
 struct arbiter {
 	uint64_t identity;
 	enum arbiter_health health, told;
+	int has_told_history; /* of other_epoch; it may have been failing before, for another reason */
 	int was_in_view;
 	int is_busy, is_writing;
 	int is_read;	/* its last request was a read that succeeded */

@@ -257,6 +257,28 @@ static void arbiter_teaches_no_other_history(void **state)
 	assert_false(learns_forced(pair.epoch, pair.creation + 1));
 }
 
+/* S12: locks are refused only when that is told. */
+static void other_history_is_told_of_an_arbiter_that_failed_before(void **state)
+{
+	struct view view = pair;
+	const struct arbiter_facts facts = { .view = &view };
+	struct arbiter_core core;
+	struct arbiter_out out;
+
+	(void)state;
+	view.settings.arbiters[0] = 31;
+	arbiter_core_init(&core, 1, 2000);
+	arbiter_core_step(&core, &facts, &out);
+	core.arbiters[0].health = ARBITER_BAD;
+	arbiter_core_step(&core, &facts, &out);
+	core.arbiters[0].other_epoch = VIEW_ERA_EPOCHS;
+	arbiter_core_step(&core, &facts, &out);
+	assert_int_equal(out.count, 1);
+	assert_true(out.actions[0].kind == ARBITER_FAILS && out.actions[0].has_other_history);
+	arbiter_core_step(&core, &facts, &out);
+	assert_int_equal(out.count, 0);
+}
+
 /* A forced view also succeeds the one that it was forced from. It is not the decision of the next epoch. */
 static void arbiter_teaches_no_view_under_another_epoch(void **state)
 {
@@ -817,6 +839,7 @@ int main(void)
 		cmocka_unit_test(peer_with_a_later_view_renews_no_lease),
 		cmocka_unit_test(unsaved_decision_keeps_its_proposers),
 		cmocka_unit_test(arbiter_teaches_no_other_history),
+		cmocka_unit_test(other_history_is_told_of_an_arbiter_that_failed_before),
 		cmocka_unit_test(arbiter_teaches_no_view_under_another_epoch),
 		cmocka_unit_test(wanted_arbiter_teaches_no_view),
 		cmocka_unit_test(evicted_node_has_no_quorum),
