@@ -95,7 +95,7 @@ static int is_exposed(const char *directory)
 	return way == TRUST_WAY_FOREIGN;
 }
 
-/* Ask when all that starts before is mounted. */
+/* Validation finds the links of this machine. Those of a shared disk show only at the start. */
 static int links_check(const char *source, const char *directory, struct err *err)
 {
 	if (source[0] == '/' && source[1] != '/' && trust_mount_check(source, err))
@@ -150,7 +150,7 @@ int file_system_agent_validate(const struct resource *resource, struct err *err)
 {
 	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
 
-	return directory ? agent_point_check(directory, 0, err) : 0;
+	return !directory ? 0 : agent_point_check(directory, 0, err) ?: trust_mount_check(directory, err);
 }
 
 /* The mark. A file system that has failed may not even tell where its directory is. */
@@ -305,7 +305,8 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 			       resource->fs.directory);
 	if (path_is_needed(resource->name) && is_exposed(resource->fs.directory))
 		return exposed_refuse(resource->fs.directory, "a mount that has no device", err);
-	if (storage_owner_check(keeper, resource->name, err) ||
+	if (links_check(resource->name, resource->fs.directory, err) ||
+	    storage_owner_check(keeper, resource->name, err) ||
 	    file_system_source_check(keeper, resource->name, resource->fs.mount_options, err))
 		return err->rc;
 	/* What starts before it may bring its source. */

@@ -83,6 +83,7 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	start 'agent_name fs' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter device none' \
 		"agent_parameter directory $R.disk/wal" 'agent_parameter fstype tmpfs'
 	await 'halted * ended*a disk that others may have written*'
+	run -1 validate 'fs_name none' 'fs_type tmpfs' "fs_directory $R.disk/wal"
 	inside mount -o remount,nosymfollow "$R.disk"
 	run -1 validate "script_log_file $R.disk/wal/log"
 	inside umount "$R.disk"
