@@ -266,11 +266,10 @@ block() { yes "$1" | head -c 4096; }
 }
 
 @test "the disk comes back under another number while the lock is held: it is not free while it is mounted" {
-	mount "$device" point
-	run -1 lockd --free "7:1048575@1:$device"
+	# In a namespace of its own, or one that another test makes would keep a copy of the mount.
+	run -1 unshare --mount sh -c 'mount "$0" point && lockd --free "7:1048575@1:$0"' "$device"
 	[[ $output == *"is in use, and is another device than"* ]]
-	umount point
-	lockd --free "7:1048575@1:$device"
+	until_true lockd --free "7:1048575@1:$device"
 }
 
 @test "a path that is not UTF-8 is refused, and not left out" {
