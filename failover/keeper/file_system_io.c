@@ -150,7 +150,9 @@ int file_system_agent_validate(const struct resource *resource, struct err *err)
 {
 	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
 
-	return !directory ? 0 : agent_point_check(directory, 0, err) ?: trust_mount_check(directory, err);
+	if (!directory)
+		return 0;
+	return agent_point_check(directory, 0, err) ?: trust_mount_check(directory, err);
 }
 
 /* The mark. A file system that has failed may not even tell where its directory is. */
@@ -556,6 +558,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 
 	if (!device || !directory)
 		return 0;
+	/* Nothing is made below a user's folder. What was missing is judged again, for a user may have made it first. */
 	if (links_check(device, directory, err) || agent_point_check(directory, 0, err) ||
 	    agent_point_check(directory, 1, err))
 		return RC_UNSUPPORTED;
