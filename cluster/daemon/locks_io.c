@@ -57,12 +57,14 @@ static int must_stop(const struct clusterd *daemon)
 	return stop_reason(daemon) != NULL;
 }
 
+/* S12: only a read tells whether another history uses the disk. */
 static int has_disk_of_view(const struct clusterd *daemon)
 {
 	for (unsigned a = 0; a < daemon->conf->arbiters_count; a++)
 		for (unsigned v = 0; v < view_arbiters(&daemon->view->settings); v++)
 			if (daemon->arbiters[a].conf->kind == CLUSTER_DISK &&
 			    !daemon->arbiters[a].is_in_doubt &&
+			    daemon->arbiters[a].health != ARBITER_UNTRIED &&
 			    !daemon->arbiters[a].has_other_history &&
 			    daemon->arbiters[a].identity == daemon->view->settings.arbiters[v])
 				return 1;

@@ -685,6 +685,8 @@ static void locks_need_the_disk_of_the_view_and_a_proven_past(void **state)
 	conf.arbiters_count = 1;
 	it.arbiters[0] = (struct clusterd_arbiter){ .conf = &disk, .identity = 77 };
 	view.settings.arbiters[0] = 77;
+	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
+	it.arbiters[0].health = ARBITER_GOOD;
 	assert_non_null(strstr(why_closed(), "shows no lockd")); /* the last of the checks */
 	it.arbiters[0].is_in_doubt = 1;
 	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
