@@ -21,11 +21,18 @@ static const char *option_of(const struct fence_device *device, const char *key)
 	return "";
 }
 
+/* The ports of IPMI and SNMP are what the agents take if none is written. */
+static const char *port_of(const struct fence_device *device)
+{
+	const char *port = option_of(device, "ipport");
+
+	return strcmp(port, "623") == 0 || strcmp(port, "161") == 0 ? "" : port;
+}
+
 /* Everything but the address. */
 static int devices_match(const struct fence_device *a, const struct fence_device *b)
 {
-	return strcmp(a->agent, b->agent) == 0 &&
-	       strcmp(option_of(a, "ipport"), option_of(b, "ipport")) == 0 &&
+	return strcmp(a->agent, b->agent) == 0 && strcmp(port_of(a), port_of(b)) == 0 &&
 	       strcmp(option_of(a, "switch"), option_of(b, "switch")) == 0;
 }
 

@@ -237,6 +237,8 @@ name_plug_6() {
 	CONF
 	run -0 holdfast fence list -c twice.conf
 	[[ $output == *"WARNING: a cuts the power of both n1 and n2"* ]]
+	sed -e '0,/ipport/s/ipport 9/ipport 623/' -e '/ipport 9/d' twice.conf >default.conf
+	holdfast fence list -c default.conf | grep "a cuts the power of both n1 and n2"
 	# The device is the plug.
 	run -2 --separate-stderr holdfast fence off -c twice.conf n2 </dev/null
 	[[ $stderr == *"warning: b cuts the power of both n2 and n1"* ]]
