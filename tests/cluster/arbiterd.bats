@@ -77,6 +77,14 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	[[ $output == *"made anew"* ]]
 }
 
+@test "a file that was exchanged while it runs takes no write" {
+	enrol other
+	client --writes 1
+	cat folder/other.area >folder/demo.area
+	run -1 client --writes 1 --epoch 9
+	cmp folder/{demo,other}.area
+}
+
 @test "kill -9 loses nothing that was answered" {
 	for epoch in 2 3 4; do
 		writer_start --writes 1000000 --epoch "$epoch"

@@ -311,6 +311,20 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	grep FENCE_RETRIES "$NODES/a/state/cluster.conf"
 }
 
+@test "S12: nor by a file that the log has replaced, though no view has followed" {
+	local file=/var/lib/holdfast/cluster.conf
+	cluster 2 --bmc
+	for node in a b; do on "$node" mount --bind "$file" "$file"; done
+	nodes ask a apply "\"text\":$(sed '1i # new' "$NODES/cluster.conf" | jq -Rs .)" >/dev/null 2>&1 3>&- &
+	for node in a b; do await "$node" .config.log_differs; done
+	nodes power off a b
+	wait $! || :
+	nodes power on a
+	await a '.config.log_differs and .config.in_force and all(.nodes[].channels[]; .state == "down")'
+	run -1 on a holdfast cluster override --yes </dev/null
+	[[ $output == *'may be out of date'*'no proof that b is off'* ]]
+}
+
 @test "an override does not cut a node that has come back during its question" {
 	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 2s'
 	on a cmhaltcl

@@ -59,6 +59,15 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	await a '.lost == []'
 }
 
+@test "S5: a halt is not clean while the end of the earlier boot is unproven" {
+	cluster 2 --guard --watchdog none
+	nodes power off a b
+	nodes power on a b
+	await b '.quorate and .members == ["a", "b"] and .lost == ["a", "b"]'
+	on b cmhaltnode
+	nodes is b '.state == "halted" and (.halted_clean | not)'
+}
+
 told_twice() { [ "$(grep -c "$1: clusterd: proven of $2: it has stopped" "$NODES/log")" -ge 2 ]; }
 
 @test "S5: a node that is lost again while its first loss is open needs new proofs, and they are told" {

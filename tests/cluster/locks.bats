@@ -205,6 +205,9 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	lockd_says a '{"op":"eject","name":"db","node":2,"wait_ms":20000}'
 	await b '.ejected'
 	members a
+	on a cmhaltcl -f
+	run -1 on a cmruncl -n a --timeout 20 </dev/null
+	[[ $output == *"b was ejected from its data disks; reboot it"* ]]
 }
 
 @test "the watchdog proves a data disk without reservations" {

@@ -4,11 +4,13 @@
  *
  * LINK: keeperclient failover/keeper/volumes_io.c
  */
+#include <glob.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -19,6 +21,21 @@ static const struct resource group = { .kind = RESOURCE_VOLUMES, .name = "holdfa
 static const struct keeper nobody = { .order.stop_by.ns = INT64_MAX };
 static const char *report;
 static int changes;
+static char mapped_path[32]; /* a file with the name of the only volume that is active; "": none */
+
+int glob(const char *pattern, int flags, int (*failed)(const char *, int), glob_t *found)
+{
+	static char *paths[] = { mapped_path };
+
+	(void)pattern, (void)flags, (void)failed;
+	*found = (glob_t){ .gl_pathc = mapped_path[0] != '\0', .gl_pathv = paths };
+	return 0;
+}
+
+void globfree(glob_t *found)
+{
+	(void)found;
+}
 
 int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 {
@@ -102,6 +119,21 @@ static void a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched(void **state)
 	assert_int_equal(changes, 0);
 }
 
+static void a_group_that_is_active_outside_its_package_is_refused(void **state)
+{
+	const int name = memfd_create("name", 0);
+	struct err err;
+
+	(void)state;
+	report = "  b,0,/guarded\n";
+	dprintf(name, "holdfast--none-data\n");
+	snprintf(mapped_path, sizeof mapped_path, "/proc/self/fd/%d", name);
+	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_BUSY);
+	assert_int_equal(changes, 0);
+	mapped_path[0] = '\0';
+	close(name);
+}
+
 static void lvm_that_hangs_is_given_up(void **state)
 {
 	(void)state;
@@ -114,6 +146,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_ejection_is_enough_only_if_all_disks_are_guarded),
 		cmocka_unit_test(a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched),
+		cmocka_unit_test(a_group_that_is_active_outside_its_package_is_refused),
 		cmocka_unit_test(lvm_that_hangs_is_given_up),
 	};
 
