@@ -379,8 +379,8 @@ int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, st
 
 		unmade = mode ? next_make(&walk, mode) : 0;
 		rc = walk_step(&walk, name, &st, err);
-		/* In a sticky folder too, the next one may be a user's. */
-		if (is_others || (is_sticky && st.st_uid != 0))
+		/* In a sticky folder too, the next one may be a user's. If it is missing, he can make it. */
+		if (is_others || (is_sticky && (rc < 0 || st.st_uid != 0)))
 			way = TRUST_WAY_FOREIGN;
 		else if (is_sticky && way == TRUST_WAY_OURS)
 			way = TRUST_WAY_STICKY;

@@ -36,7 +36,7 @@ int trust_check(const char *path, enum trust kind, struct err *err);
 enum trust_way {
 	TRUST_WAY_OURS,
 	TRUST_WAY_STICKY, /* others can add names on it, but replace none of those that are there */
-	TRUST_WAY_FOREIGN, /* another user can rename a folder on it */
+	TRUST_WAY_FOREIGN, /* another user can rename a folder on it, or make one that is missing */
 };
 
 /* Open a folder with O_PATH, for root to write or mount there. Folders on the way may be other users', and then

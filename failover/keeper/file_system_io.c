@@ -108,51 +108,48 @@ static int exposed_refuse(const char *directory, const char *what, struct err *e
 	return err_set(
 		err, RC_CONFIG,
 		"mount it below folders of root, such as /srv, and put a link in its old place",
-		"%.200s: lies below a folder of another user, who could redirect %s", directory,
-		what);
+		"%.200s: lies below a folder of another user, or one like /tmp; he could redirect "
+		"%s",
+		directory, what);
 }
 
-/* S11: the stop finds such a mount only by its path. tmpfs and its like share nothing. */
-static int path_is_needed(const char *source)
+/* These store nothing, and share nothing with another node. */
+static int is_in_memory(const char *type, const char *source)
 {
+	return type && options_have("tmpfs ramfs hugetlbfs", type) && !strchr(source, '/');
+}
+
+/* S11: the stop finds a mount without a block device only by its path. A device may appear later. */
+static int path_is_needed(const struct resource *resource)
+{
+	const char *source = resource->name;
 	struct stat found;
 
-	return source[0] == '/'
-		       ? source[1] == '/' || (stat(source, &found) == 0 && !S_ISBLK(found.st_mode))
-		       : strchr(source, ':') && !is_tag(source);
+	if (source[0] != '/')
+		return !is_tag(source) && !is_in_memory(resource->fs.type, source);
+	return source[1] == '/' || (stat(source, &found) == 0 && !S_ISBLK(found.st_mode));
 }
 
-/* The agent goes by the path, so nobody else may be able to change a name on it. In /tmp anybody can place the last one. */
-static int agent_point_check(const char *directory, int makes, struct err *err)
+/* The agent goes by the path. So nobody else may be able to change a name on it, also behind a link of root. */
+static int agent_paths_check(const char *device, const char *directory, struct err *err)
 {
 	enum trust_way way = TRUST_WAY_OURS;
-	struct stat found = { 0 };
-	struct err unmade;
-	const int folder = trust_parent_open(directory, makes, &way, NULL, &unmade);
+	struct err ignored;
+	const int folder = trust_folder_open(directory, 0, &way, &ignored);
 
-	if (folder >= 0) {
-		fstat(folder, &found);
+	if (folder >= 0)
 		close(folder);
-	}
 	if (way == TRUST_WAY_FOREIGN)
 		return exposed_refuse(directory, "the agent's mount", err);
-	if (found.st_mode & S_ISVTX && found.st_mode & (S_IWGRP | S_IWOTH))
-		return err_set(err, RC_CONFIG, "mount it in a folder of root, such as /srv",
-			       "%.200s: any user could put a link there, and redirect the agent's "
-			       "mount",
-			       directory);
-	if (folder < 0 && makes)
-		*err = unmade;
-	return folder < 0 && makes ? err->rc : 0;
+	return links_check(device, directory, err);
 }
 
 int file_system_agent_validate(const struct resource *resource, struct err *err)
 {
+	const char *device = package_agent_setting(resource, "Filesystem", "device");
 	const char *directory = package_agent_setting(resource, "Filesystem", "directory");
 
-	if (!directory)
-		return 0;
-	return agent_point_check(directory, 0, err) ?: trust_mount_check(directory, err);
+	return directory ? agent_paths_check(device ?: "", directory, err) : 0;
 }
 
 /* The mark. A file system that has failed may not even tell where its directory is. */
@@ -305,7 +302,7 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	if (stat(resource->fs.directory, &found) == 0 && !S_ISDIR(found.st_mode))
 		return err_set(err, RC_CONFIG, "check fs_directory", "%s: is no directory",
 			       resource->fs.directory);
-	if (path_is_needed(resource->name) && is_exposed(resource->fs.directory))
+	if (path_is_needed(resource) && is_exposed(resource->fs.directory))
 		return exposed_refuse(resource->fs.directory, "a mount that has no device", err);
 	if (links_check(resource->name, resource->fs.directory, err) ||
 	    storage_owner_check(keeper, resource->name, err) ||
@@ -353,14 +350,15 @@ static int device_prepare(const char *name, const char *source, struct err *err)
 }
 
 /* S11: a dependant or a cron job may outlast the mount. It would write below it, and believe that it has stored that. */
-static void bare_close(int folder, const char *point, const char *source)
+static void bare_close(int folder, const char *point, const char *type, const char *source)
 {
 	struct stat bare, found;
 	int rc;
 
-	/* tmpfs and its like store nothing. A folder that is bound to itself would stay closed. */
-	if (!strpbrk(source, "/:") || (fstat(folder, &bare) == 0 && stat(source, &found) == 0 &&
-				       bare.st_dev == found.st_dev && bare.st_ino == found.st_ino))
+	/* A folder that is bound to itself would stay closed. */
+	if (is_in_memory(type, source) ||
+	    (fstat(folder, &bare) == 0 && stat(source, &found) == 0 &&
+	     bare.st_dev == found.st_dev && bare.st_ino == found.st_ino))
 		return;
 	rc = mount_point_close(folder);
 	if (rc)
@@ -395,15 +393,20 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (mounted_at(point, stack))
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	if (way == TRUST_WAY_FOREIGN && path_is_needed(resource->name))
-		return exposed_refuse(directory, "a mount that has no device", err);
 	if (below_check(point, err) || name_resolve(keeper, resource->name, source, err) ||
 	    source_check(keeper, resource->name, source, err) ||
-	    file_system_source_check(keeper, source, resource->fs.mount_options, err) ||
-	    (device_number(source, number, &ignored) == 0 &&
-	     (device_prepare(resource->name, source, err) || fsck_run(resource, source, err))))
+	    file_system_source_check(keeper, source, resource->fs.mount_options, err))
 		return err->rc;
-	bare_close(folder, point, source);
+	if (device_number(source, number, &ignored) == 0) {
+		if (device_prepare(resource->name, source, err) || fsck_run(resource, source, err))
+			return err->rc;
+	} else if (way == TRUST_WAY_FOREIGN && !is_in_memory(resource->fs.type, source)) {
+		return path_is_needed(resource)
+			       ? exposed_refuse(directory, "a mount that has no device", err)
+			       : err_set(err, RC_CONFIG, "check fs_name",
+					 "%.200s: is no block device", source);
+	}
+	bare_close(folder, point, resource->fs.type, source);
 	if (taken_write(keeper, resource, number, 0, source, point, err) ||
 	    mount_run(keeper, resource, source, way != TRUST_WAY_OURS ? handle : NULL, err))
 		return err->rc;
@@ -552,15 +555,12 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	const char *point;
 	struct err ignored;
 	struct stat found;
-	enum trust_way way;
 	size_t count;
 	int folder, is_device;
 
 	if (!device || !directory)
 		return 0;
-	/* Nothing is made below a user's folder. What was missing is judged again, for a user may have made it first. */
-	if (links_check(device, directory, err) || agent_point_check(directory, 0, err) ||
-	    agent_point_check(directory, 1, err))
+	if (agent_paths_check(device, directory, err))
 		return RC_UNSUPPORTED;
 	if (name_resolve(keeper, device, source, err))
 		return err->rc;
@@ -568,15 +568,10 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	if (!is_device && stat(source, &found) == 0 && !S_ISDIR(found.st_mode))
 		return 0; /* a file is bound to a file */
 	/* The agent would make it, perhaps below a link. The mark needs its real name. */
-	folder = trust_folder_open(directory, 0755, &way, err);
+	folder = trust_folder_open(directory, 0755, NULL, err);
 	if (folder < 0)
 		return RC_UNSUPPORTED;
 	close(folder);
-	/* It may be root's link to a user's folder. */
-	if (way == TRUST_WAY_FOREIGN) {
-		exposed_refuse(directory, "the agent's mount", err);
-		return RC_UNSUPPORTED;
-	}
 	point = realpath(directory, path) ?: directory;
 	count = mounted_at(point, stack);
 	if (count && !is_device)
@@ -590,7 +585,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	folder = trust_folder_open(point, 0, NULL, err);
 	if (folder < 0)
 		return err->rc;
-	bare_close(folder, point, source);
+	bare_close(folder, point, package_agent_setting(resource, "Filesystem", "fstype"), source);
 	close(folder);
 	return is_device ? taken_write(keeper, resource, number, 0, source, point, err) : 0;
 }

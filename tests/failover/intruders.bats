@@ -84,6 +84,9 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 		"agent_parameter directory $R.disk/wal" 'agent_parameter fstype tmpfs'
 	await 'halted * ended*a disk that others may have written*'
 	run -1 validate 'fs_name none' 'fs_type tmpfs' "fs_directory $R.disk/wal"
+	run -1 validate 'agent_name fs' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device $R.disk/wal" \
+		"agent_parameter directory $R.export" 'agent_parameter fstype none' 'agent_parameter options bind'
+	[[ $output == *'a disk that others may have written'* ]]
 	inside mount -o remount,nosymfollow "$R.disk"
 	run -1 validate "script_log_file $R.disk/wal/log"
 	inside umount "$R.disk"
@@ -113,6 +116,14 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	[[ $output == *'below a folder of another user'* ]]
 	start "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $U/data"
 	await 'halted * ended*below a folder of another user*'
+	run -1 validate 'fs_name share' 'fs_type virtiofs' "fs_directory $U/data"
+	start 'fs_name proc' 'fs_type proc' "fs_directory $U/data"
+	await 'halted * ended*below a folder of another user*'
+	inside ln -s "$U/data" "$R.link"
+	touch "$T/image"
+	start 'agent_name fs' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter device $T/image" \
+		"agent_parameter directory $R.link" 'agent_parameter fstype ext4' 'agent_parameter options ro,loop'
+	await 'halted * ended*below a folder of another user*'
 	as_user ln -s "$R" "$U/link"
 	start 'agent_name fs' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter device none' \
 		"agent_parameter directory $U/link" 'agent_parameter fstype tmpfs'
@@ -125,7 +136,7 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	inside install -d -m 1777 "$R.sticky"
 	start 'agent_name fs' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter device none' \
 		"agent_parameter directory $R.sticky/data/" 'agent_parameter fstype tmpfs'
-	await 'halted * ended*any user could put a link there*'
+	await 'halted * ended*one like /tmp*'
 }
 
 @test "umount is given no path that a user could redirect" {
@@ -136,6 +147,14 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	halt
 	run ! inside mountpoint "$U/data"
 	inside test ! -e "$R/called"
+}
+
+@test "a name that is missing in a sticky folder may become a user's at any moment" {
+	folders
+	inside install -d -m 1777 "$R.sticky"
+	run -1 validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $R.sticky/app/data"
+	inside mkdir "$R.sticky/app"
+	validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $R.sticky/app/data"
 }
 
 @test "a service cannot read what root's scripts have logged" {
