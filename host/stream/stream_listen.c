@@ -4,9 +4,10 @@
  *
  * Until a connection has proven the key it is a guest. Guests cannot lock out the rightful:
  *  1. A new connection is always taken. If there are too many guests, another one goes.
- *  2. The kernel hands a connection over when its first bytes are there, so a hello is read at once.
- *  3. Guests without a good hello go first. A stranger cannot make a good one.
- *  4. He can replay one. So next goes a guest of the address that has the most.
+ *  2. The kernel hands a connection over when its first bytes are there, except in a flood (SYN cookies).
+ *     So half of the room is kept for those whose hello is still to come.
+ *  3. If they take more, the oldest of them goes. A stranger cannot make a good hello.
+ *  4. He can replay one. So otherwise a guest of the address that has the most goes.
  * A guest costs one struct for some seconds. A bad hello costs one hash.
  */
 #include <errno.h>
@@ -142,16 +143,19 @@ static struct stream_connection *oldest_of_commonest(struct stream_connection *g
 static void guests_limit(struct stream_listener *listener)
 {
 	struct stream_connection *silent = NULL;
-	unsigned count = 0;
+	unsigned count = 0, silent_count = 0;
 
 	for (struct stream_connection *guest = listener->guests; guest; guest = guest->next) {
 		count++;
+		silent_count += !guest->has_hello;
 		if (!guest->has_hello)
 			silent = guest;
 	}
 	if (count > GUESTS_MAX)
 		stream_connection_drop(&listener->guests,
-				       silent ? silent : oldest_of_commonest(listener->guests));
+				       silent_count > GUESTS_MAX / 2
+					       ? silent
+					       : oldest_of_commonest(listener->guests));
 }
 
 static void sweep(uv_timer_t *timer)

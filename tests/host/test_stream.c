@@ -8,6 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include <errno.h>
 #include <poll.h>
 #include <string.h>
 #include <unistd.h>
@@ -239,15 +240,44 @@ static void strangers_lock_nobody_out(void **state)
 	stream_close(second);
 }
 
+static void a_late_hello_is_taken_beside_replayed_ones(void **state)
+{
+	struct stream *first = call(&echo);
+	const uint8_t *hello = first->connections->hello;
+	uint8_t answer[STREAM_GREETING_BYTES];
+	int fds[STRANGERS + 1], late = -1;
+	ssize_t got;
+
+	(void)state;
+	for (int i = 0; i <= STRANGERS; i++) {
+		if (i == STRANGERS)
+			late = stranger(hello, 1);
+		fds[i] = stranger(hello, STREAM_GREETING_BYTES);
+		UNTIL(recv(fds[i], answer, 1, MSG_DONTWAIT | MSG_PEEK) >= 0);
+	}
+	send(late, hello + 1, STREAM_GREETING_BYTES - 1, MSG_NOSIGNAL);
+	UNTIL((got = recv(late, answer, 1, MSG_DONTWAIT | MSG_PEEK)) >= 0 || errno != EAGAIN);
+	for (int i = 0; i <= STRANGERS; i++)
+		close(fds[i]);
+	close(late);
+	stream_close(first);
+	assert_int_equal(got, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(one_good_address_is_enough), TEST(what_was_sent_before_the_close_arrives),
-		TEST(each_refusal_has_its_cause), TEST(a_listener_must_prove_the_key),
-		TEST(a_replay_opens_nothing),	  TEST(forged_and_long_frames_end_the_stream),
-		TEST(silence_ends_the_stream),	  TEST(strangers_lock_nobody_out),
+		TEST(one_good_address_is_enough),
+		TEST(what_was_sent_before_the_close_arrives),
+		TEST(each_refusal_has_its_cause),
+		TEST(a_listener_must_prove_the_key),
+		TEST(a_replay_opens_nothing),
+		TEST(forged_and_long_frames_end_the_stream),
+		TEST(silence_ends_the_stream),
+		TEST(strangers_lock_nobody_out),
+		TEST(a_late_hello_is_taken_beside_replayed_ones),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
