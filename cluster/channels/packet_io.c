@@ -232,6 +232,12 @@ static enum packet_fate authentic_take(struct clusterd *daemon, unsigned channel
 	return out.fate;
 }
 
+/* Just after the start a healthy peer seems silent too. */
+static int has_listened(const struct clusterd *daemon, mono_t now)
+{
+	return mono_diff_ms(packets.began_at, now) >= daemon->conf->member_ms;
+}
+
 /* Anybody can send such a packet. It deserves an alarm only if it explains why a peer is silent. */
 static void silence_explain(struct clusterd *daemon, unsigned channel,
 			    const union ip_address *source, enum packet_fate fate)
@@ -241,7 +247,8 @@ static void silence_explain(struct clusterd *daemon, unsigned channel,
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
 		if (is_peer(daemon, n) && is_from_home(daemon, n, channel, source) &&
 		    !session_core_hears(&packets.peers[n].sessions, now)) {
-			alarm_raise(daemon, n, fate, source, now);
+			if (has_listened(daemon, now))
+				alarm_raise(daemon, n, fate, source, now);
 			packets.peers[n].garbled_until = mono_add_ms(now, daemon->conf->member_ms);
 		}
 }
@@ -276,9 +283,7 @@ int packet_strangers_check(const struct clusterd *daemon, struct err *err)
 			       "cluster may run there",
 			       clusterd_name(daemon, daemon->self), packets.stranger.node,
 			       packets.stranger.from);
-	if (mono_diff_ms(packets.began_at, clock_now()) < daemon->conf->member_ms)
-		return CLUSTERD_NOT_YET;
-	return 0;
+	return has_listened(daemon, clock_now()) ? 0 : CLUSTERD_NOT_YET;
 }
 
 void packet_receive(struct clusterd *daemon, unsigned channel, const union ip_address *source,
