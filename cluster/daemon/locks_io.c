@@ -57,15 +57,14 @@ static int must_stop(const struct clusterd *daemon)
 	return stop_reason(daemon) != NULL;
 }
 
-/* S12: only a read tells whether another history uses the disk. */
+/* S12: while a disk is not read, another history may come to use it. One that shows such a history counts as failed. */
 static int has_disk_of_view(const struct clusterd *daemon)
 {
 	for (unsigned a = 0; a < daemon->conf->arbiters_count; a++)
 		for (unsigned v = 0; v < view_arbiters(&daemon->view->settings); v++)
 			if (daemon->arbiters[a].conf->kind == CLUSTER_DISK &&
 			    !daemon->arbiters[a].is_in_doubt &&
-			    daemon->arbiters[a].health != ARBITER_UNTRIED &&
-			    !daemon->arbiters[a].has_other_history &&
+			    daemon->arbiters[a].health == ARBITER_GOOD &&
 			    daemon->arbiters[a].identity == daemon->view->settings.arbiters[v])
 				return 1;
 	return 0;
@@ -89,7 +88,7 @@ static json_t *closed_json(const struct clusterd *daemon)
 		return json_string("this node has not taken the new configuration yet");
 	if (!has_disk_of_view(daemon))
 		return json_string(
-			"the lock disk of this node is not known to be that of the cluster");
+			"the lock disk does not answer, or is not known to be that of the cluster");
 	if (unseen)
 		return json_sprintf("the lock disk shows no lockd of %.100s yet",
 				    clusterd_list(daemon, unseen, &list));

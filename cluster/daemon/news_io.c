@@ -118,8 +118,6 @@ static void arbiter_tell(struct clusterd *daemon, const struct arbiter_action *a
 			"make sure that no second cluster runs, then format it anew",
 			"it has a higher epoch, of another history; see RETURNING in "
 			"holdfast-cluster(8)");
-	arbiter->has_other_history = fails &&
-				     (arbiter->has_other_history || action->has_other_history);
 	arbiter->health = fails ? ARBITER_BAD : ARBITER_GOOD;
 	clusterd_event(
 		daemon, "arbiter", fails ? DAEMON_FAULT : DAEMON_INFO,

@@ -240,6 +240,10 @@ static int incarnation_begin(struct clusterd *daemon, struct err *err)
 	config_make(daemon, watchdog_ms, &config);
 	node.refused_count = 0;
 	node.has_left = 0;
+	/* Nobody has read them since the last incarnation. */
+	for (unsigned a = 0; a < daemon->arbiters_count; a++)
+		if (daemon->arbiters[a].health == ARBITER_GOOD)
+			daemon->arbiters[a].health = ARBITER_UNTRIED;
 	rc = dispatch_start(&daemon->node, clock_now(), &config, &ops, daemon, file, bytes);
 	if (rc)
 		return err_set(err, rc, "remove it to join with a new store",

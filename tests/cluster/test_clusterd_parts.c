@@ -528,6 +528,10 @@ static void proof_counts_in_its_view_only(void **state)
 	later.epoch += 3;
 	it.view = &later;
 	assert_int_equal(proven(), 0);
+	/* Nor does it count for a later loss, when that is over. */
+	proof_part.news(&it, &(struct dispatch_news){ .kind = DISPATCH_VIEW, .view = &later });
+	later.lost = 0;
+	assert_int_equal(proven(), 0);
 }
 
 static void answer_to_a_former_incarnation_proves_nothing(void **state)
@@ -665,6 +669,21 @@ static void entry_is_acknowledged_when_it_is_saved(void **state)
 	assert_int_equal(rc, 0);
 }
 
+static void entry_of_a_former_coordinator_is_not_acknowledged(void **state)
+{
+	static int rc = 1;
+
+	(void)state;
+	time_passes(3 * MEMBER_MS);
+	world.disk_hangs = 1;
+	assert_int_equal(log_put(&it, KEY_PAUSED, "", 1, put_done, &rc), 0);
+	it.node.views.view.coordinator = 2;
+	log_part.news(&it, &(struct dispatch_news){ .kind = DISPATCH_VIEW });
+	it.node.log.log.committed += 2; /* entries of the new one */
+	log_part.changed(&it);
+	assert_int_equal(rc, RC_TIMEOUT);
+}
+
 static void file_that_is_older_than_in_this_boot_is_given_up(void **state)
 {
 	(void)state;
@@ -686,6 +705,8 @@ static void locks_need_the_disk_of_the_view_and_a_proven_past(void **state)
 	it.arbiters[0] = (struct clusterd_arbiter){ .conf = &disk, .identity = 77 };
 	view.settings.arbiters[0] = 77;
 	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
+	it.arbiters[0].health = ARBITER_BAD;
+	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
 	it.arbiters[0].health = ARBITER_GOOD;
 	assert_non_null(strstr(why_closed(), "shows no lockd")); /* the last of the checks */
 	it.arbiters[0].is_in_doubt = 1;
@@ -703,6 +724,7 @@ static void lost_node_stays_and_keeps_its_times(void **state)
 	configured();
 	assert_non_null(strstr(apply(HEAD "FENCE_TIMEOUT 60\n" N1), "n2 cannot be removed"));
 	assert_non_null(strstr(apply(HEAD "FENCE_TIMEOUT 50\n" N1 N2), "cannot be lowered"));
+	assert_non_null(strstr(apply(HEAD "FENCE_TIMEOUT 60\n" N2 N1), "NODE_ID 1 is that of n1"));
 }
 
 static void configuration_is_written_when_it_is_committed(void **state)
@@ -743,6 +765,7 @@ int main(void)
 		TEST(store_needs_its_witnesses_after_a_halt),
 		TEST(frozen_lease_ends_though_the_watchdog_refuses),
 		TEST(entry_is_acknowledged_when_it_is_saved),
+		TEST(entry_of_a_former_coordinator_is_not_acknowledged),
 		TEST(locks_need_the_disk_of_the_view_and_a_proven_past),
 		TEST(lost_node_stays_and_keeps_its_times),
 		TEST(configuration_is_written_when_it_is_committed),
