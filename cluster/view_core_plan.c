@@ -199,13 +199,15 @@ static int view_differs(const struct view *a, const struct view *b)
 	       memcmp(a->stores, b->stores, sizeof a->stores) != 0;
 }
 
-/* New settings wait until their arbiters have answered. */
+/* New arbiters must have answered. If they all stay, their failure hinders no change (S8). */
 static void settings_choose(const struct view_core *core, const struct view_facts *facts,
 			    struct view *next)
 {
 	const struct view_settings *wanted = view_core_wanted(core);
 
-	if (!wanted || facts->wanted_working < view_arbiters(wanted))
+	if (!wanted ||
+	    (facts->wanted_working < view_arbiters(wanted) &&
+	     memcmp(wanted->arbiters, core->view.settings.arbiters, sizeof wanted->arbiters) != 0))
 		return;
 	next->settings = *wanted;
 	if (view_votes(next, next->replicas) == 0)

@@ -261,8 +261,12 @@ static int configure(struct err *err)
 	clusterd.channels = clusterd.conf->heartbeats_count +
 			    !!clusterd.conf->nodes[clusterd.self].serial;
 	arbiters_add(&clusterd.file, 0);
-	if (cluster_file_load(&former, CLUSTER_FILE_FORMER, &ignored) == 0)
-		arbiters_add(&former, 1);
+	if (cluster_file_load(&former, CLUSTER_FILE_FORMER, &ignored))
+		return 0;
+	arbiters_add(&former, 1);
+	if (clusterd.arbiters_count == former.conf.arbiters_count &&
+	    clusterd.arbiters_count == clusterd.conf->arbiters_count)
+		clusterd.with_same_arbiters = &former;
 	return 0;
 }
 

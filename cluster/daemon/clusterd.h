@@ -39,10 +39,9 @@ struct clusterd_arbiter {
 	const struct cluster_arbiter *conf;
 	const char *name; /* for humans */
 	int is_former;
-	uint64_t identity;     /* what it last said; 0: it has never answered. Its part sets it. */
-	int is_in_doubt;       /* a disk: lockd has gone since, and the next may have another */
-	int has_other_history; /* it shows a higher epoch, so another cluster may be using it */
-	struct err why;	       /* its last failure. Its part sets it. */
+	uint64_t identity; /* what it last said; 0: it has never answered. Its part sets it. */
+	int is_in_doubt;   /* a disk: lockd has gone since, and the next may have another */
+	struct err why;	   /* its last failure. Its part sets it. */
 	enum arbiter_health health;
 };
 
@@ -119,6 +118,8 @@ struct clusterd {
 	const char *socket;
 	struct rpc_server *server;
 	struct cluster_file file;
+	const struct cluster_file
+		*with_same_arbiters;	 /* the former file, if it has these; else NULL */
 	const struct cluster_conf *conf; /* that of the file */
 	unsigned self;
 	/* Channels of the dispatcher: the heartbeat subnets in order, and then the serial line. */

@@ -251,11 +251,25 @@ static int is_writing(void)
 
 /* ---- step 3 ---- */
 
+/* S8: an arbiter that is away tells no identity. The view has it, if that is of the former file with the same arbiters. */
+static int arbiters_recall(const struct clusterd *daemon, struct view_settings *settings)
+{
+	const struct cluster_file *former = daemon->with_same_arbiters;
+	const struct view_settings *present = &daemon->view->settings;
+
+	if (!former ||
+	    (hash_of(former->text, former->bytes) & VIEW_HASH_MASK) != present->config_hash)
+		return 0;
+	memcpy(settings->arbiters, present->arbiters, sizeof settings->arbiters);
+	return 1;
+}
+
 static void settings_follow(struct clusterd *daemon)
 {
 	struct view_request request = { .kind = VIEW_CONFIGURE };
 
-	if (!node_settings(daemon, &request.settings) &&
+	if ((!node_settings(daemon, &request.settings) ||
+	     arbiters_recall(daemon, &request.settings)) &&
 	    daemon->node.views.request.kind == VIEW_NO_REQUEST &&
 	    !view_settings_same(&request.settings, &daemon->view->settings))
 		node_request(daemon, &request);

@@ -150,3 +150,16 @@ is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"o
 	etcd_serve
 	split_has_one_winner
 }
+
+@test "S8: votes change while the quorum server is away" {
+	two "QS_HOST $ROOM"
+	server 1238
+	nodes form
+	crash 1238
+	both '.arbiters[0].state == "down"'
+	sed '/^NODE_NAME a/a NODE_VOTES 2' "$NODES/cluster.conf" | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f --timeout 60 -C "$PWD/next.conf"
+	members a b
+	nodes power off b
+	members a
+}
