@@ -317,7 +317,8 @@ static int is_in_force(const json_t *status, const void *context)
 	const json_t *config = json_object_get(status, "config");
 
 	(void)context;
-	if (!member_is_true(config, "in_force") || !member_is_true(status, "quorate"))
+	if (!member_is_true(config, "in_force") || member_is_true(config, "log_differs") ||
+	    !member_is_true(status, "quorate"))
 		return 0;
 	awaited.is_overtaken = !member_is(config, "hash", awaited.hash) &&
 			       !member_is(config, "hash", awaited.former);

@@ -40,6 +40,26 @@ static int is_in_reach(const struct admin *admin, unsigned node)
 	return shares && now->port == next->port;
 }
 
+static int follows_log(const json_t *status, const void *context)
+{
+	(void)context;
+	return member_is_true(status, "quorate") &&
+	       !member_is_true(json_object_get(status, "config"), "log_differs");
+}
+
+/* An earlier change may be in the log, and not yet in the file or in the daemon. *answer gets the hash of the text. */
+static int unchanged_await(struct admin *admin, json_t **answer)
+{
+	if (admin_await(admin, admin->self, "finish an earlier change", follows_log, NULL) ||
+	    admin_ask(admin, 0, "config", NULL, answer))
+		return admin->err.rc;
+	if (member_is(*answer, "text", check.applied.text))
+		return 0;
+	json_decref(*answer);
+	return ADMIN_FAIL(admin, RC_STATE, "look at it with cmgetconf",
+			  "the configuration has changed meanwhile");
+}
+
 static int change(struct admin *admin)
 {
 	const struct cluster_conf *next = &check.draft.conf;
@@ -48,7 +68,8 @@ static int change(struct admin *admin)
 	int rc;
 
 	if (check.is_same) {
-		answer = json_incref(json_object_get(admin->status, "config"));
+		if (unchanged_await(admin, &answer))
+			return admin->err.rc;
 	} else if ((!check.is_halted && admin_consent(admin, QUESTION)) ||
 		   (check.has_new_disks && setup_disks(admin, next, 0)) ||
 		   check_submit(admin, &check, 0, &answer)) {
@@ -133,6 +154,21 @@ static int same_apply(struct admin *admin)
 			  check.draft.conf.name);
 }
 
+/* Has the cluster ever run? A clusterd that is halted, or cannot begin, tells no epoch after its restart. */
+static int has_formed(struct admin *admin)
+{
+	int has = member_number(admin->status, "epoch") ||
+		  member_is(admin->status, "state", "halted");
+
+	FOR_EACH_NODE (n, admin->nodes & ~node_bit(admin->self)) {
+		json_t *status = has ? NULL : admin_status(admin, n);
+
+		has |= member_number(status, "epoch") != 0;
+		json_decref(status);
+	}
+	return has;
+}
+
 static int cluster_apply(struct admin *admin)
 {
 	check.shows_chain = cm_given.is_verbose;
@@ -156,8 +192,7 @@ static int cluster_apply(struct admin *admin)
 		return admin->err.rc;
 	if (member_is_true(admin->status, "quorate"))
 		return change(admin);
-	/* A clusterd that has restarted while it was halted tells no epoch. */
-	if (member_number(admin->status, "epoch") || member_is(admin->status, "state", "halted"))
+	if (has_formed(admin))
 		return same_apply(admin);
 	if (setup_found(admin, &check.draft))
 		return admin->err.rc;

@@ -176,6 +176,14 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	on a cmapplyconf -f --timeout 120 -C "$PWD/new.conf"
 	run ! on b cmapplyconf -f --timeout 120 -C "$PWD/old.conf"
 	[[ $output == *'cannot know whether'* ]]
+	# Without watchdogd it cannot begin, and tells no epoch.
+	nodes stop b clusterd watchdogd
+	nodes start b clusterd
+	nodes ask b run
+	run ! on b cmapplyconf -f --timeout 120 -C "$PWD/old.conf"
+	[[ $output == *'cannot know whether'* ]]
+	nodes ask b halt
+	nodes start b watchdogd
 	on a cmhaltnode
 	run ! on b cmapplyconf -f --timeout 120 -C "$PWD/old.conf"
 	[[ $output == *'has changed meanwhile'* ]]
@@ -317,6 +325,8 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	for node in a b; do on "$node" mount --bind "$file" "$file"; done
 	nodes ask a apply "\"text\":$(sed '1i # new' "$NODES/cluster.conf" | jq -Rs .)" >/dev/null 2>&1 3>&- &
 	for node in a b; do await "$node" .config.log_differs; done
+	run -1 on a cmapplyconf -f --timeout 1 -C "$PWD/nodes/cluster.conf"
+	[[ $output == *'finish an earlier change'* ]]
 	nodes power off a b
 	wait $! || :
 	nodes power on a
