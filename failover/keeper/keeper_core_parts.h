@@ -55,7 +55,8 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 int keep_has_roles(const struct keeper_core *core, unsigned item);
 void keep_check_before(struct keeper_core *core, unsigned item);
 
-/* Is a script starting, and behind it an agent or a unit that the item needs? Then that script must not wait for the item. */
+/* Is a script starting, and behind it a file system, an agent or a unit that the item needs?
+ * Then that script must not wait for the item. */
 int keep_waits_for_script(const struct keeper_core *core, unsigned item);
 void keep_fault(struct keeper_core *core, unsigned item, const char *why);
 void keep_fail(struct keeper_core *core, unsigned item, enum failure failure, const char *why);

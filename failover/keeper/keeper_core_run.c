@@ -223,7 +223,8 @@ int keep_waits_for_script(const struct keeper_core *core, unsigned item)
 	for (unsigned i = 1; i < item; i++) {
 		has_script |= kind_is_script(keep_kind(core, i)) &&
 			      core->items[i].call == CALL_START;
-		if (has_script && restarts_what_follows(core, i))
+		if (has_script &&
+		    (keep_kind(core, i) == RESOURCE_FILE_SYSTEM || restarts_what_follows(core, i)))
 			return 1;
 	}
 	return 0;

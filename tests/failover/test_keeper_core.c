@@ -492,6 +492,7 @@ static void a_detach_that_failed_is_undone_too(void **state)
 	(void)state;
 	running(ADDRESS, 1);
 	THEN(tell(COPY_DETACHED, PROVEN_ALL), "detach1");
+	assert_true(keep_is_unleased(&core));
 	THEN(FAILS(1), "");
 	assert_true(keep_is_unleased(&core));
 	THEN(after(3000), "detach1");
@@ -611,8 +612,11 @@ static void a_restart_waits_for_fresh_checks(void **state)
 	/* But a file system is, which a script's cmrunserv may be ahead of. */
 	begin("external_pre_script /e\n" DISK SERVICE, 1, PROVEN_ALL);
 	THEN(LOCK(LOCK_HELD), "start1");
-	THEN(wish(3, 1), "");
-	/* So is an agent. The script gets its answer, or each would wait for the other. */
+	THEN(step((struct keep_event){ .kind = KEEP_WISH, .item = 3, .is_to_run = 1, .wish = 7 }),
+	     "");
+	/* The script gets its answer, or each would wait for the other. */
+	assert_int_equal(core.items[3].wish_done, 7);
+	/* So it is with an agent. */
 	begin(SCRIPT AGENT SERVICE, 1, PROVEN_ALL);
 	THEN(LOCK(LOCK_HELD), "start1");
 	THEN(step((struct keep_event){ .kind = KEEP_WISH, .item = 3, .is_to_run = 1, .wish = 7 }),
