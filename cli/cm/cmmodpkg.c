@@ -58,7 +58,8 @@ static void barred_tell(struct admin *admin, const char *name)
 			    copy) {
 		const size_t named = strlen(names), flagged = strlen(flags);
 
-		if (!json_is_false(json_object_get(copy, "switching")))
+		if (!json_is_false(json_object_get(copy, "switching")) ||
+		    member_is_true(copy, "unlisted"))
 			continue;
 		snprintf(names + named, sizeof names - named, "%s%s", named ? ", " : "",
 			 member_text(copy, "name"));

@@ -157,7 +157,9 @@ static json_t *copy_json(const json_t *package, const json_t *copy, int is_first
 			 member_text(copy, "state"), "switching", switch_word(copy, "switching"),
 			 "last_halt_failed",
 			 strstr(member_text(copy, "failure"), "halt") ? "yes" : "no", "type",
-			 is_first ? "Primary" : "Alternate");
+			 is_first			    ? "Primary"
+			 : member_is_true(copy, "unlisted") ? "Unlisted"
+							    : "Alternate");
 }
 
 /* Parsers count the columns, so a list has no blank. */

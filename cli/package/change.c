@@ -116,11 +116,18 @@ static int is_up(const json_t *package, const char *node)
 	       package_has_copy(package, node, "promoted");
 }
 
-/* S1: a lost copy may still run. NULL stands for any node. */
+/* S1: a lost copy may still run, and so may what a halted one has left. NULL stands for any node. */
 static int may_run(const json_t *package, const char *node)
 {
-	return package_has_copy(package, node, "lost") ||
-	       (node ? member_has(package, "on", node) : member_count(package, "on") > 0);
+	json_t *copy;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		if ((!node || member_is(copy, "name", node)) &&
+		    (member_is(copy, "state", "lost") || member_is_true(copy, "leftovers")))
+			return 1;
+	}
+	return node ? member_has(package, "on", node) : member_count(package, "on") > 0;
 }
 
 static int is_reached(const json_t *package, const json_t *former, enum change_goal goal)

@@ -65,21 +65,27 @@ enum copy_state copy_state_of(unsigned p, unsigned n)
 	return node == NODE_LOST ? COPY_LOST : state;
 }
 
-static json_t *copy_make(unsigned p, unsigned n)
+static json_t *copy_make(unsigned p, unsigned n, int is_listed)
 {
 	const struct copy *copy = &packaged.world.states[p].copies[n];
 	const uint32_t threshold = MIN(packaged.world.packages[p]->threshold, COPY_BARRED);
 
-	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*, s:o*, s:o*, s:o*}", "name",
+	return json_pack("{s:s, s:b, s:s, s:b, s:i, s:s*, s:s*, s:o*, s:o*, s:o*, s:o*}", "name",
 			 node_name(n), "up", packaged.incarnations[n] != 0, "state",
 			 copy_state_word(copy_state_of(p, n)), "switching",
-			 !copy->is_disabled && copy->failures < threshold, "failures",
+			 is_listed && !copy->is_disabled && copy->failures < threshold, "failures",
 			 copy->failures == COPY_BARRED ? 1 : copy->failures, "failure",
 			 copy->failure ? failure_word(copy->failure) : NULL, "lacks",
 			 copy->lacks ? failure_word(copy->lacks) : NULL, "unseen",
 			 copy->is_unseen ? json_true() : NULL, "leftovers",
 			 copy->has_leftovers ? json_true() : NULL, "untold",
-			 copy->is_untold && copy->state != COPY_DETACHED ? json_true() : NULL);
+			 copy->is_untold && copy->state != COPY_DETACHED ? json_true() : NULL,
+			 "unlisted", is_listed ? NULL : json_true());
+}
+
+static int has_halted_badly(const struct copy *copy)
+{
+	return copy->failure == FAILURE_HALT || copy->failure == FAILURE_HALT_TIMEOUT;
 }
 
 static json_t *copies_make(unsigned p, unsigned *listed)
@@ -96,8 +102,14 @@ static json_t *copies_make(unsigned p, unsigned *listed)
 			    (strcmp(name, "*") != 0 && strcmp(name, node_name(n)) != 0))
 				continue;
 			*listed |= 1U << (n - 1);
-			json_array_append_new(copies, copy_make(p, n));
+			json_array_append_new(copies, copy_make(p, n, 1));
 		}
+	/* S1: a node that has left the list may still have a copy, or what is left of one. */
+	FOR_EACH_NAMED_NODE (n)
+		if (!(*listed >> (n - 1) & 1) &&
+		    (copy_state_of(p, n) || packaged.world.states[p].copies[n].has_leftovers ||
+		     has_halted_badly(&packaged.world.states[p].copies[n])))
+			json_array_append_new(copies, copy_make(p, n, 0));
 	return copies;
 }
 
@@ -141,10 +153,8 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 			json_array_append_new(on, json_string(node_name(n)));
 		is_settled &= shown[copy].is_steady;
 		/* A halted cluster forgets the other failures only when it runs again. */
-		has_failed |= state->copies[n].failure &&
-			      ((!state->is_halted && packaged.since) ||
-			       state->copies[n].failure == FAILURE_HALT ||
-			       state->copies[n].failure == FAILURE_HALT_TIMEOUT);
+		has_failed |= state->copies[n].failure && ((!state->is_halted && packaged.since) ||
+							   has_halted_badly(&state->copies[n]));
 	}
 	for (size_t i = 0; i < plan->steps_count; i++)
 		is_settled &= plan->steps[i].package != p;

@@ -10,8 +10,14 @@ source "$BATS_TEST_DIRNAME/cluster.bash"
 
 setup_file() { cluster_begin 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s'; }
 
+# mirror_apply [LINE...]
+mirror_apply() {
+	op a package-apply "texts: [$(printf '%s\n' 'package_name m' 'package_type multi_node' 'service_name m' \
+		'service_cmd /bin/sleep 900' "$@" | jq -Rs .)]"
+}
+
 mirror() {
-	op a package-apply 'texts: ["package_name m\npackage_type multi_node\nservice_name m\nservice_cmd /bin/sleep 900\n"]'
+	mirror_apply "$@"
 	added=(m)
 	is_on_both
 }
@@ -64,6 +70,21 @@ never_yes() {
 	is_on_both
 }
 
+@test "a stop that has failed is no proof, and its mark stays" {
+	printf '%s\n' '#!/bin/sh' "[ \$1\$SG_NODE != stopb ] || [ -e $PWD/mended ]" >script
+	chmod 755 script
+	mirror "external_script $PWD/script"
+	drbd_is WFConnection Primary UpToDate
+	handler_start m b
+	handler_says 'waiting for a proof.* may have left something'
+	drbd_is Connected Primary UpToDate
+	handler_says '^exit 1$'
+	run -1 on a holdfast package stop m --node b
+	package_is a m '.nodes[1].leftovers'
+	touch mended
+	on a cmmodpkg -e -n b m
+}
+
 @test "a node without quorum gets no yes" {
 	mirror
 	on a holdfast package stop m --node b
@@ -84,4 +105,18 @@ never_yes() {
 	echo normal >"$NODES/b/bmc1/mode"
 	handler_says '^exit 7$'
 	has_said 'b: is off'
+}
+
+@test "S1: a lost copy counts, also when its node has left the list" {
+	whole a b
+	mirror 'takeover_proof all'
+	echo lying >"$NODES/b/bmc1/mode"
+	nodes signal STOP b
+	await a '.quorate and .lost == ["b"]'
+	mirror_apply 'takeover_proof all' 'node_name a'
+	run -1 on a holdfast package stop m
+	[[ $output == *'m is lost'* ]]
+	run ! op a package-delete 'name: "m"'
+	run ! mirror_apply 'node_name a'
+	echo normal >"$NODES/b/bmc1/mode"
 }

@@ -242,6 +242,28 @@ static void only_a_write_committed_in_this_view_is_acted_on(void **state)
 	assert_false(db->has_keeper);
 }
 
+static void lease_renew(int64_t for_ms)
+{
+	json_t *progress = json_pack("{s:s, s:I}", "progress", "lease", "until_ns",
+				     (json_int_t)mono_add_ms(clock_now(), for_ms).ns);
+
+	machine_lease_want();
+	machine_lease_heard(progress);
+	json_decref(progress);
+}
+
+static void nothing_goes_up_on_a_lease_that_has_run_out(void **state)
+{
+	char path[PATH_MAX];
+
+	(void)state;
+	mkdir(keeper_path(path, "db", ""), 0700);
+	lease_renew(-1);
+	db->order.wanted = COPY_RUNNING;
+	machine_act(0, TURN_PROMOTE, "");
+	assert_int_equal(db->order.wanted, COPY_RUNNING);
+}
+
 /* One turn may have both. The last test, for there is no way back. */
 static void nothing_goes_up_once_the_node_has_given_up(void **state)
 {
@@ -249,7 +271,7 @@ static void nothing_goes_up_once_the_node_has_given_up(void **state)
 
 	(void)state;
 	mkdir(keeper_path(path, "db", ""), 0700);
-	machine_lease_want();
+	lease_renew(3600000);
 	db->order.wanted = COPY_RUNNING;
 	machine_act(0, TURN_PROMOTE, "");
 	assert_int_equal(db->order.wanted, COPY_PROMOTED);
@@ -295,6 +317,7 @@ int main(void)
 		cmocka_unit_test(the_claim_of_a_start_by_hand_is_no_package),
 		cmocka_unit_test(a_copy_is_demoting_until_its_keeper_says_otherwise),
 		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
+		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
 	};
 
