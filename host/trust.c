@@ -110,6 +110,13 @@ static int folder_judge(const struct walk *walk, struct err *err)
 	return mend(err, "chmod go-w", name);
 }
 
+int trust_folder_is_open(int folder)
+{
+	struct stat st;
+
+	return fstat(folder, &st) != 0 || (st.st_mode & S_ISVTX && st.st_mode & OTHERS_WRITE);
+}
+
 static int file_judge(const struct walk *walk, const char *name, const struct stat *st,
 		      enum trust kind, struct err *err)
 {
@@ -211,6 +218,11 @@ static int link_follow(struct walk *walk, int link, const char *name, struct err
 	/* The owner of a folder can rename root's links in it. */
 	if (walk->allows_foreign && folder_judge(walk, err))
 		return err->rc;
+	/* A link stays root's when a user moves it there from a folder of his. */
+	if (walk->allows_foreign && trust_folder_is_open(walk->folder))
+		return err_set(err, RC_CONFIG, WITHOUT_LINK,
+			       "%s: this link lies in a folder where another user can place one",
+			       shown);
 	written = snprintf(target + length, sizeof target - (size_t)length, "%s", walk->rest);
 	if (written < 0 || (size_t)written >= sizeof target - (size_t)length)
 		return failed(walk, ENAMETOOLONG, err);

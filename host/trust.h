@@ -49,6 +49,9 @@ int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, st
 int trust_parent_open(const char *path, int makes, enum trust_way *foreign, const char **name,
 		      struct err *err);
 
+/* Is it sticky and open to others, as /tmp is? Then they can add names to it. */
+int trust_folder_is_open(int folder);
+
 /* May root mount on this path, or from it? Its links must be root's, and lie on the root file system or in memory: any other
  * disk may be a shared one. The path need not exist. Returns 0 or RC_CONFIG. */
 int trust_mount_check(const char *path, struct err *err);

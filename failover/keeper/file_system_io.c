@@ -83,16 +83,18 @@ int file_system_source_check(const struct keeper *keeper, const char *source, co
 	return storage_whole_check(keeper, source, options, err);
 }
 
-/* Could another user rename the folder, or one above it? It need not exist, and a mount on it is not touched. */
+/* Could another user rename the folder, or one above it? It need not exist, and a mount on it is not touched.
+ * That mount hides who owns the folder. In /tmp its owner can rename it, from a namespace that lacks the mount. */
 static int is_exposed(const char *directory)
 {
 	enum trust_way way = TRUST_WAY_OURS;
 	struct err ignored;
 	const int folder = trust_parent_open(directory, 0, &way, NULL, &ignored);
+	const int is_open = folder >= 0 && trust_folder_is_open(folder);
 
 	if (folder >= 0)
 		close(folder);
-	return way == TRUST_WAY_FOREIGN;
+	return way == TRUST_WAY_FOREIGN || is_open;
 }
 
 /* Validation finds the links of this machine. Those of a shared disk show only at the start. */

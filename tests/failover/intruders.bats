@@ -146,6 +146,12 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	await 'running*'
 	halt
 	run ! inside mountpoint "$U/data"
+	inside install -d -m 1777 "$R.sticky"
+	as_user mkdir "$R.sticky/data"
+	PATH=$T:$PATH start 'fs_name none' 'fs_type tmpfs' "fs_directory $R.sticky/data"
+	await 'running*'
+	halt
+	run ! inside mountpoint "$R.sticky/data"
 	inside test ! -e "$R/called"
 }
 
@@ -153,6 +159,10 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	folders
 	inside install -d -m 1777 "$R.sticky"
 	run -1 validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $R.sticky/app/data"
+	inside ln -s "$R" "$U/link"
+	as_user mv "$U/link" "$R.sticky/link"
+	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R.sticky/link"
+	await 'halted * ended*where another user can place one*'
 	inside mkdir "$R.sticky/app"
 	validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $R.sticky/app/data"
 }
