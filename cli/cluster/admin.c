@@ -127,6 +127,18 @@ int admin_create(struct admin *admin, const char *path, int replaces, mode_t mod
 	return fd;
 }
 
+void admin_remove(const char *path)
+{
+	const char *name;
+	struct err ignored;
+	const int folder = trust_parent_open(path, 0, NULL, &name, &ignored);
+
+	if (folder < 0)
+		return;
+	unlinkat(folder, name, 0);
+	close(folder);
+}
+
 int admin_cluster_check(struct admin *admin, const char *own, const char *asked)
 {
 	if (!asked || strcmp(own, asked) == 0)

@@ -48,9 +48,11 @@ int admin_consent(struct admin *admin, const char *question);
 /* Replace a plain file, or make it; mode 0600. */
 int admin_write(struct admin *admin, const char *path, const void *data, size_t bytes);
 
-/* Make a new file for output, and open it; if `replaces`, in the place of a plain one. -1 with admin->err.
- * Neither function follows another user's link. */
+/* Make a new file for output, and open it; if `replaces`, in the place of a plain one. -1 with admin->err. */
 int admin_create(struct admin *admin, const char *path, int replaces, mode_t mode);
+
+/* Remove a file, if it is still there. None of these three functions follows another user's link. */
+void admin_remove(const char *path);
 
 /* RC_CONFIG if a cluster was asked for (else NULL), and this node is in another. */
 int admin_cluster_check(struct admin *admin, const char *own, const char *asked);

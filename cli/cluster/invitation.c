@@ -258,7 +258,7 @@ static int guests_await(struct host *host, uv_loop_t *loop)
 	while (rc == 0 && host->invited && mono_before(clock_now(), host->expires))
 		uv_run(loop, UV_RUN_ONCE);
 	if (rc == 0 && token_path)
-		unlink(token_path);
+		admin_remove(token_path);
 	stream_listener_close(listener);
 	for (size_t i = 0; i < GUESTS_MAX; i++)
 		if (host->guests[i])

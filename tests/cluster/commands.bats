@@ -204,6 +204,15 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	on a cmapplyconf -f --timeout 120 -C "$PWD/new.conf"
 	[ "$(on a cmviewconf -j | jq -j '.node[] | .name, .id')" = a1b2c3 ]
 
+	# The token is not removed through a link that a user has put in the way meanwhile.
+	install -d -o nobody user user/out
+	on a holdfast cluster invite c --timeout 2 --token-file "$PWD/user/out/old.conf" 3>&- &
+	eventually test -s user/out/old.conf
+	mv user/out user/gone
+	ln -s "$PWD" user/out
+	wait $! || :
+	test -s old.conf
+
 	inviting a holdfast cluster invite c
 	joins c >joined 3>&- &
 	eventually grep 'Start these now.*lockd --cluster, packaged, clusterd' joined
