@@ -57,17 +57,19 @@ static int must_stop(const struct clusterd *daemon)
 	return stop_reason(daemon) != NULL;
 }
 
-/* S12: while a disk is not read, another history may come to use it. One that shows such a history counts as failed. */
-static int has_disk_of_view(const struct clusterd *daemon)
+/* S12: while a disk is not read, another history may come to use it. One that shows such a history counts as failed.
+ * That history needs most of the disks, and so do we. */
+static int has_disks_of_view(const struct clusterd *daemon)
 {
+	unsigned count = 0;
+
 	for (unsigned a = 0; a < daemon->conf->arbiters_count; a++)
 		for (unsigned v = 0; v < view_arbiters(&daemon->view->settings); v++)
-			if (daemon->arbiters[a].conf->kind == CLUSTER_DISK &&
-			    !daemon->arbiters[a].is_in_doubt &&
-			    daemon->arbiters[a].health == ARBITER_GOOD &&
-			    daemon->arbiters[a].identity == daemon->view->settings.arbiters[v])
-				return 1;
-	return 0;
+			count += daemon->arbiters[a].conf->kind == CLUSTER_DISK &&
+				 !daemon->arbiters[a].is_in_doubt &&
+				 daemon->arbiters[a].health == ARBITER_GOOD &&
+				 daemon->arbiters[a].identity == daemon->view->settings.arbiters[v];
+	return 2 * count > daemon->conf->disks_count;
 }
 
 /* Why no command may start; NULL: one may. */
@@ -86,7 +88,7 @@ static json_t *closed_json(const struct clusterd *daemon)
 		return json_string("this node is paused");
 	if (daemon->node.has_old_config)
 		return json_string("this node has not taken the new configuration yet");
-	if (!has_disk_of_view(daemon))
+	if (!has_disks_of_view(daemon))
 		return json_string(
 			"the lock disk does not answer, or is not known to be that of the cluster");
 	if (unseen)

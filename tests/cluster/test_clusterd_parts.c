@@ -355,7 +355,7 @@ static unsigned proven(void)
 
 static const char *why_closed(void)
 {
-	conf.disks_count = 1;
+	conf.disks_count = conf.arbiters_count;
 	locks_part.tick(&it, now);
 	locks_part.changed(&it);
 	return world.closed;
@@ -712,6 +712,15 @@ static void locks_need_the_disk_of_the_view_and_a_proven_past(void **state)
 	it.arbiters[0].is_in_doubt = 1;
 	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
 	it.arbiters[0].is_in_doubt = 0;
+	/* Another history may have the two other disks. */
+	conf.arbiters_count = 3;
+	for (unsigned a = 1; a < 3; a++) {
+		view.settings.arbiters[a] = 80 + a;
+		it.arbiters[a] = (struct clusterd_arbiter){ .conf = &disk, .identity = 80 + a };
+	}
+	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
+	it.arbiters[2].health = ARBITER_GOOD;
+	assert_non_null(strstr(why_closed(), "shows no lockd"));
 	view.settings.arbiters[0] = 78;
 	assert_non_null(strstr(why_closed(), "not known to be that of the cluster"));
 	view.lost |= node_bit(1);
