@@ -154,16 +154,20 @@ static int same_apply(struct admin *admin)
 			  check.draft.conf.name);
 }
 
-/* Has the cluster ever run? A clusterd that is halted, or cannot begin, tells no epoch after its restart. */
+static int knows_view(const json_t *status)
+{
+	return member_number(status, "epoch") || member_is_true(status, "formed");
+}
+
+/* Has the cluster ever run, as far as the nodes that answer know? */
 static int has_formed(struct admin *admin)
 {
-	int has = member_number(admin->status, "epoch") ||
-		  member_is(admin->status, "state", "halted");
+	int has = knows_view(admin->status) || member_is(admin->status, "state", "halted");
 
 	FOR_EACH_NODE (n, admin->nodes & ~node_bit(admin->self)) {
 		json_t *status = has ? NULL : admin_status(admin, n);
 
-		has |= member_number(status, "epoch") != 0;
+		has |= knows_view(status);
 		json_decref(status);
 	}
 	return has;
@@ -211,12 +215,12 @@ static int packages_apply(struct admin *admin)
 /* Does each node say that it has never known a view? */
 static int is_new(struct admin *admin)
 {
-	int is_so = !member_number(admin->status, "epoch");
+	int is_so = !knows_view(admin->status);
 
 	FOR_EACH_NODE (n, admin->nodes) {
 		json_t *status = is_so ? admin_status(admin, n) : NULL;
 
-		is_so = status && !member_number(status, "epoch");
+		is_so = status && !knows_view(status);
 		json_decref(status);
 	}
 	return is_so;

@@ -379,6 +379,12 @@ void node_between_saves(void (*run)(void))
 		run();
 }
 
+/* The file is written only with a view. */
+int node_has_formed(const struct clusterd *daemon)
+{
+	return daemon->view->epoch || access(node.path, F_OK) == 0;
+}
+
 int node_left_alone(void)
 {
 	return node.has_left_alone && !node.is_running;

@@ -35,6 +35,9 @@ const struct clusterd_arbiter *node_settings(const struct clusterd *daemon,
 /* Did the last incarnation give up waiting for the others to take note of its halt? */
 int node_left_alone(void);
 
+/* Has this node ever known a view? Its epoch is 0 until an incarnation has begun. */
+int node_has_formed(const struct clusterd *daemon);
+
 /* Has the last save of the member's file failed? */
 int node_cannot_save(void);
 

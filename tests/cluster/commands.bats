@@ -180,11 +180,12 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	nodes stop b clusterd watchdogd
 	nodes start b clusterd
 	nodes ask b run
+	on a cmhaltnode
+	nodes restart a clusterd
 	run ! on b cmapplyconf -f --timeout 120 -C "$PWD/old.conf"
 	[[ $output == *'cannot know whether'* ]]
 	nodes ask b halt
 	nodes start b watchdogd
-	on a cmhaltnode
 	run ! on b cmapplyconf -f --timeout 120 -C "$PWD/old.conf"
 	[[ $output == *'has changed meanwhile'* ]]
 	await b '.timing.stop_ms == 121000'
