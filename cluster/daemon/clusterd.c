@@ -264,9 +264,7 @@ static int configure(struct err *err)
 	if (cluster_file_load(&former, CLUSTER_FILE_FORMER, &ignored))
 		return 0;
 	arbiters_add(&former, 1);
-	if (clusterd.arbiters_count == former.conf.arbiters_count &&
-	    clusterd.arbiters_count == clusterd.conf->arbiters_count)
-		clusterd.with_same_arbiters = &former;
+	clusterd.former = &former;
 	return 0;
 }
 

@@ -118,9 +118,8 @@ struct clusterd {
 	const char *socket;
 	struct rpc_server *server;
 	struct cluster_file file;
-	const struct cluster_file
-		*with_same_arbiters;	 /* the former file, if it has these; else NULL */
-	const struct cluster_conf *conf; /* that of the file */
+	const struct cluster_file *former; /* the file before; NULL: none */
+	const struct cluster_conf *conf;   /* that of the file */
 	unsigned self;
 	/* Channels of the dispatcher: the heartbeat subnets in order, and then the serial line. */
 	unsigned channels;

@@ -41,7 +41,7 @@ static struct {
 /* Step 2. */
 static struct {
 	uv_work_t work;
-	int is_busy, is_queued;
+	int is_busy, is_queued, keeps_former;
 	mono_t again_at;
 	struct err err;
 	uint64_t alarmed; /* of this hash */
@@ -189,12 +189,24 @@ static void file_compare(struct clusterd *daemon)
 			    is_old ? removed_by(daemon, &head) : 0);
 }
 
+static uint64_t former_hash(const struct clusterd *daemon)
+{
+	return daemon->former ? hash_of(daemon->former->text, daemon->former->bytes) : 0;
+}
+
+static int former_is_of_view(const struct clusterd *daemon)
+{
+	return daemon->former &&
+	       (former_hash(daemon) & VIEW_HASH_MASK) == daemon->view->settings.config_hash;
+}
+
 static void write_run(uv_work_t *work)
 {
 	const struct cluster_file *file = &((struct clusterd *)work->data)->file;
 	char former[PATH_MAX];
 
-	if (file_replace(cluster_file_path(former, CLUSTER_FILE_FORMER), file->text, file->bytes) ||
+	if ((!writing.keeps_former && file_replace(cluster_file_path(former, CLUSTER_FILE_FORMER),
+						   file->text, file->bytes)) ||
 	    file_replace(file->path, writing.text, writing.head.bytes))
 		err_set(&writing.err, RC_INTERNAL,
 			"until that is mended this node keeps its old configuration, takes no lock "
@@ -229,6 +241,8 @@ static void write_begin(struct clusterd *daemon, const struct head *head)
 
 	writing.is_busy = 1;
 	writing.head = *head;
+	/* No view has followed the present file, so the arbiters of the former one are still needed. */
+	writing.keeps_former = former_is_of_view(daemon) && former_hash(daemon) != head->hash;
 	writing.work.data = daemon;
 	err->rc = 0;
 	/* A newer version may have applied what this one cannot start with. */
@@ -254,13 +268,10 @@ static int is_writing(void)
 /* S8: an arbiter that is away tells no identity. The view has it, if that is of the former file with the same arbiters. */
 static int arbiters_recall(const struct clusterd *daemon, struct view_settings *settings)
 {
-	const struct cluster_file *former = daemon->with_same_arbiters;
-	const struct view_settings *present = &daemon->view->settings;
-
-	if (!former ||
-	    (hash_of(former->text, former->bytes) & VIEW_HASH_MASK) != present->config_hash)
+	if (!former_is_of_view(daemon) || daemon->arbiters_count != daemon->conf->arbiters_count ||
+	    daemon->arbiters_count != daemon->former->conf.arbiters_count)
 		return 0;
-	memcpy(settings->arbiters, present->arbiters, sizeof settings->arbiters);
+	memcpy(settings->arbiters, daemon->view->settings.arbiters, sizeof settings->arbiters);
 	return 1;
 }
 

@@ -157,6 +157,10 @@ is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"o
 	nodes form
 	crash 1238
 	both '.arbiters[0].state == "down"'
+	# A replacement that never answers is given up first.
+	sed "s/$ROOM/10.13.0.99/" "$NODES/cluster.conf" | install -m 600 /dev/stdin next.conf
+	run -1 on a cmapplyconf -f --timeout 2 -C "$PWD/next.conf"
+	both '.quorate and .arbiters[0].name == "10.13.0.99"'
 	sed '/^NODE_NAME a/a NODE_VOTES 2' "$NODES/cluster.conf" | install -m 600 /dev/stdin next.conf
 	on a cmapplyconf -f --timeout 60 -C "$PWD/next.conf"
 	members a b
