@@ -15,7 +15,9 @@ struct request {
 	struct rpc_call *call; /* NULL: the client has gone */
 	const struct change_op *op;
 	mono_t deadline;
-	json_t *answer; /* of the first part that was written */
+	json_t *answer;	     /* of the first part that was written */
+	int may_have_landed; /* a write of it, whose outcome is unknown */
+	uint32_t wills[2];   /* of its package, before and after that write */
 };
 
 static struct request *requests;
@@ -53,6 +55,8 @@ static void written(void *token, const json_t *answer, const struct err *err)
 	if (writing.stage != SENT || (uintptr_t)token != writing.token)
 		return;
 	writing.stage = err ? REFUSED : COMMITTED;
+	if (err && writing.is_request && err->rc != RC_BUSY && err->rc != RC_STATE)
+		requests->may_have_landed = 1;
 	writing.again_at = mono_add_ms(clock_now(), AGAIN_MS);
 	if (!err)
 		writing.version = member_number(answer, "version");
@@ -270,6 +274,36 @@ static void request_end(const struct err *err)
 	free(request);
 }
 
+/* A checksum of what admins have said about a package. A failure changes it too. */
+static uint32_t will_of(const struct package_state *state)
+{
+	uint8_t flags[CLUSTER_NODES_MAX + 1] = { (
+		uint8_t)(state->is_enabled | state->is_halted << 1 | state->is_maintained << 2) };
+
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+		flags[n] = (uint8_t)(state->copies[n].is_disabled | state->copies[n].is_halted
+									    << 1);
+	return crc32c(flags, sizeof flags);
+}
+
+/* A request that may have taken effect must not undo what came after it. Nor is it the admin's word on leftovers that
+ * may be newer than it (S11). */
+static int repetition_check(const struct package_state *now, const struct package_state *next)
+{
+	const uint32_t will = will_of(now);
+
+	if (!requests->may_have_landed) {
+		requests->wills[0] = will;
+		requests->wills[1] = will_of(next);
+	} else if ((will != requests->wills[0] && will != requests->wills[1]) ||
+		   mirror_leftovers(now) != mirror_leftovers(next)) {
+		return err_set(&change.err, RC_TIMEOUT,
+			       "see holdfast package list, and look whether it has happened",
+			       "the view has changed during the request, and the package since");
+	}
+	return 0;
+}
+
 static void request_take(void)
 {
 	const struct change_op *op = requests->op;
@@ -281,7 +315,9 @@ static void request_take(void)
 	if (op->names_package)
 		p = mirror_find(member_text(change.request, "name"), &change.err);
 	change.p = (unsigned)p;
-	if (!change.request || p < 0 || op->work_out(&change)) {
+	if (!change.request || p < 0 || op->work_out(&change) ||
+	    (op->names_package &&
+	     repetition_check(&packaged.world.states[p], &change.world.states[p]))) {
 		request_end(&change.err);
 		return;
 	}
@@ -349,6 +385,8 @@ static int write_settle(void)
 		else
 			turn_act();
 	}
+	if (!is_same_view && writing.stage != REFUSED && writing.is_request)
+		requests->may_have_landed = 1;
 	writing.stage = IDLE;
 	packaged.has_changed = 1;
 	return 1;

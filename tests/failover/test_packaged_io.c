@@ -25,6 +25,7 @@ static char folder[] = "/tmp/holdfast-test-XXXXXX";
 static struct cluster_conf conf = { .member_ms = 600000, .nodes[1].name = "a" };
 static struct package package;
 static struct local *db;
+static int refusal; /* of the last request */
 
 /* The last "table-put". */
 static struct {
@@ -78,6 +79,23 @@ int mirror_find(const char *name, struct err *err)
 {
 	(void)name, (void)err;
 	return 0;
+}
+
+int mirror_leftovers(const struct package_state *state)
+{
+	return state->copies[1].has_leftovers;
+}
+
+void rpc_call_ok(struct rpc_call *call, json_t *fields)
+{
+	(void)call;
+	json_decref(fields);
+}
+
+void rpc_call_fail(struct rpc_call *call, const struct err *err)
+{
+	(void)call;
+	refusal = err->rc;
 }
 
 int mirror_states_out(struct bytes_out *out, const struct plan_world *next)
@@ -242,6 +260,48 @@ static void only_a_write_committed_in_this_view_is_acted_on(void **state)
 	assert_false(db->has_keeper);
 }
 
+static int start_is_written;
+
+static int start_work_out(struct change *change)
+{
+	start_is_written = 1;
+	change->world.states[0].is_halted = change->world.states[0].copies[1].has_leftovers = 0;
+	bytes_put8(&change->out, 0);
+	return 0;
+}
+
+/* The view changes while a start is written, and the log then shows this. Returns whether the start is refused. */
+static int start_is_refused_after(struct package_state shown)
+{
+	static const struct change_op op = { "package-start", start_work_out, 1, NULL };
+	struct rpc_call call = { .request = json_object() };
+
+	refusal = 0;
+	packaged.since = 1;
+	packaged.world.states[0] = (struct package_state){ .is_enabled = 1 };
+	turn_request(&call, &op);
+	for (start_is_written = 0; !start_is_written && !refusal; turn_settle())
+		put_answer(NULL);
+	packaged.world.states[0] = shown;
+	packaged.epoch++;
+	for (int round = 0; round < 4; round++) {
+		turn_settle();
+		put_answer(NULL);
+	}
+	packaged.world.states[0] = (struct package_state){ 0 };
+	json_decref((json_t *)call.request);
+	return refusal == RC_TIMEOUT;
+}
+
+static void a_request_is_not_repeated_over_what_came_after_it(void **state)
+{
+	(void)state;
+	assert_false(start_is_refused_after((struct package_state){ .is_enabled = 1 }));
+	assert_true(start_is_refused_after((struct package_state){ .is_halted = 1 }));
+	assert_true(start_is_refused_after(
+		(struct package_state){ .is_enabled = 1, .copies[1].has_leftovers = 1 }));
+}
+
 static void lease_renew(int64_t for_ms)
 {
 	json_t *progress = json_pack("{s:s, s:I}", "progress", "lease", "until_ns",
@@ -317,6 +377,7 @@ int main(void)
 		cmocka_unit_test(the_claim_of_a_start_by_hand_is_no_package),
 		cmocka_unit_test(a_copy_is_demoting_until_its_keeper_says_otherwise),
 		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
+		cmocka_unit_test(a_request_is_not_repeated_over_what_came_after_it),
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
 	};
