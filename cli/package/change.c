@@ -255,13 +255,30 @@ static void failures_tell(struct admin *admin, const json_t *package, const json
 	}
 }
 
+static void next_find(const json_t *package, char *next, size_t size)
+{
+	const char *name = member_text(package, "name");
+	json_t *copy;
+	size_t i;
+
+	snprintf(next, size, "see holdfast package log %s", name);
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		if (member_is_true(copy, "leftovers"))
+			snprintf(next, size,
+				 "see holdfast package log %s; clear away what it has left, then: "
+				 "cmmodpkg -e -n %s %s",
+				 name, member_text(copy, "name"), name);
+	}
+}
+
 static int outcome_judge(struct admin *admin, const json_t *package, const json_t *former,
 			 enum change_goal goal)
 {
 	const char *name = member_text(package, "name");
 	int is_good = is_reached(package, former, goal) &&
-		      !(goal == GOAL_DOWN && change_has_halted_badly(package, former));
-	char on[ADMIN_NAMES_BYTES], why[300] = "", next[96], text[1200];
+		      !((goal == GOAL_DOWN || goal == GOAL_NO_FAULT) &&
+			change_has_halted_badly(package, former));
+	char on[ADMIN_NAMES_BYTES], why[300] = "", next[sizeof admin->err.next], text[1200];
 	json_t *object = json_deep_copy(package);
 
 	package_where(package, on);
@@ -279,7 +296,7 @@ static int outcome_judge(struct admin *admin, const json_t *package, const json_
 	object_put_text(&admin->out, object, "kind", "package");
 	object_put_boolean(&admin->out, object, "ok", is_good);
 	output_object(&admin->out, object);
-	snprintf(next, sizeof next, "see holdfast package log %s", name);
+	next_find(package, next, sizeof next);
 	if (!is_good)
 		return ADMIN_FAIL(admin, RC_STATE, next, "package %s", text);
 	output_line(&admin->out, STYLE_PLAIN, "Package %s.", text);

@@ -83,11 +83,6 @@ static json_t *copy_make(unsigned p, unsigned n, int is_listed)
 			 "unlisted", is_listed ? NULL : json_true());
 }
 
-static int has_halted_badly(const struct copy *copy)
-{
-	return copy->failure == FAILURE_HALT || copy->failure == FAILURE_HALT_TIMEOUT;
-}
-
 static json_t *copies_make(unsigned p, unsigned *listed)
 {
 	const struct package *package = packaged.world.packages[p];
@@ -107,8 +102,7 @@ static json_t *copies_make(unsigned p, unsigned *listed)
 	/* S1: a node that has left the list may still have a copy, or what is left of one. */
 	FOR_EACH_NAMED_NODE (n)
 		if (!(*listed >> (n - 1) & 1) &&
-		    (copy_state_of(p, n) || packaged.world.states[p].copies[n].has_leftovers ||
-		     has_halted_badly(&packaged.world.states[p].copies[n])))
+		    (copy_state_of(p, n) || packaged.world.states[p].copies[n].has_leftovers))
 			json_array_append_new(copies, copy_make(p, n, 0));
 	return copies;
 }
@@ -153,8 +147,11 @@ static json_t *package_make(const struct plan *plan, unsigned p)
 			json_array_append_new(on, json_string(node_name(n)));
 		is_settled &= shown[copy].is_steady;
 		/* A halted cluster forgets the other failures only when it runs again. */
-		has_failed |= state->copies[n].failure && ((!state->is_halted && packaged.since) ||
-							   has_halted_badly(&state->copies[n]));
+		has_failed |= state->copies[n].failure &&
+			      (listed >> (n - 1) & 1 || state->copies[n].has_leftovers) &&
+			      ((!state->is_halted && packaged.since) ||
+			       state->copies[n].failure == FAILURE_HALT ||
+			       state->copies[n].failure == FAILURE_HALT_TIMEOUT);
 	}
 	for (size_t i = 0; i < plan->steps_count; i++)
 		is_settled &= plan->steps[i].package != p;
