@@ -14,10 +14,11 @@ enum {
 	KEY_VALUES = 32,
 	KEY_HEADS = KEY_VALUES + VALUES_MAX,
 	KEY_BANKS = KEY_HEADS + PACKAGES_MAX,
+	KEY_RECEIPTS = KEY_BANKS + 2 * BANK_KEYS * PACKAGES_MAX, /* two for each node */
 	HEAD_BYTES = 3,
 };
 
-_Static_assert(KEY_BANKS + 2 * BANK_KEYS * PACKAGES_MAX <= TABLE_KEYS, "all keys fit");
+_Static_assert(KEY_RECEIPTS + 2 * CLUSTER_NODES_MAX <= TABLE_KEYS, "all keys fit");
 
 static struct stored {
 	uint8_t *value;
@@ -113,7 +114,25 @@ int mirror_value_out(struct bytes_out *out, unsigned v, const json_t *value)
 	return bytes <= sizeof text && table_entry_out(out, KEY_VALUES + v, text, bytes);
 }
 
+static unsigned receipt_key(enum receipt which)
+{
+	return KEY_RECEIPTS + 2 * (packaged.self - 1) + which;
+}
+
+/* Only this process compares it, so the order of its bytes does not matter. */
+void mirror_receipt_out(struct bytes_out *out, enum receipt which, uint64_t number)
+{
+	table_entry_out(out, receipt_key(which), &number, sizeof number);
+}
+
 /* ---- reading ---- */
+
+int mirror_has_receipt(enum receipt which, uint64_t number)
+{
+	const struct stored *it = &table[receipt_key(which)];
+
+	return it->bytes == sizeof number && memcmp(it->value, &number, sizeof number) == 0;
+}
 
 /* Returns 0 if the entries make no sense to this version. */
 static int slot_read(unsigned p, char text[PACKAGE_TEXT_MAX], struct package_state *state)

@@ -94,6 +94,12 @@ int mirror_text_out(struct bytes_out *out, unsigned p, const char *text,
 		    const struct package_state *state);
 int mirror_value_out(struct bytes_out *out, unsigned v, const json_t *value);
 
+/* The first and the last entry of this node's write for a request. The log may take only the beginning of a write. */
+enum receipt { RECEIPT_FIRST, RECEIPT_LAST };
+enum { RECEIPT_BYTES = TABLE_ENTRY_HEAD_BYTES + sizeof(uint64_t) };
+void mirror_receipt_out(struct bytes_out *out, enum receipt which, uint64_t number);
+int mirror_has_receipt(enum receipt which, uint64_t number);
+
 /* ---- machine_io.c ---- */
 
 /* A package that is on this machine, or was. */
@@ -164,7 +170,7 @@ struct change {
 	struct bytes_out out; /* for all but states */
 	json_t *answer;
 	char deed[160];	 /* "moves db to b"; "": not worth an event */
-	int is_repeated; /* an earlier write of it may have gone through */
+	int is_repeated; /* an earlier part of it is in the log */
 	int is_partial;	 /* more is to be written, by the same request */
 	struct err err;
 };

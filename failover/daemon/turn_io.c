@@ -4,9 +4,15 @@
  *
  * Caller: the loop. One write is under way at a time. It is over when the mirror shows it, so that neither the next turn nor
  * the admin sees what was before. failover/plan_core_turn.h has the proof.
+ *
+ * A request takes effect once, also if the answer to its write is lost. Else it could undo what has come after it.
+ *  1. Its write begins and ends with a receipt, and names the version of the table from which it was worked out.
+ *  2. So if that version lacks the first receipt, no earlier write of it has landed, or can land beside this one.
+ *  3. With the last receipt the write is whole. With the first alone the request fails.
  */
 #include "base/crc32c.h"
 #include "failover/daemon/packaged.h"
+#include "host/machine.h"
 
 enum { REQUEST_MS = 20000, FORMING_MS = 30000 };
 
@@ -15,9 +21,10 @@ struct request {
 	struct rpc_call *call; /* NULL: the client has gone */
 	const struct change_op *op;
 	mono_t deadline;
-	json_t *answer;	     /* of the first part that was written */
-	int may_have_landed; /* a write of it, whose outcome is unknown */
-	uint32_t wills[2];   /* of its package, before and after that write */
+	json_t *answer;	  /* of the first part that was written */
+	uint64_t receipt; /* of the part that is being written */
+	int is_partial;	  /* another follows that one */
+	int has_part;	  /* an earlier one is in the log */
 };
 
 static struct request *requests;
@@ -55,8 +62,6 @@ static void written(void *token, const json_t *answer, const struct err *err)
 	if (writing.stage != SENT || (uintptr_t)token != writing.token)
 		return;
 	writing.stage = err ? REFUSED : COMMITTED;
-	if (err && writing.is_request && err->rc != RC_BUSY && err->rc != RC_STATE)
-		requests->may_have_landed = 1;
 	writing.again_at = mono_add_ms(clock_now(), AGAIN_MS);
 	if (!err)
 		writing.version = member_number(answer, "version");
@@ -257,6 +262,7 @@ void turn_request(struct rpc_call *call, const struct change_op *op)
 	**last = (struct request){ .call = call,
 				   .op = op,
 				   .deadline = mono_add_ms(clock_now(), REQUEST_MS) };
+	machine_random(&(*last)->receipt, sizeof(*last)->receipt);
 	call->data = *last;
 	call->gone = request_gone;
 }
@@ -274,34 +280,28 @@ static void request_end(const struct err *err)
 	free(request);
 }
 
-/* A checksum of what admins have said about a package. A failure changes it too. */
-static uint32_t will_of(const struct package_state *state)
+/* Returns 1 if the log shows how the request has ended. An op that acts on its commit needs a write in this view. */
+static int request_has_ended(void)
 {
-	uint8_t flags[CLUSTER_NODES_MAX + 1] = { (
-		uint8_t)(state->is_enabled | state->is_halted << 1 | state->is_maintained << 2) };
+	struct err err = { 0 };
 
-	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
-		flags[n] = (uint8_t)(state->copies[n].is_disabled | state->copies[n].is_halted
-									    << 1);
-	return crc32c(flags, sizeof flags);
+	if (requests->op->committed || !mirror_has_receipt(RECEIPT_FIRST, requests->receipt))
+		return 0;
+	if (!mirror_has_receipt(RECEIPT_LAST, requests->receipt)) {
+		err_set(&err, RC_TIMEOUT, "see holdfast status, and look whether it has happened",
+			"the log has taken only a part of the change");
+	} else if (requests->is_partial) {
+		requests->receipt++;
+		requests->has_part = 1;
+		return 0;
+	}
+	request_end(&err);
+	return 1;
 }
 
-/* A request that may have taken effect must not undo what came after it. Nor is it the admin's word on leftovers that
- * may be newer than it (S11). */
-static int repetition_check(const struct package_state *now, const struct package_state *next)
+static int has_to_write(void)
 {
-	const uint32_t will = will_of(now);
-
-	if (!requests->may_have_landed) {
-		requests->wills[0] = will;
-		requests->wills[1] = will_of(next);
-	} else if ((will != requests->wills[0] && will != requests->wills[1]) ||
-		   mirror_leftovers(now) != mirror_leftovers(next)) {
-		return err_set(&change.err, RC_TIMEOUT,
-			       "see holdfast package list, and look whether it has happened",
-			       "the view has changed during the request, and the package since");
-	}
-	return 0;
+	return change.out.at > page + RECEIPT_BYTES && !member_is_true(change.request, "preview");
 }
 
 static void request_take(void)
@@ -309,33 +309,40 @@ static void request_take(void)
 	const struct change_op *op = requests->op;
 	int p = 0;
 
+	if (request_has_ended())
+		return;
 	change_begin();
 	change.request = requests->call ? requests->call->request : NULL;
-	change.is_repeated = requests->answer != NULL;
+	change.is_repeated = requests->has_part;
+	mirror_receipt_out(&change.out, RECEIPT_FIRST, requests->receipt);
+	change.out.end -= RECEIPT_BYTES;
 	if (op->names_package)
 		p = mirror_find(member_text(change.request, "name"), &change.err);
 	change.p = (unsigned)p;
-	if (!change.request || p < 0 || op->work_out(&change) ||
-	    (op->names_package &&
-	     repetition_check(&packaged.world.states[p], &change.world.states[p]))) {
+	if (!change.request || p < 0 || op->work_out(&change)) {
 		request_end(&change.err);
 		return;
 	}
 	look_steps(&change.world, 0, change.answer);
 	change.is_partial |= !mirror_states_out(&change.out, &change.world);
-	if (change.out.at == page || member_is_true(change.request, "preview")) {
+	if (!requests->answer && change.deed[0] && has_to_write())
+		packaged_tell(DAEMON_INFO,
+			      json_pack("{s:s, s:s}", "op", op->name, "by",
+					member_text(change.request, "by")),
+			      "%s %s", member_text(change.request, "by"), change.deed);
+	if (!requests->has_part) {
+		json_decref(requests->answer);
+		requests->answer = json_incref(change.answer);
+	}
+	if (!has_to_write()) {
 		request_end(&change.err);
 		return;
 	}
 	if (op->committed)
 		machine_lease_want();
-	if (!requests->answer && change.deed[0])
-		packaged_tell(DAEMON_INFO,
-			      json_pack("{s:s, s:s}", "op", op->name, "by",
-					member_text(change.request, "by")),
-			      "%s %s", member_text(change.request, "by"), change.deed);
-	if (!requests->answer)
-		requests->answer = json_incref(change.answer);
+	requests->is_partial = change.is_partial;
+	change.out.end += RECEIPT_BYTES;
+	mirror_receipt_out(&change.out, RECEIPT_LAST, requests->receipt);
 	write_begin(1);
 }
 
@@ -385,8 +392,6 @@ static int write_settle(void)
 		else
 			turn_act();
 	}
-	if (!is_same_view && writing.stage != REFUSED && writing.is_request)
-		requests->may_have_landed = 1;
 	writing.stage = IDLE;
 	packaged.has_changed = 1;
 	return 1;

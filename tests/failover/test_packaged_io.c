@@ -25,7 +25,13 @@ static char folder[] = "/tmp/holdfast-test-XXXXXX";
 static struct cluster_conf conf = { .member_ms = 600000, .nodes[1].name = "a" };
 static struct package package;
 static struct local *db;
-static int refusal; /* of the last request */
+
+/* The last request. */
+static struct {
+	int rc, workings, was_repeated;
+	uint64_t receipt;
+	unsigned landed; /* so many of its receipts */
+} asked;
 
 /* The last "table-put". */
 static struct {
@@ -81,9 +87,15 @@ int mirror_find(const char *name, struct err *err)
 	return 0;
 }
 
-int mirror_leftovers(const struct package_state *state)
+void mirror_receipt_out(struct bytes_out *out, enum receipt which, uint64_t number)
 {
-	return state->copies[1].has_leftovers;
+	table_entry_out(out, which, &number, sizeof number);
+	asked.receipt = number;
+}
+
+int mirror_has_receipt(enum receipt which, uint64_t number)
+{
+	return which < asked.landed && number == asked.receipt;
 }
 
 void rpc_call_ok(struct rpc_call *call, json_t *fields)
@@ -95,7 +107,7 @@ void rpc_call_ok(struct rpc_call *call, json_t *fields)
 void rpc_call_fail(struct rpc_call *call, const struct err *err)
 {
 	(void)call;
-	refusal = err->rc;
+	asked.rc = err->rc;
 }
 
 int mirror_states_out(struct bytes_out *out, const struct plan_world *next)
@@ -260,46 +272,44 @@ static void only_a_write_committed_in_this_view_is_acted_on(void **state)
 	assert_false(db->has_keeper);
 }
 
-static int start_is_written;
-
-static int start_work_out(struct change *change)
+static int work_out(struct change *change)
 {
-	start_is_written = 1;
-	change->world.states[0].is_halted = change->world.states[0].copies[1].has_leftovers = 0;
+	asked.workings++;
+	asked.was_repeated |= change->is_repeated;
 	bytes_put8(&change->out, 0);
 	return 0;
 }
 
-/* The view changes while a start is written, and the log then shows this. Returns whether the start is refused. */
-static int start_is_refused_after(struct package_state shown)
+/* The view changes while a request is written, and the log then shows so many of its receipts. */
+static void request_is_cut_off(unsigned landed)
 {
-	static const struct change_op op = { "package-start", start_work_out, 1, NULL };
-	struct rpc_call call = { .request = json_object() };
+	static const struct change_op op = { "package-start", work_out, 1, NULL };
+	json_t *request = json_object();
+	struct rpc_call call = { .request = request };
 
-	refusal = 0;
+	memset(&asked, 0, sizeof asked);
 	packaged.since = 1;
-	packaged.world.states[0] = (struct package_state){ .is_enabled = 1 };
 	turn_request(&call, &op);
-	for (start_is_written = 0; !start_is_written && !refusal; turn_settle())
+	for (; !asked.workings && !asked.rc; turn_settle())
 		put_answer(NULL);
-	packaged.world.states[0] = shown;
+	asked.landed = landed;
 	packaged.epoch++;
 	for (int round = 0; round < 4; round++) {
 		turn_settle();
 		put_answer(NULL);
 	}
-	packaged.world.states[0] = (struct package_state){ 0 };
-	json_decref((json_t *)call.request);
-	return refusal == RC_TIMEOUT;
+	json_decref(request);
 }
 
-static void a_request_is_not_repeated_over_what_came_after_it(void **state)
+static void a_request_takes_effect_once(void **state)
 {
 	(void)state;
-	assert_false(start_is_refused_after((struct package_state){ .is_enabled = 1 }));
-	assert_true(start_is_refused_after((struct package_state){ .is_halted = 1 }));
-	assert_true(start_is_refused_after(
-		(struct package_state){ .is_enabled = 1, .copies[1].has_leftovers = 1 }));
+	request_is_cut_off(0);
+	assert_true(asked.workings == 2 && !asked.was_repeated && asked.rc == 0);
+	request_is_cut_off(1);
+	assert_true(asked.workings == 1 && asked.rc == RC_TIMEOUT);
+	request_is_cut_off(2);
+	assert_true(asked.workings == 1 && asked.rc == 0);
 }
 
 static void lease_renew(int64_t for_ms)
@@ -377,7 +387,7 @@ int main(void)
 		cmocka_unit_test(the_claim_of_a_start_by_hand_is_no_package),
 		cmocka_unit_test(a_copy_is_demoting_until_its_keeper_says_otherwise),
 		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
-		cmocka_unit_test(a_request_is_not_repeated_over_what_came_after_it),
+		cmocka_unit_test(a_request_takes_effect_once),
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
 	};
