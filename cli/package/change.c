@@ -265,8 +265,8 @@ static void next_find(const json_t *package, char *next, size_t size)
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
 		if (member_is_true(copy, "leftovers"))
 			snprintf(next, size,
-				 "see holdfast package log %s; clear away what it has left, then: "
-				 "cmmodpkg -e -n %s %s",
+				 "see holdfast package log %s; clear away what it has left, then "
+				 "allow it there again: cmmodpkg -e -n %s %s",
 				 name, member_text(copy, "name"), name);
 	}
 }
@@ -437,8 +437,9 @@ static int change_ask(struct admin *admin, const char *name, const char *op, jso
 	return admin->err.rc;
 }
 
-/* The package, then those with a step in the answer that were at rest before. */
-static json_t *names_involved(const char *name, json_t *answer, const json_t *before)
+/* The package, then those with a step in the answer that were at rest before; `with_stops`: or that stop. */
+static json_t *names_involved(const char *name, json_t *answer, const json_t *before,
+			      int with_stops)
 {
 	json_t *names = json_pack("[s]", name), *step;
 	size_t i;
@@ -447,7 +448,8 @@ static json_t *names_involved(const char *name, json_t *answer, const json_t *be
 		const char *other = member_text(step, "package");
 
 		if (strcmp(other, name) != 0 &&
-		    member_is_true(member_named(before, "packages", other), "settled"))
+		    ((with_stops && member_is(step, "action", "stop")) ||
+		     member_is_true(member_named(before, "packages", other), "settled")))
 			member_add(answer, "others", other);
 	}
 	json_array_extend(names, json_object_get(answer, "others"));
@@ -458,13 +460,14 @@ int change_one(struct admin *admin, const char *name, const char *op, json_t *fi
 	       enum change_goal goal)
 {
 	json_t *before = packages_survey(admin->status, NULL, &admin->err), *answer = NULL, *names;
+	const int with_stops = member_is_true(fields, "with_dependants");
 	int rc;
 
 	fields = fields ?: json_object();
 	if (!json_object_get(fields, "on"))
 		json_object_set(fields, "on", json_object_get(before, "asked"));
 	rc = change_ask(admin, name, op, fields, &answer);
-	names = names_involved(name, answer, before);
+	names = names_involved(name, answer, before, with_stops);
 	if (rc == 0 && cm_given.is_preview)
 		steps_tell(admin, answer);
 	/* The steps may be waiting for the very script that asks. */
