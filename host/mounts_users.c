@@ -173,13 +173,33 @@ static int maps_mount(const struct mounts *mounts, pid_t pid)
 	return found;
 }
 
+/* A ring lives on without its descriptor, and keeps the files that were registered with it. */
+static int maps_ring(pid_t pid)
+{
+	char path[64], *line = NULL;
+	size_t room = 0;
+	int found = 0;
+	FILE *file;
+
+	snprintf(path, sizeof path, "/proc/%d/maps", (int)pid);
+	file = fopen(path, "re");
+	if (!file)
+		return 0;
+	while (!found && getline(&line, &room, file) > 0)
+		found = strstr(line, " anon_inode:[io_uring]") != NULL;
+	free(line);
+	fclose(file);
+	return found;
+}
+
 /* In a process of its own, for the map may be locked for as long as its owner likes. */
-static int has_mapped(const struct mounts *mounts, pid_t pid)
+static int has_mapped(const struct mounts *mounts, pid_t pid, int or_ring)
 {
 	const pid_t child = fork();
 
 	if (child == 0)
-		_exit((!mounts->only && maps_device(mounts, pid)) || maps_mount(mounts, pid));
+		_exit((!mounts->only && maps_device(mounts, pid)) || maps_mount(mounts, pid) ||
+		      (or_ring && maps_ring(pid)));
 	return child > 0 && mounts_child_wait(child, MAPS_MS) == 1;
 }
 
@@ -188,12 +208,13 @@ static int uses_openly(const struct mounts *mounts, pid_t pid)
 	return stands_in(mounts, pid) || has_open(mounts, pid, is_open_there);
 }
 
-/* A thread may have a folder and descriptors of its own. Root's daemons are not suspected of hiding a file. */
-static int may_use_in_secret(const struct mounts *mounts, pid_t pid)
+/* A thread may have a folder and descriptors of its own. The first one shows no map once it has ended, so the last is asked.
+ * Root's daemons are not suspected of hiding a file. */
+static int may_use_in_secret(const struct mounts *mounts, pid_t pid, uid_t uid)
 {
 	const struct dirent *entry;
-	struct stat owner;
 	char path[64];
+	pid_t last = pid;
 	int found = 0;
 	DIR *threads;
 
@@ -201,16 +222,15 @@ static int may_use_in_secret(const struct mounts *mounts, pid_t pid)
 	threads = opendir(path);
 	if (!threads)
 		return 0;
-	if (fstat(dirfd(threads), &owner) != 0)
-		owner.st_uid = 0;
 	while (!found && (entry = readdir(threads))) {
 		const pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
 
+		last = thread ?: last;
 		found = thread && (uses_openly(mounts, thread) ||
-				   (owner.st_uid != 0 && has_open(mounts, thread, hides_files)));
+				   (uid != 0 && has_open(mounts, thread, hides_files)));
 	}
 	closedir(threads);
-	return found;
+	return found || ((uid != 0 || last != pid) && has_mapped(mounts, last, uid != 0));
 }
 
 struct suspect {
@@ -226,22 +246,22 @@ struct ending {
 	size_t count;
 };
 
-static int is_user(const struct ending *ending, pid_t pid)
+static int is_user(const struct ending *ending, pid_t pid, uid_t uid)
 {
 	const struct mounts *mounts = ending->mounts;
 
 	return uses_openly(mounts, pid) ||
-	       (ending->search >= MOUNTS_MAPPED && has_mapped(mounts, pid)) ||
-	       (ending->search == MOUNTS_HIDDEN && may_use_in_secret(mounts, pid));
+	       (ending->search >= MOUNTS_MAPPED && has_mapped(mounts, pid, 0)) ||
+	       (ending->search == MOUNTS_HIDDEN && may_use_in_secret(mounts, pid, uid));
 }
 
-static void user_end(const struct ending *ending, pid_t pid)
+static void user_end(const struct ending *ending, pid_t pid, uid_t uid)
 {
 	char path[64], name[64] = "";
 	ssize_t got;
 	int fd;
 
-	if (!is_user(ending, pid))
+	if (!is_user(ending, pid, uid))
 		return;
 	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
@@ -316,7 +336,7 @@ static void search_begin(const struct ending *ending, size_t from, size_t to)
 		closefrom(STDERR_FILENO + 1);
 		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
 			for (size_t i = from; i < to; i++)
-				user_end(ending, ending->suspects[i].pid);
+				user_end(ending, ending->suspects[i].pid, ending->suspects[i].uid);
 		_exit(0);
 	}
 	if (child < 0)

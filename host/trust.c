@@ -219,7 +219,7 @@ static int link_follow(struct walk *walk, int link, const char *name, struct err
 	if (walk->allows_foreign && folder_judge(walk, err))
 		return err->rc;
 	/* A link stays root's when a user moves it there from a folder of his. */
-	if (walk->allows_foreign && trust_folder_is_open(walk->folder))
+	if (trust_folder_is_open(walk->folder))
 		return err_set(err, RC_CONFIG, WITHOUT_LINK,
 			       "%s: this link lies in a folder where another user can place one",
 			       shown);
@@ -373,6 +373,14 @@ static int next_make(const struct walk *walk, mode_t last_mode)
 	return mkdirat(walk->folder, name, is_at_end(word + length) ? last_mode : 0755) ? errno : 0;
 }
 
+static int is_mounted_on(int folder)
+{
+	struct statx found;
+
+	return statx(folder, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, 0, &found) != 0 ||
+	       found.stx_attributes & STATX_ATTR_MOUNT_ROOT;
+}
+
 int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, struct err *err)
 {
 	char name[NAME_MAX + 1];
@@ -388,11 +396,15 @@ int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, st
 	while (rc == 0 && !is_at_end(walk.rest)) {
 		const int is_others = folder_judge(&walk, &ignored) || fstat(walk.folder, &st);
 		const int is_sticky = !is_others && st.st_mode & S_ISVTX;
+		const int is_open = is_sticky && trust_folder_is_open(walk.folder);
 
 		unmade = mode ? next_make(&walk, mode) : 0;
 		rc = walk_step(&walk, name, &st, err);
-		/* In a sticky folder too, the next one may be a user's. If it is missing, he can make it. */
-		if (is_others || (is_sticky && (rc < 0 || st.st_uid != 0)))
+		/* In a sticky folder too, the next one may be a user's. If it is missing, he can make it.
+		 * A mount on it hides its owner. */
+		if (is_others ||
+		    (is_sticky && (rc < 0 || st.st_uid != 0 ||
+				   (is_open && rc == 0 && is_mounted_on(walk.folder)))))
 			way = TRUST_WAY_FOREIGN;
 		else if (is_sticky && way == TRUST_WAY_OURS)
 			way = TRUST_WAY_STICKY;

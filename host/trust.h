@@ -6,7 +6,7 @@
  *
  * A file is trusted if only root, the caller, and those who can change this program can have
  * written it. The same must hold for each folder and symbolic link on its path. A sticky folder
- * such as /tmp may be open to all, because nobody can replace what others have there.
+ * such as /tmp may be open to all, because nobody can replace what others have there; but no link in it is followed.
  * The way is walked one folder after the other, by descriptors, so that what was judged is what is
  * opened. The folders of this program are not checked: whoever can write there controls it anyway.
  * No link is followed on a mount with the option nosymfollow.

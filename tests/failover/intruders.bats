@@ -42,7 +42,8 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	folders
 	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
 	await 'running*'
-	as_user /usr/bin/python3 -Sc 'if True:
+	# As after an exec of su, only the real uid is the user's.
+	inside setpriv --ruid nobody /usr/bin/python3 -Sc 'if True:
 		import os, socket, sys, time
 		pair = socket.socketpair()
 		fd = os.open(sys.argv[1], os.O_PATH)
@@ -54,6 +55,30 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	await '@(halted|blocked)*'
 	run ! inside mountpoint "$R"
 	[[ $(ask read) == 'halted none none'* ]]
+}
+
+@test "nor does a mapping in a process whose first thread has ended, or a ring without a descriptor" {
+	folders
+	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
+	await 'running*'
+	as_user /usr/bin/python3 -Sc 'if True:
+		import ctypes as c, os, sys, threading, time
+		libc = c.CDLL(None)
+		fd = os.open(sys.argv[1] + "/file", os.O_RDWR | os.O_CREAT)
+		if os.fork() == 0:
+			ring = libc.syscall(425, 1, c.create_string_buffer(120))
+			libc.syscall(427, ring, 2, c.byref(c.c_int(fd)), 1)
+			libc.mmap(None, 4096, 1, 1, ring, c.c_long(0))
+			os.closerange(3, 100)
+			time.sleep(900 if ring > 0 else 0)
+		elif os.fork() == 0:
+			libc.mmap(None, 4096, 1, 1, fd, c.c_long(0))
+			os.close(fd)
+			threading.Thread(target=time.sleep, args=[900]).start()
+			libc.pthread_exit(None)' "$R" >/dev/null 2>&1 3>&-
+	ask tell halted
+	await '@(halted|blocked)*'
+	run ! inside mountpoint "$R"
 }
 
 @test "a user's link does not lead a mount onto root's folder; root's link does" {
@@ -163,8 +188,13 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	as_user mv "$U/link" "$R.sticky/link"
 	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R.sticky/link"
 	await 'halted * ended*where another user can place one*'
+	inside ln -s /bin/true "$R.sticky/hook"
+	run -1 validate "external_script $R.sticky/hook"
 	inside mkdir "$R.sticky/app"
 	validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $R.sticky/app/data"
+	inside mount -t tmpfs -o mode=755 none "$R.sticky/app"
+	run -1 validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $R.sticky/app/data"
+	inside umount "$R.sticky/app"
 }
 
 @test "a service cannot read what root's scripts have logged" {
