@@ -75,6 +75,9 @@ static int change(struct admin *admin)
 		   check_submit(admin, &check, 0, &answer)) {
 		return admin->err.rc;
 	}
+	if (next->disks_count && !check.applied.conf.disks_count)
+		admin_say(admin, "next",
+			  "The lock disk needs lockd. Run now on each node: systemctl start lockd");
 	rc = check_await(admin, member_text(answer, "hash"));
 	json_decref(answer);
 	if (rc)
