@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/sockios.h>
 #include <linux/un.h>
 #include <signal.h>
@@ -16,6 +17,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -23,6 +25,7 @@
 #include "host/clock.h"
 #include "host/daemon.h"
 #include "host/device.h"
+#include "host/file.h"
 #include "host/mounts_parts.h"
 
 enum {
@@ -173,39 +176,44 @@ static int maps_mount(const struct mounts *mounts, pid_t pid)
 	return found;
 }
 
-/* A ring lives on without its descriptor, and keeps the files that were registered with it. */
-static int maps_ring(pid_t pid)
-{
-	char path[64], *line = NULL;
-	size_t room = 0;
-	int found = 0;
-	FILE *file;
-
-	snprintf(path, sizeof path, "/proc/%d/maps", (int)pid);
-	file = fopen(path, "re");
-	if (!file)
-		return 0;
-	while (!found && getline(&line, &room, file) > 0)
-		found = strstr(line, " anon_inode:[io_uring]") != NULL;
-	free(line);
-	fclose(file);
-	return found;
-}
-
 /* In a process of its own, for the map may be locked for as long as its owner likes. */
-static int has_mapped(const struct mounts *mounts, pid_t pid, int or_ring)
+static int has_mapped(const struct mounts *mounts, pid_t pid)
 {
 	const pid_t child = fork();
 
 	if (child == 0)
-		_exit((!mounts->only && maps_device(mounts, pid)) || maps_mount(mounts, pid) ||
-		      (or_ring && maps_ring(pid)));
+		_exit((!mounts->only && maps_device(mounts, pid)) || maps_mount(mounts, pid));
 	return child > 0 && mounts_child_wait(child, MAPS_MS) == 1;
 }
 
 static int uses_openly(const struct mounts *mounts, pid_t pid)
 {
 	return stands_in(mounts, pid) || has_open(mounts, pid, is_open_there);
+}
+
+/* Who sleeps in the open of a FIFO holds its mount, and has no descriptor yet. proc(5): "NUMBER 0xFOLDER 0xPATH ...". */
+static int waits_to_open(const struct mounts *mounts, pid_t thread)
+{
+	char path[PATH_MAX + 64], text[PATH_MAX], *rest;
+	ssize_t got;
+	int fd;
+
+	snprintf(path, sizeof path, "/proc/%d/syscall", (int)thread);
+	if (file_read(path, text, sizeof text) <= 0 || strtol(text, &rest, 10) != SYS_openat)
+		return 0;
+	(void)strtoull(rest, &rest, 16);
+	snprintf(path, sizeof path, "/proc/%d/mem", (int)thread);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return 0;
+	got = pread(fd, text, sizeof text - 1, (off_t)strtoull(rest, NULL, 16));
+	close(fd);
+	if (got <= 0)
+		return 0;
+	text[got] = '\0';
+	snprintf(path, sizeof path, "/proc/%d/%s/%s", (int)thread, text[0] == '/' ? "root" : "cwd",
+		 text);
+	return own_is_one(mounts, thread, open(path, O_PATH | O_CLOEXEC));
 }
 
 /* A thread may have a folder and descriptors of its own. The first one shows no map once it has ended, so the last is asked.
@@ -226,11 +234,11 @@ static int may_use_in_secret(const struct mounts *mounts, pid_t pid, uid_t uid)
 		const pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
 
 		last = thread ?: last;
-		found = thread && (uses_openly(mounts, thread) ||
+		found = thread && (uses_openly(mounts, thread) || waits_to_open(mounts, thread) ||
 				   (uid != 0 && has_open(mounts, thread, hides_files)));
 	}
 	closedir(threads);
-	return found || ((uid != 0 || last != pid) && has_mapped(mounts, last, uid != 0));
+	return found || (last != pid && has_mapped(mounts, last));
 }
 
 struct suspect {
@@ -251,7 +259,7 @@ static int is_user(const struct ending *ending, pid_t pid, uid_t uid)
 	const struct mounts *mounts = ending->mounts;
 
 	return uses_openly(mounts, pid) ||
-	       (ending->search >= MOUNTS_MAPPED && has_mapped(mounts, pid, 0)) ||
+	       (ending->search >= MOUNTS_MAPPED && has_mapped(mounts, pid)) ||
 	       (ending->search == MOUNTS_HIDDEN && may_use_in_secret(mounts, pid, uid));
 }
 
