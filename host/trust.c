@@ -117,6 +117,14 @@ int trust_folder_is_open(int folder)
 	return fstat(folder, &st) != 0 || (st.st_mode & S_ISVTX && st.st_mode & OTHERS_WRITE);
 }
 
+static int is_mounted_on(int folder)
+{
+	struct statx found;
+
+	return statx(folder, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, 0, &found) != 0 ||
+	       found.stx_attributes & STATX_ATTR_MOUNT_ROOT;
+}
+
 static int file_judge(const struct walk *walk, const char *name, const struct stat *st,
 		      enum trust kind, struct err *err)
 {
@@ -323,8 +331,18 @@ static int file_open(const char *path, enum trust kind, int flags, struct err *e
 
 	if (rc == 0)
 		rc = folder_enter(&walk, NULL, err);
-	while (rc == 0)
+	while (rc == 0) {
+		/* The caller of trust_check() goes by the path. A user can rename his folder also below a mount. */
+		const int is_open = flags == O_PATH && trust_folder_is_open(walk.folder);
+
 		rc = walk_step(&walk, name, &st, err);
+		if (rc == 0 && is_open && strcmp(name, ".") != 0 && is_mounted_on(walk.folder) &&
+		    !is_own_way(&walk))
+			rc = err_set(
+				err, RC_CONFIG, "mount it in a folder of root, such as /srv",
+				"%s: this mount may cover a folder that another user can replace",
+				walk.real);
+	}
 	if (rc > 0) {
 		snprintf(real, sizeof real, "%s/%s", walk.real, name);
 		rc = file_judge(&walk, walk.links ? real : path, &st, kind, err);
@@ -371,14 +389,6 @@ static int next_make(const struct walk *walk, mode_t last_mode)
 
 	snprintf(name, sizeof name, "%.*s", (int)length, word);
 	return mkdirat(walk->folder, name, is_at_end(word + length) ? last_mode : 0755) ? errno : 0;
-}
-
-static int is_mounted_on(int folder)
-{
-	struct statx found;
-
-	return statx(folder, "", AT_EMPTY_PATH | AT_STATX_DONT_SYNC, 0, &found) != 0 ||
-	       found.stx_attributes & STATX_ATTR_MOUNT_ROOT;
 }
 
 int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, struct err *err)

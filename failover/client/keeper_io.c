@@ -282,9 +282,28 @@ void keeper_log_path(const char *name, const char *log_file, char *path, size_t 
 int keeper_log_folder(const char *path, mode_t mode, struct err *err)
 {
 	char copy[PATH_MAX];
+	int folder;
 
 	snprintf(copy, sizeof copy, "%s", path);
-	return trust_folder_open(dirname(copy), mode, NULL, err);
+	folder = trust_folder_open(dirname(copy), mode, NULL, err);
+	if (folder < 0 || !trust_folder_is_open(folder))
+		return folder;
+	close(folder);
+	err_set(err, RC_CONFIG, "put it into a folder of root, such as /var/log",
+		"%.200s: another user could place a file there, and read the log", path);
+	errno = EPERM;
+	return -1;
+}
+
+int keeper_log_check(const char *path, struct err *err)
+{
+	const int folder = keeper_log_folder(path, 0, err);
+
+	if (folder >= 0)
+		close(folder);
+	else if (err->rc == RC_CONFIG)
+		return RC_CONFIG;
+	return trust_check(path, TRUST_FILE, err);
 }
 
 int keeper_log_open(const char *path, int flags)

@@ -91,6 +91,9 @@ void keeper_log_path(const char *name, const char *log_file, char *path, size_t 
 /* A log may lie below another user's folder. No link of his leads these to some other place.
  * The first is trust_folder_open() of its folder. The second is open(2) of a plain file of our own. */
 int keeper_log_folder(const char *path, mode_t mode, struct err *err);
+
+/* May root open the log by its path? As trust_check(). */
+int keeper_log_check(const char *path, struct err *err);
 int keeper_log_open(const char *path, int flags);
 
 #endif

@@ -107,9 +107,8 @@ static int resource_validate(const struct resource *resource)
 /* What is missing is made at the start. */
 static int log_validate(struct err *err)
 {
-	return package.log_file && trust_check(package.log_file, TRUST_FILE, err) == RC_CONFIG
-		       ? RC_CONFIG
-		       : 0;
+	return package.log_file && keeper_log_check(package.log_file, err) == RC_CONFIG ? RC_CONFIG
+											: 0;
 }
 
 /* Returns the exit status. */

@@ -13,7 +13,6 @@
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/program.h"
-#include "host/trust.h"
 
 enum { LOOK_MAX_MS = 50 };
 
@@ -81,7 +80,7 @@ int program_environment(const struct keeper *keeper, struct err *err)
 	keeper_log_path(package->name, package->log_file, path, sizeof path);
 	/* Root's scripts open it by this path, so no user may have a say in where that leads. */
 	environment_set("SG_SCRIPT_LOG_FILE", "%s",
-			trust_check(path, TRUST_FILE, &ignored) ? "/dev/null" : path);
+			keeper_log_check(path, &ignored) ? "/dev/null" : path);
 	environment_set("HOLDFAST_EPOCH", "%" PRIu64, keeper->order.epoch);
 	for (unsigned i = 0; i < package->environment_count; i++)
 		environment_set(package->environment[i].name, "%s",

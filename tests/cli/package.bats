@@ -101,6 +101,13 @@ packages() {
 	[[ $output == *'db is lost'* ]]
 }
 
+@test "S11: nor while it may have left something" {
+	packages '{name: "db", state: "failed", on: [], nodes: [{name: "a", state: "halted", leftovers: true}]}'
+	answer package-stop '{}'
+	run -1 holdfast package stop db
+	[[ $output == *'cmmodpkg -e -n a db'* ]]
+}
+
 @test "the list tells which proof a takeover waits for" {
 	packages '{name: "db", status: "unknown", state: "lost", on: [], awaits: "a"}'
 	run -0 holdfast package list

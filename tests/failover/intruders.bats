@@ -57,7 +57,7 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	[[ $(ask read) == 'halted none none'* ]]
 }
 
-@test "nor does a mapping in a process whose first thread has ended, or a ring without a descriptor" {
+@test "nor does a mapping in a process whose first thread has ended, or the open of a FIFO; a bystander stays" {
 	folders
 	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
 	await 'running*'
@@ -66,19 +66,24 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 		libc = c.CDLL(None)
 		fd = os.open(sys.argv[1] + "/file", os.O_RDWR | os.O_CREAT)
 		if os.fork() == 0:
-			ring = libc.syscall(425, 1, c.create_string_buffer(120))
-			libc.syscall(427, ring, 2, c.byref(c.c_int(fd)), 1)
-			libc.mmap(None, 4096, 1, 1, ring, c.c_long(0))
-			os.closerange(3, 100)
-			time.sleep(900 if ring > 0 else 0)
+			os.close(fd)
+			os.mkfifo(sys.argv[1] + "/fifo")
+			os.open(sys.argv[1] + "/fifo", os.O_WRONLY)
+		elif os.fork() == 0:
+			os.close(fd)
+			libc.mmap(None, 4096, 1, 1, libc.syscall(425, 1, c.create_string_buffer(120)), c.c_long(0))
+			open(sys.argv[2] + "/bystander", "w").write(str(os.getpid()))
+			time.sleep(900)
 		elif os.fork() == 0:
 			libc.mmap(None, 4096, 1, 1, fd, c.c_long(0))
 			os.close(fd)
 			threading.Thread(target=time.sleep, args=[900]).start()
-			libc.pthread_exit(None)' "$R" >/dev/null 2>&1 3>&-
+			libc.pthread_exit(None)' "$R" "$U" >/dev/null 2>&1 3>&-
+	eventually inside test -p "$R/fifo" -a -s "$U/bystander"
 	ask tell halted
 	await '@(halted|blocked)*'
 	run ! inside mountpoint "$R"
+	inside kill "$(inside cat "$U/bystander")"
 }
 
 @test "a user's link does not lead a mount onto root's folder; root's link does" {
@@ -194,7 +199,10 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $R.sticky/app/data"
 	inside mount -t tmpfs -o mode=755 none "$R.sticky/app"
 	run -1 validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $R.sticky/app/data"
+	inside cp /bin/true "$R.sticky/app/hook"
+	run -1 validate "external_script $R.sticky/app/hook"
 	inside umount "$R.sticky/app"
+	run -1 validate "script_log_file $R.sticky/db.log"
 }
 
 @test "a service cannot read what root's scripts have logged" {
