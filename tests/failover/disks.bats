@@ -150,7 +150,7 @@ nothing_is_lost() {
 	exec {held}<"$copy"
 	losetup --detach "$copy"
 	on a sh -c "mknod /dev/shared/copy b $(stat -c '%Hr %Lr' "$copy")"
-	for node in a b; do on "$node" mount --mkdir -t tmpfs links /dev/disk/by-uuid; done
+	for node in a b; do on "$node" mount --mkdir -t tmpfs -o mode=755 links /dev/disk/by-uuid; done
 	on a ln -s /dev/shared/copy "/dev/disk/by-uuid/$uuid"
 	on b ln -s /dev/shared/db "/dev/disk/by-uuid/$uuid"
 	SOURCE=/dev/disk/by-uuid/$uuid db_add
