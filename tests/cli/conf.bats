@@ -198,8 +198,12 @@ distrusts() {
 	chmod 775 agents/secret
 	distrusts "chmod go-w $PWD/agents/secret" ':3: passwd_script: '
 	# Nobody can replace what others have in a folder like /tmp.
-	chmod 1777 etc "$real"
+	chmod 1777 "$real"
 	holdfast fence off --dry-run node1 -c "$conf"
+	# But anybody can move a link of root into it.
+	chmod 1777 etc
+	run -2 holdfast fence off --dry-run node1 -c "$conf"
+	[[ $output == *'where another user can place one'* ]]
 }
 
 @test "what is not a regular file is refused without waiting" {
