@@ -233,7 +233,8 @@ static int may_use_in_secret(const struct mounts *mounts, pid_t pid, uid_t uid)
 	while (!found && (entry = readdir(threads))) {
 		const pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
 
-		last = thread ?: last;
+		if (thread)
+			last = thread;
 		found = thread && (uses_openly(mounts, thread) || waits_to_open(mounts, thread) ||
 				   (uid != 0 && has_open(mounts, thread, hides_files)));
 	}
