@@ -290,7 +290,7 @@ static void request_is_cut_off(unsigned landed)
 	memset(&asked, 0, sizeof asked);
 	packaged.since = 1;
 	turn_request(&call, &op);
-	for (; !asked.workings && !asked.rc; turn_settle())
+	for (turn_settle(); !asked.workings && !asked.rc; turn_settle())
 		put_answer(NULL);
 	asked.landed = landed;
 	packaged.epoch++;
