@@ -41,7 +41,7 @@ try() {
 	[ "$status" -eq 1 ]
 	grep -qE '^holdfast fence test: warning: node1 by pdu:1 worked at [0-9: -]{19} and does not any more: auth: ' \
 		<<<"$stderr"
-	[[ $stderr != *bmc* ]]
+	[[ $stderr != *' by bmc'* ]]
 	# The verdict goes on to say it; it is no news any more.
 	try test --all
 	[ "$status" -eq 1 ]
