@@ -64,7 +64,8 @@ user_derive() {
 	value[uid]=$(id -u "${value[user]}" 2>/dev/null) || die "there is no user ${value[user]}; install the server, or give --user"
 }
 
-as_user() { setpriv --reuid "${value[user]}" --regid "$(id -g "${value[user]}")" --init-groups "$@"; }
+# The TMPDIR of root may be closed to him.
+as_user() { env -u TMPDIR setpriv --reuid "${value[user]}" --regid "$(id -g "${value[user]}")" --init-groups "$@"; }
 
 # For data_make(): the file "password", which only root can read.
 password_make() { (umask 077 && od -An -N16 -tx1 /dev/urandom | tr -d ' ' >password); }
