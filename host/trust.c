@@ -110,7 +110,8 @@ static int folder_judge(const struct walk *walk, struct err *err)
 	return mend(err, "chmod go-w", name);
 }
 
-int trust_folder_is_open(int folder)
+/* Is it sticky and open to others, as /tmp is? Then they can add names to it. */
+static int folder_is_open(int folder)
 {
 	struct stat st;
 
@@ -227,7 +228,7 @@ static int link_follow(struct walk *walk, int link, const char *name, struct err
 	if (walk->allows_foreign && folder_judge(walk, err))
 		return err->rc;
 	/* A link stays root's when a user moves it there from a folder of his. */
-	if (trust_folder_is_open(walk->folder))
+	if (folder_is_open(walk->folder))
 		return err_set(err, RC_CONFIG, WITHOUT_LINK,
 			       "%s: this link lies in a folder where another user can place one",
 			       shown);
@@ -321,6 +322,24 @@ static int walk_begin(struct walk *walk, const char *path, struct err *err)
 								 : 0;
 }
 
+/* The walk has just left a folder like /tmp, or has found the file in it. Will the path lead there again? */
+static int open_folder_judge(const struct walk *walk, enum trust kind, int is_found,
+			     struct err *err)
+{
+	if (!is_found && is_own_way(walk))
+		return 0;
+	if (geteuid() == 0 && (kind == TRUST_SCRIPT || kind == TRUST_PROGRAM))
+		return err_set(err, RC_CONFIG, "move it below folders of root, such as /usr/local",
+			       "%s: lies below a folder that is open to all, like /tmp",
+			       walk->path);
+	/* A user can rename his folder also below a mount. */
+	if (!is_found && is_mounted_on(walk->folder))
+		return err_set(err, RC_CONFIG, "mount it in a folder of root, such as /srv",
+			       "%s: this mount may cover a folder that another user can replace",
+			       walk->real);
+	return 0;
+}
+
 /* The descriptor of the judged file, opened with `flags`; -1 with *err. */
 static int file_open(const char *path, enum trust kind, int flags, struct err *err)
 {
@@ -332,16 +351,12 @@ static int file_open(const char *path, enum trust kind, int flags, struct err *e
 	if (rc == 0)
 		rc = folder_enter(&walk, NULL, err);
 	while (rc == 0) {
-		/* The caller of trust_check() goes by the path. A user can rename his folder also below a mount. */
-		const int is_open = flags == O_PATH && trust_folder_is_open(walk.folder);
+		/* The caller of trust_check() goes by the path. */
+		const int is_open = flags == O_PATH && folder_is_open(walk.folder);
 
 		rc = walk_step(&walk, name, &st, err);
-		if (rc == 0 && is_open && strcmp(name, ".") != 0 && is_mounted_on(walk.folder) &&
-		    !is_own_way(&walk))
-			rc = err_set(
-				err, RC_CONFIG, "mount it in a folder of root, such as /srv",
-				"%s: this mount may cover a folder that another user can replace",
-				walk.real);
+		if (rc >= 0 && is_open && strcmp(name, ".") != 0)
+			rc = open_folder_judge(&walk, kind, rc, err) ?: rc;
 	}
 	if (rc > 0) {
 		snprintf(real, sizeof real, "%s/%s", walk.real, name);
@@ -391,36 +406,24 @@ static int next_make(const struct walk *walk, mode_t last_mode)
 	return mkdirat(walk->folder, name, is_at_end(word + length) ? last_mode : 0755) ? errno : 0;
 }
 
-int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, struct err *err)
+int trust_folder_open(const char *path, mode_t mode, int *foreign, struct err *err)
 {
 	char name[NAME_MAX + 1];
 	struct err ignored;
 	struct walk walk;
 	struct stat st = { 0 };
-	enum trust_way way = TRUST_WAY_OURS;
-	int unmade = 0, rc = walk_begin(&walk, path, err);
+	int is_foreign = 0, unmade = 0, rc = walk_begin(&walk, path, err);
 
 	walk.allows_foreign = 1;
 	if (rc == 0)
 		rc = folder_enter(&walk, NULL, err);
 	while (rc == 0 && !is_at_end(walk.rest)) {
-		const int is_others = folder_judge(&walk, &ignored) || fstat(walk.folder, &st);
-		const int is_sticky = !is_others && st.st_mode & S_ISVTX;
-		const int is_open = is_sticky && trust_folder_is_open(walk.folder);
-
+		is_foreign |= folder_judge(&walk, &ignored) || folder_is_open(walk.folder);
 		unmade = mode ? next_make(&walk, mode) : 0;
 		rc = walk_step(&walk, name, &st, err);
-		/* In a sticky folder too, the next one may be a user's. If it is missing, he can make it.
-		 * A mount on it hides its owner. */
-		if (is_others ||
-		    (is_sticky && (rc < 0 || st.st_uid != 0 ||
-				   (is_open && rc == 0 && is_mounted_on(walk.folder)))))
-			way = TRUST_WAY_FOREIGN;
-		else if (is_sticky && way == TRUST_WAY_OURS)
-			way = TRUST_WAY_STICKY;
 	}
 	if (foreign)
-		*foreign = way;
+		*foreign = is_foreign;
 	if (rc == 0)
 		return walk.folder;
 	if (walk.folder >= 0)
@@ -439,8 +442,7 @@ int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, st
 	return -1;
 }
 
-int trust_parent_open(const char *path, int makes, enum trust_way *foreign, const char **name,
-		      struct err *err)
+int trust_parent_open(const char *path, int makes, int *foreign, const char **name, struct err *err)
 {
 	size_t length = strlen(path);
 	char way[PATH_MAX + 2];

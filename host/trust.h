@@ -5,8 +5,9 @@
  * Callers: whoever reads configuration or secrets, or runs a program that a file names.
  *
  * A file is trusted if only root, the caller, and those who can change this program can have
- * written it. The same must hold for each folder and symbolic link on its path. A sticky folder
- * such as /tmp may be open to all, because nobody can replace what others have there; but no link in it is followed.
+ * written it. The same must hold for each folder and symbolic link on its path. A sticky folder such as /tmp may be open
+ * to all on the way to a file that is only read, because nobody can replace what others have there. No link in it is followed.
+ * Root runs nothing from below such a folder, and counts it as another user's when it writes or mounts.
  * The way is walked one folder after the other, by descriptors, so that what was judged is what is
  * opened. The folders of this program are not checked: whoever can write there controls it anyway.
  * No link is followed on a mount with the option nosymfollow.
@@ -22,7 +23,8 @@
 enum trust {
 	TRUST_FILE,
 	TRUST_SECRET,  /* nobody else may read it either */
-	TRUST_PROGRAM, /* executable */
+	TRUST_SCRIPT,  /* a shell runs it by its path */
+	TRUST_PROGRAM, /* the same, and executable */
 };
 
 /* Open a regular file to read. Returns the descriptor, or -1 with *err, which names the path, what is
@@ -33,24 +35,15 @@ int trust_open(const char *path, enum trust kind, struct err *err);
 /* The same without opening it: 0 or err->rc. */
 int trust_check(const char *path, enum trust kind, struct err *err);
 
-enum trust_way {
-	TRUST_WAY_OURS,
-	TRUST_WAY_STICKY, /* others can add names on it, but replace none of those that are there */
-	TRUST_WAY_FOREIGN, /* another user can rename a folder on it, or make one that is missing */
-};
-
 /* Open a folder with O_PATH, for root to write or mount there. Folders on the way may be other users', and then
- * *foreign (if not NULL) says so. But no link is followed that they could have placed. What is missing is made, the last
+ * *foreign (if not NULL) is 1. But no link is followed that they could have placed. What is missing is made, the last
  * folder with `mode`; 0 makes nothing. Returns as trust_open(). */
-int trust_folder_open(const char *path, mode_t mode, enum trust_way *foreign, struct err *err);
+int trust_folder_open(const char *path, mode_t mode, int *foreign, struct err *err);
 
 /* The same for the folder in which `path` stands; what is missing is made with 0755 if `makes`.
  * *name (if not NULL) is the last word of the path, for openat(2). */
-int trust_parent_open(const char *path, int makes, enum trust_way *foreign, const char **name,
+int trust_parent_open(const char *path, int makes, int *foreign, const char **name,
 		      struct err *err);
-
-/* Is it sticky and open to others, as /tmp is? Then they can add names to it. */
-int trust_folder_is_open(int folder);
 
 /* May root mount on this path, or from it? Its links must be root's, and lie on the root file system or in memory: any other
  * disk may be a shared one. The path need not exist. Returns 0 or RC_CONFIG. */

@@ -7,7 +7,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <spawn.h>
 #include <stdlib.h>
 #include <sys/inotify.h>
@@ -279,16 +278,15 @@ void keeper_log_path(const char *name, const char *log_file, char *path, size_t 
 		snprintf(path, size, "%s/%s.log", cluster_file_path(folder, "packages"), name);
 }
 
-int keeper_log_folder(const char *path, mode_t mode, struct err *err)
+static int log_folder_open(const char *path, struct err *err)
 {
-	char copy[PATH_MAX];
-	int folder;
+	int is_foreign = 0;
+	const int folder = trust_parent_open(path, 0, &is_foreign, NULL, err);
 
-	snprintf(copy, sizeof copy, "%s", path);
-	folder = trust_folder_open(dirname(copy), mode, NULL, err);
-	if (folder < 0 || !trust_folder_is_open(folder))
+	if (!is_foreign)
 		return folder;
-	close(folder);
+	if (folder >= 0)
+		close(folder);
 	err_set(err, RC_CONFIG, "put it into a folder of root, such as /var/log",
 		"%.200s: another user could place a file there, and read the log", path);
 	errno = EPERM;
@@ -297,7 +295,7 @@ int keeper_log_folder(const char *path, mode_t mode, struct err *err)
 
 int keeper_log_check(const char *path, struct err *err)
 {
-	const int folder = keeper_log_folder(path, 0, err);
+	const int folder = log_folder_open(path, err);
 
 	if (folder >= 0)
 		close(folder);
@@ -310,7 +308,7 @@ int keeper_log_open(const char *path, int flags)
 {
 	const char *slash = strrchr(path, '/');
 	struct err ignored;
-	const int folder = keeper_log_folder(path, 0, &ignored);
+	const int folder = log_folder_open(path, &ignored);
 	struct stat st;
 	int fd;
 

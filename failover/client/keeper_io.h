@@ -88,12 +88,10 @@ int keepers_watch(uv_loop_t *loop, void (*changed)(const char *name), struct err
 /* The package's log on this machine. `log_file` is that of its configuration, or NULL. */
 void keeper_log_path(const char *name, const char *log_file, char *path, size_t size);
 
-/* A log may lie below another user's folder. No link of his leads these to some other place.
- * The first is trust_folder_open() of its folder. The second is open(2) of a plain file of our own. */
-int keeper_log_folder(const char *path, mode_t mode, struct err *err);
-
 /* May root open the log by its path? As trust_check(). */
 int keeper_log_check(const char *path, struct err *err);
+
+/* open(2) of a plain file of our own that lies below folders of root alone. */
 int keeper_log_open(const char *path, int flags);
 
 #endif

@@ -83,18 +83,16 @@ int file_system_source_check(const struct keeper *keeper, const char *source, co
 	return storage_whole_check(keeper, source, options, err);
 }
 
-/* Could another user rename the folder, or one above it? It need not exist, and a mount on it is not touched.
- * That mount hides who owns the folder. In /tmp its owner can rename it, from a namespace that lacks the mount. */
+/* Could another user rename the folder, or one above it? It need not exist, and a mount on it is not touched. */
 static int is_exposed(const char *directory)
 {
-	enum trust_way way = TRUST_WAY_OURS;
 	struct err ignored;
-	const int folder = trust_parent_open(directory, 0, &way, NULL, &ignored);
-	const int is_open = folder >= 0 && trust_folder_is_open(folder);
+	int is_foreign = 0;
+	const int folder = trust_parent_open(directory, 0, &is_foreign, NULL, &ignored);
 
 	if (folder >= 0)
 		close(folder);
-	return way == TRUST_WAY_FOREIGN || is_open;
+	return is_foreign;
 }
 
 /* Validation finds the links of this machine. Those of a shared disk show only at the start. */
@@ -135,13 +133,13 @@ static int path_is_needed(const struct resource *resource)
 /* The agent goes by the path. So nobody else may be able to change a name on it, also behind a link of root. */
 static int agent_paths_check(const char *device, const char *directory, struct err *err)
 {
-	enum trust_way way = TRUST_WAY_OURS;
 	struct err ignored;
-	const int folder = trust_folder_open(directory, 0, &way, &ignored);
+	int is_foreign = 0;
+	const int folder = trust_folder_open(directory, 0, &is_foreign, &ignored);
 
 	if (folder >= 0)
 		close(folder);
-	if (way == TRUST_WAY_FOREIGN)
+	if (is_foreign)
 		return exposed_refuse(directory, "the agent's mount", err);
 	return links_check(device, directory, err);
 }
@@ -380,7 +378,7 @@ static int point_find(const char *handle, char point[PATH_MAX])
 
 /* Another user could swap a folder of his for a link to /etc. So below such a folder the mount goes by the descriptor. */
 static int folder_mount(const struct keeper *keeper, const struct resource *resource, int folder,
-			enum trust_way way, struct err *err)
+			int is_foreign, struct err *err)
 {
 	char source[PATH_MAX], point[PATH_MAX], after[PATH_MAX];
 	char handle[48], number[DEVICE_NUMBER_BYTES] = "";
@@ -402,7 +400,7 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (device_number(source, number, &ignored) == 0) {
 		if (device_prepare(resource->name, source, err) || fsck_run(resource, source, err))
 			return err->rc;
-	} else if (way == TRUST_WAY_FOREIGN && !is_in_memory(resource->fs.type, source)) {
+	} else if (is_foreign && !is_in_memory(resource->fs.type, source)) {
 		return path_is_needed(resource)
 			       ? exposed_refuse(directory, "a mount that has no device", err)
 			       : err_set(err, RC_CONFIG, "check fs_name",
@@ -410,7 +408,7 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	}
 	bare_close(folder, point, resource->fs.type, source);
 	if (taken_write(keeper, resource, number, 0, source, point, err) ||
-	    mount_run(keeper, resource, source, way != TRUST_WAY_OURS ? handle : NULL, err))
+	    mount_run(keeper, resource, source, is_foreign ? handle : NULL, err))
 		return err->rc;
 	if (!point_find(handle, after) || strcmp(point, after) == 0)
 		return 0;
@@ -423,17 +421,16 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 {
 	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
-	enum trust_way way;
-	int folder, rc;
+	int folder, is_foreign, rc;
 
 	if (taken_read(keeper, resource, &taken) && mounted_at(taken.point, stack))
 		return check(keeper, resource, err);
 	if (links_check(resource->name, resource->fs.directory, err))
 		return err->rc;
-	folder = trust_folder_open(resource->fs.directory, 0755, &way, err);
+	folder = trust_folder_open(resource->fs.directory, 0755, &is_foreign, err);
 	if (folder < 0)
 		return err->rc;
-	rc = folder_mount(keeper, resource, folder, way, err);
+	rc = folder_mount(keeper, resource, folder, is_foreign, err);
 	close(folder);
 	return rc ?: check(keeper, resource, err);
 }

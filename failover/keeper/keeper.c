@@ -175,7 +175,7 @@ static int trust(const char *path)
 	char words[WORDS_BYTES];
 	struct err err = { 0 };
 
-	if (trust_check(path, TRUST_FILE, &err) == 0)
+	if (trust_check(path, TRUST_SCRIPT, &err) == 0)
 		return 0;
 	fprintf(stderr, "%s\n", error_words(&err, words, sizeof words));
 	return 1;

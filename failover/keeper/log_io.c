@@ -6,6 +6,7 @@
  * after its end was copied to NAME.1.
  */
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdarg.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -19,6 +20,7 @@
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 #include "host/daemon.h"
+#include "host/trust.h"
 
 enum { LOG_BYTES = 1 << 20, ROOM_BYTES = 64 << 10, TRIM_MS = 3000, TRIM_SOON_MS = 200 };
 
@@ -27,6 +29,7 @@ static int in_memory = -1;
 
 void log_begin(const char *path)
 {
+	char copy[PATH_MAX];
 	struct err ignored;
 	int folder;
 
@@ -35,7 +38,8 @@ void log_begin(const char *path)
 		return;
 	}
 	snprintf(log_path, sizeof log_path, "%s", path);
-	folder = keeper_log_folder(path, 0700, &ignored);
+	snprintf(copy, sizeof copy, "%s", path);
+	folder = trust_folder_open(dirname(copy), 0700, NULL, &ignored);
 	if (folder >= 0)
 		close(folder);
 }

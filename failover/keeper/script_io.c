@@ -51,7 +51,7 @@ static const char *halt_control_read(const struct resource *resource)
 	const char *path = resource->script.halt;
 	struct err ignored;
 
-	if (trust_check(path, TRUST_FILE, &ignored) || file_read(path, text, sizeof text) < 0)
+	if (trust_check(path, TRUST_SCRIPT, &ignored) || file_read(path, text, sizeof text) < 0)
 		return NULL;
 	return has_customer_functions(text) ? text : NULL;
 }
@@ -74,7 +74,7 @@ static int script_run(const struct keeper *keeper, const struct resource *resour
 				 .name = path,
 				 .is_quoted = strcmp(verb, "validate") == 0 };
 
-	if (trust_check(path, is_customer ? TRUST_FILE : TRUST_PROGRAM, err))
+	if (trust_check(path, is_customer ? TRUST_SCRIPT : TRUST_PROGRAM, err))
 		return RC_UNSUPPORTED;
 	if (!is_customer)
 		launch.argv = is_for_sh(path) ? by_bash : plain;

@@ -70,7 +70,7 @@ only_what() {
 two_suites() {
 	mkdir -p "$BATS_TEST_TMPDIR/tree/tests"/{a,b}
 	cd "$BATS_TEST_TMPDIR/tree"
-	cp "$root"/tests/{run,inputs,leftovers} tests
+	cp "$root"/tests/{run,inputs,leftovers,scratch} tests
 	printf '%s\n' '#!/usr/bin/env bats' '@test "good" { true; }' >tests/a/x.bats
 	printf '%s\n' '#!/usr/bin/env bats' '@test "bad" { false; }' >tests/b/x.bats
 }

@@ -12,7 +12,7 @@
 # world_stop.
 
 PATH=${HOLDFAST_BIN:?}:$PATH
-dir=$(mktemp -d)
+dir=$(tests/scratch)
 export HOLDFAST_CONF=$dir/holdfast.conf
 # A simulated power cut must never reach a real lockd of this machine as a proof.
 export HOLDFAST_LOCKD_SOCKET=none

@@ -13,7 +13,7 @@
 # shellcheck disable=SC2317 # the failures are called by name
 set -eu
 here=$(cd "$(dirname "$0")" && pwd)
-work=$(mktemp -d)
+work=$("$here/../scratch")
 export NODES=$work/nodes LC_ALL=C
 history=$work/history address=10.13.1.100
 declare -A other=([a]=b [b]=a) ways=(

@@ -124,9 +124,8 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 
 @test "no command is offered with a name that a user has chosen for the shell" {
 	folders
-	inside install -d -m 1777 "$R.sticky"
-	as_user touch "$R.sticky/x;id"
-	run -1 validate "external_script \"$R.sticky/x;id\""
+	inside install -o nobody /dev/null "$R/x;id"
+	run -1 validate "external_script \"$R/x;id\""
 	[[ $output == *'run chown root on it'* ]]
 }
 
@@ -185,24 +184,32 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	inside test ! -e "$R/called"
 }
 
-@test "a name that is missing in a sticky folder may become a user's at any moment" {
+@test "all that lies below a folder like /tmp counts as a user's, even where it is root's now" {
 	folders
 	inside install -d -m 1777 "$R.sticky"
-	run -1 validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $R.sticky/app/data"
 	inside ln -s "$R" "$U/link"
 	as_user mv "$U/link" "$R.sticky/link"
 	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R.sticky/link"
 	await 'halted * ended*where another user can place one*'
-	inside ln -s /bin/true "$R.sticky/hook"
-	run -1 validate "external_script $R.sticky/hook"
 	inside mkdir "$R.sticky/app"
-	validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $R.sticky/app/data"
+	for folder in "$R.sticky"{,/app,/missing}; do
+		run -1 validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $folder/data"
+		[[ $output == *"one like /tmp"* ]]
+		run -1 validate "script_log_file $folder/db.log"
+		[[ $output == *"another user could place"* ]]
+	done
+	for folder in "$R.sticky"{,/app}; do
+		inside cp /bin/true "$folder/hook"
+		run -1 validate "external_script $folder/hook"
+		[[ $output == *"open to all, like /tmp"* ]]
+		run -1 inside holdfast-keeper --trust "$folder/hook"
+	done
+	# A file that is only read may lie there, but not on a mount: that hides whose folder it covers.
 	inside mount -t tmpfs -o mode=755 none "$R.sticky/app"
-	run -1 validate "fs_name $R" 'fs_mount_opt "-o bind"' "fs_directory $R.sticky/app/data"
-	inside cp /bin/true "$R.sticky/app/hook"
-	run -1 validate "external_script $R.sticky/app/hook"
+	inside touch "$R.sticky/app/cluster.conf"
+	run ! inside env HOLDFAST_STATE_DIR="$R.sticky/app" holdfast-keeper --validate <<<"$(text)"
 	inside umount "$R.sticky/app"
-	run -1 validate "script_log_file $R.sticky/db.log"
+	[[ $output == *"may cover a folder"* ]]
 }
 
 @test "a service cannot read what root's scripts have logged" {

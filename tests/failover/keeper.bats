@@ -194,7 +194,7 @@ is_left_alone() {
 
 @test "the stop of a bind mount ends who has a socket or a map there, and spares the mounts of its source" {
 	local bind=('fs_name /run/t/srv' 'fs_directory /run/t/out' 'fs_type none' 'fs_mount_opt rbind')
-	inside sh -c 'mkdir /run/t && mount -t tmpfs --make-shared t /run/t &&
+	inside sh -c 'mkdir /run/t && mount -t tmpfs -o mode=755 --make-shared t /run/t &&
 		mkdir -p /run/t/srv/own /run/t/srv/other /run/t/out/inner &&
 		mount -t tmpfs own /run/t/srv/own && touch /run/t/srv/own/kept && echo x >/run/t/srv/file &&
 		mount -t tmpfs inner /run/t/out/inner'

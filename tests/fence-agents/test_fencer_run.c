@@ -136,7 +136,7 @@ static struct fencer_target_report *run_mood(const char *mood, const char *plugs
 static int setup(void **state)
 {
 	(void)state;
-	snprintf(folder, sizeof folder, "/tmp/holdfast-fencer-XXXXXX");
+	snprintf(folder, sizeof folder, "%s/fencer-XXXXXX", getenv("TMPDIR") ?: "/tmp");
 	if (!mkdtemp(folder) || !realpath("tests/fence-agents/stubs/stub_agent", agent))
 		return -1;
 	snprintf(history, sizeof history, "%s/history", folder);

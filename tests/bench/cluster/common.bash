@@ -16,7 +16,7 @@ if ! chrt --rr "$NODES_PRIORITY" true; then
 	NODES_PRIORITY=0
 fi
 [ -z "${KEEP:-}" ] || mkdir "$KEEP"
-work=$(realpath "${KEEP:-$(mktemp -d)}")
+work=$(realpath "${KEEP:-$("$root/tests/scratch")}")
 
 nodes() { "$root/tests/cluster/nodes.sh" "$@"; }
 
