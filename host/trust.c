@@ -355,8 +355,9 @@ static int file_open(const char *path, enum trust kind, int flags, struct err *e
 		const int is_open = flags == O_PATH && folder_is_open(walk.folder);
 
 		rc = walk_step(&walk, name, &st, err);
-		if (rc >= 0 && is_open && strcmp(name, ".") != 0)
-			rc = open_folder_judge(&walk, kind, rc, err) ?: rc;
+		if (rc >= 0 && is_open && strcmp(name, ".") != 0 &&
+		    open_folder_judge(&walk, kind, rc, err))
+			rc = RC_CONFIG;
 	}
 	if (rc > 0) {
 		snprintf(real, sizeof real, "%s/%s", walk.real, name);
