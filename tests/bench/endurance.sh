@@ -4,7 +4,7 @@
 # endurance.sh - does load break a healthy cluster? Two nodes of each profile, with watchdogs and a held guarded lock.
 #
 # $DURATION is in seconds (120; the goal speaks of 3600). $LOAD_NICE (0) and $LOAD_MIB (1024) are for cluster/load.py.
-# The load writes to $TMPDIR, where the lock disk and the nodes' own files are too.
+# The load writes to the folder from tests/scratch, where the lock disk and the nodes' own files are too.
 set -eu
 # shellcheck source=tests/bench/cluster/common.bash
 source "$(dirname "$0")/cluster/common.bash"
