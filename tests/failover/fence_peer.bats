@@ -85,6 +85,16 @@ never_yes() {
 	on a cmmodpkg -e -n b m
 }
 
+@test "a stop that is under way is no proof, and is not taken back" {
+	printf '%s\n' '#!/bin/sh' "until [ \$1\$SG_NODE != stopb ] || [ -e $PWD/stopped ]; do sleep 0.1; done" >script
+	chmod 755 script
+	mirror "external_script $PWD/script"
+	never_yes Primary halting m b
+	touch stopped
+	eventually package_is a m '.settled'
+	package_is a m '.on == ["a"]'
+}
+
 @test "a node without quorum gets no yes" {
 	mirror
 	on a holdfast package stop m --node b

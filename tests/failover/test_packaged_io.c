@@ -28,8 +28,8 @@ static struct local *db;
 
 /* The last request. */
 static struct {
-	int rc, workings, was_repeated;
-	uint64_t receipt;
+	int rc, parts, workings, was_repeated, commits;
+	uint64_t receipt, receipt_in_log;
 	unsigned landed; /* so many of its receipts */
 } asked;
 
@@ -95,7 +95,7 @@ void mirror_receipt_out(struct bytes_out *out, enum receipt which, uint64_t numb
 
 int mirror_has_receipt(enum receipt which, uint64_t number)
 {
-	return which < asked.landed && number == asked.receipt;
+	return which < asked.landed && number == asked.receipt_in_log;
 }
 
 void rpc_call_ok(struct rpc_call *call, json_t *fields)
@@ -274,29 +274,42 @@ static void only_a_write_committed_in_this_view_is_acted_on(void **state)
 
 static int work_out(struct change *change)
 {
-	asked.workings++;
+	change->is_partial = ++asked.workings < asked.parts;
 	asked.was_repeated |= change->is_repeated;
 	bytes_put8(&change->out, 0);
 	return 0;
 }
 
-/* The view changes while a request is written, and the log then shows so many of its receipts. */
-static void request_is_cut_off(unsigned landed)
+static int committed(struct change *change)
 {
-	static const struct change_op op = { "package-start", work_out, 1, NULL };
+	(void)change;
+	asked.commits++;
+	return 0;
+}
+
+static const struct change_op plain_op = { "package-start", work_out, 1, NULL };
+static const struct change_op acting_op = { "package-start", work_out, 1, committed };
+
+/* The view changes while each part of a request is written. The log then shows `landed` receipts of the first part. */
+static void request_is_cut_off(const struct change_op *op, int parts, unsigned landed)
+{
 	json_t *request = json_object();
 	struct rpc_call call = { .request = request };
 
 	memset(&asked, 0, sizeof asked);
-	packaged.since = 1;
-	turn_request(&call, &op);
-	for (turn_settle(); !asked.workings && !asked.rc; turn_settle())
-		put_answer(NULL);
+	asked.parts = parts;
 	asked.landed = landed;
-	packaged.epoch++;
-	for (int round = 0; round < 4; round++) {
+	packaged.since = 1;
+	turn_request(&call, op);
+	for (int round = 0, cut = 0; round < 12; round++) {
 		turn_settle();
-		put_answer(NULL);
+		if (cut == asked.workings || cut == parts) {
+			put_answer(NULL);
+			continue;
+		}
+		if (cut++ == 0)
+			asked.receipt_in_log = asked.receipt;
+		packaged.epoch++;
 	}
 	json_decref(request);
 }
@@ -304,12 +317,26 @@ static void request_is_cut_off(unsigned landed)
 static void a_request_takes_effect_once(void **state)
 {
 	(void)state;
-	request_is_cut_off(0);
+	request_is_cut_off(&plain_op, 1, 0);
 	assert_true(asked.workings == 2 && !asked.was_repeated && asked.rc == 0);
-	request_is_cut_off(1);
+	request_is_cut_off(&plain_op, 1, 1);
 	assert_true(asked.workings == 1 && asked.rc == RC_TIMEOUT);
-	request_is_cut_off(2);
+	request_is_cut_off(&plain_op, 1, 2);
 	assert_true(asked.workings == 1 && asked.rc == 0);
+}
+
+static void the_receipt_of_one_part_ends_no_request(void **state)
+{
+	(void)state;
+	request_is_cut_off(&plain_op, 2, 2);
+	assert_true(asked.workings == 3 && asked.was_repeated && asked.rc == 0);
+}
+
+static void a_receipt_does_not_stand_for_a_commit(void **state)
+{
+	(void)state;
+	request_is_cut_off(&acting_op, 1, 2);
+	assert_true(asked.commits == 1 && asked.rc == 0);
 }
 
 static void lease_renew(int64_t for_ms)
@@ -388,6 +415,8 @@ int main(void)
 		cmocka_unit_test(a_copy_is_demoting_until_its_keeper_says_otherwise),
 		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
 		cmocka_unit_test(a_request_takes_effect_once),
+		cmocka_unit_test(the_receipt_of_one_part_ends_no_request),
+		cmocka_unit_test(a_receipt_does_not_stand_for_a_commit),
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
 	};
