@@ -31,14 +31,13 @@ enum {
 	READS_MAX = 4, /* of one mount table */
 	UNMOUNT_MS = 2000,
 	ROUND_MS = 2 * UNMOUNT_MS, /* a user can make many mounts that hang */
-	DYING_MS = 30,		   /* from SIGKILL until a process has closed its files */
 };
 
 /* ---- /proc ---- */
 
-static void numbers_each(const char *path, void (*found)(pid_t pid, void *context), void *context)
+void mounts_processes_each(void (*found)(pid_t pid, void *context), void *context)
 {
-	DIR *folder = opendir(path);
+	DIR *folder = opendir("/proc");
 	const struct dirent *entry;
 
 	while (folder && (entry = readdir(folder)))
@@ -46,19 +45,6 @@ static void numbers_each(const char *path, void (*found)(pid_t pid, void *contex
 			found((pid_t)strtol(entry->d_name, NULL, 10), context);
 	if (folder)
 		closedir(folder);
-}
-
-void mounts_processes_each(void (*found)(pid_t pid, void *context), void *context)
-{
-	numbers_each("/proc", found, context);
-}
-
-void mounts_threads_each(pid_t pid, void (*found)(pid_t thread, void *context), void *context)
-{
-	char path[64];
-
-	snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
-	numbers_each(path, found, context);
 }
 
 static int space_of(pid_t pid, char text[TEXT_BYTES])
@@ -375,54 +361,30 @@ static void space_end(pid_t pid, void *context)
 
 /* ---- all of it ---- */
 
-static void all_find(struct mounts *mounts)
-{
-	mounts_free(mounts);
-	mounts->spaces_count = 0;
-	mounts_processes_each(whole_space_look, mounts);
-	mounts_processes_each(space_look, mounts);
-}
-
-/* Returns whether one stays. */
-static int all_unmount(struct mounts *mounts, int signal, mono_t until)
-{
-	int is_busy = 0;
-
-	/* The last is on top of the others. */
-	for (size_t i = mounts->count; i-- > 0;) {
-		struct mount *mount = &mounts->all[i];
-		int error = mono_reached(clock_now(), until) ? ETIMEDOUT : unmount(mounts, mount);
-
-		if (error == 0)
-			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
-		else if (error == EINVAL && signal == SIGKILL && may_be_locked(mount) &&
-			 is_still_there(mounts, mount, mount->pid))
-			mounts_processes_each(space_end, mount);
-		is_busy |= error != 0;
-	}
-	return is_busy;
-}
-
 void mounts_end(const char *number, const struct mounts_only *only, int signal,
 		enum mounts_search search)
 {
 	static struct mounts mounts;
-	const int pauses = signal == SIGKILL && search >= MOUNTS_MAPPED;
+	int is_busy = 0;
 	mono_t until;
 
 	mounts = (struct mounts){ .number = number, .only = only };
-	all_find(&mounts);
+	mounts_processes_each(whole_space_look, &mounts);
+	mounts_processes_each(space_look, &mounts);
 	until = mono_add_ms(clock_now(), ROUND_MS);
-	if (all_unmount(&mounts, signal, until) && signal) {
-		const pid_t paused = pauses ? mounts_pause(&mounts) : -1;
+	/* The last is on top of the others. */
+	for (size_t i = mounts.count; i-- > 0;) {
+		struct mount *mount = &mounts.all[i];
+		int error = mono_reached(clock_now(), until) ? ETIMEDOUT : unmount(&mounts, mount);
 
-		mounts_users_end(&mounts, signal, search);
-		if (pauses) {
-			clock_sleep_until(mono_add_ms(clock_now(), DYING_MS));
-			all_find(&mounts);
-			all_unmount(&mounts, signal, until);
-		}
-		mounts_resume(paused);
+		if (error == 0)
+			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
+		else if (error == EINVAL && signal == SIGKILL && may_be_locked(mount) &&
+			 is_still_there(&mounts, mount, mount->pid))
+			mounts_processes_each(space_end, mount);
+		is_busy |= error != 0;
 	}
+	if (is_busy && signal)
+		mounts_users_end(&mounts, signal, search);
 	mounts_free(&mounts);
 }

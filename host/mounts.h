@@ -17,8 +17,8 @@
 
 /* Who counts as a user of a mount. Each includes those before it. */
 enum mounts_search {
-	MOUNTS_OPEN, /* descriptors, bound sockets, folder, root and program */
-	MOUNTS_MAPPED, /* memory maps; with SIGKILL, some others are paused for the unmount: mounts_pause.c */
+	MOUNTS_OPEN,   /* descriptors, bound sockets, folder, root and program */
+	MOUNTS_MAPPED, /* memory maps */
 	MOUNTS_HIDDEN, /* threads, and users who hold files that cannot be seen; it may hit a bystander */
 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * mounts_parts.h - what mounts.c, mounts_users.c and mounts_pause.c share.
+ * mounts_parts.h - what mounts.c and mounts_users.c share.
  */
 #ifndef HOLDFAST_MOUNTS_PARTS_H
 #define HOLDFAST_MOUNTS_PARTS_H
@@ -31,7 +31,6 @@ struct mounts {
 /* ---- mounts.c ---- */
 
 void mounts_processes_each(void (*found)(pid_t pid, void *context), void *context);
-void mounts_threads_each(pid_t pid, void (*found)(pid_t thread, void *context), void *context);
 
 /* A number from a file of /proc; -1: not known. */
 long mounts_number_read(int folder, const char *path, const char *name);
@@ -48,15 +47,5 @@ int mounts_child_wait(pid_t child, int ms);
 /* ---- mounts_users.c ---- */
 
 void mounts_users_end(const struct mounts *mounts, int signal, enum mounts_search search);
-
-/* By a descriptor, a bound socket, its folder, its root or its program. */
-int mounts_used_openly(const struct mounts *mounts, pid_t pid);
-
-/* ---- mounts_pause.c ---- */
-
-/* Pause the parents of the users, and all who wait to open a FIFO, for a second at most.
- * Returns what mounts_resume() takes. */
-pid_t mounts_pause(struct mounts *mounts);
-void mounts_resume(pid_t child);
 
 #endif

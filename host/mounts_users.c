@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/sockios.h>
 #include <linux/un.h>
 #include <signal.h>
@@ -16,6 +17,7 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -23,6 +25,7 @@
 #include "host/clock.h"
 #include "host/daemon.h"
 #include "host/device.h"
+#include "host/file.h"
 #include "host/mounts_parts.h"
 
 enum {
@@ -183,9 +186,34 @@ static int has_mapped(const struct mounts *mounts, pid_t pid)
 	return child > 0 && mounts_child_wait(child, MAPS_MS) == 1;
 }
 
-int mounts_used_openly(const struct mounts *mounts, pid_t pid)
+static int uses_openly(const struct mounts *mounts, pid_t pid)
 {
 	return stands_in(mounts, pid) || has_open(mounts, pid, is_open_there);
+}
+
+/* Who sleeps in the open of a FIFO holds its mount, and has no descriptor yet. proc(5): "NUMBER 0xFOLDER 0xPATH ...". */
+static int waits_to_open(const struct mounts *mounts, pid_t thread)
+{
+	char path[PATH_MAX + 64], text[PATH_MAX], *rest;
+	ssize_t got;
+	int fd;
+
+	snprintf(path, sizeof path, "/proc/%d/syscall", (int)thread);
+	if (file_read(path, text, sizeof text) <= 0 || strtol(text, &rest, 10) != SYS_openat)
+		return 0;
+	(void)strtoull(rest, &rest, 16);
+	snprintf(path, sizeof path, "/proc/%d/mem", (int)thread);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return 0;
+	got = pread(fd, text, sizeof text - 1, (off_t)strtoull(rest, NULL, 16));
+	close(fd);
+	if (got <= 0)
+		return 0;
+	text[got] = '\0';
+	snprintf(path, sizeof path, "/proc/%d/%s/%s", (int)thread, text[0] == '/' ? "root" : "cwd",
+		 text);
+	return own_is_one(mounts, thread, open(path, O_PATH | O_CLOEXEC));
 }
 
 /* A thread may have a folder and descriptors of its own. The first one shows no map once it has ended, so the last is asked.
@@ -207,7 +235,7 @@ static int may_use_in_secret(const struct mounts *mounts, pid_t pid, uid_t uid)
 
 		if (thread)
 			last = thread;
-		found = thread && (mounts_used_openly(mounts, thread) ||
+		found = thread && (uses_openly(mounts, thread) || waits_to_open(mounts, thread) ||
 				   (uid != 0 && has_open(mounts, thread, hides_files)));
 	}
 	closedir(threads);
@@ -231,7 +259,7 @@ static int is_user(const struct ending *ending, pid_t pid, uid_t uid)
 {
 	const struct mounts *mounts = ending->mounts;
 
-	return mounts_used_openly(mounts, pid) ||
+	return uses_openly(mounts, pid) ||
 	       (ending->search >= MOUNTS_MAPPED && has_mapped(mounts, pid)) ||
 	       (ending->search == MOUNTS_HIDDEN && may_use_in_secret(mounts, pid, uid));
 }

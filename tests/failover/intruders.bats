@@ -57,7 +57,7 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	[[ $(ask read) == 'halted none none'* ]]
 }
 
-@test "nor does a mapping in a process whose first thread has ended, or a file in a ring; a bystander stays" {
+@test "nor does a mapping in a process whose first thread has ended, or the open of a FIFO; a bystander stays" {
 	folders
 	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
 	await 'running*'
@@ -66,11 +66,9 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 		libc = c.CDLL(None)
 		fd = os.open(sys.argv[1] + "/file", os.O_RDWR | os.O_CREAT)
 		if os.fork() == 0:
-			ring = libc.syscall(425, 1, c.create_string_buffer(120))
-			libc.syscall(427, ring, 2, c.byref(c.c_int(fd)), 1)
 			os.close(fd)
-			open(sys.argv[2] + "/ring", "w").close()
-			time.sleep(900)
+			os.mkfifo(sys.argv[1] + "/fifo")
+			os.open(sys.argv[1] + "/fifo", os.O_WRONLY)
 		elif os.fork() == 0:
 			os.close(fd)
 			libc.mmap(None, 4096, 1, 1, libc.syscall(425, 1, c.create_string_buffer(120)), c.c_long(0))
@@ -81,45 +79,11 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 			os.close(fd)
 			threading.Thread(target=time.sleep, args=[900]).start()
 			libc.pthread_exit(None)' "$R" "$U" >/dev/null 2>&1 3>&-
-	eventually inside test -e "$U/ring" -a -s "$U/bystander"
+	eventually inside test -p "$R/fifo" -a -s "$U/bystander"
 	ask tell halted
 	await '@(halted|blocked)*'
 	run ! inside mountpoint "$R"
 	inside kill "$(inside cat "$U/bystander")"
-}
-
-@test "who waits to open a FIFO keeps no mount, and who waits elsewhere waits on" {
-	folders
-	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
-	await 'running*'
-	as_user mkfifo "$R"/{gone,archive} "$U/other"
-	as_user setsid -f sh -c "echo >$R/gone" 3>&-
-	as_user setsid -f tar cf "$R/archive" /etc/passwd 3>&-
-	as_user setsid -f sh -c "echo still >$U/other" 3>&-
-	three_wait() { [ "$(inside sh -c 'grep -lE "wait_for_partner|fifo_open" /proc/[0-9]*/wchan' | wc -l)" = 3 ]; }
-	eventually three_wait
-	inside rm "$R/gone"
-	ask tell halted
-	await '@(halted|blocked)*'
-	run ! inside mountpoint "$R"
-	[ "$(inside timeout 60 cat "$U/other")" = still ]
-}
-
-@test "users that are started again and again keep no mount, and their parents go on" {
-	folders
-	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
-	await 'running*'
-	inside mkdir "$R/in"
-	for n in 1 2 3; do
-		as_user setsid -f sh -c "cd /; until [ -e $U/end ]; do env -C $R/in sleep 90$n; [ -d $R/in ] || sleep 0.1; done; touch $U/$n" \
-			>/dev/null 2>&1 3>&-
-		eventually pid_of "sleep 90$n"
-	done
-	ask tell halted
-	await '@(halted|blocked)*'
-	as_user touch "$U/end"
-	run ! inside mountpoint "$R"
-	eventually inside ls "$U"/{1,2,3}
 }
 
 @test "a user's link does not lead a mount onto root's folder; root's link does" {
