@@ -69,7 +69,8 @@ blocks() {
 }
 
 @test "the commands of the tour run" {
-	{ printf 'set -ex\ncd %q\nexport TMPDIR=%q\n' "$BATS_TEST_TMPDIR" "$BATS_TEST_TMPDIR" && blocks sh; } >"$BATS_TEST_TMPDIR/commands"
+	# shellcheck disable=SC2016 # for that shell
+	{ printf 'set -ex\ncd %q\nexport HOME=$PWD TMPDIR=$PWD/tmp\nmkdir -m 1777 tmp\n' "$BATS_TEST_TMPDIR" && blocks sh; } >"$BATS_TEST_TMPDIR/commands"
 	[ "$(wc -l <"$BATS_TEST_TMPDIR/commands")" -gt 2 ]
 	run -0 "$root/tests/demo/shell.sh" <"$BATS_TEST_TMPDIR/commands"
 	[[ $output != *"does not run"* && ! -e $BATS_TEST_TMPDIR/key && ! -e $BATS_TEST_TMPDIR/plugs ]]
