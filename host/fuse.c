@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -53,4 +54,41 @@ int fuse_abort_waiting(void)
 	if (folder)
 		closedir(folder);
 	return count;
+}
+
+struct setting {
+	const char *name, *value; /* no value: a flag */
+};
+
+static int mount_make(const char *type, const struct setting *setting)
+{
+	const int context = fsopen(type, FSOPEN_CLOEXEC);
+	int failed, made = -1;
+
+	if (context < 0)
+		return -1;
+	failed = fsconfig(context, FSCONFIG_SET_STRING, "source", "holdfast-barrier", 0);
+	for (; !failed && setting->name; setting++)
+		failed = fsconfig(context, setting->value ? FSCONFIG_SET_STRING : FSCONFIG_SET_FLAG,
+				  setting->name, setting->value, 0);
+	if (!failed && fsconfig(context, FSCONFIG_CMD_CREATE, NULL, NULL, 0) == 0)
+		made = fsmount(context, FSMOUNT_CLOEXEC, MOUNT_ATTR_RDONLY);
+	close(context);
+	return made;
+}
+
+int fuse_silent_make(void)
+{
+	char device[16];
+	const struct setting silent[] = {
+		{ "fd", device },    { "rootmode", "40000" }, { "user_id", "0" },
+		{ "group_id", "0" }, { "allow_other", NULL }, { NULL, NULL },
+	};
+	const struct setting empty[] = { { "mode", "0" }, { NULL, NULL } };
+	int made;
+
+	/* It stays open, for its close ends the connection. */
+	snprintf(device, sizeof device, "%d", open("/dev/fuse", O_RDWR | O_CLOEXEC));
+	made = mount_make("fuse", silent);
+	return made >= 0 ? made : mount_make("tmpfs", empty);
 }

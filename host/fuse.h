@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: LGPL-2.1-or-later
  *
- * fuse.h - FUSE file systems of users that do not answer.
+ * fuse.h - FUSE file systems that do not answer.
  *
  * Callers: lockd, when a process does not end on SIGKILL. A process that waits for such a file
  * system cannot end until its server answers. Root's own file systems are left alone.
+ * mounts.c makes one on purpose, as its barrier.
  */
 #ifndef HOLDFAST_FUSE_H
 #define HOLDFAST_FUSE_H
 
 /* Cut off every user's file system that somebody waits for. Returns how many there were. */
 int fuse_abort_waiting(void);
+
+/* Make a file system that never answers. Whoever looks into it sleeps until this process has ended, and then gets an
+ * error. Without FUSE it is an empty one that cannot be written, and the error comes at once.
+ * Returns a descriptor for move_mount(2), or -1. */
+int fuse_silent_make(void);
 
 #endif

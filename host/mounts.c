@@ -19,18 +19,21 @@
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/pidfd.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "host/clock.h"
 #include "host/daemon.h"
+#include "host/fuse.h"
 #include "host/mounted.h"
 
 enum {
 	READS_MAX = 4, /* of one mount table */
 	UNMOUNT_MS = 2000,
 	ROUND_MS = 2 * UNMOUNT_MS, /* a user can make many mounts that hang */
+	BARRIER_MAX_MS = 2 * BARRIER_SEARCH_MS,
 };
 
 /* ---- /proc ---- */
@@ -211,13 +214,17 @@ int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo)
 
 /* ---- unmounting ---- */
 
+static int becomes_readable(int fd, int ms)
+{
+	return poll(&(struct pollfd){ .fd = fd, .events = POLLIN }, 1, ms) == 1;
+}
+
 int mounts_child_ends(pid_t child, int ms)
 {
-	struct pollfd fd = { .fd = pidfd_open(child, 0), .events = POLLIN };
-	const int is_over = fd.fd >= 0 && poll(&fd, 1, ms) == 1;
+	const int fd = pidfd_open(child, 0), is_over = fd >= 0 && becomes_readable(fd, ms);
 
-	if (fd.fd >= 0)
-		close(fd.fd);
+	if (fd >= 0)
+		close(fd);
 	return is_over;
 }
 
@@ -257,6 +264,13 @@ static int mount_open(const struct mount *mount, int self)
 	return -1;
 }
 
+/* After "mount --rbind /dev POINT/dev", the machine's /dev/pts would go with POINT/dev/pts, and a barrier would cover /dev.
+ * The mount of `only` may be such a bind itself. */
+static int has_foreign_peers(const struct mounts *mounts, const struct mount *mount)
+{
+	return (mount->parent || mounts->only) && mount->is_shared;
+}
+
 /* Stop propagation from a mount. One that is covered is reached through its parent. 0, or -1. */
 static int propagation_stop(const struct mount *from, int self)
 {
@@ -273,16 +287,26 @@ static int propagation_stop(const struct mount *from, int self)
 	return rc;
 }
 
-/* In the mount's namespace. Never lazily: nobody could find the users of a detached mount. */
+/* In a child. Returns /proc/self, which that namespace may lack. */
+static int space_enter(const struct mount *mount)
+{
+	char path[64];
+	int fd, self = open("/proc/self", O_PATH | O_CLOEXEC);
+
+	snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)mount->pid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (self < 0 || fd < 0 || setns(fd, CLONE_NEWNS))
+		_exit(ESRCH);
+	return self;
+}
+
+/* Never lazily: nobody could find the users of a detached mount. */
 static int unmount_here(const struct mounts *mounts, const struct mount *mount, int self)
 {
 	const struct mount *parent = mount->parent;
 	int fd;
 
-	/* After "mount --rbind /dev POINT/dev", the machine's /dev/pts would go with POINT/dev/pts.
-	 * The mount of `only` may be such a bind itself. */
-	if (parent && (parent->parent || mounts->only) && parent->is_shared &&
-	    propagation_stop(parent, self))
+	if (parent && has_foreign_peers(mounts, parent) && propagation_stop(parent, self))
 		return ESTALE;
 	fd = mount_open(mount, self);
 	if (fd < 0)
@@ -302,26 +326,81 @@ pid_t mounts_late(void)
 	return late_count ? late[late_count - 1] : 0;
 }
 
-/* 0, or an errno. ESTALE: its path does not lead to it now. */
-static int unmount(const struct mounts *mounts, const struct mount *mount)
+/* `child`: what fork() has returned. 0, an errno, or -1 if it is late. ESTALE: the path does not lead to the mount now. */
+static int unmount_await(pid_t child)
 {
-	pid_t child = fork();
-	int error;
+	const int error = child < 0 ? EAGAIN : mounts_child_wait(child, UNMOUNT_MS);
 
-	if (child == 0) {
-		char path[64];
-		int fd, self = open("/proc/self", O_PATH | O_CLOEXEC);
-
-		snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)mount->pid);
-		fd = open(path, O_RDONLY | O_CLOEXEC);
-		if (self < 0 || fd < 0 || setns(fd, CLONE_NEWNS))
-			_exit(ESRCH);
-		_exit(unmount_here(mounts, mount, self));
-	}
-	error = child < 0 ? errno : mounts_child_wait(child, UNMOUNT_MS);
 	if (error < 0 && late_count < MOUNTS_MAX)
 		late[late_count++] = child;
 	return error;
+}
+
+static int unmount(const struct mounts *mounts, const struct mount *mount)
+{
+	const pid_t child = fork();
+
+	if (child == 0)
+		_exit(unmount_here(mounts, mount, space_enter(mount)));
+	return unmount_await(child);
+}
+
+/* ---- the barrier ---- */
+
+/* The child. It sends a byte to `caller` when the barrier stands, and goes on when that socket is shut. */
+static int barrier_hold(const struct mounts *mounts, const struct mount *mount, int caller)
+{
+	const int barrier = fuse_silent_make(), self = space_enter(mount);
+	char path[32];
+	int fd;
+
+	if (barrier < 0 || (has_foreign_peers(mounts, mount) && propagation_stop(mount, self)))
+		return EBUSY;
+	/* By descriptors alone: a user may own a folder on the path. */
+	fd = mount_open(mount, self);
+	if (fd < 0 || fchdir(self) ||
+	    move_mount(barrier, "", fd, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH))
+		return EBUSY;
+	close(fd);
+	send(caller, "", 1, MSG_NOSIGNAL);
+	becomes_readable(caller, BARRIER_MAX_MS);
+	snprintf(path, sizeof path, "fd/%d", barrier);
+	return umount2(path, MNT_DETACH) ? EBUSY : unmount_here(mounts, mount, self);
+}
+
+static int has_mount_below(const struct mounts *mounts, const struct mount *mount)
+{
+	for (size_t i = 0; i < mounts->count; i++)
+		if (mounts->all[i].parent == mount && mounts->all[i].has_stayed)
+			return 1;
+	return 0;
+}
+
+/* `is_again`: a barrier has been in vain before. */
+static int unmount_barred(const struct mounts *mounts, const struct mount *mount,
+			  enum mounts_search search, int is_again)
+{
+	int pair[2];
+	pid_t child;
+	char byte;
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
+		return EBUSY;
+	child = fork();
+	if (child == 0) {
+		close(pair[0]);
+		_exit(barrier_hold(mounts, mount, pair[1]));
+	}
+	close(pair[1]);
+	if (becomes_readable(pair[0], UNMOUNT_MS) && read(pair[0], &byte, 1) == 1) {
+		if (!is_again)
+			daemon_log(DAEMON_WARN, "%s: is still in use; new users are kept out",
+				   mount->point);
+		mounts_users_drain(mounts, search, child, is_again);
+	}
+	shutdown(pair[0], SHUT_RDWR);
+	close(pair[0]);
+	return unmount_await(child);
 }
 
 /* ---- locked mounts ---- */
@@ -361,10 +440,13 @@ static void space_end(pid_t pid, void *context)
 
 /* ---- all of it ---- */
 
+/* Barriers that were in vain are followed by a pause of their length. So slow searches do not multiply the time of a stop. */
 void mounts_end(const char *number, const struct mounts_only *only, int signal,
 		enum mounts_search search)
 {
 	static struct mounts mounts;
+	static mono_t pause_end;
+	const int may_bar = search >= MOUNTS_COMING && mono_reached(clock_now(), pause_end);
 	int is_busy = 0;
 	mono_t until;
 
@@ -375,14 +457,22 @@ void mounts_end(const char *number, const struct mounts_only *only, int signal,
 	/* The last is on top of the others. */
 	for (size_t i = mounts.count; i-- > 0;) {
 		struct mount *mount = &mounts.all[i];
-		int error = mono_reached(clock_now(), until) ? ETIMEDOUT : unmount(&mounts, mount);
+		const mono_t begin = clock_now();
+		int error = mono_reached(begin, until) ? ETIMEDOUT : unmount(&mounts, mount);
 
+		if (error == EBUSY && may_bar && !has_mount_below(&mounts, mount)) {
+			error = unmount_barred(&mounts, mount, search, pause_end.ns != 0);
+			if (error)
+				pause_end = mono_add_ms(clock_now(),
+							mono_left_ms(begin, clock_now()));
+		}
 		if (error == 0)
 			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
 		else if (error == EINVAL && signal == SIGKILL && may_be_locked(mount) &&
 			 is_still_there(&mounts, mount, mount->pid))
 			mounts_processes_each(space_end, mount);
-		is_busy |= error != 0;
+		mount->has_stayed = error != 0;
+		is_busy |= mount->has_stayed;
 	}
 	if (is_busy && signal)
 		mounts_users_end(&mounts, signal, search);

@@ -8,6 +8,13 @@
  * of all namespaces are looked at.
  *
  * What is mounted on or below a mount of the device is unmounted first, and its users are ended too.
+ *
+ * Killing cannot win against a loop that starts the next user at once. A barrier does:
+ *	1. A child covers the mount with a file system that never answers. New users sleep in that.
+ *	2. The old users are killed.
+ *	3. The child detaches the barrier, unmounts, and ends. The sleepers get an error.
+ * The mount itself is never detached lazily, so its unmount still proves that nobody uses it (S11).
+ * A child that is killed leaves a dead barrier, which the next call unmounts like any other cover.
  */
 #ifndef HOLDFAST_MOUNTS_H
 #define HOLDFAST_MOUNTS_H
@@ -19,6 +26,7 @@
 enum mounts_search {
 	MOUNTS_OPEN,   /* descriptors, bound sockets, folder, root and program */
 	MOUNTS_MAPPED, /* memory maps */
+	MOUNTS_COMING, /* those who come meanwhile, or wait in the open of a FIFO: by the barrier; with SIGKILL */
 	MOUNTS_HIDDEN, /* threads, and users who hold files that cannot be seen; it may hit a bystander */
 };
 

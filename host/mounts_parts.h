@@ -9,6 +9,9 @@
 
 enum { MOUNTS_MAX = 1024, SPACES_MAX = 1024, TEXT_BYTES = 64 };
 
+/* How long the searches behind a barrier are waited for. */
+enum { BARRIER_SEARCH_MS = 4000 };
+
 struct mount {
 	long id;		/* of this mount, in all namespaces */
 	pid_t pid;		/* of one in its namespace */
@@ -17,6 +20,7 @@ struct mount {
 	const struct mount
 		*parent; /* NULL for a mount of the device; else this one lies below it */
 	int is_shared;	 /* unmounts below it propagate */
+	int has_stayed;	 /* its unmount has failed in this round */
 };
 
 struct mounts {
@@ -47,5 +51,10 @@ int mounts_child_wait(pid_t child, int ms);
 /* ---- mounts_users.c ---- */
 
 void mounts_users_end(const struct mounts *mounts, int signal, enum mounts_search search);
+
+/* Kill the users, and wait until they are gone. `barrier` is the process that keeps new ones out.
+ * `restarts_opens`: each thread of the machine that waits in the open of a FIFO looks its path up again. */
+void mounts_users_drain(const struct mounts *mounts, enum mounts_search search, pid_t barrier,
+			int restarts_opens);
 
 #endif

@@ -5,7 +5,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <limits.h>
 #include <linux/sockios.h>
 #include <linux/un.h>
 #include <signal.h>
@@ -15,9 +14,9 @@
 #include <sys/ioctl.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
+#include <sys/ptrace.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -30,7 +29,8 @@
 
 enum {
 	MAPS_MS = 200,
-	SEARCH_MS = 250, /* a longer search goes on beside the next ones */
+	REACTION_MS = 500, /* of a process to a signal */
+	SEARCH_MS = 250,   /* a longer search goes on beside the next ones */
 	SEARCH_PATIENCE_MS = 20000,
 	SEARCHES_MAX = 256,
 };
@@ -191,29 +191,45 @@ static int uses_openly(const struct mounts *mounts, pid_t pid)
 	return stands_in(mounts, pid) || has_open(mounts, pid, is_open_there);
 }
 
-/* Who sleeps in the open of a FIFO holds its mount, and has no descriptor yet. proc(5): "NUMBER 0xFOLDER 0xPATH ...". */
-static int waits_to_open(const struct mounts *mounts, pid_t thread)
+/* Interrupt a system call so that the kernel restarts it, unseen by the program. The tracer is a child that does nothing
+ * else: its end lets the thread go. A thread that has a tracer already is interrupted even by a signal that it ignores. */
+static void call_restart(pid_t pid, pid_t thread)
 {
-	char path[PATH_MAX + 64], text[PATH_MAX], *rest;
-	ssize_t got;
-	int fd;
+	const pid_t child = fork();
+	siginfo_t stop;
 
-	snprintf(path, sizeof path, "/proc/%d/syscall", (int)thread);
-	if (file_read(path, text, sizeof text) <= 0 || strtol(text, &rest, 10) != SYS_openat)
-		return 0;
-	(void)strtoull(rest, &rest, 16);
-	snprintf(path, sizeof path, "/proc/%d/mem", (int)thread);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return 0;
-	got = pread(fd, text, sizeof text - 1, (off_t)strtoull(rest, NULL, 16));
-	close(fd);
-	if (got <= 0)
-		return 0;
-	text[got] = '\0';
-	snprintf(path, sizeof path, "/proc/%d/%s/%s", (int)thread, text[0] == '/' ? "root" : "cwd",
-		 text);
-	return own_is_one(mounts, thread, open(path, O_PATH | O_CLOEXEC));
+	if (child == 0) {
+		if (ptrace(PTRACE_SEIZE, thread, NULL, NULL))
+			tgkill(pid, thread, SIGURG);
+		else if (ptrace(PTRACE_INTERRUPT, thread, NULL, NULL) == 0)
+			waitid(P_PID, (id_t)thread, &stop, WSTOPPED | WEXITED | WNOWAIT | __WALL);
+		_exit(0);
+	}
+	if (child > 0)
+		mounts_child_wait(child, REACTION_MS);
+}
+
+/* Who sleeps in the open of a FIFO holds its mount, and nothing in /proc tells which. When he looks the path up again, he
+ * meets the barrier, or else waits on. */
+static void opens_restart(pid_t pid)
+{
+	const struct dirent *entry;
+	char path[64], function[64];
+	DIR *threads;
+
+	snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
+	threads = opendir(path);
+	if (!threads)
+		return;
+	while ((entry = readdir(threads))) {
+		const pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		snprintf(path, sizeof path, "/proc/%d/wchan", (int)thread);
+		if (file_read(path, function, sizeof function) > 0 &&
+		    (strstr(function, "wait_for_partner") || strstr(function, "fifo_open")))
+			call_restart(pid, thread);
+	}
+	closedir(threads);
 }
 
 /* A thread may have a folder and descriptors of its own. The first one shows no map once it has ended, so the last is asked.
@@ -235,7 +251,7 @@ static int may_use_in_secret(const struct mounts *mounts, pid_t pid, uid_t uid)
 
 		if (thread)
 			last = thread;
-		found = thread && (uses_openly(mounts, thread) || waits_to_open(mounts, thread) ||
+		found = thread && (uses_openly(mounts, thread) ||
 				   (uid != 0 && has_open(mounts, thread, hides_files)));
 	}
 	closedir(threads);
@@ -251,6 +267,8 @@ struct ending {
 	const struct mounts *mounts;
 	int signal;
 	enum mounts_search search;
+	pid_t barrier; /* 0: none stands */
+	int restarts_opens;
 	struct suspect *suspects;
 	size_t count;
 };
@@ -270,6 +288,8 @@ static void user_end(const struct ending *ending, pid_t pid, uid_t uid)
 	ssize_t got;
 	int fd;
 
+	if (ending->restarts_opens)
+		opens_restart(pid);
 	if (!is_user(ending, pid, uid))
 		return;
 	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
@@ -281,33 +301,44 @@ static void user_end(const struct ending *ending, pid_t pid, uid_t uid)
 	daemon_log(DAEMON_WARN, "process %d (%s) uses %s: %s", (int)pid, name,
 		   ending->mounts->all[0].point, ending->signal == SIGKILL ? "killed" : "SIGTERM");
 	kill(pid, ending->signal);
+	if (ending->barrier)
+		mounts_child_ends(pid, REACTION_MS);
 }
 
 /* ---- one search for each uid ---- */
 
-/* The children that still search: whose processes, and for which device. */
+/* The children that still search: whose processes, for which device, and behind which barrier. */
 static struct search {
 	pid_t pid;
 	uid_t uid;
 	char number[DEVICE_NUMBER_BYTES];
+	pid_t barrier;
 } searches[SEARCHES_MAX];
 static size_t searches_count;
 
-static int is_searching(const struct mounts *mounts, pid_t pid, uid_t uid)
+/* A search that began before the barrier does not know all users. */
+static int is_searching(const struct ending *ending, pid_t pid, uid_t uid)
 {
 	for (size_t i = 0; i < searches_count; i++)
 		if (searches[i].pid == pid ||
-		    (searches[i].uid == uid && strcmp(searches[i].number, mounts->number) == 0))
+		    (searches[i].uid == uid && searches[i].barrier == ending->barrier &&
+		     strcmp(searches[i].number, ending->mounts->number) == 0))
 			return 1;
 	return 0;
 }
 
-int mounts_searches_await(void)
+static void searches_await(pid_t barrier, int ms)
 {
-	const mono_t until = mono_add_ms(clock_now(), SEARCH_PATIENCE_MS);
+	const mono_t until = mono_add_ms(clock_now(), ms);
 
 	for (size_t i = 0; i < searches_count; i++)
-		mounts_child_ends(searches[i].pid, (int)mono_left_ms(clock_now(), until));
+		if (searches[i].barrier == barrier)
+			mounts_child_ends(searches[i].pid, (int)mono_left_ms(clock_now(), until));
+}
+
+int mounts_searches_await(void)
+{
+	searches_await(0, SEARCH_PATIENCE_MS);
 	return searches_count > 0;
 }
 
@@ -320,7 +351,8 @@ static void suspect_add(pid_t pid, void *context)
 
 	snprintf(path, sizeof path, "/proc/%d/status", (int)pid);
 	uid = mounts_number_read(AT_FDCWD, path, "\nUid:");
-	if (uid < 0 || pid == 1 || pid == getpid() || is_searching(ending->mounts, pid, (uid_t)uid))
+	if (uid < 0 || pid == 1 || pid == getpid() || pid == ending->barrier ||
+	    is_searching(ending, pid, (uid_t)uid))
 		return;
 	ending->suspects = reallocarray(ending->suspects, ending->count + 1,
 					sizeof *ending->suspects);
@@ -355,16 +387,15 @@ static void search_begin(const struct ending *ending, size_t from, size_t to)
 		return;
 	}
 	searches[searches_count] = (struct search){ .pid = child,
-						    .uid = ending->suspects[from].uid };
+						    .uid = ending->suspects[from].uid,
+						    .barrier = ending->barrier };
 	snprintf(searches[searches_count++].number, DEVICE_NUMBER_BYTES, "%s",
 		 ending->mounts->number);
 }
 
 /* A user can make the search of his own processes as slow as he likes. That must not delay the search of others. */
-void mounts_users_end(const struct mounts *mounts, int signal, enum mounts_search search)
+static void searches_begin(struct ending ending)
 {
-	struct ending ending = { .mounts = mounts, .signal = signal, .search = search };
-
 	for (size_t i = searches_count; i-- > 0;)
 		if (waitpid(searches[i].pid, NULL, WNOHANG) != 0)
 			searches[i] = searches[--searches_count];
@@ -378,4 +409,30 @@ void mounts_users_end(const struct mounts *mounts, int signal, enum mounts_searc
 			from = to;
 		}
 	free(ending.suspects);
+}
+
+void mounts_users_end(const struct mounts *mounts, int signal, enum mounts_search search)
+{
+	searches_begin((struct ending){ .mounts = mounts, .signal = signal, .search = search });
+}
+
+/* The quick search comes first, for the deep one may not end in time. That also finds who was forked meanwhile. */
+void mounts_users_drain(const struct mounts *mounts, enum mounts_search search, pid_t barrier,
+			int restarts_opens)
+{
+	struct ending ending = { .mounts = mounts,
+				 .signal = SIGKILL,
+				 .search = MOUNTS_OPEN,
+				 .barrier = barrier,
+				 .restarts_opens = restarts_opens };
+
+	searches_begin(ending);
+	searches_await(barrier, BARRIER_SEARCH_MS / 2);
+	ending.search = search;
+	ending.restarts_opens = 0;
+	searches_begin(ending);
+	searches_await(barrier, BARRIER_SEARCH_MS / 2);
+	for (size_t i = 0; i < searches_count; i++)
+		if (searches[i].barrier == barrier)
+			kill(searches[i].pid, SIGKILL);
 }

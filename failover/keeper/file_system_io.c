@@ -34,6 +34,7 @@ enum {
 	AGAIN_MS = 100,
 	GRACE_ROUNDS = 10,	/* between SIGTERM and SIGKILL */
 	KILL_ROUNDS = 30,	/* for each try */
+	PLAIN_ROUNDS = 5,	/* the first of them, without a barrier */
 	SUSPICIOUS_ROUNDS = 10, /* the last of all */
 	DETACHED_ROUNDS = 5,	/* the last of those */
 };
@@ -496,8 +497,11 @@ static int remains_await(const struct keeper *keeper, const struct taken *taken,
 				       "%.200s: stays in use", taken->point);
 		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
 		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
-		if (signal)
-			search = round + SUSPICIOUS_ROUNDS < rounds ? MOUNTS_MAPPED : MOUNTS_HIDDEN;
+		if (round + SUSPICIOUS_ROUNDS >= rounds)
+			search = MOUNTS_HIDDEN;
+		else if (signal)
+			search = round < GRACE_ROUNDS + PLAIN_ROUNDS ? MOUNTS_MAPPED
+								     : MOUNTS_COMING;
 		if (round + SUSPICIOUS_ROUNDS == rounds || round + DETACHED_ROUNDS == rounds)
 			mounts_searches_await();
 		if (round + DETACHED_ROUNDS == rounds)

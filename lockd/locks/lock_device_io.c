@@ -156,7 +156,7 @@ static void device_try(const char *folder, int signal, int deep, unsigned depth)
 		return;
 	if (depth < DEPTH_MAX)
 		device_loops_each(number, loop_try, &attempt);
-	mounts_end(number, NULL, signal, deep ? MOUNTS_MAPPED : MOUNTS_OPEN);
+	mounts_end(number, NULL, signal, deep ? MOUNTS_COMING : MOUNTS_OPEN);
 }
 
 /* ---- all of it ---- */

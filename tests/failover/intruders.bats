@@ -86,6 +86,61 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	inside kill "$(inside cat "$U/bystander")"
 }
 
+# loops FOLDER: each starts the next user of the folder as soon as the last has ended, until $U/end is there
+loops() {
+	as_user bash -c 'for n in 1 2 3; do
+		while [ ! -e "$1/end" ]; do (exec sleep 900 >>"$0/used$n"); done &
+	done
+	while [ ! -e "$1/end" ]; do (cd "$0" && : >used4 && exec sleep 900); done &' "$1" "$U" >/dev/null 2>&1
+	eventually inside ls "$1"/used{1,2,3,4}
+}
+
+@test "loops that start the next user at once do not keep a file system mounted" {
+	folders
+	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
+	await 'running*'
+	loops "$R"
+	ask tell halted
+	await '@(halted|blocked)*'
+	inside touch "$U/end"
+	run ! inside grep " $R " /proc/self/mountinfo
+	[[ $(ask read) == 'halted none none'* ]]
+}
+
+@test "the barrier on a bind mount keeps nobody out of its source" {
+	folders
+	inside mkdir "$R.source"
+	inside mount -t tmpfs --make-shared none "$R.source"
+	start "fs_name $R.source" 'fs_mount_opt "-o bind"' "fs_directory $R"
+	await 'running*'
+	loops "$R"
+	inside bash -c 'while [ ! -e "$1/end" ]; do [ -e "$0/used1" ] || : >"$1/missed"; sleep 0.01; done &' \
+		"$R.source" "$U" >/dev/null 2>&1
+	ask tell halted
+	await '@(halted|blocked)*'
+	inside touch "$U/end"
+	run ! inside grep " $R " /proc/self/mountinfo
+	inside test ! -e "$U/missed"
+}
+
+waiters_are() { [ "$(inside ps -u nobody -o wchan:32= | grep -cE 'wait_for_partner|fifo_open')" = "$1" ]; }
+
+@test "who waits for a FIFO that was removed lets go; who waits for one elsewhere gets his message" {
+	folders
+	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
+	await 'running*'
+	as_user mkfifo "$R"/{removed,made} "$U/fifo"
+	as_user bash -c 'cat "$0/removed" & cat "$1/fifo" >"$1/got" &
+		/usr/bin/python3 -Sc "import ctypes; ctypes.CDLL(None).creat(b\"$0/made\", 0)" &' "$R" "$U" >/dev/null 2>&1
+	eventually waiters_are 3
+	as_user rm "$R/removed"
+	ask tell halted
+	await '@(halted|blocked)*'
+	run ! inside grep " $R " /proc/self/mountinfo
+	as_user timeout 60 tee "$U/fifo" <<<message
+	eventually inside grep message "$U/got"
+}
+
 @test "a user's link does not lead a mount onto root's folder; root's link does" {
 	folders
 	as_user ln -s "$R" "$U/wal"

@@ -91,6 +91,17 @@ free_on_b() {
 	logged a "uses $dir/point: killed"
 }
 
+@test "a loop starts the next user of the file system at once: the lock is released, and the loop stays" {
+	hold
+	bash -c 'while :; do (cd point && test -e file && : >../ready && exec sleep 1000); done' 2>/dev/null 3>&- &
+	others+=("$!")
+	until_true test -e ready
+	kill -KILL "$runner"
+	free_on_b
+	is_active a
+	kill "${others[-1]}"
+}
+
 @test "mounts on and below the file system go first, and what they were bound from stays" {
 	mkdir host
 	mount -t tmpfs --make-shared none host
