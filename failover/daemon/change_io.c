@@ -153,6 +153,35 @@ static int start(struct change *change)
 	return done(change, "starts", " on ", nodes);
 }
 
+/* S11: the planner stops no dependant that is in maintenance or detached. Its disks would go from under it.
+ * `before`: the targets without this change. */
+static int stranded_refuse(struct change *change, const uint16_t before[PACKAGES_MAX])
+{
+	const struct plan *plan = look_plan(&change->world);
+
+	FOR_EACH_PACKAGE (p, &change->world) {
+		const struct package_state *state = &change->world.states[p];
+		const int stays = nodes_in(state, COPY_DETACHED, COPY_DETACHED) |
+				  (state->is_maintained ? running_on(state) : 0);
+
+		FOR_EACH_PACKAGE (needed, &change->world) {
+			const char *name = change->world.packages[needed]->name;
+			const int left = stays & running_on(&change->world.states[needed]) &
+					 ~plan->targets[needed];
+
+			if (left && needed != p && p != change->p &&
+			    package_runs_with(change->world.packages[p], name) &&
+			    (needed == change->p || before[needed] & left))
+				return err_set(
+					&change->err, RC_STATE,
+					"stop that package first, or end its maintenance or detach",
+					"package %s: is needed on %s by %s, which would stay there",
+					name, first_of(left), change->world.packages[p]->name);
+		}
+	}
+	return 0;
+}
+
 static int stop(struct change *change)
 {
 	struct package_state *state = &change->world.states[change->p];
@@ -188,7 +217,7 @@ static int stop(struct change *change)
 			return err_set(&change->err, RC_STATE, "stop that first",
 				       "package %s: is needed by %s", name_of(change),
 				       change->world.packages[p]->name);
-	return done(change, "stops", " on ", nodes);
+	return stranded_refuse(change, before) ?: done(change, "stops", " on ", nodes);
 }
 
 /* Once all has arrived, would the planner leave it there? */
@@ -227,39 +256,11 @@ static int stay_check(struct change *change, int node)
 	return rc;
 }
 
-/* S11: the planner stops no dependant that is in maintenance or detached. Its disks would go from under it. */
-static int stranded_refuse(struct change *change)
-{
-	const struct plan *plan = look_plan(&change->world);
-
-	FOR_EACH_PACKAGE (p, &change->world) {
-		const struct package_state *state = &change->world.states[p];
-		const int stays = nodes_in(state, COPY_DETACHED, COPY_DETACHED) |
-				  (state->is_maintained ? running_on(state) : 0);
-
-		FOR_EACH_PACKAGE (needed, &change->world) {
-			const char *name = change->world.packages[needed]->name;
-			const int left = stays & running_on(&change->world.states[needed]) &
-					 ~plan->targets[needed];
-
-			if (left && needed != p && p != change->p &&
-			    package_runs_with(change->world.packages[p], name) &&
-			    (needed == change->p ||
-			     plan->targets[needed] & plan->targets[change->p]))
-				return err_set(
-					&change->err, RC_STATE,
-					"stop that package first, or end its maintenance or detach",
-					"package %s: is needed on %s by %s, which would stay there",
-					name, first_of(left), change->world.packages[p]->name);
-		}
-	}
-	return 0;
-}
-
 static int move(struct change *change)
 {
 	const struct package_state *state = &change->world.states[change->p];
 	int node = look_nodes(change->request, "node", &change->err);
+	uint16_t before[PACKAGES_MAX];
 
 	if (node < 0 || detached_refuse(change))
 		return change->err.rc;
@@ -271,9 +272,10 @@ static int move(struct change *change)
 	if (state->is_halted || (!running_on(state) && !change->is_repeated))
 		return err_set(&change->err, RC_STATE, "holdfast package start starts it",
 			       "package %s: does not run", name_of(change));
+	memcpy(before, look_plan(&change->world)->targets, sizeof before);
 	node = node ?: nodes_choose(change, running_on(state), "has nowhere to go");
 	if (node < 0 || nodes_ask(change, node, "cannot move there") || stay_check(change, node) ||
-	    stranded_refuse(change))
+	    stranded_refuse(change, before))
 		return change->err.rc;
 	return done(change, "moves", " to ", node);
 }

@@ -68,9 +68,13 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	[[ $output == *'would take web along'* ]]
 	run ! op a package-stop 'name: "db"'
 	[[ $output == *'is needed by web'* ]]
+	run ! on a holdfast package stop --with-dependants db
+	[[ $output == *'by web, which would stay there'* ]]
 	op a package-set 'name: "web", maintenance: false'
 	op a package-move 'name: "db"'
 	runs_on b web
+	run -0 on a holdfast package stop --with-dependants db
+	[[ $output == *'Package web is '*'Package db is halted'* ]]
 }
 
 @test "live detach keeps the promoted copy, and the address that follows it" {
