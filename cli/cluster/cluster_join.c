@@ -43,7 +43,7 @@ static int token_read(struct admin *admin, uint8_t key[STREAM_KEY_BYTES])
 	char token[128] = "";
 
 	if (!given.token_path)
-		ask_or_read("Token: ", token, sizeof token);
+		ask_secret("Token (not shown): ", token, sizeof token);
 	else if (trust_check(given.token_path, TRUST_SECRET, &admin->err))
 		return admin->err.rc;
 	else if (file_read(given.token_path, token, sizeof token) < 0)

@@ -40,3 +40,19 @@ int ask_or_read(const char *prompt, char *line, size_t size)
 	line[strcspn(line, "\n")] = '\0';
 	return 1;
 }
+
+int ask_secret(const char *prompt, char *line, size_t size)
+{
+	char *typed;
+	int fits;
+
+	if (!isatty(STDIN_FILENO))
+		return ask_or_read(prompt, line, size);
+	/* cppcheck-suppress getpassCalled ; glibc keeps it, and has no other. */
+	typed = getpass(prompt);
+	if (!typed)
+		return 0;
+	fits = (size_t)snprintf(line, size, "%s", typed) < size;
+	explicit_bzero(typed, strlen(typed));
+	return fits;
+}

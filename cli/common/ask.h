@@ -19,4 +19,7 @@ int ask_line(const char *prompt, char *line, size_t size);
 /* The same; without a terminal, the next line of stdin. */
 int ask_or_read(const char *prompt, char *line, size_t size);
 
+/* The same, but the terminal does not show what is typed. */
+int ask_secret(const char *prompt, char *line, size_t size);
+
 #endif
