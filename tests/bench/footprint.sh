@@ -19,7 +19,7 @@ for count in ${COUNTS:-2 16}; do
 			has_pacemaker || continue
 			pacemaker "$profile$count" "$count"
 		else
-			cluster "$profile$count" "$profile" "$count" --guard
+			cluster "$profile$count" "$profile" "$count" --guard --packages
 			hold a
 			# The events of the start go to the log first.
 			for node in "${machines[@]:1:count}"; do
@@ -31,3 +31,10 @@ for count in ${COUNTS:-2 16}; do
 		nodes down
 	done
 done
+
+echo "The least that a heartbeat on disk can take here: one read and one write, and nothing else."
+head -c 1M /dev/zero >bare.disk
+for interval_ms in 500 100; do
+	TIMEFORMAT="  every $interval_ms ms: %P %% of a core"
+	time timeout "${DURATION:-20}" "$HOLDFAST_BUILD/tests/bare_beat" "$interval_ms" bare.disk || [ $? = 124 ]
+done 2>&1

@@ -14,7 +14,7 @@ import sys
 import time
 from pathlib import Path
 
-DAEMONS = {"clusterd", "lockd", "watchdogd", "corosync", "pacemakerd"}
+DAEMONS = {"clusterd", "lockd", "packaged", "watchdogd", "corosync", "pacemakerd"}
 
 
 def field(pid, file, name):
