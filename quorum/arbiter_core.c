@@ -98,6 +98,16 @@ static int decision_read(struct arbiter *arbiter, const struct view *view,
 	return 1;
 }
 
+/* S12: a former cluster with the same key has counted the same epochs, and a server may have kept its blocks. */
+static int is_of_another_cluster(const struct paxos_block *block, const struct view *view)
+{
+	struct view its;
+
+	return block->decided_epoch == view->epoch &&
+	       store_value_view(&block->decided, view->epoch, &its) == 0 &&
+	       view_is_foreign(view, its.epoch, its.creation);
+}
+
 /* Only replicas write blocks for a view (rule 7). Returns 0 if one of theirs cannot be read. */
 static int blocks_read(const struct arbiter_core *core, struct arbiter *arbiter,
 		       const struct view *view, const struct paxos_block *blocks,
@@ -108,6 +118,7 @@ static int blocks_read(const struct arbiter_core *core, struct arbiter *arbiter,
 
 	FOR_EACH_NODE (n, view->replicas)
 		if (store_block_reduce(&blocks[n - 1], view->epoch, &reduced[n]) ||
+		    (arbiter->was_in_view && is_of_another_cluster(&blocks[n - 1], view)) ||
 		    (reduced[n].mbal && store_block_owner(&reduced[n]) != n)) {
 			damaged |= node_bit(n);
 			reduced[n] = (struct store_block){ 0 };

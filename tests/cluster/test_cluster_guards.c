@@ -257,6 +257,34 @@ static void arbiter_teaches_no_other_history(void **state)
 	assert_false(learns_forced(pair.epoch, pair.creation + 1));
 }
 
+/* The sequence of its own block, as n1 learns it from a block of this epoch. A higher one than it knows means a rollback. */
+static uint64_t own_sequence_read(uint16_t creation)
+{
+	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
+	struct store_block block = { .sequence = 9, .mbal = 1 };
+	struct view view = pair, shown = pair;
+	struct arbiter_core core;
+	struct arbiter_news news;
+	struct arbiter_out out;
+
+	view.settings.arbiters[0] = 31;
+	shown.creation = creation;
+	while (store_block_owner(&block) != 1)
+		block.mbal++;
+	store_block_expand(&block, &shown, &blocks[0]);
+	arbiter_core_init(&core, 1, 2000);
+	arbiter_core_step(&core, &(struct arbiter_facts){ .view = &view }, &out);
+	arbiter_core_done(&core, start, &view, 31, 0, blocks, &news);
+	return news.answer.blocks[STORE_OWN].sequence;
+}
+
+static void block_of_a_former_cluster_proves_no_rollback(void **state)
+{
+	(void)state;
+	assert_int_equal(own_sequence_read(pair.creation), 9);
+	assert_int_equal(own_sequence_read(pair.creation + 1), 0);
+}
+
 /* S12: locks are refused only when that is told. */
 static void other_history_is_told_of_an_arbiter_that_failed_before(void **state)
 {
@@ -839,6 +867,7 @@ int main(void)
 		cmocka_unit_test(peer_with_a_later_view_renews_no_lease),
 		cmocka_unit_test(unsaved_decision_keeps_its_proposers),
 		cmocka_unit_test(arbiter_teaches_no_other_history),
+		cmocka_unit_test(block_of_a_former_cluster_proves_no_rollback),
 		cmocka_unit_test(other_history_is_told_of_an_arbiter_that_failed_before),
 		cmocka_unit_test(arbiter_teaches_no_view_under_another_epoch),
 		cmocka_unit_test(wanted_arbiter_teaches_no_view),
