@@ -237,11 +237,17 @@ static void incoming_answer(void *stream, const json_t *object)
 		incoming_end(stream, NULL);
 }
 
+static const struct ring_key *key_of(const char *label)
+{
+	return ring_find(clusterd_ring(), (uint32_t)strtoul(label, NULL, 16));
+}
+
+/* A stream may wait for as long as it likes, so its key may have been retired since it opened. */
 static void incoming_heard(struct stream *stream, const uint8_t *data, size_t bytes)
 {
 	struct rpc_peer **peer;
 
-	if (stream_context(stream)) {
+	if (stream_context(stream) || !key_of(stream_label(stream))) {
 		incoming_end(stream, NULL);
 		return;
 	}
@@ -256,8 +262,7 @@ static void incoming_heard(struct stream *stream, const uint8_t *data, size_t by
 
 static int key_find(void *context, const char *label, uint8_t key[STREAM_KEY_BYTES])
 {
-	const struct ring_key *found = ring_find(clusterd_ring(),
-						 (uint32_t)strtoul(label, NULL, 16));
+	const struct ring_key *found = key_of(label);
 
 	(void)context;
 	if (!found)
