@@ -65,6 +65,15 @@ refused='.cause == "privilege"'
 	says '.cause == "auth"' nodes ask a status '"on":"b"'
 }
 
+@test "a stream that was opened with a key is worth nothing once that key is retired" {
+	cluster 2
+	on b "$HOLDFAST_BUILD/tests/late_request" </dev/null | grep '"ok":true'
+	# shellcheck disable=SC2094
+	{ eventually grep open late && on a holdfast key rotate && touch rotated; } | on b "$HOLDFAST_BUILD/tests/late_request" >late
+	[ -e rotated ]
+	[ "$(tail -n 1 late)" = ended ]
+}
+
 @test "each user has his role, here and there, and cannot claim another" {
 	cluster 2 --set 'MEMBER_TIMEOUT 4s' --set "$(printf 'USER_NAME %s\nUSER_HOST %s\nUSER_ROLE %s\n' \
 		ANY_USER b MONITOR daemon a PACKAGE_ADMIN bin CLUSTER_MEMBER_NODE FULL_ADMIN)"
@@ -145,6 +154,10 @@ refused='.cause == "privilege"'
 		idle += [connect(3000 + i) for i in range(40)]
 		assert b'"busy"' in idle[-1].recv(1000)
 		assert all(map(is_served, held))
+		for _ in range(5):
+		    for _ in range(1000):
+		        connect(4000).close()
+		    assert is_served(connect(pwd.getpwnam("bin").pw_uid))
 	PYTHON
 }
 

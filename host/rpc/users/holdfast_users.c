@@ -2,7 +2,8 @@
  *
  * holdfast_users.c - holds the connections of unprivileged users for a daemon; see host/rpc/rpc_users.h.
  *
- * Caller: host/rpc/rpc_users.c. It copies bytes and looks at none. All limits for users are the daemon's.
+ * Caller: host/rpc/rpc_users.c. It copies bytes and looks at none. The limits for users are the daemon's,
+ * but for their share of the queue that leads to it.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -18,6 +19,8 @@
 enum {
 	ENDS = 2 * 48, /* for more users than the daemon serves, so that it can refuse them */
 	INTERRUPT_US = 1000,
+	CROWD_MAX = 128,
+	CROWD_SHARE = 4,
 };
 
 /* ends[i] is a user's and ends[i + 1] the daemon's, for each even i. */
@@ -44,6 +47,24 @@ static int daemon_tell(struct ucred *who, int fd)
 	return sendmsg(RPC_USERS_DAEMON_FD, &message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -1 : 0;
 }
 
+/* While the queue to the daemon is long, each user may add only a few. Else one could fill it for all. */
+static int share_take(uid_t uid)
+{
+	static uid_t crowd[CROWD_MAX];
+	static size_t count;
+	struct pollfd queue = { .fd = RPC_USERS_DAEMON_FD, .events = POLLOUT };
+	size_t own = 0;
+
+	if (poll(&queue, 1, 0) == 1)
+		count = 0;
+	for (size_t i = 0; i < count; i++)
+		own += crowd[i] == uid;
+	if (own == CROWD_SHARE || count == CROWD_MAX)
+		return 0;
+	crowd[count++] = uid;
+	return 1;
+}
+
 static void pair_close(struct end *pair)
 {
 	close(pair[0].fd);
@@ -60,7 +81,7 @@ static void user_accept(struct end *pair)
 
 	if (user < 0)
 		return;
-	if (getsockopt(user, SOL_SOCKET, SO_PEERCRED, &who, &size) ||
+	if (getsockopt(user, SOL_SOCKET, SO_PEERCRED, &who, &size) || !share_take(who.uid) ||
 	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds)) {
 		close(user);
 		return;
