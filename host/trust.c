@@ -14,7 +14,9 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
-enum { LINKS_MAX = 40, OWN_MAX = 32 };
+#include "host/file.h"
+
+enum { LINKS_MAX = 40, OWN_MAX = 32, INTERPRETERS_MAX = 5, HEAD_BYTES = 256 };
 
 #define OTHERS_WRITE (S_IWGRP | S_IWOTH)
 #define WITHOUT_LINK "name a path without that link"
@@ -381,6 +383,30 @@ int trust_open(const char *path, enum trust kind, struct err *err)
 	return file_open(path, kind, O_RDONLY, err);
 }
 
+/* An interpreter may be a script in turn: execve(2). One that is missing is left to that call. */
+static int interpreters_check(const char *path, struct err *err)
+{
+	char head[HEAD_BYTES], interpreter[HEAD_BYTES];
+	struct err why;
+
+	for (int depth = 0; depth < INTERPRETERS_MAX; depth++) {
+		int fd;
+
+		if (file_read(depth ? interpreter : path, head, sizeof head) <= 0)
+			break;
+		head[strcspn(head, "\n")] = '\0';
+		if (sscanf(head, "#! %255[^ \t]", interpreter) != 1)
+			break;
+		fd = file_open(interpreter, TRUST_PROGRAM, O_PATH, &why);
+		if (fd >= 0)
+			close(fd);
+		else if (why.rc == RC_CONFIG)
+			return err_set(err, RC_CONFIG, why.next, "%s: its interpreter: %s", path,
+				       why.text);
+	}
+	return 0;
+}
+
 int trust_check(const char *path, enum trust kind, struct err *err)
 {
 	int fd = file_open(path, kind, O_PATH, err);
@@ -388,7 +414,7 @@ int trust_check(const char *path, enum trust kind, struct err *err)
 	if (fd < 0)
 		return err->rc;
 	close(fd);
-	return 0;
+	return kind == TRUST_PROGRAM ? interpreters_check(path, err) : 0;
 }
 
 static int is_at_end(const char *rest)

@@ -32,7 +32,7 @@ enum trust {
  * errno says why, and err->next is for the caller to fill in. */
 int trust_open(const char *path, enum trust kind, struct err *err);
 
-/* The same without opening it: 0 or err->rc. */
+/* The same without keeping it open: 0 or err->rc. Of a program it also judges what its "#!" line names. */
 int trust_check(const char *path, enum trust kind, struct err *err);
 
 /* Open a folder with O_PATH, for root to write or mount there. Folders on the way may be other users', and then

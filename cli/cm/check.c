@@ -10,6 +10,7 @@
 #include "cli/cm/commands.h"
 #include "host/address.h"
 #include "host/clock.h"
+#include "host/trust.h"
 
 enum { AGAIN_MS = 200, KNOCK_MS = 1500, COLUMNS = 7 };
 
@@ -43,7 +44,12 @@ static void advise(struct admin *admin, const struct cluster_file *draft)
 {
 	const struct cluster_conf *conf = &draft->conf;
 	const struct cluster_node *first = &conf->nodes[nodes_after(conf->node_set, 0)];
+	struct err why;
 
+	if (conf->event_program && trust_check(conf->event_program, TRUST_PROGRAM, &why))
+		admin_say(admin, "warning", "%s: warning: EVENT_PROGRAM would not run here: %s; %s",
+			  draft->path, why.text,
+			  why.next[0] ? why.next : "install it on each node");
 	for (unsigned i = 0; i < conf->ignored_count; i++)
 		admin_say(admin, "note", "%s:%u: note: %s has no effect: %s", draft->path,
 			  conf->ignored[i].line, conf->ignored[i].name, conf->ignored[i].why);

@@ -49,7 +49,11 @@ int log_open(int mode)
 	const int fd = in_memory < 0 ? keeper_log_open(log_path, mode | O_CREAT | O_APPEND)
 				     : fcntl(in_memory, F_DUPFD_CLOEXEC, 0);
 	struct statvfs disk;
+	struct stat st;
 
+	/* A service can give it the largest size that a file may have. Then each write of root's scripts would fail. */
+	if (fd >= 0 && fstat(fd, &st) == 0 && st.st_size > INT32_MAX / 2)
+		log_trim();
 	if (fd >= 0 &&
 	    (fstatvfs(fd, &disk) || !disk.f_blocks || disk.f_bavail * disk.f_frsize >= ROOM_BYTES))
 		return fd;

@@ -97,6 +97,7 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 	chmod 777 program
 	nodes ask a pause '"node":"b","paused":true'
 	eventually shows b status 'EVENT_PROGRAM .*program'
+	on a cmcheckconf -k 2>&1 | grep 'EVENT_PROGRAM would not run here'
 	chmod 755 program && : >hang
 
 	on a holdfast cluster events >stream 3>&- &

@@ -287,6 +287,22 @@ waiters_are() { [ "$(inside ps -u nobody -o wchan:32= | grep -cE 'wait_for_partn
 	done
 }
 
+@test "root runs no script whose interpreter is a user's" {
+	folders
+	as_user cp /bin/true "$U/python"
+	install /dev/stdin "$T/hook" <<<"#! $U/python -u"
+	run -1 validate "external_script $T/hook"
+	[[ $output == *"its interpreter"*"another user"* ]]
+}
+
+@test "a service that makes its log as large as can be does not fail root's halt script" {
+	script talks 'echo "$1"'
+	start "external_script $T/talks"
+	await 'running*'
+	for bit in {62..0}; do truncate -s "+$((1 << bit))" "$HOLDFAST_STATE_DIR/packages/$P.log" 2>/dev/null || true; done
+	halt
+}
+
 @test "a keeper leaves no core file, for it has read the passwords of fence devices" {
 	ulimit -Sc "$(ulimit -Hc)"
 	start 'service_name s' 'service_cmd /bin/sleep 1001'
