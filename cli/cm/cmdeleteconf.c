@@ -79,9 +79,11 @@ static int forget(struct admin *admin)
 	int rc;
 
 	/* A file that is damaged can be deleted too. */
-	if ((cm_given.cluster || !draft_is_applied()) &&
-	    draft_fetch(admin, &applied, cm_given.cluster))
-		return admin->err.rc;
+	if (draft_fetch(admin, &applied, cm_given.cluster)) {
+		if (cm_given.cluster || !draft_is_applied())
+			return admin->err.rc;
+		applied.conf.guards_count = 0;
+	}
 	rc = admin_look(admin);
 	if (rc == RC_UNREACHABLE && !is_local)
 		return ADMIN_FAIL(admin, rc, "start it, or say --local on each node",
@@ -106,6 +108,13 @@ static int forget(struct admin *admin)
 		return admin->err.rc;
 	admin_say(admin, "done", "Deleted the configuration on %s. Disks and %s stay as they are.",
 		  names, cluster_key_path());
+	/* After --local the others may go on, and need their keys. */
+	for (unsigned g = 0; !is_local && g < applied.conf.guards_count; g++)
+		admin_say(admin, "warning",
+			  "warning: %s may stay reserved, so that only its last holder can write; "
+			  "free it: holdfast pr clear --for-real --register --key KEY %s "
+			  "(holdfast pr keys tells KEY)",
+			  applied.conf.guards[g].url, applied.conf.guards[g].url);
 	return 0;
 }
 

@@ -62,10 +62,15 @@ blocks() {
 		for file in postmaster.pid .s.PGSQL.5432.lock; do install -o postgres /run/clash /run/db/pg/$file; done
 		umount /run/db'
 	blocks bash | sed 's,/dev/mapper/data,/dev/shared/db,g; s,/srv/,/run/,g; s,10\.0\.0\.,10.13.1.,' >commands
+	# Debian's own instance has this port.
+	on b sh -c 'socat TCP4-LISTEN:5432,bind=127.0.0.1,reuseaddr - </dev/null >/dev/null 2>&1 3>&- &'
 	on a bash -ex commands
 	eventually nodes room pg_isready --host 10.13.1.100
 	on b mountpoint /run/db
 	on a holdfast package list --json db | jq -se '[.[0].nodes[].failures] == [0, 0]'
+	on a cmhaltcl -f
+	run -0 on a cmdeleteconf -f
+	[[ $output == *'/dev/shared/db may stay reserved'* ]]
 }
 
 @test "the commands of the tour run" {
