@@ -320,6 +320,10 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 			"An override begins a new history. Before %s may return, see RETURNING in "
 			"holdfast-cluster(8).",
 			ADMIN_NAMES(admin, absent));
+	if (rc == 0 && epoch)
+		admin_say(admin, "next",
+			  "Packages start when their locks and proofs are there: holdfast status "
+			  "--watch");
 	if (rc == 0 && unlogged)
 		admin_say(admin, "warning",
 			  "warning: the configuration of the log replaces the file of %s. If that "

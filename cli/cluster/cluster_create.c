@@ -46,8 +46,12 @@ static int create(struct admin *admin)
 	static struct cluster_file draft;
 
 	if (draft_compose(admin, &draft, &wish) || draft_check(admin, &draft) ||
-	    (wish.fence_path && draft_power_check(admin, &draft, wish.fence_path)) ||
-	    setup_found(admin, &draft) || setup_form(admin))
+	    (wish.fence_path && draft_power_check(admin, &draft, wish.fence_path)))
+		return admin->err.rc;
+	for (unsigned g = 0; g < draft.conf.guards_count; g++)
+		if (draft_guard_find(admin, draft.conf.guards[g].url))
+			return admin->err.rc;
+	if (setup_found(admin, &draft) || setup_form(admin))
 		return admin->err.rc;
 	admin_say(admin, "next", "See how well it is protected: holdfast status");
 	return 0;

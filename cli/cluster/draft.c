@@ -62,6 +62,14 @@ int draft_check(struct admin *admin, struct cluster_file *draft)
 	return 0;
 }
 
+int draft_guard_find(struct admin *admin, const char *url)
+{
+	if (iscsi_url_is(url) || access(url, F_OK) == 0 || errno != ENOENT)
+		return 0;
+	return ADMIN_FAIL(admin, RC_CONFIG, "check the path, or ask on a node that has the disk",
+			  "guarded disk %s: is missing on this node", url);
+}
+
 int draft_new_check(struct admin *admin, const struct cluster_file *draft)
 {
 	/* No node could ever be ejected from such a disk. */

@@ -235,7 +235,11 @@ static int change_check(struct admin *admin, struct check *check)
 	if (!member_is_true(admin->status, "quorate"))
 		return ADMIN_FAIL(
 			admin, RC_STATE,
-			"start it with cmruncl or cmrunnode, or begin anew with cmdeleteconf",
+			member_number(admin->status, "epoch")
+				? "ask on a member, or see holdfast status; cmrunnode starts a "
+				  "halted node"
+				: "start it with cmruncl or cmrunnode, or begin anew with "
+				  "cmdeleteconf",
 			"only a node with quorum can change cluster %s, unless all are halted",
 			check->applied.conf.name);
 	if (check_submit(admin, check, 1, NULL) == 0)
@@ -271,6 +275,10 @@ static int machine_check(struct admin *admin, struct check *check)
 		return admin->err.rc;
 	if (now->disks_count && !next->disks_count && servers_check(admin, next))
 		return admin->err.rc;
+	for (unsigned g = 0; g < next->guards_count; g++)
+		if (draft_guard_find(admin, next->guards[g].url))
+			admin_say(admin, "warning", "%s:%u: warning: %s; check the path",
+				  check->draft.path, next->guards[g].line, admin->err.text);
 	check->has_new_disks = next->disks_count != now->disks_count;
 	for (unsigned d = 0; d < next->disks_count && !check->has_new_disks; d++)
 		check->has_new_disks = strcmp(next->nodes[admin->self].disks[d],

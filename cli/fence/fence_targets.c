@@ -32,6 +32,11 @@ static void target_unknown(const struct fence_run *run, const char *name)
 	if (found)
 		cli_warn(run->cli, "no target \"%s\" in %s; did you mean %s?", name,
 			 run->conf->path, near);
+	else if (!run->conf->targets_count)
+		cli_warn(run->cli,
+			 "no target \"%s\" in %s: no machine there has a fence device; add a "
+			 "FENCE_LEVEL",
+			 name, run->conf->path);
 	else
 		cli_warn(run->cli, "no target \"%s\" in %s; see \"holdfast fence list\"", name,
 			 run->conf->path);

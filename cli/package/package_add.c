@@ -250,9 +250,13 @@ static int disks_guard(struct admin *admin, const struct package *package)
 	if (check.draft.text[check.draft.bytes - 1] != '\n')
 		draft_add(&check.draft, "\n");
 	bytes = check.draft.bytes;
-	for (unsigned i = 0; i < disks.count; i++)
-		if (!is_guarded(&check.draft.conf, package->name, disks.items[i]))
-			draft_set(&check.draft, "GUARDED_DISK", package->name, disks.items[i]);
+	for (unsigned i = 0; i < disks.count; i++) {
+		if (is_guarded(&check.draft.conf, package->name, disks.items[i]))
+			continue;
+		if (draft_guard_find(admin, disks.items[i]))
+			return admin->err.rc;
+		draft_set(&check.draft, "GUARDED_DISK", package->name, disks.items[i]);
+	}
 	if (check.draft.bytes == bytes)
 		return 0;
 	if (draft_check(admin, &check.draft) ||

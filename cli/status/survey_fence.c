@@ -112,8 +112,8 @@ static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, stru
 	}
 	free(path);
 	if (past->failure_s) {
-		snprintf(fault->text, sizeof fault->text, "%s failed when it last had to fence: %s",
-			 device->name, past->failure);
+		snprintf(fault->text, sizeof fault->text,
+			 "%s failed when it last had to switch: %s", device->name, past->failure);
 		fault->next = e->advice->mend;
 		return GRADE_BROKEN;
 	}

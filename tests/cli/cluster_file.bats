@@ -34,8 +34,13 @@ create() {
 }
 
 @test "no cluster is made with a guarded disk and no lock disk" {
-	run ! holdfast cluster create a=127.0.0.1 b=127.0.0.2 --node a --quorum-server 127.0.0.3 --guard db=/d --timeout 0.1
+	run ! holdfast cluster create a=127.0.0.1 b=127.0.0.2 --node a --quorum-server 127.0.0.3 --guard db=/dev/null --timeout 0.1
 	[[ $output == *"needs a lock disk"* && ! -e state/cluster.conf ]]
+}
+
+@test "no cluster is made with a guarded disk that is missing" {
+	run ! holdfast cluster create a=127.0.0.1 b=127.0.0.2 --node a --lock "$PWD/lock" --guard db=/dev/typo --timeout 0.1
+	[[ $output == *"/dev/typo: is missing"* && ! -e state/cluster.conf ]]
 }
 
 @test "a template of Serviceguard with all its comments keeps its line numbers" {

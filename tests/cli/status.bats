@@ -88,7 +88,7 @@ canned() {
 	configure 'refuse auth' 'lie 1'
 	run -1 holdfast fence off node1
 	run -1 holdfast fence test node1
-	says UNPROTECTED "node1: bmc failed when it last had to fence" "cannot be fenced"
+	says UNPROTECTED "node1: bmc failed when it last had to switch" "cannot be fenced"
 }
 
 @test "under clusterd the loss of the lock disks ends no lease" {

@@ -346,6 +346,8 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 0 'warning: .* passes from .* to renamed.*holdfast pr clear' on a cmcheckconf -C "$PWD/cluster.conf"
 	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin cluster.conf
 	says 0 'warning: .* stay reserved.*holdfast pr clear' on a cmapplyconf -f -C "$PWD/cluster.conf"
+	run ! package add store --disk /dev/typo -- sleep 3600
+	[[ $output == *'/dev/typo: is missing'* && $(on a cmgetconf) != *typo* ]]
 	package add store --disk "$(nodes url data)" --timeout 90 -- sleep 3600
 	is store '.guarded and .status == "up"'
 	says 0 '^GUARDED_DISK +store iscsi' on b cmgetconf
