@@ -212,7 +212,7 @@ void disk_identity_lasting(const char *id, char lasting[DISK_ID_BYTES])
 {
 	static const char *const passing[] = { "file.", "block.", "loop." };
 
-	lasting[0] = '\0';
+	memset(lasting, 0, DISK_ID_BYTES);
 	for (size_t i = 0; i < sizeof passing / sizeof passing[0]; i++)
 		if (strncmp(id, passing[i], strlen(passing[i])) == 0)
 			return;
@@ -224,6 +224,8 @@ void disk_identity_lasting(const char *id, char lasting[DISK_ID_BYTES])
 	/* How blanks are told differs from one place to the other. */
 	if (strncmp(lasting, "t10.", 4) == 0)
 		without_blanks(lasting);
+	/* All of it goes into a superblock, which allows nothing behind the end. */
+	memset(lasting + strlen(lasting), 0, DISK_ID_BYTES - strlen(lasting));
 }
 
 int disk_identity_is_same(const char *a, const char *b)

@@ -454,6 +454,8 @@ static void lasting_identities(void **state)
 	for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
 		disk_identity_lasting(cases[i].id, lasting);
 		assert_string_equal(lasting, cases[i].lasting);
+		for (size_t at = strlen(lasting); at < sizeof lasting; at++)
+			assert_int_equal(lasting[at], 0);
 	}
 	assert_true(disk_identity_is_same("inode.12.0a", "inode.12.0a"));
 	assert_true(disk_identity_is_same("inode.12", "inode.12.0a"));
