@@ -195,6 +195,23 @@ static int order_check(const struct keeper *keeper, const struct resource *unit,
 	return 0;
 }
 
+/* Such a unit stays active whatever becomes of its parts. Debian's postgresql.service is one. */
+static int umbrella_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	struct names names;
+
+	if (unit_properties_show(unit->name, "--property=ExecStart,ConsistsOf", shown, err))
+		return err->rc;
+	if (!strstr(shown, "/bin/true ; argv[]="))
+		return 0;
+	FOR_EACH_NAME (name, &names, shown, "\nConsistsOf=")
+		if (!named(keeper, name))
+			return err_set(err, RC_CONFIG, "name that unit instead",
+				       "it only stands for %.100s, which nobody would watch", name);
+	return 0;
+}
+
 static int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
@@ -206,6 +223,12 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 	if (!strstr(shown, "\nLoadState=loaded\n"))
 		return err_set(err, RC_CONFIG, "see systemctl status",
 			       "it is unknown, masked or faulty");
+	if (strstr(shown, "\nUnitFileState=enabled-runtime\n"))
+		return err_set(
+			err, RC_CONFIG,
+			"run systemctl disable --runtime, or tell its generator; for PostgreSQL "
+			"put manual into start.conf",
+			"it is enabled in /run, so systemd would start it without the cluster");
 	if (is_enabled(shown))
 		return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
 			       "it is enabled, so systemd would start it without the cluster");
@@ -222,7 +245,7 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
 	if (undo_is_needed(unit->name, err) < 0)
 		return err->rc;
-	return starters_check(shown, err) ?: order_check(keeper, unit, err);
+	return starters_check(shown, err) ?: umbrella_check(keeper, unit, err) ?: order_check(keeper, unit, err);
 }
 
 /* Is it the trigger of a later unit that is down? Then that one's check tells, and its start starts both. */
@@ -377,6 +400,26 @@ static const struct resource *stray_find(const struct keeper *keeper, const stru
 	return NULL;
 }
 
+/* S11: systemd stops these with the unit, but systemctl does not wait for them. */
+static int parts_end(const struct keeper *keeper, const struct resource *unit,
+		     int (*end)(const char *name, struct err *err), struct err *err)
+{
+	static const char *const keys[] = { "\nConsistsOf=", "\nBoundBy=" };
+	char shown[SHOWN_BYTES];
+	struct names names;
+	struct err why;
+	int rc = 0;
+
+	if (unit_properties_show(unit->name, "--property=ConsistsOf,BoundBy", shown, err))
+		return err->rc;
+	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+		FOR_EACH_NAME (name, &names, shown, keys[k])
+			if (!named(keeper, name) && end(name, &why))
+				rc = err_set(err, RC_STATE, why.next, "%s", why.text);
+	}
+	return rc;
+}
+
 static int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
@@ -384,6 +427,7 @@ static int unit_kill(const struct keeper *keeper, const struct resource *unit, s
 
 	permits_withdraw(keeper, unit, err);
 	name_kill(unit->name, err);
+	parts_end(keeper, unit, name_kill, err);
 	if (triggered_show(unit->name, shown, err))
 		return err->rc;
 	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
@@ -453,7 +497,8 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=")
 		if (named(keeper, name) && name_stop(name, err))
 			return err->rc;
-	if (name_stop(unit->name, err) || triggered_show(unit->name, shown, err))
+	if (name_stop(unit->name, err) || parts_end(keeper, unit, name_stop, err) ||
+	    triggered_show(unit->name, shown, err))
 		return err->rc;
 	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
 		if (!named(keeper, name) && name_stop(name, err))

@@ -58,6 +58,10 @@ setup_file() {
 	unit jailed Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true RootDirectory=/srv
 	unit sloppy 'ExecStart=/bin/sleep 1017' ExecStop=/bin/false
 	printf '%s\n' '[Mount]' What=tmpfs Where=/srv Type=tmpfs | inside install -m644 /dev/stdin /run/systemd/user/srv.mount
+	unit umbrella Type=oneshot RemainAfterExit=yes ExecStart=/bin/true '[Unit]' Wants=part.service
+	unit whole 'ExecStart=/bin/sleep 1001' '[Unit]' Wants=part.service
+	unit part 'ExecStart=/bin/sleep 1020' KillSignal=SIGCONT TimeoutStopSec=infinity \
+		'[Unit]' 'PartOf=whole.service umbrella.service' Before=whole.service
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
 	unit chain 'ExecStart=/bin/sleep 1016' '[Unit]' Wants=puller.service After=puller.service
@@ -84,6 +88,17 @@ teardown_file() {
 	await 'running none none alive up/1 '
 	halt
 	is_gone '/bin/sleep 1001'
+}
+
+@test "S11: a unit has stopped when its parts have, and one that only stands for them is refused" {
+	run -1 validate 'systemd_unit umbrella'
+	[[ $output == *'only stands for part.service'* ]]
+	start 'systemd_unit whole'
+	await 'running*'
+	eventually pid_of '/bin/sleep 1020'
+	ask tell halted stop_ms=4000
+	await 'halted * ended*'
+	is_gone '/bin/sleep 1020'
 }
 
 @test "a unit that waits for its own restart has failed" {
