@@ -4,6 +4,7 @@
  */
 #include "failover/client/address_io.h"
 
+#include <arpa/inet.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <stdlib.h>
@@ -92,6 +93,18 @@ static int look(const struct resource *resource, struct sight *sight, struct err
 	return sight->is_listed ? 0 : routes_read(resource, it, err);
 }
 
+/* RFC 3021: a /31 has neither. */
+static int is_subnet_or_broadcast(const struct ip *ip)
+{
+	uint32_t host, mask;
+
+	if (ip->size != IP_V4 || ip->prefix > 30)
+		return 0;
+	mask = htonl(UINT32_MAX >> ip->prefix);
+	memcpy(&host, ip->bytes, sizeof host);
+	return (host & mask) == 0 || (host & mask) == mask;
+}
+
 static int fit_check(const struct resource *resource, const struct sight *sight, struct err *err)
 {
 	const struct floating *it = &sight->it;
@@ -105,6 +118,10 @@ static int fit_check(const struct resource *resource, const struct sight *sight,
 	if (!*primary)
 		return err_set(err, RC_CONFIG, "give an interface a stationary address there",
 			       "address %s: lies in no subnet of this machine", resource->name);
+	if (is_subnet_or_broadcast(&it->ip))
+		return err_set(err, RC_CONFIG, "take another",
+			       "address %s: stands for the whole subnet of %s", resource->name,
+			       primary);
 	if (resource->ip.subnet &&
 	    (ip_read(&subnet, resource->ip.subnet) || !ip_contains(&it->ip, &subnet)))
 		return err_set(err, RC_CONFIG, "name the subnet that ip route shows",
@@ -225,7 +242,7 @@ static int is_in_place(const struct floating *it, const struct netlink_address *
 {
 	for (unsigned side = 0; side < FLOATING_SIDES; side++)
 		if (it->interfaces[side][0] && if_nametoindex(it->interfaces[side]) == copy->device)
-			return copy->ip.prefix == it->ip.prefix;
+			return copy->ip.prefix == floating_address_on(it, side).prefix;
 	return 0;
 }
 

@@ -41,6 +41,10 @@ struct lan floating_look(const char *home, const char *interface);
 /* The first interface that has a link. If there is none: the primary, without lan->has_link. */
 enum floating_side floating_choose(const char *home, const struct floating *it, struct lan *lan);
 
+/* As the kernel gets it. One of IPv4 stands alone, as /32: the first address of a subnet decides about the route to it,
+ * and takes the others with it when it goes. After an ifdown and ifup the floating one would be the first. */
+struct ip floating_address_on(const struct floating *it, enum floating_side side);
+
 /* Add the address and its routes, or renew them. */
 int floating_put(const struct floating *it, enum floating_side side, unsigned device,
 		 uint32_t lifetime_s, struct err *err);

@@ -57,6 +57,7 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	run -1 on a cmmodnet -t -i 10.9.0.1 10.9.0.0
 	[[ $output == *"lies in no subnet"* ]]
 	run -1 on a cmmodnet -t -i 10.13.1.51 10.13.2.0
+	run -1 on a cmmodnet -t -i 10.13.1.255 10.13.1.0
 	run -1 on a cmmodnet -d ../eth1
 }
 
@@ -65,7 +66,7 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	driver a start 10.13.1.52 '' default 10.13.1.254 192.0.2.0/24 ''
 	driver a start fd13:1::52 '' 2001:db8::/32 fd13:1::254
 	routes 3
-	on a ip address del 10.13.1.52/24 dev eth1
+	on a ip address del 10.13.1.52/32 dev eth1
 	driver a check 10.13.1.52
 	eventually routes 3
 	driver a stop 10.13.1.52
@@ -121,7 +122,7 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	driver a start 10.13.1.56
 	nodes kill a clusterd
 	driver a stop 10.13.1.56
-	on a ip address del 10.13.1.55/24 dev eth1
+	on a ip address del 10.13.1.55/32 dev eth1
 	nodes start a clusterd
 	eventually has a 10.13.1.55
 	members a b
@@ -151,7 +152,8 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 
 @test "S5: an attach leaves no lasting copy, also where the prefix of the subnet has changed" {
 	on a ip address add 10.99.0.1/24 dev eth1
-	driver a by-hand 10.99.0.50
+	# As an earlier version has left it.
+	on a ip address add 10.99.0.50/24 dev eth1 metric 104104 noprefixroute
 	on a sh -c 'echo 1 >/proc/sys/net/ipv4/conf/eth1/promote_secondaries'
 	on a ip address add 10.99.0.1/23 dev eth1
 	on a ip address del 10.99.0.1/24 dev eth1
@@ -161,6 +163,18 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	driver a stop 10.99.0.50
 	lacks a 10.99.0.50
 	on a ip address del 10.99.0.1/23 dev eth1
+}
+
+@test "a stationary address that goes and returns has its route, and outlasts the floating one" {
+	on a bash -c 'echo 0 | tee /proc/sys/net/ipv4/conf/{all,eth1}/promote_secondaries'
+	on a ip address add 10.98.0.1/24 dev eth1
+	driver a start 10.98.0.50
+	on a ip address del 10.98.0.1/24 dev eth1
+	eventually has a 10.98.0.50 eth1
+	on a ip address add 10.98.0.1/24 dev eth1
+	on a ip route get 10.98.0.7 | grep 'dev eth1 src 10.98.0.1 '
+	driver a stop 10.98.0.50
+	on a ip address del 10.98.0.1/24 dev eth1
 }
 
 @test "a change of the view has the addresses announced again" {

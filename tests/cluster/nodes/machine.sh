@@ -14,7 +14,7 @@ do_on() {
 }
 
 # The network namespace outlives the machine. What its services have added must not.
-addresses_forget() { printf 'address flush dev eth%s secondary\n' 0 1 2 | ip -4 -n "$1" -force -batch - || true; }
+addresses_forget() { printf 'address flush dev eth%s\n' {0,1,2}' '{secondary,noprefixroute} | ip -4 -n "$1" -force -batch - || true; }
 
 # Lives while the machine has power.
 do_supply() {
