@@ -311,10 +311,12 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 		went_down[p] = own != NODE_LEAVING &&
 			       has_gone_down(&world->states[p].copies[turn->self], &turn->facts[p]);
 		/* S12: a machine that has rebooted cannot vouch for its former self. */
-		if (own != NODE_LOST && own != NODE_DOWN)
+		if (own != NODE_LOST && own != NODE_DOWN) {
 			turn->actions[p] = (uint8_t)own_report(world, turn, p);
-		else if (turn->facts[p].is_by_hand && turn->facts[p].state)
+		} else if (turn->facts[p].is_by_hand && turn->facts[p].state) {
 			world->states[p].copies[turn->self].state = COPY_DETACHED;
+			world->states[p].copies[turn->self].is_unseen = 0;
+		}
 	}
 	if (turn->is_first)
 		plan_join(world, turn->self);

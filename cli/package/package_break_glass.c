@@ -39,6 +39,9 @@ static struct package own; /* the one to start */
 /* Where the package may have left something, by all looks so far; and where the operator has cleared that away. */
 static nodes_t left, cleared;
 
+/* Where a log has shown it detached; and where its keeper has left a trace. */
+static nodes_t detached, traced;
+
 static const char *file_path(char path[PATH_MAX], const char *name)
 {
 	char file[PACKAGE_NAME_BYTES + 16];
@@ -275,6 +278,9 @@ static int leftovers_ask(struct admin *admin, unsigned node, struct err *err)
 	const int rc = answer ? 0 : err->rc;
 
 	left |= (nodes_t)member_number(answer, "nodes") & admin->nodes;
+	detached |= (nodes_t)member_number(answer, "detached");
+	if (json_object_get(answer, "text"))
+		traced |= node_bit(node);
 	json_decref(answer);
 	return rc;
 }
@@ -295,6 +301,25 @@ static int leftovers_vouch(struct admin *admin)
 				"package %s may have left something on %s", admin->cli->args[0],
 				admin->names[n]);
 		cleared |= node_bit(n);
+	}
+	return 0;
+}
+
+/* S12: a node that has no trace of its detached copy has rebooted, or is a clone. */
+static int reboots_vouch(struct admin *admin, nodes_t answering, nodes_t *vouched)
+{
+	const char *name = admin->cli->args[0];
+	struct keeper_report report;
+
+	if (keeper_read(name, &report, NULL) == 0)
+		traced |= node_bit(admin->self);
+	*vouched = (detached | (nodes_t)keeper_detached(name)) & answering & ~traced;
+	FOR_EACH_NODE (n, *vouched) {
+		admin_say(admin, "warning",
+			  "Package %s was detached on %s, which is back without it.", name,
+			  admin->names[n]);
+		if (absent_vouch_reboot(admin, admin->names[n]))
+			return admin->err.rc;
 	}
 	return 0;
 }
@@ -376,7 +401,7 @@ static int glass_break(struct admin *admin)
 	const char *name = admin->cli->args[0];
 	struct keeper_report report;
 	char text[PACKAGE_TEXT_MAX];
-	nodes_t silent, vouched;
+	nodes_t silent, vouched, rebooted;
 
 	if (by_hand_begin(admin, &applied) || text_load(admin, name, text, &order) ||
 	    nodes_look(admin, &silent) || local_rivals_check(admin))
@@ -406,9 +431,10 @@ static int glass_break(struct admin *admin)
 	}
 	order.epoch = (uint64_t)member_number(admin->status, "epoch");
 	if (admin_consent(admin, "Take this risk?") || leftovers_vouch(admin) ||
+	    reboots_vouch(admin, admin->nodes & ~silent, &rebooted) ||
 	    absent_prove(admin, silent, &vouched))
 		return admin->err.rc;
-	if (recorded_start(admin, silent, vouched, text, &order) ||
+	if (recorded_start(admin, silent, vouched | rebooted, text, &order) ||
 	    by_hand_await(admin, COPY_RUNNING))
 		return admin->err.rc;
 	admin_say(

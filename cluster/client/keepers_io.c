@@ -70,11 +70,10 @@ static json_int_t number_read(const char *name, const char *file, const char *me
 	return number;
 }
 
-/* State 0 is halted. S1: a record that cannot be read rules nothing out. */
-static int runs_by_hand(const char *name)
+/* S1: a record that cannot be read rules nothing out. */
+static int is_by_hand(const char *name)
 {
-	return number_read(name, "order", "is_by_hand", 0) != 0 &&
-	       number_read(name, "report", "state", -1) != 0;
+	return number_read(name, "order", "is_by_hand", 0) != 0;
 }
 
 /* -1: the file cannot be read. */
@@ -95,7 +94,7 @@ json_t *keepers_by_hand(struct err *err)
 	const int has_claim = is_claimed();
 	DIR *all = opendir(keepers_folder());
 	const struct dirent *entry;
-	json_t *names, *sums;
+	json_t *names, *sums, *left;
 
 	if (!all && errno != ENOENT) {
 		err_set(err, RC_INTERNAL, NULL, "%s: %s", keepers_folder(), strerror(errno));
@@ -103,14 +102,21 @@ json_t *keepers_by_hand(struct err *err)
 	}
 	names = json_array();
 	sums = json_object();
-	while (all && (entry = readdir(all)))
-		if (entry->d_name[0] != '.' && runs_by_hand(entry->d_name)) {
+	left = json_array();
+	while (all && (entry = readdir(all))) {
+		if (entry->d_name[0] == '.' || !is_by_hand(entry->d_name))
+			continue;
+		/* State 0 is halted. */
+		if (number_read(entry->d_name, "report", "state", -1) != 0) {
 			json_array_append_new(names, json_string(entry->d_name));
 			json_object_set_new(sums, entry->d_name,
 					    json_integer(text_sum(entry->d_name)));
+		} else if (number_read(entry->d_name, "report", "has_leftovers", 0) != 0) {
+			json_array_append_new(left, json_string(entry->d_name));
 		}
+	}
 	if (all)
 		closedir(all);
-	return json_pack("{s:o, s:o, s:b}", "names", names, "checksums", sums, "claimed",
-			 has_claim);
+	return json_pack("{s:o, s:o, s:o, s:b}", "names", names, "checksums", sums, "leftovers",
+			 left, "claimed", has_claim);
 }

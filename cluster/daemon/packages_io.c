@@ -104,6 +104,11 @@ static void guards_compare(const struct cluster_conf *a, const struct cluster_co
 			json_object_set_new(differing, a->guards[g].lock, json_true());
 }
 
+static int leaves_lock_disks(const struct cluster_conf *now, const struct cluster_conf *next)
+{
+	return now->disks_count && !cluster_disks_same(now, next);
+}
+
 static json_t *question_make(const struct cluster_conf *now, const struct cluster_conf *next)
 {
 	json_t *guards = json_object(), *removed = json_object();
@@ -112,7 +117,8 @@ static json_t *question_make(const struct cluster_conf *now, const struct cluste
 	guards_compare(next, now, guards);
 	FOR_EACH_NODE (n, now->node_set & ~next->node_set)
 		json_object_set_new(removed, now->nodes[n].name, json_true());
-	return json_pack("{s:o, s:o}", "guards", guards, "removed", removed);
+	return json_pack("{s:o, s:o, s:b}", "guards", guards, "removed", removed, "lock_disks",
+			 leaves_lock_disks(now, next));
 }
 
 static int allows(struct clusterd *daemon, const struct cluster_conf *next, struct err *err)
@@ -120,8 +126,9 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 	json_t *question;
 	int is_answered;
 
-	if (!clusterd_has_packages(daemon) || (cluster_guards_same(daemon->conf, next, NULL) &&
-					       !(daemon->conf->node_set & ~next->node_set)))
+	if (!clusterd_has_packages(daemon) ||
+	    (cluster_guards_same(daemon->conf, next, NULL) &&
+	     !leaves_lock_disks(daemon->conf, next) && !(daemon->conf->node_set & ~next->node_set)))
 		return 0;
 	if (verdict.is_awaited)
 		return CLUSTERD_NOT_YET;

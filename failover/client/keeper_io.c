@@ -218,21 +218,30 @@ char *keeper_text(const char *name)
 	return NULL;
 }
 
-unsigned keeper_leftovers(const char *name, unsigned self)
+static unsigned nodes_read(const char *name, const char *ending)
 {
 	char file[NAME_MAX], path[PATH_MAX], text[16];
-	struct keeper_report report;
-	unsigned nodes = 0;
 
-	snprintf(file, sizeof file, "packages/%s.left", name);
+	snprintf(file, sizeof file, "packages/%s.%s", name, ending);
 	/* S1: a file that makes no sense may name any node. */
 	if (file_read(cluster_file_path(path, file), text, sizeof text) >= 0)
-		nodes = (unsigned)strtoul(text, NULL, 10) ?: UINT16_MAX;
-	else if (errno != ENOENT)
-		nodes = UINT16_MAX;
+		return (unsigned)strtoul(text, NULL, 10) ?: UINT16_MAX;
+	return errno == ENOENT ? 0 : UINT16_MAX;
+}
+
+unsigned keeper_leftovers(const char *name, unsigned self)
+{
+	struct keeper_report report;
+	unsigned nodes = nodes_read(name, "left");
+
 	if (keeper_read(name, &report, NULL) == 0 && report.has_leftovers)
 		nodes |= 1U << (self - 1);
 	return nodes;
+}
+
+unsigned keeper_detached(const char *name)
+{
+	return nodes_read(name, "detached");
 }
 
 void keeper_kill(const char *name)

@@ -75,6 +75,9 @@ char *keeper_text(const char *name);
  * those of packages/NAME.left in the state folder, and `self` if the last report says so. This may wait for the disk. */
 unsigned keeper_leftovers(const char *name, unsigned self);
 
+/* Likewise those of packages/NAME.detached: where it was detached, by the last log that this machine has seen. */
+unsigned keeper_detached(const char *name);
+
 /* For a keeper that does not obey: SIGKILL to it and to all processes of its package. This may wait. */
 void keeper_kill(const char *name);
 

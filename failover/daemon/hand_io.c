@@ -10,6 +10,7 @@
  *  3. Otherwise the answer shows the claim or the package. A node with a claim is asked again. A claim ends with its process.
  *  4. A member with packaged tells the log by itself, and is asked again until it has. For other nodes this one does that.
  *  5. A copy from a file that the log lacks may use what any package uses. Its node is asked again until that copy is gone.
+ *  6. What a failed stop by hand has left is told by whoever hears of it (S11). Its own node may be halted, or count as lost.
  *
  * A member is asked until it answers. No time proves anything here, so the admin is told.
  */
@@ -24,6 +25,7 @@ enum {
 
 struct peer {
 	json_t *names;	 /* its keys are packages that the log does not show there yet */
+	json_t *left;	 /* the same, for leftovers */
 	int is_starting; /* it has a claim, or a package that it has yet to tell the log */
 	char stranger
 		[PACKAGE_NAME_BYTES]; /* it runs there from a file that the log lacks; "": none */
@@ -58,11 +60,21 @@ static void stranger_find(struct peer *peer, json_t *checksums)
 	}
 }
 
+static void keys_set(json_t **keys, const json_t *names)
+{
+	json_t *name;
+	size_t i;
+
+	json_decref(*keys);
+	*keys = json_object();
+	json_array_foreach (names, i, name) {
+		json_object_set_new(*keys, json_string_value(name), json_true());
+	}
+}
+
 static void answered(void *context, const json_t *answer, const struct err *err)
 {
 	struct peer *peer = context;
-	json_t *name;
-	size_t i;
 
 	peer->awaited--;
 	packaged.has_changed = 1;
@@ -72,11 +84,8 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	peer->answered = peer->asked;
 	peer->is_starting = member_is_true(answer, "claimed");
 	stranger_find(peer, json_object_get(answer, "checksums"));
-	json_decref(peer->names);
-	peer->names = json_object();
-	json_array_foreach (json_object_get(answer, "names"), i, name) {
-		json_object_set_new(peer->names, json_string_value(name), json_true());
-	}
+	keys_set(&peer->names, json_object_get(answer, "names"));
+	keys_set(&peer->left, json_object_get(answer, "leftovers"));
 }
 
 static void peer_ask(unsigned n)
@@ -99,6 +108,7 @@ static void survey_begin(void)
 	survey.until = mono_add_ms(clock_now(), ANSWER_MS);
 	FOR_EACH_NAMED_NODE (n) {
 		json_object_clear(survey.peers[n].names);
+		json_object_clear(survey.peers[n].left);
 		survey.peers[n].answered = 0;
 		peer_ask(n);
 	}
@@ -197,6 +207,24 @@ const char *hands_wait(void)
 	return NULL;
 }
 
+/* If all its copies run, the admin has cleared that away, and its node has not heard so yet. */
+static void leftovers_enter(struct plan_world *world, unsigned p, unsigned node)
+{
+	struct copy *copies = world->states[p].copies;
+	unsigned running = 0;
+
+	FOR_EACH_NAMED_NODE (n)
+		running += copies[n].state >= COPY_STARTING && copies[n].state <= COPY_DEMOTING &&
+			   world->nodes[n].state != NODE_LOST &&
+			   world->nodes[n].state != NODE_DOWN && packaged.modes[n] != TABLE_UNTOLD;
+	if (copies[node].has_leftovers || running >= world->packages[p]->copies) {
+		json_object_del(survey.peers[node].left, world->packages[p]->name);
+		return;
+	}
+	copies[node].has_leftovers = 1;
+	copies[node].failure = FAILURE_HALT;
+}
+
 int hands_enter(struct plan_world *world)
 {
 	int is_whole = 1;
@@ -213,11 +241,14 @@ int hands_enter(struct plan_world *world)
 		FOR_EACH_PACKAGE (p, world) {
 			struct copy *copy = &world->states[p].copies[n];
 
+			if (json_object_get(survey.peers[n].left, world->packages[p]->name))
+				leftovers_enter(world, p, n);
 			if (!json_object_get(names, world->packages[p]->name))
 				continue;
-			if (copy->state == COPY_DETACHED)
+			if (copy->state == COPY_DETACHED && !copy->is_unseen)
 				json_object_del(names, world->packages[p]->name);
 			copy->state = COPY_DETACHED;
+			copy->is_unseen = 0;
 		}
 	}
 	return is_whole;

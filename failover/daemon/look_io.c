@@ -300,6 +300,13 @@ static int cluster_change_check(const json_t *request, struct err *err)
 					err, RC_STATE, "stop it, and apply again",
 					"GUARDED_DISK: cannot change while package %s is %s on %s",
 					name, copy_state_word(state), node_name(n));
+			/* No lockd tells of the lock of a detached copy. */
+			if (state == COPY_DETACHED && member_is_true(request, "lock_disks") &&
+			    package_has_lock(packaged.world.packages[p], packaged.world.conf))
+				return err_set(err, RC_STATE, "attach it, stop it, and apply again",
+					       "CLUSTER_LOCK_LUN: cannot change while package %s "
+					       "is detached on %s",
+					       name, node_name(n));
 			if (state &&
 			    json_object_get(json_object_get(request, "removed"), node_name(n)))
 				return err_set(err, RC_STATE,

@@ -51,6 +51,15 @@ int mirror_find(const char *name, struct err *err)
 		       "%.64s: is not a configured package name", name);
 }
 
+int mirror_detached(const struct package_state *state)
+{
+	int nodes = 0;
+
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+		nodes |= (state->copies[n].state == COPY_DETACHED) << (n - 1);
+	return nodes;
+}
+
 int mirror_leftovers(const struct package_state *state)
 {
 	int nodes = 0;
@@ -164,13 +173,15 @@ static int slot_read(unsigned p, char text[PACKAGE_TEXT_MAX], struct package_sta
 static void slot_take(unsigned p)
 {
 	const int left = mirror_leftovers(&packaged.world.states[p]);
+	const int detached = mirror_detached(&packaged.world.states[p]);
 	char text[PACKAGE_TEXT_MAX];
 	struct package *package;
 	struct err err;
 
 	if (!slot_read(p, text, &packaged.world.states[p]))
 		snprintf(text, sizeof text, "unreadable");
-	if (left != mirror_leftovers(&packaged.world.states[p]))
+	if (left != mirror_leftovers(&packaged.world.states[p]) ||
+	    detached != mirror_detached(&packaged.world.states[p]))
 		spares_outdate();
 	if (strcmp(text, packaged.texts[p] ?: "") == 0)
 		return;

@@ -88,6 +88,9 @@ int mirror_find(const char *name, struct err *err);
 /* The nodes on which it may have left something: node n is bit n - 1. */
 int mirror_leftovers(const struct package_state *state);
 
+/* Likewise those on which it is detached. */
+int mirror_detached(const struct package_state *state);
+
 /* Entries for a write. Each returns 0 if the page is full. */
 int mirror_states_out(struct bytes_out *out, const struct plan_world *next);
 int mirror_text_out(struct bytes_out *out, unsigned p, const char *text,

@@ -2,6 +2,7 @@
  *
  * spare_io.c - keeps each package's file as packages/NAME.conf in the state folder, for a start without the cluster.
  * Beside it NAME.left has the nodes on which the package may have left something, if there are any.
+ * NAME.detached has those on which it is detached.
  *
  * Caller: the loop. A worker writes, so a slow or full disk delays nothing.
  */
@@ -27,7 +28,8 @@ static int is_spare(const char *file)
 {
 	const char *ending = strrchr(file, '.') ?: "";
 
-	return strcmp(ending, ".conf") == 0 || strcmp(ending, ".left") == 0;
+	return strcmp(ending, ".conf") == 0 || strcmp(ending, ".left") == 0 ||
+	       strcmp(ending, ".detached") == 0;
 }
 
 static void others_remove(void)
@@ -79,6 +81,15 @@ void spares_outdate(void)
 	spares.is_outdated = 1;
 }
 
+static void nodes_note(unsigned p, const char *ending, int nodes)
+{
+	char name[PACKAGE_NAME_BYTES + 16];
+
+	snprintf(name, sizeof name, "%s.%s", packaged.world.packages[p]->name, ending);
+	if (nodes)
+		json_object_set_new(spares.texts, name, json_sprintf("%d\n", nodes));
+}
+
 void spares_settle(void)
 {
 	char name[PACKAGE_NAME_BYTES + 8];
@@ -91,11 +102,8 @@ void spares_settle(void)
 	spares.texts = json_object();
 	cluster_file_path(spares.folder, "packages");
 	FOR_EACH_PACKAGE (p, &packaged.world) {
-		const int left = mirror_leftovers(&packaged.world.states[p]);
-
-		snprintf(name, sizeof name, "%s.left", packaged.world.packages[p]->name);
-		if (left)
-			json_object_set_new(spares.texts, name, json_sprintf("%d\n", left));
+		nodes_note(p, "left", mirror_leftovers(&packaged.world.states[p]));
+		nodes_note(p, "detached", mirror_detached(&packaged.world.states[p]));
 		snprintf(name, sizeof name, "%s.conf", packaged.world.packages[p]->name);
 		json_object_set_new(spares.texts, name, json_string(packaged.texts[p]));
 	}
@@ -109,12 +117,15 @@ void spares_leftovers_run(struct rpc_call *call)
 	struct err ignored;
 	const int p = mirror_find(name, &ignored);
 	int nodes = p < 0 ? 0 : mirror_leftovers(&packaged.world.states[p]);
+	int detached = p < 0 ? 0 : mirror_detached(&packaged.world.states[p]);
 	char *text = NULL;
 
 	if (cluster_conf_is_name(name)) {
 		nodes |= (int)keeper_leftovers(name, packaged.self);
+		detached |= (int)keeper_detached(name);
 		text = keeper_text(name);
 	}
-	rpc_call_ok(call, json_pack("{s:i, s:s*}", "nodes", nodes, "text", text));
+	rpc_call_ok(call, json_pack("{s:i, s:i, s:s*}", "nodes", nodes, "detached", detached,
+				    "text", text));
 	free(text);
 }

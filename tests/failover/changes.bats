@@ -40,6 +40,18 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	started 'db a'
 }
 
+@test "a detached package keeps its lock disk" {
+	package db 'fs_name none' 'fs_type tmpfs' 'fs_directory /run/db'
+	runs_on a db
+	on a cmhaltnode -d
+	whole b
+	run conf_try b 's/lock.disk/next.disk/'
+	on a cmrunnode
+	whole a b
+	runs_on a db
+	[[ $output == *"while package db is detached on a"* ]]
+}
+
 @test "a node is not removed while a package may have left something there" {
 	printf '%s\n' '#!/bin/sh' '[ "$1" != stop ]' >stubborn
 	chmod 755 stubborn
@@ -161,9 +173,9 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	runs_on a db
 }
 
-# glass_ready: db is known on both nodes, and they are halted
+# glass_ready [LINE...]: db is known on both nodes, and they are halted
 glass_ready() {
-	package db
+	package db "$@"
 	runs_on a db
 	eventually test -e "$NODES/a/state/packages/db.conf" -a -e "$NODES/b/state/packages/db.conf"
 	on a cmhaltcl -f
@@ -179,6 +191,45 @@ glass_ready() {
 	package_is b db '.state == "detached" and .on == ["a"]'
 	eventually on a holdfast package give-back db
 	started 'db a,db a'
+}
+
+@test "S11: nothing starts beside what a stop by hand has left on a member without packaged" {
+	printf '%s\n' '#!/bin/sh' "! rm $PWD/fail.\$1" >hook
+	chmod 755 hook
+	glass_ready "external_script $PWD/hook"
+	on b holdfast package break-glass -y db </dev/null
+	touch fail.stop
+	run ! on b holdfast package give-back --stop db
+	nodes ask a run
+	run ! on b holdfast package break-glass -y db </dev/null
+	local refusal=$output
+	nodes kill b packaged
+	on a cmruncl
+	eventually package_is a db '.settled and (.nodes[1].leftovers or .state == "running")'
+	nodes start b packaged
+	started 'db a,db b'
+	[[ $refusal == *'a may run db'* ]]
+}
+
+@test "S12: a node has rebooted without its detached package: a start by hand needs a word, and is not forgotten for it" {
+	package db
+	runs_on a db
+	on a cmhaltnode -d
+	nodes power off a
+	nodes power on a
+	whole a b
+	forget_says() { op b package-forget 'name: "db", node: "a", preview: true' | grep "$1"; }
+	eventually forget_says '"unseen":true'
+	eventually test -e "$NODES/b/state/packages/db.detached" -a -e "$NODES/a/state/packages/db.conf"
+	on b cmhaltcl -f
+	run ! on b holdfast package break-glass -y db </dev/null
+	[[ $output == *'no proof that the earlier boot of a has ended'* ]]
+	on a holdfast package break-glass -y db <<<a
+	nodes kill a packaged
+	on b cmruncl
+	eventually forget_says 'is not detached'
+	nodes start a packaged
+	eventually on a holdfast package give-back db
 }
 
 @test "S5: a start by hand claims first, and then yields to the claim of another node" {

@@ -439,9 +439,9 @@ static void a_lost_node_proves_nothing_of_a_copy_by_hand(void **state)
 	assert_int_equal(plan_proven(&world, 0), PROVEN_DATA);
 	world.nodes[B] = other;
 	world.states[0].copies[B].state = COPY_HALTED;
-	fact->is_by_hand = 1;
+	fact->is_by_hand = copy->is_unseen = 1;
 	report(COPY_RUNNING);
-	assert_int_equal(copy->state, COPY_DETACHED);
+	assert_true(copy->state == COPY_DETACHED && !copy->is_unseen);
 	world.nodes[A].state = NODE_DOWN;
 	turn = (struct turn){ .self = B, .may_start = 1 };
 	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
