@@ -77,18 +77,18 @@ static int mount_make(const char *type, const struct setting *setting)
 	return made;
 }
 
-int fuse_silent_make(void)
+int fuse_silent_make(int connection, int is_folder)
 {
 	char device[16];
 	const struct setting silent[] = {
-		{ "fd", device },    { "rootmode", "40000" }, { "user_id", "0" },
-		{ "group_id", "0" }, { "allow_other", NULL }, { NULL, NULL },
+		{ "fd", device },	 { "rootmode", is_folder ? "40000" : "100000" },
+		{ "user_id", "0" },	 { "group_id", "0" },
+		{ "allow_other", NULL }, { NULL, NULL },
 	};
 	const struct setting empty[] = { { "mode", "0" }, { NULL, NULL } };
 	int made;
 
-	/* It stays open, for its close ends the connection. */
-	snprintf(device, sizeof device, "%d", open("/dev/fuse", O_RDWR | O_CLOEXEC));
+	snprintf(device, sizeof device, "%d", connection);
 	made = mount_make("fuse", silent);
 	return made >= 0 ? made : mount_make("tmpfs", empty);
 }

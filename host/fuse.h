@@ -12,9 +12,10 @@
 /* Cut off every user's file system that somebody waits for. Returns how many there were. */
 int fuse_abort_waiting(void);
 
-/* Make a file system that never answers. Whoever looks into it sleeps until this process has ended, and then gets an
- * error. Without FUSE it is an empty one that cannot be written, and the error comes at once.
+/* Make a file system that never answers. Its root is a folder, or else a file. `connection` is a fresh descriptor of
+ * /dev/fuse. Whoever looks into the file system sleeps until that is closed, and then gets an error.
+ * With -1 it is an empty folder that cannot be written, and the error comes at once.
  * Returns a descriptor for move_mount(2), or -1. */
-int fuse_silent_make(void);
+int fuse_silent_make(int connection, int is_folder);
 
 #endif

@@ -348,20 +348,26 @@ static int unmount(const struct mounts *mounts, const struct mount *mount)
 /* ---- the barrier ---- */
 
 /* The child. It sends a byte to `caller` when the barrier stands, and goes on when that socket is shut. */
-static int barrier_hold(const struct mounts *mounts, const struct mount *mount, int caller)
+static int barrier_hold(const struct mounts *mounts, const struct mount *mount, int connection,
+			int caller)
 {
-	const int barrier = fuse_silent_make(), self = space_enter(mount);
+	const int self = space_enter(mount);
 	char path[32];
-	int fd;
+	int fd, barrier;
 
-	if (barrier < 0 || (has_foreign_peers(mounts, mount) && propagation_stop(mount, self)))
+	if (has_foreign_peers(mounts, mount) && propagation_stop(mount, self))
 		return EBUSY;
 	/* By descriptors alone: a user may own a folder on the path. */
 	fd = mount_open(mount, self);
-	if (fd < 0 || fchdir(self) ||
+	if (fd < 0)
+		return EBUSY;
+	barrier = fuse_silent_make(connection, fchdir(fd) == 0 || errno != ENOTDIR);
+	if (fchdir(self) ||
 	    move_mount(barrier, "", fd, "", MOVE_MOUNT_F_EMPTY_PATH | MOVE_MOUNT_T_EMPTY_PATH))
 		return EBUSY;
 	close(fd);
+	/* The caller wakes the sleepers, for the unmount may take long. */
+	close(connection);
 	send(caller, "", 1, MSG_NOSIGNAL);
 	becomes_readable(caller, BARRIER_MAX_MS);
 	snprintf(path, sizeof path, "fd/%d", barrier);
@@ -380,27 +386,31 @@ static int has_mount_below(const struct mounts *mounts, const struct mount *moun
 static int unmount_barred(const struct mounts *mounts, const struct mount *mount,
 			  enum mounts_search search, int is_again)
 {
-	int pair[2];
+	int pair[2], connection, error, stands;
 	pid_t child;
 	char byte;
 
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, pair))
 		return EBUSY;
+	connection = open("/dev/fuse", O_RDWR | O_CLOEXEC);
 	child = fork();
 	if (child == 0) {
 		close(pair[0]);
-		_exit(barrier_hold(mounts, mount, pair[1]));
+		_exit(barrier_hold(mounts, mount, connection, pair[1]));
 	}
 	close(pair[1]);
-	if (becomes_readable(pair[0], UNMOUNT_MS) && read(pair[0], &byte, 1) == 1) {
-		if (!is_again)
-			daemon_log(DAEMON_WARN, "%s: is still in use; new users are kept out",
-				   mount->point);
-		mounts_users_drain(mounts, search, child, is_again);
-	}
+	stands = becomes_readable(pair[0], UNMOUNT_MS) && read(pair[0], &byte, 1) == 1;
+	if (!is_again)
+		daemon_log(DAEMON_WARN, "%s: is still in use; new users %s kept out", mount->point,
+			   stands ? "are" : "cannot be");
+	if (stands)
+		mounts_users_drain(mounts, search, child);
 	shutdown(pair[0], SHUT_RDWR);
 	close(pair[0]);
-	return unmount_await(child);
+	error = unmount_await(child);
+	if (connection >= 0)
+		close(connection);
+	return error;
 }
 
 /* ---- locked mounts ---- */
@@ -441,13 +451,14 @@ static void space_end(pid_t pid, void *context)
 /* ---- all of it ---- */
 
 /* Barriers that were in vain are followed by a pause of their length. So slow searches do not multiply the time of a stop. */
-void mounts_end(const char *number, const struct mounts_only *only, int signal,
-		enum mounts_search search)
+size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
+		  enum mounts_search search)
 {
 	static struct mounts mounts;
 	static mono_t pause_end;
 	const int may_bar = search >= MOUNTS_COMING && mono_reached(clock_now(), pause_end);
 	int is_busy = 0;
+	size_t found;
 	mono_t until;
 
 	mounts = (struct mounts){ .number = number, .only = only };
@@ -476,5 +487,7 @@ void mounts_end(const char *number, const struct mounts_only *only, int signal,
 	}
 	if (is_busy && signal)
 		mounts_users_end(&mounts, signal, search);
+	found = mounts.count;
 	mounts_free(&mounts);
+	return found;
 }

@@ -12,7 +12,7 @@
  * Killing cannot win against a loop that starts the next user at once. A barrier does:
  *	1. A child covers the mount with a file system that never answers. New users sleep in that.
  *	2. The old users are killed.
- *	3. The child detaches the barrier, unmounts, and ends. The sleepers get an error.
+ *	3. The child detaches the barrier, and unmounts. Then the sleepers get an error.
  * The mount itself is never detached lazily, so its unmount still proves that nobody uses it (S11).
  * A child that is killed leaves a dead barrier, which the next call unmounts like any other cover.
  */
@@ -25,8 +25,8 @@
 /* Who counts as a user of a mount. Each includes those before it. */
 enum mounts_search {
 	MOUNTS_OPEN,   /* descriptors, bound sockets, folder, root and program */
-	MOUNTS_MAPPED, /* memory maps */
-	MOUNTS_COMING, /* those who come meanwhile, or wait in the open of a FIFO: by the barrier; with SIGKILL */
+	MOUNTS_MAPPED, /* memory maps, and who waits in the open of a FIFO */
+	MOUNTS_COMING, /* those who come meanwhile: by the barrier; with SIGKILL */
 	MOUNTS_HIDDEN, /* threads, and users who hold files that cannot be seen; it may hit a bystander */
 };
 
@@ -38,9 +38,9 @@ struct mounts_only {
 
 /* `number`: "8:16", as in sysfs. `signal`: for processes that keep it from being unmounted, 0: none.
  * A slow search of one user's processes goes on in a child, which ends with the caller's thread.
- * `only` may be NULL. */
-void mounts_end(const char *number, const struct mounts_only *only, int signal,
-		enum mounts_search search);
+ * `only` may be NULL. Returns how many mounts it has found; they may be gone now. */
+size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
+		  enum mounts_search search);
 
 /* Before giving up: wait for those searches, 20 s at most. Returns whether there was one. */
 int mounts_searches_await(void);

@@ -52,9 +52,7 @@ int mounts_child_wait(pid_t child, int ms);
 
 void mounts_users_end(const struct mounts *mounts, int signal, enum mounts_search search);
 
-/* Kill the users, and wait until they are gone. `barrier` is the process that keeps new ones out.
- * `restarts_opens`: each thread of the machine that waits in the open of a FIFO looks its path up again. */
-void mounts_users_drain(const struct mounts *mounts, enum mounts_search search, pid_t barrier,
-			int restarts_opens);
+/* Kill the users, and wait until they are gone. `barrier` is the process that keeps new ones out. */
+void mounts_users_drain(const struct mounts *mounts, enum mounts_search search, pid_t barrier);
 
 #endif

@@ -5,6 +5,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <linux/sockios.h>
 #include <linux/un.h>
 #include <signal.h>
@@ -14,9 +15,9 @@
 #include <sys/ioctl.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
-#include <sys/ptrace.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <sys/xattr.h>
 #include <unistd.h>
@@ -29,7 +30,8 @@
 
 enum {
 	MAPS_MS = 200,
-	REACTION_MS = 500, /* of a process to a signal */
+	LOOK_MS = 5,
+	REACTION_MS = 500, /* for a killed process to end, or a path to be looked up */
 	SEARCH_MS = 250,   /* a longer search goes on beside the next ones */
 	SEARCH_PATIENCE_MS = 20000,
 	SEARCHES_MAX = 256,
@@ -191,45 +193,80 @@ static int uses_openly(const struct mounts *mounts, pid_t pid)
 	return stands_in(mounts, pid) || has_open(mounts, pid, is_open_there);
 }
 
-/* Interrupt a system call so that the kernel restarts it, unseen by the program. The tracer is a child that does nothing
- * else: its end lets the thread go. A thread that has a tracer already is interrupted even by a signal that it ignores. */
-static void call_restart(pid_t pid, pid_t thread)
+/* Does it sleep in a function of the kernel with this in its name? */
+static int sleeps_in(pid_t thread, const char *part)
 {
-	const pid_t child = fork();
-	siginfo_t stop;
+	char path[64], function[64];
 
-	if (child == 0) {
-		if (ptrace(PTRACE_SEIZE, thread, NULL, NULL))
-			tgkill(pid, thread, SIGURG);
-		else if (ptrace(PTRACE_INTERRUPT, thread, NULL, NULL) == 0)
-			waitid(P_PID, (id_t)thread, &stop, WSTOPPED | WEXITED | WNOWAIT | __WALL);
-		_exit(0);
-	}
-	if (child > 0)
-		mounts_child_wait(child, REACTION_MS);
+	snprintf(path, sizeof path, "/proc/%d/wchan", (int)thread);
+	return file_read(path, function, sizeof function) > 0 && strstr(function, part);
 }
 
-/* Who sleeps in the open of a FIFO holds its mount, and nothing in /proc tells which. When he looks the path up again, he
- * meets the barrier, or else waits on. */
-static void opens_restart(pid_t pid)
+/* For a child: look up the path that the thread is opening. proc(5): "NUMBER 0xFIRST 0xSECOND ...". Returns O_PATH, or -1.
+ * A folder that it names by a descriptor is left out: if that is on the mount, the descriptor has shown it. */
+static int argument_open(pid_t thread)
+{
+	char path[PATH_MAX + 64], text[PATH_MAX], *rest;
+	ssize_t got;
+	long call;
+	int fd;
+
+	snprintf(path, sizeof path, "/proc/%d/syscall", (int)thread);
+	if (file_read(path, text, sizeof text) <= 0)
+		return -1;
+	call = strtol(text, &rest, 10);
+	if (call == SYS_openat || call == SYS_openat2)
+		(void)strtoull(rest, &rest, 16);
+	snprintf(path, sizeof path, "/proc/%d/mem", (int)thread);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return -1;
+	got = pread(fd, text, sizeof text - 1, (off_t)strtoull(rest, NULL, 16));
+	close(fd);
+	if (got <= 0)
+		return -1;
+	text[got] = '\0';
+	snprintf(path, sizeof path, "/proc/%d/%s/%s", (int)thread, text[0] == '/' ? "root" : "cwd",
+		 text);
+	return open(path, O_PATH | O_CLOEXEC);
+}
+
+/* Who sleeps in the open of a FIFO holds its mount, and has no descriptor yet. His path leads to the mount, or into the
+ * barrier. The second holds also if the FIFO was removed: the child then waits for a FUSE connection that is not set up. */
+static int thread_waits_to_open(const struct mounts *mounts, pid_t thread, int is_barred)
+{
+	int is_in_barrier = 0;
+	pid_t child;
+
+	if (!sleeps_in(thread, "wait_for_partner") && !sleeps_in(thread, "fifo_open"))
+		return 0;
+	child = fork();
+	if (child == 0)
+		_exit(own_is_one(mounts, thread, argument_open(thread)));
+	if (child < 0)
+		return 0;
+	for (int ms = 0; ms < REACTION_MS && !is_in_barrier && !mounts_child_ends(child, LOOK_MS);
+	     ms += LOOK_MS)
+		is_in_barrier = is_barred && sleeps_in(child, "fuse_get_req");
+	return mounts_child_wait(child, 0) == 1 || is_in_barrier;
+}
+
+static int waits_to_open(const struct mounts *mounts, pid_t pid, int is_barred)
 {
 	const struct dirent *entry;
-	char path[64], function[64];
+	char path[64];
+	int found = 0;
 	DIR *threads;
 
 	snprintf(path, sizeof path, "/proc/%d/task", (int)pid);
 	threads = opendir(path);
 	if (!threads)
-		return;
-	while ((entry = readdir(threads))) {
-		const pid_t thread = (pid_t)strtol(entry->d_name, NULL, 10);
-
-		snprintf(path, sizeof path, "/proc/%d/wchan", (int)thread);
-		if (file_read(path, function, sizeof function) > 0 &&
-		    (strstr(function, "wait_for_partner") || strstr(function, "fifo_open")))
-			call_restart(pid, thread);
-	}
+		return 0;
+	while (!found && (entry = readdir(threads)))
+		found = thread_waits_to_open(mounts, (pid_t)strtol(entry->d_name, NULL, 10),
+					     is_barred);
 	closedir(threads);
+	return found;
 }
 
 /* A thread may have a folder and descriptors of its own. The first one shows no map once it has ended, so the last is asked.
@@ -268,7 +305,6 @@ struct ending {
 	int signal;
 	enum mounts_search search;
 	pid_t barrier; /* 0: none stands */
-	int restarts_opens;
 	struct suspect *suspects;
 	size_t count;
 };
@@ -278,6 +314,8 @@ static int is_user(const struct ending *ending, pid_t pid, uid_t uid)
 	const struct mounts *mounts = ending->mounts;
 
 	return uses_openly(mounts, pid) ||
+	       ((ending->search >= MOUNTS_MAPPED || ending->barrier) &&
+		waits_to_open(mounts, pid, ending->barrier != 0)) ||
 	       (ending->search >= MOUNTS_MAPPED && has_mapped(mounts, pid)) ||
 	       (ending->search == MOUNTS_HIDDEN && may_use_in_secret(mounts, pid, uid));
 }
@@ -288,8 +326,6 @@ static void user_end(const struct ending *ending, pid_t pid, uid_t uid)
 	ssize_t got;
 	int fd;
 
-	if (ending->restarts_opens)
-		opens_restart(pid);
 	if (!is_user(ending, pid, uid))
 		return;
 	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
@@ -417,19 +453,15 @@ void mounts_users_end(const struct mounts *mounts, int signal, enum mounts_searc
 }
 
 /* The quick search comes first, for the deep one may not end in time. That also finds who was forked meanwhile. */
-void mounts_users_drain(const struct mounts *mounts, enum mounts_search search, pid_t barrier,
-			int restarts_opens)
+void mounts_users_drain(const struct mounts *mounts, enum mounts_search search, pid_t barrier)
 {
-	struct ending ending = { .mounts = mounts,
-				 .signal = SIGKILL,
-				 .search = MOUNTS_OPEN,
-				 .barrier = barrier,
-				 .restarts_opens = restarts_opens };
+	struct ending ending = {
+		.mounts = mounts, .signal = SIGKILL, .search = MOUNTS_OPEN, .barrier = barrier
+	};
 
 	searches_begin(ending);
 	searches_await(barrier, BARRIER_SEARCH_MS / 2);
 	ending.search = search;
-	ending.restarts_opens = 0;
 	searches_begin(ending);
 	searches_await(barrier, BARRIER_SEARCH_MS / 2);
 	for (size_t i = 0; i < searches_count; i++)

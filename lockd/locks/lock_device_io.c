@@ -232,6 +232,8 @@ static int device_free(const char *path, const char *number, uint64_t sequence, 
 		if (deep && mono_reached(now, mono_add_ms(begin, FREE_MS)) &&
 		    (awaited++ == 2 || !mounts_searches_await())) {
 			unmounts_wait();
+			if (device_check(path, number, sequence, err) != RC_BUSY)
+				return err->rc;
 			return err_set(err, RC_BUSY, "end what uses it, or reset this machine",
 				       "%s: is still in use", path);
 		}

@@ -55,6 +55,7 @@ as_user() { inside setpriv --reuid nobody --regid 65534 --clear-groups "$@"; }
 	await '@(halted|blocked)*'
 	run ! inside mountpoint "$R"
 	[[ $(ask read) == 'halted none none'* ]]
+	logged 'python3) uses .*: killed'
 }
 
 @test "nor does a mapping in a process whose first thread has ended, or the open of a FIFO; a bystander stays" {
@@ -123,9 +124,20 @@ loops() {
 	inside test ! -e "$U/missed"
 }
 
+@test "a bind mount ends in a private mount namespace too, with its writer" {
+	folders
+	inside mkdir "$R.source"
+	start "fs_name $R.source" 'fs_mount_opt "-o bind"' "fs_directory $R"
+	await 'running*'
+	inside setsid -f unshare --mount sh -c 'exec sleep 1002 >"$0/file" 2>&1' "$R"
+	eventually pid_of 'sleep 1002'
+	halt
+	is_gone 'sleep 1002'
+}
+
 waiters_are() { [ "$(inside ps -u nobody -o wchan:32= | grep -cE 'wait_for_partner|fifo_open')" = "$1" ]; }
 
-@test "who waits for a FIFO that was removed lets go; who waits for one elsewhere gets his message" {
+@test "who waits for a FIFO that was removed is ended; who waits for one elsewhere gets his message" {
 	folders
 	start 'fs_name none' 'fs_type tmpfs' "fs_directory $R"
 	await 'running*'

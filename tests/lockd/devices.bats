@@ -91,11 +91,15 @@ free_on_b() {
 	logged a "uses $dir/point: killed"
 }
 
-@test "a loop starts the next user of the file system at once: the lock is released, and the loop stays" {
+@test "loops start the next user of a file at once: the lock is released, and the loops stay" {
 	hold
-	bash -c 'while :; do (cd point && test -e file && : >../ready && exec sleep 1000); done' 2>/dev/null 3>&- &
-	others+=("$!")
-	until_true test -e ready
+	touch home
+	mount --bind point/file home
+	for _ in 1 2 3 4; do
+		bash -c 'while :; do (exec <home && read -r && echo >>ready && exec sleep 1000); done' 2>/dev/null 3>&- &
+		others+=("$!")
+	done
+	until_true eval '[ "$(wc -l <ready)" -ge 4 ]'
 	kill -KILL "$runner"
 	free_on_b
 	is_active a
