@@ -7,7 +7,8 @@
  *
  * Locks on different lock disks do not exclude each other, and a command outlives its lock disk. So a node takes a
  * lock only on disks that are arbiters of its view, on which it has seen every member write, and which hold a record
- * of every lost node. A lockd that comes to other disks keeps no command.
+ * of every lost node. A lockd that comes to other disks keeps no command. What it has seen counts only within one watch:
+ * while this node stays a member, and the view keeps its arbiters.
  */
 #include "cluster/daemon/clusterd.h"
 #include "host/clock.h"
@@ -24,6 +25,7 @@ static struct {
 	int is_due;	       /* ask, also if there is nothing new to tell */
 	int is_refused;	       /* the alarm is raised */
 	json_t *told, *answer; /* the last ones on this connection; NULL: none */
+	json_int_t watch;      /* of that answer */
 } locks;
 
 static struct {
@@ -72,12 +74,24 @@ static int has_disks_of_view(const struct clusterd *daemon)
 	return 2 * count > daemon->conf->disks_count;
 }
 
+static json_int_t watch_of(const struct clusterd *daemon)
+{
+	uint64_t sum = daemon->lease.since;
+
+	for (unsigned a = 0; a < VIEW_ARBITERS_MAX; a++)
+		sum += daemon->view->settings.arbiters[a];
+	return (json_int_t)(sum & INT64_MAX);
+}
+
 /* Why no command may start; NULL: one may. */
 static json_t *closed_json(const struct clusterd *daemon)
 {
 	const struct view *view = daemon->view;
 	const nodes_t unfound = view->lost & ~member_number(locks.answer, "found");
-	const nodes_t unseen = (view->members | unfound) & ~member_number(locks.answer, "seen");
+	const json_int_t seen = locks.watch == watch_of(daemon)
+					? member_number(locks.answer, "seen")
+					: 0;
+	const nodes_t unseen = (view->members | unfound) & ~seen;
 	struct clusterd_list list;
 
 	if (stop_reason(daemon))
@@ -133,6 +147,7 @@ static json_t *view_json(const struct clusterd *daemon, int is_attached)
 				   view->lost, "proofs", proofs_json(daemon));
 
 	json_object_set_new(fields, "since", json_integer((json_int_t)lease->since));
+	json_object_set_new(fields, "watch", json_integer(watch_of(daemon)));
 	json_object_set_new(fields, "until_ns", json_integer(lease->until.ns));
 	json_object_set_new(fields, "stop_by_ns", json_integer(lease->stop_by.ns));
 	json_object_set_new(fields, "stop_ms", json_integer(stop_ms(daemon)));
@@ -156,6 +171,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 		return;
 	json_decref(locks.answer);
 	locks.answer = json_deep_copy(answer);
+	locks.watch = member_number(locks.told, "watch");
 	daemon->is_ejected |= member_is_true(answer, "ejected");
 	if (!member_is_true(locks.told, "attached") &&
 	    json_is_false(json_object_get(answer, "resting")))

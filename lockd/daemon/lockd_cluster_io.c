@@ -158,6 +158,7 @@ static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 		daemon_log(DAEMON_FAULT, "%s; lockd keeps the options that it has", err.text);
 	} else if (rc || !may_commands_stay(lockd, next)) {
 		lockd->is_restarting = 1;
+		lockd->has_new_disks |= rc || !cluster_disks_same(&applied->conf, &next->conf);
 		lockd_stop(lockd, rc ? err.text : "the cluster file names other disks");
 	} else if (is_same(&applied->conf, &next->conf)) {
 		/* Nothing of it concerns lockd. */
@@ -205,12 +206,12 @@ static int super_keep(struct lockd *lockd, struct err *err)
 	return 0;
 }
 
-/* Else the next lockd would start by it again, if its new disks are slow. */
+/* Else the next lockd would start by it again. It must, if a command is left. */
 static void super_forget(struct lockd *lockd)
 {
 	char path[PATH_MAX];
 
-	if (lockd->has_new_disks)
+	if (lockd->has_new_disks && !lockd->resting)
 		unlink(super_path(lockd, path));
 }
 
@@ -225,18 +226,6 @@ static int super_find(const struct lockd *lockd, struct super_record *super,
 	       file_read(path, block, sizeof block) == RECORD_BYTES &&
 	       super_in((const uint8_t *)block, super, layout) == RECORD_OK &&
 	       super->disks_count == lockd->options.disks_count;
-}
-
-/* Returns 1 if lockd can start by it. */
-static int super_recall(struct lockd *lockd, const struct super_record *super,
-			const struct disk_layout *layout)
-{
-	if (lockd->disks_count)
-		return lockd->super.head.cluster == super->head.cluster;
-	lockd->disks_count = super->disks_count;
-	lockd->super = *super;
-	lockd->layout = *layout;
-	return 1;
 }
 
 static const struct lockd_op ops[] = { { .name = "say", .run = say_run }, { .name = NULL } };
@@ -267,12 +256,18 @@ int lockd_cluster_disks_open(struct lockd *lockd, struct err *err)
 	struct disk_layout layout;
 	const int is_known = super_find(lockd, &super, &layout);
 
+	/* S11: the commands of the former lockd are known by its superblock. On other disks they must end first. */
+	if (is_known) {
+		lockd->disks_count = super.disks_count;
+		lockd->super = super;
+		lockd->layout = layout;
+	}
 	/* clusterd starts after us, and may go on without the disks (S8). */
 	notify_send("READY=1\nSTATUS=opening the lock disks");
 	if (lockd_disks_open(lockd, is_known, err) == 0)
 		return 0;
 	daemon_log(DAEMON_FAULT, "waiting for the lock disks: %s; %s", err->text, err->next);
-	if (is_known && super_recall(lockd, &super, &layout))
+	if (is_known)
 		return 0;
 	uv_timer_init(&lockd->loop, &timer);
 	timer.data = lockd;

@@ -17,7 +17,8 @@ int lockd_cluster_read(struct lockd_options *options, struct err *err);
 
 /* Open the disks, and wait for them as long as it takes. Returns 0, or RC_CANCELLED: lockd is to end or to restart.
  * A lockd that follows another in this boot does not wait, for it must answer for that one's commands. It goes by
- * the superblock that the other has left in the run directory, and its disks count as missing. */
+ * the superblock that the other has left in the run directory, and other disks count as missing. When it
+ * finds such disks it ends those commands, and then restarts. */
 int lockd_cluster_disks_open(struct lockd *lockd, struct err *err);
 
 #endif

@@ -112,8 +112,10 @@ static int expected_judge(const struct path *path, const struct hb_area *area, s
 	const char *names[] = { disk_name(path->disk), "the former lock disk" };
 
 	expected.super.disk_index = 0;
-	if (!lockd->state || area_set_check(areas, names, 2, 1, err) == 0)
+	if (!lockd->disks_count || area_set_check(areas, names, 2, 1, err) == 0)
 		return 0;
+	if (!lockd->state)
+		return err->rc; /* it comes here again when the parts have begun */
 	lockd->is_restarting |= !lockd->is_stopping;
 	lockd->has_new_disks = 1;
 	lockd_stop(lockd, "its lock disks were made anew");
@@ -144,7 +146,8 @@ static void path_shut(struct path *path, const struct err *err)
 	path->disk = NULL;
 	path->state = PATH_SHUT;
 	path->err = *err;
-	path->next_try = mono_add_ms(clock_now(), RETRY_MS);
+	path->next_try = mono_add_ms(
+		clock_now(), path->contradicts && path->lockd->paths->is_starting ? 0 : RETRY_MS);
 	/* At the start the caller says it. The name is in the error. */
 	if (!path->lockd->paths->is_starting && is_new) {
 		path->told = *err;

@@ -70,6 +70,8 @@ struct lock_cluster {
 	char closed[160];	     /* why this node takes no lock; empty: it may */
 	int was_wanted, was_resting; /* as answered */
 	int has_called;		     /* it knows that this has changed */
+	json_int_t watch;	     /* its last, */
+	mono_t watch_at;	     /* and since when */
 };
 
 struct lockd_locks {

@@ -68,6 +68,12 @@ static int is_found(const struct lock_peer *peer)
 	return peer->state != LOCK_PEER_NEVER && peer->state != LOCK_PEER_LEFT;
 }
 
+/* S12: a node that has written here before may have gone to other disks since. */
+static int is_seen(const struct lockd_locks *locks, const struct lock_peer *peer)
+{
+	return peer->was_alive && mono_reached(peer->changed_at, locks->cluster.watch_at);
+}
+
 static json_t *report_make(const struct lockd_locks *locks)
 {
 	json_t *held = json_array();
@@ -77,7 +83,7 @@ static json_t *report_make(const struct lockd_locks *locks)
 		if (ask->is_resting && ask->run)
 			json_array_append_new(held, json_string(ask->name));
 	for (unsigned i = 0; i < NODES_MAX; i++) {
-		seen |= (uint64_t)(locks->peers[i].was_alive != 0) << i;
+		seen |= (uint64_t)is_seen(locks, &locks->peers[i]) << i;
 		found |= (uint64_t)is_found(&locks->peers[i]) << i;
 	}
 	return json_pack("{s:b, s:b, s:b, s:o, s:I, s:I, s:o}", "wanted", is_wanted(locks),
@@ -192,6 +198,9 @@ void lock_view_run(struct rpc_call *call)
 	/* Not the lost alone: a proof by power ends a loss before the disks show any silence. */
 	lockd_of(call)->witness.lost = view.since ? ~view.members : 0;
 	cluster->told_at.ns = member_number(call->request, "at_ns");
+	if (cluster->watch != member_number(call->request, "watch"))
+		cluster->watch_at = cluster->told_at;
+	cluster->watch = member_number(call->request, "watch");
 	cluster->has_called = 1;
 	closed_take(locks, member_text(call->request, "closed"));
 	lock_begin_core(locks);

@@ -250,9 +250,7 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	cluster 2
 	holds b web
 	nodes stop a lockd
-	mv "$NODES/lock.disk" old.disk
-	truncate -s 4M "$NODES/lock.disk"
-	on a holdfast disk init --name demo "$NODES/lock.disk"
+	disk_renew
 	nodes start a lockd
 	eventually lockd_is a '.state == "active"'
 	# A waiter is told only the first reason.
@@ -278,6 +276,41 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	says a third 'shows no lockd of b'
 	nodes start b lockd
 	starts a third
+}
+
+disk_renew() {
+	mv "$NODES/lock.disk" old.disk
+	truncate -s 4M "$NODES/lock.disk"
+	on a holdfast disk init --name demo "$NODES/lock.disk"
+}
+
+@test "S11: a lockd that starts on a new lock disk first ends what the former one has left" {
+	cluster 2
+	on b holdfast lock run web -- sh -c 'setsid -f flock running sh -c ": >began; exec sleep 600"; exec sleep 600' \
+		>/dev/null 2>&1 3>&- &
+	clients+=($!)
+	eventually test -e began
+	nodes kill b lockd
+	on b sh -c 'kill -KILL $(pgrep -x holdfast)'
+	disk_renew
+	nodes restart a lockd
+	nodes start b lockd
+	eventually on a holdfast lock run web -- true
+	flock -n running true
+}
+
+@test "S12: a node that has kept the former lock disk open gives out no lock that is held on the new one" {
+	cluster 3
+	on b holdfast lock run web -- true
+	on b cmhaltnode
+	disk_renew
+	for node in a c; do nodes stop "$node" lockd && nodes start "$node" lockd; done
+	holds c web
+	on b cmrunnode
+	await a '.replicas == ["a", "b", "c"]'
+	on a cmhaltnode
+	eventually lockd_is b '.view | tostring | contains("shows no lockd of c")'
+	runs c web
 }
 
 @test "S12: a removed node leaves no proof to its number, and after its override no lock is taken beside it" {

@@ -41,6 +41,7 @@ static struct {
 	uint32_t watchdog_late_ms;
 	struct takeover_action ask; /* the last */
 	rpc_done *answer;	    /* of lockd */
+	rpc_done *view_answer;
 	void *questions[QUESTIONS_MAX];
 	unsigned questions_count;
 	child_done fencer_ends;
@@ -92,6 +93,7 @@ int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done
 	if (strcmp(op, "view") == 0) {
 		snprintf(world.closed, sizeof world.closed, "%s", member_text(fields, "closed"));
 		json_decref(fields);
+		world.view_answer = done;
 		return err_set(err, RC_UNREACHABLE, NULL, "no answer follows");
 	}
 	json_decref(fields);
@@ -754,6 +756,29 @@ static void configuration_is_written_when_it_is_committed(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
+static void lockd_reports(int is_resting)
+{
+	json_t *answer = json_pack("{s:b}", "resting", is_resting);
+
+	why_closed();
+	world.view_answer(&it, answer, NULL);
+	json_decref(answer);
+}
+
+/* S4: a lockd that stops wants no lease, but its command may still run. */
+static void lockd_stays_attached_while_a_command_is_left(void **state)
+{
+	struct err err;
+
+	(void)state;
+	configured();
+	assert_int_equal(lease_attach(&it, "lockd", &err), 0);
+	lockd_reports(1);
+	assert_true(lease_is_attached(&it, "lockd"));
+	lockd_reports(0);
+	assert_false(lease_is_attached(&it, "lockd"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -779,6 +804,7 @@ int main(void)
 		TEST(lost_node_stays_and_keeps_its_times),
 		TEST(configuration_is_written_when_it_is_committed),
 		TEST(file_that_is_older_than_in_this_boot_is_given_up),
+		TEST(lockd_stays_attached_while_a_command_is_left),
 	};
 
 	/* A file that is given up is removed. */
