@@ -82,7 +82,8 @@ static int heir_would_fail(void)
 	static struct err told;
 	struct err err = { 0 };
 
-	if (cluster_file_load(&file, CLUSTER_FILE_APPLIED, &err) == 0) {
+	if (cluster_file_load(&file, CLUSTER_FILE_APPLIED, &err) == 0 &&
+	    memory_check(clusterd.socket, &err) == 0) {
 		FOR_EACH_PART (part, would_begin)
 			if (part->would_begin(&err))
 				break;

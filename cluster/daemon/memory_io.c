@@ -41,6 +41,19 @@ static int file_own(const char *path, int access, struct err *err)
 	return fd;
 }
 
+static const char *path_of(const char *socket, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s.memory", socket);
+	return path;
+}
+
+int memory_check(const char *socket, struct err *err)
+{
+	char path[PATH_MAX];
+
+	return trust_check(path_of(socket, path), TRUST_FILE, err);
+}
+
 int memory_open(struct memory **memory, const char *socket, struct err *err)
 {
 	char path[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
@@ -49,10 +62,9 @@ int memory_open(struct memory **memory, const char *socket, struct err *err)
 	if (machine_boot_text(boot, err) ||
 	    file_own(cluster_file_path(path, "clusterd.lock"), O_RDONLY, err) < 0)
 		return err->rc;
-	snprintf(path, sizeof path, "%s.memory", socket);
-	folder_make_for(path, 0755);
+	folder_make_for(path_of(socket, path), 0755);
 	fd = file_own(path, O_RDWR, err);
-	if (fd < 0 || trust_check(path, TRUST_FILE, err))
+	if (fd < 0 || memory_check(socket, err))
 		return err->rc;
 	error = posix_fallocate(fd, 0, sizeof **memory);
 	*memory = mmap(NULL, sizeof **memory, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);

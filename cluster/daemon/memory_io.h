@@ -35,4 +35,7 @@ struct memory {
 /* RC_BUSY: another clusterd runs. The memory stays until the process ends. */
 int memory_open(struct memory **memory, const char *socket, struct err *err);
 
+/* Would the next clusterd find the file, and trust it? 0 or err->rc. */
+int memory_check(const char *socket, struct err *err);
+
 #endif

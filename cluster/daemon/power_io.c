@@ -63,18 +63,22 @@ static void on_done(void *arg, const struct child_result *result)
 		       is_on ? "has power again" : "has to be switched on by hand", why);
 }
 
-static void off_done(void *arg, const struct child_result *result)
+static void off_tell(struct cut *cut, int is_off, const char *why)
 {
-	struct cut *cut = arg;
 	struct clusterd *daemon = cut->daemon;
-	int is_off = result->exit_status == 0;
 	struct err err;
 
-	node_fence_done(daemon, &cut->ask, is_off ? PROOF_PROVEN : PROOF_NONE,
-			child_ended(cut, result));
+	node_fence_done(daemon, &cut->ask, is_off ? PROOF_PROVEN : PROOF_NONE, why);
 	if (is_off && daemon->conf->powers_on && !cut->next.token &&
 	    child_begin(cut, "on", MONO_NEVER, on_done, &err))
 		clusterd_alarm(daemon, "power", &err);
+}
+
+static void off_done(void *cut, const struct child_result *result)
+{
+	const int is_off = result->exit_status == 0;
+
+	off_tell(cut, is_off, child_ended(cut, result));
 }
 
 static int fence(struct clusterd *daemon, const struct takeover_action *ask)
@@ -116,6 +120,9 @@ static void changed(struct clusterd *daemon)
 		cut->next.token = 0;
 		if (!is_wanted(daemon, n))
 			node_fence_done(daemon, &cut->ask, PROOF_NONE, "it is no longer wanted");
+		else if (proof_was_cut(daemon, n))
+			off_tell(cut, 1,
+				 "the log shows that this was done, and it has not joined since");
 		else if (child_begin(cut, "off", cut->ask.expires, off_done, &err))
 			node_fence_done(daemon, &cut->ask, PROOF_NONE, err.text);
 		else

@@ -29,6 +29,8 @@ static struct loss {
 	int is_open;	/* that is the present one */
 	unsigned told;	/* resources */
 	uint32_t spare; /* the incarnation that is a member meanwhile; 0: none */
+	uint64_t
+		out_since; /* we saw each view from this one on name it as lost and no member; 0: not the last */
 	/* The coordinator's. */
 	int is_unlogged;
 	struct clusterd_proof own;
@@ -42,14 +44,14 @@ const char *proof_means_word(enum takeover_means means)
 
 /* ---- the log ---- */
 
-static struct clusterd_proof logged(const struct clusterd *daemon, unsigned node)
+static struct clusterd_proof logged(const struct clusterd *daemon, unsigned node, uint64_t until)
 {
 	const char *name = clusterd_name(daemon, node);
 	struct clusterd_proof proof = { 0 };
 	struct log_entry entry;
 	struct bytes_in in;
 
-	if (!log_get(daemon, KEY_PROOFS + node, &entry) || entry.bytes < ENTRY_BYTES)
+	if (!log_get_until(daemon, KEY_PROOFS + node, until, &entry) || entry.bytes < ENTRY_BYTES)
 		return proof;
 	/* S12: the number may have been a removed node's. An earlier version wrote no name. */
 	if (entry.bytes > ENTRY_BYTES &&
@@ -85,7 +87,8 @@ static int own_log(struct clusterd *daemon, unsigned node)
 struct clusterd_proof proof_of(const struct clusterd *daemon, unsigned node)
 {
 	const struct loss *loss = &losses[node];
-	struct clusterd_proof proof = logged(daemon, node), none = { 0 };
+	struct clusterd_proof proof = logged(daemon, node, daemon->node.log.log.committed),
+			      none = { 0 };
 
 	if (nodes_have(daemon->view->lost, node))
 		return proof.epoch == daemon->view->epoch ? proof : none;
@@ -93,6 +96,16 @@ struct clusterd_proof proof_of(const struct clusterd *daemon, unsigned node)
 	if (loss->own.resources == TAKEOVER_ALL)
 		return loss->own;
 	return proof.epoch >= loss->epoch ? proof : none;
+}
+
+/* After a restart nothing is known to be committed. But the cut has happened, and its proof goes through the log again. */
+int proof_was_cut(const struct clusterd *daemon, unsigned node)
+{
+	const struct clusterd_proof proof = logged(daemon, node, UINT64_MAX);
+
+	return losses[node].out_since && proof.epoch >= losses[node].out_since &&
+	       proof.resources == TAKEOVER_ALL &&
+	       proof.means[__builtin_ctz(TAKEOVER_PROCESSES)] == TAKEOVER_POWER;
 }
 
 static void own_add(struct loss *loss, uint64_t epoch, enum takeover_means means,
@@ -118,6 +131,10 @@ static void view_learned(const struct clusterd *daemon, const struct view *view,
 	if (is_lost && loss->spare != view->incarnations[node])
 		loss->told = 0;
 	loss->spare = view->incarnations[node];
+	if (!is_lost || nodes_have(view->members, node))
+		loss->out_since = 0;
+	else if (!loss->out_since || view->epoch != loss->epoch + 1)
+		loss->out_since = view->epoch;
 	if (is_lost || is_declared)
 		loss->epoch = view->epoch;
 	loss->is_open = is_lost;

@@ -147,6 +147,16 @@ start_stuck() {
 	[[ $(on a holdfast watchdog status) != *clusterd-* ]]
 }
 
+@test "a restart is put off while the next clusterd would not trust its memory" {
+	cluster 2
+	chmod 777 "$NODES/b/run"
+	nodes signal USR1 b clusterd
+	eventually grep 'b: .*others may write to this folder' "$NODES/log"
+	chmod 755 "$NODES/b/run"
+	await b .quorate
+	run ! grep 'clusterd has ended with status 2' "$NODES/log"
+}
+
 @test "a restart of lockd waits for its own files, and it serves meanwhile" {
 	cluster 1 --set 'MEMBER_TIMEOUT 6s'
 	nodes stop a lockd
