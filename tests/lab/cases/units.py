@@ -69,6 +69,29 @@ def paths(lab):
     lab.until(lambda: not target.registrations(), 60, "the key to go")
 
 
+@case("under systemd: a multipath device is the lock disk, and loses a path; loops and a FIFO keep a mount busy",
+      bound=400, guests=2)
+def lock_paths(lab):
+    target = lio.Lio(lab, portals=2)
+    a = machine(lab, **multipath.hardware(lab, target)).guest
+    both = multipath.Paths(a, target)
+    data = "/dev/" + a.run("ls /sys/class/scsi_generic/sg1/device/block").out
+    a.run(f"module fuse && systemctl stop lockd && holdfast disk init --name lab --nodes 2 --locks 4 {multipath.DEVICE} && "
+          f"sed -i s,/dev/sg0,{multipath.DEVICE}, /etc/default/lockd && systemctl start lockd", within=120)
+    both.fail(0)
+    command = a.start(f"exec holdfast lock run db -- sh -ec 'mke2fs {data}; mount -t ext4 {data} /mnt; mkdir /mnt/in; "
+                      "echo mounted; exec sleep 1000'", name="command")
+    command.wait_line("^mounted", within=90)
+    a.start("for n in 1 2 3; do while [ ! -e /tmp/end ]; do (cd /mnt/in && echo in >$n && exec sleep 1000); done & done "
+            "2>/dev/null; wait", name="loops")
+    a.start("mkfifo /mnt/fifo; exec cat /mnt/fifo", name="waiter")
+    a.run("until [ -e /mnt/in/3 ] && grep -qsE 'partner|fifo' /proc/*/wchan; do usleep 100000; done; rm /mnt/fifo", within=90)
+    a.run(f"kill -KILL {command.pid}")
+    a.wait_mark("new users are kept out", within=90)
+    lab.until(lambda: a.run("holdfast lock run db -- true", check=False).status == 0, 120, "the disk to be free")
+    a.run("touch /tmp/end")
+
+
 @case("under systemd: lockd stands still, and watchdogd resets the machine itself", bound=200)
 def reset(lab):
     node = machine(lab)

@@ -32,7 +32,7 @@ MODULES = (
     "ipmi_si", "ipmi_devintf", "ipmi_watchdog", "ipmi_poweroff",
     # disks
     "virtio_pci", "virtio_scsi", "virtio_blk", "sd_mod", "sg", "loop", "scsi_debug",
-    "ext4", "dm_mod", "raid1",
+    "ext4", "fuse", "dm_mod", "raid1",
     # LIO as a target; its logins want a checksum
     "crc32c_generic",
     "target_core_mod", "target_core_file", "target_core_iblock", "tcm_loop", "iscsi_target_mod",
