@@ -113,7 +113,8 @@ static void mount_add(struct mounts *mounts, pid_t pid, const char *space, char 
 	if (!words[4] || !rest || mounts->count == MOUNTS_MAX)
 		return;
 	mounted_path_decode(words[4]);
-	if ((strcmp(words[2], mounts->number) != 0 && !source_is(rest, mounts->number)) ||
+	if (((mounts->number[0] || !mounts->only) && strcmp(words[2], mounts->number) != 0 &&
+	     !source_is(rest, mounts->number)) ||
 	    (mounts->only && (strcmp(words[4], mounts->only->point) != 0 ||
 			      mounted_origin(words[2], words[3], rest) != mounts->only->origin))) {
 		parent = mount_find(mounts, strtol(words[1], NULL, 10));
@@ -444,8 +445,11 @@ static void space_end(pid_t pid, void *context)
 	char space[TEXT_BYTES];
 
 	if (pid != 1 && pid != getpid() && space_of(pid, space) == 0 &&
-	    strcmp(space, mount->space) == 0)
+	    strcmp(space, mount->space) == 0) {
+		daemon_log(DAEMON_WARN, "process %d has %s locked in its namespace: killed",
+			   (int)pid, mount->point);
 		kill(pid, SIGKILL);
+	}
 }
 
 /* ---- all of it ---- */

@@ -36,7 +36,8 @@ struct mounts_only {
 	uint32_t origin; /* as in struct mounted */
 };
 
-/* `number`: "8:16", as in sysfs. `signal`: for processes that keep it from being unmounted, 0: none.
+/* `number`: "8:16", as in sysfs; with `only` it may be "" for any.
+ * `signal`: for processes that keep it from being unmounted, 0: none.
  * A slow search of one user's processes goes on in a child, which ends with the caller's thread.
  * `only` may be NULL. Returns how many mounts it has found; they may be gone now. */
 size_t mounts_end(const char *number, const struct mounts_only *only, int signal,

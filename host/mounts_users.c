@@ -202,11 +202,34 @@ static int sleeps_in(pid_t thread, const char *part)
 	return file_read(path, function, sizeof function) > 0 && strstr(function, part);
 }
 
+static int sleeps_for_fifo(pid_t thread)
+{
+	return sleeps_in(thread, "wait_for_partner") || sleeps_in(thread, "fifo_open");
+}
+
+/* For a child: look a path up from the root and the folder of a thread, for it may have absolute links. Returns O_PATH, or -1. */
+static int open_as(pid_t thread, const char *path)
+{
+	const int own_root = open("/", O_PATH | O_CLOEXEC);
+	char folder[64], root[64];
+	int fd;
+
+	snprintf(folder, sizeof folder, "/proc/%d/cwd", (int)thread);
+	snprintf(root, sizeof root, "/proc/%d/root", (int)thread);
+	if (chdir(folder) || chroot(root))
+		_exit(0);
+	fd = open(path, O_PATH | O_CLOEXEC);
+	if (fchdir(own_root) || chroot("."))
+		_exit(0);
+	close(own_root);
+	return fd;
+}
+
 /* For a child: look up the path that the thread is opening. proc(5): "NUMBER 0xFIRST 0xSECOND ...". Returns O_PATH, or -1.
  * A folder that it names by a descriptor is left out: if that is on the mount, the descriptor has shown it. */
 static int argument_open(pid_t thread)
 {
-	char path[PATH_MAX + 64], text[PATH_MAX], *rest;
+	char path[64], text[PATH_MAX], *rest;
 	ssize_t got;
 	long call;
 	int fd;
@@ -226,9 +249,7 @@ static int argument_open(pid_t thread)
 	if (got <= 0)
 		return -1;
 	text[got] = '\0';
-	snprintf(path, sizeof path, "/proc/%d/%s/%s", (int)thread, text[0] == '/' ? "root" : "cwd",
-		 text);
-	return open(path, O_PATH | O_CLOEXEC);
+	return open_as(thread, text);
 }
 
 /* Who sleeps in the open of a FIFO holds its mount, and has no descriptor yet. His path leads to the mount, or into the
@@ -238,7 +259,7 @@ static int thread_waits_to_open(const struct mounts *mounts, pid_t thread, int i
 	int is_in_barrier = 0;
 	pid_t child;
 
-	if (!sleeps_in(thread, "wait_for_partner") && !sleeps_in(thread, "fifo_open"))
+	if (!sleeps_for_fifo(thread))
 		return 0;
 	child = fork();
 	if (child == 0)
@@ -289,7 +310,8 @@ static int may_use_in_secret(const struct mounts *mounts, pid_t pid, uid_t uid)
 		if (thread)
 			last = thread;
 		found = thread && (uses_openly(mounts, thread) ||
-				   (uid != 0 && has_open(mounts, thread, hides_files)));
+				   (uid != 0 && (sleeps_for_fifo(thread) ||
+						 has_open(mounts, thread, hides_files))));
 	}
 	closedir(threads);
 	return found || (last != pid && has_mapped(mounts, last));

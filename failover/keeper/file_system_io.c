@@ -160,8 +160,8 @@ struct taken {
 	uint64_t sequence;  /* of its disk; 0: unknown */
 	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
 	const char *source, *point;
-	int is_device_only;  /* no other mount on the point is the package's */
-	struct mounted last; /* the package's, as the stop has found it; origin 0: none */
+	int is_device_only; /* no other mount on the point is the package's */
+	int has_copies;	    /* it has no device, and is not in memory */
 };
 
 static int taken_read(const struct keeper *keeper, const struct resource *resource,
@@ -446,13 +446,12 @@ static const struct mounted *own_find(const struct taken *taken, const struct mo
 	return NULL;
 }
 
-/* S11: without a device nothing tells of the copies in private mount namespaces, so they are looked for. What is in memory
- * harms nobody, and its number may be another's by now. */
+/* S11: without a device nothing tells of the copies in private mount namespaces, so they are looked for. */
 static int copies_end(const struct taken *taken, int signal, enum mounts_search search)
 {
-	const struct mounts_only only = { taken->point, taken->last.origin };
+	const struct mounts_only only = { taken->point, taken->origin };
 
-	return only.origin && mounts_end(taken->last.number, &only, signal, search) > 0;
+	return taken->has_copies && only.origin && mounts_end("", &only, signal, search) > 0;
 }
 
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */
@@ -526,19 +525,16 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
 	const size_t count = taken_look(keeper, resource, &taken, stack);
-	const struct mounted *own;
 	struct err ignored;
 
 	if (!taken.point)
 		return 0;
-	own = own_find(&taken, stack, count);
-	if (own && !taken.number[0] && !is_in_memory(resource->fs.type, taken.source))
-		taken.last = *own;
+	taken.has_copies = !taken.number[0] && !is_in_memory(resource->fs.type, taken.source);
 	if (count && taken_is(&taken, &stack[count - 1])) {
 		/* umount(8) would follow a link that a user has just put there. remains_await() does not. */
 		if (!is_exposed(taken.point))
 			umount_run(resource, taken.point, &ignored);
-	} else if (own) {
+	} else if (own_find(&taken, stack, count)) {
 		keeper_say("%s: another mount covers the package's, and is unmounted with it",
 			   taken.point);
 	} else if (count) {

@@ -131,7 +131,9 @@ loops() {
 	await 'running*'
 	inside setsid -f unshare --mount sh -c 'exec sleep 1002 >"$0/file" 2>&1' "$R"
 	eventually pid_of 'sleep 1002'
-	halt
+	inside umount "$R"
+	ask tell halted
+	await 'halted * ended*'
 	is_gone 'sleep 1002'
 }
 
@@ -151,6 +153,22 @@ waiters_are() { [ "$(inside ps -u nobody -o wchan:32= | grep -cE 'wait_for_partn
 	run ! inside grep " $R " /proc/self/mountinfo
 	as_user timeout 60 tee "$U/fifo" <<<message
 	eventually inside grep message "$U/got"
+}
+
+@test "who waits for a FIFO behind a link is ended: in another namespace, and if the link is gone" {
+	folders
+	start "fs_name $U" 'fs_mount_opt "-o bind"' "fs_directory $R"
+	await 'running*'
+	as_user mkfifo "$R/fifo"
+	inside ln -s "$R" "$R.link"
+	inside ln -s "$R" "$R.gone"
+	inside setsid -f unshare --mount cat "$R.link/fifo" >/dev/null 2>&1
+	as_user setsid -f cat "$R.gone/fifo" >/dev/null 2>&1
+	eventually pid_of "cat $R.link/fifo"
+	eventually waiters_are 1
+	inside rm "$R.gone"
+	halt
+	is_gone "cat $R.link/fifo"
 }
 
 @test "a user's link does not lead a mount onto root's folder; root's link does" {
