@@ -400,23 +400,40 @@ static const struct resource *stray_find(const struct keeper *keeper, const stru
 	return NULL;
 }
 
-/* S11: systemd stops these with the unit, but systemctl does not wait for them. */
-static int parts_end(const struct keeper *keeper, const struct resource *unit,
-		     int (*end)(const char *name, struct err *err), struct err *err)
+/* Add the units that systemd stops with this one, as keys. */
+static int parts_add(const char *whole, json_t *parts, struct err *err)
 {
-	static const char *const keys[] = { "\nConsistsOf=", "\nBoundBy=" };
+	static const char *const keys[] = { "\nConsistsOf=", "\nBoundBy=", "\nPropagatesStopTo=" };
 	char shown[SHOWN_BYTES];
 	struct names names;
-	struct err why;
-	int rc = 0;
 
-	if (unit_properties_show(unit->name, "--property=ConsistsOf,BoundBy", shown, err))
+	if (unit_properties_show(whole, "--property=ConsistsOf,BoundBy,PropagatesStopTo", shown,
+				 err))
 		return err->rc;
 	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
 		FOR_EACH_NAME (name, &names, shown, keys[k])
-			if (!named(keeper, name) && end(name, &why))
-				rc = err_set(err, RC_STATE, why.next, "%s", why.text);
+			if (!json_object_get(parts, name) &&
+			    json_object_set_new(parts, name, json_true()) == 0 &&
+			    parts_add(name, parts, err))
+				return err->rc;
 	}
+	return 0;
+}
+
+/* S11: systemctl does not wait for them. */
+static int parts_end(const struct keeper *keeper, const struct resource *unit,
+		     int (*end)(const char *name, struct err *err), struct err *err)
+{
+	json_t *parts = json_object(), *value;
+	int rc = parts_add(unit->name, parts, err);
+	const char *name;
+	struct err why;
+
+	json_object_foreach (parts, name, value) {
+		if (!named(keeper, name) && end(name, &why))
+			rc = err_set(err, RC_STATE, why.next, "%s", why.text);
+	}
+	json_decref(parts);
 	return rc;
 }
 

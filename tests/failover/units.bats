@@ -59,9 +59,10 @@ setup_file() {
 	unit sloppy 'ExecStart=/bin/sleep 1017' ExecStop=/bin/false
 	printf '%s\n' '[Mount]' What=tmpfs Where=/srv Type=tmpfs | inside install -m644 /dev/stdin /run/systemd/user/srv.mount
 	unit umbrella Type=oneshot RemainAfterExit=yes ExecStart=/bin/true '[Unit]' Wants=part.service
-	unit whole 'ExecStart=/bin/sleep 1001' '[Unit]' Wants=part.service
+	unit whole 'ExecStart=/bin/sleep 1001' '[Unit]' Wants=middle.service
+	unit middle 'ExecStart=/bin/sleep 1021' '[Unit]' Wants=part.service PartOf=whole.service
 	unit part 'ExecStart=/bin/sleep 1020' KillSignal=SIGCONT TimeoutStopSec=infinity \
-		'[Unit]' 'PartOf=whole.service umbrella.service' Before=whole.service
+		'[Unit]' 'PartOf=middle.service umbrella.service' 'Before=whole.service middle.service'
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
 	unit chain 'ExecStart=/bin/sleep 1016' '[Unit]' Wants=puller.service After=puller.service
