@@ -4,13 +4,14 @@
  *
  * Each other node must be halted and say that the package is not there, or be fenced, or be vouched for (S5). The
  * package's list of nodes is not relied on: this machine's file may be old. What a failed stop may have left, on any
- * node, needs the operator's word that it is cleared away (S11).
+ * node, needs the operator's word that it is cleared away (S11). That holds also of a package that excludes this one.
  *
  * A node claims the start before it looks at the others for the last time, and keeps the claim until the package is there.
  * So of two that start at once, one at least sees the other. A cluster that forms meanwhile waits for the claim to end
  * (failover/daemon/hand_io.c).
  */
 #include <errno.h>
+#include <glob.h>
 #include <unistd.h>
 
 #include "cli/cluster/absent.h"
@@ -39,8 +40,8 @@ static struct package own; /* the one to start */
 /* Where the package may have left something, by all looks so far; and where the operator has cleared that away. */
 static nodes_t left, cleared;
 
-/* Where a log has shown it detached; and where its keeper has left a trace. */
-static nodes_t detached, traced;
+/* Those that answer, and have no trace of a copy that a log shows as detached there. */
+static nodes_t unseen;
 
 static const char *file_path(char path[PATH_MAX], const char *name)
 {
@@ -272,16 +273,62 @@ static int claim_judge(struct admin *admin, unsigned node)
 	return rc;
 }
 
-static int leftovers_ask(struct admin *admin, unsigned node, struct err *err)
+/* Note the leftovers and the unseen copies that a package has on the nodes `where`. */
+static int marks_ask(struct admin *admin, const char *name, nodes_t where, nodes_t answering)
 {
-	json_t *answer = copy_ask(admin->cli->args[0], admin->names[node], err);
-	const int rc = answer ? 0 : err->rc;
+	nodes_t detached = (nodes_t)keeper_detached(name), traced = 0;
+	struct keeper_report report;
 
-	left |= (nodes_t)member_number(answer, "nodes") & admin->nodes;
-	detached |= (nodes_t)member_number(answer, "detached");
-	if (json_object_get(answer, "text"))
-		traced |= node_bit(node);
-	json_decref(answer);
+	left |= (nodes_t)keeper_leftovers(name, admin->self) & where;
+	if (keeper_read(name, &report, NULL) == 0)
+		traced = node_bit(admin->self);
+	FOR_EACH_NODE (n, answering) {
+		json_t *answer = copy_ask(name, admin->names[n], &admin->err);
+
+		/* This node needs no packaged. */
+		if (!answer && n != admin->self)
+			return admin->err.rc;
+		left |= (nodes_t)member_number(answer, "nodes") & where;
+		detached |= (nodes_t)member_number(answer, "detached");
+		if (json_object_get(answer, "text"))
+			traced |= node_bit(n);
+		json_decref(answer);
+	}
+	unseen |= detached & where & answering & ~traced;
+	return 0;
+}
+
+/* The nodes on which `other` must not be. S1: a file that cannot be read may exclude all. */
+static nodes_t nodes_barred(const struct admin *admin, const char *other)
+{
+	const char *name = admin->cli->args[0];
+	struct err ignored;
+
+	for (int is_here = 0; is_here < 2; is_here++)
+		if (strcmp(name, other) == 0 || excludes(name, other, is_here, &ignored) ||
+		    excludes(other, name, is_here, &ignored))
+			return is_here ? node_bit(admin->self) : admin->nodes;
+	return 0;
+}
+
+static int marks_look(struct admin *admin, nodes_t answering)
+{
+	char path[PATH_MAX];
+	glob_t all;
+	int rc = 0;
+
+	if (glob(file_path(path, "*"), GLOB_ERR, NULL, &all))
+		return ADMIN_FAIL(admin, RC_STATE, "mend that folder", "%s: cannot be listed",
+				  path);
+	for (size_t i = 0; rc == 0 && i < all.gl_pathc; i++) {
+		char *name = strrchr(all.gl_pathv[i], '/') + 1;
+		nodes_t where;
+
+		*strrchr(name, '.') = '\0';
+		where = nodes_barred(admin, name);
+		rc = where ? marks_ask(admin, name, where, answering) : 0;
+	}
+	globfree(&all);
 	return rc;
 }
 
@@ -306,18 +353,13 @@ static int leftovers_vouch(struct admin *admin)
 }
 
 /* S12: a node that has no trace of its detached copy has rebooted, or is a clone. */
-static int reboots_vouch(struct admin *admin, nodes_t answering, nodes_t *vouched)
+static int reboots_vouch(struct admin *admin)
 {
-	const char *name = admin->cli->args[0];
-	struct keeper_report report;
-
-	if (keeper_read(name, &report, NULL) == 0)
-		traced |= node_bit(admin->self);
-	*vouched = (detached | (nodes_t)keeper_detached(name)) & answering & ~traced;
-	FOR_EACH_NODE (n, *vouched) {
+	FOR_EACH_NODE (n, unseen) {
 		admin_say(admin, "warning",
-			  "Package %s was detached on %s, which is back without it.", name,
-			  admin->names[n]);
+			  "Package %s, or one that excludes it, was detached on %s, which is back "
+			  "without it.",
+			  admin->cli->args[0], admin->names[n]);
 		if (absent_vouch_reboot(admin, admin->names[n]))
 			return admin->err.rc;
 	}
@@ -328,29 +370,28 @@ static int reboots_vouch(struct admin *admin, nodes_t answering, nodes_t *vouche
 static int nodes_look(struct admin *admin, nodes_t *silent)
 {
 	int rc = admin_look(admin);
-	struct err ignored;
 
-	left |= (nodes_t)keeper_leftovers(admin->cli->args[0], admin->self) & admin->nodes;
 	*silent = admin->nodes & ~node_bit(admin->self);
 	if (rc)
-		return rc == RC_UNREACHABLE ? others_knock(admin, *silent) : rc;
+		return rc == RC_UNREACHABLE ? others_knock(admin, *silent)
+						      ?: marks_look(admin, node_bit(admin->self))
+					    : rc;
 	if (member_is_true(admin->status, "quorate"))
 		return ADMIN_FAIL(admin, RC_STATE, "use holdfast package start",
 				  "this node has quorum");
 	if (absent_strangers_check(admin, admin->status))
 		return admin->err.rc;
-	/* This node needs no packaged. */
-	leftovers_ask(admin, admin->self, &ignored);
 	FOR_EACH_NODE (n, admin->nodes & ~node_bit(admin->self)) {
 		json_t *status = admin_status(admin, n);
 
-		rc = status ? answer_judge(admin, status) ?: claim_judge(admin, n) ?: leftovers_ask(admin, n, &admin->err) : 0;
+		rc = status ? answer_judge(admin, status) ?: claim_judge(admin, n) : 0;
 		*silent &= status ? ~node_bit(n) : UINT16_MAX;
 		json_decref(status);
 		if (rc)
 			return rc;
 	}
-	return admin_nodes_check(admin, admin->nodes & ~*silent);
+	return marks_look(admin, admin->nodes & ~*silent)
+		       ?: admin_nodes_check(admin, admin->nodes & ~*silent);
 }
 
 static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
@@ -401,7 +442,7 @@ static int glass_break(struct admin *admin)
 	const char *name = admin->cli->args[0];
 	struct keeper_report report;
 	char text[PACKAGE_TEXT_MAX];
-	nodes_t silent, vouched, rebooted;
+	nodes_t silent, vouched;
 
 	if (by_hand_begin(admin, &applied) || text_load(admin, name, text, &order) ||
 	    nodes_look(admin, &silent) || local_rivals_check(admin))
@@ -431,10 +472,9 @@ static int glass_break(struct admin *admin)
 	}
 	order.epoch = (uint64_t)member_number(admin->status, "epoch");
 	if (admin_consent(admin, "Take this risk?") || leftovers_vouch(admin) ||
-	    reboots_vouch(admin, admin->nodes & ~silent, &rebooted) ||
-	    absent_prove(admin, silent, &vouched))
+	    reboots_vouch(admin) || absent_prove(admin, silent, &vouched))
 		return admin->err.rc;
-	if (recorded_start(admin, silent, vouched | rebooted, text, &order) ||
+	if (recorded_start(admin, silent, vouched | unseen, text, &order) ||
 	    by_hand_await(admin, COPY_RUNNING))
 		return admin->err.rc;
 	admin_say(

@@ -211,6 +211,21 @@ glass_ready() {
 	[[ $refusal == *'a may run db'* ]]
 }
 
+@test "S11: a start by hand asks about the leftovers of a package that excludes it" {
+	printf '%s\n' '#!/bin/sh' '[ "$1" != stop ]' >stubborn
+	chmod 755 stubborn
+	package db 'priority 1' "external_script $PWD/stubborn"
+	runs_on a db
+	package trial 'auto_run no' 'dependency_name db' 'dependency_condition db = down' 'dependency_location all_nodes'
+	eventually test -e "$NODES/b/state/packages/trial.conf"
+	run ! on a holdfast package stop db
+	on a cmhaltcl -f || true
+	run on b holdfast package break-glass -y trial </dev/null
+	on a cmruncl
+	whole a b
+	[[ $output == *'may have left something on a'* ]]
+}
+
 @test "S12: a node has rebooted without its detached package: a start by hand needs a word, and is not forgotten for it" {
 	package db
 	runs_on a db

@@ -224,6 +224,19 @@ static void a_failed_stop_by_hand_counts_and_resets_nothing(void **state)
 	}
 }
 
+static void what_was_cleared_away_stops_nothing_when_its_node_joins(void **state)
+{
+	for (int was_told = 0; was_told < 2; was_told++) {
+		begin(state);
+		*copy = (struct copy){ .failure = was_told ? FAILURE_HALT : FAILURE_NONE };
+		flags->copies[B].state = COPY_RUNNING;
+		fact->is_by_hand = fact->has_leftovers = 1;
+		fact->halt_failure = FAILURE_HALT;
+		assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+		assert_int_equal(copy->has_leftovers, !was_told);
+	}
+}
+
 static void a_failed_halt_ends_a_move_in_maintenance_too(void **state)
 {
 	for (int is_maintained = 0; is_maintained < 2; is_maintained++) {
@@ -510,6 +523,7 @@ int main(void)
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
 		cmocka_unit_test_setup(a_node_that_joins_is_not_remembered, begin),
 		cmocka_unit_test_setup(unrest_ends_until_something_changes, begin),
+		cmocka_unit_test(what_was_cleared_away_stops_nothing_when_its_node_joins),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
