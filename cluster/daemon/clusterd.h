@@ -237,7 +237,7 @@ int log_failed(int rc, struct err *err);
  * names neither as a member nor as lost has ended altogether; this then tells how, if it was ever lost. */
 struct clusterd_proof proof_of(const struct clusterd *daemon, unsigned node);
 
-/* Does the log show that its power was cut for this very loss? No view has admitted it since, so it has run nothing. */
+/* Was its power cut for this very loss? No view has admitted it since, so it has run nothing. */
 int proof_was_cut(const struct clusterd *daemon, unsigned node);
 
 const char *proof_means_word(enum takeover_means means);

@@ -11,6 +11,7 @@
  * while this node stays a member, and the view keeps its arbiters.
  */
 #include "cluster/daemon/clusterd.h"
+#include "cluster/daemon/memory_io.h"
 #include "host/clock.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
@@ -74,24 +75,43 @@ static int has_disks_of_view(const struct clusterd *daemon)
 	return 2 * count > daemon->conf->disks_count;
 }
 
-static json_int_t watch_of(const struct clusterd *daemon)
+static uint64_t arbiters_sum(const struct view *view)
 {
-	uint64_t sum = daemon->lease.since;
+	uint64_t sum = 0;
 
 	for (unsigned a = 0; a < VIEW_ARBITERS_MAX; a++)
-		sum += daemon->view->settings.arbiters[a];
-	return (json_int_t)(sum & INT64_MAX);
+		sum += view->settings.arbiters[a];
+	return sum;
+}
+
+static json_int_t watch_of(const struct clusterd *daemon)
+{
+	return (json_int_t)((arbiters_sum(daemon->view) + daemon->lease.since) & INT64_MAX);
+}
+
+static nodes_t seen_nodes(const struct clusterd *daemon)
+{
+	return locks.watch == watch_of(daemon) ? (nodes_t)member_number(locks.answer, "seen") : 0;
+}
+
+/* S12: the view may return to a former disk, which has old records of all nodes. */
+static void news(struct clusterd *daemon, const struct dispatch_news *it)
+{
+	struct memory *memory = daemon->memory;
+
+	if (it->kind != DISPATCH_VIEW)
+		return;
+	if (memory->arbiters && memory->arbiters != arbiters_sum(it->view))
+		memory->unseen = daemon->conf->node_set;
+	memory->arbiters = arbiters_sum(it->view);
 }
 
 /* Why no command may start; NULL: one may. */
 static json_t *closed_json(const struct clusterd *daemon)
 {
 	const struct view *view = daemon->view;
-	const nodes_t unfound = view->lost & ~member_number(locks.answer, "found");
-	const json_int_t seen = locks.watch == watch_of(daemon)
-					? member_number(locks.answer, "seen")
-					: 0;
-	const nodes_t unseen = (view->members | unfound) & ~seen;
+	const nodes_t found = member_number(locks.answer, "found") & ~daemon->memory->unseen;
+	const nodes_t unseen = (view->members | (view->lost & ~found)) & ~seen_nodes(daemon);
 	struct clusterd_list list;
 
 	if (stop_reason(daemon))
@@ -172,6 +192,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	json_decref(locks.answer);
 	locks.answer = json_deep_copy(answer);
 	locks.watch = member_number(locks.told, "watch");
+	daemon->memory->unseen &= ~seen_nodes(daemon);
 	daemon->is_ejected |= member_is_true(answer, "ejected");
 	if (!member_is_true(locks.told, "attached") &&
 	    json_is_false(json_object_get(answer, "resting")))
@@ -324,6 +345,7 @@ static const struct clusterd_op ops[] = {
 const struct clusterd_part locks_part = {
 	.ops = ops,
 	.begin = begin,
+	.news = news,
 	.tick = tick,
 	.changed = view_tell,
 	.event = event_note,

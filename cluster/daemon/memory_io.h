@@ -2,7 +2,7 @@
  *
  * memory_io.h - what the next clusterd of this boot must know, however this one ends.
  *
- * Callers: node_io.c and lease_io.c. It is a small file beside the socket, mapped into memory. So a change costs no
+ * Callers: the parts of cluster/daemon. It is a small file beside the socket, mapped into memory. So a change costs no
  * system call, cannot fail, and outlives kill -9. The lock on the file keeps a second clusterd away.
  */
 #ifndef HOLDFAST_MEMORY_IO_H
@@ -30,6 +30,10 @@ struct memory {
 	uint32_t flushed;		 /* as in struct member_io */
 	/* A member of this boot has halted in order while it was not lost, and no incarnation has been a member since. */
 	uint8_t has_halted_clean;
+	/* The node's power was cut, and each view since, up to this one, has it lost and no member. 0: not so. */
+	uint64_t cut_until[VIEW_SLOTS];
+	uint64_t arbiters; /* the sum of their identities in the last view */
+	nodes_t unseen;	   /* lockd has not seen these write since that sum has changed */
 };
 
 /* RC_BUSY: another clusterd runs. The memory stays until the process ends. */

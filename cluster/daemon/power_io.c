@@ -121,8 +121,7 @@ static void changed(struct clusterd *daemon)
 		if (!is_wanted(daemon, n))
 			node_fence_done(daemon, &cut->ask, PROOF_NONE, "it is no longer wanted");
 		else if (proof_was_cut(daemon, n))
-			off_tell(cut, 1,
-				 "the log shows that this was done, and it has not joined since");
+			off_tell(cut, 1, "that was done before, and it has not joined since");
 		else if (child_begin(cut, "off", cut->ask.expires, off_done, &err))
 			node_fence_done(daemon, &cut->ask, PROOF_NONE, err.text);
 		else

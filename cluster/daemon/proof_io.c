@@ -5,6 +5,7 @@
 #include "cluster/daemon/proof_io.h"
 
 #include "base/text.h"
+#include "cluster/daemon/memory_io.h"
 
 enum { RESOURCES = 3, ENTRY_BYTES = 8 + 1 + RESOURCES };
 
@@ -25,12 +26,11 @@ static const struct {
 };
 
 static struct loss {
-	uint64_t epoch; /* the last view that we saw name it as lost */
-	int is_open;	/* that is the present one */
-	unsigned told;	/* resources */
-	uint32_t spare; /* the incarnation that is a member meanwhile; 0: none */
-	uint64_t
-		out_since; /* we saw each view from this one on name it as lost and no member; 0: not the last */
+	uint64_t epoch;	    /* the last view that we saw name it as lost */
+	int is_open;	    /* that is the present one */
+	unsigned told;	    /* resources */
+	uint32_t spare;	    /* the incarnation that is a member meanwhile; 0: none */
+	uint64_t out_since; /* each view from this one on has it lost and no member */
 	/* The coordinator's. */
 	int is_unlogged;
 	struct clusterd_proof own;
@@ -42,16 +42,42 @@ const char *proof_means_word(enum takeover_means means)
 	return means_words[means].word;
 }
 
+/* ---- one cut for each loss ---- */
+
+static int is_out(const struct view *view, unsigned node)
+{
+	return nodes_have(view->lost & ~view->members, node);
+}
+
+static void cut_note(const struct clusterd *daemon, unsigned node, uint64_t epoch)
+{
+	if (epoch == daemon->view->epoch && is_out(daemon->view, node))
+		daemon->memory->cut_until[node] = epoch;
+}
+
+/* S1: in a view that this node has missed, the other may have been a member. */
+static void cut_follow(const struct clusterd *daemon, const struct view *view, unsigned node)
+{
+	uint64_t *until = &daemon->memory->cut_until[node];
+
+	*until = *until && is_out(view, node) && view->epoch - *until <= 1 ? view->epoch : 0;
+}
+
+int proof_was_cut(const struct clusterd *daemon, unsigned node)
+{
+	return daemon->memory->cut_until[node] == daemon->view->epoch;
+}
+
 /* ---- the log ---- */
 
-static struct clusterd_proof logged(const struct clusterd *daemon, unsigned node, uint64_t until)
+static struct clusterd_proof logged(const struct clusterd *daemon, unsigned node)
 {
 	const char *name = clusterd_name(daemon, node);
 	struct clusterd_proof proof = { 0 };
 	struct log_entry entry;
 	struct bytes_in in;
 
-	if (!log_get_until(daemon, KEY_PROOFS + node, until, &entry) || entry.bytes < ENTRY_BYTES)
+	if (!log_get(daemon, KEY_PROOFS + node, &entry) || entry.bytes < ENTRY_BYTES)
 		return proof;
 	/* S12: the number may have been a removed node's. An earlier version wrote no name. */
 	if (entry.bytes > ENTRY_BYTES &&
@@ -87,8 +113,7 @@ static int own_log(struct clusterd *daemon, unsigned node)
 struct clusterd_proof proof_of(const struct clusterd *daemon, unsigned node)
 {
 	const struct loss *loss = &losses[node];
-	struct clusterd_proof proof = logged(daemon, node, daemon->node.log.log.committed),
-			      none = { 0 };
+	struct clusterd_proof proof = logged(daemon, node), none = { 0 };
 
 	if (nodes_have(daemon->view->lost, node))
 		return proof.epoch == daemon->view->epoch ? proof : none;
@@ -96,16 +121,6 @@ struct clusterd_proof proof_of(const struct clusterd *daemon, unsigned node)
 	if (loss->own.resources == TAKEOVER_ALL)
 		return loss->own;
 	return proof.epoch >= loss->epoch ? proof : none;
-}
-
-/* After a restart nothing is known to be committed. But the cut has happened, and its proof goes through the log again. */
-int proof_was_cut(const struct clusterd *daemon, unsigned node)
-{
-	const struct clusterd_proof proof = logged(daemon, node, UINT64_MAX);
-
-	return losses[node].out_since && proof.epoch >= losses[node].out_since &&
-	       proof.resources == TAKEOVER_ALL &&
-	       proof.means[__builtin_ctz(TAKEOVER_PROCESSES)] == TAKEOVER_POWER;
 }
 
 static void own_add(struct loss *loss, uint64_t epoch, enum takeover_means means,
@@ -125,15 +140,16 @@ static void view_learned(const struct clusterd *daemon, const struct view *view,
 	    is_declared = nodes_have(view->declared_off, node);
 	struct loss *loss = &losses[node];
 
+	cut_follow(daemon, view, node);
 	if ((is_lost || is_declared) && !loss->is_open)
 		*loss = (struct loss){ 0 };
 	/* S5: that one may have run things too. So the proofs begin anew, and what was told is of another loss. */
 	if (is_lost && loss->spare != view->incarnations[node])
 		loss->told = 0;
 	loss->spare = view->incarnations[node];
-	if (!is_lost || nodes_have(view->members, node))
-		loss->out_since = 0;
-	else if (!loss->out_since || view->epoch != loss->epoch + 1)
+	if (!is_out(view, node))
+		loss->out_since = view->epoch + 1;
+	else if (view->epoch != loss->epoch + 1)
 		loss->out_since = view->epoch;
 	if (is_lost || is_declared)
 		loss->epoch = view->epoch;
@@ -167,6 +183,10 @@ static void proof_tell(struct clusterd *daemon, unsigned node)
 	const char *name = clusterd_name(daemon, node);
 	struct loss *loss = &losses[node];
 
+	/* This node may be the next coordinator. */
+	if (proof.resources & TAKEOVER_PROCESSES &&
+	    proof.means[__builtin_ctz(TAKEOVER_PROCESSES)] == TAKEOVER_POWER)
+		cut_note(daemon, node, proof.epoch);
 	for (unsigned means = 0; means < TAKEOVER_MEANS && proof.resources & ~loss->told; means++) {
 		json_t *resources = json_array();
 
@@ -227,6 +247,9 @@ void proof_answered(struct clusterd *daemon, const struct takeover_action *ask,
 	char *text = losses[ask->node].why[ask->means];
 	unsigned failures = ask->failures + 1;
 
+	if (proof == PROOF_PROVEN && ask->means == TAKEOVER_POWER &&
+	    ask->epoch >= losses[ask->node].out_since)
+		cut_note(daemon, ask->node, daemon->view->epoch);
 	if (!why)
 		why = proof == PROOF_PROVEN ? "done" : "no proof";
 	text_clean(text, sizeof losses[0].why[0], why, strlen(why));

@@ -127,13 +127,22 @@ static int may_commands_stay(struct lockd *lockd, const struct cluster_file *nex
 	return 1;
 }
 
-/* Without its key the next lockd would end at once. */
-static int key_is_readable(const struct lockd *lockd)
+static const char *super_path(const struct lockd *lockd, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s/lockd-%u.super", lockd->options.run_dir, lockd->options.node);
+	return path;
+}
+
+/* Without its key, or with a run folder that is open to others, the next lockd would end at once. */
+static int heir_would_start(const struct lockd *lockd)
 {
 	static int was_told;
 	struct cluster_key key = { 0 };
 	struct err err;
-	const int rc = cluster_key_read(lockd->options.key_file, &key, &err);
+	char path[PATH_MAX];
+	const int rc = cluster_key_read(lockd->options.key_file, &key, &err)
+			       ?: trust_check(super_path(lockd, path), TRUST_FILE, &err) ==
+					  RC_CONFIG;
 
 	cluster_key_wipe(&key);
 	if (rc && !was_told)
@@ -162,7 +171,7 @@ static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 		lockd_stop(lockd, rc ? err.text : "the cluster file names other disks");
 	} else if (is_same(&applied->conf, &next->conf)) {
 		/* Nothing of it concerns lockd. */
-	} else if (key_is_readable(lockd)) {
+	} else if (heir_would_start(lockd)) {
 		daemon_log(DAEMON_INFO, "restarting: the cluster file has changed");
 		lockd->is_restarting = lockd->is_ended = 1;
 	} else {
@@ -184,25 +193,31 @@ static void say_run(struct rpc_call *call)
 
 /* ---- the superblock, for the next lockd of this boot ---- */
 
-static const char *super_path(const struct lockd *lockd, char path[PATH_MAX])
+int lockd_cluster_super_keep(const struct lockd *lockd, struct err *err)
 {
-	snprintf(path, PATH_MAX, "%s/lockd-%u.super", lockd->options.run_dir, lockd->options.node);
-	return path;
-}
-
-static int super_keep(struct lockd *lockd, struct err *err)
-{
+	static int is_kept;
 	char path[PATH_MAX];
 	unsigned d = 0;
 
-	(void)err;
 	while (d < lockd->disks_count && !lockd->disks[d].is_known)
 		d++;
-	if (applied && d < lockd->disks_count &&
-	    file_replace(super_path(lockd, path), (const char *)lockd->disks[d].area.block,
-			 RECORD_BYTES))
-		daemon_log(DAEMON_WARN, "%s: %s; the next lockd needs its disks to start", path,
-			   strerror(errno));
+	if (!applied || d == lockd->disks_count ||
+	    (is_kept && access(super_path(lockd, path), F_OK) == 0))
+		return 0;
+	is_kept = file_replace(super_path(lockd, path), (const char *)lockd->disks[d].area.block,
+			       RECORD_BYTES) == 0;
+	return is_kept ? 0
+		       : err_set(err, RC_INTERNAL, "make room there", "%s: %s", path,
+				 strerror(errno));
+}
+
+static int begin(struct lockd *lockd, struct err *err)
+{
+	struct err why;
+
+	(void)err;
+	if (lockd_cluster_super_keep(lockd, &why))
+		daemon_log(DAEMON_WARN, "%s; no lock is taken until that is mended", why.text);
 	return 0;
 }
 
@@ -233,7 +248,7 @@ static const struct lockd_op ops[] = { { .name = "say", .run = say_run }, { .nam
 const struct lockd_part lockd_cluster_part = {
 	.name = "cluster",
 	.ops = ops,
-	.begin = super_keep,
+	.begin = begin,
 	.lease = file_look,
 	.end = super_forget,
 };

@@ -21,4 +21,7 @@ int lockd_cluster_read(struct lockd_options *options, struct err *err);
  * finds such disks it ends those commands, and then restarts. */
 int lockd_cluster_disks_open(struct lockd *lockd, struct err *err);
 
+/* See that this superblock is there, before a lock is taken (S11). 0 without --cluster; RC_INTERNAL. */
+int lockd_cluster_super_keep(const struct lockd *lockd, struct err *err);
+
 #endif

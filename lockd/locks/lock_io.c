@@ -20,6 +20,7 @@
 #include "base/text.h"
 #include "host/clock.h"
 #include "host/json.h"
+#include "lockd/daemon/lockd_cluster_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_off_io.h"
 #include "lockd/daemon/lockd_parts.h"
@@ -192,7 +193,8 @@ static void claim_do(struct lockd_locks *locks, const struct lock_action *action
 		lockd_heartbeat_event(locks->lockd,
 				      &(struct hb_event){ .kind = HB_EVENT_TAKEOVER });
 	if (action->value->kind == LOCK_HELD && !ask->is_resting) {
-		int rc = lockd_rest_begin(locks->lockd, &err);
+		int rc = lockd_cluster_super_keep(locks->lockd, &err)
+				 ?: lockd_rest_begin(locks->lockd, &err);
 
 		if (rc) {
 			ask->disk = err;

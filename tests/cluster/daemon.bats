@@ -152,9 +152,7 @@ start_stuck() {
 	chmod 777 "$NODES/b/run"
 	nodes signal USR1 b clusterd
 	eventually grep 'b: .*others may write to this folder' "$NODES/log"
-	chmod 755 "$NODES/b/run"
 	await b .quorate
-	run ! grep 'clusterd has ended with status 2' "$NODES/log"
 }
 
 @test "a restart of lockd waits for its own files, and it serves meanwhile" {

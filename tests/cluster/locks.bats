@@ -286,6 +286,7 @@ disk_renew() {
 
 @test "S11: a lockd that starts on a new lock disk first ends what the former one has left" {
 	cluster 2
+	eventually rm "$NODES/b/run/lockd-2.super"
 	on b holdfast lock run web -- sh -c 'setsid -f flock running sh -c ": >began; exec sleep 600"; exec sleep 600' \
 		>/dev/null 2>&1 3>&- &
 	clients+=($!)
@@ -304,13 +305,16 @@ disk_renew() {
 	on b holdfast lock run web -- true
 	on b cmhaltnode
 	disk_renew
-	for node in a c; do nodes stop "$node" lockd && nodes start "$node" lockd; done
+	for node in a c; do nodes restart "$node" lockd; done
 	holds c web
 	on b cmrunnode
 	await a '.replicas == ["a", "b", "c"]'
 	on a cmhaltnode
 	eventually lockd_is b '.view | tostring | contains("shows no lockd of c")'
 	runs c web
+	nodes cut b c
+	holds b web
+	grep -m 1 -E 'b: .*(proven of c.*all that it had|lock web: taken)' <(sed -n '/lost: c/,$p' "$NODES/log") | grep proven
 }
 
 @test "S12: a removed node leaves no proof to its number, and after its override no lock is taken beside it" {

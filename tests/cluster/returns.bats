@@ -156,7 +156,7 @@ b_is_copied() {
 	undisturbed b
 }
 
-cuts_are() { [ "$(grep 'cutting the power of b: ' "$NODES/log" | grep -vc 'the log shows')" = "$1" ]; }
+cuts_are() { [ "$(grep 'cutting the power of b: ' "$NODES/log" | grep -c 'read back')" = "$1" ]; }
 
 @test "power is cut once for each loss, also if the coordinator restarts" {
 	cluster 2 --bmc --watchdog none --set 'IO_DRAIN_TIME 4s' --set 'MEMBER_TIMEOUT 3s' --set 'POWER_ON_AFTER_FENCE no'
@@ -166,10 +166,10 @@ cuts_are() { [ "$(grep 'cutting the power of b: ' "$NODES/log" | grep -vc 'the l
 	await a '.replicas == ["a", "b"] and .arbiters[0].state == "up"'
 	nodes power off b
 	eventually cuts_are 2
-	# Within the drain: the next clusterd inherits the loss, and keeps it open for long.
+	# Within the drain, so each clusterd inherits the loss.
 	nodes restart a clusterd
-	await a '.nodes[1].proof.processes == "power"'
-	nodes is a '.lost == ["b"]' || skip "the restart came too late"
+	await a .quorate
 	nodes restart a clusterd
-	eventually grep 'cutting the power of b: the log shows' "$NODES/log"
+	await a '.lost == [] or .nodes[1].proof.processes == "power"'
+	cuts_are 2
 }

@@ -17,6 +17,7 @@
 #include <cmocka.h>
 
 #include "host/clock.h"
+#include "lockd/daemon/lockd_cluster_io.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 #include "lockd/daemon/lockd_off_io.h"
@@ -85,6 +86,12 @@ mono_t lockd_lease_until(const struct lockd *of)
 {
 	(void)of;
 	return lease_until;
+}
+
+int lockd_cluster_super_keep(const struct lockd *daemon, struct err *err)
+{
+	(void)daemon, (void)err;
+	return 0;
 }
 
 int lockd_rest_begin(struct lockd *of, struct err *err)
