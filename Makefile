@@ -518,8 +518,9 @@ $(UNIT_FILE): watchdog/watchdogd.service.in FORCE
 $(LOCKD_UNIT_FILE): lockd/daemon/lockd.service.in FORCE
 $(FENCE_TEST_UNITS): $(B)/%: cli/fence/%.in FORCE
 
-NODE_UNITS := $(B)/clusterd.service $(B)/packaged.service $(B)/holdfast-pre.target
+NODE_UNITS := $(B)/clusterd.service $(B)/packaged.service $(B)/holdfast-handover.service $(B)/holdfast-pre.target
 $(B)/packaged.service: failover/daemon/packaged.service.in FORCE
+$(B)/holdfast-handover.service: failover/daemon/holdfast-handover.service.in FORCE
 $(B)/clusterd.service: cluster/daemon/clusterd.service.in FORCE
 $(B)/holdfast-pre.target: lockd/daemon/holdfast-pre.target.in FORCE
 

@@ -471,12 +471,24 @@ static int failure_reset(const char *name, struct err *err)
 	return 0;
 }
 
+/* At a shutdown systemd has queued the unit's stop behind holdfast-handover.service, which waits for us. */
+static const char *stop_option(void)
+{
+	const char *const argv[] = { "systemctl", "is-system-running", NULL };
+	char state[32] = "";
+	struct err ignored;
+
+	keeper_run(argv, state, sizeof state, &ignored);
+	return strcmp(state, "stopping\n") == 0 ? "--job-mode=ignore-dependencies"
+						: "--no-ask-password";
+}
+
 static int name_stop(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 	mono_t until;
 
-	systemctl("stop", "--no-ask-password", name, NULL, err);
+	systemctl("stop", stop_option(), name, NULL, err);
 	/* Else hundreds that were killed would fill the answer. */
 	if (strchr(name, '*'))
 		systemctl("reset-failed", "--quiet", name, NULL, err);

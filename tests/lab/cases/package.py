@@ -26,6 +26,10 @@ unit_start_timeout 240
 unit_halt_timeout 240
 unit_monitor_interval 60
 unit_monitor_timeout 240
+systemd_unit user.service
+unit_start_timeout 240
+unit_halt_timeout 240
+unit_monitor_timeout 240
 """
 FILES = {
     "/etc/db.conf": PACKAGE,
@@ -38,6 +42,10 @@ FILES = {
     f"{service_manager.UNITS}/rows.service":
         "[Service]\nWorkingDirectory=/srv/db\n"
         "ExecStart=/bin/sh -c 'echo work begins >/dev/mark; exec nc -ll -p 7000 -e /bin/row'\n",
+    # Only the package says that it needs rows.service.
+    f"{service_manager.UNITS}/user.service":
+        "[Unit]\nAfter=multi-user.target\n[Service]\nExecStart=/bin/sleep 10000\n"
+        "ExecStop=/bin/sh -c 'echo its user finds rows $$(systemctl is-active rows) >/dev/mark'\n",
     "/bin/row": """#!/bin/sh
 read -r row || exit
 if echo $row >>rows && sync rows; then echo stored $row on $HOSTNAME; else echo work fails >/dev/mark; fi
@@ -129,5 +137,6 @@ def detached(lab):
     pair.check_undisturbed("a live detach")
     b.start("systemctl start --no-block poweroff.target", name="poweroff")
     b.wait_down(by="poweroff", within=PATIENCE)
+    lab.check("its user finds rows active" in [line.text for line in b.marks], "the units stop in the order of the package")
     pair.check_rows()
     lab.check(not pair.status(pair.a)["nodes"][1].get("proof"), "b has left, and was never lost")
