@@ -402,7 +402,7 @@ static int unmount_barred(const struct mounts *mounts, const struct mount *mount
 	close(pair[1]);
 	stands = becomes_readable(pair[0], UNMOUNT_MS) && read(pair[0], &byte, 1) == 1;
 	if (!is_again)
-		daemon_log(DAEMON_WARN, "%s: is still in use; new users %s kept out", mount->point,
+		daemon_log(DAEMON_WARN, "%s: stays busy; new users %s kept out", mount->point,
 			   stands ? "are" : "cannot be");
 	if (stands)
 		mounts_users_drain(mounts, search, child);

@@ -27,10 +27,12 @@
 #include "host/device.h"
 #include "host/file.h"
 #include "host/mounts_parts.h"
+#include "host/process.h"
 
 enum {
 	MAPS_MS = 200,
 	LOOK_MS = 5,
+	STUCK_MS = 100,
 	REACTION_MS = 500, /* for a killed process to end, or a path to be looked up */
 	SEARCH_MS = 250,   /* a longer search goes on beside the next ones */
 	SEARCH_PATIENCE_MS = 20000,
@@ -193,18 +195,13 @@ static int uses_openly(const struct mounts *mounts, pid_t pid)
 	return stands_in(mounts, pid) || has_open(mounts, pid, is_open_there);
 }
 
-/* Does it sleep in a function of the kernel with this in its name? */
-static int sleeps_in(pid_t thread, const char *part)
+static int sleeps_for_fifo(pid_t thread)
 {
 	char path[64], function[64];
 
 	snprintf(path, sizeof path, "/proc/%d/wchan", (int)thread);
-	return file_read(path, function, sizeof function) > 0 && strstr(function, part);
-}
-
-static int sleeps_for_fifo(pid_t thread)
-{
-	return sleeps_in(thread, "wait_for_partner") || sleeps_in(thread, "fifo_open");
+	return file_read(path, function, sizeof function) > 0 &&
+	       (strstr(function, "wait_for_partner") || strstr(function, "fifo_open"));
 }
 
 /* For a child: look a path up from the root and the folder of a thread, for it may have absolute links. Returns O_PATH, or -1. */
@@ -253,10 +250,11 @@ static int argument_open(pid_t thread)
 }
 
 /* Who sleeps in the open of a FIFO holds its mount, and has no descriptor yet. His path leads to the mount, or into the
- * barrier. The second holds also if the FIFO was removed: the child then waits for a FUSE connection that is not set up. */
+ * barrier. The second holds also if the FIFO was removed: the child is stuck then. Any other path is in the cache. */
 static int thread_waits_to_open(const struct mounts *mounts, pid_t thread, int is_barred)
 {
-	int is_in_barrier = 0;
+	struct process process;
+	int stuck_ms = 0;
 	pid_t child;
 
 	if (!sleeps_for_fifo(thread))
@@ -266,10 +264,13 @@ static int thread_waits_to_open(const struct mounts *mounts, pid_t thread, int i
 		_exit(own_is_one(mounts, thread, argument_open(thread)));
 	if (child < 0)
 		return 0;
-	for (int ms = 0; ms < REACTION_MS && !is_in_barrier && !mounts_child_ends(child, LOOK_MS);
+	for (int ms = 0;
+	     ms < REACTION_MS && stuck_ms < STUCK_MS && !mounts_child_ends(child, LOOK_MS);
 	     ms += LOOK_MS)
-		is_in_barrier = is_barred && sleeps_in(child, "fuse_get_req");
-	return mounts_child_wait(child, 0) == 1 || is_in_barrier;
+		stuck_ms = process_look(child, &process) == 0 && process.state == 'D'
+				   ? stuck_ms + LOOK_MS
+				   : 0;
+	return mounts_child_wait(child, 0) == 1 || (is_barred && stuck_ms >= STUCK_MS);
 }
 
 static int waits_to_open(const struct mounts *mounts, pid_t pid, int is_barred)
