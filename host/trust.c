@@ -14,6 +14,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "host/file.h"
 
 enum { LINKS_MAX = 40, OWN_MAX = 32, INTERPRETERS_MAX = 5, HEAD_BYTES = 256 };
@@ -383,7 +384,18 @@ int trust_open(const char *path, enum trust kind, struct err *err)
 	return file_open(path, kind, O_RDONLY, err);
 }
 
-/* An interpreter may be a script in turn: execve(2). One that is missing is left to that call. */
+static int may_be_supplied_by_a_user(const char *missing)
+{
+	struct err ignored;
+	int is_foreign = 0;
+	const int folder = trust_folder_open(missing, 0, &is_foreign, &ignored);
+
+	if (folder >= 0)
+		close(folder);
+	return is_foreign;
+}
+
+/* An interpreter may be a script in turn: execve(2). One that is missing in root's folders is left to that call. */
 static int interpreters_check(const char *path, struct err *err)
 {
 	char head[HEAD_BYTES], interpreter[HEAD_BYTES];
@@ -398,11 +410,15 @@ static int interpreters_check(const char *path, struct err *err)
 		if (sscanf(head, "#! %255[^ \t]", interpreter) != 1)
 			break;
 		fd = file_open(interpreter, TRUST_PROGRAM, O_PATH, &why);
-		if (fd >= 0)
-			close(fd);
-		else if (why.rc == RC_CONFIG)
-			return err_set(err, RC_CONFIG, why.next, "%s: its interpreter: %s", path,
-				       why.text);
+		if (fd < 0 && why.rc != RC_CONFIG && !may_be_supplied_by_a_user(interpreter))
+			break;
+		if (fd < 0) {
+			text_clean(why.text, sizeof why.text, why.text, strlen(why.text));
+			return err_set(err, RC_CONFIG,
+				       why.next[0] ? why.next : "install it below folders of root",
+				       "%s: its interpreter %s", path, why.text);
+		}
+		close(fd);
 	}
 	return 0;
 }

@@ -32,7 +32,14 @@ struct outgoing {
 	int is_sent;
 };
 
+/* A stream of another node whose request is still to come. */
+struct idle {
+	struct stream *stream;
+	struct idle *next;
+};
+
 static struct {
+	struct idle *idle;
 	struct clusterd *daemon;
 	struct stream_listener *listeners[CLUSTER_HEARTBEATS_MAX];
 	int has_alarmed;
@@ -218,11 +225,32 @@ void remote_route(struct clusterd *daemon, const struct clusterd_op *op, struct 
 
 /* ---- being asked ---- */
 
+static void idle_add(struct stream *stream)
+{
+	struct idle *it = malloc(sizeof *it);
+
+	if (!it)
+		abort();
+	*it = (struct idle){ stream, remote.idle };
+	remote.idle = it;
+}
+
+static void idle_remove(const struct stream *stream)
+{
+	for (struct idle **link = &remote.idle, *it; (it = *link); link = &it->next)
+		if (it->stream == stream) {
+			*link = it->next;
+			free(it);
+			return;
+		}
+}
+
 static void incoming_end(struct stream *stream, const struct err *why)
 {
 	struct rpc_peer **peer = stream_context(stream);
 
 	(void)why;
+	idle_remove(stream);
 	if (peer) {
 		rpc_relay_end(*peer);
 		free(peer);
@@ -242,7 +270,7 @@ static const struct ring_key *key_of(const char *label)
 	return ring_find(clusterd_ring(), (uint32_t)strtoul(label, NULL, 16));
 }
 
-/* A stream may wait for as long as it likes, so its key may have been retired since it opened. */
+/* Its key may have been retired since the last tick. */
 static void incoming_heard(struct stream *stream, const uint8_t *data, size_t bytes)
 {
 	struct rpc_peer **peer;
@@ -251,6 +279,7 @@ static void incoming_heard(struct stream *stream, const uint8_t *data, size_t by
 		incoming_end(stream, NULL);
 		return;
 	}
+	idle_remove(stream);
 	peer = malloc(sizeof(struct rpc_peer *));
 	if (!peer)
 		abort();
@@ -278,6 +307,7 @@ static void tick(struct clusterd *daemon, mono_t now)
 		.purpose = STREAM_COMMANDS,
 		.version = RPC_VERSION,
 		.message_max = STREAM_MESSAGE_MAX,
+		.opened = idle_add,
 		.message = incoming_heard,
 		.ended = incoming_end,
 		.key = key_find,
@@ -287,6 +317,11 @@ static void tick(struct clusterd *daemon, mono_t now)
 	struct err err = { 0 };
 
 	(void)now;
+	for (struct idle *it = remote.idle, *next; it; it = next) {
+		next = it->next;
+		if (!key_of(stream_label(it->stream)))
+			incoming_end(it->stream, NULL);
+	}
 	for (unsigned i = 0; i < conf->heartbeats_count; i++)
 		if (!remote.listeners[i])
 			stream_listen(&remote.listeners[i], &daemon->loop, &service,

@@ -148,8 +148,11 @@ waiters_are() { [ "$(inside ps -u nobody -o wchan:32= | grep -cE 'wait_for_partn
 		/usr/bin/python3 -Sc "import ctypes; ctypes.CDLL(None).creat(b\"$0/made\", 0)" &' "$R" "$U" >/dev/null 2>&1
 	eventually waiters_are 3
 	as_user rm "$R/removed"
+	# It meets the barrier first.
+	as_user bash -c 'while [ ! -e "$1/end" ]; do [ -e "$0/other" ]; done &' "$R" "$U" >/dev/null 2>&1
 	ask tell halted
 	await '@(halted|blocked)*'
+	inside touch "$U/end"
 	run ! inside grep " $R " /proc/self/mountinfo
 	as_user timeout 60 tee "$U/fifo" <<<message
 	eventually inside grep message "$U/got"
@@ -323,6 +326,10 @@ waiters_are() { [ "$(inside ps -u nobody -o wchan:32= | grep -cE 'wait_for_partn
 	install /dev/stdin "$T/hook" <<<"#! $U/python -u"
 	run -1 validate "external_script $T/hook"
 	[[ $output == *"its interpreter"*"another user"* ]]
+	inside chmod 1777 "$R"
+	install /dev/stdin "$T/hook" <<<"#!$R/missing/python"
+	run -1 validate "run_script $T/hook" "halt_script $T/hook"
+	[[ $output == *"its interpreter"*"No such file"* ]]
 }
 
 @test "a service that makes its log as large as can be does not fail root's halt script" {
