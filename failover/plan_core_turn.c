@@ -137,18 +137,6 @@ static enum turn_action attaching_report(struct copy *copy, const struct turn_fa
 		       : TURN_NOTHING;
 }
 
-/* Another node has told the log what a stop by hand has left here. The admin has cleared that away, and started the package. */
-static int was_cleared(const struct package_state *state, const struct copy *copy)
-{
-	if (copy->failure != FAILURE_HALT || copy->has_leftovers)
-		return 0;
-	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
-		if (state->copies[n].state >= COPY_STARTING &&
-		    state->copies[n].state <= COPY_DEMOTING)
-			return 1;
-	return 0;
-}
-
 static enum turn_action own_report(struct plan_world *world, const struct turn *turn, unsigned p)
 {
 	const struct package *package = world->packages[p];
@@ -158,8 +146,7 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	const int is_counted = copy->state >= COPY_FAILING && copy->state <= COPY_BLOCKED &&
 			       copy->failure == fact->failure;
 	/* The log may never have heard of a copy that ran by hand. */
-	const int has_ended = !fact->state &&
-			      (copy->state || (fact->is_by_hand && !was_cleared(state, copy)));
+	const int has_ended = !fact->state && (copy->state || fact->is_by_hand);
 
 	copy->lacks = fact->lacks;
 	copy->can_promote = fact->can_promote;

@@ -345,8 +345,9 @@ static int leftovers_vouch(struct admin *admin)
 			return ADMIN_FAIL(
 				admin, RC_CANCELLED,
 				"clear it away, and then type that node's name and \"is clear\"",
-				"package %s may have left something on %s", admin->cli->args[0],
-				admin->names[n]);
+				"package %s, or one that excludes it, may have left something on "
+				"%s",
+				admin->cli->args[0], admin->names[n]);
 		cleared |= node_bit(n);
 	}
 	return 0;
@@ -397,6 +398,7 @@ static int nodes_look(struct admin *admin, nodes_t *silent)
 static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 			 const struct keeper_order *order)
 {
+	const nodes_t vouched = unseen;
 	nodes_t silent_now;
 
 	/* A human may take long, so all is looked at again. */
@@ -405,6 +407,10 @@ static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 	if (silent_now & ~silent)
 		return ADMIN_FAIL(admin, RC_STATE, "try again", "%s has fallen silent meanwhile",
 				  ADMIN_NAMES(admin, silent_now & ~silent));
+	if (unseen & ~vouched)
+		return ADMIN_FAIL(admin, RC_STATE, "try again",
+				  "%s is back without a detached copy meanwhile",
+				  ADMIN_NAMES(admin, unseen & ~vouched));
 	if (left & ~cleared)
 		return ADMIN_FAIL(admin, RC_STATE, "try again", "a stop has failed on %s meanwhile",
 				  ADMIN_NAMES(admin, left & ~cleared));

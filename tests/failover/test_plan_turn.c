@@ -224,16 +224,16 @@ static void a_failed_stop_by_hand_counts_and_resets_nothing(void **state)
 	}
 }
 
-static void what_was_cleared_away_stops_nothing_when_its_node_joins(void **state)
+static void an_old_failure_hides_no_failed_stop_by_hand(void **state)
 {
-	for (int was_told = 0; was_told < 2; was_told++) {
+	for (int had_failed = 0; had_failed < 2; had_failed++) {
 		begin(state);
-		*copy = (struct copy){ .failure = was_told ? FAILURE_HALT : FAILURE_NONE };
+		*copy = (struct copy){ .failure = had_failed ? FAILURE_HALT : FAILURE_NONE };
 		flags->copies[B].state = COPY_RUNNING;
 		fact->is_by_hand = fact->has_leftovers = 1;
 		fact->halt_failure = FAILURE_HALT;
 		assert_int_equal(report(COPY_HALTED), TURN_FORGET);
-		assert_int_equal(copy->has_leftovers, !was_told);
+		assert_true(copy->has_leftovers);
 	}
 }
 
@@ -523,7 +523,7 @@ int main(void)
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
 		cmocka_unit_test_setup(a_node_that_joins_is_not_remembered, begin),
 		cmocka_unit_test_setup(unrest_ends_until_something_changes, begin),
-		cmocka_unit_test(what_was_cleared_away_stops_nothing_when_its_node_joins),
+		cmocka_unit_test(an_old_failure_hides_no_failed_stop_by_hand),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
