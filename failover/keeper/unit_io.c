@@ -14,7 +14,9 @@
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
 
-enum { ANSWER_MS = 3000, EMPTY_MS = 3000, AGAIN_MS = 50 };
+enum { ANSWER_MS = 3000, EMPTY_MS = 3000, AGAIN_MS = 50, HALT_MS = 30000 };
+
+#define OUT_OF_TURN "--job-mode=ignore-dependencies"
 
 static int systemctl(const char *verb, const char *option, const char *name, char *out,
 		     struct err *err)
@@ -337,13 +339,33 @@ static int permits_withdraw(const struct keeper *keeper, const struct resource *
 	return 0;
 }
 
+static int is_shutting_down(void)
+{
+	const char *const argv[] = { "systemctl", "is-system-running", NULL };
+	char state[32] = "";
+	struct err ignored;
+
+	keeper_run(argv, state, sizeof state, &ignored);
+	return strcmp(state, "stopping\n") == 0;
+}
+
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
+	struct err ignored;
+	int rc;
+
 	if (unit_validate(keeper, unit, err) || undo_watch(unit->name, err))
 		return RC_UNSUPPORTED;
-	return permits_give(keeper, unit, err) ?: triggers_start(keeper, unit, err)
-		       ?: systemctl("start", "--no-ask-password", unit->name, NULL, err)
-		       ?: unit_check(keeper, unit, err);
+	/* By its order it would wait for all units that are starting, and a shutdown would pass it by. */
+	if (!unit_is_seen_active("holdfast-handover"))
+		systemctl("start", OUT_OF_TURN, "holdfast-handover.service", NULL, &ignored);
+	rc = permits_give(keeper, unit, err) ?: triggers_start(keeper, unit, err)
+		     ?: systemctl("start", "--no-ask-password", unit->name, NULL, err)
+		     ?: unit_check(keeper, unit, err);
+	/* A shutdown cancels each start. That is no failure: the halt of the node is on its way, and ends this call. */
+	if (rc && is_shutting_down())
+		clock_sleep_until(mono_add_ms(clock_now(), HALT_MS));
+	return rc;
 }
 
 /* A stop keeps Restart= from bringing it back. But a unit that remains after its exit has done what only its ExecStop= undoes,
@@ -474,13 +496,7 @@ static int failure_reset(const char *name, struct err *err)
 /* At a shutdown systemd has queued the unit's stop behind holdfast-handover.service, which waits for us. */
 static const char *stop_option(void)
 {
-	const char *const argv[] = { "systemctl", "is-system-running", NULL };
-	char state[32] = "";
-	struct err ignored;
-
-	keeper_run(argv, state, sizeof state, &ignored);
-	return strcmp(state, "stopping\n") == 0 ? "--job-mode=ignore-dependencies"
-						: "--no-ask-password";
+	return is_shutting_down() ? OUT_OF_TURN : "--no-ask-password";
 }
 
 static int name_stop(const char *name, struct err *err)
