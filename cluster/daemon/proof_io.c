@@ -26,11 +26,11 @@ static const struct {
 };
 
 static struct loss {
+	uint64_t out_since; /* each view from this one on has it lost and no member */
 	uint64_t epoch;	    /* the last view that we saw name it as lost */
 	int is_open;	    /* that is the present one */
 	unsigned told;	    /* resources */
 	uint32_t spare;	    /* the incarnation that is a member meanwhile; 0: none */
-	uint64_t out_since; /* each view from this one on has it lost and no member */
 	/* The coordinator's. */
 	int is_unlogged;
 	struct clusterd_proof own;

@@ -318,9 +318,13 @@ static void tick(struct clusterd *daemon, mono_t now)
 
 	(void)now;
 	for (struct idle *it = remote.idle, *next; it; it = next) {
+		struct stream *stream = it->stream;
+
 		next = it->next;
-		if (!key_of(stream_label(it->stream)))
-			incoming_end(it->stream, NULL);
+		if (key_of(stream_label(stream)))
+			continue;
+		idle_remove(stream);
+		stream_abort(stream);
 	}
 	for (unsigned i = 0; i < conf->heartbeats_count; i++)
 		if (!remote.listeners[i])
