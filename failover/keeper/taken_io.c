@@ -1,0 +1,162 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * taken_io.c - the mark of a file system, and the end of its mounts; see taken_io.h.
+ */
+#include "failover/keeper/taken_io.h"
+
+#include <fcntl.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "failover/keeper/storage.h"
+#include "host/clock.h"
+#include "host/mount_point.h"
+#include "host/mounts.h"
+
+enum {
+	AGAIN_MS = 100,
+	GRACE_ROUNDS = 10,	/* between SIGTERM and SIGKILL */
+	KILL_ROUNDS = 30,	/* for each try */
+	PLAIN_ROUNDS = 5,	/* the first of them, without a barrier */
+	SUSPICIOUS_ROUNDS = 10, /* the last of all */
+	DETACHED_ROUNDS = 5,	/* the last of those */
+};
+
+/* ---- the mark ---- */
+
+int taken_read(const struct keeper *keeper, const struct resource *resource, struct taken *taken)
+{
+	char *rest = taken->text, *device;
+
+	storage_marked(keeper, resource, taken->text, sizeof taken->text);
+	device = strsep(&rest, "\n");
+	taken->number = strsep(&device, " ");
+	taken->sequence = device ? strtoull(device, &device, 10) : 0;
+	taken->origin = device ? (uint32_t)strtoul(device, NULL, 10) : 0;
+	taken->source = strsep(&rest, "\n");
+	taken->point = rest;
+	return rest != NULL;
+}
+
+int taken_write(const struct keeper *keeper, const struct resource *resource, const char *number,
+		uint32_t origin, const char *source, const char *point, struct err *err)
+{
+	char mark[3 * PATH_MAX];
+
+	snprintf(mark, sizeof mark, "%s %llu %u\n%s\n%s", number,
+		 number[0] ? (unsigned long long)device_sequence(number) : 0, origin, source,
+		 point);
+	return storage_mark(keeper, resource, mark, err);
+}
+
+/* S11: the name may be a link that is gone, or leads elsewhere by now. The number stays while a mount has the device. */
+int taken_may_be_used(const struct taken *taken)
+{
+	char number[DEVICE_NUMBER_BYTES], node[DEVICE_NODE_BYTES];
+	struct err ignored;
+
+	if (device_number(taken->source, number, &ignored) == 0 &&
+	    strcmp(number, taken->number) == 0)
+		return device_is_free(taken->source, &ignored) == RC_BUSY;
+	if (!taken->number[0] || device_is_gone(taken->number, taken->sequence))
+		return 0;
+	return device_node(taken->number, node) != 0 || device_is_free(node, &ignored) != 0;
+}
+
+int taken_is(const struct taken *taken, const struct mounted *mounted)
+{
+	const uint64_t sequence = taken->sequence ? device_sequence(taken->number) : 0;
+
+	if (!taken->origin)
+		return 1;
+	if (sequence && sequence != taken->sequence)
+		return 0;
+	return mounted->origin == taken->origin &&
+	       (!mounted->btrfs[0] || !taken->number[0] || mounted_is_of(mounted, taken->number));
+}
+
+/* ---- its end ---- */
+
+const struct mounted *taken_find(const struct taken *taken, const struct mounted *stack,
+				 size_t count)
+{
+	while (count--)
+		if (taken_is(taken, &stack[count]))
+			return &stack[count];
+	return NULL;
+}
+
+/* S11: without a device nothing tells of the copies in private mount namespaces, so they are looked for. */
+static int copies_end(const struct taken *taken, int signal, enum mounts_search search)
+{
+	const struct mounts_only only = { taken->point, taken->origin };
+
+	return taken->has_copies && only.origin && mounts_end("", &only, signal, search) > 0;
+}
+
+/* Try once to end its mounts. Returns 0 if there was nothing left to end. */
+static int remains_end(const struct taken *taken, int signal, enum mounts_search search)
+{
+	struct mounted stack[MOUNTED_MAX];
+	const struct mounted *own = taken_find(taken, stack, mounted_at(taken->point, stack));
+
+	if (taken_may_be_used(taken))
+		mounts_end(taken->number, NULL, signal, search);
+	else if (own && !taken->is_device_only)
+		mounts_end(own->number, &(struct mounts_only){ taken->point, own->origin }, signal,
+			   search);
+	else
+		return copies_end(taken, signal, search);
+	return 1;
+}
+
+/* A user can keep a copy of the mount in a namespace that has no process. */
+static void copies_detach(const struct taken *taken)
+{
+	struct mounted stack[MOUNTED_MAX];
+	int rc;
+
+	if (mounted_at(taken->point, stack))
+		return;
+	rc = mount_point_replace(taken->point);
+	if (rc)
+		keeper_say("%s: cannot be made anew, to detach it in other mount namespaces: %s; "
+			   "keep it empty, and the folder above it writable",
+			   taken->point, strerror(-rc));
+	else
+		keeper_say("%s: made anew, to detach it in other mount namespaces", taken->point);
+}
+
+int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err)
+{
+	const uint64_t rounds = GRACE_ROUNDS +
+				KILL_ROUNDS * ((uint64_t)keeper->package->umount_retries + 1);
+	enum mounts_search search = MOUNTS_OPEN;
+	const int log = log_open(O_WRONLY);
+	int signal = SIGTERM;
+
+	/* mounts_end() tells there whom it ends. */
+	dup2(log, STDERR_FILENO);
+	close(log);
+	for (uint64_t round = 0; remains_end(taken, signal, search); round += !mounts_late()) {
+		if (round == rounds)
+			return err_set(err, RC_BUSY,
+				       "look for an NFS export, a loop device or a swap file on it",
+				       "%.200s: stays in use", taken->point);
+		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
+		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
+		if (round + SUSPICIOUS_ROUNDS >= rounds)
+			search = MOUNTS_HIDDEN;
+		else if (signal)
+			search = round < GRACE_ROUNDS + PLAIN_ROUNDS ? MOUNTS_MAPPED
+								     : MOUNTS_COMING;
+		if (round + SUSPICIOUS_ROUNDS == rounds || round + DETACHED_ROUNDS == rounds)
+			mounts_searches_await();
+		if (round + DETACHED_ROUNDS == rounds)
+			copies_detach(taken);
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+	return 0;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * taken_io.h - what a package has mounted: its mark in the keeper's folder, and the end of all mounts of it (S11).
+ *
+ * Caller: file_system_io.c.
+ */
+#ifndef HOLDFAST_TAKEN_IO_H
+#define HOLDFAST_TAKEN_IO_H
+
+#include <limits.h>
+
+#include "failover/keeper/keeper.h"
+#include "host/mounted.h"
+
+/* The mark. A file system that has failed may not even tell where its directory is. */
+struct taken {
+	char text[PATH_MAX];
+	const char *number; /* of the block device; "": the source is none */
+	uint64_t sequence;  /* of its disk; 0: unknown */
+	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
+	const char *source, *point;
+	int is_device_only; /* no other mount on the point is the package's */
+	int has_copies;	    /* it has no device, and is not in memory */
+};
+
+/* Returns whether there is a mark. The two flags are the caller's, and stay. */
+int taken_read(const struct keeper *keeper, const struct resource *resource, struct taken *taken);
+
+int taken_write(const struct keeper *keeper, const struct resource *resource, const char *number,
+		uint32_t origin, const char *source, const char *point, struct err *err);
+
+/* Is its block device held by the kernel, or not known to be free? */
+int taken_may_be_used(const struct taken *taken);
+
+/* Is this a mount of it? */
+int taken_is(const struct taken *taken, const struct mounted *mounted);
+
+/* The topmost of these that is; NULL: none. */
+const struct mounted *taken_find(const struct taken *taken, const struct mounted *stack,
+				 size_t count);
+
+/* End all its mounts and their users, the mildest way first. RC_BUSY: it stays in use. */
+int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err);
+
+#endif
