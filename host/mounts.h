@@ -39,9 +39,20 @@ struct mounts_only {
 /* `number`: "8:16", as in sysfs; with `only` it may be "" for any.
  * `signal`: for processes that keep it from being unmounted, 0: none.
  * A slow search of one user's processes goes on in a child, which ends with the caller's thread.
- * `only` may be NULL. Returns how many mounts it has found; they may be gone now. */
+ * `only` may be NULL. Returns how many mounts it has found; they may be gone now.
+ * S1: a mount table that cannot be read counts as one. */
 size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
 		  enum mounts_search search);
+
+/* A mount that may have been detached, as by "umount -l". It lives on for its users, and is in no mount table. */
+struct mounts_detached {
+	const char *point;  /* where it was; for messages */
+	const char *number; /* of its file system */
+	long id;	    /* 0: any mount of that file system */
+};
+
+/* Signal its users. Returns whether there may have been one. Nothing keeps them from forking meanwhile. */
+int mounts_detached_end(const struct mounts_detached *detached, int signal);
 
 /* Before giving up: wait for those searches, 20 s at most. Returns whether there was one. */
 int mounts_searches_await(void);

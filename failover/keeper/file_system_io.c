@@ -174,9 +174,11 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 	else if (count && !taken_is(taken, top) &&
 		 is_renumbered(keeper, name, taken, top, source, number))
 		taken_write(keeper, resource, number, top->origin, source, taken->point, &ignored);
-	else
-		return count;
-	return taken_read(keeper, resource, taken) ? count : 0;
+	if (!count || !taken_read(keeper, resource, taken))
+		return 0;
+	if (taken_is(taken, top))
+		taken_see(keeper, resource, taken, top);
+	return count;
 }
 
 static int top_check(const struct taken *taken, const struct mounted *stack, size_t count,
@@ -373,6 +375,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 		return 0;
 	taken.has_copies = !taken.number[0] && !is_in_memory(resource->fs.type, taken.source);
 	if (count && taken_is(&taken, &stack[count - 1])) {
+		taken.present = stack[count - 1].id;
 		/* umount(8) would follow a link that a user has just put there. taken_end() does not. */
 		if (!is_exposed(taken.point))
 			umount_run(resource, taken.point, &ignored);

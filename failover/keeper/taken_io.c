@@ -16,6 +16,7 @@
 #include "host/mounts.h"
 
 enum {
+	SEEN_BYTES = 200,
 	AGAIN_MS = 100,
 	GRACE_ROUNDS = 10,	/* between SIGTERM and SIGKILL */
 	KILL_ROUNDS = 30,	/* for each try */
@@ -34,7 +35,8 @@ int taken_read(const struct keeper *keeper, const struct resource *resource, str
 	device = strsep(&rest, "\n");
 	taken->number = strsep(&device, " ");
 	taken->sequence = device ? strtoull(device, &device, 10) : 0;
-	taken->origin = device ? (uint32_t)strtoul(device, NULL, 10) : 0;
+	taken->origin = device ? (uint32_t)strtoul(device, &device, 10) : 0;
+	taken->seen = device ?: "";
 	taken->source = strsep(&rest, "\n");
 	taken->point = rest;
 	return rest != NULL;
@@ -49,6 +51,25 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 		 number[0] ? (unsigned long long)device_sequence(number) : 0, origin, source,
 		 point);
 	return storage_mark(keeper, resource, mark, err);
+}
+
+void taken_see(const struct keeper *keeper, const struct resource *resource, struct taken *taken,
+	       const struct mounted *mounted)
+{
+	char mark[3 * PATH_MAX], word[64];
+	const size_t length = (size_t)snprintf(word, sizeof word, " %llu/%s",
+					       (unsigned long long)mounted->id, mounted->number);
+	const char *end = strlen(taken->seen) > SEEN_BYTES ? strrchr(taken->seen, ' ')
+							   : strchr(taken->seen, '\0');
+	struct err ignored;
+
+	if (taken->number[0] ||
+	    (strncmp(taken->seen, word, length) == 0 && taken->seen[length] <= ' '))
+		return;
+	snprintf(mark, sizeof mark, " 0 %u%s%.*s\n%s\n%s", taken->origin, word,
+		 (int)(end - taken->seen), taken->seen, taken->source, taken->point);
+	if (storage_mark(keeper, resource, mark, &ignored) == 0)
+		taken_read(keeper, resource, taken);
 }
 
 /* S11: the name may be a link that is gone, or leads elsewhere by now. The number stays while a mount has the device. */
@@ -96,19 +117,42 @@ static int copies_end(const struct taken *taken, int signal, enum mounts_search 
 	return taken->has_copies && only.origin && mounts_end("", &only, signal, search) > 0;
 }
 
+/* S11: "umount -l" leaves a mount to its users, and they write on. */
+static int detached_end(const struct taken *taken, int signal)
+{
+	int is_used = 0;
+
+	for (const char *at = taken->seen; taken->has_copies && (at = strchr(at, ' ')); at++) {
+		char number[DEVICE_NUMBER_BYTES], *rest;
+		const uint64_t id = strtoull(at, &rest, 10);
+
+		if (*rest++ != '/' || id == taken->present)
+			continue;
+		snprintf(number, sizeof number, "%.*s", (int)strcspn(rest, " "), rest);
+		is_used |= mounts_detached_end(
+			&(struct mounts_detached){ taken->point, number, (long)id }, signal);
+	}
+	return is_used;
+}
+
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */
 static int remains_end(const struct taken *taken, int signal, enum mounts_search search)
 {
 	struct mounted stack[MOUNTED_MAX];
 	const struct mounted *own = taken_find(taken, stack, mounted_at(taken->point, stack));
 
-	if (taken_may_be_used(taken))
-		mounts_end(taken->number, NULL, signal, search);
-	else if (own && !taken->is_device_only)
+	if (taken_may_be_used(taken)) {
+		if (!mounts_end(taken->number, NULL, signal, search) && signal)
+			mounts_detached_end(
+				&(struct mounts_detached){ taken->point, taken->number, 0 },
+				signal);
+		return 1;
+	}
+	if (own && !taken->is_device_only)
 		mounts_end(own->number, &(struct mounts_only){ taken->point, own->origin }, signal,
 			   search);
 	else
-		return copies_end(taken, signal, search);
+		return copies_end(taken, signal, search) || detached_end(taken, signal);
 	return 1;
 }
 

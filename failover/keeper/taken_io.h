@@ -18,16 +18,23 @@ struct taken {
 	const char *number; /* of the block device; "": the source is none */
 	uint64_t sequence;  /* of its disk; 0: unknown */
 	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
+	const char *
+		seen; /* without a device: " ID/NUMBER" of each mount that it has had, the newest first */
 	const char *source, *point;
+	uint64_t present;   /* the id of the mount that the stop has found in place; 0: none */
 	int is_device_only; /* no other mount on the point is the package's */
 	int has_copies;	    /* it has no device, and is not in memory */
 };
 
-/* Returns whether there is a mark. The two flags are the caller's, and stay. */
+/* Returns whether there is a mark. The last three fields are the caller's, and stay. */
 int taken_read(const struct keeper *keeper, const struct resource *resource, struct taken *taken);
 
 int taken_write(const struct keeper *keeper, const struct resource *resource, const char *number,
 		uint32_t origin, const char *source, const char *point, struct err *err);
+
+/* Remember a mount without a device, so that its users are found after "umount -l". */
+void taken_see(const struct keeper *keeper, const struct resource *resource, struct taken *taken,
+	       const struct mounted *mounted);
 
 /* Is its block device held by the kernel, or not known to be free? */
 int taken_may_be_used(const struct taken *taken);

@@ -135,9 +135,11 @@ nothing_is_lost() {
 	on b sh -c 'for user in $(cat users); do [ ! -e /proc/$user/cwd ] || exit 1; done; [ -e /proc/$(cat bystander)/cwd ]'
 	run ! on b touch /run/common/below
 	nothing_is_lost a
+	on a sh -c 'cd /run/db && setsid -f sleep 600' &>/dev/null
 	on a umount --lazy /run/db
 	noted '/run/db: is not mounted'
 	eventually db_says a '.on == []'
+	noted 'sleep. uses /run/db'
 }
 
 @test "S12: a package does not run on a copy of its guarded disk" {
