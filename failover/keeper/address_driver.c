@@ -55,8 +55,10 @@ static int defer(const struct keeper *keeper, const struct resource *resource, s
 		return 0;
 	fd = open(path, O_WRONLY | O_CLOEXEC);
 	if (fd < 0 || write(fd, "1", 1) != 1)
-		rc = err_set(err, RC_INTERNAL, "set it to 1, or give the package ip_wait yes",
-			     "%s: %s", path, strerror(errno));
+		rc = err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
+	if (rc)
+		keeper_say("%s; services wait for their addresses until you set it to 1",
+			   err->text);
 	else
 		keeper_say("%s is 1 now, so that services can start ahead of their addresses",
 			   path);

@@ -294,7 +294,9 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 		  it->is_late ? "has timed out" : "has failed: ", it->is_late ? "" : text);
 	if (call == CALL_DEFER && outcome == OUTCOME_DONE)
 		it->is_deferred = 1;
-	else if (call == CALL_DEFER || call == CALL_START)
+	else if (call == CALL_DEFER)
+		it->cannot_defer = 1;
+	else if (call == CALL_START)
 		keep_started(core, item, outcome, why);
 	else if (call == CALL_STOP || call == CALL_KILL || call == CALL_CLEAR)
 		keep_stopped(core, item, outcome, why);

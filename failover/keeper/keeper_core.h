@@ -66,6 +66,7 @@ struct keep_item {
 	int is_refused; /* it gets none */
 	int is_midway;	/* a change may still go on, so its processes are killed before the stop */
 	int has_started, is_deferred, is_promoted, is_detached;
+	int cannot_defer;     /* so what follows this address waits for it */
 	int is_half_detached; /* a detach has failed: it needs another one, or an attach */
 	int is_ill;	      /* it has failed during maintenance */
 	int is_unchecked;     /* since maintenance, in which the admin was free to stop it */

@@ -146,7 +146,7 @@ static void item_start(struct keeper_core *core, unsigned item)
 static int may_defer(const struct keeper_core *core, unsigned item)
 {
 	if (keep_kind(core, item) != RESOURCE_ADDRESS || core->package->waits_for_ip ||
-	    core->package->waits_for_all)
+	    core->package->waits_for_all || core->items[item].cannot_defer)
 		return 0;
 	while (item < core->count && keep_kind(core, item) == RESOURCE_ADDRESS)
 		item++;

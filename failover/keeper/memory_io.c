@@ -41,6 +41,7 @@ static const struct field item_fields[] = {
 	ITEM(is_refused),
 	ITEM(has_started),
 	ITEM(is_deferred),
+	ITEM(cannot_defer),
 	ITEM(is_promoted),
 	ITEM(is_detached),
 	ITEM(is_half_detached),

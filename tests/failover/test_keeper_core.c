@@ -139,6 +139,12 @@ static void a_database_starts_ahead_of_its_address(void **state)
 	THEN(tell(COPY_RUNNING, PROVEN_ADDRESSES), "start2");
 	THEN(DONE(3), "");
 	THEN(DONE(2), "[running]");
+	/* Where it could not bind the address, it waits. */
+	begin(ADDRESS SERVICE, 1, 0);
+	THEN(LOCK(LOCK_HELD), "defer1");
+	THEN(FAILS(1), "");
+	THEN(tell(COPY_RUNNING, PROVEN_ADDRESSES), "start1");
+	THEN(DONE(1), "start2");
 }
 
 static void after_maintenance_the_mounts_are_checked_first(void **state)
