@@ -160,31 +160,31 @@ static int worker_open(struct path *path, void **backend)
 	return rc;
 }
 
-/* A request that hung before it and a deadline that passed meanwhile: it is not begun at all. */
-static void run_job(struct path *path, void *backend, struct slot *slot)
-{
-	if (mono_reached(clock_now(), slot->job.deadline))
-		disk_result_fail(&slot->result, RC_TIMEOUT, NULL,
-				 "%s: no time was left when its turn came", path->name);
-	else
-		path->ops->exec(backend, &slot->job, &slot->result);
-}
-
 /* The lock is held, and again on return. */
-static void do_slot(struct path *path, void *backend, struct slot *slot)
+static void run_job(struct path *path, void *backend, struct slot *slot)
 {
 	mono_t ended_at;
 
 	slot->state = SLOT_RUNNING;
-	slot->taken_at = clock_now();
 	pthread_mutex_unlock(&path->lock);
-	disk_result_init(&slot->result);
 	waiting_add(path, 1);
-	run_job(path, backend, slot);
+	path->ops->exec(backend, &slot->job, &slot->result);
 	waiting_add(path, -1);
 	ended_at = clock_now();
 	pthread_mutex_lock(&path->lock);
 	slot->ended_at = ended_at;
+}
+
+/* The same. A request whose deadline has passed never counts as running, so nobody takes it for one that may land. */
+static void do_slot(struct path *path, void *backend, struct slot *slot)
+{
+	slot->ended_at = slot->taken_at = clock_now();
+	disk_result_init(&slot->result);
+	if (mono_reached(slot->taken_at, slot->job.deadline))
+		disk_result_fail(&slot->result, RC_TIMEOUT, NULL,
+				 "%s: no time was left when its turn came", path->name);
+	else
+		run_job(path, backend, slot);
 	slot->state = slot->result.is_outstanding ? SLOT_LIMBO : SLOT_ENDED;
 	pthread_mutex_unlock(&path->lock);
 	path_notify(path);
