@@ -7,8 +7,9 @@
 #include "cli/package/files.h"
 #include "diskhb/key_io.h"
 #include "host/clock.h"
+#include "lockd/client/lockd_client_io.h"
 
-enum { LOOK_EVERY_MS = 50 };
+enum { LOOK_EVERY_MS = 50, LOCKD_END_MS = 3000 };
 
 static int is_local;
 static const char *packages[PACKAGES_MAX];
@@ -71,6 +72,18 @@ static int nodes_forget(struct admin *admin, nodes_t nodes)
 	return 0;
 }
 
+/* It ends when it misses the file. Until then it writes to the lock disk. */
+static void lockd_await(void)
+{
+	const mono_t until = mono_add_ms(clock_now(), LOCKD_END_MS);
+	struct err ignored;
+
+	while (mono_before(clock_now(), until) &&
+	       rpc_client_ask(&lockd_daemon, "peers", NULL, LOCKD_END_MS, NULL, &ignored) !=
+		       RC_UNREACHABLE)
+		clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
+}
+
 static int forget(struct admin *admin)
 {
 	static struct cluster_file applied;
@@ -106,6 +119,7 @@ static int forget(struct admin *admin)
 	if (admin_consent(admin, "Delete the cluster configuration?") ||
 	    (nodes ? nodes_forget(admin, nodes) : cluster_file_remove(&admin->err)))
 		return admin->err.rc;
+	lockd_await();
 	admin_say(admin, "done", "Deleted the configuration on %s. Disks and %s stay as they are.",
 		  names, cluster_key_path());
 	/* After --local the others may go on, and need their keys. */
