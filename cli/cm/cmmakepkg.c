@@ -93,6 +93,12 @@ static const struct package_row *module_find(const char *module)
 	return NULL;
 }
 
+/* Serviceguard has these. Here their settings are in every file, or in the cluster file. */
+static int is_empty_module(const char *given)
+{
+	return is_named(given, "priority") || is_named(given, "acp") || is_named(given, "pr_cntl");
+}
+
 static void template_write(FILE *out)
 {
 	char text[PACKAGE_TEXT_MAX] = "";
@@ -122,7 +128,8 @@ static int make(struct admin *admin)
 	int fd;
 
 	for (unsigned i = 0; i < modules_count; i++)
-		if (!is_named(modules[i], "all") && !module_find(modules[i]))
+		if (!is_named(modules[i], "all") && !is_empty_module(modules[i]) &&
+		    !module_find(modules[i]))
 			return ADMIN_FAIL(admin, RC_CONFIG, "cmmakepkg -l lists them",
 					  "there is no module %s", modules[i]);
 	files = (struct files){ .paths = { former },

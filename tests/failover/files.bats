@@ -15,7 +15,7 @@ setup() {
 
 @test "each template passes the check, and overwrites nothing" {
 	cmmakepkg -n all all
-	cmmakepkg -n many -m sg/multi_node -m sg/service many
+	cmmakepkg -n many -m sg/multi_node -m sg/priority -m sg/acp -m sg/service many
 	cmmakepkg -n old -p old
 	cmcheckconf -k -P all -P many -P old
 	grep -E '^package_type +multi_node' many
