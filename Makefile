@@ -42,6 +42,8 @@ CC := gcc
 endif
 PKG_CONFIG ?= pkg-config
 Q := $(if $(V),,@)
+# Tells of a step of the build. Before the demo each is a dot.
+STEP := $(if $(filter run-demo,$(MAKECMDGOALS)),printf .%.0s,echo)
 
 # Which build: plain, sanitized, or for libFuzzer (used by `make fuzz` alone).
 VARIANT := $(if $(filter 1,$(FUZZ_BUILD)),fuzz,$(if $(filter 1,$(SAN)),san,plain))
@@ -122,7 +124,7 @@ $(call folder_packages,$(2),$(4))
 OBJECTS += $(call objects_of,$(2))
 $(B)/bin/$(1): $(call objects_of,$(2)) $(call archives_of,$(3)) $(B)/.sources
 	@mkdir -p $$(@D)
-	@echo "  LD    $$@"
+	@$(STEP) "  LD    $$@"
 	$(Q)$$(call link,$(sort $(4) $(call with_packages,$(3))))
 endif
 endef
@@ -243,7 +245,7 @@ $(SDK_OBJECT): $(call objects_of,fence-agents/sdk) $(call archives_of,host base)
 $(WATCHDOG_OBJECT): $(call archives_of,watch) $(WATCHDOG_MAP) $(B)/.sources
 
 $(SDK_OBJECT) $(WATCHDOG_OBJECT):
-	@echo "  LD    $@"
+	@$(STEP) "  LD    $@"
 	$(Q)sed -n 's/^[[:space:]]*\([a-z_0-9]*\);$$/\1/p' $(filter %.map,$^) >$@.names
 	$(Q)ld -r -o $@.all $$(sed 's/^/-u /' $@.names) $(filter %.o,$^) --start-group $(filter %.a,$^) --end-group
 	$(Q)objcopy --keep-global-symbols=$@.names $@.all $@
@@ -253,12 +255,12 @@ $(SDK_STATIC): $(SDK_OBJECT)
 $(WATCHDOG_STATIC): $(WATCHDOG_OBJECT)
 
 $(SDK_SHARED): $(SDK_OBJECT) $(SDK_MAP)
-	@echo "  LD    $@"
+	@$(STEP) "  LD    $@"
 	$(Q)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(NO_UNDEFINED) -shared -Wl,-soname,$(SDK_SONAME) \
 		-Wl,--version-script=$(SDK_MAP) -o $@ $(SDK_OBJECT) $(call pkg_libs,jansson)
 
 $(WATCHDOG_SHARED): $(WATCHDOG_OBJECT) $(WATCHDOG_MAP)
-	@echo "  LD    $@"
+	@$(STEP) "  LD    $@"
 	$(Q)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(NO_UNDEFINED) -shared -Wl,-soname,$(WATCHDOG_SONAME) \
 		-Wl,--version-script=$(WATCHDOG_MAP) -o $@ $(WATCHDOG_OBJECT)
 
@@ -275,7 +277,7 @@ OBJECTS += $(call objects_of,watchdog)
 
 $(B)/bin/watchdogd $(B)/tests/watchdogd: $(WATCHDOGD_INPUTS) $(B)/.sources
 	@mkdir -p $(@D)
-	@echo "  LD    $@"
+	@$(STEP) "  LD    $@"
 	$(Q)$(CC) $(ALL_CFLAGS) $(ALL_LDFLAGS) $(WATCHDOGD_FORM) -o $@ $(filter %.o %.a,$^)
 
 $(B)/bin/watchdogd: private WATCHDOGD_FORM := $(if $(filter plain,$(VARIANT)),-static-pie,-pie)
@@ -289,7 +291,7 @@ PARTS += program|lockd|lockd/daemon|$(LOCKD_LIBRARIES);
 
 $(B)/bin/lockd: $(B)/obj/lockd/daemon/lockd.o $(call archives_of,$(LOCKD_LIBRARIES)) $(B)/.sources
 	@mkdir -p $(@D)
-	@echo "  LD    $@"
+	@$(STEP) "  LD    $@"
 	$(Q)$(call link,$(call with_packages,$(LOCKD_LIBRARIES)))
 
 # ---- objects and archives ------------------------------------------------------------------------
@@ -301,12 +303,12 @@ compile = $(CC) $(ALL_CPPFLAGS) $(call pkg_cflags,$(source_packages)) \
 
 $(B)/obj/%.o: %.c $(B)/.flags
 	@mkdir -p $(@D)
-	@echo "  CC    $@"
+	@$(STEP) "  CC    $@"
 	$(Q)$(compile)
 
 $(B)/lib/%.a:
 	@mkdir -p $(@D)
-	@echo "  AR    $@"
+	@$(STEP) "  AR    $@"
 	$(Q)rm -f $@
 	$(Q)ar rcD $@ $(filter %.o,$^)
 	$(Q)ranlib -D $@
@@ -334,7 +336,7 @@ WRITTEN_PAGES := $(wildcard docs/man/*.[1-8])
 
 $(B)/man/%.8: $(B)/bin/%
 	@mkdir -p $(@D)
-	@echo "  MAN   $@"
+	@$(STEP) "  MAN   $@"
 	$(Q)$< -o manpage </dev/null >$@
 
 run-manuals: run-all
@@ -352,7 +354,7 @@ TEST_PROGRAMS += $(B)/tests/$(notdir $(1:.c=))
 OBJECTS += $(patsubst %.c,$(B)/obj/%.o,$(1) $(filter %.c,$(2)))
 $(B)/tests/$(notdir $(1:.c=)): $(patsubst %.c,$(B)/obj/%.o,$(1)) $(call link_inputs,$(2))
 	@mkdir -p $$(@D)
-	@echo "  LD    $$@"
+	@$(STEP) "  LD    $$@"
 	$(Q)$$(call link,$(3) $(call link_packages,$(2)))
 endef
 
@@ -377,7 +379,7 @@ $(B)/tests/adapter_sg.so: tests/cluster/preload/adapter_sg.c tests/cluster/prelo
 $(B)/tests/adapter: | $(B)/tests/adapter_sg.so
 $(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so $(B)/tests/adapter_sg.so:
 	@mkdir -p $(@D)
-	@echo "  LD    $@"
+	@$(STEP) "  LD    $@"
 	$(Q)$(CC) -std=gnu11 -O1 -g $(WARNINGS) -I. -D_GNU_SOURCE -fPIC -shared -o $@ $<
 
 UNIT_TESTS := $(patsubst %.c,$(B)/tests/%,$(notdir $(UNIT_SOURCES)))
@@ -427,6 +429,7 @@ run-all: $(patsubst %,$(B)/bin/%,$(ALL_PROGRAMS) $(AGENT_LINKS)) $(SDK_STATIC) $
 
 run-demo: $(patsubst %,$(B)/bin/%,holdfast lockd clusterd packaged holdfast-keeper fence_ipmi fence_pdu fence_meatware) \
 	$(patsubst %,$(B)/tests/%,snmp_device adapter watchdogd fake_watchdog.so)
+	@echo
 	@HOLDFAST_BIN=$(abspath $(B)/bin) HOLDFAST_BUILD=$(abspath $(B)) tests/demo/demo.sh
 
 run-shell: run-all $(B)/tests/snmp_device
@@ -488,7 +491,7 @@ define fuzz_program
 OBJECTS += $(patsubst %.c,$(B)/obj/%.o,$(1) $(filter %.c,$(2)))
 $(B)/fuzz/$(notdir $(1:.c=)): $(patsubst %.c,$(B)/obj/%.o,$(1)) $(call link_inputs,$(2))
 	@mkdir -p $$(@D)
-	@echo "  LD    $$@"
+	@$(STEP) "  LD    $$@"
 	$(Q)$$(call link,$(call link_packages,$(2))) -fsanitize=fuzzer
 endef
 FOLDER_PACKAGES_tests/fuzz := jansson libuv
