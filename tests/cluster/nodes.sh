@@ -20,6 +20,8 @@
 #	    --each LINE			... and for each node
 #	    --spares COUNT		so many more machines, which are no nodes
 #	    --bare			no key, no configuration, an empty lock disk; `systemctl` starts the daemons
+#	    --systemd FOLDER		the same, but a real systemd boots each machine, and `systemctl reboot` works.
+#					FOLDER is the DESTDIR of a `make install`. $NODES/a/units is its /lib/systemd/system.
 #	    --owner PID			end with this process instead
 #	form			make the first view, and wait until all are quorate
 #	down
@@ -57,11 +59,12 @@ export HOLDFAST_BUILD=${HOLDFAST_BUILD:-$(realpath "$here/../../build")}
 letters=abcdefghijklmnopq
 declare -A portal=([lock]=251 [data]=252)
 # What `up` was told.
-count=0 lock=file guard='' watchdog=2 reboot='' bmc='' ipv6='' packages='' bare='' group='' nodes=() machines=() shared=()
+count=0 lock=file guard='' watchdog=2 reboot='' bmc='' ipv6='' packages='' bare='' systemd='' group='' nodes=() machines=() shared=()
 # shellcheck source=/dev/null
 [ ! -e "$NODES/settings" ] || source "$NODES/settings"
 source "$here/nodes/room.sh"
 source "$here/nodes/machine.sh"
+source "$here/nodes/systemd.sh"
 
 die() {
 	echo "nodes.sh: $*" >&2
@@ -120,6 +123,7 @@ do_up() {
 		--guard | --reboot | --bmc | --bare) printf -v "${1#--}" 1 ;;
 		--lock | --watchdog | --spares | --owner) printf -v "${1#--}" %s "$2" && shift ;;
 		--ipv6) ipv6=fd13:2:: ;;
+		--systemd) bare=1 systemd=$2 && shift ;;
 		--packages) packages=1 ;;
 		--shared) shared+=("$2") && shift ;;
 		--set) head+=("$2") && shift ;;
@@ -131,7 +135,7 @@ do_up() {
 	nodes=("${machines[@]:0:count}")
 	group=room.$SRANDOM
 	mkdir -p "$NODES/jail"
-	declare -p count lock guard watchdog reboot bmc ipv6 packages bare group nodes machines shared >"$NODES/settings"
+	declare -p count lock guard watchdog reboot bmc ipv6 packages bare systemd group nodes machines shared >"$NODES/settings"
 	(umask 077 && configuration >"$NODES/cluster.conf")
 	detached "$self" keeper "$owner"
 	patiently test -s "$NODES/room.pid" -a -e "$NODES/room.ready" || die "$(<"$NODES/console")"

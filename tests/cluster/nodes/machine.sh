@@ -10,6 +10,7 @@ ports() { printf "link set %s $2\n" "$1"{0,1,2} | ip -batch -; }
 do_on() {
 	first_of "$NODES/$1/pid" || die "$1 is off"
 	echo 0 >"/run/groups/$group/$1/cgroup.procs"
+	[ -z "$systemd" ] || systemd_join "$1/guests"
 	exec nsenter --target "$first" --mount --net --pid --ipc --uts --cgroup --wdns="$PWD" "${@:2}"
 }
 
@@ -28,13 +29,16 @@ do_supply() {
 		# An address that was asked for in vain while the ports were down would fail the first connection.
 		ip -n "$1" neighbour flush all
 		say "$1: boots"
+		[ -z "$systemd" ] || systemd_reset_await "$1" 9>&- &
 		(
 			echo 0 >"$groups/cgroup.procs"
+			[ -z "$systemd" ] || systemd_join "$1"
 			echo "$BASHPID" >"$home/pid"
 			exec nsenter --net="/run/netns/$1" unshare --mount --pid --uts --ipc --cgroup --fork \
 				--kill-child --mount-proc "$self" init "$1" 9>&- 2>"$home/console"
 		) || true
 		say "$1: is off"
+		[ -z "$systemd" ] || systemd_forget "$1"
 		ports "$1" down
 		rm -rf "$home/run"
 		patiently find "$groups" -mindepth 1 -depth -type d -delete || true
@@ -46,7 +50,8 @@ do_supply() {
 
 is_ended() {
 	if first_of "$NODES/$1/pid"; then kill -KILL "$first"; fi
-	flock --wait 1 "$NODES/$1/supply.lock" true
+	# The parents of its processes stand outside, and may have been paused with it.
+	flock --wait 1 "$NODES/$1/supply.lock" true || { processes_signal CONT "$1" '*' && false; }
 }
 
 # switch NODE 0|1: also for the BMC, which says "off" only when all processes are gone
@@ -123,11 +128,17 @@ machine_disks() {
 	done
 }
 
+reset_await() {
+	local line
+	line=$(grep -m 1 -E '^(watchdog0 fired|sysrq [bco]|reboot|shutdown)' <&7)
+	[ "$line" = shutdown ] || say "$1: reset by its watchdog ($line)"
+}
+
 # The first process. It ends, and the machine with it, when the fake device tells of a reset.
 do_init() {
-	local line
 	hostname "$1"
 	HOSTNAME=$1
+	[ -z "$systemd" ] || mount --bind "/run/etc.$1" /etc
 	machine_mounts "$1"
 	machine_disks "$1"
 	mkfifo /run/fake/{trace,never}
@@ -137,9 +148,9 @@ do_init() {
 		/usr/bin/python3 -S "$here/../watchdog/devices.py" /run/fake /sys <>/run/fake/never &
 		patiently test -S /run/fake/devices.sock
 	fi
+	[ -z "$systemd" ] || systemd_boot "$1"
 	{ do_daemons start && : >/run/holdfast/booted; } &
-	line=$(grep -m 1 -E '^(watchdog0 fired|sysrq [bco]|reboot)' <&7)
-	say "$1: reset by its watchdog ($line)"
+	reset_await "$1"
 }
 
 # Runs a daemon. The file NAME.started has its process for as long as it lives.

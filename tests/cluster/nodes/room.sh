@@ -50,6 +50,7 @@ do_keeper() {
 	kill "$watcher" 2>/dev/null
 	wait
 	in_hierarchy find "/mnt/$group" -depth -type d -delete
+	[ -z "$systemd" ] || find "$(findmnt -fno TARGET -t cgroup2)/$group" -depth -type d -delete
 	rm -f "$NODES/room.pid"
 }
 
@@ -75,6 +76,7 @@ room_mounts() {
 		mount -t overlay -o "lowerdir=/run/over$folder:$folder" over "$folder"
 	done
 	[ ! -d /etc/iscsi ] || mount -t tmpfs iscsi /etc/iscsi
+	[ -z "$systemd" ] || mount --mkdir --bind "$(findmnt -fno TARGET -t cgroup2)" /run/unified
 	mount -t tmpfs groups /sys/fs/cgroup
 	mkdir /run/groups /run/tgtd
 	patiently mount -t cgroup -o none,name=holdfast none /run/groups
@@ -174,6 +176,7 @@ do_furnish() {
 			cp -p "$NODES/cluster.conf" "$NODES/$node/state"
 		done
 	fi
+	[ -z "$systemd" ] || systemd_furnish
 	do_power on "${machines[@]}"
 }
 

@@ -1,0 +1,111 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# systemd.bats - two machines as the README makes them: installed, and under a real systemd. Each test begins with db on a.
+# shellcheck disable=SC2016
+
+bats_require_minimum_version 1.5.0
+load cluster
+
+# unit NAME LINE...: on both machines. It tells of its start and stop on the shared disk.
+unit() {
+	local node
+	for node in a b; do
+		printf '%s\n' '[Service]' 'ExecStart=/bin/sleep 900' "${@:2}" \
+			'ExecStartPost=/bin/sh -c "echo start %N %H >>/run/db/trace"' \
+			'ExecStop=/bin/sh -c "echo stop %N %H >>/run/db/trace"' >"$NODES/$node/units/$1.service"
+	done
+}
+
+setup_file() {
+	export BATS_NO_PARALLELIZE_WITHIN_FILE=true
+	BATS_TEST_TMPDIR=$BATS_FILE_TMPDIR nodes_setup
+	[ -w "$(findmnt -fno TARGET -t cgroup2)" ] || skip "no control groups of version 2"
+	[ "$(grep -cwE "fuse|loop-control" /proc/misc)" = 2 ] || skip "needs FUSE and loop devices"
+	[[ $HOLDFAST_BUILD != */build-san ]] || skip "the sandboxes of the units have no room for a sanitizer"
+	MAKEFLAGS=${HOLDFAST_MAKEFLAGS:-} flock "$HOLDFAST_BUILD" make -s -C "$BATS_TEST_DIRNAME/../.." DESTDIR="$PWD/root" \
+		PREFIX=/usr/local install
+	nodes up 2 --systemd "$PWD/root" --lock tgtd --shared db --reboot
+	unit back 'ExecStartPre=/bin/sh -c "while [ -e /run/slow ]; do : >/run/waits; sleep 0.1; done"'
+	unit front
+	on a holdfast cluster create a=10.13.1.1 b=10.13.1.2 --lock "$(nodes url lock)" --guard db=/dev/shared/db \
+		--token-file "$PWD/token" &
+	eventually test -s token
+	on b holdfast cluster join 10.13.1.1 --token-file "$PWD/token"
+	wait $!
+	on a holdfast package add db --fs /dev/shared/db:/run/db --address 10.13.1.100 --unit back --unit front
+}
+
+setup() {
+	# shellcheck disable=SC2034 # for said
+	log_from=$(($(wc -l <"$NODES/log") + 1))
+	package_is a db '.on == ["a"]' || on a holdfast package move db a
+	runs_on a db
+	on a sh -c ': >/run/db/trace && sync /run/db/trace'
+}
+
+teardown() {
+	[ -z "${BATS_TEST_COMPLETED-}" ] || return 0
+	said
+	for node in a b; do journalctl --directory "$NODES/$node/journal" --lines 60; done
+	tail -n 30 "$NODES"/?/state/packages/*.log
+}
+
+# traced NODE LINES: in this test, joined by commas
+traced() {
+	run on "$1" paste -sd, /run/db/trace
+	echo "$output"
+	[ "$output" = "$2" ]
+}
+
+# reboots NODE: in order, and until it is back
+reboots() {
+	on "$1" systemctl --no-wall reboot || true
+	eventually has_said "$1: boots"
+	whole a b
+	run ! has_said 'reset by'
+}
+
+@test "systemd starts a unit only where its package runs" {
+	run ! on b systemctl start front
+}
+
+@test "a restart of all daemons ends no service" {
+	on a systemctl daemon-reexec
+	on a systemctl restart watchdogd lockd packaged clusterd
+	whole a b
+	runs_on a db
+	traced a ''
+}
+
+@test "a reboot hands over, in the order of the package" {
+	reboots a
+	runs_on b db
+	traced b 'stop front a,stop back a,start back b,start front b'
+}
+
+@test "a reboot during the start of a unit is no failure of its package" {
+	on b touch /run/slow
+	on a holdfast package move db b &
+	eventually on b test -e /run/waits
+	reboots b
+	wait $! || true
+	runs_on a db
+	traced a 'stop front a,stop back a,start back a,start front a'
+	run ! grep 'has failed' "$NODES/b/state/packages/db.log"
+}
+
+@test "after a power failure the package moves, and the machine returns by itself" {
+	nodes power off a
+	runs_on b db
+	traced b 'start back b,start front b'
+	nodes power on a
+	whole a b
+}
+
+@test "cmdeleteconf leaves no daemon that uses the disks" {
+	on a cmhaltcl -f
+	on a cmdeleteconf -f
+	run ! on a holdfast lock status
+	[[ $output == *lockd.sock* ]]
+}
