@@ -425,12 +425,13 @@ static const struct resource *stray_find(const struct keeper *keeper, const stru
 /* Add the units that systemd stops with this one, as keys. */
 static int parts_add(const char *whole, json_t *parts, struct err *err)
 {
-	static const char *const keys[] = { "\nConsistsOf=", "\nBoundBy=", "\nPropagatesStopTo=" };
+	static const char *const keys[] = { "\nConsistsOf=", "\nBoundBy=", "\nRequiredBy=",
+					    "\nPropagatesStopTo=" };
 	char shown[SHOWN_BYTES];
 	struct names names;
 
-	if (unit_properties_show(whole, "--property=ConsistsOf,BoundBy,PropagatesStopTo", shown,
-				 err))
+	if (unit_properties_show(whole, "--property=ConsistsOf,BoundBy,RequiredBy,PropagatesStopTo",
+				 shown, err))
 		return err->rc;
 	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
 		FOR_EACH_NAME (name, &names, shown, keys[k])

@@ -63,6 +63,7 @@ setup_file() {
 	unit middle 'ExecStart=/bin/sleep 1021' '[Unit]' Wants=part.service PartOf=whole.service
 	unit part 'ExecStart=/bin/sleep 1020' KillSignal=SIGCONT TimeoutStopSec=infinity \
 		'[Unit]' 'PartOf=middle.service umbrella.service' 'Before=whole.service middle.service'
+	unit leaning 'ExecStart=/bin/sleep 1022' KillSignal=SIGCONT TimeoutStopSec=infinity '[Unit]' Requires=later.service
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
 	unit chain 'ExecStart=/bin/sleep 1016' '[Unit]' Wants=puller.service After=puller.service
@@ -100,6 +101,15 @@ teardown_file() {
 	ask tell halted stop_ms=4000
 	await 'halted * ended*'
 	is_gone '/bin/sleep 1020'
+}
+
+@test "S11: a unit that requires the package's unit does not outlast the stop" {
+	start 'systemd_unit later'
+	await 'running*'
+	inside systemctl start leaning
+	ask tell halted stop_ms=4000
+	await 'halted * ended*'
+	is_gone '/bin/sleep 1022'
 }
 
 @test "a unit that waits for its own restart has failed" {
