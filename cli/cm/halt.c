@@ -244,8 +244,9 @@ static void unnoticed_warn(struct admin *admin, unsigned node)
 	admin->err = why;
 }
 
-static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
+static int nodes_halt(struct admin *admin, nodes_t nodes, int is_all, json_t **survey)
 {
+	const nodes_t others = admin_listed(admin, "members") & ~nodes;
 	json_t *moving = packages_on(admin, is_forced ? *survey : NULL, nodes);
 	json_t *before = json_incref(*survey);
 	nodes_t early = 0, halted = 0;
@@ -265,8 +266,11 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 		unnoticed_warn(admin, n);
 	}
 	/* The halt has worked, whatever becomes of the packages elsewhere. */
-	if (rc == 0 && member_is_true(admin->status, "quorate") &&
-	    admin_listed(admin, "members") & ~nodes &&
+	if (rc == 0 && !is_all && !others && json_array_size(moving))
+		admin_say(admin, "warning",
+			  "warning: no member is left, so no package runs; cmruncl starts them "
+			  "again");
+	if (rc == 0 && !is_all && others && member_is_true(admin->status, "quorate") &&
 	    change_await(admin, moving, *survey, GOAL_NO_FAULT)) {
 		cli_fail(admin->cli, &admin->err);
 		cli_warn(admin->cli, "the halt itself has worked, but not every package is known "
@@ -290,8 +294,8 @@ static int cluster_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 	int rc;
 
 	if (!first)
-		return nodes_halt(admin, nodes, survey);
-	rc = nodes_halt(admin, first, survey);
+		return nodes_halt(admin, nodes, 1, survey);
+	rc = nodes_halt(admin, first, 0, survey);
 	why = admin->err;
 	if (rc == RC_TIMEOUT || admin_look(admin))
 		return admin->err.rc;
@@ -299,7 +303,7 @@ static int cluster_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 		json_decref(*survey);
 		*survey = packages_survey(admin->status, NULL, &admin->err);
 	}
-	if (nodes_halt(admin, nodes & ~first, survey))
+	if (nodes_halt(admin, nodes & ~first, 1, survey))
 		return admin->err.rc;
 	admin->err = why;
 	return rc;
@@ -336,7 +340,8 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 		if (!halt_detaches)
 			packages_foretell(admin, "halt", nodes);
 	} else if (rc == 0) {
-		rc = (is_all ? cluster_halt : nodes_halt)(admin, nodes, &survey);
+		rc = is_all ? cluster_halt(admin, nodes, &survey)
+			    : nodes_halt(admin, nodes, 0, &survey);
 	}
 	json_decref(survey);
 	return rc;

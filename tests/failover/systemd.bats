@@ -104,7 +104,8 @@ reboots() {
 }
 
 @test "cmdeleteconf leaves no daemon that uses the disks" {
-	on a cmhaltcl -f
+	on a cmhaltnode b
+	on a cmhaltnode -f 2>&1 | grep 'no member is left'
 	on a cmdeleteconf -f
 	run ! on a holdfast lock status
 	[[ $output == *lockd.sock* ]]
