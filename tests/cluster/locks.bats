@@ -246,6 +246,23 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	holds a db
 }
 
+@test "disks do not change while a node is lost; a command ends if they do; an old view is refused" {
+	cluster 2 --guard --watchdog none
+	holds a db
+	[[ $(lockd_says a '{"op":"view","node":1,"at_ns":1,"epoch":1,"members":1,"lost":0,"stop_ms":0,"until_ns":0,"stop_by_ns":0}') == \
+		*'a later one has come first'* ]]
+	nodes power off b
+	await a '.quorate and .lost == ["b"]'
+	truncate -s 1M more.disk
+	apply "1a GUARDED_DISK more $PWD/more.disk"
+	[[ $output == *'GUARDED_DISK: cannot change while b is lost'* ]]
+	runs a db
+	# As if the lock had been taken after the members were asked.
+	sed -i "1a GUARDED_DISK db $PWD/more.disk" "$NODES/a/state/cluster.conf"
+	logged a 'the cluster file names other disks'
+	ends a db
+}
+
 @test "a lock disk that is made anew gives out no lock that is held on the old one" {
 	cluster 2
 	holds b web

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ * LINK: base cluster/addresses/address_core.c cluster/addresses/held_io.c
+ *
+ * test_held_io.c - the renewal of an address by a thread that stands still. The test is its clock and its kernel.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+
+#include <cmocka.h>
+
+#include "cluster/addresses/addresses.h"
+#include "host/clock.h"
+
+static mono_t now = { 1 };
+static int standstill_ms, is_in_kernel, announcements;
+
+mono_t clock_now(void)
+{
+	return now;
+}
+
+struct lan floating_look(const char *home, const char *interface)
+{
+	(void)home, (void)interface;
+	return (struct lan){ .device = 1, .has_link = 1 };
+}
+
+enum floating_side floating_choose(const char *home, const struct floating *it, struct lan *lan)
+{
+	*lan = floating_look(home, it->interfaces[0]);
+	return FLOATING_PRIMARY;
+}
+
+int floating_put(const struct floating *it, enum floating_side side, unsigned device,
+		 uint32_t lifetime_s, struct err *err)
+{
+	(void)it, (void)side, (void)device, (void)lifetime_s, (void)err;
+	now = mono_add_ms(now, standstill_ms);
+	is_in_kernel = 1;
+	return 0;
+}
+
+int floating_remove(const struct floating *it, enum floating_side side, struct err *err)
+{
+	(void)it, (void)err;
+	is_in_kernel &= side != FLOATING_PRIMARY;
+	return 0;
+}
+
+void lan_announce(const struct lan *lan, const struct ip *ip)
+{
+	(void)lan, (void)ip;
+	announcements++;
+}
+
+int netlink_addresses(struct netlink_address **addresses, size_t *count)
+{
+	*addresses = NULL;
+	*count = 0;
+	return 0;
+}
+
+/* S6 */
+static void a_renewal_after_the_lease_is_taken_back(void **state)
+{
+	(void)state;
+	for (int is_late = 0; is_late < 2; is_late++) {
+		struct held held = { 0 };
+		struct round round = { .until = mono_add_ms(now, 3000), .held = &held, .count = 1 };
+
+		standstill_ms = is_late ? 3000 : 0;
+		announcements = 0;
+		round_run(&round);
+		assert_int_equal(is_in_kernel, !is_late);
+		assert_int_equal(announcements, !is_late);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = { cmocka_unit_test(
+		a_renewal_after_the_lease_is_taken_back) };
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
