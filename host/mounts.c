@@ -113,19 +113,15 @@ static void mount_add(struct mounts *mounts, pid_t pid, const char *space, char 
 	if (!words[4] || !rest || mounts->count == MOUNTS_MAX)
 		return;
 	mounted_path_decode(words[4]);
-	id = strtol(words[0], NULL, 10);
-	if (mounts->detached) {
-		if (id != mounts->detached->id)
-			return;
-	} else if (((mounts->number[0] || !mounts->only) && strcmp(words[2], mounts->number) != 0 &&
-		    !source_is(rest, mounts->number)) ||
-		   (mounts->only &&
-		    (strcmp(words[4], mounts->only->point) != 0 ||
-		     mounted_origin(words[2], words[3], rest) != mounts->only->origin))) {
+	if (((mounts->number[0] || !mounts->only) && strcmp(words[2], mounts->number) != 0 &&
+	     !source_is(rest, mounts->number)) ||
+	    (mounts->only && (strcmp(words[4], mounts->only->point) != 0 ||
+			      mounted_origin(words[2], words[3], rest) != mounts->only->origin))) {
 		parent = mount_find(mounts, strtol(words[1], NULL, 10));
 		if (!parent || parent->pid != pid)
 			return;
 	}
+	id = strtol(words[0], NULL, 10);
 	if (mount_find(mounts, id))
 		return;
 	mount = &mounts->all[mounts->count++];
@@ -148,8 +144,8 @@ static size_t space_read(struct mounts *mounts, pid_t pid, const char *space)
 
 	snprintf(path, sizeof path, "/proc/%d/mountinfo", (int)pid);
 	file = fopen(path, "re");
-	/* These three say that the process has ended. */
-	mounts->unread += !file && errno != ENOENT && errno != ESRCH && errno != EINVAL;
+	/* Other errors say that the process has ended, or is not ours to see. */
+	mounts->unread += !file && (errno == EMFILE || errno == ENFILE || errno == ENOMEM);
 	/* A mount that was moved can be listed before its parent. */
 	for (int i = 0; file && i < READS_MAX; i++) {
 		const size_t known = mounts->count;
@@ -190,13 +186,6 @@ static void whole_space_look(pid_t pid, void *context)
 		space_look(pid, context);
 }
 
-static void mounts_read(struct mounts *mounts)
-{
-	mounts_processes_each(whole_space_look, mounts);
-	mounts_processes_each(space_look, mounts);
-	mounts->unread += !mounts->spaces_count;
-}
-
 static void mounts_free(struct mounts *mounts)
 {
 	for (size_t i = 0; i < mounts->count; i++)
@@ -212,7 +201,6 @@ static int is_still_there(const struct mounts *mounts, const struct mount *mount
 
 	now.number = mounts->number;
 	now.only = mounts->only;
-	now.detached = mounts->detached;
 	space_read(&now, pid, mount->space);
 	found = mount_find(&now, mount->id) != NULL;
 	mounts_free(&now);
@@ -220,27 +208,28 @@ static int is_still_there(const struct mounts *mounts, const struct mount *mount
 }
 
 /* With these arguments the kernel asks no server. */
-static int is_on(const char *number, const char *fdinfo)
+static int is_on(const struct mounts *mounts, const char *fdinfo)
 {
 	const char *info = strstr(fdinfo, "info/");
-	char path[64], found[DEVICE_NUMBER_BYTES];
+	char path[64], found[DEVICE_NUMBER_BYTES] = "";
 	struct statx file;
 
 	snprintf(path, sizeof path, "%.*s%s", (int)(info - fdinfo), fdinfo, info + 4);
-	if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, 0, &file))
+	if (statx(AT_FDCWD, path, AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, STATX_TYPE, &file))
 		return 0;
-	snprintf(found, sizeof found, "%u:%u", file.stx_dev_major, file.stx_dev_minor);
-	return strcmp(found, number) == 0;
+	if (!mounts->is_node)
+		snprintf(found, sizeof found, "%u:%u", file.stx_dev_major, file.stx_dev_minor);
+	else if (S_ISBLK(file.stx_mode))
+		snprintf(found, sizeof found, "%u:%u", file.stx_rdev_major, file.stx_rdev_minor);
+	return strcmp(found, mounts->number) == 0;
 }
 
 int mounts_have(const struct mounts *mounts, pid_t pid, const char *fdinfo)
 {
-	const long id = mount_id_read(AT_FDCWD, fdinfo);
-	const struct mount *mount = mount_find(mounts, id);
+	const struct mount *mount = mount_find(mounts, mount_id_read(AT_FDCWD, fdinfo));
 
 	if (mounts->detached)
-		return (mounts->detached->id ?: id) == id && is_on(mounts->number, fdinfo) &&
-		       !is_still_there(mounts, &(struct mount){ .id = id }, pid);
+		return is_on(mounts, fdinfo);
 	return mount &&
 	       (is_still_there(mounts, mount, mount->pid) || is_still_there(mounts, mount, pid));
 }
@@ -498,7 +487,8 @@ size_t mounts_end(const char *number, const struct mounts_only *only, int signal
 	mono_t until;
 
 	mounts = (struct mounts){ .number = number, .only = only };
-	mounts_read(&mounts);
+	mounts_processes_each(whole_space_look, &mounts);
+	mounts_processes_each(space_look, &mounts);
 	until = mono_add_ms(clock_now(), ROUND_MS);
 	/* The last is on top of the others. */
 	for (size_t i = mounts.count; i-- > 0;) {
@@ -522,22 +512,19 @@ size_t mounts_end(const char *number, const struct mounts_only *only, int signal
 	}
 	if (is_busy && signal)
 		mounts_users_end(&mounts, signal, search);
-	found = mounts.count + mounts.unread;
+	found = mounts.count + mounts.unread + !mounts.spaces_count;
 	mounts_free(&mounts);
 	return found;
 }
 
-/* The kernel gives an id to another mount only when the last user of the former one has gone. */
-int mounts_detached_end(const struct mounts_detached *detached, int signal)
+void mounts_detached_end(const char *number, const char *point, int signal,
+			 enum mounts_search search)
 {
-	static struct mounts mounts;
-	int is_used;
+	mounts_users_end(&(struct mounts){ .number = number, .detached = point }, signal, search);
+}
 
-	mounts = (struct mounts){ .number = detached->number, .detached = detached };
-	mounts_read(&mounts);
-	/* A user that is not found is not waited for, so the maps are searched at once. A suspicion is not enough. */
-	is_used = !mounts.count &&
-		  (mounts.unread || mounts_users_end(&mounts, signal, MOUNTS_MAPPED));
-	mounts_free(&mounts);
-	return is_used;
+void mounts_openers_end(const char *number, const char *node, int signal)
+{
+	mounts_users_end(&(struct mounts){ .number = number, .detached = node, .is_node = 1 },
+			 signal, MOUNTS_OPEN);
 }

@@ -44,15 +44,13 @@ struct mounts_only {
 size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
 		  enum mounts_search search);
 
-/* A mount that may have been detached, as by "umount -l". It lives on for its users, and is in no mount table. */
-struct mounts_detached {
-	const char *point;  /* where it was; for messages */
-	const char *number; /* of its file system */
-	long id;	    /* 0: any mount of that file system */
-};
+/* For a busy block device that is in no mount table, as after "umount -l": signal who uses a file on it. That proves nothing.
+ * Files of btrfs are not found, for they show other numbers. `point` is for messages. */
+void mounts_detached_end(const char *number, const char *point, int signal,
+			 enum mounts_search search);
 
-/* Signal its users. Returns whether there may have been one. Nothing keeps them from forking meanwhile. */
-int mounts_detached_end(const struct mounts_detached *detached, int signal);
+/* Signal who has the block device itself open. Not for a disk, which lockd has open too. `node` is for messages. */
+void mounts_openers_end(const char *number, const char *node, int signal);
 
 /* Before giving up: wait for those searches, 20 s at most. Returns whether there was one. */
 int mounts_searches_await(void);

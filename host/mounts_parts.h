@@ -26,9 +26,10 @@ struct mount {
 struct mounts {
 	const char *number;
 	const struct mounts_only *only;
-	const struct mounts_detached
-		*detached; /* then `all` has the mount that has got its id, if any */
-	size_t unread;	   /* mount tables */
+	const char
+		*detached; /* its former point; then `all` is empty, and the number alone counts */
+	int is_node;	   /* with that: the device itself is meant, and not its files */
+	unsigned unread;   /* mount tables */
 	struct mount all[MOUNTS_MAX];
 	size_t count;
 	char spaces[SPACES_MAX][TEXT_BYTES]; /* that were looked at */
@@ -53,8 +54,7 @@ int mounts_child_wait(pid_t child, int ms);
 
 /* ---- mounts_users.c ---- */
 
-/* Returns whether it has found one, or has not finished. */
-int mounts_users_end(const struct mounts *mounts, int signal, enum mounts_search search);
+void mounts_users_end(const struct mounts *mounts, int signal, enum mounts_search search);
 
 /* Kill the users, and wait until they are gone. `barrier` is the process that keeps new ones out. */
 void mounts_users_drain(const struct mounts *mounts, enum mounts_search search, pid_t barrier);

@@ -183,11 +183,10 @@ static int maps_mount(const struct mounts *mounts, pid_t pid)
 /* In a process of its own, for the map may be locked for as long as its owner likes. */
 static int has_mapped(const struct mounts *mounts, pid_t pid)
 {
-	const int is_whole = mounts->detached ? !mounts->detached->id : !mounts->only;
 	const pid_t child = fork();
 
 	if (child == 0)
-		_exit((is_whole && maps_device(mounts, pid)) || maps_mount(mounts, pid));
+		_exit((!mounts->only && maps_device(mounts, pid)) || maps_mount(mounts, pid));
 	return child > 0 && mounts_child_wait(child, MAPS_MS) == 1;
 }
 
@@ -344,18 +343,14 @@ static int is_user(const struct ending *ending, pid_t pid, uid_t uid)
 	       (ending->search == MOUNTS_HIDDEN && may_use_in_secret(mounts, pid, uid));
 }
 
-/* Returns whether it was a user. */
-static int user_end(const struct ending *ending, pid_t pid, uid_t uid)
+static void user_end(const struct ending *ending, pid_t pid, uid_t uid)
 {
-	const struct mounts *mounts = ending->mounts;
 	char path[64], name[64] = "";
 	ssize_t got;
 	int fd;
 
 	if (!is_user(ending, pid, uid))
-		return 0;
-	if (!ending->signal)
-		return 1;
+		return;
 	snprintf(path, sizeof path, "/proc/%d/comm", (int)pid);
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	got = fd < 0 ? 0 : read(fd, name, sizeof name - 1);
@@ -363,12 +358,11 @@ static int user_end(const struct ending *ending, pid_t pid, uid_t uid)
 		close(fd);
 	name[got > 0 ? strcspn(name, "\n") : 0] = '\0';
 	daemon_log(DAEMON_WARN, "process %d (%s) uses %s: %s", (int)pid, name,
-		   mounts->detached ? mounts->detached->point : mounts->all[0].point,
+		   ending->mounts->detached ?: ending->mounts->all[0].point,
 		   ending->signal == SIGKILL ? "killed" : "SIGTERM");
 	kill(pid, ending->signal);
 	if (ending->barrier)
 		mounts_child_ends(pid, REACTION_MS);
-	return 1;
 }
 
 /* ---- one search for each uid ---- */
@@ -435,60 +429,51 @@ static int suspects_compare(const void *left, const void *right)
 }
 
 /* Search the suspects from..to in a child. It must not outlive us: the device may be mounted again by then. */
-static int search_begin(const struct ending *ending, size_t from, size_t to)
+static void search_begin(const struct ending *ending, size_t from, size_t to)
 {
 	const pid_t parent = getpid(), child = searches_count < SEARCHES_MAX ? fork() : -1;
-	int found = 0;
 
 	if (child == 0) {
 		closefrom(STDERR_FILENO + 1);
 		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == parent)
 			for (size_t i = from; i < to; i++)
-				found |= user_end(ending, ending->suspects[i].pid,
-						  ending->suspects[i].uid);
-		_exit(found);
+				user_end(ending, ending->suspects[i].pid, ending->suspects[i].uid);
+		_exit(0);
 	}
 	if (child < 0)
-		return 1;
-	/* For one detached mount the result is the only proof. */
-	if (ending->mounts->detached && ending->mounts->detached->id)
-		return mounts_child_wait(child, SEARCH_PATIENCE_MS) != 0;
-	if (mounts_child_ends(child, SEARCH_MS))
-		return mounts_child_wait(child, 0) != 0;
+		return;
+	if (mounts_child_ends(child, SEARCH_MS)) {
+		waitpid(child, NULL, 0);
+		return;
+	}
 	searches[searches_count] = (struct search){ .pid = child,
 						    .uid = ending->suspects[from].uid,
 						    .barrier = ending->barrier };
 	snprintf(searches[searches_count++].number, DEVICE_NUMBER_BYTES, "%s",
 		 ending->mounts->number);
-	return 1;
 }
 
 /* A user can make the search of his own processes as slow as he likes. That must not delay the search of others. */
-static int searches_begin(struct ending ending)
+static void searches_begin(struct ending ending)
 {
-	int found;
-
 	for (size_t i = searches_count; i-- > 0;)
 		if (waitpid(searches[i].pid, NULL, WNOHANG) != 0)
 			searches[i] = searches[--searches_count];
-	found = searches_count > 0;
 	mounts_processes_each(suspect_add, &ending);
 	if (!ending.suspects)
-		return 1;
+		return;
 	qsort(ending.suspects, ending.count, sizeof *ending.suspects, suspects_compare);
 	for (size_t from = 0, to = 1; to <= ending.count; to++)
 		if (to == ending.count || ending.suspects[to].uid != ending.suspects[from].uid) {
-			found |= search_begin(&ending, from, to);
+			search_begin(&ending, from, to);
 			from = to;
 		}
 	free(ending.suspects);
-	return found;
 }
 
-int mounts_users_end(const struct mounts *mounts, int signal, enum mounts_search search)
+void mounts_users_end(const struct mounts *mounts, int signal, enum mounts_search search)
 {
-	return searches_begin(
-		(struct ending){ .mounts = mounts, .signal = signal, .search = search });
+	searches_begin((struct ending){ .mounts = mounts, .signal = signal, .search = search });
 }
 
 /* The quick search comes first, for the deep one may not end in time. That also finds who was forked meanwhile. */

@@ -174,11 +174,9 @@ static size_t taken_look(const struct keeper *keeper, const struct resource *res
 	else if (count && !taken_is(taken, top) &&
 		 is_renumbered(keeper, name, taken, top, source, number))
 		taken_write(keeper, resource, number, top->origin, source, taken->point, &ignored);
-	if (!count || !taken_read(keeper, resource, taken))
-		return 0;
-	if (taken_is(taken, top))
-		taken_see(keeper, resource, taken, top);
-	return count;
+	else
+		return count;
+	return taken_read(keeper, resource, taken) ? count : 0;
 }
 
 static int top_check(const struct taken *taken, const struct mounted *stack, size_t count,
@@ -375,7 +373,6 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 		return 0;
 	taken.has_copies = !taken.number[0] && !is_in_memory(resource->fs.type, taken.source);
 	if (count && taken_is(&taken, &stack[count - 1])) {
-		taken.present = stack[count - 1].id;
 		/* umount(8) would follow a link that a user has just put there. taken_end() does not. */
 		if (!is_exposed(taken.point))
 			umount_run(resource, taken.point, &ignored);
@@ -385,6 +382,10 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	} else if (count) {
 		keeper_say("%s: what is there is not the package's, and stays mounted; unmount it "
 			   "before the next start here",
+			   taken.point);
+	} else if (taken.has_copies && taken.origin) {
+		keeper_say("%s: is unmounted already; if that was by umount -l, processes outside "
+			   "the package may still write there",
 			   taken.point);
 	}
 	if (taken_end(keeper, &taken, err))

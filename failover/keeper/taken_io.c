@@ -16,7 +16,6 @@
 #include "host/mounts.h"
 
 enum {
-	SEEN_BYTES = 200,
 	AGAIN_MS = 100,
 	GRACE_ROUNDS = 10,	/* between SIGTERM and SIGKILL */
 	KILL_ROUNDS = 30,	/* for each try */
@@ -35,8 +34,7 @@ int taken_read(const struct keeper *keeper, const struct resource *resource, str
 	device = strsep(&rest, "\n");
 	taken->number = strsep(&device, " ");
 	taken->sequence = device ? strtoull(device, &device, 10) : 0;
-	taken->origin = device ? (uint32_t)strtoul(device, &device, 10) : 0;
-	taken->seen = device ?: "";
+	taken->origin = device ? (uint32_t)strtoul(device, NULL, 10) : 0;
 	taken->source = strsep(&rest, "\n");
 	taken->point = rest;
 	return rest != NULL;
@@ -51,25 +49,6 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 		 number[0] ? (unsigned long long)device_sequence(number) : 0, origin, source,
 		 point);
 	return storage_mark(keeper, resource, mark, err);
-}
-
-void taken_see(const struct keeper *keeper, const struct resource *resource, struct taken *taken,
-	       const struct mounted *mounted)
-{
-	char mark[3 * PATH_MAX], word[64];
-	const size_t length = (size_t)snprintf(word, sizeof word, " %llu/%s",
-					       (unsigned long long)mounted->id, mounted->number);
-	const char *end = strlen(taken->seen) > SEEN_BYTES ? strrchr(taken->seen, ' ')
-							   : strchr(taken->seen, '\0');
-	struct err ignored;
-
-	if (taken->number[0] ||
-	    (strncmp(taken->seen, word, length) == 0 && taken->seen[length] <= ' '))
-		return;
-	snprintf(mark, sizeof mark, " 0 %u%s%.*s\n%s\n%s", taken->origin, word,
-		 (int)(end - taken->seen), taken->seen, taken->source, taken->point);
-	if (storage_mark(keeper, resource, mark, &ignored) == 0)
-		taken_read(keeper, resource, taken);
 }
 
 /* S11: the name may be a link that is gone, or leads elsewhere by now. The number stays while a mount has the device. */
@@ -117,24 +96,6 @@ static int copies_end(const struct taken *taken, int signal, enum mounts_search 
 	return taken->has_copies && only.origin && mounts_end("", &only, signal, search) > 0;
 }
 
-/* S11: "umount -l" leaves a mount to its users, and they write on. */
-static int detached_end(const struct taken *taken, int signal)
-{
-	int is_used = 0;
-
-	for (const char *at = taken->seen; taken->has_copies && (at = strchr(at, ' ')); at++) {
-		char number[DEVICE_NUMBER_BYTES], *rest;
-		const uint64_t id = strtoull(at, &rest, 10);
-
-		if (*rest++ != '/' || id == taken->present)
-			continue;
-		snprintf(number, sizeof number, "%.*s", (int)strcspn(rest, " "), rest);
-		is_used |= mounts_detached_end(
-			&(struct mounts_detached){ taken->point, number, (long)id }, signal);
-	}
-	return is_used;
-}
-
 /* Try once to end its mounts. Returns 0 if there was nothing left to end. */
 static int remains_end(const struct taken *taken, int signal, enum mounts_search search)
 {
@@ -143,16 +104,14 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 
 	if (taken_may_be_used(taken)) {
 		if (!mounts_end(taken->number, NULL, signal, search) && signal)
-			mounts_detached_end(
-				&(struct mounts_detached){ taken->point, taken->number, 0 },
-				signal);
+			mounts_detached_end(taken->number, taken->point, signal, search);
 		return 1;
 	}
 	if (own && !taken->is_device_only)
 		mounts_end(own->number, &(struct mounts_only){ taken->point, own->origin }, signal,
 			   search);
 	else
-		return copies_end(taken, signal, search) || detached_end(taken, signal);
+		return copies_end(taken, signal, search);
 	return 1;
 }
 
@@ -162,7 +121,7 @@ static void copies_detach(const struct taken *taken)
 	struct mounted stack[MOUNTED_MAX];
 	int rc;
 
-	if (mounted_at(taken->point, stack))
+	if (mounted_at(taken->point, stack) || taken->point == taken->source)
 		return;
 	rc = mount_point_replace(taken->point);
 	if (rc)
@@ -187,7 +146,8 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 	for (uint64_t round = 0; remains_end(taken, signal, search); round += !mounts_late()) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
-				       "look for an NFS export, a loop device or a swap file on it",
+				       "see whether its disk answers; look for an NFS export, a "
+				       "loop device or a swap file on it",
 				       "%.200s: stays in use", taken->point);
 		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
 		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */

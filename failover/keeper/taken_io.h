@@ -2,7 +2,7 @@
  *
  * taken_io.h - what a package has mounted: its mark in the keeper's folder, and the end of all mounts of it (S11).
  *
- * Caller: file_system_io.c.
+ * Callers: file_system_io.c, volumes_io.c.
  */
 #ifndef HOLDFAST_TAKEN_IO_H
 #define HOLDFAST_TAKEN_IO_H
@@ -15,26 +15,19 @@
 /* The mark. A file system that has failed may not even tell where its directory is. */
 struct taken {
 	char text[PATH_MAX];
-	const char *number; /* of the block device; "": the source is none */
-	uint64_t sequence;  /* of its disk; 0: unknown */
-	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
-	const char *
-		seen; /* without a device: " ID/NUMBER" of each mount that it has had, the newest first */
-	const char *source, *point;
-	uint64_t present;   /* the id of the mount that the stop has found in place; 0: none */
-	int is_device_only; /* no other mount on the point is the package's */
-	int has_copies;	    /* it has no device, and is not in memory */
+	const char *number;	    /* of the block device; "": the source is none */
+	uint64_t sequence;	    /* of its disk; 0: unknown */
+	uint32_t origin;	    /* of the mount; 0: it has not been seen yet */
+	const char *source, *point; /* one pointer: a device that the package has not mounted */
+	int is_device_only;	    /* no other mount on the point is the package's */
+	int has_copies;		    /* it has no device, and is not in memory */
 };
 
-/* Returns whether there is a mark. The last three fields are the caller's, and stay. */
+/* Returns whether there is a mark. The two flags are the caller's, and stay. */
 int taken_read(const struct keeper *keeper, const struct resource *resource, struct taken *taken);
 
 int taken_write(const struct keeper *keeper, const struct resource *resource, const char *number,
 		uint32_t origin, const char *source, const char *point, struct err *err);
-
-/* Remember a mount without a device, so that its users are found after "umount -l". */
-void taken_see(const struct keeper *keeper, const struct resource *resource, struct taken *taken,
-	       const struct mounted *mounted);
 
 /* Is its block device held by the kernel, or not known to be free? */
 int taken_may_be_used(const struct taken *taken);

@@ -137,23 +137,6 @@ loops() {
 	is_gone 'sleep 1002'
 }
 
-@test "S11: the users of a mount that was detached are ended; those of its source are not" {
-	folders
-	inside mkdir "$R.source"
-	inside setsid -f sh -c 'exec sleep 1004 >"$0/file" 2>&1' "$R.source"
-	for again in : mount; do
-		start "fs_name $R.source" 'fs_mount_opt "-o bind"' "fs_directory $R"
-		await 'running*'
-		inside setsid -f sh -c 'trap "" TERM; exec sleep 1003 >"$0/file" 2>&1' "$R"
-		eventually pid_of 'sleep 1003'
-		inside sh -c 'umount --lazy "$0" && $1 --bind "$0.source" "$0"' "$R" "$again"
-		ask tell halted
-		await 'halted * ended*'
-		is_gone 'sleep 1003'
-	done
-	inside kill "$(pid_of 'sleep 1004')"
-}
-
 waiters_are() { [ "$(inside ps -u nobody -o wchan:32= | grep -cE 'wait_for_partner|fifo_open')" = "$1" ]; }
 
 @test "who waits for a FIFO that was removed is ended; who waits for one elsewhere gets his message" {
