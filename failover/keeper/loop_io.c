@@ -137,6 +137,14 @@ static struct keep_event lock_act(enum keep_act act)
 	return (struct keep_event){ .kind = KEEP_REFUSED, .text = text };
 }
 
+static void needs_update(unsigned item)
+{
+	const struct resource *resource = &keeper->package->resources[item - 1];
+
+	if (driver_of(resource)->needs_now)
+		core->needs[item] |= driver_of(resource)->needs_now(keeper, resource);
+}
+
 static void processes_look(struct keep_event *event)
 {
 	char group[GROUP_NAME_BYTES];
@@ -288,6 +296,8 @@ static void call_look(unsigned item)
 	if (result.outcome != OUTCOME_DONE && !it->is_cancelled && !it->is_ill)
 		item_say(item, " has failed: ", result.text);
 	caller_forget(item);
+	if (item && core->run.phase == COPY_HALTING)
+		needs_update(item);
 	step((struct keep_event){
 		.kind = KEEP_DONE, .item = item, .outcome = result.outcome, .text = result.text });
 }

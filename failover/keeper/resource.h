@@ -29,6 +29,8 @@ typedef int resource_call(const struct keeper *keeper, const struct resource *re
 struct resource_driver {
 	/* What must be proven of a former copy before the start: enum proven. */
 	unsigned (*needs)(const struct keeper *keeper, const struct resource *resource);
+	/* Optional: the same for what a stop has left, if that can be more. It must not wait. */
+	unsigned (*needs_now)(const struct keeper *keeper, const struct resource *resource);
 	resource_call *validate; /* could it start on this machine? It changes nothing. */
 	resource_call *start;
 	resource_call *check; /* 0: it is there, and well */

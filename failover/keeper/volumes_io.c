@@ -14,14 +14,16 @@
 #include <unistd.h>
 
 #include "failover/keeper/storage.h"
+#include "failover/keeper/taken_io.h"
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/file.h"
+#include "host/mounts.h"
 
 enum {
 	ID_BYTES = 160,
 	PREFIX_BYTES = 264,
-	REPORT_BYTES = 8192,
+	REPORT_BYTES = 32768,
 	STOP_TRIES = 5,
 	AGAIN_MS = 200,
 	NEEDS_MS = 10000
@@ -42,7 +44,7 @@ static int is_volume_of(const char *group, const char *volume, const char *mappe
 	mapped = name_skip(group, mapped);
 	if (!mapped || mapped[0] != '-' || mapped[1] == '-')
 		return 0;
-	return !volume || ((mapped = name_skip(volume, mapped + 1)) && !strcspn(mapped, "\n"));
+	return !volume || ((mapped = name_skip(volume, mapped + 1)) && !*mapped);
 }
 
 static const char *group_name(const struct resource *resource)
@@ -67,21 +69,49 @@ const struct resource *volumes_of(const struct keeper *keeper, const char *path)
 	return NULL;
 }
 
-/* The kernel is asked, for LVM would read every disk. */
-int volumes_are_active(const char *group, const char *volume)
+/* A line of a file in a mapping's folder of sysfs; "": none. */
+static const char *mapping_read(const char *folder, const char *name, char text[PREFIX_BYTES])
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof path, "%s/%s", folder, name);
+	text[file_read(path, text, PREFIX_BYTES) > 0 ? strcspn(text, "\n") : 0] = '\0';
+	return text;
+}
+
+struct volume {
+	char number[PREFIX_BYTES], node[PREFIX_BYTES + 16];
+};
+
+/* Is `test` true of any active volume? It is asked of all; NULL is true. The kernel is asked, for LVM would read every disk.
+ * A multipath device may have such a name too, but not LVM's UUID. */
+static int volumes_any(const char *group, const char *volume,
+		       int (*test)(const struct volume *it, const void *context),
+		       const void *context)
 {
 	glob_t found = { 0 };
-	int has_volume = 0;
+	int is_true = 0;
 
-	glob("/sys/block/dm-*/dm/name", 0, NULL, &found);
+	glob("/sys/block/dm-*", 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++) {
-		char name[PREFIX_BYTES];
+		const char *folder = found.gl_pathv[i];
+		char name[PREFIX_BYTES], uuid[PREFIX_BYTES];
+		struct volume it;
 
-		has_volume |= file_read(found.gl_pathv[i], name, sizeof name) > 0 &&
-			      is_volume_of(group, volume, name);
+		if (!is_volume_of(group, volume, mapping_read(folder, "dm/name", name)) ||
+		    strncmp(mapping_read(folder, "dm/uuid", uuid), "LVM-", 4) != 0)
+			continue;
+		mapping_read(folder, "dev", it.number);
+		snprintf(it.node, sizeof it.node, "/dev%s", strrchr(folder, '/'));
+		is_true |= !test || test(&it, context);
 	}
 	globfree(&found);
-	return has_volume;
+	return is_true;
+}
+
+int volumes_are_active(const char *group, const char *volume)
+{
+	return volumes_any(group, volume, NULL, NULL);
 }
 
 static int is_active(const struct resource *resource)
@@ -96,39 +126,49 @@ struct group_facts {
 	int activates_itself, is_guarded;
 };
 
-/* LVM prints a line for each physical volume. It is an error if one is another lock's, or a copy of a guarded disk (S12). */
+/* LVM prints a line for each physical volume. It is an error if one is another lock's, or a copy of a guarded disk (S12).
+ * Of two groups with one name LVM would take this node's, unless they are selected. Then any other group can spoil its exit status. */
 static int group_read(const struct keeper *keeper, const struct resource *resource,
 		      struct group_facts *facts, struct err *err)
 {
-	const char *argv[] = { "lvm",
-			       "vgs",
-			       "--foreign",
-			       "--readonly",
-			       "--noheadings",
-			       "--binary",
-			       "--separator=,",
-			       "--options=systemid,vg_autoactivation,pv_name",
-			       group_name(resource),
-			       NULL };
+	char selection[PREFIX_BYTES];
+	const char *first = NULL;
+	const char *argv[] = {
+		"lvm",		 "vgs",
+		"--foreign",	 "--readonly",
+		"--noheadings",	 "--binary",
+		"--separator=,", "--options=systemid,vg_autoactivation,pv_name,vg_uuid",
+		selection,	 NULL
+	};
 	char report[REPORT_BYTES] = "", *rest = report;
 	struct err refusal = { 0 };
+	int status;
 
 	*facts = (struct group_facts){ 0 };
-	if (keeper_run(argv, report, sizeof report, err) || !strchr(report, ','))
+	snprintf(selection, sizeof selection, "--select=vg_name=\"%s\"", group_name(resource));
+	status = keeper_run(argv, report, sizeof report, err);
+	if (!strchr(report, ','))
 		return err_set(err, RC_CONFIG, "see vgs --foreign",
 			       "volume group %s: LVM does not find it on this node",
 			       resource->name);
-	facts->is_guarded = strlen(report) < sizeof report - 1;
+	facts->is_guarded = status == 0 && strlen(report) < sizeof report - 1;
 	for (char *line; (line = strsep(&rest, "\n"));) {
 		const char *owner = strsep(&line, ","), *activates = strsep(&line, ",");
+		const char *disk = strsep(&line, ","), *uuid = line;
 
-		if (!line)
+		if (!uuid || !rest)
 			continue;
+		first = first ?: uuid;
+		if (strcmp(first, uuid) != 0)
+			return err_set(err, RC_CONFIG,
+				       "see vgs --foreign -o +vg_uuid,pv_name, and vgrename one",
+				       "volume group %s: this node sees two of that name",
+				       resource->name);
 		snprintf(facts->owner, sizeof facts->owner, "%s", owner + strspn(owner, " "));
 		facts->activates_itself = strcmp(activates, "0") != 0;
-		facts->is_guarded &= storage_is_guarded(keeper, line);
-		if (!refusal.rc && !storage_owner_check(keeper, line, &refusal))
-			storage_copy_check(keeper, line, &refusal);
+		facts->is_guarded &= storage_is_guarded(keeper, disk);
+		if (!refusal.rc && !storage_owner_check(keeper, disk, &refusal))
+			storage_copy_check(keeper, disk, &refusal);
 	}
 	if (refusal.rc)
 		*err = refusal;
@@ -186,6 +226,17 @@ static unsigned needs(const struct keeper *keeper, const struct resource *resour
 		is_guarded = 0;
 	close(ends[0]);
 	return is_guarded ? 0 : PROVEN_PROCESSES;
+}
+
+static int is_unguarded(const struct volume *it, const void *keeper)
+{
+	return !storage_is_guarded(keeper, it->node);
+}
+
+/* S5: the group may have been extended since the start. */
+static unsigned needs_now(const struct keeper *keeper, const struct resource *resource)
+{
+	return volumes_any(group_name(resource), NULL, is_unguarded, keeper) ? PROVEN_PROCESSES : 0;
 }
 
 static int validate(const struct keeper *keeper, const struct resource *resource, struct err *err)
@@ -253,6 +304,23 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 	return check(keeper, resource, err);
 }
 
+/* A backup may have mounted a snapshot. The inner parts of a volume go with it. */
+static int volume_unmount(const struct volume *it, const void *keeper)
+{
+	const struct taken taken = {
+		.number = it->number, .source = it->node, .point = it->node, .is_device_only = 1
+	};
+	struct err ignored;
+
+	return !device_is_below_another(it->number) && taken_end(keeper, &taken, &ignored);
+}
+
+static int volume_close(const struct volume *it, const void *signal)
+{
+	mounts_openers_end(it->number, it->node, *(const int *)signal);
+	return 0;
+}
+
 /* The system ID stays, for a group without one is open to all. udev opens a volume for a moment after its unmount. */
 static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
@@ -264,6 +332,11 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 		if (tries == STOP_TRIES)
 			return err_set(err, RC_BUSY, "see lsblk for what uses it",
 				       "volume group %s: stays active", resource->name);
+		if (tries == 1)
+			volumes_any(group_name(resource), NULL, volume_unmount, keeper);
+		if (tries > 1)
+			volumes_any(group_name(resource), NULL, volume_close,
+				    &(int){ tries == 2 ? SIGTERM : SIGKILL });
 		if (activation_set(resource, "-an", err))
 			clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
@@ -273,6 +346,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 
 const struct resource_driver volumes_driver = {
 	.needs = needs,
+	.needs_now = needs_now,
 	.validate = validate,
 	.start = start,
 	.check = check,

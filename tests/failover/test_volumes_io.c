@@ -6,29 +6,60 @@
  */
 #include <glob.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <cmocka.h>
 
 #include "failover/keeper/storage.h"
+#include "failover/keeper/taken_io.h"
+#include "host/file.h"
+#include "host/mounts.h"
 
 static const struct resource group = { .kind = RESOURCE_VOLUMES, .name = "holdfast-none" };
 static const struct keeper nobody = { .order.stop_by.ns = INT64_MAX };
 static const char *report;
 static int changes;
-static char mapped_path[32]; /* a file with the name of the only volume that is active; "": none */
+static int is_marked;
+/* The only mapping. It is active while it has a UUID, and a user keeps it so. */
+static char mapped_path[32] = "/guarded";
+static const char *mapped_uuid;
+static int is_mounted, is_open;
+
+ssize_t file_read(const char *path, char *text, size_t size)
+{
+	return snprintf(text, size, "%s\n",
+			strstr(path, "uuid") ? mapped_uuid : "holdfast--none-data");
+}
+
+int device_is_below_another(const char *number)
+{
+	(void)number;
+	return 0;
+}
+
+int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err)
+{
+	(void)keeper, (void)taken, (void)err;
+	return is_mounted = 0;
+}
+
+void mounts_openers_end(const char *number, const char *node, int signal)
+{
+	(void)number, (void)node;
+	is_open &= signal != SIGKILL;
+}
 
 int glob(const char *pattern, int flags, int (*failed)(const char *, int), glob_t *found)
 {
 	static char *paths[] = { mapped_path };
 
 	(void)pattern, (void)flags, (void)failed;
-	*found = (glob_t){ .gl_pathc = mapped_path[0] != '\0', .gl_pathv = paths };
+	*found = (glob_t){ .gl_pathc = mapped_uuid != NULL, .gl_pathv = paths };
 	return 0;
 }
 
@@ -46,6 +77,8 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 		snprintf(out, size, "%s", strcmp(argv[1], "vgs") ? "  system ID: a\n" : report);
 	else
 		changes++;
+	if (argv[2] && strcmp(argv[2], "-an") == 0 && !is_mounted && !is_open)
+		mapped_uuid = NULL;
 	return 0;
 }
 
@@ -63,7 +96,7 @@ unsigned storage_guards(const struct keeper *keeper)
 int storage_is_guarded(const struct keeper *keeper, const char *path)
 {
 	(void)keeper;
-	return strcmp(path, "/guarded") == 0;
+	return strstr(path, "/guarded") != NULL;
 }
 
 int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err)
@@ -90,7 +123,7 @@ int storage_marked(const struct keeper *keeper, const struct resource *resource,
 {
 	(void)keeper, (void)resource, (void)size;
 	text[0] = '\0';
-	return 0;
+	return is_marked;
 }
 
 void storage_unmark(const struct keeper *keeper, const struct resource *resource)
@@ -101,9 +134,9 @@ void storage_unmark(const struct keeper *keeper, const struct resource *resource
 static void an_ejection_is_enough_only_if_all_disks_are_guarded(void **state)
 {
 	(void)state;
-	report = "  b,0,/guarded\n";
+	report = "  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.needs(&nobody, &group), 0);
-	report = "  b,0,/other\n  b,0,/guarded\n";
+	report = "  b,0,/other,u1\n  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.needs(&nobody, &group), PROVEN_PROCESSES);
 }
 
@@ -112,32 +145,57 @@ static void a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched(void **state)
 	struct err err;
 
 	(void)state;
-	report = "  b,0,/copy\n  b,0,/guarded\n";
+	report = "  b,0,/copy,u1\n  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
-	report = "  b,0,/foreign\n  b,0,/guarded\n";
+	report = "  a,0,/local,u2\n  b,0,/guarded,u1\n";
+	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
+	report = "  b,0,/foreign,u1\n  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
 	assert_int_equal(changes, 0);
 }
 
 static void a_group_that_is_active_outside_its_package_is_refused(void **state)
 {
-	const int name = memfd_create("name", 0);
 	struct err err;
 
 	(void)state;
-	report = "  b,0,/guarded\n";
-	dprintf(name, "holdfast--none-data\n");
-	snprintf(mapped_path, sizeof mapped_path, "/proc/self/fd/%d", name);
+	report = "  b,0,/guarded,u1\n";
+	mapped_uuid = "LVM-u1";
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_BUSY);
 	assert_int_equal(changes, 0);
-	mapped_path[0] = '\0';
-	close(name);
+	assert_int_equal(volumes_driver.check(&nobody, &group, &err), 0);
+	mapped_uuid = "mpath-u1";
+	assert_int_equal(volumes_driver.check(&nobody, &group, &err), RC_STATE);
+}
+
+static void a_stop_ends_who_uses_a_volume(void **state)
+{
+	struct err err;
+
+	(void)state;
+	report = "";
+	mapped_uuid = "LVM-u1";
+	is_marked = is_mounted = is_open = 1;
+	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
+	assert_null(mapped_uuid);
+}
+
+static void a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection(void **state)
+{
+	(void)state;
+	mapped_uuid = "LVM-u1";
+	assert_int_equal(volumes_driver.needs_now(&nobody, &group), 0);
+	strcpy(mapped_path, "/other");
+	assert_int_equal(volumes_driver.needs_now(&nobody, &group), PROVEN_PROCESSES);
 }
 
 static void lvm_that_hangs_is_given_up(void **state)
 {
 	(void)state;
 	report = NULL;
+	assert_int_equal(volumes_driver.needs(&nobody, &group), PROVEN_PROCESSES);
+	/* It is not asked again. */
+	report = "  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.needs(&nobody, &group), PROVEN_PROCESSES);
 }
 
@@ -147,6 +205,9 @@ int main(void)
 		cmocka_unit_test(an_ejection_is_enough_only_if_all_disks_are_guarded),
 		cmocka_unit_test(a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched),
 		cmocka_unit_test(a_group_that_is_active_outside_its_package_is_refused),
+		cmocka_unit_test(a_stop_ends_who_uses_a_volume),
+		cmocka_unit_test(
+			a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection),
 		cmocka_unit_test(lvm_that_hangs_is_given_up),
 	};
 

@@ -58,14 +58,15 @@ DAEMONS = ("packaged", "clusterd", "lockd", "watchdogd")
 class Served(Pair):
     """The package runs on b, and the client has answers."""
 
-    def __init__(self, lab, watchdog_seconds, **options):
-        super().__init__(lab, f"--watchdog {watchdog_seconds} --guard db=/dev/sda", luns=[lab.lun(64)],
-                         member_seconds=40, files={**FILES, **lab.unpacked(["/sbin/lvm"])},
-                         programs=["fsck", "fsck.ext4", "mkfs.ext4", "mount", "umount"], **options)
+    def __init__(self, lab, watchdog_seconds, spare_disks=0, **options):
+        super().__init__(lab, f"--watchdog {watchdog_seconds} --guard db=/dev/sda",
+                         luns=[lab.lun(64), *(lab.disk(32) for _ in range(spare_disks))], member_seconds=40,
+                         files={**FILES, **lab.unpacked(["/sbin/lvm"]), **lab.modules(["dm_snapshot"])},
+                         programs=["fsck", "fsck.ext4", "mkfs.ext4", "mount", "umount", "blkid"], **options)
 
     def booted(self, guest):
         super().booted(guest)
-        guest.run("module dm_mod", within=PATIENCE)
+        guest.run("module dm_mod; module dm_snapshot", within=PATIENCE)
 
     def serve(self):
         self.a.run("lvm vgcreate shared-data /dev/sda && lvm lvcreate -L 32M -n rows shared-data && "
@@ -104,6 +105,30 @@ def moves(lab):
     pair.check_rows()
     pair.check_b_is_out()
     pair.a.run("lvm vgs --binary -o systemid,vg_autoactivation shared-data | grep '^ *a  *0$'", within=PATIENCE)
+
+
+@case("a backup of a snapshot does not cost the node; a second group of the name is refused; a volume that is not guarded blocks",
+      bound=1500, guests=2)
+def volumes(lab):
+    pair = Served(lab, 30, spare_disks=1)
+    a, b = pair.a, pair.b
+    b.run("lvm lvcreate -s -L 8M -n backup shared-data/rows && mkdir /backup && mount -o ro /dev/shared-data/backup /backup",
+          within=PATIENCE)
+    b.start("cd /backup && exec sleep 1000", name="tar")
+    b.start("exec sleep 1000 </dev/shared-data/backup", name="dd")
+    a.run("holdfast package move db", within=PATIENCE)
+    pair.check_rows()
+    pair.check_b_is_out()
+    b.run("lvm vgcreate --devices /dev/vdc shared-data /dev/vdc && "
+          "holdfast-keeper --validate </etc/db.conf 2>&1 | tee /dev/mark | grep 'two of that name' && "
+          "lvm vgremove --devices /dev/vdc shared-data", within=PATIENCE)
+    a.run("lvm vgextend shared-data /dev/vdc && lvm lvcreate -L 8M -n more shared-data /dev/vdc && "
+          "mkswap /dev/shared-data/more && swapon /dev/shared-data/more", within=PATIENCE)
+    fault = lab.now()
+    b.start("holdfast package move db", name="move")
+    a.wait_down(within=2 * PATIENCE)
+    lab.check(not any(line.time > fault and line.text == "work begins" for line in b.marks), "b waits for the end of a")
+    b.run("holdfast explain | grep -i 'db.*blocked\\|db.*cannot be stopped'", within=PATIENCE)
 
 
 @case("a node stands still, its BMC cuts its power, the package moves with all rows, and the node returns",
