@@ -1,21 +1,52 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * unit.h - what the two files of the driver of systemd units share. Callers: unit_io.c, unit_undo_io.c.
+ * unit.h - what the files of the driver of systemd units share. Callers: unit_io.c, unit_undo_io.c.
  *
  * A unit is named as in the package's file. Unless told otherwise, functions return 0 or an rc with `err`.
  */
 #ifndef HOLDFAST_KEEPER_UNIT_H
 #define HOLDFAST_KEEPER_UNIT_H
 
+#include <jansson.h>
+
 #include "base/err.h"
 
-enum { SHOWN_BYTES = 8192 };
+enum { SHOWN_BYTES = 32768 };
 
-/* ---- unit_io.c ---- */
+/* ---- unit_show_io.c ---- */
+
+/* `out` has SHOWN_BYTES - 1, or is NULL for the log. */
+int systemctl(const char *verb, const char *option, const char *name, char *out, struct err *err);
 
 /* What `systemctl show` says with this option. Each line of `shown` has a newline before it too. */
 int unit_properties_show(const char *name, const char *option, char shown[SHOWN_BYTES],
 			 struct err *err);
+
+/* The same for its states, and for who would start it. */
+int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
+
+/* "Triggers=" comes apart from the rest, for a socket lists each of its connections there. */
+int unit_triggers_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
+
+/* What a socket, a timer or a path may have started, as such a line. Connections come and go, so a pattern stands for their
+ * services. */
+int unit_triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
+
+/* Add the units that systemd stops with this one, and what those may have started, as keys. Call it with `is_part` 0. */
+int unit_parts_add(const char *whole, int is_part, json_t *parts, struct err *err);
+
+/* The units that a line of `shown` names. */
+struct names {
+	char text[SHOWN_BYTES], *rest;
+};
+
+/* Each returns NULL at the end. `key`: "\nWants=". */
+const char *unit_names_first(struct names *names, const char *shown, const char *key);
+const char *unit_names_next(struct names *names);
+
+#define FOR_EACH_NAME(name, names, shown, key)                                                     \
+	for (const char *name = unit_names_first(names, shown, key); name;                         \
+	     name = unit_names_next(names))
 
 /* ---- unit_undo_io.c ---- */
 

@@ -14,48 +14,9 @@
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
 
-enum { ANSWER_MS = 3000, EMPTY_MS = 3000, AGAIN_MS = 50, HALT_MS = 30000 };
+enum { EMPTY_MS = 3000, AGAIN_MS = 50, HALT_MS = 30000 };
 
 #define OUT_OF_TURN "--job-mode=ignore-dependencies"
-
-static int systemctl(const char *verb, const char *option, const char *name, char *out,
-		     struct err *err)
-{
-	const char *const argv[] = { "systemctl", verb, option, "--", name, NULL };
-
-	return keeper_run(argv, out, SHOWN_BYTES - 1, err) ? RC_STATE : 0;
-}
-
-/* systemd does not answer while it re-executes itself. */
-int unit_properties_show(const char *name, const char *option, char shown[SHOWN_BYTES],
-			 struct err *err)
-{
-	const mono_t until = mono_add_ms(clock_now(), ANSWER_MS);
-
-	shown[0] = '\n';
-	while (systemctl("show", option, name, shown + 1, err)) {
-		if (mono_reached(clock_now(), until))
-			return err->rc;
-		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
-	}
-	return 0;
-}
-
-static int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
-{
-	return unit_properties_show(
-		name,
-		"--property=Id,Job,RefuseManualStop,PAMName,"
-		"LoadState,ActiveState,SubState,UnitFileState,ControlGroup,Accept,"
-		"TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy",
-		shown, err);
-}
-
-/* Apart from the rest, for a socket lists each of its connections there. */
-static int triggers_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
-{
-	return unit_properties_show(name, "--property=Triggers", shown, err);
-}
 
 /* Of all units that a pattern has matched. S1: what was cut off may be active. */
 static int is_down(const char *shown)
@@ -107,31 +68,6 @@ static const struct resource *named(const struct keeper *keeper, const char *nam
 	return NULL;
 }
 
-/* The units that a line of `shown` names. */
-struct names {
-	char text[SHOWN_BYTES], *rest;
-};
-
-static const char *names_next(struct names *names)
-{
-	const char *name = strsep(&names->rest, " ");
-
-	return name && *name ? name : NULL;
-}
-
-static const char *names_first(struct names *names, const char *shown, const char *key)
-{
-	const char *line = strstr(shown, key);
-
-	line = line ? line + strlen(key) : "";
-	snprintf(names->text, sizeof names->text, "%.*s", (int)strcspn(line, "\n"), line);
-	names->rest = names->text;
-	return names_next(names);
-}
-
-#define FOR_EACH_NAME(name, names, shown, key)                                                     \
-	for (const char *name = names_first(names, shown, key); name; name = names_next(names))
-
 static int starters_check(const char *shown, struct err *err)
 {
 	static const char *const keys[] = { "\nTriggeredBy=", "\nWantedBy=", "\nRequiredBy=",
@@ -155,9 +91,7 @@ static int starters_check(const char *shown, struct err *err)
 
 static int is_mount(const struct resource *it)
 {
-	return it->kind == RESOURCE_UNIT
-		       ? strcmp(strrchr(it->name, '.') ?: "", ".mount") == 0
-		       : package_agent_setting(it, "Filesystem", "device") != NULL;
+	return package_agent_setting(it, "Filesystem", "device") != NULL;
 }
 
 static const struct resource *end_of(const struct keeper *keeper)
@@ -214,6 +148,30 @@ static int umbrella_check(const struct keeper *keeper, const struct resource *un
 	return 0;
 }
 
+/* S11: systemd neither ends the users of a mount, nor proves that its device is free. */
+static int mount_refuse(const char *name, struct err *err)
+{
+	const char *kind = strrchr(name, '.') ?: "";
+
+	if (strcmp(kind, ".mount") != 0 && strcmp(kind, ".automount") != 0)
+		return 0;
+	return err_set(err, RC_CONFIG, "mount it by fs_name, or --fs",
+		       "%.100s: any user of that mount would fail its stop", name);
+}
+
+static int parts_check(const struct resource *unit, struct err *err)
+{
+	json_t *parts = json_object(), *value;
+	int rc = mount_refuse(unit->name, err) ?: unit_parts_add(unit->name, 0, parts, err);
+	const char *name;
+
+	json_object_foreach (parts, name, value) {
+		rc = rc ?: mount_refuse(name, err);
+	}
+	json_decref(parts);
+	return rc;
+}
+
 static int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
@@ -242,10 +200,10 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 			err, RC_CONFIG, "remove that, or run its program as a service",
 			"it has PAMName=, so its processes would leave it and outlast its stop");
 	/* systemd names it so wherever it tells of other units. */
-	id = names_first(&names, shown, "\nId=");
+	id = unit_names_first(&names, shown, "\nId=");
 	if (id && named(keeper, id) != unit)
 		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
-	if (undo_is_needed(unit->name, err) < 0)
+	if (undo_is_needed(unit->name, err) < 0 || parts_check(unit, err))
 		return err->rc;
 	return starters_check(shown, err) ?: umbrella_check(keeper, unit, err) ?: order_check(keeper, unit, err);
 }
@@ -257,7 +215,7 @@ static int is_down_with_later(const struct keeper *keeper, const struct resource
 	struct names names;
 	struct err ignored;
 
-	if (triggers_show(unit->name, other, &ignored))
+	if (unit_triggers_show(unit->name, other, &ignored))
 		return 0;
 	FOR_EACH_NAME (name, &names, other, "\nTriggers=") {
 		const struct resource *later = named(keeper, name);
@@ -309,7 +267,7 @@ static int triggers_start(const struct keeper *keeper, const struct resource *un
 			return err->rc;
 		if (!is_down(shown))
 			continue;
-		if (triggers_show(it->name, shown, err))
+		if (unit_triggers_show(it->name, shown, err))
 			return err->rc;
 		FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
 			if (named(keeper, name) == unit &&
@@ -322,9 +280,9 @@ static int triggers_start(const struct keeper *keeper, const struct resource *un
 /* It may pull in later ones, as far as the next mount. What follows a mount must wait until that is there. */
 static int permits_give(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	const struct resource *last = is_mount(unit) ? unit : mount_after(keeper, unit);
+	const struct resource *last = mount_after(keeper, unit);
 
-	for (const struct resource *it = unit; it <= last && it < end_of(keeper); it++)
+	for (const struct resource *it = unit; it < last; it++)
 		if (it->kind == RESOURCE_UNIT && permit_give(it->name, err))
 			return err->rc;
 	return 0;
@@ -349,6 +307,17 @@ static int is_shutting_down(void)
 	return strcmp(state, "stopping\n") == 0;
 }
 
+/* Into the package's log. */
+static void journal_quote(const char *name)
+{
+	const char *const argv[] = { "timeout", "2",	      "journalctl",   "--quiet",
+				     "--boot",	"--lines=10", "--output=cat", "--unit",
+				     name,	NULL };
+	struct err ignored;
+
+	keeper_run(argv, NULL, 0, &ignored);
+}
+
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	struct err ignored;
@@ -362,6 +331,8 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 	rc = permits_give(keeper, unit, err) ?: triggers_start(keeper, unit, err)
 		     ?: systemctl("start", "--no-ask-password", unit->name, NULL, err)
 		     ?: unit_check(keeper, unit, err);
+	if (rc)
+		journal_quote(unit->name);
 	/* A shutdown cancels each start. That is no failure: the halt of the node is on its way, and ends this call. */
 	if (rc && is_shutting_down())
 		clock_sleep_until(mono_add_ms(clock_now(), HALT_MS));
@@ -381,24 +352,6 @@ static int name_kill(const char *name, struct err *err)
 		return 0;
 	systemctl("stop", "--no-block", name, NULL, err);
 	return systemctl("kill", "--signal=KILL", name, NULL, err);
-}
-
-/* What a socket, a timer or a path may have started, as a line "Triggers=". Connections come and go, so a pattern stands
- * for their services. */
-static int triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
-{
-	const char *kind = strrchr(name, '.');
-
-	shown[0] = '\0';
-	if (!kind || strcmp(kind, ".service") == 0)
-		return 0;
-	if (unit_show(name, shown, err))
-		return err->rc;
-	if (!strstr(shown, "\nAccept=yes\n"))
-		return triggers_show(name, shown, err);
-	snprintf(shown, SHOWN_BYTES, "\nTriggers=%.*s@[0-9]*.service\n",
-		 (int)((strchr(name, '@') ?: kind) - name), name);
-	return 0;
 }
 
 /* The next unit of the package, from this resource on, that is active, has processes or waits to start; NULL: none, or an
@@ -422,36 +375,17 @@ static const struct resource *stray_find(const struct keeper *keeper, const stru
 	return NULL;
 }
 
-/* Add the units that systemd stops with this one, as keys. */
-static int parts_add(const char *whole, json_t *parts, struct err *err)
-{
-	static const char *const keys[] = { "\nConsistsOf=", "\nBoundBy=", "\nRequiredBy=",
-					    "\nPropagatesStopTo=" };
-	char shown[SHOWN_BYTES];
-	struct names names;
-
-	if (unit_properties_show(whole, "--property=ConsistsOf,BoundBy,RequiredBy,PropagatesStopTo",
-				 shown, err))
-		return err->rc;
-	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
-		FOR_EACH_NAME (name, &names, shown, keys[k])
-			if (!json_object_get(parts, name) &&
-			    json_object_set_new(parts, name, json_true()) == 0 &&
-			    parts_add(name, parts, err))
-				return err->rc;
-	}
-	return 0;
-}
-
-/* S11: systemctl does not wait for them. */
-static int parts_end(const struct keeper *keeper, const struct resource *unit,
+/* S11: systemctl does not wait for its parts. They are listed first, for systemd forgets a timer as soon as that has stopped. */
+static int whole_end(const struct keeper *keeper, const struct resource *unit,
 		     int (*end)(const char *name, struct err *err), struct err *err)
 {
 	json_t *parts = json_object(), *value;
-	int rc = parts_add(unit->name, parts, err);
+	int rc = unit_parts_add(unit->name, 0, parts, err);
 	const char *name;
 	struct err why;
 
+	if (end(unit->name, &why) || unit_parts_add(unit->name, 0, parts, &why))
+		rc = err_set(err, RC_STATE, why.next, "%s", why.text);
 	json_object_foreach (parts, name, value) {
 		if (!named(keeper, name) && end(name, &why))
 			rc = err_set(err, RC_STATE, why.next, "%s", why.text);
@@ -466,9 +400,10 @@ static int unit_kill(const struct keeper *keeper, const struct resource *unit, s
 	struct names names;
 
 	permits_withdraw(keeper, unit, err);
-	name_kill(unit->name, err);
-	parts_end(keeper, unit, name_kill, err);
-	if (triggered_show(unit->name, shown, err))
+	/* That must not wait for any question. */
+	systemctl("kill", "--signal=KILL", unit->name, NULL, err);
+	whole_end(keeper, unit, name_kill, err);
+	if (unit_triggered_show(unit->name, shown, err))
 		return err->rc;
 	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
 		name_kill(name, err);
@@ -511,6 +446,12 @@ static int name_stop(const char *name, struct err *err)
 		systemctl("reset-failed", "--quiet", name, NULL, err);
 	until = mono_add_ms(clock_now(), EMPTY_MS);
 	while (unit_properties_show(name, "--property=ActiveState,ControlGroup", shown, err) == 0) {
+		/* A part may refuse our stop, and yet stop with its whole. The keeper's deadline ends this wait. */
+		if (strstr(shown, "\nActiveState=deactivating\n")) {
+			clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+			until = mono_add_ms(clock_now(), EMPTY_MS);
+			continue;
+		}
 		if (!is_down(shown))
 			return err_set(err, RC_STATE, "see systemctl status",
 				       "%.100s is still active", name);
@@ -543,8 +484,7 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=")
 		if (named(keeper, name) && name_stop(name, err))
 			return err->rc;
-	if (name_stop(unit->name, err) || parts_end(keeper, unit, name_stop, err) ||
-	    triggered_show(unit->name, shown, err))
+	if (whole_end(keeper, unit, name_stop, err) || unit_triggered_show(unit->name, shown, err))
 		return err->rc;
 	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
 		if (!named(keeper, name) && name_stop(name, err))

@@ -7,6 +7,8 @@
 bats_require_minimum_version 1.5.0
 load keeper
 
+MOUNT=('agent_name srv' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter '{'device none','directory /srv','fstype tmpfs'})
+
 unit() { printf '%s\n' '[Install]' WantedBy=default.target '[Service]' "${@:2}" | inside install -Dm644 /dev/stdin "/run/systemd/user/$1.service"; }
 
 setup_file() {
@@ -64,6 +66,9 @@ setup_file() {
 	unit part 'ExecStart=/bin/sleep 1020' KillSignal=SIGCONT TimeoutStopSec=infinity \
 		'[Unit]' 'PartOf=middle.service umbrella.service' 'Before=whole.service middle.service'
 	unit leaning 'ExecStart=/bin/sleep 1022' KillSignal=SIGCONT TimeoutStopSec=infinity '[Unit]' Requires=later.service
+	unit asking 'ExecStart=/bin/sleep 1022' KillSignal=SIGCONT TimeoutStopSec=infinity '[Unit]' Requisite=later.service RefuseManualStop=yes
+	unit 'odd\x2djob' 'ExecStart=/bin/sleep 1023'
+	printf '%s\n' '[Unit]' PartOf=later.service '[Path]' PathExists=/run | inside install -m644 /dev/stdin '/run/systemd/user/odd\x2djob.path'
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
 	unit chain 'ExecStart=/bin/sleep 1016' '[Unit]' Wants=puller.service After=puller.service
@@ -106,10 +111,19 @@ teardown_file() {
 @test "S11: a unit that requires the package's unit does not outlast the stop" {
 	start 'systemd_unit later'
 	await 'running*'
-	inside systemctl start leaning
+	inside systemctl start leaning asking
 	ask tell halted stop_ms=4000
 	await 'halted * ended*'
 	is_gone '/bin/sleep 1022'
+}
+
+@test "S11: what a part has started is stopped, also if its name is escaped" {
+	start 'systemd_unit later'
+	await 'running*'
+	inside systemctl start 'odd\x2djob.path'
+	eventually pid_of '/bin/sleep 1023'
+	halt
+	is_gone '/bin/sleep 1023'
 }
 
 @test "a unit that waits for its own restart has failed" {
@@ -137,8 +151,10 @@ teardown_file() {
 	[[ $output == *PAMName* ]]
 	run -1 validate 'systemd_unit nickname'
 	[[ $output == *'alias of plain.service'* ]]
-	run -1 validate 'systemd_unit front' 'systemd_unit srv.mount' 'systemd_unit back'
-	[[ $output == *'would start back.service before srv.mount'* ]]
+	run -1 validate 'systemd_unit front' "${MOUNT[@]}" 'systemd_unit back'
+	[[ $output == *'would start back.service before srv'* ]]
+	run -1 validate 'systemd_unit srv.mount'
+	[[ $output == *'mount it by fs_name'* ]]
 	run -1 validate 'systemd_unit nosuch'
 	start 'systemd_unit enabled'
 	await 'halted start here none ended*is enabled*'
@@ -257,7 +273,7 @@ teardown_file() {
 	halt
 	run -1 inside systemctl start gated
 	start 'systemd_unit chain' 'service_name s' 'service_cmd "/bin/sleep 1009"' 'service_ready_cmd /bin/false' \
-		'service_start_timeout 900' 'systemd_unit srv.mount' 'systemd_unit gated'
+		'service_start_timeout 900' "${MOUNT[@]}" 'systemd_unit gated'
 	eventually pid_of '/bin/sleep 1009'
 	is_gone '/bin/sleep 1014'
 	halt
