@@ -46,7 +46,7 @@ enum dispatch_news_kind {
 	DISPATCH_WAITING,    /* this node starts when the `awaited` have answered */
 	DISPATCH_TORN,	     /* the member's file was damaged, and a new store takes its place */
 	DISPATCH_DIVERGED, /* an alarm: `peer` has another history, and one of the two files must go */
-	/* Final. Stop all, remove the member's file once no save is under way, and start again. */
+	/* Final. Stop all, and once no save is under way, start again after member_disown(). */
 	DISPATCH_ROLLED_BACK,
 	/* Final. A create or an override was not saved in time, and may still land (S7). Stop all, and
 	 * start again once no save is under way: only then its outcome is known. */
@@ -108,6 +108,7 @@ struct dispatch {
 	int is_unplugged;  /* likewise; see view_facts */
 	/* Likewise. Signs of life that are no messages: writes to the lock disk, and packets that cannot be read. */
 	nodes_t on_disk, garbled;
+	int is_outrun; /* likewise; see store_facts */
 	/* Likewise. With another configuration than that of its log a node neither fences nor proves (S5):
 	 * it may not know all disks and devices. If that lasts, it lets another replica coordinate. */
 	int has_old_config, keeps_old_config;

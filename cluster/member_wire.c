@@ -78,3 +78,16 @@ size_t member_out(uint8_t data[MEMBER_BYTES_MAX], unsigned node, const struct st
 	bytes_put32(&out, crc32c(data, (size_t)(out.at - data)));
 	return (size_t)(out.at - data);
 }
+
+size_t member_disown(uint8_t data[MEMBER_BYTES_MAX], size_t bytes, unsigned node, uint32_t identity,
+		     struct log *scratch)
+{
+	struct store_image image;
+
+	if (member_in(data, bytes, node, &image, scratch))
+		return 0;
+	image.version.identity = identity;
+	image.stopped = 0;
+	memset(image.blocks, 0, sizeof image.blocks);
+	return member_out(data, node, &image, scratch);
+}

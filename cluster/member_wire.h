@@ -28,4 +28,10 @@ int member_in(const uint8_t *data, size_t bytes, unsigned node, struct store_ima
 size_t member_out(uint8_t data[MEMBER_BYTES_MAX], unsigned node, const struct store_image *image,
 		  const struct log *log);
 
+/* Give up the store in a file: it gets an identity that no view names, and so decides nothing. View and log stay, as on a
+ * node that was dropped, for an override may find no better ones. `scratch` is overwritten.
+ * Returns the new number of bytes; 0: the file is of no use. */
+size_t member_disown(uint8_t data[MEMBER_BYTES_MAX], size_t bytes, unsigned node, uint32_t identity,
+		     struct log *scratch);
+
 #endif

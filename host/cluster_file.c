@@ -139,3 +139,26 @@ int cluster_file_remove(struct err *err)
 				       strerror(errno));
 	return 0;
 }
+
+int cluster_file_has_changed(struct stat *seen)
+{
+	const struct stat before = *seen;
+	char path[PATH_MAX];
+
+	if (stat(cluster_file_path(path, CLUSTER_FILE_APPLIED), seen))
+		memset(seen, 0, sizeof *seen);
+	return seen->st_ino != before.st_ino || seen->st_size != before.st_size ||
+	       seen->st_ctim.tv_sec != before.st_ctim.tv_sec ||
+	       seen->st_ctim.tv_nsec != before.st_ctim.tv_nsec;
+}
+
+int cluster_file_differs(const struct cluster_file *file)
+{
+	char text[CLUSTER_CONF_BYTES_MAX + 2];
+	const ssize_t got = file_read(file->path, text, file->bytes + 2);
+	const int differs = got >= 0 && ((size_t)got != file->bytes ||
+					 memcmp(text, file->text, file->bytes) != 0);
+
+	explicit_bzero(text, file->bytes + 2);
+	return differs;
+}

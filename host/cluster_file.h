@@ -9,6 +9,7 @@
 #define HOLDFAST_CLUSTER_FILE_H
 
 #include <limits.h>
+#include <sys/stat.h>
 
 #include "base/cluster_conf.h"
 
@@ -49,5 +50,11 @@ int cluster_file_note_machine(struct err *err);
 
 /* Make this node forget its cluster. The cluster key stays. */
 int cluster_file_remove(struct err *err);
+
+/* Was the applied file replaced, written or removed since the last call with this `seen`? */
+int cluster_file_has_changed(struct stat *seen);
+
+/* Does it hold another text than was loaded? One that cannot be read does not. */
+int cluster_file_differs(const struct cluster_file *file);
 
 #endif

@@ -107,7 +107,7 @@ static void trust_check(struct store_core *core, mono_t now, const struct store_
 	}
 	if (mono_reached(now, core->listens_until))
 		core->listens_until = MONO_NEVER;
-	if (mono_is_never(core->listens_until) &&
+	if (mono_is_never(core->listens_until) && !facts->is_outrun &&
 	    (!core->awaited ||
 	     (core->has_waited && is_backed && !(core->awaited & facts->alive)))) {
 		core->is_trusted = 1;

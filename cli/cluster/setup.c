@@ -132,7 +132,7 @@ int setup_start(struct admin *admin)
 
 	if (rc != RC_UNREACHABLE)
 		return rc;
-	if (draft_fetch(admin, &applied, NULL) ||
+	if (draft_fetch(admin, &applied, NULL) || cluster_file_check_machine(&admin->err) ||
 	    (has_systemd() && systemctl(admin, "start", "clusterd.service")))
 		return admin->err.rc;
 	if (!has_systemd())

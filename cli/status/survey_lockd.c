@@ -156,6 +156,8 @@ static int guard_disk_look(struct survey *survey, const json_t *guard, const jso
 		 json_is_true(reserves) ? "keys" : "capabilities", url);
 	survey_part(survey, "guard", member_text(guard, "lock"), member_text(guard, "state"),
 		    "%s: %s", url, text);
+	survey->has_plain_guard |= json_is_false(reserves);
+	survey->has_dead_guard |= !json_is_false(reserves) && good == 0;
 	if (member_is(guard, "state", "ejected"))
 		return json_is_true(reserves);
 	if (json_is_false(reserves))

@@ -61,7 +61,10 @@ static void daemon_look(struct survey *survey, const struct watchdog_view *view)
 			    "holdfast watchdog query", "no watchdog device works");
 	else if (!reset_was_proven(view))
 		survey_find(survey, SURVEY_ADVICE, "some boards have one that does nothing",
-			    "holdfast watchdog test --for-real (resets this machine)",
+			    survey->cluster
+				    ? "cmhaltnode -f; holdfast watchdog test --for-real (resets "
+				      "this machine)"
+				    : "holdfast watchdog test --for-real (resets this machine)",
 			    "no real reset has proven this watchdog");
 	if (status->proof == WATCH_PROOF_SOFTWARE)
 		survey_find(survey, SURVEY_ADVICE, "it may hang together with the kernel",

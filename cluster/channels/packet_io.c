@@ -63,6 +63,9 @@ static struct {
 		mono_t until;
 		char from[INET6_ADDRSTRLEN];
 	} stranger;
+	/* An epoch above ours that such a node has told of. */
+	uint64_t later_epoch;
+	mono_t later_until, alarm_at;
 } packets;
 
 static int is_peer(const struct clusterd *daemon, unsigned node)
@@ -273,6 +276,47 @@ static void stranger_note(const struct clusterd *daemon, unsigned node,
 		uv_ip_name(&source->any, packets.stranger.from, sizeof packets.stranger.from);
 }
 
+int packet_outrun_check(const struct clusterd *daemon, struct err *err)
+{
+	if (packets.later_epoch <= daemon->view->epoch ||
+	    mono_reached(clock_now(), packets.later_until))
+		return 0;
+	return err_set(
+		err, RC_STATE, "see ADDED NODES in holdfast-cluster(8)",
+		"the cluster has gone on with nodes that the configuration of %s lacks, as at %s",
+		clusterd_name(daemon, daemon->self), packets.stranger.from);
+}
+
+/* S3: a backup from before nodes were added does not wait for them. A removed node has no later view, nor has its replay. */
+static void outrun_note(struct clusterd *daemon, const struct packet *packet)
+{
+	const struct view *view = daemon->view;
+	struct message message;
+
+	if (packet->kind != PACKET_MESSAGE ||
+	    peer_message_in(packet->message, packet->bytes, &message) || !view->epoch ||
+	    message.report.epoch <= view->epoch ||
+	    view_is_foreign(view, message.report.epoch, message.report.creation))
+		return;
+	packets.later_epoch = message.report.epoch;
+	packets.later_until = mono_add_ms(clock_now(), daemon->conf->member_ms);
+	daemon->node.is_outrun = 1;
+}
+
+static void outrun_look(struct clusterd *daemon, mono_t now)
+{
+	struct err err;
+
+	daemon->node.is_outrun = packet_outrun_check(daemon, &err) != 0;
+	/* A peer that is known may yet bring that view. */
+	if (!daemon->node.is_outrun || daemon->state == CLUSTERD_HALTED) {
+		packets.alarm_at = mono_add_ms(now, daemon->conf->member_ms);
+	} else if (mono_reached(now, packets.alarm_at)) {
+		packets.alarm_at = mono_add_ms(now, ALARM_PAUSE_MS);
+		clusterd_alarm(daemon, "diverged", &err);
+	}
+}
+
 int packet_strangers_check(const struct clusterd *daemon, struct err *err)
 {
 	if (mono_before(clock_now(), packets.stranger.until))
@@ -294,8 +338,10 @@ void packet_receive(struct clusterd *daemon, unsigned channel, const union ip_ad
 	struct packet packet = { 0 };
 	enum packet_fate fate = packet_open(data, bytes, clusterd_ring(), &place, &packet);
 
-	if (fate == PACKET_ACCEPTED && is_stranger(daemon, packet.from, channel, source))
+	if (fate == PACKET_ACCEPTED && is_stranger(daemon, packet.from, channel, source)) {
 		stranger_note(daemon, packet.from, source);
+		outrun_note(daemon, &packet);
+	}
 	if (fate == PACKET_ACCEPTED && !is_peer(daemon, packet.from))
 		fate = PACKET_FOREIGN;
 	if (fate == PACKET_ACCEPTED)
@@ -337,6 +383,7 @@ static int begin(struct clusterd *daemon, struct err *err)
 
 static void tick(struct clusterd *daemon, mono_t now)
 {
+	outrun_look(daemon, now);
 	daemon->node.garbled = 0;
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++) {
 		packets.peers[n].greeted = 0;

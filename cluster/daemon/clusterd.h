@@ -169,6 +169,9 @@ nodes_t clusterd_newcomers(const struct clusterd *daemon);
 int clusterd_view_check(const struct clusterd *daemon, struct err *err);
 int packet_strangers_check(const struct clusterd *daemon, struct err *err);
 
+/* Likewise: one was heard within M that has a later view than ours. */
+int packet_outrun_check(const struct clusterd *daemon, struct err *err);
+
 /* Is this node the coordinator, and has quorum? */
 int clusterd_coordinates(const struct clusterd *daemon);
 

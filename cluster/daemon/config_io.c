@@ -6,7 +6,8 @@
  *     So a change that is cut short changes nothing.
  *  2. A node whose file differs from the committed text writes that text, and executes itself anew.
  *  3. The coordinator then has a view decided with the new votes, arbiters and hash.
- * A node that was away does step 2 when it returns. Until it has, a node gives no proof and takes no lock.
+ * A node that was away does step 2 when it returns, and so does one whose file somebody has replaced.
+ * Until it has, a node gives no proof and takes no lock.
  */
 #include <errno.h>
 #include <inttypes.h>
@@ -50,6 +51,7 @@ static struct {
 } writing;
 
 static struct cluster_conf next; /* one that is being judged */
+static int is_replaced;		 /* the file, by another text than this process has */
 static mono_t view_at;		 /* when the present view was learned */
 
 /* The hash is shown to all, and must not help to guess a password in the text. */
@@ -179,7 +181,7 @@ static void file_compare(struct clusterd *daemon)
 {
 	static mono_t patient_until;
 	const struct head head = head_until(daemon, UINT64_MAX);
-	const int is_old = head.hash && head.hash != daemon->config_hash;
+	const int is_old = head.hash && (head.hash != daemon->config_hash || is_replaced);
 
 	if (is_old != daemon->node.has_old_config) {
 		patient_until = mono_add_ms(clock_now(), daemon->conf->member_ms);
@@ -242,7 +244,8 @@ static void write_begin(struct clusterd *daemon, const struct head *head)
 	writing.is_busy = 1;
 	writing.head = *head;
 	/* No view has followed the present file, so the arbiters of the former one are still needed. */
-	writing.keeps_former = former_is_of_view(daemon) && former_hash(daemon) != head->hash;
+	writing.keeps_former = head->hash == daemon->config_hash ||
+			       (former_is_of_view(daemon) && former_hash(daemon) != head->hash);
 	writing.work.data = daemon;
 	err->rc = 0;
 	/* A newer version may have applied what this one cannot start with. */
@@ -497,7 +500,8 @@ static void changed(struct clusterd *daemon)
 		return;
 	if (head.hash == daemon->config_hash && coordinates)
 		settings_follow(daemon);
-	if (head.hash != daemon->config_hash && mono_reached(clock_now(), writing.again_at))
+	if ((head.hash != daemon->config_hash || is_replaced) &&
+	    mono_reached(clock_now(), writing.again_at))
 		write_begin(daemon, &head);
 }
 
@@ -510,9 +514,27 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 		file_compare(daemon);
 }
 
+/* S12: lockd and the commands go by the file. */
+static void file_look(struct clusterd *daemon)
+{
+	static struct stat seen;
+	const struct cluster_file *file = &daemon->file;
+	struct err err;
+
+	if (writing.is_busy || !cluster_file_has_changed(&seen))
+		return;
+	is_replaced = cluster_file_differs(file);
+	if (!is_replaced)
+		return;
+	err_set(&err, RC_STATE, "a member puts the configuration of the log back; use cmapplyconf",
+		"%s: somebody has changed it", file->path);
+	clusterd_alarm(daemon, "config", &err);
+}
+
 static void tick(struct clusterd *daemon, mono_t now)
 {
 	(void)now;
+	file_look(daemon);
 	changed(daemon);
 }
 

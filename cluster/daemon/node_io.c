@@ -16,6 +16,7 @@
 #include "cluster/member_io.h"
 #include "host/boot_timer.h"
 #include "host/clock.h"
+#include "host/file.h"
 
 _Static_assert((int)CLUSTER_FREEZE == VIEW_FREEZE && (int)CLUSTER_SUICIDE == VIEW_SUICIDE,
 	       "one order");
@@ -216,6 +217,21 @@ static void config_make(struct clusterd *daemon, uint32_t watchdog_ms,
 		config->takeover.request_ms = conf->fence_ms;
 }
 
+/* The file may have the only log that is left. So it is not removed, even if it cannot be replaced. */
+static int store_give_up(struct clusterd *daemon, uint8_t *file, struct err *err)
+{
+	size_t bytes;
+
+	if (member_io_load(&node.file, file, &bytes, err))
+		return err->rc;
+	bytes = member_disown(file, bytes, daemon->self, number_draw(), &daemon->node.log.log);
+	if (bytes && file_replace(node.path, (const char *)file, bytes))
+		return err_set(err, RC_INTERNAL, "mend that, or remove it", "%s: %s", node.path,
+			       strerror(errno));
+	node.is_rolled_back = 0;
+	return 0;
+}
+
 static int incarnation_begin(struct clusterd *daemon, struct err *err)
 {
 	static const struct dispatch_ops ops = { op_send, op_save, op_arbiter, op_fence, op_tell };
@@ -231,10 +247,8 @@ static int incarnation_begin(struct clusterd *daemon, struct err *err)
 			lease_reset_machine(daemon) ? "its watchdog reboots it now" : "reboot it",
 			"%s was ejected from its data disks, and may hold old data in memory",
 			clusterd_name(daemon, daemon->self));
-	if (node.is_rolled_back && unlink(node.path) != 0 && errno != ENOENT)
-		return err_set(err, RC_INTERNAL, "remove it", "%s: %s", node.path, strerror(errno));
-	node.is_rolled_back = 0;
-	if (lease_prepare(daemon, &watchdog_ms, err) ||
+	if ((node.is_rolled_back && store_give_up(daemon, file, err)) ||
+	    lease_prepare(daemon, &watchdog_ms, err) ||
 	    member_io_load(&node.file, file, &bytes, err))
 		return err->rc;
 	config_make(daemon, watchdog_ms, &config);

@@ -30,9 +30,12 @@ static int child_begin(struct cut *cut, const char *verb, mono_t expires, child_
 	char path[PATH_MAX], moment[24];
 	const char *args[] = { verb, daemon->file.path, clusterd_name(daemon, cut->ask.node),
 			       moment, NULL };
-	const struct child_spec spec = {
-		.path = path, .args = args, .output_max = OUTPUT_MAX, .deadline = expires
-	};
+	const struct child_spec spec = { .path = path,
+					 .args = args,
+					 .input = daemon->file.text,
+					 .input_bytes = daemon->file.bytes,
+					 .output_max = OUTPUT_MAX,
+					 .deadline = expires };
 
 	snprintf(moment, sizeof moment, "%" PRId64, expires.ns);
 	if (program_find(PROGRAM, path, err))

@@ -197,6 +197,18 @@ static json_t *arbiter_json(const struct clusterd *daemon, const struct clusterd
 			 health == ARBITER_BAD ? clusterd_why(&arbiter->why) : NULL);
 }
 
+/* All replicas answer. Are those that still have their stores too few, even with all arbiters? */
+static int has_lost_stores(const struct clusterd *daemon)
+{
+	const struct view *view = daemon->view;
+	nodes_t kept = 0;
+
+	FOR_EACH_NODE (n, view->replicas)
+		if (view_names_store(view, n, daemon->node.views.reports[n].store.version.identity))
+			kept |= node_bit(n);
+	return !view_is_quorum(view, kept, view_arbiters(&view->settings));
+}
+
 /* Why is there no quorum? Returns the nodes that are waited for. */
 static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 {
@@ -213,7 +225,8 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 		err_set(why, RC_STATE, NULL, "%s is %s", name, clusterd_state_word(daemon->state));
 		return 0;
 	}
-	if (!daemon->node.views.is_quorate && clusterd_view_check(daemon, why))
+	if (!daemon->node.views.is_quorate &&
+	    (clusterd_view_check(daemon, why) || packet_outrun_check(daemon, why)))
 		return awaited | lenders;
 	if (daemon->node.views.is_quorate)
 		err_set(why, RC_STATE, "see holdfast watchdog status",
@@ -231,6 +244,11 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 			"start or reconnect them; if they are off: holdfast cluster override",
 			"%s waits for %s, which may have gone on without it", name,
 			clusterd_list(daemon, awaited, &list));
+	else if (has_lost_stores(daemon))
+		err_set(why, RC_STATE,
+			"holdfast cluster override goes on with the best log that is left",
+			"too many members of the last view have lost their files, or have old "
+			"ones");
 	else if (nodes_have(view->lost, daemon->self))
 		err_set(why, RC_STATE, "see holdfast status on the coordinator",
 			"%s was lost, and joins when the end of what it ran is proven", name);

@@ -3,6 +3,7 @@
  * holdfast_power.c - the fencer for clusterd: holdfast-power off|on FILE NODE EXPIRES_NS.
  *
  * Caller: cluster/daemon/power_io.c. Exit status 0 means proven (S1), and one line on stdout says how or why not.
+ * The text of FILE comes on stdin, for the file itself may have been replaced (S12).
  *
  * It uses only the levels whose devices all cut power, for the proof is to cover all that the node ran. Levels that
  * need a human come last. It keeps to the expiry by itself, a moment of CLOCK_BOOTTIME, also if clusterd has gone.
@@ -11,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/cluster_conf.h"
 #include "fence-agents/fencer/fence_effect.h"
 #include "fence-agents/fencer/fencer.h"
 #include "host/child.h"
@@ -94,6 +96,7 @@ static int power_switch(struct fence_conf *conf, size_t target, struct fence_leg
 
 int main(int argc, char **argv)
 {
+	static char text[CLUSTER_CONF_BYTES_MAX + 1];
 	struct fence_target whole;
 	struct fence_conf *conf;
 	struct fence_leg *legs;
@@ -104,7 +107,7 @@ int main(int argc, char **argv)
 	if (argc != 5 || (strcmp(argv[1], "off") != 0 && strcmp(argv[1], "on") != 0))
 		return fail("holdfast-power is for clusterd alone", "use holdfast fence");
 	confine_secrets();
-	if (fence_conf_load(argv[2], &conf, &err))
+	if (fence_conf_take(argv[2], text, fread(text, 1, sizeof text - 1, stdin), &conf, &err))
 		return fail(err.text, err.next);
 	target = fence_conf_target(conf, argv[3]);
 	if (target < 0) {

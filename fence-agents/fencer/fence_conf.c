@@ -146,6 +146,22 @@ int fence_conf_load(const char *path, struct fence_conf **conf, struct err *err)
 	return rc;
 }
 
+int fence_conf_take(const char *path, const char *text, size_t bytes, struct fence_conf **conf,
+		    struct err *err)
+{
+	struct fence_conf_secret secret = { 0 };
+	int rc;
+
+	*conf = NULL;
+	rc = fence_conf_parse(path, text, bytes, conf, &secret, err)
+		     ?: fence_conf_check_scripts(*conf, err);
+	if (rc) {
+		fence_conf_free(*conf);
+		*conf = NULL;
+	}
+	return rc;
+}
+
 static void fence_device_clear(struct fence_device *device)
 {
 	for (size_t i = 0; i < device->options_count; i++) {

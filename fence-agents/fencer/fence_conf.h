@@ -73,6 +73,11 @@ struct fence_conf {
  * what was expected, err->next what to do. RC_CONFIG: the file is wrong, or it holds a secret and
  * others may read it. RC_INTERNAL: it cannot be read. */
 int fence_conf_load(const char *path, struct fence_conf **conf, struct err *err);
+
+/* The same for a text that the caller has read from `path`, and trusts. */
+int fence_conf_take(const char *path, const char *text, size_t bytes, struct fence_conf **conf,
+		    struct err *err);
+
 void fence_conf_free(struct fence_conf *conf);
 
 /* Index of a target or device by exact name; -1 when there is none. */

@@ -33,18 +33,6 @@ _Static_assert((int)CLUSTER_GUARDS_MAX <= (int)LOCKD_GUARDS_MAX &&
 static struct cluster_file *applied; /* NULL without --cluster */
 static struct stat seen;
 
-/* Was the file replaced or removed since the last call? */
-static int file_has_changed(void)
-{
-	const struct stat before = seen;
-	char path[PATH_MAX];
-
-	if (stat(cluster_file_path(path, CLUSTER_FILE_APPLIED), &seen))
-		memset(&seen, 0, sizeof seen);
-	return seen.st_ino != before.st_ino || seen.st_ctim.tv_sec != before.st_ctim.tv_sec ||
-	       seen.st_ctim.tv_nsec != before.st_ctim.tv_nsec;
-}
-
 /* The caller frees *file, also after an error. */
 static int file_load(struct cluster_file **file, struct err *err)
 {
@@ -83,7 +71,7 @@ int lockd_cluster_read(struct lockd_options *options, struct err *err)
 	static char state_dir[PATH_MAX], run_dir[PATH_MAX];
 	const struct cluster_conf *conf;
 
-	file_has_changed();
+	cluster_file_has_changed(&seen);
 	if (file_load(&applied, err) || cluster_file_check_machine(err))
 		return err->rc;
 	conf = &applied->conf;
@@ -160,7 +148,7 @@ static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 
 	(void)now;
 	(void)until;
-	if (!applied || lockd->is_stopping || lockd->is_dying || !file_has_changed())
+	if (!applied || lockd->is_stopping || lockd->is_dying || !cluster_file_has_changed(&seen))
 		return;
 	rc = file_load(&next, &err);
 	if (rc && rc != RC_STATE) {
@@ -260,7 +248,7 @@ static void wait_tick(uv_timer_t *timer)
 	struct lockd *lockd = timer->data;
 
 	lockd_disks_look(lockd, clock_now());
-	lockd->is_restarting |= file_has_changed();
+	lockd->is_restarting |= cluster_file_has_changed(&seen);
 	notify_alive(clock_now());
 }
 

@@ -387,7 +387,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	chmod 755 fence_port
 	printf '%s\n' 'FENCE_DEVICE port' "FENCE_AGENT $PWD/fence_port" 'NODE_NAME b' 'FENCE_LEVEL 1 port' >port.conf
 	chmod 600 port.conf
-	run -1 "$HOLDFAST_BIN/holdfast-power" off "$PWD/port.conf" b 9000000000000000
+	run -1 "$HOLDFAST_BIN/holdfast-power" off "$PWD/port.conf" b 9000000000000000 <port.conf
 	[[ $output == "no level is known to switch its power"* ]]
 }
 

@@ -250,7 +250,7 @@ start_stuck() {
 	nodes is a '.nodes[1].fencing[0].why | test("level 2: bmc-b.*level 1: human")'
 	[[ $(apply a 's/MEMBER_TIMEOUT 3s/MEMBER_TIMEOUT 2s/') == *"cannot be lowered while b is lost"* ]]
 	[[ $(apply a '/^\s*FENCE_LEVEL/d; s/^WATCHDOG_TIMEOUT.*//') == *"b cannot lose its last one"* ]]
-	run -1 on a "$HOLDFAST_BIN/holdfast-power" off "$NODES/a/state/cluster.conf" b 1
+	run -1 on a "$HOLDFAST_BIN/holdfast-power" off cluster.conf b 1 <"$NODES/a/state/cluster.conf"
 	[[ $output == *"the request has expired"* ]]
 	[[ $(nodes ask a confirm '"node":"b","epoch":1') == *"view has changed"* ]]
 	nodes ask a confirm "\"node\":\"b\",\"epoch\":$(status_of a .epoch)"

@@ -213,6 +213,8 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 @test "the watchdog proves a data disk without reservations" {
 	truncate -s 1M plain.disk
 	cluster 2 --set "GUARDED_DISK db $PWD/plain.disk" --set 'STOP_TIMEOUT 1s'
+	run on a holdfast status
+	[[ $output == *'cannot reserve'* && $output != *'wait for an operator'* ]]
 	nodes power off b
 	proof_is a b watchdog
 	await a '.lost == []'
@@ -258,8 +260,10 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	[[ $output == *'GUARDED_DISK: cannot change while b is lost'* ]]
 	runs a db
 	# As if the lock had been taken after the members were asked.
+	nodes signal STOP a clusterd
 	sed -i "1a GUARDED_DISK db $PWD/more.disk" "$NODES/a/state/cluster.conf"
 	logged a 'the cluster file names other disks'
+	nodes signal CONT a clusterd
 	ends a db
 }
 

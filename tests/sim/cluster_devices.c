@@ -193,6 +193,19 @@ void file_erase(struct node *node)
 	node->is_restored = node->is_unchecked = 0;
 }
 
+void file_disown(struct node *node)
+{
+	static struct log scratch;
+	struct file *file = &node->file;
+
+	file->store = UINT32_MAX - (uint32_t)node->world->counts.rollbacks;
+	file->has_value = node->is_restored = node->is_unchecked = 0;
+	memset(file->sequences, 0, sizeof file->sequences);
+	file->bytes = member_disown(file->data, file->bytes, node->number, file->store, &scratch);
+	if (!file->bytes)
+		file_erase(node);
+}
+
 void file_land(struct node *node)
 {
 	oracle_saved(node);

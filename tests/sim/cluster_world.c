@@ -229,7 +229,7 @@ static void tell(void *context, const struct dispatch_news *news)
 	} else if (news->kind == DISPATCH_ROLLED_BACK) {
 		node->world->counts.rollbacks++;
 		node_reboot(node);
-		file_erase(node);
+		file_disown(node);
 	}
 }
 

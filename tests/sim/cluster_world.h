@@ -203,6 +203,7 @@ struct world_arbiter *devices_arbiter_find(struct cluster_world *world, uint64_t
 void file_copy(struct file *to, const struct file *from);
 void file_land(struct node *node);
 void file_erase(struct node *node);
+void file_disown(struct node *node);
 
 /* ---- cluster_oracle.c ---- */
 

@@ -1,0 +1,80 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# restores.bats - machines and files that come back from a backup (S3, S12), and nodes that start without their witnesses.
+
+bats_require_minimum_version 1.5.0
+load nodes
+
+setup() { nodes_setup; }
+teardown() { nodes_teardown; }
+
+# The folder itself stays, as after the restore of a whole disk.
+backup() { mkdir backup && cp -p "$NODES/$1/state"/{member,cluster.conf} backup; }
+restore() { cp -p backup/* "$NODES/$1/state"; }
+
+answers_ok() { [[ $(nodes ask "$@") == *'"ok":true'* ]]; }
+never_quorate() { beats_pass "$1" 16 && nodes is "$1" '.quorate | not'; }
+
+@test "a backup from before nodes were added forms no second cluster" {
+	cluster 1 --spares 2 --lock none
+	backup a
+	cp backup/cluster.conf grown.conf
+	printf 'NODE_NAME %s\nHEARTBEAT_IP 10.13.1.%s\nHEARTBEAT_IP 10.13.2.%s\n' b 2 2 c 3 3 >>grown.conf
+	eventually answers_ok a apply "\"text\":$(jq -Rs . grown.conf)"
+	for node in b c; do
+		cp -p "$NODES/key" "$NODES/$node/etc"
+		cp -p grown.conf "$NODES/$node/state/cluster.conf"
+		nodes start "$node"
+	done
+	members a b c
+	nodes power off a
+	members b c
+	restore a
+	nodes power on a
+	logged a 'has gone on with nodes that the configuration of a lacks'
+	await a '.packets[0].received.foreign > 24'
+	nodes is a '(.quorate | not) and (.why | test("has gone on"))'
+	cp -p "$NODES"/{b,a}/state/cluster.conf
+	nodes restart a clusterd
+	members a b c
+}
+
+@test "a backup that has the only log gives up its vote, and an override goes on with that log" {
+	cluster 2
+	on a cmmodnode --pause b
+	backup a
+	on b cmhaltnode
+	on b cmrunnode
+	members a b
+	nodes power off a b
+	restore a
+	nodes power on a
+	logged a 'older than others have seen it'
+	never_quorate a
+	on a holdfast cluster override b <<<b
+	await a '.quorate and .nodes[1].paused'
+}
+
+@test "a file that is replaced under a member is put back, and the fencer does not read it" {
+	cluster 2 --bmc --watchdog none
+	sed -i s/10.13.0.102/10.13.0.101/ "$NODES/a/state/cluster.conf"
+	logged a 'somebody has changed it'
+	eventually cmp -s "$NODES"/{a,b}/state/cluster.conf
+	members a b
+	await a '.config.log_differs | not'
+	chmod 666 "$NODES/a/state/cluster.conf"
+	nodes power off b
+	await a '.nodes[1].proof.processes == "power"'
+}
+
+@test "AUTO_START_TIMEOUT does not end the wait for a node that writes to the lock disk" {
+	cluster 2 --watchdog none --guard --set 'AUTO_START_TIMEOUT 5s'
+	nodes kill b clusterd
+	nodes power off a
+	nodes power on a
+	await a '.arbiters[0].state == "up"'
+	never_quorate a
+	nodes power off b
+	members a
+}
