@@ -222,8 +222,9 @@ static int set_node(struct cluster_parse *p, const struct row *row, const char *
 	if (name_check(p, value))
 		return RC_CONFIG;
 	if (before)
-		return FAIL(p, "give each node its own name", "%s %s is in line %u already",
-			    row->name, value, p->conf->nodes[before].line);
+		return FAIL(p, "name each node once, and put all its lines below that",
+			    "%s %s is in line %u already", row->name, value,
+			    p->conf->nodes[before].line);
 	if (p->nodes_count == CLUSTER_NODES_MAX)
 		return too_many(p, "nodes", CLUSTER_NODES_MAX);
 	p->node = &p->conf->nodes[++p->nodes_count];

@@ -312,14 +312,15 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	unlogged = nodes_where(admin, admin->nodes & ~absent, is_unlogged);
 	rc = decree_ask(admin, asked, epoch ? "override" : "create", absent, &answer);
 	if (rc == 0)
-		admin_say(admin, "overridden", "The cluster goes on without %s, in view %lld.",
-			  ADMIN_NAMES(admin, absent), member_number(answer, "epoch"));
+		admin_say(admin, "overridden", "The cluster goes on %s%s, in view %lld.",
+			  absent ? "without " : "with all nodes",
+			  absent ? ADMIN_NAMES(admin, absent) : "", member_number(answer, "epoch"));
 	if (rc == 0 && epoch && absent)
-		admin_say(
-			admin, "warning",
-			"An override begins a new history. Before %s may return, see RETURNING in "
-			"holdfast-cluster(8).",
-			ADMIN_NAMES(admin, absent));
+		admin_say(admin, "warning",
+			  "An override begins a new history. As a rule %s can simply boot again; "
+			  "see RETURNING in "
+			  "holdfast-cluster(8).",
+			  ADMIN_NAMES(admin, absent));
 	if (rc == 0 && epoch)
 		admin_say(admin, "next",
 			  "Packages start when their locks and proofs are there: holdfast status "

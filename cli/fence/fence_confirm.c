@@ -75,7 +75,7 @@ static void members_warn(const struct fence_run *run)
 	for (size_t i = 0; i < run->targets_count; i++) {
 		const char *name = run->conf->targets[run->targets[i]].name;
 
-		if (member_has(status, "members", name))
+		if (member_is_true(status, "quorate") && member_has(status, "members", name))
 			cli_warn(run->cli,
 				 "warning: %s is in use, as a member of the cluster; "
 				 "cmhaltnode -f %s moves its packages first",

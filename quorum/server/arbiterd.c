@@ -51,9 +51,10 @@ static int folder_take(struct stat *about, struct err *err)
 		return err_set(err, RC_CONFIG, "make it: install -d -m 700 -o USER -g GROUP FOLDER",
 			       "%s: %s", given.folder, strerror(errno));
 	if (geteuid() == 0 && (about->st_uid == 0 || about->st_gid == 0))
-		return err_set(err, RC_CONFIG, "give it to a user of its own: chown USER: FOLDER",
-			       "%s: belongs to root, and arbiterd does not run as root",
-			       given.folder);
+		return err_set(
+			err, RC_CONFIG, "give it to a user of its own: chown USER: FOLDER",
+			"%s: belongs to root or its group, and arbiterd does not run as root",
+			given.folder);
 	if (about->st_mode & (S_IWGRP | S_IWOTH))
 		return err_set(err, RC_CONFIG, "chmod 700 it", "%s: others may write it",
 			       given.folder);
