@@ -205,7 +205,7 @@ static void member_look(struct survey *survey, const json_t *node, const json_t 
 			    member_text(report, "why"));
 	if (member_is_true(node, "paused"))
 		survey_find(survey, SURVEY_ADVICE, "it keeps what it runs, and takes nothing new",
-			    "man cmmodnode", "it is paused");
+			    "on NAMES: cmmodnode -r", "it is paused");
 }
 
 static void node_row(struct survey *survey, const json_t *node, const char *state)
