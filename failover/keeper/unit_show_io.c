@@ -67,8 +67,8 @@ const char *unit_names_first(struct names *names, const char *shown, const char 
 	const char *line = strstr(shown, key);
 
 	line = line ? line + strlen(key) : "";
-	snprintf(names->text, sizeof names->text, "%.*s", (int)strcspn(line, "\n"), line);
 	names->rest = names->text;
+	snprintf(names->rest, sizeof names->text, "%.*s", (int)strcspn(line, "\n"), line);
 	return unit_names_next(names);
 }
 

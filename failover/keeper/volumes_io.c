@@ -329,14 +329,15 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	if (!storage_marked(keeper, resource, mark, sizeof mark))
 		return 0;
 	for (unsigned tries = 0; is_active(resource); tries++) {
+		const int signal = tries == 2 ? SIGTERM : SIGKILL;
+
 		if (tries == STOP_TRIES)
 			return err_set(err, RC_BUSY, "see lsblk for what uses it",
 				       "volume group %s: stays active", resource->name);
 		if (tries == 1)
 			volumes_any(group_name(resource), NULL, volume_unmount, keeper);
 		if (tries > 1)
-			volumes_any(group_name(resource), NULL, volume_close,
-				    &(int){ tries == 2 ? SIGTERM : SIGKILL });
+			volumes_any(group_name(resource), NULL, volume_close, &signal);
 		if (activation_set(resource, "-an", err))
 			clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}

@@ -128,7 +128,7 @@ def volumes(lab):
     b.start("holdfast package move db", name="move")
     a.wait_down(within=2 * PATIENCE)
     lab.check(not any(line.time > fault and line.text == "work begins" for line in b.marks), "b waits for the end of a")
-    b.run("holdfast explain | grep -i 'db.*blocked\\|db.*cannot be stopped'", within=PATIENCE)
+    lab.check(not any("takes the disks away" in line.text for line in a.marks), "a keeps its lock to the end")
 
 
 @case("a node stands still, its BMC cuts its power, the package moves with all rows, and the node returns",
