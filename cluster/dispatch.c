@@ -114,7 +114,8 @@ static void store_facts_gather(const struct dispatch *node, struct store_facts *
 {
 	facts->witnesses = view_core_witnesses(&node->views);
 	facts->alive = node->on_disk | node->garbled;
-	facts->is_outrun = node->is_outrun;
+	facts->is_outrun = node->is_outrun && !node->views.declared_off &&
+			   node->views.request.kind != VIEW_OVERRIDE;
 	facts->arbiters_vouch = arbiter_core_vouches(&node->arbiters, &node->views.view);
 	facts->hears_other_era = mono_before(node->now, node->foreign_until);
 	FOR_EACH_NODE (n, node->peers)

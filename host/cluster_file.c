@@ -60,7 +60,14 @@ int cluster_file_load(struct cluster_file *file, const char *name, struct err *e
 	if (got < 0)
 		return err_set(err, RC_INTERNAL, errno == EACCES ? "become root" : NULL, "%s: %s",
 			       file->path, strerror(errno));
-	file->bytes = (size_t)got;
+	return cluster_file_take(file, file->text, (size_t)got, err);
+}
+
+int cluster_file_take(struct cluster_file *file, const char *text, size_t bytes, struct err *err)
+{
+	file->bytes = bytes < sizeof file->text ? bytes : sizeof file->text - 1;
+	memmove(file->text, text, file->bytes);
+	file->text[file->bytes] = '\0';
 	return cluster_conf_read(&file->conf, file->path, file->text, file->bytes, err)
 		       ?: self_find(file, err);
 }

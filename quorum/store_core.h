@@ -35,7 +35,7 @@ struct store_facts {
 	nodes_t alive; /* they show life without an answer, so they may be a cluster */
 	int arbiters_vouch;
 	int hears_other_era; /* a peer answers that may be another cluster */
-	int is_outrun;	     /* a node that cannot be asked has a later view */
+	int is_outrun;	     /* a node that cannot be asked has a later view, or may have */
 };
 
 struct store_out {

@@ -3,6 +3,7 @@
  * packet_io.c - seals what the node sends, and judges and counts what the channels bring; see channels.h.
  */
 #include "base/crc32c.h"
+#include "base/timing_cluster.h"
 #include "cluster/channels/channels.h"
 #include "cluster/channels/session_core.h"
 #include "cluster/daemon/memory_io.h"
@@ -65,7 +66,7 @@ static struct {
 	} stranger;
 	/* An epoch above ours that such a node has told of. */
 	uint64_t later_epoch;
-	mono_t later_until, alarm_at;
+	mono_t alarm_at;
 } packets;
 
 static int is_peer(const struct clusterd *daemon, unsigned node)
@@ -278,8 +279,7 @@ static void stranger_note(const struct clusterd *daemon, unsigned node,
 
 int packet_outrun_check(const struct clusterd *daemon, struct err *err)
 {
-	if (packets.later_epoch <= daemon->view->epoch ||
-	    mono_reached(clock_now(), packets.later_until))
+	if (packets.later_epoch <= daemon->view->epoch)
 		return 0;
 	return err_set(
 		err, RC_STATE, "see ADDED NODES in holdfast-cluster(8)",
@@ -299,17 +299,20 @@ static void outrun_note(struct clusterd *daemon, const struct packet *packet)
 	    view_is_foreign(view, message.report.epoch, message.report.creation))
 		return;
 	packets.later_epoch = message.report.epoch;
-	packets.later_until = mono_add_ms(clock_now(), daemon->conf->member_ms);
 	daemon->node.is_outrun = 1;
 }
 
 static void outrun_look(struct clusterd *daemon, mono_t now)
 {
 	struct err err;
+	const int is_outrun = packet_outrun_check(daemon, &err) != 0;
 
-	daemon->node.is_outrun = packet_outrun_check(daemon, &err) != 0;
+	/* They may beat more slowly than an old file says. */
+	daemon->node.is_outrun = is_outrun ||
+				 mono_diff_ms(packets.began_at, now) < timing_listen_ms(UINT32_MAX);
 	/* A peer that is known may yet bring that view. */
-	if (!daemon->node.is_outrun || daemon->state == CLUSTERD_HALTED) {
+	if (!is_outrun || daemon->state == CLUSTERD_HALTED ||
+	    mono_reached(now, mono_add_ms(packets.stranger.until, ALARM_PAUSE_MS))) {
 		packets.alarm_at = mono_add_ms(now, daemon->conf->member_ms);
 	} else if (mono_reached(now, packets.alarm_at)) {
 		packets.alarm_at = mono_add_ms(now, ALARM_PAUSE_MS);

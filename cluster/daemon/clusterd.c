@@ -249,12 +249,30 @@ static void arbiters_add(const struct cluster_file *file, int is_former)
 	}
 }
 
+/* S12: with a file that somebody has replaced, an heir could miss its peers and drop them. */
+static int file_load(struct cluster_file *file, struct err *err)
+{
+	const struct memory *memory;
+	struct err ignored;
+
+	if (cluster_file_load(file, CLUSTER_FILE_APPLIED, err) ||
+	    memory_open(&clusterd.memory, clusterd.socket, err))
+		return err->rc;
+	memory = clusterd.memory;
+	if (memory->member_since && memory->text_bytes &&
+	    cluster_file_take(file, memory->text, memory->text_bytes, &ignored) &&
+	    cluster_file_load(file, CLUSTER_FILE_APPLIED, err))
+		return err->rc;
+	memory_text_set(clusterd.memory, file->text, file->bytes);
+	return 0;
+}
+
 static int configure(struct err *err)
 {
 	static struct cluster_file former;
 	struct err ignored;
 
-	if (cluster_file_load(&clusterd.file, CLUSTER_FILE_APPLIED, err))
+	if (file_load(&clusterd.file, err))
 		return err->rc;
 	clusterd.conf = &clusterd.file.conf;
 	clusterd.self = clusterd.file.self;
@@ -285,7 +303,7 @@ static int begin(struct err *err)
 	uv_exepath(own_path, &size);
 	daemon_harden((int)given.priority);
 	pthread_atfork(NULL, NULL, priority_drop);
-	if (configure(err) || memory_open(&clusterd.memory, clusterd.socket, err))
+	if (configure(err))
 		return err->rc;
 	if (cluster_file_note_machine(err)) {
 		/* An heir is on the machine of the incarnation that it follows, and must renew its lease. */

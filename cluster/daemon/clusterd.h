@@ -169,7 +169,7 @@ nodes_t clusterd_newcomers(const struct clusterd *daemon);
 int clusterd_view_check(const struct clusterd *daemon, struct err *err);
 int packet_strangers_check(const struct clusterd *daemon, struct err *err);
 
-/* Likewise: one was heard within M that has a later view than ours. */
+/* Likewise: this process has heard one that has a later view than ours. */
 int packet_outrun_check(const struct clusterd *daemon, struct err *err);
 
 /* Is this node the coordinator, and has quorum? */

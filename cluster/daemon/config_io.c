@@ -223,6 +223,7 @@ static void write_done(uv_work_t *work, int status)
 	(void)status;
 	writing.is_queued = 0;
 	if (!writing.err.rc) {
+		memory_text_set(daemon->memory, writing.text, writing.head.bytes);
 		clusterd_event(daemon, "config", DAEMON_INFO,
 			       json_pack("{s:o}", "hash", hash_json(writing.head.hash)),
 			       "%s has the new configuration", clusterd_name(daemon, daemon->self));

@@ -8,6 +8,10 @@
 #ifndef HOLDFAST_MEMORY_IO_H
 #define HOLDFAST_MEMORY_IO_H
 
+#include <stdatomic.h>
+#include <string.h>
+
+#include "base/cluster_conf.h"
 #include "base/err.h"
 #include "cluster/lease_core.h"
 #include "host/machine.h"
@@ -34,7 +38,20 @@ struct memory {
 	uint64_t cut_until[VIEW_SLOTS];
 	uint64_t arbiters; /* the sum of their identities in the last view */
 	nodes_t unseen;	   /* lockd has not seen these write since that sum has changed */
+	/* The configuration that a member's heir takes, whatever its file says by then (S12). No bytes: not known. */
+	uint32_t text_bytes;
+	char text[CLUSTER_CONF_BYTES_MAX];
 };
+
+/* A kill must not leave half of it. */
+static inline void memory_text_set(struct memory *memory, const char *text, size_t bytes)
+{
+	memory->text_bytes = 0;
+	atomic_signal_fence(memory_order_seq_cst);
+	memcpy(memory->text, text, bytes);
+	atomic_signal_fence(memory_order_seq_cst);
+	memory->text_bytes = (uint32_t)bytes;
+}
 
 /* RC_BUSY: another clusterd runs. The memory stays until the process ends. */
 int memory_open(struct memory **memory, const char *socket, struct err *err);

@@ -33,6 +33,11 @@ never_quorate() { beats_pass "$1" 16 && nodes is "$1" '.quorate | not'; }
 	restore a
 	nodes power on a
 	logged a 'has gone on with nodes that the configuration of a lacks'
+	nodes cut a b
+	nodes cut a c
+	sleep 4 # longer than it would wait for the others
+	nodes heal a b
+	nodes heal a c
 	await a '.packets[0].received.foreign > 24'
 	nodes is a '(.quorate | not) and (.why | test("has gone on"))'
 	cp -p "$NODES"/{b,a}/state/cluster.conf
@@ -58,14 +63,28 @@ never_quorate() { beats_pass "$1" 16 && nodes is "$1" '.quorate | not'; }
 
 @test "a file that is replaced under a member is put back, and the fencer does not read it" {
 	cluster 2 --bmc --watchdog none
-	sed -i s/10.13.0.102/10.13.0.101/ "$NODES/a/state/cluster.conf"
+	# In place, and of the same size.
+	sed s/10.13.0.102/10.13.0.101/ "$NODES/cluster.conf" 1<>"$NODES/a/state/cluster.conf"
 	logged a 'somebody has changed it'
 	eventually cmp -s "$NODES"/{a,b}/state/cluster.conf
 	members a b
 	await a '.config.log_differs | not'
+	[ ! -e "$NODES/a/state/cluster.conf.old" ]
 	chmod 666 "$NODES/a/state/cluster.conf"
 	nodes power off b
 	await a '.nodes[1].proof.processes == "power"'
+}
+
+@test "a clusterd that restarts on a replaced file keeps its peer, and takes no lock until the file is back" {
+	cluster 2 --set 'MEMBER_TIMEOUT 5s'
+	sed '/HEARTBEAT_IP/s/2$/9/' "$NODES/cluster.conf" | install -m 600 /dev/stdin other.conf
+	on a mount --bind other.conf /var/lib/holdfast/cluster.conf
+	nodes restart a clusterd
+	await a '.config.log_differs and .nodes[1].channels[0].state == "up"'
+	on a umount /var/lib/holdfast/cluster.conf
+	await a '.config.log_differs | not'
+	members a b
+	run ! grep 'lost: ' "$NODES/log"
 }
 
 @test "AUTO_START_TIMEOUT does not end the wait for a node that writes to the lock disk" {

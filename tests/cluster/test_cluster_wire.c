@@ -111,6 +111,25 @@ static void file_is_whole_or_refused(void **state)
 			 RC_UNSUPPORTED);
 }
 
+static void store_that_is_given_up_keeps_only_view_and_log(void **state)
+{
+	static const struct store_block none[VIEW_SLOTS];
+	size_t bytes = checksum_add(load(CORPUS "member"));
+	uint32_t logged;
+
+	(void)state;
+	assert_int_equal(member_in(data, bytes, 1, &image, &entries), 0);
+	assert_memory_not_equal(image.blocks, none, sizeof none);
+	logged = entries.bytes;
+	image.stopped = 5;
+	bytes = member_disown(again, member_out(again, 1, &image, &entries), 1, 4711, &entries);
+	assert_int_equal(member_in(again, bytes, 1, &image, &entries), 0);
+	assert_int_equal(image.version.identity, 4711);
+	assert_int_equal(image.stopped, 0);
+	assert_memory_equal(image.blocks, none, sizeof none);
+	assert_int_equal(entries.bytes, logged);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -118,6 +137,7 @@ int main(void)
 		cmocka_unit_test(longest_jump_and_the_need_for_it),
 		cmocka_unit_test(chunk),
 		cmocka_unit_test(file_is_whole_or_refused),
+		cmocka_unit_test(store_that_is_given_up_keeps_only_view_and_log),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -76,7 +76,7 @@ int member_io_load(struct member_io *io, uint8_t data[MEMBER_BYTES_MAX + 1], siz
 	static struct log empty;
 
 	(void)io, (void)err;
-	*bytes = member_out(data, 1, &world.image, &empty);
+	*bytes = world.image.version.identity ? member_out(data, 1, &world.image, &empty) : 0;
 	return 0;
 }
 
@@ -692,6 +692,12 @@ static void file_that_is_older_than_in_this_boot_is_given_up(void **state)
 	world.image.version.generation--;
 	time_passes(STEP_MS);
 	assert_true(world.was_rolled_back);
+	/* It cannot be replaced here. So nothing begins, until the admin has removed it. */
+	time_passes(MEMBER_MS);
+	assert_int_equal(node_check(&it, &world.applied), RC_INTERNAL);
+	world.image.version.identity = 0;
+	time_passes(MEMBER_MS);
+	assert_int_equal(node_check(&it, &world.applied), 0);
 }
 
 static void locks_need_the_disk_of_the_view_and_a_proven_past(void **state)
@@ -807,7 +813,7 @@ int main(void)
 		TEST(lockd_stays_attached_while_a_command_is_left),
 	};
 
-	/* A file that is given up is removed. */
+	/* A file that is given up would be replaced. */
 	setenv("HOLDFAST_STATE_DIR", "/nonexistent", 1);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
