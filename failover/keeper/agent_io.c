@@ -15,6 +15,7 @@
 #include "base/text.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
+#include "failover/keeper/unit.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/trust.h"
@@ -364,12 +365,26 @@ static int start_prepare(struct agent *agent, const struct keeper *keeper, struc
 	return stray_stop(agent, keeper, err) ?: file_system_agent_take(keeper, resource, err);
 }
 
+static int has_active_unit(const struct agent *agent)
+{
+	return agent->form != AGENT_OCF && unit_is_seen_active(basename(agent->path));
+}
+
+/* S11: its daemon is outside the control group, and systemd may restart it after the stop. */
+static int handover_undo(const struct agent *agent, struct err *err)
+{
+	if (systemctl("stop", "--no-ask-password", basename(agent->path), NULL, err))
+		return NOT_UNDONE;
+	return err_set(err, RC_STATE, "name it as a systemd_unit, or by --unit",
+		       "it has had systemd start %.100s", basename(agent->path));
+}
+
 static int agent_start(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
 	struct agent agent;
 	struct err later;
-	int status;
+	int status, had_unit;
 
 	if (settings_check(keeper, resource, err))
 		return RC_UNSUPPORTED;
@@ -377,7 +392,10 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	status = start_prepare(&agent, keeper, err);
 	if (status)
 		return status == RC_UNSUPPORTED ? status : RC_STATE;
+	had_unit = has_active_unit(&agent);
 	status = agent_run(&agent, "start", resource->start_ms, 0, err);
+	if (!had_unit && has_active_unit(&agent))
+		return handover_undo(&agent, err);
 	if (status < 0)
 		return status;
 	/* It says that it cannot work here, so it cannot confirm a stop either. Another node may try. */

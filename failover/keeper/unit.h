@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * unit.h - what the files of the driver of systemd units share. Callers: unit_io.c, unit_undo_io.c.
+ * unit.h - what the files of the driver of systemd units share. Callers: those; agent_io.c.
  *
  * A unit is named as in the package's file. Unless told otherwise, functions return 0 or an rc with `err`.
  */
@@ -28,12 +28,9 @@ int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
 /* "Triggers=" comes apart from the rest, for a socket lists each of its connections there. */
 int unit_triggers_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
 
-/* What a socket, a timer or a path may have started, as such a line. Connections come and go, so a pattern stands for their
- * services. */
-int unit_triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
-
-/* Add the units that systemd stops with this one, and what those may have started, as keys. Call it with `is_part` 0. */
-int unit_parts_add(const char *whole, int is_part, json_t *parts, struct err *err);
+/* Add the units that this one may have started as a trigger, those that systemd stops with it, and so on, as keys.
+ * A key that is there already is not followed. A key may be a pattern. */
+int unit_parts_add(const char *whole, json_t *parts, struct err *err);
 
 /* The units that a line of `shown` names. */
 struct names {

@@ -156,13 +156,34 @@ static int mount_refuse(const char *name, struct err *err)
 	if (strcmp(kind, ".mount") != 0 && strcmp(kind, ".automount") != 0)
 		return 0;
 	return err_set(err, RC_CONFIG, "mount it by fs_name, or --fs",
-		       "%.100s: any user of that mount would fail its stop", name);
+		       "any user of the mount %.100s would fail its stop", name);
 }
 
-static int parts_check(const struct resource *unit, struct err *err)
+/* Add its parts to `parts`. A unit that the package names has a stop of its own, which also ends its parts. */
+static int parts_list(const struct keeper *keeper, const struct resource *unit, json_t *parts,
+		      struct err *err)
+{
+	json_t *found = json_object(), *value;
+	char id[UNIT_NAME_BYTES];
+	const char *name;
+	int rc;
+
+	for (const struct resource *it = keeper->package->resources; it < end_of(keeper); it++)
+		if (it->kind == RESOURCE_UNIT)
+			json_object_set_new(found, unit_id(it->name, id), json_false());
+	rc = unit_parts_add(unit->name, found, err);
+	json_object_foreach (found, name, value) {
+		if (json_is_true(value))
+			json_object_set(parts, name, value);
+	}
+	json_decref(found);
+	return rc;
+}
+
+static int parts_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	json_t *parts = json_object(), *value;
-	int rc = mount_refuse(unit->name, err) ?: unit_parts_add(unit->name, 0, parts, err);
+	int rc = mount_refuse(unit->name, err) ?: parts_list(keeper, unit, parts, err);
 	const char *name;
 
 	json_object_foreach (parts, name, value) {
@@ -186,8 +207,8 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 	if (strstr(shown, "\nUnitFileState=enabled-runtime\n"))
 		return err_set(
 			err, RC_CONFIG,
-			"run systemctl disable --runtime, or tell its generator; for PostgreSQL "
-			"put manual into start.conf",
+			"run systemctl disable --runtime, or tell its generator; keeper.md has the "
+			"way for PostgreSQL and Postfix",
 			"it is enabled in /run, so systemd would start it without the cluster");
 	if (is_enabled(shown))
 		return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
@@ -203,7 +224,7 @@ static int unit_validate(const struct keeper *keeper, const struct resource *uni
 	id = unit_names_first(&names, shown, "\nId=");
 	if (id && named(keeper, id) != unit)
 		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
-	if (undo_is_needed(unit->name, err) < 0 || parts_check(unit, err))
+	if (undo_is_needed(unit->name, err) < 0 || parts_check(keeper, unit, err))
 		return err->rc;
 	return starters_check(shown, err) ?: umbrella_check(keeper, unit, err) ?: order_check(keeper, unit, err);
 }
@@ -380,14 +401,14 @@ static int whole_end(const struct keeper *keeper, const struct resource *unit,
 		     int (*end)(const char *name, struct err *err), struct err *err)
 {
 	json_t *parts = json_object(), *value;
-	int rc = unit_parts_add(unit->name, 0, parts, err);
+	int rc = parts_list(keeper, unit, parts, err);
 	const char *name;
 	struct err why;
 
-	if (end(unit->name, &why) || unit_parts_add(unit->name, 0, parts, &why))
+	if (end(unit->name, &why) || parts_list(keeper, unit, parts, &why))
 		rc = err_set(err, RC_STATE, why.next, "%s", why.text);
 	json_object_foreach (parts, name, value) {
-		if (!named(keeper, name) && end(name, &why))
+		if (end(name, &why))
 			rc = err_set(err, RC_STATE, why.next, "%s", why.text);
 	}
 	json_decref(parts);
@@ -397,16 +418,11 @@ static int whole_end(const struct keeper *keeper, const struct resource *unit,
 static int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char shown[SHOWN_BYTES];
-	struct names names;
 
 	permits_withdraw(keeper, unit, err);
 	/* That must not wait for any question. */
 	systemctl("kill", "--signal=KILL", unit->name, NULL, err);
 	whole_end(keeper, unit, name_kill, err);
-	if (unit_triggered_show(unit->name, shown, err))
-		return err->rc;
-	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
-		name_kill(name, err);
 	/* The ExecStop= of a later one may be under way. */
 	while ((unit = stray_find(keeper, unit + 1, err)))
 		if (unit_properties_show(unit->name, "--property=RemainAfterExit", shown, err) ||
@@ -484,12 +500,7 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=")
 		if (named(keeper, name) && name_stop(name, err))
 			return err->rc;
-	if (whole_end(keeper, unit, name_stop, err) || unit_triggered_show(unit->name, shown, err))
-		return err->rc;
-	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
-		if (!named(keeper, name) && name_stop(name, err))
-			return err->rc;
-	return 0;
+	return whole_end(keeper, unit, name_stop, err);
 }
 
 /* Stop those that are active, from this resource on. */

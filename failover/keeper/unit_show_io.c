@@ -4,11 +4,12 @@
  */
 #include <string.h>
 
+#include "base/crc32c.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
 #include "host/clock.h"
 
-enum { ANSWER_MS = 3000, AGAIN_MS = 50 };
+enum { ANSWER_MS = 3000, AGAIN_MS = 50, LONG_BYTES = 1024, NAMES_MAX = 1024, RESETS_MAX = 256 };
 
 int systemctl(const char *verb, const char *option, const char *name, char *out, struct err *err)
 {
@@ -72,7 +73,9 @@ const char *unit_names_first(struct names *names, const char *shown, const char 
 	return unit_names_next(names);
 }
 
-int unit_triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
+/* What a socket, a timer or a path may have started, as a line "Triggers=". Connections come and go, so a pattern stands for
+ * their services. */
+static int triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 {
 	const char *kind = strrchr(name, '.');
 
@@ -88,30 +91,70 @@ int unit_triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *e
 	return 0;
 }
 
-int unit_parts_add(const char *whole, int is_part, json_t *parts, struct err *err)
+#define PARTS "--property=ConsistsOf,BoundBy,RequiredBy,RequisiteOf,PropagatesStopTo"
+
+static const char *const part_keys[] = { "\nConsistsOf=",  "\nBoundBy=",	  "\nRequiredBy=",
+					 "\nRequisiteOf=", "\nPropagatesStopTo=", NULL };
+
+static void failures_reset(const char *shown, const char *key)
 {
-	static const char *const keys[] = { "\nConsistsOf=", "\nBoundBy=", "\nRequiredBy=",
-					    "\nRequisiteOf=", "\nPropagatesStopTo=" };
-	char shown[SHOWN_BYTES];
+	const char *argv[NAMES_MAX + 1] = { "systemctl", "reset-failed", "--" };
+	struct names names;
+	struct err ignored;
+	size_t count = 3;
+
+	FOR_EACH_NAME (name, &names, shown, key)
+		if (count < NAMES_MAX)
+			argv[count++] = name;
+	if (count > 3)
+		launch_run(&(struct launch){ .argv = argv, .is_quiet = 1 }, &ignored);
+}
+
+/* Any client of a socket can leave failed units, which stay parts until they are reset. */
+static int parts_show(const char *whole, char shown[SHOWN_BYTES], struct err *err)
+{
+	uint32_t before = 0;
+	size_t bytes = 0;
+
+	for (int resets = 0; resets < RESETS_MAX; resets++) {
+		const int was_whole = resets && bytes + 2 < SHOWN_BYTES;
+
+		if (unit_properties_show(whole, PARTS, shown, err))
+			return err->rc;
+		bytes = strlen(shown);
+		if (bytes < LONG_BYTES || (was_whole && bytes + 2 < SHOWN_BYTES))
+			return 0;
+		if (crc32c(shown, bytes) == before)
+			break;
+		before = crc32c(shown, bytes);
+		for (const char *const *key = part_keys; *key; key++)
+			failures_reset(shown, *key);
+	}
+	return err_set(err, RC_CONFIG, "spread them over several targets",
+		       "%.100s has too many parts", whole);
+}
+
+static int line_add(const char *shown, const char *key, json_t *parts, struct err *err)
+{
 	struct names names;
 
-	if (unit_properties_show(
-		    whole, "--property=ConsistsOf,BoundBy,RequiredBy,RequisiteOf,PropagatesStopTo",
-		    shown, err))
+	FOR_EACH_NAME (name, &names, shown, key)
+		if (!json_object_get(parts, name) &&
+		    json_object_set_new(parts, name, json_true()) == 0 && !strchr(name, '*') &&
+		    unit_parts_add(name, parts, err))
+			return err->rc;
+	return 0;
+}
+
+int unit_parts_add(const char *whole, json_t *parts, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+
+	if (triggered_show(whole, shown, err) || line_add(shown, "\nTriggers=", parts, err) ||
+	    parts_show(whole, shown, err))
 		return err->rc;
-	if (strlen(shown) + 2 >= SHOWN_BYTES)
-		return err_set(err, RC_CONFIG, "spread them over several targets",
-			       "%.100s has too many parts", whole);
-	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
-		FOR_EACH_NAME (name, &names, shown, keys[k])
-			if (!json_object_get(parts, name) &&
-			    json_object_set_new(parts, name, json_true()) == 0 &&
-			    unit_parts_add(name, 1, parts, err))
-				return err->rc;
-	}
-	if (is_part && unit_triggered_show(whole, shown, err))
-		return err->rc;
-	FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
-		json_object_set_new(parts, name, json_true());
+	for (const char *const *key = part_keys; *key; key++)
+		if (line_add(shown, *key, parts, err))
+			return err->rc;
 	return 0;
 }

@@ -28,6 +28,7 @@ setup_file() {
 	nodes up 2 --systemd "$PWD/root" --lock tgtd --shared db --reboot
 	unit back 'ExecStartPre=/bin/sh -c "while [ -e /run/slow ]; do : >/run/waits; sleep 0.1; done"'
 	unit front
+	printf '%s\n' '[Service]' 'ExecStart=/bin/sleep 901' >"$NODES/a/units/handed.service"
 	on a holdfast cluster create a=10.13.1.1 b=10.13.1.2 --lock "$(nodes url lock)" --guard db=/dev/shared/db \
 		--token-file "$PWD/token" &
 	eventually test -s token
@@ -68,6 +69,14 @@ reboots() {
 
 @test "systemd starts a unit only where its package runs" {
 	run ! on b systemctl start front
+}
+
+@test "S11: an init script that hands its daemon to systemd does not start" {
+	printf '%s\n' '#!/bin/sh' 'exec systemctl "$1" handed' | on a install /dev/stdin /etc/init.d/handed
+	run -1 on a holdfast package add old --node a --agent lsb:handed
+	[[ $output == *'has had systemd start handed'* ]]
+	run ! on a systemctl is-active handed
+	on a holdfast package remove --yes old
 }
 
 @test "a restart of all daemons ends no service" {

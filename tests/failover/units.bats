@@ -67,7 +67,9 @@ setup_file() {
 		'[Unit]' 'PartOf=middle.service umbrella.service' 'Before=whole.service middle.service'
 	unit leaning 'ExecStart=/bin/sleep 1022' KillSignal=SIGCONT TimeoutStopSec=infinity '[Unit]' Requires=later.service
 	unit asking 'ExecStart=/bin/sleep 1022' KillSignal=SIGCONT TimeoutStopSec=infinity '[Unit]' Requisite=later.service RefuseManualStop=yes
-	unit 'odd\x2djob' 'ExecStart=/bin/sleep 1023'
+	unit 'odd\x2djob' 'ExecStart=/bin/sleep 1024' '[Unit]' Wants=work.service
+	unit work 'ExecStart=/bin/sleep 1023' KillSignal=SIGCONT TimeoutStopSec=3 '[Unit]' 'PartOf=odd\x2djob.service'
+	unit dud@ Type=oneshot ExecStart=/bin/false '[Unit]' Requires=later.service
 	printf '%s\n' '[Unit]' PartOf=later.service '[Path]' PathExists=/run | inside install -m644 /dev/stdin '/run/systemd/user/odd\x2djob.path'
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
@@ -124,6 +126,13 @@ teardown_file() {
 	eventually pid_of '/bin/sleep 1023'
 	halt
 	is_gone '/bin/sleep 1023'
+}
+
+@test "parts that have failed, as a client can leave them, do not fail a stop however many they are" {
+	start 'systemd_unit later'
+	await 'running*'
+	run ! inside systemctl start "dud@$(printf %0220d 0)"{1..160}
+	halt
 }
 
 @test "a unit that waits for its own restart has failed" {
