@@ -79,6 +79,15 @@ static int guarded_search(const struct keeper *keeper, struct search *search)
 	return search->rc;
 }
 
+int storage_guards_have(const struct keeper *keeper, const char *tag)
+{
+	struct err ignored;
+	struct search search = { .tag = tag, .err = &ignored };
+
+	guarded_search(keeper, &search);
+	return search.found[0] != '\0';
+}
+
 int storage_tag_find(const struct keeper *keeper, const char *tag, char path[PATH_MAX],
 		     struct err *err)
 {

@@ -15,6 +15,7 @@
 
 #include "failover/keeper/storage.h"
 #include "failover/keeper/taken_io.h"
+#include "failover/package_names_wire.h"
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/file.h"
@@ -22,6 +23,7 @@
 
 enum {
 	ID_BYTES = 160,
+	UUID_BYTES = 40,
 	PREFIX_BYTES = 264,
 	REPORT_BYTES = 32768,
 	STOP_TRIES = 5,
@@ -83,9 +85,41 @@ struct volume {
 	char number[PREFIX_BYTES], node[PREFIX_BYTES + 16];
 };
 
-/* Is `test` true of any active volume? It is asked of all; NULL is true. The kernel is asked, for LVM would read every disk.
- * A multipath device may have such a name too, but not LVM's UUID. */
-static int volumes_any(const char *group, const char *volume,
+/* Which volumes are meant. */
+struct choice {
+	const char *group, *volume; /* NULL: any volume */
+	char uuid
+		[UUID_BYTES]; /* of the group, as LVM prints it; then its name does not count. "": not known */
+};
+
+/* A mapping's UUID is "LVM-", and those of group and volume without hyphens. A multipath device may have a volume's name. */
+static int is_chosen(const struct choice *choice, const char *name, const char *uuid)
+{
+	if (strncmp(uuid, "LVM-", 4) != 0)
+		return 0;
+	uuid += 4;
+	for (const char *at = choice->uuid; *at; at++)
+		if (*at != '-' && *at != *uuid++)
+			return 0;
+	return choice->uuid[0] || is_volume_of(choice->group, choice->volume, name);
+}
+
+/* S12: the mark has the UUID, for a group can be renamed, or get a namesake. Returns whether there is a mark. */
+static int choice_read(const struct keeper *keeper, const struct resource *resource,
+		       struct choice *choice)
+{
+	int is_marked;
+
+	*choice = (struct choice){ .group = group_name(resource) };
+	is_marked = storage_marked(keeper, resource, choice->uuid, sizeof choice->uuid);
+	/* An earlier version wrote that. */
+	if (strcmp(choice->uuid, "active") == 0)
+		choice->uuid[0] = '\0';
+	return is_marked;
+}
+
+/* Is `test` true of any active volume? It is asked of all; NULL is true. The kernel is asked, for LVM would read every disk. */
+static int volumes_any(const struct choice *choice,
 		       int (*test)(const struct volume *it, const void *context),
 		       const void *context)
 {
@@ -98,8 +132,8 @@ static int volumes_any(const char *group, const char *volume,
 		char name[PREFIX_BYTES], uuid[PREFIX_BYTES];
 		struct volume it;
 
-		if (!is_volume_of(group, volume, mapping_read(folder, "dm/name", name)) ||
-		    strncmp(mapping_read(folder, "dm/uuid", uuid), "LVM-", 4) != 0)
+		if (!is_chosen(choice, mapping_read(folder, "dm/name", name),
+			       mapping_read(folder, "dm/uuid", uuid)))
 			continue;
 		mapping_read(folder, "dev", it.number);
 		snprintf(it.node, sizeof it.node, "/dev%s", strrchr(folder, '/'));
@@ -111,20 +145,39 @@ static int volumes_any(const char *group, const char *volume,
 
 int volumes_are_active(const char *group, const char *volume)
 {
-	return volumes_any(group, volume, NULL, NULL);
+	return volumes_any(&(struct choice){ group, volume, "" }, NULL, NULL);
 }
 
-static int is_active(const struct resource *resource)
+static int is_active(const struct choice *choice)
 {
-	return volumes_are_active(group_name(resource), NULL);
+	return volumes_any(choice, NULL, NULL);
 }
 
 /* ---- asking LVM ---- */
 
 struct group_facts {
 	char owner[ID_BYTES]; /* its system ID; empty: none */
+	char uuid[UUID_BYTES];
 	int activates_itself, is_guarded;
 };
+
+/* S12: for a group without any guarded disk. LVM may filter those out, and show a namesake. With several groups nothing
+ * tells which one they belong to. */
+static int namesake_check(const struct keeper *keeper, const struct resource *resource,
+			  struct err *err)
+{
+	unsigned groups = 0;
+
+	if (!storage_guards_have(keeper, "TYPE=LVM2_member"))
+		return 0;
+	for (unsigned i = 0; i < keeper->package->resources_count; i++)
+		groups += resource_use(&keeper->package->resources[i]).group != NULL;
+	if (groups > 1)
+		return 0;
+	return err_set(err, RC_CONFIG,
+		       "see pvs --foreign, and the filter and the devices file of LVM",
+		       "volume group %s: is not the one on the guarded disks", resource->name);
+}
 
 /* LVM prints a line for each physical volume. It is an error if one is another lock's, or a copy of a guarded disk (S12).
  * Of two groups with one name LVM would take this node's, unless they are selected. Then any other group can spoil its exit status. */
@@ -132,7 +185,6 @@ static int group_read(const struct keeper *keeper, const struct resource *resour
 		      struct group_facts *facts, struct err *err)
 {
 	char selection[PREFIX_BYTES];
-	const char *first = NULL;
 	const char *argv[] = {
 		"lvm",		 "vgs",
 		"--foreign",	 "--readonly",
@@ -142,7 +194,7 @@ static int group_read(const struct keeper *keeper, const struct resource *resour
 	};
 	char report[REPORT_BYTES] = "", *rest = report;
 	struct err refusal = { 0 };
-	int status;
+	int status, has_guarded = 0;
 
 	*facts = (struct group_facts){ 0 };
 	snprintf(selection, sizeof selection, "--select=vg_name=\"%s\"", group_name(resource));
@@ -158,21 +210,22 @@ static int group_read(const struct keeper *keeper, const struct resource *resour
 
 		if (!uuid || !rest)
 			continue;
-		first = first ?: uuid;
-		if (strcmp(first, uuid) != 0)
+		if (facts->uuid[0] && strcmp(facts->uuid, uuid) != 0)
 			return err_set(err, RC_CONFIG,
 				       "see vgs --foreign -o +vg_uuid,pv_name, and vgrename one",
 				       "volume group %s: this node sees two of that name",
 				       resource->name);
+		snprintf(facts->uuid, sizeof facts->uuid, "%s", uuid);
 		snprintf(facts->owner, sizeof facts->owner, "%s", owner + strspn(owner, " "));
 		facts->activates_itself = strcmp(activates, "0") != 0;
 		facts->is_guarded &= storage_is_guarded(keeper, disk);
+		has_guarded |= storage_is_guarded(keeper, disk);
 		if (!refusal.rc && !storage_owner_check(keeper, disk, &refusal))
 			storage_copy_check(keeper, disk, &refusal);
 	}
 	if (refusal.rc)
 		*err = refusal;
-	return refusal.rc;
+	return refusal.rc || has_guarded ? refusal.rc : namesake_check(keeper, resource, err);
 }
 
 static int own_id_read(const struct resource *resource, char id[ID_BYTES], struct err *err)
@@ -236,7 +289,10 @@ static int is_unguarded(const struct volume *it, const void *keeper)
 /* S5: the group may have been extended since the start. */
 static unsigned needs_now(const struct keeper *keeper, const struct resource *resource)
 {
-	return volumes_any(group_name(resource), NULL, is_unguarded, keeper) ? PROVEN_PROCESSES : 0;
+	struct choice choice;
+
+	choice_read(keeper, resource, &choice);
+	return volumes_any(&choice, is_unguarded, keeper) ? PROVEN_PROCESSES : 0;
 }
 
 static int validate(const struct keeper *keeper, const struct resource *resource, struct err *err)
@@ -247,7 +303,8 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	return own_id_read(resource, id, err) ? err->rc : group_read(keeper, resource, &facts, err);
 }
 
-static int group_own(const struct keeper *keeper, const struct resource *resource, struct err *err)
+static int group_own(const struct keeper *keeper, const struct resource *resource,
+		     char uuid[UUID_BYTES], struct err *err)
 {
 	const char *name = group_name(resource);
 	char id[ID_BYTES], allowed[ID_BYTES + 32];
@@ -255,6 +312,7 @@ static int group_own(const struct keeper *keeper, const struct resource *resourc
 
 	if (own_id_read(resource, id, err) || group_read(keeper, resource, &facts, err))
 		return err->rc;
+	memcpy(uuid, facts.uuid, UUID_BYTES);
 	snprintf(allowed, sizeof allowed, "local/extra_system_ids=[\"%s\"]",
 		 facts.owner[0] ? facts.owner : id);
 	if (strcmp(id, facts.owner) != 0 &&
@@ -273,18 +331,19 @@ static int group_own(const struct keeper *keeper, const struct resource *resourc
 		       : 0;
 }
 
-static int activation_set(const struct resource *resource, const char *option, struct err *err)
+static int activation_set(const char *group, const char *option, struct err *err)
 {
-	return keeper_run((const char *[]){ "lvm", "vgchange", option, group_name(resource), NULL },
-			  NULL, 0, err)
+	return keeper_run((const char *[]){ "lvm", "vgchange", option, group, NULL }, NULL, 0, err)
 		       ? err->rc
 		       : 0;
 }
 
 static int check(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	(void)keeper;
-	return is_active(resource)
+	struct choice choice;
+
+	choice_read(keeper, resource, &choice);
+	return is_active(&choice)
 		       ? 0
 		       : err_set(err, RC_STATE, "see lvs", "volume group %s: has no active volume",
 				 resource->name);
@@ -292,14 +351,15 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 
 static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	char mark[8];
+	struct choice choice;
 
 	/* Its tables and caches may be from before another node changed it. */
-	if (is_active(resource) && !storage_marked(keeper, resource, mark, sizeof mark))
+	if (!choice_read(keeper, resource, &choice) && is_active(&choice))
 		return err_set(err, RC_BUSY, "use vgchange -an, and vgchange --setautoactivation n",
 			       "volume group %s: is active outside its package", resource->name);
-	if (group_own(keeper, resource, err) || storage_mark(keeper, resource, "active", err) ||
-	    activation_set(resource, "-ay", err))
+	if (group_own(keeper, resource, choice.uuid, err) ||
+	    storage_mark(keeper, resource, choice.uuid, err) ||
+	    activation_set(choice.group, "-ay", err))
 		return err->rc;
 	return check(keeper, resource, err);
 }
@@ -324,21 +384,23 @@ static int volume_close(const struct volume *it, const void *signal)
 /* The system ID stays, for a group without one is open to all. udev opens a volume for a moment after its unmount. */
 static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	char mark[8];
+	char selection[PREFIX_BYTES];
+	struct choice choice;
 
-	if (!storage_marked(keeper, resource, mark, sizeof mark))
+	if (!choice_read(keeper, resource, &choice))
 		return 0;
-	for (unsigned tries = 0; is_active(resource); tries++) {
+	snprintf(selection, sizeof selection, "--select=vg_uuid=\"%s\"", choice.uuid);
+	for (unsigned tries = 0; is_active(&choice); tries++) {
 		const int signal = tries == 2 ? SIGTERM : SIGKILL;
 
 		if (tries == STOP_TRIES)
 			return err_set(err, RC_BUSY, "see lsblk for what uses it",
 				       "volume group %s: stays active", resource->name);
 		if (tries == 1)
-			volumes_any(group_name(resource), NULL, volume_unmount, keeper);
+			volumes_any(&choice, volume_unmount, keeper);
 		if (tries > 1)
-			volumes_any(group_name(resource), NULL, volume_close, &signal);
-		if (activation_set(resource, "-an", err))
+			volumes_any(&choice, volume_close, &signal);
+		if (activation_set(choice.uuid[0] ? selection : choice.group, "-an", err))
 			clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
 	storage_unmark(keeper, resource);

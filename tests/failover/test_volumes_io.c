@@ -21,14 +21,15 @@
 #include "host/mounts.h"
 
 static const struct resource group = { .kind = RESOURCE_VOLUMES, .name = "holdfast-none" };
-static const struct keeper nobody = { .order.stop_by.ns = INT64_MAX };
+static const struct package package;
+static const struct keeper nobody = { .package = &package, .order.stop_by.ns = INT64_MAX };
 static const char *report;
 static int changes;
 static int is_marked;
-/* The only mapping. It is active while it has a UUID, and a user keeps it so. */
+/* The first of two mappings. They are active while they have a UUID, and a user keeps them so. */
 static char mapped_path[32] = "/guarded";
 static const char *mapped_uuid;
-static int is_mounted, is_open;
+static int is_mounted, is_open, is_swap, lvm_status;
 
 ssize_t file_read(const char *path, char *text, size_t size)
 {
@@ -56,10 +57,10 @@ void mounts_openers_end(const char *number, const char *node, int signal)
 
 int glob(const char *pattern, int flags, int (*failed)(const char *, int), glob_t *found)
 {
-	static char *paths[] = { mapped_path };
+	static char *paths[] = { mapped_path, (char *)"/guarded" };
 
 	(void)pattern, (void)flags, (void)failed;
-	*found = (glob_t){ .gl_pathc = mapped_uuid != NULL, .gl_pathv = paths };
+	*found = (glob_t){ .gl_pathc = mapped_uuid ? 2 : 0, .gl_pathv = paths };
 	return 0;
 }
 
@@ -77,9 +78,9 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 		snprintf(out, size, "%s", strcmp(argv[1], "vgs") ? "  system ID: a\n" : report);
 	else
 		changes++;
-	if (argv[2] && strcmp(argv[2], "-an") == 0 && !is_mounted && !is_open)
+	if (argv[2] && strcmp(argv[2], "-an") == 0 && !is_mounted && !is_open && !is_swap)
 		mapped_uuid = NULL;
-	return 0;
+	return lvm_status;
 }
 
 void keeper_say(const char *fmt, ...)
@@ -90,6 +91,12 @@ void keeper_say(const char *fmt, ...)
 unsigned storage_guards(const struct keeper *keeper)
 {
 	(void)keeper;
+	return 1;
+}
+
+int storage_guards_have(const struct keeper *keeper, const char *tag)
+{
+	(void)keeper, (void)tag;
 	return 1;
 }
 
@@ -121,8 +128,8 @@ int storage_mark(const struct keeper *keeper, const struct resource *resource, c
 int storage_marked(const struct keeper *keeper, const struct resource *resource, char *text,
 		   size_t size)
 {
-	(void)keeper, (void)resource, (void)size;
-	text[0] = '\0';
+	(void)keeper, (void)resource;
+	snprintf(text, size, "%s", is_marked ? "u-1" : "");
 	return is_marked;
 }
 
@@ -136,6 +143,9 @@ static void an_ejection_is_enough_only_if_all_disks_are_guarded(void **state)
 	(void)state;
 	report = "  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.needs(&nobody, &group), 0);
+	lvm_status = 5;
+	assert_int_equal(volumes_driver.needs(&nobody, &group), PROVEN_PROCESSES);
+	lvm_status = 0;
 	report = "  b,0,/other,u1\n  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.needs(&nobody, &group), PROVEN_PROCESSES);
 }
@@ -148,6 +158,8 @@ static void a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched(void **state)
 	report = "  b,0,/copy,u1\n  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
 	report = "  a,0,/local,u2\n  b,0,/guarded,u1\n";
+	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
+	report = "  a,0,/local,u2\n";
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
 	report = "  b,0,/foreign,u1\n  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
@@ -175,9 +187,20 @@ static void a_stop_ends_who_uses_a_volume(void **state)
 	(void)state;
 	report = "";
 	mapped_uuid = "LVM-u1";
-	is_marked = is_mounted = is_open = 1;
+	/* Not of a group that the package has not taken. */
+	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
+	assert_non_null(mapped_uuid);
+	assert_false(volumes_are_active("holdfast", NULL));
+	is_marked = is_swap = 1;
+	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), RC_BUSY);
+	is_swap = 0;
+	is_mounted = is_open = 1;
 	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
 	assert_null(mapped_uuid);
+	/* A namesake is left alone. */
+	mapped_uuid = "LVM-u2";
+	assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
+	assert_non_null(mapped_uuid);
 }
 
 static void a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection(void **state)

@@ -116,12 +116,15 @@ def volumes(lab):
           within=PATIENCE)
     b.start("cd /backup && exec sleep 1000", name="tar")
     b.start("exec sleep 1000 </dev/shared-data/backup", name="dd")
-    a.run("holdfast package move db", within=PATIENCE)
+    b.run("lvm vgcreate --devices /dev/vdc shared-data /dev/vdc && holdfast package stop db", within=PATIENCE)
+    lab.check(not any("has failed" in line.text for line in b.marks), "the stop succeeds")
+    b.run("holdfast-keeper --validate </etc/db.conf 2>&1 | grep 'two of that name'", within=PATIENCE)
+    b.run("""echo 'devices { global_filter = ["r|sda|"] }' >/etc/lvm/lvmlocal.conf
+        holdfast-keeper --validate </etc/db.conf 2>&1 | grep 'not the one on the guarded' &&
+        lvm vgremove shared-data && rm /etc/lvm/lvmlocal.conf""", within=PATIENCE)
+    a.run("holdfast package start --node a db", within=PATIENCE)
     pair.check_rows()
     pair.check_b_is_out()
-    b.run("lvm vgcreate --devices /dev/vdc shared-data /dev/vdc && "
-          "holdfast-keeper --validate </etc/db.conf 2>&1 | tee /dev/mark | grep 'two of that name' && "
-          "lvm vgremove --devices /dev/vdc shared-data", within=PATIENCE)
     a.run("lvm vgextend shared-data /dev/vdc && lvm lvcreate -L 8M -n more shared-data /dev/vdc && "
           "mkswap /dev/shared-data/more && swapon /dev/shared-data/more", within=PATIENCE)
     fault = lab.now()
