@@ -116,7 +116,8 @@ def volumes(lab):
           within=PATIENCE)
     b.start("cd /backup && exec sleep 1000", name="tar")
     b.start("exec sleep 1000 </dev/shared-data/backup", name="dd")
-    b.run("lvm vgcreate --devices /dev/vdc shared-data /dev/vdc && holdfast package stop db", within=PATIENCE)
+    a.run("lvm vgcreate --yes --systemid b --devices /dev/vdc shared-data /dev/vdc", within=PATIENCE)
+    b.run("lvm pvscan --cache; holdfast package stop db", within=PATIENCE)
     lab.check(not any("has failed" in line.text for line in b.marks), "the stop succeeds")
     b.run("holdfast-keeper --validate </etc/db.conf 2>&1 | grep 'two of that name'", within=PATIENCE)
     b.run("""echo 'devices { global_filter = ["r|sda|"] }' >/etc/lvm/lvmlocal.conf
