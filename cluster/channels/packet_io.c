@@ -67,6 +67,7 @@ static struct {
 	/* An epoch above ours that such a node has told of. */
 	uint64_t later_epoch;
 	mono_t alarm_at;
+	uint64_t ticks;
 } packets;
 
 static int is_peer(const struct clusterd *daemon, unsigned node)
@@ -282,7 +283,8 @@ int packet_outrun_check(const struct clusterd *daemon, struct err *err)
 	if (packets.later_epoch <= daemon->view->epoch)
 		return 0;
 	return err_set(
-		err, RC_STATE, "see ADDED NODES in holdfast-cluster(8)",
+		err, RC_STATE,
+		"see ADDED NODES in holdfast-cluster(8); if they are gone, restart clusterd",
 		"the cluster has gone on with nodes that the configuration of %s lacks, as at %s",
 		clusterd_name(daemon, daemon->self), packets.stranger.from);
 }
@@ -295,11 +297,26 @@ static void outrun_note(struct clusterd *daemon, const struct packet *packet)
 
 	if (packet->kind != PACKET_MESSAGE ||
 	    peer_message_in(packet->message, packet->bytes, &message) || !view->epoch ||
-	    message.report.epoch <= view->epoch ||
+	    message.report.epoch <= view->epoch || message.report.epoch < packets.later_epoch ||
 	    view_is_foreign(view, message.report.epoch, message.report.creation))
 		return;
 	packets.later_epoch = message.report.epoch;
 	daemon->node.is_outrun = 1;
+}
+
+/* They may beat more slowly than an old file says. Ticks are counted, for a process that stands still hears nothing (S6). */
+static void outrun_tell(struct clusterd *daemon)
+{
+	daemon->node.is_outrun = packets.later_epoch > daemon->view->epoch ||
+				 packets.ticks * timing_beat_ms(daemon->conf->member_ms) <=
+					 timing_listen_ms(UINT32_MAX);
+}
+
+/* Each incarnation begins without that fact, and with the view of its file. */
+static void news(struct clusterd *daemon, const struct dispatch_news *it)
+{
+	if (it->kind == DISPATCH_VIEW)
+		outrun_tell(daemon);
 }
 
 static void outrun_look(struct clusterd *daemon, mono_t now)
@@ -307,9 +324,8 @@ static void outrun_look(struct clusterd *daemon, mono_t now)
 	struct err err;
 	const int is_outrun = packet_outrun_check(daemon, &err) != 0;
 
-	/* They may beat more slowly than an old file says. */
-	daemon->node.is_outrun = is_outrun ||
-				 mono_diff_ms(packets.began_at, now) < timing_listen_ms(UINT32_MAX);
+	packets.ticks++;
+	outrun_tell(daemon);
 	/* A peer that is known may yet bring that view. */
 	if (!is_outrun || daemon->state == CLUSTERD_HALTED ||
 	    mono_reached(now, mono_add_ms(packets.stranger.until, ALARM_PAUSE_MS))) {
@@ -419,6 +435,7 @@ static void status_add(struct clusterd *daemon, json_t *status)
 const struct clusterd_part packet_part = {
 	.begin = begin,
 	.tick = tick,
+	.news = news,
 	.status = status_add,
 	.send = message_send,
 };

@@ -143,6 +143,7 @@ static void farewell_over(uv_timer_t *timer)
 	(void)timer;
 	if (clusterd.is_ending && clusterd.state == CLUSTERD_HALTED) {
 		parts_end();
+		memory_text_set(clusterd.memory, "", 0); /* it may hold passwords */
 		unlink(clusterd.socket);
 		_exit(0);
 	}
@@ -249,19 +250,23 @@ static void arbiters_add(const struct cluster_file *file, int is_former)
 	}
 }
 
-/* S12: with a file that somebody has replaced, an heir could miss its peers and drop them. */
+/* S12: with a file that somebody has replaced, an heir could miss its peers and drop them. Without a lease the file counts, so
+ * that an admin can bring a newer one. */
 static int file_load(struct cluster_file *file, struct err *err)
 {
 	const struct memory *memory;
 	struct err ignored;
 
-	if (cluster_file_load(file, CLUSTER_FILE_APPLIED, err) ||
+	/* A machine that is no node gets no memory. */
+	if ((cluster_file_load(file, CLUSTER_FILE_APPLIED, err) &&
+	     memory_check(clusterd.socket, &ignored)) ||
 	    memory_open(&clusterd.memory, clusterd.socket, err))
 		return err->rc;
 	memory = clusterd.memory;
-	if (memory->member_since && memory->text_bytes &&
-	    cluster_file_take(file, memory->text, memory->text_bytes, &ignored) &&
-	    cluster_file_load(file, CLUSTER_FILE_APPLIED, err))
+	if (memory->member_since && mono_before(clock_now(), memory->lease.until) &&
+	    cluster_file_take(file, memory->text, memory->text_bytes, &ignored) == 0)
+		return 0;
+	if (cluster_file_load(file, CLUSTER_FILE_APPLIED, err))
 		return err->rc;
 	memory_text_set(clusterd.memory, file->text, file->bytes);
 	return 0;

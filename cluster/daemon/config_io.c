@@ -501,7 +501,7 @@ static void changed(struct clusterd *daemon)
 		return;
 	if (head.hash == daemon->config_hash && coordinates)
 		settings_follow(daemon);
-	if ((head.hash != daemon->config_hash || is_replaced) &&
+	if ((head.hash != daemon->config_hash || (is_replaced && daemon->node.views.is_quorate)) &&
 	    mono_reached(clock_now(), writing.again_at))
 		write_begin(daemon, &head);
 }
@@ -527,7 +527,8 @@ static void file_look(struct clusterd *daemon)
 	is_replaced = cluster_file_differs(file);
 	if (!is_replaced)
 		return;
-	err_set(&err, RC_STATE, "a member puts the configuration of the log back; use cmapplyconf",
+	err_set(&err, RC_STATE,
+		"a node with quorum puts the configuration of the log back; use cmapplyconf",
 		"%s: somebody has changed it", file->path);
 	clusterd_alarm(daemon, "config", &err);
 }

@@ -48,6 +48,7 @@ static inline void memory_text_set(struct memory *memory, const char *text, size
 {
 	memory->text_bytes = 0;
 	atomic_signal_fence(memory_order_seq_cst);
+	memset(memory->text, 0, sizeof memory->text);
 	memcpy(memory->text, text, bytes);
 	atomic_signal_fence(memory_order_seq_cst);
 	memory->text_bytes = (uint32_t)bytes;

@@ -87,6 +87,18 @@ never_quorate() { beats_pass "$1" 16 && nodes is "$1" '.quorate | not'; }
 	run ! grep 'lost: ' "$NODES/log"
 }
 
+@test "a member that has lost its quorum takes the file that an admin brings" {
+	cluster 3 --lock none
+	nodes cut a b
+	nodes cut c b
+	await b '.quorate | not'
+	sed -i '1a MEMBER_TIMEOUT 3s' "$NODES/b/state/cluster.conf"
+	logged b 'somebody has changed it'
+	beats_pass b 12
+	nodes restart b clusterd
+	await b '.timing.member_ms == 3000'
+}
+
 @test "AUTO_START_TIMEOUT does not end the wait for a node that writes to the lock disk" {
 	cluster 2 --watchdog none --guard --set 'AUTO_START_TIMEOUT 5s'
 	nodes kill b clusterd
