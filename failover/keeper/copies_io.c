@@ -84,8 +84,7 @@ int storage_guards_have(const struct keeper *keeper, const char *tag)
 	struct err ignored;
 	struct search search = { .tag = tag, .err = &ignored };
 
-	guarded_search(keeper, &search);
-	return search.found[0] != '\0';
+	return guarded_search(keeper, &search) || search.found[0] != '\0';
 }
 
 int storage_tag_find(const struct keeper *keeper, const char *tag, char path[PATH_MAX],

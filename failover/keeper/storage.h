@@ -59,7 +59,7 @@ resource_call file_system_agent_check;
 int storage_tag_find(const struct keeper *keeper, const char *tag, char path[PATH_MAX],
 		     struct err *err);
 
-/* Is a guarded disk of the package, or a device on it, known to have this tag of blkid? */
+/* May a guarded disk of the package, or a device on it, have this tag of blkid? S1: yes, if blkid fails. */
 int storage_guards_have(const struct keeper *keeper, const char *tag);
 
 /* RC_CONFIG: several disks of this node have the tag. */

@@ -303,24 +303,22 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	return own_id_read(resource, id, err) ? err->rc : group_read(keeper, resource, &facts, err);
 }
 
-static int group_own(const struct keeper *keeper, const struct resource *resource,
-		     char uuid[UUID_BYTES], struct err *err)
+static int group_own(const struct resource *resource, const struct group_facts *facts,
+		     struct err *err)
 {
 	const char *name = group_name(resource);
 	char id[ID_BYTES], allowed[ID_BYTES + 32];
-	struct group_facts facts;
 
-	if (own_id_read(resource, id, err) || group_read(keeper, resource, &facts, err))
+	if (own_id_read(resource, id, err))
 		return err->rc;
-	memcpy(uuid, facts.uuid, UUID_BYTES);
 	snprintf(allowed, sizeof allowed, "local/extra_system_ids=[\"%s\"]",
-		 facts.owner[0] ? facts.owner : id);
-	if (strcmp(id, facts.owner) != 0 &&
+		 facts->owner[0] ? facts->owner : id);
+	if (strcmp(id, facts->owner) != 0 &&
 	    keeper_run((const char *[]){ "lvm", "vgchange", "--yes", "--config", allowed,
 					 "--systemid", id, name, NULL },
 		       NULL, 0, err))
 		return err->rc;
-	if (!facts.activates_itself)
+	if (!facts->activates_itself)
 		return 0;
 	keeper_say("volume group %s: a boot would activate it; its autoactivation is turned off",
 		   name);
@@ -352,13 +350,17 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	struct choice choice;
+	const int is_marked = choice_read(keeper, resource, &choice);
+	struct group_facts facts;
 
+	if (group_read(keeper, resource, &facts, err))
+		return err->rc;
+	memcpy(choice.uuid, facts.uuid, sizeof choice.uuid);
 	/* Its tables and caches may be from before another node changed it. */
-	if (!choice_read(keeper, resource, &choice) && is_active(&choice))
+	if (!is_marked && (is_active(&choice) || volumes_are_active(choice.group, NULL)))
 		return err_set(err, RC_BUSY, "use vgchange -an, and vgchange --setautoactivation n",
 			       "volume group %s: is active outside its package", resource->name);
-	if (group_own(keeper, resource, choice.uuid, err) ||
-	    storage_mark(keeper, resource, choice.uuid, err) ||
+	if (group_own(resource, &facts, err) || storage_mark(keeper, resource, choice.uuid, err) ||
 	    activation_set(choice.group, "-ay", err))
 		return err->rc;
 	return check(keeper, resource, err);

@@ -1097,7 +1097,7 @@ finds() {
 @test "a probe finds active volumes, and addresses but for those on lo" {
 	local lvm=('agent_name x' 'agent_type ocf:heartbeat:LVM-activate' 'agent_parameter vgname my-vg')
 	inside mount -t tmpfs none /sys/block
-	inside sh -c 'mkdir -p /sys/block/dm-0/dm; echo my--vg-a--b >/sys/block/dm-0/dm/name'
+	inside sh -c 'mkdir -p /sys/block/dm-0/dm; echo my--vg-a--b >/sys/block/dm-0/dm/name; echo LVM-1 >/sys/block/dm-0/dm/uuid'
 	finds 'my-vg is active' 'vg /dev/my-vg'
 	finds 'my-vg is active' 'agent_name x' 'agent_type ocf:heartbeat:LVM' 'agent_parameter volgrpname my-vg'
 	finds 'my-vg is active' "${lvm[@]}"

@@ -21,7 +21,9 @@
 #include "host/mounts.h"
 
 static const struct resource group = { .kind = RESOURCE_VOLUMES, .name = "holdfast-none" };
-static const struct package package;
+static const struct package package = {
+	.resources = { { .kind = RESOURCE_VOLUMES, .name = "holdfast-none" } }, .resources_count = 1
+};
 static const struct keeper nobody = { .package = &package, .order.stop_by.ns = INT64_MAX };
 static const char *report;
 static int changes;
@@ -78,7 +80,8 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 		snprintf(out, size, "%s", strcmp(argv[1], "vgs") ? "  system ID: a\n" : report);
 	else
 		changes++;
-	if (argv[2] && strcmp(argv[2], "-an") == 0 && !is_mounted && !is_open && !is_swap)
+	if (argv[2] && strcmp(argv[2], "-an") == 0 && strstr(argv[3], "vg_uuid=\"u-1") &&
+	    !is_mounted && !is_open && !is_swap)
 		mapped_uuid = NULL;
 	return lvm_status;
 }
