@@ -367,7 +367,8 @@ static int start_prepare(struct agent *agent, const struct keeper *keeper, struc
 
 static int has_active_unit(const struct agent *agent)
 {
-	return agent->form != AGENT_OCF && unit_is_seen_active(basename(agent->path));
+	return strncmp(agent->path, "/etc/init.d/", 12) == 0 &&
+	       unit_is_seen_active(basename(agent->path));
 }
 
 /* S11: its daemon is outside the control group, and systemd may restart it after the stop. */
@@ -384,7 +385,7 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 {
 	struct agent agent;
 	struct err later;
-	int status, had_unit;
+	int status;
 
 	if (settings_check(keeper, resource, err))
 		return RC_UNSUPPORTED;
@@ -392,9 +393,10 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	status = start_prepare(&agent, keeper, err);
 	if (status)
 		return status == RC_UNSUPPORTED ? status : RC_STATE;
-	had_unit = has_active_unit(&agent);
+	if (has_active_unit(&agent) && handover_undo(&agent, err) == NOT_UNDONE)
+		return NOT_UNDONE;
 	status = agent_run(&agent, "start", resource->start_ms, 0, err);
-	if (!had_unit && has_active_unit(&agent))
+	if (has_active_unit(&agent))
 		return handover_undo(&agent, err);
 	if (status < 0)
 		return status;

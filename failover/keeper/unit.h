@@ -29,7 +29,7 @@ int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
 int unit_triggers_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
 
 /* Add the units that this one may have started as a trigger, those that systemd stops with it, and so on, as keys.
- * A key that is there already is not followed. A key may be a pattern. */
+ * A key that is there already is not followed. A key may be a pattern. RC_CONFIG: there are more than were added. */
 int unit_parts_add(const char *whole, json_t *parts, struct err *err);
 
 /* The units that a line of `shown` names. */

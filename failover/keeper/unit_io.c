@@ -7,6 +7,7 @@
  */
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
@@ -14,7 +15,7 @@
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
 
-enum { EMPTY_MS = 3000, AGAIN_MS = 50, HALT_MS = 30000 };
+enum { EMPTY_MS = 3000, AGAIN_MS = 50, HALT_MS = 30000, NOTED_MAX = 256, LISTS_MAX = 8 };
 
 #define OUT_OF_TURN "--job-mode=ignore-dependencies"
 
@@ -178,6 +179,46 @@ static int parts_list(const struct keeper *keeper, const struct resource *unit, 
 	}
 	json_decref(found);
 	return rc;
+}
+
+static const char *parts_record(const struct keeper *keeper, const struct resource *unit)
+{
+	return keeper_numbered("parts", (unsigned)(unit - keeper->package->resources));
+}
+
+/* S11: systemd forgets a timer as soon as that has stopped, and with it the job that still runs. So parts are noted until a
+ * stop has succeeded. `parts` gets all that are noted. */
+static int parts_note(const struct keeper *keeper, const struct resource *unit, json_t *parts,
+		      struct err *err)
+{
+	json_t *noted = keeper_record(keeper->package->name, parts_record(keeper, unit));
+	const int rc = parts_list(keeper, unit, parts, err);
+
+	json_object_update(parts, noted);
+	if (json_object_size(parts) > json_object_size(noted) &&
+	    json_object_size(parts) <= NOTED_MAX)
+		keeper_record_put(keeper->package->name, parts_record(keeper, unit),
+				  json_copy(parts));
+	json_decref(noted);
+	return rc;
+}
+
+/* After a start. A unit may pull in parts of an earlier one, so the last one looks at all. */
+static void parts_learn(const struct keeper *keeper, const struct resource *unit)
+{
+	const struct resource *it = keeper->package->resources;
+	struct err ignored;
+
+	for (const struct resource *later = unit + 1; later < end_of(keeper); later++)
+		if (later->kind == RESOURCE_UNIT)
+			it = unit;
+	for (; it <= unit; it++) {
+		json_t *parts = json_object();
+
+		if (it->kind == RESOURCE_UNIT)
+			parts_note(keeper, it, parts, &ignored);
+		json_decref(parts);
+	}
 }
 
 static int parts_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
@@ -352,6 +393,7 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 	rc = permits_give(keeper, unit, err) ?: triggers_start(keeper, unit, err)
 		     ?: systemctl("start", "--no-ask-password", unit->name, NULL, err)
 		     ?: unit_check(keeper, unit, err);
+	parts_learn(keeper, unit);
 	if (rc)
 		journal_quote(unit->name);
 	/* A shutdown cancels each start. That is no failure: the halt of the node is on its way, and ends this call. */
@@ -396,21 +438,27 @@ static const struct resource *stray_find(const struct keeper *keeper, const stru
 	return NULL;
 }
 
-/* S11: systemctl does not wait for its parts. They are listed first, for systemd forgets a timer as soon as that has stopped. */
+/* S11: systemctl does not wait for its parts. A list that is too long gets shorter as they end. */
 static int whole_end(const struct keeper *keeper, const struct resource *unit,
 		     int (*end)(const char *name, struct err *err), struct err *err)
 {
 	json_t *parts = json_object(), *value;
-	int rc = parts_list(keeper, unit, parts, err);
+	int rc, unlisted, lists = 0;
+	struct err why, lack;
 	const char *name;
-	struct err why;
 
-	if (end(unit->name, &why) || parts_list(keeper, unit, parts, &why))
-		rc = err_set(err, RC_STATE, why.next, "%s", why.text);
-	json_object_foreach (parts, name, value) {
-		if (end(name, &why))
-			rc = err_set(err, RC_STATE, why.next, "%s", why.text);
-	}
+	parts_note(keeper, unit, parts, &lack);
+	rc = end(unit->name, err);
+	do {
+		unlisted = parts_list(keeper, unit, parts, &lack);
+		json_object_foreach (parts, name, value) {
+			if (end(name, &why))
+				rc = (*err = why).rc;
+		}
+		json_object_clear(parts);
+	} while (unlisted == RC_CONFIG && ++lists < LISTS_MAX);
+	if (unlisted)
+		rc = err_set(err, RC_STATE, lack.next, "%s", lack.text);
 	json_decref(parts);
 	return rc;
 }
@@ -486,7 +534,7 @@ static int name_stop(const char *name, struct err *err)
 /* S11: a socket, a timer or a path would start the unit again. And what such a unit has started must not outlast it. */
 static int alone_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	char shown[SHOWN_BYTES];
+	char shown[SHOWN_BYTES], path[PATH_MAX];
 	struct names names;
 
 	/* Its file may have changed since its start. An error here must not keep it running. */
@@ -500,7 +548,10 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=")
 		if (named(keeper, name) && name_stop(name, err))
 			return err->rc;
-	return whole_end(keeper, unit, name_stop, err);
+	if (whole_end(keeper, unit, name_stop, err))
+		return err->rc = RC_STATE;
+	unlink(keeper_path(path, keeper->package->name, parts_record(keeper, unit)));
+	return 0;
 }
 
 /* Stop those that are active, from this resource on. */

@@ -110,12 +110,15 @@ static void failures_reset(const char *shown, const char *key)
 		launch_run(&(struct launch){ .argv = argv, .is_quiet = 1 }, &ignored);
 }
 
-/* Any client of a socket can leave failed units, which stay parts until they are reset. */
+/* Any client of a socket can leave failed units, which stay parts until they are reset.
+ * RC_CONFIG: `shown` has only those that fit. */
 static int parts_show(const char *whole, char shown[SHOWN_BYTES], struct err *err)
 {
 	uint32_t before = 0;
 	size_t bytes = 0;
 
+	if (strchr(whole, '*'))
+		systemctl("reset-failed", "--quiet", whole, NULL, err);
 	for (int resets = 0; resets < RESETS_MAX; resets++) {
 		const int was_whole = resets && bytes + 2 < SHOWN_BYTES;
 
@@ -130,31 +133,39 @@ static int parts_show(const char *whole, char shown[SHOWN_BYTES], struct err *er
 		for (const char *const *key = part_keys; *key; key++)
 			failures_reset(shown, *key);
 	}
+	while (bytes && shown[bytes] != ' ' && shown[bytes] != '\n')
+		bytes--;
+	shown[bytes] = '\0';
 	return err_set(err, RC_CONFIG, "spread them over several targets",
 		       "%.100s has too many parts", whole);
 }
 
-static int line_add(const char *shown, const char *key, json_t *parts, struct err *err)
+/* A pattern has such a line for each of its units. After an error the others are still added. */
+static int lines_add(const char *shown, const char *key, json_t *parts, struct err *err)
 {
 	struct names names;
+	struct err why;
+	int rc = 0;
 
-	FOR_EACH_NAME (name, &names, shown, key)
-		if (!json_object_get(parts, name) &&
-		    json_object_set_new(parts, name, json_true()) == 0 && !strchr(name, '*') &&
-		    unit_parts_add(name, parts, err))
-			return err->rc;
-	return 0;
+	for (; (shown = strstr(shown, key)); shown++) {
+		FOR_EACH_NAME (name, &names, shown, key)
+			if (!json_object_get(parts, name) &&
+			    json_object_set_new(parts, name, json_true()) == 0 && !rc &&
+			    unit_parts_add(name, parts, &why))
+				rc = (*err = why).rc;
+	}
+	return rc;
 }
 
 int unit_parts_add(const char *whole, json_t *parts, struct err *err)
 {
 	char shown[SHOWN_BYTES];
+	int rc;
 
-	if (triggered_show(whole, shown, err) || line_add(shown, "\nTriggers=", parts, err) ||
-	    parts_show(whole, shown, err))
+	if (triggered_show(whole, shown, err) || lines_add(shown, "\nTriggers=", parts, err))
 		return err->rc;
-	for (const char *const *key = part_keys; *key; key++)
-		if (line_add(shown, *key, parts, err))
-			return err->rc;
-	return 0;
+	rc = parts_show(whole, shown, err);
+	for (const char *const *key = part_keys; *key && (!rc || rc == RC_CONFIG); key++)
+		rc = lines_add(shown, *key, parts, err) ?: rc;
+	return rc;
 }

@@ -69,6 +69,9 @@ setup_file() {
 	unit asking 'ExecStart=/bin/sleep 1022' KillSignal=SIGCONT TimeoutStopSec=infinity '[Unit]' Requisite=later.service RefuseManualStop=yes
 	unit 'odd\x2djob' 'ExecStart=/bin/sleep 1024' '[Unit]' Wants=work.service
 	unit work 'ExecStart=/bin/sleep 1023' KillSignal=SIGCONT TimeoutStopSec=3 '[Unit]' 'PartOf=odd\x2djob.service'
+	unit boss 'ExecStart=/bin/sleep 1025' "ExecStartPost=/run/bin/systemctl start chore.path"
+	unit chore 'ExecStart=/bin/sleep 1026'
+	printf '%s\n' '[Unit]' BindsTo=boss.service '[Path]' PathExists=/run | inside install -m644 /dev/stdin /run/systemd/user/chore.path
 	unit dud@ Type=oneshot ExecStart=/bin/false '[Unit]' Requires=later.service
 	printf '%s\n' '[Unit]' PartOf=later.service '[Path]' PathExists=/run | inside install -m644 /dev/stdin '/run/systemd/user/odd\x2djob.path'
 	unit gated 'ExecStart=/bin/sleep 1014'
@@ -133,6 +136,17 @@ teardown_file() {
 	await 'running*'
 	run ! inside systemctl start "dud@$(printf %0220d 0)"{1..160}
 	halt
+}
+
+@test "S11: the job of a part is stopped also after a crash, when systemd has forgotten that part" {
+	start 'systemd_unit boss' 'unit_monitor_interval 0.2'
+	await 'running*'
+	eventually pid_of '/bin/sleep 1026'
+	inside kill -KILL "$(pid_of '/bin/sleep 1025')"
+	await '@(failing|halted)*'
+	ask tell halted
+	await 'halted * ended*'
+	is_gone '/bin/sleep 1026'
 }
 
 @test "a unit that waits for its own restart has failed" {
