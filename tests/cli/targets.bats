@@ -14,7 +14,7 @@ setup() {
 # would_build TARGET [NAME=VALUE...]: bin/NAME and tests/NAME of every program that TARGET links.
 would_build() {
 	MAKEFLAGS='' make -n -C "$root" B="$BATS_TEST_TMPDIR/none" "$@" >"$BATS_TEST_TMPDIR/plan" || return
-	sed -nE 's,^echo "  LD    .*/((bin|tests)/[^"]*)"$,\1,p' "$BATS_TEST_TMPDIR/plan" | sort -u
+	sed -nE 's,^[^"]*"  LD    .*/((bin|tests)/[^"]*)"$,\1,p' "$BATS_TEST_TMPDIR/plan" | sort -u
 }
 
 # only_what TARGET: a clone of which nothing is there but what TARGET builds.
