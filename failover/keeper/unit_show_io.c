@@ -166,6 +166,7 @@ int unit_parts_add(const char *whole, json_t *parts, struct err *err)
 		return err->rc;
 	rc = parts_show(whole, shown, err);
 	for (const char *const *key = part_keys; *key && (!rc || rc == RC_CONFIG); key++)
-		rc = lines_add(shown, *key, parts, err) ?: rc;
+		if (lines_add(shown, *key, parts, err))
+			rc = err->rc;
 	return rc;
 }
