@@ -75,7 +75,7 @@ never_quorate() { beats_pass "$1" 16 && nodes is "$1" '.quorate | not'; }
 	await a '.nodes[1].proof.processes == "power"'
 }
 
-@test "a clusterd that restarts on a replaced file keeps its peer, and takes no lock until the file is back" {
+@test "a clusterd that restarts on a replaced file keeps its peer, and says that it differs until the file is back" {
 	cluster 2 --set 'MEMBER_TIMEOUT 5s'
 	sed '/HEARTBEAT_IP/s/2$/9/' "$NODES/cluster.conf" | install -m 600 /dev/stdin other.conf
 	on a mount --bind other.conf /var/lib/holdfast/cluster.conf
