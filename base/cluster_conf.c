@@ -457,6 +457,8 @@ static const struct row rows[] = {
 	{ "IO_DRAIN_TIME", set_time, OF_WHOLE(drain_ms), .most = 600000, .defaults = { 500, 100 } },
 	{ "WATCHDOG_TIMEOUT", set_time, OF_WHOLE(watchdog_ms), .least = 1000, .most = 600000,
 	  .zero = "none", .defaults = { 10000, 10000 } },
+	{ "WATCHDOG_PROOF", set_choice, OF_WHOLE(watchdog_proves), CHOICES("no", "yes"),
+	  .defaults = { 1, 1 } },
 	{ "NETWORK_POLLING_INTERVAL", set_time, OF_WHOLE(polling_ms), .least = 100, .most = 30000,
 	  .defaults = { 2000, 400 } },
 	{ "FENCE_TIMEOUT", set_seconds, OF_WHOLE(fence_ms), .least = 1, .most = 86400,

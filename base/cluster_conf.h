@@ -126,6 +126,7 @@ struct cluster_conf {
 	uint32_t fence_ms;    /* FENCE_TIMEOUT */
 	uint32_t drift_ppm;
 	enum cluster_policy policy;
+	int watchdog_proves;				  /* WATCHDOG_PROOF */
 	int powers_on;					  /* POWER_ON_AFTER_FENCE */
 	const char *event_program;			  /* EVENT_PROGRAM */
 	uint16_t node_set;				  /* node n is bit n - 1 */
@@ -166,6 +167,9 @@ unsigned cluster_conf_node(const struct cluster_conf *conf, const char *name);
 
 /* S9: are fence devices its only means? */
 int cluster_conf_needs_power(const struct cluster_conf *conf);
+
+/* The line under which time proves no node's end (S5); NULL: there is none. */
+const char *cluster_conf_against_time(const struct cluster_conf *conf);
 
 /* May a cluster or a node be called so? */
 int cluster_conf_is_name(const char *word);

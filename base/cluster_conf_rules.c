@@ -182,10 +182,20 @@ static int rule_votes(struct cluster_parse *p)
 	return 0;
 }
 
-/* S9. A node that freezes is not reset, so its watchdog proves nothing. */
+/* A node that freezes is not reset. */
+const char *cluster_conf_against_time(const struct cluster_conf *conf)
+{
+	if (!conf->watchdog_ms)
+		return "WATCHDOG_TIMEOUT none";
+	if (conf->policy == CLUSTER_FREEZE)
+		return "NO_QUORUM_POLICY freeze";
+	return conf->watchdog_proves ? NULL : "WATCHDOG_PROOF no";
+}
+
+/* S9 */
 int cluster_conf_needs_power(const struct cluster_conf *conf)
 {
-	return !conf->guards_count && (!conf->watchdog_ms || conf->policy == CLUSTER_FREEZE);
+	return !conf->guards_count && cluster_conf_against_time(conf);
 }
 
 static int rule_fencing(struct cluster_parse *p)
@@ -198,12 +208,10 @@ static int rule_fencing(struct cluster_parse *p)
 		if (!node->has_power)
 			return FAIL(p, node->line,
 				    "give it a FENCE_LEVEL, add a GUARDED_DISK, or let a watchdog "
-				    "reset it",
+				    "prove its end",
 				    "nothing can fence %s (S9): no fence device, no guarded disk, "
 				    "and %s",
-				    node->name,
-				    conf->watchdog_ms ? "NO_QUORUM_POLICY freeze"
-						      : "WATCHDOG_TIMEOUT none");
+				    node->name, cluster_conf_against_time(conf));
 	return 0;
 }
 

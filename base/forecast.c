@@ -48,7 +48,7 @@ static int64_t reset_ms(const struct cluster_conf *conf, uint32_t watchdog_ms)
 {
 	uint32_t stop_ms = conf->policy == CLUSTER_STOP ? conf->stop_ms : 0;
 
-	if (!conf->watchdog_ms || conf->policy == CLUSTER_FREEZE)
+	if (cluster_conf_against_time(conf))
 		return 0;
 	return timing_reset_bound_ms(timing_lease_ms(conf->member_ms) + stop_ms, watchdog_ms);
 }

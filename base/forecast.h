@@ -66,7 +66,7 @@ struct forecast {
 	int goes_on;
 	struct forecast_span detect, decide, start;
 	struct forecast_proof proofs[FORECAST_METHODS];
-	/* From its last renewal until a node without quorum has stopped or is reset, at most; 0: never. */
+	/* From its last renewal until a node without quorum has stopped or is reset, at most; 0: nobody counts on it. */
 	int64_t reset_ms;
 };
 

@@ -66,7 +66,7 @@ struct view_config {
 	uint32_t auto_start_ms;		 /* AUTO_START_TIMEOUT; 0: for ever */
 	enum view_policy policy;
 	uint32_t stop_ms;
-	uint32_t watchdog_ms;	       /* W, as read back; 0: no verified watchdog */
+	uint32_t watchdog_ms;	       /* W, as read back; 0: nobody may count on a watchdog */
 	struct view_settings settings; /* of a first view */
 };
 

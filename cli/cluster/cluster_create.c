@@ -27,6 +27,8 @@ const struct option_row cluster_create_options[] = {
 	{ "watchdog", 0, "SECONDS",
 	  "the longest timeout of a node's watchdog, or \"none\"; default: 10",
 	  .text = &wish.watchdog },
+	{ "virtual", 0, NULL, "the machines can be paused, so a watchdog proves no end",
+	  .flag = &wish.is_virtual },
 	{ "port", 0, "N", "of heartbeats and commands; invitations use the next",
 	  .number = &wish.port, .least = 1, .most = 65534 },
 	{ "config", 'c', "FILE", "take its fence devices; default: " CONF_PATH_DEFAULT,

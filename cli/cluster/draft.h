@@ -55,7 +55,7 @@ struct draft_wish {
 	const char *servers[CLUSTER_ARBITERS_MAX]; /* HOST, HOST:PORT, [IP]:PORT */
 	const char *guards[CLUSTER_GUARDS_MAX];	   /* LOCK=DISK */
 	unsigned nodes_count, disks_count, servers_count, guards_count;
-	int has_disk_each, is_fast;
+	int has_disk_each, is_fast, is_virtual;
 	const char *alternate, *watchdog;
 	const char *fence_path; /* a file whose fence devices are taken over */
 	unsigned port;

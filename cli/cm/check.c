@@ -30,8 +30,8 @@ static void node_advise(struct admin *admin, const struct cluster_file *draft, u
 	if (!forecast.goes_on)
 		advice = "the cluster stops; add an arbiter or a node, or even out NODE_VOTES";
 	else if (!node->has_power && !forecast.reset_ms)
-		advice = "only an operator can prove the end of its processes; add a FENCE_LEVEL "
-			 "or a watchdog";
+		advice = "only an operator can prove the end of its processes; add a FENCE_LEVEL, "
+			 "or let a watchdog prove it";
 	else if (!node->has_power && !conf->guards_count)
 		advice = "only time proves its end, which fails for a paused machine; add a "
 			 "FENCE_LEVEL or GUARDED_DISK";

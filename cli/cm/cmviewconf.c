@@ -90,8 +90,9 @@ static json_t *conf_json(const struct cluster_conf *conf)
 		{ "fence_timeout_ms", conf->fence_ms },
 		{ "clock_drift_ppm", conf->drift_ppm },
 	};
-	json_t *all = json_pack("{s:s, s:s, s:b, s:s*}", "name", conf->name, "no_quorum_policy",
-				policies[conf->policy], "power_on_after_fence", conf->powers_on,
+	json_t *all = json_pack("{s:s, s:s, s:b, s:b, s:s*}", "name", conf->name,
+				"no_quorum_policy", policies[conf->policy], "power_on_after_fence",
+				conf->powers_on, "watchdog_proof", conf->watchdog_proves,
 				"event_program", conf->event_program);
 
 	for (size_t i = 0; i < sizeof numbers / sizeof *numbers; i++)

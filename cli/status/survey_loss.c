@@ -111,7 +111,8 @@ static void takeover_look(struct survey *survey, const char *name, const struct 
 	else if (!proves_rest)
 		survey_find(survey, SURVEY_DEGRADED,
 			    "all else, and its return, would wait for an operator",
-			    "give it a watchdog or a fence device; see man holdfast.conf",
+			    "give it a fence device, or let a watchdog prove its end; see man "
+			    "holdfast.conf",
 			    "only guarded data could be taken over");
 }
 
