@@ -13,7 +13,8 @@
 
 #define YES_NO(otherwise) .usual = (otherwise), .words = "no|yes"
 #define SECONDS(otherwise, least_ms) .usual = (otherwise), .least = (least_ms), .most = 2000000000
-#define TIMEOUT(least_ms) SECONDS("no_timeout", least_ms), .words = "no_timeout=4294967295"
+#define NO_TIMEOUT "no_timeout=4294967295"
+#define TIMEOUT(least_ms) SECONDS("no_timeout", least_ms), .words = NO_TIMEOUT
 #define WINDOW SECONDS("forever", 0), .words = "forever=0"
 #define RESTARTS .usual = "none", .words = "none=0|unlimited=1000000", .most = PACKAGE_INFINITY
 #define IGNORED(why) FORM_IGNORED, .help = (why)
@@ -47,6 +48,9 @@ const struct package_row package_rows[] = {
 	  "seconds for the whole stop", TIMEOUT(1) },
 	{ "successor_halt_timeout", FORM_DECIMAL, WHOLE(successor_halt_ms), "basic",
 	  "seconds for its dependants to stop", TIMEOUT(0), .only_places = 1 },
+	{ "disk_timeout", FORM_DECIMAL, WHOLE(disk_ms), "basic",
+	  "seconds without a guarded disk until it moves", SECONDS("30", 1000), .words = NO_TIMEOUT,
+	  .only_places = 1 },
 	{ "halt_failure_policy", FORM_CHOICE, WHOLE(blocks), "basic",
 	  "when it cannot be stopped at all", .usual = "reset", .words = "reset|block" },
 	{ "takeover_proof", FORM_CHOICE, WHOLE(waits_for_all), "basic",

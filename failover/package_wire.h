@@ -133,7 +133,7 @@ struct package {
 	/* migration_threshold (1): with so many failures it leaves the node. They are forgotten after
 	 * failure_window without another (0: never). */
 	uint32_t threshold, failure_window_ms;
-	uint32_t run_ms, halt_ms, successor_halt_ms; /* UINT32_MAX: no_timeout */
+	uint32_t run_ms, halt_ms, successor_halt_ms, disk_ms; /* UINT32_MAX: no_timeout */
 	/* halt_failure_policy, when all milder means have failed: "reset" the node, or "block" */
 	int blocks;
 	int waits_for_all; /* takeover_proof all: nothing starts before all of a lost node is proven */

@@ -45,7 +45,7 @@ enum failure {
 	FAILURE_HALT_TIMEOUT,
 	FAILURE_NETWORK,
 	FAILURE_VALUE,
-	FAILURE_DISK, /* the lock disk or a guarded one is out of reach, before the start */
+	FAILURE_DISK, /* a guarded disk is out of reach; before the start also the lock disk */
 	FAILURES,
 };
 

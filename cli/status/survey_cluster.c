@@ -188,6 +188,25 @@ int survey_is_slow(const json_t *node)
 		(!member_is_true(node, "replica") && member_number(node, "votes") > 0));
 }
 
+/* The rows of lockd tell that of this node. */
+static void guards_look(struct survey *survey, const json_t *report)
+{
+	const char *lock;
+	json_t *how;
+
+	if (member_is(survey->lockd, "name", member_text(report, "name")))
+		return;
+	json_object_foreach (json_object_get(report, "unreached"), lock, how) {
+		if (strcmp(lock, "*") != 0)
+			survey_find(survey, SURVEY_DEGRADED,
+				    json_is_string(how) ? "what runs there under that lock can "
+							  "neither read nor write"
+							: "it cannot take that lock",
+				    "on NAMES: holdfast status",
+				    "it does not reach a guarded disk of %s", lock);
+	}
+}
+
 static void member_look(struct survey *survey, const json_t *node, const json_t *report)
 {
 	if (survey_is_slow(node))
@@ -203,6 +222,7 @@ static void member_look(struct survey *survey, const json_t *node, const json_t 
 	else if (!member_is_true(report, "quorate") && member_is_true(survey->cluster, "quorate"))
 		survey_find(survey, SURVEY_DEGRADED, "it starts nothing", "holdfast explain", "%s",
 			    member_text(report, "why"));
+	guards_look(survey, report);
 	if (member_is_true(node, "paused"))
 		survey_find(survey, SURVEY_ADVICE, "it keeps what it runs, and takes nothing new",
 			    "on NAMES: cmmodnode -r", "it is paused");

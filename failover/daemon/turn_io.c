@@ -221,12 +221,14 @@ static void turn_take(void)
 		int is_sound;
 
 		machine_fact(p, &turn.facts[p]);
+		disk_loss_fact(p, &turn.facts[p]);
 		is_sound = value_fact(packaged.world.packages[p], &turn.facts[p]);
 		if (packaged.world.packages[p]->node_fails_fast)
 			lack_judge(p, is_sound, &turn.facts[p]);
 	}
 	plan_turn(&change.world, &turn, &plan);
 	overdue_watch(&plan);
+	disk_loss_watch(&turn, &plan);
 	/* An action needs a write of its own even if the log seems to say so already: the mirror may be stale. */
 	must_write = actions_prepare() || packaged.modes[self] != mode;
 	values_tidy(&change.out);

@@ -120,10 +120,10 @@ fail_disk() {
 	for disk in ${1/both/lock data}; do nodes back "$disk" "$victim"; done
 }
 
-# On request only: the keeper gives a disk minutes.
+# On request only: a disk gets a minute.
 fail_hang() {
 	nodes away "$1" "$victim"
-	patience_s=420 is_survived
+	patience_s=150 is_survived
 	nodes back "$1" "$victim"
 }
 

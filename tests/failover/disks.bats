@@ -412,6 +412,32 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	nothing_is_lost b
 }
 
+@test "a node that loses its storage gives the package up, but not while all have lost it" {
+	cluster 2 --packages --shared db --watchdog 60
+	db_add 'disk_timeout 2'
+	runs_on a
+	nodes away data b
+	eventually db_says a '.nodes[1].lacks == "disk"'
+	nodes away data a
+	await a .unreached.db
+	status_says b 'it does not reach a guarded disk of db'
+	beats_pass a 20
+	db_says a '.state == "running" and .on == ["a"] and .nodes[0].lacks == null'
+	nodes back data b
+	logged a 'resets itself, so that package db can move: it has lost a guarded disk'
+	runs_on b
+	nothing_is_lost b
+}
+
+@test "a node that loses all storage does not keep the lock of a package that has stopped" {
+	cluster 2 --packages --shared db --lock tgtd --watchdog 60
+	on a holdfast package add db --set disk_timeout=2 -- sleep 1000
+	nodes away lock a
+	nodes away data a
+	logged a 'package db has stopped on a'
+	logged b 'package db runs on b'
+}
+
 @test "S11: a disk that cannot reserve is not taken from what does not stop" {
 	truncate -s 1M plain
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s' --set "GUARDED_DISK db $PWD/plain"
