@@ -163,8 +163,9 @@ int cluster_file_differs(const struct cluster_file *file)
 {
 	char text[CLUSTER_CONF_BYTES_MAX + 2];
 	const ssize_t got = file_read(file->path, text, file->bytes + 2);
-	const int differs = got >= 0 && ((size_t)got != file->bytes ||
-					 memcmp(text, file->text, file->bytes) != 0);
+	const int differs = got < 0 ? errno == ENOENT
+				    : (size_t)got != file->bytes ||
+					      memcmp(text, file->text, file->bytes) != 0;
 
 	explicit_bzero(text, file->bytes + 2);
 	return differs;

@@ -57,7 +57,7 @@ int cluster_file_take(struct cluster_file *file, const char *text, size_t bytes,
 /* Was the applied file replaced, written or removed since the last call with this `seen`? */
 int cluster_file_has_changed(struct stat *seen);
 
-/* Does it hold another text than was loaded? One that cannot be read does not. */
+/* Is it gone, or does it hold another text than was loaded? One that cannot be read misleads nobody, and does not count. */
 int cluster_file_differs(const struct cluster_file *file);
 
 #endif

@@ -73,15 +73,21 @@ static int nodes_forget(struct admin *admin, nodes_t nodes)
 }
 
 /* It ends when it misses the file. Until then it writes to the lock disk. */
-static void lockd_await(void)
+static void lockd_await(struct admin *admin)
 {
 	const mono_t until = mono_add_ms(clock_now(), LOCKD_END_MS);
 	struct err ignored;
 
-	while (mono_before(clock_now(), until) &&
-	       rpc_client_ask(&lockd_daemon, "peers", NULL, LOCKD_END_MS, NULL, &ignored) !=
-		       RC_UNREACHABLE)
+	while (rpc_client_ask(&lockd_daemon, "peers", NULL, LOCKD_END_MS, NULL, &ignored) !=
+	       RC_UNREACHABLE) {
+		if (mono_reached(clock_now(), until)) {
+			admin_say(admin, "warning",
+				  "warning: lockd still runs here; stop it before you use the lock "
+				  "disk again");
+			return;
+		}
 		clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
+	}
 }
 
 static int forget(struct admin *admin)
@@ -119,7 +125,7 @@ static int forget(struct admin *admin)
 	if (admin_consent(admin, "Delete the cluster configuration?") ||
 	    (nodes ? nodes_forget(admin, nodes) : cluster_file_remove(&admin->err)))
 		return admin->err.rc;
-	lockd_await();
+	lockd_await(admin);
 	admin_say(admin, "done", "Deleted the configuration on %s. Disks and %s stay as they are.",
 		  names, cluster_key_path());
 	/* After --local the others may go on, and need their keys. */

@@ -525,7 +525,8 @@ static void file_look(struct clusterd *daemon)
 	if (writing.is_busy || !cluster_file_has_changed(&seen))
 		return;
 	is_replaced = cluster_file_differs(file);
-	if (!is_replaced)
+	/* cmdeleteconf removes that of a halted node. */
+	if (!is_replaced || (!seen.st_ino && daemon->state == CLUSTERD_HALTED))
 		return;
 	err_set(&err, RC_STATE,
 		"a node with quorum puts the configuration of the log back; use cmapplyconf",

@@ -225,7 +225,7 @@ static int cluster_serve(char **words)
 	if (readlink("/proc/self/exe", program, sizeof program - 1) < 0)
 		snprintf(program, sizeof program, "%s", words[0]);
 	status = serve();
-	if (!lockd.is_restarting)
+	if (!lockd.is_restarting || lockd_cluster_is_deleted())
 		return status;
 	execv(program, words);
 	err_set(&err, RC_INTERNAL, "start lockd again", "%.256s: %s", program, strerror(errno));

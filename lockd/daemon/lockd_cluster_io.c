@@ -142,14 +142,19 @@ static int heir_would_start(const struct lockd *lockd)
 
 static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 {
+	const struct lock_view *view = &lockd_locks_of(lockd)->core.view;
 	struct cluster_file *next;
 	struct err err;
 	int rc;
 
-	(void)now;
 	(void)until;
 	if (!applied || lockd->is_stopping || lockd->is_dying || !cluster_file_has_changed(&seen))
 		return;
+	/* cmdeleteconf halts the node first. A member's clusterd puts the file back. */
+	if (!seen.st_ino && !view->must_stop && mono_before(now, view->until)) {
+		seen.st_size = -1; /* look again */
+		return;
+	}
 	rc = file_load(&next, &err);
 	if (rc && rc != RC_STATE) {
 		daemon_log(DAEMON_FAULT, "%s; lockd keeps the options that it has", err.text);
@@ -166,6 +171,14 @@ static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 		memset(&seen, 0, sizeof seen); /* look again */
 	}
 	free(next);
+}
+
+int lockd_cluster_is_deleted(void)
+{
+	char path[PATH_MAX];
+
+	return applied && access(cluster_file_path(path, CLUSTER_FILE_APPLIED), F_OK) &&
+	       errno == ENOENT;
 }
 
 /* The last words of a dead node then tell clusterd's side too. */

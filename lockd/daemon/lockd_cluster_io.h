@@ -21,6 +21,9 @@ int lockd_cluster_read(struct lockd_options *options, struct err *err);
  * finds such disks it ends those commands, and then restarts. */
 int lockd_cluster_disks_open(struct lockd *lockd, struct err *err);
 
+/* Is the file gone? Then no other lockd follows this one. 0 without --cluster. */
+int lockd_cluster_is_deleted(void);
+
 /* See that this superblock is there, before a lock is taken (S11). 0 without --cluster; RC_INTERNAL. */
 int lockd_cluster_super_keep(const struct lockd *lockd, struct err *err);
 

@@ -75,6 +75,15 @@ never_quorate() { beats_pass "$1" 16 && nodes is "$1" '.quorate | not'; }
 	await a '.nodes[1].proof.processes == "power"'
 }
 
+@test "a file that is removed under a member is put back, and lockd goes on" {
+	cluster 2 --set 'MEMBER_TIMEOUT 10s'
+	rm "$NODES/a/state/cluster.conf"
+	eventually cmp -s "$NODES"/{a,b}/state/cluster.conf
+	await a '.config.log_differs | not'
+	on a holdfast lock run job -- true
+	run ! grep 'lockd: stopping' "$NODES/log"
+}
+
 @test "a clusterd that restarts on a replaced file keeps its peer, and says that it differs until the file is back" {
 	cluster 2 --set 'MEMBER_TIMEOUT 5s'
 	sed '/HEARTBEAT_IP/s/2$/9/' "$NODES/cluster.conf" | install -m 600 /dev/stdin other.conf
