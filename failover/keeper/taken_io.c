@@ -121,7 +121,7 @@ static void copies_detach(const struct taken *taken)
 	struct mounted stack[MOUNTED_MAX];
 	int rc;
 
-	if (mounted_at(taken->point, stack) || taken->point == taken->source)
+	if (mounted_at(taken->point, stack) || taken->has_no_folder)
 		return;
 	rc = mount_point_replace(taken->point);
 	if (rc)

@@ -15,15 +15,16 @@
 /* The mark. A file system that has failed may not even tell where its directory is. */
 struct taken {
 	char text[PATH_MAX];
-	const char *number;	    /* of the block device; "": the source is none */
-	uint64_t sequence;	    /* of its disk; 0: unknown */
-	uint32_t origin;	    /* of the mount; 0: it has not been seen yet */
-	const char *source, *point; /* one pointer: a device that the package has not mounted */
-	int is_device_only;	    /* no other mount on the point is the package's */
-	int has_copies;		    /* it has no device, and is not in memory */
+	const char *number; /* of the block device; "": the source is none */
+	uint64_t sequence;  /* of its disk; 0: unknown */
+	uint32_t origin;    /* of the mount; 0: it has not been seen yet */
+	const char *source, *point;
+	int has_no_folder;  /* the package has not mounted it; `point` is the device */
+	int is_device_only; /* no other mount on the point is the package's */
+	int has_copies;	    /* it has no device, and is not in memory */
 };
 
-/* Returns whether there is a mark. The two flags are the caller's, and stay. */
+/* Returns whether there is a mark. The flags are the caller's, and stay. */
 int taken_read(const struct keeper *keeper, const struct resource *resource, struct taken *taken);
 
 int taken_write(const struct keeper *keeper, const struct resource *resource, const char *number,

@@ -187,20 +187,28 @@ static const char *parts_record(const struct keeper *keeper, const struct resour
 }
 
 /* S11: systemd forgets a timer as soon as that has stopped, and with it the job that still runs. So parts are noted until a
- * stop has succeeded. `parts` gets all that are noted. */
+ * stop has succeeded. `parts` gets all that are noted. It fails only if the note cannot be read (S1): a stop lists again. */
 static int parts_note(const struct keeper *keeper, const struct resource *unit, json_t *parts,
 		      struct err *err)
 {
-	json_t *noted = keeper_record(keeper->package->name, parts_record(keeper, unit));
-	const int rc = parts_list(keeper, unit, parts, err);
+	const char *package = keeper->package->name;
+	json_t *noted = keeper_record(package, parts_record(keeper, unit));
+	struct err ignored;
 
+	parts_list(keeper, unit, parts, &ignored);
+	if (!noted && !keeper_lacks(package, parts_record(keeper, unit)))
+		return err_set(err, RC_STATE, "see df /run, and the limit of open files",
+			       "the note of its parts cannot be read");
 	json_object_update(parts, noted);
 	if (json_object_size(parts) > json_object_size(noted) &&
-	    json_object_size(parts) <= NOTED_MAX)
-		keeper_record_put(keeper->package->name, parts_record(keeper, unit),
-				  json_copy(parts));
+	    (json_object_size(parts) > NOTED_MAX ||
+	     keeper_record_put(package, parts_record(keeper, unit), json_copy(parts))))
+		keeper_say("unit %s: its %zu parts cannot be noted, so a stop may miss what one of "
+			   "them "
+			   "has triggered; name each timer",
+			   unit->name, json_object_size(parts));
 	json_decref(noted);
-	return rc;
+	return 0;
 }
 
 /* After a start. A unit may pull in parts of an earlier one, so the last one looks at all. */
@@ -443,12 +451,14 @@ static int whole_end(const struct keeper *keeper, const struct resource *unit,
 		     int (*end)(const char *name, struct err *err), struct err *err)
 {
 	json_t *parts = json_object(), *value;
-	int rc, unlisted, lists = 0;
+	int rc, unread, unlisted, lists = 0;
 	struct err why, lack;
 	const char *name;
 
-	parts_note(keeper, unit, parts, &lack);
+	unread = parts_note(keeper, unit, parts, &why);
 	rc = end(unit->name, err);
+	if (unread)
+		rc = (*err = why).rc;
 	do {
 		unlisted = parts_list(keeper, unit, parts, &lack);
 		json_object_foreach (parts, name, value) {

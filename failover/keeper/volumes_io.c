@@ -5,6 +5,7 @@
  * Caller: the keeper, through volumes_driver. The group gets this node's system ID (lvmsystemid(7)), so LVM on other
  * nodes refuses it. That guards against mistakes. Against a node that was lost, the reservation or the proof of its end does.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <glob.h>
 #include <poll.h>
@@ -71,14 +72,17 @@ const struct resource *volumes_of(const struct keeper *keeper, const char *path)
 	return NULL;
 }
 
-/* A line of a file in a mapping's folder of sysfs; "": none. */
-static const char *mapping_read(const char *folder, const char *name, char text[PREFIX_BYTES])
+/* A line of a file in a mapping's folder of sysfs; "" if the mapping has just gone. Returns 0 if that is not known. */
+static int mapping_read(const char *folder, const char *name, char text[PREFIX_BYTES])
 {
 	char path[PATH_MAX];
+	ssize_t got;
 
 	snprintf(path, sizeof path, "%s/%s", folder, name);
-	text[file_read(path, text, PREFIX_BYTES) > 0 ? strcspn(text, "\n") : 0] = '\0';
-	return text;
+	got = file_read(path, text, PREFIX_BYTES);
+	text[got > 0 ? strcspn(text, "\n") : 0] = '\0';
+	/* The kernel says EINVAL or EIO of one that is being made or removed. */
+	return got >= 0 || errno == ENOENT || errno == ENODEV || errno == EINVAL || errno == EIO;
 }
 
 struct volume {
@@ -88,8 +92,8 @@ struct volume {
 /* Which volumes are meant. */
 struct choice {
 	const char *group, *volume; /* NULL: any volume */
-	char uuid
-		[UUID_BYTES]; /* of the group, as LVM prints it; then its name does not count. "": not known */
+	/* Of the group, as LVM prints it; then its name does not count. "": not known. */
+	char uuid[UUID_BYTES];
 };
 
 /* A mapping's UUID is "LVM-", and those of group and volume without hyphens. A multipath device may have a volume's name. */
@@ -118,24 +122,27 @@ static int choice_read(const struct keeper *keeper, const struct resource *resou
 	return is_marked;
 }
 
-/* Is `test` true of any active volume? It is asked of all; NULL is true. The kernel is asked, for LVM would read every disk. */
+/* Is `test` true of any active volume? It is asked of all; NULL is true. The kernel is asked, for LVM would read every disk.
+ * S1: a mapping that cannot be read may be such a volume. */
 static int volumes_any(const struct choice *choice,
 		       int (*test)(const struct volume *it, const void *context),
 		       const void *context)
 {
 	glob_t found = { 0 };
-	int is_true = 0;
+	const int error = glob("/sys/block/dm-*", GLOB_ERR, NULL, &found);
+	int is_true = error && error != GLOB_NOMATCH && errno != ENOENT;
 
-	glob("/sys/block/dm-*", 0, NULL, &found);
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		const char *folder = found.gl_pathv[i];
 		char name[PREFIX_BYTES], uuid[PREFIX_BYTES];
 		struct volume it;
+		const int is_read = mapping_read(folder, "dm/name", name) &&
+				    mapping_read(folder, "dm/uuid", uuid) &&
+				    mapping_read(folder, "dev", it.number);
 
-		if (!is_chosen(choice, mapping_read(folder, "dm/name", name),
-			       mapping_read(folder, "dm/uuid", uuid)))
+		is_true |= !is_read;
+		if (!is_read || !is_chosen(choice, name, uuid))
 			continue;
-		mapping_read(folder, "dev", it.number);
 		snprintf(it.node, sizeof it.node, "/dev%s", strrchr(folder, '/'));
 		is_true |= !test || test(&it, context);
 	}
@@ -369,9 +376,11 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 /* A backup may have mounted a snapshot. The inner parts of a volume go with it. */
 static int volume_unmount(const struct volume *it, const void *keeper)
 {
-	const struct taken taken = {
-		.number = it->number, .source = it->node, .point = it->node, .is_device_only = 1
-	};
+	const struct taken taken = { .number = it->number,
+				     .source = it->node,
+				     .point = it->node,
+				     .is_device_only = 1,
+				     .has_no_folder = 1 };
 	struct err ignored;
 
 	return !device_is_below_another(it->number) && taken_end(keeper, &taken, &ignored);
