@@ -78,6 +78,7 @@ static void drop_in_write(const char *id, const char *package, struct err *err)
 		 "# packaged(8) has written this. The unit belongs to package %s, and starts only "
 		 "with it.\n"
 		 "[Unit]\n"
+		 "IgnoreOnIsolate=yes\n"
 		 "Wants=holdfast-handover.service\n"
 		 "Before=holdfast-handover.service\n"
 		 "AssertPathExists=|" PERMITS "%%n\n"

@@ -80,6 +80,7 @@ reboots() {
 }
 
 @test "a restart of all daemons ends no service" {
+	[ "$(on a systemctl show --value -p IgnoreOnIsolate front)" = yes ]
 	on a systemctl daemon-reexec
 	on a systemctl restart watchdogd lockd packaged clusterd
 	whole a b
