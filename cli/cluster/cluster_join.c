@@ -128,8 +128,12 @@ static int secrets_take(struct guest *guest, const json_t *secrets)
 	    (access(cluster_key_path(), F_OK) != 0 &&
 	     admin_write(admin, cluster_key_path(), line, strlen(line))))
 		return admin->err.rc;
-	return bytes ? admin_write(admin, cluster_file_path(path, CLUSTER_FILE_KEYS), ring, bytes)
-		     : 0;
+	cluster_file_path(path, CLUSTER_FILE_KEYS);
+	if (bytes)
+		return admin_write(admin, path, ring, bytes);
+	/* A create that has failed here may have left one. */
+	admin_remove(path);
+	return 0;
 }
 
 static void host_message(struct stream *stream, const uint8_t *data, size_t bytes)

@@ -12,6 +12,7 @@
 
 #include "cli/cluster/invitation.h"
 #include "cli/disk/disk_init.h"
+#include "cluster/client/ring_wire.h"
 #include "diskhb/key_io.h"
 #include "host/address.h"
 #include "host/file.h"
@@ -71,6 +72,23 @@ int setup_self(struct admin *admin, const struct cluster_conf *conf)
 
 /* ---- key and disks ---- */
 
+/* A former cluster may have had this cluster key. Its removed nodes can derive network key 0. */
+static int ring_make(struct admin *admin)
+{
+	uint8_t data[RING_FILE_BYTES_MAX];
+	struct ring ring = { .count = 1 };
+	char path[PATH_MAX];
+	int rc;
+
+	machine_random(data, RING_KEY_BYTES);
+	ring_key_set(&ring.keys[0], 1, data);
+	folder_make_for(cluster_file_path(path, CLUSTER_FILE_KEYS), 0755);
+	rc = admin_write(admin, path, data, ring_out(data, &ring));
+	explicit_bzero(data, sizeof data);
+	explicit_bzero(&ring, sizeof ring);
+	return rc;
+}
+
 static int key_make(struct admin *admin)
 {
 	struct cluster_key key = { 0 };
@@ -82,7 +100,7 @@ static int key_make(struct admin *admin)
 	cluster_key_wipe(&key);
 	if (rc == 0 && !is_there)
 		admin_say(admin, "key", "Made the cluster's key, %s.", cluster_key_path());
-	return rc;
+	return rc == 0 && is_there ? ring_make(admin) : rc;
 }
 
 int setup_disks(struct admin *admin, const struct cluster_conf *conf, int is_preview)

@@ -100,6 +100,10 @@ static int change(struct admin *admin)
 			  "Run on %s: cmdeleteconf --local. Until then an override there would "
 			  "make a second cluster.",
 			  admin->names[n]);
+	if (admin->nodes & ~next->node_set)
+		admin_say(admin, "next",
+			  "Then run here: holdfast key rotate. Until then a removed node can give "
+			  "commands as root.");
 	if (admin->nodes & ~next->node_set && next->auto_start_ms && !next->disks_count)
 		admin_say(admin, "warning",
 			  "warning: with AUTO_START_TIMEOUT, removed nodes that an override has "

@@ -79,20 +79,27 @@ static int key_spread(struct admin *admin, struct rotation *it)
 	return rc;
 }
 
+static int rotation_run(struct admin *admin, struct rotation *it)
+{
+	if (rotation_plan(admin, it) || admin_nodes_check(admin, admin->nodes))
+		return admin->err.rc;
+	if (it->is_resumed)
+		admin_say(admin, "resumed", "finishing the rotation to network key %lld",
+			  it->generation);
+	if ((!it->is_used && key_spread(admin, it)) ||
+	    step(admin, it, "key-use", NULL, "send with"))
+		return admin->err.rc;
+	return step(admin, it, "key-retire", NULL, "accept only");
+}
+
+/* A node that was removed meanwhile may have the key of an unfinished rotation. So a new one follows. */
 static int rotate(struct admin *admin)
 {
 	struct rotation it = { 0 };
 
-	if (admin_look(admin) || rotation_plan(admin, &it) ||
-	    admin_nodes_check(admin, admin->nodes))
+	if (admin_look(admin) || rotation_run(admin, &it))
 		return admin->err.rc;
-	if (it.is_resumed)
-		admin_say(admin, "resumed", "finishing the rotation to network key %lld",
-			  it.generation);
-	if ((!it.is_used && key_spread(admin, &it)) ||
-	    step(admin, &it, "key-use", NULL, "send with"))
-		return admin->err.rc;
-	return step(admin, &it, "key-retire", NULL, "accept only");
+	return it.is_resumed ? rotation_run(admin, &(struct rotation){ 0 }) : 0;
 }
 
 int key_rotate_command(struct cli *cli)

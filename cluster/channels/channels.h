@@ -12,7 +12,7 @@
 
 #include <netinet/in.h>
 
-#include "cluster/channels/ring_wire.h"
+#include "cluster/client/ring_wire.h"
 #include "cluster/daemon/clusterd.h"
 
 /* The keys in force, once the part "ring" has begun. A rotation changes them between two turns of the loop. */

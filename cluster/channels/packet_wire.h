@@ -13,7 +13,7 @@
 #ifndef HOLDFAST_PACKET_WIRE_H
 #define HOLDFAST_PACKET_WIRE_H
 
-#include "cluster/channels/ring_wire.h"
+#include "cluster/client/ring_wire.h"
 #include "cluster/message_wire.h"
 
 enum {

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: quorum stream cluster/channels/ring_wire.c
+ * LINK: quorum stream cluster/client/ring_wire.c
  *
  * late_request.c - opens a stream to node a of nodes.sh with the first network key, and asks only when stdin has ended.
  *
@@ -9,7 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/channels/ring_wire.h"
+#include "cluster/client/ring_wire.h"
 #include "diskhb/key_io.h"
 #include "host/rpc/rpc_request.h"
 #include "host/stream/stream.h"

@@ -2,7 +2,7 @@
  *
  * test_packets.c - seals, frames, and which session of a peer is listened to.
  *
- * LINK: base pkg:libsodium cluster/channels/packet_wire.c cluster/channels/ring_wire.c cluster/channels/frame_wire.c cluster/channels/session_core.c
+ * LINK: base pkg:libsodium cluster/channels/packet_wire.c cluster/client/ring_wire.c cluster/channels/frame_wire.c cluster/channels/session_core.c
  */
 #include <setjmp.h>
 #include <stdarg.h>

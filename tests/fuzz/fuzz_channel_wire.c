@@ -2,7 +2,7 @@
  *
  * fuzz_channel_wire.c - packets, frames, echoes and the file of the key ring, from any bytes and back.
  *
- * LINK: base pkg:libsodium cluster/channels/packet_wire.c cluster/channels/ring_wire.c cluster/channels/frame_wire.c cluster/channels/echo_wire.c
+ * LINK: base pkg:libsodium cluster/channels/packet_wire.c cluster/client/ring_wire.c cluster/channels/frame_wire.c cluster/channels/echo_wire.c
  */
 #include "base/bytes.h"
 #include "base/crc32c.h"

@@ -2,7 +2,7 @@
  *
  * ring_wire.c - the key ring; see ring_wire.h.
  */
-#include "cluster/channels/ring_wire.h"
+#include "cluster/client/ring_wire.h"
 
 #include <sodium/crypto_generichash.h>
 
