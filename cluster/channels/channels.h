@@ -45,9 +45,9 @@ const union ip_address *udp_address(unsigned node, unsigned channel);
 int udp_send(unsigned channel, const union ip_address *to, const uint8_t *data, size_t bytes);
 int serial_send(const uint8_t *data, size_t bytes);
 
-/* Hostile bytes have come. `source` is NULL on the serial line. */
-void packet_receive(struct clusterd *daemon, unsigned channel, const union ip_address *source,
-		    const uint8_t *data, size_t bytes);
+/* Hostile bytes have come. `source` is NULL on the serial line. Returns whether they were accepted. */
+int packet_receive(struct clusterd *daemon, unsigned channel, const union ip_address *source,
+		   const uint8_t *data, size_t bytes);
 
 /* A channel cannot be opened, or can again (NULL). It may be repeated; only a change is told. */
 void packet_channel_fault(struct clusterd *daemon, unsigned channel, const struct err *why);

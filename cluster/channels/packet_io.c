@@ -349,8 +349,8 @@ int packet_strangers_check(const struct clusterd *daemon, struct err *err)
 	return has_listened(daemon, clock_now()) ? 0 : CLUSTERD_NOT_YET;
 }
 
-void packet_receive(struct clusterd *daemon, unsigned channel, const union ip_address *source,
-		    const uint8_t *data, size_t bytes)
+int packet_receive(struct clusterd *daemon, unsigned channel, const union ip_address *source,
+		   const uint8_t *data, size_t bytes)
 {
 	struct packet_place place = place_of(daemon->self, home_of(daemon, daemon->self, channel),
 					     source);
@@ -368,6 +368,7 @@ void packet_receive(struct clusterd *daemon, unsigned channel, const union ip_ad
 	else
 		silence_explain(daemon, channel, source, fate);
 	packets.traffic[channel].fates[fate]++;
+	return fate == PACKET_ACCEPTED;
 }
 
 void packet_channel_fault(struct clusterd *daemon, unsigned channel, const struct err *why)

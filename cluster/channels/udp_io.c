@@ -3,6 +3,8 @@
  * udp_io.c - one UDP socket for each heartbeat subnet; see channels.h.
  *
  * A socket is bound to its address and its device, so that no route can make two channels share a cable.
+ * Without NETWORK_INTERFACE it takes packets from any device. Then a second socket is bound to the device through which
+ * the peers are heard. The kernel prefers that one, so a flood through another device cannot fill its queue.
  * Each tick opens what could not be opened, and follows a device that was made anew.
  */
 #include <errno.h>
@@ -19,9 +21,15 @@ enum {
 	BUFFER_BYTES = 2 << 20,
 };
 
-struct subnet {
+struct receiver {
 	uv_poll_t poll;
-	int fd, is_bound;
+	int fd;
+	unsigned channel;
+};
+
+struct subnet {
+	struct receiver first, second; /* only the first one sends */
+	int is_bound, has_second;
 	union ip_address nodes[CLUSTER_NODES_MAX + 1];
 };
 
@@ -54,26 +62,51 @@ int udp_send(unsigned channel, const union ip_address *to, const uint8_t *data, 
 {
 	const struct subnet *subnet = &subnets[channel];
 
-	return subnet->is_bound && sendto(subnet->fd, data, bytes, 0, &to->any, sizeof *to) >= 0;
+	return subnet->is_bound &&
+	       sendto(subnet->first.fd, data, bytes, 0, &to->any, sizeof *to) >= 0;
+}
+
+static void second_bind(struct clusterd *daemon, unsigned channel, int device);
+
+/* The index of the device that a packet has come through; 0: it was not asked for. */
+static int device_of(const struct msghdr *message)
+{
+	const struct cmsghdr *it = CMSG_FIRSTHDR(message);
+	int device = 0;
+
+	if (it)
+		memcpy(&device,
+		       CMSG_DATA(it) + (it->cmsg_level == IPPROTO_IP
+						? offsetof(struct in_pktinfo, ipi_ifindex)
+						: offsetof(struct in6_pktinfo, ipi6_ifindex)),
+		       sizeof device);
+	return device;
 }
 
 static void readable(uv_poll_t *poll, int status, int events)
 {
-	const struct subnet *subnet = (struct subnet *)poll;
+	const struct receiver *it = (struct receiver *)poll;
 
 	(void)events;
 	if (status < 0) /* libuv has stopped; the read takes the error away */
 		uv_poll_start(poll, UV_READABLE, readable);
 	for (int i = 0; i < READS_IN_A_TURN; i++) {
+		_Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(struct in6_pktinfo))];
 		uint8_t data[PACKET_BYTES_MAX + 1];
 		union ip_address source = { 0 };
-		socklen_t size = sizeof source;
-		ssize_t got = recvfrom(subnet->fd, data, sizeof data, 0, &source.any, &size);
+		struct msghdr message = { .msg_name = &source,
+					  .msg_namelen = sizeof source,
+					  .msg_iov = &(struct iovec){ data, sizeof data },
+					  .msg_iovlen = 1,
+					  .msg_control = control,
+					  .msg_controllen = sizeof control };
+		const ssize_t got = recvmsg(it->fd, &message, 0);
 
 		if (got < 0)
 			return;
-		packet_receive(poll->data, (unsigned)(subnet - subnets), &source, data,
-			       (size_t)got);
+		if (packet_receive(poll->data, it->channel, &source, data, (size_t)got) &&
+		    device_of(&message))
+			second_bind(poll->data, it->channel, device_of(&message));
 	}
 }
 
@@ -95,18 +128,40 @@ static void socket_tune(int fd)
 		setsockopt(fd, options[i].level, options[i].name, &options[i].value, sizeof(int));
 }
 
-static int subnet_open(struct clusterd *daemon, struct subnet *subnet)
+static int option_set(int fd, int level, int name, int value)
 {
-	subnet->fd = socket(subnet->nodes[daemon->self].any.sa_family,
-			    SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-	if (subnet->fd < 0)
+	return setsockopt(fd, level, name, &value, sizeof value);
+}
+
+static int receiver_open(struct clusterd *daemon, struct receiver *it)
+{
+	it->fd = socket(udp_address(daemon->self, it->channel)->any.sa_family,
+			SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (it->fd < 0)
 		return -1;
-	if (uv_poll_init(&daemon->loop, &subnet->poll, subnet->fd) != 0)
+	if (uv_poll_init(&daemon->loop, &it->poll, it->fd) != 0)
 		abort();
-	socket_tune(subnet->fd);
-	subnet->poll.data = daemon;
-	uv_poll_start(&subnet->poll, UV_READABLE, readable);
+	socket_tune(it->fd);
+	it->poll.data = daemon;
+	uv_poll_start(&it->poll, UV_READABLE, readable);
 	return 0;
+}
+
+/* If this fails, the first socket goes on getting all, and its next packet brings another try. */
+static void second_bind(struct clusterd *daemon, unsigned channel, int device)
+{
+	const union ip_address *address = udp_address(daemon->self, channel);
+	struct subnet *it = &subnets[channel];
+
+	if ((it->second.fd < 0 && receiver_open(daemon, &it->second)) ||
+	    option_set(it->second.fd, SOL_SOCKET, SO_BINDTOIFINDEX, device) || it->has_second)
+		return;
+	/* The port is shared only for this moment, and only with the same user. */
+	option_set(it->first.fd, SOL_SOCKET, SO_REUSEPORT, 1);
+	option_set(it->second.fd, SOL_SOCKET, SO_REUSEPORT, 1);
+	it->has_second = bind(it->second.fd, &address->any, sizeof *address) == 0;
+	option_set(it->first.fd, SOL_SOCKET, SO_REUSEPORT, 0);
+	option_set(it->second.fd, SOL_SOCKET, SO_REUSEPORT, 0);
 }
 
 static int subnet_bind(struct clusterd *daemon, unsigned channel, struct err *err)
@@ -115,18 +170,24 @@ static int subnet_bind(struct clusterd *daemon, unsigned channel, struct err *er
 	const union ip_address *address = udp_address(daemon->self, channel);
 	struct subnet *subnet = &subnets[channel];
 
-	if (subnet->fd < 0 && subnet_open(daemon, subnet))
+	if (subnet->first.fd < 0 && receiver_open(daemon, &subnet->first))
 		return err_set(err, RC_UNREACHABLE, "check that the kernel has this version of IP",
 			       "has no socket for %s (%s)", own->ip, strerror(errno));
-	if (own->interface && socket_follow(subnet->fd, own->interface) != 0)
+	if (own->interface && socket_follow(subnet->first.fd, own->interface) != 0)
 		return err_set(err, RC_UNREACHABLE, "check NETWORK_INTERFACE with \"ip link\"",
 			       "cannot use %s (%s)", own->interface, strerror(errno));
-	if (!subnet->is_bound && bind(subnet->fd, &address->any, sizeof *address) != 0)
+	if (!subnet->is_bound && bind(subnet->first.fd, &address->any, sizeof *address) != 0)
 		return err_set(
 			err, RC_UNREACHABLE,
 			"check HEARTBEAT_IP with \"ip address\", and the port with \"ss -ulp\"",
 			"cannot listen at %s port %u (%s)", own->ip, daemon->conf->port,
 			strerror(errno));
+	if (!subnet->is_bound && !own->interface) {
+		const int is_v4 = address->any.sa_family == AF_INET;
+
+		option_set(subnet->first.fd, is_v4 ? IPPROTO_IP : IPPROTO_IPV6,
+			   is_v4 ? IP_PKTINFO : IPV6_RECVPKTINFO, 1);
+	}
 	subnet->is_bound = 1;
 	return 0;
 }
@@ -165,7 +226,7 @@ static int begin(struct clusterd *daemon, struct err *err)
 			if (conf->nodes[n].name)
 				subnet->nodes[n] = ip_address_of(conf->nodes[n].heartbeats[c].ip,
 								 conf->port);
-		subnet->fd = -1;
+		subnet->first = subnet->second = (struct receiver){ .fd = -1, .channel = c };
 		subnet_bind(daemon, c, &told_by_tick);
 	}
 	return 0;

@@ -75,6 +75,34 @@ follows_formula() {
 			$sent <= 2 * $beats and $after[.].sent_bytes - $before[.].sent_bytes == $sent * $bytes)'
 }
 
+# What waits in a's sockets of lan2: a line for each, with its device if it has one.
+queues() { on a ss -Huan "src $1" | awk '{ print ($4 ~ /%eth2/ ? "eth2" : "any"), ($2 > 200000 ? "flooded" : "free") }' | sort | xargs; }
+queues_are() { [ "$(queues "$1")" = "$2" ]; }
+
+@test "without NETWORK_INTERFACE a flood through another device has another queue" {
+	member=20s two --ipv6
+	for node in a b; do
+		nodes stop "$node" clusterd
+		sed -i /NETWORK_INTERFACE/d "$NODES/$node/state/cluster.conf"
+		nodes start "$node" clusterd
+	done
+	hears lan1 up
+	hears lan2 up
+	on a ss -Huan | grep -F '10.13.1.1%eth1:290'
+	eventually queues_are '[fd13:2::1]' 'any free eth2 free'
+	nodes signal STOP a clusterd
+	on a ip address add fd13:9::1/64 dev eth1 nodad
+	on b ip address add fd13:9::2/64 dev eth1 nodad
+	flood() { on b bash -c 'for i in {1..500}; do echo >/dev/udp/fd13:2::1/290; done' && queues_are '[fd13:2::1]' "$1"; }
+	eventually flood 'any free eth2 flooded'
+	nodes signal CONT a clusterd
+	eventually queues_are '[fd13:2::1]' 'any free eth2 free'
+	nodes signal STOP a clusterd
+	on b ip route add fd13:2::1 via fd13:9::1
+	eventually flood 'any flooded eth2 free'
+	nodes signal CONT a clusterd
+}
+
 @test "a quiet cluster sends what the formula says" {
 	cluster 3 --lock none --watchdog 10 --set "MEMBER_TIMEOUT 3s"
 	eventually follows_formula "$(sed -n 's/^    bytes a second.* \([0-9]*\) \/ H$/\1/p' "$BATS_TEST_DIRNAME/../../docs/channels.md")"
@@ -144,16 +172,16 @@ step() { nodes ask "$1" "$2" "$offer" | jq -e .ok; }
 	member=6s two
 	nodes form
 	steps=("b key-add" "a key-use" "b key-use" "a key-retire")
-	for generation in 1 2 3 4 5; do
+	for generation in 1 3 5 7 9; do
 		offer=$(nodes ask a key-offer "\"generation\":$generation" | jq -r '{key, wrapped} | tojson[1:-1]')
-		for one in "${steps[@]:0:generation-1}"; do step "${one% *}" "${one#* }"; done
+		for one in "${steps[@]:0:generation/2}"; do step "${one% *}" "${one#* }"; done
 		run -0 on b holdfast key rotate
-		[[ $output == "finishing the rotation"*"all nodes accept only network key $generation" ]]
+		[[ $output == "finishing the rotation"*"all nodes accept only network key $((generation + 1))" ]]
 	done
 	nobody_was_lost
 	run -1 grep -E 'lan. to . is down' "$NODES/log"
 
-	offer=$(nodes ask a key-offer '"generation":6' | jq -r '{key, wrapped} | tojson[1:-1]')
+	offer=$(nodes ask a key-offer '"generation":11' | jq -r '{key, wrapped} | tojson[1:-1]')
 	run -1 step b key-use
 	step b key-add
 	step a key-use
@@ -161,12 +189,12 @@ step() { nodes ask "$1" "$2" "$offer" | jq -e .ok; }
 	run -1 on a holdfast key rotate
 	[[ $output == *"b would be locked out, so no key was changed"* ]]
 	run -0 on a holdfast key show
-	[[ $output == *"network key 6 with"*"network key 5 with"*"is accepted too"* ]]
+	[[ $output == *"network key 11 with"*"network key 10 with"*"is accepted too"* ]]
 	nodes start b clusterd
 	nodes ask b run
 	members a b
-	keys b '[5, 6]'
+	keys b '[10, 11]'
 	on a holdfast key rotate
-	keys a '[6]'
-	keys b '[6]'
+	keys a '[12]'
+	keys b '[12]'
 }
