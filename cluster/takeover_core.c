@@ -134,6 +134,15 @@ void takeover_core_answer(struct takeover_core *core, mono_t now, uint64_t token
 	}
 }
 
+void takeover_core_unended(struct takeover_core *core, unsigned node, mono_t expires)
+{
+	struct takeover_case *it = &core->cases[node];
+
+	if (!it->is_inherited || mono_before(it->quiet_at, expires))
+		it->quiet_at = expires;
+	it->is_inherited = 1;
+}
+
 void takeover_core_unreserved(struct takeover_core *core, uint64_t token)
 {
 	FOR_EACH_NODE (n, core->lost) {

@@ -135,6 +135,9 @@ void takeover_core_heard(struct takeover_core *core, mono_t now, unsigned node);
 void takeover_core_answer(struct takeover_core *core, mono_t now, uint64_t token,
 			  enum power_proof proof);
 
+/* Before an answer: that request may still take effect until it expires. So long the node stays lost. */
+void takeover_core_unended(struct takeover_core *core, unsigned node, mono_t expires);
+
 /* The answer to an ejection if some data disk has no reservations, and all others are taken. Then the
  * watchdog proves the data too. */
 void takeover_core_unreserved(struct takeover_core *core, uint64_t token);

@@ -77,10 +77,14 @@ static void off_tell(struct cut *cut, int is_off, const char *why)
 		clusterd_alarm(daemon, "power", &err);
 }
 
-static void off_done(void *cut, const struct child_result *result)
+static void off_done(void *arg, const struct child_result *result)
 {
 	const int is_off = result->exit_status == 0;
+	struct cut *cut = arg;
 
+	/* Its agents may live on. SIGTERM ends it only before it has any. */
+	if (result->term_signal && result->term_signal != SIGTERM)
+		takeover_core_unended(&cut->daemon->node.takeover, cut->ask.node, cut->ask.expires);
 	off_tell(cut, is_off, child_ended(cut, result));
 }
 

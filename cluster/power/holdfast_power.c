@@ -8,11 +8,13 @@
  * It uses only the levels whose devices all cut power, for the proof is to cover all that the node ran. Levels that
  * need a human come last. It keeps to the expiry by itself, a moment of CLOCK_BOOTTIME, also if clusterd has gone.
  */
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/cluster_conf.h"
+#include "cluster/power/reaper_io.h"
 #include "fence-agents/fencer/fence_effect.h"
 #include "fence-agents/fencer/fencer.h"
 #include "host/child.h"
@@ -87,7 +89,12 @@ static int power_switch(struct fence_conf *conf, size_t target, struct fence_leg
 		clock_sleep_until(mono_add_ms(clock_now(), off_ms));
 	if (is_off && request.timeout_ms <= 0)
 		return fail("the request has expired", "raise FENCE_TIMEOUT");
-	if (fencer_run(&request, &report, &err))
+	if (is_off && reaper_begin(expires))
+		return fail("no process can be made", strerror(errno));
+	status = fencer_run(&request, &report, &err);
+	if (is_off)
+		reaper_clear();
+	if (status)
 		return fail(err.text, err.next);
 	status = outcome_say(conf, &report->targets[0], is_off);
 	fencer_report_free(report);

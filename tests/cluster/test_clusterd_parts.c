@@ -17,8 +17,10 @@
 #include <cmocka.h>
 
 #include "base/timing_cluster.h"
+#include "cluster/daemon/lease_io.h"
 #include "cluster/daemon/memory_io.h"
 #include "cluster/daemon/node_io.h"
+#include "cluster/daemon/proof_io.h"
 #include "cluster/member_io.h"
 #include "diskhb/key_io.h"
 #include "host/boot_timer.h"
@@ -39,6 +41,7 @@ static struct {
 	struct member_io *saving;
 	int disk_hangs, watchdog_refuses, was_rolled_back;
 	uint32_t watchdog_late_ms;
+	mono_t watchdog_due;	    /* as it was last opened */
 	struct takeover_action ask; /* the last */
 	rpc_done *answer;	    /* of lockd */
 	rpc_done *view_answer;
@@ -170,7 +173,8 @@ int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns
 int watch_open_since(const char *name, uint32_t deadline_ms, int64_t since_ns,
 		     struct holdfast_watchdog **watchdog, struct holdfast_watchdog_terms *terms)
 {
-	(void)name, (void)deadline_ms;
+	(void)name;
+	world.watchdog_due = mono_add_ms((mono_t){ since_ns }, deadline_ms);
 	*watchdog = (void *)&world;
 	return holdfast_watchdog_renew(*watchdog, since_ns, terms);
 }
@@ -338,7 +342,9 @@ static void fencer_exits(int status)
 
 	assert_non_null(fencer);
 	world.fencer = NULL;
-	world.fencer_ends(fencer, &(struct child_result){ .exit_status = status });
+	world.fencer_ends(fencer,
+			  &(struct child_result){ .exit_status = status,
+						  .term_signal = status < 0 ? SIGKILL : 0 });
 }
 
 static void until_asked(void)
@@ -421,6 +427,7 @@ static int begin(void **state)
 	conf = (struct cluster_conf){ .member_ms = MEMBER_MS,
 				      .drain_ms = DRAIN_MS,
 				      .fence_ms = 60000,
+				      .watchdog_proves = 1,
 				      .node_set = 3,
 				      .guards[0].lock = "db" };
 	it.conf = &conf;
@@ -501,6 +508,51 @@ static void killed_fencer_proves_nothing(void **state)
 	fencer_exits(-1);
 	time_passes(2 * DRAIN_MS);
 	assert_int_equal(proven(), 0);
+	/* Its agent may still cut the node, so that stays out. */
+	fencer_exits(0);
+	time_passes(conf.fence_ms / 2);
+	assert_int_equal(proven(), TAKEOVER_ALL);
+	assert_int_equal(it.view->lost, node_bit(2));
+	time_passes(conf.fence_ms);
+	assert_int_equal(it.view->lost, 0);
+}
+
+static void cut_of_an_earlier_loss_spares_none(void **state)
+{
+	(void)state;
+	conf.nodes[2].has_power = 1;
+	until_asked();
+	world.ask.epoch -= 2;
+	proof_answered(&it, &world.ask, PROOF_PROVEN, NULL);
+	assert_false(proof_was_cut(&it, 2));
+}
+
+static void each_guarded_lock_is_asked_for(void **state)
+{
+	(void)state;
+	conf.guards[1].lock = conf.guards[2].lock = "web";
+	conf.guards_count = 3;
+	until_asked();
+	assert_int_equal(world.questions_count, 2);
+}
+
+static void member_has_not_halted_clean(void **state)
+{
+	(void)state;
+	memory.has_halted_clean = 1;
+	time_passes(3 * MEMBER_MS);
+	assert_false(memory.has_halted_clean);
+}
+
+static void heir_keeps_the_deadline_of_the_watchdog(void **state)
+{
+	uint32_t watchdog_ms;
+
+	(void)state;
+	conf.watchdog_ms = memory.armed_ms = 9000;
+	memory.lease.stop_by = mono_add_ms(now, 1000);
+	assert_int_equal(lease_prepare(&it, &watchdog_ms, &world.applied), 0);
+	assert_int_equal(world.watchdog_due.ns, memory.lease.stop_by.ns);
 }
 
 static void power_proves_after_the_drain(void **state)
@@ -793,6 +845,10 @@ int main(void)
 		TEST(holder_that_does_not_vouch_proves_nothing),
 		TEST(cut_ends_when_it_is_no_longer_wanted),
 		TEST(killed_fencer_proves_nothing),
+		TEST(cut_of_an_earlier_loss_spares_none),
+		TEST(each_guarded_lock_is_asked_for),
+		TEST(member_has_not_halted_clean),
+		TEST(heir_keeps_the_deadline_of_the_watchdog),
 		TEST(power_proves_after_the_drain),
 		TEST(proof_counts_in_its_view_only),
 		TEST(answer_to_a_former_incarnation_proves_nothing),
