@@ -28,8 +28,8 @@ enum {
 struct outgoing {
 	struct rpc_call *call;
 	struct stream *stream;
-	const char *node;
-	int is_sent;
+	unsigned node;
+	int is_sent, has_skipped; /* some subnet */
 };
 
 /* A stream of another node whose request is still to come. */
@@ -44,6 +44,8 @@ static struct {
 	struct stream_listener *listeners[CLUSTER_HEARTBEATS_MAX];
 	int has_alarmed;
 	unsigned outgoing, incoming;
+	/* Bits, for each node: subnets on which an open stream has failed. One with too small an MTU passes all greetings. */
+	unsigned failed[CLUSTER_NODES_MAX + 1];
 } remote;
 
 /* It is for one node, so a request that reaches another is refused. */
@@ -93,20 +95,49 @@ static void outgoing_end(struct rpc_call *call)
 	remote.outgoing--;
 }
 
+static void outgoing_begin(struct clusterd *daemon, struct rpc_call *call, unsigned node);
+
+static void failure_note(unsigned node, const struct stream *stream)
+{
+	const union ip_address peer = ip_address_of(stream_peer(stream), 0);
+
+	for (unsigned c = 0; c < remote.daemon->conf->heartbeats_count; c++)
+		if (ip_address_same(&peer, udp_address(node, c)))
+			remote.failed[node] |= 1u << c;
+}
+
+/* Those that have failed, as long as the node is heard on another. */
+static unsigned subnets_to_skip(const struct clusterd *daemon, unsigned node)
+{
+	for (unsigned c = 0; c < daemon->conf->heartbeats_count; c++)
+		if (!(remote.failed[node] >> c & 1) &&
+		    daemon->node.channels[node].channels[c].state != CHANNEL_DOWN)
+			return remote.failed[node];
+	return remote.failed[node] = 0;
+}
+
 static void outgoing_failed(struct stream *stream, const struct err *why)
 {
 	const struct outgoing *outgoing = stream_context(stream);
 	struct rpc_call *call = outgoing->call;
+	const unsigned node = outgoing->node;
+	const char *name = clusterd_name(remote.daemon, node);
 	int is_sent = outgoing->is_sent;
 	struct err err;
 
+	if (!is_sent && outgoing->has_skipped) {
+		remote.failed[node] = 0;
+		outgoing_end(call);
+		outgoing_begin(remote.daemon, call, node);
+		return;
+	}
+	if (is_sent)
+		failure_note(node, stream);
 	if (is_sent)
 		err_set(&err, why->rc, "it may have been carried out: see holdfast status",
-			"node %s: gave no answer to \"%s\": %s", outgoing->node, call->op,
-			why->text);
+			"node %s: gave no answer to \"%s\": %s", name, call->op, why->text);
 	else
-		err_set(&err, why->rc, why->next, "node %s: cannot be asked: %s", outgoing->node,
-			why->text);
+		err_set(&err, why->rc, why->next, "node %s: cannot be asked: %s", name, why->text);
 	outgoing_end(call);
 	rpc_call_fail_with(call, &err, json_pack("{s:b}", "sent", is_sent));
 }
@@ -159,18 +190,19 @@ static void outgoing_begin(struct clusterd *daemon, struct rpc_call *call, unsig
 	struct stream_target target = { .port = conf->port,
 					.timeout_ms = MAX(conf->member_ms, SILENCE_LEAST_MS) };
 	struct outgoing *outgoing = malloc(sizeof *outgoing);
+	const unsigned skipped = subnets_to_skip(daemon, node);
 	uint8_t key[STREAM_KEY_BYTES];
 	char label[9];
 
 	if (!outgoing)
 		abort();
 	for (unsigned i = 0; i < conf->heartbeats_count; i++)
-		target.hosts[i] = conf->nodes[node].heartbeats[i].ip;
+		target.hosts[i] = skipped >> i & 1 ? NULL : conf->nodes[node].heartbeats[i].ip;
 	snprintf(label, sizeof label, "%08" PRIx32, clusterd_ring()->keys[0].id);
 	key_derive(&clusterd_ring()->keys[0], node, key);
 	target.label = label;
 	target.key = key;
-	*outgoing = (struct outgoing){ .call = call, .node = clusterd_name(daemon, node) };
+	*outgoing = (struct outgoing){ .call = call, .node = node, .has_skipped = skipped != 0 };
 	outgoing->stream = stream_connect(&daemon->loop, &service, &target, outgoing);
 	explicit_bzero(key, sizeof key);
 	call->data = outgoing;

@@ -48,6 +48,18 @@ refused='.cause == "privilege"'
 	done
 }
 
+@test "a subnet that passes only small packets is avoided, until no other is left" {
+	cluster 2 --set 'MEMBER_TIMEOUT 4s'
+	on b iptables -A INPUT -i eth2 -p tcp -j REJECT
+	on a iptables -A INPUT -i eth1 -p tcp -m length --length 500: -j DROP
+	said .sent nodes ask a status '"on":"b"'
+	on b iptables -F
+	for _ in 1 2 3 4 5; do said .ok nodes ask a status '"on":"b"'; done
+	on a iptables -F
+	on b iptables -A INPUT -i eth2 -p tcp -j REJECT
+	said .ok nodes ask a status '"on":"b"'
+}
+
 @test "a node that stops in the middle, is gone, or has another key is an error" {
 	nodes up 2 --lock none --set 'MEMBER_TIMEOUT 8s' --set 'QS_HOST 10.13.0.254'
 	says '.name == "b"' nodes ask a status '"on":"b"'
