@@ -93,12 +93,14 @@ static void run_done(struct errand *errand)
 
 static void program_event(struct clusterd *daemon, const json_t *event)
 {
+	/* Commands of users must not crowd out the rest. */
+	const unsigned room = member_is(event, "event", "command") ? ERRANDS_MAX / 2 : ERRANDS_MAX;
 	struct run *run;
 
 	(void)daemon;
 	if (!program.path)
 		return;
-	run = errands_open(&program.errands) < ERRANDS_MAX ? calloc(1, sizeof *run) : NULL;
+	run = errands_open(&program.errands) < room ? calloc(1, sizeof *run) : NULL;
 	if (!run) {
 		if (program.dropped++ % ERRANDS_MAX == 0)
 			daemon_log(DAEMON_WARN,

@@ -443,7 +443,7 @@ static int user_displace(const struct rpc_server *server, unsigned rank)
 	for (struct rpc_peer *peer = server->peers; peer && rank; peer = peer->next) {
 		unsigned its;
 
-		if (rpc_is_privileged(peer->uid) || peer->is_doomed || peer->is_last)
+		if (rpc_is_privileged(peer->uid) || peer->is_doomed)
 			continue;
 		its = server->service.rank(server->service.owner, peer->uid);
 		if (its < rank) {
