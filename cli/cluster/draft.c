@@ -70,18 +70,54 @@ int draft_guard_find(struct admin *admin, const char *url)
 			  "guarded disk %s: is missing on this node", url);
 }
 
+/* As far as that can be told here, without asking a device. */
+static int is_same_disk(const char *a, const char *b)
+{
+	struct iscsi_lun one, other;
+	struct stat first, second;
+	struct err ignored;
+
+	if (iscsi_url_is(a) && iscsi_url_is(b))
+		return iscsi_url_parse(a, "", &one, &ignored) == 0 &&
+		       iscsi_url_parse(b, "", &other, &ignored) == 0 && one.lun == other.lun &&
+		       strcmp(one.portal, other.portal) == 0 &&
+		       strcmp(one.target, other.target) == 0;
+	return stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
+	       first.st_ino == second.st_ino;
+}
+
+/* lockd would refuse both locks. Returns the other name, or NULL. */
+static const char *guard_alias(const struct admin *admin, const struct cluster_conf *conf,
+			       unsigned g)
+{
+	const char *const *disks = conf->nodes[admin->self].disks;
+
+	for (unsigned i = 0; i < g; i++)
+		if (is_same_disk(conf->guards[g].url, conf->guards[i].url))
+			return conf->guards[i].url;
+	for (unsigned i = 0; i < conf->disks_count && disks[i]; i++)
+		if (is_same_disk(conf->guards[g].url, disks[i]))
+			return disks[i];
+	return NULL;
+}
+
 int draft_new_check(struct admin *admin, const struct cluster_file *draft)
 {
-	/* No node could ever be ejected from such a disk. */
 	for (unsigned g = 0; g < draft->conf.guards_count; g++) {
 		const struct cluster_guard *guard = &draft->conf.guards[g];
+		const char *alias = guard_alias(admin, &draft->conf, g);
 		char where[PATH_MAX + 32];
 		struct iscsi_lun lun;
 
 		snprintf(where, sizeof where, "%s:%u: GUARDED_DISK", draft->path, guard->line);
+		/* No node could ever be ejected from such a disk. */
 		if (iscsi_url_is(guard->url) &&
 		    iscsi_url_parse(guard->url, where, &lun, &admin->err))
 			return admin->err.rc;
+		if (alias)
+			return ADMIN_FAIL(admin, RC_CONFIG,
+					  "a disk serves one lock, or is the lock disk",
+					  "%s: is the same disk as %s", where, alias);
 	}
 	if (draft->conf.flaw.rc)
 		admin->err = draft->conf.flaw;

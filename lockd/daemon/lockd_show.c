@@ -46,6 +46,7 @@ static void put_timing(const struct lockd *lockd, json_t *object)
 	json_object_set_new(object, "io_timeout_ms", json_integer(c->io_timeout_ms));
 	json_object_set_new(object, "member_timeout_ms", json_integer(c->member_timeout_ms));
 	json_object_set_new(object, "lease_ms", json_integer(c->lease_ms));
+	json_object_set_new(object, "drain_ms", json_integer(c->drain_ms));
 	if (c->watchdog_ms == 0)
 		return;
 	json_object_set_new(

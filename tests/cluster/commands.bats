@@ -98,6 +98,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	  b              up           running
 	  c              up           running
 	END
+	former=$(status_of a '.keys[0].id')
 	run -1 on a cmruncl
 	run -1 on a cmdeleteconf -f
 	[[ $output == *"a is running"* ]]
@@ -108,6 +109,13 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	[ -z "$(find "$NODES"/[abc]/state -name cluster.conf -o -name member)" ]
 	run -1 on a cmapplyconf -f -C "$PWD/sg.conf"
 	[[ $output == *"say --force sg"* ]]
+
+	# c still has the cluster key.
+	for node in a b c; do nodes stop "$node"; done
+	inviting a holdfast cluster create a=10.13.1.1 b=10.13.1.2 --lock "$(nodes url lock)" --force sg --yes
+	joins b
+	invited
+	nodes is b ".quorate and .keys[0].id != $former"
 }
 
 @test "nodes are paused, halted and started, one and all" {
@@ -362,8 +370,9 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	nodes powered b
 }
 
-@test "S5: an override cuts a node again that was switched on while it asked about another" {
-	cluster 3 --bmc --set 'POWER_ON_AFTER_FENCE no'
+# a is alone. b has a BMC, and c has none.
+override_begin() {
+	cluster 3 --bmc --set 'POWER_ON_AFTER_FENCE no' "$@"
 	sed '/FENCE_LEVEL 1 bmc-c/d' "$NODES/cluster.conf" >next.conf
 	chmod 600 next.conf
 	on a cmapplyconf -f --timeout 120 -C "$PWD/next.conf"
@@ -371,6 +380,10 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	nodes power on a
 	await a 'all(.nodes[].channels[]; .state == "down") and .arbiters[0].state == "up"'
 	rm "$NODES/b/bmc1/switch"
+}
+
+@test "S5: an override cuts a node again that was switched on while it asked about another" {
+	override_begin
 	# shellcheck disable=SC2094 # it answers what the command asks
 	{
 		eventually grep -qs 'Nothing proves that c is off' said
@@ -380,6 +393,35 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	grep 'b: is not read as off any more' said
 	[ "$(<"$NODES/b/bmc1/power")" = 0 ]
 	members a
+}
+
+@test "S1: an override does not take a power state that it cannot read again for off" {
+	override_begin --set 'FENCE_TIMEOUT 10'
+	# shellcheck disable=SC2094 # as above
+	{
+		eventually grep -qs 'Nothing proves that c is off' said
+		echo broken >"$NODES/b/bmc1/mode"
+		echo c
+	} | on a holdfast cluster override --yes --timeout 120 >said 2>&1 || cat said
+	nodes is a '.quorate | not'
+	grep 'b: is not read as off any more' said
+}
+
+@test "nothing that an agent has started outlives the request, whoever is killed" {
+	printf '%s\n' '#!/bin/sh' 'grep -q action=off || exit 1' "setsid flock $PWD/stray sleep 300 &" \
+		"echo \$\$ >$PWD/agent; echo \$PPID >$PWD/fencer; exec sleep 300" | install /dev/stdin fence_site
+	printf '%s\n' 'FENCE_DEVICE site' "FENCE_AGENT $PWD/fence_site" 'FENCE_CUTS_POWER yes' 'FENCE_RETRIES 0' \
+		'NODE_NAME b' 'FENCE_LEVEL 1 site' | install -m 600 /dev/stdin site.conf
+	strays() { [ -s fencer ] && ! flock -n stray true; }
+	for how in 'KILL agent' 'KILL fencer' 'KILL reaper' 'TERM reaper'; do
+		rm -f fencer
+		HOLDFAST_STATE_DIR=$PWD "$HOLDFAST_BIN/holdfast-power" off "$PWD/site.conf" b 9000000000000000 <site.conf 3>&- &
+		echo $! >reaper
+		eventually strays
+		kill "-${how% *}" "$(<"${how#* }")"
+		wait $! || true
+		flock -w 30 stray true
+	done
 }
 
 @test "S5: a level that may only cut a port is no proof that a node is off" {
@@ -399,6 +441,10 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	echo 'GUARDED_DISK db iscsi://10.13.0.252/lun' | cat - "$NODES/cluster.conf" >next.conf
 	run -1 on a cmcheckconf -C "$PWD/next.conf"
 	[[ $output == *'next.conf:1: GUARDED_DISK'* ]]
+	printf 'GUARDED_DISK %s/iqn.2026-12.test:data/1\n' 'db iscsi://10.13.0.252' 'web iscsi://10.13.0.252:3260' |
+		cat - "$NODES/cluster.conf" >next.conf
+	run -1 on a cmcheckconf -C "$PWD/next.conf"
+	[[ $output == *'next.conf:2: GUARDED_DISK: is the same disk as'* ]]
 }
 
 @test "a file is judged before it is read, so that its owner cannot swap it afterwards" {

@@ -45,6 +45,11 @@ proof_is() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"$
 applied() { output=$(nodes ask a apply "\"text\":$1") && [[ $output != *'"busy"'* ]]; }
 apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs .)"; }
 
+@test "lockd takes the drain of the cluster" {
+	nodes up 2 --set 'IO_DRAIN_TIME 500s'
+	eventually lockd_is a '.drain_ms == 500000'
+}
+
 @test "a command outlasts the lock disk, and restarts of all daemons without it" {
 	cluster 2 --lock tgtd --guard
 	holds a db

@@ -99,5 +99,5 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	nodes back lock
 	proven b a data reservation
 	writes b
-	run ! nodes is a .quorate
+	await a '.quorate | not'
 }
