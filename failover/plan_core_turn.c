@@ -66,7 +66,7 @@ static int is_fatal(const struct package *package, const struct turn_fact *fact)
 	/* The operator has seen that failure, perhaps long ago. */
 	if (fact->is_by_hand)
 		return 0;
-	return ((fact->state == COPY_BLOCKED || fact->is_stranded) && !package->blocks) ||
+	return (fact->state == COPY_BLOCKED && !package->blocks) ||
 	       (fact->failure == FAILURE_SERVICE && fact->fails_fast) ||
 	       (package->node_fails_fast &&
 		(matrix[fact->failure].resets || matrix[fact->halt_failure].resets));
@@ -165,12 +165,9 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 		if (copy->state != COPY_BLOCKED)
 			reset_count(copy, fact);
 		copy->state = COPY_BLOCKED;
-		copy->failure = fact->is_stranded ? FAILURE_DISK : fact->halt_failure ?: fact->failure;
+		copy->failure = fact->halt_failure ?: fact->failure;
 		return TURN_GIVE_UP;
 	}
-	/* Only its lock is left here. Another node has begun its start, and waits for that. */
-	if (fact->is_stranded && !state->is_maintained && is_fatal(package, fact))
-		return TURN_GIVE_UP;
 	if (fact->is_unleased && fact->state)
 		return attaching_report(copy, fact, world->nodes[turn->self].state);
 	/* It counts before the copy has stopped, so that the plan shows at once where it goes. */

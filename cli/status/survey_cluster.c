@@ -198,10 +198,7 @@ static void guards_look(struct survey *survey, const json_t *report)
 		return;
 	json_object_foreach (json_object_get(report, "unreached"), lock, how) {
 		if (strcmp(lock, "*") != 0)
-			survey_find(survey, SURVEY_DEGRADED,
-				    json_is_string(how) ? "what runs there under that lock can "
-							  "neither read nor write"
-							: "it cannot take that lock",
+			survey_find(survey, SURVEY_DEGRADED, "that lock cannot be used there",
 				    "on NAMES: holdfast status",
 				    "it does not reach a guarded disk of %s", lock);
 	}

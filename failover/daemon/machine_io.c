@@ -404,10 +404,7 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 	if (action == TURN_START) {
 		start(local, p, why);
 	} else if (action == TURN_GIVE_UP) {
-		give_up(local,
-			local->leaving_since.ns
-				? "it has lost a guarded disk, and cannot give the package up"
-				: why);
+		give_up(local, why);
 	} else if (action == TURN_FORGET) {
 		keeper_forget(local->name);
 		local->has_keeper = 0;

@@ -41,20 +41,6 @@ static int is_resting(const struct lockd_locks *locks)
 	return 0;
 }
 
-/* Does the lock disk name this node as the holder, as far as it knows? */
-static int is_unreleased(const struct lockd_locks *locks, const char *name)
-{
-	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next) {
-		const enum lock_stage stage = lock_core_stage(&locks->core, ask->id);
-
-		if (strcmp(ask->name, name) == 0 &&
-		    (ask->is_resting || stage == LOCK_STAGE_UNGUARD ||
-		     stage == LOCK_STAGE_RELEASING))
-			return 1;
-	}
-	return 0;
-}
-
 /* The keys are the locks whose disks this node does not reach; "*": all. */
 static json_t *unreached_make(const struct lockd_locks *locks)
 {
@@ -71,10 +57,7 @@ static json_t *unreached_make(const struct lockd_locks *locks)
 			if (!pr_io_facts(guard->units[d].io)->paths_up ||
 			    (!locks->guards[g].job &&
 			     pr_io_facts(guard->units[d].io)->stays_renamed))
-				json_object_set_new(names, guard->lock,
-						    is_unreleased(locks, guard->lock)
-							    ? json_string("held")
-							    : json_true());
+				json_object_set_new(names, guard->lock, json_true());
 	}
 	return names;
 }
