@@ -23,6 +23,7 @@ enum { UNREACHED_MS = 5000 }; /* a shorter absence of disks changes no plan */
 static struct {
 	struct rpc_link link;
 	int is_asking;
+	mono_t asked_at;
 	int is_due;	       /* ask, also if there is nothing new to tell */
 	int is_refused;	       /* the alarm is raised */
 	json_t *told, *answer; /* the last ones on this connection; NULL: none */
@@ -30,8 +31,8 @@ static struct {
 } locks;
 
 static struct {
-	json_t *seen, *lasting;
-	mono_t since;
+	json_t *since; /* for each key of lockd's "unreached": when it came, in ns */
+	json_t *lasting;
 } unreached;
 
 /* ---- what lockd is told ---- */
@@ -220,7 +221,8 @@ static void view_tell(struct clusterd *daemon)
 	json_decref(locks.told);
 	locks.told = json_copy(fields);
 	locks.is_due = 0;
-	json_object_set_new(fields, "at_ns", json_integer(clock_now().ns));
+	locks.asked_at = clock_now();
+	json_object_set_new(fields, "at_ns", json_integer(locks.asked_at.ns));
 	locks.is_asking = rpc_link_ask(&locks.link, "view", fields, answered, daemon, &err) == 0;
 }
 
@@ -240,21 +242,37 @@ static void link_ended(void *context, const struct err *err)
 	locks.told = locks.answer = NULL;
 }
 
+/* S1: a lockd that does not answer reaches nothing. */
+static json_t *unreached_now(mono_t now)
+{
+	json_t *names = json_copy(json_object_get(locks.answer, "unreached")) ?: json_object();
+
+	if (!locks.answer || (locks.is_asking && mono_diff_ms(locks.asked_at, now) > UNREACHED_MS))
+		json_object_set_new(names, "*", json_true());
+	return names;
+}
+
 static void unreached_look(struct clusterd *daemon, mono_t now)
 {
-	json_t *names = locks.answer ? json_incref(json_object_get(locks.answer, "unreached"))
-				     : json_pack("{s:b}", "*", 1);
+	json_t *names = unreached_now(now), *since = json_object(), *lasting = json_object(), *how;
+	const char *name;
 
-	if (!daemon->lease.is_held || !json_equal(names, unreached.seen))
-		unreached.since = now;
-	json_decref(unreached.seen);
-	unreached.seen = names;
-	if (json_equal(names, unreached.lasting) ||
-	    (json_object_size(names) && mono_diff_ms(unreached.since, now) < UNREACHED_MS))
-		return;
+	json_object_foreach (names, name, how) {
+		const mono_t from = { daemon->lease.is_held
+					      ? member_number(unreached.since, name) ?: now.ns
+					      : now.ns };
+
+		json_object_set_new(since, name, json_integer(from.ns));
+		if (json_object_get(unreached.lasting, name) ||
+		    mono_diff_ms(from, now) >= UNREACHED_MS)
+			json_object_set_new(lasting, name, json_true());
+	}
+	daemon->has_changed |= !json_equal(lasting, unreached.lasting);
+	json_decref(names);
+	json_decref(unreached.since);
 	json_decref(unreached.lasting);
-	unreached.lasting = json_incref(names);
-	daemon->has_changed = 1;
+	unreached.since = since;
+	unreached.lasting = lasting;
 }
 
 static void tick(struct clusterd *daemon, mono_t now)
