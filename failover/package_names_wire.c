@@ -118,8 +118,9 @@ const struct package_row package_rows[] = {
 	{ "fs_fsck_opt", FORM_TEXT, OF(FILE_SYSTEM, fs.fsck_options), "filesystem",
 	  .help = "options of fsck" },
 
-	{ "ip_wait", FORM_CHOICE, WHOLE(waits_for_ip), "package_ip",
-	  "services never start ahead of the addresses", YES_NO("no") },
+	{ "ip_wait", FORM_CHOICE, WHOLE(ip_wait), "package_ip",
+	  "in a takeover, programs wait for the addresses; auto: units and agents do",
+	  .usual = "auto", .words = "no|yes|auto" },
 	{ "ip_subnet", FORM_IP_SUBNET, PART_WHOLE, 0, "package_ip",
 	  .help = "of the addresses that follow" },
 	{ "ip_address", FORM_ADDRESS, OF(ADDRESS, name), "package_ip",

@@ -363,6 +363,27 @@ static int circles_check(struct all *all, struct err *err)
 		       all->packages[all->needs[left][all->needs_count[left] - 1]]->name);
 }
 
+/* That agent cannot stop if its interface has a second primary address. Each of ours is one, and may come to any interface. */
+static int source_agent_check(const struct all *all, struct err *err)
+{
+	const char *agent = NULL, *address = NULL;
+
+	for (size_t i = 0; i < all->count; i++)
+		for (unsigned r = 0; r < all->packages[i]->resources_count; r++) {
+			const struct resource *it = &all->packages[i]->resources[r];
+
+			if (package_agent_setting(it, "IPsrcaddr", "ipaddress"))
+				agent = all->packages[i]->name;
+			if (it->kind == RESOURCE_ADDRESS && !strchr(it->name, ':'))
+				address = all->packages[i]->name;
+		}
+	if (!agent || !address)
+		return 0;
+	return err_set(err, RC_CONFIG, "use ip_route instead, or IPaddr2 for all addresses of IPv4",
+		       "package %s: IPsrcaddr could not stop beside the ip_address of %s", agent,
+		       address);
+}
+
 int packages_check(const struct package *const *packages, size_t count,
 		   const struct cluster_conf *conf, struct err *err)
 {
@@ -382,7 +403,7 @@ int packages_check(const struct package *const *packages, size_t count,
 			if (pair_check(all.packages[i], all.packages[k], err))
 				return RC_CONFIG;
 	}
-	return circles_check(&all, err);
+	return circles_check(&all, err) ?: source_agent_check(&all, err);
 }
 
 int package_runs_with(const struct package *package, const char *name)

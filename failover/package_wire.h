@@ -119,6 +119,8 @@ struct package_weight {
 	uint32_t thousandths;
 };
 
+enum ip_wait { IP_WAIT_NO, IP_WAIT_YES, IP_WAIT_AUTO };
+
 struct package {
 	const char *name, *description;
 	enum package_type type;
@@ -137,7 +139,7 @@ struct package {
 	/* halt_failure_policy, when all milder means have failed: "reset" the node, or "block" */
 	int blocks;
 	int waits_for_all; /* takeover_proof all: nothing starts before all of a lost node is proven */
-	int waits_for_ip; /* ip_wait yes: services do not start ahead of the addresses */
+	enum ip_wait ip_wait;
 	uint32_t mount_retries, umount_retries;
 	const char *log_file; /* script_log_file */
 	struct package_dependency dependencies[PACKAGE_LIST_MAX];

@@ -297,7 +297,16 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 				  package_agent_setting(resource, "Filesystem", "options"), err);
 }
 
-/* Could what starts before it bring what validate-all has missed? An address brings no file and no program. */
+static int names_value(const struct resource *agent, const char *value)
+{
+	for (unsigned i = 0; i < agent->settings_count; i++)
+		if (strcmp(agent->settings[i].value ?: "", value) == 0)
+			return 1;
+	return 0;
+}
+
+/* Could what starts before it bring what validate-all has missed? An address brings no file and no program, but Route
+ * misses its source in the same way. */
 static int may_be_cured(const struct keeper *keeper, const struct resource *resource, int status)
 {
 	const int wants_file = status == OCF_NOT_INSTALLED || status == OCF_NOT_CONFIGURED;
@@ -305,7 +314,7 @@ static int may_be_cured(const struct keeper *keeper, const struct resource *reso
 	if (status == OCF_NOT_CONFIGURED && !names_missing_file(resource))
 		return 0;
 	for (const struct resource *it = keeper->package->resources; it < resource; it++)
-		if (it->kind != RESOURCE_ADDRESS || !wants_file)
+		if (it->kind != RESOURCE_ADDRESS || !wants_file || names_value(resource, it->name))
 			return 1;
 	return keeper->package->dependencies_count > 0;
 }

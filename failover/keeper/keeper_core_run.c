@@ -145,9 +145,13 @@ static void item_start(struct keeper_core *core, unsigned item)
 
 static int may_defer(const struct keeper_core *core, unsigned item)
 {
-	if (keep_kind(core, item) != RESOURCE_ADDRESS || core->package->waits_for_ip ||
+	if (keep_kind(core, item) != RESOURCE_ADDRESS || core->package->ip_wait == IP_WAIT_YES ||
 	    core->package->waits_for_all || core->items[item].cannot_defer)
 		return 0;
+	/* Many daemons of a distribution list the interfaces once, and miss an address that comes later. */
+	for (unsigned i = item; core->package->ip_wait == IP_WAIT_AUTO && i <= core->count; i++)
+		if (keep_kind(core, i) == RESOURCE_AGENT || keep_kind(core, i) == RESOURCE_UNIT)
+			return 0;
 	while (item < core->count && keep_kind(core, item) == RESOURCE_ADDRESS)
 		item++;
 	return keep_kind(core, item) >= RESOURCE_AGENT;

@@ -157,7 +157,7 @@ static void placement_is_nothing_to_a_keeper(void **state)
 {
 	(void)state;
 	assert_int_equal(
-		read_as(&p, "p", "vg v") || read_as(&q, "p", "priority 3\nvg v\nip_wait NO"), 0);
+		read_as(&p, "p", "vg v") || read_as(&q, "p", "priority 3\nvg v\nip_wait AUTO"), 0);
 	assert_true(package_runs_same(&p, &q));
 }
 
@@ -202,6 +202,9 @@ static void rules_across_packages(void **state)
 		  "fs_name x\nfs_directory /a/in\ndependency_name d\ndependency_condition p = up",
 		  NULL },
 		{ "ip_address 10.0.0.1", "", "an address of node a" },
+		{ "ip_address 10.0.0.5", AGENT("IPsrcaddr") "ipaddress 10.0.0.6",
+		  "could not stop" },
+		{ "ip_address fd00::5", AGENT("IPsrcaddr") "ipaddress 10.0.0.6", NULL },
 		{ AGENT("IPaddr2") "ip 10.0.0.1", "", "an address of node a" },
 		{ "ip_address 10.0.0.5", AGENT("IPaddr2") "ip 10.0.0.5\nagent_parameter nic lo",
 		  NULL },
