@@ -115,8 +115,7 @@ struct local {
 	mono_t failed_at, revive_at, overdue_at;
 	mono_t unread_since,
 		read_at; /* of its order or report, and the next try; 0: both were read */
-	mono_t missed_since, leaving_since; /* the two steps of disk_loss_io.c; 0: not begun */
-	int is_leaving;			    /* without its disks, by the last plan */
+	mono_t missed_since, halting_since; /* the two steps of disk_loss_io.c; 0: not begun */
 	uv_work_t killing;
 	int is_killed;
 	uint32_t
@@ -150,11 +149,8 @@ int machine_adopt(struct local *local, struct err *err);
 
 /* ---- disk_loss_io.c ---- */
 
-/* After machine_fact(). It may set `lacks` and `is_stranded`. */
+/* After machine_fact(). It may set `lacks`, and tells the keeper whether it is stranded. */
 void disk_loss_fact(unsigned p, struct turn_fact *fact);
-
-/* After plan_turn(). */
-void disk_loss_watch(const struct turn *turn, const struct plan *plan);
 
 /* ---- hand_io.c ---- */
 

@@ -228,7 +228,6 @@ static void turn_take(void)
 	}
 	plan_turn(&change.world, &turn, &plan);
 	overdue_watch(&plan);
-	disk_loss_watch(&turn, &plan);
 	/* An action needs a write of its own even if the log seems to say so already: the mirror may be stale. */
 	must_write = actions_prepare() || packaged.modes[self] != mode;
 	values_tidy(&change.out);

@@ -166,6 +166,7 @@ static void no_fencing_no_start(void **state)
 	(void)state;
 	bad(TWO "WATCHDOG_TIMEOUT none\nFENCE_LEVEL 1 d\n", "f:3: nothing can fence a (S9)");
 	bad(TWO "NO_QUORUM_POLICY freeze\n", "f:3: nothing can fence a (S9)");
+	bad(TWO "WATCHDOG_PROOF no\n", "f:3: nothing can fence a (S9)");
 	good(TWO "WATCHDOG_TIMEOUT none\nGUARDED_DISK db /data\n");
 	good(NAME "WATCHDOG_TIMEOUT none\n" A "FENCE_LEVEL 1 d\n");
 }

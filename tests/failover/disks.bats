@@ -135,11 +135,11 @@ nothing_is_lost() {
 	on b sh -c 'for user in $(cat users); do [ ! -e /proc/$user/cwd ] || exit 1; done; [ -e /proc/$(cat bystander)/cwd ]'
 	run ! on b touch /run/common/below
 	nothing_is_lost a
-	on a sh -c 'cd /run/db && setsid -f sleep 600' &>/dev/null
+	on a sh -c 'cd /run/db && setsid -f tail -f /dev/null' &>/dev/null
 	on a umount --lazy /run/db
 	noted '/run/db: is not mounted'
 	eventually db_says a '.on == []'
-	noted 'sleep. uses /run/db'
+	noted 'tail. uses /run/db'
 }
 
 @test "S12: a package does not run on a copy of its guarded disk" {
@@ -424,8 +424,8 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	beats_pass a 20
 	db_says a '.state == "running" and .on == ["a"] and .nodes[0].lacks == null'
 	nodes back data b
-	logged a 'resets itself, so that package db can move: it has lost a guarded disk'
 	runs_on b
+	noted 'takes the disks away'
 	nothing_is_lost b
 }
 
@@ -436,6 +436,7 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	nodes away data a
 	logged a 'package db has stopped on a'
 	logged b 'package db runs on b'
+	members a b
 }
 
 @test "S11: a disk that cannot reserve is not taken from what does not stop" {

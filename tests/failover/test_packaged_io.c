@@ -378,9 +378,44 @@ static void nothing_goes_up_once_the_node_has_given_up(void **state)
 	assert_int_equal(db->order.wanted, COPY_RUNNING);
 }
 
+/* So much later: "" as long as the copy stays. */
+static const char *disk_loss_after(uint32_t ms, enum copy_state state)
+{
+	struct turn_fact fact = { .state = state };
+
+	if (db->missed_since.ns)
+		db->missed_since = mono_add_ms(db->missed_since, -(int64_t)ms);
+	if (db->halting_since.ns)
+		db->halting_since = mono_add_ms(db->halting_since, -(int64_t)ms);
+	disk_loss_fact(0, &fact);
+	return db->order.is_stranded ? "stranded" : fact.lacks ? "lacks" : "";
+}
+
+static void a_lost_disk_counts_while_another_node_has_it(void **state)
+{
+	struct copy *other = &packaged.world.states[0].copies[2];
+	const uint32_t ms = package.disk_ms;
+
+	(void)state;
+	conf.nodes[2].name = "b";
+	conf.node_set = 3;
+	packaged.world.nodes[2].state = NODE_UP;
+	packaged.unreached = json_pack("{s:b}", "db", 1);
+	assert_string_equal(disk_loss_after(0, COPY_RUNNING), "");
+	other->lacks = FAILURE_DISK;
+	assert_string_equal(disk_loss_after(ms, COPY_RUNNING), "");
+	other->lacks = FAILURE_NONE;
+	assert_string_equal(disk_loss_after(ms, COPY_RUNNING), "");
+	assert_string_equal(disk_loss_after(ms, COPY_RUNNING), "lacks");
+	assert_string_equal(disk_loss_after(ms, COPY_HALTING), "lacks");
+	assert_string_equal(disk_loss_after(ms, COPY_HALTING), "stranded");
+	json_object_clear(packaged.unreached);
+	assert_string_equal(disk_loss_after(0, COPY_HALTING), "");
+}
+
 static int begin(void **state)
 {
-	static const char text[] = "package_name db\nnode_name a\n";
+	static const char text[] = "package_name db\nnode_name a\nnode_name b\n";
 	char path[PATH_MAX];
 	struct err err;
 
@@ -419,6 +454,7 @@ int main(void)
 		cmocka_unit_test(a_receipt_does_not_stand_for_a_commit),
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
+		cmocka_unit_test(a_lost_disk_counts_while_another_node_has_it),
 	};
 
 	return cmocka_run_group_tests(tests, begin, end);

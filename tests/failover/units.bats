@@ -149,6 +149,17 @@ teardown_file() {
 	is_gone '/bin/sleep 1026'
 }
 
+@test "S1: a note of parts that cannot be read fails the stop" {
+	start 'systemd_unit boss'
+	await 'running*'
+	note=/run/holdfast/packages/p$BATS_TEST_NUMBER/parts.0
+	inside truncate -s 1 "$note"
+	ask tell halted
+	await 'blocked*'
+	inside rm "$note"
+	await 'halted * ended*'
+}
+
 @test "a unit that waits for its own restart has failed" {
 	start 'systemd_unit looping' 'unit_monitor_interval 0.2'
 	await 'running*'
