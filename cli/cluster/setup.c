@@ -235,12 +235,30 @@ static int hears_all(const json_t *status, const void *context)
 	return heard == json_array_size(nodes) || has_view(status, context);
 }
 
+static void arbiters_tell(struct admin *admin, unsigned creator)
+{
+	json_t *status = admin_status(admin, creator), *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "arbiters"), i, it) {
+		if (!member_is(it, "kind", "disk") && member_text(it, "why")[0])
+			admin_say(admin, "waiting",
+				  "  waiting for arbiter %s: %s. If that takes too long, give this "
+				  "command again.",
+				  member_text(it, "name"), member_text(it, "why"));
+	}
+	json_decref(status);
+}
+
 /* The request of an interrupted command may be under way still. */
 static int first_view_make(struct admin *admin, unsigned creator)
 {
-	int rc = admin_await(admin, creator, "hear all heartbeats (UDP)", hears_all, NULL)
-			 ?: admin_ask(admin, creator, "create", NULL, NULL);
+	int rc = admin_await(admin, creator, "hear all heartbeats (UDP)", hears_all, NULL);
 
+	if (rc)
+		return rc;
+	arbiters_tell(admin, creator);
+	rc = admin_ask(admin, creator, "create", NULL, NULL);
 	return rc == RC_BUSY ? admin_await(admin, creator, "make a view", has_view, NULL) : rc;
 }
 

@@ -309,6 +309,22 @@ static int cluster_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 	return rc;
 }
 
+static void outages_warn(struct admin *admin, const json_t *survey, nodes_t nodes)
+{
+	struct err ignored;
+	json_t *plan = packages_plan(survey, "halt", admin_array(admin, nodes), &ignored), *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(plan, "stranded"), i, it) {
+		const char *name = json_string_value(it) ?: "";
+		const char *why = member_text(json_object_get(plan, "reasons"), name);
+
+		admin_say(admin, "warning", "warning: package %s will run nowhere%s%s", name,
+			  why[0] ? ": " : "", why);
+	}
+	json_decref(plan);
+}
+
 int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 {
 	const int has_packages = member_is_true(admin->status, "packages") ||
@@ -340,6 +356,8 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 		if (!halt_detaches)
 			packages_foretell(admin, "halt", nodes);
 	} else if (rc == 0) {
+		if (is_forced && !is_all && member_is_true(survey, "quorate"))
+			outages_warn(admin, survey, nodes);
 		rc = is_all ? cluster_halt(admin, nodes, &survey)
 			    : nodes_halt(admin, nodes, 0, &survey);
 	}

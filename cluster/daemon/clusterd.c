@@ -138,6 +138,9 @@ static void signalled(uv_poll_t *handle, int status, int events)
 	notify_send("STOPPING=1");
 }
 
+/* A restart of the unit would pull lockd in, which has no options any more. */
+enum { EXIT_DELETED = 3 };
+
 static void farewell_over(uv_timer_t *timer)
 {
 	(void)timer;
@@ -145,7 +148,7 @@ static void farewell_over(uv_timer_t *timer)
 		parts_end();
 		memory_text_set(clusterd.memory, "", 0); /* it may hold passwords */
 		unlink(clusterd.socket);
-		_exit(0);
+		_exit(access(clusterd.file.path, F_OK) && errno == ENOENT ? EXIT_DELETED : 0);
 	}
 	clusterd.is_restarting |= !clusterd.is_ending && (clusterd.is_outdated || is_replaced);
 }

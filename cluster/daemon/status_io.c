@@ -232,7 +232,8 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 		err_set(why, RC_STATE, "see holdfast watchdog status",
 			"the watchdog of %s does not take its lease", name);
 	else if (!view->epoch)
-		err_set(why, RC_STATE, "start the other nodes; cmruncl forms a new cluster",
+		err_set(why, RC_STATE,
+			"start the other nodes, or let them join; cmruncl forms a new cluster",
 			"%s knows no view yet", name);
 	else if (lenders)
 		err_set(why, RC_STATE,

@@ -115,8 +115,11 @@ reboots() {
 
 @test "cmdeleteconf leaves no daemon that uses the disks" {
 	on a cmhaltnode b
-	on a cmhaltnode -f 2>&1 | grep 'no member is left'
+	run -0 on a cmhaltnode -f
+	[[ $output == *'db will run nowhere'*'no member is left'* ]]
 	on a cmdeleteconf -f
 	run ! on a holdfast lock status
 	[[ $output == *lockd.sock* ]]
+	are_inactive() { [ "$(on b systemctl is-active clusterd lockd | xargs)" = 'inactive inactive' ]; }
+	eventually are_inactive
 }
