@@ -31,7 +31,6 @@
 #include "host/clock.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
-#include "lockd/locks/lock_term_wire.h"
 
 enum {
 	CONNECT_MS = 5000,
@@ -202,8 +201,7 @@ static void progress_take(struct run *run, const json_t *object)
 	if (run->phase == PHASE_WAIT && strcmp(word, "granted") == 0) {
 		told_granted(run, object);
 	} else if (run->phase == PHASE_WAIT && lock_run_given.wait_ms &&
-		   strcmp(word, "waiting") == 0 &&
-		   member_is(object, "command", LOCK_COMMAND_PACKAGE)) {
+		   strcmp(word, "waiting") == 0 && member_is(object, "command", "(package)")) {
 		/* It would run in the midst of the next move or takeover, on the package's data. */
 		lock_run_say(run->cli,
 			     "its package holds it; stop that first: holdfast package stop");

@@ -16,7 +16,6 @@
 #include "cli/status/survey.h"
 #include "host/json.h"
 #include "lockd/daemon/lockd_options.h"
-#include "lockd/locks/lock_term_wire.h"
 
 enum { ANSWER_MS = 3000, RECORD_MS = 1000, TEXT_BYTES = 512 };
 
@@ -211,7 +210,7 @@ static const char *package_next(const struct survey *survey, const json_t *lock,
 {
 	const char *name = member_text(lock, "name");
 
-	if (!member_is(lock, "command", LOCK_COMMAND_PACKAGE) &&
+	if (!member_is(lock, "command", "(package)") &&
 	    !member_is_true(member_named(survey->packages, "packages", name), "locked"))
 		return NULL;
 	snprintf(next, TEXT_BYTES, "holdfast package why %s", name);

@@ -66,7 +66,7 @@ int reaper_begin(mono_t expires)
 		reaper_clear();
 		_exit(status);
 	}
-	/* Whoever kills the reaper by its process group or by its name spares this one. */
+	/* Whoever kills the reaper by its process group spares this one. So does pkill, but pidof finds both. */
 	setpgid(0, 0);
 	prctl(PR_SET_NAME, "holdfast-fencer");
 	prctl(PR_SET_CHILD_SUBREAPER, 1);

@@ -23,7 +23,6 @@
 #include "host/json.h"
 #include "host/program.h"
 #include "lockd/client/lockd_client_io.h"
-#include "lockd/locks/lock_term_wire.h"
 
 enum { AGAIN_MS = 100, CONNECT_MS = 50, ORDER_MS = 1000, RELEASE_MS = 250 };
 
@@ -176,9 +175,6 @@ static void lockd_ask(const char *wish)
 {
 	const char *paths[CLUSTER_GUARDS_MAX];
 	const unsigned count = storage_devices(hold.keeper, paths);
-	/* Then the last reason stays, and is logged once. */
-	const int is_repeated = hold.asked && strcmp(hold.asked, wish) == 0 &&
-				hold.why.rc == RC_BUSY;
 	json_t *devices, *fields;
 	json_int_t id;
 
@@ -198,12 +194,11 @@ static void lockd_ask(const char *wish)
 	for (unsigned i = 0; i < count; i++)
 		json_array_append_new(devices, json_string(paths[i]));
 	fields = json_pack("{s:s, s:s, s:s, s:s, s:s, s:o*}", "name", hold.keeper->package->name,
-			   "wish", wish, "group", hold.keeper->group, "command",
-			   LOCK_COMMAND_PACKAGE, "by", "packaged", "devices", devices);
+			   "wish", wish, "group", hold.keeper->group, "command", "(package)", "by",
+			   "packaged", "devices", devices);
 	json_object_set_new(fields, "guards", json_integer(storage_guards(hold.keeper)));
-	if (!is_repeated)
-		err_set(&hold.why, RC_BUSY, NULL, "lock %s: lockd has been asked",
-			hold.keeper->package->name);
+	err_set(&hold.why, RC_BUSY, NULL, "lock %s: lockd has been asked",
+		hold.keeper->package->name);
 	if (rpc_client_post(hold.link, "keep", fields, &id, &hold.why) ||
 	    watch(rpc_client_fd(hold.link), EPOLL_CTL_ADD))
 		try_in(AGAIN_MS);

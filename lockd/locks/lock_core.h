@@ -98,10 +98,8 @@ enum {
 	LOCK_JOBS_MAX = 64,
 	LOCK_ACTIONS_MAX = 6 * LOCK_JOBS_MAX,
 	LOCK_STOP_GRACE_MS = 5000, /* for commands, when lockd stops */
-	LOCK_FORSAKEN_MS =
-		15000,	      /* see lock_is_forsaken(); far more than a restart of lockd takes */
-	LOCK_FORMERS_MAX = 4, /* different watchdogs of a node's replaced incarnations */
-	LOCK_BREAK_TRIES = 8, /* of a break whose outcome stays unknown */
+	LOCK_FORMERS_MAX = 4,	   /* different watchdogs of a node's replaced incarnations */
+	LOCK_BREAK_TRIES = 8,	   /* of a break whose outcome stays unknown */
 };
 
 /* ---- what is known of the nodes, as the heartbeat tells it ---- */

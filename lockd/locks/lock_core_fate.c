@@ -262,18 +262,6 @@ static mono_t overdue_at(const struct lock_core *core, const struct lock_term *t
 	return mono_add_ms(from, round_ms > timeout_ms ? round_ms : timeout_ms);
 }
 
-int lock_is_forsaken(const struct lock_core *core, const struct lock_peer *peers,
-		     const struct lock_term *said)
-{
-	const struct lock_peer *peer = &peers[said->node - 1];
-
-	return said->epoch && said->epoch <= core->view.epoch &&
-	       strcmp(said->command, LOCK_COMMAND_PACKAGE) == 0 &&
-	       lock_holder_state(core, said, peers) == LOCK_PEER_SUSPECT &&
-	       mono_reached(core->now, mono_add_ms(overdue_at(core, said, peer, peer->changed_at),
-						   LOCK_FORSAKEN_MS));
-}
-
 /* What proves that the holder is over. */
 static enum lock_proof proof_of(const struct lock_core *core, const struct lock_term *term,
 				const struct lock_peer *peers)

@@ -488,9 +488,6 @@ static void holder_judge(const struct lock_core *core, struct lock_job *job,
 	job->was_guarded = said->guard != 0;
 	job->is_unsettled = 1;
 	job->fate = verdict.fate;
-	if (job->is_package && verdict.fate == LOCK_FATE_ALIVE &&
-	    verdict.proof == LOCK_PROOF_RESERVATION && lock_is_forsaken(core, peers, said))
-		job->fate = LOCK_FATE_OVER;
 	job->at = verdict.at;
 	job->value.proof = verdict.proof;
 	job->value.owed = verdict.proof == LOCK_PROOF_RESERVATION && !job->is_break

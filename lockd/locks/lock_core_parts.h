@@ -50,10 +50,6 @@ void lock_former_keep(struct lock_core *core, uint16_t node, const struct lock_p
 /* Is it a term of this boot of this machine? */
 int lock_term_is_ours(const struct lock_core *core, const struct lock_term *term);
 
-/* Is it a package's term, whose member has long been silent on the lock disks, and so cannot release it? */
-int lock_is_forsaken(const struct lock_core *core, const struct lock_peer *peers,
-		     const struct lock_term *said);
-
 /* Would taking our data disks stop the writes of the holder of `said`, which is term `term`? */
 int lock_can_eject(const struct lock_core *core, const struct lock_guard_facts *guard,
 		   uint64_t term, const struct lock_term *said);

@@ -47,11 +47,6 @@
  * disks. So the disks of a, b and c are the lost holder's, unless an operator has broken the lock, taken the disks by hand or
  * changed their URLs.
  *
- * ---- A package whose member has lost the lock disks ----
- *
- * That member cannot release its term. The same package may follow it by an ejection, which needs no premise (5).
- * It ends nothing that runs (S8): the cluster's log starts a package only when its former copy has halted.
- *
  * ---- Packages that run without their lock ----
  *
  * A holder may end its term with one that says "detached". Its package then keeps the disks and rests on no lease, so

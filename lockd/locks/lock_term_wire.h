@@ -28,9 +28,6 @@ enum {
 			 LOCK_NAME_MAX + LOCK_BY_MAX + LOCK_COMMAND_MAX,
 };
 
-/* The `command` of a package's term. */
-#define LOCK_COMMAND_PACKAGE "(package)"
-
 enum lock_kind { LOCK_HELD = 1, LOCK_RELEASED, LOCK_BROKEN, LOCK_DETACHED, LOCK_KINDS };
 
 /* What proves that the holder before has ended (S5). */

@@ -8,7 +8,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include <stdio.h>
 #include <cmocka.h>
 
 #include "base/rc.h"
@@ -610,36 +609,6 @@ static struct lock_term *lost_with_other_disks(void)
 	return &said;
 }
 
-/* Each flaw but the first keeps the package waiting. */
-static void package_follows_its_member_that_is_long_silent(void **state)
-{
-	enum { NONE, EARLY, HEARD, OUR_OUTAGE, WE_COMMAND, IT_COMMAND, NO_KEY, LATER_VIEW, FLAWS };
-
-	(void)state;
-	for (int flaw = NONE; flaw < FLAWS; flaw++) {
-		const struct lock_peer seen[3] = {
-			[2] = { .incarnation = 1,
-				.state = flaw == HEARD ? LOCK_PEER_ALIVE : LOCK_PEER_SUSPECT }
-		};
-		struct lock_term said = *lost_with_other_disks();
-
-		core.view.members = 5;
-		core.view.lost = 0;
-		core.now = mono_add_ms(core.now, LOCK_FORSAKEN_MS - (flaw == EARLY));
-		core.lease_until = mono_add_ms(core.now, core.config.lease_ms);
-		core.steady_from.ns = flaw == OUR_OUTAGE;
-		job->is_package = flaw != WE_COMMAND;
-		job->wait_until = MONO_NEVER;
-		said.guard = guard.digest;
-		said.epoch = flaw == LATER_VIEW ? 3 : 1;
-		snprintf(said.command, sizeof said.command,
-			 flaw == IT_COMMAND ? "mkfs" : LOCK_COMMAND_PACKAGE);
-		lock_job_judge(&core, job, &out, seen, TERM + (flaw == NO_KEY), &said);
-		assert_int_equal(job->stage, flaw ? LOCK_STAGE_SEEK : LOCK_STAGE_CLAIM);
-		assert_true(flaw || (job->value.owed == 4 && job->is_unsettled));
-	}
-}
-
 static void other_disks_than_the_holders_exclude_nobody(void **state)
 {
 	const struct lock_term *said = lost_with_other_disks();
@@ -720,7 +689,6 @@ int main(void)
 		cmocka_unit_test(erased_holder_of_our_slot_keeps_its_lease),
 		cmocka_unit_test(command_of_a_broken_line_is_killed),
 		cmocka_unit_test(release_without_the_former_guard_is_unsettled),
-		cmocka_unit_test(package_follows_its_member_that_is_long_silent),
 		cmocka_unit_test(other_disks_than_the_holders_exclude_nobody),
 		cmocka_unit_test(same_urls_must_lead_to_the_same_disks),
 		cmocka_unit_test(break_makes_the_lock_forget_its_disks),
