@@ -243,7 +243,7 @@ static int ring_read(struct ring *ring, struct err *err)
 		return err_set(err, RC_CONFIG,
 			       "copy it from another node, or make one: holdfast key new",
 			       "%s: is missing, and a cluster needs a key", cluster_key_path());
-	ring_first(ring, &key);
+	ring_first(ring, key.bytes);
 	cluster_key_wipe(&key);
 	return 0;
 }

@@ -36,13 +36,12 @@ void ring_key_set(struct ring_key *key, uint32_t generation, const uint8_t bytes
 	key->id = bytes_get32(&in);
 }
 
-void ring_first(struct ring *ring, const struct cluster_key *key)
+void ring_first(struct ring *ring, const uint8_t cluster_key[RING_KEY_BYTES])
 {
 	uint8_t bytes[RING_KEY_BYTES];
 
-	assert(key->is_set);
 	*ring = (struct ring){ .count = 1 };
-	memcpy(ring->keys[0].bytes, key->bytes, RING_KEY_BYTES);
+	memcpy(ring->keys[0].bytes, cluster_key, RING_KEY_BYTES);
 	ring_derive(&ring->keys[0], "holdfast network", NULL, 0, bytes);
 	ring_key_set(&ring->keys[0], 0, bytes);
 	explicit_bzero(bytes, sizeof bytes);

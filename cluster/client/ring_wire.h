@@ -13,7 +13,8 @@
 #ifndef HOLDFAST_RING_WIRE_H
 #define HOLDFAST_RING_WIRE_H
 
-#include "diskhb/seal_wire.h"
+#include <stddef.h>
+#include <stdint.h>
 
 enum {
 	RING_KEYS_MAX = 2,
@@ -36,7 +37,7 @@ struct ring {
 void ring_key_set(struct ring_key *key, uint32_t generation, const uint8_t bytes[RING_KEY_BYTES]);
 
 /* The ring of a cluster that has never rotated. */
-void ring_first(struct ring *ring, const struct cluster_key *key);
+void ring_first(struct ring *ring, const uint8_t cluster_key[RING_KEY_BYTES]);
 
 /* NULL: the ring has no such key. */
 const struct ring_key *ring_find(const struct ring *ring, uint32_t id);

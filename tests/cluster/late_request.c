@@ -54,7 +54,7 @@ int main(void)
 
 	if (cluster_key_read(NULL, &key, &err))
 		return 1;
-	ring_first(&ring, &key);
+	ring_first(&ring, key.bytes);
 	snprintf(label, sizeof label, "%08" PRIx32, ring.keys[0].id);
 	ring_derive(&ring.keys[0], "remote commands", "a", 1, derived);
 	stream_connect(uv_default_loop(), &service, &target, NULL);

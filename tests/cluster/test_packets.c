@@ -149,7 +149,7 @@ static void every_bit_is_sealed(void **state)
 	size_t bytes;
 
 	(void)state;
-	ring_first(&ring, &(struct cluster_key){ .is_set = 1 });
+	ring_first(&ring, (uint8_t[RING_KEY_BYTES]){ 0 });
 	bytes = packet_seal(data, ring.keys, &place, &sent);
 	assert_int_equal(packet_open(data, bytes, &ring, &relayed, &got), PACKET_FORGED);
 	assert_int_equal(packet_open(data, bytes, &ring, &place, &got), PACKET_ACCEPTED);
