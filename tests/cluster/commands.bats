@@ -419,7 +419,8 @@ override_begin() {
 		echo $! >reaper
 		eventually strays
 		kill "-${how% *}" "$(<"${how#* }")"
-		wait $! || true
+		# S1: status 0 would prove the power off.
+		if wait $!; then false; fi
 		flock -w 30 stray true
 	done
 }
