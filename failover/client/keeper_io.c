@@ -38,7 +38,7 @@ static const struct field order_fields[] = {
 	FIELD(struct keeper_order, reset_service),
 	FIELD(struct keeper_order, was_promoted),
 	FIELD(struct keeper_order, lock_sum),
-	FIELD(struct keeper_order, is_stranded),
+	FIELD(struct keeper_order, is_diskless),
 	{ 0 },
 };
 

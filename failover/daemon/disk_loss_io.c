@@ -4,7 +4,7 @@
  *
  *  1. This node misses a disk for disk_timeout, and another node has it all that time. Then the copy lacks it, and the
  *     planner moves it if it can. So an array that is away for all nodes moves nothing, whoever gets it back first.
- *  2. A stop without the disk may hang. After disk_timeout more the copy is stranded: its keeper hurries through the
+ *  2. A stop without the disk may hang. After disk_timeout more the copy is diskless: its keeper hurries through the
  *     means that it has (keeper_core_halt.c).
  */
 #include "failover/daemon/packaged.h"
@@ -46,8 +46,8 @@ void disk_loss_fact(unsigned p, struct turn_fact *fact)
 
 	if (is_lost)
 		fact->lacks = FAILURE_DISK;
-	order.is_stranded = has_lasted(&local->halting_since,
+	order.is_diskless = has_lasted(&local->halting_since,
 				       is_lost && fact->state == COPY_HALTING, package->disk_ms);
-	if (fact->state && order.is_stranded != local->order.is_stranded)
+	if (fact->state && order.is_diskless != local->order.is_diskless)
 		machine_order(local, &order, &logged);
 }

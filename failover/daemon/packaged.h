@@ -149,7 +149,7 @@ int machine_adopt(struct local *local, struct err *err);
 
 /* ---- disk_loss_io.c ---- */
 
-/* After machine_fact(). It may set `lacks`, and tells the keeper whether it is stranded. */
+/* After machine_fact(). It may set `lacks`, and tells the keeper whether it is diskless. */
 void disk_loss_fact(unsigned p, struct turn_fact *fact);
 
 /* ---- hand_io.c ---- */

@@ -33,11 +33,11 @@ static mono_t hurried(const struct keeper_core *core, mono_t until)
 	return mono_min(until, mono_before(least, core->revoke_at) ? core->revoke_at : least);
 }
 
-/* A stranded package hangs on its disks, so what they can be taken from gets a second for each step. A script is left its time,
+/* A diskless package hangs on its disks, so what they can be taken from gets a second for each step. A script is left its time,
  * for one that is cut short keeps the package from starting elsewhere. */
-static void stranded_hurry(const struct keeper_core *core, unsigned item, mono_t *until)
+static void diskless_hurry(const struct keeper_core *core, unsigned item, mono_t *until)
 {
-	if (core->order.is_stranded && !core->run.is_blocked && is_revocable(core, item) &&
+	if (core->order.is_diskless && !core->run.is_blocked && is_revocable(core, item) &&
 	    !kind_is_script(keep_kind(core, item)))
 		*until = mono_min(*until, keep_after(core, 1000));
 }
@@ -170,7 +170,7 @@ static void lock_await(struct keeper_core *core)
 	keep_word(core->doing, "gives up its lock%s%s", *core->lock_why ? ": " : "",
 		  core->lock_why);
 	if (core->asked == ACT_RELEASE)
-		stranded_hurry(core, 0, &core->asked_until);
+		diskless_hurry(core, 0, &core->asked_until);
 	if (!keep_is_due(core, core->asked_until))
 		return;
 	keep_word(why, "its lock is not released in time: %s", core->lock_why);
@@ -228,7 +228,7 @@ void keep_halt_on(struct keeper_core *core)
 		if (it->is_touched && !it->call && it->rung != RUNG_STUCK)
 			keep_stop(core, i);
 		if (it->call) {
-			stranded_hurry(core, i, &it->until);
+			diskless_hurry(core, i, &it->until);
 			return;
 		}
 		is_left |= it->is_touched;

@@ -204,8 +204,7 @@ static int parts_note(const struct keeper *keeper, const struct resource *unit, 
 	    (json_object_size(parts) > NOTED_MAX ||
 	     keeper_record_put(package, parts_record(keeper, unit), json_copy(parts))))
 		keeper_say("unit %s: its %zu parts cannot be noted, so a stop may miss what one of "
-			   "them "
-			   "has triggered; name each timer",
+			   "them has triggered; name each timer",
 			   unit->name, json_object_size(parts));
 	json_decref(noted);
 	return 0;

@@ -142,7 +142,7 @@ static int heir_would_start(const struct lockd *lockd)
 
 static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 {
-	const struct lock_view *view = &lockd_locks_of(lockd)->core.view;
+	const struct lock_view *view;
 	struct cluster_file *next;
 	struct err err;
 	int rc;
@@ -150,6 +150,7 @@ static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 	(void)until;
 	if (!applied || lockd->is_stopping || lockd->is_dying || !cluster_file_has_changed(&seen))
 		return;
+	view = &lockd_locks_of(lockd)->core.view;
 	/* cmdeleteconf halts the node first. A member's clusterd puts the file back. */
 	if (!seen.st_ino && !view->must_stop && mono_before(now, view->until)) {
 		seen.st_size = -1; /* look again */

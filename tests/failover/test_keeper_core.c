@@ -371,22 +371,22 @@ static void the_ladder_of_a_stop(void **state)
 	assert_int_equal(core.run.failure, FAILURE_NONE);
 }
 
-static void a_stranded_package_hurries(void **state)
+static void a_diskless_package_hurries(void **state)
 {
 	(void)state;
 	running(DISK SCRIPT, 1);
-	order.is_stranded = 1;
+	order.is_diskless = 1;
 	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop2 [halting]");
 	THEN(after(5000), "");
 	THEN(DONE(2), "stop1");
 	THEN(after(1000), "cancel1");
 	/* The disk is back. */
-	order.is_stranded = 0;
+	order.is_diskless = 0;
 	tell(COPY_HALTED, PROVEN_ALL);
 	THEN(after(1000), "kill1");
 	THEN(after(5000), "");
 	running("takeover_proof all\n" DISK, 1);
-	order.is_stranded = 1;
+	order.is_diskless = 1;
 	tell(COPY_HALTED, PROVEN_ALL);
 	THEN(after(5000), "");
 }
@@ -920,7 +920,7 @@ int main(void)
 		cmocka_unit_test(restarts_count_in_a_window),
 		cmocka_unit_test(a_lost_lock_kills_at_once),
 		cmocka_unit_test(the_ladder_of_a_stop),
-		cmocka_unit_test(a_stranded_package_hurries),
+		cmocka_unit_test(a_diskless_package_hurries),
 		cmocka_unit_test(an_agent_that_has_never_worked_blocks_only_by_its_processes),
 		cmocka_unit_test(haste_is_no_failure),
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),

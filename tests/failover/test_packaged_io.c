@@ -388,7 +388,7 @@ static const char *disk_loss_after(uint32_t ms, enum copy_state state)
 	if (db->halting_since.ns)
 		db->halting_since = mono_add_ms(db->halting_since, -(int64_t)ms);
 	disk_loss_fact(0, &fact);
-	return db->order.is_stranded ? "stranded" : fact.lacks ? "lacks" : "";
+	return db->order.is_diskless ? "diskless" : fact.lacks ? "lacks" : "";
 }
 
 static void a_lost_disk_counts_while_another_node_has_it(void **state)
@@ -408,7 +408,7 @@ static void a_lost_disk_counts_while_another_node_has_it(void **state)
 	assert_string_equal(disk_loss_after(ms, COPY_RUNNING), "");
 	assert_string_equal(disk_loss_after(ms, COPY_RUNNING), "lacks");
 	assert_string_equal(disk_loss_after(ms, COPY_HALTING), "lacks");
-	assert_string_equal(disk_loss_after(ms, COPY_HALTING), "stranded");
+	assert_string_equal(disk_loss_after(ms, COPY_HALTING), "diskless");
 	json_object_clear(packaged.unreached);
 	assert_string_equal(disk_loss_after(0, COPY_HALTING), "");
 }
