@@ -269,12 +269,18 @@ void clusterd_call_keep(struct rpc_call **slot, struct rpc_call *call);
 /* Answer the call in *slot, if there is one, and empty the slot. It has failed if there is an err with an rc. */
 void clusterd_call_end(struct rpc_call **slot, json_t *fields, const struct err *err);
 
+/* Let another daemon answer a call, by its op of the same name. `fields` are taken. */
+void clusterd_call_pass(struct rpc_call *call, struct rpc_link *link, json_t *fields);
+
 /* Ask an op as root would at our own socket, so that "on" reaches other nodes. As rpc_link_ask(). */
 int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
 		 void *context, struct err *err);
 
 /* Its keys are the locks whose disks lockd has not reached for a while; "*": all. Borrowed; may be NULL. */
 json_t *clusterd_unreached(void);
+
+/* For each lock that lockd waits for: its holder's number, if that is silent on the lock disks. Borrowed; may be NULL. */
+json_t *clusterd_awaited(void);
 
 /* Was a package ever configured? */
 int clusterd_has_packages(const struct clusterd *daemon);

@@ -32,6 +32,7 @@
 	X(locks)	/* daemon/locks_io.c */ \
 	X(survey)	/* daemon/survey_io.c */ \
 	X(reservation)	/* daemon/reservation_io.c */ \
+	X(waiver)	/* daemon/waiver_io.c */ \
 	X(table)	/* daemon/table_io.c */ \
 	X(packages)	/* daemon/packages_io.c */ \
 	X(config)	/* daemon/config_io.c */ \

@@ -297,6 +297,11 @@ json_t *clusterd_unreached(void)
 	return unreached.lasting;
 }
 
+json_t *clusterd_awaited(void)
+{
+	return json_object_get(locks.answer, "awaited");
+}
+
 /* `holdfast lock run` asks while there is no lockd. */
 static void lease_run(struct clusterd *daemon, struct rpc_call *call)
 {

@@ -164,29 +164,14 @@ static void exclusions_settle(struct clusterd *daemon)
 
 /* ---- on the member that holds the lock ---- */
 
-static void exclude_answered(void *context, const json_t *answer, const struct err *err)
-{
-	clusterd_call_end(context,
-			  json_pack("{s:s, s:O*}", "state", member_text(answer, "state"),
-				    "holder_node", json_object_get(answer, "holder_node")),
-			  err);
-	free(context);
-}
-
 static void exclude_run(struct clusterd *daemon, struct rpc_call *call)
 {
 	const json_t *request = call->request;
 	json_t *fields = fields_make(daemon, member_text(request, "name"),
 				     cluster_conf_node(daemon->conf, member_text(request, "node")),
 				     (uint64_t)member_number(request, "epoch"));
-	struct rpc_call **kept = calloc(1, sizeof(struct rpc_call *));
-	struct err err;
 
-	if (!kept)
-		abort();
-	clusterd_call_keep(kept, call);
-	if (rpc_link_ask(&lockd, "exclude", fields, exclude_answered, kept, &err))
-		exclude_answered(kept, NULL, &err);
+	clusterd_call_pass(call, &lockd, fields);
 }
 
 /* ---- the part ---- */

@@ -65,6 +65,27 @@ void clusterd_alarm(struct clusterd *daemon, const char *what, const struct err 
 
 /* ---- requests ---- */
 
+static void passed(void *kept, const json_t *answer, const struct err *err)
+{
+	json_t *fields = json_deep_copy(answer);
+
+	json_object_del(fields, "id");
+	clusterd_call_end(kept, fields, err);
+	free(kept);
+}
+
+void clusterd_call_pass(struct rpc_call *call, struct rpc_link *link, json_t *fields)
+{
+	struct rpc_call **kept = calloc(1, sizeof(struct rpc_call *));
+	struct err err;
+
+	if (!kept)
+		abort();
+	clusterd_call_keep(kept, call);
+	if (rpc_link_ask(link, call->op, fields, passed, kept, &err))
+		passed(kept, NULL, &err);
+}
+
 int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
 		 void *context, struct err *err)
 {

@@ -75,6 +75,18 @@ int lock_core_job_rests(const struct lock_core *core, uint32_t id)
 		       (job->stage == LOCK_STAGE_CLAIM && !job->is_break));
 }
 
+uint16_t lock_core_silent_holder(const struct lock_core *core, const struct lock_peer *peers,
+				 uint32_t id)
+{
+	const struct lock_job *job = job_look(core, id);
+
+	if (!job || job->holder.kind != LOCK_HELD || job->fate != LOCK_FATE_ALIVE ||
+	    job->holder.node == core->config.node)
+		return 0;
+	return lock_holder_state(core, &job->holder, peers) == LOCK_PEER_ALIVE ? 0
+									       : job->holder.node;
+}
+
 /* ---- events ---- */
 
 /* Copy a text, shortened and cleaned so that lock_value_in() accepts it. */
@@ -473,6 +485,9 @@ static void event_take(struct lock_core *core, const struct lock_event *event, s
 		break;
 	case LOCK_EVENT_VIEW:
 		lock_view_take(core, event->view);
+		break;
+	case LOCK_EVENT_WAIVED:
+		lock_waiver_take(core, event->name, event->waiver);
 		break;
 	case LOCK_EVENT_STOP:
 		core->stopping = 1;

@@ -187,6 +187,7 @@ enum lock_event_kind {
 	LOCK_EVENT_VIEW,      /* view */
 	LOCK_EVENT_DETACH,    /* job: its package goes on without the lock, and keeps the disks */
 	LOCK_EVENT_REVOKE, /* job: what is left of its package does not end, and is to be ejected */
+	LOCK_EVENT_WAIVED, /* name, waiver */
 };
 
 struct lock_event {
@@ -200,7 +201,8 @@ struct lock_event {
 	uint32_t incarnation, first;	       /* JOINED */
 	const struct lock_peer
 		*former; /* JOINED: the last heartbeat in our slot before; NULL: none */
-	const struct lock_view *view; /* VIEW */
+	const struct lock_view *view;	  /* VIEW */
+	const struct lock_waiver *waiver; /* WAIVED */
 	uint32_t job;
 	/* ACQUIRE, BREAK */
 	const char *name, *by, *command;
@@ -351,6 +353,7 @@ struct lock_job {
 struct lock_term_sight {
 	uint64_t term;
 	mono_t at;
+	struct lock_waiver waiver; /* the last one since */
 };
 
 /* The watchdog that the replaced incarnations first..last of a node have published last, and their longest lease. */
@@ -417,6 +420,13 @@ struct lock_lease {
 };
 
 struct lock_lease lock_core_lease(const struct lock_core *core);
+
+/* The member whose lock this job waits for, if it is silent on the disks; else 0. */
+uint16_t lock_core_silent_holder(const struct lock_core *core, const struct lock_peer *peers,
+				 uint32_t job);
+
+/* May others take this node's terms of that lock for over? See lock_core_view.h. */
+int lock_core_may_waive(const struct lock_core *core, const char *name);
 
 /* Is there any job? */
 int lock_core_is_busy(const struct lock_core *core);

@@ -72,7 +72,7 @@ void lock_peers_see(struct lock_core *core, const struct lock_peer *peers)
 void lock_core_term_see(struct lock_core *core, uint32_t slot, uint64_t term, mono_t now)
 {
 	if (core->terms_seen[slot].term != term)
-		core->terms_seen[slot] = (struct lock_term_sight){ term, now };
+		core->terms_seen[slot] = (struct lock_term_sight){ .term = term, .at = now };
 }
 
 /* Since when have we looked for the heartbeats of that term's holder? */
@@ -404,8 +404,7 @@ struct lock_verdict lock_core_verdict(const struct lock_core *core, const struct
 					      .proof = LOCK_PROOF_OPERATOR };
 	/* Without clusterd only a heartbeat shows that a member lives. */
 	if (said->epoch && (core->config.is_clustered || !is_ahead(core, said, peers, from)))
-		return lock_view_verdict(core, peers, guard,
-					 lock_term_is_held_here(core, slot, term), term, said);
+		return lock_view_verdict(core, peers, guard, slot, term, said);
 	verdict.fate = fate;
 	if (lock_can_eject(core, guard, term, said) && (fate != LOCK_FATE_OURS || said->owed)) {
 		verdict.proof = LOCK_PROOF_RESERVATION;

@@ -80,6 +80,7 @@ enum lock_gate { LOCK_GATE_OPEN, LOCK_GATE_SOON, LOCK_GATE_SHUT };
 enum lock_gate lock_view_gate(const struct lock_core *core, const struct lock_job *job);
 
 void lock_view_take(struct lock_core *core, const struct lock_view *view);
+void lock_waiver_take(struct lock_core *core, const char *name, const struct lock_waiver *waiver);
 
 /* Is this node a member, and not lost? Is the epoch of the term one of that membership? */
 int lock_view_admits(const struct lock_core *core);
@@ -89,7 +90,7 @@ int lock_view_covers(const struct lock_core *core, const struct lock_term *term)
 struct lock_verdict lock_view_fate(const struct lock_core *core, const struct lock_peer *peers,
 				   const struct lock_term *said);
 struct lock_verdict lock_view_verdict(const struct lock_core *core, const struct lock_peer *peers,
-				      const struct lock_guard_facts *guard, int is_held_here,
+				      const struct lock_guard_facts *guard, uint32_t slot,
 				      uint64_t term, const struct lock_term *said);
 
 #endif

@@ -94,6 +94,48 @@ void lock_view_take(struct lock_core *core, const struct lock_view *view)
 			core->jobs[i].again = core->now;
 }
 
+/* ---- waivers ---- */
+
+int lock_core_may_waive(const struct lock_core *core, const char *name)
+{
+	for (size_t i = 0; i < LOCK_JOBS_MAX; i++) {
+		const struct lock_job *job = &core->jobs[i];
+		const int only_looks = job->stage == LOCK_STAGE_SEEK ||
+				       job->stage == LOCK_STAGE_READ;
+
+		if (job->stage == LOCK_STAGE_NONE || strcmp(job->value.name, name) != 0)
+			continue;
+		if (job->is_release ? job->is_detached
+				    : !only_looks || (job->in_doubt && !job->unwanted))
+			return 0;
+	}
+	return lock_view_admits(core) && mono_before(core->now, core->view.until) &&
+	       !core->dropping;
+}
+
+void lock_waiver_take(struct lock_core *core, const char *name, const struct lock_waiver *waiver)
+{
+	for (size_t i = 0; i < LOCK_JOBS_MAX; i++) {
+		const struct lock_job *job = &core->jobs[i];
+
+		if (job->stage == LOCK_STAGE_NONE || !job->holder.kind ||
+		    strcmp(job->holder.name, name) != 0)
+			continue;
+		core->terms_seen[job->slot].waiver = *waiver;
+		lock_slot_wake(core, job->slot);
+	}
+}
+
+static int is_waived(const struct lock_core *core, uint32_t slot, uint64_t term,
+		     const struct lock_term *said)
+{
+	const struct lock_term_sight *sight = &core->terms_seen[slot];
+
+	return sight->term == term && mono_before(sight->at, sight->waiver.asked_at) &&
+	       sight->waiver.node == said->node && sight->waiver.epoch >= said->epoch &&
+	       said->kind == LOCK_HELD;
+}
+
 /* ---- holders ---- */
 
 /* The lost nodes whose processes may still run. */
@@ -138,10 +180,12 @@ struct lock_verdict lock_view_fate(const struct lock_core *core, const struct lo
 }
 
 struct lock_verdict lock_view_verdict(const struct lock_core *core, const struct lock_peer *peers,
-				      const struct lock_guard_facts *guard, int is_held_here,
+				      const struct lock_guard_facts *guard, uint32_t slot,
 				      uint64_t term, const struct lock_term *said)
 {
-	const struct lock_verdict verdict = lock_view_fate(core, peers, said);
+	const struct lock_verdict verdict = is_waived(core, slot, term, said)
+						    ? verdict_of(LOCK_FATE_OVER, LOCK_PROOF_RELEASE)
+						    : lock_view_fate(core, peers, said);
 	const enum lock_fate fate = verdict.fate;
 
 	if (fate == LOCK_FATE_UNPROVABLE)
@@ -149,7 +193,7 @@ struct lock_verdict lock_view_verdict(const struct lock_core *core, const struct
 	if (lock_can_eject(core, guard, term, said) && (fate != LOCK_FATE_OURS || said->owed))
 		return verdict_of(fate == LOCK_FATE_PENDING ? LOCK_FATE_OVER : fate,
 				  LOCK_PROOF_RESERVATION);
-	if (!said->owed || is_held_here ||
+	if (!said->owed || lock_term_is_held_here(core, slot, term) ||
 	    (said->kind == LOCK_HELD && (fate == LOCK_FATE_ALIVE || fate == LOCK_FATE_PENDING)))
 		return verdict;
 	/* The term was to eject others, and a disk shows none of their keys. The target may have lost them. */

@@ -47,6 +47,14 @@
  * disks. So the disks of a, b and c are the lost holder's, unless an operator has broken the lock, taken the disks by hand or
  * changed their URLs.
  *
+ * ---- A member that has lost the lock disks ----
+ *
+ * It cannot release its term, so a waiter asks it over the network. It waives a lock if it has its lease, and nothing runs,
+ * is claimed or is being detached under that name. Its term is then over, if we saw that term before we asked:
+ *  1. The term was decided before the answer. Any later job of that node claims a later term.
+ *  2. The answer is of a view no older than the term. So a former membership has ended by it, as above.
+ * The next holder ejects and drains, as after a release that is unsettled.
+ *
  * ---- Packages that run without their lock ----
  *
  * A holder may end its term with one that says "detached". Its package then keeps the disks and rests on no lease, so
@@ -74,6 +82,13 @@ struct lock_view {
 	int must_stop;
 	int is_closed; /* this node keeps its locks, and takes no new one */
 	int is_attached;
+};
+
+/* A member's word that it does not use a lock. */
+struct lock_waiver {
+	uint16_t node;	 /* 0: none */
+	uint64_t epoch;	 /* of its view */
+	mono_t asked_at; /* by our clock */
 };
 
 #endif

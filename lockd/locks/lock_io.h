@@ -190,6 +190,13 @@ void lock_ask_run(struct rpc_call *call);
 
 void lock_keep_run(struct rpc_call *call);
 
+/* ---- lock_waive_io.c ---- */
+
+void lock_waive_run(struct rpc_call *call);
+void lock_waived_run(struct rpc_call *call);
+/* "awaited" of the op `view`; a new reference. */
+json_t *lock_awaited_json(const struct lockd_locks *locks);
+
 /* ---- lock_io.c ---- */
 
 struct lock_ask *lock_ask_make(struct lockd_locks *locks, const char *name);

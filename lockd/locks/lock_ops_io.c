@@ -348,5 +348,7 @@ const struct lockd_op lock_ops[] = {
 	{ .name = "eject", .run = eject_run, .needs_active = 1 },
 	{ .name = "exclude", .run = eject_run, .needs_active = 1 },
 	{ .name = "view", .run = lock_view_run },
+	{ .name = "waive", .run = lock_waive_run },
+	{ .name = "waived", .run = lock_waived_run },
 	{ .name = NULL },
 };

@@ -86,10 +86,10 @@ static json_t *report_make(const struct lockd_locks *locks)
 		seen |= (uint64_t)is_seen(locks, &locks->peers[i]) << i;
 		found |= (uint64_t)is_found(&locks->peers[i]) << i;
 	}
-	return json_pack("{s:b, s:b, s:b, s:o, s:I, s:I, s:o}", "wanted", is_wanted(locks),
+	return json_pack("{s:b, s:b, s:b, s:o, s:I, s:I, s:o, s:o}", "wanted", is_wanted(locks),
 			 "resting", is_resting(locks), "ejected", lock_guards_ejected(locks),
 			 "held", held, "seen", (json_int_t)seen, "found", (json_int_t)found,
-			 "unreached", unreached_make(locks));
+			 "unreached", unreached_make(locks), "awaited", lock_awaited_json(locks));
 }
 
 void lock_view_report(struct lockd_locks *locks)

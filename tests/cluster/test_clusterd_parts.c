@@ -258,6 +258,12 @@ void clusterd_call_end(struct rpc_call **slot, json_t *fields, const struct err 
 	world.applied = err ? *err : (struct err){ 0 };
 }
 
+void clusterd_call_pass(struct rpc_call *call, struct rpc_link *link, json_t *fields)
+{
+	(void)call, (void)link, (void)fields;
+	fail();
+}
+
 int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
 		 void *context, struct err *err)
 {

@@ -429,14 +429,34 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	nothing_is_lost b
 }
 
-@test "a node that loses all storage stops its package, and its halt frees the lock" {
+@test "a node that loses all storage stops its package, and waives the lock" {
 	cluster 2 --packages --shared db --lock tgtd --watchdog 60
 	on a holdfast package add db --set disk_timeout=2 -- sleep 1000
 	nodes away lock a
 	nodes away data a
 	logged a 'package db has stopped on a'
-	on a cmhaltnode -f
 	logged b 'package db runs on b'
+	members a b
+}
+
+@test "S8: a node without the lock disk waives only what has ended, and is not ejected" {
+	cluster 2 --packages --shared db --lock tgtd --watchdog 60
+	db_add
+	runs_on a
+	nodes away lock a
+	await a '.unreached["*"]'
+	nodes ask a waive '"names":["db","other",1]' | jq -e '.names == ["other"]'
+	nodes restart a lockd
+	eventually is_done a waive
+	nodes ask a waive '"names":["db"]' | jq -e '.names == []'
+	on a cmhaltpkg db
+	on b cmrunpkg -n b db
+	runs_on b
+	nodes back lock a
+	eventually on a holdfast package move db a
+	runs_on a
+	nothing_is_lost a
+	run ! grep 'was ejected' "$NODES/log"
 }
 
 @test "S11: a disk that cannot reserve is not taken from what does not stop" {

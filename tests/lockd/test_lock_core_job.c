@@ -609,6 +609,53 @@ static struct lock_term *lost_with_other_disks(void)
 	return &said;
 }
 
+/* Each flaw but the first keeps the job waiting. */
+static void waiver_ends_only_the_term_that_was_asked_about(void **state)
+{
+	enum { NONE, EARLY, OTHER_NODE, OTHER_LOCK, OLD_VIEW, NEXT_TERM, FLAWS };
+
+	(void)state;
+	for (int flaw = NONE; flaw < FLAWS; flaw++) {
+		struct lock_term *said = lost_with_other_disks();
+		const struct lock_waiver waiver = { .node = flaw == OTHER_NODE ? 2 : 3,
+						    .epoch = flaw != OLD_VIEW,
+						    .asked_at = { flaw != EARLY } };
+
+		said->guard = guard.digest;
+		core.view.members = 7;
+		core.view.lost = 0;
+		job->wait_until = MONO_NEVER;
+		lock_job_judge(&core, job, &out, peers, TERM, said);
+		assert_int_equal(lock_core_silent_holder(&core, peers, job->id), 3);
+		lock_waiver_take(&core, flaw == OTHER_LOCK ? "web" : "db", &waiver);
+		lock_job_judge(&core, job, &out, peers, TERM + (flaw == NEXT_TERM), said);
+		assert_int_equal(job->stage, flaw ? LOCK_STAGE_SEEK : LOCK_STAGE_CLAIM);
+		assert_true(job->is_unsettled);
+	}
+}
+
+static void nothing_is_waived_that_runs_or_may_start(void **state)
+{
+	enum { NONE, IN_DOUBT, DETACHING, NO_LEASE, LOST, DYING, FLAWS };
+
+	(void)state;
+	lost_with_other_disks();
+	for (job->stage = LOCK_STAGE_CLAIM; job->stage <= LOCK_STAGE_UNGUARD; job->stage++) {
+		assert_false(lock_core_may_waive(&core, "db"));
+		assert_true(lock_core_may_waive(&core, "web"));
+	}
+	for (int flaw = NONE; flaw < FLAWS; flaw++) {
+		lost_with_other_disks();
+		job->in_doubt = flaw == IN_DOUBT;
+		job->is_release = !job->in_doubt;
+		job->is_detached = flaw == DETACHING;
+		core.view.until.ns = flaw != NO_LEASE;
+		core.view.lost = flaw == LOST;
+		core.dropping = flaw == DYING;
+		assert_int_equal(lock_core_may_waive(&core, "db"), !flaw);
+	}
+}
+
 static void other_disks_than_the_holders_exclude_nobody(void **state)
 {
 	const struct lock_term *said = lost_with_other_disks();
@@ -689,6 +736,8 @@ int main(void)
 		cmocka_unit_test(erased_holder_of_our_slot_keeps_its_lease),
 		cmocka_unit_test(command_of_a_broken_line_is_killed),
 		cmocka_unit_test(release_without_the_former_guard_is_unsettled),
+		cmocka_unit_test(waiver_ends_only_the_term_that_was_asked_about),
+		cmocka_unit_test(nothing_is_waived_that_runs_or_may_start),
 		cmocka_unit_test(other_disks_than_the_holders_exclude_nobody),
 		cmocka_unit_test(same_urls_must_lead_to_the_same_disks),
 		cmocka_unit_test(break_makes_the_lock_forget_its_disks),
