@@ -261,8 +261,7 @@ static void read_take(struct lock_core *core, const struct lock_event *event, st
 	/* A damaged slot may never take the release. Its client does not wait for that, nor does a stop: the
 	 * goodbye frees all. */
 	if (job->is_release && event->rc == RC_PROTOCOL)
-		lock_job_done(job, out,
-			      job->why == LOCK_WHY_NONE ? LOCK_DONE_RELEASED : LOCK_DONE_LOST, 0);
+		lock_job_unwritten(job, out);
 	if (job->unwanted && (core->stopping || (!job->in_doubt && !job->is_release))) {
 		lock_job_free(core, job);
 	} else if (job->is_break && ++job->tries >= LOCK_BREAK_TRIES) {
@@ -282,7 +281,7 @@ static void claim_take(struct lock_core *core, const struct lock_event *event, s
 	switch (event->outcome) {
 	case PAXOS_GRANTED:
 		if (job->is_release)
-			lock_job_lost(core, job, out);
+			lock_job_released(core, job, out);
 		else
 			lock_job_granted(core, job, out);
 		return;

@@ -288,6 +288,11 @@ static void job_claim(struct lock_core *core, struct lock_job *job, struct lock_
 	job_submit(core, job, out);
 }
 
+static void release_done(struct lock_job *job, struct lock_out *out)
+{
+	lock_job_done(job, out, job->why == LOCK_WHY_NONE ? LOCK_DONE_RELEASED : LOCK_DONE_LOST, 0);
+}
+
 /* Release the lock; its command has ended. Without a lease we must not write. Then the client gets its answer
  * now, and the release waits for the next lease. */
 void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_out *out)
@@ -303,10 +308,8 @@ void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_
 		job_submit(core, job, out);
 		return;
 	}
-	/* Only the term on the disks protects a detached package. */
 	if (!job->is_detached)
-		lock_job_done(job, out,
-			      job->why == LOCK_WHY_NONE ? LOCK_DONE_RELEASED : LOCK_DONE_LOST, 0);
+		release_done(job, out);
 	lock_job_seek(core, job, core->config.poll_ms);
 }
 
@@ -319,10 +322,28 @@ struct lock_action *lock_job_kill(struct lock_job *job, struct lock_out *out, en
 	return lock_action_add(out, LOCK_ACTION_KILL, job);
 }
 
+/* Only the term on the disks protects a detached package. So its keeper is told to try again. */
+void lock_job_unwritten(struct lock_job *job, struct lock_out *out)
+{
+	if (job->is_detached) {
+		job->why = LOCK_WHY_LEASE;
+		lock_job_done(job, out, LOCK_DONE_DROPPED, 0);
+	} else {
+		release_done(job, out);
+	}
+}
+
+void lock_job_released(struct lock_core *core, struct lock_job *job, struct lock_out *out)
+{
+	release_done(job, out);
+	lock_job_free(core, job);
+}
+
 /* A later term exists, or this node is ending. So the job ends without another write. */
 void lock_job_lost(struct lock_core *core, struct lock_job *job, struct lock_out *out)
 {
-	job_end(core, job, out, job->why == LOCK_WHY_NONE ? LOCK_DONE_RELEASED : LOCK_DONE_LOST);
+	lock_job_unwritten(job, out);
+	lock_job_free(core, job);
 }
 
 /* ---- between the decision and the command ---- */

@@ -28,6 +28,8 @@ int lock_term_is_held_here(const struct lock_core *core, uint32_t slot, uint64_t
 mono_t lock_leftovers_over_at(const struct lock_core *core, const struct lock_term *said);
 void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_out *out);
 struct lock_action *lock_job_kill(struct lock_job *job, struct lock_out *out, enum lock_why why);
+void lock_job_released(struct lock_core *core, struct lock_job *job, struct lock_out *out);
+void lock_job_unwritten(struct lock_job *job, struct lock_out *out);
 void lock_job_lost(struct lock_core *core, struct lock_job *job, struct lock_out *out);
 void lock_job_unguard(struct lock_core *core, struct lock_job *job, struct lock_out *out);
 void lock_job_unguarded(struct lock_core *core, struct lock_job *job, struct lock_out *out);

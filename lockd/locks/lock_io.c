@@ -314,6 +314,8 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 		ask->is_over = 1;
 		lock_say_done(ask, action);
 		/* Its client may ask again with the same control group, while this job still releases. */
+		if (action->result == LOCK_DONE_DROPPED)
+			ask->is_held = 0;
 		if (!ask->is_held) {
 			lock_run_free(ask->run);
 			ask->run = NULL;

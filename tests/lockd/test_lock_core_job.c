@@ -609,6 +609,25 @@ static struct lock_term *lost_with_other_disks(void)
 	return &said;
 }
 
+static void detach_succeeds_only_when_it_is_written(void **state)
+{
+	(void)state;
+	for (int is_written = 0; is_written <= 1; is_written++) {
+		begin(is_written ? LOCK_STAGE_RELEASING : LOCK_STAGE_SEEK);
+		job->is_release = job->is_detached = 1;
+		lock_core_step(&core,
+			       &(struct lock_event){ .kind = is_written ? LOCK_EVENT_CLAIMED
+									: LOCK_EVENT_STOP,
+						     .outcome = PAXOS_GRANTED,
+						     .peers = peers,
+						     .guards = &guard },
+			       &out);
+		assert_int_equal(out.actions[0].result,
+				 is_written ? LOCK_DONE_RELEASED : LOCK_DONE_DROPPED);
+		assert_int_equal(out.actions[0].why, is_written ? LOCK_WHY_NONE : LOCK_WHY_LEASE);
+	}
+}
+
 /* Each flaw but the first keeps the job waiting. */
 static void waiver_ends_only_the_term_that_was_asked_about(void **state)
 {
@@ -736,6 +755,7 @@ int main(void)
 		cmocka_unit_test(erased_holder_of_our_slot_keeps_its_lease),
 		cmocka_unit_test(command_of_a_broken_line_is_killed),
 		cmocka_unit_test(release_without_the_former_guard_is_unsettled),
+		cmocka_unit_test(detach_succeeds_only_when_it_is_written),
 		cmocka_unit_test(waiver_ends_only_the_term_that_was_asked_about),
 		cmocka_unit_test(nothing_is_waived_that_runs_or_may_start),
 		cmocka_unit_test(other_disks_than_the_holders_exclude_nobody),
