@@ -94,6 +94,7 @@ struct choice {
 	const char *group, *volume; /* NULL: any volume */
 	/* Of the group, as LVM prints it; then its name does not count. "": not known. */
 	char uuid[UUID_BYTES];
+	int is_strict; /* S1: a mapping that cannot be read is none of them. Otherwise it may be one. */
 };
 
 /* A mapping's UUID is "LVM-", and those of group and volume without hyphens. A multipath device may have a volume's name. */
@@ -122,15 +123,14 @@ static int choice_read(const struct keeper *keeper, const struct resource *resou
 	return is_marked;
 }
 
-/* Is `test` true of any active volume? It is asked of all; NULL is true. The kernel is asked, for LVM would read every disk.
- * S1: a mapping that cannot be read may be such a volume. */
+/* Is `test` true of any active volume? It is asked of all; NULL is true. The kernel is asked, for LVM would read every disk. */
 static int volumes_any(const struct choice *choice,
 		       int (*test)(const struct volume *it, const void *context),
 		       const void *context)
 {
 	glob_t found = { 0 };
 	const int error = glob("/sys/block/dm-*", GLOB_ERR, NULL, &found);
-	int is_true = error && error != GLOB_NOMATCH && errno != ENOENT;
+	int is_unknown = error && error != GLOB_NOMATCH && errno != ENOENT, is_true = 0;
 
 	for (size_t i = 0; i < found.gl_pathc; i++) {
 		const char *folder = found.gl_pathv[i];
@@ -140,19 +140,19 @@ static int volumes_any(const struct choice *choice,
 				    mapping_read(folder, "dm/uuid", uuid) &&
 				    mapping_read(folder, "dev", it.number);
 
-		is_true |= !is_read;
+		is_unknown |= !is_read;
 		if (!is_read || !is_chosen(choice, name, uuid))
 			continue;
 		snprintf(it.node, sizeof it.node, "/dev%s", strrchr(folder, '/'));
 		is_true |= !test || test(&it, context);
 	}
 	globfree(&found);
-	return is_true;
+	return is_true || (is_unknown && !choice->is_strict);
 }
 
 int volumes_are_active(const char *group, const char *volume)
 {
-	return volumes_any(&(struct choice){ group, volume, "" }, NULL, NULL);
+	return volumes_any(&(struct choice){ .group = group, .volume = volume }, NULL, NULL);
 }
 
 static int is_active(const struct choice *choice)
@@ -348,6 +348,7 @@ static int check(const struct keeper *keeper, const struct resource *resource, s
 	struct choice choice;
 
 	choice_read(keeper, resource, &choice);
+	choice.is_strict = 1;
 	return is_active(&choice)
 		       ? 0
 		       : err_set(err, RC_STATE, "see lvs", "volume group %s: has no active volume",
