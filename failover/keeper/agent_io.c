@@ -297,24 +297,17 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 				  package_agent_setting(resource, "Filesystem", "options"), err);
 }
 
-static int names_value(const struct resource *agent, const char *value)
-{
-	for (unsigned i = 0; i < agent->settings_count; i++)
-		if (strcmp(agent->settings[i].value ?: "", value) == 0)
-			return 1;
-	return 0;
-}
-
 /* Could what starts before it bring what validate-all has missed? An address brings no file and no program, but Route
  * misses its source in the same way. */
 static int may_be_cured(const struct keeper *keeper, const struct resource *resource, int status)
 {
+	const char *source = package_agent_setting(resource, "Route", "source") ?: "";
 	const int wants_file = status == OCF_NOT_INSTALLED || status == OCF_NOT_CONFIGURED;
 
 	if (status == OCF_NOT_CONFIGURED && !names_missing_file(resource))
 		return 0;
 	for (const struct resource *it = keeper->package->resources; it < resource; it++)
-		if (it->kind != RESOURCE_ADDRESS || !wants_file || names_value(resource, it->name))
+		if (it->kind != RESOURCE_ADDRESS || !wants_file || strcmp(source, it->name) == 0)
 			return 1;
 	return keeper->package->dependencies_count > 0;
 }
