@@ -395,7 +395,8 @@ static int adopt(struct change *change)
 	    change->world.packages[change->p]->copies)
 		return err_set(&change->err, RC_STATE, "stop it here, now",
 			       "package %s: runs on %s too", name_of(change), first_of(others));
-	if (leftovers_refuse(change, others) || apply_adoption_check(change))
+	if (leftovers_refuse(change, others) || apply_adoption_check(change) ||
+	    machine_lock_check(change->world.packages[change->p], &change->err))
 		return change->err.rc;
 	if (change->world.nodes[packaged.self].state == NODE_LOST)
 		return err_set(&change->err, RC_BUSY, "try again",

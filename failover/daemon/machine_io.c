@@ -193,14 +193,25 @@ int machine_order(struct local *local, const struct keeper_order *order, struct 
 	return 0;
 }
 
+int machine_lock_check(const struct package *package, struct err *err)
+{
+	if ((!json_object_get(packaged.unreached, "*") &&
+	     !json_object_get(packaged.unreached, package->name)) ||
+	    !package_has_lock(package, packaged.world.conf))
+		return 0;
+	return err_set(err, RC_STATE, "mend that first; see holdfast status",
+		       "package %s: %s lacks lockd, the lock disk or a guarded disk", package->name,
+		       node_name(packaged.self));
+}
+
 /* S8: what has started runs on without the lock disk. */
 static int lacks_disk(const struct package *package, const struct local *local)
 {
+	struct err ignored;
+
 	return (!local->has_keeper || local->report.state == COPY_HALTED ||
 		local->report.state == COPY_STARTING || local->order.wanted == COPY_HALTED) &&
-	       (json_object_get(packaged.unreached, "*") ||
-		json_object_get(packaged.unreached, package->name)) &&
-	       package_has_lock(package, packaged.world.conf);
+	       machine_lock_check(package, &ignored);
 }
 
 void machine_fact(unsigned p, struct turn_fact *fact)
@@ -478,6 +489,10 @@ static int detaching_check(struct err *err)
 		if (rests_on_lease(local) && !copy_is_steady(state_of(local)) &&
 		    state_of(local) != COPY_DETACHED)
 			return unsteady_refuse(local, err);
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		if (rests_on_lease(machine_local(packaged.world.packages[p]->name)) &&
+		    machine_lock_check(packaged.world.packages[p], err))
+			return err->rc;
 	return 0;
 }
 

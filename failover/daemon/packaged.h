@@ -138,6 +138,9 @@ void machine_here_run(struct rpc_call *call);
 json_t *machine_names(void); /* of the packages that are not halted here */
 int machine_has_halted(const char *name);
 int machine_gives_up(void);
+
+/* RC_STATE if this node has for a while been unable to take or to write the lock of that package. */
+int machine_lock_check(const struct package *package, struct err *err);
 int machine_is_unsure(void); /* an order or a report cannot be read just now */
 int machine_is_ending(void); /* its packages, for the lease is over */
 

@@ -323,9 +323,12 @@ static void tool_ended(int is_done)
 			group_give_up();
 		else
 			end_as(HOLD_LOST);
-	} else if (hold.wish == WISH_HOLD && is_done) {
-		mark_set(hold.keeper->order.is_by_hand ? MARK_BY_HAND : MARK_HANDED);
+	} else if (hold.wish == WISH_HOLD && is_done && hold.keeper->order.is_by_hand) {
+		mark_set(MARK_BY_HAND);
 		hold.state = HOLD_HELD;
+	} else if (hold.wish == WISH_HOLD && is_done) {
+		/* S5: no exclusion ejects a key that was set by hand. So the package is unleased until the grant. */
+		mark_set(MARK_HANDED);
 	} else if (hold.wish == WISH_HOLD) {
 		end_as(HOLD_LOST);
 	}

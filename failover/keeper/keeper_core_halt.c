@@ -214,10 +214,9 @@ void keep_halt_on(struct keeper_core *core)
 	}
 	if (!core->run.is_rough)
 		halt_time_look(core);
-	/* A lock that was just detached must be taken up again, to be released. */
+	/* A lock that was just detached must be taken up again, to be released. No stop waits for that (S8). */
 	if (core->asked == ACT_DETACH) {
-		if (core->lock != LOCK_PENDING)
-			keep_act(core, ACT_LOCK, 0);
+		keep_act(core, ACT_LOCK, 0);
 		return;
 	}
 	if (!keep_is_due(core, core->again_at))

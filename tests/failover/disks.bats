@@ -299,6 +299,37 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	nodes is a '.ejected == false'
 }
 
+@test "S8: a detach that waits for the lock disk holds up no halt" {
+	cluster 2 --packages --shared db --lock tgtd --watchdog none
+	db_add
+	runs_on a
+	nodes away lock a
+	run ! on a holdfast package detach -t 8
+	detach_is_refused() { [[ $(nodes ask a package-detach '"preview":true') == *'a lacks lockd, the lock disk'* ]]; }
+	eventually detach_is_refused
+	on a cmhaltnode -f
+	runs_on b
+	nothing_is_lost b
+}
+
+@test "S5: a package that is given back stays detached until it has its lock" {
+	cluster 2 --packages --shared db --watchdog none
+	db_add
+	runs_on a
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	on a cmruncl
+	eventually on a holdfast lock run --wait 0 other -- true
+	nodes kill a lockd
+	run ! on a holdfast package give-back -t 6 db
+	db_says b '.nodes[0].state == "detached"'
+	nodes start a lockd
+	is_back() { holds_lock a || on a holdfast package give-back db; }
+	eventually is_back
+	runs_on a
+	story_is 'a starts,a starts'
+}
+
 @test "a start by hand ejects a detached package for good, and is given back without a failed write" {
 	cluster 2 --packages --shared db --watchdog none
 	db_add
