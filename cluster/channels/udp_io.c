@@ -5,9 +5,11 @@
  * A socket is bound to its address and its device, so that no route can make two channels share a cable.
  * Without NETWORK_INTERFACE it takes packets from any device. Then a second socket is bound to the device through which
  * the peers are heard. The kernel prefers that one, so a flood through another device cannot fill its queue.
+ * With IPv6 any router advertisement can add a route. So there the second socket is on the address's own device, and sends.
  * Each tick opens what could not be opened, and follows a device that was made anew.
  */
 #include <errno.h>
+#include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/ip.h>
 #include <stdlib.h>
@@ -28,7 +30,8 @@ struct receiver {
 };
 
 struct subnet {
-	struct receiver first, second; /* only the first one sends */
+	struct receiver first, second;
+	char home[IFNAMSIZ]; /* the device through which the second one sends; "": it does not */
 	int is_bound, has_second;
 	union ip_address nodes[CLUSTER_NODES_MAX + 1];
 };
@@ -62,6 +65,10 @@ int udp_send(unsigned channel, const union ip_address *to, const uint8_t *data, 
 {
 	const struct subnet *subnet = &subnets[channel];
 
+	/* That fails at once if the device has no route to the peer. */
+	if (subnet->home[0] && subnet->has_second &&
+	    sendto(subnet->second.fd, data, bytes, 0, &to->any, sizeof *to) >= 0)
+		return 1;
 	return subnet->is_bound &&
 	       sendto(subnet->first.fd, data, bytes, 0, &to->any, sizeof *to) >= 0;
 }
@@ -164,6 +171,30 @@ static void second_bind(struct clusterd *daemon, unsigned channel, int device)
 	option_set(it->second.fd, SOL_SOCKET, SO_REUSEPORT, 0);
 }
 
+/* Only once, for it may wait for a driver. A loopback or dummy device carries nothing. */
+static void home_find(struct subnet *subnet, const union ip_address *address)
+{
+	struct ifaddrs *all = NULL;
+
+	getifaddrs(&all);
+	for (const struct ifaddrs *it = all; it; it = it->ifa_next)
+		if (it->ifa_addr && ip_address_same(address, (const void *)it->ifa_addr) &&
+		    (!(it->ifa_flags & (IFF_LOOPBACK | IFF_NOARP)) ||
+		     it->ifa_flags & IFF_POINTOPOINT))
+			snprintf(subnet->home, sizeof subnet->home, "%s", it->ifa_name);
+	freeifaddrs(all);
+}
+
+static void home_follow(struct clusterd *daemon, unsigned channel)
+{
+	const struct subnet *subnet = &subnets[channel];
+
+	if (subnet->has_second)
+		socket_follow(subnet->second.fd, subnet->home);
+	else
+		second_bind(daemon, channel, (int)if_nametoindex(subnet->home));
+}
+
 static int subnet_bind(struct clusterd *daemon, unsigned channel, struct err *err)
 {
 	const struct cluster_address *own = &daemon->conf->nodes[daemon->self].heartbeats[channel];
@@ -185,9 +216,13 @@ static int subnet_bind(struct clusterd *daemon, unsigned channel, struct err *er
 	if (!subnet->is_bound && !own->interface) {
 		const int is_v4 = address->any.sa_family == AF_INET;
 
+		if (!is_v4)
+			home_find(subnet, address);
 		option_set(subnet->first.fd, is_v4 ? IPPROTO_IP : IPPROTO_IPV6,
-			   is_v4 ? IP_PKTINFO : IPV6_RECVPKTINFO, 1);
+			   is_v4 ? IP_PKTINFO : IPV6_RECVPKTINFO, !subnet->home[0]);
 	}
+	if (subnet->home[0])
+		home_follow(daemon, channel);
 	subnet->is_bound = 1;
 	return 0;
 }

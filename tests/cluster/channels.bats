@@ -103,6 +103,15 @@ queues_are() { [ "$(queues "$1")" = "$2" ]; }
 	nodes signal CONT a clusterd
 }
 
+@test "without NETWORK_INTERFACE no route on another link leads packets of IPv6 away" {
+	member=20s two --ipv6
+	nodes stop a clusterd
+	sed -i /NETWORK_INTERFACE/d "$NODES/a/state/cluster.conf"
+	on a ip route add fd13:2::/112 dev eth1
+	nodes start a clusterd
+	hears lan2 up
+}
+
 @test "a quiet cluster sends what the formula says" {
 	cluster 3 --lock none --watchdog 10 --set "MEMBER_TIMEOUT 3s"
 	eventually follows_formula "$(sed -n 's/^    bytes a second.* \([0-9]*\) \/ H$/\1/p' "$BATS_TEST_DIRNAME/../../docs/channels.md")"
