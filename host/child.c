@@ -46,6 +46,7 @@ struct child {
 	void (*ended)(void *arg, pid_t group);
 	void *arg;
 	int has_timer, timed_out;
+	int tie; /* our end; -1: none */
 	unsigned open_handles;
 	struct child_result result;
 };
@@ -246,6 +247,8 @@ static void child_exited(uv_process_t *process, int64_t exit_status, int term_si
 		child->ended(child->arg, process->pid);
 	/* The leader is reaped, yet its number cannot be given away while its group has members. */
 	kill(-process->pid, SIGKILL);
+	if (child->tie >= 0)
+		close(child->tie);
 	capture_drain(&child->out);
 	capture_drain(&child->err);
 	child_input_close(child);
@@ -270,7 +273,7 @@ static void child_exited(uv_process_t *process, int64_t exit_status, int term_si
 /* ---- starting ---- */
 
 struct pipes {
-	int in[2], out[2], err[2];
+	int in[2], out[2], err[2], tie[2];
 };
 
 static void pipes_close(struct pipes *pipes)
@@ -282,11 +285,11 @@ static void pipes_close(struct pipes *pipes)
 			close(fds[i]);
 }
 
-static int pipes_open(struct pipes *pipes)
+static int pipes_open(struct pipes *pipes, int is_tied)
 {
-	*pipes = (struct pipes){ { -1, -1 }, { -1, -1 }, { -1, -1 } };
+	*pipes = (struct pipes){ { -1, -1 }, { -1, -1 }, { -1, -1 }, { -1, -1 } };
 	if (pipe2(pipes->in, O_CLOEXEC) == 0 && pipe2(pipes->out, O_CLOEXEC) == 0 &&
-	    pipe2(pipes->err, O_CLOEXEC) == 0)
+	    pipe2(pipes->err, O_CLOEXEC) == 0 && (!is_tied || pipe2(pipes->tie, O_CLOEXEC) == 0))
 		return 0;
 	return -errno;
 }
@@ -307,10 +310,11 @@ static void child_pipe(struct child *child, uv_pipe_t *pipe, int *fd)
 
 static int child_exec(struct child *child, const struct child_spec *spec, struct pipes *pipes)
 {
-	uv_stdio_container_t stdio[3] = {
+	uv_stdio_container_t stdio[CHILD_TIE_FD + 1] = {
 		{ .flags = UV_INHERIT_FD, .data.fd = pipes->in[0] },
 		{ .flags = UV_INHERIT_FD, .data.fd = pipes->out[1] },
 		{ .flags = UV_INHERIT_FD, .data.fd = pipes->err[1] },
+		[CHILD_TIE_FD] = { .flags = UV_INHERIT_FD, .data.fd = pipes->tie[0] },
 	};
 	uv_process_options_t options = {
 		.exit_cb = child_exited,
@@ -318,7 +322,7 @@ static int child_exec(struct child *child, const struct child_spec *spec, struct
 		.env = child->host->env,
 		.cwd = "/",
 		.flags = UV_PROCESS_DETACHED, /* a session and group of its own */
-		.stdio_count = 3,
+		.stdio_count = spec->is_tied ? CHILD_TIE_FD + 1 : 3,
 		.stdio = stdio,
 	};
 	size_t count = 0;
@@ -339,6 +343,18 @@ static int child_exec(struct child *child, const struct child_spec *spec, struct
 	child->process.data = child;
 	child->open_handles++;
 	return rc;
+}
+
+/* A pipe signals its reader's owner when the last writer goes (fcntl(2), F_SETSIG). This comes before the child has its input. */
+static void child_tie(struct child *child, struct pipes *pipes)
+{
+	const int end = pipes->tie[0];
+
+	child->tie = pipes->tie[1];
+	pipes->tie[1] = -1;
+	if (end >= 0 && (fcntl(end, F_SETOWN, -child->process.pid) ||
+			 fcntl(end, F_SETSIG, SIGKILL) || fcntl(end, F_SETFL, O_ASYNC)))
+		child_kill(child, 1);
 }
 
 static void child_connect(struct child *child, struct pipes *pipes)
@@ -407,7 +423,7 @@ struct child *child_start(struct child_host *host, const struct child_spec *spec
 	child->done = done;
 	child->ended = spec->ended;
 	child->arg = arg;
-	rc = pipes_open(&pipes);
+	rc = pipes_open(&pipes, spec->is_tied);
 	if (rc != 0) {
 		pipes_close(&pipes);
 		child_free(child);
@@ -425,6 +441,7 @@ struct child *child_start(struct child_host *host, const struct child_spec *spec
 		return NULL;
 	}
 	host->running++;
+	child_tie(child, &pipes);
 	child_connect(child, &pipes);
 	pipes_close(&pipes);
 	child_set_deadline(child, spec->deadline);

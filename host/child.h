@@ -5,7 +5,7 @@
  * Callers: the fencer and the agent catalog.
  * What a child gets: its own session and process group, default signal handling, PATH, LANG=C
  * and HOLDFAST_* of the environment, `/` as its folder, pipes on 0, 1 and 2, and no other
- * descriptor. When the program has ended, the rest of its process group is killed. A stray process
+ * descriptor unless it is tied. When the program has ended, the rest of its process group is killed. A stray process
  * that still holds its pipes is not waited for.
  * Ownership: the host owns every child; a child is gone after its `done` call. The result
  * and its texts live during that call only.
@@ -22,6 +22,8 @@
 
 /* How long a child that was asked to end may take before it is killed. */
 enum { CHILD_GRACE_MS = 500 };
+
+enum { CHILD_TIE_FD = 19 }; /* above those that scripts choose */
 
 struct child; /* one running program */
 
@@ -40,6 +42,9 @@ struct child_spec {
 	size_t output_max; /* kept of stdout and of stderr, each */
 	mono_t deadline;   /* the group is asked to end then, killed CHILD_GRACE_MS later;
 				      MONO_NEVER when the caller sees to it */
+	/* The kernel kills its group when this process ends, however that happens. For that the program gets the
+	 * descriptor CHILD_TIE_FD, which one process of the group must keep open. */
+	int is_tied;
 	/* Called when the program itself has ended, before the rest of its group is killed; or NULL. */
 	void (*ended)(void *arg, pid_t group);
 };

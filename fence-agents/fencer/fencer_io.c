@@ -198,6 +198,7 @@ static void agent_run(struct run *run, const struct fencer_action *action)
 				.input_bytes = input.bytes,
 				.output_max = OUTPUT_BYTES_MAX,
 				.deadline = MONO_NEVER,
+				.is_tied = 1,
 			},
 			agent_done, leg, &err);
 		input_wipe(&input);

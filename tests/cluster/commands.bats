@@ -423,6 +423,21 @@ override_begin() {
 		if wait $!; then false; fi
 		flock -w 30 stray true
 	done
+	# A fencer that hangs ends with its request.
+	rm fencer
+	HOLDFAST_STATE_DIR=$PWD "$HOLDFAST_BIN/holdfast-power" off "$PWD/site.conf" b "$(($(cut -d. -f1 /proc/uptime) + 15))000000000" <site.conf 3>&- &
+	eventually strays
+	kill -STOP "$(<fencer)"
+	if wait $!; then false; fi
+	flock -w 30 stray true
+	# Without both, the kernel ends the agent's process group.
+	rm fencer
+	sed -i 's/^setsid //' fence_site
+	HOLDFAST_STATE_DIR=$PWD "$HOLDFAST_BIN/holdfast-power" off "$PWD/site.conf" b 9000000000000000 <site.conf 3>&- &
+	eventually strays
+	kill -STOP $! "$(<fencer)"
+	kill -KILL "$(<fencer)" $!
+	flock -w 30 stray true
 }
 
 @test "S5: a level that may only cut a port is no proof that a node is off" {
