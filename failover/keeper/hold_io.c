@@ -51,6 +51,7 @@ static struct {
 	struct err why;
 	int events, timer; /* an epoll descriptor, and a timerfd in it */
 	struct rpc_client *link;
+	int is_put_off;	   /* lockd has answered "ask again", and `why` has its reason */
 	int is_freed;	   /* lockd has said on this link that nothing is left */
 	const char *asked; /* of lockd, or of the tool */
 	int tool;	   /* the output of `lockd --by-hand` or `--free`; -1: none runs */
@@ -197,8 +198,10 @@ static void lockd_ask(const char *wish)
 			   "wish", wish, "group", hold.keeper->group, "command", "(package)", "by",
 			   "packaged", "devices", devices);
 	json_object_set_new(fields, "guards", json_integer(storage_guards(hold.keeper)));
-	err_set(&hold.why, RC_BUSY, NULL, "lock %s: lockd has been asked",
-		hold.keeper->package->name);
+	if (!hold.is_put_off)
+		err_set(&hold.why, RC_BUSY, NULL, "lock %s: lockd has been asked",
+			hold.keeper->package->name);
+	hold.is_put_off = 0;
 	if (rpc_client_post(hold.link, "keep", fields, &id, &hold.why) ||
 	    watch(rpc_client_fd(hold.link), EPOLL_CTL_ADD))
 		try_in(AGAIN_MS);
@@ -268,6 +271,7 @@ static void answer_take(const json_t *line)
 	const int is_passing = rc == RC_BUSY || rc == RC_TIMEOUT || rc == RC_UNREACHABLE;
 	const int was_detach = strcmp(hold.asked, "detach") == 0;
 
+	hold.is_put_off = is_passing;
 	if (was_detach && rc == 0) {
 		end_as(HOLD_NONE);
 	} else if (hold.wish == WISH_REVOKE && member_is(line, "state", "revoked")) {
