@@ -130,7 +130,16 @@ static void resources_look(struct survey *survey, const json_t *package, json_t 
 						  member_text(package, "name"));
 		const char *address = member_text(json_object_get(here, "unlinked"),
 						  member_text(package, "name"));
+		const json_int_t restarts = member_number(json_object_get(here, "restarts"),
+							  member_text(package, "name"));
 
+		snprintf(next, sizeof next, "holdfast package log %s",
+			 member_text(package, "name"));
+		if (restarts)
+			survey_find(survey, SURVEY_ADVICE, "it may fail again", next,
+				    "it had a restart on %s within the last hour (%lld since its "
+				    "start)",
+				    node, restarts);
 		if (address[0])
 			survey_find(survey, SURVEY_DEGRADED, "its clients have lost it",
 				    "mend the link, or: holdfast package move; with a "

@@ -20,6 +20,7 @@ enum {
 	REST_MS = 1000, /* between a failure and the next start here, and between two keepers */
 	LAST_WORDS_MS = 500, /* before a reset */
 	DETACH_MS = 60000,
+	RESTART_TOLD_MS = 3600000,
 	UNREAD_MS = 5000, /* for files that cannot be read; then the last known order counts */
 };
 
@@ -122,8 +123,10 @@ static void report_tell(struct local *local)
 	};
 	const struct keeper_report *now = &local->report, *told = &local->told;
 
-	if (now->restarts > told->restarts)
+	if (now->restarts > told->restarts) {
+		local->restart_told_until = mono_add_ms(clock_now(), RESTART_TOLD_MS);
 		tell(local, DAEMON_WARN, "has restarted a service", now->text);
+	}
 	if (now->failure && !told->failure) {
 		local->failed_at = clock_now();
 		tell(local, DAEMON_FAULT, "has failed", now->text);
@@ -515,8 +518,14 @@ json_t *machine_names(void)
 void machine_here_run(struct rpc_call *call)
 {
 	enum { NAMED_MAX = 32 };
-	json_t *halted = json_object(), *unlinked = json_object();
+	json_t *halted = json_object(), *unlinked = json_object(), *restarts = json_object();
 
+	for (const struct local *local = locals; local; local = local->next)
+		if (local->report.restarts && state_of(local) != COPY_HALTED &&
+		    mono_before(clock_now(), local->restart_told_until) &&
+		    json_object_size(restarts) < NAMED_MAX)
+			json_object_set_new(restarts, local->name,
+					    json_integer(local->report.restarts));
 	for (const struct local *local = locals; local; local = local->next)
 		if (local->report.halted_service[0] && json_object_size(halted) < NAMED_MAX &&
 		    (state_of(local) == COPY_RUNNING || state_of(local) == COPY_PROMOTED))
@@ -533,7 +542,8 @@ void machine_here_run(struct rpc_call *call)
 				json_object_set_new(unlinked, package->name,
 						    json_string(package->resources[r].name));
 	}
-	rpc_call_ok(call, json_pack("{s:o, s:o}", "halted_services", halted, "unlinked", unlinked));
+	rpc_call_ok(call, json_pack("{s:o, s:o, s:o}", "halted_services", halted, "unlinked",
+				    unlinked, "restarts", restarts));
 }
 
 static json_t *detached_list(void)

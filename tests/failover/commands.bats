@@ -77,6 +77,9 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	run on b holdfast status
 	nodes plug a 2
 	[[ $output == *'package one: its address 10.13.2.77 has no link on a'* ]]
+	on a kill "$(on a pgrep -xf 'sleep 3600')"
+	tells_restart() { [[ $(on b holdfast status) == *'it had a restart on a within the last hour (1 since'* ]]; }
+	eventually tells_restart
 	on a cmhaltserv one
 	eventually says 1 'package one: its service one is halted on a' on b holdfast status
 	on a cmrunserv one
