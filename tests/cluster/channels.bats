@@ -108,8 +108,9 @@ queues_are() { [ "$(queues "$1")" = "$2" ]; }
 	nodes stop a clusterd
 	sed -i /NETWORK_INTERFACE/d "$NODES/a/state/cluster.conf"
 	on a ip route add fd13:2::/112 dev eth1
+	await b '.nodes[0].channels[1].state != "up"'
 	nodes start a clusterd
-	hears lan2 up
+	await b '.nodes[0].channels[1].state == "up"'
 }
 
 @test "a quiet cluster sends what the formula says" {

@@ -307,7 +307,7 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	run ! on a holdfast package detach -t 8
 	detach_is_refused() { [[ $(nodes ask a package-detach '"preview":true') == *'a lacks lockd, the lock disk'* ]]; }
 	eventually detach_is_refused
-	on a cmhaltnode -f
+	on a cmhaltnode -f --timeout 120
 	runs_on b
 	nothing_is_lost b
 }
