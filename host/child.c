@@ -285,11 +285,25 @@ static void pipes_close(struct pipes *pipes)
 			close(fds[i]);
 }
 
+/* The child inherits its end under the same number. A fixed one could be that of libuv's pipe for errors. */
+static int tie_open(int tie[2])
+{
+	enum { LEAST = 19 }; /* above those that scripts choose */
+	int pair[2];
+
+	if (pipe2(pair, O_CLOEXEC))
+		return -1;
+	tie[0] = fcntl(pair[0], F_DUPFD, LEAST);
+	tie[1] = pair[1];
+	close(pair[0]);
+	return tie[0] < 0 ? -1 : 0;
+}
+
 static int pipes_open(struct pipes *pipes, int is_tied)
 {
 	*pipes = (struct pipes){ { -1, -1 }, { -1, -1 }, { -1, -1 }, { -1, -1 } };
 	if (pipe2(pipes->in, O_CLOEXEC) == 0 && pipe2(pipes->out, O_CLOEXEC) == 0 &&
-	    pipe2(pipes->err, O_CLOEXEC) == 0 && (!is_tied || pipe2(pipes->tie, O_CLOEXEC) == 0))
+	    pipe2(pipes->err, O_CLOEXEC) == 0 && (!is_tied || tie_open(pipes->tie) == 0))
 		return 0;
 	return -errno;
 }
@@ -310,11 +324,10 @@ static void child_pipe(struct child *child, uv_pipe_t *pipe, int *fd)
 
 static int child_exec(struct child *child, const struct child_spec *spec, struct pipes *pipes)
 {
-	uv_stdio_container_t stdio[CHILD_TIE_FD + 1] = {
+	uv_stdio_container_t stdio[3] = {
 		{ .flags = UV_INHERIT_FD, .data.fd = pipes->in[0] },
 		{ .flags = UV_INHERIT_FD, .data.fd = pipes->out[1] },
 		{ .flags = UV_INHERIT_FD, .data.fd = pipes->err[1] },
-		[CHILD_TIE_FD] = { .flags = UV_INHERIT_FD, .data.fd = pipes->tie[0] },
 	};
 	uv_process_options_t options = {
 		.exit_cb = child_exited,
@@ -322,7 +335,7 @@ static int child_exec(struct child *child, const struct child_spec *spec, struct
 		.env = child->host->env,
 		.cwd = "/",
 		.flags = UV_PROCESS_DETACHED, /* a session and group of its own */
-		.stdio_count = spec->is_tied ? CHILD_TIE_FD + 1 : 3,
+		.stdio_count = 3,
 		.stdio = stdio,
 	};
 	size_t count = 0;

@@ -23,8 +23,6 @@
 /* How long a child that was asked to end may take before it is killed. */
 enum { CHILD_GRACE_MS = 500 };
 
-enum { CHILD_TIE_FD = 19 }; /* above those that scripts choose */
-
 struct child; /* one running program */
 
 struct child_host {
@@ -42,8 +40,8 @@ struct child_spec {
 	size_t output_max; /* kept of stdout and of stderr, each */
 	mono_t deadline;   /* the group is asked to end then, killed CHILD_GRACE_MS later;
 				      MONO_NEVER when the caller sees to it */
-	/* The kernel kills its group when this process ends, however that happens. For that the program gets the
-	 * descriptor CHILD_TIE_FD, which one process of the group must keep open. */
+	/* The kernel kills its group when this process ends, however that happens. For that the program gets one
+	 * more descriptor, which one process of the group must keep open. */
 	int is_tied;
 	/* Called when the program itself has ended, before the rest of its group is killed; or NULL. */
 	void (*ended)(void *arg, pid_t group);
