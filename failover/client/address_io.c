@@ -325,6 +325,48 @@ int address_check(const struct resource *resource, struct err *err)
 	return err->rc = 0;
 }
 
+static struct {
+	const struct package *package;
+	struct netlink_address *all;
+	size_t count;
+	int64_t sum;
+} stamp;
+
+/* A keeper does not know the addresses of what its package depends on. */
+static int may_use(const struct package *package, const struct ip *ip)
+{
+	struct ip own;
+
+	for (unsigned r = 0; r < package->resources_count; r++)
+		if (package->resources[r].kind == RESOURCE_ADDRESS &&
+		    ip_read(&own, package->resources[r].name) == 0 && ip_same(&own, ip))
+			return 1;
+	return package->dependencies_count > 0;
+}
+
+static void stamp_add(const struct ip *ip)
+{
+	size_t i = 0;
+
+	if (stamp.sum < 0 || !may_use(stamp.package, ip))
+		return;
+	if (!stamp.all)
+		netlink_addresses(&stamp.all, &stamp.count);
+	while (i < stamp.count && !ip_same(&stamp.all[i].ip, ip))
+		i++;
+	stamp.sum = i < stamp.count ? stamp.sum + stamp.all[i].added : -1;
+}
+
+int64_t addresses_stamp(const struct package *package)
+{
+	stamp.package = package;
+	stamp.sum = 0;
+	floating_list(home(), stamp_add);
+	free(stamp.all);
+	stamp.all = NULL;
+	return stamp.sum;
+}
+
 static int is_to_address(const struct ip_connection *connection, void *ip)
 {
 	return ip_same(&connection->local, ip);

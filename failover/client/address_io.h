@@ -24,6 +24,9 @@ int address_start(const struct resource *resource, enum address_life life, struc
 /* An address that only waits for the next lease is well. */
 int address_check(const struct resource *resource, struct err *err);
 
+/* A number that changes when an address that this package may use lapses or returns. -1: one waits for the next lease now. */
+int64_t addresses_stamp(const struct package *package);
+
 /* Its connections are reset first. */
 int address_stop(const struct resource *resource, struct err *err);
 

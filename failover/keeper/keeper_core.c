@@ -9,7 +9,7 @@
 
 #include "failover/keeper/keeper_core_parts.h"
 
-enum { VANISHED_MAX = 3, ROUGH_MAX_MS = 10000 };
+enum { VANISHED_MAX = 3, ROUGH_MAX_MS = 10000, LAPSES_MAX = 30, LAPSE_PAUSE_MS = 1000 };
 
 void keep_init(struct keeper_core *core, const struct package *package)
 {
@@ -260,6 +260,20 @@ static int may_go_on(const struct keeper_core *core, unsigned item, enum keep_ou
 	       (it->is_cancelled || outcome == OUTCOME_VANISHED);
 }
 
+/* Returns whether the call is made again after a pause. A start is undone first. */
+static int lapse_excuse(struct keeper_core *core, struct keep_item *it, enum keep_call call,
+			enum keep_outcome outcome)
+{
+	if (call != CALL_START && call != CALL_CHECK && call != CALL_ATTACH)
+		return 0;
+	if (outcome != OUTCOME_LAPSED || ++it->lapses > LAPSES_MAX) {
+		it->lapses = 0;
+		return 0;
+	}
+	it->check_at = it->start_at = keep_after(core, LAPSE_PAUSE_MS);
+	return 1;
+}
+
 static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
 		      const char *text)
 {
@@ -285,6 +299,8 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 		return;
 	}
 	it->vanished = 0;
+	if (lapse_excuse(core, it, call, outcome))
+		return;
 	/* Each of these sees the role. */
 	if (outcome == OUTCOME_DONE &&
 	    (call == CALL_START || call == CALL_CHECK || call == CALL_ATTACH) &&

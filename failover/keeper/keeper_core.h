@@ -51,6 +51,7 @@ enum keep_outcome {
 	OUTCOME_NOT_UNDONE, /* a start or a stop has failed, and may have left what no call can end */
 	OUTCOME_UNREACHED, /* a check has failed, in which the agent could not reach the daemons */
 	OUTCOME_NOT_BEGUN, /* the keeper was killed before it let the child begin */
+	OUTCOME_LAPSED, /* a start or a check has failed while an address waited for the next lease */
 };
 
 enum keep_state { ITEM_DOWN, ITEM_UNKNOWN, ITEM_UP };
@@ -77,6 +78,7 @@ struct keep_item {
 	int has_hung;	 /* in a stop */
 	unsigned restarts, restarts_max;
 	mono_t window_ends, start_at;
+	unsigned lapses;	  /* calls in a row with OUTCOME_LAPSED */
 	mono_t excused_until;	  /* 0: its last check has counted */
 	unsigned wish, wish_done; /* serials of cmrunserv and cmhaltserv */
 	int is_off;		  /* it is not to run */

@@ -170,7 +170,8 @@ static int start_on(struct keeper_core *core)
 			continue;
 		if (is_behind && !is_address)
 			return 0;
-		if (it->state == ITEM_DOWN && !it->call && !it->has_started) {
+		if (it->state == ITEM_DOWN && !it->call && !it->has_started &&
+		    keep_is_due(core, it->start_at)) {
 			if (is_proven(core, i)) {
 				item_start(core, i);
 			} else if (!it->is_deferred && may_defer(core, i)) {
@@ -246,7 +247,8 @@ static int is_all_well_before(struct keeper_core *core, unsigned item)
 {
 	for (unsigned i = 1; i < item; i++) {
 		const struct keep_item *it = &core->items[i];
-		const int is_well = it->state == ITEM_UP && !it->is_ill && !it->excused_until.ns;
+		const int is_well = it->state == ITEM_UP && !it->is_ill && !it->excused_until.ns &&
+				    !it->lapses;
 
 		if (!relies_on(core, item, i) || (is_well && !it->call))
 			continue;
@@ -296,7 +298,8 @@ static void item_tend(struct keeper_core *core, unsigned item)
 			item_start(core, item);
 		}
 	} else if (it->is_detached && core->order.wanted != COPY_DETACHED) {
-		const int has_failed = it->is_ill && keep_kind(core, item) == RESOURCE_ADDRESS;
+		const int has_failed = it->lapses ||
+				       (it->is_ill && keep_kind(core, item) == RESOURCE_ADDRESS);
 
 		if (is_held && (!has_failed || keep_is_due(core, it->check_at)))
 			keep_call(core, item, CALL_ATTACH);

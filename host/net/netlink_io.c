@@ -79,6 +79,8 @@ static int attribute_take(const struct nlattr *attribute, void *context)
 		it->ip.size = (uint8_t)size;
 		memcpy(it->ip.bytes, mnl_attr_get_payload(attribute), size);
 	}
+	if (type == IFA_CACHEINFO && size >= sizeof(struct ifa_cacheinfo))
+		it->added = ((const struct ifa_cacheinfo *)mnl_attr_get_payload(attribute))->cstamp;
 	if (type == IFA_RT_PRIORITY)
 		it->is_floating = mnl_attr_get_u32(attribute) == OUR_METRIC;
 	return MNL_CB_OK;

@@ -16,6 +16,7 @@ struct netlink_address {
 	struct ip ip;
 	unsigned device;
 	int is_floating; /* netlink_address_put() has made it */
+	uint32_t added;	 /* when, in the kernel's 1/100 s; a new lifetime does not change it */
 };
 
 struct netlink_route {
