@@ -148,7 +148,10 @@ static void farewell_over(uv_timer_t *timer)
 		parts_end();
 		memory_text_set(clusterd.memory, "", 0); /* it may hold passwords */
 		unlink(clusterd.socket);
-		_exit(access(clusterd.file.path, F_OK) && errno == ENOENT ? EXIT_DELETED : 0);
+		if (access(clusterd.file.path, F_OK) == 0 || errno != ENOENT)
+			_exit(0);
+		memory_remove(clusterd.socket);
+		_exit(EXIT_DELETED);
 	}
 	clusterd.is_restarting |= !clusterd.is_ending && (clusterd.is_outdated || is_replaced);
 }

@@ -518,7 +518,7 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 /* S12: lockd and the commands go by the file. */
 static void file_look(struct clusterd *daemon)
 {
-	static struct stat seen;
+	static struct stat seen = { .st_size = -1 }; /* unlike a missing file too */
 	const struct cluster_file *file = &daemon->file;
 	struct err err;
 

@@ -54,6 +54,13 @@ int memory_check(const char *socket, struct err *err)
 	return trust_check(path_of(socket, path), TRUST_FILE, err);
 }
 
+void memory_remove(const char *socket)
+{
+	char path[PATH_MAX];
+
+	unlink(path_of(socket, path));
+}
+
 int memory_open(struct memory **memory, const char *socket, struct err *err)
 {
 	char path[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];

@@ -60,4 +60,7 @@ int memory_open(struct memory **memory, const char *socket, struct err *err);
 /* Would the next clusterd find the file, and trust it? 0 or err->rc. */
 int memory_check(const char *socket, struct err *err);
 
+/* The cluster was deleted. With that file systemd would still start clusterd. */
+void memory_remove(const char *socket);
+
 #endif

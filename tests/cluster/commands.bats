@@ -112,6 +112,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 
 	# c still has the cluster key.
 	for node in a b c; do nodes stop "$node"; done
+	run ! on a test -e /run/holdfast/clusterd.sock.memory
 	inviting a holdfast cluster create a=10.13.1.1 b=10.13.1.2 --lock "$(nodes url lock)" --force sg --yes
 	joins b
 	invited
