@@ -20,6 +20,7 @@ enum {
 	REST_MS = 1000, /* between a failure and the next start here, and between two keepers */
 	LAST_WORDS_MS = 500, /* before a reset */
 	DETACH_MS = 60000,
+	STOP_OWED_MS = 10000,
 	RESTART_TOLD_MS = 3600000,
 	UNREAD_MS = 5000, /* for files that cannot be read; then the last known order counts */
 };
@@ -99,6 +100,19 @@ static int owes_failure(const struct local *local)
 	       (!packaged.world.is_quorate || mirror_find(local->name, &err) >= 0);
 }
 
+/* The end of this node says nothing of a copy that the log shows detached. But a halt does not wait long for the log. */
+static int owes_stop(const struct local *local)
+{
+	struct err err;
+	int p;
+
+	if (!local->has_keeper || state_of(local) != COPY_HALTED || !packaged.world.is_quorate)
+		return 0;
+	p = mirror_find(local->name, &err);
+	return p >= 0 && packaged.world.states[p].copies[packaged.self].state == COPY_DETACHED &&
+	       !is_due(mono_add_ms(local->changed_at, STOP_OWED_MS));
+}
+
 static void tell(const struct local *local, enum daemon_weight weight, const char *verb,
 		 const char *why)
 {
@@ -159,6 +173,7 @@ static void keeper_changed(const char *name)
 	if (!local->has_keeper)
 		return;
 	local->report = report;
+	local->changed_at = clock_now();
 	has_order = keeper_order_read(name, &order) == 0;
 	if (has_order)
 		local->order = order;
@@ -695,7 +710,7 @@ void machine_settle(void)
 	for (struct local *local = locals; local; local = local->next) {
 		while (local->unread_since.ns && is_due(local->read_at))
 			keeper_changed(local->name);
-		must_stay |= owes_failure(local);
+		must_stay |= owes_failure(local) || (!is_over && owes_stop(local));
 		if (!rests_on_lease(local))
 			continue;
 		resting = local;

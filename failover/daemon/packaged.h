@@ -108,6 +108,7 @@ int mirror_has_receipt(enum receipt which, uint64_t number);
 /* A package that is on this machine, or was. */
 struct local {
 	struct local *next;
+	mono_t changed_at;	   /* of its report */
 	mono_t restart_told_until; /* by the op packages-here */
 	char name[PACKAGE_NAME_BYTES];
 	int has_keeper;

@@ -198,6 +198,7 @@ static void lockd_ask(const char *wish)
 			   "wish", wish, "group", hold.keeper->group, "command", "(package)", "by",
 			   "packaged", "devices", devices);
 	json_object_set_new(fields, "guards", json_integer(storage_guards(hold.keeper)));
+	json_object_set_new(fields, "runs", json_boolean(hold.mark >= MARK_DETACHED));
 	if (!hold.is_put_off)
 		err_set(&hold.why, RC_BUSY, NULL, "lock %s: lockd has been asked",
 			hold.keeper->package->name);

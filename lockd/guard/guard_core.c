@@ -52,6 +52,7 @@ static void take_begin(struct guard_core *core, const struct guard_event *event,
 	core->memory.found_open = 0;
 	core->is_unsettled = event->is_unsettled;
 	core->is_package = event->is_package;
+	core->is_handed = event->is_handed;
 	core->former = event->former;
 	stage_begin(
 		core, GUARD_TAKING,
@@ -92,6 +93,13 @@ static int is_ours(const struct guard_core *core, const struct guard_sight *sigh
 static int is_lost(const struct guard_core *core, const struct guard_sight *sight)
 {
 	return !is_ours(core, sight) || (sight->has_one_path && sight->paths_out > 0);
+}
+
+/* An earlier try may have replaced the key that was set by hand. */
+static int is_lost_by_hand(const struct guard_core *core, const struct guard_sight *sight)
+{
+	return core->stage == GUARD_TAKING && core->is_handed &&
+	       (sight->type != GUARD_TYPE || !pr_key_is_same_node(sight->holder, core->memory.key));
 }
 
 static int is_spared(const struct guard_core *core, uint64_t key)
@@ -175,7 +183,7 @@ static void sight_take(struct guard_core *core, unsigned d, enum guard_job done,
 	struct guard_disk *disk = &core->disks[d];
 	const uint64_t victim = key_other(core, sight);
 
-	if (core->memory.is_dirty && is_lost(core, sight)) {
+	if ((core->memory.is_dirty && is_lost(core, sight)) || is_lost_by_hand(core, sight)) {
 		ejected(core, d, sight->holder, out);
 		return;
 	}
@@ -318,6 +326,7 @@ static void take_go_on(struct guard_core *core, struct guard_out *out)
 			return;
 	core->stage = GUARD_HELD;
 	core->answer_by = MONO_NEVER;
+	core->memory.is_detached |= core->is_handed;
 	dirty_set(core, 1, out);
 	act(out, (struct guard_action){ .kind = GUARD_ACTION_TAKEN });
 }

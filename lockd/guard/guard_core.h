@@ -52,6 +52,7 @@
  *
  * Where no term can be decided, an operator's word stands for it. Such a key has 0 for its term. No lock knows of that
  * holder, so nobody ejects it but another take by hand. Its own node replaces it when the package comes to the lock.
+ * That package writes already. So a disk that this node has lost meanwhile is an ejection, and the take ends as "detached".
  *
  * Ownership: the caller's struct, no allocation. A sight is used during the step only.
  */
@@ -135,6 +136,7 @@ struct guard_event {
 	int is_unsettled;   /* a former holder may still write */
 	uint16_t former;    /* the node that holds the term before ours; 0: none does */
 	uint8_t is_package; /* it may replace a key that this node has set by hand */
+	uint8_t is_handed;  /* and has been writing since that take */
 	/* RELEASE */
 	uint8_t is_fenced; /* another node was told to eject this one, and may not have got that far */
 	/* DONE */
@@ -207,7 +209,7 @@ struct guard_core {
 	enum guard_stage stage;
 	mono_t now;
 	mono_t answer_by; /* of the take or the release; MONO_NEVER: no answer is owed */
-	int is_unsettled, is_package;
+	int is_unsettled, is_package, is_handed;
 	uint16_t former;
 	uint64_t term_asked, term_ours; /* tokens: of the last read, of the last that was ours */
 	int is_reading_term;

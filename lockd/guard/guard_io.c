@@ -153,13 +153,17 @@ void guard_step(struct guard *guard, struct guard_event *event)
 	boot_timer_set(&guard->timer, guard_core_deadline(&guard->core));
 }
 
-void guard_ejection_recall(struct guard *guard)
+void guard_recall(struct guard *guard)
 {
-	struct guard_memory *memory = &guard->core.memory;
+	struct guard_memory *memory = &guard->core.memory, noted;
 
-	/* A dirty guard looks at the disks itself. */
-	if (!memory->is_dirty && guard_memory_is_ejected(&guard->file))
-		memory->is_ejected = 1;
+	/* A guard that serves a term looks at the disks itself. */
+	if ((memory->is_dirty && !memory->is_detached) || guard_memory_read(&guard->file, &noted))
+		return;
+	if (!memory->is_dirty)
+		memory->is_ejected |= noted.is_ejected;
+	else if (!noted.is_dirty && !noted.is_ejected && !guard->file_failure.rc)
+		memory->is_dirty = memory->is_detached = 0;
 }
 
 static void timer_fired(struct boot_timer *timer)

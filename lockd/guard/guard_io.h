@@ -58,8 +58,9 @@ int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *
 /* Any event but DONE; the time is filled in. */
 void guard_step(struct guard *guard, struct guard_event *event);
 
-/* Learn of an ejection that `lockd --by-hand` has found since the guard was opened (S10). */
-void guard_ejection_recall(struct guard *guard);
+/* Learn what `lockd --by-hand` has noted since the guard was opened: a take, an ejection (S10), or the clean stop of a
+ * detached package. */
+void guard_recall(struct guard *guard);
 
 /* The upper half of every key of this lock: the cluster's id, mixed with the lock's name. Not 0. */
 uint32_t guard_key_cluster(const struct guard *guard);

@@ -55,8 +55,7 @@ static void memory_out(uint8_t bytes[FILE_BYTES], const struct guard_file *file,
 		bytes_put32(&out, file->disks[d]);
 }
 
-/* 0, or -1: damaged. */
-static int memory_read(struct guard_file *file, struct guard_memory *memory)
+int guard_memory_read(struct guard_file *file, struct guard_memory *memory)
 {
 	uint8_t bytes[FILE_BYTES] = { 0 }, boot[MACHINE_BYTES];
 	struct bytes_in in;
@@ -81,13 +80,6 @@ static int memory_read(struct guard_file *file, struct guard_memory *memory)
 		file->is_by_hand = 0;
 	}
 	return 0;
-}
-
-int guard_memory_is_ejected(struct guard_file *file)
-{
-	struct guard_memory memory;
-
-	return memory_read(file, &memory) == 0 && memory.is_ejected;
 }
 
 int guard_memory_keep(const struct guard_file *file, const struct guard_memory *memory,
@@ -127,7 +119,7 @@ int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const 
 		return err->rc;
 	/* If this fails, another lockd errs on the safe side. */
 	flock(file->fd, LOCK_EX | LOCK_NB);
-	if (memory_read(file, memory) == 0)
+	if (guard_memory_read(file, memory) == 0)
 		return 0;
 	daemon_log(DAEMON_FAULT, "%s: is damaged, so this machine may have been ejected; reboot it",
 		   path);
@@ -175,7 +167,7 @@ static int former_read(const struct lockd *lockd, const char *name, guard_former
 		return err->rc;
 	snprintf(path, sizeof path, "%s", name);
 	former_name(&former, lockd, path);
-	former.is_ejected = memory_read(&file, &memory) != 0 || memory.is_ejected;
+	former.is_ejected = guard_memory_read(&file, &memory) != 0 || memory.is_ejected;
 	if (former.is_ejected || (memory.is_dirty && (former.is_own_node || !is_served(&file))))
 		found(&former, context);
 	close(file.fd);

@@ -33,8 +33,8 @@ int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const 
 int guard_memory_keep(const struct guard_file *file, const struct guard_memory *memory,
 		      struct err *err);
 
-/* Read the file again, for `lockd --by-hand` writes it too. Does it tell of an ejection? */
-int guard_memory_is_ejected(struct guard_file *file);
+/* Read the file again, for `lockd --by-hand` writes it too. 0, or -1: damaged. */
+int guard_memory_read(struct guard_file *file, struct guard_memory *memory);
 
 /* Of a disk's identifier. Not 0. */
 uint32_t guard_disk_hash(const char *id);

@@ -388,6 +388,7 @@ static void sweep_take(struct lock_core *core, const struct lock_event *event, s
 		job->slot = core->sweep_slot;
 		job->term = event->term;
 		job->unwanted = 1;
+		job->is_package = 1; /* it may be */
 		job->is_unsettled = said->guard != 0;
 		if (is_of_former_membership(core, event)) {
 			job->is_unsettled = 1;
@@ -413,7 +414,7 @@ static void job_event_take(struct lock_core *core, const struct lock_event *even
 	case LOCK_EVENT_DETACH:
 		if (job->stage != LOCK_STAGE_HELD)
 			break;
-		job->is_detached = 1;
+		job->is_package = job->is_unsettled = 1;
 		job->is_looked_at = 0;
 		lock_job_release(core, job, out);
 		break;
@@ -619,6 +620,7 @@ void lock_core_step(struct lock_core *core, const struct lock_event *event, stru
 		core->steady_from = core->now;
 	core->lease_until = event->lease_until;
 	core->guards = event->guards;
+	core->detached = event->detached;
 	core->wall_s = event->wall_s;
 	core->config.watchdog_ms = event->watchdog_ms;
 	core->config.grain_ms = event->grain_ms;

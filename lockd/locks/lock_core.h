@@ -185,7 +185,7 @@ enum lock_event_kind {
 	LOCK_EVENT_STOP,      /* an orderly stop: give all back */
 	LOCK_EVENT_DROP,      /* about to be reset, or superseded: kill all, give nothing back */
 	LOCK_EVENT_VIEW,      /* view */
-	LOCK_EVENT_DETACH,    /* job: its package goes on without the lock, and keeps the disks */
+	LOCK_EVENT_DETACH,    /* job: its package is in `detached` now, and keeps the disks */
 	LOCK_EVENT_REVOKE, /* job: what is left of its package does not end, and is to be ejected */
 	LOCK_EVENT_WAIVED, /* name, waiver */
 };
@@ -197,8 +197,10 @@ struct lock_event {
 	const struct lock_peer *peers;	       /* in every event: of node i + 1 */
 	uint32_t watchdog_ms, grain_ms;	       /* in every event: what this node publishes now */
 	const struct lock_guard_facts *guards; /* in every event: of guard i + 1 */
-	uint64_t wall_s;		       /* in every event; for humans */
-	uint32_t incarnation, first;	       /* JOINED */
+	/* In every event: the names of packages that run here without a term, up to a NULL; or NULL. */
+	const char *const *detached;
+	uint64_t wall_s;	     /* in every event; for humans */
+	uint32_t incarnation, first; /* JOINED */
 	const struct lock_peer
 		*former; /* JOINED: the last heartbeat in our slot before; NULL: none */
 	const struct lock_view *view;	  /* VIEW */
@@ -320,7 +322,6 @@ struct lock_job {
 	int is_break, is_package;
 	unsigned named_guard; /* as `guard`, but also for a break, which takes no disks */
 	uint32_t last_guard;  /* the digest in the last term */
-	int is_detached;      /* its package runs without it, and a release says so */
 	unsigned guard;
 	uint16_t victim;
 	uint64_t lost_in;
@@ -378,6 +379,7 @@ struct lock_core {
 	mono_t steady_from; /* the end of the last gap in our heartbeats */
 	uint64_t wall_s;
 	const struct lock_guard_facts *guards; /* during a step */
+	const char *const *detached;	       /* as long */
 	uint64_t next_token, next_order;
 	int stopping, dropping;
 	mono_t began_at;
@@ -425,7 +427,7 @@ struct lock_lease lock_core_lease(const struct lock_core *core);
 uint16_t lock_core_silent_holder(const struct lock_core *core, const struct lock_peer *peers,
 				 uint32_t job);
 
-/* May others take this node's terms of that lock for over? See lock_core_view.h. */
+/* May others take this node's terms of that lock for over, unless its package runs detached? See lock_core_view.h. */
 int lock_core_may_waive(const struct lock_core *core, const char *name);
 
 /* Is there any job? */

@@ -30,6 +30,25 @@ static const struct lock_guard_facts *guard_of(const struct lock_core *core,
 	return job->guard ? &core->guards[job->guard - 1] : &none;
 }
 
+static int runs_detached(const struct lock_core *core, const char *name)
+{
+	for (const char *const *it = core->detached; it && *it; it++)
+		if (strcmp(*it, name) == 0)
+			return 1;
+	return 0;
+}
+
+int lock_job_is_detached(const struct lock_core *core, const struct lock_job *job)
+{
+	return job->is_package && runs_detached(core, job->value.name);
+}
+
+/* Only such a term may say "detached", for an exclusion takes its word that no other node can write. */
+static int is_ours_alone(const struct lock_core *core, const struct lock_term *term)
+{
+	return lock_term_writers(term) == UINT64_C(1) << (core->config.node - 1);
+}
+
 /* ---- the lease ---- */
 
 mono_t lock_lease_less(const struct lock_core *core, uint32_t ms)
@@ -299,7 +318,9 @@ void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_
 {
 	job->is_release = 1;
 	job->in_doubt = 0;
-	job->value.kind = job->is_detached ? LOCK_DETACHED : LOCK_RELEASED;
+	job->value.kind = lock_job_is_detached(core, job) && is_ours_alone(core, &job->value)
+				  ? LOCK_DETACHED
+				  : LOCK_RELEASED;
 	if (!job->value.owed && !job->lost_in && job->value.proof == LOCK_PROOF_RESERVATION)
 		job->value.proof = LOCK_PROOF_RELEASE;
 	job->value.is_unsettled = job->is_unsettled != 0;
@@ -308,7 +329,7 @@ void lock_job_release(struct lock_core *core, struct lock_job *job, struct lock_
 		job_submit(core, job, out);
 		return;
 	}
-	if (!job->is_detached)
+	if (job->value.kind != LOCK_DETACHED)
 		release_done(job, out);
 	lock_job_seek(core, job, core->config.poll_ms);
 }
@@ -325,7 +346,7 @@ struct lock_action *lock_job_kill(struct lock_job *job, struct lock_out *out, en
 /* Only the term on the disks protects a detached package. So its keeper is told to try again. */
 void lock_job_unwritten(struct lock_job *job, struct lock_out *out)
 {
-	if (job->is_detached) {
+	if (job->value.kind == LOCK_DETACHED) {
 		job->why = LOCK_WHY_LEASE;
 		lock_job_done(job, out, LOCK_DONE_DROPPED, 0);
 	} else {
@@ -397,7 +418,6 @@ static enum lock_why hindrance(const struct lock_core *core, const struct lock_j
 
 static void job_start(struct lock_core *core, struct lock_job *job, struct lock_out *out)
 {
-	job->is_detached = 0;
 	job->is_unsettled = 0;
 	job->value.owed = 0;
 	job->value.owed_from = 0;
@@ -638,19 +658,30 @@ static void held_judge(struct lock_core *core, struct lock_job *job, struct lock
 	job_wait(core, job, out);
 }
 
+/* A former lockd may have ended before it could write that. */
+static int counts_as_detached(const struct lock_core *core, uint32_t slot, uint64_t term,
+			      const struct lock_term *said)
+{
+	return said->kind == LOCK_DETACHED ||
+	       (said->kind == LOCK_HELD && runs_detached(core, said->name) &&
+		is_ours_alone(core, said) && !lock_term_is_held_here(core, slot, term));
+}
+
 static void detached_judge(struct lock_core *core, struct lock_job *job, struct lock_out *out,
 			   const struct lock_peer *peers, uint64_t term,
 			   const struct lock_term *said)
 {
 	/* A node that is lost while it detaches has no operator's word. It needs the usual proof. */
 	const int is_lost = (core->view.lost & lock_term_writers(said)) != 0;
+	struct lock_term detached = *said;
 
+	detached.kind = LOCK_DETACHED;
+	said = &detached;
 	if (job->lost_in) {
 		job_end(core, job, out, LOCK_DONE_EXCLUDED);
 	} else if (job->is_package && (!is_lost || guard_of(core, job)->digest)) {
 		holder_judge(core, job, peers, term, said);
-		job->is_detached = said->node == core->config.node;
-		if (job->is_detached)
+		if (said->node == core->config.node)
 			job->value.proof = LOCK_PROOF_RELEASE;
 		job_claim(core, job, out, term + 1);
 	} else {
@@ -680,7 +711,6 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 		return;
 	}
 	job->in_doubt = 0;
-	job->is_detached = 0;
 	job->last_guard = term ? said->guard : 0;
 	if (term && job->epoch_least < said->epoch)
 		job->epoch_least = said->epoch;
@@ -696,7 +726,7 @@ void lock_job_judge(struct lock_core *core, struct lock_job *job, struct lock_ou
 		free_judge(core, job, out, 0, NULL);
 	else if (strcmp(said->name, job->value.name) != 0)
 		job_next_slot(core, job, out);
-	else if (said->kind == LOCK_DETACHED)
+	else if (counts_as_detached(core, job->slot, term, said))
 		detached_judge(core, job, out, peers, term, said);
 	else if (said->kind == LOCK_HELD ||
 		 (said->owed && !lock_can_eject(core, guard_of(core, job), term, said)))

@@ -13,6 +13,7 @@
 
 /* lock_core_job.c */
 int lock_has_process(const struct lock_job *job);
+int lock_job_is_detached(const struct lock_core *core, const struct lock_job *job);
 mono_t lock_lease_less(const struct lock_core *core, uint32_t ms);
 int lock_lease_is_good(const struct lock_core *core);
 struct lock_action *lock_action_add(struct lock_out *out, enum lock_action_kind kind,

@@ -70,7 +70,7 @@ enum lock_gate lock_view_gate(const struct lock_core *core, const struct lock_jo
 	if (job->is_break || job->victim)
 		return LOCK_GATE_OPEN;
 	/* A paused node keeps what it runs, so also what it has detached. */
-	if (!lock_view_admits(core) || (core->view.is_closed && !job->is_detached))
+	if (!lock_view_admits(core) || (core->view.is_closed && !lock_job_is_detached(core, job)))
 		return LOCK_GATE_SHUT;
 	return core->view.is_attached ? LOCK_GATE_OPEN : LOCK_GATE_SOON;
 }
@@ -105,8 +105,7 @@ int lock_core_may_waive(const struct lock_core *core, const char *name)
 
 		if (job->stage == LOCK_STAGE_NONE || strcmp(job->value.name, name) != 0)
 			continue;
-		if (job->is_release ? job->is_detached
-				    : !only_looks || (job->in_doubt && !job->unwanted))
+		if (!job->is_release && (!only_looks || (job->in_doubt && !job->unwanted)))
 			return 0;
 	}
 	return lock_view_admits(core) && mono_before(core->now, core->view.until) &&

@@ -80,7 +80,8 @@ void lock_guard_take(struct lock_ask *ask, const struct lock_action *action)
 	ask->guard->job = ask->id;
 	ask->guard->slot = action->slot;
 	ask->guard->term = action->term;
-	guard_ejection_recall(ask->guard->guard);
+	guard_recall(ask->guard->guard);
+	event.is_handed = event.is_package && ask->guard->guard->file.is_by_hand;
 	guard_step(ask->guard->guard, &event);
 }
 
@@ -102,6 +103,7 @@ void lock_guard_attach(struct lock_guard *link)
 {
 	if (!link || !link->guard->core.memory.is_detached)
 		return;
+	guard_recall(link->guard);
 	guard_step(link->guard, &(struct guard_event){ .kind = GUARD_EVENT_ATTACH });
 	if (!link->job)
 		lock_guard_release(link, 0);
@@ -375,7 +377,7 @@ void lock_guards_report(struct lockd_locks *locks)
 
 	for (unsigned g = 0; g < locks->guards_count; g++) {
 		guard_paths_log(locks->guards[g].guard, paths_tell, &locks->guards[g]);
-		guard_ejection_recall(locks->guards[g].guard);
+		guard_recall(locks->guards[g].guard);
 	}
 	if (lock_guards_ejected(locks) && heartbeat &&
 	    !(hb_io_core(heartbeat)->slot.beat.flags & SLOT_FLAG_EJECTED))

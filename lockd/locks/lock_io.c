@@ -19,6 +19,7 @@
 
 #include "base/text.h"
 #include "host/clock.h"
+#include "host/group.h"
 #include "host/json.h"
 #include "lockd/daemon/lockd_cluster_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
@@ -246,6 +247,8 @@ static int granted(struct lock_ask *ask, const struct lock_action *action)
 			  ask->note.by, ask->locks->lockd->config.name);
 	lock_run_devices_renew(ask->run);
 	if (lock_run_note(ask->run, &ask->note, &err) == 0) {
+		if (lock_run_package(ask->run))
+			lock_detached_remove(ask->locks, ask->name);
 		lock_guard_attach(ask->guard);
 		return 0;
 	}
@@ -300,8 +303,10 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 	case LOCK_ACTION_UNGUARD:
 		lock_guard_release(ask->guard, action->is_fenced);
 		/* After a revocation something may be left. The guard has noted the ejection by now. */
-		if (action->is_fenced && lock_run_package(ask->run))
+		if (action->is_fenced && lock_run_package(ask->run)) {
 			lock_run_disown(ask->run);
+			group_note_remove(lock_run_package(ask->run));
+		}
 		break;
 	case LOCK_ACTION_TELL:
 		if (action->told == LOCK_TOLD_GRANTED && granted(ask, action))
@@ -358,6 +363,7 @@ static void step_once(struct lockd_locks *locks, struct lock_event *event)
 	event->lease_until = lockd_lease_until(locks->lockd);
 	event->peers = locks->peers;
 	event->guards = locks->guard_facts;
+	event->detached = locks->detached_names;
 	event->wall_s = (uint64_t)time(NULL);
 	event->watchdog_ms = locks->lockd->config.watchdog_ms;
 	event->grain_ms = locks->lockd->config.grain_ms;
@@ -497,6 +503,7 @@ static int part_begin(struct lockd *lockd, struct err *err)
 		free(locks);
 		return err_set(err, RC_INTERNAL, "check the limit of open files", "no timer");
 	}
+	locks->detached = json_object();
 	locks->slots = lock_slots_open(lockd);
 	*lockd_data(lockd, &lockd_lock_part) = locks;
 	return lock_guards_open(locks, err) ? err->rc : lock_old_find(locks, err);
@@ -608,6 +615,7 @@ static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
 	(void)until; /* each step reads it */
 	lock_old_look(locks, now);
 	lock_guards_report(locks);
+	lock_detached_look(locks);
 	if (!locks->is_core_there)
 		return;
 	tick(locks);
@@ -698,6 +706,8 @@ static void part_end(struct lockd *lockd)
 	lock_lists_end(locks);
 	while (locks->later)
 		later_pop(locks);
+	json_decref(locks->detached);
+	free(locks->detached_names);
 	lock_guards_close(locks);
 	lock_slots_close(locks->slots);
 	*lockd_data(lockd, &lockd_lock_part) = NULL;

@@ -3,7 +3,7 @@
  * lock_io.h - what the files of lockd's part for named locks share: lock_io.c runs the core,
  * lock_ops_io.c takes requests, lock_say_io.c has what clients are told, lock_list_io.c the list,
  * lock_guard_io.c the data disks, lock_old_io.c what a former lockd has left, lock_view_io.c clusterd,
- * lock_keep_io.c packages.
+ * lock_keep_io.c and lock_detached_io.c packages.
  *
  * Callers: these files.
  */
@@ -91,6 +91,8 @@ struct lockd_locks {
 	/* What this boot has not given back, under other options than the present ones: locks by
 	 * name, and data disks by hash. The value is true if this machine was ejected. */
 	json_t *abandoned, *abandoned_disks;
+	json_t *detached; /* the control groups of packages that run without a term, by name */
+	const char **detached_names; /* its keys, for the core */
 	struct boot_timer timer;
 	uint32_t next_id;
 	int is_stepping;
@@ -189,6 +191,18 @@ void lock_ask_run(struct rpc_call *call);
 /* ---- lock_keep_io.c ---- */
 
 void lock_keep_run(struct rpc_call *call);
+
+/* ---- lock_detached_io.c ---- */
+
+/* The package of this ask runs without a term. 0, or an error: the next lockd would not know. */
+int lock_detached_note(struct lock_ask *ask, struct err *err);
+/* Its control group says so already; or says so no more. */
+void lock_detached_add(struct lockd_locks *locks, const char *name, const struct lock_run *run);
+void lock_detached_remove(struct lockd_locks *locks, const char *name);
+/* It has stopped, if it ran so at all. */
+void lock_detached_end(struct lockd_locks *locks, const char *name);
+/* Once an interval: forget those whose control group is gone. */
+void lock_detached_look(struct lockd_locks *locks);
 
 /* ---- lock_waive_io.c ---- */
 

@@ -41,7 +41,6 @@ static int absent_serve(struct lockd_locks *locks, struct rpc_call *call, struct
 	struct lock_guard *link = lock_guard_find(locks, name);
 
 	if (member_is(call->request, "wish", "release")) {
-		lock_guard_attach(link);
 		rpc_call_ok(call, json_pack("{s:s}", "state", "absent"));
 		return 0;
 	}
@@ -54,6 +53,8 @@ static int absent_serve(struct lockd_locks *locks, struct rpc_call *call, struct
 	if (member_number(call->request, "guards") > (link ? link->guard->units_count : 0))
 		return err_set(err, RC_BUSY, "see the log of lockd",
 			       "lock %.64s: lockd has not read its new GUARDED_DISK yet", name);
+	if (!member_is_true(call->request, "runs"))
+		lock_detached_end(locks, name);
 	lock_ask_run(call);
 	return 0;
 }
@@ -75,8 +76,12 @@ static int end_prepare(struct lock_ask *ask, const json_t *request, struct lock_
 		event->kind = ask->is_held ? LOCK_EVENT_UNLOCK : LOCK_EVENT_GONE;
 	} else if (member_is(request, "wish", "detach") && stage == LOCK_STAGE_HELD) {
 		event->kind = LOCK_EVENT_DETACH;
-		/* In this order: a lockd that finds neither mark nor note takes the machine for clean. */
+		/* In this order: a lockd that finds neither mark nor term takes the machine for clean. */
 		lock_guard_detach(ask->guard);
+		if (lock_detached_note(ask, err)) {
+			lock_guard_adopt(ask);
+			return err->rc;
+		}
 		lock_run_disown(ask->run);
 		lockd_say(locks->lockd, DAEMON_INFO, "lock %s: its package is detached", ask->name);
 	} else if (member_is(request, "wish", "revoke") && ask->is_resting) {
@@ -94,7 +99,7 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 	const int holds = member_is(request, "wish", "hold") ||
 			  member_is(request, "wish", "resume");
 	struct lock_ask *ask = ask_find(locks, request);
-	const struct lock_guard *link = lock_guard_find(locks, member_text(request, "name"));
+	struct lock_guard *link = lock_guard_find(locks, member_text(request, "name"));
 	struct lock_event event = { .kind = LOCK_EVENT_TICK };
 
 	if (!locks->lockd->options.cluster)
@@ -107,6 +112,11 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 	/* S11: also when the lock is over, for the keeper may know of more than its group. */
 	if (member_is(request, "wish", "revoke") && link && lock_guard_is_partial(link))
 		return revoke_refuse(member_text(request, "name"), err);
+	/* The keeper of a detached package has freed the devices by now. */
+	if (member_is(request, "wish", "release")) {
+		lock_detached_end(locks, member_text(request, "name"));
+		lock_guard_attach(link);
+	}
 	if (!ask || ask->is_over)
 		return absent_serve(locks, call, err);
 	if (ask->is_old)

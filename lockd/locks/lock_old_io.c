@@ -58,9 +58,9 @@ static void doubt_look(struct lock_ask *ask)
 	}
 }
 
-static void *old_found(struct lock_run *run, const struct lock_note *note, void *context)
+static struct lock_ask *old_make(struct lockd_locks *locks, struct lock_run *run,
+				 const struct lock_note *note)
 {
-	struct lockd_locks *locks = context;
 	struct lock_ask *ask = lock_ask_make(locks, note->name);
 	const struct lockd_options *options = &locks->lockd->options;
 	const mono_t deadline = mono_add_ms(clock_now(), options->lease_ms);
@@ -86,6 +86,14 @@ static void *old_found(struct lock_run *run, const struct lock_note *note, void 
 	locks->lockd->resting++;
 	daemon_log(DAEMON_INFO, "lock %s: taken over from a former lockd", ask->name);
 	return ask;
+}
+
+static void *old_found(struct lock_run *run, const struct lock_note *note, void *context)
+{
+	if (!note->is_detached)
+		return old_make(context, run, note);
+	lock_detached_add(context, note->name, run);
+	return NULL;
 }
 
 int lock_old_find(struct lockd_locks *locks, struct err *err)

@@ -209,7 +209,9 @@ void lock_ask_run(struct rpc_call *call)
 	}
 	ask = lock_ask_make(locks, name);
 	lock_ask_attach(ask, call);
-	if (run_read(call, ask, &err) || devices_check(ask, &err)) {
+	if (run_read(call, ask, &err) || devices_check(ask, &err) ||
+	    (lock_run_package(ask->run) && member_is_true(call->request, "runs") &&
+	     lock_detached_note(ask, &err))) {
 		ask->call = NULL;
 		call->gone = NULL;
 		lock_ask_free(locks, ask);

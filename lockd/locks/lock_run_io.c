@@ -127,6 +127,8 @@ int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err
 						 (json_int_t)note->kill_left_ms));
 	if (object && note->epoch)
 		json_object_set_new(object, "epoch", json_integer((json_int_t)note->epoch));
+	if (object && note->is_detached)
+		json_object_set_new(object, "detached", json_true());
 	if (object && run->devices)
 		json_object_set(object, "devices", run->devices);
 	text = object ? json_dumps(object, JSON_COMPACT) : NULL;
@@ -153,10 +155,11 @@ static int note_read(const char *text, struct lock_run *run, struct lock_note *n
 	const char *name = json_string_value(json_object_get(object, "name"));
 	const char *by = json_string_value(json_object_get(object, "by"));
 	int64_t slot = member_number(object, "slot"), term = member_number(object, "term");
+	const int is_detached = member_is_true(object, "detached");
 	int is_ours = member_number(object, "node") == run->lockd->options.node &&
 		      (uint64_t)member_number(object, "cluster") == run->lockd->super.head.cluster;
 
-	if (!name || !lock_name_ok(name) || !by || term < 1 || slot < 0 ||
+	if (!name || !lock_name_ok(name) || !by || (term < 1 && !is_detached) || slot < 0 ||
 	    (is_ours && slot >= run->lockd->super.locks_max)) {
 		const int has_owner = member_number(object, "cluster") &&
 				      member_number(object, "node");
@@ -169,6 +172,7 @@ static int note_read(const char *text, struct lock_run *run, struct lock_note *n
 				    .epoch = (uint64_t)member_number(object, "epoch"),
 				    .incarnation = (uint32_t)member_number(object, "incarnation"),
 				    .until = { member_number(object, "until_ns") } };
+	note->is_detached = is_detached;
 	note->term_left_ms = (uint32_t)member_number(object, "term_left_ms");
 	note->kill_left_ms = (uint32_t)member_number(object, "kill_left_ms");
 	snprintf(note->name, sizeof note->name, "%s", name);
@@ -585,7 +589,6 @@ void lock_run_doubt_set(struct lock_run *run, int is_in_doubt)
 void lock_run_disown(struct lock_run *run)
 {
 	run->is_over = 1;
-	group_note_remove(run->group);
 }
 
 void lock_run_free(struct lock_run *run)
@@ -662,7 +665,7 @@ static void group_found(const char *name, void *context)
 			name);
 	if (is_ours == 1 && run_take(search, run) == 0)
 		run->context = search->found(run, &note, search->context);
-	else
+	if (!run->context)
 		run_drop(run);
 }
 

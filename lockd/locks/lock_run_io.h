@@ -35,6 +35,7 @@ struct lock_run;
 /* What is noted. */
 struct lock_note {
 	char name[LOCK_NAME_MAX + 1], by[LOCK_BY_MAX + 1];
+	int is_detached; /* a package runs without a term; only `name` counts */
 	uint32_t slot;
 	uint64_t term;
 	uint64_t epoch; /* of the term; not 0: the group has `until` only as it was at first */
@@ -71,7 +72,7 @@ void lock_run_devices_renew(struct lock_run *run);
 /* The control group of a package, which no process stands for; NULL: it is a command of `lock run`. */
 const char *lock_run_package(const struct lock_run *run);
 
-/* What runs is no concern of this lockd any more, nor of the next. */
+/* What runs is no concern of this run any more. Its note stays as it is. */
 void lock_run_disown(struct lock_run *run);
 
 /* Has its `lock run` ended? Of a package: was its control group removed? */
@@ -93,7 +94,8 @@ void lock_run_end(struct lock_run *run);
 void lock_run_free(struct lock_run *run);
 
 /* Find the commands that former lockds of this boot, cluster and node have noted. `found` owns each run, and
- * returns the context for its callback. 0, or an error: then this node must not become active. RC_BUSY: another
+ * returns the context for its callback, or NULL to give back that of a control group.
+ * 0, or an error: then this node must not become active. RC_BUSY: another
  * lockd holds one of the commands, which must not be touched. */
 typedef void *lock_run_found(struct lock_run *run, const struct lock_note *note, void *context);
 int lock_runs_find(struct lockd *lockd, lock_run_found *found, lock_run_over *over, void *context,

@@ -23,6 +23,7 @@ static int may_waive(struct lockd_locks *locks, const char *name)
 	/* The first view has brought all commands of former lockds into the core. */
 	return locks->is_core_there && lock_core_may_waive(&locks->core, name) &&
 	       !json_object_get(locks->abandoned, name) &&
+	       !json_object_get(locks->detached, name) &&
 	       (!link || guard_is_done(&link->guard->core));
 }
 

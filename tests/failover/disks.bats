@@ -2,74 +2,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # disks.bats - a package with ext4 on a guarded disk: its lock, its mount, live detach, a start by hand.
-#
-# The service writes numbered rows, each through to the disk. It notes its starts, acknowledgements and failed writes.
 
 # shellcheck disable=SC2154,SC2016 # run sets $output; commands are for another shell
 
 bats_require_minimum_version 1.5.0
-load ../cluster/nodes
-
-setup() {
-	nodes_setup
-	[[ -e /dev/fuse && -e /dev/loop-control ]] || skip "needs FUSE and loop devices"
-	touch story acknowledged
-	cat >writer.py <<-EOF
-		import os, socket, time
-		def say(file, text):
-		    with open("$PWD/" + file, "a") as out:
-		        print(socket.gethostname(), text, file=out)
-		say("story", "starts")
-		rows = os.open("/run/db/rows", os.O_WRONLY | os.O_CREAT | os.O_APPEND | os.O_SYNC)
-		while True:
-		    row = time.time_ns()
-		    try:
-		        os.write(rows, f"{socket.gethostname()} {row}\n".encode())
-		    except OSError:
-		        say("story", "refused")
-		        time.sleep(600)
-		    say("acknowledged", row)
-		    time.sleep(0.05)
-	EOF
-}
-
-teardown() {
-	nodes_teardown
-	tail -n 60 story db.log 2>/dev/null || true
-}
-
-is_done() { [[ $(nodes ask "$@") == *'"ok":true'* ]]; }
-
-# must NODE OP [MEMBERS]
-must() { eventually is_done "$@"; }
-
-# db_add [LINE...]
-db_add() {
-	local text
-	text=$(printf '%s\n' 'package_name db' 'node_name a' 'node_name b' "script_log_file $PWD/db.log" \
-		"fs_name ${SOURCE:-/dev/shared/db}" 'fs_directory /run/db' 'fs_type ext4' "$@" \
-		'service_name writer' "service_cmd \"exec /usr/bin/python3 -S $PWD/writer.py\"" | jq -Rs .)
-	must a package-apply "\"texts\":[$text]"
-}
-
-has_rows() { [ "$(grep -c "^$1 " acknowledged)" -ge "$2" ]; }
-writes() { eventually has_rows "$1" $(($(grep -c "^$1 " acknowledged) + 2)); }
-story_is() { [ "$(paste -sd, story)" = "$1" ]; }
-noted() { eventually grep -qsE "$1" db.log; }
-db_says() { nodes ask "$1" packages '"name":"db"' | jq -e ".packages[0] | $2" >/dev/null; }
-runs_on() { eventually db_says "$1" ".state == \"running\" and .on == [\"$1\"] and .settled" && writes "$1"; }
-holds_lock() { on "$1" holdfast lock show --json db | jq -e '.fate == "ours"' >/dev/null; }
-says_other_disks() { on "$1" holdfast lock show --json db | jq -e .guards_differ >/dev/null; }
-could_eject() { on "$1" holdfast lock show --json db | jq -e .by_ejection >/dev/null; }
-guards_name() { [[ $(on "$1" holdfast lock status) == */run/name* ]]; }
-status_says() { [[ $(on "$1" holdfast status) == *"$2"* ]]; }
-is_shut_out() { ! on "$1" dd if=/dev/zero of=/dev/shared/db count=1 oflag=direct; }
-is_excluded() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"reservation\""; }
-
-nothing_is_lost() {
-	sort acknowledged >promised
-	[ -z "$(on "$1" sort /run/db/rows | comm -13 - promised)" ]
-}
+load disks
 
 @test "a package outlasts its keeper, each daemon and a new guarded disk, and a halt waits for it" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
@@ -297,37 +234,6 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	must a package-move '"name":"db"'
 	runs_on b
 	nodes is a '.ejected == false'
-}
-
-@test "S8: a detach that waits for the lock disk holds up no halt" {
-	cluster 2 --packages --shared db --lock tgtd --watchdog none
-	db_add
-	runs_on a
-	nodes away lock a
-	run ! on a holdfast package detach -t 8
-	detach_is_refused() { [[ $(nodes ask a package-detach '"preview":true') == *'a lacks lockd, the lock disk'* ]]; }
-	eventually detach_is_refused
-	on a cmhaltnode -f --timeout 120
-	runs_on b
-	nothing_is_lost b
-}
-
-@test "S5: a package that is given back stays detached until it has its lock" {
-	cluster 2 --packages --shared db --watchdog none
-	db_add
-	runs_on a
-	on a cmhaltcl -f
-	on a holdfast package break-glass -y db </dev/null
-	on a cmruncl
-	eventually on a holdfast lock run --wait 0 other -- true
-	nodes kill a lockd
-	run ! on a holdfast package give-back -t 6 db
-	db_says b '.nodes[0].state == "detached"'
-	nodes start a lockd
-	is_back() { holds_lock a || on a holdfast package give-back db; }
-	eventually is_back
-	runs_on a
-	story_is 'a starts,a starts'
 }
 
 @test "a start by hand ejects a detached package for good, and is given back without a failed write" {

@@ -290,6 +290,44 @@ static void a_key_by_hand_is_spared(void **state)
 	}
 }
 
+static void a_package_by_hand_notices_its_ejection(void **state)
+{
+	const struct guard_event take = { .kind = GUARD_EVENT_TAKE,
+					  .key = pr_key_make(7, 1, 5),
+					  .is_package = 1,
+					  .is_handed = 1 };
+	const struct guard_memory clean = { 0 };
+
+	(void)state;
+	assert_false(guard_sees(clean, take, pr_key_make(7, 1, 3)).memory.is_ejected);
+	assert_true(guard_sees(clean, take, pr_key_make(7, 2, 3)).memory.is_ejected);
+}
+
+static void a_package_by_hand_is_detached_until_the_grant(void **state)
+{
+	const struct guard_event take = { .kind = GUARD_EVENT_TAKE,
+					  .key = pr_key_make(7, 1, 5),
+					  .is_package = 1,
+					  .is_handed = 1 };
+	const struct guard_sight ours = { .type = GUARD_TYPE,
+					  .holder = take.key,
+					  .keys = &take.key,
+					  .keys_count = 1,
+					  .paths_in = 1 };
+	struct guard_core guard = guard_sees((struct guard_memory){ 0 }, take,
+					     pr_key_make(7, 1, 0));
+	struct guard_event term = { .kind = GUARD_EVENT_TERM, .term = GUARD_TERM_OURS, .token = 1 };
+	struct guard_out actions;
+
+	(void)state;
+	guard_core_step(&guard, &term, &actions);
+	guard_core_step(&guard, &(struct guard_event){ .kind = GUARD_EVENT_DONE, .sight = &ours },
+			&actions);
+	term.token++;
+	guard_core_step(&guard, &term, &actions);
+	assert_true(guard.memory.is_dirty && guard.memory.is_detached);
+}
+
 static void a_detached_machine_stays_dirty(void **state)
 {
 	const struct guard_event release = { .kind = GUARD_EVENT_RELEASE };
@@ -423,6 +461,8 @@ int main(void)
 		cmocka_unit_test(only_its_package_follows_a_detach),
 		cmocka_unit_test(a_key_by_hand_is_spared),
 		cmocka_unit_test(a_detached_machine_stays_dirty),
+		cmocka_unit_test(a_package_by_hand_notices_its_ejection),
+		cmocka_unit_test(a_package_by_hand_is_detached_until_the_grant),
 	};
 	int failed = cmocka_run_group_tests_name("lock_term_wire", tests, NULL, NULL);
 

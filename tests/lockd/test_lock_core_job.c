@@ -614,7 +614,9 @@ static void detach_succeeds_only_when_it_is_written(void **state)
 	(void)state;
 	for (int is_written = 0; is_written <= 1; is_written++) {
 		begin(is_written ? LOCK_STAGE_RELEASING : LOCK_STAGE_SEEK);
-		job->is_release = job->is_detached = 1;
+		job->is_release = 1;
+		job->order = 1;
+		job->value.kind = LOCK_DETACHED;
 		lock_core_step(&core,
 			       &(struct lock_event){ .kind = is_written ? LOCK_EVENT_CLAIMED
 									: LOCK_EVENT_STOP,
@@ -625,6 +627,39 @@ static void detach_succeeds_only_when_it_is_written(void **state)
 		assert_int_equal(out.actions[0].result,
 				 is_written ? LOCK_DONE_RELEASED : LOCK_DONE_DROPPED);
 		assert_int_equal(out.actions[0].why, is_written ? LOCK_WHY_NONE : LOCK_WHY_LEASE);
+	}
+}
+
+static const char *const detached[] = { "web", "db", NULL };
+
+static void failed_attach_leaves_the_lock_detached(void **state)
+{
+	enum { NONE, STOPPED, COMMAND, OWES_OTHER, FLAWS };
+
+	(void)state;
+	for (int flaw = NONE; flaw < FLAWS; flaw++) {
+		begin(LOCK_STAGE_CLAIM);
+		core.detached = flaw == STOPPED ? NULL : detached;
+		job->is_package = flaw != COMMAND;
+		job->value.owed = flaw == OWES_OTHER ? 3 : 1;
+		lock_job_abandon(&core, job, &out, LOCK_WHY_LEASE);
+		assert_int_equal(job->value.kind, flaw ? LOCK_RELEASED : LOCK_DETACHED);
+	}
+}
+
+static void leftover_term_of_a_running_package_is_not_free(void **state)
+{
+	const struct lock_term said = {
+		.kind = LOCK_HELD, .name = "db", .node = 1, .incarnation = 1
+	};
+
+	(void)state;
+	for (int runs = 0; runs <= 1; runs++) {
+		begin(LOCK_STAGE_READ);
+		core.detached = runs ? detached : NULL;
+		job->wait_until = MONO_NEVER;
+		lock_job_judge(&core, job, &out, peers, TERM, &said);
+		assert_int_equal(job->stage, runs ? LOCK_STAGE_SEEK : LOCK_STAGE_CLAIM);
 	}
 }
 
@@ -655,7 +690,7 @@ static void waiver_ends_only_the_term_that_was_asked_about(void **state)
 
 static void nothing_is_waived_that_runs_or_may_start(void **state)
 {
-	enum { NONE, IN_DOUBT, DETACHING, NO_LEASE, LOST, DYING, FLAWS };
+	enum { NONE, IN_DOUBT, NO_LEASE, LOST, DYING, FLAWS };
 
 	(void)state;
 	lost_with_other_disks();
@@ -667,7 +702,6 @@ static void nothing_is_waived_that_runs_or_may_start(void **state)
 		lost_with_other_disks();
 		job->in_doubt = flaw == IN_DOUBT;
 		job->is_release = !job->in_doubt;
-		job->is_detached = flaw == DETACHING;
 		core.view.until.ns = flaw != NO_LEASE;
 		core.view.lost = flaw == LOST;
 		core.dropping = flaw == DYING;
@@ -756,6 +790,8 @@ int main(void)
 		cmocka_unit_test(command_of_a_broken_line_is_killed),
 		cmocka_unit_test(release_without_the_former_guard_is_unsettled),
 		cmocka_unit_test(detach_succeeds_only_when_it_is_written),
+		cmocka_unit_test(failed_attach_leaves_the_lock_detached),
+		cmocka_unit_test(leftover_term_of_a_running_package_is_not_free),
 		cmocka_unit_test(waiver_ends_only_the_term_that_was_asked_about),
 		cmocka_unit_test(nothing_is_waived_that_runs_or_may_start),
 		cmocka_unit_test(other_disks_than_the_holders_exclude_nobody),

@@ -1,0 +1,80 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# detach.bats - a detach, an attach or a give-back that loses lockd or the lock disk on its way.
+
+# shellcheck disable=SC2154,SC2016 # run sets $output; commands are for another shell
+
+bats_require_minimum_version 1.5.0
+load disks
+
+lock_is() { on "$1" holdfast lock show --json db | jq -e ".state == \"$2\"" >/dev/null; }
+
+# lockd on a has begun the detach, and cannot write it.
+detach_hangs() {
+	cluster 2 --packages --shared db --lock tgtd --watchdog none --set 'MEMBER_TIMEOUT 10s'
+	db_add
+	runs_on a
+	nodes away lock a
+	run ! on a holdfast package detach -t 3
+	logged a 'its package is detached'
+}
+
+@test "S5: the next lockd finishes a detach, also without the keeper" {
+	detach_hangs
+	on a sh -c 'kill -STOP $(pidof holdfast-keeper)'
+	nodes restart a lockd
+	nodes back lock a
+	eventually lock_is b detached
+	must a pause '"node":"a","paused":true'
+	on a sh -c 'kill -CONT $(pidof holdfast-keeper)'
+	eventually on a holdfast package attach
+	runs_on a
+	holds_lock a
+	story_is 'a starts'
+}
+
+@test "a halt during an attach frees the package" {
+	cluster 2 --packages --shared db --watchdog none
+	db_add
+	runs_on a
+	must a package-detach
+	nodes kill a lockd
+	must a package-attach
+	logged a 'is being attached again'
+	must a halt
+	runs_on b
+}
+
+@test "S8: a detach that waits for the lock disk holds up no halt" {
+	detach_hangs
+	detach_is_refused() { [[ $(nodes ask a package-detach '"preview":true') == *'a lacks lockd, the lock disk'* ]]; }
+	eventually detach_is_refused
+	on a cmhaltnode -f --timeout 120
+	runs_on b
+	nodes back lock a
+	eventually on a cmrunnode
+	eventually on b holdfast package move db a
+	runs_on a
+	nothing_is_lost a
+	run ! grep 'was ejected' "$NODES/log"
+}
+
+@test "S5: a package that is given back stays detached until it has its lock" {
+	cluster 2 --packages --shared db --watchdog none
+	db_add
+	runs_on a
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	on a cmruncl
+	eventually on a holdfast lock run --wait 0 other -- true
+	must a pause '"node":"a","paused":true'
+	nodes kill a lockd
+	run ! on a holdfast package give-back -t 6 db
+	db_says b '.nodes[0].state == "detached"'
+	nodes start a lockd
+	is_back() { holds_lock a || on a holdfast package give-back db; }
+	eventually is_back
+	runs_on a
+	story_is 'a starts,a starts'
+}
