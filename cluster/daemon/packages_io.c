@@ -45,6 +45,24 @@ static void pass(struct clusterd *daemon, struct rpc_call *call)
 		answered(kept, NULL, &err);
 }
 
+/* Agents run as root, and some hand what they read to a shell. */
+static void value_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	const json_t *request = call->request;
+	const char *value = member_text(request, "value");
+	struct err err;
+
+	if (role_is_root(request) || !value[strspn(value, "-0123456789")] ||
+	    member_is(request, "value", "up") || member_is(request, "value", "down") ||
+	    member_is(request, "value", "unknown")) {
+		pass(daemon, call);
+		return;
+	}
+	err_set(&err, RC_PRIVILEGE, "use up, down, unknown or a number",
+		"request: only root may set such a value");
+	rpc_call_fail(call, &err);
+}
+
 static void tell_run(struct clusterd *daemon, struct rpc_call *call)
 {
 	json_t *event;
@@ -165,7 +183,7 @@ static const struct clusterd_op ops[] = {
 	{ "package-move", pass, ROLE_PACKAGE_ADMIN, 0 },
 	{ "package-set", pass, ROLE_PACKAGE_ADMIN, 0 },
 	{ "package-reset", pass, ROLE_PACKAGE_ADMIN, 0 },
-	{ "value-set", pass, ROLE_PACKAGE_ADMIN, 0 },
+	{ "value-set", value_run, ROLE_PACKAGE_ADMIN, 0 },
 	{ "package-detach", pass, ROLE_FULL_ADMIN, 0 },
 	{ "package-attach", pass, ROLE_FULL_ADMIN, 0 },
 	{ "package-forget", pass, ROLE_FULL_ADMIN, 0 },

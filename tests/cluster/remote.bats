@@ -97,6 +97,8 @@ refused='.cause == "privilege"'
 	logged '[ab]' daemon@a
 	said "$refused" as daemon b pause '"node":"b","paused":false'
 	said "$refused" as daemon a halt
+	said "$refused" as daemon a value-set '"name":"n","value":"1;id"'
+	said "$refused | not" as daemon a value-set '"name":"n","value":"1"'
 	says .ok as bin b run '"on":"a"'
 	for op in config apply attach key-offer; do said "$refused" as bin a "$op"; done
 	# The commands find the users' socket.
