@@ -30,7 +30,8 @@ static void question_answered(void *context, const json_t *answer, const struct 
 	question->is_open = 0;
 	if (!err && json_array_size(names))
 		rpc_link_ask(&lockd, "waived",
-			     json_pack("{s:O, s:i, s:I, s:I}", "names", names, "node",
+			     json_pack("{s:O, s:I, s:i, s:I, s:I}", "names", names, "cluster",
+				       member_number(answer, "cluster"), "node",
 				       (int)(question - questions), "epoch",
 				       member_number(answer, "epoch"), "asked_ns",
 				       (json_int_t)question->asked_at.ns),

@@ -642,11 +642,46 @@ static int run_take(struct search *search, struct lock_run *run)
 	return search->rc;
 }
 
+static int devices_are_free(const struct lock_run *run)
+{
+	struct err ignored;
+
+	for (size_t i = 0; i < json_array_size(run->devices); i++) {
+		const char *path = strchr(json_string_value(json_array_get(run->devices, i)) ?: "",
+					  '/');
+
+		if (path && device_is_free(path, &ignored) == RC_BUSY)
+			return 0;
+	}
+	return 1;
+}
+
+/* S11: a lockd on other lock disks has left it. clusterd would take our word that nothing rests on its lease. */
+static int orphan_end(struct lock_run *run, struct err *err)
+{
+	const mono_t until = mono_add_ms(clock_now(), ENDING_MS);
+
+	run->held = group_hold_wait(run->group);
+	if (run->held == -EWOULDBLOCK || run->held == -ENOENT)
+		return 0;
+	daemon_log(DAEMON_WARN, "lock %s: its command is being killed (it is of other lock disks)",
+		   run->name);
+	while (!group_close(run->group) && !mono_reached(clock_now(), until)) {
+		group_kill(run->group);
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+	if (!group_close(run->group) || !devices_are_free(run))
+		return err_set(err, RC_STATE, "unmount its devices, or reboot this machine",
+			       "lock %s: was held on other lock disks, and is not free", run->name);
+	group_remove(run->group);
+	return 0;
+}
+
 static void group_found(const char *name, void *context)
 {
 	struct search *search = context;
 	char text[LOCK_NOTE_BYTES];
-	struct lock_note note;
+	struct lock_note note = { 0 };
 	struct lock_run *run;
 	int rc, is_ours = -1;
 
@@ -663,6 +698,8 @@ static void group_found(const char *name, void *context)
 			"control group %s: its note cannot be read, so what runs in it "
 			"may hold a lock of this node",
 			name);
+	if (is_ours == 0 && note.epoch && search->lockd->options.cluster)
+		search->rc = orphan_end(run, search->err);
 	if (is_ours == 1 && run_take(search, run) == 0)
 		run->context = search->found(run, &note, search->context);
 	if (!run->context)

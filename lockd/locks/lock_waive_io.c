@@ -38,7 +38,8 @@ void lock_waive_run(struct rpc_call *call)
 		if (json_is_string(name) && may_waive(locks, json_string_value(name)))
 			json_array_append(waived, name);
 	}
-	rpc_call_ok(call, json_pack("{s:o, s:I}", "names", waived, "epoch",
+	rpc_call_ok(call, json_pack("{s:o, s:I, s:I}", "names", waived, "cluster",
+				    (json_int_t)locks->lockd->super.head.cluster, "epoch",
 				    (json_int_t)locks->core.view.epoch));
 }
 
@@ -53,6 +54,13 @@ void lock_waived_run(struct rpc_call *call)
 	if (rpc_call_number(call, "node", 1, 1, NODES_MAX, &node, &err) ||
 	    rpc_call_number(call, "epoch", 1, 0, INT64_MAX, &epoch, &err) ||
 	    rpc_call_number(call, "asked_ns", 1, 0, clock_now().ns, &asked_ns, &err)) {
+		rpc_call_fail(call, &err);
+		return;
+	}
+	/* S12: a lockd on other lock disks knows nothing of our terms. */
+	if ((uint64_t)member_number(call->request, "cluster") != locks->lockd->super.head.cluster) {
+		err_set(&err, RC_STATE, "see holdfast status", "node %d: has other lock disks",
+			(int)node);
 		rpc_call_fail(call, &err);
 		return;
 	}

@@ -310,7 +310,8 @@ disk_renew() {
 	on a holdfast disk init --name demo "$NODES/lock.disk"
 }
 
-@test "S11: a lockd that starts on a new lock disk first ends what the former one has left" {
+# orphan_is_ended COMMAND...: that runs before the next lockd starts
+orphan_is_ended() {
 	cluster 2
 	eventually rm "$NODES/b/run/lockd-2.super"
 	on b holdfast lock run web -- sh -c 'setsid -f flock running sh -c ": >began; exec sleep 600"; exec sleep 600' \
@@ -321,9 +322,18 @@ disk_renew() {
 	on b sh -c 'kill -KILL $(pgrep -x holdfast)'
 	disk_renew
 	nodes restart a lockd
+	"$@"
 	nodes start b lockd
 	eventually on a holdfast lock run web -- true
 	flock -n running true
+}
+
+@test "S11: a lockd that starts on a new lock disk first ends what the former one has left" {
+	orphan_is_ended test -e "$NODES/b/run/lockd-2.super"
+}
+
+@test "S11: it does so without the former superblock too" {
+	orphan_is_ended rm "$NODES/b/run/lockd-2.super"
 }
 
 @test "S12: a node that has kept the former lock disk open gives out no lock that is held on the new one" {

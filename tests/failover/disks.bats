@@ -380,9 +380,11 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	cluster 2 --packages --shared db --lock tgtd --watchdog 60
 	db_add
 	runs_on a
+	on a setsid --fork holdfast lock run web -- sh -c ': >began; exec sleep 600' &>/dev/null 3>&-
+	eventually test -e began
 	nodes away lock a
 	await a '.unreached["*"]'
-	nodes ask a waive '"names":["db","other",1]' | jq -e '.names == ["other"]'
+	nodes ask a waive '"names":["db","web","other",1]' | jq -e '.names == ["other"]'
 	nodes restart a lockd
 	eventually is_done a waive
 	nodes ask a waive '"names":["db"]' | jq -e '.names == []'
