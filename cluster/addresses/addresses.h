@@ -22,7 +22,7 @@ struct held {
 	struct lan lan;
 	struct err why;		      /* the kernel has refused it */
 	int is_dropped, is_announced; /* in this round */
-	int is_told_standby, is_told_refused;
+	int is_told_standby, is_told_refused, is_told_lapsed;
 };
 
 /* One visit to all addresses. */

@@ -11,6 +11,7 @@
 #include "cluster/channels/channels.h"
 #include "cluster/daemon/memory_io.h"
 #include "cluster/events/errand_io.h"
+#include "host/clock.h"
 #include "host/json.h"
 
 #define DEPENDANT "addresses"
@@ -135,9 +136,15 @@ static void question_answer(struct question *question)
 /* One event of each kind stands for all addresses of a round. */
 static void changes_tell(void)
 {
-	const struct held *moved = NULL, *refused = NULL;
+	const struct held *moved = NULL, *refused = NULL, *lapsed = NULL;
 
 	FOR_EACH_HELD (it) {
+		const int is_lapsed = it->side != FLOATING_SIDES &&
+				      mono_reached(clock_now(), it->core.expires);
+
+		if (is_lapsed && !it->is_told_lapsed)
+			lapsed = it;
+		it->is_told_lapsed = is_lapsed;
 		if (it->is_told_standby != (it->side == FLOATING_STANDBY))
 			moved = it;
 		if (it->why.rc && !it->is_told_refused)
@@ -145,6 +152,13 @@ static void changes_tell(void)
 		it->is_told_standby = it->side == FLOATING_STANDBY;
 		it->is_told_refused = it->why.rc != 0;
 	}
+	if (lapsed)
+		clusterd_event(part.daemon, "interface", DAEMON_WARN,
+			       json_pack("{s:s, s:s}", "interface",
+					 lapsed->address.interfaces[lapsed->side], "state",
+					 "lapsed"),
+			       "the floating addresses of %s lapse until its next lease",
+			       clusterd_name(part.daemon, part.daemon->self));
 	if (refused)
 		clusterd_alarm(part.daemon, "address", &refused->why);
 	if (moved)

@@ -325,12 +325,13 @@ int address_check(const struct resource *resource, struct err *err)
 	return err->rc = 0;
 }
 
-static struct {
+/* One walk over the addresses that clusterd renews. */
+static struct walk {
 	const struct package *package;
-	struct netlink_address *all;
-	size_t count;
-	int64_t sum;
-} stamp;
+	const struct address_watch *before; /* NULL: there was no earlier look */
+	struct address_watch now;
+	int has_lapse;
+} walk;
 
 /* A keeper does not know the addresses of what its package depends on. */
 static int may_use(const struct package *package, const struct ip *ip)
@@ -344,27 +345,43 @@ static int may_use(const struct package *package, const struct ip *ip)
 	return package->dependencies_count > 0;
 }
 
-static void stamp_add(const struct ip *ip)
+static const struct netlink_address *watch_find(const struct address_watch *watch,
+						const struct ip *ip)
 {
-	size_t i = 0;
-
-	if (stamp.sum < 0 || !may_use(stamp.package, ip))
-		return;
-	if (!stamp.all)
-		netlink_addresses(&stamp.all, &stamp.count);
-	while (i < stamp.count && !ip_same(&stamp.all[i].ip, ip))
-		i++;
-	stamp.sum = i < stamp.count ? stamp.sum + stamp.all[i].added : -1;
+	for (size_t i = 0; i < watch->count; i++)
+		if (ip_same(&watch->all[i].ip, ip))
+			return &watch->all[i];
+	return NULL;
 }
 
-int64_t addresses_stamp(const struct package *package)
+static void walk_visit(const struct ip *ip)
 {
-	stamp.package = package;
-	stamp.sum = 0;
-	floating_list(home(), stamp_add);
-	free(stamp.all);
-	stamp.all = NULL;
-	return stamp.sum;
+	const struct netlink_address *is, *was = walk.before ? watch_find(walk.before, ip) : NULL;
+
+	if (!may_use(walk.package, ip) || (walk.before && !was))
+		return;
+	if (!walk.now.all)
+		netlink_addresses(&walk.now.all, &walk.now.count);
+	is = watch_find(&walk.now, ip);
+	walk.has_lapse |= !is || (was && was->added != is->added);
+}
+
+int address_watch_begin(struct address_watch *watch, const struct package *package)
+{
+	walk = (struct walk){ .package = package };
+	floating_list(home(), walk_visit);
+	free(watch->all);
+	*watch = walk.now;
+	return !walk.has_lapse;
+}
+
+int address_watch_has_lapse(const struct address_watch *watch, const struct package *package)
+{
+	walk = (struct walk){ .package = package, .before = watch };
+	if (watch->count)
+		floating_list(home(), walk_visit);
+	free(walk.now.all);
+	return walk.has_lapse;
 }
 
 static int is_to_address(const struct ip_connection *connection, void *ip)

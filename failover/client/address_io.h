@@ -24,8 +24,17 @@ int address_start(const struct resource *resource, enum address_life life, struc
 /* An address that only waits for the next lease is well. */
 int address_check(const struct resource *resource, struct err *err);
 
-/* A number that changes when an address that this package may use lapses or returns. -1: one waits for the next lease now. */
-int64_t addresses_stamp(const struct package *package);
+/* The addresses of this machine at one moment. Zeros are a fresh one. */
+struct address_watch {
+	struct netlink_address *all;
+	size_t count;
+};
+
+/* Look anew. Returns 0 if an address that this package may use waits for the next lease. free() watch->all. */
+int address_watch_begin(struct address_watch *watch, const struct package *package);
+
+/* Has one of those that were there lapsed since? It may be back. */
+int address_watch_has_lapse(const struct address_watch *watch, const struct package *package);
 
 /* Its connections are reset first. */
 int address_stop(const struct resource *resource, struct err *err);

@@ -18,6 +18,7 @@
 #include "failover/keeper/unit.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
+#include "host/net/ip_wire.h"
 #include "host/trust.h"
 
 /* OCF Resource Agent API 1.1, "Exit Status Codes". */
@@ -297,6 +298,13 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 				  package_agent_setting(resource, "Filesystem", "options"), err);
 }
 
+static int is_same_address(const char *a, const char *b)
+{
+	struct ip one, other;
+
+	return ip_read(&one, a) == 0 && ip_read(&other, b) == 0 && ip_same(&one, &other);
+}
+
 /* Could what starts before it bring what validate-all has missed? An address brings no file and no program, but Route
  * misses its source in the same way. */
 static int may_be_cured(const struct keeper *keeper, const struct resource *resource, int status)
@@ -307,7 +315,8 @@ static int may_be_cured(const struct keeper *keeper, const struct resource *reso
 	if (status == OCF_NOT_CONFIGURED && !names_missing_file(resource))
 		return 0;
 	for (const struct resource *it = keeper->package->resources; it < resource; it++)
-		if (it->kind != RESOURCE_ADDRESS || !wants_file || strcmp(source, it->name) == 0)
+		if (it->kind != RESOURCE_ADDRESS || !wants_file ||
+		    is_same_address(source, it->name))
 			return 1;
 	return keeper->package->dependencies_count > 0;
 }

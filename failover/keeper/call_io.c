@@ -10,7 +10,6 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "failover/client/address_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "host/confine.h"
@@ -227,27 +226,6 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	return rc ? OUTCOME_FAILED : OUTCOME_DONE;
 }
 
-/* An address lapses before the lease does. A package that misses it for that moment is not ill. */
-static enum keep_outcome call_judge(const struct keeper *keeper, const struct keeper_core *core,
-				    unsigned item, struct err *err)
-{
-	const enum resource_kind kind = keeper->package->resources[item - 1].kind;
-	const enum keep_call call = core->items[item].call;
-	enum keep_outcome outcome;
-	int64_t before;
-
-	if ((kind != RESOURCE_AGENT && kind != RESOURCE_UNIT) ||
-	    (call != CALL_START && call != CALL_CHECK && call != CALL_ATTACH))
-		return call_make(keeper, core, item, err);
-	before = addresses_stamp(keeper->package);
-	outcome = call_make(keeper, core, item, err);
-	if (outcome != OUTCOME_FAILED ||
-	    (before >= 0 && before == addresses_stamp(keeper->package)))
-		return outcome;
-	snprintf(err->next, sizeof err->next, "a floating address was missing meanwhile");
-	return OUTCOME_LAPSED;
-}
-
 /* A child holds nothing of the keeper's: lockd and packaged must see when that ends. */
 static pid_t child_fork(int gate)
 {
@@ -291,7 +269,7 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 	} else if (group_begin(&err) == 0) {
 		if (item == 0)
 			package_clear(keeper);
-		result.outcome = item ? call_judge(keeper, core, item, &err) : OUTCOME_DONE;
+		result.outcome = item ? call_make(keeper, core, item, &err) : OUTCOME_DONE;
 	}
 	if (result.outcome != OUTCOME_DONE)
 		error_words(&err, result.text, sizeof result.text);

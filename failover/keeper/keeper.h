@@ -162,4 +162,15 @@ enum script_flaw probe_script(const struct keeper *keeper, struct err *err);
 /* Keep the package until it has halted, or is detached. It fails only before it has done anything. */
 int keeper_loop(struct keeper *keeper, struct err *err);
 
+/* ---- lapse_io.c ---- */
+
+/* The item has a new call. */
+void lapse_forget(unsigned item);
+
+/* Before that begins: must it wait for an address to return? */
+int lapse_holds_up(const struct keeper *keeper, const struct keeper_core *core, unsigned item);
+
+/* Was one missing since? Only agents and units count, for only their calls can be made again. */
+int lapse_is_seen(const struct keeper *keeper, const struct keeper_core *core, unsigned item);
+
 #endif

@@ -9,7 +9,7 @@
 
 #include "failover/keeper/keeper_core_parts.h"
 
-enum { VANISHED_MAX = 3, ROUGH_MAX_MS = 10000, LAPSES_MAX = 30, LAPSE_PAUSE_MS = 1000 };
+enum { VANISHED_MAX = 3, ROUGH_MAX_MS = 10000, LAPSES_MAX = 10, LAPSE_PAUSE_MS = 1000 };
 
 void keep_init(struct keeper_core *core, const struct package *package)
 {
@@ -162,7 +162,7 @@ void keep_call(struct keeper_core *core, unsigned item, enum keep_call call)
 	assert(!it->call);
 	it->call = call;
 	it->until = call_deadline(core, item, call);
-	it->is_cancelled = it->is_late = 0;
+	it->is_cancelled = it->is_late = it->has_lapse = 0;
 	/* A check that is asked for from now on follows this call. */
 	it->check_at = MONO_NEVER;
 	keep_act(core, ACT_CALL, item);
@@ -260,17 +260,24 @@ static int may_go_on(const struct keeper_core *core, unsigned item, enum keep_ou
 	       (it->is_cancelled || outcome == OUTCOME_VANISHED);
 }
 
-/* Returns whether the call is made again after a pause. A start is undone first. */
+/* An address lapses before the lease does. A package that misses it for that moment is not ill. A daemon that has started
+ * meanwhile may be deaf on it. Returns whether the call is made again after a pause; a start is undone first. */
 static int lapse_excuse(struct keeper_core *core, struct keep_item *it, enum keep_call call,
 			enum keep_outcome outcome)
 {
+	const int may_be_deaf = call == CALL_START && core->package->ip_wait != IP_WAIT_NO &&
+				it->lapses < 2;
+
 	if (call != CALL_START && call != CALL_CHECK && call != CALL_ATTACH)
 		return 0;
-	if (outcome != OUTCOME_LAPSED || ++it->lapses > LAPSES_MAX) {
+	if (!it->has_lapse || core->run.phase == COPY_HALTING ||
+	    !(outcome == OUTCOME_DONE ? may_be_deaf : outcome == OUTCOME_FAILED || it->is_late)) {
 		it->lapses = 0;
 		return 0;
 	}
+	it->lapses++;
 	it->check_at = it->start_at = keep_after(core, LAPSE_PAUSE_MS);
+	core->run.start_spent_ns = 0;
 	return 1;
 }
 
@@ -500,6 +507,9 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	core->doing[0] = '\0';
 	core->out = out;
 	out->count = 0;
+	for (unsigned i = 1; i <= core->count; i++)
+		core->items[i].has_lapse |= event->has_lapse[i] &&
+					    core->items[i].lapses < LAPSES_MAX;
 	event_take(core, event);
 	if (run->phase == COPY_HALTED || run->phase == COPY_DETACHED)
 		return;

@@ -51,7 +51,6 @@ enum keep_outcome {
 	OUTCOME_NOT_UNDONE, /* a start or a stop has failed, and may have left what no call can end */
 	OUTCOME_UNREACHED, /* a check has failed, in which the agent could not reach the daemons */
 	OUTCOME_NOT_BEGUN, /* the keeper was killed before it let the child begin */
-	OUTCOME_LAPSED, /* a start or a check has failed while an address waited for the next lease */
 };
 
 enum keep_state { ITEM_DOWN, ITEM_UNKNOWN, ITEM_UP };
@@ -78,13 +77,14 @@ struct keep_item {
 	int has_hung;	 /* in a stop */
 	unsigned restarts, restarts_max;
 	mono_t window_ends, start_at;
-	unsigned lapses;	  /* calls in a row with OUTCOME_LAPSED */
 	mono_t excused_until;	  /* 0: its last check has counted */
 	unsigned wish, wish_done; /* serials of cmrunserv and cmhaltserv */
 	int is_off;		  /* it is not to run */
 	/* The next keeper begins these with 0. */
 	mono_t check_at;
 	unsigned vanished;
+	int has_lapse;	 /* an address has lapsed during its call */
+	unsigned lapses; /* calls in a row that were repeated for that */
 };
 
 struct keep_run {
@@ -132,6 +132,8 @@ struct keep_event {
 	struct keep_order order;
 	/* With KEEP_ORDER and KEEP_DONE, for each item: an agent with processes in its control group. */
 	unsigned char has_processes[KEEP_ITEMS];
+	/* For each item: an address has lapsed since its start, check or attach began. */
+	unsigned char has_lapse[KEEP_ITEMS];
 	unsigned wish;
 	int is_to_run, restarts;
 };

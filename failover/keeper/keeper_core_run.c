@@ -198,6 +198,12 @@ static void start_time_look(struct keeper_core *core)
 	if (!core->is_counting || !keep_is_due(core, until))
 		return;
 	for (unsigned i = 1; i <= core->count; i++) {
+		/* It is made again, with the whole time. */
+		if (core->items[i].call == CALL_START && core->items[i].has_lapse) {
+			core->items[i].is_late = 1;
+			keep_cancel(core, i);
+			return;
+		}
 		if (core->items[i].call != CALL_START)
 			continue;
 		keep_word(why, "%s has not started within run_script_timeout", KEEP_NAME(core, i));

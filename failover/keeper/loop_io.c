@@ -158,6 +158,17 @@ static void processes_look(struct keep_event *event)
 	}
 }
 
+static void lapses_look(struct keep_event *event)
+{
+	for (unsigned i = 1; i <= core->count; i++) {
+		const int has_ended = event->kind == KEEP_DONE && event->item == i;
+
+		event->has_lapse[i] = lapse_is_seen(keeper, core, i);
+		if (has_ended && event->has_lapse[i])
+			item_say(i, ": a floating address was missing meanwhile", "");
+	}
+}
+
 static void step(struct keep_event event)
 {
 	struct keep_out out;
@@ -165,6 +176,7 @@ static void step(struct keep_event event)
 
 	has_news = 1;
 	processes_look(&event);
+	lapses_look(&event);
 	while (has_event) {
 		has_event = 0;
 		event.now = clock_now();
@@ -175,6 +187,7 @@ static void step(struct keep_event event)
 			switch (out.actions[i].act) {
 			case ACT_CALL: /* calls_begin() forks its child */
 				caller_forget(item);
+				lapse_forget(item);
 				break;
 			case ACT_CANCEL:
 				caller_kill(item);
@@ -200,8 +213,8 @@ static void step(struct keep_event event)
 	}
 }
 
-/* Returns 0 if all have begun, and memory and report are written. */
-static int calls_begin(void)
+/* Returns 0 if all have begun or wait for an address, and memory and report are written. */
+static int calls_begin(int *is_held_up)
 {
 	char bytes[KEEP_ITEMS];
 	int gate[2], failed = 0, is_known;
@@ -214,6 +227,10 @@ static int calls_begin(void)
 
 		if (!it->call || it->is_cancelled || memory.callers[i].pid)
 			continue;
+		if (lapse_holds_up(keeper, core, i)) {
+			*is_held_up = 1;
+			continue;
+		}
 		pid = call_fork(keeper, core, i, gate[0]);
 		failed |= pid < 0;
 		if (pid < 0) {
@@ -420,6 +437,7 @@ static int memory_begin(struct err *err)
 static void news_write(void)
 {
 	static int was_stuck;
+	int is_held_up = 0;
 	char note[2];
 
 	/* With a note, the group is lockd's to remove. */
@@ -427,10 +445,11 @@ static void news_write(void)
 	    group_note_get(memory.group, note, sizeof note) == -ENODATA)
 		group_remove(memory.group);
 	progress_say();
-	has_news = calls_begin() != 0;
+	has_news = calls_begin(&is_held_up) != 0;
 	if (has_news && !was_stuck)
 		keeper_say("cannot report or act, and tries again; is %s full?", keeper->folder);
 	was_stuck = has_news;
+	has_news |= is_held_up;
 }
 
 int keeper_loop(struct keeper *own, struct err *err)

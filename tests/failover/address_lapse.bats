@@ -6,19 +6,18 @@
 # shellcheck source=tests/failover/addresses.bash
 source "$BATS_TEST_DIRNAME/addresses.bash"
 
-setup() { nodes_setup; }
-teardown() { nodes_teardown; }
-
-@test "a start and a check do not count while the address has lapsed" {
+setup() {
+	nodes_setup
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	# The file ACTION.lapses has that action fail once. The address is back before it ends.
+	# The file ACTION.lapses has the address lapse once during that action, and says what follows.
 	cat >web <<-EOF
 		#!/bin/sh
-		if rm "$PWD/\$1.lapses" 2>/dev/null; then
+		echo \$1 >>"$PWD/calls"
+		if mv "$PWD/\$1.lapses" /run/then 2>/dev/null; then
 			sleep 0.1
 			ip address del 10.13.1.50/32 dev eth1
 			until ip address | grep -q 10.13.1.50; do sleep 0.1; done
-			exit 1
+			. /run/then
 		fi
 		case \$1 in
 		start) touch /run/on ;;
@@ -27,13 +26,31 @@ teardown() { nodes_teardown; }
 		esac
 	EOF
 	chmod 755 web
-	touch start.lapses
+}
+
+teardown() { nodes_teardown; }
+
+@test "a start and a check do not count while the address has lapsed" {
+	echo 'exit 1' >start.lapses
 	on a holdfast package add web --node a --address 10.13.1.50 --agent "ocf:$PWD/web" --set agent_monitor_interval=1
-	touch monitor.lapses
+	echo 'exit 1' >monitor.lapses
 	eventually test ! -e monitor.lapses
 	rm checked
 	eventually test -e checked
 	[ "$(grep -c 'has failed\|has restarted' "$NODES/log")" = 0 ]
 	on a rm /run/on
 	logged a 'has (failed|restarted)'
+}
+
+@test "a start with a lapse is made again if it hangs, and if it succeeds" {
+	starts_twice() {
+		: >calls
+		echo "$1" >start.lapses
+		on a holdfast package add web --node a --address 10.13.1.50 --agent "ocf:$PWD/web" "${@:2}"
+		[ "$(grep -c start calls)" -ge 2 ]
+		on a holdfast package stop web
+		on a holdfast package remove --yes web
+	}
+	starts_twice true
+	starts_twice 'sleep 600' --set run_script_timeout=10
 }
