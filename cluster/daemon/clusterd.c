@@ -141,6 +141,13 @@ static void signalled(uv_poll_t *handle, int status, int events)
 /* A restart of the unit would pull lockd in, which has no options any more. */
 enum { EXIT_DELETED = 3 };
 
+static int file_is_deleted(void)
+{
+	char path[PATH_MAX];
+
+	return access(cluster_file_path(path, CLUSTER_FILE_APPLIED), F_OK) && errno == ENOENT;
+}
+
 static void farewell_over(uv_timer_t *timer)
 {
 	(void)timer;
@@ -148,7 +155,7 @@ static void farewell_over(uv_timer_t *timer)
 		parts_end();
 		memory_text_set(clusterd.memory, "", 0); /* it may hold passwords */
 		unlink(clusterd.socket);
-		if (access(clusterd.file.path, F_OK) == 0 || errno != ENOENT)
+		if (!file_is_deleted())
 			_exit(0);
 		memory_remove(clusterd.socket);
 		_exit(EXIT_DELETED);
@@ -272,8 +279,12 @@ static int file_load(struct cluster_file *file, struct err *err)
 	if (memory->member_since && mono_before(clock_now(), memory->lease.until) &&
 	    cluster_file_take(file, memory->text, memory->text_bytes, &ignored) == 0)
 		return 0;
-	if (cluster_file_load(file, CLUSTER_FILE_APPLIED, err))
+	if (cluster_file_load(file, CLUSTER_FILE_APPLIED, err)) {
+		/* The last one has ended in order, and the cluster was deleted since. */
+		if (!memory->text_bytes && file_is_deleted())
+			memory_remove(clusterd.socket);
 		return err->rc;
+	}
 	memory_text_set(clusterd.memory, file->text, file->bytes);
 	return 0;
 }

@@ -113,9 +113,11 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	# c still has the cluster key.
 	for node in a b c; do nodes stop "$node"; done
 	run ! on a test -e /run/holdfast/clusterd.sock.memory
-	inviting a holdfast cluster create a=10.13.1.1 b=10.13.1.2 --lock "$(nodes url lock)" --force sg --yes
+	inviting a holdfast cluster create a=10.13.1.1 b=10.13.1.2 --lock "$(nodes url lock)" --force sg --virtual \
+		--guard "db=$(nodes url data)" --yes
 	joins b
 	invited
+	grep -q '^WATCHDOG_PROOF  *no' "$NODES/b/state/cluster.conf"
 	nodes is b ".quorate and .keys[0].id != $former"
 }
 
