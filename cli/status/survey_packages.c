@@ -160,6 +160,24 @@ static void absence_tell(struct survey *survey, const char *node, const char *wh
 		    "on NAMES: systemctl start packaged", "packaged does not answer");
 }
 
+static void unwritten_look(struct survey *survey, json_t *heres)
+{
+	const char *node;
+	json_t *here;
+
+	json_object_foreach (heres, node, here) {
+		if (!member_text(here, "unwritten")[0])
+			continue;
+		survey_part(survey, "packaged", node, "stuck", "%s",
+			    member_text(here, "unwritten"));
+		survey_find(
+			survey, SURVEY_DEGRADED,
+			"no package moves from or to there, and what is shown may be out of date",
+			"let NAMES reach the other nodes by TCP, or halt it",
+			"it cannot write to the log");
+	}
+}
+
 void survey_packages(struct survey *survey)
 {
 	struct err err = { 0 };
@@ -183,6 +201,7 @@ void survey_packages(struct survey *survey)
 			    member_text(survey->packages, "held_up"));
 	if (member_count(survey->packages, "packages"))
 		heres = clusterd_ask_all(survey->cluster, "packages-here", HERE_MS);
+	unwritten_look(survey, heres);
 	json_array_foreach (json_object_get(survey->packages, "packages"), i, it) {
 		package_look(survey, it);
 		resources_look(survey, it, heres);

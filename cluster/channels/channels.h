@@ -41,6 +41,9 @@ int socket_follow(int fd, const char *interface);
 /* The address of a node on a heartbeat subnet. */
 const union ip_address *udp_address(unsigned node, unsigned channel);
 
+/* The device that alone carries a heartbeat subnet; NULL: the routes choose. */
+const char *udp_device(const struct clusterd *daemon, unsigned channel);
+
 /* These never wait: what cannot go now is dropped. They return 1 if it went. */
 int udp_send(unsigned channel, const union ip_address *to, const uint8_t *data, size_t bytes);
 int serial_send(const uint8_t *data, size_t bytes);

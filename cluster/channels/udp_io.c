@@ -12,16 +12,20 @@
 #include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/ip.h>
+#include <sodium.h>
 #include <stdlib.h>
 
 #include "cluster/channels/channels.h"
 #include "cluster/channels/packet_wire.h"
+#include "host/clock.h"
 
 enum {
 	READS_IN_A_TURN = 32, /* then timers and other channels have theirs, also in a flood */
 	/* Packets for dead peers wait for ARP, and count against the buffer meanwhile. */
 	BUFFER_BYTES = 2 << 20,
 };
+
+enum { ASTRAY_MS = 60000 };
 
 struct receiver {
 	uv_poll_t poll;
@@ -32,6 +36,7 @@ struct receiver {
 struct subnet {
 	struct receiver first, second;
 	char home[IFNAMSIZ]; /* the device through which the second one sends; "": it does not */
+	mono_t astray_until; /* a peer was heard lately, and not through the second one */
 	int is_bound, has_second;
 	union ip_address nodes[CLUSTER_NODES_MAX + 1];
 };
@@ -59,6 +64,15 @@ int ip_address_same(const union ip_address *a, const union ip_address *b)
 const union ip_address *udp_address(unsigned node, unsigned channel)
 {
 	return &subnets[channel].nodes[node];
+}
+
+const char *udp_device(const struct clusterd *daemon, unsigned channel)
+{
+	const struct subnet *subnet = &subnets[channel];
+
+	if (subnet->home[0] && mono_reached(clock_now(), subnet->astray_until))
+		return subnet->home;
+	return daemon->conf->nodes[daemon->self].heartbeats[channel].interface;
 }
 
 int udp_send(unsigned channel, const union ip_address *to, const uint8_t *data, size_t bytes)
@@ -111,8 +125,11 @@ static void readable(uv_poll_t *poll, int status, int events)
 
 		if (got < 0)
 			return;
-		if (packet_receive(poll->data, it->channel, &source, data, (size_t)got) &&
-		    device_of(&message))
+		if (!packet_receive(poll->data, it->channel, &source, data, (size_t)got))
+			continue;
+		if (it == &subnets[it->channel].first)
+			subnets[it->channel].astray_until = mono_add_ms(clock_now(), ASTRAY_MS);
+		if (device_of(&message))
 			second_bind(poll->data, it->channel, device_of(&message));
 	}
 }
@@ -171,11 +188,12 @@ static void second_bind(struct clusterd *daemon, unsigned channel, int device)
 	option_set(it->second.fd, SOL_SOCKET, SO_REUSEPORT, 0);
 }
 
-/* Only once, for it may wait for a driver. A loopback or dummy device carries nothing. */
+/* Only when it must, for it may wait for a driver. A loopback or dummy device carries nothing. */
 static void home_find(struct subnet *subnet, const union ip_address *address)
 {
 	struct ifaddrs *all = NULL;
 
+	subnet->home[0] = '\0';
 	getifaddrs(&all);
 	for (const struct ifaddrs *it = all; it; it = it->ifa_next)
 		if (it->ifa_addr && ip_address_same(address, (const void *)it->ifa_addr) &&
@@ -183,6 +201,24 @@ static void home_find(struct subnet *subnet, const union ip_address *address)
 		     it->ifa_flags & IFF_POINTOPOINT))
 			snprintf(subnet->home, sizeof subnet->home, "%s", it->ifa_name);
 	freeifaddrs(all);
+}
+
+/* Is the address on another device now, and only there? This file takes no lock that a driver may hold. */
+static int home_has_moved(const struct subnet *subnet, const union ip_address *address)
+{
+	FILE *file = fopen("/proc/net/if_inet6", "re");
+	char own[33], ip[33], device[IFNAMSIZ];
+	int is_here = 0, is_elsewhere = 0;
+
+	if (!file)
+		return 0;
+	sodium_bin2hex(own, sizeof own, address->v6.sin6_addr.s6_addr, 16);
+	while (fscanf(file, "%32s %*s %*s %*s %*s %15s", ip, device) == 2) {
+		is_here |= strcmp(ip, own) == 0 && strcmp(device, subnet->home) == 0;
+		is_elsewhere |= strcmp(ip, own) == 0;
+	}
+	fclose(file);
+	return is_elsewhere && !is_here;
 }
 
 static void home_follow(struct clusterd *daemon, unsigned channel)
@@ -221,6 +257,8 @@ static int subnet_bind(struct clusterd *daemon, unsigned channel, struct err *er
 		option_set(subnet->first.fd, is_v4 ? IPPROTO_IP : IPPROTO_IPV6,
 			   is_v4 ? IP_PKTINFO : IPV6_RECVPKTINFO, !subnet->home[0]);
 	}
+	if (subnet->home[0] && home_has_moved(subnet, address))
+		home_find(subnet, address);
 	if (subnet->home[0])
 		home_follow(daemon, channel);
 	subnet->is_bound = 1;

@@ -4,6 +4,7 @@
  *
  * Each has a secure stream of its own, opened over all heartbeat subnets at once. The request goes one way, and
  * progress and the answer come back. Nothing is ever sent twice. When either side goes, the other hears of it.
+ * Both ends keep to the device of the heartbeats, so that no route leads a stream away.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -196,8 +197,10 @@ static void outgoing_begin(struct clusterd *daemon, struct rpc_call *call, unsig
 
 	if (!outgoing)
 		abort();
-	for (unsigned i = 0; i < conf->heartbeats_count; i++)
+	for (unsigned i = 0; i < conf->heartbeats_count; i++) {
 		target.hosts[i] = skipped >> i & 1 ? NULL : conf->nodes[node].heartbeats[i].ip;
+		target.devices[i] = udp_device(daemon, i);
+	}
 	snprintf(label, sizeof label, "%08" PRIx32, clusterd_ring()->keys[0].id);
 	key_derive(&clusterd_ring()->keys[0], node, key);
 	target.label = label;
@@ -358,11 +361,15 @@ static void tick(struct clusterd *daemon, mono_t now)
 		idle_remove(stream);
 		stream_abort(stream);
 	}
-	for (unsigned i = 0; i < conf->heartbeats_count; i++)
+	for (unsigned i = 0; i < conf->heartbeats_count; i++) {
 		if (!remote.listeners[i])
 			stream_listen(&remote.listeners[i], &daemon->loop, &service,
 				      conf->nodes[daemon->self].heartbeats[i].ip, &port, NULL,
 				      &err);
+		if (remote.listeners[i])
+			socket_follow(stream_listener_fd(remote.listeners[i]),
+				      udp_device(daemon, i) ?: "");
+	}
 	if (err.rc && !remote.has_alarmed)
 		clusterd_alarm(daemon, "remote commands", &err);
 	remote.has_alarmed = err.rc != 0;

@@ -557,8 +557,8 @@ void machine_here_run(struct rpc_call *call)
 				json_object_set_new(unlinked, package->name,
 						    json_string(package->resources[r].name));
 	}
-	rpc_call_ok(call, json_pack("{s:o, s:o, s:o}", "halted_services", halted, "unlinked",
-				    unlinked, "restarts", restarts));
+	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:s*}", "halted_services", halted, "unlinked",
+				    unlinked, "restarts", restarts, "unwritten", turn_unwritten()));
 }
 
 static json_t *detached_list(void)

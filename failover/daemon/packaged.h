@@ -169,6 +169,8 @@ const char *hands_wait(void);
 
 void turn_settle(void);
 int turn_is_writing(void);
+/* Why its writes have been failing for long; NULL: they have not. */
+const char *turn_unwritten(void);
 
 /* What all starts wait for at present; NULL: nothing. */
 const char *turn_wait(void);

@@ -14,7 +14,7 @@
 #include "failover/daemon/packaged.h"
 #include "host/machine.h"
 
-enum { REQUEST_MS = 20000, FORMING_MS = 30000 };
+enum { REQUEST_MS = 20000, FORMING_MS = 30000, REFUSED_MS = 10000 };
 
 struct request {
 	struct request *next;
@@ -42,9 +42,21 @@ static struct {
 	char *whys[PACKAGES_MAX];
 } writing;
 
+/* Writes in a row that have failed. */
+static struct {
+	mono_t since; /* 0: none */
+	struct err last;
+	int is_told;
+} refusals;
+
 int turn_is_writing(void)
 {
 	return writing.stage == SENT || writing.stage == COMMITTED;
+}
+
+const char *turn_unwritten(void)
+{
+	return refusals.is_told ? refusals.last.text : NULL;
 }
 
 int turn_is_due(mono_t when)
@@ -57,10 +69,28 @@ int turn_is_due(mono_t when)
 
 /* ---- writing ---- */
 
+/* Nothing else would show that the log is out of date about this node. NULL: it is not. */
+static void refusal_note(const struct err *err)
+{
+	if (!err) {
+		memset(&refusals, 0, sizeof refusals);
+		return;
+	}
+	refusals.last = *err;
+	if (!refusals.since.ns)
+		refusals.since = clock_now();
+	if (refusals.is_told || mono_diff_ms(refusals.since, clock_now()) < REFUSED_MS)
+		return;
+	refusals.is_told = 1;
+	packaged_tell(DAEMON_FAULT, json_object(), "%s cannot tell the log of its packages: %s",
+		      node_name(packaged.self), err->text);
+}
+
 static void written(void *token, const json_t *answer, const struct err *err)
 {
 	if (writing.stage != SENT || (uintptr_t)token != writing.token)
 		return;
+	refusal_note(err);
 	writing.stage = err ? REFUSED : COMMITTED;
 	writing.again_at = mono_add_ms(clock_now(), AGAIN_MS);
 	if (!err)
@@ -236,6 +266,8 @@ static void turn_take(void)
 			     !table_mode_out(&change.out, self, packaged.incarnations[self], mode));
 	if (change.out.at != page)
 		write_begin(0);
+	else
+		refusal_note(NULL);
 }
 
 static void turn_act(void)

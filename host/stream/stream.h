@@ -46,6 +46,7 @@ struct stream_target {
 	/* Names or addresses of one peer; NULL ones are skipped. All are tried at once. The first that
 	 * proves the key is taken. */
 	const char *hosts[STREAM_HOSTS_MAX];
+	const char *devices[STREAM_HOSTS_MAX]; /* for each address: the only way to it; NULL: any */
 	unsigned port;
 	const char *label; /* shorter than STREAM_LABEL_BYTES; it travels in the clear */
 	const uint8_t *key;
@@ -80,6 +81,9 @@ const char *stream_peer(const struct stream *stream);
 int stream_listen(struct stream_listener **opened, uv_loop_t *loop,
 		  const struct stream_service *service, const char *address, unsigned *port,
 		  void *context, struct err *err);
+
+/* Its socket, to be bound to a device. */
+int stream_listener_fd(const struct stream_listener *listener);
 
 /* Open streams go on. */
 void stream_listener_close(struct stream_listener *listener);

@@ -12,6 +12,8 @@
 enum {
 	ADDRESSES_MAX = 4, /* of one name */
 	LOOKUPS_MAX = 32,  /* of the process; they pile up while a name server is silent */
+	LOW_PORTS = 256,   /* the last ones that only root may bind */
+	LOW_TRIES = 8,
 };
 
 struct lookup {
@@ -115,17 +117,51 @@ static void connected(uv_poll_t *poll, int status, int events)
 	uv_poll_start(poll, UV_READABLE, readable);
 }
 
-static void attempts_begin(struct stream *stream, const char *host, const struct addrinfo *found)
+static int low_port_bind(int fd, int family)
+{
+	static unsigned turn;
+	const uint16_t port = htons((uint16_t)(IPPORT_RESERVED - 1 - turn++ % LOW_PORTS));
+	const struct sockaddr_in four = { .sin_family = AF_INET, .sin_port = port };
+	const struct sockaddr_in6 six = { .sin6_family = AF_INET6, .sin6_port = port };
+
+	setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &(int){ 1 }, sizeof(int));
+	return family == AF_INET ? bind(fd, (const struct sockaddr *)&four, sizeof four)
+				 : bind(fd, (const struct sockaddr *)&six, sizeof six);
+}
+
+/* The socket, or a negative errno. */
+static int socket_connect(const struct addrinfo *to, const char *device, int takes_low_port)
+{
+	const int fd = socket(to->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	int error;
+
+	if (fd < 0)
+		return -errno;
+	if (device)
+		setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, device, (socklen_t)strlen(device));
+	if (takes_low_port && low_port_bind(fd, to->ai_family))
+		errno = EADDRNOTAVAIL;
+	else if (connect(fd, to->ai_addr, to->ai_addrlen) == 0 || errno == EINPROGRESS)
+		return fd;
+	error = errno;
+	close(fd);
+	return -error;
+}
+
+static void attempts_begin(struct stream *stream, const char *host, const char *device,
+			   const struct addrinfo *found)
 {
 	for (unsigned i = 0; found && i < ADDRESSES_MAX; found = found->ai_next, i++) {
-		int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+		int fd = socket_connect(found, device, 0);
 		struct stream_connection *connection;
 
-		if (fd < 0 ||
-		    (connect(fd, found->ai_addr, found->ai_addrlen) && errno != EINPROGRESS)) {
-			reason_note(stream, RC_UNREACHABLE, host, strerror(errno));
-			if (fd >= 0)
-				close(fd);
+		if (fd == -ENETUNREACH && device)
+			fd = socket_connect(found, NULL, 0);
+		/* Any user can take all ephemeral ports. */
+		for (unsigned tries = 0; fd == -EADDRNOTAVAIL && tries < LOW_TRIES; tries++)
+			fd = socket_connect(found, device, 1);
+		if (fd < 0) {
+			reason_note(stream, RC_UNREACHABLE, host, strerror(-fd));
 			continue;
 		}
 		connection = stream_connection_new(stream->timer.loop, fd, found->ai_addr, stream);
@@ -143,7 +179,7 @@ static void looked_up(uv_getaddrinfo_t *request, int status, struct addrinfo *fo
 	if (!stream->is_open && !stream->has_failed) {
 		if (status)
 			reason_note(stream, RC_UNREACHABLE, lookup->host, uv_strerror(status));
-		attempts_begin(stream, lookup->host, found);
+		attempts_begin(stream, lookup->host, NULL, found);
 		/* The two are the timer and this look-up. */
 		if (!stream->connections && stream->holders == 2)
 			stream_fail(stream);
@@ -154,7 +190,7 @@ static void looked_up(uv_getaddrinfo_t *request, int status, struct addrinfo *fo
 	stream_release(stream);
 }
 
-static void host_try(struct stream *stream, const char *host)
+static void host_try(struct stream *stream, const char *host, const char *device)
 {
 	struct addrinfo hints = { .ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST }, *found;
 	struct lookup *lookup;
@@ -162,7 +198,7 @@ static void host_try(struct stream *stream, const char *host)
 
 	snprintf(port, sizeof port, "%u", stream->port);
 	if (getaddrinfo(host, port, &hints, &found) == 0) {
-		attempts_begin(stream, host, found);
+		attempts_begin(stream, host, device, found);
 		freeaddrinfo(found);
 		return;
 	}
@@ -212,7 +248,7 @@ struct stream *stream_connect(uv_loop_t *loop, const struct stream_service *serv
 		if (!target->hosts[i])
 			continue;
 		snprintf(stream->peer, sizeof stream->peer, "%s", target->hosts[i]);
-		host_try(stream, target->hosts[i]);
+		host_try(stream, target->hosts[i], target->devices[i]);
 	}
 	if (!stream->connections && stream->holders == 1)
 		stream_fail(stream);

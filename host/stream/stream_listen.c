@@ -269,6 +269,11 @@ int stream_listen(struct stream_listener **opened, uv_loop_t *loop,
 	return 0;
 }
 
+int stream_listener_fd(const struct stream_listener *listener)
+{
+	return listener->fd;
+}
+
 static void handle_closed(uv_handle_t *handle)
 {
 	struct stream_listener *listener = handle->data;

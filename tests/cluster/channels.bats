@@ -33,6 +33,8 @@ interface() { await "$1" ".interfaces[$2] | .state == \"$3\" and (.why | test(\"
 # keys NODE LIST
 keys() { await "$1" "[.keys[].generation] == $2"; }
 
+reaches() { [[ $(nodes ask "$1" status "\"on\":\"$2\"") == *'"ok":true'* ]]; }
+
 nobody_was_lost() { members a b && ! grep 'lost: ' "$NODES/log"; }
 
 @test "what a stranger sends is counted and changes nothing, also the greetings of a former clusterd" {
@@ -111,6 +113,30 @@ queues_are() { [ "$(queues "$1")" = "$2" ]; }
 	await b '.nodes[0].channels[1].state != "up"'
 	nodes start a clusterd
 	await b '.nodes[0].channels[1].state == "up"'
+	nodes cut a b 1
+	eventually reaches a b
+	eventually reaches b a
+	on a sh -c 'ip address add fd13:2::1/64 dev eth0 nodad && ip address del fd13:2::1/64 dev eth2'
+	eventually on a sh -c 'ss -Huan | grep -F "[fd13:2::1]%eth0"'
+}
+
+@test "a node without ephemeral ports reaches its peer" {
+	member=20s two
+	on b sh -c 'echo 1024-65535 >/proc/sys/net/ipv4/ip_local_reserved_ports'
+	eventually reaches b a
+}
+
+@test "a node that cannot call the coordinator is shown" {
+	member=5s two --packages
+	nodes form
+	on a holdfast package add p --node b -- sleep 1079
+	nodes is a '.coordinator == "a"'
+	on b sh -c 'ip rule add ipproto tcp dport 290 table 9 &&
+		for lan in 1 2; do ip route add 10.13.$lan.1 via 10.13.$lan.99 table 9; done'
+	on b sh -c "kill $(on b pgrep -nf '^[a-z/]*sleep 1079$')"
+	logged b 'cannot tell the log'
+	run on a holdfast status
+	[[ $output == *'cannot write to the log'* ]]
 }
 
 @test "a quiet cluster sends what the formula says" {

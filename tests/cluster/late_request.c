@@ -47,7 +47,11 @@ int main(void)
 						       .ended = ended };
 	uint8_t derived[STREAM_KEY_BYTES];
 	char label[9];
-	const struct stream_target target = { { "10.13.1.1" }, 290, label, derived, 60000 };
+	const struct stream_target target = { .hosts = { "10.13.1.1" },
+					      .port = 290,
+					      .label = label,
+					      .key = derived,
+					      .timeout_ms = 60000 };
 	struct cluster_key key;
 	struct ring ring;
 	struct err err;

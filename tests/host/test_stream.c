@@ -76,7 +76,9 @@ static int begin(void **state)
 	alarm(200);
 	memset(text, 'x', sizeof text);
 	caller = called = (struct side){ 0 };
-	target = (struct stream_target){ { "127.0.0.1" }, 0, "known", right, 100000 };
+	target = (struct stream_target){
+		.hosts = { "127.0.0.1" }, .label = "known", .key = right, .timeout_ms = 100000
+	};
 	uv_loop_init(&loop);
 	return stream_listen(&listener, &loop, &echo, "127.0.0.1", &target.port, &called, &err);
 }
