@@ -159,6 +159,7 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.stalled = node->stalled,
 		.is_unplugged = node->is_unplugged,
 		.keeps_old_config = node->keeps_old_config,
+		.runs_by_hand = node->runs_by_hand,
 		.removed = node->removed,
 		.lagging = node->log.lagging,
 		.ended = node->takeover.ended,

@@ -15,6 +15,7 @@ enum {
 	FLAG_QUORATE = 32,
 	FLAG_DECIDING = 64,
 	FLAG_OLD_CONFIG = 128,
+	STATE_BY_HAND = 64,
 	STATE_NEEDS_ERA = 128,
 	PARTS_OF_STORE = MESSAGE_REQUEST | MESSAGE_ANSWER,
 	PARTS_ALL = MESSAGE_VIEW | PARTS_OF_STORE | MESSAGE_CHUNK,
@@ -33,7 +34,8 @@ static int heartbeat_in(struct bytes_in *in, struct message *message)
 
 	message->parts = bytes_get8(in);
 	report->needs_era = !!(state & STATE_NEEDS_ERA);
-	state &= ~(unsigned)STATE_NEEDS_ERA;
+	report->runs_by_hand = !!(state & STATE_BY_HAND);
+	state &= ~(unsigned)(STATE_NEEDS_ERA | STATE_BY_HAND);
 	if (state > NODE_EVICTED || message->parts & ~PARTS_ALL)
 		return RC_PROTOCOL;
 	head->knows_receiver = !!(flags & FLAG_KNOWS_RECEIVER);
@@ -87,7 +89,8 @@ static void heartbeat_out(struct bytes_out *out, const struct message *message)
 				(report->store.is_deciding ? FLAG_DECIDING : 0) |
 				(report->keeps_old_config ? FLAG_OLD_CONFIG : 0) |
 				(report->is_quorate ? FLAG_QUORATE : 0));
-	bytes_put8(out, (uint8_t)(report->state | (report->needs_era ? STATE_NEEDS_ERA : 0)));
+	bytes_put8(out, (uint8_t)(report->state | (report->needs_era ? STATE_NEEDS_ERA : 0) |
+				  (report->runs_by_hand ? STATE_BY_HAND : 0)));
 	bytes_put8(out, (uint8_t)message->parts);
 	bytes_put32(out, head->incarnation);
 	bytes_put64(out, head->serial);

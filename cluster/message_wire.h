@@ -60,6 +60,7 @@ struct report {
 	uint8_t is_quorate;   /* it has a lease */
 	uint8_t is_proposing; /* it claims the next view, or is about to make one without a quorum */
 	uint8_t keeps_old_config; /* it fails to take the configuration of the log */
+	uint8_t runs_by_hand;	  /* a package; said only while that spares it a fence */
 	struct view_bounds bounds;
 	struct store_report store;
 	struct log_report log;

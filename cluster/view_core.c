@@ -487,6 +487,7 @@ void view_core_step(struct view_core *core, const struct view_facts *facts, stru
 	core->deadline = MONO_NEVER;
 	report->store = facts->store;
 	report->log = facts->log;
+	report->runs_by_hand = (uint8_t)facts->runs_by_hand;
 	report->keeps_old_config = (uint8_t)facts->keeps_old_config;
 	core->written_after[core->config.self] = facts->beat_at;
 	if (core->request.kind != VIEW_NO_REQUEST)

@@ -105,14 +105,14 @@ struct view_facts {
 	nodes_t steady;	  /* some channel is up */
 	nodes_t stalled;  /* they seem not to write to the lock disk; a hint that may be wrong */
 	int is_unplugged; /* no heartbeat interface has a carrier */
-	int keeps_old_config; /* as in struct report */
-	nodes_t removed;      /* the configuration of the log lacks them, and ours does not yet */
-	nodes_t untried;      /* newcomers since whose first report our store has not been saved */
-	nodes_t lagging;      /* replicas that do not confirm entries */
-	nodes_t ended;	      /* lost nodes of which all is proven */
-	nodes_t has_power;    /* nodes with a fence device */
-	int64_t drain_ms; /* so long a write may land after its machine has ended, on our clock */
-	int is_saving;	  /* the member's file is about to change */
+	int keeps_old_config, runs_by_hand; /* as in struct report */
+	nodes_t removed;   /* the configuration of the log lacks them, and ours does not yet */
+	nodes_t untried;   /* newcomers since whose first report our store has not been saved */
+	nodes_t lagging;   /* replicas that do not confirm entries */
+	nodes_t ended;	   /* lost nodes of which all is proven */
+	nodes_t has_power; /* nodes with a fence device */
+	int64_t drain_ms;  /* so long a write may land after its machine has ended, on our clock */
+	int is_saving;	   /* the member's file is about to change */
 	unsigned arbiters_working; /* of the view */
 	unsigned wanted_working;   /* of view_core_wanted() */
 	uint64_t arbiters_epoch; /* the highest that one has shown, of whichever history; 0: none */

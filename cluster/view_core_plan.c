@@ -103,14 +103,19 @@ static void census_take(const struct view_core *core, const struct view_facts *f
 }
 
 /* Members that have restarted, where only their power can prove the end of what ran before. They are
- * dropped, and so fenced. If no other vote would stay, one of them waits for the others to return. */
-static nodes_t to_be_fenced(const struct view *view, const struct view_facts *facts,
+ * dropped, and so fenced. If no other vote would stay, one of them waits for the others to return.
+ * One that runs a package by hand waits for the operator, who is at work there. */
+static nodes_t to_be_fenced(const struct view_core *core, const struct view_facts *facts,
 			    nodes_t staying)
 {
+	const struct view *view = &core->view;
 	nodes_t nodes = view->lost & view->members & facts->has_power & ~facts->ended;
 
 	if (view->bounds.reset_ms != VIEW_UNBOUNDED)
 		return 0;
+	FOR_EACH_NODE (n, view->members)
+		if (core->reports[n].runs_by_hand)
+			nodes &= (nodes_t)~node_bit(n);
 	if (view_votes(view, staying & ~nodes))
 		return nodes;
 	FOR_EACH_NODE (n, staying)
@@ -313,7 +318,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	FOR_EACH_NODE (n, serving)
 		if (view_core_better_logs(core, n))
 			heirs &= ~node_bit(n);
-	census.departing |= to_be_fenced(view, facts, heirs & ~census.departing);
+	census.departing |= to_be_fenced(core, facts, heirs & ~census.departing);
 	/* The last votes do not leave: nobody could decide anything after them. */
 	if (view_votes(view, heirs & ~census.departing))
 		heirs &= ~census.departing;

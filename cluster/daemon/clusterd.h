@@ -196,6 +196,9 @@ void node_stalled(struct clusterd *daemon, nodes_t stalled, int is_unplugged);
 /* See dispatch.has_addresses. */
 void node_has_addresses(struct clusterd *daemon, int has_addresses);
 
+/* See struct report. */
+void node_runs_by_hand(struct clusterd *daemon, int runs_by_hand);
+
 /* See dispatch.has_old_config. A hook may call this. */
 void node_has_old_config(struct clusterd *daemon, int has, int keeps, nodes_t removed);
 

@@ -431,6 +431,11 @@ void node_has_addresses(struct clusterd *daemon, int has_addresses)
 	daemon->node.has_addresses = has_addresses;
 }
 
+void node_runs_by_hand(struct clusterd *daemon, int runs_by_hand)
+{
+	daemon->node.runs_by_hand = runs_by_hand;
+}
+
 void node_has_old_config(struct clusterd *daemon, int has, int keeps, nodes_t removed)
 {
 	daemon->node.has_old_config = has;

@@ -94,6 +94,23 @@ static void by_hand_run(struct clusterd *daemon, struct rpc_call *call)
 		rpc_call_fail(call, &err);
 }
 
+/* The files are read only while this node may be fenced for its former boot. */
+static void tick(struct clusterd *daemon, mono_t now)
+{
+	const struct view *view = daemon->view;
+	json_t *answer = NULL;
+	struct err ignored;
+
+	(void)now;
+	if (daemon->conf->nodes[daemon->self].has_power &&
+	    (!view->epoch || view->bounds.reset_ms == VIEW_UNBOUNDED) &&
+	    (!daemon->node.views.is_quorate || nodes_have(view->lost, daemon->self)))
+		answer = keepers_by_hand(&ignored);
+	node_runs_by_hand(daemon, member_is_true(answer, "claimed") ||
+					  json_array_size(json_object_get(answer, "names")));
+	json_decref(answer);
+}
+
 /* ---- a new cluster file must fit the packages that run ---- */
 
 static struct {
@@ -201,4 +218,4 @@ static const struct clusterd_op ops[] = {
 	{ 0 },
 };
 
-const struct clusterd_part packages_part = { .ops = ops, .allows = allows };
+const struct clusterd_part packages_part = { .ops = ops, .tick = tick, .allows = allows };

@@ -399,7 +399,7 @@ static int adopt(struct change *change)
 	    machine_lock_check(change->world.packages[change->p], &change->err))
 		return change->err.rc;
 	if (change->world.nodes[packaged.self].state == NODE_LOST)
-		return err_set(&change->err, RC_BUSY, "try again",
+		return err_set(&change->err, RC_BUSY, "see holdfast status, and try again",
 			       "node %s: the end of its former boot is not proven yet",
 			       first_of(self));
 	state->is_halted = 0;

@@ -58,7 +58,7 @@ static void holder_put(const struct lockd_locks *locks, json_t *object,
 		json_object_set_new(object, "detached", json_true());
 	if (holder->owed)
 		owed_put(locks, object, holder);
-	if (holder->owed && holder->kind != LOCK_HELD)
+	if (holder->owed && holder->kind != LOCK_HELD && holder->kind != LOCK_DETACHED)
 		json_object_set_new(object, "given_up", json_true());
 	if (lock_core_is_replaced(&locks->core, holder, locks->peers))
 		json_object_set_new(object, "restarted", json_true());

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# detach.bats - a detach, an attach or a give-back that loses lockd or the lock disk on its way.
+# detach.bats - a detach, an attach or a give-back that is disturbed on its way.
 
 # shellcheck disable=SC2154,SC2016 # run sets $output; commands are for another shell
 
@@ -77,4 +77,30 @@ detach_hangs() {
 	eventually is_back
 	runs_on a
 	story_is 'a starts,a starts'
+}
+
+@test "S5: the lock of a detached package without guarded disks is not waived" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	mkdir common
+	on a holdfast package add db --node a --set "fs_name=$PWD/common" --set fs_directory=/run/db --set fs_type=none \
+		--set 'fs_mount_opt=-o bind' -- sleep 1000
+	must a package-detach
+	nodes ask a waive '"names":["db","other"]' | jq -e '.names == ["other"]'
+}
+
+@test "a node that runs a package by hand is not fenced for its former boot" {
+	cluster 2 --packages --shared db --bmc --watchdog none
+	db_add
+	runs_on a
+	nodes power off a b
+	nodes power on a
+	eventually on a holdfast package break-glass -y db </dev/null
+	eventually on a holdfast cluster override -y </dev/null
+	nodes power on b
+	await b '.replicas == ["a", "b"]'
+	beats_pass b 6
+	on b holdfast cluster confirm a <<<a
+	eventually on a holdfast package give-back db
+	runs_on a
+	run ! grep 'cutting the power of a' "$NODES/log"
 }
