@@ -45,14 +45,22 @@ static void pass(struct clusterd *daemon, struct rpc_call *call)
 		answered(kept, NULL, &err);
 }
 
+static int is_score(const char *text)
+{
+	const char *rest = text + (*text == '-' || *text == '+');
+	const size_t digits = strspn(rest, "0123456789");
+
+	return (digits >= 1 && digits <= 10 && !rest[digits]) || strcmp(rest, "INFINITY") == 0;
+}
+
 /* Agents run as root, and some hand what they read to a shell. */
 static void value_run(struct clusterd *daemon, struct rpc_call *call)
 {
 	const json_t *request = call->request;
-	const char *value = member_text(request, "value");
+	const char *value = json_string_value(json_object_get(request, "value"));
 	struct err err;
 
-	if (role_is_root(request) || !value[strspn(value, "-0123456789")] ||
+	if (role_is_root(request) || !value || is_score(value) ||
 	    member_is(request, "value", "up") || member_is(request, "value", "down") ||
 	    member_is(request, "value", "unknown")) {
 		pass(daemon, call);

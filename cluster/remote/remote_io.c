@@ -13,6 +13,7 @@
 #include "cluster/channels/channels.h"
 #include "cluster/daemon/node_io.h"
 #include "cluster/remote/remote.h"
+#include "host/clock.h"
 #include "host/json.h"
 #include "host/rpc/rpc_request.h"
 #include "host/stream/stream.h"
@@ -20,6 +21,8 @@
 enum {
 	HOPS_MAX = 2, /* to the node that "on" names, and from there to the coordinator */
 	SILENCE_LEAST_MS = 3000,
+	SLOW_MS = 1000,	       /* for a write of the table */
+	SLOW_REFUSAL_MS = 100, /* which needs no disk */
 	/* At a time, each way. Unprivileged users get a part of the room only. */
 	OPEN_MAX = 96,
 	USERS_OPEN_MAX = 32,
@@ -30,6 +33,7 @@ struct outgoing {
 	struct rpc_call *call;
 	struct stream *stream;
 	unsigned node;
+	mono_t sent_at;
 	int is_sent, has_skipped; /* some subnet */
 };
 
@@ -107,6 +111,14 @@ static void failure_note(unsigned node, const struct stream *stream)
 			remote.failed[node] |= 1u << c;
 }
 
+/* A write of the table loses against each that is quicker. So a subnet that only delays it could stop all failovers. */
+static void delay_note(const struct outgoing *outgoing, int is_ok)
+{
+	if (strcmp(outgoing->call->op, "table-put") == 0 &&
+	    mono_diff_ms(outgoing->sent_at, clock_now()) > (is_ok ? SLOW_MS : SLOW_REFUSAL_MS))
+		failure_note(outgoing->node, outgoing->stream);
+}
+
 /* Those that have failed, as long as the node is heard on another. */
 static unsigned subnets_to_skip(const struct clusterd *daemon, unsigned node)
 {
@@ -151,6 +163,7 @@ static void outgoing_opened(struct stream *stream)
 	json_object_del(request, "on");
 	json_object_set_new(request, "hops",
 			    json_integer(MAX(member_number(request, "hops"), 0) + 1));
+	outgoing->sent_at = clock_now();
 	outgoing->is_sent = object_send(stream, request);
 	json_decref(request);
 	if (!outgoing->is_sent)
@@ -166,6 +179,7 @@ static void outgoing_heard(struct stream *stream, const uint8_t *data, size_t by
 
 	json_object_del(object, "id");
 	if (json_is_boolean(json_object_get(object, "ok"))) {
+		delay_note(call->data, member_is_true(object, "ok"));
 		outgoing_end(call);
 		rpc_call_ok(call, object);
 	} else if (member_text(object, "progress")[0]) {

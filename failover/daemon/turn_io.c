@@ -38,7 +38,7 @@ static struct {
 	uintptr_t token;
 	int is_request; /* the first of `requests` */
 	json_int_t epoch, version;
-	mono_t again_at;
+	mono_t sent_at, again_at;
 	char *whys[PACKAGES_MAX];
 } writing;
 
@@ -78,7 +78,7 @@ static void refusal_note(const struct err *err)
 	}
 	refusals.last = *err;
 	if (!refusals.since.ns)
-		refusals.since = clock_now();
+		refusals.since = writing.sent_at;
 	if (refusals.is_told || mono_diff_ms(refusals.since, clock_now()) < REFUSED_MS)
 		return;
 	refusals.is_told = 1;
@@ -103,6 +103,7 @@ static void write_begin(int is_request)
 	struct err err;
 
 	writing.stage = SENT;
+	writing.sent_at = clock_now();
 	writing.is_request = is_request;
 	writing.epoch = packaged.epoch;
 	writing.version = packaged.version;
@@ -394,7 +395,10 @@ static void requests_expire(void)
 		else
 			err_set(&err, RC_STATE, "ask on another node, or see holdfast status",
 				"node %s: %s", node_name(packaged.self),
-				is_out ? "is no member of a running cluster" : "has no quorum");
+				is_out ? "is no member of a running cluster"
+				: packaged.world.is_quorate && !machine_is_ending()
+					? "cannot write to the log in time"
+					: "has no quorum");
 		if (writing.is_request)
 			writing.stage = IDLE;
 		request_end(&err);
