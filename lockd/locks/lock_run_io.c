@@ -642,20 +642,6 @@ static int run_take(struct search *search, struct lock_run *run)
 	return search->rc;
 }
 
-static int devices_are_free(const struct lock_run *run)
-{
-	struct err ignored;
-
-	for (size_t i = 0; i < json_array_size(run->devices); i++) {
-		const char *path = strchr(json_string_value(json_array_get(run->devices, i)) ?: "",
-					  '/');
-
-		if (path && device_is_free(path, &ignored) == RC_BUSY)
-			return 0;
-	}
-	return 1;
-}
-
 /* S11: a lockd on other lock disks has left it. clusterd would take our word that nothing rests on its lease. */
 static int orphan_end(struct lock_run *run, struct err *err)
 {
@@ -666,13 +652,20 @@ static int orphan_end(struct lock_run *run, struct err *err)
 		return 0;
 	daemon_log(DAEMON_WARN, "lock %s: its command is being killed (it is of other lock disks)",
 		   run->name);
-	while (!group_close(run->group) && !mono_reached(clock_now(), until)) {
-		group_kill(run->group);
+	/* A lock that was taken inside it has its own turn. */
+	while (!group_close(run->group) && group_kill(run->group) != GROUP_INNER) {
+		if (mono_reached(clock_now(), until))
+			return err_set(err, RC_STATE, "reset this machine",
+				       "lock %s: its command does not end", run->name);
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
-	if (!group_close(run->group) || !devices_are_free(run))
-		return err_set(err, RC_STATE, "unmount its devices, or reboot this machine",
-			       "lock %s: was held on other lock disks, and is not free", run->name);
+	/* S12: without the lock's disks nobody can tell whether a flush would do harm. */
+	if (run->devices)
+		return err_set(
+			err, RC_STATE,
+			"start lockd with the former lock disks, or reset this machine",
+			"lock %s: was held on other lock disks, and its devices are not freed",
+			run->name);
 	group_remove(run->group);
 	return 0;
 }

@@ -336,6 +336,20 @@ orphan_is_ended() {
 	orphan_is_ended rm "$NODES/b/run/lockd-2.super"
 }
 
+@test "S11: without the former superblock it does not start while devices are left" {
+	[[ -e /dev/fuse && -e /dev/loop-control ]] || skip "needs FUSE and loop devices"
+	cluster 2 --shared db
+	on b holdfast lock run db -- sh -c ': >began; exec sleep 600' >/dev/null 2>&1 3>&- &
+	clients+=($!)
+	eventually test -e began
+	nodes kill b lockd
+	on b sh -c 'kill -KILL $(pgrep -x holdfast)'
+	disk_renew
+	rm "$NODES/b/run/lockd-2.super"
+	run ! on b timeout 60 lockd --cluster
+	[[ $output == *'its devices are not freed'* ]]
+}
+
 @test "S12: a node that has kept the former lock disk open gives out no lock that is held on the new one" {
 	cluster 3
 	on b holdfast lock run web -- true
