@@ -17,15 +17,12 @@
 
 #include "cluster/channels/channels.h"
 #include "cluster/channels/packet_wire.h"
-#include "host/clock.h"
 
 enum {
 	READS_IN_A_TURN = 32, /* then timers and other channels have theirs, also in a flood */
 	/* Packets for dead peers wait for ARP, and count against the buffer meanwhile. */
 	BUFFER_BYTES = 2 << 20,
 };
-
-enum { ASTRAY_MS = 60000 };
 
 struct receiver {
 	uv_poll_t poll;
@@ -35,8 +32,8 @@ struct receiver {
 
 struct subnet {
 	struct receiver first, second;
-	char home[IFNAMSIZ]; /* the device through which the second one sends; "": it does not */
-	mono_t astray_until; /* a peer was heard lately, and not through the second one */
+	char home[IFNAMSIZ];	/* the device through which the second one sends; "": it does not */
+	nodes_t heard, reached; /* their last packet has passed through the second one */
 	int is_bound, has_second;
 	union ip_address nodes[CLUSTER_NODES_MAX + 1];
 };
@@ -69,19 +66,30 @@ const union ip_address *udp_address(unsigned node, unsigned channel)
 const char *udp_device(const struct clusterd *daemon, unsigned channel)
 {
 	const struct subnet *subnet = &subnets[channel];
+	const nodes_t peers = daemon->conf->node_set & ~node_bit(daemon->self);
 
-	if (subnet->home[0] && mono_reached(clock_now(), subnet->astray_until))
+	if (subnet->home[0] && !(peers & ~(subnet->heard & subnet->reached)))
 		return subnet->home;
 	return daemon->conf->nodes[daemon->self].heartbeats[channel].interface;
 }
 
+static void way_note(const struct subnet *subnet, nodes_t *set, const union ip_address *peer,
+		     int is_home)
+{
+	for (unsigned n = 1; subnet->home[0] && n <= CLUSTER_NODES_MAX; n++)
+		if (ip_address_same(peer, &subnet->nodes[n]))
+			*set = is_home ? *set | node_bit(n) : *set & ~node_bit(n);
+}
+
 int udp_send(unsigned channel, const union ip_address *to, const uint8_t *data, size_t bytes)
 {
-	const struct subnet *subnet = &subnets[channel];
-
+	struct subnet *subnet = &subnets[channel];
 	/* That fails at once if the device has no route to the peer. */
-	if (subnet->home[0] && subnet->has_second &&
-	    sendto(subnet->second.fd, data, bytes, 0, &to->any, sizeof *to) >= 0)
+	const int is_home = subnet->home[0] && subnet->has_second &&
+			    sendto(subnet->second.fd, data, bytes, 0, &to->any, sizeof *to) >= 0;
+
+	way_note(subnet, &subnet->reached, to, is_home);
+	if (is_home)
 		return 1;
 	return subnet->is_bound &&
 	       sendto(subnet->first.fd, data, bytes, 0, &to->any, sizeof *to) >= 0;
@@ -107,6 +115,7 @@ static int device_of(const struct msghdr *message)
 static void readable(uv_poll_t *poll, int status, int events)
 {
 	const struct receiver *it = (struct receiver *)poll;
+	struct subnet *subnet = &subnets[it->channel];
 
 	(void)events;
 	if (status < 0) /* libuv has stopped; the read takes the error away */
@@ -127,8 +136,7 @@ static void readable(uv_poll_t *poll, int status, int events)
 			return;
 		if (!packet_receive(poll->data, it->channel, &source, data, (size_t)got))
 			continue;
-		if (it == &subnets[it->channel].first)
-			subnets[it->channel].astray_until = mono_add_ms(clock_now(), ASTRAY_MS);
+		way_note(subnet, &subnet->heard, &source, it == &subnet->second);
 		if (device_of(&message))
 			second_bind(poll->data, it->channel, device_of(&message));
 	}
