@@ -68,6 +68,19 @@ static int dependants_check(struct admin *admin, const json_t *status, const jso
 	return 0;
 }
 
+static int spared_check(struct admin *admin, const json_t *status)
+{
+	const char *node = member_text(status, "name");
+	char next[160];
+
+	if (!member_is_true(status, "spared") || !member_is_true(status, "quorate"))
+		return 0;
+	snprintf(next, sizeof next, "if its earlier boot has ended: holdfast cluster confirm %s",
+		 node);
+	return ADMIN_FAIL(admin, RC_STATE, next,
+			  "%s runs a package by hand, and would be fenced once it has left", node);
+}
+
 /* The nodes whose votes count now, by the status of one of them. */
 static nodes_t voters_of(const json_t *status)
 {
@@ -340,7 +353,8 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 	FOR_EACH_NODE (n, nodes) {
 		json_t *status = rc ? NULL : admin_status(admin, n);
 
-		rc = status ? dependants_check(admin, status, survey) : admin->err.rc;
+		rc = status ? spared_check(admin, status) ?: dependants_check(admin, status, survey)
+			    : admin->err.rc;
 		if (rc == 0 && !is_all)
 			rc = votes_check(admin, status, nodes, &stranded);
 		running |= member_is(status, "state", "halted") ? 0 : node_bit(n);

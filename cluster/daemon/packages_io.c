@@ -119,6 +119,13 @@ static void tick(struct clusterd *daemon, mono_t now)
 	json_decref(answer);
 }
 
+static void status(struct clusterd *daemon, json_t *object)
+{
+	if (daemon->node.runs_by_hand &&
+	    nodes_have(daemon->view->lost & daemon->view->members, daemon->self))
+		json_object_set_new(object, "spared", json_true());
+}
+
 /* ---- a new cluster file must fit the packages that run ---- */
 
 static struct {
@@ -226,4 +233,6 @@ static const struct clusterd_op ops[] = {
 	{ 0 },
 };
 
-const struct clusterd_part packages_part = { .ops = ops, .tick = tick, .allows = allows };
+const struct clusterd_part packages_part = {
+	.ops = ops, .tick = tick, .status = status, .allows = allows
+};

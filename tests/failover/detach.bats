@@ -99,6 +99,8 @@ detach_hangs() {
 	nodes power on b
 	await b '.replicas == ["a", "b"]'
 	beats_pass b 6
+	run -1 on a cmhaltnode
+	[[ $output == *'would be fenced'* ]]
 	on b holdfast cluster confirm a <<<a
 	eventually on a holdfast package give-back db
 	runs_on a
