@@ -170,7 +170,8 @@ void lapse_forget(unsigned item);
 /* Before that begins: must it wait for an address to return? */
 int lapse_holds_up(const struct keeper *keeper, const struct keeper_core *core, unsigned item);
 
-/* Was one missing since? Only agents and units count, for only their calls can be made again. */
-int lapse_is_seen(const struct keeper *keeper, const struct keeper_core *core, unsigned item);
+/* LAPSE_IN_CALL is told only of agents and units, for only their calls can be made again. */
+enum keep_lapse lapse_look(const struct keeper *keeper, const struct keeper_core *core,
+			   unsigned item);
 
 #endif

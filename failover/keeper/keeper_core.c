@@ -494,11 +494,26 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
 	}
 }
 
+/* The wait for an address is none of the call's time, nor of the start's. */
+static void lapses_take(struct keeper_core *core, const struct keep_event *event)
+{
+	for (unsigned i = 1; i <= core->count; i++) {
+		struct keep_item *it = &core->items[i];
+
+		it->has_lapse |= event->lapses[i] == LAPSE_IN_CALL && it->lapses < LAPSES_MAX;
+		if (event->lapses[i] != LAPSE_AWAITED || it->is_cancelled)
+			continue;
+		it->until = mono_add_ms(it->until, mono_diff_ms(core->now, event->now));
+		core->is_counting = 0;
+	}
+}
+
 void keep_step(struct keeper_core *core, const struct keep_event *event, struct keep_out *out)
 {
 	struct keep_run *run = &core->run;
 
 	assert(event->item <= core->count);
+	lapses_take(core, event);
 	if (core->is_counting)
 		run->start_spent_ns += event->now.ns - core->now.ns;
 	core->is_counting = 0;
@@ -507,9 +522,6 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	core->doing[0] = '\0';
 	core->out = out;
 	out->count = 0;
-	for (unsigned i = 1; i <= core->count; i++)
-		core->items[i].has_lapse |= event->has_lapse[i] &&
-					    core->items[i].lapses < LAPSES_MAX;
 	event_take(core, event);
 	if (run->phase == COPY_HALTED || run->phase == COPY_DETACHED)
 		return;

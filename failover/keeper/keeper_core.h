@@ -113,6 +113,12 @@ struct keep_order {
 
 enum keep_lock { LOCK_NONE, LOCK_PENDING, LOCK_HELD, LOCK_LOST };
 
+enum keep_lapse {
+	LAPSE_NONE,
+	LAPSE_AWAITED, /* the item's call has not begun, for a floating address is missing */
+	LAPSE_IN_CALL, /* one has gone since it began, and may be back */
+};
+
 struct keep_event {
 	enum {
 		KEEP_TIME,
@@ -132,8 +138,7 @@ struct keep_event {
 	struct keep_order order;
 	/* With KEEP_ORDER and KEEP_DONE, for each item: an agent with processes in its control group. */
 	unsigned char has_processes[KEEP_ITEMS];
-	/* For each item: an address has lapsed since its start, check or attach began. */
-	unsigned char has_lapse[KEEP_ITEMS];
+	unsigned char lapses[KEEP_ITEMS]; /* in every event: enum keep_lapse */
 	unsigned wish;
 	int is_to_run, restarts;
 };

@@ -4,50 +4,57 @@
  *
  * The kernel tells when it got each address. So a lapse shows even after the address is back, and without clusterd.
  */
+#include "base/timing_cluster.h"
 #include "failover/client/address_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
 
-enum { WAIT_MS = 10000 };
-
 static struct {
 	struct address_watch watch;
-	mono_t wait_until; /* 0: its call does not wait */
+	int is_waiting;
 } items[KEEP_ITEMS];
 
+/* No lapse outlasts a lease. After this moment the address has a fault of its own, and nothing waits for it. 0: none is missing. */
+static mono_t wait_until;
+
+/* A halt waits for nothing. */
 static int is_watched(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
 {
-	const enum keep_call call = core->items[item].call;
-
-	return item && !keeper->order.is_by_hand &&
-	       keeper->package->resources[item - 1].kind > RESOURCE_ADDRESS &&
-	       (call == CALL_START || call == CALL_CHECK || call == CALL_ATTACH);
+	return item && core->items[item].call && !keeper->order.is_by_hand &&
+	       core->run.phase != COPY_HALTING &&
+	       keeper->package->resources[item - 1].kind > RESOURCE_ADDRESS;
 }
 
 void lapse_forget(unsigned item)
 {
 	items[item].watch.count = 0;
-	items[item].wait_until.ns = 0;
+	items[item].is_waiting = 0;
 }
 
 int lapse_holds_up(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
 {
-	if (!is_watched(keeper, core, item) ||
-	    address_watch_begin(&items[item].watch, keeper->package)) {
-		items[item].wait_until.ns = 0;
+	items[item].is_waiting = 0;
+	if (!is_watched(keeper, core, item))
 		return 0;
-	}
-	if (!items[item].wait_until.ns)
-		items[item].wait_until = mono_add_ms(clock_now(), WAIT_MS);
-	return mono_before(clock_now(), items[item].wait_until);
+	if (address_watch_begin(&items[item].watch, keeper->package))
+		wait_until.ns = 0;
+	else if (!wait_until.ns)
+		wait_until = mono_add_ms(clock_now(), timing_lease_ms(keeper->conf->member_ms));
+	items[item].is_waiting = mono_before(clock_now(), wait_until);
+	return items[item].is_waiting;
 }
 
-int lapse_is_seen(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
+enum keep_lapse lapse_look(const struct keeper *keeper, const struct keeper_core *core,
+			   unsigned item)
 {
 	const enum resource_kind kind = keeper->package->resources[item - 1].kind;
 
-	return (kind == RESOURCE_AGENT || kind == RESOURCE_UNIT) &&
-	       is_watched(keeper, core, item) &&
-	       (items[item].wait_until.ns ||
-		address_watch_has_lapse(&items[item].watch, keeper->package));
+	if (!is_watched(keeper, core, item))
+		return LAPSE_NONE;
+	if (items[item].is_waiting)
+		return LAPSE_AWAITED;
+	if ((kind == RESOURCE_AGENT || kind == RESOURCE_UNIT) &&
+	    address_watch_has_lapse(&items[item].watch, keeper->package))
+		return LAPSE_IN_CALL;
+	return LAPSE_NONE;
 }

@@ -40,6 +40,7 @@ static struct {
 static unsigned ends_count;
 
 static int has_news;   /* that are not written down yet */
+static int is_held_up; /* a call waits for an address */
 static mono_t read_at; /* the next try, if the order could not be read */
 
 /* ---- children ---- */
@@ -163,8 +164,8 @@ static void lapses_look(struct keep_event *event)
 	for (unsigned i = 1; i <= core->count; i++) {
 		const int has_ended = event->kind == KEEP_DONE && event->item == i;
 
-		event->has_lapse[i] = lapse_is_seen(keeper, core, i);
-		if (has_ended && event->has_lapse[i])
+		event->lapses[i] = (unsigned char)lapse_look(keeper, core, i);
+		if (has_ended && event->lapses[i] == LAPSE_IN_CALL)
 			item_say(i, ": a floating address was missing meanwhile", "");
 	}
 }
@@ -214,11 +215,12 @@ static void step(struct keep_event event)
 }
 
 /* Returns 0 if all have begun or wait for an address, and memory and report are written. */
-static int calls_begin(int *is_held_up)
+static int calls_begin(void)
 {
 	char bytes[KEEP_ITEMS];
 	int gate[2], failed = 0, is_known;
 
+	is_held_up = 0;
 	if (pipe2(gate, O_CLOEXEC))
 		return -1;
 	for (unsigned i = 0; i <= core->count; i++) {
@@ -228,7 +230,7 @@ static int calls_begin(int *is_held_up)
 		if (!it->call || it->is_cancelled || memory.callers[i].pid)
 			continue;
 		if (lapse_holds_up(keeper, core, i)) {
-			*is_held_up = 1;
+			is_held_up = 1;
 			continue;
 		}
 		pid = call_fork(keeper, core, i, gate[0]);
@@ -358,7 +360,7 @@ static void news_take(void)
 		if (i && keeper->package->resources[i - 1].kind == RESOURCE_SERVICE)
 			service_look(i);
 	}
-	if (mono_reached(clock_now(), keep_deadline(core)))
+	if (is_held_up || mono_reached(clock_now(), keep_deadline(core)))
 		step((struct keep_event){ .kind = KEEP_TIME });
 }
 
@@ -437,7 +439,6 @@ static int memory_begin(struct err *err)
 static void news_write(void)
 {
 	static int was_stuck;
-	int is_held_up = 0;
 	char note[2];
 
 	/* With a note, the group is lockd's to remove. */
@@ -445,7 +446,7 @@ static void news_write(void)
 	    group_note_get(memory.group, note, sizeof note) == -ENODATA)
 		group_remove(memory.group);
 	progress_say();
-	has_news = calls_begin(&is_held_up) != 0;
+	has_news = calls_begin() != 0;
 	if (has_news && !was_stuck)
 		keeper_say("cannot report or act, and tries again; is %s full?", keeper->folder);
 	was_stuck = has_news;

@@ -54,3 +54,13 @@ teardown() { nodes_teardown; }
 	starts_twice true
 	starts_twice 'sleep 600' --set run_script_timeout=10
 }
+
+@test "an address that never returns holds up a start for a while, and costs it no time" {
+	on a sh -c 'ip link add x0 up type veth peer x1 && ip link set x1 up && ip address add 10.77.0.1/24 dev x0'
+	on a holdfast package add other --node a --address 10.77.0.50
+	on a holdfast package add base --node a -- sleep 1000
+	on a holdfast package maintain other
+	on a ip link del x0
+	on a holdfast package add web --node a --set "external_script=$PWD/web" --set run_script_timeout=8 \
+		--set dependency_name=base --set 'dependency_condition=base = up'
+}

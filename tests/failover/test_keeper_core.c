@@ -517,6 +517,28 @@ static void an_address_is_detached_until_its_attach_succeeds(void **state)
 	assert_false(keep_is_unleased(&core));
 }
 
+static const char *ends_in_lapse(enum keep_outcome outcome)
+{
+	return step((struct keep_event){
+		.kind = KEEP_DONE, .item = 1, .outcome = outcome, .lapses[1] = LAPSE_IN_CALL });
+}
+
+static void a_lapse_excuses_ten_failures_and_no_leftovers(void **state)
+{
+	(void)state;
+	running(AGENT, 1);
+	for (int i = 0; i <= 10; i++) {
+		assert_int_equal(core.items[1].state, ITEM_UP);
+		THEN(after(i ? 1000 : 60000), "check1");
+		ends_in_lapse(OUTCOME_FAILED);
+	}
+	assert_int_not_equal(core.items[1].state, ITEM_UP);
+	begin(AGENT, 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	ends_in_lapse(OUTCOME_NOT_UNDONE);
+	assert_true(core.run.has_leftovers);
+}
+
 static void a_detach_that_failed_is_undone_too(void **state)
 {
 	(void)state;
@@ -927,6 +949,7 @@ int main(void)
 		cmocka_unit_test(a_check_without_the_daemons_is_excused_for_a_while),
 		cmocka_unit_test(what_is_given_back_is_unleased_until_it_is_attached),
 		cmocka_unit_test(an_address_is_detached_until_its_attach_succeeds),
+		cmocka_unit_test(a_lapse_excuses_ten_failures_and_no_leftovers),
 		cmocka_unit_test(a_detach_that_failed_is_undone_too),
 		cmocka_unit_test(a_check_is_no_attach),
 		cmocka_unit_test(a_promotion_waits_for_its_proof),
