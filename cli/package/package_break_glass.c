@@ -465,6 +465,10 @@ static int glass_break(struct admin *admin)
 	admin_say(admin, "warning",
 		  "Its file is the last that this node has seen. The cluster may have had a newer "
 		  "one.");
+	if (applied.conf.nodes[admin->self].has_power)
+		admin_say(admin, "warning",
+			  "If they count this node as lost and do not hear it, they cut its power. "
+			  "So run cmrunnode here first, before you start them.");
 	if (left)
 		admin_say(admin, "warning",
 			  "A stop has failed, and may have left something on %s. Go and look. Your "
