@@ -4,6 +4,7 @@
  */
 #include <errno.h>
 #include <sodium.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "cli/cluster/cmd_cluster.h"
@@ -92,6 +93,7 @@ static int disks_check(struct admin *admin, const struct cluster_conf *conf, con
 static int offer_check(struct guest *guest, const json_t *offer)
 {
 	struct admin *admin = guest->admin;
+	struct statvfs room;
 	char path[PATH_MAX];
 
 	if (text_take(guest, offer) || setup_self(admin, &guest->draft.conf))
@@ -105,6 +107,9 @@ static int offer_check(struct guest *guest, const json_t *offer)
 	if (folder_make(cluster_file_path(path, "."), 0755) || access(path, W_OK))
 		return ADMIN_FAIL(admin, RC_PRIVILEGE, "become root", "%s: %s", path,
 				  strerror(errno));
+	if (statvfs(path, &room) == 0 && room.f_blocks && !room.f_bfree)
+		return ADMIN_FAIL(admin, RC_STATE, "make room there, and join again", "%s: %s",
+				  path, strerror(ENOSPC));
 	return disks_check(admin, &guest->draft.conf, offer);
 }
 

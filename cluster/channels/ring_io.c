@@ -148,13 +148,15 @@ static void ring_tell(struct clusterd *daemon)
 
 static void saved(uv_work_t *work, int status)
 {
+	const struct clusterd *daemon = work->data;
 	struct err err = { 0 };
 
 	(void)status;
 	keys.is_saving = 0;
 	if (keys.error) {
-		err_set(&err, RC_INTERNAL, "mend that, and " AGAIN, "%s: cannot be written: %s",
-			keys.path, strerror(keys.error));
+		err_set(&err, RC_INTERNAL, "mend that, and " AGAIN,
+			"%s: cannot be written on %s: %s", keys.path,
+			clusterd_name(daemon, daemon->self), strerror(keys.error));
 	} else {
 		keys.ring = keys.next;
 		ring_tell(work->data);
