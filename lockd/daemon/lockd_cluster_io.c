@@ -195,22 +195,43 @@ static void say_run(struct rpc_call *call)
 
 /* ---- the superblock, for the next lockd of this boot ---- */
 
+/* Returns 1 if there is one. */
+static int super_find(const struct lockd *lockd, struct super_record *super,
+		      struct disk_layout *layout)
+{
+	char path[PATH_MAX], block[RECORD_BYTES + 1];
+	struct err ignored;
+
+	return !trust_check(super_path(lockd, path), TRUST_FILE, &ignored) &&
+	       file_read(path, block, sizeof block) == RECORD_BYTES &&
+	       super_in((const uint8_t *)block, super, layout) == RECORD_OK &&
+	       super->disks_count == lockd->options.disks_count;
+}
+
+static int super_is_kept(const struct lockd *lockd)
+{
+	struct super_record super;
+	struct disk_layout layout;
+
+	return super_find(lockd, &super, &layout) &&
+	       super.head.cluster == lockd->super.head.cluster;
+}
+
 int lockd_cluster_super_keep(const struct lockd *lockd, struct err *err)
 {
-	static int is_kept;
 	char path[PATH_MAX];
+	const char *block;
 	unsigned d = 0;
 
 	while (d < lockd->disks_count && !lockd->disks[d].is_known)
 		d++;
-	if (!applied || d == lockd->disks_count ||
-	    (is_kept && access(super_path(lockd, path), F_OK) == 0))
+	if (!applied || d == lockd->disks_count)
 		return 0;
-	is_kept = file_replace(super_path(lockd, path), (const char *)lockd->disks[d].area.block,
-			       RECORD_BYTES) == 0;
-	return is_kept ? 0
-		       : err_set(err, RC_INTERNAL, "make room there", "%s: %s", path,
-				 strerror(errno));
+	block = (const char *)lockd->disks[d].area.block;
+	/* The folder may be full by now. */
+	if (super_is_kept(lockd) || file_replace(super_path(lockd, path), block, RECORD_BYTES) == 0)
+		return 0;
+	return err_set(err, RC_INTERNAL, "make room there", "%s: %s", path, strerror(errno));
 }
 
 static int begin(struct lockd *lockd, struct err *err)
@@ -230,19 +251,6 @@ static void super_forget(struct lockd *lockd)
 
 	if (lockd->has_new_disks && !lockd->resting)
 		unlink(super_path(lockd, path));
-}
-
-/* Returns 1 if there is one. */
-static int super_find(const struct lockd *lockd, struct super_record *super,
-		      struct disk_layout *layout)
-{
-	char path[PATH_MAX], block[RECORD_BYTES + 1];
-	struct err ignored;
-
-	return !trust_check(super_path(lockd, path), TRUST_FILE, &ignored) &&
-	       file_read(path, block, sizeof block) == RECORD_BYTES &&
-	       super_in((const uint8_t *)block, super, layout) == RECORD_OK &&
-	       super->disks_count == lockd->options.disks_count;
 }
 
 static const struct lockd_op ops[] = { { .name = "say", .run = say_run }, { .name = NULL } };

@@ -156,7 +156,10 @@ void guard_step(struct guard *guard, struct guard_event *event)
 void guard_recall(struct guard *guard)
 {
 	struct guard_memory *memory = &guard->core.memory, noted;
+	struct err ignored;
 
+	if (guard->file.fd < 0)
+		guard_memory_open(&guard->file, guard->lockd, guard->lock, &noted, &ignored);
 	/* A guard that serves a term looks at the disks itself. */
 	if ((memory->is_dirty && !memory->is_detached) || guard_memory_read(&guard->file, &noted))
 		return;
@@ -284,6 +287,19 @@ static void multipathd_begin(struct guard *guard)
 	}
 }
 
+/* A node of a cluster needs its lockd for the other locks, and as its way to the arbiter. */
+static int file_open(struct guard *guard, struct guard_memory *memory, struct err *err)
+{
+	const struct lockd_options *options = &guard->lockd->options;
+	const int rc = guard_memory_open(&guard->file, guard->lockd, guard->lock, memory, err);
+
+	if (rc != RC_BUSY || !options->cluster || options->by_hand)
+		return rc;
+	daemon_log(DAEMON_FAULT, "lock %s: %s; it cannot be taken here until there is room",
+		   guard->lock, err->text);
+	return err->rc = 0;
+}
+
 int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *hooks,
 	       void *context, struct guard **guard, struct err *err)
 {
@@ -305,7 +321,7 @@ int guard_open(struct lockd *lockd, const char *lock, const struct guard_hooks *
 	made->lock = lock;
 	made->hooks = hooks;
 	made->context = context;
-	if (guard_memory_open(&made->file, lockd, lock, &memory, err) || units_open(made, err)) {
+	if (file_open(made, &memory, err) || units_open(made, err)) {
 		guard_close(made);
 		return err->rc;
 	}

@@ -91,7 +91,8 @@ int guard_memory_keep(const struct guard_file *file, const struct guard_memory *
 	if (pwrite(file->fd, bytes, FILE_BYTES, 0) == FILE_BYTES)
 		return 0;
 	return err_set(err, RC_INTERNAL, "check lockd's --run-dir",
-		       "the state of its data disks cannot be noted: %s", strerror(errno));
+		       "the state of its data disks cannot be noted: %s",
+		       strerror(file->fd < 0 ? ENOSPC : errno));
 }
 
 int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const char *lock,
@@ -113,8 +114,8 @@ int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const 
 	if (access(path, F_OK) == 0 || file_replace(path, (const char *)bytes, FILE_BYTES) == 0)
 		file->fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
 	if (file->fd < 0)
-		return err_set(err, RC_INTERNAL, "check --run-dir", "%s: %s", path,
-			       strerror(errno));
+		return err_set(err, errno == ENOSPC ? RC_BUSY : RC_INTERNAL, "check --run-dir",
+			       "%s: %s", path, strerror(errno));
 	if (trust_check(path, TRUST_FILE, err))
 		return err->rc;
 	/* If this fails, another lockd errs on the safe side. */

@@ -25,7 +25,7 @@ struct guard_file {
 };
 
 /* Open the file of a lock and read *memory. A damaged file reads as ejected, for it may have said so. Returns 0,
- * or RC_INTERNAL. The caller closes file->fd. */
+ * RC_INTERNAL, or RC_BUSY: there is no room to make it. The caller closes file->fd. */
 int guard_memory_open(struct guard_file *file, const struct lockd *lockd, const char *lock,
 		      struct guard_memory *memory, struct err *err);
 
