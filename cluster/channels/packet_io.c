@@ -218,6 +218,8 @@ static enum packet_fate authentic_take(struct clusterd *daemon, unsigned channel
 	if (node_check(daemon, &err))
 		return PACKET_STALE;
 	session_core_step(&peer->sessions, &event, &out);
+	if (out.is_new)
+		daemon->boots[from] = crc32c(peer->sessions.boot, sizeof peer->sessions.boot);
 	if (out.reply)
 		reply(daemon, &event, source, &out);
 	if (out.ask_home)

@@ -28,6 +28,7 @@ static struct {
 	int is_refused;	       /* the alarm is raised */
 	json_t *told, *answer; /* the last ones on this connection; NULL: none */
 	json_int_t watch;      /* of that answer */
+	nodes_t matched;       /* in that watch their heartbeat has been of the boot that we hear */
 } locks;
 
 static struct {
@@ -90,9 +91,34 @@ static json_int_t watch_of(const struct clusterd *daemon)
 	return (json_int_t)((arbiters_sum(daemon->view) + daemon->lease.since) & INT64_MAX);
 }
 
+/* S12: a copy of a node, or a removed one that had its number, may write in its slot. */
+static nodes_t doubtful_nodes(const struct clusterd *daemon)
+{
+	nodes_t nodes = member_number(locks.answer, "seen") & ~locks.matched &
+			~node_bit(daemon->self);
+
+	/* A node that is gone, and that this daemon never heard, cannot be compared. */
+	FOR_EACH_NODE (n, daemon->conf->node_set & ~daemon->view->members)
+		if (!daemon->boots[n])
+			nodes &= (nodes_t)~node_bit(n);
+	return nodes;
+}
+
+static void boots_match(const struct clusterd *daemon)
+{
+	const json_t *boots = json_object_get(locks.answer, "boots");
+
+	/* An older lockd tells none. */
+	FOR_EACH_NODE (n, (nodes_t)member_number(locks.answer, "seen"))
+		if (!boots || json_integer_value(json_array_get(boots, n - 1)) == daemon->boots[n])
+			locks.matched |= node_bit(n);
+}
+
 static nodes_t seen_nodes(const struct clusterd *daemon)
 {
-	return locks.watch == watch_of(daemon) ? (nodes_t)member_number(locks.answer, "seen") : 0;
+	return locks.watch == watch_of(daemon)
+		       ? member_number(locks.answer, "seen") & ~doubtful_nodes(daemon)
+		       : 0;
 }
 
 /* S12: the view may return to a former disk, which has old records of all nodes. */
@@ -111,7 +137,8 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 static json_t *closed_json(const struct clusterd *daemon)
 {
 	const struct view *view = daemon->view;
-	const nodes_t found = member_number(locks.answer, "found") & ~daemon->memory->unseen;
+	const nodes_t found = member_number(locks.answer, "found") & ~daemon->memory->unseen &
+			      ~doubtful_nodes(daemon);
 	const nodes_t unseen = (view->members | (view->lost & ~found)) & ~seen_nodes(daemon);
 	struct clusterd_list list;
 
@@ -192,7 +219,10 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 		return;
 	json_decref(locks.answer);
 	locks.answer = json_deep_copy(answer);
+	if (locks.watch != member_number(locks.told, "watch"))
+		locks.matched = 0;
 	locks.watch = member_number(locks.told, "watch");
+	boots_match(daemon);
 	daemon->memory->unseen &= ~seen_nodes(daemon);
 	daemon->is_ejected |= member_is_true(answer, "ejected");
 	if (!member_is_true(locks.told, "attached") &&

@@ -17,6 +17,7 @@
 #include <sys/param.h>
 #include <time.h>
 
+#include "base/crc32c.h"
 #include "base/text.h"
 #include "host/clock.h"
 #include "host/group.h"
@@ -68,6 +69,7 @@ void lock_peers_look(struct lockd_locks *locks)
 		const struct off_memory off = lockd_off_memory(locks->lockd, node);
 		struct lock_peer *fact = &locks->peers[node - 1];
 
+		locks->boots[node - 1] = crc32c(peer->last.boot, sizeof peer->last.boot);
 		*fact = (struct lock_peer){ .state = state_of(peer->state),
 					    .incarnation = peer->last.head.incarnation,
 					    .first = peer->last.first,

@@ -80,6 +80,7 @@ struct lockd_locks {
 	struct lock_core core;
 	int is_core_there; /* from the first incarnation or view on */
 	struct lock_peer peers[NODES_MAX];
+	uint32_t boots[NODES_MAX]; /* CRC-32C of the boot id in the heartbeat of each */
 	struct lock_out out;
 	struct lock_slots *slots;
 	struct lock_ask *asks;

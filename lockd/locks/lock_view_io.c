@@ -54,7 +54,7 @@ static json_t *unreached_make(const struct lockd_locks *locks)
 		const struct guard *guard = locks->guards[g].guard;
 
 		for (unsigned d = 0; d < guard->units_count; d++)
-			if (!pr_io_facts(guard->units[d].io)->paths_up ||
+			if (!pr_io_facts(guard->units[d].io)->paths_up || guard->file.fd < 0 ||
 			    (!locks->guards[g].job &&
 			     pr_io_facts(guard->units[d].io)->stays_renamed))
 				json_object_set_new(names, guard->lock, json_true());
@@ -76,7 +76,7 @@ static int is_seen(const struct lockd_locks *locks, const struct lock_peer *peer
 
 static json_t *report_make(const struct lockd_locks *locks)
 {
-	json_t *held = json_array();
+	json_t *held = json_array(), *boots = json_array();
 	uint64_t seen = UINT64_C(1) << (locks->lockd->options.node - 1), found = 0;
 
 	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
@@ -86,10 +86,13 @@ static json_t *report_make(const struct lockd_locks *locks)
 		seen |= (uint64_t)is_seen(locks, &locks->peers[i]) << i;
 		found |= (uint64_t)is_found(&locks->peers[i]) << i;
 	}
-	return json_pack("{s:b, s:b, s:b, s:o, s:I, s:I, s:o, s:o}", "wanted", is_wanted(locks),
-			 "resting", is_resting(locks), "ejected", lock_guards_ejected(locks),
-			 "held", held, "seen", (json_int_t)seen, "found", (json_int_t)found,
-			 "unreached", unreached_make(locks), "awaited", lock_awaited_json(locks));
+	for (unsigned i = 0; i < NODES_MAX && seen >> i; i++)
+		json_array_append_new(boots, json_integer(locks->boots[i]));
+	return json_pack("{s:o, s:b, s:b, s:b, s:o, s:I, s:I, s:o, s:o}", "boots", boots, "wanted",
+			 is_wanted(locks), "resting", is_resting(locks), "ejected",
+			 lock_guards_ejected(locks), "held", held, "seen", (json_int_t)seen,
+			 "found", (json_int_t)found, "unreached", unreached_make(locks), "awaited",
+			 lock_awaited_json(locks));
 }
 
 void lock_view_report(struct lockd_locks *locks)

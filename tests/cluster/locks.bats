@@ -350,6 +350,35 @@ orphan_is_ended() {
 	[[ $output == *'its devices are not freed'* ]]
 }
 
+@test "S12: the heartbeat of a copy on a new lock disk does not pass for the holder's" {
+	cluster 2 --spares 1
+	holds b web
+	cp -p "$NODES/key" "$NODES/c/etc"
+	cp -p "$NODES/b/state/cluster.conf" "$NODES/c/state"
+	echo b >"$NODES/c/state/node-name"
+	nodes stop a lockd
+	disk_renew
+	nodes start a lockd
+	nodes start c lockd
+	want a web
+	eventually lockd_is a 'any(.peers[]; .node == 2 and .was_alive) and .view.closed == "the lock disk shows no lockd of b yet"'
+	beats_pass a 10
+	[ ! -e a.web.pid ]
+}
+
+@test "a lockd without room for its files restarts, and serves its locks" {
+	cluster 2 --guard
+	on b holdfast lock run web -- true
+	nodes kill b lockd
+	on b sh -c 'mount --mkdir -t tmpfs -o size=64k,mode=755 full /run/full && cp -p /run/holdfast/*.super /run/full
+		cat /dev/zero >/run/full/fill; setsid --fork lockd --cluster --run-dir /run/full' >lockd.said 2>&1 3>&-
+	eventually on b holdfast lock run --wait 5 web -- true
+	await b .unreached.db
+	run ! on b holdfast lock run db -- true
+	on b rm /run/full/fill
+	eventually on b holdfast lock run db -- true
+}
+
 @test "S12: a node that has kept the former lock disk open gives out no lock that is held on the new one" {
 	cluster 3
 	on b holdfast lock run web -- true
