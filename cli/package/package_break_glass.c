@@ -467,8 +467,8 @@ static int glass_break(struct admin *admin)
 		  "one.");
 	if (applied.conf.nodes[admin->self].has_power)
 		admin_say(admin, "warning",
-			  "If they count this node as lost and do not hear it, they cut its power. "
-			  "So run cmrunnode here first, before you start them.");
+			  "If another node has seen this one fail, it cuts its power when it "
+			  "returns. Then stop the package before: give-back --stop");
 	if (left)
 		admin_say(admin, "warning",
 			  "A stop has failed, and may have left something on %s. Go and look. Your "

@@ -111,6 +111,7 @@ static void tick(struct clusterd *daemon, mono_t now)
 
 	(void)now;
 	if (daemon->conf->nodes[daemon->self].has_power &&
+	    (!view->epoch || view->bounds.reset_ms == VIEW_UNBOUNDED) &&
 	    (!daemon->node.views.is_quorate || nodes_have(view->lost, daemon->self)))
 		answer = keepers_by_hand(&ignored);
 	node_runs_by_hand(daemon, member_is_true(answer, "claimed") ||
@@ -120,7 +121,7 @@ static void tick(struct clusterd *daemon, mono_t now)
 
 static void status(struct clusterd *daemon, json_t *object)
 {
-	if (daemon->node.runs_by_hand && daemon->view->bounds.reset_ms == VIEW_UNBOUNDED &&
+	if (daemon->node.runs_by_hand &&
 	    nodes_have(daemon->view->lost & daemon->view->members, daemon->self))
 		json_object_set_new(object, "spared", json_true());
 }

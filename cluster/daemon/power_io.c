@@ -111,20 +111,13 @@ static int is_wanted(const struct clusterd *daemon, unsigned node)
 	       mono_is_never(takeover->cases[node].proves_at[TAKEOVER_OPERATOR]);
 }
 
-/* An operator has started it there, while no other node ran. Time may still prove the end of what was lost. */
-static int serves_by_hand(const struct clusterd *daemon, unsigned node)
-{
-	return daemon->node.channels[node].best != CHANNEL_DOWN &&
-	       daemon->node.views.reports[node].runs_by_hand;
-}
-
 static void changed(struct clusterd *daemon)
 {
 	FOR_EACH_NODE (n, daemon->conf->node_set) {
 		struct cut *cut = &cuts[n];
 		struct err err;
 
-		if (cut->is_cutting && (!is_wanted(daemon, n) || serves_by_hand(daemon, n))) {
+		if (cut->is_cutting && !is_wanted(daemon, n)) {
 			cut->is_cutting = 0;
 			child_kill(cut->child, 0);
 		}
@@ -136,10 +129,6 @@ static void changed(struct clusterd *daemon)
 			node_fence_done(daemon, &cut->ask, PROOF_NONE, "it is no longer wanted");
 		else if (proof_was_cut(daemon, n))
 			off_tell(cut, 1, "that was done before, and it has not joined since");
-		else if (serves_by_hand(daemon, n))
-			node_fence_done(daemon, &cut->ask, PROOF_NONE,
-					"it runs a package by hand, and is fenced once you have "
-					"stopped that: holdfast package give-back --stop");
 		else if (child_begin(cut, "off", cut->ask.expires, off_done, &err))
 			node_fence_done(daemon, &cut->ask, PROOF_NONE, err.text);
 		else

@@ -106,19 +106,3 @@ detach_hangs() {
 	runs_on a
 	run ! grep 'cutting the power of a' "$NODES/log"
 }
-
-@test "a lost node that runs a package by hand is not fenced" {
-	cluster 2 --packages --bmc --lock tgtd --watchdog 10 --set 'MEMBER_TIMEOUT 3s' --set 'FENCE_TIMEOUT 10'
-	on a holdfast package add db -- sleep 1000
-	# a has begun to drop b, and finishes that when it is back.
-	nodes away lock
-	nodes power off b
-	await a '.quorate | not'
-	run on a cmhaltnode -f
-	nodes power on b
-	eventually on b holdfast package break-glass -y db </dev/null
-	nodes back lock
-	eventually on a cmrunnode
-	eventually on b holdfast package give-back db
-	[ "$(grep -c 'b: is off' "$NODES/log")" = 1 ]
-}
