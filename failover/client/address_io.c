@@ -330,7 +330,7 @@ static struct walk {
 	const struct package *package;
 	const struct address_watch *before; /* NULL: there was no earlier look */
 	struct address_watch now;
-	int has_lapse;
+	unsigned lapsed;
 } walk;
 
 /* A keeper does not know the addresses of what its package depends on. */
@@ -363,16 +363,16 @@ static void walk_visit(const struct ip *ip)
 	if (!walk.now.all)
 		netlink_addresses(&walk.now.all, &walk.now.count);
 	is = watch_find(&walk.now, ip);
-	walk.has_lapse |= !is || (was && was->added != is->added);
+	walk.lapsed += !is || (was && was->added != is->added);
 }
 
-int address_watch_begin(struct address_watch *watch, const struct package *package)
+unsigned address_watch_begin(struct address_watch *watch, const struct package *package)
 {
 	walk = (struct walk){ .package = package };
 	floating_list(home(), walk_visit);
 	free(watch->all);
 	*watch = walk.now;
-	return !walk.has_lapse;
+	return walk.lapsed;
 }
 
 int address_watch_has_lapse(const struct address_watch *watch, const struct package *package)
@@ -381,7 +381,7 @@ int address_watch_has_lapse(const struct address_watch *watch, const struct pack
 	if (watch->count)
 		floating_list(home(), walk_visit);
 	free(walk.now.all);
-	return walk.has_lapse;
+	return walk.lapsed != 0;
 }
 
 static int is_to_address(const struct ip_connection *connection, void *ip)

@@ -30,8 +30,8 @@ struct address_watch {
 	size_t count;
 };
 
-/* Look anew. Returns 0 if an address that this package may use waits for the next lease. free() watch->all. */
-int address_watch_begin(struct address_watch *watch, const struct package *package);
+/* Look anew. Returns how many are missing that this package may use. free() watch->all. */
+unsigned address_watch_begin(struct address_watch *watch, const struct package *package);
 
 /* Has one of those that were there lapsed since? It may be back. */
 int address_watch_has_lapse(const struct address_watch *watch, const struct package *package);

@@ -14,8 +14,20 @@ static struct {
 	int is_waiting;
 } items[KEEP_ITEMS];
 
-/* No lapse outlasts a lease. After this moment the address has a fault of its own, and nothing waits for it. 0: none is missing. */
-static mono_t wait_until;
+/* No lapse outlasts a lease. An address that does is broken, and nothing waits for it. */
+static int is_lapse(const struct keeper *keeper, unsigned missing)
+{
+	static unsigned broken;
+	static mono_t until; /* 0: no other is missing */
+
+	if (!until.ns)
+		until = mono_add_ms(clock_now(), timing_lease_ms(keeper->conf->member_ms));
+	if (missing > broken && mono_before(clock_now(), until))
+		return 1;
+	broken = missing;
+	until.ns = 0;
+	return 0;
+}
 
 /* A halt waits for nothing. */
 static int is_watched(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
@@ -33,14 +45,9 @@ void lapse_forget(unsigned item)
 
 int lapse_holds_up(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
 {
-	items[item].is_waiting = 0;
-	if (!is_watched(keeper, core, item))
-		return 0;
-	if (address_watch_begin(&items[item].watch, keeper->package))
-		wait_until.ns = 0;
-	else if (!wait_until.ns)
-		wait_until = mono_add_ms(clock_now(), timing_lease_ms(keeper->conf->member_ms));
-	items[item].is_waiting = mono_before(clock_now(), wait_until);
+	items[item].is_waiting = is_watched(keeper, core, item) &&
+				 is_lapse(keeper,
+					  address_watch_begin(&items[item].watch, keeper->package));
 	return items[item].is_waiting;
 }
 

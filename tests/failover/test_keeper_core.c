@@ -539,6 +539,17 @@ static void a_lapse_excuses_ten_failures_and_no_leftovers(void **state)
 	assert_true(core.run.has_leftovers);
 }
 
+static void the_wait_for_an_address_is_not_the_time_of_a_call(void **state)
+{
+	(void)state;
+	begin(SERVICE "service_start_timeout 5\n", 1, PROVEN_ALL);
+	THEN(LOCK(LOCK_HELD), "start1");
+	now = mono_add_ms(now, 9000);
+	THEN(step((struct keep_event){ .lapses[1] = LAPSE_AWAITED }), "");
+	THEN(after(4999), "");
+	THEN(after(1), "cancel1");
+}
+
 static void a_detach_that_failed_is_undone_too(void **state)
 {
 	(void)state;
@@ -950,6 +961,7 @@ int main(void)
 		cmocka_unit_test(what_is_given_back_is_unleased_until_it_is_attached),
 		cmocka_unit_test(an_address_is_detached_until_its_attach_succeeds),
 		cmocka_unit_test(a_lapse_excuses_ten_failures_and_no_leftovers),
+		cmocka_unit_test(the_wait_for_an_address_is_not_the_time_of_a_call),
 		cmocka_unit_test(a_detach_that_failed_is_undone_too),
 		cmocka_unit_test(a_check_is_no_attach),
 		cmocka_unit_test(a_promotion_waits_for_its_proof),
