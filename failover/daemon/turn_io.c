@@ -44,7 +44,7 @@ static struct {
 
 /* Writes in a row that have failed. */
 static struct {
-	mono_t since; /* 0: none */
+	mono_t since, until; /* 0: none */
 	struct err last;
 	int is_told;
 } refusals;
@@ -77,8 +77,10 @@ static void refusal_note(const struct err *err)
 		return;
 	}
 	refusals.last = *err;
-	if (!refusals.since.ns)
+	/* Without quorum nothing is tried. */
+	if (mono_diff_ms(refusals.until, writing.sent_at) > REFUSED_MS / 4)
 		refusals.since = writing.sent_at;
+	refusals.until = clock_now();
 	if (refusals.is_told || mono_diff_ms(refusals.since, clock_now()) < REFUSED_MS)
 		return;
 	refusals.is_told = 1;

@@ -131,7 +131,8 @@ static int value_put(struct change *change, unsigned v, const json_t *value)
 static int criterion_holds(const struct package_criterion *criterion, const char *value)
 {
 	char *end;
-	const long long difference = (long long)(int32_t)strtol(value, &end, 10) - criterion->limit;
+	const long long number = strtoll(value, &end, 10);
+	const int difference = (number > criterion->limit) - (number < criterion->limit);
 	const int holds[] = {
 		[IS_EQUAL] = difference == 0,
 		[IS_UNEQUAL] = difference != 0,
