@@ -32,8 +32,9 @@ struct receiver {
 
 struct subnet {
 	struct receiver first, second;
-	char home[IFNAMSIZ];	/* the device through which the second one sends; "": it does not */
-	nodes_t heard, reached; /* their last packet has passed through the second one */
+	char home[IFNAMSIZ]; /* the device through which the second one sends; "": it does not */
+	nodes_t reached;     /* the last packet to them has left through the second one */
+	nodes_t astray;	     /* their last one has come through the first */
 	int is_bound, has_second;
 	union ip_address nodes[CLUSTER_NODES_MAX + 1];
 };
@@ -68,17 +69,17 @@ const char *udp_device(const struct clusterd *daemon, unsigned channel)
 	const struct subnet *subnet = &subnets[channel];
 	const nodes_t peers = daemon->conf->node_set & ~node_bit(daemon->self);
 
-	if (subnet->home[0] && !(peers & ~(subnet->heard & subnet->reached)))
+	if (subnet->home[0] && !subnet->astray && !(peers & ~subnet->reached))
 		return subnet->home;
 	return daemon->conf->nodes[daemon->self].heartbeats[channel].interface;
 }
 
 static void way_note(const struct subnet *subnet, nodes_t *set, const union ip_address *peer,
-		     int is_home)
+		     int is_in)
 {
 	for (unsigned n = 1; subnet->home[0] && n <= CLUSTER_NODES_MAX; n++)
 		if (ip_address_same(peer, &subnet->nodes[n]))
-			*set = is_home ? *set | node_bit(n) : *set & ~node_bit(n);
+			*set = is_in ? *set | node_bit(n) : *set & ~node_bit(n);
 }
 
 int udp_send(unsigned channel, const union ip_address *to, const uint8_t *data, size_t bytes)
@@ -136,7 +137,7 @@ static void readable(uv_poll_t *poll, int status, int events)
 			return;
 		if (!packet_receive(poll->data, it->channel, &source, data, (size_t)got))
 			continue;
-		way_note(subnet, &subnet->heard, &source, it == &subnet->second);
+		way_note(subnet, &subnet->astray, &source, it == &subnet->first);
 		if (device_of(&message))
 			second_bind(poll->data, it->channel, device_of(&message));
 	}

@@ -33,7 +33,7 @@ struct outgoing {
 	struct rpc_call *call;
 	struct stream *stream;
 	unsigned node;
-	mono_t sent_at;
+	mono_t began_at;
 	int is_sent, has_skipped; /* some subnet */
 };
 
@@ -115,7 +115,7 @@ static void failure_note(unsigned node, const struct stream *stream)
 static void delay_note(const struct outgoing *outgoing, int is_ok)
 {
 	if (strcmp(outgoing->call->op, "table-put") == 0 &&
-	    mono_diff_ms(outgoing->sent_at, clock_now()) > (is_ok ? SLOW_MS : SLOW_REFUSAL_MS))
+	    mono_diff_ms(outgoing->began_at, clock_now()) > (is_ok ? SLOW_MS : SLOW_REFUSAL_MS))
 		failure_note(outgoing->node, outgoing->stream);
 }
 
@@ -163,7 +163,6 @@ static void outgoing_opened(struct stream *stream)
 	json_object_del(request, "on");
 	json_object_set_new(request, "hops",
 			    json_integer(MAX(member_number(request, "hops"), 0) + 1));
-	outgoing->sent_at = clock_now();
 	outgoing->is_sent = object_send(stream, request);
 	json_decref(request);
 	if (!outgoing->is_sent)
@@ -220,6 +219,7 @@ static void outgoing_begin(struct clusterd *daemon, struct rpc_call *call, unsig
 	target.label = label;
 	target.key = key;
 	*outgoing = (struct outgoing){ .call = call, .node = node, .has_skipped = skipped != 0 };
+	outgoing->began_at = clock_now();
 	outgoing->stream = stream_connect(&daemon->loop, &service, &target, outgoing);
 	explicit_bzero(key, sizeof key);
 	call->data = outgoing;

@@ -62,14 +62,25 @@ void store_link_heard(struct store_link *link, const uint8_t *data, size_t bytes
 
 static void server_send(struct stream *stream)
 {
-	const struct store_link *link = stream_context(stream);
+	struct store_link *link = stream_context(stream);
 
+	if (link->conf->alternate)
+		snprintf(link->last_peer, sizeof link->last_peer, "%s", stream_peer(stream));
+	link->sent_ms = uv_now(link->loop);
 	stream_send(stream, link->request, link->request_bytes);
 }
 
+/* A path may pass the greetings, and then drop or delay all. So a slow answer ends the connection, and the next one prefers
+ * the other address. */
 static void server_heard(struct stream *stream, const uint8_t *data, size_t bytes)
 {
-	store_link_heard(stream_context(stream), data, bytes);
+	struct store_link *link = stream_context(stream);
+
+	if (link->conf->alternate && uv_now(link->loop) - link->sent_ms > link->timeout_ms / 4) {
+		stream_close(stream);
+		link->stream = NULL;
+	}
+	store_link_heard(link, data, bytes);
 }
 
 static void server_ended(struct stream *stream, const struct err *why)
@@ -95,6 +106,7 @@ static void server_connect(struct store_link *link)
 	uint8_t access[CLUSTER_KEY_BYTES];
 	const struct stream_target target = { .hosts = { link->conf->address,
 							 link->conf->alternate },
+					      .shunned = link->last_peer,
 					      .port = link->conf->port,
 					      .label = link->cluster,
 					      .key = access,

@@ -29,6 +29,8 @@ struct store_link {
 	uv_timer_t timer;
 	struct err why;
 	struct stream *stream;
+	char last_peer[INET6_ADDRSTRLEN]; /* of a server with two addresses */
+	uint64_t sent_ms;		  /* by the loop's clock */
 	struct etcd_child *child;
 	uint64_t child_again_ms; /* by the loop's clock */
 };

@@ -47,6 +47,7 @@ struct stream_target {
 	 * proves the key is taken. */
 	const char *hosts[STREAM_HOSTS_MAX];
 	const char *devices[STREAM_HOSTS_MAX]; /* for each address: the only way to it; NULL: any */
+	const char *shunned; /* as stream_peer() gave it: all others get a head start; or NULL */
 	unsigned port;
 	const char *label; /* shorter than STREAM_LABEL_BYTES; it travels in the clear */
 	const uint8_t *key;

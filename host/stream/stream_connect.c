@@ -14,6 +14,7 @@ enum {
 	LOOKUPS_MAX = 32,  /* of the process; they pile up while a name server is silent */
 	LOW_PORTS = 256,   /* the last ones that only root may bind */
 	LOW_TRIES = 8,
+	HEAD_START_PART = 8, /* of the timeout */
 };
 
 struct lookup {
@@ -167,7 +168,8 @@ static void attempts_begin(struct stream *stream, const char *host, const char *
 		connection = stream_connection_new(stream->timer.loop, fd, found->ai_addr, stream);
 		connection->next = stream->connections;
 		stream->connections = connection;
-		uv_poll_start(&connection->poll, UV_WRITABLE, connected);
+		if (strcmp(connection->peer, stream->shunned) != 0)
+			uv_poll_start(&connection->poll, UV_WRITABLE, connected);
 	}
 }
 
@@ -233,6 +235,17 @@ static void too_late(uv_timer_t *timer)
 	stream_fail(stream);
 }
 
+static void head_start_over(uv_timer_t *timer)
+{
+	struct stream *stream = timer->data;
+
+	for (struct stream_connection *it = stream->connections; it; it = it->next)
+		if (strcmp(it->peer, stream->shunned) == 0)
+			uv_poll_start(&it->poll, UV_WRITABLE, connected);
+	stream->shunned[0] = '\0';
+	uv_timer_start(timer, too_late, stream->timeout_ms, 0);
+}
+
 struct stream *stream_connect(uv_loop_t *loop, const struct stream_service *service,
 			      const struct stream_target *target, void *context)
 {
@@ -243,7 +256,12 @@ struct stream *stream_connect(uv_loop_t *loop, const struct stream_service *serv
 	stream->port = target->port;
 	err_set(&stream->why, RC_UNREACHABLE, NULL, "there is no address to connect to");
 	uv_update_time(loop);
-	uv_timer_start(&stream->timer, too_late, stream->timeout_ms, 0);
+	snprintf(stream->shunned, sizeof stream->shunned, "%s", target->shunned ?: "");
+	if (stream->shunned[0])
+		uv_timer_start(&stream->timer, head_start_over,
+			       stream->timeout_ms / HEAD_START_PART, 0);
+	else
+		uv_timer_start(&stream->timer, too_late, stream->timeout_ms, 0);
 	for (unsigned i = 0; i < STREAM_HOSTS_MAX; i++) {
 		if (!target->hosts[i])
 			continue;

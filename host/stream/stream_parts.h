@@ -44,6 +44,7 @@ struct stream {
 	struct stream_connection *connections;
 	unsigned holders; /* of its memory: the timer, and each look-up of a name */
 	int is_open, is_closed, is_dropped, has_failed;
+	char shunned[INET6_ADDRSTRLEN]; /* until the head start is over */
 	struct err why;
 	uint8_t key[STREAM_KEY_BYTES]; /* until it is open */
 	unsigned port;

@@ -126,6 +126,30 @@ static void one_good_address_is_enough(void **state)
 	stream_close(stream);
 }
 
+static void a_shunned_address_is_the_last_choice(void **state)
+{
+	struct stream_listener *second;
+	struct stream *stream;
+	struct err err;
+
+	(void)state;
+	assert_int_equal(
+		stream_listen(&second, &loop, &echo, "127.0.0.2", &target.port, &called, &err), 0);
+	target.hosts[1] = "127.0.0.2";
+	for (int i = 0; i < 2; i++) {
+		target.shunned = target.hosts[i];
+		stream = call(&echo);
+		assert_string_equal(stream_peer(stream), target.hosts[!i]);
+		stream_close(stream);
+	}
+	target.hosts[0] = NULL;
+	target.timeout_ms = 16000;
+	stream = call(&echo);
+	assert_true(caller.opened);
+	stream_close(stream);
+	stream_listener_close(second);
+}
+
 static void what_was_sent_before_the_close_arrives(void **state)
 {
 	struct stream *stream = call(&echo);
@@ -272,6 +296,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(one_good_address_is_enough),
+		TEST(a_shunned_address_is_the_last_choice),
 		TEST(what_was_sent_before_the_close_arrives),
 		TEST(each_refusal_has_its_cause),
 		TEST(a_listener_must_prove_the_key),
