@@ -244,6 +244,8 @@ static void node_row(struct survey *survey, const json_t *node, const char *stat
 		survey_clause(text, sizeof text, ", ", "%s watchdog of %g s",
 			      member_text(watchdog, "proof"),
 			      (double)member_number(watchdog, "timeout_ms") / 1e3);
+	if (member_is_true(node, "paused"))
+		survey_clause(text, sizeof text, "; ", "paused");
 	if (member_is_true(node, "cut_off"))
 		survey_clause(text, sizeof text, "; ", "alive on the lock disk, but cut off");
 	if ((strcmp(state, "down") == 0 || member_has(survey->cluster, "lost", name)) &&

@@ -267,6 +267,8 @@ void survey_packages_lose(struct survey *survey, const char *node)
 			member_add(plan, "surprises", member_text(it, "name"));
 	}
 	fate_tell(plan, "surprises", "run nowhere", "", stranded);
+	if (stranded[0] && member_is(row, "state", "takeover"))
+		object_put_text(survey->out, row, "state", "partial");
 	if (stranded[0])
 		tell(survey,
 		     member_named(survey->packages, "packages",

@@ -52,6 +52,7 @@ struct keeper_report {
 	int is_unread;		   /* the report cannot be read, and STARTING stands in for it */
 	unsigned restarts;	   /* of all its resources together */
 	char text[256];		   /* what it does or waits for; or what has failed */
+	char restart_why[256];	   /* of the last one */
 	char halted_service[CLUSTER_WORD_BYTES]; /* the first that cmhaltserv has halted */
 };
 

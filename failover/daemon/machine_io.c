@@ -139,7 +139,7 @@ static void report_tell(struct local *local)
 
 	if (now->restarts > told->restarts) {
 		local->restart_told_until = mono_add_ms(clock_now(), RESTART_TOLD_MS);
-		tell(local, DAEMON_WARN, "has restarted a service", now->text);
+		tell(local, DAEMON_WARN, "has restarted a service", now->restart_why);
 	}
 	if (now->failure && !told->failure) {
 		local->failed_at = clock_now();

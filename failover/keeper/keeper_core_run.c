@@ -85,6 +85,7 @@ void keep_fault(struct keeper_core *core, unsigned item, const char *why)
 	if (it->restarts++ == 0)
 		it->window_ends = keep_after(core, resource->restart_window_ms ?: UINT32_MAX);
 	core->run.restarts++;
+	keep_word(core->restart_why, "%s", why);
 }
 
 void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome outcome,

@@ -159,6 +159,7 @@ int report_save(const struct keeper_core *core)
 	json_t *record, *resources = json_array();
 
 	keep_text(core, report.text);
+	snprintf(report.restart_why, sizeof report.restart_why, "%s", core->restart_why);
 	for (unsigned i = core->count; i > 0; i--)
 		if (core->items[i].is_off && core->items[i].wish)
 			snprintf(report.halted_service, sizeof report.halted_service, "%s",

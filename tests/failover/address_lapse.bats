@@ -32,14 +32,14 @@ teardown() { nodes_teardown; }
 
 @test "a start and a check do not count while the address has lapsed" {
 	echo 'exit 1' >start.lapses
-	on a holdfast package add web --node a --address 10.13.1.50 --agent "ocf:$PWD/web" --set agent_monitor_interval=1
+	on a holdfast package add web --node a --address 10.13.1.50 --agent "ocf:$PWD/web" --set agent_monitor_interval=1 --set agent_restart=1
 	echo 'exit 1' >monitor.lapses
 	eventually test ! -e monitor.lapses
 	rm checked
 	eventually test -e checked
 	[ "$(grep -c 'has failed\|has restarted' "$NODES/log")" = 0 ]
 	on a rm /run/on
-	logged a 'has (failed|restarted)'
+	logged a 'has restarted .*check has failed'
 }
 
 @test "a start with a lapse is made again if it hangs, and if it succeeds" {
