@@ -371,6 +371,8 @@ static void help(void)
 	       text);
 }
 
+enum { FAILED_PAUSE_MS = 200 };
+
 int main(int argc, char **argv)
 {
 	struct err err = { 0 };
@@ -389,8 +391,11 @@ int main(int argc, char **argv)
 		return watchdog_timeout_print();
 	if (!clusterd.socket)
 		clusterd.socket = rpc_daemon_socket(&clusterd_daemon);
-	if (begin(&err))
+	if (begin(&err)) {
+		/* Its unit restarts it without a pause. */
+		clock_sleep_until(mono_add_ms(clock_now(), FAILED_PAUSE_MS));
 		return fail(&err);
+	}
 	daemon_log(DAEMON_INFO, "node %u (%s) of cluster \"%s\", at %s", clusterd.self,
 		   clusterd_name(&clusterd, clusterd.self), clusterd.conf->name, clusterd.socket);
 	notify_send("READY=1");
