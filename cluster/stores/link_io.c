@@ -36,8 +36,16 @@ void store_link_fail(struct store_link *link, const struct err *err)
 
 static void patience_over(uv_timer_t *timer)
 {
-	store_link_fail(timer->data, &(struct err){ RC_TIMEOUT, "a request takes too long",
-						    "look at the disk of the store" });
+	struct store_link *link = timer->data;
+
+	link->is_slow = link->is_busy;
+	store_link_fail(link, &(struct err){ RC_TIMEOUT, "a request takes too long",
+					     "look at the disk of the store" });
+}
+
+static void patience_set(struct store_link *link, unsigned timeouts)
+{
+	uv_timer_start(&link->timer, patience_over, (uint64_t)timeouts * link->timeout_ms, 0);
 }
 
 void store_link_heard(struct store_link *link, const uint8_t *data, size_t bytes)
@@ -66,6 +74,9 @@ static void server_send(struct stream *stream)
 
 	if (link->conf->alternate)
 		snprintf(link->last_peer, sizeof link->last_peer, "%s", stream_peer(stream));
+	/* Signs of life may pass where the request does not. */
+	if (link->conf->alternate && !link->is_slow)
+		patience_set(link, 1);
 	link->sent_ms = uv_now(link->loop);
 	stream_send(stream, link->request, link->request_bytes);
 }
@@ -76,7 +87,9 @@ static void server_heard(struct stream *stream, const uint8_t *data, size_t byte
 {
 	struct store_link *link = stream_context(stream);
 
-	if (link->conf->alternate && uv_now(link->loop) - link->sent_ms > link->timeout_ms / 4) {
+	patience_set(link, PATIENCE);
+	link->is_slow = uv_now(link->loop) - link->sent_ms > link->timeout_ms / 4;
+	if (link->conf->alternate && link->is_slow) {
 		stream_close(stream);
 		link->stream = NULL;
 	}
@@ -131,7 +144,7 @@ void store_link_ask(struct store_link *link, uint64_t identity, unsigned node,
 	link->request_bytes = netstore_request_out(link->request, &request);
 	link->identity = identity;
 	link->is_busy = 1;
-	uv_timer_start(&link->timer, patience_over, (uint64_t)PATIENCE * link->timeout_ms, 0);
+	patience_set(link, PATIENCE);
 	if (link->conf->kind == CLUSTER_ETCD)
 		etcd_child_send(link);
 	else if (link->stream)

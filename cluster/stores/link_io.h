@@ -31,6 +31,7 @@ struct store_link {
 	struct stream *stream;
 	char last_peer[INET6_ADDRSTRLEN]; /* of a server with two addresses */
 	uint64_t sent_ms;		  /* by the loop's clock */
+	int is_slow;			  /* its last request was, perhaps by the server's disk */
 	struct etcd_child *child;
 	uint64_t child_again_ms; /* by the loop's clock */
 };
