@@ -89,9 +89,10 @@ static void call_word(const struct keeper_core *core, unsigned item, char text[K
 void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES])
 {
 	const struct keep_run *run = &core->run;
+	const char *why = strcmp(run->why, run->halt_why) != 0 ? run->why : "";
 
-	keep_word(text, "%s%s%s", run->halt_why,
-		  *run->halt_why && *run->why ? "; before that, " : "", run->why);
+	keep_word(text, "%s%s%s", run->halt_why, *run->halt_why && *why ? "; before that, " : "",
+		  why);
 	if (!*text)
 		keep_word(text, "%s", core->doing);
 	for (unsigned i = 0; !*text && i <= core->count; i++)
