@@ -127,11 +127,12 @@ int cluster_file_note_machine(struct err *err)
 int cluster_file_remove(struct err *err)
 {
 	/* The applied file goes late, so that a removal that was cut short can be repeated. */
-	static const char *const names[] = { CLUSTER_FILE_MEMBER, CLUSTER_FILE_MACHINE,
-					     CLUSTER_FILE_SEEN,	  CLUSTER_FILE_FORMER,
-					     CLUSTER_FILE_KEYS,	  EVENT_FILE,
-					     EVENT_FILE_OLDER,	  CLUSTER_FILE_APPLIED,
-					     CLUSTER_FILE_NAME };
+	static const char *const names[] = {
+		CLUSTER_FILE_MEMBER, CLUSTER_FILE_MACHINE,   CLUSTER_FILE_SEEN,
+		CLUSTER_FILE_FORMER, CLUSTER_FILE_KEYS_MARK, CLUSTER_FILE_KEYS,
+		EVENT_FILE,	     EVENT_FILE_OLDER,	     CLUSTER_FILE_APPLIED,
+		CLUSTER_FILE_NAME
+	};
 	char path[PATH_MAX];
 	glob_t packages = { 0 };
 

@@ -21,7 +21,8 @@
 #define CLUSTER_FILE_MEMBER "member"	  /* store and log */
 #define CLUSTER_FILE_MACHINE "machine"	  /* where this folder was made */
 #define CLUSTER_FILE_KEYS "network-keys"  /* if not derived; a new node needs a copy */
-#define EVENT_FILE "events"		  /* cluster/client/event.h */
+#define CLUSTER_FILE_KEYS_MARK "has-network-keys" /* empty; the derived key is retired */
+#define EVENT_FILE "events"			  /* cluster/client/event.h */
 #define EVENT_FILE_OLDER "events.1"
 
 /* It must not move. The text may hold secrets. */

@@ -133,6 +133,7 @@ static int secrets_take(struct guest *guest, const json_t *secrets)
 	    (access(cluster_key_path(), F_OK) != 0 &&
 	     admin_write(admin, cluster_key_path(), line, strlen(line))))
 		return admin->err.rc;
+	unlink(cluster_file_path(path, CLUSTER_FILE_KEYS_MARK));
 	cluster_file_path(path, CLUSTER_FILE_KEYS);
 	if (bytes)
 		return admin_write(admin, path, ring, bytes);

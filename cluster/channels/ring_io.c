@@ -126,6 +126,16 @@ static int step_retire(struct ring *ring, const json_t *request)
 
 /* ---- carrying one out ---- */
 
+/* If this fails, the next start tries again. */
+static void mark_set(void)
+{
+	char path[PATH_MAX];
+
+	if (access(keys.path, F_OK) == 0 &&
+	    access(cluster_file_path(path, CLUSTER_FILE_KEYS_MARK), F_OK))
+		file_replace(path, "", 0);
+}
+
 static void save(uv_work_t *work)
 {
 	uint8_t data[RING_FILE_BYTES_MAX];
@@ -133,6 +143,7 @@ static void save(uv_work_t *work)
 	(void)work;
 	keys.error = file_replace(keys.path, (char *)data, ring_out(data, &keys.next)) ? errno : 0;
 	explicit_bzero(data, sizeof data);
+	mark_set();
 }
 
 static void ring_tell(struct clusterd *daemon)
@@ -236,9 +247,14 @@ static int ring_load(struct ring *ring, struct err *err)
 static int ring_read(struct ring *ring, struct err *err)
 {
 	struct cluster_key key;
+	char path[PATH_MAX];
 
 	if (access(cluster_file_path(keys.path, CLUSTER_FILE_KEYS), F_OK) == 0 || errno != ENOENT)
 		return ring_load(ring, err);
+	/* A removed node has the derived key. */
+	if (access(cluster_file_path(path, CLUSTER_FILE_KEYS_MARK), F_OK) == 0)
+		return err_set(err, RC_CONFIG, "copy it from another node", "%s: is missing",
+			       keys.path);
 	if (cluster_key_read(NULL, &key, err))
 		return err->rc;
 	if (!key.is_set)
@@ -253,7 +269,10 @@ static int ring_read(struct ring *ring, struct err *err)
 static int begin(struct clusterd *daemon, struct err *err)
 {
 	(void)daemon;
-	return ring_read(&keys.ring, err);
+	if (ring_read(&keys.ring, err))
+		return err->rc;
+	mark_set();
+	return 0;
 }
 
 /* The cluster key is read beside the ring too, for the hash of the configuration. */

@@ -131,8 +131,8 @@ queues_are() { [ "$(queues "$1")" = "$2" ]; }
 	nodes form
 	on a holdfast package add p --node b -- sleep 1079
 	nodes is a '.coordinator == "a"'
-	on b sh -c 'ip rule add ipproto tcp dport 290 table 9 &&
-		for lan in 1 2; do ip route add 10.13.$lan.1 via 10.13.$lan.99 table 9; done'
+	for lan in 1 2; do on b ip route add "10.13.$lan.1" via "10.13.$lan.99" table 9; done
+	on b ip rule add ipproto tcp dport 290 table 9
 	on b sh -c "kill $(on b pgrep -nf '^[a-z/]*sleep 1079$')"
 	logged b 'cannot tell the log'
 	run on a holdfast status
@@ -233,4 +233,14 @@ step() { nodes ask "$1" "$2" "$offer" | jq -e .ok; }
 	on a holdfast key rotate
 	keys a '[12]'
 	keys b '[12]'
+}
+
+@test "a node that has lost its network keys does not return to the retired one" {
+	member=10s two
+	nodes form
+	on a holdfast key rotate
+	nodes stop a clusterd
+	rm "$NODES/a/state/network-keys"
+	run -2 on a timeout 60 clusterd
+	[[ $output == *'network-keys: is missing'* ]]
 }
