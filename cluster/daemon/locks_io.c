@@ -94,14 +94,9 @@ static json_int_t watch_of(const struct clusterd *daemon)
 /* S12: a copy of a node, or a removed one that had its number, may write in its slot. */
 static nodes_t doubtful_nodes(const struct clusterd *daemon)
 {
-	nodes_t nodes = member_number(locks.answer, "seen") & ~locks.matched &
-			~node_bit(daemon->self);
-
-	/* A node that is gone, and that this daemon never heard, cannot be compared. */
-	FOR_EACH_NODE (n, daemon->conf->node_set & ~daemon->view->members)
-		if (!daemon->boots[n])
-			nodes &= (nodes_t)~node_bit(n);
-	return nodes;
+	/* A lost node may be back in a boot that we never heard. That matters only if the disks have changed under it. */
+	return member_number(locks.answer, "seen") & ~locks.matched & ~node_bit(daemon->self) &
+	       (daemon->view->members | daemon->memory->unseen);
 }
 
 static void boots_match(const struct clusterd *daemon)
