@@ -72,13 +72,22 @@ static void server_send(struct stream *stream)
 {
 	struct store_link *link = stream_context(stream);
 
-	if (link->conf->alternate)
-		snprintf(link->last_peer, sizeof link->last_peer, "%s", stream_peer(stream));
 	/* Signs of life may pass where the request does not. */
 	if (link->conf->alternate && !link->is_slow)
 		patience_set(link, 1);
 	link->sent_ms = uv_now(link->loop);
 	stream_send(stream, link->request, link->request_bytes);
+}
+
+static void server_opened(struct stream *stream)
+{
+	struct store_link *link = stream_context(stream);
+
+	if (strcmp(link->last_peer, stream_peer(stream)) == 0)
+		link->stay_until_ms = uv_now(link->loop) + (uint64_t)PATIENCE * link->timeout_ms;
+	if (link->conf->alternate)
+		snprintf(link->last_peer, sizeof link->last_peer, "%s", stream_peer(stream));
+	server_send(stream);
 }
 
 /* A path may pass the greetings, and then drop or delay all. So a slow answer ends the connection, and the next one prefers
@@ -89,7 +98,7 @@ static void server_heard(struct stream *stream, const uint8_t *data, size_t byte
 
 	patience_set(link, PATIENCE);
 	link->is_slow = uv_now(link->loop) - link->sent_ms > link->timeout_ms / 4;
-	if (link->conf->alternate && link->is_slow) {
+	if (link->conf->alternate && link->is_slow && uv_now(link->loop) >= link->stay_until_ms) {
 		stream_close(stream);
 		link->stream = NULL;
 	}
@@ -112,7 +121,7 @@ static void server_connect(struct store_link *link)
 		.purpose = STREAM_ARBITER,
 		.version = NETSTORE_VERSION,
 		.message_max = NETSTORE_ANSWER_BYTES_MAX,
-		.opened = server_send,
+		.opened = server_opened,
 		.message = server_heard,
 		.ended = server_ended,
 	};

@@ -32,6 +32,7 @@ struct store_link {
 	char last_peer[INET6_ADDRSTRLEN]; /* of a server with two addresses */
 	uint64_t sent_ms;		  /* by the loop's clock */
 	int is_slow;			  /* its last request was, perhaps by the server's disk */
+	uint64_t stay_until_ms;		  /* the other address was tried in vain */
 	struct etcd_child *child;
 	uint64_t child_again_ms; /* by the loop's clock */
 };
