@@ -28,6 +28,7 @@ static struct {
 	int is_refused;	       /* the alarm is raised */
 	json_t *told, *answer; /* the last ones on this connection; NULL: none */
 	json_int_t watch;      /* of that answer */
+	json_int_t disks;      /* their id, in the last answer of any lockd; 0: none */
 	nodes_t matched;       /* in that watch their heartbeat has been of the boot that we hear */
 } locks;
 
@@ -103,6 +104,12 @@ static void boots_match(const struct clusterd *daemon)
 {
 	const json_t *boots = json_object_get(locks.answer, "boots");
 
+	/* What a lockd has seen on other disks says nothing of these. */
+	if (locks.disks && locks.disks != member_number(locks.answer, "cluster")) {
+		locks.matched = 0;
+		daemon->memory->unseen = daemon->conf->node_set;
+	}
+	locks.disks = member_number(locks.answer, "cluster");
 	/* An older lockd tells none. */
 	FOR_EACH_NODE (n, (nodes_t)member_number(locks.answer, "seen"))
 		if (!boots || json_integer_value(json_array_get(boots, n - 1)) == daemon->boots[n])

@@ -88,7 +88,8 @@ static json_t *report_make(const struct lockd_locks *locks)
 	}
 	for (unsigned i = 0; i < NODES_MAX && seen >> i; i++)
 		json_array_append_new(boots, json_integer(locks->boots[i]));
-	return json_pack("{s:o, s:b, s:b, s:b, s:o, s:I, s:I, s:o, s:o}", "boots", boots, "wanted",
+	return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:I, s:I, s:o, s:o}", "cluster",
+			 (json_int_t)locks->lockd->super.head.cluster, "boots", boots, "wanted",
 			 is_wanted(locks), "resting", is_resting(locks), "ejected",
 			 lock_guards_ejected(locks), "held", held, "seen", (json_int_t)seen,
 			 "found", (json_int_t)found, "unreached", unreached_make(locks), "awaited",
