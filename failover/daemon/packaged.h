@@ -108,6 +108,7 @@ int mirror_has_receipt(enum receipt which, uint64_t number);
 /* A package that is on this machine, or was. */
 struct local {
 	struct local *next;
+	int is_judged, is_excused; /* its failure */
 	mono_t changed_at;	   /* of its report */
 	mono_t restart_told_until; /* by the op packages-here */
 	char name[PACKAGE_NAME_BYTES];
@@ -169,6 +170,8 @@ const char *hands_wait(void);
 
 void turn_settle(void);
 int turn_is_writing(void);
+/* Has the log taken nothing for long? */
+int turn_is_stuck(void);
 /* Why its writes have been failing for long; NULL: they have not. */
 const char *turn_unwritten(void);
 

@@ -54,6 +54,14 @@ int turn_is_writing(void)
 	return writing.stage == SENT || writing.stage == COMMITTED;
 }
 
+int turn_is_stuck(void)
+{
+	const int64_t limit_ms = REFUSED_MS + 2 * (int64_t)packaged.world.conf->member_ms;
+
+	return refusals.is_told ||
+	       (writing.stage == SENT && is_due(mono_add_ms(writing.sent_at, limit_ms)));
+}
+
 const char *turn_unwritten(void)
 {
 	return refusals.is_told ? refusals.last.text : NULL;

@@ -1,0 +1,43 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# dependants.bats - top needs app, and app works in the mount of base. They stop when the usual order cannot be kept.
+
+bats_require_minimum_version 1.5.0
+load ../cluster/nodes
+
+setup() {
+	nodes_setup
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+}
+
+teardown() { nodes_teardown; }
+
+# chain_add NODE [OPTION OF base...]
+chain_add() {
+	add() { on a holdfast package add "$2" --node "$1" "${@:3}"; }
+	add "$1" base --set fs_name=none --set fs_type=tmpfs --set fs_directory=/run/base "${@:2}"
+	add "$1" app --set dependency_name=d --set 'dependency_condition=base = up' -- env -C /run/base sleep 1000
+	add "$1" top --set dependency_name=d --set 'dependency_condition=app = up' -- \
+		sh -c "trap 'until [ -e $PWD/go ]; do sleep 0.1; done; exit' TERM; while :; do sleep 1; done"
+}
+
+app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] | $1" >/dev/null; }
+
+@test "a dependant that the stop of its base ends has not failed" {
+	chain_add a --set successor_halt_timeout=0
+	nodes ask a package-stop '"name":"base","with_dependants":true'
+	logged a 'package base has stopped'
+	touch go
+	eventually app_says '.state == "halted"'
+	app_says '.failures == 0'
+}
+
+@test "a node halts in order while its log takes nothing" {
+	touch go
+	chain_add b
+	for node in a b; do on "$node" prlimit --fsize=0: --pid "$(<"$NODES/$node/run/clusterd.started")"; done
+	nodes ask b halt '"wait_ms":1'
+	await b '.state == "halted"'
+	[ "$(sed -n 's/.*b: clusterd: package \(.*\) has stopped.*/\1/p' "$NODES/log" | xargs)" = 'top app base' ]
+}
