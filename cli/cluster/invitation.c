@@ -149,6 +149,16 @@ static void guest_ended(struct stream *stream, const struct err *err)
 	stream_close(stream);
 }
 
+/* A node may be removed while its token is still good. */
+static int is_still_configured(const char *name)
+{
+	static struct cluster_file now;
+	struct err ignored;
+
+	return cluster_file_load(&now, CLUSTER_FILE_APPLIED, &ignored) == 0 &&
+	       cluster_conf_node(&now.conf, name);
+}
+
 static void guest_message(struct stream *stream, const uint8_t *data, size_t bytes)
 {
 	static const char refusal[] = "{\"refused\":true}";
@@ -157,7 +167,8 @@ static void guest_message(struct stream *stream, const uint8_t *data, size_t byt
 	unsigned node = cluster_conf_node(&host->file.conf, member_text(claim, "node"));
 
 	json_decref(claim);
-	if (nodes_have(host->invited, node) && mono_before(clock_now(), host->expires)) {
+	if (nodes_have(host->invited, node) && mono_before(clock_now(), host->expires) &&
+	    is_still_configured(host->file.conf.nodes[node].name)) {
 		host->invited &= ~node_bit(node);
 		object_send(stream, host->secrets);
 		admin_say(host->admin, "joined", "%s has taken key and configuration, from %s.",
@@ -237,6 +248,7 @@ static void guests_look(uv_timer_t *timer)
 
 	if (admin_look(host->admin) == 0)
 		host->invited &= ~admin_heard(host->admin);
+	admin_know(host->admin, &host->file.conf);
 	uv_stop(timer->loop);
 }
 

@@ -226,6 +226,10 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	test -s old.conf
 
 	inviting a holdfast cluster invite c
+	on a cmapplyconf -f --timeout 120 -C "$PWD/old.conf"
+	run -1 joins c
+	[ ! -e "$NODES/c/state/cluster.conf" ]
+	on a cmapplyconf -f --timeout 120 -C "$PWD/new.conf"
 	joins c >joined 3>&- &
 	eventually grep 'Start these now.*lockd --cluster, packaged, clusterd' joined
 	nodes start c
