@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/conf.h"
+#include "cli/fence/fence.h"
 #include "cli/fence/fence_outlets.h"
 #include "fence-agents/fencer/fence_effect.h"
 #include "host/disk/iscsi_url.h"
@@ -195,6 +196,20 @@ static int outlets_judge(struct admin *admin, const struct cluster_file *draft,
 	return rc;
 }
 
+/* An agent ignores an option that is misspelt. */
+static void options_advise(const struct admin *admin, const struct fence_conf *fence)
+{
+	char **paths = calloc(fence->devices_count + 1, sizeof *paths);
+
+	if (!paths)
+		return;
+	fence_agents_find(admin->cli, fence, NULL, paths);
+	fence_options_check(admin->cli, fence, paths);
+	for (size_t i = 0; i < fence->devices_count; i++)
+		free(paths[i]);
+	free(paths);
+}
+
 int draft_power_check(struct admin *admin, struct cluster_file *draft, const char *path)
 {
 	struct fence_conf *fence = NULL;
@@ -202,6 +217,7 @@ int draft_power_check(struct admin *admin, struct cluster_file *draft, const cha
 
 	if (fence_conf_load(path, &fence, &admin->err))
 		return admin->err.rc;
+	options_advise(admin, fence);
 	rc = power_judge(admin, draft, fence) ?: outlets_judge(admin, draft, fence);
 	fence_conf_free(fence);
 	return rc;

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
  * fence_installed.c - does what the cluster file says of agents fit those that are installed? For the dry
- * run and for `holdfast fence list`.
+ * run, `holdfast fence list` and cmcheckconf.
  */
 #include <stdlib.h>
 #include <string.h>

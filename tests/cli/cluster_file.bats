@@ -52,6 +52,12 @@ create() {
 	[ "$output" = "cmcheckconf: long.conf:1019: MEMBER_TIMOUT: unknown name; did you mean MEMBER_TIMEOUT?" ]
 }
 
+@test "a misspelt option of a fence device is told" {
+	sed -i s/username/usernme/ two-nodes-fenced.conf
+	run -0 cmcheckconf -k -C two-nodes-fenced.conf
+	[[ $output == *"fence_ipmi has no option usernme; username?"* ]]
+}
+
 @test "a level that cuts no power is no fencing" {
 	sed -i 's/^GUARDED_DISK.*/WATCHDOG_TIMEOUT none/' two-nodes-fenced.conf
 	cmcheckconf -k -C two-nodes-fenced.conf
