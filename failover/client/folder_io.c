@@ -101,16 +101,19 @@ const char *keeper_numbered(const char *file, unsigned number)
 	return name;
 }
 
-void keeper_reserve(const char *name)
+int keeper_reserve(const char *name)
 {
 	char path[PATH_MAX];
 	const int fd = open(keeper_path(path, name, "reserve"), O_WRONLY | O_CREAT | O_CLOEXEC,
 			    0600);
+	int error;
 
 	if (fd < 0)
-		return;
-	posix_fallocate(fd, 0, RESERVE_BYTES);
+		return -1;
+	error = posix_fallocate(fd, 0, RESERVE_BYTES);
 	close(fd);
+	errno = error;
+	return error ? -1 : 0;
 }
 
 /* No more than is needed: whatever has filled the file system may take the rest. Returns 0 if none is left. */

@@ -63,8 +63,8 @@ const char *keeper_path(char path[PATH_MAX], const char *name, const char *file)
 /* "FILE.N"; it lasts until the next call. */
 const char *keeper_numbered(const char *file, unsigned number);
 
-/* As far as there is room. */
-void keeper_reserve(const char *name);
+/* Set room aside for the files of the package. 0, or -1 with errno. */
+int keeper_reserve(const char *name);
 
 /* 0, or -1 with errno. The second takes the reference. */
 int keeper_file_put(const char *name, const char *file, const char *text);

@@ -136,9 +136,9 @@ static int folder_fill(const char *name, const char *text, const struct keeper_o
 	folder_empty(name, "alive");
 	if (mkfifo(keeper_path(path, name, "bell"), 0600) || keeper_file_put(name, "text", text) ||
 	    keeper_record_put(name, "order", fields_pack(order_fields, order)) ||
+	    keeper_reserve(name) ||
 	    keeper_record_put(name, "report", fields_pack(keeper_report_fields, &first)))
 		return folder_failed(name, err);
-	keeper_reserve(name);
 	return 0;
 }
 

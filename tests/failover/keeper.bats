@@ -351,6 +351,13 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	halt 'service none'
 }
 
+@test "when /run is nearly full, a start is refused" {
+	export HOLDFAST_PACKAGES_DIR=/run/tiny
+	inside mount --mkdir -t tmpfs -o size=16k,mode=755 tiny /run/tiny
+	run ! start "${SLEEPER[@]}"
+	[[ $output == *"No space left"* ]]
+}
+
 @test "nothing starts that the next keeper would not know of" {
 	local memory=/run/holdfast/packages/$P/memory
 	script post
