@@ -58,8 +58,8 @@ static void from_present(struct session_core *core, const struct session_event *
 		out->fate = PACKET_REPLAYED;
 		return;
 	}
-	/* What one channel has held back must not keep an ended session alive. */
-	if (packet->counter > core->newest) {
+	/* What one channel has held back must not keep an ended session alive. Only messages always go on all. */
+	if (packet->kind == PACKET_MESSAGE && packet->counter > core->newest) {
 		core->newest = packet->counter;
 		core->heard_at = event->now;
 	}

@@ -70,7 +70,7 @@ void session_core_init(struct session_core *core, uint64_t own, uint64_t challen
 void session_core_step(struct session_core *core, const struct session_event *event,
 		       struct session_out *out);
 
-/* Has the present session sent anything new within M? */
+/* Has the present session sent a new message, or its proof, within M? */
 int session_core_hears(const struct session_core *core, mono_t now);
 
 #endif

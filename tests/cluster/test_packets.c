@@ -102,6 +102,16 @@ static void late_copies_keep_no_reboot_out(void **state)
 	PROOF(20, 1, ACCEPTED);
 }
 
+/* A device on one subnet can make a node send greetings there, and keep them. */
+static void hoarded_greetings_keep_no_reboot_out(void **state)
+{
+	(void)state;
+	event.now = mono_add_ms(event.now, MEMBER_MS);
+	for (enum packet_kind kind = PACKET_MESSAGE + 1; kind < PACKET_KINDS; kind++)
+		hear(kind, 10, 100 + kind, 0);
+	PROOF(20, 1, ACCEPTED);
+}
+
 static void a_duplicate_displaces_nobody(void **state)
 {
 	(void)state;
@@ -196,6 +206,7 @@ int main(void)
 		STORY(a_restart_is_heard_and_its_past_leaves_no_state),
 		STORY(a_quick_reboot_waits_and_is_no_duplicate),
 		STORY(late_copies_keep_no_reboot_out),
+		STORY(hoarded_greetings_keep_no_reboot_out),
 		STORY(a_duplicate_displaces_nobody),
 		STORY(a_copy_of_the_same_boot_gives_way),
 		STORY(a_refusal_is_for_one_session),
