@@ -12,7 +12,7 @@
 #include "host/clock.h"
 #include "host/json.h"
 
-enum { WAITING_MAX = 32, FRESH_MS = 10000, LOOKUP_MS = 3000 };
+enum { WAITING_MAX = 32, FRESH_MS = 10000, LOOKUP_MS = 3000, QUIET_MS = 60000 };
 
 static struct {
 	uid_t uids[CLUSTER_USERS_MAX]; /* by line of the configuration; 0: there is no such user */
@@ -70,6 +70,19 @@ static json_t *as_make(struct clusterd *daemon, uid_t uid)
 			 clusterd_name(daemon, daemon->self));
 }
 
+/* Not as an event, and not each one: any user can cause them. */
+static void refusal_log(const struct err *err)
+{
+	static unsigned long count;
+	static mono_t quiet_until;
+
+	count++;
+	if (!mono_reached(clock_now(), quiet_until))
+		return;
+	quiet_until = mono_add_ms(clock_now(), QUIET_MS);
+	daemon_log(DAEMON_WARN, "%s (refusal %lu)", err->text, count);
+}
+
 static void judge(struct clusterd *daemon, const struct clusterd_op *op, struct rpc_call *call)
 {
 	static const char *const roles[] = { "", "MONITOR", "PACKAGE_ADMIN", "FULL_ADMIN", "root" };
@@ -88,6 +101,7 @@ static void judge(struct clusterd *daemon, const struct clusterd_op *op, struct 
 		op->role == ROLE_ROOT ? "ask as root" : "see USER_ROLE in holdfast.conf(5)",
 		"%s: may not ask \"%s\", which needs %s", clusterd_asker(call), op->name,
 		roles[op->role]);
+	refusal_log(&err);
 	rpc_call_fail(call, &err);
 }
 

@@ -90,6 +90,7 @@ refused='.cause == "privilege"'
 	cluster 2 --set 'MEMBER_TIMEOUT 4s' --set "$(printf 'USER_NAME %s\nUSER_HOST %s\nUSER_ROLE %s\n' \
 		ANY_USER b MONITOR daemon a PACKAGE_ADMIN bin CLUSTER_MEMBER_NODE FULL_ADMIN)"
 	said "$refused" as nobody a status
+	logged . 'may not ask .*refusal 1'
 	said "$refused" as nobody a status '"on":"b"'
 	said "$refused" as nobody a status '"as":{"user":"root","host":"a"}'
 	says '.name == "a"' as nobody b status '"on":"a"'
