@@ -178,6 +178,17 @@ static struct plan_reason group_wait(const struct item *item, unsigned node)
 	return NO_REASON;
 }
 
+/* It has stopped under its dependants. If it were back before their stop, they would pass for sound. */
+static struct plan_reason baseless_wait(const struct planner *p, const struct item *item,
+					unsigned node)
+{
+	EACH_LINK (link, p, item, LINK_NEEDED)
+		if (link->location == ON_SAME_NODE &&
+		    stopping(&p->items[link->other]) & node_bit(node))
+			return because(WHY_AWAITS_STOP, node, link->other);
+	return NO_REASON;
+}
+
 static struct plan_reason start_wait(struct stepper *s, const struct item *item, unsigned node,
 				     uint16_t ready)
 {
@@ -192,6 +203,8 @@ static struct plan_reason start_wait(struct stepper *s, const struct item *item,
 		why = needs_wait(s->p, item, node);
 	if (!why.kind)
 		why = group_wait(item, node);
+	if (!why.kind)
+		why = baseless_wait(s->p, item, node);
 	if (!why.kind && full)
 		why = because(WHY_AWAITS_ROOM, node, full - 1);
 	return why;

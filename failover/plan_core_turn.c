@@ -63,13 +63,15 @@ static int may_have_left(const struct package *package, const struct turn_fact *
 
 static int is_fatal(const struct package *package, const struct turn_fact *fact)
 {
+	const uint8_t failure = fact->is_baseless ? FAILURE_NONE : fact->failure;
+
 	/* The operator has seen that failure, perhaps long ago. */
 	if (fact->is_by_hand)
 		return 0;
 	return (fact->state == COPY_BLOCKED && !package->blocks) ||
-	       (fact->failure == FAILURE_SERVICE && fact->fails_fast) ||
+	       (failure == FAILURE_SERVICE && fact->fails_fast) ||
 	       (package->node_fails_fast &&
-		(matrix[fact->failure].resets || matrix[fact->halt_failure].resets));
+		(matrix[failure].resets || matrix[fact->halt_failure].resets));
 }
 
 /* A reset heals neither what cannot start, nor what has cost this node a reset before. Without the bar, which outlasts
@@ -145,6 +147,7 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	struct copy *copy = &state->copies[turn->self];
 	const int is_counted = copy->state >= COPY_FAILING && copy->state <= COPY_BLOCKED &&
 			       copy->failure == fact->failure;
+	const int is_excused = fact->is_baseless && !fact->has_leftovers;
 	/* The log may never have heard of a copy that ran by hand. */
 	const int has_ended = !fact->state && (copy->state || fact->is_by_hand);
 
@@ -171,7 +174,8 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	if (fact->is_unleased && fact->state)
 		return attaching_report(copy, fact, world->nodes[turn->self].state);
 	/* It counts before the copy has stopped, so that the plan shows at once where it goes. */
-	if ((has_ended || (copy->state && fact->state == COPY_FAILING)) && !is_counted)
+	if ((has_ended || (copy->state && fact->state == COPY_FAILING)) && !is_counted &&
+	    !is_excused)
 		failure_count(package, state, copy, fact->failure, fact->has_leftovers);
 	if (has_ended && may_have_left(package, fact)) {
 		failure_count(package, state, copy, fact->halt_failure, 1);
@@ -204,7 +208,7 @@ static enum turn_action stop_claim(struct plan_world *world, const struct turn_f
 
 	copy->state = COPY_HALTING;
 	if (!copy->lacks || has_failed || is_leaving || state->is_halted || copy->is_halted ||
-	    state->is_maintained)
+	    state->is_maintained || fact->is_baseless)
 		return TURN_STOP;
 	/* A network that is down makes it leave only for another node. So this stop has another cause. */
 	if (copy->lacks == FAILURE_NETWORK && !targets)

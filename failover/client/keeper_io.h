@@ -29,6 +29,7 @@ struct keeper_order {
 	mono_t stop_by;	   /* all must be over by then, however roughly; or MONO_NEVER */
 	int is_maintained; /* watch, but neither restart nor fail */
 	int is_diskless;   /* its guarded disks are away, and its halt has had its time */
+	int is_baseless;   /* it halts, and a package that it needs here has stopped first */
 	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */
 	uint32_t lock_sum; /* of a start by hand: package_lock_sum() at that time */
 	int was_promoted;  /* when it was last detached; it is attached in that role */
@@ -48,6 +49,7 @@ struct keeper_report {
 	int is_unleased;	   /* some of it is still detached, or as it was started by hand */
 	int is_role_unsure;	   /* as in struct copy */
 	int is_maintained;	   /* as in the last order that it has read */
+	int is_baseless;	   /* likewise */
 	int is_alive;		   /* the keeper */
 	int is_unread;		   /* the report cannot be read, and STARTING stands in for it */
 	unsigned restarts;	   /* of all its resources together */

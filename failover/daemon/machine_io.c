@@ -232,34 +232,6 @@ static int lacks_disk(const struct package *package, const struct local *local)
 	       machine_lock_check(package, &ignored);
 }
 
-/* Does something stop that this package needs on this node, however indirectly? The files are newer than `locals`. */
-static int has_lost_a_base(unsigned p, uint8_t is_visited[PACKAGES_MAX])
-{
-	is_visited[p] = 1;
-	FOR_EACH_PACKAGE (base, &packaged.world) {
-		const char *name = packaged.world.packages[base]->name;
-		struct keeper_report report;
-
-		if (is_visited[base] || !package_runs_with(packaged.world.packages[p], name))
-			continue;
-		if (keeper_read(name, &report, NULL) || report.state == COPY_HALTED ||
-		    report.state == COPY_HALTING || has_lost_a_base(base, is_visited))
-			return 1;
-	}
-	return 0;
-}
-
-/* A base that cannot wait for its dependants ends the users of its mounts. That is judged once: a true failure stops the base too. */
-static int failure_is_excused(unsigned p, struct local *local)
-{
-	if (local->report.failure != FAILURE_SERVICE)
-		return 0;
-	if (!local->is_judged)
-		local->is_excused = has_lost_a_base(p, (uint8_t[PACKAGES_MAX]){ 0 });
-	local->is_judged = 1;
-	return local->is_excused;
-}
-
 void machine_fact(unsigned p, struct turn_fact *fact)
 {
 	const struct package *package = packaged.world.packages[p];
@@ -290,8 +262,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 	if (!local->has_keeper || ((fact->is_by_hand || !mono_is_never(local->order.stop_by)) &&
 				   !local->report.has_leftovers))
 		return;
-	fact->failure = failure_is_excused(p, local) ? FAILURE_NONE
-						     : (uint8_t)local->report.failure;
+	fact->failure = (uint8_t)local->report.failure;
 	fact->halt_failure = (uint8_t)local->report.halt_failure;
 	fact->has_leftovers = (uint8_t)local->report.has_leftovers;
 	fact->fails_fast = (uint8_t)local->report.fails_fast;
@@ -396,7 +367,6 @@ static void start(struct local *local, unsigned p, const char *why)
 	struct err err;
 
 	local->has_keeper = 1;
-	local->is_judged = 0;
 	local->order = order;
 	local->report = local->told = (struct keeper_report){ .state = COPY_STARTING,
 							      .is_alive = 1 };

@@ -7,6 +7,8 @@
  *	mirror_io.c	the log and the view, as a world for the planner
  *	machine_io.c	the keepers of this machine, and the lease on which they rest
  *	turn_io.c	writes the log, and then acts
+ *	disk_loss_io.c	packages that have lost their guarded disks
+ *	base_loss_io.c	and those that have lost a package which they need
  *	hand_io.c	what other nodes run by hand
  *	change_io.c	what admins ask to be changed
  *	apply_io.c	the files of packages that they bring
@@ -108,7 +110,6 @@ int mirror_has_receipt(enum receipt which, uint64_t number);
 /* A package that is on this machine, or was. */
 struct local {
 	struct local *next;
-	int is_judged, is_excused; /* its failure */
 	mono_t changed_at;	   /* of its report */
 	mono_t restart_told_until; /* by the op packages-here */
 	char name[PACKAGE_NAME_BYTES];
@@ -157,6 +158,11 @@ int machine_adopt(struct local *local, struct err *err);
 
 /* After machine_fact(). It may set `lacks`, and tells the keeper whether it is diskless. */
 void disk_loss_fact(unsigned p, struct turn_fact *fact);
+
+/* ---- base_loss_io.c ---- */
+
+/* After all other facts. It sets `is_baseless`, and tells the keeper. */
+void base_loss_fact(unsigned p, struct turn_fact *fact);
 
 /* ---- hand_io.c ---- */
 

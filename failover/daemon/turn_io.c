@@ -266,6 +266,7 @@ static void turn_take(void)
 		is_sound = value_fact(packaged.world.packages[p], &turn.facts[p]);
 		if (packaged.world.packages[p]->node_fails_fast)
 			lack_judge(p, is_sound, &turn.facts[p]);
+		base_loss_fact(p, &turn.facts[p]);
 	}
 	plan_turn(&change.world, &turn, &plan);
 	overdue_watch(&plan);

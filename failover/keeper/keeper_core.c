@@ -403,6 +403,8 @@ static void order_take(struct keeper_core *core, const struct keep_event *event)
 		core->asked = ACT_NONE;
 	if (returns && run->phase == COPY_DETACHED)
 		run->phase = COPY_RUNNING;
+	if (order->is_baseless && !core->order.is_baseless)
+		keep_unblock(core);
 	run->is_attaching |= returns;
 	run->resets = order->resets;
 	run->is_by_hand = order->is_by_hand;

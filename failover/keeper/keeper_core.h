@@ -108,7 +108,7 @@ struct keep_order {
 	mono_t stop_by;
 	int is_maintained, is_by_hand;
 	const char *reset_service;
-	int is_diskless;
+	int is_diskless, is_baseless;
 };
 
 enum keep_lock { LOCK_NONE, LOCK_PENDING, LOCK_HELD, LOCK_LOST };

@@ -4,7 +4,7 @@
  *
  *	1. Stop each resource. Try once more, unless it is a script, or its time is up.
  *	2. Kill its processes, and stop what is left. Try that twice too, then go on with the next resource.
- *	   An agent that has never worked here ends with its processes, and may have left something.
+ *	   An agent that has never worked here, or has lost its base, ends with its processes, and may have left something.
  *	3. Take the disks away, if a takeover would need no more than that of what is left.
  *	4. Say BLOCKED, and go on trying from step 2.
  */
@@ -101,9 +101,10 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		return;
 	keep_fail(core, item, FAILURE_SERVICE, why);
 	/* It may be just as broken on the next node, and a reset would cost one after the other. So the admin decides (S11).
-	 * So he does if he may have taken away what it needs. Processes that do not end are a fault of this machine, and
+	 * So he does if he, or the stop of a base, may have taken away what it needs. Processes that do not end are a fault of this machine, and
 	 * still block. */
-	if (keep_kind(core, item) == RESOURCE_AGENT && (!it->has_started || it->is_unconfirmed) &&
+	if (keep_kind(core, item) == RESOURCE_AGENT &&
+	    (!it->has_started || it->is_unconfirmed || core->order.is_baseless) &&
 	    !it->is_refused) {
 		it->is_given_up = it->is_refused = 1;
 		it->rung = RUNG_KILL_AGAIN;
@@ -145,13 +146,25 @@ void keep_halt_begin(struct keeper_core *core)
 	}
 }
 
+static void stuck_retry(struct keeper_core *core)
+{
+	for (unsigned i = 0; i <= core->count; i++)
+		if (core->items[i].rung == RUNG_STUCK)
+			core->items[i].rung = RUNG_KILL_AGAIN;
+}
+
 void keep_block(struct keeper_core *core)
 {
 	core->run.is_blocked = 1;
 	core->again_at = keep_after(core, KEEP_AGAIN_MS);
-	for (unsigned i = 0; i <= core->count; i++)
-		if (core->items[i].rung == RUNG_STUCK)
-			core->items[i].rung = RUNG_KILL_AGAIN;
+	stuck_retry(core);
+}
+
+void keep_unblock(struct keeper_core *core)
+{
+	core->run.is_blocked = 0;
+	core->again_at = core->now;
+	stuck_retry(core);
 }
 
 static void lock_await(struct keeper_core *core)

@@ -69,5 +69,7 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		  const char *why);
 void keep_roughen(struct keeper_core *core);
 void keep_block(struct keeper_core *core);
+/* What is stuck gets one more try before the halt counts as blocked. */
+void keep_unblock(struct keeper_core *core);
 
 #endif

@@ -155,6 +155,7 @@ int report_save(const struct keeper_core *core)
 					.is_unleased = keep_is_unleased(core),
 					.is_role_unsure = keep_is_role_unsure(core),
 					.is_maintained = core->order.is_maintained,
+					.is_baseless = core->order.is_baseless,
 					.restarts = core->run.restarts };
 	json_t *record, *resources = json_array();
 

@@ -13,9 +13,11 @@ setup() {
 
 teardown() { nodes_teardown; }
 
+add() { on a holdfast package add "$2" --node "$1" "${@:3}"; }
+has_run_twice() { [ "$(grep -c "a: clusterd: package $1 runs" "$NODES/log")" = 2 ]; }
+
 # chain_add NODE [OPTION OF base...]
 chain_add() {
-	add() { on a holdfast package add "$2" --node "$1" "${@:3}"; }
 	add "$1" base --set fs_name=none --set fs_type=tmpfs --set fs_directory=/run/base "${@:2}"
 	add "$1" app --set dependency_name=d --set 'dependency_condition=base = up' -- env -C /run/base sleep 1000
 	add "$1" top --set dependency_name=d --set 'dependency_condition=app = up' -- \
@@ -31,6 +33,43 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	touch go
 	eventually app_says '.state == "halted"'
 	app_says '.failures == 0'
+}
+
+@test "a dependant that fails by itself has failed" {
+	touch go
+	chain_add a --set successor_halt_timeout=0
+	on a pkill -KILL -xf 'sleep 1000'
+	eventually app_says '.state == "halted" and .failures == 1'
+}
+
+@test "a base does not return under the dependant that it has ended" {
+	chain_add a --set successor_halt_timeout=0
+	nodes ask a package-stop '"name":"base","with_dependants":true'
+	logged a 'package base has stopped'
+	run ! on a holdfast package start base --timeout 2
+	touch go
+	eventually has_run_twice base
+	[ "$(sed -nE 's/.*a: clusterd: package (app has stopped|base starts).*/\1/p' "$NODES/log" | paste -sd,)" = \
+		'base starts,app has stopped,base starts' ]
+}
+
+@test "an agent that cannot stop without its indirect base resets no node" {
+	install /dev/stdin agent <<-END
+		#!/bin/sh
+		case \$1 in
+		start) touch /run/started ;;
+		stop) until [ -e $PWD/go ]; do sleep 0.1; done; false ;;
+		monitor) mountpoint -q /run/base || exit 1; [ -e /run/started ] || exit 7 ;;
+		esac
+	END
+	add a base --set fs_name=none --set fs_type=tmpfs --set fs_directory=/run/base --set successor_halt_timeout=0
+	add a middle --set dependency_name=d --set 'dependency_condition=base = up' -- sleep 1000
+	add a app --set dependency_name=d --set 'dependency_condition=middle = up' --set agent_name=r --set "agent_type=ocf:$PWD/agent"
+	nodes ask a package-stop '"name":"base","with_dependants":true'
+	logged a 'package base has stopped'
+	touch go
+	eventually app_says '.state == "halted" and .leftovers'
+	run ! grep 'resets itself' "$NODES/log"
 }
 
 @test "a node halts in order while its log takes nothing" {

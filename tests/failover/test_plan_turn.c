@@ -426,6 +426,28 @@ static void a_copy_stays_detached_until_all_of_it_is_attached(void **state)
 	assert_int_equal(plan.targets[0], B);
 }
 
+static void an_attaching_copy_that_was_declared_ended_stops(void **state)
+{
+	(void)state;
+	copy->state = COPY_HALTED;
+	fact->is_unleased = 1;
+	assert_int_equal(report(COPY_STARTING), TURN_STOP);
+	assert_int_equal(copy->state, COPY_HALTING);
+}
+
+static void a_failure_without_its_base_neither_counts_nor_resets(void **state)
+{
+	for (uint8_t failure = FAILURE_SERVICE; failure <= FAILURE_START_TIMEOUT; failure++) {
+		begin(state);
+		package.node_fails_fast = fact->fails_fast = fact->is_baseless = 1;
+		fact->failure = failure;
+		assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+		assert_true(flags->is_enabled && !copy->failures);
+	}
+	copy->state = COPY_HALTING;
+	assert_int_equal(report(COPY_BLOCKED), TURN_GIVE_UP);
+}
+
 static void another_boot_does_not_vouch_for_a_detached_copy(void **state)
 {
 	(void)state;
@@ -519,6 +541,8 @@ int main(void)
 		cmocka_unit_test_setup(a_detached_copy_is_attached_unless_declared_ended, begin),
 		cmocka_unit_test_setup(a_promoted_copy_is_detached_and_no_other_is_promoted, begin),
 		cmocka_unit_test_setup(a_copy_stays_detached_until_all_of_it_is_attached, begin),
+		cmocka_unit_test_setup(an_attaching_copy_that_was_declared_ended_stops, begin),
+		cmocka_unit_test_setup(a_failure_without_its_base_neither_counts_nor_resets, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
 		cmocka_unit_test_setup(a_node_that_joins_is_not_remembered, begin),
