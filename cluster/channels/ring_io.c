@@ -24,6 +24,7 @@
 static struct {
 	char path[PATH_MAX];
 	struct ring ring;
+	int is_marking;
 	/* While a step is being saved. */
 	int is_saving, error;
 	uv_work_t work;
@@ -126,24 +127,35 @@ static int step_retire(struct ring *ring, const json_t *request)
 
 /* ---- carrying one out ---- */
 
-/* If this fails, the next start tries again. */
-static void mark_set(void)
+static int lacks_mark(char path[PATH_MAX])
+{
+	return access(keys.path, F_OK) == 0 &&
+	       access(cluster_file_path(path, CLUSTER_FILE_KEYS_MARK), F_OK);
+}
+
+/* In a worker, for no heartbeat may wait for a flush. If this fails, the next start tries again. */
+static void mark_set(uv_work_t *work)
 {
 	char path[PATH_MAX];
 
-	if (access(keys.path, F_OK) == 0 &&
-	    access(cluster_file_path(path, CLUSTER_FILE_KEYS_MARK), F_OK))
+	(void)work;
+	if (lacks_mark(path))
 		file_replace(path, "", 0);
+}
+
+static void marked(uv_work_t *work, int status)
+{
+	(void)work, (void)status;
+	keys.is_marking = 0;
 }
 
 static void save(uv_work_t *work)
 {
 	uint8_t data[RING_FILE_BYTES_MAX];
 
-	(void)work;
 	keys.error = file_replace(keys.path, (char *)data, ring_out(data, &keys.next)) ? errno : 0;
 	explicit_bzero(data, sizeof data);
-	mark_set();
+	mark_set(work);
 }
 
 static void ring_tell(struct clusterd *daemon)
@@ -268,10 +280,14 @@ static int ring_read(struct ring *ring, struct err *err)
 
 static int begin(struct clusterd *daemon, struct err *err)
 {
-	(void)daemon;
+	static uv_work_t work;
+	char path[PATH_MAX];
+
 	if (ring_read(&keys.ring, err))
 		return err->rc;
-	mark_set();
+	keys.is_marking = lacks_mark(path);
+	if (keys.is_marking)
+		uv_queue_work(&daemon->loop, &work, mark_set, marked);
 	return 0;
 }
 
@@ -295,7 +311,7 @@ static void status_add(struct clusterd *daemon, json_t *status)
 
 static int is_writing(void)
 {
-	return keys.is_saving;
+	return keys.is_saving || keys.is_marking;
 }
 
 static const struct clusterd_op ops[] = {

@@ -13,6 +13,8 @@ enum {
 	BATCH_BYTES = 32 * 1024,
 	READS_MAX = 8,
 	WRITES_MAX = 2 * READS_MAX,
+	LAST_BATCHES_MAX =
+		3, /* before a restart; on a slow disk events could put it off for ever */
 	/* An event often begins a decision, whose fsync is to come first. */
 	DELAY_MS = 50,
 };
@@ -30,6 +32,7 @@ static struct {
 	struct errands errands;
 	uv_timer_t timer;
 	struct batch *batch; /* being filled */
+	unsigned last_batches;
 	size_t dropped;
 	struct err why; /* of the last write */
 	json_t *counts; /* of this process's events, by kind */
@@ -79,7 +82,10 @@ void event_file_add(const json_t *line)
 
 	if (file.batch && file.batch->bytes + bytes >= BATCH_BYTES)
 		batch_submit();
-	if (!file.batch && bytes <= EVENT_LINE_MAX) {
+	if (!file.daemon->is_restarting)
+		file.last_batches = 0;
+	if (!file.batch && bytes <= EVENT_LINE_MAX && file.last_batches < LAST_BATCHES_MAX) {
+		file.last_batches++;
 		file.batch = calloc(1, sizeof *file.batch);
 		uv_timer_start(&file.timer, delay_end, DELAY_MS, DELAY_MS);
 	}

@@ -239,6 +239,10 @@ step() { nodes ask "$1" "$2" "$offer" | jq -e .ok; }
 	member=10s two
 	nodes form
 	on a holdfast key rotate
+	# A node that has joined has no mark yet.
+	rm "$NODES/a/state/has-network-keys"
+	nodes restart a clusterd
+	eventually test -e "$NODES/a/state/has-network-keys"
 	nodes stop a clusterd
 	rm "$NODES/a/state/network-keys"
 	run -2 on a timeout 60 clusterd
