@@ -135,7 +135,6 @@ struct clusterd {
 	struct clusterd_lease lease;
 	uint32_t boots
 		[VIEW_SLOTS]; /* CRC-32C of the boot id of each peer, as last heard; 0: it was not */
-	int is_ejected; /* from data disks: it leaves, and stays out until it has rebooted (S10) */
 	const struct view *view; /* the newest that is known; epoch 0: none */
 	struct dispatch node;	 /* only node_io.c changes it; stale while halted */
 };
@@ -221,7 +220,9 @@ enum clusterd_key {
 	KEY_CONFIG_BANKS = 64, /* two of 32 entries: 50 KiB */
 	KEY_PROOFS = 128,      /* + node */
 	KEY_PAUSED = 160,      /* + node: 0 or 1, then its name */
-	KEY_EVENTS = 1024,     /* up to 1024 keys: 24 KiB */
+	KEY_DISKS =
+		192, /* for each node the id of the lock disks on which it was last seen; 0: none */
+	KEY_EVENTS = 1024, /* up to 1024 keys: 24 KiB */
 	KEY_TABLE =
 		8192, /* packaged's: 256 KiB of files, 48 of values, and the states; 520 KiB in all */
 };

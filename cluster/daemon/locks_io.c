@@ -19,6 +19,7 @@
 #define DEPENDANT "lockd"
 
 enum { UNREACHED_MS = 5000 }; /* a shorter absence of disks changes no plan */
+enum { DISKS_BYTES = 8 * CLUSTER_NODES_MAX };
 
 static struct {
 	struct rpc_link link;
@@ -92,12 +93,41 @@ static json_int_t watch_of(const struct clusterd *daemon)
 	return (json_int_t)((arbiters_sum(daemon->view) + daemon->lease.since) & INT64_MAX);
 }
 
+/* An entry that is not committed yet is just as true. */
+static void disks_recall(const struct clusterd *daemon, json_int_t ids[VIEW_SLOTS])
+{
+	struct log_entry entry;
+	struct bytes_in in;
+
+	memset(ids, 0, VIEW_SLOTS * sizeof *ids);
+	if (!log_get_until(daemon, KEY_DISKS, UINT64_MAX, &entry) || entry.bytes < DISKS_BYTES)
+		return;
+	in = bytes_in(entry.value, entry.bytes);
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+		ids[n] = (json_int_t)bytes_get64(&in);
+}
+
+/* The disks have changed under these nodes. The log also knows what happened before this node's boot. */
+static nodes_t stranded_nodes(const struct clusterd *daemon)
+{
+	nodes_t nodes = daemon->memory->unseen;
+	json_int_t ids[VIEW_SLOTS];
+
+	if (!daemon->view->lost)
+		return nodes;
+	disks_recall(daemon, ids);
+	FOR_EACH_NODE (n, daemon->view->lost)
+		if (ids[n] && ids[n] != locks.disks)
+			nodes |= node_bit(n);
+	return nodes;
+}
+
 /* S12: a copy of a node, or a removed one that had its number, may write in its slot. */
 static nodes_t doubtful_nodes(const struct clusterd *daemon)
 {
 	/* A lost node may be back in a boot that we never heard. That matters only if the disks have changed under it. */
 	return member_number(locks.answer, "seen") & ~locks.matched & ~node_bit(daemon->self) &
-	       (daemon->view->members | daemon->memory->unseen);
+	       (daemon->view->members | stranded_nodes(daemon));
 }
 
 static void boots_match(const struct clusterd *daemon)
@@ -123,6 +153,24 @@ static nodes_t seen_nodes(const struct clusterd *daemon)
 		       : 0;
 }
 
+/* If the log does not take it, the next answer of lockd tries again. */
+static void disks_log(struct clusterd *daemon)
+{
+	const nodes_t seen = seen_nodes(daemon) & daemon->view->members & ~daemon->view->lost;
+	uint8_t value[DISKS_BYTES];
+	struct bytes_out out = bytes_out(value, sizeof value);
+	json_int_t ids[VIEW_SLOTS];
+	int is_new = 0;
+
+	disks_recall(daemon, ids);
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++) {
+		is_new |= nodes_have(seen, n) && ids[n] != locks.disks;
+		bytes_put64(&out, (uint64_t)(nodes_have(seen, n) ? locks.disks : ids[n]));
+	}
+	if (is_new)
+		log_put(daemon, KEY_DISKS, value, sizeof value, NULL, NULL);
+}
+
 /* S12: the view may return to a former disk, which has old records of all nodes. */
 static void news(struct clusterd *daemon, const struct dispatch_news *it)
 {
@@ -139,7 +187,7 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 static json_t *closed_json(const struct clusterd *daemon)
 {
 	const struct view *view = daemon->view;
-	const nodes_t found = member_number(locks.answer, "found") & ~daemon->memory->unseen &
+	const nodes_t found = member_number(locks.answer, "found") & ~stranded_nodes(daemon) &
 			      ~doubtful_nodes(daemon);
 	const nodes_t unseen = (view->members | (view->lost & ~found)) & ~seen_nodes(daemon);
 	struct clusterd_list list;
@@ -226,7 +274,9 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	locks.watch = member_number(locks.told, "watch");
 	boots_match(daemon);
 	daemon->memory->unseen &= ~seen_nodes(daemon);
-	daemon->is_ejected |= member_is_true(answer, "ejected");
+	if (clusterd_coordinates(daemon))
+		disks_log(daemon);
+	daemon->memory->is_ejected |= member_is_true(answer, "ejected");
 	if (!member_is_true(locks.told, "attached") &&
 	    json_is_false(json_object_get(answer, "resting")))
 		lease_detach(daemon, DEPENDANT);

@@ -41,6 +41,7 @@ struct memory {
 	/* The configuration that a member's heir takes, whatever its file says by then (S12). No bytes: not known. */
 	uint32_t text_bytes;
 	char text[CLUSTER_CONF_BYTES_MAX];
+	int is_ejected; /* from data disks: it leaves, and stays out until it has rebooted (S10) */
 };
 
 /* A kill must not leave half of it. */

@@ -241,7 +241,7 @@ static int incarnation_begin(struct clusterd *daemon, struct err *err)
 	size_t bytes;
 	int rc;
 
-	if (daemon->is_ejected && !daemon->memory->member_since)
+	if (daemon->memory->is_ejected && !daemon->memory->member_since)
 		return err_set(
 			err, RC_STATE,
 			lease_reset_machine(daemon) ? "its watchdog reboots it now" : "reboot it",
@@ -289,7 +289,7 @@ static int awaits_own_proof(const struct clusterd *daemon, mono_t now)
 				 timing_view_claim_ms(conf->member_ms);
 
 	return nodes_have(view->lost & view->members, daemon->self) &&
-	       conf->nodes[daemon->self].has_power && !daemon->is_ejected &&
+	       conf->nodes[daemon->self].has_power && !daemon->memory->is_ejected &&
 	       view->bounds.reset_ms != VIEW_UNBOUNDED &&
 	       mono_before(now, daemon->memory->lease.until) &&
 	       mono_before(now,
@@ -319,7 +319,7 @@ static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop
 		node.has_left_alone = node.is_leaving && (!node.has_left || node.save_failed);
 	if (node.is_leaving && memory->member_since)
 		memory->has_halted_clean = !nodes_have(daemon->view->lost, daemon->self) &&
-					   !daemon->is_ejected;
+					   !daemon->memory->is_ejected;
 	node.is_running = node.has_stopped = node.is_leaving = 0;
 	memory->first = 0;
 	memory->member_since = 0;
@@ -355,7 +355,7 @@ void node_settle(struct clusterd *daemon)
 	if (!node.is_running && (!wants_halt || memory->first) &&
 	    memory->lease.end != LEASE_EVICTED)
 		incarnation_try(daemon, now);
-	if (memory->first && (wants_halt || daemon->is_ejected))
+	if (memory->first && (wants_halt || daemon->memory->is_ejected))
 		lease_core_end(&memory->lease, LEASE_HALT);
 	verdict = lease_look(daemon);
 	if (verdict.is_over)

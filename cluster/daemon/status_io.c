@@ -298,7 +298,8 @@ json_t *clusterd_status(struct clusterd *daemon)
 	json_object_update_new(status,
 			       json_pack("{s:o, s:i, s:b, s:o, s:o}", "timing", timing_json(conf),
 					 "guards", (int)conf->guards_count, "ejected",
-					 daemon->is_ejected, "nodes", nodes, "arbiters", arbiters));
+					 daemon->memory->is_ejected, "nodes", nodes, "arbiters",
+					 arbiters));
 	if (!view->epoch && node_has_formed(daemon))
 		json_object_set_new(status, "formed", json_true());
 	if (node_left_alone())

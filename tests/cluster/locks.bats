@@ -213,6 +213,9 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	on a cmhaltcl -f
 	run -1 on a cmruncl -n a --timeout 20 </dev/null
 	[[ $output == *"b was ejected from its data disks; reboot it"* ]]
+	nodes kill b lockd
+	nodes restart b clusterd
+	await b .ejected
 }
 
 @test "the watchdog proves a data disk without reservations" {
@@ -364,6 +367,31 @@ orphan_is_ended() {
 	eventually lockd_is a 'any(.peers[]; .node == 2 and .was_alive) and .view.closed == "the lock disk shows no lockd of b yet"'
 	beats_pass a 10
 	[ ! -e a.web.pid ]
+}
+
+@test "S12: nor does it when the holder is lost, on a node that has rebooted" {
+	cluster 3 --spares 1 --set 'STOP_TIMEOUT 120s'
+	holds b web
+	holds a db
+	cp -p "$NODES/key" "$NODES/d/etc"
+	cp -p "$NODES/b/state/cluster.conf" "$NODES/d/state"
+	echo b >"$NODES/d/state/node-name"
+	for node in a c; do nodes stop "$node" lockd; done
+	disk_renew
+	for node in a c d; do nodes start "$node" lockd; done
+	eventually lockd_is c 'any(.peers[]; .node == 2 and .was_alive) and .view.closed == "the lock disk shows no lockd of b yet"'
+	nodes stop c
+	nodes power off c
+	nodes power on c
+	members a b c
+	eventually lockd_is c 'any(.peers[]; .node == 2 and .was_alive) and .view.closed == "the lock disk shows no lockd of b yet"'
+	want c web
+	nodes cut a b
+	nodes cut b c
+	await c '.lost == ["b"]'
+	beats_pass c 20
+	lockd_is c '.view.closed == "the lock disk shows no lockd of b yet"'
+	[ ! -e c.web.pid ]
 }
 
 @test "a lockd without room for its files restarts, and serves its locks" {
