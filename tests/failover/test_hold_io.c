@@ -155,6 +155,9 @@ static void the_next_keeper_only_resumes(void **state)
 	client = accept(server, NULL, NULL);
 	assert_true(read(client, request, sizeof request - 1) > 0);
 	assert_non_null(strstr(request, "\"resume\""));
+	/* S11: only the end of the view's lease leaves time for a stop in order. */
+	dprintf(client, "{\"v\":1,\"progress\":\"end\",\"why\":\"lost\"}\n");
+	assert_int_equal(news_await(), HOLD_LOST);
 	close(client);
 	close(server);
 }
