@@ -113,12 +113,28 @@ static void request_next(struct netstore *store)
 	store->next_identity = 0;
 }
 
+/* S12: requests go by identity, so a store that told another's would get them. A former arbiter may be a present one. */
+static int identity_check(const struct clusterd_arbiter *arbiter, uint64_t identity,
+			  struct err *err)
+{
+	const struct clusterd *daemon = stores.daemon;
+
+	for (unsigned a = 0; identity && !arbiter->is_former && a < daemon->conf->arbiters_count;
+	     a++)
+		if (&daemon->arbiters[a] != arbiter && daemon->arbiters[a].identity == identity)
+			return err_set(err, RC_CONFIG, "give each arbiter a store of its own",
+				       "it tells the identity of arbiter %s",
+				       daemon->arbiters[a].name);
+	return 0;
+}
+
 static void answered(struct store_link *link, const struct netstore_answer *answer)
 {
 	struct netstore *store = (struct netstore *)link;
 	struct clusterd_arbiter *arbiter = store->arbiter;
 	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
 	struct err err = answer->err;
+	const int is_taken = identity_check(arbiter, answer->area.identity, &err);
 
 	if (!err.rc) {
 		netstore_unseal(&answer->area, &stores.key, blocks);
@@ -138,7 +154,7 @@ static void answered(struct store_link *link, const struct netstore_answer *answ
 		arbiter->health = ARBITER_BAD;
 	if (link->identity)
 		node_arbiter_done(stores.daemon, link->identity, err.rc, blocks);
-	if (answer->area.identity && answer->area.identity != arbiter->identity) {
+	if (!is_taken && answer->area.identity && answer->area.identity != arbiter->identity) {
 		arbiter->identity = answer->area.identity;
 		stores.daemon->has_changed = 1;
 	}
@@ -181,10 +197,17 @@ static int identity_is_due(struct clusterd *daemon, const struct clusterd_arbite
 static void tick(struct clusterd *daemon, mono_t now)
 {
 	(void)now;
-	for (struct netstore *store = stores.all; store < stores.all + STORES_MAX; store++)
-		if (store->arbiter && !store->link.is_busy &&
-		    identity_is_due(daemon, store->arbiter))
+	for (struct netstore *store = stores.all; store < stores.all + STORES_MAX; store++) {
+		struct clusterd_arbiter *arbiter = store->arbiter;
+
+		if (!arbiter)
+			continue;
+		/* A lock disk may have told its identity later. */
+		if (identity_check(arbiter, arbiter->identity, &arbiter->why))
+			arbiter->identity = 0;
+		if (!store->link.is_busy && identity_is_due(daemon, arbiter))
 			store_link_ask(&store->link, 0, 0, NULL);
+	}
 	if (file.is_due && !file.is_saving && !daemon->is_ending && !daemon->is_restarting)
 		file_save();
 }

@@ -151,6 +151,12 @@ is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"o
 	split_has_one_winner
 }
 
+@test "S12: one store does not pass for two arbiters" {
+	two "QS_HOST $ROOM" 'QS_HOST 10.13.1.254' "QS_HOST $ROOM" 'QS_PORT 1302'
+	server 1238
+	await a '[.arbiters[].why | values | select(test("tells the identity of arbiter"))] | length == 1'
+}
+
 @test "S8: votes change while the quorum server is away" {
 	two "QS_HOST $ROOM"
 	server 1238
