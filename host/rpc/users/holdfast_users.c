@@ -171,7 +171,12 @@ int main(void)
 	}
 	fcntl(RPC_USERS_LISTENER_FD, F_SETFL, O_NONBLOCK);
 	signal(SIGALRM, woken);
-	confine_network();
+	if (confine_network() && geteuid() == 0) {
+		fputs("holdfast-users: cannot give up root; clusterd needs CAP_SETUID and "
+		      "CAP_SETGID\n",
+		      stderr);
+		return 1;
+	}
 	while (turn())
 		;
 	return 0;
