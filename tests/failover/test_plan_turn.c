@@ -448,6 +448,35 @@ static void a_failure_without_its_base_neither_counts_nor_resets(void **state)
 	assert_int_equal(report(COPY_BLOCKED), TURN_GIVE_UP);
 }
 
+static void a_lack_without_its_base_resets_no_node(void **state)
+{
+	(void)state;
+	package.node_fails_fast = fact->is_baseless = 1;
+	fact->lacks = FAILURE_VALUE;
+	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
+}
+
+static void nothing_starts_on_a_copy_that_its_node_has_not_seen(void **state)
+{
+	static struct package dependant;
+
+	(void)state;
+	dependant = package;
+	dependant.name = "app";
+	dependant.dependencies[dependant.dependencies_count++] = (struct package_dependency){
+		.package = "db", .condition = NEEDS_UP, .location = ON_SAME_NODE
+	};
+	world.packages[1] = &dependant;
+	world.states[1].is_enabled = 1;
+	copy->state = COPY_DETACHED;
+	fact->has_keeper = 0;
+	report(COPY_HALTED);
+	assert_int_equal(turn.actions[1], TURN_NOTHING);
+	fact->has_keeper = 1;
+	report(COPY_RUNNING);
+	assert_int_equal(turn.actions[1], TURN_START);
+}
+
 static void another_boot_does_not_vouch_for_a_detached_copy(void **state)
 {
 	(void)state;
@@ -543,6 +572,8 @@ int main(void)
 		cmocka_unit_test_setup(a_copy_stays_detached_until_all_of_it_is_attached, begin),
 		cmocka_unit_test_setup(an_attaching_copy_that_was_declared_ended_stops, begin),
 		cmocka_unit_test_setup(a_failure_without_its_base_neither_counts_nor_resets, begin),
+		cmocka_unit_test_setup(a_lack_without_its_base_resets_no_node, begin),
+		cmocka_unit_test_setup(nothing_starts_on_a_copy_that_its_node_has_not_seen, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
 		cmocka_unit_test_setup(a_node_that_joins_is_not_remembered, begin),
