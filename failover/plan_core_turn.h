@@ -26,7 +26,7 @@ struct turn_fact {
 	uint8_t is_by_hand;
 	uint8_t is_maintained; /* its keeper knows that */
 	uint8_t is_unleased;   /* some of it would outlast the lease */
-	uint8_t is_baseless;   /* a package that it needs here has stopped first */
+	uint8_t is_baseless;   /* a package that it needs has stopped first */
 	uint8_t is_forgiven;   /* failure_window has passed */
 	uint8_t is_overdue;    /* successor_halt_timeout has passed */
 	uint8_t must_rest;     /* it has just failed here, got no lease, or systemd reloads */

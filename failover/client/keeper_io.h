@@ -29,7 +29,7 @@ struct keeper_order {
 	mono_t stop_by;	   /* all must be over by then, however roughly; or MONO_NEVER */
 	int is_maintained; /* watch, but neither restart nor fail */
 	int is_diskless;   /* its guarded disks are away, and its halt has had its time */
-	int is_baseless;   /* it halts, and a package that it needs here has stopped first */
+	int is_baseless;   /* it halts, and a package that it needs has stopped first */
 	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */
 	uint32_t lock_sum; /* of a start by hand: package_lock_sum() at that time */
 	int was_promoted;  /* when it was last detached; it is attached in that role */

@@ -1,30 +1,58 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * base_loss_io.c - notices that a package has lost a base: one that it needs on this node. Caller: turn_io.c.
+ * base_loss_io.c - notices that a package has lost a base: a package that it needs. Caller: turn_io.c.
  *
  * A base that cannot wait for its dependants takes their mounts and addresses away, and ends the users of its mounts.
- * What fails then says nothing of the dependant, nor of this node. No memory of that is needed:
- *  1. The base does not start here again before its dependants have stopped (plan_core_steps.c).
+ * What fails then says nothing of the dependant, nor of this node. The present state of the base tells that:
+ *  1. A base that it needs on this node does not start here again before it has stopped (plan_core_steps.c).
  *  2. A true failure may stop the base too, but only after the log has counted it.
  */
 #include "failover/daemon/packaged.h"
 
-/* However indirectly. The files are newer than what machine_io.c knows. */
-static int has_lost_a_base(unsigned p, uint8_t is_visited[PACKAGES_MAX])
-{
-	is_visited[p] = 1;
-	FOR_EACH_PACKAGE (base, &packaged.world) {
-		const char *name = packaged.world.packages[base]->name;
-		struct keeper_report report;
+enum verdict { UNKNOWN, HAS_BASES, BASELESS };
 
-		if (is_visited[base] || !package_runs_with(packaged.world.packages[p], name))
-			continue;
-		if (keeper_read(name, &report, NULL) || report.state == COPY_HALTED ||
-		    report.state == COPY_HALTING || report.state == COPY_BLOCKED ||
-		    has_lost_a_base(base, is_visited))
+static uint8_t verdicts[PACKAGES_MAX][CLUSTER_NODES_MAX + 1];
+
+/* The files of this node are newer than the log. A copy that has failed keeps its resources until it is told to stop. */
+static int is_there(unsigned p, unsigned node)
+{
+	enum copy_state state = copy_state_of(p, node);
+	struct keeper_report report;
+
+	if (node == packaged.self)
+		state = keeper_read(packaged.world.packages[p]->name, &report, NULL) ? COPY_HALTED
+										     : report.state;
+	return (state >= COPY_RUNNING && state <= COPY_FAILING) || state == COPY_DETACHED;
+}
+
+static int is_baseless(unsigned p, unsigned node);
+
+static int is_met(const struct package_dependency *dependency, unsigned node)
+{
+	struct err ignored;
+	const int base = mirror_find(dependency->package, &ignored);
+
+	if (base < 0 || dependency->condition == NEEDS_DOWN)
+		return 1;
+	FOR_EACH_NAMED_NODE (n)
+		if (dependency->location != (n == node ? ON_DIFFERENT_NODE : ON_SAME_NODE) &&
+		    is_there((unsigned)base, n) && !is_baseless((unsigned)base, n))
 			return 1;
-	}
 	return 0;
+}
+
+/* However indirectly. */
+static int is_baseless(unsigned p, unsigned node)
+{
+	const struct package *package = packaged.world.packages[p];
+
+	if (verdicts[p][node] == UNKNOWN) {
+		verdicts[p][node] = HAS_BASES;
+		for (unsigned d = 0; d < package->dependencies_count; d++)
+			if (!is_met(&package->dependencies[d], node))
+				verdicts[p][node] = BASELESS;
+	}
+	return verdicts[p][node] == BASELESS;
 }
 
 void base_loss_fact(unsigned p, struct turn_fact *fact)
@@ -35,12 +63,14 @@ void base_loss_fact(unsigned p, struct turn_fact *fact)
 	struct local *local;
 	struct err logged;
 
-	fact->is_baseless = fact->has_keeper && !fact->is_by_hand && package->dependencies_count &&
-			    (is_stopping || fact->failure || fact->lacks) &&
-			    has_lost_a_base(p, (uint8_t[PACKAGES_MAX]){ 0 });
+	if (!fact->has_keeper || fact->is_by_hand || !package->dependencies_count ||
+	    !(is_stopping || fact->failure || fact->lacks))
+		return;
+	memset(verdicts, UNKNOWN, sizeof verdicts);
+	local = machine_local(package->name);
+	fact->is_baseless = local->order.is_baseless || is_baseless(p, packaged.self);
 	if (!fact->is_baseless || !is_stopping)
 		return;
-	local = machine_local(package->name);
 	order = local->order;
 	order.is_baseless = 1;
 	if (!local->order.is_baseless && machine_order(local, &order, &logged))

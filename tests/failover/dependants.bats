@@ -64,7 +64,8 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	END
 	add a base --set fs_name=none --set fs_type=tmpfs --set fs_directory=/run/base --set successor_halt_timeout=0
 	add a middle --set dependency_name=d --set 'dependency_condition=base = up' -- sleep 1000
-	add a app --set dependency_name=d --set 'dependency_condition=middle = up' --set agent_name=r --set "agent_type=ocf:$PWD/agent"
+	add a app --set dependency_name=d --set 'dependency_condition=middle = up' --set dependency_location=any_node \
+		--set agent_name=r --set "agent_type=ocf:$PWD/agent"
 	nodes ask a package-stop '"name":"base","with_dependants":true'
 	logged a 'package base has stopped'
 	touch go

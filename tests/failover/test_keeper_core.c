@@ -258,6 +258,21 @@ static void an_agent_that_has_lost_its_mount_in_maintenance_does_not_block(void 
 	assert_true(core.run.has_leftovers);
 }
 
+static void an_agent_blocks_only_until_it_is_known_to_be_baseless(void **state)
+{
+	(void)state;
+	running(AGENT, 0);
+	tell(COPY_HALTED, 0);
+	while (core.items[1].call)
+		FAILS(1);
+	THEN(DONE(0), "[blocked]");
+	order.is_baseless = 1;
+	THEN(tell(COPY_HALTED, 0), "kill1 [halting]");
+	THEN(FAILS(1), "clear1");
+	DONE(1);
+	assert_true(core.run.has_leftovers);
+}
+
 static void what_an_attach_finds_does_not_fail_fast(void **state)
 {
 	(void)state;
@@ -947,6 +962,7 @@ int main(void)
 		cmocka_unit_test(what_is_started_by_hand_after_a_refused_restart_gets_its_stop),
 		cmocka_unit_test(so_does_what_waits_for_the_restart_of_another),
 		cmocka_unit_test(an_agent_that_has_lost_its_mount_in_maintenance_does_not_block),
+		cmocka_unit_test(an_agent_blocks_only_until_it_is_known_to_be_baseless),
 		cmocka_unit_test(what_an_attach_finds_does_not_fail_fast),
 		cmocka_unit_test(some_wait_for_the_address),
 		cmocka_unit_test(waiting_for_proof_is_not_timed),
