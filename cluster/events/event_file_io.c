@@ -158,6 +158,9 @@ static int file_is_writing(void)
 static void file_end(struct clusterd *daemon, mono_t deadline)
 {
 	(void)daemon;
+	if (file.dropped)
+		daemon_log(DAEMON_WARN, "%s lacks %zu events that this log has", file.path,
+			   file.dropped);
 	batch_submit();
 	errands_await(&file.errands, deadline);
 }

@@ -103,6 +103,9 @@ start_stuck() {
 
 @test "a restart waits for a slow save, and the next clusterd does not wait for the disk" {
 	cluster 1 --lock none --set 'MEMBER_TIMEOUT 3s'
+	# It writes these two at its start.
+	on a holdfast key rotate
+	rm "$NODES"/a/state/{machine,has-network-keys}
 	nodes signal USR1 a clusterd
 	eventually test ! -e "$NODES/a/run/clusterd.started"
 	start_stuck a
