@@ -204,6 +204,19 @@ static void reply(const struct clusterd *daemon, const struct session_event *eve
 	}
 }
 
+/* S12: a second machine may have the session while the view still names the first. */
+static void boot_note(struct clusterd *daemon, const struct packet *packet)
+{
+	const unsigned from = packet->from;
+	const uint32_t boot = crc32c(packets.peers[from].sessions.boot, PACKET_BOOT_BYTES);
+	struct message message;
+
+	if (boot != daemon->boots[from] &&
+	    peer_message_in(packet->message, packet->bytes, &message) == 0 &&
+	    message.head.incarnation == daemon->view->incarnations[from])
+		daemon->boots[from] = boot;
+}
+
 static enum packet_fate authentic_take(struct clusterd *daemon, unsigned channel,
 				       const union ip_address *source, const struct packet *packet)
 {
@@ -215,11 +228,11 @@ static enum packet_fate authentic_take(struct clusterd *daemon, unsigned channel
 	struct err err;
 
 	/* S12: a copy that has halted must not win the session of the node that runs. */
-	if (node_check(daemon, &err))
+	if (node_check(daemon, &err)) {
+		session_core_ignore(&peer->sessions, event.now);
 		return PACKET_STALE;
+	}
 	session_core_step(&peer->sessions, &event, &out);
-	if (out.is_new)
-		daemon->boots[from] = crc32c(peer->sessions.boot, sizeof peer->sessions.boot);
 	if (out.reply)
 		reply(daemon, &event, source, &out);
 	if (out.ask_home)
@@ -234,6 +247,7 @@ static enum packet_fate authentic_take(struct clusterd *daemon, unsigned channel
 
 		if (rc)
 			out.fate = rc == RC_UNSUPPORTED ? PACKET_OTHER_VERSION : PACKET_MALFORMED;
+		boot_note(daemon, packet);
 	}
 	alarm_raise(daemon, from, out.fate, source, event.now);
 	return out.fate;

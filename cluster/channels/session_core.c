@@ -23,6 +23,12 @@ int session_core_hears(const struct session_core *core, mono_t now)
 	return core->present && !mono_reached(now, mono_add_ms(core->heard_at, core->member_ms));
 }
 
+void session_core_ignore(struct session_core *core, mono_t now)
+{
+	if (core->present && !session_core_hears(core, now))
+		session_core_init(core, core->own, core->challenge + 1, core->member_ms);
+}
+
 /* Returns 0, and changes nothing, for a counter that was seen or is too old to tell. */
 static int window_take(struct session_window *window, uint64_t counter)
 {

@@ -70,6 +70,9 @@ void session_core_init(struct session_core *core, uint64_t own, uint64_t challen
 void session_core_step(struct session_core *core, const struct session_event *event,
 		       struct session_out *out);
 
+/* Instead of a step, while this node is halted. Its replay would be new later, so after M the peer must prove itself again. */
+void session_core_ignore(struct session_core *core, mono_t now);
+
 /* Has the present session sent a new message, or its proof, within M? */
 int session_core_hears(const struct session_core *core, mono_t now);
 

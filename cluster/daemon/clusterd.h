@@ -133,8 +133,8 @@ struct clusterd {
 	int is_restarting; /* as soon as no part writes: begin no work that can be done without */
 	enum clusterd_state state;
 	struct clusterd_lease lease;
-	uint32_t boots
-		[VIEW_SLOTS]; /* CRC-32C of the boot id of each peer, as last heard; 0: it was not */
+	/* CRC-32C of the boot id of each peer, as last heard from a member; 0: it was not. */
+	uint32_t boots[VIEW_SLOTS];
 	const struct view *view; /* the newest that is known; epoch 0: none */
 	struct dispatch node;	 /* only node_io.c changes it; stale while halted */
 };

@@ -107,10 +107,11 @@ static void disks_recall(const struct clusterd *daemon, json_int_t ids[VIEW_SLOT
 		ids[n] = (json_int_t)bytes_get64(&in);
 }
 
-/* The disks have changed under these nodes. The log also knows what happened before this node's boot. */
+/* The disks have changed under these lost nodes, so whoever writes in their slots is another.
+ * The log also knows what happened before this node's boot. */
 static nodes_t stranded_nodes(const struct clusterd *daemon)
 {
-	nodes_t nodes = daemon->memory->unseen;
+	nodes_t nodes = daemon->memory->unseen & daemon->view->lost;
 	json_int_t ids[VIEW_SLOTS];
 
 	if (!daemon->view->lost)
@@ -125,9 +126,8 @@ static nodes_t stranded_nodes(const struct clusterd *daemon)
 /* S12: a copy of a node, or a removed one that had its number, may write in its slot. */
 static nodes_t doubtful_nodes(const struct clusterd *daemon)
 {
-	/* A lost node may be back in a boot that we never heard. That matters only if the disks have changed under it. */
 	return member_number(locks.answer, "seen") & ~locks.matched & ~node_bit(daemon->self) &
-	       (daemon->view->members | stranded_nodes(daemon));
+	       daemon->view->members;
 }
 
 static void boots_match(const struct clusterd *daemon)
@@ -153,10 +153,15 @@ static nodes_t seen_nodes(const struct clusterd *daemon)
 		       : 0;
 }
 
+static nodes_t seen_members(const struct clusterd *daemon)
+{
+	return seen_nodes(daemon) & daemon->view->members & ~daemon->view->lost;
+}
+
 /* If the log does not take it, the next answer of lockd tries again. */
 static void disks_log(struct clusterd *daemon)
 {
-	const nodes_t seen = seen_nodes(daemon) & daemon->view->members & ~daemon->view->lost;
+	const nodes_t seen = seen_members(daemon);
 	uint8_t value[DISKS_BYTES];
 	struct bytes_out out = bytes_out(value, sizeof value);
 	json_int_t ids[VIEW_SLOTS];
@@ -187,9 +192,9 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 static json_t *closed_json(const struct clusterd *daemon)
 {
 	const struct view *view = daemon->view;
-	const nodes_t found = member_number(locks.answer, "found") & ~stranded_nodes(daemon) &
-			      ~doubtful_nodes(daemon);
-	const nodes_t unseen = (view->members | (view->lost & ~found)) & ~seen_nodes(daemon);
+	const nodes_t found = member_number(locks.answer, "found");
+	const nodes_t needed = view->members | (view->lost & ~found);
+	const nodes_t unseen = (needed & ~seen_nodes(daemon)) | stranded_nodes(daemon);
 	struct clusterd_list list;
 
 	if (stop_reason(daemon))
@@ -273,7 +278,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 		locks.matched = 0;
 	locks.watch = member_number(locks.told, "watch");
 	boots_match(daemon);
-	daemon->memory->unseen &= ~seen_nodes(daemon);
+	daemon->memory->unseen &= ~seen_members(daemon);
 	if (clusterd_coordinates(daemon))
 		disks_log(daemon);
 	daemon->memory->is_ejected |= member_is_true(answer, "ejected");

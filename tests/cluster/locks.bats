@@ -389,7 +389,12 @@ orphan_is_ended() {
 	nodes cut a b
 	nodes cut b c
 	await c '.lost == ["b"]'
-	beats_pass c 20
+	# The copy takes its addresses too.
+	on d ip address add 10.13.1.2/24 dev eth1
+	on c ip neighbour replace 10.13.1.2 lladdr 02:13:00:00:1:4 nud permanent dev eth1
+	nodes start d watchdogd clusterd
+	await c '.nodes[1].channels[0].state == "up"'
+	beats_pass c 5
 	lockd_is c '.view.closed == "the lock disk shows no lockd of b yet"'
 	[ ! -e c.web.pid ]
 }

@@ -112,6 +112,15 @@ static void hoarded_greetings_keep_no_reboot_out(void **state)
 	PROOF(20, 1, ACCEPTED);
 }
 
+static void what_a_halted_node_has_missed_keeps_no_reboot_out(void **state)
+{
+	(void)state;
+	event.now = mono_add_ms(event.now, MEMBER_MS);
+	session_core_ignore(&core, event.now);
+	MESSAGE(10, 6, STALE);
+	PROOF(20, 1, ACCEPTED);
+}
+
 static void a_duplicate_displaces_nobody(void **state)
 {
 	(void)state;
@@ -207,6 +216,7 @@ int main(void)
 		STORY(a_quick_reboot_waits_and_is_no_duplicate),
 		STORY(late_copies_keep_no_reboot_out),
 		STORY(hoarded_greetings_keep_no_reboot_out),
+		STORY(what_a_halted_node_has_missed_keeps_no_reboot_out),
 		STORY(a_duplicate_displaces_nobody),
 		STORY(a_copy_of_the_same_boot_gives_way),
 		STORY(a_refusal_is_for_one_session),
