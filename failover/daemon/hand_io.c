@@ -114,11 +114,12 @@ static void survey_begin(void)
 	}
 }
 
+/* Any other state is that of a former copy, which has stopped without quorum. */
 static int log_lacks(const json_t *names, unsigned n)
 {
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		if (json_object_get(names, packaged.world.packages[p]->name) &&
-		    !packaged.world.states[p].copies[n].state)
+		    packaged.world.states[p].copies[n].state != COPY_DETACHED)
 			return 1;
 	return 0;
 }
@@ -129,17 +130,22 @@ static int must_answer(unsigned n)
 	return packaged.incarnations[n] && packaged.modes[n] != TABLE_UNTOLD;
 }
 
+static int tells_by_itself(unsigned n)
+{
+	return n == packaged.self || (must_answer(n) && packaged.modes[n] != TABLE_ABSENT);
+}
+
 /* Returns 0 while its answer is missing, or is not its last word. */
 static int peer_settle(unsigned n)
 {
 	struct peer *peer = &survey.peers[n];
 	const uint32_t incarnation = packaged.incarnations[n];
 
-	/* The names may be older than what it has told the log. */
-	if (n == packaged.self || (must_answer(n) && packaged.modes[n] != TABLE_ABSENT)) {
-		peer->is_starting |= log_lacks(peer->names, n);
+	/* The names may be older than what it has told the log. They count only if it goes before it has told. */
+	if (tells_by_itself(n) && log_lacks(peer->names, n))
+		peer->is_starting = 1;
+	else if (tells_by_itself(n))
 		json_object_clear(peer->names);
-	}
 	if (!incarnation && peer->err.rc)
 		peer->is_starting = 0;
 	if (!peer->is_starting && !peer->stranger[0] &&
@@ -232,7 +238,7 @@ int hands_enter(struct plan_world *world)
 	if (survey.since != packaged.since)
 		survey_begin();
 	FOR_EACH_NAMED_NODE (n) {
-		json_t *names = survey.peers[n].names;
+		json_t *names = tells_by_itself(n) ? NULL : survey.peers[n].names;
 		const int is_settled = peer_settle(n);
 
 		is_whole &= is_settled;

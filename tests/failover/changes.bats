@@ -316,6 +316,22 @@ glass_ready() {
 	started 'db a'
 }
 
+@test "S5: the entry of a former copy does not hide one that runs by hand" {
+	local ask=$HOLDFAST_BUILD/tests/keeper_ask
+	package db
+	runs_on a db
+	nodes signal STOP a packaged
+	on a "$ask" tell db halted
+	starts_by_hand() { on a "$ask" start db running by_hand=1 <db.conf; }
+	eventually starts_by_hand
+	nodes kill b packaged
+	nodes start b packaged
+	eventually has_said 'nothing starts on b'
+	nodes signal CONT a packaged
+	eventually on a holdfast package give-back db
+	started 'db a,db a'
+}
+
 # glass_unheard: a is halted and runs db by hand, and b goes on without knowing that. break-glass would refuse.
 glass_unheard() {
 	op a halt
