@@ -93,6 +93,12 @@ static json_int_t watch_of(const struct clusterd *daemon)
 	return (json_int_t)((arbiters_sum(daemon->view) + daemon->lease.since) & INT64_MAX);
 }
 
+/* A copy that was rebound keeps the id that lockd tells, but is another arbiter. */
+static json_int_t disks_id(const struct clusterd *daemon)
+{
+	return locks.disks ^ (json_int_t)arbiters_sum(daemon->view);
+}
+
 /* An entry that is not committed yet is just as true. */
 static void disks_recall(const struct clusterd *daemon, json_int_t ids[VIEW_SLOTS])
 {
@@ -118,7 +124,7 @@ static nodes_t stranded_nodes(const struct clusterd *daemon)
 		return nodes;
 	disks_recall(daemon, ids);
 	FOR_EACH_NODE (n, daemon->view->lost)
-		if (ids[n] && ids[n] != locks.disks)
+		if (ids[n] && ids[n] != disks_id(daemon))
 			nodes |= node_bit(n);
 	return nodes;
 }
@@ -169,8 +175,8 @@ static void disks_log(struct clusterd *daemon)
 
 	disks_recall(daemon, ids);
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++) {
-		is_new |= nodes_have(seen, n) && ids[n] != locks.disks;
-		bytes_put64(&out, (uint64_t)(nodes_have(seen, n) ? locks.disks : ids[n]));
+		is_new |= nodes_have(seen, n) && ids[n] != disks_id(daemon);
+		bytes_put64(&out, (uint64_t)(nodes_have(seen, n) ? disks_id(daemon) : ids[n]));
 	}
 	if (is_new)
 		log_put(daemon, KEY_DISKS, value, sizeof value, NULL, NULL);

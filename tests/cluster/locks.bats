@@ -426,7 +426,8 @@ orphan_is_ended() {
 	runs c web
 	nodes cut b c
 	holds b web
-	grep -m 1 -E 'b: .*(proven of c.*all that it had|lock web: taken)' <(sed -n '/lost: c/,$p' "$NODES/log") | grep proven
+	nodes is b '.nodes[2].proof.processes != null'
+	run ! on c kill -0 "$(<c.web.pid)"
 }
 
 @test "S12: a removed node leaves no proof to its number, and after its override no lock is taken beside it" {
