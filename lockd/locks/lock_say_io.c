@@ -201,7 +201,9 @@ static const char *why_text(const struct lock_ask *ask, enum lock_why why)
 
 	if (why == LOCK_WHY_DYING && ask->locks->lockd->is_superseded)
 		return "another machine, or a copy of this one, goes on as this node";
-	if (hindrance && (why == LOCK_WHY_VIEW || why == LOCK_WHY_LEASE))
+	/* Other hindrances end no command (S8). */
+	if (hindrance && ask->locks->core.view.must_stop &&
+	    (why == LOCK_WHY_VIEW || why == LOCK_WHY_LEASE))
 		return hindrance;
 	return texts[why];
 }
