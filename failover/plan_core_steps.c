@@ -159,9 +159,9 @@ static struct plan_reason needs_wait(const struct planner *p, const struct item 
 						: (uint16_t)~needed->in[COPY_STARTING];
 		unsigned where = node_first(link->is_promoted ? needed->promoted : needed->targets);
 
-		/* S1: it counts as a copy, but nothing can rely on it. */
+		/* S1: the log does not tell whether its mounts are there. It may still start by hand, or have failed. */
 		EACH_NODE (n, needed->in[COPY_DETACHED])
-			if (needed->state->copies[n].is_unseen)
+			if (n == node || needed->state->copies[n].is_unseen)
 				up &= (uint16_t)~node_bit(n);
 		if (!(link_reach(link, link_kept(link, needed) & up) & node_bit(node)))
 			return because(link->is_promoted ? WHY_AWAITS_PROMOTE : WHY_AWAITS_START,

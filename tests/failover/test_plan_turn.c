@@ -437,10 +437,10 @@ static void an_attaching_copy_that_was_declared_ended_stops(void **state)
 
 static void a_failure_without_its_base_neither_counts_nor_resets(void **state)
 {
-	for (uint8_t failure = FAILURE_SERVICE; failure <= FAILURE_START_TIMEOUT; failure++) {
+	for (int failure = FAILURE_SERVICE; failure <= FAILURE_START_TIMEOUT; failure++) {
 		begin(state);
 		package.node_fails_fast = fact->fails_fast = fact->is_baseless = 1;
-		fact->failure = failure;
+		fact->failure = (uint8_t)failure;
 		assert_int_equal(report(COPY_HALTED), TURN_FORGET);
 		assert_true(flags->is_enabled && !copy->failures);
 	}
@@ -456,7 +456,7 @@ static void a_lack_without_its_base_resets_no_node(void **state)
 	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
 }
 
-static void nothing_starts_on_a_copy_that_its_node_has_not_seen(void **state)
+static void nothing_starts_on_a_copy_that_is_unseen_or_by_hand(void **state)
 {
 	static struct package dependant;
 
@@ -472,7 +472,10 @@ static void nothing_starts_on_a_copy_that_its_node_has_not_seen(void **state)
 	fact->has_keeper = 0;
 	report(COPY_HALTED);
 	assert_int_equal(turn.actions[1], TURN_NOTHING);
-	fact->has_keeper = 1;
+	fact->has_keeper = fact->is_by_hand = 1;
+	report(COPY_STARTING);
+	assert_int_equal(turn.actions[1], TURN_NOTHING);
+	fact->is_by_hand = 0;
 	report(COPY_RUNNING);
 	assert_int_equal(turn.actions[1], TURN_START);
 }
@@ -573,7 +576,7 @@ int main(void)
 		cmocka_unit_test_setup(an_attaching_copy_that_was_declared_ended_stops, begin),
 		cmocka_unit_test_setup(a_failure_without_its_base_neither_counts_nor_resets, begin),
 		cmocka_unit_test_setup(a_lack_without_its_base_resets_no_node, begin),
-		cmocka_unit_test_setup(nothing_starts_on_a_copy_that_its_node_has_not_seen, begin),
+		cmocka_unit_test_setup(nothing_starts_on_a_copy_that_is_unseen_or_by_hand, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
 		cmocka_unit_test_setup(a_node_that_joins_is_not_remembered, begin),
