@@ -285,7 +285,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	locks.watch = member_number(locks.told, "watch");
 	boots_match(daemon);
 	daemon->memory->unseen &= ~seen_members(daemon);
-	if (clusterd_coordinates(daemon))
+	if (clusterd_coordinates(daemon) && has_disks_of_view(daemon))
 		disks_log(daemon);
 	daemon->memory->is_ejected |= member_is_true(answer, "ejected");
 	if (!member_is_true(locks.told, "attached") &&
