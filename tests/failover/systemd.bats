@@ -88,7 +88,8 @@ reboots() {
 	traced a ''
 }
 
-@test "a reboot hands over, in the order of the package" {
+@test "a reboot hands over, in the order of the package, even if packaged was stopped" {
+	on a systemctl stop packaged
 	reboots a
 	runs_on b db
 	traced b 'stop front a,stop back a,start back b,start front b'
