@@ -13,8 +13,8 @@ enum {
 	BATCH_BYTES = 32 * 1024,
 	READS_MAX = 8,
 	WRITES_MAX = 2 * READS_MAX,
-	LAST_BATCHES_MAX =
-		3, /* before a restart; on a slow disk events could put it off for ever */
+	/* Before a restart. On a slow disk events could put it off for ever. */
+	LAST_BATCHES_MAX = 3,
 	/* An event often begins a decision, whose fsync is to come first. */
 	DELAY_MS = 50,
 };
@@ -159,8 +159,7 @@ static void file_end(struct clusterd *daemon, mono_t deadline)
 {
 	(void)daemon;
 	if (file.dropped)
-		daemon_log(DAEMON_WARN, "%s lacks %zu events that this log has", file.path,
-			   file.dropped);
+		daemon_log(DAEMON_WARN, "%s lacks %zu events", file.path, file.dropped);
 	batch_submit();
 	errands_await(&file.errands, deadline);
 }

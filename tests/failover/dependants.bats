@@ -19,7 +19,9 @@ has_run_twice() { [ "$(grep -c "a: clusterd: package $1 runs" "$NODES/log")" = 2
 # chain_add NODE [OPTION OF base...]
 chain_add() {
 	add "$1" base --set fs_name=none --set fs_type=tmpfs --set fs_directory=/run/base "${@:2}"
-	add "$1" app --set dependency_name=d --set 'dependency_condition=base = up' -- env -C /run/base sleep 1000
+	add "$1" app --set dependency_name=d --set 'dependency_condition=base = up' -- \
+		sh -c "cd /run/base && echo \$\$ >$PWD/app.pid && exec sleep 1000"
+	eventually test -s app.pid
 	add "$1" top --set dependency_name=d --set 'dependency_condition=app = up' -- \
 		sh -c "trap 'until [ -e $PWD/go ]; do sleep 0.1; done; exit' TERM; while :; do sleep 1; done"
 }
@@ -38,7 +40,7 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 @test "a dependant that fails by itself has failed" {
 	touch go
 	chain_add a --set successor_halt_timeout=0
-	on a pkill -KILL -xf 'sleep 1000'
+	on a kill -KILL "$(<app.pid)"
 	eventually app_says '.state == "halted" and .failures == 1'
 }
 
