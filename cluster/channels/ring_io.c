@@ -139,8 +139,8 @@ static void mark_set(uv_work_t *work)
 	char path[PATH_MAX];
 
 	(void)work;
-	if (lacks_mark(path))
-		file_replace(path, "", 0);
+	if (lacks_mark(path) && file_replace(path, "", 0))
+		daemon_log(DAEMON_WARN, "%s: cannot be written: %s", path, strerror(errno));
 }
 
 static void marked(uv_work_t *work, int status)

@@ -94,33 +94,12 @@ static int heir_would_fail(void)
 	return err.rc;
 }
 
-/* An heir is on the machine of the incarnation that it follows, and must renew its lease. So it waits for no flush. */
-static struct {
-	uv_work_t work;
-	int is_busy;
-	struct err err;
-} noting;
-
-static void machine_note(uv_work_t *work)
-{
-	(void)work;
-	cluster_file_note_machine(&noting.err);
-}
-
-static void machine_noted(uv_work_t *work, int status)
-{
-	(void)work, (void)status;
-	noting.is_busy = 0;
-	if (noting.err.rc)
-		daemon_log(DAEMON_WARN, "%s; %s", noting.err.text, noting.err.next);
-}
-
 /* Not exit(): it would wait for a worker on a disk that hangs. */
 static void restart(void)
 {
 	char priority[16];
 
-	if (clusterd.is_ending || noting.is_busy)
+	if (clusterd.is_ending)
 		return;
 	FOR_EACH_PART (part, is_writing)
 		if (part->is_writing())
@@ -348,14 +327,9 @@ static int begin(struct err *err)
 	pthread_atfork(NULL, NULL, priority_drop);
 	if (configure(err))
 		return err->rc;
-	if (!clusterd.memory->first && cluster_file_note_machine(err))
-		return err->rc;
 	if (given.halted && !clusterd.memory->incarnation)
 		clusterd.memory->is_halted = 1;
 	loop_begin();
-	noting.is_busy = clusterd.memory->first != 0;
-	if (noting.is_busy)
-		uv_queue_work(&clusterd.loop, &noting.work, machine_note, machine_noted);
 	if (child_host_init(&clusterd.children, &clusterd.loop, err))
 		return err->rc;
 	FOR_EACH_PART (part, begin)

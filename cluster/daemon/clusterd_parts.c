@@ -6,6 +6,7 @@
 
 /* clang-format off */
 #define PARTS(X) \
+	X(machine)	/* daemon/machine_io.c */ \
 	X(event_file)	/* events/event_file_io.c; these three begin before any event */ \
 	X(event_log)	/* events/event_log_io.c */ \
 	X(event_program) /* events/event_program_io.c */ \
