@@ -149,7 +149,8 @@ json_t *gateway_post(const char *path, json_t *body, struct err *err)
 		/* A refusal says more than another member's silence. */
 		if (told.rc != RC_AUTH)
 			told = last;
-		gateway.at = (gateway.at + 1) % gateway.count;
+		/* The member that failed first comes last then: the others may only have lacked it as their leader. */
+		gateway.at = (gateway.at + 1 + (i + 1 == gateway.count)) % gateway.count;
 	}
 	if (!answer)
 		*err = told;
