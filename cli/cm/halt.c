@@ -7,7 +7,7 @@
 #include "cli/package/change.h"
 #include "host/clock.h"
 
-enum { FIRST_WAIT_MS = 1000, LOOK_EVERY_MS = 200 };
+enum { FIRST_WAIT_MS = 1000, LOOK_EVERY_MS = 200, RESTART_MS = 10000 };
 
 static int is_forced;
 int halt_detaches;
@@ -53,6 +53,11 @@ static int dependants_check(struct admin *admin, const json_t *status, const jso
 			    it) {
 		const char *name = json_string_value(it) ?: "";
 
+		if (strcmp(name, "packaged") == 0 && member_has(survey, "absent", node))
+			admin_say(admin, "warning",
+				  "warning: the halt waits until packaged runs on %s; there: "
+				  "systemctl start packaged",
+				  node);
 		if (is_for_packages(name, status, survey))
 			continue;
 		if (!is_forced)
@@ -165,6 +170,22 @@ static int nodes_detach(struct admin *admin, nodes_t nodes)
 	return 0;
 }
 
+/* A clusterd drops its connections when it takes a new configuration. A halt may be asked for twice. */
+static int halt_ask(struct admin *admin, nodes_t nodes, nodes_t *halted)
+{
+	int rc = admin_ask_all(admin, nodes, "halt", halted);
+	const mono_t until = mono_add_ms(clock_now(), RESTART_MS);
+
+	while (rc == RC_UNREACHABLE && mono_before(clock_now(), until)) {
+		nodes_t more;
+
+		clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
+		rc = admin_ask_all(admin, nodes & ~*halted, "halt", &more);
+		*halted |= more;
+	}
+	return rc;
+}
+
 /* 1 while a package stops on one of the nodes. */
 static int is_stopping(struct admin *admin, const json_t *survey, nodes_t nodes)
 {
@@ -196,7 +217,7 @@ static int packages_stop(struct admin *admin, nodes_t nodes, json_t **survey, no
 	int rc;
 
 	admin->cli->timeout_ms = FIRST_WAIT_MS;
-	rc = admin_ask_all(admin, nodes, "halt", halted);
+	rc = halt_ask(admin, nodes, halted);
 	admin->cli->timeout_ms = given_ms;
 	if (rc != RC_TIMEOUT)
 		return rc;
@@ -273,7 +294,7 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, int is_all, json_t **s
 			  "halt may wait for that",
 			  ADMIN_NAMES(admin, unproven));
 	rc = json_array_size(moving) ? packages_stop(admin, nodes, survey, &early) : 0;
-	rc = rc ?: admin_ask_all(admin, nodes & ~early, "halt", &halted);
+	rc = rc ?: halt_ask(admin, nodes & ~early, &halted);
 	FOR_EACH_NODE (n, early | halted) {
 		admin_say(admin, "halted", "Node %s is halted.", admin->names[n]);
 		unnoticed_warn(admin, n);

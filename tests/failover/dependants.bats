@@ -83,3 +83,13 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	await b '.state == "halted"'
 	[ "$(sed -n 's/.*b: clusterd: package \(.*\) has stopped.*/\1/p' "$NODES/log" | xargs)" = 'top app base' ]
 }
+
+@test "cmhaltnode outlasts a restart of clusterd" {
+	chain_add b
+	on b cmhaltnode -f 3>&- &
+	halting=$!
+	logged b 'package top stops'
+	nodes restart b clusterd
+	touch go
+	wait "$halting"
+}
