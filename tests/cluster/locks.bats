@@ -369,7 +369,33 @@ orphan_is_ended() {
 	[ ! -e a.web.pid ]
 }
 
-@test "S12: nor does it when the holder is lost, on a node that has rebooted" {
+@test "S12: an old copy of the lock disk that is rebound gives out no lock of a lost node" {
+	cluster 3 --set 'STOP_TIMEOUT 120s'
+	on b holdfast lock run other -- true
+	holds a db
+	nodes away lock a c
+	for node in a c; do nodes kill "$node" lockd; done
+	cp "$NODES/lock.disk" copy.disk
+	holds b web
+	nodes away lock b
+	mv "$NODES/lock.disk" old.disk
+	mv copy.disk "$NODES/lock.disk"
+	on a holdfast disk rebind -y "$NODES/lock.disk"
+	for node in a c; do nodes start "$node" lockd; done
+	eventually lockd_is c '.view.closed == "the lock disk shows no lockd of b yet"'
+	nodes stop c
+	nodes power off c
+	nodes power on c
+	members a b c
+	eventually lockd_is c '.view.closed == "the lock disk shows no lockd of b yet"'
+	nodes cut a b
+	nodes cut b c
+	await c '.lost == ["b"]'
+	beats_pass c 5
+	lockd_is c '.view.closed == "the lock disk shows no lockd of b yet"'
+}
+
+@test "S12: the heartbeat of a copy does not pass for a lost holder's, on a node that has rebooted" {
 	cluster 3 --spares 1 --set 'STOP_TIMEOUT 120s'
 	holds b web
 	holds a db
