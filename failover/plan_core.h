@@ -16,10 +16,11 @@
 enum plan_node_state {
 	NODE_DOWN, /* it has ended altogether: only its detached copies count */
 	NODE_UP,
-	NODE_PAUSED,  /* it keeps what it runs, and takes nothing new */
-	NODE_ABSENT,  /* the same, and it takes no step: its packaged does not run */
-	NODE_LEAVING, /* it stops all */
-	NODE_LOST,    /* its copies count as COPY_LOST, except the detached */
+	NODE_PAUSED,	/* it keeps what it runs, and takes nothing new */
+	NODE_DETACHING, /* the same, until it halts or attaches again */
+	NODE_ABSENT,	/* the same, and it takes no step: its packaged does not run */
+	NODE_LEAVING,	/* it stops all */
+	NODE_LOST,	/* its copies count as COPY_LOST, except the detached */
 };
 
 struct plan_node {

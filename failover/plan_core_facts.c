@@ -73,6 +73,7 @@ static enum why start_bar(const struct plan_world *world, const struct item *ite
 {
 	static const enum why of_node[] = { [NODE_DOWN] = WHY_NODE_DOWN,
 					    [NODE_PAUSED] = WHY_NODE_PAUSED,
+					    [NODE_DETACHING] = WHY_NODE_DETACHING,
 					    [NODE_ABSENT] = WHY_NODE_ABSENT,
 					    [NODE_LOST] = WHY_NODE_LOST };
 	const struct copy *copy = &item->state->copies[node];

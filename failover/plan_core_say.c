@@ -14,6 +14,8 @@ static const char *const clauses[WHYS] = {
 	[WHY_NOT_LISTED] = "its node list does not allow $N",
 	[WHY_NODE_DOWN] = "$N is down",
 	[WHY_NODE_PAUSED] = "$N is paused, and takes nothing new",
+	[WHY_NODE_DETACHING] =
+		"$N is detaching, and takes nothing new until holdfast package attach",
 	[WHY_NODE_ABSENT] = "packaged does not run on $N, so nothing starts or stops there",
 	[WHY_NODE_LEAVING] = "$N is leaving the cluster",
 	[WHY_NODE_LOST] = "$N is lost",

@@ -44,9 +44,11 @@ int table_mode_out(struct bytes_out *out, unsigned node, uint32_t incarnation, e
 enum table_mode table_mode_in(const uint8_t *value, size_t bytes, uint32_t incarnation)
 {
 	struct bytes_in in;
+	uint8_t mode;
 
 	if (bytes < TABLE_MODE_BYTES)
 		return TABLE_UNTOLD;
 	in = bytes_in(value, bytes);
-	return bytes_get32(&in) == incarnation ? bytes_get8(&in) & TABLE_ABSENT : TABLE_UNTOLD;
+	mode = bytes_get32(&in) == incarnation ? bytes_get8(&in) : TABLE_UNTOLD;
+	return mode == TABLE_DETACHING ? mode : mode & TABLE_ABSENT;
 }

@@ -24,7 +24,14 @@ struct table_entry {
 	const uint8_t *value;
 };
 
-enum table_mode { TABLE_UNTOLD, TABLE_SERVING, TABLE_LEAVING, TABLE_ABSENT };
+/* Of a mode that a reader does not know, the two low bits count. */
+enum table_mode {
+	TABLE_UNTOLD,
+	TABLE_SERVING,
+	TABLE_LEAVING,
+	TABLE_ABSENT,
+	TABLE_DETACHING = 4 | TABLE_SERVING,
+};
 
 /* Returns 0 if there is no room. */
 int table_entry_out(struct bytes_out *out, unsigned key, const void *value, size_t bytes);

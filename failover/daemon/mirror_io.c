@@ -216,6 +216,8 @@ static void node_take(const json_t *node, unsigned n)
 		state = NODE_LEAVING;
 	else if (n != packaged.self && packaged.modes[n] == TABLE_ABSENT)
 		state = NODE_ABSENT;
+	else if (packaged.modes[n] == TABLE_DETACHING)
+		state = NODE_DETACHING;
 	packaged.world.nodes[n] = (struct plan_node){
 		.state = state, .proven = (unsigned)member_number(node, "proven")
 	};

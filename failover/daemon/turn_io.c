@@ -240,10 +240,17 @@ static void lack_judge(unsigned p, int is_sound, struct turn_fact *fact)
 	fact->is_lack_old = local->sound_with != file;
 }
 
+static enum table_mode own_mode(void)
+{
+	if (packaged.is_halting)
+		return TABLE_LEAVING;
+	return machine_is_detaching() && !packaged.is_idle ? TABLE_DETACHING : TABLE_SERVING;
+}
+
 static void turn_take(void)
 {
 	static struct plan plan;
-	const enum table_mode mode = packaged.is_halting ? TABLE_LEAVING : TABLE_SERVING;
+	const enum table_mode mode = own_mode();
 	const unsigned self = packaged.self;
 	int must_write;
 

@@ -34,6 +34,17 @@ detach_hangs() {
 	story_is 'a starts'
 }
 
+@test "a node that has detached and not halted is not chosen" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db -- sleep 1000
+	must a package-detach
+	on b holdfast package add web --node a --node b -- sleep 1000
+	run -1 on b holdfast package move web a
+	[[ $output == *'a is detaching'* ]]
+	on a holdfast package attach
+	on b holdfast package move web a
+}
+
 @test "a halt during an attach frees the package" {
 	cluster 2 --packages --shared db --watchdog none
 	db_add
