@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -185,16 +186,30 @@ int keeper_record_read(const char *name, const char *file, const struct field *f
 	return rc;
 }
 
-void keeper_ring(const char *name)
+/* Returns how many earlier bytes are unread. */
+static int bell_write(const char *name, char byte)
 {
 	char path[PATH_MAX];
 	/* For reading too, so that no SIGPIPE comes. */
 	const int fd = open(keeper_path(path, name, "bell"), O_RDWR | O_NONBLOCK | O_CLOEXEC);
+	int unread = 0;
 
 	if (fd < 0)
-		return;
-	(void)!write(fd, "", 1);
+		return 0;
+	ioctl(fd, FIONREAD, &unread);
+	(void)!write(fd, &byte, 1);
 	close(fd);
+	return unread;
+}
+
+void keeper_ring(const char *name)
+{
+	bell_write(name, BELL_RING);
+}
+
+int keeper_probe(const char *name)
+{
+	return bell_write(name, BELL_PROBE) == 0;
 }
 
 int keepers_each(void (*found)(const char *name))

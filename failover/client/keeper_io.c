@@ -245,21 +245,27 @@ unsigned keeper_detached(const char *name)
 	return nodes_read(name, "detached");
 }
 
+void keeper_end(const char *name)
+{
+	const pid_t pid = keeper_pid(name);
+	const int fd = pid > 0 ? pidfd_open(pid, 0) : -1;
+
+	if (fd < 0)
+		return;
+	if (keeper_pid(name) == pid)
+		pidfd_send_signal(fd, SIGKILL, NULL, 0);
+	close(fd);
+}
+
 void keeper_kill(const char *name)
 {
 	static int has_groups;
 	const mono_t until = mono_add_ms(clock_now(), KILL_MS);
-	const pid_t pid = keeper_pid(name);
-	const int fd = pid > 0 ? pidfd_open(pid, 0) : -1;
 	struct err err;
 	json_t *memory;
 	const char *group;
 
-	if (fd >= 0) {
-		if (keeper_pid(name) == pid)
-			pidfd_send_signal(fd, SIGKILL, NULL, 0);
-		close(fd);
-	}
+	keeper_end(name);
 	memory = keeper_record(name, "memory");
 	group = member_text(memory, "group");
 	has_groups = has_groups || group_begin(&err) == 0;

@@ -82,6 +82,9 @@ unsigned keeper_leftovers(const char *name, unsigned self);
 /* Likewise those of packages/NAME.detached: where it was detached, by the last log that this machine has seen. */
 unsigned keeper_detached(const char *name);
 
+/* SIGKILL to the keeper alone. Its package runs on. */
+void keeper_end(const char *name);
+
 /* For a keeper that does not obey: SIGKILL to it and to all processes of its package. This may wait. */
 void keeper_kill(const char *name);
 

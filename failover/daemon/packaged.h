@@ -6,6 +6,7 @@
  *
  *	mirror_io.c	the log and the view, as a world for the planner
  *	machine_io.c	the keepers of this machine, and the lease on which they rest
+ *	hang_io.c	keepers that hang
  *	turn_io.c	writes the log, and then acts
  *	disk_loss_io.c	packages that have lost their guarded disks
  *	base_loss_io.c	and those that have lost a package which they need
@@ -122,6 +123,7 @@ struct local {
 	mono_t missed_since, halting_since; /* the two steps of disk_loss_io.c; 0: not begun */
 	uv_work_t killing;
 	int is_killed;
+	unsigned unread_probes; /* in a row */
 	uint32_t
 		sound_with; /* the checksum of the file under which it last lacked nothing; 0: none */
 };
@@ -153,6 +155,10 @@ void machine_attach_run(struct rpc_call *call);
 
 /* Let what runs by hand rest on the lease. */
 int machine_adopt(struct local *local, struct err *err);
+
+/* ---- hang_io.c ---- */
+
+void hangs_settle(void);
 
 /* ---- disk_loss_io.c ---- */
 

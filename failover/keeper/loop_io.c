@@ -258,15 +258,21 @@ static int calls_begin(void)
 
 /* ---- news ---- */
 
+static int bell_has_rung(void)
+{
+	char bytes[256];
+	const ssize_t count = read(fds[FD_BELL].fd, bytes, sizeof bytes);
+
+	return count > 0 && memchr(bytes, BELL_RING, (size_t)count);
+}
+
 static void bell_answer(void)
 {
 	const char *name = keeper->package->name;
 	const struct keeper_order *order = &keeper->order;
 	struct keeper_order fresh;
 	struct keeper_wish wish;
-	char rings[256];
 
-	(void)!read(fds[FD_BELL].fd, rings, sizeof rings);
 	read_at = MONO_NEVER;
 	if (keeper_order_read(name, &fresh) == 0)
 		keeper->order = fresh;
@@ -353,7 +359,7 @@ static void news_take(void)
 		children_reap();
 	if (fds[FD_HOLD].revents)
 		step(lock_event());
-	if (fds[FD_BELL].revents || mono_reached(clock_now(), read_at))
+	if ((fds[FD_BELL].revents && bell_has_rung()) || mono_reached(clock_now(), read_at))
 		bell_answer();
 	for (unsigned i = 0; i <= core->count; i++) {
 		call_look(i);

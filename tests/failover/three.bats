@@ -122,6 +122,17 @@ is_past() { [ "$(now)" -gt "$1" ]; }
 	grep 'this node has no lease' adoption
 }
 
+@test "a keeper that hangs is replaced, and its package is watched again" {
+	package web 'service_restart 1'
+	package other
+	runs_on a web
+	on a kill -STOP "$(on a pgrep -oxf 'holdfast-keeper web')"
+	eventually has_said 'package web: its keeper on a hangs'
+	service_kill a web
+	eventually has_said 'package web has restarted a service'
+	run ! has_said 'package other: its keeper'
+}
+
 @test "without quorum an agent that sets its score stops, a keeper that hangs is killed, and neither costs a reset" {
 	package web
 	runs_on a web
