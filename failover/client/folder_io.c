@@ -186,7 +186,7 @@ int keeper_record_read(const char *name, const char *file, const struct field *f
 	return rc;
 }
 
-/* Returns how many earlier bytes are unread. */
+/* Returns how many earlier bytes are unread; 0 also if that is not known. */
 static int bell_write(const char *name, char byte)
 {
 	char path[PATH_MAX];
@@ -207,9 +207,9 @@ void keeper_ring(const char *name)
 	bell_write(name, BELL_RING);
 }
 
-int keeper_probe(const char *name)
+int keeper_ping(const char *name)
 {
-	return bell_write(name, BELL_PROBE) == 0;
+	return bell_write(name, BELL_PING) == 0;
 }
 
 int keepers_each(void (*found)(const char *name))

@@ -10,7 +10,7 @@
  *	text		the package's file			by whoever starts the keeper
  *	order		struct keeper_order			the same
  *	wish.N		struct keeper_wish for resource N	by cmrunserv and cmhaltserv
- *	bell		a FIFO: one of these has changed
+ *	bell		a FIFO: one of these has changed, or a ping
  *	reserve		room for all others, when the file system is full
  *	alive		locked while a keeper lives
  *	report		struct keeper_report			by the keeper
@@ -79,13 +79,13 @@ json_t *keeper_record(const char *name, const char *file);
 /* The same into a struct. RC_STATE: there is none. RC_INTERNAL: it cannot be read. Both leave zeros in the fields. */
 int keeper_record_read(const char *name, const char *file, const struct field *fields, void *to);
 
-/* The bytes in the bell. A probe asks nothing but to be read. */
-enum { BELL_RING, BELL_PROBE };
+/* The bytes in the bell. A ping asks nothing but to be read. */
+enum { BELL_RING, BELL_PING };
 
 void keeper_ring(const char *name);
 
-/* Send a probe. Returns 0 if the keeper has not read all that came before. */
-int keeper_probe(const char *name);
+/* Send a ping. Returns 0 if the keeper has not read all that came before. */
+int keeper_ping(const char *name);
 
 /* Call `found` for each package that has a folder. 0, or -1 with errno. */
 int keepers_each(void (*found)(const char *name));

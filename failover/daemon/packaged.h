@@ -123,7 +123,7 @@ struct local {
 	mono_t missed_since, halting_since; /* the two steps of disk_loss_io.c; 0: not begun */
 	uv_work_t killing;
 	int is_killed;
-	unsigned unread_probes; /* in a row */
+	unsigned unread_pings; /* in a row */
 	uint32_t
 		sound_with; /* the checksum of the file under which it last lacked nothing; 0: none */
 };
