@@ -135,7 +135,8 @@ static void node_set(void)
 {
 	unsigned n = cluster_conf_node(&conf, word());
 
-	world.nodes[n].state = ONE_OF(word(), "down", "up", "paused", "absent", "leaving", "lost");
+	world.nodes[n].state = ONE_OF(word(), "down", "up", "paused", "detaching", "absent",
+				      "leaving", "lost");
 	for (world.nodes[n].proven = 0; rest;)
 		world.nodes[n].proven |= 1U << ONE_OF(word(), "data", "addresses", "processes");
 	for (unsigned i = 0; world.nodes[n].state == NODE_DOWN && world.packages[i]; i++)

@@ -33,7 +33,8 @@ static const char *const verbs[] = { "",       "start",	 "stop",   "promote",	 "
 
 static void node_become(unsigned n, enum plan_node_state state, unsigned proven)
 {
-	static const char *const words[] = { "down", "up", "paused", "absent", "leaving", "lost" };
+	static const char *const words[] = { "down",   "up",	  "paused", "detaching",
+					     "absent", "leaving", "lost" };
 
 	sim_say(sim, "n%u is %s", n, words[state]);
 	if (w->log.nodes[n].state == NODE_DOWN)
