@@ -57,7 +57,7 @@ is_past() { [ "$(now)" -gt "$1" ]; }
 	run ! on a holdfast package detach --timeout 2 a
 	nodes back lock a b c
 	lacking ''
-	on a holdfast package detach --preview a
+	eventually on a holdfast package detach --preview a
 	eventually op a package-move 'name: "db", node: "b"'
 	runs_on b db
 	started 'db a,db b'
