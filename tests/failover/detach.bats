@@ -38,7 +38,7 @@ detach_hangs() {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	on a holdfast package add db -- sleep 1000
 	must a package-detach
-	on b holdfast package add web --node a --node b -- sleep 1000
+	on b holdfast package add --timeout 60 web --node a --node b -- sleep 1000
 	run -1 on b holdfast package move web a
 	[[ $output == *'a is detaching'* ]]
 	on a holdfast package attach
