@@ -37,12 +37,13 @@ static void table_try(struct bytes_in in)
 	struct table_entry entry;
 
 	for (const uint8_t *from = in.at; table_entry_in(&in, &entry); from = in.at) {
+		const enum table_mode mode = table_mode_in(entry.value, entry.bytes, 0);
 		struct bytes_out out = bytes_out(again, sizeof again);
 
 		table_entry_out(&out, entry.key, entry.value, entry.bytes);
 		assert(out.at - again == in.at - from);
 		assert(memcmp(again, from, (size_t)(in.at - from)) == 0);
-		assert(table_mode_in(entry.value, entry.bytes, 0) <= TABLE_ABSENT);
+		assert(mode <= TABLE_ABSENT || mode == TABLE_DETACHING);
 	}
 }
 
