@@ -129,7 +129,7 @@ struct clusterd {
 	struct memory *memory; /* memory_io.h */
 	int has_changed;       /* set it to have `changed` called before the loop sleeps */
 	int is_ending;	       /* halt, and then exit */
-	int is_outdated;       /* the file has changed: execute anew */
+	int is_outdated;       /* the file or the watchdog has changed: execute anew */
 	int is_restarting; /* as soon as no part writes: begin no work that can be done without */
 	enum clusterd_state state;
 	struct clusterd_lease lease;

@@ -37,9 +37,9 @@ static struct dependant {
 
 /* ---- the watchdog ---- */
 
-static int watchdog_refused(void)
+static int watchdog_refused(const struct holdfast_watchdog_terms *terms)
 {
-	return err_set(&watchdog.why, RC_STATE, NULL, "%s", watchdog.terms.why);
+	return err_set(&watchdog.why, RC_STATE, NULL, "%s", terms->why);
 }
 
 /* Without a goodbye the deadline runs on, and would reset a node that has done no wrong. */
@@ -75,14 +75,16 @@ static void goodbye_repeat(struct clusterd *daemon, mono_t now)
  * It also tells the first incarnation. Only an heir knows the dependants, so nobody else may renew for them (S4). */
 static int watchdog_open(struct clusterd *daemon, uint32_t deadline_ms, mono_t due)
 {
+	struct holdfast_watchdog_terms terms;
 	struct holdfast_watchdog *client;
 	char name[NAME_BYTES];
 
 	snprintf(name, sizeof name, "clusterd-%u-%u.%x", daemon->self, deadline_ms,
 		 daemon->memory->first);
 	if (watch_open_since(name, deadline_ms, mono_add_ms(due, -(int64_t)deadline_ms).ns, &client,
-			     &watchdog.terms))
-		return watchdog_refused();
+			     &terms))
+		return watchdog_refused(&terms);
+	watchdog.terms = terms;
 	json_object_del(watchdog.owed, name);
 	goodbye_say(daemon, watchdog.client, watchdog.name);
 	watchdog.client = client;
@@ -119,12 +121,19 @@ static int watchdog_renew(struct clusterd *daemon, const struct view_action *lea
 				   -(int64_t)timing_lease_ms(daemon->conf->member_ms));
 	uint32_t deadline_ms = (uint32_t)mono_diff_ms(since, lease->stop_by);
 
+	/* S4: on such terms the lease runs out, so the deadline of its dependants must run out too. */
+	if (watchdog.client && terms_check(daemon->memory->published_ms))
+		return RC_STATE;
 	if (watchdog.client && daemon->memory->armed_ms == deadline_ms) {
 		if (holdfast_watchdog_renew(watchdog.client, since.ns, &watchdog.terms))
-			return watchdog_refused();
+			return watchdog_refused(&watchdog.terms);
 	} else if (watchdog_open(daemon, deadline_ms, lease->stop_by)) {
 		return RC_STATE;
 	}
+	/* Only an heir can publish a longer time. */
+	if (watchdog.terms.device_ms > daemon->memory->published_ms &&
+	    terms_check(daemon->conf->watchdog_ms) == 0)
+		daemon->is_outdated = 1;
 	return terms_check(daemon->memory->published_ms);
 }
 
@@ -139,30 +148,32 @@ static int watchdog_meet(struct clusterd *daemon)
 	if (memory->armed_ms)
 		return watchdog_open(daemon, memory->armed_ms, memory->lease.stop_by);
 	if (holdfast_watchdog_open(PROBE_NAME, PROBE_DEADLINE_MS, &probe, &watchdog.terms))
-		return watchdog_refused();
+		return watchdog_refused(&watchdog.terms);
 	goodbye_say(daemon, probe, PROBE_NAME);
 	return 0;
 }
 
-/* A new WATCHDOG_TIMEOUT reaches all members at once, and must not end them all. So an heir goes on with the watchdog
- * that it had, or without one. Peers count on what is published, not on the configuration. */
+/* A new configuration reaches all members at once, and a member that fell silent would be fenced. So an heir whose watchdog
+ * does not fit goes on, and publishes what it did before. That is safe, for lease_renew() holds each lease against it.
+ * It waits only to take over a deadline that runs. */
 int lease_prepare(struct clusterd *daemon, uint32_t *watchdog_ms, struct err *err)
 {
 	struct memory *memory = daemon->memory;
-	uint32_t most_ms = daemon->conf->watchdog_ms;
+	const uint32_t most_ms = daemon->conf->watchdog_ms;
 
-	if (most_ms && (watchdog_meet(daemon) || terms_check(most_ms))) {
-		const struct err why = watchdog.why;
-
-		most_ms = memory->published_ms;
-		if (!memory->member_since ||
-		    (most_ms && (watchdog_meet(daemon) || terms_check(most_ms)))) {
-			*err = why;
-			return err->rc;
-		}
-		clusterd_alarm(daemon, "watchdog", &why);
+	if (!most_ms) {
+		memory->published_ms = 0;
+	} else if (watchdog_meet(daemon) == 0 && terms_check(most_ms) == 0) {
+		memory->published_ms = watchdog.terms.device_ms;
+	} else if (!memory->member_since || (memory->armed_ms && !watchdog.client)) {
+		*err = watchdog.why;
+		return err->rc;
+	} else {
+		clusterd_alarm(daemon, "watchdog", &watchdog.why);
+		if (daemon->conf->policy == CLUSTER_FREEZE)
+			watchdog.why.rc = 0; /* no lease needs it */
 	}
-	*watchdog_ms = memory->published_ms = most_ms ? watchdog.terms.device_ms : 0;
+	*watchdog_ms = memory->published_ms;
 	return 0;
 }
 

@@ -11,7 +11,7 @@
 #include "cluster/lease_core.h"
 
 /* Before an incarnation begins: W as read back, or 0 where the cluster has no watchdogs. RC_STATE: the watchdog is
- * not what the configuration demands (S9), nor what this member had before its restart. */
+ * not what the configuration demands (S9) and this node is no member, or a deadline that runs cannot be taken over. */
 int lease_prepare(struct clusterd *daemon, uint32_t *watchdog_ms, struct err *err);
 
 /* A VIEW_LEASE. It counts only if the watchdog takes it, unless a halt has stopped all that could rest on it.

@@ -277,6 +277,34 @@ start_stuck() {
 	nobody_was_harmed
 }
 
+@test "under the policy freeze a member outlasts a new configuration without its watchdogd" {
+	cluster 2 --bmc --set 'MEMBER_TIMEOUT 6s' --set 'NO_QUORUM_POLICY freeze'
+	nodes stop b watchdogd
+	eventually applied a 's/^MEMBER_TIMEOUT.*/MEMBER_TIMEOUT 7s/'
+	logged b 'clusterd.*watchdogd'
+	await b '.config.in_force and .quorate and .watchdog.state == "idle"'
+	nobody_was_harmed
+	# S5: nobody counts on a watchdog that is not there.
+	eventually applied a '/^NO_QUORUM_POLICY/d'
+	await b '.config.in_force and .watchdog.state == "refused"'
+	nodes is a '.nodes[1].reset_ms == null'
+	# One that is slower than before, but within WATCHDOG_TIMEOUT, is taken.
+	eventually applied a 's/^WATCHDOG_TIMEOUT.*/WATCHDOG_TIMEOUT 9s/'
+	await b ".config.in_force and .config.hash == $(status_of a '.config.hash | tojson')"
+	echo watchdog=9 >>"$NODES/settings"
+	nodes start b watchdogd
+	await b '.quorate and .watchdog.state == "renewed" and .watchdog.timeout_ms == 9000'
+	await a '.nodes[1].reset_ms > 9000'
+}
+
+@test "S4: when the watchdog device dies, a dependant that does not stop has its machine reset" {
+	cluster 1 --lock none --set 'STOP_TIMEOUT 1s'
+	attach a
+	on a pkill -KILL --full --parent 1 devices.py
+	logged a 'none of its devices would reset'
+	logged a 'clusterd-1.*LATE'
+}
+
 @test "a clusterd that has forgotten the dependants does not renew their watchdog" {
 	cluster 1 --lock none --set 'STOP_TIMEOUT 1s'
 	attach a
