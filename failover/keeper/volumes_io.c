@@ -165,7 +165,7 @@ static int is_active(const struct choice *choice)
 struct group_facts {
 	char owner[ID_BYTES]; /* its system ID; empty: none */
 	char uuid[UUID_BYTES];
-	int activates_itself, is_guarded;
+	int activates_itself, is_guarded, lacks_disk;
 };
 
 /* S12: for a group without any guarded disk. LVM may filter those out, and show a namesake. With several groups nothing
@@ -226,6 +226,7 @@ static int group_read(const struct keeper *keeper, const struct resource *resour
 		snprintf(facts->owner, sizeof facts->owner, "%s", owner + strspn(owner, " "));
 		facts->activates_itself = strcmp(activates, "0") != 0;
 		facts->is_guarded &= storage_is_guarded(keeper, disk);
+		facts->lacks_disk |= disk[0] != '/'; /* "[unknown]" */
 		has_guarded |= storage_is_guarded(keeper, disk);
 		if (!refusal.rc && !storage_owner_check(keeper, disk, &refusal))
 			storage_copy_check(keeper, disk, &refusal);
@@ -307,7 +308,15 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	struct group_facts facts;
 	char id[ID_BYTES];
 
-	return own_id_read(resource, id, err) ? err->rc : group_read(keeper, resource, &facts, err);
+	if (own_id_read(resource, id, err) || group_read(keeper, resource, &facts, err))
+		return err->rc;
+	if (facts.lacks_disk && strcmp(id, facts.owner) != 0)
+		return err_set(err, RC_CONFIG,
+			       "see pvs --foreign; add the disk, or use vgreduce --removemissing",
+			       "volume group %s: this node misses one of its disks, so LVM would "
+			       "not hand it over",
+			       resource->name);
+	return 0;
 }
 
 static int group_own(const struct resource *resource, const struct group_facts *facts,

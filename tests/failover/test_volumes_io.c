@@ -4,6 +4,7 @@
  *
  * LINK: keeperclient failover/keeper/volumes_io.c
  */
+#include <errno.h>
 #include <glob.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -35,6 +36,8 @@ static int is_mounted, is_open, is_swap, lvm_status;
 
 ssize_t file_read(const char *path, char *text, size_t size)
 {
+	if (strstr(path, "/unreadable"))
+		return -EMFILE;
 	return snprintf(text, size, "%s\n",
 			strstr(path, "uuid") ? mapped_uuid : "holdfast--none-data");
 }
@@ -215,6 +218,28 @@ static void a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection
 	assert_int_equal(volumes_driver.needs_now(&nobody, &group), PROVEN_PROCESSES);
 }
 
+static void a_group_that_lacks_a_disk_is_valid_only_for_its_owner(void **state)
+{
+	struct err err;
+
+	(void)state;
+	report = "  b,0,[unknown],u1\n  b,0,/guarded,u1\n";
+	assert_int_equal(volumes_driver.validate(&nobody, &group, &err), RC_CONFIG);
+	report = "  a,0,[unknown],u1\n  a,0,/guarded,u1\n";
+	assert_int_equal(volumes_driver.validate(&nobody, &group, &err), 0);
+}
+
+static void a_mapping_that_cannot_be_read_proves_neither_start_nor_stop(void **state)
+{
+	struct err err;
+
+	(void)state;
+	mapped_uuid = "mpath-u1";
+	strcpy(mapped_path, "/unreadable");
+	assert_true(volumes_are_active("holdfast-none", NULL));
+	assert_int_equal(volumes_driver.check(&nobody, &group, &err), RC_STATE);
+}
+
 static void lvm_that_hangs_is_given_up(void **state)
 {
 	(void)state;
@@ -234,6 +259,8 @@ int main(void)
 		cmocka_unit_test(a_stop_ends_who_uses_a_volume),
 		cmocka_unit_test(
 			a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection),
+		cmocka_unit_test(a_group_that_lacks_a_disk_is_valid_only_for_its_owner),
+		cmocka_unit_test(a_mapping_that_cannot_be_read_proves_neither_start_nor_stop),
 		cmocka_unit_test(lvm_that_hangs_is_given_up),
 	};
 
