@@ -9,9 +9,12 @@
 
 #include <jansson.h>
 
-#include "base/err.h"
+#include "failover/keeper/resource.h"
 
 enum { SHOWN_BYTES = 32768 };
+
+/* The end of the pattern that stands for the services of a socket's connections. */
+#define CONNECTIONS "@[0-9]*.service"
 
 /* ---- unit_show_io.c ---- */
 
@@ -28,7 +31,14 @@ int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
 /* "Triggers=" comes apart from the rest, for a socket lists each of its connections there. */
 int unit_triggers_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
 
-/* Add the units that this one may have started as a trigger, those that systemd stops with it, and so on, as keys.
+/* What a socket, a timer or a path may have started, as a line "Triggers=". Connections come and go, so a pattern stands for
+ * their services. */
+int unit_triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
+
+/* A socket, a timer or a path. */
+int unit_is_trigger(const char *name);
+
+/* Add its parts as keys: its triggers, what it may have started as a trigger, what systemd stops with it, and so on.
  * A key that is there already is not followed. A key may be a pattern. RC_CONFIG: there are more than were added. */
 int unit_parts_add(const char *whole, json_t *parts, struct err *err);
 
@@ -44,6 +54,37 @@ const char *unit_names_next(struct names *names);
 #define FOR_EACH_NAME(name, names, shown, key)                                                     \
 	for (const char *name = unit_names_first(names, shown, key); name;                         \
 	     name = unit_names_next(names))
+
+/* ---- unit_parts_io.c ---- */
+
+/* The place of a unit in the package; NULL: it does not name it. */
+const struct resource *unit_named(const struct keeper *keeper, const char *name);
+
+/* Behind the last resource. */
+const struct resource *resources_end(const struct keeper *keeper);
+
+/* The next mount after the unit, or the end. */
+const struct resource *mount_after(const struct keeper *keeper, const struct resource *unit);
+
+/* Add its parts to `parts`. A unit that the package names has a stop of its own, which also ends its parts. */
+int parts_list(const struct keeper *keeper, const struct resource *unit, json_t *parts,
+	       struct err *err);
+
+/* S11: systemd forgets a timer as soon as that has stopped, and with it the job that still runs. So parts are noted until a
+ * stop has succeeded. `parts` gets all that are noted. It fails only if the note cannot be read (S1): a stop lists again. */
+int parts_note(const struct keeper *keeper, const struct resource *unit, json_t *parts,
+	       struct err *err);
+
+/* After a start. A unit may pull in parts of an earlier one, so the last one looks at all. */
+void parts_learn(const struct keeper *keeper, const struct resource *unit);
+
+/* After a stop that has succeeded. */
+void parts_forget(const struct keeper *keeper, const struct resource *unit);
+
+/* ---- unit_rules_io.c ---- */
+
+/* It only asks. RC_CONFIG: the unit is refused. */
+int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err);
 
 /* ---- unit_undo_io.c ---- */
 

@@ -7,15 +7,13 @@
  */
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
-#include "failover/package_names_wire.h"
 #include "host/clock.h"
 
-enum { EMPTY_MS = 3000, AGAIN_MS = 50, HALT_MS = 30000, NOTED_MAX = 256, LISTS_MAX = 8 };
+enum { EMPTY_MS = 3000, AGAIN_MS = 50, HALT_MS = 30000, LISTS_MAX = 8 };
 
 #define OUT_OF_TURN "--job-mode=ignore-dependencies"
 
@@ -32,9 +30,15 @@ static int is_down(const char *shown)
 	return strlen(shown) + 2 < SHOWN_BYTES;
 }
 
-static int is_enabled(const char *shown)
+/* Is any of them active, with processes, or waiting to start? */
+static int is_in_use(const char *shown)
 {
-	return strstr(shown, "\nUnitFileState=enabled") != NULL;
+	static const char key[] = "\nJob=";
+
+	for (const char *at = shown; (at = strstr(at, key)); at++)
+		if (at[strlen(key)] != '\n')
+			return 1;
+	return !is_down(shown) || strstr(shown, "\nControlGroup=/");
 }
 
 static int remains_after_exit(const char *shown)
@@ -55,228 +59,6 @@ static int has_failed_to_stop(const char *shown)
 	return 0;
 }
 
-/* The place of a unit in the package; NULL: it does not name it. */
-static const struct resource *named(const struct keeper *keeper, const char *name)
-{
-	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
-		const struct resource *it = &keeper->package->resources[i];
-		const size_t length = it->kind == RESOURCE_UNIT ? strlen(it->name) : 0;
-
-		if (length && strncmp(it->name, name, length) == 0 &&
-		    (!name[length] || strcmp(name + length, ".service") == 0))
-			return it;
-	}
-	return NULL;
-}
-
-static int starters_check(const char *shown, struct err *err)
-{
-	static const char *const keys[] = { "\nTriggeredBy=", "\nWantedBy=", "\nRequiredBy=",
-					    "\nBoundBy=", "\nUpheldBy=" };
-	char other[SHOWN_BYTES];
-	struct names names;
-
-	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
-		FOR_EACH_NAME (name, &names, shown, keys[k]) {
-			if (unit_show(name, other, err))
-				return err->rc;
-			if (is_enabled(other))
-				return err_set(
-					err, RC_CONFIG, "run systemctl disable --now on each node",
-					"%.100s is enabled, and would start it without the cluster",
-					name);
-		}
-	}
-	return 0;
-}
-
-static int is_mount(const struct resource *it)
-{
-	return package_agent_setting(it, "Filesystem", "device") != NULL;
-}
-
-static const struct resource *end_of(const struct keeper *keeper)
-{
-	return keeper->package->resources + keeper->package->resources_count;
-}
-
-/* The next one after the unit, or the end. */
-static const struct resource *mount_after(const struct keeper *keeper, const struct resource *unit)
-{
-	while (++unit < end_of(keeper) && !is_mount(unit))
-		;
-	return unit;
-}
-
-/* What it pulls in ahead of a mount would write below that mount. */
-static int order_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
-{
-	static const char *const keys[] = { "\nWants=", "\nRequires=", "\nBindsTo=", "\nUpholds=",
-					    "\nTriggers=" };
-	const struct resource *mount = mount_after(keeper, unit);
-	char shown[SHOWN_BYTES];
-	struct names names;
-
-	if (mount == end_of(keeper))
-		return 0;
-	if (unit_properties_show(unit->name, "--property=Wants,Requires,BindsTo,Upholds,Triggers",
-				 shown, err))
-		return err->rc;
-	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
-		FOR_EACH_NAME (name, &names, shown, keys[k])
-			if ((named(keeper, name) ?: unit) > mount)
-				return err_set(err, RC_CONFIG, "name the mount first",
-					       "it would start %.100s before %s is mounted", name,
-					       mount->name);
-	}
-	return 0;
-}
-
-/* Such a unit stays active whatever becomes of its parts. Debian's postgresql.service is one. */
-static int umbrella_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
-{
-	char shown[SHOWN_BYTES];
-	struct names names;
-
-	if (unit_properties_show(unit->name, "--property=ExecStart,ConsistsOf", shown, err))
-		return err->rc;
-	if (!strstr(shown, "/bin/true ; argv[]="))
-		return 0;
-	FOR_EACH_NAME (name, &names, shown, "\nConsistsOf=")
-		if (!named(keeper, name))
-			return err_set(err, RC_CONFIG, "name that unit instead",
-				       "it only stands for %.100s, which nobody would watch", name);
-	return 0;
-}
-
-/* S11: systemd neither ends the users of a mount, nor proves that its device is free. */
-static int mount_refuse(const char *name, struct err *err)
-{
-	const char *kind = strrchr(name, '.') ?: "";
-
-	if (strcmp(kind, ".mount") != 0 && strcmp(kind, ".automount") != 0)
-		return 0;
-	return err_set(err, RC_CONFIG, "mount it by fs_name, or --fs",
-		       "any user of the mount %.100s would fail its stop", name);
-}
-
-/* Add its parts to `parts`. A unit that the package names has a stop of its own, which also ends its parts. */
-static int parts_list(const struct keeper *keeper, const struct resource *unit, json_t *parts,
-		      struct err *err)
-{
-	json_t *found = json_object(), *value;
-	char id[UNIT_NAME_BYTES];
-	const char *name;
-	int rc;
-
-	for (const struct resource *it = keeper->package->resources; it < end_of(keeper); it++)
-		if (it->kind == RESOURCE_UNIT)
-			json_object_set_new(found, unit_id(it->name, id), json_false());
-	rc = unit_parts_add(unit->name, found, err);
-	json_object_foreach (found, name, value) {
-		if (json_is_true(value))
-			json_object_set(parts, name, value);
-	}
-	json_decref(found);
-	return rc;
-}
-
-static const char *parts_record(const struct keeper *keeper, const struct resource *unit)
-{
-	return keeper_numbered("parts", (unsigned)(unit - keeper->package->resources));
-}
-
-/* S11: systemd forgets a timer as soon as that has stopped, and with it the job that still runs. So parts are noted until a
- * stop has succeeded. `parts` gets all that are noted. It fails only if the note cannot be read (S1): a stop lists again. */
-static int parts_note(const struct keeper *keeper, const struct resource *unit, json_t *parts,
-		      struct err *err)
-{
-	const char *package = keeper->package->name;
-	json_t *noted = keeper_record(package, parts_record(keeper, unit));
-	struct err ignored;
-
-	parts_list(keeper, unit, parts, &ignored);
-	if (!noted && !keeper_lacks(package, parts_record(keeper, unit)))
-		return err_set(err, RC_STATE, "see df /run, and the limit of open files",
-			       "the note of its parts cannot be read");
-	json_object_update(parts, noted);
-	if (json_object_size(parts) > json_object_size(noted) &&
-	    (json_object_size(parts) > NOTED_MAX ||
-	     keeper_record_put(package, parts_record(keeper, unit), json_copy(parts))))
-		keeper_say("unit %s: its %zu parts cannot be noted, so a stop may miss what one of "
-			   "them has triggered; name each timer",
-			   unit->name, json_object_size(parts));
-	json_decref(noted);
-	return 0;
-}
-
-/* After a start. A unit may pull in parts of an earlier one, so the last one looks at all. */
-static void parts_learn(const struct keeper *keeper, const struct resource *unit)
-{
-	const struct resource *it = keeper->package->resources;
-	struct err ignored;
-
-	for (const struct resource *later = unit + 1; later < end_of(keeper); later++)
-		if (later->kind == RESOURCE_UNIT)
-			it = unit;
-	for (; it <= unit; it++) {
-		json_t *parts = json_object();
-
-		if (it->kind == RESOURCE_UNIT)
-			parts_note(keeper, it, parts, &ignored);
-		json_decref(parts);
-	}
-}
-
-static int parts_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
-{
-	json_t *parts = json_object(), *value;
-	int rc = mount_refuse(unit->name, err) ?: parts_list(keeper, unit, parts, err);
-	const char *name;
-
-	json_object_foreach (parts, name, value) {
-		rc = rc ?: mount_refuse(name, err);
-	}
-	json_decref(parts);
-	return rc;
-}
-
-static int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
-{
-	char shown[SHOWN_BYTES];
-	struct names names;
-	const char *id;
-
-	if (unit_show(unit->name, shown, err))
-		return err->rc;
-	if (!strstr(shown, "\nLoadState=loaded\n"))
-		return err_set(err, RC_CONFIG, "see systemctl status",
-			       "it is unknown, masked or faulty");
-	if (strstr(shown, "\nUnitFileState=enabled-runtime\n"))
-		return err_set(
-			err, RC_CONFIG,
-			"run systemctl disable --runtime, or tell its generator; keeper.md has the "
-			"way for PostgreSQL and Postfix",
-			"it is enabled in /run, so systemd would start it without the cluster");
-	if (is_enabled(shown))
-		return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
-			       "it is enabled, so systemd would start it without the cluster");
-	if (strstr(shown, "\nRefuseManualStop=yes\n"))
-		return err_set(err, RC_CONFIG, "override that with systemctl edit",
-			       "it has RefuseManualStop=yes, so it could not be stopped");
-	if (strstr(shown, "\nPAMName=") && !strstr(shown, "\nPAMName=\n"))
-		return err_set(
-			err, RC_CONFIG, "remove that, or run its program as a service",
-			"it has PAMName=, so its processes would leave it and outlast its stop");
-	/* systemd names it so wherever it tells of other units. */
-	id = unit_names_first(&names, shown, "\nId=");
-	if (id && named(keeper, id) != unit)
-		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
-	if (undo_is_needed(unit->name, err) < 0 || parts_check(keeper, unit, err))
-		return err->rc;
-	return starters_check(shown, err) ?: umbrella_check(keeper, unit, err) ?: order_check(keeper, unit, err);
-}
-
 /* Is it the trigger of a later unit that is down? Then that one's check tells, and its start starts both. */
 static int is_down_with_later(const struct keeper *keeper, const struct resource *unit)
 {
@@ -287,7 +69,7 @@ static int is_down_with_later(const struct keeper *keeper, const struct resource
 	if (unit_triggers_show(unit->name, other, &ignored))
 		return 0;
 	FOR_EACH_NAME (name, &names, other, "\nTriggers=") {
-		const struct resource *later = named(keeper, name);
+		const struct resource *later = unit_named(keeper, name);
 
 		if (later && later > unit && unit_show(name, other, &ignored) == 0 &&
 		    !strstr(other, "\nActiveState=active\n"))
@@ -329,8 +111,7 @@ static int triggers_start(const struct keeper *keeper, const struct resource *un
 	struct names names;
 
 	for (const struct resource *it = keeper->package->resources; it < unit; it++) {
-		if (it->kind != RESOURCE_UNIT || !strchr(it->name, '.') ||
-		    strstr(it->name, ".service"))
+		if (it->kind != RESOURCE_UNIT || !unit_is_trigger(it->name))
 			continue;
 		if (unit_show(it->name, shown, err))
 			return err->rc;
@@ -339,7 +120,7 @@ static int triggers_start(const struct keeper *keeper, const struct resource *un
 		if (unit_triggers_show(it->name, shown, err))
 			return err->rc;
 		FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
-			if (named(keeper, name) == unit &&
+			if (unit_named(keeper, name) == unit &&
 			    systemctl("start", "--no-ask-password", it->name, NULL, err))
 				return RC_STATE;
 	}
@@ -360,7 +141,7 @@ static int permits_give(const struct keeper *keeper, const struct resource *unit
 static int permits_withdraw(const struct keeper *keeper, const struct resource *from,
 			    struct err *err)
 {
-	for (; from < end_of(keeper); from++)
+	for (; from < resources_end(keeper); from++)
 		if (from->kind == RESOURCE_UNIT && permit_withdraw(from->name, err))
 			return err->rc;
 	return 0;
@@ -424,28 +205,48 @@ static int name_kill(const char *name, struct err *err)
 	return systemctl("kill", "--signal=KILL", name, NULL, err);
 }
 
-/* The next unit of the package, from this resource on, that is active, has processes or waits to start; NULL: none, or an
- * error. */
+/* The next unit of the package, from this resource on, that is in use; NULL: none, or an error. */
 static const struct resource *stray_find(const struct keeper *keeper, const struct resource *from,
 					 struct err *err)
 {
 	char shown[SHOWN_BYTES];
 
 	err->rc = 0;
-	for (; from < end_of(keeper); from++) {
+	for (; from < resources_end(keeper); from++) {
 		if (from->kind != RESOURCE_UNIT)
 			continue;
 		if (unit_show(from->name, shown, err))
 			return NULL;
 		err->rc = 0; /* of a try that was repeated */
-		if (!is_down(shown) || strstr(shown, "\nControlGroup=/") ||
-		    !strstr(shown, "\nJob=\n"))
+		if (is_in_use(shown))
 			return from;
 	}
 	return NULL;
 }
 
-/* S11: systemctl does not wait for its parts. A list that is too long gets shorter as they end. */
+/* RC_BUSY: a part of it is in use. */
+static int parts_probe(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	json_t *parts = json_object(), *value;
+	int rc = parts_note(keeper, unit, parts, err);
+	char shown[SHOWN_BYTES];
+	const char *name;
+
+	json_object_foreach (parts, name, value) {
+		rc = rc
+			     ?: unit_properties_show(name,
+						     "--property=ActiveState,ControlGroup,Job",
+						     shown, err);
+		if (!rc && is_in_use(shown))
+			rc = err_set(err, RC_BUSY, "see systemctl status",
+				     "its part %.100s is active", name);
+	}
+	json_decref(parts);
+	return rc;
+}
+
+/* S11: triggers go first, for they would start the others again. systemctl does not wait for parts.
+ * A list that is too long gets shorter as they end. */
 static int whole_end(const struct keeper *keeper, const struct resource *unit,
 		     int (*end)(const char *name, struct err *err), struct err *err)
 {
@@ -455,6 +256,10 @@ static int whole_end(const struct keeper *keeper, const struct resource *unit,
 	const char *name;
 
 	unread = parts_note(keeper, unit, parts, &why);
+	json_object_foreach (parts, name, value) {
+		if (unit_is_trigger(name))
+			end(name, err); /* it gets another try below */
+	}
 	rc = end(unit->name, err);
 	if (unread)
 		rc = (*err = why).rc;
@@ -543,7 +348,7 @@ static int name_stop(const char *name, struct err *err)
 /* S11: a socket, a timer or a path would start the unit again. And what such a unit has started must not outlast it. */
 static int alone_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	char shown[SHOWN_BYTES], path[PATH_MAX];
+	char shown[SHOWN_BYTES];
 	struct names names;
 
 	/* Its file may have changed since its start. An error here must not keep it running. */
@@ -552,14 +357,15 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 	if (unit_show(unit->name, shown, err))
 		return err->rc;
 	FOR_EACH_NAME (name, &names, shown, "\nTriggeredBy=")
-		if (name_stop(name, err))
+		if (unit_named(keeper, name) && name_stop(name, err))
 			return err->rc;
 	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=")
-		if (named(keeper, name) && name_stop(name, err))
+		if (unit_named(keeper, name) && name_stop(name, err))
 			return err->rc;
-	if (whole_end(keeper, unit, name_stop, err))
+	/* One part may have started another again. */
+	if (whole_end(keeper, unit, name_stop, err) || parts_probe(keeper, unit, err))
 		return err->rc = RC_STATE;
-	unlink(keeper_path(path, keeper->package->name, parts_record(keeper, unit)));
+	parts_forget(keeper, unit);
 	return 0;
 }
 
@@ -576,10 +382,27 @@ static int units_clear(const struct keeper *keeper, const struct resource *from,
 	return err->rc;
 }
 
+/* A start would adopt a part that runs, with the files that it has open below a mount point. */
+static int parts_clear(const struct keeper *keeper, const struct resource *from, struct err *err)
+{
+	for (; from < resources_end(keeper); from++) {
+		if (from->kind != RESOURCE_UNIT)
+			continue;
+		if (parts_probe(keeper, from, err) == 0) {
+			parts_forget(keeper, from);
+			continue;
+		}
+		keeper_say("unit %s: is stopped before its turn: %s", from->name, err->text);
+		if (alone_stop(keeper, from, err))
+			return err->rc;
+	}
+	return 0;
+}
+
 /* S11: of units that are down, from this resource on. */
 static int leftovers_tell(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
-	for (; from < end_of(keeper); from++)
+	for (; from < resources_end(keeper); from++)
 		if (from->kind == RESOURCE_UNIT && undo_is_owed(from->name))
 			return err_set(err, NOT_UNDONE,
 				       "see systemctl status, and clear up before you start the "
@@ -595,7 +418,7 @@ static int units_prepare(const struct keeper *keeper, const struct resource *fro
 {
 	struct err why;
 
-	for (const struct resource *it = from; it < end_of(keeper); it++) {
+	for (const struct resource *it = from; it < resources_end(keeper); it++) {
 		if (it->kind != RESOURCE_UNIT)
 			continue;
 		undo_forget(it->name);
@@ -603,7 +426,7 @@ static int units_prepare(const struct keeper *keeper, const struct resource *fro
 			return err_set(err, why.rc, why.next, "unit %.100s: %s", it->name,
 				       why.text);
 	}
-	return units_clear(keeper, from, err) ?: leftovers_tell(keeper, from, err);
+	return units_clear(keeper, from, err) ?: parts_clear(keeper, from, err) ?: leftovers_tell(keeper, from, err);
 }
 
 /* S11: it may have pulled in or triggered later ones. If the start has not reached them, they get no stop of their own. */

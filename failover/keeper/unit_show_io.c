@@ -11,9 +11,10 @@
 
 enum { ANSWER_MS = 3000, AGAIN_MS = 50, LONG_BYTES = 1024, NAMES_MAX = 1024, RESETS_MAX = 256 };
 
+/* S11: without --all a pattern misses the inactive units, and those may have processes. */
 int systemctl(const char *verb, const char *option, const char *name, char *out, struct err *err)
 {
-	const char *const argv[] = { "systemctl", verb, option, "--", name, NULL };
+	const char *const argv[] = { "systemctl", verb, option, "--all", "--", name, NULL };
 
 	return keeper_run(argv, out, SHOWN_BYTES - 1, err) ? RC_STATE : 0;
 }
@@ -73,28 +74,36 @@ const char *unit_names_first(struct names *names, const char *shown, const char 
 	return unit_names_next(names);
 }
 
-/* What a socket, a timer or a path may have started, as a line "Triggers=". Connections come and go, so a pattern stands for
- * their services. */
-static int triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
+int unit_is_trigger(const char *name)
+{
+	const char *kind = strrchr(name, '.') ?: "";
+
+	return strcmp(kind, ".socket") == 0 || strcmp(kind, ".timer") == 0 ||
+	       strcmp(kind, ".path") == 0;
+}
+
+int unit_triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 {
 	const char *kind = strrchr(name, '.');
 
 	shown[0] = '\0';
-	if (!kind || strcmp(kind, ".service") == 0)
+	if (!unit_is_trigger(name))
 		return 0;
 	if (unit_show(name, shown, err))
 		return err->rc;
 	if (!strstr(shown, "\nAccept=yes\n"))
 		return unit_triggers_show(name, shown, err);
-	snprintf(shown, SHOWN_BYTES, "\nTriggers=%.*s@[0-9]*.service\n",
+	snprintf(shown, SHOWN_BYTES, "\nTriggers=%.*s" CONNECTIONS "\n",
 		 (int)((strchr(name, '@') ?: kind) - name), name);
 	return 0;
 }
 
-#define PARTS "--property=ConsistsOf,BoundBy,RequiredBy,RequisiteOf,PropagatesStopTo"
+#define PARTS "--property=ConsistsOf,BoundBy,RequiredBy,RequisiteOf,PropagatesStopTo,TriggeredBy"
 
-static const char *const part_keys[] = { "\nConsistsOf=",  "\nBoundBy=",	  "\nRequiredBy=",
-					 "\nRequisiteOf=", "\nPropagatesStopTo=", NULL };
+static const char *const part_keys[] = {
+	"\nConsistsOf=",  "\nBoundBy=", "\nRequiredBy=", "\nRequisiteOf=", "\nPropagatesStopTo=",
+	"\nTriggeredBy=", NULL
+};
 
 static void failures_reset(const char *shown, const char *key)
 {
@@ -162,7 +171,7 @@ int unit_parts_add(const char *whole, json_t *parts, struct err *err)
 	char shown[SHOWN_BYTES];
 	int rc;
 
-	if (triggered_show(whole, shown, err) || lines_add(shown, "\nTriggers=", parts, err))
+	if (unit_triggered_show(whole, shown, err) || lines_add(shown, "\nTriggers=", parts, err))
 		return err->rc;
 	rc = parts_show(whole, shown, err);
 	for (const char *const *key = part_keys; *key && (!rc || rc == RC_CONFIG); key++)

@@ -11,6 +11,9 @@ MOUNT=('agent_name srv' 'agent_type ocf:heartbeat:Filesystem' 'agent_parameter '
 
 unit() { printf '%s\n' '[Install]' WantedBy=default.target '[Service]' "${@:2}" | inside install -Dm644 /dev/stdin "/run/systemd/user/$1.service"; }
 
+# unit_file NAME.KIND LINE...
+unit_file() { printf '%s\n' "${@:2}" | inside install -m644 /dev/stdin "/run/systemd/user/$1"; }
+
 setup_file() {
 	box_up
 	export GROUP PATH=/run/bin:$PATH
@@ -28,21 +31,21 @@ setup_file() {
 	unit enabled 'ExecStart=/bin/sleep 1006' '[Unit]' Wants=wanted.service
 	unit wanted 'ExecStart=/bin/sleep 1006'
 	unit called 'ExecStart=/bin/sleep 1005' '[Unit]' Requires=called.socket
-	printf '%s\n' '[Socket]' ListenStream=/run/called | inside install -m644 /dev/stdin /run/systemd/user/called.socket
+	unit_file called.socket '[Socket]' ListenStream=/run/called
 	unit each@ 'ExecStart=/bin/sleep 1008' StandardInput=socket KillSignal=SIGCONT
-	printf '%s\n' '[Socket]' ListenStream=/run/each Accept=yes | inside install -m644 /dev/stdin /run/systemd/user/each.socket
+	unit_file each.socket '[Socket]' ListenStream=/run/each Accept=yes
 	unit held 'ExecStart=/bin/sleep 1010' '[Unit]' StartLimitIntervalSec=0
-	printf '%s\n' '[Unit]' Upholds=held.service | inside install -m644 /dev/stdin /run/systemd/user/up.target
+	unit_file up.target '[Unit]' Upholds=held.service
 	unit stubborn 'ExecStart=/bin/sleep 1001' '[Unit]' RefuseManualStop=yes
 	inside ln -s plain.service /run/systemd/user/nickname.service
 	unit slow Type=oneshot 'ExecStart=/bin/sleep 1011'
 	unit back 'ExecStart=/bin/sleep 1012' '[Unit]' Wants=slow.service After=slow.service
 	unit front 'ExecStart=/bin/sleep 1013' '[Unit]' Wants=back.service
 	unit eager 'ExecStart=/bin/sleep 1007'
-	printf '%s\n' '[Path]' PathExists=/run | inside install -m644 /dev/stdin /run/systemd/user/eager.path
+	unit_file eager.path '[Path]' PathExists=/run
 	unit looping 'ExecStart=/bin/sleep 1004' Restart=always RestartSec=1h
 	unit timed 'ExecStart=/bin/sleep 1001'
-	printf '%s\n' '[Install]' WantedBy=timers.target '[Timer]' OnActiveSec=1d | inside install -m644 /dev/stdin /run/systemd/user/timed.timer
+	unit_file timed.timer '[Install]' WantedBy=timers.target '[Timer]' OnActiveSec=1d
 	unit leaky 'ExecStart=/bin/sh -c "sleep 1002 & exec sleep 1001"' KillMode=process
 	unit deaf 'ExecStart=/bin/sleep 1001' KillSignal=SIGCONT TimeoutStopSec=infinity Restart=always
 	unit botched Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true ExecStop=/bin/false
@@ -59,7 +62,7 @@ setup_file() {
 	printf '%s\n' '[Service]' ExecStop= ExecStop=/bin/true | inside install -Dm644 /dev/stdin /run/systemd/user/overruled.service.d/zzz.conf
 	unit jailed Type=oneshot RemainAfterExit=yes ExecStart=/bin/true ExecStop=/bin/true RootDirectory=/srv
 	unit sloppy 'ExecStart=/bin/sleep 1017' ExecStop=/bin/false
-	printf '%s\n' '[Mount]' What=tmpfs Where=/srv Type=tmpfs | inside install -m644 /dev/stdin /run/systemd/user/srv.mount
+	unit_file srv.mount '[Mount]' What=tmpfs Where=/srv Type=tmpfs
 	unit umbrella Type=oneshot RemainAfterExit=yes ExecStart=/bin/true '[Unit]' Wants=part.service
 	unit whole 'ExecStart=/bin/sleep 1001' '[Unit]' Wants=middle.service
 	unit middle 'ExecStart=/bin/sleep 1021' '[Unit]' Wants=part.service PartOf=whole.service
@@ -71,9 +74,16 @@ setup_file() {
 	unit work 'ExecStart=/bin/sleep 1023' KillSignal=SIGCONT TimeoutStopSec=3 '[Unit]' 'PartOf=odd\x2djob.service'
 	unit boss 'ExecStart=/bin/sleep 1025' "ExecStartPost=/run/bin/systemctl start chore.path"
 	unit chore 'ExecStart=/bin/sleep 1026'
-	printf '%s\n' '[Unit]' BindsTo=boss.service '[Path]' PathExists=/run | inside install -m644 /dev/stdin /run/systemd/user/chore.path
+	unit_file chore.path '[Unit]' BindsTo=boss.service '[Path]' PathExists=/run
 	unit dud@ Type=oneshot ExecStart=/bin/false '[Unit]' Requires=later.service
-	printf '%s\n' '[Unit]' PartOf=later.service '[Path]' PathExists=/run | inside install -m644 /dev/stdin '/run/systemd/user/odd\x2djob.path'
+	unit_file 'odd\x2djob.path' '[Unit]' PartOf=later.service '[Path]' PathExists=/run
+	unit_file app.target '[Unit]' Wants=relay.path PropagatesStopTo=told.service
+	unit told 'ExecStart=/bin/sleep 1030' KillSignal=SIGCONT TimeoutStopSec=2
+	unit writer 'ExecStart=/bin/sleep 1027' '[Unit]' PartOf=app.target '[Install]' WantedBy= WantedBy=app.target
+	unit relay 'ExecStart=/bin/sleep 1028' '[Unit]' PartOf=app.target StartLimitIntervalSec=0
+	unit_file relay.path '[Path]' PathExists=/run
+	unit fork@ 'ExecStart=/bin/sh -c "sleep 1029 &"' StandardInput=socket KillMode=process
+	unit_file fork.socket '[Socket]' ListenStream=/run/fork Accept=yes
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
 	unit chain 'ExecStart=/bin/sleep 1016' '[Unit]' Wants=puller.service After=puller.service
@@ -129,6 +139,48 @@ teardown_file() {
 	eventually pid_of '/bin/sleep 1023'
 	halt
 	is_gone '/bin/sleep 1023'
+}
+
+@test "S11: a part that runs already is stopped before anything starts, and no trigger brings one back" {
+	local stray
+	inside systemctl enable --now writer
+	stray=$(eventually pid_of '/bin/sleep 1027')
+	start 'systemd_unit app.target'
+	await 'running*'
+	[ "$(eventually pid_of '/bin/sleep 1027')" != "$stray" ]
+	eventually pid_of '/bin/sleep 1028'
+	inside systemctl start told
+	halt
+	is_gone '/bin/sleep 1030'
+	run -3 inside systemctl is-active relay.path relay writer
+}
+
+@test "S11: what a connection has left does not outlast the stop" {
+	start 'systemd_unit fork.socket'
+	await 'running*'
+	inside python3 -c 'import socket; socket.socket(socket.AF_UNIX).connect("/run/fork")'
+	eventually pid_of 'sleep 1029'
+	halt
+	is_gone 'sleep 1029'
+}
+
+@test "a part is refused if it would start by itself, or could not be stopped" {
+	unit door 'ExecStart=/bin/sleep 1001' '[Unit]' Requires=door.socket
+	unit_file door.socket '[Unit]' RefuseManualStop=yes '[Socket]' ListenStream=/run/door
+	unit_file stubborn.timer '[Timer]' OnActiveSec=1d
+	unit guest@ 'ExecStart=/bin/sleep 1001' PAMName=login
+	unit_file guest.socket '[Socket]' ListenStream=/run/guest Accept=yes
+	unit host 'ExecStart=/bin/sleep 1001'
+	unit lodger 'ExecStart=/bin/sleep 1001' '[Unit]' PartOf=host.service
+	inside systemctl enable lodger
+	run -1 validate 'systemd_unit door'
+	[[ $output == *'door.socket has RefuseManualStop'* ]]
+	run -1 validate 'systemd_unit stubborn.timer'
+	[[ $output == *'stubborn.service has RefuseManualStop'* ]]
+	run -1 validate 'systemd_unit guest.socket'
+	[[ $output == *'has PAMName'* ]]
+	run -1 validate 'systemd_unit host'
+	[[ $output == *'lodger.service is enabled'* ]]
 }
 
 @test "parts that have failed, as a client can leave them, do not fail a stop however many they are" {

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * unit_rules_io.c - refuses a unit that could start without the cluster, or outlast its stop (S11); see unit.h.
+ */
+#include <string.h>
+
+#include "failover/client/permit_io.h"
+#include "failover/keeper/keeper.h"
+#include "failover/keeper/unit.h"
+
+static int is_enabled(const char *shown)
+{
+	return strstr(shown, "\nUnitFileState=enabled") != NULL;
+}
+
+static int starters_check(const char *shown, struct err *err)
+{
+	static const char *const keys[] = { "\nTriggeredBy=", "\nWantedBy=", "\nRequiredBy=",
+					    "\nBoundBy=", "\nUpheldBy=" };
+	char other[SHOWN_BYTES];
+	struct names names;
+
+	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+		FOR_EACH_NAME (name, &names, shown, keys[k]) {
+			if (unit_show(name, other, err))
+				return err->rc;
+			if (is_enabled(other))
+				return err_set(
+					err, RC_CONFIG, "run systemctl disable --now on each node",
+					"%.100s is enabled, and would start it without the cluster",
+					name);
+		}
+	}
+	return 0;
+}
+
+/* What it pulls in ahead of a mount would write below that mount. */
+static int order_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	static const char *const keys[] = { "\nWants=", "\nRequires=", "\nBindsTo=", "\nUpholds=",
+					    "\nTriggers=" };
+	const struct resource *mount = mount_after(keeper, unit);
+	char shown[SHOWN_BYTES];
+	struct names names;
+
+	if (mount == resources_end(keeper))
+		return 0;
+	if (unit_properties_show(unit->name, "--property=Wants,Requires,BindsTo,Upholds,Triggers",
+				 shown, err))
+		return err->rc;
+	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
+		FOR_EACH_NAME (name, &names, shown, keys[k])
+			if ((unit_named(keeper, name) ?: unit) > mount)
+				return err_set(err, RC_CONFIG, "name the mount first",
+					       "it would start %.100s before %s is mounted", name,
+					       mount->name);
+	}
+	return 0;
+}
+
+/* Such a unit stays active whatever becomes of its parts. Debian's postgresql.service is one. */
+static int umbrella_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	struct names names;
+
+	if (unit_properties_show(unit->name, "--property=ExecStart,ConsistsOf", shown, err))
+		return err->rc;
+	if (!strstr(shown, "/bin/true ; argv[]="))
+		return 0;
+	FOR_EACH_NAME (name, &names, shown, "\nConsistsOf=")
+		if (!unit_named(keeper, name))
+			return err_set(err, RC_CONFIG, "name that unit instead",
+				       "it only stands for %.100s, which nobody would watch", name);
+	return 0;
+}
+
+/* S11: systemd neither ends the users of a mount, nor proves that its device is free. */
+static int mount_refuse(const char *name, struct err *err)
+{
+	const char *kind = strrchr(name, '.') ?: "";
+
+	if (strcmp(kind, ".mount") != 0 && strcmp(kind, ".automount") != 0)
+		return 0;
+	return err_set(err, RC_CONFIG, "mount it by fs_name, or --fs",
+		       "any user of the mount %.100s would fail its stop", name);
+}
+
+/* `who`: "it", or a name. `is_stopped_by_name`: systemd does not stop it along with another. */
+static int stop_check(const char *who, const char *shown, int is_stopped_by_name, struct err *err)
+{
+	if (is_stopped_by_name && strstr(shown, "\nRefuseManualStop=yes\n"))
+		return err_set(err, RC_CONFIG, "override that with systemctl edit",
+			       "%.100s has RefuseManualStop=yes, so it could not be stopped", who);
+	if (strstr(shown, "\nPAMName=") && !strstr(shown, "\nPAMName=\n"))
+		return err_set(
+			err, RC_CONFIG, "remove that, or run its program as a service",
+			"%.100s has PAMName=, so its processes would leave it and outlast its stop",
+			who);
+	return 0;
+}
+
+/* The trigger is asked, for its service knows it only while it is loaded. Any instance speaks for a pattern. */
+static int triggered_check(const char *trigger, struct err *err)
+{
+	char shown[SHOWN_BYTES], sample[UNIT_NAME_BYTES];
+	struct names names;
+
+	if (unit_triggered_show(trigger, shown, err))
+		return err->rc;
+	FOR_EACH_NAME (name, &names, shown, "\nTriggers=") {
+		const char *pattern = strstr(name, CONNECTIONS);
+
+		if (pattern)
+			snprintf(sample, sizeof sample, "%.*s@0.service", (int)(pattern - name),
+				 name);
+		if (unit_show(pattern ? sample : name, shown, err) ||
+		    stop_check(name, shown, 1, err))
+			return err->rc;
+	}
+	return 0;
+}
+
+/* A part may be enabled only in order that a unit of the package wants it. */
+static int part_check(const struct keeper *keeper, const char *part, const json_t *parts,
+		      struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	struct names names;
+
+	if (mount_refuse(part, err) || unit_show(part, shown, err))
+		return err->rc;
+	FOR_EACH_NAME (name, &names, shown, "\nWantedBy=")
+		if (is_enabled(shown) && !unit_named(keeper, name) && !json_object_get(parts, name))
+			return err_set(
+				err, RC_CONFIG,
+				"disable that on each node, and name it in the package",
+				"its part %.100s is enabled, and would run without the cluster",
+				part);
+	return stop_check(part, shown, unit_is_trigger(part), err) ?: triggered_check(part, err);
+}
+
+static int parts_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	json_t *parts = json_object(), *value;
+	int rc = triggered_check(unit->name, err) ?: parts_list(keeper, unit, parts, err);
+	const char *name;
+
+	json_object_foreach (parts, name, value) {
+		rc = rc ?: part_check(keeper, name, parts, err);
+	}
+	json_decref(parts);
+	return rc;
+}
+
+int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	struct names names;
+	const char *id;
+
+	if (unit_show(unit->name, shown, err))
+		return err->rc;
+	if (!strstr(shown, "\nLoadState=loaded\n"))
+		return err_set(err, RC_CONFIG, "see systemctl status",
+			       "it is unknown, masked or faulty");
+	if (strstr(shown, "\nUnitFileState=enabled-runtime\n"))
+		return err_set(
+			err, RC_CONFIG,
+			"run systemctl disable --runtime, or tell its generator; keeper.md has the "
+			"way for PostgreSQL and Postfix",
+			"it is enabled in /run, so systemd would start it without the cluster");
+	if (is_enabled(shown))
+		return err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
+			       "it is enabled, so systemd would start it without the cluster");
+	if (stop_check("it", shown, 1, err) || mount_refuse(unit->name, err))
+		return err->rc;
+	/* systemd names it so wherever it tells of other units. */
+	id = unit_names_first(&names, shown, "\nId=");
+	if (id && unit_named(keeper, id) != unit)
+		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
+	if (undo_is_needed(unit->name, err) < 0 || starters_check(shown, err) ||
+	    umbrella_check(keeper, unit, err) || parts_check(keeper, unit, err))
+		return err->rc;
+	return order_check(keeper, unit, err);
+}
