@@ -70,7 +70,7 @@ VARIANT_CFLAGS = -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 $(HARDENING) -ffile-prefi
 VARIANT_LDFLAGS :=
 NO_UNDEFINED := -Wl,-z,defs
 else
-CFLAGS ?= -O1 -g
+CFLAGS ?= -O1 -g1
 SANITIZERS := $(if $(filter fuzz,$(VARIANT)),fuzzer-no-link$(comma),)address,undefined
 VARIANT_CFLAGS = -fsanitize=$(SANITIZERS) -fno-sanitize-recover=all -fno-omit-frame-pointer
 VARIANT_LDFLAGS = -fsanitize=$(SANITIZERS)
