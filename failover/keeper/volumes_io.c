@@ -252,10 +252,11 @@ static int own_id_read(const struct resource *resource, char id[ID_BYTES], struc
 /* ---- the driver ---- */
 
 /* The keeper itself asks this, and LVM may hang on any disk. So a child asks, and is given up in time.
- * When the lease has ended there is no time for that. */
+ * That time is for all groups together, or packaged would take the keeper for hung. When the lease has ended there is no time for that. */
 static unsigned needs(const struct keeper *keeper, const struct resource *resource)
 {
-	static int has_hung;
+	static int has_hung, left_ms = NEEDS_MS;
+	const mono_t until = mono_add_ms(clock_now(), left_ms);
 	struct pollfd answer = { .events = POLLIN };
 	char is_guarded = 0;
 	int ends[2];
@@ -277,7 +278,8 @@ static unsigned needs(const struct keeper *keeper, const struct resource *resour
 	}
 	close(ends[1]);
 	answer.fd = ends[0];
-	has_hung = pid > 0 && poll(&answer, 1, NEEDS_MS) != 1;
+	has_hung = pid > 0 && poll(&answer, 1, left_ms) != 1;
+	left_ms = (int)mono_left_ms(clock_now(), until);
 	if (has_hung) {
 		kill(-pid, SIGKILL);
 		keeper_say("volume group %s: LVM does not answer; its disks count as not guarded",

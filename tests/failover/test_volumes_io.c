@@ -27,6 +27,7 @@ static const struct package package = {
 };
 static const struct keeper nobody = { .package = &package, .order.stop_by.ns = INT64_MAX };
 static const char *report;
+static unsigned lvm_seconds;
 static int changes;
 static int is_marked;
 /* The first of two mappings. They are active while they have a UUID, and a user keeps them so. */
@@ -77,8 +78,7 @@ void globfree(glob_t *found)
 int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 {
 	(void)err;
-	if (!report)
-		sleep(300);
+	sleep(lvm_seconds);
 	if (out)
 		snprintf(out, size, "%s", strcmp(argv[1], "vgs") ? "  system ID: a\n" : report);
 	else
@@ -243,10 +243,13 @@ static void a_mapping_that_cannot_be_read_proves_neither_start_nor_stop(void **s
 static void lvm_that_hangs_is_given_up(void **state)
 {
 	(void)state;
-	report = NULL;
+	report = "  b,0,/guarded,u1\n";
+	/* One limit holds for all groups. */
+	lvm_seconds = 6;
+	volumes_driver.needs(&nobody, &group);
 	assert_int_equal(volumes_driver.needs(&nobody, &group), PROVEN_PROCESSES);
 	/* It is not asked again. */
-	report = "  b,0,/guarded,u1\n";
+	lvm_seconds = 0;
 	assert_int_equal(volumes_driver.needs(&nobody, &group), PROVEN_PROCESSES);
 }
 
