@@ -268,8 +268,17 @@ static int node_flush(const char *path, struct err *err)
 		     : 0;
 }
 
+/* fsync tells once of a write that failed long ago. */
+static int node_refresh(const char *path, struct err *err)
+{
+	struct err old;
+
+	return node_flush(path, &old) ? node_flush(path, err) : 0;
+}
+
 /* Each partition has a cache of its own. */
-int device_flush(const char *path, struct err *err)
+static int caches_each(const char *path, int (*flush)(const char *path, struct err *err),
+		       struct err *err)
 {
 	char number[DEVICE_NUMBER_BYTES], pattern[64];
 	glob_t found = { 0 };
@@ -285,10 +294,20 @@ int device_flush(const char *path, struct err *err)
 		*strrchr(found.gl_pathv[i], '/') = '\0';
 		snprintf(name, sizeof name, "%s/dev", strrchr(found.gl_pathv[i], '/') + 1);
 		if (attribute_read(number, name, part, sizeof part) && device_node(part, node) == 0)
-			rc = node_flush(node, err);
+			rc = flush(node, err);
 	}
 	globfree(&found);
-	return rc ? rc : node_flush(path, err);
+	return rc ? rc : flush(path, err);
+}
+
+int device_flush(const char *path, struct err *err)
+{
+	return caches_each(path, node_flush, err);
+}
+
+int device_refresh(const char *path, struct err *err)
+{
+	return caches_each(path, node_refresh, err);
 }
 
 int device_answers(const char *path, struct err *err)

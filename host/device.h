@@ -63,6 +63,9 @@ int device_is_free(const char *path, struct err *err);
  * there. The kernel does that only when nobody has it open. 0; RC_PRIVILEGE; RC_UNREACHABLE. */
 int device_flush(const char *path, struct err *err);
 
+/* The same for a new holder. It is no error that the reservation has refused an earlier write of this node. */
+int device_refresh(const char *path, struct err *err);
+
 /* Read its first block, past the cache. 0; RC_UNREACHABLE. */
 int device_answers(const char *path, struct err *err);
 

@@ -50,7 +50,7 @@ int storage_refresh(const struct keeper *keeper, struct err *err)
 		/* What is mounted was refreshed before that. */
 		if (device && package_runs_with(keeper->package, keeper->conf->guards[g].lock) &&
 		    access(device, F_OK) == 0 && device_is_free(device, err) != RC_BUSY &&
-		    device_flush(device, err))
+		    device_refresh(device, err))
 			return err->rc;
 	}
 	return 0;

@@ -38,6 +38,16 @@ load disks
 	nothing_is_lost b
 }
 
+@test "a refused mount on the standby does not fail the next start there" {
+	cluster 2 --packages --shared db --set 'MEMBER_TIMEOUT 5s'
+	db_add
+	runs_on a
+	run ! on b mount /dev/shared/db /mnt
+	on a holdfast package move db b
+	runs_on b
+	nothing_is_lost b
+}
+
 @test "a package that halts while lockd is away gives up its lock" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	db_add
