@@ -28,9 +28,6 @@ int unit_properties_show(const char *name, const char *option, char shown[SHOWN_
 /* The same for its states, and for who would start it. */
 int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
 
-/* "Triggers=" comes apart from the rest, for a socket lists each of its connections there. */
-int unit_triggers_show(const char *name, char shown[SHOWN_BYTES], struct err *err);
-
 /* What a socket, a timer or a path may have started, as a line "Triggers=". Connections come and go, so a pattern stands for
  * their services. */
 int unit_triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *err);

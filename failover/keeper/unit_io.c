@@ -5,6 +5,7 @@
  * Their processes are in systemd's control groups, not in ours. S11: a unit has stopped only when it is inactive and
  * systemd has removed its group, which it does once that is empty. Its permit goes first, so nothing can start it again.
  */
+#include <fnmatch.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -15,6 +16,7 @@
 
 enum { EMPTY_MS = 3000, AGAIN_MS = 50, HALT_MS = 30000, LISTS_MAX = 8 };
 
+#define IN_USE "--property=ActiveState,ControlGroup,Job"
 #define OUT_OF_TURN "--job-mode=ignore-dependencies"
 
 /* Of all units that a pattern has matched. S1: what was cut off may be active. */
@@ -59,22 +61,18 @@ static int has_failed_to_stop(const char *shown)
 	return 0;
 }
 
-/* Is it the trigger of a later unit that is down? Then that one's check tells, and its start starts both. */
+/* The stop of a later unit may have stopped this trigger. Then that one's check tells, and its start starts both. */
 static int is_down_with_later(const struct keeper *keeper, const struct resource *unit)
 {
 	char other[SHOWN_BYTES];
-	struct names names;
 	struct err ignored;
 
-	if (unit_triggers_show(unit->name, other, &ignored))
+	if (!unit_is_trigger(unit->name))
 		return 0;
-	FOR_EACH_NAME (name, &names, other, "\nTriggers=") {
-		const struct resource *later = unit_named(keeper, name);
-
-		if (later && later > unit && unit_show(name, other, &ignored) == 0 &&
+	while (++unit < resources_end(keeper))
+		if (unit->kind == RESOURCE_UNIT && unit_show(unit->name, other, &ignored) == 0 &&
 		    !strstr(other, "\nActiveState=active\n"))
 			return 1;
-	}
 	return 0;
 }
 
@@ -104,26 +102,13 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 	return err_set(err, RC_STATE, "see systemctl status", "it is not active");
 }
 
-/* At a restart, the unit's stop has stopped them. systemd may have forgotten them since, so each is asked. */
+/* At a restart, the unit's stop may have stopped them. */
 static int triggers_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	char shown[SHOWN_BYTES];
-	struct names names;
-
-	for (const struct resource *it = keeper->package->resources; it < unit; it++) {
-		if (it->kind != RESOURCE_UNIT || !unit_is_trigger(it->name))
-			continue;
-		if (unit_show(it->name, shown, err))
-			return err->rc;
-		if (!is_down(shown))
-			continue;
-		if (unit_triggers_show(it->name, shown, err))
-			return err->rc;
-		FOR_EACH_NAME (name, &names, shown, "\nTriggers=")
-			if (unit_named(keeper, name) == unit &&
-			    systemctl("start", "--no-ask-password", it->name, NULL, err))
-				return RC_STATE;
-	}
+	for (const struct resource *it = keeper->package->resources; it < unit; it++)
+		if (it->kind == RESOURCE_UNIT && unit_is_trigger(it->name) &&
+		    systemctl("start", "--no-ask-password", it->name, NULL, err))
+			return RC_STATE;
 	return 0;
 }
 
@@ -168,6 +153,51 @@ static void journal_quote(const char *name)
 	keeper_run(argv, NULL, 0, &ignored);
 }
 
+/* RC_BUSY: a part of it is in use. */
+static int parts_probe(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	json_t *parts = json_object(), *value;
+	int rc = parts_note(keeper, unit, parts, err);
+	char shown[SHOWN_BYTES];
+	const char *name;
+
+	json_object_foreach (parts, name, value) {
+		rc = rc ?: unit_properties_show(name, IN_USE, shown, err);
+		if (!rc && is_in_use(shown))
+			rc = err_set(err, RC_BUSY, "see systemctl status",
+				     "its part %.100s is active", name);
+	}
+	json_decref(parts);
+	return rc;
+}
+
+/* RC_BUSY: it is in use, or a part of it. */
+static int whole_probe(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+
+	if (unit_show(unit->name, shown, err))
+		return err->rc;
+	if (is_in_use(shown))
+		return err_set(err, RC_BUSY, "see systemctl status", "is active");
+	return parts_probe(keeper, unit, err);
+}
+
+/* Parts have no permit, so one that belongs behind a mount can be pulled in ahead of it. It would write below that mount. */
+static int early_parts_check(const struct keeper *keeper, const struct resource *unit,
+			     struct err *err)
+{
+	const struct resource *mount = mount_after(keeper, unit);
+	struct err why;
+
+	for (const struct resource *it = mount; it < resources_end(keeper); it++)
+		if (it->kind == RESOURCE_UNIT && parts_probe(keeper, it, &why))
+			return err_set(err, RC_STATE, "name the mount first",
+				       "before %s is mounted: unit %.100s: %s", mount->name,
+				       it->name, why.text);
+	return 0;
+}
+
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	struct err ignored;
@@ -180,7 +210,7 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 		systemctl("start", OUT_OF_TURN, "holdfast-handover.service", NULL, &ignored);
 	rc = permits_give(keeper, unit, err) ?: triggers_start(keeper, unit, err)
 		     ?: systemctl("start", "--no-ask-password", unit->name, NULL, err)
-		     ?: unit_check(keeper, unit, err);
+		     ?: unit_check(keeper, unit, err) ?: early_parts_check(keeper, unit, err);
 	parts_learn(keeper, unit);
 	if (rc)
 		journal_quote(unit->name);
@@ -203,46 +233,6 @@ static int name_kill(const char *name, struct err *err)
 		return 0;
 	systemctl("stop", "--no-block", name, NULL, err);
 	return systemctl("kill", "--signal=KILL", name, NULL, err);
-}
-
-/* The next unit of the package, from this resource on, that is in use; NULL: none, or an error. */
-static const struct resource *stray_find(const struct keeper *keeper, const struct resource *from,
-					 struct err *err)
-{
-	char shown[SHOWN_BYTES];
-
-	err->rc = 0;
-	for (; from < resources_end(keeper); from++) {
-		if (from->kind != RESOURCE_UNIT)
-			continue;
-		if (unit_show(from->name, shown, err))
-			return NULL;
-		err->rc = 0; /* of a try that was repeated */
-		if (is_in_use(shown))
-			return from;
-	}
-	return NULL;
-}
-
-/* RC_BUSY: a part of it is in use. */
-static int parts_probe(const struct keeper *keeper, const struct resource *unit, struct err *err)
-{
-	json_t *parts = json_object(), *value;
-	int rc = parts_note(keeper, unit, parts, err);
-	char shown[SHOWN_BYTES];
-	const char *name;
-
-	json_object_foreach (parts, name, value) {
-		rc = rc
-			     ?: unit_properties_show(name,
-						     "--property=ActiveState,ControlGroup,Job",
-						     shown, err);
-		if (!rc && is_in_use(shown))
-			rc = err_set(err, RC_BUSY, "see systemctl status",
-				     "its part %.100s is active", name);
-	}
-	json_decref(parts);
-	return rc;
 }
 
 /* S11: triggers go first, for they would start the others again. systemctl does not wait for parts.
@@ -277,20 +267,30 @@ static int whole_end(const struct keeper *keeper, const struct resource *unit,
 	return rc;
 }
 
-static int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
+/* The ExecStop= of a later one may be under way. */
+static int later_kill(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
+
+	if (unit_properties_show(name, IN_USE ",RemainAfterExit", shown, err))
+		return err->rc;
+	if (is_in_use(shown) && !remains_after_exit(shown))
+		name_kill(name, err);
+	return 0;
+}
+
+static int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	int rc = 0;
 
 	permits_withdraw(keeper, unit, err);
 	/* That must not wait for any question. */
 	systemctl("kill", "--signal=KILL", unit->name, NULL, err);
 	whole_end(keeper, unit, name_kill, err);
-	/* The ExecStop= of a later one may be under way. */
-	while ((unit = stray_find(keeper, unit + 1, err)))
-		if (unit_properties_show(unit->name, "--property=RemainAfterExit", shown, err) ||
-		    !remains_after_exit(shown))
-			name_kill(unit->name, err);
-	return err->rc;
+	while (++unit < resources_end(keeper))
+		if (unit->kind == RESOURCE_UNIT && whole_probe(keeper, unit, err))
+			rc = whole_end(keeper, unit, later_kill, err) ?: rc;
+	return rc;
 }
 
 /* Restarts are for the package to count. One that has left something stays failed, for whoever looks next. */
@@ -345,54 +345,92 @@ static int name_stop(const char *name, struct err *err)
 	return err->rc;
 }
 
-/* S11: a socket, a timer or a path would start the unit again. And what such a unit has started must not outlast it. */
-static int alone_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
+/* Stop this trigger if it would start one of `units`. */
+static int trigger_stop(const char *trigger, json_t *units, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	struct names names;
+	const char *name;
+	json_t *value;
+
+	if (unit_triggered_show(trigger, shown, err))
+		return err->rc;
+	FOR_EACH_NAME (pattern, &names, shown, "\nTriggers=") {
+		json_object_foreach (units, name, value) {
+			if (fnmatch(pattern, name, FNM_NOESCAPE) == 0)
+				return name_stop(trigger, err);
+		}
+	}
+	return 0;
+}
+
+static int upholders_stop(const struct keeper *keeper, const char *held, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 	struct names names;
 
-	/* Its file may have changed since its start. An error here must not keep it running. */
-	if (undo_watch(unit->name, err))
-		keeper_say("unit %s: %s", unit->name, err->text);
-	if (unit_show(unit->name, shown, err))
+	if (unit_properties_show(held, "--property=UpheldBy", shown, err))
 		return err->rc;
-	FOR_EACH_NAME (name, &names, shown, "\nTriggeredBy=")
-		if (unit_named(keeper, name) && name_stop(name, err))
-			return err->rc;
 	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=")
 		if (unit_named(keeper, name) && name_stop(name, err))
 			return err->rc;
-	/* One part may have started another again. */
-	if (whole_end(keeper, unit, name_stop, err) || parts_probe(keeper, unit, err))
-		return err->rc = RC_STATE;
-	parts_forget(keeper, unit);
 	return 0;
 }
 
-/* Stop those that are active, from this resource on. */
+/* S11: stop the units of the package that would start this one, or a part of it, again. */
+static int starters_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	char id[UNIT_NAME_BYTES];
+	json_t *units = json_object(), *value;
+	const char *name;
+	int rc = 0;
+
+	parts_note(keeper, unit, units, err); /* whole_end() tells of a failure */
+	json_object_set_new(units, unit_id(unit->name, id), json_true());
+	for (const struct resource *it = keeper->package->resources; it < resources_end(keeper);
+	     it++)
+		if (it->kind == RESOURCE_UNIT && it != unit)
+			rc = rc ?: trigger_stop(it->name, units, err);
+	json_object_foreach (units, name, value) {
+		rc = rc ?: upholders_stop(keeper, name, err);
+	}
+	json_decref(units);
+	return rc;
+}
+
+/* S11: a part may come into being during the stop, as with a new connection. The second round knows it. */
+static int alone_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
+	/* Its file may have changed since its start. An error here must not keep it running. */
+	if (undo_watch(unit->name, err))
+		keeper_say("unit %s: %s", unit->name, err->text);
+	for (int round = 0; round < 2; round++) {
+		if (starters_stop(keeper, unit, err) || whole_end(keeper, unit, name_stop, err))
+			break;
+		if (parts_probe(keeper, unit, err) == 0) {
+			parts_forget(keeper, unit);
+			return 0;
+		}
+	}
+	return err->rc = RC_STATE;
+}
+
+/* Stop each unit, from this resource on, that is in use or has a part in use. A start would adopt that, with the files that it
+ * has open below a mount point. */
 static int units_clear(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
 	if (permits_withdraw(keeper, from, err))
 		return err->rc;
-	for (; (from = stray_find(keeper, from, err)); from++) {
-		keeper_say("unit %s: is active before its turn, and is stopped", from->name);
-		if (alone_stop(keeper, from, err))
-			return err->rc;
-	}
-	return err->rc;
-}
-
-/* A start would adopt a part that runs, with the files that it has open below a mount point. */
-static int parts_clear(const struct keeper *keeper, const struct resource *from, struct err *err)
-{
 	for (; from < resources_end(keeper); from++) {
 		if (from->kind != RESOURCE_UNIT)
 			continue;
-		if (parts_probe(keeper, from, err) == 0) {
+		if (whole_probe(keeper, from, err) == 0) {
 			parts_forget(keeper, from);
 			continue;
 		}
-		keeper_say("unit %s: is stopped before its turn: %s", from->name, err->text);
+		if (err->rc == RC_BUSY)
+			keeper_say("unit %s: %s before its turn, and is stopped", from->name,
+				   err->text);
 		if (alone_stop(keeper, from, err))
 			return err->rc;
 	}
@@ -426,7 +464,7 @@ static int units_prepare(const struct keeper *keeper, const struct resource *fro
 			return err_set(err, why.rc, why.next, "unit %.100s: %s", it->name,
 				       why.text);
 	}
-	return units_clear(keeper, from, err) ?: parts_clear(keeper, from, err) ?: leftovers_tell(keeper, from, err);
+	return units_clear(keeper, from, err) ?: leftovers_tell(keeper, from, err);
 }
 
 /* S11: it may have pulled in or triggered later ones. If the start has not reached them, they get no stop of their own. */

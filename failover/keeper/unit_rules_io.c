@@ -121,6 +121,13 @@ static int triggered_check(const char *trigger, struct err *err)
 	return 0;
 }
 
+static int target_refuse(const char *target, struct err *err)
+{
+	return err_set(err, RC_CONFIG,
+		       "see systemctl list-dependencies, and disable what that requires",
+		       "its stop would stop %.100s, which belongs to the machine", target);
+}
+
 /* A part may be enabled only in order that a unit of the package wants it. */
 static int part_check(const struct keeper *keeper, const char *part, const json_t *parts,
 		      struct err *err)
@@ -130,13 +137,21 @@ static int part_check(const struct keeper *keeper, const char *part, const json_
 
 	if (mount_refuse(part, err) || unit_show(part, shown, err))
 		return err->rc;
-	FOR_EACH_NAME (name, &names, shown, "\nWantedBy=")
-		if (is_enabled(shown) && !unit_named(keeper, name) && !json_object_get(parts, name))
+	FOR_EACH_NAME (name, &names, shown, "\nNames=")
+		if (strcmp(name, "default.target") == 0)
+			return target_refuse(part, err);
+	FOR_EACH_NAME (name, &names, shown, "\nWantedBy=") {
+		if (unit_named(keeper, name) || json_object_get(parts, name))
+			continue;
+		if (is_enabled(shown))
 			return err_set(
 				err, RC_CONFIG,
 				"disable that on each node, and name it in the package",
 				"its part %.100s is enabled, and would run without the cluster",
 				part);
+		if (strcmp(strrchr(part, '.') ?: "", ".target") == 0)
+			return target_refuse(part, err);
+	}
 	return stop_check(part, shown, unit_is_trigger(part), err) ?: triggered_check(part, err);
 }
 

@@ -38,15 +38,10 @@ int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 {
 	return unit_properties_show(
 		name,
-		"--property=Id,Job,RefuseManualStop,PAMName,"
+		"--property=Id,Names,Job,RefuseManualStop,PAMName,"
 		"LoadState,ActiveState,SubState,UnitFileState,ControlGroup,Accept,"
 		"TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy",
 		shown, err);
-}
-
-int unit_triggers_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
-{
-	return unit_properties_show(name, "--property=Triggers", shown, err);
 }
 
 /* systemctl quotes a name that has a backslash, and doubles that. */
@@ -92,7 +87,7 @@ int unit_triggered_show(const char *name, char shown[SHOWN_BYTES], struct err *e
 	if (unit_show(name, shown, err))
 		return err->rc;
 	if (!strstr(shown, "\nAccept=yes\n"))
-		return unit_triggers_show(name, shown, err);
+		return unit_properties_show(name, "--property=Triggers", shown, err);
 	snprintf(shown, SHOWN_BYTES, "\nTriggers=%.*s" CONNECTIONS "\n",
 		 (int)((strchr(name, '@') ?: kind) - name), name);
 	return 0;

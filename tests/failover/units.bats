@@ -181,6 +181,43 @@ teardown_file() {
 	[[ $output == *'has PAMName'* ]]
 	run -1 validate 'systemd_unit host'
 	[[ $output == *'lodger.service is enabled'* ]]
+	unit lodger 'ExecStart=/bin/sleep 1001' '[Unit]' PartOf=host.service '[Install]' WantedBy= RequiredBy=default.target
+	inside systemctl reenable lodger
+	run -1 validate 'systemd_unit host'
+	inside systemctl disable lodger
+	[[ $output == *'would stop default.target'* ]]
+	unit mounter 'ExecStart=/bin/sleep 1001' '[Unit]' PropagatesStopTo=srv.mount
+	run -1 validate 'systemd_unit mounter'
+	[[ $output == *'mount it by fs_name'* ]]
+}
+
+@test "an earlier unit that triggers or upholds a part does not block the stop" {
+	unit server 'ExecStart=/bin/sleep 1001'
+	unit_file talk.socket '[Socket]' ListenStream=/run/talk Accept=yes
+	unit talk@ ExecStart=/bin/cat StandardInput=socket '[Unit]' PartOf=server.service
+	unit aide 'ExecStart=/bin/sleep 1031' '[Unit]' PartOf=server.service StartLimitIntervalSec=0
+	unit_file aide.target '[Unit]' Upholds=aide.service
+	start 'systemd_unit talk.socket' 'systemd_unit aide.target' 'systemd_unit server'
+	await 'running*'
+	inside setsid -f timeout 90 sh -c 'while socat -u UNIX-CONNECT:/run/talk /dev/null; do :; done'
+	eventually pid_of /bin/cat
+	halt
+	is_gone /bin/cat
+	is_gone '/bin/sleep 1031'
+}
+
+@test "S11: the part of a later unit neither outlasts a failed start, nor runs ahead of its mount" {
+	unit web 'ExecStart=/bin/sleep 1001' '[Unit]' Requires=broken.service After=broken.service
+	unit broken ExecStartPre=/bin/false 'ExecStart=/bin/sleep 1001' '[Unit]' Wants=worker.service
+	unit worker 'ExecStart=/bin/sleep 1032' KillSignal=SIGCONT TimeoutStopSec=infinity '[Unit]' PartOf=broken.service
+	unit hasty 'ExecStart=/bin/sleep 1001' '[Unit]' Wants=worker.service
+	start 'systemd_unit web' 'unit_halt_timeout 3' 'systemd_unit broken'
+	await 'halted*ended*'
+	is_gone '/bin/sleep 1032'
+	start 'systemd_unit hasty' 'unit_halt_timeout 3' "${MOUNT[@]}" 'systemd_unit broken'
+	await 'halted*ended*'
+	logged 'before srv is mounted'
+	is_gone '/bin/sleep 1032'
 }
 
 @test "parts that have failed, as a client can leave them, do not fail a stop however many they are" {
