@@ -137,9 +137,35 @@ static void written(void *context, int rc)
 	free(it);
 }
 
+/* A writer on the coordinator is faster than any other, and could win for ever. So a node that has lost several times in a
+ * row has the next write for itself. That lasts only a moment, for it may not try again. */
+static int write_admit(const struct clusterd *daemon, const json_t *request, int is_current)
+{
+	enum { LOSSES_MAX = 4, RESERVED_MS = 300 };
+	static unsigned losses[VIEW_SLOTS], reserved_for;
+	static mono_t reserved_until;
+	const unsigned node = cluster_conf_node(
+		daemon->conf, member_text(json_object_get(request, "as"), "host"));
+
+	if (mono_reached(clock_now(), reserved_until))
+		reserved_for = 0;
+	if (is_current && (!reserved_for || reserved_for == node)) {
+		reserved_for = losses[node] = 0;
+		return 1;
+	}
+	if (reserved_for != node && ++losses[node] >= LOSSES_MAX && !reserved_for) {
+		losses[node] = 0;
+		reserved_for = node;
+		reserved_until = mono_add_ms(clock_now(), RESERVED_MS);
+	}
+	return 0;
+}
+
 static int put_check(const struct clusterd *daemon, const json_t *request, struct bytes_in in,
 		     struct err *err)
 {
+	const int is_current = (uint64_t)member_number(request, "version") ==
+			       version_until(&daemon->node.log.log, UINT64_MAX);
 	struct table_entry entry;
 	size_t count = 0;
 
@@ -150,8 +176,7 @@ static int put_check(const struct clusterd *daemon, const json_t *request, struc
 	if (!clusterd_coordinates(daemon))
 		return log_failed(RC_STATE, err);
 	if ((uint64_t)member_number(request, "epoch") != daemon->view->epoch ||
-	    (uint64_t)member_number(request, "version") !=
-		    version_until(&daemon->node.log.log, UINT64_MAX))
+	    !write_admit(daemon, request, is_current))
 		return err_set(err, RC_BUSY, "try again", "the table or the view has changed");
 	return 0;
 }

@@ -321,6 +321,25 @@ db_with_bad_stop() {
 	done
 }
 
+table_facts() { op b table-get | jq -c '.facts | {op: "table-put", epoch, version, entries: "001f0000"}'; }
+
+# b's right lasts only a moment, so one try may come too late.
+a_must_wait_for_b() {
+	local ask=$BATS_TEST_DIRNAME/../lockd/ask.py fresh stale
+	fresh=$(table_facts) && stale=$(jq -c '.version -= 1' <<<"$fresh") || return
+	env -C "$NODES/b/run" "$ask" clusterd.sock "$stale"{,,,}
+	[[ $(env -C "$NODES/a/run" "$ask" clusterd.sock "$fresh") == *"has changed"* && $(table_facts) == "$fresh" ]]
+}
+
+@test "a node that loses write after write gets the next one" {
+	package db
+	runs_on a db
+	nodes kill b packaged
+	run eventually a_must_wait_for_b
+	nodes start b packaged
+	[ "$status" = 0 ]
+}
+
 @test "live detach: all daemons stop, the service goes on, and nobody takes it over" {
 	package db
 	runs_on a db
