@@ -191,10 +191,42 @@ int check_look(struct admin *admin, struct check *check)
 	return 0;
 }
 
+static int relies_on_watchdogs(const struct cluster_conf *conf)
+{
+	return conf->watchdog_ms && conf->policy != CLUSTER_FREEZE;
+}
+
+/* S9. Until now nothing has kept a member from stopping its watchdogd, or slowing it down. An older clusterd cannot tell. */
+static int watchdogs_check(struct admin *admin, const struct check *check)
+{
+	const struct cluster_conf *next = &check->draft.conf;
+
+	if (!relies_on_watchdogs(next) || relies_on_watchdogs(&check->applied.conf))
+		return 0;
+	FOR_EACH_NODE (n, admin_listed(admin, "members")) {
+		const int rc = admin_ask(admin, n, "watchdog-check",
+					 json_pack("{s:i}", "timeout_ms", (int)next->watchdog_ms),
+					 NULL);
+		const struct err why = admin->err;
+
+		if (rc && rc != RC_UNSUPPORTED)
+			return ADMIN_FAIL(admin, rc,
+					  rc == RC_STATE
+						  ? "there: give its --timeout in "
+						    "/etc/default/watchdogd, and restart watchdogd"
+						  : why.next,
+					  "WATCHDOG_TIMEOUT: %s could not keep it: %s",
+					  admin->names[n], why.text);
+	}
+	return 0;
+}
+
 int check_submit(struct admin *admin, const struct check *check, int is_preview, json_t **answer)
 {
 	mono_t deadline = admin_deadline(admin);
 
+	if (watchdogs_check(admin, check))
+		return admin->err.rc;
 	for (;;) {
 		int rc = admin_ask(admin, 0, "apply",
 				   json_pack("{s:s, s:s, s:b}", "text", check->draft.text,

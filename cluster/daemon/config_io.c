@@ -405,6 +405,10 @@ static int apply_check(struct clusterd *daemon, const json_t *request, struct er
 	json_decref(hash);
 	if (!clusterd_coordinates(daemon))
 		return log_failed(RC_STATE, err);
+	/* No node would install it; see log_is_current(). */
+	if (daemon->node.views.is_refused)
+		return err_set(err, RC_BUSY, "try again when it has left",
+			       "the watchdog of the coordinator takes no lease");
 	if (is_stale)
 		return err_set(err, RC_STATE, "look at it with cmgetconf",
 			       "the configuration has changed meanwhile");

@@ -17,6 +17,7 @@
 enum {
 	NAME_BYTES = 32,
 	PROBE_DEADLINE_MS = 60000,
+	PROBE_EVERY_MS = 5000,
 	RESET_DEADLINE_MS = 2000, /* time for the last words */
 };
 
@@ -57,13 +58,11 @@ static void goodbye_say(struct clusterd *daemon, struct holdfast_watchdog *clien
 	clusterd_alarm(daemon, "watchdog", &err);
 }
 
-static void goodbye_repeat(struct clusterd *daemon, mono_t now)
+static void goodbye_repeat(void)
 {
 	const char *name = json_object_iter_key(json_object_iter(watchdog.owed));
 	struct holdfast_watchdog *client;
 
-	(void)daemon;
-	(void)now;
 	if (!name || holdfast_watchdog_open(name, PROBE_DEADLINE_MS, &client, NULL) ||
 	    holdfast_watchdog_close(client))
 		return;
@@ -100,19 +99,45 @@ static void watchdog_release(struct clusterd *daemon)
 	daemon->memory->armed_ms = 0;
 }
 
-static int terms_check(uint32_t most_ms)
+static int terms_judge(const struct holdfast_watchdog_terms *terms, uint32_t most_ms,
+		       struct err *err)
 {
-	if (watchdog.terms.proof == HOLDFAST_WATCHDOG_PROOF_NONE)
-		return err_set(&watchdog.why, RC_STATE, "see holdfast watchdog query",
+	if (terms->proof == HOLDFAST_WATCHDOG_PROOF_NONE)
+		return err_set(err, RC_STATE, "see holdfast watchdog query",
 			       "watchdogd: none of its devices would reset this machine");
-	if (watchdog.terms.device_ms > most_ms)
-		return err_set(&watchdog.why, RC_STATE,
+	if (terms->device_ms > most_ms)
+		return err_set(err, RC_STATE,
 			       "lower the --timeout of watchdogd, or raise WATCHDOG_TIMEOUT: see "
 			       "cmapplyconf(8)",
 			       "watchdogd: its device takes %u ms, and the cluster counts on %u",
-			       watchdog.terms.device_ms, most_ms);
-	watchdog.why.rc = 0;
+			       terms->device_ms, most_ms);
 	return 0;
+}
+
+static int terms_check(uint32_t most_ms)
+{
+	return watchdog.why.rc = terms_judge(&watchdog.terms, most_ms, &watchdog.why);
+}
+
+/* Learn the terms, and leave no deadline behind. */
+static int terms_probe(struct clusterd *daemon, struct holdfast_watchdog_terms *terms)
+{
+	struct holdfast_watchdog *probe;
+
+	if (holdfast_watchdog_open(PROBE_NAME, PROBE_DEADLINE_MS, &probe, terms))
+		return RC_STATE;
+	goodbye_say(daemon, probe, PROBE_NAME);
+	return 0;
+}
+
+/* Could a lease rest on it? */
+static int watchdog_try(struct clusterd *daemon, uint32_t most_ms, struct err *err)
+{
+	struct holdfast_watchdog_terms terms;
+
+	if (terms_probe(daemon, &terms))
+		return err_set(err, RC_STATE, NULL, "%s", terms.why);
+	return terms_judge(&terms, most_ms, err);
 }
 
 static int watchdog_renew(struct clusterd *daemon, const struct view_action *lease)
@@ -141,16 +166,12 @@ static int watchdog_renew(struct clusterd *daemon, const struct view_action *lea
 static int watchdog_meet(struct clusterd *daemon)
 {
 	const struct memory *memory = daemon->memory;
-	struct holdfast_watchdog *probe;
 
 	if (watchdog.client)
 		return 0;
 	if (memory->armed_ms)
 		return watchdog_open(daemon, memory->armed_ms, memory->lease.stop_by);
-	if (holdfast_watchdog_open(PROBE_NAME, PROBE_DEADLINE_MS, &probe, &watchdog.terms))
-		return watchdog_refused(&watchdog.terms);
-	goodbye_say(daemon, probe, PROBE_NAME);
-	return 0;
+	return terms_probe(daemon, &watchdog.terms) ? watchdog_refused(&watchdog.terms) : 0;
 }
 
 /* A new configuration reaches all members at once, and a member that fell silent would be fenced. So an heir whose watchdog
@@ -327,6 +348,30 @@ static int begin(struct clusterd *daemon, struct err *err)
 	return 0;
 }
 
+/* S4: a member that has gone on without the configured watchdog takes it as soon as it is there. */
+static void tick(struct clusterd *daemon, mono_t now)
+{
+	static mono_t probe_at;
+	struct err ignored;
+
+	goodbye_repeat();
+	if (!daemon->conf->watchdog_ms || daemon->memory->published_ms ||
+	    !daemon->memory->member_since || mono_before(now, probe_at))
+		return;
+	probe_at = mono_add_ms(now, PROBE_EVERY_MS);
+	daemon->is_outdated |= watchdog_try(daemon, daemon->conf->watchdog_ms, &ignored) == 0;
+}
+
+static void check_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	struct err err;
+
+	if (watchdog_try(daemon, (uint32_t)member_number(call->request, "timeout_ms"), &err))
+		rpc_call_fail(call, &err);
+	else
+		rpc_call_ok(call, NULL);
+}
+
 static const char *watchdog_state(const struct clusterd *daemon)
 {
 	if (!daemon->conf->watchdog_ms)
@@ -358,9 +403,10 @@ static void status(struct clusterd *daemon, json_t *answer)
 static const struct clusterd_op ops[] = {
 	{ "attach", attach_run, ROLE_ROOT, 0 },
 	{ "detach", detach_run, ROLE_ROOT, 0 },
+	{ "watchdog-check", check_run, ROLE_ROOT, 0 },
 	{ 0 },
 };
 
 const struct clusterd_part lease_part = {
-	.ops = ops, .begin = begin, .tick = goodbye_repeat, .status = status
+	.ops = ops, .begin = begin, .tick = tick, .status = status
 };

@@ -338,6 +338,16 @@ static enum clusterd_state state_of(const struct clusterd *daemon, int wants_hal
 	return daemon->memory->member_since ? CLUSTERD_MEMBER : CLUSTERD_JOINING;
 }
 
+/* Its watchdog takes no lease, and all dependants have stopped for that. As a member it would keep the others from taking
+ * over. So it leaves in order, and joins again when its watchdog fits. */
+static int is_unfit(const struct clusterd *daemon, mono_t now)
+{
+	const struct lease_verdict verdict = lease_core_judge(&daemon->memory->lease, now);
+
+	return node.is_running && daemon->node.views.is_quorate && daemon->node.views.is_refused &&
+	       !daemon->is_outdated && verdict.stop == LEASE_NO_QUORUM && !verdict.needs_watchdog;
+}
+
 void node_settle(struct clusterd *daemon)
 {
 	struct memory *memory = daemon->memory;
@@ -355,7 +365,7 @@ void node_settle(struct clusterd *daemon)
 	if (!node.is_running && (!wants_halt || memory->first) &&
 	    memory->lease.end != LEASE_EVICTED)
 		incarnation_try(daemon, now);
-	if (memory->first && (wants_halt || daemon->memory->is_ejected))
+	if (memory->first && (wants_halt || daemon->memory->is_ejected || is_unfit(daemon, now)))
 		lease_core_end(&memory->lease, LEASE_HALT);
 	verdict = lease_look(daemon);
 	if (verdict.is_over)

@@ -26,6 +26,12 @@ apply() {
 
 applied() { apply "$@" | jq -e .ok; }
 
+# Its fake device cannot reset the machine after that either.
+watchdog_dies() {
+	on "$1" pkill -KILL --full --parent 1 devices.py
+	logged "$1" 'none of its devices would reset'
+}
+
 nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/log"; }
 
 @test "clusterd restarts, crashes and halts with a dependant, and nobody is lost" {
@@ -270,10 +276,15 @@ start_stuck() {
 }
 
 @test "a new WATCHDOG_TIMEOUT that the watchdogs do not meet ends no member" {
+	local reset_ms
 	cluster 2 --watchdog 5 --set 'MEMBER_TIMEOUT 6s'
+	reset_ms=$(status_of a '.nodes[1].reset_ms')
 	eventually applied a 's/^WATCHDOG_TIMEOUT.*/WATCHDOG_TIMEOUT 2s/'
 	logged b 'takes 5000 ms, and the cluster counts on 2000'
 	await b '.config.in_force and .quorate and .watchdog.state == "renewed"'
+	# S5: the others still count on the time that was read back.
+	beats_pass b 3
+	await a ".nodes[1].reset_ms == $reset_ms"
 	nobody_was_harmed
 }
 
@@ -284,24 +295,43 @@ start_stuck() {
 	logged b 'clusterd.*watchdogd'
 	await b '.config.in_force and .quorate and .watchdog.state == "idle"'
 	nobody_was_harmed
-	# S5: nobody counts on a watchdog that is not there.
-	eventually applied a '/^NO_QUORUM_POLICY/d'
-	await b '.config.in_force and .watchdog.state == "refused"'
-	nodes is a '.nodes[1].reset_ms == null'
-	# One that is slower than before, but within WATCHDOG_TIMEOUT, is taken.
-	eventually applied a 's/^WATCHDOG_TIMEOUT.*/WATCHDOG_TIMEOUT 9s/'
-	await b ".config.in_force and .config.hash == $(status_of a '.config.hash | tojson')"
-	echo watchdog=9 >>"$NODES/settings"
+	# S9: nobody begins to count on a watchdog that is not there.
+	sed '/^NO_QUORUM_POLICY/d' "$NODES/a/state/cluster.conf" | install -m600 /dev/stdin new.conf
+	run -1 on a cmapplyconf -f -C "$PWD/new.conf"
+	[[ $output == *'b could not keep it'* ]]
 	nodes start b watchdogd
-	await b '.quorate and .watchdog.state == "renewed" and .watchdog.timeout_ms == 9000'
-	await a '.nodes[1].reset_ms > 9000'
+	on a cmapplyconf -f -C "$PWD/new.conf"
+	await b '.watchdog.state == "renewed"'
+	nobody_was_harmed
+}
+
+@test "S4: a watchdogd that comes after its WATCHDOG_TIMEOUT is taken" {
+	cluster 1 --lock none --bmc
+	eventually applied a 's/^WATCHDOG_TIMEOUT.*/WATCHDOG_TIMEOUT none/'
+	await a '.config.in_force and .quorate and .nodes[0].reset_ms == null'
+	nodes stop a watchdogd
+	eventually applied a 's/^WATCHDOG_TIMEOUT.*/WATCHDOG_TIMEOUT 2s/'
+	await a '.watchdog.state == "refused"'
+	nodes start a watchdogd
+	await a '.watchdog.state == "renewed" and .nodes[0].reset_ms > 0'
+}
+
+@test "a coordinator whose watchdog device dies leaves in order, and its package moves" {
+	cluster 2 --packages --bmc --set 'MEMBER_TIMEOUT 4s'
+	on a holdfast package add one --node a --node b -- sleep 1000
+	watchdog_dies a
+	eventually applied b 's/^MEMBER_TIMEOUT.*/MEMBER_TIMEOUT 7s/'
+	logged b 'package one runs'
+	eventually grep -q 'MEMBER_TIMEOUT 7s' "$NODES/b/state/cluster.conf"
+	members b
+	await a '.why | test("none of its devices")'
+	run ! grep -E 'lost: |LATE' "$NODES/log"
 }
 
 @test "S4: when the watchdog device dies, a dependant that does not stop has its machine reset" {
 	cluster 1 --lock none --set 'STOP_TIMEOUT 1s'
 	attach a
-	on a pkill -KILL --full --parent 1 devices.py
-	logged a 'none of its devices would reset'
+	watchdog_dies a
 	logged a 'clusterd-1.*LATE'
 }
 
