@@ -407,7 +407,8 @@ static int apply_check(struct clusterd *daemon, const json_t *request, struct er
 		return log_failed(RC_STATE, err);
 	/* No node would install it; see log_is_current(). */
 	if (daemon->node.views.is_refused)
-		return err_set(err, RC_BUSY, "try again when it has left",
+		return err_set(err, RC_BUSY,
+			       "see holdfast status; mend that watchdog, or halt its node",
 			       "the watchdog of the coordinator takes no lease");
 	if (is_stale)
 		return err_set(err, RC_STATE, "look at it with cmgetconf",

@@ -338,6 +338,19 @@ static enum clusterd_state state_of(const struct clusterd *daemon, int wants_hal
 	return daemon->memory->member_since ? CLUSTERD_MEMBER : CLUSTERD_JOINING;
 }
 
+/* The last votes do not leave a view. Nor can a node take over that has no lease itself. */
+static int another_vote_stays(const struct clusterd *daemon)
+{
+	FOR_EACH_NODE (n, daemon->view->replicas & ~node_bit(daemon->self)) {
+		const struct report *report = &daemon->node.views.reports[n];
+
+		if (daemon->view->settings.votes[n] && report->is_quorate &&
+		    report->state < NODE_LEAVING && !report->store.is_slow)
+			return 1;
+	}
+	return 0;
+}
+
 /* Its watchdog takes no lease, and all dependants have stopped for that. As a member it would keep the others from taking
  * over. So it leaves in order, and joins again when its watchdog fits. */
 static int is_unfit(const struct clusterd *daemon, mono_t now)
@@ -345,7 +358,8 @@ static int is_unfit(const struct clusterd *daemon, mono_t now)
 	const struct lease_verdict verdict = lease_core_judge(&daemon->memory->lease, now);
 
 	return node.is_running && daemon->node.views.is_quorate && daemon->node.views.is_refused &&
-	       !daemon->is_outdated && verdict.stop == LEASE_NO_QUORUM && !verdict.needs_watchdog;
+	       !daemon->is_outdated && verdict.stop == LEASE_NO_QUORUM && !verdict.needs_watchdog &&
+	       another_vote_stays(daemon);
 }
 
 void node_settle(struct clusterd *daemon)
