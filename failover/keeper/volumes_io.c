@@ -252,7 +252,8 @@ static int own_id_read(const struct resource *resource, char id[ID_BYTES], struc
 /* ---- the driver ---- */
 
 /* The keeper itself asks this, and LVM may hang on any disk. So a child asks, and is given up in time.
- * That time is for all groups together, or packaged would take the keeper for hung. When the lease has ended there is no time for that. */
+ * That time is for all groups together, or packaged would take the keeper for hung.
+ * When the lease has ended there is no time for that. */
 static unsigned needs(const struct keeper *keeper, const struct resource *resource)
 {
 	static int has_hung, left_ms = NEEDS_MS;
@@ -314,7 +315,7 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 		return err->rc;
 	if (facts.lacks_disk && strcmp(id, facts.owner) != 0)
 		return err_set(err, RC_CONFIG,
-			       "see pvs --foreign; add the disk, or use vgreduce --removemissing",
+			       "see pvs --foreign on each node, and let this one see that disk",
 			       "volume group %s: this node misses one of its disks, so LVM would "
 			       "not hand it over",
 			       resource->name);
