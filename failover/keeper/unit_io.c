@@ -102,13 +102,19 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 	return err_set(err, RC_STATE, "see systemctl status", "it is not active");
 }
 
-/* At a restart, the unit's stop may have stopped them. */
+/* At a restart, the unit's stop may have stopped them. The start of an active one would run what it requires again. */
 static int triggers_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	for (const struct resource *it = keeper->package->resources; it < unit; it++)
-		if (it->kind == RESOURCE_UNIT && unit_is_trigger(it->name) &&
-		    systemctl("start", "--no-ask-password", it->name, NULL, err))
+	char shown[SHOWN_BYTES];
+
+	for (const struct resource *it = keeper->package->resources; it < unit; it++) {
+		if (it->kind != RESOURCE_UNIT || !unit_is_trigger(it->name))
+			continue;
+		if (unit_show(it->name, shown, err) ||
+		    (is_down(shown) &&
+		     systemctl("start", "--no-ask-password", it->name, NULL, err)))
 			return RC_STATE;
+	}
 	return 0;
 }
 
@@ -153,11 +159,11 @@ static void journal_quote(const char *name)
 	keeper_run(argv, NULL, 0, &ignored);
 }
 
-/* RC_BUSY: a part of it is in use. */
+/* RC_BUSY: a part of it is in use. S1: parts_note() does not tell if the list has failed. */
 static int parts_probe(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	json_t *parts = json_object(), *value;
-	int rc = parts_note(keeper, unit, parts, err);
+	int rc = parts_note(keeper, unit, parts, err) ?: parts_list(keeper, unit, parts, err);
 	char shown[SHOWN_BYTES];
 	const char *name;
 
@@ -235,8 +241,7 @@ static int name_kill(const char *name, struct err *err)
 	return systemctl("kill", "--signal=KILL", name, NULL, err);
 }
 
-/* S11: triggers go first, for they would start the others again. systemctl does not wait for parts.
- * A list that is too long gets shorter as they end. */
+/* S11: systemctl does not wait for its parts. A list that is too long gets shorter as they end. */
 static int whole_end(const struct keeper *keeper, const struct resource *unit,
 		     int (*end)(const char *name, struct err *err), struct err *err)
 {
@@ -246,10 +251,6 @@ static int whole_end(const struct keeper *keeper, const struct resource *unit,
 	const char *name;
 
 	unread = parts_note(keeper, unit, parts, &why);
-	json_object_foreach (parts, name, value) {
-		if (unit_is_trigger(name))
-			end(name, err); /* it gets another try below */
-	}
 	rc = end(unit->name, err);
 	if (unread)
 		rc = (*err = why).rc;
@@ -385,7 +386,11 @@ static int starters_stop(const struct keeper *keeper, const struct resource *uni
 	const char *name;
 	int rc = 0;
 
-	parts_note(keeper, unit, units, err); /* whole_end() tells of a failure */
+	parts_note(keeper, unit, units, err); /* whole_end() tells of these failures */
+	json_object_foreach (units, name, value) {
+		if (unit_is_trigger(name))
+			name_stop(name, err);
+	}
 	json_object_set_new(units, unit_id(unit->name, id), json_true());
 	for (const struct resource *it = keeper->package->resources; it < resources_end(keeper);
 	     it++)

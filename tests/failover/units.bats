@@ -491,3 +491,13 @@ teardown_file() {
 	await 'halted none none ended*'
 	inside test -e /run/tidied
 }
+
+@test "a later unit does not repeat what an earlier trigger requires" {
+	unit once Type=oneshot 'ExecStart=/bin/sh -c "echo ran >>/run/once"' '[Unit]' DefaultDependencies=no
+	unit_file ready.socket '[Unit]' Requires=once.service After=once.service '[Socket]' ListenStream=/run/ready
+	unit ready 'ExecStart=/bin/sleep 1001'
+	start 'systemd_unit ready.socket' 'systemd_unit plain'
+	await 'running*'
+	halt
+	[ "$(inside cat /run/once)" = ran ]
+}
