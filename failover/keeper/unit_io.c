@@ -289,8 +289,9 @@ static int unit_kill(const struct keeper *keeper, const struct resource *unit, s
 	systemctl("kill", "--signal=KILL", unit->name, NULL, err);
 	whole_end(keeper, unit, name_kill, err);
 	while (++unit < resources_end(keeper))
-		if (unit->kind == RESOURCE_UNIT && whole_probe(keeper, unit, err))
-			rc = whole_end(keeper, unit, later_kill, err) ?: rc;
+		if (unit->kind == RESOURCE_UNIT && whole_probe(keeper, unit, err) &&
+		    whole_end(keeper, unit, later_kill, err))
+			rc = err->rc;
 	return rc;
 }
 
