@@ -52,21 +52,35 @@ static int touch(const char *path, struct err *err)
 	return 0;
 }
 
+static const char *permit_path(const char *unit, char path[PATH_MAX])
+{
+	char id[UNIT_NAME_BYTES];
+
+	snprintf(path, PATH_MAX, PERMITS "%s", unit_id(unit, id));
+	return path;
+}
+
 int permit_give(const char *unit, struct err *err)
 {
-	char path[PATH_MAX], id[UNIT_NAME_BYTES];
+	char path[PATH_MAX];
 
-	snprintf(path, sizeof path, PERMITS "%s", unit_id(unit, id));
-	return touch(path, err);
+	return touch(permit_path(unit, path), err);
 }
 
 int permit_withdraw(const char *unit, struct err *err)
 {
-	char path[PATH_MAX], id[UNIT_NAME_BYTES];
+	char path[PATH_MAX];
 
-	snprintf(path, sizeof path, PERMITS "%s", unit_id(unit, id));
-	return unlink(path) && errno != ENOENT && errno != ENAMETOOLONG ? path_failed(path, err)
-									: 0;
+	if (unlink(permit_path(unit, path)) && errno != ENOENT && errno != ENAMETOOLONG)
+		return path_failed(path, err);
+	return 0;
+}
+
+int permit_is_given(const char *unit)
+{
+	char path[PATH_MAX];
+
+	return access(permit_path(unit, path), F_OK) == 0;
 }
 
 static void drop_in_write(const char *id, const char *package, struct err *err)

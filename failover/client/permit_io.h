@@ -26,6 +26,9 @@ const char *unit_id(const char *unit, char id[UNIT_NAME_BYTES]);
 int permit_give(const char *unit, struct err *err);
 int permit_withdraw(const char *unit, struct err *err);
 
+/* 1 or 0. */
+int permit_is_given(const char *unit);
+
 /* Write the drop-in of each unit whose id is a key of `packages`; the value names its package. With `is_complete`, remove all
  * other such drop-ins. Without systemd it does nothing. 0 or RC_INTERNAL; it does all that it can. */
 int permits_demand(json_t *packages, int is_complete, struct err *err);

@@ -60,9 +60,6 @@ const struct resource *unit_named(const struct keeper *keeper, const char *name)
 /* Behind the last resource. */
 const struct resource *resources_end(const struct keeper *keeper);
 
-/* The next mount after the unit, or the end. */
-const struct resource *mount_after(const struct keeper *keeper, const struct resource *unit);
-
 /* Add its parts to `parts`. A unit that the package names has a stop of its own, which also ends its parts. */
 int parts_list(const struct keeper *keeper, const struct resource *unit, json_t *parts,
 	       struct err *err);

@@ -43,6 +43,11 @@ static int is_in_use(const char *shown)
 	return !is_down(shown) || strstr(shown, "\nControlGroup=/");
 }
 
+static int is_active(const char *shown)
+{
+	return strstr(shown, "\nActiveState=active\n") != NULL;
+}
+
 static int remains_after_exit(const char *shown)
 {
 	return strstr(shown, "\nRemainAfterExit=yes\n") != NULL;
@@ -61,19 +66,21 @@ static int has_failed_to_stop(const char *shown)
 	return 0;
 }
 
-/* The stop of a later unit may have stopped this trigger. Then that one's check tells, and its start starts both. */
+/* The stop of a later unit may have stopped this trigger. Then that one's check tells, and its start starts both.
+ * Its stop begins with its permit. Its start may have ended meanwhile, so the trigger is asked once more. */
 static int is_down_with_later(const struct keeper *keeper, const struct resource *unit)
 {
-	char other[SHOWN_BYTES];
+	char shown[SHOWN_BYTES];
 	struct err ignored;
 
 	if (!unit_is_trigger(unit->name))
 		return 0;
-	while (++unit < resources_end(keeper))
-		if (unit->kind == RESOURCE_UNIT && unit_show(unit->name, other, &ignored) == 0 &&
-		    !strstr(other, "\nActiveState=active\n"))
+	for (const struct resource *it = unit + 1; it < resources_end(keeper); it++)
+		if (it->kind == RESOURCE_UNIT &&
+		    (!permit_is_given(it->name) ||
+		     (unit_show(it->name, shown, &ignored) == 0 && !is_active(shown))))
 			return 1;
-	return 0;
+	return unit_show(unit->name, shown, &ignored) == 0 && !is_down(shown);
 }
 
 /* systemd has this link while a service is active. To ask costs a hundred times more. */
@@ -103,7 +110,8 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 }
 
 /* At a restart, the unit's stop may have stopped them. The start of an active one would run what it requires again. */
-static int triggers_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
+static int named_triggers_start(const struct keeper *keeper, const struct resource *unit,
+				struct err *err)
 {
 	char shown[SHOWN_BYTES];
 
@@ -118,13 +126,43 @@ static int triggers_start(const struct keeper *keeper, const struct resource *un
 	return 0;
 }
 
-/* It may pull in later ones, as far as the next mount. What follows a mount must wait until that is there. */
-static int permits_give(const struct keeper *keeper, const struct resource *unit, struct err *err)
+/* Is it down, though an active unit wants it? */
+static int is_missed(const char *trigger)
 {
-	const struct resource *last = mount_after(keeper, unit);
+	char shown[SHOWN_BYTES];
+	struct names names;
+	struct err ignored;
 
-	for (const struct resource *it = unit; it < last; it++)
-		if (it->kind == RESOURCE_UNIT && permit_give(it->name, err))
+	if (unit_show(trigger, shown, &ignored) || !is_down(shown))
+		return 0;
+	FOR_EACH_NAME (name, &names, shown, "\nWantedBy=")
+		if (unit_show(name, shown, &ignored) == 0 && is_active(shown))
+			return 1;
+	return 0;
+}
+
+/* The unit's stop has stopped them, and systemd does not pull them in again. As with Wants=, a failure fails nothing else. */
+static void wanted_triggers_start(const struct keeper *keeper, const struct resource *unit)
+{
+	json_t *parts = json_object(), *value;
+	const char *name;
+	struct err why;
+
+	if (parts_list(keeper, unit, parts, &why))
+		keeper_say("unit %s: its triggers may stay off: %s", unit->name, why.text);
+	json_object_foreach (parts, name, value) {
+		if (unit_is_trigger(name) && is_missed(name) &&
+		    systemctl("start", "--no-ask-password", name, NULL, &why))
+			keeper_say("unit %s: %s stays off: %s", unit->name, name, why.text);
+	}
+	json_decref(parts);
+}
+
+/* A unit may pull in later ones. All mounts are there before the first. */
+static int permits_give(const struct keeper *keeper, const struct resource *from, struct err *err)
+{
+	for (; from < resources_end(keeper); from++)
+		if (from->kind == RESOURCE_UNIT && permit_give(from->name, err))
 			return err->rc;
 	return 0;
 }
@@ -189,21 +227,6 @@ static int whole_probe(const struct keeper *keeper, const struct resource *unit,
 	return parts_probe(keeper, unit, err);
 }
 
-/* Parts have no permit, so one that belongs behind a mount can be pulled in ahead of it. It would write below that mount. */
-static int early_parts_check(const struct keeper *keeper, const struct resource *unit,
-			     struct err *err)
-{
-	const struct resource *mount = mount_after(keeper, unit);
-	struct err why;
-
-	for (const struct resource *it = mount; it < resources_end(keeper); it++)
-		if (it->kind == RESOURCE_UNIT && parts_probe(keeper, it, &why))
-			return err_set(err, RC_STATE, "name the mount first",
-				       "before %s is mounted: unit %.100s: %s", mount->name,
-				       it->name, why.text);
-	return 0;
-}
-
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	struct err ignored;
@@ -214,9 +237,12 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 	/* By its order it would wait for all units that are starting, and a shutdown would pass it by. */
 	if (!unit_is_seen_active("holdfast-handover"))
 		systemctl("start", OUT_OF_TURN, "holdfast-handover.service", NULL, &ignored);
-	rc = permits_give(keeper, unit, err) ?: triggers_start(keeper, unit, err)
-		     ?: systemctl("start", "--no-ask-password", unit->name, NULL, err)
-		     ?: unit_check(keeper, unit, err) ?: early_parts_check(keeper, unit, err);
+	rc = permits_give(keeper, unit, err) ?: named_triggers_start(keeper, unit, err);
+	if (!rc) {
+		wanted_triggers_start(keeper, unit);
+		rc = systemctl("start", "--no-ask-password", unit->name, NULL, err)
+			     ?: unit_check(keeper, unit, err);
+	}
 	parts_learn(keeper, unit);
 	if (rc)
 		journal_quote(unit->name);
@@ -234,8 +260,7 @@ static int name_kill(const char *name, struct err *err)
 
 	systemctl("kill", "--signal=KILL", name, NULL, err);
 	if (unit_properties_show(name, "--property=RemainAfterExit,ActiveState", shown, err) == 0 &&
-	    !strchr(name, '*') && remains_after_exit(shown) &&
-	    strstr(shown, "\nActiveState=active\n"))
+	    !strchr(name, '*') && remains_after_exit(shown) && is_active(shown))
 		return 0;
 	systemctl("stop", "--no-block", name, NULL, err);
 	return systemctl("kill", "--signal=KILL", name, NULL, err);
@@ -366,20 +391,23 @@ static int trigger_stop(const char *trigger, json_t *units, struct err *err)
 	return 0;
 }
 
-static int upholders_stop(const struct keeper *keeper, const char *held, struct err *err)
+/* Validation refuses one that is not the package's. If it has come since, its stop is still milder than the loss of the node. */
+static int upholders_stop(const char *held, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 	struct names names;
 
 	if (unit_properties_show(held, "--property=UpheldBy", shown, err))
 		return err->rc;
-	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=")
-		if (unit_named(keeper, name) && name_stop(name, err))
+	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=") {
+		keeper_say("unit %s: upholds %s, and stops before that", name, held);
+		if (name_stop(name, err))
 			return err->rc;
+	}
 	return 0;
 }
 
-/* S11: stop the units of the package that would start this one, or a part of it, again. */
+/* S11: stop the units that would start this one, or a part of it, again. */
 static int starters_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	char id[UNIT_NAME_BYTES];
@@ -398,7 +426,7 @@ static int starters_stop(const struct keeper *keeper, const struct resource *uni
 		if (it->kind == RESOURCE_UNIT && it != unit)
 			rc = rc ?: trigger_stop(it->name, units, err);
 	json_object_foreach (units, name, value) {
-		rc = rc ?: upholders_stop(keeper, name, err);
+		rc = rc ?: upholders_stop(name, err);
 	}
 	json_decref(units);
 	return rc;

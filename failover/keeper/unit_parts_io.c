@@ -8,7 +8,6 @@
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
-#include "failover/package_names_wire.h"
 
 enum { NOTED_MAX = 256 };
 
@@ -25,21 +24,9 @@ const struct resource *unit_named(const struct keeper *keeper, const char *name)
 	return NULL;
 }
 
-static int is_mount(const struct resource *it)
-{
-	return package_agent_setting(it, "Filesystem", "device") != NULL;
-}
-
 const struct resource *resources_end(const struct keeper *keeper)
 {
 	return keeper->package->resources + keeper->package->resources_count;
-}
-
-const struct resource *mount_after(const struct keeper *keeper, const struct resource *unit)
-{
-	while (++unit < resources_end(keeper) && !is_mount(unit))
-		;
-	return unit;
 }
 
 int parts_list(const struct keeper *keeper, const struct resource *unit, json_t *parts,

@@ -7,6 +7,7 @@
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
+#include "failover/package_names_wire.h"
 
 static int is_enabled(const char *shown)
 {
@@ -34,26 +35,49 @@ static int starters_check(const char *shown, struct err *err)
 	return 0;
 }
 
-/* What it pulls in ahead of a mount would write below that mount. */
+/* Nobody can tell all that a unit will start. Ahead of a mount, that would write below the mount point. */
 static int order_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
-	static const char *const keys[] = { "\nWants=", "\nRequires=", "\nBindsTo=", "\nUpholds=",
-					    "\nTriggers=" };
-	const struct resource *mount = mount_after(keeper, unit);
+	while (++unit < resources_end(keeper))
+		if (package_agent_setting(unit, "Filesystem", "device"))
+			return err_set(err, RC_CONFIG,
+				       "name the mount first; a unit that the mount needs belongs "
+				       "into a package that this one depends on",
+				       "it comes before the mount %s, and what it starts could "
+				       "write below that",
+				       unit->name);
+	return 0;
+}
+
+static int upholder_refuse(const char *upholder, const char *held, const struct resource *whole,
+			   struct err *err)
+{
+	return err_set(err, RC_CONFIG, "name it after that unit, or use Wants= and Restart=",
+		       "%.80s upholds %.80s, so it must stop before %.80s", upholder, held,
+		       whole->name);
+}
+
+/* `held` is the unit, or one of its `parts`. An upholder stops before it, and must start again with it or after it. */
+static int upholders_check(const struct keeper *keeper, const struct resource *unit,
+			   const char *held, const json_t *parts, struct err *err)
+{
 	char shown[SHOWN_BYTES];
 	struct names names;
 
-	if (mount == resources_end(keeper))
-		return 0;
-	if (unit_properties_show(unit->name, "--property=Wants,Requires,BindsTo,Upholds,Triggers",
-				 shown, err))
+	if (unit_properties_show(held, "--property=UpheldBy,Upholds", shown, err))
 		return err->rc;
-	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
-		FOR_EACH_NAME (name, &names, shown, keys[k])
-			if ((unit_named(keeper, name) ?: unit) > mount)
-				return err_set(err, RC_CONFIG, "name the mount first",
-					       "it would start %.100s before %s is mounted", name,
-					       mount->name);
+	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=") {
+		const struct resource *upholder = unit_named(keeper, name);
+
+		if (upholder ? upholder < unit : !json_object_get(parts, name))
+			return upholder_refuse(name, held, unit, err);
+	}
+	/* systemd tells only of upholders that it has loaded. So they are asked too. */
+	FOR_EACH_NAME (name, &names, shown, "\nUpholds=") {
+		const struct resource *other = unit_named(keeper, name);
+
+		if (other && other > unit)
+			return upholder_refuse(held, name, other, err);
 	}
 	return 0;
 }
@@ -162,8 +186,9 @@ static int parts_check(const struct keeper *keeper, const struct resource *unit,
 	const char *name;
 
 	json_object_foreach (parts, name, value) {
-		rc = rc ?: part_check(keeper, name, parts, err);
+		rc = rc ?: part_check(keeper, name, parts, err) ?: upholders_check(keeper, unit, name, parts, err);
 	}
+	rc = rc ?: upholders_check(keeper, unit, unit->name, parts, err);
 	json_decref(parts);
 	return rc;
 }

@@ -86,7 +86,6 @@ setup_file() {
 	unit_file fork.socket '[Socket]' ListenStream=/run/fork Accept=yes
 	unit gated 'ExecStart=/bin/sleep 1014'
 	unit puller 'ExecStart=/bin/sleep 1015' '[Unit]' Wants=gated.service After=gated.service
-	unit chain 'ExecStart=/bin/sleep 1016' '[Unit]' Wants=puller.service After=puller.service
 	# As packaged writes it; see changes.bats.
 	printf '%s\n' '[Unit]' 'AssertPathExists=|/run/holdfast/units/%n' "AssertPathExists=|!$HOLDFAST_STATE_DIR/cluster.conf" |
 		inside install -Dm644 /dev/stdin /run/systemd/user/gated.service.d/zz-holdfast.conf
@@ -191,14 +190,16 @@ teardown_file() {
 	[[ $output == *'mount it by fs_name'* ]]
 }
 
-@test "an earlier unit that triggers or upholds a part does not block the stop" {
+@test "a unit that triggers or upholds a part does not block the stop" {
 	unit server 'ExecStart=/bin/sleep 1001'
 	unit_file talk.socket '[Socket]' ListenStream=/run/talk Accept=yes
 	unit talk@ ExecStart=/bin/cat StandardInput=socket '[Unit]' PartOf=server.service
 	unit aide 'ExecStart=/bin/sleep 1031' '[Unit]' PartOf=server.service StartLimitIntervalSec=0
 	unit_file aide.target '[Unit]' Upholds=aide.service
-	start 'systemd_unit talk.socket' 'systemd_unit aide.target' 'systemd_unit server'
+	start 'systemd_unit talk.socket' 'systemd_unit server'
 	await 'running*'
+	inside systemctl start aide.target
+	eventually pid_of '/bin/sleep 1031'
 	inside setsid -f timeout 90 sh -c 'while socat -u UNIX-CONNECT:/run/talk /dev/null; do :; done'
 	eventually pid_of /bin/cat
 	halt
@@ -216,7 +217,7 @@ teardown_file() {
 	is_gone '/bin/sleep 1032'
 	start 'systemd_unit hasty' 'unit_halt_timeout 3' "${MOUNT[@]}" 'systemd_unit broken'
 	await 'halted*ended*'
-	logged 'before srv is mounted'
+	logged 'comes before the mount srv'
 	is_gone '/bin/sleep 1032'
 }
 
@@ -275,7 +276,7 @@ teardown_file() {
 	run -1 validate 'systemd_unit nickname'
 	[[ $output == *'alias of plain.service'* ]]
 	run -1 validate 'systemd_unit front' "${MOUNT[@]}" 'systemd_unit back'
-	[[ $output == *'would start back.service before srv'* ]]
+	[[ $output == *'comes before the mount srv'* ]]
 	run -1 validate 'systemd_unit srv.mount'
 	[[ $output == *'mount it by fs_name'* ]]
 	run -1 validate 'systemd_unit nosuch'
@@ -347,7 +348,7 @@ teardown_file() {
 	inside systemctl start held
 	stray=$(eventually pid_of '/bin/sleep 1010')
 	script pre
-	start "external_pre_script $T/pre" 'systemd_unit up.target' 'systemd_unit held'
+	start "external_pre_script $T/pre" 'systemd_unit held' 'systemd_unit up.target'
 	await 'running*'
 	logged 'held: is active before its turn'
 	[ "$(eventually pid_of '/bin/sleep 1010')" != "$stray" ]
@@ -395,9 +396,10 @@ teardown_file() {
 	await 'running*'
 	halt
 	run -1 inside systemctl start gated
-	start 'systemd_unit chain' 'service_name s' 'service_cmd "/bin/sleep 1009"' 'service_ready_cmd /bin/false' \
-		'service_start_timeout 900' "${MOUNT[@]}" 'systemd_unit gated'
+	start 'service_name s' 'service_cmd "/bin/sleep 1009"' 'service_ready_cmd /bin/false' \
+		'service_start_timeout 900' 'systemd_unit gated'
 	eventually pid_of '/bin/sleep 1009'
+	inside systemctl start puller
 	is_gone '/bin/sleep 1014'
 	halt
 	inside systemctl stop puller
@@ -500,4 +502,50 @@ teardown_file() {
 	await 'running*'
 	halt
 	[ "$(inside cat /run/once)" = ran ]
+}
+
+@test "a timer whose job is a part comes back with the unit, if an active unit wants it" {
+	unit shop 'ExecStart=/bin/sleep 1033'
+	unit backup Type=oneshot ExecStart=/bin/true '[Unit]' Requisite=shop.service
+	unit_file backup.timer '[Timer]' OnActiveSec=1d
+	unit_file jobs.target '[Unit]' Wants=backup.timer
+	inside systemctl start jobs.target
+	start 'systemd_unit shop' 'unit_restart 1' 'unit_monitor_interval 0.2'
+	await 'running*'
+	inside systemctl is-active backup.timer
+	inside kill -KILL "$(eventually pid_of '/bin/sleep 1033')"
+	await 'running none none alive up/1 '
+	inside systemctl is-active backup.timer
+	halt
+	run -3 inside systemctl is-active backup.timer
+}
+
+@test "an upholder is refused unless it starts again after a restart" {
+	run -1 validate 'systemd_unit up.target' 'systemd_unit held'
+	[[ $output == *'up.target upholds held.service'* ]]
+	unit chief 'ExecStart=/bin/sleep 1034'
+	unit deputy 'ExecStart=/bin/sleep 1035' '[Unit]' PartOf=chief.service StartLimitIntervalSec=0
+	unit_file sub.target '[Unit]' Upholds=deputy.service PartOf=top.target
+	unit_file top.target '[Unit]' Wants=sub.target
+	start 'systemd_unit top.target' 'systemd_unit chief'
+	await 'halted start* none ended*sub.target upholds deputy.service*'
+	is_gone '/bin/sleep 1035'
+	start 'systemd_unit chief' 'unit_restart 1' 'unit_monitor_interval 0.2' 'systemd_unit sub.target'
+	await 'running*'
+	inside kill -KILL "$(eventually pid_of '/bin/sleep 1034')"
+	await 'running none none alive up/1 up/0 '
+	eventually pid_of '/bin/sleep 1035'
+	halt
+}
+
+@test "when all must end at once, the stop of a timer does not cut off the ExecStop of a unit that requires it" {
+	unit sweep Type=oneshot RemainAfterExit=yes ExecStart=/bin/echo 'ExecStop=/bin/sleep 1' 'ExecStop=/bin/touch /run/swept' \
+		'[Unit]' Requires=round.timer
+	unit round Type=oneshot ExecStart=/bin/true
+	unit_file round.timer '[Unit]' PartOf=sweep.service '[Timer]' OnActiveSec=1d
+	start 'systemd_unit sweep'
+	await 'running*'
+	ask tell halted stop_ms=1
+	await 'halted*ended*'
+	inside test -e /run/swept
 }
