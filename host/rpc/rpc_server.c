@@ -548,7 +548,8 @@ static void user_take(struct rpc_server *server)
 		return;
 	peer = peer_new(server);
 	server->count++;
-	if (uv_pipe_open(&peer->pipe, fd) == 0) {
+	/* The word of an unprivileged child makes nobody root. */
+	if (!rpc_is_privileged(who.uid) && uv_pipe_open(&peer->pipe, fd) == 0) {
 		peer_admit(peer, &who);
 		return;
 	}

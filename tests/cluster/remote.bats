@@ -98,6 +98,7 @@ refused='.cause == "privilege"'
 	logged '[ab]' daemon@a
 	said "$refused" as daemon b pause '"node":"b","paused":false'
 	said "$refused" as daemon a halt
+	run ! said .ok as root a status
 	said "$refused" as daemon a value-set '"name":"n","value":"1;id"'
 	said "$refused | not" as daemon a value-set '"name":"n","value":"1"'
 	says .ok as bin b run '"on":"a"'
