@@ -196,7 +196,7 @@ static int relies_on_watchdogs(const struct cluster_conf *conf)
 	return conf->watchdog_ms && conf->policy != CLUSTER_FREEZE;
 }
 
-/* S9. Until now nothing has kept a member from stopping its watchdogd, or slowing it down. An older clusterd cannot tell. */
+/* S9. Until now nothing has kept a member from stopping its watchdogd, or slowing it down. */
 static int watchdogs_check(struct admin *admin, const struct check *check)
 {
 	const struct cluster_conf *next = &check->draft.conf;
@@ -209,10 +209,16 @@ static int watchdogs_check(struct admin *admin, const struct check *check)
 					 NULL);
 		const struct err why = admin->err;
 
-		if (rc && rc != RC_UNSUPPORTED)
+		if (rc == RC_UNSUPPORTED)
+			admin_say(admin, "warning",
+				  "warning: clusterd on %s is too old to check its watchdog; run "
+				  "there: holdfast watchdog status",
+				  admin->names[n]);
+		else if (rc)
 			return ADMIN_FAIL(admin, rc,
 					  rc == RC_STATE
-						  ? "there: give its --timeout in "
+						  ? "there: see holdfast watchdog status; give its "
+						    "--timeout in "
 						    "/etc/default/watchdogd, and restart watchdogd"
 						  : why.next,
 					  "WATCHDOG_TIMEOUT: %s could not keep it: %s",

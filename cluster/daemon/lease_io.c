@@ -26,7 +26,8 @@ static struct {
 	char name[NAME_BYTES]; /* of the client */
 	json_t *owed;	       /* its keys are names whose goodbye has failed */
 	struct holdfast_watchdog_terms terms;
-	struct err why; /* it was refused */
+	struct err why;	 /* it was refused */
+	mono_t probe_at; /* watchdogd logs each probe, so terms that do not fit stand until then */
 } watchdog;
 
 /* Clients, by the index of their names. */
@@ -171,7 +172,12 @@ static int watchdog_meet(struct clusterd *daemon)
 		return 0;
 	if (memory->armed_ms)
 		return watchdog_open(daemon, memory->armed_ms, memory->lease.stop_by);
-	return terms_probe(daemon, &watchdog.terms) ? watchdog_refused(&watchdog.terms) : 0;
+	if (watchdog.why.rc && mono_before(clock_now(), watchdog.probe_at))
+		return watchdog.why.rc;
+	if (terms_probe(daemon, &watchdog.terms))
+		return watchdog_refused(&watchdog.terms);
+	watchdog.probe_at = mono_add_ms(clock_now(), PROBE_EVERY_MS);
+	return 0;
 }
 
 /* A new configuration reaches all members at once, and a member that fell silent would be fenced. So an heir whose watchdog
@@ -351,14 +357,13 @@ static int begin(struct clusterd *daemon, struct err *err)
 /* S4: a member that has gone on without the configured watchdog takes it as soon as it is there. */
 static void tick(struct clusterd *daemon, mono_t now)
 {
-	static mono_t probe_at;
 	struct err ignored;
 
 	goodbye_repeat();
 	if (!daemon->conf->watchdog_ms || daemon->memory->published_ms ||
-	    !daemon->memory->member_since || mono_before(now, probe_at))
+	    !daemon->memory->member_since || mono_before(now, watchdog.probe_at))
 		return;
-	probe_at = mono_add_ms(now, PROBE_EVERY_MS);
+	watchdog.probe_at = mono_add_ms(now, PROBE_EVERY_MS);
 	daemon->is_outdated |= watchdog_try(daemon, daemon->conf->watchdog_ms, &ignored) == 0;
 }
 

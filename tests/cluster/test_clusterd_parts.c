@@ -561,6 +561,28 @@ static void heir_keeps_the_deadline_of_the_watchdog(void **state)
 	assert_int_equal(world.watchdog_due.ns, memory.lease.stop_by.ns);
 }
 
+static void heir_waits_for_a_deadline_that_it_cannot_take_over(void **state)
+{
+	uint32_t watchdog_ms;
+
+	(void)state;
+	conf.watchdog_ms = memory.armed_ms = 9000;
+	memory.member_since = 1;
+	world.watchdog_refuses = 1;
+	assert_int_equal(lease_prepare(&it, &watchdog_ms, &world.applied), RC_STATE);
+}
+
+static void slower_watchdog_that_still_fits_is_left_to_an_heir(void **state)
+{
+	(void)state;
+	conf.watchdog_ms = 1000;
+	time_passes(3 * MEMBER_MS);
+	assert_false(it.is_outdated);
+	conf.watchdog_ms++; /* and so the device */
+	time_passes(MEMBER_MS);
+	assert_true(it.is_outdated);
+}
+
 static void power_proves_after_the_drain(void **state)
 {
 	(void)state;
@@ -855,6 +877,8 @@ int main(void)
 		TEST(each_guarded_lock_is_asked_for),
 		TEST(member_has_not_halted_clean),
 		TEST(heir_keeps_the_deadline_of_the_watchdog),
+		TEST(heir_waits_for_a_deadline_that_it_cannot_take_over),
+		TEST(slower_watchdog_that_still_fits_is_left_to_an_heir),
 		TEST(power_proves_after_the_drain),
 		TEST(proof_counts_in_its_view_only),
 		TEST(answer_to_a_former_incarnation_proves_nothing),
