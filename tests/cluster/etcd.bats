@@ -53,6 +53,14 @@ certificate() {
 	[[ $output == *"space exceeded"* ]]
 }
 
+@test "S2: a member that has lost its majority answers no read" {
+	etcd_start http
+	client --writes 1
+	client
+	etcd_ask cluster/member/add "{\"peerURLs\":[\"http://$host:1\"]}"
+	run -1 client --timeout 2
+}
+
 @test "a deleted key is a new store; a damaged one, or one from another etcd cluster, is refused" {
 	etcd_start http
 	old=$(client)
