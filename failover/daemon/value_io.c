@@ -109,7 +109,8 @@ void values_run(struct rpc_call *call)
 	rpc_call_ok(call, answer);
 }
 
-static int value_put(struct change *change, unsigned v, const json_t *value)
+/* `shares`: it must fit into one of so many equal shares of the room. */
+static int value_put(struct change *change, unsigned v, const json_t *value, unsigned shares)
 {
 	const size_t own = json_dumpb(value, NULL, 0, JSON_COMPACT);
 	size_t bytes = own;
@@ -119,7 +120,7 @@ static int value_put(struct change *change, unsigned v, const json_t *value)
 			bytes += json_dumpb(packaged.values[other], NULL, 0, JSON_COMPACT);
 		else if (v == VALUES_MAX)
 			v = other;
-	if (v == VALUES_MAX || own > VALUE_BYTES_MAX || bytes > VALUES_BYTES_MAX)
+	if (v >= VALUES_MAX / shares || own > VALUE_BYTES_MAX || bytes > VALUES_BYTES_MAX / shares)
 		return err_set(&change->err, RC_CONFIG, "shorten it, or remove others",
 			       "value %.64s: the log has no room for it",
 			       member_text(value, "name"));
@@ -196,6 +197,13 @@ static int is_criterion(const struct plan_world *world, const char *name)
 	return 0;
 }
 
+static int is_by_user(const json_t *request)
+{
+	const json_t *as = json_object_get(request, "as");
+
+	return as && !member_is(as, "user", "root");
+}
+
 int value_work_out(struct change *change)
 {
 	const char *name = member_text(change->request, "name");
@@ -226,7 +234,12 @@ int value_work_out(struct change *change)
 	value = json_pack("{s:i, s:s, s:O, s:s*}", "node", node, "name", name, "value", given,
 			  "boot",
 			  !node || member_is_true(change->request, "forever") ? NULL : boot);
-	value_put(change, v, value);
+	/* What a user makes up must leave room for the scores and attributes of agents. */
+	value_put(change, v, value,
+		  v == VALUES_MAX && is_by_user(change->request) &&
+				  member_is_true(change->answer, "unused")
+			  ? 2
+			  : 1);
 	json_decref(value);
 	return change->err.rc;
 }
