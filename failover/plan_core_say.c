@@ -26,7 +26,8 @@ static const char *const clauses[WHYS] = {
 	[WHY_DISABLED] = "its switching to $N is disabled",
 	[WHY_THRESHOLD] = "it has failed on $N; to allow it there again: cmmodpkg -e -n $N $S",
 	[WHY_RESET] = "it has reset $N, and may do so again; first mend what its log tells",
-	[WHY_NO_DISK] = "lockd on $N does not reach the lock disk, or a guarded disk",
+	[WHY_NO_DISK] =
+		"lockd on $N does not reach the lock disk or a guarded disk, or has just started",
 	[WHY_NO_NETWORK] = "a network that it needs is down on $N",
 	[WHY_NO_VALUE] = "a generic resource that it needs is not up on $N$G",
 	[WHY_NEEDS_UNKNOWN] = "it needs $D, and there is no such package",

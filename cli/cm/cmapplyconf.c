@@ -84,6 +84,12 @@ static int change(struct admin *admin)
 		return rc;
 	admin_say(admin, "done", "The configuration is in force on %s.",
 		  ADMIN_NAMES(admin, members));
+	FOR_EACH_NODE (n, next->node_set)
+		if (next->nodes[n].has_power && !check.applied.conf.nodes[n].has_power)
+			admin_say(admin, "next",
+				  "Try the new fence devices from each other node: holdfast fence "
+				  "test %s",
+				  next->nodes[n].name);
 	FOR_EACH_NODE (n, next->node_set & admin->nodes & ~members)
 		admin_say(admin, "next",
 			  is_in_reach(admin, n)

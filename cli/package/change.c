@@ -238,6 +238,25 @@ static void logs_tell(struct admin *admin, const json_t *package)
 	}
 }
 
+/* A copy that has just started counts as running for as long as it has restarts left. */
+static void restarts_tell(struct admin *admin, const char *name, const char *node)
+{
+	struct err ignored;
+	json_t *here = package_here(name, node, &ignored), *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(here, "resources"), i, it) {
+		if (!member_number(it, "restarts"))
+			continue;
+		log_tell(admin, name, node);
+		admin_say(admin, "warning",
+			  "warning: %s may not last on %s: %s %s has been restarted already", name,
+			  node, member_text(it, "kind"), member_text(it, "name"));
+		break;
+	}
+	json_decref(here);
+}
+
 /* It may run, and yet have failed on its way there. */
 static void failures_tell(struct admin *admin, const json_t *package, const json_t *former)
 {
@@ -252,6 +271,8 @@ static void failures_tell(struct admin *admin, const json_t *package, const json
 			admin_say(admin, "warning",
 				  "warning: %s has failed on %s; see holdfast package log %s", name,
 				  node, name);
+		if (change_given.lingers && is_up(package, node) && !is_up(former, node))
+			restarts_tell(admin, name, node);
 	}
 }
 

@@ -81,6 +81,17 @@ static void nodes_show(struct output *out, json_t *nodes, int is_promotable)
 	output_end(out);
 }
 
+/* The planner knows that a copy has failed. Only its node knows how. */
+static void failures_show(struct admin *admin, const json_t *package)
+{
+	char text[600];
+
+	package_reason(package, 1, text, sizeof text);
+	if (!member_is(package, "why", text) && text[0])
+		admin_say(admin, "note", "%s %s; see holdfast package log %s",
+			  member_text(package, "name"), text, member_text(package, "name"));
+}
+
 static int why(struct admin *admin)
 {
 	const char *name = admin->cli->args[0];
@@ -98,8 +109,10 @@ static int why(struct admin *admin)
 	rc = answer ? 0 : admin->err.rc;
 	if (rc == 0 && is_promotable)
 		rc = scores_add(admin, survey, package, json_object_get(answer, "nodes"));
-	if (rc == 0)
+	if (rc == 0) {
 		nodes_show(&admin->out, json_object_get(answer, "nodes"), is_promotable);
+		failures_show(admin, package);
+	}
 	if (rc == 0 && package_proof_wait(admin, package, wait, sizeof wait))
 		output_line(&admin->out, STYLE_WARN, "%s: %s.", name, wait);
 	json_decref(answer);

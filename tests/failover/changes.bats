@@ -23,6 +23,26 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	eventually conf_try a "1a GUARDED_DISK db $PWD/disk"
 }
 
+@test "a service that ends at once is told of by add, and by why" {
+	added+=(shaky dud)
+	run -0 on a holdfast package add shaky --node a --set service_restart=unlimited -- false
+	[[ $output == *'has been restarted already'* ]]
+	on a holdfast package stop shaky
+	run -1 on a holdfast package add dud --node a -- false
+	run -0 on a holdfast package why dud
+	[[ $output == *'dud on a: '*'exit'* ]]
+}
+
+@test "values that a user makes up leave room for those of agents" {
+	local i
+	for i in {1..50}; do
+		"$BATS_TEST_DIRNAME/../lockd/ask.py" "$NODES/a/run/packaged.sock" \
+			"$(printf '{"op":"value-set","name":"%0500d","value":"1","as":{"user":"bin"}}' "$i")" | grep '"ok":true' || break
+	done
+	((i > 1 && i < 50))
+	op a value-set "name: \"$(printf %0500d 0)\", value: \"1\""
+}
+
 @test "a detached package keeps its node, and outlasts a change of the halted cluster" {
 	package db
 	runs_on a db
