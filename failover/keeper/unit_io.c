@@ -126,23 +126,35 @@ static int named_triggers_start(const struct keeper *keeper, const struct resour
 	return 0;
 }
 
-/* Is it down, though an active unit wants it? */
-static int is_missed(const char *trigger)
+/* The stop of `unit` has stopped this part, and systemd does not pull it in again. As with Wants=, a failure fails nothing else.
+ * What only others want may belong to a package that has halted. */
+static void trigger_restore(const struct keeper *keeper, const struct resource *unit,
+			    const char *trigger)
 {
+	const char *other = NULL;
 	char shown[SHOWN_BYTES];
 	struct names names;
-	struct err ignored;
+	struct err why;
 
-	if (unit_show(trigger, shown, &ignored) || !is_down(shown))
-		return 0;
-	FOR_EACH_NAME (name, &names, shown, "\nWantedBy=")
-		if (unit_show(name, shown, &ignored) == 0 && is_active(shown))
-			return 1;
-	return 0;
+	if (unit_show(trigger, shown, &why) || !is_down(shown))
+		return;
+	FOR_EACH_NAME (name, &names, shown, "\nWantedBy=") {
+		if ((unit_named(keeper, name) ?: unit) < unit) {
+			if (systemctl("start", "--no-ask-password", trigger, NULL, &why))
+				keeper_say("unit %s: stays off: %s", trigger, why.text);
+			return;
+		}
+		if (unit_show(name, shown, &why) == 0 && is_active(shown))
+			other = name;
+	}
+	if (other)
+		keeper_say("unit %s: is off, though %s wants it; name it in its package", trigger,
+			   other);
 }
 
-/* The unit's stop has stopped them, and systemd does not pull them in again. As with Wants=, a failure fails nothing else. */
-static void wanted_triggers_start(const struct keeper *keeper, const struct resource *unit)
+/* A socket must be there before its service. The job of a timer or a path may need the service. */
+static void triggers_restore(const struct keeper *keeper, const struct resource *unit,
+			     int are_sockets)
 {
 	json_t *parts = json_object(), *value;
 	const char *name;
@@ -151,9 +163,8 @@ static void wanted_triggers_start(const struct keeper *keeper, const struct reso
 	if (parts_list(keeper, unit, parts, &why))
 		keeper_say("unit %s: its triggers may stay off: %s", unit->name, why.text);
 	json_object_foreach (parts, name, value) {
-		if (unit_is_trigger(name) && is_missed(name) &&
-		    systemctl("start", "--no-ask-password", name, NULL, &why))
-			keeper_say("unit %s: %s stays off: %s", unit->name, name, why.text);
+		if (unit_is_trigger(name) && (fnmatch("*.socket", name, 0) == 0) == are_sockets)
+			trigger_restore(keeper, unit, name);
 	}
 	json_decref(parts);
 }
@@ -239,13 +250,15 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 		systemctl("start", OUT_OF_TURN, "holdfast-handover.service", NULL, &ignored);
 	rc = permits_give(keeper, unit, err) ?: named_triggers_start(keeper, unit, err);
 	if (!rc) {
-		wanted_triggers_start(keeper, unit);
+		triggers_restore(keeper, unit, 1);
 		rc = systemctl("start", "--no-ask-password", unit->name, NULL, err)
 			     ?: unit_check(keeper, unit, err);
 	}
 	parts_learn(keeper, unit);
 	if (rc)
 		journal_quote(unit->name);
+	else
+		triggers_restore(keeper, unit, 0);
 	/* A shutdown cancels each start. That is no failure: the halt of the node is on its way, and ends this call. */
 	if (rc && is_shutting_down())
 		clock_sleep_until(mono_add_ms(clock_now(), HALT_MS));
@@ -391,20 +404,20 @@ static int trigger_stop(const char *trigger, json_t *units, struct err *err)
 	return 0;
 }
 
-/* Validation refuses one that is not the package's. If it has come since, its stop is still milder than the loss of the node. */
-static int upholders_stop(const char *held, struct err *err)
+/* Validation refuses upholders. If one has come since, its stop is milder than the loss of the node.
+ * It may only stop along with another unit, so a failure here decides nothing. */
+static void upholders_stop(const char *held)
 {
 	char shown[SHOWN_BYTES];
 	struct names names;
+	struct err ignored;
 
-	if (unit_properties_show(held, "--property=UpheldBy", shown, err))
-		return err->rc;
+	if (unit_properties_show(held, "--property=UpheldBy", shown, &ignored))
+		return;
 	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=") {
-		keeper_say("unit %s: upholds %s, and stops before that", name, held);
-		if (name_stop(name, err))
-			return err->rc;
+		keeper_say("unit %s: upholds %s, and is told to stop", name, held);
+		systemctl("stop", stop_option(), name, NULL, &ignored);
 	}
-	return 0;
 }
 
 /* S11: stop the units that would start this one, or a part of it, again. */
@@ -426,7 +439,7 @@ static int starters_stop(const struct keeper *keeper, const struct resource *uni
 		if (it->kind == RESOURCE_UNIT && it != unit)
 			rc = rc ?: trigger_stop(it->name, units, err);
 	json_object_foreach (units, name, value) {
-		rc = rc ?: upholders_stop(name, err);
+		upholders_stop(name);
 	}
 	json_decref(units);
 	return rc;

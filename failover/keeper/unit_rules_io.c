@@ -17,7 +17,7 @@ static int is_enabled(const char *shown)
 static int starters_check(const char *shown, struct err *err)
 {
 	static const char *const keys[] = { "\nTriggeredBy=", "\nWantedBy=", "\nRequiredBy=",
-					    "\nBoundBy=", "\nUpheldBy=" };
+					    "\nBoundBy=" };
 	char other[SHOWN_BYTES];
 	struct names names;
 
@@ -49,39 +49,6 @@ static int order_check(const struct keeper *keeper, const struct resource *unit,
 	return 0;
 }
 
-static int upholder_refuse(const char *upholder, const char *held, const struct resource *whole,
-			   struct err *err)
-{
-	return err_set(err, RC_CONFIG, "name it after that unit, or use Wants= and Restart=",
-		       "%.80s upholds %.80s, so it must stop before %.80s", upholder, held,
-		       whole->name);
-}
-
-/* `held` is the unit, or one of its `parts`. An upholder stops before it, and must start again with it or after it. */
-static int upholders_check(const struct keeper *keeper, const struct resource *unit,
-			   const char *held, const json_t *parts, struct err *err)
-{
-	char shown[SHOWN_BYTES];
-	struct names names;
-
-	if (unit_properties_show(held, "--property=UpheldBy,Upholds", shown, err))
-		return err->rc;
-	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=") {
-		const struct resource *upholder = unit_named(keeper, name);
-
-		if (upholder ? upholder < unit : !json_object_get(parts, name))
-			return upholder_refuse(name, held, unit, err);
-	}
-	/* systemd tells only of upholders that it has loaded. So they are asked too. */
-	FOR_EACH_NAME (name, &names, shown, "\nUpholds=") {
-		const struct resource *other = unit_named(keeper, name);
-
-		if (other && other > unit)
-			return upholder_refuse(held, name, other, err);
-	}
-	return 0;
-}
-
 /* Such a unit stays active whatever becomes of its parts. Debian's postgresql.service is one. */
 static int umbrella_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
@@ -110,6 +77,21 @@ static int mount_refuse(const char *name, struct err *err)
 		       "any user of the mount %.100s would fail its stop", name);
 }
 
+/* S11: what is upheld comes back after each stop and each kill. systemd tells only of upholders that it has loaded, so both
+ * ends are refused. */
+static int upholding_refuse(const char *who, const char *shown, struct err *err)
+{
+	struct names names;
+	const char *held = unit_names_first(&names, shown, "\nUpholds=");
+	const char *other = held ?: unit_names_first(&names, shown, "\nUpheldBy=");
+
+	if (!other)
+		return 0;
+	return err_set(err, RC_CONFIG, "replace Upholds= by Wants= and Restart=",
+		       "%.100s upholds %.100s, so a stop would not last", held ? who : other,
+		       held ?: who);
+}
+
 /* `who`: "it", or a name. `is_stopped_by_name`: systemd does not stop it along with another. */
 static int stop_check(const char *who, const char *shown, int is_stopped_by_name, struct err *err)
 {
@@ -121,7 +103,7 @@ static int stop_check(const char *who, const char *shown, int is_stopped_by_name
 			err, RC_CONFIG, "remove that, or run its program as a service",
 			"%.100s has PAMName=, so its processes would leave it and outlast its stop",
 			who);
-	return 0;
+	return upholding_refuse(who, shown, err);
 }
 
 /* The trigger is asked, for its service knows it only while it is loaded. Any instance speaks for a pattern. */
@@ -186,9 +168,8 @@ static int parts_check(const struct keeper *keeper, const struct resource *unit,
 	const char *name;
 
 	json_object_foreach (parts, name, value) {
-		rc = rc ?: part_check(keeper, name, parts, err) ?: upholders_check(keeper, unit, name, parts, err);
+		rc = rc ?: part_check(keeper, name, parts, err);
 	}
-	rc = rc ?: upholders_check(keeper, unit, unit->name, parts, err);
 	json_decref(parts);
 	return rc;
 }

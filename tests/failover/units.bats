@@ -348,8 +348,9 @@ teardown_file() {
 	inside systemctl start held
 	stray=$(eventually pid_of '/bin/sleep 1010')
 	script pre
-	start "external_pre_script $T/pre" 'systemd_unit held' 'systemd_unit up.target'
+	start "external_pre_script $T/pre" 'systemd_unit held'
 	await 'running*'
+	inside systemctl start up.target
 	logged 'held: is active before its turn'
 	[ "$(eventually pid_of '/bin/sleep 1010')" != "$stray" ]
 	halt
@@ -504,25 +505,29 @@ teardown_file() {
 	[ "$(inside cat /run/once)" = ran ]
 }
 
-@test "a timer whose job is a part comes back with the unit, if an active unit wants it" {
+@test "a timer whose job is a part comes back with the unit, if an earlier unit wants it" {
 	unit shop 'ExecStart=/bin/sleep 1033'
 	unit backup Type=oneshot ExecStart=/bin/true '[Unit]' Requisite=shop.service
 	unit_file backup.timer '[Timer]' OnActiveSec=1d
 	unit_file jobs.target '[Unit]' Wants=backup.timer
-	inside systemctl start jobs.target
-	start 'systemd_unit shop' 'unit_restart 1' 'unit_monitor_interval 0.2'
+	start 'systemd_unit jobs.target' 'systemd_unit shop' 'unit_restart 1' 'unit_monitor_interval 0.2'
 	await 'running*'
 	inside systemctl is-active backup.timer
 	inside kill -KILL "$(eventually pid_of '/bin/sleep 1033')"
-	await 'running none none alive up/1 '
+	await 'running none none alive up/0 up/1 '
 	inside systemctl is-active backup.timer
 	halt
 	run -3 inside systemctl is-active backup.timer
+	inside systemctl start jobs.target
+	start 'systemd_unit shop'
+	await 'running*'
+	logged 'backup.timer: is off, though jobs.target wants it'
+	halt
 }
 
-@test "an upholder is refused unless it starts again after a restart" {
+@test "an upholder is refused, and one that comes later and stops only with the unit does not fail the halt" {
 	run -1 validate 'systemd_unit up.target' 'systemd_unit held'
-	[[ $output == *'up.target upholds held.service'* ]]
+	[[ $output == *'it upholds held.service'* ]]
 	unit chief 'ExecStart=/bin/sleep 1034'
 	unit deputy 'ExecStart=/bin/sleep 1035' '[Unit]' PartOf=chief.service StartLimitIntervalSec=0
 	unit_file sub.target '[Unit]' Upholds=deputy.service PartOf=top.target
@@ -530,12 +535,13 @@ teardown_file() {
 	start 'systemd_unit top.target' 'systemd_unit chief'
 	await 'halted start* none ended*sub.target upholds deputy.service*'
 	is_gone '/bin/sleep 1035'
-	start 'systemd_unit chief' 'unit_restart 1' 'unit_monitor_interval 0.2' 'systemd_unit sub.target'
+	unit_file firm.target '[Unit]' Upholds=deputy.service PartOf=chief.service RefuseManualStop=yes
+	start 'systemd_unit chief'
 	await 'running*'
-	inside kill -KILL "$(eventually pid_of '/bin/sleep 1034')"
-	await 'running none none alive up/1 up/0 '
+	inside systemctl start firm.target
 	eventually pid_of '/bin/sleep 1035'
 	halt
+	is_gone '/bin/sleep 1035'
 }
 
 @test "when all must end at once, the stop of a timer does not cut off the ExecStop of a unit that requires it" {
