@@ -385,9 +385,8 @@ static void test_open_answers(void **state)
 		if (!strstr(terms.why, rows[i].why))
 			fail_msg("\"%s\" is not in \"%s\"", rows[i].why, terms.why);
 		server_join();
-		/* It may have been taken: it is taken back. */
-		if (rows[i].answer != ANSWER_CLOSE)
-			assert_int_equal(seen_of(WATCH_GOODBYE), 1);
+		/* S4: that would end the deadline of a former client too. */
+		assert_int_equal(seen_of(WATCH_GOODBYE), 0);
 	}
 }
 

@@ -193,7 +193,7 @@ int watch_link_receive(struct watch_link *link, struct watch_packet *packet, int
 {
 	uint8_t bytes[WATCH_WIRE_BYTES_MAX];
 	ssize_t got;
-	int error;
+	int error = 0;
 
 	for (;;) {
 		/* MSG_TRUNC: the length that the packet really had. */
@@ -204,8 +204,11 @@ int watch_link_receive(struct watch_link *link, struct watch_packet *packet, int
 			continue;
 		if (errno != EAGAIN)
 			return link_gone(link);
-		error = link_wait(link, POLLIN, until_ns);
 		if (error)
+			return error;
+		/* We may have stood still ourselves, so a timeout gets one more look. */
+		error = link_wait(link, POLLIN, until_ns);
+		if (error && error != -ETIMEDOUT)
 			return error;
 	}
 	if (got == 0)

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 #include "watchdog/client/watch_link_io.h"
 #include "watchdog/client/watch_since_io.h"
@@ -72,16 +73,15 @@ static int state_check(struct watch_link *link, const struct watch_terms *terms)
 	return terms->state == WATCH_STATE_STOPPED ? -EPIPE : -ECANCELED;
 }
 
-/* A registration whose answer did not come, or was none. It may still be taken: in silence it would
- * be a client that never renews. */
-static void registration_withdraw(struct watch_link *link)
+/* Give up waiting. watchdogd undoes a registration that it cannot answer, so only one that has an answer by now stands.
+ * S4: a goodbye would be wrong. It would also end the deadline of a former client of that name. */
+static int registration_stands(struct watch_link *link)
 {
-	const struct watch_packet packet = { .type = WATCH_GOODBYE };
-	char why[WATCH_WHY_BYTES];
+	struct watch_link last = *link; /* keeps `why` */
+	struct watch_packet packet;
 
-	memcpy(why, link->why, sizeof why);
-	(void)watch_link_send(link, &packet, 0);
-	memcpy(link->why, why, sizeof why);
+	shutdown(link->fd, SHUT_RD);
+	return watch_link_receive(&last, &packet, 0) == 0 && packet.type == WATCH_TERMS;
 }
 
 static int handle_register(struct holdfast_watchdog *watchdog, const char *name,
@@ -89,7 +89,7 @@ static int handle_register(struct holdfast_watchdog *watchdog, const char *name,
 {
 	int64_t until = watch_until_ns(HOLDFAST_WATCHDOG_ANSWER_MS);
 	struct watch_packet packet = { .type = WATCH_REGISTER };
-	int error, sent;
+	int error;
 
 	memcpy(packet.reg.name, name, strlen(name) + 1);
 	packet.reg.deadline_ms = deadline_ms;
@@ -97,7 +97,6 @@ static int handle_register(struct holdfast_watchdog *watchdog, const char *name,
 	error = watch_link_open(&watchdog->link, until);
 	if (!error)
 		error = watch_link_send(&watchdog->link, &packet, until);
-	sent = !error;
 	if (!error || error == -EPIPE) {
 		/* Refused before it could be sent: the reason is there to be read. */
 		error = watch_link_receive(&watchdog->link, &packet, until);
@@ -108,8 +107,6 @@ static int handle_register(struct holdfast_watchdog *watchdog, const char *name,
 	}
 	if (!error)
 		terms_take(&watchdog->terms, &packet.terms);
-	else if (sent && packet.type != WATCH_REFUSED)
-		registration_withdraw(&watchdog->link);
 	return error == -EPIPE ? -ECONNREFUSED : error;
 }
 
@@ -131,7 +128,10 @@ int watch_open_since(const char *name, uint32_t deadline_ms, int64_t since_ns,
 		snprintf(why, sizeof why, "%s: out of memory", name);
 		return call_failed(terms, -ENOMEM, why);
 	}
-	error = handle_register(made, name, deadline_ms, since_ns);
+	/* Nobody would renew one that stands, so a new connection takes it over. */
+	while ((error = handle_register(made, name, deadline_ms, since_ns)) == -ETIMEDOUT &&
+	       registration_stands(&made->link))
+		watch_link_close(&made->link);
 	if (error) {
 		watch_link_close(&made->link);
 		call_failed(terms, error, made->link.why);

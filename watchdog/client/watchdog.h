@@ -73,7 +73,8 @@ struct holdfast_watchdog_terms {
 struct holdfast_watchdog;
 
 /* Register `name` (1 to 31 of a-z A-Z 0-9 . _ -) with a deadline. The first renewal is this call: the
- * deadline counts from its beginning. After a failure nothing is registered.
+ * deadline counts from its beginning. A failure registers nothing, and ends no deadline that a former client
+ * of that name has left. Only if the answer comes just as the call gives up, and a second try fails too, this deadline runs.
  * terms may be NULL. 0, or -1 with errno:
  *   ENOENT, ECONNREFUSED  watchdogd does not run        EACCES  not allowed to use its socket
  *   EBUSY   the name is in use by a live client, no room for more, or it is stopping or testing
