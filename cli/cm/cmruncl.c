@@ -63,6 +63,16 @@ static int halted_find(struct admin *admin, nodes_t nodes, nodes_t *halted)
 	return 0;
 }
 
+/* The halted take part for a moment. If they have the last votes, the others lose their quorum when they go. */
+static int votes_check(struct admin *admin, nodes_t nodes, nodes_t halted)
+{
+	FOR_EACH_NODE (n, nodes)
+		if (!halted || member_number(admin_node(admin, n), "votes"))
+			return 0;
+	return ADMIN_FAIL(admin, RC_STATE, "name a node with votes too, or change NODE_VOTES",
+			  "%s has no vote, and would lose its quorum", ADMIN_NAMES(admin, nodes));
+}
+
 /* The node that knows the newest view; of equals, its coordinator. */
 static unsigned best_find(struct admin *admin, nodes_t nodes)
 {
@@ -151,7 +161,8 @@ static int start(struct admin *admin)
 		admin_say(admin, "waiting", "Waiting for the cluster to form ...");
 	if (!absent)
 		return setup_form(admin);
-	if (halted_find(admin, absent, &halted) || admin_nodes_check(admin, halted))
+	if (halted_find(admin, absent, &halted) || admin_nodes_check(admin, halted) ||
+	    votes_check(admin, nodes, halted))
 		return admin->err.rc;
 	return part_start(admin, nodes, halted);
 }

@@ -318,17 +318,14 @@ static int nodes_halt(struct admin *admin, nodes_t nodes, int is_all, json_t **s
 }
 
 /* The last votes wait for nobody. So members without a vote stop first, or they would lose their lease while they do. */
-static int cluster_halt(struct admin *admin, nodes_t nodes, json_t **survey)
+static int voteless_first_halt(struct admin *admin, nodes_t nodes, nodes_t first, int is_all,
+			       json_t **survey)
 {
-	const nodes_t voters = voters_of(admin->status);
-	const nodes_t first = voters && !halt_detaches
-				      ? admin_listed(admin, "members") & nodes & ~voters
-				      : 0;
 	struct err why;
 	int rc;
 
-	if (!first)
-		return nodes_halt(admin, nodes, 1, survey);
+	if (!first || halt_detaches)
+		return nodes_halt(admin, nodes, is_all, survey);
 	rc = nodes_halt(admin, first, 0, survey);
 	why = admin->err;
 	if (rc == RC_TIMEOUT || admin_look(admin))
@@ -337,7 +334,7 @@ static int cluster_halt(struct admin *admin, nodes_t nodes, json_t **survey)
 		json_decref(*survey);
 		*survey = packages_survey(admin->status, NULL, &admin->err);
 	}
-	if (nodes_halt(admin, nodes & ~first, 1, survey))
+	if (nodes_halt(admin, nodes & ~first, is_all, survey))
 		return admin->err.rc;
 	admin->err = why;
 	return rc;
@@ -364,7 +361,7 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 	const int has_packages = member_is_true(admin->status, "packages") ||
 				 (nodes & ~node_bit(admin->self) &&
 				  packages_may_exist(admin->status));
-	nodes_t running = 0, stranded = 0;
+	nodes_t running = 0, stranded = 0, first = 0;
 	json_t *survey;
 	int rc = 0;
 
@@ -378,6 +375,8 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 			    : admin->err.rc;
 		if (rc == 0 && !is_all)
 			rc = votes_check(admin, status, nodes, &stranded);
+		if (voters_of(status) && !(voters_of(status) & ~nodes))
+			first |= node_bit(n) & ~voters_of(status);
 		running |= member_is(status, "state", "halted") ? 0 : node_bit(n);
 		json_decref(status);
 	}
@@ -393,8 +392,7 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 	} else if (rc == 0) {
 		if (is_forced && !is_all && member_is_true(survey, "quorate"))
 			outages_warn(admin, survey, nodes);
-		rc = is_all ? cluster_halt(admin, nodes, &survey)
-			    : nodes_halt(admin, nodes, 0, &survey);
+		rc = voteless_first_halt(admin, nodes, first, is_all, &survey);
 	}
 	json_decref(survey);
 	return rc;

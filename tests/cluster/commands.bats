@@ -484,4 +484,9 @@ override_begin() {
 	on a cmapplyconf -f --timeout 120 -C "$PWD/next.conf"
 	run -0 on a cmhaltcl -f
 	[[ $output == *'Node b is halted'*'Node a is halted'* ]]
+	run -1 on b cmruncl -n b
+	[[ $output == *'b has no vote'* ]]
+	on a cmruncl
+	run -0 on a cmhaltnode -f a b
+	[[ $output == *'Node b is halted'*'Node a is halted'* ]]
 }
