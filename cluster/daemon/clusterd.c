@@ -24,6 +24,7 @@
 #include "cluster/client/clusterd_client_io.h"
 #include "cluster/daemon/memory_io.h"
 #include "cluster/daemon/node_io.h"
+#include "cluster/daemon/stand_in_io.h"
 #include "host/clock.h"
 #include "watchdog/client/notify_io.h"
 
@@ -98,6 +99,9 @@ static int heir_would_fail(void)
 static void restart(void)
 {
 	char priority[16];
+	const char *const argv[] = {
+		program_invocation_name, "--socket", clusterd.socket, "--priority", priority, NULL
+	};
 
 	if (clusterd.is_ending)
 		return;
@@ -109,11 +113,12 @@ static void restart(void)
 		return;
 	}
 	parts_end();
+	snprintf(priority, sizeof priority, "%u", given.priority);
+	if (is_replaced && clusterd.memory->first)
+		stand_in_start(clusterd.memory, own_path, (char *const *)argv);
 	if (is_replaced)
 		_exit(0);
-	snprintf(priority, sizeof priority, "%u", given.priority);
-	execl(own_path, program_invocation_name, "--socket", clusterd.socket, "--priority",
-	      priority, (char *)NULL);
+	execv(own_path, (char *const *)argv);
 	daemon_log(DAEMON_FAULT, "%s: %s; restart clusterd for the new configuration", own_path,
 		   strerror(errno));
 	clusterd.is_outdated = clusterd.is_restarting = 0;
@@ -325,7 +330,7 @@ static int begin(struct err *err)
 	uv_exepath(own_path, &size);
 	daemon_harden((int)given.priority);
 	pthread_atfork(NULL, NULL, priority_drop);
-	if (configure(err))
+	if (stand_in_relieve(clusterd.socket, err) || configure(err))
 		return err->rc;
 	if (given.halted && !clusterd.memory->incarnation)
 		clusterd.memory->is_halted = 1;

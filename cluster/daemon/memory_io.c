@@ -54,6 +54,23 @@ int memory_check(const char *socket, struct err *err)
 	return trust_check(path_of(socket, path), TRUST_FILE, err);
 }
 
+struct memory_restart memory_restart(const char *socket)
+{
+	char path[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES], its[sizeof boot];
+	struct memory_restart restart = { 0 };
+	struct err ignored;
+	const int fd = trust_open(path_of(socket, path), TRUST_FILE, &ignored);
+
+	if (fd < 0)
+		return restart;
+	if (machine_boot_text(boot, &ignored) || read(fd, its, sizeof its) != sizeof its ||
+	    strncmp(boot, its, sizeof boot) != 0 ||
+	    pread(fd, &restart, sizeof restart, offsetof(struct memory, restart)) != sizeof restart)
+		restart = (struct memory_restart){ 0 };
+	close(fd);
+	return restart;
+}
+
 void memory_remove(const char *socket)
 {
 	char path[PATH_MAX];

@@ -17,6 +17,14 @@
 #include "host/machine.h"
 #include "quorum/store_wire.h"
 
+/* The processes of the last restart under systemd; see stand_in_io.h. */
+struct memory_restart {
+	struct memory_process {
+		int32_t pid;
+		uint64_t start; /* as in struct process */
+	} ending, stand_in;
+};
+
 /* Zeros: the machine has just booted. An upgrade reads it, so members are only ever added at the end. */
 struct memory {
 	char boot[MACHINE_BOOT_TEXT_BYTES];
@@ -42,6 +50,7 @@ struct memory {
 	uint32_t text_bytes;
 	char text[CLUSTER_CONF_BYTES_MAX];
 	int is_ejected; /* from data disks: it leaves, and stays out until it has rebooted (S10) */
+	struct memory_restart restart;
 };
 
 /* A kill must not leave half of it. */
@@ -57,6 +66,9 @@ static inline void memory_text_set(struct memory *memory, const char *text, size
 
 /* RC_BUSY: another clusterd runs. The memory stays until the process ends. */
 int memory_open(struct memory **memory, const char *socket, struct err *err);
+
+/* That part alone, while another clusterd may own the memory. Zeros: there is none of this boot. */
+struct memory_restart memory_restart(const char *socket);
 
 /* Would the next clusterd find the file, and trust it? 0 or err->rc. */
 int memory_check(const char *socket, struct err *err);

@@ -88,6 +88,19 @@ reboots() {
 	traced a ''
 }
 
+@test "a restart ends no service though systemd takes longer than the lease" {
+	local slow=/run/systemd/system/watchdogd.service.d/slow.conf
+	printf '%s\n' '[Service]' 'ExecStartPre=/bin/sleep 12' | on a install -Dm644 /dev/stdin $slow
+	on a systemctl daemon-reload
+	on a systemctl restart watchdogd lockd packaged clusterd
+	on a rm $slow
+	on a systemctl daemon-reload
+	whole a b
+	runs_on a db
+	traced a ''
+	[ "$(on a pgrep -x clusterd)" = "$(on a systemctl show --value -p MainPID clusterd)" ]
+}
+
 @test "a reboot hands over, in the order of the package, even if packaged was stopped" {
 	on a systemctl stop packaged
 	reboots a
