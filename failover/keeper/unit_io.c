@@ -83,6 +83,27 @@ static int is_down_with_later(const struct keeper *keeper, const struct resource
 	return unit_show(unit->name, shown, &ignored) == 0 && !is_down(shown);
 }
 
+/* A restart of several units, as in an upgrade, leaves one inactive until its turn comes. That may take as long as its start. */
+static int awaits_its_turn(const struct keeper *keeper, const struct resource *unit,
+			   const char *shown)
+{
+	const char *file = keeper_numbered("job", (unsigned)(unit - keeper->package->resources));
+	struct names names;
+	const char *job = unit_names_first(&names, shown, "\nJob=");
+	json_t *seen;
+	mono_t since;
+
+	if (!job)
+		return 0;
+	seen = keeper_record(keeper->package->name, file);
+	since.ns = json_integer_value(json_object_get(seen, job));
+	json_decref(seen);
+	if (!since.ns)
+		return keeper_record_put(keeper->package->name, file,
+					 json_pack("{s:I}", job, (json_int_t)clock_now().ns)) == 0;
+	return mono_before(clock_now(), mono_add_ms(since, unit->start_ms));
+}
+
 /* systemd has this link while a service is active. To ask costs a hundred times more. */
 int unit_is_seen_active(const char *name)
 {
@@ -104,7 +125,8 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 	if (strstr(shown, "\nSubState=auto-restart"))
 		return err_set(err, RC_STATE, "see systemctl status",
 			       "it has ended, and waits for its Restart=");
-	if (!is_down(shown) || is_down_with_later(keeper, unit))
+	if (!is_down(shown) || awaits_its_turn(keeper, unit, shown) ||
+	    is_down_with_later(keeper, unit))
 		return 0;
 	return err_set(err, RC_STATE, "see systemctl status", "it is not active");
 }

@@ -387,6 +387,7 @@ teardown_file() {
 	inside touch /run/hang
 	ask tell halted stop_ms=1
 	KEEPER_PATIENCE=${KEEPER_PATIENCE:-30} run eventually is_gone '/bin/sleep 1001'
+	inside test ! -e /run/holdfast/units/plain.service || status=1
 	inside rm /run/hang
 	[ "$status" = 0 ]
 	await 'halted * ended*'
@@ -554,4 +555,26 @@ teardown_file() {
 	ask tell halted stop_ms=1
 	await 'halted*ended*'
 	inside test -e /run/swept
+}
+
+@test "a restart that waits for another unit fails the package only after unit_start_timeout" {
+	unit first Type=oneshot 'ExecStart=/bin/sh -c "while [ -e /run/first ]; do sleep 0.1; done; sleep 2"'
+	unit second 'ExecStart=/bin/sleep 1036' '[Unit]' After=first.service
+	start 'systemd_unit second' 'unit_monitor_interval 0.2' 'unit_start_timeout 12'
+	await 'running*'
+	inside systemctl restart first second
+	await 'running none none alive up/0 '
+	inside touch /run/first
+	inside systemctl restart --no-block first second
+	await 'failing *not active*'
+	halt 'service none'
+	inside systemctl stop first
+}
+
+@test "a trigger that has ended fails its package" {
+	start 'systemd_unit each.socket' 'unit_monitor_interval 0.2' 'systemd_unit plain'
+	await 'running*'
+	inside systemctl stop each.socket
+	await 'failing *not active*'
+	halt 'service none'
 }
