@@ -309,7 +309,9 @@ static void pause_run(struct clusterd *daemon, struct rpc_call *call)
 	struct err err = { 0 };
 	unsigned node = node_named(daemon, json_object_get(call->request, "node"), &err);
 
-	if (!node || idle_check(daemon, &err) ||
+	if (node && !json_is_boolean(json_object_get(call->request, "paused")))
+		err_set(&err, RC_CONFIG, NULL, "request: needs true or false as \"paused\"");
+	if (err.rc || idle_check(daemon, &err) ||
 	    ((pausing.call || pausing.is_put) && busy(call, &err))) {
 		rpc_call_fail(call, &err);
 		return;

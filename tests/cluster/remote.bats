@@ -36,6 +36,7 @@ refused='.cause == "privilege"'
 	[ ! -e "$NODES/a/run/clusterd.sock.users" ]
 	says '.cause == "config"' nodes ask a status '"on":"z"'
 	says '.cause == "unsupported"' nodes ask a subscribe '"on":"b","events":[]'
+	says '.cause == "config"' nodes ask a pause '"node":"b"'
 	says '.cause == "busy"' nodes ask a status '"on":"b","hops":2'
 	says '.ok == false and .cause == "state"' nodes ask a delete '"on":"b"'
 	says .ok nodes ask a pause '"node":"a","paused":true,"on":"b"'

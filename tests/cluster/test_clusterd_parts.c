@@ -41,6 +41,7 @@ static struct {
 	struct member_io *saving;
 	int disk_hangs, watchdog_refuses, was_rolled_back;
 	uint32_t watchdog_late_ms;
+	mono_t watchdog_since;	    /* as it was last renewed */
 	mono_t watchdog_due;	    /* as it was last opened */
 	struct takeover_action ask; /* the last */
 	rpc_done *answer;	    /* of lockd */
@@ -161,7 +162,8 @@ void child_kill(struct child *child, int hard)
 int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns,
 			    struct holdfast_watchdog_terms *terms)
 {
-	(void)watchdog, (void)since_ns;
+	(void)watchdog;
+	world.watchdog_since.ns = since_ns;
 	*terms = (struct holdfast_watchdog_terms){ .device_ms = conf.watchdog_ms +
 								world.watchdog_late_ms,
 						   .proof = HOLDFAST_WATCHDOG_PROOF_HARDWARE };
@@ -441,6 +443,7 @@ static int begin(void **state)
 	it.view = &it.node.views.view;
 	it.self = it.channels = 1;
 	it.arbiters_count = 0;
+	it.is_outdated = 0;
 	assert_int_equal(config_part.begin(&it, &err), 0);
 	return node_part.begin(&it, &err);
 }
@@ -531,6 +534,42 @@ static void cut_of_an_earlier_loss_spares_none(void **state)
 	world.ask.epoch -= 2;
 	proof_answered(&it, &world.ask, PROOF_PROVEN, NULL);
 	assert_false(proof_was_cut(&it, 2));
+}
+
+static void ejection_is_no_cut(void **state)
+{
+	(void)state;
+	conf.nodes[2].has_power = 1;
+	until_asked();
+	world.ask.means = TAKEOVER_RESERVATION;
+	proof_answered(&it, &world.ask, PROOF_PROVEN, NULL);
+	assert_false(proof_was_cut(&it, 2));
+	world.ask.means = TAKEOVER_POWER;
+	proof_answered(&it, &world.ask, PROOF_PROVEN, NULL);
+	assert_true(proof_was_cut(&it, 2));
+}
+
+static void watchdog_counts_from_the_start_of_the_lease(void **state)
+{
+	struct view_action lease;
+
+	(void)state;
+	conf.watchdog_ms = 1000;
+	time_passes(3 * MEMBER_MS);
+	lease = (struct view_action){ .until = it.lease.until, .stop_by = it.lease.stop_by };
+	now = mono_add_ms(now, STEP_MS);
+	assert_true(lease_renew(&it, &lease, 0));
+	assert_int_equal(mono_add_ms(world.watchdog_since, memory.armed_ms).ns, lease.stop_by.ns);
+}
+
+static void idle_node_takes_no_dependant(void **state)
+{
+	(void)state;
+	time_passes(3 * MEMBER_MS);
+	assert_int_equal(lease_attach(&it, "db", &world.applied), 0);
+	lease_detach(&it, "db");
+	memory.is_idle = 1;
+	assert_int_equal(lease_attach(&it, "db", &world.applied), RC_STATE);
 }
 
 static void each_guarded_lock_is_asked_for(void **state)
@@ -874,6 +913,9 @@ int main(void)
 		TEST(cut_ends_when_it_is_no_longer_wanted),
 		TEST(killed_fencer_proves_nothing),
 		TEST(cut_of_an_earlier_loss_spares_none),
+		TEST(ejection_is_no_cut),
+		TEST(watchdog_counts_from_the_start_of_the_lease),
+		TEST(idle_node_takes_no_dependant),
 		TEST(each_guarded_lock_is_asked_for),
 		TEST(member_has_not_halted_clean),
 		TEST(heir_keeps_the_deadline_of_the_watchdog),
