@@ -100,8 +100,10 @@ void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES])
 			call_word(core, i, text);
 	for (unsigned i = 1; !*text && i <= core->count; i++)
 		if (core->items[i].state == ITEM_UP && core->items[i].excused_until.ns)
-			keep_word(text, "%s: its check fails, and cannot reach packaged",
-				  KEEP_NAME(core, i));
+			keep_word(text, "%s: %s", KEEP_NAME(core, i),
+				  keep_kind(core, i) == RESOURCE_UNIT
+					  ? "systemd restarts it"
+					  : "its check fails, and cannot reach packaged");
 }
 
 /* ---- calls ---- */
@@ -198,10 +200,18 @@ static mono_t check_time(const struct keeper_core *core, unsigned item)
 }
 
 /* Returns 0 once the time for that is over. A check is made then, whatever the interval. */
-static int excuse(struct keeper_core *core, struct keep_item *it)
+static int excuse(struct keeper_core *core, unsigned item)
 {
+	const struct resource *resource = keep_resource(core, item);
+	const int is_unit = resource->kind == RESOURCE_UNIT;
+	struct keep_item *it = &core->items[item];
+
 	if (!it->excused_until.ns)
-		it->excused_until = keep_after(core, KEEP_EXCUSE_MS);
+		it->excused_until = mono_add_ms(core->now, is_unit ? (int64_t)resource->halt_ms +
+									     resource->start_ms
+								   : KEEP_EXCUSE_MS);
+	if (is_unit)
+		it->check_at = mono_min(it->check_at, keep_after(core, KEEP_AGAIN_MS));
 	if (mono_reached(core->now, it->excused_until))
 		return 0;
 	it->check_at = mono_min(it->check_at, it->excused_until);
@@ -219,7 +229,7 @@ static void tended(struct keeper_core *core, unsigned item, enum keep_call call,
 		/* S5: an address has no lifetime until it is attached. Maintenance does not stop it. */
 		if (call == CALL_ATTACH && (is_done || keep_kind(core, item) != RESOURCE_ADDRESS))
 			it->is_detached = it->is_half_detached = 0;
-		if (outcome == OUTCOME_UNREACHED && excuse(core, it))
+		if (outcome == OUTCOME_UNREACHED && excuse(core, item))
 			return;
 		it->excused_until = (mono_t){ 0 };
 		if (is_done)

@@ -24,7 +24,7 @@
 
 enum { KEEP_ITEMS = PACKAGE_RESOURCES_MAX + 1, KEEP_TEXT_BYTES = 256 };
 
-/* For so long checks with OUTCOME_UNREACHED do not count: time enough to restart the daemons. */
+/* For so long an agent's checks with OUTCOME_UNREACHED do not count: time enough to restart the daemons. */
 enum { KEEP_EXCUSE_MS = 120000 };
 
 /* The numbers of these four enums are kept in files: only append. */
@@ -49,7 +49,7 @@ enum keep_outcome {
 	OUTCOME_HOPELESS,   /* the same, and no other node would do better */
 	OUTCOME_VANISHED,   /* somebody has killed the child that made the call, or its agent */
 	OUTCOME_NOT_UNDONE, /* a start or a stop has failed, and may have left what no call can end */
-	OUTCOME_UNREACHED, /* a check has failed, in which the agent could not reach the daemons */
+	OUTCOME_UNREACHED, /* a check cannot tell: an agent has missed the daemons, or a unit restarts */
 	OUTCOME_NOT_BEGUN, /* the keeper was killed before it let the child begin */
 };
 

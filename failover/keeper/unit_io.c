@@ -83,28 +83,7 @@ static int is_down_with_later(const struct keeper *keeper, const struct resource
 	return unit_show(unit->name, shown, &ignored) == 0 && !is_down(shown);
 }
 
-/* A restart of several units, as in an upgrade, leaves one inactive until its turn comes. That may take as long as its start. */
-static int awaits_its_turn(const struct keeper *keeper, const struct resource *unit,
-			   const char *shown)
-{
-	const char *file = keeper_numbered("job", (unsigned)(unit - keeper->package->resources));
-	struct names names;
-	const char *job = unit_names_first(&names, shown, "\nJob=");
-	json_t *seen;
-	mono_t since;
-
-	if (!job)
-		return 0;
-	seen = keeper_record(keeper->package->name, file);
-	since.ns = json_integer_value(json_object_get(seen, job));
-	json_decref(seen);
-	if (!since.ns)
-		return keeper_record_put(keeper->package->name, file,
-					 json_pack("{s:I}", job, (json_int_t)clock_now().ns)) == 0;
-	return mono_before(clock_now(), mono_add_ms(since, unit->start_ms));
-}
-
-/* systemd has this link while a service is active. To ask costs a hundred times more. */
+/* systemd has this link from the start of a service to the end of its stop. To ask costs a hundred times more. */
 int unit_is_seen_active(const char *name)
 {
 	char path[PATH_MAX], id[UNIT_NAME_BYTES];
@@ -118,15 +97,23 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 {
 	char shown[SHOWN_BYTES];
 
-	if (unit_is_seen_active(unit->name))
+	/* What follows it starts on this word, so then it must be exact. */
+	if (unit + 1 == resources_end(keeper) && unit_is_seen_active(unit->name))
 		return 0;
 	if (unit_show(unit->name, shown, err))
 		return err->rc;
 	if (strstr(shown, "\nSubState=auto-restart"))
 		return err_set(err, RC_STATE, "see systemctl status",
 			       "it has ended, and waits for its Restart=");
-	if (!is_down(shown) || awaits_its_turn(keeper, unit, shown) ||
-	    is_down_with_later(keeper, unit))
+	if (is_active(shown) || strstr(shown, "\nActiveState=reloading\n"))
+		return 0;
+	/* Somebody restarts it, as an upgrade does. That is no failure yet, but what it mounts may be gone. */
+	if (!is_down(shown) || !strstr(shown, "\nJob=\n")) {
+		err_set(err, RC_STATE, "see systemctl list-jobs",
+			"its restart by systemd does not end");
+		return CHECK_UNREACHED;
+	}
+	if (is_down_with_later(keeper, unit))
 		return 0;
 	return err_set(err, RC_STATE, "see systemctl status", "it is not active");
 }
@@ -276,6 +263,8 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 		rc = systemctl("start", "--no-ask-password", unit->name, NULL, err)
 			     ?: unit_check(keeper, unit, err);
 	}
+	for (; rc == CHECK_UNREACHED; rc = unit_check(keeper, unit, err))
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	parts_learn(keeper, unit);
 	if (rc)
 		journal_quote(unit->name);
@@ -340,10 +329,14 @@ static int later_kill(const char *name, struct err *err)
 	return 0;
 }
 
+/* In this child a stop follows the kill. */
+static int was_killed;
+
 static int unit_kill(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	int rc = 0;
 
+	was_killed = 1;
 	permits_withdraw(keeper, unit, err);
 	/* That must not wait for any question. */
 	systemctl("kill", "--signal=KILL", unit->name, NULL, err);
@@ -369,10 +362,14 @@ static int failure_reset(const char *name, struct err *err)
 	return 0;
 }
 
-/* At a shutdown systemd has queued the unit's stop behind holdfast-handover.service, which waits for us. */
-static const char *stop_option(void)
+/* A stop waits for that of each unit that is ordered after it. At a shutdown holdfast-handover.service is one, and waits for us.
+ * After a kill there is no time for any; but only an ordinary stop reaches the parts that refuse ours. */
+static void stop_ask(const char *name, struct err *err)
 {
-	return is_shutting_down() ? OUT_OF_TURN : "--no-ask-password";
+	if (was_killed)
+		systemctl("stop", "--no-block", name, NULL, err);
+	systemctl("stop", was_killed || is_shutting_down() ? OUT_OF_TURN : "--no-ask-password",
+		  name, NULL, err);
 }
 
 static int name_stop(const char *name, struct err *err)
@@ -380,7 +377,7 @@ static int name_stop(const char *name, struct err *err)
 	char shown[SHOWN_BYTES];
 	mono_t until;
 
-	systemctl("stop", stop_option(), name, NULL, err);
+	stop_ask(name, err);
 	/* Else hundreds that were killed would fill the answer. */
 	if (strchr(name, '*'))
 		systemctl("reset-failed", "--quiet", name, NULL, err);
@@ -427,7 +424,7 @@ static int trigger_stop(const char *trigger, json_t *units, struct err *err)
 }
 
 /* Validation refuses upholders. If one has come since, its stop is milder than the loss of the node.
- * It may only stop along with another unit, so a failure here decides nothing. */
+ * It upholds nothing once its stop has begun, so nobody waits for that. */
 static void upholders_stop(const char *held)
 {
 	char shown[SHOWN_BYTES];
@@ -438,7 +435,9 @@ static void upholders_stop(const char *held)
 		return;
 	FOR_EACH_NAME (name, &names, shown, "\nUpheldBy=") {
 		keeper_say("unit %s: upholds %s, and is told to stop", name, held);
-		systemctl("stop", stop_option(), name, NULL, &ignored);
+		keeper_run((const char *[]){ "systemctl", "stop", "--no-block", OUT_OF_TURN, "--",
+					     name, NULL },
+			   NULL, 0, &ignored);
 	}
 }
 

@@ -510,13 +510,15 @@ teardown_file() {
 	unit shop 'ExecStart=/bin/sleep 1033'
 	unit backup Type=oneshot ExecStart=/bin/true '[Unit]' Requisite=shop.service
 	unit_file backup.timer '[Timer]' OnActiveSec=1d
-	unit_file jobs.target '[Unit]' Wants=backup.timer
+	unit_file jobs.target '[Unit]' 'Wants=backup.timer shop.socket'
+	unit_file shop.socket '[Socket]' ListenStream=/run/shop
 	start 'systemd_unit jobs.target' 'systemd_unit shop' 'unit_restart 1' 'unit_monitor_interval 0.2'
 	await 'running*'
 	inside systemctl is-active backup.timer
 	inside kill -KILL "$(eventually pid_of '/bin/sleep 1033')"
 	await 'running none none alive up/0 up/1 '
 	inside systemctl is-active backup.timer
+	inside systemctl is-active shop.socket
 	halt
 	run -3 inside systemctl is-active backup.timer
 	inside systemctl start jobs.target
@@ -557,16 +559,16 @@ teardown_file() {
 	inside test -e /run/swept
 }
 
-@test "a restart that waits for another unit fails the package only after unit_start_timeout" {
+@test "a restart that waits for another unit fails the package only after its timeouts" {
 	unit first Type=oneshot 'ExecStart=/bin/sh -c "while [ -e /run/first ]; do sleep 0.1; done; sleep 2"'
 	unit second 'ExecStart=/bin/sleep 1036' '[Unit]' After=first.service
-	start 'systemd_unit second' 'unit_monitor_interval 0.2' 'unit_start_timeout 12'
+	start 'systemd_unit second' 'unit_monitor_interval 0.2' 'unit_start_timeout 8' 'unit_halt_timeout 5'
 	await 'running*'
 	inside systemctl restart first second
 	await 'running none none alive up/0 '
 	inside touch /run/first
 	inside systemctl restart --no-block first second
-	await 'failing *not active*'
+	await 'failing *does not end*'
 	halt 'service none'
 	inside systemctl stop first
 }
@@ -577,4 +579,36 @@ teardown_file() {
 	inside systemctl stop each.socket
 	await 'failing *not active*'
 	halt 'service none'
+}
+
+@test "S12: nothing restarts behind a unit that systemd is still starting" {
+	unit store 'ExecStartPre=/bin/sh -c "while [ -e /run/store ]; do sleep 0.1; done"' 'ExecStart=/bin/sleep 1037'
+	start 'systemd_unit store' 'systemd_unit later' 'unit_restart 1' 'unit_monitor_interval 0.2'
+	await 'running*'
+	inside touch /run/store
+	inside systemctl restart --no-block store
+	eventually is_gone '/bin/sleep 1037'
+	inside kill -KILL "$(pid_of '/bin/sleep 1003')"
+	await '*later starts when unit store is up*'
+	is_gone '/bin/sleep 1003'
+	inside rm /run/store
+	await 'running none none alive up/0 up/1 '
+	halt
+}
+
+@test "the slow stop of a foreign unit does not block the halt" {
+	unit tardy 'ExecStart=/bin/sleep 1038' KillSignal=SIGCONT TimeoutStopSec=infinity '[Unit]' After=gated.service Upholds=gated.service
+	start 'systemd_unit gated'
+	await 'running*'
+	inside systemctl start tardy
+	run -1 validate 'systemd_unit gated'
+	[[ $output == *'tardy.service upholds it'* ]]
+	halt
+	inside systemctl kill --signal=KILL tardy
+	unit tardier 'ExecStart=/bin/sleep 1039' KillSignal=SIGCONT TimeoutStopSec=infinity '[Unit]' After=plain.service
+	start 'systemd_unit plain' 'unit_halt_timeout 3'
+	await 'running*'
+	inside sh -c 'systemctl start tardier && systemctl stop --no-block tardier'
+	halt 'none halt timeout'
+	inside systemctl kill --signal=KILL tardier
 }
