@@ -129,37 +129,63 @@ static void a_release_without_lockd_waits_for_the_disk_too(void **state)
 	}
 }
 
-/* S10: "hold" would win a lock that was lost meanwhile, under a mount that is stale by then. */
-static void the_next_keeper_only_resumes(void **state)
+/* Play lockd for the request that is due. Returns the connection. */
+static int request_await(enum hold_state state, const char *word)
 {
-	static const struct package package = { .name = "db" };
-	static const struct keeper keeper = { .package = &package, .group = "group" };
 	const int server = socket(AF_UNIX, SOCK_STREAM, 0);
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	char folder[] = "/tmp/hold.XXXXXX", request[1024] = "";
-	struct err why;
 	int client;
 
-	(void)state;
 	assert_non_null(mkdtemp(folder));
 	snprintf(address.sun_path, sizeof address.sun_path, "%s/lockd.sock", folder);
 	assert_int_equal(bind(server, (struct sockaddr *)&address, sizeof address), 0);
 	assert_int_equal(listen(server, 1), 0);
 	setenv("HOLDFAST_LOCKD_SOCKET", address.sun_path, 1);
-	snprintf(mark, sizeof mark, "held");
-	assert_int_equal(hold_begin(&keeper, &why), 0);
-	assert_int_equal(news_await(), HOLD_WAITING);
+	assert_int_equal(news_await(), state);
 	unlink(address.sun_path);
 	rmdir(folder);
 	assert_int_equal(poll(&(struct pollfd){ server, POLLIN, 0 }, 1, PATIENCE_MS), 1);
 	client = accept(server, NULL, NULL);
+	close(server);
 	assert_true(read(client, request, sizeof request - 1) > 0);
-	assert_non_null(strstr(request, "\"resume\""));
+	assert_non_null(strstr(request, word));
+	return client;
+}
+
+/* S11: lockd may not have known of the package. */
+static void a_release_that_lockd_confirms_waits_for_the_disk_too(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static const struct keeper keeper = { .package = &package, .group = "group" };
+	int client;
+
+	(void)state;
+	snprintf(mark, sizeof mark, "held");
+	is_mounted = 1;
+	hold_release(&keeper);
+	client = request_await(HOLD_RELEASING, "\"release\"");
+	dprintf(client, "{\"v\":1,\"id\":1,\"ok\":true}\n");
+	assert_int_equal(news_await(), HOLD_RELEASING);
+	close(client);
+}
+
+/* S10: "hold" would win a lock that was lost meanwhile, under a mount that is stale by then. */
+static void the_next_keeper_only_resumes(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static const struct keeper keeper = { .package = &package, .group = "group" };
+	struct err why;
+	int client;
+
+	(void)state;
+	snprintf(mark, sizeof mark, "held");
+	assert_int_equal(hold_begin(&keeper, &why), 0);
+	client = request_await(HOLD_WAITING, "\"resume\"");
 	/* S11: only the end of the view's lease leaves time for a stop in order. */
 	dprintf(client, "{\"v\":1,\"progress\":\"end\",\"why\":\"lost\"}\n");
 	assert_int_equal(news_await(), HOLD_LOST);
 	close(client);
-	close(server);
 }
 
 int main(void)
@@ -167,6 +193,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_lock_stays_while_its_disk_is_in_use),
 		cmocka_unit_test(a_release_without_lockd_waits_for_the_disk_too),
+		cmocka_unit_test(a_release_that_lockd_confirms_waits_for_the_disk_too),
 		cmocka_unit_test(the_next_keeper_only_resumes),
 	};
 

@@ -19,6 +19,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/un.h>
 #include <time.h>
 #include <unistd.h>
@@ -54,6 +55,8 @@ static struct server {
 	struct script script;
 	char path[64];
 	int listener;
+	_Atomic int connection;
+	int answers_at_shutdown;
 	pthread_t thread;
 	/* What came, in order; read when the thread has ended. */
 	struct watch_packet seen[512];
@@ -103,6 +106,7 @@ static void *server_run(void *arg)
 	int fd = accept(server.listener, NULL, NULL);
 
 	assert_true(fd >= 0);
+	server.connection = fd;
 	for (;;) {
 		uint8_t bytes[WATCH_WIRE_BYTES_MAX];
 		ssize_t got = recv(fd, bytes, sizeof bytes, 0);
@@ -390,6 +394,35 @@ static void test_open_answers(void **state)
 	}
 }
 
+/* The library's, when it gives up. */
+int shutdown(int fd, int how)
+{
+	if (server.answers_at_shutdown)
+		answer_give(server.connection, ANSWER_WELL, WATCH_REGISTER);
+	server.answers_at_shutdown = 0;
+	return (int)syscall(SYS_shutdown, fd, how);
+}
+
+static void *server_run_twice(void *arg)
+{
+	server_run(arg);
+	server.script.to_register = ANSWER_WELL;
+	return server_run(arg);
+}
+
+static void test_open_takes_over_what_was_answered_too_late(void **state)
+{
+	(void)state;
+	server_listen(SOCK_SEQPACKET);
+	server.script.to_register = ANSWER_NOT;
+	server.answers_at_shutdown = 1;
+	assert_int_equal(pthread_create(&server.thread, NULL, server_run_twice, NULL), 0);
+	assert_int_equal(holdfast_watchdog_close(open_well(NULL)), 0);
+	server_join();
+	assert_int_equal(seen_of(WATCH_REGISTER), 2);
+	assert_int_equal(seen_of(WATCH_GOODBYE), 1);
+}
+
 /* Nobody accepts: the backlog is full, and the wait has its bound all the same. */
 static void test_open_with_full_backlog(void **state)
 {
@@ -540,6 +573,7 @@ int main(void)
 		cmocka_unit_test(test_open_without_watchdogd),
 		cmocka_unit_test(test_open_refused),
 		cmocka_unit_test(test_open_answers),
+		cmocka_unit_test(test_open_takes_over_what_was_answered_too_late),
 		cmocka_unit_test(test_open_with_full_backlog),
 		cmocka_unit_test(test_renew_in_the_future),
 		cmocka_unit_test(test_renew_fails),
