@@ -313,7 +313,8 @@ static void peer_send(struct dispatch *node, unsigned to)
 	if (store_core_answer(&node->store, to, &message.answer))
 		message.parts |= MESSAGE_ANSWER;
 	if (log_core_next_chunk(&node->log, to, &message.chunk)) {
-		if (message.parts & ~MESSAGE_VIEW)
+		/* A heartbeat does not rely on a chunk: a path may lose large packets alone. */
+		if (message.parts & ~MESSAGE_VIEW || node->beat_at.ns == node->now.ns)
 			message_send(node, to, &message);
 		message.parts = (message.parts & MESSAGE_VIEW) | MESSAGE_CHUNK;
 	}

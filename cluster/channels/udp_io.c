@@ -151,7 +151,9 @@ static void socket_tune(int fd)
 	} options[] = {
 		{ SOL_SOCKET, SO_SNDBUFFORCE, BUFFER_BYTES },
 		{ SOL_SOCKET, SO_RCVBUFFORCE, BUFFER_BYTES },
-		{ IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_DONT },
+		/* Any host can forge a small path MTU, and then crowd out the fragments. */
+		{ IPPROTO_IP, IP_MTU_DISCOVER, IP_PMTUDISC_OMIT },
+		{ IPPROTO_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_OMIT },
 		{ IPPROTO_IP, IP_TOS, IPTOS_CLASS_CS6 },
 		{ IPPROTO_IPV6, IPV6_TCLASS, IPTOS_CLASS_CS6 },
 		{ SOL_SOCKET, SO_PRIORITY, 6 },

@@ -139,6 +139,20 @@ queues_are() { [ "$(queues "$1")" = "$2" ]; }
 	[[ $output == *'cannot write to the log'* ]]
 }
 
+@test "a forged path MTU makes no fragments, and the loss of large packets costs only a vote" {
+	local lan text
+	cluster 2 --bmc --set 'MEMBER_TIMEOUT 4s'
+	for lan in 1 2; do on a ip route add "10.13.$lan.2" dev "eth$lan" mtu lock 552; done
+	on b iptables -A INPUT -p udp -m length --length 1000: -j DROP
+	text=$({ cat "$NODES/cluster.conf" && printf '# %0100d\n' {1..20}; } | jq -Rs .)
+	nodes ask a apply "\"text\":$text"
+	await a '.replicas == ["a"]'
+	run ! grep 'lost: ' "$NODES/log"
+	[[ $(on a nstat -asz IpFragCreates) =~ IpFragCreates\ +0\  ]]
+	on b iptables -F
+	await a '.replicas == ["a", "b"]'
+}
+
 @test "a quiet cluster sends what the formula says" {
 	cluster 3 --lock none --watchdog 10 --set "MEMBER_TIMEOUT 3s"
 	eventually follows_formula "$(sed -n 's/^    bytes a second.* \([0-9]*\) \/ H$/\1/p' "$BATS_TEST_DIRNAME/../../docs/channels.md")"
