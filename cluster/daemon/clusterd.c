@@ -39,6 +39,7 @@ static uv_timer_t ticker, farewell;
 static char own_path[PATH_MAX];
 static int signals_fd;
 static int is_replaced; /* by SIGUSR1 */
+static pid_t replacer;	/* who has sent it */
 
 static struct {
 	unsigned priority;
@@ -108,6 +109,10 @@ static void restart(void)
 	FOR_EACH_PART (part, is_writing)
 		if (part->is_writing())
 			return;
+	if (is_replaced && stand_in_is_forsaken(clusterd.memory, replacer)) {
+		is_replaced = clusterd.is_restarting = 0;
+		return;
+	}
 	if (clusterd.memory->first && heir_would_fail()) {
 		clusterd.is_restarting = 0;
 		return;
@@ -136,6 +141,7 @@ static void signalled(uv_poll_t *handle, int status, int events)
 	if (info.ssi_signo == SIGUSR1) {
 		daemon_log(DAEMON_INFO, "ends for a restart; what runs goes on");
 		is_replaced = clusterd.is_restarting = 1;
+		replacer = (pid_t)info.ssi_pid;
 		return;
 	}
 	clusterd.is_ending = 1;

@@ -18,6 +18,7 @@ enum {
 	END_MS =
 		60000, /* a stand-in stays while its disk stalls; this is less than systemd gives a start */
 	THREADS_MS = 200, /* after the main thread has ended */
+	LOOK_MS = 200,
 };
 
 static struct memory_process process_name(pid_t pid)
@@ -48,6 +49,30 @@ void stand_in_start(struct memory *memory, const char *program, char *const argv
 	daemon_log(DAEMON_INFO, "process %d stands in until the next clusterd takes over", pid);
 }
 
+int stand_in_is_forsaken(const struct memory *memory, pid_t sender)
+{
+	const struct memory_process self = process_name(getpid()), *it = &memory->restart.stand_in;
+	struct process ignored;
+
+	return it->pid == self.pid && it->start == self.start && process_look(sender, &ignored);
+}
+
+/* Returns whether it has ended. A halt takes as long as it takes. */
+static int end_ask(struct pollfd *end)
+{
+	pidfd_send_signal(end->fd, SIGUSR1, NULL, 0);
+	for (int waited_ms = 0; poll(end, 1, LOOK_MS) != 1;) {
+		sigset_t pending;
+
+		sigpending(&pending);
+		if (sigismember(&pending, SIGTERM))
+			pidfd_send_signal(end->fd, SIGTERM, NULL, 0);
+		else if ((waited_ms += LOOK_MS) >= END_MS)
+			return 0;
+	}
+	return 1;
+}
+
 /* The lock on the memory may be free before the ports are. A pidfd tells when the last thread has gone. */
 static int end_await(struct memory_process who, struct err *err)
 {
@@ -58,12 +83,10 @@ static int end_await(struct memory_process who, struct err *err)
 
 	if (end.fd < 0)
 		return 0;
-	if (process_look(who.pid, &process)) {
+	if (process_look(who.pid, &process))
 		poll(&end, 1, THREADS_MS);
-	} else if (process.start == who.start) {
-		pidfd_send_signal(end.fd, SIGUSR1, NULL, 0);
-		has_ended = poll(&end, 1, END_MS) == 1;
-	}
+	else if (process.start == who.start)
+		has_ended = end_ask(&end);
 	close(end.fd);
 	if (has_ended)
 		return 0;

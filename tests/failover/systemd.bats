@@ -108,6 +108,27 @@ reboots() {
 	traced b 'stop front a,stop back a,start back b,start front b'
 }
 
+# gap_open: all daemons of a are restarted, and their start waits for slow.service
+gap_open() {
+	printf '%s\n' '[Unit]' 'Before=watchdogd.service packaged.service' '[Service]' Type=oneshot 'ExecStart=/bin/sleep 902' |
+		on a install -m644 /dev/stdin /run/systemd/system/slow.service
+	on a systemctl restart --no-block slow watchdogd lockd packaged clusterd
+	eventually on a sh -c '[ "$(systemctl is-active watchdogd lockd packaged clusterd | sort -u)" = inactive ]'
+}
+
+@test "a stand-in does not end for a successor that has gone, and a reboot in that gap hands over" {
+	local stand_in
+	gap_open
+	stand_in=$(on a pgrep -x clusterd)
+	on a sh -c "kill -STOP $stand_in; sh -c 'kill -USR1 $stand_in'; kill -CONT $stand_in"
+	eventually nodes ask a status
+	[ "$(on a pgrep -x clusterd)" = "$stand_in" ]
+	reboots a
+	runs_on b db
+	run ! journalctl --directory "$NODES/b/journal" --grep 'lost: a'
+	traced b 'stop front a,stop back a,start back b,start front b'
+}
+
 @test "a reboot during the start of a unit is no failure of its package" {
 	on b touch /run/slow
 	on a holdfast package move db b &
