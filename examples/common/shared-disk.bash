@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# shared-disk.bash - for an `install` whose data is on a guarded disk. That defines data_make(), which runs in the
-# empty file system. Nothing is written to the disk but under the package's lock.
+# shared-disk.bash - for an `install` whose data is on a shared disk. That defines data_make(), which runs in the
+# empty file system. Nothing is written to a guarded disk but under the package's lock.
 # shellcheck source-path=SCRIPTDIR
 source "${BASH_SOURCE[0]%/*}/installer.bash"
 source "${BASH_SOURCE[0]%/*}/blank.bash"
@@ -10,6 +10,8 @@ option disk DEVICE '' 'a shared disk: blank, or with an empty ext4'
 option address IP '' 'where clients find it'
 option directory PATH /srv/NAME 'where the disk is mounted'
 option keep-data '' no 'the disk has the data of an earlier installation: use that'
+option unguarded '' no 'reserve nothing: for a partition beside the lock, or with a quorum server'
+under_lock=()
 
 # It only reads. A mount would replay the journal, even of a file system that another machine has mounted.
 disk_check() {
@@ -30,10 +32,23 @@ disk_check() {
 	esac
 }
 
+is_guarded() {
+	local key name disk
+	while read -r key name disk _; do
+		[[ ${key^^} == GUARDED_DISK && ($name == "${value[name]}" || $disk -ef ${value[disk]}) ]] && return
+	done < <(cmgetconf)
+	return 1
+}
+
 examine() {
 	disk_check
 	directory_check
-	add_options=(--disk "${value[disk]}")
+	if [ "${value[unguarded]}" = no ]; then
+		add_options=(--disk "${value[disk]}")
+		under_lock=(holdfast lock run --wait 300 "${value[name]}" --)
+	elif is_guarded; then
+		die "the cluster file guards ${value[disk]}, or another disk of ${value[name]}; leave out --unguarded"
+	fi
 }
 
 files_here() { find . -mindepth 1 -maxdepth 1 ! -name lost+found "$@"; }
@@ -55,7 +70,7 @@ prepare() {
 	[ "${value[keep-data]}" = no ] || return 0
 	echo "Making the data on ${value[disk]}."
 	{ declare -p value && declare -f && echo disk_fill; } >"$scratch/fill"
-	holdfast lock run --wait 300 "${value[name]}" -- bash -eu -o pipefail "$scratch/fill" ||
+	"${under_lock[@]}" bash -eu -o pipefail "$scratch/fill" ||
 		die "the data could not be made; mend the cause above, and try again"
 }
 

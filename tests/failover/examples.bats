@@ -108,7 +108,11 @@ gives() { [[ $(get "$1") == $2 ]]; }
 @test "a power cut: PostgreSQL and MariaDB keep each commit, and no client sees the slow starter load" {
 	local database
 	on_disk postgresql 10.13.1.101
-	on_disk mariadb 10.13.1.102 --user nobody
+	run -1 on_disk mariadb 10.13.1.102 --user nobody --unguarded
+	[[ $output == *'leave out --unguarded' ]]
+	on a sh -c 'umask 77; cmgetconf | grep -v "^GUARDED_DISK mariadb" >/run/new.conf && cmapplyconf -f -C /run/new.conf'
+	on_disk mariadb 10.13.1.102 --user nobody --unguarded
+	run ! grep 'GUARDED_DISK mariadb' "$NODES/a/state/cluster.conf"
 	example slow-start --address 10.13.1.103 --seconds 2
 	eventually gives 10.13.1.103:8080 '*ready on a'
 	for database in postgresql mariadb; do
