@@ -14,6 +14,7 @@
 #include "base/cluster_conf.h"
 
 #define CLUSTER_FILE_APPLIED "cluster.conf"
+#define CLUSTER_FILE_LOCK "clusterd.lock" /* outlasts cmdeleteconf */
 #define CLUSTER_FILE_FORMER                                                                        \
 	"cluster.conf.old"		  /* the one before; its arbiters are still to be told */
 #define CLUSTER_FILE_SEEN "arbiters-seen" /* how far servers and etcd had come */

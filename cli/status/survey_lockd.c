@@ -14,6 +14,7 @@
 #include "cli/lock/health.h"
 #include "cli/lock/named.h"
 #include "cli/status/survey.h"
+#include "host/cluster_file.h"
 #include "host/json.h"
 #include "lockd/daemon/lockd_options.h"
 
@@ -50,6 +51,15 @@ static int lockd_is_expected(const struct survey *survey)
 	return 1;
 }
 
+/* Then lockd has no options any more. */
+static int cluster_was_deleted(void)
+{
+	char path[PATH_MAX];
+
+	return access(cluster_file_path(path, CLUSTER_FILE_LOCK), F_OK) == 0 &&
+	       access(cluster_file_path(path, CLUSTER_FILE_APPLIED), F_OK) != 0;
+}
+
 static void silence_explain(struct survey *survey, const struct err *err)
 {
 	if (err->rc != RC_UNREACHABLE) {
@@ -61,8 +71,11 @@ static void silence_explain(struct survey *survey, const struct err *err)
 			    "%s", err->text);
 	} else if (lockd_is_expected(survey)) {
 		survey_part(survey, "lockd", "", "stopped", "it does not run");
-		survey_find(survey, SURVEY_UNPROTECTED, NO_LOCKS, "systemctl start lockd", "%s",
-			    err->text);
+		survey_find(survey, SURVEY_UNPROTECTED, NO_LOCKS,
+			    cluster_was_deleted() ? "holdfast cluster create; or give lockd its "
+						    "options in /etc/default/lockd, and start it"
+						  : "systemctl start lockd",
+			    "%s", err->text);
 	} else {
 		survey_part(survey, "lockd", "", "not used", "it is not set up here");
 	}

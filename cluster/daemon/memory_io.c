@@ -84,7 +84,7 @@ int memory_open(struct memory **memory, const char *socket, struct err *err)
 	int fd, error;
 
 	if (machine_boot_text(boot, err) ||
-	    file_own(cluster_file_path(path, "clusterd.lock"), O_RDONLY, err) < 0)
+	    file_own(cluster_file_path(path, CLUSTER_FILE_LOCK), O_RDONLY, err) < 0)
 		return err->rc;
 	folder_make_for(path_of(socket, path), 0755);
 	fd = file_own(path, O_RDWR, err);
