@@ -170,6 +170,8 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 
 	if (rc)
 		return rc == CHECK_UNREACHED ? rc : RC_STATE;
+	if (it->may_glance && driver->glance && driver->glance(resource->name))
+		return 0;
 	if (it->call == CALL_STOP || it->call == CALL_KILL)
 		optional(driver->stop_begin, keeper, resource, err);
 	if (it->call == CALL_KILL)

@@ -102,11 +102,13 @@ void keep_text(const struct keeper_core *core, char text[KEEP_TEXT_BYTES])
 		if (core->items[i].state == ITEM_UP && core->items[i].excused_until.ns)
 			keep_word(text, "%s: %s", KEEP_NAME(core, i),
 				  keep_kind(core, i) == RESOURCE_UNIT
-					  ? "systemd restarts it"
+					  ? "waits for systemd"
 					  : "its check fails, and cannot reach packaged");
 }
 
 /* ---- calls ---- */
+
+enum { THOROUGH_MS = 10000 }; /* between two checks that are more than a glance */
 
 int keep_is_due(struct keeper_core *core, mono_t when)
 {
@@ -168,6 +170,11 @@ void keep_call(struct keeper_core *core, unsigned item, enum keep_call call)
 	it->is_cancelled = it->is_late = it->has_lapse = 0;
 	/* A check that is asked for from now on follows this call. */
 	it->check_at = MONO_NEVER;
+	it->may_glance = call == CALL_CHECK && core->run.phase == COPY_RUNNING &&
+			 !it->excused_until.ns && !it->is_ill &&
+			 !mono_reached(core->now, it->thorough_at);
+	if (!it->may_glance)
+		it->thorough_at = keep_after(core, THOROUGH_MS);
 	keep_act(core, ACT_CALL, item);
 }
 
@@ -229,6 +236,9 @@ static void tended(struct keeper_core *core, unsigned item, enum keep_call call,
 		/* S5: an address has no lifetime until it is attached. Maintenance does not stop it. */
 		if (call == CALL_ATTACH && (is_done || keep_kind(core, item) != RESOURCE_ADDRESS))
 			it->is_detached = it->is_half_detached = 0;
+		/* A check of a unit only asks systemd. That says nothing while it reloads. */
+		if (!is_done && it->is_late && keep_kind(core, item) == RESOURCE_UNIT)
+			outcome = OUTCOME_UNREACHED;
 		if (outcome == OUTCOME_UNREACHED && excuse(core, item))
 			return;
 		it->excused_until = (mono_t){ 0 };
@@ -287,7 +297,7 @@ static int lapse_excuse(struct keeper_core *core, struct keep_item *it, enum kee
 		return 0;
 	}
 	it->lapses++;
-	it->check_at = it->start_at = keep_after(core, LAPSE_PAUSE_MS);
+	it->check_at = it->thorough_at = it->start_at = keep_after(core, LAPSE_PAUSE_MS);
 	core->run.start_spent_ns = 0;
 	return 1;
 }
@@ -311,7 +321,7 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 		if (call == CALL_START && core->run.phase != COPY_HALTING)
 			it->state = ITEM_DOWN;
 		if (call == CALL_CHECK)
-			it->check_at = core->now;
+			it->check_at = it->thorough_at = core->now;
 		/* S5: it may have taken an address's lifetime, and the order may change before it is repeated. */
 		it->is_half_detached |= call == CALL_DETACH;
 		return;

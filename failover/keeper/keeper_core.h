@@ -49,7 +49,7 @@ enum keep_outcome {
 	OUTCOME_HOPELESS,   /* the same, and no other node would do better */
 	OUTCOME_VANISHED,   /* somebody has killed the child that made the call, or its agent */
 	OUTCOME_NOT_UNDONE, /* a start or a stop has failed, and may have left what no call can end */
-	OUTCOME_UNREACHED, /* a check cannot tell: an agent has missed the daemons, or a unit restarts */
+	OUTCOME_UNREACHED, /* a check cannot tell: an agent has missed the daemons, or systemd is busy */
 	OUTCOME_NOT_BEGUN, /* the keeper was killed before it let the child begin */
 };
 
@@ -82,6 +82,8 @@ struct keep_item {
 	int is_off;		  /* it is not to run */
 	/* The next keeper begins these with 0. */
 	mono_t check_at;
+	mono_t thorough_at; /* until then a glance does for a check */
+	int may_glance;	    /* in this call */
 	unsigned vanished;
 	int has_lapse;	 /* an address has lapsed during its call */
 	unsigned lapses; /* calls in a row that were repeated for that */

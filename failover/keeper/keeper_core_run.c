@@ -167,6 +167,9 @@ static int start_on(struct keeper_core *core)
 		struct keep_item *it = &core->items[i];
 		const int is_address = keep_kind(core, i) == RESOURCE_ADDRESS;
 
+		/* S12: what it mounts may be gone. */
+		if (it->excused_until.ns && keep_kind(core, i) == RESOURCE_UNIT)
+			return 0;
 		if (it->state == ITEM_UP || it->is_off)
 			continue;
 		if (is_behind && !is_address)
@@ -246,7 +249,7 @@ void keep_check_before(struct keeper_core *core, unsigned item)
 {
 	for (unsigned i = 1; i < item; i++)
 		if (relies_on(core, item, i))
-			core->items[i].check_at = core->now;
+			core->items[i].check_at = core->items[i].thorough_at = core->now;
 }
 
 /* S12: a program that starts without its mount writes into the bare directory. Checks that are due have begun. */

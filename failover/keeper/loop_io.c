@@ -322,8 +322,12 @@ static void call_look(unsigned item)
 	if (!pid || result.pid != pid)
 		result = (struct call_result){ pid, OUTCOME_VANISHED,
 					       "its process has left no result" };
-	if (result.outcome != OUTCOME_DONE && !it->is_cancelled && !it->is_ill)
-		item_say(item, " has failed: ", result.text);
+	if (result.outcome != OUTCOME_DONE && !it->is_cancelled && !it->is_ill) {
+		if (result.outcome != OUTCOME_UNREACHED)
+			item_say(item, " has failed: ", result.text);
+		else if (!it->excused_until.ns)
+			item_say(item, " cannot tell yet: ", result.text);
+	}
 	caller_forget(item);
 	if (item && core->run.phase == COPY_HALTING)
 		needs_update(item);

@@ -36,9 +36,10 @@ struct resource_driver {
 	resource_call *check; /* 0: it is there, and well */
 	resource_call *stop;  /* 0: it is gone, or never was there */
 	/* The rest may be NULL. */
-	resource_call *defer;  /* later resources are about to start ahead of this one */
-	resource_call *detach; /* from now on it must last without any daemon */
-	resource_call *attach; /* the way back, after `check` */
+	int (*glance)(const char *name); /* 1: it looks well, which spares most checks */
+	resource_call *defer;		 /* later resources are about to start ahead of this one */
+	resource_call *detach;		 /* from now on it must last without any daemon */
+	resource_call *attach;		 /* the way back, after `check` */
 	/* Before the package starts, at its first resource of this kind: end all of the kind that run already. */
 	resource_call *strays_end;
 	resource_call *

@@ -97,11 +97,8 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 {
 	char shown[SHOWN_BYTES];
 
-	/* What follows it starts on this word, so then it must be exact. */
-	if (unit + 1 == resources_end(keeper) && unit_is_seen_active(unit->name))
-		return 0;
 	if (unit_show(unit->name, shown, err))
-		return err->rc;
+		return CHECK_UNREACHED;
 	if (strstr(shown, "\nSubState=auto-restart"))
 		return err_set(err, RC_STATE, "see systemctl status",
 			       "it has ended, and waits for its Restart=");
@@ -109,8 +106,7 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 		return 0;
 	/* Somebody restarts it, as an upgrade does. That is no failure yet, but what it mounts may be gone. */
 	if (!is_down(shown) || !strstr(shown, "\nJob=\n")) {
-		err_set(err, RC_STATE, "see systemctl list-jobs",
-			"its restart by systemd does not end");
+		err_set(err, RC_STATE, "see systemctl list-jobs", "systemd is still restarting it");
 		return CHECK_UNREACHED;
 	}
 	if (is_down_with_later(keeper, unit))
@@ -547,6 +543,7 @@ const struct resource_driver unit_driver = {
 	.validate = unit_validate,
 	.start = unit_start,
 	.check = unit_check,
+	.glance = unit_is_seen_active,
 	.stop = unit_stop,
 	.strays_end = units_prepare,
 	.kill = unit_kill,

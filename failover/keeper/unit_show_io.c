@@ -3,6 +3,7 @@
  * unit_show_io.c - asks systemd about units, and reads its answers; see unit.h.
  */
 #include <string.h>
+#include <unistd.h>
 
 #include "base/crc32c.h"
 #include "failover/keeper/keeper.h"
@@ -11,15 +12,36 @@
 
 enum { ANSWER_MS = 3000, AGAIN_MS = 50, LONG_BYTES = 1024, NAMES_MAX = 1024, RESETS_MAX = 256 };
 
-/* S11: without --all a pattern misses the inactive units, and those may have processes. */
+enum { SILENT_MS = 60000, SILENT_AGAIN_MS = 250 };
+
+/* systemd does not answer while it re-executes itself, as after an upgrade of libc. */
+static int is_silent(void)
+{
+	const char *const argv[] = { "systemctl", "show", "--property=Version", NULL };
+	char version[LONG_BYTES];
+	struct err ignored;
+
+	return access("/run/systemd/system", F_OK) == 0 &&
+	       keeper_run(argv, version, sizeof version, &ignored);
+}
+
+/* S11: without --all a pattern misses the inactive units, and those may have processes. Each verb in use may be repeated. */
 int systemctl(const char *verb, const char *option, const char *name, char *out, struct err *err)
 {
 	const char *const argv[] = { "systemctl", verb, option, "--all", "--", name, NULL };
+	const mono_t until = mono_add_ms(clock_now(), SILENT_MS);
 
+	if (keeper_run(argv, out, SHOWN_BYTES - 1, err) == 0)
+		return 0;
+	if (!is_silent())
+		return RC_STATE;
+	do
+		clock_sleep_until(mono_add_ms(clock_now(), SILENT_AGAIN_MS));
+	while (is_silent() && !mono_reached(clock_now(), until));
 	return keeper_run(argv, out, SHOWN_BYTES - 1, err) ? RC_STATE : 0;
 }
 
-/* systemd does not answer while it re-executes itself. */
+/* A silence may have ended before systemctl() looks for it. */
 int unit_properties_show(const char *name, const char *option, char shown[SHOWN_BYTES],
 			 struct err *err)
 {

@@ -108,6 +108,7 @@ gives() { [[ $(get "$1") == $2 ]]; }
 @test "a power cut: PostgreSQL and MariaDB keep each commit, and no client sees the slow starter load" {
 	local database
 	on_disk postgresql 10.13.1.101
+	logged a 'lock postgresql: taken by root'
 	run -1 on_disk mariadb 10.13.1.102 --user nobody --unguarded
 	[[ $output == *'leave out --unguarded' ]]
 	on a sh -c 'umask 77; cmgetconf | grep -v "^GUARDED_DISK mariadb" >/run/new.conf && cmapplyconf -f -C /run/new.conf'

@@ -21,11 +21,13 @@ setup_file() {
 	inside install -D /dev/stdin /run/bin/systemctl <<-'END'
 		#!/bin/sh
 		[ "$1" != show ] || ! rm /run/stumble 2>/dev/null || exit 1
+		[ ! -e /run/silent ] || exit 1
 		while [ -e /run/hang ] && [ "$1" = show ]; do sleep 0.05; done
 		HOME=/run/home XDG_RUNTIME_DIR=/run/home exec /bin/systemctl --user "$@"
 	END
 	inside mkdir -p /run/home /run/systemd/user
 	inside ln -s user /run/systemd/system
+	inside ln -s /run/home/systemd/units /run/systemd/units
 	unit plain 'ExecStart=/bin/sleep 1001'
 	unit later 'ExecStart=/bin/sleep 1003'
 	unit enabled 'ExecStart=/bin/sleep 1006' '[Unit]' Wants=wanted.service
@@ -568,7 +570,7 @@ teardown_file() {
 	await 'running none none alive up/0 '
 	inside touch /run/first
 	inside systemctl restart --no-block first second
-	await 'failing *does not end*'
+	await 'failing *still restarting*'
 	halt 'service none'
 	inside systemctl stop first
 }
@@ -611,4 +613,44 @@ teardown_file() {
 	inside sh -c 'systemctl start tardier && systemctl stop --no-block tardier'
 	halt 'none halt timeout'
 	inside systemctl kill --signal=KILL tardier
+}
+
+@test "a systemd that is silent for a while fails neither a check nor a stop" {
+	unit_file idle.target '[Unit]'
+	start 'systemd_unit idle.target' 'unit_monitor_interval 0.2' 'unit_monitor_timeout 5' 'systemd_unit later'
+	await 'running*'
+	inside touch /run/silent
+	KEEPER_PATIENCE=${KEEPER_PATIENCE:-40} run await 'running*waits for systemd*'
+	inside rm /run/silent
+	[ "$status" = 0 ]
+	await 'running none none alive up/0 up/0 '
+	inside touch /run/silent
+	inside setsid -f sh -c 'sleep 8; rm /run/silent'
+	halt
+}
+
+@test "a last unit that hangs in its restart fails" {
+	unit stuck 'ExecStartPre=/bin/sh -c "while [ -e /run/stuck ]; do sleep 0.1; done"' 'ExecStart=/bin/sleep 1041' TimeoutStartSec=infinity
+	start 'systemd_unit stuck' 'unit_monitor_interval 2' 'unit_start_timeout 6' 'unit_halt_timeout 5'
+	await 'running*'
+	inside touch /run/stuck
+	inside systemctl restart --no-block stuck
+	await 'failing *still restarting*'
+	halt 'service none'
+}
+
+@test "S12: nothing has its first start behind a unit that systemd is restarting" {
+	unit store 'ExecStartPre=/bin/sh -c "while [ -e /run/store ]; do sleep 0.1; done"' 'ExecStart=/bin/sleep 1037'
+	unit mid 'ExecStartPre=/bin/sh -c ": >/run/mid; while [ -e /run/mid ]; do sleep 0.1; done"' 'ExecStart=/bin/sleep 1040'
+	start 'systemd_unit store' 'unit_monitor_interval 0.2' 'systemd_unit mid' 'systemd_unit later'
+	eventually inside test -e /run/mid
+	inside touch /run/store
+	inside systemctl restart --no-block store
+	eventually logged 'unit store: check cannot tell'
+	inside rm /run/mid
+	await 'starting * up/0 up/0 down/0 *waits for systemd*'
+	is_gone '/bin/sleep 1003'
+	inside rm /run/store
+	await 'running none none alive up/0 up/0 up/0 '
+	halt
 }
