@@ -39,7 +39,8 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 
 	local example=$BATS_TEST_DIRNAME/../../examples/await-end.sh
 	run -2 on a "$example" typo
-	on a "$example" b >epoch 3>&- &
+	# With the jq that admins have.
+	on a env PATH="$HOLDFAST_BIN:/usr/bin" "$example" b >epoch 3>&- &
 	reader=$!
 	eventually keeps a '.from == "b" and .quorate'
 	await b 'all(.nodes[].channels[]; .state == "up")'
