@@ -22,6 +22,7 @@
 #include "base/option.h"
 #include "base/timing_cluster.h"
 #include "cluster/client/clusterd_client_io.h"
+#include "cluster/daemon/heir_io.h"
 #include "cluster/daemon/memory_io.h"
 #include "cluster/daemon/node_io.h"
 #include "cluster/daemon/stand_in_io.h"
@@ -77,23 +78,9 @@ static void parts_end(void)
 		part->end(&clusterd, deadline);
 }
 
-/* If the next clusterd did not start, nobody would renew the watchdog. So this one stays, and asks again. */
-static int heir_would_fail(void)
+static void restart_wish(void)
 {
-	static struct cluster_file file;
-	static struct err told;
-	struct err err = { 0 };
-
-	if (cluster_file_load(&file, CLUSTER_FILE_APPLIED, &err) == 0 &&
-	    memory_check(clusterd.socket, &err) == 0) {
-		FOR_EACH_PART (part, would_begin)
-			if (part->would_begin(&err))
-				break;
-	}
-	if (err.rc && strcmp(err.text, told.text) != 0)
-		clusterd_alarm(&clusterd, "restart", &err);
-	told = err;
-	return err.rc;
+	clusterd.is_restarting |= !clusterd.is_ending && (clusterd.is_outdated || is_replaced);
 }
 
 /* Not exit(): it would wait for a worker on a disk that hangs. */
@@ -113,7 +100,7 @@ static void restart(void)
 		is_replaced = clusterd.is_restarting = 0;
 		return;
 	}
-	if (clusterd.memory->first && heir_would_fail()) {
+	if (clusterd.memory->first && !heir_would_start(&clusterd, own_path, restart_wish)) {
 		clusterd.is_restarting = 0;
 		return;
 	}
@@ -171,7 +158,7 @@ static void farewell_over(uv_timer_t *timer)
 		memory_remove(clusterd.socket);
 		_exit(EXIT_DELETED);
 	}
-	clusterd.is_restarting |= !clusterd.is_ending && (clusterd.is_outdated || is_replaced);
+	restart_wish();
 }
 
 /* ---- the loop ---- */

@@ -183,7 +183,7 @@ start_stuck() {
 	install /dev/stdin "$NODES/between" <<-END
 		#!/usr/bin/python3 -S
 		import os, sys
-		os.kill(os.getpid(), 15)
+		if "--socket" in sys.argv: os.kill(os.getpid(), 15)
 		os.execv("$NODES/clusterd", sys.argv)
 	END
 	on a mount --bind "$NODES/between" "$program"
