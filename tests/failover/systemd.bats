@@ -101,11 +101,43 @@ reboots() {
 	[ "$(on a pgrep -x clusterd)" = "$(on a systemctl show --value -p MainPID clusterd)" ]
 }
 
-@test "a reboot hands over, in the order of the package, even if packaged was stopped" {
-	on a systemctl stop packaged
+hands_over() {
 	reboots a
 	runs_on b db
+	run ! journalctl --directory "$NODES/b/journal" --grep 'lost: a'
 	traced b 'stop front a,stop back a,start back b,start front b'
+}
+
+# drop_in UNIT LINE...: on a, until its reboot
+drop_in() {
+	printf '%s\n' '[Service]' "${@:2}" | on a install -Dm644 /dev/stdin "/run/systemd/system/$1.service.d/test.conf"
+	on a systemctl daemon-reload
+}
+
+@test "a reboot hands over in the order of the package, though daemons are down, crash, and time out" {
+	drop_in clusterd TimeoutStopSec=1
+	drop_in front 'ExecStop=/bin/systemctl kill --kill-whom=main --signal=KILL packaged' 'ExecStop=/bin/sleep 4'
+	on a systemctl stop packaged
+	on a systemctl kill --kill-whom=main --signal=USR1 lockd
+	eventually on a sh -c '[ "$(systemctl is-active lockd)" = inactive ]'
+	hands_over
+}
+
+@test "a clusterd that cannot be loaded puts the restart off, and a reboot hands over then" {
+	local old
+	old=$(on a pgrep -x clusterd)
+	on a sh -c 'sed s/libjansson.so/libmissing.so/ /usr/local/sbin/clusterd | install /dev/stdin /run/broken'
+	on a nsenter --mount --target "$old" mount --bind /run/broken /usr/local/sbin/clusterd
+	on a systemctl restart --no-block clusterd
+	eventually journalctl --directory "$NODES/a/journal" --grep 'would not start.*libmissing'
+	on a kill -0 "$old"
+	hands_over
+}
+
+@test "a reboot hands over after a restart whose start has failed" {
+	drop_in clusterd Environment=CLUSTERD_OPTIONS=--typo
+	run ! on a systemctl restart clusterd
+	hands_over
 }
 
 # gap_open: all daemons of a are restarted, and their start waits for slow.service
@@ -123,10 +155,7 @@ gap_open() {
 	on a sh -c "kill -STOP $stand_in; sh -c 'kill -USR1 $stand_in'; kill -CONT $stand_in"
 	eventually nodes ask a status
 	[ "$(on a pgrep -x clusterd)" = "$stand_in" ]
-	reboots a
-	runs_on b db
-	run ! journalctl --directory "$NODES/b/journal" --grep 'lost: a'
-	traced b 'stop front a,stop back a,start back b,start front b'
+	hands_over
 }
 
 @test "a reboot during the start of a unit is no failure of its package" {

@@ -16,14 +16,17 @@ def files():
     units = {f"{name}.target": BARE for name in ("sysinit", "basic", "multi-user", "shutdown")}
     units["lab.target"] = BARE + "Wants=multi-user.target\n"
     for unit in OURS:
-        units[(SOURCE / unit).stem] = (SOURCE / unit).read_text().replace("@SBINDIR@", "/usr/sbin")
+        text = (SOURCE / unit).read_text()
+        units[(SOURCE / unit).stem] = text.replace("@SBINDIR@", "/usr/sbin").replace("@LIBEXECDIR@", "/usr/libexec")
     units["poweroff.target"] = BARE + "Requires=off.service\n"
     units["off.service"] = (BARE + "Requires=shutdown.target\nAfter=shutdown.target\n"
                             "[Service]\nExecStart=/bin/poweroff -f\n")
     # There is no journal.
     units["service.d/log.conf"] = "[Service]\nStandardOutput=append:/run/log.txt\n"
     # Without this file each boot is a first one, at which systemd enables every unit.
-    return {"/etc/machine-id": "", **{f"{UNITS}/{name}": text for name, text in units.items()}}
+    return {"/etc/machine-id": "",
+            "/usr/libexec/holdfast/handover.sh": (SOURCE / "failover/daemon/handover.sh").read_text(),
+            **{f"{UNITS}/{name}": text for name, text in units.items()}}
 
 
 def wait_booted(lab, guest):
