@@ -45,7 +45,7 @@ static struct {
 	enum hold_state state;
 	enum wish wish;
 	enum mark mark;
-	int is_ending;
+	int is_ending, is_refusal_told;
 	int is_left;	/* WISH_REVOKE: a resource has not stopped */
 	int is_written; /* `lockd --free` has succeeded since the wish */
 	struct err why;
@@ -266,6 +266,15 @@ static void progress_take(const json_t *line)
 		end_as(HOLD_LOST);
 }
 
+static void end_refused(int rc)
+{
+	if (rc != RC_BUSY && !hold.is_refusal_told) {
+		keeper_say("%s", hold.why.text);
+		hold.is_refusal_told = 1;
+	}
+	try_in(AGAIN_MS);
+}
+
 static void answer_take(const json_t *line)
 {
 	const int rc = rpc_answer_judge(line, &hold.why);
@@ -281,7 +290,7 @@ static void answer_take(const json_t *line)
 	} else if (hold.wish == WISH_RELEASE || hold.wish == WISH_REVOKE) {
 		/* S11: a free device does not show that what is left has ended. */
 		if (rc == RC_BUSY || (hold.is_left && rc && rc != RC_STATE))
-			try_in(AGAIN_MS);
+			end_refused(rc);
 		else
 			release_finish();
 	} else if (rc == 0 || is_passing) {

@@ -330,7 +330,7 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 
 @test "a dead disk is replaced without a reset of the node that held it" {
 	named_disk_runs
-	nodes room tgtadm --lld iscsi --tid 252 --mode logicalunit --op delete --lun 2
+	eventually nodes room tgtadm --lld iscsi --tid 252 --mode logicalunit --op delete --lun 2
 	on a holdfast package stop db || true
 	for node in a b; do on $node ln -sfn shared/other /run/name; nodes restart $node lockd; done
 	eventually on b sh -c 'holdfast lock break db | grep broken'
@@ -416,6 +416,6 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	on a holdfast package add db --node a --node b --set "script_log_file=$PWD/db.log" --agent "ocf:$PWD/vm" --set agent_disks_only=yes
 	must a package-move '"name":"db"'
 	noted 'takes the disks away'
-	eventually db_says a 'tostring | test("no reservation can keep")'
+	noted 'no reservation can keep'
 	run ! grep 'is halted' db.log
 }
