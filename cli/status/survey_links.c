@@ -134,14 +134,14 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 		    : reached	? "degraded"
 				: "down",
 		    "%s %s", member_text(arbiter, "kind"), member_text(arbiter, "name"));
-	if (reached)
-		snprintf(next, sizeof next, "other nodes reach it; on %.600s: %s", without,
-			 member_is(arbiter, "kind", "disk") ? "holdfast lock status"
-							    : "check the network");
-	else if (all_watch)
+	if (all_watch)
 		snprintf(next, sizeof next,
 			 "wait: lockd watches its slot before it uses it; if it stays so: holdfast "
 			 "lock status");
+	else if (reached)
+		snprintf(next, sizeof next, "other nodes reach it; on %.600s: %s", without,
+			 member_is(arbiter, "kind", "disk") ? "holdfast lock status"
+							    : "check the network");
 	else
 		snprintf(next, sizeof next, "bring %s back, or name another with cmapplyconf",
 			 member_text(arbiter, "name"));

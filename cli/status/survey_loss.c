@@ -158,7 +158,7 @@ static void loss_look(struct survey *survey, struct cluster_conf *conf, const js
 	/* A slow member is no worse than one that is down. */
 	survey_find(survey, has_slow_member(survey->cluster) ? SURVEY_DEGRADED : SURVEY_UNPROTECTED,
 		    "the whole cluster would stop",
-		    "mend arbiters and nodes; holdfast quorum explain has the rules",
+		    "see what is said of arbiters and nodes; holdfast quorum explain has the rules",
 		    "the rest would have %s", forecast.why);
 }
 

@@ -41,7 +41,8 @@ static void view_tell(struct clusterd *daemon, const struct view *view)
 		return;
 	clause_add(daemon, more, "joined", joined);
 	clause_add(daemon, more, "gone", left);
-	clause_add(daemon, more, "lost", view->lost);
+	clause_add(daemon, more, "lost", view->lost & ~view->members);
+	clause_add(daemon, more, "back after it was lost", view->lost & view->members);
 	clause_add(daemon, more, "declared off", view->declared_off);
 	clause_add(daemon, more, "without a vote", view->members & ~view->replicas);
 	clusterd_event(daemon, "view", view->lost || view->declared_off ? DAEMON_WARN : DAEMON_INFO,

@@ -161,6 +161,8 @@ package() {
 	says UNPROTECTED 'arbiter 1:' 'next: wait: lockd watches its slot'
 	canned '.arbiters[0] += {kind: "disk", state: "down", why: "node 1: is not active on its disks (watching)"}' '.arbiters[0].why = "gone"'
 	says UNPROTECTED 'arbiter 1:' 'next: bring qs back'
+	canned . '.arbiters[0] += {kind: "disk", state: "down", why: "node 2: is not active on its disks (watching)"}'
+	says UNPROTECTED 'arbiter 1:' 'next: wait: lockd watches its slot'
 }
 
 @test "events begin with the proofs that hold, and none of a node that is back" {
