@@ -12,26 +12,38 @@
 #   mark:FILE    make that file: connected, and about to go on
 #   deaf:N       send N status requests, read nothing, until the connection is cut
 # What the connection's end cuts off prints "closed".
-import json
-import socket
+#
+# The suites start it thousands of times. The modules socket and json would be most of its cost, so it avoids them.
+import _socket
 import sys
 
-peer = socket.socket(socket.AF_UNIX)
+peer = _socket.socket(_socket.AF_UNIX)
 peer.settimeout(30)
 peer.connect(sys.argv[1])
-lines = peer.makefile("rb")
+unread = b""
+
+
+def has(text, key):
+    """Is it a member of the outermost object?"""
+    if f'"{key}"' not in text:
+        return False
+    import json
+    return key in json.loads(text)
 
 
 def line():
+    global unread
     try:
-        text = lines.readline()
+        while b"\n" not in unread and (more := peer.recv(1 << 20)):
+            unread += more
     except ConnectionResetError:
-        text = b""
-    if not text:
+        pass
+    if not unread:
         print("closed", flush=True)
         sys.exit(0)
-    print(text.decode(errors="replace"), end="", flush=True)
-    return json.loads(text)
+    data, unread = unread.split(b"\n", 1)
+    print(data.decode(), flush=True)
+    return data.decode()
 
 
 def send(data):
@@ -43,13 +55,12 @@ def send(data):
 
 for number, word in enumerate(sys.argv[2:]):
     if word.startswith("{"):
-        request = json.loads(word)
-        request.setdefault("v", 1)
-        request.setdefault("id", number)
-        send(json.dumps(request).encode() + b"\n")
+        added = [f'"{key}":{value}' for key, value in (("v", 1), ("id", number)) if not has(word, key)]
+        given = word.replace("\n", " ").strip()[1:-1]
+        send(("{" + ",".join(filter(str.strip, [given, *added])) + "}\n").encode())
         while True:
             answer = line()
-            if "progress" not in answer and "event" not in answer:
+            if not has(answer, "progress") and not has(answer, "event"):
                 break
     elif word.startswith("raw:"):
         send(word[4:].encode().decode("unicode_escape").encode("latin-1") + b"\n")
