@@ -96,6 +96,10 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 	if (outcome == OUTCOME_DONE) {
 		it->state = it->is_off ? ITEM_UNKNOWN : ITEM_UP;
 		it->has_started = 1;
+		/* The next start relies on them, and this one may have taken long. */
+		for (unsigned i = 1; i < item && item < core->count; i++)
+			if (keep_kind(core, i) == RESOURCE_UNIT)
+				core->items[i].check_at = core->items[i].thorough_at = core->now;
 		return;
 	}
 	/* S11: that is a failed halt, which keeps the package from starting elsewhere. */
@@ -158,6 +162,16 @@ static int may_defer(const struct keeper_core *core, unsigned item)
 	return keep_kind(core, item) >= RESOURCE_AGENT;
 }
 
+/* S12: while systemd restarts a unit, what that mounts may be gone. Checks that are due have begun. */
+static int follows_doubtful_unit(const struct keeper_core *core, unsigned item)
+{
+	for (unsigned i = 1; i < item; i++)
+		if (keep_kind(core, i) == RESOURCE_UNIT &&
+		    (core->items[i].call || core->items[i].excused_until.ns))
+			return 1;
+	return 0;
+}
+
 /* One after the other, but all addresses at once. Returns whether all are up. */
 static int start_on(struct keeper_core *core)
 {
@@ -167,12 +181,9 @@ static int start_on(struct keeper_core *core)
 		struct keep_item *it = &core->items[i];
 		const int is_address = keep_kind(core, i) == RESOURCE_ADDRESS;
 
-		/* S12: what it mounts may be gone. */
-		if (it->excused_until.ns && keep_kind(core, i) == RESOURCE_UNIT)
-			return 0;
 		if (it->state == ITEM_UP || it->is_off)
 			continue;
-		if (is_behind && !is_address)
+		if ((is_behind && !is_address) || follows_doubtful_unit(core, i))
 			return 0;
 		if (it->state == ITEM_DOWN && !it->call && !it->has_started &&
 		    keep_is_due(core, it->start_at)) {

@@ -104,6 +104,9 @@ static int unit_check(const struct keeper *keeper, const struct resource *unit, 
 			       "it has ended, and waits for its Restart=");
 	if (is_active(shown) || strstr(shown, "\nActiveState=reloading\n"))
 		return 0;
+	if (strstr(shown, "\nActiveState=deactivating\n") && strstr(shown, "\nJob=\n"))
+		return err_set(err, RC_STATE, "see systemctl status",
+			       "it is not active: it has ended by itself");
 	/* Somebody restarts it, as an upgrade does. That is no failure yet, but what it mounts may be gone. */
 	if (!is_down(shown) || !strstr(shown, "\nJob=\n")) {
 		err_set(err, RC_STATE, "see systemctl list-jobs", "systemd is still restarting it");

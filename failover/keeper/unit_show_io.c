@@ -3,6 +3,7 @@
  * unit_show_io.c - asks systemd about units, and reads its answers; see unit.h.
  */
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/crc32c.h"
@@ -12,7 +13,7 @@
 
 enum { ANSWER_MS = 3000, AGAIN_MS = 50, LONG_BYTES = 1024, NAMES_MAX = 1024, RESETS_MAX = 256 };
 
-enum { SILENT_MS = 60000, SILENT_AGAIN_MS = 250 };
+enum { SILENT_MS = 60000, SILENT_AGAIN_MS = 250, TRIES_MAX = 20 };
 
 /* systemd does not answer while it re-executes itself, as after an upgrade of libc. */
 static int is_silent(void)
@@ -25,23 +26,46 @@ static int is_silent(void)
 	       keeper_run(argv, version, sizeof version, &ignored);
 }
 
+/* Returns whether there was a silence, and it has ended. */
+static int silence_await(void)
+{
+	const mono_t until = mono_add_ms(clock_now(), SILENT_MS);
+	int was_silent = 0;
+
+	for (; is_silent(); was_silent = 1) {
+		if (mono_reached(clock_now(), until))
+			return 0;
+		clock_sleep_until(mono_add_ms(clock_now(), SILENT_AGAIN_MS));
+	}
+	return was_silent;
+}
+
+/* It changes with each re-execution, which cuts all clients off and makes this socket anew. */
+static int64_t socket_stamp(void)
+{
+	struct stat st = { 0 };
+
+	stat("/run/systemd/private", &st);
+	return st.st_mtim.tv_sec * INT64_C(1000000000) + st.st_mtim.tv_nsec;
+}
+
 /* S11: without --all a pattern misses the inactive units, and those may have processes. Each verb in use may be repeated. */
 int systemctl(const char *verb, const char *option, const char *name, char *out, struct err *err)
 {
 	const char *const argv[] = { "systemctl", verb, option, "--all", "--", name, NULL };
-	const mono_t until = mono_add_ms(clock_now(), SILENT_MS);
 
-	if (keeper_run(argv, out, SHOWN_BYTES - 1, err) == 0)
-		return 0;
-	if (!is_silent())
-		return RC_STATE;
-	do
-		clock_sleep_until(mono_add_ms(clock_now(), SILENT_AGAIN_MS));
-	while (is_silent() && !mono_reached(clock_now(), until));
-	return keeper_run(argv, out, SHOWN_BYTES - 1, err) ? RC_STATE : 0;
+	for (int tries = 0; tries < TRIES_MAX; tries++) {
+		const int64_t stamp = socket_stamp();
+
+		if (keeper_run(argv, out, SHOWN_BYTES - 1, err) == 0)
+			return 0;
+		if (!silence_await() && socket_stamp() == stamp)
+			break;
+	}
+	return RC_STATE;
 }
 
-/* A silence may have ended before systemctl() looks for it. */
+/* A question does no harm, so it is repeated after any failure. */
 int unit_properties_show(const char *name, const char *option, char shown[SHOWN_BYTES],
 			 struct err *err)
 {

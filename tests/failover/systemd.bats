@@ -158,6 +158,16 @@ gap_open() {
 	hands_over
 }
 
+@test "a start goes on when systemd executes itself anew" {
+	on b touch /run/slow
+	on a holdfast package move db b &
+	eventually on b test -e /run/waits
+	on b systemctl daemon-reexec
+	on b sh -c 'rm /run/slow; systemctl start back; rm /run/waits'
+	wait $!
+	traced b 'stop front a,stop back a,start back b,start front b'
+}
+
 @test "a reboot during the start of a unit is no failure of its package" {
 	on b touch /run/slow
 	on a holdfast package move db b &

@@ -642,15 +642,24 @@ teardown_file() {
 @test "S12: nothing has its first start behind a unit that systemd is restarting" {
 	unit store 'ExecStartPre=/bin/sh -c "while [ -e /run/store ]; do sleep 0.1; done"' 'ExecStart=/bin/sleep 1037'
 	unit mid 'ExecStartPre=/bin/sh -c ": >/run/mid; while [ -e /run/mid ]; do sleep 0.1; done"' 'ExecStart=/bin/sleep 1040'
-	start 'systemd_unit store' 'unit_monitor_interval 0.2' 'systemd_unit mid' 'systemd_unit later'
+	start 'systemd_unit store' 'unit_monitor_interval 900' 'systemd_unit mid' 'systemd_unit later'
 	eventually inside test -e /run/mid
 	inside touch /run/store
 	inside systemctl restart --no-block store
-	eventually logged 'unit store: check cannot tell'
 	inside rm /run/mid
 	await 'starting * up/0 up/0 down/0 *waits for systemd*'
 	is_gone '/bin/sleep 1003'
 	inside rm /run/store
 	await 'running none none alive up/0 up/0 up/0 '
 	halt
+}
+
+@test "a unit that has crashed does not count as restarting while systemd waits for its child" {
+	unit parent 'ExecStart=/bin/sh -c "sleep 1043 & exec /bin/sleep 1042"' KillSignal=SIGCONT TimeoutStopSec=infinity
+	start 'systemd_unit parent' 'unit_halt_timeout 900'
+	await 'running*'
+	inside kill -KILL "$(eventually pid_of '/bin/sleep 1042')"
+	await 'failing *has ended by itself*'
+	inside kill -KILL "$(pid_of 'sleep 1043')"
+	halt 'service none'
 }
