@@ -5,6 +5,7 @@
 #include "cluster/daemon/heir_io.h"
 
 #include <string.h>
+#include <unistd.h>
 
 #include "cluster/daemon/memory_io.h"
 #include "host/clock.h"
@@ -12,6 +13,7 @@
 enum { TRIAL_MS = 30000, AGAIN_MS = 2000, OUTPUT_BYTES = 512 };
 
 static struct {
+	struct child_host host; /* with the whole environment, as the heir gets it */
 	const char *program;
 	void (*ask_again)(void);
 	mono_t next_at; /* never, while one runs */
@@ -41,7 +43,9 @@ static void trial_begin(struct clusterd *daemon)
 					 .output_max = OUTPUT_BYTES,
 					 .deadline = mono_add_ms(clock_now(), TRIAL_MS) };
 
-	trial.next_at = child_start(&daemon->children, &spec, trial_ended, NULL, &trial.why)
+	trial.host.loop = &daemon->loop;
+	trial.host.env = environ;
+	trial.next_at = child_start(&trial.host, &spec, trial_ended, NULL, &trial.why)
 				? MONO_NEVER
 				: mono_add_ms(clock_now(), AGAIN_MS);
 }
