@@ -9,40 +9,58 @@ set -u
 
 socket=/run/holdfast/clusterd.sock
 daemons='watchdogd lockd packaged'
-# Packages have timeouts of their own. This one counts only once a daemon has failed to start.
+# Packages have timeouts of their own. This one counts only while a daemon fails to start.
 seconds_left=300
-has_failed=0
 
 runs() { [ "$(systemctl show --value --property=MainPID "$1")" != 0 ]; }
 
 # revive DAEMON: its stop in the queue forbids a start. So that is done out of turn, and queued again behind this script.
 revive() {
 	systemctl stop --job-mode=ignore-dependencies "$1"
-	systemctl start --job-mode=ignore-dependencies "$1" || has_failed=1
+	systemctl start --job-mode=ignore-dependencies "$1"
+	status=$?
 	systemctl stop --no-block "$1"
-	runs "$1"
+	return $status
 }
 
-# Fails if there is none. systemd would signal neither a stand-in, nor a clusterd that has put its restart off.
-clusterd_signal() {
-	group=$(systemctl show --value --property=ControlGroup clusterd) || return 0
-	grep -slx clusterd /proc/[0-9]*/comm | cut -d/ -f3 | while read -r pid; do
-		grep -sq ":$group\$" "/proc/$pid/cgroup" && kill -TERM "$pid" && echo "$pid"
-	done | grep -q .
+# Sets pids. systemd would signal neither a stand-in, nor a clusterd that has put its restart off.
+clusterd_find() {
+	group=$(systemctl show --value --property=ControlGroup clusterd)
+	pids=$(grep -slx clusterd /proc/[0-9]*/comm | cut -d/ -f3 | while read -r pid; do
+		! grep -sq ":$group\$" "/proc/$pid/cgroup" || echo "$pid"
+	done)
+	[ -n "$pids" ]
 }
+
+# For a second. After a crash the next clusterd has only MEMBER_TIMEOUT.
+# shellcheck disable=SC2086 # a list
+clusterd_halt() {
+	kill -TERM $pids
+	for _ in $(seq 50); do
+		sleep 0.02
+		kill -0 $pids || return
+	done
+} 2>/dev/null
 
 [ "$(systemctl is-system-running)" = stopping ] || exit 0
 while [ -S $socket ]; do
-	# One that does not stay is not needed here, or cannot start.
-	kept=
+	has_failed=0 needed=
+	if ! clusterd_find; then
+		[ -S $socket ] || break
+		revive clusterd || seconds_left=0
+	fi
 	for daemon in $daemons; do
-		if runs "$daemon" || revive "$daemon"; then kept="$kept $daemon"; fi
+		if ! runs "$daemon"; then
+			revive "$daemon" && ! systemctl --quiet is-failed "$daemon" || has_failed=1
+			# One that ends without a failure has nothing to do in this cluster.
+			[ $has_failed = 1 ] || runs "$daemon" || continue
+		fi
+		needed="$needed $daemon"
 	done
-	daemons=$kept
-	clusterd_signal || [ ! -S $socket ] || revive clusterd || seconds_left=0
-	if [ $((seconds_left -= has_failed)) -le 0 ]; then
+	daemons=$needed
+	if clusterd_find; then clusterd_halt; else has_failed=1; fi
+	if [ -S $socket ] && [ $((seconds_left -= has_failed)) -le 0 ]; then
 		echo "a daemon does not start, so this node goes down without a handover; see journalctl" >&2
 		exit 1
 	fi
-	for _ in 1 2 3 4 5; do [ ! -S $socket ] || sleep 0.2; done
 done

@@ -117,6 +117,8 @@ drop_in() {
 @test "a reboot hands over in the order of the package, though daemons are down, crash, and time out" {
 	drop_in clusterd TimeoutStopSec=1
 	drop_in front 'ExecStop=/bin/systemctl kill --kill-whom=main --signal=KILL packaged' 'ExecStop=/bin/sleep 4'
+	drop_in back 'ExecStop=/usr/bin/pkill -KILL -x clusterd'
+	drop_in packaged 'ExecStartPre=/bin/sh -c "! mkdir /run/once"'
 	on a systemctl stop packaged
 	on a systemctl kill --kill-whom=main --signal=USR1 lockd
 	eventually on a sh -c '[ "$(systemctl is-active lockd)" = inactive ]'
