@@ -8,7 +8,8 @@
  * A request takes effect once, also if the answer to its write is lost. Else it could undo what has come after it.
  *  1. Its write begins and ends with a receipt, and names the version of the table from which it was worked out.
  *  2. So if that version lacks the first receipt, no earlier write of it has landed, or can land beside this one.
- *  3. With the last receipt the write is whole. With the first alone the request fails.
+ *  3. With the last receipt the write is whole.
+ *  4. With the first alone the rest may still be committed. The request fails once another write has followed that version.
  */
 #include "base/crc32c.h"
 #include "failover/daemon/packaged.h"
@@ -332,22 +333,24 @@ static void request_end(const struct err *err)
 	free(request);
 }
 
-/* Returns 1 if the log shows how the request has ended. An op that acts on its commit needs a write in this view. */
-static int request_has_ended(void)
+/* Returns 1 if an earlier write settles the request. An op that acts on its commit needs a write in this view. */
+static int request_has_landed(void)
 {
-	struct err err = { 0 };
-
 	if (requests->op->committed || !mirror_has_receipt(RECEIPT_FIRST, requests->receipt))
 		return 0;
 	if (!mirror_has_receipt(RECEIPT_LAST, requests->receipt)) {
-		err_set(&err, RC_TIMEOUT, "see holdfast status, and look whether it has happened",
+		err_set(&change.err, RC_TIMEOUT,
+			"see holdfast status, and look whether it has happened",
 			"the log has taken only a part of the change");
+		mirror_receipt_out(&change.out, RECEIPT_FIRST, requests->receipt);
+		write_begin(1); /* step 4 */
 	} else if (requests->is_partial) {
 		requests->receipt++;
 		requests->has_part = 1;
 		return 0;
+	} else {
+		request_end(&change.err);
 	}
-	request_end(&err);
 	return 1;
 }
 
@@ -361,9 +364,9 @@ static void request_take(void)
 	const struct change_op *op = requests->op;
 	int p = 0;
 
-	if (request_has_ended())
-		return;
 	change_begin();
+	if (request_has_landed())
+		return;
 	change.request = requests->call ? requests->call->request : NULL;
 	change.is_repeated = requests->has_part;
 	mirror_receipt_out(&change.out, RECEIPT_FIRST, requests->receipt);

@@ -102,6 +102,7 @@ void rpc_call_ok(struct rpc_call *call, json_t *fields)
 {
 	(void)call;
 	json_decref(fields);
+	asked.rc = 0;
 }
 
 void rpc_call_fail(struct rpc_call *call, const struct err *err)
@@ -325,6 +326,30 @@ static void a_request_takes_effect_once(void **state)
 	assert_true(asked.workings == 1 && asked.rc == 0);
 }
 
+static void the_rest_of_a_write_may_be_committed_in_the_next_view(void **state)
+{
+	json_t *request = json_object();
+	struct rpc_call call = { .request = request };
+
+	(void)state;
+	memset(&asked, 0, sizeof asked);
+	asked.rc = RC_BUSY;
+	packaged.since = 1;
+	turn_request(&call, &plain_op);
+	for (turn_settle(); !asked.workings; turn_settle())
+		put_answer(NULL);
+	asked.receipt_in_log = asked.receipt;
+	packaged.epoch++;
+	/* The coordinator has more than the mirror shows, so it refuses each write. */
+	for (int round = 0; round < 8; round++) {
+		asked.landed = round < 4 ? 1 : 2;
+		turn_settle();
+		put_answer(&(struct err){ .rc = RC_BUSY });
+	}
+	assert_true(asked.workings == 1 && asked.rc == 0);
+	json_decref(request);
+}
+
 static void the_receipt_of_one_part_ends_no_request(void **state)
 {
 	(void)state;
@@ -450,6 +475,7 @@ int main(void)
 		cmocka_unit_test(a_copy_is_demoting_until_its_keeper_says_otherwise),
 		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
 		cmocka_unit_test(a_request_takes_effect_once),
+		cmocka_unit_test(the_rest_of_a_write_may_be_committed_in_the_next_view),
 		cmocka_unit_test(the_receipt_of_one_part_ends_no_request),
 		cmocka_unit_test(a_receipt_does_not_stand_for_a_commit),
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
