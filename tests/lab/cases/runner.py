@@ -18,7 +18,8 @@ def run_cases(lab, name, text, within=100):
     """What the runner makes of a file of cases."""
     file = lab.folder / f"{name}.py"
     file.write_text(text)
-    return lab.host([str(RUN), str(file)], within=within, note=f"tests/lab/run {name}.py")
+    return lab.host(["env", "TEST_AGAIN=", str(RUN), str(file)], within=within,
+                    note=f"tests/lab/run {name}.py")
 
 
 @case("the example of the manual runs as written", bound=120)

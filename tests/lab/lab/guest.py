@@ -37,7 +37,9 @@ DULL_EVENTS = ("NIC_RX_FILTER_CHANGED", "RTC_CHANGE", "VSERPORT_CHANGE")
 # The clock is the HPET: the rate of the TSC is measured at boot, and on a busy host sometimes comes
 # out wrong by a factor of ten. Then the kernel would spend its time on reports of soft lockups.
 # Its test of the timer fails there too, with a panic.
+# A kernel that patches its code, protects it and clears its memory needs a third more time to boot in an emulator.
 COMMAND_LINE = ("console=ttyS0 quiet panic=-1 mitigations=off tsc=reliable clocksource=hpet "
+                "noreplace-smp rodata=off init_on_alloc=0 "
                 "nosoftlockup no_timer_check cryptomgr.notests random.trust_cpu=on printk.time=1 rdinit=/init")
 
 
