@@ -347,7 +347,9 @@ run-manuals: run-all
 # A test program says in its first comment what it links: "LINK: base sdk pkg:jansson
 # host/clock.c"; without that line it links base. What tests share is the library sim.
 
-linked_by = $(or $(shell sed -n '1,20s,^[ /*]*LINK: *,,p' $(1)),base)
+LINKS := $(shell awk 'FNR > 20 { nextfile } sub("^[ /*]*LINK: *", "") { for (i = 1; i <= NF; i++) print FILENAME "=" $$i }' \
+	/dev/null $(wildcard tests/*/*.c tests/*/*/*.c))
+linked_by = $(or $(patsubst $(1)=%,%,$(filter $(1)=%,$(LINKS))),base)
 
 define test_program
 TEST_PROGRAMS += $(B)/tests/$(notdir $(1:.c=))

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: cluster
+ * LINK: sim cluster
  *
  * test_dispatch.c - three dispatchers on a network without faults, for what the simulator does not have:
  * a second create, a node with another configuration, and one that is set back with its memory and its clock.
@@ -14,6 +14,7 @@
 #include "base/rc.h"
 #include "cluster/dispatch.h"
 #include "cluster/member_wire.h"
+#include "tests/sim/sim.h"
 
 enum { NODES = 3, ALL = 7, MEMBER_MS = 2000, STEP_MS = 20, LETTERS_MAX = 256 };
 
@@ -285,7 +286,7 @@ static void all_start_without_a_loss(void)
 static void halt_at_any_moment_of_a_start_loses_nobody(void **state)
 {
 	(void)state;
-	for (unsigned round = 0; round < 3 * NODES; round++)
+	for (unsigned round = 0; round < sim_runs(3 * NODES); round++)
 		for (unsigned ms = 0; ms < 2 * MEMBER_MS; ms += STEP_MS) {
 			create(ALL);
 			all_leave(0, 0);

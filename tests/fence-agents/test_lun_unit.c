@@ -23,8 +23,11 @@
 #include "host/clock.h"
 #include "tests/sim/pr_model.h"
 #include "tests/sim/random.h"
+#include "tests/sim/sim.h"
 
-enum { NODES = 2, CLUSTER = 0xbadcafe, RUNS = 3000, READS_MAX = 64, NOBODY = -1 };
+#define RUNS ((int)sim_runs(3000))
+
+enum { NODES = 2, CLUSTER = 0xbadcafe, READS_MAX = 64, NOBODY = -1 };
 
 /* ---- turns ---- */
 
@@ -334,7 +337,7 @@ static void races_run(const struct pr_model_limits *limits, unsigned loss_percen
 {
 	int wins[NODES] = { 0 };
 
-	for (uint64_t seed = 1; seed <= RUNS; seed++) {
+	for (uint64_t seed = 1; seed <= (uint64_t)RUNS; seed++) {
 		race_run(limits, seed, loss_percent);
 		if (nodes[0].has_won && nodes[1].has_won)
 			fail_msg("seed %llu: both have won", (unsigned long long)seed);
@@ -423,7 +426,7 @@ static void joins(unsigned loss_percent)
 	static const struct pr_model_limits limits;
 	int lost = 0, joined = 0;
 
-	for (uint64_t seed = 1; seed <= RUNS; seed++) {
+	for (uint64_t seed = 1; seed <= (uint64_t)RUNS; seed++) {
 		world_begin(&limits);
 		node_join(&nodes[1]);
 		node_begin(&nodes[1], nodes[1].unit.key);
@@ -455,7 +458,7 @@ static void late_paths(unsigned loss_percent)
 	static const struct pr_model_limits limits;
 	int ok = 0, lost = 0;
 
-	for (uint64_t seed = 1; seed <= RUNS; seed++) {
+	for (uint64_t seed = 1; seed <= (uint64_t)RUNS; seed++) {
 		size_t left;
 
 		world_begin(&limits);

@@ -10,7 +10,7 @@
  *
  * PAXOS_MODEL_STATES bounds each walk (300000); what is left out then is told.
  *
- * LINK: quorum base
+ * LINK: sim quorum base
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -23,6 +23,7 @@
 #include <cmocka.h>
 
 #include "quorum/paxos_core.h"
+#include "tests/sim/sim.h"
 
 enum {
 	CLAIMERS = 2,
@@ -445,7 +446,7 @@ static void no_order_decides_twice(void **state)
 	const struct world *world = *state;
 	const char *text = getenv("PAXOS_MODEL_STATES");
 
-	states_max = text ? strtoull(text, NULL, 10) : STATES;
+	states_max = text ? strtoull(text, NULL, 10) : sim_runs(STATES);
 	if (states_max > (1 << TABLE_BITS) / 2)
 		states_max = (1 << TABLE_BITS) / 2;
 	memset(table, 0, sizeof table);

@@ -30,8 +30,8 @@ jail_end() {
 	for pid in "${jail_shell:-}" "${others[@]}"; do
 		[ -n "$pid" ] || continue
 		# nsenter, below a shell of ours, stops itself when what it waits for is stopped.
-		pkill -KILL -P "$pid" || true
-		kill -KILL "$pid" 2>/dev/null || true
+		# shellcheck disable=SC2046 # a list of numbers
+		kill -KILL $(cat "/proc/$pid/task/$pid/children" 2>/dev/null) "$pid" 2>/dev/null || true
 		wait "$pid" 2>/dev/null || true
 	done
 }
@@ -92,7 +92,7 @@ daemon_file() { daemon --device "file:$dir/pets" "$@"; }
 
 daemon_answers() {
 	kill -0 "$daemon" 2>/dev/null || { cat "$dir/log"; exit 1; }
-	"$here/client.py" "$socket" status >/dev/null 2>&1
+	[ -S "$socket" ] && "$here/client.py" "$socket" status >/dev/null 2>&1
 }
 
 daemon_pid() { cat "$dir/daemon.pid"; }
