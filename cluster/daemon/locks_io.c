@@ -294,6 +294,20 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	daemon->has_changed = 1;
 }
 
+/* A restarted clusterd has its lease before it has read its view, and on a full disk it reads an old one.
+ * lockd would kill each command of a later view. */
+static int view_is_newest(struct clusterd *daemon)
+{
+	struct memory *memory = daemon->memory;
+	const uint64_t since = daemon->lease.since;
+
+	if (daemon->view->epoch < (memory->told_since == since ? memory->told_epoch : since))
+		return 0;
+	memory->told_epoch = daemon->view->epoch;
+	memory->told_since = since;
+	return 1;
+}
+
 static void view_tell(struct clusterd *daemon)
 {
 	struct err err;
@@ -301,8 +315,7 @@ static void view_tell(struct clusterd *daemon)
 
 	if (locks.is_asking || !locks.link.client)
 		return;
-	/* A restarted clusterd has its lease before it has read its view. */
-	if (daemon->view->epoch < daemon->lease.since && !daemon->lease.stop)
+	if (!view_is_newest(daemon) && !must_stop(daemon))
 		return;
 	fields = view_json(daemon, member_is_true(locks.answer, "wanted") &&
 					   daemon->lease.is_held &&

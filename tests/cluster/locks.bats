@@ -50,6 +50,18 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	eventually lockd_is a '.drain_ms == 500000'
 }
 
+@test "a command outlasts a restart of clusterd that could not save its view" {
+	cluster 2 --set 'MEMBER_TIMEOUT 3s'
+	on b prlimit --pid "$(<"$NODES/b/run/clusterd.started")" --fsize=0:unlimited
+	nodes restart a clusterd
+	await b '.replicas == ["a"]'
+	holds b db
+	nodes kill b clusterd
+	nodes start b clusterd
+	members a b
+	runs b db
+}
+
 @test "a command outlasts the lock disk, and restarts of all daemons without it" {
 	cluster 2 --lock tgtd --guard
 	holds a db
