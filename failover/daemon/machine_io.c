@@ -438,6 +438,8 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 		keeper_forget(local->name);
 		local->has_keeper = 0;
 	} else if (order.wanted != COPY_HALTED) {
+		if (action == TURN_PROMOTE)
+			order.epoch = (uint64_t)packaged.epoch;
 		if (action == TURN_DETACH)
 			order.was_promoted = order.wanted == COPY_PROMOTED;
 		order.wanted = action == TURN_ATTACH && order.was_promoted ? COPY_PROMOTED
