@@ -8,6 +8,9 @@
 
 #include "host/clock.h"
 
+/* Else the tools wait for /run/mount/utab.lock, which any user can hold. */
+#define NO_TABLE "--no-mtab"
+
 enum {
 	WORDS_MAX = 64,
 	FSCK_CORRECTED = 3, /* the bits of fsck(8) that leave no error */
@@ -15,7 +18,7 @@ enum {
 };
 
 struct command {
-	const char *argv[WORDS_MAX + 8];
+	const char *argv[WORDS_MAX + 9];
 	size_t count;
 	char words[PACKAGE_TEXT_MAX];
 };
@@ -85,7 +88,7 @@ int mount_run(const struct keeper *keeper, const struct resource *resource, cons
 	      const char *handle, struct err *err)
 {
 	const char *options = resource->fs.mount_options;
-	struct command command = { .argv = { "mount" }, .count = 1 };
+	struct command command = { .argv = { "mount", NO_TABLE }, .count = 2 };
 
 	type_add(&command, resource);
 	if (options && options[0] && options[0] != '-')
@@ -124,7 +127,7 @@ static void lazy_drop(struct command *command)
 
 int umount_run(const struct resource *resource, const char *point, struct err *err)
 {
-	struct command command = { .argv = { "umount" }, .count = 1 };
+	struct command command = { .argv = { "umount", NO_TABLE }, .count = 2 };
 
 	options_add(&command, resource->fs.umount_options);
 	lazy_drop(&command);
