@@ -45,7 +45,7 @@ static struct {
 	enum hold_state state;
 	enum wish wish;
 	enum mark mark;
-	int is_ending, is_refusal_told;
+	int is_ending, is_unreserved, is_refusal_told;
 	int is_left;	/* WISH_REVOKE: a resource has not stopped */
 	int is_written; /* `lockd --free` has succeeded since the wish */
 	struct err why;
@@ -221,6 +221,7 @@ static void granted(const json_t *line)
 			   member_is(disk, "proof", "none") ? "has no reservations"
 							    : member_text(disk, "proof"));
 	}
+	hold.is_unreserved = member_is_true(line, "unreserved");
 	if (hold.wish == WISH_DETACH) {
 		mark_set(MARK_DETACHED);
 		lockd_ask("detach");
@@ -257,9 +258,10 @@ static void progress_take(const json_t *line)
 	else if (!member_is(line, "progress", "lease"))
 		err_set(&hold.why, RC_BUSY, "see holdfast status", "lock %s: %s", name,
 			text[0] ? text : "the lock disks do not answer");
-	if (!member_is(line, "progress", "end") || hold.wish != WISH_HOLD)
+	if (!member_is(line, "progress", "end") || hold.wish == WISH_RELEASE ||
+	    hold.wish == WISH_REVOKE)
 		return;
-	hold.is_ending = member_is(line, "why", "view");
+	hold.is_ending = hold.wish == WISH_HOLD && member_is(line, "why", "view");
 	if (hold.is_ending)
 		keeper_say("%s", hold.why.text);
 	else
@@ -522,6 +524,11 @@ enum hold_state hold_look(struct err *why)
 int hold_is_ending(void)
 {
 	return hold.is_ending;
+}
+
+int hold_is_unreserved(void)
+{
+	return hold.is_unreserved;
 }
 
 void hold_release(const struct keeper *keeper)

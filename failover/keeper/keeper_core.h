@@ -135,7 +135,8 @@ struct keep_event {
 	unsigned item;
 	enum keep_outcome outcome;
 	enum keep_lock lock;
-	int is_ending; /* the lock, with the lease */
+	int is_ending;	   /* the lock, with the lease */
+	int is_unreserved; /* one of its disks cannot reserve */
 	const char *text;
 	struct keep_order order;
 	/* With KEEP_ORDER and KEEP_DONE, for each item: an agent with processes in its control group. */
@@ -170,7 +171,7 @@ struct keeper_core {
 	const struct package *package;
 	unsigned count;
 	unsigned needs[KEEP_ITEMS]; /* enum proven */
-	int is_guarded;
+	int is_guarded, is_unreserved;
 	struct keep_run run;
 	struct keep_item items[KEEP_ITEMS];
 	struct keep_order order;

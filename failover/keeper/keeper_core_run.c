@@ -125,10 +125,20 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 
 /* ---- starting ---- */
 
+/* S11: a lost node may have released the lock with leftovers, of which it could not tell the log. Only a reservation keeps
+ * those from the disks. */
+static unsigned leftovers_need(const struct keeper_core *core)
+{
+	for (unsigned i = 1; core->is_unreserved && i <= core->count; i++)
+		if (!kind_is_device(keep_kind(core, i)) && keep_kind(core, i) != RESOURCE_SERVICE)
+			return PROVEN_PROCESSES;
+	return 0;
+}
+
 static int is_proven(struct keeper_core *core, unsigned item)
 {
 	const unsigned needs = core->package->waits_for_all ? PROVEN_ALL : core->needs[item];
-	const unsigned lacks = needs & ~core->order.proven;
+	const unsigned lacks = (needs | leftovers_need(core)) & ~core->order.proven;
 
 	if (lacks && !*core->doing)
 		keep_word(core->doing, "%s waits for proof that the former node %s",

@@ -110,9 +110,11 @@ static struct keep_event lock_event(void)
 	static struct err why;
 	const enum keep_lock lock = locks[hold_look(&why)];
 
-	return (struct keep_event){
-		.kind = KEEP_LOCK, .lock = lock, .is_ending = hold_is_ending(), .text = why.text
-	};
+	return (struct keep_event){ .kind = KEEP_LOCK,
+				    .lock = lock,
+				    .is_ending = hold_is_ending(),
+				    .is_unreserved = hold_is_unreserved(),
+				    .text = why.text };
 }
 
 /* Returns the event that follows. */

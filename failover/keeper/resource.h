@@ -79,6 +79,9 @@ enum hold_state hold_look(struct err *why);
 /* Has lockd seen the lease end? Then it ends the package, even if a renewal follows. */
 int hold_is_ending(void);
 
+/* Is there a guarded disk that cannot reserve? That is known once the lock is held. */
+int hold_is_unreserved(void);
+
 /* Each leads to HOLD_NONE, after which another node may take the guarded disks. The first frees the devices. The second
  * is for when that fails: it takes the disks from whatever is left (S11); RC_UNSUPPORTED: they are not all guarded.
  * A release without lockd may end in HOLD_LOST: the key stays on the disks. */

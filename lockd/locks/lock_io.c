@@ -289,8 +289,8 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 			lockd_say(locks->lockd, DAEMON_WARN,
 				  "lock %s: its command is being killed (%s)", ask->name,
 				  why_text(locks, action->why));
-		/* A lockd that stood still has not asked first. The keeper must not blame the package. */
-		if (action->why == LOCK_WHY_VIEW && lock_run_package(ask->run))
+		/* The keeper must stop the rest, and may not have been asked first. */
+		if (!action->is_ended && lock_run_package(ask->run))
 			lock_say_end(ask, action);
 		/* No reservation keeps our old pages from the next holder's data. */
 		if (!lock_guard_protects(ask->guard) &&

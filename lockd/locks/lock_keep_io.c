@@ -3,7 +3,7 @@
  * lock_keep_io.c - the op `keep`: the lock of a package; see lock_io.h and docs/lockd-protocol.md.
  *
  * Such a lock belongs to a control group, and outlasts its client. A request tells a state and no change, so it may be
- * repeated after either side was killed. The lease ends the group as it ends any command.
+ * repeated after either side was killed. The lease ends the group as it ends any command, but only the keeper ends the term.
  */
 #include "host/json.h"
 #include "lockd/locks/lock_io.h"
@@ -34,6 +34,12 @@ static void ask_take_over(struct lock_ask *ask, struct rpc_call *call)
 	rpc_call_fail(former, &err);
 }
 
+static int loss_tell(const char *name, struct err *err)
+{
+	return err_set(err, RC_STATE, "see the log of lockd", "lock %.64s: is not held any more",
+		       name);
+}
+
 /* The group neither holds the lock nor waits for it. */
 static int absent_serve(struct lockd_locks *locks, struct rpc_call *call, struct err *err)
 {
@@ -45,8 +51,7 @@ static int absent_serve(struct lockd_locks *locks, struct rpc_call *call, struct
 		return 0;
 	}
 	if (!member_is(call->request, "wish", "hold"))
-		return err_set(err, RC_STATE, "see the log of lockd",
-			       "lock %.64s: is not held any more", name);
+		return loss_tell(name, err);
 	if (!locks->lockd->is_active || !locks->is_core_there)
 		return err_set(err, RC_BUSY, "see holdfast status",
 			       "lock %.64s: this node is not active on its lock disks", name);
@@ -119,16 +124,23 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 	}
 	if (!ask || ask->is_over)
 		return absent_serve(locks, call, err);
+	if (member_is(request, "wish", "release"))
+		lock_run_stopped_set(ask->run);
 	if (ask->is_old)
 		return err_set(err, RC_BUSY, "see holdfast status",
 			       "lock %s: lockd has not heard of clusterd yet", ask->name);
+	/* This keeper has missed the line "end". */
+	if ((holds || member_is(request, "wish", "detach")) &&
+	    lock_core_stage(&locks->core, ask->id) == LOCK_STAGE_KILL)
+		return loss_tell(ask->name, err);
 	if (!holds && end_prepare(ask, request, &event, err))
 		return err->rc;
 	event.job = ask->id;
 	ask_take_over(ask, call);
 	if (holds && lock_core_stage(&locks->core, ask->id) == LOCK_STAGE_HELD)
 		rpc_call_progress(call, "granted",
-				  json_pack("{s:I}", "term", (json_int_t)ask->note.term));
+				  json_pack("{s:I, s:b}", "term", (json_int_t)ask->note.term,
+					    "unreserved", link && lock_guard_is_partial(link)));
 	else if (ask->is_held && !ask->is_resting)
 		rpc_call_progress(call, "freed", json_object());
 	lock_step(locks, &event);

@@ -66,6 +66,8 @@ struct lock_run {
 	int is_left;	 /* by the last look */
 	int is_stuck;	 /* and that for some time */
 	int has_inner;	 /* no process is left, but a lock that the command took */
+	int is_stopped;	 /* a package's keeper has said so */
+	int is_awaited;	 /* that word, as the last look began */
 	int is_stale;	 /* another node may have written to its devices */
 	int is_in_doubt; /* whether it is stale; its devices wait */
 	mono_t tell_at, give_up_at;
@@ -212,7 +214,7 @@ static void look_run(uv_work_t *work)
 		daemon_log(DAEMON_WARN, "lock %s: cut off FUSE file systems that do not answer",
 			   run->name);
 	/* The group carries the note, so it stays until the lock is released. */
-	if (!run->is_left && !run->devices)
+	if (!run->is_left && !run->devices && !run->is_awaited)
 		group_remove(run->group);
 }
 
@@ -403,7 +405,7 @@ static void look_done(uv_work_t *work, int status)
 	}
 	if (run->is_over)
 		return;
-	if (status == 0 && !run->is_left && !run->devices) {
+	if (status == 0 && !run->is_left && !run->devices && !run->is_awaited) {
 		if (run->note_path)
 			unlink(run->note_path);
 		run->is_over = 1;
@@ -413,11 +415,14 @@ static void look_done(uv_work_t *work, int status)
 	if (run->devices && !run->is_left && !run->freeing &&
 	    (run->is_stale || run->lockd->is_superseded))
 		devices_abandon(run);
-	else if (!run->is_left && !run->freeing && !run->is_in_doubt &&
+	else if (!run->is_left && !run->freeing && !run->is_in_doubt && !run->is_awaited &&
 		 mono_reached(now, run->free_at))
 		freeing_begin(run);
 	if (run->freeing)
 		freeing_watch(run->freeing, now);
+	/* The keeper has its own deadlines, and tells of them. */
+	if (run->is_awaited && !run->is_left)
+		run->tell_at = mono_add_ms(now, TELL_MS);
 	if (run->has_inner)
 		run->give_up_at = give_up_time(run, now);
 	boot_timer_set(&run->again, mono_add_ms(now, AGAIN_MS));
@@ -428,6 +433,7 @@ static void look_begin(struct lock_run *run)
 {
 	run->work.data = run;
 	run->is_working = 1;
+	run->is_awaited = lock_run_package(run) && !run->is_stopped && !lock_run_is_alone(run);
 	if (uv_queue_work(&run->lockd->loop, &run->work, look_run, look_done))
 		abort();
 }
@@ -574,6 +580,11 @@ void lock_run_end(struct lock_run *run)
 	run->tell_at = mono_add_ms(now, TELL_MS);
 	run->give_up_at = give_up_time(run, now);
 	look_begin(run);
+}
+
+void lock_run_stopped_set(struct lock_run *run)
+{
+	run->is_stopped = 1;
 }
 
 void lock_run_stale_set(struct lock_run *run)

@@ -81,6 +81,10 @@ int lock_run_is_alone(const struct lock_run *run);
 /* Is `leader` the first process of this run, and `client` its parent? */
 int lock_run_is_of(const struct lock_run *run, pid_t leader, pid_t client);
 
+/* S11: the empty group is not the end of a package. Its units and its last stops run outside. So its processes are killed like
+ * any, but devices and lock wait until its keeper has said this, or has removed the group. */
+void lock_run_stopped_set(struct lock_run *run);
+
 /* Another node may have written to its devices. They will not be unmounted or flushed; the node is given up. */
 void lock_run_stale_set(struct lock_run *run);
 

@@ -173,6 +173,8 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 		proof_put(ask, fields, action->proof);
 		if (action->was_guarded && !ask->guard)
 			json_object_set_new(fields, "guard_missing", json_true());
+		if (ask->guard && lock_guard_is_partial(ask->guard))
+			json_object_set_new(fields, "unreserved", json_true());
 		if (action->epoch)
 			json_object_set_new(fields, "epoch",
 					    json_integer((json_int_t)action->epoch));

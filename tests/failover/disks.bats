@@ -419,3 +419,27 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	noted 'no reservation can keep'
 	run ! grep 'is halted' db.log
 }
+
+@test "S11: at the end of the lease the lock waits for the keeper; without reservations its release is no proof" {
+	truncate -s 1M plain
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s' --set 'STOP_TIMEOUT 20s' --set "GUARDED_DISK db $PWD/plain"
+	on a holdfast package add db --node b --node a --set "script_log_file=$PWD/db.log" --set external_script=/usr/bin/true -- sleep 900
+	on b sh -c 'kill -STOP $(pidof holdfast-keeper packaged)'
+	nodes cut a b
+	logged b 'lock db: its command is being killed'
+	eventually eval '! on b pgrep -xf "sleep 900"'
+	for _ in 1 2 3 4 5; do sleep 0.2 && holds_lock b; done
+	on b sh -c 'kill -CONT $(pidof holdfast-keeper packaged)'
+	noted 'won in term 3; proof: release'
+	noted 'true waits for proof that the former node runs nothing'
+}
+
+@test "whoever holds the lock of mount's own table delays no package" {
+	cluster 2 --packages --shared db --watchdog 60
+	on a mkdir -p /run/mount
+	on a setsid --fork flock /run/mount/utab.lock sh -c ': >held; exec sleep 600' &>/dev/null 3>&-
+	eventually test -e held
+	db_add 'fs_mount_opt _netdev'
+	runs_on a
+	on a holdfast package stop db
+}

@@ -294,6 +294,11 @@ int lock_run_open(struct lockd *of, const struct lock_run_setup *setup, lock_run
 	return 0;
 }
 
+void lock_run_stopped_set(struct lock_run *run)
+{
+	(void)run;
+}
+
 void lock_run_stale_set(struct lock_run *run)
 {
 	(void)run;
