@@ -247,8 +247,10 @@ def serve(connection, held):
 
 
 listener = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
-listener.bind(os.path.join(directory, "devices.sock"))
+listener.bind(os.path.join(directory, "devices.sock~"))
 listener.listen(16)
+# Whoever sees the name may connect.
+os.rename(os.path.join(directory, "devices.sock~"), os.path.join(directory, "devices.sock"))
 connections, held = [], {}
 while True:
     ends = [end for device in devices.values() for end in device.ends()]
