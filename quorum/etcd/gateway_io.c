@@ -109,8 +109,9 @@ static int log_in(struct err *err)
 	curl_slist_free_all(gateway.token);
 	gateway.token = NULL;
 	answer = post("auth/authenticate", gateway.login, LOGIN_TIMEOUTS * gateway.timeout_ms, err);
+	/* Then any request is served, until it is enabled again. */
 	if (!answer)
-		return err->rc;
+		return strstr(err->text, "authentication is not enabled") ? 0 : err->rc;
 	snprintf(header, sizeof header, "Authorization: %s", member_text(answer, "token"));
 	header[strcspn(header, "\r\n")] = '\0';
 	gateway.token = curl_slist_append(NULL, header);

@@ -114,6 +114,10 @@ certificate() {
 	run -1 client --ca "$PWD/stranger.pem"
 	[[ $output == auth:*ETCD_CA_FILE* ]]
 	run -1 client --cert "$PWD/stranger.pem" --key "$PWD/stranger.key"
+	unset 'curl_options[-1]' 'curl_options[-1]'
+	curl_options+=(-H "Authorization: $(etcd_ask auth/authenticate "$login" | jq -r .token)")
+	etcd_ask auth/disable '{}'
+	client
 	chmod 644 password
 	run -1 client
 	[[ $output == config:* ]]
