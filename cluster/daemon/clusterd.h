@@ -200,6 +200,9 @@ void node_has_addresses(struct clusterd *daemon, int has_addresses);
 /* See struct report. */
 void node_runs_by_hand(struct clusterd *daemon, int runs_by_hand);
 
+/* Has our log all that a coordinator with quorum has committed? */
+int log_is_current(const struct clusterd *daemon);
+
 /* See dispatch.has_old_config. A hook may call this. */
 void node_has_old_config(struct clusterd *daemon, int has, int keeps, nodes_t removed);
 

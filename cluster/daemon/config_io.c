@@ -143,8 +143,8 @@ static int text_get(const struct clusterd *daemon, const struct head *head,
 	return 0;
 }
 
-/* An old log must not undo a new file. So ours has to have all that a coordinator with quorum has committed. */
-static int log_is_current(const struct clusterd *daemon)
+/* An old log must not undo a new file. */
+int log_is_current(const struct clusterd *daemon)
 {
 	const struct view *view = daemon->view;
 	const struct report *coordinator = &daemon->node.views.reports[view->coordinator];

@@ -62,6 +62,15 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	runs b db
 }
 
+@test "a member that lacks the log takes no lock by its old file" {
+	cluster 2 --set 'MEMBER_TIMEOUT 3s'
+	on b iptables -A INPUT -p udp -m length --length 1000: -j DROP
+	apply "1a $(printf '# %0100d\\n' {1..20})"
+	await b '.replicas == ["a"] and (.config.in_force | not)'
+	want b db
+	says b db 'lacks a part of the log'
+}
+
 @test "a command outlasts the lock disk, and restarts of all daemons without it" {
 	cluster 2 --lock tgtd --guard
 	holds a db
