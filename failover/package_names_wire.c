@@ -146,6 +146,8 @@ const struct package_row package_rows[] = {
 	{ "agent_parameter", FORM_PARAMETER, OF(AGENT, settings), "agent", .help = "NAME VALUE" },
 	{ "agent_disks_only", FORM_CHOICE, OF(AGENT, agent.is_disks_only), "agent",
 	  "without the guarded disks it can do no harm", YES_NO("no") },
+	{ "agent_trust_stop", FORM_CHOICE, OF(AGENT, agent.is_stop_trusted), "agent",
+	  "its monitor need not confirm a stop", YES_NO("no") },
 	{ "agent_restart", FORM_NUMBER, OF(AGENT, restarts), "agent",
 	  "restarts before the package fails", RESTARTS },
 	{ "agent_restart_window", FORM_DECIMAL, OF(AGENT, restart_window_ms), "agent",

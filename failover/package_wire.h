@@ -72,7 +72,8 @@ struct resource {
 		struct {
 			/* agent_type: "ocf:PROVIDER:NAME", "lsb:NAME", "heartbeat:NAME" */
 			const char *type;
-			int is_disks_only; /* agent_disks_only */
+			int is_disks_only;   /* agent_disks_only */
+			int is_stop_trusted; /* agent_trust_stop */
 		} agent;
 		struct {
 			/* Without a command, a script of the package starts it with cmrunserv. */

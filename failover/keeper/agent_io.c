@@ -18,6 +18,7 @@
 #include "failover/keeper/unit.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
+#include "host/file.h"
 #include "host/net/ip_wire.h"
 #include "host/trust.h"
 
@@ -121,7 +122,7 @@ static void agent_prepare(struct agent *agent, const struct keeper *keeper,
 	/* S11: else an init script hands over to systemd, and its daemon is outside the control group. */
 	environment_set("SYSTEMCTL_SKIP_REDIRECT", "1");
 	environment_set("_SYSTEMCTL_SKIP_REDIRECT", "1"); /* for pg_ctlcluster */
-	mkdir("/run/resource-agents", 01755);
+	folder_make("/run/resource-agents", 01755);
 }
 
 /* Returns as launch_run(). A monitor with the interval 0 is a probe: the resource may well be stopped. */
@@ -540,11 +541,14 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 				       "running\" (3)");
 		return status == OCF_NOT_RUNNING && !agent.is_unsure ? 0 : RC_STATE;
 	}
+	if (resource->agent.is_stop_trusted || strcmp(basename(agent.path), "aws-vpc-route53") == 0)
+		return 0;
 	status = agent_settle(&agent, OCF_SUCCESS, 0, err);
-	if (status == OCF_SUCCESS)
-		err_set(err, RC_STATE, SEE_LOG, "it still runs");
-	if (status == OCF_SUCCESS && agent.form != AGENT_OCF)
+	if (status == OCF_SUCCESS) {
+		err_set(err, RC_STATE, "if its stop means to leave it so, set agent_trust_stop",
+			"it still runs");
 		return STOP_STILL_SEEN;
+	}
 	/* The pid file of a dead daemon is an error to the monitor of rsyncd or vsftpd, and their stop leaves it. */
 	return status == OCF_NOT_RUNNING || status == OCF_ERROR || is_unfit(status) ? 0 : RC_STATE;
 }

@@ -21,9 +21,8 @@ extern const struct resource_driver script_driver, agent_driver, unit_driver, se
 enum {
 	NOT_UNDONE = -100, /* of a start or a stop: it may have left something */
 	CHECK_UNREACHED = -101,
-	STOP_STILL_SEEN =
-		-102, /* an init script says that it runs, perhaps of somebody else's process */
-	CHANGE_KILLED = -103, /* a signal has ended an agent, and perhaps not its children */
+	STOP_STILL_SEEN = -102, /* an agent says that it runs, perhaps of somebody else's process */
+	CHANGE_KILLED = -103,	/* a signal has ended an agent, and perhaps not its children */
 };
 
 resource_call agent_promote, agent_demote, agent_check_promoted;

@@ -514,6 +514,25 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	[[ $(ask read) == 'halted service none'* ]]
 }
 
+@test "an agent that its stop leaves running has leftovers, and costs no node; unless that stop is trusted" {
+	script record 'case $1 in start) touch on ;; monitor) [ -e on ] || exit 7 ;; esac'
+	for trust in yes yes no; do
+		[ $trust = yes ] || rm "$T/on"
+		start 'agent_name x' "agent_type ocf:$T/record" "agent_trust_stop $trust"
+		await 'running*'
+		if [ $trust = yes ]; then halt; else halt 'none halt'; fi
+	done
+}
+
+@test "S11: what the stop after the killing leaves is killed too" {
+	script late 'case $1 in start) touch on ;; monitor) [ -e on ] || exit 7 ;;' \
+		'stop) [ "$(grep -c stop trace)" -gt 2 ] && setsid -f sleep 1002 && rm on ;; esac'
+	start 'agent_name x' "agent_type ocf:$T/late"
+	await 'running*'
+	halt 'none halt'
+	is_gone '(setsid -f )?sleep 1002'
+}
+
 @test "a script whose stop leaves its daemon is named, and no other" {
 	script tidy true
 	script hasty '[ "$1" != start ] || setsid sleep 1002 &'

@@ -59,6 +59,29 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	on a holdfast package why m | grep -E "^$first +yes +[0-9]+ .promoted"
 }
 
+@test "start and promotion get the view as their fencing token; no package changes its type while it runs" {
+	# shellcheck disable=SC2016
+	printf '%s\n' '#!/bin/sh' "echo \$1 \$HOLDFAST_EPOCH >>$PWD/tokens" 'exec /usr/lib/ocf/resource.d/heartbeat/Stateful "$1"' >agent
+	chmod 755 agent
+	printf '%s\n' 'package_name m' 'package_type promotable' 'agent_name m' "agent_type ocf:$PWD/agent" \
+		'agent_monitor_timeout 100' >m.conf
+	added=(m)
+	on a holdfast package add m.conf
+	grep -x "start $(status_of a .epoch)" tokens
+	local before
+	before=$(status_of a .epoch)
+	nodes restart b clusterd
+	await a ".epoch > $before"
+	whole a b
+	: >tokens
+	on a cmhaltpkg -n "$(nodes ask a packages '"name":"m"' | jq -r '.packages[0].nodes[] | select(.state == "promoted").name')" m
+	eventually grep ^promote tokens
+	[ "$(sed -n 's/^promote //p' tokens)" -gt "$before" ]
+	sed -i s/promotable/multi_node/ m.conf
+	run ! on a holdfast package add --replace m.conf
+	[[ $output == *'cannot change its type'* ]]
+}
+
 @test "S11: a package is not moved from under a dependant in maintenance" {
 	package db
 	package web "${needs_db[@]}"
