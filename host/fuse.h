@@ -2,7 +2,7 @@
  *
  * fuse.h - FUSE file systems that do not answer.
  *
- * Callers: lockd, when a process does not end on SIGKILL. A process that waits for such a file
+ * Callers: lockd, packaged and the keeper, when a process does not end on SIGKILL. A process that waits for such a file
  * system cannot end until its server answers. Root's own file systems are left alone.
  * mounts.c makes one on purpose, as its barrier.
  */

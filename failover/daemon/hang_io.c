@@ -7,8 +7,22 @@
  */
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
+#include "host/fuse.h"
 
 enum { PING_EVERY_MS = 10000, UNREAD_MAX = 3 };
+
+/* A service can keep the lock of its log, by writing a page that it serves by FUSE. SIGKILL does not end that wait.
+ * It could do so again, so it gets no orderly stop. */
+static void stall_break(struct local *local)
+{
+	if (!fuse_abort_waiting())
+		return;
+	packaged_tell(DAEMON_WARN, json_pack("{s:s}", "package", local->name),
+		      "package %s: %s has cut off FUSE file systems that do not answer",
+		      local->name, node_name(packaged.self));
+	if (local->order.wanted == COPY_HALTED)
+		machine_kill(local);
+}
 
 static void hang_look(struct local *local)
 {
@@ -23,6 +37,8 @@ static void hang_look(struct local *local)
 			      node_name(packaged.self));
 	if (local->unread_pings % UNREAD_MAX == 0)
 		keeper_end(local->name);
+	if (local->unread_pings > UNREAD_MAX)
+		stall_break(local);
 }
 
 void hangs_settle(void)

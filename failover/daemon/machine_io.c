@@ -635,6 +635,14 @@ static void kill_done(uv_work_t *work, int status)
 	work->data = NULL;
 }
 
+void machine_kill(struct local *local)
+{
+	if (local->killing.data)
+		return;
+	local->killing.data = local;
+	uv_queue_work(&packaged.loop, &local->killing, kill_work, kill_done);
+}
+
 /* The keeper gets three quarters of the time. Then it is killed with all that it runs, and its successor clears up. */
 static void local_end(struct local *local)
 {
@@ -656,8 +664,7 @@ static void local_end(struct local *local)
 	if (local->is_killed || local->killing.data || !is_due(order.stop_by))
 		return;
 	local->is_killed = 1;
-	local->killing.data = local;
-	uv_queue_work(&packaged.loop, &local->killing, kill_work, kill_done);
+	machine_kill(local);
 }
 
 static void local_revive(struct local *local)

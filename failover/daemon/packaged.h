@@ -139,6 +139,7 @@ void machine_lease_heard(const json_t *progress);
 
 void machine_act(unsigned p, enum turn_action action, const char *why);
 int machine_order(struct local *local, const struct keeper_order *order, struct err *err);
+void machine_kill(struct local *local); /* the keeper and all that it runs */
 int machine_is_detaching(void);
 void machine_here_run(struct rpc_call *call);
 json_t *machine_names(void); /* of the packages that are not halted here */

@@ -12,9 +12,10 @@
 #include "failover/keeper/storage.h"
 #include "failover/package_names_wire.h"
 #include "host/clock.h"
+#include "host/fuse.h"
 #include "host/program.h"
 
-enum { LOOK_MAX_MS = 50 };
+enum { LOOK_MAX_MS = 50, STUCK_MS = 5000 };
 
 static int acts_beyond_disks(const struct keeper *keeper, const struct resource *resource)
 {
@@ -70,6 +71,8 @@ int program_environment(const struct keeper *keeper, struct err *err)
 	environment_set("SGSBIN", "%s", path);
 	environment_set("SGLBIN", "%s", path);
 	environment_set("SGRUN", "/run/holdfast");
+	/* Any user can lock the usual table, and mount(8) would wait for him. */
+	environment_set("LIBMOUNT_UTAB", "%s/utab", keeper->folder);
 	environment_set("HA_SBIN_DIR", "%s", compat);
 	environment_set("SGCONF", "%s", access(PACKAGE_SGCONF, F_OK) ? compat : PACKAGE_SGCONF);
 	environment_set("SGCONFFILE", "%s/cmcluster.conf", compat);
@@ -102,12 +105,16 @@ int program_is_away(const struct keeper *keeper, const char *path)
 
 int program_await_end(const char *group, int kills, mono_t until)
 {
+	const mono_t stuck_at = mono_add_ms(clock_now(), STUCK_MS);
+
 	for (int64_t ms = 1; !group_close(group); ms += ms < LOOK_MAX_MS) {
 		if (mono_reached(clock_now(), until))
 			return 0;
 		/* What a tracer holds at its exit runs no more code. */
 		if (kills && group_kill(group) == GROUP_HELD && ms == LOOK_MAX_MS)
 			break;
+		if (kills && mono_reached(clock_now(), stuck_at) && fuse_abort_waiting())
+			keeper_say("has cut off FUSE file systems that do not answer");
 		clock_sleep_until(mono_add_ms(clock_now(), ms));
 	}
 	return 1;

@@ -17,6 +17,11 @@
 
 #define AGENT "agent_name x\nagent_type "
 
+void keeper_say(const char *fmt, ...)
+{
+	(void)fmt;
+}
+
 unsigned storage_guards(const struct keeper *keeper)
 {
 	(void)keeper;
