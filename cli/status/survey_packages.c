@@ -141,10 +141,11 @@ static void resources_look(struct survey *survey, const json_t *package, json_t 
 				    "start)",
 				    node, restarts);
 		if (address[0])
-			survey_find(survey, SURVEY_DEGRADED, "its clients have lost it",
-				    "mend the link, or: holdfast package move; with a "
-				    "monitored_subnet it moves by itself",
-				    "its address %s has no link on %s", address, node);
+			survey_find(
+				survey, SURVEY_DEGRADED, "its clients have lost it",
+				"mend the link, or: holdfast package move; with a "
+				"monitored_subnet it moves by itself to a node that has the link",
+				"its address %s has no link on %s", address, node);
 		if (!service[0])
 			continue;
 		snprintf(next, sizeof next, "on %s: cmrunserv %s", node, service);

@@ -229,7 +229,8 @@ static int silence_await(int fd, const struct lan *lan, const struct ip *ip, str
 				       "address %s: cannot ask who has it: %s", IP_TEXT(ip),
 				       strerror(-rc));
 		if (rc && mono_reached(clock_now(), deadline))
-			return err_set(err, RC_BUSY, "take it from that machine",
+			return err_set(err, RC_BUSY,
+				       "choose a free address, or take this one from that machine",
 				       "address %s: is in use by %02x:%02x:%02x:%02x:%02x:%02x",
 				       IP_TEXT(ip), mac[0], mac[1], mac[2], mac[3], mac[4], mac[5]);
 		if (rc)
