@@ -57,6 +57,9 @@ int folder_sync_of(const char *path)
 
 static int folder_make_one(const char *path, mode_t mode)
 {
+	/* mkdir() waits for the lock of the folder above, even if there is nothing to make. */
+	if (access(path, F_OK) == 0)
+		return 0;
 	if (mkdir(path, mode) == 0)
 		return folder_sync_of(path);
 	return errno == EEXIST ? 0 : -1;
@@ -72,7 +75,7 @@ int folder_make(const char *path, mode_t mode)
 	}
 	for (char *slash = strchr(part + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
 		*slash = '\0';
-		if (folder_make_one(part, 0755) != 0)
+		if (folder_make_one(part, FOLDER_UNLISTED) != 0)
 			return -1;
 		*slash = '/';
 	}

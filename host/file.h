@@ -31,7 +31,11 @@ int file_create(int folder, const char *name, const char *data, size_t size);
 /* Read at most size - 1 bytes and end them with a NUL. Returns their number. */
 ssize_t file_read(const char *path, char *text, size_t size);
 
-/* Make a folder and those above it. It gets the mode, the others 0755. One that exists is kept. */
+/* The mode of a folder in which a daemon makes files. Who may list a folder can keep the kernel's lock on it for ever, by
+ * reading the list into a page that he serves by FUSE. */
+enum { FOLDER_UNLISTED = 0711 };
+
+/* Make a folder and those above it. It gets the mode, the others FOLDER_UNLISTED. One that exists is kept. */
 int folder_make(const char *path, mode_t mode);
 
 /* The same for the folder that the file is to stand in. */

@@ -446,6 +446,8 @@ static int next_make(const struct walk *walk, mode_t last_mode)
 	char name[NAME_MAX + 2];
 
 	snprintf(name, sizeof name, "%.*s", (int)length, word);
+	if (faccessat(walk->folder, name, F_OK, AT_SYMLINK_NOFOLLOW) == 0)
+		return EEXIST;
 	return mkdirat(walk->folder, name, is_at_end(word + length) ? last_mode : 0755) ? errno : 0;
 }
 

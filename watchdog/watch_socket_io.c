@@ -111,7 +111,7 @@ static int directory_make(void)
 
 	memcpy(path, socket_path, sizeof path);
 	*strrchr(path, '/') = '\0';
-	if (!path[0] || mkdir(path, 0755) == 0 || errno == EEXIST)
+	if (!path[0] || access(path, F_OK) == 0 || mkdir(path, 0711) == 0 || errno == EEXIST)
 		return 0;
 	log_line("%s: cannot make it: %s; give another --socket", path, strerror(errno));
 	return EXIT_FAILURE;

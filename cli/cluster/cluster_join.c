@@ -104,7 +104,7 @@ static int offer_check(struct guest *guest, const json_t *offer)
 				  "if nothing needs it, move it away and join again",
 				  "%s: is not the key of cluster %s", cluster_key_path(),
 				  guest->draft.conf.name);
-	if (folder_make(cluster_file_path(path, "."), 0755) || access(path, W_OK))
+	if (folder_make(cluster_file_path(path, "."), FOLDER_UNLISTED) || access(path, W_OK))
 		return ADMIN_FAIL(admin, RC_PRIVILEGE, "become root", "%s: %s", path,
 				  strerror(errno));
 	if (statvfs(path, &room) == 0 && room.f_blocks && !room.f_bfree)

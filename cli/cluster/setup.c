@@ -43,11 +43,14 @@ static unsigned self_guess(const struct cluster_conf *conf)
 
 	if (given.node)
 		return cluster_conf_node(conf, given.node);
+	/* The name goes first, so that swapped addresses are refused. */
+	machine_name(host, sizeof host);
+	if (cluster_conf_node(conf, host))
+		return cluster_conf_node(conf, host);
 	FOR_EACH_NODE (n, conf->node_set)
 		if (address_is_local(conf->nodes[n].heartbeats[0].ip))
 			local |= node_bit(n);
-	machine_name(host, sizeof host);
-	return nodes_count(local) == 1 ? nodes_after(local, 0) : cluster_conf_node(conf, host);
+	return nodes_count(local) == 1 ? nodes_after(local, 0) : 0;
 }
 
 int setup_self(struct admin *admin, const struct cluster_conf *conf)
@@ -64,7 +67,9 @@ int setup_self(struct admin *admin, const struct cluster_conf *conf)
 				  ADMIN_NAMES(admin, conf->node_set));
 	for (unsigned i = 0; i < conf->heartbeats_count; i++)
 		if (!address_is_local(node->heartbeats[i].ip))
-			return ADMIN_FAIL(admin, RC_CONFIG, "`ip address` lists those that it has",
+			return ADMIN_FAIL(admin, RC_CONFIG,
+					  "`ip address` lists those that it has; if it is another "
+					  "node, say --node NAME",
 					  "this machine is to be %s, and lacks its address %s",
 					  node->name, node->heartbeats[i].ip);
 	return 0;
@@ -82,7 +87,7 @@ static int ring_make(struct admin *admin)
 
 	machine_random(data, RING_KEY_BYTES);
 	ring_key_set(&ring.keys[0], 1, data);
-	folder_make_for(cluster_file_path(path, CLUSTER_FILE_KEYS), 0755);
+	folder_make_for(cluster_file_path(path, CLUSTER_FILE_KEYS), FOLDER_UNLISTED);
 	rc = admin_write(admin, path, data, ring_out(data, &ring));
 	explicit_bzero(data, sizeof data);
 	explicit_bzero(&ring, sizeof ring);
@@ -166,7 +171,7 @@ int setup_apply(struct admin *admin, const struct cluster_file *draft)
 	char path[PATH_MAX], name[CLUSTER_WORD_BYTES + 1];
 
 	snprintf(name, sizeof name, "%s\n", admin->names[admin->self]);
-	folder_make_for(cluster_file_path(path, CLUSTER_FILE_NAME), 0755);
+	folder_make_for(cluster_file_path(path, CLUSTER_FILE_NAME), FOLDER_UNLISTED);
 	if (!draft_is_applied()) {
 		if (admin_write(admin, path, name, strlen(name)) ||
 		    draft_write(admin, draft, cluster_file_path(path, CLUSTER_FILE_APPLIED)))

@@ -32,7 +32,7 @@ static int claim_open(int flags)
 
 int keepers_claim(struct err *err)
 {
-	const int fd = folder_make(keepers_folder(), 0755) ? -1 : claim_open(O_CREAT);
+	const int fd = folder_make(keepers_folder(), FOLDER_UNLISTED) ? -1 : claim_open(O_CREAT);
 
 	if (fd >= 0 && flock(fd, LOCK_SH) == 0)
 		return fd;

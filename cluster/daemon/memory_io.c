@@ -86,7 +86,7 @@ int memory_open(struct memory **memory, const char *socket, struct err *err)
 	if (machine_boot_text(boot, err) ||
 	    file_own(cluster_file_path(path, CLUSTER_FILE_LOCK), O_RDONLY, err) < 0)
 		return err->rc;
-	folder_make_for(path_of(socket, path), 0755);
+	folder_make_for(path_of(socket, path), FOLDER_UNLISTED);
 	fd = file_own(path, O_RDWR, err);
 	if (fd < 0 || memory_check(socket, err))
 		return err->rc;

@@ -419,7 +419,7 @@ int keepers_watch(uv_loop_t *loop, void (*changed)(const char *name), struct err
 {
 	char path[PATH_MAX];
 
-	if (folder_make(keeper_path(path, "", ""), 0755))
+	if (folder_make(keeper_path(path, "", ""), FOLDER_UNLISTED))
 		return folder_failed("", err);
 	watch.fd = inotify_init1(IN_NONBLOCK | IN_CLOEXEC);
 	watch.root = watch.fd < 0 ? -1 : inotify_add_watch(watch.fd, path, IN_CREATE);

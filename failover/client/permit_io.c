@@ -17,7 +17,9 @@
 
 #define PERMITS "/run/holdfast/units/"
 #define UNREAD PERMITS ".unread"
-#define UNITS "/run/systemd/system/"
+#define SYSTEMD "/run/systemd/system"
+/* `systemctl revert` removes drop-ins from every other folder that outlasts a reload. */
+#define UNITS SYSTEMD ".attached/"
 #define DROP_IN                                                                                    \
 	".d/zz-holdfast.conf" /* the last one: an empty Assert...= in a later one would undo it */
 
@@ -42,7 +44,7 @@ static int path_failed(const char *path, struct err *err)
 
 static int touch(const char *path, struct err *err)
 {
-	const int fd = folder_make(PERMITS, 0755)
+	const int fd = folder_make(PERMITS, FOLDER_UNLISTED)
 			       ? -1
 			       : open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
 
@@ -100,8 +102,8 @@ static void drop_in_write(const char *id, const char *package, struct err *err)
 		 package, cluster_file_path(conf, CLUSTER_FILE_APPLIED));
 	if ((file_read(path, old, sizeof old) > 0 && strcmp(old, text) == 0) || touch(UNREAD, err))
 		return;
-	if (folder_make_for(path, 0755) || file_replace(path, text, strlen(text)) ||
-	    chmod(path, 0644))
+	if (folder_make(UNITS, 0755) || folder_make_for(path, 0755) ||
+	    file_replace(path, text, strlen(text)) || chmod(path, 0644))
 		path_failed(path, err);
 }
 
@@ -131,7 +133,7 @@ int permits_demand(json_t *packages, int is_complete, struct err *err)
 	json_t *package;
 
 	err->rc = 0;
-	if (access(UNITS, F_OK) != 0)
+	if (access(SYSTEMD, F_OK) != 0)
 		return 0;
 	json_object_foreach (packages, id, package) {
 		drop_in_write(id, json_string_value(package), err);

@@ -139,7 +139,7 @@ int undo_watch(const char *name, struct err *err)
 		return err->rc;
 	if (!stop.undoes)
 		return stop.has_unmark ? drop_in_set(name, 0, err) : 0;
-	rc = folder_make(MARKS, 0755);
+	rc = folder_make(MARKS, FOLDER_UNLISTED);
 	/* It may have started without the drop-in. */
 	if (!rc && !undo_is_owed(name) &&
 	    (strstr(stop.shown, "\nActiveState=active\n") ||

@@ -197,7 +197,7 @@ int lun_state_open(struct lun_state *state, const char *folder, uint32_t cluster
 	for (size_t i = 0; i < sizeof boot; i++)
 		snprintf(state->boot + 2 * i, 3, "%02x", boot[i]);
 	if (writes) {
-		if (folder_make(folder, 0755) != 0)
+		if (folder_make(folder, FOLDER_UNLISTED) != 0)
 			return state_error(state, err, "cannot make the folder");
 		rc = lock_take(state, deadline, err);
 	}

@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "host/clock.h"
 
@@ -19,7 +20,8 @@ static int lock_fd = -1, lock_error;
 
 void list_lock_open(void)
 {
-	mkdir(LOCK_FOLDER, 0755);
+	if (access(LOCK_FOLDER, F_OK) != 0)
+		mkdir(LOCK_FOLDER, 0711);
 	lock_fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	lock_error = errno;
 }

@@ -676,7 +676,7 @@ int rpc_server_open(struct rpc_server **opened, uv_loop_t *loop, const struct rp
 	server->pipe.data = server->sweep.data = server->turn.data = server;
 	server->open_handles = 3;
 	*opened = server;
-	folder_make_for(service->path, 0755);
+	folder_make_for(service->path, FOLDER_UNLISTED);
 	if (pipe_listen(&server->pipe, service->path, err))
 		return err->rc;
 	if (!service->serves_all)

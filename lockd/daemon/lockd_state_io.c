@@ -80,7 +80,7 @@ static int lock_busy(const struct lockd_state *state, const struct lockd *lockd,
 
 static int lock_take(struct lockd_state *state, const struct lockd *lockd, struct err *err)
 {
-	if (folder_make(lockd->options.run_dir, 0755) == 0)
+	if (folder_make(lockd->options.run_dir, FOLDER_UNLISTED) == 0)
 		state->lock_fd = open(state->lock_path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW,
 				      0600);
 	if (state->lock_fd < 0)
@@ -142,7 +142,7 @@ static void *keeper_main(void *arg)
 {
 	struct keeper *keeper = arg;
 
-	if (folder_make_for(keeper->path, 0755) ||
+	if (folder_make_for(keeper->path, FOLDER_UNLISTED) ||
 	    file_replace(keeper->path, keeper->data, keeper->bytes))
 		daemon_log(DAEMON_WARN, "%s: %s; the disks alone know the last %s", keeper->path,
 			   strerror(errno), keeper->what);

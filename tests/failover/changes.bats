@@ -117,7 +117,7 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 }
 
 @test "S11: systemd on each node demands a permit for a package's unit, before the package starts" {
-	local file=/run/systemd/system/orders.service.d/zz-holdfast.conf
+	local file=/run/systemd/system.attached/orders.service.d/zz-holdfast.conf
 	sed -i "1a case \$1 in show) exec printf 'LoadState=loaded\\\\nActiveState=inactive\\\\nJob=\\\\n' ;; daemon-reload) \\
 		echo \$HOSTNAME >>$PWD/reloads; while [ -e $PWD/slow ]; do sleep 0.05; done; exit ;; esac" "$NODES/bin/systemctl"
 	touch slow

@@ -69,6 +69,13 @@ reboots() {
 
 @test "systemd starts a unit only where its package runs" {
 	run ! on b systemctl start front
+	on b systemctl revert front
+	run ! on b systemctl start front
+	[[ $output == *Assertion* ]]
+}
+
+@test "no user can list a folder in which the daemons make files" {
+	[ -z "$(on a find /run/holdfast /var/lib/holdfast/ ! -path /run/holdfast -type d -perm /044 | tee /dev/stderr)" ]
 }
 
 @test "S11: an init script that hands its daemon to systemd does not start" {
