@@ -71,6 +71,12 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	says b db 'lacks a part of the log'
 }
 
+@test "no lease is told while lockd is not attached, and no waiver counts from other lock disks" {
+	cluster 2
+	nodes ask a lock-lease "\"epoch\":$(status_of a .epoch)" | grep 'does not rest on'
+	lockd_says a '{"op":"waived","node":2,"epoch":1,"asked_ns":1,"cluster":1}' | grep 'has other lock disks'
+}
+
 @test "a command outlasts the lock disk, and restarts of all daemons without it" {
 	cluster 2 --lock tgtd --guard
 	holds a db

@@ -233,7 +233,7 @@ static void folders_made(void **state)
 	assert_int_equal(folder_make(deep, 0755), 0);
 	*strrchr(deep, '/') = '\0';
 	assert_int_equal(stat(deep, &status), 0);
-	assert_int_equal(status.st_mode & 0777, 0755);
+	assert_int_equal(status.st_mode & 0777, 0711);
 	assert_int_equal(file_replace(path, "old", 3), 0);
 	snprintf(deep, sizeof deep, "%s/a", path);
 	assert_int_equal(folder_make(deep, 0755), -1);
