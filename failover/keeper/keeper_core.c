@@ -443,6 +443,9 @@ static void lock_lost(struct keeper_core *core, const char *text)
 	keep_word(why, "its lock %s: %s", is_touched ? "is lost" : "cannot be had", text);
 	keep_roughen(core);
 	keep_fail(core, 0, is_touched ? FAILURE_SERVICE : FAILURE_START_HERE, why);
+	/* lockd waits for this stop, and packaged may be away. */
+	if (is_touched)
+		keep_halt_begin(core);
 }
 
 static void lock_refused(struct keeper_core *core, const char *text)
@@ -500,7 +503,7 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
 		break;
 	case KEEP_LOCK:
 		core->lock = event->lock;
-		core->is_unreserved = event->is_unreserved;
+		core->run.is_unreserved |= event->is_unreserved;
 		keep_word(core->lock_why, "%s", event->text);
 		/* That is no failure of the package. packaged may have seen only the renewal, and order nothing. */
 		if (event->is_ending &&

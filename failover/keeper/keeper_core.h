@@ -101,6 +101,7 @@ struct keep_run {
 	mono_t halt_until;
 	unsigned resets, restarts;
 	char why[KEEP_TEXT_BYTES], halt_why[KEEP_TEXT_BYTES];
+	int is_unreserved; /* any grant has said so; a lockd that has restarted may not know */
 };
 
 /* As in struct keeper_order. */
@@ -171,7 +172,7 @@ struct keeper_core {
 	const struct package *package;
 	unsigned count;
 	unsigned needs[KEEP_ITEMS]; /* enum proven */
-	int is_guarded, is_unreserved;
+	int is_guarded;
 	struct keep_run run;
 	struct keep_item items[KEEP_ITEMS];
 	struct keep_order order;

@@ -129,7 +129,7 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
  * those from the disks. */
 static unsigned leftovers_need(const struct keeper_core *core)
 {
-	for (unsigned i = 1; core->is_unreserved && i <= core->count; i++)
+	for (unsigned i = 1; core->run.is_unreserved && i <= core->count; i++)
 		if (!kind_is_device(keep_kind(core, i)) && keep_kind(core, i) != RESOURCE_SERVICE)
 			return PROVEN_PROCESSES;
 	return 0;

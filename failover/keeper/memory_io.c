@@ -11,22 +11,12 @@
 #define ITEM(member) FIELD(struct keep_item, member)
 
 static const struct field run_fields[] = {
-	RUN(phase),
-	RUN(failure),
-	RUN(halt_failure),
-	RUN(fails_fast),
-	RUN(is_rough),
-	RUN(is_blocked),
-	RUN(is_attaching),
-	RUN(is_by_hand),
-	RUN(start_spent_ns),
-	RUN(halt_until),
-	RUN(resets),
-	RUN(restarts),
-	RUN(why),
-	RUN(halt_why),
-	RUN(has_leftovers),
-	{ 0 },
+	RUN(phase),	    RUN(failure),    RUN(halt_failure),
+	RUN(fails_fast),    RUN(is_rough),   RUN(is_blocked),
+	RUN(is_attaching),  RUN(is_by_hand), RUN(start_spent_ns),
+	RUN(halt_until),    RUN(resets),     RUN(restarts),
+	RUN(why),	    RUN(halt_why),   RUN(has_leftovers),
+	RUN(is_unreserved), { 0 },
 };
 
 static const struct field item_fields[] = {

@@ -98,6 +98,13 @@ static int end_prepare(struct lock_ask *ask, const json_t *request, struct lock_
 	return 0;
 }
 
+/* S1: a keeper that says "hold" has missed the first grant, so a disk that is not known to reserve counts too. */
+static int is_unreserved(const struct lock_guard *link, const json_t *request)
+{
+	return link && (member_is(request, "wish", "hold") ? !lock_guard_protects(link)
+							   : lock_guard_is_partial(link));
+}
+
 static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct err *err)
 {
 	const json_t *request = call->request;
@@ -140,7 +147,7 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 	if (holds && lock_core_stage(&locks->core, ask->id) == LOCK_STAGE_HELD)
 		rpc_call_progress(call, "granted",
 				  json_pack("{s:I, s:b}", "term", (json_int_t)ask->note.term,
-					    "unreserved", link && lock_guard_is_partial(link)));
+					    "unreserved", is_unreserved(link, request)));
 	else if (ask->is_held && !ask->is_resting)
 		rpc_call_progress(call, "freed", json_object());
 	lock_step(locks, &event);

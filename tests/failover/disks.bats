@@ -432,6 +432,25 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	on b sh -c 'kill -CONT $(pidof holdfast-keeper packaged)'
 	noted 'won in term 3; proof: release'
 	noted 'true waits for proof that the former node runs nothing'
+	# The next lockd cannot tell what the disk can do.
+	mv plain away
+	nodes restart a lockd
+	logged a 'lock db: taken over from a former lockd'
+	eventually holds_lock a
+	for _ in 1 2 3 4 5; do sleep 0.2 && db_says a '.state != "running"'; done
+	[ "$(grep -c 'true: start$' db.log)" = 1 ]
+}
+
+@test "lockd can stop while packaged is away" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	db_add
+	runs_on a
+	nodes kill a packaged
+	nodes signal TERM a lockd
+	logged a 'lockd: left'
+	nodes start a packaged
+	runs_on b
+	nothing_is_lost b
 }
 
 @test "whoever holds the lock of mount's own table delays no package" {

@@ -343,9 +343,9 @@ static void a_lost_lock_kills_at_once(void **state)
 {
 	(void)state;
 	running(SERVICE "service_restart unlimited\n", 1);
-	THEN(LOCK(LOCK_LOST), "kill-all [failing]");
+	THEN(LOCK(LOCK_LOST), "kill-all kill1 [halting]");
 	THEN(DIES(1), "");
-	THEN(tell(COPY_HALTED, 0), "kill1 [halting]");
+	assert_int_equal(core.run.failure, FAILURE_SERVICE);
 }
 
 static const char *ladder(const char *lines, int is_guarded)
