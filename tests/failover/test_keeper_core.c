@@ -129,6 +129,15 @@ static const char *wish(unsigned item, int is_to_run)
 		.kind = KEEP_WISH, .item = item, .is_to_run = is_to_run, .restarts = -1 });
 }
 
+static void a_wish_waits_for_proof(void **state)
+{
+	(void)state;
+	begin(SERVICE, 0, 0);
+	THEN(LOCK(LOCK_HELD), "");
+	THEN(wish(1, 1), "");
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "start1");
+}
+
 static void a_database_starts_ahead_of_its_address(void **state)
 {
 	(void)state;
@@ -955,6 +964,7 @@ static void nothing_starts_early_and_nothing_is_left(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_wish_waits_for_proof),
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
