@@ -145,7 +145,7 @@ must_time_out() {
 }
 
 @test "nobody answers: unknown, cause timeout, and the request is gone" {
-	start a off node1 --power-timeout 0.5
+	start a off node1 --power-timeout 5
 	must_time_out a
 	[ -z "$(ls -A "$requests")" ]
 }

@@ -25,7 +25,8 @@ setup() {
 	truncate -s 4M "$dir/disk"
 	holdfast disk init --name alpha "$dir/disk" >"$dir/init.log"
 	daemon --device /dev/watchdog0 --timeout 1
-	node a 1
+	# That test gives four commands before the lease is over.
+	if [[ $BATS_TEST_DESCRIPTION == *'is silent keeps'* ]]; then lease=15s node a 1; else node a 1; fi
 	node b 2 --watchdog off
 }
 
@@ -113,7 +114,7 @@ fate_is() { lock b list --json x | jq -e ".fate == \"$1\"" >/dev/null; }
 	run -120 lock b run x --wait 0 -- true
 	[[ $output == *"held by a (node 1), whose lease ends in at most "*" ms"* ]]
 	lock_start b run x -- cp "$dir/trace" "$dir/then"
-	until_true grep -q 'waiting; held by node a, whose lease ends in at most [1-9] s' "$dir/run.err"
+	until_true grep -q 'waiting; held by node a, whose lease ends in at most [1-9][0-9]* s' "$dir/run.err"
 	ran 0
 	# What it saw when it got the lock: a's watchdog had fired.
 	grep -q '^sysrq b$' "$dir/then"
