@@ -79,8 +79,8 @@ told_twice() { [ "$(grep -c "$1: clusterd: proven of $2: it has stopped" "$NODES
 	eventually logged a 'proven of b: it has stopped'
 	nodes power off b
 	eventually told_twice a b
-	# The shortest wait ends first, also this time.
-	tac "$NODES/log" | sed '/b: is off/q' | grep 'a: .*proven of b' | tail -n 1 | grep 'addresses have expired'
+	# The watchdog's time is longer than that in which the lock disk shows the silence.
+	tac "$NODES/log" | sed '/b: is off/q' | grep -E 'a: .*(of b: it has stopped|b is no longer seen)' | tail -n 1 | grep 'no longer'
 }
 
 @test "a node that is halted right after its reboot keeps its power" {
