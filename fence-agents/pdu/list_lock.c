@@ -8,9 +8,9 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "host/clock.h"
+#include "host/file.h"
 
 #define LOCK_FOLDER "/run/holdfast"
 #define LOCK_PATH LOCK_FOLDER "/pdu.lock"
@@ -20,8 +20,7 @@ static int lock_fd = -1, lock_error;
 
 void list_lock_open(void)
 {
-	if (access(LOCK_FOLDER, F_OK) != 0)
-		mkdir(LOCK_FOLDER, 0711);
+	folder_make(LOCK_FOLDER, FOLDER_UNLISTED);
 	lock_fd = open(LOCK_PATH, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	lock_error = errno;
 }
