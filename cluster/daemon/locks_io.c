@@ -211,7 +211,7 @@ static json_t *closed_json(const struct clusterd *daemon)
 		return json_string("this node is paused");
 	if (daemon->node.has_old_config)
 		return json_string("this node has not taken the new configuration yet");
-	/* Without a vote it may have missed either. */
+	/* Without a vote it may have missed a pause or a new configuration. */
 	if (!nodes_have(view->replicas, daemon->self) && !log_is_current(daemon))
 		return json_string("this node lacks a part of the log");
 	if (!has_disks_of_view(daemon))

@@ -51,8 +51,8 @@ struct memory {
 	char text[CLUSTER_CONF_BYTES_MAX];
 	int is_ejected; /* from data disks: it leaves, and stays out until it has rebooted (S10) */
 	struct memory_restart restart;
-	uint64_t told_since,
-		told_epoch; /* the last membership of which lockd was told, and its newest view */
+	/* The last membership of which lockd was told, and its newest view. */
+	uint64_t told_since, told_epoch;
 };
 
 /* A kill must not leave half of it. */

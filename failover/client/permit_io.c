@@ -18,7 +18,7 @@
 #define PERMITS "/run/holdfast/units/"
 #define UNREAD PERMITS ".unread"
 #define SYSTEMD "/run/systemd/system"
-/* `systemctl revert` removes drop-ins from every other folder that outlasts a reload. */
+/* `systemctl revert` removes drop-ins from /etc/systemd/system and from SYSTEMD, but not from here. */
 #define UNITS SYSTEMD ".attached/"
 #define DROP_IN                                                                                    \
 	".d/zz-holdfast.conf" /* the last one: an empty Assert...= in a later one would undo it */

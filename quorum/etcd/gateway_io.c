@@ -109,7 +109,7 @@ static int log_in(struct err *err)
 	curl_slist_free_all(gateway.token);
 	gateway.token = NULL;
 	answer = post("auth/authenticate", gateway.login, LOGIN_TIMEOUTS * gateway.timeout_ms, err);
-	/* Then any request is served, until it is enabled again. */
+	/* Without authentication etcd refuses a login, and serves any request. */
 	if (!answer)
 		return strstr(err->text, "authentication is not enabled") ? 0 : err->rc;
 	snprintf(header, sizeof header, "Authorization: %s", member_text(answer, "token"));
