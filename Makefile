@@ -430,7 +430,7 @@ run-all: $(patsubst %,$(B)/bin/%,$(ALL_PROGRAMS) $(AGENT_LINKS)) $(SDK_STATIC) $
 	$(WATCHDOG_STATIC) $(WATCHDOG_SHARED) $(B)/bin/watchdogd $(B)/bin/lockd $(AGENT_PAGES)
 
 run-demo: $(patsubst %,$(B)/bin/%,holdfast lockd clusterd packaged holdfast-keeper fence_ipmi fence_pdu fence_meatware) \
-	$(patsubst %,$(B)/tests/%,snmp_device adapter watchdogd fake_watchdog.so)
+	$(patsubst %,$(B)/tests/%,snmp_device adapter daemon_ask watchdogd fake_watchdog.so)
 	@echo
 	@HOLDFAST_BIN=$(abspath $(B)/bin) HOLDFAST_BUILD=$(abspath $(B)) tests/demo/demo.sh
 
@@ -462,7 +462,7 @@ run-mutants: run-test-programs
 	@tests/mutants/run $(B) $(if $(FIRST),--first $(FIRST)) $(M)
 
 # N faults, and SEED to repeat a run.
-run-drill: run-all $(patsubst %,$(B)/tests/%,adapter watchdogd fake_watchdog.so)
+run-drill: run-all $(patsubst %,$(B)/tests/%,adapter daemon_ask watchdogd fake_watchdog.so)
 	@HOLDFAST_BUILD=$(abspath $(B)) tests/drill/failover.sh $(or $(N),50) $(SEED)
 
 run-lock-drill: run-all

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # clusterd_canned.py SOCKET FOLDER - a clusterd of node a. It answers an op on a node with the object in FOLDER/NODE.OP.

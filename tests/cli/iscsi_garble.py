@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # iscsi_garble.py - a target whose reservation nobody can decode: iscsi_garble.py PORT

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 """iscsi_impostor.py [KEY=VALUE] - a target that knows no secret, for one connection. It prints its port.
 

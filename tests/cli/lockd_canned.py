@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # lockd_canned.py SOCKET FILE - a lockd that answers each client's one request with the object in FILE.

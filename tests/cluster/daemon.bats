@@ -13,7 +13,7 @@ teardown() { nodes_teardown; }
 
 # A dependant that goes away and never detaches.
 attach() {
-	"$BATS_TEST_DIRNAME/../lockd/ask.py" "$NODES/$1/run/clusterd.sock" 'raw:{"v":1,"id":1,"op":"attach","name":"db"}' |
+	"$HOLDFAST_BUILD/tests/daemon_ask" "$NODES/$1/run/clusterd.sock" 'raw:{"v":1,"id":1,"op":"attach","name":"db"}' |
 		jq -e '.progress == "lease"'
 }
 
@@ -46,7 +46,7 @@ nobody_was_harmed() { run ! grep -E 'lost: |lost its quorum|reset by' "$NODES/lo
 	done
 	run -1 on a clusterd --socket /run/holdfast/second.sock
 	[[ $output == *"another clusterd runs"* ]]
-	"$BATS_TEST_DIRNAME/../lockd/ask.py" "$NODES/a/run/clusterd.sock" 'raw:{"v":1,"id":1,"op":"run","preview":true}' |
+	"$HOLDFAST_BUILD/tests/daemon_ask" "$NODES/a/run/clusterd.sock" 'raw:{"v":1,"id":1,"op":"run","preview":true}' |
 		jq -e '.error | test("has no preview")'
 
 	nodes signal TERM a clusterd

@@ -36,7 +36,7 @@ waits() { want "$@" && says "$1" "$2" 'held by'; }
 ends() { eventually test -e "$1.$2.over"; }
 runs() { [ ! -e "$1.$2.over" ] && ! grep 'is ended' "$1.$2.said"; }
 
-lockd_says() { (cd "$NODES/$1/run" && "$BATS_TEST_DIRNAME/../lockd/ask.py" lockd.sock "$2" 2>/dev/null); }
+lockd_says() { (cd "$NODES/$1/run" && "$HOLDFAST_BUILD/tests/daemon_ask" lockd.sock "$2" 2>/dev/null); }
 lockd_is() { [ "$(lockd_says "$1" '{"op":"status"}' | jq "$2")" = true ]; }
 
 proof_is() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"$3\""; }

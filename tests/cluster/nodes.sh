@@ -148,11 +148,9 @@ do_down() {
 	flock "$NODES/keeper.lock" true
 }
 
-do_ask() (
-	# The path of a socket must be short.
-	cd "$NODES/$1/run"
-	exec "$here/../lockd/ask.py" clusterd.sock "{\"op\":\"$2\"${3:+,$3}}"
-)
+clusterd_ask() { "$HOLDFAST_BUILD/tests/daemon_ask" "$NODES/$1/run/clusterd.sock" "$2"; }
+
+do_ask() { clusterd_ask "$1" "{\"op\":\"$2\"${3:+,$3}}"; }
 
 do_is() {
 	local status
@@ -160,7 +158,7 @@ do_is() {
 }
 
 do_await() {
-	[ -n "$("$here/nodes/statuses.py" "$NODES/$1/run" "${NODES_PATIENCE:-90}" |
+	[ -n "$(clusterd_ask "$1" "statuses:${NODES_PATIENCE:-90}" |
 		jq -n "first(inputs | select([try ($2)] | last)) | true")" ] ||
 		die "never true of $1: $2"$'\n'"$(do_ask "$1" status 2>&1 | tail -n 1)"
 }

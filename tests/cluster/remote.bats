@@ -22,8 +22,8 @@ run_as() { on "$2" env -C / setpriv --reuid "$1" --regid 65534 --clear-groups "$
 
 # as USER NODE OP [MEMBERS]
 as() {
-	run_as "$1" "$2" /usr/bin/python3 -S - /run/holdfast/clusterd.sock.users "{\"op\":\"$3\"${4:+,$4}}" \
-		<"$BATS_TEST_DIRNAME/../lockd/ask.py"
+	run_as "$1" "$2" /proc/self/fd/0 /run/holdfast/clusterd.sock.users "{\"op\":\"$3\"${4:+,$4}}" \
+		<"$HOLDFAST_BUILD/tests/daemon_ask"
 }
 
 # It has sent more than a welcome.

@@ -36,7 +36,7 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 @test "values that a user makes up leave room for those of agents" {
 	local i
 	for i in {1..50}; do
-		"$BATS_TEST_DIRNAME/../lockd/ask.py" "$NODES/a/run/packaged.sock" \
+		"$HOLDFAST_BUILD/tests/daemon_ask" "$NODES/a/run/packaged.sock" \
 			"$(printf '{"op":"value-set","name":"%0500d","value":"1","as":{"user":"bin"}}' "$i")" | grep '"ok":true' || break
 	done
 	((i > 1 && i < 50))

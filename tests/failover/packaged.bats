@@ -348,7 +348,7 @@ table_facts() { op b table-get | jq -c '.facts | {op: "table-put", epoch, versio
 
 # b's right lasts only a moment, so one try may come too late.
 a_must_wait_for_b() {
-	local ask=$BATS_TEST_DIRNAME/../lockd/ask.py fresh stale
+	local ask=$HOLDFAST_BUILD/tests/daemon_ask fresh stale
 	fresh=$(table_facts) && stale=$(jq -c '.version -= 1' <<<"$fresh") || return
 	env -C "$NODES/b/run" "$ask" clusterd.sock "$stale"{,,,}
 	[[ $(env -C "$NODES/a/run" "$ask" clusterd.sock "$fresh") == *"has changed"* && $(table_facts) == "$fresh" ]]

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 """ipmi_sessions.py ADDRESS PORT COUNT - take session slots of a BMC and leave them taken.
 

@@ -76,7 +76,7 @@ agent() {
 	others+=("${sessions[@]}")
 	# b decides, and cannot eject.
 	kill -STOP "${sessions[@]}"
-	"$here/ask.py" "$dir/b.sock" '{"op":"eject","name":"db","node":1,"wait_ms":60000}' >eject.log 3>&- &
+	"$HOLDFAST_BUILD/tests/daemon_ask" "$dir/b.sock" '{"op":"eject","name":"db","node":1,"wait_ms":60000}' >eject.log 3>&- &
 	others+=($!)
 	has_decided() { ! guard_is a held || state_is b '.guards[0].disks | any(.paths_ok == 0)'; }
 	until_true has_decided

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # operator.py - plays a human at a terminal: operator.py [PROMPT=ANSWER]... -- COMMAND...

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # outlet_server.py - a power strip of one outlet, by TCP: outlet_server.py FILE

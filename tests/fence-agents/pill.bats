@@ -75,16 +75,7 @@ victim() {
 signal_victim() { in_jail kill "-$1" "$(cat "$dir/n2.pid")"; }
 
 # request SOCKET OP: the answer of a lockd
-request() {
-	python3 - "$@" <<-'PYTHON'
-	import json, socket, sys
-	link = socket.socket(socket.AF_UNIX)
-	link.settimeout(5)
-	link.connect(sys.argv[1])
-	link.sendall(json.dumps({"v": 1, "id": 1, "op": sys.argv[2]}).encode() + b"\n")
-	print(link.makefile().readline())
-	PYTHON
-}
+request() { "$HOLDFAST_BUILD/tests/daemon_ask" "$1" "{\"op\":\"$2\"}"; }
 
 is_active() { request "$1" status 2>/dev/null | jq -e '.lease.valid' >/dev/null; }
 

@@ -1,4 +1,4 @@
-#!/usr/bin/python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 """snmp_downgrade.py PORT - stands between an agent and the SNMPv3 device at PORT, and prints its own port.
 

@@ -17,7 +17,7 @@ group_of() { sed -n 's|^[0-9]*:name=holdfast:/\(.*\)/all$|\1|p' "/proc/$1/cgroup
 # or whose ids follow
 # groups_clean: remove the empty groups of requests that were killed before they got a lock; only while no test runs
 groups_clean() {
-	in_hierarchy python3 - "$@" 2>/dev/null <<-'PY' || true
+	in_hierarchy python3 -S - "$@" 2>/dev/null <<-'PY' || true
 		import contextlib, glob, json, os, signal, sys, time
 		clusters = set()
 		for path in glob.glob(sys.argv[1] + "/disk*") if sys.argv[1:] else []:

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # forge.py - what somebody writes who can write the disk and knows docs/format-disk.md, but has no key:

@@ -96,8 +96,8 @@ is_active() {
 	state_is "$1" '.state == "active"'
 }
 
-# ask NAME WORD...: see ask.py
-ask() { "$here/ask.py" "$dir/$1.sock" "${@:2}"; }
+# ask NAME WORD...: see daemon_ask.c
+ask() { "$HOLDFAST_BUILD/tests/daemon_ask" "$dir/$1.sock" "${@:2}"; }
 
 # state_is NAME FILTER: of its status
 state_is() {

@@ -236,7 +236,7 @@ except OSError:
 	chmod 755 "$dir"
 	# The way to the socket may be closed to others.
 	exec {folder}<"$dir"
-	setpriv --reuid 65534 --clear-groups "$here/ask.py" "/proc/self/fd/$folder/a.sock" '{"op":"hello"}' \
+	setpriv --reuid 65534 --clear-groups "$HOLDFAST_BUILD/tests/daemon_ask" "/proc/self/fd/$folder/a.sock" '{"op":"hello"}' \
 		>out || skip "another user does not get that far"
 	cat out
 	jq -e '.ok == false and .cause == "privilege"' out

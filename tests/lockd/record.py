@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # record.py - change a record on a cluster's disk and make its checksum right again (docs/format-disk.md):

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # says.py - a lockd that says what it is told to: says.py SOCKET LINE...

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # twin.py - what a machine writes that goes on from the same memory as node 1: twin.py DISK [other]

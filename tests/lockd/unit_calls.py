@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # unit_calls.py UNIT COMMAND...: run the command with the system calls that the unit's SystemCallFilter= leaves it;

@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # devices.py - watchdog devices that are no devices: devices.py DIR SYSFS

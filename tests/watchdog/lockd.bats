@@ -48,7 +48,7 @@ node_start() {
 	others+=($!)
 }
 
-ask() { "$here/../lockd/ask.py" "$dir/$1.sock" "${@:2}"; }
+ask() { "$HOLDFAST_BUILD/tests/daemon_ask" "$dir/$1.sock" "${@:2}"; }
 
 node_is() {
 	local answer

@@ -56,7 +56,7 @@ node() {
 
 node_is() {
 	local answer
-	answer=$("$here/../lockd/ask.py" "$dir/$1.sock" '{"op":"status"}' 2>/dev/null) &&
+	answer=$("$HOLDFAST_BUILD/tests/daemon_ask" "$dir/$1.sock" '{"op":"status"}' 2>/dev/null) &&
 		jq -e ".state == \"$2\"" <<<"$answer" >/dev/null
 }
 
@@ -309,7 +309,7 @@ data_disk() {
 
 @test "no lock is taken while watchdogd takes no renewal" {
 	signal_daemon KILL
-	is_refused() { "$here/../lockd/ask.py" "$dir/a.sock" '{"op":"status"}' | jq -e '.watchdog.state == "refused"'; }
+	is_refused() { "$HOLDFAST_BUILD/tests/daemon_ask" "$dir/a.sock" '{"op":"status"}' | jq -e '.watchdog.state == "refused"'; }
 	until_true is_refused
 	run -120 lock a run --wait 0 x -- true
 	[[ $output == *"the watchdog was renewed"* ]]
@@ -376,7 +376,7 @@ held_back() {
 @test "with a key, heartbeats that are held back get a node a reset pill only after a takeover" {
 	held_back
 	# A claim that is refused is none.
-	run "$here/../lockd/ask.py" "$dir/b.sock" '{"op":"claim"}'
+	run "$HOLDFAST_BUILD/tests/daemon_ask" "$dir/b.sock" '{"op":"claim"}'
 	[[ $output == *epoch* ]]
 	beat_put 2
 	until_true grep -qE 'node 1: alive, was dead|writes again' "$dir/b.log"
