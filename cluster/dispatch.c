@@ -158,6 +158,7 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.woke_late = node->woke_late,
 		.stalled = node->stalled,
 		.is_unplugged = node->is_unplugged,
+		.is_halting = node->is_halting,
 		.keeps_old_config = node->keeps_old_config,
 		.runs_by_hand = node->runs_by_hand,
 		.removed = node->removed,

@@ -104,8 +104,8 @@ struct dispatch {
 	nodes_t awaited, diverged; /* as told */
 	mono_t foreign_until;	   /* so long a node of another creation counts as heard */
 	nodes_t stalled;
-	int has_addresses;		/* the caller sets it; see timing_address_needs_replies() */
-	int is_unplugged, runs_by_hand; /* likewise; see view_facts */
+	int has_addresses; /* the caller sets it; see timing_address_needs_replies() */
+	int is_unplugged, is_halting, runs_by_hand; /* likewise; see view_facts */
 	/* Likewise. Signs of life that are no messages: writes to the lock disk, and packets that cannot be read. */
 	nodes_t on_disk, garbled;
 	int is_outrun; /* likewise; see store_facts */

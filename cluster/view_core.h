@@ -105,6 +105,7 @@ struct view_facts {
 	nodes_t steady;	  /* some channel is up */
 	nodes_t stalled;  /* they seem not to write to the lock disk; a hint that may be wrong */
 	int is_unplugged; /* no heartbeat interface has a carrier */
+	int is_halting;	  /* its services stop for good, or have stopped */
 	int keeps_old_config, runs_by_hand; /* as in struct report */
 	nodes_t removed;   /* the configuration of the log lacks them, and ours does not yet */
 	nodes_t untried;   /* newcomers since whose first report our store has not been saved */

@@ -234,15 +234,22 @@ static int relieves_coordinator(const struct view_core *core)
 	       !core->reports[core->config.self].keeps_old_config;
 }
 
-/* A node without cables can serve nobody, so it lets the other side go first. That side may notice a heartbeat
- * later, gets one to decide, and waits for one more if it is the worse side. That is only worth it
- * for a side that can win. */
-static unsigned turns_yielded(const struct view *view, const struct view_facts *facts,
+/* A node that is alone lets the other side go first if that is more likely to serve: this one has no cables, or it halts, or it
+ * has restarted and reaches nobody, as with a wrong key. That side may notice a heartbeat later, gets one to decide, and waits for
+ * one more if it is the worse side. That is only worth it for a side that can win. */
+static unsigned turns_yielded(const struct view_core *core, const struct view_facts *facts,
 			      const struct view_plan *plan)
 {
-	if (facts->is_unplugged && !facts->heard && !view_is_quorum(view, plan->clique, 0))
-		return plan->is_worse ? 2 : 3;
-	return plan->is_worse != 0;
+	const int is_heir = core->config.member_since &&
+			    core->reports[core->config.self].state == NODE_JOINING;
+
+	if (facts->heard || view_is_quorum(&core->view, plan->clique, 0) ||
+	    !(facts->is_unplugged || facts->is_halting || is_heir))
+		return plan->is_worse != 0;
+	/* At the other end of a direct cable the peer yields too. */
+	if (facts->is_unplugged && facts->is_halting)
+		return 4;
+	return plan->is_worse ? 2 : 3;
 }
 
 /* This node's first era above all that the absent can have decided after that epoch. No other node would choose it. */
@@ -354,7 +361,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	plan->turn = turn_among(core, heirs);
 	/* Not if the lock disk shows none of them. If that is wrong, both claim, and one wins (S2). */
 	if (view->members & ~plan->clique & (facts->heard | ~facts->stalled))
-		plan->turn += turns_yielded(view, facts, plan);
+		plan->turn += turns_yielded(core, facts, plan);
 	plan->is_disputed = 0;
 	FOR_EACH_NODE (n, plan->clique)
 		if (view->members & ~(plan->clique | core->reports[n].suspects))

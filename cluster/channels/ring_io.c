@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "cluster/channels/channels.h"
+#include "cluster/daemon/memory_io.h"
 #include "diskhb/key_io.h"
 #include "host/file.h"
 #include "host/json.h"
@@ -291,12 +292,29 @@ static int begin(struct clusterd *daemon, struct err *err)
 	return 0;
 }
 
+/* With other keys a member would fall silent, and either it or its peers would be fenced. */
+static int ring_check(const struct clusterd *daemon, const struct ring *ring, struct err *err)
+{
+	const int is_same = ring->keys[0].id == keys.ring.keys[0].id &&
+			    (keys.ring.count == 1 || ring_find(ring, keys.ring.keys[1].id));
+
+	if (is_same || !daemon->memory->member_since)
+		return 0;
+	FOR_EACH_NODE (n, daemon->view->members & ~node_bit(daemon->self))
+		if (daemon->node.channels[n].best != CHANNEL_DOWN)
+			return err_set(err, RC_CONFIG, "copy it from there",
+				       "%s: has not the keys by which this node talks to %s",
+				       access(keys.path, F_OK) ? cluster_key_path() : keys.path,
+				       clusterd_name(daemon, n));
+	return 0;
+}
+
 /* The cluster key is read beside the ring too, for the hash of the configuration. */
-static int would_begin(struct err *err)
+static int would_begin(const struct clusterd *daemon, struct err *err)
 {
 	struct cluster_key key = { 0 };
-	struct ring ring;
-	const int rc = ring_read(&ring, err) ?: cluster_key_read(NULL, &key, err);
+	struct ring ring = { 0 };
+	const int rc = ring_read(&ring, err) ?: ring_check(daemon, &ring, err) ?: cluster_key_read(NULL, &key, err);
 
 	explicit_bzero(&ring, sizeof ring);
 	cluster_key_wipe(&key);

@@ -58,7 +58,7 @@ static int files_check(const struct clusterd *daemon, struct err *err)
 	    memory_check(daemon->socket, err))
 		return err->rc;
 	FOR_EACH_PART (part, would_begin)
-		if (part->would_begin(err))
+		if (part->would_begin(daemon, err))
 			return err->rc;
 	return 0;
 }

@@ -381,6 +381,7 @@ void node_settle(struct clusterd *daemon)
 		incarnation_try(daemon, now);
 	if (memory->first && (wants_halt || daemon->memory->is_ejected || is_unfit(daemon, now)))
 		lease_core_end(&memory->lease, LEASE_HALT);
+	daemon->node.is_halting = memory->lease.end == LEASE_HALT;
 	verdict = lease_look(daemon);
 	if (verdict.is_over)
 		incarnation_end(daemon, clock_now(), verdict.stop);

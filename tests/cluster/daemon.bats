@@ -245,6 +245,27 @@ start_stuck() {
 	[[ $(apply a '1i # new') == *"made with another key"* ]]
 }
 
+@test "a member does not restart on another key; after a crash it lets its peer go on" {
+	cluster 2 --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
+	rm "$NODES/a/etc/key"
+	on a holdfast key new
+	nodes signal USR1 a clusterd
+	logged a 'key: has not the keys by which this node talks to b'
+	members a b
+	nodes kill a clusterd
+	nodes start a clusterd
+	members b
+}
+
+@test "a node that is cut off while it halts lets its peer go on" {
+	cluster 2 --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
+	attach a
+	nodes signal TERM a clusterd
+	await a '.state == "stopping"'
+	nodes cut a b
+	members b
+}
+
 @test "power that fails is asked again and proves nothing; a human comes last; an operator's word ends it" {
 	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s' --set 'FENCE_RETRIES 0'
 	eventually applied a "s/FENCE_LEVEL\s*1/FENCE_LEVEL 1 human\nFENCE_LEVEL 2/

@@ -60,14 +60,17 @@ static int does(struct view_core *core, const struct report *report, enum view_a
 	return 0;
 }
 
+enum { UNPLUGGED = 1, HALTING = 2, HEIR = 4 };
+
 /* When a node claims, if it never hears the other. n1 is the coordinator. */
-static int64_t claims_at_ms(unsigned self, nodes_t stalled, int is_unplugged)
+static int64_t claims_at_ms(unsigned self, nodes_t stalled, int traits)
 {
 	struct view_config config = {
 		.self = self, .nodes = 3, .incarnation = 10 + self, .member_ms = 2000
 	};
 	struct view_facts facts = { .stalled = stalled,
-				    .is_unplugged = is_unplugged,
+				    .is_unplugged = traits & UNPLUGGED,
+				    .is_halting = traits & HALTING,
 				    .arbiters_working = 1,
 				    .store = { .version.identity = 20 + self, .is_trusted = 1 } };
 	struct view view = pair;
@@ -75,6 +78,11 @@ static int64_t claims_at_ms(unsigned self, nodes_t stalled, int is_unplugged)
 	struct view_out out;
 
 	view.settings.arbiters[0] = 31;
+	if (traits & HEIR) {
+		config.incarnation++;
+		config.follows = 1;
+		config.member_since = view.epoch;
+	}
 	view_core_init(&core, start, &config);
 	view_core_view(&core, &view);
 	while (!core.is_claiming && mono_diff_ms(start, facts.now) < 20000) {
@@ -95,10 +103,25 @@ static void stalled_coordinator_gets_no_head_start(void **state)
 static void node_without_cables_claims_last(void **state)
 {
 	(void)state;
-	assert_int_equal(claims_at_ms(1, 0, 1) - claims_at_ms(2, 0, 0), 1000);
-	assert_int_equal(claims_at_ms(2, 0, 1) - claims_at_ms(1, 0, 0), 1000);
+	assert_int_equal(claims_at_ms(1, 0, UNPLUGGED) - claims_at_ms(2, 0, 0), 1000);
+	assert_int_equal(claims_at_ms(2, 0, UNPLUGGED) - claims_at_ms(1, 0, 0), 1000);
 	/* The peer has died at the end of a direct cable. */
-	assert_int_equal(claims_at_ms(1, node_bit(2), 1), claims_at_ms(1, 0, 0));
+	assert_int_equal(claims_at_ms(1, node_bit(2), UNPLUGGED), claims_at_ms(1, 0, 0));
+}
+
+static void node_that_halts_or_has_restarted_claims_last(void **state)
+{
+	(void)state;
+	for (unsigned self = 1; self <= 2; self++) {
+		const unsigned peer = 3 - self;
+
+		assert_true(claims_at_ms(self, 0, HALTING) > claims_at_ms(peer, 0, 0));
+		assert_true(claims_at_ms(self, 0, HEIR) > claims_at_ms(peer, 0, 0));
+		assert_true(claims_at_ms(self, 0, HALTING | UNPLUGGED) >
+			    claims_at_ms(peer, 0, UNPLUGGED));
+		assert_int_equal(claims_at_ms(self, node_bit(peer), HALTING),
+				 claims_at_ms(1, 0, 0));
+	}
 }
 
 static void untrusted_store_renews_no_lease(void **state)
@@ -861,6 +884,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(node_without_cables_claims_last),
+		cmocka_unit_test(node_that_halts_or_has_restarted_claims_last),
 		cmocka_unit_test(stalled_coordinator_gets_no_head_start),
 		cmocka_unit_test(untrusted_store_renews_no_lease),
 		cmocka_unit_test(heir_of_a_stopped_node_renews_nothing),
