@@ -18,6 +18,15 @@
 #define ADDRESS_PATH(home, name) path_of((char[PATH_MAX]){ 0 }, home, "addresses", name)
 #define DISABLED_PATH(home, name) path_of((char[PATH_MAX]){ 0 }, home, "disabled", name)
 
+static int is_preferred(const struct netlink_address *a, const struct netlink_address *b)
+{
+	if (a->is_advertised != b->is_advertised)
+		return b->is_advertised;
+	if (a->ip.prefix != b->ip.prefix)
+		return a->ip.prefix > b->ip.prefix;
+	return a->is_advertised && a->added < b->added;
+}
+
 const struct netlink_address *floating_subnet(const struct netlink_address *all, size_t count,
 					      const struct ip *ip)
 {
@@ -25,7 +34,7 @@ const struct netlink_address *floating_subnet(const struct netlink_address *all,
 
 	for (size_t i = 0; i < count; i++)
 		if (!all[i].is_floating && ip_contains(&all[i].ip, ip) &&
-		    (!best || all[i].ip.prefix > best->ip.prefix))
+		    (!best || is_preferred(&all[i], best)))
 			best = &all[i];
 	return best;
 }

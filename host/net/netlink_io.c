@@ -95,8 +95,12 @@ static int address_take(const struct nlmsghdr *head, void *context)
 	if (!all)
 		return MNL_CB_ERROR;
 	list->all = all;
-	all[list->count] = (struct netlink_address){ .ip.prefix = body->ifa_prefixlen,
-						     .device = body->ifa_index };
+	all[list->count] = (struct netlink_address){
+		.ip.prefix = body->ifa_prefixlen,
+		.device = body->ifa_index,
+		.is_advertised = body->ifa_family == AF_INET6 &&
+				 !(body->ifa_flags & IFA_F_PERMANENT)
+	};
 	return mnl_attr_parse(head, sizeof *body, attribute_take, &all[list->count++]);
 }
 

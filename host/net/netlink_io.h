@@ -16,7 +16,8 @@ struct netlink_address {
 	struct ip ip;
 	unsigned device;
 	int is_floating; /* netlink_address_put() has made it */
-	uint32_t added;	 /* when, in the kernel's 1/100 s; a new lifetime does not change it */
+	int is_advertised; /* of IPv6, with a lifetime: any machine on its link can cause one (RFC 4862) */
+	uint32_t added; /* when, in the kernel's 1/100 s; a new lifetime does not change it */
 };
 
 struct netlink_route {

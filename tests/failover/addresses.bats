@@ -184,3 +184,13 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	nodes restart b clusterd
 	eventually is_corrected 10.13.1.60
 }
+
+@test "a prefix that is advertised on another link does not draw an address there" {
+	on a ip address add fd13:2::77/80 dev eth0 nodad valid_lft 900 preferred_lft 900
+	on a ip address add fd99::1/64 dev eth2 nodad valid_lft 900 preferred_lft 900
+	on a cmmodnet -a -i fd13:2::78 fd13:2::
+	has a fd13:2::78 eth2
+	on a ip address add fd99::2/64 dev eth0 nodad valid_lft 900 preferred_lft 900
+	on a cmmodnet -a -i fd99::78 fd99::
+	has a fd99::78 eth2
+}
