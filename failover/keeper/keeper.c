@@ -52,6 +52,7 @@ static void inheritance_drop(void)
 	prctl(PR_SET_IO_FLUSHER, 0, 0, 0, 0);
 	for (int number = 1; number < NSIG; number++)
 		signal(number, SIG_DFL);
+	launch_keyring_drop();
 	umask(022);
 	(void)!chdir("/");
 	for (size_t i = 0; environ[i]; i++)

@@ -83,6 +83,9 @@ struct launch {
 /* Programs run in this control group from now on. */
 void launch_inside(const char *group);
 
+/* Take a new, empty session keyring. The old one would outlast a change of user (session-keyring(7)). 0, or -1 and errno. */
+int launch_keyring_drop(void);
+
 /* Returns its pid, or RC_UNSUPPORTED if it could not be started. */
 pid_t launch_start(const struct launch *launch, struct err *err);
 

@@ -7,12 +7,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <linux/keyctl.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -62,6 +64,15 @@ const char *launch_end_words(int status)
 	return words;
 }
 
+int launch_keyring_drop(void)
+{
+	/* Where the call is missing or filtered, no program gets at the keys either. */
+	return syscall(SYS_keyctl, KEYCTL_JOIN_SESSION_KEYRING, NULL) >= 0 || errno == ENOSYS ||
+			       errno == EPERM
+		       ? 0
+		       : -1;
+}
+
 /* ---- in the child ---- */
 
 static int user_become(const char *name, struct err *err)
@@ -73,7 +84,8 @@ static int user_become(const char *name, struct err *err)
 	setenv("HOME", user->pw_dir, 1);
 	setenv("USER", name, 1);
 	setenv("LOGNAME", name, 1);
-	if (initgroups(name, user->pw_gid) || setgid(user->pw_gid) || setuid(user->pw_uid))
+	if (launch_keyring_drop() || initgroups(name, user->pw_gid) || setgid(user->pw_gid) ||
+	    setuid(user->pw_uid))
 		return err_set(err, RC_PRIVILEGE, NULL, "cannot become %s: %s", name,
 			       strerror(errno));
 	return 0;

@@ -25,7 +25,7 @@
 enum { LOG_BYTES = 1 << 20, ROOM_BYTES = 64 << 10, TRIM_MS = 3000, TRIM_SOON_MS = 200 };
 
 static char log_path[PATH_MAX];
-static int in_memory = -1;
+static int is_in_memory; /* then each program has a log of its own, for it can read that */
 
 void log_begin(const char *path)
 {
@@ -34,7 +34,7 @@ void log_begin(const char *path)
 	int folder;
 
 	if (!path) {
-		in_memory = memfd_create("log", MFD_CLOEXEC);
+		is_in_memory = 1;
 		return;
 	}
 	snprintf(log_path, sizeof log_path, "%s", path);
@@ -46,8 +46,8 @@ void log_begin(const char *path)
 
 int log_open(int mode)
 {
-	const int fd = in_memory < 0 ? keeper_log_open(log_path, mode | O_CREAT | O_APPEND)
-				     : fcntl(in_memory, F_DUPFD_CLOEXEC, 0);
+	const int fd = is_in_memory ? memfd_create("log", MFD_CLOEXEC)
+				    : keeper_log_open(log_path, mode | O_CREAT | O_APPEND);
 	struct statvfs disk;
 	struct stat st;
 

@@ -55,6 +55,16 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	inside grep -q '^SigBlk:.0*$' "/proc/$pid/status"
 }
 
+@test "a service gets no key of the session that starts it, nor one of root's programs" {
+	keyctl session - true || skip "needs keyrings"
+	text 'service_name root' 'service_cmd "/bin/keyctl add user its y @s; keyctl list @s; touch /run/keyed; exec sleep 1002"' \
+		'service_ready_cmd "/bin/test -e /run/keyed"' \
+		'service_name user' 'service_cmd "/bin/keyctl list @s; exec sleep 1001"' 'service_user nobody' |
+		inside keyctl session - sh -c 'keyctl add user admin x @s && exec "$@"' sh "$HOLDFAST_BUILD/tests/keeper_ask" start "$P" running
+	eventually logged 'keyring is empty'
+	logged '^1 key in keyring'
+}
+
 @test "a service inherits no real-time priority" {
 	chrt -r 1 true || skip "no right to real time"
 	text "${SLEEPER[@]}" | inside chrt -r 1 "$HOLDFAST_BUILD/tests/keeper_ask" start "$P" running
