@@ -6,6 +6,8 @@
 
 #include <string.h>
 
+#include "failover/plan_core_parts.h"
+
 /* ---- the failure matrix ---- */
 
 static const struct consequence {
@@ -195,6 +197,61 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	return fact->has_keeper && !fact->state ? TURN_FORGET : TURN_NOTHING;
 }
 
+/* ---- the order of stops during an attach ----
+ *
+ * The log says DETACHED until the attach is over, so the planner neither stops such a copy nor waits for it. */
+
+/* Does the copy of `user` on this node rest on that of `base`, and is it the cluster's to stop? */
+static int rests_on(const struct plan_world *world, const struct turn *turn, unsigned user,
+		    unsigned base)
+{
+	const struct package *package = world->packages[user];
+	const struct turn_fact *fact = &turn->facts[user];
+
+	if (!package || !fact->state || fact->state == COPY_BLOCKED || fact->is_by_hand ||
+	    turn->actions[user] == TURN_DETACH ||
+	    (fact->state == COPY_DETACHED && turn->actions[user] != TURN_ATTACH) ||
+	    (world->states[user].is_maintained && world->nodes[turn->self].state != NODE_LEAVING))
+		return 0;
+	for (unsigned d = 0; d < package->dependencies_count; d++) {
+		const struct package_dependency *it = &package->dependencies[d];
+
+		if (it->condition != NEEDS_DOWN &&
+		    strcmp(it->package, world->packages[base]->name) == 0 &&
+		    (it->location == ON_SAME_NODE ||
+		     world->packages[base]->type == PACKAGE_FAILOVER))
+			return 1;
+	}
+	return 0;
+}
+
+/* Stop what rests on `base`, from the top down. Returns whether `base` must wait. `is_planned`: the planner has waited for
+ * those that it can stop. `seen` has the packages that were dealt with in this turn. */
+static int users_stop(struct plan_world *world, struct turn *turn, unsigned base, int is_planned,
+		      uint8_t *seen)
+{
+	int has_users = 0;
+
+	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
+		struct copy *copy = &world->states[p].copies[turn->self];
+
+		if ((is_planned && copy->state != COPY_DETACHED) || !rests_on(world, turn, p, base))
+			continue;
+		has_users = 1;
+		if (seen[p] || turn->actions[p] || turn->facts[p].state == COPY_HALTING)
+			continue;
+		seen[p] = 1;
+		if (users_stop(world, turn, p, 0, seen))
+			continue;
+		if (copy->state != COPY_DETACHED)
+			copy->state = COPY_HALTING;
+		turn->actions[p] = TURN_STOP;
+		turn->is_step[p] = 1;
+		turn->reasons[p] = because(WHY_NEED_STOPS, turn->self, base);
+	}
+	return has_users;
+}
+
 /* ---- steps ---- */
 
 static enum turn_action stop_claim(struct plan_world *world, const struct turn_fact *fact,
@@ -303,7 +360,7 @@ void plan_join(struct plan_world *world, unsigned node)
 void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 {
 	const enum plan_node_state own = world->nodes[turn->self].state;
-	uint8_t went_down[PACKAGES_MAX] = { 0 };
+	uint8_t went_down[PACKAGES_MAX] = { 0 }, seen[PACKAGES_MAX] = { 0 };
 
 	memset(turn->actions, 0, sizeof turn->actions);
 	memset(turn->is_step, 0, sizeof turn->is_step);
@@ -322,6 +379,11 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 			world->states[p].copies[turn->self].is_unseen = 0;
 		}
 	}
+	for (unsigned p = 0; p < PACKAGES_MAX; p++)
+		if (turn->actions[p] == TURN_STOP &&
+		    world->states[p].copies[turn->self].state == COPY_DETACHED &&
+		    users_stop(world, turn, p, 0, seen))
+			turn->actions[p] = TURN_NOTHING;
 	if (turn->is_first)
 		plan_join(world, turn->self);
 	plan_make(world, plan);
@@ -330,6 +392,10 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 		const struct plan_step *step = &plan->steps[i];
 
 		if (step->node != turn->self || turn->actions[step->package])
+			continue;
+		if (step->action == PLAN_STOP && step->is_ready &&
+		    users_stop(world, turn, step->package, 1, seen) &&
+		    !turn->facts[step->package].is_overdue)
 			continue;
 		turn->actions[step->package] = (uint8_t)step_claim(world, turn, step,
 								   plan->targets[step->package]);

@@ -426,6 +426,57 @@ static void a_copy_stays_detached_until_all_of_it_is_attached(void **state)
 	assert_int_equal(plan.targets[0], B);
 }
 
+/* top needs app, and app needs db. Each of them may still attach. */
+static void a_chain_stops_from_the_top_during_an_attach(void **state)
+{
+	static struct package users[2];
+
+	for (unsigned attaching = 0; attaching < 16; attaching++) {
+		const int is_leaving = attaching >= 8;
+
+		begin(state);
+		for (unsigned p = 0; p < 3; p++) {
+			const uint8_t is_unleased = attaching >> p & 1;
+
+			if (p) {
+				users[p - 1] = package;
+				users[p - 1].name = p == 1 ? "app" : "top";
+				users[p - 1].dependencies[0] = (struct package_dependency){
+					.package = world.packages[p - 1]->name,
+					.condition = NEEDS_UP,
+					.location = ON_SAME_NODE
+				};
+				users[p - 1].dependencies_count = 1;
+				world.packages[p] = &users[p - 1];
+				world.states[p] = *flags;
+			}
+			turn.facts[p] = (struct turn_fact){ .has_keeper = 1,
+							    .is_unleased = is_unleased,
+							    .state = is_unleased ? COPY_STARTING
+										 : COPY_RUNNING };
+		}
+		if (is_leaving)
+			world.nodes[A].state = NODE_LEAVING;
+		else
+			fact->state = COPY_FAILING, fact->failure = FAILURE_SERVICE;
+		for (unsigned next = 3; next--;) {
+			for (int is_told = 0; is_told < 2; is_told++) {
+				plan_turn(&world, &turn, &plan);
+				for (unsigned p = 0; p < 3; p++)
+					assert_int_equal(turn.actions[p], p == next && !is_told
+										  ? TURN_STOP
+										  : TURN_NOTHING);
+				assert_int_equal(world.states[next].copies[A].state,
+						 attaching >> next & 1 ? COPY_DETACHED
+								       : COPY_HALTING);
+				turn.facts[next].state = COPY_HALTING;
+			}
+			turn.facts[next] = (struct turn_fact){ 0 };
+			world.states[next].copies[A].state = COPY_HALTED;
+		}
+	}
+}
+
 static void an_attaching_copy_that_was_declared_ended_stops(void **state)
 {
 	(void)state;
@@ -573,6 +624,7 @@ int main(void)
 		cmocka_unit_test_setup(a_detached_copy_is_attached_unless_declared_ended, begin),
 		cmocka_unit_test_setup(a_promoted_copy_is_detached_and_no_other_is_promoted, begin),
 		cmocka_unit_test_setup(a_copy_stays_detached_until_all_of_it_is_attached, begin),
+		cmocka_unit_test_setup(a_chain_stops_from_the_top_during_an_attach, begin),
 		cmocka_unit_test_setup(an_attaching_copy_that_was_declared_ended_stops, begin),
 		cmocka_unit_test_setup(a_failure_without_its_base_neither_counts_nor_resets, begin),
 		cmocka_unit_test_setup(a_lack_without_its_base_resets_no_node, begin),
