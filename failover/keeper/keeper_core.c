@@ -528,7 +528,8 @@ static void lapses_take(struct keeper_core *core, const struct keep_event *event
 		struct keep_item *it = &core->items[i];
 
 		it->has_lapse |= event->lapses[i] == LAPSE_IN_CALL && it->lapses < LAPSES_MAX;
-		if (event->lapses[i] != LAPSE_AWAITED || it->is_cancelled)
+		if (it->is_cancelled || (event->lapses[i] != LAPSE_AWAITED &&
+					 !(it->call == CALL_START && keep_is_ahead(core, i))))
 			continue;
 		it->until = mono_add_ms(it->until, mono_diff_ms(core->now, event->now));
 		core->is_counting = 0;

@@ -72,4 +72,7 @@ void keep_block(struct keeper_core *core);
 /* What is stuck gets one more try before the halt counts as blocked. */
 void keep_unblock(struct keeper_core *core);
 
+/* Has an address before it been deferred, and not come yet? */
+int keep_is_ahead(const struct keeper_core *core, unsigned item);
+
 #endif

@@ -56,11 +56,29 @@ static int roles_doubt(struct keeper_core *core, unsigned item)
 	return has_roles && core->order.wanted == COPY_PROMOTED;
 }
 
+int keep_is_ahead(const struct keeper_core *core, unsigned item)
+{
+	for (unsigned i = 1; i < item && keep_kind(core, item) > RESOURCE_ADDRESS; i++)
+		if (core->items[i].is_deferred && !core->items[i].has_started)
+			return 1;
+	return 0;
+}
+
+/* What fails ahead of its addresses may need them. So that does not count, and the next try waits for them. */
+static int ahead_excuse(struct keeper_core *core, unsigned item)
+{
+	if (!keep_is_ahead(core, item))
+		return 0;
+	for (unsigned i = 1; i < item; i++)
+		core->items[i].cannot_defer |= core->items[i].is_deferred;
+	return 1;
+}
+
 void keep_fault(struct keeper_core *core, unsigned item, const char *why)
 {
 	const struct resource *resource = keep_resource(core, item);
 	struct keep_item *it = &core->items[item];
-	const int is_excused = it->is_ill || it->is_unchecked;
+	const int is_excused = ahead_excuse(core, item) || it->is_ill || it->is_unchecked;
 
 	it->is_ill = core->order.is_maintained && is_alive(core);
 	it->is_unchecked = it->is_ill;
@@ -111,6 +129,8 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 			keep_word(core->run.why, "%s", why);
 		return;
 	}
+	if (outcome == OUTCOME_FAILED && ahead_excuse(core, item))
+		return;
 	it->is_refused |= outcome == OUTCOME_REFUSED || outcome == OUTCOME_HOPELESS;
 	if (!it->has_started && !it->is_off)
 		keep_fail(core, item,
@@ -207,7 +227,7 @@ static int start_on(struct keeper_core *core)
 		if (!is_address)
 			return 0;
 		is_whole = 0;
-		is_behind |= !it->is_deferred;
+		is_behind |= !it->is_deferred || it->cannot_defer;
 	}
 	return is_whole;
 }
@@ -248,7 +268,7 @@ static int relies_on(const struct keeper_core *core, unsigned item, unsigned ear
 	const enum resource_kind kind = keep_kind(core, earlier);
 
 	return !kind_is_device(keep_kind(core, item)) && !kind_is_script(kind) && !it->is_off &&
-	       (it->has_started || it->call || kind == RESOURCE_FILE_SYSTEM ||
+	       (it->has_started || it->call || it->cannot_defer || kind == RESOURCE_FILE_SYSTEM ||
 		restarts_what_follows(core, earlier));
 }
 

@@ -160,6 +160,25 @@ static void a_database_starts_ahead_of_its_address(void **state)
 	THEN(DONE(1), "start2");
 }
 
+static void what_is_ahead_of_its_address_neither_times_out_nor_fails(void **state)
+{
+	(void)state;
+	for (int has_started = 0; has_started < 2; has_started++) {
+		begin(ADDRESS SERVICE, 1, 0);
+		THEN(LOCK(LOCK_HELD), "defer1");
+		THEN(DONE(1), "start2");
+		THEN(after(3600000), "");
+		if (has_started)
+			DONE(2);
+		THEN(has_started ? DIES(2) : FAILS(2), "stop2");
+		THEN(DONE(2), "");
+		THEN(tell(COPY_RUNNING, PROVEN_ADDRESSES), "start1");
+		THEN(DONE(1), "start2");
+		THEN(DONE(2), "[running]");
+		THEN(DIES(2), "[failing]");
+	}
+}
+
 static void after_maintenance_the_mounts_are_checked_first(void **state)
 {
 	(void)state;
@@ -694,8 +713,9 @@ static void a_restart_waits_for_fresh_checks(void **state)
 	THEN(LOCK(LOCK_HELD), "defer1");
 	THEN(DONE(1), "start2");
 	THEN(DONE(2), "");
-	THEN(DIES(2), "stop2");
-	THEN(DONE(2), "start2");
+	THEN(wish(2, 0), "stop2");
+	THEN(DONE(2), "");
+	THEN(wish(2, 1), "start2");
 	/* But a file system is, which a script's cmrunserv may be ahead of. */
 	begin("external_pre_script /e\n" DISK SERVICE, 1, PROVEN_ALL);
 	THEN(LOCK(LOCK_HELD), "start1");
@@ -966,6 +986,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_wish_waits_for_proof),
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
+		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
 		cmocka_unit_test(a_daemon_outside_its_group_starts_again_inside),
