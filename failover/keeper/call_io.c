@@ -179,6 +179,19 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 	return optional(calls[it->call], keeper, resource, err);
 }
 
+/* As late as may be, for a backup may soon thaw them itself: before the unmount, or when a program is killed. */
+static void mounts_thaw(const struct keeper *keeper, const struct resource *resource,
+			enum keep_call call)
+{
+	const int kills = call == CALL_KILL || call == CALL_CLEAR;
+
+	for (const struct resource *it = keeper->package->resources;
+	     kills && is_program(resource) && it < resource; it++)
+		storage_thaw(keeper, it, 0);
+	if (kills || call == CALL_STOP)
+		storage_thaw(keeper, resource, 1);
+}
+
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,
 				   unsigned item, struct err *err)
 {
@@ -186,6 +199,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	const struct resource *resource = &keeper->package->resources[item - 1];
 	int rc;
 
+	mounts_thaw(keeper, resource, it->call);
 	if (it->call == CALL_KILL || it->call == CALL_CLEAR ||
 	    (it->call == CALL_STOP && it->is_midway))
 		item_clear(keeper, item);

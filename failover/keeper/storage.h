@@ -52,6 +52,11 @@ resource_call file_system_agent_take, file_system_agent_end;
  * another number, the mark follows. */
 resource_call file_system_agent_check;
 
+/* ---- thaw_io.c ---- */
+
+/* Undo fsfreeze(8), if the package has mounted a device for this resource. With `waits` it takes half a second at most. */
+void storage_thaw(const struct keeper *keeper, const struct resource *resource, int waits);
+
 /* ---- copies of disks (copies_io.c). `tag`: "UUID=..." and its like. These calls read disks, and may wait. ---- */
 
 /* The device that has the tag. Those on the guarded disks come first; RC_CONFIG: several of these have it, or no

@@ -136,6 +136,28 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	run ! inside sh -c 'cat /proc/[0-9]*/mounts 2>/dev/null | grep /run/linked'
 }
 
+@test "a frozen file system is thawed for its unmount, and for a writer that is killed" {
+	local device held stop_ms
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	for stop_ms in '' 1; do
+		start "fs_name $device" 'fs_directory /run/db' 'fs_type ext4' 'service_name s' \
+			'service_cmd "until [ -e /run/write ]; do sleep 0.1; done; exec touch /run/db/x"'
+		await 'running*'
+		inside fsfreeze --freeze /run/db
+		if [ -n "$stop_ms" ]; then
+			inside touch /run/write
+			eventually inside pgrep --runstates D -x touch
+		fi
+		ask tell halted ${stop_ms:+stop_ms=$stop_ms}
+		await 'halted none none*'
+		logged 'was frozen, and is thawed'
+	done
+	exec {held}<&-
+}
+
 @test "S11: a user's mount namespace without processes does not keep a mount" {
 	local device held before user=(setpriv --reuid 54321 --regid 54321 --clear-groups)
 	"${user[@]}" unshare -Urm true || skip "needs user namespaces"
