@@ -177,6 +177,35 @@ static int file_is_doubted(struct admin *admin, nodes_t silent)
 	return is_doubted;
 }
 
+/* Only the link between it and this node may have failed. */
+static int hearing_check(struct admin *admin, nodes_t silent)
+{
+	const struct err before = admin->err;
+	nodes_t heard = 0;
+
+	FOR_EACH_NODE (n, silent ? admin->nodes & ~silent & ~node_bit(admin->self) : 0) {
+		json_t *status = admin_status(admin, n), *node, *channel;
+		size_t i, c;
+
+		json_array_foreach (json_object_get(status, "nodes"), i, node) {
+			json_array_foreach (json_object_get(node, "channels"), c, channel) {
+				if (member_is(channel, "state", "up") &&
+				    !member_is(channel, "name", "disk"))
+					heard |= silent &
+						 node_bit((unsigned)member_number(node, "node"));
+			}
+		}
+		json_decref(status);
+		if (heard)
+			return ADMIN_FAIL(admin, RC_STATE,
+					  "mend the network, or switch it off first",
+					  "%s is not off: %s hears it", ADMIN_NAMES(admin, heard),
+					  admin->names[n]);
+	}
+	admin->err = before;
+	return 0;
+}
+
 int absent_strangers_check(struct admin *admin, const json_t *status)
 {
 	const char *why = member_text(status, "stranger");
@@ -197,6 +226,8 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 	FOR_EACH_NODE (n, silent)
 		if (silence_check(admin, n))
 			return RC_STATE;
+	if (hearing_check(admin, silent))
+		return RC_STATE;
 	if (silent && !member_is_true(admin->status, "quorate"))
 		fputs("This node cannot know what has changed while it was away.\n"
 		      "  If it was removed, stop here: it would become a second cluster.\n"
@@ -208,6 +239,8 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 		cuttable |= may_cut(admin, n) ? node_bit(n) : 0;
 	if (cuttable)
 		clock_sleep_until(listened_at);
+	if (cuttable && hearing_check(admin, silent))
+		return RC_STATE;
 	for (unsigned round = 0; open; round++) {
 		FOR_EACH_NODE (n, open & cuttable ? open : 0)
 			if (silence_check_anew(admin, n))

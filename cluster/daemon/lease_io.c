@@ -44,6 +44,12 @@ static int watchdog_refused(const struct holdfast_watchdog_terms *terms)
 	return err_set(&watchdog.why, RC_STATE, NULL, "%s", terms->why);
 }
 
+static void goodbye_owe(const char *name)
+{
+	watchdog.owed = watchdog.owed ?: json_object();
+	json_object_set_new(watchdog.owed, name, json_true());
+}
+
 /* Without a goodbye the deadline runs on, and would reset a node that has done no wrong. */
 static void goodbye_say(struct clusterd *daemon, struct holdfast_watchdog *client, const char *name)
 {
@@ -54,8 +60,7 @@ static void goodbye_say(struct clusterd *daemon, struct holdfast_watchdog *clien
 	err_set(&err, RC_STATE, "it is said again; see holdfast watchdog status",
 		"watchdogd: has not taken the goodbye of %s, and may reset this machine: %s", name,
 		strerror(errno));
-	watchdog.owed = watchdog.owed ?: json_object();
-	json_object_set_new(watchdog.owed, name, json_true());
+	goodbye_owe(name);
 	clusterd_alarm(daemon, "watchdog", &err);
 }
 
@@ -73,14 +78,21 @@ static void goodbye_repeat(void)
 
 /* The name tells the deadline. So a new deadline is registered before the old one goes.
  * It also tells the first incarnation. Only an heir knows the dependants, so nobody else may renew for them (S4). */
+static const char *name_make(const struct clusterd *daemon, uint32_t deadline_ms,
+			     char name[NAME_BYTES])
+{
+	snprintf(name, NAME_BYTES, "clusterd-%u-%u.%x", daemon->self, deadline_ms,
+		 daemon->memory->first);
+	return name;
+}
+
 static int watchdog_open(struct clusterd *daemon, uint32_t deadline_ms, mono_t due)
 {
 	struct holdfast_watchdog_terms terms;
 	struct holdfast_watchdog *client;
 	char name[NAME_BYTES];
 
-	snprintf(name, sizeof name, "clusterd-%u-%u.%x", daemon->self, deadline_ms,
-		 daemon->memory->first);
+	name_make(daemon, deadline_ms, name);
 	if (watch_open_since(name, deadline_ms, mono_add_ms(due, -(int64_t)deadline_ms).ns, &client,
 			     &terms))
 		return watchdog_refused(&terms);
@@ -95,6 +107,11 @@ static int watchdog_open(struct clusterd *daemon, uint32_t deadline_ms, mono_t d
 
 static void watchdog_release(struct clusterd *daemon)
 {
+	char name[NAME_BYTES];
+
+	/* The former clusterd has registered it, and watchdogd did not answer when this one began. */
+	if (daemon->memory->armed_ms && !watchdog.client)
+		goodbye_owe(name_make(daemon, daemon->memory->armed_ms, name));
 	goodbye_say(daemon, watchdog.client, watchdog.name);
 	watchdog.client = NULL;
 	daemon->memory->armed_ms = 0;

@@ -266,6 +266,28 @@ start_stuck() {
 	members b
 }
 
+@test "a watchdogd that stalls while the watchdog is given up gets its goodbye later" {
+	cluster 1 --lock none --bmc --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
+	attach a
+	nodes signal STOP a watchdogd
+	eventually applied a 's/^WATCHDOG_TIMEOUT.*/WATCHDOG_TIMEOUT none/'
+	await a '.watchdog.state == "off" and .config.in_force'
+	nodes signal CONT a watchdogd
+	logged a 'has now taken the goodbye of clusterd-1'
+}
+
+@test "an override cuts no node that another one hears" {
+	cluster 3 --lock none --bmc --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
+	nodes stop c clusterd
+	members a b
+	nodes cut a c
+	nodes start c clusterd
+	await c '.nodes[1].channels[0].state == "up"'
+	run ! on c holdfast cluster override --yes --timeout 20
+	[[ $output == *'a is not off: b hears it'* ]]
+	nodes powered a
+}
+
 @test "power that fails is asked again and proves nothing; a human comes last; an operator's word ends it" {
 	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s' --set 'FENCE_RETRIES 0'
 	eventually applied a "s/FENCE_LEVEL\s*1/FENCE_LEVEL 1 human\nFENCE_LEVEL 2/
