@@ -149,6 +149,20 @@ drop_in() {
 	hands_over
 }
 
+@test "at a reboot what agents rely on outlasts the handover" {
+	local unit
+	for unit in docker needed; do
+		printf '%s\n' '[Service]' Type=oneshot RemainAfterExit=yes \
+			"ExecStop=/bin/sh -c '[ -S /run/holdfast/clusterd.sock ] || touch $PWD/$unit.late'" |
+			on a install -m644 /dev/stdin "/run/systemd/system/$unit.service"
+	done
+	printf '%s\n' '[Unit]' After=needed.service | on a install -m644 /dev/stdin /run/systemd/system/resource-agents-deps.target
+	on a systemctl daemon-reload
+	on a systemctl start docker needed holdfast-pre.target
+	hands_over
+	ls docker.late needed.late
+}
+
 # gap_open: all daemons of a are restarted, and their start waits for slow.service
 gap_open() {
 	printf '%s\n' '[Unit]' 'Before=watchdogd.service packaged.service' '[Service]' Type=oneshot 'ExecStart=/bin/sleep 902' |
