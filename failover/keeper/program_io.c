@@ -119,3 +119,32 @@ int program_await_end(const char *group, int kills, mono_t until)
 	}
 	return 1;
 }
+
+/* Returns what follows the first such word, or NULL. */
+static const char *word_find(const char *text, const char *word, const char *before)
+{
+	for (const char *at = text; (at = strstr(at, word)); at++)
+		if ((at == text || strchr(before, at[-1])) && strchr(" \t\"';", at[strlen(word)]))
+			return at + strlen(word);
+	return NULL;
+}
+
+const char *program_container_engine(const char *words, int is_unit)
+{
+	static const char *const engines[] = { "docker", "docker-compose", "nerdctl", "podman",
+					       "podman-compose" };
+	static const char *const verbs[] = { "run", "start", "up", "play" };
+	const int podman_stays = !is_unit || strstr(words, "--cgroups=split") ||
+				 strstr(words, "--cgroups split");
+
+	for (size_t e = 0; e < sizeof engines / sizeof *engines; e++) {
+		const char *rest = word_find(words, engines[e], " \t\"';=/");
+
+		if (podman_stays && strstr(engines[e], "podman"))
+			continue;
+		for (size_t v = 0; rest && v < sizeof verbs / sizeof *verbs; v++)
+			if (word_find(rest, verbs[v], " \t\"'"))
+				return engines[e];
+	}
+	return NULL;
+}

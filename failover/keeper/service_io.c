@@ -94,8 +94,13 @@ static int service_validate(const struct keeper *keeper, const struct resource *
 			    struct err *err)
 {
 	const char *const commands[] = { resource->service.command, resource->service.ready };
+	const char *engine = program_container_engine(commands[0] ?: "", 0);
 	struct command_line line;
 
+	if (engine)
+		return err_set(err, RC_CONFIG, "use the agent ocf:heartbeat:docker, or podman run",
+			       "its container of %s would outlast a kill, and could then run twice",
+			       engine);
 	for (size_t i = 0; i < 2; i++) {
 		if (!commands[i])
 			continue;

@@ -66,6 +66,26 @@ static int umbrella_check(const struct keeper *keeper, const struct resource *un
 	return 0;
 }
 
+/* S11: only its ExecStop= would end that container, and a node without quorum cannot wait for that. */
+static int container_refuse(const char *name, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	const char *engine;
+
+	if (unit_properties_show(name, "--property=ExecStart", shown, err))
+		return err->rc;
+	engine = program_container_engine(shown, 1);
+	if (!engine)
+		return 0;
+	return err_set(
+		err, RC_CONFIG,
+		strstr(engine, "podman") ? "use podman run with --cgroups=split and Delegate=yes, "
+					   "or the agent ocf:heartbeat:podman"
+					 : "use the agent ocf:heartbeat:docker, or Type=oneshot "
+					   "with RemainAfterExit=yes and ExecStop=",
+		"the container of %.100s would outlast a kill, and could then run twice", name);
+}
+
 /* S11: systemd neither ends the users of a mount, nor proves that its device is free. */
 static int mount_refuse(const char *name, struct err *err)
 {
@@ -141,7 +161,7 @@ static int part_check(const struct keeper *keeper, const char *part, const json_
 	char shown[SHOWN_BYTES];
 	struct names names;
 
-	if (mount_refuse(part, err) || unit_show(part, shown, err))
+	if (mount_refuse(part, err) || container_refuse(part, err) || unit_show(part, shown, err))
 		return err->rc;
 	FOR_EACH_NAME (name, &names, shown, "\nNames=")
 		if (strcmp(name, "default.target") == 0)
@@ -179,6 +199,7 @@ int unit_validate(const struct keeper *keeper, const struct resource *unit, stru
 	char shown[SHOWN_BYTES];
 	struct names names;
 	const char *id;
+	int undoes;
 
 	if (unit_show(unit->name, shown, err))
 		return err->rc;
@@ -200,8 +221,10 @@ int unit_validate(const struct keeper *keeper, const struct resource *unit, stru
 	id = unit_names_first(&names, shown, "\nId=");
 	if (id && unit_named(keeper, id) != unit)
 		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
-	if (undo_is_needed(unit->name, err) < 0 || starters_check(shown, err) ||
-	    umbrella_check(keeper, unit, err) || parts_check(keeper, unit, err))
+	undoes = undo_is_needed(unit->name, err);
+	if (undoes < 0 || (!undoes && container_refuse(unit->name, err)) ||
+	    starters_check(shown, err) || umbrella_check(keeper, unit, err) ||
+	    parts_check(keeper, unit, err))
 		return err->rc;
 	return order_check(keeper, unit, err);
 }

@@ -165,6 +165,22 @@ teardown_file() {
 	is_gone 'sleep 1029'
 }
 
+@test "S11: a container is refused that would outlast a kill" {
+	local command
+	for command in '/usr/bin/podman run --cgroups=no-conmon -d app' '/bin/sh -c "exec docker compose up"'; do
+		unit boxed "ExecStart=$command"
+		inside systemctl daemon-reload
+		run -1 validate 'systemd_unit boxed'
+		[[ $output == *'would outlast a kill'* ]]
+	done
+	unit split 'ExecStart=/usr/bin/podman run --cgroups=split app'
+	unit composed Type=oneshot RemainAfterExit=yes 'ExecStart=/usr/bin/docker compose up -d' 'ExecStop=/usr/bin/docker compose down'
+	validate 'systemd_unit split' 'systemd_unit composed' 'service_name s' 'service_cmd "podman run app"' \
+		'service_name t' 'service_cmd "docker wait app"'
+	run -1 validate 'service_name s' 'service_cmd "docker run app"'
+	[[ $output == *'would outlast a kill'* ]]
+}
+
 @test "a part is refused if it would start by itself, or could not be stopped" {
 	unit door 'ExecStart=/bin/sleep 1001' '[Unit]' Requires=door.socket
 	unit_file door.socket '[Unit]' RefuseManualStop=yes '[Socket]' ListenStream=/run/door
@@ -488,6 +504,15 @@ teardown_file() {
 	halt 'service none'
 	start 'systemd_unit overruled'
 	await 'halted start here none ended*a drop-in after*'
+}
+
+@test "a watch on ExecStop that was removed, as by systemctl revert, is put back for the stop" {
+	start 'systemd_unit tidy'
+	await 'running*'
+	inside rm /run/systemd/system/tidy.service.d/zz-holdfast-undo.conf
+	inside systemctl daemon-reload
+	halt
+	inside rm /run/tidied
 }
 
 @test "when all must end at once, ExecStop still undoes what a unit has done" {
