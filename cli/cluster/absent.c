@@ -195,6 +195,8 @@ static int hearing_check(struct admin *admin, nodes_t silent)
 						 node_bit((unsigned)member_number(node, "node"));
 			}
 		}
+		FOR_EACH_NODE (s, member_is_true(status, "quorate") ? silent : 0)
+			heard |= member_has(status, "members", admin->names[s]) ? node_bit(s) : 0;
 		json_decref(status);
 		if (heard)
 			return ADMIN_FAIL(admin, RC_STATE,

@@ -154,9 +154,12 @@ static void finding_name(struct survey *survey, json_t *finding)
 		object_put_text(survey->out, finding, "next", text);
 	}
 	free(names);
-	snprintf(text, sizeof text, "%s %s: %s",
-		 member_is(finding, "part", "loss") ? "loss of" : member_text(finding, "part"),
-		 list, member_text(finding, "cause"));
+	if (member_is(finding, "part", "loss"))
+		snprintf(text, sizeof text, "if %s%s died: %s", count > 1 ? "one of " : "", list,
+			 member_text(finding, "cause"));
+	else
+		snprintf(text, sizeof text, "%s %s: %s", member_text(finding, "part"), list,
+			 member_text(finding, "cause"));
 	if (list[0])
 		object_put_text(survey->out, finding, "cause", text);
 	if (!mark)

@@ -95,6 +95,16 @@ static const char *testers_word(const struct evidence *e, size_t t)
 	return word;
 }
 
+/* A node that may have to use this device, and has never tried; NULL: none. A new node may lack its password file. */
+static const char *tester_missing(const struct evidence *e, size_t t, size_t leg)
+{
+	for (const struct tester *it = e->testers; it < e->testers + e->testers_count; it++)
+		if (strcmp(it->node, e->conf->targets[t].name) != 0 &&
+		    !it->proofs.pasts[t][leg].tried_s)
+			return it->node;
+	return NULL;
+}
+
 /* Fills *fault for a grade below GRADE_ANSWERS. */
 static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, struct fault *fault)
 {
@@ -131,6 +141,11 @@ static enum grade leg_grade(const struct evidence *e, size_t t, size_t leg, stru
 	}
 	if (leg_is_doubted(e, t, leg, fault))
 		return GRADE_BROKEN;
+	if (past->tried_s && tester_missing(e, t, leg)) {
+		snprintf(fault->text, sizeof fault->text, "a device was never tested from %s",
+			 tester_missing(e, t, leg));
+		return GRADE_UNTESTED;
+	}
 	if (is_recent(e->conf, past->tried_s))
 		return is_recent(e->conf, past->success_s) ? GRADE_PROVEN : GRADE_ANSWERS;
 	if (e->testers_count && !tester) {
@@ -325,8 +340,8 @@ void survey_fence(struct survey *survey)
 			    survey->lockd || survey->cluster		   ? SURVEY_DEGRADED
 			    : geteuid() && survey->level == SURVEY_UNKNOWN ? SURVEY_UNKNOWN
 									   : SURVEY_UNPROTECTED,
-			    conf ? "it is not known whether the fence devices work"
-				 : "no machine can be fenced from here",
+			    conf || geteuid() ? "it is not known whether the fence devices work"
+					      : "no machine can be fenced from here",
 			    err.next[0] ? err.next : "holdfast fence list", "%s", err.text);
 	} else if (conf->targets_count == 0) {
 		survey_part(survey, "fence", "", "not used", "%s has no target", path);

@@ -93,8 +93,10 @@ static int resource_validate(const struct resource *resource)
 		if (!program_environment(&keeper, &err) &&
 		    !driver_of(resource)->validate(&keeper, resource, &err))
 			_exit(0);
-		fprintf(stderr, "%s %s: %s\n", kind, resource->name,
-			error_words(&err, words, sizeof words));
+		/* The errors of an address name it. */
+		if (resource->kind != RESOURCE_ADDRESS)
+			fprintf(stderr, "%s %s: ", kind, resource->name);
+		fprintf(stderr, "%s\n", error_words(&err, words, sizeof words));
 		_exit(1);
 	}
 	if (pid > 0)

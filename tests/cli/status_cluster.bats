@@ -55,19 +55,19 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 
 @test "what if a node died: who goes on, by which proof, and when" {
 	canned .
-	says OK 'IF IT DIED NOW' 'a takeover b would go on (half of the votes, and the arbiter)' $'\n watchdog proves all in '
+	says OK 'IF IT DIED NOW' 'a takeover b would go on (half of the votes, and the arbiter)' $'\n watchdog proves all in ' 'only time would prove'
 	[ "$(holdfast status | sed -n '/^IF IT DIED NOW/,/^$/p' | wc -L)" -le 100 ]
 	holdfast status --json | jq -e '.parts[-1].proofs[0] | .least_ms > 13000 and .most_ms > .least_ms'
 }
 
 @test "no takeover is promised by a watchdog that the view does not rely on" {
 	canned '.nodes[].reset_ms = null'
-	says UNPROTECTED 'loss of a,b: nothing could prove its end' 'a waits'
+	says UNPROTECTED 'if one of a,b died: nothing could prove its end' 'a waits'
 }
 
 @test "faults that only the other node sees" {
 	canned . '.arbiters[0] += {state: "down", why: "refused"}'
-	says UNPROTECTED 'loss of a:' 'arbiter 1: it does not answer b: refused' 'other nodes reach it; on b' 'a outage' 'b takeover'
+	says UNPROTECTED 'if a died:' 'arbiter 1: it does not answer b: refused' 'other nodes reach it; on b' 'a outage' 'b takeover'
 	canned '.members = ["a"] | .nodes[1].state = "joining"' '.state = "joining" | .quorate = false | .arbiters[0].state = "down"'
 	run holdfast status
 	[[ $output == *'node b: it is joining'* && $output != *'arbiter 1:'* ]]
@@ -116,6 +116,19 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 	rm "$dir/b.status"
 	says UNPROTECTED 'a waits for b'
 	[[ $output == *'no node answers that could have tested it'* && $output != *'check cables'* ]]
+}
+
+@test "a new node has to test the fence devices itself" {
+	sed -i '/^HEARTBEAT_IP 10.0.0.2/a FENCE_LEVEL 1 bmc' "$dir/cluster.conf"
+	printf '%s\n' 'FENCE_DEVICE bmc' 'FENCE_AGENT fence_testing' 'FENCE_OPTION outlets b' "FENCE_OPTION state_file $dir/power" >>"$dir/cluster.conf"
+	HOLDFAST_AGENT_PATH=$HOLDFAST_BIN holdfast fence test b
+	jq -s '{records: .}' "$dir/history" >"$dir/a.fences"
+	echo '{"records": []}' >"$dir/c.fences"
+	canned '.nodes[1].has_power = true | .nodes += [.nodes[1] | .name = "c"]'
+	jq '.name = "c"' "$dir/b.status" >"$dir/c.status"
+	says DEGRADED 'fence b: a device was never tested from c'
+	cp "$dir"/{a,c}.fences
+	says OK
 }
 
 @test "without quorum, and without clusterd" {
