@@ -536,6 +536,58 @@ static void cut_of_an_earlier_loss_spares_none(void **state)
 	assert_false(proof_was_cut(&it, 2));
 }
 
+static void cut_does_not_count_beyond_a_missed_view(void **state)
+{
+	struct view view;
+
+	(void)state;
+	conf.nodes[2].has_power = 1;
+	until_asked();
+	proof_answered(&it, &world.ask, PROOF_PROVEN, NULL);
+	view = *it.view;
+	it.view = &view;
+	for (unsigned step = 1; step <= 2; step++) {
+		view.epoch += step;
+		proof_part.news(&it,
+				&(struct dispatch_news){ .kind = DISPATCH_VIEW, .view = &view });
+		assert_int_equal(proof_was_cut(&it, 2), step == 1);
+	}
+}
+
+static void power_stays_off_while_another_cut_waits(void **state)
+{
+	child_done off_ends;
+
+	(void)state;
+	conf.nodes[2].has_power = conf.powers_on = 1;
+	until_asked();
+	off_ends = world.fencer_ends;
+	power_part.fence(&it, &world.ask);
+	fencer_exits(0);
+	assert_true(!world.fencer_ends || world.fencer_ends == off_ends);
+}
+
+static void ejected_member_has_not_halted_clean(void **state)
+{
+	(void)state;
+	time_passes(3 * MEMBER_MS);
+	assert_true(memory.member_since);
+	memory.is_ejected = 1;
+	conf.watchdog_ms = 0;
+	time_passes(6 * MEMBER_MS);
+	assert_false(memory.member_since);
+	assert_false(memory.has_halted_clean);
+}
+
+static void heir_knows_the_bounds_that_were_named(void **state)
+{
+	(void)state;
+	memory.first = memory.incarnation = 7;
+	memory.named_bounds.reset_ms = 1234;
+	time_passes(STEP_MS);
+	assert_int_equal(it.node.views.config.named_bounds.reset_ms, 1234);
+}
+
 static void ejection_is_no_cut(void **state)
 {
 	(void)state;
@@ -913,6 +965,10 @@ int main(void)
 		TEST(cut_ends_when_it_is_no_longer_wanted),
 		TEST(killed_fencer_proves_nothing),
 		TEST(cut_of_an_earlier_loss_spares_none),
+		TEST(cut_does_not_count_beyond_a_missed_view),
+		TEST(power_stays_off_while_another_cut_waits),
+		TEST(ejected_member_has_not_halted_clean),
+		TEST(heir_knows_the_bounds_that_were_named),
 		TEST(ejection_is_no_cut),
 		TEST(watchdog_counts_from_the_start_of_the_lease),
 		TEST(idle_node_takes_no_dependant),
