@@ -110,9 +110,9 @@ void environment_set(const char *name, const char *fmt, ...) __attribute__((form
 /* Is it missing, but on a file system of the package? Then it cannot be judged before the start. */
 int program_is_away(const struct keeper *keeper, const char *path);
 
-/* S11: do these words start a container whose processes leave the control group? Those of docker are its daemon's. Those of podman
- * leave a unit, but not a service. Returns the engine's name, or NULL. It cannot look into scripts. */
-const char *program_container_engine(const char *words, int is_unit);
+/* S11: does this command, or this line of `systemctl show`, start a container that leaves the control group? The processes of
+ * docker are its daemon's. Those of podman leave a unit, but not a service. It goes by the words, and cannot look into scripts. */
+int program_starts_container(const char *command, int is_unit);
 
 /* Wait for a control group to close. Returns whether it has. */
 int program_await_end(const char *group, int kills, mono_t until);

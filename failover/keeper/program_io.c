@@ -120,31 +120,36 @@ int program_await_end(const char *group, int kills, mono_t until)
 	return 1;
 }
 
-/* Returns what follows the first such word, or NULL. */
-static const char *word_find(const char *text, const char *word, const char *before)
+static int is_among(const char *word, const char *const *words)
 {
-	for (const char *at = text; (at = strstr(at, word)); at++)
-		if ((at == text || strchr(before, at[-1])) && strchr(" \t\"';", at[strlen(word)]))
-			return at + strlen(word);
-	return NULL;
+	while (*words && strcmp(word, *words) != 0)
+		words++;
+	return *words != NULL;
 }
 
-const char *program_container_engine(const char *words, int is_unit)
+int program_starts_container(const char *command, int is_unit)
 {
-	static const char *const engines[] = { "docker", "docker-compose", "nerdctl", "podman",
-					       "podman-compose" };
-	static const char *const verbs[] = { "run", "start", "up", "play" };
-	const int podman_stays = !is_unit || strstr(words, "--cgroups=split") ||
-				 strstr(words, "--cgroups split");
+	static const char *const daemons[] = { "docker", "docker-compose", "nerdctl",
+					       "ctr",	 "podman-remote",  NULL };
+	static const char *const podmans[] = { "podman", "podman-compose", NULL };
+	static const char *const verbs[] = { "run", "start", "restart", "up", "play", NULL };
+	static const char between[] = " \t\"';&|()";
+	const int podman_leaves = strstr(command, " --remote") ||
+				  (is_unit && !strstr(command, "--cgroups=split") &&
+				   !strstr(command, "--cgroups split"));
+	char *rest, *word = strtok_r(strdupa(command), between, &rest);
+	int has_engine = 0, is_value = 0;
 
-	for (size_t e = 0; e < sizeof engines / sizeof *engines; e++) {
-		const char *rest = word_find(words, engines[e], " \t\"';=/");
+	for (; word; word = strtok_r(NULL, between, &rest)) {
+		const char *name = strncmp(word, "path=", 5) == 0 ? basename(word + 5)
+								  : basename(word);
 
-		if (podman_stays && strstr(engines[e], "podman"))
-			continue;
-		for (size_t v = 0; rest && v < sizeof verbs / sizeof *verbs; v++)
-			if (word_find(rest, verbs[v], " \t\"'"))
-				return engines[e];
+		if (has_engine && is_among(word, verbs))
+			return 1;
+		if (!is_value && *word != '-')
+			has_engine |= is_among(name, daemons) ||
+				      (podman_leaves && is_among(name, podmans));
+		is_value = strncmp(word, "--", 2) == 0 && word[2] && !strchr(word, '=');
 	}
-	return NULL;
+	return 0;
 }

@@ -94,13 +94,11 @@ static int service_validate(const struct keeper *keeper, const struct resource *
 			    struct err *err)
 {
 	const char *const commands[] = { resource->service.command, resource->service.ready };
-	const char *engine = program_container_engine(commands[0] ?: "", 0);
 	struct command_line line;
 
-	if (engine)
+	if (program_starts_container(commands[0] ?: "", 0))
 		return err_set(err, RC_CONFIG, "use the agent ocf:heartbeat:docker, or podman run",
-			       "its container of %s would outlast a kill, and could then run twice",
-			       engine);
+			       "its container would outlast a kill, and could then run twice");
 	for (size_t i = 0; i < 2; i++) {
 		if (!commands[i])
 			continue;

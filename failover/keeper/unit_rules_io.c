@@ -66,24 +66,24 @@ static int umbrella_check(const struct keeper *keeper, const struct resource *un
 	return 0;
 }
 
-/* S11: only its ExecStop= would end that container, and a node without quorum cannot wait for that. */
+/* S11: only its ExecStop= would end that container. A node without quorum cannot wait for that, and systemd skips it after
+ * a start that has failed halfway. */
 static int container_refuse(const char *name, struct err *err)
 {
-	char shown[SHOWN_BYTES];
-	const char *engine;
+	char shown[SHOWN_BYTES], *rest = shown;
 
-	if (unit_properties_show(name, "--property=ExecStart", shown, err))
+	if (unit_properties_show(name, "--property=ExecStartPre,ExecStart,ExecStartPost", shown,
+				 err))
 		return err->rc;
-	engine = program_container_engine(shown, 1);
-	if (!engine)
-		return 0;
-	return err_set(
-		err, RC_CONFIG,
-		strstr(engine, "podman") ? "use podman run with --cgroups=split and Delegate=yes, "
-					   "or the agent ocf:heartbeat:podman"
-					 : "use the agent ocf:heartbeat:docker, or Type=oneshot "
-					   "with RemainAfterExit=yes and ExecStop=",
-		"the container of %.100s would outlast a kill, and could then run twice", name);
+	while (rest)
+		if (program_starts_container(strsep(&rest, "\n"), 1))
+			return err_set(err, RC_CONFIG,
+				       "use the agent ocf:heartbeat:docker or podman, or podman "
+				       "run --cgroups=split with Delegate=yes",
+				       "the container of %.100s would outlast a kill, and could "
+				       "then run twice",
+				       name);
+	return 0;
 }
 
 /* S11: systemd neither ends the users of a mount, nor proves that its device is free. */
@@ -199,7 +199,6 @@ int unit_validate(const struct keeper *keeper, const struct resource *unit, stru
 	char shown[SHOWN_BYTES];
 	struct names names;
 	const char *id;
-	int undoes;
 
 	if (unit_show(unit->name, shown, err))
 		return err->rc;
@@ -221,8 +220,7 @@ int unit_validate(const struct keeper *keeper, const struct resource *unit, stru
 	id = unit_names_first(&names, shown, "\nId=");
 	if (id && unit_named(keeper, id) != unit)
 		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
-	undoes = undo_is_needed(unit->name, err);
-	if (undoes < 0 || (!undoes && container_refuse(unit->name, err)) ||
+	if (container_refuse(unit->name, err) || undo_is_needed(unit->name, err) < 0 ||
 	    starters_check(shown, err) || umbrella_check(keeper, unit, err) ||
 	    parts_check(keeper, unit, err))
 		return err->rc;

@@ -174,10 +174,12 @@ teardown_file() {
 		[[ $output == *'would outlast a kill'* ]]
 	done
 	unit split 'ExecStart=/usr/bin/podman run --cgroups=split app'
-	unit composed Type=oneshot RemainAfterExit=yes 'ExecStart=/usr/bin/docker compose up -d' 'ExecStop=/usr/bin/docker compose down'
-	validate 'systemd_unit split' 'systemd_unit composed' 'service_name s' 'service_cmd "podman run app"' \
-		'service_name t' 'service_cmd "docker wait app"'
-	run -1 validate 'service_name s' 'service_cmd "docker run app"'
+	unit composed Type=oneshot RemainAfterExit=yes 'ExecStartPre=/usr/bin/docker compose up -d' 'ExecStop=/usr/bin/docker compose down'
+	validate 'systemd_unit split' 'service_name s' 'service_cmd "podman run app"' \
+		'service_name t' 'service_cmd "docker wait app"' 'service_name u' 'service_cmd "runner --user docker run"'
+	run -1 validate 'systemd_unit composed'
+	[[ $output == *'would outlast a kill'* ]]
+	run -1 validate 'service_name s' 'service_cmd "true&&(docker run app)"'
 	[[ $output == *'would outlast a kill'* ]]
 }
 
