@@ -83,40 +83,75 @@ static int is_hidden(uint64_t id, const char *point)
 }
 
 /* "ID PARENT 98:0 ROOT POINT OPTIONS shared:1 - TYPE SOURCE OPTIONS" */
+struct row {
+	char *line, *words[5], *options, *rest;
+	size_t room;
+};
+
+/* Returns its point; NULL at the end. */
+static const char *row_next(FILE *file, struct row *row)
+{
+	while (file && getline(&row->line, &row->room, file) > 0) {
+		row->options = row->line;
+		row->rest = strstr(row->line, " - ");
+		for (size_t i = 0; i < 5; i++)
+			row->words[i] = strsep(&row->options, " ");
+		if (row->options && row->rest) {
+			mounted_path_decode(row->words[4]);
+			return row->words[4];
+		}
+	}
+	return NULL;
+}
+
+static void row_read(struct row *row, struct mounted *it)
+{
+	char *last = strrchr(row->rest, ' ');
+
+	*it = (struct mounted){ .id = strtoull(row->words[0], NULL, 10),
+				.origin = mounted_origin(row->words[2], row->words[3], row->rest) };
+	snprintf(it->number, sizeof it->number, "%s", row->words[2]);
+	mounted_btrfs_device(row->rest, it->btrfs);
+	it->is_writable = options_allow_writes(strsep(&row->options, " ")) &&
+			  options_allow_writes(last);
+}
+
 static size_t table_read(const char *point, int wants_below, struct mounted stack[MOUNTED_MAX])
 {
 	FILE *file = fopen("/proc/self/mountinfo", "re");
-	char *line = NULL;
-	size_t room = 0, count = 0;
+	struct row row = { 0 };
+	size_t count = 0;
 
-	while (file && getline(&line, &room, file) > 0) {
-		char *words[5], *next = line, *rest = strstr(line, " - ");
-		struct mounted *it;
-		uint64_t id;
-
-		for (size_t i = 0; i < 5; i++)
-			words[i] = strsep(&next, " ");
-		if (!next || !rest)
-			continue;
-		mounted_path_decode(words[4]);
-		id = strtoull(words[0], NULL, 10);
-		if (wants_below ? !is_below(words[4], point) || is_hidden(id, words[4])
-				: strcmp(words[4], point) != 0)
+	for (const char *at; (at = row_next(file, &row));) {
+		if (wants_below ? !is_below(at, point) ||
+					  is_hidden(strtoull(row.words[0], NULL, 10), at)
+				: strcmp(at, point) != 0)
 			continue;
 		count += count < MOUNTED_MAX;
-		it = &stack[count - 1];
-		*it = (struct mounted){ .id = id,
-					.origin = mounted_origin(words[2], words[3], rest) };
-		snprintf(it->number, sizeof it->number, "%s", words[2]);
-		mounted_btrfs_device(rest, it->btrfs);
-		rest = strrchr(rest, ' ');
-		it->is_writable = options_allow_writes(strsep(&next, " ")) &&
-				  options_allow_writes(rest);
+		row_read(&row, &stack[count - 1]);
 	}
-	free(line);
+	free(row.line);
 	if (file)
 		fclose(file);
 	return count;
+}
+
+int mounted_find(const char *number, char *point, size_t size)
+{
+	FILE *file = fopen("/proc/self/mountinfo", "re");
+	struct row row = { 0 };
+	struct mounted it;
+	int is_found = 0;
+
+	for (const char *at; !is_found && (at = row_next(file, &row));) {
+		row_read(&row, &it);
+		is_found = mounted_is_of(&it, number);
+		snprintf(point, size, "%s", at);
+	}
+	free(row.line);
+	if (file)
+		fclose(file);
+	return is_found;
 }
 
 size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX])

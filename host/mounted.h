@@ -32,6 +32,9 @@ size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX]);
  * propagation also makes copies that are hidden. This may ask the file systems on the path, and so may the next. */
 const struct mounted *mounted_visible(const char *point, const struct mounted *stack, size_t count);
 
+/* The first folder on which this block device is mounted. Returns 0 if there is none. */
+int mounted_find(const char *number, char *point, size_t size);
+
 /* Does a path inside this folder lead to a mount? */
 int mounted_below(const char *point);
 

@@ -18,14 +18,15 @@
 
 enum { THAW_MS = 500 };
 
+/* By its device, for a user may have renamed a folder above it. */
 static int mount_find(const struct keeper *keeper, const struct resource *resource,
-		      struct taken *taken)
+		      char point[PATH_MAX])
 {
-	struct mounted stack[MOUNTED_MAX];
+	struct taken taken = { 0 };
 
 	return (resource->kind == RESOURCE_FILE_SYSTEM || resource->kind == RESOURCE_AGENT) &&
-	       taken_read(keeper, resource, taken) && taken->number[0] &&
-	       taken_find(taken, stack, mounted_at(taken->point, stack));
+	       taken_read(keeper, resource, &taken) && taken.number[0] &&
+	       mounted_find(taken.number, point, PATH_MAX);
 }
 
 /* In a child, for the kernel waits here if the disk hangs. */
@@ -46,9 +47,9 @@ static pid_t thaw_begin(const char *point)
 void storage_thaw(const struct keeper *keeper, const struct resource *resource, int waits)
 {
 	struct pollfd end = { .events = POLLIN };
-	struct taken taken = { 0 };
+	char point[PATH_MAX];
 
-	end.fd = mount_find(keeper, resource, &taken) ? pidfd_open(thaw_begin(taken.point), 0) : -1;
+	end.fd = mount_find(keeper, resource, point) ? pidfd_open(thaw_begin(point), 0) : -1;
 	if (end.fd < 0)
 		return;
 	poll(&end, 1, waits ? THAW_MS : 0);

@@ -20,11 +20,11 @@
 
 static int is_preferred(const struct netlink_address *a, const struct netlink_address *b)
 {
-	if (a->is_advertised != b->is_advertised)
-		return b->is_advertised;
+	if (a->origin != b->origin)
+		return a->origin < b->origin;
 	if (a->ip.prefix != b->ip.prefix)
 		return a->ip.prefix > b->ip.prefix;
-	return a->is_advertised && a->added < b->added;
+	return a->origin != NETLINK_STATIC && a->added < b->added;
 }
 
 const struct netlink_address *floating_subnet(const struct netlink_address *all, size_t count,

@@ -31,8 +31,8 @@ struct floating {
 
 /* ---- the kernel; these may wait ---- */
 
-/* The stationary address in whose subnet `ip` lies; NULL: none. One that is not advertised wins; then the
- * longest prefix; and of advertised ones the oldest. */
+/* The stationary address in whose subnet `ip` lies; NULL: none. The most trusted origin wins; then the
+ * longest prefix; and unless they are static, the oldest. */
 const struct netlink_address *floating_subnet(const struct netlink_address *all, size_t count,
 					      const struct ip *ip);
 

@@ -68,6 +68,13 @@ struct address_list {
 	size_t count;
 };
 
+static enum netlink_origin origin_of(uint32_t flags)
+{
+	if (!(flags & IFA_F_PERMANENT) || flags & IFA_F_MANAGETEMPADDR)
+		return NETLINK_ADVERTISED;
+	return flags & IFA_F_NOPREFIXROUTE ? NETLINK_MANAGED : NETLINK_STATIC;
+}
+
 static int attribute_take(const struct nlattr *attribute, void *context)
 {
 	struct netlink_address *it = context;
@@ -81,6 +88,9 @@ static int attribute_take(const struct nlattr *attribute, void *context)
 	}
 	if (type == IFA_CACHEINFO && size >= sizeof(struct ifa_cacheinfo))
 		it->added = ((const struct ifa_cacheinfo *)mnl_attr_get_payload(attribute))->cstamp;
+	/* The address comes first. */
+	if (type == IFA_FLAGS && it->ip.size == IP_V6)
+		it->origin = origin_of(mnl_attr_get_u32(attribute));
 	if (type == IFA_RT_PRIORITY)
 		it->is_floating = mnl_attr_get_u32(attribute) == OUR_METRIC;
 	return MNL_CB_OK;
@@ -95,12 +105,8 @@ static int address_take(const struct nlmsghdr *head, void *context)
 	if (!all)
 		return MNL_CB_ERROR;
 	list->all = all;
-	all[list->count] = (struct netlink_address){
-		.ip.prefix = body->ifa_prefixlen,
-		.device = body->ifa_index,
-		.is_advertised = body->ifa_family == AF_INET6 &&
-				 !(body->ifa_flags & IFA_F_PERMANENT)
-	};
+	all[list->count] = (struct netlink_address){ .ip.prefix = body->ifa_prefixlen,
+						     .device = body->ifa_index };
 	return mnl_attr_parse(head, sizeof *body, attribute_take, &all[list->count++]);
 }
 

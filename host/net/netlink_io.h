@@ -12,11 +12,18 @@
 
 #define NETLINK_FOR_EVER UINT32_MAX
 
+/* Any machine on a link can cause an address of IPv6 there (RFC 4862). From the most trusted to the least. */
+enum netlink_origin {
+	NETLINK_STATIC, /* and all of IPv4 */
+	NETLINK_MANAGED, /* by a daemon that adds static and advertised ones alike, with noprefixroute */
+	NETLINK_ADVERTISED,
+};
+
 struct netlink_address {
 	struct ip ip;
 	unsigned device;
 	int is_floating; /* netlink_address_put() has made it */
-	int is_advertised; /* of IPv6, with a lifetime: any machine on its link can cause one (RFC 4862) */
+	enum netlink_origin origin;
 	uint32_t added; /* when, in the kernel's 1/100 s; a new lifetime does not change it */
 };
 

@@ -187,6 +187,8 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 
 @test "a prefix that is advertised on another link does not draw an address there" {
 	on a ip address add fd13:2::77/80 dev eth0 nodad valid_lft 900 preferred_lft 900
+	on a ip address add fd13:2::76/64 dev eth0 nodad mngtmpaddr
+	on a ip address add fd13:2::75/64 dev eth0 nodad noprefixroute
 	on a ip address add fd99::1/64 dev eth2 nodad valid_lft 900 preferred_lft 900
 	on a cmmodnet -a -i fd13:2::78 fd13:2::
 	has a fd13:2::78 eth2
