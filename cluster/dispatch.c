@@ -157,6 +157,8 @@ static void view_facts_gather(const struct dispatch *node, struct view_facts *fa
 		.beat_at = node->beat_at,
 		.woke_late = node->woke_late,
 		.stalled = node->stalled,
+		.on_disk = node->on_disk,
+		.garbled = node->garbled,
 		.is_unplugged = node->is_unplugged,
 		.is_halting = node->is_halting,
 		.keeps_old_config = node->keeps_old_config,

@@ -104,6 +104,8 @@ struct view_facts {
 	nodes_t heard;	  /* some channel is not down */
 	nodes_t steady;	  /* some channel is up */
 	nodes_t stalled;  /* they seem not to write to the lock disk; a hint that may be wrong */
+	nodes_t on_disk;  /* they were seen to write to it; such a hint too */
+	nodes_t garbled;  /* packets come from them that cannot be read; such a hint too */
 	int is_unplugged; /* no heartbeat interface has a carrier */
 	int is_halting;	  /* its services stop for good, or have stopped */
 	int keeps_old_config, runs_by_hand; /* as in struct report */

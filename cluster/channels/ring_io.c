@@ -26,6 +26,7 @@ static struct {
 	char path[PATH_MAX];
 	struct ring ring;
 	int is_marking;
+	unsigned heard; /* a peer that this process has heard; 0: none */
 	/* While a step is being saved. */
 	int is_saving, error;
 	uv_work_t work;
@@ -298,15 +299,19 @@ static int ring_check(const struct clusterd *daemon, const struct ring *ring, st
 	const int is_same = ring->keys[0].id == keys.ring.keys[0].id &&
 			    (keys.ring.count == 1 || ring_find(ring, keys.ring.keys[1].id));
 
-	if (is_same || !daemon->memory->member_since)
+	if (is_same || !daemon->memory->member_since || !keys.heard)
 		return 0;
-	FOR_EACH_NODE (n, daemon->view->members & ~node_bit(daemon->self))
+	return err_set(err, RC_CONFIG, "copy it from there",
+		       "%s: has not the keys by which this node talks to %s",
+		       access(keys.path, F_OK) ? cluster_key_path() : keys.path,
+		       clusterd_name(daemon, keys.heard));
+}
+
+static void changed(struct clusterd *daemon)
+{
+	FOR_EACH_NODE (n, daemon->conf->node_set & ~node_bit(daemon->self))
 		if (daemon->node.channels[n].best != CHANNEL_DOWN)
-			return err_set(err, RC_CONFIG, "copy it from there",
-				       "%s: has not the keys by which this node talks to %s",
-				       access(keys.path, F_OK) ? cluster_key_path() : keys.path,
-				       clusterd_name(daemon, n));
-	return 0;
+			keys.heard = n;
 }
 
 /* The cluster key is read beside the ring too, for the hash of the configuration. */
@@ -344,6 +349,7 @@ const struct clusterd_part ring_part = {
 	.ops = ops,
 	.begin = begin,
 	.would_begin = would_begin,
+	.changed = changed,
 	.is_writing = is_writing,
 	.status = status_add,
 };

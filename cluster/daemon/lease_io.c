@@ -15,7 +15,7 @@
 #define PROBE_NAME "clusterd-probe"
 
 enum {
-	NAME_BYTES = 32,
+	NAME_BYTES = MEMORY_NAME_BYTES,
 	PROBE_DEADLINE_MS = 60000,
 	PROBE_EVERY_MS = 5000,
 	RESET_DEADLINE_MS = 2000, /* time for the last words */
@@ -24,7 +24,6 @@ enum {
 static struct {
 	struct holdfast_watchdog *client;
 	char name[NAME_BYTES]; /* of the client */
-	json_t *owed;	       /* its keys are names whose goodbye has failed */
 	struct holdfast_watchdog_terms terms;
 	struct err why;	 /* it was refused */
 	mono_t probe_at; /* watchdogd logs each probe, so terms that do not fit stand until then */
@@ -44,10 +43,19 @@ static int watchdog_refused(const struct holdfast_watchdog_terms *terms)
 	return err_set(&watchdog.why, RC_STATE, NULL, "%s", terms->why);
 }
 
-static void goodbye_owe(const char *name)
+static void owed_replace(struct clusterd *daemon, const char *before, const char *after)
 {
-	watchdog.owed = watchdog.owed ?: json_object();
-	json_object_set_new(watchdog.owed, name, json_true());
+	for (size_t i = 0; i < MEMORY_OWED_MAX; i++)
+		if (strcmp(daemon->memory->owed[i], before) == 0) {
+			snprintf(daemon->memory->owed[i], NAME_BYTES, "%s", after);
+			return;
+		}
+}
+
+static void goodbye_owe(struct clusterd *daemon, const char *name)
+{
+	owed_replace(daemon, name, "");
+	owed_replace(daemon, "", name);
 }
 
 /* Without a goodbye the deadline runs on, and would reset a node that has done no wrong. */
@@ -60,20 +68,25 @@ static void goodbye_say(struct clusterd *daemon, struct holdfast_watchdog *clien
 	err_set(&err, RC_STATE, "it is said again; see holdfast watchdog status",
 		"watchdogd: has not taken the goodbye of %s, and may reset this machine: %s", name,
 		strerror(errno));
-	goodbye_owe(name);
+	goodbye_owe(daemon, name);
 	clusterd_alarm(daemon, "watchdog", &err);
 }
 
-static void goodbye_repeat(void)
+static void goodbye_repeat(struct clusterd *daemon)
 {
-	const char *name = json_object_iter_key(json_object_iter(watchdog.owed));
 	struct holdfast_watchdog *client;
 
-	if (!name || holdfast_watchdog_open(name, PROBE_DEADLINE_MS, &client, NULL) ||
-	    holdfast_watchdog_close(client))
-		return;
-	daemon_log(DAEMON_INFO, "watchdogd has now taken the goodbye of %s", name);
-	json_object_del(watchdog.owed, name);
+	for (size_t i = 0; i < MEMORY_OWED_MAX; i++) {
+		char *name = daemon->memory->owed[i];
+
+		if (!*name)
+			continue;
+		if (holdfast_watchdog_open(name, PROBE_DEADLINE_MS, &client, NULL) ||
+		    holdfast_watchdog_close(client))
+			return;
+		daemon_log(DAEMON_INFO, "watchdogd has now taken the goodbye of %s", name);
+		*name = '\0';
+	}
 }
 
 /* The name tells the deadline. So a new deadline is registered before the old one goes.
@@ -97,7 +110,7 @@ static int watchdog_open(struct clusterd *daemon, uint32_t deadline_ms, mono_t d
 			     &terms))
 		return watchdog_refused(&terms);
 	watchdog.terms = terms;
-	json_object_del(watchdog.owed, name);
+	owed_replace(daemon, name, "");
 	goodbye_say(daemon, watchdog.client, watchdog.name);
 	watchdog.client = client;
 	memcpy(watchdog.name, name, sizeof name);
@@ -111,7 +124,7 @@ static void watchdog_release(struct clusterd *daemon)
 
 	/* The former clusterd has registered it, and watchdogd did not answer when this one began. */
 	if (daemon->memory->armed_ms && !watchdog.client)
-		goodbye_owe(name_make(daemon, daemon->memory->armed_ms, name));
+		goodbye_owe(daemon, name_make(daemon, daemon->memory->armed_ms, name));
 	goodbye_say(daemon, watchdog.client, watchdog.name);
 	watchdog.client = NULL;
 	daemon->memory->armed_ms = 0;
@@ -376,7 +389,7 @@ static void tick(struct clusterd *daemon, mono_t now)
 {
 	struct err ignored;
 
-	goodbye_repeat();
+	goodbye_repeat(daemon);
 	if (!daemon->conf->watchdog_ms || daemon->memory->published_ms ||
 	    !daemon->memory->member_since || mono_before(now, watchdog.probe_at))
 		return;

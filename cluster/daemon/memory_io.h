@@ -17,6 +17,8 @@
 #include "host/machine.h"
 #include "quorum/store_wire.h"
 
+enum { MEMORY_OWED_MAX = 8, MEMORY_NAME_BYTES = 32 };
+
 /* The processes of the last restart under systemd; see stand_in_io.h. */
 struct memory_restart {
 	struct memory_process {
@@ -53,6 +55,8 @@ struct memory {
 	struct memory_restart restart;
 	/* The last membership of which lockd was told, and its newest view. */
 	uint64_t told_since, told_epoch;
+	char owed[MEMORY_OWED_MAX]
+		 [MEMORY_NAME_BYTES]; /* clients whose goodbye watchdogd has not taken; "": none */
 };
 
 /* A kill must not leave half of it. */

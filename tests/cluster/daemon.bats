@@ -257,12 +257,24 @@ start_stuck() {
 	members b
 }
 
+@test "that restart stays put off when the peer dies" {
+	cluster 2 --bmc --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'POWER_ON_AFTER_FENCE no'
+	rm "$NODES/a/etc/key"
+	on a holdfast key new
+	nodes signal USR1 a clusterd
+	logged a 'has not the keys'
+	nodes power off b
+	await a '.members == ["a"] and .lost == []'
+	beats_pass a 5
+	run ! grep 'made with another key' "$NODES/log"
+}
+
 @test "a node that is cut off while it halts lets its peer go on" {
 	cluster 2 --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
 	attach a
 	nodes signal TERM a clusterd
-	await a '.state == "stopping"'
-	nodes cut a b
+	await a '.state == "stopping" and .nodes[1].channels[-1].state == "up"'
+	nodes mute b a
 	members b
 }
 
@@ -272,6 +284,8 @@ start_stuck() {
 	nodes signal STOP a watchdogd
 	eventually applied a 's/^WATCHDOG_TIMEOUT.*/WATCHDOG_TIMEOUT none/'
 	await a '.watchdog.state == "off" and .config.in_force'
+	nodes kill a clusterd
+	nodes start a clusterd
 	nodes signal CONT a watchdogd
 	logged a 'has now taken the goodbye of clusterd-1'
 }

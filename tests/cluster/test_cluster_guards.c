@@ -60,7 +60,7 @@ static int does(struct view_core *core, const struct report *report, enum view_a
 	return 0;
 }
 
-enum { UNPLUGGED = 1, HALTING = 2, HEIR = 4 };
+enum { UNPLUGGED = 1, HALTING = 2, HEIR = 4, DEAF = 8 };
 
 /* When a node claims, if it never hears the other. n1 is the coordinator. */
 static int64_t claims_at_ms(unsigned self, nodes_t stalled, int traits)
@@ -71,6 +71,7 @@ static int64_t claims_at_ms(unsigned self, nodes_t stalled, int traits)
 	struct view_facts facts = { .stalled = stalled,
 				    .is_unplugged = traits & UNPLUGGED,
 				    .is_halting = traits & HALTING,
+				    .garbled = traits & DEAF ? node_bit(3 - self) : 0,
 				    .arbiters_working = 1,
 				    .store = { .version.identity = 20 + self, .is_trusted = 1 } };
 	struct view view = pair;
@@ -116,9 +117,8 @@ static void node_that_halts_or_has_restarted_claims_last(void **state)
 		const unsigned peer = 3 - self;
 
 		assert_true(claims_at_ms(self, 0, HALTING) > claims_at_ms(peer, 0, 0));
-		assert_true(claims_at_ms(self, 0, HEIR) > claims_at_ms(peer, 0, 0));
-		assert_true(claims_at_ms(self, 0, HALTING | UNPLUGGED) >
-			    claims_at_ms(peer, 0, UNPLUGGED));
+		assert_true(claims_at_ms(self, 0, HEIR) <= claims_at_ms(self, 0, 0));
+		assert_true(claims_at_ms(self, 0, HEIR | DEAF) > claims_at_ms(peer, 0, 0));
 		assert_int_equal(claims_at_ms(self, node_bit(peer), HALTING),
 				 claims_at_ms(1, 0, 0));
 	}

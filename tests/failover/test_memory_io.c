@@ -35,13 +35,19 @@ static void every_flag_of_an_item_is_handed_on(void **state)
 	former.core.package = next.core.package = &package;
 	assert_int_equal(group_name_new(former.group, &err), 0);
 	memset((char *)former.core.items + from, 1, bytes);
-	former.core.run.is_by_hand = 1;
+	former.core.run = (struct keep_run){ .fails_fast = 1,
+					     .has_leftovers = 1,
+					     .is_rough = 1,
+					     .is_blocked = 1,
+					     .is_attaching = 1,
+					     .is_by_hand = 1,
+					     .is_unreserved = 1 };
 	memory_save(&former);
 	is_known = memory_load(&next, &err);
 	keeper_forget("db");
 	rmdir(folder);
 	assert_int_equal(is_known, 1);
-	assert_true(next.core.run.is_by_hand);
+	assert_memory_equal(&former.core.run, &next.core.run, sizeof next.core.run);
 	assert_memory_equal(former.core.items, next.core.items, sizeof *next.core.items);
 }
 
