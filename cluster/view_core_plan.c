@@ -234,6 +234,19 @@ static int relieves_coordinator(const struct view_core *core)
 	       !core->reports[core->config.self].keeps_old_config;
 }
 
+/* No head start is enough if only one direction has failed. So a node that halts lets a peer go on that shows life on the lock
+ * disk. That peer may halt too, or lack its clusterd. So services that still stop claim when the lease is over, in their grace. */
+static int defers_to_the_living(const struct view_core *core, const struct view_facts *facts,
+				const struct view_plan *plan)
+{
+	return facts->is_halting && !core->has_claimed &&
+	       plan->clique == node_bit(core->config.self) &&
+	       !view_is_quorum(&core->view, plan->clique, 0) &&
+	       core->view.replicas & facts->on_disk & ~facts->stalled &&
+	       (core->config.policy != VIEW_SUICIDE ||
+		core->reports[core->config.self].state == NODE_LEAVING);
+}
+
 /* A node that is alone lets the other side go first if that is more likely to serve: this one has no cables, or it halts, or it
  * has restarted and cannot read a peer, as with a wrong key. That side may notice a heartbeat later, gets one to decide, and waits for
  * one more if it is the worse side. That is only worth it for a side that can win. */
@@ -244,20 +257,11 @@ static unsigned turns_yielded(const struct view_core *core, const struct view_fa
 			    core->reports[core->config.self].state == NODE_JOINING &&
 			    facts->garbled & core->view.members;
 
-	if (facts->heard || view_is_quorum(&core->view, plan->clique, 0) ||
+	if (facts->heard || defers_to_the_living(core, facts, plan) ||
+	    view_is_quorum(&core->view, plan->clique, 0) ||
 	    !(facts->is_unplugged || facts->is_halting || is_deaf))
 		return plan->is_worse != 0;
 	return plan->is_worse ? 2 : 3;
-}
-
-/* No head start is enough if only one direction has failed. So a node that halts evicts none that shows life on the lock disk. */
-static int abstains(const struct view_core *core, const struct view_facts *facts,
-		    const struct view_plan *plan)
-{
-	return facts->is_halting && !core->has_claimed &&
-	       plan->clique == node_bit(core->config.self) &&
-	       !view_is_quorum(&core->view, plan->clique, 0) &&
-	       core->view.replicas & facts->on_disk & ~facts->stalled;
 }
 
 /* This node's first era above all that the absent can have decided after that epoch. No other node would choose it. */
@@ -326,6 +330,9 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 	plan->clique = clique_best(&graph, view->members & ~graph.apart[self]);
 	plan->is_due = 0;
 	serving &= plan->clique;
+	if (defers_to_the_living(core, facts, plan) &&
+	    (core->is_quorate || core->reports[self].state == NODE_LEAVING))
+		return;
 
 	/* Over a shaky link nobody can tell whose fault it is that a replica lags. */
 	heirs = serving & ~(facts->lagging & ~core->reports[self].shaky);
@@ -339,8 +346,7 @@ void view_plan_make(const struct view_core *core, const struct view_facts *facts
 		heirs &= ~census.departing;
 	/* Rule 8: the store gives the right to claim. A side that cannot win does not try, for the
 	 * others would have to adopt its value if they saw it. */
-	if (!nodes_have(heirs, self) || abstains(core, facts, plan) ||
-	    plan->clique & ~census.informed ||
+	if (!nodes_have(heirs, self) || plan->clique & ~census.informed ||
 	    !view_is_quorum(view, serving, facts->arbiters_working) ||
 	    view_votes(view, heirs) == 0 || view->epoch == VIEW_EPOCH_MAX)
 		return;

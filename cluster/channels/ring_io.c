@@ -314,15 +314,12 @@ static void changed(struct clusterd *daemon)
 			keys.heard = n;
 }
 
-/* The cluster key is read beside the ring too, for the hash of the configuration. */
 static int would_begin(const struct clusterd *daemon, struct err *err)
 {
-	struct cluster_key key = { 0 };
 	struct ring ring = { 0 };
-	const int rc = ring_read(&ring, err) ?: ring_check(daemon, &ring, err) ?: cluster_key_read(NULL, &key, err);
+	const int rc = ring_read(&ring, err) ?: ring_check(daemon, &ring, err);
 
 	explicit_bzero(&ring, sizeof ring);
-	cluster_key_wipe(&key);
 	return rc;
 }
 

@@ -599,17 +599,39 @@ static void delete_run(struct clusterd *daemon, struct rpc_call *call)
 	clusterd_call_end(&call, NULL, &err);
 }
 
-static int begin(struct clusterd *daemon, struct err *err)
+static int hash_key_read(uint8_t derived[sizeof hash_key], struct err *err)
 {
 	static const char purpose[] = "holdfast configuration hash";
-	const struct err *flaw = &daemon->conf->flaw;
 	struct cluster_key key = { 0 };
 
 	if (cluster_key_read(NULL, &key, err))
 		return err->rc;
-	crypto_generichash(hash_key, sizeof hash_key, (const uint8_t *)purpose, sizeof purpose,
+	crypto_generichash(derived, sizeof hash_key, (const uint8_t *)purpose, sizeof purpose,
 			   key.bytes, sizeof key.bytes);
 	cluster_key_wipe(&key);
+	return 0;
+}
+
+/* A view with our hash shows that the key in use is the cluster's. */
+static int would_begin(const struct clusterd *daemon, struct err *err)
+{
+	uint8_t found[sizeof hash_key];
+
+	if (hash_key_read(found, err))
+		return err->rc;
+	if (!daemon->memory->member_since || memcmp(found, hash_key, sizeof found) == 0 ||
+	    daemon->view->settings.config_hash != (daemon->config_hash & VIEW_HASH_MASK))
+		return 0;
+	return err_set(err, RC_CONFIG, "put the former key back",
+		       "%s: is not the key of this cluster any more", cluster_key_path());
+}
+
+static int begin(struct clusterd *daemon, struct err *err)
+{
+	const struct err *flaw = &daemon->conf->flaw;
+
+	if (hash_key_read(hash_key, err))
+		return err->rc;
 	daemon->config_hash = hash_of(daemon->file.text, daemon->file.bytes);
 	if (flaw->rc)
 		daemon_log(DAEMON_WARN, "%s; %s", flaw->text, flaw->next);
@@ -639,6 +661,7 @@ static const struct clusterd_op ops[] = {
 const struct clusterd_part config_part = {
 	.ops = ops,
 	.begin = begin,
+	.would_begin = would_begin,
 	.tick = tick,
 	.news = news,
 	.changed = changed,

@@ -121,6 +121,15 @@ static const char *super_path(const struct lockd *lockd, char path[PATH_MAX])
 	return path;
 }
 
+static int key_check(const struct lockd *lockd, const struct cluster_key *key, struct err *err)
+{
+	if (!lockd_disks_work(lockd) ||
+	    memcmp(key->bytes, lockd->key.bytes, sizeof key->bytes) == 0)
+		return 0;
+	return err_set(err, RC_CONFIG, "put the former key back",
+		       "the key file no longer has the key of the lock disks");
+}
+
 /* Without its key, or with a run folder that is open to others, the next lockd would end at once. */
 static int heir_would_start(const struct lockd *lockd)
 {
@@ -128,7 +137,7 @@ static int heir_would_start(const struct lockd *lockd)
 	struct cluster_key key = { 0 };
 	struct err err;
 	char path[PATH_MAX];
-	const int rc = cluster_key_read(lockd->options.key_file, &key, &err)
+	const int rc = cluster_key_read(lockd->options.key_file, &key, &err) ?: key_check(lockd, &key, &err)
 			       ?: trust_check(super_path(lockd, path), TRUST_FILE, &err) ==
 					  RC_CONFIG;
 

@@ -240,7 +240,10 @@ start_stuck() {
 	eventually grep -q CLUSTER_NAME "$NODES/a/state/member"
 	rm "$NODES/a/etc/key"
 	on a holdfast key new
-	nodes restart a clusterd
+	nodes signal USR1 a clusterd
+	logged a 'is not the key of this cluster any more'
+	nodes kill a clusterd
+	nodes start a clusterd
 	logged a 'made with another key.*man holdfast-key'
 	[[ $(apply a '1i # new') == *"made with another key"* ]]
 }
@@ -276,6 +279,15 @@ start_stuck() {
 	await a '.state == "stopping" and .nodes[1].channels[-1].state == "up"'
 	nodes mute b a
 	members b
+}
+
+@test "a node that halts goes on if its peer has lost its clusterd" {
+	cluster 2 --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'STOP_TIMEOUT 60s'
+	attach a
+	nodes signal TERM a clusterd
+	await a '.state == "stopping" and .nodes[1].channels[-1].state == "up"'
+	nodes kill b clusterd
+	await a '.members == ["a"]'
 }
 
 @test "a watchdogd that stalls while the watchdog is given up gets its goodbye later" {
