@@ -24,6 +24,8 @@ struct mounted {
 
 enum { MOUNTED_MAX = 16 };
 
+#define MOUNTED_THAWED "was frozen, and is thawed; discard a backup that was under way"
+
 /* What is mounted on this folder, as this process sees it? Returns how many; the last is the topmost. The path has no links.
  * No mounted file system is asked. */
 size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX]);

@@ -179,17 +179,25 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 	return optional(calls[it->call], keeper, resource, err);
 }
 
-/* As late as may be, for a backup may soon thaw them itself: before the unmount, or when a program is killed. */
-static void mounts_thaw(const struct keeper *keeper, const struct resource *resource,
-			enum keep_call call)
+/* A backup may soon thaw them itself. So a program waits for that during half of the time for its stop. */
+static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
 {
-	const int kills = call == CALL_KILL || call == CALL_CLEAR;
+	enum { KILLED_MS = 300 };
+	const struct resource *resource = &keeper->package->resources[item - 1];
+	const struct keep_item *it = &core->items[item];
+	const mono_t until = core->run.phase == COPY_HALTING
+				     ? mono_min(it->until,
+						mono_min(core->run.halt_until, core->rough_at))
+				     : it->until;
 
-	for (const struct resource *it = keeper->package->resources;
-	     kills && is_program(resource) && it < resource; it++)
-		storage_thaw(keeper, it, 0);
-	if (kills || call == CALL_STOP)
-		storage_thaw(keeper, resource, 1);
+	if (it->call != CALL_STOP && it->call != CALL_KILL && it->call != CALL_CLEAR)
+		return;
+	storage_thaw(keeper, resource);
+	if (is_program(resource))
+		storage_thaw_from(
+			keeper, mono_add_ms(core->now, it->call == CALL_STOP
+							       ? mono_left_ms(core->now, until) / 2
+							       : KILLED_MS));
 }
 
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,
@@ -199,7 +207,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	const struct resource *resource = &keeper->package->resources[item - 1];
 	int rc;
 
-	mounts_thaw(keeper, resource, it->call);
+	mounts_thaw(keeper, core, item);
 	if (it->call == CALL_KILL || it->call == CALL_CLEAR ||
 	    (it->call == CALL_STOP && it->is_midway))
 		item_clear(keeper, item);

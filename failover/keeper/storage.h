@@ -54,8 +54,11 @@ resource_call file_system_agent_check;
 
 /* ---- thaw_io.c ---- */
 
-/* Undo fsfreeze(8), if the package has mounted a device for this resource. With `waits` it takes half a second at most. */
-void storage_thaw(const struct keeper *keeper, const struct resource *resource, int waits);
+/* Undo fsfreeze(8), if the package has mounted a device for this resource. It takes half a second at most. */
+void storage_thaw(const struct keeper *keeper, const struct resource *resource);
+
+/* The same for all that its programs may write to, again and again from that moment until the caller ends. It does not wait. */
+void storage_thaw_from(const struct keeper *keeper, mono_t from);
 
 /* ---- copies of disks (copies_io.c). `tag`: "UUID=..." and its like. These calls read disks, and may wait. ---- */
 

@@ -6,52 +6,90 @@
  * nobody has a path to thaw it by. Either would cost the node (S11).
  */
 #include <fcntl.h>
+#include <glob.h>
 #include <linux/fs.h>
 #include <poll.h>
+#include <string.h>
 #include <sys/ioctl.h>
 #include <sys/pidfd.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
+#include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
-#include "failover/keeper/taken_io.h"
+#include "host/clock.h"
+#include "host/mounted.h"
 #include "host/trust.h"
 
 enum { THAW_MS = 500 };
 
-/* By its device, for a user may have renamed a folder above it. */
-static int mount_find(const struct keeper *keeper, const struct resource *resource,
-		      char point[PATH_MAX])
+/* The mark of a mount begins with its device. Its path may be old, for a user may have renamed a folder on it. */
+static void mark_thaw(char *mark)
 {
-	struct taken taken = { 0 };
-
-	return (resource->kind == RESOURCE_FILE_SYSTEM || resource->kind == RESOURCE_AGENT) &&
-	       taken_read(keeper, resource, &taken) && taken.number[0] &&
-	       mounted_find(taken.number, point, PATH_MAX);
-}
-
-/* In a child, for the kernel waits here if the disk hangs. */
-static pid_t thaw_begin(const char *point)
-{
-	const pid_t pid = fork();
+	char point[PATH_MAX];
 	struct err ignored;
+	int folder, fd;
 
-	if (pid)
-		return pid;
-	if (ioctl(openat(trust_folder_open(point, 0, NULL, &ignored), ".", O_RDONLY), FITHAW, 0) ==
-	    0)
-		keeper_say("%s: was frozen, and is thawed; discard a backup that was under way",
-			   point);
-	_exit(0);
+	mark[strcspn(mark, " ")] = '\0';
+	if (!strchr(mark, ':') || !mounted_find(mark, point, sizeof point))
+		return;
+	folder = trust_folder_open(point, 0, NULL, &ignored);
+	if (folder < 0)
+		return;
+	fd = openat(folder, ".", O_RDONLY | O_CLOEXEC);
+	close(folder);
+	if (fd < 0)
+		return;
+	if (ioctl(fd, FITHAW, 0) == 0)
+		keeper_say("%s: " MOUNTED_THAWED, point);
+	close(fd);
 }
 
-void storage_thaw(const struct keeper *keeper, const struct resource *resource, int waits)
+/* In a child, for the kernel waits there if the disk hangs. */
+void storage_thaw(const struct keeper *keeper, const struct resource *resource)
 {
 	struct pollfd end = { .events = POLLIN };
-	char point[PATH_MAX];
+	char mark[DEVICE_NUMBER_BYTES];
+	pid_t pid;
 
-	end.fd = mount_find(keeper, resource, point) ? pidfd_open(thaw_begin(point), 0) : -1;
+	if (!storage_marked(keeper, resource, mark, sizeof mark))
+		return;
+	pid = fork();
+	if (pid == 0) {
+		mark_thaw(mark);
+		_exit(0);
+	}
+	end.fd = pidfd_open(pid, 0);
 	if (end.fd < 0)
 		return;
-	poll(&end, 1, waits ? THAW_MS : 0);
+	poll(&end, 1, THAW_MS);
 	close(end.fd);
+}
+
+/* A keeper does not know the bases of its bases. */
+void storage_thaw_from(const struct keeper *keeper, mono_t from)
+{
+	const struct package *package = keeper->package;
+	const pid_t caller = getpid();
+	char pattern[PATH_MAX];
+	glob_t marks;
+
+	keeper_path(pattern, package->dependencies_count ? "*" : package->name, "taken.[0-9]*");
+	if (mono_is_never(from) || glob(pattern, 0, NULL, &marks))
+		return;
+	if (fork()) {
+		globfree(&marks);
+		return;
+	}
+	prctl(PR_SET_PDEATHSIG, SIGKILL);
+	for (; getppid() == caller; from = mono_add_ms(clock_now(), THAW_MS)) {
+		clock_sleep_until(from);
+		for (size_t i = 0; i < marks.gl_pathc; i++) {
+			char mark[DEVICE_NUMBER_BYTES] = "";
+
+			if (readlink(marks.gl_pathv[i], mark, sizeof mark - 1) > 0)
+				mark_thaw(mark);
+		}
+	}
+	_exit(0);
 }

@@ -142,15 +142,15 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
 	exec {held}<"$device"
 	losetup --detach "$device"
-	for stop_ms in '' 1; do
+	for stop_ms in '' 900000 1; do
 		start "fs_name $device" 'fs_directory /run/cold/db' 'fs_type ext4' 'service_name s' \
-			'service_cmd "until [ -e /run/write ]; do sleep 0.1; done; exec touch /run/cold/db/x"'
+			'service_cmd "until [ -e /run/write ]; do sleep 0.1; done; rm /run/write; exec touch /run/cold/db/x"' 'service_halt_timeout 1'
 		await 'running*'
 		inside fsfreeze --freeze /run/cold/db
 		if [ -n "$stop_ms" ]; then
 			inside touch /run/write
 			eventually inside pgrep --runstates D -x touch
-			inside mv /run/cold /run/renamed
+			inside mv /run/cold "/run/renamed$stop_ms"
 		fi
 		ask tell halted ${stop_ms:+stop_ms=$stop_ms}
 		await 'halted none none*'
