@@ -314,6 +314,10 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 		return;
 	it->is_midway = outcome != OUTCOME_DONE &&
 			(it->is_midway || may_go_on(core, item, outcome));
+	/* S11: the daemon may go on with that request, and finish it after the stop has looked. */
+	if (call == CALL_START && outcome != OUTCOME_DONE &&
+	    (it->is_cancelled || outcome == OUTCOME_VANISHED) && keep_asks_a_daemon(core, item))
+		keep_left(core, item, "its start was cut short, and its daemon may yet finish it");
 	it->call = CALL_NONE;
 	it->check_at = mono_min(it->check_at, check_time(core, item));
 	if (may_repeat(keep_kind(core, item), call, outcome) && !it->is_cancelled &&
@@ -528,8 +532,7 @@ static void lapses_take(struct keeper_core *core, const struct keep_event *event
 		struct keep_item *it = &core->items[i];
 
 		it->has_lapse |= event->lapses[i] == LAPSE_IN_CALL && it->lapses < LAPSES_MAX;
-		if (it->is_cancelled || (event->lapses[i] != LAPSE_AWAITED &&
-					 !(it->call == CALL_START && keep_is_ahead(core, i))))
+		if (event->lapses[i] != LAPSE_AWAITED || it->is_cancelled)
 			continue;
 		it->until = mono_add_ms(it->until, mono_diff_ms(core->now, event->now));
 		core->is_counting = 0;
@@ -550,6 +553,10 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	core->doing[0] = '\0';
 	core->out = out;
 	out->count = 0;
+	for (unsigned i = 1; i <= core->count; i++)
+		if (core->items[i].call == CALL_START && !core->items[i].is_cancelled &&
+		    run->phase == COPY_STARTING && keep_is_ahead(core, i))
+			core->items[i].until = call_deadline(core, i, CALL_START);
 	event_take(core, event);
 	if (run->phase == COPY_HALTED || run->phase == COPY_DETACHED)
 		return;

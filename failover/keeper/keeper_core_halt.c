@@ -8,7 +8,10 @@
  *	3. Take the disks away, if a takeover would need no more than that of what is left.
  *	4. Say BLOCKED, and go on trying from step 2.
  */
+#include <string.h>
+
 #include "failover/keeper/keeper_core_parts.h"
+#include "failover/package_names_wire.h"
 
 static void halt_failed(struct keeper_core *core, int is_late, const char *why)
 {
@@ -16,6 +19,38 @@ static void halt_failed(struct keeper_core *core, int is_late, const char *why)
 		return;
 	core->run.halt_failure = is_late ? FAILURE_HALT_TIMEOUT : FAILURE_HALT;
 	keep_word(core->run.halt_why, "%s", why);
+}
+
+int keep_asks_a_daemon(const struct keeper_core *core, unsigned item)
+{
+	const struct resource *it = keep_resource(core, item);
+
+	return package_agent_setting(it, "VirtualDomain", "config") ||
+	       package_agent_setting(it, "docker", "image") ||
+	       package_agent_setting(it, "docker-compose", "dirpath");
+}
+
+void keep_left(struct keeper_core *core, unsigned item, const char *how)
+{
+	char why[KEEP_TEXT_BYTES];
+
+	keep_word(why, "%s: %s", KEEP_NAME(core, item), how);
+	halt_failed(core, 0, why);
+	core->run.has_leftovers = 1;
+	keep_fail(core, 0, FAILURE_SERVICE, why);
+}
+
+/* OCF agents count on it that their start ends before their stop begins. That matters if they ask others to act. */
+static int may_finish(const struct keeper_core *core, unsigned item)
+{
+	const struct resource *it = keep_resource(core, item);
+
+	if (core->items[item].call != CALL_START || it->kind != RESOURCE_AGENT)
+		return 0;
+	return keep_asks_a_daemon(core, item) ||
+	       (!core->run.failure && mono_is_never(core->order.stop_by) &&
+		strncmp(it->agent.type, "ocf:", 4) == 0 &&
+		resource_reach(it) == REACH_BEYOND_DISKS);
 }
 
 /* S5: is it harmless without its disks? */
@@ -135,7 +170,10 @@ void keep_halt_begin(struct keeper_core *core)
 	for (unsigned i = 1; i <= core->count; i++) {
 		struct keep_item *it = &core->items[i];
 
-		if (it->call < CALL_STOP || it->call > CALL_CLEAR)
+		if (may_finish(core, i))
+			core->run.halt_until = mono_add_ms(core->run.halt_until,
+							   mono_left_ms(core->now, it->until));
+		else if (it->call < CALL_STOP || it->call > CALL_CLEAR)
 			keep_cancel(core, i);
 		if (it->rung == RUNG_STUCK)
 			it->rung = RUNG_KILL_AGAIN;

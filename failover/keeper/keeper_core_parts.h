@@ -75,4 +75,10 @@ void keep_unblock(struct keeper_core *core);
 /* Has an address before it been deferred, and not come yet? */
 int keep_is_ahead(const struct keeper_core *core, unsigned item);
 
+/* Is it an agent that is known to have another daemon start a guest or a container? */
+int keep_asks_a_daemon(const struct keeper_core *core, unsigned item);
+
+/* It may have left something that no stop can see. The package fails, and starts nowhere until the admin says so. */
+void keep_left(struct keeper_core *core, unsigned item, const char *how);
+
 #endif

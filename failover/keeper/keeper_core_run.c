@@ -202,6 +202,13 @@ static int follows_doubtful_unit(const struct keeper_core *core, unsigned item)
 	return 0;
 }
 
+/* A later service may be a monitor, whose early probe would fail only when the address has come. */
+static int follows_service_ahead(const struct keeper_core *core, unsigned item)
+{
+	return core->package->ip_wait == IP_WAIT_AUTO && keep_is_ahead(core, item) &&
+	       keep_kind(core, item - 1) == RESOURCE_SERVICE;
+}
+
 /* One after the other, but all addresses at once. Returns whether all are up. */
 static int start_on(struct keeper_core *core)
 {
@@ -213,7 +220,8 @@ static int start_on(struct keeper_core *core)
 
 		if (it->state == ITEM_UP || it->is_off)
 			continue;
-		if ((is_behind && !is_address) || follows_doubtful_unit(core, i))
+		if ((is_behind && !is_address) || follows_doubtful_unit(core, i) ||
+		    follows_service_ahead(core, i))
 			return 0;
 		if (it->state == ITEM_DOWN && !it->call && !it->has_started &&
 		    keep_is_due(core, it->start_at)) {

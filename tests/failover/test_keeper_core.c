@@ -179,6 +179,33 @@ static void what_is_ahead_of_its_address_neither_times_out_nor_fails(void **stat
 	}
 }
 
+static void only_the_first_service_goes_ahead(void **state)
+{
+	(void)state;
+	begin(ADDRESS SERVICE "service_name m\nservice_cmd /m\n", 1, 0);
+	THEN(LOCK(LOCK_HELD), "defer1");
+	THEN(DONE(1), "start2");
+	THEN(DONE(2), "");
+	THEN(tell(COPY_RUNNING, PROVEN_ADDRESSES), "start1");
+	THEN(DONE(1), "start3");
+}
+
+static void the_start_of_a_guest_finishes_or_leaves_something(void **state)
+{
+	(void)state;
+	for (int hangs = 0; hangs < 2; hangs++) {
+		begin("agent_name a\nagent_type ocf:heartbeat:VirtualDomain\nagent_parameter "
+		      "config /x\n",
+		      0, PROVEN_ALL);
+		THEN(LOCK(LOCK_HELD), "start1");
+		THEN(tell(COPY_HALTED, PROVEN_ALL), "[halting]");
+		if (hangs)
+			THEN(after(mono_left_ms(now, core.items[1].until)), "cancel1");
+		THEN(hangs ? FAILS(1) : DONE(1), "stop1");
+		assert_int_equal(core.run.has_leftovers, hangs);
+	}
+}
+
 static void after_maintenance_the_mounts_are_checked_first(void **state)
 {
 	(void)state;
@@ -660,9 +687,16 @@ static void a_role_outlasts_a_detach_or_the_copy_fails(void **state)
 
 static void what_is_cut_short_is_killed_before_its_stop(void **state)
 {
-	static const char *const texts[] = { DISK, SCRIPT, AGENT, SERVICE };
+	static const char *const texts[] = { DISK, SCRIPT, (AGENT "agent_disks_only yes\n"),
+					     SERVICE };
 
 	(void)state;
+	for (int is_hurried = 0; is_hurried < 2; is_hurried++) {
+		begin(AGENT, 1, PROVEN_ALL);
+		THEN(LOCK(LOCK_HELD), "start1");
+		order.stop_by = is_hurried ? mono_add_ms(now, 5000) : MONO_NEVER;
+		THEN(tell(COPY_HALTED, 0), is_hurried ? "cancel1 [halting]" : "[halting]");
+	}
 	for (size_t i = 0; i < 4; i++) {
 		begin(texts[i], 1, PROVEN_ALL);
 		THEN(LOCK(LOCK_HELD), "start1");
@@ -986,6 +1020,8 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_wish_waits_for_proof),
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
+		cmocka_unit_test(only_the_first_service_goes_ahead),
+		cmocka_unit_test(the_start_of_a_guest_finishes_or_leaves_something),
 		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
