@@ -280,7 +280,13 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 {
 	const char *device = package_agent_setting(resource, "Filesystem", "device");
 	const char *mode = package_agent_setting(resource, "pgsql", "rep_mode");
+	const char *options = package_agent_setting(resource, "docker", "run_opts")
+				      ?: package_agent_setting(resource, "podman", "run_opts");
 
+	if (options && strstr(options, "--restart"))
+		return err_set(
+			err, RC_CONFIG, "use agent_restart instead",
+			"with --restart its engine could start the container without the cluster");
 	if (mode && (strcmp(mode, "sync") == 0 || strcmp(mode, "async") == 0))
 		return err_set(err, RC_CONFIG, "keep the database on a shared disk, or on DRBD",
 			       "rep_mode %s needs Pacemaker's notify, which Holdfast lacks", mode);

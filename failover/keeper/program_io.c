@@ -134,22 +134,29 @@ int program_starts_container(const char *command, int is_unit)
 	static const char *const podmans[] = { "podman", "podman-compose", NULL };
 	static const char *const verbs[] = { "run", "start", "restart", "up", "play", NULL };
 	static const char between[] = " \t\"';&|()";
-	const int podman_leaves = strstr(command, " --remote") ||
-				  (is_unit && !strstr(command, "--cgroups=split") &&
-				   !strstr(command, "--cgroups split"));
+	static const char *const remotes[] = {
+		"--remote", "-r", "--url", "--connection", "-c", NULL
+	};
+	static const char *const owners[] = { "--user", "--group", NULL };
+	int podman_leaves = is_unit && !strstr(command, "--cgroups=split") &&
+			    !strstr(command, "--cgroups split");
 	char *rest, *word = strtok_r(strdupa(command), between, &rest);
-	int has_engine = 0, is_value = 0;
+	int has_daemon = 0, has_podman = 0;
 
-	for (; word; word = strtok_r(NULL, between, &rest)) {
-		const char *name = strncmp(word, "path=", 5) == 0 ? basename(word + 5)
-								  : basename(word);
+	for (const char *before = ""; word; before = word, word = strtok_r(NULL, between, &rest)) {
+		const char *name = basename(strncmp(word, "path=", 5) == 0 ? word + 5 : word);
 
-		if (has_engine && is_among(word, verbs))
-			return 1;
-		if (!is_value && *word != '-')
-			has_engine |= is_among(name, daemons) ||
-				      (podman_leaves && is_among(name, podmans));
-		is_value = strncmp(word, "--", 2) == 0 && word[2] && !strchr(word, '=');
+		if (is_among(word, verbs)) {
+			if (has_daemon || (has_podman && podman_leaves))
+				return 1;
+			has_podman = 0;
+		} else if (*word == '-') {
+			podman_leaves |= has_podman &&
+					 is_among(strndupa(word, strcspn(word, "=")), remotes);
+		} else if (!is_among(before, owners)) {
+			has_daemon |= is_among(name, daemons);
+			has_podman |= is_among(name, podmans);
+		}
 	}
 	return 0;
 }

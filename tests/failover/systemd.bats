@@ -159,6 +159,7 @@ drop_in() {
 	printf '%s\n' '[Unit]' After=needed.service | on a install -m644 /dev/stdin /run/systemd/system/resource-agents-deps.target
 	on a systemctl daemon-reload
 	on a systemctl start docker needed holdfast-pre.target
+	on a systemd-run --scope --unit libpod-1 systemctl show -p Before libpod-1.scope | grep holdfast-handover
 	hands_over
 	ls docker.late needed.late
 }

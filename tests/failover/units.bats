@@ -167,7 +167,8 @@ teardown_file() {
 
 @test "S11: a container is refused that would outlast a kill" {
 	local command
-	for command in '/usr/bin/podman run --cgroups=no-conmon -d app' '/bin/sh -c "exec docker compose up"'; do
+	for command in '/usr/bin/podman run --cgroups=no-conmon -d app' '/bin/sh -c "nm-online --quiet && docker compose up"' \
+		'/usr/bin/podman --url=unix:/x run --cgroups=split app'; do
 		unit boxed "ExecStart=$command"
 		inside systemctl daemon-reload
 		run -1 validate 'systemd_unit boxed'
@@ -177,6 +178,8 @@ teardown_file() {
 	unit composed Type=oneshot RemainAfterExit=yes 'ExecStartPre=/usr/bin/docker compose up -d' 'ExecStop=/usr/bin/docker compose down'
 	validate 'systemd_unit split' 'service_name s' 'service_cmd "podman run app"' \
 		'service_name t' 'service_cmd "docker wait app"' 'service_name u' 'service_cmd "runner --user docker run"'
+	run -1 validate 'agent_name a' 'agent_type ocf:heartbeat:docker' 'agent_parameter run_opts --restart=always'
+	[[ $output == *'use agent_restart'* ]]
 	run -1 validate 'systemd_unit composed'
 	[[ $output == *'would outlast a kill'* ]]
 	run -1 validate 'service_name s' 'service_cmd "true&&(docker run app)"'
