@@ -178,12 +178,12 @@ static int file_is_doubted(struct admin *admin, nodes_t silent)
 }
 
 /* Only the link between it and this node may have failed. */
-static int hearing_check(struct admin *admin, nodes_t silent)
+int absent_hearing_check(struct admin *admin, nodes_t asked, nodes_t silent)
 {
 	const struct err before = admin->err;
 	nodes_t heard = 0;
 
-	FOR_EACH_NODE (n, silent ? admin->nodes & ~silent & ~node_bit(admin->self) : 0) {
+	FOR_EACH_NODE (n, silent ? asked & ~silent & ~node_bit(admin->self) : 0) {
 		json_t *status = admin_status(admin, n), *node, *channel;
 		size_t i, c;
 
@@ -228,7 +228,7 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 	FOR_EACH_NODE (n, silent)
 		if (silence_check(admin, n))
 			return RC_STATE;
-	if (hearing_check(admin, silent))
+	if (absent_hearing_check(admin, admin->nodes, silent))
 		return RC_STATE;
 	if (silent && !member_is_true(admin->status, "quorate"))
 		fputs("This node cannot know what has changed while it was away.\n"
@@ -241,7 +241,7 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 		cuttable |= may_cut(admin, n) ? node_bit(n) : 0;
 	if (cuttable)
 		clock_sleep_until(listened_at);
-	if (cuttable && hearing_check(admin, silent))
+	if (cuttable && absent_hearing_check(admin, admin->nodes, silent))
 		return RC_STATE;
 	for (unsigned round = 0; open; round++) {
 		FOR_EACH_NODE (n, open & cuttable ? open : 0)

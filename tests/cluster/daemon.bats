@@ -314,6 +314,17 @@ start_stuck() {
 	nodes powered a
 }
 
+@test "nor is an operator's word taken for such a node" {
+	cluster 3 --lock none --watchdog 300 --set 'MEMBER_TIMEOUT 3s'
+	nodes kill c clusterd
+	members a b
+	nodes cut a c
+	nodes start c clusterd
+	await b '.nodes[2].channels[0].state == "up"'
+	run ! on a holdfast cluster confirm c <<<c
+	[[ $output == *'c is not off: b hears it'* ]]
+}
+
 @test "power that fails is asked again and proves nothing; a human comes last; an operator's word ends it" {
 	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s' --set 'FENCE_RETRIES 0'
 	eventually applied a "s/FENCE_LEVEL\s*1/FENCE_LEVEL 1 human\nFENCE_LEVEL 2/
