@@ -159,6 +159,24 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	exec {held}<&-
 }
 
+@test "it is thawed for a dependant too, and if it is frozen during the stop" {
+	local device held
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	start "fs_name $device" 'fs_directory /run/base' 'fs_type ext4'
+	await 'running*'
+	exec {held}<&-
+	inside fsfreeze --freeze /run/base
+	P=user start 'dependency_name d' "dependency_condition $P = up" 'service_name s' 'service_cmd "/bin/touch /run/base/x"' 'service_halt_timeout 1'
+	eventually inside pgrep --runstates D -x touch
+	P=user halt
+	inside setsid -f sh -c 'cd /run/base; trap "trap \"\" TERM; exec fsfreeze --freeze ." TERM; sleep 1080 & wait' &>/dev/null
+	eventually pid_of 'sleep 1080'
+	halt
+}
+
 @test "S11: a user's mount namespace without processes does not keep a mount" {
 	local device held before user=(setpriv --reuid 54321 --regid 54321 --clear-groups)
 	"${user[@]}" unshare -Urm true || skip "needs user namespaces"

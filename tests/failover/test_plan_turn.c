@@ -426,11 +426,46 @@ static void a_copy_stays_detached_until_all_of_it_is_attached(void **state)
 	assert_int_equal(plan.targets[0], B);
 }
 
-/* top needs app, and app needs db. Each of them may still attach. */
-static void a_chain_stops_from_the_top_during_an_attach(void **state)
+/* Package 1 or 2, which needs the one before it. */
+static void user_add(unsigned p)
 {
 	static struct package users[2];
 
+	users[p - 1] = package;
+	users[p - 1].name = p == 1 ? "app" : "top";
+	users[p - 1].dependencies[0] = (struct package_dependency){
+		.package = world.packages[p - 1]->name,
+		.condition = NEEDS_UP,
+		.location = ON_SAME_NODE
+	};
+	users[p - 1].dependencies_count = 1;
+	world.packages[p] = &users[p - 1];
+	world.states[p] = *flags;
+}
+
+static void an_attach_spares_dependants_that_are_the_admins(void **state)
+{
+	enum { BY_HAND, MAINTAINED, ABOUT_TO_ATTACH };
+
+	for (int how = BY_HAND; how <= ABOUT_TO_ATTACH; how++) {
+		begin(state);
+		user_add(1);
+		world.states[1].is_maintained = how == MAINTAINED;
+		turn.facts[1] = (struct turn_fact){ .has_keeper = 1,
+						    .is_by_hand = how == BY_HAND,
+						    .state = how == ABOUT_TO_ATTACH
+								     ? COPY_DETACHED
+								     : COPY_RUNNING };
+		fact->is_unleased = 1;
+		assert_int_equal(report(COPY_FAILING),
+				 how == ABOUT_TO_ATTACH ? TURN_NOTHING : TURN_STOP);
+		assert_int_not_equal(turn.actions[1], TURN_STOP);
+	}
+}
+
+/* top needs app, and app needs db. Each of them may still attach. */
+static void a_chain_stops_from_the_top_during_an_attach(void **state)
+{
 	for (unsigned attaching = 0; attaching < 16; attaching++) {
 		const int is_leaving = attaching >= 8;
 
@@ -438,18 +473,8 @@ static void a_chain_stops_from_the_top_during_an_attach(void **state)
 		for (unsigned p = 0; p < 3; p++) {
 			const uint8_t is_unleased = attaching >> p & 1;
 
-			if (p) {
-				users[p - 1] = package;
-				users[p - 1].name = p == 1 ? "app" : "top";
-				users[p - 1].dependencies[0] = (struct package_dependency){
-					.package = world.packages[p - 1]->name,
-					.condition = NEEDS_UP,
-					.location = ON_SAME_NODE
-				};
-				users[p - 1].dependencies_count = 1;
-				world.packages[p] = &users[p - 1];
-				world.states[p] = *flags;
-			}
+			if (p)
+				user_add(p);
 			turn.facts[p] = (struct turn_fact){ .has_keeper = 1,
 							    .is_unleased = is_unleased,
 							    .state = is_unleased ? COPY_STARTING
@@ -624,6 +649,7 @@ int main(void)
 		cmocka_unit_test_setup(a_detached_copy_is_attached_unless_declared_ended, begin),
 		cmocka_unit_test_setup(a_promoted_copy_is_detached_and_no_other_is_promoted, begin),
 		cmocka_unit_test_setup(a_copy_stays_detached_until_all_of_it_is_attached, begin),
+		cmocka_unit_test_setup(an_attach_spares_dependants_that_are_the_admins, begin),
 		cmocka_unit_test_setup(a_chain_stops_from_the_top_during_an_attach, begin),
 		cmocka_unit_test_setup(an_attaching_copy_that_was_declared_ended_stops, begin),
 		cmocka_unit_test_setup(a_failure_without_its_base_neither_counts_nor_resets, begin),

@@ -174,6 +174,9 @@ teardown_file() {
 		run -1 validate 'systemd_unit boxed'
 		[[ $output == *'would outlast a kill'* ]]
 	done
+	unit carrier 'ExecStart=/bin/sleep 1001' '[Unit]' PropagatesStopTo=boxed.service
+	run -1 validate 'systemd_unit carrier'
+	[[ $output == *'container of boxed.service'* ]]
 	unit split 'ExecStart=/usr/bin/podman run --cgroups=split app'
 	unit composed Type=oneshot RemainAfterExit=yes 'ExecStartPre=/usr/bin/docker compose up -d' 'ExecStop=/usr/bin/docker compose down'
 	validate 'systemd_unit split' 'service_name s' 'service_cmd "podman run app"' \
