@@ -92,6 +92,14 @@ void keep_stop(struct keeper_core *core, unsigned item)
 		it->until = hurried(core, it->until);
 }
 
+/* An unmount thaws, and that may have let their processes end. Others would need the mount for their stop. */
+static void services_retry(struct keeper_core *core)
+{
+	for (unsigned i = 1; i <= core->count; i++)
+		if (keep_kind(core, i) == RESOURCE_SERVICE && core->items[i].rung == RUNG_STUCK)
+			core->items[i].rung = RUNG_KILL_AGAIN;
+}
+
 void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome outcome,
 		  const char *why)
 {
@@ -107,6 +115,8 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		it->excused_until = (mono_t){ 0 };
 		it->is_refused = item == 0;
 		keep_check_before(core, item);
+		if (item && keep_kind(core, item) == RESOURCE_FILE_SYSTEM)
+			services_retry(core);
 		return;
 	}
 	if (outcome == OUTCOME_NOT_UNDONE) {

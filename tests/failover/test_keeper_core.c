@@ -431,6 +431,14 @@ static void the_ladder_of_a_stop(void **state)
 	THEN(after(3000), "kill1");
 	THEN(DONE(1), "release");
 	THEN(LOCK(LOCK_NONE), "[halted]");
+	/* The unmount has freed a service that was stuck. */
+	running(DISK SERVICE, 1);
+	tell(COPY_HALTED, PROVEN_ALL);
+	while (core.items[2].call)
+		FAILS(2);
+	THEN(DONE(1), "kill2");
+	DONE(2);
+	THEN(DONE(0), "release");
 	/* A release by hand has left the key on the disks. */
 	running(DISK, 1);
 	tell(COPY_HALTED, PROVEN_ALL);
