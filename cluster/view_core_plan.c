@@ -2,6 +2,7 @@
  *
  * view_core_plan.c - the view that should follow, as a function of the reports; see view_core.h.
  */
+#include "base/timing_cluster.h"
 #include "cluster/view_core_parts.h"
 
 /* ---- the best clique ---- */
@@ -239,12 +240,16 @@ static int relieves_coordinator(const struct view_core *core)
 static int defers_to_the_living(const struct view_core *core, const struct view_facts *facts,
 				const struct view_plan *plan)
 {
+	const struct view_config *config = &core->config;
+	const int has_grace = config->policy == VIEW_FREEZE ||
+			      (config->policy == VIEW_STOP &&
+			       config->stop_ms >= 4 * timing_beat_ms(config->member_ms));
+
 	return facts->is_halting && !core->has_claimed &&
 	       plan->clique == node_bit(core->config.self) &&
 	       !view_is_quorum(&core->view, plan->clique, 0) &&
 	       core->view.replicas & facts->on_disk & ~facts->stalled &&
-	       (core->config.policy != VIEW_SUICIDE ||
-		core->reports[core->config.self].state == NODE_LEAVING);
+	       (has_grace || core->reports[core->config.self].state == NODE_LEAVING);
 }
 
 /* A node that is alone lets the other side go first if that is more likely to serve: this one has no cables, or it halts, or it
@@ -261,6 +266,9 @@ static unsigned turns_yielded(const struct view_core *core, const struct view_fa
 	    view_is_quorum(&core->view, plan->clique, 0) ||
 	    !(facts->is_unplugged || facts->is_halting || is_deaf))
 		return plan->is_worse != 0;
+	/* At the other end of a direct cable the peer yields too. */
+	if (facts->is_unplugged && facts->is_halting)
+		return 4;
 	return plan->is_worse ? 2 : 3;
 }
 

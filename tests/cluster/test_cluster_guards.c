@@ -60,7 +60,7 @@ static int does(struct view_core *core, const struct report *report, enum view_a
 	return 0;
 }
 
-enum { UNPLUGGED = 1, HALTING = 2, HEIR = 4, DEAF = 8 };
+enum { UNPLUGGED = 1, HALTING = 2, HEIR = 4, DEAF = 8, SEES = 16, GRACE = 32, LEAVES = 64 };
 
 /* When a node claims, if it never hears the other. n1 is the coordinator. */
 static int64_t claims_at_ms(unsigned self, nodes_t stalled, int traits)
@@ -71,6 +71,7 @@ static int64_t claims_at_ms(unsigned self, nodes_t stalled, int traits)
 	struct view_facts facts = { .stalled = stalled,
 				    .is_unplugged = traits & UNPLUGGED,
 				    .is_halting = traits & HALTING,
+				    .on_disk = traits & SEES ? node_bit(3 - self) : 0,
 				    .garbled = traits & DEAF ? node_bit(3 - self) : 0,
 				    .arbiters_working = 1,
 				    .store = { .version.identity = 20 + self, .is_trusted = 1 } };
@@ -79,6 +80,7 @@ static int64_t claims_at_ms(unsigned self, nodes_t stalled, int traits)
 	struct view_out out;
 
 	view.settings.arbiters[0] = 31;
+	config.stop_ms = traits & GRACE ? 2000 : 1999;
 	if (traits & HEIR) {
 		config.incarnation++;
 		config.follows = 1;
@@ -86,11 +88,17 @@ static int64_t claims_at_ms(unsigned self, nodes_t stalled, int traits)
 	}
 	view_core_init(&core, start, &config);
 	view_core_view(&core, &view);
+	if (traits & SEES) {
+		core.is_quorate = 1;
+		core.lease_until = mono_add_ms(start, 5000);
+	}
+	if (traits & LEAVES)
+		view_core_leave(&core, start);
 	while (!core.is_claiming && mono_diff_ms(start, facts.now) < 20000) {
 		facts.now = facts.beat_at = mono_add_ms(facts.now, 100);
 		view_core_step(&core, &facts, &out);
 	}
-	assert_true(core.is_claiming);
+	assert_int_equal(core.is_claiming, !(traits & LEAVES));
 	return mono_diff_ms(start, facts.now);
 }
 
@@ -119,6 +127,12 @@ static void node_that_halts_or_has_restarted_claims_last(void **state)
 		assert_true(claims_at_ms(self, 0, HALTING) > claims_at_ms(peer, 0, 0));
 		assert_true(claims_at_ms(self, 0, HEIR) <= claims_at_ms(self, 0, 0));
 		assert_true(claims_at_ms(self, 0, HEIR | DEAF) > claims_at_ms(peer, 0, 0));
+		assert_true(claims_at_ms(self, 0, HALTING | UNPLUGGED) >
+			    claims_at_ms(peer, 0, UNPLUGGED));
+		assert_in_range(claims_at_ms(self, 0, HALTING | SEES | GRACE), 5000, 6000);
+		assert_in_range(claims_at_ms(self, 0, HALTING | SEES), 3000, 3500);
+		assert_int_equal(claims_at_ms(self, node_bit(peer), HALTING | SEES | GRACE), 2000);
+		claims_at_ms(self, 0, HALTING | SEES | LEAVES);
 		assert_int_equal(claims_at_ms(self, node_bit(peer), HALTING),
 				 claims_at_ms(1, 0, 0));
 	}
