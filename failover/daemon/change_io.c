@@ -270,7 +270,8 @@ static int move(struct change *change)
 			       "package that needs the promoted one",
 			       "package %s: has many copies", name_of(change));
 	if (state->is_halted || (!running_on(state) && !change->is_repeated))
-		return err_set(&change->err, RC_STATE, "holdfast package start starts it",
+		return err_set(&change->err, RC_STATE,
+			       "holdfast package why tells the reason, and how to start it",
 			       "package %s: does not run", name_of(change));
 	memcpy(before, look_plan(&change->world)->targets, sizeof before);
 	node = node ?: nodes_choose(change, running_on(state), "has nowhere to go");

@@ -315,9 +315,9 @@ static void call_done(struct keeper_core *core, unsigned item, enum keep_outcome
 	it->is_midway = outcome != OUTCOME_DONE &&
 			(it->is_midway || may_go_on(core, item, outcome));
 	/* S11: the daemon may go on with that request, and finish it after the stop has looked. */
-	if (call == CALL_START && outcome != OUTCOME_DONE &&
-	    (it->is_cancelled || outcome == OUTCOME_VANISHED) && keep_asks_a_daemon(core, item))
-		keep_left(core, item, "its start was cut short, and its daemon may yet finish it");
+	if (call == CALL_START && (outcome == OUTCOME_FAILED || outcome == OUTCOME_VANISHED) &&
+	    keep_asks_a_daemon(core, item))
+		keep_start_left(core, item, it->is_cancelled ? "it was cut short" : text);
 	it->call = CALL_NONE;
 	it->check_at = mono_min(it->check_at, check_time(core, item));
 	if (may_repeat(keep_kind(core, item), call, outcome) && !it->is_cancelled &&

@@ -30,14 +30,15 @@ int keep_asks_a_daemon(const struct keeper_core *core, unsigned item)
 	       package_agent_setting(it, "docker-compose", "dirpath");
 }
 
-void keep_left(struct keeper_core *core, unsigned item, const char *how)
+void keep_start_left(struct keeper_core *core, unsigned item, const char *how)
 {
 	char why[KEEP_TEXT_BYTES];
 
-	keep_word(why, "%s: %s", KEEP_NAME(core, item), how);
+	keep_word(why, "%s: its daemon may yet finish its start, which has failed: %s",
+		  KEEP_NAME(core, item), how);
 	halt_failed(core, 0, why);
 	core->run.has_leftovers = 1;
-	keep_fail(core, 0, FAILURE_SERVICE, why);
+	keep_fail(core, 0, core->run.phase == COPY_STARTING ? FAILURE_START : FAILURE_SERVICE, why);
 }
 
 /* OCF agents count on it that their start ends before their stop begins. That matters if they ask others to act. */
@@ -275,6 +276,10 @@ void keep_halt_on(struct keeper_core *core)
 	}
 	if (!core->run.is_rough)
 		halt_time_look(core);
+	/* The lease may have ended since the halt began. */
+	for (unsigned i = 1; i <= core->count; i++)
+		if (core->items[i].call == CALL_START && !may_finish(core, i))
+			keep_cancel(core, i);
 	/* A lock that was just detached must be taken up again, to be released. No stop waits for that (S8). */
 	if (core->asked == ACT_DETACH) {
 		keep_act(core, ACT_LOCK, 0);

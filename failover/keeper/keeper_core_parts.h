@@ -78,7 +78,7 @@ int keep_is_ahead(const struct keeper_core *core, unsigned item);
 /* Is it an agent that is known to have another daemon start a guest or a container? */
 int keep_asks_a_daemon(const struct keeper_core *core, unsigned item);
 
-/* It may have left something that no stop can see. The package fails, and starts nowhere until the admin says so. */
-void keep_left(struct keeper_core *core, unsigned item, const char *how);
+/* The failed start of such an agent may leave what no stop can see. The package fails, and starts nowhere until the admin says so. */
+void keep_start_left(struct keeper_core *core, unsigned item, const char *how);
 
 #endif

@@ -194,15 +194,25 @@ static void the_start_of_a_guest_finishes_or_leaves_something(void **state)
 {
 	(void)state;
 	for (int hangs = 0; hangs < 2; hangs++) {
-		begin("agent_name a\nagent_type ocf:heartbeat:VirtualDomain\nagent_parameter "
+		begin("halt_script_timeout 1\nagent_name a\nagent_type "
+		      "ocf:heartbeat:VirtualDomain\nagent_parameter "
 		      "config /x\n",
 		      0, PROVEN_ALL);
 		THEN(LOCK(LOCK_HELD), "start1");
+		order.stop_by = mono_add_ms(now, 3600000);
 		THEN(tell(COPY_HALTED, PROVEN_ALL), "[halting]");
+		THEN(after(2000), "");
 		if (hangs)
 			THEN(after(mono_left_ms(now, core.items[1].until)), "cancel1");
 		THEN(hangs ? FAILS(1) : DONE(1), "stop1");
 		assert_int_equal(core.run.has_leftovers, hangs);
+	}
+	for (int is_killed = 0; is_killed < 2; is_killed++) {
+		begin("agent_name a\nagent_type ocf:heartbeat:docker\nagent_parameter image x\n", 0,
+		      PROVEN_ALL);
+		THEN(LOCK(LOCK_HELD), "start1");
+		THEN(ends(1, is_killed ? OUTCOME_VANISHED : OUTCOME_FAILED), "stop1 [halting]");
+		assert_true(core.run.has_leftovers && core.run.halt_failure);
 	}
 }
 
@@ -704,6 +714,8 @@ static void what_is_cut_short_is_killed_before_its_stop(void **state)
 		THEN(LOCK(LOCK_HELD), "start1");
 		order.stop_by = is_hurried ? mono_add_ms(now, 5000) : MONO_NEVER;
 		THEN(tell(COPY_HALTED, 0), is_hurried ? "cancel1 [halting]" : "[halting]");
+		order.stop_by = mono_add_ms(now, 5000);
+		THEN(tell(COPY_HALTED, 0), is_hurried ? "" : "cancel1");
 	}
 	for (size_t i = 0; i < 4; i++) {
 		begin(texts[i], 1, PROVEN_ALL);
