@@ -283,7 +283,7 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 	const char *options = package_agent_setting(resource, "docker", "run_opts")
 				      ?: package_agent_setting(resource, "podman", "run_opts");
 
-	if (options && strstr(options, "--restart"))
+	if (options && program_has_restart_policy(options))
 		return err_set(
 			err, RC_CONFIG, "use agent_restart instead",
 			"with --restart its engine could start the container without the cluster");

@@ -110,6 +110,9 @@ void environment_set(const char *name, const char *fmt, ...) __attribute__((form
 /* Is it missing, but on a file system of the package? Then it cannot be judged before the start. */
 int program_is_away(const struct keeper *keeper, const char *path);
 
+/* Of options for a container: would its engine start it again, as after a boot? */
+int program_has_restart_policy(const char *options);
+
 /* S11: does this command, or this line of `systemctl show`, start a container that leaves the control group? The processes of
  * docker are its daemon's. Those of podman leave a unit, but not a service. It goes by the words, and cannot look into scripts. */
 int program_starts_container(const char *command, int is_unit);

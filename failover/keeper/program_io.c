@@ -127,6 +127,13 @@ static int is_among(const char *word, const char *const *words)
 	return *words != NULL;
 }
 
+int program_has_restart_policy(const char *options)
+{
+	const char *at = strstr(options, "--restart=") ?: strstr(options, "--restart ");
+
+	return at && strncmp(at + strlen("--restart="), "no", 2) != 0;
+}
+
 int program_starts_container(const char *command, int is_unit)
 {
 	static const char *const daemons[] = { "docker", "docker-compose", "nerdctl",
@@ -137,9 +144,10 @@ int program_starts_container(const char *command, int is_unit)
 	static const char *const remotes[] = {
 		"--remote", "-r", "--url", "--connection", "-c", NULL
 	};
-	static const char *const owners[] = { "--user", "--group", NULL };
-	int podman_leaves = is_unit && !strstr(command, "--cgroups=split") &&
-			    !strstr(command, "--cgroups split");
+	static const char *const owners[] = { "--user", "--group", "-u", "-g", "cd", NULL };
+	int podman_leaves = strstr(command, " --remote ") || program_has_restart_policy(command) ||
+			    (is_unit && !strstr(command, "--cgroups=split") &&
+			     !strstr(command, "--cgroups split"));
 	char *rest, *word = strtok_r(strdupa(command), between, &rest);
 	int has_daemon = 0, has_podman = 0;
 
@@ -153,6 +161,9 @@ int program_starts_container(const char *command, int is_unit)
 		} else if (*word == '-') {
 			podman_leaves |= has_podman &&
 					 is_among(strndupa(word, strcspn(word, "=")), remotes);
+		} else if (strstr(word, "CONTAINER_HOST=") ||
+			   strstr(word, "CONTAINER_CONNECTION=")) {
+			podman_leaves = 1;
 		} else if (!is_among(before, owners)) {
 			has_daemon |= is_among(name, daemons);
 			has_podman |= is_among(name, podmans);

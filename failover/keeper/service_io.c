@@ -97,7 +97,9 @@ static int service_validate(const struct keeper *keeper, const struct resource *
 	struct command_line line;
 
 	if (program_starts_container(commands[0] ?: "", 0))
-		return err_set(err, RC_CONFIG, "use the agent ocf:heartbeat:docker, or podman run",
+		return err_set(err, RC_CONFIG,
+			       "use the agent ocf:heartbeat:docker, or a local podman run without "
+			       "--restart",
 			       "its container would outlast a kill, and could then run twice");
 	for (size_t i = 0; i < 2; i++) {
 		if (!commands[i])

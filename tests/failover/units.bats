@@ -168,7 +168,7 @@ teardown_file() {
 @test "S11: a container is refused that would outlast a kill" {
 	local command
 	for command in '/usr/bin/podman run --cgroups=no-conmon -d app' '/bin/sh -c "nm-online --quiet && docker compose up"' \
-		'/usr/bin/podman --url=unix:/x run --cgroups=split app'; do
+		'/usr/bin/podman --url=unix:/x run --cgroups=split app' '/bin/env CONTAINER_HOST=x podman run --cgroups=split app'; do
 		unit boxed "ExecStart=$command"
 		inside systemctl daemon-reload
 		run -1 validate 'systemd_unit boxed'
@@ -179,10 +179,11 @@ teardown_file() {
 	[[ $output == *'container of boxed.service'* ]]
 	unit split 'ExecStart=/usr/bin/podman run --cgroups=split app'
 	unit composed Type=oneshot RemainAfterExit=yes 'ExecStartPre=/usr/bin/docker compose up -d' 'ExecStop=/usr/bin/docker compose down'
-	validate 'systemd_unit split' 'service_name s' 'service_cmd "podman run app"' \
+	validate 'systemd_unit split' 'service_name s' 'service_cmd "podman run --restart=no app"' \
 		'service_name t' 'service_cmd "docker wait app"' 'service_name u' 'service_cmd "runner --user docker run"'
 	run -1 validate 'agent_name a' 'agent_type ocf:heartbeat:docker' 'agent_parameter run_opts --restart=always'
 	[[ $output == *'use agent_restart'* ]]
+	run -1 validate 'service_name s' 'service_cmd "podman run --restart always app"'
 	run -1 validate 'systemd_unit composed'
 	[[ $output == *'would outlast a kill'* ]]
 	run -1 validate 'service_name s' 'service_cmd "true&&(docker run app)"'
