@@ -94,8 +94,13 @@ void keep_stop(struct keeper_core *core, unsigned item)
 }
 
 /* An unmount thaws, and that may have let their processes end. Others would need the mount for their stop. */
-static void services_retry(struct keeper_core *core)
+static void services_retry(struct keeper_core *core, unsigned stopped)
 {
+	/* Once, after the last unmount, and only if there is time. */
+	if (!stopped || keep_kind(core, stopped) != RESOURCE_FILE_SYSTEM ||
+	    (stopped > 1 && keep_kind(core, stopped - 1) == RESOURCE_FILE_SYSTEM) ||
+	    !mono_is_never(core->order.stop_by))
+		return;
 	for (unsigned i = 1; i <= core->count; i++)
 		if (keep_kind(core, i) == RESOURCE_SERVICE && core->items[i].rung == RUNG_STUCK)
 			core->items[i].rung = RUNG_KILL_AGAIN;
@@ -116,8 +121,7 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		it->excused_until = (mono_t){ 0 };
 		it->is_refused = item == 0;
 		keep_check_before(core, item);
-		if (item && keep_kind(core, item) == RESOURCE_FILE_SYSTEM)
-			services_retry(core);
+		services_retry(core, item);
 		return;
 	}
 	if (outcome == OUTCOME_NOT_UNDONE) {

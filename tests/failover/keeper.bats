@@ -169,7 +169,8 @@ UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
 	await 'running*'
 	exec {held}<&-
 	inside fsfreeze --freeze /run/base
-	P=user start 'dependency_name d' "dependency_condition $P = up" 'service_name s' 'service_cmd "/bin/touch /run/base/x"' 'service_halt_timeout 1'
+	local base=$P
+	P=user start 'dependency_name d' "dependency_condition $base = up" 'service_name s' 'service_cmd "/bin/touch /run/base/x"' 'service_halt_timeout 1'
 	eventually inside pgrep --runstates D -x touch
 	P=user halt
 	inside setsid -f sh -c 'cd /run/base; trap "trap \"\" TERM; exec fsfreeze --freeze ." TERM; sleep 1080 & wait' &>/dev/null

@@ -442,12 +442,13 @@ static void the_ladder_of_a_stop(void **state)
 	THEN(DONE(1), "release");
 	THEN(LOCK(LOCK_NONE), "[halted]");
 	/* The unmount has freed a service that was stuck. */
-	running(DISK SERVICE, 1);
+	running(DISK "fs_name /dev/y\nfs_directory /y\n" SERVICE, 1);
 	tell(COPY_HALTED, PROVEN_ALL);
-	while (core.items[2].call)
-		FAILS(2);
-	THEN(DONE(1), "kill2");
-	DONE(2);
+	while (core.items[3].call)
+		FAILS(3);
+	THEN(DONE(2), "stop1");
+	THEN(DONE(1), "kill3");
+	DONE(3);
 	THEN(DONE(0), "release");
 	/* A release by hand has left the key on the disks. */
 	running(DISK, 1);
