@@ -5,6 +5,14 @@
 #include "cli/cluster/absent.h"
 #include "cli/cluster/cmd_cluster.h"
 
+/* It may return while the operator goes to look. */
+static int vouch(struct admin *admin, nodes_t node)
+{
+	const nodes_t members = admin_listed(admin, "members");
+
+	return absent_hearing_check(admin, members, node) ?: absent_vouch(admin, nodes_after(node, 0)) ?: absent_hearing_check(admin, members, node);
+}
+
 static int confirm(struct admin *admin)
 {
 	const char *name = admin->cli->args[0];
@@ -23,10 +31,7 @@ static int confirm(struct admin *admin)
 	/* The word is about the view that the operator saw, however long he takes. */
 	epoch = member_number(admin->status, "epoch");
 	is_back = (node & admin_listed(admin, "members")) != 0;
-	if (!is_back && absent_hearing_check(admin, admin_listed(admin, "members"), node))
-		return admin->err.rc;
-	if ((is_back ? absent_vouch_reboot(admin, name)
-		     : absent_vouch(admin, nodes_after(node, 0))) ||
+	if ((is_back ? absent_vouch_reboot(admin, name) : vouch(admin, node)) ||
 	    admin_ask(admin, 0, "confirm", json_pack("{s:s, s:I}", "node", name, "epoch", epoch),
 		      NULL))
 		return admin->err.rc;
