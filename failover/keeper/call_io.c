@@ -223,6 +223,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	/* S11: writes by io_uring could outlast the group. */
 	if (is_program(resource) && (has_disks(keeper) || storage_guards(keeper)))
 		confine_late_writes();
+	if (it->call == CALL_START && is_program(resource))
+		unit_handover_start();
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && it->call == CALL_STOP && driver_of(resource) == &script_driver)
 		remains_tell(keeper, item);

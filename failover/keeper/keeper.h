@@ -30,6 +30,9 @@ resource_call agent_promote, agent_demote, agent_check_promoted;
 /* Without a question to systemd. 0 proves nothing. */
 int unit_is_seen_active(const char *name);
 
+/* By its order holdfast-handover.service would wait for all units that are starting, and a shutdown would pass it by. */
+void unit_handover_start(void);
+
 static inline unsigned item_of(const struct keeper *keeper, const struct resource *resource)
 {
 	return (unsigned)(resource - keeper->package->resources) + 1;

@@ -8,6 +8,7 @@
 #include <fnmatch.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
@@ -246,16 +247,20 @@ static int whole_probe(const struct keeper *keeper, const struct resource *unit,
 	return parts_probe(keeper, unit, err);
 }
 
-static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
+void unit_handover_start(void)
 {
 	struct err ignored;
+
+	if (access("/run/systemd/units", F_OK) == 0 && !unit_is_seen_active("holdfast-handover"))
+		systemctl("start", OUT_OF_TURN, "holdfast-handover.service", NULL, &ignored);
+}
+
+static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
+{
 	int rc;
 
 	if (unit_validate(keeper, unit, err) || undo_watch(unit->name, err))
 		return RC_UNSUPPORTED;
-	/* By its order it would wait for all units that are starting, and a shutdown would pass it by. */
-	if (!unit_is_seen_active("holdfast-handover"))
-		systemctl("start", OUT_OF_TURN, "holdfast-handover.service", NULL, &ignored);
 	rc = permits_give(keeper, unit, err) ?: named_triggers_start(keeper, unit, err);
 	if (!rc) {
 		triggers_restore(keeper, unit, 1);

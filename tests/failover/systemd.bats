@@ -164,6 +164,17 @@ drop_in() {
 	ls docker.late needed.late
 }
 
+@test "an engine that is slow to start does not hold up the unit for the handover" {
+	printf '%s\n' '[Service]' Type=oneshot 'ExecStart=/bin/sleep 903' | on a install -m644 /dev/stdin /run/systemd/system/libvirt-guests.service
+	on a systemctl daemon-reload
+	on a systemctl stop holdfast-handover
+	on a systemctl start --no-block libvirt-guests holdfast-handover
+	on a holdfast package add guest --node a -- sleep 904
+	on a systemctl is-active holdfast-handover
+	on a systemctl stop libvirt-guests
+	on a holdfast package stop guest
+}
+
 # gap_open: all daemons of a are restarted, and their start waits for slow.service
 gap_open() {
 	printf '%s\n' '[Unit]' 'Before=watchdogd.service packaged.service' '[Service]' Type=oneshot 'ExecStart=/bin/sleep 902' |
