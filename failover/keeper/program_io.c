@@ -144,8 +144,9 @@ int program_starts_container(const char *command, int is_unit)
 	static const char *const remotes[] = {
 		"--remote", "-r", "--url", "--connection", "-c", NULL
 	};
-	static const char *const owners[] = { "--user", "--group", "-u", "-g", "cd", NULL };
-	int podman_leaves = strstr(command, " --remote ") || program_has_restart_policy(command) ||
+	static const char *const owners[] = { "--user", "--group", NULL };
+	int podman_leaves = strstr(command, " --remote ") || strstr(command, " --remote=") ||
+			    program_has_restart_policy(command) ||
 			    (is_unit && !strstr(command, "--cgroups=split") &&
 			     !strstr(command, "--cgroups split"));
 	char *rest, *word = strtok_r(strdupa(command), between, &rest);
@@ -154,6 +155,9 @@ int program_starts_container(const char *command, int is_unit)
 	for (const char *before = ""; word; before = word, word = strtok_r(NULL, between, &rest)) {
 		const char *name = basename(strncmp(word, "path=", 5) == 0 ? word + 5 : word);
 
+		if (is_unit && strcmp(name, "systemd-nspawn") == 0 &&
+		    !strstr(command, "--keep-unit"))
+			return 1;
 		if (is_among(word, verbs)) {
 			if (has_daemon || (has_podman && podman_leaves))
 				return 1;

@@ -77,12 +77,12 @@ static int container_refuse(const char *name, struct err *err)
 		return err->rc;
 	while (rest)
 		if (program_starts_container(strsep(&rest, "\n"), 1))
-			return err_set(err, RC_CONFIG,
-				       "use the agent ocf:heartbeat:docker or podman, or podman "
-				       "run --cgroups=split with Delegate=yes",
-				       "the container of %.100s would outlast a kill, and could "
-				       "then run twice",
-				       name);
+			return err_set(
+				err, RC_CONFIG,
+				"keeper.md has the safe forms, under \"Containers and guests\"",
+				"the container of %.100s would outlast a kill, and could "
+				"then run twice",
+				name);
 	return 0;
 }
 

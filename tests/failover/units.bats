@@ -168,7 +168,8 @@ teardown_file() {
 @test "S11: a container is refused that would outlast a kill" {
 	local command
 	for command in '/usr/bin/podman run --cgroups=no-conmon -d app' '/bin/sh -c "nm-online --quiet && docker compose up"' \
-		'/usr/bin/podman --url=unix:/x run --cgroups=split app' '/bin/env CONTAINER_HOST=x podman run --cgroups=split app'; do
+		'/usr/bin/podman --url=unix:/x run --cgroups=split app' '/bin/env CONTAINER_HOST=x podman run --cgroups=split app' \
+		'/usr/bin/systemd-nspawn -bD /srv'; do
 		unit boxed "ExecStart=$command"
 		inside systemctl daemon-reload
 		run -1 validate 'systemd_unit boxed'
@@ -186,7 +187,7 @@ teardown_file() {
 	run -1 validate 'service_name s' 'service_cmd "podman run --restart always app"'
 	run -1 validate 'systemd_unit composed'
 	[[ $output == *'would outlast a kill'* ]]
-	run -1 validate 'service_name s' 'service_cmd "true&&(docker run app)"'
+	run -1 validate 'service_name s' 'service_cmd "set -u;(docker run app)"'
 	[[ $output == *'would outlast a kill'* ]]
 }
 
