@@ -155,8 +155,9 @@ int program_starts_container(const char *command, int is_unit)
 	for (const char *before = ""; word; before = word, word = strtok_r(NULL, between, &rest)) {
 		const char *name = basename(strncmp(word, "path=", 5) == 0 ? word + 5 : word);
 
-		if (is_unit && strcmp(name, "systemd-nspawn") == 0 &&
-		    !strstr(command, "--keep-unit"))
+		if (is_unit &&
+		    (strcmp(name, "lxc-start") == 0 ||
+		     (strcmp(name, "systemd-nspawn") == 0 && !strstr(command, "--keep-unit"))))
 			return 1;
 		if (is_among(word, verbs)) {
 			if (has_daemon || (has_podman && podman_leaves))

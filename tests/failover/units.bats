@@ -169,7 +169,7 @@ teardown_file() {
 	local command
 	for command in '/usr/bin/podman run --cgroups=no-conmon -d app' '/bin/sh -c "nm-online --quiet && docker compose up"' \
 		'/usr/bin/podman --url=unix:/x run --cgroups=split app' '/bin/env CONTAINER_HOST=x podman run --cgroups=split app' \
-		'/usr/bin/systemd-nspawn -bD /srv'; do
+		'/usr/bin/systemd-nspawn -bD /srv' '/usr/bin/lxc-start -F -n x'; do
 		unit boxed "ExecStart=$command"
 		inside systemctl daemon-reload
 		run -1 validate 'systemd_unit boxed'
