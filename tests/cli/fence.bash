@@ -98,5 +98,5 @@ write_conf_for() {
 
 # answering [PROMPT=ANSWER]... -- COMMAND...: run it on a terminal; what that shows goes to the file `typed`.
 answering() {
-	"$BATS_TEST_DIRNAME/../fence-agents/operator.py" "$@" >typed
+	"$BATS_TEST_DIRNAME/../fence-agents/typist.py" "$@" >typed
 }

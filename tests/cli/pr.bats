@@ -115,12 +115,12 @@ pr() {
 	pr 2 preempt "$disk" 0x11 --key 0x22 --register --for-real
 	grep -q 'no terminal to ask on' err
 	# The wrong key.
-	run -1 "$BATS_TEST_DIRNAME/../fence-agents/operator.py" "to go on: =0x22" -- holdfast pr preempt "$disk" 0x11 --key 0x22 --register --for-real
+	run -1 "$BATS_TEST_DIRNAME/../fence-agents/typist.py" "to go on: =0x22" -- holdfast pr preempt "$disk" 0x11 --key 0x22 --register --for-real
 	[[ $output == *"not confirmed; nothing was done"* ]]
 	pr 0 reservation "$disk"
 	jq -e '.holder == "0x0000000000000011"' out
 	# The right one.
-	run -0 "$BATS_TEST_DIRNAME/../fence-agents/operator.py" "to go on: =0x0000000000000011" -- holdfast pr preempt "$disk" 0x11 --key 0x22 --register --for-real
+	run -0 "$BATS_TEST_DIRNAME/../fence-agents/typist.py" "to go on: =0x0000000000000011" -- holdfast pr preempt "$disk" 0x11 --key 0x22 --register --for-real
 	[[ $output == *"0x0000000000000011 ejected; commands that it has under way may still land"* ]]
 	pr 0 reservation "$disk"
 	jq -e '.holder == "0x0000000000000022" and .type == "we-ro"' out
@@ -190,8 +190,8 @@ pr() {
 	holdfast pr register "$disk" --key 0x11
 	pr 2 clear "$disk" --key 0x22 --register
 	grep -q 'removes all 1 keys .*nothing was done' err
-	run -1 "$BATS_TEST_DIRNAME/../fence-agents/operator.py" "to go on: =7" -- holdfast pr clear "$disk" --key 0x22 --register --for-real
-	run -0 "$BATS_TEST_DIRNAME/../fence-agents/operator.py" "to go on: =1" -- holdfast pr clear "$disk" --key 0x22 --register --for-real
+	run -1 "$BATS_TEST_DIRNAME/../fence-agents/typist.py" "to go on: =7" -- holdfast pr clear "$disk" --key 0x22 --register --for-real
+	run -0 "$BATS_TEST_DIRNAME/../fence-agents/typist.py" "to go on: =1" -- holdfast pr clear "$disk" --key 0x22 --register --for-real
 	pr 0 keys "$disk"
 	jq -es '.[0].count == 0' out
 }
@@ -242,7 +242,7 @@ pr() {
 @test "a target that hangs: the outcome is unknown" {
 	holdfast pr register "$disk" --key 0x11
 	# Stopped once the session is there: the disk answers nothing any more.
-	"$BATS_TEST_DIRNAME/../fence-agents/operator.py" "to go on: =@kill -STOP $(tgt_read pr.pid); echo 0x0000000000000011" -- \
+	"$BATS_TEST_DIRNAME/../fence-agents/typist.py" "to go on: =@kill -STOP $(tgt_read pr.pid); echo 0x0000000000000011" -- \
 		holdfast pr preempt "$disk" 0x11 --key 0x22 --for-real -t 1 >shown && status=0 || status=$?
 	kill -CONT "$(tgt_read pr.pid)"
 	cat shown

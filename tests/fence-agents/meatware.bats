@@ -11,7 +11,7 @@ bats_require_minimum_version 1.5.0
 
 setup() {
 	agent=$HOLDFAST_BIN/fence_meatware
-	operator=$BATS_TEST_DIRNAME/operator.py
+	operator=$BATS_TEST_DIRNAME/typist.py
 	dir=$BATS_TEST_TMPDIR
 	requests=$dir/run/meatware
 	unset SSH_CONNECTION SUDO_USER

@@ -6,7 +6,7 @@
 #	willing_operator.sh DIR
 #
 # Answers every request in the folder DIR with `holdfast fence ack` (HOLDFAST_BIN) on a pseudo-terminal,
-# which operator.py plays: the state that is wanted, and the name of the machine. Whoever starts it
+# which typist.py plays: the state that is wanted, and the name of the machine. Whoever starts it
 # ends it, by its process number; it ends by itself after five minutes. What the terminal showed
 # goes to stdout.
 set -eu
@@ -22,6 +22,6 @@ while [ "$SECONDS" -lt 300 ]; do
 		continue
 	fi
 	# A request may end while it is answered; the next round tells.
-	"$here/operator.py" "(on, off): =${request#* }" "you have seen=${request% *}" -- \
+	"$here/typist.py" "(on, off): =${request#* }" "you have seen=${request% *}" -- \
 		"$HOLDFAST_BIN/holdfast" fence ack --dir "$dir" "${request% *}" || true
 done

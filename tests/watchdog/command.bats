@@ -289,7 +289,7 @@ keeper_is() {
 real() {
 	local answer=$1
 	shift
-	"$here/../fence-agents/operator.py" "name of this machine: =$answer" -- "$here/jail.sh" --enter "$jail" \
+	"$here/../fence-agents/typist.py" "name of this machine: =$answer" -- "$here/jail.sh" --enter "$jail" \
 		"$HOLDFAST_BIN/holdfast" watchdog test --for-real --dir "$dir/state" "$@" 3>&-
 }
 

@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# operator.py - plays a human at a terminal: operator.py [PROMPT=ANSWER]... -- COMMAND...
+# typist.py - plays a human at a terminal: typist.py [PROMPT=ANSWER]... -- COMMAND...
 #
 # Runs COMMAND on a pseudo-terminal of its own. Each time the text PROMPT appears, in the order
 # given, ANSWER is typed. "@FILE" as ANSWER types what the shell command FILE prints, once it has
