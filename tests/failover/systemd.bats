@@ -171,6 +171,7 @@ drop_in() {
 	on a systemctl start --no-block libvirt-guests holdfast-handover
 	on a holdfast package add guest --node a -- sleep 904
 	on a systemctl is-active holdfast-handover
+	on a test -L /run/systemd/units/invocation:holdfast-handover.service
 	on a systemctl stop libvirt-guests
 	on a holdfast package stop guest
 }
