@@ -8,10 +8,13 @@
 #include <fcntl.h>
 #include <glob.h>
 #include <limits.h>
+#include <linux/fs.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/crc32c.h"
 #include "host/file.h"
@@ -152,6 +155,16 @@ int mounted_find(const char *number, char *point, size_t size)
 	if (file)
 		fclose(file);
 	return is_found;
+}
+
+int mounted_thaw(int folder)
+{
+	const int fd = openat(folder, ".", O_RDONLY | O_CLOEXEC);
+	const int was_frozen = fd >= 0 && ioctl(fd, FITHAW, 0) == 0;
+
+	if (fd >= 0)
+		close(fd);
+	return was_frozen;
 }
 
 size_t mounted_at(const char *point, struct mounted stack[MOUNTED_MAX])

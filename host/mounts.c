@@ -9,7 +9,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
-#include <linux/fs.h>
 #include <linux/nsfs.h>
 #include <poll.h>
 #include <sched.h>
@@ -323,18 +322,6 @@ static int space_enter(const struct mount *mount)
 	return self;
 }
 
-/* Unmounted while frozen it would keep its device, and nobody would have a path to thaw it by. */
-static void thaw(const struct mount *mount, int folder)
-{
-	const int fd = openat(folder, ".", O_RDONLY | O_CLOEXEC);
-
-	if (fd < 0)
-		return;
-	if (ioctl(fd, FITHAW, 0) == 0)
-		daemon_log(DAEMON_WARN, "%s: " MOUNTED_THAWED, mount->point);
-	close(fd);
-}
-
 /* Never lazily: nobody could find the users of a detached mount. */
 static int unmount_here(const struct mounts *mounts, const struct mount *mount, int self)
 {
@@ -346,8 +333,9 @@ static int unmount_here(const struct mounts *mounts, const struct mount *mount, 
 	fd = mount_open(mount, self);
 	if (fd < 0)
 		return ESTALE;
-	if (!parent && !mounts->only)
-		thaw(mount, fd);
+	/* Unmounted while frozen it would keep its device, and nobody would have a path to thaw it by. */
+	if (!parent && !mounts->only && mounted_thaw(fd))
+		daemon_log(DAEMON_WARN, "%s: " MOUNTED_THAWED, mount->point);
 	/* The descriptor would keep it busy. */
 	close(fd);
 	return umount2(strrchr(mount->point, '/') + 1, UMOUNT_NOFOLLOW) ? errno : 0;

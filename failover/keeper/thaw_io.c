@@ -5,12 +5,9 @@
  * No signal ends a process that writes to a frozen file system. And one that is unmounted frozen keeps its device, while
  * nobody has a path to thaw it by. Either would cost the node (S11).
  */
-#include <fcntl.h>
 #include <glob.h>
-#include <linux/fs.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -28,7 +25,7 @@ static void mark_thaw(char *mark)
 {
 	char point[PATH_MAX];
 	struct err ignored;
-	int folder, fd;
+	int folder;
 
 	mark[strcspn(mark, " ")] = '\0';
 	if (!strchr(mark, ':') || !mounted_find(mark, point, sizeof point))
@@ -36,13 +33,9 @@ static void mark_thaw(char *mark)
 	folder = trust_folder_open(point, 0, NULL, &ignored);
 	if (folder < 0)
 		return;
-	fd = openat(folder, ".", O_RDONLY | O_CLOEXEC);
-	close(folder);
-	if (fd < 0)
-		return;
-	if (ioctl(fd, FITHAW, 0) == 0)
+	if (mounted_thaw(folder))
 		keeper_say("%s: " MOUNTED_THAWED, point);
-	close(fd);
+	close(folder);
 }
 
 /* In a child, for the kernel waits there if the disk hangs. */
