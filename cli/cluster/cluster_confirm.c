@@ -9,8 +9,10 @@
 static int vouch(struct admin *admin, nodes_t node)
 {
 	const nodes_t members = admin_listed(admin, "members");
+	const int rc = absent_hearing_check(admin, members, node)
+			       ?: absent_vouch(admin, nodes_after(node, 0));
 
-	return absent_hearing_check(admin, members, node) ?: absent_vouch(admin, nodes_after(node, 0)) ?: absent_hearing_check(admin, members, node);
+	return rc ?: absent_hearing_check(admin, members, node);
 }
 
 static int confirm(struct admin *admin)

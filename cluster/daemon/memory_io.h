@@ -55,8 +55,8 @@ struct memory {
 	struct memory_restart restart;
 	/* The last membership of which lockd was told, and its newest view. */
 	uint64_t told_since, told_epoch;
-	char owed[MEMORY_OWED_MAX]
-		 [MEMORY_NAME_BYTES]; /* clients whose goodbye watchdogd has not taken; "": none */
+	/* Clients whose goodbye watchdogd has not taken; "": none. */
+	char owed[MEMORY_OWED_MAX][MEMORY_NAME_BYTES];
 };
 
 /* A kill must not leave half of it. */

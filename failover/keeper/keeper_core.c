@@ -539,6 +539,15 @@ static void lapses_take(struct keeper_core *core, const struct keep_event *event
 	}
 }
 
+/* The timeout of a start that is ahead of its addresses begins when they have come. */
+static void starts_ahead_prolong(struct keeper_core *core)
+{
+	for (unsigned i = 1; i <= core->count; i++)
+		if (core->items[i].call == CALL_START && !core->items[i].is_cancelled &&
+		    core->run.phase == COPY_STARTING && keep_is_ahead(core, i))
+			core->items[i].until = call_deadline(core, i, CALL_START);
+}
+
 void keep_step(struct keeper_core *core, const struct keep_event *event, struct keep_out *out)
 {
 	struct keep_run *run = &core->run;
@@ -553,10 +562,7 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	core->doing[0] = '\0';
 	core->out = out;
 	out->count = 0;
-	for (unsigned i = 1; i <= core->count; i++)
-		if (core->items[i].call == CALL_START && !core->items[i].is_cancelled &&
-		    run->phase == COPY_STARTING && keep_is_ahead(core, i))
-			core->items[i].until = call_deadline(core, i, CALL_START);
+	starts_ahead_prolong(core);
 	event_take(core, event);
 	if (run->phase == COPY_HALTED || run->phase == COPY_DETACHED)
 		return;

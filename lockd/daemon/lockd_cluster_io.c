@@ -137,9 +137,9 @@ static int heir_would_start(const struct lockd *lockd)
 	struct cluster_key key = { 0 };
 	struct err err;
 	char path[PATH_MAX];
-	const int rc = cluster_key_read(lockd->options.key_file, &key, &err) ?: key_check(lockd, &key, &err)
-			       ?: trust_check(super_path(lockd, path), TRUST_FILE, &err) ==
-					  RC_CONFIG;
+	const int rc = cluster_key_read(lockd->options.key_file, &key, &err) ||
+		       key_check(lockd, &key, &err) ||
+		       trust_check(super_path(lockd, path), TRUST_FILE, &err) == RC_CONFIG;
 
 	cluster_key_wipe(&key);
 	if (rc && !was_told)

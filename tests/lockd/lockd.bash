@@ -41,7 +41,7 @@ until_true() {
 	local tries=0
 	until "$@"; do
 		[ $((tries += 1)) -lt 500 ] || { echo "never true: $*"; tail -n 20 ./*.log; return 1; }
-		# A try may start python and jq: a long wait must not keep a processor busy.
+		# A try may start several programs: a long wait must not keep a processor busy.
 		if [ "$tries" -lt 5 ]; then sleep 0.02; else sleep 0.1; fi
 	done
 }
