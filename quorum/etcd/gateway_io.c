@@ -58,7 +58,7 @@ static int curl_cause(CURLcode code)
 static json_t *body_judge(struct err *err)
 {
 	json_t *answer = json_loadb(gateway.body, gateway.body_bytes, 0, NULL);
-	const char *said = answer ? member_text(answer, "error") : gateway.body;
+	const char *said = answer ? member_text(answer, "message") : gateway.body;
 	long status = 0;
 	int is_auth;
 
