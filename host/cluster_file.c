@@ -29,6 +29,14 @@ const char *cluster_file_path(char path[PATH_MAX], const char *name)
 	return path;
 }
 
+const char *cluster_file_package_path(char path[PATH_MAX], const char *package, const char *ending)
+{
+	char name[NAME_MAX + 1];
+
+	snprintf(name, sizeof name, "packages/%s.%s", package, ending);
+	return cluster_file_path(path, name);
+}
+
 static int self_find(struct cluster_file *file, struct err *err)
 {
 	char path[PATH_MAX], name[64];

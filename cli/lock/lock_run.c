@@ -165,8 +165,16 @@ static void told_end(struct run *run, const char *why, mono_t kill_at)
 
 static void told_granted(struct run *run, const json_t *object)
 {
+	struct err err;
+
 	told_lease(run, object);
 	run->epoch = member_number(object, "epoch");
+	if (run->epoch && lock_run_package_check(run->name, &err)) {
+		cli_fail(run->cli, &err);
+		run->exit = LOCK_EXIT_NOT_GOT;
+		run->phase = PHASE_OVER;
+		return;
+	}
 	/* S6: the grant may be old. The command does not start on a lease that is nearly over. */
 	if (mono_reached(clock_now(), lease_end_less(run, run->term_left_ms))) {
 		lock_run_say(

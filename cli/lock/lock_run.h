@@ -75,6 +75,11 @@ int lock_command_is_gone(struct lock_command *command);
  * point into `status`, which is lockd's and may be NULL. 0, or *err. */
 int lock_run_devices_check(const char *name, const json_t *status, struct err *err);
 
+/* ---- lock_run_package.c ---- */
+
+/* With the lock won in a cluster: 0 if no member runs a package of this name by hand. S1: *err also if one cannot tell. */
+int lock_run_package_check(const char *name, struct err *err);
+
 /* ---- lock_run_say.c: lines on stderr, about the lock that cli->args[0] names ---- */
 
 void lock_run_say(const struct cli *cli, const char *text);

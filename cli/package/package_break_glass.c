@@ -43,20 +43,12 @@ static nodes_t left, cleared;
 /* Those that answer, and have no trace of a copy that a log shows as detached there. */
 static nodes_t unseen;
 
-static const char *file_path(char path[PATH_MAX], const char *name)
-{
-	char file[PACKAGE_NAME_BYTES + 16];
-
-	snprintf(file, sizeof file, "packages/%s.conf", name);
-	return cluster_file_path(path, file);
-}
-
 static int file_load(const char *name, char text[PACKAGE_TEXT_MAX], struct package *package,
 		     struct err *err)
 {
 	char path[PATH_MAX];
 
-	if (file_read(file_path(path, name), text, PACKAGE_TEXT_MAX) < 0)
+	if (file_read(cluster_file_package_path(path, name, "conf"), text, PACKAGE_TEXT_MAX) < 0)
 		return err_set(err, RC_CONFIG, "this node knows no such package", "%s: %s", path,
 			       strerror(errno));
 	return trust_check(path, TRUST_FILE, err)
@@ -102,7 +94,7 @@ static int excludes(const char *name, const char *other, int is_same_node, struc
 	static char text[PACKAGE_TEXT_MAX];
 	char path[PATH_MAX];
 
-	if (access(file_path(path, name), F_OK) && errno == ENOENT)
+	if (access(cluster_file_package_path(path, name, "conf"), F_OK) && errno == ENOENT)
 		return 0;
 	if (file_load(name, text, &package, err))
 		return -1;
@@ -317,7 +309,7 @@ static int marks_look(struct admin *admin, nodes_t answering)
 	glob_t all;
 	int rc = 0;
 
-	if (glob(file_path(path, "*"), GLOB_ERR, NULL, &all))
+	if (glob(cluster_file_package_path(path, "*", "conf"), GLOB_ERR, NULL, &all))
 		return ADMIN_FAIL(admin, RC_STATE, "mend that folder", "%s: cannot be listed",
 				  path);
 	for (size_t i = 0; rc == 0 && i < all.gl_pathc; i++) {

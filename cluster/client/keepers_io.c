@@ -34,7 +34,7 @@ int keepers_claim(struct err *err)
 {
 	const int fd = folder_make(keepers_folder(), FOLDER_UNLISTED) ? -1 : claim_open(O_CREAT);
 
-	if (fd >= 0 && flock(fd, LOCK_SH) == 0)
+	if (fd >= 0 && flock(fd, LOCK_EX) == 0)
 		return fd;
 	err_set(err, RC_INTERNAL, "make room there", "%s: %s", keepers_folder(), strerror(errno));
 	if (fd >= 0)

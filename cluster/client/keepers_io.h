@@ -14,7 +14,8 @@
 /* $HOLDFAST_PACKAGES_DIR, or /run/holdfast/packages. */
 const char *keepers_folder(void);
 
-/* Show other nodes that a start by hand is about to happen here, until the descriptor is closed. Or a negative code. */
+/* Show other nodes that a start by hand is about to happen here, until the descriptor is closed. Or a negative code.
+ * It waits for another claim on this machine, so that the later start sees the earlier one. */
 int keepers_claim(struct err *err);
 
 /* The answer to `packages-by-hand`; NULL with *err. */

@@ -221,11 +221,10 @@ char *keeper_text(const char *name)
 
 static unsigned nodes_read(const char *name, const char *ending)
 {
-	char file[NAME_MAX], path[PATH_MAX], text[16];
+	char path[PATH_MAX], text[16];
 
-	snprintf(file, sizeof file, "packages/%s.%s", name, ending);
 	/* S1: a file that makes no sense may name any node. */
-	if (file_read(cluster_file_path(path, file), text, sizeof text) >= 0)
+	if (file_read(cluster_file_package_path(path, name, ending), text, sizeof text) >= 0)
 		return (unsigned)strtoul(text, NULL, 10) ?: UINT16_MAX;
 	return errno == ENOENT ? 0 : UINT16_MAX;
 }

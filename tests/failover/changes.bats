@@ -188,8 +188,13 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	eventually package_is a web '.settled and .state == "detached" and .on == ["b"]'
 	run ! on b holdfast package maintain db
 	[[ $output == *'is not attached on a'* ]]
+	for node in a b; do
+		run ! on $node holdfast lock run db -- true
+		[[ $output == *'its package may run by hand: it was started on a'* ]]
+	done
 	on a holdfast package give-back db
 	on b holdfast package give-back web
+	on b holdfast lock run db -- true
 	runs_on a db
 }
 

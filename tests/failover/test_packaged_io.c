@@ -8,6 +8,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/file.h>
 #include <sys/reboot.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -241,6 +242,21 @@ static void the_claim_of_a_start_by_hand_is_no_package(void **state)
 	assert_false(machine_local(".claim")->has_keeper);
 }
 
+static void claims_on_one_machine_exclude_each_other(void **state)
+{
+	char path[PATH_MAX];
+	struct err err;
+	const int claim = keepers_claim(&err),
+		  other = open(keeper_path(path, ".claim", ""), O_RDONLY);
+
+	(void)state;
+	assert_int_equal(flock(other, LOCK_SH | LOCK_NB), -1);
+	close(claim);
+	assert_int_equal(flock(other, LOCK_SH | LOCK_NB), 0);
+	close(other);
+	assert_int_equal(unlink(path), 0);
+}
+
 static void a_copy_is_demoting_until_its_keeper_says_otherwise(void **state)
 {
 	(void)state;
@@ -472,6 +488,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_order_that_cannot_be_read_is_no_halt),
 		cmocka_unit_test(the_claim_of_a_start_by_hand_is_no_package),
+		cmocka_unit_test(claims_on_one_machine_exclude_each_other),
 		cmocka_unit_test(a_copy_is_demoting_until_its_keeper_says_otherwise),
 		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
 		cmocka_unit_test(a_request_takes_effect_once),

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * lock_run_package.c - does the package of a lock's name run without that lock? See lock_run.h.
+ *
+ * A package that was started by hand has no term until it is given back. On a disk that reserves, its key keeps others
+ * out. Elsewhere only this question does.
+ */
+#include <limits.h>
+#include <unistd.h>
+
+#include "cli/common/members.h"
+#include "cli/lock/lock_run.h"
+#include "cluster/client/clusterd_client_io.h"
+#include "host/cluster_file.h"
+
+enum { ANSWER_MS = 5000 };
+
+static int member_check(const char *name, const char *node, struct err *err)
+{
+	json_t *answer = NULL;
+	int rc = rpc_client_ask(&clusterd_daemon, "packages-by-hand",
+				json_pack("{s:s}", "on", node), ANSWER_MS, &answer, err);
+
+	if (rc == 0 && (member_has(answer, "names", name) || member_is_true(answer, "claimed")))
+		rc = err_set(err, RC_BUSY, "stop it there: holdfast package give-back --stop",
+			     "it was started on %s", node);
+	json_decref(answer);
+	return rc;
+}
+
+int lock_run_package_check(const char *name, struct err *err)
+{
+	char path[PATH_MAX];
+	json_t *status = NULL, *node;
+	struct err why;
+	size_t i;
+	int rc;
+
+	if (access(cluster_file_package_path(path, name, "conf"), F_OK))
+		return 0;
+	rc = rpc_client_ask(&clusterd_daemon, "status", NULL, ANSWER_MS, &status, &why);
+	json_array_foreach (json_object_get(status, "members"), i, node) {
+		rc = rc ?: member_check(name, json_string_value(node) ?: "", &why);
+	}
+	json_decref(status);
+	return rc ? err_set(err, rc, why.next, "lock %s: its package may run by hand: %s", name,
+			    why.text)
+		  : 0;
+}
