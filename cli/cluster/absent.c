@@ -40,6 +40,37 @@ static int silence_check_anew(struct admin *admin, unsigned node)
 	return !has_clusterd ? 0 : admin_look(admin) ?: silence_check(admin, node);
 }
 
+/* Only the link between them and this node may have failed. RC_STATE: one of `asked` hears one of `silent`, or has quorum with it. */
+static int hearing_check(struct admin *admin, nodes_t asked, nodes_t silent)
+{
+	const struct err before = admin->err;
+	nodes_t heard = 0;
+
+	FOR_EACH_NODE (n, silent ? asked & ~silent & ~node_bit(admin->self) : 0) {
+		json_t *status = admin_status(admin, n), *node, *channel;
+		size_t i, c;
+
+		json_array_foreach (json_object_get(status, "nodes"), i, node) {
+			json_array_foreach (json_object_get(node, "channels"), c, channel) {
+				if (member_is(channel, "state", "up") &&
+				    !member_is(channel, "name", "disk"))
+					heard |= silent &
+						 node_bit((unsigned)member_number(node, "node"));
+			}
+		}
+		FOR_EACH_NODE (s, member_is_true(status, "quorate") ? silent : 0)
+			heard |= member_has(status, "members", admin->names[s]) ? node_bit(s) : 0;
+		json_decref(status);
+		if (heard)
+			return ADMIN_FAIL(admin, RC_STATE,
+					  "mend the network, or switch it off first",
+					  "%s is not off: %s hears it", ADMIN_NAMES(admin, heard),
+					  admin->names[n]);
+	}
+	admin->err = before;
+	return 0;
+}
+
 static int is_typed(const char *prompt, const char *name)
 {
 	char line[128];
@@ -51,14 +82,15 @@ int absent_vouch(struct admin *admin, unsigned node)
 {
 	const char *name = admin->names[node];
 
-	if (silence_check(admin, node))
+	if (silence_check(admin, node) || hearing_check(admin, admin_heard(admin), node_bit(node)))
 		return RC_STATE;
 	fprintf(stderr,
 		"Nothing proves that %s is off. If it runs, or is only paused, two nodes will\n"
 		"write the same data. Go and look. Your word is recorded.\n",
 		name);
 	if (is_typed("Type its name if it is off: ", name))
-		return silence_check_anew(admin, node);
+		return silence_check_anew(admin, node)
+			       ?: hearing_check(admin, admin_heard(admin), node_bit(node));
 	return ADMIN_FAIL(admin, RC_CANCELLED, "switch it off, and then type its name",
 			  "no proof that %s is off", name);
 }
@@ -177,37 +209,6 @@ static int file_is_doubted(struct admin *admin, nodes_t silent)
 	return is_doubted;
 }
 
-/* Only the link between it and this node may have failed. */
-int absent_hearing_check(struct admin *admin, nodes_t asked, nodes_t silent)
-{
-	const struct err before = admin->err;
-	nodes_t heard = 0;
-
-	FOR_EACH_NODE (n, silent ? asked & ~silent & ~node_bit(admin->self) : 0) {
-		json_t *status = admin_status(admin, n), *node, *channel;
-		size_t i, c;
-
-		json_array_foreach (json_object_get(status, "nodes"), i, node) {
-			json_array_foreach (json_object_get(node, "channels"), c, channel) {
-				if (member_is(channel, "state", "up") &&
-				    !member_is(channel, "name", "disk"))
-					heard |= silent &
-						 node_bit((unsigned)member_number(node, "node"));
-			}
-		}
-		FOR_EACH_NODE (s, member_is_true(status, "quorate") ? silent : 0)
-			heard |= member_has(status, "members", admin->names[s]) ? node_bit(s) : 0;
-		json_decref(status);
-		if (heard)
-			return ADMIN_FAIL(admin, RC_STATE,
-					  "mend the network, or switch it off first",
-					  "%s is not off: %s hears it", ADMIN_NAMES(admin, heard),
-					  admin->names[n]);
-	}
-	admin->err = before;
-	return 0;
-}
-
 int absent_strangers_check(struct admin *admin, const json_t *status)
 {
 	const char *why = member_text(status, "stranger");
@@ -228,7 +229,7 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 	FOR_EACH_NODE (n, silent)
 		if (silence_check(admin, n))
 			return RC_STATE;
-	if (absent_hearing_check(admin, admin->nodes, silent))
+	if (hearing_check(admin, admin->nodes, silent))
 		return RC_STATE;
 	if (silent && !member_is_true(admin->status, "quorate"))
 		fputs("This node cannot know what has changed while it was away.\n"
@@ -241,7 +242,7 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 		cuttable |= may_cut(admin, n) ? node_bit(n) : 0;
 	if (cuttable)
 		clock_sleep_until(listened_at);
-	if (cuttable && absent_hearing_check(admin, admin->nodes, silent))
+	if (cuttable && hearing_check(admin, admin->nodes, silent))
 		return RC_STATE;
 	for (unsigned round = 0; open; round++) {
 		FOR_EACH_NODE (n, open & cuttable ? open : 0)

@@ -9,14 +9,12 @@
 
 #include "cli/cluster/admin.h"
 
-/* The operator types the node's name, at the terminal or on stdin. A node that shows life is refused. */
+/* The operator types the node's name, at the terminal or on stdin. A node is refused that shows life to this one or to
+ * a peer, before or after that. */
 int absent_vouch(struct admin *admin, unsigned node);
 
 /* The same for a node that is back: its earlier boot has ended (S12). */
 int absent_vouch_reboot(struct admin *admin, const char *name);
-
-/* RC_STATE: one of `asked` hears one of `silent`, or has quorum with it. One that does not answer hears none. */
-int absent_hearing_check(struct admin *admin, nodes_t asked, nodes_t silent);
 
 /* RC_STATE: by this status, a node is heard that the configuration lacks. Nobody could vouch for it. */
 int absent_strangers_check(struct admin *admin, const json_t *status);

@@ -5,16 +5,6 @@
 #include "cli/cluster/absent.h"
 #include "cli/cluster/cmd_cluster.h"
 
-/* It may return while the operator goes to look. */
-static int vouch(struct admin *admin, nodes_t node)
-{
-	const nodes_t members = admin_listed(admin, "members");
-	const int rc = absent_hearing_check(admin, members, node)
-			       ?: absent_vouch(admin, nodes_after(node, 0));
-
-	return rc ?: absent_hearing_check(admin, members, node);
-}
-
 static int confirm(struct admin *admin)
 {
 	const char *name = admin->cli->args[0];
@@ -33,7 +23,8 @@ static int confirm(struct admin *admin)
 	/* The word is about the view that the operator saw, however long he takes. */
 	epoch = member_number(admin->status, "epoch");
 	is_back = (node & admin_listed(admin, "members")) != 0;
-	if ((is_back ? absent_vouch_reboot(admin, name) : vouch(admin, node)) ||
+	if ((is_back ? absent_vouch_reboot(admin, name)
+		     : absent_vouch(admin, nodes_after(node, 0))) ||
 	    admin_ask(admin, 0, "confirm", json_pack("{s:s, s:I}", "node", name, "epoch", epoch),
 		      NULL))
 		return admin->err.rc;

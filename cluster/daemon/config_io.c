@@ -346,6 +346,38 @@ static int channels_check(const struct clusterd *daemon, int is_preview, struct 
 	return 0;
 }
 
+static int rests_on_power(const struct cluster_conf *conf, const struct view *view, unsigned node)
+{
+	return conf->nodes[node].has_power &&
+	       (cluster_conf_against_time(conf) || view->bounds.reset_ms == VIEW_UNBOUNDED);
+}
+
+/* What must stay as it is while this node is lost. */
+static int loss_check(const struct clusterd *daemon, unsigned node, struct err *err)
+{
+	static const char wait[] = "wait until its end is proven, or see holdfast cluster confirm";
+	const struct cluster_conf *now = daemon->conf;
+	const struct view *view = daemon->view;
+	const char *name = now->nodes[node].name;
+
+	/* The next daemon would not wait out a request to cut its power. */
+	if (now->nodes[node].has_power && !next.nodes[node].has_power)
+		return err_set(err, RC_STATE, wait,
+			       "FENCE_LEVEL: %s cannot lose its last one while it is lost", name);
+	/* Such a request was made with the present times, and has to be waited out by them. */
+	if (next.fence_ms < now->fence_ms || next.member_ms < now->member_ms)
+		return err_set(err, RC_STATE, wait, "%s: cannot be lowered while %s is lost",
+			       next.fence_ms < now->fence_ms ? "FENCE_TIMEOUT" : "MEMBER_TIMEOUT",
+			       name);
+	if (nodes_have(view->members, node) && rests_on_power(&next, view, node) &&
+	    !rests_on_power(now, view, node))
+		return err_set(err, RC_STATE, wait,
+			       "%s is back after a crash, and this change would have it fenced for "
+			       "its earlier boot",
+			       name);
+	return 0;
+}
+
 static int change_check(struct clusterd *daemon, struct err *err)
 {
 	const struct cluster_conf *now = daemon->conf;
@@ -367,24 +399,13 @@ static int change_check(struct clusterd *daemon, struct err *err)
 				err, RC_STATE, "halt it first",
 				"%s cannot be removed: it is a member, or not proven to have ended",
 				name);
-		/* The next daemon would not wait out a request to cut its power. */
-		if (nodes_have(view->lost, n) && now->nodes[n].has_power &&
-		    !next.nodes[n].has_power)
-			return err_set(
-				err, RC_STATE,
-				"wait until its end is proven, or see holdfast cluster confirm",
-				"FENCE_LEVEL: %s cannot lose its last one while it is lost", name);
+		if (nodes_have(view->lost, n) && loss_check(daemon, n, err))
+			return err->rc;
 		votes += number && nodes_have(view->replicas, n) ? next.nodes[n].votes : 0;
 	}
 	if (!votes)
 		return err_set(err, RC_STATE, "start a node with votes first",
 			       "NODE_VOTES: no running node would have a vote");
-	/* A request to fence it was made with the present times, and has to be waited out by them. */
-	if (view->lost && (next.fence_ms < now->fence_ms || next.member_ms < now->member_ms))
-		return err_set(err, RC_STATE, "wait until its end is proven",
-			       "%s: cannot be lowered while %s is lost",
-			       next.fence_ms < now->fence_ms ? "FENCE_TIMEOUT" : "MEMBER_TIMEOUT",
-			       clusterd_name(daemon, nodes_after(view->lost, 0)));
 	FOR_EACH_PART (part, allows) {
 		int rc = part->allows(daemon, &next, err);
 

@@ -325,6 +325,32 @@ start_stuck() {
 	[[ $output == *'c is not off: b hears it'* ]]
 }
 
+@test "nor for one that a peer comes to hear while the operator goes to look" {
+	cluster 3 --lock none --watchdog 300 --set 'MEMBER_TIMEOUT 3s'
+	nodes kill c clusterd
+	members a b
+	nodes cut a c
+	goes_to_look() {
+		eventually grep -qs 'Go and look' said
+		nodes start c clusterd
+		await b '.nodes[2].channels[0].state == "up"'
+		echo c
+	}
+	goes_to_look | on a holdfast cluster confirm c >said 2>&1 || true
+	grep 'c is not off: b hears it' said
+}
+
+@test "no change has a member fenced that waits for the watchdog's proof of its earlier boot" {
+	cluster 2 --bmc --watchdog 300 --set 'MEMBER_TIMEOUT 3s'
+	nodes power off a b
+	nodes power on a b
+	await a '.quorate and .lost == ["a", "b"]'
+	is_refused() { [[ $(apply a "$1") == *'would have it fenced'* ]]; }
+	eventually is_refused '1a WATCHDOG_PROOF no'
+	eventually is_refused '1a NO_QUORUM_POLICY freeze'
+	eventually applied a '1a STOP_TIMEOUT 9s'
+}
+
 @test "power that fails is asked again and proves nothing; a human comes last; an operator's word ends it" {
 	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s' --set 'FENCE_RETRIES 0'
 	eventually applied a "s/FENCE_LEVEL\s*1/FENCE_LEVEL 1 human\nFENCE_LEVEL 2/
