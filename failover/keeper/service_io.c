@@ -90,17 +90,24 @@ static void command_read(struct command_line *line, const char *command, const c
 		       4 * sizeof(char *));
 }
 
+static int container_check(const char *command, struct err *err)
+{
+	if (!program_starts_container(command, 0))
+		return 0;
+	return err_set(
+		err, RC_CONFIG,
+		"use the agent ocf:heartbeat:docker, or a local podman run without --restart",
+		"its container would outlast a kill, and could then run twice");
+}
+
 static int service_validate(const struct keeper *keeper, const struct resource *resource,
 			    struct err *err)
 {
 	const char *const commands[] = { resource->service.command, resource->service.ready };
 	struct command_line line;
 
-	if (program_starts_container(commands[0] ?: "", 0))
-		return err_set(err, RC_CONFIG,
-			       "use the agent ocf:heartbeat:docker, or a local podman run without "
-			       "--restart",
-			       "its container would outlast a kill, and could then run twice");
+	if (container_check(commands[0] ?: "", err))
+		return err->rc;
 	for (size_t i = 0; i < 2; i++) {
 		if (!commands[i])
 			continue;
@@ -184,6 +191,8 @@ static int service_start(const struct keeper *keeper, const struct resource *res
 		if (!*wish.command && !resource->service.command)
 			return err_set(err, RC_UNSUPPORTED, "give one to cmrunserv",
 				       "it has no command");
+		if (container_check(wish.command, err))
+			return RC_UNSUPPORTED;
 		command_read(&line, *wish.command ? wish.command : resource->service.command,
 			     resource->service.user);
 		line.launch.package = keeper->package->name;

@@ -249,10 +249,12 @@ static int whole_probe(const struct keeper *keeper, const struct resource *unit,
 
 void unit_handover_start(void)
 {
-	struct err ignored;
+	struct err err;
 
-	if (access("/run/systemd/units", F_OK) == 0 && !unit_is_seen_active("holdfast-handover"))
-		systemctl("start", OUT_OF_TURN, "holdfast-handover.service", NULL, &ignored);
+	if (access("/run/systemd/units", F_OK) == 0 && !unit_is_seen_active("holdfast-handover") &&
+	    systemctl("start", OUT_OF_TURN, "holdfast-handover.service", NULL, &err))
+		keeper_say("warning: a shutdown may end its programs before the handover: %s",
+			   err.text);
 }
 
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
