@@ -2,7 +2,7 @@
  *
  * agent_io.c - the driver of OCF agents, LSB init scripts, and resource scripts of Heartbeat 1. Caller: call_io.c.
  *
- * S1: a start counts only when the agent's monitor confirms it. A stop counts only when the monitor answers, and does not
+ * S1: a start counts only when the agent's monitor or the kernel confirms it. A stop counts only when the monitor answers, and does not
  * contradict it; the caller then empties the control group.
  */
 #include <glob.h>
@@ -383,6 +383,19 @@ static int start_prepare(struct agent *agent, const struct keeper *keeper, struc
 	return stray_stop(agent, keeper, err) ?: file_system_agent_take(keeper, resource, err);
 }
 
+/* A takeover would wait for the monitor too, and that of these two agents only asks the kernel. */
+static int kernel_confirms_start(const struct keeper *keeper, const struct resource *resource)
+{
+	const char *type = resource->agent.type, *address = resource_use(resource).address;
+	struct err ignored;
+
+	if (strcmp(type, "ocf:heartbeat:IPaddr2") == 0)
+		return address && probe_address(address, &ignored) == RC_BUSY;
+	return strcmp(type, "ocf:heartbeat:Filesystem") == 0 &&
+	       !package_agent_setting(resource, "Filesystem", "OCF_CHECK_LEVEL") &&
+	       file_system_agent_is_mounted(keeper, resource);
+}
+
 static int has_active_unit(const struct agent *agent)
 {
 	return strncmp(agent->path, "/etc/init.d/", 12) == 0 &&
@@ -426,6 +439,8 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	}
 	if (status)
 		return change_failed(status);
+	if (kernel_confirms_start(keeper, resource))
+		return 0;
 	if (agent_settle(&agent, OCF_NOT_RUNNING, resource->monitor_every_ms, err))
 		return RC_STATE;
 	return file_system_agent_check(keeper, resource, err);

@@ -461,6 +461,16 @@ int file_system_agent_check(const struct keeper *keeper, const struct resource *
 	return count ? top_check(&taken, stack, count, err) : 0;
 }
 
+int file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource)
+{
+	struct mounted stack[MOUNTED_MAX];
+	struct taken taken = { 0 };
+	struct err ignored;
+	const size_t count = taken_look(keeper, resource, &taken, stack);
+
+	return count && top_check(&taken, stack, count, &ignored) == 0;
+}
+
 int file_system_agent_end(const struct keeper *keeper, const struct resource *resource,
 			  struct err *err)
 {

@@ -166,6 +166,9 @@ int report_save(const struct keeper_core *core);
 /* For a package without a copy here. RC_BUSY: this machine uses its device, volume group, address or unit all the same. */
 int probe_package(const struct keeper *keeper, struct err *err);
 
+/* RC_BUSY: this machine has the address, on another interface than lo. */
+int probe_address(const char *given, struct err *err);
+
 /* Is its control script on this machine still as it was applied? *err tells of a flaw. The script is not run. */
 enum script_flaw probe_script(const struct keeper *keeper, struct err *err);
 

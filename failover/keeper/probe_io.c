@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * probe_io.c - is the device, volume group, address or unit of a package in use on this machine? Caller: keeper.c.
+ * probe_io.c - is the device, volume group, address or unit of a package in use on this machine? Callers: keeper.c, agent_io.c.
  *
  * The kernel is asked, and no agent: many a monitor says "running" on every node. Nothing is changed.
  * A second probe looks whether a control script has changed since it was applied.
@@ -54,7 +54,7 @@ static int group_probe(const struct resource_use *use, struct err *err)
 }
 
 /* IPaddr2 with lvs_support keeps a stopped address on the loopback interface. */
-static int address_probe(const char *given, struct err *err)
+int probe_address(const char *given, struct err *err)
 {
 	char interface[IFNAMSIZ], address[64];
 	struct netlink_address *all;
@@ -86,7 +86,7 @@ int probe_package(const struct keeper *keeper, struct err *err)
 	for (unsigned r = package_is_probed(package) ? package->resources_count : 0; r--;) {
 		const struct resource_use use = resource_use(&package->resources[r]);
 
-		if ((use.address && address_probe(use.address, err)) ||
+		if ((use.address && probe_address(use.address, err)) ||
 		    (use.device && (is_its_node || is_unique(use.device)) &&
 		     device_probe(keeper, use.device, err)) ||
 		    (use.group && is_its_node && group_probe(&use, err)))

@@ -52,6 +52,9 @@ resource_call file_system_agent_take, file_system_agent_end;
  * another number, the mark follows. */
 resource_call file_system_agent_check;
 
+/* Does the kernel show the device that was taken for the agent, mounted on top at its directory? */
+int file_system_agent_is_mounted(const struct keeper *keeper, const struct resource *resource);
+
 /* ---- thaw_io.c ---- */
 
 /* Undo fsfreeze(8), if the package has mounted a device for this resource. It takes half a second at most. */
