@@ -8,6 +8,7 @@
 # shellcheck disable=SC2016
 
 bats_require_minimum_version 1.5.0
+load ../wait.bash
 
 setup_file() {
 	export root=$BATS_FILE_TMPDIR/root
@@ -38,17 +39,6 @@ teardown() {
 	for device in "$BATS_TEST_TMPDIR"/pdu*/; do
 		"$BATS_TEST_DIRNAME/../fence-agents/pdu.sh" stop "${device%/}"
 	done
-}
-
-# wait_for COMMAND...: until it succeeds.
-wait_for() {
-	local i
-	for ((i = 0; i < 1200; i++)); do
-		"$@" && return
-		sleep 0.05
-	done
-	echo "did not come: $*"
-	return 1
 }
 
 # options NAME=VALUE...: a file of options that only we can read.
@@ -231,7 +221,7 @@ found() {
 	echo on >outlet
 	"$BATS_TEST_DIRNAME/../fence-agents/outlet_server.py" outlet >port 2>server.log 3>&- &
 	server=$!
-	wait_for test -s port
+	eventually test -s port
 	for fault in none answer-cut answer-late; do
 		stub "$fault" plug=1 ip=127.0.0.1 "ipport=$(<port)"
 		cat "$fault/stderr"
@@ -282,7 +272,7 @@ found() {
 	chmod +x fence_held
 	holdfast agent conform ./fence_held --check metadata,status,action-unknown,input-case -- \
 		"state_file=$PWD/plugs" plug=1 2>err 3>&- | cat >seen 3>&- &
-	wait_for grep -q '^metadata  *pass ' seen
+	eventually grep -q '^metadata  *pass ' seen
 	run ! grep -q '^input-case\|conforms' seen
 	echo >go
 	wait

@@ -5,6 +5,7 @@
 # refused without a byte being written. On files, and on loop devices where root may make them.
 
 bats_require_minimum_version 1.5.0
+load ../wait.bash
 # shellcheck source=tests/tgt.bash
 source "$BATS_TEST_DIRNAME/../tgt.bash"
 
@@ -44,16 +45,8 @@ loop_device() {
 	loops+=("$loop")
 }
 
-# wait_for FILE TEXT: until the file has the text
-wait_for() {
-	local i
-	for ((i = 0; i < 600; i++)); do
-		! grep -qF -- "$2" "$1" || return 0
-		sleep 0.05
-	done
-	cat "$1"
-	return 1
-}
+# written FILE TEXT: wait for that
+written() { eventually grep -qF -- "$2" "$1" || { cat "$1" && false; }; }
 
 # Checksums of the disks; bats keeps a file of its own here.
 sums() { find . -maxdepth 1 -type f ! -name 'out*' ! -name 'separate-*' -exec sha256sum {} + | sort; }
@@ -158,7 +151,7 @@ poke() { "$BATS_TEST_DIRNAME/../lockd/record.py" "$@"; }
 	prepared a
 	holdfast disk test --rx "$folder/a" >out.rx 2>&1 &
 	pids+=($!)
-	wait_for out.rx listening
+	written out.rx listening
 	run -2 --separate-stderr holdfast disk init --name beta --force alpha "$folder/a"
 	[[ $stderr == *'node 16 of cluster "alpha" is writing heartbeats to it; stop Holdfast'* ]]
 	holdfast disk show --json "$folder/a" | jq -es '.[0].cluster == "alpha"'
@@ -391,7 +384,7 @@ both() {
 	holdfast disk rebind --yes "$folder/b"
 	holdfast disk test --rx "$folder/a" >out.rx 2>&1 &
 	pids+=($!)
-	wait_for out.rx listening
+	written out.rx listening
 	run -1 holdfast disk test --tx -t 3 "$folder/b"
 }
 
@@ -399,7 +392,7 @@ both() {
 	prepared a
 	holdfast disk test --rx "$folder/a" >out.rx 2>&1 &
 	pids+=($!)
-	wait_for out.rx listening
+	written out.rx listening
 	run -1 holdfast disk test --tx --node 16 "$folder/a"
 	[[ $output == *'slot 16 refused: another machine is alive in it'* ]]
 	holdfast disk test --tx "$folder/a"
@@ -422,7 +415,7 @@ both() {
 	prepared a
 	holdfast disk test --rx "$folder/a" >out.rx 2>&1 &
 	pids+=($!)
-	wait_for out.rx listening
+	written out.rx listening
 	kill -TERM "${pids[-1]}"
 	wait "${pids[-1]}" || [ $? -eq 1 ]
 	unset 'pids[-1]'
@@ -437,10 +430,10 @@ both() {
 	pids+=($!)
 	holdfast disk test --rx "$folder/a" >out.rx 2>&1 &
 	pids+=($!)
-	wait_for out.watch 'node 16: alive'
-	wait_for out.watch '"state":"alive"'
+	written out.watch 'node 16: alive'
+	written out.watch '"state":"alive"'
 	kill -TERM "${pids[-1]}"
-	wait_for out.watch 'node 16: left, was alive'
+	written out.watch 'node 16: left, was alive'
 	kill -INT "${pids[-2]}"
 	wait "${pids[-2]}"
 	jq -es '[.[] | select(.kind == "node" and .state == "alive") | .sequence] |

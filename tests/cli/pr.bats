@@ -7,6 +7,7 @@
 # their session; here this shows what the errors say.
 
 bats_require_minimum_version 1.5.0
+load ../wait.bash
 # shellcheck source=tests/tgt.bash
 source "$BATS_TEST_DIRNAME/../tgt.bash"
 
@@ -31,16 +32,6 @@ setup() {
 
 teardown() {
 	[ -z "${garbler:-}" ] || kill "$garbler"
-}
-
-wait_for() {
-	local i
-	for ((i = 0; i < 200; i++)); do
-		"$@" >/dev/null 2>&1 && return
-		sleep 0.05
-	done
-	echo "did not come: $*"
-	return 1
 }
 
 # pr STATUS ARGUMENT...: JSON in ./out, messages in ./err.
@@ -170,7 +161,7 @@ pr() {
 	holdfast pr reserve "$disk" --key 0x11 --register
 	"$BATS_TEST_DIRNAME/iscsi_garble.py" "$port" >between 3>&- &
 	garbler=$!
-	wait_for test -s between
+	eventually test -s between
 	garbled=${disk/:$port/:$(<between)}
 	pr 1 reservation "$garbled"
 	grep -q 'scope 15, type 15 are none of SPC-4' err
@@ -274,7 +265,7 @@ pr() {
 	for key in X=1 "CHAP_R=0x$(printf %032d 0)" "CHAP_R=0x$(printf %032d 1)"; do
 		rm -f impostor
 		"$BATS_TEST_DIRNAME/iscsi_impostor.py" "$key" >impostor 3>&- &
-		wait_for test -s impostor
+		eventually test -s impostor
 		HOLDFAST_CHAP_FILE=$PWD/chap run ! holdfast pr keys "iscsi://user@127.0.0.1:$(<impostor)/iqn.2026-11.test:x/1"
 		wait $!
 		[[ $output == *"did not prove who it is"* ]]

@@ -58,7 +58,7 @@ canned() {
 	export HOLDFAST_LOCKD_SOCKET=$dir/a.sock
 	"$BATS_TEST_DIRNAME/lockd_canned.py" a.sock answer 3>&- &
 	others+=($!)
-	until_true test -e a.sock
+	eventually test -e a.sock
 }
 
 @test "nothing that is missing or unknown is OK" {
@@ -102,7 +102,7 @@ canned() {
 
 @test "a key that cannot have been read yet is no alarm" {
 	is_calm() { canned '.locks[0] += {by_ejection: false, since_s: (now | floor)}' && holdfast status >said; }
-	until_true is_calm
+	eventually is_calm
 	grep 'has not been read yet' said
 }
 
@@ -152,9 +152,9 @@ canned() {
 	canned .
 	holdfast status --watch --json >seen 3>&- &
 	others+=($!)
-	until_true test -s seen
+	eventually test -s seen
 	canned '.disks[2].state = "failed"'
-	until_true grep -q DEGRADED seen
+	eventually grep -q DEGRADED seen
 	jq -se 'map(.state) == ["OK", "DEGRADED"] and (.[1].findings[0] | .part == "disk" and .names == ["3"])' seen
 }
 
@@ -162,10 +162,10 @@ canned() {
 	canned '.disks[].state = "lost"'
 	script -qfc 'stty rows 8 cols 80; echo $$ >watcher; exec holdfast status --watch' screen >/dev/null </dev/null 3>&- &
 	others+=($!)
-	until_true test -s watcher
+	eventually test -s watcher
 	others+=("$(cat watcher)")
 	clock_runs() { [ "$(grep seen: screen | sort -u | wc -l)" -ge 2 ]; }
-	until_true clock_runs
+	eventually clock_runs
 	[ "$(awk '/state:/ { screens++ } screens == 1' screen | wc -l)" -eq 7 ]
 	grep -q "more: holdfast status" screen
 }
@@ -196,13 +196,13 @@ canned() {
 	says DEGRADED "no heartbeat since this node joined" "node[1-2]: no watchdog" "protected by fence device"
 	lose() { printf x | dd of="$1" bs=1 seek=60 conv=notrunc status=none; }
 	lose disk3
-	until_true state_is node1 '.disks[2].state != "good"'
+	eventually state_is node1 '.disks[2].state != "good"'
 	run -1 holdfast lock status
 	[[ ${lines[0]} == *"DEGRADED, 2 of 3 disks work"* ]]
 	says DEGRADED "disk doctor $dir/disk3"
 	lose disk1
 	lose disk2
-	until_true state_is node1 '.peers == [] and (.disks | all(.state != "good"))'
+	eventually state_is node1 '.peers == [] and (.disks | all(.state != "good"))'
 	run -1 holdfast lock status
 	[[ $output == *"other nodes: not known"* ]]
 	says UNPROTECTED "too few disks are left"

@@ -88,7 +88,7 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 @test "kill -9 loses nothing that was answered" {
 	for epoch in 2 3 4; do
 		writer_start --writes 1000000 --epoch "$epoch"
-		soon grep -q "1:$epoch.3" written
+		eventually grep -q "1:$epoch.3" written
 		server_start
 		finish writer
 		answered=$(tail -n 1 written) kept=$(client)
@@ -115,7 +115,7 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	enrol other
 	chmod +t folder/demo.area
 	writer_start --nodes 16 --writes 1
-	soon has_threads 17
+	eventually has_threads 17
 	[ "$(blocks --cluster other --writes 2)" = 1:2.2 ]
 	[ "$(blocks)" = "" ]
 	run -1 holdfast arbiter remove demo
@@ -124,7 +124,7 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	run -1 timeout 30 "$HOLDFAST_BUILD/tests/store_client" "${store[@]}" --writes 1 --sequence 2
 	[[ $output == *"still under way"* ]]
 	chmod -t folder/demo.area
-	soon client --writes 1 --sequence 2
+	eventually client --writes 1 --sequence 2
 }
 
 @test "a full disk refuses new clusters, and serves the others" {

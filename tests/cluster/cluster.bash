@@ -27,7 +27,7 @@ cluster_start() {
 	setpriv --pdeathsig KILL unshare --mount --net --pid --uts --ipc --fork --kill-child --mount-proc \
 		"$BATS_TEST_DIRNAME/world.sh" "$room" </dev/null >"$room/console" 2>&1 3>&- &
 	echo $! >"$room/pid"
-	until_true all_are_online
+	eventually all_are_online
 }
 
 cluster_end() {
@@ -37,17 +37,9 @@ cluster_end() {
 	wait "$pid" 2>/dev/null || true
 }
 
-# until_true COMMAND...: poll, bounded.
-until_true() {
-	local end=$((SECONDS + 180))
-	until "$@" >/dev/null 2>&1; do
-		if [ "$SECONDS" -ge "$end" ]; then
-			echo "never true: $*"
-			return 1
-		fi
-		sleep 0.2
-	done
-}
+# shellcheck source=tests/wait.bash
+source "$BATS_TEST_DIRNAME/../wait.bash"
+PATIENCE=180
 
 # in_room COMMAND...: among the power supplies.
 in_room() { "$BATS_TEST_DIRNAME/enter.sh" "$(<"$room/pid")" "$@" 3>&-; }
@@ -76,11 +68,11 @@ no_fencing_is_pending() {
 # All nodes are there, and the cluster has nothing left to do. crm_resource judges by the CIB alone, so it misses
 # an unfencing that is under way. That one would undo a test's cut, or take the test's own request along when it fails.
 cluster_settles() {
-	until_true all_are_online
-	until_true all_are_unfenced
+	eventually all_are_online
+	eventually all_are_unfenced
 	on_node 1 crm_resource --wait --timeout=180
-	until_true controller_is_idle
-	until_true no_fencing_is_pending
+	eventually controller_is_idle
+	eventually no_fencing_is_pending
 }
 
 # How often the power of a node was cut so far.

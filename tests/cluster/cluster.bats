@@ -36,7 +36,7 @@ fence() {
 
 # unfence N: Pacemaker would merge it with a like request that is pending, and not carry it out.
 unfence() {
-	until_true no_fencing_is_pending
+	eventually no_fencing_is_pending
 	fence --unfence "node$1"
 }
 
@@ -51,7 +51,7 @@ outlets_of_2_are() {
 @test "unfencing: every node that joined has registered a key of its own on the disk" {
 	local n
 	for n in 1 2 3; do
-		until_true eval "[ -n \"\$(key_of $n)\" ]"
+		eventually eval "[ -n \"\$(key_of $n)\" ]"
 	done
 	run ! grep -h 'assertion' "$room"/node?/log
 }
@@ -60,11 +60,11 @@ outlets_of_2_are() {
 	local key
 	key=$(key_of 2)
 	fence --fence node2
-	until_true is_off 2
+	eventually is_off 2
 	run ! on_node 2 true
 	unfence 2
 	cluster_settles
-	until_true eval "[ -n \"\$(key_of 2)\" ] && [ \"\$(key_of 2)\" != $key ]"
+	eventually eval "[ -n \"\$(key_of 2)\" ] && [ \"\$(key_of 2)\" != $key ]"
 }
 
 @test "two nodes that die at once are rebooted by the cluster itself" {
@@ -74,18 +74,18 @@ outlets_of_2_are() {
 		# shellcheck disable=SC2016 # expanded by the inner shell
 		on_node $n sh -c 'kill -KILL "$(cat /run/corosync)"'
 	done
-	until_true eval "[ \$(cuts 2) -gt $before2 ] && [ \$(cuts 3) -gt $before3 ]"
+	eventually eval "[ \$(cuts 2) -gt $before2 ] && [ \$(cuts 3) -gt $before3 ]"
 }
 
 @test "levels: with a dead BMC both power strips are cut, and turned on again" {
 	in_room "$BATS_TEST_DIRNAME/../fence-agents/bmc.sh" stop "$room/room2"
 	fence --fence node2
-	until_true is_off 2
+	eventually is_off 2
 	outlets_of_2_are 2
 	agents_said | grep -F 'fence_ipmi: 10.77.0.102: nothing listens on UDP port 623'
 	unfence 2
 	outlets_of_2_are 1
-	until_true all_are_online
+	eventually all_are_online
 	in_room env BMC_ADDRESS=10.77.0.102 BMC_PORT=623 "$BATS_TEST_DIRNAME/../fence-agents/bmc.sh" start "$room/room2" 1
 }
 
@@ -106,14 +106,14 @@ outlets_of_2_are() {
 	in_room "$BATS_TEST_DIRNAME/../fence-agents/bmc.sh" mode "$room/bmc3" slow 4
 	fence --fence node3 &
 	other=$!
-	until_true test -e "$room/bmc3/off_at"
+	eventually test -e "$room/bmc3/off_at"
 	# Among the processes of the cluster alone.
 	# shellcheck disable=SC2016 # expanded by the inner shell
 	in_room sh -c 'for p in /proc/[0-9]*; do
 		! grep -qsx fence_ipmi "$p/comm" || kill -KILL "${p#/proc/}"
 	done'
 	wait "$other"
-	until_true is_off 3
+	eventually is_off 3
 	grep -h 'fence_ipmi_off_1of2.*terminated with signal 9' "$room"/node?/log
 	in_room "$BATS_TEST_DIRNAME/../fence-agents/bmc.sh" mode "$room/bmc3" normal
 	unfence 3

@@ -19,7 +19,7 @@ setup() {
 teardown() {
 	finish writer
 	finish etcd
-	soon eval '! pgrep -f "holdfast-etcd .*//$host:"'
+	eventually eval '! pgrep -f "holdfast-etcd .*//$host:"'
 	tail etcd.log
 }
 
@@ -36,7 +36,7 @@ certificate() {
 	[[ $output == *"later block"* ]]
 	[[ $(blocks --address "http://$host:1,$url/" --writes 1 --sequence 6) == "1:2.6 "* ]]
 	kill -STOP "$etcd"
-	soon grep -q '^State:.T' "/proc/$etcd/status"
+	eventually grep -q '^State:.T' "/proc/$etcd/status"
 	run -1 client --timeout 0.5
 	[[ $output == timeout:* ]]
 }
@@ -101,13 +101,13 @@ certificate() {
 	[ "$(https_proxy="http://$host:1" no_proxy='' blocks --writes 2)" = 1:2.2 ]
 	# A change of the password ends all tokens, and the client logs in again.
 	writer_start --writes 1000000 --epoch 3
-	soon grep -q 1:3.1 written
+	eventually grep -q 1:3.1 written
 	kill -STOP "$writer"
 	curl_options+=(-H "Authorization: $(etcd_ask auth/authenticate "$login" | jq -r .token)")
 	etcd_ask auth/user/changepw "$login"
 	later=$(($(wc -l <written) / 2 + 3))
 	kill -CONT "$writer"
-	soon grep -q "1:3.$later\$" written
+	eventually grep -q "1:3.$later\$" written
 	finish writer
 	run -1 client --password "$PWD/wrong"
 	[[ $output == auth:*ETCD_USER* && $output != *sardine* ]]

@@ -4,6 +4,8 @@
 
 # shellcheck source=tests/lockd/control.bash
 source "$BATS_TEST_DIRNAME/../lockd/control.bash"
+# shellcheck source=tests/wait.bash
+source "$BATS_TEST_DIRNAME/../wait.bash"
 
 nodes() { "$BATS_TEST_DIRNAME/../cluster/nodes.sh" "$@" 3>&-; }
 
@@ -28,15 +30,6 @@ nodes_teardown() {
 
 # cluster COUNT [OPTION...]: up, and formed
 cluster() { nodes up "$@" && nodes form; }
-
-# eventually COMMAND...
-eventually() {
-	local end=$((SECONDS + 90))
-	until "$@"; do
-		[ "$SECONDS" -lt "$end" ] || { echo "never true: $*" && return 1; }
-		sleep 0.2
-	done
-}
 
 # logged NODE PATTERN: wait for such a line of its daemons
 logged() { eventually grep -qE "^[0-9.,]+ $1: .*$2" "$NODES/log"; }

@@ -20,13 +20,8 @@ finish() {
 	printf -v "$1" ''
 }
 
-soon() {
-	local end=$((SECONDS + 90))
-	until "$@"; do
-		[ "$SECONDS" -lt "$end" ] || { echo "never true: $*" && return 1; }
-		sleep 0.1
-	done
-}
+# shellcheck source=tests/wait.bash
+source "${BASH_SOURCE[0]%/*}/../wait.bash"
 
 client() { "$HOLDFAST_BUILD/tests/store_client" "${store[@]}" "$@"; }
 
@@ -50,7 +45,7 @@ server_start() {
 	: >server.log
 	"$@" arbiterd --folder folder --listen "$host" --port 0 >>server.log 2>&1 3>&- &
 	server=$!
-	soon grep -q 'serves at port' server.log
+	eventually grep -q 'serves at port' server.log
 	port=$(sed -n 's/.*serves at port //p' server.log)
 	store=(--address "$host" --port "$port")
 }
@@ -67,7 +62,7 @@ print(*(s.getsockname()[1] for s in [socket.create_server((sys.argv[1], 0)) for 
 		--listen-peer-urls "http://$host:${ports#* }" --heartbeat-interval 20 --election-timeout 200 \
 		"${@:2}" >>etcd.log 2>&1 3>&- &
 	etcd=$!
-	soon etcd_ask cluster/member/list '{}' >/dev/null
+	eventually etcd_ask cluster/member/list '{}' >/dev/null
 	store=(--address "$url")
 }
 

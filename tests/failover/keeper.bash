@@ -4,13 +4,8 @@
 # with an /etc and a /var whose changes go nowhere. Each test has the package $P and the folder $T.
 # shellcheck shell=bash disable=SC2016
 
-eventually() {
-	local end=$((SECONDS + ${KEEPER_PATIENCE:-120}))
-	until "$@"; do
-		[ "$SECONDS" -lt "$end" ] || { echo "never true: $*" >&2 && return 1; }
-		sleep 0.05
-	done
-}
+# shellcheck source=tests/wait.bash
+source "$BATS_TEST_DIRNAME/../wait.bash"
 
 box_up() {
 	local home=$BATS_FILE_TMPDIR
@@ -89,4 +84,16 @@ teardown() {
 	*) ask adopt halted stop_ms=1 ;;
 	esac
 	await 'halted * ended*'
+}
+
+# shellcheck disable=SC2034 # for the suites
+SLEEPER=('service_name s' 'service_cmd /bin/sleep 1001') UNTIL_TOLD='until [ -e "$1.go" ]; do sleep 0.05; done'
+
+# agent NAME STOP: it runs while its daemon does, or while the file `stuck` is there
+agent() {
+	script "$1" 'case ${*: -1} in' 'start) sleep 1002 & echo $! >pid ;;' "stop) $2 ;;" \
+		'*) { [ -e stuck ] || kill -0 "$(<pid)"; } && echo running && exit; echo not running' \
+		'case $1 in monitor) exit 7 ;; status) exit 3 ;; esac ;;' 'esac'
+	export OCF_ROOT=/run/ocf
+	for folder in /run/ocf/resource.d/test /etc/init.d /etc/ha.d/resource.d; do inside install -Dt "$folder" "$T/$1"; done
 }

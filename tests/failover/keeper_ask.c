@@ -98,8 +98,7 @@ int main(int argc, char **argv)
 		order_give(argv[1], argv + 3, &err);
 	} else if (keepers_watch(uv_default_loop(), changed, &err) == 0) {
 		uv_timer_init(uv_default_loop(), &timer);
-		uv_timer_start(&timer, give_up, 1000ULL * given(environ, "KEEPER_PATIENCE=", 120),
-			       0);
+		uv_timer_start(&timer, give_up, 1000ULL * given(environ, "PATIENCE=", 120), 0);
 		uv_run(uv_default_loop(), UV_RUN_DEFAULT);
 	}
 	if (err.rc)

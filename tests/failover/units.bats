@@ -367,7 +367,7 @@ teardown_file() {
 	inside python3 -c 'import socket; socket.socket(socket.AF_UNIX).connect("/run/each")'
 	eventually pid_of '/bin/sleep 1008'
 	ask tell halted stop_ms=1
-	KEEPER_PATIENCE=${KEEPER_PATIENCE:-30} await 'halted * ended*'
+	PATIENCE=${PATIENCE:-30} await 'halted * ended*'
 	is_gone '/bin/sleep 1008'
 }
 
@@ -414,7 +414,7 @@ teardown_file() {
 	await 'running*'
 	inside touch /run/hang
 	ask tell halted stop_ms=1
-	KEEPER_PATIENCE=${KEEPER_PATIENCE:-30} run eventually is_gone '/bin/sleep 1001'
+	PATIENCE=${PATIENCE:-30} run eventually is_gone '/bin/sleep 1001'
 	inside test ! -e /run/holdfast/units/plain.service || status=1
 	inside rm /run/hang
 	[ "$status" = 0 ]
@@ -655,7 +655,7 @@ teardown_file() {
 	start 'systemd_unit idle.target' 'unit_monitor_interval 0.2' 'unit_monitor_timeout 5' 'systemd_unit later'
 	await 'running*'
 	inside touch /run/silent
-	KEEPER_PATIENCE=${KEEPER_PATIENCE:-40} run await 'running*waits for systemd*'
+	PATIENCE=${PATIENCE:-40} run await 'running*waits for systemd*'
 	inside rm /run/silent
 	[ "$status" = 0 ]
 	await 'running none none alive up/0 up/0 '

@@ -12,6 +12,7 @@
 # shellcheck disable=SC2154,SC2016
 
 bats_require_minimum_version 1.5.0
+load ../wait.bash
 load ../tgt.bash
 
 setup_file() {
@@ -54,16 +55,6 @@ target_start() {
 		truncate -s "$size" "${files[-1]}"
 	done
 	tgt_start "$n" "$TARGET" "${files[@]}"
-}
-
-wait_for() {
-	local i
-	for ((i = 0; i < 200; i++)); do
-		"$@" >/dev/null 2>&1 && return
-		sleep 0.05
-	done
-	echo "did not come: $*"
-	return 1
 }
 
 # Options of a node, later ones win.
@@ -420,7 +411,7 @@ s.listen(8)
 print(s.getsockname()[1], flush=True)
 time.sleep(600)' >silent 3>&- &
 	pids+=("$!")
-	wait_for test -s silent
+	eventually test -s silent
 	for other in "iscsi://127.0.0.1:$(<silent)/$TARGET/1" "iscsi://127.0.0.1:1/$TARGET/1" "$target/9"; do
 		lun 1 alpha off plug=beta "devices=$target/1 $other $target/2" login_timeout=1 power_timeout=1
 		holds '.off_proven == false and .proof != "proven" and .state == "unknown"'
@@ -555,7 +546,7 @@ time.sleep(600)' >silent 3>&- &
 	# DAC_READ_SEARCH, KILL, SETGID, SETUID, SYS_RAWIO, as far as this shell has them.
 	local left
 	left=$(printf %016x $((0x$(awk '/^CapEff/ { print $2 }' /proc/$$/status) & 0x200e4)))
-	wait_for grep -E "^CapPrm:.$left" "/proc/$!/status"
-	wait_for grep -E '^Seccomp:.2' "/proc/$!/status"
+	eventually grep -E "^CapPrm:.$left" "/proc/$!/status"
+	eventually grep -E '^Seccomp:.2' "/proc/$!/status"
 	grep -E '^NoNewPrivs:.1' "/proc/$!/status"
 }

@@ -14,8 +14,8 @@ setup() {
 	guard_setup
 	here=$BATS_TEST_DIRNAME/../lockd
 	nodes a b
-	until_true state_is a '.guards[0].disks | all(.reserves)'
-	until_true state_is b '.guards[0].disks | all(.reserves)'
+	eventually state_is a '.guards[0].disks | all(.reserves)'
+	eventually state_is b '.guards[0].disks | all(.reserves)'
 }
 
 teardown() { guard_teardown; }
@@ -71,7 +71,7 @@ agent() {
 
 @test "a fenced holder that hears of it first stays out all the same" {
 	holds a
-	until_true eval "lock b list --json db | jq -e .by_ejection"
+	eventually eval "lock b list --json db | jq -e .by_ejection"
 	mapfile -t sessions < <(pgrep -P "${pid[b]}")
 	others+=("${sessions[@]}")
 	# b decides, and cannot eject.
@@ -79,7 +79,7 @@ agent() {
 	"$HOLDFAST_BUILD/tests/daemon_ask" "$dir/b.sock" '{"op":"eject","name":"db","node":1,"wait_ms":60000}' >eject.log 3>&- &
 	others+=($!)
 	has_decided() { ! guard_is a held || state_is b '.guards[0].disks | any(.paths_ok == 0)'; }
-	until_true has_decided
+	eventually has_decided
 	kill -CONT "${sessions[@]}" || true
 	ran a 121
 	guard_is a ejected
@@ -93,6 +93,6 @@ agent() {
 	off=$!
 	others+=("$off")
 	has_answered() { logged off "may still be on their way" || is_over "$off"; }
-	until_true has_answered
+	eventually has_answered
 	logged off "may still be on their way"
 }

@@ -8,6 +8,7 @@
 # shellcheck disable=SC2154,SC2016
 
 bats_require_minimum_version 1.5.0
+load ../wait.bash
 
 setup() {
 	agent=$HOLDFAST_BIN/fence_meatware
@@ -28,15 +29,6 @@ teardown() {
 	done
 }
 
-# until_true COMMAND...: poll, bounded.
-until_true() {
-	local tries=0
-	until "$@"; do
-		[ $((tries += 1)) -lt 2000 ]
-		sleep 0.01
-	done
-}
-
 # The file of the waiting request for a target.
 request_of() { grep -lsx "TARGET $1" "$requests"/*.request; }
 
@@ -52,7 +44,7 @@ start() {
 		>"$dir/$name" 2>"$dir/$name.err" 3>&- &
 	pid=$!
 	pids+=("$pid")
-	until_true has_requests "$target" $((before + 1))
+	eventually has_requests "$target" $((before + 1))
 }
 
 # finish PID NAME: the end of an agent; its exit status in $status, its result in $output.
@@ -281,7 +273,7 @@ must_time_out() {
 		>"$dir/a" 2>"$dir/a.err" 3>&- &
 	pid=$!
 	pids+=("$pid")
-	until_true has_requests node2 1
+	eventually has_requests node2 1
 	type_ack node1 off node1
 	[ "$status" -eq 0 ]
 	finish "$pid" a
@@ -527,11 +519,11 @@ must_time_out() {
 		open(sys.argv[2], "wb").write(s.recv(4096))
 	EOF2
 	pids+=("$!")
-	until_true test -S "$dir/dev/log"
+	eventually test -S "$dir/dev/log"
 	run unshare --mount sh -c "mount --bind '$dir/dev' /dev && \
 		exec '$agent' -o off -n node1 --dir '$requests' --power-timeout 0.2 --reason 'it hangs'" 3>&-
 	[ "$status" -eq 1 ]
-	until_true test -s "$dir/log"
+	eventually test -s "$dir/log"
 	# <26>: facility daemon (3), severity crit (2); RFC 5424 6.2.1.
 	grep -q '^<26>.*fence_meatware.*OPERATOR NEEDED: node1 must be switched OFF.*it hangs' "$dir/log"
 }

@@ -5,7 +5,7 @@
 # not. Node 1 sends and has no watchdog; node 2 is the victim, in a jail with a faked watchdog device,
 # so that its "reset" is a line in a file.
 
-# What jail.bash sets is known there; expressions for until_true expand when they are tried.
+# What jail.bash sets is known there; expressions for eventually expand when they are tried.
 # shellcheck disable=SC2034,SC2154,SC2016
 
 bats_require_minimum_version 1.5.0
@@ -52,7 +52,7 @@ sender() {
 		--run-dir "$dir/r1" --lease "$lease" "${times[@]}" 2>>"$dir/n1.log" 3>&- &
 	sender=$!
 	others+=("$sender")
-	until_true is_active "$dir/n1.sock"
+	eventually is_active "$dir/n1.sock"
 }
 
 # victim [OPTION...]: node 2, in the jail; its process in there is in $dir/n2.pid
@@ -68,8 +68,8 @@ victim_begin() {
 
 victim() {
 	victim_begin "$@"
-	until_true is_active "$dir/n2.sock"
-	until_true sees_alive n2
+	eventually is_active "$dir/n2.sock"
+	eventually sees_alive n2
 }
 
 signal_victim() { in_jail kill "-$1" "$(cat "$dir/n2.pid")"; }
@@ -213,7 +213,7 @@ default_of() {
 	sender
 	victim --expiry node
 	in_background out reboot -n n2 --power-timeout 12
-	until_true traced '^sysrq b'
+	eventually traced '^sysrq b'
 	# The same machine with another boot, long before the minute is over.
 	signal_victim KILL
 	echo 11111111-2222-3333-4444-555555555555 >"$dir/boot_id"
@@ -245,7 +245,7 @@ default_of() {
 	[ "$(resets)" -eq 0 ]
 	run ! grep -q delivered "$dir/n1.log"
 	# Nothing of it arrived.
-	until_true is_active "$dir/n2.sock"
+	eventually is_active "$dir/n2.sock"
 	run ! grep -q 'pill received' "$dir/n2.log"
 }
 
@@ -256,7 +256,7 @@ default_of() {
 	pill 1 reboot -n n2 --power-timeout 9
 	json '.off_proven == false and .state != "off" and .cause == "timeout"'
 	json '.message | contains("does not reset it (lockd --expiry locks)")'
-	until_true peer '.state == "dead by lease"'
+	eventually peer '.state == "dead by lease"'
 	pill 1 status -n n2
 	json '.state == "unknown"'
 }
@@ -276,7 +276,7 @@ default_of() {
 	cluster --expiry node
 	signal_victim STOP
 	in_background out reboot -n n2 --power-timeout 40
-	until_true grep -q 'delivered' "$dir/n1.log"
+	eventually grep -q 'delivered' "$dir/n1.log"
 	signal_victim KILL
 	# It finds the pill as soon as it is active, and is so for a moment only.
 	victim_begin --expiry node
@@ -291,7 +291,7 @@ default_of() {
 	cluster --expiry node
 	signal_victim STOP
 	in_background out reboot -n n2
-	until_true grep -q 'posted' "$dir/n1.log"
+	eventually grep -q 'posted' "$dir/n1.log"
 	kill -KILL "$sender"
 	wait "$sender" || true
 	sender
@@ -302,7 +302,7 @@ default_of() {
 @test "a node that has said goodbye: nothing is known" {
 	cluster --expiry node
 	signal_victim TERM
-	until_true peer '.state == "left"'
+	eventually peer '.state == "left"'
 	pill 1 status -n n2
 	json '.state == "unknown" and .off_proven == false'
 	pill 1 reboot -n n2
@@ -314,14 +314,14 @@ default_of() {
 @test "a node that is installed anew begins above its former incarnation, and is not reset" {
 	cluster --expiry node
 	signal_victim TERM
-	until_true peer '.state == "left" and .incarnation == 1'
-	until_true eval '! signal_victim 0 2>/dev/null'
+	eventually peer '.state == "left" and .incarnation == 1'
+	eventually eval '! signal_victim 0 2>/dev/null'
 	# Its slot and its claim.
 	dd if=/dev/zero of="$dir/a" bs=4096 seek=2 count=1 conv=notrunc,fsync status=none
 	dd if=/dev/zero of="$dir/a" bs=512 seek=$(($(od -An -tu8 -j228 -N8 "$dir/a") / 512 + 1)) count=1 \
 		conv=notrunc,fsync status=none
 	victim_begin --expiry node --state "$dir/s3" --run-dir "$dir/r3"
-	until_true peer '.state == "alive" and .first == 2 and .duplicate == false'
+	eventually peer '.state == "alive" and .first == 2 and .duplicate == false'
 	[ "$(resets)" -eq 0 ]
 }
 
@@ -376,7 +376,7 @@ told_lockd() {
 	Server(path, Client).serve_forever()
 	PYTHON
 	others+=($!)
-	until_true test -S "$dir/told.sock"
+	eventually test -S "$dir/told.sock"
 }
 
 @test "a boot that came into view before the pill was delivered may be older than the request" {
@@ -438,7 +438,7 @@ told_lockd() {
 	pill 1 reboot -n 1
 	json '.cause == "config"'
 	signal_victim STOP
-	until_true peer '.state == "dead by lease"'
+	eventually peer '.state == "dead by lease"'
 	pill 2 status -n n2
 	json '.state == "off"'
 	pill 1 on -n n2

@@ -8,6 +8,7 @@
 # shellcheck disable=SC2154
 
 bats_require_minimum_version 1.5.0
+load ../wait.bash
 
 setup() {
 	agent=$HOLDFAST_BIN/fence_testing
@@ -26,14 +27,8 @@ act() {
 
 json() { jq -er "$1" <<<"$output"; }
 
-# wait_for FILE TEXT: until a program in the background has written it; bounded.
-wait_for() {
-	local tries=0
-	until grep -q "$2" "$1" 2>/dev/null; do
-		[ $((tries += 1)) -lt 1000 ]
-		sleep 0.01
-	done
-}
+# written FILE PATTERN: wait for that
+written() { eventually grep -qs "$2" "$1"; }
 
 plug_state() { awk -v n="$1" '$1 == n { print $2 }' "$store"; }
 
@@ -317,7 +312,7 @@ plug_state() { awk -v n="$1" '$1 == n { print $2 }' "$store"; }
 @test "SIGTERM ends the action, and the state is unknown" {
 	"$agent" -o off --state-file "$store" -n 1 --hang switch -v --json >"$dir/out" 2>"$dir/err" 3>&- &
 	local pid=$!
-	wait_for "$dir/err" "switching off"
+	written "$dir/err" "switching off"
 	kill "$pid"
 	wait "$pid" || true
 	[ "$(jq -r .cause "$dir/out")" = cancelled ]
@@ -407,7 +402,7 @@ plug_state() { awk -v n="$1" '$1 == n { print $2 }' "$store"; }
 	run ! grep -q -e hunter2 -e other2 "$dir/log"
 	"$agent" -o off --state-file "$store" -n 1 -p hunter2 --hang switch -v 3>&- >/dev/null 2>"$dir/err" &
 	local pid=$!
-	wait_for "$dir/err" "switching off"
+	written "$dir/err" "switching off"
 	run cat "/proc/$pid/cmdline"
 	local seen=$output
 	run awk '/core file/ { print $5 }' "/proc/$pid/limits"

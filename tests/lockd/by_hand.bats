@@ -67,5 +67,5 @@ target_forgets() {
 	by_hand release db 1
 	run -1 by_hand take db 1
 	[[ $output == *"was ejected from its data disks; reboot"* ]]
-	until_true guard_is a ejected
+	eventually guard_is a ejected
 }

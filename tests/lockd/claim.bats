@@ -52,7 +52,7 @@ lock() { HOLDFAST_LOCKD_SOCKET=$dir/$1.sock holdfast lock "${@:2}"; }
 		lock a claim --epoch $epoch --json |
 			jq -e '.outcome == "granted" and .cost.reads == 3 and .cost.writes == 3'
 	}
-	until_true cheap
+	eventually cheap
 }
 
 @test "claims at once: one winner for each epoch, and the same for all" {
@@ -105,7 +105,7 @@ lock() { HOLDFAST_LOCKD_SOCKET=$dir/$1.sock holdfast lock "${@:2}"; }
 	nodes disk1
 	ask a '{"op":"subscribe","events":["arbiter"]}' events:1 >heard &
 	others+=($!)
-	until_true grep -q '"ok"' heard
+	eventually grep -q '"ok"' heard
 	lock a claim --epoch 4
 	wait "${others[-1]}"
 	tail -n 1 heard | jq -e '.event == "arbiter" and .epoch == 4 and .winner == 1 and .members == [1]'

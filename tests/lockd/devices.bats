@@ -4,7 +4,7 @@
 # devices.bats - a lock that names devices is free only when nothing on its node uses them: file systems that
 # its command has mounted, and who has files open there.
 
-# $output, $status by run; expressions for until_true expand when they are tried.
+# $output, $status by run; expressions for eventually expand when they are tried.
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
 bats_require_minimum_version 1.5.0
@@ -45,7 +45,7 @@ hold() {
 		"$device" 2>run.err 3>&- &
 	runner=$!
 	others+=("$runner")
-	until_true test -e mounted
+	eventually test -e mounted
 }
 
 # users: somebody else has a file open there, stands there, has it mapped, and in a namespace of his own
@@ -66,7 +66,7 @@ users() {
 	others+=("$!")
 	unshare --user --map-root-user --mount --propagation private sh -c 'echo; exec sleep 1000' >>ready 3>&- &
 	others+=("$!")
-	until_true eval '[ "$(wc -l <ready)" -eq 4 ]'
+	eventually eval '[ "$(wc -l <ready)" -eq 4 ]'
 }
 
 # free_on_b: b gets the lock, and finds the device free
@@ -99,7 +99,7 @@ free_on_b() {
 		bash -c 'while :; do (exec <home && read -r && echo >>ready && exec sleep 1000); done' 2>/dev/null 3>&- &
 		others+=("$!")
 	done
-	until_true eval '[ "$(wc -l <ready)" -ge 4 ]'
+	eventually eval '[ "$(wc -l <ready)" -ge 4 ]'
 	kill -KILL "$runner"
 	free_on_b
 	is_active a
@@ -116,7 +116,7 @@ free_on_b() {
 	mount --rbind host point/sub
 	sleep 1000 5>point/sub/inner/file 3>&- &
 	others+=("$!")
-	until_true test -e host/inner/file
+	eventually test -e host/inner/file
 	mount -t tmpfs none point
 	kill -KILL "$runner"
 	free_on_b
@@ -132,12 +132,12 @@ free_on_b() {
 	mount -t tmpfs none home
 	ln -s ../host home/user
 	kill -KILL "$runner"
-	until_true logged a "not free yet"
+	eventually logged a "not free yet"
 	# The next lockd still finds the note of the lock.
 	crash a
 	: >a.log
 	daemon a 1
-	until_true logged a "not free yet"
+	eventually logged a "not free yet"
 	mountpoint host/data
 	run env HOLDFAST_LOCKD_SOCKET="$dir/a.sock" holdfast status --json
 	jq -e '.findings[] | select(.names == ["x"]) | .cause | test("devices are still in use")' <<<"$output"
@@ -164,18 +164,18 @@ free_on_b() {
 	daemon c 1
 	run_on c x -- sh -c 'touch begun; exec sleep 1000' 2>run.err 3>&- &
 	others+=("$!")
-	until_true test -e begun
+	eventually test -e begun
 	fsfreeze --freeze point
 	frozen=$dir/point
-	until_true state_is c '.disks[2].state == "hangs"'
+	eventually state_is c '.disks[2].state == "hangs"'
 	kill -USR1 "${pid[c]}"
-	until_true logged c 'the restart waits for a disk'
+	eventually logged c 'the restart waits for a disk'
 	state_is c '.held_here == ["x"]'
 	fsfreeze --unfreeze point
 	frozen=
 	ends c 0
 	daemon c 1
-	until_true grep -q 'lockd is back, and the lock still held' run.err
+	eventually grep -q 'lockd is back, and the lock still held' run.err
 }
 
 @test "a device that is in use already, and what is none: refused" {
@@ -228,7 +228,7 @@ block() { yes "$1" | head -c 4096; }
 	device=$dir/link hold
 	rm link
 	kill -KILL "$runner"
-	until_true logged a "$dir/point: unmounted"
+	eventually logged a "$dir/point: unmounted"
 	free_on_b
 	mount "$device" point
 	run -1 lockd --free "$(mountpoint --devno "$device")@999999999:$dir/link"
@@ -253,10 +253,10 @@ block() { yes "$1" | head -c 4096; }
 
 @test "a device that was mounted during the wait: the command does not begin" {
 	run_on b x -- sh -c 'touch held; until [ -e go ]; do sleep 0.05; done' 3>&- &
-	until_true test -e held
+	eventually test -e held
 	run_on a --device "$device" x -- touch ran 2>run.err 3>&- &
 	runner=$!
-	until_true grep -q waiting run.err
+	eventually grep -q waiting run.err
 	mount "$device" point
 	touch go
 	wait "$runner" || true
@@ -266,14 +266,14 @@ block() { yes "$1" | head -c 4096; }
 
 @test "the disk comes back under another number during the wait: it is unmounted all the same" {
 	run_on b x -- sh -c 'touch held; until [ -e go ]; do sleep 0.05; done' 3>&- &
-	until_true test -e held
+	eventually test -e held
 	truncate -s 1M before
 	spare=$(losetup --find --show before)
 	ln -s "$spare" link
 	run_on a --device "$dir/link" x -- mount link point 2>run.err 3>&- &
 	runner=$!
 	others+=("$runner")
-	until_true grep -q waiting run.err
+	eventually grep -q waiting run.err
 	ln -sf "$device" link
 	touch go
 	wait "$runner"
@@ -284,7 +284,7 @@ block() { yes "$1" | head -c 4096; }
 	# In a namespace of its own, or one that another test makes would keep a copy of the mount.
 	run -1 unshare --mount sh -c 'mount "$0" point && lockd --free "7:1048575@1:$0"' "$device"
 	[[ $output == *"is in use, and is another device than"* ]]
-	until_true lockd --free "7:1048575@1:$device"
+	eventually lockd --free "7:1048575@1:$device"
 }
 
 @test "a path that is not UTF-8 is refused, and not left out" {
@@ -299,7 +299,7 @@ block() { yes "$1" | head -c 4096; }
 	run_on a --device "$device" x -- sh -c 'touch held; until [ -e go ]; do sleep 0.05; done' 3>&- &
 	runner=$!
 	others+=("$runner")
-	until_true test -e held
+	eventually test -e held
 	ln -s "$device" alias
 	run -120 run_on a --device "$dir/alias" y -- true
 	[[ $output == *"/alias is a device of lock x too"* ]]
@@ -363,7 +363,7 @@ with_sysfs() { unshare --mount sh -c 'mount --bind sys /sys/dev && exec "$@"' sh
 
 # apart: run the script on stdin with processes and mounts of its own; $1 is the device
 apart() {
-	{ declare -f until_true is_over && cat; } >script
+	{ declare -f eventually is_over && cat; } >script
 	unshare --pid --fork --kill-child --mount-proc bash -e script "$device" 3>&-
 }
 
@@ -385,16 +385,16 @@ apart() {
 	apart <<-'SH'
 		(cd home && exec setpriv --reuid 65534 --regid 65534 --clear-groups unshare --map-root-user --mount \
 			/usr/bin/python3 -) <swap.py >swapper 4<>calls &
-		until_true test -s swapper
+		eventually test -s swapper
 		mount "$1" home/data
 		unshare --mount sh -c 'touch serves; exec sleep 1000' &
 		service=$!
-		until_true test -e serves
+		eventually test -e serves
 		umount home/data
 		# strace tells him of each unmount, and lets him win the race.
 		strace -f -qq -o calls -e trace=umount2 -e signal=none -e inject=umount2:delay_enter=50ms \
 			lockd --free --lease=100 "$1" &
-		until_true is_over $!
+		eventually is_over $!
 		! is_over "$service"
 	SH
 }
@@ -412,8 +412,8 @@ apart() {
 		python3 map.py "$name" >other &
 		other=$!
 		python3 map.py point/file >user &
-		until_true test -s other -a -s user
-		until_true lockd --free --lease=100 "$1"
+		eventually test -s other -a -s user
+		eventually lockd --free --lease=100 "$1"
 		! is_over "$other"
 	SH
 }
@@ -426,7 +426,7 @@ apart() {
 		unshare --mount python3 -c 'import os, time
 		if os.fork(): os.chroot("jail"); print(flush=True)
 		time.sleep(1000)' >jailed &
-		until_true test -s jailed
+		eventually test -s jailed
 		lockd --free --lease=100 "$1"
 	SH
 }
@@ -442,7 +442,7 @@ apart() {
 
 # break_on_b: a is silent, and an operator vouches for it
 break_on_b() {
-	until_true sees b 1 suspect
+	eventually sees b 1 suspect
 	HOLDFAST_LOCKD_SOCKET=$dir/b.sock python3 - <<-'PY'
 		import os, pty
 		child, terminal = pty.fork()
@@ -464,7 +464,7 @@ paused_and_broken() {
 	kill -STOP "${pid[a]}"
 	break_on_b
 	kill -CONT "${pid[a]}"
-	until_true is_over "$runner"
+	eventually is_over "$runner"
 	logged a "its devices are left as they are"
 	mountpoint point
 }
@@ -481,11 +481,11 @@ paused_and_broken() {
 crashed_for_a_lease() {
 	hold
 	crash a
-	until_true is_over "$runner"
+	eventually is_over "$runner"
 	# Its lease began before the crash.
 	local over
 	over=$(awk '{ print $1 + 2 }' /proc/uptime)
-	until_true awk -v over="$over" '{ exit $1 <= over }' /proc/uptime
+	eventually awk -v over="$over" '{ exit $1 <= over }' /proc/uptime
 	mountpoint point
 }
 
@@ -493,7 +493,7 @@ crashed_for_a_lease() {
 	crashed_for_a_lease
 	break_on_b
 	daemon a 1
-	until_true eval 'logged a "its devices are left as they are" || logged a "point: unmounted"'
+	eventually eval 'logged a "its devices are left as they are" || logged a "point: unmounted"'
 	mountpoint point
 }
 

@@ -116,14 +116,14 @@ poke() { "$here/record.py" "$@"; }
 	daemon b 1
 	state_is b '[.disks[] | select(.state == "missing")] | length == 1'
 	mv away disk3
-	until_true logged b 'disk 3 is there'
-	until_true state_is b '[.disks[] | select(.state == "good")] | length == 3'
+	eventually logged b 'disk 3 is there'
+	eventually state_is b '[.disks[] | select(.state == "good")] | length == 3'
 	# One that is something else is left alone.
 	stop b
 	mv disk3 away
 	daemon b 1
 	truncate -s 4M disk3
-	until_true logged b 'disk3: not a disk of Holdfast'
+	eventually logged b 'disk3: not a disk of Holdfast'
 	cmp -n 4194304 disk3 /dev/zero
 	is_active b
 }
@@ -133,14 +133,14 @@ poke() { "$here/record.py" "$@"; }
 	serve disk1
 	daemon a 1
 	daemon c 3
-	until_true sees a 3 alive
+	eventually sees a 3 alive
 	stop c
 	# Slot 3 is at 4096 * 3; its heartbeat is the first record.
 	poke disk1 12292 0900 12288
-	until_true logged a 'the heartbeat of node 3 is of a newer format'
+	eventually logged a 'the heartbeat of node 3 is of a newer format'
 	sha256sum <(dd if=disk1 bs=4096 skip=3 count=1 status=none) >before
 	daemon b 2
-	until_true sees a 2 alive
+	eventually sees a 2 alive
 	daemon_start c 3
 	ends c 1
 	sha256sum <(dd if=disk1 bs=4096 skip=3 count=1 status=none) | cut -d' ' -f1 >after
@@ -155,15 +155,15 @@ poke() { "$here/record.py" "$@"; }
 	serve disk1
 	: >file
 	daemon a 1 --state "$dir/file/state"
-	until_true logged a 'the disks alone know the last incarnation'
+	eventually logged a 'the disks alone know the last incarnation'
 	[ "$(id -u)" -eq 0 ] || return 0
 	mkdir full
 	# shellcheck disable=SC2016 # expanded by the inner shell
 	within=(unshare --mount --propagation private sh -c 'mount -t tmpfs -o size=4k none "$0" &&
 		{ head -c 8k /dev/zero >"$0/filler" 2>/dev/null; :; } && exec "$@"' "$dir/full")
 	daemon b 2 --state "$dir/full"
-	until_true logged b 'No space left on device'
-	until_true sees a 2 alive
+	eventually logged b 'No space left on device'
+	eventually sees a 2 alive
 }
 
 @test "a run folder that cannot be: refused" {
@@ -204,10 +204,10 @@ target() {
 	serve disk1 disk2 "$url"
 	daemon a 1
 	daemon b 2 --nexus 1
-	until_true sees a 2 alive
+	eventually sees a 2 alive
 	kill -STOP "$tgt_pid"
-	until_true state_is a '.disks | any(.disk == 3 and .state != "good")'
-	until_true logged a 'disk 3'
+	eventually state_is a '.disks | any(.disk == 3 and .state != "good")'
+	eventually logged a 'disk 3'
 	is_active a
 	is_active b
 	sees a 2 alive
@@ -215,8 +215,8 @@ target() {
 	daemon b 2 --nexus 1
 	state_is b '.disks[2].why | test("has not answered yet")'
 	kill -CONT "$tgt_pid"
-	until_true logged b 'disk 3 is there'
-	until_true state_is a '[.disks[] | select(.state == "good")] | length == 3'
+	eventually logged b 'disk 3 is there'
+	eventually state_is a '[.disks[] | select(.state == "good")] | length == 3'
 	state_is a '.incarnation == 1'
 }
 
@@ -226,10 +226,10 @@ target() {
 	serve "$url"
 	daemon a 1
 	kill -STOP "$tgt_pid"
-	until_true logged a 'lease'
-	until_true state_is a '.lease.valid == false and .state != "active"'
+	eventually logged a 'lease'
+	eventually state_is a '.lease.valid == false and .state != "active"'
 	kill -CONT "$tgt_pid"
-	until_true is_active a
+	eventually is_active a
 	state_is a '.incarnation == 2'
 	# What it said while it could not write stands behind what it had written, once.
 	run -0 holdfast disk lastwords "$url"
@@ -244,12 +244,12 @@ target() {
 	daemon a 1
 	ask a '{"op":"subscribe","events":["disk"]}' events:4 >events &
 	others+=($!)
-	until_true grep -q '"ok":true' events
+	eventually grep -q '"ok":true' events
 	# The same initiator, and the same session identifier: the target ends the old session.
 	tgt disk --op delete --mode connection --tid 1 --sid 1 --cid 0 ||
 		tgt disk --op delete --mode connection --tid 1 --sid 2 --cid 0
-	until_true grep -q '"state":"back"' events
-	until_true is_active a
+	eventually grep -q '"state":"back"' events
+	eventually is_active a
 	logged a 'logged in again'
 }
 
@@ -268,11 +268,11 @@ target() {
 		[ "$(grep ^Seccomp_filters: "/proc/$session/status")" != "$(grep ^Seccomp_filters: "/proc/${pid[a]}/status")" ]
 	fi
 	kill -KILL "$session"
-	until_true logged a 'logged in again'
-	until_true is_active a
+	eventually logged a 'logged in again'
+	eventually is_active a
 	session=$(pgrep -P "${pid[a]}" holdfast-iscsi)
 	stop a
-	until_true is_over "$session"
+	eventually is_over "$session"
 }
 
 @test "one disk of three without a superblock counts as missing, and is not written" {

@@ -4,7 +4,7 @@
 # groups.bats - nothing outlives its lock: commands whose processes hide, detach, are moved elsewhere or held by
 # others, when `lock run`, lockd or both are killed.
 
-# $output, $status by run; expressions for until_true expand when they are tried; lockd.bash uses others.
+# $output, $status by run; expressions for eventually expand when they are tried; lockd.bash uses others.
 # shellcheck disable=SC2154,SC2016,SC2034
 
 bats_require_minimum_version 1.5.0
@@ -22,7 +22,7 @@ setup() {
 teardown() {
 	lockd_teardown
 	[ ! -e "$dir/served" ] || umount --lazy "$dir/silent" 2>/dev/null || true
-	[ ! -d "${other:-}" ] || until_true rmdir "$other"
+	[ ! -d "${other:-}" ] || eventually rmdir "$other"
 }
 
 # hold: a runs $mine, whose processes do what a database's may do: begin a session, have
@@ -38,7 +38,7 @@ hold() {
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run "$mine" -- sh service 2>run.err 3>&- &
 	runner=$!
 	others+=("$runner")
-	until_true eval '[ -s backend1 ] && [ -s backend2 ]'
+	eventually eval '[ -s backend1 ] && [ -s backend2 ]'
 }
 
 # hold_ungrouped: a runs $mine without a control group; the command heeds no SIGTERM
@@ -46,7 +46,7 @@ hold_ungrouped() {
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run --no-cgroup "$mine" -- sh -c \
 		'trap "" TERM; echo $$ >backend1; echo $$ >backend2; exec sleep 1000' 2>run.err 3>&- &
 	runner=$!
-	until_true test -s backend2
+	eventually test -s backend2
 	others+=("$runner" "$(cat backend2)")
 }
 
@@ -105,7 +105,7 @@ killed() {
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run "$mine" -- holdfast lock run "inner.$$" -- sh inner 3>&- &
 	runner=$!
 	others+=("$runner")
-	until_true test -s backend2
+	eventually test -s backend2
 	[[ $(group_of "$(cat backend1)") == lock.*/all/lock.* ]]
 	killed "$runner"
 	taken_over
@@ -123,7 +123,7 @@ tracer() {
 		time.sleep(1000)
 	PY
 	others=("$!" "${others[@]}")
-	until_true grep -q traced "traced.$1"
+	eventually grep -q traced "traced.$1"
 }
 
 @test "who traces one of them, and is traced himself, neither keeps the lock nor has the node given up" {
@@ -151,7 +151,7 @@ tracer() {
 		done
 		return 1
 	}
-	until_true inside
+	eventually inside
 	python3 - "$inner" >placed 3>&- <<-'PY' &
 		import ctypes, os, sys, time
 		space = os.open(f"/proc/{sys.argv[1]}/ns/pid", os.O_RDONLY)
@@ -161,7 +161,7 @@ tracer() {
 		time.sleep(1000)
 	PY
 	others+=("$!")
-	until_true grep -q placed placed
+	eventually grep -q placed placed
 	killed "$runner"
 	taken_over
 	is_active a
@@ -181,7 +181,7 @@ tracer() {
 		time.sleep(1000)
 	PY
 	LAST='exec python3 forks.py' hold
-	until_true test -e forks
+	eventually test -e forks
 	killed "$runner"
 	taken_over
 }
@@ -203,7 +203,7 @@ silent_fuse() {
 		time.sleep(1000)
 	PY
 	others+=("$!")
-	until_true grep -q served served
+	eventually grep -q served served
 }
 
 @test "a process that waits for a user's file system is ended, though SIGKILL does not do it" {
@@ -217,7 +217,7 @@ silent_fuse() {
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run "$mine" -- sh -c 'echo $$ >waits; exec cat silent/x' 3>&- &
 	runner=$!
 	others+=("$runner")
-	until_true grep -q asked served
+	eventually grep -q asked served
 	cp waits backend1
 	cp waits backend2
 	killed "$runner"
@@ -232,7 +232,7 @@ silent_fuse() {
 		sleep 1000 & echo $! >backend1; echo $$ >backend2; wait' 2>run.err 3>&- &
 	runner=$!
 	others+=("$runner")
-	until_true test -s backend2
+	eventually test -s backend2
 	grep -q "no control group: what COMMAND starts in a process group of its own" run.err
 	[ -z "$(group_of "$(cat backend1)")" ]
 	killed "$runner"
@@ -245,7 +245,7 @@ silent_fuse() {
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run --no-cgroup "$mine" -- sh -c \
 		'trap "" TERM; echo $$ >backend1; echo $$ >backend2; while :; do sleep 0.05; done' 2>run.err 3>&- &
 	others+=($!)
-	until_true test -s backend2
+	eventually test -s backend2
 	crash a
 	daemon a 1 --lease 2s
 	taken_over
@@ -314,14 +314,14 @@ silent_fuse() {
 		daemon_start "$name" 1 --state "$dir/$name" --run-dir "$dir/$name.run"
 	done
 	over() { is_over "${pid[one]}" || is_over "${pid[two]}"; }
-	until_true over
+	eventually over
 	name=two
 	! is_over "${pid[one]}" || name=one
 	ends "$name" 1
 	logged "$name" "another lockd of this machine serves it, and holds locks"
 	run ! logged "$name" "taken over"
 	[ "$name" = one ] && name=two || name=one
-	until_true is_active "$name"
+	eventually is_active "$name"
 	logged "$name" "lock $mine: taken over from a former lockd"
 }
 
@@ -343,7 +343,7 @@ silent_fuse() {
 	in_hierarchy python3 -c 'import os, sys; os.setxattr(sys.argv[1], "user.holdfast.lock", open("note", "rb").read())' \
 		"/mnt/$(group_of "$(cat backend1)")"
 	daemon a 1
-	until_true is_over "$(cat backend1)"
+	eventually is_over "$(cat backend1)"
 }
 
 @test "lockd is killed, and begun anew in time: the command goes on under its lock" {
@@ -353,14 +353,14 @@ silent_fuse() {
 	for _ in 1 2; do
 		crash a
 		daemon a 1
-		until_true state_is a '.locks.held == 1'
+		eventually state_is a '.locks.held == 1'
 		HOLDFAST_LOCKD_SOCKET=$dir/b.sock run -120 holdfast lock run --wait 0 "$mine" -- true
 		[[ $output == *"held by a (node 1)"* ]]
 		HOLDFAST_LOCKD_SOCKET=$dir/a.sock run -120 holdfast lock run --wait 0 "$mine" -- true
 		kill -0 "$(cat backend1)"
 		# `lock run` is told of this lockd's leases, which is noted.
 		was=$(noted .until_ns)
-		until_true eval '[ "$(noted .until_ns)" -gt "$was" ]'
+		eventually eval '[ "$(noted .until_ns)" -gt "$was" ]'
 	done
 	kill -TERM "$runner"
 	status=0
@@ -400,7 +400,7 @@ not_taken() {
 	killed "${pid[a]}" "$runner"
 	in_hierarchy sh -c 'while xargs --no-run-if-empty kill -KILL <"$0" && [ -s "$0" ]; do :; done' "/mnt/$group/all/cgroup.procs" || true
 	daemon a 1
-	until_true eval '! in_hierarchy test -e "/mnt/$group"'
+	eventually eval '! in_hierarchy test -e "/mnt/$group"'
 }
 
 @test "all are killed: init --force is refused while the command may run" {
@@ -432,7 +432,7 @@ not_taken() {
 		os.setxattr(group, "user.holdfast.lock", note.replace(f'"client":{was},', f'"client":{now},').encode())
 	PY
 	daemon a 1
-	until_true is_over "$(cat backend1)"
+	eventually is_over "$(cat backend1)"
 }
 
 @test "nobody reads stderr and lockd is killed: the command is ended all the same" {
@@ -442,10 +442,10 @@ not_taken() {
 	others+=("$!")
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run x -- sh -c 'echo $$ >command.pid; exec yes >&2' 2>full 3>&- &
 	others+=("$!")
-	until_true test -s command.pid
-	until_true grep -q '(yes) S' "/proc/$(cat command.pid)/stat"
+	eventually test -s command.pid
+	eventually grep -q '(yes) S' "/proc/$(cat command.pid)/stat"
 	crash a
-	until_true eval '! grep -qs "(yes) [RS]" "/proc/$(cat command.pid)/stat"'
+	eventually eval '! grep -qs "(yes) [RS]" "/proc/$(cat command.pid)/stat"'
 }
 
 @test "under nohup a hangup does not end the command" {
@@ -475,10 +475,10 @@ not_taken() {
 	HOLDFAST_LOCKD_SOCKET=$dir/b.sock holdfast lock run "$mine" -- true 2>waiter.err 3>&- &
 	waiter=$!
 	others+=("$waiter")
-	until_true grep -q waiting waiter.err
+	eventually grep -q waiting waiter.err
 	group=$(group_of "$(pgrep -P "$waiter")")
 	kill -KILL "$waiter"
-	until_true in_hierarchy test ! -e "/mnt/$group"
+	eventually in_hierarchy test ! -e "/mnt/$group"
 }
 
 @test "the teardown of these tests removes a group whose processes come and go" {

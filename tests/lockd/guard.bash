@@ -35,7 +35,7 @@ guard_teardown() {
 nodes() {
 	local name
 	for name; do daemon_start "$name" "${number[$name]}" --nexus "${number[$name]}" "${guards[@]}"; done
-	for name; do until_true is_active "$name"; done
+	for name; do eventually is_active "$name"; done
 }
 
 lock() { HOLDFAST_LOCKD_SOCKET=$dir/$1.sock holdfast lock "${@:2}"; }
@@ -49,14 +49,14 @@ wants() {
 	others+=($!)
 }
 
-started() { until_true test -s "$1.key"; }
+started() { eventually test -s "$1.key"; }
 
 holds() { wants "$1" && started "$1"; }
 
 # ran NODE STATUS: the end of its `lock run`
 ran() {
 	local status=0
-	until_true is_over "${runner[$1]}"
+	eventually is_over "${runner[$1]}"
 	wait "${runner[$1]}" || status=$?
 	cat "$1.run.log"
 	[ "$status" -eq "$2" ]
@@ -77,7 +77,7 @@ writer() {
 	writer_in[$1]=$fd
 	"$HOLDFAST_BUILD/tests/nexus" "$tgt_url/$2" "iqn.2026-01.test:$1" <"$1.in" >"$1.out" 3>&- &
 	others+=($!)
-	until_true grep -qs ready "$1.out"
+	eventually grep -qs ready "$1.out"
 }
 
 has_lines() { [ "$(wc -l <"$1")" -ge "$2" ]; }
@@ -87,7 +87,7 @@ told() {
 	local lines
 	lines=$(wc -l <"$1.out")
 	echo "${*:3}" >&"${writer_in[$1]}"
-	until_true has_lines "$1.out" $((lines + 1))
+	eventually has_lines "$1.out" $((lines + 1))
 	[[ $(tail -n 1 "$1.out") == *"$2" ]]
 }
 

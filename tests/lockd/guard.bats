@@ -25,10 +25,10 @@ teardown() { guard_teardown; }
 	state_is a '.guards[0] | .state == "held" and (.disks | length == 2 and all(.reserves and .paths_ok == 1))'
 	guard_is b standby
 	wants b
-	until_true logged b.run "held by node a"
+	eventually logged b.run "held by node a"
 	asked=$EPOCHSECONDS
 	is_later() { [ "$EPOCHSECONDS" -gt $((asked + 1)) ]; }
-	until_true is_later
+	eventually is_later
 	releases a
 	started b
 	told a1 reservation-conflict write
@@ -87,7 +87,7 @@ teardown() { guard_teardown; }
 	guard_is a abandoned
 	stop a
 	nodes a
-	until_true guard_is a ejected
+	eventually guard_is a ejected
 	stop a
 	daemon a 3 --nexus 1 "${guards[@]}"
 	run -120 lock a run db -- true
@@ -134,8 +134,8 @@ teardown() { guard_teardown; }
 	told a1 reservation-conflict write
 	before=$(holdfast pr keys --json "$tgt_url/1" | jq -e .generation)
 	nodes a
-	until_true guard_is a ejected
-	until_true is_over "${runner[a]}"
+	eventually guard_is a ejected
+	eventually is_over "${runner[a]}"
 	[ "$(holdfast pr keys --json "$tgt_url/1" | jq .generation)" = "$before" ]
 	told a1 reservation-conflict write
 	releases b
@@ -157,8 +157,8 @@ teardown() { guard_teardown; }
 	told a1 reservation-conflict write
 	releases clone
 	kill -CONT "${pid[a]}" "${runner[a]}"
-	until_true is_over "${runner[a]}"
-	until_true is_over "${pid[a]}"
+	eventually is_over "${runner[a]}"
+	eventually is_over "${pid[a]}"
 }
 
 @test "a winner that was paused before its start harms nothing, and may win again" {
@@ -167,15 +167,15 @@ teardown() { guard_teardown; }
 	holds a
 	kill -STOP "${pid[a]}"
 	wants b
-	until_true logged b "ejected key"
+	eventually logged b "ejected key"
 	kill -STOP "${pid[b]}"
 	holds c
 	kill -CONT "${pid[b]}"
-	until_true logged b.run "held by node c"
+	eventually logged b.run "held by node c"
 	logged b.run "another node took it over"
 	[ ! -e b.key ]
-	until_true keys_are 1 "$(cat c.key)"
-	until_true keys_are 2 "$(cat c.key)"
+	eventually keys_are 1 "$(cat c.key)"
+	eventually keys_are 2 "$(cat c.key)"
 	releases c
 	started b
 }
@@ -185,7 +185,7 @@ teardown() { guard_teardown; }
 	holds a
 	writer late 2
 	told late good register 0 0x77
-	until_true keys_are 2 "$(cat a.key)"
+	eventually keys_are 2 "$(cat a.key)"
 	told late reservation-conflict write
 	releases a
 }
@@ -195,12 +195,12 @@ teardown() { guard_teardown; }
 	holds a
 	writes a 1
 	kill -KILL "${pid[a]}"
-	until_true is_over "${pid[a]}"
+	eventually is_over "${pid[a]}"
 	nodes a
-	until_true logged a.run "lockd is back"
+	eventually logged a.run "lockd is back"
 	writer late 1
 	told late good register 0 0x77
-	until_true keys_are 1 "$(cat a.key)"
+	eventually keys_are 1 "$(cat a.key)"
 	told a1 good write
 	releases a
 	keys_are 1
@@ -220,7 +220,7 @@ teardown() { guard_teardown; }
 @test "a data disk that is away is waited for, and nothing is claimed meanwhile" {
 	tgt_kill data
 	nodes a
-	until_true state_is a '.guards[0].disks[0] | .paths_ok == 0 and has("problem")'
+	eventually state_is a '.guards[0].disks[0] | .paths_ok == 0 and has("problem")'
 	run -120 lock a run --wait 0 db -- true
 	[[ $output == *"not got: data disk $tgt_url/1"* ]]
 	wants a
@@ -236,7 +236,7 @@ teardown() { guard_teardown; }
 	holds a
 	kill -STOP "${pid[a]}"
 	wants b
-	until_true grep -q 'nothing proves\|decided' b.run.log
+	eventually grep -q 'nothing proves\|decided' b.run.log
 	logged b.run "nothing proves"
 	logged b.run "give every lockd the same --guard"
 	keys_are 1 "$(cat a.key)"
@@ -250,7 +250,7 @@ teardown() { guard_teardown; }
 	guards=(--guard "db=$tgt_url/1" --guard "db=$tgt_url/2")
 	nodes b
 	kill -STOP "${pid[a]}"
-	until_true state_is b '.peers[0].unchanged_ms > 4000'
+	eventually state_is b '.peers[0].unchanged_ms > 4000'
 	run -120 lock b run --wait 0 db -- true
 	[[ $output == *"which this node cannot eject from the data disks"* ]]
 	ask b '{"op":"eject","name":"db","node":1}' | jq -e '.ok | not'
@@ -262,13 +262,13 @@ teardown() { guard_teardown; }
 	holds a
 	kill -STOP "${pid[a]}"
 	wants b
-	until_true logged b.run decided
+	eventually logged b.run decided
 	stop b
 	truncate -s 4M copy1 copy2
 	tgt_start copy iqn.2026-01.test:copy copy1 copy2
 	guards=(--guard "db=$tgt_url/1" --guard "db=$tgt_url/2")
 	nodes c
-	until_true state_is c '.guards[0].disks | all(.reserves)'
+	eventually state_is c '.guards[0].disks | all(.reserves)'
 	run -120 lock c run --wait 0 db -- true
 	run -1 lock c break db </dev/null
 	[[ $output == *"b (node 2) gave up its takeover"*"You vouch for a (node 1)"* ]]
@@ -287,14 +287,14 @@ teardown() { guard_teardown; }
 
 @test "a disk that was replaced under its name is not used" {
 	nodes a
-	until_true state_is a '.guards[0].disks | all(.reserves)'
+	eventually state_is a '.guards[0].disks | all(.reserves)'
 	kill -STOP "${pid[a]}"
 	tgt_kill data
 	tgt_start data iqn.2026-01.test:data data1 data2 data3
 	tgt data --op update --mode logicalunit --tid 1 --lun 1 --params scsi_id=123456,scsi_sn=other
 	kill -CONT "${pid[a]}"
-	until_true state_is a '.guards[0].disks[0].paths_ok == 0'
-	until_true state_is a '.guards[0].disks[1].paths_ok == 1'
+	eventually state_is a '.guards[0].disks[0].paths_ok == 0'
+	eventually state_is a '.guards[0].disks[1].paths_ok == 1'
 	run -120 lock a run --wait 0 db -- true
 }
 
@@ -304,10 +304,10 @@ teardown() { guard_teardown; }
 	holds a
 	kill -STOP "${pid[a]}"
 	wants b
-	until_true logged b.run decided
+	eventually logged b.run decided
 	kill -STOP "$tgt_pid"
 	has_failed() { logged b.run "another try" || [ -e b.key ]; }
-	until_true has_failed
+	eventually has_failed
 	kill -CONT "$tgt_pid"
 	started b
 }
@@ -316,11 +316,11 @@ teardown() { guard_teardown; }
 	nodes a
 	holds a
 	truncate -s 4096 disk1
-	until_true state_is a '.disks[0].state == "failed"'
+	eventually state_is a '.disks[0].state == "failed"'
 	writer late 1
 	told late good register 0 0x77
 	failed=$(ask a '{"op":"status"}' | jq '.disks[0].failed')
-	until_true state_is a ".disks[0].failed > $failed + 250"
+	eventually state_is a ".disks[0].failed > $failed + 250"
 	told late good register 0x77 0
 }
 
@@ -332,7 +332,7 @@ teardown() { guard_teardown; }
 	keys_are 1 "$(cat a.key)"
 	kill -STOP "${pid[a]}"
 	wants b
-	until_true logged b.run "silent and has no watchdog"
+	eventually logged b.run "silent and has no watchdog"
 	[ ! -e b.key ]
 }
 
@@ -342,10 +342,10 @@ teardown() { guard_teardown; }
 	nodes a
 	run -120 lock a run db -- true
 	[[ $output == *"$tgt_url/2: another lock, cluster or program uses it, with the key 0x0000000000000077"* ]]
-	until_true guard_is a standby
+	eventually guard_is a standby
 	keys_are 1
 	keys_are 2 0x0000000000000077
-	until_true state_is a '.guards[0].disks[1].problem // "" | contains("0x0000000000000077")'
+	eventually state_is a '.guards[0].disks[1].problem // "" | contains("0x0000000000000077")'
 	told other good register 0x77 0
 	lock a run db -- true
 }
@@ -358,7 +358,7 @@ teardown() { guard_teardown; }
 	run -1 logged a hunter2
 	guards+=(--guard "web=${tgt_url/127.0.0.1/localhost}/2")
 	nodes a
-	until_true state_is a '[.guards[].disks[]] | all(.reserves)'
+	eventually state_is a '[.guards[].disks[]] | all(.reserves)'
 	run -120 lock a run web -- true
 	[[ $output == *"is the same disk as $tgt_url/2 of lock db"* ]]
 	run -120 lock a run --no-cgroup db -- true
@@ -386,7 +386,7 @@ teardown() { guard_teardown; }
 	crash a
 	holds b
 	crash b
-	until_true sees c 2 suspect
+	eventually sees c 2 suspect
 	export HOLDFAST_LOCKD_SOCKET=$dir/c.sock
 	holdfast fence off --yes b
 	run -1 holdfast lock break db </dev/null

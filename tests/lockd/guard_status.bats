@@ -30,14 +30,14 @@ tells() {
 	crash a
 	lock b run db -- true
 	daemon a 1
-	until_true is_over "${runner[a]}"
+	eventually is_over "${runner[a]}"
 	run -120 lock a run db -- true
 	[[ $output == *"may have been ejected; start lockd with its former --guard and --node, or reboot"* ]]
 	tells a "guard db: this node has not given the data disks back"
 	[[ $(lock a status) == *"lock db needs its former --guard and --node"* ]]
 	stop a
 	nodes a
-	until_true guard_is a ejected
+	eventually guard_is a ejected
 	stop a
 	daemon a 1
 	run -120 lock a run db -- true
@@ -60,14 +60,14 @@ tells() {
 	holds a
 	state_is b '.peers[0].ejected == false'
 	tgt_kill data
-	until_true logged b "data disk $tgt_url/1 is lost"
-	until_true logged a.run "db: data disk $tgt_url/1 is lost"
+	eventually logged b "data disk $tgt_url/1 is lost"
+	eventually logged a.run "db: data disk $tgt_url/1 is lost"
 	tgt_start data iqn.2026-01.test:data data1 data2 data3
-	until_true logged b "data disk $tgt_url/1 is back"
-	until_true tells b "node a: it was ejected"
+	eventually logged b "data disk $tgt_url/1 is back"
+	eventually tells b "node a: it was ejected"
 	[[ $output == *"on a: systemctl reboot"* ]]
 	stop a
-	until_true sees b 1 left
+	eventually sees b 1 left
 	tells b "number 1"
 	[[ $output != *"number 1; protected"* ]]
 }
@@ -76,7 +76,7 @@ tells() {
 	nodes a
 	daemon b 2 --nexus 2 --guard "db=$tgt_url/3"
 	daemon c 3
-	until_true state_is b '.guards[0].disks | all(.reserves)'
+	eventually state_is b '.guards[0].disks | all(.reserves)'
 	holds a
 	for node in b c; do
 		tells "$node" "its holder a (1) guards other data disks"
@@ -91,9 +91,9 @@ tells() {
 @test "status, show and break tell what a waiter here would conclude" {
 	nodes a b
 	holds a
-	until_true tells b "number 1; protected by reservations"
+	eventually tells b "number 1; protected by reservations"
 	crash a
-	until_true sees b 1 suspect
+	eventually sees b 1 suspect
 	tells b "holdfast lock run db"
 	[[ $output == *"nothing waits here"* && $output != *"lock break"* ]]
 	run -1 lock b break db </dev/null
@@ -101,7 +101,7 @@ tells() {
 	holds b
 	nodes c
 	wants c
-	until_true tells c "this node waits"
+	eventually tells c "this node waits"
 	run -0 lock c show db
 	[[ $output == *"proof      reservation"*"waiting    1 on this node"* ]]
 }

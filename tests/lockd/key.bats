@@ -35,24 +35,24 @@ forge() { "$here/forge.py" "$dir/disk1" "$@"; }
 	unkeyed
 	daemon a 1
 	forge pill 3 1
-	until_true logged a 'pill received from node 3: reset'
+	eventually logged a 'pill received from node 3: reset'
 	"$here/forge.py" "$dir/disk1" alive 4 3>&- &
 	others+=($!)
-	until_true sees a 4 alive
+	eventually sees a 4 alive
 }
 
 @test "with a key a forged pill and a forged node are told of, and not obeyed" {
 	keyed
 	daemon a 1
 	daemon b 2
-	until_true sees a 2 alive
-	until_true sees b 1 alive
+	eventually sees a 2 alive
+	eventually sees b 1 alive
 	forge pill 3 1
-	until_true logged a 'disk 1: slot 3 holds a forged record'
+	eventually logged a 'disk 1: slot 3 holds a forged record'
 	"$here/forge.py" "$dir/disk1" alive 4 3>&- &
 	others+=($!)
-	until_true logged a 'disk 1: slot 4 holds a forged record'
-	until_true logged b 'disk 1: slot 4 holds a forged record'
+	eventually logged a 'disk 1: slot 4 holds a forged record'
+	eventually logged b 'disk 1: slot 4 holds a forged record'
 	# In the slot of a node that lives: it is written over at once.
 	for _ in {1..20}; do forge pill 2 1; done
 	run ! logged a 'pill received'
@@ -71,7 +71,7 @@ forge() { "$here/forge.py" "$dir/disk1" "$@"; }
 	daemon a 1
 	logged a 'disk 1: slot 1 holds a forged record'
 	forge claim 1
-	until_true state_is a '.state == "active"'
+	eventually state_is a '.state == "active"'
 	holdfast disk show "$dir/disk1" | grep -q 'sealed with the key'
 }
 

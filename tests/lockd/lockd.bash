@@ -35,16 +35,8 @@ lockd_teardown() {
 
 # shellcheck source=tests/lockd/control.bash
 source "$BATS_TEST_DIRNAME/../lockd/control.bash"
-
-# until_true COMMAND...: poll, bounded.
-until_true() {
-	local tries=0
-	until "$@"; do
-		[ $((tries += 1)) -lt 500 ] || { echo "never true: $*"; tail -n 20 ./*.log; return 1; }
-		# A try may start several programs: a long wait must not keep a processor busy.
-		if [ "$tries" -lt 5 ]; then sleep 0.02; else sleep 0.1; fi
-	done
-}
+# shellcheck source=tests/wait.bash
+source "$BATS_TEST_DIRNAME/../wait.bash"
 
 # cluster NAME FILE...: a cluster's disks, here
 cluster() {
@@ -88,7 +80,7 @@ as_unit() {
 # daemon NAME NODE [OPTION...]: and it is active
 daemon() {
 	daemon_start "$@"
-	until_true is_active "$1"
+	eventually is_active "$1"
 }
 
 is_active() {
@@ -115,7 +107,7 @@ is_over() { ! grep -qs '^State:[[:space:]][^Z]' "/proc/$1/status"; }
 # ends NAME STATUS: its end
 ends() {
 	local status=0
-	until_true is_over "${pid[$1]}"
+	eventually is_over "${pid[$1]}"
 	wait "${pid[$1]}" || status=$?
 	cat "$dir/$1.log"
 	unset "pid[$1]"

@@ -24,15 +24,15 @@ one_disk() {
 	one_disk
 	daemon a 1
 	daemon b 2
-	until_true sees a 2 alive
-	until_true sees b 1 alive
-	until_true state_is a '.peers[0].sees_us and .peers[0].name == "b"'
+	eventually sees a 2 alive
+	eventually sees b 1 alive
+	eventually state_is a '.peers[0].sees_us and .peers[0].name == "b"'
 	state_is a '.node == 1 and .name == "a" and .cluster == "alpha" and .lease.valid and
 		.lease.left_ms > 0 and .watchdog.state == "off" and (.disks | length) == 1 and
 		.disks[0].state == "good" and .incarnation == 1'
 	stop b
 	logged b 'left'
-	until_true sees a 2 left
+	eventually sees a 2 left
 	stop a
 	[ ! -e a.sock ]
 }
@@ -44,7 +44,7 @@ one_disk() {
 	[[ $stderr == *"lockd at $dir/a.sock: does not run; start lockd on this node"* ]]
 	daemon a 1
 	daemon b 2
-	until_true sees a 2 alive
+	eventually sees a 2 alive
 	run -0 holdfast lock status
 	[[ $output == *'node 1 (a) of cluster "alpha": active, incarnation 1'* ]]
 	[[ $output == *"good"*"$dir/disk1"* ]]
@@ -57,11 +57,11 @@ one_disk() {
 	one_disk
 	daemon a 1
 	daemon b 2
-	until_true sees a 2 alive
+	eventually sees a 2 alive
 	kill -KILL "${pid[b]}"
-	until_true sees a 2 suspect
+	eventually sees a 2 suspect
 	daemon b 2
-	until_true sees a 2 alive
+	eventually sees a 2 alive
 	state_is b '.incarnation == 2'
 }
 
@@ -78,7 +78,7 @@ one_disk() {
 	# The claim window becomes a minute.
 	"$here/record.py" disk1 132 60ea0000 0
 	daemon_start a 1
-	until_true eval 'grep -sqx 1 state/*.incarnation'
+	eventually eval 'grep -sqx 1 state/*.incarnation'
 	state_is a '.state == "claiming"'
 }
 
@@ -130,8 +130,8 @@ one_disk() {
 	daemon b 2
 	within=()
 	daemon a 1
-	until_true sees a 2 alive
-	until_true sees b 1 alive
+	eventually sees a 2 alive
+	eventually sees b 1 alive
 }
 
 # ---- standing still ----
@@ -140,19 +140,19 @@ one_disk() {
 	one_disk
 	daemon a 1
 	daemon b 2
-	until_true sees b 1 alive
+	eventually sees b 1 alive
 	kill -STOP "${pid[a]}"
-	until_true sees b 1 suspect
+	eventually sees b 1 suspect
 	# Longer than the lease: b does not conclude it without a watchdog, so by b's own clock.
-	until_true state_is b '.peers[0].unchanged_ms > 2500'
+	eventually state_is b '.peers[0].unchanged_ms > 2500'
 	ask a mark:asks '{"op":"status"}' '{"op":"probe"}' >answers &
 	others+=($!)
-	until_true [ -e asks ]
+	eventually [ -e asks ]
 	kill -CONT "${pid[a]}"
 	wait "${others[-1]}"
 	cat answers a.log
 	jq -se '.[0].lease.valid == false and .[1].ok == false and .[1].cause == "state"' answers
-	until_true is_active a
+	eventually is_active a
 	logged a 'lease'
 	state_is a '.incarnation == 2'
 }
@@ -203,7 +203,7 @@ except OSError:
 	daemon a 1
 	ask a deaf:20000 >out
 	grep -qx 'cut off' out
-	until_true logged a 'does not read; dropped'
+	eventually logged a 'does not read; dropped'
 	is_active a
 }
 
@@ -224,8 +224,8 @@ except OSError:
 	    told += answer["cause"] == "busy"
 	assert told == 8, told
 	PYTHON
-	until_true is_active a
-	until_true state_is a '.clients == 1'
+	eventually is_active a
+	eventually state_is a '.clients == 1'
 }
 
 @test "other users are not served" {
@@ -247,12 +247,12 @@ except OSError:
 	one_disk
 	daemon a 1
 	daemon b 2
-	until_true sees a 2 alive
+	eventually sees a 2 alive
 	run ask a '{"op":"subscribe","events":["nonsense"]}'
 	jq -e '.ok == false and .cause == "config"' <<<"$output"
 	ask a '{"op":"subscribe","events":["peer","pill"]}' events:2 >out &
 	others+=($!)
-	until_true grep -q '"ok":true' out
+	eventually grep -q '"ok":true' out
 	ask b '{"op":"send","to":"a","pill":"message","text":"tea is ready"}'
 	stop b
 	wait "${others[-1]}"
@@ -276,9 +276,9 @@ except OSError:
 	        break
 	PYTHON
 	others+=($!)
-	until_true test -S notify
+	eventually test -S notify
 	NOTIFY_SOCKET=$dir/notify WATCHDOG_USEC=300000 daemon a 1
-	until_true grep -q '^WATCHDOG=1' notified
+	eventually grep -q '^WATCHDOG=1' notified
 	grep -q '^READY=1' notified
 	grep -q '^STATUS=active as node 1 of cluster "alpha"' notified
 	stop a
@@ -291,7 +291,7 @@ except OSError:
 	one_disk
 	daemon a 1
 	daemon b 2
-	until_true sees a 2 alive
+	eventually sees a 2 alive
 	ask a '{"op":"send","to":"b","pill":"message","text":"hello"}' >out
 	jq -se '[.[].progress] == ["posted", "delivered", null] and .[2].outcome == "accepted"' out
 	ask a '{"op":"send","to":2,"pill":"reset"}' >out
@@ -305,7 +305,7 @@ except OSError:
 	one_disk
 	daemon a 1
 	daemon b 2
-	until_true sees a 2 alive
+	eventually sees a 2 alive
 	for request in '"to":1,"pill":"test"' '"to":"c","pill":"test"' '"to":17,"pill":"test"' \
 		'"to":2' '"to":2,"pill":"kiss"' '"to":2,"pill":"message"' '"to":2,"pill":"reset","text":"x"' \
 		'"to":2,"pill":"test","timeout_ms":0' '"to":2,"pill":"test","timeout_ms":"1"' '"to":"","pill":"test"'; do
@@ -320,15 +320,15 @@ except OSError:
 	one_disk
 	daemon a 1
 	daemon b 2
-	until_true sees a 2 alive
+	eventually sees a 2 alive
 	kill -STOP "${pid[b]}"
 	ask a '{"op":"send","to":2,"pill":"reset"}' >out &
 	others+=($!)
-	until_true grep -q '"progress":"delivered"' out
+	eventually grep -q '"progress":"delivered"' out
 	# A second one waits for the same.
 	ask a '{"op":"send","to":2,"pill":"reset"}' >out2 &
 	others+=($!)
-	until_true grep -q '"progress":"delivered"' out2
+	eventually grep -q '"progress":"delivered"' out2
 	# Who lets go takes nothing back.
 	kill "${others[-1]}"
 	run ask a '{"op":"send","to":2,"pill":"test","timeout_ms":500}'
@@ -348,8 +348,8 @@ except OSError:
 	jq -e '.ok and .nodes == []' <<<"$output"
 	daemon b 2
 	daemon c 3
-	until_true sees a 2 alive
-	until_true sees a 3 alive
+	eventually sees a 2 alive
+	eventually sees a 3 alive
 	kill -STOP "${pid[c]}"
 	run ask a '{"op":"probe","timeout_ms":4000}'
 	# Node 3 is asked only if it has not been missed yet.
@@ -370,7 +370,7 @@ except OSError:
 	within=(setpriv '--bounding-set=-sys_ptrace,-perfmon,-sys_admin')
 	"${within[@]}" sleep 1000 3>&- &
 	others+=($!)
-	until_true grep -q sleep "/proc/$!/comm"
+	eventually grep -q sleep "/proc/$!/comm"
 	"${within[@]}" cat "/proc/$!/environ" >environ
 	daemon b 2
 	run -1 "${within[@]}" cat "/proc/${pid[b]}/environ"
@@ -396,9 +396,9 @@ except OSError:
 	one_disk
 	daemon a 1
 	daemon b 2
-	until_true sees a 2 alive
+	eventually sees a 2 alive
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run x -- sh -c 'sleep 1000 & echo $!' >left
-	until_true is_over "$(<left)"
+	eventually is_over "$(<left)"
 	stop a
 	stop b
 }

@@ -116,7 +116,7 @@ ran() {
 @test "two names do not wait for one another" {
 	nodes
 	lock_start a run one -- sh -c 'echo $$ >"$PID_FILE"; exec sleep 60'
-	until_true began
+	eventually began
 	lock b run two --wait 0 -- true
 	lock a run three --wait 0 -- true
 	kill -TERM "$runner"
@@ -126,7 +126,7 @@ ran() {
 @test "--wait: not at all, not long enough, long enough" {
 	nodes
 	lock_start a run x -- sh -c 'echo $$ >"$PID_FILE"; exec sleep 60'
-	until_true began
+	eventually began
 	run -120 lock b run x --wait 0 -- touch ran
 	[[ $output == *"x: held by a (node 1); wait longer"* && $output != *waiting* ]]
 	run -120 lock b run --wait 0.3 x -- touch ran
@@ -135,7 +135,7 @@ ran() {
 	[ ! -e ran ]
 	first=$runner
 	lock_start b run x --wait 60 -- touch ran
-	until_true grep -q 'waiting; held by node a' run.err
+	eventually grep -q 'waiting; held by node a' run.err
 	kill -TERM "$first"
 	ran 0
 	[ -e ran ]
@@ -145,9 +145,9 @@ ran() {
 	nodes
 	lock_start a run x -- sh -c 'echo $$ >"$PID_FILE"; exec sleep 60'
 	first=$runner
-	until_true began
+	eventually began
 	lock_start b run x -- touch ran
-	until_true grep -q waiting run.err
+	eventually grep -q waiting run.err
 	kill -INT "$runner"
 	ran 130
 	kill -TERM "$first"
@@ -160,9 +160,9 @@ ran() {
 	nodes
 	lock_start a run x -- sh -c 'trap "echo usr1 >>signals" USR1; trap "echo hup >>signals; exit 9" HUP
 		echo $$ >"$PID_FILE"; while :; do sleep 0.01; done'
-	until_true began
+	eventually began
 	kill -USR1 "$runner"
-	until_true grep -q usr1 signals
+	eventually grep -q usr1 signals
 	holds 1 x
 	kill -HUP "$runner"
 	ran 9
@@ -188,7 +188,7 @@ ran() {
 	nodes
 	lock_start a run x -- sh -c 'trap "" TERM; setsid sh -c "trap \"\" TERM; echo \$\$ >away; while :; do sleep 1; done" &
 		until [ -s away ]; do sleep 0.01; done; echo $$ >"$PID_FILE"; while :; do sleep 1; done'
-	until_true began
+	eventually began
 	kill -KILL "$runner"
 	ran 137
 	# What gets it sees that nothing of the former one is left.
@@ -204,7 +204,7 @@ ran() {
 @test "lockd is killed: the command is asked to end; the lock stays until another lockd is there" {
 	nodes
 	lock_start a run x -- sh -c 'trap "echo term >signals; exit 0" TERM; echo $$ >"$PID_FILE"; while :; do sleep 0.01; done'
-	until_true began
+	eventually began
 	kill -KILL "${pid[a]}"
 	ran 122
 	grep term signals
@@ -220,7 +220,7 @@ ran() {
 @test "lockd is killed: a command that heeds nothing is killed before the lease ends" {
 	nodes
 	lock_start a run x -- sh -c 'trap "" TERM; echo $$ >"$PID_FILE"; while :; do sleep 0.01; done'
-	until_true began
+	eventually began
 	kill -KILL "${pid[a]}"
 	ran 122
 	is_gone "$(cat "$PID_FILE")"
@@ -229,26 +229,26 @@ ran() {
 @test "lockd stands still: lock run ends the command by itself" {
 	nodes
 	lock_start a run x -- sh -c 'echo $$ >"$PID_FILE"; exec sleep 60'
-	until_true began
+	eventually began
 	kill -STOP "${pid[a]}"
-	until_true is_gone "$(cat "$PID_FILE")"
+	eventually is_gone "$(cat "$PID_FILE")"
 	grep "the lease was not renewed; the lock disks or lockd do not answer" run.err
 	kill -CONT "${pid[a]}"
 	ran 121
-	until_true is_active a
+	eventually is_active a
 	lock a run x --wait 20 -- true
 }
 
 @test "lockd stops in order: the command is ended, the lock released" {
 	nodes
 	lock_start a run x -- sh -c 'trap "echo term >signals; exit 0" TERM; echo $$ >"$PID_FILE"; while :; do sleep 0.01; done'
-	until_true began
+	eventually began
 	stop a
 	ran 121
 	grep term signals
 	grep "the command is ended: lockd stops" run.err
 	is_free x
-	until_true sees b 1 left
+	eventually sees b 1 left
 }
 
 @test "every slot is bound to a name: another name is refused, those are not" {
@@ -270,7 +270,7 @@ ran() {
 	name=$(printf 'x%.0s' {1..59})/@:.
 	lock a run "$name" -- "$dir/$program" -c true
 	lock_start a run "$name" -- "$dir/$program" -c 'echo $$ >"$PID_FILE"; exec sleep 60 # sesame'
-	until_true began
+	eventually began
 	holds 1 "$name"
 	lock b list --json "$name" | jq -e '.command | startswith("äöüäöü")'
 	run -1 grep -a -e sesame -e "$dir" disk1
@@ -282,7 +282,7 @@ ran() {
 	nodes
 	run -0 lock a list
 	lock_start a run x -- sh -c 'echo $$ >"$PID_FILE"; exec sleep 60'
-	until_true began
+	eventually began
 	lock b run y -- true
 	run -0 lock b list
 	[[ ${lines[0]} == NAME*STATE*NODE*TERM*SINCE*BY*COMMAND ]]
@@ -309,7 +309,7 @@ ran() {
 	run -1 lock a break x
 	[[ $output == *"there is no lock of that name"* ]]
 	lock_start a run x -- sh -c 'echo $$ >"$PID_FILE"; exec sleep 60'
-	until_true began
+	eventually began
 	for node in a b; do
 		run -1 lock $node break x
 		[[ $output == *"not broken: its holder a (node 1) is alive and runs sh"*"end its command there"* ]]
@@ -327,11 +327,11 @@ at_terminal() { HOLDFAST_LOCKD_SOCKET=$dir/b.sock script -qefc "holdfast lock $*
 @test "break: of a holder that nothing proves to be over, the operator types the name" {
 	nodes
 	lock_start a run x -- sh -c 'echo $$ >"$PID_FILE"; exec sleep 60'
-	until_true began
+	eventually began
 	kill -KILL "${pid[a]}"
 	ran 122
-	until_true sees b 1 suspect
-	until_true eval 'lock b list --json x | jq -e ".fate == \"unprovable\""'
+	eventually sees b 1 suspect
+	eventually eval 'lock b list --json x | jq -e ".fate == \"unprovable\""'
 	run -1 lock b break x </dev/null
 	[[ $output == *"you vouch that a (node 1) is switched off"*"run it on a terminal"* ]]
 	# typed TEXT: as soon as it is asked for; the terminal stays until the end.
@@ -423,14 +423,14 @@ noted_lease_is() {
 	timing+=(--lease 30s)
 	nodes
 	lock_start a run x -- sh -c 'echo $$ >"$PID_FILE"; until [ -e end ]; do sleep 0.1; done'
-	until_true began
+	eventually began
 	for lease in 600 9; do
 		: >run.err
 		kill -USR1 "${pid[a]}"
 		ends a 0
 		daemon a 1 --lease "${lease}s"
-		until_true grep -q 'lockd is back' run.err
-		until_true noted_lease_is "$lease"
+		eventually grep -q 'lockd is back' run.err
+		eventually noted_lease_is "$lease"
 		# lockd notes a lease and tells it in one go, so it is told before this answer.
 		is_active a
 	done

@@ -22,8 +22,8 @@ setup() {
 	daemon b 2
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock holdfast lock run x -- sh -c ': >began; exec sleep 150' 2>run.log 3>&- &
 	others+=($!)
-	until_true test -e began
-	until_true sees b 1 alive
+	eventually test -e began
+	eventually sees b 1 alive
 }
 
 teardown() { lockd_teardown; }
@@ -39,7 +39,7 @@ configure() {
 
 a_dies() {
 	kill -KILL "${pid[a]}"
-	until_true sees b 1 suspect
+	eventually sees b 1 suspect
 }
 
 @test "who waits for a lock gets it when its holder is fenced" {
@@ -51,18 +51,18 @@ a_dies() {
 	[[ $output == *"a: its locks are free once"* ]]
 	wait "${others[-1]}"
 	[ -e taken ]
-	until_true logged b "node 1 (a) is off and silent"
+	eventually logged b "node 1 (a) is off and silent"
 }
 
 @test "a confirmed power cut still counts when the node has booted again" {
 	a_dies
 	holdfast fence off a
-	until_true logged b "node 1 (a) is off and silent"
-	until_true is_over "${others[0]}"
+	eventually logged b "node 1 (a) is off and silent"
+	eventually is_over "${others[0]}"
 	groups_clean "$dir"
 	rm run/*-1.*
 	daemon a 1
-	until_true sees b 1 alive
+	eventually sees b 1 alive
 	HOLDFAST_LOCKD_SOCKET=$dir/a.sock run -120 holdfast lock run --wait 0 x -- true
 	without_proof=$output
 	run -0 holdfast lock run --wait 0 x -- true
@@ -73,23 +73,23 @@ a_dies() {
 @test "a power cut proves nothing of a node that has a copy" {
 	a_dies
 	"$here/forge.py" disk1 copy 1
-	until_true state_is b '.peers[0].duplicate'
+	eventually state_is b '.peers[0].duplicate'
 	holdfast fence off a
 	state_is b '.peers[0].power_off == "void"'
 }
 
 @test "the outlet of another machine frees nothing, not even when the holder falls silent later" {
 	holdfast fence reboot a
-	until_true logged b "check which machine its fence device switches"
+	eventually logged b "check which machine its fence device switches"
 	run -4 holdfast status
 	[[ $output == *"its fence device may switch another machine"* ]]
 	stop b
 	daemon b 2
-	until_true sees b 1 alive
+	eventually sees b 1 alive
 	a_dies
 	run -0 holdfast fence off a
 	[[ $output == *"has outlived a proven power cut before"* ]]
-	until_true state_is b '.peers[0] | .unchanged_ms > 3000 and .power_off == "void"'
+	eventually state_is b '.peers[0] | .unchanged_ms > 3000 and .power_off == "void"'
 	run -120 holdfast lock run --wait 0 x -- true
 	rm state/*.outlived-by-1
 	holdfast fence off a
@@ -98,12 +98,12 @@ a_dies() {
 
 @test "a proof does not count while the lease of the node lasts" {
 	daemon c 3 --lease 300s
-	until_true sees b 3 alive
+	eventually sees b 3 alive
 	kill -KILL "${pid[c]}"
 	ask b '{"op":"power-off","node":3,"incarnation":1}' | jq -e .ok
 	a_dies
 	holdfast fence off a
-	until_true logged b "node 1 (a) is off and silent"
+	eventually logged b "node 1 (a) is off and silent"
 	state_is b '.peers[1].power_off == "checking"'
 }
 
@@ -121,8 +121,8 @@ a_dies() {
 	a_dies
 	lockd "${disks[@]}" --node 3 --name a --socket "$dir/c.sock" "${place[@]}" "${watchdog[@]}" "${timing[@]}" 2>c.log 3>&- &
 	pid[c]=$!
-	until_true is_active c
-	until_true sees b 3 alive
+	eventually is_active c
+	eventually sees b 3 alive
 	run -0 holdfast fence off a
 	[[ $output == *"several nodes have that name"* ]]
 	state_is b '.peers | all(.power_off == null)'
@@ -132,8 +132,8 @@ a_dies() {
 answering() {
 	: >shown
 	{
-		until_true grep -q yes/no shown && echo "$1"
-		until_true grep -qE 'Type|broken' shown && echo
+		eventually grep -q yes/no shown && echo "$1"
+		eventually grep -qE 'Type|broken' shown && echo
 	} | script -qefc "holdfast lock break x" shown
 }
 

@@ -37,9 +37,9 @@ put() { dd if="$1" of=disk1 bs=512 skip="$2" seek="$2" count="$3" conv=notrunc,f
 both() {
 	daemon_start a 1
 	daemon b 2
-	until_true sees a 2 alive
-	until_true sees b 1 alive
-	until_true is_active a
+	eventually sees a 2 alive
+	eventually sees b 1 alive
+	eventually is_active a
 }
 
 killed() {
@@ -51,7 +51,7 @@ runs_not() { ! grep -h ^State "/proc/$1"/task/*/status | grep -qv stopped; }
 
 stands() {
 	kill -STOP "${pid[$1]}"
-	until_true runs_not "${pid[$1]}"
+	eventually runs_not "${pid[$1]}"
 }
 
 # hold NAME: it runs a command under the lock db
@@ -63,7 +63,7 @@ hold() {
 
 holds() {
 	hold "$1"
-	until_true test -s "$1.runs"
+	eventually test -s "$1.runs"
 	others+=("$(cat "$1.runs")")
 }
 
@@ -157,10 +157,10 @@ holds() {
 	put old 0 $((FIRST + ALL))
 	daemon b 2
 	hold b
-	until_true logged b 'has not confirmed'
+	eventually logged b 'has not confirmed'
 	kill -CONT "${pid[a]}"
-	until_true is_over "$(cat a.runs)"
-	until_true logged b 'two decisions of one epoch differ'
+	eventually is_over "$(cat a.runs)"
+	eventually logged b 'two decisions of one epoch differ'
 	[ ! -e b.runs ]
 }
 
@@ -180,7 +180,7 @@ holds() {
 	stop b
 	put /dev/zero $FIRST $ALL
 	kill "$(cat a.runs)"
-	until_true is_over "${others[0]}"
+	eventually is_over "${others[0]}"
 	stop a
 	holdfast disk init --name alpha --force alpha "$dir/disk1"
 }
@@ -217,7 +217,7 @@ holds() {
 	lock a record
 	put /dev/zero 0 $((FIRST + ALL))
 	ask a '{"op":"record","timeout_ms":300}' | grep unknown
-	until_true logged a 'not written'
+	eventually logged a 'not written'
 	claim a 2 | grep unknown
 	cmp -i $((FIRST * 512)) -n $((ALL * 512)) disk1 /dev/zero
 }
@@ -230,7 +230,7 @@ holds() {
 	rm -r run state
 	put old 0 "$FIRST"
 	daemon a 1
-	until_true eval 'put first 8 8; grep -qE "never wrote|was taken" a.log'
+	eventually eval 'put first 8 8; grep -qE "never wrote|was taken" a.log'
 	run ! logged a 'never wrote'
 }
 
@@ -240,7 +240,7 @@ holds() {
 	stop a
 	daemon a 1
 	stop a
-	until_true state_is b '.peers | any(.state == "left" and .incarnation == 2)'
+	eventually state_is b '.peers | any(.state == "left" and .incarnation == 2)'
 	put old 8 8
 	put old 136 1
 	mkdir new

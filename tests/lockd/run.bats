@@ -23,14 +23,14 @@ teardown() {
 	lockd_teardown
 	rm -f deaf.sh
 	group=$(grep -osm1 'lock\.[0-9a-f]\{16\}' asked) || return 0
-	until_true in_hierarchy find /mnt /sys/fs/cgroup -type d -path "*/$group*" -delete
+	eventually in_hierarchy find /mnt /sys/fs/cgroup -type d -path "*/$group*" -delete
 }
 
 # says LINE...: a lockd that answers with these lines; see says.py. What it was asked is in $dir/asked.
 says() {
 	"$here/says.py" "$dir/said.sock" "$@" >"$dir/asked" 3>&- &
 	others+=("$!")
-	until_true test -S "$dir/said.sock"
+	eventually test -S "$dir/said.sock"
 	export HOLDFAST_LOCKD_SOCKET=$dir/said.sock
 }
 
@@ -50,14 +50,14 @@ granted() {
 	# Nobody answers the unlock, but the connection ends.
 	HOLDFAST_LOCKD_SOCKET=$dir/said.sock holdfast lock run x -- touch "$dir/begun" 2>"$dir/run.err" 3>&- &
 	others+=("$!")
-	until_true test -e "$dir/begun"
+	eventually test -e "$dir/begun"
 }
 
 @test "without --, options end where the command begins" {
 	says "$(granted 'now(60000)')"
 	holdfast lock run x --wait 7 echo hi --wait 3 -p -- --help >"$dir/run.out" 3>&- &
 	others+=("$!")
-	until_true grep -qx 'hi --wait 3 -p -- --help' "$dir/run.out"
+	eventually grep -qx 'hi --wait 3 -p -- --help' "$dir/run.out"
 	grep wait_ms "$dir/asked"
 }
 
@@ -78,14 +78,14 @@ deaf() {
 
 # deaf_ends: lock run asks for the release, and the command is over by then
 deaf_ends() {
-	until_true grep -q unlock asked
+	eventually grep -q unlock asked
 	is_over "$(cat deaf.pid)"
 }
 
 @test "what a command has left behind gets no grace beyond the lease" {
 	says "$(granted 'now(60000)')" after:term "$(lease 'now(0)')" read:told
 	deaf '&'
-	until_true test -e told
+	eventually test -e told
 	# lock run acts on the lease before it passes a signal on.
 	kill -USR1 "$runner"
 	deaf_ends
@@ -108,7 +108,7 @@ deaf_ends() {
 	says "$(granted 'now(60000)')"
 	holdfast lock run x -- python3 ring.py 3>&- &
 	others+=("$!")
-	until_true test -e refused
+	eventually test -e refused
 }
 
 @test "disks that do not answer, and a holder without a name, are told" {
@@ -155,7 +155,7 @@ server.listen()
 print("listens", flush=True)
 signal.pause()' >fake.log 3>&- &
 	others+=($!)
-	until_true logged fake listens
+	eventually logged fake listens
 	HOLDFAST_LOCKD_SOCKET=$dir/fake.sock run -1 holdfast lock claim --epoch 1 -t 1
 	[[ $output == *"is served by user 65534"* ]]
 }

@@ -79,5 +79,5 @@ put() {
 	kill -CONT "$tgt_pid"
 	[[ ${lines[0]} == *'"timeout"'* && ${lines[1]} == *'has not ended'* ]]
 	works() { put 1 "$block" | grep -F '"ok":true'; }
-	until_true works
+	eventually works
 }

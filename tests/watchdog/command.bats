@@ -4,7 +4,7 @@
 # command.bats - `holdfast watchdog`: what it makes of devices, of watchdogd, of a test, and of the
 # record of a test. In a jail: --for-real is really typed here, and devices.py takes the blow.
 
-# What jail.bash sets is known there; expressions for until_true expand when they are tried.
+# What jail.bash sets is known there; expressions for eventually expand when they are tried.
 # shellcheck disable=SC2154,SC2016
 
 bats_require_minimum_version 1.5.0
@@ -93,9 +93,9 @@ query() { HOLDFAST_SYSFS=$tree holdfast query "$@"; }
 	put 1 dev 10:201 identity "Loose" state active
 	in_jail bash -c 'exec 7</dev/full; echo $$ >"$0"; exec sleep 1000' "$dir/holder" &
 	others+=($!)
-	until_true test -s "$dir/holder"
+	eventually test -s "$dir/holder"
 	if [ "$(id -u)" -eq 0 ]; then
-		until_true eval 'query --json | jq -se ".[0].holder_pid == $(cat "$dir/holder")"'
+		eventually eval 'query --json | jq -se ".[0].holder_pid == $(cat "$dir/holder")"'
 		run -0 query --json
 		json '.[0] | .verdict == "held" and .usable == false and (.holder | startswith("sleep"))'
 		json '.[1] | .verdict == "running" and .holder == ""'
@@ -114,12 +114,12 @@ query() { HOLDFAST_SYSFS=$tree holdfast query "$@"; }
 	cp "$(command -v sleep)" "$dir/watchdogd-keep"
 	in_jail bash -c 'exec 7</dev/full; exec "$0" 1000' "$dir/watchdogd-keep" &
 	others+=($!)
-	until_true eval 'query --json | jq -se ".[0].verdict == \"dying\" and .[0].usable == false"'
+	eventually eval 'query --json | jq -se ".[0].verdict == \"dying\" and .[0].usable == false"'
 	# Beside watchdogd itself, it is only its keeper.
 	cp "$(command -v sleep)" "$dir/watchdogd"
 	in_jail bash -c 'exec 7</dev/full; exec "$0" 1000' "$dir/watchdogd" &
 	others+=($!)
-	until_true eval 'query --json | jq -se ".[0].verdict == \"watchdogd\" and .[0].usable"'
+	eventually eval 'query --json | jq -se ".[0].verdict == \"watchdogd\" and .[0].usable"'
 }
 
 @test "query opens no device" {
@@ -177,7 +177,7 @@ query() { HOLDFAST_SYSFS=$tree holdfast query "$@"; }
 	devices_start
 	daemon --timeout 2
 	client a keep db 5000 50
-	until_true status_of '.pets > 2'
+	eventually status_of '.pets > 2'
 	run -0 holdfast status
 	[[ $output == *"petting"*"proof      hardware"*"deadline + 2 s (device) + 1 s (grain)"* ]]
 	[[ $output == */dev/watchdog0*"Fake hardware timer"*hardware*"2 s"*db*"5 s"*connected* ]]
@@ -195,7 +195,7 @@ query() { HOLDFAST_SYSFS=$tree holdfast query "$@"; }
 	[[ $output == *"no device works"* ]]
 	client a keep db 300 20
 	kill -USR1 "$client"
-	until_true has_reset
+	eventually has_reset
 	run -6 holdfast status
 	[[ $output == *EXPIRED* ]]
 	run -1 holdfast test
@@ -209,7 +209,7 @@ query() { HOLDFAST_SYSFS=$tree holdfast query "$@"; }
 	daemon --device /dev/watchdog0 --device /dev/watchdog1 --timeout 2
 	client a keep db 60000 50
 	kill -KILL "$client"
-	until_true status_of '.devices[0].failed == 1'
+	eventually status_of '.devices[0].failed == 1'
 	run -0 holdfast status
 	[[ $output == *FAILED*VANISHED* ]]
 }
@@ -222,7 +222,7 @@ keeper_is() {
 	daemon_file --timeout 1
 	keeper_is true
 	in_jail pkill -KILL -P "$(daemon_pid)"
-	until_true keeper_is false
+	eventually keeper_is false
 	run -5 holdfast status
 	[[ $output == *"keeper     GONE"* ]]
 }
@@ -263,9 +263,9 @@ keeper_is() {
 	in_jail sh -c 'echo $$ >"$0"; exec "$@"' "$dir/tester" "$HOLDFAST_BIN/holdfast" watchdog test \
 		>"$dir/test.out" &
 	tester=$!
-	until_true is_listed holdfast-test
+	eventually is_listed holdfast-test
 	in_jail sh -c 'kill -INT "$1" && kill -TSTP "$1"' sh "$(cat "$dir/tester")"
-	until_true status_of '.clients == []'
+	eventually status_of '.clients == []'
 	# SIGINT, once it may come
 	wait "$tester" || [ $? -ge 128 ]
 	status_of '.clients == [] and .state == 0'
@@ -340,7 +340,7 @@ record() { jq -e "$1" "$dir/state/watchdog-test.json"; }
 	daemon --timeout 1
 	run -1 real jail
 	[[ $output == *"reset within"*"FAILED: this machine was not reset"* ]]
-	until_true traced '^watchdog0 fired'
+	eventually traced '^watchdog0 fired'
 	run ! traced '^(sysrq|reboot)'
 	status_of '.state == 2'
 	record '.outcome == "failed" and .by == "hardware" and .device_ms == 1000 and .bound_ms == 2000'
@@ -359,8 +359,8 @@ interrupted() {
 	devices_start
 	daemon --timeout 10
 	real jail >"$dir/real.out" 2>&1 & # ends with the jail
-	until_true status_of '.state == 2'
-	until_true test -s "$dir/state/watchdog-test.json.alive"
+	eventually status_of '.state == 2'
+	eventually test -s "$dir/state/watchdog-test.json.alive"
 	tester=$(in_jail pgrep -x holdfast)
 	in_jail kill "-$1" "$tester"
 }
@@ -372,19 +372,19 @@ alive() { awk '{ print $3 }' "$dir/state/watchdog-test.json.alive"; }
 	for signal in HUP QUIT TSTP PIPE; do
 		in_jail kill "-$signal" "$tester"
 	done
-	until_true record '.outcome == "failed"'
+	eventually record '.outcome == "failed"'
 	[ "$(alive)" -le 12000 ]
 }
 
 @test "for real: ended in order, nothing is proven" {
 	interrupted TERM
-	until_true record '.outcome == "unclear" and (.reason | test("shut down in order"))'
+	eventually record '.outcome == "unclear" and (.reason | test("shut down in order"))'
 	grep -q "NOT PROVEN" "$dir/real.out"
 }
 
 @test "for real: killed, its signs of life go on and tell of the failure" {
 	interrupted KILL
-	until_true eval '[ "$(alive)" -gt 11000 ]'
+	eventually eval '[ "$(alive)" -gt 11000 ]'
 	record '.outcome == null'
 	# Then somebody restarts it.
 	sign=$(alive)
@@ -396,10 +396,10 @@ alive() { awk '{ print $3 }' "$dir/state/watchdog-test.json.alive"; }
 
 @test "for real: signs of life that hang with their disk hide no failure" {
 	interrupted CONT
-	until_true in_jail pgrep -x holdfast-alive
+	eventually in_jail pgrep -x holdfast-alive
 	in_jail pkill -STOP -x holdfast-alive
-	until_true record '.outcome == "failed"'
-	until_true eval '! in_jail pgrep -r R,S,D,T -x holdfast-alive' # nobody there reaps it
+	eventually record '.outcome == "failed"'
+	eventually eval '! in_jail pgrep -r R,S,D,T -x holdfast-alive' # nobody there reaps it
 }
 
 @test "for real: a test that nobody has asked about is judged before the next one" {

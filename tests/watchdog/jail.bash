@@ -15,7 +15,7 @@ jail_start() {
 	others=()
 	setpriv --pdeathsig KILL "$here/jail.sh" "$dir" sleep infinity 3>&- &
 	jail_shell=$!
-	until_true jail_is_ready 2>/dev/null
+	eventually jail_is_ready 2>/dev/null
 }
 
 # The first process of the jail, once there is one that it can be entered by.
@@ -38,15 +38,8 @@ jail_end() {
 
 in_jail() { "$here/jail.sh" --enter "$jail" "$@" 3>&-; }
 
-# until_true COMMAND...: poll, bounded.
-until_true() {
-	local tries=0
-	until "$@"; do
-		[ $((tries += 1)) -lt 500 ] || { echo "never true: $*"; return 1; }
-		# A try may start python and jq: a long wait must not keep a processor busy.
-		if [ "$tries" -lt 5 ]; then sleep 0.02; else sleep 0.1; fi
-	done
-}
+# shellcheck source=tests/wait.bash
+source "$BATS_TEST_DIRNAME/../wait.bash"
 
 # device N [KEY=VALUE...]: a fake device; see devices.py.
 device() {
@@ -62,7 +55,7 @@ devices_start() {
 	others+=($!)
 	# shellcheck disable=SC2034 # it is only kept open
 	exec {devices_end}>"$dir/devices.end"
-	until_true test -S "$dir/devices.sock"
+	eventually test -S "$dir/devices.sock"
 }
 
 # The dynamic form of the daemon, that takes the fake.
@@ -76,7 +69,7 @@ daemon_program() {
 # process in the jail $(daemon_pid).
 daemon() {
 	daemon_start "$@"
-	until_true daemon_answers
+	eventually daemon_answers
 }
 
 daemon_start() {
@@ -128,9 +121,9 @@ client() {
 	client=$!
 	others+=("$client")
 	if [ "$1" = deaf ]; then
-		until_true is_listed "$2"
+		eventually is_listed "$2"
 	else
-		until_true test -s "$dir/$out"
+		eventually test -s "$dir/$out"
 	fi
 }
 
@@ -147,7 +140,7 @@ pets() { grep -c '^pet ' "$dir/pets"; }
 # pets_go_on [N]: N more pets of the file device.
 pets_go_on() {
 	local wanted=$(($(pets) + ${1:-3}))
-	until_true eval "[ \$(pets) -ge $wanted ]"
+	eventually eval "[ \$(pets) -ge $wanted ]"
 }
 
 # traced PATTERN: a line of devices.py.
@@ -160,6 +153,6 @@ untouched_for() { [ $(($(date +%s%3N) - $(date -r "$dir/pets" +%s%3N))) -ge "$1"
 
 # The file device is left alone until its timeout of 1 s is over, and its last line is its only reset.
 reset_is_last() {
-	until_true untouched_for 1000
+	eventually untouched_for 1000
 	[[ $(tail -n 1 "$dir/pets") == "reset "* ]] && [ "$(grep -c '^reset ' "$dir/pets")" -eq 1 ]
 }

@@ -4,7 +4,7 @@
 # library.bats - libholdfast-watchdog as an application sees it: installed, found by pkg-config,
 # linked in both forms, from C and C++, and at work against watchdogd.
 
-# What jail.bash sets is known there; expressions for until_true expand when they are tried.
+# What jail.bash sets is known there; expressions for eventually expand when they are tried.
 # shellcheck disable=SC2154,SC2016
 
 bats_require_minimum_version 1.5.0

@@ -34,7 +34,7 @@ teardown() {
 # node NAME NODE [OPTION...]: a lockd in the jail, active
 node() {
 	node_start "$@"
-	until_true node_is "$1" active
+	eventually node_is "$1" active
 }
 
 node_start() {
@@ -65,7 +65,7 @@ has_fired() { grep -qE '^(sysrq|reboot)|fired' "$dir/trace"; }
 petted_for() {
 	local wanted
 	wanted=$(($(grep -c ' pet ' "$dir/trace") + $1))
-	until_true eval "[ \$(grep -c ' pet ' '$dir/trace') -ge $wanted ]"
+	eventually eval "[ \$(grep -c ' pet ' '$dir/trace') -ge $wanted ]"
 	run ! has_fired
 }
 
@@ -77,7 +77,7 @@ petted_for() {
 		and .watchdog.bound_ms == 6000 and .dead_ms > 11000 and (has("pill_ms") | not)' "$dir/status"
 	status_of '.clients | length == 1 and .[0].name[:8] == "lockd-1-" and .[0].deadline_ms == 4000'
 	in_jail kill -TERM "$(cat "$dir/a.pid")"
-	until_true status_of '.clients == []'
+	eventually status_of '.clients == []'
 	petted_for 24
 }
 
@@ -89,7 +89,7 @@ petted_for() {
 	truncate -s 4M "$dir/disk"
 	holdfast disk init --name beta "$dir/disk"
 	node b 1
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 }
 
 @test "holdfast status counts the watchdog of a node, and misses that of the other" {
@@ -98,7 +98,7 @@ petted_for() {
 	watchdogd
 	node_start b 2 --watchdog off
 	node a 1
-	until_true sees a 2 alive
+	eventually sees a 2 alive
 	run -4 holdfast status
 	[[ $output == *"node b: no watchdog"*"petting"*"1 client(s)"*"number 1; protected by watchdog"*"no real reset"* ]]
 }
@@ -108,8 +108,8 @@ petted_for() {
 	node a 1
 	# Its superblock is another one: neither read nor written any more.
 	printf x | dd of="$dir/disk" bs=1 seek=60 conv=notrunc status=none
-	until_true grep -q 'lease' "$dir/a.log"
-	until_true node_is a watching
+	eventually grep -q 'lease' "$dir/a.log"
+	eventually node_is a watching
 	# Longer than lease and device.
 	petted_for 28
 	status_of '.clients[0].name[:8] == "lockd-1-"'
@@ -121,7 +121,7 @@ petted_for() {
 	ask a '{"op":"status"}' >"$dir/status"
 	jq -e '.lease.expiry == "node" and .pill_ms > 5000' "$dir/status"
 	printf x | dd of="$dir/disk" bs=1 seek=60 conv=notrunc status=none
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 	grep -q 'lockd-1-[0-9a-f]*: LATE' "$dir/log"
 }
 
@@ -129,12 +129,12 @@ petted_for() {
 	watchdogd
 	node a 1
 	in_jail kill -KILL "$(cat "$dir/a.pid")"
-	until_true status_of '.clients[0].connected == 0'
+	eventually status_of '.clients[0].connected == 0'
 	node a 1
 	status_of '.clients | length == 1'
 	petted_for 24
 	in_jail kill -KILL "$(cat "$dir/a.pid")"
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 }
 
 @test "a full run directory: the lockd that follows a killed one owes a reset only after expiry node" {
@@ -155,11 +155,11 @@ petted_for() {
 		wait "${others[-1]}" || true
 		: >"$dir/$expiry.log"
 		node_start "$expiry" $number --lease 40s
-		until_true grep -q 'slot watched' "$dir/$expiry.log"
+		eventually grep -q 'slot watched' "$dir/$expiry.log"
 		in_jail kill -USR1 "$(cat "$dir/$expiry.pid")"
 		wait "${others[-1]}" || true
 	done
-	until_true status_of '.clients | all(.connected == 0)'
+	eventually status_of '.clients | all(.connected == 0)'
 	status_of '.clients | length == 1 and .[0].name[:8] == "lockd-2-"'
 }
 
@@ -167,12 +167,12 @@ petted_for() {
 	watchdogd
 	node a 1 --expiry node
 	in_jail kill -KILL "$(cat "$dir/a.pid")"
-	until_true status_of '.clients[0].connected == 0'
+	eventually status_of '.clients[0].connected == 0'
 	# With another folder it does not know the former one, and waits until that one's lease is over.
 	node_start a 1 --expiry node --run-dir "$dir/other"
-	until_true grep -q 'slot watched' "$dir/a.log"
+	eventually grep -q 'slot watched' "$dir/a.log"
 	in_jail kill -TERM "$(cat "$dir/a.pid")"
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 	grep -q 'lockd-1-[0-9a-f]*: LATE' "$dir/log"
 }
 
@@ -180,16 +180,16 @@ petted_for() {
 	watchdogd
 	node b 2 --watchdog off
 	node a 1 --expiry node --lease 40s
-	until_true sees b 1 alive
+	eventually sees b 1 alive
 	in_jail kill -KILL "$(cat "$dir/a.pid")"
-	until_true status_of '.clients[0].connected == 0'
+	eventually status_of '.clients[0].connected == 0'
 	node_start a 1 --expiry node --lease 40s
 	# It has begun, and has no lease yet.
 	# shellcheck disable=SC2016 # expanded when it is tried
-	until_true eval '[ "$(grep -c "of cluster" "$dir/a.log")" -eq 2 ]'
+	eventually eval '[ "$(grep -c "of cluster" "$dir/a.log")" -eq 2 ]'
 	in_jail kill -TERM "$(cat "$dir/a.pid")"
-	until_true status_of '.clients == []'
-	until_true sees b 1 left
+	eventually status_of '.clients == []'
+	eventually sees b 1 left
 	run ! has_fired
 }
 
@@ -197,27 +197,27 @@ petted_for() {
 	watchdogd
 	node a 1 --lease 40s
 	in_jail kill -USR1 "$(cat "$dir/a.pid")"
-	until_true status_of '.clients == []'
+	eventually status_of '.clients == []'
 	node b 2 --expiry node --lease 40s
 	in_jail kill -USR1 "$(cat "$dir/b.pid")"
-	until_true status_of '.clients[0].connected == 0'
+	eventually status_of '.clients[0].connected == 0'
 }
 
 @test "a lockd that stands still resets the machine" {
 	watchdogd
 	node a 1
 	in_jail kill -STOP "$(cat "$dir/a.pid")"
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 }
 
 @test "a reset pill: acknowledged, then the reset, long before the lease would end" {
 	watchdogd
 	node a 1
 	node b 2 --watchdog off
-	until_true sees b 1 alive
+	eventually sees b 1 alive
 	# More than the test can take: it is not the lease that ends it.
 	ask b '{"op":"send","to":"a","pill":"reset"}' >"$dir/sent"
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 	cat "$dir/sent" "$dir/a.log"
 	jq -se '[.[].progress] == ["posted", "delivered", null] and .[2].outcome == "accepted"' "$dir/sent"
 	grep -q 'lockd-1-[0-9a-f]*-pill: LATE' "$dir/log"
@@ -232,7 +232,7 @@ petted_for() {
 	node a 1
 	"$here/../lockd/twin.py" "$dir/disk" 3>&- &
 	others+=($!)
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 	grep -q 'slot 1 holds what this machine never wrote' "$dir/a.log"
 	# It is not the lease that ends it.
 	grep -q 'lockd-1-[0-9a-f]*-pill: LATE' "$dir/log"
@@ -248,29 +248,29 @@ dying() {
 	watchdogd
 	node a 1
 	in_jail kill -KILL "$(cat "$dir/a.pid")"
-	until_true status_of '.clients[0].connected == 0'
+	eventually status_of '.clients[0].connected == 0'
 	dying
 	node_start a 1
-	until_true traced '^sysrq b$'
-	until_true grep -q 'refused: this machine has accepted a pill that ends it' "$dir/a.log"
+	eventually traced '^sysrq b$'
+	eventually grep -q 'refused: this machine has accepted a pill that ends it' "$dir/a.log"
 	[ "$(grep -c 'active, incarnation' "$dir/a.log")" -eq 1 ]
-	until_true node_is a dying
-	until_true grep -q 'lockd-1-[0-9a-f]*-pill: LATE' "$dir/log"
+	eventually node_is a dying
+	eventually grep -q 'lockd-1-[0-9a-f]*-pill: LATE' "$dir/log"
 }
 
 @test "the lockd that follows acts on an acknowledged pill that its disks do not show" {
 	watchdogd
 	node a 1
 	node b 2 --watchdog off
-	until_true sees b 1 alive
+	eventually sees b 1 alive
 	ask b '{"op":"send","to":1,"pill":"reset"}' >/dev/null
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 	in_jail kill -KILL "$(cat "$dir/a.pid")"
-	until_true eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
+	eventually eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
 	"$here/../lockd/record.py" "$dir/disk" $((4096 + 140)) 02 4096
 	# The fake device has fired, and its watchdogd takes no clients any more.
 	node_start a 1 --watchdog off
-	until_true node_is a dying
+	eventually node_is a dying
 	[ "$(grep -c 'active, incarnation' "$dir/a.log")" -eq 1 ]
 }
 
@@ -278,7 +278,7 @@ dying() {
 	watchdogd
 	node a 1
 	node b 2 --watchdog off
-	until_true sees b 1 alive
+	eventually sees b 1 alive
 	for kind in off crash; do
 		ask b "{\"op\":\"send\",\"to\":\"a\",\"pill\":\"$kind\"}" >"$dir/sent"
 		tail -n 1 "$dir/sent" | jq -e '.ok == false and .cause == "unsupported"'
@@ -290,16 +290,16 @@ dying() {
 	watchdogd --on-expiry off
 	node a 1
 	node b 2 --watchdog off
-	until_true sees b 1 alive
+	eventually sees b 1 alive
 	ask b '{"op":"send","to":"a","pill":"off"}' >"$dir/sent"
 	tail -n 1 "$dir/sent" | jq -e '.outcome == "accepted"'
-	until_true traced '^sysrq o$'
+	eventually traced '^sysrq o$'
 }
 
 @test "a watchdogd without a device that works is refused" {
 	daemon_file --timeout 1
 	node_start a 1
-	until_true grep -q 'none of its devices would reset this machine' "$dir/a.log"
+	eventually grep -q 'none of its devices would reset this machine' "$dir/a.log"
 	# It has said goodbye.
-	until_true status_of '.clients == []'
+	eventually status_of '.clients == []'
 }

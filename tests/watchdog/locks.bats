@@ -4,7 +4,7 @@
 # locks.bats - named locks with a watchdog behind the lease, in a jail with a fake device: when a lock
 # goes over, and when the machine is reset for it. The second node, beside it, has no watchdog.
 
-# What jail.bash sets is known there; expressions for until_true expand when they are tried.
+# What jail.bash sets is known there; expressions for eventually expand when they are tried.
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
 bats_require_minimum_version 1.5.0
@@ -36,7 +36,7 @@ teardown() {
 	[ -z "${upper:-}" ] || fsfreeze --unfreeze "$dir/point" || true
 	jail_end
 	[ -z "${upper:-}" ] || { losetup --detach "$upper" && umount --lazy "$dir/point"; }
-	[ ! -d "${frozen:-}" ] || until_true rmdir "$frozen"
+	[ ! -d "${frozen:-}" ] || eventually rmdir "$frozen"
 	[ -z "${loop:-}" ] || losetup --detach "$loop"
 	groups_clean "$dir"
 }
@@ -51,7 +51,7 @@ node() {
 		--priority 0 --interval 50 --io-timeout 300 --member-timeout 1s --lease "${lease:-3s}" --drain 0 "$@" \
 		2>>"$dir/$name.log" &
 	others+=($!)
-	until_true node_is "$name" active
+	eventually node_is "$name" active
 }
 
 node_is() {
@@ -80,7 +80,7 @@ ran() {
 # A killed lockd holds its slot until it is gone, and the next one would refuse to begin.
 signal() {
 	in_jail kill "-$1" "$(cat "$dir/$2.pid")"
-	[ "$1" != KILL ] || until_true eval "! in_jail kill -0 '$(cat "$dir/$2.pid")' 2>/dev/null"
+	[ "$1" != KILL ] || eventually eval "! in_jail kill -0 '$(cat "$dir/$2.pid")' 2>/dev/null"
 }
 
 has_fired() { grep -qE '^(sysrq|reboot)|fired' "$dir/trace"; }
@@ -88,14 +88,14 @@ has_fired() { grep -qE '^(sysrq|reboot)|fired' "$dir/trace"; }
 petted_for() {
 	local wanted
 	wanted=$(($(grep -c ' pet ' "$dir/trace") + $1))
-	until_true eval "[ \$(grep -c ' pet ' '$dir/trace') -ge $wanted ]"
+	eventually eval "[ \$(grep -c ' pet ' '$dir/trace') -ge $wanted ]"
 	run ! has_fired
 }
 
 # A command that heeds nothing, and has begun.
 held_by_the_deaf() {
 	lock_start a run x -- sh -c 'trap "" TERM; echo $$ >"$0"; while :; do sleep 0.01; done' "$dir/command.pid"
-	until_true test -s "$dir/command.pid"
+	eventually test -s "$dir/command.pid"
 }
 
 # Nobody in the jail takes the exit status of an orphan, so that it stays as a zombie.
@@ -108,13 +108,13 @@ fate_is() { lock b list --json x | jq -e ".fate == \"$1\"" >/dev/null; }
 	signal KILL a
 	signal KILL run
 	ran 137
-	until_true fate_is pending
+	eventually fate_is pending
 	run -1 lock b break x
 	[[ $output == *"not broken: its holder a (node 1) is silent, and is proven over in "*" ms; try again then"* ]]
 	run -120 lock b run x --wait 0 -- true
 	[[ $output == *"held by a (node 1), whose lease ends in at most "*" ms"* ]]
 	lock_start b run x -- cp "$dir/trace" "$dir/then"
-	until_true grep -q 'waiting; held by node a, whose lease ends in at most [1-9][0-9]* s' "$dir/run.err"
+	eventually grep -q 'waiting; held by node a, whose lease ends in at most [1-9][0-9]* s' "$dir/run.err"
 	ran 0
 	# What it saw when it got the lock: a's watchdog had fired.
 	grep -q '^sysrq b$' "$dir/then"
@@ -125,7 +125,7 @@ fate_is() { lock b list --json x | jq -e ".fate == \"$1\"" >/dev/null; }
 	signal KILL a
 	signal KILL run
 	ran 137
-	until_true fate_is over
+	eventually fate_is over
 	run -0 lock b break x
 	[[ $output == "x: broken; its holder was a (node 1)" ]]
 	run -0 lock b list
@@ -140,7 +140,7 @@ fate_is() { lock b list --json x | jq -e ".fate == \"$1\"" >/dev/null; }
 	ran 121
 	run ! command_runs
 	grep -q 'lock x: its command is asked to end (lease)' "$dir/a.log"
-	until_true grep -q 'lease lost' "$dir/a.log"
+	eventually grep -q 'lease lost' "$dir/a.log"
 	# Longer than lease and device.
 	petted_for 28
 }
@@ -148,7 +148,7 @@ fate_is() { lock b list --json x | jq -e ".fate == \"$1\"" >/dev/null; }
 # anew: a begins once more, with a lease that a busy machine does not use up.
 anew() {
 	signal TERM a
-	until_true eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
+	eventually eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
 	lease=10s
 	node a 1
 }
@@ -170,7 +170,7 @@ anew() {
 
 @test "a lockd without watchdog was killed, and its command is long over: the next one resets nobody" {
 	lock_start b run x -- sh -c 'touch "$0/begun"; exec sleep 1000' "$dir"
-	until_true test -e "$dir/begun"
+	eventually test -e "$dir/begun"
 	signal KILL b
 	ran 122
 	# Longer than the rest of that lease.
@@ -189,10 +189,10 @@ anew() {
 	echo FROZEN >"$frozen/freezer.state"
 	signal KILL run
 	ran 137
-	until_true grep -q 'not free yet: a process of its command does not end' "$dir/a.log"
+	eventually grep -q 'not free yet: a process of its command does not end' "$dir/a.log"
 	run ! has_fired
 	run -120 lock b run x --wait 0 -- true
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 	grep -q 'this node is given up' "$dir/a.log"
 }
 
@@ -211,7 +211,7 @@ data_disk() {
 	data_disk
 	lock_start a run --device "$dir/nodes/loop" x -- sh -c '
 		mount "$0" "$1/point" && touch "$1/mounted" && until [ -e "$1/kept" ]; do sleep 0.05; done' "$dir/nodes/loop" "$dir"
-	until_true test -e "$dir/mounted"
+	eventually test -e "$dir/mounted"
 	# A namespace that has the mount, and no process.
 	in_jail python3 - >"$dir/keeper" <<-'PY' &
 		import ctypes, os, time
@@ -234,13 +234,13 @@ data_disk() {
 		time.sleep(1000)
 	PY
 	others+=("$!")
-	until_true test -s "$dir/keeper"
+	eventually test -s "$dir/keeper"
 	touch "$dir/kept"
 	# Told every 5 s: for longer than six leases.
-	until_true eval '[ "$(grep -c "its devices are still in use" "$dir/a.log")" -ge 3 ]'
+	eventually eval '[ "$(grep -c "its devices are still in use" "$dir/a.log")" -ge 3 ]'
 	signal KILL run
 	ran 137
-	until_true eval '[ "$(grep -c "its devices are still in use" "$dir/a.log")" -ge 5 ]'
+	eventually eval '[ "$(grep -c "its devices are still in use" "$dir/a.log")" -ge 5 ]'
 	# The next lockd must find the latest lease, though no client was told of it.
 	signal KILL a
 	node a 1
@@ -255,13 +255,13 @@ data_disk() {
 	data_disk
 	lock_start a run --device "$dir/nodes/loop" x -- sh -c '
 		trap "" TERM; mount "$0" "$1/point" && touch "$1/mounted" && exec sleep 100' "$dir/nodes/loop" "$dir"
-	until_true test -e "$dir/mounted"
+	eventually test -e "$dir/mounted"
 	in_jail sh -c 'trap "" TERM; cd "$0/point" && touch ../inside && exec sleep 100' "$dir" &
 	others+=("$!")
-	until_true test -e "$dir/inside"
+	eventually test -e "$dir/inside"
 	printf x | dd of="$dir/disk" bs=1 seek=60 conv=notrunc status=none
-	until_true grep -q "point: unmounted" "$dir/a.log"
-	until_true grep -q "lease lost" "$dir/a.log"
+	eventually grep -q "point: unmounted" "$dir/a.log"
+	eventually grep -q "lease lost" "$dir/a.log"
 	run ! has_fired
 }
 
@@ -269,16 +269,16 @@ data_disk() {
 	data_disk
 	lock_start a run outer -- holdfast lock run --device "$dir/nodes/loop" x -- sh -c '
 		mount "$0" "$1/point" && touch "$1/mounted" && exec sleep 1000' "$dir/nodes/loop" "$dir"
-	until_true test -e "$dir/mounted"
+	eventually test -e "$dir/mounted"
 	in_jail sh -c 'trap "" TERM; cd "$0/point" && echo $$ >"$0/user" && exec sleep 1000' "$dir" &
 	others+=("$!")
-	until_true test -s "$dir/user"
+	eventually test -s "$dir/user"
 	# The search stands still where it reads this user's name.
 	mkfifo "$dir/slow"
 	in_jail mount --bind "$dir/slow" "/proc/$(cat "$dir/user")/comm"
 	signal KILL run
 	# Told every 5 s: for longer than six leases.
-	until_true eval 'has_fired || [ "$(grep -c "lock x: not free yet" "$dir/a.log")" -ge 4 ]'
+	eventually eval 'has_fired || [ "$(grep -c "lock x: not free yet" "$dir/a.log")" -ge 4 ]'
 	run -120 lock b run outer --wait 0 -- true
 	run ! grep "given up" "$dir/a.log"
 	in_jail umount --lazy "/proc/$(cat "$dir/user")/comm"
@@ -300,24 +300,24 @@ data_disk() {
 	others+=("$!")
 	lock_start a run --device "$dir/nodes/upper" x -- sh -c '
 		touch "$1/begun"; until [ -e "$1/go" ]; do sleep 0.05; done; echo late >"$0"' "$dir/nodes/upper" "$dir"
-	until_true test -e "$dir/begun"
+	eventually test -e "$dir/begun"
 	fsfreeze --freeze "$dir/point"
 	touch "$dir/go"
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 	grep -q 'given up: an unmount or a flush' "$dir/a.log"
 }
 
 @test "no lock is taken while watchdogd takes no renewal" {
 	signal_daemon KILL
 	is_refused() { "$HOLDFAST_BUILD/tests/daemon_ask" "$dir/a.sock" '{"op":"status"}' | jq -e '.watchdog.state == "refused"'; }
-	until_true is_refused
+	eventually is_refused
 	run -120 lock a run --wait 0 x -- true
 	[[ $output == *"the watchdog was renewed"* ]]
 }
 
 @test "a restart with a shorter lease, and the disk takes no writes: the command ends, not the machine" {
 	signal TERM a
-	until_true eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
+	eventually eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
 	lease=60s node a 1
 	held_by_the_deaf
 	signal KILL a
@@ -326,7 +326,7 @@ data_disk() {
 		--state "$dir/state" --run-dir "$dir/run" --priority 0 --interval 50 --io-timeout 300 \
 		--member-timeout 2s --lease 5s --drain 0 2> >(cat >>"$dir/a.log" 3>&-) &
 	others+=($!)
-	until_true eval 'has_fired || ! command_runs'
+	eventually eval 'has_fired || ! command_runs'
 	petted_for 8
 }
 
@@ -334,11 +334,11 @@ data_disk() {
 	data_disk
 	lock_start a run --device "$dir/nodes/loop" x -- sh -c '
 		mount "$0" "$1/point" && touch "$1/mounted" && exec sleep 1000' "$dir/nodes/loop" "$dir"
-	until_true test -e "$dir/mounted"
+	eventually test -e "$dir/mounted"
 	"$here/../lockd/twin.py" "$dir/disk" other 3>&- &
 	others+=($!)
-	until_true grep -q 'given up: it has stale caches' "$dir/a.log"
-	until_true traced '^sysrq b$'
+	eventually grep -q 'given up: it has stale caches' "$dir/a.log"
+	eventually traced '^sysrq b$'
 	in_jail mountpoint "$dir/point"
 }
 
@@ -351,7 +351,7 @@ beat_after() { beat_of_a "$2" && ! cmp -s -n 512 "$dir/$1" "$dir/$2"; }
 held_back() {
 	for name in a b; do
 		signal TERM $name
-		until_true eval "! in_jail kill -0 '$(cat "$dir/$name.pid")' 2>/dev/null"
+		eventually eval "! in_jail kill -0 '$(cat "$dir/$name.pid")' 2>/dev/null"
 	done
 	export HOLDFAST_KEY_FILE=$dir/key
 	holdfast key new
@@ -360,17 +360,17 @@ held_back() {
 	lease=120s node b 2 --watchdog off
 	node a 1
 	held_by_the_deaf
-	until_true grep -q 'node 1: alive' "$dir/b.log"
+	eventually grep -q 'node 1: alive' "$dir/b.log"
 	signal STOP b
-	until_true in_jail grep -q '^State:.T' "/proc/$(cat "$dir/b.pid")/status"
+	eventually in_jail grep -q '^State:.T' "/proc/$(cat "$dir/b.pid")/status"
 	beat_of_a 0
 	for n in 1 2 3; do
-		until_true beat_after $((n - 1)) $n
+		eventually beat_after $((n - 1)) $n
 	done
 	signal KILL a
 	beat_put 1
 	signal CONT b
-	until_true grep -q 'node 1: dead' "$dir/b.log"
+	eventually grep -q 'node 1: dead' "$dir/b.log"
 }
 
 @test "with a key, heartbeats that are held back get a node a reset pill only after a takeover" {
@@ -379,23 +379,23 @@ held_back() {
 	run "$HOLDFAST_BUILD/tests/daemon_ask" "$dir/b.sock" '{"op":"claim"}'
 	[[ $output == *epoch* ]]
 	beat_put 2
-	until_true grep -qE 'node 1: alive, was dead|writes again' "$dir/b.log"
+	eventually grep -qE 'node 1: alive, was dead|writes again' "$dir/b.log"
 	run ! grep -E 'pill|writes again' "$dir/b.log"
 	lock b run x -- true
 	beat_put 3
-	until_true grep -q 'pill to node 1: reset: posted' "$dir/b.log"
+	eventually grep -q 'pill to node 1: reset: posted' "$dir/b.log"
 }
 
 @test "with a key, a claim of the cluster lock counts as a takeover" {
 	held_back
 	lock b claim --epoch 1
 	beat_put 2
-	until_true grep -q 'pill to node 1: reset: posted' "$dir/b.log"
+	eventually grep -q 'pill to node 1: reset: posted' "$dir/b.log"
 }
 
 @test "two restarts with a shorter lease, and the disk takes no writes: the command ends, not the machine" {
 	signal TERM a
-	until_true eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
+	eventually eval "! in_jail kill -0 '$(cat "$dir/a.pid")' 2>/dev/null"
 	lease=60s node a 1
 	held_by_the_deaf
 	# The last one inherits the short deadline, whatever its own lease is.
@@ -407,8 +407,8 @@ held_back() {
 			--interval 50 --io-timeout 300 --member-timeout 2s --lease $length --drain 0 \
 			2> >(cat >>"$dir/a-$length.log" 3>&-) &
 		others+=($!)
-		until_true grep -qs 'claim void' "$dir/a-$length.log"
+		eventually grep -qs 'claim void' "$dir/a-$length.log"
 	done
-	until_true eval 'has_fired || ! command_runs'
+	eventually eval 'has_fired || ! command_runs'
 	petted_for 8
 }

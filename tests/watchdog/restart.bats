@@ -3,7 +3,7 @@
 #
 # restart.bats - SIGUSR1 to watchdogd in a jail: the stand-in, the successor, and what clients see.
 
-# What jail.bash sets is known there; expressions for until_true expand when they are tried.
+# What jail.bash sets is known there; expressions for eventually expand when they are tried.
 # shellcheck disable=SC2154,SC2016
 
 bats_require_minimum_version 1.5.0
@@ -25,10 +25,10 @@ end_for_restart() {
 
 successor() {
 	daemon_start --device "file:$dir/pets" "$@"
-	until_true eval 'status_of ".pid == $(daemon_pid)"'
+	eventually eval 'status_of ".pid == $(daemon_pid)"'
 }
 
-renewals_go_on() { until_true status_of ".clients[0].renewals > $(status_of '.clients[0].renewals')"; }
+renewals_go_on() { eventually status_of ".clients[0].renewals > $(status_of '.clients[0].renewals')"; }
 
 # Nobody in the jail reaps, so zombies do not count.
 processes_are() { [ "$(in_jail ps -eo stat=,comm= | grep -c '^[^Z]* watchdogd')" -eq "$1" ]; }
@@ -37,13 +37,13 @@ processes_are() { [ "$(in_jail ps -eo stat=,comm= | grep -c '^[^Z]* watchdogd')"
 	"$HOLDFAST_BUILD/tests/beat" db 60000 200 >"$dir/beat" 3>&- &
 	beat=$!
 	others+=("$beat")
-	until_true is_listed db
+	eventually is_listed db
 	for _ in 1 2; do
 		end_for_restart
 		successor --timeout 1
 		renewals_go_on
 	done
-	until_true processes_are 2
+	eventually processes_are 2
 	run ! grep -v '^pet ' "$dir/pets"
 	kill "$beat"
 	wait "$beat"
@@ -55,15 +55,15 @@ processes_are() { [ "$(in_jail ps -eo stat=,comm= | grep -c '^[^Z]* watchdogd')"
 @test "the deadline of a vanished client runs on, and new options change no promise" {
 	client a keep db 600000 50
 	kill -KILL "$client"
-	until_true status_of '.clients[0] | .connected == 0 and .left_ms < 599000'
+	eventually status_of '.clients[0] | .connected == 0 and .left_ms < 599000'
 	left=$(status_of '.clients[0].left_ms')
 	end_for_restart
 	successor --timeout 30
 	status_of ".device_ms == 1000 and .clients[0].left_ms <= $left"
-	until_true grep -q 'stay as they were' "$dir/log"
+	eventually grep -q 'stay as they were' "$dir/log"
 	client b keep db 700 50
 	kill -KILL "$client" || true
-	until_true has_reset
+	eventually has_reset
 }
 
 @test "no successor comes: the stand-in serves, and stops with its last client" {
@@ -73,7 +73,7 @@ processes_are() { [ "$(in_jail ps -eo stat=,comm= | grep -c '^[^Z]* watchdogd')"
 	renewals_go_on
 	pets_go_on
 	kill "$client"
-	until_true processes_are 0
+	eventually processes_are 0
 	[[ $(tail -n 1 "$dir/pets") == "disarm "* ]]
 }
 
@@ -81,7 +81,7 @@ processes_are() { [ "$(in_jail ps -eo stat=,comm= | grep -c '^[^Z]* watchdogd')"
 	client a keep db 60000 50
 	end_for_restart
 	client b keep late 700 60000
-	until_true has_reset
+	eventually has_reset
 	daemon_fails 1 'another watchdogd' --device "file:$dir/pets"
 	reset_is_last
 }
@@ -104,7 +104,7 @@ link.send(b"\0")' "$socket.next"
 	client a keep db 60000 50
 	end_for_restart
 	in_jail kill -KILL "$(status_of .pid)"
-	until_true processes_are 1
+	eventually processes_are 1
 	daemon_fails 3 'died while clients relied on it' --device "file:$dir/pets"
 }
 

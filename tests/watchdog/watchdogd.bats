@@ -4,7 +4,7 @@
 # watchdogd.bats - the self-fencer in a jail, with a file for a device and with fake devices: whose
 # silence resets the machine, what does not, and what is never petted again.
 
-# What jail.bash sets is known there; expressions for until_true expand when they are tried.
+# What jail.bash sets is known there; expressions for eventually expand when they are tried.
 # shellcheck disable=SC2154,SC2016
 
 bats_require_minimum_version 1.5.0
@@ -24,7 +24,7 @@ teardown() { jail_end; }
 	daemon_file --timeout 2
 	client a keep db 5000 50
 	[ "$(head -n 1 "$dir/a")" = "terms 5000 2000 8000 0 0" ]
-	until_true status_of '.clients[0].renewals > 5'
+	eventually status_of '.clients[0].renewals > 5'
 	status_of '.clients[0] | .name == "db" and .deadline_ms == 5000 and .connected == 1'
 	status_of '.clients[0] | .left_ms <= 5000 and .least_left_ms <= 5000'
 	status_of '.pets > 0 and .state == 0 and .device_ms == 2000 and .grain_ms == 1000'
@@ -36,7 +36,7 @@ teardown() { jail_end; }
 	client a keep db 700 50
 	pets_go_on
 	kill -USR1 "$client"
-	until_true has_reset
+	eventually has_reset
 	reset_is_last
 	status_of '.state == 1'
 	grep -q 'db: LATE by' "$dir/log"
@@ -50,7 +50,7 @@ teardown() { jail_end; }
 	daemon_file --timeout 1
 	client a keep db 700 50
 	kill -KILL "$client"
-	until_true has_reset
+	eventually has_reset
 	reset_is_last
 	grep -q 'db: vanished without goodbye' "$dir/log"
 }
@@ -74,7 +74,7 @@ teardown() { jail_end; }
 	run "$here/client.py" "$socket" keep db 6000 50
 	[[ $output == "refused 3 "* ]]
 	kill -KILL "$first"
-	until_true status_of '.clients[0].connected == 0'
+	eventually status_of '.clients[0].connected == 0'
 	client b keep db 6000 50
 	[[ $(head -n 1 "$dir/b") == "terms 6000 "* ]]
 	status_of '.clients | length == 1'
@@ -90,7 +90,7 @@ teardown() { jail_end; }
 	late=$client
 	client c keep three 60000 50
 	kill -USR1 "$late"
-	until_true has_reset
+	eventually has_reset
 	reset_is_last
 	grep -q 'two: LATE by' "$dir/log"
 	run ! grep -E '(one|three): LATE' "$dir/log"
@@ -124,7 +124,7 @@ teardown() { jail_end; }
 	echo "$output"
 	[[ ${lines[0]} == "terms 700 "* ]]
 	[[ ${lines[1]} == "refused 0 "* ]]
-	until_true has_reset
+	eventually has_reset
 	reset_is_last
 }
 
@@ -132,15 +132,15 @@ teardown() { jail_end; }
 	daemon_file --timeout 1
 	client a keep db 60000 50
 	client b flood many 60
-	until_true eval '[ "$(wc -l <"$dir/b")" -eq 60 ]'
+	eventually eval '[ "$(wc -l <"$dir/b")" -eq 60 ]'
 	sort "$dir/b" | cut -c1-9 | uniq -c
 	[ "$(grep -c '^terms' "$dir/b")" -eq 31 ]
 	[ "$(grep -cE '^(refused 3|eof)' "$dir/b")" -eq 29 ]
 	pets_go_on
 	# There is room for this question once the connections that did not register are closed.
-	until_true status_of '.clients | length == 32'
+	eventually status_of '.clients | length == 32'
 	before=$(status_of '.clients[0].renewals')
-	until_true status_of ".clients[0].renewals > $before + 5"
+	eventually status_of ".clients[0].renewals > $before + 5"
 	run ! has_reset
 }
 
@@ -149,10 +149,10 @@ teardown() { jail_end; }
 	client a keep db 60000 50
 	client b deaf quiet 60000 1
 	# More than a socket holds.
-	until_true status_of '.clients[] | select(.name == "quiet") | .renewals > 1500'
+	eventually status_of '.clients[] | select(.name == "quiet") | .renewals > 1500'
 	pets_go_on
 	before=$(status_of '.clients[0].renewals')
-	until_true status_of ".clients[0].renewals > $before + 5"
+	eventually status_of ".clients[0].renewals > $before + 5"
 	run ! has_reset
 }
 
@@ -170,8 +170,8 @@ teardown() { jail_end; }
 	    link.recv(1)
 	PYTHON
 	others+=($!)
-	until_true test -e "$socket.full"
-	until_true eval '[[ $(timeout 30 "$here/client.py" "$socket" keep db 60000 50 | head -1) == terms* ]]'
+	eventually test -e "$socket.full"
+	eventually eval '[[ $(timeout 30 "$here/client.py" "$socket" keep db 60000 50 | head -1) == terms* ]]'
 	pets_go_on
 }
 
@@ -181,7 +181,7 @@ teardown() { jail_end; }
 	daemon_file --timeout 1
 	client a keep db 60000 50
 	signal_daemon TERM
-	until_true grep -q 'db: relies on watchdogd: it does not stop' "$dir/log"
+	eventually grep -q 'db: relies on watchdogd: it does not stop' "$dir/log"
 	pets_go_on
 	kill -TERM "$client"
 	wait "$client"
@@ -203,7 +203,7 @@ teardown() { jail_end; }
 	daemon_fails 3 "an earlier watchdogd died while clients relied on it" \
 		--device "file:$dir/pets" --timeout 1
 	[ "$(pets)" -eq "$count" ]
-	until_true grep -qx eof "$dir/a"
+	eventually grep -qx eof "$dir/a"
 }
 
 @test "killed without clients: it may start again" {
@@ -222,13 +222,13 @@ teardown() { jail_end; }
 	client a keep db 700 50
 	pets_go_on
 	signal_daemon STOP
-	until_true eval 'grep -q "^State:.T" <(in_jail cat "/proc/$(daemon_pid)/status")'
+	eventually eval 'grep -q "^State:.T" <(in_jail cat "/proc/$(daemon_pid)/status")'
 	count=$(pets)
 	# The deadline counts from a renewal that was read before this moment.
 	touch "$dir/pets"
-	until_true untouched_for 800
+	eventually untouched_for 800
 	signal_daemon CONT
-	until_true has_reset
+	eventually has_reset
 	[ "$(pets)" -eq "$count" ]
 	reset_is_last
 }
@@ -238,8 +238,8 @@ teardown() { jail_end; }
 	client a keep db 30000 50
 	pets_go_on
 	signal_daemon STOP
-	until_true eval 'grep -q "^State:.T" <(in_jail cat "/proc/$(daemon_pid)/status")'
-	until_true untouched_for 1500
+	eventually eval 'grep -q "^State:.T" <(in_jail cat "/proc/$(daemon_pid)/status")'
+	eventually untouched_for 1500
 	signal_daemon CONT
 	pets_go_on 6
 	run ! has_reset
@@ -273,14 +273,14 @@ teardown() { jail_end; }
 		"$HOLDFAST_BIN/watchdogd" --socket "$socket" --priority 0 --device "file:$dir/pets" \
 		--timeout 1 2>"$dir/log.pipe" &
 	others+=($!)
-	until_true eval '"$here/client.py" "$socket" status >/dev/null 2>&1 || read -r -t 0.01 -N 4096 _ <&"$reader"'
-	until_true "$here/client.py" "$socket" status
+	eventually eval '"$here/client.py" "$socket" status >/dev/null 2>&1 || read -r -t 0.01 -N 4096 _ <&"$reader"'
+	eventually "$here/client.py" "$socket" status
 	client a keep db 700 50
 	"$here/client.py" "$socket" churn talker 1000
-	until_true status_of '.lost_lines > 0'
+	eventually status_of '.lost_lines > 0'
 	pets_go_on
 	kill -USR1 "$client"
-	until_true has_reset
+	eventually has_reset
 	reset_is_last
 	exec {reader}<&-
 }
@@ -288,11 +288,11 @@ teardown() { jail_end; }
 @test "a full disk behind the file device: the device fails, watchdogd and its clients go on" {
 	daemon --device file:/dev/full --timeout 1
 	client a keep db 60000 50
-	until_true status_of '.devices[0].failed == 1'
+	eventually status_of '.devices[0].failed == 1'
 	status_of '.proof == 0 and .state == 0'
 	before=$(status_of '.clients[0].renewals')
-	until_true status_of ".clients[0].renewals > $before + 5"
-	until_true grep -q 'pet failed: No space left' "$dir/log"
+	eventually status_of ".clients[0].renewals > $before + 5"
+	eventually grep -q 'pet failed: No space left' "$dir/log"
 }
 
 # ---- devices ----
@@ -301,12 +301,12 @@ teardown() { jail_end; }
 	device 0
 	devices_start
 	daemon --timeout 2
-	until_true status_of '.pets > 3'
+	eventually status_of '.pets > 3'
 	status_of '.proof == 2 and .devices[0].timeout_ms == 2000 and .devices[0].counting == 1'
 	status_of '.devices[0].identity == "Fake hardware timer" and .devices[0].left_ms < 2000'
 	signal_daemon TERM
 	daemon_ends 0
-	until_true traced '^watchdog0 close'
+	eventually traced '^watchdog0 close'
 	traced '^watchdog0 set 2 -> 2'
 	traced '^watchdog0 magic'
 	traced '^watchdog0 stopped'
@@ -319,11 +319,11 @@ teardown() { jail_end; }
 	devices_start
 	daemon --timeout 1
 	client a keep db 700 50
-	until_true traced '^watchdog0 pet'
+	eventually traced '^watchdog0 pet'
 	kill -USR1 "$client"
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 	traced '^kmsg .*db is late by'
-	until_true traced '^watchdog0 fired'
+	eventually traced '^watchdog0 fired'
 	# Between the reset and the firing there is no pet.
 	run sed -n '/^sysrq/,$p' "$dir/trace"
 	[[ $output != *' pet '* ]]
@@ -340,19 +340,19 @@ on_expiry() {
 
 @test "--on-expiry off: the power goes, and should that hang, the plain reset follows" {
 	on_expiry off
-	until_true traced '^sysrq o$'
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq o$'
+	eventually traced '^sysrq b$'
 }
 
 @test "--on-expiry crash: a panic, and should that hang, the plain reset follows" {
 	on_expiry crash
-	until_true traced '^sysrq c$'
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq c$'
+	eventually traced '^sysrq b$'
 }
 
 @test "--on-expiry hardware: left to the device alone" {
 	on_expiry hardware
-	until_true traced '^watchdog0 fired'
+	eventually traced '^watchdog0 fired'
 	run ! traced '^(sysrq|reboot)'
 }
 
@@ -361,10 +361,10 @@ on_expiry() {
 	devices_start
 	daemon --timeout 1
 	client a keep db 60000 50
-	until_true traced '^watchdog0 pet'
+	eventually traced '^watchdog0 pet'
 	signal_daemon KILL
 	daemon_ends 137
-	until_true traced '^watchdog0 fired'
+	eventually traced '^watchdog0 fired'
 	run ! traced '^watchdog0 (close|stopped|magic)'
 }
 
@@ -372,7 +372,7 @@ on_expiry() {
 	device 0 round=8
 	devices_start
 	daemon_fails 1 "asked for a timeout of 10 s, it has 16 s" --timeout 10
-	until_true traced '^watchdog0 stopped'
+	eventually traced '^watchdog0 stopped'
 	daemon --timeout 10 --accept-rounding
 	status_of '.device_ms == 16000 and .devices[0].asked_ms == 10000'
 	client a keep db 5000 50
@@ -397,7 +397,7 @@ on_expiry() {
 	signal_daemon TERM
 	daemon_ends 0
 	grep -q 'STILL RUNS' "$dir/log"
-	until_true traced '^watchdog0 fired'
+	eventually traced '^watchdog0 fired'
 }
 
 @test "a timeout out of the driver's range is refused before the device is opened" {
@@ -426,7 +426,7 @@ on_expiry() {
 	daemon --timeout 2
 	signal_daemon TERM
 	daemon_ends 0
-	until_true traced '^watchdog0 close'
+	eventually traced '^watchdog0 close'
 	traced '^watchdog0 magic'
 	traced '^watchdog0 stopped'
 	run ! traced fired
@@ -440,7 +440,7 @@ on_expiry() {
 	[ "$(in_jail cat /sys/class/watchdog/watchdog0/pretimeout_governor)" = panic ]
 	client a keep db 300 20
 	kill -USR1 "$client"
-	until_true traced '^watchdog0 fired'
+	eventually traced '^watchdog0 fired'
 	run grep -oE 'pretimeout [0-9]{4,}|fired' "$dir/trace"
 	[[ ${lines[0]} == pretimeout* ]]
 	[ "${lines[1]}" = fired ]
@@ -458,11 +458,11 @@ on_expiry() {
 	device 1 "identity=Other timer"
 	devices_start
 	daemon --device /dev/watchdog0 --device /dev/watchdog1 --timeout 2
-	until_true status_of '.devices[0].failed == 1'
+	eventually status_of '.devices[0].failed == 1'
 	status_of '.devices[1].failed == 0 and .proof == 2 and .device_ms == 2000'
 	grep -q '/dev/watchdog0: pet failed: Input/output error' "$dir/log"
 	before=$(grep -c '^watchdog1 pet' "$dir/trace")
-	until_true eval "[ \$(grep -c '^watchdog1 pet' \"\$dir/trace\") -gt $((before + 3)) ]"
+	eventually eval "[ \$(grep -c '^watchdog1 pet' \"\$dir/trace\") -gt $((before + 3)) ]"
 }
 
 @test "two devices, one that cannot be used: neither is left running" {
@@ -471,8 +471,8 @@ on_expiry() {
 	devices_start
 	daemon_fails 1 "/dev/watchdog1: asked for a timeout of 10 s" --device /dev/watchdog0 \
 		--device /dev/watchdog1 --timeout 10
-	until_true traced '^watchdog0 stopped'
-	until_true traced '^watchdog1 stopped'
+	eventually traced '^watchdog0 stopped'
+	eventually traced '^watchdog1 stopped'
 }
 
 @test "softdog is a proof of software, beside hardware it does not weaken the promise" {
@@ -492,7 +492,7 @@ on_expiry() {
 	device 1 left=stuck
 	devices_start
 	daemon --device /dev/watchdog0 --device /dev/watchdog1 --timeout 2
-	until_true status_of '.pets > 3'
+	eventually status_of '.pets > 3'
 	status_of '.devices[0] | .counting == 2 and .left_ms == 4294967295'
 	status_of '.devices[1].counting == 0'
 }
@@ -532,7 +532,7 @@ registration() {
 @test "who gave up waiting for its registration is not registered" {
 	daemon_file --timeout 2
 	signal_daemon STOP
-	until_true eval 'grep -q "^State:.T" <(in_jail cat "/proc/$(daemon_pid)/status")'
+	eventually eval 'grep -q "^State:.T" <(in_jail cat "/proc/$(daemon_pid)/status")'
 	python3 - "$socket" "$(registration db 60000 0)" <<-'PYTHON'
 	import socket, sys
 	link = socket.socket(socket.AF_UNIX, socket.SOCK_SEQPACKET)
@@ -575,10 +575,10 @@ registration() {
 	client a keep db 60000 50
 	status_of '.keeper == 1'
 	in_jail pkill -KILL -P "$(daemon_pid)"
-	until_true status_of '.keeper == 0'
+	eventually status_of '.keeper == 0'
 	pets_go_on
 	before=$(status_of '.clients[0].renewals')
-	until_true status_of ".clients[0].renewals > $before + 5"
+	eventually status_of ".clients[0].renewals > $before + 5"
 	run ! has_reset
 }
 
@@ -605,7 +605,7 @@ registration() {
 	    select.select([], [], [], 0.2)
 	PYTHON
 	others+=($!)
-	until_true test -e "$socket.full"
+	eventually test -e "$socket.full"
 	client b keep second 60000 50
 	[[ $(head -n 1 "$dir/b") == "terms "* ]]
 	status_of '.clients | length == 2'
@@ -617,7 +617,7 @@ registration() {
 	daemon --timeout 2 --on-expiry hardware
 	client a keep db 500 20
 	kill -USR1 "$client"
-	until_true traced '^sysrq b$'
+	eventually traced '^sysrq b$'
 	run ! traced fired
 }
 
@@ -640,7 +640,7 @@ registration() {
 		"$HOLDFAST_BIN/watchdogd" --socket "$socket" --priority 0 --standstill-clock none \
 		--device "file:$dir/pets" --timeout 1 &
 	others+=($!)
-	until_true "$here/client.py" "$socket" status
+	eventually "$here/client.py" "$socket" status
 	pets_go_on
 	run ! grep -v '^pet ' "$dir/pets"
 }

@@ -1,0 +1,276 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# keeper_agents.bats - holdfast-keeper with agents and init scripts that misbehave.
+# shellcheck disable=SC2016
+
+bats_require_minimum_version 1.5.0
+load keeper
+
+setup_file() { box_up; }
+teardown_file() { box_down; }
+
+@test "OCF agents, LSB and Heartbeat-1 scripts are watched and restarted" {
+	agent good 'kill "$(<pid)"'
+	for type in ocf:test: "ocf:$T/" lsb: heartbeat:; do
+		start 'agent_name x' "agent_type ${type}good" 'agent_parameter first one' 'agent_monitor_interval 0.1' 'agent_restart 1'
+		await 'running*'
+		inside kill "$(<"$T/pid")"
+		await 'running none none alive up/1 '
+		halt
+	done
+	grep -x 'good one start' "$T/trace"
+	start 'agent_name x' 'agent_type ocf:test:missing'
+	await 'halted start here none ended*No such file*'
+}
+
+@test "S11: a daemon that was started by hand starts again in its control group, and that is not counted" {
+	script daemon 'case $1 in' 'start) setsid -f sleep 1031 ;;' 'stop) pkill -xf "sleep 1031" || true ;;' \
+		'monitor) pgrep -xf "sleep 1031" || exit 7 ;;' 'esac'
+	start 'agent_name d' "agent_type ocf:$T/daemon"
+	await 'running*'
+	ask tell detached
+	await 'detached*ended*'
+	inside kill "$(pid_of 'sleep 1031')"
+	eventually is_gone 'sleep 1031'
+	inside setsid -f sleep 1031
+	eventually pid_of 'sleep 1031'
+	ask adopt running
+	eventually logged 'outside its control group'
+	await 'running none none alive up/0 '
+	inside grep 'name=holdfast:/.' "/proc/$(pid_of 'sleep 1031')/cgroup"
+}
+
+@test "a Heartbeat-1 script that can neither stop nor tell its state has not stopped" {
+	script lame '[ ! -e broken ] || { echo "ERROR: Program is not installed"; exit 1; }' \
+		'case $1 in start) touch on ;; stop) rm -f on ;; *) [ -e on ] && echo running ;; esac'
+	inside install -Dt /etc/ha.d/resource.d "$T/lame"
+	start 'agent_name x' 'agent_type heartbeat:lame'
+	await 'running*'
+	touch "$T/broken"
+	ask tell halted
+	await 'blocked*'
+	rm "$T/broken"
+	await 'halted*'
+	[ ! -e "$T/on" ]
+}
+
+@test "S1: a Heartbeat-1 script that has never worked here blocks nothing, and has stopped only if its stop says so" {
+	script unfit '[ "$1" != stop ] || [ -e stuck ] || exit 0' 'echo "ERROR: Program is not installed"; exit 5'
+	inside install -Dt /etc/ha.d/resource.d "$T/unfit"
+	start 'agent_name x' 'agent_type heartbeat:unfit'
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted start here none'* ]]
+	touch "$T/stuck"
+	start 'agent_name x' 'agent_type heartbeat:unfit'
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted start here halt'* ]]
+}
+
+@test "a script or an agent that fails whatever it is asked blocks nothing, and leaves the rest to the admin" {
+	script broken 'echo "ERROR: a program is missing"; exit 255'
+	inside install -Dt /etc/init.d "$T/broken"
+	for type in lsb heartbeat; do
+		start 'agent_name x' "agent_type $type:broken"
+		await '@(halted*ended|blocked)*'
+		[[ $(ask read) == 'halted start here halt'* ]]
+	done
+	for code in 1 9 127 139; do
+		script lame "exit $code"
+		start 'agent_name x' "agent_type ocf:$T/lame"
+		await '@(halted*ended|blocked)*'
+		[[ $(ask read) == 'halted start here halt'* ]]
+	done
+	script lame 'exit 5'
+	start 'agent_name x' "agent_type ocf:$T/lame"
+	await 'halted start here none ended*'
+}
+
+@test "a check does not count in which the agent could not reach the daemons" {
+	script teller 'case $1 in start) touch up; exit ;; stop) rm up; exit ;; esac' '[ -e up ] || exit 7' '[ ! -e broken ] || exit 1' \
+		'[ ! -e tells ] || HOLDFAST_CLUSTERD_SOCKET=/run/none attrd_updater -n x -U 1 || exit 1'
+	start 'agent_name x' "agent_type ocf:$T/teller" 'agent_monitor_interval 0.1'
+	await 'running*'
+	touch "$T/tells"
+	eventually logged 'does not count'
+	await 'running*cannot reach packaged'
+	touch "$T/broken"
+	await '@(failing|halt)*'
+	rm "$T/broken" "$T/tells"
+}
+
+@test "an agent's monitors have their own time, and no init script is to hand over to systemd" {
+	script patient 'case $1 in start) echo "$SYSTEMCTL_SKIP_REDIRECT$_SYSTEMCTL_SKIP_REDIRECT" >up ;; stop) rm up ;;' \
+		'*) sleep 0.3; [ -e up ] || exit 7 ;; esac'
+	start 'agent_name x' "agent_type ocf:$T/patient" 'agent_start_timeout 0.2' 'agent_halt_timeout 0.2'
+	await '@(running|halted*ended|blocked)*'
+	[ "$(<"$T/up")" = 11 ]
+	halt
+}
+
+@test "an init script must not start at boot, and what runs already is stopped first" {
+	agent stray 'rm -f stuck; kill "$(<pid)"'
+	inside sh -c 'mkdir -p /etc/rc2.d; ln -s ../init.d/stray /etc/rc2.d/S01stray'
+	run -1 validate 'agent_name x' 'agent_type lsb:stray'
+	[[ $output == *"it is enabled"* ]]
+	inside mv /etc/rc2.d/{S,K}01stray
+	validate 'agent_name x' 'agent_type lsb:stray'
+	touch "$T/stuck"
+	start 'agent_name x' 'agent_type lsb:stray'
+	await 'running*'
+	[ "$(grep -v status "$T/trace" | paste -sd,)" = 'stray stop,stray start' ]
+	halt
+}
+
+@test "S11: an init script that sees a process outside its control group has a failed halt, and is not blocked" {
+	agent alike 'kill "$(<pid)"; [ ! -e stuck ]'
+	start 'agent_name x' 'agent_type lsb:alike'
+	await 'running*'
+	touch "$T/stuck"
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	rm "$T/stuck"
+	[[ $(ask read) == 'halted none halt ended'*'none of its processes is left'* ]]
+}
+
+@test "the same holds if its stop says that all is well" {
+	agent content 'kill "$(<pid)"; true'
+	start 'agent_name x' 'agent_type heartbeat:content'
+	await 'running*'
+	touch "$T/stuck"
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	rm "$T/stuck"
+	[[ $(ask read) == 'halted none halt ended'*'none of its processes is left'* ]]
+}
+
+@test "an init script that is taken for one of Heartbeat 1 is quoted" {
+	script wordy 'case $1 in start) touch on ;; stop) rm -f on ;; *) [ -e on ] || exit 3; echo "main: online" ;; esac'
+	inside install -Dt /etc/init.d "$T/wordy"
+	start 'agent_name x' 'agent_type heartbeat:wordy'
+	await 'halted*ended*'
+	[[ $(ask read) == *'says "main: online"'*lsb:wordy* ]]
+}
+
+@test "an init script that never knew its state fails to start, and counts as stopped only if its stop says so" {
+	script unsure 'case $1 in status) exit 4 ;; stop) [ ! -e stuck ] ;; start) exit 1 ;; esac'
+	inside install -Dt /etc/init.d "$T/unsure"
+	start 'agent_name x' 'agent_type lsb:unsure'
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted start here none'* ]]
+	touch "$T/stuck"
+	start 'agent_name x' 'agent_type lsb:unsure'
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted start here halt'* ]]
+	inside sed -i 's/exit 4/exit 3/' /etc/init.d/unsure
+}
+
+@test "S11: a stop that was cut short runs again once the daemon is killed, for it may have more to undo" {
+	script slow 'case $1 in' 'start) touch left; setsid -f sleep 1032 ;;' \
+		'stop) while pgrep -xf "sleep 1032"; do sleep 0.1; done; rm -f left ;;' 'monitor) pgrep -xf "sleep 1032" || exit 7 ;;' 'esac'
+	start 'agent_name x' "agent_type ocf:$T/slow"
+	await 'running*'
+	ask tell halted stop_ms=1500
+	await 'halted * ended*'
+	[ ! -e "$T/left" ]
+}
+
+@test "S1: an init script that dies of an error has not stopped" {
+	script brittle '[ ! -e broken ] || exit 2' 'case $1 in start) touch on ;; stop) rm on ;; *) [ -e on ] || exit 3 ;; esac'
+	inside install -Dt /etc/init.d "$T/brittle"
+	start 'agent_name x' 'agent_type lsb:brittle'
+	await 'running*'
+	touch "$T/broken"
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted '*' halt ended'*'its stop has failed'* ]]
+}
+
+@test "S11: so is an agent whose promotion is killed" {
+	script shot 'case $1 in start) touch on ;; monitor) [ -e on ] || exit 7 ;;' \
+		'promote) setsid sleep 1002 & echo $! >pid; kill -KILL $$ ;;' \
+		'stop) grep -qs . "/proc/$(<pid)/cmdline" || rm -f on ;; esac'
+	start 'package_type promotable' 'agent_name x' "agent_type ocf:$T/shot"
+	await 'running*'
+	ask tell promoted
+	await 'failing*'
+	ask tell halted
+	await 'halted*ended*'
+	[[ $(ask read) == 'halted service none'* ]]
+}
+
+@test "an agent that its stop leaves running has leftovers, and costs no node; unless that stop is trusted" {
+	script record 'case $1 in start) touch on ;; monitor) [ -e on ] || exit 7 ;; esac'
+	for trust in yes yes no; do
+		[ $trust = yes ] || rm "$T/on"
+		start 'agent_name x' "agent_type ocf:$T/record" "agent_trust_stop $trust"
+		await 'running*'
+		if [ $trust = yes ]; then halt; else halt 'none halt'; fi
+	done
+}
+
+@test "S11: what the stop after the killing leaves is killed too" {
+	script late 'case $1 in start) touch on ;; monitor) [ -e on ] || exit 7 ;;' \
+		'stop) [ "$(grep -c stop trace)" -gt 2 ] && setsid -f sleep 1002 && rm on ;; esac'
+	start 'agent_name x' "agent_type ocf:$T/late"
+	await 'running*'
+	halt 'none halt'
+	is_gone '(setsid -f )?sleep 1002'
+}
+
+@test "a stop that a signal ends runs once more, and then the monitor decides" {
+	script rash 'case $1 in start) touch on ;; stop) rm -f on; kill $$ ;; *) [ -e on ] || exit 7 ;; esac'
+	start 'agent_name x' "agent_type ocf:$T/rash"
+	await 'running*'
+	halt
+	[ "$(grep -c 'rash stop' "$T/trace")" = 2 ]
+}
+
+@test "a stop that has succeeded counts, though the monitor stumbles over what the dead daemon left" {
+	script stale 'case $1 in start) touch on ;; stop) ;; *) [ ! -e died ] || exit 1; [ -e on ] || exit 7 ;; esac'
+	start 'agent_name x' "agent_type ocf:$T/stale" 'agent_monitor_interval 0.1'
+	await 'running*'
+	touch "$T/died"
+	await 'failing*stale monitor ended with exit status 1*'
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	[[ $(ask read) == 'halted service none'* ]]
+}
+
+@test "S1: an agent that may have left something at a start has not halted in order" {
+	script deaf '[ "$1" = monitor ]'
+	script spoilt '[ ! -e spoilt.on ] || exit 6' '[ "$1" = start ] || exit 7' 'touch spoilt.on' 'exit 1'
+	for name in deaf spoilt; do
+		start 'agent_name x' "agent_type ocf:$T/$name"
+		await '@(halted*ended|blocked)*'
+		ask read | cut -d ' ' -f 1-4 >>"$T/ends"
+	done
+	[ "$(paste -sd, "$T/ends")" = 'halted start here halt,halted start here halt' ]
+}
+
+@test "validate-all does not refuse an agent that may well start" {
+	local strict=('agent_name x' "agent_type ocf:$T/strict")
+	script strict '[ $1 = monitor ] && exit ${OCF_RESKEY_probe:-7}' 'exit $OCF_RESKEY_status'
+	validate "${strict[@]}" 'agent_parameter status 2'
+	run -1 validate "${strict[@]}" 'agent_parameter status 2' 'agent_parameter probe 2'
+	script bare '[ $1 = monitor ] && exit 7' 'exit 6'
+	validate 'agent_name x' "agent_type ocf:$T/bare"
+	inside sh -c 'ip link add v type veth; ip address add 10.9.9.1/24 dev v; ip link set v up'
+	validate 'ip_address 10.9.9.9' "${strict[@]}" 'agent_parameter status 1'
+	run -1 validate 'ip_address 10.9.9.9' "${strict[@]}" 'agent_parameter status 5'
+	strict+=('agent_parameter status 6')
+	validate "${SLEEPER[@]}" "${strict[@]}" 'agent_parameter file /run/none-yet'
+	run -1 validate "${SLEEPER[@]}" "${strict[@]}" 'agent_parameter file /etc/passwd'
+	run -1 validate "${SLEEPER[@]}" "${strict[@]}" 'agent_parameter file /dev/none'
+	run -1 validate "${strict[@]}" 'agent_parameter file /run/none-yet'
+}
+
+@test "pgsql is not even asked to validate a replication, for that edits the database's files" {
+	script pgsql "touch $T/asked"
+	run -1 validate 'agent_name x' "agent_type ocf:$T/pgsql" 'agent_parameter rep_mode sync'
+	[[ $output == *"rep_mode sync needs"* && ! -e $T/asked ]]
+	script redis true
+	validate 'agent_name x' "agent_type ocf:$T/redis"
+	run -1 validate 'package_type promotable' 'agent_name x' "agent_type ocf:$T/redis"
+	[[ $output == *"its replication needs Pacemaker"* ]]
+}

@@ -1,0 +1,374 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# keeper_mounts.bats - holdfast-keeper with file systems, and its probes.
+# shellcheck disable=SC2016
+
+bats_require_minimum_version 1.5.0
+load keeper
+
+setup_file() { box_up; }
+teardown_file() { box_down; }
+
+@test "fsck does not see what this node has read while another wrote" {
+	local device held
+	truncate -s 4M "$T/old.disk"
+	mkfs.ext4 -q "$T/new.disk" 4M
+	device=$(losetup --find --show "$T/old.disk") || skip "needs loop devices"
+	# The cache lasts while the device is open, and the device goes with its last user.
+	exec {held}<"$device"
+	losetup --detach "$device"
+	cat "$device" >/dev/null
+	dd if="$T/new.disk" of="$T/old.disk" conv=notrunc
+	start "fs_name $device" 'fs_directory /run/fresh' 'fs_type ext4'
+	await '@(running|halted)*'
+	exec {held}<&-
+	[[ $(ask read) == running* ]]
+}
+
+@test "S11: a mount in another namespace is ended, though the link to its device is gone" {
+	local device held
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	inside ln -s "$device" /run/link
+	start 'fs_name /run/link' 'fs_directory /run/linked' 'fs_type ext4'
+	await 'running*'
+	exec {held}<&-
+	inside setsid -f unshare --mount sh -c 'cd /run/linked && exec sleep 1077' &>/dev/null
+	eventually pid_of 'sleep 1077'
+	inside rm /run/link
+	halt
+	run ! inside sh -c 'cat /proc/[0-9]*/mounts 2>/dev/null | grep /run/linked'
+}
+
+@test "a frozen file system is thawed for its unmount, and for a writer that is killed" {
+	local device held stop_ms
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	for stop_ms in '' 900000 1; do
+		start "fs_name $device" 'fs_directory /run/cold/db' 'fs_type ext4' 'service_name s' \
+			'service_cmd "until [ -e /run/write ]; do sleep 0.1; done; rm /run/write; exec touch /run/cold/db/x"' 'service_halt_timeout 1'
+		await 'running*'
+		inside fsfreeze --freeze /run/cold/db
+		if [ -n "$stop_ms" ]; then
+			inside touch /run/write
+			eventually inside pgrep --runstates D -x touch
+			inside mv /run/cold "/run/renamed$stop_ms"
+		fi
+		ask tell halted ${stop_ms:+stop_ms=$stop_ms}
+		await 'halted none none*'
+		logged 'was frozen, and is thawed'
+	done
+	exec {held}<&-
+}
+
+@test "it is thawed for a dependant too, and if it is frozen during the stop" {
+	local device held
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	start "fs_name $device" 'fs_directory /run/base' 'fs_type ext4'
+	await 'running*'
+	exec {held}<&-
+	inside fsfreeze --freeze /run/base
+	local base=$P
+	P=user start 'dependency_name d' "dependency_condition $base = up" 'service_name s' 'service_cmd "/bin/touch /run/base/x"' 'service_halt_timeout 1'
+	eventually inside pgrep --runstates D -x touch
+	P=user halt
+	inside setsid -f sh -c 'cd /run/base; trap "trap \"\" TERM; exec fsfreeze --freeze ." TERM; sleep 1080 & wait' &>/dev/null
+	eventually pid_of 'sleep 1080'
+	halt
+}
+
+@test "S11: a user's mount namespace without processes does not keep a mount" {
+	local device held before user=(setpriv --reuid 54321 --regid 54321 --clear-groups)
+	"${user[@]}" unshare -Urm true || skip "needs user namespaces"
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	inside install -d -m 700 -o 54322 /run/closed
+	inside install -d -m 2751 -o 54322 -g 54323 /run/closed/db
+	inside python3 -c 'import os; os.setxattr("/run/closed/db", "trusted.x", b"y")'
+	before=$(inside stat -c '%n %a %u %g' /run/closed/db)
+	start "fs_name $device" 'fs_directory /run/closed/db' 'fs_type ext4' 'fs_umount_retry_count 0'
+	await 'running*'
+	exec {held}<&-
+	inside setsid -f "${user[@]}" bash -c 'exec 4< <(exec unshare -Urm sh -c "echo; exec sleep 1078")
+		read -r <&4 && exec 5</proc/$!/ns/mnt && kill $! && exec sleep 1079' &>/dev/null
+	eventually pid_of 'sleep 1079'
+	eventually is_gone 'sleep 1078'
+	halt
+	[ "$(inside find /run/closed -mindepth 1 -printf '%p %m %U %G')" = "$before" ]
+	inside python3 -c 'import os; assert os.getxattr("/run/closed/db", "trusted.x") == b"y"'
+	inside kill "$(pid_of 'sleep 1079')"
+}
+
+# twins: two loop devices, $one and $other, with the same file system. They go with their last user.
+twins() {
+	mkfs.ext4 -q -L twin "$T/disk" 4M
+	cp "$T/disk" "$T/copy"
+	one=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {first}<"$one"
+	losetup --detach "$one"
+	other=$(losetup --find --show "$T/copy")
+	exec {second}<"$other"
+	losetup --detach "$other"
+}
+
+# remounted SOURCE TYPE OPTIONS ARGUMENT...: while the package is detached, the admin mounts that instead
+remounted() {
+	text "fs_name $1" "fs_directory /run/$P" "fs_type $2" "fs_mount_opt $3" | ask start detached
+	await 'detached*ended*'
+	inside umount "/run/$P"
+	inside mount "${@:4}" "/run/$P"
+	ask adopt running
+	await '@(running|failing|halted)*'
+}
+
+is_left_alone() {
+	[[ $(ask read) == *'something else is mounted there'* ]]
+	halt 'service none'
+	logged 'stays mounted'
+	inside umount "/run/$P"
+}
+
+@test "S12: a mount of something else is not the package's, and outlasts its stop" {
+	local one other first second
+	twins
+	inside mkdir /run/here /run/there
+	remounted "$one" ext4 rw "$other"
+	is_left_alone
+	remounted /run/here none bind --bind /run/there
+	is_left_alone
+	remounted mine tmpfs rw -t tmpfs theirs
+	is_left_alone
+	exec {first}<&- {second}<&-
+}
+
+@test "the stop of a bind mount ends who has a socket or a map there, and spares the mounts of its source" {
+	local bind=('fs_name /run/t/srv' 'fs_directory /run/t/out' 'fs_type none' 'fs_mount_opt rbind')
+	inside sh -c 'mkdir /run/t && mount -t tmpfs -o mode=755 --make-shared t /run/t &&
+		mkdir -p /run/t/srv/own /run/t/srv/other /run/t/out/inner &&
+		mount -t tmpfs own /run/t/srv/own && touch /run/t/srv/own/kept && echo x >/run/t/srv/file &&
+		mount -t tmpfs inner /run/t/out/inner'
+	text "${bind[@]}" | ask start running
+	await 'halted*would hide another*'
+	inside umount /run/t/out/inner
+	# A container has another folder on the same path.
+	inside setsid -f unshare --mount sh -c 'mount --bind /run/t/srv/other /run/t/out && cd /run/t/out && exec sleep 1043'
+	eventually pid_of 'sleep 1043'
+	start "${bind[@]}"
+	inside setsid -f python3 -c 'import os, socket; s = socket.socket(socket.AF_UNIX); s.bind("/run/t/out/socket")
+s.set_inheritable(True); os.execvp("sleep", ["sleep", "1041"])'
+	inside setsid -f python3 -c 'import mmap, os, time; f = open("/run/t/out/file", "r+"); m = mmap.mmap(f.fileno(), 1)
+os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
+	eventually pid_of 'sleep 1041'
+	eventually inside test -e /run/t/mapped
+	halt
+	is_gone 'sleep 1041'
+	logged '(sleep) uses /run/t/out'
+	pid_of 'sleep 1043'
+	inside test -e /run/t/srv/own/kept
+}
+
+@test "a mount that is hidden by one above it fails its check" {
+	# Below a shared folder that is bound to itself, each mount has a hidden copy. That is no fault.
+	inside sh -c 'mkdir /run/above && mount -t tmpfs --make-shared t /run/above && mount --bind /run/above /run/above'
+	text 'fs_name mine' 'fs_directory /run/above/db' 'fs_type tmpfs' | ask start detached
+	await 'detached*ended*'
+	inside sh -c 'mount -t tmpfs cover /run/above && mkdir /run/above/db'
+	ask adopt running
+	await '@(running|failing)*'
+	[[ $(ask read) == *'is hidden by a mount'* ]]
+	inside umount /run/above
+	halt 'service none'
+}
+
+@test "S11: after the stop of the agent Filesystem, its device is mounted in no namespace" {
+	local one other first second
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	twins
+	local agent=('agent_name f' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter directory /run/$P" 'agent_parameter fstype ext4')
+	run -1 validate "${agent[@]}" 'agent_parameter device "-L twin"'
+	[[ $output == *'only mount knows'* ]]
+	run -1 validate "${agent[@]}" "agent_parameter device $one" "agent_parameter device $other"
+	[[ $output == *'has that parameter already'* ]]
+	# A mount that was there before is not the package's.
+	inside setsid -f unshare --mount sh -c "mount --mkdir $one /run/$P.mine && exec sleep 1040"
+	pid=$(eventually pid_of 'sleep 1040')
+	start "${agent[@]}" "agent_parameter device $one"
+	await 'halted start*is mounted or used elsewhere*'
+	inside nsenter --target "$pid" --mount umount "/run/$P.mine"
+	inside kill "$pid"
+	# S12: the agent takes any mount on its directory for its own.
+	inside mount --mkdir -t tmpfs none "/run/$P"
+	start "${agent[@]}" "agent_parameter device $one"
+	await 'halted start*something is mounted there already*'
+	inside umount "/run/$P"
+	start "${agent[@]}" "agent_parameter device $one" 'agent_monitor_interval 0.2'
+	await 'running*'
+	inside mount -t tmpfs none "/run/$P"
+	await 'failing*something else is mounted there*'
+	halt 'service none'
+	inside umount "/run/$P" || true
+	# The device comes back under another number.
+	inside ln -s "$other" "/run/$P.link"
+	text "${agent[@]}" "agent_parameter device /run/$P.link" | ask start detached
+	await 'detached*ended*'
+	inside sh -c "umount /run/$P && ln -sfn $one /run/$P.link && mount $one /run/$P"
+	ask adopt running
+	await 'running*'
+	inside setsid -f unshare --mount sleep 1041
+	pid=$(eventually pid_of 'sleep 1041')
+	halt
+	run ! inside grep "^$one " "/proc/$pid/mounts"
+	inside kill "$pid" || true
+	exec {first}<&- {second}<&-
+}
+
+@test "S1: the kernel confirms the start of Filesystem and IPaddr2; where it does not, their monitors are asked" {
+	local one other first second name lines
+	twins
+	export OCF_ROOT=/run/ocf
+	inside ip link add name "$P" type bridge
+	script Filesystem '[ -e lies ] || case $1 in' "start) mount $one /run/$P ;; stop) umount /run/$P ;; esac" \
+		'[ $1 != monitor ] || exit 7'
+	script IPaddr2 '[ -e lies ] || case $1 in' "start) ip address add 192.0.2.7 dev $P ;; stop) ip address flush $P ;; esac" \
+		'[ $1 != monitor ] || exit 7'
+	inside install -Dt /run/ocf/resource.d/heartbeat "$T"/{Filesystem,IPaddr2}
+	for name in Filesystem IPaddr2; do
+		lines=('agent_name x' "agent_type ocf:heartbeat:$name" 'agent_monitor_interval 600'
+			'agent_parameter '{"device $one","directory /run/$P",'ip 192.0.2.7'})
+		start "${lines[@]}"
+		await '@(running|halted)*'
+		trace_is "$name start"
+		halt
+		: >"$T/lies"
+		start "${lines[@]}"
+		await 'halted start*ended*it does not run*'
+		rm "$T"/{lies,trace}
+	done
+}
+
+@test "a file system that fsck cannot mend is not mounted" {
+	local one other first second
+	twins
+	script fsck 'exit 4'
+	PATH=$T:$PATH start "fs_name $one" "fs_directory /run/$P" 'fs_type ext4'
+	await 'halted start here none ended*fsck has ended with status 4*'
+	exec {first}<&- {second}<&-
+}
+
+@test "S12: another disk under the same number is not the package's" {
+	local one other first second mark
+	twins
+	[ -e "/sys/block/${one##*/}/diskseq" ] || skip "needs Linux 5.15"
+	inside ln -s "$one" "/run/$P.link"
+	text "fs_name /run/$P.link" "fs_directory /run/$P" 'fs_type ext4' | ask start detached
+	await 'detached*ended*'
+	# Others could take a loop device that is free. So the disk stays, and the mark tells of a former one.
+	mark=/run/holdfast/packages/$P/taken.0
+	inside ln -sfn "$(inside readlink "$mark" | sed -E '1s/ [0-9]+ / 99999999 /')" "$mark"
+	inside ln -sfn "$other" "/run/$P.link"
+	ask adopt running
+	await '@(running|failing|halted)*'
+	is_left_alone
+	exec {first}<&- {second}<&-
+}
+
+@test "what the admin has mounted again is the package's, also under a new number, and under another mount" {
+	local one other first second
+	twins
+	remounted "$one" ext4 rw "$one"
+	[[ $(ask read) == running* ]]
+	halt
+	inside ln -s "$one" "/run/$P.link"
+	script mount "[ \$# != 2 ] || ln -sfn $other /run/$P.link" 'exec /bin/mount "$@"' # the admin's has two arguments
+	PATH=$T:$PATH remounted "/run/$P.link" ext4 rw "$other"
+	[[ $(ask read) == running* ]]
+	halt
+	remounted mine tmpfs rw -t tmpfs mine
+	[[ $(ask read) == running* ]]
+	inside mount -t tmpfs theirs "/run/$P"
+	ask tell halted
+	await 'halted * none ended*'
+	logged 'covers'
+	run ! inside mountpoint "/run/$P"
+	exec {first}<&- {second}<&-
+}
+
+@test "S12: a label that two disks have is refused" {
+	local one other first second
+	twins
+	# The tools look at no other disk of this machine.
+	script findfs "echo $one"
+	script blkid "exec $(command -v blkid) \"\$@\" $one $other"
+	PATH=$T:$PATH start 'fs_name LABEL=twin' 'fs_directory /run/twin' 'fs_type ext4'
+	await '@(running|halted)*'
+	exec {first}<&- {second}<&-
+	[[ $(ask read) == halted*'LABEL=twin: both'* ]]
+}
+
+@test "the device of a file system may come with a package that it depends on" {
+	local mount=('fs_name /dev/none-yet' 'fs_directory /run/data')
+	run ! validate "${mount[@]}"
+	validate "${mount[@]}" 'dependency_name m' 'dependency_condition m = up'
+}
+
+probe() { printf '%s\n' "package_name $P" "$@" | inside holdfast-keeper --probe; }
+
+# finds WORDS LINE...; no words: nothing
+finds() {
+	run -0 probe "${@:2}"
+	echo "$output"
+	if [ -n "$1" ]; then [[ $output == *"$1"* ]]; else [ -z "$output" ]; fi
+}
+
+@test "a probe finds a device that is mounted" {
+	[ -e /dev/loop-control ] || skip "needs loop devices"
+	local agent=('agent_name x' 'agent_type ocf:heartbeat:Filesystem') device uuid
+	uuid=$(</proc/sys/kernel/random/uuid)
+	mkfs.ext4 -q -U "$uuid" "$T/disk" 4M
+	inside mount --mkdir -o loop "$T/disk" /run/by-hand
+	device=$(inside findmnt -no SOURCE /run/by-hand)
+	finds "$device is mounted" "fs_name $device" 'fs_directory /run/other'
+	finds "$device is mounted" "${agent[@]}" "agent_parameter device $device"
+	finds '' 'package_type multi_node' "${agent[@]}" "agent_parameter device $device"
+	# On a node that is not the package's, the same name may be another disk.
+	finds '' 'node_name b' "fs_name $device" 'fs_directory /run/other'
+	finds "$uuid is mounted" 'node_name b' "fs_name UUID=$uuid" 'fs_directory /run/other'
+	inside umount /run/by-hand
+	finds '' "fs_name UUID=$uuid" 'fs_directory /run/other'
+}
+
+@test "a probe finds an active unit" {
+	inside mkdir -p /run/systemd/units
+	inside ln -s 0123 /run/systemd/units/invocation:orders.v2.service
+	finds 'unit orders.v2 is active' 'systemd_unit orders.v2'
+	inside rm -r /run/systemd
+	[ -z "$(probe 'node_name *' 'systemd_unit orders.v2')" ]
+}
+
+@test "a probe finds active volumes, and addresses but for those on lo" {
+	local lvm=('agent_name x' 'agent_type ocf:heartbeat:LVM-activate' 'agent_parameter vgname my-vg')
+	inside mount -t tmpfs none /sys/block
+	inside sh -c 'mkdir -p /sys/block/dm-0/dm; echo my--vg-a--b >/sys/block/dm-0/dm/name; echo LVM-1 >/sys/block/dm-0/dm/uuid'
+	finds 'my-vg is active' 'vg /dev/my-vg'
+	finds 'my-vg is active' 'agent_name x' 'agent_type ocf:heartbeat:LVM' 'agent_parameter volgrpname my-vg'
+	finds 'my-vg is active' "${lvm[@]}"
+	finds 'my-vg/a-b is active' "${lvm[@]}" 'agent_parameter lvname a-b'
+	finds '' "${lvm[@]}" 'agent_parameter lvname a'
+	finds '' 'vg my'
+	inside umount /sys/block
+	inside ip link add probed type veth
+	inside ip address add fd00::7/64 dev probed
+	finds 'is up on probed' 'agent_name x' 'agent_type ocf:heartbeat:IPv6addr' 'agent_parameter ipv6addr fd00:0::7'
+	inside ip link del probed
+	finds '' 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2' 'agent_parameter ip 127.0.0.1'
+}

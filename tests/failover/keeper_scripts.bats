@@ -1,0 +1,307 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# keeper_scripts.bats - holdfast-keeper with scripts of Serviceguard.
+# shellcheck disable=SC2016
+
+bats_require_minimum_version 1.5.0
+load keeper
+
+setup_file() { box_up; }
+teardown_file() { box_down; }
+
+@test "a script that fails to start is not stopped; those before it are" {
+	script pre
+	for row in '1 start' '2 start here'; do
+		script bad "exit ${row%% *}"
+		start "external_pre_script $T/pre" "external_script $T/bad" "${SLEEPER[@]}"
+		await "halted ${row#* } none ended*"
+		trace_is 'pre start,bad start,pre stop'
+		rm "$T/trace"
+	done
+	script bad 'sleep 1002'
+	start "external_script $T/bad" 'run_script_timeout 0.2'
+	await 'halted start timeout none ended*'
+	run ! grep stop "$T/trace"
+	is_gone 'sleep 1002'
+}
+
+@test "S11: a script whose start is killed is stopped, after all that the start has left" {
+	for shot in 'kill -KILL $$' 'kill -KILL $PPID' 'touch begun'; do
+		script shot '[ "$1" = start ] || { ! grep -qs . "/proc/$(<pid)/cmdline"; exit; }' \
+			'setsid sleep 1002 & echo $! >pid' "$shot" 'wait'
+		start "external_script $T/shot"
+		[[ $shot == kill* ]] || { eventually test -e "$T/begun" && ask tell halted; }
+		await 'halted*ended*'
+		[[ $(ask read) == 'halted '@(start here|none)' none'* ]]
+		trace_is 'shot start,shot stop'
+		rm "$T/trace"
+	done
+}
+
+@test "a script whose stop leaves its daemon is named, and no other" {
+	script tidy true
+	script hasty '[ "$1" != start ] || setsid sleep 1002 &'
+	start "external_script $T/tidy" "external_script $T/hasty"
+	await 'running*'
+	ask tell halted
+	await 'halted*ended*'
+	logged 'hasty: its stop has left processes'
+	run ! logged 'tidy: its stop has left'
+}
+
+@test "a halt script that fails or hangs is told, and runs once" {
+	script bad '[ "$1" = start ]'
+	start "external_script $T/bad"
+	await 'running*'
+	halt 'none halt'
+	trace_is 'bad start,bad stop'
+	script bad '[ "$1" = start ] || sleep 1002'
+	start "external_script $T/bad" 'halt_script_timeout 0.2'
+	await 'running*'
+	halt 'none halt timeout'
+	is_gone 'sleep 1002'
+}
+
+@test "a halt cuts a start short, and stop_by a slow stop" {
+	script slow '[ "$1" = stop ] || sleep 1002'
+	start "external_script $T/slow"
+	eventually pid_of 'sleep 1002'
+	halt
+	trace_is 'slow start,slow stop'
+	script deaf 'trap "" TERM' 'sleep 1003'
+	start 'service_name s' "service_cmd $T/deaf" 'service_halt_timeout 4000'
+	eventually pid_of 'sleep 1003'
+	ask tell halted stop_ms=400
+	await 'halted none none ended*'
+}
+
+@test "a program that others could change is refused" {
+	script open
+	chown 54321 "$T/open"
+	run -1 validate "external_script $T/open"
+	[[ $output == *"belongs to another user"*"chown root"* ]]
+	start 'service_name s' "service_cmd $T/open"
+	await 'halted start here none ended*another user*'
+	[ ! -e "$T/trace" ]
+	for before in X=1 "X='a b' _y2=\$HOME/a\\ b exec"; do
+		run -1 validate 'service_name s' "service_cmd $before $T/open"
+		[[ $output == *"belongs to another user"* ]]
+	done
+	validate 'service_name s' "service_cmd X='a $T/open' Y=\${Z:-a $T/open } /bin/true"
+	run -1 validate "${SLEEPER[@]}" 'service_user nosuch'
+	[ "$output" = "service s: there is no user nosuch; add it on each node" ]
+	printf '#! /no/ksh -p\n' | install /dev/stdin "$T/ksh"
+	run -1 validate "external_script $T/ksh"
+	[[ $output == *"$T/ksh: its interpreter /no/ksh: No such file or directory; install it on each node" ]]
+}
+
+@test "an external script has the functions and variables of Serviceguard" {
+	# Most scripts do not read cmcluster.conf if they have SG_UTILS.
+	script sg 'had=${!SG*}' '. "${SGCONFFILE:=/etc/cmcluster.conf}"' \
+		'[ "$had" = "${!SG*}" ] || exit 1' '. "$SGCONF/scripts/mscripts/utils.sh"' '. "$SG_UTILS"' \
+		'sg_source_pkg_env $*' 'sg_log 0 "$1 $SG_PACKAGE_NAME ${SG_SERVICE_CMD[0]} $PEV_X"' '[ -n "$PEV_X" ]'
+	run -1 validate "external_script $T/sg" "${SLEEPER[@]}"
+	[[ $output == "script $T/sg: "*"validate $P /bin/sleep 1001" ]]
+	start "external_script $T/sg" "${SLEEPER[@]}" "pev_x \"it's \$(so)\""
+	await 'running*'
+	logged "sg: start $P /bin/sleep 1001 it's \$(so)"
+}
+
+@test "SGCONF is the folder of the admin's scripts" {
+	script own '. "$SGCONFFILE"' '[ "$0" = "$SGCONF/p/own" ]'
+	# The other tests must not see that folder.
+	text 'external_script $SGCONF/p/own' | inside unshare --mount sh -ec '
+		mount -t tmpfs -o mode=755 etc /etc
+		install -Dt /etc/cmcluster/p "$0"
+		holdfast-keeper --validate' "$T/own"
+	trace_is 'own validate'
+}
+
+@test "of a legacy control script only the customer's functions run" {
+	cat >"$T/control" <<-END
+		. /etc/cmcluster.conf
+		FS[0]=/run/legacy
+		function customer_defined_run_cmds
+		{
+		{
+		echo run \${FS[0]} \$PACKAGE >>$T/trace
+		}
+		test_return 51
+		}
+		function customer_defined_halt_cmds
+		{
+		false
+		test_return 52
+		print halt \${0##*/} >>$T/trace
+		}
+		echo vendor >>$T/trace
+	END
+	validate "customer_script $T/control"
+	start "customer_script $T/control" 'fs_name legacy' 'fs_directory /run/legacy' 'fs_type tmpfs'
+	await 'running*'
+	halt 'none halt'
+	trace_is "run /run/legacy $P,halt control"
+}
+
+@test "a halt script is run as what it is, whatever the run script is" {
+	printf '%s\n' "customer_defined_run_cmds() { echo run >>$T/trace; }" "customer_defined_halt_cmds() { echo halt >>$T/trace; }" \
+		'# END OF CUSTOMER DEFINED FUNCTIONS' "echo vendor >>$T/trace" >"$T/control"
+	script plain '# like customer_defined_halt_cmds()'
+	local one=("customer_script $T/control" "halt_script $T/plain") other=("run_script $T/plain" "halt_script $T/control")
+	validate "${one[@]}"
+	start "${one[@]}"
+	await 'running*'
+	halt
+	trace_is 'run,plain stop'
+	run -1 validate "${other[@]}"
+	[[ $output == *'make this template the run_script too'* ]]
+	echo 'customer_defined_halt_cmds() {' >"$T/plain"
+	run -1 validate "${one[@]}"
+}
+
+@test "a legacy control script does not start without the disks that its arrays name, but without the rest" {
+	printf '%s\n' ". $T/more" "customer_defined_run_cmds() { echo run >>$T/trace; }" >"$T/control"
+	for line in 'FS[3]=/run/lost' 'set -A VG lost' 'IP=192.0.2.9; MD[0]=/dev/md0'; do
+		echo "$line" >"$T/more"
+		start "customer_script $T/control" "${SLEEPER[@]}"
+		await '@(running|halted*ended)*'
+		[[ $(ask read) == 'halted start here none'* ]]
+	done
+	logged 'FS.3.=/run/lost is no resource'
+	echo 'SERVICE_NAME=("s " lost); LV[0]=/dev/raw; FS[1]=""; IP=192.0.2.8' >"$T/more"
+	start "customer_script $T/control" "${SLEEPER[@]}"
+	await '@(running|halted*ended)*'
+	trace_is run
+	logged 'IP.0.=192.0.2.8 is no resource of the package, which starts without it'
+	logged 'SERVICE_NAME.1.=lost is no resource'
+}
+
+@test "a legacy start that fails is undone; the admin's own numbers count only with a case" {
+	cat >"$T/control" <<-END
+		function customer_defined_run_cmds
+		{
+		set -A STEPS one two
+		echo \${STEPS[1]} | read step
+		print -r -- \$step >>$T/trace
+		false; test_return 60
+		echo on >>$T/trace
+		false; test_return 61
+		echo never >>$T/trace
+		}
+		function customer_defined_halt_cmds
+		{
+		echo undone >>$T/trace
+		}
+		# END OF CUSTOMER DEFINED FUNCTIONS
+		61) exit 1 ;;
+	END
+	start "customer_script $T/control"
+	await 'halted start none ended*'
+	trace_is 'two,on,undone'
+}
+
+@test "S11: a legacy start that cannot be undone is a failed halt" {
+	for undo in 'false; test_return 52' 'exit 2'; do
+		printf '%s\n' 'customer_defined_run_cmds() { false; test_return 51; }' \
+			"customer_defined_halt_cmds() { echo undo >>$T/trace; $undo; }" >"$T/control"
+		start "customer_script $T/control"
+		await 'halted*ended*'
+		[[ $(ask read) == 'halted start halt ended'* ]]
+	done
+	trace_is undo,undo
+}
+
+@test "a legacy control script starts and stops its toolkit" {
+	printf '%s\n' 'HA_APP_SERVER="post-IP"' "customer_defined_run_cmds() { echo run >>$T/trace; }" >"$T/control"
+	start "customer_script $T/control"
+	await 'halted start none ended*'
+	script toolkit.sh
+	start "customer_script $T/control"
+	await 'running*'
+	halt
+	trace_is 'toolkit.sh start,run,toolkit.sh stop'
+}
+
+@test "a toolkit below a folder of another user is not run" {
+	mkdir "$T/app"
+	script app/kit
+	for pair in HA_APP_SERVER='"pre-IP"':toolkit.sh HA_NFS_SCRIPT_EXTENSION=db:hanfs.db; do
+		printf '%s\n' "${pair%:*}" 'customer_defined_run_cmds() { :; }' >"$T/control"
+		ln -s app/kit "$T/${pair#*:}"
+		chown root "$T/app"
+		start "customer_script $T/control"
+		await 'running*'
+		chown 54321 "$T/app"
+		halt 'none halt'
+		run -1 validate "customer_script $T/control"
+		[[ $output == *"app: this folder belongs to another user"*"chown root"* ]]
+		start "customer_script $T/control"
+		await 'halted start none ended*'
+	done
+	trace_is 'app/kit start,app/kit start'
+	echo 'customer_defined_run_cmds() { :; }' >"$T/control"
+	validate "customer_script $T/control"
+}
+
+@test "a script for sh has arrays, and learns why it is halted" {
+	script bad 'exit 1'
+	for head in '#!/bin/sh' '# none'; do
+		printf '%s\n' "$head" 'set -e; A[1]=$1' "[[ \${A[1]} != stop ]] || echo \$SG_HALT_REASON >>$T/why" >"$T/sh"
+		chmod 755 "$T/sh"
+		validate "external_script $T/sh"
+	done
+	start "external_script $T/sh"
+	await 'running*'
+	halt
+	start "external_script $T/sh" "external_script $T/bad"
+	await 'halted start none ended*'
+	[ "$(xargs <"$T/why")" = 'user_halt failure' ]
+}
+
+@test "cmrunserv and cmhaltserv: in a control script, and by the admin" {
+	script control 'cmgetpkgenv ${NODE:+$PACKAGE} >env' '[ "$1" = start ] || exec cmhaltserv old' \
+		'cmrunserv -r 1 old ">>/dev/null 2>&1 exec sleep 1002"'
+	start "run_script $T/control" 'service_name old'
+	await 'running none none alive up/0 up/0 '
+	grep -Fx "SG_SERVICE_NAME[0]='old'" "$T/env"
+	inside kill "$(eventually pid_of 'sleep 1002')"
+	await 'running none none alive up/0 up/1 '
+	inside cmhaltserv -t old
+	run -1 inside cmrunserv old
+	[[ $output == *"runs already"* ]]
+	run -1 inside cmhaltserv other
+	inside cmhaltserv old
+	is_gone 'sleep 1002'
+	await 'running none none alive up/0 down/1 '
+	inside cmrunserv old
+	eventually pid_of 'sleep 1002'
+	halt
+}
+
+@test "S11: cmrunserv starts no container that would outlast a kill" {
+	script docker 'exec sleep 1002'
+	script control "[ \$1 = stop ] || cmrunserv old '$T/docker run image'"
+	start "run_script $T/control" 'service_name old'
+	await '@(running|failing|halted)*'
+	logged 'its container would outlast a kill'
+	run -1 grep docker "$T/trace"
+}
+
+@test "S1: a customer's function that bash gives up midway has failed" {
+	printf '%s\n' 'function customer_defined_run_cmds { :; }' 'function customer_defined_halt_cmds { echo $((08 - 1)); }' >"$T/control"
+	start "customer_script $T/control"
+	await 'running*'
+	halt 'none halt'
+}
+
+@test "S1: so has a control script whose variables cannot be sourced" {
+	echo ONE=1 >"$T/variables"
+	printf '%s\n' "cd $T" '. variables' 'function customer_defined_halt_cmds { :; }' >"$T/control"
+	start "customer_script $T/control"
+	await 'running*'
+	echo 'TWO="' >>"$T/variables"
+	halt 'none halt'
+	start "customer_script $T/control"
+	await 'halted start here*'
+}
