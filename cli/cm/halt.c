@@ -121,8 +121,8 @@ static int votes_check(struct admin *admin, const json_t *status, nodes_t nodes,
 				  ADMIN_NAMES(admin, *stranded));
 	if (*stranded)
 		admin_say(admin, "warning",
-			  "warning: no vote that counts stays, so %s will lose quorum: what runs "
-			  "there stops, or NO_QUORUM_POLICY resets the machine",
+			  "warning: no vote that counts stays, so %s may lose quorum: what runs "
+			  "there then stops, or NO_QUORUM_POLICY resets the machine",
 			  ADMIN_NAMES(admin, *stranded));
 	return 0;
 }

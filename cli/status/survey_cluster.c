@@ -204,9 +204,31 @@ static void guards_look(struct survey *survey, const json_t *report)
 	}
 }
 
+/* cluster/view_core_plan.c gives no second half of the votes while the arbiter is away. */
+static int waits_for_arbiter(const json_t *status, const json_t *node)
+{
+	json_int_t votes = 0, balance = 0;
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "arbiters"), i, it) {
+		balance += member_is(it, "state", "up") ? 1 : -1;
+	}
+	json_array_foreach (json_object_get(status, "nodes"), i, it) {
+		if (member_is(it, "state", "member"))
+			votes += member_number(it, "votes") *
+				 (member_is_true(it, "replica") ? 1 : -1);
+	}
+	return balance < 0 && votes == 0 && !member_is_true(node, "slow");
+}
+
 static void member_look(struct survey *survey, const json_t *node, const json_t *report)
 {
-	if (survey_is_slow(node))
+	if (survey_is_slow(node) && waits_for_arbiter(survey->cluster, node))
+		survey_find(survey, SURVEY_DEGRADED,
+			    "it may run packages, but cannot take over after a failure",
+			    "mend the arbiter", "it gets its vote when the arbiter is back");
+	else if (survey_is_slow(node))
 		survey_find(survey, SURVEY_DEGRADED,
 			    "it keeps what it runs, but cannot vote until it has caught up",
 			    "on NAMES: df /var/lib/holdfast; journalctl -u clusterd", "%s",

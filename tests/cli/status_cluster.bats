@@ -88,6 +88,14 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 	says DEGRADED 'node b: its own disk is slow or full' 'it keeps what it runs' 'a outage' 'b takeover'
 }
 
+@test "a member whose vote waits for the arbiter is not said to lag" {
+	canned '.nodes[1].replica = false'
+	says DEGRADED 'node b: it lags behind the log'
+	canned '.nodes[1].replica = false | .arbiters[0] += {state: "down", why: "refused"}'
+	run holdfast status
+	[[ $output == *'node b: it gets its vote when the arbiter is back'* ]]
+}
+
 @test "a lost node shows what is unproven, and whether that ends by itself" {
 	canned "$lost"' | .nodes[1].proof = {data: "reservation"}'
 	says DEGRADED 'may still use its addresses, processes' 'data by reservation'
