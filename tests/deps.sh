@@ -34,6 +34,9 @@ if [ "$(id -u)" -ne 0 ]; then
 	exit 1
 fi
 
+# Two at once would take each other's policy away.
+exec 9<packages.txt
+flock 9
 echo "deps: installing$missing" >&2
 export DEBIAN_FRONTEND=noninteractive
 log=$(mktemp)
@@ -44,7 +47,7 @@ trap 'rm -f "$log" ${policy:+"$policy"}' EXIT
 [ -z "$policy" ] || { printf '#!/bin/sh\nexit 101\n' >"$policy" && chmod 755 "$policy"; }
 # shellcheck disable=SC2086 # a list of words
 if ! { apt-get update && apt-get install -y --no-install-recommends -o DPkg::Lock::Timeout=600 $missing; } \
-	>"$log" 2>&1 </dev/null; then
+	>"$log" 2>&1 </dev/null 9<&-; then
 	cat "$log" >&2
 	echo "deps: apt-get could not install$missing; see above" >&2
 	exit 1
