@@ -15,12 +15,14 @@ enum {
 	BODY_BYTES_MAX = 65536,
 	FILE_BYTES_MAX = 1 << 20, /* a system's bundle of certificates fits */
 	LOGIN_TIMEOUTS = 5,	  /* etcd takes its time over a password, on purpose */
+	TOKEN_FAILURES = 3,	  /* more than an election costs */
 };
 
 static struct {
 	CURL *curl;
 	const char *urls[URLS_MAX];
 	unsigned count, at; /* at: the member that is asked first */
+	unsigned failures;  /* of requests in a row */
 	long timeout_ms;
 	json_t *login;
 	struct curl_slist *token;
@@ -101,13 +103,18 @@ static json_t *post(const char *path, const json_t *body, long timeout_ms, struc
 	return NULL;
 }
 
+static void token_drop(void)
+{
+	curl_slist_free_all(gateway.token);
+	gateway.token = NULL;
+}
+
 static int log_in(struct err *err)
 {
 	char header[4096];
 	json_t *answer;
 
-	curl_slist_free_all(gateway.token);
-	gateway.token = NULL;
+	token_drop();
 	answer = post("auth/authenticate", gateway.login, LOGIN_TIMEOUTS * gateway.timeout_ms, err);
 	/* Without authentication etcd refuses a login, and serves any request. */
 	if (!answer)
@@ -155,6 +162,10 @@ json_t *gateway_post(const char *path, json_t *body, struct err *err)
 	}
 	if (!answer)
 		*err = told;
+	/* A token names an index of the log. An etcd that was made anew does not refuse it, but waits for that index. */
+	gateway.failures = answer ? 0 : gateway.failures + 1;
+	if (gateway.failures >= TOKEN_FAILURES)
+		token_drop();
 	json_decref(body);
 	return answer;
 }

@@ -77,6 +77,25 @@ certificate() {
 	[[ $output == *"restored from a backup"* ]]
 }
 
+@test "a token of a former etcd is given up, though the new one only keeps silent about it" {
+	etcd_with_user() {
+		etcd_start http "$@"
+		etcd_ask auth/user/add '{"name":"root","password":"swordfish"}'
+		etcd_ask auth/user/grant '{"user":"root","role":"root"}'
+		etcd_ask auth/enable '{}'
+		store+=(--user root --password "$PWD/password")
+	}
+	echo swordfish >password
+	etcd_with_user
+	client --writes 50
+	writer_start --writes 1000000 --epoch 3 --timeout 1 --patient
+	eventually grep -q 1:3.1 written
+	kill -STOP "$writer"
+	etcd_with_user --data-dir second
+	kill -CONT "$writer"
+	eventually grep -q 'made anew' writer.log
+}
+
 @test "a trusted certificate for another host is refused" {
 	host=127.0.0.1 certificate other
 	curl_options=(--insecure)

@@ -26,7 +26,7 @@ static struct cluster_arbiter conf = { .address = "127.0.0.1" };
 static const char *cluster = "demo", *identity;
 static unsigned first = 1, nodes = 1, clusters = 1, writes, epoch = 2, sequence = 1;
 static uint32_t timeout_ms = 60000;
-static int summary;
+static int summary, is_patient;
 
 static const struct option_row rows[] = {
 	{ "address", 0, "HOST", "or the URLs of etcd", .text = &conf.address },
@@ -45,6 +45,8 @@ static const struct option_row rows[] = {
 	{ "epoch", 0, "N", "", .number = &epoch, .most = PAXOS_STEP_MAX },
 	{ "sequence", 0, "N", "", .number = &sequence, .most = INT32_MAX },
 	{ "timeout", 0, "SECONDS", "", .seconds = &timeout_ms, .most = 600000 },
+	{ "patient", 0, NULL, "read again after a timeout or a broken connection",
+	  .flag = &is_patient },
 	{ "summary", 0, NULL, "print rounds a second, and their median and most ms",
 	  .flag = &summary },
 	{ 0 },
@@ -105,6 +107,10 @@ static void done(struct store_link *link, const struct netstore_answer *answer)
 {
 	struct client *client = (struct client *)link;
 
+	if (is_patient && (answer->err.rc == RC_TIMEOUT || answer->err.rc == RC_UNREACHABLE)) {
+		store_link_ask(link, client->identity, 0, NULL);
+		return;
+	}
 	if (answer->err.rc) {
 		fprintf(stderr, "%s: %s; %s\n", rc_word(answer->err.rc), answer->err.text,
 			answer->err.next);
