@@ -5,6 +5,7 @@
 # With real daemons: tests/failover/commands.bats.
 
 bats_require_minimum_version 1.5.0
+load ../wait.bash
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
@@ -18,7 +19,7 @@ setup() {
 	packages '{name: "db"}'
 	"$BATS_TEST_DIRNAME/clusterd_canned.py" "$PWD/sock" "$PWD" 3>&- &
 	daemon=$!
-	for _ in {1..900}; do [ -S sock ] || sleep 0.1; done
+	eventually test -S sock
 }
 
 teardown() {

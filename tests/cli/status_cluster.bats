@@ -5,6 +5,7 @@
 # With real daemons: tests/cluster/story.bats.
 
 bats_require_minimum_version 1.5.0
+load ../wait.bash
 
 setup() {
 	dir=$BATS_TEST_TMPDIR
@@ -18,7 +19,7 @@ setup() {
 	echo '{}' >"$dir/a.subscribe"
 	"$BATS_TEST_DIRNAME/clusterd_canned.py" "$dir/sock" "$dir" 3>&- &
 	daemon=$!
-	for _ in {1..900}; do [ -S "$dir/sock" ] || sleep 0.1; done
+	eventually test -S "$dir/sock"
 }
 
 teardown() {

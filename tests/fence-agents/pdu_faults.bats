@@ -5,6 +5,7 @@
 # every version of SNMP; and machines on two power strips.
 
 bats_require_minimum_version 1.5.0
+load ../wait.bash
 # shellcheck source=tests/fence-agents/pdu.bash
 source "$BATS_TEST_DIRNAME/pdu.bash"
 
@@ -246,7 +247,7 @@ v3=(snmp_version=3 username=admin password=authsecret snmp_auth_prot=SHA snmp_pr
 	start apc-rpdu apc-rpdu
 	"$BATS_TEST_DIRNAME/snmp_downgrade.py" "$port" >"$dir/between" 3>&- &
 	local between=$!
-	for _ in {1..600}; do [ -s "$dir/between" ] || sleep 0.1; done
+	eventually test -s "$dir/between"
 	port=$(<"$dir/between") agent off plug=1 snmp_version=3 username=auth password=authsecret snmp_sec_level=authNoPriv
 	kill "$between"
 	fails auth "not authenticated"
