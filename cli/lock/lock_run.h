@@ -77,7 +77,7 @@ int lock_run_devices_check(const char *name, const json_t *status, struct err *e
 
 /* ---- lock_run_package.c ---- */
 
-/* With the lock won in a cluster: 0 if no member runs a package of this name by hand. S1: *err also if one cannot tell. */
+/* With the lock won in a cluster: 0 unless its package runs all the same. S1: *err also if a member cannot tell. */
 int lock_run_package_check(const char *name, struct err *err);
 
 /* ---- lock_run_say.c: lines on stderr, about the lock that cli->args[0] names ---- */

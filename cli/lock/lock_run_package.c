@@ -2,8 +2,8 @@
  *
  * lock_run_package.c - does the package of a lock's name run without that lock? See lock_run.h.
  *
- * A package that was started by hand has no term until it is given back. On a disk that reserves, its key keeps others
- * out. Elsewhere only this question does.
+ * A package that was started by hand has no term until it is given back. Nor has one that has started before the cluster had
+ * a lock disk. A key keeps others off a disk that reserves. Elsewhere only these questions do.
  */
 #include <limits.h>
 #include <unistd.h>
@@ -15,6 +15,7 @@
 
 enum { ANSWER_MS = 5000 };
 
+/* The log may not know of it yet. */
 static int member_check(const char *name, const char *node, struct err *err)
 {
 	json_t *answer = NULL;
@@ -23,9 +24,24 @@ static int member_check(const char *name, const char *node, struct err *err)
 
 	if (rc == 0 && (member_has(answer, "names", name) || member_is_true(answer, "claimed")))
 		rc = err_set(err, RC_BUSY, "stop it there: holdfast package give-back --stop",
-			     "it was started on %s", node);
+			     "it was started by hand on %s", node);
 	json_decref(answer);
 	return rc;
+}
+
+static int log_check(const char *name, struct err *err)
+{
+	json_t *answer = NULL;
+	int rc = rpc_client_ask(&clusterd_daemon, "packages", json_pack("{s:s}", "name", name),
+				ANSWER_MS, &answer, err);
+	const json_t *package = member_named(answer, "packages", name);
+	const char *node = json_string_value(json_array_get(json_object_get(package, "on"), 0));
+
+	if (rc == 0 && node && member_is_true(package, "locked"))
+		rc = err_set(err, RC_BUSY, "stop it first: holdfast package stop", "it is %s on %s",
+			     member_text(package, "state"), node);
+	json_decref(answer);
+	return rc == RC_CONFIG ? 0 : rc; /* it has just been removed */
 }
 
 int lock_run_package_check(const char *name, struct err *err)
@@ -43,7 +59,7 @@ int lock_run_package_check(const char *name, struct err *err)
 		rc = rc ?: member_check(name, json_string_value(node) ?: "", &why);
 	}
 	json_decref(status);
-	return rc ? err_set(err, rc, why.next, "lock %s: its package may run by hand: %s", name,
-			    why.text)
+	rc = rc ?: log_check(name, &why);
+	return rc ? err_set(err, rc, why.next, "lock %s: its package may run: %s", name, why.text)
 		  : 0;
 }

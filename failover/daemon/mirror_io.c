@@ -47,7 +47,10 @@ int mirror_find(const char *name, struct err *err)
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		if (strcmp(packaged.world.packages[p]->name, name) == 0)
 			return (int)p;
-	return err_set(err, RC_CONFIG, "holdfast package list shows them",
+	return err_set(err, RC_CONFIG,
+		       packaged.world.is_quorate
+			       ? "holdfast package list shows them"
+			       : "without quorum this node may not know all; see holdfast status",
 		       "%.64s: is not a configured package name", name);
 }
 

@@ -190,7 +190,7 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	[[ $output == *'is not attached on a'* ]]
 	for node in a b; do
 		run ! on $node holdfast lock run db -- true
-		[[ $output == *'its package may run by hand: it was started on a'* ]]
+		[[ $output == *'its package may run: it was started by hand on a'* ]]
 	done
 	on a holdfast package give-back db
 	on b holdfast package give-back web

@@ -462,3 +462,19 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	runs_on a
 	on a holdfast package stop db
 }
+
+@test "no command gets the lock of a package that has started before there was a lock disk" {
+	cluster 1 --packages --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --fs none:/run/db:tmpfs -- sleep 900
+	on a cmgetconf next.conf
+	sed -i "1a CLUSTER_LOCK_LUN $NODES/lock.disk" next.conf
+	on a cmapplyconf -f -C next.conf &
+	logged a 'has the new configuration'
+	nodes start a lockd
+	wait $!
+	is_refused() { [[ $(on a holdfast lock run --wait 5 db -- touch ran 2>&1) == *'it is running on a'* || -e ran ]]; }
+	eventually is_refused
+	[ ! -e ran ]
+	on a holdfast package stop db
+	on a holdfast lock run db -- true
+}
