@@ -17,7 +17,6 @@
 #include "cluster/log_core.h"
 #include "cluster/takeover_core.h"
 #include "cluster/view_core_parts.h"
-#include "quorum/arbiter_core.h"
 #include "quorum/store_core.h"
 
 static const mono_t start = { 0 };
@@ -165,223 +164,6 @@ static void peer_with_a_later_view_renews_no_lease(void **state)
 	assert_false(does(&core, &report, VIEW_LEASE));
 	report.epoch = pair.epoch;
 	assert_true(does(&core, &report, VIEW_LEASE));
-}
-
-/* n2 may have decided the same view, and saved it. */
-static void unsaved_decision_keeps_its_proposers(void **state)
-{
-	const struct store_image image = { .version.identity = 21,
-					   .view = pair,
-					   .blocks[2].bal = 1 };
-	struct store_core core;
-
-	(void)state;
-	store_core_init(&core, start, 1, &image, 2000, 0);
-	store_core_view(&core, &(struct view){ .epoch = pair.epoch + 1 });
-	assert_int_equal(store_core_report(&core, pair.epoch).proposers, node_bit(2));
-	assert_int_equal(store_core_report(&core, pair.epoch + 1).proposers, 0);
-	store_core_view(&core, &(struct view){ .epoch = VIEW_ERA_EPOCHS });
-	assert_true(nodes_have(store_core_report(&core, pair.epoch).proposers, 2));
-}
-
-/* n2 is reinstalled. The store that the view names may still come back from a backup. */
-static void witness_of_a_named_store_is_kept(void **state)
-{
-	const struct store_image image = { .version.identity = 21,
-					   .view = pair,
-					   .witnessed[2] = { 22, 5, 9 } };
-	const struct store_version fresh = { .identity = 23 };
-	struct store_core core;
-
-	(void)state;
-	store_core_init(&core, start, 1, &image, 2000, 0);
-	store_core_heard(&core, 2, &fresh, NULL);
-	assert_int_equal(core.image.witnessed[2].identity, 22);
-	store_core_view(&core, &(struct view){ .epoch = pair.epoch + 1 });
-	store_core_heard(&core, 2, &fresh, NULL);
-	assert_int_equal(core.image.witnessed[2].identity, 23);
-}
-
-static void witness_of_a_later_save_tells_a_backup(void **state)
-{
-	const struct store_image image = { .version = { 21, 5, 9 }, .view = pair };
-	const struct store_version its = { .identity = 22 }, later = { 21, 5, 10 };
-	struct store_core core;
-
-	(void)state;
-	store_core_init(&core, start, 1, &image, 2000, 0);
-	store_core_heard(&core, 2, &its, &image.version);
-	assert_false(core.is_rolled_back);
-	store_core_heard(&core, 2, &its, &later);
-	assert_true(core.is_rolled_back);
-}
-
-static void untrusted_store_answers_no_request(void **state)
-{
-	const struct store_image image = { .version.identity = 21, .view = pair };
-	const struct store_request read = { .token = 7 };
-	struct store_answer answer;
-	struct store_core core;
-
-	(void)state;
-	store_core_init(&core, start, 1, &image, 2000, 0);
-	store_core_request(&core, 2, pair.epoch, &read);
-	assert_false(store_core_answer(&core, 2, &answer));
-	store_core_resume(&core, &image.version);
-	store_core_request(&core, 2, pair.epoch, &read);
-	assert_true(store_core_answer(&core, 2, &answer));
-}
-
-/* Is an arbiter that shows this epoch a witness for n1, which is in the second era? */
-/* Does the first of so many arbiters make a witness, if it shows this epoch? */
-static int arbiter_vouches(unsigned count, uint64_t epoch)
-{
-	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
-	struct view view = pair, shown = pair;
-	struct arbiter_core core;
-	struct arbiter_news news;
-	struct arbiter_out out;
-
-	view.epoch += VIEW_ERA_EPOCHS;
-	for (unsigned a = 0; a < count; a++)
-		view.settings.arbiters[a] = 31 + a;
-	shown.epoch = epoch;
-	store_block_expand(&(struct store_block){ 0 }, &shown, &blocks[1]);
-	arbiter_core_init(&core, 1, 2000);
-	arbiter_core_step(&core, &(struct arbiter_facts){ .view = &view }, &out);
-	arbiter_core_done(&core, start, &view, 31, 0, blocks, &news);
-	return arbiter_core_vouches(&core, &view);
-}
-
-static void arbiter_of_another_era_is_no_witness(void **state)
-{
-	(void)state;
-	assert_true(arbiter_vouches(1, VIEW_ERA_EPOCHS));
-	assert_false(arbiter_vouches(1, pair.epoch));
-}
-
-static void only_most_arbiters_are_a_witness(void **state)
-{
-	(void)state;
-	assert_false(arbiter_vouches(3, VIEW_ERA_EPOCHS));
-}
-
-/* Does n1 learn a view from its arbiter that was forced from this epoch? */
-static int learns_forced(uint64_t forced_from, uint16_t creation)
-{
-	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
-	struct view view = pair, forced = pair;
-	struct arbiter_core core;
-	struct arbiter_news news;
-	struct arbiter_out out;
-
-	view.settings.arbiters[0] = 31;
-	forced.epoch = VIEW_ERA_EPOCHS;
-	forced.forced_from = forced_from;
-	forced.creation = creation;
-	store_block_expand(&(struct store_block){ 0 }, &forced, &blocks[1]);
-	arbiter_core_init(&core, 1, 2000);
-	arbiter_core_step(&core, &(struct arbiter_facts){ .view = &view }, &out);
-	arbiter_core_done(&core, start, &view, 31, 0, blocks, &news);
-	return news.view.epoch != 0;
-}
-
-static void arbiter_teaches_no_other_history(void **state)
-{
-	(void)state;
-	assert_true(learns_forced(pair.epoch, pair.creation));
-	assert_false(learns_forced(pair.epoch - 1, pair.creation));
-	assert_false(learns_forced(pair.epoch, pair.creation + 1));
-}
-
-/* The sequence of its own block, as n1 learns it from a block of this epoch. A higher one than it knows means a rollback. */
-static uint64_t own_sequence_read(uint16_t creation)
-{
-	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
-	struct store_block block = { .sequence = 9, .mbal = 1 };
-	struct view view = pair, shown = pair;
-	struct arbiter_core core;
-	struct arbiter_news news;
-	struct arbiter_out out;
-
-	view.settings.arbiters[0] = 31;
-	shown.creation = creation;
-	while (store_block_owner(&block) != 1)
-		block.mbal++;
-	store_block_expand(&block, &shown, &blocks[0]);
-	arbiter_core_init(&core, 1, 2000);
-	arbiter_core_step(&core, &(struct arbiter_facts){ .view = &view }, &out);
-	arbiter_core_done(&core, start, &view, 31, 0, blocks, &news);
-	return news.answer.blocks[STORE_OWN].sequence;
-}
-
-static void block_of_a_former_cluster_proves_no_rollback(void **state)
-{
-	(void)state;
-	assert_int_equal(own_sequence_read(pair.creation), 9);
-	assert_int_equal(own_sequence_read(pair.creation + 1), 0);
-}
-
-/* S12: locks are refused only when that is told. */
-static void other_history_is_told_of_an_arbiter_that_failed_before(void **state)
-{
-	struct view view = pair;
-	const struct arbiter_facts facts = { .view = &view };
-	struct arbiter_core core;
-	struct arbiter_out out;
-
-	(void)state;
-	view.settings.arbiters[0] = 31;
-	arbiter_core_init(&core, 1, 2000);
-	arbiter_core_step(&core, &facts, &out);
-	core.arbiters[0].health = ARBITER_BAD;
-	arbiter_core_step(&core, &facts, &out);
-	core.arbiters[0].other_epoch = VIEW_ERA_EPOCHS;
-	arbiter_core_step(&core, &facts, &out);
-	assert_int_equal(out.count, 1);
-	assert_true(out.actions[0].kind == ARBITER_FAILS && out.actions[0].has_other_history);
-	arbiter_core_step(&core, &facts, &out);
-	assert_int_equal(out.count, 0);
-}
-
-/* A forced view also succeeds the one that it was forced from. It is not the decision of the next epoch. */
-static void arbiter_teaches_no_view_under_another_epoch(void **state)
-{
-	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
-	struct view view = pair, forced = pair;
-	struct arbiter_core core;
-	struct arbiter_news news;
-	struct arbiter_out out;
-
-	(void)state;
-	view.settings.arbiters[0] = 31;
-	forced.epoch = VIEW_ERA_EPOCHS;
-	forced.forced_from = pair.epoch;
-	store_block_expand(&(struct store_block){ 0 }, &forced, &blocks[1]);
-	blocks[1].decided_epoch = pair.epoch + 1;
-	arbiter_core_init(&core, 1, 2000);
-	arbiter_core_step(&core, &(struct arbiter_facts){ .view = &view }, &out);
-	arbiter_core_done(&core, start, &view, 31, 0, blocks, &news);
-	assert_int_equal(news.view.epoch, 0);
-}
-
-static void wanted_arbiter_teaches_no_view(void **state)
-{
-	const struct view_settings wanted = { .arbiters = { 31 } };
-	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
-	struct view foreign = pair;
-	struct arbiter_core core;
-	struct arbiter_news news;
-	struct arbiter_out out;
-
-	(void)state;
-	foreign.epoch++;
-	store_block_expand(&(struct store_block){ 0 }, &foreign, &blocks[1]);
-	arbiter_core_init(&core, 1, 2000);
-	arbiter_core_step(&core, &(struct arbiter_facts){ .view = &pair, .wanted = &wanted }, &out);
-	arbiter_core_done(&core, start, &pair, 31, 0, blocks, &news);
-	assert_int_equal(news.view.epoch, 0);
-	assert_int_equal(arbiter_core_working(&core, &wanted), 0);
 }
 
 /* Does an heir of n1 renew in the view that names incarnation 11? */
@@ -897,18 +679,12 @@ static void late_chunk_makes_no_copy_whole(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(stalled_coordinator_gets_no_head_start),
 		cmocka_unit_test(node_without_cables_claims_last),
 		cmocka_unit_test(node_that_halts_or_has_restarted_claims_last),
-		cmocka_unit_test(stalled_coordinator_gets_no_head_start),
 		cmocka_unit_test(untrusted_store_renews_no_lease),
-		cmocka_unit_test(heir_of_a_stopped_node_renews_nothing),
 		cmocka_unit_test(peer_with_a_later_view_renews_no_lease),
-		cmocka_unit_test(unsaved_decision_keeps_its_proposers),
-		cmocka_unit_test(arbiter_teaches_no_other_history),
-		cmocka_unit_test(block_of_a_former_cluster_proves_no_rollback),
-		cmocka_unit_test(other_history_is_told_of_an_arbiter_that_failed_before),
-		cmocka_unit_test(arbiter_teaches_no_view_under_another_epoch),
-		cmocka_unit_test(wanted_arbiter_teaches_no_view),
+		cmocka_unit_test(heir_of_a_stopped_node_renews_nothing),
 		cmocka_unit_test(evicted_node_has_no_quorum),
 		cmocka_unit_test(forced_view_counts_from_no_sign_of_life),
 		cmocka_unit_test(bounds_tell_the_longest_timeout),
@@ -916,28 +692,23 @@ int main(void)
 		cmocka_unit_test(drawn_era_stays_within_its_bounds),
 		cmocka_unit_test(forced_view_admits_no_node_that_has_stopped),
 		cmocka_unit_test(no_decree_during_an_own_claim),
-		cmocka_unit_test(witness_of_a_named_store_is_kept),
-		cmocka_unit_test(witness_of_a_later_save_tells_a_backup),
-		cmocka_unit_test(untrusted_store_answers_no_request),
-		cmocka_unit_test(arbiter_of_another_era_is_no_witness),
-		cmocka_unit_test(only_most_arbiters_are_a_witness),
 		cmocka_unit_test(no_decree_beside_a_node_in_another_view),
+		cmocka_unit_test(word_ends_with_its_request),
+		cmocka_unit_test(value_must_succeed_the_view),
 		cmocka_unit_test(no_decree_beside_a_half_that_may_go_on),
 		cmocka_unit_test(replica_that_needs_an_era_gets_one),
 		cmocka_unit_test(no_claim_names_who_has_halted),
 		cmocka_unit_test(newcomer_waits_for_its_own_ballot),
 		cmocka_unit_test(need_for_an_era_outlasts_the_word),
 		cmocka_unit_test(only_a_restarted_replica_waits_and_only_for_our_history),
-		cmocka_unit_test(named_incarnation_borrows_nothing),
 		cmocka_unit_test(claim_takes_the_vote_of_a_peer_that_is_behind),
-		cmocka_unit_test(word_ends_with_its_request),
-		cmocka_unit_test(value_must_succeed_the_view),
+		cmocka_unit_test(named_incarnation_borrows_nothing),
 		cmocka_unit_test(declared_off_counts_in_its_view_only),
 		cmocka_unit_test(node_that_is_heard_is_not_declared_off),
 		cmocka_unit_test(late_message_brings_no_former_incarnation_back),
-		cmocka_unit_test(late_chunk_makes_no_copy_whole),
 		cmocka_unit_test(word_on_an_earlier_view_is_refused),
 		cmocka_unit_test(unreserved_counts_for_its_request_only),
+		cmocka_unit_test(late_chunk_makes_no_copy_whole),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

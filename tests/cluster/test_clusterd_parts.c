@@ -1,469 +1,11 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  * LINK: cluster rpc cluster/daemon/node_io.c cluster/daemon/lease_io.c cluster/daemon/log_io.c
  * LINK: cluster/daemon/proof_io.c cluster/daemon/power_io.c cluster/daemon/reservation_io.c
- * LINK: cluster/daemon/locks_io.c cluster/daemon/config_io.c
+ * LINK: cluster/daemon/locks_io.c cluster/daemon/config_io.c tests/cluster/parts/world.c
  *
  * test_clusterd_parts.c - the parts of clusterd that turn answers into proofs and leases (S1, S4, S5).
- *
- * They run with the real dispatcher. Clock, disk, lockd, fencer and watchdogd are this file's.
- * n1 has most votes, and n2 never answers.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <stdlib.h>
-#include <cmocka.h>
-
-#include "base/timing_cluster.h"
-#include "cluster/daemon/lease_io.h"
-#include "cluster/daemon/memory_io.h"
-#include "cluster/daemon/node_io.h"
-#include "cluster/daemon/proof_io.h"
-#include "cluster/member_io.h"
-#include "diskhb/key_io.h"
-#include "host/boot_timer.h"
-#include "host/clock.h"
-#include "host/json.h"
-#include "host/program.h"
-#include "watchdog/client/watch_since_io.h"
-
-enum { MEMBER_MS = 2000, DRAIN_MS = 3000, STEP_MS = 50, QUESTIONS_MAX = 64 };
-
-static struct clusterd it;
-static struct cluster_conf conf;
-static struct memory memory;
-static mono_t now;
-
-static struct {
-	struct store_image image; /* of the file */
-	struct member_io *saving;
-	int disk_hangs, watchdog_refuses, was_rolled_back;
-	uint32_t watchdog_late_ms;
-	mono_t watchdog_since;	    /* as it was last renewed */
-	mono_t watchdog_due;	    /* as it was last opened */
-	struct takeover_action ask; /* the last */
-	rpc_done *answer;	    /* of lockd */
-	rpc_done *view_answer;
-	void *questions[QUESTIONS_MAX];
-	unsigned questions_count;
-	child_done fencer_ends;
-	void *fencer;
-	int fencer_is_killed, watchdog_is_harmless, arbiter_is_asked, writes;
-	char closed[128]; /* why lockd may start no command */
-	struct err applied;
-} world;
-
-/* ---- the machine ---- */
-
-mono_t clock_now(void)
-{
-	return now;
-}
-
-int boot_timer_init(struct boot_timer *timer, uv_loop_t *loop,
-		    void (*fired)(struct boot_timer *timer), void *data)
-{
-	(void)timer, (void)loop, (void)fired, (void)data;
-	return 0;
-}
-
-void boot_timer_set(struct boot_timer *timer, mono_t when)
-{
-	(void)timer, (void)when;
-}
-
-int member_io_load(struct member_io *io, uint8_t data[MEMBER_BYTES_MAX + 1], size_t *bytes,
-		   struct err *err)
-{
-	static struct log empty;
-
-	(void)io, (void)err;
-	*bytes = world.image.version.identity ? member_out(data, 1, &world.image, &empty) : 0;
-	return 0;
-}
-
-void member_io_save(struct member_io *io, uv_loop_t *loop, const uint8_t *data, size_t bytes)
-{
-	(void)loop, (void)data, (void)bytes;
-	world.saving = io;
-}
-
-int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done *done,
-		 void *context, struct err *err)
-{
-	(void)link;
-	if (strcmp(op, "view") == 0) {
-		snprintf(world.closed, sizeof world.closed, "%s", member_text(fields, "closed"));
-		json_decref(fields);
-		world.view_answer = done;
-		return err_set(err, RC_UNREACHABLE, NULL, "no answer follows");
-	}
-	json_decref(fields);
-	if (strcmp(op, "subscribe") == 0) {
-		link->client = (void *)&world;
-		return 0;
-	}
-	assert_true(world.questions_count < QUESTIONS_MAX);
-	world.answer = done;
-	world.questions[world.questions_count++] = context;
-	return 0;
-}
-
-int cluster_key_read(const char *path, struct cluster_key *key, struct err *err)
-{
-	(void)path, (void)key, (void)err;
-	return 0;
-}
-
-void cluster_key_wipe(struct cluster_key *key)
-{
-	(void)key;
-}
-
-const char *cluster_key_path(void)
-{
-	return "key";
-}
-
-/* The write of a configuration, which fails. */
-int uv_queue_work(uv_loop_t *loop, uv_work_t *work, uv_work_cb run, uv_after_work_cb done)
-{
-	(void)loop;
-	world.writes++;
-	run(work);
-	done(work, 0);
-	return 0;
-}
-
-int program_find(const char *name, char path[PATH_MAX], struct err *err)
-{
-	(void)err;
-	snprintf(path, PATH_MAX, "%s", name);
-	return 0;
-}
-
-struct child *child_start(struct child_host *host, const struct child_spec *spec, child_done done,
-			  void *arg, struct err *err)
-{
-	(void)host, (void)spec, (void)err;
-	world.fencer_ends = done;
-	world.fencer = arg;
-	return arg;
-}
-
-void child_kill(struct child *child, int hard)
-{
-	(void)child, (void)hard;
-	world.fencer_is_killed = 1;
-}
-
-int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns,
-			    struct holdfast_watchdog_terms *terms)
-{
-	(void)watchdog;
-	world.watchdog_since.ns = since_ns;
-	*terms = (struct holdfast_watchdog_terms){ .device_ms = conf.watchdog_ms +
-								world.watchdog_late_ms,
-						   .proof = HOLDFAST_WATCHDOG_PROOF_HARDWARE };
-	if (world.watchdog_is_harmless)
-		terms->proof = HOLDFAST_WATCHDOG_PROOF_NONE;
-	return world.watchdog_refuses ? -1 : 0;
-}
-
-int watch_open_since(const char *name, uint32_t deadline_ms, int64_t since_ns,
-		     struct holdfast_watchdog **watchdog, struct holdfast_watchdog_terms *terms)
-{
-	(void)name;
-	world.watchdog_due = mono_add_ms((mono_t){ since_ns }, deadline_ms);
-	*watchdog = (void *)&world;
-	return holdfast_watchdog_renew(*watchdog, since_ns, terms);
-}
-
-int holdfast_watchdog_open(const char *name, uint32_t deadline_ms,
-			   struct holdfast_watchdog **watchdog,
-			   struct holdfast_watchdog_terms *terms)
-{
-	return watch_open_since(name, deadline_ms, now.ns, watchdog, terms);
-}
-
-int holdfast_watchdog_close(struct holdfast_watchdog *watchdog)
-{
-	(void)watchdog;
-	return 0;
-}
-
-/* ---- the rest of clusterd ---- */
-
-const char *clusterd_name(const struct clusterd *daemon, unsigned node)
-{
-	(void)daemon;
-	return node == 1 ? "n1" : "n2";
-}
-
-int clusterd_coordinates(const struct clusterd *daemon)
-{
-	return daemon->lease.is_held && view_core_is_coordinator(&daemon->node.views);
-}
-
-struct clusterd_arbiter *clusterd_arbiter_of(struct clusterd *daemon, uint64_t identity)
-{
-	return identity == daemon->arbiters[0].identity ? daemon->arbiters : NULL;
-}
-
-int clusterd_is_paused(const struct clusterd *daemon, unsigned node)
-{
-	(void)daemon, (void)node;
-	return 0;
-}
-
-const char *clusterd_list(const struct clusterd *daemon, nodes_t nodes, struct clusterd_list *list)
-{
-	(void)daemon, (void)nodes, (void)list;
-	return "some";
-}
-
-const char *clusterd_asker(const struct rpc_call *call)
-{
-	(void)call;
-	return "root";
-}
-
-void clusterd_event(struct clusterd *daemon, const char *kind, enum daemon_weight weight,
-		    json_t *fields, const char *fmt, ...)
-{
-	(void)daemon, (void)kind, (void)weight, (void)fmt;
-	json_decref(fields);
-}
-
-void clusterd_alarm(struct clusterd *daemon, const char *what, const struct err *err)
-{
-	(void)daemon, (void)what, (void)err;
-}
-
-json_t *clusterd_why(const struct err *err)
-{
-	(void)err;
-	abort();
-}
-
-void clusterd_call_keep(struct rpc_call **slot, struct rpc_call *call)
-{
-	*slot = call;
-}
-
-void clusterd_call_end(struct rpc_call **slot, json_t *fields, const struct err *err)
-{
-	*slot = NULL;
-	json_decref(fields);
-	world.applied = err ? *err : (struct err){ 0 };
-}
-
-void clusterd_call_pass(struct rpc_call *call, struct rpc_link *link, json_t *fields)
-{
-	(void)call, (void)link, (void)fields;
-	fail();
-}
-
-int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_done *done,
-		 void *context, struct err *err)
-{
-	(void)daemon;
-	return rpc_link_ask(NULL, op, fields, done, context, err);
-}
-
-static int ask_note(struct clusterd *daemon, const struct takeover_action *ask)
-{
-	(void)daemon;
-	world.ask = *ask;
-	return 0;
-}
-
-static void news_note(struct clusterd *daemon, const struct dispatch_news *news)
-{
-	(void)daemon;
-	world.was_rolled_back |= news->kind == DISPATCH_ROLLED_BACK;
-}
-
-static int arbiter_note(struct clusterd *daemon, struct clusterd_arbiter *arbiter,
-			uint64_t identity, const struct paxos_block *block)
-{
-	(void)daemon, (void)arbiter, (void)identity, (void)block;
-	return world.arbiter_is_asked = 1;
-}
-
-static const struct clusterd_part note_part = { .news = news_note,
-						.arbiter = arbiter_note,
-						.fence = ask_note };
-extern const struct clusterd_part node_part, log_part, proof_part, power_part, reservation_part,
-	locks_part, config_part;
-const struct clusterd_part *const clusterd_parts[] = { &note_part,   &node_part,  &log_part,
-						       &proof_part,  &power_part, &reservation_part,
-						       &config_part, NULL };
-
-static void settle(void)
-{
-	it.has_changed = 1;
-	for (node_settle(&it); it.has_changed; node_settle(&it)) {
-		it.has_changed = 0;
-		FOR_EACH_PART (part, changed)
-			part->changed(&it);
-	}
-}
-
-static void save_end(void)
-{
-	struct member_io *io = world.saving;
-
-	world.saving = NULL;
-	if (io)
-		io->saved(io->context, 0, NULL);
-}
-
-static void time_passes(unsigned ms)
-{
-	for (unsigned passed = 0; passed < ms; passed += STEP_MS) {
-		now = mono_add_ms(now, STEP_MS);
-		if (!world.disk_hangs)
-			save_end();
-		settle();
-	}
-}
-
-/* ---- what a test can do ---- */
-
-/* To all that it was asked. NULL: the connection ends. */
-static void lockd_answers(const char *state)
-{
-	const struct err err = { .rc = RC_UNREACHABLE };
-	json_t *answer = state ? json_pack("{s:s}", "state", state) : NULL;
-
-	while (world.questions_count)
-		world.answer(world.questions[--world.questions_count], answer, state ? NULL : &err);
-	json_decref(answer);
-}
-
-static void fencer_exits(int status)
-{
-	void *fencer = world.fencer;
-
-	assert_non_null(fencer);
-	world.fencer = NULL;
-	world.fencer_ends(fencer,
-			  &(struct child_result){ .exit_status = status,
-						  .term_signal = status < 0 ? SIGKILL : 0 });
-}
-
-static void until_asked(void)
-{
-	world.ask.token = 0;
-	for (unsigned steps = 0; !world.ask.token; steps++) {
-		assert_true(steps < 1000);
-		time_passes(STEP_MS);
-	}
-}
-
-static unsigned proven(void)
-{
-	return proof_of(&it, 2).resources;
-}
-
-static const char *why_closed(void)
-{
-	conf.disks_count = conf.arbiters_count;
-	locks_part.tick(&it, now);
-	locks_part.changed(&it);
-	return world.closed;
-}
-
-#define HEAD "CLUSTER_NAME c\nMEMBER_TIMEOUT 2s\nQS_HOST 10.0.0.9\n"
-#define N1 "NODE_NAME n1\nHEARTBEAT_IP 10.0.0.1\n"
-#define N2 "NODE_NAME n2\nHEARTBEAT_IP 10.0.0.2\n"
-
-/* Both nodes, from a text. It returns when n2 is lost. */
-static void configured(void)
-{
-	static const char text[] = HEAD "FENCE_TIMEOUT 60\n" N1 N2;
-	struct err err;
-
-	if (cluster_conf_read(&conf, "text", text, strlen(text), &err))
-		fail_msg("%s", err.text);
-	time_passes(3 * MEMBER_MS);
-	assert_int_equal(it.view->lost, node_bit(2));
-}
-
-/* Returns the refusal, or "". */
-static const char *apply(const char *text)
-{
-	static struct rpc_call call;
-	const struct clusterd_op *op = config_part.ops;
-	json_t *request = json_pack("{s:s}", "text", text);
-
-	while (strcmp(op->name, "apply") != 0)
-		op++;
-	call.request = request;
-	op->run(&it, &call);
-	settle();
-	json_decref(request);
-	return world.applied.text;
-}
-
-/* The next step begins an heir, whose file has a view of both nodes. */
-static int begin(void **state)
-{
-	static uint32_t incarnation;
-	struct err err;
-
-	(void)state;
-	incarnation += 100;
-	now = mono_add_ms(now, 60000);
-	memset(&world, 0, sizeof world);
-	world.image = (struct store_image){ .version = { 21, 5, 9 },
-					    .view = { .epoch = 5,
-						      .settings.votes = { 0, 2, 1 },
-						      .bounds = { VIEW_UNBOUNDED, VIEW_UNBOUNDED },
-						      .members = 3,
-						      .replicas = 3,
-						      .coordinator = 1,
-						      .incarnations = { 0, incarnation, 12 },
-						      .stores = { 0, 21, 22 } } };
-	memory = (struct memory){ .first = incarnation,
-				  .incarnation = incarnation,
-				  .member_since = 5,
-				  .trusted = world.image.version };
-	conf = (struct cluster_conf){ .member_ms = MEMBER_MS,
-				      .drain_ms = DRAIN_MS,
-				      .fence_ms = 60000,
-				      .watchdog_proves = 1,
-				      .node_set = 3,
-				      .guards[0].lock = "db" };
-	it.conf = &conf;
-	it.memory = &memory;
-	it.view = &it.node.views.view;
-	it.self = it.channels = 1;
-	it.arbiters_count = 0;
-	it.is_outdated = 0;
-	assert_int_equal(config_part.begin(&it, &err), 0);
-	return node_part.begin(&it, &err);
-}
-
-/* The parts keep their state from test to test, so nothing may stay under way. */
-static int end(void **state)
-{
-	(void)state;
-	memory.is_halted = 1;
-	lease_core_end(&memory.lease, LEASE_EVICTED);
-	settle();
-	save_end();
-	lockd_answers(NULL);
-	if (world.fencer)
-		fencer_exits(1);
-	settle();
-	return 0;
-}
-
-/* ---- the tests ---- */
+#include "tests/cluster/parts/world.h"
 
 static void silence_of_lockd_proves_nothing(void **state)
 {
@@ -714,8 +256,8 @@ static void answer_to_a_former_incarnation_proves_nothing(void **state)
 	conf.guards_count = 1;
 	until_asked();
 	former = world.ask;
-	end(state);
-	begin(state);
+	world_end(state);
+	world_begin(state);
 	conf.guards_count = 1;
 	until_asked();
 	node_fence_done(&it, &former, PROOF_PROVEN, NULL);
@@ -734,8 +276,8 @@ static void arbiter_answers_no_later_incarnation(void **state)
 	it.arbiters[0].identity = world.image.view.settings.arbiters[0] = 77;
 	time_passes(MEMBER_MS);
 	assert_true(world.arbiter_is_asked);
-	end(state);
-	begin(state);
+	world_end(state);
+	world_begin(state);
 	it.arbiters_count = 1;
 	world.image.view.settings.arbiters[0] = 77;
 	time_passes(MEMBER_MS);
@@ -931,11 +473,11 @@ static void configuration_is_written_when_it_is_committed(void **state)
 	assert_int_equal(world.writes, 1);
 }
 
-#define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
+#define TEST(name) cmocka_unit_test_setup_teardown(name, world_begin, world_end)
 
-static void lockd_reports(int is_resting)
+static void lockd_reports(int is_resting, int is_wanted)
 {
-	json_t *answer = json_pack("{s:b}", "resting", is_resting);
+	json_t *answer = json_pack("{s:b, s:b}", "resting", is_resting, "wanted", is_wanted);
 
 	why_closed();
 	world.view_answer(&it, answer, NULL);
@@ -950,9 +492,13 @@ static void lockd_stays_attached_while_a_command_is_left(void **state)
 	(void)state;
 	configured();
 	assert_int_equal(lease_attach(&it, "lockd", &err), 0);
-	lockd_reports(1);
+	lockd_reports(1, 0);
 	assert_true(lease_is_attached(&it, "lockd"));
-	lockd_reports(0);
+	/* Once it was told that it is attached, it may start one after its answer. */
+	lockd_reports(1, 1);
+	lockd_reports(0, 0);
+	assert_true(lease_is_attached(&it, "lockd"));
+	lockd_reports(0, 0);
 	assert_false(lease_is_attached(&it, "lockd"));
 }
 

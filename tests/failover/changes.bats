@@ -405,6 +405,15 @@ glass_unheard() {
 	[[ $status == 1 && $output == *'from an old file'*'give-back --stop db'* ]]
 }
 
+@test "S5: nor is one that needs more proof than the log says" {
+	package db 'auto_run no'
+	sed '1a takeover_proof all' db.conf | on a "$HOLDFAST_BUILD/tests/keeper_ask" start db running by_hand=1
+	eventually started 'db a'
+	run on a holdfast package give-back db
+	on a holdfast package give-back --stop db
+	[[ $status == 1 && $output == *'uses takeover_proof'* ]]
+}
+
 @test "S5: nothing starts beside a copy that runs by hand from a file that the log lacks" {
 	package db 'auto_run no'
 	op a halt

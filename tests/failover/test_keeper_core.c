@@ -1,133 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  * LINK: sim failover failover/keeper/keeper_core.c failover/keeper/keeper_core_run.c failover/keeper/keeper_core_halt.c
+ * LINK: tests/failover/keeper_core/story.c
  *
- * test_keeper_core.c - what a keeper decides: some stories, and random events under its safety rules.
+ * test_keeper_core.c - what a keeper decides, as stories.
  */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-
-#include <stdio.h>
-#include <string.h>
-#include <cmocka.h>
-
-#include "failover/keeper/keeper_core.h"
-#include "tests/sim/sim.h"
-
-#define DISK "fs_name /dev/x\nfs_directory /x\n"
-#define ADDRESS "ip_address 192.0.2.1\n"
-#define SERVICE "service_name s\nservice_cmd /s\n"
-#define SCRIPT "external_script /e\n"
-#define AGENT "agent_name a\nagent_type ocf:p:a\n"
-
-/* An event, and what the core does about it. */
-#define THEN(event, deeds) assert_string_equal(event, deeds)
-
-static struct package package;
-static struct keeper_core core;
-static struct keep_order order;
-static struct keep_out out;
-static mono_t now;
-static int has_processes; /* item 1 */
-
-/* Returns the actions, and the state if that has changed. */
-static const char *step(struct keep_event event)
-{
-	static const char *const acts[] = { "",	    "",	       "cancel", "kill-all", "stray",
-					    "lock", "release", "revoke", "unlock" };
-	static char told[512];
-	const enum copy_state before = keep_state(&core);
-	char *at = told;
-
-	event.now = now;
-	event.text = "why";
-	event.has_processes[1] = (unsigned char)has_processes;
-	keep_step(&core, &event, &out);
-	told[1] = '\0';
-	for (unsigned i = 0; i < out.count; i++) {
-		const struct keep_action *it = &out.actions[i];
-
-		at += sprintf(at, it->act <= ACT_CANCEL ? " %s%u" : " %s",
-			      it->act == ACT_CALL ? keep_call_word(core.items[it->item].call)
-						  : acts[it->act],
-			      it->item);
-	}
-	if (keep_state(&core) != before)
-		sprintf(at, " [%s]", copy_state_word(keep_state(&core)));
-	return told + 1;
-}
-
-static const char *tell(enum copy_state wanted, unsigned proven)
-{
-	order.wanted = wanted;
-	order.proven = proven;
-	return step((struct keep_event){ .kind = KEEP_ORDER, .order = order });
-}
-
-static const char *ends(unsigned item, enum keep_outcome outcome)
-{
-	assert_true(core.items[item].call);
-	return step((struct keep_event){ .kind = KEEP_DONE, .item = item, .outcome = outcome });
-}
-
-#define DONE(item) ends(item, OUTCOME_DONE)
-#define FAILS(item) ends(item, OUTCOME_FAILED)
-#define DIES(which) step((struct keep_event){ .kind = KEEP_DIED, .item = (which) })
-#define LOCK(state) step((struct keep_event){ .kind = KEEP_LOCK, .lock = (state) })
-
-static const char *after(int64_t ms)
-{
-	now = mono_add_ms(now, ms);
-	return mono_reached(now, keep_deadline(&core)) ? step((struct keep_event){ 0 }) : "";
-}
-
-static void core_make(int is_guarded)
-{
-	keep_init(&core, &package);
-	core.is_guarded = is_guarded;
-	for (unsigned i = 0; i <= core.count; i++)
-		core.needs[i] = i && package.resources[i - 1].kind == RESOURCE_ADDRESS
-					? PROVEN_ADDRESSES
-				: is_guarded ? 0
-					     : PROVEN_PROCESSES;
-}
-
-static void begin(const char *lines, int is_guarded, unsigned proven)
-{
-	char text[1024];
-	struct err err;
-
-	snprintf(text, sizeof text, "package_name p\nnode_name *\n%s", lines);
-	if (package_read(&package, "p", text, strlen(text), &err))
-		fail_msg("%s", err.text);
-	now = (mono_t){ 1 };
-	order = (struct keep_order){ .stop_by = MONO_NEVER, .reset_service = "" };
-	core_make(is_guarded);
-	THEN(tell(COPY_RUNNING, proven), "lock");
-	THEN(LOCK(LOCK_PENDING), "");
-}
-
-static void running(const char *lines, int is_guarded)
-{
-	begin(lines, is_guarded, PROVEN_ALL);
-	LOCK(LOCK_HELD);
-	for (unsigned i = 1; i <= core.count; i++)
-		DONE(i);
-	assert_int_equal(keep_state(&core), COPY_RUNNING);
-}
-
-static const char *maintain(int is_on)
-{
-	order.is_maintained = is_on;
-	return tell(order.wanted, order.proven);
-}
-
-static const char *wish(unsigned item, int is_to_run)
-{
-	return step((struct keep_event){
-		.kind = KEEP_WISH, .item = item, .is_to_run = is_to_run, .restarts = -1 });
-}
+#include "tests/failover/keeper_core/story.h"
 
 static void a_wish_waits_for_proof(void **state)
 {
@@ -921,129 +798,14 @@ static void a_start_that_has_vanished_is_stopped(void **state)
 	THEN(ends(1, OUTCOME_VANISHED), "start1");
 }
 
-/* ---- random events ---- */
-
-static struct sim sim;
-static int is_there[KEEP_ITEMS], is_held, is_revoked;
-static enum keep_act asked;
-
-static void actions_judge(void)
-{
-	for (unsigned a = 0; a < out.count; a++) {
-		const unsigned i = out.actions[a].item;
-
-		if (out.actions[a].act >= ACT_LOCK) {
-			asked = out.actions[a].act;
-			is_held = 0;
-		}
-		if (out.actions[a].act != ACT_CALL || core.items[i].call != CALL_START)
-			continue;
-		if (!is_held || core.needs[i] & ~order.proven)
-			sim_violated(&sim, "item %u starts without its proof", i);
-		is_there[i] = 1;
-	}
-	for (unsigned i = 1; i <= core.count; i++)
-		if (is_there[i] && (keep_state(&core) == COPY_HALTED || asked == ACT_RELEASE) &&
-		    (!is_revoked || core.needs[i]))
-			sim_violated(&sim, "item %u is left", i);
-}
-
-/* Let one thing that is under way come to its end. */
-static const char *world_go(int is_kind)
-{
-	const unsigned i = (unsigned)between(0, core.count);
-	const enum keep_call call = core.items[i].call;
-
-	if (call && !is_kind)
-		return ends(i, between(0, 3) ? OUTCOME_FAILED : OUTCOME_VANISHED);
-	if (call) {
-		is_there[i] &= call < CALL_STOP || call > CALL_CLEAR;
-		return DONE(i);
-	}
-	if (core.lock != LOCK_PENDING)
-		return after(200);
-	is_held = asked == ACT_LOCK;
-	is_revoked |= asked == ACT_REVOKE;
-	return LOCK(is_held ? LOCK_HELD : LOCK_NONE);
-}
-
-static const char *keeper_replace(void)
-{
-	static struct keeper_core former;
-
-	former = core;
-	core_make(former.is_guarded);
-	core.run = former.run;
-	memcpy(core.items, former.items, sizeof core.items);
-	is_held = 0;
-	return tell(order.wanted, order.proven);
-}
-
-static const char *fault_play(void)
-{
-	static const enum copy_state wishes[] = { COPY_RUNNING, COPY_RUNNING, COPY_RUNNING,
-						  COPY_DETACHED, COPY_HALTED };
-
-	switch (between(0, 60)) {
-	case 0:
-		return keeper_replace();
-	case 1:
-		return DIES(core.count);
-	case 2:
-		return after(between(0, 70000));
-	case 3:
-		if (asked != ACT_LOCK || between(0, 3))
-			break;
-		is_held = 0;
-		return LOCK(LOCK_LOST);
-	case 4:
-	case 5:
-		order.is_maintained = !between(0, 4);
-		return tell(wishes[between(0, 4)], order.proven | (unsigned)between(0, 7));
-	default:
-		break;
-	}
-	return world_go(between(0, core.run.phase == COPY_HALTING ? 1 : 12) != 0);
-}
-
-static void play(uint64_t seed)
-{
-	sim_begin(&sim);
-	begin(seed & 2 ? DISK ADDRESS AGENT "agent_restart 3\n" SERVICE "service_restart 5\n"
-		       : ADDRESS SCRIPT SERVICE,
-	      (int)(seed & 1), (unsigned)between(0, 7));
-	memset(is_there, 0, sizeof is_there);
-	is_held = is_revoked = 0;
-	asked = ACT_LOCK;
-	for (unsigned n = 0; keep_state(&core) != COPY_HALTED && n < 2000; n++) {
-		const char *told;
-
-		out.count = 0;
-		told = n < 300	  ? fault_play()
-		       : n == 300 ? tell(COPY_HALTED, order.proven)
-				  : world_go(1);
-		sim_say(&sim, "%s", told);
-		actions_judge();
-	}
-	if (keep_state(&core) != COPY_HALTED)
-		sim_violated(&sim, "it never halts");
-	sim_end(&sim);
-}
-
-static void nothing_starts_early_and_nothing_is_left(void **state)
-{
-	(void)state;
-	sim_play(&sim, 2000, play);
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_wish_waits_for_proof),
 		cmocka_unit_test(a_database_starts_ahead_of_its_address),
+		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
 		cmocka_unit_test(only_the_first_service_goes_ahead),
 		cmocka_unit_test(the_start_of_a_guest_finishes_or_leaves_something),
-		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
 		cmocka_unit_test(a_daemon_outside_its_group_starts_again_inside),
@@ -1078,7 +840,6 @@ int main(void)
 		cmocka_unit_test(a_role_is_unsure_until_a_check_after_maintenance),
 		cmocka_unit_test(no_role_changes_while_an_earlier_agent_restarts),
 		cmocka_unit_test(a_start_that_has_vanished_is_stopped),
-		cmocka_unit_test(nothing_starts_early_and_nothing_is_left),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
