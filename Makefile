@@ -76,6 +76,9 @@ VARIANT_CFLAGS = -fsanitize=$(SANITIZERS) -fno-sanitize-recover=all -fno-omit-fr
 VARIANT_LDFLAGS = -fsanitize=$(SANITIZERS)
 # The sanitizers' own symbols come from the program, not from a shared library.
 NO_UNDEFINED :=
+# Code that waits gains nothing from the optimiser, which takes more than half of this build.
+# Warnings need it, and are left to the plain build.
+$(B)/obj/cli/%.o $(B)/obj/host/%.o $(B)/obj/%_io.o: private VARIANT_CFLAGS += -O0 -w
 endif
 
 ALL_CPPFLAGS = -D_GNU_SOURCE -DHOLDFAST_VERSION='"$(VERSION)"' -DHOLDFAST_DATE='"$(DATE)"' -I. $(CPPFLAGS)

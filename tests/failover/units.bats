@@ -28,6 +28,7 @@ setup_file() {
 	inside mkdir -p /run/home /run/systemd/user
 	inside ln -s user /run/systemd/system
 	inside ln -s /run/home/systemd/units /run/systemd/units
+	unit holdfast-handover Type=oneshot RemainAfterExit=yes ExecStart=/bin/true
 	unit plain 'ExecStart=/bin/sleep 1001'
 	unit later 'ExecStart=/bin/sleep 1003'
 	unit enabled 'ExecStart=/bin/sleep 1006' '[Unit]' Wants=wanted.service

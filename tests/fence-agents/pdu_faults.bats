@@ -220,7 +220,7 @@ v3=(snmp_version=3 username=admin password=authsecret snmp_auth_prot=SHA snmp_pr
 	snmp_priv_passwd=privsecret snmp_sec_level=authPriv)
 
 @test "version 3: the life of an outlet, and one that is missing" {
-	start apc-rpdu apc-rpdu
+	start apc-rpdu apc-rpdu -u
 	outlet_works 48 1=node1-a 2=node1-b $A.12.3.5.1.1.4.1 1 2 "${v3[@]}"
 	: >"$dir/log"
 	for action in status off on reboot; do
@@ -231,7 +231,7 @@ v3=(snmp_version=3 username=admin password=authsecret snmp_auth_prot=SHA snmp_pr
 }
 
 @test "version 3: SHA-256 with AES-256, authentication alone, the level inferred" {
-	start apc-rpdu apc-rpdu
+	start apc-rpdu apc-rpdu -u
 	agent off plug=1 "${v3[@]}" username=admin256 snmp_auth_prot=SHA256 snmp_priv_prot=AES256
 	[ "$status" -eq 0 ]
 	holds '.off_proven'
@@ -244,7 +244,7 @@ v3=(snmp_version=3 username=admin password=authsecret snmp_auth_prot=SHA snmp_pr
 }
 
 @test "version 3: an answer that claims another version, and so needs no key, is not believed" {
-	start apc-rpdu apc-rpdu
+	start apc-rpdu apc-rpdu -u
 	"$BATS_TEST_DIRNAME/snmp_downgrade.py" "$port" >"$dir/between" 3>&- &
 	local between=$!
 	eventually test -s "$dir/between"
@@ -254,7 +254,7 @@ v3=(snmp_version=3 username=admin password=authsecret snmp_auth_prot=SHA snmp_pr
 }
 
 @test "version 3: another device with the same passphrases is not switched" {
-	start apc-rpdu apc-rpdu
+	start apc-rpdu apc-rpdu -u
 	agent off plug=1 "${v3[@]}" snmp_engine_id=80001f8804686f6c6466617375 login_timeout=1
 	fails auth engine
 	[ "$(truth $A.12.3.5.1.1.4.1)" = 1 ]
@@ -265,7 +265,7 @@ v3=(snmp_version=3 username=admin password=authsecret snmp_auth_prot=SHA snmp_pr
 }
 
 @test "version 3: wrong keys, an unknown user, a level or a right that the user lacks" {
-	start apc-rpdu apc-rpdu
+	start apc-rpdu apc-rpdu -u
 	agent off plug=1 "${v3[@]}" password=wrongpassword login_timeout=1
 	fails auth
 	agent off plug=1 "${v3[@]}" username=nobody login_timeout=1
@@ -289,7 +289,7 @@ v3=(snmp_version=3 username=admin password=authsecret snmp_auth_prot=SHA snmp_pr
 
 @test "version 3: the agent restarts at every point of an off, engineBoots grows" {
 	for requests in 1 2 3 4 5 6; do
-		start apc-rpdu apc-rpdu -f slow=100 -f restart-after=$requests
+		start apc-rpdu apc-rpdu -u -f slow=100 -f restart-after=$requests
 		agent off plug=1 "${v3[@]}"
 		[ "$status" -eq 0 ]
 		holds '.off_proven'

@@ -35,7 +35,7 @@ load pdu.bash
 }
 
 @test "a login that may only read: probe fails, and says why" {
-	start apc-rpdu apc-rpdu
+	start apc-rpdu apc-rpdu -u
 	for version in 1 2c; do
 		agent probe plug=1 community=public
 		fails privilege 'only read'

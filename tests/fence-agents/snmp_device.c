@@ -18,6 +18,7 @@
  *	-l FILE		the log (DIR/log), for several devices in one
  *	-n NAME		in the log (device)
  *	-r ROW		one more OID|TYPE|VALUE, wins over the walk
+ *	-u		with the users of SNMPv3, whose keys take long to make
  *	-f FAULT	may be repeated:
  *		ignore		acknowledge a SET and do nothing
  *		slow=MS		from a SET to its effect
@@ -74,7 +75,7 @@ static struct {
 	const char *rows[ROWS_MAX];
 	size_t rows_count;
 	struct faults faults;
-	int minus, v1_only, mute_sets;
+	int minus, v1_only, mute_sets, has_users;
 	long late_ms, drop_every, restart_after, die_after;
 	long boots, exchanges;
 } options;
@@ -174,7 +175,7 @@ static void options_read(int argc, char **argv)
 	options.port = defaults.port;
 	options.faults.cycle_ms = 300;
 	/* -p, -B and -X: what a restarted device inherits (port, boots, exchanges). */
-	while ((option = getopt(argc, argv, "a:b:d:f:l:n:r:p:B:X:")) != -1) {
+	while ((option = getopt(argc, argv, "a:b:d:f:l:n:r:up:B:X:")) != -1) {
 		switch (option) {
 		case 'a':
 			options.address = optarg;
@@ -194,6 +195,9 @@ static void options_read(int argc, char **argv)
 			free(copy);
 			break;
 		}
+		case 'u':
+			options.has_users = 1;
+			break;
 		case 'l':
 			options.log = optarg;
 			break;
@@ -471,7 +475,8 @@ static void agent_start(void)
 	config("rwcommunity private");
 	config("rocommunity6 public");
 	config("rwcommunity6 private");
-	users_configure();
+	if (options.has_users)
+		users_configure();
 	init_snmp("snmp_device");
 
 	snprintf(address, sizeof(address),

@@ -33,7 +33,7 @@ plant() {
 # Build what the check reads. The flags name the folder: with the first one, a copy compiles only what is new.
 build() {
 	find . -name '*_core.c' -o -name '*_core_*.c' -o -name '*_wire.c' | sed 's,^\./\(.*\)\.c$,build/obj/\1.o,' |
-		xargs make -s -j2 CC=gcc CFLAGS=-O1 CURDIR="$pristine" build/lib/libbase.a build/lib/libholdfast-agent.so.0 >/dev/null
+		xargs make -s -j2 CC=gcc CFLAGS=-Og CURDIR="$pristine" build/lib/libbase.a build/lib/libholdfast-agent.so.0 >/dev/null
 }
 
 # layering [CHECK...]

@@ -9,7 +9,7 @@ setup_file() {
 	cd "$BATS_FILE_TMPDIR"
 	cp "$BATS_TEST_DIRNAME/views.pml" .
 	spin -a views.pml
-	"${CC:-gcc}" -O1 -w -DSAFETY -DNOREDUCE -DNOFAIR -DMEMLIM=10000 -o pan pan.c
+	"${CC:-gcc}" -O2 -w -DSAFETY -DNOREDUCE -DNOFAIR -DMEMLIM=10000 -o pan pan.c
 }
 
 search() {
