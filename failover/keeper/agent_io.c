@@ -390,7 +390,7 @@ static int kernel_confirms_start(const struct keeper *keeper, const struct resou
 	struct err ignored;
 
 	if (strcmp(type, "ocf:heartbeat:IPaddr2") == 0)
-		return address && probe_address(address, &ignored) == RC_BUSY;
+		return address && agent_address_probe(address, &ignored) == RC_BUSY;
 	return strcmp(type, "ocf:heartbeat:Filesystem") == 0 &&
 	       !package_agent_setting(resource, "Filesystem", "OCF_CHECK_LEVEL") &&
 	       file_system_agent_is_mounted(keeper, resource);
@@ -587,6 +587,17 @@ static int agent_stop_killed(const struct keeper *keeper, const struct resource 
 		       : agent_stop(keeper, resource, err);
 }
 
+/* IPaddr2 finds its interface by the routes. While that is down, both its stop and its probe take the address for gone. */
+static int remains_end(const struct keeper *keeper, const struct resource *resource,
+		       struct err *err)
+{
+	const char *address = resource_use(resource).address;
+
+	if (address && keeper->package->type == PACKAGE_FAILOVER)
+		return agent_address_end(address, err);
+	return file_system_agent_end(keeper, resource, err);
+}
+
 const struct resource_driver agent_driver = {
 	.needs = program_needs,
 	.validate = agent_validate,
@@ -595,5 +606,5 @@ const struct resource_driver agent_driver = {
 	.stop = agent_stop,
 	.stop_begin = file_system_agent_check, /* for the mark's sake */
 	.stop_hung = agent_stop_killed,
-	.stop_end = file_system_agent_end,
+	.stop_end = remains_end,
 };

@@ -161,13 +161,18 @@ int memory_load(struct memory *memory, struct err *err);
 int memory_save(const struct memory *memory);
 int report_save(const struct keeper_core *core);
 
+/* ---- agent_address_io.c ---- */
+
+/* RC_BUSY: this machine has the address, on another interface than lo. */
+int agent_address_probe(const char *given, struct err *err);
+
+/* S11: remove it if it is still there. 0: the kernel no longer shows it. */
+int agent_address_end(const char *given, struct err *err);
+
 /* ---- probe_io.c ---- */
 
 /* For a package without a copy here. RC_BUSY: this machine uses its device, volume group, address or unit all the same. */
 int probe_package(const struct keeper *keeper, struct err *err);
-
-/* RC_BUSY: this machine has the address, on another interface than lo. */
-int probe_address(const char *given, struct err *err);
 
 /* Is its control script on this machine still as it was applied? *err tells of a flaw. The script is not run. */
 enum script_flaw probe_script(const struct keeper *keeper, struct err *err);

@@ -1,19 +1,16 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * probe_io.c - is the device, volume group, address or unit of a package in use on this machine? Callers: keeper.c, agent_io.c.
+ * probe_io.c - is the device, volume group, address or unit of a package in use on this machine? Caller: keeper.c.
  *
  * The kernel is asked, and no agent: many a monitor says "running" on every node. Nothing is changed.
  * A second probe looks whether a control script has changed since it was applied.
  */
-#include <net/if.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "host/device.h"
 #include "host/file.h"
-#include "host/net/netlink_io.h"
 
 static int begins_with(const char *text, const char *head)
 {
@@ -53,30 +50,6 @@ static int group_probe(const struct resource_use *use, struct err *err)
 		       "volume group %s is active", use->group);
 }
 
-/* IPaddr2 with lvs_support keeps a stopped address on the loopback interface. */
-int probe_address(const char *given, struct err *err)
-{
-	char interface[IFNAMSIZ], address[64];
-	struct netlink_address *all;
-	size_t count;
-	struct ip ip;
-	int rc;
-
-	snprintf(address, sizeof address, "%.*s", (int)strcspn(given, "/"), given);
-	if (ip_read(&ip, address))
-		return 0;
-	rc = netlink_addresses(&all, &count);
-	if (rc)
-		rc = err_set(err, RC_INTERNAL, NULL, "address %s: %s", address, strerror(-rc));
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		if (ip_same(&all[i].ip, &ip) && if_indextoname(all[i].device, interface) &&
-		    strcmp(interface, "lo") != 0)
-			rc = err_set(err, RC_BUSY, "remove it there with ip address del",
-				     "address %s is up on %s", address, interface);
-	free(all);
-	return rc;
-}
-
 int probe_package(const struct keeper *keeper, struct err *err)
 {
 	const struct package *package = keeper->package;
@@ -86,7 +59,7 @@ int probe_package(const struct keeper *keeper, struct err *err)
 	for (unsigned r = package_is_probed(package) ? package->resources_count : 0; r--;) {
 		const struct resource_use use = resource_use(&package->resources[r]);
 
-		if ((use.address && probe_address(use.address, err)) ||
+		if ((use.address && agent_address_probe(use.address, err)) ||
 		    (use.device && (is_its_node || is_unique(use.device)) &&
 		     device_probe(keeper, use.device, err)) ||
 		    (use.group && is_its_node && group_probe(&use, err)))

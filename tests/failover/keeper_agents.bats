@@ -274,3 +274,14 @@ teardown_file() { box_down; }
 	run -1 validate 'package_type promotable' 'agent_name x' "agent_type ocf:$T/redis"
 	[[ $output == *"its replication needs Pacemaker"* ]]
 }
+
+@test "S11: the address of IPaddr2 goes with its stop, though its link is down" {
+	[ -x /usr/lib/ocf/resource.d/heartbeat/IPaddr2 ] || skip "needs resource-agents"
+	printf '%s\n' 'link add name far up type veth peer name near' 'link set near up' 'address add 192.0.2.1/24 dev near' |
+		inside ip -batch -
+	start 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2' 'agent_parameter ip 192.0.2.9' 'agent_monitor_interval 600'
+	await 'running*'
+	inside ip link set near down
+	halt
+	[[ $(inside ip -4 -brief address show near) == *' 192.0.2.1/24 ' ]]
+}
