@@ -26,6 +26,7 @@ static struct {
 	long timeout_ms;
 	json_t *login;
 	struct curl_slist *token;
+	int is_open; /* at the last login etcd had no authentication */
 	char body[BODY_BYTES_MAX], error[CURL_ERROR_SIZE];
 	size_t body_bytes;
 } gateway;
@@ -117,8 +118,9 @@ static int log_in(struct err *err)
 	token_drop();
 	answer = post("auth/authenticate", gateway.login, LOGIN_TIMEOUTS * gateway.timeout_ms, err);
 	/* Without authentication etcd refuses a login, and serves any request. */
+	gateway.is_open = !answer && strstr(err->text, "authentication is not enabled");
 	if (!answer)
-		return strstr(err->text, "authentication is not enabled") ? 0 : err->rc;
+		return gateway.is_open ? 0 : err->rc;
 	snprintf(header, sizeof header, "Authorization: %s", member_text(answer, "token"));
 	header[strcspn(header, "\r\n")] = '\0';
 	gateway.token = curl_slist_append(NULL, header);
@@ -129,7 +131,7 @@ static int log_in(struct err *err)
 /* A token ends when etcd restarts, or its users change. */
 static json_t *member_post(const char *path, const json_t *body, long timeout_ms, struct err *err)
 {
-	if (!gateway.login || gateway.token) {
+	if (!gateway.login || gateway.token || gateway.is_open) {
 		json_t *answer = post(path, body, timeout_ms, err);
 
 		if (answer || !gateway.login || err->rc != RC_AUTH)

@@ -96,6 +96,13 @@ certificate() {
 	eventually grep -q 'made anew' writer.log
 }
 
+@test "an etcd without authentication is asked for a login once, for that has a long timeout" {
+	etcd_start http
+	echo swordfish >password
+	client --user root --password "$PWD/password" --writes 5
+	curl -s --noproxy '*' "$url/metrics" | grep '^grpc_server_started_total.*"Authenticate".* 1$'
+}
+
 @test "a trusted certificate for another host is refused" {
 	host=127.0.0.1 certificate other
 	curl_options=(--insecure)
