@@ -352,6 +352,15 @@ static int rests_on_power(const struct cluster_conf *conf, const struct view *vi
 	       (cluster_conf_against_time(conf) || view->bounds.reset_ms == VIEW_UNBOUNDED);
 }
 
+/* The last vote is not fenced, so another vote may cost a node its power. */
+static int votes_differ(const struct cluster_conf *a, const struct cluster_conf *b)
+{
+	FOR_EACH_NODE (n, a->node_set | b->node_set)
+		if (a->nodes[n].votes != b->nodes[n].votes)
+			return 1;
+	return 0;
+}
+
 /* What must stay as it is while this node is lost. */
 static int loss_check(const struct clusterd *daemon, unsigned node, struct err *err)
 {
@@ -370,7 +379,7 @@ static int loss_check(const struct clusterd *daemon, unsigned node, struct err *
 			       next.fence_ms < now->fence_ms ? "FENCE_TIMEOUT" : "MEMBER_TIMEOUT",
 			       name);
 	if (nodes_have(view->members, node) && rests_on_power(&next, view, node) &&
-	    !rests_on_power(now, view, node))
+	    (!rests_on_power(now, view, node) || votes_differ(now, &next)))
 		return err_set(err, RC_STATE, wait,
 			       "%s is back after a crash, and this change would have it fenced for "
 			       "its earlier boot",

@@ -340,15 +340,26 @@ start_stuck() {
 	grep 'c is not off: b hears it' said
 }
 
+would_fence() { [[ $(apply a "$1") == *'would have it fenced'* ]]; }
+
 @test "no change has a member fenced that waits for the watchdog's proof of its earlier boot" {
 	cluster 2 --bmc --watchdog 300 --set 'MEMBER_TIMEOUT 3s'
 	nodes power off a b
 	nodes power on a b
 	await a '.quorate and .lost == ["a", "b"]'
-	is_refused() { [[ $(apply a "$1") == *'would have it fenced'* ]]; }
-	eventually is_refused '1a WATCHDOG_PROOF no'
-	eventually is_refused '1a NO_QUORUM_POLICY freeze'
+	eventually would_fence '1a WATCHDOG_PROOF no'
+	eventually would_fence '1a NO_QUORUM_POLICY freeze'
 	eventually applied a '1a STOP_TIMEOUT 9s'
+}
+
+@test "nor one that is spared for being the last vote" {
+	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s'
+	eventually applied a '/^NODE_NAME b/a NODE_VOTES 0'
+	await a '.nodes[1].votes == 0 and .config.in_force'
+	nodes power off a
+	nodes power on a
+	await a '.quorate and .lost == ["a"]'
+	eventually would_fence '/NODE_VOTES/d'
 }
 
 @test "power that fails is asked again and proves nothing; a human comes last; an operator's word ends it" {
