@@ -60,6 +60,7 @@ struct run {
 	int signals, linked;
 	int is_back;	/* lockd was asked to go on, and has not said yes yet */
 	int is_orderly; /* the command has succeeded by itself, and left no process */
+	int is_package; /* the log has one of this name */
 	enum phase phase;
 	json_int_t lock_id, unlock_id;
 	json_int_t epoch; /* of the term; 0: it rests on no view */
@@ -169,7 +170,7 @@ static void told_granted(struct run *run, const json_t *object)
 
 	told_lease(run, object);
 	run->epoch = member_number(object, "epoch");
-	if (run->epoch && lock_run_package_check(run->name, &err)) {
+	if (run->epoch && lock_run_package_check(run->name, run->is_package, &err)) {
 		cli_fail(run->cli, &err);
 		run->exit = LOCK_EXIT_NOT_GOT;
 		run->phase = PHASE_OVER;
@@ -600,6 +601,8 @@ static int run_begin(struct run *run, struct err *err)
 
 	/* Without an answer our request lacks the data disks, and lockd refuses it. */
 	rpc_client_ask(&lockd_daemon, "status", NULL, CONNECT_MS, &run->status, &ignored);
+	run->is_package = json_object_get(run->status, "view") &&
+			  lock_run_package_is_logged(run->name);
 	if (lock_run_devices_check(run->name, run->status, err))
 		return LOCK_EXIT_FAILED;
 	if (signals_begin(run, err) || lock_command_fork(&run->command, err))

@@ -77,8 +77,11 @@ int lock_run_devices_check(const char *name, const json_t *status, struct err *e
 
 /* ---- lock_run_package.c ---- */
 
+/* Does packaged know a package of this name? Ask before the lock, for it may take seconds. */
+int lock_run_package_is_logged(const char *name);
+
 /* With the lock won in a cluster: 0 unless its package runs all the same. S1: *err also if a member cannot tell. */
-int lock_run_package_check(const char *name, struct err *err);
+int lock_run_package_check(const char *name, int is_logged, struct err *err);
 
 /* ---- lock_run_say.c: lines on stderr, about the lock that cli->args[0] names ---- */
 

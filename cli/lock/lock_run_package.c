@@ -29,11 +29,16 @@ static int member_check(const char *name, const char *node, struct err *err)
 	return rc;
 }
 
+static int package_ask(const char *name, json_t **answer, struct err *err)
+{
+	return rpc_client_ask(&clusterd_daemon, "packages", json_pack("{s:s}", "name", name),
+			      ANSWER_MS, answer, err);
+}
+
 static int log_check(const char *name, struct err *err)
 {
 	json_t *answer = NULL;
-	int rc = rpc_client_ask(&clusterd_daemon, "packages", json_pack("{s:s}", "name", name),
-				ANSWER_MS, &answer, err);
+	int rc = package_ask(name, &answer, err);
 	const json_t *package = member_named(answer, "packages", name);
 	const char *node = json_string_value(json_array_get(json_object_get(package, "on"), 0));
 
@@ -44,7 +49,17 @@ static int log_check(const char *name, struct err *err)
 	return rc == RC_CONFIG ? 0 : rc; /* it has just been removed */
 }
 
-int lock_run_package_check(const char *name, struct err *err)
+int lock_run_package_is_logged(const char *name)
+{
+	json_t *answer = NULL;
+	struct err ignored;
+	const int rc = package_ask(name, &answer, &ignored);
+
+	json_decref(answer);
+	return rc == 0;
+}
+
+int lock_run_package_check(const char *name, int is_logged, struct err *err)
 {
 	char path[PATH_MAX];
 	json_t *status = NULL, *node;
@@ -52,7 +67,8 @@ int lock_run_package_check(const char *name, struct err *err)
 	size_t i;
 	int rc;
 
-	if (access(cluster_file_package_path(path, name, "conf"), F_OK))
+	/* Other locks must not wait for packaged, or for a member. A full disk may have kept the file away. */
+	if (!is_logged && access(cluster_file_package_path(path, name, "conf"), F_OK))
 		return 0;
 	rc = rpc_client_ask(&clusterd_daemon, "status", NULL, ANSWER_MS, &status, &why);
 	json_array_foreach (json_object_get(status, "members"), i, node) {

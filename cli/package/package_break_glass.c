@@ -442,8 +442,10 @@ static int glass_break(struct admin *admin)
 	char text[PACKAGE_TEXT_MAX];
 	nodes_t silent, vouched;
 
-	if (by_hand_begin(admin, &applied) || text_load(admin, name, text, &order) ||
-	    nodes_look(admin, &silent) || local_rivals_check(admin))
+	/* S12: on a copy, no proof would be asked for the original. */
+	if (by_hand_begin(admin, &applied) || cluster_file_check_machine(&admin->err) ||
+	    text_load(admin, name, text, &order) || nodes_look(admin, &silent) ||
+	    local_rivals_check(admin))
 		return admin->err.rc;
 	if (keeper_read(name, &report, NULL) == 0 && report.state != COPY_HALTED)
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package give-back",

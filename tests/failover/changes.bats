@@ -188,6 +188,7 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	eventually package_is a web '.settled and .state == "detached" and .on == ["b"]'
 	run ! on b holdfast package maintain db
 	[[ $output == *'is not attached on a'* ]]
+	rm "$NODES/b/state/packages/db.conf"
 	for node in a b; do
 		run ! on $node holdfast lock run db -- true
 		[[ $output == *'its package may run: it was started by hand on a'* ]]

@@ -420,6 +420,9 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	run ! has_address a 10.13.1.100
 	await b true
 	eventually says 0 '^Would start it.$' on b holdfast package break-glass --preview web
+	sed -i.own '1s/^/1/' "$NODES/b/state/machine"
+	says 2 "runs on a copy of another one's disk" on b holdfast package break-glass -y web
+	mv "$NODES"/b/state/machine{.own,}
 	on a cmruncl
 	eventually package move web a
 	eventually package remove -y rival
