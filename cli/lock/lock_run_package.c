@@ -15,17 +15,26 @@
 
 enum { ANSWER_MS = 5000 };
 
-/* The log may not know of it yet. */
-static int member_check(const char *name, const char *node, struct err *err)
+/* The log may not know of it yet. A halted node answers too, and each member must. */
+static int nodes_check(const char *name, const json_t *status, struct err *err)
 {
-	json_t *answer = NULL;
-	int rc = rpc_client_ask(&clusterd_daemon, "packages-by-hand",
-				json_pack("{s:s}", "on", node), ANSWER_MS, &answer, err);
+	json_t *answers = clusterd_ask_all(status, "packages-by-hand", ANSWER_MS), *it;
+	size_t i;
+	int rc = 0;
 
-	if (rc == 0 && (member_has(answer, "names", name) || member_is_true(answer, "claimed")))
-		rc = err_set(err, RC_BUSY, "stop it there: holdfast package give-back --stop",
-			     "it was started by hand on %s", node);
-	json_decref(answer);
+	json_array_foreach (json_object_get(status, "nodes"), i, it) {
+		const char *node = member_text(it, "name");
+		const json_t *answer = json_object_get(answers, node);
+
+		if (!answer && member_has(status, "members", node))
+			rc = err_set(err, RC_UNREACHABLE, "see holdfast status",
+				     "%s does not answer", node);
+		else if (member_has(answer, "names", name) || member_is_true(answer, "claimed"))
+			rc = err_set(err, RC_BUSY,
+				     "stop it there: holdfast package give-back --stop",
+				     "it was started by hand on %s", node);
+	}
+	json_decref(answers);
 	return rc;
 }
 
@@ -62,18 +71,15 @@ int lock_run_package_is_logged(const char *name)
 int lock_run_package_check(const char *name, int is_logged, struct err *err)
 {
 	char path[PATH_MAX];
-	json_t *status = NULL, *node;
+	json_t *status = NULL;
 	struct err why;
-	size_t i;
 	int rc;
 
 	/* Other locks must not wait for packaged, or for a member. A full disk may have kept the file away. */
 	if (!is_logged && access(cluster_file_package_path(path, name, "conf"), F_OK))
 		return 0;
 	rc = rpc_client_ask(&clusterd_daemon, "status", NULL, ANSWER_MS, &status, &why);
-	json_array_foreach (json_object_get(status, "members"), i, node) {
-		rc = rc ?: member_check(name, json_string_value(node) ?: "", &why);
-	}
+	rc = rc ?: nodes_check(name, status, &why);
 	json_decref(status);
 	rc = rc ?: log_check(name, &why);
 	return rc ? err_set(err, rc, why.next, "lock %s: its package may run: %s", name, why.text)

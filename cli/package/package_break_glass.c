@@ -387,6 +387,16 @@ static int nodes_look(struct admin *admin, nodes_t *silent)
 		       ?: admin_nodes_check(admin, admin->nodes & ~*silent);
 }
 
+/* Under the policy freeze a command keeps its lock without quorum. */
+static int command_check(struct admin *admin)
+{
+	if (!member_has(admin->status, "locks", admin->cli->args[0]))
+		return 0;
+	return ADMIN_FAIL(admin, RC_STATE,
+			  "end that holdfast lock run; if none runs, restart lockd",
+			  "lock %s: is still held on this node", admin->cli->args[0]);
+}
+
 static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 			 const struct keeper_order *order)
 {
@@ -394,7 +404,7 @@ static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 	nodes_t silent_now;
 
 	/* A human may take long, so all is looked at again. */
-	if (nodes_look(admin, &silent_now) || local_rivals_check(admin))
+	if (nodes_look(admin, &silent_now) || local_rivals_check(admin) || command_check(admin))
 		return admin->err.rc;
 	if (silent_now & ~silent)
 		return ADMIN_FAIL(admin, RC_STATE, "try again", "%s has fallen silent meanwhile",
@@ -451,6 +461,8 @@ static int glass_break(struct admin *admin)
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package give-back",
 				  "package %s is %s on this node", name,
 				  copy_state_word(report.state));
+	if (command_check(admin))
+		return admin->err.rc;
 	admin_say(admin, "warning", "Package %s will run here without lease, watchdog or failover.",
 		  name);
 	admin_say(admin, "warning",

@@ -117,3 +117,27 @@ detach_hangs() {
 	runs_on a
 	run ! grep 'cutting the power of a' "$NODES/log"
 }
+
+@test "a start by hand and a command under its lock exclude each other, on a halted node and on a frozen one" {
+	cluster 2 --packages --bmc --set 'NO_QUORUM_POLICY freeze'
+	on a holdfast package add db --set auto_run=no -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf" -a -e "$NODES/b/state/packages/db.conf"
+	on b cmhaltnode
+	on a cmhaltnode
+	on b holdfast package break-glass -y db </dev/null
+	on a cmruncl -n a --yes </dev/null
+	run ! on a holdfast lock run --wait 60 db -- true
+	[[ $output == *'it was started by hand on b'* ]]
+	on b holdfast package give-back --stop db
+	on b cmrunnode
+	members a b
+	on a setsid --fork holdfast lock run db -- sh -c 'until [ -e end ]; do sleep 0.2; : >began; done' &>/dev/null
+	eventually test -e began
+	nodes away lock a
+	nodes power off b
+	await a '.quorate | not'
+	run ! on a holdfast package break-glass --preview db
+	[[ $output == *'lock db: is still held on this node'* ]]
+	: >end
+	eventually on a holdfast package break-glass --preview db
+}
