@@ -78,7 +78,8 @@ VARIANT_LDFLAGS = -fsanitize=$(SANITIZERS)
 NO_UNDEFINED :=
 # Code that waits gains nothing from the optimiser, which takes more than half of this build.
 # Warnings need it, and are left to the plain build.
-$(B)/obj/cli/%.o $(B)/obj/host/%.o $(B)/obj/%_io.o: private VARIANT_CFLAGS += -O0 -w
+WAITING := cli host tests/cli tests/host tests/failover tests/watchdog
+$(foreach f,$(WAITING),$(B)/obj/$f/%.o) $(B)/obj/%_io.o: private VARIANT_CFLAGS += -O0 -w
 endif
 
 ALL_CPPFLAGS = -D_GNU_SOURCE -DHOLDFAST_VERSION='"$(VERSION)"' -DHOLDFAST_DATE='"$(DATE)"' -I. $(CPPFLAGS)

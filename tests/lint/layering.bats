@@ -53,7 +53,6 @@ layering() {
 	plant diskhb/side.h '#include "lockd/empty.h"'
 	plant fence-agents/acme/side.h '#include "fence-agents/other/empty.h"'
 	plant fence-agents/fencer/up.h '#include "fence-agents/sdk/agent.h"'
-	build
 	layering includes
 	[ "$status" -ne 0 ]
 	[[ $output == *'base/up.h:2: base may not use "host/clock.h"'* ]]
@@ -66,7 +65,6 @@ layering() {
 	plant lockd/down.h '#include "diskhb/empty.h"' '#include "base/rc.h"'
 	plant fence-agents/acme/down.h '#include "fence-agents/sdk/agent.h"' \
 		'#include "fence-agents/acme/empty.h"'
-	build
 	layering includes
 	[ "$status" -eq 0 ]
 }
@@ -74,7 +72,6 @@ layering() {
 @test "an include that is not written from the root is refused" {
 	plant diskhb/near.h '#include "empty.h"'
 	plant diskhb/far.h '#include "../base/rc.h"'
-	build
 	layering includes
 	[ "$status" -ne 0 ]
 	[[ $output == *'diskhb/near.h:2: "empty.h" is not written from the root'* ]]
@@ -84,7 +81,6 @@ layering() {
 @test "a folder without a layer is refused" {
 	mkdir attic
 	plant attic/x.h '#include "base/rc.h"'
-	build
 	layering includes
 	[ "$status" -ne 0 ]
 	[[ $output == *'attic/x.h:2: no layer is known for this folder'* ]]
@@ -92,7 +88,6 @@ layering() {
 
 @test "a system header that is not for pure code is refused" {
 	plant base/clock.h '#include <time.h>'
-	build
 	layering includes
 	[ "$status" -ne 0 ]
 	[[ $output == *'base/clock.h:2:#include <time.h>'* ]]
@@ -101,7 +96,6 @@ layering() {
 @test "a core that includes another core is refused" {
 	plant diskhb/a_core.h
 	plant diskhb/b_core.c '#include "diskhb/a_core.h"' 'int b_core_unused;'
-	build
 	layering cores
 	[ "$status" -ne 0 ]
 	[[ $output == *'diskhb/b_core.c:2: a core may include base/, diskhb/b_core.h and *_wire.h, not "diskhb/a_core.h"'* ]]
@@ -139,7 +133,6 @@ layering() {
 
 @test "a codec that includes more than codecs is refused" {
 	plant diskhb/a_wire.c '#include "diskhb/empty.h"' 'int a_wire_unused;'
-	build
 	layering cores
 	[ "$status" -ne 0 ]
 	[[ $output == *'diskhb/a_wire.c:2: a codec may include base/ and *_wire.h, not "diskhb/empty.h"'* ]]
@@ -185,7 +178,6 @@ layering() {
 
 @test "a file without its licence is refused" {
 	echo 'int x;' >diskhb/bare.c
-	build
 	layering licence
 	[ "$status" -ne 0 ]
 	[[ $output == *'diskhb/bare.c: no line "SPDX-License-Identifier: GPL-2.0-or-later"'* ]]
