@@ -11,6 +11,7 @@
 #include "cli/common/members.h"
 #include "cli/lock/lock_run.h"
 #include "cluster/client/clusterd_client_io.h"
+#include "failover/state_wire.h"
 #include "host/cluster_file.h"
 
 enum { ANSWER_MS = 5000 };
@@ -44,16 +45,27 @@ static int package_ask(const char *name, json_t **answer, struct err *err)
 			      ANSWER_MS, answer, err);
 }
 
+/* S5: a lost copy may have had no term whose end was awaited. One with guarded disks has had one. */
+static int may_run(const json_t *package, const json_t *copy)
+{
+	if (member_is(copy, "state", copy_state_word(COPY_LOST)))
+		return !member_is_true(package, "guarded");
+	return !member_is(copy, "state", copy_state_word(COPY_HALTED));
+}
+
 static int log_check(const char *name, struct err *err)
 {
-	json_t *answer = NULL;
+	json_t *answer = NULL, *copy;
 	int rc = package_ask(name, &answer, err);
 	const json_t *package = member_named(answer, "packages", name);
-	const char *node = json_string_value(json_array_get(json_object_get(package, "on"), 0));
+	size_t i;
 
-	if (rc == 0 && node && member_is_true(package, "locked"))
-		rc = err_set(err, RC_BUSY, "stop it first: holdfast package stop", "it is %s on %s",
-			     member_text(package, "state"), node);
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		if (member_is_true(package, "locked") && may_run(package, copy))
+			rc = err_set(err, RC_BUSY, "stop it first: holdfast package stop",
+				     "it is %s on %s", member_text(copy, "state"),
+				     member_text(copy, "name"));
+	}
 	json_decref(answer);
 	return rc == RC_CONFIG ? 0 : rc; /* it has just been removed */
 }
