@@ -119,7 +119,7 @@ static void trace_act(const struct watch_action *action, const struct watch_even
 		[WATCH_TRACE_STILL_ALIVE] = "still alive %lld ms after the last pet: plain reset",
 		[WATCH_TRACE_DEVICE_FAILED] = "device %lld no longer counts",
 		[WATCH_TRACE_STOP_REFUSED] =
-			"relies on watchdogd: it does not stop; stop it again after the goodbye",
+			"relies on watchdogd: it does not stop; send it SIGTERM after the goodbye",
 		[WATCH_TRACE_TESTING] =
 			"test %lld (0 devices, 1 watchdogd itself): no more petting",
 		[WATCH_TRACE_SURVIVED] = "TEST FAILED: no reset %lld ms after the last pet",

@@ -248,8 +248,12 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 	case VIEW_DONE:
 		break;
 	case VIEW_TIMED_OUT:
-		err_set(&err, RC_TIMEOUT, "see holdfast status", "no answer from %s",
-			*nodes ? nodes : "the arbiters");
+		if (daemon->node.views.reports[daemon->self].store.is_slow)
+			err_set(&err, RC_TIMEOUT, "df /var/lib/holdfast",
+				"this node's own disk is slow or full");
+		else
+			err_set(&err, RC_TIMEOUT, "see holdfast status", "no answer from %s",
+				*nodes ? nodes : "the arbiters");
 		break;
 	case VIEW_NOT_OFF:
 		err_set(&err, RC_STATE, "see holdfast status", "%s: was declared off, and answers",
