@@ -7,10 +7,26 @@
 #include <string.h>
 
 #include "failover/keeper/keeper.h"
+#include "failover/package_names_wire.h"
 #include "host/net/netlink_io.h"
 
-/* With RC_BUSY it fills *found. IPaddr2 with lvs_support keeps a stopped address on the loopback interface. */
-static int address_find(const char *given, struct netlink_address *found, struct err *err)
+/* The interface that the agent is told, without a label. 0: any, also if it has been renamed since. */
+static unsigned device_of(const struct resource *resource)
+{
+	const char *nic = package_agent_setting(resource, "IPaddr2", "nic")
+		?: package_agent_setting(resource, "IPaddr", "nic") ?: package_agent_setting(resource, "IPv6addr", "nic");
+
+	return nic ? if_nametoindex(strndupa(nic, strcspn(nic, ":"))) : 0;
+}
+
+/* On another link the same bytes are another address (RFC 4291, 2.5.6). */
+static int is_link_local(const struct ip *ip)
+{
+	return ip->size == IP_V6 && ip->bytes[0] == 0xfe && (ip->bytes[1] & 0xc0) == 0x80;
+}
+
+/* IPaddr2 with lvs_support keeps a stopped address on the loopback interface. */
+static int address_find(const char *given, unsigned device, int removes, struct err *err)
 {
 	char interface[IFNAMSIZ], address[64];
 	struct netlink_address *all;
@@ -19,37 +35,41 @@ static int address_find(const char *given, struct netlink_address *found, struct
 	int rc;
 
 	snprintf(address, sizeof address, "%.*s", (int)strcspn(given, "/"), given);
-	if (ip_read(&ip, address))
+	if (ip_read(&ip, address) || (!device && is_link_local(&ip)))
 		return 0;
 	rc = netlink_addresses(&all, &count);
 	if (rc)
 		rc = err_set(err, RC_INTERNAL, NULL, "address %s: %s", address, strerror(-rc));
-	for (size_t i = 0; rc == 0 && i < count; i++)
-		if (ip_same(&all[i].ip, &ip) && if_indextoname(all[i].device, interface) &&
-		    strcmp(interface, "lo") != 0) {
-			*found = all[i];
-			rc = err_set(err, RC_BUSY, "remove it there with ip address del",
-				     "address %s is up on %s", address, interface);
-		}
+	for (const struct netlink_address *it = all; count--; it++) {
+		if (!ip_same(&it->ip, &ip) || (device && it->device != device) ||
+		    !if_indextoname(it->device, interface) || strcmp(interface, "lo") == 0)
+			continue;
+		rc = err_set(err, RC_BUSY, "remove it there with ip address del",
+			     "address %s is up on %s", address, interface);
+		if (removes && netlink_address_remove(it->device, &it->ip) == 0)
+			keeper_say("%s after the stop of its agent, and is removed", err->text);
+	}
 	free(all);
 	return rc;
 }
 
 int agent_address_probe(const char *given, struct err *err)
 {
-	struct netlink_address found;
-
-	return address_find(given, &found, err);
+	return address_find(given, 0, 0, err);
 }
 
-int agent_address_end(const char *given, struct err *err)
+int agent_address_is_up(const struct resource *resource)
 {
-	struct netlink_address found = { 0 };
-	const int rc = address_find(given, &found, err);
+	struct err ignored;
 
-	if (rc != RC_BUSY)
-		return rc;
-	keeper_say("%s after the stop of its agent, and is removed", err->text);
-	netlink_address_remove(found.device, &found.ip);
-	return address_find(given, &found, err);
+	return address_find(resource_use(resource).address ?: "", device_of(resource), 0,
+			    &ignored) == RC_BUSY;
+}
+
+int agent_address_end(const struct resource *resource, struct err *err)
+{
+	const char *address = resource_use(resource).address ?: "";
+	const unsigned device = device_of(resource);
+
+	return address_find(address, device, 1, err) ? address_find(address, device, 0, err) : 0;
 }

@@ -386,11 +386,10 @@ static int start_prepare(struct agent *agent, const struct keeper *keeper, struc
 /* A takeover would wait for the monitor too, and that of these two agents only asks the kernel. */
 static int kernel_confirms_start(const struct keeper *keeper, const struct resource *resource)
 {
-	const char *type = resource->agent.type, *address = resource_use(resource).address;
-	struct err ignored;
+	const char *type = resource->agent.type;
 
 	if (strcmp(type, "ocf:heartbeat:IPaddr2") == 0)
-		return address && agent_address_probe(address, &ignored) == RC_BUSY;
+		return agent_address_is_up(resource);
 	return strcmp(type, "ocf:heartbeat:Filesystem") == 0 &&
 	       !package_agent_setting(resource, "Filesystem", "OCF_CHECK_LEVEL") &&
 	       file_system_agent_is_mounted(keeper, resource);
@@ -591,11 +590,7 @@ static int agent_stop_killed(const struct keeper *keeper, const struct resource 
 static int remains_end(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
-	const char *address = resource_use(resource).address;
-
-	if (address && keeper->package->type == PACKAGE_FAILOVER)
-		return agent_address_end(address, err);
-	return file_system_agent_end(keeper, resource, err);
+	return agent_address_end(resource, err) ?: file_system_agent_end(keeper, resource, err);
 }
 
 const struct resource_driver agent_driver = {

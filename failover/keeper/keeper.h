@@ -166,8 +166,11 @@ int report_save(const struct keeper_core *core);
 /* RC_BUSY: this machine has the address, on another interface than lo. */
 int agent_address_probe(const char *given, struct err *err);
 
-/* S11: remove it if it is still there. 0: the kernel no longer shows it. */
-int agent_address_end(const char *given, struct err *err);
+/* Does the kernel show the address of this agent? If the agent names an interface, only that counts. */
+int agent_address_is_up(const struct resource *resource);
+
+/* S11: remove it if it does. 0: it is gone, or the agent has none. */
+int agent_address_end(const struct resource *resource, struct err *err);
 
 /* ---- probe_io.c ---- */
 

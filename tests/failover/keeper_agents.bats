@@ -282,6 +282,15 @@ teardown_file() { box_down; }
 	start 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2' 'agent_parameter ip 192.0.2.9' 'agent_monitor_interval 600'
 	await 'running*'
 	inside ip link set near down
+	inside ip address add 192.0.2.9 dev far
 	halt
-	[[ $(inside ip -4 -brief address show near) == *' 192.0.2.1/24 ' ]]
+	[[ $(inside ip -4 -brief address) == *near*' 192.0.2.1/24 '* && -z $(inside ip address show to 192.0.2.9) ]]
+	inside ip link set near up
+	start 'package_type multi_node' 'copies 1' 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2' \
+		'agent_parameter '{'ip 192.0.2.9','nic near:x'}
+	await 'running*'
+	inside ip link set near down
+	inside ip address add 192.0.2.9 dev far
+	halt
+	[ "$(inside ip -brief address show to 192.0.2.9 | cut -d @ -f 1)" = far ]
 }

@@ -371,4 +371,7 @@ finds() {
 	finds 'is up on probed' 'agent_name x' 'agent_type ocf:heartbeat:IPv6addr' 'agent_parameter ipv6addr fd00:0::7'
 	inside ip link del probed
 	finds '' 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2' 'agent_parameter ip 127.0.0.1'
+	inside ip link add name other type bridge
+	inside ip address add fe80::1/64 dev other
+	finds '' 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2' 'agent_parameter '{'ip fe80::1','nic eth9'}
 }
