@@ -45,12 +45,22 @@ static int package_ask(const char *name, json_t **answer, struct err *err)
 			      ANSWER_MS, answer, err);
 }
 
-/* S5: a lost copy may have had no term whose end was awaited. One with guarded disks has had one. */
-static int may_run(const json_t *package, const json_t *copy)
+/* S5: the lock's own proof may not cover all that a lost copy does. */
+static int copy_check(const json_t *copy, struct err *err)
 {
+	const char *node = member_text(copy, "name");
+
 	if (member_is(copy, "state", copy_state_word(COPY_LOST)))
-		return !member_is_true(package, "guarded");
-	return !member_is(copy, "state", copy_state_word(COPY_HALTED));
+		return err_set(err, RC_BUSY, "wait for that, or see holdfast cluster confirm",
+			       "its end on %s is not proven", node);
+	if (!member_is(copy, "state", copy_state_word(COPY_HALTED)))
+		return err_set(err, RC_BUSY, "stop it first: holdfast package stop",
+			       "it is %s on %s", member_text(copy, "state"), node);
+	if (member_is_true(copy, "leftovers"))
+		return err_set(err, RC_BUSY,
+			       "clear up there, and say so: cmmodpkg -e -n NODE PACKAGE",
+			       "it may have left something on %s", node);
+	return 0;
 }
 
 static int log_check(const char *name, struct err *err)
@@ -61,10 +71,8 @@ static int log_check(const char *name, struct err *err)
 	size_t i;
 
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
-		if (member_is_true(package, "locked") && may_run(package, copy))
-			rc = err_set(err, RC_BUSY, "stop it first: holdfast package stop",
-				     "it is %s on %s", member_text(copy, "state"),
-				     member_text(copy, "name"));
+		if (rc == 0 && member_is_true(package, "locked"))
+			rc = copy_check(copy, err);
 	}
 	json_decref(answer);
 	return rc == RC_CONFIG ? 0 : rc; /* it has just been removed */

@@ -19,7 +19,7 @@ const struct rpc_daemon clusterd_daemon;
 
 static const char *by_hand;
 static enum copy_state copy;
-static int packaged_rc, is_guarded, is_locked;
+static int packaged_rc, has_leftovers, is_locked;
 
 json_t *clusterd_ask_all(const json_t *status, const char *op, int64_t timeout_ms)
 {
@@ -38,9 +38,9 @@ int rpc_client_ask(const struct rpc_daemon *daemon, const char *op, json_t *fiel
 	else if (packaged_rc)
 		return err_set(err, packaged_rc, NULL, "no");
 	else
-		*answer = json_pack("{s:[{s:s, s:b, s:b, s:[{s:s}]}]}", "packages", "name", "db",
-				    "locked", is_locked, "guarded", is_guarded, "nodes", "state",
-				    copy_state_word(copy));
+		*answer = json_pack("{s:[{s:s, s:b, s:[{s:s, s:b}]}]}", "packages", "name", "db",
+				    "locked", is_locked, "nodes", "state", copy_state_word(copy),
+				    "leftovers", has_leftovers);
 	return 0;
 }
 
@@ -56,7 +56,7 @@ static int begin(void **state)
 	(void)state;
 	by_hand = "{\"a\":{}}";
 	copy = COPY_HALTED;
-	packaged_rc = is_guarded = 0;
+	packaged_rc = has_leftovers = 0;
 	is_locked = 1;
 	return check();
 }
@@ -88,11 +88,12 @@ static void a_copy_counts_if_it_should_have_the_lock(void **state)
 	(void)state;
 	copy = COPY_LOST;
 	assert_int_equal(check(), RC_BUSY);
-	is_guarded = 1;
-	assert_int_equal(check(), 0);
 	copy = COPY_DETACHED;
 	assert_int_equal(check(), RC_BUSY);
-	is_locked = is_guarded = 0;
+	copy = COPY_HALTED;
+	has_leftovers = 1;
+	assert_int_equal(check(), RC_BUSY);
+	is_locked = 0;
 	assert_int_equal(check(), 0);
 }
 
