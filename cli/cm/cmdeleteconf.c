@@ -5,6 +5,7 @@
 #include "cli/cluster/draft.h"
 #include "cli/cm/commands.h"
 #include "cli/package/files.h"
+#include "cluster/client/keepers_io.h"
 #include "diskhb/key_io.h"
 #include "host/clock.h"
 #include "lockd/client/lockd_client_io.h"
@@ -42,19 +43,34 @@ static int halted_check(struct admin *admin, unsigned node)
 			  "%s is running", admin->names[node]);
 }
 
-/* No command could stop a detached package afterwards. */
+/* No command could stop a detached package afterwards. The keepers' files tell, for packaged may not run.
+ * Node 0 is this one, without its clusterd. */
 static int detached_check(struct admin *admin, unsigned node)
 {
-	struct err ignored;
-	json_t *left = packages_left_on(admin->names[node], &ignored);
+	json_t *left = NULL;
 	char names[256];
 
+	if (node ? admin_ask(admin, node, "packages-by-hand", NULL, &left)
+		 : !(left = keepers_by_hand(&admin->err))) {
+		json_decref(left);
+		return admin->err.rc;
+	}
 	member_list(left, "here", names, sizeof names);
 	json_decref(left);
 	if (!names[0])
 		return 0;
 	return ADMIN_FAIL(admin, RC_STATE, "there: holdfast package give-back --stop",
-			  "%s still runs package %s", admin->names[node], names);
+			  "%s still runs package %s", node ? admin->names[node] : "this node",
+			  names);
+}
+
+/* Before the question and after it. No nodes: this one, without its clusterd. */
+static int idle_check(struct admin *admin, nodes_t nodes)
+{
+	FOR_EACH_NODE (n, nodes)
+		if (halted_check(admin, n) || detached_check(admin, n))
+			return admin->err.rc;
+	return nodes ? admin_nodes_check(admin, nodes) : detached_check(admin, 0);
 }
 
 /* This node comes last, because it carries the requests. Its clusterd must be gone before a new one can start. */
@@ -113,16 +129,13 @@ static int forget(struct admin *admin)
 		nodes = is_local ? node_bit(admin->self) : admin->nodes;
 		admin_names(admin, nodes, names);
 	}
-	FOR_EACH_NODE (n, nodes)
-		if (halted_check(admin, n) || detached_check(admin, n))
-			return admin->err.rc;
-	if (admin_nodes_check(admin, nodes))
+	if (idle_check(admin, nodes))
 		return admin->err.rc;
 	if (cm_given.is_preview) {
 		admin_say(admin, "preview", "Would delete the configuration on %s.", names);
 		return 0;
 	}
-	if (admin_consent(admin, "Delete the cluster configuration?") ||
+	if (admin_consent(admin, "Delete the cluster configuration?") || idle_check(admin, nodes) ||
 	    (nodes ? nodes_forget(admin, nodes) : cluster_file_remove(&admin->err)))
 		return admin->err.rc;
 	lockd_await(admin);

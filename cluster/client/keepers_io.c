@@ -94,7 +94,7 @@ json_t *keepers_by_hand(struct err *err)
 	const int has_claim = is_claimed();
 	DIR *all = opendir(keepers_folder());
 	const struct dirent *entry;
-	json_t *names, *sums, *left;
+	json_t *names, *sums, *left, *here;
 
 	if (!all && errno != ENOENT) {
 		err_set(err, RC_INTERNAL, NULL, "%s: %s", keepers_folder(), strerror(errno));
@@ -103,10 +103,15 @@ json_t *keepers_by_hand(struct err *err)
 	names = json_array();
 	sums = json_object();
 	left = json_array();
+	here = json_array();
 	while (all && (entry = readdir(all))) {
-		if (entry->d_name[0] == '.' || !is_by_hand(entry->d_name))
+		if (entry->d_name[0] == '.')
 			continue;
 		/* State 0 is halted. */
+		if (number_read(entry->d_name, "report", "state", 0) != 0)
+			json_array_append_new(here, json_string(entry->d_name));
+		if (!is_by_hand(entry->d_name))
+			continue;
 		if (number_read(entry->d_name, "report", "state", -1) != 0) {
 			json_array_append_new(names, json_string(entry->d_name));
 			json_object_set_new(sums, entry->d_name,
@@ -117,6 +122,6 @@ json_t *keepers_by_hand(struct err *err)
 	}
 	if (all)
 		closedir(all);
-	return json_pack("{s:o, s:o, s:o, s:b}", "names", names, "checksums", sums, "leftovers",
-			 left, "claimed", has_claim);
+	return json_pack("{s:o, s:o, s:o, s:o, s:b}", "here", here, "names", names, "checksums",
+			 sums, "leftovers", left, "claimed", has_claim);
 }

@@ -402,7 +402,10 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	nodes stop a
 	nodes start a
 	eventually says 1 'a still runs package web' on b cmdeleteconf -t
-	says 1 'web still runs on a' on b holdfast package break-glass -y web
+	nodes stop a packaged
+	says 1 'a still runs package web' on b cmdeleteconf -t
+	nodes start a packaged
+	eventually says 1 'web still runs on a' on b holdfast package break-glass -y web
 	says 1 'web still runs on a, and excludes rival' on b holdfast package break-glass -y rival
 	says 1 'web still runs on a, and excludes rival' on a holdfast package break-glass -y rival
 	echo nonsense >>"$NODES/b/state/packages/web.conf"
