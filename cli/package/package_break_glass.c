@@ -14,6 +14,7 @@
 #include <glob.h>
 #include <unistd.h>
 
+#include "base/timing_peer.h"
 #include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
 #include "cli/common/ask.h"
@@ -22,8 +23,10 @@
 #include "failover/client/folder_io.h"
 #include "failover/package_names_wire.h"
 #include "host/address.h"
+#include "host/clock.h"
 #include "host/file.h"
 #include "host/trust.h"
+#include "lockd/client/commands_io.h"
 
 enum { KNOCK_MS = 1500 };
 
@@ -387,10 +390,11 @@ static int nodes_look(struct admin *admin, nodes_t *silent)
 		       ?: admin_nodes_check(admin, admin->nodes & ~*silent);
 }
 
-/* Under the policy freeze a command keeps its lock without quorum. */
+/* Under the policy freeze a command keeps its lock without quorum, and without daemons. */
 static int command_check(struct admin *admin)
 {
-	if (!member_has(admin->status, "locks", admin->cli->args[0]))
+	if (!member_has(admin->status, "locks", admin->cli->args[0]) &&
+	    !lockd_command_runs(admin->cli->args[0]))
 		return 0;
 	return ADMIN_FAIL(admin, RC_STATE,
 			  "end that holdfast lock run; if none runs, restart lockd",
@@ -442,6 +446,17 @@ static int recorded_start(struct admin *admin, nodes_t silent, nodes_t vouched, 
 	return rc;
 }
 
+/* S5: a write may still land after its machine has ended. */
+static void drain_await(struct admin *admin)
+{
+	const int64_t ms = timing_stretch_ms(applied.conf.drain_ms, applied.conf.drift_ppm);
+
+	admin_say(admin, "progress",
+		  "Waiting %.1f s for the last writes of the others (IO_DRAIN_TIME).",
+		  (double)ms / 1e3);
+	clock_sleep_until(mono_add_ms(clock_now(), ms));
+}
+
 static int glass_break(struct admin *admin)
 {
 	struct keeper_order order = {
@@ -490,6 +505,8 @@ static int glass_break(struct admin *admin)
 	if (admin_consent(admin, "Take this risk?") || leftovers_vouch(admin) ||
 	    reboots_vouch(admin) || absent_prove(admin, silent, &vouched))
 		return admin->err.rc;
+	if (silent || unseen || cleared)
+		drain_await(admin);
 	if (recorded_start(admin, silent, vouched | unseen, text, &order) ||
 	    by_hand_await(admin, COPY_RUNNING))
 		return admin->err.rc;

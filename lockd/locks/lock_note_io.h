@@ -9,9 +9,8 @@
 #ifndef HOLDFAST_LOCKD_LOCK_NOTE_IO_H
 #define HOLDFAST_LOCKD_LOCK_NOTE_IO_H
 
+#include "lockd/client/commands_io.h"
 #include "lockd/daemon/lockd.h"
-
-enum { LOCK_NOTE_BYTES = 4096 /* of a note, with its NUL */ };
 
 /* Write a note. If *path is NULL, a new file is made, and the caller frees *path. 0, or -errno. */
 int lock_note_write(const struct lockd *lockd, char **path, const char *text);

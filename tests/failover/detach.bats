@@ -136,8 +136,13 @@ detach_hangs() {
 	nodes away lock a
 	nodes power off b
 	await a '.quorate | not'
+	nodes kill a lockd clusterd
 	run ! on a holdfast package break-glass --preview db
 	[[ $output == *'lock db: is still held on this node'* ]]
 	: >end
 	eventually on a holdfast package break-glass --preview db
+	run -0 on a holdfast package break-glass -y db </dev/null
+	[[ $output == *'Waiting 0.5 s for the last writes'* ]]
+	run ! on a cmdeleteconf --local -t
+	[[ $output == *'still runs package db'* ]]
 }
