@@ -162,6 +162,11 @@ int draft_compose(struct admin *admin, struct cluster_file *draft, const struct 
 	if (nodes_find(admin, &draft->conf, wish, nodes) ||
 	    (wish->fence_path && fence_read(admin, wish->fence_path, fence, sizeof fence)))
 		return admin->err.rc;
+	if (wish->is_virtual && !wish->guards_count && !*fence)
+		return ADMIN_FAIL(
+			admin, RC_CONFIG,
+			"say --guard, or write fence devices into /etc/holdfast/holdfast.conf",
+			"--virtual: no watchdog counts, so nothing can fence a node (S9)");
 	if (!draft->conf.name)
 		whole_add(draft, wish, nodes);
 	fence_copy(draft, fence, NULL);

@@ -131,4 +131,6 @@ installer_run() {
 		holdfast package add --replace "$scratch/$file" >/dev/null
 	done
 	for file in "${files[@]}"; do holdfast package start "$(name_in "$file")"; done
+	! grep -q '^\s*ip_address' "${files[@]/#/$scratch/}" ||
+		echo "note: to move it when its address loses the link, it needs a monitored_subnet; see holdfast-package.conf(5)"
 }
