@@ -23,7 +23,7 @@
 
 #include "base/err.h"
 
-enum { GROUP_NAME_BYTES = 256 };
+enum { GROUP_NAME_BYTES = 256, GROUP_NOTE_BYTES = 4096 /* with the NUL */ };
 
 /* Open the hierarchy, once in a program, before all other calls. RC_UNSUPPORTED, RC_PRIVILEGE. */
 int group_begin(struct err *err);

@@ -15,7 +15,7 @@ struct search {
 static void group_found(const char *group, void *context)
 {
 	struct search *search = context;
-	char text[LOCK_NOTE_BYTES];
+	char text[GROUP_NOTE_BYTES];
 	json_t *note = group_note_get(group, text, sizeof text) ? NULL : json_loads(text, 0, NULL);
 
 	search->runs |= member_is(note, "name", search->lock) && !group_looks_empty(group);

@@ -5,8 +5,6 @@
 #ifndef HOLDFAST_LOCKD_COMMANDS_IO_H
 #define HOLDFAST_LOCKD_COMMANDS_IO_H
 
-enum { LOCK_NOTE_BYTES = 4096 /* of lockd's note on a command, with its NUL */ };
-
 /* Is a process left in a control group that lockd has noted for this lock? For root. It misses `lock run --no-cgroup`. */
 int lockd_command_runs(const char *lock);
 

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "host/file.h"
+#include "host/group.h"
 #include "host/machine.h"
 #include "host/trust.h"
 
@@ -62,7 +63,7 @@ int lock_notes_each(const struct lockd *lockd,
 		    void (*found)(const char *path, const char *text, void *context), void *context,
 		    struct err *err)
 {
-	char prefix[PREFIX_BYTES], path[PATH_MAX], text[LOCK_NOTE_BYTES];
+	char prefix[PREFIX_BYTES], path[PATH_MAX], text[GROUP_NOTE_BYTES];
 	const char *run_dir = lockd->options.run_dir;
 	int rc = prefix_make(lockd, prefix, err);
 	DIR *folder = rc ? NULL : opendir(run_dir);

@@ -9,7 +9,6 @@
 #ifndef HOLDFAST_LOCKD_LOCK_NOTE_IO_H
 #define HOLDFAST_LOCKD_LOCK_NOTE_IO_H
 
-#include "lockd/client/commands_io.h"
 #include "lockd/daemon/lockd.h"
 
 /* Write a note. If *path is NULL, a new file is made, and the caller frees *path. 0, or -errno. */

@@ -138,7 +138,7 @@ int lock_run_note(struct lock_run *run, const struct lock_note *note, struct err
 	if (!text)
 		abort();
 	/* What is longer would not be read again. */
-	if (strlen(text) >= LOCK_NOTE_BYTES)
+	if (strlen(text) >= GROUP_NOTE_BYTES)
 		rc = -E2BIG;
 	else if (run->group[0])
 		rc = group_note_set(run->group, text);
@@ -684,7 +684,7 @@ static int orphan_end(struct lock_run *run, struct err *err)
 static void group_found(const char *name, void *context)
 {
 	struct search *search = context;
-	char text[LOCK_NOTE_BYTES];
+	char text[GROUP_NOTE_BYTES];
 	struct lock_note note = { 0 };
 	struct lock_run *run;
 	int rc, is_ours = -1;
