@@ -7,7 +7,6 @@
 #include "cli/common/ask.h"
 #include "cli/common/members.h"
 #include "cli/fence/fence.h"
-#include "cluster/client/clusterd_client_io.h"
 #include "fence-agents/fencer/fence_effect.h"
 #include "host/clock.h"
 #include "host/cluster_file.h"
@@ -265,42 +264,6 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 	return 0;
 }
 
-static int awaits_disk(const json_t *status)
-{
-	const json_t *arbiter;
-	size_t i;
-
-	json_array_foreach (json_object_get(status, "arbiters"), i, arbiter) {
-		if (clusterd_arbiter_is_coming(arbiter))
-			return 1;
-	}
-	return 0;
-}
-
-/* The lock disk may know later views, and serves no epoch below them. So a node that has just booted reads it first.
- * lockd watches its slot for about seven timeouts; on a disk that takes no writes it never ends. */
-static json_t *informed_status(struct admin *admin, unsigned node)
-{
-	enum { TIMEOUTS = 10, TIMEOUT_LEAST_MS = 2000, LOOK_MS = 200 };
-	json_t *status = admin_status(admin, node);
-	const int64_t member_ms = member_number(json_object_get(status, "timing"), "member_ms");
-	const int64_t wait_ms = TIMEOUTS *
-				(member_ms > TIMEOUT_LEAST_MS ? member_ms : TIMEOUT_LEAST_MS);
-	const mono_t until = mono_min(admin_deadline(admin), mono_add_ms(clock_now(), wait_ms));
-
-	if (awaits_disk(status))
-		cli_warn(admin->cli, "waiting up to %d s for lockd to read the lock disk",
-			 (int)(mono_left_ms(clock_now(), until) + 500) / 1000);
-	while (awaits_disk(status) && mono_before(clock_now(), until)) {
-		json_decref(status);
-		clock_sleep_until(mono_add_ms(clock_now(), LOOK_MS));
-		status = admin_status(admin, node);
-	}
-	if (awaits_disk(status))
-		cli_warn(admin->cli, "going on without the lock disk; see holdfast lock status");
-	return status;
-}
-
 /* Only a node with the best log may force a view. If that is another one, the refusal names it. The proofs still hold. */
 static int decree_ask(struct admin *admin, unsigned asked, const char *op, nodes_t absent,
 		      json_t **answer)
@@ -323,7 +286,8 @@ static int decree_ask(struct admin *admin, unsigned asked, const char *op, nodes
 
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 {
-	json_t *status = informed_status(admin, asked), *answer = NULL;
+	/* The lock disk may know later views, and serves no epoch below them. */
+	json_t *status = admin_status_with_disk(admin, asked), *answer = NULL;
 	char former[PATH_MAX];
 	json_int_t epoch = member_number(status, "epoch");
 	int rc = status ? absent_strangers_check(admin, status) : admin->err.rc;

@@ -251,6 +251,43 @@ json_t *admin_status(struct admin *admin, unsigned node)
 	return NULL;
 }
 
+static int awaits_disk(const json_t *status)
+{
+	const json_t *arbiter;
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "arbiters"), i, arbiter) {
+		if (clusterd_arbiter_is_coming(arbiter))
+			return 1;
+	}
+	return 0;
+}
+
+/* lockd watches its slot for about seven timeouts; on a disk that takes no writes it never ends. */
+json_t *admin_status_with_disk(struct admin *admin, unsigned node)
+{
+	enum { TIMEOUTS = 10, TIMEOUT_LEAST_MS = 2000, LOOK_MS = 200 };
+	json_t *status = admin_status(admin, node);
+	const int64_t member_ms = member_number(json_object_get(status, "timing"), "member_ms");
+	const int64_t wait_ms = TIMEOUTS *
+				(member_ms > TIMEOUT_LEAST_MS ? member_ms : TIMEOUT_LEAST_MS);
+	const mono_t until = mono_min(admin_deadline(admin), mono_add_ms(clock_now(), wait_ms));
+
+	if (awaits_disk(status))
+		cli_warn(admin->cli,
+			 "waiting up to %d s for lockd to read the lock disk: %s has just started",
+			 (int)(mono_left_ms(clock_now(), until) + 500) / 1000,
+			 member_text(status, "name"));
+	while (awaits_disk(status) && mono_before(clock_now(), until)) {
+		json_decref(status);
+		clock_sleep_until(mono_add_ms(clock_now(), LOOK_MS));
+		status = admin_status(admin, node);
+	}
+	if (awaits_disk(status))
+		cli_warn(admin->cli, "lockd has still not read it; see holdfast lock status");
+	return status;
+}
+
 nodes_t admin_silent(struct admin *admin, nodes_t nodes)
 {
 	nodes_t answering;

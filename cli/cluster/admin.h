@@ -72,6 +72,9 @@ int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *d
 /* The status of a node; NULL, with admin->err, if it does not answer. */
 json_t *admin_status(struct admin *admin, unsigned node);
 
+/* The same, but a node that has just started gets the time to read its lock disk. The wait is bounded, and told. */
+json_t *admin_status_with_disk(struct admin *admin, unsigned node);
+
 /* Those of the nodes whose clusterd does not answer. */
 nodes_t admin_silent(struct admin *admin, nodes_t nodes);
 

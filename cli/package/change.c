@@ -569,7 +569,7 @@ static const char *follower_find(struct admin *admin, const json_t *survey, cons
 	return NULL;
 }
 
-/* By the status of a clusterd. A lockd that is only joining is worth the wait. */
+/* By the status of a clusterd. */
 static int misses_lock_disk(const json_t *status)
 {
 	int misses = member_is(json_object_get(status, "unreached"), "*", "cut off");
@@ -589,8 +589,11 @@ static int step_check(struct admin *admin, const json_t *step)
 	const char *missed = NULL;
 
 	FOR_EACH_NODE (n, admin_listed(admin, "members")) {
-		json_t *status = strcmp(admin->names[n], node) == 0 ? admin_status(admin, n) : NULL;
+		json_t *status;
 
+		if (strcmp(admin->names[n], node) != 0)
+			continue;
+		status = admin_status_with_disk(admin, n);
 		if (misses_lock_disk(status))
 			missed = "the lock disk";
 		else if (member_is(step, "action", "start") &&

@@ -294,6 +294,17 @@ packages() {
 	holdfast package move --preview db b
 }
 
+@test "a move waits for a node that has just started, and does not blame its disk" {
+	packages '{name: "db", locked: true}'
+	answer package-move '{steps: [{action: "start", node: "b", package: "db"}]}'
+	mv b.status ready
+	jq '.arbiters = [{kind: "disk", state: "down", why: "lockd has no slot on its disks (watching)"}]' ready >b.status
+	holdfast package move --preview db b 2>said 3>&- &
+	eventually grep 'waiting up to' said
+	mv ready b.status
+	wait $!
+}
+
 @test "check and apply warn of each package whose disks are not guarded" {
 	sed -i 's/^QS_HOST.*/GUARDED_DISK db \/dev\/db/; /^HEARTBEAT_IP/a CLUSTER_LOCK_LUN /dev/lock' cluster.conf
 	jq -Rs '{text: .}' cluster.conf >a.public-config
