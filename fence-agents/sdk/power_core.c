@@ -157,6 +157,7 @@ static void before_event(struct power_core *core, const struct power_event *ev,
 	}
 	if (rc == RC_OK) {
 		core->before[core->plug] = core->states[core->plug] = ev->state;
+		core->asked_since = ev->now;
 		if (core->plug + 1 < core->config.plugs_count)
 			act_read(core, act, core->plug + 1);
 		else
@@ -164,10 +165,11 @@ static void before_event(struct power_core *core, const struct power_event *ev,
 		return;
 	}
 	core->last_rc = rc;
-	/* An open that heard nothing has already tried for the whole login_timeout. */
+	/* An open that heard nothing has already tried for the whole login_timeout. A device that answers with errors gets no
+	 * more time: the admin waits for the cause, and a takeover for the next level. */
 	if (!rc_is_curable(rc) || mono_reached(ev->now, core->phase_deadline) ||
-	    (rc == RC_UNREACHABLE &&
-	     mono_reached(ev->now, mono_add_ms(core->started, core->config.reach_ms))))
+	    ((rc == RC_UNREACHABLE || rc == RC_PROTOCOL) &&
+	     mono_reached(ev->now, mono_add_ms(core->asked_since, core->config.reach_ms))))
 		act_done(core, act, rc);
 	else
 		act_pause(core, act, ev->now, core->config.poll_max_ms);
@@ -460,7 +462,7 @@ void power_core_init(struct power_core *core, const struct power_core_config *co
 void power_core_step(struct power_core *core, const struct power_event *ev, struct power_act *act)
 {
 	if (ev->kind == POWER_EV_START) {
-		core->started = ev->now;
+		core->asked_since = ev->now;
 		phase_enter(core, POWER_PHASE_BEFORE);
 		core->phase_deadline = core->config.deadline;
 		act_read(core, act, 0);

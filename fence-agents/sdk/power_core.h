@@ -49,7 +49,7 @@ struct power_core_config {
 	int64_t power_timeout_ms; /* from then until the state must have been read */
 	int64_t poll_max_ms;	  /* longest pause between two rounds of reads */
 	int64_t off_ms;		  /* shortest time off of a reboot */
-	int64_t reach_ms;  /* how long "unreachable" is tried again before anything is sent */
+	int64_t reach_ms;  /* how long a first read is repeated for "unreachable" or "protocol" */
 	unsigned on_tries; /* how often `on` is sent when it has no effect; at least 1 */
 	mono_t deadline;   /* of everything */
 };
@@ -102,7 +102,8 @@ struct power_core {
 	size_t plug;	       /* the plug at hand */
 	enum power_state before[POWER_PLUGS_MAX];
 	enum power_state states[POWER_PLUGS_MAX]; /* as last read */
-	mono_t started, sent, phase_deadline;
+	mono_t asked_since; /* BEFORE: when the plug at hand was first asked for */
+	mono_t sent, phase_deadline;
 	mono_t off_since; /* first read of the off that lasts; valid where one was seen */
 	int64_t pause_ms;
 	unsigned on_sent, off_sent;

@@ -450,6 +450,19 @@ static void test_unreachable_ends_after_its_time(void **state)
 	       "90 read 0 unreachable\n230 read 0 unreachable\n230 unreachable unknown none\n");
 }
 
+static void test_errors_end_after_their_time_for_each_plug(void **state)
+{
+	struct run run = run_new(POWER_ON, POWER_ON);
+
+	(void)state;
+	run.device.op_ms = 120;
+	for (int i = 1; i < SCRIPT_MAX; i++)
+		run.device.script[i] = RC_PROTOCOL;
+	expect(&run, POWER_OP_OFF, 2,
+	       "120 read 0 on\n240 read 1 protocol\n410 read 1 protocol\n"
+	       "410 protocol unknown none\n");
+}
+
 static void test_refused_command_is_read_once_more(void **state)
 {
 	struct run run = run_new(POWER_ON, POWER_ON);
@@ -725,6 +738,7 @@ int main(void)
 		cmocka_unit_test(test_missing_plug_switches_nothing),
 		cmocka_unit_test(test_refused_login_is_not_repeated),
 		cmocka_unit_test(test_busy_is_repeated),
+		cmocka_unit_test(test_errors_end_after_their_time_for_each_plug),
 		cmocka_unit_test(test_unreachable_ends_after_its_time),
 		cmocka_unit_test(test_refused_command_is_read_once_more),
 		cmocka_unit_test(test_refused_command_is_no_proof_even_if_off),
