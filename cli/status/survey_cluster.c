@@ -110,8 +110,10 @@ static void lost_look(struct survey *survey, const json_t *node)
 		ends_by_itself = 1; /* the drain */
 	json_array_foreach (json_object_get(node, "fencing"), i, attempt) {
 		keeps_failing |= member_number(attempt, "failures") >= EARLY_FAILURES;
+		ends_by_itself |= member_number(attempt, "failures") == 0;
 		if (member_number(attempt, "failures") == 0)
-			ends_by_itself = 1;
+			survey_clause(why, sizeof why, "", "; fencing by %s is under way",
+				      member_text(attempt, "means"));
 		else
 			survey_clause(
 				why, sizeof why, "", "; fencing by %s has failed %lld time(s): %s",
@@ -325,6 +327,24 @@ static void view_look(struct survey *survey)
 		    "%.*s", (int)length, why);
 }
 
+/* A member that has just died keeps the question open for seconds. Its successor view may stand by then. */
+static json_t *reports_ask(json_t **own)
+{
+	json_t *reports = clusterd_ask_all(*own, "status", ANSWER_MS), *now = NULL;
+	struct err ignored;
+
+	if (json_object_size(reports) >= member_count(*own, "nodes") ||
+	    rpc_client_ask(&clusterd_daemon, "status", NULL, ANSWER_MS, &now, &ignored) ||
+	    member_compare(now, *own, "epoch") == 0) {
+		json_decref(now);
+		return reports;
+	}
+	json_decref(reports);
+	json_decref(*own);
+	*own = now;
+	return clusterd_ask_all(now, "status", ANSWER_MS);
+}
+
 void survey_cluster(struct survey *survey)
 {
 	struct err err = { 0 };
@@ -337,7 +357,7 @@ void survey_cluster(struct survey *survey)
 		return;
 	}
 	survey->is_clustered = 1;
-	survey->reports = clusterd_ask_all(own, "status", ANSWER_MS);
+	survey->reports = reports_ask(&own);
 	json_array_foreach (json_object_get(own, "nodes"), i, item) {
 		if (member_is_true(item, "has_power") && !survey->fences)
 			survey->fences = clusterd_ask_all(own, "fences", ANSWER_MS);

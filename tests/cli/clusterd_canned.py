@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # clusterd_canned.py SOCKET FOLDER - a clusterd of node a. It answers an op on a node with the object in FOLDER/NODE.OP.
+# NODE.OP.next takes its place after one answer.
 import json
 import os
 import socket
@@ -20,4 +21,6 @@ while True:
             answer = dict(ok=False, cause="unreachable", error="no answer")
             if file.exists():
                 answer = dict(json.loads(file.read_text()), ok=True)
+                with suppress(FileNotFoundError):
+                    os.rename(f"{file}.next", file)
             peer.sendall(json.dumps(dict(answer, v=1, id=request["id"])).encode() + b"\n")

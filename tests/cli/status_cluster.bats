@@ -100,8 +100,18 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 @test "a lost node shows what is unproven, and whether that ends by itself" {
 	canned "$lost"' | .nodes[1].proof = {data: "reservation"}'
 	says DEGRADED 'may still use its addresses, processes' 'data by reservation'
+	canned "$lost"' | .nodes[1].fencing = [{means: "power", failures: 0}]'
+	says DEGRADED 'fencing by power is under way'
 	canned "$lost"' | .nodes[1] += {reset_ms: null, fencing: [{means: "power", failures: 3, why: "no answer"}]}'
 	says UNPROTECTED 'data, addresses, processes; fencing by power has failed 3 time(s): no answer' 'holdfast cluster confirm b'
+}
+
+@test "status tells of the view that was made while it waited for a dead member" {
+	canned "$lost | .epoch = 3"
+	mv "$dir/a.status" "$dir/a.status.next"
+	canned .
+	rm "$dir/b.status"
+	says DEGRADED 'node b: it was lost'
 }
 
 @test "a member that is back after a crash is UNPROTECTED once its ejection keeps failing" {
