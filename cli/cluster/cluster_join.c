@@ -228,6 +228,7 @@ static int join(struct admin *admin)
 	if ((draft_is_applied() ? resume : invitation_take)(&guest) ||
 	    setup_apply(admin, &guest.draft))
 		return admin->err.rc;
+	draft_secrets_advise(admin);
 	admin_say(admin, "joined",
 		  "clusterd runs. The command on the other node tells when all is done.");
 	return 0;

@@ -210,6 +210,40 @@ static void options_advise(const struct admin *admin, const struct fence_conf *f
 	free(paths);
 }
 
+/* Only the cluster file reaches the other nodes, and not the files that it names. */
+static void secrets_advise(struct admin *admin, const struct fence_conf *fence)
+{
+	for (const struct fence_device *device = fence->devices;
+	     device < fence->devices + fence->devices_count; device++)
+		for (size_t i = 0; i < device->options_count; i++) {
+			const struct fence_kv *it = &device->options[i];
+			const char *end = strrchr(it->key, '_');
+			char secret[64];
+
+			if (!end || strcmp(end, "_file") != 0)
+				continue;
+			snprintf(secret, sizeof secret, "%.*s", (int)(end - it->key), it->key);
+			if (fence_kv_is_secret(secret) && access(it->value, F_OK) &&
+			    errno == ENOENT)
+				admin_say(admin, "warning",
+					  "warning: device %s: its %s is missing on this machine; "
+					  "copy it here, then: holdfast fence test --all",
+					  device->name, it->key);
+		}
+}
+
+void draft_secrets_advise(struct admin *admin)
+{
+	struct fence_conf *fence = NULL;
+	char path[PATH_MAX];
+	struct err ignored;
+
+	if (fence_conf_load(cluster_file_path(path, CLUSTER_FILE_APPLIED), &fence, &ignored))
+		return;
+	secrets_advise(admin, fence);
+	fence_conf_free(fence);
+}
+
 int draft_power_check(struct admin *admin, struct cluster_file *draft, const char *path)
 {
 	struct fence_conf *fence = NULL;
@@ -218,6 +252,7 @@ int draft_power_check(struct admin *admin, struct cluster_file *draft, const cha
 	if (fence_conf_load(path, &fence, &admin->err))
 		return admin->err.rc;
 	options_advise(admin, fence);
+	secrets_advise(admin, fence);
 	rc = power_judge(admin, draft, fence) ?: outlets_judge(admin, draft, fence);
 	fence_conf_free(fence);
 	return rc;

@@ -38,6 +38,9 @@ int draft_guard_find(struct admin *admin, const char *url);
 /* Ask the agents of the file that the fence devices came from. has_power then means that a level cuts power (S9). */
 int draft_power_check(struct admin *admin, struct cluster_file *draft, const char *path);
 
+/* Warn of each file with a secret that the configuration in force names, and that this machine lacks. */
+void draft_secrets_advise(struct admin *admin);
+
 /* Write a NODE_ID for each node that has none: its number in `former` (may be NULL), or one that both leave free. */
 int draft_number(struct admin *admin, struct cluster_file *draft,
 		 const struct cluster_conf *former);

@@ -58,6 +58,14 @@ create() {
 	[[ $output == *"fence_ipmi has no option usernme; username?"* ]]
 }
 
+@test "a password file that this machine lacks is told" {
+	run -0 cmcheckconf -k -C two-nodes-fenced.conf
+	[[ $output == *"its password_file is missing on this machine"* ]]
+	sed -i "s,password_file.*,password_file $PWD/two-nodes-fenced.conf," two-nodes-fenced.conf
+	run -0 cmcheckconf -k -C two-nodes-fenced.conf
+	[[ $output != *"is missing"* ]]
+}
+
 @test "a level that cuts no power is no fencing" {
 	sed -i 's/^GUARDED_DISK.*/WATCHDOG_TIMEOUT none/' two-nodes-fenced.conf
 	cmcheckconf -k -C two-nodes-fenced.conf
