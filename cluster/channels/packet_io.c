@@ -259,12 +259,15 @@ static int has_listened(const struct clusterd *daemon, mono_t now)
 	return mono_diff_ms(packets.began_at, now) >= daemon->conf->member_ms;
 }
 
-/* Anybody can send such a packet. It deserves an alarm only if it explains why a peer is silent. */
+/* Any device can send such a packet; a user cannot, from a privileged port. It counts only if it explains why a peer is silent. */
 static void silence_explain(struct clusterd *daemon, unsigned channel,
 			    const union ip_address *source, enum packet_fate fate)
 {
 	mono_t now = clock_now();
 
+	/* Both families have the port in the same place. */
+	if (source && ntohs(source->v4.sin_port) != daemon->conf->port)
+		return;
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
 		if (is_peer(daemon, n) && is_from_home(daemon, n, channel, source) &&
 		    !session_core_hears(&packets.peers[n].sessions, now)) {

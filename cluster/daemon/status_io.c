@@ -240,6 +240,11 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 			"start or reconnect it; holdfast cluster override gives those entries up",
 			"%s waits for %s, whose log has entries that its own lacks", name,
 			clusterd_list(daemon, lenders, &list));
+	else if (awaited & daemon->node.garbled)
+		err_set(why, RC_STATE,
+			"compare keys and versions; if that node is off: holdfast cluster override",
+			"%s waits for %s, and cannot read the packets that come from there", name,
+			clusterd_list(daemon, awaited & daemon->node.garbled, &list));
 	else if (awaited)
 		err_set(why, RC_STATE,
 			"start or reconnect them; if they are off: holdfast cluster override",

@@ -108,6 +108,37 @@ never_quorate() { beats_pass "$1" 16 && nodes is "$1" '.quorate | not'; }
 	await b '.timing.member_ms == 3000'
 }
 
+# junk PORT: b sends it to a, until the file "enough" is there
+junk() {
+	on b python3 -c 'import os, socket, sys, time
+s = socket.socket(type=socket.SOCK_DGRAM)
+s.bind(("10.13.1.2", int(sys.argv[1])))
+for _ in range(3000):
+    if os.path.exists("enough"):
+        break
+    s.sendto(b"x", ("10.13.1.1", 290))
+    time.sleep(0.1)' "$1"
+}
+
+@test "AUTO_START_TIMEOUT waits for a node whose packets cannot be read, but not for its users" {
+	cluster 2 --watchdog none --guard --set 'AUTO_START_TIMEOUT 5s'
+	nodes kill b
+	nodes power off a
+	junk 290 &
+	nodes power on a
+	await a '.why | test("waits for b, and cannot read the packets")'
+	never_quorate a
+	nodes power off a
+	touch enough
+	wait $!
+	rm enough
+	junk 2900 &
+	nodes power on a
+	await a .quorate
+	touch enough
+	wait $!
+}
+
 @test "AUTO_START_TIMEOUT does not end the wait for a node that writes to the lock disk" {
 	cluster 2 --watchdog none --guard --set 'AUTO_START_TIMEOUT 5s'
 	nodes kill b clusterd
