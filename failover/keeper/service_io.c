@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
+#include <wordexp.h>
 
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
@@ -20,56 +21,61 @@ struct command_line {
 
 static const char ends[] = " \t\n|&;<>()";
 
-/* Where the command begins, behind the words NAME=value. NULL if only the shell can tell. */
-static const char *assignments_skip(const char *at)
+/* Where a word of the shell ends. NULL if only the shell can tell. */
+static const char *word_end(const char *at)
 {
-	for (;;) {
-		const char *word = at + strspn(at, " \t");
-		char quote = 0;
-
-		for (at = word; isalnum((unsigned char)*at) || *at == '_';)
-			at++;
-		if (at == word || *at != '=')
-			return word;
-		for (; *at && (quote || !strchr(ends, *at)); at++) {
-			if (*at == quote)
-				quote = 0;
-			else if (quote == '\'')
-				continue;
-			else if (!quote && strchr("'\"", *at))
-				quote = *at;
-			else if (*at == '\\' && at[1])
-				at++;
-			else if (*at == '`' || (*at == '$' && at[1] == '(') ||
-				 (*at == '$' && at[1] == '{' && at[strcspn(at, "} \t'\"")] != '}'))
-				return NULL;
-		}
-	}
-}
-
-/* The path with which a command begins; NULL if there is none, or if only the shell can tell. */
-static const char *program_read(const char *command, char program[PACKAGE_TEXT_MAX])
-{
-	const char *at = assignments_skip(command);
-	size_t length = 0;
-	char quote = 0;
-
-	if (!at)
-		return NULL;
-	if (strncmp(at, "exec ", 5) == 0)
-		at += 5 + strspn(at + 5, " \t");
-	for (; *at && (quote || !strchr(ends, *at)) && length + 1 < PACKAGE_TEXT_MAX; at++) {
+	for (char quote = 0; *at && (quote || !strchr(ends, *at)); at++) {
 		if (*at == quote)
 			quote = 0;
+		else if (quote == '\'')
+			continue;
 		else if (!quote && strchr("'\"", *at))
 			quote = *at;
-		else if (quote != '\'' && strchr("$`\\*?[{", *at))
+		else if (*at == '\\' && at[1])
+			at++;
+		else if (*at == '`' || (*at == '$' && at[1] == '(') ||
+			 (*at == '$' && at[1] == '{' && at[strcspn(at, "} \t'\"")] != '}'))
 			return NULL;
-		else
-			program[length++] = *at;
 	}
-	program[length] = '\0';
-	return program[0] == '/' ? program : NULL;
+	return at;
+}
+
+/* Does the word only stand before the command: NAME=value, "exec", or the brace of a group? */
+static int is_prefix(const char *word, size_t length)
+{
+	size_t name = 0;
+
+	while (isalnum((unsigned char)word[name]) || word[name] == '_')
+		name++;
+	return (name && word[name] == '=') || (length == 4 && strncmp(word, "exec", 4) == 0) ||
+	       (length == 1 && *word == '{');
+}
+
+/* The path with which a command begins, expanded as the shell will. NULL: it is found by PATH, or only the shell can tell.
+ * A service_user has other variables. */
+static const char *program_read(const char *command, const char *user,
+				char program[PACKAGE_TEXT_MAX])
+{
+	const char *word, *end = command;
+	wordexp_t words;
+	int is_path;
+
+	do {
+		word = end + strspn(end, " \t\n(");
+		end = word_end(word);
+	} while (end && is_prefix(word, (size_t)(end - word)));
+	if (!end)
+		return NULL;
+	snprintf(program, PACKAGE_TEXT_MAX, "%.*s", (int)(end - word), word);
+	if ((user && strpbrk(program, "$~")) || wordexp(program, &words, WRDE_NOCMD))
+		return NULL;
+	is_path = words.we_wordc && strchr(words.we_wordv[0], '/');
+	/* Programs start in the root folder. */
+	if (is_path)
+		snprintf(program, PACKAGE_TEXT_MAX, "%s%s", *words.we_wordv[0] == '/' ? "" : "/",
+			 words.we_wordv[0]);
+	wordfree(&words);
+	return is_path ? program : NULL;
 }
 
 /* A path with plain words runs without a shell, so that the program itself is the main process. */
@@ -84,7 +90,7 @@ static void command_read(struct command_line *line, const char *command, const c
 	while (count < WORDS_MAX &&
 	       (line->argv[count] = strtok_r(count ? NULL : line->text, " \t", &rest)))
 		count++;
-	line->launch.trusted = program_read(command, line->program);
+	line->launch.trusted = program_read(command, user, line->program);
 	if (command[0] != '/' || count == WORDS_MAX || strpbrk(command, special))
 		memcpy(line->argv, (const char *[]){ "/bin/sh", "-c", command, NULL },
 		       4 * sizeof(char *));
@@ -106,6 +112,7 @@ static int service_validate(const struct keeper *keeper, const struct resource *
 	const char *const commands[] = { resource->service.command, resource->service.ready };
 	struct command_line line;
 
+	environment_set("SG_SERVICE", "%s", resource->name);
 	if (container_check(commands[0] ?: "", err))
 		return err->rc;
 	for (size_t i = 0; i < 2; i++) {

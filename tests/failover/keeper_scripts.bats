@@ -88,6 +88,12 @@ teardown_file() { box_down; }
 		run -1 validate 'service_name s' "service_cmd $before $T/open"
 		[[ $output == *"belongs to another user"* ]]
 	done
+	for word in '${PEV_HOME}/open' "$T/op*" "${T#/}/open" ".$T/open" "($T/open)" "{ $T/open; }" $'exec\t'"$T/open"; do
+		run -1 validate "pev_home $T" 'service_name s' "service_cmd $word"
+		[[ $output == *"belongs to another user"* ]]
+	done
+	validate 'pev_home /bin' 'service_name s' 'service_cmd $PEV_HOME/true'
+	validate 'service_name s' 'service_cmd /$(echo bin)/true'
 	validate 'service_name s' "service_cmd X='a $T/open' Y=\${Z:-a $T/open } /bin/true"
 	run -1 validate "${SLEEPER[@]}" 'service_user nosuch'
 	[ "$output" = "service s: there is no user nosuch; add it on each node" ]
