@@ -41,9 +41,12 @@ static int running_on(const struct package_state *state)
 
 static int done(struct change *change, const char *verb, const char *preposition, int nodes)
 {
-	snprintf(change->deed, sizeof change->deed, "%s package %s%s%s%s", verb, name_of(change),
-		 nodes ? preposition : "", nodes ? first_of(nodes) : "",
-		 nodes & (nodes - 1) ? " and more" : "");
+	/* One request may do two things. */
+	const size_t used = strlen(change->deed);
+
+	snprintf(change->deed + used, sizeof change->deed - used, "%s%s package %s%s%s%s",
+		 used ? ", and " : "", verb, name_of(change), nodes ? preposition : "",
+		 nodes ? first_of(nodes) : "", nodes & (nodes - 1) ? " and more" : "");
 	return 0;
 }
 
