@@ -508,20 +508,43 @@ int trust_parent_open(const char *path, int makes, int *foreign, const char **na
 	return trust_folder_open(way, makes ? 0755 : 0, foreign, err);
 }
 
-int trust_mount_check(const char *path, struct err *err)
+/* To the end of the path, through folders of anybody. */
+static int links_judge(const char *path, int is_for_mount, struct stat *st, struct err *err)
 {
 	char name[NAME_MAX + 1];
 	struct walk walk;
-	struct err why;
-	struct stat st;
-	int rc = walk_begin(&walk, path, &why);
+	int error, rc = walk_begin(&walk, path, err);
 
-	walk.allows_foreign = walk.is_for_mount = 1;
+	walk.allows_foreign = 1;
+	walk.is_for_mount = is_for_mount;
 	if (rc == 0)
-		rc = folder_enter(&walk, NULL, &why);
+		rc = folder_enter(&walk, NULL, err);
 	while (rc == 0 && !is_at_end(walk.rest))
-		rc = walk_step(&walk, name, &st, &why);
+		rc = walk_step(&walk, name, st, err);
+	/* It has ended in a folder. */
+	if (rc == 0 && fstat(walk.folder, st) != 0)
+		rc = failed(&walk, errno, err);
+	if (rc == RC_CONFIG)
+		snprintf(err->next, sizeof err->next, WITHOUT_LINK);
+	error = errno;
 	if (walk.folder >= 0)
 		close(walk.folder);
-	return rc == RC_CONFIG ? err_set(err, rc, WITHOUT_LINK, "%s", why.text) : 0;
+	errno = error;
+	return rc < 0 ? rc : 0;
+}
+
+int trust_stat(const char *path, struct stat *st, struct err *err)
+{
+	return links_judge(path, 0, st, err);
+}
+
+int trust_mount_check(const char *path, struct err *err)
+{
+	struct err why;
+	struct stat st;
+
+	if (links_judge(path, 1, &st, &why) != RC_CONFIG)
+		return 0;
+	*err = why;
+	return RC_CONFIG;
 }

@@ -16,7 +16,7 @@
 #ifndef HOLDFAST_TRUST_H
 #define HOLDFAST_TRUST_H
 
-#include <sys/types.h>
+#include <sys/stat.h>
 
 #include "base/err.h"
 
@@ -44,6 +44,10 @@ int trust_folder_open(const char *path, mode_t mode, int *foreign, struct err *e
  * *name (if not NULL) is the last word of the path, for openat(2). */
 int trust_parent_open(const char *path, int makes, int *foreign, const char **name,
 		      struct err *err);
+
+/* stat(2) that follows no link which another user could have placed; the file itself is not judged. Returns 0, RC_CONFIG, or
+ * RC_INTERNAL with errno. */
+int trust_stat(const char *path, struct stat *st, struct err *err);
 
 /* May root mount on this path, or from it? Its links must be root's, and lie on the root file system or in memory: any other
  * disk may be a shared one. The path need not exist. Returns 0 or RC_CONFIG. */

@@ -98,8 +98,20 @@ static void sectors_tell(struct doctor *doctor, const struct disk_facts *facts)
 			    facts->sector_bytes, size);
 }
 
+static int is_open_to_users(const char *url)
+{
+	struct stat status;
+
+	return stat(url, &status) == 0 &&
+	       ((status.st_uid != 0 && status.st_uid != geteuid()) || status.st_mode & S_IWOTH);
+}
+
 static void direct_tell(struct doctor *doctor, const struct disk_facts *facts)
 {
+	if (is_open_to_users(doctor->at_hand->url))
+		report_find(&doctor->report, "owner", REPORT_DOUBT, NULL,
+			    "give it to root, with mode 0600",
+			    "another user may write it, and so erase what was decided");
 	if (facts->is_read_only)
 		report_find(&doctor->report, "access", REPORT_UNFIT, NULL, "make it writable",
 			    "read-only");

@@ -26,6 +26,7 @@
 #include "host/clock.h"
 #include "host/disk/disk_identity.h"
 #include "host/disk/disk_sg.h"
+#include "host/trust.h"
 
 struct disk_file {
 	const char *name;
@@ -433,7 +434,12 @@ static void file_close(void *backend)
 
 static int path_check(const struct disk_spec *spec, struct stat *status, struct err *err)
 {
-	if (stat(spec->url, status) != 0)
+	const int rc = trust_stat(spec->url, status, err);
+
+	/* A user's link could lead the writes of root to any file. */
+	if (rc == RC_CONFIG)
+		return rc;
+	if (rc)
 		return err_set(err, rc_of_errno(errno), NULL, "%s: %s", spec->name,
 			       strerror(errno));
 	if (!S_ISREG(status->st_mode) && !S_ISBLK(status->st_mode) && !is_scsi_generic(status))

@@ -176,6 +176,14 @@ poke() { "$BATS_TEST_DIRNAME/../lockd/record.py" "$@"; }
 	refused 2 'are the same disk' holdfast disk init --name a "$folder/a" "$folder/link"
 }
 
+@test "init: the link of another user is not followed" {
+	[ "$(id -u)" -eq 0 ] || skip "needs root"
+	make_disk a
+	ln -s a link
+	chown -h 54321 link
+	refused 2 'this link belongs to another user' holdfast disk init --name a --force data "$folder/link"
+}
+
 @test "init: too small a disk" {
 	size=64K make_disk a
 	refused 2 'has 65536 bytes, 16 nodes and 64 locks need' \

@@ -95,6 +95,13 @@ slot_of_this_machine() {
 	sha256sum -c before
 }
 
+@test "a disk that users may write is doubted" {
+	prepared a
+	chmod o+w a
+	run holdfast disk doctor "$folder/a"
+	[[ $output == *"another user may write it"* ]]
+}
+
 @test "the slots tell which node this is" {
 	prepared a
 	slot_of_this_machine a
