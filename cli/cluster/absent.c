@@ -51,8 +51,7 @@ static int hearing_check(struct admin *admin, nodes_t asked, nodes_t silent)
 
 		json_array_foreach (json_object_get(status, "nodes"), i, node) {
 			json_array_foreach (json_object_get(node, "channels"), c, channel) {
-				if (member_is(channel, "state", "up") &&
-				    !member_is(channel, "name", "disk"))
+				if (member_is(channel, "state", "up"))
 					heard |= silent &
 						 node_bit((unsigned)member_number(node, "node"));
 			}
@@ -135,7 +134,10 @@ static int is_off_after(struct admin *admin, unsigned node, enum fencer_op op)
 {
 	char *args[] = { admin->names[node], NULL };
 	struct cli fence = *admin->cli;
+	char applied[PATH_MAX];
 
+	/* S12: only this file was compared with the others', whatever HOLDFAST_CONF names. */
+	fence.conf_path = cluster_file_path(applied, CLUSTER_FILE_APPLIED);
 	fence.args = args;
 	fence.args_count = 1;
 	fence.timeout_ms = 0;

@@ -389,14 +389,14 @@ override_begin() {
 	rm "$NODES/b/bmc1/switch"
 }
 
-@test "S5: an override cuts a node again that was switched on while it asked about another" {
+@test "S5: an override cuts a node again that was switched on meanwhile, by the devices of the file in force" {
 	override_begin
 	# shellcheck disable=SC2094 # it answers what the command asks
 	{
 		eventually grep -qs 'Nothing proves that c is off' said
 		echo 1 >"$NODES/b/bmc1/power"
 		echo c
-	} | on a holdfast cluster override --yes --timeout 120 >said 2>&1
+	} | on a env HOLDFAST_CONF=/dev/null holdfast cluster override --yes --timeout 120 >said 2>&1
 	grep 'b: is not read as off any more' said
 	[ "$(<"$NODES/b/bmc1/power")" = 0 ]
 	members a
