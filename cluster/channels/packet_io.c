@@ -324,11 +324,16 @@ static void outrun_note(struct clusterd *daemon, const struct packet *packet)
 }
 
 /* They may beat more slowly than an old file says. Ticks are counted, for a process that stands still hears nothing (S6). */
+int packet_strangers_had_time(const struct clusterd *daemon)
+{
+	return packets.ticks * timing_beat_ms(daemon->conf->member_ms) >
+	       timing_listen_ms(UINT32_MAX);
+}
+
 static void outrun_tell(struct clusterd *daemon)
 {
 	daemon->node.is_outrun = packets.later_epoch > daemon->view->epoch ||
-				 packets.ticks * timing_beat_ms(daemon->conf->member_ms) <=
-					 timing_listen_ms(UINT32_MAX);
+				 !packet_strangers_had_time(daemon);
 }
 
 /* Each incarnation begins without that fact, and with the view of its file. */

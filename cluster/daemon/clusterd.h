@@ -170,6 +170,9 @@ nodes_t clusterd_newcomers(const struct clusterd *daemon);
 int clusterd_view_check(const struct clusterd *daemon, struct err *err);
 int packet_strangers_check(const struct clusterd *daemon, struct err *err);
 
+/* Has this process listened for two of the slowest heartbeats? */
+int packet_strangers_had_time(const struct clusterd *daemon);
+
 /* Likewise: this process has heard one that has a later view than ours. */
 int packet_outrun_check(const struct clusterd *daemon, struct err *err);
 

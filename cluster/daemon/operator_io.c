@@ -156,11 +156,15 @@ static int word_check(const struct clusterd *daemon, struct err *err)
 	const struct view_request *request = &decree.request;
 	int rc;
 
-	if (daemon->lease.is_held || request->kind == VIEW_NO_REQUEST ||
-	    (request->kind == VIEW_CREATE && !request->declared_off))
+	if (daemon->lease.is_held || request->kind == VIEW_NO_REQUEST)
 		return 0;
 	rc = packet_strangers_check(daemon, err);
-	return rc < 0 ? rc : clusterd_view_check(daemon, err) ?: rc;
+	if (rc < 0)
+		return rc;
+	/* S3: all that its file names are there, but that may be a backup from before nodes were added. */
+	if (request->kind == VIEW_CREATE && !request->declared_off)
+		return packet_strangers_had_time(daemon) ? 0 : CLUSTERD_NOT_YET;
+	return clusterd_view_check(daemon, err) ?: rc;
 }
 
 static void decree_try(struct clusterd *daemon, mono_t now)

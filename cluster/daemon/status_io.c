@@ -226,7 +226,8 @@ static nodes_t wait_explain(const struct clusterd *daemon, struct err *why)
 		return 0;
 	}
 	if (!daemon->node.views.is_quorate &&
-	    (clusterd_view_check(daemon, why) || packet_outrun_check(daemon, why)))
+	    (clusterd_view_check(daemon, why) || packet_outrun_check(daemon, why) ||
+	     (!view->epoch && packet_strangers_check(daemon, why) < 0)))
 		return awaited | lenders;
 	if (daemon->node.views.is_quorate)
 		err_set(why, RC_STATE, "see holdfast watchdog status",

@@ -40,6 +40,13 @@ never_quorate() { beats_pass "$1" 16 && nodes is "$1" '.quorate | not'; }
 	nodes heal a c
 	await a '.packets[0].received.foreign > 24'
 	nodes is a '(.quorate | not) and (.why | test("has gone on"))'
+	# Nor by cmruncl, when it has no view.
+	nodes power off a
+	rm "$NODES/a/state/member"
+	nodes power on a
+	run ! on a cmruncl
+	[[ $output == *'the cluster may run there'* ]]
+	nodes is a '(.quorate | not) and (.why | test("may run there"))'
 	cp -p "$NODES"/{b,a}/state/cluster.conf
 	nodes restart a clusterd
 	members a b c
