@@ -32,6 +32,9 @@ static int confirm(struct admin *admin)
 		  is_back ? "The earlier boot of %s counts as ended. What it ran may start again."
 			  : "%s counts as off. What it ran may start elsewhere.",
 		  name);
+	admin_say(admin, "next",
+		  "If holdfast status still shows it as lost after IO_DRAIN_TIME, the coordinator "
+		  "has restarted: confirm again.");
 	return 0;
 }
 
