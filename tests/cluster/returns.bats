@@ -67,7 +67,7 @@ old_node_waits() {
 
 # The spare machine c gets the disk of b.
 b_is_copied() {
-	cp -a "$NODES"/b/{etc,state} "$NODES/c"
+	rsync -a --exclude '*.new' "$NODES"/b/{etc,state} "$NODES/c"
 	echo b >"$NODES/c/state/node-name"
 }
 
