@@ -52,10 +52,14 @@ static void owed_replace(struct clusterd *daemon, const char *before, const char
 		}
 }
 
-static void goodbye_owe(struct clusterd *daemon, const char *name)
+/* The debt outlasts this process. So it is noted before a client is registered. Returns whether it is new. */
+static int goodbye_owe(struct clusterd *daemon, const char *name)
 {
-	owed_replace(daemon, name, "");
+	for (size_t i = 0; i < MEMORY_OWED_MAX; i++)
+		if (strcmp(daemon->memory->owed[i], name) == 0)
+			return 0;
 	owed_replace(daemon, "", name);
+	return 1;
 }
 
 /* Without a goodbye the deadline runs on, and would reset a node that has done no wrong. */
@@ -63,8 +67,12 @@ static void goodbye_say(struct clusterd *daemon, struct holdfast_watchdog *clien
 {
 	struct err err;
 
-	if (holdfast_watchdog_close(client) == 0)
+	if (!client)
 		return;
+	if (holdfast_watchdog_close(client) == 0) {
+		owed_replace(daemon, name, "");
+		return;
+	}
 	err_set(&err, RC_STATE, "it is said again; see holdfast watchdog status",
 		"watchdogd: has not taken the goodbye of %s, and may reset this machine: %s", name,
 		strerror(errno));
@@ -104,14 +112,20 @@ static int watchdog_open(struct clusterd *daemon, uint32_t deadline_ms, mono_t d
 	struct holdfast_watchdog_terms terms;
 	struct holdfast_watchdog *client;
 	char name[NAME_BYTES];
+	int is_new_debt;
 
 	name_make(daemon, deadline_ms, name);
+	/* S4: the deadline that a lease rests on is never owed a goodbye. */
+	is_new_debt = daemon->memory->armed_ms != deadline_ms && goodbye_owe(daemon, name);
 	if (watch_open_since(name, deadline_ms, mono_add_ms(due, -(int64_t)deadline_ms).ns, &client,
-			     &terms))
+			     &terms)) {
+		if (is_new_debt)
+			owed_replace(daemon, name, "");
 		return watchdog_refused(&terms);
+	}
 	watchdog.terms = terms;
-	owed_replace(daemon, name, "");
 	goodbye_say(daemon, watchdog.client, watchdog.name);
+	owed_replace(daemon, name, "");
 	watchdog.client = client;
 	memcpy(watchdog.name, name, sizeof name);
 	daemon->memory->armed_ms = deadline_ms;
@@ -153,10 +167,14 @@ static int terms_check(uint32_t most_ms)
 /* Learn the terms, and leave no deadline behind. */
 static int terms_probe(struct clusterd *daemon, struct holdfast_watchdog_terms *terms)
 {
+	const int is_new_debt = goodbye_owe(daemon, PROBE_NAME);
 	struct holdfast_watchdog *probe;
 
-	if (holdfast_watchdog_open(PROBE_NAME, PROBE_DEADLINE_MS, &probe, terms))
+	if (holdfast_watchdog_open(PROBE_NAME, PROBE_DEADLINE_MS, &probe, terms)) {
+		if (is_new_debt)
+			owed_replace(daemon, PROBE_NAME, "");
 		return RC_STATE;
+	}
 	goodbye_say(daemon, probe, PROBE_NAME);
 	return 0;
 }
