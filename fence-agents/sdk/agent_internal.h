@@ -155,6 +155,8 @@ int agent_started_by_pacemaker(void);
 mono_t agent_action_deadline(const struct fence_ctx *ctx);
 /* How long a reboot leaves the power off. */
 int64_t agent_off_ms(const struct fence_ctx *ctx);
+/* Does this "off" last so long too? Pacemaker reboots by a level of several devices as off, off, on, on, without a pause. */
+int agent_holds_off(const struct fence_ctx *ctx);
 void agent_step_begin(struct fence_ctx *ctx, const char *step, const char *timeout_option);
 /* Make an operation's result sound (known code, error text), drop the session when the code
  * says that it may be broken; RC_CANCELLED after a signal. */

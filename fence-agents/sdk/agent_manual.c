@@ -108,7 +108,8 @@ static void put_actions(const struct fence_ctx *ctx, FILE *out)
 static const char timeouts_text[] =
 	"One deadline covers the whole action. It is action_timeout, or, when that is 0, the sum "
 	"of login_timeout, shell_timeout for two commands and two more for each plug, delay, and "
-	"for each off and each on power_wait plus power_timeout, and for a reboot off_time. A "
+	"for each off and each on power_wait plus power_timeout, and off_time for a reboot, or for "
+	"an off under Pacemaker. A "
 	"failure that may pass "
 	"(unreachable, timeout, busy, protocol) is tried again within it. Fractions of a second "
 	"are allowed; a timeout of 0 is without limit.";

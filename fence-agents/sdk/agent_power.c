@@ -71,6 +71,7 @@ static struct power_core_config config_make(const struct fence_ctx *ctx, enum po
 		.power_timeout_ms = timeout_ms > 0 ? timeout_ms : INT64_MAX,
 		.poll_max_ms = poll_ms > POWER_POLL_MIN_MS ? poll_ms : POWER_POLL_MIN_MS,
 		.off_ms = agent_off_ms(ctx),
+		.holds_off = agent_holds_off(ctx),
 		.reach_ms = fence_opt_ms(ctx, "login_timeout"),
 		.on_tries = (unsigned)fence_opt_int(ctx, "retry_on"),
 		.deadline = ctx->deadline,
@@ -148,7 +149,7 @@ static void word_result(struct fence_ctx *ctx, const struct power_core *core)
 		word_state_error(ctx, core);
 	else if (ctx->err.rc != core->rc)
 		err_set(&ctx->err, core->rc, NULL, "%s while %s", rc_meaning(core->rc), ctx->step);
-	if (core->off_proven) {
+	if (core->off_proven && core->config.op != POWER_OP_OFF) {
 		snprintf(text, sizeof text, "off is proven, but on failed: %.300s", ctx->err.text);
 		memcpy(ctx->err.text, text, sizeof text);
 	}

@@ -69,6 +69,12 @@ int64_t agent_off_ms(const struct fence_ctx *ctx)
 	return agent_cuts_power(ctx->agent) ? fence_opt_ms(ctx, "off_time") : 0;
 }
 
+int agent_holds_off(const struct fence_ctx *ctx)
+{
+	return ctx->action->id == AGENT_OFF && agent_started_by_pacemaker() &&
+	       agent_off_ms(ctx) > 0;
+}
+
 /* The sum of what the single timeouts allow: login, two commands a plug and two more, for each half of
  * a power action power_wait and power_timeout, and off_time between the two. */
 static int64_t derived_ms(const struct fence_ctx *ctx)
@@ -84,7 +90,7 @@ static int64_t derived_ms(const struct fence_ctx *ctx)
 		total_ms = add_ms(total_ms, shell_ms);
 	if (id == AGENT_OFF || id == AGENT_REBOOT)
 		total_ms = add_ms(add_ms(total_ms, half_ms), fence_opt_ms(ctx, "delay"));
-	if (id == AGENT_REBOOT)
+	if (id == AGENT_REBOOT || agent_holds_off(ctx))
 		total_ms = add_ms(total_ms, agent_off_ms(ctx));
 	for (int64_t i = 0; (id == AGENT_ON || id == AGENT_REBOOT) && i < on_tries; i++)
 		total_ms = add_ms(total_ms, half_ms);

@@ -248,6 +248,9 @@ static void hold_event(struct power_core *core, const struct power_event *ev, st
 			hold_lost(core, act, ev->now);
 		} else if (core->plug + 1 < core->config.plugs_count) {
 			act_read(core, act, core->plug + 1);
+		} else if (core->config.op == POWER_OP_OFF) {
+			core->proof = PROOF_PROVEN;
+			act_done(core, act, RC_OK);
 		} else {
 			core->off_proven = 1;
 			set_begin(core, act, ev->now, POWER_ON);
@@ -265,7 +268,7 @@ static void verify_reached(struct power_core *core, struct power_act *act, mono_
 {
 	if (core->goal == POWER_OFF) {
 		core->off_proven = 1;
-		if (core->config.op != POWER_OP_OFF) {
+		if (core->config.op != POWER_OP_OFF || core->config.holds_off) {
 			hold_begin(core, act, now, now);
 			return;
 		}
@@ -454,6 +457,7 @@ void power_core_init(struct power_core *core, const struct power_core_config *co
 	assert(config->plugs_count >= 1 && config->plugs_count <= POWER_PLUGS_MAX);
 	assert(config->op != POWER_OP_CYCLE || config->plugs_count == 1);
 	assert(config->on_tries >= 1);
+	assert(!config->holds_off || config->off_ms > 0);
 	memset(core, 0, sizeof *core);
 	core->config = *config;
 	core->off_seen_ms = -1;

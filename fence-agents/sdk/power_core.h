@@ -49,6 +49,7 @@ struct power_core_config {
 	int64_t power_timeout_ms; /* from then until the state must have been read */
 	int64_t poll_max_ms;	  /* longest pause between two rounds of reads */
 	int64_t off_ms;		  /* shortest time off of a reboot */
+	int holds_off; /* POWER_OP_OFF lasts for off_ms too, for the caller may switch on at once */
 	int64_t reach_ms;  /* how long a first read is repeated for "unreachable" or "protocol" */
 	unsigned on_tries; /* how often `on` is sent when it has no effect; at least 1 */
 	mono_t deadline;   /* of everything */

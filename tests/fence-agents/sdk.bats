@@ -163,6 +163,14 @@ plug_state() { awk -v n="$1" '$1 == n { print $2 }' "$store"; }
 	[ ! -e "$dir/journal" ]
 }
 
+@test "under Pacemaker off lasts for off_time too, for it may switch on at once" {
+	PCMK_service=pacemaker-fenced act off --off-time 0.4 --json
+	[ "$status" -eq 0 ]
+	json '.proof == "proven" and .off_proven and .state == "off" and .elapsed_ms >= 400'
+	PCMK_service=pacemaker-fenced act off --off-time 60 --action-timeout 5
+	[ "$status" -eq 1 ]
+}
+
 @test "a plug name that contains the separator is tried whole first" {
 	echo 'rack,7 on' >>"$store"
 	act off -n rack,7
