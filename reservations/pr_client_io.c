@@ -44,6 +44,12 @@ static void answered(struct disk *disk, const struct disk_answer *done, void *co
 		memcpy(answer->data, done->data, answer->bytes);
 }
 
+/* S1: istgt answers a PREEMPT by giving the victim's registration another key. The victim writes on, and looks ejected. */
+int pr_disk_is_unfit(const struct disk_facts *facts)
+{
+	return strcmp(facts->vendor, "FreeBSD") == 0 && strcmp(facts->product, "iSCSI DISK") == 0;
+}
+
 int pr_client_open(const char *url, const struct pr_client_options *options,
 		   struct pr_client **client, struct err *err)
 {
@@ -60,6 +66,10 @@ int pr_client_open(const char *url, const struct pr_client_options *options,
 		rc = err_set(err, RC_UNSUPPORTED,
 			     "name a SCSI disk (/dev/sdX, /dev/sgN) or an iscsi:// URL",
 			     "%s takes no SCSI commands, so it has no reservations",
+			     disk_name(c->disk));
+	} else if (rc == 0 && pr_disk_is_unfit(disk_facts(c->disk))) {
+		rc = err_set(err, RC_UNSUPPORTED, "use another target, such as LIO or tgt",
+			     "%s is served by istgt, whose reservations keep no ejected node out",
 			     disk_name(c->disk));
 	}
 	if (rc) {

@@ -15,6 +15,7 @@
 #include "host/device.h"
 #include "host/disk/iscsi_url.h"
 #include "reservations/pr_cdb_wire.h"
+#include "reservations/pr_client_io.h"
 #include "reservations/pr_core.h"
 #include "reservations/pr_sense_wire.h"
 
@@ -179,6 +180,11 @@ static void path_answered(struct disk *disk, const struct disk_answer *answer, v
 	}
 }
 
+static int may_reserve(const struct disk *disk)
+{
+	return disk_facts(disk)->has_scsi && !pr_disk_is_unfit(disk_facts(disk));
+}
+
 static void path_opened(struct disk *disk, const struct err *err, void *context)
 {
 	struct path *path = context;
@@ -200,7 +206,7 @@ static void path_opened(struct disk *disk, const struct err *err, void *context)
 			"%s: was disk %s, and is %s now", disk_name(disk), facts->id,
 			disk_facts(disk)->id);
 		path_close(path);
-	} else if (disk_facts(disk)->has_scsi) {
+	} else if (may_reserve(disk)) {
 		path_probe(path);
 	} else {
 		path_heard(path, 0);
@@ -250,7 +256,7 @@ static void path_tend(struct path *path)
 	path->attentions = 0;
 	if (!path->disk)
 		path_open(path);
-	else if (disk_facts(path->disk)->has_scsi)
+	else if (may_reserve(path->disk))
 		path_probe(path);
 }
 

@@ -336,6 +336,18 @@ teardown() { guard_teardown; }
 	[ ! -e b.key ]
 }
 
+@test "nor has a disk of istgt any, whose ejection keeps nobody out" {
+	truncate -s 8M "$dir/istgt"
+	tgt_start istgt iqn.2026-12.test.holdfast:istgt "$dir/istgt"
+	tgt istgt --op update --mode logicalunit --tid 1 --lun 1 --params 'vendor_id=FreeBSD,product_id=iSCSI DISK'
+	run ! holdfast pr keys "$tgt_url/1"
+	[[ $output == *'is served by istgt'* ]]
+	guards=(--guard "db=$tgt_url/1")
+	nodes a
+	lock a run --wait 60 db -- true 2>"$dir/a.run.log"
+	logged a.run "has no reservations"
+}
+
 @test "a disk that somebody else uses is left alone" {
 	writer other 2
 	told other good register 0 0x77
