@@ -4,6 +4,7 @@
  */
 #include "cli/cluster/absent.h"
 
+#include "base/timing_peer.h"
 #include "cli/common/ask.h"
 #include "cli/common/members.h"
 #include "cli/fence/fence.h"
@@ -13,7 +14,7 @@
 
 enum { CUT_ROUNDS = 2 }; /* after so many, the operator must look */
 
-static int silence_check(struct admin *admin, unsigned node)
+int absent_silence_check(struct admin *admin, unsigned node)
 {
 	json_t *channel;
 	size_t i;
@@ -36,7 +37,7 @@ static int silence_check_anew(struct admin *admin, unsigned node)
 {
 	const int has_clusterd = json_object_get(admin->status, "state") != NULL;
 
-	return !has_clusterd ? 0 : admin_look(admin) ?: silence_check(admin, node);
+	return !has_clusterd ? 0 : admin_look(admin) ?: absent_silence_check(admin, node);
 }
 
 /* Only the link between them and this node may have failed. RC_STATE: one of `asked` hears one of `silent`, or has quorum with it. */
@@ -80,7 +81,8 @@ int absent_vouch(struct admin *admin, unsigned node)
 {
 	const char *name = admin->names[node];
 
-	if (silence_check(admin, node) || hearing_check(admin, admin_heard(admin), node_bit(node)))
+	if (absent_silence_check(admin, node) ||
+	    hearing_check(admin, admin_heard(admin), node_bit(node)))
 		return RC_STATE;
 	fprintf(stderr,
 		"Nothing proves that %s is off. If it runs, or is only paused, two nodes will\n"
@@ -104,6 +106,15 @@ int absent_vouch_reboot(struct admin *admin, const char *name)
 		return 0;
 	return ADMIN_FAIL(admin, RC_CANCELLED, "make sure, and then type its name",
 			  "no proof that the earlier boot of %s has ended", name);
+}
+
+void absent_drain(struct admin *admin, const struct cluster_conf *conf)
+{
+	const int64_t ms = timing_stretch_ms(conf->drain_ms, conf->drift_ppm);
+
+	admin_say(admin, "progress", "Waiting %.1f s for the last writes to land (IO_DRAIN_TIME).",
+		  (double)ms / 1e3);
+	clock_sleep_until(mono_add_ms(clock_now(), ms));
 }
 
 /* A level that only cuts a disk or a port leaves the machine running. */
@@ -228,7 +239,7 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 
 	*vouched = 0;
 	FOR_EACH_NODE (n, silent)
-		if (silence_check(admin, n))
+		if (absent_silence_check(admin, n))
 			return RC_STATE;
 	if (hearing_check(admin, admin->nodes, silent))
 		return RC_STATE;

@@ -9,12 +9,19 @@
 
 #include "cli/cluster/admin.h"
 
+/* RC_STATE: by admin->status, this node shows life on a channel. */
+int absent_silence_check(struct admin *admin, unsigned node);
+
 /* The operator types the node's name, at the terminal or on stdin. A node is refused that shows life to this one or to
  * a peer, before or after that. */
 int absent_vouch(struct admin *admin, unsigned node);
 
 /* The same for a node that is back: its earlier boot has ended (S12). */
 int absent_vouch_reboot(struct admin *admin, const char *name);
+
+/* Wait, and say so: a write may still land after its machine has ended. For words that clusterd does not get. */
+struct cluster_conf;
+void absent_drain(struct admin *admin, const struct cluster_conf *conf);
 
 /* RC_STATE: by this status, a node is heard that the configuration lacks. Nobody could vouch for it. */
 int absent_strangers_check(struct admin *admin, const json_t *status);

@@ -14,7 +14,6 @@
 #include <glob.h>
 #include <unistd.h>
 
-#include "base/timing_peer.h"
 #include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
 #include "cli/common/ask.h"
@@ -23,7 +22,6 @@
 #include "failover/client/folder_io.h"
 #include "failover/package_names_wire.h"
 #include "host/address.h"
-#include "host/clock.h"
 #include "host/file.h"
 #include "host/trust.h"
 #include "lockd/client/commands_io.h"
@@ -45,6 +43,9 @@ static nodes_t left, cleared;
 
 /* Those that answer, and have no trace of a copy that a log shows as detached there. */
 static nodes_t unseen;
+
+/* Those that answer, but have not halted in order in their present boot. */
+static nodes_t unclean;
 
 static int file_load(const char *name, char text[PACKAGE_TEXT_MAX], struct package *package,
 		     struct err *err)
@@ -348,7 +349,7 @@ static int leftovers_vouch(struct admin *admin)
 	return 0;
 }
 
-/* S12: a node that has no trace of its detached copy has rebooted, or is a clone. */
+/* S12: a node that has no trace of its detached copy, or of its halt, has rebooted, or is a clone. */
 static int reboots_vouch(struct admin *admin)
 {
 	FOR_EACH_NODE (n, unseen) {
@@ -356,6 +357,14 @@ static int reboots_vouch(struct admin *admin)
 			  "Package %s, or one that excludes it, was detached on %s, which is back "
 			  "without it.",
 			  admin->cli->args[0], admin->names[n]);
+		if (absent_vouch_reboot(admin, admin->names[n]))
+			return admin->err.rc;
+	}
+	FOR_EACH_NODE (n, unclean & ~unseen) {
+		admin_say(admin, "warning",
+			  "%s answers, but has not left the cluster in order since it booted. Its "
+			  "earlier boot may have run the package.",
+			  admin->names[n]);
 		if (absent_vouch_reboot(admin, admin->names[n]))
 			return admin->err.rc;
 	}
@@ -381,6 +390,7 @@ static int nodes_look(struct admin *admin, nodes_t *silent)
 		json_t *status = admin_status(admin, n);
 
 		rc = status ? answer_judge(admin, status) ?: claim_judge(admin, n) : 0;
+		unclean |= status && !member_is_true(status, "halted_clean") ? node_bit(n) : 0;
 		*silent &= status ? ~node_bit(n) : UINT16_MAX;
 		json_decref(status);
 		if (rc)
@@ -404,7 +414,7 @@ static int command_check(struct admin *admin)
 static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 			 const struct keeper_order *order)
 {
-	const nodes_t vouched = unseen;
+	const nodes_t vouched = unseen | unclean;
 	nodes_t silent_now;
 
 	/* A human may take long, so all is looked at again. */
@@ -417,6 +427,13 @@ static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 		return ADMIN_FAIL(admin, RC_STATE, "try again",
 				  "%s is back without a detached copy meanwhile",
 				  ADMIN_NAMES(admin, unseen & ~vouched));
+	if (unclean & ~vouched & ~silent)
+		return ADMIN_FAIL(admin, RC_STATE, "try again", "%s has rebooted meanwhile",
+				  ADMIN_NAMES(admin, unclean & ~vouched & ~silent));
+	/* One of them may have booted during the drain, and show only on the lock disk. */
+	FOR_EACH_NODE (n, silent_now)
+		if (absent_silence_check(admin, n))
+			return admin->err.rc;
 	if (left & ~cleared)
 		return ADMIN_FAIL(admin, RC_STATE, "try again", "a stop has failed on %s meanwhile",
 				  ADMIN_NAMES(admin, left & ~cleared));
@@ -427,7 +444,7 @@ static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 static int recorded_start(struct admin *admin, nodes_t silent, nodes_t vouched, const char *text,
 			  const struct keeper_order *order)
 {
-	char more[4 * ADMIN_NAMES_BYTES];
+	char more[4 * ADMIN_NAMES_BYTES], path[PATH_MAX];
 	int claim, rc;
 
 	snprintf(more, sizeof more, "; fenced: %s; vouched for: %s%s%s",
@@ -435,6 +452,11 @@ static int recorded_start(struct admin *admin, nodes_t silent, nodes_t vouched, 
 		 cleared ? "; leftovers cleared away on: " : "",
 		 cleared ? ADMIN_NAMES(admin, cleared) : "");
 	by_hand_record(admin, "starts", more);
+	if (file_replace(cluster_file_path(path, CLUSTER_FILE_BY_HAND), "", 0))
+		cli_warn(admin->cli,
+			 "%s: %s; after a crash, wait for IO_DRAIN_TIME before you start the "
+			 "cluster",
+			 path, strerror(errno));
 	claim = keepers_claim(&admin->err);
 	rc = claim < 0 ? claim : claimed_start(admin, silent, text, order);
 	if (claim >= 0)
@@ -444,17 +466,6 @@ static int recorded_start(struct admin *admin, nodes_t silent, nodes_t vouched, 
 		by_hand_record(admin, "gives up starting", more);
 	}
 	return rc;
-}
-
-/* S5: a write may still land after its machine has ended. */
-static void drain_await(struct admin *admin)
-{
-	const int64_t ms = timing_stretch_ms(applied.conf.drain_ms, applied.conf.drift_ppm);
-
-	admin_say(admin, "progress",
-		  "Waiting %.1f s for the last writes of the others (IO_DRAIN_TIME).",
-		  (double)ms / 1e3);
-	clock_sleep_until(mono_add_ms(clock_now(), ms));
 }
 
 static int glass_break(struct admin *admin)
@@ -505,9 +516,9 @@ static int glass_break(struct admin *admin)
 	if (admin_consent(admin, "Take this risk?") || leftovers_vouch(admin) ||
 	    reboots_vouch(admin) || absent_prove(admin, silent, &vouched))
 		return admin->err.rc;
-	if (silent || unseen || cleared)
-		drain_await(admin);
-	if (recorded_start(admin, silent, vouched | unseen, text, &order) ||
+	/* Always: the last writer may be an earlier boot of this node. */
+	absent_drain(admin, &applied.conf);
+	if (recorded_start(admin, silent, vouched | unseen | unclean, text, &order) ||
 	    by_hand_await(admin, COPY_RUNNING))
 		return admin->err.rc;
 	admin_say(

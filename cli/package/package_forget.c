@@ -3,7 +3,22 @@
  * package_forget.c - `holdfast package forget`: give your word that a package which was left detached has ended.
  */
 #include "cli/cluster/absent.h"
+#include "cli/cluster/draft.h"
 #include "cli/package/cmd_package.h"
+
+/* S5: the log frees the package at once, so the drain comes before. */
+static int word_take(struct admin *admin, nodes_t nodes, int is_unseen)
+{
+	static struct cluster_file applied;
+	const unsigned node = nodes_after(nodes, 0);
+
+	if (draft_fetch(admin, &applied, NULL) ||
+	    (is_unseen ? absent_vouch_reboot(admin, admin->names[node])
+		       : absent_vouch(admin, node)))
+		return admin->err.rc;
+	absent_drain(admin, &applied.conf);
+	return 0;
+}
 
 static int forget(struct admin *admin)
 {
@@ -26,8 +41,7 @@ static int forget(struct admin *admin)
 	if (!is_unseen && !admin_silent(admin, nodes))
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package attach",
 				  "%s is not off: its clusterd answers", node);
-	if (!cm_given.is_preview && (is_unseen ? absent_vouch_reboot(admin, node)
-					       : absent_vouch(admin, nodes_after(nodes, 0))))
+	if (!cm_given.is_preview && word_take(admin, nodes, is_unseen))
 		return admin->err.rc;
 	return change_one(admin, name, "package-forget", json_pack("{s:s}", "node", node),
 			  GOAL_NO_FAULT);

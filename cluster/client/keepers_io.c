@@ -42,6 +42,15 @@ int keepers_claim(struct err *err)
 	return err->rc;
 }
 
+int keepers_were_claimed(void)
+{
+	const int fd = claim_open(0);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
 static int is_claimed(void)
 {
 	const int fd = claim_open(0);

@@ -18,6 +18,9 @@ const char *keepers_folder(void);
  * It waits for another claim on this machine, so that the later start sees the earlier one. */
 int keepers_claim(struct err *err);
 
+/* Was there such a claim in this boot? */
+int keepers_were_claimed(void);
+
 /* The answer to `packages-by-hand`; NULL with *err. */
 json_t *keepers_by_hand(struct err *err);
 

@@ -11,6 +11,7 @@
  *  4. A member with packaged tells the log by itself, and is asked again until it has. For other nodes this one does that.
  *  5. A copy from a file that the log lacks may use what any package uses. Its node is asked again until that copy is gone.
  *  6. What a failed stop by hand has left is told by whoever hears of it (S11). Its own node may be halted, or count as lost.
+ *  7. A node whose earlier boot has started a package by hand is asked again until the drain has passed.
  *
  * A member is asked until it answers. No time proves anything here, so the admin is told.
  */
@@ -27,6 +28,7 @@ struct peer {
 	json_t *names;	 /* its keys are packages that the log does not show there yet */
 	json_t *left;	 /* the same, for leftovers */
 	int is_starting; /* it has a claim, or a package that it has yet to tell the log */
+	int is_draining; /* an earlier boot has run something by hand; is_starting is set too */
 	char stranger
 		[PACKAGE_NAME_BYTES]; /* it runs there from a file that the log lacks; "": none */
 	unsigned awaited;
@@ -82,7 +84,8 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	if (err)
 		return;
 	peer->answered = peer->asked;
-	peer->is_starting = member_is_true(answer, "claimed");
+	peer->is_draining = member_is_true(answer, "draining");
+	peer->is_starting = peer->is_draining || member_is_true(answer, "claimed");
 	stranger_find(peer, json_object_get(answer, "checksums"));
 	keys_set(&peer->names, json_object_get(answer, "names"));
 	keys_set(&peer->left, json_object_get(answer, "leftovers"));
@@ -170,6 +173,11 @@ static const char *peer_words(unsigned n)
 			 peer->err.rc
 				 ? "if that node is off, restart packaged here"
 				 : "there: holdfast package give-back, if need be with --stop");
+	else if (peer->is_draining)
+		snprintf(text, sizeof text,
+			 "%s ran a package by hand before it booted; its last writes get "
+			 "IO_DRAIN_TIME to land",
+			 node_name(n));
 	else if (peer->is_starting)
 		snprintf(text, sizeof text,
 			 "somebody starts a package by hand on %s; let that break-glass finish, or "

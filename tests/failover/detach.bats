@@ -146,3 +146,36 @@ detach_hangs() {
 	run ! on a cmdeleteconf --local -t
 	[[ $output == *'still runs package db'* ]]
 }
+
+@test "S5: forget waits for the drain" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'IO_DRAIN_TIME 600s'
+	on a holdfast package add db -- sleep 900
+	on a holdfast package detach
+	nodes power off a
+	await b 'all(.nodes[0].channels[]; .state == "down")'
+	on b holdfast package forget db a >said 2>&1 <<<a &
+	eventually grep -s 'for the last writes to land' said
+	beats_pass b 8
+	on b pkill -x holdfast
+	wait $! || true
+	nodes ask b packages | jq -e '.packages[0].state == "detached"'
+}
+
+@test "S5, S12: break-glass wants a word for a node that has rebooted, and a cluster waits for the drain of a copy by hand" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'IO_DRAIN_TIME 20s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf" -a -e "$NODES/b/state/packages/db.conf"
+	on a cmhaltcl -f
+	nodes power off b
+	nodes power on b
+	eventually on b cmhaltnode
+	run ! on a holdfast package break-glass -y db </dev/null
+	[[ $output == *'no proof that the earlier boot of b has ended'* ]]
+	on a holdfast package break-glass -y db <<<b
+	nodes power off a
+	nodes power on a
+	on b cmrunnode
+	logged '[ab]' 'a ran a package by hand before it booted'
+	eventually test ! -e "$NODES/a/state/started-by-hand"
+	eventually on a holdfast package start db
+}
