@@ -17,12 +17,14 @@ static int halt_one(struct admin *admin, const char *name)
 	const json_t *package = member_named(survey, "packages", name);
 	int is_failover = member_is(package, "type", "failover");
 	int runs = !change_given.nodes_count &&
-		   (member_count(package, "on") || !member_is_true(package, "settled"));
+		   (member_count(package, "on") || !member_is_true(package, "settled") ||
+		    package_has_copy(package, NULL, "lost"));
 
 	if (!survey)
 		return admin->err.rc;
 	for (unsigned i = 0; i < change_given.nodes_count; i++)
-		runs |= member_has(package, "on", change_given.nodes[i]);
+		runs |= member_has(package, "on", change_given.nodes[i]) ||
+			package_has_copy(package, change_given.nodes[i], "lost");
 	json_decref(survey);
 	if (!runs)
 		return ADMIN_FAIL(admin, RC_STATE, "cmmodpkg -d keeps it from starting",

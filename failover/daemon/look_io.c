@@ -41,16 +41,17 @@ int look_page_add(json_t *answer, const char *list, json_t *item, size_t index)
 int look_nodes(const json_t *request, const char *member, struct err *err)
 {
 	const json_t *given = json_object_get(request, member);
-	const size_t count = json_is_string(given) ? 1 : json_array_size(given);
+	const size_t count = json_is_array(given) ? json_array_size(given)
+						  : given && !json_is_null(given);
 	int nodes = 0;
 
-	if (given && !json_is_null(given) && !json_is_string(given) && !json_is_array(given))
-		return err_set(err, RC_CONFIG, "give a name, or an array of names",
-			       "request: \"%s\" names no node", member);
 	for (size_t i = 0; i < count; i++) {
 		const char *name = json_string_value(json_array_get(given, i) ?: given) ?: "";
 		const unsigned n = cluster_conf_node(packaged.world.conf, name);
 
+		if (!*name)
+			return err_set(err, RC_CONFIG, "give a name, or an array of names",
+				       "request: \"%s\" names no node", member);
 		if (!n)
 			return err_set(err, RC_CONFIG, "cmviewcl lists the nodes",
 				       "%.64s: is no node of this cluster", name);

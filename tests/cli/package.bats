@@ -55,6 +55,12 @@ packages() {
 	[[ $output != *'line 29'* ]]
 }
 
+@test "cmhaltpkg does not say of a lost copy that it is not running" {
+	packages '{name: "db", status: "down", state: "lost", on: [], nodes: [{name: "a", up: false, state: "lost"}]}'
+	run cmhaltpkg db
+	[[ $output != *'is not running'* ]]
+}
+
 @test "cmmodpkg -e names the nodes that stay barred" {
 	answer package-set '{}'
 	answer package-probe '{}'
