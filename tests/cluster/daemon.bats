@@ -302,26 +302,6 @@ start_stuck() {
 	logged a 'has now taken the goodbye of clusterd-1'
 }
 
-@test "a clusterd that is killed in a probe of the watchdog leaves no deadline behind" {
-	cluster 1 --lock none --bmc --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
-	eventually applied a 's/^WATCHDOG_TIMEOUT.*/WATCHDOG_TIMEOUT none/'
-	await a '.watchdog.state == "off" and .config.in_force'
-	nodes signal STOP a watchdogd
-	nodes ask a watchdog-check '"timeout_ms":60000' &
-	# At once, for the probe waits only two seconds.
-	on a bash -c 'for ((i = 0; i < 3000; i++)); do
-			! ss -xH state listening src "*watchdog.sock" | grep -qE "^u_seq +[1-9]" || exec pkill -STOP -x clusterd
-			sleep 0.02
-		done'
-	nodes signal CONT a watchdogd
-	logged a 'clusterd-probe'
-	nodes kill a clusterd
-	wait $! || true
-	nodes start a clusterd
-	has_no_probe() { ! on a holdfast watchdog status | grep clusterd-probe; }
-	eventually has_no_probe
-}
-
 @test "an override cuts no node that another one hears" {
 	cluster 3 --lock none --bmc --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
 	nodes stop c clusterd

@@ -297,6 +297,18 @@ static void lease_ends_if_the_watchdog_resets_nothing(void **state)
 	assert_false(it.lease.is_held);
 }
 
+/* A kill may come at any moment. A deadline that nobody knows of resets a healthy node. */
+static void heir_would_know_each_client_of_the_watchdog(void **state)
+{
+	(void)state;
+	conf.watchdog_ms = 1000;
+	time_passes(3 * MEMBER_MS);
+	assert_true(memory.armed_ms);
+	assert_int_equal(world.unknown_clients, 0);
+	for (size_t i = 0; i < MEMORY_OWED_MAX; i++)
+		assert_string_equal(memory.owed[i], "");
+}
+
 static void lease_ends_if_the_watchdog_refuses(void **state)
 {
 	(void)state;
@@ -528,6 +540,7 @@ int main(void)
 		TEST(answer_to_a_former_incarnation_proves_nothing),
 		TEST(arbiter_answers_no_later_incarnation),
 		TEST(lease_ends_if_the_watchdog_resets_nothing),
+		TEST(heir_would_know_each_client_of_the_watchdog),
 		TEST(lease_ends_if_the_watchdog_refuses),
 		TEST(lease_ends_if_the_watchdog_is_slower_than_published),
 		TEST(cores_get_the_times_of_the_configuration),

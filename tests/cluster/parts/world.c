@@ -130,7 +130,11 @@ int holdfast_watchdog_renew(struct holdfast_watchdog *watchdog, int64_t since_ns
 int watch_open_since(const char *name, uint32_t deadline_ms, int64_t since_ns,
 		     struct holdfast_watchdog **watchdog, struct holdfast_watchdog_terms *terms)
 {
-	(void)name;
+	int is_known = memory.armed_ms == deadline_ms;
+
+	for (size_t i = 0; i < MEMORY_OWED_MAX; i++)
+		is_known |= strcmp(memory.owed[i], name) == 0;
+	world.unknown_clients += !is_known;
 	world.watchdog_due = mono_add_ms((mono_t){ since_ns }, deadline_ms);
 	*watchdog = (void *)&world;
 	return holdfast_watchdog_renew(*watchdog, since_ns, terms);

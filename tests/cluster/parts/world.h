@@ -45,6 +45,7 @@ extern struct parts_world {
 	struct member_io *saving;
 	int disk_hangs, watchdog_refuses, was_rolled_back;
 	uint32_t watchdog_late_ms;
+	unsigned unknown_clients;   /* were registered, and an heir would not have known it */
 	mono_t watchdog_since;	    /* as it was last renewed */
 	mono_t watchdog_due;	    /* as it was last opened */
 	struct takeover_action ask; /* the last */
