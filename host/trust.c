@@ -508,10 +508,10 @@ int trust_parent_open(const char *path, int makes, int *foreign, const char **na
 	return trust_folder_open(way, makes ? 0755 : 0, foreign, err);
 }
 
-/* To the end of the path, through folders of anybody. */
-static int links_judge(const char *path, int is_for_mount, struct stat *st, struct err *err)
+/* To the end of the path, through folders of anybody. Returns the last folder, or a negative code. */
+static int links_judge(const char *path, int is_for_mount, char name[NAME_MAX + 1], struct stat *st,
+		       struct err *err)
 {
-	char name[NAME_MAX + 1];
 	struct walk walk;
 	int error, rc = walk_begin(&walk, path, err);
 
@@ -524,26 +524,32 @@ static int links_judge(const char *path, int is_for_mount, struct stat *st, stru
 	/* It has ended in a folder. */
 	if (rc == 0 && fstat(walk.folder, st) != 0)
 		rc = failed(&walk, errno, err);
+	if (rc >= 0)
+		return walk.folder;
 	if (rc == RC_CONFIG)
 		snprintf(err->next, sizeof err->next, WITHOUT_LINK);
 	error = errno;
 	if (walk.folder >= 0)
 		close(walk.folder);
 	errno = error;
-	return rc < 0 ? rc : 0;
+	return rc;
 }
 
-int trust_stat(const char *path, struct stat *st, struct err *err)
+int trust_find(const char *path, char name[NAME_MAX + 1], struct stat *st, struct err *err)
 {
-	return links_judge(path, 0, st, err);
+	return links_judge(path, 0, name, st, err);
 }
 
 int trust_mount_check(const char *path, struct err *err)
 {
+	char name[NAME_MAX + 1];
 	struct err why;
 	struct stat st;
+	const int folder = links_judge(path, 1, name, &st, &why);
 
-	if (links_judge(path, 1, &st, &why) != RC_CONFIG)
+	if (folder >= 0)
+		close(folder);
+	if (folder != RC_CONFIG)
 		return 0;
 	*err = why;
 	return RC_CONFIG;

@@ -16,6 +16,7 @@
 #ifndef HOLDFAST_TRUST_H
 #define HOLDFAST_TRUST_H
 
+#include <limits.h>
 #include <sys/stat.h>
 
 #include "base/err.h"
@@ -45,9 +46,9 @@ int trust_folder_open(const char *path, mode_t mode, int *foreign, struct err *e
 int trust_parent_open(const char *path, int makes, int *foreign, const char **name,
 		      struct err *err);
 
-/* stat(2) that follows no link which another user could have placed; the file itself is not judged. Returns 0, RC_CONFIG, or
- * RC_INTERNAL with errno. */
-int trust_stat(const char *path, struct stat *st, struct err *err);
+/* Find a file by no link that another user could have placed; the file itself is not judged. Returns its folder, for
+ * openat(2) of `name` with O_NOFOLLOW; or RC_CONFIG, or RC_INTERNAL with errno. */
+int trust_find(const char *path, char name[NAME_MAX + 1], struct stat *st, struct err *err);
 
 /* May root mount on this path, or from it? Its links must be root's, and lie on the root file system or in memory: any other
  * disk may be a shared one. The path need not exist. Returns 0 or RC_CONFIG. */

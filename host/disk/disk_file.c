@@ -204,11 +204,19 @@ static int is_scsi_generic(const struct stat *status)
 	return S_ISCHR(status->st_mode) && major(status->st_rdev) == SCSI_GENERIC_MAJOR;
 }
 
+/* Where a path has led. */
+struct found {
+	int folder;
+	char name[NAME_MAX + 1];
+	struct stat status;
+};
+
 /* Open for writing if we may, and with as much of O_DIRECT as the file system has. */
 static int open_path(struct disk_file *file, const struct disk_spec *spec,
-		     const struct stat *status, struct disk_facts *facts)
+		     const struct found *found, struct disk_facts *facts)
 {
-	int flags = O_CLOEXEC | O_NOCTTY | O_NONBLOCK;
+	const struct stat *status = &found->status;
+	int flags = O_CLOEXEC | O_NOCTTY | O_NONBLOCK | O_NOFOLLOW;
 	int is_sg = is_scsi_generic(status);
 
 	if (!is_sg)
@@ -216,7 +224,8 @@ static int open_path(struct disk_file *file, const struct disk_spec *spec,
 	facts->is_direct = 1;
 	facts->is_read_only = spec->options.read_only;
 	for (;;) {
-		file->fd = open(spec->url, flags | (facts->is_read_only ? O_RDONLY : O_RDWR));
+		file->fd = openat(found->folder, found->name,
+				  flags | (facts->is_read_only ? O_RDONLY : O_RDWR));
 		if (file->fd >= 0)
 			return 0;
 		if (errno == EINVAL && (flags & O_DIRECT) && S_ISREG(status->st_mode)) {
@@ -432,20 +441,22 @@ static void file_close(void *backend)
 	free(file);
 }
 
-static int path_check(const struct disk_spec *spec, struct stat *status, struct err *err)
+/* A user's link could lead root to write any file, or to start a watchdog. The caller closes found->folder. */
+static int path_find(const struct disk_spec *spec, struct found *found, struct err *err)
 {
-	const int rc = trust_stat(spec->url, status, err);
+	const struct stat *status = &found->status;
 
-	/* A user's link could lead the writes of root to any file. */
-	if (rc == RC_CONFIG)
-		return rc;
-	if (rc)
+	found->folder = trust_find(spec->url, found->name, &found->status, err);
+	if (found->folder == RC_CONFIG)
+		return RC_CONFIG;
+	if (found->folder < 0)
 		return err_set(err, rc_of_errno(errno), NULL, "%s: %s", spec->name,
 			       strerror(errno));
-	if (!S_ISREG(status->st_mode) && !S_ISBLK(status->st_mode) && !is_scsi_generic(status))
-		return err_set(err, RC_CONFIG, "name a file, a block device or /dev/sgN",
-			       "%s: is no disk", spec->name);
-	return 0;
+	if (S_ISREG(status->st_mode) || S_ISBLK(status->st_mode) || is_scsi_generic(status))
+		return 0;
+	close(found->folder);
+	return err_set(err, RC_CONFIG, "name a file, a block device or /dev/sgN", "%s: is no disk",
+		       spec->name);
 }
 
 /* The same as a moment ago? Between looking and opening somebody may have put another there. */
@@ -459,19 +470,23 @@ static int file_open(const struct disk_spec *spec, mono_t deadline, struct disk_
 		     void **backend, struct err *err)
 {
 	struct disk_file *file;
-	struct stat looked, status;
-	int rc = path_check(spec, &looked, err);
+	struct found found;
+	struct stat status;
+	int rc = path_find(spec, &found, err);
 
 	if (rc != 0)
 		return rc;
 	file = calloc(1, sizeof *file);
-	if (!file)
+	if (!file) {
+		close(found.folder);
 		return err_set(err, RC_INTERNAL, NULL, "%s: out of memory", spec->name);
+	}
 	file->name = spec->name;
-	rc = open_path(file, spec, &looked, facts);
+	rc = open_path(file, spec, &found, facts);
+	close(found.folder);
 	if (rc != 0)
 		rc = err_set(err, rc_of_errno(rc), NULL, "%s: %s", spec->name, strerror(rc));
-	else if (fstat(file->fd, &status) != 0 || !is_same_node(&looked, &status))
+	else if (fstat(file->fd, &status) != 0 || !is_same_node(&found.status, &status))
 		rc = err_set(err, RC_BUSY, NULL, "%s: was replaced while it was opened",
 			     spec->name);
 	else
