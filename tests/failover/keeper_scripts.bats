@@ -88,10 +88,16 @@ teardown_file() { box_down; }
 		run -1 validate 'service_name s' "service_cmd $before $T/open"
 		[[ $output == *"belongs to another user"* ]]
 	done
-	for word in '${PEV_HOME}/open' "$T/op*" "${T#/}/open" ".$T/open" "($T/open)" "{ $T/open; }" $'exec\t'"$T/open"; do
+	for word in '${PEV_HOME}/open' "$T/op*" "${T#/}/open" ".$T/open" "($T/open)" "{ $T/open; }" $'exec\t'"$T/open" \
+		"2>/dev/null $T/open" "exec 2>&1 $T/open"; do
 		run -1 validate "pev_home $T" 'service_name s' "service_cmd $word"
 		[[ $output == *"belongs to another user"* ]]
 	done
+	cp -p "$T/open" "$T/1~rc}"
+	run -1 validate 'service_name s' "service_cmd $T/1~rc}" 'service_user root'
+	[[ $output == *"belongs to another user"* ]]
+	validate 'pev_home /not/yet' 'service_name s' 'service_cmd $PEV_HOME/made'
+	validate 'service_name s' 'service_cmd /bin/true$1'
 	validate 'pev_home /bin' 'service_name s' 'service_cmd $PEV_HOME/true'
 	validate 'service_name s' 'service_cmd /$(echo bin)/true'
 	validate 'service_name s' "service_cmd X='a $T/open' Y=\${Z:-a $T/open } /bin/true"
