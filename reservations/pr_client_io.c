@@ -47,7 +47,8 @@ static void answered(struct disk *disk, const struct disk_answer *done, void *co
 /* S1: istgt answers a PREEMPT by giving the victim's registration another key. The victim writes on, and looks ejected. */
 int pr_disk_is_unfit(const struct disk_facts *facts)
 {
-	return strcmp(facts->vendor, "FreeBSD") == 0 && strcmp(facts->product, "iSCSI DISK") == 0;
+	return strcasecmp(facts->vendor, "FreeBSD") == 0 &&
+	       strcasecmp(facts->product, "iSCSI DISK") == 0;
 }
 
 int pr_client_open(const char *url, const struct pr_client_options *options,

@@ -9,6 +9,7 @@
 #include "cli/disk/doctor.h"
 #include "host/nexus.h"
 #include "reservations/pr_ability_io.h"
+#include "reservations/pr_client_io.h"
 
 /* One number more than the session that read the mode pages, which may not be gone yet. */
 static uint8_t nexus_of_ability(void)
@@ -48,6 +49,11 @@ void doctor_pr(struct doctor *doctor)
 	if (!disk_facts(disk->disk->disk)->has_scsi) {
 		report_find(&doctor->report, "reservations", REPORT_NOTE, NULL, NULL,
 			    "none: it takes no SCSI commands");
+		return;
+	}
+	if (pr_disk_is_unfit(disk_facts(disk->disk->disk))) {
+		report_find(&doctor->report, "reservations", REPORT_NOTE, NULL, NULL,
+			    "none that count: istgt keeps no ejected node out");
 		return;
 	}
 	report_progress(&doctor->report, "%s: reservations", doctor_name(disk));

@@ -339,7 +339,7 @@ teardown() { guard_teardown; }
 @test "nor has a disk of istgt any, whose ejection keeps nobody out" {
 	truncate -s 8M "$dir/istgt"
 	tgt_start istgt iqn.2026-12.test.holdfast:istgt "$dir/istgt"
-	tgt istgt --op update --mode logicalunit --tid 1 --lun 1 --params 'vendor_id=FreeBSD,product_id=iSCSI DISK'
+	tgt istgt --op update --mode logicalunit --tid 1 --lun 1 --params 'vendor_id=FreeBSD,product_id=iSCSI Disk'
 	run ! holdfast pr keys "$tgt_url/1"
 	[[ $output == *'is served by istgt'* ]]
 	guards=(--guard "db=$tgt_url/1")
