@@ -84,6 +84,9 @@ static void goodbye_repeat(struct clusterd *daemon)
 {
 	struct holdfast_watchdog *client;
 
+	/* S4: until this heir has the deadline of its dependants, a name that is owed may be the one that stands for them. */
+	if (daemon->memory->armed_ms && !watchdog.client)
+		return;
 	for (size_t i = 0; i < MEMORY_OWED_MAX; i++) {
 		char *name = daemon->memory->owed[i];
 
@@ -124,11 +127,14 @@ static int watchdog_open(struct clusterd *daemon, uint32_t deadline_ms, mono_t d
 		return watchdog_refused(&terms);
 	}
 	watchdog.terms = terms;
-	goodbye_say(daemon, watchdog.client, watchdog.name);
+	/* S4: whenever this process is killed, armed_ms names a deadline that runs. */
+	if (watchdog.client)
+		goodbye_owe(daemon, watchdog.name);
+	daemon->memory->armed_ms = deadline_ms;
 	owed_replace(daemon, name, "");
+	goodbye_say(daemon, watchdog.client, watchdog.name);
 	watchdog.client = client;
 	memcpy(watchdog.name, name, sizeof name);
-	daemon->memory->armed_ms = deadline_ms;
 	return 0;
 }
 

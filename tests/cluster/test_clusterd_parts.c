@@ -309,6 +309,18 @@ static void heir_would_know_each_client_of_the_watchdog(void **state)
 		assert_string_equal(memory.owed[i], "");
 }
 
+static void heir_without_its_deadline_says_no_goodbye(void **state)
+{
+	(void)state;
+	memory.armed_ms = 9000;
+	strcpy(memory.owed[0], "clusterd-1-11000.1");
+	lease_part.tick(&it, now);
+	assert_int_equal(world.goodbyes, 0);
+	memory.armed_ms = 0;
+	lease_part.tick(&it, now);
+	assert_int_equal(world.goodbyes, 1);
+}
+
 static void lease_ends_if_the_watchdog_refuses(void **state)
 {
 	(void)state;
@@ -541,6 +553,7 @@ int main(void)
 		TEST(arbiter_answers_no_later_incarnation),
 		TEST(lease_ends_if_the_watchdog_resets_nothing),
 		TEST(heir_would_know_each_client_of_the_watchdog),
+		TEST(heir_without_its_deadline_says_no_goodbye),
 		TEST(lease_ends_if_the_watchdog_refuses),
 		TEST(lease_ends_if_the_watchdog_is_slower_than_published),
 		TEST(cores_get_the_times_of_the_configuration),

@@ -144,12 +144,14 @@ int holdfast_watchdog_open(const char *name, uint32_t deadline_ms,
 			   struct holdfast_watchdog **watchdog,
 			   struct holdfast_watchdog_terms *terms)
 {
-	return watch_open_since(name, deadline_ms, now.ns, watchdog, terms);
+	struct holdfast_watchdog_terms unasked;
+
+	return watch_open_since(name, deadline_ms, now.ns, watchdog, terms ?: &unasked);
 }
 
 int holdfast_watchdog_close(struct holdfast_watchdog *watchdog)
 {
-	(void)watchdog;
+	world.goodbyes += watchdog != NULL;
 	return 0;
 }
 

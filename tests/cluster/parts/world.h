@@ -45,6 +45,7 @@ extern struct parts_world {
 	struct member_io *saving;
 	int disk_hangs, watchdog_refuses, was_rolled_back;
 	uint32_t watchdog_late_ms;
+	unsigned goodbyes;
 	unsigned unknown_clients;   /* were registered, and an heir would not have known it */
 	mono_t watchdog_since;	    /* as it was last renewed */
 	mono_t watchdog_due;	    /* as it was last opened */
@@ -60,8 +61,8 @@ extern struct parts_world {
 	struct err applied;
 } world;
 
-extern const struct clusterd_part node_part, log_part, proof_part, power_part, reservation_part,
-	locks_part, config_part;
+extern const struct clusterd_part node_part, lease_part, log_part, proof_part, power_part,
+	reservation_part, locks_part, config_part;
 
 /* The next step begins an heir, whose file has a view of both nodes. */
 int world_begin(void **state);
