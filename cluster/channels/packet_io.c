@@ -291,7 +291,9 @@ static void stranger_note(const struct clusterd *daemon, unsigned node,
 			  const union ip_address *source)
 {
 	packets.stranger.node = node;
-	packets.stranger.until = mono_add_ms(clock_now(), daemon->conf->member_ms);
+	/* It may beat more slowly than this node's old file says. */
+	packets.stranger.until = mono_add_ms(clock_now(), (int64_t)daemon->conf->member_ms +
+								  timing_listen_ms(UINT32_MAX));
 	strcpy(packets.stranger.from, "the serial line");
 	if (source)
 		uv_ip_name(&source->any, packets.stranger.from, sizeof packets.stranger.from);
@@ -370,7 +372,9 @@ int packet_strangers_check(const struct clusterd *daemon, struct err *err)
 			       "cluster may run there",
 			       clusterd_name(daemon, daemon->self), packets.stranger.node,
 			       packets.stranger.from);
-	return has_listened(daemon, clock_now()) ? 0 : CLUSTERD_NOT_YET;
+	return has_listened(daemon, clock_now()) && packet_strangers_had_time(daemon)
+		       ? 0
+		       : CLUSTERD_NOT_YET;
 }
 
 int packet_receive(struct clusterd *daemon, unsigned channel, const union ip_address *source,

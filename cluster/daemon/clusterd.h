@@ -165,7 +165,7 @@ struct clusterd_arbiter *clusterd_arbiter_of(struct clusterd *daemon, uint64_t i
 nodes_t clusterd_newcomers(const struct clusterd *daemon);
 
 /* Signs of a node that the configuration lacks; each returns 0, or RC_STATE with *err. The first: the view
- * names one. The second (packet_io.c): one was heard within M. It returns CLUSTERD_NOT_YET if none was, and this
+ * names one. The second (packet_io.c): one was heard lately. It returns CLUSTERD_NOT_YET if none was, and this
  * process has not listened that long. */
 int clusterd_view_check(const struct clusterd *daemon, struct err *err);
 int packet_strangers_check(const struct clusterd *daemon, struct err *err);
