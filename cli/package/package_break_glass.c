@@ -262,6 +262,11 @@ static int claim_judge(struct admin *admin, unsigned node)
 		rc = ADMIN_FAIL(admin, RC_STATE, "agree on one node, and try again",
 				"%s may run %s: somebody starts a package by hand there",
 				admin->names[node], name);
+	if (rc == 0 && member_is_true(answer, "draining"))
+		rc = ADMIN_FAIL(admin, RC_STATE, "try again after IO_DRAIN_TIME",
+				"%s ran a package by hand before it booted, whose last writes may "
+				"still land",
+				admin->names[node]);
 	if (rc == 0)
 		rc = remote_rivals_check(admin, json_object_get(answer, "names"),
 					 admin->names[node]);

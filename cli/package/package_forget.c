@@ -11,12 +11,19 @@ static int word_take(struct admin *admin, nodes_t nodes, int is_unseen)
 {
 	static struct cluster_file applied;
 	const unsigned node = nodes_after(nodes, 0);
+	const json_int_t epoch = member_number(admin->status, "epoch");
 
 	if (draft_fetch(admin, &applied, NULL) ||
 	    (is_unseen ? absent_vouch_reboot(admin, admin->names[node])
 		       : absent_vouch(admin, node)))
 		return admin->err.rc;
 	absent_drain(admin, &applied.conf);
+	if (admin_look(admin))
+		return admin->err.rc;
+	/* The word is about the copy that the operator saw. Another detach would have changed the view. */
+	if (member_number(admin->status, "epoch") != epoch)
+		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list, and try again",
+				  "the view has changed meanwhile, so your word is not taken");
 	return 0;
 }
 

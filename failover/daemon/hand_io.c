@@ -11,11 +11,12 @@
  *  4. A member with packaged tells the log by itself, and is asked again until it has. For other nodes this one does that.
  *  5. A copy from a file that the log lacks may use what any package uses. Its node is asked again until that copy is gone.
  *  6. What a failed stop by hand has left is told by whoever hears of it (S11). Its own node may be halted, or count as lost.
- *  7. A node whose earlier boot has started a package by hand is asked again until the drain has passed.
+ *  7. A node whose earlier boot has started a package by hand is asked again until the drain has passed, also if it falls silent.
  *
  * A member is asked until it answers. No time proves anything here, so the admin is told.
  */
 #include "base/crc32c.h"
+#include "base/timing_peer.h"
 #include "failover/daemon/packaged.h"
 
 enum {
@@ -25,10 +26,11 @@ enum {
 };
 
 struct peer {
-	json_t *names;	 /* its keys are packages that the log does not show there yet */
-	json_t *left;	 /* the same, for leftovers */
-	int is_starting; /* it has a claim, or a package that it has yet to tell the log */
-	int is_draining; /* an earlier boot has run something by hand; is_starting is set too */
+	json_t *names;	   /* its keys are packages that the log does not show there yet */
+	json_t *left;	   /* the same, for leftovers */
+	int is_starting;   /* it has a claim, or a package that it has yet to tell the log */
+	int is_draining;   /* an earlier boot has run something by hand; is_starting is set too */
+	mono_t drained_at; /* at the latest */
 	char stranger
 		[PACKAGE_NAME_BYTES]; /* it runs there from a file that the log lacks; "": none */
 	unsigned awaited;
@@ -76,6 +78,7 @@ static void keys_set(json_t **keys, const json_t *names)
 
 static void answered(void *context, const json_t *answer, const struct err *err)
 {
+	const struct cluster_conf *conf = packaged.world.conf;
 	struct peer *peer = context;
 
 	peer->awaited--;
@@ -84,6 +87,9 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	if (err)
 		return;
 	peer->answered = peer->asked;
+	if (!peer->is_draining)
+		peer->drained_at = mono_add_ms(clock_now(),
+					       timing_stretch_ms(conf->drain_ms, conf->drift_ppm));
 	peer->is_draining = member_is_true(answer, "draining");
 	peer->is_starting = peer->is_draining || member_is_true(answer, "claimed");
 	stranger_find(peer, json_object_get(answer, "checksums"));
@@ -150,7 +156,8 @@ static int peer_settle(unsigned n)
 	else if (tells_by_itself(n))
 		json_object_clear(peer->names);
 	if (!incarnation && peer->err.rc)
-		peer->is_starting = 0;
+		peer->is_starting = peer->is_draining = peer->is_draining &&
+							!turn_is_due(peer->drained_at);
 	if (!peer->is_starting && !peer->stranger[0] &&
 	    (!must_answer(n) || peer->answered == incarnation))
 		return !peer->awaited || turn_is_due(survey.until);

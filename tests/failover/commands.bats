@@ -437,7 +437,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	nodes stop a
 	nodes stop b
 	says 1 'say --yes' package break-glass web
-	local unfenced=(on a env "HOLDFAST_CONF=$PWD/no-devices" holdfast package break-glass -y web)
+	local unfenced=(on a env "HOLDFAST_AGENT_PATH=$PWD/no-agents" holdfast package break-glass -y web)
 	says 1 'no proof that b is off' "${unfenced[@]}" <<<yes
 	run ! has_address a 10.13.1.100
 	"${unfenced[@]}" <<<b

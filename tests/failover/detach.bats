@@ -161,6 +161,24 @@ detach_hangs() {
 	nodes ask b packages | jq -e '.packages[0].state == "detached"'
 }
 
+@test "S5: forget takes no word that is older than the view" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	on a holdfast package detach
+	nodes power off a
+	await b 'all(.nodes[0].channels[]; .state == "down")'
+	goes_to_look() {
+		eventually grep -qs 'Go and look' said
+		nodes power on a
+		members a b
+		nodes power off a
+		await b '.members == ["b"] and all(.nodes[0].channels[]; .state == "down")'
+	}
+	# shellcheck disable=SC2094 # it answers what the command asks
+	{ goes_to_look >&2 && echo a; } | on b holdfast package forget db a >said 2>&1 || true
+	grep 'the view has changed' said
+}
+
 @test "S5, S12: break-glass wants a word for a node that has rebooted, and a cluster waits for the drain of a copy by hand" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'IO_DRAIN_TIME 20s'
 	on a holdfast package add db -- sleep 900
