@@ -12,6 +12,7 @@
  *  5. A copy from a file that the log lacks may use what any package uses. Its node is asked again until that copy is gone.
  *  6. What a failed stop by hand has left is told by whoever hears of it (S11). Its own node may be halted, or count as lost.
  *  7. A node whose earlier boot has started a package by hand is asked again until the drain has passed, also if it falls silent.
+ *     Only this process remembers that.
  *
  * A member is asked until it answers. No time proves anything here, so the admin is told.
  */
@@ -87,9 +88,8 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	if (err)
 		return;
 	peer->answered = peer->asked;
-	if (!peer->is_draining)
-		peer->drained_at = mono_add_ms(clock_now(),
-					       timing_stretch_ms(conf->drain_ms, conf->drift_ppm));
+	peer->drained_at = mono_add_ms(clock_now(),
+				       timing_stretch_ms(conf->drain_ms, conf->drift_ppm));
 	peer->is_draining = member_is_true(answer, "draining");
 	peer->is_starting = peer->is_draining || member_is_true(answer, "claimed");
 	stranger_find(peer, json_object_get(answer, "checksums"));
