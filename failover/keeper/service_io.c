@@ -98,7 +98,7 @@ static int expanded_read(const char *word, const char *user, char program[PACKAG
 	if (user && (*word == '~' || strchr(word, '$')))
 		return 0;
 	for (const char *at = word; (at = strchr(at, '$')); at++)
-		if (strchr("0123456789@*#$", at[at[1] == '{' ? 2 : 1]))
+		if (at[1] && strchr("0123456789@*#$", at[at[1] == '{' ? 2 : 1]))
 			return 0;
 	if (wordexp(word, &words, WRDE_NOCMD))
 		return 0;

@@ -96,6 +96,8 @@ teardown_file() { box_down; }
 	cp -p "$T/open" "$T/1~rc}"
 	run -1 validate 'service_name s' "service_cmd $T/1~rc}" 'service_user root'
 	[[ $output == *"belongs to another user"* ]]
+	cp -p "$T/open" "$T/open$"
+	run -1 validate 'service_name s' "service_cmd $T/open$"
 	validate 'pev_home /not/yet' 'service_name s' 'service_cmd $PEV_HOME/made'
 	validate 'service_name s' 'service_cmd /bin/true$1'
 	validate 'pev_home /bin' 'service_name s' 'service_cmd $PEV_HOME/true'
