@@ -3,6 +3,7 @@
 # pacemaker.bash - for the benchmarks of the cluster: corosync and Pacemaker on the machines of nodes.sh.
 #
 # They have the same two networks, encryption and fence_ipmi. All times are their defaults. Machine a is node1.
+# The agent gets off_time=0: it would hold each "off" under Pacemaker, and does not under clusterd.
 # shellcheck shell=bash disable=SC2154
 machines=(- {a..p})
 
@@ -34,7 +35,7 @@ pacemaker_cib() {
 	echo "</cluster_property_set></crm_config><nodes/><resources>"
 	for n in 1 2; do
 		echo "<primitive id='bmc$n' class='stonith' type='fence_ipmi'><instance_attributes id='of$n'>"
-		pairs "of$n" "ip=10.13.0.$((100 + n))" username=admin password=secret "pcmk_host_list=node$n"
+		pairs "of$n" "ip=10.13.0.$((100 + n))" username=admin password=secret off_time=0 "pcmk_host_list=node$n"
 		echo "</instance_attributes></primitive>"
 	done
 	echo "</resources><constraints/></configuration><status/></cib>"
