@@ -66,6 +66,7 @@ struct disk_facts {
 	 * empty: the device tells none. */
 	char lasting[DISK_ID_BYTES];
 	char vendor[9], product[17], revision[5]; /* INQUIRY; empty where has_scsi is 0 */
+	uint16_t versions[8]; /* its version descriptors (SPC-4, 6.6.2); 0: none */
 };
 
 struct disk_options {

@@ -22,11 +22,7 @@ tgt_start() {
 	shift 2
 	tgt_needed
 	mkdir -p "$folder"
-	[ -e "$folder/$name.port" ] || python3 -c '
-import socket
-with socket.socket() as one:
-    one.bind(("127.0.0.1", 0))
-    print(one.getsockname()[1])' >"$folder/$name.port"
+	[ -e "$folder/$name.port" ] || tgt_free_port >"$folder/$name.port"
 	port=$(tgt_read "$name.port")
 	control=$((port % 32768))
 	tgtd -f -C "$control" --iscsi "portal=127.0.0.1:$port" >>"$folder/$name.log" 2>&1 3>&- &
@@ -45,6 +41,30 @@ with socket.socket() as one:
 	tgt "$name" --op bind --mode target --tid 1 -I ALL
 	# shellcheck disable=SC2034 # for the suite
 	tgt_url=iscsi://127.0.0.1:$port/$iqn
+}
+
+tgt_free_port() {
+	python3 -c '
+import socket
+with socket.socket() as one:
+    one.bind(("127.0.0.1", 0))
+    print(one.getsockname()[1])'
+}
+
+# istgt_start FILE: the other target, under names that are not its own. Sets istgt_url; tgt_end ends it.
+istgt_start() {
+	local folder=$BATS_FILE_TMPDIR/tgt port
+	port=$(tgt_free_port)
+	echo "$port" >"$folder/istgt.port"
+	printf '%s\n' '[Global]' 'NodeBase iqn.2026-12.test.holdfast' "PidFile $folder/istgt.own" 'AuthFile /dev/null' \
+		"MediaDirectory $folder" 'DiscoveryAuthMethod None' '[UnitControl]' 'AuthMethod None' \
+		'[PortalGroup1]' "Portal DA1 127.0.0.1:$port" '[InitiatorGroup1]' 'InitiatorName ALL' 'Netmask 127.0.0.1' \
+		'[LogicalUnit1]' 'TargetName istgt' 'Mapping PortalGroup1 InitiatorGroup1' 'AuthMethod None' 'UnitType Disk' \
+		'UnitInquiry ACME Box 1 123' "LUN0 Storage $1 Auto" >"$folder/istgt.conf"
+	istgt -D -c "$folder/istgt.conf" >>"$folder/istgt.log" 2>&1 3>&- &
+	echo $! >"$folder/istgt.pid"
+	istgt_url=iscsi://127.0.0.1:$port/iqn.2026-12.test.holdfast:istgt/0
+	eventually iscsi-inq "$istgt_url"
 }
 
 tgt() { tgtadm -C $(($(tgt_read "$1.port") % 32768)) --lld iscsi "${@:2}"; }

@@ -68,6 +68,8 @@ int scsi_inquiry_decode(const uint8_t *data, size_t bytes, const char *name,
 	text_clean(facts->vendor, sizeof facts->vendor, (const char *)data + 8, 8);
 	text_clean(facts->product, sizeof facts->product, (const char *)data + 16, 16);
 	text_clean(facts->revision, sizeof facts->revision, (const char *)data + 32, 4);
+	for (size_t i = 0; i < sizeof facts->versions / sizeof *facts->versions; i++)
+		facts->versions[i] = 60 + 2 * i <= bytes ? be_get16(data + 58 + 2 * i) : 0;
 	return 0;
 }
 

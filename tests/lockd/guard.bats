@@ -338,11 +338,10 @@ teardown() { guard_teardown; }
 
 @test "nor has a disk of istgt any, whose ejection keeps nobody out" {
 	truncate -s 8M "$dir/istgt"
-	tgt_start istgt iqn.2026-12.test.holdfast:istgt "$dir/istgt"
-	tgt istgt --op update --mode logicalunit --tid 1 --lun 1 --params 'vendor_id=FreeBSD,product_id=iSCSI Disk'
-	run ! holdfast pr keys "$tgt_url/1"
+	istgt_start "$dir/istgt"
+	run ! holdfast pr keys "$istgt_url"
 	[[ $output == *'is served by istgt'* ]]
-	guards=(--guard "db=$tgt_url/1")
+	guards=(--guard "db=$istgt_url")
 	nodes a
 	lock a run --wait 60 db -- true 2>"$dir/a.run.log"
 	logged a.run "has no reservations"
