@@ -46,7 +46,8 @@ static const char *const clauses[WHYS] = {
 	[WHY_LEFTOVERS] =
 		"$P may have left something on $N; clear it away, then: cmmodpkg -e -n $N $P",
 	[WHY_DETACHED] = "it runs detached on $N",
-	[WHY_UNSEEN] = "an earlier boot of $N left it detached; see holdfast package forget",
+	[WHY_UNSEEN] =
+		"an earlier boot of $N ran it without the cluster; see holdfast package forget",
 	[WHY_ASKED] = "the admin has asked for it on $N",
 	[WHY_PARTNERS] = "more of the packages that must be with it can run on $N",
 	[WHY_NETWORK] = "a network or disk is down where it has run, and up on $N",

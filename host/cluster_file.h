@@ -21,9 +21,7 @@
 #define CLUSTER_FILE_NAME "node-name"	  /* which node this is; without it, the host's name */
 #define CLUSTER_FILE_MEMBER "member"	  /* store and log */
 #define CLUSTER_FILE_MACHINE "machine"	  /* where this folder was made */
-#define CLUSTER_FILE_BY_HAND                                                                       \
-	"started-by-hand"		 /* empty; until a later boot has waited out the drain */
-#define CLUSTER_FILE_KEYS "network-keys" /* if not derived; a new node needs a copy */
+#define CLUSTER_FILE_KEYS "network-keys"  /* if not derived; a new node needs a copy */
 #define CLUSTER_FILE_KEYS_MARK "has-network-keys" /* empty; the derived key is retired */
 #define EVENT_FILE "events"			  /* cluster/client/event.h */
 #define EVENT_FILE_OLDER "events.1"

@@ -34,6 +34,9 @@ static int nodes_check(const char *name, const json_t *status, struct err *err)
 			rc = err_set(err, RC_BUSY,
 				     "stop it there: holdfast package give-back --stop",
 				     "it was started by hand on %s", node);
+		else if (member_has(answer, "unseen", name) && member_has(status, "members", node))
+			rc = err_set(err, RC_BUSY, "see holdfast package forget",
+				     "an earlier boot of %s has started it by hand", node);
 	}
 	json_decref(answers);
 	return rc;

@@ -4,13 +4,16 @@
  */
 #include "cli/package/by_hand.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <syslog.h>
 #include <unistd.h>
 
 #include "cli/cluster/draft.h"
 #include "cluster/client/event.h"
+#include "cluster/client/keepers_io.h"
 #include "host/clock.h"
+#include "host/file.h"
 #include "host/journal.h"
 
 enum { LOOK_EVERY_MS = 50, EVENTS_BYTES_MAX = 1 << 20 };
@@ -50,6 +53,36 @@ void by_hand_record(struct admin *admin, const char *verb, const char *more)
 	cli_warn(admin->cli, "this is recorded in the system's log alone: %s", err.text);
 }
 
+/* A record that stays costs the operator a word after the next boot. */
+static void record_tidy(struct admin *admin)
+{
+	const char *name = admin->cli->args[0];
+	struct keeper_report report;
+	char path[PATH_MAX];
+
+	if (keeper_read(name, &report, NULL) == 0 && (report.state || report.has_leftovers))
+		return;
+	if (unlink(cluster_file_package_path(path, name, KEEPERS_BY_HAND)) ? errno != ENOENT
+									   : folder_sync_of(path))
+		cli_warn(admin->cli, "%s: %s; remove it", path, strerror(errno));
+}
+
+int by_hand_start(struct admin *admin, const char *text, const struct keeper_order *order)
+{
+	const char *name = admin->cli->args[0];
+	char path[PATH_MAX];
+
+	if (file_replace(cluster_file_package_path(path, name, KEEPERS_BY_HAND), "", 0))
+		cli_warn(admin->cli,
+			 "%s: %s; if this machine crashes, wait for IO_DRAIN_TIME before you start "
+			 "the cluster",
+			 path, strerror(errno));
+	if (keeper_start(name, text, order, &admin->err) == 0)
+		return 0;
+	record_tidy(admin);
+	return admin->err.rc;
+}
+
 /* With quorum the cluster may start it again between two looks. */
 static int is_replaced(const char *name)
 {
@@ -69,6 +102,8 @@ int by_hand_await(struct admin *admin, enum copy_state wanted)
 		if (keeper_read(name, &report, NULL) ||
 		    (wanted == COPY_HALTED && is_replaced(name)))
 			report = (struct keeper_report){ .state = COPY_HALTED };
+		if (!report.state && !report.is_alive)
+			record_tidy(admin);
 		if (report.state == wanted && (wanted != COPY_HALTED || !report.is_alive))
 			return 0;
 		if (!report.is_alive || report.state == COPY_BLOCKED ||

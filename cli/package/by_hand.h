@@ -17,7 +17,10 @@ int by_hand_begin(struct admin *admin, struct cluster_file *applied);
 /* Into the system's log, and into this node's events for `holdfast explain`. */
 void by_hand_record(struct admin *admin, const char *verb, const char *more);
 
-/* Wait until its keeper reports this state, and tell what it does meanwhile. */
+/* Record the start beyond this boot (cluster/client/keepers_io.h), and start the keeper. */
+int by_hand_start(struct admin *admin, const char *text, const struct keeper_order *order);
+
+/* Wait until its keeper reports this state, and tell what it does meanwhile. The record goes if nothing is left. */
 int by_hand_await(struct admin *admin, enum copy_state wanted);
 
 #endif

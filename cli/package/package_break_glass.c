@@ -262,11 +262,6 @@ static int claim_judge(struct admin *admin, unsigned node)
 		rc = ADMIN_FAIL(admin, RC_STATE, "agree on one node, and try again",
 				"%s may run %s: somebody starts a package by hand there",
 				admin->names[node], name);
-	if (rc == 0 && member_is_true(answer, "draining"))
-		rc = ADMIN_FAIL(admin, RC_STATE, "try again after IO_DRAIN_TIME",
-				"%s ran a package by hand before it booted, whose last writes may "
-				"still land",
-				admin->names[node]);
 	if (rc == 0)
 		rc = remote_rivals_check(admin, json_object_get(answer, "names"),
 					 admin->names[node]);
@@ -277,7 +272,7 @@ static int claim_judge(struct admin *admin, unsigned node)
 /* Note the leftovers and the unseen copies that a package has on the nodes `where`. */
 static int marks_ask(struct admin *admin, const char *name, nodes_t where, nodes_t answering)
 {
-	nodes_t detached = (nodes_t)keeper_detached(name), traced = 0;
+	nodes_t detached = (nodes_t)keeper_detached(name, admin->self), traced = 0;
 	struct keeper_report report;
 
 	left |= (nodes_t)keeper_leftovers(name, admin->self) & where;
@@ -359,8 +354,9 @@ static int reboots_vouch(struct admin *admin)
 {
 	FOR_EACH_NODE (n, unseen) {
 		admin_say(admin, "warning",
-			  "Package %s, or one that excludes it, was detached on %s, which is back "
-			  "without it.",
+			  "Package %s, or one that excludes it, was detached or started by hand on "
+			  "%s, "
+			  "which is back without it.",
 			  admin->cli->args[0], admin->names[n]);
 		if (absent_vouch_reboot(admin, admin->names[n]))
 			return admin->err.rc;
@@ -442,14 +438,14 @@ static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 	if (left & ~cleared)
 		return ADMIN_FAIL(admin, RC_STATE, "try again", "a stop has failed on %s meanwhile",
 				  ADMIN_NAMES(admin, left & ~cleared));
-	return keeper_start(admin->cli->args[0], text, order, &admin->err);
+	return by_hand_start(admin, text, order);
 }
 
 /* The record may wait for a slow disk. So it comes before the claim and the last look. */
 static int recorded_start(struct admin *admin, nodes_t silent, nodes_t vouched, const char *text,
 			  const struct keeper_order *order)
 {
-	char more[4 * ADMIN_NAMES_BYTES], path[PATH_MAX];
+	char more[4 * ADMIN_NAMES_BYTES];
 	int claim, rc;
 
 	snprintf(more, sizeof more, "; fenced: %s; vouched for: %s%s%s",
@@ -457,11 +453,6 @@ static int recorded_start(struct admin *admin, nodes_t silent, nodes_t vouched, 
 		 cleared ? "; leftovers cleared away on: " : "",
 		 cleared ? ADMIN_NAMES(admin, cleared) : "");
 	by_hand_record(admin, "starts", more);
-	if (file_replace(cluster_file_path(path, CLUSTER_FILE_BY_HAND), "", 0))
-		cli_warn(admin->cli,
-			 "%s: %s; after a crash, wait for IO_DRAIN_TIME before you start the "
-			 "cluster",
-			 path, strerror(errno));
 	claim = keepers_claim(&admin->err);
 	rc = claim < 0 ? claim : claimed_start(admin, silent, text, order);
 	if (claim >= 0)

@@ -6,25 +6,36 @@
 #include "cli/cluster/draft.h"
 #include "cli/package/cmd_package.h"
 
-/* S5: the log frees the package at once, so the drain comes before. */
-static int word_take(struct admin *admin, nodes_t nodes, int is_unseen)
+/* The word is about the copy that the operator saw. Another detach would have changed the view. */
+static int word_give(struct admin *admin, const char *node, json_int_t epoch)
 {
-	static struct cluster_file applied;
-	const unsigned node = nodes_after(nodes, 0);
-	const json_int_t epoch = member_number(admin->status, "epoch");
-
-	if (draft_fetch(admin, &applied, NULL) ||
-	    (is_unseen ? absent_vouch_reboot(admin, admin->names[node])
-		       : absent_vouch(admin, node)))
-		return admin->err.rc;
-	absent_drain(admin, &applied.conf);
 	if (admin_look(admin))
 		return admin->err.rc;
-	/* The word is about the copy that the operator saw. Another detach would have changed the view. */
 	if (member_number(admin->status, "epoch") != epoch)
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list, and try again",
 				  "the view has changed meanwhile, so your word is not taken");
-	return 0;
+	return change_one(admin, admin->cli->args[0], "package-forget",
+			  json_pack("{s:s}", "node", node), GOAL_NO_FAULT);
+}
+
+/* S5: packaged refuses the word until the drain has passed. The first request begins that. */
+static int word_take(struct admin *admin, unsigned node, int is_unseen)
+{
+	static struct cluster_file applied;
+	const json_int_t epoch = member_number(admin->status, "epoch");
+	const char *name = admin->names[node];
+	int rc;
+
+	if (!cm_given.is_preview &&
+	    (draft_fetch(admin, &applied, NULL) ||
+	     (is_unseen ? absent_vouch_reboot(admin, name) : absent_vouch(admin, node))))
+		return admin->err.rc;
+	rc = word_give(admin, name, epoch);
+	if (rc != RC_BUSY || cm_given.is_preview)
+		return rc;
+	admin->err = (struct err){ 0 };
+	absent_drain(admin, &applied.conf);
+	return word_give(admin, name, epoch);
 }
 
 static int forget(struct admin *admin)
@@ -48,10 +59,7 @@ static int forget(struct admin *admin)
 	if (!is_unseen && !admin_silent(admin, nodes))
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package attach",
 				  "%s is not off: its clusterd answers", node);
-	if (!cm_given.is_preview && word_take(admin, nodes, is_unseen))
-		return admin->err.rc;
-	return change_one(admin, name, "package-forget", json_pack("{s:s}", "node", node),
-			  GOAL_NO_FAULT);
+	return word_take(admin, nodes_after(nodes, 0), is_unseen);
 }
 
 int package_forget_run(struct cli *cli)

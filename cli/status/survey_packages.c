@@ -33,7 +33,8 @@ static void copy_look(struct survey *survey, const json_t *package, const json_t
 		tell(survey, package, cause,
 		     "that counts as a copy, and may hold up starts and promotions", command);
 	} else if (member_is_true(copy, "unseen")) {
-		snprintf(cause, sizeof cause, "an earlier boot of %s left it detached", node);
+		snprintf(cause, sizeof cause, "an earlier boot of %s ran it without the cluster",
+			 node);
 		tell(survey, package, cause, "it starts nowhere",
 		     "if that machine has rebooted or is off: holdfast package forget");
 	} else if (member_is(package, "by_hand", node)) {

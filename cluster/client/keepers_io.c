@@ -7,6 +7,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +15,7 @@
 #include <unistd.h>
 
 #include "base/crc32c.h"
+#include "host/cluster_file.h"
 #include "host/file.h"
 #include "host/json.h"
 
@@ -40,15 +42,6 @@ int keepers_claim(struct err *err)
 	if (fd >= 0)
 		close(fd);
 	return err->rc;
-}
-
-int keepers_were_claimed(void)
-{
-	const int fd = claim_open(0);
-
-	if (fd >= 0)
-		close(fd);
-	return fd >= 0;
 }
 
 static int is_claimed(void)
@@ -95,6 +88,47 @@ static json_int_t text_sum(const char *name)
 	snprintf(path, sizeof path, "%s/%s/text", keepers_folder(), name);
 	bytes = file_read(path, text, sizeof text);
 	return bytes < 0 ? -1 : (json_int_t)crc32c(text, (size_t)bytes);
+}
+
+static void unseen_add(json_t *names, const char *name)
+{
+	char path[PATH_MAX];
+
+	if ((access(cluster_file_package_path(path, name, KEEPERS_BY_HAND), F_OK) == 0 ||
+	     errno != ENOENT) &&
+	    number_read(name, "report", "state", -2) == -2)
+		json_array_append_new(names, json_string(name));
+}
+
+static int is_fatal(const char *path, int error)
+{
+	(void)path;
+	return error != ENOENT;
+}
+
+json_t *keepers_unseen(const json_t *among, struct err *err)
+{
+	json_t *names = json_array(), *name;
+	char path[PATH_MAX];
+	glob_t all = { 0 };
+	size_t i;
+	const int rc = among ? 0
+			     : glob(cluster_file_package_path(path, "*", KEEPERS_BY_HAND), 0,
+				    is_fatal, &all);
+
+	json_array_foreach (among, i, name) {
+		unseen_add(names, json_string_value(name));
+	}
+	for (i = 0; i < all.gl_pathc; i++) {
+		*strrchr(all.gl_pathv[i], '.') = '\0';
+		unseen_add(names, strrchr(all.gl_pathv[i], '/') + 1);
+	}
+	globfree(&all);
+	if (rc == 0 || rc == GLOB_NOMATCH)
+		return names;
+	json_decref(names);
+	err_set(err, RC_INTERNAL, "mend that folder", "%s: cannot be listed", path);
+	return NULL;
 }
 
 json_t *keepers_by_hand(struct err *err)

@@ -5,9 +5,7 @@
  * Caller: the list of parts. So roles, remote commands and the history exist once. The ops are in docs/packaged-protocol.md.
  */
 #include <stdlib.h>
-#include <unistd.h>
 
-#include "base/timing_peer.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "cluster/client/keepers_io.h"
 #include "cluster/daemon/clusterd.h"
@@ -91,51 +89,31 @@ static void tell_run(struct clusterd *daemon, struct rpc_call *call)
 	rpc_call_ok(call, NULL);
 }
 
-/* S5: a copy by hand has no term, and a crash takes its keeper's files. Its last writes may still land. */
-static struct {
-	int is_on;
-	mono_t until;
-	uv_fs_t removal;
-} drain;
+/* What earlier boots have started by hand. It is empty as a rule, and then no question touches the disk. */
+static json_t *unseen;
 
 static int begin(struct clusterd *daemon, struct err *err)
 {
-	char path[PATH_MAX];
-
-	(void)err;
-	drain.is_on = access(cluster_file_path(path, CLUSTER_FILE_BY_HAND), F_OK) == 0 &&
-		      !keepers_were_claimed();
-	drain.until = mono_add_ms(
-		clock_now(), timing_stretch_ms(daemon->conf->drain_ms, daemon->conf->drift_ppm));
-	return 0;
-}
-
-/* A start by hand in this boot has waited by itself, and needs the file for the next one. */
-static void drain_tick(struct clusterd *daemon, mono_t now)
-{
-	char path[PATH_MAX];
-
-	if (!drain.is_on || mono_before(now, drain.until))
-		return;
-	drain.is_on = 0;
-	if (!keepers_were_claimed())
-		uv_fs_unlink(&daemon->loop, &drain.removal,
-			     cluster_file_path(path, CLUSTER_FILE_BY_HAND), uv_fs_req_cleanup);
+	(void)daemon;
+	unseen = keepers_unseen(NULL, err);
+	return unseen ? 0 : err->rc;
 }
 
 /* S1: it is not passed on, for a node without packaged may run something by hand. */
 static void by_hand_run(struct clusterd *daemon, struct rpc_call *call)
 {
 	struct err err;
-	json_t *answer = keepers_by_hand(&err);
+	json_t *still = keepers_unseen(unseen, &err), *answer = keepers_by_hand(&err);
 
 	(void)daemon;
-	if (answer && drain.is_on)
-		json_object_set_new(answer, "draining", json_true());
-	if (answer)
-		rpc_call_ok(call, answer);
-	else
+	json_decref(unseen);
+	unseen = still;
+	if (!answer) {
 		rpc_call_fail(call, &err);
+		return;
+	}
+	json_object_set(answer, "unseen", unseen);
+	rpc_call_ok(call, answer);
 }
 
 /* The files are read only while this node may be fenced for its former boot. */
@@ -145,7 +123,7 @@ static void tick(struct clusterd *daemon, mono_t now)
 	json_t *answer = NULL;
 	struct err ignored;
 
-	drain_tick(daemon, now);
+	(void)now;
 	if (daemon->conf->nodes[daemon->self].has_power &&
 	    (!view->epoch || view->bounds.reset_ms == VIEW_UNBOUNDED) &&
 	    (!daemon->node.views.is_quorate || nodes_have(view->lost, daemon->self)))

@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster/client/keepers_io.h"
 #include "failover/client/folder_io.h"
 #include "host/clock.h"
 #include "host/cluster_file.h"
@@ -239,9 +240,14 @@ unsigned keeper_leftovers(const char *name, unsigned self)
 	return nodes;
 }
 
-unsigned keeper_detached(const char *name)
+unsigned keeper_detached(const char *name, unsigned self)
 {
-	return nodes_read(name, "detached");
+	char path[PATH_MAX];
+	const int is_recorded = access(cluster_file_package_path(path, name, KEEPERS_BY_HAND),
+				       F_OK) == 0 ||
+				errno != ENOENT;
+
+	return nodes_read(name, "detached") | (unsigned)is_recorded << (self - 1);
 }
 
 void keeper_end(const char *name)

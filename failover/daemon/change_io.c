@@ -5,6 +5,7 @@
  * A request only sets flags. It is tried on the planner first, and refused with the planner's reason if it would come to
  * nothing. Each may be worked out again after a write whose outcome is not known.
  */
+#include "base/timing_peer.h"
 #include "failover/daemon/packaged.h"
 
 enum { ALL_NODES = (1 << CLUSTER_NODES_MAX) - 1 };
@@ -338,6 +339,27 @@ static int set(struct change *change)
 	return done(change, json_is_true(enabled) ? "enables" : "disables", " on ", nodes);
 }
 
+/* S5: the log frees the package at once, so the drain comes before. Another copy there would have changed the view. */
+static int drain_check(struct change *change, int n)
+{
+	static struct drain {
+		json_int_t epoch;
+		mono_t until;
+	} drains[PACKAGES_MAX][CLUSTER_NODES_MAX + 1];
+	const struct cluster_conf *conf = change->world.conf;
+	struct drain *drain = &drains[change->p][n];
+
+	if (drain->epoch == packaged.epoch && mono_reached(clock_now(), drain->until))
+		return 0;
+	if (drain->epoch != packaged.epoch)
+		drain->until = mono_add_ms(clock_now(),
+					   timing_stretch_ms(conf->drain_ms, conf->drift_ppm));
+	drain->epoch = packaged.epoch;
+	return err_set(&change->err, RC_BUSY, "try again after IO_DRAIN_TIME",
+		       "package %s: its last writes on %s may still land", name_of(change),
+		       node_name((unsigned)n));
+}
+
 static int forget(struct change *change)
 {
 	const int node = look_nodes(change->request, "node", &change->err);
@@ -353,6 +375,9 @@ static int forget(struct change *change)
 			&change->err, RC_STATE, "see holdfast package list",
 			"package %s: is not detached on a node %s that is down, or has rebooted",
 			name_of(change), first_of(node));
+	if (copy->state == COPY_DETACHED && !member_is_true(change->request, "preview") &&
+	    drain_check(change, n))
+		return change->err.rc;
 	json_object_set_new(change->answer, "unseen", json_boolean(copy->is_unseen));
 	if (copy->state == COPY_DETACHED)
 		copy->state = COPY_HALTED;

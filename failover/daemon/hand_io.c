@@ -11,14 +11,14 @@
  *  4. A member with packaged tells the log by itself, and is asked again until it has. For other nodes this one does that.
  *  5. A copy from a file that the log lacks may use what any package uses. Its node is asked again until that copy is gone.
  *  6. What a failed stop by hand has left is told by whoever hears of it (S11). Its own node may be halted, or count as lost.
- *  7. A node whose earlier boot has started a package by hand is asked again until the drain has passed, also if it falls silent.
- *     Only this process remembers that.
+ *  7. A copy that an earlier boot has started is entered as detached and unseen, so it needs an operator's word (S12).
+ *     But not if the package has run elsewhere during this membership: whoever started it there had a proof, or took the risk.
  *
  * A member is asked until it answers. No time proves anything here, so the admin is told.
  */
 #include "base/crc32c.h"
-#include "base/timing_peer.h"
 #include "failover/daemon/packaged.h"
+#include "quorum/view_wire.h"
 
 enum {
 	ANSWER_MS = 10000, /* for a node that hangs; clusterd gives a silent one up sooner */
@@ -27,11 +27,10 @@ enum {
 };
 
 struct peer {
-	json_t *names;	   /* its keys are packages that the log does not show there yet */
-	json_t *left;	   /* the same, for leftovers */
-	int is_starting;   /* it has a claim, or a package that it has yet to tell the log */
-	int is_draining;   /* an earlier boot has run something by hand; is_starting is set too */
-	mono_t drained_at; /* at the latest */
+	json_t *names;	 /* its keys are packages that the log does not show there yet */
+	json_t *left;	 /* the same, for leftovers */
+	json_t *unseen;	 /* the same, for copies of an earlier boot */
+	int is_starting; /* it has a claim, or a package that it has yet to tell the log */
 	char stranger
 		[PACKAGE_NAME_BYTES]; /* it runs there from a file that the log lacks; "": none */
 	unsigned awaited;
@@ -46,6 +45,8 @@ static struct {
 	struct rpc_link link;
 	json_int_t since;
 	mono_t until;
+	nodes_t ran_on[PACKAGES_MAX]; /* step 7 */
+	int is_logged;		      /* all of this node */
 	struct peer peers[CLUSTER_NODES_MAX + 1];
 } survey;
 
@@ -79,7 +80,6 @@ static void keys_set(json_t **keys, const json_t *names)
 
 static void answered(void *context, const json_t *answer, const struct err *err)
 {
-	const struct cluster_conf *conf = packaged.world.conf;
 	struct peer *peer = context;
 
 	peer->awaited--;
@@ -88,13 +88,11 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	if (err)
 		return;
 	peer->answered = peer->asked;
-	peer->drained_at = mono_add_ms(clock_now(),
-				       timing_stretch_ms(conf->drain_ms, conf->drift_ppm));
-	peer->is_draining = member_is_true(answer, "draining");
-	peer->is_starting = peer->is_draining || member_is_true(answer, "claimed");
+	peer->is_starting = member_is_true(answer, "claimed");
 	stranger_find(peer, json_object_get(answer, "checksums"));
 	keys_set(&peer->names, json_object_get(answer, "names"));
 	keys_set(&peer->left, json_object_get(answer, "leftovers"));
+	keys_set(&peer->unseen, json_object_get(answer, "unseen"));
 }
 
 static void peer_ask(unsigned n)
@@ -115,8 +113,10 @@ static void survey_begin(void)
 	survey.link.daemon = packaged.clusterd.daemon;
 	survey.since = packaged.since;
 	survey.until = mono_add_ms(clock_now(), ANSWER_MS);
+	memset(survey.ran_on, 0, sizeof survey.ran_on);
 	FOR_EACH_NAMED_NODE (n) {
 		json_object_clear(survey.peers[n].names);
+		json_object_clear(survey.peers[n].unseen);
 		json_object_clear(survey.peers[n].left);
 		survey.peers[n].answered = 0;
 		peer_ask(n);
@@ -156,8 +156,7 @@ static int peer_settle(unsigned n)
 	else if (tells_by_itself(n))
 		json_object_clear(peer->names);
 	if (!incarnation && peer->err.rc)
-		peer->is_starting = peer->is_draining = peer->is_draining &&
-							!turn_is_due(peer->drained_at);
+		peer->is_starting = 0;
 	if (!peer->is_starting && !peer->stranger[0] &&
 	    (!must_answer(n) || peer->answered == incarnation))
 		return !peer->awaited || turn_is_due(survey.until);
@@ -180,11 +179,6 @@ static const char *peer_words(unsigned n)
 			 peer->err.rc
 				 ? "if that node is off, restart packaged here"
 				 : "there: holdfast package give-back, if need be with --stop");
-	else if (peer->is_draining)
-		snprintf(text, sizeof text,
-			 "%s ran a package by hand before it booted; its last writes get "
-			 "IO_DRAIN_TIME to land",
-			 node_name(n));
 	else if (peer->is_starting)
 		snprintf(text, sizeof text,
 			 "somebody starts a package by hand on %s; let that break-glass finish, or "
@@ -246,12 +240,60 @@ static void leftovers_enter(struct plan_world *world, unsigned p, unsigned node)
 	copies[node].failure = FAILURE_HALT;
 }
 
+/* What the log says of a node counts only once that node has told it. */
+static void runs_note(const struct plan_world *world, unsigned n)
+{
+	const int has_told = must_answer(n) && packaged.modes[n] != TABLE_ABSENT &&
+			     world->nodes[n].state != NODE_LOST;
+
+	FOR_EACH_PACKAGE (p, world) {
+		const struct copy *copy = &world->states[p].copies[n];
+
+		if ((has_told && copy->state && copy->state != COPY_LOST && !copy->is_unseen) ||
+		    json_object_get(survey.peers[n].names, world->packages[p]->name))
+			survey.ran_on[p] |= node_bit(n);
+	}
+}
+
+/* Returns 0 while the log lacks one of them. */
+static int unseen_enter(struct plan_world *world, unsigned n)
+{
+	int is_logged = 1;
+
+	FOR_EACH_PACKAGE (p, world) {
+		const struct package *package = world->packages[p];
+		struct copy *copy = &world->states[p].copies[n];
+
+		if (!json_object_get(survey.peers[n].unseen, package->name))
+			continue;
+		if ((copy->state == COPY_DETACHED && copy->is_unseen) ||
+		    nodes_have(survey.ran_on[p], n) ||
+		    nodes_count(survey.ran_on[p]) >= package->copies) {
+			json_object_del(survey.peers[n].unseen, package->name);
+			continue;
+		}
+		copy->state = COPY_DETACHED;
+		copy->is_unseen = 1;
+		is_logged = 0;
+	}
+	return is_logged;
+}
+
+int hands_are_logged(void)
+{
+	return survey.is_logged && survey.since == packaged.since;
+}
+
 int hands_enter(struct plan_world *world)
 {
+	const struct peer *own = &survey.peers[packaged.self];
+	const int was_logged = hands_are_logged();
 	int is_whole = 1;
 
 	if (survey.since != packaged.since)
 		survey_begin();
+	FOR_EACH_NAMED_NODE (n)
+		runs_note(world, n);
 	FOR_EACH_NAMED_NODE (n) {
 		json_t *names = tells_by_itself(n) ? NULL : survey.peers[n].names;
 		const int is_settled = peer_settle(n);
@@ -272,5 +314,11 @@ int hands_enter(struct plan_world *world)
 			copy->is_unseen = 0;
 		}
 	}
+	survey.is_logged = is_whole && own->answered && !json_object_size(own->left);
+	FOR_EACH_NAMED_NODE (n)
+		if (is_whole && !unseen_enter(world, n) && n == packaged.self)
+			survey.is_logged = 0;
+	if (survey.is_logged && !was_logged)
+		spares_outdate();
 	return is_whole;
 }

@@ -176,6 +176,9 @@ void base_loss_fact(unsigned p, struct turn_fact *fact);
 /* Enter as detached what other nodes run by hand. Returns 0 while some answer is missing. */
 int hands_enter(struct plan_world *world);
 
+/* Does the log account for all that was started by hand on this node? */
+int hands_are_logged(void);
+
 /* Why nothing starts, and what to do; NULL unless a member's answer is overdue. It lasts until the next call. */
 const char *hands_wait(void);
 

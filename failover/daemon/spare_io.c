@@ -2,7 +2,7 @@
  *
  * spare_io.c - keeps each package's file as packages/NAME.conf in the state folder, for a start without the cluster.
  * Beside it NAME.left has the nodes on which the package may have left something, if there are any.
- * NAME.detached has those on which it is detached.
+ * NAME.detached has those on which it is detached. The records of starts by hand go once the log has those copies.
  *
  * Caller: the loop. A worker writes, so a slow or full disk delays nothing.
  */
@@ -10,6 +10,7 @@
 #include <errno.h>
 #include <unistd.h>
 
+#include "cluster/client/keepers_io.h"
 #include "failover/daemon/packaged.h"
 #include "host/file.h"
 
@@ -21,6 +22,7 @@ static struct {
 	uv_work_t work;
 	json_t *texts; /* by file name; the worker's while it is not NULL */
 	char folder[PATH_MAX];
+	int drops_records;
 	int error;
 } spares;
 
@@ -29,19 +31,23 @@ static int is_spare(const char *file)
 	const char *ending = strrchr(file, '.') ?: "";
 
 	return strcmp(ending, ".conf") == 0 || strcmp(ending, ".left") == 0 ||
-	       strcmp(ending, ".detached") == 0;
+	       strcmp(ending, ".detached") == 0 ||
+	       (strcmp(ending, "." KEEPERS_BY_HAND) == 0 && spares.drops_records && !spares.error);
 }
 
 static void others_remove(void)
 {
 	DIR *folder = opendir(spares.folder);
 	const struct dirent *entry;
+	int has_removed = 0;
 
 	if (!folder)
 		return;
 	while ((entry = readdir(folder)))
 		if (is_spare(entry->d_name) && !json_object_get(spares.texts, entry->d_name))
-			unlinkat(dirfd(folder), entry->d_name, 0);
+			has_removed |= unlinkat(dirfd(folder), entry->d_name, 0) == 0;
+	if (has_removed)
+		fsync(dirfd(folder));
 	closedir(folder);
 }
 
@@ -99,6 +105,7 @@ void spares_settle(void)
 	    !is_due(spares.again_at))
 		return;
 	spares.is_outdated = 0;
+	spares.drops_records = hands_are_logged();
 	spares.texts = json_object();
 	cluster_file_path(spares.folder, "packages");
 	FOR_EACH_PACKAGE (p, &packaged.world) {
@@ -122,7 +129,7 @@ void spares_leftovers_run(struct rpc_call *call)
 
 	if (cluster_conf_is_name(name)) {
 		nodes |= (int)keeper_leftovers(name, packaged.self);
-		detached |= (int)keeper_detached(name);
+		detached |= (int)keeper_detached(name, packaged.self);
 		text = keeper_text(name);
 	}
 	rpc_call_ok(call, json_pack("{s:i, s:i, s:s*}", "nodes", nodes, "detached", detached,

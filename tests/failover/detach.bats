@@ -158,6 +158,7 @@ detach_hangs() {
 	beats_pass b 8
 	on b pkill -x holdfast
 	wait $! || true
+	nodes ask b package-forget '"name":"db","node":"a"' | jq -e '.cause == "busy"'
 	nodes ask b packages | jq -e '.packages[0].state == "detached"'
 }
 
@@ -179,8 +180,8 @@ detach_hangs() {
 	grep 'the view has changed' said
 }
 
-@test "S5, S12: break-glass wants a word for a node that has rebooted, and a cluster waits for the drain of a copy by hand" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'IO_DRAIN_TIME 20s'
+@test "S5, S12: break-glass wants a word for a node that has rebooted, and so does a cluster for a copy by hand" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900
 	eventually test -e "$NODES/a/state/packages/db.conf" -a -e "$NODES/b/state/packages/db.conf"
 	on a cmhaltcl -f
@@ -192,8 +193,42 @@ detach_hangs() {
 	on a holdfast package break-glass -y db <<<b
 	nodes power off a
 	nodes power on a
-	on b cmrunnode
-	logged '[ab]' 'a ran a package by hand before it booted'
-	eventually test ! -e "$NODES/a/state/started-by-hand"
-	eventually on a holdfast package start db
+	eventually on a cmhaltnode
+	run ! on a holdfast package break-glass -y db <<<b
+	[[ $output == *'no proof that the earlier boot of a has ended'* ]]
+	on a cmruncl
+	eventually db_says b '.nodes[0].unseen'
+	eventually test ! -e "$NODES/a/state/packages/db.by-hand"
+	# Only the log remembers it now.
+	eventually on a cmhaltnode
+	nodes power off a
+	nodes restart b packaged
+	run ! on b holdfast package start db
+	on b holdfast package forget db a <<<a
+	on b holdfast package start db
+}
+
+@test "a start by hand costs no word after its stop, its give-back, or a start elsewhere" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --node a --node b -- sleep 900
+	record=$NODES/a/state/packages/db.by-hand
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	[ -e "$record" ]
+	on a holdfast package give-back --stop db
+	[ ! -e "$record" ]
+	on a holdfast package break-glass -y db </dev/null
+	on a cmruncl
+	eventually on a holdfast package give-back db
+	eventually test ! -e "$record"
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	nodes power off a
+	await b 'all(.nodes[0].channels[]; .state == "down")'
+	on b cmruncl -n b --yes <<<a
+	eventually db_says b '.nodes[1].state == "running"'
+	nodes power on a
+	eventually test ! -e "$record"
+	eventually on b holdfast package move db a
 }

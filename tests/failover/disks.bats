@@ -266,7 +266,7 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	must b override '"declared_off":["a"]'
 	members b
 	[[ $(nodes ask b exclude '"name":"db","node":"a","epoch":1') == *'"excluded"'* ]]
-	must b package-forget '"name":"db","node":"a"'
+	eventually must b package-forget '"name":"db","node":"a"'
 	eventually on b holdfast package give-back db
 	eventually holds_lock b
 	nodes start a
