@@ -17,7 +17,7 @@
 
 /* A record as it will be shown. */
 struct past_row {
-	char *cells[9];
+	char *cells[10];
 	enum output_style result_style;
 	json_t *object;
 };
@@ -95,25 +95,27 @@ static struct past_row *past_row_next(struct past *past)
 
 static void past_cells(struct past_row *row, const struct fence_history_record *record)
 {
-	char date[32], elapsed[32], level[24] = "", device[FENCE_LABEL_MAX];
+	char date[32], elapsed[32], level[24] = "", device[FENCE_LABEL_MAX], result[48];
+	const int is_ok = strcmp(record->result, "ok") == 0;
 	const char *proof = record->off_proven && record->on_proven ? "off and on proven"
 			    : record->off_proven		    ? "off proven"
 			    : record->on_proven			    ? "on proven"
 								    : record->state;
 	const char *const cells[PAST_COLUMNS] = {
-		date,  record->operation, record->target, level, device, record->result,
-		proof, elapsed,		  record->message
+		date,  record->operation, record->target,	 level,		 device, result,
+		proof, elapsed,		  record->operator_name, record->message
 	};
 
 	date_time(record->time_s, date, sizeof date);
 	fence_elapsed(record->elapsed_ms, elapsed, sizeof elapsed);
+	snprintf(result, sizeof result, "%s%s", is_ok ? "" : "FAILED ", record->result);
 	if (record->level > 0)
 		snprintf(level, sizeof level, "level %u", record->level);
 	snprintf(device, sizeof device, "%s%s%s", record->device[0] ? record->device : "-",
 		 record->plugs[0] ? ":" : "", record->plugs);
 	for (size_t i = 0; i < PAST_COLUMNS; i++)
 		row->cells[i] = strdup(cells[i]);
-	row->result_style = strcmp(record->result, "ok") == 0 ? STYLE_GOOD : STYLE_BAD;
+	row->result_style = is_ok ? STYLE_GOOD : STYLE_BAD;
 }
 
 static int past_keep(void *arg, const struct fence_history_record *record)
@@ -143,8 +145,10 @@ static int past_keep(void *arg, const struct fence_history_record *record)
 
 static void past_show(struct past *past)
 {
-	static const char *const headings[] = { "TIME",	  "OPERATION", "TARGET", "LEVEL",  "DEVICE",
-						"RESULT", "POWER",     "TOOK",	 "MESSAGE" };
+	static const char *const headings[] = {
+		"TIME",	  "OPERATION", "TARGET", "LEVEL", "DEVICE",
+		"RESULT", "POWER",     "TOOK",	 "BY",	  "MESSAGE"
+	};
 	size_t shown = past->last > 0 && past->count > past->last ? past->last : past->count;
 
 	if (shown == 0)

@@ -73,7 +73,8 @@ static int power_switch(struct fence_conf *conf, size_t target, struct fence_leg
 	struct fencer_request request = { .conf = conf,
 					  .op = is_off ? FENCER_OFF : FENCER_ON,
 					  .targets = &target,
-					  .targets_count = 1 };
+					  .targets_count = 1,
+					  .asker = "clusterd" };
 	uint32_t off_ms = levels_choose(conf, &conf->targets[target], legs,
 					is_off ? FENCE_ASKS_HUMAN : FENCE_CUTS_POWER);
 	struct fencer_report *report;

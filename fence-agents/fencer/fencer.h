@@ -100,6 +100,7 @@ struct fencer_request {
 	int64_t timeout_ms; /* for each target, counted from the start of the request; 0: conf's */
 	unsigned parallel;  /* agents at work in total; 0: conf's */
 	int unrecorded;	    /* leave no history: the look before the real operation */
+	const char *asker;  /* for the history; NULL: the user of this process */
 	void (*progress)(void *arg, const struct fencer_progress *progress); /* may be NULL */
 	void *progress_arg;
 };

@@ -121,7 +121,8 @@ static int run_alloc(struct run *run)
 	run->agent_paths = calloc(devices, sizeof *run->agent_paths);
 	run->native = calloc(devices, 1);
 	run->report = fencer_report_new(run->request);
-	run->operator_name = fencer_operator_name();
+	run->operator_name = run->request->asker ? strdup(run->request->asker)
+						 : fencer_operator_name();
 	return run->targets && run->first_leg && run->seen && run->decided && run->core_legs &&
 	       run->legs && run->words && run->unstarted && run->device_parallel &&
 	       run->agent_paths && run->native && run->report && run->operator_name;
