@@ -10,7 +10,9 @@
 #include "base/hostlist.h"
 #include "base/nearest.h"
 #include "cli/common/completion.h"
+#include "cli/common/options.h"
 #include "cli/fence/fence.h"
+#include "host/cluster_file.h"
 
 enum { SUGGESTIONS_MAX = 5, UNKNOWNS_TOLD = 3 };
 
@@ -104,6 +106,20 @@ static int targets_select(struct fence_run *run)
 	return status;
 }
 
+/* An admin who has edited that file may believe that he tests his change. */
+static void edit_warn(const struct cli *cli)
+{
+	struct stat edited, applied;
+	char path[PATH_MAX];
+
+	if (strcmp(cli->conf_path, cluster_file_path(path, CLUSTER_FILE_APPLIED)) == 0 &&
+	    stat(path, &applied) == 0 && stat(CONF_PATH_DEFAULT, &edited) == 0 &&
+	    edited.st_mtime > applied.st_mtime)
+		cli_warn(cli, "warning: " CONF_PATH_DEFAULT
+			      " has changed, but a node of a cluster does not read it; "
+			      "use cmgetconf and cmapplyconf");
+}
+
 int fence_run_open(struct fence_run *run, const struct cli *cli)
 {
 	struct err err = { 0 };
@@ -118,6 +134,7 @@ int fence_run_open(struct fence_run *run, const struct cli *cli)
 		return cli_usage(cli, "which target? Name some, or give --all");
 	if (fence_conf_load(cli->conf_path, &run->conf, &err))
 		return cli_fail_conf(cli, &err);
+	edit_warn(cli);
 	run->targets = calloc(run->conf->targets_count + 1, sizeof *run->targets);
 	if (!run->targets) {
 		cli_warn(cli, "out of memory");

@@ -65,7 +65,8 @@ static int fence_conf_read(const char *path, struct fence_conf_text *text, struc
 
 	if (fd < 0 && err->rc == RC_INTERNAL)
 		snprintf(err->next, sizeof err->next, "%s",
-			 errno == ENOENT   ? "name the cluster file with -c FILE or HOLDFAST_CONF"
+			 errno == ENOENT   ? "name the cluster file with -c FILE or HOLDFAST_CONF, "
+					     "or write one: holdfast.conf(5) has an example"
 			 : errno == EACCES ? "become root"
 					   : "");
 	if (fd < 0)
