@@ -120,6 +120,9 @@ static void lost_look(struct survey *survey, const json_t *node)
 				member_text(attempt, "means"), member_number(attempt, "failures"),
 				member_text(attempt, "why"));
 	}
+	if (!needs_device && member_number(node, "reset_in_ms") > 0)
+		survey_clause(why, sizeof why, "", "; its watchdog proves its end in %lld s",
+			      (member_number(node, "reset_in_ms") + 999) / 1000);
 	if (is_back && member_number(node, "reset_ms") <= 0) {
 		survey_find(survey, SURVEY_UNPROTECTED,
 			    "what it ran before stays down until it is fenced, or you act",

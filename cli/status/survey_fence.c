@@ -177,6 +177,7 @@ static void target_row(struct survey *survey, const struct evidence *e, size_t t
 	static const char *const words[] = { "broken", "untested", "answers", "proven" };
 	const struct fence_target *target = &e->conf->targets[t];
 	char text[FENCE_REASON_MAX] = "", label[FENCE_LABEL_MAX], date[32] = "";
+	struct fault ignored;
 	int64_t tried_s = 0;
 
 	for (size_t i = 0; i < target->legs_count; i++) {
@@ -189,7 +190,9 @@ static void target_row(struct survey *survey, const struct evidence *e, size_t t
 			 : leg->level == leg[-1].level ? " + "
 						       : ", then ",
 			 label);
-		if (survey->cluster && e->proofs.pasts[t][i].success_s > 0)
+		if (grade != GRADE_BROKEN && leg_grade(e, t, i, &ignored) == GRADE_BROKEN)
+			survey_clause(text, sizeof text, " ", "(BROKEN)");
+		else if (survey->cluster && e->proofs.pasts[t][i].success_s > 0)
 			age_add(text, sizeof text, e->proofs.pasts[t][i].success_s);
 		if (e->proofs.pasts[t][i].tried_s > tried_s)
 			tried_s = e->proofs.pasts[t][i].tried_s;

@@ -111,15 +111,16 @@ static void takeover_look(struct survey *survey, const char *name, const struct 
 	else if (!proves_rest)
 		survey_find(survey, SURVEY_DEGRADED,
 			    "all else, and its return, would wait for an operator",
-			    "give it a fence device, or let a watchdog prove its end; see man "
+			    "give it a fence device that works, or let a watchdog prove its end; "
+			    "see man "
 			    "holdfast.conf",
 			    "only guarded data could be taken over");
 	else if (!has_power && !must_eject)
-		survey_find(
-			survey, SURVEY_ADVICE,
-			"that fails for a virtual machine that was only paused",
-			"give it a fence device, or guard its data disks; see man holdfast.conf",
-			"only time would prove its end");
+		survey_find(survey, SURVEY_ADVICE,
+			    "that fails for a virtual machine that was only paused",
+			    "give it a fence device that works, or guard its data disks; see man "
+			    "holdfast.conf",
+			    "only time would prove its end");
 }
 
 static int has_slow_member(const json_t *status)

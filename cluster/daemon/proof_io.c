@@ -6,6 +6,7 @@
 
 #include "base/text.h"
 #include "cluster/daemon/memory_io.h"
+#include "host/clock.h"
 
 enum { RESOURCES = 3, ENTRY_BYTES = 8 + 1 + RESOURCES };
 
@@ -284,6 +285,7 @@ static json_t *fencing_json(const struct clusterd *daemon, unsigned node)
 void proof_status(const struct clusterd *daemon, unsigned node, json_t *status)
 {
 	struct clusterd_proof proof = proof_of(daemon, node);
+	const mono_t reset_at = daemon->node.takeover.cases[node].proves_at[TAKEOVER_WATCHDOG];
 	int is_lost = nodes_have(daemon->view->lost, node);
 	json_t *object;
 
@@ -296,8 +298,12 @@ void proof_status(const struct clusterd *daemon, unsigned node, json_t *status)
 					    ? json_string(means_words[proof.means[r]].word)
 					    : json_null());
 	json_object_set_new(status, "proof", object);
-	if (is_lost && clusterd_coordinates(daemon))
-		json_object_set_new(status, "fencing", fencing_json(daemon, node));
+	if (!is_lost || !clusterd_coordinates(daemon))
+		return;
+	json_object_set_new(status, "fencing", fencing_json(daemon, node));
+	if (!mono_is_never(reset_at) && mono_before(clock_now(), reset_at))
+		json_object_set_new(status, "reset_in_ms",
+				    json_integer(mono_diff_ms(clock_now(), reset_at)));
 }
 
 const struct clusterd_part proof_part = { .news = news, .changed = changed };

@@ -83,7 +83,7 @@ canned() {
 	says DEGRADED "holdfast fence list"
 	configure 'refuse auth'
 	run -1 holdfast fence test node2
-	says DEGRADED "node2: bmc failed" "another level"
+	says DEGRADED "node2: bmc failed" "another level" "bmc:2 (BROKEN), then"
 	# A device that did not obey is not redeemed by answering.
 	configure 'refuse auth' 'lie 1'
 	run -1 holdfast fence off node1

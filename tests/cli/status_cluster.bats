@@ -102,6 +102,8 @@ lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 	says DEGRADED 'may still use its addresses, processes' 'data by reservation'
 	canned "$lost"' | .nodes[1].fencing = [{means: "power", failures: 0}]'
 	says DEGRADED 'fencing by power is under way'
+	canned "$lost"' | .nodes[1].reset_in_ms = 17200'
+	says DEGRADED 'its watchdog proves its end in 18 s'
 	canned "$lost"' | .nodes[1] += {reset_ms: null, fencing: [{means: "power", failures: 3, why: "no answer"}]}'
 	says UNPROTECTED 'data, addresses, processes; fencing by power has failed 3 time(s): no answer' 'holdfast cluster confirm b'
 }
