@@ -404,7 +404,7 @@ LAYERING := $(if $(filter plain,$(VARIANT)),tests/lint/layering tests/lint/layer
 
 # The targets below install what they need before anything is compiled, hence a second make.
 JOBS = $(if $(findstring -j,$(MAKEFLAGS)),,-j$(shell nproc))
-PREPARED := all test-programs install deb deb-check demo shell one quick check mutants sim lint format manuals fuzz drill lock-drill bench lab compile_commands.json
+PREPARED := all test-programs install deb deb-check demo shell cluster-shell one quick check mutants sim lint format manuals fuzz drill lock-drill bench lab compile_commands.json
 
 # Two of them would build the same files at once.
 ifneq ($(filter $(PREPARED),$(MAKECMDGOALS)),)
@@ -420,7 +420,7 @@ $(PREPARED):
 # Sections of packages.txt.
 DEPS := build demo test lint
 all install: DEPS := build
-demo shell: DEPS := build demo
+demo shell cluster-shell: DEPS := build demo
 test-programs one quick check mutants sim drill lock-drill compile_commands.json: DEPS := build demo test
 deb: DEPS := build deb
 deb-check: DEPS := build deb deb-check
@@ -433,13 +433,18 @@ deps:
 run-all: $(patsubst %,$(B)/bin/%,$(ALL_PROGRAMS) $(AGENT_LINKS)) $(SDK_STATIC) $(SDK_SHARED) \
 	$(WATCHDOG_STATIC) $(WATCHDOG_SHARED) $(B)/bin/watchdogd $(B)/bin/lockd $(AGENT_PAGES)
 
+DEMO_HELPERS := $(patsubst %,$(B)/tests/%,snmp_device adapter daemon_ask watchdogd fake_watchdog.so)
+
 run-demo: $(patsubst %,$(B)/bin/%,holdfast lockd clusterd packaged holdfast-keeper fence_ipmi fence_pdu fence_meatware) \
-	$(patsubst %,$(B)/tests/%,snmp_device adapter daemon_ask watchdogd fake_watchdog.so)
+	$(DEMO_HELPERS)
 	@echo
 	@HOLDFAST_BIN=$(abspath $(B)/bin) HOLDFAST_BUILD=$(abspath $(B)) tests/demo/demo.sh
 
 run-shell: run-all $(B)/tests/snmp_device
 	@HOLDFAST_BIN=$(abspath $(B)/bin) HOLDFAST_BUILD=$(abspath $(B)) tests/demo/shell.sh
+
+run-cluster-shell: run-all $(DEMO_HELPERS)
+	@HOLDFAST_BIN=$(abspath $(B)/bin) HOLDFAST_BUILD=$(abspath $(B)) tests/demo/cluster_shell.sh
 
 # All that tests run, built and not run.
 run-test-programs: run-all $(TEST_PROGRAMS)
@@ -581,7 +586,9 @@ stage: run-all $(GENERATED)
 	$(Q)$(INSTALL) -m 644 cli/common/completion.bash $(STAGE)$(DATADIR)/bash-completion/completions/holdfast
 	$(Q)$(INSTALL) -m 644 cli/common/completion.zsh $(STAGE)$(DATADIR)/zsh/site-functions/_holdfast
 	$(Q)$(INSTALL) -m 644 cli/common/completion.fish $(STAGE)$(DATADIR)/fish/vendor_completions.d/holdfast.fish
-	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast LICENSES/*.txt
+	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast LICENSES/*.txt README.md
+	$(Q)sed -Ei -e 's|\]\((examples[^)]*)\)|](../../holdfast/\1)|g' \
+		-e 's;\[[^]]*\]\(([^)]*\.h|CONTRIBUTING\.md)\);`\1` in the source;g' $(STAGE)$(DATADIR)/doc/holdfast/README.md
 	$(Q)$(INSTALL) -m 644 -t $(STAGE)$(DATADIR)/doc/holdfast/docs docs/*.md docs/*.svg
 	$(Q)sed -Ei -e 's|\]\(\.\./(examples/README\.md)|](../../../holdfast/\1|g' \
 		-e 's|\[([^]]*)\]\(\.\./([^.][^)]*)\)|\1 (`\2` in the source)|g' $(STAGE)$(DATADIR)/doc/holdfast/docs/*.md
@@ -623,6 +630,7 @@ help:
 	@echo 'Try it, with nothing installed and no hardware:'
 	@echo '  make demo                   a database on two simulated machines survives a death and a split'
 	@echo '  make shell                  a shell with the programs, their manuals, and those machines'
+	@echo '  make cluster-shell          a shell beside the cluster of the demo, to run commands on it and to break it'
 	@echo 'Use it:'
 	@echo '  make install                to PREFIX ($(PREFIX)), under DESTDIR'
 	@echo '  make deb                    Debian packages, into build/deb'

@@ -97,6 +97,21 @@ blocks() {
 	[[ $output == */man8/fence_switch.8* ]]
 }
 
+@test "in make cluster-shell there is a cluster to break, and it tells the truth about itself" {
+	DEMO_DATABASE=ledger run "$root/tests/demo/cluster_shell.sh" <<-'END'
+		set -e
+		b holdfast package move db b </dev/null
+		touch -d '1 minute' "$NODES/a/etc/holdfast.conf"
+		a holdfast fence test b </dev/null 2>&1 | grep 'has changed, but a node of a cluster does not read it'
+		nodes power off b
+		nodes await a '.lost == [] and .nodes[1].proof.processes'
+		a holdfast fence history </dev/null | grep 'off proven.* clusterd'
+	END
+	echo "$output"
+	[[ $output != *'needs root'* ]] || skip "no namespaces"
+	[ "$status" -eq 0 ]
+}
+
 @test "the configuration is one" {
 	blocks conf >"$BATS_TEST_TMPDIR/conf"
 	chmod 600 "$BATS_TEST_TMPDIR/conf"

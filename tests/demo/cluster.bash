@@ -3,7 +3,7 @@
 #
 # cluster.bash - the second half of the demo: two machines become a cluster, run a database, and fail.
 #
-# Sourced by demo.sh, which has $dir and say. cluster_demo, and in the end cluster_stop. The machines are those of
+# Sourced by demo.sh and cluster_shell.sh, which have $dir and say. cluster_demo, and in the end cluster_stop. The machines are those of
 # tests/cluster/nodes.sh: real daemons in namespaces. DEMO_DATABASE=ledger does without PostgreSQL, and
 # DEMO_PROFILE=default suits a machine that is busy.
 
@@ -71,15 +71,22 @@ cluster_form() {
 # is_served [NODE]: did the last answer come from there? Sets $holder.
 is_served() { [[ $(tail -n 2 "$rows") =~ (${1:-.})@ ]] && holder=${BASH_REMATCH[1]}; }
 
-database_start() {
-	local database=${DEMO_DATABASE:-postgres} programs service=(-- /usr/bin/python3 "$PWD/tests/demo/ledger.py" /run/db/rows)
+# Sets $database.
+database_add() {
+	database=${DEMO_DATABASE:-postgres}
+	local programs service=(-- /usr/bin/python3 "$PWD/tests/demo/ledger.py" /run/db/rows)
 	programs=$(tests/drill/database.sh programs) || database=ledger
-	say "A database with its disk and its address is a package. A client writes numbered rows to it, and never stops."
 	if [ "$database" = postgres ]; then
 		nodes on a tests/drill/database.sh create
 		service=(--user postgres -- sh -c "rm -f /run/db/pg/postmaster.pid /run/db/sockets/.s.*; exec $programs/postgres -D /run/db/pg")
 	fi
 	typed a holdfast package add db --disk /dev/shared/db --fs /dev/shared/db:/run/db --address 10.13.1.100 "${service[@]}"
+}
+
+database_start() {
+	local database
+	say "A database with its disk and its address is a package. A client writes numbered rows to it, and never stops."
+	database_add
 	: >"$rows"
 	nodes room tests/drill/client.py "$database" "$rows" 10.13.1.100 2>>"$NODES/log" &
 	client=$!
