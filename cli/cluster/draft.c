@@ -317,9 +317,13 @@ int draft_number(struct admin *admin, struct cluster_file *draft, const struct c
 {
 	unsigned numbers[VIEW_SLOTS] = { 0 };
 	char text[sizeof draft->text], *rest = text;
+	nodes_t with_power = 0;
 
 	if (numbers_choose(admin, draft, former, numbers))
 		return RC_CONFIG;
+	/* The text does not tell what draft_power_check() has found. */
+	FOR_EACH_NODE (n, draft->conf.node_set)
+		with_power |= draft->conf.nodes[n].has_power ? node_bit(numbers[n] ?: n) : 0;
 	memcpy(text, draft->text, sizeof text);
 	draft->bytes = 0;
 	for (unsigned line = 1; rest && *rest; line++) {
@@ -328,7 +332,11 @@ int draft_number(struct admin *admin, struct cluster_file *draft, const struct c
 			if (numbers[n] && draft->conf.nodes[n].line == line)
 				draft_add(draft, "%-23s %u\n", "  NODE_ID", numbers[n]);
 	}
-	return draft_check(admin, draft);
+	if (draft_check(admin, draft))
+		return admin->err.rc;
+	FOR_EACH_NODE (n, draft->conf.node_set & ~with_power)
+		draft->conf.nodes[n].has_power = 0;
+	return 0;
 }
 
 int draft_write(struct admin *admin, const struct cluster_file *draft, const char *path)

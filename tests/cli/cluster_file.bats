@@ -72,6 +72,9 @@ create() {
 	sed -i s/fence_ipmi/fence_pill/ two-nodes-fenced.conf
 	run -1 cmcheckconf -k -C two-nodes-fenced.conf
 	[[ $output == *":6: no FENCE_LEVEL of a is known to cut its power (S9)"* ]]
+	sed -i '/^WATCHDOG_TIMEOUT none/d' two-nodes-fenced.conf
+	run -0 cmcheckconf -k -C two-nodes-fenced.conf
+	[[ $output == *$'\nwatchdog '* && $output != *$'\npower '* ]]
 }
 
 @test "quorum explain lists every failure and every split" {
