@@ -164,6 +164,7 @@ static void reset_run(struct rpc_call *call, unsigned p)
 {
 	const struct package *package = packaged.world.packages[p];
 	const char *service = member_text(call->request, "service");
+	const char *by = member_text(call->request, "by");
 	struct local *local = machine_local(package->name);
 	struct keeper_order order = local->order;
 	int is_known = !service[0];
@@ -179,8 +180,11 @@ static void reset_run(struct rpc_call *call, unsigned p)
 	else if (!local->has_keeper)
 		err_set(&err, RC_STATE, "name its node", "package %s: does not run on %s",
 			package->name, node_name(packaged.self));
-	else if (!member_is_true(call->request, "preview"))
-		machine_order(local, &order, &err);
+	else if (!member_is_true(call->request, "preview") &&
+		 machine_order(local, &order, &err) == 0)
+		packaged_tell(DAEMON_INFO, json_pack("{s:s, s:s}", "op", call->op, "by", by),
+			      "%s resets the restarts of package %s on %s", by, package->name,
+			      node_name(packaged.self));
 	if (err.rc)
 		rpc_call_fail(call, &err);
 	else

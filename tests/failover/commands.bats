@@ -284,6 +284,7 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	[ "$(xargs <calls)" = "user_halt run" ]
 	has_address b 10.13.1.78
 	on a cmmodpkg -R -s nap old
+	logged b 'resets the restarts of package old'
 	on a cmviewcl -v -p old | diff - <(
 		cat <<-'TABLE'
 
