@@ -7,7 +7,11 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdlib.h>
+#include <sys/pidfd.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "cluster/client/clusterd_client_io.h"
@@ -21,6 +25,7 @@ enum {
 	OWNER_PATIENCE_MS = 1500, /* the kernel of a former owner may be a second late */
 	CLUSTERD_PATIENCE_MS = 15000,
 	AGAIN_MS = 50,
+	RESETS_MS = 500,
 	TURNS = 16, /* so many ask clusterd at once; it has other clients too */
 };
 
@@ -390,6 +395,26 @@ static int is_to_address(const struct ip_connection *connection, void *ip)
 	return ip_same(&connection->local, ip);
 }
 
+/* A reset waits for the lock of its socket, which any user can keep for ever. So a child sends them, and is not waited for long. */
+static void connections_reset(struct ip *ip)
+{
+	const pid_t pid = fork();
+	struct pollfd end = { .events = POLLIN };
+
+	if (pid == 0) {
+		closefrom(0);
+		_exit(netlink_connections(is_to_address, ip) != 0);
+	}
+	if (pid < 0)
+		return;
+	end.fd = pidfd_open(pid, 0);
+	poll(&end, 1, RESETS_MS);
+	kill(pid, SIGKILL);
+	waitpid(pid, NULL, WNOHANG);
+	if (end.fd >= 0)
+		close(end.fd);
+}
+
 int address_stop(const struct resource *resource, struct err *err)
 {
 	struct sight sight;
@@ -399,7 +424,7 @@ int address_stop(const struct resource *resource, struct err *err)
 		return rc;
 	/* A reset can be sent only while the address is here. Where the kernel sends none, the next owner does. */
 	if (!sight.is_stationary)
-		netlink_connections(is_to_address, &sight.it.ip);
+		connections_reset(&sight.it.ip);
 	rc = renewal_set(&sight.it, 0, err);
 	for (unsigned side = 0; side < FLOATING_SIDES && !sight.is_stationary; side++)
 		if (floating_remove(&sight.it, side, err))

@@ -44,6 +44,16 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	await a '.lease.dependants == []'
 }
 
+@test "a user who keeps the lock of a socket does not keep its address" {
+	on a cmmodnet -a -i 10.13.1.51 10.13.1.0
+	on a setsid --fork "$lan" stall 10.13.1.51 >stall 2>&1
+	eventually grep -qE 'stalls|cannot' stall
+	! grep -q cannot stall || { on a cmmodnet -r -i 10.13.1.51 10.13.1.0 && skip "no userfaultfd"; }
+	on a cmmodnet -r -i 10.13.1.51 10.13.1.0
+	lacks a 10.13.1.51
+	on a pkill -f 'lan.py stall'
+}
+
 @test "an address that another machine has, or that does not fit, is refused" {
 	for ip in 10.13.1.2 fd13:1::2; do
 		run -1 driver a start "$ip"

@@ -6,10 +6,16 @@ owners IP   ask on lan1 who has it, for ever; print the number of the machine wh
 serve IP    greet each client on port 7, and then keep silent
 greet IP    get that greeting
 wait IP     get it, and wait for more; print how that ends
+stall IP    keep the kernel's lock of a socket on that address, for two minutes
 """
+import ctypes
+import mmap
+import os
 import select
+import signal
 import socket
 import sys
+import threading
 
 
 def owners(ip):
@@ -63,6 +69,21 @@ def wait(ip):
         print("closed", server.recv(1))
     except ConnectionResetError:
         print("reset")
+
+
+def stall(ip):
+    """It sends a page that nobody serves, by userfaultfd(2). A user does the same with slow page faults."""
+    libc, page = ctypes.CDLL(None), mmap.mmap(-1, 4096, flags=mmap.MAP_PRIVATE)
+    words, at = ctypes.c_uint64 * 4, ctypes.addressof(ctypes.c_char.from_buffer(page))
+    faults = libc.syscall(323, 0) if os.uname().machine == "x86_64" else -1
+    if faults < 0 or libc.ioctl(faults, 0xC018AA3F, words(0xAA)) or libc.ioctl(faults, 0xC020AA00, words(at, 4096, 1)):
+        return print("cannot")
+    server = socket.create_server(("127.0.0.1", 0))
+    client = socket.create_connection(server.getsockname(), source_address=(ip, 0))
+    signal.alarm(120)
+    threading.Thread(target=client.send, args=(page,)).start()
+    os.read(faults, 32)
+    print("stalls")
 
 
 globals()[sys.argv[1]](sys.argv[2])
