@@ -124,6 +124,7 @@ struct local {
 	uv_work_t killing;
 	int is_killed;
 	unsigned unread_pings; /* in a row */
+	int has_hung;	       /* a keeper of this copy has, before */
 	uint32_t
 		sound_with; /* the checksum of the file under which it last lacked nothing; 0: none */
 };

@@ -77,7 +77,7 @@ static void ping(int count, enum copy_state wanted, int stalls)
 	hangs_settle();
 }
 
-static void only_a_stop_that_fuse_holds_up_kills_the_package(void **state)
+static void only_a_stop_that_a_second_hang_holds_up_kills_the_package(void **state)
 {
 	static struct package package;
 
@@ -88,15 +88,24 @@ static void only_a_stop_that_fuse_holds_up_kills_the_package(void **state)
 	ping(1, COPY_RUNNING, 1);
 	assert_true(!stalled && !kills);
 	ping(1, COPY_HALTED, 0);
-	assert_false(kills);
-	ping(1, COPY_HALTED, 1);
-	assert_true(kills);
+	assert_int_equal(kills, 1);
+	/* Each keeper dies in the end, and the next one hangs. */
+	db.report.is_alive = 0;
+	ping(1, COPY_HALTED, 0);
+	db.report.is_alive = 1;
+	ping(3, COPY_HALTED, 0);
+	assert_int_equal(kills, 2);
+	db.has_keeper = 0;
+	ping(1, COPY_HALTED, 0);
+	db.has_keeper = 1;
+	ping(3, COPY_HALTED, 0);
+	assert_int_equal(kills, 2);
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(only_a_stop_that_fuse_holds_up_kills_the_package),
+		cmocka_unit_test(only_a_stop_that_a_second_hang_holds_up_kills_the_package),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
