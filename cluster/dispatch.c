@@ -324,12 +324,13 @@ static void peer_send(struct dispatch *node, unsigned to)
 	message_send(node, to, &message);
 }
 
-/* Is there a change that should not wait for the next heartbeat? */
+/* Is there a change that should not wait for the next heartbeat? A node that leaves waits to hear that the view is saved. */
 static int is_news(const struct report *a, const struct report *b)
 {
 	return a->epoch != b->epoch || a->state != b->state || a->suspects != b->suspects ||
 	       a->declared_off != b->declared_off || a->store.is_trusted != b->store.is_trusted ||
-	       a->store.is_slow != b->store.is_slow;
+	       a->store.is_slow != b->store.is_slow ||
+	       a->store.version.epoch != b->store.version.epoch;
 }
 
 static void peers_send(struct dispatch *node)

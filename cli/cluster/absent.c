@@ -297,6 +297,21 @@ static int decree_ask(struct admin *admin, unsigned asked, const char *op, nodes
 	return rc;
 }
 
+/* The nodes may first complete a view that was proposed before the absent went down. The proofs still hold then. */
+static int decree_repeat(struct admin *admin, unsigned asked, const char *op, nodes_t absent,
+			 json_t **answer)
+{
+	const int rc = decree_ask(admin, asked, op, absent, answer);
+
+	if (rc == 0 || strcmp(op, "override") != 0 || !member_is_true(*answer, "overtaken"))
+		return rc;
+	FOR_EACH_NODE (n, absent)
+		if (silence_check_anew(admin, n))
+			return admin->err.rc;
+	json_decref(*answer);
+	return decree_ask(admin, asked, op, absent, answer);
+}
+
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 {
 	/* The lock disk may know later views, and serves no epoch below them. */
@@ -323,7 +338,7 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	    absent_prove(admin, absent, &vouched))
 		return admin->err.rc;
 	unlogged = nodes_where(admin, admin->nodes & ~absent, is_unlogged);
-	rc = decree_ask(admin, asked, epoch ? "override" : "create", absent, &answer);
+	rc = decree_repeat(admin, asked, epoch ? "override" : "create", absent, &answer);
 	if (rc == 0)
 		admin_say(admin, "overridden", "The cluster goes on %s%s, in view %lld.",
 			  absent ? "without " : "with all nodes",

@@ -275,6 +275,7 @@ static void news(struct clusterd *daemon, const struct dispatch_news *it)
 		break;
 	case VIEW_OVERTAKEN:
 		err_set(&err, RC_STATE, "see holdfast status", "another view has come first");
+		json_object_set_new(answer, "overtaken", json_true());
 		break;
 	}
 	clusterd_call_end(&decree.call, answer, &err);
