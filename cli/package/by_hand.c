@@ -9,7 +9,10 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include "base/crc32c.h"
+#include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
+#include "cli/common/ask.h"
 #include "cluster/client/event.h"
 #include "cluster/client/keepers_io.h"
 #include "host/clock.h"
@@ -70,9 +73,13 @@ static void record_tidy(struct admin *admin)
 int by_hand_start(struct admin *admin, const char *text, const struct keeper_order *order)
 {
 	const char *name = admin->cli->args[0];
-	char path[PATH_MAX];
+	char path[PATH_MAX], sum[16];
 
-	if (file_replace(cluster_file_package_path(path, name, KEEPERS_BY_HAND), "", 0))
+	snprintf(sum, sizeof sum, "%u\n", crc32c(text, strlen(text)));
+	/* A full disk may still take an empty file. */
+	if (file_replace(cluster_file_package_path(path, name, KEEPERS_BY_HAND), sum,
+			 strlen(sum)) &&
+	    file_replace(path, "", 0))
 		cli_warn(admin->cli,
 			 "%s: %s; if this machine crashes, wait for IO_DRAIN_TIME before you start "
 			 "the cluster",
@@ -81,6 +88,48 @@ int by_hand_start(struct admin *admin, const char *text, const struct keeper_ord
 		return 0;
 	record_tidy(admin);
 	return admin->err.rc;
+}
+
+int by_hand_is_cleared(const char *node)
+{
+	char prompt[160], line[128];
+
+	snprintf(prompt, sizeof prompt, "Type \"%s is clear\" if nothing is left there: ", node);
+	return ask_or_read(prompt, line, sizeof line) && strncmp(line, node, strlen(node)) == 0 &&
+	       strcmp(line + strlen(node), " is clear") == 0;
+}
+
+int by_hand_has_trace(const char *name)
+{
+	struct keeper_report report;
+	struct keeper_order order;
+	char path[PATH_MAX];
+
+	if (keeper_read(name, &report, NULL))
+		return access(cluster_file_package_path(path, name, KEEPERS_BY_HAND), F_OK) == 0;
+	return !report.state && !report.is_alive && report.has_leftovers &&
+	       keeper_order_read(name, &order) == 0 && order.is_by_hand;
+}
+
+int by_hand_trace_clear(struct admin *admin, const struct cluster_conf *conf)
+{
+	const char *name = admin->cli->args[0], *node = admin->names[admin->self];
+	struct keeper_report report;
+	const int has_leftovers = keeper_read(name, &report, NULL) == 0;
+
+	if (has_leftovers && !by_hand_is_cleared(node))
+		return ADMIN_FAIL(admin, RC_CANCELLED,
+				  "clear it away, and then type this node's name and \"is clear\"",
+				  "package %s may have left something on %s", name, node);
+	if (!has_leftovers && absent_vouch_reboot(admin, node))
+		return admin->err.rc;
+	by_hand_record(admin, "vouches for the end of", "");
+	absent_drain(admin, conf);
+	/* It may have been started again meanwhile. */
+	if (has_leftovers && by_hand_has_trace(name))
+		keeper_forget(name);
+	record_tidy(admin);
+	return 0;
 }
 
 /* With quorum the cluster may start it again between two looks. */

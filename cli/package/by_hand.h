@@ -20,6 +20,13 @@ void by_hand_record(struct admin *admin, const char *verb, const char *more);
 /* Record the start beyond this boot (cluster/client/keepers_io.h), and start the keeper. */
 int by_hand_start(struct admin *admin, const char *text, const struct keeper_order *order);
 
+/* Ask for the operator's word that the leftovers on that node are cleared away. */
+int by_hand_is_cleared(const char *node);
+
+/* Has a copy by hand ended here with leftovers, or with an earlier boot? The second takes the operator's word for it. */
+int by_hand_has_trace(const char *name);
+int by_hand_trace_clear(struct admin *admin, const struct cluster_conf *conf);
+
 /* Wait until its keeper reports this state, and tell what it does meanwhile. The record goes if nothing is left. */
 int by_hand_await(struct admin *admin, enum copy_state wanted);
 

@@ -16,7 +16,6 @@
 
 #include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
-#include "cli/common/ask.h"
 #include "cli/package/by_hand.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/client/folder_io.h"
@@ -330,14 +329,8 @@ static int marks_look(struct admin *admin, nodes_t answering)
 
 static int leftovers_vouch(struct admin *admin)
 {
-	char prompt[160], line[128];
-
 	FOR_EACH_NODE (n, left) {
-		snprintf(prompt, sizeof prompt,
-			 "Type \"%s is clear\" if nothing is left there: ", admin->names[n]);
-		if (!ask_or_read(prompt, line, sizeof line) ||
-		    strncmp(line, admin->names[n], strlen(admin->names[n])) != 0 ||
-		    strcmp(line + strlen(admin->names[n]), " is clear") != 0)
+		if (!by_hand_is_cleared(admin->names[n]))
 			return ADMIN_FAIL(
 				admin, RC_CANCELLED,
 				"clear it away, and then type that node's name and \"is clear\"",

@@ -58,6 +58,19 @@ static int stop(struct admin *admin, const char *name, struct keeper_order *orde
 	return 0;
 }
 
+static int trace_clear(struct admin *admin, const char *name, const struct cluster_conf *conf)
+{
+	if (cm_given.is_preview) {
+		admin_say(admin, "preview",
+			  "Would ask for your word that package %s has ended on this node.", name);
+		return 0;
+	}
+	if (by_hand_trace_clear(admin, conf))
+		return admin->err.rc;
+	admin_say(admin, "done", "Package %s counts as stopped on this node.", name);
+	return 0;
+}
+
 static int give_back(struct admin *admin)
 {
 	static struct cluster_file applied;
@@ -67,6 +80,8 @@ static int give_back(struct admin *admin)
 
 	if (by_hand_begin(admin, &applied))
 		return admin->err.rc;
+	if (stops && by_hand_has_trace(name))
+		return trace_clear(admin, name, &applied.conf);
 	if (keeper_read(name, &report, NULL) || keeper_order_read(name, &order) ||
 	    report.state == COPY_HALTED ||
 	    !(order.is_by_hand || (stops && order.wanted == COPY_DETACHED)))

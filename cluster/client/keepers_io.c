@@ -90,14 +90,16 @@ static json_int_t text_sum(const char *name)
 	return bytes < 0 ? -1 : (json_int_t)crc32c(text, (size_t)bytes);
 }
 
-static void unseen_add(json_t *names, const char *name)
+/* S1: a record that cannot be read matches no file. */
+static void unseen_add(json_t *sums, const char *name)
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], text[16];
+	const ssize_t bytes = file_read(cluster_file_package_path(path, name, KEEPERS_BY_HAND),
+					text, sizeof text);
 
-	if ((access(cluster_file_package_path(path, name, KEEPERS_BY_HAND), F_OK) == 0 ||
-	     errno != ENOENT) &&
-	    number_read(name, "report", "state", -2) == -2)
-		json_array_append_new(names, json_string(name));
+	if ((bytes >= 0 || errno != ENOENT) && number_read(name, "report", "state", -2) == -2)
+		json_object_set_new(sums, name,
+				    json_integer(bytes > 0 ? strtoll(text, NULL, 10) : -1));
 }
 
 static int is_fatal(const char *path, int error)
@@ -106,27 +108,25 @@ static int is_fatal(const char *path, int error)
 	return error != ENOENT;
 }
 
-json_t *keepers_unseen(const json_t *among, struct err *err)
+json_t *keepers_unseen(json_t *among, struct err *err)
 {
-	json_t *names = json_array(), *name;
+	json_t *sums = json_object();
 	char path[PATH_MAX];
 	glob_t all = { 0 };
-	size_t i;
 	const int rc = among ? 0
 			     : glob(cluster_file_package_path(path, "*", KEEPERS_BY_HAND), 0,
 				    is_fatal, &all);
 
-	json_array_foreach (among, i, name) {
-		unseen_add(names, json_string_value(name));
-	}
-	for (i = 0; i < all.gl_pathc; i++) {
+	for (void *it = json_object_iter(among); it; it = json_object_iter_next(among, it))
+		unseen_add(sums, json_object_iter_key(it));
+	for (size_t i = 0; i < all.gl_pathc; i++) {
 		*strrchr(all.gl_pathv[i], '.') = '\0';
-		unseen_add(names, strrchr(all.gl_pathv[i], '/') + 1);
+		unseen_add(sums, strrchr(all.gl_pathv[i], '/') + 1);
 	}
 	globfree(&all);
 	if (rc == 0 || rc == GLOB_NOMATCH)
-		return names;
-	json_decref(names);
+		return sums;
+	json_decref(sums);
 	err_set(err, RC_INTERNAL, "mend that folder", "%s: cannot be listed", path);
 	return NULL;
 }
@@ -155,13 +155,13 @@ json_t *keepers_by_hand(struct err *err)
 			json_array_append_new(here, json_string(entry->d_name));
 		if (!is_by_hand(entry->d_name))
 			continue;
-		if (number_read(entry->d_name, "report", "state", -1) != 0) {
+		if (number_read(entry->d_name, "report", "state", -1) != 0)
 			json_array_append_new(names, json_string(entry->d_name));
-			json_object_set_new(sums, entry->d_name,
-					    json_integer(text_sum(entry->d_name)));
-		} else if (number_read(entry->d_name, "report", "has_leftovers", 0) != 0) {
+		else if (number_read(entry->d_name, "report", "has_leftovers", 0) != 0)
 			json_array_append_new(left, json_string(entry->d_name));
-		}
+		else
+			continue;
+		json_object_set_new(sums, entry->d_name, json_integer(text_sum(entry->d_name)));
 	}
 	if (all)
 		closedir(all);

@@ -18,13 +18,14 @@ const char *keepers_folder(void);
  * It waits for another claim on this machine, so that the later start sees the earlier one. */
 int keepers_claim(struct err *err);
 
-/* A keeper's folder does not outlive the machine, and the log may know nothing of a start by hand. So the empty file
- * packages/NAME.by-hand in the state folder records it, until the copy has stopped in order or the log has it (S5, S12). */
+/* A keeper's folder does not outlive the machine, and the log may know nothing of a start by hand. So the file
+ * packages/NAME.by-hand in the state folder records it, until the copy has stopped in order or the log has it (S5, S12).
+ * It holds the CRC-32C of the package's file, in decimal. */
 #define KEEPERS_BY_HAND "by-hand"
 
-/* The names with such a record and no keeper: an earlier boot has started them. With `among`, only those are looked at.
- * This may wait for the disk. NULL with *err. */
-json_t *keepers_unseen(const json_t *among, struct err *err);
+/* Those checksums by name, of records without a keeper: an earlier boot has started them. With `among`, only its keys are
+ * looked at. This may wait for the disk. NULL with *err. */
+json_t *keepers_unseen(json_t *among, struct err *err);
 
 /* The answer to `packages-by-hand`; NULL with *err. */
 json_t *keepers_by_hand(struct err *err);

@@ -112,7 +112,11 @@ static void by_hand_run(struct clusterd *daemon, struct rpc_call *call)
 		rpc_call_fail(call, &err);
 		return;
 	}
-	json_object_set(answer, "unseen", unseen);
+	json_object_update(json_object_get(answer, "checksums"), unseen);
+	json_object_set_new(answer, "unseen", json_array());
+	for (void *it = json_object_iter(unseen); it; it = json_object_iter_next(unseen, it))
+		json_array_append_new(json_object_get(answer, "unseen"),
+				      json_string(json_object_iter_key(it)));
 	rpc_call_ok(call, answer);
 }
 

@@ -9,10 +9,12 @@
  *  2. If that look comes after this node became a member, the start is refused.
  *  3. Otherwise the answer shows the claim or the package. A node with a claim is asked again. A claim ends with its process.
  *  4. A member with packaged tells the log by itself, and is asked again until it has. For other nodes this one does that.
- *  5. A copy from a file that the log lacks may use what any package uses. Its node is asked again until that copy is gone.
+ *  5. A copy from a file that the log lacks may use what any package uses. Its node is asked again until that copy is gone,
+ *     and until an operator has vouched for its leftovers, or for its end with an earlier boot.
  *  6. What a failed stop by hand has left is told by whoever hears of it (S11). Its own node may be halted, or count as lost.
  *  7. A copy that an earlier boot has started is entered as detached and unseen, so it needs an operator's word (S12).
  *     But not if the package has run elsewhere during this membership: whoever started it there had a proof, or took the risk.
+ *     While it is detached elsewhere nothing starts anyway, and the entry waits.
  *
  * A member is asked until it answers. No time proves anything here, so the admin is told.
  */
@@ -50,6 +52,12 @@ static struct {
 	struct peer peers[CLUSTER_NODES_MAX + 1];
 } survey;
 
+static int has_run_since(const struct peer *peer, unsigned p)
+{
+	return nodes_have(survey.ran_on[p], (unsigned)(peer - survey.peers)) ||
+	       nodes_count(survey.ran_on[p]) >= packaged.world.packages[p]->copies;
+}
+
 static void stranger_find(struct peer *peer, json_t *checksums)
 {
 	const char *name;
@@ -60,6 +68,9 @@ static void stranger_find(struct peer *peer, json_t *checksums)
 	json_object_foreach (checksums, name, sum) {
 		const int p = mirror_find(name, &ignored);
 
+		if (p >= 0 && json_object_get(peer->unseen, name) &&
+		    has_run_since(peer, (unsigned)p))
+			continue;
 		if (p < 0 ||
 		    json_integer_value(sum) != crc32c(packaged.texts[p], strlen(packaged.texts[p])))
 			snprintf(peer->stranger, sizeof peer->stranger, "%s", name);
@@ -89,10 +100,10 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 		return;
 	peer->answered = peer->asked;
 	peer->is_starting = member_is_true(answer, "claimed");
-	stranger_find(peer, json_object_get(answer, "checksums"));
 	keys_set(&peer->names, json_object_get(answer, "names"));
 	keys_set(&peer->left, json_object_get(answer, "leftovers"));
 	keys_set(&peer->unseen, json_object_get(answer, "unseen"));
+	stranger_find(peer, json_object_get(answer, "checksums"));
 }
 
 static void peer_ask(unsigned n)
@@ -170,15 +181,17 @@ static const char *peer_words(unsigned n)
 	static char text[DAEMON_TEXT_BYTES];
 	const struct peer *peer = &survey.peers[n];
 	const char *why = peer->err.rc ? peer->err.text : "no answer";
+	const int has_ended = json_object_get(peer->unseen, peer->stranger) ||
+			      json_object_get(peer->left, peer->stranger);
 
 	if (peer->stranger[0])
 		snprintf(text, sizeof text,
-			 "package %s runs by hand on %s, from a file that the cluster does not "
-			 "have; %s",
-			 peer->stranger, node_name(n),
-			 peer->err.rc
-				 ? "if that node is off, restart packaged here"
-				 : "there: holdfast package give-back, if need be with --stop");
+			 "package %s %s by hand on %s, from a file that the cluster does not have; "
+			 "%s",
+			 peer->stranger, has_ended ? "was started" : "runs", node_name(n),
+			 peer->err.rc ? "if that node is off, restart packaged here"
+			 : has_ended  ? "vouch for its end there: holdfast package give-back --stop"
+				     : "there: holdfast package give-back, if need be with --stop");
 	else if (peer->is_starting)
 		snprintf(text, sizeof text,
 			 "somebody starts a package by hand on %s; let that break-glass finish, or "
@@ -267,14 +280,17 @@ static int unseen_enter(struct plan_world *world, unsigned n)
 		if (!json_object_get(survey.peers[n].unseen, package->name))
 			continue;
 		if ((copy->state == COPY_DETACHED && copy->is_unseen) ||
-		    nodes_have(survey.ran_on[p], n) ||
-		    nodes_count(survey.ran_on[p]) >= package->copies) {
+		    has_run_since(&survey.peers[n], p)) {
 			json_object_del(survey.peers[n].unseen, package->name);
 			continue;
 		}
+		is_logged = 0;
+		/* Else the planner would stop that copy for this one, once it is attached. */
+		if (nodes_count((nodes_t)mirror_detached(&world->states[p]) & ~node_bit(n)) >=
+		    package->copies)
+			continue;
 		copy->state = COPY_DETACHED;
 		copy->is_unseen = 1;
-		is_logged = 0;
 	}
 	return is_logged;
 }

@@ -168,6 +168,8 @@ detach_hangs() {
 	on a holdfast package detach
 	nodes power off a
 	await b 'all(.nodes[0].channels[]; .state == "down")'
+	is_drained_first() { nodes ask b package-forget '"name":"db","node":"a"' | jq -e '.cause == "busy"'; }
+	is_drained_first
 	goes_to_look() {
 		eventually grep -qs 'Go and look' said
 		nodes power on a
@@ -178,6 +180,7 @@ detach_hangs() {
 	# shellcheck disable=SC2094 # it answers what the command asks
 	{ goes_to_look >&2 && echo a; } | on b holdfast package forget db a >said 2>&1 || true
 	grep 'the view has changed' said
+	is_drained_first
 }
 
 @test "S5, S12: break-glass wants a word for a node that has rebooted, and so does a cluster for a copy by hand" {
@@ -231,4 +234,74 @@ detach_hangs() {
 	nodes power on a
 	eventually test ! -e "$record"
 	eventually on b holdfast package move db a
+}
+
+# a runs "old" by hand, which the cluster has replaced by "new".
+old_runs_by_hand() {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	printf '#!/bin/sh\n[ "$1" != stop ] || [ ! -e %s/stuck ]\n' "$PWD" | install /dev/stdin script
+	on a holdfast package add old --set "external_script=$PWD/script" -- sleep 900
+	eventually test -e "$NODES/a/state/packages/old.conf"
+	on a holdfast package stop old
+	eventually on a cmhaltnode
+	on b holdfast package remove --yes old
+	on b holdfast package add new -- sleep 901
+	on b cmhaltnode -f
+	on a holdfast package break-glass -y old </dev/null
+}
+
+new_waits_for() {
+	on b cmruncl
+	logged b 'nothing starts on b: package old was started by hand on a'
+	run ! on a holdfast package give-back --stop old </dev/null
+	run ! on b pgrep -xf 'sleep 901'
+	on a holdfast package give-back --stop old <<<"$1"
+	new_runs() { nodes ask b packages | jq -e '.packages[0].state == "running"'; }
+	eventually new_runs
+}
+
+@test "S12: a crashed copy by hand from an old file holds up all packages" {
+	old_runs_by_hand
+	nodes power off a
+	nodes power on a
+	eventually on a cmhaltnode
+	new_waits_for a
+}
+
+@test "S11: so do its leftovers, and they stay on record" {
+	old_runs_by_hand
+	: >stuck
+	run ! on a holdfast package give-back --stop old
+	[ -e "$NODES/a/state/packages/old.by-hand" ]
+	new_waits_for 'a is clear'
+}
+
+@test "a node that returns with an old record stops no detached copy" {
+	cluster 3 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --node a --node b --node c -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	nodes power off a
+	for node in b c; do await $node 'all(.nodes[0].channels[]; .state == "down")'; done
+	on b cmruncl -n b -n c --yes <<<a
+	eventually db_says b '.nodes[1].state == "running"'
+	eventually on b cmhaltnode -d
+	nodes power on a
+	members a c
+	on a holdfast package add other --node a -- sleep 901
+	on b holdfast package attach
+	db_says b '.on == ["b"] and .state == "running"'
+	eventually test ! -e "$NODES/a/state/packages/db.by-hand"
+}
+
+@test "cmhaltcl leaves no node of three waiting for the others" {
+	cluster 3 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	for _ in 1 2 3 4 5; do
+		run -0 on a cmhaltcl -f
+		[[ $output != *'did not confirm'* ]]
+		on a cmruncl
+		members a b c
+	done
 }
