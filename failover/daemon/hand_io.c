@@ -20,7 +20,6 @@
  */
 #include "base/crc32c.h"
 #include "failover/daemon/packaged.h"
-#include "quorum/view_wire.h"
 
 enum {
 	ANSWER_MS = 10000, /* for a node that hangs; clusterd gives a silent one up sooner */
@@ -47,15 +46,20 @@ static struct {
 	struct rpc_link link;
 	json_int_t since;
 	mono_t until;
-	nodes_t ran_on[PACKAGES_MAX]; /* step 7 */
-	int is_logged;		      /* all of this node */
+	unsigned ran_on[PACKAGES_MAX]; /* step 7; node n is bit n - 1 */
+	int is_logged;		       /* all of this node */
 	struct peer peers[CLUSTER_NODES_MAX + 1];
 } survey;
 
+static int are_all_copies(unsigned nodes, unsigned p)
+{
+	return (unsigned)__builtin_popcount(nodes) >= packaged.world.packages[p]->copies;
+}
+
 static int has_run_since(const struct peer *peer, unsigned p)
 {
-	return nodes_have(survey.ran_on[p], (unsigned)(peer - survey.peers)) ||
-	       nodes_count(survey.ran_on[p]) >= packaged.world.packages[p]->copies;
+	return survey.ran_on[p] >> (peer - survey.peers - 1) & 1 ||
+	       are_all_copies(survey.ran_on[p], p);
 }
 
 static void stranger_find(struct peer *peer, json_t *checksums)
@@ -264,7 +268,7 @@ static void runs_note(const struct plan_world *world, unsigned n)
 
 		if ((has_told && copy->state && copy->state != COPY_LOST && !copy->is_unseen) ||
 		    json_object_get(survey.peers[n].names, world->packages[p]->name))
-			survey.ran_on[p] |= node_bit(n);
+			survey.ran_on[p] |= 1U << (n - 1);
 	}
 }
 
@@ -286,8 +290,8 @@ static int unseen_enter(struct plan_world *world, unsigned n)
 		}
 		is_logged = 0;
 		/* Else the planner would stop that copy for this one, once it is attached. */
-		if (nodes_count((nodes_t)mirror_detached(&world->states[p]) & ~node_bit(n)) >=
-		    package->copies)
+		if (are_all_copies((unsigned)mirror_detached(&world->states[p]) & ~(1U << (n - 1)),
+				   p))
 			continue;
 		copy->state = COPY_DETACHED;
 		copy->is_unseen = 1;
