@@ -142,6 +142,14 @@ int group_is_known(void)
 	return own_find(":name=holdfast:/", text) != NULL;
 }
 
+int group_is_inside(void)
+{
+	char text[CGROUP_BYTES];
+	const char *own = own_find(":name=holdfast:/", text);
+
+	return own && *own;
+}
+
 static int note_set(const char *name, const char *key, const char *text)
 {
 	int fd = openat(hierarchy, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -31,6 +31,9 @@ int group_begin(struct err *err);
 /* Is there such a hierarchy on this machine, whoever may open it? Then commands may run in groups of it. */
 int group_is_known(void);
 
+/* Is this process in one of them? It needs no group_begin(). */
+int group_is_inside(void);
+
 /* Make a group; `name` is filled in. It is inside the group of this process, if that is in one: a command
  * that runs `holdfast lock run` itself has ended only when that one's command has. */
 int group_make(char name[GROUP_NAME_BYTES], struct err *err);

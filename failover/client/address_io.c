@@ -16,6 +16,7 @@
 
 #include "cluster/client/clusterd_client_io.h"
 #include "host/clock.h"
+#include "host/group.h"
 #include "host/json.h"
 #include "host/net/floating_io.h"
 
@@ -395,7 +396,8 @@ static int is_to_address(const struct ip_connection *connection, void *ip)
 	return ip_same(&connection->local, ip);
 }
 
-/* A reset waits for the lock of its socket, which any user can keep for ever. So a child sends them, and is not waited for long. */
+/* A reset waits for the lock of its socket, which any user can keep for ever. So a child sends them, and is not waited for long.
+ * Inside a package or a lock that child would keep the control group from ending, so none is sent there. */
 static void connections_reset(struct ip *ip)
 {
 	const pid_t pid = fork();
@@ -423,7 +425,7 @@ int address_stop(const struct resource *resource, struct err *err)
 	if (rc && (rc != RC_CONFIG || !sight.it.ip.size))
 		return rc;
 	/* A reset can be sent only while the address is here. Where the kernel sends none, the next owner does. */
-	if (!sight.is_stationary)
+	if (!sight.is_stationary && !group_is_inside())
 		connections_reset(&sight.it.ip);
 	rc = renewal_set(&sight.it, 0, err);
 	for (unsigned side = 0; side < FLOATING_SIDES && !sight.is_stationary; side++)

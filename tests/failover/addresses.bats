@@ -54,6 +54,16 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	on a pkill -f 'lan.py stall'
 }
 
+@test "under a lock, as in a package, a stalled socket leaves no process behind" {
+	on a cmmodnet -a -i 10.13.1.52 10.13.1.0
+	on a setsid --fork "$lan" stall 10.13.1.52 >stall 2>&1
+	eventually grep -qE 'stalls|cannot' stall
+	eventually on a holdfast lock run --wait 60 stalled -- cmmodnet -r -i 10.13.1.52 10.13.1.0
+	lacks a 10.13.1.52
+	run ! on a pgrep -x cmmodnet
+	on a pkill -f 'lan.py stall' || grep cannot stall
+}
+
 @test "an address that another machine has, or that does not fit, is refused" {
 	for ip in 10.13.1.2 fd13:1::2; do
 		run -1 driver a start "$ip"
