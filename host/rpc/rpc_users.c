@@ -17,6 +17,10 @@
 
 #define PROGRAM "holdfast-users"
 
+#ifndef SO_PASSRIGHTS
+#define SO_PASSRIGHTS 83 /* Linux 6.16 */
+#endif
+
 enum { BACKLOG = 128, AGAIN_MS = 1000 };
 
 struct rpc_users {
@@ -43,6 +47,8 @@ static int listener_make(const struct sockaddr_un *address)
 
 	if (fd < 0)
 		return -errno;
+	/* To close a descriptor that a user has sent can take for ever, as for a pipe whose lock he keeps. */
+	setsockopt(fd, SOL_SOCKET, SO_PASSRIGHTS, &(int){ 0 }, sizeof(int));
 	unlink(address->sun_path);
 	if (bind(fd, (const struct sockaddr *)address, sizeof *address) == 0 &&
 	    chmod(address->sun_path, 0600) == 0 && listen(fd, BACKLOG) == 0)

@@ -2,12 +2,14 @@
 #
 # linger.py PID - sends that holdfast-users sockets whose release waits for an hour. Root must be served after each.
 import os
+import re
 import signal
 import socket
 import struct
 import sys
 
 PID, REQUEST = int(sys.argv[1]), b'{"v":1,"id":1,"op":"status"}\n'
+KERNEL = tuple(int(part) for part in re.findall(r"\d+", os.uname().release)[:2])
 deaf = socket.create_server(("127.0.0.1", 0))
 
 
@@ -30,7 +32,12 @@ for before in (b"", b" " * 4096):
         os.sched_yield()
     user = connect(65534, ".users")
     user.send(before)
-    socket.send_fds(user, [REQUEST], [slow.fileno()])
+    try:
+        socket.send_fds(user, [REQUEST], [slow.fileno()])
+        assert KERNEL < (6, 16), "a descriptor was let in"
+    except PermissionError:
+        slow.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+        user.send(REQUEST)
     slow.close()
     os.kill(PID, signal.SIGCONT)
     assert b'"ok":false' in user.recv(4096)
