@@ -111,8 +111,19 @@ static void copy_follow_node(struct copy *copy, enum plan_node_state node)
 		copy->state = COPY_HALTED;
 }
 
+/* The planner would stop an attached copy for those that are unseen. */
+static int is_displaced(const struct package *package, const struct package_state *state)
+{
+	unsigned unseen = 0;
+
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+		unseen += state->copies[n].is_unseen;
+	return unseen >= package->copies;
+}
+
 static enum turn_action detached_report(struct copy *copy, const struct turn *turn,
-					const struct turn_fact *fact, enum plan_node_state node)
+					const struct turn_fact *fact, enum plan_node_state node,
+					int must_wait)
 {
 	/* An operator has declared it ended, so it may run elsewhere by now. */
 	if (!fact->is_by_hand && (copy->state == COPY_HALTED || copy->state == COPY_HALTING)) {
@@ -121,7 +132,8 @@ static enum turn_action detached_report(struct copy *copy, const struct turn *tu
 	}
 	/* S5: the order may never be given. Until it is, the end of this node proves nothing of the copy. */
 	copy->state = COPY_DETACHED;
-	if (fact->is_by_hand || turn->is_detaching || node == NODE_LEAVING || fact->must_rest)
+	if (fact->is_by_hand || turn->is_detaching || node == NODE_LEAVING || fact->must_rest ||
+	    must_wait)
 		return TURN_NOTHING;
 	return TURN_ATTACH;
 }
@@ -165,7 +177,8 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	if (copy->is_unseen)
 		return TURN_NOTHING;
 	if (fact->state == COPY_DETACHED || (fact->is_by_hand && fact->state))
-		return detached_report(copy, turn, fact, world->nodes[turn->self].state);
+		return detached_report(copy, turn, fact, world->nodes[turn->self].state,
+				       is_displaced(package, state));
 	if (copy->state && !state->is_maintained && is_fatal(package, fact)) {
 		if (copy->state != COPY_BLOCKED)
 			reset_count(copy, fact);

@@ -104,29 +104,33 @@ int by_hand_has_trace(const char *name)
 	struct keeper_report report;
 	struct keeper_order order;
 	char path[PATH_MAX];
+	const int is_recorded = access(cluster_file_package_path(path, name, KEEPERS_BY_HAND),
+				       F_OK) == 0;
 
 	if (keeper_read(name, &report, NULL))
-		return access(cluster_file_package_path(path, name, KEEPERS_BY_HAND), F_OK) == 0;
-	return !report.state && !report.is_alive && report.has_leftovers &&
+		return is_recorded;
+	return !report.state && !report.is_alive && (is_recorded || report.has_leftovers) &&
 	       keeper_order_read(name, &order) == 0 && order.is_by_hand;
 }
 
 int by_hand_trace_clear(struct admin *admin, const struct cluster_conf *conf)
 {
 	const char *name = admin->cli->args[0], *node = admin->names[admin->self];
-	struct keeper_report report;
-	const int has_leftovers = keeper_read(name, &report, NULL) == 0;
 
-	if (has_leftovers && !by_hand_is_cleared(node))
+	admin_say(admin, "warning",
+		  "Package %s was started by hand here, and has not stopped in order. Its stop may "
+		  "have left something. "
+		  "If this machine is a copy, it may still run on the original. Go and look. Your "
+		  "word is recorded.",
+		  name);
+	if (!by_hand_is_cleared(node))
 		return ADMIN_FAIL(admin, RC_CANCELLED,
-				  "clear it away, and then type this node's name and \"is clear\"",
+				  "make sure, and then type this node's name and \"is clear\"",
 				  "package %s may have left something on %s", name, node);
-	if (!has_leftovers && absent_vouch_reboot(admin, node))
-		return admin->err.rc;
 	by_hand_record(admin, "vouches for the end of", "");
 	absent_drain(admin, conf);
 	/* It may have been started again meanwhile. */
-	if (has_leftovers && by_hand_has_trace(name))
+	if (by_hand_has_trace(name))
 		keeper_forget(name);
 	record_tidy(admin);
 	return 0;

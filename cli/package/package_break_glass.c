@@ -14,6 +14,7 @@
 #include <glob.h>
 #include <unistd.h>
 
+#include "base/crc32c.h"
 #include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
 #include "cli/package/by_hand.h"
@@ -155,6 +156,46 @@ static int rival_check(struct admin *admin, const char *other, const char *text,
 			  "package %s still runs on %s, and excludes %s", other, node, name);
 }
 
+/* S11, S12: a copy from another file may have used what this one uses. `answer` has `checksums`, and `names` of those that run. */
+static int traces_check(struct admin *admin, const json_t *answer, const char *node)
+{
+	static char text[PACKAGE_TEXT_MAX];
+	char path[PATH_MAX], next[160];
+	const char *name;
+	json_t *sum;
+
+	json_object_foreach (json_object_get(answer, "checksums"), name, sum) {
+		if (member_has(answer, "names", name) || strcmp(name, admin->cli->args[0]) == 0 ||
+		    (cluster_conf_is_name(name) &&
+		     file_read(cluster_file_package_path(path, name, "conf"), text, sizeof text) >=
+			     0 &&
+		     crc32c(text, strlen(text)) == json_integer_value(sum)))
+			continue;
+		snprintf(next, sizeof next,
+			 "vouch for its end there: holdfast package give-back --stop %.64s", name);
+		return ADMIN_FAIL(admin, RC_STATE, next,
+				  "package %.64s was started by hand on %s, from a file that this "
+				  "node does not have",
+				  name, node);
+	}
+	return 0;
+}
+
+/* This node needs no clusterd. */
+static int local_traces_check(struct admin *admin)
+{
+	json_t *answer = keepers_by_hand(&admin->err), *records = keepers_records(&admin->err);
+	int rc = admin->err.rc;
+
+	if (answer && records) {
+		json_object_update_missing(json_object_get(answer, "checksums"), records);
+		rc = traces_check(admin, answer, admin->names[admin->self]);
+	}
+	json_decref(answer);
+	json_decref(records);
+	return rc;
+}
+
 static struct {
 	struct admin *admin;
 	int rc;
@@ -178,7 +219,7 @@ static int local_rivals_check(struct admin *admin)
 		return ADMIN_FAIL(admin, RC_STATE, "mend that folder",
 				  "%s: %s, so another package may run here", keepers_folder(),
 				  strerror(errno));
-	return rivals.rc;
+	return rivals.rc ?: local_traces_check(admin);
 }
 
 /* Without a clusterd of its own, this node can only knock at the others. It makes up the status that fencing needs. */
@@ -263,7 +304,8 @@ static int claim_judge(struct admin *admin, unsigned node)
 				admin->names[node], name);
 	if (rc == 0)
 		rc = remote_rivals_check(admin, json_object_get(answer, "names"),
-					 admin->names[node]);
+					 admin->names[node])
+			     ?: traces_check(admin, answer, admin->names[node]);
 	json_decref(answer);
 	return rc;
 }

@@ -44,6 +44,15 @@ int keepers_claim(struct err *err)
 	return err->rc;
 }
 
+int keepers_were_claimed(void)
+{
+	const int fd = claim_open(0);
+
+	if (fd >= 0)
+		close(fd);
+	return fd >= 0;
+}
+
 static int is_claimed(void)
 {
 	const int fd = claim_open(0);
@@ -90,16 +99,9 @@ static json_int_t text_sum(const char *name)
 	return bytes < 0 ? -1 : (json_int_t)crc32c(text, (size_t)bytes);
 }
 
-/* S1: a record that cannot be read matches no file. */
-static void unseen_add(json_t *sums, const char *name)
+int keepers_lack(const char *name)
 {
-	char path[PATH_MAX], text[16];
-	const ssize_t bytes = file_read(cluster_file_package_path(path, name, KEEPERS_BY_HAND),
-					text, sizeof text);
-
-	if ((bytes >= 0 || errno != ENOENT) && number_read(name, "report", "state", -2) == -2)
-		json_object_set_new(sums, name,
-				    json_integer(bytes > 0 ? strtoll(text, NULL, 10) : -1));
+	return number_read(name, "report", "state", -2) == -2;
 }
 
 static int is_fatal(const char *path, int error)
@@ -108,27 +110,28 @@ static int is_fatal(const char *path, int error)
 	return error != ENOENT;
 }
 
-json_t *keepers_unseen(json_t *among, struct err *err)
+json_t *keepers_records(struct err *err)
 {
-	json_t *sums = json_object();
-	char path[PATH_MAX];
+	char path[PATH_MAX], text[16];
 	glob_t all = { 0 };
-	const int rc = among ? 0
-			     : glob(cluster_file_package_path(path, "*", KEEPERS_BY_HAND), 0,
-				    is_fatal, &all);
+	const int rc = glob(cluster_file_package_path(path, "*", KEEPERS_BY_HAND), 0, is_fatal,
+			    &all);
+	json_t *sums = rc == 0 || rc == GLOB_NOMATCH ? json_object() : NULL;
 
-	for (void *it = json_object_iter(among); it; it = json_object_iter_next(among, it))
-		unseen_add(sums, json_object_iter_key(it));
-	for (size_t i = 0; i < all.gl_pathc; i++) {
-		*strrchr(all.gl_pathv[i], '.') = '\0';
-		unseen_add(sums, strrchr(all.gl_pathv[i], '/') + 1);
+	for (size_t i = 0; sums && i < all.gl_pathc; i++) {
+		/* S1: a record that cannot be read matches no file. */
+		const ssize_t bytes = file_read(all.gl_pathv[i], text, sizeof text);
+		char *name = strrchr(all.gl_pathv[i], '/') + 1;
+
+		*strrchr(name, '.') = '\0';
+		if (keepers_lack(name) || is_by_hand(name))
+			json_object_set_new(sums, name,
+					    json_integer(bytes > 0 ? strtoll(text, NULL, 10) : -1));
 	}
 	globfree(&all);
-	if (rc == 0 || rc == GLOB_NOMATCH)
-		return sums;
-	json_decref(sums);
-	err_set(err, RC_INTERNAL, "mend that folder", "%s: cannot be listed", path);
-	return NULL;
+	if (!sums)
+		err_set(err, RC_INTERNAL, "mend that folder", "%s: cannot be listed", path);
+	return sums;
 }
 
 json_t *keepers_by_hand(struct err *err)

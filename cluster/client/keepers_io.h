@@ -23,9 +23,14 @@ int keepers_claim(struct err *err);
  * It holds the CRC-32C of the package's file, in decimal. */
 #define KEEPERS_BY_HAND "by-hand"
 
-/* Those checksums by name, of records without a keeper: an earlier boot has started them. With `among`, only its keys are
- * looked at. This may wait for the disk. NULL with *err. */
-json_t *keepers_unseen(json_t *among, struct err *err);
+/* Those checksums by name, but for copies that the cluster has taken over. This may wait for the disk. NULL with *err. */
+json_t *keepers_records(struct err *err);
+
+/* Is there no trace of that package in this boot? */
+int keepers_lack(const char *name);
+
+/* Was there a claim in this boot? */
+int keepers_were_claimed(void);
 
 /* The answer to `packages-by-hand`; NULL with *err. */
 json_t *keepers_by_hand(struct err *err);

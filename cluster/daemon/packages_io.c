@@ -89,35 +89,53 @@ static void tell_run(struct clusterd *daemon, struct rpc_call *call)
 	rpc_call_ok(call, NULL);
 }
 
-/* What earlier boots have started by hand. It is empty as a rule, and then no question touches the disk. */
-static json_t *unseen;
+/* The records of starts by hand that were there when clusterd began. */
+static json_t *earlier;
 
 static int begin(struct clusterd *daemon, struct err *err)
 {
 	(void)daemon;
-	unseen = keepers_unseen(NULL, err);
-	return unseen ? 0 : err->rc;
+	earlier = keepers_records(err);
+	return earlier ? 0 : err->rc;
+}
+
+/* As a rule there can be none, and then the disk is not touched. */
+static int records_add(json_t *answer, struct err *err)
+{
+	json_t *records = json_object_size(earlier) || keepers_were_claimed() ? keepers_records(err)
+									      : json_object();
+	json_t *unseen, *sum;
+	const char *name;
+	void *next;
+
+	if (!records)
+		return err->rc;
+	unseen = json_array();
+	json_object_foreach_safe (earlier, next, name, sum) {
+		if (json_object_get(records, name) && keepers_lack(name))
+			json_array_append_new(unseen, json_string(name));
+		else
+			json_object_del(earlier, name);
+	}
+	json_object_set_new(answer, "unseen", unseen);
+	json_object_update_missing(json_object_get(answer, "checksums"), records);
+	json_decref(records);
+	return 0;
 }
 
 /* S1: it is not passed on, for a node without packaged may run something by hand. */
 static void by_hand_run(struct clusterd *daemon, struct rpc_call *call)
 {
 	struct err err;
-	json_t *still = keepers_unseen(unseen, &err), *answer = keepers_by_hand(&err);
+	json_t *answer = keepers_by_hand(&err);
 
 	(void)daemon;
-	json_decref(unseen);
-	unseen = still;
-	if (!answer) {
-		rpc_call_fail(call, &err);
+	if (answer && records_add(answer, &err) == 0) {
+		rpc_call_ok(call, answer);
 		return;
 	}
-	json_object_update(json_object_get(answer, "checksums"), unseen);
-	json_object_set_new(answer, "unseen", json_array());
-	for (void *it = json_object_iter(unseen); it; it = json_object_iter_next(unseen, it))
-		json_array_append_new(json_object_get(answer, "unseen"),
-				      json_string(json_object_iter_key(it)));
-	rpc_call_ok(call, answer);
+	json_decref(answer);
+	rpc_call_fail(call, &err);
 }
 
 /* The files are read only while this node may be fenced for its former boot. */

@@ -14,7 +14,6 @@
  *  6. What a failed stop by hand has left is told by whoever hears of it (S11). Its own node may be halted, or count as lost.
  *  7. A copy that an earlier boot has started is entered as detached and unseen, so it needs an operator's word (S12).
  *     But not if the package has run elsewhere during this membership: whoever started it there had a proof, or took the risk.
- *     While it is detached elsewhere nothing starts anyway, and the entry waits.
  *
  * A member is asked until it answers. No time proves anything here, so the admin is told.
  */
@@ -33,7 +32,8 @@ struct peer {
 	json_t *unseen;	 /* the same, for copies of an earlier boot */
 	int is_starting; /* it has a claim, or a package that it has yet to tell the log */
 	char stranger
-		[PACKAGE_NAME_BYTES]; /* it runs there from a file that the log lacks; "": none */
+		[PACKAGE_NAME_BYTES]; /* it was started there from a file that the log lacks; "": none */
+	int stranger_runs;
 	unsigned awaited;
 	uint32_t asked, answered; /* its incarnation at that question */
 	mono_t again_at;
@@ -51,17 +51,6 @@ static struct {
 	struct peer peers[CLUSTER_NODES_MAX + 1];
 } survey;
 
-static int are_all_copies(unsigned nodes, unsigned p)
-{
-	return (unsigned)__builtin_popcount(nodes) >= packaged.world.packages[p]->copies;
-}
-
-static int has_run_since(const struct peer *peer, unsigned p)
-{
-	return survey.ran_on[p] >> (peer - survey.peers - 1) & 1 ||
-	       are_all_copies(survey.ran_on[p], p);
-}
-
 static void stranger_find(struct peer *peer, json_t *checksums)
 {
 	const char *name;
@@ -72,9 +61,6 @@ static void stranger_find(struct peer *peer, json_t *checksums)
 	json_object_foreach (checksums, name, sum) {
 		const int p = mirror_find(name, &ignored);
 
-		if (p >= 0 && json_object_get(peer->unseen, name) &&
-		    has_run_since(peer, (unsigned)p))
-			continue;
 		if (p < 0 ||
 		    json_integer_value(sum) != crc32c(packaged.texts[p], strlen(packaged.texts[p])))
 			snprintf(peer->stranger, sizeof peer->stranger, "%s", name);
@@ -108,6 +94,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	keys_set(&peer->left, json_object_get(answer, "leftovers"));
 	keys_set(&peer->unseen, json_object_get(answer, "unseen"));
 	stranger_find(peer, json_object_get(answer, "checksums"));
+	peer->stranger_runs = json_object_get(peer->names, peer->stranger) != NULL;
 }
 
 static void peer_ask(unsigned n)
@@ -185,17 +172,16 @@ static const char *peer_words(unsigned n)
 	static char text[DAEMON_TEXT_BYTES];
 	const struct peer *peer = &survey.peers[n];
 	const char *why = peer->err.rc ? peer->err.text : "no answer";
-	const int has_ended = json_object_get(peer->unseen, peer->stranger) ||
-			      json_object_get(peer->left, peer->stranger);
 
 	if (peer->stranger[0])
 		snprintf(text, sizeof text,
 			 "package %s %s by hand on %s, from a file that the cluster does not have; "
 			 "%s",
-			 peer->stranger, has_ended ? "was started" : "runs", node_name(n),
+			 peer->stranger, peer->stranger_runs ? "runs" : "was started", node_name(n),
 			 peer->err.rc ? "if that node is off, restart packaged here"
-			 : has_ended  ? "vouch for its end there: holdfast package give-back --stop"
-				     : "there: holdfast package give-back, if need be with --stop");
+			 : !peer->stranger_runs
+				 ? "vouch for its end there: holdfast package give-back --stop"
+				 : "there: holdfast package give-back, if need be with --stop");
 	else if (peer->is_starting)
 		snprintf(text, sizeof text,
 			 "somebody starts a package by hand on %s; let that break-glass finish, or "
@@ -272,6 +258,12 @@ static void runs_note(const struct plan_world *world, unsigned n)
 	}
 }
 
+static int has_run_since(unsigned p, unsigned n)
+{
+	return survey.ran_on[p] >> (n - 1) & 1 ||
+	       (unsigned)__builtin_popcount(survey.ran_on[p]) >= packaged.world.packages[p]->copies;
+}
+
 /* Returns 0 while the log lacks one of them. */
 static int unseen_enter(struct plan_world *world, unsigned n)
 {
@@ -283,16 +275,11 @@ static int unseen_enter(struct plan_world *world, unsigned n)
 
 		if (!json_object_get(survey.peers[n].unseen, package->name))
 			continue;
-		if ((copy->state == COPY_DETACHED && copy->is_unseen) ||
-		    has_run_since(&survey.peers[n], p)) {
+		if ((copy->state == COPY_DETACHED && copy->is_unseen) || has_run_since(p, n)) {
 			json_object_del(survey.peers[n].unseen, package->name);
 			continue;
 		}
 		is_logged = 0;
-		/* Else the planner would stop that copy for this one, once it is attached. */
-		if (are_all_copies((unsigned)mirror_detached(&world->states[p]) & ~(1U << (n - 1)),
-				   p))
-			continue;
 		copy->state = COPY_DETACHED;
 		copy->is_unseen = 1;
 	}

@@ -236,7 +236,7 @@ detach_hangs() {
 	eventually on b holdfast package move db a
 }
 
-# a runs "old" by hand, which the cluster has replaced by "new".
+# a runs "old" by hand, which the cluster has replaced by "new". With an argument the cluster keeps that name, for another file.
 old_runs_by_hand() {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	printf '#!/bin/sh\n[ "$1" != stop ] || [ ! -e %s/stuck ]\n' "$PWD" | install /dev/stdin script
@@ -245,18 +245,22 @@ old_runs_by_hand() {
 	on a holdfast package stop old
 	eventually on a cmhaltnode
 	on b holdfast package remove --yes old
+	[ $# = 0 ] || on b holdfast package add old --set auto_run=no -- sleep 902
 	on b holdfast package add new -- sleep 901
+	eventually test -e "$NODES/b/state/packages/new.conf"
 	on b cmhaltnode -f
 	on a holdfast package break-glass -y old </dev/null
 }
 
-new_waits_for() {
+new_waits() {
+	run ! on b holdfast package break-glass -y new <<<a
+	[[ $output == *'package old was started by hand on a, from a file that this node does not have'* ]]
 	on b cmruncl
 	logged b 'nothing starts on b: package old was started by hand on a'
-	run ! on a holdfast package give-back --stop old </dev/null
+	run ! on a holdfast package give-back --stop old <<<'b is clear'
 	run ! on b pgrep -xf 'sleep 901'
-	on a holdfast package give-back --stop old <<<"$1"
-	new_runs() { nodes ask b packages | jq -e '.packages[0].state == "running"'; }
+	on a holdfast package give-back --stop old <<<'a is clear' | grep 'for the last writes to land'
+	new_runs() { nodes ask b packages '"name":"new"' | jq -e '.packages[0].state == "running"'; }
 	eventually new_runs
 }
 
@@ -265,15 +269,15 @@ new_waits_for() {
 	nodes power off a
 	nodes power on a
 	eventually on a cmhaltnode
-	new_waits_for a
+	new_waits
 }
 
 @test "S11: so do its leftovers, and they stay on record" {
-	old_runs_by_hand
+	old_runs_by_hand under-the-same-name
 	: >stuck
 	run ! on a holdfast package give-back --stop old
 	[ -e "$NODES/a/state/packages/old.by-hand" ]
-	new_waits_for 'a is clear'
+	new_waits
 }
 
 @test "a node that returns with an old record stops no detached copy" {
@@ -289,10 +293,13 @@ new_waits_for() {
 	eventually on b cmhaltnode -d
 	nodes power on a
 	members a c
-	on a holdfast package add other --node a -- sleep 901
-	on b holdfast package attach
-	db_says b '.on == ["b"] and .state == "running"'
-	eventually test ! -e "$NODES/a/state/packages/db.by-hand"
+	eventually db_says a '.nodes[0].unseen'
+	on b cmrunnode
+	eventually on b holdfast package add other --node b -- sleep 901
+	db_says b '.nodes[1].state == "detached"'
+	on b holdfast package forget db a <<<a
+	eventually db_says b '.on == ["b"] and .state == "running"'
+	[ "$(grep -c 'package db starts on' "$NODES/log")" = 2 ]
 }
 
 @test "cmhaltcl leaves no node of three waiting for the others" {
