@@ -16,6 +16,19 @@
 
 enum { ANSWER_MS = 5000 };
 
+/* A copy by hand from another file than the cluster's may use what any package uses. NULL: there is none. */
+static const char *stranger_of(const json_t *answer)
+{
+	const char *name;
+	json_t *sum;
+
+	json_object_foreach (json_object_get(answer, "checksums"), name, sum) {
+		if (!cluster_file_package_is(name, json_integer_value(sum)))
+			return name;
+	}
+	return NULL;
+}
+
 /* The log may not know of it yet. A halted node answers too, and each member must. */
 static int nodes_check(const char *name, const json_t *status, struct err *err)
 {
@@ -34,6 +47,11 @@ static int nodes_check(const char *name, const json_t *status, struct err *err)
 			rc = err_set(err, RC_BUSY,
 				     "stop it there: holdfast package give-back --stop",
 				     "it was started by hand on %s", node);
+		else if (stranger_of(answer))
+			rc = err_set(err, RC_BUSY, "there: holdfast package give-back --stop",
+				     "%.64s was started by hand on %s, from a file that the "
+				     "cluster does not have",
+				     stranger_of(answer), node);
 		else if (member_has(answer, "unseen", name) && member_has(status, "members", node))
 			rc = err_set(err, RC_BUSY, "see holdfast package forget",
 				     "an earlier boot of %s has started it by hand", node);

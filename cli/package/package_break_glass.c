@@ -14,7 +14,6 @@
 #include <glob.h>
 #include <unistd.h>
 
-#include "base/crc32c.h"
 #include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
 #include "cli/package/by_hand.h"
@@ -159,17 +158,13 @@ static int rival_check(struct admin *admin, const char *other, const char *text,
 /* S11, S12: a copy from another file may have used what this one uses. `answer` has `checksums`, and `names` of those that run. */
 static int traces_check(struct admin *admin, const json_t *answer, const char *node)
 {
-	static char text[PACKAGE_TEXT_MAX];
-	char path[PATH_MAX], next[160];
+	char next[160];
 	const char *name;
 	json_t *sum;
 
 	json_object_foreach (json_object_get(answer, "checksums"), name, sum) {
 		if (member_has(answer, "names", name) || strcmp(name, admin->cli->args[0]) == 0 ||
-		    (cluster_conf_is_name(name) &&
-		     file_read(cluster_file_package_path(path, name, "conf"), text, sizeof text) >=
-			     0 &&
-		     crc32c(text, strlen(text)) == json_integer_value(sum)))
+		    cluster_file_package_is(name, json_integer_value(sum)))
 			continue;
 		snprintf(next, sizeof next,
 			 "vouch for its end there: holdfast package give-back --stop %.64s", name);
@@ -310,6 +305,19 @@ static int claim_judge(struct admin *admin, unsigned node)
 	return rc;
 }
 
+/* S11: a package whose file this node lacks may have left what this one uses. */
+static void strange_leftovers_note(const json_t *answer, nodes_t nodes)
+{
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(answer, "all"), i, it) {
+		if (!cluster_file_package_is(member_text(it, "name"),
+					     member_number(it, "checksum")))
+			left |= (nodes_t)member_number(it, "nodes") & nodes;
+	}
+}
+
 /* Note the leftovers and the unseen copies that a package has on the nodes `where`. */
 static int marks_ask(struct admin *admin, const char *name, nodes_t where, nodes_t answering)
 {
@@ -326,6 +334,7 @@ static int marks_ask(struct admin *admin, const char *name, nodes_t where, nodes
 		if (!answer && n != admin->self)
 			return admin->err.rc;
 		left |= (nodes_t)member_number(answer, "nodes") & where;
+		strange_leftovers_note(answer, admin->nodes);
 		detached |= (nodes_t)member_number(answer, "detached");
 		if (json_object_get(answer, "text"))
 			traced |= node_bit(n);

@@ -117,11 +117,29 @@ static int values_check(struct change *change, const struct package *old, unsign
 	return 0;
 }
 
+/* S11: the file must go on naming what may be left, too. */
+static int leftovers_check(struct change *change, const struct package *old, unsigned p)
+{
+	const int left = mirror_leftovers(&change->world.states[p]);
+	const struct resource *it = left ? first_unnamed(old, brought[p]) : NULL;
+	const char *node = left ? node_name((unsigned)__builtin_ffs(left)) : "";
+	char next[sizeof change->err.next];
+
+	if (!it && (!left || old->type == brought[p]->type))
+		return 0;
+	snprintf(next, sizeof next, "clear it away, then: cmmodpkg -e -n %s %s", node, old->name);
+	return err_set(&change->err, RC_STATE, next,
+		       "package %s: may have left something on %s, so it cannot give up %s",
+		       old->name, node, it ? it->name : "its type");
+}
+
 static int running_check(struct change *change, unsigned p)
 {
 	const struct package *old = packaged.world.packages[p];
 	const struct resource *it;
 
+	if (old && leftovers_check(change, old, p))
+		return change->err.rc;
 	if (!old || !is_anywhere(&change->world.states[p]))
 		return 0;
 	if (old->waits_for_all && !brought[p]->waits_for_all)

@@ -277,6 +277,10 @@ static int move(struct change *change)
 		return err_set(&change->err, RC_STATE,
 			       "holdfast package why tells the reason, and how to start it",
 			       "package %s: does not run", name_of(change));
+	if (hands_wait() && !change->is_repeated)
+		return err_set(&change->err, RC_STATE, NULL,
+			       "package %s: could not start again: %s", name_of(change),
+			       hands_wait());
 	memcpy(before, look_plan(&change->world)->targets, sizeof before);
 	node = node ?: nodes_choose(change, running_on(state), "has nowhere to go");
 	if (node < 0 || nodes_ask(change, node, "cannot move there") || stay_check(change, node) ||

@@ -29,6 +29,7 @@ enum {
 struct peer {
 	json_t *names;	 /* its keys are packages that the log does not show there yet */
 	json_t *left;	 /* the same, for leftovers */
+	json_t *here;	 /* the same, for all copies that are there now */
 	json_t *unseen;	 /* the same, for copies of an earlier boot */
 	int is_starting; /* it has a claim, or a package that it has yet to tell the log */
 	char stranger
@@ -51,6 +52,12 @@ static struct {
 	struct peer peers[CLUSTER_NODES_MAX + 1];
 } survey;
 
+static int has_run_elsewhere(unsigned p, unsigned n)
+{
+	return (unsigned)__builtin_popcount(survey.ran_on[p] & ~(1U << (n - 1))) >=
+	       packaged.world.packages[p]->copies;
+}
+
 static void stranger_find(struct peer *peer, json_t *checksums)
 {
 	const char *name;
@@ -61,6 +68,9 @@ static void stranger_find(struct peer *peer, json_t *checksums)
 	json_object_foreach (checksums, name, sum) {
 		const int p = mirror_find(name, &ignored);
 
+		if (p >= 0 && json_object_get(peer->unseen, name) &&
+		    has_run_elsewhere((unsigned)p, (unsigned)(peer - survey.peers)))
+			continue;
 		if (p < 0 ||
 		    json_integer_value(sum) != crc32c(packaged.texts[p], strlen(packaged.texts[p])))
 			snprintf(peer->stranger, sizeof peer->stranger, "%s", name);
@@ -91,6 +101,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	peer->answered = peer->asked;
 	peer->is_starting = member_is_true(answer, "claimed");
 	keys_set(&peer->names, json_object_get(answer, "names"));
+	keys_set(&peer->here, json_object_get(answer, "here"));
 	keys_set(&peer->left, json_object_get(answer, "leftovers"));
 	keys_set(&peer->unseen, json_object_get(answer, "unseen"));
 	stranger_find(peer, json_object_get(answer, "checksums"));
@@ -119,6 +130,7 @@ static void survey_begin(void)
 	FOR_EACH_NAMED_NODE (n) {
 		json_object_clear(survey.peers[n].names);
 		json_object_clear(survey.peers[n].unseen);
+		json_object_clear(survey.peers[n].here);
 		json_object_clear(survey.peers[n].left);
 		survey.peers[n].answered = 0;
 		peer_ask(n);
@@ -217,6 +229,12 @@ static void peer_watch(unsigned n, int holds_up)
 		      node_name(packaged.self), peer_words(n));
 }
 
+const char *hands_doubt(unsigned node)
+{
+	return survey.peers[node].stranger[0] || survey.peers[node].is_starting ? peer_words(node)
+										: NULL;
+}
+
 const char *hands_wait(void)
 {
 	FOR_EACH_NAMED_NODE (n)
@@ -243,7 +261,7 @@ static void leftovers_enter(struct plan_world *world, unsigned p, unsigned node)
 	copies[node].failure = FAILURE_HALT;
 }
 
-/* What the log says of a node counts only once that node has told it. */
+/* What the log says of a node counts only once that node has told it. Its answer counts also without packaged. */
 static void runs_note(const struct plan_world *world, unsigned n)
 {
 	const int has_told = must_answer(n) && packaged.modes[n] != TABLE_ABSENT &&
@@ -253,15 +271,9 @@ static void runs_note(const struct plan_world *world, unsigned n)
 		const struct copy *copy = &world->states[p].copies[n];
 
 		if ((has_told && copy->state && copy->state != COPY_LOST && !copy->is_unseen) ||
-		    json_object_get(survey.peers[n].names, world->packages[p]->name))
+		    json_object_get(survey.peers[n].here, world->packages[p]->name))
 			survey.ran_on[p] |= 1U << (n - 1);
 	}
-}
-
-static int has_run_since(unsigned p, unsigned n)
-{
-	return survey.ran_on[p] >> (n - 1) & 1 ||
-	       (unsigned)__builtin_popcount(survey.ran_on[p]) >= packaged.world.packages[p]->copies;
 }
 
 /* Returns 0 while the log lacks one of them. */
@@ -275,7 +287,8 @@ static int unseen_enter(struct plan_world *world, unsigned n)
 
 		if (!json_object_get(survey.peers[n].unseen, package->name))
 			continue;
-		if ((copy->state == COPY_DETACHED && copy->is_unseen) || has_run_since(p, n)) {
+		if ((copy->state == COPY_DETACHED && copy->is_unseen) ||
+		    survey.ran_on[p] >> (n - 1) & 1 || has_run_elsewhere(p, n)) {
 			json_object_del(survey.peers[n].unseen, package->name);
 			continue;
 		}

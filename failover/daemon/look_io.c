@@ -295,6 +295,11 @@ static int cluster_change_check(const json_t *request, struct err *err)
 {
 	if (!packaged.is_current || !packaged.world.is_quorate)
 		return err_set(err, RC_BUSY, "try again", "packaged: has not read the log yet");
+	FOR_EACH_NAMED_NODE (n)
+		if (json_object_get(json_object_get(request, "removed"), node_name(n)) &&
+		    hands_doubt(n))
+			return err_set(err, RC_STATE, NULL, "%s cannot be removed: %s",
+				       node_name(n), hands_doubt(n));
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		FOR_EACH_NAMED_NODE (n) {
 			const char *name = packaged.world.packages[p]->name;
@@ -305,6 +310,14 @@ static int cluster_change_check(const json_t *request, struct err *err)
 					err, RC_STATE, "stop it, and apply again",
 					"GUARDED_DISK: cannot change while package %s is %s on %s",
 					name, copy_state_word(state), node_name(n));
+			if (packaged.world.states[p].copies[n].has_leftovers &&
+			    json_object_get(json_object_get(request, "guards"), name))
+				return err_set(
+					err, RC_STATE,
+					"clear up there, and say so: cmmodpkg -e -n NODE PACKAGE",
+					"GUARDED_DISK: cannot change while package %s may have "
+					"left something on %s",
+					name, node_name(n));
 			/* No lockd tells of the lock of a detached copy. */
 			if (state == COPY_DETACHED && member_is_true(request, "lock_disks") &&
 			    package_has_lock(packaged.world.packages[p], packaged.world.conf))

@@ -177,6 +177,9 @@ void base_loss_fact(unsigned p, struct turn_fact *fact);
 /* Enter as detached what other nodes run by hand. Returns 0 while some answer is missing. */
 int hands_enter(struct plan_world *world);
 
+/* What that node has by hand, and the log cannot show; NULL: nothing. It lasts until the next call. */
+const char *hands_doubt(unsigned node);
+
 /* Does the log account for all that was started by hand on this node? */
 int hands_are_logged(void);
 

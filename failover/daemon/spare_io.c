@@ -8,8 +8,10 @@
  */
 #include <dirent.h>
 #include <errno.h>
+#include <glob.h>
 #include <unistd.h>
 
+#include "base/crc32c.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/daemon/packaged.h"
 #include "host/file.h"
@@ -117,6 +119,28 @@ void spares_settle(void)
 	uv_queue_work(&packaged.loop, &spares.work, work, worked);
 }
 
+static json_t *leftovers_list(void)
+{
+	char path[PATH_MAX], text[PACKAGE_TEXT_MAX];
+	json_t *all = json_array();
+	glob_t files = { 0 };
+
+	glob(cluster_file_package_path(path, "*", "left"), 0, NULL, &files);
+	for (size_t i = 0; i < files.gl_pathc; i++) {
+		char *name = strrchr(files.gl_pathv[i], '/') + 1;
+		ssize_t bytes;
+
+		*strrchr(name, '.') = '\0';
+		bytes = file_read(cluster_file_package_path(path, name, "conf"), text, sizeof text);
+		json_array_append_new(
+			all, json_pack("{s:s, s:I, s:i}", "name", name, "checksum",
+				       bytes < 0 ? -1 : (json_int_t)crc32c(text, (size_t)bytes),
+				       "nodes", (int)keeper_leftovers(name, packaged.self)));
+	}
+	globfree(&files);
+	return all;
+}
+
 /* The mirror may be empty, or ahead of the files. */
 void spares_leftovers_run(struct rpc_call *call)
 {
@@ -132,7 +156,7 @@ void spares_leftovers_run(struct rpc_call *call)
 		detached |= (int)keeper_detached(name, packaged.self);
 		text = keeper_text(name);
 	}
-	rpc_call_ok(call, json_pack("{s:i, s:i, s:s*}", "nodes", nodes, "detached", detached,
-				    "text", text));
+	rpc_call_ok(call, json_pack("{s:i, s:i, s:s*, s:o}", "nodes", nodes, "detached", detached,
+				    "text", text, "all", leftovers_list()));
 	free(text);
 }

@@ -259,6 +259,8 @@ new_waits() {
 	logged b 'nothing starts on b: package old was started by hand on a'
 	run ! on a holdfast package give-back --stop old <<<'b is clear'
 	run ! on b pgrep -xf 'sleep 901'
+	run ! on b holdfast lock run --wait 60 new -- true
+	[[ $output == *'old was started by hand on a'* ]]
 	on a holdfast package give-back --stop old <<<'a is clear' | grep 'for the last writes to land'
 	new_runs() { nodes ask b packages '"name":"new"' | jq -e '.packages[0].state == "running"'; }
 	eventually new_runs
@@ -293,12 +295,9 @@ new_waits() {
 	eventually on b cmhaltnode -d
 	nodes power on a
 	members a c
-	eventually db_says a '.nodes[0].unseen'
-	on b cmrunnode
-	eventually on b holdfast package add other --node b -- sleep 901
-	db_says b '.nodes[1].state == "detached"'
-	on b holdfast package forget db a <<<a
-	eventually db_says b '.on == ["b"] and .state == "running"'
+	eventually test ! -e "$NODES/a/state/packages/db.by-hand"
+	on b holdfast package attach
+	db_says b '.on == ["b"] and .state == "running"'
 	[ "$(grep -c 'package db starts on' "$NODES/log")" = 2 ]
 }
 
@@ -311,4 +310,22 @@ new_waits() {
 		on a cmruncl
 		members a b c
 	done
+}
+
+@test "S11: leftovers keep their resources in the file, and count for a node that lacks that file" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	printf '#!/bin/sh\n[ "$1" != stop ]\n' | install /dev/stdin script
+	on a holdfast package add old --set auto_run=no -- sleep 900
+	eventually test -e "$NODES/b/state/packages/old.conf"
+	eventually on b cmhaltnode
+	on a holdfast package add new --set "external_script=$PWD/script" -- sleep 901
+	run ! on a holdfast package stop new
+	on a holdfast package show --file new | grep -v external_script >new.conf
+	run ! on a holdfast package add --replace "$PWD/new.conf"
+	[[ $output == *'may have left something on a, so it cannot give up'* ]]
+	eventually test -e "$NODES/a/state/packages/new.left"
+	on a cmhaltnode -f
+	run ! on b holdfast package break-glass -y old </dev/null
+	[[ $output == *'may have left something on a'* ]]
+	on b holdfast package break-glass -y old <<<'a is clear'
 }

@@ -556,6 +556,18 @@ static void nothing_starts_on_a_copy_that_is_unseen_or_by_hand(void **state)
 	assert_int_equal(turn.actions[1], TURN_START);
 }
 
+static void copy_stays_detached_beside_an_unseen_one(void **state)
+{
+	struct copy *other = &world.states[0].copies[turn.self % 2 + 1];
+
+	(void)state;
+	copy->state = other->state = COPY_DETACHED;
+	other->is_unseen = 1;
+	assert_int_equal(report(COPY_DETACHED), TURN_NOTHING);
+	*other = (struct copy){ 0 };
+	assert_int_equal(report(COPY_DETACHED), TURN_ATTACH);
+}
+
 static void another_boot_does_not_vouch_for_a_detached_copy(void **state)
 {
 	(void)state;
@@ -655,6 +667,7 @@ int main(void)
 		cmocka_unit_test_setup(a_failure_without_its_base_neither_counts_nor_resets, begin),
 		cmocka_unit_test_setup(a_lack_without_its_base_resets_no_node, begin),
 		cmocka_unit_test_setup(nothing_starts_on_a_copy_that_is_unseen_or_by_hand, begin),
+		cmocka_unit_test_setup(copy_stays_detached_beside_an_unseen_one, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
 		cmocka_unit_test_setup(a_node_that_joins_is_not_remembered, begin),
