@@ -305,21 +305,22 @@ static int claim_judge(struct admin *admin, unsigned node)
 	return rc;
 }
 
-/* S11: a package whose file this node lacks may have left what this one uses. */
-static void strange_leftovers_note(const json_t *answer, nodes_t nodes)
+static void strangers_note(json_t *names, json_t *sums)
 {
-	const json_t *it;
-	size_t i;
+	const char *name;
+	json_t *sum;
 
-	json_array_foreach (json_object_get(answer, "all"), i, it) {
-		if (!cluster_file_package_is(member_text(it, "name"),
-					     member_number(it, "checksum")))
-			left |= (nodes_t)member_number(it, "nodes") & nodes;
+	json_object_foreach (sums, name, sum) {
+		if (cluster_conf_is_name(name) &&
+		    !cluster_file_package_is(name, json_integer_value(sum)))
+			json_object_set_new(names, name, json_true());
 	}
 }
 
-/* Note the leftovers and the unseen copies that a package has on the nodes `where`. */
-static int marks_ask(struct admin *admin, const char *name, nodes_t where, nodes_t answering)
+/* Note the leftovers and the unseen copies that a package has on the nodes `where`.
+ * `marked` may be NULL; else it gets the names of other packages that have some, from a file that this node lacks. */
+static int marks_ask(struct admin *admin, const char *name, nodes_t where, nodes_t answering,
+		     json_t *marked)
 {
 	nodes_t detached = (nodes_t)keeper_detached(name, admin->self), traced = 0;
 	struct keeper_report report;
@@ -334,7 +335,7 @@ static int marks_ask(struct admin *admin, const char *name, nodes_t where, nodes
 		if (!answer && n != admin->self)
 			return admin->err.rc;
 		left |= (nodes_t)member_number(answer, "nodes") & where;
-		strange_leftovers_note(answer, admin->nodes);
+		strangers_note(marked, json_object_get(answer, "marked"));
 		detached |= (nodes_t)member_number(answer, "detached");
 		if (json_object_get(answer, "text"))
 			traced |= node_bit(n);
@@ -360,21 +361,28 @@ static nodes_t nodes_barred(const struct admin *admin, const char *other)
 static int marks_look(struct admin *admin, nodes_t answering)
 {
 	char path[PATH_MAX];
+	json_t *strangers;
 	glob_t all;
 	int rc = 0;
 
 	if (glob(cluster_file_package_path(path, "*", "conf"), GLOB_ERR, NULL, &all))
 		return ADMIN_FAIL(admin, RC_STATE, "mend that folder", "%s: cannot be listed",
 				  path);
+	strangers = json_object();
 	for (size_t i = 0; rc == 0 && i < all.gl_pathc; i++) {
 		char *name = strrchr(all.gl_pathv[i], '/') + 1;
 		nodes_t where;
 
 		*strrchr(name, '.') = '\0';
 		where = nodes_barred(admin, name);
-		rc = where ? marks_ask(admin, name, where, answering) : 0;
+		rc = where ? marks_ask(admin, name, where, answering, strangers) : 0;
 	}
 	globfree(&all);
+	/* S11, S12: those may use what this one uses. */
+	for (void *it = json_object_iter(strangers); rc == 0 && it;
+	     it = json_object_iter_next(strangers, it))
+		rc = marks_ask(admin, json_object_iter_key(it), admin->nodes, answering, NULL);
+	json_decref(strangers);
 	return rc;
 }
 

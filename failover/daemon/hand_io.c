@@ -52,12 +52,6 @@ static struct {
 	struct peer peers[CLUSTER_NODES_MAX + 1];
 } survey;
 
-static int has_run_elsewhere(unsigned p, unsigned n)
-{
-	return (unsigned)__builtin_popcount(survey.ran_on[p] & ~(1U << (n - 1))) >=
-	       packaged.world.packages[p]->copies;
-}
-
 static void stranger_find(struct peer *peer, json_t *checksums)
 {
 	const char *name;
@@ -68,9 +62,6 @@ static void stranger_find(struct peer *peer, json_t *checksums)
 	json_object_foreach (checksums, name, sum) {
 		const int p = mirror_find(name, &ignored);
 
-		if (p >= 0 && json_object_get(peer->unseen, name) &&
-		    has_run_elsewhere((unsigned)p, (unsigned)(peer - survey.peers)))
-			continue;
 		if (p < 0 ||
 		    json_integer_value(sum) != crc32c(packaged.texts[p], strlen(packaged.texts[p])))
 			snprintf(peer->stranger, sizeof peer->stranger, "%s", name);
@@ -274,6 +265,12 @@ static void runs_note(const struct plan_world *world, unsigned n)
 		    json_object_get(survey.peers[n].here, world->packages[p]->name))
 			survey.ran_on[p] |= 1U << (n - 1);
 	}
+}
+
+static int has_run_elsewhere(unsigned p, unsigned n)
+{
+	return (unsigned)__builtin_popcount(survey.ran_on[p] & ~(1U << (n - 1))) >=
+	       packaged.world.packages[p]->copies;
 }
 
 /* Returns 0 while the log lacks one of them. */

@@ -24,6 +24,7 @@ static struct {
 	uv_work_t work;
 	json_t *texts; /* by file name; the worker's while it is not NULL */
 	char folder[PATH_MAX];
+	json_t *owed; /* the last texts, if they could not be written */
 	int drops_records;
 	int error;
 } spares;
@@ -74,6 +75,8 @@ static void work(uv_work_t *request)
 static void worked(uv_work_t *request, int status)
 {
 	(void)request, (void)status;
+	json_decref(spares.owed);
+	spares.owed = spares.error ? json_incref(spares.texts) : NULL;
 	json_decref(spares.texts);
 	spares.texts = NULL;
 	if (!spares.error)
@@ -102,10 +105,16 @@ void spares_settle(void)
 {
 	char name[PACKAGE_NAME_BYTES + 8];
 
-	/* A halted clusterd may show an empty log. */
-	if (!spares.is_outdated || spares.texts || !packaged.world.is_quorate ||
+	if (!spares.is_outdated || spares.texts || (!packaged.world.is_quorate && !spares.owed) ||
 	    !is_due(spares.again_at))
 		return;
+	/* A halted clusterd may show an empty log. */
+	if (!packaged.world.is_quorate) {
+		spares.drops_records = 0;
+		spares.texts = json_incref(spares.owed);
+		uv_queue_work(&packaged.loop, &spares.work, work, worked);
+		return;
+	}
 	spares.is_outdated = 0;
 	spares.drops_records = hands_are_logged();
 	spares.texts = json_object();
@@ -119,26 +128,39 @@ void spares_settle(void)
 	uv_queue_work(&packaged.loop, &spares.work, work, worked);
 }
 
-static json_t *leftovers_list(void)
+static void files_note(json_t *sums, const char *ending)
 {
 	char path[PATH_MAX], text[PACKAGE_TEXT_MAX];
-	json_t *all = json_array();
 	glob_t files = { 0 };
 
-	glob(cluster_file_package_path(path, "*", "left"), 0, NULL, &files);
+	glob(cluster_file_package_path(path, "*", ending), 0, NULL, &files);
 	for (size_t i = 0; i < files.gl_pathc; i++) {
 		char *name = strrchr(files.gl_pathv[i], '/') + 1;
 		ssize_t bytes;
 
 		*strrchr(name, '.') = '\0';
 		bytes = file_read(cluster_file_package_path(path, name, "conf"), text, sizeof text);
-		json_array_append_new(
-			all, json_pack("{s:s, s:I, s:i}", "name", name, "checksum",
-				       bytes < 0 ? -1 : (json_int_t)crc32c(text, (size_t)bytes),
-				       "nodes", (int)keeper_leftovers(name, packaged.self)));
+		json_object_set_new(
+			sums, name,
+			json_integer(bytes < 0 ? -1 : (json_int_t)crc32c(text, (size_t)bytes)));
 	}
 	globfree(&files);
-	return all;
+}
+
+/* The checksums of all packages that have leftovers or are detached, by name. */
+static json_t *marked_list(void)
+{
+	json_t *sums = json_object();
+
+	files_note(sums, "left");
+	files_note(sums, "detached");
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		if (mirror_leftovers(&packaged.world.states[p]) ||
+		    mirror_detached(&packaged.world.states[p]))
+			json_object_set_new(
+				sums, packaged.world.packages[p]->name,
+				json_integer(crc32c(packaged.texts[p], strlen(packaged.texts[p]))));
+	return sums;
 }
 
 /* The mirror may be empty, or ahead of the files. */
@@ -157,6 +179,6 @@ void spares_leftovers_run(struct rpc_call *call)
 		text = keeper_text(name);
 	}
 	rpc_call_ok(call, json_pack("{s:i, s:i, s:s*, s:o}", "nodes", nodes, "detached", detached,
-				    "text", text, "all", leftovers_list()));
+				    "text", text, "marked", marked_list()));
 	free(text);
 }

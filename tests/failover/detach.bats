@@ -329,3 +329,25 @@ new_waits() {
 	[[ $output == *'may have left something on a'* ]]
 	on b holdfast package break-glass -y old <<<'a is clear'
 }
+
+@test "S12: break-glass wants a word for a detached copy whose file it lacks" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add old --set auto_run=no -- sleep 900
+	eventually test -e "$NODES/b/state/packages/old.conf"
+	eventually on b cmhaltnode
+	on a holdfast package add new -- sleep 901
+	on a cmhaltnode -d
+	eventually test -e "$NODES/a/state/packages/new.detached"
+	nodes power off a
+	nodes power on a
+	eventually on a cmhaltnode
+	asks() { [[ $(on b holdfast package break-glass -y old </dev/null 2>&1) == *'was detached or started by hand on a'* ]]; }
+	eventually asks
+}
+
+@test "S5: a node that runs an old file by hand is not removed" {
+	old_runs_by_hand
+	on b cmruncl -n b
+	logged b 'nothing starts on b: package old runs by hand on a'
+	nodes ask b packages-allow '"removed":{"a":true}' | jq -e '.error | test("a cannot be removed")'
+}
