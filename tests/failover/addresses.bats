@@ -46,9 +46,9 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 
 @test "a user who keeps the lock of a socket does not keep its address" {
 	on a cmmodnet -a -i 10.13.1.51 10.13.1.0
-	on a setsid --fork "$lan" stall 10.13.1.51 >stall 2>&1
-	eventually grep -qE 'stalls|cannot' stall
-	! grep -q cannot stall || { on a cmmodnet -r -i 10.13.1.51 10.13.1.0 && skip "no userfaultfd"; }
+	on a setsid --fork "$lan" stall 10.13.1.51 >said 2>&1
+	eventually grep -qE 'stalls|cannot' said
+	! grep -q cannot said || { on a cmmodnet -r -i 10.13.1.51 10.13.1.0 && skip "no userfaultfd"; }
 	on a cmmodnet -r -i 10.13.1.51 10.13.1.0
 	lacks a 10.13.1.51
 	on a pkill -f 'lan.py stall'
@@ -56,12 +56,12 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 
 @test "under a lock, as in a package, a stalled socket leaves no process behind" {
 	on a cmmodnet -a -i 10.13.1.52 10.13.1.0
-	on a setsid --fork "$lan" stall 10.13.1.52 >stall 2>&1
-	eventually grep -qE 'stalls|cannot' stall
+	on a setsid --fork "$lan" stall 10.13.1.52 >said 2>&1
+	eventually grep -qE 'stalls|cannot' said
 	eventually on a holdfast lock run --wait 60 stalled -- cmmodnet -r -i 10.13.1.52 10.13.1.0
 	lacks a 10.13.1.52
 	run ! on a pgrep -x cmmodnet
-	on a pkill -f 'lan.py stall' || grep cannot stall
+	on a pkill -f 'lan.py stall' || grep cannot said
 }
 
 @test "an address that another machine has, or that does not fit, is refused" {
