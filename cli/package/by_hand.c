@@ -116,6 +116,7 @@ int by_hand_has_trace(const char *name)
 int by_hand_trace_clear(struct admin *admin, const struct cluster_conf *conf)
 {
 	const char *name = admin->cli->args[0], *node = admin->names[admin->self];
+	struct keeper_report report;
 
 	admin_say(admin, "warning",
 		  "Package %s was started by hand here, and has not stopped in order. Its stop may "
@@ -133,6 +134,10 @@ int by_hand_trace_clear(struct admin *admin, const struct cluster_conf *conf)
 	if (by_hand_has_trace(name))
 		keeper_forget(name);
 	record_tidy(admin);
+	if (by_hand_has_trace(name) || (keeper_read(name, &report, NULL) == 0 && report.state))
+		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list, and try again",
+				  "package %s is still on record, or runs again, on %s", name,
+				  node);
 	return 0;
 }
 

@@ -23,8 +23,10 @@ int by_hand_start(struct admin *admin, const char *text, const struct keeper_ord
 /* Ask for the operator's word that the leftovers on that node are cleared away. */
 int by_hand_is_cleared(const char *node);
 
-/* Has a copy by hand ended here with leftovers, or with an earlier boot? The second takes the operator's word for it. */
+/* Has a copy by hand ended here with leftovers, or with an earlier boot? */
 int by_hand_has_trace(const char *name);
+
+/* Take the operator's word for its end, wait for the drain, and remove its record. */
 int by_hand_trace_clear(struct admin *admin, const struct cluster_conf *conf);
 
 /* Wait until its keeper reports this state, and tell what it does meanwhile. The record goes if nothing is left. */
