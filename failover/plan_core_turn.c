@@ -322,6 +322,43 @@ static enum turn_action step_claim(struct plan_world *world, const struct turn *
 	}
 }
 
+/* ---- nothing stops to make way for a start that must wait ---- */
+
+/* Note this node's steps that would also be due if the waiting nodes were paused: a bit for each enum plan_action. */
+static void dues_find(struct plan_world *world, const struct turn *turn, struct plan *plan,
+		      uint8_t dues[PACKAGES_MAX])
+{
+	uint16_t paused = 0;
+
+	EACH_NODE (n, turn->may_start ? turn->waiting : ALL_NODES)
+		paused |= world->nodes[n].state == NODE_UP ? node_bit(n) : 0;
+	memset(dues, paused ? 1 << PLAN_START | 1 << PLAN_PROMOTE | 1 << PLAN_FENCE : UINT8_MAX,
+	       PACKAGES_MAX);
+	if (!paused)
+		return;
+	EACH_NODE (n, paused)
+		world->nodes[n].state = NODE_PAUSED;
+	plan_make(world, plan);
+	EACH_NODE (n, paused)
+		world->nodes[n].state = NODE_UP;
+	for (size_t i = 0; i < plan->steps_count; i++)
+		if (plan->steps[i].node == turn->self)
+			dues[plan->steps[i].package] |= 1 << plan->steps[i].action;
+}
+
+static void undue_drop(struct plan *plan, unsigned self, const uint8_t dues[PACKAGES_MAX])
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < plan->steps_count; i++) {
+		const struct plan_step step = plan->steps[i];
+
+		if (step.node != self || dues[step.package] >> step.action & 1)
+			plan->steps[kept++] = step;
+	}
+	plan->steps_count = kept;
+}
+
 /* ---- unrest (plan_core_unrest.c) ---- */
 
 static int has_gone_down(const struct copy *copy, const struct turn_fact *fact)
@@ -373,7 +410,7 @@ void plan_join(struct plan_world *world, unsigned node)
 void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 {
 	const enum plan_node_state own = world->nodes[turn->self].state;
-	uint8_t went_down[PACKAGES_MAX] = { 0 }, seen[PACKAGES_MAX] = { 0 };
+	uint8_t went_down[PACKAGES_MAX] = { 0 }, seen[PACKAGES_MAX] = { 0 }, dues[PACKAGES_MAX];
 
 	memset(turn->actions, 0, sizeof turn->actions);
 	memset(turn->is_step, 0, sizeof turn->is_step);
@@ -399,8 +436,10 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 			turn->actions[p] = TURN_NOTHING;
 	if (turn->is_first)
 		plan_join(world, turn->self);
+	dues_find(world, turn, plan, dues);
 	plan_make(world, plan);
 	unrest_count(world, plan, went_down);
+	undue_drop(plan, turn->self, dues);
 	for (size_t i = 0; i < plan->steps_count; i++) {
 		const struct plan_step *step = &plan->steps[i];
 

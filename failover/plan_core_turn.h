@@ -49,8 +49,9 @@ enum turn_action {
 
 struct turn {
 	unsigned self;
-	int may_start; /* every member has told what it runs */
-	int is_first;  /* this node has not told yet */
+	int may_start;	  /* every member has told what it runs */
+	uint16_t waiting; /* the members that start nothing yet; node n is bit n - 1 */
+	int is_first;	  /* this node has not told yet */
 	int is_detaching;
 	struct turn_fact facts[PACKAGES_MAX];
 	/* The outcome. */

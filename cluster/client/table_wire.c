@@ -50,5 +50,5 @@ enum table_mode table_mode_in(const uint8_t *value, size_t bytes, uint32_t incar
 		return TABLE_UNTOLD;
 	in = bytes_in(value, bytes);
 	mode = bytes_get32(&in) == incarnation ? bytes_get8(&in) : TABLE_UNTOLD;
-	return mode == TABLE_DETACHING ? mode : mode & TABLE_ABSENT;
+	return mode == TABLE_DETACHING || mode == TABLE_WAITING ? mode : mode & TABLE_ABSENT;
 }

@@ -31,6 +31,7 @@ enum table_mode {
 	TABLE_LEAVING,
 	TABLE_ABSENT,
 	TABLE_DETACHING = 4 | TABLE_SERVING,
+	TABLE_WAITING = 8 | TABLE_SERVING, /* it starts nothing yet */
 };
 
 /* Returns 0 if there is no room. */

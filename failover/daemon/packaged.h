@@ -198,6 +198,9 @@ const char *turn_unwritten(void);
 /* What all starts wait for at present; NULL: nothing. */
 const char *turn_wait(void);
 
+/* The other members that start nothing yet: node n is bit n - 1. */
+uint16_t turn_waiting(void);
+
 /* Has the moment come? If not, there will be a turn then. */
 int turn_is_due(mono_t when);
 

@@ -241,19 +241,35 @@ static void lack_judge(unsigned p, int is_sound, struct turn_fact *fact)
 	fact->is_lack_old = local->sound_with != file;
 }
 
-static enum table_mode own_mode(void)
+static enum table_mode own_mode(int has_answers)
 {
 	if (packaged.is_halting)
 		return TABLE_LEAVING;
-	return machine_is_detaching() && !packaged.is_idle ? TABLE_DETACHING : TABLE_SERVING;
+	if (machine_is_detaching() && !packaged.is_idle)
+		return TABLE_DETACHING;
+	/* Each node that joins is asked. That is worth no write unless it takes long. */
+	if (has_answers || (packaged.modes[packaged.self] == TABLE_SERVING && !hands_wait()))
+		return TABLE_SERVING;
+	return TABLE_WAITING;
+}
+
+uint16_t turn_waiting(void)
+{
+	uint16_t nodes = 0;
+
+	FOR_EACH_NAMED_NODE (n)
+		if (n != packaged.self && packaged.modes[n] == TABLE_WAITING &&
+		    packaged.world.nodes[n].state == NODE_UP)
+			nodes |= 1U << (n - 1);
+	return nodes;
 }
 
 static void turn_take(void)
 {
 	static struct plan plan;
-	const enum table_mode mode = own_mode();
 	const unsigned self = packaged.self;
-	int must_write;
+	enum table_mode mode;
+	int has_answers, must_write;
 
 	packaged.has_changed = 0;
 	turn_at = MONO_NEVER;
@@ -261,8 +277,10 @@ static void turn_take(void)
 		return;
 	change_begin();
 	turn.self = self;
-	turn.may_start = !is_forming() && all_have_told();
-	turn.may_start &= hands_enter(&change.world);
+	has_answers = hands_enter(&change.world);
+	mode = own_mode(has_answers);
+	turn.may_start = !is_forming() && all_have_told() && has_answers;
+	turn.waiting = turn_waiting();
 	turn.is_first = packaged.modes[self] == TABLE_UNTOLD ||
 			packaged.modes[self] == TABLE_ABSENT;
 	turn.is_detaching = machine_is_detaching();

@@ -323,6 +323,7 @@ new_waits() {
 	on a holdfast package show --file new | grep -v external_script >new.conf
 	run ! on a holdfast package add --replace "$PWD/new.conf"
 	[[ $output == *'may have left something on a, so it cannot give up'* ]]
+	nodes ask a packages-allow '"guards":{"new":true}' | jq -e '.error | test("may have left something on a")'
 	eventually test -e "$NODES/a/state/packages/new.left"
 	on a cmhaltnode -f
 	run ! on b holdfast package break-glass -y old </dev/null
@@ -350,4 +351,23 @@ new_waits() {
 	on b cmruncl -n b
 	logged b 'nothing starts on b: package old runs by hand on a'
 	nodes ask b packages-allow '"removed":{"a":true}' | jq -e '.error | test("a cannot be removed")'
+}
+
+@test "a package does not fail back to a node that starts nothing" {
+	cluster 3 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --node a --node b --set failback_policy=automatic -- sleep 900
+	eventually on c cmhaltnode
+	on a cmhaltnode -f
+	eventually db_says b '.nodes[1].state == "running"'
+	# b does not ask c again, so only a learns of this.
+	echo 1 >"$NODES/c/state/packages/old.by-hand"
+	on c install -D /dev/null /run/holdfast/packages/.claim
+	on a cmrunnode
+	logged a 'nothing starts on a: package old was started by hand on c'
+	[ "$(grep -c 'package db starts on' "$NODES/log")" = 2 ]
+	db_says b '.on == ["b"] and .state == "running"'
+	run ! on a holdfast package move db a
+	[[ $output == *'could not start again: package old was started by hand on c'* ]]
+	on c holdfast package give-back --stop old <<<'c is clear'
+	eventually db_says b '.on == ["a"] and .state == "running"'
 }

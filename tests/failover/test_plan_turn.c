@@ -91,6 +91,31 @@ static void what_an_agent_may_have_left_keeps_the_package_down(void **state)
 	assert_int_equal(plan.targets[0], 0);
 }
 
+static void nothing_stops_for_a_start_that_must_wait(void **state)
+{
+	(void)state;
+	package.fails_back = 1;
+	package.nodes[1] = package.nodes[0];
+	package.nodes[0].name = "b";
+	package.nodes_count = 2;
+	turn.waiting = B;
+	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
+	turn.waiting = turn.may_start = 0;
+	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
+	assert_int_equal(plan.steps_count, 1);
+	turn.may_start = 1;
+	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
+}
+
+static void a_stop_with_its_own_cause_waits_for_no_start(void **state)
+{
+	(void)state;
+	turn.may_start = 0;
+	world.nodes[A].state = NODE_LEAVING;
+	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
+	assert_int_equal(world.nodes[B].state, NODE_UP);
+}
+
 static void stop_fails(void)
 {
 	copy->state = COPY_HALTING;
@@ -670,6 +695,8 @@ int main(void)
 		cmocka_unit_test_setup(copy_stays_detached_beside_an_unseen_one, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
+		cmocka_unit_test_setup(nothing_stops_for_a_start_that_must_wait, begin),
+		cmocka_unit_test_setup(a_stop_with_its_own_cause_waits_for_no_start, begin),
 		cmocka_unit_test_setup(a_node_that_joins_is_not_remembered, begin),
 		cmocka_unit_test_setup(unrest_ends_until_something_changes, begin),
 		cmocka_unit_test(an_old_failure_hides_no_failed_stop_by_hand),

@@ -43,7 +43,7 @@ static void table_try(struct bytes_in in)
 		table_entry_out(&out, entry.key, entry.value, entry.bytes);
 		assert(out.at - again == in.at - from);
 		assert(memcmp(again, from, (size_t)(in.at - from)) == 0);
-		assert(mode <= TABLE_ABSENT || mode == TABLE_DETACHING);
+		assert(mode <= TABLE_ABSENT || mode == TABLE_DETACHING || mode == TABLE_WAITING);
 	}
 }
 
