@@ -56,8 +56,7 @@ void by_hand_record(struct admin *admin, const char *verb, const char *more)
 	cli_warn(admin->cli, "this is recorded in the system's log alone: %s", err.text);
 }
 
-/* A record that stays costs the operator a word after the next boot. */
-static void record_tidy(struct admin *admin)
+void by_hand_record_tidy(struct admin *admin)
 {
 	const char *name = admin->cli->args[0];
 	struct keeper_report report;
@@ -86,7 +85,7 @@ int by_hand_start(struct admin *admin, const char *text, const struct keeper_ord
 			 path, strerror(errno));
 	if (keeper_start(name, text, order, &admin->err) == 0)
 		return 0;
-	record_tidy(admin);
+	by_hand_record_tidy(admin);
 	return admin->err.rc;
 }
 
@@ -133,7 +132,7 @@ int by_hand_trace_clear(struct admin *admin, const struct cluster_conf *conf)
 	/* It may have been started again meanwhile. */
 	if (by_hand_has_trace(name))
 		keeper_forget(name);
-	record_tidy(admin);
+	by_hand_record_tidy(admin);
 	if (by_hand_has_trace(name) || (keeper_read(name, &report, NULL) == 0 && report.state))
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list, and try again",
 				  "package %s is still on record, or runs again, on %s", name,
@@ -157,11 +156,12 @@ int by_hand_await(struct admin *admin, enum copy_state wanted)
 	char told[sizeof report.text] = "";
 
 	for (;; clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS))) {
+		/* S1: packaged also takes the report of a stop that has failed. */
 		if (keeper_read(name, &report, NULL) ||
 		    (wanted == COPY_HALTED && is_replaced(name)))
 			report = (struct keeper_report){ .state = COPY_HALTED };
-		if (!report.state && !report.is_alive)
-			record_tidy(admin);
+		else if (!report.state && !report.is_alive)
+			by_hand_record_tidy(admin);
 		if (report.state == wanted && (wanted != COPY_HALTED || !report.is_alive))
 			return 0;
 		if (!report.is_alive || report.state == COPY_BLOCKED ||

@@ -20,6 +20,9 @@ void by_hand_record(struct admin *admin, const char *verb, const char *more);
 /* Record the start beyond this boot (cluster/client/keepers_io.h), and start the keeper. */
 int by_hand_start(struct admin *admin, const char *text, const struct keeper_order *order);
 
+/* Remove that record, unless a keeper reports a copy or leftovers. One that stays costs the operator a word. */
+void by_hand_record_tidy(struct admin *admin);
+
 /* Ask for the operator's word that the leftovers on that node are cleared away. */
 int by_hand_is_cleared(const char *node);
 
@@ -29,7 +32,7 @@ int by_hand_has_trace(const char *name);
 /* Take the operator's word for its end, wait for the drain, and remove its record. */
 int by_hand_trace_clear(struct admin *admin, const struct cluster_conf *conf);
 
-/* Wait until its keeper reports this state, and tell what it does meanwhile. The record goes if nothing is left. */
+/* Wait until its keeper reports this state, and tell what it does meanwhile. The record goes if it reports a clean end. */
 int by_hand_await(struct admin *admin, enum copy_state wanted);
 
 #endif

@@ -8,7 +8,8 @@
 static int stops;
 
 const struct option_row package_give_back_options[] = {
-	{ "stop", 0, NULL, "stop it instead; also one that is detached. This needs no cluster",
+	{ "stop", 0, NULL,
+	  "stop it instead, also if it is detached; or vouch for its end. This needs no cluster",
 	  .flag = &stops },
 	{ .rows = change_options },
 	{ 0 },
@@ -26,15 +27,22 @@ static int stop_judge(struct admin *admin, const char *name)
 		       *here = package_here(name, node, &ignored);
 		const json_t *copy = member_named(member_named(survey, "packages", name), "nodes",
 						  node);
+		const int is_told = survey != NULL;
 
 		report = (struct keeper_report){ .has_leftovers = member_is_true(copy,
 										 "leftovers") };
 		snprintf(report.text, sizeof report.text, "%s", member_text(here, "text"));
 		json_decref(here);
 		json_decref(survey);
+		if (!is_told)
+			return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list",
+					  "package %s has ended, but packaged does not tell how",
+					  name);
 	}
-	if (!report.halt_failure && !report.has_leftovers)
+	if (!report.halt_failure && !report.has_leftovers) {
+		by_hand_record_tidy(admin);
 		return 0;
+	}
 	return ADMIN_FAIL(admin, RC_STATE, "clear away what it has left, before it starts anywhere",
 			  "package %s did not stop in order: %s", name, report.text);
 }
