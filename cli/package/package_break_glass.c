@@ -11,7 +11,6 @@
  * (failover/daemon/hand_io.c).
  */
 #include <errno.h>
-#include <glob.h>
 #include <unistd.h>
 
 #include "cli/cluster/absent.h"
@@ -90,6 +89,18 @@ static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TE
 	return 0;
 }
 
+static int text_excludes(const struct package *package, const char *other, int is_same_node)
+{
+	for (unsigned i = 0; i < package->dependencies_count; i++) {
+		const struct package_dependency *it = &package->dependencies[i];
+
+		if (it->condition == NEEDS_DOWN && strcmp(it->package, other) == 0 &&
+		    (is_same_node || it->location != ON_SAME_NODE))
+			return 1;
+	}
+	return 0;
+}
+
 /* By the file that this node has, if any: must `other` be down while `name` runs? -1: that file cannot be read. */
 static int excludes(const char *name, const char *other, int is_same_node, struct err *err)
 {
@@ -99,16 +110,8 @@ static int excludes(const char *name, const char *other, int is_same_node, struc
 
 	if (access(cluster_file_package_path(path, name, "conf"), F_OK) && errno == ENOENT)
 		return 0;
-	if (file_load(name, text, &package, err))
-		return -1;
-	for (unsigned i = 0; i < package.dependencies_count; i++) {
-		const struct package_dependency *it = &package.dependencies[i];
-
-		if (it->condition == NEEDS_DOWN && strcmp(it->package, other) == 0 &&
-		    (is_same_node || it->location != ON_SAME_NODE))
-			return 1;
-	}
-	return 0;
+	return file_load(name, text, &package, err) ? -1
+						    : text_excludes(&package, other, is_same_node);
 }
 
 /* S5: the two files may be of different times, and a disk may have passed from one package to the other in between. */
@@ -121,6 +124,10 @@ static int clash_check(struct admin *admin, const char *other, const char *text,
 		return ADMIN_FAIL(
 			admin, RC_STATE, "stop it there: holdfast package give-back --stop",
 			"package %s still runs on %s, and does not tell what it uses", other, node);
+	if (text_excludes(&started, own.name, strcmp(node, admin->names[admin->self]) == 0))
+		return ADMIN_FAIL(
+			admin, RC_STATE, "stop it there: holdfast package give-back --stop",
+			"package %s still runs on %s, and excludes %s", other, node, own.name);
 	for (unsigned i = 0; i < own.resources_count; i++)
 		for (unsigned k = 0; k < started.resources_count; k++) {
 			const char *what = package_resources_clash(&own.resources[i],
@@ -360,24 +367,16 @@ static nodes_t nodes_barred(const struct admin *admin, const char *other)
 
 static int marks_look(struct admin *admin, nodes_t answering)
 {
-	char path[PATH_MAX];
-	json_t *strangers;
-	glob_t all;
-	int rc = 0;
+	json_t *names = keepers_files("conf", &admin->err), *strangers = json_object();
+	int rc = names ? 0 : admin->err.rc;
 
-	if (glob(cluster_file_package_path(path, "*", "conf"), GLOB_ERR, NULL, &all))
-		return ADMIN_FAIL(admin, RC_STATE, "mend that folder", "%s: cannot be listed",
-				  path);
-	strangers = json_object();
-	for (size_t i = 0; rc == 0 && i < all.gl_pathc; i++) {
-		char *name = strrchr(all.gl_pathv[i], '/') + 1;
-		nodes_t where;
+	for (size_t i = 0; rc == 0 && i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		const nodes_t where = nodes_barred(admin, name);
 
-		*strrchr(name, '.') = '\0';
-		where = nodes_barred(admin, name);
 		rc = where ? marks_ask(admin, name, where, answering, strangers) : 0;
 	}
-	globfree(&all);
+	json_decref(names);
 	/* S11, S12: those may use what this one uses. */
 	for (void *it = json_object_iter(strangers); rc == 0 && it;
 	     it = json_object_iter_next(strangers, it))
@@ -393,8 +392,8 @@ static int leftovers_vouch(struct admin *admin)
 			return ADMIN_FAIL(
 				admin, RC_CANCELLED,
 				"clear it away, and then type that node's name and \"is clear\"",
-				"package %s, or one that excludes it, may have left something on "
-				"%s",
+				"package %s, or one that may clash with it, may have left "
+				"something on %s",
 				admin->cli->args[0], admin->names[n]);
 		cleared |= node_bit(n);
 	}
@@ -406,9 +405,8 @@ static int reboots_vouch(struct admin *admin)
 {
 	FOR_EACH_NODE (n, unseen) {
 		admin_say(admin, "warning",
-			  "Package %s, or one that excludes it, was detached or started by hand on "
-			  "%s, "
-			  "which is back without it.",
+			  "Package %s, or one that may clash with it, was detached or started by "
+			  "hand on %s, which is back without it.",
 			  admin->cli->args[0], admin->names[n]);
 		if (absent_vouch_reboot(admin, admin->names[n]))
 			return admin->err.rc;

@@ -110,27 +110,40 @@ static int is_fatal(const char *path, int error)
 	return error != ENOENT;
 }
 
+json_t *keepers_files(const char *ending, struct err *err)
+{
+	char path[PATH_MAX];
+	glob_t all = { 0 };
+	const int rc = glob(cluster_file_package_path(path, "*", ending), 0, is_fatal, &all);
+	json_t *names = rc == 0 || rc == GLOB_NOMATCH ? json_array() : NULL;
+
+	for (size_t i = 0; names && i < all.gl_pathc; i++) {
+		const char *name = strrchr(all.gl_pathv[i], '/') + 1;
+
+		json_array_append_new(names, json_stringn(name, strlen(name) - strlen(ending) - 1));
+	}
+	globfree(&all);
+	if (!names)
+		err_set(err, RC_INTERNAL, "mend that folder", "%s: cannot be listed", path);
+	return names;
+}
+
 json_t *keepers_records(struct err *err)
 {
+	json_t *names = keepers_files(KEEPERS_BY_HAND, err), *sums = names ? json_object() : NULL;
 	char path[PATH_MAX], text[16];
-	glob_t all = { 0 };
-	const int rc = glob(cluster_file_package_path(path, "*", KEEPERS_BY_HAND), 0, is_fatal,
-			    &all);
-	json_t *sums = rc == 0 || rc == GLOB_NOMATCH ? json_object() : NULL;
 
-	for (size_t i = 0; sums && i < all.gl_pathc; i++) {
+	for (size_t i = 0; i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
 		/* S1: a record that cannot be read matches no file. */
-		const ssize_t bytes = file_read(all.gl_pathv[i], text, sizeof text);
-		char *name = strrchr(all.gl_pathv[i], '/') + 1;
+		const ssize_t bytes = file_read(
+			cluster_file_package_path(path, name, KEEPERS_BY_HAND), text, sizeof text);
 
-		*strrchr(name, '.') = '\0';
 		if (keepers_lack(name) || is_by_hand(name))
 			json_object_set_new(sums, name,
 					    json_integer(bytes > 0 ? strtoll(text, NULL, 10) : -1));
 	}
-	globfree(&all);
-	if (!sums)
-		err_set(err, RC_INTERNAL, "mend that folder", "%s: cannot be listed", path);
+	json_decref(names);
 	return sums;
 }
 

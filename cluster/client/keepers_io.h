@@ -18,6 +18,9 @@ const char *keepers_folder(void);
  * It waits for another claim on this machine, so that the later start sees the earlier one. */
 int keepers_claim(struct err *err);
 
+/* An array of each NAME that has a file packages/NAME.ENDING in the state folder. NULL with *err. */
+json_t *keepers_files(const char *ending, struct err *err);
+
 /* A keeper's folder does not outlive the machine, and the log may know nothing of a start by hand. So the file
  * packages/NAME.by-hand in the state folder records it, until the copy has stopped in order or the log has it (S5, S12).
  * It holds the CRC-32C of the package's file, in decimal. */

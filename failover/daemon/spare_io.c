@@ -8,7 +8,6 @@
  */
 #include <dirent.h>
 #include <errno.h>
-#include <glob.h>
 #include <unistd.h>
 
 #include "base/crc32c.h"
@@ -44,13 +43,19 @@ static void others_remove(void)
 	const struct dirent *entry;
 	int has_removed = 0;
 
-	if (!folder)
+	if (!folder) {
+		spares.error = errno;
 		return;
-	while ((entry = readdir(folder)))
-		if (is_spare(entry->d_name) && !json_object_get(spares.texts, entry->d_name))
-			has_removed |= unlinkat(dirfd(folder), entry->d_name, 0) == 0;
-	if (has_removed)
-		fsync(dirfd(folder));
+	}
+	while ((entry = readdir(folder))) {
+		if (!is_spare(entry->d_name) || json_object_get(spares.texts, entry->d_name))
+			continue;
+		has_removed = 1;
+		if (unlinkat(dirfd(folder), entry->d_name, 0) && errno != ENOENT)
+			spares.error = errno;
+	}
+	if (has_removed && fsync(dirfd(folder)))
+		spares.error = errno;
 	closedir(folder);
 }
 
@@ -128,32 +133,36 @@ void spares_settle(void)
 	uv_queue_work(&packaged.loop, &spares.work, work, worked);
 }
 
-static void files_note(json_t *sums, const char *ending)
+static int files_note(json_t *sums, const char *ending, struct err *err)
 {
 	char path[PATH_MAX], text[PACKAGE_TEXT_MAX];
-	glob_t files = { 0 };
+	json_t *names = keepers_files(ending, err), *name;
+	size_t i;
 
-	glob(cluster_file_package_path(path, "*", ending), 0, NULL, &files);
-	for (size_t i = 0; i < files.gl_pathc; i++) {
-		char *name = strrchr(files.gl_pathv[i], '/') + 1;
-		ssize_t bytes;
+	if (!names)
+		return err->rc;
+	json_array_foreach (names, i, name) {
+		const ssize_t bytes = file_read(
+			cluster_file_package_path(path, json_string_value(name), "conf"), text,
+			sizeof text);
 
-		*strrchr(name, '.') = '\0';
-		bytes = file_read(cluster_file_package_path(path, name, "conf"), text, sizeof text);
 		json_object_set_new(
-			sums, name,
+			sums, json_string_value(name),
 			json_integer(bytes < 0 ? -1 : (json_int_t)crc32c(text, (size_t)bytes)));
 	}
-	globfree(&files);
+	json_decref(names);
+	return 0;
 }
 
-/* The checksums of all packages that have leftovers or are detached, by name. */
-static json_t *marked_list(void)
+/* The checksums of all packages that have leftovers or are detached, by name. NULL with *err. */
+static json_t *marked_list(struct err *err)
 {
 	json_t *sums = json_object();
 
-	files_note(sums, "left");
-	files_note(sums, "detached");
+	if (files_note(sums, "left", err) || files_note(sums, "detached", err)) {
+		json_decref(sums);
+		return NULL;
+	}
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		if (mirror_leftovers(&packaged.world.states[p]) ||
 		    mirror_detached(&packaged.world.states[p]))
@@ -171,14 +180,20 @@ void spares_leftovers_run(struct rpc_call *call)
 	const int p = mirror_find(name, &ignored);
 	int nodes = p < 0 ? 0 : mirror_leftovers(&packaged.world.states[p]);
 	int detached = p < 0 ? 0 : mirror_detached(&packaged.world.states[p]);
+	struct err err;
+	json_t *marked = marked_list(&err);
 	char *text = NULL;
 
+	if (!marked) {
+		rpc_call_fail(call, &err);
+		return;
+	}
 	if (cluster_conf_is_name(name)) {
 		nodes |= (int)keeper_leftovers(name, packaged.self);
 		detached |= (int)keeper_detached(name, packaged.self);
 		text = keeper_text(name);
 	}
 	rpc_call_ok(call, json_pack("{s:i, s:i, s:s*, s:o}", "nodes", nodes, "detached", detached,
-				    "text", text, "marked", marked_list()));
+				    "text", text, "marked", marked));
 	free(text);
 }

@@ -234,7 +234,7 @@ db_with_bad_stop() {
 	on b cmmodpkg -e -n a db
 	on b holdfast package give-back db
 	grep 'left something on a' told
-	[[ $refusal == 1*'db, or one that excludes it, may have left something on a'* ]]
+	[[ $refusal == 1*'db, or one that may clash with it, may have left something on a'* ]]
 	[[ $status == 1 && $output == *'still runs by hand'*'cmmodpkg -e -n a db'* ]]
 	runs_on b db
 	started 'db a,db b'
