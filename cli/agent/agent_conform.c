@@ -13,6 +13,7 @@
 #include "cli/common/output.h"
 #include "fence-agents/fencer/agent_catalog.h"
 #include "fence-agents/kit/conform.h"
+#include "host/trust.h"
 
 enum {
 	RUN_MS = 60000, /* Pacemaker's fencing-timeout */
@@ -116,11 +117,17 @@ static int device_options_read(struct cli *cli, struct device_options *options)
 {
 	const char *path = given.options_file;
 	int is_stdin = strcmp(path, "-") == 0, status;
-	FILE *file = is_stdin ? stdin : fopen(path, "re");
+	struct err err;
+	/* Its author chooses which secret files are read, and where they are sent. */
+	const int fd = is_stdin ? STDIN_FILENO : trust_open(path, TRUST_FILE, &err);
+	FILE *file = is_stdin ? stdin : fdopen(fd, "r");
 	char text[FILE_BYTES_MAX];
 	struct stat st;
 	size_t bytes;
 
+	if (fd < 0)
+		return cli_usage(cli, "%s; %s", err.text,
+				 err.next[0] ? err.next : "check --options-file");
 	if (!file || fstat(fileno(file), &st) != 0)
 		return cli_usage(cli, "%s: cannot be read: %s", path, strerror(errno));
 	bytes = fread(text, 1, sizeof text - 1, file);

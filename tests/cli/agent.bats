@@ -327,6 +327,10 @@ found() {
 	chmod 644 lines
 	run -2 --separate-stderr holdfast agent conform fence_testing --options-file lines
 	[[ $stderr == *"chmod 600"* ]]
+	printf 'plug=1\n' >lines
+	chmod 666 lines
+	run -2 --separate-stderr holdfast agent conform fence_testing --options-file lines
+	[[ $stderr == *"lines"*"chmod"* ]]
 	run -2 --separate-stderr holdfast agent conform fence_testing --for-real
 	run -2 --separate-stderr holdfast agent conform fence_nonesuch
 	[[ $stderr == *"no such agent is installed"* ]]
