@@ -226,6 +226,20 @@ static int others_refuse(void)
 		NO(sched_setaffinity),
 		NO(ioprio_set),
 		NO(setpgid),
+		NO(setsid),
+		/* memory beyond confine_memory() */
+		NO(memfd_create),
+		NO(shmget),
+	/* A child would outlive whoever ends this process. */
+#ifdef __NR_fork
+		NO(fork),
+		NO(vfork),
+#endif
+		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_clone, 0, 4),
+		LOAD(args[0]),
+		BPF_JUMP(BPF_JMP | BPF_JSET | BPF_K, CLONE_THREAD, 1, 0),
+		REFUSE(EPERM),
+		RETURN(SECCOMP_RET_ALLOW),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, __NR_tgkill, 0, 4),
 		LOAD(args[0]),
 		BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, (unsigned)getpid(), 1, 0),

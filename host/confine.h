@@ -18,7 +18,7 @@ void confine_secrets(void);
 void confine_memory(size_t bytes);
 
 /* Keep only what a network client needs: sockets, threads, open files and world-readable files. The
- * process loses root, its capabilities and its groups for good. System calls that run programs, or
+ * process loses root, its capabilities and its groups for good. System calls that fork, run programs, or
  * reach other processes, the kernel or namespaces, fail with EPERM.
  *
  * Returns 0 or an errno. After an error some privileges remain, and the caller can still work. It

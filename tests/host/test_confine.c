@@ -44,7 +44,8 @@ static const struct {
 	{ SYS_sched_setattr, 0, 0 },	 { SYS_sched_setparam, 0, 0 },
 	{ SYS_sched_setaffinity, 0, 0 }, { SYS_ioprio_set, 0, 0 },
 	{ SYS_setpgid, 0, 0 },		 { SYS_execve, 0, 0 },
-	{ SYS_execveat, 0, 0 },
+	{ SYS_execveat, 0, 0 },		 { SYS_setsid, 0, 0 },
+	{ SYS_memfd_create, 0, 0 },	 { SYS_shmget, 0, 0 },
 };
 
 /* In a confined process: 0, or the number of what was not as it should be. */
@@ -77,6 +78,8 @@ static int look(pid_t other)
 		return 6;
 	if (syscall(SYS_fcntl, -1L, F_SETFL, O_NONBLOCK) == 0 || errno != EBADF)
 		return 7;
+	if (fork() >= 0)
+		return 9;
 	for (size_t i = 0; i < sizeof refused / sizeof refused[0]; i++)
 		if (syscall(refused[i].number, -1L, refused[i].second, refused[i].third, 0L) == 0 ||
 		    errno != EPERM)
