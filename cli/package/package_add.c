@@ -71,8 +71,9 @@ static void mount_put(FILE *out, const char *given)
 	line_put(out, "fs_name", device);
 	line_put(out, "fs_directory", strsep(&rest, ":"));
 	line_put(out, "fs_type", strsep(&rest, ":"));
-	snprintf(options, sizeof options, "-o %s", rest ?: "");
-	line_put(out, "fs_mount_opt", rest ? options : NULL);
+	/* Whoever can write a shared disk chooses the owners and modes on it. */
+	snprintf(options, sizeof options, "-o %s", rest ?: "nosuid,nodev");
+	line_put(out, "fs_mount_opt", options);
 }
 
 static void subnet_address_put(FILE *out, const char *given)

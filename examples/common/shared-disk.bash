@@ -57,7 +57,7 @@ disk_fill() {
 	disk_check
 	if is_blank "${value[disk]}"; then mkfs.ext4 -q "${value[disk]}"; fi
 	mkdir -p "${value[directory]}"
-	mount -t ext4 "${value[disk]}" "${value[directory]}"
+	mount -t ext4 -o nosuid,nodev "${value[disk]}" "${value[directory]}"
 	cd "${value[directory]}" || exit
 	trap 'cd / && umount "${value[directory]}"' EXIT
 	[ -z "$(files_here -print)" ] || die "${value[disk]} has data; choose a blank disk"
