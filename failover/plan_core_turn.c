@@ -24,6 +24,7 @@ static const struct consequence {
 	[FAILURE_HALT_TIMEOUT] = { .disables = 1, .resets = 1 },
 	[FAILURE_NETWORK] = { .resets = 1 },
 	[FAILURE_VALUE] = { .resets = 1 },
+	[FAILURE_ADDRESS] = { .bars = 1 }, /* any device on the network can cause it */
 };
 
 static void failure_count(const struct package *package, struct package_state *state,

@@ -113,8 +113,8 @@ const char *copy_state_word(enum copy_state state)
 const char *failure_word(enum failure failure)
 {
 	static const char *const words[FAILURES] = {
-		"none", "service",	"start",   "start here", "start timeout",
-		"halt", "halt timeout", "network", "resource",	 "disk",
+		"none",		"service", "start",    "start here", "start timeout", "halt",
+		"halt timeout", "network", "resource", "disk",	     "address",
 	};
 
 	return words[failure];

@@ -45,7 +45,8 @@ enum failure {
 	FAILURE_HALT_TIMEOUT,
 	FAILURE_NETWORK,
 	FAILURE_VALUE,
-	FAILURE_DISK, /* a guarded disk is out of reach; before the start also the lock disk */
+	FAILURE_DISK,	 /* a guarded disk is out of reach; before the start also the lock disk */
+	FAILURE_ADDRESS, /* another machine answers for it */
 	FAILURES,
 };
 

@@ -304,6 +304,7 @@ const char *package_failure_words(const json_t *copy)
 		{ "network", "a network was down" },
 		{ "resource", "a generic resource was not up" },
 		{ "disk", "a disk was out of reach" },
+		{ "address", "another machine had its address" },
 	};
 
 	for (size_t i = 0; i < sizeof words / sizeof *words; i++)

@@ -51,6 +51,7 @@ enum keep_outcome {
 	OUTCOME_NOT_UNDONE, /* a start or a stop has failed, and may have left what no call can end */
 	OUTCOME_UNREACHED, /* a check cannot tell: an agent has missed the daemons, or systemd is busy */
 	OUTCOME_NOT_BEGUN, /* the keeper was killed before it let the child begin */
+	OUTCOME_TAKEN,	   /* a start has failed, for another machine has the address */
 };
 
 enum keep_state { ITEM_DOWN, ITEM_UNKNOWN, ITEM_UP };

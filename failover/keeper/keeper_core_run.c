@@ -132,7 +132,10 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 	if (outcome == OUTCOME_FAILED && ahead_excuse(core, item))
 		return;
 	it->is_refused |= outcome == OUTCOME_REFUSED || outcome == OUTCOME_HOPELESS;
-	if (!it->has_started && !it->is_off)
+	if (outcome == OUTCOME_TAKEN && !it->is_off &&
+	    !(it->has_started && core->order.is_maintained))
+		keep_fail(core, item, FAILURE_ADDRESS, why);
+	else if (!it->has_started && !it->is_off)
 		keep_fail(core, item,
 			  outcome == OUTCOME_HOPELESS ? FAILURE_START : FAILURE_START_HERE, why);
 	/* No copy is promoted while this one restarts. So it gets one try. */

@@ -68,6 +68,16 @@ network_fails() {
 	row 'a monitored subnet is lost'
 }
 
+# b has the address by hand, until the package comes there.
+address_is_taken() {
+	on b ip address add 10.13.1.77/24 dev eth1
+	printf '#!/bin/sh\nip address del 10.13.1.77/24 dev eth1 || true\n' | install /dev/stdin yield
+	begin "$1" true : "external_pre_script $PWD/yield" 'ip_subnet 10.13.1.0' 'ip_address 10.13.1.77'
+	runs_on b db
+	package_is b db '.nodes[0].failure == "address"'
+	row 'another machine has its address'
+}
+
 resource_fails() {
 	begin "$1" : : "generic_resource_name free$1" 'generic_resource_up_criteria ">= 10"'
 	op b value-set "name: \"free$1\", node: \"a\", value: \"9\""
@@ -101,6 +111,7 @@ resource_fails() {
 @test "halt script, timeout after cmhaltpkg, fail fast" { halt_fails yes 'sleep 900' 'times out after cmhaltpkg' stop; }
 @test "loss of network, fail fast" { network_fails yes; }
 @test "loss of network" { network_fails no; }
+@test "an address in use, fail fast" { address_is_taken yes; }
 @test "loss of a resource" { resource_fails no; }
 @test "loss of a resource, fail fast" { resource_fails yes; }
 
