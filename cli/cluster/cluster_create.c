@@ -51,7 +51,7 @@ static int create(struct admin *admin)
 	    (wish.fence_path && draft_power_check(admin, &draft, wish.fence_path)))
 		return admin->err.rc;
 	for (unsigned g = 0; g < draft.conf.guards_count; g++)
-		if (draft_guard_find(admin, draft.conf.guards[g].url))
+		if (draft_guard_examine(admin, draft.conf.guards[g].url))
 			return admin->err.rc;
 	if (setup_found(admin, &draft) || setup_form(admin))
 		return admin->err.rc;

@@ -16,8 +16,12 @@
 #include "fence-agents/fencer/fence_effect.h"
 #include "host/disk/iscsi_url.h"
 #include "host/trust.h"
+#include "reservations/pr_client_io.h"
 
-enum { NUMBERS_BYTES = 512 }; /* what draft_number() may add */
+enum {
+	NUMBERS_BYTES = 512, /* what draft_number() may add */
+	OPEN_MS = 5000,
+};
 
 int draft_is_applied(void)
 {
@@ -69,6 +73,27 @@ int draft_guard_find(struct admin *admin, const char *url)
 		return 0;
 	return ADMIN_FAIL(admin, RC_CONFIG, "check the path, or ask on a node that has the disk",
 			  "guarded disk %s: is missing on this node", url);
+}
+
+int draft_guard_examine(struct admin *admin, const char *url)
+{
+	const struct pr_client_options options = { .disk = { .open_timeout_ms = OPEN_MS,
+							     .read_only = 1 } };
+	struct pr_client *client;
+	struct err err;
+	int rc = draft_guard_find(admin, url);
+
+	if (rc || iscsi_url_is(url))
+		return rc;
+	rc = pr_client_open(url, &options, &client, &err);
+	if (rc == 0)
+		pr_client_close(client);
+	if (rc == RC_UNSUPPORTED)
+		admin_say(admin, "warning",
+			  "warning: %s; a guard keeps no writer out there, and a takeover waits "
+			  "for a fence device or the watchdog",
+			  err.text);
+	return 0;
 }
 
 /* As far as that can be told here, without asking a device. */

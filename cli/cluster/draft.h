@@ -35,6 +35,9 @@ int draft_new_check(struct admin *admin, const struct cluster_file *draft);
 /* Refuse a disk that is to be guarded if this machine lacks its path. From a typo no lost node could be ejected. */
 int draft_guard_find(struct admin *admin, const char *url);
 
+/* The same for a new one. Warn if its path leads to a disk that cannot reserve. */
+int draft_guard_examine(struct admin *admin, const char *url);
+
 /* Ask the agents of the file that the fence devices came from. has_power then means that a level cuts power (S9). */
 int draft_power_check(struct admin *admin, struct cluster_file *draft, const char *path);
 

@@ -254,7 +254,7 @@ static int disks_guard(struct admin *admin, const struct package *package)
 	for (unsigned i = 0; i < disks.count; i++) {
 		if (is_guarded(&check.draft.conf, package->name, disks.items[i]))
 			continue;
-		if (draft_guard_find(admin, disks.items[i]))
+		if (draft_guard_examine(admin, disks.items[i]))
 			return admin->err.rc;
 		draft_set(&check.draft, "GUARDED_DISK", package->name, disks.items[i]);
 	}

@@ -229,6 +229,12 @@ static int explain(struct admin *admin)
 	output_line(out, STYLE_FAINT,
 		    "They cover any coordinator, and any watchdog up to WATCHDOG_TIMEOUT. For the "
 		    "present ones: holdfast status");
+	if (draft.conf.guards_count)
+		output_line(out, STYLE_FAINT,
+			    "RESERVATION holds only if all guarded disks can reserve; the status "
+			    "tells that too.");
+	output_line(out, STYLE_FAINT,
+		    "LIFETIME: the kernel of the lost node has dropped its packages' addresses.");
 	return 0;
 }
 

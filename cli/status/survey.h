@@ -27,11 +27,9 @@ struct survey {
 	json_t *parts, *findings; /* arrays, as in holdfast-status(8) */
 	json_t *lockd;		  /* its answer to "status"; NULL without one */
 	json_t *targets;	  /* by name of fence target: true if a level can stop it */
-	int is_guarded;	 /* there are guards, and reservations enforce each lock that is held */
-	json_t *holders; /* by name of node: true if it holds a lock */
-	int has_plain_guard,
-		has_dead_guard; /* a guarded disk cannot reserve; one is out of reach */
-	int can_eject;		/* there are guards, and all their disks reserve */
+	int is_guarded;	  /* there are guards, and reservations enforce each lock that is held */
+	json_t *holders;  /* by name of node: true if it holds a lock */
+	int can_eject;	  /* there are guards, and all their disks reserve */
 	int is_clustered; /* this machine is a node of clusterd, whether that answers or not */
 	json_t *reports,
 		*fences;  /* by name of node: its clusterd's answers to "status" and "fences" */
@@ -72,6 +70,9 @@ void survey_watchdog(struct survey *survey);
 void survey_fence(struct survey *survey); /* sets targets */
 void survey_nodes(struct survey *survey); /* of a lockd without clusterd */
 void survey_losses(struct survey *survey);
+
+/* Where there are guards: does a lost node's data need an ejection, or will its watchdog do? It may ask lockd. */
+int survey_must_eject(const struct survey *survey);
 
 /* Is the machine a node? Then one of the last two weighs all means to stop it. */
 int survey_is_node(const struct survey *survey, const char *name);

@@ -92,7 +92,8 @@ static const char *resources_text(const json_t *node, int is_proven, char text[T
 static void lost_look(struct survey *survey, const json_t *node)
 {
 	const int needs_device = member_number(survey->cluster, "guards") > 0 &&
-				 !member_text(json_object_get(node, "proof"), "data")[0];
+				 !member_text(json_object_get(node, "proof"), "data")[0] &&
+				 survey_must_eject(survey);
 	int ends_by_itself = member_number(node, "reset_ms") > 0 && !needs_device;
 	char open[TEXT_BYTES], why[TEXT_BYTES] = "";
 	const int is_back = member_has(survey->cluster, "members", member_text(node, "name"));

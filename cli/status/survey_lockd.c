@@ -165,12 +165,13 @@ static int guard_disk_look(struct survey *survey, const json_t *guard, const jso
 	char text[TEXT_BYTES], next[TEXT_BYTES];
 
 	health_guard_disk_text(disk, text, sizeof text);
-	snprintf(next, sizeof next, "holdfast pr %s %s",
-		 json_is_true(reserves) ? "keys" : "capabilities", url);
+	snprintf(next, sizeof next, "holdfast pr %s %s%s",
+		 json_is_true(reserves) ? "keys" : "capabilities", url,
+		 json_is_false(reserves) && survey->cluster
+			 ? "; to do without, remove its GUARDED_DISK line"
+			 : "");
 	survey_part(survey, "guard", member_text(guard, "lock"), member_text(guard, "state"),
 		    "%s: %s", url, text);
-	survey->has_plain_guard |= json_is_false(reserves);
-	survey->has_dead_guard |= !json_is_false(reserves) && good == 0;
 	if (member_is(guard, "state", "ejected"))
 		return json_is_true(reserves);
 	if (json_is_false(reserves))
@@ -401,6 +402,27 @@ static void cluster_lock_look(struct survey *survey)
 		return;
 	json_decref(survey->lockd);
 	survey->lockd = answer;
+}
+
+int survey_must_eject(const struct survey *survey)
+{
+	json_t *answer = json_incref(survey->lockd), *guard, *disk;
+	int has_plain = 0, has_dead = 0;
+	struct err ignored;
+	size_t g, d;
+
+	if (!answer)
+		rpc_client_ask(&lockd_daemon, "status", NULL, ANSWER_MS, &answer, &ignored);
+	json_array_foreach (json_object_get(answer, "guards"), g, guard) {
+		json_array_foreach (json_object_get(guard, "disks"), d, disk) {
+			const int is_plain = json_is_false(json_object_get(disk, "reserves"));
+
+			has_plain |= is_plain;
+			has_dead |= !is_plain && member_number(disk, "paths_ok") == 0;
+		}
+	}
+	json_decref(answer);
+	return !has_plain || has_dead;
 }
 
 void survey_lockd(struct survey *survey)

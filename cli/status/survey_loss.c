@@ -91,7 +91,7 @@ static void takeover_look(struct survey *survey, const char *name, const struct 
 {
 	const struct forecast_proof *by = forecast->proofs;
 	const int has_power = by[FORECAST_POWER].is_possible;
-	const int must_eject = has_guards && (!survey->has_plain_guard || survey->has_dead_guard);
+	const int must_eject = has_guards && survey_must_eject(survey);
 	const int proves_data =
 		has_power || by[must_eject ? FORECAST_RESERVATION : FORECAST_WATCHDOG].is_possible;
 	const int proves_rest = has_power || by[FORECAST_WATCHDOG].is_possible;

@@ -43,6 +43,12 @@ create() {
 	[[ $output == *"/dev/typo: is missing"* && ! -e state/cluster.conf ]]
 }
 
+@test "a new guard that cannot reserve gets a warning" {
+	truncate -s 1M plain
+	run ! holdfast cluster create a=127.0.0.1 b=127.0.0.2 --node a --lock "$PWD/lock" --guard "db=$PWD/plain" --timeout 0.1
+	[[ $output == *"warning: $PWD/plain takes no SCSI commands"* ]]
+}
+
 @test "a template of Serviceguard with all its comments keeps its line numbers" {
 	{ seq -f '# line %g of a long explanation' 1000 && cat serviceguard.conf; } >long.conf
 	run -0 cmcheckconf -k -C long.conf

@@ -249,8 +249,11 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	truncate -s 1M plain.disk
 	cluster 2 --set "GUARDED_DISK db $PWD/plain.disk" --set 'STOP_TIMEOUT 1s'
 	run on a holdfast status
-	[[ $output == *'cannot reserve'* && $output != *'wait for an operator'* ]]
+	[[ $output == *'cannot reserve'* && $output != *'wait for an operator'* && $output == *'remove its GUARDED_DISK'* ]]
 	nodes power off b
+	await a '.members == ["a"]'
+	run on a holdfast status
+	[[ $output != *'cluster confirm'* ]]
 	proof_is a b watchdog
 	await a '.lost == []'
 }
