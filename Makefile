@@ -554,6 +554,7 @@ RECORD := $(DATADIR)/holdfast/installed
 run-install: stage
 	@cli/install.sh install '$(DESTDIR)' '$(RECORD)' $(STAGE)
 	@rm -rf $(STAGE)
+	@echo 'Installed under $(DESTDIR)$(PREFIX). Next: holdfast watchdog query, then holdfast cluster create --help' >&2
 
 uninstall:
 	@cli/install.sh uninstall '$(DESTDIR)' '$(RECORD)'
