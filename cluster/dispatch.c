@@ -483,6 +483,7 @@ int dispatch_start(struct dispatch *node, mono_t now, const struct dispatch_conf
 	arbiter_core_init(&node->arbiters, own->self, own->member_ms);
 	takeover_core_init(&node->takeover, &config->takeover, own->member_ms);
 	log_core_init(&node->log, own->self, own->member_ms);
+	log_core_recall(&node->log, config->committed);
 	if (rc && bytes)
 		TELL(node, .kind = DISPATCH_TORN);
 	view_learn(node, &image.view);

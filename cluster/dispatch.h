@@ -33,7 +33,8 @@ struct dispatch_config {
 	struct takeover_config takeover;
 	unsigned channels;  /* 1..CHANNELS_MAX */
 	uint32_t new_store; /* random, not 0: the identity of the store, if one has to be made */
-	struct store_version trusted; /* of an heir, for store_core_resume(); else zeros */
+	struct store_version trusted;  /* of an heir, for store_core_resume(); else zeros */
+	struct log_position committed; /* likewise, for log_core_recall() */
 };
 
 enum dispatch_news_kind {

@@ -63,6 +63,19 @@ void log_core_init(struct log_core *core, unsigned self, uint32_t member_ms)
 	log_empty(&core->incoming, 0);
 }
 
+void log_core_note(const struct log_core *core, struct log_position *committed)
+{
+	if (core->saved.epoch == core->log.position.epoch)
+		*committed = (struct log_position){ core->saved.epoch, core->log.committed };
+}
+
+/* Logs of one epoch differ only in their length. */
+void log_core_recall(struct log_core *core, struct log_position committed)
+{
+	if (committed.epoch == core->log.position.epoch)
+		log_commit(&core->log, committed.length);
+}
+
 void log_core_view(struct log_core *core, const struct view *view, int is_coordinator)
 {
 	core->view = *view;

@@ -69,6 +69,11 @@ struct log_core {
 /* The caller has put into core->log what the member's file holds. */
 void log_core_init(struct log_core *core, unsigned self, uint32_t member_ms);
 
+/* The file is not saved for a commit alone. So a daemon notes for its heir how much of the saved log is committed, and the heir
+ * recalls that after log_core_init(). Else its readers would go back in time. */
+void log_core_note(const struct log_core *core, struct log_position *committed);
+void log_core_recall(struct log_core *core, struct log_position committed);
+
 /* A view was learned. */
 void log_core_view(struct log_core *core, const struct view *view, int is_coordinator);
 

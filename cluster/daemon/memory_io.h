@@ -14,6 +14,7 @@
 #include "base/cluster_conf.h"
 #include "base/err.h"
 #include "cluster/lease_core.h"
+#include "cluster/message_wire.h"
 #include "host/machine.h"
 #include "quorum/store_wire.h"
 
@@ -57,7 +58,19 @@ struct memory {
 	uint64_t told_since, told_epoch;
 	/* Clients whose goodbye watchdogd has not taken; "": none. */
 	char owed[MEMORY_OWED_MAX][MEMORY_NAME_BYTES];
+	struct log_position committed; /* see log_core_note() */
 };
+
+/* A kill must not pair an epoch with the length of another. */
+static inline void memory_committed_set(struct memory *memory, struct log_position committed)
+{
+	if (memory->committed.epoch != committed.epoch)
+		memory->committed.length = 0;
+	atomic_signal_fence(memory_order_seq_cst);
+	memory->committed.epoch = committed.epoch;
+	atomic_signal_fence(memory_order_seq_cst);
+	memory->committed.length = committed.length;
+}
 
 /* A kill must not leave half of it. */
 static inline void memory_text_set(struct memory *memory, const char *text, size_t bytes)
@@ -79,7 +92,7 @@ struct memory_restart memory_restart(const char *socket);
 /* Would the next clusterd find the file, and trust it? 0 or err->rc. */
 int memory_check(const char *socket, struct err *err);
 
-/* The cluster was deleted. With that file systemd would still start clusterd. */
+/* The cluster was deleted. With that file systemd would still start clusterd, so it stays only on a machine that was ejected. */
 void memory_remove(const char *socket);
 
 #endif

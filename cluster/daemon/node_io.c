@@ -187,6 +187,7 @@ static void config_make(struct clusterd *daemon, uint32_t watchdog_ms,
 	} else {
 		memory->member_since = 0;
 		memory->trusted = (struct store_version){ 0 };
+		memory->committed = (struct log_position){ 0 };
 		memory->incarnation = number_draw();
 		memory->first = memory->incarnation;
 	}
@@ -209,6 +210,7 @@ static void config_make(struct clusterd *daemon, uint32_t watchdog_ms,
 		.channels = daemon->channels,
 		.new_store = number_draw(),
 		.trusted = memory->trusted,
+		.committed = memory->committed,
 	};
 	FOR_EACH_NODE (n, conf->node_set)
 		if (conf->nodes[n].has_power)
@@ -385,8 +387,13 @@ void node_settle(struct clusterd *daemon)
 	verdict = lease_look(daemon);
 	if (verdict.is_over)
 		incarnation_end(daemon, clock_now(), verdict.stop);
-	if (node.is_running && !daemon->node.has_ended)
+	if (node.is_running && !daemon->node.has_ended) {
+		struct log_position committed = memory->committed;
+
 		memory->trusted = dispatch_trusted(&daemon->node);
+		log_core_note(&daemon->node.log, &committed);
+		memory_committed_set(memory, committed);
+	}
 	daemon->has_changed |= daemon->state != state_of(daemon, wants_halt) ||
 			       before.is_held != daemon->lease.is_held ||
 			       before.stop != daemon->lease.stop;

@@ -93,18 +93,25 @@ int clusterd_view_check(const struct clusterd *daemon, struct err *err)
 		       nodes_after(unknown, 0), clusterd_name(daemon, daemon->self));
 }
 
-int clusterd_is_paused(const struct clusterd *daemon, unsigned node)
+static int was_paused_at(const struct clusterd *daemon, unsigned node, uint64_t index)
 {
 	const char *name = clusterd_name(daemon, node);
 	struct log_entry entry;
 
-	if (daemon->memory->is_idle)
-		return 1;
-	if (!log_get(daemon, KEY_PAUSED + node, &entry) || !entry.bytes || !entry.value[0])
+	if (!log_get_until(daemon, KEY_PAUSED + node, index, &entry) || !entry.bytes ||
+	    !entry.value[0])
 		return 0;
 	/* The number may have been a removed node's. An earlier version wrote no name. */
 	return entry.bytes == 1 || (entry.bytes == 1 + strlen(name) &&
 				    memcmp(entry.value + 1, name, strlen(name)) == 0);
+}
+
+/* The coordinator may have acknowledged a pause, and died before it told this node of the commit. */
+int clusterd_is_paused(const struct clusterd *daemon, unsigned node)
+{
+	return daemon->memory->is_idle ||
+	       was_paused_at(daemon, node, daemon->node.log.log.committed) ||
+	       was_paused_at(daemon, node, UINT64_MAX);
 }
 
 /* This node, and those that answer; none while no incarnation runs. */

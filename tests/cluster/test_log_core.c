@@ -120,6 +120,19 @@ static void frozen_follower_takes_nothing(void **state)
 	assert_int_equal(log_core_own_report(&two).received.epoch, 0);
 }
 
+static void heir_recalls_what_was_committed(void **state)
+{
+	struct log_position committed = { 0 };
+
+	(void)state;
+	log_core_note(&one, &committed);
+	one.log.committed = 0;
+	log_core_recall(&one, (struct log_position){ committed.epoch + 1, committed.length });
+	assert_int_equal(one.log.committed, 0);
+	log_core_recall(&one, committed);
+	assert_int_equal(one.log.committed, keys);
+}
+
 /* Rule 3: a node that has restarted receives the log again, and may have more than was committed. */
 static void shorter_copy_replaces_nothing(void **state)
 {
@@ -223,6 +236,7 @@ int main(void)
 		cmocka_unit_test_setup(copy_that_overflows_begins_again, fill),
 		cmocka_unit_test_setup(late_chunk_hides_no_key, fill),
 		cmocka_unit_test_setup(frozen_follower_takes_nothing, fill),
+		cmocka_unit_test_setup(heir_recalls_what_was_committed, fill),
 		cmocka_unit_test_setup(shorter_copy_replaces_nothing, fill),
 		cmocka_unit_test_setup(only_the_named_incarnation_confirms, fill),
 		cmocka_unit_test_setup(readers_hear_of_a_shorter_history, fill),

@@ -244,6 +244,7 @@ static void heir_make(struct node *node, struct dispatch_config *config)
 	config->view.member_since = heir->member_since;
 	config->view.named_bounds = heir->named_bounds;
 	config->trusted = dispatch_trusted(&node->dispatch);
+	log_core_note(&node->dispatch.log, &config->committed);
 	node->former->is_followed = 1;
 	node->former = NULL;
 }
