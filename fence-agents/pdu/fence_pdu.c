@@ -484,9 +484,9 @@ static const struct fence_agent agents[CLASSES] = {
 	      "administratively down, and does not prove that writes of the machine to other "
 	      "storage "
 	      "have ended. A plug is an ifIndex, or the description or alias of an interface. "
-	      "The port stays down until on opens it; with meta provides=unfencing Pacemaker does "
-	      "so "
-	      "when the node joins again."),
+	      "The port stays down until on opens it, and reboot means off. Pacemaker opens it "
+	      "when the node joins again (unfencing), so where a node has levels, one of them "
+	      "must name this device."),
 };
 
 int main(int argc, char **argv)

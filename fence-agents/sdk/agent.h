@@ -123,7 +123,7 @@ enum fence_agent_flags {
 	 * flag the device is the plug, and operations are handed "" as its name. */
 	FENCE_AGENT_PLUGS = 1 << 0,
 	/* `on` is run by the cluster when a node joins (unfencing), metadata automatic="1": for what a
-	 * node must register with before it may write. */
+	 * node must register with before it may write. FENCE_CLASS_FABRIC implies it. */
 	FENCE_AGENT_AUTO_ON = 1 << 1,
 	/* `on` must run on the node itself, metadata on_target="1". */
 	FENCE_AGENT_ON_TARGET = 1 << 2,

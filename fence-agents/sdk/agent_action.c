@@ -39,6 +39,7 @@ static const struct {
 	{ "meta-data", "metadata", 0 },
 	{ "enable", "on", 1 },
 	{ "disable", "off", 1 },
+	{ "reboot", "off", 1 }, /* S5: an `on` would let a node back in that still runs */
 };
 
 /* Some actions work without being declared, because of what Pacemaker does with a declaration.
@@ -61,7 +62,7 @@ static int action_known(const struct fence_agent *agent, const struct agent_acti
 {
 	if (action->id == AGENT_LIST || action->id == AGENT_LIST_STATUS)
 		return agent->list || !(agent->flags & FENCE_AGENT_PLUGS);
-	return action->id == AGENT_REBOOT || action_declared(agent, action);
+	return action_declared(agent, action);
 }
 
 const struct agent_action *agent_action_next(const struct fence_agent *agent,

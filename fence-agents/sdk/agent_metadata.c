@@ -147,6 +147,9 @@ static void put_actions(const struct fence_ctx *ctx, FILE *out)
 		if (action->id == AGENT_ON) {
 			unsigned flags = ctx->agent->flags;
 
+			/* S5: else Pacemaker ends the reboot of a level of several devices with `on`. */
+			if (ctx->agent->device_class == FENCE_CLASS_FABRIC)
+				flags |= FENCE_AGENT_AUTO_ON;
 			if (flags & FENCE_AGENT_ON_TARGET)
 				put_attribute("on_target", "1", out);
 			put_attribute("automatic", flags & FENCE_AGENT_AUTO_ON ? "1" : "0", out);

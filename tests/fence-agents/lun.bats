@@ -201,7 +201,7 @@ both_on() {
 	holds '.cause == "unsupported" and .state == "off"'
 	# A reboot is an off; the node comes back by itself.
 	lun 0 alpha reboot plug=beta
-	holds '.off_proven and .cause == "unsupported"'
+	holds '.off_proven and .ok and .action == "off"'
 }
 
 # ---- both sides at once ----

@@ -471,7 +471,7 @@ plug_state() { awk -v n="$1" '$1 == n { print $2 }' "$store"; }
 		[[ $metadata != *'automatic="1"'* ]] || asks+=("${program##*/}")
 		[[ $metadata == *'<action name="reboot"/>'* ]] || cuts_off+=("${program##*/}")
 	done
-	[ "${asks[*]}" = fence_lun ]
+	[ "${asks[*]}" = "fence_lun fence_switch" ]
 	[ "${cuts_off[*]}" = "fence_lun fence_switch" ]
 }
 
