@@ -166,6 +166,9 @@ int cluster_file_remove(struct err *err)
 		if (unlink(cluster_file_path(path, names[i])) != 0 && errno != ENOENT)
 			return err_set(err, RC_INTERNAL, NULL, "%s: cannot be removed: %s", path,
 				       strerror(errno));
+	if (folder_sync_of(path) && errno != ENOENT)
+		return err_set(err, RC_INTERNAL, "see dmesg", "%s: its removal cannot be saved: %s",
+			       path, strerror(errno));
 	return 0;
 }
 

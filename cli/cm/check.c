@@ -304,6 +304,17 @@ static int servers_check(struct admin *admin, const struct cluster_conf *next)
 	return 0;
 }
 
+static int keeps_a_disk(const struct cluster_conf *next, const struct cluster_conf *now,
+			unsigned node)
+{
+	for (unsigned d = 0; d < next->disks_count; d++)
+		for (unsigned old = 0; old < now->disks_count; old++)
+			if (strcmp(next->nodes[node].disks[d], now->nodes[node].disks[old] ?: "") ==
+			    0)
+				return 1;
+	return 0;
+}
+
 /* A lock disk that stays is not touched, so that its failure hinders no change (S8). */
 static int machine_check(struct admin *admin, struct check *check)
 {
@@ -321,7 +332,12 @@ static int machine_check(struct admin *admin, struct check *check)
 	for (unsigned d = 0; d < next->disks_count && !check->has_new_disks; d++)
 		check->has_new_disks = strcmp(next->nodes[admin->self].disks[d],
 					      now->nodes[admin->self].disks[d]) != 0;
-	return check->has_new_disks ? setup_disks(admin, next, 1) : 0;
+	if (!check->has_new_disks || setup_disks(admin, next, 1) == 0)
+		return 0;
+	if (strstr(admin->err.next, "--force") && keeps_a_disk(next, now, admin->self))
+		snprintf(admin->err.next, sizeof admin->err.next,
+			 "lock disks are replaced together: name none that is in use");
+	return admin->err.rc;
 }
 
 int check_run(struct admin *admin, struct check *check)

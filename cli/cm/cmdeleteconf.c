@@ -5,6 +5,7 @@
 #include "cli/cluster/draft.h"
 #include "cli/cm/commands.h"
 #include "cli/package/files.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "cluster/client/keepers_io.h"
 #include "diskhb/key_io.h"
 #include "host/clock.h"
@@ -106,6 +107,12 @@ static void lockd_await(struct admin *admin)
 	}
 }
 
+static int files_forget(struct admin *admin)
+{
+	return cluster_file_remove(&admin->err)
+		       ?: clusterd_deletion_tell(rpc_daemon_socket(&clusterd_daemon), &admin->err);
+}
+
 static int forget(struct admin *admin)
 {
 	static struct cluster_file applied;
@@ -136,7 +143,7 @@ static int forget(struct admin *admin)
 		return 0;
 	}
 	if (admin_consent(admin, "Delete the cluster configuration?") || idle_check(admin, nodes) ||
-	    (nodes ? nodes_forget(admin, nodes) : cluster_file_remove(&admin->err)))
+	    (nodes ? nodes_forget(admin, nodes) : files_forget(admin)))
 		return admin->err.rc;
 	lockd_await(admin);
 	admin_say(admin, "done", "Deleted the configuration on %s. Disks and %s stay as they are.",

@@ -11,6 +11,7 @@
 #include "cli/common/members.h"
 #include "cli/lock/lock_run.h"
 #include "cluster/client/clusterd_client_io.h"
+#include "cluster/client/keepers_io.h"
 #include "failover/state_wire.h"
 #include "host/cluster_file.h"
 
@@ -32,7 +33,8 @@ static const char *stranger_of(const json_t *answer)
 /* The log may not know of it yet. A halted node answers too, and each member must. */
 static int nodes_check(const char *name, const json_t *status, struct err *err)
 {
-	json_t *answers = clusterd_ask_all(status, "packages-by-hand", ANSWER_MS), *it;
+	json_t *failures = json_object(), *it;
+	json_t *answers = clusterd_ask_each(status, "packages-by-hand", ANSWER_MS, failures);
 	size_t i;
 	int rc = 0;
 
@@ -40,7 +42,10 @@ static int nodes_check(const char *name, const json_t *status, struct err *err)
 		const char *node = member_text(it, "name");
 		const json_t *answer = json_object_get(answers, node);
 
-		if (!answer && member_has(status, "members", node))
+		if (keepers_are_unknown((int)member_number(failures, node)))
+			rc = err_set(err, RC_BUSY, "see holdfast status there",
+				     "%s cannot tell what runs there by hand", node);
+		else if (!answer && member_has(status, "members", node))
 			rc = err_set(err, RC_UNREACHABLE, "see holdfast status",
 				     "%s does not answer", node);
 		else if (member_has(answer, "names", name) || member_is_true(answer, "claimed"))
@@ -57,6 +62,7 @@ static int nodes_check(const char *name, const json_t *status, struct err *err)
 				     "an earlier boot of %s has started it by hand", node);
 	}
 	json_decref(answers);
+	json_decref(failures);
 	return rc;
 }
 

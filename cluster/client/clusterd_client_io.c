@@ -4,8 +4,14 @@
  */
 #include "cluster/client/clusterd_client_io.h"
 
+#include <errno.h>
+#include <limits.h>
+#include <string.h>
+#include <unistd.h>
+
 #include "base/cluster_conf.h"
 #include "host/clock.h"
+#include "host/file.h"
 #include "host/json.h"
 
 /* A halted node sends no heartbeats, but it answers. */
@@ -54,6 +60,12 @@ int clusterd_is_silent(const json_t *status, const char *name)
 
 json_t *clusterd_ask_all(const json_t *status, const char *op, int64_t timeout_ms)
 {
+	return clusterd_ask_each(status, op, timeout_ms, NULL);
+}
+
+json_t *clusterd_ask_each(const json_t *status, const char *op, int64_t timeout_ms,
+			  json_t *failures)
+{
 	const mono_t late = mono_add_ms(clock_now(), timeout_ms);
 	const mono_t soon = mono_add_ms(clock_now(), UNHEARD_MS);
 	const json_t *nodes = json_object_get(status, "nodes");
@@ -75,13 +87,15 @@ json_t *clusterd_ask_all(const json_t *status, const char *op, int64_t timeout_m
 	}
 	while (open && rpc_client_next(client, (open & heard) ? late : soon, &answer, &err) == 0) {
 		for (unsigned i = 0; i < CLUSTER_NODES_MAX; i++) {
+			const char *name = member_text(json_array_get(nodes, i), "name");
+
 			if (!(open >> i & 1) || ids[i] != member_number(answer, "id"))
 				continue;
 			open &= ~(1U << i);
 			if (rpc_answer_judge(answer, &err) == 0)
-				json_object_set(answers,
-						member_text(json_array_get(nodes, i), "name"),
-						answer);
+				json_object_set(answers, name, answer);
+			else if (failures)
+				json_object_set_new(failures, name, json_integer(err.rc));
 		}
 		json_decref(answer);
 	}
@@ -95,4 +109,28 @@ int clusterd_arbiter_is_coming(const json_t *arbiter)
 	const char *why = member_text(arbiter, "why");
 
 	return strstr(why, "on its disks (watching)") || strstr(why, "on its disks (claiming)");
+}
+
+static const char *deletion_path(const char *socket, char path[PATH_MAX])
+{
+	snprintf(path, PATH_MAX, "%s.deleted", socket);
+	return path;
+}
+
+int clusterd_deletion_tell(const char *socket, struct err *err)
+{
+	char path[PATH_MAX];
+
+	/* Without that folder no clusterd has run in this boot. */
+	if (file_replace(deletion_path(socket, path), "", 0) == 0 || errno == ENOENT)
+		return 0;
+	return err_set(err, RC_INTERNAL, "reboot before this machine joins a cluster", "%s: %s",
+		       path, strerror(errno));
+}
+
+int clusterd_deletion_take(const char *socket)
+{
+	char path[PATH_MAX];
+
+	return unlink(deletion_path(socket, path)) == 0;
 }

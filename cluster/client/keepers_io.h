@@ -38,4 +38,10 @@ int keepers_were_claimed(void);
 /* The answer to `packages-by-hand`; NULL with *err. */
 json_t *keepers_by_hand(struct err *err);
 
+/* S1: does this failure of that op come from a node that can be reached? Then anything may run there. */
+static inline int keepers_are_unknown(int rc)
+{
+	return rc == RC_STATE || rc == RC_BUSY;
+}
+
 #endif

@@ -155,7 +155,7 @@ static void farewell_over(uv_timer_t *timer)
 		unlink(clusterd.socket);
 		if (!file_is_deleted())
 			_exit(0);
-		memory_remove(clusterd.socket);
+		memory_remove(clusterd.memory, clusterd.socket);
 		_exit(EXIT_DELETED);
 	}
 	restart_wish();
@@ -280,7 +280,7 @@ static int file_load(struct cluster_file *file, struct err *err)
 	if (cluster_file_load(file, CLUSTER_FILE_APPLIED, err)) {
 		/* The last one has ended in order, and the cluster was deleted since. */
 		if (!memory->text_bytes && file_is_deleted())
-			memory_remove(clusterd.socket);
+			memory_remove(clusterd.memory, clusterd.socket);
 		return err->rc;
 	}
 	memory_text_set(clusterd.memory, file->text, file->bytes);

@@ -11,6 +11,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "cluster/client/clusterd_client_io.h"
 #include "host/clock.h"
 #include "host/cluster_file.h"
 #include "host/file.h"
@@ -71,11 +72,26 @@ struct memory_restart memory_restart(const char *socket)
 	return restart;
 }
 
-void memory_remove(const char *socket)
+/* What concerns the machine outlasts its cluster: its ejection (S10), and its debts at watchdogd. */
+static void membership_forget(struct memory *memory)
+{
+	static struct memory kept;
+
+	kept = (struct memory){ .armed_ms = memory->armed_ms,
+				.is_ejected = memory->is_ejected,
+				.restart = memory->restart };
+	memcpy(kept.boot, memory->boot, sizeof kept.boot);
+	memcpy(kept.owed, memory->owed, sizeof kept.owed);
+	*memory = kept;
+}
+
+void memory_remove(struct memory *memory, const char *socket)
 {
 	char path[PATH_MAX];
 
-	unlink(path_of(socket, path));
+	membership_forget(memory);
+	if (!memory->is_ejected)
+		unlink(path_of(socket, path));
 }
 
 int memory_open(struct memory **memory, const char *socket, struct err *err)
@@ -99,5 +115,8 @@ int memory_open(struct memory **memory, const char *socket, struct err *err)
 		memset(*memory, 0, sizeof **memory);
 		memcpy((*memory)->boot, boot, sizeof boot);
 	}
+	/* An heir with a lease must halt in order first. It notices the deletion by itself. */
+	if (clusterd_deletion_take(socket) && mono_reached(clock_now(), (*memory)->lease.until))
+		membership_forget(*memory);
 	return 0;
 }

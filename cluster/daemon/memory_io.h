@@ -93,6 +93,6 @@ struct memory_restart memory_restart(const char *socket);
 int memory_check(const char *socket, struct err *err);
 
 /* The cluster was deleted. With that file systemd would still start clusterd, so it stays only on a machine that was ejected. */
-void memory_remove(const char *socket);
+void memory_remove(struct memory *memory, const char *socket);
 
 #endif

@@ -135,6 +135,7 @@ static void by_hand_run(struct clusterd *daemon, struct rpc_call *call)
 		return;
 	}
 	json_decref(answer);
+	err.rc = RC_STATE; /* the asker must not take it for a node that is out of reach */
 	rpc_call_fail(call, &err);
 }
 

@@ -21,8 +21,10 @@ static const char *by_hand;
 static enum copy_state copy;
 static int packaged_rc, has_leftovers, is_locked;
 
-json_t *clusterd_ask_all(const json_t *status, const char *op, int64_t timeout_ms)
+json_t *clusterd_ask_each(const json_t *status, const char *op, int64_t timeout_ms,
+			  json_t *failures)
 {
+	(void)failures;
 	(void)status, (void)op, (void)timeout_ms;
 	return json_loads(by_hand, 0, NULL);
 }

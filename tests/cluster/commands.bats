@@ -121,6 +121,30 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	nodes is b ".quorate and .keys[0].id != $former"
 }
 
+@test "a node that has forgotten its cluster without clusterd joins anew, and is not halted" {
+	cluster 2 "${calm[@]}"
+	on b cmhaltnode
+	nodes stop b clusterd
+	on b cmdeleteconf -f --local
+	nodes stop b
+	inviting a holdfast cluster invite b
+	{ eventually test -e "$NODES/b/state/cluster.conf" && nodes start b; } 3>&- &
+	joins b
+	invited
+	members a b
+}
+
+@test "a pause outlasts a restart of clusterd, also if the coordinator is gone" {
+	cluster 2 "${calm[@]}"
+	first=$(status_of a .coordinator | tr -d '"')
+	other=$(tr ab ba <<<"$first")
+	on "$first" cmmodnode -p "$other"
+	nodes power off "$first"
+	nodes restart "$other" clusterd
+	await "$other" '.epoch > 0'
+	nodes is "$other" ".nodes[] | select(.name == \"$other\") | .paused"
+}
+
 @test "nodes are paused, halted and started, one and all" {
 	cluster 2 "${calm[@]}"
 	printf '%s\n' 'FENCE_DEVICE bmc' 'FENCE_AGENT fence_testing' 'NODE_NAME b' 'FENCE_LEVEL 1 bmc' |
@@ -313,6 +337,17 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	run -1 on a holdfast cluster confirm b </dev/null
 	on a holdfast cluster confirm b <<<b
 	await a '.nodes[1].proof.processes == "operator"'
+}
+
+@test "S5: an override counts a node as lost that has rebooted since it left" {
+	cluster 2 "${calm[@]}"
+	on b cmhaltnode
+	nodes power off a b
+	nodes power on b
+	await b '.epoch > 0 and all(.nodes[0].channels[]; .state == "down")'
+	eventually on b holdfast cluster override <<<a
+	await b .quorate
+	nodes is b '.lost | index("b")'
 }
 
 @test "an override goes to the node that has the best log" {
