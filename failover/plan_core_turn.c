@@ -331,7 +331,7 @@ static void dues_find(struct plan_world *world, const struct turn *turn, struct 
 {
 	uint16_t paused = 0;
 
-	EACH_NODE (n, turn->may_start ? turn->waiting : ALL_NODES)
+	EACH_NODE (n, turn->waiting)
 		paused |= world->nodes[n].state == NODE_UP ? node_bit(n) : 0;
 	memset(dues, paused ? 1 << PLAN_START | 1 << PLAN_PROMOTE | 1 << PLAN_FENCE : UINT8_MAX,
 	       PACKAGES_MAX);

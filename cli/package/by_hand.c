@@ -160,7 +160,7 @@ int by_hand_await(struct admin *admin, enum copy_state wanted)
 		if (keeper_read(name, &report, NULL) ||
 		    (wanted == COPY_HALTED && is_replaced(name)))
 			report = (struct keeper_report){ .state = COPY_HALTED };
-		else if (!report.state && !report.is_alive)
+		else if (!report.state && !report.is_alive && !report.has_leftovers)
 			by_hand_record_tidy(admin);
 		if (report.state == wanted && (wanted != COPY_HALTED || !report.is_alive))
 			return 0;

@@ -15,9 +15,10 @@
  *  7. A copy that an earlier boot has started is entered as detached and unseen, so it needs an operator's word (S12).
  *     But not if the package has run elsewhere during this membership: whoever started it there had a proof, or took the risk.
  *
- * A member is asked until it answers. No time proves anything here, so the admin is told.
+ * A member is asked until it answers, and so is any node that says that it cannot tell. No time proves anything here, so the admin is told.
  */
 #include "base/crc32c.h"
+#include "cluster/client/keepers_io.h"
 #include "failover/daemon/packaged.h"
 
 enum {
@@ -149,6 +150,11 @@ static int tells_by_itself(unsigned n)
 	return n == packaged.self || (must_answer(n) && packaged.modes[n] != TABLE_ABSENT);
 }
 
+static int is_in_doubt(const struct peer *peer)
+{
+	return peer->is_starting || peer->stranger[0] || keepers_are_unknown(peer->err.rc);
+}
+
 /* Returns 0 while its answer is missing, or is not its last word. */
 static int peer_settle(unsigned n)
 {
@@ -162,8 +168,7 @@ static int peer_settle(unsigned n)
 		json_object_clear(peer->names);
 	if (!incarnation && peer->err.rc)
 		peer->is_starting = 0;
-	if (!peer->is_starting && !peer->stranger[0] &&
-	    (!must_answer(n) || peer->answered == incarnation))
+	if (!is_in_doubt(peer) && (!must_answer(n) || peer->answered == incarnation))
 		return !peer->awaited || turn_is_due(survey.until);
 	while (!peer->awaited && (peer->asked != incarnation || turn_is_due(peer->again_at)))
 		peer_ask(n);
@@ -190,6 +195,10 @@ static const char *peer_words(unsigned n)
 			 "somebody starts a package by hand on %s; let that break-glass finish, or "
 			 "end it",
 			 node_name(n));
+	else if (keepers_are_unknown(peer->err.rc))
+		snprintf(text, sizeof text,
+			 "%s cannot tell what runs there by hand (%s); mend that, or switch it off",
+			 node_name(n), why);
 	else if (packaged.modes[n] == TABLE_ABSENT)
 		snprintf(text, sizeof text,
 			 "%s has no packaged, and does not tell what runs there by hand (%s); "
@@ -222,8 +231,7 @@ static void peer_watch(unsigned n, int holds_up)
 
 const char *hands_doubt(unsigned node)
 {
-	return survey.peers[node].stranger[0] || survey.peers[node].is_starting ? peer_words(node)
-										: NULL;
+	return is_in_doubt(&survey.peers[node]) ? peer_words(node) : NULL;
 }
 
 const char *hands_wait(void)
@@ -234,6 +242,13 @@ const char *hands_wait(void)
 	return NULL;
 }
 
+/* What the log says of a node counts only once its packaged has told it. */
+static int has_told(const struct plan_world *world, unsigned n)
+{
+	return must_answer(n) && packaged.modes[n] != TABLE_ABSENT &&
+	       world->nodes[n].state != NODE_LOST;
+}
+
 /* If all its copies run, the admin has cleared that away, and its node has not heard so yet. */
 static void leftovers_enter(struct plan_world *world, unsigned p, unsigned node)
 {
@@ -242,8 +257,7 @@ static void leftovers_enter(struct plan_world *world, unsigned p, unsigned node)
 
 	FOR_EACH_NAMED_NODE (n)
 		running += copies[n].state >= COPY_STARTING && copies[n].state <= COPY_DEMOTING &&
-			   world->nodes[n].state != NODE_LOST &&
-			   world->nodes[n].state != NODE_DOWN && packaged.modes[n] != TABLE_UNTOLD;
+			   has_told(world, n);
 	if (copies[node].has_leftovers || running >= world->packages[p]->copies) {
 		json_object_del(survey.peers[node].left, world->packages[p]->name);
 		return;
@@ -252,16 +266,14 @@ static void leftovers_enter(struct plan_world *world, unsigned p, unsigned node)
 	copies[node].failure = FAILURE_HALT;
 }
 
-/* What the log says of a node counts only once that node has told it. Its answer counts also without packaged. */
+/* A node's answer counts also without packaged. */
 static void runs_note(const struct plan_world *world, unsigned n)
 {
-	const int has_told = must_answer(n) && packaged.modes[n] != TABLE_ABSENT &&
-			     world->nodes[n].state != NODE_LOST;
-
 	FOR_EACH_PACKAGE (p, world) {
 		const struct copy *copy = &world->states[p].copies[n];
 
-		if ((has_told && copy->state && copy->state != COPY_LOST && !copy->is_unseen) ||
+		if ((has_told(world, n) && copy->state && copy->state != COPY_LOST &&
+		     !copy->is_unseen) ||
 		    json_object_get(survey.peers[n].here, world->packages[p]->name))
 			survey.ran_on[p] |= 1U << (n - 1);
 	}
@@ -309,6 +321,8 @@ int hands_enter(struct plan_world *world)
 
 	if (survey.since != packaged.since)
 		survey_begin();
+	for (unsigned p = 0; p < PACKAGES_MAX; p++)
+		survey.ran_on[p] = world->packages[p] ? survey.ran_on[p] : 0;
 	FOR_EACH_NAMED_NODE (n)
 		runs_note(world, n);
 	FOR_EACH_NAMED_NODE (n) {
@@ -316,8 +330,7 @@ int hands_enter(struct plan_world *world)
 		const int is_settled = peer_settle(n);
 
 		is_whole &= is_settled;
-		peer_watch(n, !is_settled && (must_answer(n) || survey.peers[n].is_starting ||
-					      survey.peers[n].stranger[0]));
+		peer_watch(n, !is_settled && (must_answer(n) || is_in_doubt(&survey.peers[n])));
 		FOR_EACH_PACKAGE (p, world) {
 			struct copy *copy = &world->states[p].copies[n];
 

@@ -258,8 +258,8 @@ uint16_t turn_waiting(void)
 	uint16_t nodes = 0;
 
 	FOR_EACH_NAMED_NODE (n)
-		if (n != packaged.self && packaged.modes[n] == TABLE_WAITING &&
-		    packaged.world.nodes[n].state == NODE_UP)
+		if (n != packaged.self && packaged.world.nodes[n].state == NODE_UP &&
+		    (packaged.modes[n] == TABLE_WAITING || packaged.modes[n] == TABLE_UNTOLD))
 			nodes |= 1U << (n - 1);
 	return nodes;
 }
@@ -280,7 +280,7 @@ static void turn_take(void)
 	has_answers = hands_enter(&change.world);
 	mode = own_mode(has_answers);
 	turn.may_start = !is_forming() && all_have_told() && has_answers;
-	turn.waiting = turn_waiting();
+	turn.waiting = turn_waiting() | (turn.may_start ? 0 : 1U << (self - 1));
 	turn.is_first = packaged.modes[self] == TABLE_UNTOLD ||
 			packaged.modes[self] == TABLE_ABSENT;
 	turn.is_detaching = machine_is_detaching();

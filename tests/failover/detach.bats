@@ -371,3 +371,53 @@ new_waits() {
 	on c holdfast package give-back --stop old <<<'c is clear'
 	eventually db_says b '.on == ["a"] and .state == "running"'
 }
+
+@test "S1: a halted node that cannot tell what runs there holds up all starts" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	nodes kill a packaged
+	mv "$NODES/a/state/packages" kept
+	ln -s packages "$NODES/a/state/packages"
+	on b cmruncl -n b
+	logged b 'nothing starts on b: a cannot tell what runs there by hand'
+	run ! on b holdfast lock run --wait 60 db -- true
+	[[ $output == *'a cannot tell'* ]]
+	rm "$NODES/a/state/packages"
+	mv kept "$NODES/a/state/packages"
+	eventually db_says b '.state == "detached" and .on == ["a"]'
+}
+
+@test "S11: an old entry of the log hides no leftovers of a stop by hand" {
+	cluster 2 --packages --lock tgtd --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	printf '#!/bin/sh\n[ "$1" != stop ] || [ ! -e %s/stuck ]\n' "$PWD" | install /dev/stdin script
+	on a holdfast package add db --node a --node b --set "external_script=$PWD/script" -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	nodes away lock
+	nodes cut a b
+	logged a 'package db has stopped on a'
+	for node in a b; do on $node cmhaltnode -f; done
+	nodes heal a b
+	nodes back lock
+	eventually on a holdfast package break-glass -y db </dev/null
+	: >stuck
+	run ! on a holdfast package give-back --stop db
+	nodes kill a packaged
+	on b cmruncl
+	eventually db_says b '.nodes[0].leftovers'
+}
+
+@test "break-glass obeys an exclusion that only the file of a running package has" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add one --set auto_run=no -- sleep 900
+	on a holdfast package add two --set auto_run=no -- sleep 901
+	eventually test -e "$NODES/a/state/packages/two.conf" -a -e "$NODES/b/state/packages/two.conf"
+	on a cmhaltcl -f
+	printf '%s\n' 'dependency_name apart' 'dependency_condition one = DOWN' 'dependency_location all_nodes' \
+		>>"$NODES/a/state/packages/two.conf"
+	on a holdfast package break-glass -y two </dev/null
+	run ! on b holdfast package break-glass -y one </dev/null
+	[[ $output == *'package two still runs on a, and excludes one'* ]]
+}

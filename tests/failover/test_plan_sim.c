@@ -192,6 +192,7 @@ static void turn_take(unsigned n)
 	see(&m->mirror);
 	turn.self = n;
 	turn.may_start = !(m->mirror.untold & ~(1U << n));
+	turn.waiting = (uint16_t)((m->mirror.untold & ~(1U << n)) >> 1);
 	turn.is_first = m->mirror.untold >> n & 1;
 	turn.is_detaching = m->is_detaching;
 	memcpy(turn.facts, m->keepers, sizeof m->keepers);

@@ -101,17 +101,15 @@ static void nothing_stops_for_a_start_that_must_wait(void **state)
 	package.nodes_count = 2;
 	turn.waiting = B;
 	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
-	turn.waiting = turn.may_start = 0;
-	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
 	assert_int_equal(plan.steps_count, 1);
-	turn.may_start = 1;
+	turn.waiting = A;
 	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
 }
 
 static void a_stop_with_its_own_cause_waits_for_no_start(void **state)
 {
 	(void)state;
-	turn.may_start = 0;
+	turn.waiting = B;
 	world.nodes[A].state = NODE_LEAVING;
 	assert_int_equal(report(COPY_RUNNING), TURN_STOP);
 	assert_int_equal(world.nodes[B].state, NODE_UP);
