@@ -234,7 +234,10 @@ unsigned keeper_leftovers(const char *name, unsigned self)
 {
 	struct keeper_report report;
 	unsigned nodes = nodes_read(name, "left");
+	char path[PATH_MAX];
 
+	if (access(keeper_path(path, KEEPER_UNSAVED, ""), F_OK) == 0)
+		return UINT16_MAX;
 	if (keeper_read(name, &report, NULL) == 0 && report.has_leftovers)
 		nodes |= 1U << (self - 1);
 	return nodes;

@@ -75,6 +75,10 @@ int keeper_read(const char *name, struct keeper_report *report, json_t **resourc
 /* The text with which it was started; free() it. NULL: none. */
 char *keeper_text(const char *name);
 
+/* An empty folder beside those of the keepers: the state folder lacks some leftovers or detached copies. Then any package may
+ * have left something on any node. */
+#define KEEPER_UNSAVED ".unsaved"
+
 /* The nodes on which it may have left something, as far as this machine's files know; node n is bit n - 1. They are
  * those of packages/NAME.left in the state folder, and `self` if the last report says so. This may wait for the disk. */
 unsigned keeper_leftovers(const char *name, unsigned self);

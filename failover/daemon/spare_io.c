@@ -3,6 +3,7 @@
  * spare_io.c - keeps each package's file as packages/NAME.conf in the state folder, for a start without the cluster.
  * Beside it NAME.left has the nodes on which the package may have left something, if there are any.
  * NAME.detached has those on which it is detached. The records of starts by hand go once the log has those copies.
+ * While one of these two marks waits for the disk, KEEPER_UNSAVED says so. That outlasts a restart of packaged (S1).
  *
  * Caller: the loop. A worker writes, so a slow or full disk delays nothing.
  */
@@ -12,6 +13,7 @@
 
 #include "base/crc32c.h"
 #include "cluster/client/keepers_io.h"
+#include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
 #include "host/file.h"
 
@@ -28,12 +30,18 @@ static struct {
 	int error;
 } spares;
 
+static int is_mark(const char *file)
+{
+	const char *ending = strrchr(file, '.') ?: "";
+
+	return strcmp(ending, ".left") == 0 || strcmp(ending, ".detached") == 0;
+}
+
 static int is_spare(const char *file)
 {
 	const char *ending = strrchr(file, '.') ?: "";
 
-	return strcmp(ending, ".conf") == 0 || strcmp(ending, ".left") == 0 ||
-	       strcmp(ending, ".detached") == 0 ||
+	return strcmp(ending, ".conf") == 0 || is_mark(file) ||
 	       (strcmp(ending, "." KEEPERS_BY_HAND) == 0 && spares.drops_records && !spares.error);
 }
 
@@ -61,19 +69,28 @@ static void others_remove(void)
 
 static void work(uv_work_t *request)
 {
-	char path[PATH_MAX + 64], old[PACKAGE_TEXT_MAX + 1];
+	char path[PATH_MAX + 64], unsaved[PATH_MAX], old[PACKAGE_TEXT_MAX + 1];
 	const char *name;
 	json_t *text;
+	int lacks_a_mark = 0;
 
 	(void)request;
 	spares.error = folder_make(spares.folder, 0700) ? errno : 0;
+	keeper_path(unsaved, KEEPER_UNSAVED, "");
 	json_object_foreach (spares.texts, name, text) {
 		snprintf(path, sizeof path, "%s/%s", spares.folder, name);
-		if ((file_read(path, old, sizeof old) < 0 ||
-		     strcmp(old, json_string_value(text)) != 0) &&
-		    file_replace(path, json_string_value(text), json_string_length(text)))
+		if (file_read(path, old, sizeof old) >= 0 &&
+		    strcmp(old, json_string_value(text)) == 0)
+			continue;
+		if (is_mark(name))
+			folder_make(unsaved, 0700);
+		if (file_replace(path, json_string_value(text), json_string_length(text))) {
 			spares.error = errno;
+			lacks_a_mark |= is_mark(name);
+		}
 	}
+	if (!lacks_a_mark)
+		rmdir(unsaved);
 	others_remove();
 }
 
@@ -89,12 +106,12 @@ static void worked(uv_work_t *request, int status)
 	daemon_log(DAEMON_WARN, "%s: %s; a start by hand would find an old file", spares.folder,
 		   strerror(spares.error));
 	spares.is_outdated = 1;
-	spares.again_at = mono_add_ms(clock_now(), RETRY_MS);
 }
 
 void spares_outdate(void)
 {
 	spares.is_outdated = 1;
+	spares.again_at = (mono_t){ 0 };
 }
 
 static void nodes_note(unsigned p, const char *ending, int nodes)
@@ -113,6 +130,7 @@ void spares_settle(void)
 	if (!spares.is_outdated || spares.texts || (!packaged.world.is_quorate && !spares.owed) ||
 	    !is_due(spares.again_at))
 		return;
+	spares.again_at = mono_add_ms(clock_now(), RETRY_MS);
 	/* A halted clusterd may show an empty log. */
 	if (!packaged.world.is_quorate) {
 		spares.drops_records = 0;

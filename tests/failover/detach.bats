@@ -331,6 +331,24 @@ new_waits() {
 	on b holdfast package break-glass -y old <<<'a is clear'
 }
 
+@test "S11: break-glass asks for leftovers that a full disk has kept out of the state folder" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	printf '#!/bin/sh\n[ "$1" != stop ]\n' | install /dev/stdin script
+	on a holdfast package add db --set "external_script=$PWD/script" -- sleep 900
+	for node in a b; do
+		eventually test -e "$NODES/$node/state/packages/db.conf"
+		mkdir "$NODES/$node/state/packages/db.left"
+	done
+	run ! on a holdfast package stop db
+	logged b 'a start by hand would find an old file'
+	on a cmhaltcl -f || true
+	nodes power off a
+	nodes kill b packaged
+	rmdir "$NODES/b/state/packages/db.left"
+	run ! on b holdfast package break-glass -y db </dev/null
+	[[ $output == *'may have left something on a'* ]]
+}
+
 @test "S12: break-glass wants a word for a detached copy whose file it lacks" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add old --set auto_run=no -- sleep 900
