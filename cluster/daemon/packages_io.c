@@ -13,36 +13,77 @@
 #include "host/clock.h"
 #include "host/json.h"
 
-enum { FRESH_MS = 2000 }; /* a verdict that no `apply` has taken is dropped after this */
+enum {
+	FRESH_MS = 2000,     /* a verdict that no `apply` has taken is dropped after this */
+	PASSED_MAX = 16,     /* requests of users that packaged has yet to answer */
+	USER_PASSED_MAX = 4, /* those of one user */
+};
 
 /* Of users, and of root. A connection has room for so many requests only, and root must always get through. */
 static struct rpc_link links[2];
 
+/* A request of a user counts until packaged has answered it, even if its client has gone. */
+static json_t *passed_by;
+
+struct passed {
+	struct rpc_call *call;
+	json_t *by; /* in passed_by; NULL: root */
+};
+
 static void answered(void *context, const json_t *answer, const struct err *err)
 {
+	struct passed *passed = context;
 	json_t *fields = err ? NULL : json_copy((json_t *)answer);
 
+	for (size_t i = 0; i < json_array_size(passed_by); i++)
+		if (json_array_get(passed_by, i) == passed->by) {
+			json_array_remove(passed_by, i);
+			break;
+		}
 	json_object_del(fields, "id");
-	clusterd_call_end(context, fields, err);
-	free(context);
+	clusterd_call_end(&passed->call, fields, err);
+	free(passed);
 }
 
+static int user_has_room(const char *asker)
+{
+	unsigned own = 0;
+
+	for (size_t i = 0; i < json_array_size(passed_by); i++)
+		own += strcmp(json_string_value(json_array_get(passed_by, i)), asker) == 0;
+	return own < USER_PASSED_MAX && json_array_size(passed_by) < PASSED_MAX;
+}
+
+/* One request may cost packaged many milliseconds. So it serves those of users in turns, between its own work. */
 static void pass(struct clusterd *daemon, struct rpc_call *call)
 {
-	struct rpc_link *link = &links[!!role_is_root(call->request)];
-	struct rpc_call **kept = calloc(1, sizeof(struct rpc_call *));
-	json_t *fields = json_copy((json_t *)call->request);
+	const int is_root = !!role_is_root(call->request);
+	struct rpc_link *link = &links[is_root];
+	struct passed *passed;
+	json_t *fields, *by;
 	struct err err;
 
-	if (!kept)
+	if (!is_root && !user_has_room(clusterd_asker(call))) {
+		err_set(&err, RC_BUSY, "try again",
+			"packaged: has not answered the earlier requests of users yet");
+		rpc_call_fail(call, &err);
+		return;
+	}
+	passed = calloc(1, sizeof *passed);
+	passed_by = passed_by ?: json_array();
+	by = json_string(clusterd_asker(call)) ?: json_string("?");
+	if (!passed || (!is_root && json_array_append(passed_by, by)))
 		abort();
+	passed->by = is_root ? NULL : by;
 	link->loop = &daemon->loop;
 	link->daemon = &packaged_daemon;
+	fields = json_copy((json_t *)call->request);
 	json_object_del(fields, "id");
-	json_object_set_new(fields, "by", json_string(clusterd_asker(call)));
-	clusterd_call_keep(kept, call);
-	if (rpc_link_ask(link, call->op, fields, answered, kept, &err))
-		answered(kept, NULL, &err);
+	json_object_set_new(fields, "by", by);
+	json_object_set_new(fields, "paced", json_boolean(!is_root));
+	clusterd_call_keep(&passed->call, call);
+	if (rpc_link_ask(link, call->op, fields, answered, passed, &err))
+		answered(passed, NULL, &err);
 }
 
 static int is_score(const char *text)

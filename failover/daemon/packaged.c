@@ -122,6 +122,8 @@ static void call_run(struct rpc_call *call)
 {
 	struct err err;
 
+	if (member_is_true(call->request, "paced"))
+		rpc_call_pace(call);
 	if (op_run(call, &err))
 		rpc_call_fail(call, &err);
 }

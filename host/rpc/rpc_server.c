@@ -51,6 +51,7 @@ struct rpc_peer {
 	uint64_t ticket;  /* of a user who waits for his turn; else 0 */
 	rpc_relay *relay; /* in place of the pipe */
 	void *context;
+	int is_paced; /* it is served in turns */
 	int is_closing;
 	int is_last;   /* what is being sent now is the last of it */
 	int is_doomed; /* to be closed when nobody works with it */
@@ -355,18 +356,22 @@ static void request_take(struct rpc_peer *peer, const char *line, size_t length)
 	}
 }
 
-/* All whole lines that have come; of a user, the first. */
+void rpc_call_pace(struct rpc_call *call)
+{
+	call->peer->is_paced = 1;
+}
+
+/* All whole lines that have come; of a paced client, the first. */
 static void lines_take(struct rpc_peer *peer)
 {
 	struct rpc_request none = { 0 };
-	int is_user = !rpc_is_privileged(peer->uid);
-	size_t begin = 0, most = is_user ? USER_LINE_MAX : RPC_LINE_MAX;
+	size_t begin = 0, most = rpc_is_privileged(peer->uid) ? RPC_LINE_MAX : USER_LINE_MAX;
 	struct err err;
 
 	/* This process may have stood still: the lease first, then what somebody wants of it (S6). */
 	if (peer->server->service.woke)
 		peer->server->service.woke(peer->server->service.owner);
-	while (!peer->is_doomed && !peer->is_last && !(is_user && begin)) {
+	while (!peer->is_doomed && !peer->is_last && !(peer->is_paced && begin)) {
 		char *end = memchr(peer->line + begin, '\n', peer->length - begin);
 		size_t length;
 
@@ -421,10 +426,10 @@ static void bytes_came(uv_stream_t *stream, ssize_t count, const uv_buf_t *buffe
 		return;
 	}
 	peer->length += (size_t)count;
-	if (rpc_is_privileged(peer->uid)) {
+	if (!peer->is_paced)
 		lines_take(peer);
+	if (!peer->is_paced || peer->is_doomed || peer->is_last)
 		return;
-	}
 	uv_read_stop(stream);
 	peer->ticket = ++peer->server->tickets;
 	turn_ask(peer->server);
@@ -497,6 +502,7 @@ static void peer_admit(struct rpc_peer *peer, const struct ucred *who)
 
 	peer->pid = who->pid;
 	peer->uid = who->uid;
+	peer->is_paced = !rpc_is_privileged(peer->uid);
 	if (!rpc_is_privileged(peer->uid) && !server->service.serves_all) {
 		err_set(&err, RC_PRIVILEGE, "ask as root", "%s: serves root and its own user alone",
 			server->service.name);

@@ -45,6 +45,9 @@ void rpc_call_fail_with(struct rpc_call *call, const struct err *err, json_t *fi
 /* Before the final answer: {"v":1,"id":N,"progress":WORD} with the members of `fields` (taken). */
 void rpc_call_progress(struct rpc_call *call, const char *word, json_t *fields);
 
+/* From now on this client is served in turns with the unprivileged users, and like them. It carries their requests. */
+void rpc_call_pace(struct rpc_call *call);
+
 /* Members of the request. 0, or RC_CONFIG with *err filled; a missing member leaves *value as it
  * is when `required` is 0. Text points into the request. */
 int rpc_call_text(const struct rpc_call *call, const char *member, int required, const char **value,

@@ -1,0 +1,44 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# users.bats - what users with a role can make packaged do for them.
+
+bats_require_minimum_version 1.5.0
+load disks
+
+# ask USER COUNT: send that many requests at once. Print the cause of the first answer, or ok; then go.
+ask() {
+	on a env -C / setpriv --reuid "$1" --regid 65534 --clear-groups /usr/bin/python3 -c '
+import json, socket, sys
+s = socket.socket(socket.AF_UNIX)
+s.settimeout(60)
+s.connect("/run/holdfast/clusterd.sock.users")
+s.sendall(b"{\"v\":1,\"id\":1,\"op\":\"packages\"}\n" * int(sys.argv[1]))
+print(json.loads(s.makefile().readline()).get("cause", "ok"))' "$2"
+}
+
+is_served() { [ "$(ask "$1" 1)" = ok ]; }
+
+@test "a user's requests do not pile up before packaged, also when his client goes" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s' --set $'USER_NAME ANY_USER\nUSER_ROLE MONITOR'
+	eventually is_served daemon
+	nodes signal STOP a packaged
+	[ "$(ask daemon 5)" = busy ]
+	[ "$(ask daemon 1)" = busy ]
+	nodes signal CONT a packaged
+	eventually is_served daemon
+}
+
+@test "packaged rests between the requests of users" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	# Only a least time is judged, so load cannot fail this.
+	on a /usr/bin/python3 -c '
+import socket, time
+s = socket.socket(socket.AF_UNIX)
+s.connect("/run/holdfast/packaged.sock")
+began = time.monotonic()
+s.sendall(b"{\"v\":1,\"id\":1,\"op\":\"packages\",\"paced\":true}\n" * 200)
+answers = s.makefile()
+assert all(answers.readline() for _ in range(200))
+assert time.monotonic() - began > 0.5'
+}
