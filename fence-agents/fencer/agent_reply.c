@@ -474,7 +474,15 @@ static int plug_fields(const struct line *line, struct line fields[2])
 	return fields[0].length > 0 && !line_has(line, "NOTICE");
 }
 
-/* -1: this is no list; else whether the plug is in it. */
+static int is_number(const struct line *line)
+{
+	for (size_t i = 0; i < line->length; i++)
+		if (!isdigit((unsigned char)line->text[i]))
+			return 0;
+	return 1;
+}
+
+/* -1: this is no list; else whether the plug is in it. Agents take a number for an outlet's number, never for its name. */
 static int list_contains(const struct child_result *result, const struct line *plug)
 {
 	size_t end = result->out_bytes;
@@ -484,7 +492,8 @@ static int list_contains(const struct child_result *result, const struct line *p
 	while (line_before(result->out, &end, &line)) {
 		if (!plug_fields(&line, fields))
 			continue;
-		if (lines_equal(&fields[0], plug) || lines_equal(&fields[1], plug))
+		if (lines_equal(&fields[0], plug) ||
+		    (lines_equal(&fields[1], plug) && !is_number(plug)))
 			return 1;
 		found = 0;
 	}

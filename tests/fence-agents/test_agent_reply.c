@@ -361,6 +361,7 @@ static void foreign_list(void **state)
 		{ "1,4", "1,a\n2,b\n3,c\n", RC_NO_SUCH_PLUG },
 		{ "4", "1,a\n2,b\n3,c\n", RC_NO_SUCH_PLUG },
 		{ "3", "33,a\n", RC_NO_SUCH_PLUG },
+		{ "102", "1,a\n2,102\n", RC_NO_SUCH_PLUG },
 		{ "A", "a,b\n", RC_NO_SUCH_PLUG },
 		{ "3", "3,db7,ON\n", 0 },
 		{ "node 1", "node 1,\n", 0 },
