@@ -238,7 +238,7 @@ static int nesting_check(const struct package *inner, const struct package *oute
 	return 0;
 }
 
-static int pair_check(const struct package *a, const struct package *b, struct err *err)
+int packages_pair_check(const struct package *a, const struct package *b, struct err *err)
 {
 	if (strcmp(a->name, b->name) == 0)
 		return err_set(err, RC_CONFIG, "rename one", "two packages are called %s", a->name);
@@ -400,7 +400,7 @@ int packages_check(const struct package *const *packages, size_t count,
 		if (cluster_check(all.packages[i], conf, err) || dependencies_check(&all, i, err))
 			return RC_CONFIG;
 		for (size_t k = 0; k < i; k++)
-			if (pair_check(all.packages[i], all.packages[k], err))
+			if (packages_pair_check(all.packages[i], all.packages[k], err))
 				return RC_CONFIG;
 	}
 	return circles_check(&all, err) ?: source_agent_check(&all, err);

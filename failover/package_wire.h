@@ -166,6 +166,9 @@ int package_read(struct package *package, const char *path, const char *text, si
  * of parameters and of the environment, and the arguments of commands. */
 size_t package_write(const struct package *package, int secrets, char text[PACKAGE_TEXT_MAX]);
 
+/* Those rules of packages_check() that two packages can break by themselves: no resource in both. */
+int packages_pair_check(const struct package *a, const struct package *b, struct err *err);
+
 /* The rules across packages: nodes and dependencies exist, no circle, no resource in two. NULLs are skipped. */
 int packages_check(const struct package *const *packages, size_t count,
 		   const struct cluster_conf *conf, struct err *err);

@@ -151,6 +151,22 @@ static int running_check(struct change *change, unsigned p)
 		  : values_check(change, old, p);
 }
 
+/* The log takes a request file by file, and may end after any of them. So each must fit the old files of the others too. */
+static int handover_check(struct change *change, unsigned p)
+{
+	FOR_EACH_PACKAGE (q, &packaged.world) {
+		const struct package *old = packaged.world.packages[q];
+
+		if (q == p || !brought[q] ||
+		    packages_pair_check(brought[p], old, &change->err) == 0)
+			continue;
+		snprintf(change->err.next, sizeof change->err.next,
+			 "apply in two steps: first the file in which %s gives it up", old->name);
+		return change->err.rc;
+	}
+	return 0;
+}
+
 int apply_adoption_check(struct change *change)
 {
 	static struct package started;
@@ -208,7 +224,7 @@ int apply_work_out(struct change *change)
 				    : strlen(packaged.texts[p]);
 		if (!brought[p] || strcmp(text, packaged.texts[p] ?: "") == 0)
 			continue;
-		if (running_check(change, p))
+		if (running_check(change, p) || handover_check(change, p))
 			return change->err.rc;
 		json_array_append_new(
 			json_object_get(change->answer, packaged.texts[p] ? "changed" : "added"),

@@ -23,6 +23,29 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	eventually conf_try a "1a GUARDED_DISK db $PWD/disk"
 }
 
+@test "S5: no resource passes to another package within one apply" {
+	package one 'auto_run no' 'fs_name none' 'fs_type tmpfs' 'fs_directory /run/passed'
+	package two 'auto_run no'
+	grep ^fs_ one.conf >>two.conf
+	sed -i /^fs_/d one.conf
+	run ! op a package-apply "texts: [$(jq -Rs . two.conf), $(jq -Rs . one.conf)]"
+	[[ $output == *'first the file in which one gives it up'* ]]
+	op a package-apply "texts: [$(jq -Rs . one.conf)]"
+	op a package-apply "texts: [$(jq -Rs . two.conf)]"
+}
+
+@test "an apply that needs several writes is whole when it is answered" {
+	local name i texts=
+	for name in p{1..6}; do
+		printf '%s\n' "package_name $name" 'node_name a' 'auto_run no' >big.conf
+		for i in {1..14}; do printf 'pev_x%d %0480d\n' "$i" 0; done >>big.conf
+		texts+=$(jq -Rs . big.conf),
+	done
+	op a package-apply "texts: [${texts%,}]"
+	added+=(p{1..6})
+	op a packages | jq -e '.packages | length == 6'
+}
+
 @test "a service that ends at once is told of by add, and by why" {
 	added+=(shaky dud)
 	run -0 on a holdfast package add shaky --node a --set service_restart=unlimited -- false

@@ -319,7 +319,7 @@ db_with_bad_stop() {
 	nodes kill b packaged
 	nodes start b packaged
 	eventually op b package-start 'name: "web", nodes: ["b"]'
-	run eventually has_said 'nothing starts on b: a has no packaged.*start packaged'
+	run eventually has_said 'nothing starts on b: a cannot tell what runs there by hand'
 	{ op b packages && op b package-plan && op b package-why 'name: "web"'; } >answers || true
 	rm "$folder"
 	mv "$folder.away" "$folder"
@@ -328,7 +328,7 @@ db_with_bad_stop() {
 	eventually absent_are ''
 	[ "$status" = 0 ]
 	grep '"state":"start_wait"' answers
-	[ "$(grep -c 'a has no packaged' answers)" = 3 ]
+	[ "$(grep -c 'a cannot tell' answers)" = 3 ]
 }
 
 @test "S5: a write from an old table or an old view is refused" {
