@@ -5,6 +5,7 @@
 #include "host/cluster_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -145,6 +146,21 @@ int cluster_file_package_is(const char *package, long long checksum)
 	return bytes >= 0 && crc32c(text, (size_t)bytes) == checksum;
 }
 
+int cluster_file_void(struct err *err)
+{
+	char path[PATH_MAX];
+	const int fd = open(cluster_file_path(path, CLUSTER_FILE_APPLIED),
+			    O_WRONLY | O_TRUNC | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	int rc = 0;
+
+	if (fd < 0 ? errno != ENOENT : fsync(fd) != 0)
+		rc = err_set(err, RC_INTERNAL, NULL, "%s: cannot be emptied: %s", path,
+			     strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	return rc;
+}
+
 int cluster_file_remove(struct err *err)
 {
 	/* The applied file goes late, so that a removal that was cut short can be repeated. */
@@ -157,6 +173,8 @@ int cluster_file_remove(struct err *err)
 	char path[PATH_MAX];
 	glob_t packages = { 0 };
 
+	if (cluster_file_void(err))
+		return err->rc;
 	/* They may hold secrets, and must not be started by hand in another cluster. */
 	if (glob(cluster_file_path(path, "packages/*.conf"), 0, NULL, &packages) == 0)
 		for (size_t i = 0; i < packages.gl_pathc; i++)

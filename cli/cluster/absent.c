@@ -108,13 +108,52 @@ int absent_vouch_reboot(struct admin *admin, const char *name)
 			  "no proof that the earlier boot of %s has ended", name);
 }
 
-void absent_drain(struct admin *admin, const struct cluster_conf *conf)
+struct drains {
+	int64_t least_ms, most_ms;
+	uint32_t drift_ppm;
+};
+
+static void drain_note(struct drains *drains, int64_t ms)
 {
-	const int64_t ms = timing_stretch_ms(conf->drain_ms, conf->drift_ppm);
+	drains->least_ms = ms < drains->least_ms ? ms : drains->least_ms;
+	drains->most_ms = ms > drains->most_ms ? ms : drains->most_ms;
+}
+
+/* S5: any of their files and logs may be the one by which the absent have written. */
+static void drains_ask(struct admin *admin, nodes_t present, struct drains *drains)
+{
+	const struct err before = admin->err;
+
+	FOR_EACH_NODE (n, present) {
+		json_t *status = admin_status(admin, n);
+		const json_int_t logged_ms = member_number(json_object_get(status, "config"),
+							   "log_drain_ms");
+
+		if (status)
+			drain_note(drains,
+				   member_number(json_object_get(status, "timing"), "drain_ms"));
+		if (logged_ms)
+			drain_note(drains, logged_ms);
+		json_decref(status);
+	}
+	admin->err = before;
+}
+
+static void drain_wait(struct admin *admin, const struct drains *drains)
+{
+	const int64_t ms = timing_stretch_ms(drains->most_ms, drains->drift_ppm);
 
 	admin_say(admin, "progress", "Waiting %.1f s for the last writes to land (IO_DRAIN_TIME).",
 		  (double)ms / 1e3);
 	clock_sleep_until(mono_add_ms(clock_now(), ms));
+}
+
+void absent_drain(struct admin *admin, const struct cluster_conf *conf, nodes_t present)
+{
+	struct drains drains = { conf->drain_ms, conf->drain_ms, conf->drift_ppm };
+
+	drains_ask(admin, present, &drains);
+	drain_wait(admin, &drains);
 }
 
 /* A level that only cuts a disk or a port leaves the machine running. */
@@ -312,6 +351,22 @@ static int decree_repeat(struct admin *admin, unsigned asked, const char *op, no
 	return decree_ask(admin, asked, op, absent, answer);
 }
 
+/* clusterd waits for the drain of its own file. That is enough if all agree. */
+static int other_drain_wait(struct admin *admin, nodes_t absent)
+{
+	struct drains drains = { INT64_MAX, 0, TIMING_DRIFT_PPM_MAX };
+
+	if (absent)
+		drains_ask(admin, admin->nodes & ~absent, &drains);
+	if (drains.least_ms >= drains.most_ms)
+		return 0;
+	drain_wait(admin, &drains);
+	FOR_EACH_NODE (n, absent)
+		if (silence_check_anew(admin, n))
+			return admin->err.rc;
+	return 0;
+}
+
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 {
 	/* The lock disk may know later views, and serves no epoch below them. */
@@ -335,7 +390,7 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 				  "%s is not off: its clusterd answers",
 				  ADMIN_NAMES(admin, answering));
 	if (admin_nodes_check(admin, admin->nodes & ~absent) ||
-	    absent_prove(admin, absent, &vouched))
+	    absent_prove(admin, absent, &vouched) || other_drain_wait(admin, absent))
 		return admin->err.rc;
 	unlogged = nodes_where(admin, admin->nodes & ~absent, is_unlogged);
 	rc = decree_repeat(admin, asked, epoch ? "override" : "create", absent, &answer);

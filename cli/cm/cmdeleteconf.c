@@ -2,6 +2,10 @@
  *
  * cmdeleteconf.c - make the nodes of a halted cluster forget it.
  */
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
 #include "cli/cluster/draft.h"
 #include "cli/cm/commands.h"
 #include "cli/package/files.h"
@@ -107,10 +111,24 @@ static void lockd_await(struct admin *admin)
 	}
 }
 
+/* A clusterd that came to run without the keys would derive the first one, which a removed node has. So none may run
+ * now, and the next one finds neither a file nor a membership to go on with. */
 static int files_forget(struct admin *admin)
 {
-	return cluster_file_remove(&admin->err)
-		       ?: clusterd_deletion_tell(rpc_daemon_socket(&clusterd_daemon), &admin->err);
+	char path[PATH_MAX];
+	const int fd = open(cluster_file_path(path, CLUSTER_FILE_LOCK), O_RDONLY | O_CLOEXEC);
+	int rc;
+
+	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB))
+		rc = ADMIN_FAIL(admin, RC_STATE, "try again, or stop it",
+				"clusterd runs, and has not answered");
+	else
+		rc = cluster_file_void(&admin->err)
+			     ?: clusterd_deletion_tell(rpc_daemon_socket(&clusterd_daemon), &admin->err)
+			     ?: cluster_file_remove(&admin->err);
+	if (fd >= 0)
+		close(fd);
+	return rc;
 }
 
 static int forget(struct admin *admin)

@@ -52,6 +52,7 @@ static struct {
 
 static struct cluster_conf next; /* one that is being judged */
 static int is_replaced;		 /* the file, by another text than this process has */
+static uint32_t logged_drain_ms; /* of the last text in the log that differed from the file */
 static mono_t view_at;		 /* when the present view was learned */
 
 /* The hash is shown to all, and must not help to guess a password in the text. */
@@ -169,9 +170,11 @@ static nodes_t removed_by(const struct clusterd *daemon, const struct head *head
 		return removed;
 	judged = head->hash;
 	removed = 0;
-	if (!text_get(daemon, head, text, &ignored) &&
-	    !cluster_conf_read(&next, "the new configuration", text, head->bytes, &ignored))
-		removed = daemon->conf->node_set & ~next.node_set;
+	if (text_get(daemon, head, text, &ignored) ||
+	    cluster_conf_read(&next, "the new configuration", text, head->bytes, &ignored))
+		return removed;
+	logged_drain_ms = next.drain_ms;
+	removed = daemon->conf->node_set & ~next.node_set;
 	return removed;
 }
 
@@ -671,11 +674,12 @@ static int begin(struct clusterd *daemon, struct err *err)
 static void status(struct clusterd *daemon, json_t *answer)
 {
 	json_object_set_new(answer, "config",
-			    json_pack("{s:o, s:b, s:i, s:o?, s:b}", "hash",
+			    json_pack("{s:o, s:b, s:i, s:i, s:o?, s:b}", "hash",
 				      hash_json(daemon->config_hash), "log_differs",
-				      daemon->node.has_old_config, "view_arbiters",
-				      (int)view_arbiters(&daemon->view->settings), "flaw",
-				      clusterd_why(&daemon->conf->flaw), "in_force",
+				      daemon->node.has_old_config, "log_drain_ms",
+				      daemon->node.has_old_config ? (int)logged_drain_ms : 0,
+				      "view_arbiters", (int)view_arbiters(&daemon->view->settings),
+				      "flaw", clusterd_why(&daemon->conf->flaw), "in_force",
 				      daemon->view->settings.config_hash ==
 					      (daemon->config_hash & VIEW_HASH_MASK)));
 }

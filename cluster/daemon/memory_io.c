@@ -115,8 +115,13 @@ int memory_open(struct memory **memory, const char *socket, struct err *err)
 		memset(*memory, 0, sizeof **memory);
 		memcpy((*memory)->boot, boot, sizeof boot);
 	}
-	/* An heir with a lease must halt in order first. It notices the deletion by itself. */
-	if (clusterd_deletion_take(socket) && mono_reached(clock_now(), (*memory)->lease.until))
-		membership_forget(*memory);
+	if (!clusterd_deletion_is_told(socket))
+		return 0;
+	/* Its keys are gone. So the lease runs out, as after any clusterd that has no heir (S4). */
+	if ((*memory)->member_since && mono_before(clock_now(), (*memory)->lease.until))
+		return err_set(err, RC_STATE, "wait until its lease is over, or reboot",
+			       "this node was still a member when its configuration was deleted");
+	membership_forget(*memory);
+	clusterd_deletion_take(socket);
 	return 0;
 }

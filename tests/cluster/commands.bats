@@ -134,6 +134,35 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	members a b
 }
 
+@test "no clusterd runs without its keys after a deletion: not an heir, nor after one that was cut short" {
+	cluster 2 --set 'MEMBER_TIMEOUT 20s' --watchdog 30
+	on a holdfast key rotate
+	nodes kill b clusterd
+	rm -f "$NODES/b/state/events"
+	mkdir "$NODES/b/state/events"
+	run ! on b cmdeleteconf -f --local
+	[ ! -s "$NODES/b/state/cluster.conf" ]
+	rmdir "$NODES/b/state/events"
+	on b cmdeleteconf -f --local
+	run ! on b timeout 60 clusterd --priority 0
+	[[ $output == *'still a member when its configuration was deleted'* ]]
+}
+
+@test "S5: an override waits for the longest drain that a present node knows" {
+	cluster 3 "${calm[@]}" --set 'IO_DRAIN_TIME 1s'
+	on a cmhaltnode
+	on b cmgetconf | sed 's/^IO_DRAIN_TIME.*/IO_DRAIN_TIME 2s/' | install -m 600 /dev/stdin next.conf
+	on b cmapplyconf -f -C "$PWD/next.conf"
+	on b cmhaltnode
+	nodes power off c
+	nodes ask a run
+	nodes ask b run
+	for node in a b; do await $node 'all(.nodes[2].channels[]; .state == "down")'; done
+	overrides() { on a holdfast cluster override c --timeout 120 <<<c >said; }
+	eventually overrides
+	grep 'Waiting 2.. s for the last writes' said
+}
+
 @test "a pause outlasts a restart of clusterd, also if the coordinator is gone" {
 	cluster 2 "${calm[@]}"
 	first=$(status_of a .coordinator | tr -d '"')
