@@ -7,7 +7,6 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "base/hostlist.h"
 #include "cli/common/ask.h"
@@ -15,19 +14,8 @@
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_outlets.h"
 #include "cluster/client/clusterd_client_io.h"
-#include "host/machine.h"
 
 enum { NAMES_MAX = 1024, ANSWER_MAX = 300, STATUS_MS = 2000 };
-
-/* Is the target the machine that this runs on? */
-static int target_is_self(const struct fence_target *target)
-{
-	char self[ANSWER_MAX];
-
-	machine_name(self, sizeof self);
-	return strcspn(target->name, ".") == strlen(self) &&
-	       strncasecmp(target->name, self, strlen(self)) == 0;
-}
 
 /* The target that is this machine; NULL when it is not among them. */
 static const char *self_find(const struct fence_run *run)
@@ -35,7 +23,7 @@ static const char *self_find(const struct fence_run *run)
 	for (size_t i = 0; i < run->targets_count; i++) {
 		const struct fence_target *target = &run->conf->targets[run->targets[i]];
 
-		if (target_is_self(target))
+		if (fence_target_is_self(target))
 			return target->name;
 	}
 	return NULL;

@@ -7,6 +7,7 @@
 
 #include "cli/common/date.h"
 #include "cli/fence/fence_verdict.h"
+#include "fence-agents/fencer/fence_effect.h"
 
 static const struct fence_past *past_of(const struct verdict *v,
 					const struct fencer_target_report *report,
@@ -84,9 +85,31 @@ static int outlet_objection(const struct verdict *v, const struct fencer_target_
 	return 0;
 }
 
+/* S1: such a level would prove this machine off at once, and cut nothing. */
+static int self_objection(const struct verdict *v, const struct fencer_target_report *report,
+			  const struct fencer_leg_report *leg, struct objection *objection)
+{
+	const struct fence_target *target = &v->run->conf->targets[report->target];
+	const unsigned level = target->legs[leg->leg].level;
+
+	if (v->report->op != FENCER_TEST || !fence_target_is_self(target))
+		return 0;
+	for (size_t i = 0; i < report->legs_count; i++)
+		if (target->legs[report->legs[i].leg].level == level &&
+		    report->legs[i].state != POWER_OFF)
+			return 0;
+	if (fence_level_effect(v->run->conf, target, level) != FENCE_CUTS_POWER)
+		return 0;
+	objection->judgement = "CANNOT be fenced";
+	snprintf(objection->text, sizeof objection->text,
+		 "it reads off while this machine runs; name the plug that feeds it");
+	return 1;
+}
+
 int leg_objection(const struct verdict *v, const struct fencer_target_report *report,
 		  const struct fencer_leg_report *leg, struct objection *objection)
 {
 	return outlet_objection(v, report, leg, objection) ||
+	       self_objection(v, report, leg, objection) ||
 	       past_objection(v, report, leg, objection);
 }

@@ -12,6 +12,7 @@
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_plugs.h"
 #include "fence-agents/fencer/agent_catalog.h"
+#include "host/machine.h"
 
 static struct fence_doubt *doubt_add(struct fence_doubts *doubts, size_t target, size_t leg,
 				     size_t other)
@@ -220,4 +221,13 @@ void fence_doubt_text(const struct fence_conf *conf, const struct fence_doubt *d
 	else
 		snprintf(out, size, "%s%s%s cuts the power of both %s and %s", device,
 			 doubt->plug[0] ? ":" : "", doubt->plug, target, other);
+}
+
+int fence_target_is_self(const struct fence_target *target)
+{
+	char self[256];
+
+	machine_name(self, sizeof self);
+	return strcspn(target->name, ".") == strlen(self) &&
+	       strncasecmp(target->name, self, strlen(self)) == 0;
 }

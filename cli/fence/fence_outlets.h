@@ -52,4 +52,7 @@ void fence_doubt_text(const struct fence_conf *conf, const struct fence_doubt *d
 /* The target that a name of a plug means, when it is not `own`; -1 when there is none. */
 long fence_name_means_other(const struct fence_conf *conf, size_t own, const char *name);
 
+/* Is the target the machine that this runs on? */
+int fence_target_is_self(const struct fence_target *target);
+
 #endif

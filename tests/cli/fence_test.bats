@@ -192,6 +192,16 @@ name_plug_6() {
 	done
 }
 
+@test "S1: a level that reads off for this very machine fails the test" {
+	as_node6() { unshare --map-root-user --uts sh -c 'hostname node6 && exec "$@"' sh "$@"; }
+	as_node6 true || skip "needs namespaces"
+	as_node6 holdfast fence test node6
+	holdfast fence off node6
+	holdfast fence test node6
+	run -1 as_node6 holdfast fence test node6
+	[[ $output == *"node6 CANNOT be fenced: pdu:6: it reads off while this machine runs"* ]]
+}
+
 @test "one outlet for two machines: no test passes, and off asks for the other one" {
 	local op
 	printf 'NODE_NAME node7\n  FENCE_LEVEL 1 pdu:7,6\n' >>holdfast.conf
