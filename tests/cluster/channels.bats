@@ -218,6 +218,17 @@ cable() { nodes room setsid --fork "$BATS_TEST_DIRNAME/nodes/cable.py" "$NODES"/
 # step NODE OP: with the key of $offer
 step() { nodes ask "$1" "$2" "$offer" | jq -e .ok; }
 
+@test "a key that a node cannot save is not acknowledged" {
+	member=6s two
+	nodes form
+	mkdir "$NODES/b/state/network-keys"
+	run -1 on a holdfast key rotate
+	[[ $output == *'cannot be written on b'* ]]
+	keys b '[0]'
+	rmdir "$NODES/b/state/network-keys"
+	on a holdfast key rotate
+}
+
 @test "a rotation may stop after any step, and waits for a node that is down" {
 	member=6s two
 	nodes form

@@ -325,6 +325,23 @@ start_stuck() {
 	[[ $output == *'c is not off: b hears it'* ]]
 }
 
+@test "S5: an operator's word is about the view that he saw" {
+	cluster 3 --watchdog 300 --set 'MEMBER_TIMEOUT 3s'
+	nodes power off c
+	await a '.lost == ["c"] and .members == ["a", "b"] and all(.nodes[2].channels[]; .state == "down")'
+	await b 'all(.nodes[2].channels[]; .state == "down")'
+	goes_to_look() {
+		eventually grep -qs 'Go and look' said
+		on b cmhaltnode >&2
+		await a '.members == ["a"]'
+		echo c
+	}
+	confirms() { goes_to_look | on a holdfast cluster confirm c >said 2>&1; }
+	run ! confirms
+	grep -i view said
+	on a holdfast cluster confirm c <<<c
+}
+
 @test "nor for one that only a peer sees on the lock disk" {
 	cluster 3 --lock tgtd --watchdog 300 --set 'MEMBER_TIMEOUT 3s'
 	nodes away lock a
