@@ -213,29 +213,54 @@ int admin_try(struct admin *admin, unsigned node, const char *op, json_t *fields
 
 enum { REASON_MS = 10000 }; /* beyond its "wait_ms", for a node to tell what it waits for */
 
-int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *done)
+/* All on one connection, for a user has only a few. errs[n] says how node n has answered. */
+static void each_ask(const struct admin *admin, nodes_t nodes, const char *op,
+		     struct err errs[VIEW_SLOTS])
 {
-	struct rpc_client *clients[VIEW_SLOTS] = { 0 };
-	struct err errs[VIEW_SLOTS] = { 0 };
 	const json_int_t wait_ms = mono_left_ms(clock_now(), admin_deadline(admin));
 	const mono_t deadline = mono_add_ms(admin_deadline(admin), REASON_MS);
-	json_int_t id;
+	struct rpc_client *client = NULL;
+	json_int_t ids[VIEW_SLOTS] = { 0 };
+	struct err err = { 0 };
+	json_t *object;
+
+	if (nodes)
+		rpc_client_open(&client, &clusterd_daemon, NULL, deadline, &err);
+	FOR_EACH_NODE (n, nodes)
+		if (!err.rc)
+			rpc_client_post(client, op,
+					addressed(admin, n, json_pack("{s:I}", "wait_ms", wait_ms)),
+					&ids[n], &err);
+	while (nodes && !err.rc && rpc_client_next(client, deadline, &object, &err) == 0) {
+		const json_t *id = json_object_get(object, "id");
+
+		/* An answer without an id refuses the connection. */
+		FOR_EACH_NODE (n, json_object_get(object, "ok") ? nodes : 0)
+			if (!json_is_integer(id) || json_integer_value(id) == ids[n]) {
+				rpc_answer_judge(object, &errs[n]);
+				nodes &= ~node_bit(n);
+			}
+		json_decref(object);
+	}
+	FOR_EACH_NODE (n, nodes)
+		errs[n] = err;
+	if (client)
+		rpc_client_close(client);
+}
+
+int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *done)
+{
+	struct err errs[VIEW_SLOTS] = { 0 };
 	int rc = 0;
 
+	each_ask(admin, nodes, op, errs);
 	*done = 0;
-	FOR_EACH_NODE (n, nodes)
-		if (rpc_client_open(&clients[n], &clusterd_daemon, NULL, deadline, &errs[n]) == 0)
-			rpc_client_post(clients[n], op,
-					addressed(admin, n, json_pack("{s:I}", "wait_ms", wait_ms)),
-					&id, &errs[n]);
 	FOR_EACH_NODE (n, nodes) {
-		if (errs[n].rc == 0 && answer_await(clients[n], deadline, NULL, &errs[n]) == 0)
+		if (errs[n].rc == 0)
 			*done |= node_bit(n);
 		else
 			rc = ADMIN_FAIL(admin, errs[n].rc, errs[n].next, "%s %s: %s", op,
 					admin->names[n], errs[n].text);
-		if (clients[n])
-			rpc_client_close(clients[n]);
 	}
 	return rc;
 }
@@ -290,10 +315,14 @@ json_t *admin_status_with_disk(struct admin *admin, unsigned node)
 
 nodes_t admin_silent(struct admin *admin, nodes_t nodes)
 {
-	nodes_t answering;
+	struct err errs[VIEW_SLOTS] = { 0 };
+	nodes_t silent = 0;
 
-	admin_ask_all(admin, nodes, "status", &answering);
-	return nodes & ~answering;
+	each_ask(admin, nodes, "status", errs);
+	/* S1: a node that was not asked for lack of room may well answer. */
+	FOR_EACH_NODE (n, nodes)
+		silent |= errs[n].rc && errs[n].rc != RC_BUSY ? node_bit(n) : 0;
+	return silent;
 }
 
 int admin_look(struct admin *admin)

@@ -75,7 +75,7 @@ json_t *admin_status(struct admin *admin, unsigned node);
 /* The same, but a node that has just started gets the time to read its lock disk. The wait is bounded, and told. */
 json_t *admin_status_with_disk(struct admin *admin, unsigned node);
 
-/* Those of the nodes whose clusterd does not answer. */
+/* Those of the nodes whose clusterd does not answer. A busy one is not among them. */
 nodes_t admin_silent(struct admin *admin, nodes_t nodes);
 
 /* Take the status of this node, and the names in it. */

@@ -87,6 +87,13 @@ refused='.cause == "privilege"'
 	[ "$(tail -n 1 late)" = ended ]
 }
 
+@test "a FULL_ADMIN halts more nodes than he may have connections" {
+	cluster 5 --watchdog 60 --set 'MEMBER_TIMEOUT 10s' --set $'USER_NAME bin\nUSER_ROLE FULL_ADMIN'
+	on a cp "$HOLDFAST_BIN/holdfast" /run/cmhaltcl
+	run_as bin a /run/cmhaltcl -f
+	for node in a b c d e; do nodes is $node '.state == "halted"'; done
+}
+
 @test "each user has his role, here and there, and cannot claim another" {
 	cluster 2 --set 'MEMBER_TIMEOUT 4s' --set "$(printf 'USER_NAME %s\nUSER_HOST %s\nUSER_ROLE %s\n' \
 		ANY_USER b MONITOR daemon a PACKAGE_ADMIN bin CLUSTER_MEMBER_NODE FULL_ADMIN)"
