@@ -14,9 +14,10 @@
 #include "host/json.h"
 
 enum {
-	FRESH_MS = 2000,     /* a verdict that no `apply` has taken is dropped after this */
-	PASSED_MAX = 16,     /* requests of users that packaged has yet to answer */
-	USER_PASSED_MAX = 4, /* those of one user */
+	FRESH_MS = 2000,       /* a verdict that no `apply` has taken is dropped after this */
+	PASSED_MAX = 16,       /* requests of users that packaged has yet to answer */
+	LOOKS_PASSED_MAX = 12, /* the rest is not for what a MONITOR may ask */
+	USER_PASSED_MAX = 4,   /* those of one user */
 };
 
 /* Of users, and of root. A connection has room for so many requests only, and root must always get through. */
@@ -45,13 +46,17 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	free(passed);
 }
 
-static int user_has_room(const char *asker)
+static int user_has_room(const struct rpc_call *call)
 {
+	const char *asker = clusterd_asker(call);
 	unsigned own = 0;
 
 	for (size_t i = 0; i < json_array_size(passed_by); i++)
 		own += strcmp(json_string_value(json_array_get(passed_by, i)), asker) == 0;
-	return own < USER_PASSED_MAX && json_array_size(passed_by) < PASSED_MAX;
+	return own < USER_PASSED_MAX &&
+	       json_array_size(passed_by) < (clusterd_op_find(call->op)->role > ROLE_MONITOR
+						     ? PASSED_MAX
+						     : LOOKS_PASSED_MAX);
 }
 
 /* One request may cost packaged many milliseconds. So it serves those of users in turns, between its own work. */
@@ -63,7 +68,7 @@ static void pass(struct clusterd *daemon, struct rpc_call *call)
 	json_t *fields, *by;
 	struct err err;
 
-	if (!is_root && !user_has_room(clusterd_asker(call))) {
+	if (!is_root && !user_has_room(call)) {
 		err_set(&err, RC_BUSY, "try again",
 			"packaged: has not answered the earlier requests of users yet");
 		rpc_call_fail(call, &err);
