@@ -517,6 +517,7 @@ static void foreign_list(const char *plugs, const char *separator,
 		reply_fail(reply, RC_UNSUPPORTED, "it does not list its plugs");
 		return;
 	}
+	reply->core.is_one_plug = found;
 	if (found)
 		return;
 	for (const char *rest = plugs; rest;) {

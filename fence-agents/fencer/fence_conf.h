@@ -91,6 +91,9 @@ int fence_key_equal(const char *a, const char *b);
  * is nothing that separates. */
 const char *fence_device_separator(const struct fence_device *device);
 
+/* The length of the next plug of a list; *rest moves behind it and is NULL after the last one. */
+size_t fence_plug_next(const char **rest, const char *separator);
+
 /* Does this option's value have to stay secret? (password, community, ... by name) */
 int fence_kv_is_secret(const char *key);
 

@@ -74,8 +74,7 @@ int fence_set_level(struct fence_parse *p)
 
 /* ---- legs: devices and plugs, once everything is known ---- */
 
-/* The next plug of a list; *rest moves behind it and is NULL after the last one. */
-static size_t fence_plug_next(const char **rest, const char *separator)
+size_t fence_plug_next(const char **rest, const char *separator)
 {
 	const char *start = *rest;
 	const char *end = separator[0] ? strstr(start, separator) : NULL;

@@ -120,6 +120,7 @@ static void emit_run(struct fencer_core *core, struct target *t, size_t i, mono_
 	action->token = leg_token(core, leg);
 	action->leg = i;
 	action->verb = leg->verb;
+	action->plug = leg->plug;
 	action->deadline = t->phase_deadline;
 }
 

@@ -63,7 +63,8 @@ struct fencer_core_leg {
 	uint8_t has_plugs; /* it names plugs: a foreign agent's list must contain them */
 	uint8_t has_probe; /* test it by `probe`, else by `status` */
 	uint8_t unlisted;  /* plugs that a foreign agent cannot list are believed to exist */
-	uint32_t off_ms;   /* shortest time off before it is switched on again */
+	uint32_t plugs_count;
+	uint32_t off_ms; /* shortest time off before it is switched on again */
 };
 
 struct fencer_core_target {
@@ -99,6 +100,7 @@ struct fencer_core_reply {
 	enum power_state state;
 	enum power_proof proof;
 	int off_proven;
+	int is_one_plug; /* list: the separator is part of a plug's name */
 };
 
 enum fencer_event_kind {
@@ -137,6 +139,7 @@ struct fencer_action {
 	size_t target;
 	size_t leg;		 /* RUN, KILL: index within the target */
 	enum fencer_verb verb;	 /* RUN */
+	uint32_t plug;		 /* RUN: only this one of its plugs, from 1; 0: all */
 	mono_t deadline;	 /* RUN: KILL comes then */
 	int hard;		 /* KILL: SIGKILL */
 	enum fencer_phase phase; /* PHASE */

@@ -32,6 +32,7 @@ static void leg_close(const struct fencer_core *core, struct leg *leg, enum leg_
 
 	leg->state = state;
 	leg->ended = now;
+	leg->plug = 0;
 	if (keep)
 		return;
 	leg->result.verb = leg->verb;
@@ -107,6 +108,24 @@ static int leg_needs_list(const struct fencer_core *core, const struct target *t
 	       t->phase != FENCER_PHASE_CONFIRM;
 }
 
+/* S1: foreign agents call several plugs on if one is, and then switch none. So each is dealt with alone. */
+static void plugs_go_on(const struct fencer_core *core, const struct target *t, struct leg *leg,
+			mono_t now)
+{
+	const uint32_t count = config_of(core, t)->legs[leg - leg_of(core, t, 0)].plugs_count;
+
+	if (leg->result.native || leg->result.state != POWER_ON || leg->is_one_plug || count < 2 ||
+	    leg->plug == count) {
+		leg_ok(core, t, leg, now);
+		return;
+	}
+	leg->plug++;
+	leg->result.state = POWER_UNKNOWN;
+	leg->result.proof = PROOF_ACCEPTED;
+	fencer_leg_ready(leg, fencer_phases[t->phase].want == POWER_ON ? FENCER_VERB_ON
+								       : FENCER_VERB_STATUS);
+}
+
 static void command_replied(const struct fencer_core *core, const struct target *t, struct leg *leg,
 			    const struct fencer_core_reply *reply, mono_t now)
 {
@@ -132,7 +151,7 @@ static void status_replied(const struct fencer_core *core, const struct target *
 {
 	enum power_state want = fencer_phases[t->phase].want;
 
-	leg->result.state = reply->state;
+	leg->result.state = leg->plug && reply->state == POWER_OFF ? POWER_PARTIAL : reply->state;
 	if (want != POWER_UNKNOWN && reply->state != want) {
 		leg->result.proof = PROOF_ACCEPTED;
 		if (t->phase != FENCER_PHASE_CONFIRM) {
@@ -147,7 +166,7 @@ static void status_replied(const struct fencer_core *core, const struct target *
 	if (leg_needs_list(core, t, leg))
 		fencer_leg_ready(leg, FENCER_VERB_LIST);
 	else
-		leg_ok(core, t, leg, now);
+		plugs_go_on(core, t, leg, now);
 }
 
 static void list_replied(const struct fencer_core *core, const struct target *t, struct leg *leg,
@@ -158,7 +177,8 @@ static void list_replied(const struct fencer_core *core, const struct target *t,
 	if (reply->rc == 0 ||
 	    (reply->rc == RC_UNSUPPORTED && config_of(core, t)->legs[i].unlisted)) {
 		leg->listed = 1;
-		leg_ok(core, t, leg, now);
+		leg->is_one_plug = reply->is_one_plug;
+		plugs_go_on(core, t, leg, now);
 		return;
 	}
 	if (reply->rc == RC_UNSUPPORTED) {

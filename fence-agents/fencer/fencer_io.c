@@ -68,6 +68,20 @@ static size_t input_capacity(const struct fence_device *device, const struct fen
 	return capacity;
 }
 
+/* That one of the leg's plugs, from 1; all of them for 0. Free it. */
+static char *plugs_pick(const struct fence_leg *leg, const struct fence_device *device,
+			uint32_t plug)
+{
+	const char *rest = leg->plugs ?: "", *start = rest;
+	size_t length = strlen(start);
+
+	for (; plug && rest; plug--) {
+		start = rest;
+		length = fence_plug_next(&rest, fence_device_separator(device));
+	}
+	return strndup(start, length);
+}
+
 /* The device's options first: of two equal keys the last one counts, and what is asked for is
  * not up to them. */
 static int input_make(const struct run *run, const struct fencer_action *action,
@@ -80,22 +94,25 @@ static int input_make(const struct run *run, const struct fencer_action *action,
 	int64_t left_ms = mono_left_ms(clock_now(), action->deadline);
 	int64_t margin_ms = left_ms / MARGIN_PART < MARGIN_MAX_MS ? left_ms / MARGIN_PART
 								  : MARGIN_MAX_MS;
-	char seconds[32];
+	char seconds[32], *plugs = plugs_pick(leg, device, action->plug);
 
 	left_ms = left_ms > margin_ms ? left_ms - margin_ms : 1;
 	snprintf(seconds, sizeof seconds, "%lld.%03d", (long long)(left_ms / 1000),
 		 (int)(left_ms % 1000));
 	input->bytes = 0;
 	input->capacity = input_capacity(device, target, leg);
-	input->text = malloc(input->capacity);
-	if (!input->text)
+	input->text = plugs ? malloc(input->capacity) : NULL;
+	if (!input->text) {
+		free(plugs);
 		return RC_INTERNAL;
+	}
 	for (size_t i = 0; i < device->options_count; i++)
 		input_pair(input, device->options[i].key, device->options[i].value);
 	input_pair(input, "action", fencer_verb_word(action->verb));
 	input_pair(input, "nodename", target->name);
 	if (leg->plugs)
-		input_pair(input, "plug", leg->plugs);
+		input_pair(input, "plug", plugs);
+	free(plugs);
 	input_pair(input, "json", "1");
 	input_pair(input, "action_timeout", seconds);
 	return 0;

@@ -128,6 +128,15 @@ static int run_alloc(struct run *run)
 	       run->agent_paths && run->native && run->report && run->operator_name;
 }
 
+static uint32_t plugs_count(const struct fence_conf *conf, const struct fence_leg *leg)
+{
+	uint32_t count = 0;
+
+	for (const char *rest = leg->plugs; rest; count++)
+		fence_plug_next(&rest, fence_device_separator(&conf->devices[leg->device]));
+	return count;
+}
+
 static void run_configure(struct run *run, const struct surveys *surveys)
 {
 	const struct fencer_request *request = run->request;
@@ -146,6 +155,7 @@ static void run_configure(struct run *run, const struct surveys *surveys)
 				.device = (uint32_t)leg->device,
 				.level = (uint8_t)leg->level,
 				.has_plugs = leg->plugs != NULL,
+				.plugs_count = plugs_count(run->conf, leg),
 				.has_probe = surveys->probes[leg->device],
 				.unlisted = run->conf->devices[leg->device].unlisted != 0,
 				.off_ms = surveys->fabrics[leg->device]

@@ -146,6 +146,22 @@ load pdu.bash
 	[[ $output == *"VERDICT: two CANNOT be fenced alone: pdu-a:node1-a: it cuts the power of one too."* ]]
 }
 
+@test "S1: a foreign agent's plugs are on only if each is" {
+	start apc-rpdu apc-rpdu
+	printf '%s\n' "FENCE_HISTORY $BATS_TEST_TMPDIR/history" 'FENCE_DEVICE strip' "FENCE_AGENT $(command -v fence_apc_snmp)" \
+		'FENCE_OPTION ip 127.0.0.1' "FENCE_OPTION ipport $port" 'FENCE_OPTION community private' \
+		'NODE_NAME node1' 'FENCE_LEVEL 1 strip:1,2' | install -m 600 /dev/stdin "$BATS_TEST_TMPDIR/conf"
+	export HOLDFAST_CONF=$BATS_TEST_TMPDIR/conf PATH=$HOLDFAST_BIN:$PATH
+	theirs() { fence_apc_snmp -a 127.0.0.1 -u "$port" -c private "$@"; }
+	theirs -o on -n 1
+	theirs -o off -n 2
+	run holdfast fence status node1
+	[[ $output == *partial* ]]
+	holdfast fence on node1
+	theirs -o status -n 2
+	holdfast fence status node1
+}
+
 @test "holdfast fence off: what a foreign agent alone takes for off is not called proven" {
 	# It reads -1, and fence_apc_snmp takes all that is not "on" for off.
 	start apc-rpdu apc-rpdu -r "$A.12.3.5.1.1.4.1|2|1" -f minus

@@ -177,23 +177,25 @@ static struct fencer_core_reply reply_of(const struct run *run)
 
 	switch (run->answer) {
 	case PROVEN:
-		return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, asked == POWER_OFF };
+		return (struct fencer_core_reply){
+			0, 1, asked, PROOF_PROVEN, asked == POWER_OFF, 0
+		};
 	case ACCEPTED:
-		return (struct fencer_core_reply){ 0, 1, asked, PROOF_ACCEPTED, 0 };
+		return (struct fencer_core_reply){ 0, 1, asked, PROOF_ACCEPTED, 0, 0 };
 	case UNSTEADY:
-		return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, 0 };
+		return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, 0, 0 };
 	case READS_ON:
-		return (struct fencer_core_reply){ 0, 1, POWER_ON, PROOF_PROVEN, 0 };
+		return (struct fencer_core_reply){ 0, 1, POWER_ON, PROOF_PROVEN, 0, 0 };
 	case READS_OFF:
-		return (struct fencer_core_reply){ 0, 1, POWER_OFF, PROOF_PROVEN, 0 };
+		return (struct fencer_core_reply){ 0, 1, POWER_OFF, PROOF_PROVEN, 0, 0 };
 	case READS_PARTIAL:
-		return (struct fencer_core_reply){ RC_STATE, 1, POWER_PARTIAL, PROOF_PROVEN, 0 };
+		return (struct fencer_core_reply){ RC_STATE, 1, POWER_PARTIAL, PROOF_PROVEN, 0, 0 };
 	case DONE_0:
-		return (struct fencer_core_reply){ 0, 0, POWER_UNKNOWN, PROOF_ACCEPTED, 0 };
+		return (struct fencer_core_reply){ 0, 0, POWER_UNKNOWN, PROOF_ACCEPTED, 0, 0 };
 	case SAYS_ON:
-		return (struct fencer_core_reply){ 0, 0, POWER_ON, PROOF_PROVEN, 0 };
+		return (struct fencer_core_reply){ 0, 0, POWER_ON, PROOF_PROVEN, 0, 0 };
 	case SAYS_OFF:
-		return (struct fencer_core_reply){ 0, 0, POWER_OFF, PROOF_PROVEN, 0 };
+		return (struct fencer_core_reply){ 0, 0, POWER_OFF, PROOF_PROVEN, 0, 0 };
 	case LISTED:
 		return (struct fencer_core_reply){ 0 };
 	case NOT_LISTED:
@@ -213,7 +215,7 @@ static struct fencer_core_reply reply_of(const struct run *run)
 		break;
 	}
 	/* What it says when it is killed must not matter: the best possible. */
-	return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, 1 };
+	return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, 1, 0 };
 }
 
 static void take_run(const struct fencer_action *a)
