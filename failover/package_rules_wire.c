@@ -11,8 +11,8 @@
 struct all {
 	const struct package *packages[PACKAGES_MAX];
 	size_t count;
-	/* The packages that each needs up. */
-	uint16_t needs[PACKAGES_MAX][PACKAGE_LIST_MAX];
+	/* The packages that each needs up, by up to two of its files. */
+	uint16_t needs[PACKAGES_MAX][2 * PACKAGE_LIST_MAX];
 	uint8_t needs_count[PACKAGES_MAX];
 };
 
@@ -303,6 +303,16 @@ static int cluster_check(const struct package *package, const struct cluster_con
 	return 0;
 }
 
+/* all->count: there is none. */
+static size_t index_of(const struct all *all, const char *name)
+{
+	size_t k = 0;
+
+	while (k < all->count && strcmp(all->packages[k]->name, name) != 0)
+		k++;
+	return k;
+}
+
 static int dependencies_check(struct all *all, size_t index, struct err *err)
 {
 	const struct package *package = all->packages[index];
@@ -310,10 +320,8 @@ static int dependencies_check(struct all *all, size_t index, struct err *err)
 	for (unsigned i = 0; i < package->dependencies_count; i++) {
 		const struct package_dependency *d = &package->dependencies[i];
 		const char *fault = NULL;
-		size_t k = 0;
+		const size_t k = index_of(all, d->package);
 
-		while (k < all->count && strcmp(all->packages[k]->name, d->package) != 0)
-			k++;
 		if (k == all->count)
 			fault = "which would not exist";
 		else if (k == index)
@@ -404,6 +412,39 @@ int packages_check(const struct package *const *packages, size_t count,
 				return RC_CONFIG;
 	}
 	return circles_check(&all, err) ?: source_agent_check(&all, err);
+}
+
+static void needs_add(struct all *all, const struct package *package)
+{
+	const size_t index = index_of(all, package->name);
+
+	for (unsigned i = 0; index < all->count && i < package->dependencies_count; i++) {
+		const size_t k = index_of(all, package->dependencies[i].package);
+
+		if (k < all->count && package->dependencies[i].condition != NEEDS_DOWN)
+			all->needs[index][all->needs_count[index]++] = (uint16_t)k;
+	}
+}
+
+int packages_mixture_check(const struct package *const before[PACKAGES_MAX],
+			   const struct package *const after[PACKAGES_MAX], struct err *err)
+{
+	struct all all = { 0 };
+
+	for (size_t p = 0; p < PACKAGES_MAX; p++)
+		if (after[p])
+			all.packages[all.count++] = after[p];
+	for (size_t p = 0; p < PACKAGES_MAX; p++) {
+		if (after[p])
+			needs_add(&all, after[p]);
+		if (before[p] && before[p] != after[p])
+			needs_add(&all, before[p]);
+	}
+	if (circles_check(&all, err) == 0)
+		return 0;
+	snprintf(err->next, sizeof err->next,
+		 "apply in two steps: first remove the old dependency");
+	return err->rc;
 }
 
 int package_runs_with(const struct package *package, const char *name)

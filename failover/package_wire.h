@@ -169,6 +169,10 @@ size_t package_write(const struct package *package, int secrets, char text[PACKA
 /* Those rules of packages_check() that two packages can break by themselves: no resource in both. */
 int packages_pair_check(const struct package *a, const struct package *b, struct err *err);
 
+/* May any of the files `after` come into force without the others? Old and new dependencies must make no circle. */
+int packages_mixture_check(const struct package *const before[PACKAGES_MAX],
+			   const struct package *const after[PACKAGES_MAX], struct err *err);
+
 /* The rules across packages: nodes and dependencies exist, no circle, no resource in two. NULLs are skipped. */
 int packages_check(const struct package *const *packages, size_t count,
 		   const struct cluster_conf *conf, struct err *err);

@@ -62,14 +62,6 @@ int probe_file(struct admin *admin, const struct package *package)
 			   json_pack("{s:s}", "text", text));
 }
 
-static int is_among(const char *name, const struct package *const *packages, size_t count)
-{
-	while (count--)
-		if (strcmp(packages[count]->name, name) == 0)
-			return 1;
-	return 0;
-}
-
 int probe_aliases(struct admin *admin, unsigned node, const struct package *const *packages,
 		  size_t count)
 {
@@ -99,11 +91,11 @@ int probe_aliases(struct admin *admin, unsigned node, const struct package *cons
 
 			json_object_update(users, earlier);
 			json_object_foreach (users, user, other) {
-				if (strcmp(user, name) != 0 && (json_object_get(earlier, user) ||
-								!is_among(user, packages, count)))
+				if (strcmp(user, name) != 0)
 					rc = ADMIN_FAIL(admin, RC_CONFIG,
 							"a resource belongs to one package; let "
-							"the other depend on that",
+							"the other depend on that, or first apply "
+							"that it gives it up",
 							"package %s: on %s, %s is the same device "
 							"as %s of package %s",
 							name, admin->names[node],

@@ -216,7 +216,9 @@ int apply_work_out(struct change *change)
 		if (text_take(change, given))
 			return change->err.rc;
 	}
-	if (packages_check(change->world.packages, PACKAGES_MAX, change->world.conf, &change->err))
+	if (packages_check(change->world.packages, PACKAGES_MAX, change->world.conf,
+			   &change->err) ||
+	    packages_mixture_check(packaged.world.packages, change->world.packages, &change->err))
 		return change->err.rc;
 	json_object_update_new(change->answer, json_pack("{s:[], s:[]}", "added", "changed"));
 	FOR_EACH_PACKAGE (p, &change->world) {

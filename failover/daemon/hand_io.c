@@ -15,7 +15,8 @@
  *  7. A copy that an earlier boot has started is entered as detached and unseen, so it needs an operator's word (S12).
  *     But not if the package has run elsewhere during this membership: whoever started it there had a proof, or took the risk.
  *
- * A member is asked until it answers, and so is any node that says that it cannot tell. No time proves anything here, so the admin is told.
+ * A member is asked until it answers, and so is any node that has shown a claim, or said that it cannot tell.
+ * No time proves anything here, so the admin is told.
  */
 #include "base/crc32c.h"
 #include "cluster/client/keepers_io.h"
@@ -28,11 +29,12 @@ enum {
 };
 
 struct peer {
-	json_t *names;	 /* its keys are packages that the log does not show there yet */
-	json_t *left;	 /* the same, for leftovers */
-	json_t *here;	 /* the same, for all copies that are there now */
-	json_t *unseen;	 /* the same, for copies of an earlier boot */
-	int is_starting; /* it has a claim, or a package that it has yet to tell the log */
+	json_t *names;		    /* its keys are packages that the log does not show there yet */
+	json_t *left;		    /* the same, for leftovers */
+	json_t *here;		    /* the same, for all copies that are there now */
+	json_t *unseen;		    /* the same, for copies of an earlier boot */
+	int is_starting;	    /* it has a package that it has yet to tell the log */
+	int has_claim, cannot_tell; /* by its last word; silence changes neither (S1) */
 	char stranger
 		[PACKAGE_NAME_BYTES]; /* it was started there from a file that the log lacks; "": none */
 	int stranger_runs;
@@ -88,10 +90,12 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	peer->awaited--;
 	packaged.has_changed = 1;
 	peer->err = err ? *err : (struct err){ 0 };
+	peer->cannot_tell = err && (peer->cannot_tell || err->rc == RC_STATE);
 	if (err)
 		return;
 	peer->answered = peer->asked;
-	peer->is_starting = member_is_true(answer, "claimed");
+	peer->is_starting = 0;
+	peer->has_claim = member_is_true(answer, "claimed");
 	keys_set(&peer->names, json_object_get(answer, "names"));
 	keys_set(&peer->here, json_object_get(answer, "here"));
 	keys_set(&peer->left, json_object_get(answer, "leftovers"));
@@ -152,7 +156,8 @@ static int tells_by_itself(unsigned n)
 
 static int is_in_doubt(const struct peer *peer)
 {
-	return peer->is_starting || peer->stranger[0] || keepers_are_unknown(peer->err.rc);
+	return peer->is_starting || peer->stranger[0] || peer->has_claim || peer->cannot_tell ||
+	       keepers_are_unknown(peer->err.rc);
 }
 
 /* Returns 0 while its answer is missing, or is not its last word. */
@@ -190,15 +195,22 @@ static const char *peer_words(unsigned n)
 			 : !peer->stranger_runs
 				 ? "vouch for its end there: holdfast package give-back --stop"
 				 : "there: holdfast package give-back, if need be with --stop");
-	else if (peer->is_starting)
+	else if ((peer->has_claim || peer->cannot_tell) && peer->err.rc &&
+		 !keepers_are_unknown(peer->err.rc))
+		snprintf(text, sizeof text,
+			 "%s may have started a package by hand, and no longer answers; start its "
+			 "clusterd, or if "
+			 "that node is off, restart packaged here",
+			 node_name(n));
+	else if (peer->is_starting || peer->has_claim)
 		snprintf(text, sizeof text,
 			 "somebody starts a package by hand on %s; let that break-glass finish, or "
 			 "end it",
 			 node_name(n));
 	else if (keepers_are_unknown(peer->err.rc))
 		snprintf(text, sizeof text,
-			 "%s cannot tell what runs there by hand (%s); mend that, or switch it off",
-			 node_name(n), why);
+			 "%s cannot tell what runs there by hand (%s); mend that", node_name(n),
+			 why);
 	else if (packaged.modes[n] == TABLE_ABSENT)
 		snprintf(text, sizeof text,
 			 "%s has no packaged, and does not tell what runs there by hand (%s); "

@@ -435,6 +435,8 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 	} else if (action == TURN_GIVE_UP) {
 		give_up(local, why);
 	} else if (action == TURN_FORGET) {
+		if (local->report.has_leftovers)
+			spares_take_over();
 		keeper_forget(local->name);
 		local->has_keeper = 0;
 	} else if (order.wanted != COPY_HALTED) {

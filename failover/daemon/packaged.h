@@ -306,6 +306,9 @@ int drop_ins_delay(const struct package *package);
 /* ---- spare_io.c ---- */
 
 void spares_outdate(void);
+
+/* A report of leftovers is about to go. If their mark may not be saved yet, note that. */
+void spares_take_over(void);
 void spares_settle(void);
 void spares_leftovers_run(struct rpc_call *call);
 

@@ -27,6 +27,7 @@ static struct {
 	char folder[PATH_MAX];
 	json_t *owed; /* the last texts, if they could not be written */
 	int drops_records;
+	int lacks_a_mark; /* after the last work */
 	int error;
 } spares;
 
@@ -67,36 +68,50 @@ static void others_remove(void)
 	closedir(folder);
 }
 
+static void unsaved_note(void)
+{
+	char path[PATH_MAX];
+
+	folder_make(keeper_path(path, KEEPER_UNSAVED, ""), 0700);
+}
+
+void spares_take_over(void)
+{
+	if (spares.texts || (spares.is_outdated && !spares.again_at.ns))
+		unsaved_note();
+}
+
 static void work(uv_work_t *request)
 {
-	char path[PATH_MAX + 64], unsaved[PATH_MAX], old[PACKAGE_TEXT_MAX + 1];
+	char path[PATH_MAX + 64], old[PACKAGE_TEXT_MAX + 1];
 	const char *name;
 	json_t *text;
-	int lacks_a_mark = 0;
 
 	(void)request;
 	spares.error = folder_make(spares.folder, 0700) ? errno : 0;
-	keeper_path(unsaved, KEEPER_UNSAVED, "");
+	spares.lacks_a_mark = 0;
 	json_object_foreach (spares.texts, name, text) {
 		snprintf(path, sizeof path, "%s/%s", spares.folder, name);
 		if (file_read(path, old, sizeof old) >= 0 &&
 		    strcmp(old, json_string_value(text)) == 0)
 			continue;
 		if (is_mark(name))
-			folder_make(unsaved, 0700);
+			unsaved_note();
 		if (file_replace(path, json_string_value(text), json_string_length(text))) {
 			spares.error = errno;
-			lacks_a_mark |= is_mark(name);
+			spares.lacks_a_mark |= is_mark(name);
 		}
 	}
-	if (!lacks_a_mark)
-		rmdir(unsaved);
 	others_remove();
 }
 
 static void worked(uv_work_t *request, int status)
 {
+	char path[PATH_MAX];
+
 	(void)request, (void)status;
+	if (!spares.lacks_a_mark && !spares.is_outdated)
+		rmdir(keeper_path(path, KEEPER_UNSAVED, ""));
 	json_decref(spares.owed);
 	spares.owed = spares.error ? json_incref(spares.texts) : NULL;
 	json_decref(spares.texts);

@@ -248,6 +248,7 @@ static void start_time_look(struct keeper_core *core)
 	const mono_t until = mono_add_ms(keep_after(core, core->package->run_ms),
 					 -core->run.start_spent_ns / MONO_NS_PER_MS);
 	char why[KEEP_TEXT_BYTES] = "its start takes longer than run_script_timeout";
+	int failure = 0;
 
 	/* While it waits for a proof, it says so. That time does not count. */
 	core->is_counting = !*core->doing;
@@ -265,8 +266,11 @@ static void start_time_look(struct keeper_core *core)
 		keep_word(why, "%s has not started within run_script_timeout", KEEP_NAME(core, i));
 		core->items[i].is_refused = kind_is_script(keep_kind(core, i));
 		core->run.has_leftovers |= core->items[i].is_refused;
+		/* Any device on the network can hold an address up. */
+		failure = keep_kind(core, i) == RESOURCE_ADDRESS ? failure ?: FAILURE_ADDRESS
+								 : FAILURE_START_TIMEOUT;
 	}
-	keep_fail(core, 0, FAILURE_START_TIMEOUT, why);
+	keep_fail(core, 0, failure ?: FAILURE_START_TIMEOUT, why);
 }
 
 /* ---- running ---- */

@@ -34,6 +34,15 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	op a package-apply "texts: [$(jq -Rs . two.conf)]"
 }
 
+@test "no dependency is reversed within one apply" {
+	package one 'auto_run no'
+	package two 'auto_run no' 'dependency_name d' 'dependency_condition one = up'
+	sed -n 's/one = up/two = up/; /^dependency/p' two.conf >>one.conf
+	sed -i /^dependency/d two.conf
+	run ! op a package-apply "texts: [$(jq -Rs . one.conf), $(jq -Rs . two.conf)]"
+	[[ $output == *'first remove the old dependency'* ]]
+}
+
 @test "an apply that needs several writes is whole when it is answered" {
 	local name i texts=
 	for name in p{1..6}; do

@@ -349,6 +349,23 @@ new_waits() {
 	[[ $output == *'may have left something on a'* ]]
 }
 
+@test "S11: break-glass asks for leftovers whose mark has waited for a slow disk" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	printf '#!/bin/sh\n[ "$1" != stop ]\n' | install /dev/stdin script
+	on a holdfast package add db --node a --set "external_script=$PWD/script" -- sleep 900
+	for node in a b; do eventually test -e "$NODES/$node/state/packages/db.conf"; done
+	eventually on b cmhaltnode
+	on a sh -c 'exec strace -f -o /dev/null -P "$0" -e inject=openat:delay_enter=600s -p $(pidof packaged)' \
+		/var/lib/holdfast/packages/db.left 2>traced 3>&- &
+	eventually grep attached traced
+	on a cmhaltnode -f || true
+	eventually test ! -e "$NODES/a/run/packages/db/report"
+	on a sh -c 'kill -KILL $(pidof packaged) $(pidof strace)'
+	[ ! -e "$NODES/a/state/packages/db.left" ]
+	asks() { [[ $(on a holdfast package break-glass --preview db 2>&1) == *'may have left something on a'* ]]; }
+	eventually asks
+}
+
 @test "S12: break-glass wants a word for a detached copy whose file it lacks" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add old --set auto_run=no -- sleep 900
@@ -390,6 +407,23 @@ new_waits() {
 	eventually db_says b '.on == ["a"] and .state == "running"'
 }
 
+holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
+
+@test "S1: a claim of a halted node outlasts its silence" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	on a cmhaltcl -f
+	exec {claim}>"$NODES/a/run/packages/.claim"
+	flock "$claim"
+	on b cmruncl -n b
+	eventually holds_up 'somebody starts a package by hand on a'
+	nodes stop a clusterd
+	eventually holds_up 'a may have started a package by hand, and no longer answers'
+	exec {claim}>&-
+	nodes start a clusterd
+	eventually db_says b '.state == "running" and .on == ["b"]'
+}
+
 @test "S1: a halted node that cannot tell what runs there holds up all starts" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900
@@ -403,8 +437,11 @@ new_waits() {
 	logged b 'nothing starts on b: a cannot tell what runs there by hand'
 	run ! on b holdfast lock run --wait 60 db -- true
 	[[ $output == *'a cannot tell'* ]]
+	nodes stop a clusterd
+	eventually holds_up 'a may have started a package by hand, and no longer answers'
 	rm "$NODES/a/state/packages"
 	mv kept "$NODES/a/state/packages"
+	nodes start a clusterd
 	eventually db_says b '.state == "detached" and .on == ["a"]'
 }
 

@@ -153,6 +153,9 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	run -1 on a cmcheckconf -P y.conf
 	[[ $output == *"same device"* ]]
 	on a cmcheckconf -P x.conf
+	sed -i /^fs_/d x.conf
+	run -1 on a cmcheckconf -P y.conf -P x.conf
+	[[ $output == *"same device"*"gives it up"* ]]
 }
 
 @test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {

@@ -245,6 +245,16 @@ static void some_wait_for_the_address(void **state)
 	}
 }
 
+static void an_address_that_is_held_up_is_no_timeout(void **state)
+{
+	(void)state;
+	begin("run_script_timeout 10\n" ADDRESS, 0, 0);
+	THEN(LOCK(LOCK_HELD), "");
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "start1");
+	THEN(after(10000), "cancel1 [halting]");
+	assert_int_equal(core.run.failure, FAILURE_ADDRESS);
+}
+
 static void waiting_for_proof_is_not_timed(void **state)
 {
 	(void)state;
@@ -815,6 +825,7 @@ int main(void)
 		cmocka_unit_test(an_agent_blocks_only_until_it_is_known_to_be_baseless),
 		cmocka_unit_test(what_an_attach_finds_does_not_fail_fast),
 		cmocka_unit_test(some_wait_for_the_address),
+		cmocka_unit_test(an_address_that_is_held_up_is_no_timeout),
 		cmocka_unit_test(waiting_for_proof_is_not_timed),
 		cmocka_unit_test(restarts_count_in_a_window),
 		cmocka_unit_test(a_lost_lock_kills_at_once),

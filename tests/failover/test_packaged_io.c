@@ -134,6 +134,10 @@ const char *hands_wait(void)
 	return NULL;
 }
 
+void spares_take_over(void)
+{
+}
+
 void look_steps(const struct plan_world *world, size_t from, json_t *answer)
 {
 	(void)world, (void)from, (void)answer;
