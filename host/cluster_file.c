@@ -39,16 +39,25 @@ const char *cluster_file_package_path(char path[PATH_MAX], const char *package, 
 	return cluster_file_path(path, name);
 }
 
-static int self_find(struct cluster_file *file, struct err *err)
+int cluster_file_own_name(char *name, size_t size, struct err *err)
 {
-	char path[PATH_MAX], name[64];
+	char path[PATH_MAX];
 
-	if (file_read(cluster_file_path(path, CLUSTER_FILE_NAME), name, sizeof name) >= 0)
+	if (file_read(cluster_file_path(path, CLUSTER_FILE_NAME), name, size) >= 0)
 		name[strcspn(name, "\r\n")] = '\0';
 	else if (errno == ENOENT)
-		machine_name(name, sizeof name);
+		machine_name(name, size);
 	else
 		return err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
+	return 0;
+}
+
+static int self_find(struct cluster_file *file, struct err *err)
+{
+	char name[64];
+
+	if (cluster_file_own_name(name, sizeof name, err))
+		return err->rc;
 	file->self = cluster_conf_node(&file->conf, name);
 	if (!file->self)
 		return err_set(err, RC_CONFIG, "if it was taken out of the cluster: cmdeleteconf",

@@ -56,6 +56,9 @@ int cluster_file_check_machine(struct err *err);
 /* The same, and a missing note is written. RC_INTERNAL also if that fails. */
 int cluster_file_note_machine(struct err *err);
 
+/* The name of this node: as CLUSTER_FILE_NAME gives it, or else the machine's. 0 or err->rc. */
+int cluster_file_own_name(char *name, size_t size, struct err *err);
+
 /* Empty the applied file: the first step of a removal. No clusterd starts from it then, when its keys are gone. */
 int cluster_file_void(struct err *err);
 

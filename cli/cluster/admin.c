@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "cli/common/ask.h"
+#include "cli/common/members.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "host/clock.h"
 #include "host/file.h"
@@ -435,6 +436,29 @@ int admin_nodes_check(struct admin *admin, nodes_t asked)
 					"lacks",
 					admin->names[n], member_text(node, "name"));
 		}
+		json_decref(status);
+		if (rc)
+			return rc;
+	}
+	return 0;
+}
+
+int admin_removals_check(struct admin *admin)
+{
+	FOR_EACH_NODE (n, admin->nodes) {
+		json_t *status = admin_status(admin, n);
+		int rc = status ? 0 : admin->err.rc;
+
+		if (member_is_true(json_object_get(status, "config"), "log_differs"))
+			rc = ADMIN_FAIL(admin, RC_STATE, "start that node, and try again",
+					"%s has not taken the configuration of its log yet",
+					admin->names[n]);
+		FOR_EACH_NODE (other, rc || is_current(admin->status, status) ? 0 : admin->nodes)
+			if (!member_named(status, "nodes", admin->names[other]))
+				rc = ADMIN_FAIL(admin, RC_STATE,
+						"run this command there, or start this node first",
+						"%s knows no node %s, which may have been removed",
+						admin->names[n], admin->names[other]);
 		json_decref(status);
 		if (rc)
 			return rc;

@@ -2,6 +2,7 @@
  *
  * cmdeleteconf.c - make the nodes of a halted cluster forget it.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <sys/file.h>
 #include <unistd.h>
@@ -111,8 +112,16 @@ static void lockd_await(struct admin *admin)
 	}
 }
 
-/* A clusterd that came to run without the keys would derive the first one, which a removed node has. So none may run
- * now, and the next one finds neither a file nor a membership to go on with. */
+/* clusterd removes its socket only when its node is halted and owes no deadline. A restart or a crash leaves it. */
+static int end_check(struct admin *admin)
+{
+	if (access(rpc_daemon_socket(&clusterd_daemon), F_OK) && errno == ENOENT)
+		return 0;
+	return ADMIN_FAIL(admin, RC_STATE, "start it, halt this node and try again; or reboot",
+			  "clusterd has not ended in order, so this node may still be a member");
+}
+
+/* The lock keeps clusterd from starting meanwhile. */
 static int files_forget(struct admin *admin)
 {
 	char path[PATH_MAX];
@@ -123,9 +132,8 @@ static int files_forget(struct admin *admin)
 		rc = ADMIN_FAIL(admin, RC_STATE, "try again, or stop it",
 				"clusterd runs, and has not answered");
 	else
-		rc = cluster_file_void(&admin->err)
-			     ?: clusterd_deletion_tell(rpc_daemon_socket(&clusterd_daemon), &admin->err)
-			     ?: cluster_file_remove(&admin->err);
+		rc = end_check(admin) ?: cluster_file_remove(&admin->err)
+			?: clusterd_deletion_tell(rpc_daemon_socket(&clusterd_daemon), &admin->err);
 	if (fd >= 0)
 		close(fd);
 	return rc;
@@ -154,7 +162,7 @@ static int forget(struct admin *admin)
 		nodes = is_local ? node_bit(admin->self) : admin->nodes;
 		admin_names(admin, nodes, names);
 	}
-	if (idle_check(admin, nodes))
+	if (idle_check(admin, nodes) || (!nodes && end_check(admin)))
 		return admin->err.rc;
 	if (cm_given.is_preview) {
 		admin_say(admin, "preview", "Would delete the configuration on %s.", names);

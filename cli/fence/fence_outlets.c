@@ -12,6 +12,7 @@
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_plugs.h"
 #include "fence-agents/fencer/agent_catalog.h"
+#include "host/cluster_file.h"
 #include "host/machine.h"
 
 static struct fence_doubt *doubt_add(struct fence_doubts *doubts, size_t target, size_t leg,
@@ -226,8 +227,11 @@ void fence_doubt_text(const struct fence_conf *conf, const struct fence_doubt *d
 int fence_target_is_self(const struct fence_target *target)
 {
 	char self[256];
+	struct err ignored;
 
-	machine_name(self, sizeof self);
+	if (cluster_file_own_name(self, sizeof self, &ignored))
+		machine_name(self, sizeof self);
+	self[strcspn(self, ".")] = '\0';
 	return strcspn(target->name, ".") == strlen(self) &&
 	       strncasecmp(target->name, self, strlen(self)) == 0;
 }

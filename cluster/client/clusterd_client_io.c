@@ -128,16 +128,9 @@ int clusterd_deletion_tell(const char *socket, struct err *err)
 		       path, strerror(errno));
 }
 
-int clusterd_deletion_is_told(const char *socket)
+int clusterd_deletion_take(const char *socket)
 {
 	char path[PATH_MAX];
 
-	return access(deletion_path(socket, path), F_OK) == 0;
-}
-
-void clusterd_deletion_take(const char *socket)
-{
-	char path[PATH_MAX];
-
-	unlink(deletion_path(socket, path));
+	return unlink(deletion_path(socket, path)) == 0;
 }

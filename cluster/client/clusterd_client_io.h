@@ -17,9 +17,8 @@ extern const struct rpc_daemon packaged_daemon;
 /* Leave word beside that socket that the cluster was deleted, for the next clusterd of this boot. 0 or err->rc. */
 int clusterd_deletion_tell(const char *socket, struct err *err);
 
-/* Is there such a word? It stays until it is taken. */
-int clusterd_deletion_is_told(const char *socket);
-void clusterd_deletion_take(const char *socket);
+/* Was there such a word? It is gone afterwards. */
+int clusterd_deletion_take(const char *socket);
 
 /* Does the clusterd of this status hear that node on no network? One that is halted does not listen, and cannot tell. */
 int clusterd_is_silent(const json_t *status, const char *name);

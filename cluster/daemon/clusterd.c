@@ -384,6 +384,9 @@ int main(int argc, char **argv)
 	if (!clusterd.socket)
 		clusterd.socket = rpc_daemon_socket(&clusterd_daemon);
 	if (begin(&err)) {
+		/* A socket that stays tells cmdeleteconf that this node may be a member. */
+		if (clusterd.memory && !clusterd.memory->member_since && !clusterd.memory->armed_ms)
+			unlink(clusterd.socket);
 		/* Its unit restarts it without a pause. */
 		clock_sleep_until(mono_add_ms(clock_now(), FAILED_PAUSE_MS));
 		return fail(&err);

@@ -624,8 +624,10 @@ static void delete_run(struct clusterd *daemon, struct rpc_call *call)
 		err_set(&err, RC_STATE, "halt it first", "%s is running",
 			clusterd_name(daemon, daemon->self));
 	else
-		cluster_file_remove(&err);
+		cluster_file_void(&err);
+	/* It ends also if the rest fails: the log would fill the file again, and the keys may be gone. */
 	if (!err.rc) {
+		cluster_file_remove(&err);
 		daemon->memory->is_halted = 0;
 		daemon->is_ending = 1;
 	}

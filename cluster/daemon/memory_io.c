@@ -88,9 +88,12 @@ static void membership_forget(struct memory *memory)
 void memory_remove(struct memory *memory, const char *socket)
 {
 	char path[PATH_MAX];
+	int is_kept = memory->is_ejected;
 
+	for (size_t i = 0; i < MEMORY_OWED_MAX; i++)
+		is_kept |= memory->owed[i][0] != '\0';
 	membership_forget(memory);
-	if (!memory->is_ejected)
+	if (!is_kept)
 		unlink(path_of(socket, path));
 }
 
@@ -115,13 +118,7 @@ int memory_open(struct memory **memory, const char *socket, struct err *err)
 		memset(*memory, 0, sizeof **memory);
 		memcpy((*memory)->boot, boot, sizeof boot);
 	}
-	if (!clusterd_deletion_is_told(socket))
-		return 0;
-	/* Its keys are gone. So the lease runs out, as after any clusterd that has no heir (S4). */
-	if ((*memory)->member_since && mono_before(clock_now(), (*memory)->lease.until))
-		return err_set(err, RC_STATE, "wait until its lease is over, or reboot",
-			       "this node was still a member when its configuration was deleted");
-	membership_forget(*memory);
-	clusterd_deletion_take(socket);
+	if (clusterd_deletion_take(socket))
+		membership_forget(*memory);
 	return 0;
 }

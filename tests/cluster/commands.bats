@@ -134,18 +134,35 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	members a b
 }
 
-@test "no clusterd runs without its keys after a deletion: not an heir, nor after one that was cut short" {
-	cluster 2 --set 'MEMBER_TIMEOUT 20s' --watchdog 30
-	on a holdfast key rotate
+@test "no deletion while a clusterd that has crashed may have left a member" {
+	cluster 2 "${calm[@]}"
 	nodes kill b clusterd
-	rm -f "$NODES/b/state/events"
-	mkdir "$NODES/b/state/events"
 	run ! on b cmdeleteconf -f --local
+	[[ $output == *'may still be a member'* ]]
+	[ -s "$NODES/b/state/cluster.conf" ]
+}
+
+@test "no clusterd runs without its keys after a deletion that was cut short" {
+	cluster 2 "${calm[@]}"
+	on a holdfast key rotate
+	on b cmhaltnode
+	mkdir "$NODES/b/state/events.1"
+	run ! on b cmdeleteconf -f --local
+	eventually test ! -e "$NODES/b/run/clusterd.sock"
 	[ ! -s "$NODES/b/state/cluster.conf" ]
-	rmdir "$NODES/b/state/events"
-	on b cmdeleteconf -f --local
-	run ! on b timeout 60 clusterd --priority 0
-	[[ $output == *'still a member when its configuration was deleted'* ]]
+	rmdir "$NODES/b/state/events.1"
+	eventually on b cmdeleteconf -f --local
+}
+
+@test "no rotation on a node that has missed a removal" {
+	cluster 3 "${calm[@]}"
+	on c cmhaltnode
+	on b cmhaltnode
+	on a cmgetconf | sed '/^NODE_NAME\s*c/,$d' | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	run ! on b holdfast key rotate
+	[[ $output == *'a knows no node c'* ]]
+	eventually on a holdfast key rotate
 }
 
 @test "S5: an override waits for the longest drain that a present node knows" {
