@@ -180,6 +180,14 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	grep 'Waiting 2.. s for the last writes' said
 }
 
+@test "S5: the status tells the drain of a file that only the log has" {
+	cluster 2 "${calm[@]}" --set 'IO_DRAIN_TIME 1s'
+	mkdir "$NODES/a/state/cluster.conf.old"
+	on b cmgetconf | sed 's/^IO_DRAIN_TIME.*/IO_DRAIN_TIME 2s/' | install -m 600 /dev/stdin next.conf
+	on b cmapplyconf -f --timeout 5 -C "$PWD/next.conf" || true
+	await a '.config.log_drain_ms == 2000 and .timing.drain_ms == 1000'
+}
+
 @test "a pause outlasts a restart of clusterd, also if the coordinator is gone" {
 	cluster 2 "${calm[@]}"
 	first=$(status_of a .coordinator | tr -d '"')

@@ -147,6 +147,19 @@ detach_hangs() {
 	[[ $output == *'still runs package db'* ]]
 }
 
+@test "S5: break-glass waits for the longest drain that a present node knows" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'IO_DRAIN_TIME 1s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/b/state/packages/db.conf"
+	eventually on b cmhaltnode
+	on a cmgetconf | sed 's/^IO_DRAIN_TIME.*/IO_DRAIN_TIME 2s/' | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	eventually on a cmhaltnode -f
+	breaks() { on b holdfast package break-glass -y db </dev/null >said; }
+	eventually breaks
+	grep 'Waiting 2.. s for the last writes' said
+}
+
 @test "S5: forget waits for the drain" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'IO_DRAIN_TIME 600s'
 	on a holdfast package add db -- sleep 900
