@@ -6,6 +6,8 @@
  */
 #include <unistd.h>
 
+#include <string.h>
+
 #include "cli/disk/doctor.h"
 #include "host/nexus.h"
 #include "reservations/pr_ability_io.h"
@@ -23,21 +25,26 @@ static void ability_tell(struct doctor *doctor, const struct pr_ability *ability
 	json_t *members = json_object();
 	const char *lacks = ability->lacks[0] ? ability->lacks : "none";
 	const int forgets = ability->has_capabilities && !can->persists;
+	const int is_read = !strstr(lacks, "READ KEYS") && !strstr(lacks, "READ RESERVATION");
+	char state[64] = "its keys cannot be read";
 
 	object_put_boolean(&doctor->report.out, members, "scsi", 1);
 	object_put_text(&doctor->report.out, members, "lacks", lacks);
-	object_put_integer(&doctor->report.out, members, "keys", ability->keys_count);
-	object_put_boolean(&doctor->report.out, members, "held", ability->is_held);
+	if (is_read) {
+		object_put_integer(&doctor->report.out, members, "keys", ability->keys_count);
+		object_put_boolean(&doctor->report.out, members, "held", ability->is_held);
+		snprintf(state, sizeof state, "%u keys registered, %s", ability->keys_count,
+			 ability->is_held ? "reserved" : "not reserved");
+	}
 	if (ability->has_capabilities) {
 		object_put_boolean(&doctor->report.out, members, "aptpl", can->persists);
 		object_put_boolean(&doctor->report.out, members, "all_target_ports",
 				   can->all_target_ports);
 	}
 	report_find(&doctor->report, "reservations", ability->can_eject ? REPORT_GOOD : REPORT_NOTE,
-		    members, NULL, "lacks %s%s%s; %u keys registered, %s",
-		    forgets ? ability->lacks : lacks, forgets && ability->lacks[0] ? ", " : "",
-		    forgets ? "APTPL (a power loss of the target forgets all)" : "",
-		    ability->keys_count, ability->is_held ? "reserved" : "not reserved");
+		    members, NULL, "lacks %s%s%s; %s", forgets ? ability->lacks : lacks,
+		    forgets && ability->lacks[0] ? ", " : "",
+		    forgets ? "APTPL (a power loss of the target forgets all)" : "", state);
 }
 
 void doctor_pr(struct doctor *doctor)

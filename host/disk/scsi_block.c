@@ -54,8 +54,9 @@ int scsi_inquiry_decode(const uint8_t *data, size_t bytes, const char *name,
 	uint8_t qualifier, type;
 
 	if (bytes < 36)
-		return err_set(err, RC_PROTOCOL, NULL, "%s: INQUIRY gave only %zu bytes", name,
-			       bytes);
+		return err_set(err, RC_PROTOCOL,
+			       "if other tools read it, its target reports a wrong residual count",
+			       "%s: INQUIRY gave only %zu bytes", name, bytes);
 	qualifier = data[0] >> 5;
 	type = data[0] & 0x1f;
 	/* SPC-4, 6.6.2: 011b, nothing can be there; 001b, there is nothing now. */
