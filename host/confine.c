@@ -230,6 +230,9 @@ static int others_refuse(void)
 		/* memory beyond confine_memory() */
 		NO(memfd_create),
 		NO(shmget),
+		NO(semget),
+		NO(msgget),
+		NO(mq_open),
 	/* A child would outlive whoever ends this process. */
 #ifdef __NR_fork
 		NO(fork),
