@@ -12,7 +12,10 @@
 #include "host/clock.h"
 #include "host/cluster_file.h"
 
-enum { CUT_ROUNDS = 2 }; /* after so many, the operator must look */
+enum {
+	CUT_ROUNDS = 2, /* after so many, the operator must look */
+	LOOK_EVERY_MS = 100,
+};
 
 int absent_silence_check(struct admin *admin, unsigned node)
 {
@@ -40,33 +43,67 @@ static int silence_check_anew(struct admin *admin, unsigned node)
 	return !has_clusterd ? 0 : admin_look(admin) ?: absent_silence_check(admin, node);
 }
 
-/* Only the link between them and this node may have failed. RC_STATE: one of `asked` hears one of `silent`, or has quorum with it. */
+/* Those of the nodes to which that status has a channel in this state. */
+static nodes_t channels_with(const json_t *status, const char *state, nodes_t nodes)
+{
+	json_t *node, *channel;
+	nodes_t found = 0;
+	size_t i, c;
+
+	json_array_foreach (json_object_get(status, "nodes"), i, node) {
+		json_array_foreach (json_object_get(node, "channels"), c, channel) {
+			if (member_is(channel, "state", state))
+				found |= node_bit((unsigned)member_number(node, "node"));
+		}
+	}
+	return found & nodes;
+}
+
+/* A channel to a node that has just gone is degraded for a moment. So that is waited out. */
+static int hearing_ask(struct admin *admin, unsigned asked, nodes_t silent, nodes_t *heard)
+{
+	const mono_t began = clock_now();
+
+	for (int is_open = 1; is_open;) {
+		json_t *status = admin_status(admin, asked);
+		const json_int_t member_ms = member_number(json_object_get(status, "timing"),
+							   "member_ms");
+
+		if (!status)
+			return admin->err.rc;
+		*heard = channels_with(status, "up", silent);
+		FOR_EACH_NODE (s, member_is_true(status, "quorate") ? silent : 0)
+			*heard |= member_has(status, "members", admin->names[s]) ? node_bit(s) : 0;
+		is_open = !*heard && mono_diff_ms(began, clock_now()) < member_ms;
+		*heard |= channels_with(status, "degraded", silent);
+		is_open &= *heard != 0;
+		json_decref(status);
+		if (is_open)
+			clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
+	}
+	return 0;
+}
+
+/* Only the link between them and this node may have failed. RC_STATE: one of `asked` hears one of `silent`, has quorum
+ * with it, or does not tell (S1). */
 static int hearing_check(struct admin *admin, nodes_t asked, nodes_t silent)
 {
-	const struct err before = admin->err;
-	nodes_t heard = 0;
-
 	FOR_EACH_NODE (n, silent ? asked & ~silent & ~node_bit(admin->self) : 0) {
-		json_t *status = admin_status(admin, n), *node, *channel;
-		size_t i, c;
+		nodes_t heard = 0;
 
-		json_array_foreach (json_object_get(status, "nodes"), i, node) {
-			json_array_foreach (json_object_get(node, "channels"), c, channel) {
-				if (member_is(channel, "state", "up"))
-					heard |= silent &
-						 node_bit((unsigned)member_number(node, "node"));
-			}
+		if (hearing_ask(admin, n, silent, &heard)) {
+			const struct err why = admin->err;
+
+			return ADMIN_FAIL(admin, RC_STATE, "try again, or switch that node off too",
+					  "%s does not tell whether it hears %s: %s",
+					  admin->names[n], ADMIN_NAMES(admin, silent), why.text);
 		}
-		FOR_EACH_NODE (s, member_is_true(status, "quorate") ? silent : 0)
-			heard |= member_has(status, "members", admin->names[s]) ? node_bit(s) : 0;
-		json_decref(status);
 		if (heard)
 			return ADMIN_FAIL(admin, RC_STATE,
 					  "mend the network, or switch it off first",
 					  "%s is not off: %s hears it", ADMIN_NAMES(admin, heard),
 					  admin->names[n]);
 	}
-	admin->err = before;
 	return 0;
 }
 
@@ -120,7 +157,7 @@ static void drain_note(struct drains *drains, int64_t ms)
 }
 
 /* S5: any of their files and logs may be the one by which the absent have written. */
-static void drains_ask(struct admin *admin, nodes_t present, struct drains *drains)
+static int drains_ask(struct admin *admin, nodes_t present, struct drains *drains)
 {
 	const struct err before = admin->err;
 
@@ -129,6 +166,9 @@ static void drains_ask(struct admin *admin, nodes_t present, struct drains *drai
 		const json_int_t logged_ms = member_number(json_object_get(status, "config"),
 							   "log_drain_ms");
 
+		/* This node needs no clusterd. */
+		if (!status && n != admin->self)
+			return admin->err.rc;
 		if (status)
 			drain_note(drains,
 				   member_number(json_object_get(status, "timing"), "drain_ms"));
@@ -137,6 +177,7 @@ static void drains_ask(struct admin *admin, nodes_t present, struct drains *drai
 		json_decref(status);
 	}
 	admin->err = before;
+	return 0;
 }
 
 static void drain_wait(struct admin *admin, const struct drains *drains)
@@ -148,12 +189,14 @@ static void drain_wait(struct admin *admin, const struct drains *drains)
 	clock_sleep_until(mono_add_ms(clock_now(), ms));
 }
 
-void absent_drain(struct admin *admin, const struct cluster_conf *conf, nodes_t present)
+int absent_drain(struct admin *admin, const struct cluster_conf *conf, nodes_t present)
 {
 	struct drains drains = { conf->drain_ms, conf->drain_ms, conf->drift_ppm };
 
-	drains_ask(admin, present, &drains);
+	if (drains_ask(admin, present, &drains))
+		return admin->err.rc;
 	drain_wait(admin, &drains);
+	return 0;
 }
 
 /* A level that only cuts a disk or a port leaves the machine running. */
@@ -207,7 +250,7 @@ static int may_cut(struct admin *admin, unsigned node)
 	return 0;
 }
 
-/* Those of the nodes whose status passes the test. One that does not answer is not among them, and is no error. */
+/* Those of the nodes whose status passes the test. It gets NULL for one that does not answer, which is no error. */
 static nodes_t nodes_where(struct admin *admin, nodes_t nodes,
 			   int (*test)(const struct admin *admin, const json_t *status))
 {
@@ -217,7 +260,7 @@ static nodes_t nodes_where(struct admin *admin, nodes_t nodes,
 	FOR_EACH_NODE (n, nodes) {
 		json_t *status = admin_status(admin, n);
 
-		found |= status && test(admin, status) ? node_bit(n) : 0;
+		found |= test(admin, status) ? node_bit(n) : 0;
 		json_decref(status);
 	}
 	admin->err = before;
@@ -238,12 +281,14 @@ static int is_halted_clean(const struct admin *admin, const json_t *status)
 	return member_is_true(status, "halted_clean");
 }
 
-/* Does its file, its log or its view differ from our file? */
+/* Does its file, its log or its view differ from our file, or may it? */
 static int shows_other_file(const struct admin *admin, const json_t *status)
 {
 	const char *ours = member_text(json_object_get(admin->status, "config"), "hash");
 	const json_t *config = json_object_get(status, "config");
 
+	if (!status)
+		return *ours != '\0';
 	return *ours && config &&
 	       (!member_is(config, "hash", ours) || is_unlogged(admin, status) ||
 		(member_number(status, "epoch") && !member_is_true(config, "in_force")));
@@ -356,8 +401,8 @@ static int other_drain_wait(struct admin *admin, nodes_t absent)
 {
 	struct drains drains = { INT64_MAX, 0, TIMING_DRIFT_PPM_MAX };
 
-	if (absent)
-		drains_ask(admin, admin->nodes & ~absent, &drains);
+	if (absent && drains_ask(admin, admin->nodes & ~absent, &drains))
+		return admin->err.rc;
 	if (drains.least_ms >= drains.most_ms)
 		return 0;
 	drain_wait(admin, &drains);

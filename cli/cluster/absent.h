@@ -20,9 +20,9 @@ int absent_vouch(struct admin *admin, unsigned node);
 int absent_vouch_reboot(struct admin *admin, const char *name);
 
 /* Wait, and say so: a write may still land after its machine has ended. For words that clusterd does not get.
- * The time is the longest that `conf` or one of the present nodes knows. */
+ * The time is the longest that `conf` or one of the present nodes knows. It fails if one of them does not answer. */
 struct cluster_conf;
-void absent_drain(struct admin *admin, const struct cluster_conf *conf, nodes_t present);
+int absent_drain(struct admin *admin, const struct cluster_conf *conf, nodes_t present);
 
 /* RC_STATE: by this status, a node is heard that the configuration lacks. Nobody could vouch for it. */
 int absent_strangers_check(struct admin *admin, const json_t *status);

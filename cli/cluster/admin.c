@@ -426,7 +426,9 @@ int admin_nodes_check(struct admin *admin, nodes_t asked)
 		size_t i;
 
 		json_array_foreach (json_object_get(status, "nodes"), i, node) {
-			if (!named(admin, member_text(node, "name")) &&
+			/* S12: a machine that has replaced another may have its name. */
+			if (named(admin, member_text(node, "name")) !=
+				    node_bit((unsigned)member_number(node, "node")) &&
 			    !is_current(admin->status, status))
 				rc = ADMIN_FAIL(
 					admin, RC_STATE,
@@ -453,12 +455,14 @@ int admin_removals_check(struct admin *admin)
 			rc = ADMIN_FAIL(admin, RC_STATE, "start that node, and try again",
 					"%s has not taken the configuration of its log yet",
 					admin->names[n]);
-		FOR_EACH_NODE (other, rc || is_current(admin->status, status) ? 0 : admin->nodes)
-			if (!member_named(status, "nodes", admin->names[other]))
-				rc = ADMIN_FAIL(admin, RC_STATE,
-						"run this command there, or start this node first",
-						"%s knows no node %s, which may have been removed",
-						admin->names[n], admin->names[other]);
+		else if (status && !is_current(admin->status, status) &&
+			 !member_is(json_object_get(status, "config"), "hash",
+				    member_text(json_object_get(admin->status, "config"), "hash")))
+			rc = ADMIN_FAIL(admin, RC_STATE,
+					"run this command there, or start this node first",
+					"%s has another configuration, from which a node may have "
+					"been removed",
+					admin->names[n]);
 		json_decref(status);
 		if (rc)
 			return rc;

@@ -5,6 +5,7 @@
  * It asks for --all, for this machine itself, for an outlet that may feed another machine, and for
  * every real test. A real test of this machine itself is refused.
  */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -23,6 +24,7 @@ static const char *self_find(const struct fence_run *run)
 	for (size_t i = 0; i < run->targets_count; i++) {
 		const struct fence_target *target = &run->conf->targets[run->targets[i]];
 
+		assert(target->name);
 		if (fence_target_is_self(target))
 			return target->name;
 	}

@@ -128,7 +128,8 @@ int by_hand_trace_clear(struct admin *admin, const struct cluster_conf *conf)
 				  "make sure, and then type this node's name and \"is clear\"",
 				  "package %s may have left something on %s", name, node);
 	by_hand_record(admin, "vouches for the end of", "");
-	absent_drain(admin, conf, node_bit(admin->self));
+	if (absent_drain(admin, conf, node_bit(admin->self)))
+		return admin->err.rc;
 	/* It may have been started again meanwhile. */
 	if (by_hand_has_trace(name))
 		keeper_forget(name);

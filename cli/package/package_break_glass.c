@@ -563,8 +563,8 @@ static int glass_break(struct admin *admin)
 	    reboots_vouch(admin) || absent_prove(admin, silent, &vouched))
 		return admin->err.rc;
 	/* Always: the last writer may be an earlier boot of this node. */
-	absent_drain(admin, &applied.conf, admin->nodes & ~silent);
-	if (recorded_start(admin, silent, vouched | unseen | unclean, text, &order) ||
+	if (absent_drain(admin, &applied.conf, admin->nodes & ~silent) ||
+	    recorded_start(admin, silent, vouched | unseen | unclean, text, &order) ||
 	    by_hand_await(admin, COPY_RUNNING))
 		return admin->err.rc;
 	admin_say(

@@ -34,8 +34,8 @@ static int word_take(struct admin *admin, unsigned node, int is_unseen)
 	if (rc != RC_BUSY || cm_given.is_preview)
 		return rc;
 	admin->err = (struct err){ 0 };
-	absent_drain(admin, &applied.conf, node_bit(admin->self));
-	return word_give(admin, name, epoch);
+	return absent_drain(admin, &applied.conf, node_bit(admin->self))
+		       ?: word_give(admin, name, epoch);
 }
 
 static int forget(struct admin *admin)

@@ -275,9 +275,6 @@ void clusterd_alarm(struct clusterd *daemon, const char *what, const struct err 
 /* An error as a new JSON text; NULL if err->rc is 0. */
 json_t *clusterd_why(const struct err *err);
 
-/* NULL: no part has that op. */
-const struct clusterd_op *clusterd_op_find(const char *name);
-
 /* Keep a call in *slot, to answer it later. The slot is emptied if the client goes. */
 void clusterd_call_keep(struct rpc_call **slot, struct rpc_call *call);
 

@@ -16,7 +16,7 @@
 enum {
 	FRESH_MS = 2000,       /* a verdict that no `apply` has taken is dropped after this */
 	PASSED_MAX = 16,       /* requests of users that packaged has yet to answer */
-	LOOKS_PASSED_MAX = 12, /* the rest is not for what a MONITOR may ask */
+	LOOKS_PASSED_MAX = 12, /* the rest is for those who may do more than look */
 	USER_PASSED_MAX = 4,   /* those of one user */
 };
 
@@ -46,7 +46,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	free(passed);
 }
 
-static int user_has_room(const struct rpc_call *call)
+static int user_has_room(const struct clusterd *daemon, const struct rpc_call *call)
 {
 	const char *asker = clusterd_asker(call);
 	unsigned own = 0;
@@ -54,7 +54,7 @@ static int user_has_room(const struct rpc_call *call)
 	for (size_t i = 0; i < json_array_size(passed_by); i++)
 		own += strcmp(json_string_value(json_array_get(passed_by, i)), asker) == 0;
 	return own < USER_PASSED_MAX &&
-	       json_array_size(passed_by) < (clusterd_op_find(call->op)->role > ROLE_MONITOR
+	       json_array_size(passed_by) < (role_of(daemon->conf, call->request) > ROLE_MONITOR
 						     ? PASSED_MAX
 						     : LOOKS_PASSED_MAX);
 }
@@ -68,7 +68,7 @@ static void pass(struct clusterd *daemon, struct rpc_call *call)
 	json_t *fields, *by;
 	struct err err;
 
-	if (!is_root && !user_has_room(call)) {
+	if (!is_root && !user_has_room(daemon, call)) {
 		err_set(&err, RC_BUSY, "try again",
 			"packaged: has not answered the earlier requests of users yet");
 		rpc_call_fail(call, &err);

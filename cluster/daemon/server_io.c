@@ -120,7 +120,7 @@ void clusterd_call_end(struct rpc_call **slot, json_t *fields, const struct err 
 		rpc_call_ok(call, fields);
 }
 
-const struct clusterd_op *clusterd_op_find(const char *name)
+static const struct clusterd_op *op_find(const char *name)
 {
 	FOR_EACH_PART (part, ops)
 		for (const struct clusterd_op *op = part->ops; op->name; op++)
@@ -160,7 +160,7 @@ static int preview_check(const struct rpc_call *call, struct err *err)
 
 static void call_run(struct rpc_call *call)
 {
-	const struct clusterd_op *op = clusterd_op_find(call->op);
+	const struct clusterd_op *op = op_find(call->op);
 	struct err err;
 
 	if (!op)

@@ -24,6 +24,9 @@ void remote_route(struct clusterd *daemon, const struct clusterd_op *op, struct 
 /* The role of a user on this node, by the last lookup of names; for rpc_service.rank. */
 unsigned role_rank(void *daemon, uid_t uid);
 
+/* The role of whom the member "as" names: the highest of all lines that apply. */
+enum cluster_role role_of(const struct cluster_conf *conf, const json_t *request);
+
 /* Does the member "as" of this request name root? */
 int role_is_root(const json_t *request);
 

@@ -26,7 +26,7 @@ enum {
 	/* At a time, each way. Unprivileged users get a part of the room only. */
 	OPEN_MAX = 96,
 	USERS_OPEN_MAX = 48,
-	LOOKS_OPEN_MAX = 32, /* for what a MONITOR may ask */
+	LOOKS_OPEN_MAX = 32, /* of those who may only look */
 };
 
 /* A request of ours on another node. */
@@ -78,9 +78,11 @@ static int object_send(struct stream *stream, const json_t *object)
 	return bytes <= STREAM_MESSAGE_MAX;
 }
 
-static int has_room(unsigned open, const struct clusterd_op *op, struct rpc_call *call)
+static int has_room(unsigned open, struct rpc_call *call)
 {
-	const unsigned users_max = op->role > ROLE_MONITOR ? USERS_OPEN_MAX : LOOKS_OPEN_MAX;
+	const unsigned users_max = role_of(remote.daemon->conf, call->request) > ROLE_MONITOR
+					   ? USERS_OPEN_MAX
+					   : LOOKS_OPEN_MAX;
 	struct err err;
 
 	if (open < (role_is_root(call->request) ? OPEN_MAX : users_max))
@@ -263,14 +265,14 @@ void remote_route(struct clusterd *daemon, const struct clusterd_op *op, struct 
 	struct err err;
 	int node;
 
-	if (member_number(call->request, "hops") && !has_room(remote.incoming, op, call))
+	if (member_number(call->request, "hops") && !has_room(remote.incoming, call))
 		return;
 	node = destination(daemon, op, call, &err);
 	if (node < 0)
 		rpc_call_fail(call, &err);
 	else if ((unsigned)node == daemon->self)
 		op->run(daemon, call);
-	else if (has_room(remote.outgoing, op, call))
+	else if (has_room(remote.outgoing, call))
 		outgoing_begin(daemon, call, (unsigned)node);
 }
 

@@ -39,8 +39,7 @@ const char *clusterd_asker(const struct rpc_call *call)
 	return asker;
 }
 
-/* The highest of all lines that apply. */
-static enum cluster_role role_of(const struct cluster_conf *conf, const json_t *request)
+enum cluster_role role_of(const struct cluster_conf *conf, const json_t *request)
 {
 	enum cluster_role role = role_is_root(request) ? ROLE_ROOT : ROLE_NONE;
 	const json_t *as = json_object_get(request, "as");

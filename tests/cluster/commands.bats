@@ -161,8 +161,21 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	on a cmgetconf | sed '/^NODE_NAME\s*c/,$d' | install -m 600 /dev/stdin next.conf
 	on a cmapplyconf -f -C "$PWD/next.conf"
 	run ! on b holdfast key rotate
-	[[ $output == *'a knows no node c'* ]]
+	[[ $output == *'a has another configuration'* ]]
 	eventually on a holdfast key rotate
+}
+
+@test "S12: a node that has missed a replacement takes the old machine for no node of that name" {
+	cluster 3 --spares 1 "${calm[@]}"
+	on c cmhaltnode
+	on b cmhaltnode
+	on a cmgetconf | sed '/^NODE_NAME\s*c/,$d' | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	printf '%s\n' 'NODE_NAME c' 'NODE_ID 4' 'NETWORK_INTERFACE eth1' 'HEARTBEAT_IP 10.13.1.4' \
+		'NETWORK_INTERFACE eth2' 'HEARTBEAT_IP 10.13.2.4' 'NODE_VOTES 0' >>next.conf
+	eventually on a cmapplyconf -f -C "$PWD/next.conf"
+	run ! on b cmhaltcl -f
+	[[ $output == *'a knows a node c'* ]]
 }
 
 @test "S5: an override waits for the longest drain that a present node knows" {

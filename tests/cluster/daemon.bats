@@ -323,6 +323,10 @@ start_stuck() {
 	await b '.nodes[2].channels[0].state == "up"'
 	run ! on a holdfast cluster confirm c <<<c
 	[[ $output == *'c is not off: b hears it'* ]]
+	# S1: nor while that peer cannot be asked.
+	on a iptables -A OUTPUT -p tcp -j REJECT --reject-with tcp-reset || skip "needs iptables"
+	run ! on a holdfast cluster confirm c <<<c
+	[[ $output == *'b does not tell whether it hears c'* ]]
 }
 
 @test "S5: an operator's word is about the view that he saw" {
@@ -336,8 +340,7 @@ start_stuck() {
 		await a '.members == ["a"]'
 		echo c
 	}
-	confirms() { goes_to_look | on a holdfast cluster confirm c >said 2>&1; }
-	run ! confirms
+	goes_to_look | on a holdfast cluster confirm c >said 2>&1 && false
 	grep -i view said
 	on a holdfast cluster confirm c <<<c
 }

@@ -375,8 +375,7 @@ new_waits() {
 	eventually test ! -e "$NODES/a/run/packages/db/report"
 	on a sh -c 'kill -KILL $(pidof packaged) $(pidof strace)'
 	[ ! -e "$NODES/a/state/packages/db.left" ]
-	asks() { [[ $(on a holdfast package break-glass --preview db 2>&1) == *'may have left something on a'* ]]; }
-	eventually asks
+	eventually on a sh -c 'holdfast package break-glass --preview db 2>&1 | grep "may have left something on a"'
 }
 
 @test "S12: break-glass wants a word for a detached copy whose file it lacks" {
