@@ -63,6 +63,11 @@ static int outcome_say(const struct fence_conf *conf, const struct fencer_target
 	for (size_t i = 0; i < target->legs_count; i++)
 		if (target->legs[i].level == report->level)
 			printf(" %s", conf->devices[target->legs[i].device].name);
+	for (size_t i = 0; is_off && i < report->legs_count; i++)
+		if (report->legs[i].ran && report->legs[i].was_off && !report->legs[i].native) {
+			printf("; it was off already, says its agent alone");
+			break;
+		}
 	putchar('\n');
 	return 0;
 }

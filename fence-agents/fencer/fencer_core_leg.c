@@ -108,22 +108,26 @@ static int leg_needs_list(const struct fencer_core *core, const struct target *t
 	       t->phase != FENCER_PHASE_CONFIRM;
 }
 
-/* S1: foreign agents call several plugs on if one is, and then switch none. So each is dealt with alone. */
+/* S1: given several plugs, foreign agents call them on if one is, or switch and read the first alone. So once an agent
+ * is known to be foreign, the phase is gone through again for each plug. */
 static void plugs_go_on(const struct fencer_core *core, const struct target *t, struct leg *leg,
 			mono_t now)
 {
 	const uint32_t count = config_of(core, t)->legs[leg - leg_of(core, t, 0)].plugs_count;
+	const enum fencer_verb verb = fencer_phases[t->phase].verb;
 
-	if (leg->result.native || leg->result.state != POWER_ON || leg->is_one_plug || count < 2 ||
-	    leg->plug == count) {
+	if (leg->result.native || leg->is_one_plug || count < 2 || leg->plug == count ||
+	    (leg->result.state != POWER_ON && leg->result.state != POWER_OFF)) {
 		leg_ok(core, t, leg, now);
 		return;
 	}
 	leg->plug++;
-	leg->result.state = POWER_UNKNOWN;
-	leg->result.proof = PROOF_ACCEPTED;
-	fencer_leg_ready(leg, fencer_phases[t->phase].want == POWER_ON ? FENCER_VERB_ON
-								       : FENCER_VERB_STATUS);
+	leg->plugs_state = leg->result.state;
+	if (t->phase != FENCER_PHASE_CONFIRM) {
+		leg->result.state = POWER_UNKNOWN;
+		leg->result.proof = PROOF_ACCEPTED;
+	}
+	fencer_leg_ready(leg, verb == FENCER_VERB_PROBE ? FENCER_VERB_STATUS : verb);
 }
 
 static void command_replied(const struct fencer_core *core, const struct target *t, struct leg *leg,
@@ -151,7 +155,8 @@ static void status_replied(const struct fencer_core *core, const struct target *
 {
 	enum power_state want = fencer_phases[t->phase].want;
 
-	leg->result.state = leg->plug && reply->state == POWER_OFF ? POWER_PARTIAL : reply->state;
+	leg->result.state = leg->plug && reply->state != leg->plugs_state ? POWER_PARTIAL
+									  : reply->state;
 	if (want != POWER_UNKNOWN && reply->state != want) {
 		leg->result.proof = PROOF_ACCEPTED;
 		if (t->phase != FENCER_PHASE_CONFIRM) {

@@ -146,7 +146,7 @@ load pdu.bash
 	[[ $output == *"VERDICT: two CANNOT be fenced alone: pdu-a:node1-a: it cuts the power of one too."* ]]
 }
 
-@test "S1: a foreign agent's plugs are on only if each is" {
+@test "S1: a foreign agent's plugs are on, or off, only if each is" {
 	start apc-rpdu apc-rpdu
 	printf '%s\n' "FENCE_HISTORY $BATS_TEST_TMPDIR/history" 'FENCE_DEVICE strip' "FENCE_AGENT $(command -v fence_apc_snmp)" \
 		'FENCE_OPTION ip 127.0.0.1' "FENCE_OPTION ipport $port" 'FENCE_OPTION community private' \
@@ -160,6 +160,13 @@ load pdu.bash
 	holdfast fence on node1
 	theirs -o status -n 2
 	holdfast fence status node1
+	theirs -o off -n 1
+	run holdfast fence status node1
+	[[ $output == *partial* ]]
+	theirs -o on -n 1
+	holdfast fence off node1
+	run -2 theirs -o status -n 1
+	run -2 theirs -o status -n 2
 }
 
 @test "holdfast fence off: what a foreign agent alone takes for off is not called proven" {
