@@ -445,9 +445,21 @@ int admin_nodes_check(struct admin *admin, nodes_t asked)
 	return 0;
 }
 
-int admin_removals_check(struct admin *admin)
+nodes_t admin_saying(const struct admin *admin, const char *member)
 {
-	FOR_EACH_NODE (n, admin->nodes) {
+	json_t *answers = clusterd_ask_all(admin->status, "status", ANSWER_MS);
+	nodes_t nodes = 0;
+
+	FOR_EACH_NODE (n, admin->nodes)
+		if (member_is_true(json_object_get(answers, admin->names[n]), member))
+			nodes |= node_bit(n);
+	json_decref(answers);
+	return nodes;
+}
+
+int admin_removals_check(struct admin *admin, nodes_t asked)
+{
+	FOR_EACH_NODE (n, asked) {
 		json_t *status = admin_status(admin, n);
 		int rc = status ? 0 : admin->err.rc;
 

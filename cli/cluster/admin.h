@@ -85,8 +85,11 @@ int admin_look(struct admin *admin);
  * has an old list of them. RC_STATE: one of `asked` knows a node that this one lacks, and may be right. */
 int admin_nodes_check(struct admin *admin, nodes_t asked);
 
-/* The reverse, for a command that trusts all nodes. RC_STATE: one of them may have been removed, unknown to this one. */
-int admin_removals_check(struct admin *admin);
+/* The reverse, for a command that trusts all nodes. RC_STATE: one of `asked` may know of a removal that this node has missed. */
+int admin_removals_check(struct admin *admin, nodes_t asked);
+
+/* The nodes that answer at once, and whose status has that member true. */
+nodes_t admin_saying(const struct admin *admin, const char *member);
 
 /* Take the names of a file instead. */
 void admin_know(struct admin *admin, const struct cluster_conf *conf);

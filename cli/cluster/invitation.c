@@ -149,14 +149,21 @@ static void guest_ended(struct stream *stream, const struct err *err)
 	stream_close(stream);
 }
 
-/* A node may be removed while its token is still good. */
-static int is_still_configured(const char *name)
+/* A node may be removed while its token is still good. Without quorum this node may have missed that. */
+static int is_still_configured(struct host *host, unsigned node)
 {
 	static struct cluster_file now;
+	struct admin *admin = host->admin;
 	struct err ignored;
+	int rc = admin_look(admin);
 
-	return cluster_file_load(&now, CLUSTER_FILE_APPLIED, &ignored) == 0 &&
-	       cluster_conf_node(&now.conf, name);
+	if (rc == 0 && !member_is_true(admin->status, "quorate"))
+		rc = admin_removals_check(admin, admin_saying(admin, "ok"));
+	admin_know(admin, &host->file.conf);
+	if (rc)
+		cli_warn(admin->cli, "%s is not let in: %s", admin->names[node], admin->err.text);
+	return rc == 0 && cluster_file_load(&now, CLUSTER_FILE_APPLIED, &ignored) == 0 &&
+	       cluster_conf_node(&now.conf, admin->names[node]) == node;
 }
 
 static void guest_message(struct stream *stream, const uint8_t *data, size_t bytes)
@@ -168,7 +175,7 @@ static void guest_message(struct stream *stream, const uint8_t *data, size_t byt
 
 	json_decref(claim);
 	if (nodes_have(host->invited, node) && mono_before(clock_now(), host->expires) &&
-	    is_still_configured(host->file.conf.nodes[node].name)) {
+	    is_still_configured(host, node)) {
 		host->invited &= ~node_bit(node);
 		object_send(stream, host->secrets);
 		admin_say(host->admin, "joined", "%s has taken key and configuration, from %s.",

@@ -132,8 +132,8 @@ static int files_forget(struct admin *admin)
 		rc = ADMIN_FAIL(admin, RC_STATE, "try again, or stop it",
 				"clusterd runs, and has not answered");
 	else
-		rc = end_check(admin) ?: cluster_file_remove(&admin->err)
-			?: clusterd_deletion_tell(rpc_daemon_socket(&clusterd_daemon), &admin->err);
+		rc = end_check(admin) ?: cluster_file_void(&admin->err)
+			?: clusterd_deletion_tell(rpc_daemon_socket(&clusterd_daemon), &admin->err) ?: cluster_file_remove(&admin->err);
 	if (fd >= 0)
 		close(fd);
 	return rc;

@@ -17,6 +17,8 @@ static int halt(struct admin *admin)
 	if (member_is_true(admin->status, "quorate"))
 		unsure &= admin_listed(admin, "members") | admin_listed(admin, "lost");
 	if (admin_nodes_check(admin, admin->nodes & ~silent) ||
+	    (!member_is_true(admin->status, "quorate") &&
+	     admin_removals_check(admin, admin_saying(admin, "quorate"))) ||
 	    halt_nodes(admin, admin->nodes & ~silent, 1))
 		return admin->err.rc;
 	if (unsure)

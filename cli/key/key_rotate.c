@@ -82,7 +82,7 @@ static int key_spread(struct admin *admin, struct rotation *it)
 static int rotation_run(struct admin *admin, struct rotation *it)
 {
 	if (rotation_plan(admin, it) || admin_nodes_check(admin, admin->nodes) ||
-	    admin_removals_check(admin))
+	    admin_removals_check(admin, admin->nodes))
 		return admin->err.rc;
 	if (it->is_resumed)
 		admin_say(admin, "resumed", "finishing the rotation to network key %lld",

@@ -368,6 +368,7 @@ enum { FAILED_PAUSE_MS = 200 };
 int main(int argc, char **argv)
 {
 	struct err err = { 0 };
+	struct stat found;
 
 	if (options_read(rows, NULL, argc - 1, argv + 1, &err) > 0)
 		err_set(&err, RC_CONFIG, "see clusterd --help", "%s: is no option", argv[1]);
@@ -385,7 +386,9 @@ int main(int argc, char **argv)
 		clusterd.socket = rpc_daemon_socket(&clusterd_daemon);
 	if (begin(&err)) {
 		/* A socket that stays tells cmdeleteconf that this node may be a member. */
-		if (clusterd.memory && !clusterd.memory->member_since && !clusterd.memory->armed_ms)
+		if (clusterd.memory && !clusterd.memory->member_since &&
+		    !clusterd.memory->armed_ms && lstat(clusterd.socket, &found) == 0 &&
+		    S_ISSOCK(found.st_mode))
 			unlink(clusterd.socket);
 		/* Its unit restarts it without a pause. */
 		clock_sleep_until(mono_add_ms(clock_now(), FAILED_PAUSE_MS));

@@ -100,6 +100,7 @@ void memory_remove(struct memory *memory, const char *socket)
 int memory_open(struct memory **memory, const char *socket, struct err *err)
 {
 	char path[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
+	void *mapped;
 	int fd, error;
 
 	if (machine_boot_text(boot, err) ||
@@ -110,10 +111,11 @@ int memory_open(struct memory **memory, const char *socket, struct err *err)
 	if (fd < 0 || memory_check(socket, err))
 		return err->rc;
 	error = posix_fallocate(fd, 0, sizeof **memory);
-	*memory = mmap(NULL, sizeof **memory, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
-	if (error || *memory == MAP_FAILED)
+	mapped = mmap(NULL, sizeof **memory, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	if (error || mapped == MAP_FAILED)
 		return err_set(err, RC_INTERNAL, "make room there", "%s: %s", path,
 			       strerror(error ? error : errno));
+	*memory = mapped;
 	if (strncmp((*memory)->boot, boot, sizeof boot) != 0) {
 		memset(*memory, 0, sizeof **memory);
 		memcpy((*memory)->boot, boot, sizeof boot);

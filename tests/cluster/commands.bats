@@ -139,6 +139,9 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	nodes kill b clusterd
 	run ! on b cmdeleteconf -f --local
 	[[ $output == *'may still be a member'* ]]
+	mv "$NODES/b/etc/key" key
+	run ! on b timeout 60 clusterd --priority 0
+	run ! on b cmdeleteconf -f --local
 	[ -s "$NODES/b/state/cluster.conf" ]
 }
 
@@ -176,6 +179,21 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	eventually on a cmapplyconf -f -C "$PWD/next.conf"
 	run ! on b cmhaltcl -f
 	[[ $output == *'a knows a node c'* ]]
+}
+
+@test "an invitation on a halted node lets no node in that was removed meanwhile" {
+	cluster 2 --spares 1 "${calm[@]}"
+	on a cmgetconf "$PWD/old.conf"
+	sed 's/^NODE_NAME a/NODE_NAME c\nHEARTBEAT_IP 10.13.1.3\nHEARTBEAT_IP 10.13.2.3\n&/' old.conf >new.conf
+	on a cmapplyconf -f -C "$PWD/new.conf"
+	members a b
+	inviting b holdfast cluster invite c
+	eventually on b cmhaltnode
+	eventually on a cmapplyconf -f -C "$PWD/old.conf"
+	run ! on c holdfast cluster join 10.13.1.2 --timeout 20 <<<"$token"
+	grep 'c is not let in: a has another configuration' invited
+	on b sh -c 'kill $(pidof holdfast)'
+	wait "$inviter" || inviter=
 }
 
 @test "S5: an override waits for the longest drain that a present node knows" {
