@@ -200,7 +200,8 @@ static int resume_check(struct admin *admin, const struct cluster_file *draft)
 	if (strcmp(applied.text, draft->text) == 0)
 		return 0;
 	return ADMIN_FAIL(admin, RC_STATE,
-			  "cmapplyconf changes a cluster that runs; cmdeleteconf ends it",
+			  "cmapplyconf changes a cluster that runs; cmdeleteconf ends it, with "
+			  "--local if the others have not joined",
 			  "this node is in cluster %s already, with another configuration",
 			  applied.conf.name);
 }

@@ -54,23 +54,37 @@ static int answer_is(const struct fence_run *run, const char *prompt, const char
 	return CLI_EXIT_NOT;
 }
 
-/* Without a clusterd there is nothing to say. */
+static int is_member(json_t *statuses, const char *name)
+{
+	const char *node;
+	json_t *status;
+
+	json_object_foreach (statuses, node, status) {
+		if (member_is_true(status, "quorate") && member_has(status, "members", name))
+			return 1;
+	}
+	return 0;
+}
+
+/* Without a clusterd there is nothing to say. This node may be halted, so all are asked. */
 static void members_warn(const struct fence_run *run)
 {
-	json_t *status = NULL;
+	json_t *status = NULL, *statuses;
 	struct err err;
 
 	if (rpc_client_ask(&clusterd_daemon, "status", NULL, STATUS_MS, &status, &err) != 0)
 		return;
+	statuses = clusterd_ask_all(status, "status", STATUS_MS);
 	for (size_t i = 0; i < run->targets_count; i++) {
 		const char *name = run->conf->targets[run->targets[i]].name;
 
-		if (member_is_true(status, "quorate") && member_has(status, "members", name))
+		if (is_member(statuses, name))
 			cli_warn(run->cli,
 				 "warning: %s is in use, as a member of the cluster; "
 				 "cmhaltnode -f %s moves its packages first",
 				 name, name);
 	}
+	json_decref(statuses);
 	json_decref(status);
 }
 

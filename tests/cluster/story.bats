@@ -84,6 +84,9 @@ both_say_ok() { on a holdfast status >a.txt && on b holdfast status >b.txt && di
 	[[ $output == *"a is this machine"* ]]
 	nodes powered a
 	nodes powered b
+	on b cmhaltnode
+	run -2 on b holdfast fence test --for-real a </dev/null
+	[[ $output == *"a is in use, as a member"* ]]
 }
 
 @test "the program hears of each event; a full disk costs lines only; a reader outlives a restart" {
