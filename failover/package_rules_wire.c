@@ -512,6 +512,7 @@ struct resource_use resource_use(const struct resource *resource)
 	const char *volume = package_agent_setting(resource, "LVM-activate", "lvname");
 
 	return (struct resource_use){ .device = device && is_block_device(device) ? device : NULL,
+				      .source = device,
 				      .group = volume_group_of(resource),
 				      .volume = volume,
 				      .address = address_of(resource),

@@ -191,6 +191,7 @@ int package_may_run_on(const struct package *package, const char *node);
 
 /* What a resource uses that two nodes must not use at once, by itself or as one of the usual agents. NULL: none. */
 struct resource_use {
+	const char *source;	    /* of a mount, whatever it is */
 	const char *device;	    /* of a file system: a block device, or UUID= and its like */
 	const char *group, *volume; /* of LVM; without a volume, the whole group */
 	const char *address;	    /* a slash and more may follow it */

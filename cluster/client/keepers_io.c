@@ -171,7 +171,8 @@ json_t *keepers_by_hand(struct err *err)
 			json_array_append_new(here, json_string(entry->d_name));
 		if (!is_by_hand(entry->d_name))
 			continue;
-		if (number_read(entry->d_name, "report", "state", -1) != 0)
+		/* Without a report nothing was started, or all is being forgotten. */
+		if (number_read(entry->d_name, "report", "state", 0) != 0)
 			json_array_append_new(names, json_string(entry->d_name));
 		else if (number_read(entry->d_name, "report", "has_leftovers", 0) != 0)
 			json_array_append_new(left, json_string(entry->d_name));

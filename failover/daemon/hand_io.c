@@ -35,6 +35,7 @@ struct peer {
 	json_t *unseen;		    /* the same, for copies of an earlier boot */
 	int is_starting;	    /* it has a package that it has yet to tell the log */
 	int has_claim, cannot_tell; /* by its last word; silence changes neither (S1) */
+	int is_unasked;		    /* the last question was lost with this node's own clusterd */
 	char stranger
 		[PACKAGE_NAME_BYTES]; /* it was started there from a file that the log lacks; "": none */
 	int stranger_runs;
@@ -90,6 +91,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	peer->awaited--;
 	packaged.has_changed = 1;
 	peer->err = err ? *err : (struct err){ 0 };
+	peer->is_unasked = err && !answer;
 	peer->cannot_tell = err && (peer->cannot_tell || err->rc == RC_STATE);
 	if (err)
 		return;
@@ -111,9 +113,12 @@ static void peer_ask(unsigned n)
 
 	peer->asked = peer->awaited ? 0 : packaged.incarnations[n];
 	peer->again_at = mono_add_ms(clock_now(), ASK_AGAIN_MS);
-	if (rpc_link_ask(&survey.link, "packages-by-hand", json_pack("{s:s}", "on", node_name(n)),
-			 answered, peer, &err) == 0)
-		peer->awaited++;
+	if (peer->is_unasked)
+		survey.until = mono_add_ms(clock_now(), ANSWER_MS);
+	peer->is_unasked = rpc_link_ask(&survey.link, "packages-by-hand",
+					json_pack("{s:s}", "on", node_name(n)), answered, peer,
+					&err) != 0;
+	peer->awaited += !peer->is_unasked;
 }
 
 static void survey_begin(void)
@@ -173,7 +178,8 @@ static int peer_settle(unsigned n)
 		json_object_clear(peer->names);
 	if (!incarnation && peer->err.rc)
 		peer->is_starting = 0;
-	if (!is_in_doubt(peer) && (!must_answer(n) || peer->answered == incarnation))
+	if (!is_in_doubt(peer) && !peer->is_unasked &&
+	    (!must_answer(n) || peer->answered == incarnation))
 		return !peer->awaited || turn_is_due(survey.until);
 	while (!peer->awaited && (peer->asked != incarnation || turn_is_due(peer->again_at)))
 		peer_ask(n);

@@ -421,6 +421,35 @@ new_waits() {
 
 holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 
+@test "S1: a question that is lost with this node's clusterd is asked again" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	nodes stop b packaged
+	on b cmruncl -n b </dev/null || true
+	await b .quorate
+	nodes signal STOP a clusterd
+	nodes start b packaged
+	eventually on b sh -c 'ss -Htn state established | grep " 10\.13\.[12]\.1:"'
+	nodes restart b clusterd
+	nodes signal CONT a clusterd
+	eventually db_says b '.state == "running" or .state == "detached"'
+	db_says b '.on == ["a"]'
+}
+
+@test "a start by hand that finds no room leaves no copy" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	nodes stop a packaged
+	on a mount -t tmpfs -o size=64k,mode=700 full /run/holdfast/packages
+	run -1 on a holdfast package break-glass -y db </dev/null
+	nodes ask a packages-by-hand | jq -e '.names == []'
+}
+
 @test "S1: a claim of a halted node outlasts its silence" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900

@@ -153,6 +153,10 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	run -1 on a cmcheckconf -P y.conf
 	[[ $output == *"same device"* ]]
 	on a cmcheckconf -P x.conf
+	on a ln -s /dev/shared/x /run/link
+	conf z /run/link
+	run -1 on a cmcheckconf -P z.conf
+	[[ $output == *"name it below /dev"* ]]
 	sed -i /^fs_/d x.conf
 	run -1 on a cmcheckconf -P y.conf -P x.conf
 	[[ $output == *"same device"*"gives it up"* ]]
