@@ -83,10 +83,15 @@ void fencer_report_free(struct fencer_report *report)
 
 static void mask(char *text, const char *secret)
 {
-	size_t length = strlen(secret);
+	enum { CUT_SECRET_LEAST = 4 }; /* fewer letters may be those of a word */
+	const size_t length = strlen(secret), end = strlen(text);
 
 	for (char *at = length ? strstr(text, secret) : NULL; at; at = strstr(at + length, secret))
 		memset(at, '*', length);
+	/* The text may have been cut in the middle of it. */
+	for (size_t part = length < end ? length : end; part >= CUT_SECRET_LEAST; part--)
+		if (strncmp(text + end - part, secret, part) == 0)
+			memset(text + end - part, '*', part);
 }
 
 /* Only what an agent said: our own words hold no secret, and may hold the same letters. */

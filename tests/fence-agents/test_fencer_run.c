@@ -264,6 +264,10 @@ static void secret_in_an_error_is_masked(void **state)
 	options[0][4].value = "node0";
 	run(FENCER_OFF, 0);
 	assert_non_null(strstr(report->targets->message, "node0: off: Failed"));
+	/* The message ends with the beginning of the password, as one that was cut. */
+	options[0][4].value = "refused and more";
+	run(FENCER_OFF, 0);
+	assert_null(strstr(report->targets->message, "refused"));
 }
 
 static int look_for_secret(void *arg, const struct fence_history_record *r)
