@@ -149,21 +149,26 @@ static void guest_ended(struct stream *stream, const struct err *err)
 	stream_close(stream);
 }
 
-/* A node may be removed while its token is still good. Without quorum this node may have missed that. */
+/* A token is good for the configuration under which it was shown: its node may be removed or replaced meanwhile.
+ * This node's file may lag behind its log, and without quorum it may have missed the change. */
 static int is_still_configured(struct host *host, unsigned node)
 {
-	static struct cluster_file now;
 	struct admin *admin = host->admin;
-	struct err ignored;
 	int rc = admin_look(admin);
 
-	if (rc == 0 && !member_is_true(admin->status, "quorate"))
-		rc = admin_removals_check(admin, admin_saying(admin, "ok"));
+	rc = rc
+		     ?: admin_removals_check(admin, member_is_true(admin->status, "quorate")
+							    ? node_bit(admin->self)
+							    : admin_saying(admin, "ok") |
+								      node_bit(admin->self));
+	if (rc == 0 && !member_is(json_object_get(admin->status, "config"), "hash",
+				  member_text(host->offer, "hash")))
+		rc = ADMIN_FAIL(admin, RC_STATE, NULL,
+				"the configuration has changed; invite it again");
 	admin_know(admin, &host->file.conf);
 	if (rc)
 		cli_warn(admin->cli, "%s is not let in: %s", admin->names[node], admin->err.text);
-	return rc == 0 && cluster_file_load(&now, CLUSTER_FILE_APPLIED, &ignored) == 0 &&
-	       cluster_conf_node(&now.conf, admin->names[node]) == node;
+	return rc == 0;
 }
 
 static void guest_message(struct stream *stream, const uint8_t *data, size_t bytes)

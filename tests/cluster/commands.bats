@@ -192,7 +192,12 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	eventually on a cmapplyconf -f -C "$PWD/old.conf"
 	run ! on c holdfast cluster join 10.13.1.2 --timeout 20 <<<"$token"
 	grep 'c is not let in: a has another configuration' invited
-	on b sh -c 'kill $(pidof holdfast)'
+	on b cmrunnode
+	sed s/[.]3$/.9/ new.conf >other.conf
+	eventually on a cmapplyconf -f -C "$PWD/other.conf"
+	run ! on c holdfast cluster join 10.13.1.2 --timeout 20 <<<"$token"
+	grep 'c is not let in: the configuration has changed' invited
+	on b kill "$(on b pidof holdfast)"
 	wait "$inviter" || inviter=
 }
 
