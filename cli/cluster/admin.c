@@ -418,6 +418,16 @@ static int is_current(const json_t *ours, const json_t *theirs)
 	return in_force && other && own >= other;
 }
 
+/* Of a node in another's status. S12: a machine that has replaced another may have its name, and its number. */
+static int is_known(const struct admin *admin, const json_t *node)
+{
+	const unsigned number = (unsigned)member_number(node, "node");
+	const char *ours = member_text(admin_node(admin, number), "address");
+
+	return named(admin, member_text(node, "name")) == node_bit(number) &&
+	       (!*ours || !json_object_get(node, "address") || member_is(node, "address", ours));
+}
+
 int admin_nodes_check(struct admin *admin, nodes_t asked)
 {
 	FOR_EACH_NODE (n, asked & ~node_bit(admin->self)) {
@@ -426,10 +436,7 @@ int admin_nodes_check(struct admin *admin, nodes_t asked)
 		size_t i;
 
 		json_array_foreach (json_object_get(status, "nodes"), i, node) {
-			/* S12: a machine that has replaced another may have its name. */
-			if (named(admin, member_text(node, "name")) !=
-				    node_bit((unsigned)member_number(node, "node")) &&
-			    !is_current(admin->status, status))
+			if (!is_known(admin, node) && !is_current(admin->status, status))
 				rc = ADMIN_FAIL(
 					admin, RC_STATE,
 					"run this command there, or see ADDED NODES in "

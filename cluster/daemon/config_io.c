@@ -381,6 +381,11 @@ static int loss_check(const struct clusterd *daemon, unsigned node, struct err *
 		return err_set(err, RC_STATE, wait, "%s: cannot be lowered while %s is lost",
 			       next.fence_ms < now->fence_ms ? "FENCE_TIMEOUT" : "MEMBER_TIMEOUT",
 			       name);
+	/* S5: it has written under the present ones. */
+	if (next.drain_ms < now->drain_ms || next.drift_ppm < now->drift_ppm)
+		return err_set(err, RC_STATE, wait, "%s: cannot be lowered while %s is lost",
+			       next.drain_ms < now->drain_ms ? "IO_DRAIN_TIME" : "CLOCK_DRIFT_PPM",
+			       name);
 	if (nodes_have(view->members, node) && rests_on_power(&next, view, node) &&
 	    (!rests_on_power(now, view, node) || votes_differ(now, &next)))
 		return err_set(err, RC_STATE, wait,

@@ -165,6 +165,8 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	on a cmapplyconf -f -C "$PWD/next.conf"
 	run ! on b holdfast key rotate
 	[[ $output == *'a has another configuration'* ]]
+	run ! on b cmhaltcl -f
+	[[ $output == *'a has another configuration'* ]]
 	eventually on a holdfast key rotate
 }
 
@@ -174,10 +176,11 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	on b cmhaltnode
 	on a cmgetconf | sed '/^NODE_NAME\s*c/,$d' | install -m 600 /dev/stdin next.conf
 	on a cmapplyconf -f -C "$PWD/next.conf"
-	printf '%s\n' 'NODE_NAME c' 'NODE_ID 4' 'NETWORK_INTERFACE eth1' 'HEARTBEAT_IP 10.13.1.4' \
+	printf '%s\n' 'NODE_NAME c' 'NODE_ID 3' 'NETWORK_INTERFACE eth1' 'HEARTBEAT_IP 10.13.1.4' \
 		'NETWORK_INTERFACE eth2' 'HEARTBEAT_IP 10.13.2.4' 'NODE_VOTES 0' >>next.conf
 	eventually on a cmapplyconf -f -C "$PWD/next.conf"
-	run ! on b cmhaltcl -f
+	eventually on a cmhaltnode
+	run ! on b cmdeleteconf -f
 	[[ $output == *'a knows a node c'* ]]
 }
 
