@@ -511,13 +511,14 @@ struct resource_use resource_use(const struct resource *resource)
 	const char *device = device_of(resource);
 	const char *volume = package_agent_setting(resource, "LVM-activate", "lvname");
 
-	return (struct resource_use){ .device = device && is_block_device(device) ? device : NULL,
-				      .source = device,
-				      .group = volume_group_of(resource),
-				      .volume = volume,
-				      .address = address_of(resource),
-				      .unit = resource->kind == RESOURCE_UNIT ? resource->name
-									      : NULL };
+	return (struct resource_use){
+		.device = device && is_block_device(device) ? device : NULL,
+		.source = device ?: package_agent_setting(resource, "Filesystem", "device"),
+		.group = volume_group_of(resource),
+		.volume = volume,
+		.address = address_of(resource),
+		.unit = resource->kind == RESOURCE_UNIT ? resource->name : NULL
+	};
 }
 
 int package_is_probed(const struct package *package)

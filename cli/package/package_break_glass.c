@@ -17,6 +17,7 @@
 #include "cli/cluster/draft.h"
 #include "cli/package/by_hand.h"
 #include "cluster/client/keepers_io.h"
+#include "failover/client/device_name_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/package_names_wire.h"
 #include "host/address.h"
@@ -114,6 +115,18 @@ static int excludes(const char *name, const char *other, int is_same_node, struc
 						    : text_excludes(&package, other, is_same_node);
 }
 
+/* S12: the name that `a` has for a device of this node, if `b` leads there too; else NULL. */
+static const char *device_shared(const struct resource *a, const struct resource *b)
+{
+	char of_a[DEVICE_NUMBER_BYTES], of_b[DEVICE_NUMBER_BYTES];
+
+	return device_name_number(resource_use(a).device, of_a) &&
+			       device_name_number(resource_use(b).device, of_b) &&
+			       strcmp(of_a, of_b) == 0
+		       ? resource_use(a).device
+		       : NULL;
+}
+
 /* S5: the two files may be of different times, and a disk may have passed from one package to the other in between. */
 static int clash_check(struct admin *admin, const char *other, const char *text, const char *node)
 {
@@ -131,7 +144,9 @@ static int clash_check(struct admin *admin, const char *other, const char *text,
 	for (unsigned i = 0; i < own.resources_count; i++)
 		for (unsigned k = 0; k < started.resources_count; k++) {
 			const char *what = package_resources_clash(&own.resources[i],
-								   &started.resources[k]);
+								   &started.resources[k])
+						   ?: device_shared(&own.resources[i],
+								    &started.resources[k]);
 
 			if (what)
 				return ADMIN_FAIL(

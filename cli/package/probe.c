@@ -62,11 +62,23 @@ int probe_file(struct admin *admin, const struct package *package)
 			   json_pack("{s:s}", "text", text));
 }
 
+/* What a node without a current log must be told, as the member "applied" of the result; NULL: nothing. */
+static json_t *applied_ask(struct admin *admin, unsigned node)
+{
+	json_t *answer = NULL;
+
+	if (member_is_true(admin->status, "quorate") &&
+	    !nodes_have(admin_listed(admin, "replicas"), node))
+		admin_ask(admin, 0, "package-devices",
+			  json_pack("{s:s}", "for", admin->names[node]), &answer);
+	return answer;
+}
+
 int probe_aliases(struct admin *admin, unsigned node, const struct package *const *packages,
 		  size_t count)
 {
 	/* By the number of a device: a package, and its name for it. */
-	json_t *taken = json_object();
+	json_t *taken = json_object(), *current = applied_ask(admin, node);
 	char text[PACKAGE_TEXT_MAX];
 	int rc = 0;
 
@@ -78,7 +90,9 @@ int probe_aliases(struct admin *admin, unsigned node, const struct package *cons
 		if (!package_may_run_on(packages[i], admin->names[node]))
 			continue;
 		package_write(packages[i], 1, text);
-		if (admin_ask(admin, node, "package-devices", json_pack("{s:s}", "text", text),
+		if (admin_ask(admin, node, "package-devices",
+			      json_pack("{s:s, s:O*}", "text", text, "applied",
+					json_object_get(current, "applied")),
 			      &answer)) {
 			unprobed_warn(admin, name, node);
 			json_decref(answer);
@@ -107,6 +121,7 @@ int probe_aliases(struct admin *admin, unsigned node, const struct package *cons
 		}
 		json_decref(answer);
 	}
+	json_decref(current);
 	json_decref(taken);
 	return rc;
 }

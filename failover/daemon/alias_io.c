@@ -3,47 +3,43 @@
  * alias_io.c - the op "package-devices": which packages name the same block device of this node?
  *
  * The rules across packages compare names. One disk has many, and only a node can tell that they are the same (S12).
- * Only links below /dev are followed, so no disk is read and nothing waits.
+ * A halted node has an old log, so the client brings it the names that the cluster has now.
  */
-#include <ctype.h>
-
+#include "failover/client/device_name_io.h"
 #include "failover/daemon/packaged.h"
-#include "host/device.h"
 
-/* Returns whether the resource names a block device that is here now. udev has a link for UUID= and its like. */
-static int number_find(const struct resource *resource, char number[DEVICE_NUMBER_BYTES])
+/* The devices of the applied packages that may run on that node: pairs of a package and a name. */
+static json_t *applied_list(const char *node)
 {
-	const char *name = resource_use(resource).device ?: "";
-	const size_t tag = strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
-	char path[PATH_MAX];
-	struct err ignored;
-
-	if (name[tag] == '=')
-		snprintf(path, sizeof path, "/dev/disk/by-%.*s/%s", (int)tag, name, name + tag + 1);
-	else
-		snprintf(path, sizeof path, "%s", name);
-	for (size_t i = 0; name[tag] == '=' && i < tag && i < sizeof path / 2; i++)
-		path[strlen("/dev/disk/by-") + i] = (char)tolower(name[i]);
-	return strncmp(path, "/dev/", 5) == 0 && device_number(path, number, &ignored) == 0;
-}
-
-/* The applied packages that may run here, and use that device. */
-static json_t *users_find(const char *number)
-{
-	const char *self = packaged.world.conf->nodes[packaged.self].name;
-	char other[DEVICE_NUMBER_BYTES];
-	json_t *users = json_object();
+	json_t *applied = json_array();
 
 	FOR_EACH_PACKAGE (p, &packaged.world) {
 		const struct package *package = packaged.world.packages[p];
 
-		for (unsigned r = 0; r < package->resources_count; r++)
-			if (package_may_run_on(package, self) &&
-			    number_find(&package->resources[r], other) &&
-			    strcmp(number, other) == 0)
-				json_object_set_new(
-					users, package->name,
-					json_string(resource_use(&package->resources[r]).device));
+		for (unsigned r = 0; r < package->resources_count; r++) {
+			const char *name = resource_use(&package->resources[r]).device;
+
+			if (name && package_may_run_on(package, node))
+				json_array_append_new(applied,
+						      json_pack("[s, s]", package->name, name));
+		}
+	}
+	return applied;
+}
+
+/* Those of them that use that device. */
+static json_t *users_find(const json_t *applied, const char *number)
+{
+	char other[DEVICE_NUMBER_BYTES];
+	json_t *users = json_object(), *pair;
+	size_t i;
+
+	json_array_foreach (applied, i, pair) {
+		json_t *name = json_array_get(pair, 1);
+
+		if (device_name_number(json_string_value(name), other) &&
+		    strcmp(number, other) == 0)
+			json_object_set(users, json_string_value(json_array_get(pair, 0)), name);
 	}
 	return users;
 }
@@ -51,21 +47,31 @@ static json_t *users_find(const char *number)
 void alias_devices_run(struct rpc_call *call)
 {
 	static struct package package;
-	const char *text = member_text(call->request, "text");
+	const char *text = member_text(call->request, "text"),
+		   *node = member_text(call->request, "for");
 	char number[DEVICE_NUMBER_BYTES];
 	struct err err = { 0 };
-	json_t *devices;
+	json_t *devices, *applied;
 
+	if (*node) {
+		rpc_call_ok(call, json_pack("{s:o}", "applied", applied_list(node)));
+		return;
+	}
 	if (package_read(&package, "package", text, strlen(text), &err)) {
 		rpc_call_fail(call, &err);
 		return;
 	}
+	applied = json_incref(json_object_get(call->request, "applied"))
+			  ?: applied_list(node_name(packaged.self));
 	devices = json_array();
-	for (unsigned r = 0; r < package.resources_count; r++)
-		if (number_find(&package.resources[r], number))
-			json_array_append_new(
-				devices, json_pack("{s:s, s:s, s:o}", "name",
-						   resource_use(&package.resources[r]).device,
-						   "number", number, "users", users_find(number)));
+	for (unsigned r = 0; r < package.resources_count; r++) {
+		const char *name = resource_use(&package.resources[r]).device;
+
+		if (device_name_number(name, number))
+			json_array_append_new(devices, json_pack("{s:s, s:s, s:o}", "name", name,
+								 "number", number, "users",
+								 users_find(applied, number)));
+	}
+	json_decref(applied);
 	rpc_call_ok(call, json_pack("{s:o}", "devices", devices));
 }

@@ -83,10 +83,12 @@ static int files_read(char *text, struct err *err)
 static int device_name_check(const struct resource *resource, struct err *err)
 {
 	const char *name = resource_use(resource).source ?: "";
+	char path[PATH_MAX];
 	struct stat found;
 
-	if (name[0] != '/' || strncmp(name, "/dev/", 5) == 0 || stat(name, &found) ||
-	    !S_ISBLK(found.st_mode))
+	/* A keeper works in the root folder. */
+	snprintf(path, sizeof path, "/%s", name);
+	if (strncmp(name, "/dev/", 5) == 0 || stat(path, &found) || !S_ISBLK(found.st_mode))
 		return 0;
 	return err_set(err, RC_CONFIG, "name it below /dev, as /dev/disk/by-id has it",
 		       "%.200s: is a disk, and under this name another package could have it too",

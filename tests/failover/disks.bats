@@ -157,9 +157,37 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	conf z /run/link
 	run -1 on a cmcheckconf -P z.conf
 	[[ $output == *"name it below /dev"* ]]
+	conf z dev/shared/x
+	run -1 on a cmcheckconf -P z.conf
+	[[ $output == *"name it below /dev"* ]]
+	run ! on a holdfast package add z --node a \
+		--agent ocf:heartbeat:Filesystem,device=/run/link,directory=/run/z,fstype=ext4
+	[[ $output == *"name it below /dev"* ]] || [ ! -d /usr/lib/ocf/resource.d/heartbeat ]
 	sed -i /^fs_/d x.conf
 	run -1 on a cmcheckconf -P y.conf -P x.conf
 	[[ $output == *"same device"*"gives it up"* ]]
+}
+
+@test "S12: a halted node, and break-glass, know one disk under two names" {
+	add() { on "$1" holdfast package add "$2" --set auto_run=no --set "fs_name=$3" --set "fs_directory=/run/$2" --set fs_type=ext4 "${@:4}"; }
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	on b ln -s db /dev/shared/alias
+	eventually on b cmhaltnode
+	add a x /dev/shared/db
+	run ! add a y /dev/shared/alias --node b
+	[[ $output == *'on b, /dev/shared/alias is the same device'* ]]
+	on b cmrunnode
+	on a cmhaltnode
+	on b holdfast package remove --yes x
+	add b y /dev/shared/alias --node b
+	eventually test -e "$NODES/b/state/packages/y.conf"
+	on b cmhaltnode
+	on a ln -s db /dev/shared/alias
+	on b holdfast package break-glass -y y </dev/null
+	run ! on a holdfast package break-glass -y x </dev/null
+	[[ $output == *'package y still runs on b, and uses /dev/shared/db too'* ]]
 }
 
 @test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {
