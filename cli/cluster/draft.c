@@ -13,6 +13,7 @@
 #include "base/conf.h"
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_outlets.h"
+#include "fence-agents/fencer/agent_catalog.h"
 #include "fence-agents/fencer/fence_effect.h"
 #include "host/disk/iscsi_url.h"
 #include "host/trust.h"
@@ -177,6 +178,14 @@ static int text_read(struct admin *admin, struct cluster_file *draft)
 
 static int power_judge(struct admin *admin, struct cluster_file *draft, struct fence_conf *fence)
 {
+	/* S9: an agent that cannot be run cuts nothing, whatever the file says of it. */
+	for (size_t i = 0; i < fence->devices_count; i++) {
+		struct err ignored;
+		char *path = agent_find(fence->devices[i].agent, &ignored);
+
+		fence->devices[i].cuts_power = fence->devices[i].cuts_power && path;
+		free(path);
+	}
 	FOR_EACH_NODE (n, draft->conf.node_set) {
 		struct cluster_node *node = &draft->conf.nodes[n];
 		long target = fence_conf_target(fence, node->name);

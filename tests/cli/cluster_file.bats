@@ -72,6 +72,12 @@ create() {
 	[[ $output != *"is missing"* ]]
 }
 
+@test "S9: an agent that is not installed is no fencing, whatever is said of it" {
+	sed -i 's/^GUARDED_DISK.*/WATCHDOG_TIMEOUT none/; s/fence_ipmi.*/fence_missing\nFENCE_CUTS_POWER yes/' two-nodes-fenced.conf
+	run -1 cmcheckconf -k -C two-nodes-fenced.conf
+	[[ $output == *"is known to cut its power (S9)"* ]]
+}
+
 @test "a level that cuts no power is no fencing" {
 	sed -i 's/^GUARDED_DISK.*/WATCHDOG_TIMEOUT none/' two-nodes-fenced.conf
 	cmcheckconf -k -C two-nodes-fenced.conf
