@@ -154,13 +154,12 @@ static void guest_ended(struct stream *stream, const struct err *err)
 static int is_still_configured(struct host *host, unsigned node)
 {
 	struct admin *admin = host->admin;
+	nodes_t asked = node_bit(admin->self);
 	int rc = admin_look(admin);
 
-	rc = rc
-		     ?: admin_removals_check(admin, member_is_true(admin->status, "quorate")
-							    ? node_bit(admin->self)
-							    : admin_saying(admin, "ok") |
-								      node_bit(admin->self));
+	if (rc == 0 && !member_is_true(admin->status, "quorate"))
+		asked |= admin_saying(admin, "ok");
+	rc = rc ?: admin_removals_check(admin, asked);
 	if (rc == 0 && !member_is(json_object_get(admin->status, "config"), "hash",
 				  member_text(host->offer, "hash")))
 		rc = ADMIN_FAIL(admin, RC_STATE, NULL,

@@ -126,14 +126,15 @@ static int files_forget(struct admin *admin)
 {
 	char path[PATH_MAX];
 	const int fd = open(cluster_file_path(path, CLUSTER_FILE_LOCK), O_RDONLY | O_CLOEXEC);
-	int rc;
+	const char *socket = rpc_daemon_socket(&clusterd_daemon);
+	int rc = 0;
 
 	if (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB))
 		rc = ADMIN_FAIL(admin, RC_STATE, "try again, or stop it",
 				"clusterd runs, and has not answered");
-	else
-		rc = end_check(admin) ?: cluster_file_void(&admin->err)
-			?: clusterd_deletion_tell(rpc_daemon_socket(&clusterd_daemon), &admin->err) ?: cluster_file_remove(&admin->err);
+	else if (end_check(admin) || cluster_file_void(&admin->err) ||
+		 clusterd_deletion_tell(socket, &admin->err) || cluster_file_remove(&admin->err))
+		rc = admin->err.rc;
 	if (fd >= 0)
 		close(fd);
 	return rc;

@@ -336,6 +336,9 @@ new_waits() {
 	on a holdfast package show --file new | grep -v external_script >new.conf
 	run ! on a holdfast package add --replace "$PWD/new.conf"
 	[[ $output == *'may have left something on a, so it cannot give up'* ]]
+	on a holdfast package show --file new | sed '/^package_type/d; 1a package_type multi_node' >new.conf
+	run ! on a holdfast package add --replace "$PWD/new.conf"
+	[[ $output == *'cannot give up its type'* ]]
 	nodes ask a packages-allow '"guards":{"new":true}' | jq -e '.error | test("may have left something on a")'
 	eventually test -e "$NODES/a/state/packages/new.left"
 	on a cmhaltnode -f
