@@ -314,15 +314,20 @@ json_t *admin_status_with_disk(struct admin *admin, unsigned node)
 	return status;
 }
 
+/* S1: a node that was not asked, for lack of room or of a right, may well answer. */
+static int is_silence(int rc)
+{
+	return rc && rc != RC_BUSY && rc != RC_PRIVILEGE;
+}
+
 nodes_t admin_silent(struct admin *admin, nodes_t nodes)
 {
 	struct err errs[VIEW_SLOTS] = { 0 };
 	nodes_t silent = 0;
 
 	each_ask(admin, nodes, "status", errs);
-	/* S1: a node that was not asked for lack of room may well answer. */
 	FOR_EACH_NODE (n, nodes)
-		silent |= errs[n].rc && errs[n].rc != RC_BUSY ? node_bit(n) : 0;
+		silent |= is_silence(errs[n].rc) ? node_bit(n) : 0;
 	return silent;
 }
 
@@ -454,13 +459,19 @@ int admin_nodes_check(struct admin *admin, nodes_t asked)
 
 nodes_t admin_saying(const struct admin *admin, const char *member)
 {
-	json_t *answers = clusterd_ask_all(admin->status, "status", ANSWER_MS);
-	nodes_t nodes = 0;
+	json_t *failures = json_object();
+	json_t *answers = clusterd_ask_each(admin->status, "status", ANSWER_MS, failures);
+	nodes_t nodes = json_object_get(answers, admin->names[admin->self]) ? 0 : admin->nodes;
 
-	FOR_EACH_NODE (n, admin->nodes)
-		if (member_is_true(json_object_get(answers, admin->names[n]), member))
+	FOR_EACH_NODE (n, admin->nodes) {
+		const int rc = (int)member_number(failures, admin->names[n]);
+
+		if (member_is_true(json_object_get(answers, admin->names[n]), member) ||
+		    (rc && !is_silence(rc)))
 			nodes |= node_bit(n);
+	}
 	json_decref(answers);
+	json_decref(failures);
 	return nodes;
 }
 

@@ -75,7 +75,7 @@ json_t *admin_status(struct admin *admin, unsigned node);
 /* The same, but a node that has just started gets the time to read its lock disk. The wait is bounded, and told. */
 json_t *admin_status_with_disk(struct admin *admin, unsigned node);
 
-/* Those of the nodes whose clusterd does not answer. A busy one is not among them. */
+/* Those of the nodes whose clusterd does not answer. One that refuses the question is not among them. */
 nodes_t admin_silent(struct admin *admin, nodes_t nodes);
 
 /* Take the status of this node, and the names in it. */
@@ -88,7 +88,7 @@ int admin_nodes_check(struct admin *admin, nodes_t asked);
 /* The reverse, for a command that trusts all nodes. RC_STATE: one of `asked` may know of a removal that this node has missed. */
 int admin_removals_check(struct admin *admin, nodes_t asked);
 
-/* The nodes that answer at once, and whose status has that member true. */
+/* The nodes that answer at once, and whose status has that member true. Also those that could not be asked (S1). */
 nodes_t admin_saying(const struct admin *admin, const char *member);
 
 /* Take the names of a file instead. */

@@ -62,25 +62,23 @@ int probe_file(struct admin *admin, const struct package *package)
 			   json_pack("{s:s}", "text", text));
 }
 
-/* What a node without a current log must be told, as the member "applied" of the result; NULL: nothing. */
-static json_t *applied_ask(struct admin *admin, unsigned node)
+/* What a node without a current log must be told, as the member "applied" of *answer. */
+static int applied_ask(struct admin *admin, unsigned node, json_t **answer)
 {
-	json_t *answer = NULL;
-
-	if (member_is_true(admin->status, "quorate") &&
-	    !nodes_have(admin_listed(admin, "replicas"), node))
-		admin_ask(admin, 0, "package-devices",
-			  json_pack("{s:s}", "for", admin->names[node]), &answer);
-	return answer;
+	if (!member_is_true(admin->status, "quorate") ||
+	    nodes_have(admin_listed(admin, "replicas"), node))
+		return 0;
+	return admin_ask(admin, 0, "package-devices", json_pack("{s:s}", "for", admin->names[node]),
+			 answer);
 }
 
 int probe_aliases(struct admin *admin, unsigned node, const struct package *const *packages,
 		  size_t count)
 {
 	/* By the number of a device: a package, and its name for it. */
-	json_t *taken = json_object(), *current = applied_ask(admin, node);
+	json_t *taken = json_object(), *current = NULL;
 	char text[PACKAGE_TEXT_MAX];
-	int rc = 0;
+	int rc = applied_ask(admin, node, &current);
 
 	for (size_t i = 0; rc == 0 && i < count; i++) {
 		const char *name = packages[i]->name, *user;
