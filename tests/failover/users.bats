@@ -31,14 +31,15 @@ is_served() { [ "$(ask "$1" 1)" = ok ]; }
 
 @test "packaged rests between the requests of users" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
-	# Only a least time is judged, so load cannot fail this.
 	on a /usr/bin/python3 -c '
-import socket, time
+import re, socket
 s = socket.socket(socket.AF_UNIX)
 s.connect("/run/holdfast/packaged.sock")
-began = time.monotonic()
+status = "/proc/%d/status" % s.getsockopt(socket.SOL_SOCKET, socket.SO_PEERCRED)
+rests = lambda: int(re.search(r"\nvoluntary_ctxt_switches:\s*(\d+)", open(status).read())[1])
+before = rests()
 s.sendall(b"{\"v\":1,\"id\":1,\"op\":\"packages\",\"paced\":true}\n" * 200)
 answers = s.makefile()
 assert all(answers.readline() for _ in range(200))
-assert time.monotonic() - began > 0.5'
+assert rests() - before > 40'
 }
