@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * alias_io.c - the op "package-devices": which packages name the same block device of this node?
+ * alias_io.c - which packages name the same block device of this node?
  *
  * The rules across packages compare names. One disk has many, and only a node can tell that they are the same (S12).
- * A halted node has an old log, so the client brings it the names that the cluster has now.
+ * The op "package-devices" answers before an apply. A halted node has an old log, so the client brings it the names that
+ * the cluster has now. Names change, and nodes are off at times. So each start looks again.
  */
 #include "failover/client/device_name_io.h"
 #include "failover/daemon/packaged.h"
@@ -74,4 +75,58 @@ void alias_devices_run(struct rpc_call *call)
 	}
 	json_decref(applied);
 	rpc_call_ok(call, json_pack("{s:o}", "devices", devices));
+}
+
+/* The name by which that package uses the device; NULL: it does not. */
+static const char *name_for(const struct package *package, const char *number)
+{
+	char other[DEVICE_NUMBER_BYTES];
+
+	for (unsigned r = 0; r < package->resources_count; r++) {
+		const char *name = resource_use(&package->resources[r]).device;
+
+		if (device_name_number(name, other) && strcmp(number, other) == 0)
+			return name;
+	}
+	return NULL;
+}
+
+static int may_hold(unsigned p)
+{
+	const struct package_state *state = &packaged.world.states[p];
+
+	FOR_EACH_NAMED_NODE (n)
+		if (state->copies[n].state != COPY_HALTED || state->copies[n].has_leftovers)
+			return 1;
+	return 0;
+}
+
+/* Both starts are in the log before they begin. So the later one sees the earlier. */
+int alias_start_check(unsigned p, struct err *err)
+{
+	const struct package *package = packaged.world.packages[p];
+	char number[DEVICE_NUMBER_BYTES];
+
+	for (unsigned r = 0; r < package->resources_count; r++) {
+		const char *name = resource_use(&package->resources[r]).device;
+
+		if (!device_name_number(name, number))
+			continue;
+		FOR_EACH_PACKAGE (q, &packaged.world) {
+			const struct package *other = packaged.world.packages[q];
+			const char *alias = q != p && may_hold(q) &&
+							    package_may_run_on(
+								    other, node_name(packaged.self))
+						    ? name_for(other, number)
+						    : NULL;
+
+			if (alias)
+				return err_set(
+					err, RC_CONFIG, NULL,
+					"%s is the same device as %s of package %s; a device "
+					"belongs to one package",
+					name, alias, other->name);
+		}
+	}
+	return 0;
 }

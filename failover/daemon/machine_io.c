@@ -371,7 +371,8 @@ static void start(struct local *local, unsigned p, const char *why)
 	local->report = local->told = (struct keeper_report){ .state = COPY_STARTING,
 							      .is_alive = 1 };
 	tell(local, DAEMON_INFO, "starts", why);
-	if (keeper_start(local->name, packaged.texts[p], &order, &err) == 0)
+	if (alias_start_check(p, &err) == 0 &&
+	    keeper_start(local->name, packaged.texts[p], &order, &err) == 0)
 		return;
 	if (err.rc == RC_BUSY) {
 		keeper_changed(local->name);
@@ -435,8 +436,10 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 	} else if (action == TURN_GIVE_UP) {
 		give_up(local, why);
 	} else if (action == TURN_FORGET) {
-		if (local->report.has_leftovers)
-			spares_take_over();
+		if (local->report.has_leftovers && spares_take_over()) {
+			packaged.rest_until = mono_add_ms(clock_now(), REST_MS);
+			return;
+		}
 		keeper_forget(local->name);
 		local->has_keeper = 0;
 	} else if (order.wanted != COPY_HALTED) {

@@ -259,14 +259,19 @@ int look_is_guarded(const char *name);
 /* NULL, or true: "package-script" is worth asking. */
 json_t *look_legacy_flag(const struct package *package);
 
-/* The op "package-devices" (alias_io.c). */
-void alias_devices_run(struct rpc_call *call);
-
 int apply_work_out(struct change *change);
 int delete_work_out(struct change *change);
 
 /* Does the file in the log name all that this node's copy uses? */
 int apply_adoption_check(struct change *change);
+
+/* ---- alias_io.c ---- */
+
+/* The op "package-devices". */
+void alias_devices_run(struct rpc_call *call);
+
+/* RC_CONFIG: a device of the package is, on this node, also that of another one which is not halted everywhere. */
+int alias_start_check(unsigned p, struct err *err);
 
 /* ---- list_io.c ---- */
 
@@ -307,8 +312,8 @@ int drop_ins_delay(const struct package *package);
 
 void spares_outdate(void);
 
-/* A report of leftovers is about to go. If their mark may not be saved yet, note that. */
-void spares_take_over(void);
+/* A report of leftovers is about to go. If their mark may not be saved yet, note that. -1: the report must stay. */
+int spares_take_over(void);
 void spares_settle(void);
 void spares_leftovers_run(struct rpc_call *call);
 

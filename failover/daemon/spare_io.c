@@ -68,17 +68,23 @@ static void others_remove(void)
 	closedir(folder);
 }
 
-static void unsaved_note(void)
+static int unsaved_note(void)
 {
 	char path[PATH_MAX];
 
-	folder_make(keeper_path(path, KEEPER_UNSAVED, ""), 0700);
+	return folder_make(keeper_path(path, KEEPER_UNSAVED, ""), 0700);
 }
 
-void spares_take_over(void)
+int spares_take_over(void)
 {
-	if (spares.texts || (spares.is_outdated && !spares.again_at.ns))
-		unsaved_note();
+	const int may_lack = spares.texts || spares.lacks_a_mark ||
+			     (spares.is_outdated && !spares.again_at.ns);
+
+	if (!may_lack || unsaved_note() == 0)
+		return 0;
+	daemon_log(DAEMON_WARN, "%s: %s; leftovers cannot be noted", keepers_folder(),
+		   strerror(errno));
+	return -1;
 }
 
 static void work(uv_work_t *request)
@@ -95,8 +101,8 @@ static void work(uv_work_t *request)
 		if (file_read(path, old, sizeof old) >= 0 &&
 		    strcmp(old, json_string_value(text)) == 0)
 			continue;
-		if (is_mark(name))
-			unsaved_note();
+		if (is_mark(name) && unsaved_note())
+			spares.error = errno;
 		if (file_replace(path, json_string_value(text), json_string_length(text))) {
 			spares.error = errno;
 			spares.lacks_a_mark |= is_mark(name);

@@ -190,6 +190,23 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	[[ $output == *'package y still runs on b, and uses /dev/shared/db too'* ]]
 }
 
+@test "S12: a second name that appears after the apply fails the start" {
+	add() { on a holdfast package add "$1" --set auto_run=no --set "fs_name=$2" --set "fs_directory=/run/$1" --set fs_type=ext4; }
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	add x /dev/shared/db
+	on a mknod /dev/shared/alias b 7 250
+	on b mknod /dev/shared/alias b 7 250
+	add y /dev/shared/alias
+	on b ln -sf db /dev/shared/alias
+	on a holdfast package start x --node a
+	run ! on a holdfast package start y --node b
+	logged b '/dev/shared/alias is the same device as /dev/shared/db of package x'
+	on a holdfast package stop x
+	on a holdfast package start y --node b
+}
+
 @test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {
 	cat >bare.py <<-EOF
 		import os, socket, time

@@ -134,8 +134,17 @@ const char *hands_wait(void)
 	return NULL;
 }
 
-void spares_take_over(void)
+static int take_over_result;
+
+int spares_take_over(void)
 {
+	return take_over_result;
+}
+
+int alias_start_check(unsigned p, struct err *err)
+{
+	(void)p, (void)err;
+	return 0;
 }
 
 void look_steps(const struct plan_world *world, size_t from, json_t *answer)
@@ -458,6 +467,18 @@ static void a_lost_disk_counts_while_another_node_has_it(void **state)
 	assert_string_equal(disk_loss_after(0, COPY_HALTING), "");
 }
 
+static void a_report_of_leftovers_stays_until_they_are_noted(void **state)
+{
+	(void)state;
+	db->has_keeper = db->report.has_leftovers = 1;
+	take_over_result = -1;
+	machine_act(0, TURN_FORGET, "");
+	assert_true(db->has_keeper);
+	take_over_result = 0;
+	machine_act(0, TURN_FORGET, "");
+	assert_false(db->has_keeper);
+}
+
 static int begin(void **state)
 {
 	static const char text[] = "package_name db\nnode_name a\nnode_name b\n";
@@ -502,6 +523,7 @@ int main(void)
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
 		cmocka_unit_test(a_lost_disk_counts_while_another_node_has_it),
+		cmocka_unit_test(a_report_of_leftovers_stays_until_they_are_noted),
 	};
 
 	return cmocka_run_group_tests(tests, begin, end);
