@@ -8,16 +8,6 @@
 #include "base/hostlist.h"
 #include "cli/fence/fence.h"
 
-/* Did a foreign agent switch nothing, because it took the power for off already? It alone says so, before
- * and after, and such agents take more than "off" for off. */
-static int is_hearsay(enum fencer_op op, const struct fencer_target_report *report)
-{
-	for (size_t i = 0; op == FENCER_OFF && i < report->legs_count; i++)
-		if (report->legs[i].ran && report->legs[i].was_off && !report->legs[i].native)
-			return 1;
-	return 0;
-}
-
 /* What to write in the second column. */
 static struct output_cell result_cell(enum fencer_op op, const struct fencer_target_report *report,
 				      int proven, char *text, size_t size)
@@ -34,7 +24,7 @@ static struct output_cell result_cell(enum fencer_op op, const struct fencer_tar
 		return (struct output_cell){ text,
 					     report->state == POWER_ON ? STYLE_GOOD : STYLE_WARN };
 	}
-	if (proven && is_hearsay(op, report)) {
+	if (proven && op == FENCER_OFF && fencer_is_hearsay(report)) {
 		snprintf(text, size, "off already, says its agent alone");
 		return (struct output_cell){ text, STYLE_WARN };
 	}
@@ -123,7 +113,7 @@ static void result_target_show(struct fence_run *run, enum fencer_op op,
 /* Went all as it should, by the first device asked? Then there is nothing to say of this target alone. */
 static int result_is_plain(enum fencer_op op, const struct fencer_target_report *report)
 {
-	if (!fence_is_proven(op, report) || is_hearsay(op, report))
+	if (!fence_is_proven(op, report) || (op == FENCER_OFF && fencer_is_hearsay(report)))
 		return 0;
 	for (size_t i = 0; i < report->legs_count; i++)
 		if (report->legs[i].ran && report->legs[i].rc)

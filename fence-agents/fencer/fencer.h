@@ -115,6 +115,10 @@ int fencer_run(const struct fencer_request *request, struct fencer_report **repo
 	       struct err *err);
 void fencer_report_free(struct fencer_report *report);
 
+/* Of FENCER_OFF: did a foreign agent switch nothing, because it took the power for off already? It alone says so,
+ * before and after, and such agents take more than "off" for off. */
+int fencer_is_hearsay(const struct fencer_target_report *report);
+
 /* "status", "on", "off", "reboot", "test", "test-for-real". Static text. */
 const char *fencer_op_word(enum fencer_op op);
 

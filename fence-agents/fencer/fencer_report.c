@@ -55,6 +55,14 @@ struct fencer_report *fencer_report_new(const struct fencer_request *request)
 	return report;
 }
 
+int fencer_is_hearsay(const struct fencer_target_report *report)
+{
+	for (size_t i = 0; i < report->legs_count; i++)
+		if (report->legs[i].ran && report->legs[i].was_off && !report->legs[i].native)
+			return 1;
+	return 0;
+}
+
 void fencer_report_free(struct fencer_report *report)
 {
 	if (!report)

@@ -121,3 +121,23 @@ told_twice() { [ "$(grep -c "$1: clusterd: proven of $2: it has stopped" "$NODES
 	nodes pause b
 	await a '.nodes[1].proof.processes == "power"'
 }
+
+@test "S1: a foreign agent's \"already off\" counts only when the node would have stopped, and never in an override" {
+	printf '%s\n' '#!/bin/sh' 'case $(cat) in' '*action=off*) echo "Success: Already OFF" ;;' \
+		'*action=status*) echo "Status: OFF"; exit 2 ;;' '*) exit 1 ;;' 'esac' | install /dev/stdin fence_site
+	cluster 2 --bmc --watchdog none --set 'POWER_ON_AFTER_FENCE no' --set 'MEMBER_TIMEOUT 2s'
+	sed "s/FENCE_LEVEL 1 bmc-b.*/FENCE_LEVEL 1 site/
+		\$a FENCE_DEVICE site\nFENCE_AGENT $PWD/fence_site\nFENCE_CUTS_POWER yes" "$NODES/cluster.conf" |
+		install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f --timeout 120 -C "$PWD/next.conf"
+	nodes power off b
+	await a '.nodes[1].proof.processes == "power"'
+	logged a 'attempt 1.: it was off already, says its agent alone'
+	nodes power on b
+	members a b
+	nodes power off a b
+	nodes power on a
+	await a 'all(.nodes[].channels[]; .state == "down") and .arbiters[0].state == "up"'
+	run -1 on a holdfast cluster override --yes </dev/null
+	[[ $output == *'says its agent alone'*'no proof that b is off'* ]]
+}
