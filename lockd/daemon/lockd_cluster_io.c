@@ -151,6 +151,7 @@ static int heir_would_start(const struct lockd *lockd)
 
 static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 {
+	static int was_unread;
 	const struct lock_view *view;
 	struct cluster_file *next;
 	struct err err;
@@ -167,7 +168,10 @@ static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 	}
 	rc = file_load(&next, &err);
 	if (rc && rc != RC_STATE) {
-		daemon_log(DAEMON_FAULT, "%s; lockd keeps the options that it has", err.text);
+		if (!was_unread)
+			daemon_log(DAEMON_FAULT, "%s; lockd keeps the options that it has",
+				   err.text);
+		seen.st_size = -1; /* look again */
 	} else if (rc || !may_commands_stay(lockd, next)) {
 		lockd->is_restarting = 1;
 		lockd->has_new_disks |= rc || !cluster_disks_same(&applied->conf, &next->conf);
@@ -180,6 +184,7 @@ static void file_look(struct lockd *lockd, mono_t now, mono_t until)
 	} else {
 		memset(&seen, 0, sizeof seen); /* look again */
 	}
+	was_unread = rc && rc != RC_STATE;
 	free(next);
 }
 

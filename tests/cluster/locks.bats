@@ -50,6 +50,18 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	eventually lockd_is a '.drain_ms == 500000'
 }
 
+@test "lockd reads a new cluster file again that it could not read" {
+	cluster 2 --watchdog none --bmc --set 'MEMBER_TIMEOUT 10s' --set 'IO_DRAIN_TIME 1s'
+	nodes signal STOP a lockd
+	apply 's/^IO_DRAIN_TIME.*/IO_DRAIN_TIME 500s/'
+	eventually grep -q 500s "$NODES/a/state/cluster.conf"
+	chmod o+w "$NODES/a/state"
+	nodes signal CONT a lockd
+	logged a 'lockd keeps the options that it has'
+	chmod o-w "$NODES/a/state"
+	eventually lockd_is a '.drain_ms == 500000'
+}
+
 @test "a command outlasts a restart of clusterd that could not save its view" {
 	cluster 2 --set 'MEMBER_TIMEOUT 3s'
 	on b prlimit --pid "$(<"$NODES/b/run/clusterd.started")" --fsize=0:unlimited
