@@ -224,6 +224,26 @@ detach_hangs() {
 	on b holdfast package start db
 }
 
+@test "S5: break-glass refuses if a node has rebooted during its question" {
+	cluster 3 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	nodes power off c
+	await a 'all(.nodes[2].channels[]; .state == "down")'
+	meanwhile() {
+		rm -f said
+		# shellcheck disable=SC2094 # it answers what the command asks
+		{ eventually grep -qs 'Go and look' said && "$@" >&2 && echo c; } |
+			on a holdfast package break-glass -y db >said 2>&1 || true
+		cat said
+	}
+	b_reboots() { nodes power off b && nodes power on b && eventually on b cmhaltnode; }
+	meanwhile b_reboots
+	grep 'b has rebooted meanwhile' said
+	run ! on a pgrep -xf 'sleep 900'
+}
+
 @test "a start by hand costs no word after its stop, its give-back, or a start elsewhere" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db --node a --node b -- sleep 900
