@@ -69,10 +69,6 @@ static void case_open(struct takeover_core *core, mono_t now, const struct view 
 							0);
 	it->proves_at[TAKEOVER_WATCHDOG] = surely_after(core, now, view->bounds.reset_ms,
 							config->drain_ms);
-	it->stopped_at = view->bounds.reset_ms == VIEW_UNBOUNDED
-				 ? surely_after(core, now, longest_lease_ms(core, view),
-						config->stop_ms)
-				 : it->proves_at[TAKEOVER_WATCHDOG];
 	it->devices[TAKEOVER_RESERVATION].ask_at = config->can_reserve ? now : MONO_NEVER;
 	it->devices[TAKEOVER_POWER].ask_at = cuts_power ? now : MONO_NEVER;
 }
@@ -105,10 +101,9 @@ void takeover_core_heard(struct takeover_core *core, mono_t now, unsigned node)
 	core->heard_at[node] = now;
 }
 
-static void device_failed(const struct takeover_core *core, mono_t now, struct takeover_case *it,
-			  enum takeover_means means)
+static void device_failed(const struct takeover_core *core, mono_t now,
+			  struct takeover_device *device)
 {
-	struct takeover_device *device = &it->devices[means];
 	uint32_t pause_ms = timing_beat_ms(core->member_ms);
 	uint32_t most_ms = timing_fence_pause_max_ms(core->member_ms);
 
@@ -116,8 +111,6 @@ static void device_failed(const struct takeover_core *core, mono_t now, struct t
 		pause_ms *= 2;
 	device->failures++;
 	device->ask_at = mono_add_ms(now, pause_ms);
-	if (means == TAKEOVER_POWER && it->has_hearsay && mono_before(now, it->stopped_at))
-		device->ask_at = mono_min(device->ask_at, it->stopped_at);
 }
 
 void takeover_core_answer(struct takeover_core *core, mono_t now, uint64_t token,
@@ -136,7 +129,7 @@ void takeover_core_answer(struct takeover_core *core, mono_t now, uint64_t token
 			if (proof == PROOF_PROVEN)
 				it->proves_at[means] = surely_after(core, now, 0, drain_ms);
 			else
-				device_failed(core, now, it, means);
+				device_failed(core, now, &it->devices[means]);
 		}
 	}
 }
@@ -148,12 +141,6 @@ void takeover_core_unended(struct takeover_core *core, unsigned node, mono_t exp
 	if (!it->is_inherited || mono_before(it->quiet_at, expires))
 		it->quiet_at = expires;
 	it->is_inherited = 1;
-}
-
-int takeover_core_hearsay(struct takeover_core *core, mono_t now, unsigned node)
-{
-	core->cases[node].has_hearsay = 1;
-	return mono_reached(now, core->cases[node].stopped_at);
 }
 
 void takeover_core_unreserved(struct takeover_core *core, uint64_t token)

@@ -15,9 +15,6 @@
  *	power		all			the drain after "off" was read back (S1)
  *	operator	all			the drain after his word
  *
- * "Off" is hearsay if a foreign agent has switched nothing: such agents take any state that they do not know for off.
- * It counts only once a node that still ran would have stopped by itself. So one fault alone makes no second owner.
- *
  * Time counts from when this node learned the view. No lease of the lost incarnation counts from a
  * later moment; view_core.h proves that. What fails is asked again for ever, after pauses that double.
  *
@@ -70,9 +67,7 @@ struct takeover_config {
 	nodes_t has_power;   /* nodes with a fence device */
 	uint32_t drain_ms;   /* so long a write may still land after its machine has ended */
 	uint32_t request_ms; /* the lifetime of a request to a device */
-	uint32_t
-		stop_ms; /* from the end of a lease until a sound node has stopped all, or is reset */
-	uint32_t drift_ppm; /* between any two clocks */
+	uint32_t drift_ppm;  /* between any two clocks */
 };
 
 enum takeover_action_kind {
@@ -109,8 +104,6 @@ struct takeover_case {
 	int is_unreserved; /* some data disk has no reservations */
 	int is_inherited;  /* requests that we do not know may be under way, */
 	mono_t quiet_at;   /* until then */
-	int has_hearsay;
-	mono_t stopped_at; /* hearsay counts from then */
 	mono_t proves_at[TAKEOVER_MEANS];
 	struct takeover_device devices[TAKEOVER_DEVICES];
 };
@@ -144,9 +137,6 @@ void takeover_core_answer(struct takeover_core *core, mono_t now, uint64_t token
 
 /* Before an answer: that request may still take effect until it expires. So long the node stays lost. */
 void takeover_core_unended(struct takeover_core *core, unsigned node, mono_t expires);
-
-/* Before an answer of power that is hearsay. Returns whether it counts. If not, the device is asked again by then. */
-int takeover_core_hearsay(struct takeover_core *core, mono_t now, unsigned node);
 
 /* The answer to an ejection if some data disk has no reservations, and all others are taken. Then the
  * watchdog proves the data too. */

@@ -204,8 +204,6 @@ static int power_cut(struct fence_run *run, enum fencer_op op)
 {
 	struct fence_target *target = &run->conf->targets[run->targets[0]];
 
-	/* S1: an operator is here, and can go and look. */
-	run->doubts_hearsay = 1;
 	if (fence_target_keep_power(run->conf, target))
 		return fence_act_cut(run, op);
 	cli_warn(run->cli, "no FENCE_LEVEL of %s is known to cut its power", target->name);

@@ -25,7 +25,6 @@ struct fence_run {
 	size_t *targets; /* indices into conf->targets, each once, in the order asked for */
 	size_t targets_count;
 	struct output out;
-	int doubts_hearsay; /* fence_act_cut() fails on it; see fencer_is_hearsay() */
 };
 
 /* ---- fence_targets.c ---- */

@@ -51,6 +51,7 @@ static void device_show(struct output *out, const struct fence_conf *conf, size_
 	object_put_text(out, object, "agent", device->agent);
 	object_put_integer(out, object, "parallel", device->parallel);
 	object_put_boolean(out, object, "unlisted", device->unlisted);
+	object_put_boolean(out, object, "trust_off", device->trusts_off);
 	object_put_integer(out, object, "off_time_ms", device->off_ms);
 	object_put_integer(out, object, "targets", (long long)device_uses(conf, i));
 	object_put(out, object, "options", fence_options_object(out, device));

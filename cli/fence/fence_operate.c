@@ -69,8 +69,6 @@ int fence_act_cut(struct fence_run *run, enum fencer_op op)
 	status = fence_report_make(run, op, 0, &report);
 	if (status == 0) {
 		status = fence_result_show(run, report);
-		if (run->doubts_hearsay && fencer_is_hearsay(&report->targets[0]))
-			status = CLI_EXIT_NOT;
 		fence_lockd_tell(run, peers, report);
 		status = fence_report_end(run, report, status);
 	}

@@ -38,13 +38,14 @@ static void failure_text(char text[FENCE_FAILURE_MAX], const struct fence_histor
 static void past_note(struct fence_past *past, const struct fence_device *device, int is_plug,
 		      const struct fence_history_record *record)
 {
+	const int has_worked = strcmp(record->result, rc_word(RC_OK)) == 0 || record->was_off;
 	char identity[FENCE_IDENTITY_MAX];
 	int is_named = record->identity[0] != '\0', is_same;
 
 	fence_device_identity(device, identity, sizeof identity);
 	is_same = is_plug && strcmp(record->identity, identity) == 0;
 	if (is_plug)
-		past->worked_s = strcmp(record->result, rc_word(RC_OK)) == 0 ? record->time_s : 0;
+		past->worked_s = has_worked ? record->time_s : 0;
 	if (is_same) {
 		past->tried_s = record->time_s;
 		past->fault[0] = '\0';
@@ -52,7 +53,7 @@ static void past_note(struct fence_past *past, const struct fence_device *device
 			failure_text(past->fault, record);
 	}
 	/* To leave off what was off is no proof, and no failure. */
-	if (!is_real(record) || (record->off_proven && record->was_off))
+	if (!is_real(record) || record->was_off)
 		return;
 	if (!record->off_proven) {
 		/* Of an old record it is not known that it is another device's. */

@@ -24,10 +24,6 @@ static struct output_cell result_cell(enum fencer_op op, const struct fencer_tar
 		return (struct output_cell){ text,
 					     report->state == POWER_ON ? STYLE_GOOD : STYLE_WARN };
 	}
-	if (proven && op == FENCER_OFF && fencer_is_hearsay(report)) {
-		snprintf(text, size, "off already, says its agent alone");
-		return (struct output_cell){ text, STYLE_WARN };
-	}
 	if (proven) {
 		snprintf(text, size, "%s",
 			 op == FENCER_OFF  ? "off, proven"
@@ -113,7 +109,7 @@ static void result_target_show(struct fence_run *run, enum fencer_op op,
 /* Went all as it should, by the first device asked? Then there is nothing to say of this target alone. */
 static int result_is_plain(enum fencer_op op, const struct fencer_target_report *report)
 {
-	if (!fence_is_proven(op, report) || (op == FENCER_OFF && fencer_is_hearsay(report)))
+	if (!fence_is_proven(op, report))
 		return 0;
 	for (size_t i = 0; i < report->legs_count; i++)
 		if (report->legs[i].ran && report->legs[i].rc)

@@ -7,7 +7,6 @@
 #include <inttypes.h>
 
 #include "cluster/daemon/clusterd.h"
-#include "cluster/power/power_exit.h"
 #include "host/clock.h"
 #include "host/program.h"
 
@@ -80,21 +79,13 @@ static void off_tell(struct cut *cut, int is_off, const char *why)
 
 static void off_done(void *arg, const struct child_result *result)
 {
+	const int is_off = result->exit_status == 0;
 	struct cut *cut = arg;
-	struct takeover_core *takeover = &cut->daemon->node.takeover;
-	const int is_hearsay = result->exit_status == POWER_EXIT_HEARSAY;
-	const char *why = child_ended(cut, result);
 
 	/* Its agents may live on. SIGTERM ends it only before it has any. */
 	if (result->term_signal && result->term_signal != SIGTERM)
-		takeover_core_unended(takeover, cut->ask.node, cut->ask.expires);
-	if (is_hearsay && !takeover_core_hearsay(takeover, clock_now(), cut->ask.node))
-		off_tell(
-			cut, 0,
-			"it was off already, says its agent alone; that counts only when a running "
-			"node would have stopped by itself");
-	else
-		off_tell(cut, is_hearsay || result->exit_status == 0, why);
+		takeover_core_unended(&cut->daemon->node.takeover, cut->ask.node, cut->ask.expires);
+	off_tell(cut, is_off, child_ended(cut, result));
 }
 
 static int fence(struct clusterd *daemon, const struct takeover_action *ask)

@@ -2,7 +2,7 @@
  *
  * holdfast_power.c - the fencer for clusterd: holdfast-power off|on FILE NODE EXPIRES_NS.
  *
- * Caller: cluster/daemon/power_io.c. Exit status 0 means proven (S1); see power_exit.h. One line on stdout says how or why not.
+ * Caller: cluster/daemon/power_io.c. Exit status 0 means proven (S1), and one line on stdout says how or why not.
  * The text of FILE comes on stdin, for the file itself may have been replaced (S12).
  *
  * It uses only the levels whose devices all cut power, for the proof is to cover all that the node ran. Levels that
@@ -14,7 +14,6 @@
 #include <string.h>
 
 #include "base/cluster_conf.h"
-#include "cluster/power/power_exit.h"
 #include "cluster/power/reaper_io.h"
 #include "fence-agents/fencer/fence_effect.h"
 #include "fence-agents/fencer/fencer.h"
@@ -57,7 +56,6 @@ static int outcome_say(const struct fence_conf *conf, const struct fencer_target
 		       int is_off)
 {
 	const struct fence_target *target = &conf->targets[report->target];
-	const int is_hearsay = is_off && fencer_is_hearsay(report);
 
 	if (report->rc || !(is_off ? report->off_proven : report->on_proven))
 		return fail(report->message, report->next);
@@ -65,8 +63,8 @@ static int outcome_say(const struct fence_conf *conf, const struct fencer_target
 	for (size_t i = 0; i < target->legs_count; i++)
 		if (target->legs[i].level == report->level)
 			printf(" %s", conf->devices[target->legs[i].device].name);
-	puts(is_hearsay ? "; it was off already, says its agent alone" : "");
-	return is_hearsay ? POWER_EXIT_HEARSAY : 0;
+	putchar('\n');
+	return 0;
 }
 
 static int power_switch(struct fence_conf *conf, size_t target, struct fence_leg *legs, int is_off,

@@ -201,7 +201,7 @@ static void native_read(const json_t *object, enum fencer_verb verb,
 	reply->core.off_proven = json_is_true(json_object_get(object, "off_proven"));
 	if (verb == FENCER_VERB_PROBE)
 		found_read(object, &reply->found);
-	reply->was_off = verb == FENCER_VERB_OFF && was_off_read(object);
+	reply->core.was_off = verb == FENCER_VERB_OFF && was_off_read(object);
 	rc = result_cause(object, json_is_true(json_object_get(object, "ok")));
 	if (rc == 0)
 		return;
@@ -398,9 +398,6 @@ static void foreign_status_fail(const struct child_result *result, const char *e
 			   words.text, expected);
 }
 
-/* Exit status 0 means "on" and 2 "off". But many programs also end so when they did not understand
- * the request or have not asked the device. So the state counts only if the program prints it too,
- * in the API's words (S1). */
 /* Agents of fencing.py that read "off" send no command, and say so. */
 static int foreign_was_off(const struct child_result *result)
 {
@@ -413,6 +410,9 @@ static int foreign_was_off(const struct child_result *result)
 	return 0;
 }
 
+/* Exit status 0 means "on" and 2 "off". But many programs also end so when they did not understand
+ * the request or have not asked the device. So the state counts only if the program prints it too,
+ * in the API's words (S1). */
 static void foreign_status(const struct child_result *result, struct agent_reply *reply)
 {
 	int says_on = out_has_status(result, "on"), says_off = out_has_status(result, "off");
@@ -579,7 +579,7 @@ void agent_reply_judge(const struct agent_question *question, const struct child
 			foreign_fail(result, reply);
 		else
 			reply->core.proof = PROOF_ACCEPTED;
-		reply->was_off = question->verb == FENCER_VERB_OFF && foreign_was_off(result);
+		reply->core.was_off = question->verb == FENCER_VERB_OFF && foreign_was_off(result);
 		return;
 	case FENCER_VERB_STATUS:
 		foreign_status(result, reply);

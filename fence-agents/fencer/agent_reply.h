@@ -23,7 +23,6 @@ struct agent_reply {
 	char message[320];	   /* the agent's cause in clean text; "" when it worked */
 	char next[192];		   /* what it advises; may be "" */
 	struct fencer_found found; /* of a probe */
-	int was_off;		   /* all plugs were, before it was told to switch them off */
 };
 
 /* What was asked, and what is known of who was asked. */

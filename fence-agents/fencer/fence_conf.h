@@ -36,6 +36,7 @@ struct fence_device {
 	unsigned parallel; /* agents at work on this device at the same time; at least 1 */
 	int unlisted;	   /* FENCE_UNLISTED: plugs that a foreign agent cannot list exist */
 	int cuts_power;	   /* FENCE_CUTS_POWER: "off" of a foreign agent leaves no power */
+	int trusts_off;	   /* FENCE_TRUST_OFF: "already off" of a foreign agent is proof */
 	uint32_t off_ms;   /* FENCE_OFF_TIME: how long a reboot leaves it off */
 	unsigned line;	   /* where the device was opened in the file */
 };

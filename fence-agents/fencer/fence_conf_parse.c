@@ -157,7 +157,7 @@ static int fence_section_open(struct fence_parse *p, enum fence_section section)
 	p->section_column = conf_column(&p->reader, 1);
 	p->has_heartbeat = 0;
 	p->parallel_line = 0;
-	p->unlisted_line = p->cuts_power_line = 0;
+	p->unlisted_line = p->cuts_power_line = p->trusts_off_line = 0;
 	p->off_time_line = 0;
 	return rc;
 }
@@ -428,6 +428,16 @@ static int fence_set_cuts_power(struct fence_parse *p)
 	return 0;
 }
 
+static int fence_set_trusts_off(struct fence_parse *p)
+{
+	int yes = fence_yes_or_no(p, &p->trusts_off_line);
+
+	if (yes < 0)
+		return yes;
+	fence_parse_device(p)->trusts_off = yes;
+	return 0;
+}
+
 /* ---- settings of the whole ---- */
 
 static int fence_set_timeout(struct fence_parse *p)
@@ -491,6 +501,7 @@ static const struct {
 	{ "FENCE_UNLISTED", fence_set_unlisted, 0 },
 	{ "FENCE_OFF_TIME", fence_set_off_time, 0 },
 	{ "FENCE_CUTS_POWER", fence_set_cuts_power, 0 },
+	{ "FENCE_TRUST_OFF", fence_set_trusts_off, 0 },
 };
 
 enum { FENCE_SETTINGS = sizeof fence_settings / sizeof fence_settings[0] };

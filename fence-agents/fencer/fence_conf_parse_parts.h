@@ -31,6 +31,7 @@ struct fence_parse {
 	unsigned parallel_line;		       /* FENCE_PARALLEL of this section; 0: not given */
 	unsigned unlisted_line;		       /* FENCE_UNLISTED of this section; 0: not given */
 	unsigned cuts_power_line;	       /* FENCE_CUTS_POWER likewise */
+	unsigned trusts_off_line;	       /* FENCE_TRUST_OFF likewise */
 	unsigned off_time_line;		       /* FENCE_OFF_TIME of this section; 0: not given */
 	unsigned seen_line[16];		       /* by index into fence_settings, global ones only */
 	struct fence_leg_ref *refs;

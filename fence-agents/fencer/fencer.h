@@ -8,7 +8,7 @@
  * What counts as proof (rule S1). Every agent is asked for `json=1`. One that answers with the
  * object of docs/agent-result.md reports its own read-back. The exit status of any other agent is
  * not enough. Its `status` must agree after `off` or `on`, and its list must contain the plugs. An
- * agent that cannot list needs FENCE_UNLISTED yes.
+ * agent that cannot list needs FENCE_UNLISTED yes, and its "already off" needs FENCE_TRUST_OFF yes.
  *
  * Ownership: the report belongs to the caller, fencer_report_free().
  */
@@ -47,7 +47,7 @@ struct fencer_leg_report {
 	enum power_proof proof;
 	int off_proven;
 	int on_proven;
-	int was_off;	   /* off is proven, but it was before: no proof that the device obeys */
+	int was_off;	   /* it was off before, or is said to: no proof that the device obeys */
 	int native;	   /* answered with an agent-result object */
 	int stopped;	   /* RC_CANCELLED because we ended it, not because its agent said so */
 	unsigned attempts; /* agent runs, retries and verification included */
@@ -114,10 +114,6 @@ struct fencer_request {
 int fencer_run(const struct fencer_request *request, struct fencer_report **report,
 	       struct err *err);
 void fencer_report_free(struct fencer_report *report);
-
-/* Of FENCER_OFF: did a foreign agent switch nothing, because it took the power for off already? It alone says so,
- * before and after, and such agents take more than "off" for off. */
-int fencer_is_hearsay(const struct fencer_target_report *report);
 
 /* "status", "on", "off", "reboot", "test", "test-for-real". Static text. */
 const char *fencer_op_word(enum fencer_op op);

@@ -12,6 +12,9 @@
  *  2. If it has several legs, all of them read off once more, in a reading that began after the last
  *     command: dual power supplies must be off together.
  *
+ * A foreign agent that says "already off" has sent no command, and takes any state that it does not know for off.
+ * That is hearsay, and the leg fails, unless its device is trusted.
+ *
  * Nothing is switched on before that. A reboot, and a test for real, leave all legs off for the longest
  * off_ms among them, because power supplies bridge a short gap. The time counts from when the last leg
  * was proven off. Then the reading of step 2 follows, also for a single leg.
@@ -58,11 +61,13 @@ enum {
 };
 
 struct fencer_core_leg {
-	uint32_t device;   /* index into the limits */
-	uint8_t level;	   /* 1..9; the legs of a level stand together */
-	uint8_t has_plugs; /* it names plugs: a foreign agent's list must contain them */
-	uint8_t has_probe; /* test it by `probe`, else by `status` */
-	uint8_t unlisted;  /* plugs that a foreign agent cannot list are believed to exist */
+	uint32_t device;    /* index into the limits */
+	uint8_t level;	    /* 1..9; the legs of a level stand together */
+	uint8_t has_plugs;  /* it names plugs: a foreign agent's list must contain them */
+	uint8_t has_probe;  /* test it by `probe`, else by `status` */
+	uint8_t unlisted;   /* plugs that a foreign agent cannot list are believed to exist */
+	uint8_t trusts_off; /* a foreign agent's "already off" is believed */
+	uint8_t is_foreign; /* by its metadata; 0: or it is not known yet */
 	uint32_t plugs_count;
 	uint32_t off_ms; /* shortest time off before it is switched on again */
 };
@@ -101,6 +106,7 @@ struct fencer_core_reply {
 	enum power_proof proof;
 	int off_proven;
 	int is_one_plug; /* list: the separator is part of a plug's name */
+	int was_off;	 /* off: all plugs were before, says the agent */
 };
 
 enum fencer_event_kind {
@@ -161,6 +167,7 @@ enum fencer_why {
 	FENCER_WHY_UNPROVEN,  /* its agent reports success, but no read-back that proves it */
 	FENCER_WHY_DISAGREES, /* the agent's status contradicts its own success */
 	FENCER_WHY_UNLISTED,  /* it cannot be known whether its plugs exist */
+	FENCER_WHY_HEARSAY,   /* its foreign agent took a plug for off, and sent no command */
 	FENCER_WHY_CONFIRM,   /* proven off, yet not off when all legs were read together */
 	FENCER_WHY_OFF_TIME,  /* time was up before it had been off for off_ms */
 	FENCER_WHY_STOPPED,   /* another leg had lost the level */

@@ -43,6 +43,12 @@ static void leg_close(const struct fencer_core *core, struct leg *leg, enum leg_
 static void leg_ok(const struct fencer_core *core, const struct target *t, struct leg *leg,
 		   mono_t now)
 {
+	if (t->phase == FENCER_PHASE_OFF && leg->is_hearsay) {
+		leg->result.state = POWER_UNKNOWN;
+		leg->result.proof = PROOF_NONE;
+		fencer_leg_fail(core, leg, RC_STATE, FENCER_WHY_HEARSAY, now);
+		return;
+	}
 	if (t->phase == FENCER_PHASE_OFF)
 		leg->result.off_proven = 1;
 	if (t->phase == FENCER_PHASE_ON || t->phase == FENCER_PHASE_RESTORE)
@@ -138,6 +144,8 @@ static void command_replied(const struct fencer_core *core, const struct target 
 	leg->result.state = reply->state;
 	leg->result.proof = reply->proof;
 	if (!reply->native) {
+		leg->is_hearsay |= reply->was_off &&
+				   !config_of(core, t)->legs[leg - leg_of(core, t, 0)].trusts_off;
 		/* Its exit status is worth "accepted" and no more. */
 		leg->result.proof = PROOF_ACCEPTED;
 		fencer_leg_ready(leg, FENCER_VERB_STATUS);
@@ -183,7 +191,13 @@ static void list_replied(const struct fencer_core *core, const struct target *t,
 	    (reply->rc == RC_UNSUPPORTED && config_of(core, t)->legs[i].unlisted)) {
 		leg->listed = 1;
 		leg->is_one_plug = reply->is_one_plug;
-		plugs_go_on(core, t, leg, now);
+		if (t->phase == FENCER_PHASE_OFF && !leg->touched) {
+			leg->plug = !leg->is_one_plug;
+			leg->plugs_state = POWER_OFF;
+			fencer_leg_ready(leg, FENCER_VERB_OFF);
+		} else {
+			plugs_go_on(core, t, leg, now);
+		}
 		return;
 	}
 	if (reply->rc == RC_UNSUPPORTED) {

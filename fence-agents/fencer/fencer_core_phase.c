@@ -28,6 +28,10 @@ static void phase_begin(struct fencer_core *core, struct target *t, enum fencer_
 		}
 		if (phase == FENCER_PHASE_TEST && !config->legs[i].has_probe)
 			verb = FENCER_VERB_STATUS;
+		/* Each plug gets its own command, or the later ones would be hearsay. Only the list tells what a plug is. */
+		if (phase == FENCER_PHASE_OFF && config->legs[i].is_foreign &&
+		    config->legs[i].plugs_count > 1)
+			verb = FENCER_VERB_LIST;
 		leg->result.used = 1;
 		leg->phase_rc = 0;
 		leg->phase_why = FENCER_WHY_NONE;

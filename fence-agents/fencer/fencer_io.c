@@ -181,7 +181,9 @@ static void agent_done(void *arg, const struct child_result *result)
 		native_note(run, device);
 	if (reply.core.native && leg->verb == FENCER_VERB_PROBE)
 		found_set(run, leg, &reply.found);
-	if (leg->verb == FENCER_VERB_OFF && !reply.was_off)
+	/* Only our agents tell of a run that has failed what they had found. */
+	if (leg->verb == FENCER_VERB_OFF && !reply.core.was_off &&
+	    (reply.core.native || reply.core.rc == 0))
 		run->words[leg - run->legs].has_cut = 1;
 	/* Words belong to the failure that counts, which is the first one that was final. */
 	if (reply.core.rc != 0 &&

@@ -55,14 +55,6 @@ struct fencer_report *fencer_report_new(const struct fencer_request *request)
 	return report;
 }
 
-int fencer_is_hearsay(const struct fencer_target_report *report)
-{
-	for (size_t i = 0; i < report->legs_count; i++)
-		if (report->legs[i].ran && report->legs[i].was_off && !report->legs[i].native)
-			return 1;
-	return 0;
-}
-
 void fencer_report_free(struct fencer_report *report)
 {
 	if (!report)
@@ -174,6 +166,10 @@ static void leg_sentence(FILE *out, const char **next, const struct fencer_core_
 			leg->plugs ? leg->plugs : "");
 		*next = "set FENCE_UNLISTED yes in the device's section to trust it";
 		return;
+	case FENCER_WHY_HEARSAY:
+		fputs("off already, says its agent alone, and sent no command", out);
+		*next = "look at the machine; see FENCE_TRUST_OFF in holdfast.conf(5)";
+		return;
 	case FENCER_WHY_OFF_TIME:
 		fputs("time was up before it had been off for FENCE_OFF_TIME", out);
 		*next = "raise FENCE_TIMEOUT or lower FENCE_OFF_TIME";
@@ -235,7 +231,7 @@ static int leg_fill(struct fencer_leg_report *leg, const struct fencer_request *
 	leg->proof = r.proof;
 	leg->off_proven = r.off_proven;
 	leg->on_proven = r.on_proven;
-	leg->was_off = r.off_proven && !words->has_cut;
+	leg->was_off = (r.off_proven && !words->has_cut) || r.why == FENCER_WHY_HEARSAY;
 	leg->native = r.native;
 	leg->stopped = r.why == FENCER_WHY_STOPPED || r.why == FENCER_WHY_CANCELLED;
 	leg->attempts = r.attempts;

@@ -45,7 +45,9 @@ struct surveys {
 	struct agent_info *infos; /* by device; of the first one for each agent */
 	size_t *first;		  /* by device: which one that was */
 	unsigned char *probes;	  /* by device */
+	unsigned char *foreign;	  /* by device */
 	unsigned char *fabrics;	  /* by device: it is known to cut no power */
+	int has_several_plugs;	  /* some leg */
 };
 
 static int info_has(const struct agent_info *info, const char *parameter)
@@ -56,26 +58,49 @@ static int info_has(const struct agent_info *info, const char *parameter)
 	return 0;
 }
 
+static uint32_t plugs_count(const struct fence_conf *conf, const struct fence_leg *leg)
+{
+	uint32_t count = 0;
+
+	for (const char *rest = leg->plugs; rest; count++)
+		fence_plug_next(&rest, fence_device_separator(&conf->devices[leg->device]));
+	return count;
+}
+
+static int names_several_plugs(const struct run *run)
+{
+	for (size_t n = 0; n < run->request->targets_count; n++) {
+		const struct fence_target *target = &run->conf->targets[run->request->targets[n]];
+
+		for (size_t i = 0; i < target->legs_count; i++)
+			if (plugs_count(run->conf, &target->legs[i]) > 1)
+				return 1;
+	}
+	return 0;
+}
+
 /* A test reads metadata: has the agent `probe`, does it owe us results, has it these options? And so
- * does a reboot: does the agent cut the power, so that it has to stay off? */
+ * does a reboot: does the agent cut the power, so that it has to stay off? And an off of several
+ * plugs: is the agent foreign? */
 static void agent_survey(struct run *run, struct surveys *surveys, size_t device, long same)
 {
+	const enum fencer_op op = run->request->op;
+	const int is_test = op == FENCER_TEST || op == FENCER_TEST_REAL;
 	size_t first = same >= 0 ? surveys->first[same] : device;
 	struct agent_info *info = &surveys->infos[first];
 	struct err err = { 0 };
 
 	surveys->first[device] = first;
-	if (run->request->op != FENCER_TEST && run->request->op != FENCER_TEST_REAL &&
-	    run->request->op != FENCER_REBOOT)
+	if (!is_test && op != FENCER_REBOOT && !(op == FENCER_OFF && surveys->has_several_plugs))
 		return;
 	if (device == first)
 		agent_info_load(run->agent_paths[device], info, &err);
 	surveys->probes[device] = info->valid && info->has_probe;
 	run->native[device] = info->valid && info->native;
 	surveys->fabrics[device] = run->native[device] && !info_has(info, "off_time");
-	if (run->request->op == FENCER_REBOOT)
-		return;
-	agent_options_check(run->conf, device, info, warning_keep, run->report);
+	surveys->foreign[device] = info->valid && !info->native;
+	if (is_test)
+		agent_options_check(run->conf, device, info, warning_keep, run->report);
 }
 
 /* Find the program of every device that is needed, once for each program. */
@@ -128,15 +153,6 @@ static int run_alloc(struct run *run)
 	       run->agent_paths && run->native && run->report && run->operator_name;
 }
 
-static uint32_t plugs_count(const struct fence_conf *conf, const struct fence_leg *leg)
-{
-	uint32_t count = 0;
-
-	for (const char *rest = leg->plugs; rest; count++)
-		fence_plug_next(&rest, fence_device_separator(&conf->devices[leg->device]));
-	return count;
-}
-
 static void run_configure(struct run *run, const struct surveys *surveys)
 {
 	const struct fencer_request *request = run->request;
@@ -158,6 +174,8 @@ static void run_configure(struct run *run, const struct surveys *surveys)
 				.plugs_count = plugs_count(run->conf, leg),
 				.has_probe = surveys->probes[leg->device],
 				.unlisted = run->conf->devices[leg->device].unlisted != 0,
+				.trusts_off = run->conf->devices[leg->device].trusts_off != 0,
+				.is_foreign = surveys->foreign[leg->device],
 				.off_ms = surveys->fabrics[leg->device]
 						  ? 0
 						  : run->conf->devices[leg->device].off_ms,
@@ -192,7 +210,9 @@ int fencer_run_prepare(struct run *run, struct err *err)
 	surveys.first = calloc(run->conf->devices_count, sizeof *surveys.first);
 	surveys.probes = calloc(run->conf->devices_count, 1);
 	surveys.fabrics = calloc(run->conf->devices_count, 1);
-	if (surveys.infos && surveys.first && surveys.probes && surveys.fabrics)
+	surveys.foreign = calloc(run->conf->devices_count, 1);
+	surveys.has_several_plugs = names_several_plugs(run);
+	if (surveys.infos && surveys.first && surveys.probes && surveys.fabrics && surveys.foreign)
 		rc = run_find_agents(run, &surveys, err);
 	else
 		rc = fencer_out_of_memory(err);
@@ -204,6 +224,7 @@ int fencer_run_prepare(struct run *run, struct err *err)
 	free(surveys.first);
 	free(surveys.probes);
 	free(surveys.fabrics);
+	free(surveys.foreign);
 	return rc;
 }
 

@@ -122,7 +122,7 @@ told_twice() { [ "$(grep -c "$1: clusterd: proven of $2: it has stopped" "$NODES
 	await a '.nodes[1].proof.processes == "power"'
 }
 
-@test "S1: a foreign agent's \"already off\" counts only when the node would have stopped, and never in an override" {
+@test "S1: a foreign agent's \"already off\" proves nothing, to the cluster and in an override" {
 	printf '%s\n' '#!/bin/sh' 'case $(cat) in' '*action=off*) echo "Success: Already OFF" ;;' \
 		'*action=status*) echo "Status: OFF"; exit 2 ;;' '*) exit 1 ;;' 'esac' | install /dev/stdin fence_site
 	cluster 2 --bmc --watchdog none --set 'POWER_ON_AFTER_FENCE no' --set 'MEMBER_TIMEOUT 2s'
@@ -131,11 +131,9 @@ told_twice() { [ "$(grep -c "$1: clusterd: proven of $2: it has stopped" "$NODES
 		install -m 600 /dev/stdin next.conf
 	on a cmapplyconf -f --timeout 120 -C "$PWD/next.conf"
 	nodes power off b
-	await a '.nodes[1].proof.processes == "power"'
-	logged a 'attempt 1.: it was off already, says its agent alone'
-	nodes power on b
-	members a b
-	nodes power off a b
+	logged a 'attempt 2.*off already, says its agent alone'
+	nodes is a '.nodes[1].proof.processes == null'
+	nodes power off a
 	nodes power on a
 	await a 'all(.nodes[].channels[]; .state == "down") and .arbiters[0].state == "up"'
 	run -1 on a holdfast cluster override --yes </dev/null

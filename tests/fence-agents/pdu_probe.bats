@@ -186,9 +186,16 @@ load pdu.bash
 	CONF
 	chmod 600 "$BATS_TEST_TMPDIR/conf"
 	export HOLDFAST_CONF=$BATS_TEST_TMPDIR/conf PATH=$HOLDFAST_BIN:$PATH
-	run -0 holdfast fence off node1
-	[[ $output == *"node1  off already, says its agent alone"* ]]
+	run -1 holdfast fence off node1
+	[[ $output == *"off already, says its agent alone"*FENCE_TRUST_OFF* ]]
+	run -1 holdfast fence reboot node1
 	[ ! -s "$dir/log" ]
 	run holdfast fence test node1
-	[[ $output != *"last real success"* ]]
+	[[ $output != *"last real success"* && $output != *"is NOT proven"* ]]
+	# One plug that is really cut says nothing of the other.
+	sed -i 's/strip:1/strip:2,1/' "$HOLDFAST_CONF"
+	run -1 holdfast fence off node1
+	[[ $output == *"off already, says its agent alone"* ]]
+	sed -i '/FENCE_AGENT/a FENCE_TRUST_OFF yes' "$HOLDFAST_CONF"
+	run -0 holdfast fence off node1
 }

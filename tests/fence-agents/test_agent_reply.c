@@ -211,7 +211,7 @@ static void foreign_command_is_only_accepted(void **state)
 	assert_int_equal(reply.core.native, 0);
 	assert_int_equal(reply.core.proof, PROOF_ACCEPTED);
 	assert_int_equal(reply.core.state, POWER_UNKNOWN);
-	assert_false(reply.was_off);
+	assert_false(reply.core.was_off);
 }
 
 static void foreign_that_switched_nothing(void **state)
@@ -219,9 +219,9 @@ static void foreign_that_switched_nothing(void **state)
 	(void)state;
 	answer(FENCER_VERB_OFF, "3", 0, "Success: Already OFF\n", "");
 	assert_int_equal(reply.core.proof, PROOF_ACCEPTED);
-	assert_true(reply.was_off);
+	assert_true(reply.core.was_off);
 	answer(FENCER_VERB_ON, "3", 0, "Success: Already ON\n", "");
-	assert_false(reply.was_off);
+	assert_false(reply.core.was_off);
 }
 
 static void foreign_status(void **state)

@@ -29,6 +29,7 @@ enum answer {
 	READS_OFF,
 	READS_PARTIAL,
 	DONE_0,
+	ALREADY,
 	SAYS_ON,
 	SAYS_OFF,
 	LISTED,
@@ -83,9 +84,9 @@ static const char *const verb_words[] = { "off", "on", "status", "list", "probe"
 static const char *const phase_words[] = { "off",    "confirm", "on",	  "restore",
 					   "status", "test",	"decided" };
 static const char *const answer_words[ANSWERS] = {
-	"proven", "accepted",	 "unsteady", "reads-on", "reads-off",  "reads-partial",
-	"done",	  "says-on",	 "says-off", "listed",	 "not-listed", "no-list",
-	"auth",	  "unreachable", "state",    "hangs",	 "hangs-on",   "stays",
+	"proven",      "accepted", "unsteady", "reads-on", "reads-off",	 "reads-partial", "done",
+	"already",     "says-on",  "says-off", "listed",   "not-listed", "no-list",	  "auth",
+	"unreachable", "state",	   "hangs",    "hangs-on", "stays",
 };
 static const char *const op_words[] = { "status", "on", "off", "reboot", "test", "test-real" };
 
@@ -142,6 +143,9 @@ static void target_parse(size_t t, const char *text)
 		leg->has_plugs = strchr(slash + 1, 'p') != NULL;
 		leg->has_probe = strchr(slash + 1, 'q') != NULL;
 		leg->unlisted = strchr(slash + 1, 'u') != NULL;
+		leg->trusts_off = strchr(slash + 1, 't') != NULL;
+		leg->is_foreign = strchr(slash + 1, 'f') != NULL;
+		leg->plugs_count = leg->is_foreign ? 2 : 0;
 	}
 }
 
@@ -177,25 +181,28 @@ static struct fencer_core_reply reply_of(const struct run *run)
 
 	switch (run->answer) {
 	case PROVEN:
-		return (struct fencer_core_reply){
-			0, 1, asked, PROOF_PROVEN, asked == POWER_OFF, 0
-		};
+		return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, asked == POWER_OFF,
+						   0, 0 };
 	case ACCEPTED:
-		return (struct fencer_core_reply){ 0, 1, asked, PROOF_ACCEPTED, 0, 0 };
+		return (struct fencer_core_reply){ 0, 1, asked, PROOF_ACCEPTED, 0, 0, 0 };
 	case UNSTEADY:
-		return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, 0, 0 };
+		return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, 0, 0, 0 };
 	case READS_ON:
-		return (struct fencer_core_reply){ 0, 1, POWER_ON, PROOF_PROVEN, 0, 0 };
+		return (struct fencer_core_reply){ 0, 1, POWER_ON, PROOF_PROVEN, 0, 0, 0 };
 	case READS_OFF:
-		return (struct fencer_core_reply){ 0, 1, POWER_OFF, PROOF_PROVEN, 0, 0 };
+		return (struct fencer_core_reply){ 0, 1, POWER_OFF, PROOF_PROVEN, 0, 0, 0 };
 	case READS_PARTIAL:
-		return (struct fencer_core_reply){ RC_STATE, 1, POWER_PARTIAL, PROOF_PROVEN, 0, 0 };
+		return (struct fencer_core_reply){
+			RC_STATE, 1, POWER_PARTIAL, PROOF_PROVEN, 0, 0, 0
+		};
 	case DONE_0:
-		return (struct fencer_core_reply){ 0, 0, POWER_UNKNOWN, PROOF_ACCEPTED, 0, 0 };
+		return (struct fencer_core_reply){ 0, 0, POWER_UNKNOWN, PROOF_ACCEPTED, 0, 0, 0 };
+	case ALREADY:
+		return (struct fencer_core_reply){ .proof = PROOF_ACCEPTED, .was_off = 1 };
 	case SAYS_ON:
-		return (struct fencer_core_reply){ 0, 0, POWER_ON, PROOF_PROVEN, 0, 0 };
+		return (struct fencer_core_reply){ 0, 0, POWER_ON, PROOF_PROVEN, 0, 0, 0 };
 	case SAYS_OFF:
-		return (struct fencer_core_reply){ 0, 0, POWER_OFF, PROOF_PROVEN, 0, 0 };
+		return (struct fencer_core_reply){ 0, 0, POWER_OFF, PROOF_PROVEN, 0, 0, 0 };
 	case LISTED:
 		return (struct fencer_core_reply){ 0 };
 	case NOT_LISTED:
@@ -215,7 +222,7 @@ static struct fencer_core_reply reply_of(const struct run *run)
 		break;
 	}
 	/* What it says when it is killed must not matter: the best possible. */
-	return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, 1, 0 };
+	return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, 1, 0, 0 };
 }
 
 static void take_run(const struct fencer_action *a)
