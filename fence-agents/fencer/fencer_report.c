@@ -81,30 +81,36 @@ void fencer_report_free(struct fencer_report *report)
 
 /* ---- secrets ---- */
 
-static void mask(char *text, const char *secret)
+/* `said` is the text before any mask, for one secret may hold another. The text may have been cut in the middle of one. */
+static void secret_mask(char *text, const char *said, const char *secret)
 {
-	enum { CUT_SECRET_LEAST = 4 }; /* fewer letters may be those of a word */
-	const size_t length = strlen(secret), end = strlen(text);
+	enum { LEAST_AT_END = 4, LEAST_INSIDE = 6 }; /* fewer letters may be those of a word */
 
-	for (char *at = length ? strstr(text, secret) : NULL; at; at = strstr(at + length, secret))
-		memset(at, '*', length);
-	/* The text may have been cut in the middle of it. */
-	for (size_t part = length < end ? length : end; part >= CUT_SECRET_LEAST; part--)
-		if (strncmp(text + end - part, secret, part) == 0)
-			memset(text + end - part, '*', part);
+	for (size_t at = 0; said[at]; at++) {
+		size_t same = 0;
+
+		while (secret[same] && said[at + same] == secret[same])
+			same++;
+		if (!secret[same] || same >= (said[at + same] ? LEAST_INSIDE : LEAST_AT_END))
+			memset(text + at, '*', same);
+	}
 }
 
-/* Only what an agent said: our own words hold no secret, and may hold the same letters. */
-static void words_mask(const struct fence_device *device, const struct fencer_words *words)
+/* Only for what an agent said: our own words hold no secret, and may hold the same letters. */
+static void secrets_mask(const struct fence_device *device, char *text)
 {
-	for (size_t i = 0; i < device->options_count; i++) {
-		if (!fence_kv_is_secret(device->options[i].key))
-			continue;
-		if (words->message)
-			mask(words->message, device->options[i].value);
-		if (words->next)
-			mask(words->next, device->options[i].value);
+	char *said = text ? strdup(text) : NULL;
+
+	if (!said) {
+		if (text)
+			text[0] = '\0';
+		return;
 	}
+	for (size_t i = 0; i < device->options_count; i++)
+		if (fence_kv_is_secret(device->options[i].key))
+			secret_mask(text, said, device->options[i].value);
+	explicit_bzero(said, strlen(said));
+	free(said);
 }
 
 /* ---- one leg ---- */
@@ -236,7 +242,8 @@ static int leg_fill(struct fencer_leg_report *leg, const struct fencer_request *
 	leg->stopped = r.why == FENCER_WHY_STOPPED || r.why == FENCER_WHY_CANCELLED;
 	leg->attempts = r.attempts;
 	leg->elapsed_ms = r.elapsed_ms;
-	words_mask(device, words);
+	secrets_mask(device, words->message);
+	secrets_mask(device, words->next);
 	out = open_memstream(&leg->message, &bytes);
 	if (!out)
 		return RC_INTERNAL;

@@ -268,6 +268,10 @@ static void secret_in_an_error_is_masked(void **state)
 	options[0][4].value = "refused and more";
 	run(FENCER_OFF, 0);
 	assert_null(strstr(report->targets->message, "refused"));
+	/* Our own words may follow the cut. */
+	options[0][4].value = "hunter2-and-more";
+	run(FENCER_OFF, 0);
+	assert_null(strstr(report->targets->message, "hunter2"));
 }
 
 static int look_for_secret(void *arg, const struct fence_history_record *r)
