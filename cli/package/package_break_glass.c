@@ -115,15 +115,13 @@ static int excludes(const char *name, const char *other, int is_same_node, struc
 						    : text_excludes(&package, other, is_same_node);
 }
 
-/* S12: the name that `a` has for a device of this node, if `b` leads there too; else NULL. */
-static const char *device_shared(const struct resource *a, const struct resource *b)
+/* S12: `a`, if both names lead to one device of this node; else NULL. */
+static const char *device_shared(const char *a, const char *b)
 {
 	char of_a[DEVICE_NUMBER_BYTES], of_b[DEVICE_NUMBER_BYTES];
 
-	return device_name_number(resource_use(a).device, of_a) &&
-			       device_name_number(resource_use(b).device, of_b) &&
-			       strcmp(of_a, of_b) == 0
-		       ? resource_use(a).device
+	return device_name_number(a, of_a) && device_name_number(b, of_b) && strcmp(of_a, of_b) == 0
+		       ? a
 		       : NULL;
 }
 
@@ -145,8 +143,10 @@ static int clash_check(struct admin *admin, const char *other, const char *text,
 		for (unsigned k = 0; k < started.resources_count; k++) {
 			const char *what = package_resources_clash(&own.resources[i],
 								   &started.resources[k])
-						   ?: device_shared(&own.resources[i],
-								    &started.resources[k]);
+						   ?: device_shared(device_name_of(&own, i,
+										   &applied.conf),
+								    device_name_of(&started, k,
+										   &applied.conf));
 
 			if (what)
 				return ADMIN_FAIL(

@@ -9,6 +9,34 @@
 #include <stdio.h>
 #include <string.h>
 
+static size_t tag_length(const char *name)
+{
+	return strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
+}
+
+int device_name_is_tag(const char *name)
+{
+	return name[tag_length(name)] == '=';
+}
+
+int device_tags_are_guarded(const struct package *package, const struct cluster_conf *conf)
+{
+	for (unsigned g = 0; g < conf->guards_count; g++)
+		if (strcmp(conf->guards[g].lock, package->name) == 0 &&
+		    conf->guards[g].url[0] == '/')
+			return 1;
+	return 0;
+}
+
+const char *device_name_of(const struct package *package, unsigned resource,
+			   const struct cluster_conf *conf)
+{
+	const char *name = resource_use(&package->resources[resource]).device;
+
+	return name && device_name_is_tag(name) && device_tags_are_guarded(package, conf) ? NULL
+											  : name;
+}
+
 /* udev has a link for each tag, and escapes some characters of its value. */
 static void tag_path(const char *name, size_t tag, char path[PATH_MAX])
 {
@@ -29,14 +57,13 @@ static void tag_path(const char *name, size_t tag, char path[PATH_MAX])
 
 int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES])
 {
-	const size_t tag = name ? strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") : 0;
 	char path[PATH_MAX];
 	struct err ignored;
 
 	if (!name)
 		return 0;
-	if (name[tag] == '=')
-		tag_path(name, tag, path);
+	if (device_name_is_tag(name))
+		tag_path(name, tag_length(name), path);
 	else
 		snprintf(path, sizeof path, "%s", name);
 	return strncmp(path, "/dev/", 5) == 0 && device_number(path, number, &ignored) == 0;

@@ -18,7 +18,7 @@ static json_t *applied_list(const char *node)
 		const struct package *package = packaged.world.packages[p];
 
 		for (unsigned r = 0; r < package->resources_count; r++) {
-			const char *name = resource_use(&package->resources[r]).device;
+			const char *name = device_name_of(package, r, packaged.world.conf);
 
 			if (name && package_may_run_on(package, node))
 				json_array_append_new(applied,
@@ -66,7 +66,7 @@ void alias_devices_run(struct rpc_call *call)
 			  ?: applied_list(node_name(packaged.self));
 	devices = json_array();
 	for (unsigned r = 0; r < package.resources_count; r++) {
-		const char *name = resource_use(&package.resources[r]).device;
+		const char *name = device_name_of(&package, r, packaged.world.conf);
 
 		if (device_name_number(name, number))
 			json_array_append_new(devices, json_pack("{s:s, s:s, s:o}", "name", name,
@@ -83,7 +83,7 @@ static const char *name_for(const struct package *package, const char *number)
 	char other[DEVICE_NUMBER_BYTES];
 
 	for (unsigned r = 0; r < package->resources_count; r++) {
-		const char *name = resource_use(&package->resources[r]).device;
+		const char *name = device_name_of(package, r, packaged.world.conf);
 
 		if (device_name_number(name, other) && strcmp(number, other) == 0)
 			return name;
@@ -108,7 +108,7 @@ int alias_start_check(unsigned p, struct err *err)
 	char number[DEVICE_NUMBER_BYTES];
 
 	for (unsigned r = 0; r < package->resources_count; r++) {
-		const char *name = resource_use(&package->resources[r]).device;
+		const char *name = device_name_of(package, r, packaged.world.conf);
 
 		if (!device_name_number(name, number))
 			continue;

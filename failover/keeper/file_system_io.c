@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "failover/client/device_name_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/mount_tools_io.h"
 #include "failover/keeper/storage.h"
@@ -30,17 +31,34 @@
 
 /* ---- what it is ---- */
 
-static int is_tag(const char *name)
-{
-	return name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
-}
-
 /* The path behind UUID= and its like. Anything else stays as it is. */
 static int name_resolve(const struct keeper *keeper, const char *name, char source[PATH_MAX],
 			struct err *err)
 {
 	snprintf(source, PATH_MAX, "%s", name);
-	return is_tag(name) ? storage_tag_find(keeper, name, source, err) : 0;
+	return device_name_is_tag(name) ? storage_tag_find(keeper, name, source, err) : 0;
+}
+
+/* S12: packaged must take the tag for the same disk, when it looks for one disk in two packages. */
+static int tag_check(const struct keeper *keeper, const char *name, const char *source,
+		     struct err *err)
+{
+	char linked[DEVICE_NUMBER_BYTES], found[DEVICE_NUMBER_BYTES];
+
+	if (!device_name_is_tag(name) || storage_is_guarded(keeper, source))
+		return 0;
+	if (storage_tag_check(name, err) || device_number(source, found, err))
+		return err->rc;
+	if (device_tags_are_guarded(keeper->package, keeper->conf))
+		return err_set(err, RC_CONFIG, "guard that disk too, or name it below /dev",
+			       "%.200s: is %.200s, which is no guarded disk of the package", name,
+			       source);
+	if (!device_name_number(name, linked) || strcmp(linked, found) != 0)
+		return err_set(
+			err, RC_CONFIG, "run udevadm trigger on that device",
+			"%.200s: is %.200s, but udev's link below /dev/disk does not lead there",
+			name, source);
+	return 0;
 }
 
 /* S12: is it the device that is meant? */
@@ -49,8 +67,7 @@ static int source_check(const struct keeper *keeper, const char *name, const cha
 {
 	if (storage_owner_check(keeper, source, err) || storage_copy_check(keeper, source, err))
 		return err->rc;
-	return is_tag(name) && !storage_is_guarded(keeper, source) ? storage_tag_check(name, err)
-								   : 0;
+	return tag_check(keeper, name, source, err);
 }
 
 /* S11: a loop device that mount(8) makes has no name here, so the stop could not find all its mounts. */
@@ -116,7 +133,7 @@ static int path_is_needed(const struct resource *resource)
 	struct stat found;
 
 	if (source[0] != '/')
-		return !is_tag(source) && !is_in_memory(resource->fs.type, source);
+		return !device_name_is_tag(source) && !is_in_memory(resource->fs.type, source);
 	return source[1] == '/' || (stat(source, &found) == 0 && !S_ISBLK(found.st_mode));
 }
 
@@ -238,7 +255,8 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	/* What starts before it may bring its source. */
 	if (resource != keeper->package->resources || keeper->package->dependencies_count)
 		return 0;
-	if (name_resolve(keeper, resource->name, source, err))
+	if (name_resolve(keeper, resource->name, source, err) ||
+	    tag_check(keeper, resource->name, source, err))
 		return err->rc;
 	if (source[0] == '/' && source[1] != '/' && stat(source, &found))
 		return err_set(err, RC_CONFIG, "check fs_name, and name its volume group with vg",
@@ -421,7 +439,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 		return 0;
 	if (agent_paths_check(device, directory, err))
 		return RC_UNSUPPORTED;
-	if (name_resolve(keeper, device, source, err))
+	if (name_resolve(keeper, device, source, err) || tag_check(keeper, device, source, err))
 		return err->rc;
 	is_device = device_number(source, number, &ignored) == 0;
 	if (!is_device && stat(source, &found) == 0 && !S_ISDIR(found.st_mode))

@@ -207,6 +207,18 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on a holdfast package start y --node b
 }
 
+@test "the label of a guarded disk on another package's disk holds up no start" {
+	cluster 2 --packages --shared db --shared other --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast lock run db -- e2label /dev/shared/db orders
+	on b blockdev --flushbufs /dev/shared/db
+	SOURCE=LABEL=orders db_add
+	runs_on a
+	on b holdfast package add other --node b --set fs_name=/dev/shared/other --set fs_directory=/run/other --set fs_type=ext4
+	on b mount --mkdir -t tmpfs -o mode=755 links /dev/disk/by-label
+	on b ln -s /dev/shared/other /dev/disk/by-label/orders
+	on b holdfast package move db b
+}
+
 @test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {
 	cat >bare.py <<-EOF
 		import os, socket, time

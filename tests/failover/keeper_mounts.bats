@@ -315,6 +315,21 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	[[ $(ask read) == halted*'LABEL=twin: both'* ]]
 }
 
+@test "S12: a label is refused until udev's link leads to its disk" {
+	local one other first second mount=('fs_name LABEL=twin' 'fs_directory /run/twin' 'fs_type ext4')
+	twins
+	script findfs "echo $one"
+	script blkid "exec $(command -v blkid) \"\$@\" $one"
+	inside mount --mkdir -t tmpfs -o mode=755 links /dev/disk/by-label
+	PATH=$T:$PATH run ! validate "${mount[@]}"
+	[[ $output == *'udevadm trigger'* ]]
+	inside ln -s "$other" /dev/disk/by-label/twin
+	PATH=$T:$PATH run ! validate "${mount[@]}"
+	inside ln -sf "$one" /dev/disk/by-label/twin
+	PATH=$T:$PATH validate "${mount[@]}"
+	exec {first}<&- {second}<&-
+}
+
 @test "the device of a file system may come with a package that it depends on" {
 	local mount=('fs_name /dev/none-yet' 'fs_directory /run/data')
 	run ! validate "${mount[@]}"
