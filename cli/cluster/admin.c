@@ -423,14 +423,18 @@ static int is_current(const json_t *ours, const json_t *theirs)
 	return in_force && other && own >= other;
 }
 
-/* Of a node in another's status. S12: a machine that has replaced another may have its name, and its number. */
+/* Of a node in another's status. S12: a machine that has replaced another may have its name, and its number.
+ * One that has kept an address is the same. */
 static int is_known(const struct admin *admin, const json_t *node)
 {
 	const unsigned number = (unsigned)member_number(node, "node");
-	const char *ours = member_text(admin_node(admin, number), "address");
+	const json_t *ours = json_object_get(admin_node(admin, number), "addresses");
+	int shares_one = !ours || !json_object_get(node, "addresses");
 
-	return named(admin, member_text(node, "name")) == node_bit(number) &&
-	       (!*ours || !json_object_get(node, "address") || member_is(node, "address", ours));
+	for (size_t i = 0; i < json_array_size(ours); i++)
+		shares_one |= member_has(node, "addresses",
+					 json_string_value(json_array_get(ours, i)) ?: "");
+	return named(admin, member_text(node, "name")) == node_bit(number) && shares_one;
 }
 
 int admin_nodes_check(struct admin *admin, nodes_t asked)

@@ -178,7 +178,10 @@ static json_t *node_json(const struct clusterd *daemon, unsigned node, int is_he
 		is_heard && daemon->node.views.reports[node].store.is_slow, "reset_ms",
 		reset_ms && reset_ms != VIEW_UNBOUNDED ? json_integer(reset_ms) : json_null(),
 		"channels", channels);
-	json_object_set_new(status, "address", json_string(conf->heartbeats[0].ip));
+	json_object_set_new(status, "addresses", json_array());
+	for (unsigned c = 0; c < daemon->conf->heartbeats_count; c++)
+		json_array_append_new(json_object_get(status, "addresses"),
+				      json_string(conf->heartbeats[c].ip));
 	/* Every channel passes through "degraded" on its way up. */
 	if (node != daemon->self && is_heard &&
 	    mono_diff_ms(daemon->node.channels[node].first_heard_at, clock_now()) <
