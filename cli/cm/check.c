@@ -8,6 +8,7 @@
 #include "cli/cluster/setup.h"
 #include "cli/cluster/span.h"
 #include "cli/cm/commands.h"
+#include "cli/common/members.h"
 #include "host/address.h"
 #include "host/clock.h"
 #include "host/trust.h"
@@ -393,18 +394,33 @@ static int is_in_force(const json_t *status, const void *context)
 	return awaited.is_overtaken || member_is(config, "hash", awaited.hash);
 }
 
-int check_await(struct admin *admin, const char *hash)
+static int node_await(struct admin *admin, unsigned node)
 {
+	if (admin_await(admin, node, "put the configuration in force", is_in_force, NULL))
+		return admin->err.rc;
+	if (awaited.is_overtaken)
+		return ADMIN_FAIL(admin, RC_STATE, "see cmgetconf",
+				  "another change has replaced this one on %s", admin->names[node]);
+	return 0;
+}
+
+int check_await(struct admin *admin, const char *hash, nodes_t *members)
+{
+	json_t *status;
+
 	awaited.hash = hash;
 	snprintf(awaited.former, sizeof awaited.former, "%s",
 		 member_text(json_object_get(admin->status, "config"), "hash"));
-	FOR_EACH_NODE (n, admin_listed(admin, "members")) {
-		if (admin_await(admin, n, "put the configuration in force", is_in_force, NULL))
+	if (node_await(admin, admin->self))
+		return admin->err.rc;
+	/* The change may have been committed by dropping a member. */
+	status = admin_status(admin, 0);
+	FOR_EACH_NODE (n, status ? *members : 0)
+		if (!member_has(status, "members", admin->names[n]))
+			*members &= (nodes_t)~node_bit(n);
+	json_decref(status);
+	FOR_EACH_NODE (n, *members & ~node_bit(admin->self))
+		if (node_await(admin, n))
 			return admin->err.rc;
-		if (awaited.is_overtaken)
-			return ADMIN_FAIL(admin, RC_STATE, "see cmgetconf",
-					  "another change has replaced this one on %s",
-					  admin->names[n]);
-	}
 	return 0;
 }

@@ -30,8 +30,8 @@ int check_look(struct admin *admin, struct check *check);
 /* After check_look(): the op "apply", repeated while another change is under way. */
 int check_submit(struct admin *admin, const struct check *check, int is_preview, json_t **answer);
 
-/* Wait until all members have the file with this hash in force. */
-int check_await(struct admin *admin, const char *hash);
+/* Wait until *members have the file with this hash in force. Those that the change has dropped are taken out. */
+int check_await(struct admin *admin, const char *hash, nodes_t *members);
 
 /* After admin_look(): does each node say that it is halted? */
 int check_all_halted(struct admin *admin);

@@ -618,3 +618,33 @@ override_begin() {
 	run -0 on a cmhaltnode -f a b
 	[[ $output == *'Node b is halted'*'Node a is halted'* ]]
 }
+
+@test "S5: a member that dies during the question keeps its drain, and holds up no other change" {
+	cluster 3 --set 'MEMBER_TIMEOUT 8s' --set 'IO_DRAIN_TIME 2s' --bmc
+	# asked_while_c_dies SED
+	asked_while_c_dies() {
+		on a cmgetconf | sed "$1" | install -m 600 /dev/stdin next.conf
+		rm -f said
+		# shellcheck disable=SC2094 # it answers what the command asks
+		{ eventually grep -qs y/n said && nodes power off c >&2 && echo y; } |
+			on a script -qec "cmapplyconf --timeout 120 -C $PWD/next.conf" /dev/null >said 2>&1 || cat said
+	}
+	asked_while_c_dies 's/^IO_DRAIN_TIME.*/IO_DRAIN_TIME 100ms/'
+	grep 'IO_DRAIN_TIME: cannot be lowered while c' said
+	logged a 'c has power again'
+	members a b c
+	asked_while_c_dies 's/^IO_DRAIN_TIME.*/IO_DRAIN_TIME 3s/'
+	grep 'is in force on a, b' said
+}
+
+@test "a node whose first address has changed is still known to one that was halted" {
+	cluster 2 --set 'MEMBER_TIMEOUT 2s'
+	on b cmhaltnode
+	on a ip address add 10.13.1.11/24 dev eth1
+	on a cmgetconf | sed 's/10\.13\.1\.1$/10.13.1.11/' | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	on a cmhaltnode
+	nodes restart b clusterd
+	on a cmruncl --timeout 120
+	members a b
+}
