@@ -314,8 +314,7 @@ json_t *admin_status_with_disk(struct admin *admin, unsigned node)
 	return status;
 }
 
-/* S1: a node that was not asked, for lack of room or of a right, may well answer. */
-static int is_silence(int rc)
+int admin_is_silence(int rc)
 {
 	return rc && rc != RC_BUSY && rc != RC_PRIVILEGE;
 }
@@ -327,7 +326,7 @@ nodes_t admin_silent(struct admin *admin, nodes_t nodes)
 
 	each_ask(admin, nodes, "status", errs);
 	FOR_EACH_NODE (n, nodes)
-		silent |= is_silence(errs[n].rc) ? node_bit(n) : 0;
+		silent |= admin_is_silence(errs[n].rc) ? node_bit(n) : 0;
 	return silent;
 }
 
@@ -471,7 +470,7 @@ nodes_t admin_saying(const struct admin *admin, const char *member)
 		const int rc = (int)member_number(failures, admin->names[n]);
 
 		if (member_is_true(json_object_get(answers, admin->names[n]), member) ||
-		    (rc && !is_silence(rc)))
+		    (rc && !admin_is_silence(rc)))
 			nodes |= node_bit(n);
 	}
 	json_decref(answers);

@@ -75,7 +75,10 @@ json_t *admin_status(struct admin *admin, unsigned node);
 /* The same, but a node that has just started gets the time to read its lock disk. The wait is bounded, and told. */
 json_t *admin_status_with_disk(struct admin *admin, unsigned node);
 
-/* Those of the nodes whose clusterd does not answer. One that refuses the question is not among them. */
+/* Of a request that has failed. S1: a node that was not asked, for lack of room or of a right, may well answer. */
+int admin_is_silence(int rc);
+
+/* Those of the nodes whose clusterd is silent in that sense. */
 nodes_t admin_silent(struct admin *admin, nodes_t nodes);
 
 /* Take the status of this node, and the names in it. */

@@ -49,6 +49,8 @@ static int halted_find(struct admin *admin, nodes_t nodes, nodes_t *halted)
 		const int is_halted = member_is(status, "state", "halted");
 		const int is_ejected = member_is_true(status, "ejected");
 
+		if (!status && !admin_is_silence(admin->err.rc))
+			return admin->err.rc;
 		if (!status)
 			continue;
 		json_decref(status);

@@ -455,6 +455,8 @@ static int nodes_look(struct admin *admin, nodes_t *silent)
 	FOR_EACH_NODE (n, admin->nodes & ~node_bit(admin->self)) {
 		json_t *status = admin_status(admin, n);
 
+		if (!status && !admin_is_silence(admin->err.rc))
+			return admin->err.rc;
 		rc = status ? answer_judge(admin, status) ?: claim_judge(admin, n) : 0;
 		unclean |= status && !member_is_true(status, "halted_clean") ? node_bit(n) : 0;
 		*silent &= status ? ~node_bit(n) : UINT16_MAX;

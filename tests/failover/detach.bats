@@ -244,6 +244,18 @@ detach_hangs() {
 	run ! on a pgrep -xf 'sleep 900'
 }
 
+@test "S1: break-glass takes no node for silent that could not be asked" {
+	cluster 3 --packages --bmc --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 20s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	nodes signal STOP c clusterd
+	on a python3 "$BATS_TEST_DIRNAME/../cluster/crowd.py" c >crowd 2>&1 3>&- &
+	eventually grep -s full crowd
+	run ! on a holdfast package break-glass -y db </dev/null
+	[[ $output == *'remote commands under way'* ]]
+}
+
 @test "a start by hand costs no word after its stop, its give-back, or a start elsewhere" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db --node a --node b -- sleep 900
