@@ -4,7 +4,7 @@
  *
  * The rules across packages compare names. One disk has many, and only a node can tell that they are the same (S12).
  * The op "package-devices" answers before an apply. A halted node has an old log, so the client brings it the names that
- * the cluster has now. Names change, and nodes are off at times. So each start looks again.
+ * the cluster has now. That is an early warning, for names change, and nodes are off at times. What counts is the look at each start.
  */
 #include "failover/client/device_name_io.h"
 #include "failover/daemon/packaged.h"
@@ -91,17 +91,7 @@ static const char *name_for(const struct package *package, const char *number)
 	return NULL;
 }
 
-static int may_hold(unsigned p)
-{
-	const struct package_state *state = &packaged.world.states[p];
-
-	FOR_EACH_NAMED_NODE (n)
-		if (state->copies[n].state != COPY_HALTED || state->copies[n].has_leftovers)
-			return 1;
-	return 0;
-}
-
-/* Both starts are in the log before they begin. So the later one sees the earlier. */
+/* The other counts also while it is halted: the node that starts it later may not have both names. */
 int alias_start_check(unsigned p, struct err *err)
 {
 	const struct package *package = packaged.world.packages[p];
@@ -114,11 +104,9 @@ int alias_start_check(unsigned p, struct err *err)
 			continue;
 		FOR_EACH_PACKAGE (q, &packaged.world) {
 			const struct package *other = packaged.world.packages[q];
-			const char *alias = q != p && may_hold(q) &&
-							    package_may_run_on(
-								    other, node_name(packaged.self))
-						    ? name_for(other, number)
-						    : NULL;
+			const int counts = q != p &&
+					   package_may_run_on(other, node_name(packaged.self));
+			const char *alias = counts ? name_for(other, number) : NULL;
 
 			if (alias)
 				return err_set(

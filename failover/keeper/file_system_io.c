@@ -70,6 +70,22 @@ static int source_check(const struct keeper *keeper, const char *name, const cha
 	return tag_check(keeper, name, source, err);
 }
 
+/* S12: packaged follows only names below /dev when it looks for one disk in two packages. */
+static int outside_check(const struct keeper *keeper, const char *name, struct err *err)
+{
+	char path[PATH_MAX];
+	struct stat found;
+
+	/* A keeper works in the root folder. */
+	snprintf(path, sizeof path, "/%s", name);
+	if (strncmp(name, "/dev/", 5) == 0 || stat(path, &found) || !S_ISBLK(found.st_mode) ||
+	    storage_is_guarded(keeper, path))
+		return 0;
+	return err_set(err, RC_CONFIG, "name it below /dev, as /dev/disk/by-id has it",
+		       "%.200s: is a disk, and under this name another package could have it too",
+		       name);
+}
+
 /* S11: a loop device that mount(8) makes has no name here, so the stop could not find all its mounts. */
 int file_system_source_check(const struct keeper *keeper, const char *source, const char *options,
 			     struct err *err)
@@ -87,7 +103,8 @@ int file_system_source_check(const struct keeper *keeper, const char *source, co
 			       "%.200s: would be mounted through a loop device, whose end cannot "
 			       "be proven",
 			       source);
-	return storage_whole_check(keeper, source, options, err);
+	return outside_check(keeper, source, err)
+		       ?: storage_whole_check(keeper, source, options, err);
 }
 
 /* Could another user rename the folder, or one above it? It need not exist, and a mount on it is not touched. */
@@ -437,7 +454,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 
 	if (!device || !directory)
 		return 0;
-	if (agent_paths_check(device, directory, err))
+	if (agent_paths_check(device, directory, err) || outside_check(keeper, device, err))
 		return RC_UNSUPPORTED;
 	if (name_resolve(keeper, device, source, err) || tag_check(keeper, device, source, err))
 		return err->rc;

@@ -79,22 +79,6 @@ static int files_read(char *text, struct err *err)
 	return 0;
 }
 
-/* S12: packaged follows only names below /dev when it looks for one disk in two packages. */
-static int device_name_check(const struct resource *resource, struct err *err)
-{
-	const char *name = resource_use(resource).source ?: "";
-	char path[PATH_MAX];
-	struct stat found;
-
-	/* A keeper works in the root folder. */
-	snprintf(path, sizeof path, "/%s", name);
-	if (strncmp(name, "/dev/", 5) == 0 || stat(path, &found) || !S_ISBLK(found.st_mode))
-		return 0;
-	return err_set(err, RC_CONFIG, "name it below /dev, as /dev/disk/by-id has it",
-		       "%.200s: is a disk, and under this name another package could have it too",
-		       name);
-}
-
 /* In a child, for the deadline, and because drivers change the environment. Returns the exit status. */
 static int resource_validate(const struct resource *resource)
 {
@@ -107,8 +91,7 @@ static int resource_validate(const struct resource *resource)
 	if (pid == 0) {
 		alarm(VALIDATE_SECONDS);
 		if (!program_environment(&keeper, &err) &&
-		    !driver_of(resource)->validate(&keeper, resource, &err) &&
-		    !device_name_check(resource, &err))
+		    !driver_of(resource)->validate(&keeper, resource, &err))
 			_exit(0);
 		/* The errors of an address name it. */
 		if (resource->kind != RESOURCE_ADDRESS)

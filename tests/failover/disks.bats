@@ -200,11 +200,14 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on b mknod /dev/shared/alias b 7 250
 	add y /dev/shared/alias
 	on b ln -sf db /dev/shared/alias
-	on a holdfast package start x --node a
 	run ! on a holdfast package start y --node b
 	logged b '/dev/shared/alias is the same device as /dev/shared/db of package x'
-	on a holdfast package stop x
-	on a holdfast package start y --node b
+	on a holdfast package start x --node a
+	for node in a b; do on "$node" mkdir /run/link; done
+	add z /run/link
+	on b sh -c 'rmdir /run/link && ln -s /dev/shared/db /run/link'
+	run ! on a holdfast package start z --node b
+	logged b 'name it below /dev'
 }
 
 @test "the label of a guarded disk on another package's disk holds up no start" {
