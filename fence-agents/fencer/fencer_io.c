@@ -160,6 +160,52 @@ static void native_note(struct run *run, size_t device)
 			run->native[i] = 1;
 }
 
+/* A copy in which each secret of the device is stars; NULL without memory. One secret may hold another. */
+static char *secrets_mask(const struct fence_device *device, const char *said, size_t bytes)
+{
+	char *text = calloc(1, bytes + 1);
+
+	if (text)
+		memcpy(text, said, bytes);
+	for (size_t i = 0; text && i < device->options_count; i++) {
+		const char *secret = device->options[i].value;
+		const size_t length = fence_kv_is_secret(device->options[i].key) ? strlen(secret)
+										 : 0;
+
+		for (size_t at = 0; length && at + length <= bytes; at++)
+			if (memcmp(said + at, secret, length) == 0)
+				memset(text + at, '*', length);
+	}
+	return text;
+}
+
+/* The output of a foreign agent is masked before it is cut or cleaned. That must not change the verdict, so it is judged a
+ * second time for its words. Stars would spoil the JSON of our own agents, which print no secret; their words are masked last. */
+static void failure_words_set(struct run *run, const struct run_leg *leg,
+			      const struct fence_device *device,
+			      const struct agent_question *question,
+			      const struct child_result *result, const struct agent_reply *reply)
+{
+	char *first, *second;
+
+	if (reply->core.native) {
+		first = secrets_mask(device, reply->message, strlen(reply->message));
+		second = secrets_mask(device, reply->next, strlen(reply->next));
+		words_set(run, leg, first ?: "", second ?: "");
+	} else {
+		struct child_result masked = *result;
+		struct agent_reply again = { 0 };
+
+		masked.out = first = secrets_mask(device, result->out, result->out_bytes);
+		masked.err = second = secrets_mask(device, result->err, result->err_bytes);
+		if (first && second)
+			agent_reply_judge(question, &masked, &again);
+		words_set(run, leg, again.message, again.next);
+	}
+	free(first);
+	free(second);
+}
+
 static void agent_done(void *arg, const struct child_result *result)
 {
 	struct run_leg *leg = arg;
@@ -188,7 +234,7 @@ static void agent_done(void *arg, const struct child_result *result)
 	/* Words belong to the failure that counts, which is the first one that was final. */
 	if (reply.core.rc != 0 &&
 	    fencer_core_leg_result(run->core, leg->position, leg->leg).rc == 0)
-		words_set(run, leg, reply.message, reply.next);
+		failure_words_set(run, leg, &run->conf->devices[device], &question, result, &reply);
 	run_event(run, (struct fencer_event){ .kind = FENCER_EVENT_DONE,
 					      .now = clock_now(),
 					      .token = leg->token,

@@ -79,40 +79,6 @@ void fencer_report_free(struct fencer_report *report)
 	free(report);
 }
 
-/* ---- secrets ---- */
-
-/* `said` is the text before any mask, for one secret may hold another. The text may have been cut in the middle of one. */
-static void secret_mask(char *text, const char *said, const char *secret)
-{
-	enum { LEAST_AT_END = 4, LEAST_INSIDE = 6 }; /* fewer letters may be those of a word */
-
-	for (size_t at = 0; said[at]; at++) {
-		size_t same = 0;
-
-		while (secret[same] && said[at + same] == secret[same])
-			same++;
-		if (!secret[same] || same >= (said[at + same] ? LEAST_INSIDE : LEAST_AT_END))
-			memset(text + at, '*', same);
-	}
-}
-
-/* Only for what an agent said: our own words hold no secret, and may hold the same letters. */
-static void secrets_mask(const struct fence_device *device, char *text)
-{
-	char *said = text ? strdup(text) : NULL;
-
-	if (!said) {
-		if (text)
-			text[0] = '\0';
-		return;
-	}
-	for (size_t i = 0; i < device->options_count; i++)
-		if (fence_kv_is_secret(device->options[i].key))
-			secret_mask(text, said, device->options[i].value);
-	explicit_bzero(said, strlen(said));
-	free(said);
-}
-
 /* ---- one leg ---- */
 
 static const char *stopper_name(const struct fence_conf *conf, const struct fence_target *target,
@@ -173,8 +139,12 @@ static void leg_sentence(FILE *out, const char **next, const struct fencer_core_
 		*next = "set FENCE_UNLISTED yes in the device's section to trust it";
 		return;
 	case FENCER_WHY_HEARSAY:
-		fputs("off already, says its agent alone, and sent no command", out);
-		*next = "look at the machine; see FENCE_TRUST_OFF in holdfast.conf(5)";
+		fputs(words->has_cut
+			      ? "some plugs were cut; another is off already, says its agent alone"
+			      : "off already, says its agent alone",
+		      out);
+		*next = "look at the machine; holdfast fence on starts it; see FENCE_TRUST_OFF in "
+			"holdfast.conf(5)";
 		return;
 	case FENCER_WHY_OFF_TIME:
 		fputs("time was up before it had been off for FENCE_OFF_TIME", out);
@@ -242,8 +212,6 @@ static int leg_fill(struct fencer_leg_report *leg, const struct fencer_request *
 	leg->stopped = r.why == FENCER_WHY_STOPPED || r.why == FENCER_WHY_CANCELLED;
 	leg->attempts = r.attempts;
 	leg->elapsed_ms = r.elapsed_ms;
-	secrets_mask(device, words->message);
-	secrets_mask(device, words->next);
 	out = open_memstream(&leg->message, &bytes);
 	if (!out)
 		return RC_INTERNAL;

@@ -192,10 +192,16 @@ load pdu.bash
 	[ ! -s "$dir/log" ]
 	run holdfast fence test node1
 	[[ $output != *"last real success"* && $output != *"is NOT proven"* ]]
-	# One plug that is really cut says nothing of the other.
-	sed -i 's/strip:1/strip:2,1/' "$HOLDFAST_CONF"
-	run -1 holdfast fence off node1
-	[[ $output == *"off already, says its agent alone"* ]]
 	sed -i '/FENCE_AGENT/a FENCE_TRUST_OFF yes' "$HOLDFAST_CONF"
 	run -0 holdfast fence off node1
+}
+
+@test "holdfast fence off: a plug that a foreign agent has cut says nothing of another" {
+	# Outlet 2 reads outletUnknown.
+	start apc-masterswitch apc-masterswitch -r "$A.4.4.2.1.3.2|2|4"
+	printf '%s\n' "FENCE_HISTORY $BATS_TEST_TMPDIR/history" 'FENCE_DEVICE strip' "FENCE_AGENT $(command -v fence_apc_snmp)" \
+		'FENCE_OPTION ip 127.0.0.1' "FENCE_OPTION ipport $port" 'FENCE_OPTION community private' \
+		'NODE_NAME node1' 'FENCE_LEVEL 1 strip:1,2' | install -m 600 /dev/stdin "$BATS_TEST_TMPDIR/conf"
+	HOLDFAST_CONF=$BATS_TEST_TMPDIR/conf run -1 "$HOLDFAST_BIN/holdfast" fence off node1
+	[[ $output == *"some plugs were cut; another is off already"* ]]
 }

@@ -264,14 +264,16 @@ static void secret_in_an_error_is_masked(void **state)
 	options[0][4].value = "node0";
 	run(FENCER_OFF, 0);
 	assert_non_null(strstr(report->targets->message, "node0: off: Failed"));
-	/* The message ends with the beginning of the password, as one that was cut. */
-	options[0][4].value = "refused and more";
+	/* Nor does a mask tell how the password begins. */
+	options[0][4].value = "refused4711";
 	run(FENCER_OFF, 0);
-	assert_null(strstr(report->targets->message, "refused"));
-	/* Our own words may follow the cut. */
-	options[0][4].value = "hunter2-and-more";
+	assert_non_null(strstr(report->targets->message, "refused"));
+	/* Its tab is cleaned away, and then the line is cut. */
+	setup_moods(NULL, 1, (const char *const[]){ "rambling" });
+	options[0][4].value = "ab\tcanary-and-much-more";
 	run(FENCER_OFF, 0);
-	assert_null(strstr(report->targets->message, "hunter2"));
+	assert_non_null(strstr(report->targets->message, "0 ******"));
+	assert_null(strstr(report->targets->message, "can"));
 }
 
 static int look_for_secret(void *arg, const struct fence_history_record *r)
