@@ -176,6 +176,24 @@ static int text_read(struct admin *admin, struct cluster_file *draft)
 			  : 0;
 }
 
+/* S1: only the agent's word for the state comes through its API. */
+static void foreign_advise(struct admin *admin, const struct cluster_file *draft,
+			   const struct fence_device *device, const char *path)
+{
+	struct agent_info info;
+	struct err ignored;
+
+	agent_info_load(path, &info, &ignored);
+	if (!info.valid || !info.native)
+		admin_say(admin, "warning",
+			  "%s:%u: warning: the foreign agent of %s may take an unknown state for "
+			  "off, "
+			  "and cannot prove a machine that is off already; prefer fence_pdu or "
+			  "fence_ipmi, or see FENCE_TRUST_OFF in holdfast.conf(5)",
+			  draft->path, device->line, device->name);
+	agent_info_clear(&info);
+}
+
 static int power_judge(struct admin *admin, struct cluster_file *draft, struct fence_conf *fence)
 {
 	/* S9: an agent that cannot be run cuts nothing, whatever the file says of it. */
@@ -184,6 +202,8 @@ static int power_judge(struct admin *admin, struct cluster_file *draft, struct f
 		char *path = agent_find(fence->devices[i].agent, &ignored);
 
 		fence->devices[i].cuts_power = fence->devices[i].cuts_power && path;
+		if (fence->devices[i].cuts_power && !fence->devices[i].trusts_off)
+			foreign_advise(admin, draft, &fence->devices[i], path);
 		free(path);
 	}
 	FOR_EACH_NODE (n, draft->conf.node_set) {

@@ -176,7 +176,7 @@ static int guard_disk_look(struct survey *survey, const json_t *guard, const jso
 		return json_is_true(reserves);
 	if (json_is_false(reserves))
 		survey_find(survey, SURVEY_DEGRADED,
-			    "the disk keeps no writer out; a takeover waits for the watchdog", next,
+			    "the disk keeps no writer out; a takeover needs another proof", next,
 			    "%s cannot reserve", url);
 	else if (good == 0)
 		survey_find(survey, SURVEY_UNPROTECTED,

@@ -129,7 +129,7 @@ told_twice() { [ "$(grep -c "$1: clusterd: proven of $2: it has stopped" "$NODES
 	sed "s/FENCE_LEVEL 1 bmc-b.*/FENCE_LEVEL 1 site/
 		\$a FENCE_DEVICE site\nFENCE_AGENT $PWD/fence_site\nFENCE_CUTS_POWER yes" "$NODES/cluster.conf" |
 		install -m 600 /dev/stdin next.conf
-	on a cmapplyconf -f --timeout 120 -C "$PWD/next.conf"
+	on a cmapplyconf -f --timeout 120 -C "$PWD/next.conf" | grep 'the foreign agent of site may take'
 	nodes power off b
 	logged a 'attempt 2.*off already, says its agent alone'
 	nodes is a '.nodes[1].proof.processes == null'
