@@ -60,23 +60,6 @@ static int unchanged_await(struct admin *admin, json_t **answer)
 			  "the configuration has changed meanwhile");
 }
 
-/* S5: clusterd refuses this while a node is lost. But a member may have died, and not be missed yet. */
-static int lowering_check(struct admin *admin, nodes_t members)
-{
-	const struct cluster_conf *now = &check.applied.conf, *next = &check.draft.conf;
-	nodes_t silent;
-
-	if (next->drain_ms >= now->drain_ms && next->drift_ppm >= now->drift_ppm)
-		return 0;
-	silent = admin_silent(admin, members);
-	return silent ? ADMIN_FAIL(admin, RC_STATE, "see holdfast status, and try again",
-				   "%s: cannot be lowered while %s does not answer",
-				   next->drain_ms < now->drain_ms ? "IO_DRAIN_TIME"
-								  : "CLOCK_DRIFT_PPM",
-				   ADMIN_NAMES(admin, silent))
-		      : 0;
-}
-
 static int change(struct admin *admin)
 {
 	const struct cluster_conf *next = &check.draft.conf;
@@ -89,7 +72,7 @@ static int change(struct admin *admin)
 			return admin->err.rc;
 	} else if ((!check.is_halted && admin_consent(admin, QUESTION)) ||
 		   (check.has_new_disks && setup_disks(admin, next, 0)) ||
-		   lowering_check(admin, members) || check_submit(admin, &check, 0, &answer)) {
+		   check_submit(admin, &check, 0, &answer)) {
 		return admin->err.rc;
 	}
 	if (next->disks_count && !check.applied.conf.disks_count)

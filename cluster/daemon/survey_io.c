@@ -3,8 +3,10 @@
  * survey_io.c - the part of clusterd that asks every member before a configuration is applied.
  *
  * Caller: the list of parts. It refuses a change that takes the disks from under a held lock, or the last working
- * channel from two members. No safety rests on the answers: a lockd that has taken a lock since then ends its command
+ * channel from two members. No safety rests on those answers: a lockd that has taken a lock since then ends its command
  * (lockd/daemon/lockd_cluster_io.h), and a split is decided like any other.
+ *
+ * It also refuses a shorter drain beside a member that has died and is not missed yet: it has written under the present one (S5).
  */
 #include "cluster/daemon/clusterd.h"
 #include "host/clock.h"
@@ -107,6 +109,18 @@ static int channels_judge(const struct clusterd *daemon, unsigned kept, unsigned
 	return 0;
 }
 
+static int life_judge(const struct clusterd *daemon, const struct cluster_conf *next, unsigned node,
+		      struct err *err)
+{
+	if (member_is_true(survey.answers[node], "quorate"))
+		return 0;
+	return err_set(err, RC_STATE, "see holdfast status, and try again",
+		       "%s: cannot be lowered while %s does not answer as a member",
+		       next->drain_ms < daemon->conf->drain_ms ? "IO_DRAIN_TIME"
+							       : "CLOCK_DRIFT_PPM",
+		       clusterd_name(daemon, node));
+}
+
 static int allows(struct clusterd *daemon, const struct cluster_conf *next, struct err *err)
 {
 	const int changes_disks = daemon->conf->disks_count &&
@@ -115,8 +129,10 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 	const unsigned kept = config_channels_kept(daemon, next);
 	/* config_io.c has the words for a change that keeps none. */
 	const int changes_channels = kept && kept != (1U << daemon->channels) - 1;
+	const int shortens = next->drain_ms < daemon->conf->drain_ms ||
+			     next->drift_ppm < daemon->conf->drift_ppm;
 
-	if (!changes_disks && !changes_channels)
+	if (!changes_disks && !changes_channels && !shortens)
 		return 0;
 	if (!survey.awaited &&
 	    (survey.asked != daemon->view->members ||
@@ -129,7 +145,8 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 		if (changes_disks && locks_judge(daemon, next, n, err))
 			return err->rc;
 	FOR_EACH_NODE (n, daemon->view->members)
-		if (changes_channels && channels_judge(daemon, kept, n, err))
+		if ((changes_channels && channels_judge(daemon, kept, n, err)) ||
+		    (shortens && life_judge(daemon, next, n, err)))
 			return err->rc;
 	return 0;
 }
