@@ -9,6 +9,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "host/trust.h"
+
 static size_t tag_length(const char *name)
 {
 	return strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ");
@@ -66,5 +68,7 @@ int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES])
 		tag_path(name, tag_length(name), path);
 	else
 		snprintf(path, sizeof path, "%s", name);
-	return strncmp(path, "/dev/", 5) == 0 && device_number(path, number, &ignored) == 0;
+	/* No keeper follows a link that a user could have placed, as in /dev/shm. */
+	return strncmp(path, "/dev/", 5) == 0 && trust_mount_check(path, &ignored) == 0 &&
+	       device_number(path, number, &ignored) == 0;
 }

@@ -573,6 +573,14 @@ static json_t *detached_list(void)
 	return json_pack("{s:o}", "detached", machine_names());
 }
 
+static void deed_tell(const struct rpc_call *call, const char *verb)
+{
+	const char *by = member_text(call->request, "by");
+
+	packaged_tell(DAEMON_INFO, json_pack("{s:s, s:s}", "op", call->op, "by", by),
+		      "%s %s the packages of %s", by, verb, node_name(packaged.self));
+}
+
 void machine_detach_run(struct rpc_call *call)
 {
 	struct err err;
@@ -587,6 +595,7 @@ void machine_detach_run(struct rpc_call *call)
 		err_set(&err, RC_INTERNAL, NULL, "%s: %s", detaching.path, strerror(errno));
 		rpc_call_fail(call, &err);
 	} else {
+		deed_tell(call, "detaches");
 		detaching.since = packaged.since;
 		detaching.deadline = mono_add_ms(clock_now(), DETACH_MS);
 		detaching.call = call;
@@ -600,6 +609,8 @@ void machine_attach_run(struct rpc_call *call)
 	struct err err;
 
 	if (!member_is_true(call->request, "preview")) {
+		if (detaching.since)
+			deed_tell(call, "attaches");
 		detaching_cancel();
 		err_set(&err, RC_CANCELLED, NULL, "node %s: was attached again",
 			node_name(packaged.self));
