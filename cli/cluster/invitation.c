@@ -256,9 +256,13 @@ static int token_tell(struct host *host, const char *ip)
 static void guests_look(uv_timer_t *timer)
 {
 	struct host *host = timer->data;
+	nodes_t joined = 0;
 
+	/* One that has just gone is still heard for a moment. */
 	if (admin_look(host->admin) == 0)
-		host->invited &= ~admin_heard(host->admin);
+		admin_ask_all(host->admin, host->invited & admin_heard(host->admin), "status",
+			      &joined);
+	host->invited &= ~joined;
 	admin_know(host->admin, &host->file.conf);
 	uv_stop(timer->loop);
 }
