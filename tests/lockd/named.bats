@@ -50,7 +50,7 @@ lock_start() {
 holds() { lock b list --json "$2" 2>/dev/null | jq -e ".state == \"held\" and .node == $1" >/dev/null; }
 is_free() { lock b list --json "$1" | jq -e '.state != "held"' >/dev/null; }
 began() { [ -s "$PID_FILE" ]; }
-is_gone() { ! kill -0 "$1" 2>/dev/null || [ "$(ps -o stat= -p "$1" | cut -c1)" = Z ]; }
+is_gone() { [[ $(ps -o stat= -p "$1") != [^Z]* ]]; }
 
 # The end of what lock_start() began.
 ran() {
