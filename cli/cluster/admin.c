@@ -266,6 +266,12 @@ int admin_ask_all(struct admin *admin, nodes_t nodes, const char *op, nodes_t *d
 	return rc;
 }
 
+static void refusal_note(struct admin *admin, unsigned node, int rc)
+{
+	if (node && (rc == RC_AUTH || rc == RC_UNSUPPORTED || rc == RC_PROTOCOL))
+		admin->refusing |= node_bit(node);
+}
+
 json_t *admin_status(struct admin *admin, unsigned node)
 {
 	json_t *status = NULL;
@@ -273,6 +279,7 @@ json_t *admin_status(struct admin *admin, unsigned node)
 	if (rpc_client_ask(&clusterd_daemon, "status", addressed(admin, node, NULL), ANSWER_MS,
 			   &status, &admin->err) == 0)
 		return status;
+	refusal_note(admin, node, admin->err.rc);
 	json_decref(status);
 	return NULL;
 }
@@ -325,8 +332,10 @@ nodes_t admin_silent(struct admin *admin, nodes_t nodes)
 	nodes_t silent = 0;
 
 	each_ask(admin, nodes, "status", errs);
-	FOR_EACH_NODE (n, nodes)
+	FOR_EACH_NODE (n, nodes) {
 		silent |= admin_is_silence(errs[n].rc) ? node_bit(n) : 0;
+		refusal_note(admin, n, errs[n].rc);
+	}
 	return silent;
 }
 
@@ -422,18 +431,35 @@ static int is_current(const json_t *ours, const json_t *theirs)
 	return in_force && other && own >= other;
 }
 
-/* Of a node in another's status. S12: a machine that has replaced another may have its name, and its number.
- * One that has kept an address is the same. */
-static int is_known(const struct admin *admin, const json_t *node)
+static const json_t *addresses_of(const json_t *status, unsigned number)
+{
+	const json_t *node;
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "nodes"), i, node) {
+		if (member_number(node, "node") == number)
+			return json_object_get(node, "addresses");
+	}
+	return NULL;
+}
+
+/* Of a node in another's status. S12: a machine that has replaced another may have its name, its number, and some of its
+ * addresses. So if those differ from ours, the machine that we reach must have them by its own word. */
+static int is_known(struct admin *admin, const json_t *node)
 {
 	const unsigned number = (unsigned)member_number(node, "node");
-	const json_t *ours = json_object_get(admin_node(admin, number), "addresses");
-	int shares_one = !ours || !json_object_get(node, "addresses");
+	const json_t *theirs = json_object_get(node, "addresses");
+	json_t *reached;
+	int is_same;
 
-	for (size_t i = 0; i < json_array_size(ours); i++)
-		shares_one |= member_has(node, "addresses",
-					 json_string_value(json_array_get(ours, i)) ?: "");
-	return named(admin, member_text(node, "name")) == node_bit(number) && shares_one;
+	if (named(admin, member_text(node, "name")) != node_bit(number))
+		return 0;
+	if (!theirs || json_equal(theirs, addresses_of(admin->status, number)))
+		return 1;
+	reached = admin_status(admin, number);
+	is_same = json_equal(theirs, addresses_of(reached, number));
+	json_decref(reached);
+	return is_same;
 }
 
 int admin_nodes_check(struct admin *admin, nodes_t asked)
@@ -444,7 +470,7 @@ int admin_nodes_check(struct admin *admin, nodes_t asked)
 		size_t i;
 
 		json_array_foreach (json_object_get(status, "nodes"), i, node) {
-			if (!is_known(admin, node) && !is_current(admin->status, status))
+			if (!is_current(admin->status, status) && !is_known(admin, node))
 				rc = ADMIN_FAIL(
 					admin, RC_STATE,
 					"run this command there, or see ADDED NODES in "

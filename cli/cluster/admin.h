@@ -28,6 +28,8 @@ struct admin {
 	/* From admin_look(). */
 	json_t *status;
 	unsigned self;
+	/* From admin_status() and admin_silent(): something answers at their address, with another key or version. */
+	nodes_t refusing;
 	/* From admin_look() or admin_know(). */
 	nodes_t nodes;
 	char names[VIEW_SLOTS][CLUSTER_WORD_BYTES];

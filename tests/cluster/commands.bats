@@ -177,7 +177,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	on a cmgetconf | sed '/^NODE_NAME\s*c/,$d' | install -m 600 /dev/stdin next.conf
 	on a cmapplyconf -f -C "$PWD/next.conf"
 	printf '%s\n' 'NODE_NAME c' 'NODE_ID 3' 'NETWORK_INTERFACE eth1' 'HEARTBEAT_IP 10.13.1.4' \
-		'NETWORK_INTERFACE eth2' 'HEARTBEAT_IP 10.13.2.4' 'NODE_VOTES 0' >>next.conf
+		'NETWORK_INTERFACE eth2' 'HEARTBEAT_IP 10.13.2.3' 'NODE_VOTES 0' >>next.conf
 	eventually on a cmapplyconf -f -C "$PWD/next.conf"
 	eventually on a cmhaltnode
 	run ! on b cmdeleteconf -f
@@ -645,6 +645,6 @@ override_begin() {
 	on a cmapplyconf -f -C "$PWD/next.conf"
 	on a cmhaltnode
 	nodes restart b clusterd
-	on a cmruncl --timeout 120
+	on b cmruncl --timeout 120
 	members a b
 }

@@ -256,6 +256,20 @@ detach_hangs() {
 	[[ $output == *'remote commands under way'* ]]
 }
 
+@test "break-glass cuts no node that answers with another key" {
+	cluster 3 --packages --bmc --lock none --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	nodes stop b clusterd
+	rm "$NODES/b/etc/key"
+	on b holdfast key new
+	nodes start b clusterd
+	run ! on a holdfast package break-glass -y db </dev/null
+	[[ $output == *'b seems to be up, with another key'*'no proof that b is off'* ]]
+	nodes powered b
+}
+
 @test "a start by hand costs no word after its stop, its give-back, or a start elsewhere" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db --node a --node b -- sleep 900
