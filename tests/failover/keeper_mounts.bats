@@ -7,7 +7,8 @@
 bats_require_minimum_version 1.5.0
 load keeper
 
-setup_file() { box_up; }
+# Links to disks must lie below /dev.
+setup_file() { box_up && inside mount -t tmpfs -o mode=755 links /dev/shm; }
 teardown_file() { box_down; }
 
 @test "fsck does not see what this node has read while another wrote" {
@@ -32,13 +33,13 @@ teardown_file() { box_down; }
 	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
 	exec {held}<"$device"
 	losetup --detach "$device"
-	inside ln -s "$device" /run/link
-	start 'fs_name /run/link' 'fs_directory /run/linked' 'fs_type ext4'
+	inside ln -s "$device" /dev/shm/link
+	start 'fs_name /dev/shm/link' 'fs_directory /run/linked' 'fs_type ext4'
 	await 'running*'
 	exec {held}<&-
 	inside setsid -f unshare --mount sh -c 'cd /run/linked && exec sleep 1077' &>/dev/null
 	eventually pid_of 'sleep 1077'
-	inside rm /run/link
+	inside rm /dev/shm/link
 	halt
 	run ! inside sh -c 'cat /proc/[0-9]*/mounts 2>/dev/null | grep /run/linked'
 }
@@ -218,10 +219,10 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	halt 'service none'
 	inside umount "/run/$P" || true
 	# The device comes back under another number.
-	inside ln -s "$other" "/run/$P.link"
-	text "${agent[@]}" "agent_parameter device /run/$P.link" | ask start detached
+	inside ln -s "$other" "/dev/shm/$P.link"
+	text "${agent[@]}" "agent_parameter device /dev/shm/$P.link" | ask start detached
 	await 'detached*ended*'
-	inside sh -c "umount /run/$P && ln -sfn $one /run/$P.link && mount $one /run/$P"
+	inside sh -c "umount /run/$P && ln -sfn $one /dev/shm/$P.link && mount $one /run/$P"
 	ask adopt running
 	await 'running*'
 	inside setsid -f unshare --mount sleep 1041
@@ -269,13 +270,13 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	local one other first second mark
 	twins
 	[ -e "/sys/block/${one##*/}/diskseq" ] || skip "needs Linux 5.15"
-	inside ln -s "$one" "/run/$P.link"
-	text "fs_name /run/$P.link" "fs_directory /run/$P" 'fs_type ext4' | ask start detached
+	inside ln -s "$one" "/dev/shm/$P.link"
+	text "fs_name /dev/shm/$P.link" "fs_directory /run/$P" 'fs_type ext4' | ask start detached
 	await 'detached*ended*'
 	# Others could take a loop device that is free. So the disk stays, and the mark tells of a former one.
 	mark=/run/holdfast/packages/$P/taken.0
 	inside ln -sfn "$(inside readlink "$mark" | sed -E '1s/ [0-9]+ / 99999999 /')" "$mark"
-	inside ln -sfn "$other" "/run/$P.link"
+	inside ln -sfn "$other" "/dev/shm/$P.link"
 	ask adopt running
 	await '@(running|failing|halted)*'
 	is_left_alone
@@ -288,9 +289,9 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	remounted "$one" ext4 rw "$one"
 	[[ $(ask read) == running* ]]
 	halt
-	inside ln -s "$one" "/run/$P.link"
-	script mount "[ \$# != 2 ] || ln -sfn $other /run/$P.link" 'exec /bin/mount "$@"' # the admin's has two arguments
-	PATH=$T:$PATH remounted "/run/$P.link" ext4 rw "$other"
+	inside ln -s "$one" "/dev/shm/$P.link"
+	script mount "[ \$# != 2 ] || ln -sfn $other /dev/shm/$P.link" 'exec /bin/mount "$@"' # the admin's has two arguments
+	PATH=$T:$PATH remounted "/dev/shm/$P.link" ext4 rw "$other"
 	[[ $(ask read) == running* ]]
 	halt
 	remounted mine tmpfs rw -t tmpfs mine
@@ -320,13 +321,16 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	twins
 	script findfs "echo $one"
 	script blkid "exec $(command -v blkid) \"\$@\" $one"
-	inside mount --mkdir -t tmpfs -o mode=755 links /dev/disk/by-label
+	inside mount --mkdir -t tmpfs -o mode=755 links /dev/disk
+	inside mkdir /dev/disk/by-label
 	PATH=$T:$PATH run ! validate "${mount[@]}"
 	[[ $output == *'udevadm trigger'* ]]
 	inside ln -s "$other" /dev/disk/by-label/twin
 	PATH=$T:$PATH run ! validate "${mount[@]}"
 	inside ln -sf "$one" /dev/disk/by-label/twin
 	PATH=$T:$PATH validate "${mount[@]}"
+	inside umount /dev/disk
+	rmdir --ignore-fail-on-non-empty /dev/disk
 	exec {first}<&- {second}<&-
 }
 
