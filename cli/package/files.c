@@ -347,9 +347,19 @@ void files_advise(struct admin *admin, const struct cluster_conf *conf)
 
 /* ---- the cluster ---- */
 
-/* One request, with the packages from *next on that fit. */
+static int names_a_device(void)
+{
+	for (size_t i = 0; i < files.count; i++)
+		for (unsigned r = 0; r < files.packages[i]->resources_count; r++)
+			if (resource_use(&files.packages[i]->resources[r]).device)
+				return 1;
+	return 0;
+}
+
+/* One request, with the packages from *next on that fit. It is refused if other packages have got devices since the last one. */
 static int batch_submit(struct admin *admin, size_t *next, int is_preview, json_t **answer)
 {
+	static json_t *devices_sum;
 	json_t *texts = json_array(), *got = NULL;
 	int rc;
 
@@ -360,9 +370,12 @@ static int batch_submit(struct admin *admin, size_t *next, int is_preview, json_
 		json_array_append_new(texts, text);
 	}
 	rc = admin_ask(admin, 0, "package-apply",
-		       json_pack("{s:o, s:b, s:b}", "texts", texts, "only_new", files.only_new,
-				 "preview", is_preview),
+		       json_pack("{s:o, s:b, s:b, s:O*}", "texts", texts, "only_new",
+				 files.only_new, "preview", is_preview, "devices_sum",
+				 !is_preview && names_a_device() ? devices_sum : NULL),
 		       &got);
+	json_decref(devices_sum);
+	devices_sum = json_incref(json_object_get(got, "devices_sum"));
 	if (answer)
 		*answer = got;
 	else

@@ -2,6 +2,7 @@
  *
  * apply_io.c - files of packages go into the log, or out of it; see packaged.h.
  */
+#include "base/crc32c.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
 #include "failover/package_names_wire.h"
@@ -202,6 +203,36 @@ int apply_adoption_check(struct change *change)
 	return 0;
 }
 
+/* It changes when a package gets or loses the name of a device. */
+static uint32_t devices_sum(const struct plan_world *world)
+{
+	uint32_t sum = 0;
+
+	FOR_EACH_PACKAGE (p, world)
+		for (unsigned r = 0; r < world->packages[p]->resources_count; r++) {
+			const char *name = resource_use(&world->packages[p]->resources[r]).device;
+
+			sum += name ? crc32c(name, strlen(name)) * (2 * p + 1) : 0;
+		}
+	return sum;
+}
+
+/* S12: the client has asked the nodes for other names of its devices. That holds only for the files of that time. */
+static int devices_check(struct change *change)
+{
+	const json_t *seen = json_object_get(change->request, "devices_sum");
+	const int is_preview = member_is_true(change->request, "preview");
+
+	if (seen && !change->is_repeated &&
+	    json_integer_value(seen) != devices_sum(&packaged.world))
+		return err_set(&change->err, RC_STATE, "try again",
+			       "the devices of the packages have changed since the check");
+	json_object_set_new(
+		change->answer, "devices_sum",
+		json_integer(devices_sum(is_preview ? &packaged.world : &change->world)));
+	return 0;
+}
+
 int apply_work_out(struct change *change)
 {
 	char text[PACKAGE_TEXT_MAX];
@@ -218,7 +249,8 @@ int apply_work_out(struct change *change)
 	}
 	if (packages_check(change->world.packages, PACKAGES_MAX, change->world.conf,
 			   &change->err) ||
-	    packages_mixture_check(packaged.world.packages, change->world.packages, &change->err))
+	    packages_mixture_check(packaged.world.packages, change->world.packages, &change->err) ||
+	    devices_check(change))
 		return change->err.rc;
 	json_object_update_new(change->answer, json_pack("{s:[], s:[]}", "added", "changed"));
 	FOR_EACH_PACKAGE (p, &change->world) {

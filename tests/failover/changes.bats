@@ -34,6 +34,15 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	op a package-apply "texts: [$(jq -Rs . two.conf)]"
 }
 
+@test "S12: a file with a device is refused if another has got one since its check" {
+	local sum
+	printf '%s\n' 'package_name late' 'node_name a' 'auto_run no' >late.conf
+	sum=$(op a package-apply "texts: [$(jq -Rs . late.conf)], preview: true" | jq .devices_sum)
+	package early 'auto_run no' 'fs_name /dev/one' 'fs_type ext4' 'fs_directory /run/one'
+	run ! op a package-apply "texts: [$(jq -Rs . late.conf)], devices_sum: $sum"
+	[[ $output == *'have changed since the check'* ]]
+}
+
 @test "no dependency is reversed within one apply" {
 	package one 'auto_run no'
 	package two 'auto_run no' 'dependency_name d' 'dependency_condition one = up'
