@@ -76,10 +76,29 @@ static int disks_check(struct admin *admin, const struct package *package)
 	return 0;
 }
 
+/* S12: as each start in the cluster does. A file that cannot be read starts nothing here. */
+static int aliases_check(struct admin *admin)
+{
+	static struct package other;
+	static char text[PACKAGE_TEXT_MAX];
+	json_t *names = keepers_files("conf", &admin->err);
+	int rc = names ? 0 : admin->err.rc;
+	struct err ignored;
+
+	for (size_t i = 0; rc == 0 && i < json_array_size(names); i++)
+		if (file_load(json_string_value(json_array_get(names, i)), text, &other,
+			      &ignored) == 0)
+			rc = device_names_check(&own, &other, &applied.conf,
+						applied.conf.nodes[admin->self].name, &admin->err);
+	json_decref(names);
+	return rc;
+}
+
 static int text_load(struct admin *admin, const char *name, char text[PACKAGE_TEXT_MAX],
 		     struct keeper_order *order)
 {
-	if (file_load(name, text, &own, &admin->err) || disks_check(admin, &own))
+	if (file_load(name, text, &own, &admin->err) || disks_check(admin, &own) ||
+	    aliases_check(admin))
 		return admin->err.rc;
 	order->lock_sum = package_lock_sum(&own, &applied.conf);
 	for (unsigned i = 0; i < own.dependencies_count; i++)

@@ -72,3 +72,42 @@ int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES])
 	return strncmp(path, "/dev/", 5) == 0 && trust_mount_check(path, &ignored) == 0 &&
 	       device_number(path, number, &ignored) == 0;
 }
+
+static int leads_to(const char *name, const char *number)
+{
+	char found[DEVICE_NUMBER_BYTES];
+
+	return device_name_number(name, found) && strcmp(number, found) == 0;
+}
+
+static int is_guarded_for(const struct package *package, const struct cluster_conf *conf,
+			  const char *number)
+{
+	for (unsigned g = 0; g < conf->guards_count; g++)
+		if (strcmp(conf->guards[g].lock, package->name) == 0 &&
+		    leads_to(conf->guards[g].url, number))
+			return 1;
+	return 0;
+}
+
+int device_names_check(const struct package *package, const struct package *other,
+		       const struct cluster_conf *conf, const char *node, struct err *err)
+{
+	char number[DEVICE_NUMBER_BYTES];
+
+	if (strcmp(package->name, other->name) == 0 || !package_may_run_on(other, node))
+		return 0;
+	for (unsigned k = 0; k < other->resources_count; k++) {
+		const char *alias = device_name_of(other, k, conf);
+
+		if (!device_name_number(alias, number) || is_guarded_for(package, conf, number))
+			continue;
+		for (unsigned r = 0; r < package->resources_count; r++)
+			if (leads_to(device_name_of(package, r, conf), number))
+				return err_set(err, RC_CONFIG, "a device belongs to one package",
+					       "%s is the same device as %s of package %s",
+					       device_name_of(package, r, conf), alias,
+					       other->name);
+	}
+	return 0;
+}

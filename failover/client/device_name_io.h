@@ -24,4 +24,10 @@ const char *device_name_of(const struct package *package, unsigned resource,
  * Only links below /dev are followed, so no disk is read and nothing waits. */
 int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES]);
 
+/* Before `package` starts on this node. RC_CONFIG: one of its devices is here also that of `other`, which may run here.
+ * That counts while `other` is halted too, for the node that starts it later may not have both names.
+ * A guarded disk of `package` does not count: no other package gets it. */
+int device_names_check(const struct package *package, const struct package *other,
+		       const struct cluster_conf *conf, const char *node, struct err *err);
+
 #endif

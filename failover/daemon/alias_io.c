@@ -4,7 +4,7 @@
  *
  * The rules across packages compare names. One disk has many, and only a node can tell that they are the same (S12).
  * The op "package-devices" answers before an apply. A halted node has an old log, so the client brings it the names that
- * the cluster has now. That is an early warning, for names change, and nodes are off at times. What counts is the look at each start.
+ * the cluster has now. Names change, and nodes are off at times. So each start looks again.
  */
 #include "failover/client/device_name_io.h"
 #include "failover/daemon/packaged.h"
@@ -77,44 +77,17 @@ void alias_devices_run(struct rpc_call *call)
 	rpc_call_ok(call, json_pack("{s:o}", "devices", devices));
 }
 
-/* The name by which that package uses the device; NULL: it does not. */
-static const char *name_for(const struct package *package, const char *number)
-{
-	char other[DEVICE_NUMBER_BYTES];
-
-	for (unsigned r = 0; r < package->resources_count; r++) {
-		const char *name = device_name_of(package, r, packaged.world.conf);
-
-		if (device_name_number(name, other) && strcmp(number, other) == 0)
-			return name;
-	}
-	return NULL;
-}
-
-/* The other counts also while it is halted: the node that starts it later may not have both names. */
 int alias_start_check(unsigned p, struct err *err)
 {
 	const struct package *package = packaged.world.packages[p];
-	char number[DEVICE_NUMBER_BYTES];
+	int has_device = 0;
 
-	for (unsigned r = 0; r < package->resources_count; r++) {
-		const char *name = device_name_of(package, r, packaged.world.conf);
-
-		if (!device_name_number(name, number))
-			continue;
-		FOR_EACH_PACKAGE (q, &packaged.world) {
-			const struct package *other = packaged.world.packages[q];
-			const int counts = q != p &&
-					   package_may_run_on(other, node_name(packaged.self));
-			const char *alias = counts ? name_for(other, number) : NULL;
-
-			if (alias)
-				return err_set(
-					err, RC_CONFIG, NULL,
-					"%s is the same device as %s of package %s; a device "
-					"belongs to one package",
-					name, alias, other->name);
-		}
-	}
+	for (unsigned r = 0; r < package->resources_count; r++)
+		has_device |= device_name_of(package, r, packaged.world.conf) != NULL;
+	FOR_EACH_PACKAGE (q, &packaged.world)
+		if (has_device &&
+		    device_names_check(package, packaged.world.packages[q], packaged.world.conf,
+				       node_name(packaged.self), err))
+			return err->rc;
 	return 0;
 }

@@ -270,7 +270,7 @@ int apply_adoption_check(struct change *change);
 /* The op "package-devices". */
 void alias_devices_run(struct rpc_call *call);
 
-/* RC_CONFIG: a device of the package is, on this node, also that of another one that may run here. */
+/* device_names_check() against all other packages. */
 int alias_start_check(unsigned p, struct err *err);
 
 /* ---- list_io.c ---- */

@@ -208,6 +208,9 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on b sh -c 'rmdir /run/link && ln -s /dev/shared/db /run/link'
 	run ! on a holdfast package start z --node b
 	logged b 'name it below /dev'
+	on a cmhaltcl -f
+	run ! on b holdfast package break-glass -y y </dev/null
+	[[ $output == *'/dev/shared/alias is the same device as /dev/shared/db of package x'* ]]
 }
 
 @test "the label of a guarded disk on another package's disk holds up no start" {
@@ -220,6 +223,17 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on b mount --mkdir -t tmpfs -o mode=755 links /dev/disk/by-label
 	on b ln -s /dev/shared/other /dev/disk/by-label/orders
 	on b holdfast package move db b
+}
+
+@test "S12: a guarded disk under another package's name starts only its own package" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	db_add
+	runs_on a
+	on b mknod /dev/shared/snap b 7 250
+	on b holdfast package add backup --node b --set auto_run=no --set fs_name=/dev/shared/snap --set fs_directory=/run/backup
+	on b ln -sf db /dev/shared/snap
+	on b holdfast package move db b
+	run ! on b holdfast package start backup
 }
 
 @test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {
