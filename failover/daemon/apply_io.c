@@ -3,6 +3,7 @@
  * apply_io.c - files of packages go into the log, or out of it; see packaged.h.
  */
 #include "base/crc32c.h"
+#include "failover/client/device_name_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
 #include "failover/package_names_wire.h"
@@ -203,17 +204,24 @@ int apply_adoption_check(struct change *change)
 	return 0;
 }
 
-/* It changes when a package gets or loses the name of a device. */
+/* It changes when a package gets or loses the name of a device on some node. */
 static uint32_t devices_sum(const struct plan_world *world)
 {
 	uint32_t sum = 0;
 
-	FOR_EACH_PACKAGE (p, world)
-		for (unsigned r = 0; r < world->packages[p]->resources_count; r++) {
-			const char *name = resource_use(&world->packages[p]->resources[r]).device;
+	FOR_EACH_PACKAGE (p, world) {
+		const struct package *package = world->packages[p];
+		unsigned place[2] = { p, 0 };
 
-			sum += name ? crc32c(name, strlen(name)) * (2 * p + 1) : 0;
+		FOR_EACH_NAMED_NODE (n)
+			place[1] |= (unsigned)!!package_may_run_on(package, node_name(n)) << n;
+		for (unsigned r = 0; r < package->resources_count; r++) {
+			const char *name = device_name_of(package, r, world->conf);
+
+			sum += name ? (crc32c(name, strlen(name)) | 1) * crc32c(place, sizeof place)
+				    : 0;
 		}
+	}
 	return sum;
 }
 

@@ -41,6 +41,11 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	package early 'auto_run no' 'fs_name /dev/one' 'fs_type ext4' 'fs_directory /run/one'
 	run ! op a package-apply "texts: [$(jq -Rs . late.conf)], devices_sum: $sum"
 	[[ $output == *'have changed since the check'* ]]
+	sum=$(op a package-apply "texts: [$(jq -Rs . late.conf)], preview: true" | jq .devices_sum)
+	sed -i '/^node_name/d; $a node_name b' early.conf
+	op a package-apply "texts: [$(jq -Rs . early.conf)]"
+	run ! op a package-apply "texts: [$(jq -Rs . late.conf)], devices_sum: $sum"
+	[[ $output == *'have changed since the check'* ]]
 }
 
 @test "no dependency is reversed within one apply" {
