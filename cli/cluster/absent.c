@@ -241,16 +241,16 @@ static int may_cut(struct admin *admin, unsigned node)
 {
 	char question[96];
 
-	/* Anybody can forge a refusal. So it only leaves the decision to the operator. */
-	if (nodes_have(admin->refusing, node)) {
+	if (!member_is_true(admin_node(admin, node), "has_power"))
+		return 0;
+	/* Anybody can forge a refusal. So it only leaves the first cut to the operator. */
+	if (nodes_have(admin->refusing, node) && !is_off_after(admin, node, FENCER_STATUS)) {
 		cli_warn(admin->cli,
 			 "%s seems to be up, with another key or version, so its power is not cut; "
 			 "mend that, or: holdfast fence off %s",
 			 admin->names[node], admin->names[node]);
 		return 0;
 	}
-	if (!member_is_true(admin_node(admin, node), "has_power"))
-		return 0;
 	snprintf(question, sizeof question, "Cut the power of %s?", admin->names[node]);
 	if (admin_consent(admin, question) == 0)
 		return 1;
