@@ -179,31 +179,42 @@ static char *secrets_mask(const struct fence_device *device, const char *said, s
 	return text;
 }
 
-/* The output of a foreign agent is masked before it is cut or cleaned. That must not change the verdict, so it is judged a
- * second time for its words. Stars would spoil the JSON of our own agents, which print no secret; their words are masked last. */
+/* The masked copy of one output. A line that was cut at the limit may end in the middle of a secret. */
+static char *output_mask(const struct fence_device *device, const char *said, size_t *bytes,
+			 size_t dropped)
+{
+	while (dropped && *bytes && said[*bytes - 1] != '\n')
+		--*bytes;
+	return secrets_mask(device, said, *bytes);
+}
+
+/* An agent's output is masked before it is cut or cleaned. That must not change the verdict, so it is judged a second
+ * time, for its words alone. Those are masked too: JSON may have escaped a secret. */
 static void failure_words_set(struct run *run, const struct run_leg *leg,
 			      const struct fence_device *device,
 			      const struct agent_question *question,
 			      const struct child_result *result, const struct agent_reply *reply)
 {
-	char *first, *second;
+	struct child_result masked = *result;
+	char *out = output_mask(device, result->out, &masked.out_bytes, result->out_dropped);
+	char *err = output_mask(device, result->err, &masked.err_bytes, result->err_dropped);
+	struct agent_reply again = { 0 };
+	char *message, *next;
 
-	if (reply->core.native) {
-		first = secrets_mask(device, reply->message, strlen(reply->message));
-		second = secrets_mask(device, reply->next, strlen(reply->next));
-		words_set(run, leg, first ?: "", second ?: "");
-	} else {
-		struct child_result masked = *result;
-		struct agent_reply again = { 0 };
-
-		masked.out = first = secrets_mask(device, result->out, result->out_bytes);
-		masked.err = second = secrets_mask(device, result->err, result->err_bytes);
-		if (first && second)
-			agent_reply_judge(question, &masked, &again);
-		words_set(run, leg, again.message, again.next);
-	}
-	free(first);
-	free(second);
+	masked.out = out;
+	masked.err = err;
+	if (out && err)
+		agent_reply_judge(question, &masked, &again);
+	/* Stars can spoil JSON. */
+	if (!reply->core.native || again.core.rc == reply->core.rc)
+		reply = &again;
+	message = secrets_mask(device, reply->message, strlen(reply->message));
+	next = secrets_mask(device, reply->next, strlen(reply->next));
+	words_set(run, leg, message ?: "", next ?: "");
+	free(message);
+	free(next);
+	free(out);
+	free(err);
 }
 
 static void agent_done(void *arg, const struct child_result *result)

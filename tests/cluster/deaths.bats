@@ -123,6 +123,7 @@ told_twice() { [ "$(grep -c "$1: clusterd: proven of $2: it has stopped" "$NODES
 }
 
 @test "S1: a foreign agent's \"already off\" proves nothing, to the cluster and in an override" {
+	# shellcheck disable=SC2016 # for the agent's shell
 	printf '%s\n' '#!/bin/sh' 'case $(cat) in' '*action=off*) echo "Success: Already OFF" ;;' \
 		'*action=status*) echo "Status: OFF"; exit 2 ;;' '*) exit 1 ;;' 'esac' | install /dev/stdin fence_site
 	cluster 2 --bmc --watchdog none --set 'POWER_ON_AFTER_FENCE no' --set 'MEMBER_TIMEOUT 2s'
