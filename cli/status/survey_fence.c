@@ -203,6 +203,23 @@ static void target_row(struct survey *survey, const struct evidence *e, size_t t
 		    tried_s ? "; last tried " : "", date);
 }
 
+/* Would it stay unproven if it were off already? Only foreign agents need FENCE_CUTS_POWER. */
+static int rests_on_hearsay(const struct survey *survey, const struct fence_conf *conf,
+			    const struct fence_target *target)
+{
+	const json_t *node = member_named(survey->cluster, "nodes", target->name);
+	unsigned levels = 0, doubted = 0;
+
+	for (size_t i = 0; i < target->legs_count; i++) {
+		const struct fence_device *device = &conf->devices[target->legs[i].device];
+
+		levels |= 1U << target->legs[i].level;
+		if (device->cuts_power && !device->trusts_off)
+			doubted |= 1U << target->legs[i].level;
+	}
+	return node && !member_number(node, "reset_ms") && doubted == levels;
+}
+
 static void target_look(struct survey *survey, const struct evidence *e, size_t t)
 {
 	const struct fence_target *target = &e->conf->targets[t];
@@ -241,6 +258,10 @@ static void target_look(struct survey *survey, const struct evidence *e, size_t 
 			    worst == GRADE_BROKEN ? "fencing depends on another level"
 						  : "it is not known whether it works",
 			    worst_fault.next, "%s", worst_fault.text);
+	else if (rests_on_hearsay(survey, e->conf, target))
+		survey_find(survey, SURVEY_ADVICE, "the takeover would then wait for an operator",
+			    "see FENCE_TRUST_OFF in man holdfast.conf",
+			    "its foreign agent proves nothing if the machine is off already");
 	else if (best == GRADE_ANSWERS)
 		survey_find(survey, SURVEY_ADVICE, "a device that answers need not obey",
 			    e->advice->test_for_real, "not fenced for real in the last %u days",

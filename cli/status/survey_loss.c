@@ -86,7 +86,7 @@ static json_t *proofs_tell(const struct forecast *forecast, char text[TEXT_BYTES
 	return proofs;
 }
 
-static void takeover_look(struct survey *survey, const char *name, const struct forecast *forecast,
+static void takeover_look(struct survey *survey, const char *name, struct forecast *forecast,
 			  int has_guards, char text[TEXT_BYTES])
 {
 	const struct forecast_proof *by = forecast->proofs;
@@ -95,8 +95,11 @@ static void takeover_look(struct survey *survey, const char *name, const struct 
 	const int proves_data =
 		has_power || by[must_eject ? FORECAST_RESERVATION : FORECAST_WATCHDOG].is_possible;
 	const int proves_rest = has_power || by[FORECAST_WATCHDOG].is_possible;
-	json_t *proofs = proofs_tell(forecast, text);
+	json_t *proofs;
 
+	if (!must_eject)
+		forecast->proofs[FORECAST_WATCHDOG].proves = "all";
+	proofs = proofs_tell(forecast, text);
 	survey_part(survey, "loss", name,
 		    !proves_data  ? "waits"
 		    : proves_rest ? "takeover"
