@@ -243,7 +243,9 @@ static int line_is_noise(const struct line *line)
 {
 	static const char *const ours[] = { "json", "action_timeout", "nodename" };
 
-	if (line->length == 0 || line_has(line, "use '-h' for usage"))
+	/* net-snmp gives the reason in the line before the object. */
+	if (line->length == 0 || line_has(line, "use '-h' for usage") ||
+	    line_has(line, "failed object:"))
 		return 1;
 	for (size_t i = 0; i < sizeof ours / sizeof ours[0]; i++)
 		if (line_has(line, ours[i]) && line_has(line, "ignor") &&

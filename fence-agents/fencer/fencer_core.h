@@ -182,6 +182,7 @@ struct fencer_core_leg_result {
 	enum power_state state;
 	enum power_proof proof;
 	int off_proven, on_proven, native;
+	int is_hearsay; /* of some plug */
 	unsigned attempts;
 	int64_t elapsed_ms;
 };

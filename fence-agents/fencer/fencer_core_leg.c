@@ -43,7 +43,9 @@ static void leg_close(const struct fencer_core *core, struct leg *leg, enum leg_
 static void leg_ok(const struct fencer_core *core, const struct target *t, struct leg *leg,
 		   mono_t now)
 {
-	if (t->phase == FENCER_PHASE_OFF && leg->is_hearsay) {
+	/* A test may find a machine off. That is no failure, and its record says that it shows nothing. */
+	if (t->phase == FENCER_PHASE_OFF && leg->result.is_hearsay &&
+	    core->config->op != FENCER_TEST_REAL) {
 		leg->result.state = POWER_UNKNOWN;
 		leg->result.proof = PROOF_NONE;
 		fencer_leg_fail(core, leg, RC_STATE, FENCER_WHY_HEARSAY, now);
@@ -144,8 +146,9 @@ static void command_replied(const struct fencer_core *core, const struct target 
 	leg->result.state = reply->state;
 	leg->result.proof = reply->proof;
 	if (!reply->native) {
-		leg->is_hearsay |= reply->was_off &&
-				   !config_of(core, t)->legs[leg - leg_of(core, t, 0)].trusts_off;
+		leg->result.is_hearsay |=
+			reply->was_off &&
+			!config_of(core, t)->legs[leg - leg_of(core, t, 0)].trusts_off;
 		/* Its exit status is worth "accepted" and no more. */
 		leg->result.proof = PROOF_ACCEPTED;
 		fencer_leg_ready(leg, FENCER_VERB_STATUS);

@@ -31,7 +31,6 @@ struct leg {
 	int phase_rc; /* last failure of this phase */
 	enum fencer_why phase_why;
 	int touched;		      /* an off was started */
-	int is_hearsay;		      /* of some plug */
 	int listed;		      /* a foreign agent's plugs were looked up */
 	int is_one_plug;	      /* by that list */
 	uint32_t plug;		      /* the one that a foreign agent is told now, from 1; 0: all */

@@ -207,7 +207,7 @@ static int leg_fill(struct fencer_leg_report *leg, const struct fencer_request *
 	leg->proof = r.proof;
 	leg->off_proven = r.off_proven;
 	leg->on_proven = r.on_proven;
-	leg->was_off = (r.off_proven && !words->has_cut) || r.why == FENCER_WHY_HEARSAY;
+	leg->was_off = r.off_proven ? !words->has_cut || r.is_hearsay : r.why == FENCER_WHY_HEARSAY;
 	leg->native = r.native;
 	leg->stopped = r.why == FENCER_WHY_STOPPED || r.why == FENCER_WHY_CANCELLED;
 	leg->attempts = r.attempts;
