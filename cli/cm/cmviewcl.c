@@ -341,6 +341,10 @@ static int packages_add(struct admin *admin, json_t *cluster)
 	json_array_foreach (all, i, it) {
 		int is_chosen = !given.names_count;
 
+		/* S1: the silent nodes may be a cluster, and run it. */
+		if (member_is(cluster, "status", "unknown") && member_is(it, "state", "halted"))
+			json_object_update_new(it, json_pack("{s:s, s:s}", "status", "unknown",
+							     "state", "unknown"));
 		is_well &= !member_is(it, "state", "failed") && !member_is(it, "state", "blocked");
 		for (unsigned n = 0; n < given.names_count; n++)
 			is_chosen |= view_is_on(it, given.names[n]);

@@ -86,6 +86,13 @@ static void package_look(struct survey *survey, const json_t *it)
 			    "was on %s when this node last had quorum", package_where(it, on));
 		return;
 	}
+	/* S1: the silent nodes may be a cluster, and run it. */
+	if (member_is(it, "state", "halted") && !member_is_true(survey->packages, "quorate") &&
+	    json_object_size(survey->reports) < member_count(survey->cluster, "nodes")) {
+		survey_part(survey, "package", member_text(it, "name"), "unknown",
+			    "ran nowhere when this node last had quorum");
+		return;
+	}
 	survey_part(survey, "package", member_text(it, "name"), member_text(it, "state"), "%s%s",
 		    runs ? "on " : "", runs ? package_where(it, on) : member_text(it, "why"));
 	json_array_foreach (json_object_get(it, "nodes"), i, copy) {

@@ -178,7 +178,7 @@ do_powered() { [ -e "$NODES/$1/pid" ]; }
 case ${1:-} in
 up | down | form | ask | is | await | url | powered | keeper) ;;
 *)
-	declare -F "do_${1:-}" >/dev/null || die "$(sed -n '/shellcheck/d; 8,/^$/s/^#//p' "$self")"
+	declare -F "do_${1:-}" >/dev/null || die "$(sed -n '/shellcheck/d; /^[^#]/q; 8,$s/^#//p' "$self")"
 	[ -n "${NODES_INSIDE:-}" ] || room_enter "$self" "$@"
 	;;
 esac

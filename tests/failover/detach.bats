@@ -270,6 +270,18 @@ detach_hangs() {
 	nodes powered b
 }
 
+@test "S1: a halted node that hears nobody calls no package down" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --node a --node b -- sleep 900
+	on a holdfast package stop db
+	on a cmhaltnode -f
+	nodes cut a b
+	run on a cmviewcl
+	[[ $output =~ db\ +unknown\ +unknown ]]
+	run on a holdfast status
+	[[ $output =~ db\ +unknown ]]
+}
+
 @test "a start by hand costs no word after its stop, its give-back, or a start elsewhere" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db --node a --node b -- sleep 900
