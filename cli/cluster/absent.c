@@ -35,12 +35,27 @@ int absent_silence_check(struct admin *admin, unsigned node)
 	return 0;
 }
 
+static int has_clusterd(const struct admin *admin)
+{
+	return json_object_get(admin->status, "state") != NULL;
+}
+
 /* A question or a cut takes time, and the node may have come back meanwhile. */
 static int silence_check_anew(struct admin *admin, unsigned node)
 {
-	const int has_clusterd = json_object_get(admin->status, "state") != NULL;
+	return !has_clusterd(admin) ? 0 : admin_look(admin) ?: absent_silence_check(admin, node);
+}
 
-	return !has_clusterd ? 0 : admin_look(admin) ?: absent_silence_check(admin, node);
+/* S3, S5: a halted node sends no heartbeats. But it may have the newest log, and may run what it has detached. */
+static int answers_check(struct admin *admin, nodes_t nodes)
+{
+	const nodes_t answering = has_clusterd(admin) ? nodes & ~admin_silent(admin, nodes) : 0;
+
+	if (!answering)
+		return 0;
+	return ADMIN_FAIL(admin, RC_STATE,
+			  "start it: cmrunnode; to run without it: cmhaltnode, cmruncl -n",
+			  "%s is not off: its clusterd answers", ADMIN_NAMES(admin, answering));
 }
 
 /* Those of the nodes to which that status has a channel in this state. */
@@ -349,6 +364,8 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 	if (cuttable && hearing_check(admin, admin->nodes, silent))
 		return RC_STATE;
 	for (unsigned round = 0; open; round++) {
+		if (open & cuttable && answers_check(admin, open))
+			return admin->err.rc;
 		FOR_EACH_NODE (n, open & cuttable ? open : 0)
 			if (silence_check_anew(admin, n))
 				return admin->err.rc;
@@ -427,7 +444,7 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	char former[PATH_MAX];
 	json_int_t epoch = member_number(status, "epoch");
 	int rc = status ? absent_strangers_check(admin, status) : admin->err.rc;
-	nodes_t answering, vouched, unlogged;
+	nodes_t vouched, unlogged;
 
 	/* clusterd refuses both too, but only after the power was cut. */
 	if (rc == 0 && member_text(status, "outdated")[0])
@@ -435,14 +452,7 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	json_decref(status);
 	if (rc)
 		return rc;
-	/* S3, S5: a halted node may have the newest log, and may run what it has detached. */
-	answering = absent & ~admin_silent(admin, absent);
-	if (answering)
-		return ADMIN_FAIL(admin, RC_STATE,
-				  "start it: cmrunnode; to run without it: cmhaltnode, cmruncl -n",
-				  "%s is not off: its clusterd answers",
-				  ADMIN_NAMES(admin, answering));
-	if (admin_nodes_check(admin, admin->nodes & ~absent) ||
+	if (answers_check(admin, absent) || admin_nodes_check(admin, admin->nodes & ~absent) ||
 	    absent_prove(admin, absent, &vouched) || other_drain_wait(admin, absent))
 		return admin->err.rc;
 	unlogged = nodes_where(admin, admin->nodes & ~absent, is_unlogged);
