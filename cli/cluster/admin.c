@@ -431,38 +431,31 @@ static int is_current(const json_t *ours, const json_t *theirs)
 	return in_force && other && own >= other;
 }
 
-static const json_t *addresses_of(const json_t *status, unsigned number)
-{
-	const json_t *node;
-	size_t i;
-
-	json_array_foreach (json_object_get(status, "nodes"), i, node) {
-		if (member_number(node, "node") == number)
-			return json_object_get(node, "addresses");
-	}
-	return NULL;
-}
-
-/* Of a node in another's status. S12: a machine that has replaced another may have its name, its number, and some of its
- * addresses. So if those differ from ours, the machine that we reach must have them by its own word. */
-static int is_known(struct admin *admin, const json_t *node)
+/* Of a node in the status of `peer`. S12: a machine that has replaced another may have its name, its number, and some of
+ * its addresses. Then either may answer a request. */
+static int node_check(struct admin *admin, unsigned peer, const json_t *node, int by_address)
 {
 	const unsigned number = (unsigned)member_number(node, "node");
 	const json_t *theirs = json_object_get(node, "addresses");
-	json_t *reached;
-	int is_same;
+	const char *name = member_text(node, "name");
 
-	if (named(admin, member_text(node, "name")) != node_bit(number))
-		return 0;
-	if (!theirs || json_equal(theirs, addresses_of(admin->status, number)))
-		return 1;
-	reached = admin_status(admin, number);
-	is_same = json_equal(theirs, addresses_of(reached, number));
-	json_decref(reached);
-	return is_same;
+	if (named(admin, name) != node_bit(number))
+		return ADMIN_FAIL(
+			admin, RC_STATE,
+			"run this command there, or see ADDED NODES in holdfast-cluster(8)",
+			"%s knows a node %s, which the configuration of this node lacks",
+			admin->names[peer], name);
+	if (by_address && theirs &&
+	    !json_equal(theirs, json_object_get(admin_node(admin, number), "addresses")))
+		return ADMIN_FAIL(admin, RC_STATE,
+				  "let the nodes meet first: cmruncl; or see ADDED NODES in "
+				  "holdfast-cluster(8)",
+				  "%s knows a node %s with other addresses than this node does",
+				  admin->names[peer], name);
+	return 0;
 }
 
-int admin_nodes_check(struct admin *admin, nodes_t asked)
+static int nodes_check(struct admin *admin, nodes_t asked, int by_address)
 {
 	FOR_EACH_NODE (n, asked & ~node_bit(admin->self)) {
 		json_t *status = admin_status(admin, n), *node;
@@ -470,20 +463,24 @@ int admin_nodes_check(struct admin *admin, nodes_t asked)
 		size_t i;
 
 		json_array_foreach (json_object_get(status, "nodes"), i, node) {
-			if (!is_current(admin->status, status) && !is_known(admin, node))
-				rc = ADMIN_FAIL(
-					admin, RC_STATE,
-					"run this command there, or see ADDED NODES in "
-					"holdfast-cluster(8)",
-					"%s knows a node %s, which the configuration of this node "
-					"lacks",
-					admin->names[n], member_text(node, "name"));
+			if (rc == 0 && !is_current(admin->status, status))
+				rc = node_check(admin, n, node, by_address);
 		}
 		json_decref(status);
 		if (rc)
 			return rc;
 	}
 	return 0;
+}
+
+int admin_nodes_check(struct admin *admin, nodes_t asked)
+{
+	return nodes_check(admin, asked, 1);
+}
+
+int admin_names_check(struct admin *admin, nodes_t asked)
+{
+	return nodes_check(admin, asked, 0);
 }
 
 nodes_t admin_saying(const struct admin *admin, const char *member)

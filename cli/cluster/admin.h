@@ -87,8 +87,12 @@ nodes_t admin_silent(struct admin *admin, nodes_t nodes);
 int admin_look(struct admin *admin);
 
 /* For a command that is about all nodes, after admin_look(). A node that was halted while another was added
- * has an old list of them. RC_STATE: one of `asked` knows a node that this one lacks, and may be right. */
+ * has an old list of them. RC_STATE: one of `asked` knows a node that this one lacks, or with other addresses,
+ * and may be right. */
 int admin_nodes_check(struct admin *admin, nodes_t asked);
+
+/* The same, but other addresses pass. For a start of all nodes, which takes nobody's word for anything. */
+int admin_names_check(struct admin *admin, nodes_t asked);
 
 /* The reverse, for a command that trusts all nodes. RC_STATE: one of `asked` may know of a removal that this node has missed. */
 int admin_removals_check(struct admin *admin, nodes_t asked);

@@ -149,7 +149,8 @@ static int start(struct admin *admin)
 
 	if ((cm_given.is_preview ? admin_look : setup_start)(admin) ||
 	    admin_choose(admin, names, names_count, admin->nodes, &nodes) ||
-	    down_check(admin, nodes) || admin_nodes_check(admin, nodes))
+	    down_check(admin, nodes) ||
+	    (nodes == admin->nodes ? admin_names_check : admin_nodes_check)(admin, nodes))
 		return admin->err.rc;
 	absent = admin->nodes & ~nodes;
 	if (cm_given.is_preview) {

@@ -645,6 +645,20 @@ override_begin() {
 	on a cmapplyconf -f -C "$PWD/next.conf"
 	on a cmhaltnode
 	nodes restart b clusterd
-	on b cmruncl --timeout 120
+	on a cmruncl --timeout 120
 	members a b
+}
+
+@test "an override cuts no halted node whose clusterd is back during its question" {
+	cluster 3 --bmc --lock none --set 'MEMBER_TIMEOUT 2s'
+	on a cmhaltcl -f
+	nodes stop c clusterd
+	# shellcheck disable=SC2094 # it answers what the command asks
+	{
+		eventually grep -qs 'Cut the power of c' said
+		{ nodes start c clusterd && await c true; } >&2
+		echo y
+	} | on a script -qec 'cmruncl -n a -n b --timeout 120' /dev/null >said 2>&1 || cat said
+	grep 'c is not off: its clusterd answers' said
+	nodes powered c
 }
