@@ -80,16 +80,6 @@ static int leads_to(const char *name, const char *number)
 	return device_name_number(name, found) && strcmp(number, found) == 0;
 }
 
-static int is_guarded_for(const struct package *package, const struct cluster_conf *conf,
-			  const char *number)
-{
-	for (unsigned g = 0; g < conf->guards_count; g++)
-		if (strcmp(conf->guards[g].lock, package->name) == 0 &&
-		    leads_to(conf->guards[g].url, number))
-			return 1;
-	return 0;
-}
-
 int device_names_check(const struct package *package, const struct package *other,
 		       const struct cluster_conf *conf, const char *node, struct err *err)
 {
@@ -100,7 +90,7 @@ int device_names_check(const struct package *package, const struct package *othe
 	for (unsigned k = 0; k < other->resources_count; k++) {
 		const char *alias = device_name_of(other, k, conf);
 
-		if (!device_name_number(alias, number) || is_guarded_for(package, conf, number))
+		if (!device_name_number(alias, number))
 			continue;
 		for (unsigned r = 0; r < package->resources_count; r++)
 			if (leads_to(device_name_of(package, r, conf), number))

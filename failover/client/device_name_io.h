@@ -25,8 +25,7 @@ const char *device_name_of(const struct package *package, unsigned resource,
 int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES]);
 
 /* Before `package` starts on this node. RC_CONFIG: one of its devices is here also that of `other`, which may run here.
- * That counts while `other` is halted too, for the node that starts it later may not have both names.
- * A guarded disk of `package` does not count: no other package gets it. */
+ * That counts while `other` is halted too, for the node that starts it later may not have both names. */
 int device_names_check(const struct package *package, const struct package *other,
 		       const struct cluster_conf *conf, const char *node, struct err *err);
 
