@@ -505,7 +505,8 @@ static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 	nodes_t silent_now;
 
 	/* A human may take long, so all is looked at again. */
-	if (nodes_look(admin, &silent_now) || local_rivals_check(admin) || command_check(admin))
+	if (nodes_look(admin, &silent_now) || local_rivals_check(admin) || command_check(admin) ||
+	    disks_check(admin, &own) || aliases_check(admin))
 		return admin->err.rc;
 	if (silent_now & ~silent)
 		return ADMIN_FAIL(admin, RC_STATE, "try again", "%s has fallen silent meanwhile",
