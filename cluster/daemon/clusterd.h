@@ -262,6 +262,13 @@ const char *proof_means_word(enum takeover_means means);
 /* Bit c: channel c would stay as it is, for all members. */
 unsigned config_channels_kept(const struct clusterd *daemon, const struct cluster_conf *then);
 
+/* Would a takeover wait less for the last writes? */
+static inline int config_shortens_drain(const struct cluster_conf *now,
+					const struct cluster_conf *next)
+{
+	return next->drain_ms < now->drain_ms || next->drift_ppm < now->drift_ppm;
+}
+
 /* ---- clients (server_io.c) ---- */
 
 /* Tell of an event: the journal, subscribers, and the parts. `kind` and `fields` (taken; may be NULL) are those of

@@ -382,7 +382,7 @@ static int loss_check(const struct clusterd *daemon, unsigned node, struct err *
 			       next.fence_ms < now->fence_ms ? "FENCE_TIMEOUT" : "MEMBER_TIMEOUT",
 			       name);
 	/* S5: it has written under the present ones. */
-	if (next.drain_ms < now->drain_ms || next.drift_ppm < now->drift_ppm)
+	if (config_shortens_drain(now, &next))
 		return err_set(err, RC_STATE, wait, "%s: cannot be lowered while %s is lost",
 			       next.drain_ms < now->drain_ms ? "IO_DRAIN_TIME" : "CLOCK_DRIFT_PPM",
 			       name);

@@ -244,14 +244,20 @@ static int leaves_lock_disks(const struct cluster_conf *now, const struct cluste
 
 static json_t *question_make(const struct cluster_conf *now, const struct cluster_conf *next)
 {
-	json_t *guards = json_object(), *removed = json_object();
+	json_t *guards = json_object(), *removed = json_object(), *disks = json_array();
 
 	guards_compare(now, next, guards);
 	guards_compare(next, now, guards);
+	for (unsigned g = 0; g < next->guards_count; g++)
+		if (json_object_get(guards, next->guards[g].lock) && next->guards[g].url[0] == '/')
+			json_array_append_new(disks,
+					      json_pack("{s:s, s:s}", "lock", next->guards[g].lock,
+							"path", next->guards[g].url));
 	FOR_EACH_NODE (n, now->node_set & ~next->node_set)
 		json_object_set_new(removed, now->nodes[n].name, json_true());
-	return json_pack("{s:o, s:o, s:b}", "guards", guards, "removed", removed, "lock_disks",
-			 leaves_lock_disks(now, next));
+	return json_pack("{s:o, s:o, s:o, s:b, s:b}", "guards", guards, "disks", disks, "removed",
+			 removed, "lock_disks", leaves_lock_disks(now, next), "shortens",
+			 config_shortens_drain(now, next));
 }
 
 static int allows(struct clusterd *daemon, const struct cluster_conf *next, struct err *err)
@@ -261,7 +267,8 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 
 	if (!clusterd_has_packages(daemon) ||
 	    (cluster_guards_same(daemon->conf, next, NULL) &&
-	     !leaves_lock_disks(daemon->conf, next) && !(daemon->conf->node_set & ~next->node_set)))
+	     !config_shortens_drain(daemon->conf, next) && !leaves_lock_disks(daemon->conf, next) &&
+	     !(daemon->conf->node_set & ~next->node_set)))
 		return 0;
 	if (verdict.is_awaited)
 		return CLUSTERD_NOT_YET;

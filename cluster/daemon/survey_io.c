@@ -129,8 +129,7 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 	const unsigned kept = config_channels_kept(daemon, next);
 	/* config_io.c has the words for a change that keeps none. */
 	const int changes_channels = kept && kept != (1U << daemon->channels) - 1;
-	const int shortens = next->drain_ms < daemon->conf->drain_ms ||
-			     next->drift_ppm < daemon->conf->drift_ppm;
+	const int shortens = config_shortens_drain(daemon->conf, next);
 
 	if (!changes_disks && !changes_channels && !shortens)
 		return 0;

@@ -91,3 +91,36 @@ int alias_start_check(unsigned p, struct err *err)
 			return err->rc;
 	return 0;
 }
+
+/* By its name, or by what this node sees. */
+static int lies_on(const char *name, const char *disk)
+{
+	char number[DEVICE_NUMBER_BYTES], disks[1][DEVICE_NUMBER_BYTES];
+	struct err ignored;
+
+	return strcmp(name, disk) == 0 ||
+	       (device_name_number(name, number) && device_number(disk, disks[0], &ignored) == 0 &&
+		device_lies_on(number, disks, 1));
+}
+
+int alias_guards_check(unsigned p, const json_t *disks, struct err *err)
+{
+	const struct package *package = packaged.world.packages[p];
+	const json_t *disk;
+	size_t i;
+
+	json_array_foreach (disks, i, disk) {
+		if (package_runs_with(package, member_text(disk, "lock")))
+			continue;
+		for (unsigned r = 0; r < package->resources_count; r++) {
+			const char *name = device_name_of(package, r, packaged.world.conf);
+
+			if (name && lies_on(name, member_text(disk, "path")))
+				return err_set(
+					err, RC_STATE, "a disk belongs to one package",
+					"GUARDED_DISK %.64s: package %s uses that disk, as %.200s",
+					member_text(disk, "lock"), package->name, name);
+		}
+	}
+	return 0;
+}

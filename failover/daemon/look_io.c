@@ -318,6 +318,16 @@ static int cluster_change_check(const json_t *request, struct err *err)
 					"GUARDED_DISK: cannot change while package %s may have "
 					"left something on %s",
 					name, node_name(n));
+			if ((state || packaged.world.states[p].copies[n].has_leftovers) &&
+			    alias_guards_check(p, json_object_get(request, "disks"), err))
+				return err->rc;
+			/* Its node may be dead, and is not missed. */
+			if (state == COPY_DETACHED && member_is_true(request, "shortens"))
+				return err_set(err, RC_STATE, "attach it, and apply again",
+					       "IO_DRAIN_TIME and CLOCK_DRIFT_PPM: cannot be "
+					       "lowered while "
+					       "package %s is detached on %s",
+					       name, node_name(n));
 			/* No lockd tells of the lock of a detached copy. */
 			if (state == COPY_DETACHED && member_is_true(request, "lock_disks") &&
 			    package_has_lock(packaged.world.packages[p], packaged.world.conf))

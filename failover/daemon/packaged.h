@@ -270,6 +270,9 @@ int apply_adoption_check(struct change *change);
 /* The op "package-devices". */
 void alias_devices_run(struct rpc_call *call);
 
+/* RC_STATE: the package uses one of these disks, which are to be guarded for another. Each has `lock` and `path`. */
+int alias_guards_check(unsigned p, const json_t *disks, struct err *err);
+
 /* device_names_check() against all other packages. */
 int alias_start_check(unsigned p, struct err *err);
 

@@ -166,6 +166,9 @@ detach_hangs() {
 	on a holdfast package detach
 	nodes power off a
 	await b 'all(.nodes[0].channels[]; .state == "down")'
+	on b cmgetconf | sed 's/^IO_DRAIN_TIME.*/IO_DRAIN_TIME 1s/' | install -m 600 /dev/stdin next.conf
+	run ! on b cmapplyconf -f -C "$PWD/next.conf"
+	[[ $output == *'cannot be lowered while package db is detached on a'* ]]
 	on b holdfast package forget db a >said 2>&1 <<<a &
 	eventually grep -s 'for the last writes to land' said
 	beats_pass b 8
@@ -280,6 +283,19 @@ detach_hangs() {
 	[[ $output =~ db\ +unknown\ +unknown ]]
 	run on a holdfast status
 	[[ $output =~ db\ +unknown ]]
+}
+
+@test "S5: break-glass refuses if the package with its guarded disk has gone during the question" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db --set auto_run=no -- sleep 900
+	on a holdfast package add app --set auto_run=no --set dependency_name=db --set 'dependency_condition=db = up' -- sleep 901
+	eventually test -e "$NODES/a/state/packages/app.conf"
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	# shellcheck disable=SC2094 # it answers what the command asks
+	{ eventually grep -qs 'this risk' said && on a holdfast package give-back --stop db >&2 && echo y; } |
+		on a script -qec 'holdfast package break-glass app' /dev/null >said 2>&1 || cat said
+	grep 'package app needs db here' said
 }
 
 @test "a start by hand costs no word after its stop, its give-back, or a start elsewhere" {

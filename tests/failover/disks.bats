@@ -225,15 +225,27 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on b holdfast package move db b
 }
 
-@test "S12: a guarded disk under another package's name starts only its own package" {
+@test "S12: an apply is refused if another package has got a device during its question" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	for node in a b; do on "$node" mknod /dev/shared/x b 7 250 && on "$node" ln -s x /dev/shared/y; done
+	for name in x y; do printf '%s\n' "package_name $name" 'auto_run no' "fs_name /dev/shared/$name" "fs_directory /run/$name" >$name.conf; done
+	# shellcheck disable=SC2094 # it answers what the command asks
+	{ eventually grep -qs y/n said && on a cmapplyconf -f -P x.conf >&2 && echo y; } |
+		on b script -qec 'cmapplyconf -P y.conf' /dev/null >said 2>&1 || cat said
+	grep 'have changed since the check' said
+}
+
+@test "S5: no guard takes the disk of a package that runs" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
 	db_add
 	runs_on a
-	on b mknod /dev/shared/snap b 7 250
-	on b holdfast package add backup --node b --set auto_run=no --set fs_name=/dev/shared/snap --set fs_directory=/run/backup
-	on b ln -sf db /dev/shared/snap
-	on b holdfast package move db b
-	run ! on b holdfast package start backup
+	for node in a b; do on "$node" ln -s db /dev/shared/alias; done
+	for disk in db alias; do
+		run ! on b holdfast package add raw --node b --disk "/dev/shared/$disk" -- sleep 900
+		[[ $output == *'package db uses that disk'* ]]
+	done
 }
 
 @test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {
