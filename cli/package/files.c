@@ -37,12 +37,17 @@ const struct option_row files_options[] = {
 
 /* ---- reading ---- */
 
-/* free() it. NULL with admin->err. */
-static char *text_load(struct admin *admin, const char *path, int may_be_program)
+/* What it says will run as root. It is judged before it is opened: that alone would arm a watchdog.
+ * free() it. NULL with admin->err. */
+static char *trusted_load(struct admin *admin, const char *path, int may_be_program)
 {
-	char *text = malloc(FILE_BYTES);
-	ssize_t bytes = text ? file_read(path, text, FILE_BYTES) : -1;
+	char *text;
+	ssize_t bytes;
 
+	if (trust_check(path, TRUST_FILE, &admin->err))
+		return NULL;
+	text = malloc(FILE_BYTES);
+	bytes = text ? file_read(path, text, FILE_BYTES) : -1;
 	if (bytes >= 0 &&
 	    (may_be_program || (bytes < FILE_BYTES - 1 && strlen(text) == (size_t)bytes)))
 		return text;
@@ -50,12 +55,6 @@ static char *text_load(struct admin *admin, const char *path, int may_be_program
 		   bytes < 0 ? strerror(errno) : "is too long, or no text");
 	free(text);
 	return NULL;
-}
-
-/* What it says will run as root. */
-static char *trusted_load(struct admin *admin, const char *path)
-{
-	return trust_check(path, TRUST_FILE, &admin->err) ? NULL : text_load(admin, path, 0);
 }
 
 /* A stock file of Serviceguard has many such names, so they share a line. */
@@ -80,10 +79,7 @@ static void ignored_tell(struct admin *admin, const struct cluster_ignored *igno
 
 static int script_merge(struct admin *admin, struct package *package, const char *path)
 {
-	/* Its commands will run as root. It is judged before it is read, for a user could swap it in between. */
-	struct err distrust = { 0 };
-	const int is_trusted = trust_check(path, TRUST_FILE, &distrust) == 0;
-	char *script = text_load(admin, path, 1), text[PACKAGE_TEXT_MAX], origin[256];
+	char *script = trusted_load(admin, path, 1), text[PACKAGE_TEXT_MAX], origin[256];
 	int rc = script ? control_script_merge(package, path, script, text, &admin->err)
 			: RC_CONFIG;
 	struct cluster_ignored ignored[CONTROL_SCRIPT_IGNORED_MAX];
@@ -93,10 +89,6 @@ static int script_merge(struct admin *admin, struct package *package, const char
 	free(script);
 	if (rc <= 0)
 		return rc;
-	if (!is_trusted) {
-		admin->err = distrust;
-		return distrust.rc;
-	}
 	if (!files.is_quiet)
 		admin_say(admin, "note",
 			  "%s: note: its arrays become resources of %s; apply the package again "
@@ -232,7 +224,7 @@ int files_add(struct admin *admin, const char *path, const char *text)
 
 static int file_add(struct admin *admin, const char *path)
 {
-	char *text = trusted_load(admin, path);
+	char *text = trusted_load(admin, path, 0);
 	int rc = text ? files_add(admin, path, text) : RC_CONFIG;
 
 	free(text);
@@ -241,7 +233,7 @@ static int file_add(struct admin *admin, const char *path)
 
 static int list_add(struct admin *admin)
 {
-	char *list = trusted_load(admin, files.list_path), *rest = list;
+	char *list = trusted_load(admin, files.list_path, 0), *rest = list;
 	int rc = list ? 0 : RC_CONFIG;
 
 	while (rc == 0 && rest) {

@@ -38,6 +38,14 @@ setup() {
 	done
 }
 
+@test "a control script that a user could replace is not opened" {
+	mkdir -m 777 app
+	mkfifo app/ctl # to open it would hang
+	printf '%s\n' 'package_name old' "run_script $PWD/app/ctl" >old
+	run -1 timeout 60 cmcheckconf -k -P old
+	[[ $output == *"$PWD/app"*chmod* ]]
+}
+
 @test "a file of Serviceguard is read, and what has no effect is said once" {
 	run -0 cmcheckconf -k -P "$samples/modular"
 	[ "$(grep -c 'no effect' <<<"$output")" -eq 1 ]
