@@ -179,7 +179,8 @@ static int is_all_up(json_t *object)
 	return is_up;
 }
 
-static json_t *cluster_json(const struct survey *survey, nodes_t shown)
+/* *is_unsure: there is no quorum, and some node is unknown. */
+static json_t *cluster_json(const struct survey *survey, nodes_t shown, int *is_unsure)
 {
 	const json_t *seen = survey->admin->status;
 	int is_up = member_is_true(seen, "quorate"), is_well = 1, is_starting = 0, is_unknown = 0;
@@ -201,6 +202,7 @@ static json_t *cluster_json(const struct survey *survey, nodes_t shown)
 			json_array_append(nodes, node);
 		json_decref(node);
 	}
+	*is_unsure = !is_up && is_unknown;
 	status = is_starting ? "starting" : is_unknown ? "unknown" : "down";
 	return json_pack("{s:s, s:s, s:s, s:I, s:s*, s:o}", "name", member_text(seen, "cluster"),
 			 "status", is_up ? "up" : status, "summary",
@@ -322,7 +324,7 @@ static void table_show(struct admin *admin, const json_t *cluster)
 
 /* ---- what was asked for ---- */
 
-static int packages_add(struct admin *admin, json_t *cluster)
+static int packages_add(struct admin *admin, json_t *cluster, int is_unsure)
 {
 	const int are_shown = (given.parts & PART_PACKAGE) != 0;
 	json_t *survey = packages_named(admin, given.packages, given.packages_count), *all, *it;
@@ -342,7 +344,7 @@ static int packages_add(struct admin *admin, json_t *cluster)
 		int is_chosen = !given.names_count;
 
 		/* S1: the silent nodes may be a cluster, and run it. */
-		if (member_is(cluster, "status", "unknown") && member_is(it, "state", "halted"))
+		if (is_unsure && member_is(it, "state", "halted"))
 			json_object_update_new(it, json_pack("{s:s, s:s}", "status", "unknown",
 							     "state", "unknown"));
 		is_well &= !member_is(it, "state", "failed") && !member_is(it, "state", "blocked");
@@ -387,7 +389,7 @@ static int view(struct admin *admin)
 {
 	struct survey survey = { .admin = admin };
 	json_t *cluster;
-	int rc = 0;
+	int rc = 0, is_unsure;
 	nodes_t chosen;
 
 	if (draft_fetch(admin, &survey.applied, cm_given.cluster) || admin_look(admin) ||
@@ -396,9 +398,9 @@ static int view(struct admin *admin)
 			 &chosen))
 		return admin->err.rc;
 	nodes_ask(&survey);
-	cluster = cluster_json(&survey, chosen);
+	cluster = cluster_json(&survey, chosen, &is_unsure);
 	if (given.packages_count || member_is_true(admin->status, "packages"))
-		rc = packages_add(admin, cluster);
+		rc = packages_add(admin, cluster, is_unsure);
 	if (rc == 0)
 		cluster_show(admin, cluster);
 	json_decref(cluster);
