@@ -9,12 +9,14 @@
 #include "cli/common/members.h"
 #include "cli/fence/fence.h"
 #include "fence-agents/fencer/fence_effect.h"
+#include "host/address.h"
 #include "host/clock.h"
 #include "host/cluster_file.h"
 
 enum {
 	CUT_ROUNDS = 2, /* after so many, the operator must look */
 	LOOK_EVERY_MS = 100,
+	KNOCK_MS = 1500,
 };
 
 int absent_silence_check(struct admin *admin, unsigned node)
@@ -35,6 +37,23 @@ int absent_silence_check(struct admin *admin, unsigned node)
 	return 0;
 }
 
+int absent_knock(struct admin *admin, nodes_t nodes)
+{
+	const unsigned port = (unsigned)member_number(admin->status, "port");
+	json_t *ip;
+	size_t i;
+
+	FOR_EACH_NODE (n, nodes)
+		json_array_foreach (json_object_get(admin_node(admin, n), "addresses"), i, ip) {
+			if (address_listens(json_string_value(ip), port, KNOCK_MS))
+				return ADMIN_FAIL(admin, RC_STATE,
+						  "start clusterd here, or work on that node",
+						  "%s may run the package: its clusterd is up",
+						  admin->names[n]);
+		}
+	return 0;
+}
+
 static int has_clusterd(const struct admin *admin)
 {
 	return json_object_get(admin->status, "state") != NULL;
@@ -49,8 +68,11 @@ static int silence_check_anew(struct admin *admin, unsigned node)
 /* S3, S5: a halted node sends no heartbeats. But it may have the newest log, and may run what it has detached. */
 static int answers_check(struct admin *admin, nodes_t nodes)
 {
-	const nodes_t answering = has_clusterd(admin) ? nodes & ~admin_silent(admin, nodes) : 0;
+	nodes_t answering;
 
+	if (!has_clusterd(admin))
+		return absent_knock(admin, nodes);
+	answering = nodes & ~admin_silent(admin, nodes);
 	if (!answering)
 		return 0;
 	return ADMIN_FAIL(admin, RC_STATE,
@@ -252,20 +274,24 @@ static int is_off_after(struct admin *admin, unsigned node, enum fencer_op op)
 	return fence_operate(&fence, op, op == FENCER_OFF ? power_cut : power_read) == CLI_EXIT_OK;
 }
 
+/* Anybody can forge a refusal. So it only leaves the first cut to the operator. */
+static int is_spared(struct admin *admin, unsigned node)
+{
+	if (!nodes_have(admin->refusing, node) || is_off_after(admin, node, FENCER_STATUS))
+		return 0;
+	cli_warn(admin->cli,
+		 "%s seems to be up, with another key or version, so its power is not cut; "
+		 "mend that, or: holdfast fence off %s",
+		 admin->names[node], admin->names[node]);
+	return 1;
+}
+
 static int may_cut(struct admin *admin, unsigned node)
 {
 	char question[96];
 
-	if (!member_is_true(admin_node(admin, node), "has_power"))
+	if (!member_is_true(admin_node(admin, node), "has_power") || is_spared(admin, node))
 		return 0;
-	/* Anybody can forge a refusal. So it only leaves the first cut to the operator. */
-	if (nodes_have(admin->refusing, node) && !is_off_after(admin, node, FENCER_STATUS)) {
-		cli_warn(admin->cli,
-			 "%s seems to be up, with another key or version, so its power is not cut; "
-			 "mend that, or: holdfast fence off %s",
-			 admin->names[node], admin->names[node]);
-		return 0;
-	}
 	snprintf(question, sizeof question, "Cut the power of %s?", admin->names[node]);
 	if (admin_consent(admin, question) == 0)
 		return 1;
@@ -335,6 +361,22 @@ int absent_strangers_check(struct admin *admin, const json_t *status)
 	return why[0] ? ADMIN_FAIL(admin, RC_STATE, NULL, "%s", why) : 0;
 }
 
+/* Before a cut. One that refuses only now is taken out of *cuttable. */
+static int last_look(struct admin *admin, nodes_t nodes, nodes_t *cuttable)
+{
+	const nodes_t refused_before = admin->refusing;
+
+	if (answers_check(admin, nodes))
+		return admin->err.rc;
+	FOR_EACH_NODE (n, nodes)
+		if (silence_check_anew(admin, n))
+			return admin->err.rc;
+	FOR_EACH_NODE (n, *cuttable & admin->refusing & ~refused_before)
+		if (is_spared(admin, n))
+			*cuttable &= ~node_bit(n);
+	return 0;
+}
+
 /* S2, S5: the silent nodes may be a cluster, which switches on again whom it has fenced. So all must be off at one time.
  * The last step is therefore a read of each device, with no question and no cut after it. */
 int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
@@ -355,7 +397,9 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 		      "  If it was removed, stop here: it would become a second cluster.\n"
 		      "  Nodes that were added must be off too.\n"
 		      "  If fence devices have changed, cut no power, and apply the newer file "
-		      "afterwards.\n",
+		      "afterwards.\n"
+		      "  If IO_DRAIN_TIME was raised, the nodes must have been off for that "
+		      "long.\n",
 		      stderr);
 	FOR_EACH_NODE (n, silent && !file_is_doubted(admin, silent) ? silent : 0)
 		cuttable |= may_cut(admin, n) ? node_bit(n) : 0;
@@ -364,17 +408,16 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 	if (cuttable && hearing_check(admin, admin->nodes, silent))
 		return RC_STATE;
 	for (unsigned round = 0; open; round++) {
-		if (open & cuttable && answers_check(admin, open))
+		if (open & cuttable && last_look(admin, open, &cuttable))
 			return admin->err.rc;
-		FOR_EACH_NODE (n, open & cuttable ? open : 0)
-			if (silence_check_anew(admin, n))
-				return admin->err.rc;
 		FOR_EACH_NODE (n, open & cuttable)
 			if (round >= CUT_ROUNDS || !is_off_after(admin, n, FENCER_OFF))
 				cuttable &= ~node_bit(n);
 		FOR_EACH_NODE (n, open & ~cuttable)
 			if (absent_vouch(admin, n))
 				return admin->err.rc;
+		if (answers_check(admin, open & ~cuttable))
+			return admin->err.rc;
 		*vouched |= open & ~cuttable;
 		open = 0;
 		FOR_EACH_NODE (n, nodes_count(silent) > 1 ? cuttable : 0)

@@ -12,6 +12,10 @@
 /* RC_STATE: by admin->status, this node shows life on a channel. */
 int absent_silence_check(struct admin *admin, unsigned node);
 
+/* For a node without clusterd, whose made-up status has `port`, and `addresses` for each node.
+ * RC_STATE: something listens at that port of one of them. */
+int absent_knock(struct admin *admin, nodes_t nodes);
+
 /* The operator types the node's name, at the terminal or on stdin. A node is refused that shows life to this one or to
  * a peer, before or after that. */
 int absent_vouch(struct admin *admin, unsigned node);

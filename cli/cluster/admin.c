@@ -448,7 +448,7 @@ static int node_check(struct admin *admin, unsigned peer, const json_t *node, in
 	if (by_address && theirs &&
 	    !json_equal(theirs, json_object_get(admin_node(admin, number), "addresses")))
 		return ADMIN_FAIL(admin, RC_STATE,
-				  "let the nodes meet first: cmruncl; or see ADDED NODES in "
+				  "let the nodes meet first: cmrunnode on each; see ADDED NODES in "
 				  "holdfast-cluster(8)",
 				  "%s knows a node %s with other addresses than this node does",
 				  admin->names[peer], name);

@@ -20,12 +20,9 @@
 #include "failover/client/device_name_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/package_names_wire.h"
-#include "host/address.h"
 #include "host/file.h"
 #include "host/trust.h"
 #include "lockd/client/commands_io.h"
-
-enum { KNOCK_MS = 1500 };
 
 const struct option_row package_break_glass_options[] = {
 	{ "yes", 'y', NULL, "take the risk, and cut power, without asking; it vouches for nothing",
@@ -261,21 +258,18 @@ static int local_rivals_check(struct admin *admin)
 /* Without a clusterd of its own, this node can only knock at the others. It makes up the status that fencing needs. */
 static int others_knock(struct admin *admin, nodes_t others)
 {
-	admin->status = json_pack("{s:[]}", "nodes");
+	admin->status = json_pack("{s:[], s:i}", "nodes", "port", (int)applied.conf.port);
 	FOR_EACH_NODE (n, others) {
 		const struct cluster_node *node = &applied.conf.nodes[n];
+		json_t *addresses = json_array();
 
-		json_array_append_new(
-			json_object_get(admin->status, "nodes"),
-			json_pack("{s:i, s:b}", "node", (int)n, "has_power", node->has_power));
 		for (unsigned c = 0; c < applied.conf.heartbeats_count; c++)
-			if (address_listens(node->heartbeats[c].ip, applied.conf.port, KNOCK_MS))
-				return ADMIN_FAIL(admin, RC_STATE,
-						  "start clusterd here, or work on that node",
-						  "%s may run the package: its clusterd is up",
-						  node->name);
+			json_array_append_new(addresses, json_string(node->heartbeats[c].ip));
+		json_array_append_new(json_object_get(admin->status, "nodes"),
+				      json_pack("{s:i, s:b, s:o}", "node", (int)n, "has_power",
+						node->has_power, "addresses", addresses));
 	}
-	return 0;
+	return absent_knock(admin, others);
 }
 
 static json_t *copy_ask(const char *name, const char *node, struct err *err)

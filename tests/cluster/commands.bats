@@ -497,7 +497,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	# shellcheck disable=SC2094 # it answers what the command asks
 	{
 		eventually grep -qs 'Cut the power of b' said
-		nodes start b >&2
+		nodes start b watchdogd lockd >&2
 		await a '.nodes[1].channels[-1].state == "up"' >&2
 		echo y
 	} | on a script -qec 'holdfast cluster override' /dev/null >said 2>&1 || true

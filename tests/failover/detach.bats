@@ -298,6 +298,24 @@ detach_hangs() {
 	grep 'package app needs db here' said
 }
 
+@test "break-glass without clusterd cuts no node that has started during its question" {
+	cluster 2 --packages --bmc --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	nodes stop a clusterd
+	nodes stop b clusterd
+	# shellcheck disable=SC2094 # it answers what the command asks
+	{
+		eventually grep -qs 'this risk' said && echo y
+		eventually grep -qs 'power of b' said
+		{ nodes start b clusterd && await b true; } >&2
+		echo y
+	} | on a script -qec 'holdfast package break-glass db' /dev/null >said 2>&1 || cat said
+	grep 'b may run the package: its clusterd is up' said
+	nodes powered b
+}
+
 @test "a start by hand costs no word after its stop, its give-back, or a start elsewhere" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db --node a --node b -- sleep 900
