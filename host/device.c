@@ -129,7 +129,8 @@ static int is_part_of(dev_t part, const char *number)
 		attribute_read(own, "../dev", text, sizeof text) && strcmp(text, number) == 0);
 }
 
-int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count)
+static int lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count,
+		   int wholly)
 {
 	char below[DEVICE_NUMBER_BYTES], pattern[64];
 	glob_t found = { 0 };
@@ -140,15 +141,29 @@ int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsig
 			return 1;
 	if (attribute_read(number, "partition", below, sizeof below))
 		return attribute_read(number, "../dev", below, sizeof below) &&
-		       device_lies_on(below, disks, count);
+		       lies_on(below, disks, count, wholly);
 	snprintf(pattern, sizeof pattern, "/sys/dev/block/%s/slaves/*/dev", number);
-	lies = glob(pattern, 0, NULL, &found) == 0;
-	for (size_t i = 0; lies && i < found.gl_pathc; i++)
+	/* The first part that says otherwise decides. */
+	lies = glob(pattern, 0, NULL, &found) == 0 && wholly;
+	for (size_t i = 0; lies == wholly && i < found.gl_pathc; i++)
 		lies = attribute_read(number, strstr(found.gl_pathv[i], "slaves/"), below,
 				      sizeof below) &&
-		       device_lies_on(below, disks, count);
+		       lies_on(below, disks, count, wholly);
 	globfree(&found);
 	return lies;
+}
+
+int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count)
+{
+	return lies_on(number, disks, count, 1);
+}
+
+int device_touches(const char *number, const char *disk)
+{
+	char disks[1][DEVICE_NUMBER_BYTES];
+
+	snprintf(disks[0], sizeof disks[0], "%s", disk);
+	return lies_on(number, disks, 1, 0);
 }
 
 void devices_on_each(char (*disks)[DEVICE_NUMBER_BYTES], unsigned count,

@@ -49,6 +49,9 @@ int device_has_no_loop(const char *path, const char *number, struct err *err);
 /* Does all of the device lie on these disks, through partitions, volumes and arrays? This call never waits. */
 int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count);
 
+/* Does any part of it lie on the disk with that number? */
+int device_touches(const char *number, const char *disk);
+
 /* Call `found` for each other device that lies on them. */
 void devices_on_each(char (*disks)[DEVICE_NUMBER_BYTES], unsigned count,
 		     void (*found)(const char *node, void *context), void *context);

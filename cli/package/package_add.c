@@ -260,7 +260,7 @@ static int disks_guard(struct admin *admin, const struct package *package)
 	}
 	if (check.draft.bytes == bytes)
 		return 0;
-	if (draft_check(admin, &check.draft) ||
+	if (draft_check(admin, &check.draft) || draft_new_check(admin, &check.draft) ||
 	    check_submit(admin, &check, cm_given.is_preview, &answer))
 		return admin->err.rc;
 	for (unsigned i = 0; i < disks.count; i++)

@@ -95,12 +95,21 @@ int alias_start_check(unsigned p, struct err *err)
 /* By its name, or by what this node sees. */
 static int lies_on(const char *name, const char *disk)
 {
-	char number[DEVICE_NUMBER_BYTES], disks[1][DEVICE_NUMBER_BYTES];
+	char number[DEVICE_NUMBER_BYTES], below[DEVICE_NUMBER_BYTES], node[DEVICE_NODE_BYTES];
 	struct err ignored;
 
 	return strcmp(name, disk) == 0 ||
-	       (device_name_number(name, number) && device_number(disk, disks[0], &ignored) == 0 &&
-		device_lies_on(number, disks, 1));
+	       (device_name_number(name, number) &&
+		device_number(device_of_generic(disk, node) ? disk : node, below, &ignored) == 0 &&
+		device_touches(number, below));
+}
+
+static int is_nowhere(unsigned p)
+{
+	FOR_EACH_NAMED_NODE (n)
+		if (copy_state_of(p, n) || packaged.world.states[p].copies[n].has_leftovers)
+			return 0;
+	return 1;
 }
 
 int alias_guards_check(unsigned p, const json_t *disks, struct err *err)
@@ -110,7 +119,11 @@ int alias_guards_check(unsigned p, const json_t *disks, struct err *err)
 	size_t i;
 
 	json_array_foreach (disks, i, disk) {
-		if (package_runs_with(package, member_text(disk, "lock")))
+		const char *lock = member_text(disk, "lock");
+
+		/* A dependant gets the disk with its base, at their next start. */
+		if (strcmp(package->name, lock) == 0 ||
+		    (package_runs_with(package, lock) && is_nowhere(p)))
 			continue;
 		for (unsigned r = 0; r < package->resources_count; r++) {
 			const char *name = device_name_of(package, r, packaged.world.conf);

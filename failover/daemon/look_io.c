@@ -301,6 +301,9 @@ static int cluster_change_check(const json_t *request, struct err *err)
 			return err_set(err, RC_STATE, NULL, "%s cannot be removed: %s",
 				       node_name(n), hands_doubt(n));
 	FOR_EACH_PACKAGE (p, &packaged.world)
+		if (alias_guards_check(p, json_object_get(request, "disks"), err))
+			return err->rc;
+	FOR_EACH_PACKAGE (p, &packaged.world)
 		FOR_EACH_NAMED_NODE (n) {
 			const char *name = packaged.world.packages[p]->name;
 			const enum copy_state state = copy_state_of(p, n);
@@ -318,12 +321,10 @@ static int cluster_change_check(const json_t *request, struct err *err)
 					"GUARDED_DISK: cannot change while package %s may have "
 					"left something on %s",
 					name, node_name(n));
-			if ((state || packaged.world.states[p].copies[n].has_leftovers) &&
-			    alias_guards_check(p, json_object_get(request, "disks"), err))
-				return err->rc;
 			/* Its node may be dead, and is not missed. */
 			if (state == COPY_DETACHED && member_is_true(request, "shortens"))
-				return err_set(err, RC_STATE, "attach it, and apply again",
+				return err_set(err, RC_STATE,
+					       "attach it, or see holdfast package forget",
 					       "IO_DRAIN_TIME and CLOCK_DRIFT_PPM: cannot be "
 					       "lowered while "
 					       "package %s is detached on %s",

@@ -58,7 +58,7 @@ int storage_refresh(const struct keeper *keeper, struct err *err)
 
 int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err)
 {
-	char number[DEVICE_NUMBER_BYTES], disk[1][DEVICE_NUMBER_BYTES];
+	char number[DEVICE_NUMBER_BYTES], disk[DEVICE_NUMBER_BYTES];
 	struct err ignored;
 
 	if (device_number(path, number, &ignored))
@@ -68,8 +68,7 @@ int storage_owner_check(const struct keeper *keeper, const char *path, struct er
 			   *device = device_of(keeper->conf, g);
 
 		if (device && !package_runs_with(keeper->package, lock) &&
-		    device_number(device, disk[0], &ignored) == 0 &&
-		    device_lies_on(number, disk, 1))
+		    device_number(device, disk, &ignored) == 0 && device_touches(number, disk))
 			return err_set(err, RC_CONFIG,
 				       "give the package that name, or change that GUARDED_DISK",
 				       "%s: is guarded for %s", path, lock);

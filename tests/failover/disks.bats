@@ -235,7 +235,7 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	grep 'have changed since the check' said
 }
 
-@test "S5: no guard takes the disk of a package that runs" {
+@test "S5: no guard takes the disk of another package" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin next.conf
 	on a cmapplyconf -f -C "$PWD/next.conf"
@@ -245,7 +245,12 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	for disk in db alias; do
 		run ! on b holdfast package add raw --node b --disk "/dev/shared/$disk" -- sleep 900
 		[[ $output == *'package db uses that disk'* ]]
+		on a holdfast package stop db
 	done
+	on a holdfast package remove --yes db
+	on a holdfast package add one --disk /dev/shared/db -- sleep 900
+	run ! on a holdfast package add two --disk /dev/shared/alias -- sleep 900
+	[[ $output == *'is the same disk as'* ]]
 }
 
 @test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {
