@@ -14,6 +14,7 @@
 #include "cluster/channels/channels.h"
 #include "cluster/channels/frame_wire.h"
 #include "host/clock.h"
+#include "host/trust.h"
 
 enum { BYTE_NS = 1000000000 / (115200 / 10) };
 
@@ -71,6 +72,26 @@ static void readable(uv_poll_t *poll, int status, int events)
 	}
 }
 
+/* No user's link may lead root to another device: to open a watchdog arms it. Returns a descriptor, or -1 with errno. */
+static int terminal_open(const char *path)
+{
+	char name[NAME_MAX + 1];
+	struct err why;
+	struct stat found;
+	const int folder = trust_find(path, name, &found, &why);
+	int fd, error;
+
+	if (folder < 0) {
+		errno = folder == RC_CONFIG ? EPERM : errno;
+		return -1;
+	}
+	fd = openat(folder, name, O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC | O_NOFOLLOW);
+	error = errno;
+	close(folder);
+	errno = error;
+	return fd;
+}
+
 static int line_open(struct clusterd *daemon, const char *path, struct err *err)
 {
 	struct termios raw = { .c_iflag = IGNBRK,
@@ -78,7 +99,7 @@ static int line_open(struct clusterd *daemon, const char *path, struct err *err)
 			       .c_cc[VMIN] = 1 };
 
 	cfsetspeed(&raw, B115200);
-	line.fd = open(path, O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC);
+	line.fd = terminal_open(path);
 	if (line.fd < 0 || tcsetattr(line.fd, TCSANOW, &raw) != 0 ||
 	    uv_poll_init(&daemon->loop, &line.poll, line.fd) != 0) {
 		err_set(err, RC_UNREACHABLE, "check SERIAL_DEVICE_FILE and the adapter",

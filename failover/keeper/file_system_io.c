@@ -107,8 +107,7 @@ int file_system_source_check(const struct keeper *keeper, const char *source, co
 		       ?: storage_whole_check(keeper, source, options, err);
 }
 
-/* Could another user rename the folder, or one above it? It need not exist, and a mount on it is not touched. */
-static int is_exposed(const char *directory)
+int file_system_is_exposed(const char *directory)
 {
 	struct err ignored;
 	int is_foreign = 0;
@@ -263,7 +262,7 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 	if (stat(resource->fs.directory, &found) == 0 && !S_ISDIR(found.st_mode))
 		return err_set(err, RC_CONFIG, "check fs_directory", "%s: is no directory",
 			       resource->fs.directory);
-	if (path_is_needed(resource) && is_exposed(resource->fs.directory))
+	if (path_is_needed(resource) && file_system_is_exposed(resource->fs.directory))
 		return exposed_refuse(resource->fs.directory, "a mount that has no device", err);
 	if (links_check(resource->name, resource->fs.directory, err) ||
 	    storage_owner_check(keeper, resource->name, err) ||
@@ -409,7 +408,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	taken.has_copies = !taken.number[0] && !is_in_memory(resource->fs.type, taken.source);
 	if (count && taken_is(&taken, &stack[count - 1])) {
 		/* umount(8) would follow a link that a user has just put there. taken_end() does not. */
-		if (!is_exposed(taken.point))
+		if (!file_system_is_exposed(taken.point))
 			umount_run(resource, taken.point, &ignored);
 	} else if (taken_find(&taken, stack, count)) {
 		keeper_say("%s: another mount covers the package's, and is unmounted with it",

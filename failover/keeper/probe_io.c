@@ -25,7 +25,8 @@ static int is_unique(const char *device)
 	       begins_with(device, "/dev/disk/by-id/");
 }
 
-/* An exclusive open sees the mounts of all namespaces. A device that is missing is not in use. */
+/* An exclusive open sees the mounts of all namespaces. A device that is missing is not in use.
+ * A path that a user could lead to another device is not opened. */
 static int device_probe(const struct keeper *keeper, const char *device, struct err *err)
 {
 	char path[PATH_MAX];
@@ -33,6 +34,7 @@ static int device_probe(const struct keeper *keeper, const char *device, struct 
 
 	snprintf(path, sizeof path, "%s", device);
 	if ((device[0] != '/' && storage_tag_find(keeper, device, path, &ignored)) ||
+	    file_system_is_exposed(path) || trust_mount_check(path, &ignored) ||
 	    device_is_free(path, &ignored) != RC_BUSY)
 		return 0;
 	return err_set(err, RC_BUSY, "unmount it there, and take it out of /etc/fstab",

@@ -35,6 +35,9 @@ int storage_whole_check(const struct keeper *keeper, const char *path, const cha
 
 /* ---- file_system_io.c ---- */
 
+/* Could another user rename the folder or file, or one above it? It need not exist, and a mount on it is not touched. */
+int file_system_is_exposed(const char *directory);
+
 /* RC_CONFIG: the end of a mount of this source with these options (or NULL) could not be proven. */
 int file_system_source_check(const struct keeper *keeper, const char *source, const char *options,
 			     struct err *err);
