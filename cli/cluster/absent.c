@@ -48,8 +48,9 @@ int absent_knock(struct admin *admin, nodes_t nodes)
 			if (address_listens(json_string_value(ip), port, KNOCK_MS))
 				return ADMIN_FAIL(admin, RC_STATE,
 						  "start clusterd here, or work on that node",
-						  "%s may run the package: its clusterd is up",
-						  admin->names[n]);
+						  "%s may run the package: its clusterd is up, or "
+						  "something else listens at %s port %u",
+						  admin->names[n], json_string_value(ip), port);
 		}
 	return 0;
 }

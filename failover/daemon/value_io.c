@@ -218,6 +218,10 @@ int value_work_out(struct change *change)
 	if (!name[0] || !(json_is_string(given) || json_is_null(given)))
 		return err_set(&change->err, RC_CONFIG, NULL,
 			       "request: needs a \"name\", and a text or null as \"value\"");
+	for (const char *at = name; *at; at++)
+		if ((unsigned char)*at < ' ' || *at == '\177')
+			return err_set(&change->err, RC_CONFIG, NULL,
+				       "request: the \"name\" has a control character");
 	if (node && member_is_true(change->request, "preview"))
 		failures_foresee(&change->world, (unsigned)node, name,
 				 json_string_value(given) ?: "unknown");
