@@ -66,8 +66,7 @@ static int silence_check_anew(struct admin *admin, unsigned node)
 	return !has_clusterd(admin) ? 0 : admin_look(admin) ?: absent_silence_check(admin, node);
 }
 
-/* S3, S5: a halted node sends no heartbeats. But it may have the newest log, and may run what it has detached. */
-static int answers_check(struct admin *admin, nodes_t nodes)
+int absent_answers_check(struct admin *admin, nodes_t nodes)
 {
 	nodes_t answering;
 
@@ -367,7 +366,7 @@ static int last_look(struct admin *admin, nodes_t nodes, nodes_t *cuttable)
 {
 	const nodes_t refused_before = admin->refusing;
 
-	if (answers_check(admin, nodes))
+	if (absent_answers_check(admin, nodes))
 		return admin->err.rc;
 	FOR_EACH_NODE (n, nodes)
 		if (silence_check_anew(admin, n))
@@ -417,7 +416,7 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 		FOR_EACH_NODE (n, open & ~cuttable)
 			if (absent_vouch(admin, n))
 				return admin->err.rc;
-		if (answers_check(admin, open & ~cuttable))
+		if (absent_answers_check(admin, open & ~cuttable))
 			return admin->err.rc;
 		*vouched |= open & ~cuttable;
 		open = 0;
@@ -496,7 +495,8 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	json_decref(status);
 	if (rc)
 		return rc;
-	if (answers_check(admin, absent) || admin_nodes_check(admin, admin->nodes & ~absent) ||
+	if (absent_answers_check(admin, absent) ||
+	    admin_nodes_check(admin, admin->nodes & ~absent) ||
 	    absent_prove(admin, absent, &vouched) || other_drain_wait(admin, absent))
 		return admin->err.rc;
 	unlogged = nodes_where(admin, admin->nodes & ~absent, is_unlogged);

@@ -28,7 +28,7 @@ static int word_take(struct admin *admin, unsigned node, int is_unseen)
 
 	if (!cm_given.is_preview &&
 	    (draft_fetch(admin, &applied, NULL) ||
-	     (is_unseen ? absent_vouch_reboot(admin, name) : absent_vouch(admin, node))))
+	     (is_unseen ? absent_vouch_reboot(admin, name) : absent_vouch(admin, node) ?: absent_answers_check(admin, node_bit(node)))))
 		return admin->err.rc;
 	rc = word_give(admin, name, epoch);
 	if (rc != RC_BUSY || cm_given.is_preview)

@@ -178,6 +178,18 @@ detach_hangs() {
 	nodes ask b packages | jq -e '.packages[0].state == "detached"'
 }
 
+@test "S5: forget takes no word for a node that answers again during the question" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	on a cmhaltnode -d
+	nodes stop a clusterd lockd
+	await b 'all(.nodes[0].channels[]; .state == "down")'
+	returns() { eventually grep -qs 'Go and look' said && nodes start a clusterd && await a true; }
+	# shellcheck disable=SC2094 # it answers what the command asks
+	{ returns >&2 && echo a; } | on b holdfast package forget db a >said 2>&1 || cat said
+	grep 'a is not off: its clusterd answers' said
+}
+
 @test "S5: forget takes no word that is older than the view" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900
