@@ -15,6 +15,7 @@
 #include "cli/fence/fence_outlets.h"
 #include "fence-agents/fencer/agent_catalog.h"
 #include "fence-agents/fencer/fence_effect.h"
+#include "host/device.h"
 #include "host/disk/iscsi_url.h"
 #include "host/trust.h"
 #include "reservations/pr_client_io.h"
@@ -97,9 +98,19 @@ int draft_guard_examine(struct admin *admin, const char *url)
 	return 0;
 }
 
+/* Of a block device, or of the one that a /dev/sgN stands for. Returns whether it is one. */
+static int number_find(const char *path, char number[DEVICE_NUMBER_BYTES])
+{
+	char node[DEVICE_NODE_BYTES];
+	struct err ignored;
+
+	return device_number(device_of_generic(path, node) ? path : node, number, &ignored) == 0;
+}
+
 /* As far as that can be told here, without asking a device. */
 static int is_same_disk(const char *a, const char *b)
 {
+	char of_a[DEVICE_NUMBER_BYTES], of_b[DEVICE_NUMBER_BYTES];
 	struct iscsi_lun one, other;
 	struct stat first, second;
 	struct err ignored;
@@ -109,6 +120,8 @@ static int is_same_disk(const char *a, const char *b)
 		       iscsi_url_parse(b, "", &other, &ignored) == 0 && one.lun == other.lun &&
 		       strcmp(one.portal, other.portal) == 0 &&
 		       strcmp(one.target, other.target) == 0;
+	if (number_find(a, of_a) && number_find(b, of_b))
+		return strcmp(of_a, of_b) == 0;
 	return stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
 	       first.st_ino == second.st_ino;
 }

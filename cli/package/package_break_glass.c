@@ -141,6 +141,18 @@ static const char *device_shared(const char *a, const char *b)
 		       : NULL;
 }
 
+/* A guarded disk of the package to start, on which `other` has a file system; NULL: none. */
+static const char *guard_shared(const struct package *other)
+{
+	for (unsigned g = 0; g < applied.conf.guards_count; g++)
+		for (unsigned r = 0; r < other->resources_count; r++)
+			if (strcmp(applied.conf.guards[g].lock, own.name) == 0 &&
+			    device_name_touches(resource_use(&other->resources[r]).device,
+						applied.conf.guards[g].url))
+				return applied.conf.guards[g].url;
+	return NULL;
+}
+
 /* S5: the two files may be of different times, and a disk may have passed from one package to the other in between. */
 static int clash_check(struct admin *admin, const char *other, const char *text, const char *node)
 {
@@ -155,6 +167,11 @@ static int clash_check(struct admin *admin, const char *other, const char *text,
 		return ADMIN_FAIL(
 			admin, RC_STATE, "stop it there: holdfast package give-back --stop",
 			"package %s still runs on %s, and excludes %s", other, node, own.name);
+	if (guard_shared(&started))
+		return ADMIN_FAIL(admin, RC_STATE,
+				  "stop it there: holdfast package give-back --stop",
+				  "package %s still runs on %s, and uses %s too", other, node,
+				  guard_shared(&started));
 	for (unsigned i = 0; i < own.resources_count; i++)
 		for (unsigned k = 0; k < started.resources_count; k++) {
 			const char *what = package_resources_clash(&own.resources[i],

@@ -101,3 +101,15 @@ int device_names_check(const struct package *package, const struct package *othe
 	}
 	return 0;
 }
+
+int device_name_touches(const char *name, const char *disk)
+{
+	char number[DEVICE_NUMBER_BYTES], below[DEVICE_NUMBER_BYTES], node[DEVICE_NODE_BYTES];
+	struct err ignored;
+
+	return name &&
+	       (strcmp(name, disk) == 0 ||
+		(device_name_number(name, number) &&
+		 device_number(device_of_generic(disk, node) ? disk : node, below, &ignored) == 0 &&
+		 device_touches(number, below)));
+}

@@ -24,6 +24,9 @@ const char *device_name_of(const struct package *package, unsigned resource,
  * Only links below /dev are followed, so no disk is read and nothing waits. */
 int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES]);
 
+/* Does some of it lie on that disk, by its name or by what this node sees? `name` may be NULL. */
+int device_name_touches(const char *name, const char *disk);
+
 /* Before `package` starts on this node. RC_CONFIG: one of its devices is here also that of `other`, which may run here.
  * That counts while `other` is halted too, for the node that starts it later may not have both names. */
 int device_names_check(const struct package *package, const struct package *other,

@@ -92,18 +92,6 @@ int alias_start_check(unsigned p, struct err *err)
 	return 0;
 }
 
-/* By its name, or by what this node sees. */
-static int lies_on(const char *name, const char *disk)
-{
-	char number[DEVICE_NUMBER_BYTES], below[DEVICE_NUMBER_BYTES], node[DEVICE_NODE_BYTES];
-	struct err ignored;
-
-	return strcmp(name, disk) == 0 ||
-	       (device_name_number(name, number) &&
-		device_number(device_of_generic(disk, node) ? disk : node, below, &ignored) == 0 &&
-		device_touches(number, below));
-}
-
 static int is_nowhere(unsigned p)
 {
 	FOR_EACH_NAMED_NODE (n)
@@ -128,7 +116,7 @@ int alias_guards_check(unsigned p, const json_t *disks, struct err *err)
 		for (unsigned r = 0; r < package->resources_count; r++) {
 			const char *name = device_name_of(package, r, packaged.world.conf);
 
-			if (name && lies_on(name, member_text(disk, "path")))
+			if (device_name_touches(name, member_text(disk, "path")))
 				return err_set(
 					err, RC_STATE, "a disk belongs to one package",
 					"GUARDED_DISK %.64s: package %s uses that disk, as %.200s",

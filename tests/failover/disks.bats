@@ -251,6 +251,23 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on a holdfast package add one --disk /dev/shared/db -- sleep 900
 	run ! on a holdfast package add two --disk /dev/shared/alias -- sleep 900
 	[[ $output == *'is the same disk as'* ]]
+	on a sh -c 'mknod /dev/shared/second b $(stat -Lc "%Hr %Lr" /dev/shared/db)'
+	run ! on a holdfast package add two --disk /dev/shared/second -- sleep 900
+	[[ $output == *'is the same disk as'* ]]
+}
+
+@test "S5: break-glass takes no guarded disk on which another package runs by now" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db --set auto_run=no -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	eventually on a cmhaltnode
+	on b holdfast package remove --yes db
+	on b cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin next.conf
+	on b cmapplyconf -f -C "$PWD/next.conf"
+	on b holdfast package add new --node b --set fs_name=/dev/shared/db --set fs_directory=/run/new --set fs_type=ext4
+	on b cmhaltnode -d
+	run ! on a holdfast package break-glass -y db </dev/null
+	[[ $output == *'package new still runs on b, and uses /dev/shared/db too'* ]]
 }
 
 @test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {
