@@ -197,7 +197,8 @@ static const char *peer_words(unsigned n)
 			 "package %s %s by hand on %s, from a file that the cluster does not have; "
 			 "%s",
 			 peer->stranger, peer->stranger_runs ? "runs" : "was started", node_name(n),
-			 peer->err.rc ? "if that node is off, restart packaged here"
+			 peer->err.rc ? "once that node has been off for IO_DRAIN_TIME, restart "
+					"packaged here"
 			 : !peer->stranger_runs
 				 ? "vouch for its end there: holdfast package give-back --stop"
 				 : "there: holdfast package give-back, if need be with --stop");
@@ -205,8 +206,8 @@ static const char *peer_words(unsigned n)
 		 !keepers_are_unknown(peer->err.rc))
 		snprintf(text, sizeof text,
 			 "%s may have started a package by hand, and no longer answers; start its "
-			 "clusterd, or if "
-			 "that node is off, restart packaged here",
+			 "clusterd, or once it has been off for IO_DRAIN_TIME, restart packaged "
+			 "here",
 			 node_name(n));
 	else if (peer->is_starting || peer->has_claim)
 		snprintf(text, sizeof text,

@@ -300,6 +300,11 @@ static int cluster_change_check(const json_t *request, struct err *err)
 		    hands_doubt(n))
 			return err_set(err, RC_STATE, NULL, "%s cannot be removed: %s",
 				       node_name(n), hands_doubt(n));
+	FOR_EACH_NAMED_NODE (n)
+		if (member_is_true(request, "shortens") && hands_doubt(n))
+			return err_set(err, RC_STATE, NULL,
+				       "IO_DRAIN_TIME and CLOCK_DRIFT_PPM: cannot be lowered: %s",
+				       hands_doubt(n));
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		if (alias_guards_check(p, json_object_get(request, "disks"), err))
 			return err->rc;

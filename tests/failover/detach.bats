@@ -374,6 +374,9 @@ new_waits() {
 	[[ $output == *'package old was started by hand on a, from a file that this node does not have'* ]]
 	on b cmruncl
 	logged b 'nothing starts on b: package old was started by hand on a'
+	on b cmgetconf | sed '/^IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME 100ms' | install -m 600 /dev/stdin next.conf
+	run ! on b cmapplyconf -f -C "$PWD/next.conf"
+	[[ $output == *'cannot be lowered: package old'* ]]
 	run ! on a holdfast package give-back --stop old <<<'b is clear'
 	run ! on b pgrep -xf 'sleep 901'
 	run ! on b holdfast lock run --wait 60 new -- true
