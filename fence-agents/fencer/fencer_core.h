@@ -13,7 +13,7 @@
  *     command: dual power supplies must be off together.
  *
  * A foreign agent that says "already off" has sent no command, and takes any state that it does not know for off.
- * That is hearsay, and the leg fails, unless its device is trusted.
+ * That is hearsay, and the leg fails, unless its device is trusted. A test for real only notes it.
  *
  * Nothing is switched on before that. A reboot, and a test for real, leave all legs off for the longest
  * off_ms among them, because power supplies bridge a short gap. The time counts from when the last leg
