@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "host/disk/disk_identity.h"
+#include "host/disk_identity.h"
 
 static int super_refuse(enum record_verdict verdict, const struct super_record *super,
 			const char *name, struct err *err)

@@ -19,9 +19,10 @@
 #include <sys/sysmacros.h>
 #include <unistd.h>
 
+#include "host/disk_identity.h"
 #include "host/file.h"
 
-static void number_print(dev_t device, char number[DEVICE_NUMBER_BYTES])
+void device_number_print(dev_t device, char number[DEVICE_NUMBER_BYTES])
 {
 	snprintf(number, DEVICE_NUMBER_BYTES, "%u:%u", major(device), minor(device));
 }
@@ -34,7 +35,7 @@ int device_number(const char *path, char number[DEVICE_NUMBER_BYTES], struct err
 	if (error || !S_ISBLK(found.st_mode))
 		return err_set(err, RC_CONFIG, "name it as /dev/disk/by-id has it", "%s: %s", path,
 			       error ? strerror(error) : "is no block device");
-	number_print(found.st_rdev, number);
+	device_number_print(found.st_rdev, number);
 	return 0;
 }
 
@@ -46,7 +47,7 @@ int device_of_generic(const char *path, char node[DEVICE_NODE_BYTES])
 
 	if (stat(path, &found) != 0 || !S_ISCHR(found.st_mode))
 		return -1;
-	number_print(found.st_rdev, number);
+	device_number_print(found.st_rdev, number);
 	snprintf(pattern, sizeof pattern, "/sys/dev/char/%s/device/block/*", number);
 	if (glob(pattern, 0, NULL, &blocks) != 0)
 		return -1;
@@ -83,6 +84,43 @@ int device_node(const char *number, char node[DEVICE_NODE_BYTES])
 	name += strlen("DEVNAME=");
 	snprintf(node, DEVICE_NODE_BYTES, "/dev/%.*s", (int)strcspn(name, "\n"), name);
 	return device_number(node, found, &ignored) == 0 && strcmp(found, number) == 0 ? 0 : -1;
+}
+
+void device_identity(const char *number, char id[DISK_ID_BYTES])
+{
+	static const struct {
+		const char *attribute, *kind;
+	} sources[] = {
+		{ "wwid", "wwid" },
+		{ "device/wwid", "wwid" },
+		{ "../wwid", "wwid" },
+		{ "../device/wwid", "wwid" },
+		{ "dm/uuid", "dm" },
+		{ "loop/backing_file", "loop" },
+		{ "device/serial", "serial" },
+		{ "serial", "serial" },
+	};
+	char text[256], part[16], whole[280], *minor;
+	const unsigned long major = strtoul(number, &minor, 10);
+
+	for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
+		if (!attribute_read(number, sources[i].attribute, text, sizeof text) || !text[0])
+			continue;
+		text[strcspn(text, "\r\n")] = '\0';
+		snprintf(whole, sizeof whole, "%s", text);
+		if (attribute_read(number, "partition", part, sizeof part))
+			snprintf(whole, sizeof whole, "%s part %s", text, part);
+		if (disk_identity_of_text(sources[i].kind, whole, strlen(whole), id) == 0)
+			return;
+	}
+	snprintf(id, DISK_ID_BYTES, "block.%lx:%lx", major, strtoul(minor + 1, NULL, 10));
+}
+
+int device_is_mapped(const char *number)
+{
+	char text[256];
+
+	return attribute_read(number, "dm/name", text, sizeof text);
 }
 
 uint64_t device_sequence(const char *number)
@@ -123,47 +161,76 @@ static int is_part_of(dev_t part, const char *number)
 {
 	char own[DEVICE_NUMBER_BYTES], text[DEVICE_NUMBER_BYTES];
 
-	number_print(part, own);
+	device_number_print(part, own);
 	return strcmp(own, number) == 0 ||
 	       (attribute_read(own, "partition", text, sizeof text) &&
 		attribute_read(own, "../dev", text, sizeof text) && strcmp(text, number) == 0);
 }
 
-static int lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count,
-		   int wholly)
+/* Call `found` for each device that this one is made of directly. */
+static void parts_each(const char *number, device_found *found, void *context)
 {
 	char below[DEVICE_NUMBER_BYTES], pattern[64];
-	glob_t found = { 0 };
-	int lies;
+	glob_t slaves = { 0 };
 
-	for (unsigned i = 0; i < count; i++)
-		if (strcmp(number, disks[i]) == 0)
-			return 1;
-	if (attribute_read(number, "partition", below, sizeof below))
-		return attribute_read(number, "../dev", below, sizeof below) &&
-		       lies_on(below, disks, count, wholly);
+	if (attribute_read(number, "partition", below, sizeof below)) {
+		if (attribute_read(number, "../dev", below, sizeof below))
+			found(below, context);
+		return;
+	}
 	snprintf(pattern, sizeof pattern, "/sys/dev/block/%s/slaves/*/dev", number);
-	/* The first part that says otherwise decides. */
-	lies = glob(pattern, 0, NULL, &found) == 0 && wholly;
-	for (size_t i = 0; lies == wholly && i < found.gl_pathc; i++)
-		lies = attribute_read(number, strstr(found.gl_pathv[i], "slaves/"), below,
-				      sizeof below) &&
-		       lies_on(below, disks, count, wholly);
-	globfree(&found);
-	return lies;
+	glob(pattern, 0, NULL, &slaves);
+	for (size_t i = 0; i < slaves.gl_pathc; i++)
+		found(attribute_read(number, strstr(slaves.gl_pathv[i], "slaves/"), below,
+				     sizeof below)
+			      ? below
+			      : "",
+		      context);
+	globfree(&slaves);
+}
+
+struct descent {
+	device_found *found;
+	void *context;
+};
+
+static void descend(const char *number, void *context)
+{
+	const struct descent *descent = context;
+
+	if (!number[0])
+		return;
+	descent->found(number, descent->context);
+	parts_each(number, descend, context);
+}
+
+void device_stack_each(const char *number, device_found *found, void *context)
+{
+	descend(number, &(struct descent){ found, context });
+}
+
+struct tally {
+	char (*disks)[DEVICE_NUMBER_BYTES];
+	unsigned count, parts, parts_on;
+};
+
+static void part_tally(const char *number, void *context)
+{
+	struct tally *tally = context;
+
+	tally->parts++;
+	tally->parts_on += number[0] && device_lies_on(number, tally->disks, tally->count);
 }
 
 int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count)
 {
-	return lies_on(number, disks, count, 1);
-}
+	struct tally tally = { .disks = disks, .count = count };
 
-int device_touches(const char *number, const char *disk)
-{
-	char disks[1][DEVICE_NUMBER_BYTES];
-
-	snprintf(disks[0], sizeof disks[0], "%s", disk);
-	return lies_on(number, disks, 1, 0);
+	for (unsigned i = 0; i < count; i++)
+		if (strcmp(number, disks[i]) == 0)
+			return 1;
+	parts_each(number, part_tally, &tally);
+	return tally.parts && tally.parts_on == tally.parts;
 }
 
 void devices_on_each(char (*disks)[DEVICE_NUMBER_BYTES], unsigned count,

@@ -12,12 +12,17 @@
 #define HOLDFAST_DEVICE_H
 
 #include <stdint.h>
+#include <sys/types.h>
 
 #include "base/err.h"
+#include "host/disk.h"
 
 enum { DEVICE_NUMBER_BYTES = 24, DEVICE_NODE_BYTES = 80 };
 
-/* "8:16", as sysfs has it. RC_CONFIG: no block device. */
+/* "8:16", as sysfs has it. */
+void device_number_print(dev_t device, char number[DEVICE_NUMBER_BYTES]);
+
+/* The same for a path. RC_CONFIG: no block device. */
 int device_number(const char *path, char number[DEVICE_NUMBER_BYTES], struct err *err);
 
 /* The kernel's own node for a number, "/dev/sdb". 0, or -1: there is none. */
@@ -25,6 +30,13 @@ int device_node(const char *number, char node[DEVICE_NODE_BYTES]);
 
 /* The block device of the disk that a /dev/sgN stands for. 0, or -1: it is something else. */
 int device_of_generic(const char *path, char node[DEVICE_NODE_BYTES]);
+
+/* What sysfs says of it, in the form of disk_identity.h. A partition has the identity of its disk, and its own number.
+ * Without one there is only the device number, which means nothing to another node. This call never waits. */
+void device_identity(const char *number, char id[DISK_ID_BYTES]);
+
+/* Is it one of the device mapper? */
+int device_is_mapped(const char *number);
 
 /* A number is reused, the sequence number of its disk ("diskseq") is not. 0: unknown, as before Linux 5.15.
  * This call never waits. */
@@ -49,8 +61,9 @@ int device_has_no_loop(const char *path, const char *number, struct err *err);
 /* Does all of the device lie on these disks, through partitions, volumes and arrays? This call never waits. */
 int device_lies_on(const char *number, char (*disks)[DEVICE_NUMBER_BYTES], unsigned count);
 
-/* Does any part of it lie on the disk with that number? */
-int device_touches(const char *number, const char *disk);
+/* Call `found` for the device, and then for each that any part of it lies on. This call never waits. */
+typedef void device_found(const char *number, void *context);
+void device_stack_each(const char *number, device_found *found, void *context);
 
 /* Call `found` for each other device that lies on them. */
 void devices_on_each(char (*disks)[DEVICE_NUMBER_BYTES], unsigned count,

@@ -13,9 +13,9 @@
 #include "base/conf.h"
 #include "cli/fence/fence.h"
 #include "cli/fence/fence_outlets.h"
+#include "failover/client/device_name_io.h"
 #include "fence-agents/fencer/agent_catalog.h"
 #include "fence-agents/fencer/fence_effect.h"
-#include "host/device.h"
 #include "host/disk/iscsi_url.h"
 #include "host/trust.h"
 #include "reservations/pr_client_io.h"
@@ -98,32 +98,24 @@ int draft_guard_examine(struct admin *admin, const char *url)
 	return 0;
 }
 
-/* Of a block device, or of the one that a /dev/sgN stands for. Returns whether it is one. */
-static int number_find(const char *path, char number[DEVICE_NUMBER_BYTES])
-{
-	char node[DEVICE_NODE_BYTES];
-	struct err ignored;
-
-	return device_number(device_of_generic(path, node) ? path : node, number, &ignored) == 0;
-}
-
 /* As far as that can be told here, without asking a device. */
 static int is_same_disk(const char *a, const char *b)
 {
-	char of_a[DEVICE_NUMBER_BYTES], of_b[DEVICE_NUMBER_BYTES];
+	json_t *of_a = device_disk_ids(a), *of_b = device_disk_ids(b);
+	const int overlaps = device_ids_overlap(of_a, of_b, 1);
 	struct iscsi_lun one, other;
 	struct stat first, second;
 	struct err ignored;
 
+	json_decref(of_a);
+	json_decref(of_b);
 	if (iscsi_url_is(a) && iscsi_url_is(b))
 		return iscsi_url_parse(a, "", &one, &ignored) == 0 &&
 		       iscsi_url_parse(b, "", &other, &ignored) == 0 && one.lun == other.lun &&
 		       strcmp(one.portal, other.portal) == 0 &&
 		       strcmp(one.target, other.target) == 0;
-	if (number_find(a, of_a) && number_find(b, of_b))
-		return strcmp(of_a, of_b) == 0;
-	return stat(a, &first) == 0 && stat(b, &second) == 0 && first.st_dev == second.st_dev &&
-	       first.st_ino == second.st_ino;
+	return overlaps || (stat(a, &first) == 0 && stat(b, &second) == 0 &&
+			    first.st_dev == second.st_dev && first.st_ino == second.st_ino);
 }
 
 /* lockd would refuse both locks. Returns the other name, or NULL. */

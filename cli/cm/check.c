@@ -9,6 +9,7 @@
 #include "cli/cluster/span.h"
 #include "cli/cm/commands.h"
 #include "cli/common/members.h"
+#include "cli/package/claims.h"
 #include "host/address.h"
 #include "host/clock.h"
 #include "host/trust.h"
@@ -232,7 +233,7 @@ int check_submit(struct admin *admin, const struct check *check, int is_preview,
 {
 	mono_t deadline = admin_deadline(admin);
 
-	if (watchdogs_check(admin, check))
+	if (watchdogs_check(admin, check) || claims_check_guards(admin, &check->draft.conf))
 		return admin->err.rc;
 	for (;;) {
 		int rc = admin_ask(admin, 0, "apply",

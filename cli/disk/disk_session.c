@@ -13,7 +13,7 @@
 #include "diskhb/area.h"
 #include "diskhb/key_io.h"
 #include "host/clock.h"
-#include "host/disk/disk_identity.h"
+#include "host/disk_identity.h"
 #include "host/nexus.h"
 
 enum {

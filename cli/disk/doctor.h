@@ -14,7 +14,7 @@
 #include "cli/common/command.h"
 #include "cli/disk/disk_session.h"
 #include "cli/disk/report.h"
-#include "host/disk/disk_identity.h"
+#include "host/disk_identity.h"
 
 enum {
 	DOCTOR_DISKS_MAX = 12, /* three disks by four paths each */

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/package/claims.h"
 #include "cli/package/differences.h"
 #include "cli/package/parameters.h"
 #include "cli/package/probe.h"
@@ -494,10 +495,12 @@ int files_check(struct admin *admin)
 				  "agents may write",
 				  files.packages[i]->name);
 	FOR_EACH_NODE (n, admin->nodes)
-		if (node_validate(admin, n) ||
-		    probe_aliases(admin, n, (const struct package *const *)files.packages,
-				  files.count))
+		if (node_validate(admin, n))
 			return admin->err.rc;
+	if (names_a_device() &&
+	    claims_check_packages(admin, (const struct package *const *)files.packages,
+				  files.count))
+		return admin->err.rc;
 	if (!member_is_true(admin->status, "quorate"))
 		return 0;
 	for (size_t i = 0; i < files.count; i++)

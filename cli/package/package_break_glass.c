@@ -73,20 +73,26 @@ static int disks_check(struct admin *admin, const struct package *package)
 	return 0;
 }
 
-/* S12: as each start in the cluster does. A file that cannot be read starts nothing here. */
+/* S12: as each start in the cluster does. */
 static int aliases_check(struct admin *admin)
 {
 	static struct package other;
 	static char text[PACKAGE_TEXT_MAX];
 	json_t *names = keepers_files("conf", &admin->err);
 	int rc = names ? 0 : admin->err.rc;
-	struct err ignored;
 
-	for (size_t i = 0; rc == 0 && i < json_array_size(names); i++)
-		if (file_load(json_string_value(json_array_get(names, i)), text, &other,
-			      &ignored) == 0)
-			rc = device_names_check(&own, &other, &applied.conf,
-						applied.conf.nodes[admin->self].name, &admin->err);
+	for (size_t i = 0; rc == 0 && i < json_array_size(names); i++) {
+		const char *name = json_string_value(json_array_get(names, i));
+		struct err why;
+
+		/* Such a file starts nothing here, and what runs is judged by the text that it was started with. */
+		if (file_load(name, text, &other, &why))
+			admin_say(admin, "warning",
+				  "warning: the disks of package %s were not compared: %s", name,
+				  why.text);
+		else if (package_may_run_on(&other, applied.conf.nodes[admin->self].name))
+			rc = device_names_check(&own, &other, &applied.conf, NULL, &admin->err);
+	}
 	json_decref(names);
 	return rc;
 }
@@ -131,25 +137,21 @@ static int excludes(const char *name, const char *other, int is_same_node, struc
 						    : text_excludes(&package, other, is_same_node);
 }
 
-/* S12: `a`, if both names lead to one device of this node; else NULL. */
-static const char *device_shared(const char *a, const char *b)
+/* What the package to start and `other` both name, or a guarded disk of it that `other` uses; NULL: nothing. */
+static const char *shared_find(const struct package *other)
 {
-	char of_a[DEVICE_NUMBER_BYTES], of_b[DEVICE_NUMBER_BYTES];
+	for (unsigned k = 0; k < other->resources_count; k++) {
+		const struct resource *it = &other->resources[k];
 
-	return device_name_number(a, of_a) && device_name_number(b, of_b) && strcmp(of_a, of_b) == 0
-		       ? a
-		       : NULL;
-}
-
-/* A guarded disk of the package to start, on which `other` has a file system; NULL: none. */
-static const char *guard_shared(const struct package *other)
-{
-	for (unsigned g = 0; g < applied.conf.guards_count; g++)
-		for (unsigned r = 0; r < other->resources_count; r++)
+		for (unsigned g = 0; g < applied.conf.guards_count; g++)
 			if (strcmp(applied.conf.guards[g].lock, own.name) == 0 &&
-			    device_name_touches(resource_use(&other->resources[r]).device,
+			    device_name_touches(resource_use(it).device,
 						applied.conf.guards[g].url))
 				return applied.conf.guards[g].url;
+		for (unsigned r = 0; r < own.resources_count; r++)
+			if (package_resources_clash(&own.resources[r], it))
+				return package_resources_clash(&own.resources[r], it);
+	}
 	return NULL;
 }
 
@@ -167,27 +169,15 @@ static int clash_check(struct admin *admin, const char *other, const char *text,
 		return ADMIN_FAIL(
 			admin, RC_STATE, "stop it there: holdfast package give-back --stop",
 			"package %s still runs on %s, and excludes %s", other, node, own.name);
-	if (guard_shared(&started))
+	if (shared_find(&started))
 		return ADMIN_FAIL(admin, RC_STATE,
 				  "stop it there: holdfast package give-back --stop",
 				  "package %s still runs on %s, and uses %s too", other, node,
-				  guard_shared(&started));
-	for (unsigned i = 0; i < own.resources_count; i++)
-		for (unsigned k = 0; k < started.resources_count; k++) {
-			const char *what = package_resources_clash(&own.resources[i],
-								   &started.resources[k])
-						   ?: device_shared(device_name_of(&own, i,
-										   &applied.conf),
-								    device_name_of(&started, k,
-										   &applied.conf));
-
-			if (what)
-				return ADMIN_FAIL(
-					admin, RC_STATE,
-					"stop it there: holdfast package give-back --stop",
-					"package %s still runs on %s, and uses %s too", other, node,
-					what);
-		}
+				  shared_find(&started));
+	if (device_names_check(&own, &started, &applied.conf, NULL, &why))
+		return ADMIN_FAIL(admin, RC_STATE,
+				  "stop it there: holdfast package give-back --stop",
+				  "package %s still runs on %s, and %s", other, node, why.text);
 	return 0;
 }
 

@@ -62,68 +62,6 @@ int probe_file(struct admin *admin, const struct package *package)
 			   json_pack("{s:s}", "text", text));
 }
 
-/* What a node without a current log must be told, as the member "applied" of *answer. */
-static int applied_ask(struct admin *admin, unsigned node, json_t **answer)
-{
-	if (!member_is_true(admin->status, "quorate") ||
-	    nodes_have(admin_listed(admin, "replicas"), node))
-		return 0;
-	return admin_ask(admin, 0, "package-devices", json_pack("{s:s}", "for", admin->names[node]),
-			 answer);
-}
-
-int probe_aliases(struct admin *admin, unsigned node, const struct package *const *packages,
-		  size_t count)
-{
-	/* By the number of a device: a package, and its name for it. */
-	json_t *taken = json_object(), *current = NULL;
-	char text[PACKAGE_TEXT_MAX];
-	int rc = applied_ask(admin, node, &current);
-
-	for (size_t i = 0; rc == 0 && i < count; i++) {
-		const char *name = packages[i]->name, *user;
-		json_t *answer = NULL, *device, *other;
-		size_t d;
-
-		if (!package_may_run_on(packages[i], admin->names[node]))
-			continue;
-		package_write(packages[i], 1, text);
-		if (admin_ask(admin, node, "package-devices",
-			      json_pack("{s:s, s:O*}", "text", text, "applied",
-					json_object_get(current, "applied")),
-			      &answer)) {
-			unprobed_warn(admin, name, node);
-			json_decref(answer);
-			break;
-		}
-		json_array_foreach (json_object_get(answer, "devices"), d, device) {
-			const char *number = member_text(device, "number");
-			json_t *users = json_object_get(device, "users"),
-			       *earlier = json_object_get(taken, number);
-
-			json_object_update(users, earlier);
-			json_object_foreach (users, user, other) {
-				if (strcmp(user, name) != 0)
-					rc = ADMIN_FAIL(admin, RC_CONFIG,
-							"a resource belongs to one package; let "
-							"the other depend on that, or first apply "
-							"that it gives it up",
-							"package %s: on %s, %s is the same device "
-							"as %s of package %s",
-							name, admin->names[node],
-							member_text(device, "name"),
-							json_string_value(other), user);
-			}
-			json_object_set_new(taken, number,
-					    json_pack("{s:s}", name, member_text(device, "name")));
-		}
-		json_decref(answer);
-	}
-	json_decref(current);
-	json_decref(taken);
-	return rc;
-}
-
 int probe_applied(struct admin *admin, const char *name)
 {
 	return nodes_probe(admin, admin_listed(admin, "members"), name, "package-probe",

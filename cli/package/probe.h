@@ -14,11 +14,6 @@
 /* For a file that is about to be applied. Halted nodes are asked too. */
 int probe_file(struct admin *admin, const struct package *package);
 
-/* Does one of these name a device of the node that another package has, under another name? Then it returns RC_CONFIG.
- * An applied file counts also if one of these replaces it, for an apply may end after any file. */
-int probe_aliases(struct admin *admin, unsigned node, const struct package *const *packages,
-		  size_t count);
-
 /* For a package of the cluster. Only members are asked, so that no start waits for a dead node. */
 int probe_applied(struct admin *admin, const char *name);
 

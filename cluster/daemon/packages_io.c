@@ -313,7 +313,7 @@ static const struct clusterd_op ops[] = {
 	{ "package-apply", pass, ROLE_ROOT, 0 },
 	{ "package-delete", pass, ROLE_ROOT, 0 },
 	{ "package-validate", pass, ROLE_ROOT, 0 },
-	{ "package-devices", pass, ROLE_ROOT, 0 },
+	{ "device-ids", pass, ROLE_ROOT, 0 },
 	{ "package-probe-text", pass, ROLE_ROOT, 0 },
 	{ "package-leftovers", pass, ROLE_ROOT, 0 },
 	{ "package-adopt", pass, ROLE_ROOT, 0 },

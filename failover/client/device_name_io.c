@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "host/disk_identity.h"
 #include "host/trust.h"
 
 static size_t tag_length(const char *name)
@@ -73,43 +74,114 @@ int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES])
 	       device_number(path, number, &ignored) == 0;
 }
 
-static int leads_to(const char *name, const char *number)
+/* Serial numbers and a vendor's texts repeat, in virtual machines above all. */
+static int is_worldwide(const char *id)
 {
-	char found[DEVICE_NUMBER_BYTES];
+	static const char *const kinds[] = { "naa.", "eui.", "uuid.", "dm.LVM-" };
 
-	return device_name_number(name, found) && strcmp(number, found) == 0;
+	for (size_t i = 0; id && i < sizeof kinds / sizeof kinds[0]; i++)
+		if (strncmp(id, kinds[i], strlen(kinds[i])) == 0)
+			return 1;
+	return 0;
 }
 
-int device_names_check(const struct package *package, const struct package *other,
-		       const struct cluster_conf *conf, const char *node, struct err *err)
+static void id_add(const char *number, void *ids)
+{
+	char id[DISK_ID_BYTES], lasting[DISK_ID_BYTES];
+
+	device_identity(number, id);
+	disk_identity_lasting(id, lasting);
+	json_array_append_new(ids, json_string(is_worldwide(lasting) ? lasting : number));
+}
+
+static json_t *ids_of(const char *number)
+{
+	json_t *ids = json_array();
+
+	device_stack_each(number, id_add, ids);
+	return ids;
+}
+
+json_t *device_name_ids(const char *name)
 {
 	char number[DEVICE_NUMBER_BYTES];
 
-	if (strcmp(package->name, other->name) == 0 || !package_may_run_on(other, node))
-		return 0;
-	for (unsigned k = 0; k < other->resources_count; k++) {
-		const char *alias = device_name_of(other, k, conf);
+	return device_name_number(name, number) ? ids_of(number) : NULL;
+}
 
-		if (!device_name_number(alias, number))
-			continue;
-		for (unsigned r = 0; r < package->resources_count; r++)
-			if (leads_to(device_name_of(package, r, conf), number))
-				return err_set(err, RC_CONFIG, "a device belongs to one package",
-					       "%s is the same device as %s of package %s",
-					       device_name_of(package, r, conf), alias,
-					       other->name);
-	}
+json_t *device_disk_ids(const char *path)
+{
+	char number[DEVICE_NUMBER_BYTES], node[DEVICE_NODE_BYTES];
+	struct err ignored;
+
+	return device_number(device_of_generic(path, node) ? path : node, number, &ignored)
+		       ? NULL
+		       : ids_of(number);
+}
+
+int device_ids_are_worldwide(const json_t *ids)
+{
+	for (size_t i = 0; i < json_array_size(ids); i++)
+		if (is_worldwide(json_string_value(json_array_get(ids, i))))
+			return 1;
 	return 0;
+}
+
+/* Is the first of `lower` among `upper`? */
+static int carries(const json_t *lower, const json_t *upper, int is_same_node)
+{
+	const json_t *own = json_array_get(lower, 0);
+
+	for (size_t i = 0; i < json_array_size(upper); i++)
+		if (json_equal(own, json_array_get(upper, i)))
+			return is_same_node || is_worldwide(json_string_value(own));
+	return 0;
+}
+
+int device_ids_overlap(const json_t *a, const json_t *b, int is_same_node)
+{
+	return carries(a, b, is_same_node) || carries(b, a, is_same_node);
 }
 
 int device_name_touches(const char *name, const char *disk)
 {
-	char number[DEVICE_NUMBER_BYTES], below[DEVICE_NUMBER_BYTES], node[DEVICE_NODE_BYTES];
-	struct err ignored;
+	json_t *of_name = device_name_ids(name), *of_disk = of_name ? device_disk_ids(disk) : NULL;
+	const int touches = (name && strcmp(name, disk) == 0) ||
+			    device_ids_overlap(of_name, of_disk, 1);
 
-	return name &&
-	       (strcmp(name, disk) == 0 ||
-		(device_name_number(name, number) &&
-		 device_number(device_of_generic(disk, node) ? disk : node, below, &ignored) == 0 &&
-		 device_touches(number, below)));
+	json_decref(of_name);
+	json_decref(of_disk);
+	return touches;
+}
+
+static const json_t *ids_recall(json_t *known, const char *name)
+{
+	if (!json_object_get(known, name))
+		json_object_set_new_nocheck(known, name, device_name_ids(name) ?: json_array());
+	return json_object_get(known, name);
+}
+
+int device_names_check(const struct package *package, const struct package *other,
+		       const struct cluster_conf *conf, json_t *known, struct err *err)
+{
+	int rc = 0;
+
+	if (strcmp(package->name, other->name) == 0)
+		return 0;
+	known = json_incref(known) ?: json_object();
+	for (unsigned r = 0; r < package->resources_count; r++) {
+		const char *name = device_name_of(package, r, conf);
+
+		for (unsigned k = 0; name && rc == 0 && k < other->resources_count; k++) {
+			const char *alias = device_name_of(other, k, conf);
+
+			if (alias && device_ids_overlap(ids_recall(known, name),
+							ids_recall(known, alias), 1))
+				rc = err_set(err, RC_CONFIG, "a device belongs to one package",
+					     "%s is the same device as %s of package %s", name,
+					     alias, other->name);
+		}
+	}
+	json_decref(known);
+	return rc;
 }

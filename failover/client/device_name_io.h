@@ -2,10 +2,17 @@
  *
  * device_name_io.h - which block device of this node does a name in a package's file lead to?
  *
- * Callers: packaged and break-glass, which look for one disk under two names (S12); the keeper, which must mean the same disk.
+ * Callers: packaged and the commands, which look for one disk under two names (S12); the keeper, which must mean the same disk.
+ *
+ * The *ids* of a device are an array of texts: its own, and then one for each device that it lies on. An id is a worldwide
+ * identifier if the device has one ("naa.6001405..."), and else its number, which means nothing to another node.
+ * Two devices overlap if the own id of one is among the ids of the other. So a volume overlaps its disk, and two paths to
+ * a disk overlap. Two partitions of a disk do not.
  */
 #ifndef HOLDFAST_DEVICE_NAME_IO_H
 #define HOLDFAST_DEVICE_NAME_IO_H
+
+#include <jansson.h>
 
 #include "failover/package_wire.h"
 #include "host/device.h"
@@ -24,12 +31,22 @@ const char *device_name_of(const struct package *package, unsigned resource,
  * Only links below /dev are followed, so no disk is read and nothing waits. */
 int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES]);
 
-/* Does some of it lie on that disk, by its name or by what this node sees? `name` may be NULL. */
+/* New references, for such a name and for the path of a guarded disk. NULL: it leads to no block device. */
+json_t *device_name_ids(const char *name);
+json_t *device_disk_ids(const char *path);
+
+/* Either may be NULL. */
+int device_ids_overlap(const json_t *a, const json_t *b, int is_same_node);
+
+/* Could it overlap a device of another node? */
+int device_ids_are_worldwide(const json_t *ids);
+
+/* Does it overlap that guarded disk, by its name or by what this node sees? `name` may be NULL. */
 int device_name_touches(const char *name, const char *disk);
 
-/* Before `package` starts on this node. RC_CONFIG: one of its devices is here also that of `other`, which may run here.
- * That counts while `other` is halted too, for the node that starts it later may not have both names. */
+/* RC_CONFIG: on this node a device of `package` overlaps one of `other`.
+ * `known` is NULL, or an object in which many calls share the ids of each name. It must not last long. */
 int device_names_check(const struct package *package, const struct package *other,
-		       const struct cluster_conf *conf, const char *node, struct err *err);
+		       const struct cluster_conf *conf, json_t *known, struct err *err);
 
 #endif

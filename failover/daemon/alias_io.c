@@ -3,91 +3,37 @@
  * alias_io.c - which packages name the same block device of this node?
  *
  * The rules across packages compare names. One disk has many, and only a node can tell that they are the same (S12).
- * The op "package-devices" answers before an apply. A halted node has an old log, so the client brings it the names that
- * the cluster has now. Names change, and nodes are off at times. So each start looks again.
+ * The op "device-ids" lets a client compare all nodes before a change (cli/package/claims.h). But names change, nodes are
+ * off at times, and changes come at once. So each start and each new guard is judged again, by what this node sees.
  */
 #include "failover/client/device_name_io.h"
 #include "failover/daemon/packaged.h"
 
-/* The devices of the applied packages that may run on that node: pairs of a package and a name. */
-static json_t *applied_list(const char *node)
+void alias_ids_run(struct rpc_call *call)
 {
-	json_t *applied = json_array();
+	const char *disk = member_text(call->request, "disk");
 
-	FOR_EACH_PACKAGE (p, &packaged.world) {
-		const struct package *package = packaged.world.packages[p];
-
-		for (unsigned r = 0; r < package->resources_count; r++) {
-			const char *name = device_name_of(package, r, packaged.world.conf);
-
-			if (name && package_may_run_on(package, node))
-				json_array_append_new(applied,
-						      json_pack("[s, s]", package->name, name));
-		}
-	}
-	return applied;
+	rpc_call_ok(call, json_pack("{s:o*}", "ids",
+				    *disk ? device_disk_ids(disk)
+					  : device_name_ids(member_text(call->request, "name"))));
 }
 
-/* Those of them that use that device. */
-static json_t *users_find(const json_t *applied, const char *number)
-{
-	char other[DEVICE_NUMBER_BYTES];
-	json_t *users = json_object(), *pair;
-	size_t i;
-
-	json_array_foreach (applied, i, pair) {
-		json_t *name = json_array_get(pair, 1);
-
-		if (device_name_number(json_string_value(name), other) &&
-		    strcmp(number, other) == 0)
-			json_object_set(users, json_string_value(json_array_get(pair, 0)), name);
-	}
-	return users;
-}
-
-void alias_devices_run(struct rpc_call *call)
-{
-	static struct package package;
-	const char *text = member_text(call->request, "text"),
-		   *node = member_text(call->request, "for");
-	char number[DEVICE_NUMBER_BYTES];
-	struct err err = { 0 };
-	json_t *devices, *applied;
-
-	if (*node) {
-		rpc_call_ok(call, json_pack("{s:o}", "applied", applied_list(node)));
-		return;
-	}
-	if (package_read(&package, "package", text, strlen(text), &err)) {
-		rpc_call_fail(call, &err);
-		return;
-	}
-	applied = json_incref(json_object_get(call->request, "applied"))
-			  ?: applied_list(node_name(packaged.self));
-	devices = json_array();
-	for (unsigned r = 0; r < package.resources_count; r++) {
-		const char *name = device_name_of(&package, r, packaged.world.conf);
-
-		if (device_name_number(name, number))
-			json_array_append_new(devices, json_pack("{s:s, s:s, s:o}", "name", name,
-								 "number", number, "users",
-								 users_find(applied, number)));
-	}
-	json_decref(applied);
-	rpc_call_ok(call, json_pack("{s:o}", "devices", devices));
-}
-
+/* A halted package counts too, for the node that starts it later may not have both names. */
 int alias_start_check(unsigned p, struct err *err)
 {
-	const struct package *package = packaged.world.packages[p];
-	int has_device = 0;
+	static json_t *known;
+	static uint64_t known_at;
 
-	for (unsigned r = 0; r < package->resources_count; r++)
-		has_device |= device_name_of(package, r, packaged.world.conf) != NULL;
+	/* The starts of one turn share their look at the devices. */
+	if (!known || known_at != uv_now(&packaged.loop)) {
+		json_decref(known);
+		known = allocated(json_object());
+		known_at = uv_now(&packaged.loop);
+	}
 	FOR_EACH_PACKAGE (q, &packaged.world)
-		if (has_device &&
-		    device_names_check(package, packaged.world.packages[q], packaged.world.conf,
-				       node_name(packaged.self), err))
+		if (package_may_run_on(packaged.world.packages[q], node_name(packaged.self)) &&
+		    device_names_check(packaged.world.packages[p], packaged.world.packages[q],
+				       packaged.world.conf, known, err))
 			return err->rc;
 	return 0;
 }

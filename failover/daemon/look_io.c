@@ -593,7 +593,7 @@ const struct look_op look_ops[] = {
 	{ "package-public-config", NULL, config_run },
 	{ "package-reset", NULL, reset_run },
 	{ "package-validate", validate_run, NULL },
-	{ "package-devices", alias_devices_run, NULL },
+	{ "device-ids", alias_ids_run, NULL },
 	{ "package-probe", NULL, probe_run },
 	{ "package-probe-text", probe_text_run, NULL },
 	{ "package-script", NULL, script_run },

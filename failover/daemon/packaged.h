@@ -267,13 +267,13 @@ int apply_adoption_check(struct change *change);
 
 /* ---- alias_io.c ---- */
 
-/* The op "package-devices". */
-void alias_devices_run(struct rpc_call *call);
+/* The op "device-ids". */
+void alias_ids_run(struct rpc_call *call);
 
 /* RC_STATE: the package uses one of these disks, which are to be guarded for another. Each has `lock` and `path`. */
 int alias_guards_check(unsigned p, const json_t *disks, struct err *err);
 
-/* device_names_check() against all other packages. */
+/* device_names_check() against all other packages that may run here. */
 int alias_start_check(unsigned p, struct err *err);
 
 /* ---- list_io.c ---- */

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "failover/client/device_name_io.h"
 #include "failover/keeper/storage.h"
 #include "host/device.h"
 #include "host/file.h"
@@ -58,22 +59,23 @@ int storage_refresh(const struct keeper *keeper, struct err *err)
 
 int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err)
 {
-	char number[DEVICE_NUMBER_BYTES], disk[DEVICE_NUMBER_BYTES];
-	struct err ignored;
+	json_t *ids = device_disk_ids(path);
+	int rc = 0;
 
-	if (device_number(path, number, &ignored))
-		return 0;
-	for (unsigned g = 0; g < keeper->conf->guards_count; g++) {
-		const char *lock = keeper->conf->guards[g].lock,
-			   *device = device_of(keeper->conf, g);
+	for (unsigned g = 0; ids && rc == 0 && g < keeper->conf->guards_count; g++) {
+		const char *lock = keeper->conf->guards[g].lock;
+		json_t *of_guard = package_runs_with(keeper->package, lock)
+					   ? NULL
+					   : device_disk_ids(keeper->conf->guards[g].url);
 
-		if (device && !package_runs_with(keeper->package, lock) &&
-		    device_number(device, disk, &ignored) == 0 && device_touches(number, disk))
-			return err_set(err, RC_CONFIG,
-				       "give the package that name, or change that GUARDED_DISK",
-				       "%s: is guarded for %s", path, lock);
+		if (device_ids_overlap(ids, of_guard, 1))
+			rc = err_set(err, RC_CONFIG,
+				     "give the package that name, or change that GUARDED_DISK",
+				     "%s: is guarded for %s", path, lock);
+		json_decref(of_guard);
 	}
-	return 0;
+	json_decref(ids);
+	return rc;
 }
 
 int storage_is_guarded(const struct keeper *keeper, const char *path)

@@ -24,8 +24,9 @@
 #include <unistd.h>
 
 #include "host/clock.h"
-#include "host/disk/disk_identity.h"
+#include "host/device.h"
 #include "host/disk/disk_sg.h"
+#include "host/disk_identity.h"
 #include "host/trust.h"
 
 struct disk_file {
@@ -291,59 +292,12 @@ static int facts_of_file(struct disk_file *file, const struct disk_spec *spec,
 	return 0;
 }
 
-/* An attribute of a block device in sysfs, with the blanks at its end cut off. */
-static int sysfs_read(dev_t device, const char *attribute, char *text, size_t size)
-{
-	char path[128];
-	FILE *file;
-
-	snprintf(path, sizeof path, "/sys/dev/block/%u:%u/%s", major(device), minor(device),
-		 attribute);
-	file = fopen(path, "re");
-	if (!file)
-		return RC_UNSUPPORTED;
-	if (!fgets(text, (int)size, file))
-		text[0] = '\0';
-	fclose(file);
-	text[strcspn(text, "\r\n")] = '\0';
-	return text[0] != '\0' ? 0 : RC_UNSUPPORTED;
-}
-
-/* The kernel knows a name that stays for most disks; a partition has that of its disk and its
- * number. Without one there is only the device number, which means nothing to another node. */
-static void identity_of_block(dev_t device, char id[DISK_ID_BYTES])
-{
-	static const struct {
-		const char *attribute, *kind;
-	} sources[] = {
-		{ "wwid", "wwid" },
-		{ "device/wwid", "wwid" },
-		{ "../wwid", "wwid" },
-		{ "../device/wwid", "wwid" },
-		{ "dm/uuid", "dm" },
-		{ "loop/backing_file", "loop" },
-		{ "device/serial", "serial" },
-		{ "serial", "serial" },
-	};
-	char text[256], part[16], whole[280];
-
-	for (size_t i = 0; i < sizeof sources / sizeof sources[0]; i++) {
-		if (sysfs_read(device, sources[i].attribute, text, sizeof text) != 0)
-			continue;
-		snprintf(whole, sizeof whole, "%s", text);
-		if (sysfs_read(device, "partition", part, sizeof part) == 0)
-			snprintf(whole, sizeof whole, "%s part %s", text, part);
-		if (disk_identity_of_text(sources[i].kind, whole, strlen(whole), id) == 0)
-			return;
-	}
-	snprintf(id, DISK_ID_BYTES, "block.%x:%x", major(device), minor(device));
-}
-
 static int facts_of_block(struct disk_file *file, const struct stat *status,
 			  struct disk_facts *facts, struct err *err)
 {
 	unsigned int physical_bytes = 0;
 	int sector_bytes = 0, is_read_only = 0;
+	char number[DEVICE_NUMBER_BYTES];
 	uint64_t bytes = 0;
 
 	if (ioctl(file->fd, BLKSSZGET, &sector_bytes) != 0 ||
@@ -362,7 +316,8 @@ static int facts_of_block(struct disk_file *file, const struct stat *status,
 	facts->sector_bytes = (uint32_t)sector_bytes;
 	facts->physical_bytes = physical_bytes;
 	facts->sectors = bytes / facts->sector_bytes;
-	identity_of_block(status->st_rdev, facts->id);
+	device_number_print(status->st_rdev, number);
+	device_identity(number, facts->id);
 	if (major(status->st_rdev) == LOOP_MAJOR)
 		lasting_of_loop(file->fd, facts->lasting);
 	return 0;
@@ -401,10 +356,10 @@ static int scsi_attach(struct disk_file *file, mono_t deadline, const struct dis
  * sends a command down any one of them. SCSI goes to a path. */
 static int is_mapped(dev_t device)
 {
-	char text[256];
+	char number[DEVICE_NUMBER_BYTES];
 
-	return sysfs_read(device, "dm/uuid", text, sizeof text) == 0 ||
-	       sysfs_read(device, "dm/name", text, sizeof text) == 0;
+	device_number_print(device, number);
+	return device_is_mapped(number);
 }
 
 static int facts_find(struct disk_file *file, const struct disk_spec *spec,

@@ -21,10 +21,10 @@
 
 #include "base/text.h"
 #include "host/clock.h"
-#include "host/disk/disk_identity.h"
 #include "host/disk/iscsi_process.h"
 #include "host/disk/iscsi_talk.h"
 #include "host/disk/scsi_block.h"
+#include "host/disk_identity.h"
 
 enum {
 	/* The process has so much less of the time for the login: it knows better what took so long. */

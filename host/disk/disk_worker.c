@@ -16,8 +16,8 @@
 #include <unistd.h>
 
 #include "host/clock.h"
-#include "host/disk/disk_identity.h"
 #include "host/disk/disk_path.h"
+#include "host/disk_identity.h"
 
 enum {
 	/* A daemon that locks its memory pays for all of a stack. The deepest user is getaddrinfo(). */

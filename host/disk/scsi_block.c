@@ -11,7 +11,7 @@
 #include "base/bigendian.h"
 #include "base/text.h"
 #include "host/clock.h"
-#include "host/disk/disk_identity.h"
+#include "host/disk_identity.h"
 
 enum {
 	OP_INQUIRY = 0x12,

@@ -12,7 +12,7 @@
 
 #include "diskhb/area.h"
 #include "host/clock.h"
-#include "host/disk/disk_identity.h"
+#include "host/disk_identity.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
 
 /* The superblock of a disk that is being opened. */

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "host/disk/disk_identity.h"
+#include "host/disk_identity.h"
 #include "lockd/guard/guard_say_io.h"
 #include "lockd/locks/lock_io.h"
 

@@ -147,7 +147,6 @@ packages() {
 	chmod 700 agent
 	answer package-apply '{}'
 	answer package-validate '{}'
-	answer package-devices '{}'
 	check() {
 		printf '%s\n' 'package_name new' 'agent_name x' "agent_type ocf:$PWD/agent" "${@/#/agent_parameter }" >new.conf
 		cmcheckconf -P new.conf
@@ -177,7 +176,6 @@ packages() {
 	[[ $output == *'db would lose takeover_proof all'* ]]
 	answer package-apply '{}'
 	answer package-validate '{}'
-	answer package-devices '{}'
 	run -0 holdfast package add db --replace --preview --set takeover_proof=all
 }
 
@@ -257,7 +255,6 @@ packages() {
 	answer package-config "$(jq -Rs '{text: .}' db.conf)"
 	answer package-apply '{changed: ["db"]}'
 	answer package-validate '{}'
-	answer package-devices '{}'
 	run -0 cmapplyconf -f -P db.conf
 	[[ $output != *Changes* ]]
 	sed -i '/priority/d; s/old-/new-/; $a service_user db' db.conf
@@ -316,9 +313,9 @@ packages() {
 	jq -Rs '{text: .}' cluster.conf >a.public-config
 	answer package-apply '{}'
 	answer package-validate '{}'
-	answer package-devices '{}'
 	answer package-probe-text '{}'
 	answer package-config '{text: "package_name db"}'
+	answer device-ids '{}'
 	printf '%s\n' 'package_name db' 'vg data' >db
 	printf '%s\n' 'package_name lvm' 'vg other' >lvm
 	printf '%s\n' 'package_name fs' 'fs_name UUID=1' 'fs_directory /a' 'fs_type ext4' >fs

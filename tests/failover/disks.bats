@@ -187,7 +187,7 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on a ln -s db /dev/shared/alias
 	on b holdfast package break-glass -y y </dev/null
 	run ! on a holdfast package break-glass -y x </dev/null
-	[[ $output == *'package y still runs on b, and uses /dev/shared/db too'* ]]
+	[[ $output == *'package y still runs on b, and /dev/shared/db is the same device as /dev/shared/alias'* ]]
 }
 
 @test "S12: a second name that appears after the apply fails the start" {
@@ -211,6 +211,41 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on a cmhaltcl -f
 	run ! on b holdfast package break-glass -y y </dev/null
 	[[ $output == *'/dev/shared/alias is the same device as /dev/shared/db of package x'* ]]
+}
+
+@test "S12: a disk is known by its identifier, also if no node sees both of its names" {
+	add() { on a holdfast package add "$1" --node "$2" --set auto_run=no --set "fs_name=/dev/shared/$1" --set "fs_directory=/run/$1"; }
+	# disk NODE NAME MINOR WWID
+	disk() { on "$1" sh -c "mknod /dev/shared/$2 b 7 $3 && mkdir /sys/dev/block/7:$3 && echo $4 >/sys/dev/block/7:$3/wwid"; }
+	cluster 2 --packages --guard --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	for node in a b; do on "$node" sh -c 'mount -t tmpfs made-up /sys/dev/block && mkdir -p /dev/shared'; done
+	disk a x 250 naa.6001405a
+	disk b y 251 naa.6001405a
+	add x a
+	run ! add y b
+	[[ $output == *'on b, /dev/shared/y is the same device as /dev/shared/x of package x on a (naa.6001405a)'* ]]
+	on a mkdir /sys/dev/block/7:251
+	run ! on b holdfast package add raw --node b --disk /dev/shared/y -- sleep 900
+	[[ $output == *'package x uses that disk, as /dev/shared/x on a'* ]]
+	# Local disks of virtual machines have the same serial numbers, and the same device numbers.
+	disk a local_a 252 t10.ATA_QM00001
+	disk b local_b 252 t10.ATA_QM00001
+	add local_a a
+	add local_b b
+	disk b lun 253 "$(on a holdfast lock status --json | jq -r '.guards[0].disks[0].id')"
+	run ! add lun b
+	[[ $output == *'/dev/shared/lun is guarded for db, as iscsi://'* ]]
+	on a cmgetconf | install -m 600 /dev/stdin first.conf
+	grep -v GUARDED_DISK first.conf | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	add lun b
+	run ! on a cmapplyconf -f -C "$PWD/first.conf"
+	[[ $output == *'GUARDED_DISK db: package lun uses that disk'* ]]
+	nodes stop b packaged
+	printf '%s\n' 'package_name z' 'node_name a' 'fs_name /dev/shared/z' 'fs_directory /run/z' >z.conf
+	disk a z 254 naa.6001405b
+	run -1 on a cmcheckconf -P z.conf
+	[[ $output == *'b does not tell which disk'* ]]
 }
 
 @test "the label of a guarded disk on another package's disk holds up no start" {

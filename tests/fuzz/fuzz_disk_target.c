@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "host/disk/disk_identity.h"
 #include "host/disk/iscsi_url.h"
 #include "host/disk/scsi_block.h"
+#include "host/disk_identity.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

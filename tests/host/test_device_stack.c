@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include <sched.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/mount.h>
 
@@ -23,9 +24,14 @@ static void part_add(const char *path, const char *number)
 	assert_int_equal(file_replace(path, number, strlen(number)), 0);
 }
 
+static void number_note(const char *number, void *text)
+{
+	sprintf(strchr(text, '\0'), "%s ", number);
+}
+
 static void a_volume_on_two_disks_touches_each_and_lies_on_both(void **state)
 {
-	char disks[2][DEVICE_NUMBER_BYTES] = { "8:16", "8:32" };
+	char disks[2][DEVICE_NUMBER_BYTES] = { "8:16", "8:32" }, stack[64] = "";
 
 	(void)state;
 	if (unshare(CLONE_NEWNS) || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) ||
@@ -37,10 +43,8 @@ static void a_volume_on_two_disks_touches_each_and_lies_on_both(void **state)
 	assert_false(device_lies_on("253:0", disks, 1));
 	assert_false(device_lies_on("253:0", disks + 1, 1));
 	assert_false(device_lies_on("8:48", disks, 2));
-	assert_true(device_touches("253:0", "8:16"));
-	assert_true(device_touches("253:0", "8:32"));
-	assert_false(device_touches("253:0", "8:48"));
-	assert_false(device_touches("8:48", "8:16"));
+	device_stack_each("253:0", number_note, stack);
+	assert_string_equal(stack, "253:0 8:16 8:32 ");
 }
 
 int main(void)

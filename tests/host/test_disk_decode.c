@@ -15,9 +15,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "host/disk/disk_identity.h"
 #include "host/disk/disk_sg.h"
 #include "host/disk/iscsi_url.h"
+#include "host/disk_identity.h"
 
 /* ---- VPD page 0x83 ---- */
 

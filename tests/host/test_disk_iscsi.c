@@ -24,7 +24,7 @@
 #include <unistd.h>
 
 #include "host/clock.h"
-#include "host/disk/disk_identity.h"
+#include "host/disk_identity.h"
 #include "tests/sim/disk_world.h"
 #include "tests/sim/tgt_world.h"
 

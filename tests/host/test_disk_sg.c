@@ -26,7 +26,7 @@
 #include <unistd.h>
 
 #include "host/clock.h"
-#include "host/disk/disk_identity.h"
+#include "host/disk_identity.h"
 #include "tests/sim/disk_world.h"
 
 static const char *disk, *node, *url;

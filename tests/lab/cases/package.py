@@ -58,9 +58,10 @@ DAEMONS = ("packaged", "clusterd", "lockd", "watchdogd")
 class Served(Pair):
     """The package runs on b, and the client has answers."""
 
-    def __init__(self, lab, watchdog_seconds, spare_disks=0, **options):
+    def __init__(self, lab, watchdog_seconds, spare_disks=0, spare_luns=0, **options):
         super().__init__(lab, f"--watchdog {watchdog_seconds} --guard db=/dev/sda",
-                         luns=[lab.lun(64), *(lab.disk(32) for _ in range(spare_disks))], member_seconds=40,
+                         luns=[*(lab.lun(64) for _ in range(1 + spare_luns)), *(lab.disk(32) for _ in range(spare_disks))],
+                         member_seconds=40,
                          files={**FILES, **lab.unpacked(["/sbin/lvm"]), **lab.modules(["dm_snapshot"])},
                          programs=["fsck", "fsck.ext4", "mkfs.ext4", "mount", "umount", "blkid"], **options)
 
@@ -133,6 +134,21 @@ def volumes(lab):
     a.wait_down(within=2 * PATIENCE)
     lab.check(not any(line.time > fault and line.text == "work begins" for line in b.marks), "b waits for the end of a")
     lab.check(not any("takes the disks away" in line.text for line in a.marks), "a keeps its lock to the end")
+
+
+@case("a disk is known by its identifier: under names that no node sees together, and as /dev/sgN",
+      bound=1200, guests=2)
+def names(lab):
+    pair = Served(lab, 30, spare_luns=1)
+    a, b = pair.a, pair.b
+    add = "holdfast package add {0} --node {1} --set auto_run=no --set fs_name={2} --set fs_directory=/srv/{0}"
+    a.run("ln -s sdb /dev/one && " + add.format("x", "a", "/dev/one"), within=PATIENCE)
+    b.run("module sg; ln -s sdb /dev/two && ln -s sda /dev/three", within=PATIENCE)
+    for command, words in ((add.format("y", "b", "/dev/two"), "same device as /dev/one of package x on a (naa"),
+                           ("holdfast package add raw --node b --disk /dev/sg1 -- sleep 900", "package x uses that disk"),
+                           (add.format("z", "b", "/dev/three"), "is guarded for db")):
+        b.run(f"{command} 2>&1 | tee /dev/stderr | grep -F '{words}'", within=PATIENCE)
+    pair.check_undisturbed("the refusals")
 
 
 @case("a node stands still, its BMC cuts its power, the package moves with all rows, and the node returns",

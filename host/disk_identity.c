@@ -2,7 +2,7 @@
  *
  * disk_identity.c - see disk_identity.h.
  */
-#include "host/disk/disk_identity.h"
+#include "host/disk_identity.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -2,7 +2,7 @@
  *
  * disk_identity.h - which logical unit a path leads to, and whether two paths lead to one.
  *
- * Callers: scsi_block.c, disk_file.c, disk_iscsi.c; whoever opens several disks.
+ * Callers: host/disk, device.c; whoever opens several disks.
  *
  * A cluster that counts one LUN twice has a false majority. A cluster that takes two LUNs for one
  * writes records where nobody reads them. Device names settle neither question.
