@@ -97,10 +97,11 @@ static void past_cells(struct past_row *row, const struct fence_history_record *
 {
 	char date[32], elapsed[32], level[24] = "", device[FENCE_LABEL_MAX], result[48];
 	const int is_ok = strcmp(record->result, "ok") == 0;
-	const char *proof = record->off_proven && record->on_proven ? "off and on proven"
-			    : record->off_proven		    ? "off proven"
-			    : record->on_proven			    ? "on proven"
-								    : record->state;
+	const char *proof = record->was_off && record->on_proven      ? "was off, on proven"
+			    : record->off_proven && record->on_proven ? "off and on proven"
+			    : record->off_proven		      ? "off proven"
+			    : record->on_proven			      ? "on proven"
+								      : record->state;
 	const char *const cells[PAST_COLUMNS] = {
 		date,  record->operation, record->target,	 level,		 device, result,
 		proof, elapsed,		  record->operator_name, record->message

@@ -35,6 +35,10 @@ static struct output_cell leg_result_cell(const struct verdict *v,
 					  const struct fencer_leg_report *leg, char *text,
 					  size_t size)
 {
+	/* S1: a foreign agent sends no command to what it takes for off. */
+	const char *cycled = leg->was_off && !leg->native
+				     ? "on proven, off only by its agent's word"
+				     : "off and on proven";
 	char reason[FENCE_REASON_MAX];
 	struct objection objection;
 
@@ -53,13 +57,13 @@ static struct output_cell leg_result_cell(const struct verdict *v,
 	}
 	if (leg_objection(v, report, leg, &objection)) {
 		snprintf(text, size, "%s%s, but %s",
-			 v->report->op == FENCER_TEST_REAL ? "off and on proven" : "power is ",
+			 v->report->op == FENCER_TEST_REAL ? cycled : "power is ",
 			 v->report->op == FENCER_TEST_REAL ? "" : power_word(leg->state),
 			 objection.text);
 		return (struct output_cell){ text, STYLE_BAD };
 	}
 	if (v->report->op == FENCER_TEST_REAL)
-		snprintf(text, size, "ok, off and on proven");
+		snprintf(text, size, "ok, %s", cycled);
 	else if (leg->state == POWER_UNKNOWN)
 		snprintf(text, size, "asks a human, who cannot be tested");
 	else if (leg_ability(v, report, leg) == ABILITY_PROVEN)

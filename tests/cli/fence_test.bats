@@ -118,6 +118,18 @@ load fence
 	run -2 holdfast fence status node6
 }
 
+@test "S1: test --for-real does not call a foreign agent's \"already off\" proven" {
+	# shellcheck disable=SC2016 # for the agent's shell
+	printf '%s\n' '#!/bin/sh' "cd $PWD" 'case $(cat) in' '*action=on*) touch is_on ;;' \
+		'*action=off*) rm is_on 2>/dev/null || echo "Success: Already OFF" ;;' \
+		'*action=status*|*action=monitor*) [ ! -e is_on ] || exec echo "Status: ON"; echo "Status: OFF"; exit 2 ;;' \
+		'*) exit 1 ;;' 'esac' | install /dev/stdin fence_site
+	printf '%s\n' 'FENCE_DEVICE site' "FENCE_AGENT $PWD/fence_site" 'NODE_NAME far' 'FENCE_LEVEL 1 site' >>holdfast.conf
+	run -0 holdfast fence test --for-real --yes far
+	[[ $output == *"on proven, off only by its agent's word"* ]]
+	holdfast fence history far | grep 'was off, on proven'
+}
+
 @test "on takes the --yes of a script" {
 	run -0 holdfast fence off --yes node1
 	run -0 holdfast fence on --yes node1
