@@ -66,7 +66,8 @@ static int silence_check_anew(struct admin *admin, unsigned node)
 	return !has_clusterd(admin) ? 0 : admin_look(admin) ?: absent_silence_check(admin, node);
 }
 
-int absent_answers_check(struct admin *admin, nodes_t nodes)
+/* A halted node sends no heartbeats, but it may have the newest log, and may run what it has detached (S3, S5). */
+static int answers_check(struct admin *admin, nodes_t nodes)
 {
 	nodes_t answering;
 
@@ -151,20 +152,23 @@ static int is_typed(const char *prompt, const char *name)
 	return ask_or_read(prompt, line, sizeof line) && strcmp(line, name) == 0;
 }
 
+int absent_off_check(struct admin *admin, unsigned node)
+{
+	return silence_check_anew(admin, node) ?: hearing_check(admin, admin_heard(admin), node_bit(node)) ?: answers_check(admin, node_bit(node));
+}
+
 int absent_vouch(struct admin *admin, unsigned node)
 {
 	const char *name = admin->names[node];
 
-	if (absent_silence_check(admin, node) ||
-	    hearing_check(admin, admin_heard(admin), node_bit(node)))
-		return RC_STATE;
+	if (absent_off_check(admin, node))
+		return admin->err.rc;
 	fprintf(stderr,
 		"Nothing proves that %s is off. If it runs, or is only paused, two nodes will\n"
 		"write the same data. Go and look. Your word is recorded.\n",
 		name);
 	if (is_typed("Type its name if it is off: ", name))
-		return silence_check_anew(admin, node)
-			       ?: hearing_check(admin, admin_heard(admin), node_bit(node));
+		return absent_off_check(admin, node);
 	return ADMIN_FAIL(admin, RC_CANCELLED, "switch it off, and then type its name",
 			  "no proof that %s is off", name);
 }
@@ -366,7 +370,7 @@ static int last_look(struct admin *admin, nodes_t nodes, nodes_t *cuttable)
 {
 	const nodes_t refused_before = admin->refusing;
 
-	if (absent_answers_check(admin, nodes))
+	if (answers_check(admin, nodes))
 		return admin->err.rc;
 	FOR_EACH_NODE (n, nodes)
 		if (silence_check_anew(admin, n))
@@ -416,7 +420,7 @@ int absent_prove(struct admin *admin, nodes_t silent, nodes_t *vouched)
 		FOR_EACH_NODE (n, open & ~cuttable)
 			if (absent_vouch(admin, n))
 				return admin->err.rc;
-		if (absent_answers_check(admin, open & ~cuttable))
+		if (answers_check(admin, open & ~cuttable))
 			return admin->err.rc;
 		*vouched |= open & ~cuttable;
 		open = 0;
@@ -495,8 +499,7 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 	json_decref(status);
 	if (rc)
 		return rc;
-	if (absent_answers_check(admin, absent) ||
-	    admin_nodes_check(admin, admin->nodes & ~absent) ||
+	if (answers_check(admin, absent) || admin_nodes_check(admin, admin->nodes & ~absent) ||
 	    absent_prove(admin, absent, &vouched) || other_drain_wait(admin, absent))
 		return admin->err.rc;
 	unlogged = nodes_where(admin, admin->nodes & ~absent, is_unlogged);

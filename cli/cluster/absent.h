@@ -16,12 +16,10 @@ int absent_silence_check(struct admin *admin, unsigned node);
  * RC_STATE: something listens at that port of one of them. */
 int absent_knock(struct admin *admin, nodes_t nodes);
 
-/* RC_STATE: the clusterd of one of them answers. A halted node sends no heartbeats, but it may have the newest log, and may
- * run what it has detached (S3, S5). */
-int absent_answers_check(struct admin *admin, nodes_t nodes);
+/* A new look. RC_STATE: that node shows life to this one or to a peer, or its clusterd answers. */
+int absent_off_check(struct admin *admin, unsigned node);
 
-/* The operator types the node's name, at the terminal or on stdin. A node is refused that shows life to this one or to
- * a peer, before or after that. */
+/* The operator types the node's name, at the terminal or on stdin. That look is taken before and after. */
 int absent_vouch(struct admin *admin, unsigned node);
 
 /* The same for a node that is back: its earlier boot has ended (S12). */

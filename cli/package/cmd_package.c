@@ -86,8 +86,9 @@ const struct command package_commands[] = {
 	  .options = change_options,
 	  .run = package_attach_run },
 	{ .name = "forget",
-	  .args = "PACKAGE NODE",
-	  .summary = "give your word that a node is off on which a package was left detached",
+	  .args = "[PACKAGE] NODE",
+	  .summary = "give your word that a node is off, where a package was detached or started "
+		     "by hand",
 	  .options = change_options,
 	  .complete = packages_complete,
 	  .run = package_forget_run },

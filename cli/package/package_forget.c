@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * package_forget.c - `holdfast package forget`: give your word that a package which was left detached has ended.
+ * package_forget.c - `holdfast package forget`: give your word that what a node ran without the cluster has ended.
  */
 #include "cli/cluster/absent.h"
 #include "cli/cluster/draft.h"
@@ -28,7 +28,7 @@ static int word_take(struct admin *admin, unsigned node, int is_unseen)
 
 	if (!cm_given.is_preview &&
 	    (draft_fetch(admin, &applied, NULL) ||
-	     (is_unseen ? absent_vouch_reboot(admin, name) : absent_vouch(admin, node) ?: absent_answers_check(admin, node_bit(node)))))
+	     (is_unseen ? absent_vouch_reboot(admin, name) : absent_vouch(admin, node))))
 		return admin->err.rc;
 	rc = word_give(admin, name, epoch);
 	if (rc != RC_BUSY || cm_given.is_preview)
@@ -62,8 +62,44 @@ static int forget(struct admin *admin)
 	return word_take(admin, nodes_after(nodes, 0), is_unseen);
 }
 
+static int doubt_ask(struct admin *admin, const char *node, int is_preview)
+{
+	return admin_ask(admin, 0, "package-forget-node",
+			 json_pack("{s:s, s:b}", "node", node, "preview", is_preview), NULL);
+}
+
+/* Nobody knows which package that node may have started by hand. */
+static int doubt_forget(struct admin *admin)
+{
+	static struct cluster_file applied;
+	const char *name = admin->cli->args[0];
+	nodes_t nodes;
+	unsigned node;
+
+	if (admin_choose_args(admin, 0, &nodes)) {
+		snprintf(admin->err.next, sizeof admin->err.next,
+			 "name a node, or a package and a node");
+		return admin->err.rc;
+	}
+	node = nodes_after(nodes, 0);
+	if (doubt_ask(admin, name, 1))
+		return admin->err.rc;
+	if (cm_given.is_preview) {
+		admin_say(admin, "preview", "Would ask for your word that %s is off.", name);
+		return 0;
+	}
+	if (draft_fetch(admin, &applied, NULL) || absent_vouch(admin, node) ||
+	    absent_drain(admin, &applied.conf, node_bit(admin->self)) ||
+	    absent_off_check(admin, node) || doubt_ask(admin, name, 0))
+		return admin->err.rc;
+	admin_say(admin, "done", "%s holds up no start any more.", name);
+	return 0;
+}
+
 int package_forget_run(struct cli *cli)
 {
+	if (cli->args_count == 1)
+		return change_run(cli, doubt_forget);
 	if (cli->args_count != 2)
 		return cli_usage(cli, "name a package and a node");
 	change_given.nodes[change_given.nodes_count++] = cli->args[--cli->args_count];

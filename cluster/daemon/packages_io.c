@@ -309,6 +309,7 @@ static const struct clusterd_op ops[] = {
 	{ "package-detach", pass, ROLE_FULL_ADMIN, 0 },
 	{ "package-attach", pass, ROLE_FULL_ADMIN, 0 },
 	{ "package-forget", pass, ROLE_FULL_ADMIN, 0 },
+	{ "package-forget-node", pass, ROLE_FULL_ADMIN, 0 },
 	{ "package-config", pass, ROLE_ROOT, 0 },
 	{ "package-apply", pass, ROLE_ROOT, 0 },
 	{ "package-delete", pass, ROLE_ROOT, 0 },

@@ -389,6 +389,25 @@ static int forget(struct change *change)
 	return done(change, "vouches for the end of", " on ", node);
 }
 
+/* The word is that the node has been off for the drain. No view shows when a halted node has ended, so the client waits. */
+static int doubt_forget(struct change *change)
+{
+	const int node = look_nodes(change->request, "node", &change->err);
+	const unsigned n = (unsigned)__builtin_ffs(node);
+
+	if (node < 0)
+		return node;
+	if (!packaged.is_doubted[n] || packaged.incarnations[n])
+		return err_set(&change->err, RC_STATE,
+			       "for a detached package, name that first; see holdfast package list",
+			       "node %s: is no silent node that may have started a package by hand",
+			       first_of(node));
+	mirror_doubt_out(&change->out, n, 0);
+	snprintf(change->deed, sizeof change->deed, "vouches that nothing runs by hand on %s",
+		 first_of(node));
+	return 0;
+}
+
 /* S11: what another node may have left counts as a copy. The planner would stop this one for it. */
 static int leftovers_refuse(struct change *change, int others)
 {
@@ -455,6 +474,7 @@ const struct change_op change_ops[] = {
 	{ "package-move", move, 1, NULL },
 	{ "package-set", set, 1, NULL },
 	{ "package-forget", forget, 1, NULL },
+	{ "package-forget-node", doubt_forget, 0, NULL },
 	{ "package-adopt", adopt, 1, adopted },
 	{ "package-apply", apply_work_out, 0, NULL },
 	{ "package-delete", delete_work_out, 1, NULL },

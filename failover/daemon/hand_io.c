@@ -14,8 +14,10 @@
  *  6. What a failed stop by hand has left is told by whoever hears of it (S11). Its own node may be halted, or count as lost.
  *  7. A copy that an earlier boot has started is entered as detached and unseen, so it needs an operator's word (S12).
  *     But not if the package has run elsewhere during this membership: whoever started it there had a proof, or took the risk.
+ *  8. A claim, such a copy of step 5, and "I cannot tell" are doubts. The log keeps each, so it outlasts that node's silence
+ *     and every restart here. A later answer of that node ends it, or else an operator's word that the node is off.
  *
- * A member is asked until it answers, and so is any node that has shown a claim, or said that it cannot tell.
+ * A member is asked until it answers, and so is any node that is in doubt.
  * No time proves anything here, so the admin is told.
  */
 #include "base/crc32c.h"
@@ -35,6 +37,7 @@ struct peer {
 	json_t *unseen;		    /* the same, for copies of an earlier boot */
 	int is_starting;	    /* it has a package that it has yet to tell the log */
 	int has_claim, cannot_tell; /* by its last word; silence changes neither (S1) */
+	int is_logged, is_hearsay;  /* the log has a doubt; and this node has had no answer since */
 	int is_unasked;		    /* the last question was lost with this node's own clusterd */
 	char stranger
 		[PACKAGE_NAME_BYTES]; /* it was started there from a file that the log lacks; "": none */
@@ -53,6 +56,7 @@ static struct {
 	mono_t until;
 	unsigned ran_on[PACKAGES_MAX]; /* step 7; node n is bit n - 1 */
 	int is_logged;		       /* all of this node */
+	int is_whole;		       /* no answer is missing */
 	struct peer peers[CLUSTER_NODES_MAX + 1];
 } survey;
 
@@ -96,7 +100,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	if (err)
 		return;
 	peer->answered = peer->asked;
-	peer->is_starting = 0;
+	peer->is_starting = peer->is_hearsay = 0;
 	peer->has_claim = member_is_true(answer, "claimed");
 	keys_set(&peer->names, json_object_get(answer, "names"));
 	keys_set(&peer->here, json_object_get(answer, "here"));
@@ -159,10 +163,45 @@ static int tells_by_itself(unsigned n)
 	return n == packaged.self || (must_answer(n) && packaged.modes[n] != TABLE_ABSENT);
 }
 
+static int has_lasting_doubt(const struct peer *peer)
+{
+	return peer->stranger[0] || peer->has_claim || peer->cannot_tell || peer->is_hearsay;
+}
+
 static int is_in_doubt(const struct peer *peer)
 {
-	return peer->is_starting || peer->stranger[0] || peer->has_claim || peer->cannot_tell ||
-	       keepers_are_unknown(peer->err.rc);
+	return peer->is_starting || has_lasting_doubt(peer) || keepers_are_unknown(peer->err.rc);
+}
+
+static int is_silent(const struct peer *peer)
+{
+	return peer->err.rc && !keepers_are_unknown(peer->err.rc);
+}
+
+/* Step 8. A node knows of itself at first hand. */
+static void doubt_follow(unsigned n)
+{
+	struct peer *peer = &survey.peers[n];
+
+	if (n == packaged.self || peer->is_logged == packaged.is_doubted[n])
+		return;
+	peer->is_logged = packaged.is_doubted[n];
+	peer->is_hearsay = peer->is_logged && !has_lasting_doubt(peer);
+	if (!peer->is_logged && is_silent(peer))
+		peer->stranger[0] = peer->has_claim = peer->cannot_tell = 0;
+}
+
+int hands_doubts_out(struct bytes_out *out)
+{
+	FOR_EACH_NAMED_NODE (n) {
+		const int is_doubted = has_lasting_doubt(&survey.peers[n]);
+
+		/* Only a whole survey has entered all that an answer tells. */
+		if (n != packaged.self && is_doubted != packaged.is_doubted[n] &&
+		    (is_doubted || survey.is_whole) && !mirror_doubt_out(out, n, is_doubted))
+			return 0;
+	}
+	return 1;
 }
 
 /* Returns 0 while its answer is missing, or is not its last word. */
@@ -192,23 +231,19 @@ static const char *peer_words(unsigned n)
 	const struct peer *peer = &survey.peers[n];
 	const char *why = peer->err.rc ? peer->err.text : "no answer";
 
-	if (peer->stranger[0])
+	if (has_lasting_doubt(peer) && is_silent(peer))
+		snprintf(text, sizeof text,
+			 "%s may have started a package by hand, and no longer answers; start its "
+			 "clusterd, or switch it off and say so: holdfast package forget %s",
+			 node_name(n), node_name(n));
+	else if (peer->stranger[0])
 		snprintf(text, sizeof text,
 			 "package %s %s by hand on %s, from a file that the cluster does not have; "
 			 "%s",
 			 peer->stranger, peer->stranger_runs ? "runs" : "was started", node_name(n),
-			 peer->err.rc ? "once that node has been off for IO_DRAIN_TIME, restart "
-					"packaged here"
-			 : !peer->stranger_runs
+			 !peer->stranger_runs
 				 ? "vouch for its end there: holdfast package give-back --stop"
 				 : "there: holdfast package give-back, if need be with --stop");
-	else if ((peer->has_claim || peer->cannot_tell) && peer->err.rc &&
-		 !keepers_are_unknown(peer->err.rc))
-		snprintf(text, sizeof text,
-			 "%s may have started a package by hand, and no longer answers; start its "
-			 "clusterd, or once it has been off for IO_DRAIN_TIME, restart packaged "
-			 "here",
-			 node_name(n));
 	else if (peer->is_starting || peer->has_claim)
 		snprintf(text, sizeof text,
 			 "somebody starts a package by hand on %s; let that break-glass finish, or "
@@ -250,7 +285,10 @@ static void peer_watch(unsigned n, int holds_up)
 
 const char *hands_doubt(unsigned node)
 {
-	return is_in_doubt(&survey.peers[node]) ? peer_words(node) : NULL;
+	return is_in_doubt(&survey.peers[node]) ||
+			       (packaged.is_doubted[node] && node != packaged.self)
+		       ? peer_words(node)
+		       : NULL;
 }
 
 const char *hands_wait(void)
@@ -342,8 +380,10 @@ int hands_enter(struct plan_world *world)
 		survey_begin();
 	for (unsigned p = 0; p < PACKAGES_MAX; p++)
 		survey.ran_on[p] = world->packages[p] ? survey.ran_on[p] : 0;
-	FOR_EACH_NAMED_NODE (n)
+	FOR_EACH_NAMED_NODE (n) {
 		runs_note(world, n);
+		doubt_follow(n);
+	}
 	FOR_EACH_NAMED_NODE (n) {
 		json_t *names = tells_by_itself(n) ? NULL : survey.peers[n].names;
 		const int is_settled = peer_settle(n);
@@ -363,6 +403,7 @@ int hands_enter(struct plan_world *world)
 			copy->is_unseen = 0;
 		}
 	}
+	survey.is_whole = is_whole;
 	survey.is_logged = is_whole && own->answered && !json_object_size(own->left);
 	FOR_EACH_NAMED_NODE (n)
 		if (is_whole && !unseen_enter(world, n) && n == packaged.self)

@@ -15,10 +15,11 @@ enum {
 	KEY_HEADS = KEY_VALUES + VALUES_MAX,
 	KEY_BANKS = KEY_HEADS + PACKAGES_MAX,
 	KEY_RECEIPTS = KEY_BANKS + 2 * BANK_KEYS * PACKAGES_MAX, /* two for each node */
+	KEY_DOUBTS = KEY_RECEIPTS + 2 * CLUSTER_NODES_MAX,	 /* one for each node */
 	HEAD_BYTES = 3,
 };
 
-_Static_assert(KEY_RECEIPTS + 2 * CLUSTER_NODES_MAX <= TABLE_KEYS, "all keys fit");
+_Static_assert(KEY_DOUBTS + CLUSTER_NODES_MAX <= TABLE_KEYS, "all keys fit");
 
 static struct stored {
 	uint8_t *value;
@@ -124,6 +125,11 @@ int mirror_value_out(struct bytes_out *out, unsigned v, const json_t *value)
 	const size_t bytes = value ? json_dumpb(value, text, sizeof text, JSON_COMPACT) : 0;
 
 	return bytes <= sizeof text && table_entry_out(out, KEY_VALUES + v, text, bytes);
+}
+
+int mirror_doubt_out(struct bytes_out *out, unsigned node, int is_doubted)
+{
+	return table_entry_out(out, KEY_DOUBTS + node - 1, "?", is_doubted != 0);
 }
 
 static unsigned receipt_key(enum receipt which)
@@ -248,6 +254,8 @@ static void world_take(const json_t *facts)
 		if (n >= 1 && n <= CLUSTER_NODES_MAX)
 			node_take(node, (unsigned)n);
 	}
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
+		packaged.is_doubted[n] = table[KEY_DOUBTS + n - 1].bytes != 0;
 	for (unsigned p = 0; p < PACKAGES_MAX; p++)
 		slot_take(p);
 	for (unsigned v = 0; v < VALUES_MAX; v++) {

@@ -61,6 +61,7 @@ extern struct packaged {
 	int is_idle; /* the node runs only to take a configuration, and gives no lease */
 	uint32_t incarnations[CLUSTER_NODES_MAX + 1]; /* 0: no member */
 	enum table_mode modes[CLUSTER_NODES_MAX + 1];
+	uint8_t is_doubted[CLUSTER_NODES_MAX + 1]; /* see hand_io.c, step 8 */
 	char *texts[PACKAGES_MAX];
 	json_t *values[VALUES_MAX];
 	json_t *unreached; /* its keys are locks that this node cannot take; "*": all */
@@ -99,6 +100,7 @@ int mirror_states_out(struct bytes_out *out, const struct plan_world *next);
 int mirror_text_out(struct bytes_out *out, unsigned p, const char *text,
 		    const struct package_state *state);
 int mirror_value_out(struct bytes_out *out, unsigned v, const json_t *value);
+int mirror_doubt_out(struct bytes_out *out, unsigned node, int is_doubted);
 
 /* The first and the last entry of this node's write for a request. The log may take only the beginning of a write. */
 enum receipt { RECEIPT_FIRST, RECEIPT_LAST };
@@ -176,6 +178,9 @@ void base_loss_fact(unsigned p, struct turn_fact *fact);
 
 /* Enter as detached what other nodes run by hand. Returns 0 while some answer is missing. */
 int hands_enter(struct plan_world *world);
+
+/* The entries for the doubts that have begun or ended. They follow the states of that world. Returns 0 if the page is full. */
+int hands_doubts_out(struct bytes_out *out);
 
 /* What that node has by hand, and the log cannot show; NULL: nothing. It lasts until the next call. */
 const char *hands_doubt(unsigned node);

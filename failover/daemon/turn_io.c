@@ -300,6 +300,7 @@ static void turn_take(void)
 	must_write = actions_prepare() || packaged.modes[self] != mode;
 	values_tidy(&change.out);
 	change.is_partial = !mirror_states_out(&change.out, &change.world) ||
+			    !hands_doubts_out(&change.out) ||
 			    (must_write &&
 			     !table_mode_out(&change.out, self, packaged.incarnations[self], mode));
 	if (change.out.at != page)

@@ -575,6 +575,29 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	eventually db_says b '.state == "running" and .on == ["b"]'
 }
 
+@test "S5: such a claim outlasts a restart of packaged, and ends with the word that its node is off" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	on a cmhaltcl -f
+	exec {claim}>"$NODES/a/run/packages/.claim"
+	flock "$claim"
+	on b cmruncl -n b
+	eventually holds_up 'somebody starts a package by hand on a'
+	run ! on b holdfast package forget a <<<a
+	[[ $output == *'a is not off'* ]]
+	nodes power off a
+	nodes kill b packaged
+	nodes start b packaged
+	eventually holds_up 'switch it off and say so: holdfast package forget a'
+	await b 'all(.nodes[].channels[]; .state == "down")'
+	run ! on b holdfast package forget a <<<b
+	db_says b '.on == []'
+	on b holdfast package forget a <<<a
+	eventually db_says b '.state == "running" and .on == ["b"]'
+	run ! on b holdfast package forget a <<<a
+	[[ $output == *'is no silent node'* ]]
+}
+
 @test "S1: a halted node that cannot tell what runs there holds up all starts" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900

@@ -129,6 +129,12 @@ int hands_enter(struct plan_world *world)
 	return 1;
 }
 
+int hands_doubts_out(struct bytes_out *out)
+{
+	(void)out;
+	return 1;
+}
+
 const char *hands_wait(void)
 {
 	return NULL;
