@@ -26,7 +26,7 @@ static int is_taken_back(unsigned p)
 	const struct local *local = machine_local(packaged.world.packages[p]->name);
 
 	return local->has_keeper && !local->order.is_by_hand &&
-	       copy_is_steady(local->order.wanted) && !machine_is_detaching();
+	       copy_is_steady(local->order.wanted) && !detach_is_wanted();
 }
 
 /* Without quorum the log cannot learn of it. */

@@ -597,8 +597,8 @@ const struct look_op look_ops[] = {
 	{ "package-probe", NULL, probe_run },
 	{ "package-probe-text", probe_text_run, NULL },
 	{ "package-script", NULL, script_run },
-	{ "package-detach", machine_detach_run, NULL },
-	{ "package-attach", machine_attach_run, NULL },
+	{ "package-detach", detach_run, NULL },
+	{ "package-attach", detach_undo_run, NULL },
 	{ "values", values_run, NULL },
 	{ 0 },
 };

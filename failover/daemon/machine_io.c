@@ -19,7 +19,6 @@
 enum {
 	REST_MS = 1000, /* between a failure and the next start here, and between two keepers */
 	LAST_WORDS_MS = 500, /* before a reset */
-	DETACH_MS = 60000,
 	STOP_OWED_MS = 10000,
 	RESTART_TOLD_MS = 3600000,
 	UNREAD_MS = 5000, /* for files that cannot be read; then the last known order counts */
@@ -36,13 +35,6 @@ static struct {
 	mono_t until, stop_by, again_at;
 	mono_t doubted_at; /* since then it seems to be over */
 } lease;
-
-static struct {
-	char path[PATH_MAX];
-	json_int_t since; /* the membership in which it was asked for; 0: none */
-	struct rpc_call *call;
-	mono_t deadline;
-} detaching;
 
 static mono_t reboot_at;
 
@@ -63,8 +55,13 @@ struct local *machine_local(const char *name)
 	return locals = local;
 }
 
+const struct local *machine_locals(void)
+{
+	return locals;
+}
+
 /* A report may be older than the order. */
-static enum copy_state state_of(const struct local *local)
+enum copy_state machine_state_of(const struct local *local)
 {
 	const enum copy_state is = local->report.state, wanted = local->order.wanted;
 
@@ -85,9 +82,9 @@ static enum copy_state state_of(const struct local *local)
 	return is == COPY_PROMOTED && wanted == COPY_RUNNING ? COPY_DEMOTING : is;
 }
 
-static int rests_on_lease(const struct local *local)
+int machine_rests_on_lease(const struct local *local)
 {
-	return state_of(local) != COPY_HALTED && !local->order.is_by_hand &&
+	return machine_state_of(local) != COPY_HALTED && !local->order.is_by_hand &&
 	       !(local->report.state == COPY_DETACHED && local->order.wanted == COPY_DETACHED);
 }
 
@@ -106,7 +103,8 @@ static int owes_stop(const struct local *local)
 	struct err err;
 	int p;
 
-	if (!local->has_keeper || state_of(local) != COPY_HALTED || !packaged.world.is_quorate)
+	if (!local->has_keeper || machine_state_of(local) != COPY_HALTED ||
+	    !packaged.world.is_quorate)
 		return 0;
 	p = mirror_find(local->name, &err);
 	return p >= 0 && packaged.world.states[p].copies[packaged.self].state == COPY_DETACHED &&
@@ -118,13 +116,13 @@ static void tell(const struct local *local, enum daemon_weight weight, const cha
 {
 	const enum failure failure = local->report.failure ?: local->report.halt_failure;
 
-	packaged_tell(
-		weight,
-		json_pack("{s:s, s:s, s:s*}", "package", local->name, "state",
-			  copy_state_word(local->report.state ? state_of(local) : COPY_HALTED),
-			  "failure", failure ? failure_word(failure) : NULL),
-		"package %s %s on %s%s%s", local->name, verb, node_name(packaged.self),
-		why[0] ? ": " : "", why);
+	packaged_tell(weight,
+		      json_pack("{s:s, s:s, s:s*}", "package", local->name, "state",
+				copy_state_word(local->report.state ? machine_state_of(local)
+								    : COPY_HALTED),
+				"failure", failure ? failure_word(failure) : NULL),
+		      "package %s %s on %s%s%s", local->name, verb, node_name(packaged.self),
+		      why[0] ? ": " : "", why);
 }
 
 static void report_tell(struct local *local)
@@ -242,7 +240,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		local->failed_at = clock_now();
 	*fact = (struct turn_fact){
 		.has_keeper = (uint8_t)local->has_keeper,
-		.state = (uint8_t)state_of(local),
+		.state = (uint8_t)machine_state_of(local),
 		.is_by_hand = local->has_keeper && local->order.is_by_hand,
 		.is_maintained = local->order.is_maintained && local->report.is_maintained,
 		.is_unleased = local->report.is_unleased || local->report.state == COPY_DETACHED,
@@ -472,58 +470,11 @@ int machine_adopt(struct local *local, struct err *err)
 	return machine_order(local, &order, err);
 }
 
-/* ---- live detach ---- */
-
-int machine_is_detaching(void)
-{
-	return packaged.is_idle || (detaching.since && detaching.since == packaged.since);
-}
-
-static void detaching_cancel(void)
-{
-	unlink(detaching.path);
-	detaching.since = 0;
-	packaged.has_changed = 1;
-}
-
-static void detaching_gone(struct rpc_call *call)
-{
-	(void)call;
-	detaching.call = NULL;
-}
-
-static int unsteady_refuse(const struct local *local, struct err *err)
-{
-	char next[sizeof err->next];
-
-	snprintf(next, sizeof next, "%s; see holdfast package show %s",
-		 state_of(local) == COPY_BLOCKED ? "free what it holds, or reboot this node"
-						 : "try again when that is over",
-		 local->name);
-	return err_set(err, RC_STATE, next, "package %s: cannot be detached while it is %s",
-		       local->name, copy_state_word(state_of(local)));
-}
-
-static int detaching_check(struct err *err)
-{
-	if (!packaged.world.is_quorate || detaching.call)
-		return err_set(err, RC_STATE, "see holdfast status", "node %s: %s",
-			       node_name(packaged.self),
-			       detaching.call ? "is detaching already" : "has no quorum");
-	for (const struct local *local = locals; local; local = local->next)
-		if (rests_on_lease(local) && !copy_is_steady(state_of(local)) &&
-		    state_of(local) != COPY_DETACHED)
-			return unsteady_refuse(local, err);
-	FOR_EACH_PACKAGE (p, &packaged.world)
-		if (rests_on_lease(machine_local(packaged.world.packages[p]->name)) &&
-		    machine_lock_check(packaged.world.packages[p], err))
-			return err->rc;
-	return 0;
-}
+/* ---- for others to see ---- */
 
 int machine_has_halted(const char *name)
 {
-	return !machine_is_unsure() && state_of(machine_local(name)) == COPY_HALTED;
+	return !machine_is_unsure() && machine_state_of(machine_local(name)) == COPY_HALTED;
 }
 
 json_t *machine_names(void)
@@ -531,7 +482,7 @@ json_t *machine_names(void)
 	json_t *names = json_array();
 
 	for (const struct local *local = locals; local; local = local->next)
-		if (state_of(local) != COPY_HALTED)
+		if (machine_state_of(local) != COPY_HALTED)
 			json_array_append_new(names, json_string(local->name));
 	return names;
 }
@@ -543,14 +494,15 @@ void machine_here_run(struct rpc_call *call)
 	json_t *halted = json_object(), *unlinked = json_object(), *restarts = json_object();
 
 	for (const struct local *local = locals; local; local = local->next)
-		if (local->report.restarts && state_of(local) != COPY_HALTED &&
+		if (local->report.restarts && machine_state_of(local) != COPY_HALTED &&
 		    mono_before(clock_now(), local->restart_told_until) &&
 		    json_object_size(restarts) < NAMED_MAX)
 			json_object_set_new(restarts, local->name,
 					    json_integer(local->report.restarts));
 	for (const struct local *local = locals; local; local = local->next)
 		if (local->report.halted_service[0] && json_object_size(halted) < NAMED_MAX &&
-		    (state_of(local) == COPY_RUNNING || state_of(local) == COPY_PROMOTED))
+		    (machine_state_of(local) == COPY_RUNNING ||
+		     machine_state_of(local) == COPY_PROMOTED))
 			json_object_set_new(halted, local->name,
 					    json_string(local->report.halted_service));
 	FOR_EACH_PACKAGE (p, &packaged.world) {
@@ -566,76 +518,6 @@ void machine_here_run(struct rpc_call *call)
 	}
 	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:s*}", "halted_services", halted, "unlinked",
 				    unlinked, "restarts", restarts, "unwritten", turn_unwritten()));
-}
-
-static json_t *detached_list(void)
-{
-	return json_pack("{s:o}", "detached", machine_names());
-}
-
-static void deed_tell(const struct rpc_call *call, const char *verb)
-{
-	const char *by = member_text(call->request, "by");
-
-	packaged_tell(DAEMON_INFO, json_pack("{s:s, s:s}", "op", call->op, "by", by),
-		      "%s %s the packages of %s", by, verb, node_name(packaged.self));
-}
-
-void machine_detach_run(struct rpc_call *call)
-{
-	struct err err;
-	char text[24];
-
-	snprintf(text, sizeof text, "%" JSON_INTEGER_FORMAT, packaged.since);
-	if (detaching_check(&err)) {
-		rpc_call_fail(call, &err);
-	} else if (member_is_true(call->request, "preview")) {
-		rpc_call_ok(call, detached_list());
-	} else if (file_replace(detaching.path, text, strlen(text))) {
-		err_set(&err, RC_INTERNAL, NULL, "%s: %s", detaching.path, strerror(errno));
-		rpc_call_fail(call, &err);
-	} else {
-		deed_tell(call, "detaches");
-		detaching.since = packaged.since;
-		detaching.deadline = mono_add_ms(clock_now(), DETACH_MS);
-		detaching.call = call;
-		call->gone = detaching_gone;
-		packaged.has_changed = 1;
-	}
-}
-
-void machine_attach_run(struct rpc_call *call)
-{
-	struct err err;
-
-	if (!member_is_true(call->request, "preview")) {
-		if (detaching.since)
-			deed_tell(call, "attaches");
-		detaching_cancel();
-		err_set(&err, RC_CANCELLED, NULL, "node %s: was attached again",
-			node_name(packaged.self));
-		if (detaching.call)
-			rpc_call_fail(detaching.call, &err);
-		detaching.call = NULL;
-	}
-	rpc_call_ok(call, NULL);
-}
-
-static void detaching_settle(const struct local *resting)
-{
-	struct err err;
-
-	if (!detaching.call || (resting && !is_due(detaching.deadline)))
-		return;
-	if (resting) {
-		detaching_cancel();
-		err_set(&err, RC_TIMEOUT, "all stay attached; see holdfast package log",
-			"package %s: was not detached in time", resting->name);
-		rpc_call_fail(detaching.call, &err);
-	} else {
-		rpc_call_ok(detaching.call, detached_list());
-	}
-	detaching.call = NULL;
 }
 
 /* ---- all the time ---- */
@@ -707,7 +589,8 @@ static void orders_update(void)
 		struct local *local = machine_local(packaged.world.packages[p]->name);
 		struct keeper_order order = local->order;
 
-		if (!rests_on_lease(local) || !packaged.world.states[p].copies[packaged.self].state)
+		if (!machine_rests_on_lease(local) ||
+		    !packaged.world.states[p].copies[packaged.self].state)
 			continue;
 		order.proven |= plan_proven(&packaged.world, p);
 		order.is_maintained = is_maintained_here(p);
@@ -723,7 +606,7 @@ static int has_dependant_here(unsigned base)
 		if (p != base &&
 		    package_runs_with(packaged.world.packages[p],
 				      packaged.world.packages[base]->name) &&
-		    rests_on_lease(machine_local(packaged.world.packages[p]->name)))
+		    machine_rests_on_lease(machine_local(packaged.world.packages[p]->name)))
 			return 1;
 	return 0;
 }
@@ -734,7 +617,7 @@ static void halt_without_log(void)
 	FOR_EACH_PACKAGE (p, &packaged.world) {
 		const struct local *local = machine_local(packaged.world.packages[p]->name);
 
-		if (rests_on_lease(local) && local->order.wanted != COPY_HALTED &&
+		if (machine_rests_on_lease(local) && local->order.wanted != COPY_HALTED &&
 		    local->order.wanted != COPY_DETACHED && !has_dependant_here(p) &&
 		    is_due(packaged.rest_until))
 			machine_act(p, TURN_STOP, "its node halts, and the log takes nothing");
@@ -763,7 +646,7 @@ void machine_settle(void)
 		while (local->unread_since.ns && is_due(local->read_at))
 			keeper_changed(local->name);
 		must_stay |= owes_failure(local) || (!is_over && owes_stop(local));
-		if (!rests_on_lease(local))
+		if (!machine_rests_on_lease(local))
 			continue;
 		resting = local;
 		if (is_over)
@@ -771,7 +654,7 @@ void machine_settle(void)
 		local_revive(local);
 	}
 	lease.is_ending = is_over && resting;
-	detaching_settle(resting);
+	detach_settle(resting);
 	if (!packaged.clusterd.client)
 		return;
 	if (resting && is_due(lease.again_at))
@@ -783,16 +666,13 @@ void machine_settle(void)
 int machine_begin(struct err *err)
 {
 	const struct cluster_conf *conf = packaged.world.conf;
-	char text[24];
 
 	/* Until clusterd tells, the lease is as long as it can be. */
 	lease.may_be_attached = 1;
 	lease.until = mono_add_ms(clock_now(), timing_lease_ms(conf->member_ms));
 	lease.stop_by = conf->policy == CLUSTER_FREEZE ? MONO_NEVER
 						       : mono_add_ms(lease.until, conf->stop_ms);
-	snprintf(detaching.path, sizeof detaching.path, "%s.detached", packaged.socket);
-	if (file_read(detaching.path, text, sizeof text) > 0)
-		detaching.since = strtoll(text, NULL, 10);
+	detach_begin();
 	return keepers_watch(&packaged.loop, keeper_changed, err);
 }
 

@@ -6,6 +6,7 @@
  *
  *	mirror_io.c	the log and the view, as a world for the planner
  *	machine_io.c	the keepers of this machine, and the lease on which they rest
+ *	detach_io.c	lets them go on without the daemons
  *	hang_io.c	keepers that hang
  *	turn_io.c	writes the log, and then acts
  *	disk_loss_io.c	packages that have lost their guarded disks
@@ -134,6 +135,9 @@ struct local {
 int machine_begin(struct err *err);
 void machine_settle(void);
 struct local *machine_local(const char *name);
+const struct local *machine_locals(void); /* the first of all */
+enum copy_state machine_state_of(const struct local *local);
+int machine_rests_on_lease(const struct local *local);
 void machine_fact(unsigned p, struct turn_fact *fact);
 
 /* Before a write that may lead to a start. */
@@ -143,7 +147,6 @@ void machine_lease_heard(const json_t *progress);
 void machine_act(unsigned p, enum turn_action action, const char *why);
 int machine_order(struct local *local, const struct keeper_order *order, struct err *err);
 void machine_kill(struct local *local); /* the keeper and all that it runs */
-int machine_is_detaching(void);
 void machine_here_run(struct rpc_call *call);
 json_t *machine_names(void); /* of the packages that are not halted here */
 int machine_has_halted(const char *name);
@@ -154,11 +157,18 @@ int machine_lock_check(const struct package *package, struct err *err);
 int machine_is_unsure(void); /* an order or a report cannot be read just now */
 int machine_is_ending(void); /* its packages, for the lease is over */
 
-void machine_detach_run(struct rpc_call *call);
-void machine_attach_run(struct rpc_call *call);
-
 /* Let what runs by hand rest on the lease. */
 int machine_adopt(struct local *local, struct err *err);
+
+/* ---- detach_io.c ---- */
+
+void detach_begin(void);
+
+/* `resting`: a package that still rests on the lease; NULL: none. */
+void detach_settle(const struct local *resting);
+int detach_is_wanted(void);
+void detach_run(struct rpc_call *call);
+void detach_undo_run(struct rpc_call *call);
 
 /* ---- hang_io.c ---- */
 

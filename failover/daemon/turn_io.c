@@ -245,7 +245,7 @@ static enum table_mode own_mode(int has_answers)
 {
 	if (packaged.is_halting)
 		return TABLE_LEAVING;
-	if (machine_is_detaching() && !packaged.is_idle)
+	if (detach_is_wanted() && !packaged.is_idle)
 		return TABLE_DETACHING;
 	/* Each node that joins is asked. That is worth no write unless it takes long. */
 	if (has_answers || (packaged.modes[packaged.self] == TABLE_SERVING && !hands_wait()))
@@ -283,7 +283,7 @@ static void turn_take(void)
 	turn.waiting = turn_waiting() | (turn.may_start ? 0 : 1U << (self - 1));
 	turn.is_first = packaged.modes[self] == TABLE_UNTOLD ||
 			packaged.modes[self] == TABLE_ABSENT;
-	turn.is_detaching = machine_is_detaching();
+	turn.is_detaching = detach_is_wanted();
 	FOR_EACH_PACKAGE (p, &packaged.world) {
 		int is_sound;
 
