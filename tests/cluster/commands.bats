@@ -404,7 +404,7 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	await a '.nodes[1].channels[-1].state == "down"'
 	# shellcheck disable=SC2094 # it wakes while the command asks
 	{
-		eventually grep -qs 'Nothing proves that b is off' said
+		asked 'Nothing proves that b is off'
 		nodes signal CONT b lockd
 		await a '.nodes[1].channels[-1].state == "up"' >&2
 		echo b
@@ -494,13 +494,12 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	nodes stop b
 	nodes ask a run
 	await a 'all(.nodes[1].channels[]; .state == "down")'
-	# shellcheck disable=SC2094 # it answers what the command asks
 	{
-		eventually grep -qs 'Cut the power of b' said
+		asked 'Cut the power of b'
 		nodes start b watchdogd lockd >&2
 		await a '.nodes[1].channels[-1].state == "up"' >&2
 		echo y
-	} | on a script -qec 'holdfast cluster override' /dev/null >said 2>&1 || true
+	} | typed_into a 'holdfast cluster override'
 	grep 'b is not off: it shows life' said
 	nodes powered b
 }
@@ -519,9 +518,8 @@ override_begin() {
 
 @test "S5: an override cuts a node again that was switched on meanwhile, by the devices of the file in force" {
 	override_begin
-	# shellcheck disable=SC2094 # it answers what the command asks
 	{
-		eventually grep -qs 'Nothing proves that c is off' said
+		asked 'Nothing proves that c is off'
 		echo 1 >"$NODES/b/bmc1/power"
 		echo c
 	} | on a env HOLDFAST_CONF=/dev/null holdfast cluster override --yes --timeout 120 >said 2>&1
@@ -534,7 +532,7 @@ override_begin() {
 	override_begin --set 'FENCE_TIMEOUT 10'
 	# shellcheck disable=SC2094 # as above
 	{
-		eventually grep -qs 'Nothing proves that c is off' said
+		asked 'Nothing proves that c is off'
 		echo broken >"$NODES/b/bmc1/mode"
 		echo c
 	} | on a holdfast cluster override --yes --timeout 120 >said 2>&1 || cat said
@@ -625,9 +623,8 @@ override_begin() {
 	asked_while_c_dies() {
 		on a cmgetconf | sed "$1" | install -m 600 /dev/stdin next.conf
 		rm -f said
-		# shellcheck disable=SC2094 # it answers what the command asks
-		{ eventually grep -qs y/n said && nodes power off c >&2 && echo y; } |
-			on a script -qec "cmapplyconf --timeout 120 -C $PWD/next.conf" /dev/null >said 2>&1 || cat said
+		{ asked y/n && nodes power off c >&2 && echo y; } |
+			typed_into a "cmapplyconf --timeout 120 -C $PWD/next.conf"
 	}
 	asked_while_c_dies 's/^IO_DRAIN_TIME.*/IO_DRAIN_TIME 100ms/'
 	grep 'IO_DRAIN_TIME: cannot be lowered while c' said
@@ -649,16 +646,27 @@ override_begin() {
 	members a b
 }
 
+@test "S5: no word is taken that a node is off whose clusterd is back during the question" {
+	cluster 2 --watchdog none --guard --set 'MEMBER_TIMEOUT 2s'
+	on a cmhaltcl -f
+	nodes stop b
+	nodes ask a run
+	await a 'all(.nodes[1].channels[]; .state == "down")'
+	{ asked 'Type its name' && { nodes start b clusterd && await b true; } >&2 && echo b; } |
+		typed_into a 'holdfast cluster override'
+	grep 'b is not off' said
+	nodes is a '.quorate == false'
+}
+
 @test "an override cuts no halted node whose clusterd is back during its question" {
 	cluster 3 --bmc --lock none --set 'MEMBER_TIMEOUT 2s'
 	on a cmhaltcl -f
 	nodes stop c clusterd
-	# shellcheck disable=SC2094 # it answers what the command asks
 	{
-		eventually grep -qs 'Cut the power of c' said
+		asked 'Cut the power of c'
 		{ nodes start c clusterd && await c true; } >&2
 		echo y
-	} | on a script -qec 'cmruncl -n a -n b --timeout 120' /dev/null >said 2>&1 || cat said
+	} | typed_into a 'cmruncl -n a -n b --timeout 120'
 	grep 'c is not off: its clusterd answers' said
 	nodes powered c
 }

@@ -31,6 +31,12 @@ nodes_teardown() {
 # cluster COUNT [OPTION...]: up, and formed
 cluster() { nodes up "$@" && nodes form; }
 
+# typed_into NODE COMMAND: run it at a terminal, whose keys are the input. The file `said` gets what it shows.
+typed_into() { on "$1" script -qec "$2" /dev/null >said 2>&1 || cat said; }
+
+# asked PATTERN: for whoever types
+asked() { eventually grep -qs "$1" said; }
+
 # logged NODE PATTERN: wait for such a line of its daemons
 logged() { eventually grep -qE "^[0-9.,]+ $1: .*$2" "$NODES/log"; }
 

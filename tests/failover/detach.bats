@@ -184,8 +184,7 @@ detach_hangs() {
 	on a cmhaltnode -d
 	nodes stop a clusterd lockd
 	await b 'all(.nodes[0].channels[]; .state == "down")'
-	returns() { eventually grep -qs 'Go and look' said && nodes start a clusterd && await a true; }
-	# shellcheck disable=SC2094 # it answers what the command asks
+	returns() { asked 'Go and look' && nodes start a clusterd && await a true; }
 	{ returns >&2 && echo a; } | on b holdfast package forget db a >said 2>&1 || cat said
 	grep 'a is not off: its clusterd answers' said
 }
@@ -199,13 +198,12 @@ detach_hangs() {
 	is_drained_first() { nodes ask b package-forget '"name":"db","node":"a"' | jq -e '.cause == "busy"'; }
 	is_drained_first
 	goes_to_look() {
-		eventually grep -qs 'Go and look' said
+		asked 'Go and look'
 		nodes power on a
 		members a b
 		nodes power off a
 		await b '.members == ["b"] and all(.nodes[0].channels[]; .state == "down")'
 	}
-	# shellcheck disable=SC2094 # it answers what the command asks
 	{ goes_to_look >&2 && echo a; } | on b holdfast package forget db a >said 2>&1 || true
 	grep 'the view has changed' said
 	is_drained_first
@@ -248,8 +246,7 @@ detach_hangs() {
 	await a 'all(.nodes[2].channels[]; .state == "down")'
 	meanwhile() {
 		rm -f said
-		# shellcheck disable=SC2094 # it answers what the command asks
-		{ eventually grep -qs 'Go and look' said && "$@" >&2 && echo c; } |
+		{ asked 'Go and look' && "$@" >&2 && echo c; } |
 			on a holdfast package break-glass -y db >said 2>&1 || true
 		cat said
 	}
@@ -304,10 +301,26 @@ detach_hangs() {
 	eventually test -e "$NODES/a/state/packages/app.conf"
 	on a cmhaltcl -f
 	on a holdfast package break-glass -y db </dev/null
-	# shellcheck disable=SC2094 # it answers what the command asks
-	{ eventually grep -qs 'this risk' said && on a holdfast package give-back --stop db >&2 && echo y; } |
-		on a script -qec 'holdfast package break-glass app' /dev/null >said 2>&1 || cat said
+	{ asked 'this risk' && on a holdfast package give-back --stop db >&2 && echo y; } |
+		typed_into a 'holdfast package break-glass app'
 	grep 'package app needs db here' said
+}
+
+@test "S5, S12: break-glass looks again after its question: at the nodes, and at the names of disks" {
+	add() { on a holdfast package add "$1" --set auto_run=no --set "fs_name=/dev/shared/$1" --set "fs_directory=/run/$1"; }
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	for node in a b; do on "$node" sh -c 'mknod /dev/shared/x b 7 250 && mknod /dev/shared/y b 7 251'; done
+	add x
+	add y
+	on a holdfast package add web --set auto_run=no -- sleep 900
+	eventually test -e "$NODES/a/state/packages/web.conf"
+	on a cmhaltcl -f
+	{ asked 'this risk' && on a ln -sf x /dev/shared/y && echo y; } | typed_into a 'holdfast package break-glass x'
+	grep 'is the same device as /dev/shared/y' said
+	rm said
+	{ asked 'this risk' && nodes stop b clusterd >&2 && echo y; } | typed_into a 'holdfast package break-glass web'
+	grep 'b has fallen silent meanwhile' said
+	run ! on a pgrep -x sleep
 }
 
 @test "break-glass without clusterd cuts no node that has started during its question" {
@@ -317,13 +330,12 @@ detach_hangs() {
 	on a cmhaltcl -f
 	nodes stop a clusterd
 	nodes stop b clusterd
-	# shellcheck disable=SC2094 # it answers what the command asks
 	{
-		eventually grep -qs 'this risk' said && echo y
-		eventually grep -qs 'power of b' said
+		asked 'this risk' && echo y
+		asked 'power of b'
 		{ nodes start b clusterd && await b true; } >&2
 		echo y
-	} | on a script -qec 'holdfast package break-glass db' /dev/null >said 2>&1 || cat said
+	} | typed_into a 'holdfast package break-glass db'
 	grep 'b may run the package: its clusterd is up' said
 	nodes powered b
 }

@@ -264,9 +264,8 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	for node in a b; do on "$node" mknod /dev/shared/x b 7 250 && on "$node" ln -s x /dev/shared/y; done
 	for name in x y; do printf '%s\n' "package_name $name" 'auto_run no' "fs_name /dev/shared/$name" "fs_directory /run/$name" >$name.conf; done
-	# shellcheck disable=SC2094 # it answers what the command asks
-	{ eventually grep -qs y/n said && on a cmapplyconf -f -P x.conf >&2 && echo y; } |
-		on b script -qec 'cmapplyconf -P y.conf' /dev/null >said 2>&1 || cat said
+	{ asked y/n && on a cmapplyconf -f -P x.conf >&2 && echo y; } |
+		typed_into b 'cmapplyconf -P y.conf'
 	grep 'have changed since the check' said
 }
 
