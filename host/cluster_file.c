@@ -14,7 +14,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/crc32c.h"
 #include "host/file.h"
 #include "host/machine.h"
 #include "host/trust.h"
@@ -141,18 +140,6 @@ int cluster_file_note_machine(struct err *err)
 		return err_set(err, RC_INTERNAL, "make room there", "%s: cannot be written: %s",
 			       path, strerror(errno));
 	return 0;
-}
-
-int cluster_file_package_is(const char *package, long long checksum)
-{
-	static char text[1 << 16];
-	char path[PATH_MAX];
-	const ssize_t bytes = cluster_conf_is_name(package)
-				      ? file_read(cluster_file_package_path(path, package, "conf"),
-						  text, sizeof text)
-				      : -1;
-
-	return bytes >= 0 && crc32c(text, (size_t)bytes) == checksum;
 }
 
 int cluster_file_void(struct err *err)

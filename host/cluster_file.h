@@ -41,9 +41,6 @@ const char *cluster_file_path(char path[PATH_MAX], const char *name);
 /* The same for what this node keeps of a package: with the ending "conf", its file. */
 const char *cluster_file_package_path(char path[PATH_MAX], const char *package, const char *ending);
 
-/* Does this node keep a file of that package with this CRC-32C? `package` may be any text. */
-int cluster_file_package_is(const char *package, long long checksum);
-
 /* Load a configuration of the folder. RC_STATE: there is none. RC_CONFIG: it is wrong, is not to be trusted,
  * or does not name this node. RC_INTERNAL: it cannot be read. */
 int cluster_file_load(struct cluster_file *file, const char *name, struct err *err);

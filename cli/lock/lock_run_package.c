@@ -12,6 +12,7 @@
 #include "cli/lock/lock_run.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "cluster/client/keepers_io.h"
+#include "failover/client/copy_text_io.h"
 #include "failover/state_wire.h"
 #include "host/cluster_file.h"
 
@@ -24,7 +25,7 @@ static const char *stranger_of(const json_t *answer)
 	json_t *sum;
 
 	json_object_foreach (json_object_get(answer, "checksums"), name, sum) {
-		if (!cluster_file_package_is(name, json_integer_value(sum)))
+		if (!copy_text_is_known(name, json_integer_value(sum)))
 			return name;
 	}
 	return NULL;

@@ -15,6 +15,7 @@
 #include "cli/common/ask.h"
 #include "cluster/client/event.h"
 #include "cluster/client/keepers_io.h"
+#include "failover/client/copy_text_io.h"
 #include "host/clock.h"
 #include "host/file.h"
 #include "host/journal.h"
@@ -69,10 +70,12 @@ void by_hand_record_tidy(struct admin *admin)
 		cli_warn(admin->cli, "%s: %s; remove it", path, strerror(errno));
 }
 
-int by_hand_start(struct admin *admin, const char *text, const struct keeper_order *order)
+int by_hand_start(struct admin *admin, const char *file, const struct cluster_conf *conf,
+		  const struct keeper_order *order)
 {
 	const char *name = admin->cli->args[0];
-	char path[PATH_MAX], sum[16];
+	char path[PATH_MAX], sum[16], *text = copy_text_make(name, file, conf);
+	int rc;
 
 	snprintf(sum, sizeof sum, "%u\n", crc32c(text, strlen(text)));
 	/* A full disk may still take an empty file. */
@@ -83,10 +86,11 @@ int by_hand_start(struct admin *admin, const char *text, const struct keeper_ord
 			 "%s: %s; if this machine crashes, wait for IO_DRAIN_TIME before you start "
 			 "the cluster",
 			 path, strerror(errno));
-	if (keeper_start(name, text, order, &admin->err) == 0)
-		return 0;
-	by_hand_record_tidy(admin);
-	return admin->err.rc;
+	rc = keeper_start(name, text, order, &admin->err);
+	free(text);
+	if (rc)
+		by_hand_record_tidy(admin);
+	return rc;
 }
 
 int by_hand_is_cleared(const char *node)

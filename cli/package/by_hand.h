@@ -18,7 +18,8 @@ int by_hand_begin(struct admin *admin, struct cluster_file *applied);
 void by_hand_record(struct admin *admin, const char *verb, const char *more);
 
 /* Record the start beyond this boot (cluster/client/keepers_io.h), and start the keeper. */
-int by_hand_start(struct admin *admin, const char *text, const struct keeper_order *order);
+int by_hand_start(struct admin *admin, const char *file, const struct cluster_conf *conf,
+		  const struct keeper_order *order);
 
 /* Remove that record, unless a keeper reports a copy or leftovers. One that stays costs the operator a word. */
 void by_hand_record_tidy(struct admin *admin);

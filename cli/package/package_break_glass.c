@@ -17,6 +17,7 @@
 #include "cli/cluster/draft.h"
 #include "cli/package/by_hand.h"
 #include "cluster/client/keepers_io.h"
+#include "failover/client/copy_text_io.h"
 #include "failover/client/device_name_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/package_names_wire.h"
@@ -137,67 +138,33 @@ static int excludes(const char *name, const char *other, int is_same_node, struc
 						    : text_excludes(&package, other, is_same_node);
 }
 
-/* What the package to start and `other` both name, or a guarded disk of it that `other` uses; NULL: nothing. */
-static const char *shared_find(const struct package *other)
+/* `other` runs on `node`, where its files have that checksum. S5: files of two times may give one disk to both packages. */
+static int rival_check(struct admin *admin, const char *other, json_int_t sum, const char *node)
 {
-	for (unsigned k = 0; k < other->resources_count; k++) {
-		const struct resource *it = &other->resources[k];
-
-		for (unsigned g = 0; g < applied.conf.guards_count; g++)
-			if (strcmp(applied.conf.guards[g].lock, own.name) == 0 &&
-			    device_name_touches(resource_use(it).device,
-						applied.conf.guards[g].url))
-				return applied.conf.guards[g].url;
-		for (unsigned r = 0; r < own.resources_count; r++)
-			if (package_resources_clash(&own.resources[r], it))
-				return package_resources_clash(&own.resources[r], it);
-	}
-	return NULL;
-}
-
-/* S5: the two files may be of different times, and a disk may have passed from one package to the other in between. */
-static int clash_check(struct admin *admin, const char *other, const char *text, const char *node)
-{
-	static struct package started;
-	struct err why;
-
-	if (package_read(&started, other, text, strlen(text), &why))
-		return ADMIN_FAIL(
-			admin, RC_STATE, "stop it there: holdfast package give-back --stop",
-			"package %s still runs on %s, and does not tell what it uses", other, node);
-	if (text_excludes(&started, own.name, strcmp(node, admin->names[admin->self]) == 0))
-		return ADMIN_FAIL(
-			admin, RC_STATE, "stop it there: holdfast package give-back --stop",
-			"package %s still runs on %s, and excludes %s", other, node, own.name);
-	if (shared_find(&started))
-		return ADMIN_FAIL(admin, RC_STATE,
-				  "stop it there: holdfast package give-back --stop",
-				  "package %s still runs on %s, and uses %s too", other, node,
-				  shared_find(&started));
-	if (device_names_check(&own, &started, &applied.conf, NULL, &why))
-		return ADMIN_FAIL(admin, RC_STATE,
-				  "stop it there: holdfast package give-back --stop",
-				  "package %s still runs on %s, and %s", other, node, why.text);
-	return 0;
-}
-
-/* `other` runs on `node`, and was started with that text. A rule binds both packages, whichever file has it. */
-static int rival_check(struct admin *admin, const char *other, const char *text, const char *node)
-{
-	const char *name = admin->cli->args[0];
+	static struct package rival;
+	static char text[PACKAGE_TEXT_MAX];
+	static const char stop[] = "stop it there: holdfast package give-back --stop";
 	const int is_here = strcmp(node, admin->names[admin->self]) == 0;
 	struct err why;
-	const int verdict = excludes(name, other, is_here, &why)
-				    ?: excludes(other, name, is_here, &why);
 
-	if (!verdict)
-		return strcmp(name, other) ? clash_check(admin, other, text, node) : 0;
-	if (verdict < 0)
-		return ADMIN_FAIL(admin, RC_STATE, "mend that file, or stop that package",
-				  "package %s still runs on %s, and may exclude %s: %s", other,
-				  node, name, why.text);
-	return ADMIN_FAIL(admin, RC_STATE, "stop it there: holdfast package give-back --stop",
-			  "package %s still runs on %s, and excludes %s", other, node, name);
+	if (strcmp(other, own.name) == 0)
+		return 0;
+	if (!copy_text_is_known(other, sum) || file_load(other, text, &rival, &why))
+		return ADMIN_FAIL(admin, RC_STATE,
+				  "start the cluster, break the glass on that node, or stop it "
+				  "there: holdfast package give-back --stop",
+				  "package %s still runs on %s, with a file or guarded disks that "
+				  "this node does not have",
+				  other, node);
+	if (text_excludes(&own, other, is_here) || text_excludes(&rival, own.name, is_here))
+		return ADMIN_FAIL(admin, RC_STATE, stop,
+				  "package %s still runs on %s, and excludes %s", other, node,
+				  own.name);
+	/* A node writes its files one by one. */
+	if (packages_pair_check(&own, &rival, &why))
+		return ADMIN_FAIL(admin, RC_STATE, stop, "package %s still runs on %s, and %s",
+				  other, node, why.text);
+	return 0;
 }
 
 /* S11, S12: a copy from another file may have used what this one uses. `answer` has `checksums`, and `names` of those that run. */
@@ -208,8 +175,11 @@ static int traces_check(struct admin *admin, const json_t *answer, const char *n
 	json_t *sum;
 
 	json_object_foreach (json_object_get(answer, "checksums"), name, sum) {
-		if (member_has(answer, "names", name) || strcmp(name, admin->cli->args[0]) == 0 ||
-		    cluster_file_package_is(name, json_integer_value(sum)))
+		if (member_has(answer, "names", name) &&
+		    rival_check(admin, name, json_integer_value(sum), node))
+			return admin->err.rc;
+		if (strcmp(name, own.name) == 0 ||
+		    copy_text_is_known(name, json_integer_value(sum)))
 			continue;
 		snprintf(next, sizeof next,
 			 "vouch for its end there: holdfast package give-back --stop %.64s", name);
@@ -244,12 +214,10 @@ static struct {
 static void keeper_found(const char *name)
 {
 	struct keeper_report report;
-	char *text = keeper_text(name);
 
 	if (!rivals.rc && keeper_read(name, &report, NULL) == 0 && report.state != COPY_HALTED)
-		rivals.rc = rival_check(rivals.admin, name, text ?: "",
+		rivals.rc = rival_check(rivals.admin, name, copy_text_sum_here(name),
 					rivals.admin->names[rivals.admin->self]);
-	free(text);
 }
 
 static int local_rivals_check(struct admin *admin)
@@ -294,7 +262,10 @@ static int remote_rivals_check(struct admin *admin, const json_t *names, const c
 		struct err ignored;
 		json_t *copy = copy_ask(other, node, &ignored);
 
-		rc = rival_check(admin, other, member_text(copy, "text"), node);
+		rc = rival_check(admin, other,
+				 json_object_get(copy, "checksum") ? member_number(copy, "checksum")
+								   : -1,
+				 node);
 		json_decref(copy);
 	}
 	return rc;
@@ -340,9 +311,7 @@ static int claim_judge(struct admin *admin, unsigned node)
 				"%s may run %s: somebody starts a package by hand there",
 				admin->names[node], name);
 	if (rc == 0)
-		rc = remote_rivals_check(admin, json_object_get(answer, "names"),
-					 admin->names[node])
-			     ?: traces_check(admin, answer, admin->names[node]);
+		rc = traces_check(admin, answer, admin->names[node]);
 	json_decref(answer);
 	return rc;
 }
@@ -354,7 +323,7 @@ static void strangers_note(json_t *names, json_t *sums)
 
 	json_object_foreach (sums, name, sum) {
 		if (cluster_conf_is_name(name) &&
-		    !cluster_file_package_is(name, json_integer_value(sum)))
+		    !copy_text_is_known(name, json_integer_value(sum)))
 			json_object_set_new(names, name, json_true());
 	}
 }
@@ -379,7 +348,7 @@ static int marks_ask(struct admin *admin, const char *name, nodes_t where, nodes
 		left |= (nodes_t)member_number(answer, "nodes") & where;
 		strangers_note(marked, json_object_get(answer, "marked"));
 		detached |= (nodes_t)member_number(answer, "detached");
-		if (json_object_get(answer, "text"))
+		if (member_is_true(answer, "traced"))
 			traced |= node_bit(n);
 		json_decref(answer);
 	}
@@ -526,7 +495,10 @@ static int claimed_start(struct admin *admin, nodes_t silent, const char *text,
 	if (left & ~cleared)
 		return ADMIN_FAIL(admin, RC_STATE, "try again", "a stop has failed on %s meanwhile",
 				  ADMIN_NAMES(admin, left & ~cleared));
-	return by_hand_start(admin, text, order);
+	if (!copy_text_is_known(own.name, copy_text_sum(own.name, text, &applied.conf)))
+		return ADMIN_FAIL(admin, RC_STATE, "try again",
+				  "the files of package %s have changed meanwhile", own.name);
+	return by_hand_start(admin, text, &applied.conf, order);
 }
 
 /* The record may wait for a slow disk. So it comes before the claim and the last look. */

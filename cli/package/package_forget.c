@@ -35,7 +35,7 @@ static int word_take(struct admin *admin, unsigned node, int is_unseen)
 		return rc;
 	admin->err = (struct err){ 0 };
 	return absent_drain(admin, &applied.conf, node_bit(admin->self))
-		       ?: word_give(admin, name, epoch);
+ ?: (is_unseen ? 0 : absent_off_check(admin, node))		       ?: word_give(admin, name, epoch);
 }
 
 static int forget(struct admin *admin)

@@ -23,7 +23,7 @@ json_t *keepers_files(const char *ending, struct err *err);
 
 /* A keeper's folder does not outlive the machine, and the log may know nothing of a start by hand. So the file
  * packages/NAME.by-hand in the state folder records it, until the copy has stopped in order or the log has it (S5, S12).
- * It holds the CRC-32C of the package's file, in decimal. */
+ * It holds the CRC-32C of the copy's text, in decimal. */
 #define KEEPERS_BY_HAND "by-hand"
 
 /* Those checksums by name, but for copies that the cluster has taken over. This may wait for the disk. NULL with *err. */

@@ -7,7 +7,7 @@
  * The folder is NAME in $HOLDFAST_PACKAGES_DIR, or in /run/holdfast/packages. Records are JSON, for another version
  * may take up what this one has detached. Each is replaced whole, and never flushed: none outlives the machine.
  *
- *	text		the package's file			by whoever starts the keeper
+ *	text		as in copy_text_io.h			by whoever starts the keeper
  *	order		struct keeper_order			the same
  *	wish.N		struct keeper_wish for resource N	by cmrunserv and cmhaltserv
  *	bell		a FIFO: one of these has changed, or a ping

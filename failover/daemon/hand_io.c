@@ -9,7 +9,7 @@
  *  2. If that look comes after this node became a member, the start is refused.
  *  3. Otherwise the answer shows the claim or the package. A node with a claim is asked again. A claim ends with its process.
  *  4. A member with packaged tells the log by itself, and is asked again until it has. For other nodes this one does that.
- *  5. A copy from a file that the log lacks may use what any package uses. Its node is asked again until that copy is gone,
+ *  5. A copy from a file that the log lacks, or with other guarded disks, may use what any package uses. Its node is asked again until that copy is gone,
  *     and until an operator has vouched for its leftovers, or for its end with an earlier boot.
  *  6. What a failed stop by hand has left is told by whoever hears of it (S11). Its own node may be halted, or count as lost.
  *  7. A copy that an earlier boot has started is entered as detached and unseen, so it needs an operator's word (S12).
@@ -20,7 +20,6 @@
  * A member is asked until it answers, and so is any node that is in doubt.
  * No time proves anything here, so the admin is told.
  */
-#include "base/crc32c.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/daemon/packaged.h"
 
@@ -70,8 +69,7 @@ static void stranger_find(struct peer *peer, json_t *checksums)
 	json_object_foreach (checksums, name, sum) {
 		const int p = mirror_find(name, &ignored);
 
-		if (p < 0 ||
-		    json_integer_value(sum) != crc32c(packaged.texts[p], strlen(packaged.texts[p])))
+		if (p < 0 || json_integer_value(sum) != mirror_sum((unsigned)p))
 			snprintf(peer->stranger, sizeof peer->stranger, "%s", name);
 	}
 }

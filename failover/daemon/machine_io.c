@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "base/timing_cluster.h"
+#include "failover/client/copy_text_io.h"
 #include "failover/daemon/packaged.h"
 #include "host/address.h"
 #include "host/file.h"
@@ -362,17 +363,20 @@ static void start(struct local *local, unsigned p, const char *why)
 		.stop_by = MONO_NEVER,
 		.is_maintained = packaged.world.states[p].is_maintained
 	};
+	char *text = copy_text_make(local->name, packaged.texts[p], packaged.world.conf);
 	struct err err;
+	int rc;
 
 	local->has_keeper = 1;
 	local->order = order;
 	local->report = local->told = (struct keeper_report){ .state = COPY_STARTING,
 							      .is_alive = 1 };
 	tell(local, DAEMON_INFO, "starts", why);
-	if (alias_start_check(p, &err) == 0 &&
-	    keeper_start(local->name, packaged.texts[p], &order, &err) == 0)
+	rc = alias_start_check(p, &err) ?: keeper_start(local->name, text, &order, &err);
+	free(text);
+	if (rc == 0)
 		return;
-	if (err.rc == RC_BUSY) {
+	if (rc == RC_BUSY) {
 		keeper_changed(local->name);
 		return;
 	}

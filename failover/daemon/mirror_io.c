@@ -7,6 +7,7 @@
  */
 #include <sys/param.h>
 
+#include "failover/client/copy_text_io.h"
 #include "failover/daemon/packaged.h"
 
 enum {
@@ -53,6 +54,12 @@ int mirror_find(const char *name, struct err *err)
 			       ? "holdfast package list shows them"
 			       : "without quorum this node may not know all; see holdfast status",
 		       "%.64s: is not a configured package name", name);
+}
+
+uint32_t mirror_sum(unsigned p)
+{
+	return copy_text_sum(packaged.world.packages[p]->name, packaged.texts[p],
+			     packaged.world.conf);
 }
 
 int mirror_detached(const struct package_state *state)

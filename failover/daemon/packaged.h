@@ -90,6 +90,9 @@ void mirror_settle(void);
 /* Its slot; RC_CONFIG: there is none. */
 int mirror_find(const char *name, struct err *err);
 
+/* The checksum that a copy of it would have if it started now (failover/client/copy_text_io.h). */
+uint32_t mirror_sum(unsigned p);
+
 /* The nodes on which it may have left something: node n is bit n - 1. */
 int mirror_leftovers(const struct package_state *state);
 

@@ -11,8 +11,8 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "base/crc32c.h"
 #include "cluster/client/keepers_io.h"
+#include "failover/client/copy_text_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
 #include "host/file.h"
@@ -174,20 +174,14 @@ void spares_settle(void)
 
 static int files_note(json_t *sums, const char *ending, struct err *err)
 {
-	char path[PATH_MAX], text[PACKAGE_TEXT_MAX];
 	json_t *names = keepers_files(ending, err), *name;
 	size_t i;
 
 	if (!names)
 		return err->rc;
 	json_array_foreach (names, i, name) {
-		const ssize_t bytes = file_read(
-			cluster_file_package_path(path, json_string_value(name), "conf"), text,
-			sizeof text);
-
-		json_object_set_new(
-			sums, json_string_value(name),
-			json_integer(bytes < 0 ? -1 : (json_int_t)crc32c(text, (size_t)bytes)));
+		json_object_set_new(sums, json_string_value(name),
+				    json_integer(copy_text_sum_here(json_string_value(name))));
 	}
 	json_decref(names);
 	return 0;
@@ -205,9 +199,8 @@ static json_t *marked_list(struct err *err)
 	FOR_EACH_PACKAGE (p, &packaged.world)
 		if (mirror_leftovers(&packaged.world.states[p]) ||
 		    mirror_detached(&packaged.world.states[p]))
-			json_object_set_new(
-				sums, packaged.world.packages[p]->name,
-				json_integer(crc32c(packaged.texts[p], strlen(packaged.texts[p]))));
+			json_object_set_new(sums, packaged.world.packages[p]->name,
+					    json_integer(mirror_sum(p)));
 	return sums;
 }
 
@@ -221,7 +214,6 @@ void spares_leftovers_run(struct rpc_call *call)
 	int detached = p < 0 ? 0 : mirror_detached(&packaged.world.states[p]);
 	struct err err;
 	json_t *marked = marked_list(&err);
-	char *text = NULL;
 
 	if (!marked) {
 		rpc_call_fail(call, &err);
@@ -230,9 +222,11 @@ void spares_leftovers_run(struct rpc_call *call)
 	if (cluster_conf_is_name(name)) {
 		nodes |= (int)keeper_leftovers(name, packaged.self);
 		detached |= (int)keeper_detached(name, packaged.self);
-		text = keeper_text(name);
 	}
-	rpc_call_ok(call, json_pack("{s:i, s:i, s:s*, s:o}", "nodes", nodes, "detached", detached,
-				    "text", text, "marked", marked));
-	free(text);
+	rpc_call_ok(call,
+		    json_pack("{s:i, s:i, s:b, s:I, s:o}", "nodes", nodes, "detached", detached,
+			      "traced", cluster_conf_is_name(name) && !keeper_lacks(name, "text"),
+			      "checksum",
+			      p < 0 ? copy_text_sum_here(name) : mirror_sum((unsigned)p), "marked",
+			      marked));
 }

@@ -353,11 +353,15 @@ static void tool_ended(int is_done)
 
 static int tool_spawn(char *program)
 {
-	const char *argv[CLUSTER_GUARDS_MAX + 4] = { program, "--by-hand", hold.asked,
-						     hold.keeper->package->name };
+	const char *name = hold.keeper->package->name;
+	const char *argv[CLUSTER_GUARDS_MAX + 5] = { program, "--by-hand", hold.asked, name };
+	const struct cluster_conf *conf = hold.keeper->conf;
 	posix_spawn_file_actions_t actions;
 	int pair[2], error;
 
+	for (unsigned g = 0, words = 4; g < conf->guards_count; g++)
+		if (strcmp(conf->guards[g].lock, name) == 0)
+			argv[words++] = conf->guards[g].url;
 	if (strcmp(hold.asked, "free") == 0) {
 		argv[1] = "--free";
 		argv[2 + devices_present(argv + 2)] = NULL;

@@ -9,6 +9,7 @@
  *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-script.
  */
 #include "failover/keeper/keeper.h"
+#include "failover/client/copy_text_io.h"
 
 #include <fcntl.h>
 #include <sched.h>
@@ -28,6 +29,7 @@
 enum { VALIDATE_SECONDS = 60, WORDS_BYTES = 600 };
 
 static struct package package;
+static struct cluster_file file;
 static struct keeper keeper = { .package = &package };
 
 static int is_passed_on(const char *variable)
@@ -64,14 +66,11 @@ static void inheritance_drop(void)
 	environment_set("HOME", "/root");
 }
 
-/* Takes the text. */
-static int files_read(char *text, struct err *err)
+static int files_read(const char *text, struct err *err)
 {
-	static struct cluster_file file;
 	const int rc = package_read(&package, "package", text ? text : "", text ? strlen(text) : 0,
 				    err);
 
-	free(text);
 	if (rc || cluster_file_load(&file, CLUSTER_FILE_APPLIED, err))
 		return err->rc;
 	keeper.conf = &file.conf;
@@ -117,7 +116,8 @@ static int log_validate(struct err *err)
 /* Returns the exit status. */
 static int stdin_read(void)
 {
-	char words[WORDS_BYTES], *text = NULL;
+	static char *text;
+	char words[WORDS_BYTES];
 	struct err err = { 0 };
 	size_t room = 0;
 
@@ -186,18 +186,23 @@ static int trust(const char *path)
 
 static int keep(const char *name)
 {
-	static char folder[PATH_MAX];
+	static char folder[PATH_MAX], *text;
 	struct keeper_report report = { .state = COPY_HALTED, .failure = FAILURE_START_HERE };
 	struct err err = { 0 };
 	char path[PATH_MAX];
-	const int rc = files_read(keeper_text(name), &err);
+	int rc;
 
+	text = keeper_text(name);
+	rc = files_read(text, &err);
 	keeper.folder = keeper_path(folder, name, "");
 	keeper_log_path(name, package.log_file, path, sizeof path);
 	log_begin(path);
 	if (rc == 0 && keeper_order_read(name, &keeper.order))
-		err_set(&err, RC_STATE, NULL, "%s: its order cannot be read", folder);
-	else if (rc == 0 && keeper_loop(&keeper, &err) == 0)
+		rc = err_set(&err, RC_STATE, NULL, "%s: its order cannot be read", folder);
+	/* This node may have got another cluster file since that start. */
+	if (rc == 0 && keeper.order.is_by_hand)
+		copy_text_guards_take(text, package.name, &file.conf);
+	if (rc == 0 && keeper_loop(&keeper, &err) == 0)
 		return 0;
 	keeper_say("no keeper can run: %s", error_words(&err, report.text, sizeof report.text));
 	/* Without a memory nothing was ever started. With one, the next keeper tries again, but not at once. */

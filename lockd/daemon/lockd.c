@@ -256,7 +256,8 @@ int main(int argc, char **argv)
 	if (uv_loop_init(&lockd.loop) != 0)
 		abort();
 	if (lockd.options.by_hand)
-		return guard_by_hand(&lockd, argv[1], &err) ? fail(&err) : puts("done") == EOF;
+		return guard_by_hand(&lockd, argv[1], argv + 2, &err) ? fail(&err)
+								      : puts("done") == EOF;
 	argv[1] = first;
 	return lockd.options.cluster ? cluster_serve(argv) : serve();
 }

@@ -98,7 +98,7 @@ void lockd_options_help(FILE *file)
 		"Usage: lockd --disk URL [--disk URL...] --node N [OPTION...]\n"
 		"       lockd --cluster [OPTION...]\n"
 		"       lockd --free DEVICE...\n"
-		"       lockd --by-hand take|check|release LOCK\n"
+		"       lockd --by-hand take|check|release LOCK [DISK]...\n"
 		"\n"
 		"The daemon of a node's shared disks: heartbeat, mailbox, claims, named locks.\n"
 		"\n"
@@ -221,9 +221,12 @@ int lockd_options_parse(struct lockd_options *options, int argc, char **argv, st
 	if (options->help || options->version || (options->frees && words > 0))
 		return 0;
 	if (options->by_hand)
-		return words == 1 ? 0
-				  : err_set(err, RC_CONFIG, "see --help",
-					    "--by-hand: needs the name of one lock");
+		return words >= 1 && words <= 1 + LOCKD_GUARDS_MAX
+			       ? 0
+			       : err_set(err, RC_CONFIG, "see --help",
+					 "--by-hand: needs the name of one lock, and at most %d "
+					 "disks",
+					 LOCKD_GUARDS_MAX);
 	if (words > 0)
 		return err_set(err, RC_CONFIG, "see --help", "unexpected argument \"%.64s\"",
 			       argv[1]);

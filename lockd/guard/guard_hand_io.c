@@ -166,7 +166,18 @@ static int deed_do(struct guard *guard, const char *deed, struct err *err)
 	return 0;
 }
 
-int guard_by_hand(struct lockd *lockd, const char *lock, struct err *err)
+/* The cluster file may have changed since the take. */
+static void disks_name(struct lockd_options *options, const char *lock, char *const *disks)
+{
+	for (options->guards_count = 0; *disks; disks++) {
+		struct lockd_guard_option *guard = &options->guards[options->guards_count++];
+
+		snprintf(guard->lock, sizeof guard->lock, "%s", lock);
+		guard->url = *disks;
+	}
+}
+
+int guard_by_hand(struct lockd *lockd, const char *lock, char *const *disks, struct err *err)
 {
 	static const struct guard_hooks hooks = { .read_term = term_ask, .told = told };
 	struct lockd_options *options = &lockd->options;
@@ -180,6 +191,8 @@ int guard_by_hand(struct lockd *lockd, const char *lock, struct err *err)
 	options->nexus = NEXUS_BY_HAND;
 	if (lockd_cluster_read(options, err))
 		return err->rc;
+	if (*disks)
+		disks_name(options, lock, disks);
 	for (unsigned g = 0; g < options->guards_count; g++)
 		is_guarded |= strcmp(options->guards[g].lock, lock) == 0;
 	if (!is_guarded)

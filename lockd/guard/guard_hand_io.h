@@ -15,7 +15,8 @@
 
 #include "lockd/daemon/lockd.h"
 
-/* Do what options.by_hand says, and wait for it. The process ends afterwards. */
-int guard_by_hand(struct lockd *lockd, const char *lock, struct err *err);
+/* Do what options.by_hand says, and wait for it. The process ends afterwards.
+ * `disks` ends with NULL, and has LOCKD_GUARDS_MAX at most; none: those of the cluster file. */
+int guard_by_hand(struct lockd *lockd, const char *lock, char *const *disks, struct err *err);
 
 #endif

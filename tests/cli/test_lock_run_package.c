@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: failover host pkg:jansson cli/lock/lock_run_package.c cli/common/members.c
+ * LINK: keeperclient failover host pkg:jansson cli/lock/lock_run_package.c cli/common/members.c
  *
  * test_lock_run_package.c - by which answers a command may begin under the lock of a package. a is a member, and b is none.
  */

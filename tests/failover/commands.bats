@@ -411,10 +411,10 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 1 'web still runs on a, and excludes rival' on a holdfast package break-glass -y rival
 	echo nonsense >>"$NODES/b/state/packages/web.conf"
 	sed -i.whole /^dependency/d "$NODES/b/state/packages/rival.conf"
-	says 1 'web still runs on a, and may exclude rival' on b holdfast package break-glass -y rival
+	says 1 'web still runs on a, with a file or guarded disks' on b holdfast package break-glass -y rival
 	sed -i '$d' "$NODES/b/state/packages/web.conf"
 	sed 's/^package_name.*/package_name former/' "$NODES/b/state/packages/web.conf" | install -m600 /dev/stdin "$NODES/b/state/packages/former.conf"
-	says 1 'web still runs on a, and uses .* too' on b holdfast package break-glass -y former
+	says 1 'web still runs on a, and .*former' on b holdfast package break-glass -y former
 	rm "$NODES/b/state/packages/former.conf"
 	mv "$NODES"/b/state/packages/rival.conf{.whole,}
 	nodes stop b

@@ -189,6 +189,23 @@ detach_hangs() {
 	grep 'a is not off: its clusterd answers' said
 }
 
+@test "S5: nor for one that answers again during the drain" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'IO_DRAIN_TIME 10s'
+	on a holdfast package add db -- sleep 900
+	on a cmhaltnode -d
+	nodes stop a clusterd lockd
+	await b 'all(.nodes[0].channels[]; .state == "down")'
+	on b sh -c 'holdfast package forget db a; true' >said 2>&1 <<<a &
+	asked 'for the last writes to land'
+	on b pkill -STOP -xf 'holdfast package forget db a'
+	nodes start a clusterd
+	await a true
+	on b pkill -CONT -xf 'holdfast package forget db a'
+	wait $!
+	grep 'a is not off' said
+	db_says b '.state == "detached"'
+}
+
 @test "S5: forget takes no word that is older than the view" {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900
@@ -306,7 +323,7 @@ detach_hangs() {
 	grep 'package app needs db here' said
 }
 
-@test "S5, S12: break-glass looks again after its question: at the nodes, and at the names of disks" {
+@test "S5, S12: break-glass looks again after its question: at the names of disks, and at its files" {
 	add() { on a holdfast package add "$1" --set auto_run=no --set "fs_name=/dev/shared/$1" --set "fs_directory=/run/$1"; }
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	for node in a b; do on "$node" sh -c 'mknod /dev/shared/x b 7 250 && mknod /dev/shared/y b 7 251'; done
@@ -318,8 +335,9 @@ detach_hangs() {
 	{ asked 'this risk' && on a ln -sf x /dev/shared/y && echo y; } | typed_into a 'holdfast package break-glass x'
 	grep 'is the same device as /dev/shared/y' said
 	rm said
-	{ asked 'this risk' && nodes stop b clusterd >&2 && echo y; } | typed_into a 'holdfast package break-glass web'
-	grep 'b has fallen silent meanwhile' said
+	{ asked 'this risk' && echo 'priority 7' >>"$NODES/a/state/packages/web.conf" && echo y; } |
+		typed_into a 'holdfast package break-glass web'
+	grep 'the files of package web have changed meanwhile' said
 	run ! on a pgrep -x sleep
 }
 
@@ -660,5 +678,5 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 		>>"$NODES/a/state/packages/two.conf"
 	on a holdfast package break-glass -y two </dev/null
 	run ! on b holdfast package break-glass -y one </dev/null
-	[[ $output == *'package two still runs on a, and excludes one'* ]]
+	[[ $output == *'package two still runs on a, with a file or guarded disks'* ]]
 }

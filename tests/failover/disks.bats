@@ -187,7 +187,7 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on a ln -s db /dev/shared/alias
 	on b holdfast package break-glass -y y </dev/null
 	run ! on a holdfast package break-glass -y x </dev/null
-	[[ $output == *'package y still runs on b, and /dev/shared/db is the same device as /dev/shared/alias'* ]]
+	[[ $output == *'package y still runs on b, with a file or guarded disks that this node does not have'* ]]
 }
 
 @test "S12: a second name that appears after the apply fails the start" {
@@ -301,7 +301,42 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on b holdfast package add new --node b --set fs_name=/dev/shared/db --set fs_directory=/run/new --set fs_type=ext4
 	on b cmhaltnode -d
 	run ! on a holdfast package break-glass -y db </dev/null
-	[[ $output == *'package new still runs on b, and uses /dev/shared/db too'* ]]
+	[[ $output == *'package new still runs on b, with a file or guarded disks that this node does not have'* ]]
+}
+
+# a has db with one guarded disk, and is halted. The cluster file gets this change from sed, and b halts too.
+guards_change_behind_a() {
+	cluster 2 --packages --shared db --shared other --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db --set auto_run=no -- sleep 900
+	on a holdfast package add web --node b -- sleep 901
+	eventually test -e "$NODES/a/state/packages/web.conf"
+	eventually on a cmhaltnode
+	on b cmgetconf | sed "$1" | install -m 600 /dev/stdin next.conf
+	on b cmapplyconf -f -C "$PWD/next.conf"
+}
+
+@test "S5, S10: a copy by hand with other guarded disks holds up all starts, and frees just those that it took" {
+	guards_change_behind_a 's/GUARDED_DISK other/GUARDED_DISK db/'
+	on b cmhaltnode -f
+	on a holdfast package break-glass -y db </dev/null
+	on b cmruncl --timeout 120
+	logged b 'nothing starts on b: package db runs by hand on a'
+	run ! on b pgrep -xf 'sleep 901'
+	on a holdfast package give-back --stop db
+	eventually on b holdfast package start db --node b
+	on b holdfast package move db a
+	nodes is a '.quorate and (.ejected | not)'
+}
+
+@test "S5: break-glass starts nothing beside a package whose guarded disks it does not know" {
+	guards_change_behind_a '/GUARDED_DISK other/d'
+	on b holdfast package stop web
+	on b cmgetconf | sed 's/GUARDED_DISK db/GUARDED_DISK web/' | install -m 600 /dev/stdin next.conf
+	on b cmapplyconf -f -C "$PWD/next.conf"
+	eventually on b holdfast package start web
+	on b cmhaltnode -d
+	run ! on a holdfast package break-glass -y db </dev/null
+	[[ $output == *'package web still runs on b, with a file or guarded disks'* ]]
 }
 
 @test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {
