@@ -149,6 +149,26 @@ static void guest_ended(struct stream *stream, const struct err *err)
 	stream_close(stream);
 }
 
+/* Anew for each guest, for the network key may have been rotated. */
+static int secrets_make(struct host *host)
+{
+	struct admin *admin = host->admin;
+	char path[PATH_MAX], ring[INVITATION_RING_BYTES];
+	ssize_t bytes = file_read(cluster_file_path(path, CLUSTER_FILE_KEYS), ring, sizeof ring);
+	struct cluster_key key;
+
+	if (bytes < 0 && errno != ENOENT)
+		return ADMIN_FAIL(admin, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
+	if (cluster_key_read(NULL, &key, &admin->err))
+		return admin->err.rc;
+	json_decref(host->secrets);
+	host->secrets = json_pack("{s:s, s:o, s:o}", "text", host->file.text, "key",
+				  hex_json(key.bytes, sizeof key.bytes), "ring",
+				  hex_json(ring, bytes < 0 ? 0 : (size_t)bytes));
+	cluster_key_wipe(&key);
+	return 0;
+}
+
 /* A token is good for the configuration under which it was shown: its node may be removed or replaced meanwhile.
  * This node's file may lag behind its log, and without quorum it may have missed the change. */
 static int is_still_configured(struct host *host, unsigned node)
@@ -164,6 +184,7 @@ static int is_still_configured(struct host *host, unsigned node)
 				  member_text(host->offer, "hash")))
 		rc = ADMIN_FAIL(admin, RC_STATE, NULL,
 				"the configuration has changed; invite it again");
+	rc = rc ?: secrets_make(host);
 	admin_know(admin, &host->file.conf);
 	if (rc)
 		cli_warn(admin->cli, "%s is not let in: %s", admin->names[node], admin->err.text);
@@ -205,22 +226,12 @@ static const struct stream_service service = {
 static int messages_make(struct host *host)
 {
 	struct admin *admin = host->admin;
-	char path[PATH_MAX], ring[INVITATION_RING_BYTES];
-	ssize_t bytes = file_read(cluster_file_path(path, CLUSTER_FILE_KEYS), ring, sizeof ring);
-	struct cluster_key key;
 
-	if (bytes < 0 && errno != ENOENT)
-		return ADMIN_FAIL(admin, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
 	if (admin_ask(admin, 0, "public-config", NULL, &host->offer) ||
 	    json_object_set_new(host->offer, "key_print", invitation_key_print(admin)) ||
-	    json_object_set_new(host->offer, "disks", invitation_disks(admin, &host->file.conf)) ||
-	    cluster_key_read(NULL, &key, &admin->err))
+	    json_object_set_new(host->offer, "disks", invitation_disks(admin, &host->file.conf)))
 		return admin->err.rc;
-	host->secrets = json_pack("{s:s, s:o, s:o}", "text", host->file.text, "key",
-				  hex_json(key.bytes, sizeof key.bytes), "ring",
-				  hex_json(ring, bytes < 0 ? 0 : (size_t)bytes));
-	cluster_key_wipe(&key);
-	return 0;
+	return secrets_make(host);
 }
 
 static int token_tell(struct host *host, const char *ip)
