@@ -287,7 +287,8 @@ int lease_renew(struct clusterd *daemon, const struct view_action *action, int h
 		return 0;
 	}
 	lease_core_renew(lease, action->until, action->stop_by,
-			 is_watched && daemon->conf->policy == CLUSTER_SUICIDE);
+			 is_watched && daemon->conf->policy == CLUSTER_SUICIDE &&
+				 !daemon->memory->is_idle);
 	return 1;
 }
 

@@ -658,6 +658,33 @@ override_begin() {
 	nodes is a '.quorate == false'
 }
 
+# edited NODE SED: apply the cluster file with that change
+edited() { on "$1" cmgetconf | sed "$2" | install -m 600 /dev/stdin next.conf && on "$1" cmapplyconf -f --timeout 120 -C "$PWD/next.conf"; }
+disk_fills() { on "$1" prlimit --pid "$(<"$NODES/$1/run/clusterd.started")" --fsize=0:unlimited; }
+
+@test "a halt finds the full disk of the last other vote, though no write has failed yet" {
+	cluster 2 --set 'MEMBER_TIMEOUT 3s'
+	for node in a b; do await "$node" '.events.unsent == 0 and all(.arbiters[], .nodes[].channels[]?; .state == "up")'; done
+	beats_pass b 10
+	disk_fills b
+	run -1 on a cmhaltnode --timeout 120
+	[[ $output == *'b would lose quorum'* ]]
+	nodes is a .quorate
+}
+
+@test "cmruncl -n leaves no node behind that turns out to have no vote" {
+	cluster 2 --watchdog 60 --set 'MEMBER_TIMEOUT 3s' --set 'NO_QUORUM_POLICY suicide'
+	on b cmhaltnode
+	edited a '/^NODE_NAME.b/a NODE_VOTES 0'
+	on a cmhaltnode
+	run -1 on b cmruncl -n b --timeout 120
+	[[ $output == *'b would lose quorum'* ]]
+	for node in a b; do nodes is "$node" '.state == "halted"'; done
+	run -1 edited b '/^NODE_VOTES/d; /^NODE_NAME.a/,/^NODE_NAME.b/{/^NODE_NAME.b/!d}'
+	[[ $output == *'b would lose quorum'*'first apply a file that gives it a vote'* ]]
+	for node in a b; do nodes is "$node" '.state == "halted"'; done
+}
+
 @test "an override cuts no halted node whose clusterd is back during its question" {
 	cluster 3 --bmc --lock none --set 'MEMBER_TIMEOUT 2s'
 	on a cmhaltcl -f
