@@ -474,6 +474,19 @@ static void changes_tell(struct admin *admin)
 	json_decref(survey);
 }
 
+static int claims_check(struct admin *admin)
+{
+	return names_a_device()
+		       ? claims_check_packages(admin, (const struct package *const *)files.packages,
+					       files.count)
+		       : 0;
+}
+
+int files_check_disks(struct admin *admin)
+{
+	return batch_submit(admin, &(size_t){ 0 }, 1, NULL) ?: claims_check(admin);
+}
+
 int files_check(struct admin *admin)
 {
 	size_t next = 0;
@@ -497,9 +510,7 @@ int files_check(struct admin *admin)
 	FOR_EACH_NODE (n, admin->nodes)
 		if (node_validate(admin, n))
 			return admin->err.rc;
-	if (names_a_device() &&
-	    claims_check_packages(admin, (const struct package *const *)files.packages,
-				  files.count))
+	if (claims_check(admin))
 		return admin->err.rc;
 	if (!member_is_true(admin->status, "quorate"))
 		return 0;

@@ -40,6 +40,9 @@ int files_check_alone(struct admin *admin, const struct cluster_conf *conf);
 /* Ask the cluster whether it would take them, and each node whether it could start them (probe.h too). Tell what they change. */
 int files_check(struct admin *admin);
 
+/* The part of that which a change of the guarded disks has made void. It needs quorum. */
+int files_check_disks(struct admin *admin);
+
 /* After that: apply them, and wait for the new ones. With -t it tells the steps. */
 int files_apply(struct admin *admin);
 

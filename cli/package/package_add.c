@@ -267,7 +267,7 @@ static int disks_guard(struct admin *admin, const struct package *package)
 		admin_say(admin, cm_given.is_preview ? "preview" : "change", "%s %s for %s.",
 			  cm_given.is_preview ? "Would guard" : "Guarding", disks.items[i],
 			  package->name);
-	rc = cm_given.is_preview ? 0 : check_await(admin, member_text(answer, "hash"), &(nodes_t){ admin_listed(admin, "members") }) ?: files_await_packaged(admin);
+	rc = cm_given.is_preview ? 0 : check_await(admin, member_text(answer, "hash"), &(nodes_t){ admin_listed(admin, "members") }) ?: files_await_packaged(admin) ?: files_check_disks(admin);
 	json_decref(answer);
 	return rc;
 }

@@ -74,24 +74,35 @@ int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES])
 	       device_number(path, number, &ignored) == 0;
 }
 
-/* Serial numbers and a vendor's texts repeat, in virtual machines above all. */
+static int begins(const char *id, const char *head)
+{
+	return id && strncmp(id, head, strlen(head)) == 0;
+}
+
+/* Serial numbers and a vendor's texts repeat, in virtual machines above all. So may NAA 3 (SPC-4, 7.8.6.6.3). */
 static int is_worldwide(const char *id)
 {
-	static const char *const kinds[] = { "naa.", "eui.", "uuid.", "dm.LVM-" };
+	return (begins(id, "naa.") && !begins(id, "naa.3")) || begins(id, "eui.") ||
+	       begins(id, "uuid.") || begins(id, "dm.LVM-");
+}
 
-	for (size_t i = 0; id && i < sizeof kinds / sizeof kinds[0]; i++)
-		if (strncmp(id, kinds[i], strlen(kinds[i])) == 0)
-			return 1;
-	return 0;
+/* It uses all of each device below it, which therefore stand for it. 9 is the major number of md. */
+static int is_transparent(const char *id)
+{
+	return begins(id, "dm.mpath-") || begins(id, "dm.CRYPT-") || begins(id, "block.9:");
 }
 
 static void id_add(const char *number, void *ids)
 {
-	char id[DISK_ID_BYTES], lasting[DISK_ID_BYTES];
+	char id[DISK_ID_BYTES], lasting[DISK_ID_BYTES], unit[48], part[8];
 
 	device_identity(number, id);
 	disk_identity_lasting(id, lasting);
-	json_array_append_new(ids, json_string(is_worldwide(lasting) ? lasting : number));
+	/* A partition of a multipath map of NVMe. */
+	if (sscanf(lasting, "dm.part%7[0-9]-mpath-%47s", part, unit) == 2)
+		snprintf(lasting, sizeof lasting, "%s_part_%s", unit, part);
+	if (!is_transparent(id))
+		json_array_append_new(ids, json_string(is_worldwide(lasting) ? lasting : number));
 }
 
 static json_t *ids_of(const char *number)
@@ -99,6 +110,8 @@ static json_t *ids_of(const char *number)
 	json_t *ids = json_array();
 
 	device_stack_each(number, id_add, ids);
+	if (!json_array_size(ids))
+		json_array_append_new(ids, json_string(number));
 	return ids;
 }
 

@@ -204,11 +204,16 @@ int apply_adoption_check(struct change *change)
 	return 0;
 }
 
-/* It changes when a package gets or loses the name of a device on some node. */
+/* It changes when a package gets or loses the name of a device on some node, and with the guarded disks. */
 static uint32_t devices_sum(const struct plan_world *world)
 {
 	uint32_t sum = 0;
 
+	for (unsigned g = 0; g < world->conf->guards_count; g++) {
+		const struct cluster_guard *it = &world->conf->guards[g];
+
+		sum += (crc32c(it->url, strlen(it->url)) | 1) * crc32c(it->lock, strlen(it->lock));
+	}
 	FOR_EACH_PACKAGE (p, world) {
 		const struct package *package = world->packages[p];
 		unsigned place[2] = { p, 0 };

@@ -218,7 +218,7 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	# disk NODE NAME MINOR WWID
 	disk() { on "$1" sh -c "mknod /dev/shared/$2 b 7 $3 && mkdir /sys/dev/block/7:$3 && echo $4 >/sys/dev/block/7:$3/wwid"; }
 	cluster 2 --packages --guard --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	for node in a b; do on "$node" sh -c 'mount -t tmpfs made-up /sys/dev/block && mkdir -p /dev/shared'; done
+	for node in a b; do on "$node" sh -c 'mount -t tmpfs made-up /sys/dev/block && mount --mkdir -t tmpfs -o mode=755 own /dev/shared'; done
 	disk a x 250 naa.6001405a
 	disk b y 251 naa.6001405a
 	add x a
@@ -227,6 +227,21 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on a mkdir /sys/dev/block/7:251
 	run ! on b holdfast package add raw --node b --disk /dev/shared/y -- sleep 900
 	[[ $output == *'package x uses that disk, as /dev/shared/x on a'* ]]
+	# A volume on a multipath map of NVMe, and a LUKS mapping of one of its paths.
+	mapped() { on "$1" sh -c "mknod /dev/shared/$2 b 7 $3 && cd /sys/dev/block && mkdir -p 7:$3/dm 7:$3/slaves/x &&
+		echo $4 >7:$3/dm/uuid && echo 7:$5 >7:$3/slaves/x/dev"; }
+	disk a path 240 eui.0025385b
+	disk b path 240 eui.0025385b
+	mapped a map 241 mpath-eui.0025385b 240
+	mapped a volume 242 LVM-abc 241
+	mapped b secret 241 CRYPT-LUKS2-abc 240
+	add volume a
+	run ! add secret b
+	[[ $output == *'/dev/shared/secret is the same device as /dev/shared/volume'* ]]
+	on a holdfast package remove --yes volume
+	add secret b
+	run ! add volume a
+	[[ $output == *'/dev/shared/volume is the same device as /dev/shared/secret'* ]]
 	# Local disks of virtual machines have the same serial numbers, and the same device numbers.
 	disk a local_a 252 t10.ATA_QM00001
 	disk b local_b 252 t10.ATA_QM00001
