@@ -98,6 +98,8 @@ static int log_check(const char *name, struct err *err)
 	const json_t *package = member_named(answer, "packages", name);
 	size_t i;
 
+	if (rc == 0 && member_text(answer, "doubt")[0])
+		rc = err_set(err, RC_BUSY, NULL, "%s", member_text(answer, "doubt"));
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
 		if (rc == 0 && member_is_true(package, "locked"))
 			rc = copy_check(copy, err);

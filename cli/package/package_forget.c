@@ -7,7 +7,7 @@
 #include "cli/package/cmd_package.h"
 
 /* The word is about the copy that the operator saw. Another detach would have changed the view. */
-static int word_give(struct admin *admin, const char *node, json_int_t epoch)
+static int word_give(struct admin *admin, const char *node, json_int_t epoch, int is_first)
 {
 	if (admin_look(admin))
 		return admin->err.rc;
@@ -15,7 +15,7 @@ static int word_give(struct admin *admin, const char *node, json_int_t epoch)
 		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list, and try again",
 				  "the view has changed meanwhile, so your word is not taken");
 	return change_one(admin, admin->cli->args[0], "package-forget",
-			  json_pack("{s:s}", "node", node), GOAL_NO_FAULT);
+			  json_pack("{s:s, s:b}", "node", node, "anew", is_first), GOAL_NO_FAULT);
 }
 
 /* S5: packaged refuses the word until the drain has passed. The first request begins that. */
@@ -30,12 +30,12 @@ static int word_take(struct admin *admin, unsigned node, int is_unseen)
 	    (draft_fetch(admin, &applied, NULL) ||
 	     (is_unseen ? absent_vouch_reboot(admin, name) : absent_vouch(admin, node))))
 		return admin->err.rc;
-	rc = word_give(admin, name, epoch);
+	rc = word_give(admin, name, epoch, 1);
 	if (rc != RC_BUSY || cm_given.is_preview)
 		return rc;
 	admin->err = (struct err){ 0 };
 	return absent_drain(admin, &applied.conf, node_bit(admin->self))
- ?: (is_unseen ? 0 : absent_off_check(admin, node))		       ?: word_give(admin, name, epoch);
+ ?: (is_unseen ? 0 : absent_off_check(admin, node))		       ?: word_give(admin, name, epoch, 0);
 }
 
 static int forget(struct admin *admin)
@@ -62,10 +62,16 @@ static int forget(struct admin *admin)
 	return word_take(admin, nodes_after(nodes, 0), is_unseen);
 }
 
-static int doubt_ask(struct admin *admin, const char *node, int is_preview)
+static int doubt_ask(struct admin *admin, const char *node, int is_preview, int *has_rebooted)
 {
-	return admin_ask(admin, 0, "package-forget-node",
-			 json_pack("{s:s, s:b}", "node", node, "preview", is_preview), NULL);
+	json_t *answer = NULL;
+	const int rc = admin_ask(admin, 0, "package-forget-node",
+				 json_pack("{s:s, s:b}", "node", node, "preview", is_preview),
+				 &answer);
+
+	*has_rebooted = member_is_true(answer, "rebooted");
+	json_decref(answer);
+	return rc;
 }
 
 /* Nobody knows which package that node may have started by hand. */
@@ -75,6 +81,7 @@ static int doubt_forget(struct admin *admin)
 	const char *name = admin->cli->args[0];
 	nodes_t nodes;
 	unsigned node;
+	int has_rebooted;
 
 	if (admin_choose_args(admin, 0, &nodes)) {
 		snprintf(admin->err.next, sizeof admin->err.next,
@@ -82,15 +89,18 @@ static int doubt_forget(struct admin *admin)
 		return admin->err.rc;
 	}
 	node = nodes_after(nodes, 0);
-	if (doubt_ask(admin, name, 1))
+	if (doubt_ask(admin, name, 1, &has_rebooted))
 		return admin->err.rc;
 	if (cm_given.is_preview) {
-		admin_say(admin, "preview", "Would ask for your word that %s is off.", name);
+		admin_say(admin, "preview", "Would ask for your word that %s %s.", name,
+			  has_rebooted ? "has rebooted" : "is off");
 		return 0;
 	}
-	if (draft_fetch(admin, &applied, NULL) || absent_vouch(admin, node) ||
+	if (draft_fetch(admin, &applied, NULL) ||
+	    (has_rebooted ? absent_vouch_reboot(admin, name) : absent_vouch(admin, node)) ||
 	    absent_drain(admin, &applied.conf, node_bit(admin->self)) ||
-	    absent_off_check(admin, node) || doubt_ask(admin, name, 0))
+	    (!has_rebooted && absent_off_check(admin, node)) ||
+	    doubt_ask(admin, name, 0, &has_rebooted))
 		return admin->err.rc;
 	admin_say(admin, "done", "%s holds up no start any more.", name);
 	return 0;

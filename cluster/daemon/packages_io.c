@@ -12,6 +12,7 @@
 #include "cluster/remote/remote.h"
 #include "host/clock.h"
 #include "host/json.h"
+#include "host/machine.h"
 
 enum {
 	FRESH_MS = 2000,       /* a verdict that no `apply` has taken is dropped after this */
@@ -172,11 +173,13 @@ static int records_add(json_t *answer, struct err *err)
 /* S1: it is not passed on, for a node without packaged may run something by hand. */
 static void by_hand_run(struct clusterd *daemon, struct rpc_call *call)
 {
+	char boot[MACHINE_BOOT_TEXT_BYTES];
 	struct err err;
 	json_t *answer = keepers_by_hand(&err);
 
 	(void)daemon;
-	if (answer && records_add(answer, &err) == 0) {
+	if (answer && records_add(answer, &err) == 0 && machine_boot_text(boot, &err) == 0) {
+		json_object_set_new(answer, "boot", json_string(boot));
 		rpc_call_ok(call, answer);
 		return;
 	}

@@ -353,6 +353,9 @@ static int drain_check(struct change *change, int n)
 	const struct cluster_conf *conf = change->world.conf;
 	struct drain *drain = &drains[change->p][n];
 
+	/* An earlier word may have been withdrawn. */
+	if (member_is_true(change->request, "anew"))
+		drain->epoch = 0;
 	if (drain->epoch == packaged.epoch && mono_reached(clock_now(), drain->until))
 		return 0;
 	if (drain->epoch != packaged.epoch)
@@ -397,12 +400,14 @@ static int doubt_forget(struct change *change)
 
 	if (node < 0)
 		return node;
-	if (!packaged.is_doubted[n] || packaged.incarnations[n])
+	if (!packaged.doubts[n][0] || (packaged.incarnations[n] && !hands_doubt_has_rebooted(n)))
 		return err_set(&change->err, RC_STATE,
 			       "for a detached package, name that first; see holdfast package list",
-			       "node %s: is no silent node that may have started a package by hand",
+			       "node %s: is no silent or rebooted node that may have started a "
+			       "package by hand",
 			       first_of(node));
-	mirror_doubt_out(&change->out, n, 0);
+	json_object_set_new(change->answer, "rebooted", json_boolean(hands_doubt_has_rebooted(n)));
+	mirror_doubt_out(&change->out, n, "");
 	snprintf(change->deed, sizeof change->deed, "vouches that nothing runs by hand on %s",
 		 first_of(node));
 	return 0;

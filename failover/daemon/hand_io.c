@@ -14,8 +14,10 @@
  *  6. What a failed stop by hand has left is told by whoever hears of it (S11). Its own node may be halted, or count as lost.
  *  7. A copy that an earlier boot has started is entered as detached and unseen, so it needs an operator's word (S12).
  *     But not if the package has run elsewhere during this membership: whoever started it there had a proof, or took the risk.
- *  8. A claim, such a copy of step 5, and "I cannot tell" are doubts. The log keeps each, so it outlasts that node's silence
- *     and every restart here. A later answer of that node ends it, or else an operator's word that the node is off.
+ *  8. A claim, such a copy of step 5, and "I cannot tell" are doubts. Whoever hears of one puts it into the log, with the boot
+ *     that has answered. So it outlasts that node's silence, and every restart here.
+ *  9. A later answer of that boot ends it. Another boot may be a clone (S12), so that needs an operator's word, as silence does.
+ *     If that boot has the copy on record, the doubt passes to it: give-back --stop asks for the word there.
  *
  * A member is asked until it answers, and so is any node that is in doubt.
  * No time proves anything here, so the admin is told.
@@ -29,6 +31,8 @@ enum {
 	TELL_MS = 3000, /* before a missing answer is worth an event */
 };
 
+#define ANY_BOOT "?" /* an answer that has not named one */
+
 struct peer {
 	json_t *names;		    /* its keys are packages that the log does not show there yet */
 	json_t *left;		    /* the same, for leftovers */
@@ -36,8 +40,10 @@ struct peer {
 	json_t *unseen;		    /* the same, for copies of an earlier boot */
 	int is_starting;	    /* it has a package that it has yet to tell the log */
 	int has_claim, cannot_tell; /* by its last word; silence changes neither (S1) */
-	int is_logged, is_hearsay;  /* the log has a doubt; and this node has had no answer since */
-	int is_unasked;		    /* the last question was lost with this node's own clusterd */
+	char boot[MACHINE_BOOT_TEXT_BYTES];   /* of its last answer */
+	char logged[MACHINE_BOOT_TEXT_BYTES]; /* the doubt, as last seen in the log */
+	int is_hearsay;			      /* this node has had no answer since */
+	int is_unasked; /* the last question was lost with this node's own clusterd */
 	char stranger
 		[PACKAGE_NAME_BYTES]; /* it was started there from a file that the log lacks; "": none */
 	int stranger_runs;
@@ -99,6 +105,8 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 		return;
 	peer->answered = peer->asked;
 	peer->is_starting = peer->is_hearsay = 0;
+	snprintf(peer->boot, sizeof peer->boot, "%s",
+		 member_text(answer, "boot")[0] ? member_text(answer, "boot") : ANY_BOOT);
 	peer->has_claim = member_is_true(answer, "claimed");
 	keys_set(&peer->names, json_object_get(answer, "names"));
 	keys_set(&peer->here, json_object_get(answer, "here"));
@@ -161,9 +169,20 @@ static int tells_by_itself(unsigned n)
 	return n == packaged.self || (must_answer(n) && packaged.modes[n] != TABLE_ABSENT);
 }
 
+static int has_told_a_doubt(const struct peer *peer)
+{
+	return peer->stranger[0] || peer->has_claim || peer->cannot_tell;
+}
+
+static int is_another_boot(const struct peer *peer)
+{
+	return peer->logged[0] && strcmp(peer->logged, ANY_BOOT) != 0 &&
+	       strcmp(peer->logged, peer->boot) != 0;
+}
+
 static int has_lasting_doubt(const struct peer *peer)
 {
-	return peer->stranger[0] || peer->has_claim || peer->cannot_tell || peer->is_hearsay;
+	return has_told_a_doubt(peer) || peer->is_hearsay || is_another_boot(peer);
 }
 
 static int is_in_doubt(const struct peer *peer)
@@ -176,30 +195,51 @@ static int is_silent(const struct peer *peer)
 	return peer->err.rc && !keepers_are_unknown(peer->err.rc);
 }
 
-/* Step 8. A node knows of itself at first hand. */
+static int is_back_without_it(const struct peer *peer)
+{
+	return is_another_boot(peer) && !has_told_a_doubt(peer) && !peer->is_hearsay &&
+	       !peer->err.rc;
+}
+
 static void doubt_follow(unsigned n)
 {
 	struct peer *peer = &survey.peers[n];
 
-	if (n == packaged.self || peer->is_logged == packaged.is_doubted[n])
+	if (strcmp(peer->logged, packaged.doubts[n]) == 0)
 		return;
-	peer->is_logged = packaged.is_doubted[n];
-	peer->is_hearsay = peer->is_logged && !has_lasting_doubt(peer);
-	if (!peer->is_logged && is_silent(peer))
+	memcpy(peer->logged, packaged.doubts[n], sizeof peer->logged);
+	peer->is_hearsay = peer->logged[0] != '\0';
+	if (!peer->logged[0] && is_silent(peer))
 		peer->stranger[0] = peer->has_claim = peer->cannot_tell = 0;
+}
+
+/* What the log should have. */
+static const char *doubt_of(const struct peer *peer)
+{
+	const int is_unnamed = !peer->logged[0] || strcmp(peer->logged, ANY_BOOT) == 0;
+
+	/* Only a whole survey has entered all that an answer tells. */
+	if (!has_lasting_doubt(peer))
+		return survey.is_whole ? "" : peer->logged;
+	if (!peer->is_hearsay && (peer->stranger[0] || (peer->has_claim && is_unnamed)))
+		return peer->boot;
+	return peer->logged[0] ? peer->logged : ANY_BOOT;
 }
 
 int hands_doubts_out(struct bytes_out *out)
 {
 	FOR_EACH_NAMED_NODE (n) {
-		const int is_doubted = has_lasting_doubt(&survey.peers[n]);
+		const char *doubt = doubt_of(&survey.peers[n]);
 
-		/* Only a whole survey has entered all that an answer tells. */
-		if (n != packaged.self && is_doubted != packaged.is_doubted[n] &&
-		    (is_doubted || survey.is_whole) && !mirror_doubt_out(out, n, is_doubted))
+		if (strcmp(doubt, packaged.doubts[n]) != 0 && !mirror_doubt_out(out, n, doubt))
 			return 0;
 	}
 	return 1;
+}
+
+int hands_doubt_has_rebooted(unsigned node)
+{
+	return is_back_without_it(&survey.peers[node]);
 }
 
 /* Returns 0 while its answer is missing, or is not its last word. */
@@ -233,6 +273,11 @@ static const char *peer_words(unsigned n)
 		snprintf(text, sizeof text,
 			 "%s may have started a package by hand, and no longer answers; start its "
 			 "clusterd, or switch it off and say so: holdfast package forget %s",
+			 node_name(n), node_name(n));
+	else if (is_back_without_it(peer))
+		snprintf(text, sizeof text,
+			 "an earlier boot of %s may have started a package by hand; if that has "
+			 "ended, say so: holdfast package forget %s",
 			 node_name(n), node_name(n));
 	else if (peer->stranger[0])
 		snprintf(text, sizeof text,
@@ -283,10 +328,8 @@ static void peer_watch(unsigned n, int holds_up)
 
 const char *hands_doubt(unsigned node)
 {
-	return is_in_doubt(&survey.peers[node]) ||
-			       (packaged.is_doubted[node] && node != packaged.self)
-		       ? peer_words(node)
-		       : NULL;
+	return is_in_doubt(&survey.peers[node]) || packaged.doubts[node][0] ? peer_words(node)
+									    : NULL;
 }
 
 const char *hands_wait(void)

@@ -200,6 +200,9 @@ void list_packages_run(struct rpc_call *call)
 			   "packages");
 	if (hands_wait())
 		json_object_set_new(answer, "held_up", json_string(hands_wait()));
+	FOR_EACH_NAMED_NODE (n)
+		if (packaged.doubts[n][0])
+			json_object_set_new(answer, "doubt", json_string(hands_doubt(n)));
 	if (!packaged.world.is_quorate)
 		json_object_set_new(answer, "here", machine_names());
 	FOR_EACH_NAMED_NODE (n)

@@ -134,9 +134,9 @@ int mirror_value_out(struct bytes_out *out, unsigned v, const json_t *value)
 	return bytes <= sizeof text && table_entry_out(out, KEY_VALUES + v, text, bytes);
 }
 
-int mirror_doubt_out(struct bytes_out *out, unsigned node, int is_doubted)
+int mirror_doubt_out(struct bytes_out *out, unsigned node, const char *boot)
 {
-	return table_entry_out(out, KEY_DOUBTS + node - 1, "?", is_doubted != 0);
+	return table_entry_out(out, KEY_DOUBTS + node - 1, boot, strlen(boot));
 }
 
 static unsigned receipt_key(enum receipt which)
@@ -262,7 +262,9 @@ static void world_take(const json_t *facts)
 			node_take(node, (unsigned)n);
 	}
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
-		packaged.is_doubted[n] = table[KEY_DOUBTS + n - 1].bytes != 0;
+		snprintf(packaged.doubts[n], sizeof packaged.doubts[n], "%.*s",
+			 (int)table[KEY_DOUBTS + n - 1].bytes,
+			 (const char *)table[KEY_DOUBTS + n - 1].value ?: "");
 	for (unsigned p = 0; p < PACKAGES_MAX; p++)
 		slot_take(p);
 	for (unsigned v = 0; v < VALUES_MAX; v++) {

@@ -33,6 +33,7 @@
 #include "host/clock.h"
 #include "host/cluster_file.h"
 #include "host/daemon.h"
+#include "host/machine.h"
 #include "host/rpc/rpc_link.h"
 #include "host/rpc/rpc_server.h"
 
@@ -62,7 +63,8 @@ extern struct packaged {
 	int is_idle; /* the node runs only to take a configuration, and gives no lease */
 	uint32_t incarnations[CLUSTER_NODES_MAX + 1]; /* 0: no member */
 	enum table_mode modes[CLUSTER_NODES_MAX + 1];
-	uint8_t is_doubted[CLUSTER_NODES_MAX + 1]; /* see hand_io.c, step 8 */
+	char doubts[CLUSTER_NODES_MAX + 1]
+		   [MACHINE_BOOT_TEXT_BYTES]; /* hand_io.c, step 8; "": none */
 	char *texts[PACKAGES_MAX];
 	json_t *values[VALUES_MAX];
 	json_t *unreached; /* its keys are locks that this node cannot take; "*": all */
@@ -104,7 +106,7 @@ int mirror_states_out(struct bytes_out *out, const struct plan_world *next);
 int mirror_text_out(struct bytes_out *out, unsigned p, const char *text,
 		    const struct package_state *state);
 int mirror_value_out(struct bytes_out *out, unsigned v, const json_t *value);
-int mirror_doubt_out(struct bytes_out *out, unsigned node, int is_doubted);
+int mirror_doubt_out(struct bytes_out *out, unsigned node, const char *boot);
 
 /* The first and the last entry of this node's write for a request. The log may take only the beginning of a write. */
 enum receipt { RECEIPT_FIRST, RECEIPT_LAST };
@@ -197,6 +199,9 @@ int hands_doubts_out(struct bytes_out *out);
 
 /* What that node has by hand, and the log cannot show; NULL: nothing. It lasts until the next call. */
 const char *hands_doubt(unsigned node);
+
+/* Does another boot of that node answer than the one which the log doubts, and show nothing? */
+int hands_doubt_has_rebooted(unsigned node);
 
 /* Does the log account for all that was started by hand on this node? */
 int hands_are_logged(void);

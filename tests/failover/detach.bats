@@ -204,6 +204,9 @@ detach_hangs() {
 	wait $!
 	grep 'a is not off' said
 	db_says b '.state == "detached"'
+	# The next word gets a drain of its own.
+	nodes stop a clusterd
+	on b holdfast package forget db a <<<a | grep 'for the last writes to land'
 }
 
 @test "S5: forget takes no word that is older than the view" {
@@ -622,10 +625,39 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	await b 'all(.nodes[].channels[]; .state == "down")'
 	run ! on b holdfast package forget a <<<b
 	db_says b '.on == []'
-	on b holdfast package forget a <<<a
+	run ! on b holdfast lock run --wait 0 db -- true
+	[[ $output == *'a may have started a package by hand'* ]]
+	on b holdfast package forget a <<<a | grep 'for the last writes to land'
 	eventually db_says b '.state == "running" and .on == ["b"]'
 	run ! on b holdfast package forget a <<<a
-	[[ $output == *'is no silent node'* ]]
+	[[ $output == *'is no silent or rebooted node'* ]]
+}
+
+@test "S5, S12: a member logs its own copy from an old file, and another boot that shows nothing does not end that" {
+	cluster 2 --packages --watchdog 3 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add old --set auto_run=no -- sleep 901
+	eventually test -e "$NODES/a/state/packages/old.conf"
+	eventually on a cmhaltnode
+	on b holdfast package remove --yes old
+	on b holdfast package add db -- sleep 900
+	on b cmhaltnode -f
+	on a holdfast package break-glass -y old </dev/null
+	nodes stop b packaged
+	nodes ask a run
+	nodes ask b run
+	members a b
+	is_doubted() { nodes ask a packages | jq -e .doubt; }
+	eventually is_doubted
+	nodes power off a
+	# As a clone from before that start.
+	rm "$NODES/a/state/packages/old.by-hand"
+	nodes start b packaged
+	eventually holds_up 'a may have started a package by hand, and no longer answers'
+	nodes power on a
+	eventually holds_up 'an earlier boot of a may have started'
+	db_says b '.on == []'
+	on b holdfast package forget a <<<a
+	eventually db_says b '.state == "running"'
 }
 
 @test "S1: a halted node that cannot tell what runs there holds up all starts" {
