@@ -6,7 +6,6 @@
 #include "cli/cluster/setup.h"
 #include "cli/cm/check.h"
 #include "cli/cm/commands.h"
-#include "cli/cm/halt.h"
 #include "cli/package/files.h"
 
 #define QUESTION "Modify the cluster configuration?"
@@ -137,15 +136,12 @@ static int meeting_hold(struct admin *admin, nodes_t removed, int (*work)(struct
 	admin_say(admin, "waiting", "The nodes meet to take the change. Nothing starts on them.");
 	rc = admin_ask_all(admin, admin->nodes, "run-idle", &started) || setup_first_view(admin) ||
 	     admin_await_members(admin, admin->nodes) ||
-	     halt_votes_check(
-		     admin, removed,
-		     "first apply a file that gives it a vote, or make room on its disk") ||
-	     halt_ask(admin, removed, &halted) ||
+	     admin_ask_all(admin, removed, "halt", &halted) ||
 	     admin_await(admin, admin->self, "go on without the removed nodes", has_members,
 			 &staying) ||
 	     admin_look(admin) || work(admin);
 	why = admin->err;
-	if (halt_ask(admin, started & ~halted, &halted) == 0)
+	if (admin_ask_all(admin, started & ~halted, "halt", &halted) == 0)
 		admin_say(admin, "halted", "The cluster is halted again. Start it: cmruncl");
 	else if (!rc)
 		return admin->err.rc;

@@ -5,7 +5,6 @@
 #include "cli/cluster/absent.h"
 #include "cli/cluster/setup.h"
 #include "cli/cm/commands.h"
-#include "cli/cm/halt.h"
 #include "cli/package/packages.h"
 #include "host/clock.h"
 
@@ -120,7 +119,7 @@ static int part_start(struct admin *admin, nodes_t nodes, nodes_t halted)
 	const nodes_t silent = admin->nodes & ~nodes & ~halted;
 	nodes_t running, idle = 0;
 	struct err why;
-	int rc, lacks_votes;
+	int rc;
 
 	if (halted)
 		admin_say(admin, "waiting",
@@ -131,17 +130,10 @@ static int part_start(struct admin *admin, nodes_t nodes, nodes_t halted)
 	     (silent ? absent_override(admin, best_find(admin, nodes | halted), silent)
 		     : setup_first_view(admin)) ||
 	     admin_await_members(admin, nodes);
+	why = admin->err;
 	if (rc == 0 && silent)
 		idle_await(admin, idle);
-	/* The log may have brought other votes, and a disk may be full. */
-	lacks_votes = rc == 0 && halt_votes_check(admin, idle,
-						  "all are halted again; see NODE_VOTES and df "
-						  "/var/lib/holdfast, or start more nodes");
-	rc |= lacks_votes;
-	why = admin->err;
-	if (lacks_votes && halt_ask(admin, nodes, &running))
-		return admin->err.rc;
-	if (halt_ask(admin, idle, &running) && !rc)
+	if (admin_ask_all(admin, idle, "halt", &idle) && !rc)
 		return admin->err.rc;
 	admin->err = why;
 	if (rc || admin_await_members(admin, nodes))

@@ -7,7 +7,7 @@
 #include "cli/package/change.h"
 #include "host/clock.h"
 
-enum { FIRST_WAIT_MS = 1000, LOOK_EVERY_MS = 200, RESTART_MS = 10000, PROBE_TIMEOUTS = 5 };
+enum { FIRST_WAIT_MS = 1000, LOOK_EVERY_MS = 200, RESTART_MS = 10000 };
 
 static int is_forced;
 int halt_detaches;
@@ -103,79 +103,22 @@ static nodes_t voters_of(const json_t *status)
 	return member_is_true(status, "quorate") ? voters : 0;
 }
 
-/* A vote that cannot be saved counts until a write has failed. So one is made. What comes of it shows in the status. */
-static void votes_try(struct admin *admin, unsigned asked)
+/* The last votes do not leave the view. So members that stay without them lose their quorum. */
+static int votes_check(struct admin *admin, const json_t *status, nodes_t nodes, nodes_t *stranded)
 {
-	const int64_t wait_ms = PROBE_TIMEOUTS *
-				member_number(json_object_get(admin->status, "timing"),
-					      "member_ms");
-	const mono_t until = mono_add_ms(clock_now(), wait_ms);
-	const uint32_t given_ms = admin->cli->timeout_ms;
+	const nodes_t voters = voters_of(status);
 
-	admin->cli->timeout_ms = (uint32_t)wait_ms;
-	while (admin_ask(admin, asked, "log-probe", NULL, NULL) == RC_BUSY &&
-	       mono_before(clock_now(), until))
-		clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
-	admin->cli->timeout_ms = given_ms;
-}
-
-/* By the status of one node. */
-static nodes_t members_staying(const struct admin *admin, const json_t *status, nodes_t leaving)
-{
-	nodes_t staying = 0;
-
-	FOR_EACH_NODE (n, voters_of(status) ? admin->nodes & ~leaving : 0)
-		staying |= member_has(status, "members", admin->names[n]) ? node_bit(n) : 0;
-	return staying;
-}
-
-/* The last votes do not leave the view. Each member is asked, for any of them may have the newest file. */
-static nodes_t stranded_find(struct admin *admin, nodes_t leaving, int with_write)
-{
-	const struct err before = admin->err;
-	nodes_t asked = 0, stranded = 0;
-
-	FOR_EACH_NODE (n, leaving) {
-		json_t *status = admin_status(admin, n);
-
-		asked = members_staying(admin, status, leaving);
-		json_decref(status);
-		if (asked && with_write)
-			votes_try(admin, n);
-		if (asked)
-			break;
-	}
-	FOR_EACH_NODE (n, asked ? asked | leaving : 0) {
-		json_t *status = admin_status(admin, n);
-
-		if (!(voters_of(status) & ~leaving))
-			stranded |= members_staying(admin, status, leaving);
-		json_decref(status);
-	}
-	admin->err = before;
-	return stranded;
-}
-
-static int stranded_refuse(struct admin *admin, nodes_t stranded, const char *next)
-{
-	return stranded ? ADMIN_FAIL(admin, RC_STATE, next,
-				     "%s would lose quorum: no vote that counts would stay",
-				     ADMIN_NAMES(admin, stranded))
-			: 0;
-}
-
-int halt_votes_check(struct admin *admin, nodes_t leaving, const char *next)
-{
-	return stranded_refuse(admin, stranded_find(admin, leaving, 1), next);
-}
-
-static int votes_check(struct admin *admin, nodes_t nodes, nodes_t *stranded)
-{
-	*stranded = stranded_find(admin, nodes, !is_forced && !cm_given.is_preview);
-	if (!is_forced)
-		return stranded_refuse(admin, *stranded,
-				       halt_detaches ? "see holdfast status, or halt all"
-						     : "see holdfast status, halt all, or say -f");
+	if (*stranded || !voters || voters & ~nodes)
+		return 0;
+	FOR_EACH_NODE (n, admin->nodes & ~nodes)
+		if (member_has(status, "members", admin->names[n]))
+			*stranded |= node_bit(n);
+	if (*stranded && !is_forced)
+		return ADMIN_FAIL(admin, RC_STATE,
+				  halt_detaches ? "see holdfast status, or halt all"
+						: "see holdfast status, halt all, or say -f",
+				  "%s would lose quorum: no vote that counts would stay",
+				  ADMIN_NAMES(admin, *stranded));
 	if (*stranded)
 		admin_say(admin, "warning",
 			  "warning: no vote that counts stays, so %s may lose quorum: what runs "
@@ -228,7 +171,7 @@ static int nodes_detach(struct admin *admin, nodes_t nodes)
 }
 
 /* A clusterd drops its connections when it takes a new configuration. A halt may be asked for twice. */
-int halt_ask(struct admin *admin, nodes_t nodes, nodes_t *halted)
+static int halt_ask(struct admin *admin, nodes_t nodes, nodes_t *halted)
 {
 	int rc = admin_ask_all(admin, nodes, "halt", halted);
 	const mono_t until = mono_add_ms(clock_now(), RESTART_MS);
@@ -430,13 +373,13 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 
 		rc = status ? spared_check(admin, status) ?: dependants_check(admin, status, survey)
 			    : admin->err.rc;
+		if (rc == 0 && !is_all)
+			rc = votes_check(admin, status, nodes, &stranded);
 		if (voters_of(status) && !(voters_of(status) & ~nodes))
 			first |= node_bit(n) & ~voters_of(status);
 		running |= member_is(status, "state", "halted") ? 0 : node_bit(n);
 		json_decref(status);
 	}
-	if (rc == 0 && !is_all)
-		rc = votes_check(admin, nodes, &stranded);
 	if (rc == 0 && halt_detaches && member_count(survey, "packages"))
 		rc = nodes_detach(admin, running);
 	if (rc == 0 && cm_given.is_preview) {

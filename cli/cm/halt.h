@@ -2,7 +2,7 @@
  *
  * halt.h - takes nodes out of the cluster in order.
  *
- * Callers: cmhaltcl, cmhaltnode, `holdfast package detach`, cmruncl -n and cmapplyconf; all after admin_look().
+ * Callers: cmhaltcl, cmhaltnode and `holdfast package detach`, after admin_look().
  */
 #ifndef HOLDFAST_CLI_CM_HALT_H
 #define HOLDFAST_CLI_CM_HALT_H
@@ -15,11 +15,5 @@ extern int halt_detaches; /* -d */
 /* All at once, so that nothing moves to a node that is about to halt. Without -f none may run anything,
  * and no member may stay behind without quorum, unless the whole cluster is to halt (is_all). */
 int halt_nodes(struct admin *admin, nodes_t nodes, int is_all);
-
-/* RC_STATE, with that next step: once these have halted, members would stay that have no vote which counts. */
-int halt_votes_check(struct admin *admin, nodes_t leaving, const char *next);
-
-/* Halt them without any check. *halted are those that have. */
-int halt_ask(struct admin *admin, nodes_t nodes, nodes_t *halted);
 
 #endif

@@ -223,7 +223,6 @@ int lease_is_attached(const struct clusterd *daemon, const char *name);
 /* Its keys. Each range has a budget, so that the log never fills. */
 enum clusterd_key {
 	KEY_CONFIG = 1,	       /* which bank is in force */
-	KEY_PROBE = 2,	       /* nobody reads it */
 	KEY_CONFIG_BANKS = 64, /* two of 32 entries: 50 KiB */
 	KEY_PROOFS = 128,      /* + node */
 	KEY_PAUSED = 160,      /* + node: 0 or 1, then its name */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * operator_io.c - what an operator asks of a node: run, halt, create, override, confirm, pause, probe.
+ * operator_io.c - what an operator asks of a node: run, halt, create, override, confirm, pause.
  *
  * The ops are those of docs/clusterd-protocol.md, "Starting and halting". Each leaves an event that says who asked.
  */
@@ -19,9 +19,6 @@ enum {
 /* One of each at a time. */
 static struct rpc_call *halting;
 static mono_t halting_until;
-
-static struct rpc_call *probing;
-static int is_probing; /* also if its client has gone */
 
 static struct {
 	struct rpc_call *call;
@@ -336,35 +333,6 @@ static void pause_run(struct clusterd *daemon, struct rpc_call *call)
 	daemon->has_changed = 1;
 }
 
-/* ---- probe ---- */
-
-static void probe_done(void *context, int rc)
-{
-	struct err err = { 0 };
-
-	(void)context;
-	if (rc)
-		log_failed(rc, &err);
-	is_probing = 0;
-	clusterd_call_end(&probing, NULL, &err);
-}
-
-/* A full disk shows only when something is written. */
-static void probe_run(struct clusterd *daemon, struct rpc_call *call)
-{
-	struct err err;
-	const int rc = is_probing ? RC_BUSY : log_put(daemon, KEY_PROBE, "", 1, probe_done, NULL);
-
-	if (rc) {
-		log_failed(rc, &err);
-		rpc_call_fail(call, &err);
-		return;
-	}
-	is_probing = 1;
-	clusterd_call_keep(&probing, call);
-	daemon->has_changed = 1;
-}
-
 /* ---- the part ---- */
 
 static void changed(struct clusterd *daemon)
@@ -398,7 +366,6 @@ static const struct clusterd_op ops[] = {
 	{ "override", decree_run, ROLE_FULL_ADMIN, 0 },
 	{ "confirm", confirm_run, ROLE_FULL_ADMIN, 1 },
 	{ "pause", pause_run, ROLE_PACKAGE_ADMIN, 1 },
-	{ "log-probe", probe_run, ROLE_FULL_ADMIN, 1 },
 	{ 0 },
 };
 

@@ -359,12 +359,13 @@ static int tool_spawn(char *program)
 	posix_spawn_file_actions_t actions;
 	int pair[2], error;
 
-	for (unsigned g = 0, words = 4; g < conf->guards_count; g++)
-		if (strcmp(conf->guards[g].lock, name) == 0)
-			argv[words++] = conf->guards[g].url;
 	if (strcmp(hold.asked, "free") == 0) {
 		argv[1] = "--free";
 		argv[2 + devices_present(argv + 2)] = NULL;
+	} else {
+		for (unsigned g = 0, words = 4; g < conf->guards_count; g++)
+			if (strcmp(conf->guards[g].lock, name) == 0)
+				argv[words++] = conf->guards[g].url;
 	}
 	if (pipe2(pair, O_CLOEXEC | O_NONBLOCK))
 		return err_set(&hold.why, RC_INTERNAL, NULL, "no pipe: %s", strerror(errno));
