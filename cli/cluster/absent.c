@@ -76,9 +76,12 @@ static int answers_check(struct admin *admin, nodes_t nodes)
 	answering = nodes & ~admin_silent(admin, nodes);
 	if (!answering)
 		return 0;
-	return ADMIN_FAIL(admin, RC_STATE,
-			  "start it: cmrunnode; to run without it: cmhaltnode, cmruncl -n",
-			  "%s is not off: its clusterd answers", ADMIN_NAMES(admin, answering));
+	return ADMIN_FAIL(
+		admin, RC_STATE,
+		member_is_true(admin->status, "quorate")
+			? "switch it off first; or start it, if it is not lost: cmrunnode"
+			: "start it: cmrunnode; to run without it: cmhaltnode, cmruncl -n",
+		"%s is not off: its clusterd answers", ADMIN_NAMES(admin, answering));
 }
 
 /* Those of the nodes to which that status has a channel in this state. */

@@ -6,6 +6,7 @@
 #include "cli/cluster/setup.h"
 #include "cli/cm/check.h"
 #include "cli/cm/commands.h"
+#include "cli/cm/halt.h"
 #include "cli/package/files.h"
 
 #define QUESTION "Modify the cluster configuration?"
@@ -123,6 +124,19 @@ static int has_members(const json_t *status, const void *count)
 	       json_array_size(json_object_get(status, "members")) == *(const size_t *)count;
 }
 
+static int removed_halt(struct admin *admin, nodes_t removed, nodes_t *halted)
+{
+	const int rc = halt_ask(admin, removed, halted);
+
+	return rc != RC_STATE ? rc
+			      : ADMIN_FAIL(admin, rc,
+					   "first apply a file that gives it a vote, or make room "
+					   "on its disk",
+					   "%s would lose quorum without %s",
+					   ADMIN_NAMES(admin, admin->nodes & ~removed),
+					   ADMIN_NAMES(admin, removed));
+}
+
 /* Only a view can change the configuration (S3). So the nodes form one in which nothing starts. */
 static int meeting_hold(struct admin *admin, nodes_t removed, int (*work)(struct admin *admin))
 {
@@ -135,13 +149,12 @@ static int meeting_hold(struct admin *admin, nodes_t removed, int (*work)(struct
 		return admin->err.rc;
 	admin_say(admin, "waiting", "The nodes meet to take the change. Nothing starts on them.");
 	rc = admin_ask_all(admin, admin->nodes, "run-idle", &started) || setup_first_view(admin) ||
-	     admin_await_members(admin, admin->nodes) ||
-	     admin_ask_all(admin, removed, "halt", &halted) ||
+	     admin_await_members(admin, admin->nodes) || removed_halt(admin, removed, &halted) ||
 	     admin_await(admin, admin->self, "go on without the removed nodes", has_members,
 			 &staying) ||
 	     admin_look(admin) || work(admin);
 	why = admin->err;
-	if (admin_ask_all(admin, started & ~halted, "halt", &halted) == 0)
+	if (halt_ask(admin, started & ~halted, &halted) == 0)
 		admin_say(admin, "halted", "The cluster is halted again. Start it: cmruncl");
 	else if (!rc)
 		return admin->err.rc;

@@ -5,6 +5,7 @@
 #include "cli/cluster/absent.h"
 #include "cli/cluster/setup.h"
 #include "cli/cm/commands.h"
+#include "cli/cm/halt.h"
 #include "cli/package/packages.h"
 #include "host/clock.h"
 
@@ -113,6 +114,21 @@ static void idle_await(struct admin *admin, nodes_t idle)
 		}
 }
 
+/* The log may have brought other votes, and a disk may be full. Then the helpers cannot go, and all halt again. */
+static int helpers_halt(struct admin *admin, nodes_t nodes, nodes_t helpers)
+{
+	nodes_t halted;
+	const int rc = halt_ask(admin, helpers, &halted);
+
+	if (rc != RC_STATE)
+		return rc;
+	return halt_ask(admin, nodes | helpers, &halted)
+		       ?: ADMIN_FAIL(admin, RC_STATE,
+				     "see NODE_VOTES and df /var/lib/holdfast, or start more nodes",
+				     "%s would lose quorum without %s, so all are halted again",
+				     ADMIN_NAMES(admin, nodes), ADMIN_NAMES(admin, helpers));
+}
+
 /* S3: a halted node may alone know what was changed or detached last. So it takes part until the others have the log. */
 static int part_start(struct admin *admin, nodes_t nodes, nodes_t halted)
 {
@@ -133,7 +149,7 @@ static int part_start(struct admin *admin, nodes_t nodes, nodes_t halted)
 	why = admin->err;
 	if (rc == 0 && silent)
 		idle_await(admin, idle);
-	if (admin_ask_all(admin, idle, "halt", &idle) && !rc)
+	if (helpers_halt(admin, nodes, idle) && !rc)
 		return admin->err.rc;
 	admin->err = why;
 	if (rc || admin_await_members(admin, nodes))

@@ -10,6 +10,7 @@
 enum { FIRST_WAIT_MS = 1000, LOOK_EVERY_MS = 200, RESTART_MS = 10000 };
 
 static int is_forced;
+static int is_warned; /* with -f, that members lose their quorum */
 int halt_detaches;
 
 const struct option_row halt_options[] = {
@@ -170,17 +171,19 @@ static int nodes_detach(struct admin *admin, nodes_t nodes)
 	return 0;
 }
 
-/* A clusterd drops its connections when it takes a new configuration. A halt may be asked for twice. */
-static int halt_ask(struct admin *admin, nodes_t nodes, nodes_t *halted)
+int halt_ask(struct admin *admin, nodes_t nodes, nodes_t *halted)
 {
-	int rc = admin_ask_all(admin, nodes, "halt", halted);
+	const char *op = is_warned ? "halt-anyway" : "halt";
+	int rc = admin_ask_all(admin, nodes, op, halted);
 	const mono_t until = mono_add_ms(clock_now(), RESTART_MS);
 
-	while (rc == RC_UNREACHABLE && mono_before(clock_now(), until)) {
+	/* A clusterd drops its connections when it takes a new configuration. And one may have waited for another of these. */
+	while ((rc == RC_UNREACHABLE || (rc == RC_STATE && *halted)) &&
+	       mono_before(clock_now(), until)) {
 		nodes_t more;
 
 		clock_sleep_until(mono_add_ms(clock_now(), LOOK_EVERY_MS));
-		rc = admin_ask_all(admin, nodes & ~*halted, "halt", &more);
+		rc = admin_ask_all(admin, nodes & ~*halted, op, &more);
 		*halted |= more;
 	}
 	return rc;
@@ -377,6 +380,8 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 			rc = votes_check(admin, status, nodes, &stranded);
 		if (voters_of(status) && !(voters_of(status) & ~nodes))
 			first |= node_bit(n) & ~voters_of(status);
+		is_warned |= is_forced && !is_all &&
+			     (stranded || member_is_true(status, "held_back"));
 		running |= member_is(status, "state", "halted") ? 0 : node_bit(n);
 		json_decref(status);
 	}

@@ -2,7 +2,7 @@
  *
  * halt.h - takes nodes out of the cluster in order.
  *
- * Callers: cmhaltcl, cmhaltnode and `holdfast package detach`, after admin_look().
+ * Callers: cmhaltcl, cmhaltnode, `holdfast package detach`, cmruncl -n and cmapplyconf; all after admin_look().
  */
 #ifndef HOLDFAST_CLI_CM_HALT_H
 #define HOLDFAST_CLI_CM_HALT_H
@@ -15,5 +15,8 @@ extern int halt_detaches; /* -d */
 /* All at once, so that nothing moves to a node that is about to halt. Without -f none may run anything,
  * and no member may stay behind without quorum, unless the whole cluster is to halt (is_all). */
 int halt_nodes(struct admin *admin, nodes_t nodes, int is_all);
+
+/* Only the request. *halted are those that have. RC_STATE: one stays, for other members would lose their quorum. */
+int halt_ask(struct admin *admin, nodes_t nodes, nodes_t *halted);
 
 #endif

@@ -29,6 +29,8 @@ static struct {
 	int has_stopped; /* it halts, and nothing rests on the lease any more */
 	int is_leaving, has_left, has_left_alone;
 	mono_t leave_by;
+	nodes_t holders; /* these keep it from leaving */
+	int leaves_anyway;
 	mono_t view_at; /* when the present view was learned */
 	/* The member's file. */
 	char path[PATH_MAX];
@@ -298,6 +300,57 @@ static int awaits_own_proof(const struct clusterd *daemon, mono_t now)
 			   mono_add_ms(node.view_at, timing_stretch_ms(proof_ms, conf->drift_ppm)));
 }
 
+/* The members whose leases still rest on a view with this node. They may lack the votes, or the disks, to make another. */
+static nodes_t holders_find(const struct clusterd *daemon)
+{
+	const struct view *view = daemon->view;
+	nodes_t holders = 0;
+
+	if (node.has_left || node.leaves_anyway || daemon->is_ending ||
+	    !nodes_have(view->members, daemon->self))
+		return 0;
+	FOR_EACH_NODE (n, view->members & daemon->node.peers) {
+		const struct report *report = &daemon->node.views.reports[n];
+
+		if (daemon->node.channels[n].best != CHANNEL_DOWN && report->is_quorate &&
+		    report->epoch == view->epoch)
+			holders |= node_bit(n);
+	}
+	return holders;
+}
+
+/* Only an operator, or the end of the machine, may cost a healthy member its quorum. */
+static int is_held_back(struct clusterd *daemon)
+{
+	const nodes_t before = node.holders;
+	struct err err;
+
+	node.holders = holders_find(daemon);
+	daemon->has_changed |= node.holders != before;
+	if (node.holders && !before && node_leave_check(daemon, &err))
+		clusterd_alarm(daemon, "halt", &err);
+	return node.holders != 0;
+}
+
+int node_leave_check(const struct clusterd *daemon, struct err *err)
+{
+	struct clusterd_list list;
+
+	if (!node.holders || node.leaves_anyway)
+		return 0;
+	return err_set(err, RC_STATE,
+		       "it leaves when they can: see NODE_VOTES and df /var/lib/holdfast, or halt "
+		       "them; cmhaltnode -f goes all the same",
+		       "%s has stopped all, but stays in the view: without it %s would lose quorum",
+		       clusterd_name(daemon, daemon->self),
+		       clusterd_list(daemon, node.holders, &list));
+}
+
+void node_leave_anyway(int is_so)
+{
+	node.leaves_anyway = is_so;
+}
+
 /* All dependants have stopped. After a halt the others are told, so that nobody is fenced. */
 static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop why)
 {
@@ -316,6 +369,8 @@ static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop
 		node.has_left = 1;
 	if (node.is_leaving && (!node.has_left || node.is_saving) &&
 	    mono_before(now, node.leave_by))
+		return;
+	if (node.is_leaving && is_held_back(daemon))
 		return;
 	if (node.is_running)
 		node.has_left_alone = node.is_leaving && (!node.has_left || node.save_failed);

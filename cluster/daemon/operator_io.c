@@ -86,6 +86,7 @@ static void run_run(struct clusterd *daemon, struct rpc_call *call)
 		command_tell(daemon, call, is_idle ? "starts, only for its log," : "starts",
 			     node_bit(daemon->self));
 		daemon->memory->is_halted = 0;
+		node_leave_anyway(0);
 		node_settle(daemon);
 	} else {
 		idle_check(daemon, &err);
@@ -105,6 +106,7 @@ static void halt_run(struct clusterd *daemon, struct rpc_call *call)
 	}
 	if (!daemon->memory->is_halted)
 		command_tell(daemon, call, "halts", node_bit(daemon->self));
+	node_leave_anyway(strcmp(call->op, "halt-anyway") == 0);
 	daemon->memory->is_halted = 1;
 	daemon->has_changed = 1;
 	halting_until = mono_add_ms(clock_now(), wait_ms);
@@ -117,6 +119,8 @@ static void halt_look(const struct clusterd *daemon, mono_t now)
 	const char *awaited = "the other nodes";
 	struct err err;
 
+	if (halting && node_leave_check(daemon, &err))
+		clusterd_call_end(&halting, NULL, &err);
 	if (!halting || daemon->state == CLUSTERD_HALTED || mono_before(now, halting_until))
 		return;
 	for (size_t i = 0; i < LEASE_DEPENDANTS_MAX; i++)
@@ -362,6 +366,7 @@ static const struct clusterd_op ops[] = {
 	{ "run", run_run, ROLE_FULL_ADMIN, 0 },
 	{ "run-idle", run_run, ROLE_FULL_ADMIN, 0 },
 	{ "halt", halt_run, ROLE_FULL_ADMIN, 0 },
+	{ "halt-anyway", halt_run, ROLE_FULL_ADMIN, 0 },
 	{ "create", decree_run, ROLE_ROOT, 0 },
 	{ "override", decree_run, ROLE_FULL_ADMIN, 0 },
 	{ "confirm", confirm_run, ROLE_FULL_ADMIN, 1 },

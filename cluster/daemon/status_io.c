@@ -294,7 +294,7 @@ json_t *clusterd_status(struct clusterd *daemon)
 	const struct cluster_conf *conf = daemon->conf;
 	const struct view *view = daemon->view;
 	json_t *nodes = json_array(), *arbiters = json_array(), *status;
-	struct err why = { 0 }, outdated = { 0 }, stranger = { 0 };
+	struct err why = { 0 }, outdated = { 0 }, stranger = { 0 }, held;
 	nodes_t awaited = daemon->lease.is_held ? 0 : wait_explain(daemon, &why);
 
 	FOR_EACH_NODE (n, conf->node_set)
@@ -319,6 +319,8 @@ json_t *clusterd_status(struct clusterd *daemon)
 					 arbiters));
 	if (!view->epoch && node_has_formed(daemon))
 		json_object_set_new(status, "formed", json_true());
+	if (node_leave_check(daemon, &held))
+		json_object_set_new(status, "held_back", json_true());
 	if (node_left_alone())
 		json_object_set_new(status, "left_alone", json_true());
 	if (daemon->memory->has_halted_clean)

@@ -662,14 +662,29 @@ override_begin() {
 edited() { on "$1" cmgetconf | sed "$2" | install -m 600 /dev/stdin next.conf && on "$1" cmapplyconf -f --timeout 120 -C "$PWD/next.conf"; }
 disk_fills() { on "$1" prlimit --pid "$(<"$NODES/$1/run/clusterd.started")" --fsize=0:unlimited; }
 
-@test "a halt finds the full disk of the last other vote, though no write has failed yet" {
+@test "a node that halts stays for a member whose disk turns out to be full, until that is mended" {
 	cluster 2 --set 'MEMBER_TIMEOUT 3s'
 	for node in a b; do await "$node" '.events.unsent == 0 and all(.arbiters[], .nodes[].channels[]?; .state == "up")'; done
 	beats_pass b 10
 	disk_fills b
 	run -1 on a cmhaltnode --timeout 120
 	[[ $output == *'b would lose quorum'* ]]
-	nodes is a .quorate
+	beats_pass b 20
+	nodes is b .quorate
+	on b prlimit --pid "$(<"$NODES/b/run/clusterd.started")" --fsize=unlimited
+	on a cmhaltnode --timeout 120 || await a '.state == "halted"'
+	members b
+}
+
+@test "the last vote stays although another has just left, and goes when it is told again with -f" {
+	cluster 3 --set 'MEMBER_TIMEOUT 2s'
+	edited a '/^NODE_NAME.c/a NODE_VOTES 0'
+	members a b c
+	on a cmhaltnode
+	nodes ask b halt | jq -e '.error | contains("c would lose quorum")'
+	nodes is c .quorate
+	on b cmhaltnode -f
+	await c '.quorate == false'
 }
 
 @test "cmruncl -n leaves no node behind that turns out to have no vote" {
@@ -679,10 +694,10 @@ disk_fills() { on "$1" prlimit --pid "$(<"$NODES/$1/run/clusterd.started")" --fs
 	on a cmhaltnode
 	run -1 on b cmruncl -n b --timeout 120
 	[[ $output == *'b would lose quorum'* ]]
-	for node in a b; do nodes is "$node" '.state == "halted"'; done
+	for node in a b; do await "$node" '.state == "halted"'; done
 	run -1 edited b '/^NODE_VOTES/d; /^NODE_NAME.a/,/^NODE_NAME.b/{/^NODE_NAME.b/!d}'
 	[[ $output == *'b would lose quorum'*'first apply a file that gives it a vote'* ]]
-	for node in a b; do nodes is "$node" '.state == "halted"'; done
+	for node in a b; do await "$node" '.state == "halted"'; done
 }
 
 @test "an override cuts no halted node whose clusterd is back during its question" {
