@@ -166,6 +166,7 @@ static int secrets_make(struct host *host)
 				  hex_json(key.bytes, sizeof key.bytes), "ring",
 				  hex_json(ring, bytes < 0 ? 0 : (size_t)bytes));
 	cluster_key_wipe(&key);
+	explicit_bzero(ring, sizeof ring);
 	return 0;
 }
 
