@@ -109,7 +109,9 @@ static int votes_check(struct admin *admin, const json_t *status, nodes_t nodes,
 {
 	const nodes_t voters = voters_of(status);
 
-	if (*stranded || !voters || voters & ~nodes)
+	/* Its last halt has failed for their sake, and it has no quorum to count votes by. */
+	if (*stranded ||
+	    (!(is_forced && member_is_true(status, "held_back")) && (!voters || voters & ~nodes)))
 		return 0;
 	FOR_EACH_NODE (n, admin->nodes & ~nodes)
 		if (member_has(status, "members", admin->names[n]))
@@ -380,8 +382,7 @@ int halt_nodes(struct admin *admin, nodes_t nodes, int is_all)
 			rc = votes_check(admin, status, nodes, &stranded);
 		if (voters_of(status) && !(voters_of(status) & ~nodes))
 			first |= node_bit(n) & ~voters_of(status);
-		is_warned |= is_forced && !is_all &&
-			     (stranded || member_is_true(status, "held_back"));
+		is_warned = is_forced && stranded;
 		running |= member_is(status, "state", "halted") ? 0 : node_bit(n);
 		json_decref(status);
 	}

@@ -16,7 +16,7 @@ extern int halt_detaches; /* -d */
  * and no member may stay behind without quorum, unless the whole cluster is to halt (is_all). */
 int halt_nodes(struct admin *admin, nodes_t nodes, int is_all);
 
-/* Only the request. *halted are those that have. RC_STATE: one stays, for other members would lose their quorum. */
+/* Only the request. *halted are those that have. RC_STATE: one has joined again, for other members would lose their quorum. */
 int halt_ask(struct admin *admin, nodes_t nodes, nodes_t *halted);
 
 #endif

@@ -29,9 +29,10 @@ static struct {
 	int has_stopped; /* it halts, and nothing rests on the lease any more */
 	int is_leaving, has_left, has_left_alone;
 	mono_t leave_by;
-	nodes_t holders; /* these keep it from leaving */
 	int leaves_anyway;
-	mono_t view_at; /* when the present view was learned */
+	nodes_t holders; /* the last halt has failed for their sake, and this node is no member again yet */
+	mono_t leased_until[VIEW_SLOTS]; /* at most, by the last report that showed a lease */
+	mono_t view_at;			 /* when the present view was learned */
 	/* The member's file. */
 	char path[PATH_MAX];
 	struct member_io file;
@@ -300,55 +301,71 @@ static int awaits_own_proof(const struct clusterd *daemon, mono_t now)
 			   mono_add_ms(node.view_at, timing_stretch_ms(proof_ms, conf->drift_ppm)));
 }
 
+/* A member that restarts its clusterd is silent, and then reports no lease, while its dependants still have one. */
+static void leases_note(const struct clusterd *daemon, mono_t now)
+{
+	FOR_EACH_NODE (n, daemon->node.peers)
+		if (daemon->node.channels[n].best != CHANNEL_DOWN &&
+		    daemon->node.views.reports[n].is_quorate)
+			node.leased_until[n] = mono_add_ms(
+				now, timing_lease_ms(daemon->conf->member_ms));
+}
+
 /* The members whose leases still rest on a view with this node. They may lack the votes, or the disks, to make another. */
-static nodes_t holders_find(const struct clusterd *daemon)
+static nodes_t holders_find(const struct clusterd *daemon, mono_t now)
 {
 	const struct view *view = daemon->view;
 	nodes_t holders = 0;
 
 	if (node.has_left || node.leaves_anyway || daemon->is_ending ||
-	    !nodes_have(view->members, daemon->self))
+	    daemon->memory->is_ejected || !nodes_have(view->members, daemon->self))
 		return 0;
 	FOR_EACH_NODE (n, view->members & daemon->node.peers) {
 		const struct report *report = &daemon->node.views.reports[n];
 
-		if (daemon->node.channels[n].best != CHANNEL_DOWN && report->is_quorate &&
-		    report->epoch == view->epoch)
+		if (mono_before(now, node.leased_until[n]) && report->state < NODE_LEAVING &&
+		    report->epoch <= view->epoch)
 			holders |= node_bit(n);
 	}
 	return holders;
 }
 
-/* Only an operator, or the end of the machine, may cost a healthy member its quorum. */
-static int is_held_back(struct clusterd *daemon)
+/* No view has dropped this node in time. A plain halt must not cost a healthy member its quorum. So it fails, and the next
+ * incarnation joins at once. Returns whether this one must serve on, for the next could not save its file. */
+static int halt_take_back(struct clusterd *daemon, mono_t now)
 {
-	const nodes_t before = node.holders;
 	struct err err;
 
-	node.holders = holders_find(daemon);
-	daemon->has_changed |= node.holders != before;
-	if (node.holders && !before && node_leave_check(daemon, &err))
+	node.holders = holders_find(daemon, now);
+	if (!node.holders)
+		return 0;
+	if (daemon->memory->is_halted && node_halt_check(daemon, &err)) {
 		clusterd_alarm(daemon, "halt", &err);
-	return node.holders != 0;
+		daemon->memory->is_halted = 0;
+		daemon->has_changed = 1;
+	}
+	return node.save_failed || daemon->node.views.reports[daemon->self].store.is_slow;
 }
 
-int node_leave_check(const struct clusterd *daemon, struct err *err)
+int node_halt_check(const struct clusterd *daemon, struct err *err)
 {
 	struct clusterd_list list;
 
-	if (!node.holders || node.leaves_anyway)
+	if (!node.holders)
 		return 0;
-	return err_set(err, RC_STATE,
-		       "it leaves when they can: see NODE_VOTES and df /var/lib/holdfast, or halt "
-		       "them; cmhaltnode -f goes all the same",
-		       "%s has stopped all, but stays in the view: without it %s would lose quorum",
-		       clusterd_name(daemon, daemon->self),
-		       clusterd_list(daemon, node.holders, &list));
+	return err_set(
+		err, RC_STATE,
+		"see NODE_VOTES and df /var/lib/holdfast, or halt all; cmhaltnode -f now forces it",
+		"%s stays in the cluster: without it %s would lose quorum",
+		clusterd_name(daemon, daemon->self), clusterd_list(daemon, node.holders, &list));
 }
 
-void node_leave_anyway(int is_so)
+void node_halt(struct clusterd *daemon, int leaves_anyway)
 {
-	node.leaves_anyway = is_so;
+	daemon->memory->is_halted = 1;
+	daemon->has_changed = 1;
+	node.leaves_anyway = leaves_anyway;
+	node.holders = 0;
 }
 
 /* All dependants have stopped. After a halt the others are told, so that nobody is fenced. */
@@ -370,14 +387,16 @@ static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop
 	if (node.is_leaving && (!node.has_left || node.is_saving) &&
 	    mono_before(now, node.leave_by))
 		return;
-	if (node.is_leaving && is_held_back(daemon))
+	if (node.is_leaving && halt_take_back(daemon, now))
 		return;
 	if (node.is_running)
-		node.has_left_alone = node.is_leaving && (!node.has_left || node.save_failed);
+		node.has_left_alone = node.is_leaving && !node.holders &&
+				      (!node.has_left || node.save_failed);
 	if (node.is_leaving && memory->member_since)
-		memory->has_halted_clean = !nodes_have(daemon->view->lost, daemon->self) &&
+		memory->has_halted_clean = !node.holders &&
+					   !nodes_have(daemon->view->lost, daemon->self) &&
 					   !daemon->memory->is_ejected;
-	node.is_running = node.has_stopped = node.is_leaving = 0;
+	node.is_running = node.has_stopped = node.is_leaving = node.leaves_anyway = 0;
 	memory->first = 0;
 	memory->member_since = 0;
 	memory->lease = (struct lease_core){ 0 };
@@ -438,6 +457,10 @@ void node_settle(struct clusterd *daemon)
 		incarnation_try(daemon, now);
 	if (memory->first && (wants_halt || daemon->memory->is_ejected || is_unfit(daemon, now)))
 		lease_core_end(&memory->lease, LEASE_HALT);
+	if (node.is_running)
+		leases_note(daemon, now);
+	if (memory->member_since && !node.is_leaving)
+		node.holders = 0;
 	daemon->node.is_halting = memory->lease.end == LEASE_HALT;
 	verdict = lease_look(daemon);
 	if (verdict.is_over)
@@ -449,6 +472,7 @@ void node_settle(struct clusterd *daemon)
 		log_core_note(&daemon->node.log, &committed);
 		memory_committed_set(memory, committed);
 	}
+	wants_halt = memory->is_halted || daemon->is_ending; /* a halt may have failed */
 	daemon->has_changed |= daemon->state != state_of(daemon, wants_halt) ||
 			       before.is_held != daemon->lease.is_held ||
 			       before.stop != daemon->lease.stop;

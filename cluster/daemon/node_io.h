@@ -32,11 +32,11 @@ int node_confirm(struct clusterd *daemon, uint64_t epoch, unsigned lost);
 const struct clusterd_arbiter *node_settings(const struct clusterd *daemon,
 					     struct view_settings *settings);
 
-/* RC_STATE: it has waited 5M for a view without it, and goes on waiting, for other members would lose their quorum. */
-int node_leave_check(const struct clusterd *daemon, struct err *err);
+/* Stop all, and leave. Unless `leaves_anyway`, that fails if other members would lose their quorum: the node joins again. */
+void node_halt(struct clusterd *daemon, int leaves_anyway);
 
-/* Whether it gives that up. */
-void node_leave_anyway(int is_so);
+/* RC_STATE: the last halt has failed so, and the node is no member again yet. */
+int node_halt_check(const struct clusterd *daemon, struct err *err);
 
 /* Did the last incarnation give up waiting for the others to take note of its halt? */
 int node_left_alone(void);

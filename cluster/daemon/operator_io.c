@@ -86,7 +86,6 @@ static void run_run(struct clusterd *daemon, struct rpc_call *call)
 		command_tell(daemon, call, is_idle ? "starts, only for its log," : "starts",
 			     node_bit(daemon->self));
 		daemon->memory->is_halted = 0;
-		node_leave_anyway(0);
 		node_settle(daemon);
 	} else {
 		idle_check(daemon, &err);
@@ -106,9 +105,7 @@ static void halt_run(struct clusterd *daemon, struct rpc_call *call)
 	}
 	if (!daemon->memory->is_halted)
 		command_tell(daemon, call, "halts", node_bit(daemon->self));
-	node_leave_anyway(strcmp(call->op, "halt-anyway") == 0);
-	daemon->memory->is_halted = 1;
-	daemon->has_changed = 1;
+	node_halt(daemon, strcmp(call->op, "halt-anyway") == 0);
 	halting_until = mono_add_ms(clock_now(), wait_ms);
 	clusterd_call_keep(&halting, call);
 }
@@ -119,8 +116,6 @@ static void halt_look(const struct clusterd *daemon, mono_t now)
 	const char *awaited = "the other nodes";
 	struct err err;
 
-	if (halting && node_leave_check(daemon, &err))
-		clusterd_call_end(&halting, NULL, &err);
 	if (!halting || daemon->state == CLUSTERD_HALTED || mono_before(now, halting_until))
 		return;
 	for (size_t i = 0; i < LEASE_DEPENDANTS_MAX; i++)
@@ -341,6 +336,10 @@ static void pause_run(struct clusterd *daemon, struct rpc_call *call)
 
 static void changed(struct clusterd *daemon)
 {
+	struct err err;
+
+	if (halting && node_halt_check(daemon, &err))
+		clusterd_call_end(&halting, NULL, &err);
 	if (daemon->state == CLUSTERD_HALTED && daemon->memory->is_halted)
 		daemon->memory->is_idle = 0;
 	if (halting && daemon->state == CLUSTERD_HALTED)

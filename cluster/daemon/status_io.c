@@ -319,7 +319,7 @@ json_t *clusterd_status(struct clusterd *daemon)
 					 arbiters));
 	if (!view->epoch && node_has_formed(daemon))
 		json_object_set_new(status, "formed", json_true());
-	if (node_leave_check(daemon, &held))
+	if (node_halt_check(daemon, &held))
 		json_object_set_new(status, "held_back", json_true());
 	if (node_left_alone())
 		json_object_set_new(status, "left_alone", json_true());

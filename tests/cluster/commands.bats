@@ -662,29 +662,41 @@ override_begin() {
 edited() { on "$1" cmgetconf | sed "$2" | install -m 600 /dev/stdin next.conf && on "$1" cmapplyconf -f --timeout 120 -C "$PWD/next.conf"; }
 disk_fills() { on "$1" prlimit --pid "$(<"$NODES/$1/run/clusterd.started")" --fsize=0:unlimited; }
 
-@test "a node that halts stays for a member whose disk turns out to be full, until that is mended" {
+@test "a halt fails for a member whose disk turns out to be full, also with -f, and the node joins again" {
 	cluster 2 --set 'MEMBER_TIMEOUT 3s'
 	for node in a b; do await "$node" '.events.unsent == 0 and all(.arbiters[], .nodes[].channels[]?; .state == "up")'; done
 	beats_pass b 10
 	disk_fills b
-	run -1 on a cmhaltnode --timeout 120
-	[[ $output == *'b would lose quorum'* ]]
-	beats_pass b 20
-	nodes is b .quorate
+	run on a cmhaltnode -f --timeout 120
+	# Unless a write has shown it meanwhile.
+	[[ $output != *'no vote that counts stays'* ]] || skip "the full disk was known"
+	[[ $status = 1 && $output == *'b would lose quorum'* ]]
+	await a '.quorate and .members == ["a", "b"]'
+	run ! grep 'b has lost its quorum' "$NODES/log"
 	on b prlimit --pid "$(<"$NODES/b/run/clusterd.started")" --fsize=unlimited
-	on a cmhaltnode --timeout 120 || await a '.state == "halted"'
+	members a b
+	on a cmhaltnode --timeout 120
 	members b
 }
 
-@test "the last vote stays although another has just left, and goes when it is told again with -f" {
-	cluster 3 --set 'MEMBER_TIMEOUT 2s'
-	edited a '/^NODE_NAME.c/a NODE_VOTES 0'
-	members a b c
-	on a cmhaltnode
-	nodes ask b halt | jq -e '.error | contains("c would lose quorum")'
-	nodes is c .quorate
-	on b cmhaltnode -f
-	await c '.quorate == false'
+@test "the last vote stays, also while the other member restarts; -f or SIGTERM takes it away" {
+	cluster 2 --set 'MEMBER_TIMEOUT 3s'
+	edited a '/^NODE_NAME.b/a NODE_VOTES 0'
+	members a b
+	nodes ask a halt >answer &
+	await a '.state == "leaving"'
+	nodes restart b clusterd
+	wait $! || true
+	jq -e '.error | contains("b would lose quorum")' answer
+	members a b
+	on b cmmodnode -p b
+	run ! grep 'b has lost its quorum' "$NODES/log"
+	on a cmhaltnode -f 2>&1 | grep 'no vote that counts stays'
+	await b '.quorate == false'
+	on a cmrunnode --timeout 120
+	members a b
+	nodes stop a clusterd
+	await b '.quorate == false'
 }
 
 @test "cmruncl -n leaves no node behind that turns out to have no vote" {
