@@ -259,10 +259,13 @@ int claims_check_guards(struct admin *admin, const struct cluster_conf *next)
 	static struct cluster_conf in_force;
 	int rc = 0, has_new = 0;
 
-	if (!next->guards_count || !member_is_true(admin->status, "packages"))
+	if (!next->guards_count)
 		return 0;
-	if (packages_conf_fetch(admin, &in_force))
+	/* The first package may have come during a question. */
+	if (admin_look(admin) || packages_conf_fetch(admin, &in_force))
 		return admin->err.rc;
+	if (!member_is_true(admin->status, "packages"))
+		return 0;
 	guards_enter(admin, next, &in_force);
 	for (const struct claim *claim = claims; claim; claim = claim->next)
 		has_new |= claim->is_new;

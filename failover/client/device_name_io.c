@@ -98,11 +98,15 @@ static void id_add(const char *number, void *ids)
 
 	device_identity(number, id);
 	disk_identity_lasting(id, lasting);
-	/* A partition of a multipath map of NVMe. */
-	if (sscanf(lasting, "dm.part%7[0-9]-mpath-%47s", part, unit) == 2)
+	/* A multipath map of NVMe, and its partitions. */
+	if (sscanf(lasting, "dm.mpath-%47s", unit) == 1)
+		snprintf(lasting, sizeof lasting, "%s", unit);
+	else if (sscanf(lasting, "dm.part%7[0-9]-mpath-%47s", part, unit) == 2)
 		snprintf(lasting, sizeof lasting, "%s_part_%s", unit, part);
-	if (!is_transparent(id))
-		json_array_append_new(ids, json_string(is_worldwide(lasting) ? lasting : number));
+	if (is_worldwide(lasting) || begins(lasting, "naa."))
+		json_array_append_new(ids, json_string(lasting));
+	else if (!is_transparent(id))
+		json_array_append_new(ids, json_string(number));
 }
 
 static json_t *ids_of(const char *number)

@@ -7,7 +7,7 @@
  * The *ids* of a device are an array of texts: its own, and then one for each device that it lies on. An id is a worldwide
  * identifier if the device has one ("naa.6001405..."), and else its number, which means nothing to another node.
  * Two devices overlap if the own id of one is among the ids of the other. So a volume overlaps its disk, and two paths to
- * a disk overlap. Two partitions of a disk do not. A multipath map, a LUKS mapping and an md array have the ids of their parts alone.
+ * a disk overlap. Two partitions of a disk do not. A LUKS mapping and an md array have the ids of their parts alone.
  */
 #ifndef HOLDFAST_DEVICE_NAME_IO_H
 #define HOLDFAST_DEVICE_NAME_IO_H

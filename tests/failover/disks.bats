@@ -284,6 +284,21 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	grep 'have changed since the check' said
 }
 
+@test "S12: a guard and a package that are applied during each other's question get no disk together" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a cmgetconf | install -m 600 /dev/stdin guard.conf
+	grep -v GUARDED_DISK guard.conf | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	on b ln -s db /dev/shared/own
+	printf '%s\n' 'package_name x' 'node_name b' 'auto_run no' 'fs_name /dev/shared/own' 'fs_directory /run/x' >x.conf
+	{ asked y/n && on b cmapplyconf -f -P x.conf >&2 && echo y; } | typed_into a "cmapplyconf -C $PWD/guard.conf"
+	grep 'package x uses that disk' said
+	on b holdfast package remove --yes x
+	rm said
+	{ asked y/n && on a cmapplyconf -f -C "$PWD/guard.conf" >&2 && echo y; } | typed_into b 'cmapplyconf -P x.conf'
+	grep 'have changed since the check' said
+}
+
 @test "S5: no guard takes the disk of another package" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin next.conf
