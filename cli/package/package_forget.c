@@ -62,35 +62,13 @@ static int forget(struct admin *admin)
 	return word_take(admin, nodes_after(nodes, 0), is_unseen);
 }
 
-static int doubt_ask(struct admin *admin, const char *node, int is_preview, int *has_rebooted)
-{
-	json_t *answer = NULL;
-	const int rc = admin_ask(admin, 0, "package-forget-node",
-				 json_pack("{s:s, s:b}", "node", node, "preview", is_preview),
-				 &answer);
-
-	*has_rebooted = member_is_true(answer, "rebooted");
-	json_decref(answer);
-	return rc;
-}
-
-/* Nobody knows which package that node may have started by hand. */
-static int doubt_forget(struct admin *admin)
+/* `doubt` is that of the preview. */
+static int doubt_vouch(struct admin *admin, unsigned node, json_t *doubt)
 {
 	static struct cluster_file applied;
+	const int has_rebooted = member_is_true(doubt, "rebooted");
 	const char *name = admin->cli->args[0];
-	nodes_t nodes;
-	unsigned node;
-	int has_rebooted;
 
-	if (admin_choose_args(admin, 0, &nodes)) {
-		snprintf(admin->err.next, sizeof admin->err.next,
-			 "name a node, or a package and a node");
-		return admin->err.rc;
-	}
-	node = nodes_after(nodes, 0);
-	if (doubt_ask(admin, name, 1, &has_rebooted))
-		return admin->err.rc;
 	if (cm_given.is_preview) {
 		admin_say(admin, "preview", "Would ask for your word that %s %s.", name,
 			  has_rebooted ? "has rebooted" : "is off");
@@ -100,10 +78,30 @@ static int doubt_forget(struct admin *admin)
 	    (has_rebooted ? absent_vouch_reboot(admin, name) : absent_vouch(admin, node)) ||
 	    absent_drain(admin, &applied.conf, node_bit(admin->self)) ||
 	    (!has_rebooted && absent_off_check(admin, node)) ||
-	    doubt_ask(admin, name, 0, &has_rebooted))
+	    admin_ask(admin, 0, "package-forget-node",
+		      json_pack("{s:s, s:O*}", "node", name, "doubt", doubt), NULL))
 		return admin->err.rc;
 	admin_say(admin, "done", "%s holds up no start any more.", name);
 	return 0;
+}
+
+/* Nobody knows which package that node may have started by hand. */
+static int doubt_forget(struct admin *admin)
+{
+	json_t *answer = NULL;
+	nodes_t nodes;
+	int rc;
+
+	if (admin_choose_args(admin, 0, &nodes)) {
+		snprintf(admin->err.next, sizeof admin->err.next,
+			 "name a node, or a package and a node");
+		return admin->err.rc;
+	}
+	rc = admin_ask(admin, 0, "package-forget-node",
+		       json_pack("{s:s, s:b}", "node", admin->cli->args[0], "preview", 1), &answer)
+		     ?: doubt_vouch(admin, nodes_after(nodes, 0), json_object_get(answer, "doubt"));
+	json_decref(answer);
+	return rc;
 }
 
 int package_forget_run(struct cli *cli)

@@ -9,10 +9,10 @@
 #include "cluster/client/clusterd_client_io.h"
 #include "cluster/client/keepers_io.h"
 #include "cluster/daemon/clusterd.h"
+#include "cluster/daemon/memory_io.h"
 #include "cluster/remote/remote.h"
 #include "host/clock.h"
 #include "host/json.h"
-#include "host/machine.h"
 
 enum {
 	FRESH_MS = 2000,       /* a verdict that no `apply` has taken is dropped after this */
@@ -173,19 +173,18 @@ static int records_add(json_t *answer, struct err *err)
 /* S1: it is not passed on, for a node without packaged may run something by hand. */
 static void by_hand_run(struct clusterd *daemon, struct rpc_call *call)
 {
-	char boot[MACHINE_BOOT_TEXT_BYTES];
+	const char *boot = daemon->memory->boot;
 	struct err err;
 	json_t *answer = keepers_by_hand(&err);
 
-	(void)daemon;
-	if (answer && records_add(answer, &err) == 0 && machine_boot_text(boot, &err) == 0) {
+	if (answer && records_add(answer, &err) == 0) {
 		json_object_set_new(answer, "boot", json_string(boot));
 		rpc_call_ok(call, answer);
 		return;
 	}
 	json_decref(answer);
 	err.rc = RC_STATE; /* the asker must not take it for a node that is out of reach */
-	rpc_call_fail(call, &err);
+	rpc_call_fail_with(call, &err, json_pack("{s:s}", "boot", boot));
 }
 
 /* The files are read only while this node may be fenced for its former boot. */

@@ -397,6 +397,7 @@ static int doubt_forget(struct change *change)
 {
 	const int node = look_nodes(change->request, "node", &change->err);
 	const unsigned n = (unsigned)__builtin_ffs(node);
+	json_t *doubt;
 
 	if (node < 0)
 		return node;
@@ -406,7 +407,15 @@ static int doubt_forget(struct change *change)
 			       "node %s: is no silent or rebooted node that may have started a "
 			       "package by hand",
 			       first_of(node));
-	json_object_set_new(change->answer, "rebooted", json_boolean(hands_doubt_has_rebooted(n)));
+	doubt = json_pack("{s:s, s:b}", "boot", packaged.doubts[n], "rebooted",
+			  hands_doubt_has_rebooted(n));
+	json_object_set_new(change->answer, "doubt", doubt);
+	/* The word is about what the operator was shown, however long he takes. */
+	if (!member_is_true(change->request, "preview") &&
+	    !json_equal(doubt, json_object_get(change->request, "doubt")))
+		return err_set(&change->err, RC_STATE, "see holdfast status, and try again",
+			       "node %s: has changed meanwhile, so your word is not taken",
+			       first_of(node));
 	mirror_doubt_out(&change->out, n, "");
 	snprintf(change->deed, sizeof change->deed, "vouches that nothing runs by hand on %s",
 		 first_of(node));

@@ -101,12 +101,13 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	peer->err = err ? *err : (struct err){ 0 };
 	peer->is_unasked = err && !answer;
 	peer->cannot_tell = err && (peer->cannot_tell || err->rc == RC_STATE);
+	if (!err || err->rc == RC_STATE)
+		snprintf(peer->boot, sizeof peer->boot, "%s",
+			 member_text(answer, "boot")[0] ? member_text(answer, "boot") : ANY_BOOT);
 	if (err)
 		return;
 	peer->answered = peer->asked;
 	peer->is_starting = peer->is_hearsay = 0;
-	snprintf(peer->boot, sizeof peer->boot, "%s",
-		 member_text(answer, "boot")[0] ? member_text(answer, "boot") : ANY_BOOT);
 	peer->has_claim = member_is_true(answer, "claimed");
 	keys_set(&peer->names, json_object_get(answer, "names"));
 	keys_set(&peer->here, json_object_get(answer, "here"));
@@ -221,9 +222,9 @@ static const char *doubt_of(const struct peer *peer)
 	/* Only a whole survey has entered all that an answer tells. */
 	if (!has_lasting_doubt(peer))
 		return survey.is_whole ? "" : peer->logged;
-	if (!peer->is_hearsay && (peer->stranger[0] || (peer->has_claim && is_unnamed)))
+	if (!peer->is_hearsay && (is_unnamed || (peer->stranger[0] && !peer->err.rc)))
 		return peer->boot;
-	return peer->logged[0] ? peer->logged : ANY_BOOT;
+	return peer->logged;
 }
 
 int hands_doubts_out(struct bytes_out *out)

@@ -239,6 +239,16 @@ static void node_take(const json_t *node, unsigned n)
 	};
 }
 
+static void doubt_take(unsigned n)
+{
+	const struct stored *it = &table[KEY_DOUBTS + n - 1];
+
+	if (!it->bytes != !packaged.doubts[n][0])
+		spares_outdate();
+	snprintf(packaged.doubts[n], sizeof packaged.doubts[n], "%.*s", (int)it->bytes,
+		 (const char *)it->value ?: "");
+}
+
 static void world_take(const json_t *facts)
 {
 	const json_t *node;
@@ -262,9 +272,7 @@ static void world_take(const json_t *facts)
 			node_take(node, (unsigned)n);
 	}
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
-		snprintf(packaged.doubts[n], sizeof packaged.doubts[n], "%.*s",
-			 (int)table[KEY_DOUBTS + n - 1].bytes,
-			 (const char *)table[KEY_DOUBTS + n - 1].value ?: "");
+		doubt_take(n);
 	for (unsigned p = 0; p < PACKAGES_MAX; p++)
 		slot_take(p);
 	for (unsigned v = 0; v < VALUES_MAX; v++) {

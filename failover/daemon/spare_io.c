@@ -2,7 +2,8 @@
  *
  * spare_io.c - keeps each package's file as packages/NAME.conf in the state folder, for a start without the cluster.
  * Beside it NAME.left has the nodes on which the package may have left something, if there are any.
- * NAME.detached has those on which it is detached. The records of starts by hand go once the log has those copies.
+ * NAME.detached has those on which it is detached, and .any.detached those that the log doubts.
+ * The records of starts by hand go once the log has those copies.
  * While one of these two marks waits for the disk, KEEPER_UNSAVED says so. That outlasts a restart of packaged (S1).
  *
  * Caller: the loop. A worker writes, so a slow or full disk delays nothing.
@@ -135,11 +136,20 @@ void spares_outdate(void)
 	spares.again_at = (mono_t){ 0 };
 }
 
-static void nodes_note(unsigned p, const char *ending, int nodes)
+static int doubted_nodes(void)
+{
+	int nodes = 0;
+
+	FOR_EACH_NAMED_NODE (n)
+		nodes |= (packaged.doubts[n][0] != '\0') << (n - 1);
+	return nodes;
+}
+
+static void nodes_note(const char *package, const char *ending, int nodes)
 {
 	char name[PACKAGE_NAME_BYTES + 16];
 
-	snprintf(name, sizeof name, "%s.%s", packaged.world.packages[p]->name, ending);
+	snprintf(name, sizeof name, "%s.%s", package, ending);
 	if (nodes)
 		json_object_set_new(spares.texts, name, json_sprintf("%d\n", nodes));
 }
@@ -163,9 +173,12 @@ void spares_settle(void)
 	spares.drops_records = hands_are_logged();
 	spares.texts = json_object();
 	cluster_file_path(spares.folder, "packages");
+	nodes_note(KEEPER_ANY, "detached", doubted_nodes());
 	FOR_EACH_PACKAGE (p, &packaged.world) {
-		nodes_note(p, "left", mirror_leftovers(&packaged.world.states[p]));
-		nodes_note(p, "detached", mirror_detached(&packaged.world.states[p]));
+		nodes_note(packaged.world.packages[p]->name, "left",
+			   mirror_leftovers(&packaged.world.states[p]));
+		nodes_note(packaged.world.packages[p]->name, "detached",
+			   mirror_detached(&packaged.world.states[p]));
 		snprintf(name, sizeof name, "%s.conf", packaged.world.packages[p]->name);
 		json_object_set_new(spares.texts, name, json_string(packaged.texts[p]));
 	}
@@ -211,7 +224,7 @@ void spares_leftovers_run(struct rpc_call *call)
 	struct err ignored;
 	const int p = mirror_find(name, &ignored);
 	int nodes = p < 0 ? 0 : mirror_leftovers(&packaged.world.states[p]);
-	int detached = p < 0 ? 0 : mirror_detached(&packaged.world.states[p]);
+	int detached = doubted_nodes() | (p < 0 ? 0 : mirror_detached(&packaged.world.states[p]));
 	struct err err;
 	json_t *marked = marked_list(&err);
 

@@ -656,6 +656,15 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	nodes power on a
 	eventually holds_up 'an earlier boot of a may have started'
 	db_says b '.on == []'
+	run ! on b holdfast package forget a </dev/null
+	nodes ask b package-forget-node '"node":"a","doubt":{"boot":"another","rebooted":true}' | grep 'has changed meanwhile'
+	eventually test -e "$NODES/b/state/packages/.any.detached"
+	members a b
+	on b cmhaltcl -f
+	run ! on b holdfast package break-glass -y db </dev/null
+	[[ $output == *'no proof that the earlier boot of a has ended'* ]]
+	on b cmruncl --timeout 120
+	eventually holds_up 'an earlier boot of a may have started'
 	on b holdfast package forget a <<<a
 	eventually db_says b '.state == "running"'
 }
@@ -679,6 +688,23 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	mv kept "$NODES/a/state/packages"
 	nodes start a clusterd
 	eventually db_says b '.state == "detached" and .on == ["a"]'
+}
+
+@test "S12: another boot does not end that" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	nodes kill a packaged
+	mv "$NODES/a/state/packages" kept
+	ln -s packages "$NODES/a/state/packages"
+	on b cmruncl -n b
+	eventually test -e "$NODES/b/state/packages/.any.detached"
+	nodes power off a
+	rm "$NODES/a/state/packages"
+	nodes power on a
+	eventually holds_up 'an earlier boot of a may have started'
 }
 
 @test "S11: an old entry of the log hides no leftovers of a stop by hand" {
