@@ -131,9 +131,7 @@ json_t *device_disk_ids(const char *path)
 	char number[DEVICE_NUMBER_BYTES], node[DEVICE_NODE_BYTES];
 	struct err ignored;
 
-	return trust_mount_check(path, &ignored) ||
-			       device_number(device_of_generic(path, node) ? path : node, number,
-					     &ignored)
+	return device_number(device_of_generic(path, node) ? path : node, number, &ignored)
 		       ? NULL
 		       : ids_of(number);
 }

@@ -31,7 +31,8 @@ const char *device_name_of(const struct package *package, unsigned resource,
  * Only links below /dev are followed, so no disk is read and nothing waits. */
 int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES]);
 
-/* New references, for such a name and for the path of a guarded disk. NULL: it leads to no block device. */
+/* New references, for such a name and for the path of a guarded disk. NULL: it leads to no block device.
+ * The second follows any link: lockd may do so later, and to know more only refuses more. */
 json_t *device_name_ids(const char *name);
 json_t *device_disk_ids(const char *path);
 
