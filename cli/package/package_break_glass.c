@@ -38,7 +38,7 @@ static struct package own; /* the one to start */
 /* Where the package may have left something, by all looks so far; and where the operator has cleared that away. */
 static nodes_t left, cleared;
 
-/* Those that answer, and have no trace of a copy that a log shows as detached there. */
+/* Those that answer, and have no trace of a copy that a log shows as detached there. Or a log doubts them. */
 static nodes_t unseen;
 
 /* Those that answer, but have not halted in order in their present boot. */
@@ -337,6 +337,7 @@ static int marks_ask(struct admin *admin, const char *name, nodes_t where, nodes
 	struct keeper_report report;
 
 	left |= (nodes_t)keeper_leftovers(name, admin->self) & where;
+	unseen |= (nodes_t)keeper_doubted() & answering;
 	if (keeper_read(name, &report, NULL) == 0)
 		traced = node_bit(admin->self);
 	FOR_EACH_NODE (n, answering) {
@@ -347,6 +348,7 @@ static int marks_ask(struct admin *admin, const char *name, nodes_t where, nodes
 			return admin->err.rc;
 		left |= (nodes_t)member_number(answer, "nodes") & where;
 		strangers_note(marked, json_object_get(answer, "marked"));
+		unseen |= (nodes_t)member_number(answer, "doubted") & answering;
 		detached |= (nodes_t)member_number(answer, "detached");
 		if (member_is_true(answer, "traced"))
 			traced |= node_bit(n);

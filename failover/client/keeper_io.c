@@ -250,8 +250,12 @@ unsigned keeper_detached(const char *name, unsigned self)
 				       F_OK) == 0 ||
 				errno != ENOENT;
 
-	return nodes_read(name, "detached") | nodes_read(KEEPER_ANY, "detached") |
-	       (unsigned)is_recorded << (self - 1);
+	return nodes_read(name, "detached") | (unsigned)is_recorded << (self - 1);
+}
+
+unsigned keeper_doubted(void)
+{
+	return nodes_read(KEEPER_ANY, "detached");
 }
 
 void keeper_end(const char *name)

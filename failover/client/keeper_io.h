@@ -83,12 +83,13 @@ char *keeper_text(const char *name);
  * those of packages/NAME.left in the state folder, and `self` if the last report says so. This may wait for the disk. */
 unsigned keeper_leftovers(const char *name, unsigned self);
 
-/* In the name of a mark: any package, as on a node that the log doubts. */
-#define KEEPER_ANY ".any"
-
 /* Likewise those of packages/NAME.detached: where it was detached, by the last log that this machine has seen.
  * And `self`, if a start by hand is on record. */
 unsigned keeper_detached(const char *name, unsigned self);
+
+/* Likewise those on which any package may have been started by hand. That mark has this for a name. */
+#define KEEPER_ANY ".any"
+unsigned keeper_doubted(void);
 
 /* SIGKILL to the keeper alone. Its package runs on. */
 void keeper_end(const char *name);

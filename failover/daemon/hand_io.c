@@ -17,7 +17,7 @@
  *  8. A claim, such a copy of step 5, and "I cannot tell" are doubts. Whoever hears of one puts it into the log, with the boot
  *     that has answered. So it outlasts that node's silence, and every restart here.
  *  9. A later answer of that boot ends it. Another boot may be a clone (S12), so that needs an operator's word, as silence does.
- *     If that boot has the copy on record, the doubt passes to it: give-back --stop asks for the word there.
+ *     If a second boot raises a doubt too, no answer ends it.
  *
  * A member is asked until it answers, and so is any node that is in doubt.
  * No time proves anything here, so the admin is told.
@@ -101,13 +101,15 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	peer->err = err ? *err : (struct err){ 0 };
 	peer->is_unasked = err && !answer;
 	peer->cannot_tell = err && (peer->cannot_tell || err->rc == RC_STATE);
-	if (!err || err->rc == RC_STATE)
+	if (!err || err->rc == RC_STATE) {
+		peer->is_hearsay = 0;
 		snprintf(peer->boot, sizeof peer->boot, "%s",
 			 member_text(answer, "boot")[0] ? member_text(answer, "boot") : ANY_BOOT);
+	}
 	if (err)
 		return;
 	peer->answered = peer->asked;
-	peer->is_starting = peer->is_hearsay = 0;
+	peer->is_starting = 0;
 	peer->has_claim = member_is_true(answer, "claimed");
 	keys_set(&peer->names, json_object_get(answer, "names"));
 	keys_set(&peer->here, json_object_get(answer, "here"));
@@ -217,14 +219,18 @@ static void doubt_follow(unsigned n)
 /* What the log should have. */
 static const char *doubt_of(const struct peer *peer)
 {
-	const int is_unnamed = !peer->logged[0] || strcmp(peer->logged, ANY_BOOT) == 0;
+	static char several[MACHINE_BOOT_TEXT_BYTES];
 
 	/* Only a whole survey has entered all that an answer tells. */
 	if (!has_lasting_doubt(peer))
 		return survey.is_whole ? "" : peer->logged;
-	if (!peer->is_hearsay && (is_unnamed || (peer->stranger[0] && !peer->err.rc)))
+	if (peer->is_hearsay || !has_told_a_doubt(peer))
+		return peer->logged;
+	if (!is_another_boot(peer))
 		return peer->boot;
-	return peer->logged;
+	/* This is no boot's name. It changes with each further one, so that an older word does not fit. */
+	snprintf(several, sizeof several, "+%.35s", peer->boot);
+	return several;
 }
 
 int hands_doubts_out(struct bytes_out *out)

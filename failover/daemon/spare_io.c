@@ -224,7 +224,7 @@ void spares_leftovers_run(struct rpc_call *call)
 	struct err ignored;
 	const int p = mirror_find(name, &ignored);
 	int nodes = p < 0 ? 0 : mirror_leftovers(&packaged.world.states[p]);
-	int detached = doubted_nodes() | (p < 0 ? 0 : mirror_detached(&packaged.world.states[p]));
+	int detached = p < 0 ? 0 : mirror_detached(&packaged.world.states[p]);
 	struct err err;
 	json_t *marked = marked_list(&err);
 
@@ -237,9 +237,10 @@ void spares_leftovers_run(struct rpc_call *call)
 		detached |= (int)keeper_detached(name, packaged.self);
 	}
 	rpc_call_ok(call,
-		    json_pack("{s:i, s:i, s:b, s:I, s:o}", "nodes", nodes, "detached", detached,
-			      "traced", cluster_conf_is_name(name) && !keeper_lacks(name, "text"),
-			      "checksum",
+		    json_pack("{s:i, s:i, s:i, s:b, s:I, s:o}", "doubted",
+			      doubted_nodes() | (int)keeper_doubted(), "nodes", nodes, "detached",
+			      detached, "traced",
+			      cluster_conf_is_name(name) && !keeper_lacks(name, "text"), "checksum",
 			      p < 0 ? copy_text_sum_here(name) : mirror_sum((unsigned)p), "marked",
 			      marked));
 }
