@@ -234,6 +234,13 @@ static int watchdog_meet(struct clusterd *daemon)
 	return 0;
 }
 
+int lease_watchdog_fits(struct clusterd *daemon)
+{
+	const uint32_t most_ms = daemon->conf->watchdog_ms;
+
+	return !most_ms || (watchdog_meet(daemon) == 0 && terms_check(most_ms) == 0);
+}
+
 /* A new configuration reaches all members at once, and a member that fell silent would be fenced. So an heir whose watchdog
  * does not fit goes on, and publishes what it did before. That is safe, for lease_renew() holds each lease against it.
  * It waits only to take over a deadline that runs. */
@@ -244,7 +251,7 @@ int lease_prepare(struct clusterd *daemon, uint32_t *watchdog_ms, struct err *er
 
 	if (!most_ms) {
 		memory->published_ms = 0;
-	} else if (watchdog_meet(daemon) == 0 && terms_check(most_ms) == 0) {
+	} else if (lease_watchdog_fits(daemon)) {
 		memory->published_ms = watchdog.terms.device_ms;
 	} else if (!memory->member_since || (memory->armed_ms && !watchdog.client)) {
 		*err = watchdog.why;

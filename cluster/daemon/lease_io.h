@@ -24,4 +24,7 @@ struct lease_verdict lease_look(struct clusterd *daemon);
 /* Have the watchdog reset this machine in a moment. Returns 0 if there is none. */
 int lease_reset_machine(const struct clusterd *daemon);
 
+/* Could a new incarnation begin, as far as the watchdog goes? It asks watchdogd. */
+int lease_watchdog_fits(struct clusterd *daemon);
+
 #endif

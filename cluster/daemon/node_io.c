@@ -189,8 +189,11 @@ static void config_make(struct clusterd *daemon, uint32_t watchdog_ms,
 		memory->incarnation++;
 	} else {
 		memory->member_since = 0;
-		memory->trusted = (struct store_version){ 0 };
-		memory->committed = (struct log_position){ 0 };
+		/* After a halt that was taken back, the store has served without a break. */
+		if (!node.holders) {
+			memory->trusted = (struct store_version){ 0 };
+			memory->committed = (struct log_position){ 0 };
+		}
 		memory->incarnation = number_draw();
 		memory->first = memory->incarnation;
 	}
@@ -301,6 +304,18 @@ static int awaits_own_proof(const struct clusterd *daemon, mono_t now)
 			   mono_add_ms(node.view_at, timing_stretch_ms(proof_ms, conf->drift_ppm)));
 }
 
+static void memory_store_note(struct clusterd *daemon)
+{
+	struct memory *memory = daemon->memory;
+	struct log_position committed = memory->committed;
+
+	if (daemon->node.has_ended)
+		return;
+	memory->trusted = dispatch_trusted(&daemon->node);
+	log_core_note(&daemon->node.log, &committed);
+	memory_committed_set(memory, committed);
+}
+
 /* A member that restarts its clusterd is silent, and then reports no lease, while its dependants still have one. */
 static void leases_note(const struct clusterd *daemon, mono_t now)
 {
@@ -331,7 +346,7 @@ static nodes_t holders_find(const struct clusterd *daemon, mono_t now)
 }
 
 /* No view has dropped this node in time. A plain halt must not cost a healthy member its quorum. So it fails, and the next
- * incarnation joins at once. Returns whether this one must serve on, for the next could not save its file. */
+ * incarnation joins at once. Returns whether this one must serve on, for the next could not begin, or not save its file. */
 static int halt_take_back(struct clusterd *daemon, mono_t now)
 {
 	struct err err;
@@ -344,7 +359,10 @@ static int halt_take_back(struct clusterd *daemon, mono_t now)
 		daemon->memory->is_halted = 0;
 		daemon->has_changed = 1;
 	}
-	return node.save_failed || daemon->node.views.reports[daemon->self].store.is_slow;
+	memory_store_note(daemon);
+	node.leave_by = mono_add_ms(now, timing_resend_ms(daemon->conf->member_ms));
+	return node.save_failed || daemon->node.views.reports[daemon->self].store.is_slow ||
+	       !lease_watchdog_fits(daemon);
 }
 
 int node_halt_check(const struct clusterd *daemon, struct err *err)
@@ -382,7 +400,7 @@ static void incarnation_end(struct clusterd *daemon, mono_t now, enum lease_stop
 		node.leave_by = mono_add_ms(now, timing_view_claim_ms(daemon->conf->member_ms));
 		dispatch_leave(&daemon->node, now);
 	}
-	if (node.is_leaving && daemon->node.views.is_unheeded)
+	if (node.is_leaving && daemon->node.views.is_unheeded && !holders_find(daemon, now))
 		node.has_left = 1;
 	if (node.is_leaving && (!node.has_left || node.is_saving) &&
 	    mono_before(now, node.leave_by))
@@ -465,13 +483,8 @@ void node_settle(struct clusterd *daemon)
 	verdict = lease_look(daemon);
 	if (verdict.is_over)
 		incarnation_end(daemon, clock_now(), verdict.stop);
-	if (node.is_running && !daemon->node.has_ended) {
-		struct log_position committed = memory->committed;
-
-		memory->trusted = dispatch_trusted(&daemon->node);
-		log_core_note(&daemon->node.log, &committed);
-		memory_committed_set(memory, committed);
-	}
+	if (node.is_running)
+		memory_store_note(daemon);
 	wants_halt = memory->is_halted || daemon->is_ending; /* a halt may have failed */
 	daemon->has_changed |= daemon->state != state_of(daemon, wants_halt) ||
 			       before.is_held != daemon->lease.is_held ||

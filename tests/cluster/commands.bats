@@ -679,6 +679,25 @@ disk_fills() { on "$1" prlimit --pid "$(<"$NODES/$1/run/clusterd.started")" --fs
 	members b
 }
 
+@test "a node whose halt has failed needs no witness, and lends its vote also without a watchdog" {
+	cluster 3 --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	edited a '/^NODE_NAME.b/a NODE_VOTES 0'
+	on c cmhaltnode
+	members a b
+	nodes ask a halt >answer &
+	await a '.state == "leaving"'
+	nodes stop a watchdogd
+	wait $! || true
+	grep 'b would lose quorum' answer
+	beats_pass b 20
+	nodes is a '.state == "leaving" and .held_back'
+	on a cmhaltnode -tf 2>&1 | grep 'leave b without quorum'
+	nodes start a watchdogd
+	nodes restart b clusterd
+	members a b
+	run ! grep 'b has lost its quorum' "$NODES/log"
+}
+
 @test "the last vote stays, also while the other member restarts; -f or SIGTERM takes it away" {
 	cluster 2 --set 'MEMBER_TIMEOUT 3s'
 	edited a '/^NODE_NAME.b/a NODE_VOTES 0'

@@ -79,7 +79,7 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	touch go
 	chain_add b
 	for node in a b; do on "$node" prlimit --fsize=0: --pid "$(<"$NODES/$node/run/clusterd.started")"; done
-	nodes ask b halt '"wait_ms":1'
+	nodes ask b halt-anyway '"wait_ms":1'
 	await b '.state == "halted"'
 	[ "$(sed -n 's/.*b: clusterd: package \(.*\) has stopped.*/\1/p' "$NODES/log" | xargs)" = 'top app base' ]
 }
