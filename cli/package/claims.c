@@ -39,7 +39,8 @@ static struct claim *claim_add(const char *owner, const char *name, int is_new)
 	memcpy(claim->name, name, strlen(name));
 	claim->is_new = is_new;
 	claim->next = claims;
-	return claims = claim;
+	claims = claim;
+	return claim;
 }
 
 static void claims_free(void)

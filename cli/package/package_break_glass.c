@@ -86,7 +86,7 @@ static int aliases_check(struct admin *admin)
 		const char *name = json_string_value(json_array_get(names, i));
 		struct err why;
 
-		/* Such a file starts nothing here, and what runs is judged by the text that it was started with. */
+		/* Such a file starts nothing here, and rival_check() refuses if it runs. */
 		if (file_load(name, text, &other, &why))
 			admin_say(admin, "warning",
 				  "warning: the disks of package %s were not compared: %s", name,
