@@ -345,6 +345,21 @@ static nodes_t holders_find(const struct clusterd *daemon, mono_t now)
 	return holders;
 }
 
+/* The loop waits for a watchdogd that hangs, and serves nobody meanwhile. So the longer that takes, the rarer it is asked. */
+static int watchdog_is_ready(struct clusterd *daemon, mono_t now)
+{
+	enum { REST_FACTOR = 30 };
+	static mono_t again_at;
+
+	if (mono_before(now, again_at))
+		return 0;
+	if (lease_watchdog_fits(daemon))
+		return 1;
+	again_at = mono_add_ms(clock_now(), timing_resend_ms(daemon->conf->member_ms) +
+						    REST_FACTOR * mono_diff_ms(now, clock_now()));
+	return 0;
+}
+
 /* No view has dropped this node in time. A plain halt must not cost a healthy member its quorum. So it fails, and the next
  * incarnation joins at once. Returns whether this one must serve on, for the next could not begin, or not save its file. */
 static int halt_take_back(struct clusterd *daemon, mono_t now)
@@ -360,9 +375,8 @@ static int halt_take_back(struct clusterd *daemon, mono_t now)
 		daemon->has_changed = 1;
 	}
 	memory_store_note(daemon);
-	node.leave_by = mono_add_ms(now, timing_resend_ms(daemon->conf->member_ms));
 	return node.save_failed || daemon->node.views.reports[daemon->self].store.is_slow ||
-	       !lease_watchdog_fits(daemon);
+	       !watchdog_is_ready(daemon, now);
 }
 
 int node_halt_check(const struct clusterd *daemon, struct err *err)
