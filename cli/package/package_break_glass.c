@@ -41,6 +41,9 @@ static nodes_t left, cleared;
 /* Those that answer, and have no trace of a copy that a log shows as detached there. Or a log doubts them. */
 static nodes_t unseen;
 
+/* S12: after a start by hand in this boot, a keeper's files may be of another copy than the detached one. */
+static int was_claimed;
+
 /* Those that answer, but have not halted in order in their present boot. */
 static nodes_t unclean;
 
@@ -338,7 +341,7 @@ static int marks_ask(struct admin *admin, const char *name, nodes_t where, nodes
 
 	left |= (nodes_t)keeper_leftovers(name, admin->self) & where;
 	unseen |= (nodes_t)keeper_doubted() & answering;
-	if (keeper_read(name, &report, NULL) == 0)
+	if (keeper_read(name, &report, NULL) == 0 && !was_claimed)
 		traced = node_bit(admin->self);
 	FOR_EACH_NODE (n, answering) {
 		json_t *answer = copy_ask(name, admin->names[n], &admin->err);
@@ -536,6 +539,7 @@ static int glass_break(struct admin *admin)
 	char text[PACKAGE_TEXT_MAX];
 	nodes_t silent, vouched;
 
+	was_claimed = keepers_were_claimed();
 	/* S12: on a copy, no proof would be asked for the original. */
 	if (by_hand_begin(admin, &applied) || cluster_file_check_machine(&admin->err) ||
 	    text_load(admin, name, text, &order) || nodes_look(admin, &silent) ||

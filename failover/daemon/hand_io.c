@@ -18,6 +18,7 @@
  *     that has answered. So it outlasts that node's silence, and every restart here.
  *  9. A later answer of that boot ends it. Another boot may be a clone (S12), so that needs an operator's word, as silence does.
  *     If a second boot raises a doubt too, no answer ends it.
+ * 10. The log also names the boot that has a node's detached copies. What another boot has stopped is none of them.
  *
  * A member is asked until it answers, and so is any node that is in doubt.
  * No time proves anything here, so the admin is told.
@@ -233,15 +234,53 @@ static const char *doubt_of(const struct peer *peer)
 	return several;
 }
 
-int hands_doubts_out(struct bytes_out *out)
+static const char *own_boot(void)
+{
+	static char boot[MACHINE_BOOT_TEXT_BYTES];
+	struct err ignored;
+
+	return boot[0] || machine_boot_text(boot, &ignored) == 0 ? boot : "";
+}
+
+/* What the log should have by step 10. The first boot stays until all its copies are gone. */
+static const char *detacher_of(const struct plan_world *world, unsigned n)
+{
+	const struct peer *peer = &survey.peers[n];
+
+	FOR_EACH_PACKAGE (p, world) {
+		if (world->states[p].copies[n].state != COPY_DETACHED)
+			continue;
+		if (packaged.detachers[n][0])
+			return packaged.detachers[n];
+		if (n == packaged.self)
+			return own_boot();
+		if (json_object_get(peer->here, world->packages[p]->name) &&
+		    strcmp(peer->boot, ANY_BOOT) != 0)
+			return peer->boot;
+	}
+	return "";
+}
+
+int hands_boots_out(struct bytes_out *out, const struct plan_world *world)
 {
 	FOR_EACH_NAMED_NODE (n) {
-		const char *doubt = doubt_of(&survey.peers[n]);
+		const char *doubt = doubt_of(&survey.peers[n]), *detacher = detacher_of(world, n);
 
-		if (strcmp(doubt, packaged.doubts[n]) != 0 && !mirror_doubt_out(out, n, doubt))
+		if ((strcmp(detacher, packaged.detachers[n]) != 0 &&
+		     !mirror_detacher_out(out, n, detacher)) ||
+		    (strcmp(doubt, packaged.doubts[n]) != 0 && !mirror_doubt_out(out, n, doubt)))
 			return 0;
 	}
 	return 1;
+}
+
+void hands_fact(unsigned p, struct turn_fact *fact)
+{
+	const char *detacher = packaged.detachers[packaged.self];
+
+	if (packaged.world.states[p].copies[packaged.self].state == COPY_DETACHED &&
+	    fact->state == COPY_HALTED && detacher[0] && strcmp(detacher, own_boot()) != 0)
+		fact->has_keeper = 0;
 }
 
 int hands_doubt_has_rebooted(unsigned node)

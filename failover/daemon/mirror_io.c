@@ -17,10 +17,11 @@ enum {
 	KEY_BANKS = KEY_HEADS + PACKAGES_MAX,
 	KEY_RECEIPTS = KEY_BANKS + 2 * BANK_KEYS * PACKAGES_MAX, /* two for each node */
 	KEY_DOUBTS = KEY_RECEIPTS + 2 * CLUSTER_NODES_MAX,	 /* one for each node */
+	KEY_DETACHERS = KEY_DOUBTS + CLUSTER_NODES_MAX,		 /* likewise */
 	HEAD_BYTES = 3,
 };
 
-_Static_assert(KEY_DOUBTS + CLUSTER_NODES_MAX <= TABLE_KEYS, "all keys fit");
+_Static_assert(KEY_DETACHERS + CLUSTER_NODES_MAX <= TABLE_KEYS, "all keys fit");
 
 static struct stored {
 	uint8_t *value;
@@ -139,6 +140,11 @@ int mirror_doubt_out(struct bytes_out *out, unsigned node, const char *boot)
 	return table_entry_out(out, KEY_DOUBTS + node - 1, boot, strlen(boot));
 }
 
+int mirror_detacher_out(struct bytes_out *out, unsigned node, const char *boot)
+{
+	return table_entry_out(out, KEY_DETACHERS + node - 1, boot, strlen(boot));
+}
+
 static unsigned receipt_key(enum receipt which)
 {
 	return KEY_RECEIPTS + 2 * (packaged.self - 1) + which;
@@ -239,14 +245,18 @@ static void node_take(const json_t *node, unsigned n)
 	};
 }
 
-static void doubt_take(unsigned n)
+static void boot_take(unsigned key, char boot[MACHINE_BOOT_TEXT_BYTES])
 {
-	const struct stored *it = &table[KEY_DOUBTS + n - 1];
+	snprintf(boot, MACHINE_BOOT_TEXT_BYTES, "%.*s", (int)table[key].bytes,
+		 (const char *)table[key].value ?: "");
+}
 
-	if (!it->bytes != !packaged.doubts[n][0])
+static void boots_take(unsigned n)
+{
+	if (!table[KEY_DOUBTS + n - 1].bytes != !packaged.doubts[n][0])
 		spares_outdate();
-	snprintf(packaged.doubts[n], sizeof packaged.doubts[n], "%.*s", (int)it->bytes,
-		 (const char *)it->value ?: "");
+	boot_take(KEY_DOUBTS + n - 1, packaged.doubts[n]);
+	boot_take(KEY_DETACHERS + n - 1, packaged.detachers[n]);
 }
 
 static void world_take(const json_t *facts)
@@ -272,7 +282,7 @@ static void world_take(const json_t *facts)
 			node_take(node, (unsigned)n);
 	}
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++)
-		doubt_take(n);
+		boots_take(n);
 	for (unsigned p = 0; p < PACKAGES_MAX; p++)
 		slot_take(p);
 	for (unsigned v = 0; v < VALUES_MAX; v++) {

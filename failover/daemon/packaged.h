@@ -65,6 +65,7 @@ extern struct packaged {
 	enum table_mode modes[CLUSTER_NODES_MAX + 1];
 	char doubts[CLUSTER_NODES_MAX + 1]
 		   [MACHINE_BOOT_TEXT_BYTES]; /* hand_io.c, step 8; "": none */
+	char detachers[CLUSTER_NODES_MAX + 1][MACHINE_BOOT_TEXT_BYTES]; /* step 10 there */
 	char *texts[PACKAGES_MAX];
 	json_t *values[VALUES_MAX];
 	json_t *unreached; /* its keys are locks that this node cannot take; "*": all */
@@ -107,6 +108,7 @@ int mirror_text_out(struct bytes_out *out, unsigned p, const char *text,
 		    const struct package_state *state);
 int mirror_value_out(struct bytes_out *out, unsigned v, const json_t *value);
 int mirror_doubt_out(struct bytes_out *out, unsigned node, const char *boot);
+int mirror_detacher_out(struct bytes_out *out, unsigned node, const char *boot);
 
 /* The first and the last entry of this node's write for a request. The log may take only the beginning of a write. */
 enum receipt { RECEIPT_FIRST, RECEIPT_LAST };
@@ -194,8 +196,11 @@ void base_loss_fact(unsigned p, struct turn_fact *fact);
 /* Enter as detached what other nodes run by hand. Returns 0 while some answer is missing. */
 int hands_enter(struct plan_world *world);
 
-/* The entries for the doubts that have begun or ended. They follow the states of that world. Returns 0 if the page is full. */
-int hands_doubts_out(struct bytes_out *out);
+/* The entries of steps 8 and 10. They follow the states of that world. Returns 0 if the page is full. */
+int hands_boots_out(struct bytes_out *out, const struct plan_world *world);
+
+/* After machine_fact(). It hides a halted keeper that says nothing of the log's detached copy. */
+void hands_fact(unsigned p, struct turn_fact *fact);
 
 /* What that node has by hand, and the log cannot show; NULL: nothing. It lasts until the next call. */
 const char *hands_doubt(unsigned node);

@@ -236,11 +236,12 @@ void spares_leftovers_run(struct rpc_call *call)
 		nodes |= (int)keeper_leftovers(name, packaged.self);
 		detached |= (int)keeper_detached(name, packaged.self);
 	}
-	rpc_call_ok(call,
-		    json_pack("{s:i, s:i, s:i, s:b, s:I, s:o}", "doubted",
-			      doubted_nodes() | (int)keeper_doubted(), "nodes", nodes, "detached",
-			      detached, "traced",
-			      cluster_conf_is_name(name) && !keeper_lacks(name, "text"), "checksum",
-			      p < 0 ? copy_text_sum_here(name) : mirror_sum((unsigned)p), "marked",
-			      marked));
+	rpc_call_ok(call, json_pack("{s:i, s:i, s:i, s:b, s:I, s:o}", "doubted",
+				    doubted_nodes() | (int)keeper_doubted(), "nodes", nodes,
+				    "detached", detached, "traced",
+				    cluster_conf_is_name(name) && !keeper_lacks(name, "text") &&
+					    !keepers_were_claimed(),
+				    "checksum",
+				    p < 0 ? copy_text_sum_here(name) : mirror_sum((unsigned)p),
+				    "marked", marked));
 }

@@ -288,6 +288,7 @@ static void turn_take(void)
 		int is_sound;
 
 		machine_fact(p, &turn.facts[p]);
+		hands_fact(p, &turn.facts[p]);
 		disk_loss_fact(p, &turn.facts[p]);
 		is_sound = value_fact(packaged.world.packages[p], &turn.facts[p]);
 		if (packaged.world.packages[p]->node_fails_fast)
@@ -300,7 +301,7 @@ static void turn_take(void)
 	must_write = actions_prepare() || packaged.modes[self] != mode;
 	values_tidy(&change.out);
 	change.is_partial = !mirror_states_out(&change.out, &change.world) ||
-			    !hands_doubts_out(&change.out) ||
+			    !hands_boots_out(&change.out, &change.world) ||
 			    (must_write &&
 			     !table_mode_out(&change.out, self, packaged.incarnations[self], mode));
 	if (change.out.at != page)

@@ -574,3 +574,28 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	run ! on b holdfast package break-glass -y one </dev/null
 	[[ $output == *'package two still runs on a, with a file or guarded disks'* ]]
 }
+
+@test "S12: what another boot has started and stopped by hand ends no detached copy" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	on a holdfast package break-glass -y db </dev/null
+	on a holdfast package give-back --stop db
+	cp -a "$NODES/a/run/packages" trace
+	on a cmruncl --timeout 120
+	eventually db_says b '.state == "running" and .on == ["a"]'
+	on a cmhaltnode -d
+	# As a clone with that trace.
+	nodes power off a
+	nodes power on a
+	members a b
+	eventually db_says b '.nodes[0].unseen'
+	nodes stop a packaged
+	cp -a trace/. "$NODES/a/run/packages"
+	nodes start a packaged
+	eventually db_says a '.nodes[0].unseen and .settled'
+	on a cmhaltcl -f
+	run ! on a holdfast package break-glass -y db </dev/null
+	[[ $output == *'no proof that the earlier boot of a has ended'* ]]
+}

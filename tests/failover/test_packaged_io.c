@@ -129,10 +129,15 @@ int hands_enter(struct plan_world *world)
 	return 1;
 }
 
-int hands_doubts_out(struct bytes_out *out)
+int hands_boots_out(struct bytes_out *out, const struct plan_world *world)
 {
-	(void)out;
+	(void)out, (void)world;
 	return 1;
+}
+
+void hands_fact(unsigned p, struct turn_fact *fact)
+{
+	(void)p, (void)fact;
 }
 
 const char *hands_wait(void)
