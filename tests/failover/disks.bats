@@ -352,6 +352,9 @@ guards_change_behind_a() {
 	on b cmruncl --timeout 120
 	logged b 'nothing starts on b: package db runs by hand on a'
 	run ! on b pgrep -xf 'sleep 901'
+	# The next keeper finds the newer cluster file.
+	on a pkill -KILL -x holdfast-keeper
+	eventually on a sh -c '! pgrep -r R,S,D -x holdfast-keeper'
 	on a holdfast package give-back --stop db
 	eventually on b holdfast package start db --node b
 	on b holdfast package move db a
