@@ -34,8 +34,10 @@ static int word_take(struct admin *admin, unsigned node, int is_unseen)
 	if (rc != RC_BUSY || cm_given.is_preview)
 		return rc;
 	admin->err = (struct err){ 0 };
-	return absent_drain(admin, &applied.conf, node_bit(admin->self))
- ?: (is_unseen ? 0 : absent_off_check(admin, node))		       ?: word_give(admin, name, epoch, 0);
+	if (absent_drain(admin, &applied.conf, node_bit(admin->self)) ||
+	    (!is_unseen && absent_off_check(admin, node)))
+		return admin->err.rc;
+	return word_give(admin, name, epoch, 0);
 }
 
 static int forget(struct admin *admin)

@@ -505,7 +505,8 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	eventually db_says b '.state == "running"'
 }
 
-@test "S1: a halted node that cannot tell what runs there holds up all starts" {
+# a runs db by hand, and cannot list its state folder. b forms the cluster.
+a_cannot_tell() {
 	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	on a holdfast package add db -- sleep 900
 	eventually test -e "$NODES/a/state/packages/db.conf"
@@ -515,6 +516,10 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 	mv "$NODES/a/state/packages" kept
 	ln -s packages "$NODES/a/state/packages"
 	on b cmruncl -n b
+}
+
+@test "S1: a halted node that cannot tell what runs there holds up all starts" {
+	a_cannot_tell
 	logged b 'nothing starts on b: a cannot tell what runs there by hand'
 	run ! on b holdfast lock run --wait 60 db -- true
 	[[ $output == *'a cannot tell'* ]]
@@ -527,15 +532,7 @@ holds_up() { nodes ask b packages | jq -r .held_up | grep "$1"; }
 }
 
 @test "S12: another boot does not end that" {
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
-	on a holdfast package add db -- sleep 900
-	eventually test -e "$NODES/a/state/packages/db.conf"
-	on a cmhaltcl -f
-	on a holdfast package break-glass -y db </dev/null
-	nodes kill a packaged
-	mv "$NODES/a/state/packages" kept
-	ln -s packages "$NODES/a/state/packages"
-	on b cmruncl -n b
+	a_cannot_tell
 	eventually test -e "$NODES/b/state/packages/.any.detached"
 	nodes power off a
 	rm "$NODES/a/state/packages"
