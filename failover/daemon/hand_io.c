@@ -93,19 +93,25 @@ static void keys_set(json_t **keys, const json_t *names)
 	}
 }
 
+static int doubt_is_unlogged(const struct peer *peer);
+
 static void answered(void *context, const json_t *answer, const struct err *err)
 {
 	struct peer *peer = context;
+	const char *boot = member_text(answer, "boot")[0] ? member_text(answer, "boot") : ANY_BOOT;
+	const int has_spoken = !err || err->rc == RC_STATE;
 
 	peer->awaited--;
 	packaged.has_changed = 1;
+	/* Step 9 needs the first boot in the log. This one is asked again. */
+	if (has_spoken && strcmp(boot, peer->boot) != 0 && doubt_is_unlogged(peer))
+		return;
 	peer->err = err ? *err : (struct err){ 0 };
 	peer->is_unasked = err && !answer;
 	peer->cannot_tell = err && (peer->cannot_tell || err->rc == RC_STATE);
-	if (!err || err->rc == RC_STATE) {
+	if (has_spoken) {
 		peer->is_hearsay = 0;
-		snprintf(peer->boot, sizeof peer->boot, "%s",
-			 member_text(answer, "boot")[0] ? member_text(answer, "boot") : ANY_BOOT);
+		snprintf(peer->boot, sizeof peer->boot, "%s", boot);
 	}
 	if (err)
 		return;
@@ -234,12 +240,10 @@ static const char *doubt_of(const struct peer *peer)
 	return several;
 }
 
-static const char *own_boot(void)
+static int doubt_is_unlogged(const struct peer *peer)
 {
-	static char boot[MACHINE_BOOT_TEXT_BYTES];
-	struct err ignored;
-
-	return boot[0] || machine_boot_text(boot, &ignored) == 0 ? boot : "";
+	return has_told_a_doubt(peer) &&
+	       strcmp(doubt_of(peer), packaged.doubts[peer - survey.peers]) != 0;
 }
 
 /* What the log should have by step 10. The first boot stays until all its copies are gone. */
@@ -253,7 +257,7 @@ static const char *detacher_of(const struct plan_world *world, unsigned n)
 		if (packaged.detachers[n][0])
 			return packaged.detachers[n];
 		if (n == packaged.self)
-			return own_boot();
+			return packaged.boot;
 		if (json_object_get(peer->here, world->packages[p]->name) &&
 		    strcmp(peer->boot, ANY_BOOT) != 0)
 			return peer->boot;
@@ -279,7 +283,7 @@ void hands_fact(unsigned p, struct turn_fact *fact)
 	const char *detacher = packaged.detachers[packaged.self];
 
 	if (packaged.world.states[p].copies[packaged.self].state == COPY_DETACHED &&
-	    fact->state == COPY_HALTED && detacher[0] && strcmp(detacher, own_boot()) != 0)
+	    fact->state == COPY_HALTED && detacher[0] && strcmp(detacher, packaged.boot) != 0)
 		fact->has_keeper = 0;
 }
 

@@ -196,7 +196,8 @@ static int begin(struct err *err)
 	packaged.clusterd = (struct rpc_link){ .loop = &packaged.loop,
 					       .daemon = &clusterd_daemon,
 					       .heard = heard };
-	if (child_host_init(&packaged.children, &packaged.loop, err) || mirror_begin(err) ||
+	if (machine_boot_text(packaged.boot, err) ||
+	    child_host_init(&packaged.children, &packaged.loop, err) || mirror_begin(err) ||
 	    rpc_server_open(&server, &packaged.loop, &service, err))
 		return err->rc;
 	return machine_begin(err);

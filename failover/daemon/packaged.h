@@ -53,6 +53,7 @@ extern struct packaged {
 	struct rpc_link clusterd;
 	const char *socket;
 	unsigned self;
+	char boot[MACHINE_BOOT_TEXT_BYTES];
 	int has_changed; /* set it to have a turn taken */
 	mono_t rest_until; /* no turn before: an order could not be written, and the next turn would repeat it */
 	/* Only mirror_io.c changes the rest. */

@@ -7,7 +7,6 @@
  */
 #include "base/text.h"
 #include "failover/daemon/packaged.h"
-#include "host/machine.h"
 
 enum { VALUES_BYTES_MAX = 48 * 1024, VALUE_BYTES_MAX = 600, BOOT_DIGITS = 8 };
 
@@ -21,15 +20,12 @@ static struct {
 
 /* ---- values ---- */
 
+/* Its first digits, for values are many. */
 static const char *own_boot(void)
 {
-	static char boot[MACHINE_BOOT_TEXT_BYTES];
-	struct err err;
+	static char boot[BOOT_DIGITS + 1];
 
-	if (!boot[0] && machine_boot_text(boot, &err))
-		boot[0] = '?';
-	boot[BOOT_DIGITS] = '\0';
-	return boot;
+	return memcpy(boot, packaged.boot, BOOT_DIGITS);
 }
 
 static int is_stale(const json_t *value)
