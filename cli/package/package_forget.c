@@ -83,7 +83,8 @@ static int doubt_vouch(struct admin *admin, unsigned node, json_t *doubt)
 	    admin_ask(admin, 0, "package-forget-node",
 		      json_pack("{s:s, s:O*}", "node", name, "doubt", doubt), NULL))
 		return admin->err.rc;
-	admin_say(admin, "done", "%s holds up no start any more.", name);
+	admin_say(admin, "done",
+		  "Your word on %s is recorded. See what starts: holdfast package list", name);
 	return 0;
 }
 
