@@ -130,6 +130,9 @@ static int watchdog_open(struct clusterd *daemon, uint32_t deadline_ms, mono_t d
 	/* S4: whenever this process is killed, armed_ms names a deadline that runs. */
 	if (watchdog.client)
 		goodbye_owe(daemon, watchdog.name);
+	/* An heir registers stop_by anew, and watchdogd takes none that is more than armed_ms ahead. */
+	daemon->memory->lease.stop_by = mono_min(daemon->memory->lease.stop_by, due);
+	atomic_signal_fence(memory_order_seq_cst);
 	daemon->memory->armed_ms = deadline_ms;
 	owed_replace(daemon, name, "");
 	goodbye_say(daemon, watchdog.client, watchdog.name);

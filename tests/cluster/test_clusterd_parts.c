@@ -156,6 +156,23 @@ static void watchdog_counts_from_the_start_of_the_lease(void **state)
 	assert_int_equal(mono_add_ms(world.watchdog_since, memory.armed_ms).ns, lease.stop_by.ns);
 }
 
+/* The heir registers stop_by anew, and watchdogd takes none that is more than a deadline ahead. */
+static void shorter_deadline_is_one_that_an_heir_can_take_over(void **state)
+{
+	struct view_action lease;
+
+	(void)state;
+	conf.watchdog_ms = 1000;
+	conf.stop_ms = 60000;
+	time_passes(3 * MEMBER_MS);
+	lease = (struct view_action){ .until = it.lease.until,
+				      .stop_by = mono_add_ms(it.lease.until, 5000) };
+	now = mono_add_ms(now, STEP_MS);
+	assert_true(lease_renew(&it, &lease, 0));
+	assert_int_equal(world.watchdog_due.ns, lease.stop_by.ns);
+	assert_int_equal(world.at_goodbye.stop_by.ns, lease.stop_by.ns);
+}
+
 static void idle_node_takes_no_dependant(void **state)
 {
 	(void)state;
@@ -541,6 +558,7 @@ int main(void)
 		TEST(heir_knows_the_bounds_that_were_named),
 		TEST(ejection_is_no_cut),
 		TEST(watchdog_counts_from_the_start_of_the_lease),
+		TEST(shorter_deadline_is_one_that_an_heir_can_take_over),
 		TEST(idle_node_takes_no_dependant),
 		TEST(each_guarded_lock_is_asked_for),
 		TEST(member_has_not_halted_clean),

@@ -152,6 +152,7 @@ int holdfast_watchdog_open(const char *name, uint32_t deadline_ms,
 int holdfast_watchdog_close(struct holdfast_watchdog *watchdog)
 {
 	world.goodbyes += watchdog != NULL;
+	world.at_goodbye = memory.lease;
 	return 0;
 }
 

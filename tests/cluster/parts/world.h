@@ -46,11 +46,12 @@ extern struct parts_world {
 	int disk_hangs, watchdog_refuses, was_rolled_back;
 	uint32_t watchdog_late_ms;
 	unsigned goodbyes;
-	unsigned unknown_clients;   /* were registered, and an heir would not have known it */
-	mono_t watchdog_since;	    /* as it was last renewed */
-	mono_t watchdog_due;	    /* as it was last opened */
-	struct takeover_action ask; /* the last */
-	rpc_done *answer;	    /* of lockd */
+	unsigned unknown_clients;     /* were registered, and an heir would not have known it */
+	mono_t watchdog_since;	      /* as it was last renewed */
+	mono_t watchdog_due;	      /* as it was last opened */
+	struct lease_core at_goodbye; /* what an heir would have found, at the last one */
+	struct takeover_action ask;   /* the last */
+	rpc_done *answer;	      /* of lockd */
 	rpc_done *view_answer;
 	void *questions[QUESTIONS_MAX];
 	unsigned questions_count;
