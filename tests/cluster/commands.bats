@@ -219,6 +219,14 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	grep 'Waiting 2.. s for the last writes' said
 }
 
+@test "cmdeleteconf deletes no cluster that was started during its question" {
+	cluster 2 "${calm[@]}"
+	on a cmhaltcl -f
+	{ asked 'Delete the cluster' && on b cmruncl >&2 && echo y; } | typed_into a cmdeleteconf
+	run ! grep Deleted said
+	members a b
+}
+
 @test "S5: the status tells the drain of a file that only the log has" {
 	cluster 2 "${calm[@]}" --set 'IO_DRAIN_TIME 1s'
 	mkdir "$NODES/a/state/cluster.conf.old"

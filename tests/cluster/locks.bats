@@ -87,6 +87,8 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	cluster 2
 	nodes ask a lock-lease "\"epoch\":$(status_of a .epoch)" | grep 'does not rest on'
 	lockd_says a '{"op":"waived","node":2,"epoch":1,"asked_ns":1,"cluster":1}' | grep 'has other lock disks'
+	on a cmhaltnode
+	nodes ask a lock-lease "\"epoch\":$(status_of b .epoch)" | grep 'this node halts'
 }
 
 @test "a command outlasts the lock disk, and restarts of all daemons without it" {
