@@ -10,12 +10,15 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <spawn.h>
+#include <signal.h>
 #include <sys/epoll.h>
+#include <sys/file.h>
+#include <sys/prctl.h>
 #include <sys/timerfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "failover/client/folder_io.h"
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 #include "host/device.h"
@@ -351,12 +354,26 @@ static void tool_ended(int is_done)
 	try_in(0);
 }
 
-static int tool_spawn(char *program)
+/* S11: a tool that outlived its keeper could take the disks from their next holder. So it dies with it. */
+static pid_t tool_fork(const char *const *argv, int folder, int out)
+{
+	const pid_t keeper = getpid(), pid = fork();
+
+	if (pid)
+		return pid;
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == keeper &&
+	    dup2(folder, STDIN_FILENO) >= 0 && dup2(out, STDOUT_FILENO) >= 0 &&
+	    dup2(out, STDERR_FILENO) >= 0)
+		execv(argv[0], (char *const *)argv);
+	dprintf(out, "lockd: %s\n", strerror(errno));
+	_exit(127);
+}
+
+static int tool_spawn(const char *program, int folder)
 {
 	const char *name = hold.keeper->package->name;
 	const char *argv[CLUSTER_GUARDS_MAX + 5] = { program, "--by-hand", hold.asked, name };
 	const struct cluster_conf *conf = hold.keeper->conf;
-	posix_spawn_file_actions_t actions;
 	int pair[2], error;
 
 	if (strcmp(hold.asked, "free") == 0) {
@@ -369,13 +386,8 @@ static int tool_spawn(char *program)
 	}
 	if (pipe2(pair, O_CLOEXEC | O_NONBLOCK))
 		return err_set(&hold.why, RC_INTERNAL, NULL, "no pipe: %s", strerror(errno));
-	posix_spawn_file_actions_init(&actions);
-	posix_spawn_file_actions_adddup2(&actions, pair[1], STDOUT_FILENO);
-	posix_spawn_file_actions_adddup2(&actions, pair[1], STDERR_FILENO);
-	error = watch(pair[0], EPOLL_CTL_ADD) ? errno
-					      : posix_spawn(&hold.tool_pid, program, &actions, NULL,
-							    (char *const *)argv, environ);
-	posix_spawn_file_actions_destroy(&actions);
+	hold.tool_pid = watch(pair[0], EPOLL_CTL_ADD) ? -1 : tool_fork(argv, folder, pair[1]);
+	error = hold.tool_pid < 0 ? errno : 0;
 	close(pair[1]);
 	if (error) {
 		close(pair[0]);
@@ -386,15 +398,31 @@ static int tool_spawn(char *program)
 	return 0;
 }
 
+/* A killed tool may still wait for its disk. Each has a lock on the package's folder, and so the next waits for its end. */
+static int tool_start(void)
+{
+	char program[PATH_MAX], path[PATH_MAX];
+	const int folder = open(keeper_path(path, hold.keeper->package->name, ""),
+				O_RDONLY | O_CLOEXEC);
+	int rc = 0;
+
+	if (folder < 0)
+		return err_set(&hold.why, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
+	if (flock(folder, LOCK_EX | LOCK_NB))
+		try_in(AGAIN_MS);
+	else
+		rc = program_find("lockd", program, &hold.why) ?: tool_spawn(program, folder);
+	close(folder);
+	return rc;
+}
+
 static void tool_begin(const char *deed)
 {
-	char program[PATH_MAX];
-
 	hold.asked = deed;
 	err_set(&hold.why, RC_BUSY, NULL, "lockd is still to %s the disks", deed);
 	if (!storage_guards(hold.keeper))
 		tool_ended(1);
-	else if (program_find("lockd", program, &hold.why) || tool_spawn(program))
+	else if (tool_start())
 		tool_ended(0);
 }
 

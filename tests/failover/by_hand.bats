@@ -596,3 +596,23 @@ a_cannot_tell() {
 	run ! on a holdfast package break-glass -y db </dev/null
 	[[ $output == *'no proof that the earlier boot of a has ended'* ]]
 }
+
+@test "S11: the tool that takes the disks by hand dies with its keeper" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	db_add
+	runs_on a
+	on a cmhaltcl -f
+	# It waits for the disk.
+	nodes away data a
+	on a holdfast package break-glass -y --timeout 120 db </dev/null &>said 3>&- &
+	eventually on a pgrep -f 'lockd --by-hand take'
+	tool=$(on a pgrep -f 'lockd --by-hand take')
+	on a kill -STOP "$tool"
+	on a pkill -KILL -x holdfast-keeper
+	nodes back data a
+	eventually on a test ! -e "/proc/$tool"
+	wait $! || true
+	on a holdfast package give-back --stop db
+	on a cmruncl
+	runs_on a
+}

@@ -4,6 +4,7 @@
  *
  * LINK: keeperclient lockdclient failover/keeper/hold_io.c
  */
+#include <fcntl.h>
 #include <poll.h>
 #include <setjmp.h>
 #include <stdarg.h>
@@ -11,8 +12,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
@@ -24,10 +27,10 @@
 
 enum { PATIENCE_MS = 60000 };
 
-static char mark[16] = "held";
+static char mark[16] = "held", packages[] = "/tmp/hold.XXXXXX", own[64];
 static int is_mounted = 1, frees;
 
-/* The only tool that these tests come to is `lockd --free`. It fails once, and then prints "done". */
+/* The tool fails once, and then prints "done". */
 int program_find(const char *name, char path[PATH_MAX], struct err *err)
 {
 	static const char script[] = "#!/bin/sh\necho done\n";
@@ -129,6 +132,29 @@ static void a_release_without_lockd_waits_for_the_disk_too(void **state)
 	}
 }
 
+static void the_tool_of_a_former_keeper_ends_before_the_next_begins(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static const struct cluster_conf conf;
+	static const struct keeper keeper = { .package = &package,
+					      .conf = &conf,
+					      .group = "group" };
+	const int former = open(own, O_RDONLY | O_CLOEXEC), before = frees;
+
+	(void)state;
+	assert_int_equal(flock(former, LOCK_EX), 0);
+	snprintf(mark, sizeof mark, "taking");
+	is_mounted = 0;
+	hold_release(&keeper);
+	for (int i = 0; i < 3; i++)
+		assert_int_equal(news_await(), HOLD_RELEASING);
+	assert_int_equal(frees, before);
+	close(former);
+	while (news_await() == HOLD_RELEASING)
+		;
+	assert_string_equal(mark, "");
+}
+
 /* Play lockd for the request that is due. Returns the connection. */
 static int request_await(enum hold_state state, const char *word)
 {
@@ -188,14 +214,30 @@ static void the_next_keeper_only_resumes(void **state)
 	close(client);
 }
 
+static int folders_make(void **state)
+{
+	(void)state;
+	if (!mkdtemp(packages))
+		return -1;
+	snprintf(own, sizeof own, "%s/db", packages);
+	return setenv("HOLDFAST_PACKAGES_DIR", packages, 1) || mkdir(own, 0700);
+}
+
+static int folders_remove(void **state)
+{
+	(void)state;
+	return rmdir(own) || rmdir(packages);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_lock_stays_while_its_disk_is_in_use),
 		cmocka_unit_test(a_release_without_lockd_waits_for_the_disk_too),
 		cmocka_unit_test(a_release_that_lockd_confirms_waits_for_the_disk_too),
+		cmocka_unit_test(the_tool_of_a_former_keeper_ends_before_the_next_begins),
 		cmocka_unit_test(the_next_keeper_only_resumes),
 	};
 
-	return cmocka_run_group_tests(tests, NULL, NULL);
+	return cmocka_run_group_tests(tests, folders_make, folders_remove);
 }
