@@ -310,6 +310,20 @@ int rpc_answer_judge(const json_t *answer, struct err *err)
 	return err_set(err, rc < 0 ? rc : RC_PROTOCOL, NULL, "%s", text);
 }
 
+/* A daemon that refuses a connection says why, and may close it before the request is sent. */
+static int refusal_read(struct rpc_client *client, struct err *err)
+{
+	json_t *object = NULL;
+	struct err ignored;
+
+	if (rpc_client_next(client, clock_now(), &object, &ignored) == 0 &&
+	    json_is_null(json_object_get(object, "id")) &&
+	    json_is_false(json_object_get(object, "ok")))
+		rpc_answer_judge(object, err);
+	json_decref(object);
+	return err->rc;
+}
+
 int rpc_client_call(struct rpc_client *client, const char *op, json_t *fields, mono_t deadline,
 		    rpc_client_progress *progress, void *context, json_t **answer, struct err *err)
 {
@@ -319,6 +333,8 @@ int rpc_client_call(struct rpc_client *client, const char *op, json_t *fields, m
 
 	if (answer)
 		*answer = NULL;
+	if (rc == RC_UNREACHABLE)
+		return refusal_read(client, err);
 	while (rc == 0) {
 		const json_t *its_id;
 		const char *word;
