@@ -24,6 +24,7 @@ enum {
 	CLUSTER_ADDRESSES_MAX = 16, /* of one node */
 	CLUSTER_ARBITERS_MAX = 3,
 	CLUSTER_GUARDS_MAX = 16,
+	CLUSTER_HOLDERS_MAX = 64, /* commands and packages of a node that hold or await a lock */
 	CLUSTER_TARGETS_MAX = 16,
 	CLUSTER_USERS_MAX = 32,
 	CLUSTER_CAPACITIES_MAX = 4,

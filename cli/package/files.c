@@ -353,6 +353,7 @@ static int names_a_device(void)
 static int batch_submit(struct admin *admin, size_t *next, int is_preview, json_t **answer)
 {
 	static json_t *devices_sum;
+	static int is_crowd_told;
 	json_t *texts = json_array(), *got = NULL;
 	int rc;
 
@@ -367,6 +368,11 @@ static int batch_submit(struct admin *admin, size_t *next, int is_preview, json_
 				 files.only_new, "preview", is_preview, "devices_sum",
 				 !is_preview && names_a_device() ? devices_sum : NULL),
 		       &got);
+	if (member_text(got, "crowded")[0] && !is_crowd_told++)
+		admin_say(admin, "warning",
+			  "warning: more than %d packages with a disk may run on %s. The rest "
+			  "would wait there for a lock; give them other nodes",
+			  CLUSTER_HOLDERS_MAX, member_text(got, "crowded"));
 	json_decref(devices_sum);
 	devices_sum = json_incref(json_object_get(got, "devices_sum"));
 	if (answer)

@@ -246,6 +246,21 @@ static int devices_check(struct change *change)
 	return 0;
 }
 
+/* A node that could not give a lock to each package that may run there; NULL: none. */
+static json_t *crowded_find(const struct plan_world *world)
+{
+	FOR_EACH_NAMED_NODE (n) {
+		unsigned count = 0;
+
+		FOR_EACH_PACKAGE (p, world)
+			count += package_has_lock(world->packages[p], world->conf) &&
+				 package_may_run_on(world->packages[p], node_name(n));
+		if (count > CLUSTER_HOLDERS_MAX)
+			return json_string(node_name(n));
+	}
+	return NULL;
+}
+
 int apply_work_out(struct change *change)
 {
 	char text[PACKAGE_TEXT_MAX];
@@ -265,7 +280,8 @@ int apply_work_out(struct change *change)
 	    packages_mixture_check(packaged.world.packages, change->world.packages, &change->err) ||
 	    devices_check(change))
 		return change->err.rc;
-	json_object_update_new(change->answer, json_pack("{s:[], s:[]}", "added", "changed"));
+	json_object_update_new(change->answer, json_pack("{s:[], s:[], s:o*}", "added", "changed",
+							 "crowded", crowded_find(&change->world)));
 	FOR_EACH_PACKAGE (p, &change->world) {
 		bytes += brought[p] ? package_write(brought[p], 1, text)
 				    : strlen(packaged.texts[p]);

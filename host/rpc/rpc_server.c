@@ -461,13 +461,18 @@ static int user_displace(const struct rpc_server *server, unsigned rank)
 	return lowest != NULL;
 }
 
+static unsigned clients_max(const struct rpc_server *server)
+{
+	return CLIENTS_MAX + server->service.lasting_clients;
+}
+
 static int room_find(const struct rpc_peer *newcomer)
 {
 	const struct rpc_server *server = newcomer->server;
 	unsigned same = 0, rank;
 
 	if (rpc_is_privileged(newcomer->uid))
-		return server->count <= CLIENTS_MAX;
+		return server->count <= clients_max(server);
 	for (const struct rpc_peer *peer = server->peers; peer; peer = peer->next)
 		same += peer->uid == newcomer->uid;
 	if (same > USER_CLIENTS_MAX)
@@ -509,7 +514,8 @@ static void peer_admit(struct rpc_peer *peer, const struct ucred *who)
 		line_refuse(peer, &none, &err, 1);
 	} else if (!room_find(peer)) {
 		err_set(&err, RC_BUSY, "try again", "%s: has %u clients", server->service.name,
-			server->count < CLIENTS_MAX ? server->count - 1 : CLIENTS_MAX);
+			server->count < clients_max(server) ? server->count - 1
+							    : clients_max(server));
 		line_refuse(peer, &none, &err, 1);
 	} else if (uv_read_start((uv_stream_t *)&peer->pipe, line_room, bytes_came)) {
 		peer_close(peer);

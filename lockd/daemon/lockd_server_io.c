@@ -8,6 +8,7 @@
 
 #include "host/rpc/rpc_request.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
+#include "lockd/locks/lock_core.h"
 
 static const char *const topics[LOCKD_TOPICS + 1] = {
 	[LOCKD_TOPIC_PEER] = "peer",	   [LOCKD_TOPIC_DISK] = "disk",
@@ -90,6 +91,7 @@ int lockd_server_open(struct lockd *lockd, struct err *err)
 {
 	const struct rpc_service service = { .name = "lockd",
 					     .path = lockd->options.socket,
+					     .lasting_clients = LOCK_JOBS_MAX,
 					     .topics = topics,
 					     .owner = lockd,
 					     .woke = woke,

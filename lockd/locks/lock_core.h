@@ -95,7 +95,7 @@
 
 enum {
 	LOCK_SLOTS_MAX = 1024,
-	LOCK_JOBS_MAX = 64,
+	LOCK_JOBS_MAX = 96, /* beyond the holders: ejections, breaks and sweeps */
 	LOCK_ACTIONS_MAX = 6 * LOCK_JOBS_MAX,
 	LOCK_STOP_GRACE_MS = 5000, /* for commands, when lockd stops */
 	LOCK_FORMERS_MAX = 4,	   /* different watchdogs of a node's replaced incarnations */

@@ -7,12 +7,15 @@
  */
 #include <string.h>
 
+#include "base/cluster_conf.h"
 #include "host/clock.h"
 #include "host/device.h"
 #include "host/json.h"
 #include "lockd/guard/guard_say_io.h"
 #include "lockd/locks/lock_device_io.h"
 #include "lockd/locks/lock_io.h"
+
+_Static_assert((int)CLUSTER_HOLDERS_MAX + LOCKD_GUARDS_MAX < (int)LOCK_JOBS_MAX, "room to eject");
 
 static void call_gone(struct rpc_call *call)
 {
@@ -62,9 +65,27 @@ static int ask_is_there(const struct lockd_locks *locks, const struct rpc_call *
 	return 0;
 }
 
+/* The commands of a former lockd become jobs only later, and must find room then. */
+static int room_check(const struct lockd_locks *locks, const char *name, int is_holder,
+		      struct err *err)
+{
+	unsigned holders = 0, all = 0;
+
+	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next, all++)
+		holders += ask->run != NULL;
+	if (is_holder && holders >= CLUSTER_HOLDERS_MAX)
+		return err_set(err, RC_BUSY, "end some of them",
+			       "lock %s: this node has %d locks or waits for them", name,
+			       CLUSTER_HOLDERS_MAX);
+	if (all >= LOCK_JOBS_MAX || !lock_core_has_room(&locks->core))
+		return err_set(err, RC_BUSY, "try again", "lock %s: too many locks at work", name);
+	return 0;
+}
+
 static int lock_begin(struct rpc_call *call, const char **name, int64_t *wait_ms, struct err *err)
 {
 	struct lockd_locks *locks = lockd_locks_of(lockd_of(call));
+	const int is_holder = strcmp(call->op, "lock") == 0 || strcmp(call->op, "keep") == 0;
 
 	if (name_read(call, name, err) ||
 	    rpc_call_number(call, "wait_ms", 0, 0, INT32_MAX, wait_ms, err))
@@ -74,11 +95,7 @@ static int lock_begin(struct rpc_call *call, const char **name, int64_t *wait_ms
 	if (strcmp(call->op, "exclude") != 0 && ask_is_there(locks, call, *name))
 		return err_set(err, RC_CONFIG, "unlock it first",
 			       "lock %s: this connection has asked for it already", *name);
-	if (!lock_core_has_room(&locks->core))
-		return err_set(err, RC_BUSY, "end some of them",
-			       "lock %s: this node has %d locks or waits for them", *name,
-			       LOCK_JOBS_MAX);
-	return lock_abandoned_check(locks, *name, err);
+	return room_check(locks, *name, is_holder, err) ?: lock_abandoned_check(locks, *name, err);
 }
 
 static int array_has(const json_t *array, const json_t *value)
@@ -271,9 +288,8 @@ static void break_run(struct rpc_call *call)
 		if (confirm && strcmp(confirm, name) != 0)
 			err_set(&err, RC_CONFIG, "type the name of the lock",
 				"lock %s: \"%s\" is not its name", name, confirm);
-		else if (!lock_core_has_room(&locks->core))
-			err_set(&err, RC_BUSY, "try again", "lock %s: too many locks at work",
-				name);
+		else
+			room_check(locks, name, 0, &err);
 	}
 	if (err.rc) {
 		rpc_call_fail(call, &err);

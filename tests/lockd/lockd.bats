@@ -213,7 +213,7 @@ except OSError:
 	python3 - a.sock <<-'PYTHON'
 	import json, socket, sys
 	peers = []
-	for i in range(80):
+	for i in range(176):
 	    peer = socket.socket(socket.AF_UNIX)
 	    peer.connect(sys.argv[1])
 	    peer.settimeout(30)

@@ -1,0 +1,30 @@
+#!/usr/bin/env bats
+# SPDX-License-Identifier: GPL-2.0-or-later
+#
+# crowd.bats - a node that is given more packages than it can hold locks for.
+
+bats_require_minimum_version 1.5.0
+load ../cluster/nodes
+
+setup() { nodes_setup; }
+teardown() { nodes_teardown; }
+
+@test "a node with more packages than locks warns, stops one that waits, and restarts its lockd" {
+	count_is() { [ "$(on a holdfast package list --json | jq -r .state | grep -cx "$1")" = "$2" ]; }
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 10s'
+	for i in {1..67}; do
+		printf '%s\n' "package_name p$i" 'node_name a' "fs_name t$i" "fs_directory /run/p$i" 'fs_type tmpfs' |
+			install -m 600 /dev/stdin "p$i.conf"
+		files+=(-P "$PWD/p$i.conf")
+	done
+	on a cmapplyconf -f --timeout 1 "${files[@]}" >said 2>&1 || cat said
+	grep 'more than 64 packages with a disk may run on a' said
+	eventually count_is running 64
+	waiter=$(on a holdfast package list --json | jq -r 'select(.state == "starting").name' | head -1)
+	on a holdfast package stop "$waiter"
+	nodes restart a lockd
+	eventually on a holdfast lock status
+	on a holdfast package stop "$(on a holdfast package list --json | jq -r 'select(.state == "running").name' | head -1)"
+	count_is running 63
+	run ! grep -E 'Assertion|resets itself' "$NODES/log"
+}
