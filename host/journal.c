@@ -52,13 +52,26 @@ static int journal_lock(int fd)
 }
 
 /* O_NONBLOCK: a FIFO under this name must not hold us up (it is refused a moment later). */
-static int journal_create(const char *path)
+static int journal_create(const char *path, struct err *err)
 {
-	int flags = O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW;
-	int fd = open(path, flags, 0600);
+	const int flags = O_RDWR | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW;
+	const char *name;
+	struct err why;
+	int fd, folder = trust_parent_open(path, 0, NULL, &name, &why);
 
-	if (fd < 0 && errno == ENOENT && folder_make_for(path, 0700) == 0)
-		fd = open(path, flags, 0600);
+	if (folder < 0 && why.rc != RC_CONFIG && errno == ENOENT &&
+	    folder_make_for(path, 0700) == 0)
+		folder = trust_parent_open(path, 0, NULL, &name, &why);
+	if (folder < 0 && why.rc == RC_CONFIG) {
+		*err = why;
+		return err->rc;
+	}
+	if (folder < 0)
+		return journal_failed(path, "open", err);
+	fd = openat(folder, name, flags, 0600);
+	if (fd < 0)
+		fd = journal_failed(path, "open", err);
+	close(folder);
 	return fd;
 }
 
@@ -68,10 +81,10 @@ static int journal_open(const char *path, struct stat *st, struct err *err)
 {
 	for (int i = 0; i < REOPEN_MAX; i++) {
 		struct stat named;
-		int fd = journal_create(path);
+		int fd = journal_create(path, err);
 
 		if (fd < 0)
-			return journal_failed(path, "open", err);
+			return fd;
 		if (fstat(fd, st) != 0 || !(S_ISREG(st->st_mode) || S_ISCHR(st->st_mode))) {
 			close(fd);
 			return err_set(err, RC_INTERNAL, "name another file", "%s: not a file",

@@ -17,7 +17,7 @@
 #include "base/err.h"
 
 /* Append whole lines (the text ends with a newline). Waits a few seconds for another writer.
- * Returns 0 or RC_INTERNAL, RC_BUSY, with *err filled. May block in fsync(). */
+ * Returns 0, or with *err RC_INTERNAL, RC_BUSY, or RC_CONFIG behind another user's link. May block in fsync(). */
 int journal_append(const char *path, const char *lines, size_t bytes, size_t max_bytes,
 		   struct err *err);
 

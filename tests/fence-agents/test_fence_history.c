@@ -410,6 +410,22 @@ static void what_is_not_a_file_is_refused(void **state)
 	assert_int_equal(seen.count, 0);
 }
 
+static void link_of_another_user_is_not_followed(void **state)
+{
+	char link[160];
+
+	(void)state;
+	if (geteuid())
+		skip();
+	snprintf(link, sizeof link, "%s/link", folder);
+	assert_int_equal(symlink(".", link), 0);
+	snprintf(path, sizeof path, "%s/link/history", folder);
+	assert_int_equal(append("one"), 0);
+	assert_int_equal(lchown(link, 4242, 4242), 0);
+	assert_int_equal(chown(folder, 4242, 4242), 0);
+	assert_int_equal(append("two"), RC_CONFIG);
+}
+
 #define HISTORY_TEST(f) cmocka_unit_test_setup_teardown(f, folder_make, folder_remove)
 
 int main(void)
@@ -417,6 +433,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		HISTORY_TEST(what_is_written_is_read),
 		HISTORY_TEST(missing_file_is_empty),
+		HISTORY_TEST(link_of_another_user_is_not_followed),
 		HISTORY_TEST(torn_tail_damages_only_itself),
 		HISTORY_TEST(garbage_is_skipped),
 		HISTORY_TEST(record_of_a_later_version_is_read),
