@@ -129,8 +129,8 @@ static const struct clusterd_op *op_find(const char *name)
 	return NULL;
 }
 
-/* The ops take all that is not true for false. A "preview":1 would then be carried out. */
-static int flags_check(const json_t *request, struct err *err)
+/* The ops take all that is not true for false. A "preview":1 would then be carried out. A null is taken out. */
+static int flags_check(json_t *request, struct err *err)
 {
 	static const char *const flags[] = {
 		"preview",     "paused",   "enable",  "enabled",
@@ -140,7 +140,9 @@ static int flags_check(const json_t *request, struct err *err)
 	for (size_t i = 0; i < sizeof flags / sizeof *flags; i++) {
 		const json_t *flag = json_object_get(request, flags[i]);
 
-		if (flag && !json_is_boolean(flag) && !json_is_null(flag))
+		if (json_is_null(flag))
+			json_object_del(request, flags[i]);
+		else if (flag && !json_is_boolean(flag))
 			return err_set(err, RC_CONFIG, "give true or false",
 				       "request: \"%s\" is no boolean", flags[i]);
 	}
@@ -166,7 +168,7 @@ static void call_run(struct rpc_call *call)
 	if (!op)
 		err_set(&err, RC_UNSUPPORTED, "see docs/clusterd-protocol.md",
 			"request: this clusterd knows no op \"%s\"", call->op);
-	if (!op || flags_check(call->request, &err) || preview_check(call, &err))
+	if (!op || flags_check((json_t *)call->request, &err) || preview_check(call, &err))
 		rpc_call_fail(call, &err);
 	else
 		role_admit(call->owner, op, call);

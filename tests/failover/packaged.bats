@@ -402,6 +402,7 @@ a_must_wait_for_b() {
 	package db
 	runs_on a db
 	op a package-set 'name: "db", maintenance: true'
+	op a package-set 'name: "db", maintenance: null, enabled: null'
 	service_kill a db
 	is_down() { op a package-here 'name: "db"' | grep '"status":"down"'; }
 	eventually is_down
