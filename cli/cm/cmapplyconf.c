@@ -109,8 +109,8 @@ static int change(struct admin *admin)
 			  admin->names[n]);
 	if (admin->nodes & ~next->node_set)
 		admin_say(admin, "next",
-			  "Then run here: holdfast key rotate. Until then a removed node can give "
-			  "commands as root.");
+			  "Then switch it off or cut it off, and run here: holdfast key rotate. "
+			  "Until both are done, a removed node can give commands as root.");
 	if (admin->nodes & ~next->node_set && next->auto_start_ms && !next->disks_count)
 		admin_say(admin, "warning",
 			  "warning: with AUTO_START_TIMEOUT, removed nodes that an override has "
