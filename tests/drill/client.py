@@ -112,6 +112,8 @@ def write_on(address):
             if not error:
                 with contextlib.suppress(OSError):
                     session(link, address)
+                # The next try may last until the address is back.
+                was_there = False
 
 
 def read_all(address):
