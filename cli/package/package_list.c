@@ -102,6 +102,7 @@ static int list(struct admin *admin)
 	if (!survey)
 		return admin->err.rc;
 	packages_update(admin->status, survey);
+	packages_doubt(admin->status, survey);
 	if (member_is_true(survey, "quorate"))
 		outdated_mark(admin, survey);
 	output_begin(&admin->out, headings, 5);

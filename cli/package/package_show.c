@@ -91,6 +91,7 @@ static int show(struct admin *admin)
 	if (!survey)
 		return admin->err.rc;
 	packages_update(admin->status, survey);
+	packages_doubt(admin->status, survey);
 	output_line(&admin->out, STYLE_PLAIN, "%s: %s; %s, auto_run %s%s%s", name,
 		    member_text(it, "status"), member_text(it, "type"),
 		    member_is_true(it, "auto_run") ? "enabled" : "disabled",

@@ -182,6 +182,23 @@ void packages_update(const json_t *status, json_t *survey)
 	}
 }
 
+void packages_doubt(const json_t *status, json_t *survey)
+{
+	enum { STATUS_MS = 2000 };
+	json_t *answers, *it;
+	size_t i;
+
+	if (member_is_true(survey, "quorate"))
+		return;
+	answers = clusterd_ask_all(status, "status", STATUS_MS);
+	json_array_foreach (json_object_get(survey, "packages"), i, it) {
+		if (json_object_size(answers) < member_count(status, "nodes") &&
+		    member_is(it, "state", "halted"))
+			json_object_set_new(it, "status", json_string("unknown"));
+	}
+	json_decref(answers);
+}
+
 json_t *package_here(const char *package, const char *node, struct err *err)
 {
 	return packages_pages("package-here", json_pack("{s:s, s:s}", "name", package, "on", node),

@@ -35,6 +35,9 @@ json_t *packages_left_on(const char *node, struct err *err);
 /* A halted node knows the log as it was when it left. Those that left later tell what they still have. Only for display. */
 void packages_update(const json_t *status, json_t *survey);
 
+/* S1: without quorum, silent nodes may be a cluster. Then what is halted here becomes unknown. Only for display. */
+void packages_doubt(const json_t *status, json_t *survey);
+
 /* The answer to "package-here" of a node; NULL if it gives none. */
 json_t *package_here(const char *package, const char *node, struct err *err);
 

@@ -90,7 +90,7 @@ static void package_look(struct survey *survey, const json_t *it)
 	if (member_is(it, "state", "halted") && !member_is_true(survey->packages, "quorate") &&
 	    json_object_size(survey->reports) < member_count(survey->cluster, "nodes")) {
 		survey_part(survey, "package", member_text(it, "name"), "unknown",
-			    "ran nowhere when this node last had quorum");
+			    "does not run here; the silent nodes may run it");
 		return;
 	}
 	survey_part(survey, "package", member_text(it, "name"), member_text(it, "state"), "%s%s",

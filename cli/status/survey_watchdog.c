@@ -62,8 +62,8 @@ static void daemon_look(struct survey *survey, const struct watchdog_view *view)
 	else if (!reset_was_proven(view))
 		survey_find(survey, SURVEY_ADVICE, "some boards have one that does nothing",
 			    survey->cluster
-				    ? "cmhaltnode -f; holdfast watchdog test --for-real (resets "
-				      "this machine)"
+				    ? "when another node can take over: cmhaltnode -f; holdfast "
+				      "watchdog test --for-real (resets this machine)"
 				    : "holdfast watchdog test --for-real (resets this machine)",
 			    "no real reset has proven this watchdog");
 	if (status->proof == WATCH_PROOF_SOFTWARE)

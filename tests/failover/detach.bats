@@ -159,6 +159,8 @@ detach_hangs() {
 	[[ $output =~ db\ +unknown\ +unknown ]]
 	run on a holdfast status
 	[[ $output =~ db\ +unknown ]]
+	on a holdfast package list | grep -E 'db +unknown'
+	on a holdfast package show db | grep 'db: unknown'
 }
 
 @test "cmhaltcl leaves no node of three waiting for the others" {
