@@ -25,6 +25,8 @@ cluster_form
 say "A database with its disk and its address is a package."
 database_add </dev/null
 
+# shellcheck source=tests/demo/manuals.bash
+source tests/demo/manuals.bash
 cat >"$dir/bashrc" <<RC
 [ ! -f ~/.bashrc ] || source ~/.bashrc
 PS1="(cluster) \$PS1"
@@ -46,6 +48,8 @@ export -f nodes a b
 	  b holdfast package move db b
 	  nodes power off b       # or: power on b, cut a b, heal a b, pause b, resume b
 	  a holdfast explain      # with --html >story.html a timeline
+	  man holdfast-cluster
+	Their watchdogs are simulated, so holdfast watchdog query and test find fault with them.
 END
 status=0
 bash --rcfile "$dir/bashrc" || status=$?

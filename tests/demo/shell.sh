@@ -13,11 +13,8 @@ source tests/demo/world.bash
 trap world_stop EXIT
 world_start
 
-# man wants a folder for each section; the manuals of the agents are made by the build.
-mkdir -p "$dir/man/agents"
-ln -s "$HOLDFAST_BUILD/man" "$dir/man/agents/man8"
-for section in 3 5 8; do ln -s "$PWD/docs/man" "$dir/man/man$section"; done
-export MANPATH=$dir/man:$dir/man/agents:
+# shellcheck source=tests/demo/manuals.bash
+source tests/demo/manuals.bash
 
 # The agent library, as pkg-config finds it after make install.
 mkdir -p "$dir/lib" "$dir/include/holdfast"
