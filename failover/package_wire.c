@@ -12,6 +12,7 @@
 
 #include "base/conf.h"
 #include "base/nearest.h"
+#include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
 
 #define DIGITS "0123456789"
@@ -553,7 +554,7 @@ static int fs_is_exclusive(const struct resource *r)
 	const char *type = r->fs.type ?: "";
 
 	if (strcmp(type, "gfs2") == 0 || strcmp(type, "ocfs2") == 0 ||
-	    strstr(r->fs.mount_options ?: "", "bind"))
+	    options_bind(r->fs.mount_options))
 		return 0;
 	if (r->name[0] == '/')
 		return r->name[1] != '/';

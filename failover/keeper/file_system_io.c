@@ -23,6 +23,7 @@
 #include "failover/keeper/mount_tools_io.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/taken_io.h"
+#include "failover/mount_options_wire.h"
 #include "failover/package_names_wire.h"
 #include "host/device.h"
 #include "host/mount_point.h"
@@ -91,13 +92,12 @@ int file_system_source_check(const struct keeper *keeper, const char *source, co
 			     struct err *err)
 {
 	const char *words = options ?: "";
-	const int is_bound = options_have(words, "bind") || options_have(words, "--bind");
 	struct stat found;
 
 	if (!options_are_read_only(words) &&
-	    (options_have(words, "loop") || strstr(words, "-oloop") || strstr(words, "loop=") ||
-	     strstr(words, "offset=") || strstr(words, "sizelimit=") ||
-	     (!is_bound && source[0] == '/' && stat(source, &found) == 0 &&
+	    (options_have(words, "loop") || strstr(words, "loop=") || strstr(words, "offset=") ||
+	     strstr(words, "sizelimit=") ||
+	     (!options_bind(words) && source[0] == '/' && stat(source, &found) == 0 &&
 	      S_ISREG(found.st_mode))))
 		return err_set(err, RC_CONFIG, "mount a block device directly, or mount it with ro",
 			       "%.200s: would be mounted through a loop device, whose end cannot "

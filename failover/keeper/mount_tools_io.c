@@ -6,6 +6,7 @@
 
 #include <string.h>
 
+#include "failover/mount_options_wire.h"
 #include "host/clock.h"
 
 /* Else the tools wait for /run/mount/utab.lock, which any user can hold. */
@@ -37,24 +38,6 @@ static void options_add(struct command *command, const char *options)
 	for (const char *word; (word = strsep(&rest, command->count < WORDS_MAX ? " \t" : ""));)
 		if (word[0])
 			word_add(command, word);
-}
-
-int options_have(const char *list, const char *word)
-{
-	while (list && *list) {
-		const size_t length = strcspn(list, ", ");
-
-		if (length == strlen(word) && strncmp(list, word, length) == 0)
-			return 1;
-		list += length + (list[length] != '\0');
-	}
-	return 0;
-}
-
-int options_are_read_only(const char *options)
-{
-	return options_have(options, "ro") || options_have(options, "-oro") ||
-	       options_have(options, "-r");
 }
 
 static void type_add(struct command *command, const struct resource *resource)

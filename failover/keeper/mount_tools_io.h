@@ -9,10 +9,6 @@
 
 #include "failover/keeper/resource.h"
 
-/* Commas or spaces part the words of the list. It may be NULL. */
-int options_have(const char *list, const char *word);
-int options_are_read_only(const char *options);
-
 /* Errors that fsck has corrected are none. */
 int fsck_run(const struct resource *resource, const char *source, struct err *err);
 

@@ -14,6 +14,7 @@
 #include <cmocka.h>
 
 #include "failover/control_script_wire.h"
+#include "failover/mount_options_wire.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 #define CUSTOMER "\ncustomer_defined_run_cmds() { :; }\n"
@@ -106,6 +107,9 @@ static void faults_name_their_line(void **state)
 		{ "agent_name a\nagent_type ocf:..:x", "f:3: agent_type" },
 		{ "module_name ecmt/oracle/oracle", "f:2: module_name: a toolkit" },
 		{ "package_type multi_node\nfs_name /dev/sdb\nfs_directory /a", "f:3: a disk" },
+		{ "package_type multi_node\nfs_name /dev/sdb\nfs_directory /a\nfs_mount_opt \"-o "
+		  "subvol=bind9\"",
+		  "f:3: a disk" },
 		{ "package_type multi_node\nfs_name UUID=1\nfs_directory /a", "f:3: a disk" },
 		{ "vxvm_dg d", "f:2: vxvm_dg" },
 		{ "package_type multi_node\nip_address ::2", "f:3: an address" },
@@ -357,9 +361,21 @@ static void edits_are_judged(void **state)
 	}
 }
 
+static void options_of_a_mount_are_whole_words(void **state)
+{
+	(void)state;
+	assert_true(options_bind("-o ro,bind") && options_bind("-orbind") &&
+		    options_bind("--bind"));
+	assert_false(options_bind("-o comment=bind") || options_bind(NULL));
+	assert_true(options_are_read_only("-oro") && options_are_read_only("-o rw,ro"));
+	assert_false(options_are_read_only("-o ro,rw") ||
+		     options_are_read_only("-o errors=remount-ro"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(options_of_a_mount_are_whole_words),
 		cmocka_unit_test(defaults_are_filled_in),
 		cmocka_unit_test(values_reach_their_fields),
 		cmocka_unit_test(spellings_of_pacemaker_are_read),

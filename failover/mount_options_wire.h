@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * mount_options_wire.h - reads the options of mount(8), as `fs_mount_opt` has them.
+ *
+ * Callers: package_wire.c, and the keeper. Commas or blanks part the words, and "-o" may lead one. A list may be NULL.
+ */
+#ifndef HOLDFAST_MOUNT_OPTIONS_WIRE_H
+#define HOLDFAST_MOUNT_OPTIONS_WIRE_H
+
+int options_have(const char *list, const char *word);
+
+/* Of "ro" and "rw" the last counts. */
+int options_are_read_only(const char *list);
+
+int options_bind(const char *list);
+
+#endif
