@@ -454,6 +454,20 @@ static void tool_read(void)
 
 /* ---- what comes next ---- */
 
+/* S5: the operator's proof was for the moment of his command. A cluster may have formed since, and own the disks. */
+static void hand_take(void)
+{
+	if (storage_guards(hold.keeper) &&
+	    (hold.keeper->is_successor || hold.keeper->order.wanted == COPY_HALTED)) {
+		err_set(&hold.why, RC_STATE, "break the glass again",
+			"its start by hand has ended before it had the disks");
+		end_as(HOLD_LOST);
+		return;
+	}
+	mark_set(MARK_TAKING);
+	tool_begin("take");
+}
+
 static void hold_try(void)
 {
 	const int is_by_hand = hold.keeper->order.is_by_hand;
@@ -465,8 +479,7 @@ static void hold_try(void)
 	} else if (is_by_hand && hold.state == HOLD_HELD) {
 		try_in(ORDER_MS);
 	} else if (is_by_hand && (hold.mark == MARK_NONE || hold.mark == MARK_TAKING)) {
-		mark_set(MARK_TAKING);
-		tool_begin("take");
+		hand_take();
 	} else if (is_by_hand || (hold.mark == MARK_BY_HAND && hold.wish == WISH_HOLD)) {
 		tool_begin("check");
 	} else {

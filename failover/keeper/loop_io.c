@@ -432,6 +432,7 @@ static int memory_begin(struct err *err)
 	is_known = memory_load(&memory, err);
 	if (is_known < 0)
 		return is_known;
+	keeper->is_successor = is_known;
 	if (is_known) {
 		keeper_say("a new keeper takes up what is here");
 		for (unsigned i = 0; i <= core->count; i++)

@@ -17,6 +17,7 @@ struct keeper {
 	const struct package *package;
 	const struct cluster_conf *conf;
 	unsigned self;
+	int is_successor;	   /* of a former keeper of this copy */
 	struct keeper_order order; /* the newest */
 	const char *folder;	   /* of the package, under /run */
 	/* Its control group. Services and scripts have theirs inside it, and the keeper is outside. */

@@ -597,7 +597,7 @@ a_cannot_tell() {
 	[[ $output == *'no proof that the earlier boot of a has ended'* ]]
 }
 
-@test "S11: the tool that takes the disks by hand dies with its keeper" {
+@test "S11: the tool that takes the disks by hand dies with its keeper, and the next keeper takes none" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
 	db_add
 	runs_on a
@@ -613,6 +613,7 @@ a_cannot_tell() {
 	eventually on a test ! -e "/proc/$tool"
 	wait $! || true
 	on a holdfast package give-back --stop db
+	run ! grep 'by hand, take: done' db.log
 	on a cmruncl
 	runs_on a
 }

@@ -155,6 +155,27 @@ static void the_tool_of_a_former_keeper_ends_before_the_next_begins(void **state
 	assert_string_equal(mark, "");
 }
 
+static void only_the_first_keeper_takes_disks_by_hand(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static const struct keeper keepers[] = {
+		{ .package = &package,
+		  .is_successor = 1,
+		  .order = { .is_by_hand = 1, .wanted = COPY_RUNNING } },
+		{ .package = &package, .order = { .is_by_hand = 1, .wanted = COPY_HALTED } },
+	};
+	const int before = frees;
+	struct err why;
+
+	(void)state;
+	for (size_t i = 0; i < 2; i++) {
+		snprintf(mark, sizeof mark, "taking");
+		assert_int_equal(hold_begin(&keepers[i], &why), 0);
+		assert_int_equal(news_await(), HOLD_LOST);
+	}
+	assert_int_equal(frees, before);
+}
+
 /* Play lockd for the request that is due. Returns the connection. */
 static int request_await(enum hold_state state, const char *word)
 {
@@ -236,6 +257,7 @@ int main(void)
 		cmocka_unit_test(a_release_without_lockd_waits_for_the_disk_too),
 		cmocka_unit_test(a_release_that_lockd_confirms_waits_for_the_disk_too),
 		cmocka_unit_test(the_tool_of_a_former_keeper_ends_before_the_next_begins),
+		cmocka_unit_test(only_the_first_keeper_takes_disks_by_hand),
 		cmocka_unit_test(the_next_keeper_only_resumes),
 	};
 
