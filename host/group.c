@@ -457,11 +457,9 @@ static void inner_kill(const char *name, void *context)
 
 enum group_left group_kill(const char *name)
 {
-	char path[GROUP_NAME_BYTES + 8];
 	enum group_left left = one_kill(name);
 
-	snprintf(path, sizeof path, "%s/all", name);
-	inner_each(path, inner_kill, &left);
+	group_each_inside(name, inner_kill, &left);
 	return left;
 }
 
@@ -555,6 +553,15 @@ static int inner_each(const char *folder, void (*found)(const char *name, void *
 	rc = rc ? rc : -errno;
 	closedir(open);
 	return rc;
+}
+
+int group_each_inside(const char *name, void (*found)(const char *name, void *context),
+		      void *context)
+{
+	char path[GROUP_NAME_BYTES + 8];
+
+	snprintf(path, sizeof path, "%s/all", name);
+	return inner_each(path, found, context);
 }
 
 int group_each(void (*found)(const char *name, void *context), void *context)

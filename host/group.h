@@ -97,4 +97,8 @@ void group_note_remove(const char *name);
 /* Call `found` for each group. 0, or -errno when not all could be seen. */
 int group_each(void (*found)(const char *name, void *context), void *context);
 
+/* The same for those inside this one, at any depth. */
+int group_each_inside(const char *name, void (*found)(const char *name, void *context),
+		      void *context);
+
 #endif

@@ -14,6 +14,7 @@
 #include "host/clock.h"
 #include "host/fuse.h"
 #include "host/program.h"
+#include "lockd/client/commands_io.h"
 
 enum { LOOK_MAX_MS = 50, STUCK_MS = 5000 };
 
@@ -110,6 +111,7 @@ int program_await_end(const char *group, int kills, mono_t until)
 	for (int64_t ms = 1; !group_close(group); ms += ms < LOOK_MAX_MS) {
 		if (mono_reached(clock_now(), until))
 			return 0;
+		lockd_commands_tidy(group);
 		/* What a tracer holds at its exit runs no more code. */
 		if (kills && group_kill(group) == GROUP_HELD && ms == LOOK_MAX_MS)
 			break;

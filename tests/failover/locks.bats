@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# crowd.bats - a node that is given more packages than it can hold locks for.
+# locks.bats - packages beside a lockd that is full, or away.
 
 bats_require_minimum_version 1.5.0
 load ../cluster/nodes
@@ -27,4 +27,15 @@ teardown() { nodes_teardown; }
 	on a holdfast package stop "$(on a holdfast package list --json | jq -r 'select(.state == "running").name' | head -1)"
 	count_is running 63
 	run ! grep -E 'Assertion|resets itself' "$NODES/log"
+}
+
+@test "a service under a lock of its own stops while lockd is away, and the next lockd releases that lock" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db --node a -- "$HOLDFAST_BIN/holdfast" lock run job -- sh -c "touch $PWD/got; exec sleep 900"
+	eventually test -e got
+	nodes kill a lockd
+	on a holdfast package stop db
+	nodes start a lockd
+	on b holdfast lock run --wait 120 job -- true
+	nodes powered a
 }
