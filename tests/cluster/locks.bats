@@ -116,7 +116,8 @@ apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs 
 	eventually lockd_is a '.state == "active"'
 	runs a db
 	[ ! -e b.db.pid ]
-	nodes ask a lock-lease "\"epoch\":$(status_of a .epoch)" | grep until_ns
+	nodes ask a lock-lease "\"epoch\":$(status_of a .epoch)" |
+		jq -e ".until_ns / 1e9 < $(on a cut -d ' ' -f 1 /proc/uptime) + 3600"
 	nodes ask a lock-lease '"epoch":0' | grep 'does not rest on'
 	nodes restart b lockd
 	on a kill "$(<a.db.pid)"

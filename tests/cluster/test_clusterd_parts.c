@@ -190,6 +190,8 @@ static void each_guarded_lock_is_asked_for(void **state)
 	conf.guards_count = 3;
 	until_asked();
 	assert_int_equal(world.questions_count, 2);
+	assert_true(world.ask.epoch > 1);
+	assert_int_equal(world.asked_epoch, world.ask.epoch);
 }
 
 static void member_has_not_halted_clean(void **state)

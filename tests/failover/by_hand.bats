@@ -617,3 +617,21 @@ a_cannot_tell() {
 	on a cmruncl
 	runs_on a
 }
+
+@test "S11, S12: break-glass refuses if leftovers, or a detached copy, become known during its question" {
+	meanwhile() {
+		rm -f said
+		{ asked 'this risk' && printf %s "$2" >"$NODES/a/state/packages/db.$1" && echo y; } |
+			typed_into a 'holdfast package break-glass db'
+		rm "$NODES/a/state/packages/db.$1"
+	}
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --set auto_run=no -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	nodes stop a packaged
+	meanwhile left 2
+	grep 'a stop has failed on b meanwhile' said
+	meanwhile detached 2
+	grep 'b is back without a detached copy meanwhile' said
+}

@@ -286,3 +286,14 @@ teardown_file() { box_down; }
 	rm "$T/hold"
 	halt
 }
+
+@test "another process with the number of a service does not pass for it" {
+	start "${SLEEPER[@]}"
+	await 'running*'
+	keeper_kill
+	inside sed -i -E 's/"start": ?[0-9]+/"start":1/' "/run/holdfast/packages/$P/process.1"
+	ask adopt running
+	await 'failing service*'
+	ask tell halted
+	await 'halted*'
+}

@@ -395,6 +395,20 @@ static void an_agent_that_has_never_worked_blocks_only_by_its_processes(void **s
 	assert_false(core.items[1].is_given_up);
 }
 
+static void a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all(void **state)
+{
+	(void)state;
+	for (int waits_for_all = 0; waits_for_all < 2; waits_for_all++) {
+		begin(waits_for_all ? "takeover_proof all\n" DISK : DISK, 1, PROVEN_ALL);
+		THEN(LOCK(LOCK_HELD), "start1");
+		THEN(FAILS(1), "stop1 [halting]");
+		THEN(DONE(1), "clear0");
+		THEN(DONE(0), "release");
+		THEN(LOCK(LOCK_PENDING), "");
+		THEN(after(3600000), waits_for_all ? "[blocked]" : "revoke");
+	}
+}
+
 static void haste_is_no_failure(void **state)
 {
 	(void)state;
@@ -832,6 +846,7 @@ int main(void)
 		cmocka_unit_test(the_ladder_of_a_stop),
 		cmocka_unit_test(a_diskless_package_hurries),
 		cmocka_unit_test(an_agent_that_has_never_worked_blocks_only_by_its_processes),
+		cmocka_unit_test(a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all),
 		cmocka_unit_test(haste_is_no_failure),
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
 		cmocka_unit_test(a_check_without_the_daemons_is_excused_for_a_while),

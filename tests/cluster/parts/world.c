@@ -55,6 +55,7 @@ int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done
 		world.view_answer = done;
 		return err_set(err, RC_UNREACHABLE, NULL, "no answer follows");
 	}
+	world.asked_epoch = member_number(fields, "epoch");
 	json_decref(fields);
 	if (strcmp(op, "subscribe") == 0) {
 		link->client = (void *)&world;

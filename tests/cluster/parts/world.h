@@ -52,6 +52,7 @@ extern struct parts_world {
 	struct lease_core at_goodbye; /* what an heir would have found, at the last one */
 	struct takeover_action ask;   /* the last */
 	rpc_done *answer;	      /* of lockd */
+	json_int_t asked_epoch;	      /* in the last question to it */
 	rpc_done *view_answer;
 	void *questions[QUESTIONS_MAX];
 	unsigned questions_count;
