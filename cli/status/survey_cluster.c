@@ -140,8 +140,8 @@ static void lost_look(struct survey *survey, const json_t *node)
 		survey_find(survey, is_stuck ? SURVEY_UNPROTECTED : SURVEY_DEGRADED,
 			    is_stuck ? "what it ran before stays down until its old key is ejected"
 				     : "what it ran before starts again once its end is proven",
-			    is_stuck ? "on the coordinator: mend lockd or its data disks; see "
-				       "holdfast lock status"
+			    is_stuck ? "on the coordinator: mend lockd or its data disks, or halt "
+				       "that node; see holdfast lock status"
 				     : "holdfast status --watch",
 			    "it is back after a crash%s", why);
 		return;
