@@ -16,6 +16,7 @@
 
 const struct field call_result_fields[] = {
 	FIELD(struct call_result, pid),
+	FIELD(struct call_result, start),
 	FIELD(struct call_result, outcome),
 	FIELD(struct call_result, text),
 	{ 0 },
@@ -282,6 +283,7 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 	if (result.pid)
 		return result.pid;
 	result.pid = getpid();
+	result.start = known_of(result.pid).start;
 	/* The next keeper may not know of this call, and still need the result of the one before. */
 	if (read(KEEPER_ALIVE_FD, &is_known, 1) != 1) {
 		result.outcome = OUTCOME_NOT_BEGUN;

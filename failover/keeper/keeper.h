@@ -127,6 +127,7 @@ int program_await_end(const char *group, int kills, mono_t until);
 
 struct call_result {
 	pid_t pid;
+	uint64_t start; /* of that process; 0 from an earlier version */
 	enum keep_outcome outcome;
 	char text[KEEP_TEXT_BYTES];
 };

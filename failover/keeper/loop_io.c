@@ -300,6 +300,17 @@ static void bell_answer(void)
 						  .restarts = wish.restarts });
 }
 
+/* S1: the file may be of an earlier call, whose process had the same number. */
+static int result_read(const char *file, unsigned item, struct call_result *result)
+{
+	const struct known *caller = &memory.callers[item];
+
+	keeper_record_read(keeper->package->name, keeper_numbered(file, item), call_result_fields,
+			   result);
+	return caller->pid && result->pid == caller->pid &&
+	       (!result->start || result->start == caller->start);
+}
+
 static void call_look(unsigned item)
 {
 	const struct keep_item *it = &core->items[item];
@@ -314,16 +325,11 @@ static void call_look(unsigned item)
 	if (pid ? CALLER(item).fd >= 0 && !CALLER(item).revents : !it->is_cancelled)
 		return;
 	status = end_status(pid);
-	keeper_record_read(keeper->package->name, keeper_numbered("result", item),
-			   call_result_fields, &result);
-	if (result.pid != pid)
-		keeper_record_read(keeper->package->name, keeper_numbered("not-begun", item),
-				   call_result_fields, &result);
-	if (status != -1 && WIFEXITED(status) && WEXITSTATUS(status) == CALL_EXIT)
-		result = (struct call_result){ pid, OUTCOME_DONE, "" };
-	if (!pid || result.pid != pid)
-		result = (struct call_result){ pid, OUTCOME_VANISHED,
-					       "its process has left no result" };
+	if (pid && status != -1 && WIFEXITED(status) && WEXITSTATUS(status) == CALL_EXIT)
+		result = (struct call_result){ .outcome = OUTCOME_DONE };
+	else if (!result_read("result", item, &result) && !result_read("not-begun", item, &result))
+		result = (struct call_result){ .outcome = OUTCOME_VANISHED,
+					       .text = "its process has left no result" };
 	if (result.outcome != OUTCOME_DONE && !it->is_cancelled && !it->is_ill) {
 		if (result.outcome != OUTCOME_UNREACHED)
 			item_say(item, " has failed: ", result.text);

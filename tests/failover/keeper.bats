@@ -297,3 +297,16 @@ teardown_file() { box_down; }
 	ask tell halted
 	await 'halted*'
 }
+
+@test "S1: a killed stop does not take the result of an earlier call with its process number" {
+	script slow '[ "$1" = start ] || [ -e again ] || { : >again; exec sleep 900; }'
+	start "external_script $T/slow"
+	await 'running*'
+	ask tell halted
+	eventually test -e "$T/again"
+	pid=$(inside pgrep -nx holdfast-call)
+	inside sed -i -E "s/\"pid\": ?[0-9]+/\"pid\":$pid/; s/\"start\": ?[0-9]+/\"start\":1/" "/run/holdfast/packages/$P/result.1"
+	inside kill -KILL "$pid"
+	await 'halted * ended*'
+	logged 'has left no result'
+}
