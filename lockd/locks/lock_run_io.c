@@ -632,12 +632,14 @@ static int group_hold_wait(const char *group)
 	return held;
 }
 
-/* It is held and its timer is there, or search->rc says why it is not taken over. */
+/* 0: it is held, and its timer is there. Else search->rc says why not, unless a keeper has just removed the group. */
 static int run_take(struct search *search, struct lock_run *run)
 {
 	const struct lockd *lockd = search->lockd;
 
 	run->held = group_hold_wait(run->group);
+	if (run->held == -ENOENT)
+		return RC_STATE;
 	if (run->held == -EWOULDBLOCK)
 		search->rc = err_set(search->err, RC_BUSY,
 				     "stop it first, or give this one another --node",

@@ -39,3 +39,13 @@ teardown() { nodes_teardown; }
 	on b holdfast lock run --wait 120 job -- true
 	nodes powered a
 }
+
+@test "S11: its stop waits for lockd if that lock has a device" {
+	cluster 2 --packages --shared data --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a holdfast package add db --node a -- "$HOLDFAST_BIN/holdfast" lock run data -- sh -c "touch $PWD/got; exec sleep 900"
+	eventually test -e got
+	nodes kill a lockd
+	run ! on a holdfast package stop --timeout 3 db
+	nodes start a lockd
+	on a holdfast package stop db
+}
