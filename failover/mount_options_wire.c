@@ -6,20 +6,35 @@
 
 #include <string.h>
 
-/* The number of the last word that is one of `words`, from 1; 0: none is. */
-static unsigned last_of(const char *list, const char *const *words)
+static int is_among(const char *text, size_t length, const char *const *words)
 {
-	unsigned found = 0;
+	while (*words && (length != strlen(*words) || strncmp(text, *words, length) != 0))
+		words++;
+	return *words != NULL;
+}
 
-	for (unsigned number = 1; list && *list; number++) {
+/* Where the last of `words` stands in the list, from 1; 0: none does. */
+static size_t last_of(const char *list, const char *const *words)
+{
+	static const char lead[] = "--options=";
+	size_t found = 0;
+
+	for (const char *at = list ?: ""; *at; at += *at != '\0') {
 		size_t length;
 
-		list += strncmp(list, "-o", 2) == 0 ? 2 : 0;
-		length = strcspn(list, ", \t");
-		for (const char *const *word = words; *word; word++)
-			if (length == strlen(*word) && strncmp(list, *word, length) == 0)
-				found = number;
-		list += length + (list[length] != '\0');
+		if (strncmp(at, lead, strlen(lead)) == 0) {
+			at += strlen(lead);
+		} else if (at[0] == '-' && at[1] != '-') {
+			/* Flags may be bundled, up to one that takes an argument. */
+			for (at++; *at && !strchr(", \totOLUNT", *at); at++)
+				if (is_among((const char[]){ '-', *at }, 2, words))
+					found = (size_t)(at - list) + 1;
+			at += *at == 'o';
+		}
+		length = strcspn(at, ", \t");
+		if (is_among(at, length, words))
+			found = (size_t)(at - list) + 1;
+		at += length;
 	}
 	return found;
 }

@@ -2,7 +2,7 @@
  *
  * mount_options_wire.h - reads the options of mount(8), as `fs_mount_opt` has them.
  *
- * Callers: package_wire.c, and the keeper. Commas or blanks part the words, and "-o" may lead one. A list may be NULL.
+ * Callers: package_wire.c, and the keeper. Commas or blanks part the words, "-o" may lead one, and flags may be bundled. A list may be NULL.
  */
 #ifndef HOLDFAST_MOUNT_OPTIONS_WIRE_H
 #define HOLDFAST_MOUNT_OPTIONS_WIRE_H

@@ -368,6 +368,9 @@ static void options_of_a_mount_are_whole_words(void **state)
 		    options_bind("--bind"));
 	assert_false(options_bind("-o comment=bind") || options_bind(NULL));
 	assert_true(options_are_read_only("-oro") && options_are_read_only("-o rw,ro"));
+	assert_true(options_are_read_only("--options=ro") && options_are_read_only("-rv") &&
+		    options_are_read_only("-voro"));
+	assert_false(options_are_read_only("-o ro -vw") || options_are_read_only("-tbtrfs -"));
 	assert_false(options_are_read_only("-o ro,rw") ||
 		     options_are_read_only("-o errors=remount-ro"));
 }
