@@ -124,6 +124,10 @@ void detach_settle(const struct local *resting)
 {
 	struct err err;
 
+	/* The next cluster on this machine counts its memberships from 1 again. */
+	if (detaching.since && !detaching.call && packaged.is_current &&
+	    detaching.since != packaged.since)
+		detaching_cancel();
 	if (!detaching.call || (resting && !is_due(detaching.deadline)))
 		return;
 	if (resting) {

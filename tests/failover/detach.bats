@@ -173,3 +173,10 @@ detach_hangs() {
 		members a b c
 	done
 }
+
+@test "the wish to detach ends with its membership" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --node a -- sleep 900
+	on a cmhaltnode -d
+	eventually test ! -e "$NODES/a/run/packaged.sock.detached"
+}
