@@ -105,8 +105,10 @@ int hb_core_init(struct hb_core *core, const struct hb_config *config, mono_t no
 	core->holder_changed_at = core->claims_changed_at = MOMENT_NONE;
 	core->decided_at = core->claim_at = MOMENT_NONE;
 	core->wait_until = core->join_until = core->die_at = MONO_NEVER;
-	for (size_t i = 0; i < DISKS_MAX; i++)
+	for (size_t i = 0; i < DISKS_MAX; i++) {
 		disk_reset(&core->disks[i]);
+		core->disks[i].failed = config->failed_disks >> i & 1;
+	}
 	return 0;
 }
 

@@ -226,6 +226,7 @@ struct hb_config {
 	uint32_t claim_window_ms;   /* of the superblock */
 	uint32_t accepts;	    /* bit of each slot_pill_kind that the caller can act on */
 	uint8_t flags;		    /* enum slot_flags */
+	uint8_t failed_disks; /* bit of each that a former core has told as failed: its return is told */
 };
 
 /* ---- events ---- */

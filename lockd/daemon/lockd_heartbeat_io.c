@@ -74,6 +74,8 @@ static int config_make(struct lockd *lockd, struct err *err)
 				 ? SLOT_FLAG_SURVIVES
 				 : 0,
 	};
+	for (unsigned d = 0; d < lockd->disks_count; d++)
+		config->failed_disks |= (uint8_t)(lockd->disks[d].is_failed << d);
 	if (options->name)
 		snprintf(config->name, sizeof config->name, "%s", options->name);
 	else

@@ -525,3 +525,12 @@ orphan_is_ended() {
 	run ! on a holdfast lock run --wait 2 other -- touch "$PWD/ran"
 	[ ! -e ran ]
 }
+
+@test "a lock disk that returns just after lockd's lease has ended counts again" {
+	cluster 2 --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	nodes away lock b
+	logged b 'lockd: lease lost'
+	nodes back lock b
+	logged b 'lockd: active, incarnation 2'
+	await b '.arbiters[0].state == "up"'
+}
