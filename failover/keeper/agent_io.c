@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -47,6 +48,7 @@ struct agent {
 	const struct resource *resource;
 	int is_unsure;	   /* the last look took an answer for "not running" that may be an error */
 	int may_be_broken; /* its status says "dead", as does a script that fails */
+	uint32_t limit_ms; /* for each further action; 0: only that of the whole call */
 	char path[PATH_MAX], said[1024];
 };
 
@@ -113,6 +115,7 @@ static void agent_prepare(struct agent *agent, const struct keeper *keeper,
 	const char *type = resource->agent.type, *name = strrchr(type, ':') + 1;
 
 	agent->resource = resource;
+	agent->limit_ms = 0;
 	agent->form = *type == 'o' ? AGENT_OCF : *type == 'l' ? AGENT_LSB : AGENT_HEARTBEAT;
 	snprintf(agent->path, sizeof agent->path, "/etc/ha.d/resource.d/%s", name);
 	if (agent->form == AGENT_OCF)
@@ -135,6 +138,7 @@ static int agent_run(struct agent *agent, const char *action, uint32_t ms, uint3
 				 .name = name,
 				 .trusted = agent->path,
 				 .is_quoted = 1,
+				 .limit_ms = agent->limit_ms,
 				 .out_bytes = sizeof agent->said };
 	unsigned count = 1;
 
@@ -201,14 +205,18 @@ static int agent_look(struct agent *agent, uint32_t every_ms, struct err *err)
 	return status;
 }
 
-/* Many a start returns a moment before its daemon is there, and many a stop before it is gone. */
+/* Many a start returns a moment before its daemon is there, and many a stop before it is gone.
+ * The call has the time of two monitors for this, so none begins after that of the first. */
 static int agent_settle(struct agent *agent, int former, uint32_t every_ms, struct err *err)
 {
+	const mono_t until = mono_add_ms(clock_now(),
+					 MAX(agent->resource->monitor_ms, 2 * SETTLE_MAX_MS));
 	int status = agent_look(agent, every_ms, err);
 
-	for (int ms = SETTLE_FIRST_MS;
-	     (status == former || status == OCF_ERROR) && ms <= SETTLE_MAX_MS; ms *= 2) {
-		clock_sleep_until(mono_add_ms(clock_now(), ms));
+	for (int ms = SETTLE_FIRST_MS; (status == former || status == OCF_ERROR) &&
+				       ms <= SETTLE_MAX_MS && mono_before(clock_now(), until);
+	     ms *= 2) {
+		clock_sleep_until(mono_min(until, mono_add_ms(clock_now(), ms)));
 		status = agent_look(agent, every_ms, err);
 	}
 	return status;
@@ -563,7 +571,14 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 	}
 	if (resource->agent.is_stop_trusted || strcmp(basename(agent.path), "aws-vpc-route53") == 0)
 		return 0;
+	agent.limit_ms = resource->monitor_ms;
 	status = agent_settle(&agent, OCF_SUCCESS, 0, err);
+	/* S1: that confirms nothing. But a probe may wait for a remote service, which must not cost the node. */
+	if (status == RC_TIMEOUT) {
+		err_set(err, RC_STATE, "raise agent_monitor_timeout, or set agent_trust_stop",
+			"its stop has succeeded, but its monitor does not answer in time");
+		return STOP_UNCONFIRMED;
+	}
 	if (status == OCF_SUCCESS) {
 		err_set(err, RC_STATE, "if its stop means to leave it so, set agent_trust_stop",
 			"it still runs");

@@ -246,7 +246,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 			"its status says that it runs, though none of its processes is left");
 		return OUTCOME_NOT_UNDONE;
 	}
-	if (rc == NOT_UNDONE)
+	if (rc == NOT_UNDONE || (rc == STOP_UNCONFIRMED && it->call == CALL_KILL))
 		return OUTCOME_NOT_UNDONE;
 	if (is_program(resource) && (rc == RC_UNSUPPORTED || rc == RC_CANCELLED))
 		return rc == RC_CANCELLED ? OUTCOME_HOPELESS : OUTCOME_REFUSED;

@@ -22,7 +22,8 @@ enum {
 	NOT_UNDONE = -100, /* of a start or a stop: it may have left something */
 	CHECK_UNREACHED = -101,
 	STOP_STILL_SEEN = -102, /* an agent says that it runs, perhaps of somebody else's process */
-	CHANGE_KILLED = -103,	/* a signal has ended an agent, and perhaps not its children */
+	STOP_UNCONFIRMED = -103, /* its stop has succeeded, and its monitor is silent */
+	CHANGE_KILLED = -104,	 /* a signal has ended an agent, and perhaps not its children */
 };
 
 resource_call agent_promote, agent_demote, agent_check_promoted;
@@ -75,8 +76,9 @@ struct launch {
 	const char *const *argv;
 	const char *trusted; /* a program to check, with the rights of `user` */
 	const char *user;
-	int is_quiet;  /* its output is thrown away */
-	int is_quoted; /* its last words go into the error */
+	int is_quiet;	   /* its output is thrown away */
+	int is_quoted;	   /* its last words go into the error */
+	uint32_t limit_ms; /* launch_run() kills it then; 0: never */
 	/* A service: it outlives the caller, and first writes itself into this file of this package. */
 	const char *package, *record;
 	char *out; /* gets its stdout */
@@ -92,7 +94,7 @@ int launch_keyring_drop(void);
 /* Returns its pid, or RC_UNSUPPORTED if it could not be started. */
 pid_t launch_start(const struct launch *launch, struct err *err);
 
-/* Returns its exit status, 128 and a signal, or RC_UNSUPPORTED. *err tells of all but 0. */
+/* Returns its exit status, 128 and a signal, RC_TIMEOUT or RC_UNSUPPORTED. *err tells of all but 0. */
 int launch_run(const struct launch *launch, struct err *err);
 
 /* "exit status 3", from a status of waitpid(2). It lasts until the next call. */

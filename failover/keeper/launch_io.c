@@ -8,10 +8,12 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <linux/keyctl.h>
+#include <poll.h>
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/pidfd.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -198,12 +200,26 @@ static void last_words(int log, off_t from, char *words, size_t size)
 	text_clean(words, size, best, strlen(best));
 }
 
+/* Returns whether it had to be killed. */
+static int is_late(pid_t pid, uint32_t limit_ms)
+{
+	struct pollfd end = { .fd = limit_ms ? pidfd_open(pid, 0) : -1, .events = POLLIN };
+	int ready;
+
+	if (end.fd < 0)
+		return 0;
+	ready = (int)TEMP_FAILURE_RETRY(poll(&end, 1, (int)MIN(limit_ms, INT_MAX)));
+	close(end.fd);
+	return ready == 0 && kill(pid, SIGKILL) == 0;
+}
+
 int launch_run(const struct launch *launch, struct err *err)
 {
 	const int log = launch->is_quiet ? open("/dev/null", O_RDWR | O_CLOEXEC) : log_open(O_RDWR);
 	const int out = launch->out ? memfd_create("out", MFD_CLOEXEC) : log;
 	const off_t from = lseek(log, 0, SEEK_END);
 	const pid_t pid = child_start(launch, out, log, err);
+	const int was_late = pid > 0 && is_late(pid, launch->limit_ms);
 	char words[200] = "";
 	int status = SIGKILL;
 
@@ -220,6 +236,9 @@ int launch_run(const struct launch *launch, struct err *err)
 	close(log);
 	if (pid < 0)
 		return pid;
+	if (was_late)
+		return err_set(err, RC_TIMEOUT, SEE_LOG, "%s has not answered in time",
+			       basename(launch->name ?: launch->argv[0]));
 	if (status)
 		err_set(err, RC_STATE, *words ? NULL : SEE_LOG, "%s ended with %s%s%s",
 			basename(launch->name ?: launch->argv[0]), launch_end_words(status),

@@ -294,3 +294,16 @@ teardown_file() { box_down; }
 	halt
 	[ "$(inside ip -brief address show to 192.0.2.9 | cut -d @ -f 1)" = far ]
 }
+
+@test "a monitor that is silent after a good stop leaves leftovers, and does not block" {
+	script mute 'case $1 in start) : >up ;; stop) rm -f up ;; monitor) [ -e up ] || [ ! -e stuck ] || sleep 900; [ -e up ] || exit 7 ;; esac'
+	export OCF_ROOT=/run/ocf
+	inside install -Dt /run/ocf/resource.d/test "$T/mute"
+	start 'agent_name x' 'agent_type ocf:test:mute' 'agent_monitor_timeout 2' 'agent_halt_timeout 30'
+	await 'running*'
+	touch "$T/stuck"
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	rm "$T/stuck"
+	[[ $(ask read) == 'halted none halt ended'*'its monitor does not answer in time'* ]]
+}
