@@ -2,12 +2,13 @@
  *
  * stream_listen.c - the listener's side of the greetings; see stream.h.
  *
- * Until a connection has proven the key it is a guest. Guests cannot lock out the rightful:
+ * Until a connection has proven the key it is a guest. Guests can hardly lock out the rightful:
  *  1. A new connection is always taken. If there are too many guests, another one goes.
  *  2. The kernel hands a connection over when its first bytes are there, except in a flood (SYN cookies).
  *     So half of the room is kept for those whose hello is still to come.
  *  3. If they take more, the oldest of them goes. A stranger cannot make a good hello.
- *  4. He can replay one. So otherwise a guest of the address that has the most goes.
+ *  4. He can replay one. So otherwise a guest of the address that has the most goes. If he has more addresses than there is
+ *     room, that hits a node with several greetings under way.
  * A guest costs one struct for some seconds. A bad hello costs one hash.
  */
 #include <errno.h>

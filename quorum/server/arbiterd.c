@@ -19,6 +19,7 @@
 #include "host/confine.h"
 #include "host/file.h"
 #include "host/machine.h"
+#include "host/trust.h"
 #include "quorum/server/arbiterd_socket.h"
 #include "watchdog/client/notify_io.h"
 
@@ -42,11 +43,29 @@ static const struct option_row rows[] = {
 	{ 0 },
 };
 
+/* Root becomes its owner, so no other user's link may choose it. Returns -1 with errno, or with RC_CONFIG in *err. */
+static int folder_open(struct err *err)
+{
+	const int flags = O_RDONLY | O_DIRECTORY | O_CLOEXEC;
+	int way, fd;
+
+	if (geteuid())
+		return open(given.folder, flags);
+	way = trust_folder_open(given.folder, 0, NULL, err);
+	if (way < 0)
+		return -1;
+	fd = openat(way, ".", flags);
+	close(way);
+	return fd;
+}
+
 /* Returns it open and locked, for as long as the process lives; or an rc. */
 static int folder_take(struct stat *about, struct err *err)
 {
-	int fd = open(given.folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	const int fd = folder_open(err);
 
+	if (fd < 0 && err->rc == RC_CONFIG)
+		return err->rc;
 	if (fd < 0 || fstat(fd, about))
 		return err_set(err, RC_CONFIG, "make it: install -d -m 700 -o USER -g GROUP FOLDER",
 			       "%s: %s", given.folder, strerror(errno));

@@ -51,6 +51,12 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	chmod 755 folder
 	run ! arbiterd --folder folder --listen "$host" --port 0 --socket second
 	[[ $output == *"others may read it"* ]]
+	[ "$(id -u)" = 0 ] || return 0
+	install -d -o 4242 his
+	ln -s ../folder his/link
+	chown -h 4242 his/link
+	run ! arbiterd --folder his/link --listen "$host" --port 0 --socket second
+	[[ $output == *his*link* && $output != *"others may read it"* ]]
 }
 
 @test "S12: a copy of its folder is not served" {
