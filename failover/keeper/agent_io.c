@@ -48,7 +48,7 @@ struct agent {
 	const struct resource *resource;
 	int is_unsure;	   /* the last look took an answer for "not running" that may be an error */
 	int may_be_broken; /* its status says "dead", as does a script that fails */
-	uint32_t limit_ms; /* for each further action; 0: only that of the whole call */
+	uint32_t limit_ms; /* for each look; 0: only that of the whole call */
 	char path[PATH_MAX], said[1024];
 };
 
@@ -138,10 +138,11 @@ static int agent_run(struct agent *agent, const char *action, uint32_t ms, uint3
 				 .name = name,
 				 .trusted = agent->path,
 				 .is_quoted = 1,
-				 .limit_ms = agent->limit_ms,
 				 .out_bytes = sizeof agent->said };
 	unsigned count = 1;
 
+	if (strcmp(action, "monitor") == 0 || strcmp(action, "status") == 0)
+		launch.limit_ms = agent->limit_ms;
 	for (unsigned i = 0; agent->form == AGENT_HEARTBEAT && i < agent->resource->settings_count;
 	     i++)
 		argv[count++] = agent->resource->settings[i].value ?: "";
@@ -549,9 +550,10 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 	int status;
 
 	agent_prepare(&agent, keeper, resource);
+	agent.limit_ms = resource->monitor_ms;
 	if (keeper->package->type == PACKAGE_PROMOTABLE) {
 		status = agent_look(&agent, 0, err);
-		if (status == OCF_PROMOTED || status == OCF_FAILED_PROMOTED)
+		if (status == OCF_PROMOTED || status == OCF_FAILED_PROMOTED || status == RC_TIMEOUT)
 			agent_run(&agent, "demote", resource->halt_ms, 0, err);
 	}
 	status = agent_run(&agent, "stop", resource->halt_ms, 0, err);
@@ -571,21 +573,20 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 	}
 	if (resource->agent.is_stop_trusted || strcmp(basename(agent.path), "aws-vpc-route53") == 0)
 		return 0;
-	agent.limit_ms = resource->monitor_ms;
 	status = agent_settle(&agent, OCF_SUCCESS, 0, err);
-	/* S1: that confirms nothing. But a probe may wait for a remote service, which must not cost the node. */
-	if (status == RC_TIMEOUT) {
-		err_set(err, RC_STATE, "raise agent_monitor_timeout, or set agent_trust_stop",
-			"its stop has succeeded, but its monitor does not answer in time");
-		return STOP_UNCONFIRMED;
-	}
-	if (status == OCF_SUCCESS) {
+	if (status == OCF_SUCCESS || status == OCF_PROMOTED || status == OCF_FAILED_PROMOTED) {
 		err_set(err, RC_STATE, "if its stop means to leave it so, set agent_trust_stop",
 			"it still runs");
 		return STOP_STILL_SEEN;
 	}
 	/* The pid file of a dead daemon is an error to the monitor of rsyncd or vsftpd, and their stop leaves it. */
-	return status == OCF_NOT_RUNNING || status == OCF_ERROR || is_unfit(status) ? 0 : RC_STATE;
+	if (status == OCF_NOT_RUNNING || status == OCF_ERROR || is_unfit(status))
+		return 0;
+	/* S1: that confirms nothing. But a probe may wait for a remote service, which must not cost the node. */
+	err_set(err, RC_STATE, "mend that, raise agent_monitor_timeout, or set agent_trust_stop",
+		"its stop has succeeded, but its monitor %s",
+		status == RC_TIMEOUT ? "does not answer in time" : "ends with no status of OCF");
+	return STOP_UNCONFIRMED;
 }
 
 /* A stop that hangs is no longer in the way once the processes are killed. S11: but the monitor may see only those, so an agent
@@ -596,6 +597,7 @@ static int agent_stop_killed(const struct keeper *keeper, const struct resource 
 	struct agent agent;
 
 	agent_prepare(&agent, keeper, resource);
+	agent.limit_ms = resource->monitor_ms;
 	return resource_reach(resource) != REACH_BEYOND_DISKS && is_surely_stopped(&agent)
 		       ? 0
 		       : agent_stop(keeper, resource, err);

@@ -307,3 +307,21 @@ teardown_file() { box_down; }
 	rm "$T/stuck"
 	[[ $(ask read) == 'halted none halt ended'*'its monitor does not answer in time'* ]]
 }
+
+# odd_monitor COMMAND [LINE...]: once the package runs, its monitor does that. Then it is halted.
+odd_monitor() {
+	script odd 'case $1 in start) : >up ;; stop) rm -f up ;;' "monitor) [ ! -e stuck ] || $1; [ -e up ] || exit 7 ;; esac"
+	export OCF_ROOT=/run/ocf
+	inside install -Dt /run/ocf/resource.d/test "$T/odd"
+	start "${@:2}" 'agent_name x' 'agent_type ocf:test:odd' 'agent_monitor_interval 600' 'agent_monitor_timeout 2' 'agent_halt_timeout 5'
+	await 'running*'
+	touch "$T/stuck"
+	ask tell halted
+	await '@(halted*ended|blocked)*'
+	rm "$T/stuck"
+	[[ $(ask read) == 'halted none halt ended'* && ! -e $T/up ]]
+}
+
+@test "nor does one with an unknown status" { odd_monitor 'exit 124'; }
+
+@test "nor one that is silent before the stop of a promotable copy" { odd_monitor 'sleep 900' 'package_type promotable'; }
