@@ -303,6 +303,11 @@ static int outcome_judge(struct admin *admin, const json_t *package, const json_
 	json_t *object = json_deep_copy(package);
 
 	package_where(package, on);
+	if (is_good && change_has_halted_badly(package, former))
+		admin_say(admin, "warning",
+			  "warning: a stop of %s has failed, and its last writes may be lost; see "
+			  "holdfast package log %s",
+			  name, name);
 	if (is_good)
 		failures_tell(admin, package, former);
 	else if (goal != GOAL_DOWN)

@@ -539,6 +539,16 @@ static void lapses_take(struct keeper_core *core, const struct keep_event *event
 	}
 }
 
+/* An unmount writes the cache, which may take long. To cut that short loses data and costs the node (S10). */
+static void flushes_prolong(struct keeper_core *core, const struct keep_event *event)
+{
+	if (core->run.is_rough || core->order.is_diskless || !mono_is_never(core->order.stop_by))
+		return;
+	for (unsigned i = 1; i <= core->count; i++)
+		if (event->has_written[i] && core->items[i].call && !core->items[i].is_cancelled)
+			core->items[i].until = call_deadline(core, i, core->items[i].call);
+}
+
 /* The timeout of a start that is ahead of its addresses begins when they have come. */
 static void starts_ahead_prolong(struct keeper_core *core)
 {
@@ -563,6 +573,7 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	core->out = out;
 	out->count = 0;
 	starts_ahead_prolong(core);
+	flushes_prolong(core, event);
 	event_take(core, event);
 	if (run->phase == COPY_HALTED || run->phase == COPY_DETACHED)
 		return;

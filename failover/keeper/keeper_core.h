@@ -144,6 +144,8 @@ struct keep_event {
 	/* With KEEP_ORDER and KEEP_DONE, for each item: an agent with processes in its control group. */
 	unsigned char has_processes[KEEP_ITEMS];
 	unsigned char lapses[KEEP_ITEMS]; /* in every event: enum keep_lapse */
+	unsigned char has_written
+		[KEEP_ITEMS]; /* likewise: the disk that it stops, since the last event */
 	unsigned wish;
 	int is_to_run, restarts;
 };

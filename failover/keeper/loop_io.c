@@ -19,7 +19,9 @@
 
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
+#include "failover/keeper/taken_io.h"
 #include "host/clock.h"
+#include "host/device.h"
 
 enum { FD_BELL, FD_CHILDREN, FD_HOLD, FD_ITEMS, ENDS_MAX = 256, AGAIN_MS = 100 };
 
@@ -172,6 +174,22 @@ static void lapses_look(struct keep_event *event)
 	}
 }
 
+/* Has the disk of a file system that is being stopped completed a write since the last look? */
+static int has_written(unsigned item)
+{
+	static uint64_t seen[KEEP_ITEMS];
+	const struct resource *resource = &keeper->package->resources[item - 1];
+	const uint64_t before = seen[item];
+	struct taken taken = { 0 };
+
+	if (resource->kind != RESOURCE_FILE_SYSTEM ||
+	    (core->items[item].call != CALL_STOP && core->items[item].call != CALL_KILL) ||
+	    !taken_read(keeper, resource, &taken) || !taken.number[0])
+		return 0;
+	seen[item] = device_writes(taken.number);
+	return seen[item] != before;
+}
+
 static void step(struct keep_event event)
 {
 	struct keep_out out;
@@ -180,6 +198,8 @@ static void step(struct keep_event event)
 	has_news = 1;
 	processes_look(&event);
 	lapses_look(&event);
+	for (unsigned i = 1; i <= core->count; i++)
+		event.has_written[i] = (unsigned char)has_written(i);
 	while (has_event) {
 		has_event = 0;
 		event.now = clock_now();
@@ -235,6 +255,8 @@ static int calls_begin(void)
 			is_held_up = 1;
 			continue;
 		}
+		if (i)
+			has_written(i); /* from here on */
 		pid = call_fork(keeper, core, i, gate[0]);
 		failed |= pid < 0;
 		if (pid < 0) {

@@ -409,6 +409,18 @@ static void a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all(void 
 	}
 }
 
+static void an_unmount_has_time_for_as_long_as_its_disk_writes(void **state)
+{
+	(void)state;
+	running(DISK, 1);
+	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
+	for (int i = 0; i < 5; i++) {
+		THEN(after(50000), "");
+		THEN(step((struct keep_event){ .kind = KEEP_TIME, .has_written[1] = 1 }), "");
+	}
+	THEN(after(60000), "cancel1");
+}
+
 static void haste_is_no_failure(void **state)
 {
 	(void)state;
@@ -847,6 +859,7 @@ int main(void)
 		cmocka_unit_test(a_diskless_package_hurries),
 		cmocka_unit_test(an_agent_that_has_never_worked_blocks_only_by_its_processes),
 		cmocka_unit_test(a_release_that_hangs_is_revoked_only_if_an_ejection_proves_all),
+		cmocka_unit_test(an_unmount_has_time_for_as_long_as_its_disk_writes),
 		cmocka_unit_test(haste_is_no_failure),
 		cmocka_unit_test(a_script_that_has_not_cleared_up_may_have_left_something),
 		cmocka_unit_test(a_check_without_the_daemons_is_excused_for_a_while),
