@@ -12,6 +12,9 @@
 #include "failover/client/address_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/client/keeper_io.h"
+#include "host/clock.h"
+
+enum { LOOK_MS = 20 };
 
 static struct {
 	int adds, removes, tests, disables, enables;
@@ -31,14 +34,31 @@ static const struct option_row options[] = {
 	{ 0 },
 };
 
+/* S5: a script starts on the ejection alone, while the lost node may still have the address. The keeper ends a script that is late. */
+static int proof_await(const char *package, struct keeper_order *order, struct err *err)
+{
+	while (!(order->proven & PROVEN_ADDRESSES)) {
+		clock_sleep_until(mono_add_ms(clock_now(), LOOK_MS));
+		if (keeper_order_read(package, order) || order->wanted == COPY_HALTED)
+			return err_set(
+				err, RC_STATE, "see holdfast status",
+				"package %s: halts, and its former node may still have the address",
+				package);
+	}
+	return 0;
+}
+
 /* The script of a package that was started by hand has no lease to rest on. S5: the cluster must not adopt such an address. */
 static int add(const struct resource *address, struct err *err)
 {
 	const char *package = getenv("SG_PACKAGE_NAME");
 	struct keeper_order order;
 
-	if (!package || keeper_order_read(package, &order) || !order.is_by_hand)
+	if (!package || keeper_order_read(package, &order))
 		return address_start(address, ADDRESS_LEASED, err);
+	if (!order.is_by_hand)
+		return proof_await(package, &order, err)
+			       ?: address_start(address, ADDRESS_LEASED, err);
 	if (keeper_file_put(package, "lasting", ""))
 		return err_set(err, RC_INTERNAL, "make room in /run", "package %s: %s", package,
 			       strerror(errno));

@@ -310,3 +310,12 @@ teardown_file() { box_down; }
 	await 'halted * ended*'
 	logged 'has left no result'
 }
+
+@test "S5: cmmodnet adds no address for a package before those of the lost node have expired" {
+	text "${SLEEPER[@]}" | ask start running proven=1
+	await 'starting * waits for proof*'
+	inside env SG_PACKAGE_NAME="$P" cmmodnet -a -i 10.13.1.100 10.13.1.0 2>"$T/said" &
+	ask tell halted proven=1
+	wait $! || true
+	grep 'its former node may still have the address' "$T/said"
+}
