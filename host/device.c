@@ -151,7 +151,7 @@ uint64_t device_writes(const char *number)
 	uint64_t field = 0;
 
 	if (attribute_read(number, "stat", text, sizeof text))
-		for (int i = 0; i < 5; i++)
+		for (int i = 0; i < 7; i++)
 			field = strtoull(rest, &rest, 10);
 	return field;
 }

@@ -46,7 +46,7 @@ uint64_t device_sequence(const char *number);
  * This call never waits. */
 int device_is_gone(const char *number, uint64_t sequence);
 
-/* How many writes it has completed. 0: unknown. This call never waits. */
+/* How many sectors of 512 bytes it has written. 0: unknown. This call never waits. */
 uint64_t device_writes(const char *number);
 
 /* Call `found` for each loop device on the device, a partition or a file of it. `name`: "loop3". `found` owns `fd`,

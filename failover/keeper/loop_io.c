@@ -174,20 +174,24 @@ static void lapses_look(struct keep_event *event)
 	}
 }
 
-/* Has the disk of a file system that is being stopped completed a write since the last look? */
+/* Has the disk of a file system that is being stopped written 1 MiB more? Less may be a heartbeat, as of ext4's mmp. */
 static int has_written(unsigned item)
 {
+	enum { LEAST_SECTORS = 2048 };
 	static uint64_t seen[KEEP_ITEMS];
 	const struct resource *resource = &keeper->package->resources[item - 1];
-	const uint64_t before = seen[item];
 	struct taken taken = { 0 };
+	uint64_t sectors;
 
 	if (resource->kind != RESOURCE_FILE_SYSTEM ||
 	    (core->items[item].call != CALL_STOP && core->items[item].call != CALL_KILL) ||
 	    !taken_read(keeper, resource, &taken) || !taken.number[0])
 		return 0;
-	seen[item] = device_writes(taken.number);
-	return seen[item] != before;
+	sectors = device_writes(taken.number);
+	if (sectors - seen[item] < LEAST_SECTORS)
+		return 0;
+	seen[item] = sectors;
+	return 1;
 }
 
 static void step(struct keep_event event)

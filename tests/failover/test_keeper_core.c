@@ -419,6 +419,13 @@ static void an_unmount_has_time_for_as_long_as_its_disk_writes(void **state)
 		THEN(step((struct keep_event){ .kind = KEEP_TIME, .has_written[1] = 1 }), "");
 	}
 	THEN(after(60000), "cancel1");
+	/* Not beyond the lease. */
+	running(DISK, 0);
+	order.stop_by = mono_add_ms(now, 600000);
+	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
+	THEN(after(50000), "");
+	THEN(step((struct keep_event){ .kind = KEEP_TIME, .has_written[1] = 1 }), "");
+	THEN(after(10000), "cancel1");
 }
 
 static void haste_is_no_failure(void **state)
