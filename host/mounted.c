@@ -112,6 +112,7 @@ static void row_read(struct row *row, struct mounted *it)
 	char *last = strrchr(row->rest, ' ');
 
 	*it = (struct mounted){ .id = strtoull(row->words[0], NULL, 10),
+				.is_fuse = strncmp(row->rest, " - fuse", strlen(" - fuse")) == 0,
 				.origin = mounted_origin(row->words[2], row->words[3], row->rest) };
 	snprintf(it->number, sizeof it->number, "%s", row->words[2]);
 	mounted_btrfs_device(row->rest, it->btrfs);

@@ -14,7 +14,7 @@
 struct mounted {
 	char number[DEVICE_NUMBER_BYTES]; /* of its file system */
 	uint64_t id;			  /* of the mount */
-	int is_writable;
+	int is_writable, is_fuse;
 	/* A checksum of what is mounted, never 0. It is the same when that is mounted again. It does not tell the devices of a
 	 * btrfs apart. */
 	uint32_t origin;

@@ -396,11 +396,21 @@ static int start(const struct keeper *keeper, const struct resource *resource, s
 	return rc ?: check(keeper, resource, err);
 }
 
+/* An unmount of FUSE does not wait for the daemon, which may write back only then. The keeper ends this at the deadline. */
+static void daemon_await(const struct keeper *keeper, const struct resource *resource)
+{
+	char group[GROUP_NAME_BYTES];
+
+	group_derive(keeper->group, item_of(keeper, resource), 1, group);
+	program_await_end(group, 0, MONO_NEVER);
+}
+
 static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	struct mounted stack[MOUNTED_MAX];
 	struct taken taken = { 0 };
 	const size_t count = taken_look(keeper, resource, &taken, stack);
+	const struct mounted *own = taken_find(&taken, stack, count);
 	struct err ignored;
 
 	if (!taken.point)
@@ -410,7 +420,7 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 		/* umount(8) would follow a link that a user has just put there. taken_end() does not. */
 		if (!file_system_is_exposed(taken.point))
 			umount_run(resource, taken.point, &ignored);
-	} else if (taken_find(&taken, stack, count)) {
+	} else if (own) {
 		keeper_say("%s: another mount covers the package's, and is unmounted with it",
 			   taken.point);
 	} else if (count) {
@@ -424,6 +434,8 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 	}
 	if (taken_end(keeper, &taken, err))
 		return err->rc;
+	if (own && own->is_fuse)
+		daemon_await(keeper, resource);
 	storage_unmark(keeper, resource);
 	return 0;
 }

@@ -394,3 +394,18 @@ finds() {
 	inside ip address add fe80::1/64 dev other
 	finds '' 'agent_name x' 'agent_type ocf:heartbeat:IPaddr2' 'agent_parameter '{'ip fe80::1','nic eth9'}
 }
+
+@test "a stop waits for the daemon of a FUSE file system, which writes back after the unmount" {
+	[ -e /dev/fuse ] || skip "needs FUSE"
+	inside install -D "$BATS_TEST_DIRNAME/late_store.py" /run/helpers/mount.store
+	inside mkdir /run/helpers.work
+	inside mount -t overlay -o lowerdir=/usr/sbin,upperdir=/run/helpers,workdir=/run/helpers.work helpers /usr/sbin
+	start "fs_name host:$T/store" 'fs_directory /run/late' 'fs_type store'
+	await 'running*'
+	ask tell halted
+	eventually test -e "$T/store.unmounted"
+	[[ $(ask read) == halting* ]]
+	touch "$T/store.go"
+	await 'halted none none ended*'
+	[ -e "$T/store" ]
+}
