@@ -79,6 +79,8 @@ static void call_word(const struct keeper_core *core, unsigned item, char text[K
 
 	if (call == CALL_START && core->run.phase == COPY_STARTING)
 		until = mono_min(until, keep_after(core, core->package->run_ms));
+	if (call == CALL_STOP && keep_kind(core, item) == RESOURCE_FILE_SYSTEM)
+		until = MONO_NEVER; /* see flushes_prolong() */
 	if (!mono_is_never(until))
 		snprintf(limit, sizeof limit, ", for %lld s at most",
 			 ((long long)mono_diff_ms(core->now, until) + 999) / 1000);
