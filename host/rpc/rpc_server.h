@@ -60,8 +60,7 @@ struct rpc_service {
 	const char *name; /* of the daemon */
 	const char *path;
 	int serves_all; /* 0: root and the daemon's own user alone; 1: run() judges the user */
-	unsigned
-		lasting_clients; /* so many may stay connected for good; they get room of their own */
+	unsigned lasting_clients;  /* the limit of clients is raised by so many */
 	const char *const *topics; /* of events, at most 32; ends with NULL */
 	void *owner;
 	void (*woke)(
