@@ -544,6 +544,8 @@ int dispatch_receive(struct dispatch *node, mono_t now, unsigned from, unsigned 
 	/* The copy from a second channel changes nothing, and only puts deadlines off. */
 	if (node->is_unsettled)
 		event_end(node);
+	else
+		node->deadline = deadline_of_all(node);
 	return 0;
 }
 

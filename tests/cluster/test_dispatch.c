@@ -33,7 +33,7 @@ static struct letter {
 	uint8_t data[MESSAGE_BYTES_MAX];
 } letters[LETTERS_MAX];
 
-static unsigned sent, delivered, starts;
+static unsigned sent, delivered, starts, channels = 1;
 static mono_t now;
 
 static mono_t clock_of(const struct machine *machine)
@@ -88,7 +88,7 @@ static void boot(unsigned self, nodes_t nodes, uint32_t auto_start_ms)
 							  .auto_start_ms = auto_start_ms,
 							  .watchdog_ms = 1000,
 							  .settings.votes = { 0, 1, 1, 1 } },
-						.channels = 1,
+						.channels = channels,
 						.new_store = number };
 	struct machine *it = &machines[self];
 
@@ -106,9 +106,9 @@ static void ms_pass(unsigned span_ms)
 		for (unsigned until = sent; delivered != until; delivered++) {
 			const struct letter *it = &letters[delivered % LETTERS_MAX];
 
-			if (machines[it->to].is_on)
+			for (unsigned c = 0; c < channels && machines[it->to].is_on; c++)
 				dispatch_receive(&machines[it->to].node,
-						 clock_of(&machines[it->to]), it->from, 0, it->data,
+						 clock_of(&machines[it->to]), it->from, c, it->data,
 						 it->bytes);
 		}
 		FOR_EACH_NODE (n, ALL) {
@@ -118,7 +118,7 @@ static void ms_pass(unsigned span_ms)
 				it->is_saving = 0;
 				dispatch_saved(&it->node, clock_of(it), 0);
 			}
-			if (it->is_on)
+			if (it->is_on && mono_reached(clock_of(it), dispatch_deadline(&it->node)))
 				dispatch_tick(&it->node, clock_of(it));
 		}
 	}
@@ -469,6 +469,22 @@ static void append_needs_quorum_and_a_lease(void **state)
 	assert_int_equal(append_at(now), RC_STATE);
 }
 
+static void calm_node_wakes_only_for_its_heartbeats(void **state)
+{
+	const struct dispatch *node = &machines[1].node;
+
+	(void)state;
+	channels = 2;
+	create(node_bit(1) | node_bit(2));
+	/* The peer beats shortly after us. */
+	machines[2].behind_ms = 2 * STEP_MS;
+	seconds_pass(10);
+	while (node->channels[2].channels[1].answered_at.ns != now.ns)
+		ms_pass(STEP_MS);
+	channels = 1;
+	assert_int_equal(mono_diff_ms(node->beat_at, dispatch_deadline(node)), MEMBER_MS / 4);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -487,6 +503,7 @@ int main(void)
 		cmocka_unit_test(used_up_era_leads_into_the_next),
 		cmocka_unit_test(peer_with_a_later_view_is_no_witness),
 		cmocka_unit_test(append_needs_quorum_and_a_lease),
+		cmocka_unit_test(calm_node_wakes_only_for_its_heartbeats),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
