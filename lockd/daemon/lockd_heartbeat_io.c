@@ -617,6 +617,17 @@ static void heartbeat_look(struct lockd *lockd, mono_t now)
 	}
 }
 
+/* Waking costs more than the work. So the tick falls in step with the heartbeat. */
+static mono_t tick_next(const struct lockd *lockd, mono_t now)
+{
+	const uint32_t interval_ms = lockd->options.interval_ms;
+	const mono_t next = mono_add_ms(now, interval_ms);
+	const mono_t round = lockd->heartbeat ? hb_core_deadline(hb_io_core(lockd->heartbeat))
+					      : next;
+
+	return mono_diff_ms(now, round) > interval_ms / 8 ? mono_min(next, round) : next;
+}
+
 static void tick_fired(struct boot_timer *timer)
 {
 	struct lockd *lockd = timer->data;
@@ -635,7 +646,7 @@ static void tick_fired(struct boot_timer *timer)
 		stop_look(lockd, now);
 	notify_alive(now);
 	if (!lockd->is_ended)
-		boot_timer_set(timer, mono_add_ms(now, lockd->options.interval_ms));
+		boot_timer_set(timer, tick_next(lockd, now));
 }
 
 int lockd_heartbeat_begin(struct lockd *lockd, struct err *err)
