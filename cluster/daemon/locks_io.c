@@ -10,6 +10,7 @@
  * of every lost node. A lockd that comes to other disks keeps no command. What it has seen counts only within one watch:
  * while this node stays a member, and the view keeps its arbiters.
  */
+#include "base/timing_cluster.h"
 #include "cluster/daemon/clusterd.h"
 #include "cluster/daemon/memory_io.h"
 #include "host/clock.h"
@@ -311,6 +312,28 @@ static int view_is_newest(struct clusterd *daemon)
 	return 1;
 }
 
+/* Each question wakes lockd and its clients. So lockd hears only every other renewal, while nothing else happens and its
+ * lease has M + 2H left. If the next one stays away, tick() tells this one by 3.5 H after the last question. */
+static int can_wait(const struct clusterd *daemon, const json_t *fields)
+{
+	const uint32_t member_ms = daemon->conf->member_ms, beat_ms = timing_beat_ms(member_ms);
+	const mono_t now = clock_now(), until = { member_number(locks.told, "until_ns") };
+	const char *key;
+	json_t *value;
+
+	if (mono_diff_ms(locks.asked_at, now) >= beat_ms * 3 / 2 ||
+	    mono_diff_ms(now, until) < member_ms + 2 * beat_ms ||
+	    mono_before(daemon->lease.until, until) ||
+	    daemon->lease.stop_by.ns < member_number(locks.told, "stop_by_ns") ||
+	    json_object_get(locks.told, "closed"))
+		return 0;
+	json_object_foreach ((json_t *)fields, key, value)
+		if (strcmp(key, "until_ns") != 0 && strcmp(key, "stop_by_ns") != 0 &&
+		    !json_equal(value, json_object_get(locks.told, key)))
+			return 0;
+	return 1;
+}
+
 static void view_tell(struct clusterd *daemon)
 {
 	struct err err;
@@ -323,7 +346,7 @@ static void view_tell(struct clusterd *daemon)
 	fields = view_json(daemon, member_is_true(locks.answer, "wanted") &&
 					   daemon->lease.is_held &&
 					   lease_attach(daemon, DEPENDANT, &err) == 0);
-	if (!locks.is_due && json_equal(fields, locks.told)) {
+	if (!locks.is_due && (json_equal(fields, locks.told) || can_wait(daemon, fields))) {
 		json_decref(fields);
 		return;
 	}
@@ -394,8 +417,9 @@ static void tick(struct clusterd *daemon, mono_t now)
 	if (!locks.link.client)
 		rpc_link_ask(&locks.link, "subscribe", json_pack("{s:[s]}", "events", "view"), NULL,
 			     NULL, &err);
-	/* Under a lease each renewal asks anyway. */
-	if (!daemon->lease.is_held || !locks.told)
+	/* Under a lease the renewals ask anyway. */
+	if (!daemon->lease.is_held || !locks.told ||
+	    mono_diff_ms(locks.asked_at, now) >= timing_beat_ms(daemon->conf->member_ms) * 5 / 2)
 		heard(daemon, NULL);
 }
 
