@@ -53,9 +53,15 @@ static int add(const struct resource *address, struct err *err)
 {
 	const char *package = getenv("SG_PACKAGE_NAME");
 	struct keeper_order order;
+	const int rc = package ? keeper_order_read(package, &order) : RC_STATE;
 
-	if (!package || keeper_order_read(package, &order))
+	if (rc == RC_STATE)
 		return address_start(address, ADDRESS_LEASED, err);
+	if (rc)
+		return err_set(err, rc, "see holdfast package log",
+			       "package %s: its order cannot be read, so its former node may still "
+			       "have the address",
+			       package);
 	if (!order.is_by_hand)
 		return proof_await(package, &order, err)
 			       ?: address_start(address, ADDRESS_LEASED, err);

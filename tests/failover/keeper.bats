@@ -319,3 +319,10 @@ teardown_file() { box_down; }
 	wait $! || true
 	grep 'its former node may still have the address' "$T/said"
 }
+
+@test "S5: cmmodnet takes an order that cannot be read for no proof" {
+	inside sh -c "mkdir -p /run/holdfast/packages/$P && echo torn >/run/holdfast/packages/$P/order"
+	run ! inside env SG_PACKAGE_NAME="$P" cmmodnet -a -i 10.13.1.100 10.13.1.0
+	inside rm -r "/run/holdfast/packages/$P"
+	[[ $output == *'its order cannot be read'* ]]
+}
