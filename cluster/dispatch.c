@@ -13,7 +13,7 @@
 
 static uint32_t beat_ms(const struct dispatch *node)
 {
-	return timing_beat_ms(node->views.config.member_ms);
+	return view_core_beat_ms(&node->views);
 }
 
 /* S5: the next start need not prove the end of an incarnation that has halted. A view may name it only after that. */
@@ -394,6 +394,8 @@ static void message_take(struct dispatch *node, unsigned from, const struct mess
 /* Returns 0 if this incarnation has ended. */
 static int event_begin(struct dispatch *node, mono_t now)
 {
+	const uint32_t member_ms = node->views.config.member_ms;
+
 	node->now = now;
 	node->woke_late = mono_reached(now, mono_add_ms(node->deadline, beat_ms(node)));
 	if (mono_before(now, node->deadline))
@@ -404,8 +406,8 @@ static int event_begin(struct dispatch *node, mono_t now)
 	if (mono_reached(now, mono_add_ms(node->beat_at, beat_ms(node)))) {
 		node->beat++;
 		node->beat_at = now;
-		if (node->has_addresses &&
-		    timing_address_needs_replies(node->views.config.member_ms))
+		if (beat_ms(node) < timing_beat_ms(member_ms) ||
+		    (node->has_addresses && timing_address_needs_replies(member_ms)))
 			node->ask = node->peers;
 		node->send = node->peers;
 		/* While MEMBER_TIMEOUT is being changed, a peer may beat too seldom for ours. */

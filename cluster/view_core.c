@@ -10,6 +10,11 @@
 
 /* ---- small things ---- */
 
+static int64_t least(int64_t a, int64_t b)
+{
+	return a < b ? a : b;
+}
+
 static struct report *own(struct view_core *core)
 {
 	return &core->reports[core->config.self];
@@ -129,6 +134,45 @@ static struct view_bounds bounds_of(const struct view_config *config)
 	return bounds;
 }
 
+/* How long a lease, its dependants and its addresses last, from the moment that it counts from. */
+struct terms {
+	int64_t lease_ms, stop_ms, address_ms;
+};
+
+/* Until a view names an heir, its peers count on the bounds of the former incarnation. So its terms are cut to those.
+ * lease_ms is not above 0 if that cannot be done. */
+static struct terms terms_of(const struct view_core *core)
+{
+	const struct view_config *config = &core->config;
+	const struct report *report = &core->reports[config->self];
+	const struct view_bounds *bounds = &report->bounds, *named = &config->named_bounds;
+	const int64_t lease_ms = timing_lease_ms(config->member_ms);
+	struct terms terms = { lease_ms, lease_ms + grace_ms(config),
+			       timing_address_ms(config->member_ms) };
+
+	if (!config->member_since || report->state != NODE_JOINING ||
+	    memcmp(bounds, named, sizeof *named) == 0)
+		return terms;
+	if (bounds->reset_ms < named->reset_ms || bounds->address_ms < named->address_ms ||
+	    bounds->address_ms == VIEW_UNBOUNDED)
+		return (struct terms){ 0 };
+	terms.address_ms -= bounds->address_ms - named->address_ms;
+	terms.stop_ms -= bounds->reset_ms - named->reset_ms;
+	terms.lease_ms = least(lease_ms, timing_lease_ms(timing_member_most_ms(named->address_ms)));
+	terms.stop_ms = least(terms.stop_ms, terms.lease_ms + grace_ms(config));
+	terms.lease_ms = least(terms.lease_ms, terms.stop_ms);
+	return terms;
+}
+
+uint32_t view_core_beat_ms(const struct view_core *core)
+{
+	const int64_t own_ms = timing_beat_ms(core->config.member_ms);
+	const int64_t cut_ms = terms_of(core).lease_ms / TIMING_BEATS_PER_LEASE;
+
+	return (uint32_t)(cut_ms < timing_beat_ms(TIMING_MEMBER_MIN_MS) ? own_ms
+									: least(own_ms, cut_ms));
+}
+
 /* The rule of view_core.h, for the moment `since`. */
 static int lease_is_granted(const struct view_core *core, mono_t since)
 {
@@ -162,14 +206,14 @@ static int heir_may_renew(struct view_core *core, mono_t now)
 
 	return report->state == NODE_JOINING && config->member_since &&
 	       core->view.epoch >= config->member_since && report_answers_for(report, named) &&
-	       !store_stop_covers(report->store.stopped, named) &&
-	       memcmp(&report->bounds, &config->named_bounds, sizeof report->bounds) == 0 &&
+	       !store_stop_covers(report->store.stopped, named) && terms_of(core).lease_ms > 0 &&
 	       view_core_reached(core, now, core->named_by);
 }
 
 static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
 {
 	const struct view_config *config = &core->config;
+	const struct terms terms = terms_of(core);
 	mono_t before = core->lease_until;
 	struct view_action *action;
 
@@ -180,7 +224,7 @@ static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
 	}
 	FOR_EACH_NODE (n, core->view.replicas) {
 		mono_t since = core->written_after[n];
-		mono_t until = mono_add_ms(since, timing_lease_ms(config->member_ms));
+		mono_t until = mono_add_ms(since, terms.lease_ms);
 
 		if (mono_before(core->lease_until, until) && lease_is_granted(core, since))
 			core->lease_until = until;
@@ -191,16 +235,13 @@ static void lease_step(struct view_core *core, mono_t now, struct view_out *out)
 	core->is_quorate = 1;
 	core->is_refused = 0;
 	action = view_core_act(out, VIEW_LEASE);
+	action->since = mono_add_ms(core->lease_until, -terms.lease_ms);
 	action->until = core->lease_until;
-	action->stop_by = config->policy == VIEW_FREEZE
-				  ? MONO_NEVER
-				  : mono_add_ms(core->lease_until, grace_ms(config));
-	action->addresses_until = config->policy == VIEW_FREEZE
-					  ? MONO_NEVER
-					  : mono_add_ms(
-						    core->lease_until,
-						    (int64_t)timing_address_ms(config->member_ms) -
-							    timing_lease_ms(config->member_ms));
+	action->stop_by = action->addresses_until = MONO_NEVER;
+	if (config->policy == VIEW_FREEZE)
+		return;
+	action->stop_by = mono_add_ms(action->since, terms.stop_ms);
+	action->addresses_until = mono_add_ms(action->since, terms.address_ms);
 }
 
 /* ---- what the reports say ---- */
@@ -412,13 +453,13 @@ void view_core_init(struct view_core *core, mono_t now, const struct view_config
 	assert(config->stop_ms <= RECORD_TIMEOUT_MAX_MS);
 	*core = (struct view_core){ .config = *config,
 				    .patient_until = mono_add_ms(now, config->member_ms),
-				    .named_by = mono_add_ms(now, timing_beat_ms(config->member_ms)),
 				    .lease_until = now,
 				    .unnamed_left_at = MONO_NEVER,
 				    .deadline = now };
 	*own(core) = (struct report){ .incarnation = config->incarnation,
 				      .follows = config->follows,
 				      .bounds = bounds_of(config) };
+	core->named_by = mono_add_ms(now, view_core_beat_ms(core));
 }
 
 void view_core_view(struct view_core *core, const struct view *view)

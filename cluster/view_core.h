@@ -36,8 +36,9 @@
  *
  * A new incarnation may follow the former one of the same boot: it takes on its services, with their lease and
  * their watchdog as they are. A view that replaces the one by the other has lost nothing.
- *  1. Before a view names it, the heir renews only if it has the bounds of the last incarnation that was named. The rule
+ *  1. Before a view names it, the heir renews only within the bounds of the last incarnation that was named. The rule
  *     of the lease asks nothing else of it. So peers may count on those bounds, whichever of the two they have heard.
+ *     With a narrower bound it does not renew at all: by step 4 a view could take that bound, and the next heir not know.
  *  2. A view that drops the node names it as lost, whichever of the two it named before.
  *  3. An heir that learns of such a view is evicted. So the services never come back in under a new name.
  *  4. Views keep the former bounds until the heir reports a lease. It reports none that its watchdog has refused.
@@ -140,7 +141,7 @@ enum view_action_kind {
 struct view_action {
 	enum view_action_kind kind;
 	nodes_t nodes;
-	mono_t until, stop_by;
+	mono_t since, until, stop_by;
 	mono_t addresses_until; /* LEASE: no lifetime of an address may reach beyond it */
 	enum view_outcome outcome;
 };
@@ -204,6 +205,9 @@ int view_core_request(struct view_core *core, mono_t now, const struct view_requ
 /* What follows from all of that. */
 void view_core_step(struct view_core *core, const struct view_facts *facts, struct view_out *out);
 mono_t view_core_deadline(const struct view_core *core);
+
+/* The interval of heartbeats. It is less than H while the lease of an heir is cut to the former bounds. */
+uint32_t view_core_beat_ms(const struct view_core *core);
 
 /* Does the view name this incarnation as its coordinator? */
 int view_core_is_coordinator(const struct view_core *core);

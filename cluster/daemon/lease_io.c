@@ -200,15 +200,13 @@ static int watchdog_try(struct clusterd *daemon, uint32_t most_ms, struct err *e
 
 static int watchdog_renew(struct clusterd *daemon, const struct view_action *lease)
 {
-	mono_t since = mono_add_ms(lease->until,
-				   -(int64_t)timing_lease_ms(daemon->conf->member_ms));
-	uint32_t deadline_ms = (uint32_t)mono_diff_ms(since, lease->stop_by);
+	uint32_t deadline_ms = (uint32_t)mono_diff_ms(lease->since, lease->stop_by);
 
 	/* S4: on such terms the lease runs out, so the deadline of its dependants must run out too. */
 	if (watchdog.client && terms_check(daemon->memory->published_ms))
 		return RC_STATE;
 	if (watchdog.client && daemon->memory->armed_ms == deadline_ms) {
-		if (holdfast_watchdog_renew(watchdog.client, since.ns, &watchdog.terms))
+		if (holdfast_watchdog_renew(watchdog.client, lease->since.ns, &watchdog.terms))
 			return watchdog_refused(&watchdog.terms);
 	} else if (watchdog_open(daemon, deadline_ms, lease->stop_by)) {
 		return RC_STATE;

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "base/rc.h"
+#include "base/timing.h"
 #include "base/timing_cluster.h"
 #include "cluster/channel_core.h"
 #include "cluster/dispatch.h"
@@ -199,6 +200,42 @@ static void heir_of_a_stopped_node_renews_nothing(void **state)
 	(void)state;
 	assert_true(heir_renews(&core, 0));
 	assert_false(heir_renews(&core, 11));
+}
+
+static void heir_with_longer_terms_stays_within_the_named_bounds(void **state)
+{
+	const struct view_facts facts = { .now = mono_add_ms(start, TIMING_MEMBER_DEFAULT_MS),
+					  .beat_at = mono_add_ms(start, TIMING_MEMBER_DEFAULT_MS),
+					  .store = { .version.identity = 21, .is_trusted = 1 } };
+	struct view_config config;
+	struct view_core core;
+	struct view_out out;
+	struct view view;
+
+	(void)state;
+	assert_true(heir_renews(&core, 0));
+	view = core.view;
+	config = core.config;
+	config.member_ms = TIMING_MEMBER_DEFAULT_MS;
+	config.policy = VIEW_STOP;
+	config.stop_ms = 3000;
+	config.watchdog_ms = 1000;
+	view_core_init(&core, start, &config);
+	config.named_bounds = core.reports[1].bounds;
+	config.member_ms *= 5;
+	config.stop_ms = 60000;
+	config.watchdog_ms = 2000;
+	view_core_init(&core, start, &config);
+	view_core_view(&core, &view);
+	view_core_step(&core, &facts, &out);
+	assert_int_equal(out.actions[0].kind, VIEW_LEASE);
+	assert_int_equal(timing_reset_bound_ms(
+				 (uint32_t)mono_diff_ms(facts.now, out.actions[0].stop_by), 2000),
+			 config.named_bounds.reset_ms);
+	assert_int_equal(mono_diff_ms(facts.now, out.actions[0].until),
+			 timing_lease_ms(TIMING_MEMBER_DEFAULT_MS));
+	assert_int_equal(mono_diff_ms(facts.now, out.actions[0].addresses_until),
+			 timing_address_ms(TIMING_MEMBER_DEFAULT_MS));
 }
 
 static void evicted_node_has_no_quorum(void **state)
@@ -685,6 +722,7 @@ int main(void)
 		cmocka_unit_test(untrusted_store_renews_no_lease),
 		cmocka_unit_test(peer_with_a_later_view_renews_no_lease),
 		cmocka_unit_test(heir_of_a_stopped_node_renews_nothing),
+		cmocka_unit_test(heir_with_longer_terms_stays_within_the_named_bounds),
 		cmocka_unit_test(evicted_node_has_no_quorum),
 		cmocka_unit_test(forced_view_counts_from_no_sign_of_life),
 		cmocka_unit_test(bounds_tell_the_longest_timeout),

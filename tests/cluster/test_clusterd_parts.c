@@ -150,7 +150,9 @@ static void watchdog_counts_from_the_start_of_the_lease(void **state)
 	(void)state;
 	conf.watchdog_ms = 1000;
 	time_passes(3 * MEMBER_MS);
-	lease = (struct view_action){ .until = it.lease.until, .stop_by = it.lease.stop_by };
+	lease = (struct view_action){ .since = now,
+				      .until = it.lease.until,
+				      .stop_by = it.lease.stop_by };
 	now = mono_add_ms(now, STEP_MS);
 	assert_true(lease_renew(&it, &lease, 0));
 	assert_int_equal(mono_add_ms(world.watchdog_since, memory.armed_ms).ns, lease.stop_by.ns);
@@ -165,7 +167,8 @@ static void shorter_deadline_is_one_that_an_heir_can_take_over(void **state)
 	conf.watchdog_ms = 1000;
 	conf.stop_ms = 60000;
 	time_passes(3 * MEMBER_MS);
-	lease = (struct view_action){ .until = it.lease.until,
+	lease = (struct view_action){ .since = now,
+				      .until = it.lease.until,
 				      .stop_by = mono_add_ms(it.lease.until, 5000) };
 	now = mono_add_ms(now, STEP_MS);
 	assert_true(lease_renew(&it, &lease, 0));
