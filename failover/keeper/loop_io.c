@@ -41,6 +41,9 @@ static struct {
 } ends[ENDS_MAX];
 static unsigned ends_count;
 
+/* Kept apart, for the orphans of a service can push it out of `ends`. A check that succeeds leaves nothing else. */
+static int has_succeeded[KEEP_ITEMS];
+
 static int has_news;   /* that are not written down yet */
 static int is_held_up; /* a call waits for an address */
 static mono_t read_at; /* the next try, if the order could not be read */
@@ -57,6 +60,9 @@ static void children_reap(void)
 	while ((pid = waitpid(-1, &status, WNOHANG)) > 0) {
 		ends[ends_count % ENDS_MAX].pid = pid;
 		ends[ends_count++ % ENDS_MAX].status = status;
+		for (unsigned i = 0; i <= core->count; i++)
+			has_succeeded[i] |= memory.callers[i].pid == pid && WIFEXITED(status) &&
+					    WEXITSTATUS(status) == CALL_EXIT;
 	}
 }
 
@@ -81,6 +87,7 @@ static void caller_forget(unsigned item)
 {
 	fd_close(&CALLER(item));
 	memory.callers[item] = (struct known){ 0 };
+	has_succeeded[item] = 0;
 }
 
 /* With its process group, which is its own for as long as it lives. */
@@ -342,7 +349,6 @@ static void call_look(unsigned item)
 	const struct keep_item *it = &core->items[item];
 	const pid_t pid = memory.callers[item].pid;
 	struct call_result result;
-	int status;
 
 	if (!it->call) {
 		caller_forget(item);
@@ -350,8 +356,8 @@ static void call_look(unsigned item)
 	}
 	if (pid ? CALLER(item).fd >= 0 && !CALLER(item).revents : !it->is_cancelled)
 		return;
-	status = end_status(pid);
-	if (pid && status != -1 && WIFEXITED(status) && WEXITSTATUS(status) == CALL_EXIT)
+	children_reap();
+	if (has_succeeded[item])
 		result = (struct call_result){ .outcome = OUTCOME_DONE };
 	else if (!result_read("result", item, &result) && !result_read("not-begun", item, &result))
 		result = (struct call_result){ .outcome = OUTCOME_VANISHED,

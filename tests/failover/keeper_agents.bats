@@ -325,3 +325,17 @@ odd_monitor() {
 @test "nor does one with an unknown status" { odd_monitor 'exit 124'; }
 
 @test "nor one that is silent before the stop of a promotable copy" { odd_monitor 'sleep 900' 'package_type promotable'; }
+
+@test "orphans that end after a good check do not hide its result" {
+	script flood 'case $1 in' 'start) touch on ;;' 'stop) rm -f on ;;' 'monitor)' '[ -e on ] || exit 7' \
+		'if rm flood.now; then' 'kill -STOP "$(<keeper)"' 'for i in {1..300}; do (true &); done' 'touch flooded' 'fi ;;' 'esac'
+	start 'agent_name f' "agent_type ocf:$T/flood" 'agent_monitor_interval 0.1'
+	await 'running*'
+	inside pgrep -oxf "holdfast-keeper $P" >"$T/keeper"
+	touch "$T/flood.now"
+	eventually test -e "$T/flooded"
+	eventually inside pgrep -r Z -P "$(<"$T/keeper")" -x holdfast-call
+	inside kill -CONT "$(<"$T/keeper")"
+	halt
+	run ! logged 'has left no result'
+}
