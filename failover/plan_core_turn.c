@@ -25,6 +25,7 @@ static const struct consequence {
 	[FAILURE_NETWORK] = { .resets = 1 },
 	[FAILURE_VALUE] = { .resets = 1 },
 	[FAILURE_ADDRESS] = { .bars = 1 }, /* any device on the network can cause it */
+	[FAILURE_LOCK] = { .bars = 1 },	   /* the lock disk is the same after a reset */
 };
 
 static void failure_count(const struct package *package, struct package_state *state,

@@ -114,7 +114,7 @@ const char *failure_word(enum failure failure)
 {
 	static const char *const words[FAILURES] = {
 		"none",		"service", "start",    "start here", "start timeout", "halt",
-		"halt timeout", "network", "resource", "disk",	     "address",
+		"halt timeout", "network", "resource", "disk",	     "address",	      "lock",
 	};
 
 	return words[failure];

@@ -47,6 +47,7 @@ enum failure {
 	FAILURE_VALUE,
 	FAILURE_DISK,	 /* a guarded disk is out of reach; before the start also the lock disk */
 	FAILURE_ADDRESS, /* another machine answers for it */
+	FAILURE_LOCK,	 /* it is refused before anything has started */
 	FAILURES,
 };
 

@@ -322,6 +322,7 @@ const char *package_failure_words(const json_t *copy)
 		{ "resource", "a generic resource was not up" },
 		{ "disk", "a disk was out of reach" },
 		{ "address", "another machine had its address" },
+		{ "lock", "its lock could not be had" },
 	};
 
 	for (size_t i = 0; i < sizeof words / sizeof *words; i++)

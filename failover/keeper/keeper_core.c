@@ -448,7 +448,7 @@ static void lock_lost(struct keeper_core *core, const char *text)
 	core->lock = LOCK_LOST;
 	keep_word(why, "its lock %s: %s", is_touched ? "is lost" : "cannot be had", text);
 	keep_roughen(core);
-	keep_fail(core, 0, is_touched ? FAILURE_SERVICE : FAILURE_START_HERE, why);
+	keep_fail(core, 0, is_touched ? FAILURE_SERVICE : FAILURE_LOCK, why);
 	/* lockd waits for this stop, and packaged may be away. */
 	if (is_touched)
 		keep_halt_begin(core);

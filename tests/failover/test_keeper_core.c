@@ -345,6 +345,11 @@ static void the_ladder_of_a_stop(void **state)
 	THEN(LOCK(LOCK_LOST), "[halted]");
 	assert_int_equal(core.run.halt_failure, FAILURE_HALT);
 	assert_int_equal(core.run.failure, FAILURE_NONE);
+
+	/* No reset would bring a lock that is refused. */
+	begin(DISK, 1, PROVEN_ALL);
+	LOCK(LOCK_LOST);
+	assert_int_equal(core.run.failure, FAILURE_LOCK);
 }
 
 static void a_diskless_package_hurries(void **state)

@@ -60,7 +60,7 @@ static void the_failure_matrix_holds(void **state)
 		{ FAILURE_SERVICE, 0, 1, B, 0 },    { FAILURE_START, 0, 0, 0, 0 },
 		{ FAILURE_START_HERE, 0, 1, B, 1 }, { FAILURE_START_TIMEOUT, 0, 0, 0, 1 },
 		{ 0, FAILURE_HALT, 0, 0, 0 },	    { 0, FAILURE_HALT_TIMEOUT, 0, 0, 1 },
-		{ FAILURE_ADDRESS, 0, 1, B, 0 },
+		{ FAILURE_ADDRESS, 0, 1, B, 0 },    { FAILURE_LOCK, 0, 1, B, 0 },
 	};
 
 	for (size_t i = 0; i < sizeof rows / sizeof *rows; i++)
