@@ -508,9 +508,11 @@ int admin_removals_check(struct admin *admin, nodes_t asked)
 		int rc = status ? 0 : admin->err.rc;
 
 		if (member_is_true(json_object_get(status, "config"), "log_differs"))
-			rc = ADMIN_FAIL(admin, RC_STATE, "start that node, and try again",
-					"%s has not taken the configuration of its log yet",
-					admin->names[n]);
+			rc = ADMIN_FAIL(
+				admin, RC_STATE,
+				"see holdfast status there: it may be halted, or its disk full",
+				"%s has not taken the configuration of its log yet",
+				admin->names[n]);
 		else if (status && !is_current(admin->status, status) &&
 			 !member_is(json_object_get(status, "config"), "hash",
 				    member_text(json_object_get(admin->status, "config"), "hash")))
