@@ -73,6 +73,22 @@ static int locks_judge(const struct clusterd *daemon, const struct cluster_conf 
 	return 0;
 }
 
+/* lockd restarts for other data disks, and cannot while a lock disk hangs. Until then it could exclude nobody from them. */
+static int lock_disks_judge(const struct clusterd *daemon, unsigned node, struct err *err)
+{
+	const json_t *it;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey.answers[node], "arbiters"), i, it)
+		if (member_is(it, "kind", "disk") && member_is(it, "state", "down") &&
+		    member_is_true(it, "in_view"))
+			return err_set(
+				err, RC_STATE, "mend or replace that first",
+				"GUARDED_DISK: cannot change while lock disk %.200s fails on %s",
+				member_text(it, "name"), clusterd_name(daemon, node));
+	return 0;
+}
+
 /* By its answer, does `node` hear `peer` on one of the channels that stay? */
 static int hears(const struct clusterd *daemon, unsigned kept, unsigned node, unsigned peer)
 {
@@ -141,7 +157,9 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 		return CLUSTERD_NOT_YET;
 	survey.asked = 0;
 	FOR_EACH_NODE (n, daemon->view->members | daemon->view->lost)
-		if (changes_disks && locks_judge(daemon, next, n, err))
+		if (changes_disks &&
+		    (locks_judge(daemon, next, n, err) ||
+		     (cluster_disks_same(daemon->conf, next) && lock_disks_judge(daemon, n, err))))
 			return err->rc;
 	FOR_EACH_NODE (n, daemon->view->members)
 		if ((changes_channels && channels_judge(daemon, kept, n, err)) ||

@@ -27,6 +27,7 @@
 #include "lockd/daemon/lockd_cluster_io.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
+#include "lockd/daemon/lockd_heir_io.h"
 #include "lockd/daemon/lockd_server_io.h"
 #include "lockd/daemon/lockd_state_io.h"
 #include "lockd/daemon/lockd_watch_io.h"
@@ -227,6 +228,9 @@ static int cluster_serve(char **words)
 	status = serve();
 	if (!lockd.is_restarting || lockd_cluster_is_deleted())
 		return status;
+	if (disk_any_waits())
+		return lockd_heir_run(&lockd, program, words);
+	lockd_state_close(&lockd);
 	execv(program, words);
 	err_set(&err, RC_INTERNAL, "start lockd again", "%.256s: %s", program, strerror(errno));
 	return fail(&err);

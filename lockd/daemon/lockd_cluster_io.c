@@ -31,7 +31,10 @@ _Static_assert((int)CLUSTER_GUARDS_MAX <= (int)LOCKD_GUARDS_MAX &&
 	       "the options have room for what the file says");
 
 static struct cluster_file *applied; /* NULL without --cluster */
+static struct cluster_file
+	*wanted; /* another for the same lock disks, which awaits the restart; or NULL */
 static struct stat seen;
+static uv_timer_t again;
 
 /* The caller frees *file, also after an error. */
 static int file_load(struct cluster_file **file, struct err *err)
@@ -107,8 +110,6 @@ static int is_same(const struct cluster_conf *a, const struct cluster_conf *b)
 
 static int may_commands_stay(struct lockd *lockd, const struct cluster_file *next)
 {
-	if (next->self != applied->self || !cluster_disks_same(&applied->conf, &next->conf))
-		return 0;
 	for (const struct lock_ask *ask = lockd_locks_of(lockd)->asks; ask; ask = ask->next)
 		if (ask->is_resting && !cluster_guards_same(&applied->conf, &next->conf, ask->name))
 			return 0;
@@ -149,43 +150,88 @@ static int heir_would_start(const struct lockd *lockd)
 	return rc == 0;
 }
 
-static void file_look(struct lockd *lockd, mono_t now, mono_t until)
+/* The next lockd could not have this slot beside a thread that waits for a disk (S7). So this one serves until none does. */
+static void restart_try(uv_timer_t *timer)
 {
-	static int was_unread;
-	const struct lock_view *view;
-	struct cluster_file *next;
-	struct err err;
-	int rc;
+	enum { AGAIN_MS = 10, TRIES_A_SECOND = 1000 / AGAIN_MS };
+	static unsigned tries;
+	struct lockd *lockd = timer->data;
 
-	(void)until;
-	if (!applied || lockd->is_stopping || lockd->is_dying || !cluster_file_has_changed(&seen))
+	/* The next one needs a file that it can read. */
+	if (!wanted || seen.st_size < 0 || lockd->is_stopping || lockd->is_dying || lockd->is_ended)
 		return;
-	view = &lockd_locks_of(lockd)->core.view;
-	/* cmdeleteconf halts the node first. A member's clusterd puts the file back. */
-	if (!seen.st_ino && !view->must_stop && mono_before(now, view->until)) {
-		seen.st_size = -1; /* look again */
+	if (disk_any_waits()) {
+		if (++tries == TRIES_A_SECOND)
+			daemon_log(DAEMON_WARN,
+				   "the new cluster file waits for a disk; see holdfast status");
+		uv_timer_start(timer, restart_try, AGAIN_MS, 0);
 		return;
 	}
-	rc = file_load(&next, &err);
-	if (rc && rc != RC_STATE) {
+	tries = 0;
+	if (!may_commands_stay(lockd, wanted)) {
+		lockd->is_restarting = 1;
+		lockd_stop(lockd, "the cluster file names other disks");
+	} else if (heir_would_start(lockd)) {
+		daemon_log(DAEMON_INFO, "restarting: the cluster file has changed");
+		lockd->is_restarting = lockd->is_ended = 1;
+	}
+}
+
+static void file_take(struct lockd *lockd)
+{
+	static int was_unread;
+	struct cluster_file *next;
+	struct err err;
+	const int rc = file_load(&next, &err), is_unread = rc && rc != RC_STATE;
+
+	if (is_unread) {
 		if (!was_unread)
 			daemon_log(DAEMON_FAULT, "%s; lockd keeps the options that it has",
 				   err.text);
 		seen.st_size = -1; /* look again */
-	} else if (rc || !may_commands_stay(lockd, next)) {
+	} else if (rc || next->self != applied->self ||
+		   !cluster_disks_same(&applied->conf, &next->conf)) {
 		lockd->is_restarting = 1;
 		lockd->has_new_disks |= rc || !cluster_disks_same(&applied->conf, &next->conf);
 		lockd_stop(lockd, rc ? err.text : "the cluster file names other disks");
-	} else if (is_same(&applied->conf, &next->conf)) {
-		/* Nothing of it concerns lockd. */
-	} else if (heir_would_start(lockd)) {
-		daemon_log(DAEMON_INFO, "restarting: the cluster file has changed");
-		lockd->is_restarting = lockd->is_ended = 1;
 	} else {
-		memset(&seen, 0, sizeof seen); /* look again */
+		free(wanted);
+		wanted = NULL;
+		/* S5: a longer drain does not wait for the restart. */
+		lockd->options.drain_ms = MAX(applied->conf.drain_ms, next->conf.drain_ms);
+		if (!is_same(&applied->conf, &next->conf))
+			wanted = next;
 	}
-	was_unread = rc && rc != RC_STATE;
-	free(next);
+	was_unread = is_unread;
+	if (next != wanted)
+		free(next);
+}
+
+static void file_look(struct lockd *lockd, mono_t now, mono_t until)
+{
+	(void)until;
+	if (!applied || lockd->is_stopping || lockd->is_dying)
+		return;
+	if (cluster_file_has_changed(&seen)) {
+		const struct lock_view *view = &lockd_locks_of(lockd)->core.view;
+
+		/* cmdeleteconf halts the node first. A member's clusterd puts the file back. */
+		if (!seen.st_ino && !view->must_stop && mono_before(now, view->until)) {
+			seen.st_size = -1; /* look again */
+			return;
+		}
+		file_take(lockd);
+	}
+	restart_try(&again);
+}
+
+int lockd_cluster_guards_check(const char *lock, struct err *err)
+{
+	if (!wanted || cluster_guards_same(&applied->conf, &wanted->conf, lock))
+		return 0;
+	return err_set(err, RC_BUSY, "see holdfast status",
+		       "lock %s has other data disks now, and lockd could not restart for them yet",
+		       lock);
 }
 
 int lockd_cluster_is_deleted(void)
@@ -253,16 +299,20 @@ static int begin(struct lockd *lockd, struct err *err)
 	struct err why;
 
 	(void)err;
+	uv_timer_init(&lockd->loop, &again);
+	again.data = lockd;
 	if (lockd_cluster_super_keep(lockd, &why))
 		daemon_log(DAEMON_WARN, "%s; no lock is taken until that is mended", why.text);
 	return 0;
 }
 
-/* Else the next lockd would start by it again. It must, if a command is left. */
-static void super_forget(struct lockd *lockd)
+static void end(struct lockd *lockd)
 {
 	char path[PATH_MAX];
 
+	if (again.data)
+		uv_close((uv_handle_t *)&again, NULL);
+	/* Else the next lockd would start by it again. It must, if a command is left. */
 	if (lockd->has_new_disks && !lockd->resting)
 		unlink(super_path(lockd, path));
 }
@@ -274,7 +324,7 @@ const struct lockd_part lockd_cluster_part = {
 	.ops = ops,
 	.begin = begin,
 	.lease = file_look,
-	.end = super_forget,
+	.end = end,
 };
 
 /* ---- waiting for the disks ---- */

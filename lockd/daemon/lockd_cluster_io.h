@@ -24,6 +24,9 @@ int lockd_cluster_disks_open(struct lockd *lockd, struct err *err);
 /* Is the file gone? Then no other lockd follows this one. 0 without --cluster. */
 int lockd_cluster_is_deleted(void);
 
+/* S5: RC_BUSY while the file gives this lock other data disks than this lockd has. 0 without --cluster. */
+int lockd_cluster_guards_check(const char *lock, struct err *err);
+
 /* See that this superblock is there, before a lock is taken (S11). 0 without --cluster; RC_INTERNAL. */
 int lockd_cluster_super_keep(const struct lockd *lockd, struct err *err);
 

@@ -455,6 +455,9 @@ void lockd_state_close(struct lockd *lockd)
 		lockd_state_look(lockd);
 		keepers_wait();
 	}
+	/* S7: a write may still land. */
+	if (disk_any_waits())
+		return;
 	if (lockd->state->last && lockd->state->last != &lockd->state->forgets)
 		munmap(lockd->state->last, sizeof *lockd->state->last);
 	/* The file stays: to take it away would let two processes lock two files of one name. */

@@ -55,6 +55,7 @@ void lockd_state_look(struct lockd *lockd);
 /* Before a restart: leave the marks to the next lockd. Returns 1 while a file is still being written. */
 int lockd_state_drain(struct lockd *lockd);
 
+/* While disk_any_waits() it only writes the files, and keeps the slot; call it again then. */
 void lockd_state_close(struct lockd *lockd);
 
 #endif

@@ -109,6 +109,7 @@ static uint64_t step_once(struct guard *guard, struct guard_event *event)
 	uint64_t refused = 0;
 
 	event->now = clock_now();
+	guard->core.config.drain_ms = guard->lockd->options.drain_ms;
 	guard_core_step(&guard->core, event, &out);
 	for (size_t i = 0; i < out.count; i++) {
 		const struct guard_action *action = &out.actions[i];

@@ -196,7 +196,7 @@ static void claim_do(struct lockd_locks *locks, const struct lock_action *action
 		lockd_heartbeat_event(locks->lockd,
 				      &(struct hb_event){ .kind = HB_EVENT_TAKEOVER });
 	if (action->value->kind == LOCK_HELD && !ask->is_resting) {
-		int rc = lockd_cluster_super_keep(locks->lockd, &err)
+		int rc = lockd_cluster_guards_check(ask->name, &err) ?: lockd_cluster_super_keep(locks->lockd, &err)
 				 ?: lockd_rest_begin(locks->lockd, &err);
 
 		if (rc) {

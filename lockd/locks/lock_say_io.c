@@ -162,6 +162,8 @@ void lock_say_told(struct lock_ask *ask, const struct lock_action *action)
 		break;
 	case LOCK_TOLD_DISK:
 		json_object_set_new(fields, "cause", json_string(rc_word(action->rc)));
+		if (action->rc == RC_BUSY && ask->disk.rc == RC_BUSY)
+			json_object_set_new(fields, "text", json_string(ask->disk.text));
 		rpc_call_progress(ask->call, "disk", fields);
 		break;
 	case LOCK_TOLD_GUARD:

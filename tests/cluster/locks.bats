@@ -6,44 +6,10 @@
 # shellcheck disable=SC2154,SC2016 # run sets $output; commands are for another shell
 
 bats_require_minimum_version 1.5.0
-load nodes
+load locks
 
-setup() {
-	clients=()
-	nodes_setup
-}
-teardown() {
-	nodes_teardown
-	for client in "${clients[@]}"; do wait "$client" || true; done
-	tail -n 20 ./*.said 2>/dev/null || true
-}
-
-# want NODE LOCK: a command that runs until it is ended. NODE.LOCK.* tell of it.
-want() {
-	local it=$PWD/$1.$2
-	rm -f "$it".*
-	{
-		on "$1" holdfast lock run "$2" -- sh -c 'echo $$ >"$0.pid"; exec sleep 600' "$it" || true
-		touch "$it.over"
-	} >"$it.said" 2>&1 3>&- &
-	clients+=($!)
-}
-
-starts() { eventually test -s "$1.$2.pid"; }
-holds() { want "$@" && starts "$@"; }
-says() { eventually grep -qsE "$3" "$1.$2.said"; }
-waits() { want "$@" && says "$1" "$2" 'held by'; }
-ends() { eventually test -e "$1.$2.over"; }
-runs() { [ ! -e "$1.$2.over" ] && ! grep 'is ended' "$1.$2.said"; }
-
-lockd_says() { (cd "$NODES/$1/run" && "$HOLDFAST_BUILD/tests/daemon_ask" lockd.sock "$2" 2>/dev/null); }
-lockd_is() { [ "$(lockd_says "$1" '{"op":"status"}' | jq "$2")" = true ]; }
-
-proof_is() { await "$1" ".nodes[] | select(.name == \"$2\") | .proof.data == \"$3\""; }
-
-# apply SED: the answer goes to $output
-applied() { output=$(nodes ask a apply "\"text\":$1") && [[ $output != *'"busy"'* ]]; }
-apply() { eventually applied "$(sed "$1" "$NODES/a/state/cluster.conf" | jq -Rs .)"; }
+setup() { locks_setup; }
+teardown() { locks_teardown; }
 
 @test "lockd takes the drain of the cluster" {
 	nodes up 2 --set 'IO_DRAIN_TIME 500s'
@@ -214,6 +180,19 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	nodes powered c
 }
 
+@test "S4: under the policy freeze a command ends when its node learns that it was dropped" {
+	cluster 3 --guard --set 'NO_QUORUM_POLICY freeze'
+	holds c web
+	nodes away lock c
+	nodes cut a c
+	nodes cut b c
+	await a '.lost == ["c"]'
+	runs c web
+	nodes heal a c
+	nodes heal b c
+	ends c web
+}
+
 @test "a holder that is cut off is ejected, reboots and returns" {
 	cluster 3 --guard --reboot --set 'STOP_TIMEOUT 2s'
 	holds c db
@@ -299,6 +278,15 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	run -120 on a holdfast lock run db -- true
 	on a sh -c "$(grep -o 'holdfast pr clear .*' <<<"$output")"
 	holds a db
+}
+
+@test "S5: a lockd that cannot restart for other data disks does not give out their lock" {
+	cluster 2 --guard
+	eventually chmod o+w "$NODES/b/run/lockd-2.super"
+	apply '/GUARDED_DISK/d'
+	logged b 'lockd: .*keeps the options that it has until then'
+	want b db
+	says b db 'has other data disks now'
 }
 
 @test "disks do not change while a node is lost; a command ends if they do; an old view is refused" {

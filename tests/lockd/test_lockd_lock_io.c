@@ -88,6 +88,12 @@ mono_t lockd_lease_until(const struct lockd *of)
 	return lease_until;
 }
 
+int lockd_cluster_guards_check(const char *lock, struct err *err)
+{
+	(void)lock, (void)err;
+	return 0;
+}
+
 int lockd_cluster_super_keep(const struct lockd *daemon, struct err *err)
 {
 	(void)daemon, (void)err;
