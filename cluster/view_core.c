@@ -156,8 +156,8 @@ static struct terms terms_of(const struct view_core *core)
 	if (bounds->reset_ms < named->reset_ms || bounds->address_ms < named->address_ms ||
 	    bounds->address_ms == VIEW_UNBOUNDED)
 		return (struct terms){ 0 };
-	terms.address_ms -= bounds->address_ms - named->address_ms;
-	terms.stop_ms -= bounds->reset_ms - named->reset_ms;
+	terms.address_ms -= (int64_t)bounds->address_ms - named->address_ms;
+	terms.stop_ms -= (int64_t)bounds->reset_ms - named->reset_ms;
 	terms.lease_ms = least(lease_ms, timing_lease_ms(timing_member_most_ms(named->address_ms)));
 	terms.stop_ms = least(terms.stop_ms, terms.lease_ms + grace_ms(config));
 	terms.lease_ms = least(terms.lease_ms, terms.stop_ms);

@@ -191,6 +191,7 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	nodes heal a c
 	nodes heal b c
 	ends c web
+	await c '.state == "joining"'
 }
 
 @test "a holder that is cut off is ejected, reboots and returns" {

@@ -150,7 +150,8 @@ static void watchdog_counts_from_the_start_of_the_lease(void **state)
 	(void)state;
 	conf.watchdog_ms = 1000;
 	time_passes(3 * MEMBER_MS);
-	lease = (struct view_action){ .since = now,
+	lease = (struct view_action){ .since = mono_add_ms(it.lease.until,
+							   -(int64_t)timing_lease_ms(MEMBER_MS)),
 				      .until = it.lease.until,
 				      .stop_by = it.lease.stop_by };
 	now = mono_add_ms(now, STEP_MS);
@@ -167,7 +168,8 @@ static void shorter_deadline_is_one_that_an_heir_can_take_over(void **state)
 	conf.watchdog_ms = 1000;
 	conf.stop_ms = 60000;
 	time_passes(3 * MEMBER_MS);
-	lease = (struct view_action){ .since = now,
+	lease = (struct view_action){ .since = mono_add_ms(it.lease.until,
+							   -(int64_t)timing_lease_ms(MEMBER_MS)),
 				      .until = it.lease.until,
 				      .stop_by = mono_add_ms(it.lease.until, 5000) };
 	now = mono_add_ms(now, STEP_MS);
