@@ -130,7 +130,8 @@ void lock_run_say_waiting(const struct cli *cli, const char *word, const json_t 
 	else if (strcmp(word, "disk") == 0 && strcmp(member_text(object, "cause"), "protocol") == 0)
 		snprintf(text, sizeof text,
 			 "waiting; its blocks cannot be believed: see the log of lockd");
-	else if (strcmp(word, "disk") == 0 && member_text(object, "text")[0])
+	else if ((strcmp(word, "disk") == 0 || strcmp(word, "not-ready") == 0) &&
+		 member_text(object, "text")[0])
 		snprintf(text, sizeof text, WAITING "%s", member_text(object, "text"));
 	else if (strcmp(word, "disk") == 0)
 		snprintf(text, sizeof text, "waiting; the shared disks do not answer (%s)",
@@ -138,8 +139,6 @@ void lock_run_say_waiting(const struct cli *cli, const char *word, const json_t 
 	else if (strcmp(word, "data-disk") == 0)
 		snprintf(text, sizeof text, "waiting for its data disk %s",
 			 member_text(object, "text"));
-	else if (strcmp(word, "not-ready") == 0 && member_text(object, "text")[0])
-		snprintf(text, sizeof text, WAITING "%s", member_text(object, "text"));
 	else if (strcmp(word, "not-ready") == 0)
 		snprintf(text, sizeof text,
 			 "waiting; the lease of this node is too short at this moment");
