@@ -157,6 +157,12 @@ static int nodes_detach(struct admin *admin, nodes_t nodes)
 
 			admin_ask_all(admin, cm_given.is_preview ? 0 : nodes, "package-attach",
 				      &done);
+			if (why.rc == RC_TIMEOUT && !cm_given.is_preview)
+				return ADMIN_FAIL(
+					admin, why.rc,
+					"see holdfast package list and holdfast package log",
+					"no node is halted: %s has not detached in time: %s",
+					admin->names[n], why.text);
 			return ADMIN_FAIL(admin, why.rc, why.next, "no node is halted: %s",
 					  why.text);
 		}
