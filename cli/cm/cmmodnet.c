@@ -5,6 +5,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cli/cm/commands.h"
 #include "cli/common/options.h"
@@ -48,27 +49,40 @@ static int proof_await(const char *package, struct keeper_order *order, struct e
 	return 0;
 }
 
-/* The script of a package that was started by hand has no lease to rest on. S5: the cluster must not adopt such an address. */
+/* S5: the cluster must not adopt an address without a lifetime. So a start by hand is marked before the order can change.
+ * RC_STATE: the package is not here. */
+static int order_read(const char *package, struct keeper_order *order, struct err *err)
+{
+	const int lock = keeper_folder_lock(package, 1);
+	int rc = keeper_order_read(package, order);
+
+	if (rc != RC_STATE && (rc || lock < 0))
+		rc = err_set(err, RC_INTERNAL, "see holdfast package log",
+			     "package %s: its order cannot be read, so its former node may still "
+			     "have the address",
+			     package);
+	else if (rc == 0 && order->is_by_hand && keeper_file_put(package, "lasting", ""))
+		rc = err_set(err, RC_INTERNAL, "make room in /run", "package %s: %s", package,
+			     strerror(errno));
+	if (lock >= 0)
+		close(lock);
+	return rc;
+}
+
+/* The script of a package that was started by hand has no lease to rest on. */
 static int add(const struct resource *address, struct err *err)
 {
 	const char *package = getenv("SG_PACKAGE_NAME");
 	struct keeper_order order;
-	const int rc = package ? keeper_order_read(package, &order) : RC_STATE;
+	const int rc = package ? order_read(package, &order, err) : RC_STATE;
 
 	if (rc == RC_STATE)
 		return address_start(address, ADDRESS_LEASED, err);
 	if (rc)
-		return err_set(err, rc, "see holdfast package log",
-			       "package %s: its order cannot be read, so its former node may still "
-			       "have the address",
-			       package);
-	if (!order.is_by_hand)
-		return proof_await(package, &order, err)
-			       ?: address_start(address, ADDRESS_LEASED, err);
-	if (keeper_file_put(package, "lasting", ""))
-		return err_set(err, RC_INTERNAL, "make room in /run", "package %s: %s", package,
-			       strerror(errno));
-	return address_start(address, ADDRESS_LASTING, err);
+		return rc;
+	if (order.is_by_hand)
+		return address_start(address, ADDRESS_LASTING, err);
+	return proof_await(package, &order, err) ?: address_start(address, ADDRESS_LEASED, err);
 }
 
 static int act(const char *arg, const char **result, struct err *err)

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -20,13 +21,21 @@
 enum { RESERVE_BYTES = 128 * 1024, PAGE_BYTES = 4096 };
 
 const struct field keeper_report_fields[] = {
-	FIELD(struct keeper_report, state),	     FIELD(struct keeper_report, failure),
-	FIELD(struct keeper_report, halt_failure),   FIELD(struct keeper_report, fails_fast),
-	FIELD(struct keeper_report, has_leftovers),  FIELD(struct keeper_report, is_unleased),
-	FIELD(struct keeper_report, restarts),	     FIELD(struct keeper_report, text),
-	FIELD(struct keeper_report, halted_service), FIELD(struct keeper_report, is_role_unsure),
-	FIELD(struct keeper_report, is_maintained),  FIELD(struct keeper_report, is_baseless),
-	FIELD(struct keeper_report, restart_why),    { 0 },
+	FIELD(struct keeper_report, state),
+	FIELD(struct keeper_report, failure),
+	FIELD(struct keeper_report, halt_failure),
+	FIELD(struct keeper_report, fails_fast),
+	FIELD(struct keeper_report, has_leftovers),
+	FIELD(struct keeper_report, is_unleased),
+	FIELD(struct keeper_report, restarts),
+	FIELD(struct keeper_report, text),
+	FIELD(struct keeper_report, halted_service),
+	FIELD(struct keeper_report, is_role_unsure),
+	FIELD(struct keeper_report, is_maintained),
+	FIELD(struct keeper_report, is_baseless),
+	FIELD(struct keeper_report, restart_why),
+	FIELD(struct keeper_report, detaches),
+	{ 0 },
 };
 
 const struct field keeper_wish_fields[] = {
@@ -160,6 +169,17 @@ int keeper_record_put(const char *name, const char *file, json_t *record)
 	free(text);
 	json_decref(record);
 	return failed;
+}
+
+int keeper_folder_lock(const char *name, int waits)
+{
+	char path[PATH_MAX];
+	const int fd = open(keeper_path(path, name, ""), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	if (fd < 0 || flock(fd, waits ? LOCK_EX : LOCK_EX | LOCK_NB) == 0)
+		return fd;
+	close(fd);
+	return -1;
 }
 
 int keeper_lacks(const char *name, const char *file)

@@ -70,6 +70,9 @@ int keeper_reserve(const char *name);
 int keeper_file_put(const char *name, const char *file, const char *text);
 int keeper_record_put(const char *name, const char *file, json_t *record);
 
+/* S5: `lasting` is written, and a copy by hand is adopted, only under this lock. Returns a descriptor to close, or -1. */
+int keeper_folder_lock(const char *name, int waits);
+
 /* S1: is it certain that there is no such file? One that cannot be read may say anything. */
 int keeper_lacks(const char *name, const char *file);
 

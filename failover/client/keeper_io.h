@@ -33,6 +33,7 @@ struct keeper_order {
 	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */
 	uint32_t lock_sum; /* of a start by hand: package_lock_sum() at that time */
 	int was_promoted;  /* when it was last detached; it is attached in that role */
+	unsigned detaches; /* how often COPY_DETACHED has been ordered */
 	unsigned resets;   /* when it changes, restarts count from 0 */
 	enum halt_reason halt_reason;
 	char reset_service[CLUSTER_WORD_BYTES]; /* those of this one; "": of all */
@@ -50,6 +51,7 @@ struct keeper_report {
 	int is_role_unsure;	   /* as in struct copy */
 	int is_maintained;	   /* as in the last order that it has read */
 	int is_baseless;	   /* likewise */
+	unsigned detaches;	   /* of those in the order, how many it has read to be over */
 	int is_alive;		   /* the keeper */
 	int is_unread;		   /* the report cannot be read, and STARTING stands in for it */
 	unsigned restarts;	   /* of all its resources together */

@@ -196,12 +196,7 @@ int apply_adoption_check(struct change *change)
 			       "package %s: was started with other guarded disks or another lock "
 			       "than it has now",
 			       logged->name);
-	if (!keeper_lacks(logged->name, "lasting"))
-		return err_set(
-			&change->err, RC_STATE, next,
-			"package %s: has added an address with cmmodnet, which has no lifetime",
-			logged->name);
-	return 0;
+	return machine_lasting_check(logged->name, &change->err);
 }
 
 /* It changes when a package gets or loses the name of a device on some node, and with the guarded disks. */

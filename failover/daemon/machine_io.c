@@ -12,6 +12,7 @@
 
 #include "base/timing_cluster.h"
 #include "failover/client/copy_text_io.h"
+#include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
 #include "host/address.h"
 #include "host/file.h"
@@ -231,6 +232,13 @@ static int lacks_disk(const struct package *package, const struct local *local)
 	       machine_lock_check(package, &ignored);
 }
 
+/* S5: a slow keeper may yet carry out a detach that has been withdrawn. */
+static int is_unleased(const struct local *local)
+{
+	return local->report.is_unleased || local->report.state == COPY_DETACHED ||
+	       local->report.detaches != local->order.detaches;
+}
+
 void machine_fact(unsigned p, struct turn_fact *fact)
 {
 	const struct package *package = packaged.world.packages[p];
@@ -244,7 +252,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		.state = (uint8_t)machine_state_of(local),
 		.is_by_hand = local->has_keeper && local->order.is_by_hand,
 		.is_maintained = local->order.is_maintained && local->report.is_maintained,
-		.is_unleased = local->report.is_unleased || local->report.state == COPY_DETACHED,
+		.is_unleased = (uint8_t)is_unleased(local),
 		.is_role_unsure = local->has_keeper && local->report.is_role_unsure,
 		.is_forgiven = has_failed && package->failure_window_ms &&
 			       turn_is_due(
@@ -447,8 +455,10 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 	} else if (order.wanted != COPY_HALTED) {
 		if (action == TURN_PROMOTE)
 			order.epoch = (uint64_t)packaged.epoch;
-		if (action == TURN_DETACH)
+		if (action == TURN_DETACH) {
 			order.was_promoted = order.wanted == COPY_PROMOTED;
+			order.detaches++;
+		}
 		order.wanted = action == TURN_ATTACH && order.was_promoted ? COPY_PROMOTED
 									   : orders[action].wanted;
 		order.halt_reason = halt_reason_of(local, &packaged.world.states[p]);
@@ -460,9 +470,21 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 
 /* ---- by hand ---- */
 
+int machine_lasting_check(const char *name, struct err *err)
+{
+	if (keeper_lacks(name, "lasting"))
+		return 0;
+	err_set(err, RC_STATE, NULL,
+		"package %s: has added an address with cmmodnet, which has no lifetime", name);
+	snprintf(err->next, sizeof err->next,
+		 "holdfast package give-back --stop %s, and then start it", name);
+	return err->rc;
+}
+
 int machine_adopt(struct local *local, struct err *err)
 {
 	struct keeper_order order = local->order;
+	int lock, rc;
 
 	if (!lease_is_held())
 		return err_set(err, RC_STATE, "see holdfast status",
@@ -471,7 +493,15 @@ int machine_adopt(struct local *local, struct err *err)
 	order.is_by_hand = 0;
 	order.wanted = COPY_RUNNING;
 	order.epoch = (uint64_t)packaged.epoch;
-	return machine_order(local, &order, err);
+	/* S5: a script may have run cmmodnet during the write of the log. */
+	lock = keeper_folder_lock(local->name, 0);
+	if (lock < 0)
+		return err_set(err, RC_BUSY, "try again",
+			       "package %s: still runs by hand, for it may be adding an address",
+			       local->name);
+	rc = machine_lasting_check(local->name, err) ?: machine_order(local, &order, err);
+	close(lock);
+	return rc;
 }
 
 /* ---- for others to see ---- */

@@ -168,6 +168,9 @@ int machine_is_ending(void); /* its packages, for the lease is over */
 /* Let what runs by hand rest on the lease. */
 int machine_adopt(struct local *local, struct err *err);
 
+/* S5: the cluster must not adopt an address without a lifetime. */
+int machine_lasting_check(const char *name, struct err *err);
+
 /* ---- detach_io.c ---- */
 
 void detach_begin(void);

@@ -113,6 +113,7 @@ struct keep_order {
 	int is_maintained, is_by_hand;
 	const char *reset_service;
 	int is_diskless, is_baseless;
+	unsigned detaches;
 };
 
 enum keep_lock { LOCK_NONE, LOCK_PENDING, LOCK_HELD, LOCK_LOST };

@@ -146,6 +146,8 @@ int report_save(const struct keeper_core *core)
 					.is_role_unsure = keep_is_role_unsure(core),
 					.is_maintained = core->order.is_maintained,
 					.is_baseless = core->order.is_baseless,
+					.detaches = core->order.detaches -
+						    (core->order.wanted == COPY_DETACHED),
 					.restarts = core->run.restarts };
 	json_t *record, *resources = json_array();
 

@@ -426,6 +426,44 @@ static void nothing_goes_up_on_a_lease_that_has_run_out(void **state)
 	assert_int_equal(db->order.wanted, COPY_RUNNING);
 }
 
+static void a_withdrawn_detach_counts_until_the_keeper_has_read_that(void **state)
+{
+	char path[PATH_MAX];
+	struct turn_fact fact;
+
+	(void)state;
+	mkdir(keeper_path(path, "db", ""), 0700);
+	lease_renew(3600000);
+	db->order.wanted = db->report.state = COPY_RUNNING;
+	machine_act(0, TURN_DETACH, "");
+	machine_act(0, TURN_ATTACH, "");
+	machine_fact(0, &fact);
+	assert_true(fact.is_unleased);
+	db->report.detaches = db->order.detaches;
+	machine_fact(0, &fact);
+	assert_false(fact.is_unleased);
+}
+
+static void no_copy_is_adopted_beside_cmmodnet(void **state)
+{
+	char path[PATH_MAX];
+	struct err err;
+	int lock;
+
+	(void)state;
+	mkdir(keeper_path(path, "db", ""), 0700);
+	lease_renew(3600000);
+	db->order.is_by_hand = 1;
+	lock = keeper_folder_lock("db", 1);
+	assert_int_equal(machine_adopt(db, &err), RC_BUSY);
+	assert_int_equal(keeper_file_put("db", "lasting", ""), 0);
+	close(lock);
+	assert_int_equal(machine_adopt(db, &err), RC_STATE);
+	assert_true(db->order.is_by_hand);
+	unlink(keeper_path(path, "db", "lasting"));
+	assert_int_equal(machine_adopt(db, &err), 0);
+}
+
 /* One turn may have both. The last test, for there is no way back. */
 static void nothing_goes_up_once_the_node_has_given_up(void **state)
 {
@@ -532,6 +570,8 @@ int main(void)
 		cmocka_unit_test(the_receipt_of_one_part_ends_no_request),
 		cmocka_unit_test(a_receipt_does_not_stand_for_a_commit),
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
+		cmocka_unit_test(a_withdrawn_detach_counts_until_the_keeper_has_read_that),
+		cmocka_unit_test(no_copy_is_adopted_beside_cmmodnet),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
 		cmocka_unit_test(a_lost_disk_counts_while_another_node_has_it),
 		cmocka_unit_test(a_report_of_leftovers_stays_until_they_are_noted),
