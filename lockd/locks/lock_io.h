@@ -69,6 +69,7 @@ struct lock_cluster {
 	mono_t told_at;		     /* when it sent its last view; 0: none has come */
 	char closed[160];	     /* why this node takes no lock; empty: it may */
 	int was_wanted, was_resting; /* as answered */
+	uint64_t held_sum;	     /* likewise */
 	int has_called;		     /* it knows that this has changed */
 	json_int_t watch;	     /* its last, */
 	mono_t watch_at;	     /* and since when */

@@ -41,6 +41,16 @@ static int is_resting(const struct lockd_locks *locks)
 	return 0;
 }
 
+/* It changes with `held`, for no job has the number of an earlier one. */
+static uint64_t held_sum(const struct lockd_locks *locks)
+{
+	uint64_t sum = 0;
+
+	for (const struct lock_ask *ask = locks->asks; ask; ask = ask->next)
+		sum += ask->is_resting && ask->run ? ask->id : 0;
+	return sum;
+}
+
 /* The keys are the locks whose disks this node does not reach; "*": all. */
 static json_t *unreached_make(const struct lockd_locks *locks)
 {
@@ -101,7 +111,8 @@ void lock_view_report(struct lockd_locks *locks)
 	struct lock_cluster *cluster = &locks->cluster;
 
 	if (!cluster->told_at.ns || cluster->has_called ||
-	    (cluster->was_wanted == is_wanted(locks) && cluster->was_resting == is_resting(locks)))
+	    (cluster->was_wanted == is_wanted(locks) && cluster->was_resting == is_resting(locks) &&
+	     cluster->held_sum == held_sum(locks)))
 		return;
 	cluster->has_called = 1;
 	lockd_event(locks->lockd, LOCKD_TOPIC_VIEW, json_object());
@@ -215,6 +226,7 @@ void lock_view_run(struct rpc_call *call)
 	cluster->has_called = 0;
 	cluster->was_wanted = is_wanted(locks);
 	cluster->was_resting = is_resting(locks);
+	cluster->held_sum = held_sum(locks);
 	rpc_call_ok(call, report_make(locks));
 }
 

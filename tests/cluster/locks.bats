@@ -165,6 +165,28 @@ put() { dd if="$1" of="$NODES/lock.disk" bs=512 skip="$2" seek="$2" count="$3" c
 	starts a web
 }
 
+@test "H3: a halt waits for a command that ignores SIGTERM" {
+	cluster 2 --set 'STOP_TIMEOUT 300s'
+	on a holdfast lock run web -- sh -c 'trap ": >asked" TERM; : >began; until [ -e go ]; do sleep 0.1; done' >/dev/null 2>&1 3>&- &
+	clients+=($!)
+	eventually test -e began
+	on a cmhaltnode -f >/dev/null 2>&1 3>&- &
+	clients+=($!)
+	eventually test -e asked
+	beats_pass b 4
+	nodes is a '.state == "stopping"'
+	touch go
+	await a '.state == "halted"'
+}
+
+@test "clusterd knows of each further lock when its command runs" {
+	cluster 2 --set 'MEMBER_TIMEOUT 10s'
+	for lock in one two three four; do
+		holds b $lock
+		nodes is b ".locks | index(\"$lock\")"
+	done
+}
+
 @test "a node that is cut off stops in time, and is not reset" {
 	cluster 3
 	holds c web

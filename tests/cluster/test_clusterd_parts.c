@@ -550,10 +550,20 @@ static void lockd_stays_attached_while_a_command_is_left(void **state)
 	assert_false(lease_is_attached(&it, "lockd"));
 }
 
+static void lockd_is_told_the_lease_as_it_is(void **state)
+{
+	(void)state;
+	configured();
+	lockd_reports(1, 1);
+	assert_int_equal(world.told_until.ns, it.lease.until.ns);
+	assert_int_equal(world.told_stop_by.ns, it.lease.stop_by.ns);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(silence_of_lockd_proves_nothing),
+		TEST(lockd_is_told_the_lease_as_it_is),
 		TEST(error_of_lockd_proves_nothing),
 		TEST(holder_that_does_not_vouch_proves_nothing),
 		TEST(cut_ends_when_it_is_no_longer_wanted),

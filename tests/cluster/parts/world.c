@@ -51,6 +51,8 @@ int rpc_link_ask(struct rpc_link *link, const char *op, json_t *fields, rpc_done
 	(void)link;
 	if (strcmp(op, "view") == 0) {
 		snprintf(world.closed, sizeof world.closed, "%s", member_text(fields, "closed"));
+		world.told_until.ns = member_number(fields, "until_ns");
+		world.told_stop_by.ns = member_number(fields, "stop_by_ns");
 		json_decref(fields);
 		world.view_answer = done;
 		return err_set(err, RC_UNREACHABLE, NULL, "no answer follows");

@@ -54,6 +54,7 @@ extern struct parts_world {
 	rpc_done *answer;	      /* of lockd */
 	json_int_t asked_epoch;	      /* in the last question to it */
 	rpc_done *view_answer;
+	mono_t told_until, told_stop_by; /* to lockd */
 	void *questions[QUESTIONS_MAX];
 	unsigned questions_count;
 	child_done fencer_ends;
