@@ -33,7 +33,7 @@
 #define LOCKD_TOKEN_STORE (UINT64_C(1) << 60)
 
 /* Under clusterd a holder learns of its end from the view. So it looks at its term and its data disks only so often. */
-enum { LOCKD_CALM_MS = 1000 };
+enum { LOCKD_CALM_MS = 2000 };
 
 struct lockd;
 
