@@ -416,6 +416,17 @@ static int all_are_held(const char *name, const struct members *killed)
 	return are_held;
 }
 
+pid_t group_tracers_kill(const char *name)
+{
+	const struct members all = members_read(name, "cgroup.procs");
+	pid_t last = 0;
+
+	for (size_t i = 0; i < all.count; i++)
+		last = process_tracers_kill(all.pids[i]) ?: last;
+	free(all.pids);
+	return last;
+}
+
 /* Without the groups inside it. */
 static enum group_left one_kill(const char *name)
 {

@@ -75,6 +75,9 @@ enum group_left {
  * on GROUP_HELD. */
 enum group_left group_kill(const char *name);
 
+/* After GROUP_HELD: process_tracers_kill() for each process in it. Returns as that does. */
+pid_t group_tracers_kill(const char *name);
+
 /* Close it for good if no process is left in it. Returns 1 when it is closed. An exiting process
  * counts until the kernel has closed its files and finished its writes. io_uring is the exception;
  * see confine_late_writes(). */

@@ -346,6 +346,7 @@ static int is_user(const struct ending *ending, pid_t pid, uid_t uid)
 static void user_end(const struct ending *ending, pid_t pid, uid_t uid)
 {
 	char path[64], name[64] = "";
+	pid_t tracer;
 	ssize_t got;
 	int fd;
 
@@ -361,6 +362,10 @@ static void user_end(const struct ending *ending, pid_t pid, uid_t uid)
 		   ending->mounts->detached ?: ending->mounts->all[0].point,
 		   ending->signal == SIGKILL ? "killed" : "SIGTERM");
 	kill(pid, ending->signal);
+	tracer = ending->signal == SIGKILL ? process_tracers_kill(pid) : 0;
+	if (tracer)
+		daemon_log(DAEMON_WARN, "process %d traces %d, and keeps it from ending: killed",
+			   (int)tracer, (int)pid);
 	if (ending->barrier)
 		mounts_child_ends(pid, REACTION_MS);
 }

@@ -16,7 +16,7 @@
 #include "host/program.h"
 #include "lockd/client/commands_io.h"
 
-enum { LOOK_MAX_MS = 50, STUCK_MS = 5000 };
+enum { LOOK_MAX_MS = 50, STUCK_MS = 5000, TRACER_TRIES = 10 };
 
 static int acts_beyond_disks(const struct keeper *keeper, const struct resource *resource)
 {
@@ -104,16 +104,28 @@ int program_is_away(const struct keeper *keeper, const char *path)
 	return 0;
 }
 
+/* What a tracer holds at its exit runs no more code, but has its files and ports. Returns whether it may yet end. */
+static int tracers_end(const char *group, unsigned *tries)
+{
+	const pid_t tracer = ++*tries <= TRACER_TRIES ? group_tracers_kill(group) : 0;
+
+	if (tracer && *tries == 1)
+		keeper_say("process %d traces a killed one, and keeps it from ending: killed",
+			   (int)tracer);
+	return tracer != 0;
+}
+
 int program_await_end(const char *group, int kills, mono_t until)
 {
 	const mono_t stuck_at = mono_add_ms(clock_now(), STUCK_MS);
+	unsigned tries = 0;
 
 	for (int64_t ms = 1; !group_close(group); ms += ms < LOOK_MAX_MS) {
 		if (mono_reached(clock_now(), until))
 			return 0;
 		lockd_commands_tidy(group);
-		/* What a tracer holds at its exit runs no more code. */
-		if (kills && group_kill(group) == GROUP_HELD && ms == LOOK_MAX_MS)
+		if (kills && group_kill(group) == GROUP_HELD && ms == LOOK_MAX_MS &&
+		    !tracers_end(group, &tries))
 			break;
 		if (kills && mono_reached(clock_now(), stuck_at) && fuse_abort_waiting())
 			keeper_say("has cut off FUSE file systems that do not answer");
