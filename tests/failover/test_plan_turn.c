@@ -52,6 +52,16 @@ static enum turn_action report(enum copy_state state)
 	return turn.actions[0];
 }
 
+static void a_rough_stop_is_told_and_bars_nothing(void **state)
+{
+	(void)state;
+	package.resources[0].kind = RESOURCE_FILE_SYSTEM;
+	fact->halt_failure = FAILURE_HALT;
+	report(COPY_HALTED);
+	assert_int_equal(copy->failure, FAILURE_HALT);
+	assert_true(flags->is_enabled && !copy->failures && !copy->has_leftovers);
+}
+
 static void the_failure_matrix_holds(void **state)
 {
 	static const struct {
@@ -662,6 +672,7 @@ static void unrest_ends_until_something_changes(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(a_rough_stop_is_told_and_bars_nothing, begin),
 		cmocka_unit_test_setup(the_failure_matrix_holds, begin),
 		cmocka_unit_test_setup(what_an_agent_may_have_left_keeps_the_package_down, begin),
 		cmocka_unit_test_setup(leftovers_count_as_a_copy_whatever_becomes_of_the_node,
