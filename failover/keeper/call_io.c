@@ -259,7 +259,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 static pid_t child_fork(int gate)
 {
 	const pid_t pid = fork();
-	sigset_t none;
+	sigset_t strays;
 
 	if (pid)
 		return pid;
@@ -267,8 +267,12 @@ static pid_t child_fork(int gate)
 	prctl(PR_SET_NAME, "holdfast-call");
 	dup2(gate, KEEPER_ALIVE_FD);
 	closefrom(KEEPER_ALIVE_FD + 1);
-	sigemptyset(&none);
-	sigprocmask(SIG_SETMASK, &none, NULL);
+	/* A script may signal its process group, or all that bears the name of its package. Its result must still be told. */
+	sigemptyset(&strays);
+	sigaddset(&strays, SIGTERM);
+	sigaddset(&strays, SIGINT);
+	sigaddset(&strays, SIGHUP);
+	sigprocmask(SIG_SETMASK, &strays, NULL);
 	return 0;
 }
 

@@ -112,6 +112,7 @@ static int child_become(const struct launch *launch, struct err *err)
 {
 	const int rc = *inside ? group_enter(inside, 0) : 0;
 	const struct known self = known_of(getpid());
+	sigset_t none;
 	int score;
 
 	if (rc)
@@ -132,6 +133,8 @@ static int child_become(const struct launch *launch, struct err *err)
 	    (launch->trusted && trust_check(launch->trusted, TRUST_PROGRAM, err)))
 		return err->rc;
 	prctl(PR_SET_PDEATHSIG, launch->record ? 0 : SIGKILL);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
 	close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC);
 	execvp(launch->argv[0], (char *const *)launch->argv);
 	return exec_explain(launch->argv[0], errno, err);

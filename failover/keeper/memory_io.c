@@ -20,38 +20,23 @@ static const struct field run_fields[] = {
 };
 
 static const struct field item_fields[] = {
-	ITEM(state),
-	ITEM(call),
-	ITEM(rung),
-	ITEM(until),
-	ITEM(is_cancelled),
-	ITEM(is_late),
+	ITEM(state),	      ITEM(call),
+	ITEM(rung),	      ITEM(until),
+	ITEM(is_cancelled),   ITEM(is_late),
 
-	ITEM(is_touched),
-	ITEM(is_refused),
-	ITEM(has_started),
-	ITEM(is_deferred),
-	ITEM(cannot_defer),
-	ITEM(is_promoted),
-	ITEM(is_detached),
-	ITEM(is_half_detached),
-	ITEM(is_ill),
-	ITEM(has_hung),
-	ITEM(restarts),
-	ITEM(restarts_max),
-	ITEM(window_ends),
-	ITEM(start_at),
-	ITEM(wish),
-	ITEM(wish_done),
-	ITEM(is_off),
-	ITEM(excused_until),
-	ITEM(is_role_unsure),
-	ITEM(is_midway),
-	ITEM(is_given_up),
-	ITEM(is_unchecked),
-	ITEM(is_unconfirmed),
-	ITEM(has_daemon),
-	{ 0 },
+	ITEM(is_touched),     ITEM(is_refused),
+	ITEM(has_started),    ITEM(is_deferred),
+	ITEM(cannot_defer),   ITEM(is_promoted),
+	ITEM(is_detached),    ITEM(is_half_detached),
+	ITEM(is_ill),	      ITEM(has_hung),
+	ITEM(restarts),	      ITEM(restarts_max),
+	ITEM(window_ends),    ITEM(start_at),
+	ITEM(wish),	      ITEM(wish_done),
+	ITEM(is_off),	      ITEM(excused_until),
+	ITEM(is_role_unsure), ITEM(is_midway),
+	ITEM(is_given_up),    ITEM(is_unchecked),
+	ITEM(is_unconfirmed), ITEM(has_daemon),
+	ITEM(vanished),	      { 0 },
 };
 
 int memory_load(struct memory *memory, struct err *err)
@@ -76,6 +61,9 @@ int memory_load(struct memory *memory, struct err *err)
 		const json_t *item = json_array_get(json_object_get(record, "items"), i);
 
 		fields_unpack(item_fields, &core->items[i], item);
+		/* A stop may kill its keeper each time. Other calls that end with their keepers add up to nothing. */
+		if (core->items[i].call != CALL_STOP && core->items[i].call != CALL_KILL)
+			core->items[i].vanished = 0;
 		fields_unpack(known_fields, &memory->callers[i], json_object_get(item, "caller"));
 	}
 	json_decref(record);

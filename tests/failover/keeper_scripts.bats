@@ -319,3 +319,18 @@ teardown_file() { box_down; }
 	start "customer_script $T/control"
 	await 'halted start here*'
 }
+
+@test "S11: a halt script that signals its process group has failed, and runs once" {
+	for signal in TERM KILL; do
+		rm -f "$T/trace"
+		script rash "[ \$1 = start ] || kill -$signal 0"
+		start "external_script $T/rash"
+		await 'running*'
+		halt 'none halt'
+		trace_is 'rash start,rash stop'
+	done
+	script tidy 'trap "" TERM' 'kill 0'
+	start "external_script $T/tidy"
+	await 'running*'
+	halt
+}
