@@ -565,7 +565,7 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 		if (status == OCF_SUCCESS && is_init_script(&agent))
 			return STOP_STILL_SEEN;
 		if (agent.may_be_broken)
-			return err_set(err, NOT_UNDONE,
+			return err_set(err, STOP_UNCONFIRMED,
 				       "see its log, and clear up before you start it again",
 				       "its stop has failed, and its status does not say \"not "
 				       "running\" (3)");
@@ -617,6 +617,8 @@ const struct resource_driver agent_driver = {
 	.check = agent_check,
 	.stop = agent_stop,
 	.stop_begin = file_system_agent_check, /* for the mark's sake */
+	.stop_force =
+		file_system_agent_end, /* Filesystem misses users, as those in a subvolume of btrfs */
 	.stop_hung = agent_stop_killed,
 	.stop_end = remains_end,
 };

@@ -176,6 +176,8 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 	if (it->call == CALL_STOP || it->call == CALL_KILL)
 		optional(driver->stop_begin, keeper, resource, err);
 	if (it->call == CALL_KILL)
+		optional(driver->stop_force, keeper, resource, err);
+	if (it->call == CALL_KILL)
 		optional(driver->kill, keeper, resource, err);
 	return optional(calls[it->call], keeper, resource, err);
 }

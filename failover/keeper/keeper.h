@@ -22,7 +22,7 @@ enum {
 	NOT_UNDONE = -100, /* of a start or a stop: it may have left something */
 	CHECK_UNREACHED = -101,
 	STOP_STILL_SEEN = -102, /* an agent says that it runs, perhaps of somebody else's process */
-	STOP_UNCONFIRMED = -103, /* its stop has succeeded, and its monitor says nothing */
+	STOP_UNCONFIRMED = -103, /* after its stop, its monitor gives no clear answer */
 	CHANGE_KILLED = -104,	 /* a signal has ended an agent, and perhaps not its children */
 };
 

@@ -339,3 +339,14 @@ odd_monitor() {
 	halt
 	run ! logged 'has left no result'
 }
+
+@test "an init script that stumbles over the orphans of its daemon is asked again when they are killed" {
+	script orphaned 'case $1 in start) setsid -f sleep 1081; touch on ;;' 'stop) ! pgrep -xf "sleep 1081" && rm -f on ;;' \
+		'*) [ -e on ] || exit 3; [ ! -e dead ] ;; esac'
+	inside install -Dt /etc/init.d "$T/orphaned"
+	start 'agent_name x' 'agent_type lsb:orphaned'
+	await 'running*'
+	touch "$T/dead"
+	halt '* halt'
+	[ ! -e "$T/on" ]
+}

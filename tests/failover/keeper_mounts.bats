@@ -409,3 +409,36 @@ finds() {
 	await 'halted none none ended*'
 	[ -e "$T/store" ]
 }
+
+@test "a suspended strace keeps neither a service nor a mount" {
+	local device held
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	start "fs_name $device" 'fs_directory /run/traced' 'fs_type ext4' 'service_name s' 'service_cmd /bin/sleep 1078' 'service_halt_timeout 0.1'
+	await 'running*'
+	exec {held}<&-
+	inside setsid -f sh -c 'cd /run/traced && exec sleep 1079' &>/dev/null
+	for traced in '/bin/sleep 1078' 'sleep 1079'; do
+		eventually pid_of "$traced"
+		inside setsid -f strace -o /dev/null -p "$(pid_of "$traced")" &>/dev/null
+		eventually inside grep '^TracerPid:.[1-9]' "/proc/$(pid_of "$traced")/status"
+	done
+	inside pkill -STOP -x strace
+	halt
+	eventually eval '! inside pgrep -x strace -r T'
+}
+
+@test "a user whom the agent Filesystem misses does not block its stop" {
+	local one other first second
+	[ -x /usr/lib/ocf/resource.d/heartbeat/Filesystem ] || skip "needs resource-agents"
+	twins
+	start 'agent_name f' 'agent_type ocf:heartbeat:Filesystem' "agent_parameter directory /run/$P" 'agent_parameter fstype ext4' \
+		"agent_parameter device $one" 'agent_parameter force_unmount false' 'agent_halt_timeout 4'
+	await 'running*'
+	inside setsid -f sh -c "cd /run/$P && exec sleep 1080" &>/dev/null
+	eventually pid_of 'sleep 1080'
+	halt 'none halt*'
+	is_gone 'sleep 1080'
+}
