@@ -68,7 +68,7 @@ struct known known_of(pid_t pid);
 /* A pidfd; -1 if it has ended. */
 int known_open(const struct known *known);
 
-/* The same for the main process of a service (service_io.c). */
+/* The same for the main process of a service (service_io.c). S1: CHECK_UNREACHED if that cannot be told now. */
 int service_open(const struct keeper *keeper, unsigned item, struct known *process);
 
 struct launch {

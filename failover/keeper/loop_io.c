@@ -390,7 +390,7 @@ static void service_look(unsigned item)
 		return;
 	fd_close(&MAIN(item));
 	MAIN(item).fd = service_open(keeper, item, &process);
-	if (MAIN(item).fd >= 0)
+	if (MAIN(item).fd >= 0 || MAIN(item).fd == CHECK_UNREACHED)
 		return;
 	status = end_status(process.pid);
 	snprintf(text, sizeof text, "it has ended%s%s", status == -1 ? "" : " with ",

@@ -3,6 +3,7 @@
  * service_io.c - the driver of services: commands that stay in the foreground. Caller: call_io.c.
  */
 #include <ctype.h>
+#include <errno.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -178,9 +179,15 @@ static int service_validate(const struct keeper *keeper, const struct resource *
 
 int service_open(const struct keeper *keeper, unsigned item, struct known *process)
 {
-	keeper_record_read(keeper->package->name, keeper_numbered("process", item), known_fields,
-			   process);
-	return known_open(process);
+	int fd;
+
+	if (keeper_record_read(keeper->package->name, keeper_numbered("process", item),
+			       known_fields, process) == RC_INTERNAL)
+		return CHECK_UNREACHED;
+	errno = 0;
+	fd = known_open(process);
+	return fd < 0 && (errno == ENOMEM || errno == EMFILE || errno == ENFILE) ? CHECK_UNREACHED
+										 : fd;
 }
 
 const char *service_end_words(int status)
@@ -200,6 +207,9 @@ static int service_check(const struct keeper *keeper, const struct resource *res
 		close(fd);
 		return 0;
 	}
+	if (fd == CHECK_UNREACHED)
+		return err_set(err, fd, "check memory and the limit of open files",
+			       "its records in %s cannot be read", keeper->folder);
 	if (process.pid > 0 && waitpid(process.pid, &status, WNOHANG) > 0)
 		return err_set(err, RC_STATE, SEE_LOG, "it has ended with %s",
 			       service_end_words(status));
@@ -231,13 +241,11 @@ static int service_start(const struct keeper *keeper, const struct resource *res
 	const unsigned item = item_of(keeper, resource);
 	struct command_line line;
 	struct keeper_wish wish;
-	struct known process;
 
 	environment_set("SG_SERVICE", "%s", resource->name);
 	if (service_check(keeper, resource, err)) {
 		/* S1: a former start may have left its process. */
-		if (keeper_record_read(keeper->package->name, keeper_numbered("process", item),
-				       known_fields, &process) == RC_INTERNAL ||
+		if (err->rc == CHECK_UNREACHED ||
 		    keeper_record_read(keeper->package->name, keeper_numbered("wish", item),
 				       keeper_wish_fields, &wish) == RC_INTERNAL)
 			return err_set(err, RC_STATE, "check memory and the limit of open files",
@@ -262,7 +270,8 @@ static int service_stop(const struct keeper *keeper, const struct resource *reso
 			struct err *err)
 {
 	/* What a dead service has left must not hold its failover up for long. */
-	const uint32_t ms = resource->halt_ms > 100 && service_check(keeper, resource, err)
+	const uint32_t ms = resource->halt_ms > 100 &&
+					    service_check(keeper, resource, err) == RC_STATE
 				    ? 100
 				    : resource->halt_ms;
 	char group[GROUP_NAME_BYTES];

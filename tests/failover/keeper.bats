@@ -326,3 +326,14 @@ teardown_file() { box_down; }
 	inside rm -r "/run/holdfast/packages/$P"
 	[[ $output == *'its order cannot be read'* ]]
 }
+
+@test "S1: a service whose record cannot be read has not ended" {
+	start "${SLEEPER[@]}"
+	await 'running*'
+	keeper_kill
+	inside sh -c 'mv $0 $0.away && mkdir $0' "/run/holdfast/packages/$P/process.1"
+	ask adopt running
+	eventually logged 'cannot tell yet'
+	await 'running none none alive*'
+	inside sh -c 'rmdir $0 && mv $0.away $0' "/run/holdfast/packages/$P/process.1"
+}
