@@ -131,9 +131,8 @@ void keep_stopped(struct keeper_core *core, unsigned item, enum keep_outcome out
 		keep_fail(core, item, FAILURE_SERVICE, why);
 		return;
 	}
-	/* A script that has had its turn gets no other. The failure keeps the package from starting elsewhere. */
-	if (kind_is_script(keep_kind(core, item)) && !it->is_refused &&
-	    (!it->is_cancelled || it->is_late || core->run.halt_failure)) {
+	/* A script that has had its turn gets no other, also if it was cut short. The failure keeps the package from starting elsewhere. */
+	if (kind_is_script(keep_kind(core, item)) && !it->is_refused) {
 		halt_failed(core, it->is_late, why);
 		it->is_refused = core->run.has_leftovers = 1;
 		return;

@@ -453,9 +453,6 @@ static void a_script_that_has_not_cleared_up_may_have_left_something(void **stat
 	order.stop_by = mono_add_ms(now, 4000);
 	THEN(tell(COPY_HALTED, 0), "stop1 [halting]");
 	THEN(after(2000), "cancel1 kill-all");
-	THEN(ends(1, OUTCOME_VANISHED), "kill1");
-	assert_false(core.run.has_leftovers);
-	THEN(after(60000), "cancel1");
 	THEN(ends(1, OUTCOME_VANISHED), "clear1");
 	assert_true(core.run.has_leftovers);
 	begin("run_script_timeout 10\n" SCRIPT, 0, PROVEN_ALL);
