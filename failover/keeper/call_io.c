@@ -12,14 +12,13 @@
 
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
+#include "host/clock.h"
 #include "host/confine.h"
 
 const struct field call_result_fields[] = {
-	FIELD(struct call_result, pid),
-	FIELD(struct call_result, start),
-	FIELD(struct call_result, outcome),
-	FIELD(struct call_result, text),
-	{ 0 },
+	FIELD(struct call_result, pid),	    FIELD(struct call_result, start),
+	FIELD(struct call_result, outcome), FIELD(struct call_result, ended_at),
+	FIELD(struct call_result, text),    { 0 },
 };
 
 const struct resource_driver *driver_of(const struct resource *resource)
@@ -309,6 +308,7 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 	}
 	if (result.outcome != OUTCOME_DONE)
 		error_words(&err, result.text, sizeof result.text);
+	result.ended_at = clock_now();
 	if (result.outcome != OUTCOME_DONE || it->call != CALL_CHECK)
 		keeper_record_put(keeper->package->name, keeper_numbered("result", item),
 				  fields_pack(call_result_fields, &result));

@@ -563,15 +563,26 @@ static void starts_ahead_prolong(struct keeper_core *core)
 			core->items[i].until = call_deadline(core, i, CALL_START);
 }
 
+/* The time between the end of a call and a keeper that was away counts neither for the start nor for the halt. */
+static void time_charge(struct keeper_core *core, const struct keep_event *event)
+{
+	const mono_t until = mono_add_ms(event->now, -event->unseen_ms);
+
+	if (core->is_counting && mono_before(core->now, until))
+		core->run.start_spent_ns += until.ns - core->now.ns;
+	core->is_counting = 0;
+	if (core->run.phase == COPY_HALTING)
+		core->run.halt_until = mono_add_ms(core->run.halt_until, event->unseen_ms);
+}
+
 void keep_step(struct keeper_core *core, const struct keep_event *event, struct keep_out *out)
 {
 	struct keep_run *run = &core->run;
 
 	assert(event->item <= core->count);
 	lapses_take(core, event);
-	if (core->is_counting)
-		run->start_spent_ns += event->now.ns - core->now.ns;
-	core->is_counting = 0;
+	time_charge(core, event);
+	core->knows_all = event->kind == KEEP_TIME;
 	core->now = event->now;
 	core->wake = MONO_NEVER;
 	core->doing[0] = '\0';

@@ -137,6 +137,7 @@ struct keep_event {
 	mono_t now;
 	unsigned item;
 	enum keep_outcome outcome;
+	int64_t unseen_ms; /* the call had ended so long ago */
 	enum keep_lock lock;
 	int is_ending;	   /* the lock, with the lease */
 	int is_unreserved; /* one of its disks cannot reserve */
@@ -182,6 +183,7 @@ struct keeper_core {
 	struct keep_order order;
 	enum keep_lock lock;
 	enum keep_act asked; /* of the lock, last */
+	int knows_all;	     /* the event is KEEP_TIME, which follows all results */
 	int is_counting;     /* the time, against run_script_timeout */
 	mono_t now, wake, again_at, asked_until, rough_at, revoke_at;
 	char doing[KEEP_TEXT_BYTES], lock_why[KEEP_TEXT_BYTES], detach_why[KEEP_TEXT_BYTES];

@@ -357,11 +357,12 @@ static void call_look(unsigned item)
 	if (pid ? CALLER(item).fd >= 0 && !CALLER(item).revents : !it->is_cancelled)
 		return;
 	children_reap();
-	if (has_succeeded[item])
-		result = (struct call_result){ .outcome = OUTCOME_DONE };
-	else if (!result_read("result", item, &result) && !result_read("not-begun", item, &result))
+	if (!result_read("result", item, &result) && !result_read("not-begun", item, &result))
 		result = (struct call_result){ .outcome = OUTCOME_VANISHED,
 					       .text = "its process has left no result" };
+	if (has_succeeded[item])
+		result = (struct call_result){ .outcome = OUTCOME_DONE,
+					       .ended_at = result.ended_at };
 	if (result.outcome != OUTCOME_DONE && !it->is_cancelled && !it->is_ill) {
 		if (result.outcome != OUTCOME_UNREACHED)
 			item_say(item, " has failed: ", result.text);
@@ -372,7 +373,11 @@ static void call_look(unsigned item)
 	if (item && core->run.phase == COPY_HALTING)
 		needs_update(item);
 	step((struct keep_event){
-		.kind = KEEP_DONE, .item = item, .outcome = result.outcome, .text = result.text });
+		.kind = KEEP_DONE,
+		.item = item,
+		.outcome = result.outcome,
+		.unseen_ms = result.ended_at.ns ? mono_diff_ms(result.ended_at, clock_now()) : 0,
+		.text = result.text });
 }
 
 static void service_look(unsigned item)

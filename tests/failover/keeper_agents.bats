@@ -350,3 +350,13 @@ odd_monitor() {
 	halt '* halt'
 	[ ! -e "$T/on" ]
 }
+
+@test "S1: neither a promotion nor a stop counts that the monitor contradicts" {
+	script liar 'case $1 in start) touch on ;; stop) [ -e high ] || rm on ;;' 'monitor) [ ! -e high ] || exit 8; [ -e on ] || exit 7 ;; esac'
+	start 'package_type promotable' 'agent_name x' "agent_type ocf:$T/liar"
+	await 'running*'
+	ask tell promoted
+	await 'failing*'
+	touch "$T/high"
+	halt 'service halt'
+}

@@ -334,3 +334,28 @@ teardown_file() { box_down; }
 	await 'running*'
 	halt
 }
+
+@test "S11: a halt script that the end of the lease cuts short has failed, and runs once" {
+	script slow '[ "$1" = start ] || sleep 1002'
+	start "external_script $T/slow"
+	await 'running*'
+	ask tell halted
+	eventually pid_of 'sleep 1002'
+	ask tell halted stop_ms=400
+	await 'halted none halt ended*'
+	trace_is 'slow start,slow stop'
+}
+
+@test "the time without a keeper does not count towards halt_script_timeout" {
+	script first
+	script second '[ "$1" = start ] || { kill -KILL "$(<keeper)"; touch shot; }'
+	start "external_script $T/first" "external_script $T/second" 'halt_script_timeout 3'
+	await 'running*'
+	inside pgrep -oxf "holdfast-keeper $P" >"$T/keeper"
+	ask tell halted
+	eventually test -e "$T/shot"
+	sleep 3.5 # the timeout itself
+	ask adopt halted
+	await 'halted none none ended*'
+	trace_is 'first start,second start,second stop,first stop'
+}
