@@ -421,8 +421,12 @@ pid_t group_tracers_kill(const char *name)
 	const struct members all = members_read(name, "cgroup.procs");
 	pid_t last = 0;
 
-	for (size_t i = 0; i < all.count; i++)
-		last = process_tracers_kill(all.pids[i]) ?: last;
+	for (size_t i = 0; i < all.count; i++) {
+		const pid_t tracer = process_tracers_kill(all.pids[i]);
+
+		if (tracer)
+			last = tracer;
+	}
 	free(all.pids);
 	return last;
 }
