@@ -198,8 +198,8 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 		failure_count(package, state, copy, fact->halt_failure, 1);
 		copy->has_leftovers = 1;
 	} else if (has_ended && !copy->failure && !is_excused) {
-		copy->failure =
-			fact->halt_failure; /* it bars nothing, but last writes may be lost */
+		/* It bars nothing, but last writes may be lost. */
+		copy->failure = fact->halt_failure;
 	}
 	if (copy->state && !fact->state && fact->has_keeper)
 		copy->has_reset = 0;

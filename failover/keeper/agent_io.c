@@ -617,8 +617,8 @@ const struct resource_driver agent_driver = {
 	.check = agent_check,
 	.stop = agent_stop,
 	.stop_begin = file_system_agent_check, /* for the mark's sake */
-	.stop_force =
-		file_system_agent_end, /* Filesystem misses users, as those in a subvolume of btrfs */
+	/* Filesystem misses some users, as those in a subvolume of btrfs. */
+	.stop_force = file_system_agent_end,
 	.stop_hung = agent_stop_killed,
 	.stop_end = remains_end,
 };

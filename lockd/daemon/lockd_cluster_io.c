@@ -31,8 +31,7 @@ _Static_assert((int)CLUSTER_GUARDS_MAX <= (int)LOCKD_GUARDS_MAX &&
 	       "the options have room for what the file says");
 
 static struct cluster_file *applied; /* NULL without --cluster */
-static struct cluster_file
-	*wanted; /* another for the same lock disks, which awaits the restart; or NULL */
+static struct cluster_file *wanted;  /* a later one that awaits the restart; or NULL */
 static struct stat seen;
 static uv_timer_t again;
 

@@ -5,6 +5,7 @@
  * Caller: lockd.c. One process has one set of options. For another set lockd executes itself anew, and adopts its
  * commands as after any restart. A command cannot move to other lock disks or other data disks. clusterd refuses
  * such a file while it runs; if one comes all the same, lockd stops in order first.
+ * A disk that hangs in the kernel puts the restart off, unless the lock disks change (lockd_heir_io.h).
  */
 #ifndef HOLDFAST_LOCKD_CLUSTER_IO_H
 #define HOLDFAST_LOCKD_CLUSTER_IO_H
