@@ -232,27 +232,34 @@ static int same_file(int fd, const char *path)
 	return fd >= 0 && fstat(fd, &a) == 0 && a.st_ino == b.st_ino && a.st_dev == b.st_dev;
 }
 
+/* To open a device may have effects, as it arms a watchdog. So nothing but a file is opened, and by no link of another user. */
 static int journal_open_read(const char *path, struct err *err)
 {
+	char name[NAME_MAX + 1];
 	struct err trust;
 	struct stat st;
-	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+	const int folder = trust_find(path, name, &st, &trust);
+	int fd = -1;
 
-	if (fd < 0) {
-		if (errno != ENOENT && errno != ENOTDIR)
+	if (folder < 0) {
+		if (folder == RC_CONFIG)
+			*err = trust;
+		else if (errno != ENOENT && errno != ENOTDIR)
 			journal_failed(path, "read", err);
 		return -1;
 	}
-	if (fstat(fd, &st) != 0)
-		journal_failed(path, "read", err);
-	else if (S_ISREG(st.st_mode) && trust_check(path, TRUST_FILE, &trust) == RC_CONFIG)
+	if (!S_ISREG(st.st_mode)) {
+		if (!S_ISCHR(st.st_mode)) /* /dev/null keeps nothing and is asked for nothing */
+			err_set(err, RC_CONFIG, "name a file", "%s is not a file", path);
+	} else if (trust_check(path, TRUST_FILE, &trust) == RC_CONFIG) {
 		*err = trust;
-	else if (S_ISREG(st.st_mode))
-		return fd;
-	else if (!S_ISCHR(st.st_mode)) /* /dev/null keeps nothing and is asked for nothing */
-		err_set(err, RC_CONFIG, "name a file", "%s is not a file", path);
-	close(fd);
-	return -1;
+	} else {
+		fd = openat(folder, name, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOFOLLOW);
+		if (fd < 0 && errno != ENOENT)
+			journal_failed(path, "read", err);
+	}
+	close(folder);
+	return fd;
 }
 
 /* Both files as they were at one moment: a rotation between the two calls of open() is seen by

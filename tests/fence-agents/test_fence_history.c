@@ -412,7 +412,10 @@ static void what_is_not_a_file_is_refused(void **state)
 
 static void link_of_another_user_is_not_followed(void **state)
 {
+	struct seen seen = { 0 };
 	char link[160];
+	size_t skipped;
+	struct err err;
 
 	(void)state;
 	if (geteuid())
@@ -424,6 +427,11 @@ static void link_of_another_user_is_not_followed(void **state)
 	assert_int_equal(lchown(link, 4242, 4242), 0);
 	assert_int_equal(chown(folder, 4242, 4242), 0);
 	assert_int_equal(append("two"), RC_CONFIG);
+	/* Nor to a device: to open a watchdog arms it. */
+	snprintf(link, sizeof link, "%s/device", folder);
+	assert_int_equal(symlink("/dev/null", link), 0);
+	assert_int_equal(lchown(link, 4242, 4242), 0);
+	assert_int_equal(fence_history_read(link, see, &seen, &skipped, &err), RC_CONFIG);
 }
 
 #define HISTORY_TEST(f) cmocka_unit_test_setup_teardown(f, folder_make, folder_remove)
