@@ -462,6 +462,7 @@ static void status_add(struct clusterd *daemon, json_t *status)
 	if (!held)
 		held = lease_is_attached(daemon, DEPENDANT) ? json_null() : json_array();
 	json_object_set_new(status, "locks", held);
+	json_object_set(status, "lock_disk_hangs", json_object_get(locks.answer, "hangs"));
 	json_object_set(status, "unreached", json_object_get(locks.answer, "unreached"));
 }
 

@@ -60,6 +60,10 @@ static int locks_judge(const struct clusterd *daemon, const struct cluster_conf 
 	if (!json_is_array(held))
 		return err_set(err, RC_STATE, "look at its lockd, or reboot it",
 			       "%s: %s does not tell which locks it holds", setting, name);
+	/* Its lockd could not restart, and so exclude nobody from the new data disks. */
+	if (keeps_disks && member_is_true(survey.answers[node], "lock_disk_hangs"))
+		return err_set(err, RC_STATE, "see holdfast status there; mend or replace it first",
+			       "%s: cannot change while a lock disk hangs on %s", setting, name);
 	for (size_t i = 0; i < json_array_size(held); i++) {
 		const char *lock = json_string_value(json_array_get(held, i));
 
@@ -70,22 +74,6 @@ static int locks_judge(const struct clusterd *daemon, const struct cluster_conf 
 				       "%s: cannot change while %s holds lock %.64s", setting, name,
 				       lock);
 	}
-	return 0;
-}
-
-/* lockd restarts for other data disks, and cannot while a lock disk hangs. Until then it could exclude nobody from them. */
-static int lock_disks_judge(const struct clusterd *daemon, unsigned node, struct err *err)
-{
-	const json_t *it;
-	size_t i;
-
-	json_array_foreach (json_object_get(survey.answers[node], "arbiters"), i, it)
-		if (member_is(it, "kind", "disk") && member_is(it, "state", "down") &&
-		    member_is_true(it, "in_view"))
-			return err_set(
-				err, RC_STATE, "mend or replace that first",
-				"GUARDED_DISK: cannot change while lock disk %.200s fails on %s",
-				member_text(it, "name"), clusterd_name(daemon, node));
 	return 0;
 }
 
@@ -157,9 +145,7 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 		return CLUSTERD_NOT_YET;
 	survey.asked = 0;
 	FOR_EACH_NODE (n, daemon->view->members | daemon->view->lost)
-		if (changes_disks &&
-		    (locks_judge(daemon, next, n, err) ||
-		     (cluster_disks_same(daemon->conf, next) && lock_disks_judge(daemon, n, err))))
+		if (changes_disks && locks_judge(daemon, next, n, err))
 			return err->rc;
 	FOR_EACH_NODE (n, daemon->view->members)
 		if ((changes_channels && channels_judge(daemon, kept, n, err)) ||

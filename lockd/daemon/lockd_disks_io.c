@@ -507,6 +507,14 @@ static const char *path_word(const struct path *path)
 					: "good";
 }
 
+int lockd_disks_hang(const struct lockd *lockd)
+{
+	for (unsigned i = 0; i < lockd->options.disks_count; i++)
+		if (lockd->paths->paths[i].outstanding > 0)
+			return disk_any_waits();
+	return 0;
+}
+
 int lockd_disks_work(const struct lockd *lockd)
 {
 	unsigned good = 0;

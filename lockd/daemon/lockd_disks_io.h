@@ -31,6 +31,9 @@ void lockd_disks_look(struct lockd *lockd, mono_t now);
 /* Are most of them "good" in the status? The lease outlasts that. */
 int lockd_disks_work(const struct lockd *lockd);
 
+/* Does a request that has timed out keep this process from ending? */
+int lockd_disks_hang(const struct lockd *lockd);
+
 /* "disks" of the status: an array. */
 json_t *lockd_disks_json(const struct lockd *lockd);
 

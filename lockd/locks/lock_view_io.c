@@ -98,12 +98,12 @@ static json_t *report_make(const struct lockd_locks *locks)
 	}
 	for (unsigned i = 0; i < NODES_MAX && seen >> i; i++)
 		json_array_append_new(boots, json_integer(locks->boots[i]));
-	return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:I, s:I, s:o, s:o}", "cluster",
+	return json_pack("{s:I, s:o, s:b, s:b, s:b, s:o, s:I, s:I, s:o, s:o, s:b}", "cluster",
 			 (json_int_t)locks->lockd->super.head.cluster, "boots", boots, "wanted",
 			 is_wanted(locks), "resting", is_resting(locks), "ejected",
 			 lock_guards_ejected(locks), "held", held, "seen", (json_int_t)seen,
 			 "found", (json_int_t)found, "unreached", unreached_make(locks), "awaited",
-			 lock_awaited_json(locks));
+			 lock_awaited_json(locks), "hangs", lockd_disks_hang(locks->lockd));
 }
 
 void lock_view_report(struct lockd_locks *locks)

@@ -36,7 +36,7 @@ hang() {
 	fsfreeze --freeze point
 	for node in a b; do
 		eventually lockd_is $node '.disks[-1].state == "hangs"'
-		await $node 'any(.arbiters[]; .state == "down")'
+		await $node '.lock_disk_hangs'
 	done
 }
 
@@ -46,7 +46,7 @@ hang() {
 	holds b web
 	hang
 	apply "1a GUARDED_DISK db /dev/sdz"
-	[[ $output == *'GUARDED_DISK: cannot change while lock disk '*'/point/disk fails on a'* ]]
+	[[ $output == *'GUARDED_DISK: cannot change while a lock disk hangs on a'* ]]
 	apply '1a MEMBER_TIMEOUT 3s\nIO_DRAIN_TIME 7s'
 	logged b 'the new cluster file waits for a disk'
 	holds b other

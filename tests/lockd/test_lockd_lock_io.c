@@ -76,6 +76,12 @@ struct off_memory lockd_off_memory(struct lockd *daemon, uint16_t node)
 	return (struct off_memory){ 0 };
 }
 
+int lockd_disks_hang(const struct lockd *any)
+{
+	(void)any;
+	return 0;
+}
+
 int lockd_disks_work(const struct lockd *of)
 {
 	(void)of;
