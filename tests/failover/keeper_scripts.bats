@@ -354,7 +354,9 @@ teardown_file() { box_down; }
 	inside pgrep -oxf "holdfast-keeper $P" >"$T/keeper"
 	ask tell halted
 	eventually test -e "$T/shot"
-	sleep 3.5 # the timeout itself
+	until_s=$(($(inside jq .halt_until "/run/holdfast/packages/$P/memory") / 1000000000))
+	is_over() { (($(cut -d. -f1 /proc/uptime) > until_s)); }
+	eventually is_over
 	ask adopt halted
 	await 'halted none none ended*'
 	trace_is 'first start,second start,second stop,first stop'
