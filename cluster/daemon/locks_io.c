@@ -7,12 +7,13 @@
  *
  * Locks on different lock disks do not exclude each other, and a command outlives its lock disk. So a node takes a
  * lock only on disks that are arbiters of its view, on which it has seen every member write, and which hold a record
- * of every lost node. A lockd that comes to other disks keeps no command. What it has seen counts only within one watch:
- * while this node stays a member, and the view keeps its arbiters.
+ * of every lost node. Each member also confirms them (same_disks_io.h). A lockd that comes to other disks keeps no command.
+ * What it has seen counts only within one watch: while this node stays a member, and the view keeps its arbiters.
  */
 #include "base/timing_cluster.h"
 #include "cluster/daemon/clusterd.h"
 #include "cluster/daemon/memory_io.h"
+#include "cluster/daemon/same_disks_io.h"
 #include "host/clock.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
@@ -160,9 +161,15 @@ static nodes_t seen_nodes(const struct clusterd *daemon)
 		       : 0;
 }
 
+static nodes_t unconfirmed_members(const struct clusterd *daemon)
+{
+	return daemon->view->members & ~node_bit(daemon->self) & ~daemon->memory->confirmed;
+}
+
 static nodes_t seen_members(const struct clusterd *daemon)
 {
-	return seen_nodes(daemon) & daemon->view->members & ~daemon->view->lost;
+	return seen_nodes(daemon) & daemon->view->members & ~daemon->view->lost &
+	       ~unconfirmed_members(daemon);
 }
 
 /* If the log does not take it, the next answer of lockd tries again. */
@@ -221,6 +228,9 @@ static json_t *closed_json(const struct clusterd *daemon)
 	if (unseen)
 		return json_sprintf("the lock disk shows no lockd of %.100s yet",
 				    clusterd_list(daemon, unseen, &list));
+	if (unconfirmed_members(daemon))
+		return json_sprintf("%.100s has not confirmed over TCP that it uses this lock disk",
+				    clusterd_list(daemon, unconfirmed_members(daemon), &list));
 	return NULL;
 }
 
@@ -288,6 +298,8 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 		locks.matched = 0;
 	locks.watch = member_number(locks.told, "watch");
 	boots_match(daemon);
+	same_disks_stay(daemon, locks.watch, locks.disks);
+	same_disks_ask(daemon, seen_nodes(daemon) & unconfirmed_members(daemon));
 	daemon->memory->unseen &= ~seen_members(daemon);
 	if (clusterd_coordinates(daemon) && has_disks_of_view(daemon))
 		disks_log(daemon);
@@ -457,13 +469,16 @@ static void lease_run(struct clusterd *daemon, struct rpc_call *call)
 
 static void status_add(struct clusterd *daemon, json_t *status)
 {
+	json_t *unreached_names = json_object_get(locks.answer, "unreached");
+	const int writes = locks.answer && !json_object_get(unreached_names, "*");
 	json_t *held = json_incref(json_object_get(locks.answer, "held"));
 
 	if (!held)
 		held = lease_is_attached(daemon, DEPENDANT) ? json_null() : json_array();
 	json_object_set_new(status, "locks", held);
+	json_object_set_new(status, SAME_DISKS_FIELD, json_integer(writes ? locks.disks : 0));
 	json_object_set(status, "lock_disk_hangs", json_object_get(locks.answer, "hangs"));
-	json_object_set(status, "unreached", json_object_get(locks.answer, "unreached"));
+	json_object_set(status, "unreached", unreached_names);
 }
 
 /* What explains the end of this node goes into its last words on the lock disk. */

@@ -59,6 +59,9 @@ struct memory {
 	/* Clients whose goodbye watchdogd has not taken; "": none. */
 	char owed[MEMORY_OWED_MAX][MEMORY_NAME_BYTES];
 	struct log_position committed; /* see log_core_note() */
+	/* The members that have confirmed this id of the lock disks in this watch; see same_disks_io.h. */
+	int64_t confirmed_watch, confirmed_id;
+	nodes_t confirmed;
 };
 
 /* A kill must not pair an epoch with the length of another. */

@@ -14,6 +14,7 @@
 #include "host/clock.h"
 #include "host/disk_identity.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
+#include "lockd/daemon/lockd_state_io.h"
 
 /* The superblock of a disk that is being opened. */
 #define TOKEN_OPEN (UINT64_C(1) << 59)
@@ -110,12 +111,18 @@ static int expected_judge(const struct path *path, const struct hb_area *area, s
 	struct hb_area expected = { .super = lockd->super };
 	const struct hb_area *areas[] = { area, &expected };
 	const char *names[] = { disk_name(path->disk), "the former lock disk" };
+	struct err old;
 
 	expected.super.disk_index = 0;
 	if (!lockd->disks_count || area_set_check(areas, names, 2, 1, err) == 0)
 		return 0;
 	if (!lockd->state)
 		return err->rc; /* it comes here again when the parts have begun */
+	/* The next process would refuse it. So it is no reason to end a command (S8). */
+	if (lockd_state_image_check(lockd, path->disk, &area->super, &old)) {
+		*err = old;
+		return err->rc;
+	}
 	lockd->is_restarting |= !lockd->is_stopping;
 	lockd->has_new_disks = 1;
 	lockd_stop(lockd, "its lock disks were made anew");

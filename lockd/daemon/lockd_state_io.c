@@ -252,37 +252,59 @@ static void keepers_wait(void)
 /* Each `disk init` draws a new cluster id, and marks are kept by that id. So an image from before it would escape
  * them. A file for each device lists the ids that this node has served there, the newest first. The superblock's
  * count of initialisations is of no use, because a wiped disk counts anew. */
-static int cluster_follow(const struct lockd *lockd, const struct disk *disk, struct err *err)
+struct initialisations {
+	char path[PATH_MAX];
+	uint64_t ids[1 + CLUSTERS_KEPT]; /* that of the superblock, and then the file */
+};
+
+static int initialisations_check(const struct lockd *lockd, const struct disk *disk,
+				 const struct super_record *super, struct initialisations *it,
+				 struct err *err)
 {
 	const char *device = disk_facts(disk)->lasting;
-	const char *name = device[0] ? device : lockd->super.cluster_name;
-	uint64_t ids[1 + CLUSTERS_KEPT] = { lockd->super.head.cluster };
-	char path[PATH_MAX];
+	const char *name = device[0] ? device : super->cluster_name;
+	const size_t bytes = sizeof it->ids - sizeof it->ids[0];
 	int fd;
 
-	snprintf(path, sizeof path, "%s/lockd-%08" PRIx32 "-%u.clusters", lockd->options.state_dir,
-		 crc32c(name, strlen(name)), lockd->options.node);
-	fd = trust_open(path, TRUST_FILE, err);
-	if (fd < 0 && err->rc == RC_CONFIG)
-		return RC_CONFIG;
-	if (fd >= 0) {
-		if (read(fd, ids + 1, sizeof ids - sizeof ids[0]) != sizeof ids - sizeof ids[0])
-			daemon_log(DAEMON_WARN, "%s: is damaged; an old image of the disk may pass",
-				   path);
-		close(fd);
-	}
-	if (ids[1] == ids[0])
-		return 0;
-	for (size_t i = 2; i <= CLUSTERS_KEPT; i++)
-		if (ids[i] == ids[0])
+	*it = (struct initialisations){ .ids = { super->head.cluster } };
+	snprintf(it->path, sizeof it->path, "%s/lockd-%08" PRIx32 "-%u.clusters",
+		 lockd->options.state_dir, crc32c(name, strlen(name)), lockd->options.node);
+	fd = trust_open(it->path, TRUST_FILE, err);
+	if (fd < 0)
+		return err->rc == RC_CONFIG ? RC_CONFIG : 0;
+	if (read(fd, it->ids + 1, bytes) != (ssize_t)bytes)
+		daemon_log(DAEMON_WARN, "%s: is damaged; an old image of the disk may pass",
+			   it->path);
+	close(fd);
+	for (size_t i = 2; i <= CLUSTERS_KEPT && it->ids[1] != it->ids[0]; i++)
+		if (it->ids[i] == it->ids[0])
 			return err_set(
 				err, RC_CONFIG,
 				"stop lockd on all nodes, then run holdfast disk init --force; or, "
 				"if the other nodes run on it, remove that file",
 				"%s: is an old image: this node has seen the disk initialised "
 				"again since (%s)",
-				disk_name(disk), path);
-	keep(path, "initialisation", ids, sizeof ids - sizeof ids[0]);
+				disk_name(disk), it->path);
+	return 0;
+}
+
+int lockd_state_image_check(const struct lockd *lockd, const struct disk *disk,
+			    const struct super_record *super, struct err *err)
+{
+	struct initialisations known;
+
+	return initialisations_check(lockd, disk, super, &known, err);
+}
+
+static int cluster_follow(const struct lockd *lockd, const struct disk *disk, struct err *err)
+{
+	struct initialisations known;
+
+	if (initialisations_check(lockd, disk, &lockd->super, &known, err))
+		return RC_CONFIG;
+	if (known.ids[1] == known.ids[0])
+		return 0;
+	keep(known.path, "initialisation", known.ids, sizeof known.ids - sizeof known.ids[0]);
 	keepers_wait();
 	return 0;
 }

@@ -3,7 +3,7 @@
  * lockd_state_io.h - what lockd keeps on its own machine: the lock of its slot, the last
  * incarnation, and what it wrote last on the disks.
  *
- * Callers: lockd.c, lockd_heartbeat_io.c.
+ * Callers: lockd.c, lockd_disks_io.c, lockd_heartbeat_io.c.
  *
  * The lock proves that no other process of this boot serves this slot of this cluster. It is a
  * flock() on a file in the run directory, so that it ends with the process, however that ends. The
@@ -22,6 +22,10 @@
 /* Take the lock. RC_BUSY: another lockd serves this slot. RC_CONFIG: another user could change
  * these files, or a disk is an image from before a `disk init` that this node has seen. */
 int lockd_state_open(struct lockd *lockd, struct err *err);
+
+/* That last check alone, for a disk with this superblock: 0, or RC_CONFIG. */
+int lockd_state_image_check(const struct lockd *lockd, const struct disk *disk,
+			    const struct super_record *super, struct err *err);
 
 /* The id of the cluster whose disks this node has met last; 0: none. It needs only the options. */
 uint64_t lockd_state_cluster(const struct lockd *lockd);

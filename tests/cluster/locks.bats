@@ -425,6 +425,51 @@ orphan_is_ended() {
 	[ ! -e a.web.pid ]
 }
 
+# slot_copy FROM TO: the slot of b
+slot_copy() { dd if="$1" of="$2" bs=4096 skip=2 seek=2 count=1 conv=notrunc,fsync status=none; }
+disk_init() { on b holdfast disk init --force demo --name demo "$NODES/lock.disk"; }
+disk_put() { dd if="$1" of="$NODES/lock.disk" conv=notrunc,fsync status=none; }
+slot_recorded() { slot_copy "$NODES/lock.disk" "beat.$1" && ! cmp -s "beat.$1" "beat.$(($1 - 1))"; }
+
+@test "S12: an image of an earlier initialisation, with the heartbeats of its time, gives out no lock" {
+	cluster 2
+	for node in a b; do nodes stop "$node" lockd; done
+	disk_init
+	nodes start b lockd
+	eventually lockd_is b '.state == "active"'
+	cp "$NODES/lock.disk" old.disk
+	for i in {1..8}; do eventually slot_recorded "$i"; done
+	nodes stop b lockd
+	disk_init
+	for node in a b; do nodes start "$node" lockd; done
+	holds b web
+	disk_put old.disk
+	nodes restart a lockd
+	eventually lockd_is a '.state == "active" and .view.closed == "the lock disk shows no lockd of b yet"'
+	want a web
+	for i in {1..8}; do
+		slot_copy "beat.$i" "$NODES/lock.disk"
+		beats_pass a 2
+	done
+	says a web 'b has not confirmed'
+	beats_pass a 10
+	lockd_is a '.view.closed | startswith("b has not confirmed")'
+	[ ! -e a.web.pid ]
+	# S8: the lockd of a node that knows the image serves on.
+	nodes restart b lockd
+	logged b 'is an old image'
+	runs b web
+	lockd_is b '.ok'
+}
+
+@test "a confirmation of the lock disk outlasts clusterd" {
+	cluster 2
+	on a holdfast lock run web -- true
+	nodes stop b lockd
+	nodes restart a clusterd
+	holds a web
+}
+
 @test "S12: an old copy of the lock disk that is rebound gives out no lock of a lost node" {
 	cluster 3 --set 'STOP_TIMEOUT 120s'
 	on b holdfast lock run other -- true

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  * LINK: cluster rpc cluster/daemon/node_io.c cluster/daemon/lease_io.c cluster/daemon/log_io.c
  * LINK: cluster/daemon/proof_io.c cluster/daemon/power_io.c cluster/daemon/reservation_io.c
+ * LINK: cluster/daemon/same_disks_io.c
  * LINK: cluster/daemon/locks_io.c cluster/daemon/config_io.c tests/cluster/parts/world.c
  *
  * test_clusterd_parts.c - the parts of clusterd that turn answers into proofs and leases (S1, S4, S5).

@@ -20,6 +20,7 @@
 #include "host/clock.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
+#include "lockd/daemon/lockd_state_io.h"
 
 enum { LOCKS_MOST = 8, PARTS_MOST = 12, LONG_MS = 30000, FILE_BYTES = 4 << 20 };
 
@@ -42,6 +43,13 @@ void lockd_path(struct lockd *of, unsigned d, enum lockd_path what)
 void lockd_stop(struct lockd *of, const char *why)
 {
 	(void)of, (void)why;
+}
+
+int lockd_state_image_check(const struct lockd *of, const struct disk *disk,
+			    const struct super_record *super, struct err *err)
+{
+	(void)of, (void)disk, (void)super, (void)err;
+	return 0;
 }
 
 void lockd_say(struct lockd *of, enum daemon_weight weight, const char *fmt, ...)
