@@ -8,6 +8,7 @@
 #include "cluster/channels/session_core.h"
 #include "cluster/daemon/memory_io.h"
 #include "cluster/daemon/node_io.h"
+#include "cluster/daemon/same_disks_io.h"
 #include "host/clock.h"
 #include "host/machine.h"
 
@@ -122,7 +123,8 @@ static void packet_sign(const struct clusterd *daemon, unsigned to, struct packe
 	packet->from = (uint8_t)daemon->self;
 	packet->session = packets.session;
 	packet->counter = ++packets.peers[to].counter;
-	packet->challenge = packets.peers[to].sessions.challenge;
+	if (packet->kind != PACKET_DISKS)
+		packet->challenge = packets.peers[to].sessions.challenge;
 	memcpy(packet->boot, packets.boot, sizeof packet->boot);
 	machine_random(&packet->salt, sizeof packet->salt);
 }
@@ -145,6 +147,14 @@ static void message_send(struct clusterd *daemon, unsigned to, const uint8_t *da
 	peer->last.bytes = bytes;
 	memcpy(peer->last.message, data, bytes);
 	send_on_all(daemon, to, &peer->last);
+}
+
+void packet_disks_send(const struct clusterd *daemon, unsigned to, uint64_t token, uint64_t id)
+{
+	if (is_peer(daemon, to))
+		send_on_all(
+			daemon, to,
+			&(struct packet){ .kind = PACKET_DISKS, .challenge = token, .echo = id });
 }
 
 static void alarm_raise(struct clusterd *daemon, unsigned node, enum packet_fate fate,
@@ -249,6 +259,9 @@ static enum packet_fate authentic_take(struct clusterd *daemon, unsigned channel
 			out.fate = rc == RC_UNSUPPORTED ? PACKET_OTHER_VERSION : PACKET_MALFORMED;
 		boot_note(daemon, packet);
 	}
+	if (out.fate == PACKET_ACCEPTED && packet->kind == PACKET_DISKS &&
+	    crc32c(packet->boot, sizeof packet->boot) == daemon->boots[from])
+		same_disks_heard(daemon, from, packet->challenge, packet->echo);
 	alarm_raise(daemon, from, out.fate, source, event.now);
 	return out.fate;
 }

@@ -24,7 +24,7 @@ enum {
 	PACKET_BOOT_BYTES = 16,
 };
 
-/* All but a message are greetings. */
+/* Those from PACKET_ASK to PACKET_REFUSE are greetings. */
 enum packet_kind {
 	PACKET_NONE,
 	PACKET_MESSAGE,
@@ -32,6 +32,7 @@ enum packet_kind {
 	PACKET_ANSWER,
 	PACKET_CONFIRM,
 	PACKET_REFUSE,
+	PACKET_DISKS, /* see same_disks_io.h; with the body of a greeting */
 	PACKET_KINDS,
 };
 
@@ -65,8 +66,9 @@ struct packet {
 	uint64_t counter; /* grows with each packet to this receiver */
 	uint64_t salt;	  /* random: a copy of a running machine must not repeat a nonce (S12) */
 	/* Of a greeting. */
-	uint64_t challenge;
-	uint64_t echo; /* the receiver's challenge; in a refusal, its session */
+	uint64_t challenge; /* in PACKET_DISKS the token */
+	uint64_t
+		echo; /* the receiver's challenge; in a refusal, its session; in PACKET_DISKS the id */
 	uint8_t boot[PACKET_BOOT_BYTES];
 	/* Of a message. */
 	size_t bytes;

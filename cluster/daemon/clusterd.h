@@ -176,6 +176,9 @@ int packet_strangers_had_time(const struct clusterd *daemon);
 /* Likewise: this process has heard one that has a later view than ours. */
 int packet_outrun_check(const struct clusterd *daemon, struct err *err);
 
+/* A question or an answer of same_disks_io.h, on all channels. It may be lost. */
+void packet_disks_send(const struct clusterd *daemon, unsigned to, uint64_t token, uint64_t id);
+
 /* Is this node the coordinator, and has quorum? */
 int clusterd_coordinates(const struct clusterd *daemon);
 

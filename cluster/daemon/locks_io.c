@@ -229,7 +229,7 @@ static json_t *closed_json(const struct clusterd *daemon)
 		return json_sprintf("the lock disk shows no lockd of %.100s yet",
 				    clusterd_list(daemon, unseen, &list));
 	if (unconfirmed_members(daemon))
-		return json_sprintf("%.100s has not confirmed over TCP that it uses this lock disk",
+		return json_sprintf("%.100s has not confirmed that it uses this lock disk",
 				    clusterd_list(daemon, unconfirmed_members(daemon), &list));
 	return NULL;
 }
@@ -299,6 +299,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	locks.watch = member_number(locks.told, "watch");
 	boots_match(daemon);
 	same_disks_stay(daemon, locks.watch, locks.disks);
+	same_disks_written(!json_object_get(json_object_get(answer, "unreached"), "*"));
 	same_disks_ask(daemon, seen_nodes(daemon) & unconfirmed_members(daemon));
 	daemon->memory->unseen &= ~seen_members(daemon);
 	if (clusterd_coordinates(daemon) && has_disks_of_view(daemon))
@@ -384,6 +385,7 @@ static void link_ended(void *context, const struct err *err)
 	json_decref(locks.told);
 	json_decref(locks.answer);
 	locks.told = locks.answer = NULL;
+	same_disks_written(0);
 }
 
 /* S1: a lockd that does not answer reaches nothing. */
@@ -469,16 +471,13 @@ static void lease_run(struct clusterd *daemon, struct rpc_call *call)
 
 static void status_add(struct clusterd *daemon, json_t *status)
 {
-	json_t *unreached_names = json_object_get(locks.answer, "unreached");
-	const int writes = locks.answer && !json_object_get(unreached_names, "*");
 	json_t *held = json_incref(json_object_get(locks.answer, "held"));
 
 	if (!held)
 		held = lease_is_attached(daemon, DEPENDANT) ? json_null() : json_array();
 	json_object_set_new(status, "locks", held);
-	json_object_set_new(status, SAME_DISKS_FIELD, json_integer(writes ? locks.disks : 0));
 	json_object_set(status, "lock_disk_hangs", json_object_get(locks.answer, "hangs"));
-	json_object_set(status, "unreached", unreached_names);
+	json_object_set(status, "unreached", json_object_get(locks.answer, "unreached"));
 }
 
 /* What explains the end of this node goes into its last words on the lock disk. */

@@ -1,68 +1,59 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * same_disks_io.c - questions for the id of the lock disks; see same_disks_io.h.
+ * same_disks_io.c - questions for the id of the lock disks, and their answers; see same_disks_io.h.
  */
 #include "cluster/daemon/same_disks_io.h"
 
 #include "base/timing_cluster.h"
 #include "cluster/daemon/memory_io.h"
 #include "host/clock.h"
-#include "host/json.h"
 
-static unsigned stays;
+static struct {
+	uint64_t token; /* random, for the questions of this stay; 0: lockd has not answered yet */
+	int are_written;
+	mono_t asked_at[VIEW_SLOTS];
+} disks;
 
-/* For each node. */
-static struct question {
-	struct clusterd *daemon; /* NULL: none is open */
-	unsigned stay;
-	mono_t asked_at;
-} questions[VIEW_SLOTS];
-
-void same_disks_stay(struct clusterd *daemon, json_int_t watch, json_int_t id)
+void same_disks_stay(struct clusterd *daemon, int64_t watch, int64_t id)
 {
 	struct memory *memory = daemon->memory;
 
-	if (memory->confirmed_watch == watch && memory->confirmed_id == id)
-		return;
-	stays++;
-	memory->confirmed = 0;
-	/* In this order, for the process may be killed between the two. */
-	atomic_signal_fence(memory_order_seq_cst);
-	memory->confirmed_watch = watch;
-	memory->confirmed_id = id;
+	if (memory->confirmed_watch != watch || memory->confirmed_id != id) {
+		disks.token = memory->confirmed = 0;
+		/* In this order, for the process may be killed between the two. */
+		atomic_signal_fence(memory_order_seq_cst);
+		memory->confirmed_watch = watch;
+		memory->confirmed_id = id;
+	}
+	while (!disks.token)
+		machine_random(&disks.token, sizeof disks.token);
 }
 
-static void answered(void *context, const json_t *answer, const struct err *err)
+void same_disks_written(int are_written)
 {
-	struct question *question = context;
-	struct clusterd *daemon = question->daemon;
-	const json_t *id = json_object_get(answer, SAME_DISKS_FIELD);
-
-	question->daemon = NULL;
-	/* A copy of the member that has taken its address has no quorum. */
-	if (err || question->stay != stays || !member_is_true(answer, "quorate"))
-		return;
-	/* An older clusterd tells none. */
-	if (id && json_integer_value(id) != daemon->memory->confirmed_id)
-		return;
-	daemon->memory->confirmed |= node_bit((unsigned)(question - questions));
-	daemon->has_changed = 1;
+	disks.are_written = are_written;
 }
 
 void same_disks_ask(struct clusterd *daemon, nodes_t nodes)
 {
-	FOR_EACH_NODE (n, nodes & ~daemon->memory->confirmed) {
-		struct question *question = &questions[n];
-		const mono_t now = clock_now();
-		struct err ignored;
+	const mono_t now = clock_now();
 
-		if (question->daemon ||
-		    mono_diff_ms(question->asked_at, now) < timing_beat_ms(daemon->conf->member_ms))
+	FOR_EACH_NODE (n, nodes & ~daemon->memory->confirmed) {
+		if (mono_diff_ms(disks.asked_at[n], now) < timing_beat_ms(daemon->conf->member_ms))
 			continue;
-		*question = (struct question){ daemon, stays, now };
-		if (clusterd_ask(daemon, "status",
-				 json_pack("{s:s}", "on", clusterd_name(daemon, n)), answered,
-				 question, &ignored))
-			question->daemon = NULL;
+		disks.asked_at[n] = now;
+		packet_disks_send(daemon, n, disks.token, 0);
+	}
+}
+
+void same_disks_heard(struct clusterd *daemon, unsigned from, uint64_t token, uint64_t id)
+{
+	struct memory *memory = daemon->memory;
+
+	if (!id && disks.are_written && memory->confirmed_id) {
+		packet_disks_send(daemon, from, token, (uint64_t)memory->confirmed_id);
+	} else if (id && token && token == disks.token && id == (uint64_t)memory->confirmed_id) {
+		memory->confirmed |= node_bit(from);
+		daemon->has_changed = 1;
 	}
 }

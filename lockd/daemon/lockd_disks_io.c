@@ -118,11 +118,18 @@ static int expected_judge(const struct path *path, const struct hb_area *area, s
 		return 0;
 	if (!lockd->state)
 		return err->rc; /* it comes here again when the parts have begun */
-	/* The next process would refuse it. So it is no reason to end a command (S8). */
+	/* The next process would refuse it. */
 	if (lockd_state_image_check(lockd, path->disk, &area->super, &old)) {
 		*err = old;
 		return err->rc;
 	}
+	/* S8: it may be an image that a stranger has put back. */
+	if (lockd->resting)
+		return err_set(err, RC_CONFIG,
+			       "if it was made anew, stop the packages and commands of this node; "
+			       "lockd follows then",
+			       "%s: is not the lock disk on which this node holds its locks",
+			       names[0]);
 	lockd->is_restarting |= !lockd->is_stopping;
 	lockd->has_new_disks = 1;
 	lockd_stop(lockd, "its lock disks were made anew");

@@ -49,7 +49,7 @@ struct decisions {
 static atomic_uint keepers;
 
 struct lockd_state {
-	int lock_fd, is_draining;
+	int lock_fd, is_draining, is_confirmed;
 	char lock_path[PATH_MAX], path[PATH_MAX], decisions_path[PATH_MAX], survives_path[PATH_MAX];
 	uint32_t incarnation;
 	uint8_t boot[MACHINE_BYTES];
@@ -296,17 +296,28 @@ int lockd_state_image_check(const struct lockd *lockd, const struct disk *disk,
 	return initialisations_check(lockd, disk, super, &known, err);
 }
 
-static int cluster_follow(const struct lockd *lockd, const struct disk *disk, struct err *err)
+static void initialisations_note(const struct lockd *lockd, int may_supersede)
 {
 	struct initialisations known;
+	struct err ignored;
 
-	if (initialisations_check(lockd, disk, &lockd->super, &known, err))
-		return RC_CONFIG;
-	if (known.ids[1] == known.ids[0])
-		return 0;
-	keep(known.path, "initialisation", known.ids, sizeof known.ids - sizeof known.ids[0]);
-	keepers_wait();
-	return 0;
+	for (unsigned d = 0; d < lockd->disks_count; d++) {
+		const struct disk *disk = lockd->disks[d].disk;
+
+		if (!disk || initialisations_check(lockd, disk, &lockd->super, &known, &ignored) ||
+		    known.ids[1] == known.ids[0] || (known.ids[1] && !may_supersede))
+			continue;
+		keep(known.path, "initialisation", known.ids,
+		     sizeof known.ids - sizeof known.ids[0]);
+		keepers_wait();
+	}
+}
+
+void lockd_state_confirm(const struct lockd *lockd)
+{
+	if (!lockd->state->is_confirmed)
+		initialisations_note(lockd, 1);
+	lockd->state->is_confirmed = 1;
 }
 
 /* ---- what was written last ---- */
@@ -456,13 +467,15 @@ int lockd_state_open(struct lockd *lockd, struct err *err)
 	rc = lock_take(state, lockd, err);
 	for (unsigned d = 0; rc == 0 && d < lockd->disks_count; d++)
 		if (lockd->disks[d].disk)
-			rc = cluster_follow(lockd, lockd->disks[d].disk, err);
+			rc = lockd_state_image_check(lockd, lockd->disks[d].disk, &lockd->super,
+						     err);
 	if (rc == 0)
 		rc = machine_identify(machine, state->boot, err);
 	if (rc == 0)
 		rc = last_open(state, lockd, err);
 	if (rc)
 		return rc;
+	initialisations_note(lockd, !lockd->options.cluster);
 	incarnation_read(state);
 	decisions_read(state, lockd);
 	return 0;

@@ -3,7 +3,7 @@
  * lockd_state_io.h - what lockd keeps on its own machine: the lock of its slot, the last
  * incarnation, and what it wrote last on the disks.
  *
- * Callers: lockd.c, lockd_disks_io.c, lockd_heartbeat_io.c.
+ * Callers: lockd.c, lockd_disks_io.c, lockd_heartbeat_io.c, lock_view_io.c.
  *
  * The lock proves that no other process of this boot serves this slot of this cluster. It is a
  * flock() on a file in the run directory, so that it ends with the process, however that ends. The
@@ -26,6 +26,10 @@ int lockd_state_open(struct lockd *lockd, struct err *err);
 /* That last check alone, for a disk with this superblock: 0, or RC_CONFIG. */
 int lockd_state_image_check(const struct lockd *lockd, const struct disk *disk,
 			    const struct super_record *super, struct err *err);
+
+/* Under clusterd: all members have confirmed the open disks. Only now do earlier initialisations count as old.
+ * The first call may wait a second for each disk; later ones do nothing. */
+void lockd_state_confirm(const struct lockd *lockd);
 
 /* The id of the cluster whose disks this node has met last; 0: none. It needs only the options. */
 uint64_t lockd_state_cluster(const struct lockd *lockd);

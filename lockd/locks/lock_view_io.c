@@ -13,6 +13,7 @@
 #include "host/json.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
+#include "lockd/daemon/lockd_state_io.h"
 #include "lockd/locks/lock_io.h"
 
 /* ---- what clusterd hears ---- */
@@ -210,6 +211,8 @@ void lock_view_run(struct rpc_call *call)
 		return;
 	}
 	admission_tell(lockd_of(call), &view);
+	if (!view.is_closed)
+		lockd_state_confirm(lockd_of(call));
 	/* Not the lost alone: a proof by power ends a loss before the disks show any silence. */
 	lockd_of(call)->witness.lost = view.since ? ~view.members : 0;
 	cluster->told_at.ns = member_number(call->request, "at_ns");

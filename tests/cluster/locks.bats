@@ -427,7 +427,7 @@ orphan_is_ended() {
 
 # slot_copy FROM TO: the slot of b
 slot_copy() { dd if="$1" of="$2" bs=4096 skip=2 seek=2 count=1 conv=notrunc,fsync status=none; }
-disk_init() { on b holdfast disk init --force demo --name demo "$NODES/lock.disk"; }
+disk_init() { on b holdfast disk init --yes --force demo --name demo "$NODES/lock.disk"; }
 disk_put() { dd if="$1" of="$NODES/lock.disk" conv=notrunc,fsync status=none; }
 slot_recorded() { slot_copy "$NODES/lock.disk" "beat.$1" && ! cmp -s "beat.$1" "beat.$(($1 - 1))"; }
 
@@ -443,6 +443,7 @@ slot_recorded() { slot_copy "$NODES/lock.disk" "beat.$1" && ! cmp -s "beat.$1" "
 	disk_init
 	for node in a b; do nodes start "$node" lockd; done
 	holds b web
+	cp "$NODES/lock.disk" new.disk
 	disk_put old.disk
 	nodes restart a lockd
 	eventually lockd_is a '.state == "active" and .view.closed == "the lock disk shows no lockd of b yet"'
@@ -455,11 +456,33 @@ slot_recorded() { slot_copy "$NODES/lock.disk" "beat.$1" && ! cmp -s "beat.$1" "
 	beats_pass a 10
 	lockd_is a '.view.closed | startswith("b has not confirmed")'
 	[ ! -e a.web.pid ]
-	# S8: the lockd of a node that knows the image serves on.
+	runs b web
+	# The image has not made the real disk an old one.
+	disk_put new.disk
+	nodes restart a lockd
+	says a web 'held by'
+}
+
+@test "S8: a superblock that no node has served ends no command" {
+	cluster 2
+	holds b web
+	cp "$NODES/lock.disk" old.disk
+	nodes stop a lockd
+	nodes kill b lockd
+	disk_init
+	nodes start b lockd
+	logged b 'is not the lock disk on which this node holds'
+	runs b web
+	on b kill "$(<b.web.pid)"
+	logged b 'its lock disks were made anew'
+	nodes start a lockd
+	on b holdfast lock run web -- true
+	# Nor does lockd stop for an image that the next one would refuse.
+	disk_put old.disk
 	nodes restart b lockd
 	logged b 'is an old image'
-	runs b web
-	lockd_is b '.ok'
+	beats_pass b 5
+	lockd_is b '.disks[0].why | contains("is an old image")'
 }
 
 @test "a confirmation of the lock disk outlasts clusterd" {

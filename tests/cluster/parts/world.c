@@ -238,6 +238,11 @@ int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_do
 	return rpc_link_ask(NULL, op, fields, done, context, err);
 }
 
+void packet_disks_send(const struct clusterd *daemon, unsigned to, uint64_t token, uint64_t id)
+{
+	(void)daemon, (void)to, (void)token, (void)id;
+}
+
 static int ask_note(struct clusterd *daemon, const struct takeover_action *ask)
 {
 	(void)daemon;
