@@ -27,10 +27,11 @@ struct survey {
 	json_t *parts, *findings; /* arrays, as in holdfast-status(8) */
 	json_t *lockd;		  /* its answer to "status"; NULL without one */
 	json_t *targets;	  /* by name of fence target: true if a level can stop it */
-	int is_guarded;	  /* there are guards, and reservations enforce each lock that is held */
-	json_t *holders;  /* by name of node: true if it holds a lock */
-	int can_eject;	  /* there are guards, and all their disks reserve */
-	int is_clustered; /* this machine is a node of clusterd, whether that answers or not */
+	int is_guarded;	     /* there are guards, and reservations enforce each lock that is held */
+	json_t *holders;     /* by name of node: true if it holds a lock */
+	int can_eject;	     /* there are guards, and all their disks reserve */
+	int is_unprivileged; /* the user may not ask lockd, and so knows no guards or fence devices */
+	int is_clustered;    /* this machine is a node of clusterd, whether that answers or not */
 	json_t *reports,
 		*fences;  /* by name of node: its clusterd's answers to "status" and "fences" */
 	json_t *packages; /* packaged's answer to "packages"; NULL without one */

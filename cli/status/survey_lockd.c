@@ -432,6 +432,7 @@ void survey_lockd(struct survey *survey)
 	size_t i;
 
 	if (rpc_client_ask(&lockd_daemon, "status", NULL, ANSWER_MS, &survey->lockd, &err)) {
+		survey->is_unprivileged = err.rc == RC_PRIVILEGE;
 		silence_explain(survey, &err);
 		return;
 	}

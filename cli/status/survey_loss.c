@@ -97,6 +97,11 @@ static void takeover_look(struct survey *survey, const char *name, struct foreca
 	const int proves_rest = has_power || by[FORECAST_WATCHDOG].is_possible;
 	json_t *proofs;
 
+	if (survey->is_unprivileged) {
+		survey_part(survey, "loss", name, "unknown",
+			    "only root sees what could prove its end");
+		return;
+	}
 	if (!must_eject)
 		forecast->proofs[FORECAST_WATCHDOG].proves = "all";
 	proofs = proofs_tell(forecast, text);

@@ -327,7 +327,8 @@ static void pause_run(struct clusterd *daemon, struct rpc_call *call)
 	pausing.key = KEY_PAUSED + node;
 	pausing.value[0] = (char)member_is_true(call->request, "paused");
 	snprintf(pausing.value + 1, sizeof pausing.value - 1, "%s", clusterd_name(daemon, node));
-	command_tell(daemon, call, pausing.value[0] ? "pauses" : "resumes", node_bit(node));
+	if (pausing.value[0] != clusterd_is_paused(daemon, node))
+		command_tell(daemon, call, pausing.value[0] ? "pauses" : "resumes", node_bit(node));
 	clusterd_call_keep(&pausing.call, call);
 	daemon->has_changed = 1;
 }

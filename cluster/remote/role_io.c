@@ -17,7 +17,7 @@ enum { WAITING_MAX = 32, FRESH_MS = 10000, LOOKUP_MS = 3000, QUIET_MS = 60000 };
 static struct {
 	uid_t uids[CLUSTER_USERS_MAX]; /* by line of the configuration; 0: there is no such user */
 	mono_t fresh_until;
-	int is_looking;
+	int is_looking, has_failed;
 	struct waiting {
 		struct rpc_call *call;
 		const struct clusterd_op *op;
@@ -97,7 +97,9 @@ static void judge(struct clusterd *daemon, const struct clusterd_op *op, struct 
 		return;
 	}
 	err_set(&err, RC_PRIVILEGE,
-		op->role == ROLE_ROOT ? "ask as root" : "see USER_ROLE in holdfast.conf(5)",
+		op->role == ROLE_ROOT ? "ask as root"
+		: users.has_failed    ? "the user database does not answer; ask as root"
+				      : "see USER_ROLE in holdfast.conf(5)",
 		"%s: may not ask \"%s\", which needs %s", clusterd_asker(call), op->name,
 		roles[op->role]);
 	refusal_log(&err);
@@ -123,7 +125,15 @@ static uid_t uid_find(const char *lines, const char *name)
 	return 0;
 }
 
-/* Without an answer the last one stands: admins are needed most when the network is down. */
+/* A number may be another user's by now. So no name has a role until the next answer. */
+static void lookup_fail(const char *why)
+{
+	if (!users.has_failed)
+		daemon_log(DAEMON_WARN, "users cannot be looked up, and so have no role: %s", why);
+	users.has_failed = 1;
+	memset(users.uids, 0, sizeof users.uids);
+}
+
 static void looked_up(void *context, const struct child_result *result)
 {
 	struct clusterd *daemon = context;
@@ -132,6 +142,10 @@ static void looked_up(void *context, const struct child_result *result)
 	for (unsigned i = 0; i < conf->users_count && result->exit_status >= 0; i++)
 		users.uids[i] = conf->users[i].name ? uid_find(result->out, conf->users[i].name)
 						    : 0;
+	if (result->exit_status < 0)
+		lookup_fail("getent passwd has given no answer in time");
+	else
+		users.has_failed = 0;
 	users.is_looking = 0;
 	node_settle(daemon); /* S6 */
 	for (unsigned i = 0; i < users.waiting_count; i++)
@@ -160,7 +174,7 @@ static void lookup_renew(struct clusterd *daemon)
 		return;
 	users.is_looking = child_start(&daemon->children, &spec, looked_up, daemon, &err) != NULL;
 	if (!users.is_looking)
-		daemon_log(DAEMON_WARN, "users cannot be looked up: %s", err.text);
+		lookup_fail(err.text);
 }
 
 unsigned role_rank(void *context, uid_t uid)

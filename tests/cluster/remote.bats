@@ -118,6 +118,23 @@ refused='.cause == "privilege"'
 	[ "${lines[0]}" = ' state:  UNKNOWN' ]
 }
 
+@test "a role ends when the user database no longer answers" {
+	cluster 2 --guard --watchdog none --set 'MEMBER_TIMEOUT 4s' \
+		--set "$(printf 'USER_NAME daemon\nUSER_HOST a\nUSER_ROLE PACKAGE_ADMIN')"
+	says .ok as daemon a pause '"node":"b","paused":false'
+	run ! grep resumes "$NODES/log"
+	on a cp "$HOLDFAST_BIN/holdfast" /run/holdfast-copy
+	run -4 run_as daemon a /run/holdfast-copy status
+	[[ $output != *'nothing could prove'* ]]
+	printf '#!/bin/sh\nexec sleep 60\n' >getent
+	chmod 755 getent
+	on a mount --bind "$PWD/getent" /usr/bin/getent
+	says "$refused" as daemon a status
+	logged a 'users cannot be looked up'
+	on a umount -l /usr/bin/getent
+	says .ok as daemon a status
+}
+
 @test "a user who takes all that he can get keeps root from nothing" {
 	nodes up 2 --set $'USER_NAME ANY_USER\nUSER_HOST a\nUSER_ROLE MONITOR'
 	said '.cause == "protocol"' as nobody a status "\"pad\":\"$(printf %3000s '')\""
