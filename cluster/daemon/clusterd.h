@@ -304,8 +304,8 @@ json_t *clusterd_unreached(void);
 /* For each lock that lockd waits for: its holder's number, if that is silent on the lock disks. Borrowed; may be NULL. */
 json_t *clusterd_awaited(void);
 
-/* Was a package ever configured? */
-int clusterd_has_packages(const struct clusterd *daemon);
+/* The index of packaged's newest entry in the log, committed or not; 0: no package was ever configured. */
+uint64_t clusterd_table_version(const struct clusterd *daemon);
 
 /* Who has asked: "user@node". */
 const char *clusterd_asker(const struct rpc_call *call);

@@ -218,12 +218,13 @@ static struct {
 	int is_awaited;
 	mono_t fresh_until;
 	struct err err;
+	uint64_t version; /* of the table that it has judged */
 } verdict;
 
 static void judged(void *daemon, const json_t *answer, const struct err *err)
 {
-	(void)answer;
 	verdict.is_awaited = 0;
+	verdict.version = (uint64_t)member_number(answer, "version");
 	if (err && err->rc == RC_BUSY)
 		return; /* it is asked again with the next tick */
 	verdict.err = err ? *err : (struct err){ 0 };
@@ -267,7 +268,7 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 	json_t *question;
 	int is_answered;
 
-	if (!clusterd_has_packages(daemon) ||
+	if (!clusterd_table_version(daemon) ||
 	    (cluster_guards_same(daemon->conf, next, NULL) &&
 	     !config_shortens_drain(daemon->conf, next) && !leaves_lock_disks(daemon->conf, next) &&
 	     !(daemon->conf->node_set & ~next->node_set)))
@@ -275,7 +276,9 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 	if (verdict.is_awaited)
 		return CLUSTERD_NOT_YET;
 	question = question_make(daemon->conf, next);
+	/* S5: a package may have started since. An older packaged tells no version. */
 	is_answered = json_equal(question, verdict.question) &&
+		      (!verdict.version || verdict.version == clusterd_table_version(daemon)) &&
 		      mono_before(clock_now(), verdict.fresh_until);
 	json_decref(verdict.question);
 	verdict.question = question;

@@ -44,6 +44,14 @@ static uint64_t version_until(const struct log *log, uint64_t index)
 
 /* ---- reading ---- */
 
+/* A node that keeps an old cluster file starts nothing, so the plan must not wait for it. */
+static int takes_nothing_new(const struct clusterd *daemon, unsigned node)
+{
+	return clusterd_is_paused(daemon, node) ||
+	       (node == daemon->self ? daemon->node.keeps_old_config
+				     : daemon->node.views.reports[node].keeps_old_config);
+}
+
 static json_t *facts_make(const struct clusterd *daemon)
 {
 	const struct log *log = &daemon->node.log.log;
@@ -58,15 +66,15 @@ static json_t *facts_make(const struct clusterd *daemon)
 									    : 0),
 				  "lost", nodes_have(view->lost, n), "proven",
 				  (int)proof_of(daemon, n).resources, "paused",
-				  clusterd_is_paused(daemon, n)));
-	return json_pack("{s:I, s:I, s:I, s:I, s:b, s:s?, s:o, s:b, s:b, s:O*}", "epoch",
+				  takes_nothing_new(daemon, n)));
+	return json_pack("{s:I, s:I, s:I, s:I, s:b, s:s?, s:o, s:b, s:b, s:b, s:O*}", "epoch",
 			 (json_int_t)view->epoch, "log", (json_int_t)log->position.epoch, "version",
 			 (json_int_t)version_until(log, log->committed), "since",
 			 (json_int_t)daemon->lease.since, "quorate",
 			 daemon->lease.since && mono_before(clock_now(), daemon->lease.until),
 			 "stop", daemon->lease.stop, "nodes", nodes, "newcomers",
-			 clusterd_newcomers(daemon), "idle", daemon->memory->is_idle, "unreached",
-			 clusterd_unreached());
+			 clusterd_newcomers(daemon), "idle", daemon->memory->is_idle, "old_config",
+			 daemon->node.has_old_config, "unreached", clusterd_unreached());
 }
 
 static void reader_answer(struct clusterd *daemon)
@@ -251,14 +259,14 @@ static void tick(struct clusterd *daemon, mono_t now)
 					  absence_written, daemon, &err) == 0;
 }
 
-int clusterd_has_packages(const struct clusterd *daemon)
+uint64_t clusterd_table_version(const struct clusterd *daemon)
 {
-	return version_until(&daemon->node.log.log, UINT64_MAX) != 0;
+	return version_until(&daemon->node.log.log, UINT64_MAX);
 }
 
 static void status(struct clusterd *daemon, json_t *answer)
 {
-	json_object_set_new(answer, "packages", json_boolean(clusterd_has_packages(daemon)));
+	json_object_set_new(answer, "packages", json_boolean(clusterd_table_version(daemon) != 0));
 }
 
 static const struct clusterd_op ops[] = {

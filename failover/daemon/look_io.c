@@ -366,7 +366,7 @@ static void allow_run(struct rpc_call *call)
 	if (cluster_change_check(call->request, &err))
 		rpc_call_fail(call, &err);
 	else
-		rpc_call_ok(call, NULL);
+		rpc_call_ok(call, json_pack("{s:I}", "version", packaged.version));
 }
 
 /* ---- what takes time ---- */

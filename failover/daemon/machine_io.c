@@ -441,6 +441,9 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 	if ((action == TURN_START || action == TURN_PROMOTE || action == TURN_ATTACH) &&
 	    (!lease_is_held() || reboot_at.ns))
 		return;
+	/* The log may have taken a new cluster file just before this turn's write. */
+	if (action == TURN_START && packaged.has_old_config)
+		return;
 	if (action == TURN_START) {
 		start(local, p, why);
 	} else if (action == TURN_GIVE_UP) {
@@ -490,6 +493,11 @@ int machine_adopt(struct local *local, struct err *err)
 		return err_set(err, RC_STATE, "see holdfast status",
 			       "package %s: still runs by hand, for this node has no lease",
 			       local->name);
+	if (packaged.has_old_config)
+		return err_set(
+			err, RC_STATE, "see holdfast status",
+			"package %s: still runs by hand, for this node has an old cluster file",
+			local->name);
 	order.is_by_hand = 0;
 	order.wanted = COPY_RUNNING;
 	order.epoch = (uint64_t)packaged.epoch;

@@ -30,6 +30,7 @@ static struct stored {
 
 static struct {
 	int is_asked;
+	int lacks_conf; /* the file of this clusterd could not be loaded */
 	mono_t again_at;
 	json_t *facts; /* NULL: nothing was heard on this connection */
 	json_int_t last;
@@ -268,6 +269,7 @@ static void world_take(const json_t *facts)
 	packaged.version = member_number(facts, "version");
 	packaged.since = member_number(facts, "since");
 	packaged.has_newcomers = member_is_true(facts, "newcomers");
+	packaged.has_old_config = member_is_true(facts, "old_config") || reading.lacks_conf;
 	packaged.is_idle = member_is_true(facts, "idle");
 	json_decref(packaged.unreached);
 	packaged.unreached = json_incref(json_object_get(facts, "unreached"));
@@ -322,18 +324,27 @@ static int conf_load(struct err *err)
 	return 0;
 }
 
+static void conf_follow(void)
+{
+	struct err why;
+	const int has_failed = conf_load(&why) != 0;
+
+	if (has_failed && !reading.lacks_conf)
+		daemon_log(DAEMON_FAULT, "%s; %s; no package starts here", why.text, why.next);
+	reading.lacks_conf = has_failed;
+}
+
 static void page_heard(void *context, const json_t *answer, const struct err *err)
 {
 	static uint8_t page[TABLE_PAGE_BYTES];
 	struct bytes_in in = table_page_in(answer, page);
 	struct table_entry entry;
-	struct err why;
 
 	(void)context;
 	reading.is_asked = packaged.is_current = 0;
 	/* clusterd executes itself anew for each configuration. */
-	if (!err && !reading.facts && conf_load(&why))
-		daemon_log(DAEMON_FAULT, "%s; %s", why.text, why.next);
+	if (!err && (!reading.facts || reading.lacks_conf))
+		conf_follow();
 	json_decref(reading.facts);
 	reading.facts = json_incref(json_object_get(answer, "facts"));
 	reading.last = member_number(answer, "last");

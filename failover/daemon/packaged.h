@@ -61,7 +61,8 @@ extern struct packaged {
 	struct plan_world world;
 	json_int_t epoch, version, since;
 	int is_halting, has_newcomers;
-	int is_idle; /* the node runs only to take a configuration, and gives no lease */
+	int has_old_config; /* S5: a copy would lack the lock and keys on which a takeover relies */
+	int is_idle;	    /* the node runs only to take a configuration, and gives no lease */
 	uint32_t incarnations[CLUSTER_NODES_MAX + 1]; /* 0: no member */
 	enum table_mode modes[CLUSTER_NODES_MAX + 1];
 	char doubts[CLUSTER_NODES_MAX + 1]

@@ -177,6 +177,8 @@ const char *turn_wait(void)
 		return hands_wait();
 	if (!all_have_told())
 		return "a member has not told yet what runs there";
+	if (packaged.has_old_config)
+		return "this node has not taken the new cluster file yet";
 	if (turn.may_start)
 		return NULL;
 	return packaged.has_newcomers
@@ -279,7 +281,8 @@ static void turn_take(void)
 	turn.self = self;
 	has_answers = hands_enter(&change.world);
 	mode = own_mode(has_answers);
-	turn.may_start = !is_forming() && all_have_told() && has_answers;
+	turn.may_start = !is_forming() && all_have_told() && has_answers &&
+			 !packaged.has_old_config;
 	turn.waiting = turn_waiting() | (turn.may_start ? 0 : 1U << (self - 1));
 	turn.is_first = packaged.modes[self] == TABLE_UNTOLD ||
 			packaged.modes[self] == TABLE_ABSENT;

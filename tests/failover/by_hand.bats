@@ -40,6 +40,8 @@ load disks
 	beats_pass b 6
 	run -1 on a cmhaltnode
 	[[ $output == *'would be fenced'* ]]
+	run -1 on a holdfast package give-back db
+	[[ $output == *'the end of its former boot is not proven'* ]]
 	on b holdfast cluster confirm a <<<a
 	eventually on a holdfast package give-back db
 	runs_on a

@@ -23,6 +23,25 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	eventually conf_try a "1a GUARDED_DISK db $PWD/disk"
 }
 
+@test "S5: a node that keeps an old cluster file starts nothing, and is not waited for" {
+	local file=/var/lib/holdfast/cluster.conf
+	package db
+	runs_on a db
+	op a package-stop 'name: "db"'
+	eventually package_is a db '.settled and .on == []'
+	on a mount --bind $file $file
+	eventually op b apply "text: $(sed '1a # changed' "$NODES/cluster.conf" | jq -Rs .)"
+	eventually op b package-start 'name: "db"'
+	eventually package_is b db '.on != [] or (.why | contains("a is paused"))'
+	eventually op b package-start 'name: "db"'
+	runs_on b db
+	on a umount $file
+	await a .config.in_force
+	started 'db a,db b'
+	eventually op b apply "text: $(jq -Rs . "$NODES/cluster.conf")"
+	for node in a b; do await "$node" .config.in_force; done
+}
+
 @test "S5: no resource passes to another package within one apply" {
 	package one 'auto_run no' 'fs_name none' 'fs_type tmpfs' 'fs_directory /run/passed'
 	package two 'auto_run no'
@@ -111,6 +130,8 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	runs_on a db
 	on a cmhaltnode -d
 	whole b
+	run conf_try b "1a GUARDED_DISK db $PWD/disk"
+	[[ $output == *"GUARDED_DISK: cannot change while package db is detached"* ]]
 	run conf_try b 's/lock.disk/next.disk/'
 	on a cmrunnode
 	whole a b

@@ -374,7 +374,10 @@ guards_change_behind_a() {
 
 @test "a service on the bare disk finds no stale cache, and leaves no dirty page when it stops by hand" {
 	cat >bare.py <<-EOF
-		import os, socket, time
+		import ctypes, os, socket, time
+		libc = ctypes.CDLL(None, use_errno=True)
+		libc.syscall(425, 1, None)
+		print(ctypes.get_errno(), file=open("$PWD/io_uring", "w"), flush=True)
 		disk, name = os.open("/dev/shared/db", os.O_RDWR), socket.gethostname()
 		found = os.pread(disk, 1, 512).decode().strip("\0")
 		os.pwrite(disk, name.encode(), 512)
@@ -385,6 +388,7 @@ guards_change_behind_a() {
 	on b dd if=/dev/shared/db of=/dev/null count=8
 	on a holdfast package add db --node a --node b -- /usr/bin/python3 -S "$PWD/bare.py"
 	eventually story_is 'a finds nothing'
+	[ "$(<io_uring)" = 38 ] # S11: ENOSYS
 	on a holdfast package move db b
 	eventually story_is 'a finds nothing,b finds a'
 	on a cmhaltcl -f
@@ -574,6 +578,16 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	await a .ejected
 	is_shut_out a
 	nothing_is_lost b
+}
+
+@test "S5: a package whose lost copy is not proven to have ended cannot be removed" {
+	cluster 2 --packages --shared db --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	db_add 'takeover_proof all'
+	runs_on a
+	nodes power off a
+	eventually db_says b '.nodes[0].state == "lost"'
+	must b package-stop '"name":"db"'
+	[[ $(nodes ask b package-delete '"name":"db"') == *'is not halted'* ]]
 }
 
 @test "a node that loses its storage gives the package up, but not while all have lost it" {
