@@ -201,7 +201,9 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 		/* It bars nothing, but last writes may be lost. */
 		copy->failure = fact->halt_failure;
 	}
-	if (copy->state && !fact->state && fact->has_keeper)
+	if (copy->state && !fact->state && fact->is_revoked && !state->is_maintained)
+		reset_count(copy, fact);
+	else if (copy->state && !fact->state && fact->has_keeper)
 		copy->has_reset = 0;
 	/* The wish stands until a keeper is there, for a start may be lost with its answer. */
 	if (copy->state && fact->has_keeper && copy->state != COPY_HALTING &&

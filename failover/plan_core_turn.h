@@ -23,6 +23,7 @@ struct turn_fact {
 	uint8_t has_keeper;				  /* or the last report of one */
 	uint8_t state, failure, halt_failure, fails_fast; /* as that says */
 	uint8_t has_leftovers;				  /* perhaps, though it has halted */
+	uint8_t is_revoked; /* its stop has given up the disks, which costs the node a reboot (S10) */
 	uint8_t is_by_hand;
 	uint8_t is_maintained; /* its keeper knows that */
 	uint8_t is_unleased;   /* some of it would outlast the lease */

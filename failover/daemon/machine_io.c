@@ -265,6 +265,8 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		fact->must_rest = !turn_is_due(mono_add_ms(lease.again_at, REST_MS));
 	else if (fact->state == COPY_HALTED && drop_ins_delay(package))
 		fact->must_rest = 1;
+	fact->is_revoked = local->has_keeper && local->report.is_revoked &&
+			   mono_is_never(local->order.stop_by);
 	/* What goes wrong by hand, or when the lease ends, says nothing of the package, unless something is left. */
 	if (!local->has_keeper || ((fact->is_by_hand || !mono_is_never(local->order.stop_by)) &&
 				   !local->report.has_leftovers))

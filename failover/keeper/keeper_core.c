@@ -129,6 +129,7 @@ void keep_act(struct keeper_core *core, enum keep_act act, unsigned item)
 	if (act < ACT_LOCK)
 		return;
 	core->asked = act;
+	core->run.is_revoked = act == ACT_REVOKE || (core->run.is_revoked && act == ACT_LOCK);
 	core->asked_until = keep_after(core, KEEP_DEVICE_MS);
 	core->lock = LOCK_PENDING;
 }

@@ -103,6 +103,7 @@ struct keep_run {
 	unsigned resets, restarts;
 	char why[KEEP_TEXT_BYTES], halt_why[KEEP_TEXT_BYTES];
 	int is_unreserved; /* any grant has said so; a lockd that has restarted may not know */
+	int is_revoked;	   /* it has given up its lock by ACT_REVOKE, or tries to */
 };
 
 /* As in struct keeper_order. */

@@ -16,7 +16,7 @@ static const struct field run_fields[] = {
 	RUN(is_attaching),  RUN(is_by_hand), RUN(start_spent_ns),
 	RUN(halt_until),    RUN(resets),     RUN(restarts),
 	RUN(why),	    RUN(halt_why),   RUN(has_leftovers),
-	RUN(is_unreserved), { 0 },
+	RUN(is_unreserved), RUN(is_revoked), { 0 },
 };
 
 static const struct field item_fields[] = {
@@ -130,6 +130,7 @@ int report_save(const struct keeper_core *core)
 					.halt_failure = core->run.halt_failure,
 					.fails_fast = core->run.fails_fast,
 					.has_leftovers = core->run.has_leftovers,
+					.is_revoked = core->run.is_revoked,
 					.is_unleased = keep_is_unleased(core),
 					.is_role_unsure = keep_is_role_unsure(core),
 					.is_maintained = core->order.is_maintained,

@@ -356,6 +356,21 @@ static void a_package_does_not_reset_its_nodes_for_ever(void **state)
 	assert_false(reset_and_return(FAILURE_SERVICE));
 }
 
+static void nor_does_one_that_loses_its_disks_in_each_stop(void **state)
+{
+	(void)state;
+	for (int round = 0; round < 2; round++) {
+		assert_false(copy_is_barred_by_reset(copy));
+		copy->state = COPY_HALTING;
+		*fact = (struct turn_fact){ .has_keeper = 1,
+					    .is_revoked = 1,
+					    .halt_failure = FAILURE_HALT };
+		assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+		assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+	}
+	assert_true(copy_is_barred_by_reset(copy));
+}
+
 static void nor_does_one_that_fails_fast(void **state)
 {
 	(void)state;
@@ -689,6 +704,7 @@ int main(void)
 		cmocka_unit_test_setup(a_failure_counts_at_once_and_once, begin),
 		cmocka_unit_test_setup(a_blocked_stop_costs_the_node_unless_told_otherwise, begin),
 		cmocka_unit_test_setup(a_package_does_not_reset_its_nodes_for_ever, begin),
+		cmocka_unit_test_setup(nor_does_one_that_loses_its_disks_in_each_stop, begin),
 		cmocka_unit_test_setup(nor_does_one_that_fails_fast, begin),
 		cmocka_unit_test_setup(a_lost_network_resets_only_if_another_node_has_it, begin),
 		cmocka_unit_test_setup(a_request_outlasts_a_lost_start, begin),
