@@ -611,6 +611,12 @@ void dispatch_stalled(struct dispatch *node, mono_t now, nodes_t stalled)
 	dispatch_tick(node, now);
 }
 
+void dispatch_rival(struct dispatch *node, mono_t now, unsigned rival)
+{
+	takeover_core_rival(&node->takeover, now, &node->views.view, rival);
+	dispatch_tick(node, now);
+}
+
 void dispatch_first_settings(struct dispatch *node, const struct view_settings *settings)
 {
 	if (node->views.request.kind == VIEW_NO_REQUEST)

@@ -161,6 +161,9 @@ void dispatch_fence_unreserved(struct dispatch *node, mono_t now, uint64_t token
  * DISPATCH_COMMITTED reaches its index while this node has stayed coordinator in every view. */
 int dispatch_append(struct dispatch *node, mono_t now, struct log_entry *entry);
 
+/* See takeover_core_rival(). */
+void dispatch_rival(struct dispatch *node, mono_t now, unsigned rival);
+
 /* See view_facts.stalled. It holds until the next call. */
 void dispatch_stalled(struct dispatch *node, mono_t now, nodes_t stalled);
 

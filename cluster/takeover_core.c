@@ -50,6 +50,15 @@ static uint32_t longest_lease_ms(const struct takeover_core *core, const struct 
 	return timing_lease_ms(timing_member_most_ms(view->bounds.address_ms));
 }
 
+static void case_time(const struct takeover_core *core, struct takeover_case *it,
+		      const struct view *view, mono_t leased_by, mono_t now)
+{
+	it->proves_at[TAKEOVER_LIFETIME] = surely_after(core, leased_by, view->bounds.address_ms,
+							0);
+	it->proves_at[TAKEOVER_WATCHDOG] = surely_after(core, now, view->bounds.reset_ms,
+							core->config.drain_ms);
+}
+
 static void case_open(struct takeover_core *core, mono_t now, const struct view *view,
 		      unsigned node)
 {
@@ -65,10 +74,7 @@ static void case_open(struct takeover_core *core, mono_t now, const struct view 
 	it->quiet_at = surely_after(core, now, longest_lease_ms(core, view), config->request_ms);
 	for (unsigned means = 0; means < TAKEOVER_MEANS; means++)
 		it->proves_at[means] = MONO_NEVER;
-	it->proves_at[TAKEOVER_LIFETIME] = surely_after(core, leased_by, view->bounds.address_ms,
-							0);
-	it->proves_at[TAKEOVER_WATCHDOG] = surely_after(core, now, view->bounds.reset_ms,
-							config->drain_ms);
+	case_time(core, it, view, leased_by, now);
 	it->devices[TAKEOVER_RESERVATION].ask_at = config->can_reserve ? now : MONO_NEVER;
 	it->devices[TAKEOVER_POWER].ask_at = cuts_power ? now : MONO_NEVER;
 }
@@ -99,6 +105,13 @@ void takeover_core_view(struct takeover_core *core, mono_t now, const struct vie
 void takeover_core_heard(struct takeover_core *core, mono_t now, unsigned node)
 {
 	core->heard_at[node] = now;
+}
+
+void takeover_core_rival(struct takeover_core *core, mono_t now, const struct view *view,
+			 unsigned node)
+{
+	if (nodes_have(core->lost, node))
+		case_time(core, &core->cases[node], view, now, now);
 }
 
 static void device_failed(const struct takeover_core *core, mono_t now,

@@ -672,7 +672,7 @@ void hb_core_step(struct hb_core *core, const struct hb_event *event, struct hb_
 		break;
 	case HB_EVENT_PUBLISH:
 		core->slot.beat.epoch = event->epoch;
-		core->slot.beat.reach = event->reach;
+		core->slot.beat.members = event->members;
 		break;
 	case HB_EVENT_WATCHDOG:
 		core->slot.beat.watchdog_ms = event->watchdog_ms;

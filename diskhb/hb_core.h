@@ -238,7 +238,7 @@ enum hb_event_kind {
 	HB_EVENT_LATE,	     /* a request that was answered as outstanding has now ended */
 	HB_EVENT_SEND,	     /* post a pill */
 	HB_EVENT_WITHDRAW, /* take back what `request` posted; only the one `to` that node, if not 0 */
-	HB_EVENT_PUBLISH,  /* epoch and reach for the next heartbeats */
+	HB_EVENT_PUBLISH,  /* epoch and members for the next heartbeats */
 	HB_EVENT_WATCHDOG, /* another W and g for the next heartbeats */
 	HB_EVENT_EJECTED,  /* SLOT_FLAG_EJECTED for all further heartbeats */
 	HB_EVENT_ADMITTED, /* a view has this boot as a member, and all former ones as ended */
@@ -264,7 +264,7 @@ struct hb_event {
 	const char *text; /* SLOT_PILL_MESSAGE */
 	size_t text_bytes;
 	/* PUBLISH */
-	uint64_t epoch, reach;
+	uint64_t epoch, members;
 	/* WATCHDOG */
 	uint32_t watchdog_ms, grain_ms;
 };

@@ -94,7 +94,7 @@ enum record_verdict heartbeat_in(const uint8_t block[RECORD_BYTES], const struct
 	record->stamp_ns = bytes_get64(&in);
 	record->wall_s = bytes_get64(&in);
 	record->epoch = bytes_get64(&in);
-	record->reach = bytes_get64(&in);
+	record->members = bytes_get64(&in);
 	record->seen = bytes_get64(&in);
 	record->first = bytes_get32(&in);
 	for (size_t i = 0; i < SLOT_MARKS; i++) {
@@ -125,7 +125,7 @@ void heartbeat_out(uint8_t block[RECORD_BYTES], const struct heartbeat_record *r
 	bytes_put64(&out, record->stamp_ns);
 	bytes_put64(&out, record->wall_s);
 	bytes_put64(&out, record->epoch);
-	bytes_put64(&out, record->reach);
+	bytes_put64(&out, record->members);
 	bytes_put64(&out, record->seen);
 	bytes_put32(&out, record->first);
 	for (size_t i = 0; i < SLOT_MARKS; i++) {

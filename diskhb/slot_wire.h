@@ -90,7 +90,7 @@ struct heartbeat_record {
 	uint64_t stamp_ns;    /* of the writer's CLOCK_BOOTTIME; by this it knows its own writes */
 	uint64_t wall_s;      /* for humans */
 	uint64_t epoch;	      /* of the view that it is in */
-	uint64_t reach;	      /* bit n-1: it hears node n on the network */
+	uint64_t members;     /* of that view, bit n-1 for node n, while it has its lease; else 0 */
 	uint64_t seen;	      /* bit n-1: node n is alive on this disk */
 	/* All incarnations from `first` to the present one ran in one boot, and count as one holder. */
 	uint32_t first;

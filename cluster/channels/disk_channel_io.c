@@ -4,6 +4,7 @@
  *
  * Caller: the list of parts. The channel carries no message. It tells a node that is cut off from one that is dead.
  * A dead one gets no head start in the claim for the next view, and AUTO_START_TIMEOUT gives up no living one.
+ * A lost node that has a lease in a rival view is not proven by time.
  */
 #include "cluster/channels/channels.h"
 #include "cluster/daemon/clusterd.h"
@@ -12,9 +13,10 @@
 #include "lockd/client/lockd_client_io.h"
 
 struct disk_peer {
-	mono_t changed_at; /* lockd's last sight of a change; 0: none */
-	mono_t heard_at;   /* the last look at which another channel was not down; 0: none */
-	int is_up, is_cut_off;
+	mono_t changed_at;  /* lockd's last sight of a change; 0: none */
+	mono_t heard_at;    /* the last look at which another channel was not down; 0: none */
+	mono_t rival_since; /* 0: it is no rival */
+	int is_up, is_cut_off, is_rival_told;
 };
 
 static struct {
@@ -76,6 +78,34 @@ static void peers_look(struct clusterd *daemon, mono_t now)
 	daemon->node.on_disk = seen;
 }
 
+/* A view that we have just been added to looks the same, until its lease ends. So the alarm waits. */
+static void rival_look(struct clusterd *daemon, unsigned node, const json_t *told, mono_t now)
+{
+	const nodes_t members = (nodes_t)member_number(told, "members");
+	const int64_t patience_ms = 3 * (int64_t)daemon->conf->member_ms;
+	struct disk_peer *peer = &channel.peers[node];
+	struct err err;
+
+	if (!members || nodes_have(members, daemon->self) ||
+	    !nodes_have(daemon->view->lost, node) ||
+	    member_number(told, "unchanged_ms") >= daemon->conf->member_ms) {
+		peer->rival_since.ns = peer->is_rival_told = 0;
+		return;
+	}
+	node_rival(daemon, node);
+	peer->rival_since.ns = peer->rival_since.ns ?: now.ns;
+	if (peer->is_rival_told || !daemon->lease.is_held ||
+	    mono_diff_ms(peer->rival_since, now) < patience_ms)
+		return;
+	peer->is_rival_told = 1;
+	err_set(&err, RC_STATE,
+		"halt one side, and find out who has put blocks of the lock disk back",
+		"%s is lost here, but runs in a cluster without this node; time proves nothing of "
+		"it",
+		clusterd_name(daemon, node));
+	clusterd_alarm(daemon, "diverged", &err);
+}
+
 static void peers_told(void *context, const json_t *answer, const struct err *err)
 {
 	const json_t *peers = json_object_get(answer, "peers");
@@ -93,6 +123,7 @@ static void peers_told(void *context, const json_t *answer, const struct err *er
 		if (node < 1 || node > VIEW_NODES_MAX || !member_is_true(peer, "was_alive"))
 			continue;
 		channel.peers[node].changed_at = mono_add_ms(now, -unchanged_ms);
+		rival_look(daemon, (unsigned)node, peer, now);
 		/* Its write and our lockd's read each take up to M / 4. */
 		if (unchanged_ms > daemon->conf->member_ms / 2)
 			stalled |= node_bit((unsigned)node);

@@ -200,6 +200,9 @@ void node_fence_unreserved(struct clusterd *daemon, const struct takeover_action
 /* These peers seem not to write to the lock disk any more. See view_facts for both. */
 void node_stalled(struct clusterd *daemon, nodes_t stalled, int is_unplugged);
 
+/* See takeover_core_rival(). */
+void node_rival(struct clusterd *daemon, unsigned rival);
+
 /* See dispatch.has_addresses. */
 void node_has_addresses(struct clusterd *daemon, int has_addresses);
 

@@ -564,6 +564,12 @@ void node_stalled(struct clusterd *daemon, nodes_t stalled, int is_unplugged)
 		dispatch_stalled(&daemon->node, clock_now(), stalled);
 }
 
+void node_rival(struct clusterd *daemon, unsigned rival)
+{
+	if (node.is_running)
+		dispatch_rival(&daemon->node, clock_now(), rival);
+}
+
 void node_has_addresses(struct clusterd *daemon, int has_addresses)
 {
 	daemon->node.has_addresses = has_addresses;

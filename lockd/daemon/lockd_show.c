@@ -125,7 +125,8 @@ static json_t *peer_json(struct lockd *lockd, uint16_t node, const struct hb_pee
 
 static json_t *peer_brief_json(uint16_t node, const struct hb_peer *peer)
 {
-	return json_pack("{s:i, s:I, s:b}", "node", (int)node, "unchanged_ms",
+	return json_pack("{s:i, s:I, s:I, s:b}", "node", (int)node, "members",
+			 (json_int_t)peer->last.members, "unchanged_ms",
 			 (json_int_t)mono_diff_ms(peer->changed_at, clock_now()), "was_alive",
 			 peer->was_alive);
 }

@@ -622,6 +622,7 @@ static void part_lease(struct lockd *lockd, mono_t now, mono_t until)
 		return;
 	tick(locks);
 	lock_leases_tell(locks, now);
+	lock_view_publish(locks);
 }
 
 static void part_dying(struct lockd *lockd)

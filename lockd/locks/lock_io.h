@@ -174,6 +174,8 @@ json_t *lock_guards_json(struct lockd_locks *locks);
 /* ---- lock_view_io.c ---- */
 
 void lock_view_run(struct rpc_call *call);
+/* Let the next heartbeat name the view, if this node has a lease in it. */
+void lock_view_publish(struct lockd_locks *locks);
 /* Have clusterd ask again if the answer would differ. */
 void lock_view_report(struct lockd_locks *locks);
 /* Does a clusterd that still asks count lockd as a dependant? */

@@ -119,6 +119,23 @@ void lock_view_report(struct lockd_locks *locks)
 	lockd_event(locks->lockd, LOCKD_TOPIC_VIEW, json_object());
 }
 
+/* S2 fails on a disk whose blocks are put back. The heartbeats then show two views to each other (takeover_core.h). */
+void lock_view_publish(struct lockd_locks *locks)
+{
+	const struct lock_view *view = &locks->core.view;
+	const int has_lease = view->since && mono_before(clock_now(), view->until);
+	struct hb_event event = { .kind = HB_EVENT_PUBLISH,
+				  .epoch = has_lease ? view->epoch : 0,
+				  .members = has_lease ? view->members : 0 };
+	const struct heartbeat_record *beat;
+
+	if (!locks->lockd->heartbeat)
+		return;
+	beat = &hb_io_core(locks->lockd->heartbeat)->slot.beat;
+	if (beat->epoch != event.epoch || beat->members != event.members)
+		lockd_heartbeat_event(locks->lockd, &event);
+}
+
 int lock_view_is_attached(const struct lockd_locks *locks)
 {
 	const struct lock_cluster *cluster = &locks->cluster;
@@ -223,6 +240,7 @@ void lock_view_run(struct rpc_call *call)
 	closed_take(locks, member_text(call->request, "closed"));
 	lock_begin_core(locks);
 	lock_step(locks, &(struct lock_event){ .kind = LOCK_EVENT_VIEW, .view = &view });
+	lock_view_publish(locks);
 	lock_old_join(locks);
 	lock_guards_sweep(locks);
 	lock_leases_tell(locks, clock_now());

@@ -34,6 +34,34 @@ source "$BATS_TEST_DIRNAME/scenario.bash"
 	writes a
 }
 
+# views_area: its first byte and its length, by the superblock (docs/format-disk.md)
+views_area() {
+	python3 -Sc 'import struct, sys
+block = open(sys.argv[1], "rb").read(512)
+end, size = struct.unpack_from("<Q", block, 244)[0], struct.unpack_from("<I", block, 268)[0]
+print(end - size, size)' "$NODES/lock.disk"
+}
+
+@test "S5: if blocks of the lock disk are put back during a split, both win, and time proves nothing" {
+	local at bytes
+	cluster 2 --watchdog 10 --set 'MEMBER_TIMEOUT 2s'
+	on b holdfast lock run web -- true
+	read -r at bytes < <(views_area)
+	cp "$NODES/lock.disk" old.disk
+	nodes signal STOP b clusterd
+	nodes cut a b
+	await a '.members == ["a"] and .quorate'
+	nodes signal STOP a clusterd
+	dd if=old.disk of="$NODES/lock.disk" bs=512 skip=$((at / 512)) seek=$((at / 512)) count=$((bytes / 512)) conv=notrunc,fsync
+	nodes signal CONT b clusterd
+	await b '.members == ["b"] and .quorate'
+	nodes signal CONT a clusterd
+	for node in a b; do logged "$node" 'runs in a cluster without this node'; done
+	beats_pass a 40
+	for node in a b; do nodes is "$node" '.quorate and (.lost | length) == 1'; done
+	run ! grep 'watchdog has reset' "$NODES/log"
+}
+
 @test "two nodes: all links cut, and both race for the lock disk" {
 	scenario 2 file
 	serves b a

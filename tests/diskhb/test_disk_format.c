@@ -106,7 +106,7 @@ static void heartbeat_set(union any_record *r)
 						  .stamp_ns = UINT64_C(0x1020304050607080),
 						  .wall_s = 1700000001,
 						  .epoch = 7,
-						  .reach = UINT64_C(0x8000000000000005),
+						  .members = UINT64_C(0x8000000000000005),
 						  .seen = 6,
 						  .first = 0x0102 };
 	set_ids(r->heartbeat.machine, r->heartbeat.boot, r->heartbeat.name);
@@ -685,7 +685,7 @@ static const struct field {
 	FIELD(2, heartbeat_record, stamp_ns, 0xff),
 	FIELD(2, heartbeat_record, wall_s, 0xff),
 	FIELD(2, heartbeat_record, epoch, 0xff),
-	FIELD(2, heartbeat_record, reach, 0xff),
+	FIELD(2, heartbeat_record, members, 0xff),
 	FIELD(2, heartbeat_record, seen, 0xff),
 	FIELD(2, heartbeat_record, first, 0),
 	FIELD(2, heartbeat_record, marked[0], 0xff),
