@@ -77,12 +77,20 @@ static int ip_check(struct cluster_parse *p, const char *value)
 		    "%s: not an address", conf_word(&p->reader, 0));
 }
 
+/* After "%", as libiscsi has it, or after ":", as other URLs do. But a user may be named by an IQN, which has a colon. */
+static int url_has_password(const char *url)
+{
+	const char *user = strstr(url, "//"), *mark;
+
+	user = user ? user + 2 : url;
+	mark = strpbrk(user, strncmp(user, "iqn.", 4) == 0 ? "%" : "%:");
+	return url[0] != '/' && mark && strchr(mark, '@');
+}
+
 static int url_check(struct cluster_parse *p, const char *value)
 {
-	const char *percent = strchr(value, '%');
-
 	/* A URL is shown to all who may look. */
-	if (value[0] != '/' && percent && strchr(percent, '@'))
+	if (url_has_password(value))
 		return FAIL(p, "put it into /etc/holdfast/chap", "%s: has a password",
 			    conf_word(&p->reader, 0));
 	if (value[0] == '/' || strncmp(value, "iscsi://", 8) == 0)

@@ -119,6 +119,8 @@ static void each_rule_names_line_and_remedy(void **state)
 		{ TWO "ETCD_URL http://u:secret@h\n", "f:7: ETCD_URL: not a URL" },
 		{ TWO "GUARDED_DISK db iscsi://u%secret@h/t/1\n",
 		  "f:7: GUARDED_DISK: has a password" },
+		{ TWO "GUARDED_DISK db iscsi://u:secret@h/t/1\n",
+		  "f:7: GUARDED_DISK: has a password" },
 		{ TWO "GUARDED_DISK db /lock\n", "f:7: all nodes write the lock disk" },
 		{ TWO "GUARDED_DISK x /d\nGUARDED_DISK y /d\n",
 		  "f:8: this disk is guarded in line 7" },

@@ -3,7 +3,7 @@
  * holdfast_users.c - holds the connections of unprivileged users for a daemon; see host/rpc/rpc_users.h.
  *
  * Caller: host/rpc/rpc_users.c. It copies bytes and looks at none. The limits for users are the daemon's,
- * but for their share of the queue that leads to it.
+ * but for their share of the connections and of the queue that lead to it.
  */
 #include <errno.h>
 #include <fcntl.h>
@@ -21,11 +21,13 @@ enum {
 	INTERRUPT_US = 1000,
 	CROWD_MAX = 128,
 	CROWD_SHARE = 4,
+	PAIRS_SHARE = 12, /* of one user; the daemon refuses him in words before that */
 };
 
 /* ends[i] is a user's and ends[i + 1] the daemon's, for each even i. */
 static struct end {
-	int fd; /* 0: free */
+	int fd;	   /* 0: free */
+	uid_t uid; /* at a user's end */
 	size_t sent, length;
 	char bytes[4096]; /* read here, and on their way to the other end */
 } ends[ENDS];
@@ -65,6 +67,15 @@ static int share_take(uid_t uid)
 	return 1;
 }
 
+static int has_pair_left(uid_t uid)
+{
+	unsigned own = 0;
+
+	for (size_t i = 0; i < ENDS; i += 2)
+		own += ends[i].fd && ends[i].uid == uid;
+	return own < PAIRS_SHARE;
+}
+
 static void pair_close(struct end *pair)
 {
 	close(pair[0].fd);
@@ -81,12 +92,13 @@ static void user_accept(struct end *pair)
 
 	if (user < 0)
 		return;
-	if (getsockopt(user, SOL_SOCKET, SO_PEERCRED, &who, &size) || !share_take(who.uid) ||
-	    socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds)) {
+	if (getsockopt(user, SOL_SOCKET, SO_PEERCRED, &who, &size) || !has_pair_left(who.uid) ||
+	    !share_take(who.uid) || socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, fds)) {
 		close(user);
 		return;
 	}
 	pair[0].fd = user;
+	pair[0].uid = who.uid;
 	pair[1].fd = fds[0];
 	if (daemon_tell(&who, fds[1]))
 		pair_close(pair);
