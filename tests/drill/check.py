@@ -45,11 +45,13 @@ def main():
             elif what == "found":
                 found = collections.Counter(words)
     faults = list(writers_judge(first_answer, last_request))
-    faults += ["the rows were never read back"] if found is None else rows_judge(sent, acknowledged, found)
+    faults += [] if found is None else rows_judge(sent, acknowledged, found)
     if not acknowledged:
         faults.append("nothing was acknowledged")
     if faults:
         sys.exit("\n".join("VIOLATED: " + fault for fault in faults))
+    if found is None:
+        sys.exit("UNFINISHED: the rows were never read back, so nothing is known of them")
     print(f"{len(acknowledged)} rows acknowledged: each is there, once. {len(first_answer)} writers: never two at a time.")
 
 

@@ -56,6 +56,8 @@ is_whole() {
 	local node
 	for node in a b; do
 		nodes is $node '.quorate and .replicas == ["a", "b"] and .lost == [] and .arbiters[0].state == "up"' || return
+		# Else its reset is still to come.
+		nodes on $node holdfast watchdog status >/dev/null || return
 	done
 	nodes ask a packages | jq -e '.absent == [] and (.packages[0] | .status == "up" and .settled)' >/dev/null
 } 2>/dev/null

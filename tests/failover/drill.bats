@@ -34,7 +34,7 @@ judged() { "$drill/check.py" <(printf '%s\n' "$@" | nl); }
 	run -1 judged "sent 1" "found"
 	[[ $output == *"nothing was acknowledged" ]]
 	run -1 judged "sent 1" "acknowledged 1 a@1"
-	[[ $output == *"never read back" ]]
+	[[ $output == UNFINISHED* ]]
 }
 
 @test "PostgreSQL survives one failure of each kind" {
