@@ -487,6 +487,41 @@ static int other_drain_wait(struct admin *admin, nodes_t absent)
 	return 0;
 }
 
+/* Where time proves nothing, a member that has rebooted runs no package, and is fenced when another vote returns. */
+static void reboots_vouch(struct admin *admin, unsigned asked)
+{
+	const struct err before = admin->err;
+	json_t *status = admin_status(admin, asked), *node;
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "nodes"), i, node) {
+		const char *name = member_text(node, "name");
+
+		if (!member_has(status, "members", name) || !member_has(status, "lost", name) ||
+		    member_number(node, "reset_ms") > 0)
+			continue;
+		if (absent_vouch_reboot(admin, name) ||
+		    admin_ask(admin, asked, "confirm",
+			      json_pack("{s:s, s:I}", "node", name, "epoch",
+					member_number(status, "epoch")),
+			      NULL))
+			admin_say(admin, "warning",
+				  "warning: nothing proves the end of the earlier boot of %s, so "
+				  "what "
+				  "ran there stays down%s. First run: holdfast cluster confirm %s",
+				  name,
+				  member_is_true(node, "has_power")
+					  ? ", and its power is cut when another node returns"
+					  : "",
+				  name);
+		else
+			admin_say(admin, "confirmed", "The earlier boot of %s counts as ended.",
+				  name);
+	}
+	json_decref(status);
+	admin->err = before;
+}
+
 int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 {
 	/* The lock disk may know later views, and serves no epoch below them. */
@@ -511,6 +546,8 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 		admin_say(admin, "overridden", "The cluster goes on %s%s, in view %lld.",
 			  absent ? "without " : "with all nodes",
 			  absent ? ADMIN_NAMES(admin, absent) : "", member_number(answer, "epoch"));
+	if (rc == 0 && epoch)
+		reboots_vouch(admin, asked);
 	if (rc == 0 && epoch && absent)
 		admin_say(admin, "warning",
 			  "An override begins a new history. As a rule %s can simply boot again; "

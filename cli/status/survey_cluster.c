@@ -103,8 +103,9 @@ static void lost_look(struct survey *survey, const json_t *node)
 
 	if (!resources_text(node, 0, open)[0]) {
 		survey_find(survey, SURVEY_DEGRADED,
-			    "it may join when no request to fence it is left", "holdfast explain",
-			    "it was lost, and its end is proven");
+			    "it may join when no request to fence it can be left: after "
+			    "FENCE_TIMEOUT at most",
+			    "holdfast explain", "it was lost, and its end is proven");
 		return;
 	}
 	if (member_count(node, "fencing") == 0 && member_is_true(node, "has_power"))

@@ -465,6 +465,20 @@ calm=(--set 'MEMBER_TIMEOUT 4s' --set 'STOP_TIMEOUT 120s' --watchdog 30)
 	members a b
 }
 
+@test "an override asks for the end of this node's earlier boot if no watchdog proves it, and then nobody fences it" {
+	cluster 2 --bmc --watchdog none
+	on a holdfast lock run web -- true
+	nodes power off a b
+	nodes power on a
+	await a 'all(.nodes[].channels[]; .state == "down") and .arbiters[0].state == "up"'
+	on a holdfast cluster override --yes --timeout 120 <<<a >said 2>&1
+	grep 'earlier boot of a counts as ended' said
+	await a '.lost == []'
+	nodes power on b
+	members a b
+	run ! grep 'cutting the power of a' "$NODES/log"
+}
+
 @test "S12: an override cuts no power by a file that the last view does not have" {
 	cluster 2 --bmc
 	nodes power off a b
