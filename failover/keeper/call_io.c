@@ -75,10 +75,13 @@ static void package_clear(const struct keeper *keeper)
 
 static int has_disks(const struct keeper *keeper)
 {
-	for (unsigned i = 0; i < keeper->package->resources_count; i++)
-		if (keeper->package->resources[i].kind == RESOURCE_VOLUMES ||
-		    keeper->package->resources[i].kind == RESOURCE_FILE_SYSTEM)
+	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
+		const struct resource *resource = &keeper->package->resources[i];
+		const struct resource_use use = resource_use(resource);
+
+		if (resource->kind == RESOURCE_FILE_SYSTEM || use.source || use.group)
 			return 1;
+	}
 	return 0;
 }
 
