@@ -34,6 +34,7 @@
 #define NAME_LENGTH (sizeof NAME_HEAD - 1 + 16)
 #define INNER "/all/"
 #define NOTE "user.holdfast.lock"
+#define NOTE_DOOM "user.holdfast.doom"
 #define NOTE_PATH "user.holdfast.v2"
 
 enum {
@@ -185,6 +186,16 @@ int group_note_set(const char *name, const char *text)
 int group_note_get(const char *name, char *text, size_t size)
 {
 	return note_get(name, NOTE, text, size);
+}
+
+void group_doom_set(const char *name, const char *why)
+{
+	(void)note_set(name, NOTE_DOOM, why);
+}
+
+int group_is_doomed(const char *name, char *why, size_t size)
+{
+	return note_get(name, NOTE_DOOM, why, size) == 0;
 }
 
 /* ---- making one ---- */

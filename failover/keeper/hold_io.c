@@ -48,7 +48,7 @@ static struct {
 	enum hold_state state;
 	enum wish wish;
 	enum mark mark;
-	int is_ending, is_unreserved, is_refusal_told;
+	int is_ending, is_doomed, is_unreserved, is_refusal_told;
 	int is_left;	/* WISH_REVOKE: a resource has not stopped */
 	int is_written; /* `lockd --free` has succeeded since the wish */
 	struct err why;
@@ -553,6 +553,41 @@ int hold_descriptor(void)
 	return hold.events;
 }
 
+static int doom_is_new(char *why, size_t size)
+{
+	return !hold.is_doomed && hold.events >= 0 && hold.state != HOLD_NONE &&
+	       (hold.wish == WISH_HOLD || hold.wish == WISH_DETACH) &&
+	       group_is_doomed(hold.keeper->group, why, size);
+}
+
+/* The line "end" says the same, but only to a keeper that is connected. */
+static void doom_look(void)
+{
+	char why[16];
+
+	if (!doom_is_new(why, sizeof why))
+		return;
+	hold.is_doomed = 1;
+	hold.is_ending = hold.wish == WISH_HOLD && strcmp(why, "view") == 0;
+	if (hold.is_ending || hold.state == HOLD_LOST)
+		return;
+	err_set(&hold.why, RC_STATE, "see the log of lockd", "lock %s: lockd ends it (%s)",
+		hold.keeper->package->name, why);
+	end_as(HOLD_LOST);
+}
+
+int hold_has_news(void)
+{
+	char why[16];
+
+	return doom_is_new(why, sizeof why);
+}
+
+int hold_is_doomed(void)
+{
+	return hold.is_doomed;
+}
+
 enum hold_state hold_look(struct err *why)
 {
 	uint64_t times;
@@ -563,6 +598,7 @@ enum hold_state hold_look(struct err *why)
 	    hold.state != HOLD_NONE && hold.state != HOLD_LOST)
 		next_try();
 	link_read();
+	doom_look();
 	*why = hold.why;
 	return hold.state;
 }

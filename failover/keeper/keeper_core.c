@@ -513,6 +513,7 @@ static void event_take(struct keeper_core *core, const struct keep_event *event)
 		break;
 	case KEEP_LOCK:
 		core->lock = event->lock;
+		core->is_doomed = event->is_doomed;
 		core->run.is_unreserved |= event->is_unreserved;
 		keep_word(core->lock_why, "%s", event->text);
 		/* That is no failure of the package. packaged may have seen only the renewal, and order nothing. */

@@ -141,6 +141,7 @@ struct keep_event {
 	int64_t unseen_ms; /* the call had ended so long ago */
 	enum keep_lock lock;
 	int is_ending;	   /* the lock, with the lease */
+	int is_doomed;	   /* lockd kills what runs in the control group, also what starts there */
 	int is_unreserved; /* one of its disks cannot reserve */
 	const char *text;
 	struct keep_order order;
@@ -184,6 +185,7 @@ struct keeper_core {
 	struct keep_order order;
 	enum keep_lock lock;
 	enum keep_act asked; /* of the lock, last */
+	int is_doomed;	     /* as in the last KEEP_LOCK */
 	int knows_all;	     /* the event is KEEP_TIME, which follows all results */
 	int is_counting;     /* the time, against run_script_timeout */
 	mono_t now, wake, again_at, asked_until, rough_at, revoke_at;

@@ -80,10 +80,13 @@ static void diskless_hurry(const struct keeper_core *core, unsigned item, mono_t
 
 void keep_stop(struct keeper_core *core, unsigned item)
 {
+	const enum resource_kind kind = keep_kind(core, item);
+	/* Only a call that follows the killing runs outside the control group. */
+	const int is_doomed = core->is_doomed && (kind_is_script(kind) || kind == RESOURCE_AGENT);
 	struct keep_item *it = &core->items[item];
 
 	it->state = ITEM_UNKNOWN;
-	if (it->rung < RUNG_KILL && (core->run.is_rough || it->is_refused))
+	if (it->rung < RUNG_KILL && (core->run.is_rough || it->is_refused || is_doomed))
 		it->rung = RUNG_KILL;
 	if (it->is_refused)
 		keep_call(core, item, CALL_CLEAR);

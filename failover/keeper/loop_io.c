@@ -122,6 +122,7 @@ static struct keep_event lock_event(void)
 	return (struct keep_event){ .kind = KEEP_LOCK,
 				    .lock = lock,
 				    .is_ending = hold_is_ending(),
+				    .is_doomed = hold_is_doomed(),
 				    .is_unreserved = hold_is_unreserved(),
 				    .text = why.text };
 }
@@ -245,6 +246,14 @@ static void step(struct keep_event event)
 			}
 		}
 	}
+}
+
+/* A process has ended. If lockd has killed it, the core must know that first. */
+static void step_after_end(struct keep_event event)
+{
+	if (hold_has_news())
+		step(lock_event());
+	step(event);
 }
 
 /* Returns 0 if all have begun or wait for an address, and memory and report are written. */
@@ -372,7 +381,7 @@ static void call_look(unsigned item)
 	caller_forget(item);
 	if (item && core->run.phase == COPY_HALTING)
 		needs_update(item);
-	step((struct keep_event){
+	step_after_end((struct keep_event){
 		.kind = KEEP_DONE,
 		.item = item,
 		.outcome = result.outcome,
@@ -401,7 +410,7 @@ static void service_look(unsigned item)
 	snprintf(text, sizeof text, "it has ended%s%s", status == -1 ? "" : " with ",
 		 status == -1 ? "" : service_end_words(status));
 	item_say(item, text, "");
-	step((struct keep_event){ .kind = KEEP_DIED, .item = item, .text = text });
+	step_after_end((struct keep_event){ .kind = KEEP_DIED, .item = item, .text = text });
 }
 
 /* What has ended comes before the deadlines: a keeper that was away must not take it for late. */

@@ -81,6 +81,12 @@ enum hold_state hold_look(struct err *why);
 /* Has lockd seen the lease end? Then it ends the package, even if a renewal follows. */
 int hold_is_ending(void);
 
+/* Has lockd begun to kill the package's control group, as far as hold_look() has seen? */
+int hold_is_doomed(void);
+
+/* Would hold_look() find that out now? The descriptor may not tell. */
+int hold_has_news(void);
+
 /* Is there a guarded disk that cannot reserve? That is known once the lock is held. */
 int hold_is_unreserved(void);
 

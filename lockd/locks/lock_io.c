@@ -282,6 +282,7 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 	case LOCK_ACTION_END:
 		lockd_say(locks->lockd, DAEMON_WARN, "lock %s: its command is asked to end (%s)",
 			  ask->name, why_text(locks, action->why));
+		ask->end_why = action->why;
 		lock_say_end(ask, action);
 		break;
 	case LOCK_ACTION_KILL:
@@ -290,8 +291,10 @@ static void action_do(struct lockd_locks *locks, const struct lock_action *actio
 				  "lock %s: its command is being killed (%s)", ask->name,
 				  why_text(locks, action->why));
 		/* The keeper must stop the rest, and may not have been asked first. */
-		if (!action->is_ended && lock_run_package(ask->run))
+		if (!action->is_ended && lock_run_package(ask->run)) {
+			lock_run_doom(ask->run, lock_why_word(action->why));
 			lock_say_end(ask, action);
+		}
 		/* No reservation keeps our old pages from the next holder's data. */
 		if (!lock_guard_protects(ask->guard) &&
 		    (action->why == LOCK_WHY_TAKEN || action->why == LOCK_WHY_BROKEN))

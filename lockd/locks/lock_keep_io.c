@@ -52,7 +52,7 @@ static int absent_serve(struct lockd_locks *locks, struct rpc_call *call, struct
 	}
 	if (!member_is(call->request, "wish", "hold"))
 		return loss_tell(name, err);
-	if (!locks->lockd->is_active || !locks->is_core_there)
+	if (!locks->lockd->is_active || locks->lockd->is_stopping || !locks->is_core_there)
 		return err_set(err, RC_BUSY, "see holdfast status",
 			       "lock %.64s: this node is not active on its lock disks", name);
 	if (member_number(call->request, "guards") > (link ? link->guard->units_count : 0))
@@ -110,6 +110,7 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 	const json_t *request = call->request;
 	const int holds = member_is(request, "wish", "hold") ||
 			  member_is(request, "wish", "resume");
+	const int keeps = holds || member_is(request, "wish", "detach");
 	struct lock_ask *ask = ask_find(locks, request);
 	struct lock_guard *link = lock_guard_find(locks, member_text(request, "name"));
 	struct lock_event event = { .kind = LOCK_EVENT_TICK };
@@ -117,8 +118,8 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 	if (!locks->lockd->options.cluster)
 		return err_set(err, RC_CONFIG, "stop it, and start it with --cluster",
 			       "lockd: serves no packages");
-	if (!holds && !member_is(request, "wish", "release") &&
-	    !member_is(request, "wish", "detach") && !member_is(request, "wish", "revoke"))
+	if (!keeps && !member_is(request, "wish", "release") &&
+	    !member_is(request, "wish", "revoke"))
 		return err_set(err, RC_CONFIG, "see docs/lockd-protocol.md",
 			       "request: \"wish\" is not known");
 	/* S11: also when the lock is over, for the keeper may know of more than its group. */
@@ -137,8 +138,7 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 		return err_set(err, RC_BUSY, "see holdfast status",
 			       "lock %s: lockd has not heard of clusterd yet", ask->name);
 	/* This keeper has missed the line "end". */
-	if ((holds || member_is(request, "wish", "detach")) &&
-	    lock_core_stage(&locks->core, ask->id) == LOCK_STAGE_KILL)
+	if (keeps && lock_core_stage(&locks->core, ask->id) == LOCK_STAGE_KILL)
 		return loss_tell(ask->name, err);
 	if (!holds && end_prepare(ask, request, &event, err))
 		return err->rc;
@@ -148,6 +148,8 @@ static int keep_serve(struct lockd_locks *locks, struct rpc_call *call, struct e
 		rpc_call_progress(call, "granted",
 				  json_pack("{s:I, s:b}", "term", (json_int_t)ask->note.term,
 					    "unreserved", is_unreserved(link, request)));
+	else if (keeps && lock_core_stage(&locks->core, ask->id) == LOCK_STAGE_ENDING)
+		lock_say_end(ask, &(struct lock_action){ .why = ask->end_why });
 	else if (ask->is_held && !ask->is_resting)
 		rpc_call_progress(call, "freed", json_object());
 	lock_step(locks, &event);

@@ -582,6 +582,11 @@ void lock_run_end(struct lock_run *run)
 	look_begin(run);
 }
 
+void lock_run_doom(const struct lock_run *run, const char *why)
+{
+	group_doom_set(run->group, why);
+}
+
 void lock_run_stopped_set(struct lock_run *run)
 {
 	run->is_stopped = 1;

@@ -91,6 +91,9 @@ void lock_run_stale_set(struct lock_run *run);
 /* While it is in doubt whether they are stale, its processes are ended, and its devices wait. */
 void lock_run_doubt_set(struct lock_run *run, int is_in_doubt);
 
+/* Tell the keeper of a package why it is about to be killed: a word of enum lock_why. */
+void lock_run_doom(const struct lock_run *run, const char *why);
+
 /* End all that is left of the command, then call its lock_run_over, even if that was called before. */
 void lock_run_end(struct lock_run *run);
 

@@ -3,7 +3,7 @@
 #
 # three.bats - packages on three machines, when a node lives and yet cannot do its part. The package db has a guarded disk.
 
-# shellcheck disable=SC2154 # run sets $output
+# shellcheck disable=SC2154,SC2016 # run sets $output; commands are for another shell
 
 bats_require_minimum_version 1.5.0
 load cluster
@@ -31,6 +31,33 @@ is_past() { [ "$(now)" -gt "$1" ]; }
 	eventually started 'db a,db a'
 	runs_on a db
 	package_is a db '.nodes[0].failures == 0'
+}
+
+# lockd_stalls SECONDS: beyond the lease, while the keeper is replaced. The package must just start again.
+lockd_stalls() {
+	op a package-set 'name: "db", enabled: false, nodes: ["b", "c"]'
+	nodes signal STOP a lockd
+	on a sh -c 'kill -KILL $(pidof holdfast-keeper)'
+	eventually is_past $(($(status_of a '.timing.lease_ms / 1000 | ceil') + $(now) + $1))
+	nodes signal CONT a lockd
+	eventually started 'db a,db a'
+	runs_on a db
+	package_is a db '.nodes[0].failures == 0'
+	run ! has_said 'has failed|resets itself|did not stop'
+}
+
+@test "nor is it for a keeper that has missed the request to end" {
+	db_on_a
+	lockd_stalls 1
+	run ! has_said 'db: its command is being killed'
+}
+
+@test "nor if lockd has killed the service, and the halt script runs to its end" {
+	printf '#!/bin/sh\n[ "$1" != stop ] || { sleep 1; touch %s/stopped; }\n' "$PWD" >script
+	chmod +x script
+	db_on_a 'service_fail_fast_enabled yes' "external_script $PWD/script"
+	lockd_stalls 9
+	[ -e stopped ]
 }
 
 @test "a takeover passes a node by that does not reach the data disk" {

@@ -322,6 +322,11 @@ void lock_run_doubt_set(struct lock_run *run, int is_in_doubt)
 	(void)run, (void)is_in_doubt;
 }
 
+void lock_run_doom(const struct lock_run *run, const char *why)
+{
+	(void)run, (void)why;
+}
+
 void lock_run_end(struct lock_run *run)
 {
 	(void)run;
