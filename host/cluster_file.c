@@ -38,10 +38,23 @@ const char *cluster_file_package_path(char path[PATH_MAX], const char *package, 
 	return cluster_file_path(path, name);
 }
 
+int cluster_file_check_owner(const char *name, struct err *err)
+{
+	char path[PATH_MAX];
+	struct err why;
+
+	if (trust_check(cluster_file_path(path, name), TRUST_FILE, &why) != RC_CONFIG)
+		return 0;
+	*err = why;
+	return RC_CONFIG;
+}
+
 int cluster_file_own_name(char *name, size_t size, struct err *err)
 {
 	char path[PATH_MAX];
 
+	if (cluster_file_check_owner(CLUSTER_FILE_NAME, err))
+		return err->rc;
 	if (file_read(cluster_file_path(path, CLUSTER_FILE_NAME), name, size) >= 0)
 		name[strcspn(name, "\r\n")] = '\0';
 	else if (errno == ENOENT)
@@ -113,6 +126,8 @@ int cluster_file_check_machine(struct err *err)
 {
 	char path[PATH_MAX], here[NOTE_BYTES], noted[NOTE_BYTES];
 
+	if (cluster_file_check_owner(CLUSTER_FILE_MACHINE, err))
+		return err->rc;
 	if (file_read(cluster_file_path(path, CLUSTER_FILE_MACHINE), noted, sizeof noted) < 0)
 		return errno == ENOENT ? 0
 				       : err_set(err, RC_INTERNAL, NULL, "%s: cannot be read: %s",

@@ -53,6 +53,9 @@ int cluster_file_check_machine(struct err *err);
 /* The same, and a missing note is written. RC_INTERNAL also if that fails. */
 int cluster_file_note_machine(struct err *err);
 
+/* Could only root have written this file of the state? It may be missing. 0, or RC_CONFIG. */
+int cluster_file_check_owner(const char *name, struct err *err);
+
 /* The name of this node: as CLUSTER_FILE_NAME gives it, or else the machine's. 0 or err->rc. */
 int cluster_file_own_name(char *name, size_t size, struct err *err);
 

@@ -97,14 +97,25 @@ void memory_remove(struct memory *memory, const char *socket)
 		unlink(path_of(socket, path));
 }
 
+/* Whoever can open the file can lock it while clusterd restarts. A new mode would leave him his descriptor. */
+static int folder_own(struct err *err)
+{
+	char path[PATH_MAX];
+	struct err ignored;
+
+	if (trust_check(cluster_file_path(path, CLUSTER_FILE_LOCK), TRUST_SECRET, &ignored) ==
+	    RC_CONFIG)
+		unlink(path);
+	return file_own(path, O_RDONLY, err);
+}
+
 int memory_open(struct memory **memory, const char *socket, struct err *err)
 {
 	char path[PATH_MAX], boot[MACHINE_BOOT_TEXT_BYTES];
 	void *mapped;
 	int fd, error;
 
-	if (machine_boot_text(boot, err) ||
-	    file_own(cluster_file_path(path, CLUSTER_FILE_LOCK), O_RDONLY, err) < 0)
+	if (machine_boot_text(boot, err) || folder_own(err) < 0)
 		return err->rc;
 	folder_make_for(path_of(socket, path), FOLDER_UNLISTED);
 	fd = file_own(path, O_RDWR, err);

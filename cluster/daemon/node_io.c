@@ -17,6 +17,7 @@
 #include "host/boot_timer.h"
 #include "host/clock.h"
 #include "host/file.h"
+#include "host/trust.h"
 
 _Static_assert((int)CLUSTER_FREEZE == VIEW_FREEZE && (int)CLUSTER_SUICIDE == VIEW_SUICIDE,
 	       "one order");
@@ -225,12 +226,26 @@ static void config_make(struct clusterd *daemon, uint32_t watchdog_ms,
 		config->takeover.request_ms = conf->fence_ms;
 }
 
+/* The log has commands that root runs, and passwords. A backup may have lost owner and mode. */
+static int store_load(uint8_t *file, size_t *bytes, struct err *err)
+{
+	struct err ignored;
+
+	if (cluster_file_check_owner(CLUSTER_FILE_MEMBER, err))
+		return err->rc;
+	if (trust_check(node.path, TRUST_SECRET, &ignored) == RC_CONFIG &&
+	    chmod(node.path, 0600) == 0)
+		daemon_log(DAEMON_WARN,
+			   "%s: others could read it, with its passwords; change those", node.path);
+	return member_io_load(&node.file, file, bytes, err);
+}
+
 /* The file may have the only log that is left. So it is not removed, even if it cannot be replaced. */
 static int store_give_up(struct clusterd *daemon, uint8_t *file, struct err *err)
 {
 	size_t bytes;
 
-	if (member_io_load(&node.file, file, &bytes, err))
+	if (store_load(file, &bytes, err))
 		return err->rc;
 	bytes = member_disown(file, bytes, daemon->self, number_draw(), &daemon->node.log.log);
 	if (bytes && file_replace(node.path, (const char *)file, bytes))
@@ -256,8 +271,7 @@ static int incarnation_begin(struct clusterd *daemon, struct err *err)
 			"%s was ejected from its data disks, and may hold old data in memory",
 			clusterd_name(daemon, daemon->self));
 	if ((node.is_rolled_back && store_give_up(daemon, file, err)) ||
-	    lease_prepare(daemon, &watchdog_ms, err) ||
-	    member_io_load(&node.file, file, &bytes, err))
+	    lease_prepare(daemon, &watchdog_ms, err) || store_load(file, &bytes, err))
 		return err->rc;
 	config_make(daemon, watchdog_ms, &config);
 	node.refused_count = 0;

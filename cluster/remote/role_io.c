@@ -12,7 +12,13 @@
 #include "host/clock.h"
 #include "host/json.h"
 
-enum { WAITING_MAX = 32, FRESH_MS = 10000, LOOKUP_MS = 3000, QUIET_MS = 60000 };
+enum {
+	WAITING_MAX = 32,
+	USER_WAITING_MAX = 8,
+	FRESH_MS = 10000,
+	LOOKUP_MS = 3000,
+	QUIET_MS = 60000
+};
 
 static struct {
 	uid_t uids[CLUSTER_USERS_MAX]; /* by line of the configuration; 0: there is no such user */
@@ -21,6 +27,7 @@ static struct {
 	struct waiting {
 		struct rpc_call *call;
 		const struct clusterd_op *op;
+		uid_t uid;
 	} waiting[WAITING_MAX];
 	unsigned waiting_count;
 } users;
@@ -188,6 +195,15 @@ unsigned role_rank(void *context, uid_t uid)
 	return role;
 }
 
+static int has_room_to_wait(uid_t uid)
+{
+	unsigned own = 0;
+
+	for (unsigned i = 0; i < users.waiting_count; i++)
+		own += users.waiting[i].uid == uid;
+	return users.waiting_count < WAITING_MAX && own < USER_WAITING_MAX;
+}
+
 void role_admit(struct clusterd *daemon, const struct clusterd_op *op, struct rpc_call *call)
 {
 	int is_user = !rpc_is_privileged(call->uid);
@@ -197,7 +213,8 @@ void role_admit(struct clusterd *daemon, const struct clusterd_op *op, struct rp
 		lookup_renew(daemon);
 	if (!is_user || !users.is_looking) {
 		judge(daemon, op, call);
-	} else if (users.waiting_count < WAITING_MAX) {
+	} else if (has_room_to_wait(call->uid)) {
+		users.waiting[users.waiting_count].uid = call->uid;
 		users.waiting[users.waiting_count].op = op;
 		clusterd_call_keep(&users.waiting[users.waiting_count++].call, call);
 	} else {

@@ -45,9 +45,15 @@ static struct {
 
 static void file_load(void)
 {
-	if (file_read(cluster_file_path(file.path, CLUSTER_FILE_SEEN), (char *)file.data,
-		      sizeof file.data) < 0 &&
-	    errno == ENOENT)
+	struct err err;
+
+	cluster_file_path(file.path, CLUSTER_FILE_SEEN);
+	if (cluster_file_check_owner(CLUSTER_FILE_SEEN, &err)) {
+		daemon_log(DAEMON_WARN, "%s; an arbiter that was restored meanwhile goes unnoticed",
+			   err.text);
+		return;
+	}
+	if (file_read(file.path, (char *)file.data, sizeof file.data) < 0 && errno == ENOENT)
 		return;
 	for (size_t i = 0; i < STORES_MAX; i++)
 		if (seen_in(file.data + i * SEEN_BYTES, &file.loaded[i])) {

@@ -496,6 +496,23 @@ would_fence() { [[ $(apply a "$1") == *'would have it fenced'* ]]; }
 	logged a 'reset by its watchdog'
 }
 
+@test "files of the state that have lost owner or mode are not believed, and give no user the lock" {
+	local state=/var/lib/holdfast
+	cluster 1 --lock none
+	nodes stop a clusterd
+	on a chmod 644 $state/member $state/clusterd.lock
+	on a chown 65534 $state/member
+	on a setsid -f flock $state/clusterd.lock sleep 600 >/dev/null 2>&1 3>&-
+	eventually on a sh -c "! flock -n $state/clusterd.lock true"
+	nodes start a clusterd
+	logged a "$state/member.*chown"
+	nodes is a '.quorate | not'
+	on a chown 0 $state/member
+	logged a 'member: others could read it'
+	await a .quorate
+	[ "$(on a stat -c %a $state/member $state/clusterd.lock | xargs)" = '600 600' ]
+}
+
 @test "what clusterd remembers of a boot does not outlast it" {
 	cluster 1 --lock none
 	nodes ask a halt
