@@ -5,50 +5,9 @@
 #include "cluster/daemon/heir_io.h"
 
 #include <string.h>
-#include <unistd.h>
 
 #include "cluster/daemon/memory_io.h"
-#include "host/clock.h"
-
-enum { TRIAL_MS = 30000, AGAIN_MS = 2000, OUTPUT_BYTES = 512 };
-
-static struct {
-	struct child_host host; /* with the whole environment, as the heir gets it */
-	const char *program;
-	void (*ask_again)(void);
-	mono_t next_at; /* never, while one runs */
-	int has_passed;
-	struct err why; /* the last one has failed */
-} trial;
-
-static void trial_ended(void *arg, const struct child_result *result)
-{
-	(void)arg;
-	trial.has_passed = result->exit_status == 0;
-	trial.next_at = mono_add_ms(clock_now(), trial.has_passed ? 0 : AGAIN_MS);
-	trial.why = (struct err){ 0 };
-	if (trial.has_passed)
-		trial.ask_again();
-	else
-		err_set(&trial.why, RC_STATE, "mend the installation",
-			"%.100s: would not start%s%.*s", trial.program, *result->err ? ": " : "",
-			(int)strcspn(result->err, "\n"), result->err);
-}
-
-/* With this option each version reads the cluster file, and changes nothing. */
-static void trial_begin(struct clusterd *daemon)
-{
-	const struct child_spec spec = { .path = trial.program,
-					 .args = (const char *[]){ "--watchdog-timeout", NULL },
-					 .output_max = OUTPUT_BYTES,
-					 .deadline = mono_add_ms(clock_now(), TRIAL_MS) };
-
-	trial.host.loop = &daemon->loop;
-	trial.host.env = environ;
-	trial.next_at = child_start(&trial.host, &spec, trial_ended, NULL, &trial.why)
-				? MONO_NEVER
-				: mono_add_ms(clock_now(), AGAIN_MS);
-}
+#include "host/trial.h"
 
 static int files_check(const struct clusterd *daemon, struct err *err)
 {
@@ -67,20 +26,18 @@ static int files_check(const struct clusterd *daemon, struct err *err)
 
 int heir_would_start(struct clusterd *daemon, const char *program, void (*ask_again)(void))
 {
+	/* With this option each version reads the cluster file. */
+	static struct trial trial = { .option = "--watchdog-timeout" };
 	static struct err told;
-	const int has_passed = trial.has_passed;
 	struct err err = { 0 };
+	int has_passed;
 
+	trial.loop = &daemon->loop;
 	trial.program = program;
-	trial.ask_again = ask_again;
-	trial.has_passed = 0;
-	if (files_check(daemon, &err) == 0) {
-		if (!has_passed && mono_reached(clock_now(), trial.next_at))
-			trial_begin(daemon);
-		err = trial.why;
-	}
+	trial.passed = ask_again;
+	has_passed = files_check(daemon, &err) == 0 && trial_has_passed(&trial, &err);
 	if (err.rc && strcmp(err.text, told.text) != 0)
 		clusterd_alarm(daemon, "restart", &err);
 	told = err;
-	return has_passed && !err.rc;
+	return has_passed;
 }

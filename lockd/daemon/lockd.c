@@ -63,10 +63,11 @@ static void restart_try(uv_timer_t *timer)
 	/* The next one could not start, and so not end the commands in place of a reset. */
 	const int is_needed = !lockd.options.cluster && lockd.resting > 0 &&
 			      !lockd_disks_work(&lockd);
+	const int has_heir = lockd_cluster_heir_would_start(&lockd);
 
 	(void)timer;
-	if (is_needed || disk_any_waits() || lockd_state_drain(&lockd)) {
-		if (++tries == RESTART_TRIES_A_SECOND)
+	if (!has_heir || is_needed || disk_any_waits() || lockd_state_drain(&lockd)) {
+		if (++tries == RESTART_TRIES_A_SECOND && has_heir)
 			daemon_log(DAEMON_WARN,
 				   "the restart waits for a disk; see holdfast status");
 		if (tries % RESTART_TRIES_A_SECOND == 0)
@@ -212,7 +213,7 @@ static int serve(void)
 static int cluster_serve(char **words)
 {
 	struct err err = { 0 };
-	char program[PATH_MAX] = "";
+	char *program = lockd.program;
 	int status, rc = lockd_cluster_read(&lockd.options, &err);
 
 	if (rc == RC_STATE) {
@@ -223,8 +224,8 @@ static int cluster_serve(char **words)
 	if (rc)
 		return fail(&err);
 	/* Now, for an upgrade may replace the file. */
-	if (readlink("/proc/self/exe", program, sizeof program - 1) < 0)
-		snprintf(program, sizeof program, "%s", words[0]);
+	if (readlink("/proc/self/exe", program, PATH_MAX - 1) < 0)
+		snprintf(program, PATH_MAX, "%s", words[0]);
 	status = serve();
 	if (!lockd.is_restarting || lockd_cluster_is_deleted())
 		return status;

@@ -19,6 +19,7 @@
 #include "host/cluster_file.h"
 #include "host/file.h"
 #include "host/json.h"
+#include "host/trial.h"
 #include "host/trust.h"
 #include "lockd/daemon/lockd_disks_io.h"
 #include "lockd/daemon/lockd_heartbeat_io.h"
@@ -130,23 +131,38 @@ static int key_check(const struct lockd *lockd, const struct cluster_key *key, s
 		       "the key file no longer has the key of the lock disks");
 }
 
-/* Without its key, or with a run folder that is open to others, the next lockd would end at once. */
-static int heir_would_start(const struct lockd *lockd)
+/* Without its key, on a copy's state, or with a file that is open to others, the next lockd would end at once. */
+static int heir_files_check(const struct lockd *lockd, struct err *err)
 {
-	static int was_told;
 	struct cluster_key key = { 0 };
-	struct err err;
 	char path[PATH_MAX];
-	const int rc = cluster_key_read(lockd->options.key_file, &key, &err) ||
-		       key_check(lockd, &key, &err) ||
-		       trust_check(super_path(lockd, path), TRUST_FILE, &err) == RC_CONFIG;
+	const int has_failed = cluster_key_read(lockd->options.key_file, &key, err) ||
+			       key_check(lockd, &key, err) || cluster_file_check_machine(err) ||
+			       cluster_file_check_owner(CLUSTER_FILE_APPLIED, err) ||
+			       cluster_file_check_owner(CLUSTER_FILE_NAME, err) ||
+			       trust_check(super_path(lockd, path), TRUST_FILE, err) == RC_CONFIG;
 
 	cluster_key_wipe(&key);
-	if (rc && !was_told)
+	return has_failed ? err->rc : 0;
+}
+
+int lockd_cluster_heir_would_start(struct lockd *lockd)
+{
+	static struct trial trial = { .option = "--version" };
+	static struct err told;
+	struct err err = { 0 };
+	int has_passed;
+
+	if (!applied)
+		return 1;
+	trial.loop = &lockd->loop;
+	trial.program = lockd->program;
+	has_passed = heir_files_check(lockd, &err) == 0 && trial_has_passed(&trial, &err);
+	if (err.rc && strcmp(err.text, told.text) != 0)
 		daemon_log(DAEMON_FAULT, "%s; %s; lockd keeps the options that it has until then",
 			   err.text, err.next);
-	was_told = rc != 0;
-	return rc == 0;
+	told = err;
+	return has_passed;
 }
 
 /* The next lockd could not have this slot beside a thread that waits for a disk (S7). So this one serves until none does. */
@@ -170,7 +186,7 @@ static void restart_try(uv_timer_t *timer)
 	if (!may_commands_stay(lockd, wanted)) {
 		lockd->is_restarting = 1;
 		lockd_stop(lockd, "the cluster file names other disks");
-	} else if (heir_would_start(lockd)) {
+	} else if (lockd_cluster_heir_would_start(lockd)) {
 		daemon_log(DAEMON_INFO, "restarting: the cluster file has changed");
 		lockd->is_restarting = lockd->is_ended = 1;
 	}

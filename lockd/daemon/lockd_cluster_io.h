@@ -19,8 +19,12 @@ int lockd_cluster_read(struct lockd_options *options, struct err *err);
 /* Open the disks, and wait for them as long as it takes. Returns 0, or RC_CANCELLED: lockd is to end or to restart.
  * A lockd that follows another in this boot does not wait, for it must answer for that one's commands. It goes by
  * the superblock that the other has left in the run directory, and other disks count as missing. When it
- * finds such disks it ends those commands, and then restarts. */
+ * finds such disks and no command is left, it restarts. */
 int lockd_cluster_disks_open(struct lockd *lockd, struct err *err);
+
+/* Without a lockd this node has no arbiter, and its loss of quorum resets it (S8). So no restart begins before this says 1.
+ * It judges the files, and tries the installed program in a child: ask again. The log tells what is wrong. 1 without --cluster. */
+int lockd_cluster_heir_would_start(struct lockd *lockd);
 
 /* Is the file gone? Then no other lockd follows this one. 0 without --cluster. */
 int lockd_cluster_is_deleted(void);

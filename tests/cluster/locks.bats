@@ -28,6 +28,24 @@ teardown() { locks_teardown; }
 	eventually lockd_is a '.drain_ms == 500000'
 }
 
+@test "S8: lockd does not end for a next one that could not start" {
+	cluster 2
+	holds b web
+	printf '#!/bin/sh\necho lacks a library >&2; exit 127\n' >broken
+	chmod 755 broken
+	on b mount --bind "$PWD/broken" "$HOLDFAST_BIN/lockd"
+	apply '1a IO_DRAIN_TIME 1s'
+	logged b 'would not start: lacks a library'
+	on b sh -c 'echo other >/var/lib/holdfast/machine'
+	on b umount "$HOLDFAST_BIN/lockd"
+	logged b 'lockd: .*a copy of another'
+	nodes signal USR1 b lockd
+	beats_pass b 5
+	lockd_is b '.held_here == ["web"]'
+	on b rm /var/lib/holdfast/machine
+	logged b 'lockd has ended|lockd: restarting'
+}
+
 @test "a command outlasts a restart of clusterd that could not save its view" {
 	cluster 2 --set 'MEMBER_TIMEOUT 3s'
 	on b prlimit --pid "$(<"$NODES/b/run/clusterd.started")" --fsize=0:unlimited

@@ -40,7 +40,7 @@ setup_file() {
 setup() {
 	# shellcheck disable=SC2034 # for said
 	log_from=$(($(wc -l <"$NODES/log") + 1))
-	package_is a db '.on == ["a"]' || on a holdfast package move db a
+	package_is a db '.on == ["a"]' || eventually on a holdfast package move db a
 	runs_on a db
 	on a sh -c ': >/run/db/trace && sync /run/db/trace'
 }
