@@ -611,9 +611,9 @@ void dispatch_stalled(struct dispatch *node, mono_t now, nodes_t stalled)
 	dispatch_tick(node, now);
 }
 
-void dispatch_rival(struct dispatch *node, mono_t now, unsigned rival)
+void dispatch_rival(struct dispatch *node, mono_t now, unsigned rival, int is_certain)
 {
-	takeover_core_rival(&node->takeover, now, &node->views.view, rival);
+	takeover_core_rival(&node->takeover, now, &node->views.view, rival, is_certain);
 	dispatch_tick(node, now);
 }
 

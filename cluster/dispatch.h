@@ -162,7 +162,7 @@ void dispatch_fence_unreserved(struct dispatch *node, mono_t now, uint64_t token
 int dispatch_append(struct dispatch *node, mono_t now, struct log_entry *entry);
 
 /* See takeover_core_rival(). */
-void dispatch_rival(struct dispatch *node, mono_t now, unsigned rival);
+void dispatch_rival(struct dispatch *node, mono_t now, unsigned rival, int is_certain);
 
 /* See view_facts.stalled. It holds until the next call. */
 void dispatch_stalled(struct dispatch *node, mono_t now, nodes_t stalled);

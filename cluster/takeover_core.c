@@ -108,10 +108,16 @@ void takeover_core_heard(struct takeover_core *core, mono_t now, unsigned node)
 }
 
 void takeover_core_rival(struct takeover_core *core, mono_t now, const struct view *view,
-			 unsigned node)
+			 unsigned node, int is_certain)
 {
-	if (nodes_have(core->lost, node))
-		case_time(core, &core->cases[node], view, now, now);
+	struct takeover_case *it = &core->cases[node];
+
+	if (!nodes_have(core->lost, node))
+		return;
+	it->is_rival |= is_certain;
+	case_time(core, it, view, now, now);
+	if (it->is_rival)
+		it->proves_at[TAKEOVER_LIFETIME] = it->proves_at[TAKEOVER_WATCHDOG] = MONO_NEVER;
 }
 
 static void device_failed(const struct takeover_core *core, mono_t now,

@@ -25,7 +25,8 @@
  *  3. A lease in an earlier view counts from before anybody learned e.
  *
  * All of that rests on S2, which fails if a block of the lock disk is put back during a split. The lost node then has a lease
- * in a rival view, and its heartbeat on the disk says so. Time counts anew from each sight of such a heartbeat.
+ * in a rival view, and its heartbeat on the disk says so. Time counts anew from each sight of such a heartbeat, and
+ * proves nothing any more once the rival is certain.
  *
  * A proof says that the old owner has ended, not who the new one is. A coordinator may have been deposed
  * and not know it yet. So whoever acts on a proof commits that to the log first.
@@ -105,6 +106,7 @@ struct takeover_case {
 	uint32_t spare;
 	unsigned proven;
 	int is_unreserved; /* some data disk has no reservations */
+	int is_rival;	   /* it has had a lease in another view since its loss */
 	int is_inherited;  /* requests that we do not know may be under way, */
 	mono_t quiet_at;   /* until then */
 	mono_t proves_at[TAKEOVER_MEANS];
@@ -134,9 +136,10 @@ void takeover_core_view(struct takeover_core *core, mono_t now, const struct vie
 /* A message has come that may be echoed, whether or not it counts as an answer. */
 void takeover_core_heard(struct takeover_core *core, mono_t now, unsigned node);
 
-/* A new heartbeat of the node tells of a lease in a view without us. `view` is the one that was learned last. */
+/* A new heartbeat of the node tells of a lease in a view without us. `view` is the one that was learned last.
+ * Unless it `is_certain`, that view may just be one from before we were added. */
 void takeover_core_rival(struct takeover_core *core, mono_t now, const struct view *view,
-			 unsigned node);
+			 unsigned node, int is_certain);
 
 /* A device has answered. Only PROOF_PROVEN counts. */
 void takeover_core_answer(struct takeover_core *core, mono_t now, uint64_t token,

@@ -4,7 +4,7 @@
  *
  * Caller: the list of parts. The channel carries no message. It tells a node that is cut off from one that is dead.
  * A dead one gets no head start in the claim for the next view, and AUTO_START_TIMEOUT gives up no living one.
- * A lost node that has a lease in a rival view is not proven by time.
+ * It also shows a node that has a lease in a rival view.
  */
 #include "cluster/channels/channels.h"
 #include "cluster/daemon/clusterd.h"
@@ -78,30 +78,35 @@ static void peers_look(struct clusterd *daemon, mono_t now)
 	daemon->node.on_disk = seen;
 }
 
-/* A view that we have just been added to looks the same, until its lease ends. So the alarm waits. */
+/* A view from before we were added looks the same, until its lease ends. So one with a lower epoch must last. */
 static void rival_look(struct clusterd *daemon, unsigned node, const json_t *told, mono_t now)
 {
-	const nodes_t members = (nodes_t)member_number(told, "members");
-	const int64_t patience_ms = 3 * (int64_t)daemon->conf->member_ms;
+	const nodes_t members = (nodes_t)member_number(told, "members"), before = daemon->rivals;
 	struct disk_peer *peer = &channel.peers[node];
+	const int is_rival = members && !nodes_have(members, daemon->self) && daemon->lease.since &&
+			     !nodes_have(daemon->view->members, node) &&
+			     member_number(told, "unchanged_ms") < daemon->conf->member_ms;
 	struct err err;
+	int has_lasted;
 
-	if (!members || nodes_have(members, daemon->self) ||
-	    !nodes_have(daemon->view->lost, node) ||
-	    member_number(told, "unchanged_ms") >= daemon->conf->member_ms) {
+	daemon->rivals = is_rival ? before | node_bit(node) : before & (nodes_t)~node_bit(node);
+	daemon->has_changed |= daemon->rivals != before;
+	if (!is_rival) {
 		peer->rival_since.ns = peer->is_rival_told = 0;
 		return;
 	}
-	node_rival(daemon, node);
 	peer->rival_since.ns = peer->rival_since.ns ?: now.ns;
-	if (peer->is_rival_told || !daemon->lease.is_held ||
-	    mono_diff_ms(peer->rival_since, now) < patience_ms)
+	has_lasted = mono_diff_ms(peer->rival_since, now) >= 3 * (int64_t)daemon->conf->member_ms;
+	node_rival(daemon, node,
+		   has_lasted || (uint64_t)member_number(told, "epoch") >= daemon->view->epoch);
+	if (peer->is_rival_told || !has_lasted || !daemon->lease.is_held)
 		return;
 	peer->is_rival_told = 1;
 	err_set(&err, RC_STATE,
-		"halt one side, and find out who has put blocks of the lock disk back",
-		"%s is lost here, but runs in a cluster without this node; time proves nothing of "
-		"it",
+		"switch one side off, confirm that, and find out whether the lock disk was put "
+		"back",
+		"%s runs in a cluster without this node, so time proves nothing of it, and no lock "
+		"is taken",
 		clusterd_name(daemon, node));
 	clusterd_alarm(daemon, "diverged", &err);
 }

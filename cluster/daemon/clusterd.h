@@ -135,6 +135,7 @@ struct clusterd {
 	struct clusterd_lease lease;
 	/* CRC-32C of the boot id of each peer, as last heard from a member; 0: it was not. */
 	uint32_t boots[VIEW_SLOTS];
+	nodes_t rivals; /* no members; their heartbeats on the lock disk tell of a lease in a view without us */
 	const struct view *view; /* the newest that is known; epoch 0: none */
 	struct dispatch node;	 /* only node_io.c changes it; stale while halted */
 };
@@ -201,7 +202,7 @@ void node_fence_unreserved(struct clusterd *daemon, const struct takeover_action
 void node_stalled(struct clusterd *daemon, nodes_t stalled, int is_unplugged);
 
 /* See takeover_core_rival(). */
-void node_rival(struct clusterd *daemon, unsigned rival);
+void node_rival(struct clusterd *daemon, unsigned rival, int is_certain);
 
 /* See dispatch.has_addresses. */
 void node_has_addresses(struct clusterd *daemon, int has_addresses);

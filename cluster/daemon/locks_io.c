@@ -225,6 +225,9 @@ static json_t *closed_json(const struct clusterd *daemon)
 	if (!has_disks_of_view(daemon))
 		return json_string(
 			"the lock disk does not answer, or is not known to be that of the cluster");
+	if (daemon->rivals & ~view->members)
+		return json_sprintf("%.100s runs in a cluster without this node",
+				    clusterd_list(daemon, daemon->rivals & ~view->members, &list));
 	if (unseen)
 		return json_sprintf("the lock disk shows no lockd of %.100s yet",
 				    clusterd_list(daemon, unseen, &list));

@@ -578,10 +578,10 @@ void node_stalled(struct clusterd *daemon, nodes_t stalled, int is_unplugged)
 		dispatch_stalled(&daemon->node, clock_now(), stalled);
 }
 
-void node_rival(struct clusterd *daemon, unsigned rival)
+void node_rival(struct clusterd *daemon, unsigned rival, int is_certain)
 {
 	if (node.is_running)
-		dispatch_rival(&daemon->node, clock_now(), rival);
+		dispatch_rival(&daemon->node, clock_now(), rival, is_certain);
 }
 
 void node_has_addresses(struct clusterd *daemon, int has_addresses)

@@ -125,10 +125,10 @@ static json_t *peer_json(struct lockd *lockd, uint16_t node, const struct hb_pee
 
 static json_t *peer_brief_json(uint16_t node, const struct hb_peer *peer)
 {
-	return json_pack("{s:i, s:I, s:I, s:b}", "node", (int)node, "members",
-			 (json_int_t)peer->last.members, "unchanged_ms",
-			 (json_int_t)mono_diff_ms(peer->changed_at, clock_now()), "was_alive",
-			 peer->was_alive);
+	return json_pack("{s:i, s:I, s:I, s:I, s:b}", "node", (int)node, "epoch",
+			 (json_int_t)peer->last.epoch, "members", (json_int_t)peer->last.members,
+			 "unchanged_ms", (json_int_t)mono_diff_ms(peer->changed_at, clock_now()),
+			 "was_alive", peer->was_alive);
 }
 
 static json_t *peers_json(struct lockd *lockd, int is_brief)

@@ -57,7 +57,11 @@ print(end - size, size)' "$NODES/lock.disk"
 	await b '.members == ["b"] and .quorate'
 	nodes signal CONT a clusterd
 	for node in a b; do logged "$node" 'runs in a cluster without this node'; done
-	beats_pass a 40
+	run ! on a holdfast lock run --wait 1 web -- true
+	[[ $output == *'b runs in a cluster without this node'* ]]
+	# What was seen once counts for good.
+	nodes kill a lockd
+	beats_pass a 50
 	for node in a b; do nodes is "$node" '.quorate and (.lost | length) == 1'; done
 	run ! grep 'watchdog has reset' "$NODES/log"
 }

@@ -6,6 +6,7 @@
  *
  * test_clusterd_parts.c - the parts of clusterd that turn answers into proofs and leases (S1, S4, S5).
  */
+#include "cluster/daemon/same_disks_io.h"
 #include "tests/cluster/parts/world.h"
 
 static void silence_of_lockd_proves_nothing(void **state)
@@ -551,6 +552,34 @@ static void lockd_stays_attached_while_a_command_is_left(void **state)
 	assert_false(lease_is_attached(&it, "lockd"));
 }
 
+/* S12 */
+static void lock_disks_are_confirmed_by_an_answer_of_this_stay(void **state)
+{
+	uint64_t former;
+
+	(void)state;
+	configured();
+	time_passes(5000);
+	same_disks_written(0);
+	same_disks_stay(&it, 1, 7);
+	same_disks_ask(&it, node_bit(2));
+	former = world.disks_token;
+	same_disks_stay(&it, 2, 7);
+	time_passes(5000);
+	same_disks_ask(&it, node_bit(2));
+	same_disks_heard(&it, 2, former, 7);
+	same_disks_heard(&it, 2, world.disks_token, 8);
+	assert_int_equal(it.memory->confirmed, 0);
+	same_disks_heard(&it, 2, world.disks_token, 7);
+	assert_int_equal(it.memory->confirmed, node_bit(2));
+	/* It answers only while it writes there. */
+	same_disks_heard(&it, 2, 99, 0);
+	assert_int_equal(world.disks_id, 0);
+	same_disks_written(1);
+	same_disks_heard(&it, 2, 99, 0);
+	assert_true(world.disks_token == 99 && world.disks_id == 7);
+}
+
 static void lockd_is_told_the_lease_as_it_is(void **state)
 {
 	(void)state;
@@ -565,6 +594,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(silence_of_lockd_proves_nothing),
 		TEST(lockd_is_told_the_lease_as_it_is),
+		TEST(lock_disks_are_confirmed_by_an_answer_of_this_stay),
 		TEST(error_of_lockd_proves_nothing),
 		TEST(holder_that_does_not_vouch_proves_nothing),
 		TEST(cut_ends_when_it_is_no_longer_wanted),

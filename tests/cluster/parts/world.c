@@ -240,7 +240,9 @@ int clusterd_ask(struct clusterd *daemon, const char *op, json_t *fields, rpc_do
 
 void packet_disks_send(const struct clusterd *daemon, unsigned to, uint64_t token, uint64_t id)
 {
-	(void)daemon, (void)to, (void)token, (void)id;
+	(void)daemon, (void)to;
+	world.disks_token = token;
+	world.disks_id = id;
 }
 
 static int ask_note(struct clusterd *daemon, const struct takeover_action *ask)

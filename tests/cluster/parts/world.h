@@ -46,13 +46,14 @@ extern struct parts_world {
 	int disk_hangs, watchdog_refuses, was_rolled_back;
 	uint32_t watchdog_late_ms;
 	unsigned goodbyes;
-	unsigned unknown_clients;     /* were registered, and an heir would not have known it */
-	mono_t watchdog_since;	      /* as it was last renewed */
-	mono_t watchdog_due;	      /* as it was last opened */
-	struct lease_core at_goodbye; /* what an heir would have found, at the last one */
-	struct takeover_action ask;   /* the last */
-	rpc_done *answer;	      /* of lockd */
-	json_int_t asked_epoch;	      /* in the last question to it */
+	unsigned unknown_clients;	/* were registered, and an heir would not have known it */
+	mono_t watchdog_since;		/* as it was last renewed */
+	mono_t watchdog_due;		/* as it was last opened */
+	struct lease_core at_goodbye;	/* what an heir would have found, at the last one */
+	uint64_t disks_token, disks_id; /* of the last packet about lock disks */
+	struct takeover_action ask;	/* the last */
+	rpc_done *answer;		/* of lockd */
+	json_int_t asked_epoch;		/* in the last question to it */
 	rpc_done *view_answer;
 	mono_t told_until, told_stop_by; /* to lockd */
 	void *questions[QUESTIONS_MAX];
