@@ -317,7 +317,7 @@ static int set_server(struct cluster_parse *p, const struct row *row, const char
 static int set_etcd(struct cluster_parse *p, const struct row *row, const char *value)
 {
 	if ((strncmp(value, "http://", 7) != 0 && strncmp(value, "https://", 8) != 0) ||
-	    strchr(value, '@'))
+	    strpbrk(value, "@?#"))
 		return FAIL(p, "write https://HOST:PORT; a user goes into ETCD_USER",
 			    "%s: not a URL of etcd", row->name);
 	p->etcd = arbiter_add(p, CLUSTER_ETCD);

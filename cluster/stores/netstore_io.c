@@ -12,6 +12,7 @@
 #include "cluster/daemon/node_io.h"
 #include "cluster/stores/link_io.h"
 #include "diskhb/key_io.h"
+#include "host/clock.h"
 #include "host/file.h"
 #include "quorum/seen_wire.h"
 
@@ -25,6 +26,8 @@ struct netstore {
 	uint64_t next_identity;
 	int next_writes;
 	struct paxos_block next_block;
+	mono_t renews_at; /* no other store is taken up before this */
+	uint32_t pause_ms;
 };
 
 static struct {
@@ -134,13 +137,30 @@ static int identity_check(const struct clusterd_arbiter *arbiter, uint64_t ident
 	return 0;
 }
 
+/* Each new store costs a view, and no package moves while views change. So a server that is made anew again and again must wait. */
+static int renewal_check(struct netstore *store, uint64_t identity, struct err *err)
+{
+	enum { PAUSE_LEAST_MS = 10000, PAUSE_MOST_MS = 600000 };
+	const mono_t now = clock_now();
+
+	if (!identity || !store->arbiter->identity || identity == store->arbiter->identity)
+		return 0;
+	if (mono_before(now, store->renews_at))
+		return err_set(err, RC_STATE, "if nobody has made it anew, replace that server",
+			       "its store has changed again, and is taken up after a pause");
+	store->pause_ms = MIN(2 * store->pause_ms ?: PAUSE_LEAST_MS, PAUSE_MOST_MS);
+	store->renews_at = mono_add_ms(now, store->pause_ms);
+	return 0;
+}
+
 static void answered(struct store_link *link, const struct netstore_answer *answer)
 {
 	struct netstore *store = (struct netstore *)link;
 	struct clusterd_arbiter *arbiter = store->arbiter;
 	struct paxos_block blocks[VIEW_NODES_MAX] = { 0 };
 	struct err err = answer->err;
-	const int is_taken = identity_check(arbiter, answer->area.identity, &err);
+	const int is_refused = identity_check(arbiter, answer->area.identity, &err) ||
+			       renewal_check(store, answer->area.identity, &err);
 
 	if (!err.rc) {
 		netstore_unseal(&answer->area, &stores.key, blocks);
@@ -160,7 +180,7 @@ static void answered(struct store_link *link, const struct netstore_answer *answ
 		arbiter->health = ARBITER_BAD;
 	if (link->identity)
 		node_arbiter_done(stores.daemon, link->identity, err.rc, blocks);
-	if (!is_taken && answer->area.identity && answer->area.identity != arbiter->identity) {
+	if (!is_refused && answer->area.identity && answer->area.identity != arbiter->identity) {
 		arbiter->identity = answer->area.identity;
 		stores.daemon->has_changed = 1;
 	}

@@ -116,6 +116,7 @@ static void each_rule_names_line_and_remedy(void **state)
 		{ TWO "QS_HOST q\n", "f:7: two arbiters" },
 		{ TWO "QS_HOST q\nQS_HOST q\n", "f:8: this arbiter is in line 7" },
 		{ TWO "QS_HOST p\nQS_HOST q\nQS_HOST r\n", "f:9: more than 3 arbiters" },
+		{ TWO "ETCD_URL http://h/?p=secret\n", "f:7: ETCD_URL: not a URL" },
 		{ TWO "ETCD_URL http://u:secret@h\n", "f:7: ETCD_URL: not a URL" },
 		{ TWO "GUARDED_DISK db iscsi://u%secret@h/t/1\n",
 		  "f:7: GUARDED_DISK: has a password" },

@@ -97,6 +97,24 @@ refusal='.arbiters[0] | .state == "down" and (.why // "" | test("restored from a
 	split_has_one_winner
 }
 
+# Make the store anew. Succeeds if a puts it off; else it has been taken up.
+is_put_off() {
+	local epoch why='(.arbiters[0].why // "" | contains("after a pause"))'
+	epoch=$(status_of a .epoch)
+	eventually admin 1238 remove --force demo
+	enrol 1238
+	await a "$why or .epoch > $epoch"
+	nodes is a "$why"
+}
+
+@test "a store that is made anew again and again is taken up only after a pause" {
+	two "QS_HOST 10.13.0.254"
+	server 1238
+	nodes form
+	is_put_off || is_put_off || is_put_off || is_put_off || is_put_off
+	settled
+}
+
 is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"ok":true'* ]]; }
 
 @test "the arbiter is changed to etcd while all runs, and etcd decides a split" {
