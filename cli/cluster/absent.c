@@ -554,6 +554,9 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 			  "see RETURNING in "
 			  "holdfast-cluster(8).",
 			  ADMIN_NAMES(admin, absent));
+	if (rc == 0 && absent & ~vouched)
+		admin_say(admin, "next", "The power of %s stays off until: holdfast fence on NODE",
+			  ADMIN_NAMES(admin, absent & ~vouched));
 	if (rc == 0 && epoch)
 		admin_say(admin, "next",
 			  "Packages start when their locks and proofs are there: holdfast status "

@@ -305,7 +305,8 @@ static int is_guarded(const struct package *package, const char *disk,
 static void guards_advise(struct admin *admin, const struct package *package,
 			  const struct cluster_conf *conf)
 {
-	const char *risk = "only a fence device keeps a lost node from writing";
+	const char *risk =
+		"a takeover waits for the power of a lost node to be cut, or for its watchdog";
 
 	FOR_EACH_NODE (n, conf->node_set)
 		if (!conf->nodes[n].has_power)

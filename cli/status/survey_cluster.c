@@ -103,8 +103,8 @@ static void lost_look(struct survey *survey, const json_t *node)
 
 	if (!resources_text(node, 0, open)[0]) {
 		survey_find(survey, SURVEY_DEGRADED,
-			    "it may join when no request to fence it can be left: after "
-			    "FENCE_TIMEOUT at most",
+			    "it may join after FENCE_TIMEOUT at most; until then a request that is "
+			    "under way may cut its power once more",
 			    "holdfast explain", "it was lost, and its end is proven");
 		return;
 	}
