@@ -8,14 +8,15 @@
  */
 #include "cluster/channels/channels.h"
 #include "cluster/daemon/clusterd.h"
+#include "cluster/daemon/memory_io.h"
 #include "host/clock.h"
 #include "host/json.h"
 #include "lockd/client/lockd_client_io.h"
 
 struct disk_peer {
-	mono_t changed_at;  /* lockd's last sight of a change; 0: none */
-	mono_t heard_at;    /* the last look at which another channel was not down; 0: none */
-	mono_t rival_since; /* 0: it is no rival */
+	mono_t changed_at; /* lockd's last sight of a change; 0: none */
+	mono_t heard_at;   /* the last look at which another channel was not down; 0: none */
+	mono_t rival_since;
 	int is_up, is_cut_off, is_rival_told;
 };
 
@@ -78,27 +79,30 @@ static void peers_look(struct clusterd *daemon, mono_t now)
 	daemon->node.on_disk = seen;
 }
 
-/* A view from before we were added looks the same, until its lease ends. So one with a lower epoch must last. */
-static void rival_look(struct clusterd *daemon, unsigned node, const json_t *told, mono_t now)
+static int is_rival(const struct clusterd *daemon, unsigned node, const json_t *told)
 {
-	const nodes_t members = (nodes_t)member_number(told, "members"), before = daemon->rivals;
+	const nodes_t members = (nodes_t)member_number(told, "members");
+
+	return members && !nodes_have(members, daemon->self) && daemon->lease.since &&
+	       !nodes_have(daemon->view->members, node) &&
+	       member_number(told, "unchanged_ms") < daemon->conf->member_ms;
+}
+
+/* A view from before we were added looks the same, until its lease ends. So one with a lower epoch must last. */
+static void rival_note(struct clusterd *daemon, unsigned node, uint64_t epoch, mono_t now)
+{
 	struct disk_peer *peer = &channel.peers[node];
-	const int is_rival = members && !nodes_have(members, daemon->self) && daemon->lease.since &&
-			     !nodes_have(daemon->view->members, node) &&
-			     member_number(told, "unchanged_ms") < daemon->conf->member_ms;
 	struct err err;
 	int has_lasted;
 
-	daemon->rivals = is_rival ? before | node_bit(node) : before & (nodes_t)~node_bit(node);
-	daemon->has_changed |= daemon->rivals != before;
-	if (!is_rival) {
-		peer->rival_since.ns = peer->is_rival_told = 0;
-		return;
+	if (!nodes_have(daemon->rivals, node)) {
+		peer->rival_since = now;
+		peer->is_rival_told = 0;
 	}
-	peer->rival_since.ns = peer->rival_since.ns ?: now.ns;
 	has_lasted = mono_diff_ms(peer->rival_since, now) >= 3 * (int64_t)daemon->conf->member_ms;
-	node_rival(daemon, node,
-		   has_lasted || (uint64_t)member_number(told, "epoch") >= daemon->view->epoch);
+	if (has_lasted || epoch >= daemon->view->epoch)
+		daemon->memory->rivals |= node_bit(node) & daemon->view->lost;
+	node_rival(daemon, node, nodes_have(daemon->memory->rivals, node));
 	if (peer->is_rival_told || !has_lasted || !daemon->lease.is_held)
 		return;
 	peer->is_rival_told = 1;
@@ -111,12 +115,24 @@ static void rival_look(struct clusterd *daemon, unsigned node, const json_t *tol
 	clusterd_alarm(daemon, "diverged", &err);
 }
 
+/* A rival stays certain for as long as it is lost, also for the next clusterd and the next coordinator. */
+static void rivals_recall(struct clusterd *daemon)
+{
+	const struct takeover_core *takeover = &daemon->node.takeover;
+
+	if (daemon->lease.is_held && daemon->view->epoch >= daemon->memory->told_epoch)
+		daemon->memory->rivals &= daemon->view->lost;
+	FOR_EACH_NODE (n, daemon->memory->rivals & takeover->lost)
+		if (!takeover->cases[n].is_rival)
+			node_rival(daemon, n, 1);
+}
+
 static void peers_told(void *context, const json_t *answer, const struct err *err)
 {
 	const json_t *peers = json_object_get(answer, "peers");
 	const mono_t now = clock_now();
 	struct clusterd *daemon = context;
-	nodes_t stalled = 0;
+	nodes_t stalled = 0, rivals = 0;
 
 	(void)err;
 	channel.is_asking = 0;
@@ -128,11 +144,17 @@ static void peers_told(void *context, const json_t *answer, const struct err *er
 		if (node < 1 || node > VIEW_NODES_MAX || !member_is_true(peer, "was_alive"))
 			continue;
 		channel.peers[node].changed_at = mono_add_ms(now, -unchanged_ms);
-		rival_look(daemon, (unsigned)node, peer, now);
+		if (is_rival(daemon, (unsigned)node, peer)) {
+			rival_note(daemon, (unsigned)node, (uint64_t)member_number(peer, "epoch"),
+				   now);
+			rivals |= node_bit((unsigned)node);
+		}
 		/* Its write and our lockd's read each take up to M / 4. */
 		if (unchanged_ms > daemon->conf->member_ms / 2)
 			stalled |= node_bit((unsigned)node);
 	}
+	daemon->has_changed |= rivals != daemon->rivals;
+	daemon->rivals = rivals;
 	/* A direct cable loses its carrier when the peer dies. So that counts only where the disk can tell who lives. */
 	node_stalled(daemon, stalled, json_array_size(peers) && interfaces_are_unplugged(daemon));
 	peers_look(daemon, now);
@@ -167,6 +189,7 @@ static void changed(struct clusterd *daemon)
 {
 	const nodes_t before = channel.unheard;
 
+	rivals_recall(daemon);
 	channel.unheard = 0;
 	FOR_EACH_NODE (n, daemon->view->members & ~node_bit(daemon->self))
 		if (daemon->node.channels[n].best == CHANNEL_DOWN)

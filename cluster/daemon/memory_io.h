@@ -62,6 +62,7 @@ struct memory {
 	/* The members that have confirmed this id of the lock disks in this watch; see same_disks_io.h. */
 	int64_t confirmed_watch, confirmed_id;
 	nodes_t confirmed;
+	nodes_t rivals; /* lost nodes that have certainly had a lease in another view since */
 };
 
 /* A kill must not pair an epoch with the length of another. */

@@ -60,10 +60,15 @@ print(end - size, size)' "$NODES/lock.disk"
 	run ! on a holdfast lock run --wait 1 web -- true
 	[[ $output == *'b runs in a cluster without this node'* ]]
 	# What was seen once counts for good.
-	nodes kill a lockd
+	nodes stop b lockd
+	nodes restart a clusterd
 	beats_pass a 50
 	for node in a b; do nodes is "$node" '.quorate and (.lost | length) == 1'; done
 	run ! grep 'watchdog has reset' "$NODES/log"
+	nodes power off b
+	is_confirmed() { on a holdfast cluster confirm b <<<b; }
+	eventually is_confirmed
+	on a holdfast lock run --wait 60 web -- true
 }
 
 @test "two nodes: all links cut, and both race for the lock disk" {
