@@ -71,8 +71,9 @@ static json_t *body_judge(struct err *err)
 	is_auth = status == 400 || status == 401 || status == 403 ||
 		  (answer && strstr(said, "auth"));
 	err_set(err, is_auth ? RC_AUTH : RC_PROTOCOL,
-		is_auth ? "check ETCD_USER, its password and its role"
-			: "see etcdctl endpoint health",
+		is_auth		? "check ETCD_USER, its password and its role"
+		: status == 404 ? "let etcd serve JSON: enable-grpc-gateway: true"
+				: "see etcdctl endpoint health",
 		"%s: HTTP %ld: %.*s", gateway.urls[gateway.at], status, (int)gateway.body_bytes,
 		said);
 	json_decref(answer);

@@ -285,3 +285,8 @@ installer() {
 	[ "$status" -eq 1 ]
 	[[ $output == *"nothing is installed under this PREFIX="* ]]
 }
+
+@test "fence agents are tested in the sandbox in which clusterd runs them" {
+	sandbox() { grep -E '^(Protect|Private|Restrict|NoNew|Capability|Lock|SystemCall)' "$BATS_TEST_DIRNAME/../../$1.service.in"; }
+	diff <(sandbox cluster/daemon/clusterd) <(sandbox cli/fence/holdfast-fence-test | grep -vx CapabilityBoundingSet=CAP_SYS_RAWIO)
+}
