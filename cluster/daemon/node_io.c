@@ -232,7 +232,7 @@ static int store_load(uint8_t *file, size_t *bytes, struct err *err)
 	struct err ignored;
 
 	if (cluster_file_check_owner(CLUSTER_FILE_MEMBER, err))
-		return err->rc;
+		return RC_CONFIG;
 	if (trust_check(node.path, TRUST_SECRET, &ignored) == RC_CONFIG &&
 	    chmod(node.path, 0600) == 0)
 		daemon_log(DAEMON_WARN,
