@@ -507,8 +507,8 @@ static void reboots_vouch(struct admin *admin, unsigned asked)
 			      NULL))
 			admin_say(admin, "warning",
 				  "warning: nothing proves the end of the earlier boot of %s, so "
-				  "what "
-				  "ran there stays down%s. First run: holdfast cluster confirm %s",
+				  "what ran there stays down%s. First run: holdfast cluster "
+				  "confirm %s",
 				  name,
 				  member_is_true(node, "has_power")
 					  ? ", and its power is cut when another node returns"

@@ -65,10 +65,9 @@ struct packet {
 	uint64_t session; /* random, not 0 */
 	uint64_t counter; /* grows with each packet to this receiver */
 	uint64_t salt;	  /* random: a copy of a running machine must not repeat a nonce (S12) */
-	/* Of a greeting. */
-	uint64_t challenge; /* in PACKET_DISKS the token */
-	uint64_t
-		echo; /* the receiver's challenge; in a refusal, its session; in PACKET_DISKS the id */
+	/* Of a greeting. PACKET_DISKS has its token in `challenge`, and the id in `echo`. */
+	uint64_t challenge;
+	uint64_t echo; /* the receiver's challenge; in a refusal, its session */
 	uint8_t boot[PACKET_BOOT_BYTES];
 	/* Of a message. */
 	size_t bytes;
