@@ -78,8 +78,8 @@ int area_key_take(struct hb_area *area, const char *name, const struct cluster_k
 	cluster_key_print_text(super->key_print, theirs);
 	if (!area_has_key(area) && key->is_set)
 		return err_set(err, RC_CONFIG,
-			       "holdfast disk init --force prepares it anew, with the key; or take "
-			       "the key away from all nodes",
+			       "holdfast disk init --force prepares it anew, with the key; if it "
+			       "had one, find out who has replaced its superblock",
 			       "%s: was prepared without a key, but this node has one (%s)", name,
 			       ours);
 	if (area_has_key(area) && !key->is_set)
