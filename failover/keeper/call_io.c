@@ -301,7 +301,8 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 		_exit(CALL_EXIT + OUTCOME_NOT_BEGUN);
 	}
 	close(KEEPER_ALIVE_FD);
-	if (!is_known && (it->call == CALL_START || it->call == CALL_PROMOTE)) {
+	if (!is_known &&
+	    (it->call == CALL_START || it->call == CALL_PROMOTE || it->call == CALL_DETACH)) {
 		err_set(&err, RC_INTERNAL, "make room there", "%s cannot be written",
 			keeper->folder);
 	} else if (group_begin(&err) == 0) {

@@ -163,6 +163,9 @@ int memory_load(struct memory *memory, struct err *err);
 
 /* Each writes only what has changed. 0, or -1 with errno. */
 int memory_save(const struct memory *memory);
+
+/* That has failed, and yet a script is about to stop. Until a save succeeds, the next keeper takes that stop for failed. */
+void memory_outdate(const struct memory *memory);
 int report_save(const struct keeper_core *core);
 
 /* ---- agent_address_io.c ---- */

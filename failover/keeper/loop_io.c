@@ -41,8 +41,12 @@ static struct {
 } ends[ENDS_MAX];
 static unsigned ends_count;
 
-/* Kept apart, for the orphans of a service can push it out of `ends`. A check that succeeds leaves nothing else. */
-static int has_succeeded[KEEP_ITEMS];
+/* Of each call; 0: not known. Kept apart, for the orphans of a service can push it out of `ends`. A check that succeeds leaves
+ * nothing else, nor does any call while the folder is full. */
+static int exit_statuses[KEEP_ITEMS];
+
+/* For each call that had ended before this keeper began: when its child began. */
+static mono_t orphaned_since[KEEP_ITEMS];
 
 static int has_news;   /* that are not written down yet */
 static int is_held_up; /* a call waits for an address */
@@ -61,8 +65,8 @@ static void children_reap(void)
 		ends[ends_count % ENDS_MAX].pid = pid;
 		ends[ends_count++ % ENDS_MAX].status = status;
 		for (unsigned i = 0; i <= core->count; i++)
-			has_succeeded[i] |= memory.callers[i].pid == pid && WIFEXITED(status) &&
-					    WEXITSTATUS(status) == CALL_EXIT;
+			if (memory.callers[i].pid == pid && WIFEXITED(status))
+				exit_statuses[i] = WEXITSTATUS(status);
 	}
 }
 
@@ -87,7 +91,8 @@ static void caller_forget(unsigned item)
 {
 	fd_close(&CALLER(item));
 	memory.callers[item] = (struct known){ 0 };
-	has_succeeded[item] = 0;
+	exit_statuses[item] = 0;
+	orphaned_since[item].ns = 0;
 }
 
 /* With its process group, which is its own for as long as it lives. */
@@ -260,7 +265,7 @@ static void step_after_end(struct keep_event event)
 static int calls_begin(void)
 {
 	char bytes[KEEP_ITEMS];
-	int gate[2], failed = 0, is_known;
+	int gate[2], failed = 0, stops_script = 0, is_known;
 
 	is_held_up = 0;
 	if (pipe2(gate, O_CLOEXEC))
@@ -283,6 +288,8 @@ static int calls_begin(void)
 			item_say(i, " must wait: fork: ", strerror(errno));
 			continue;
 		}
+		stops_script |= (it->call == CALL_STOP || it->call == CALL_KILL) &&
+				driver_of(&keeper->package->resources[i - 1]) == &script_driver;
 		memory.callers[i] = known_of(pid);
 		CALLER(i).fd = pidfd_open(pid, 0);
 		if (CALLER(i).fd < 0)
@@ -291,6 +298,8 @@ static int calls_begin(void)
 			item_say(i, "", "");
 	}
 	is_known = memory_save(&memory) == 0;
+	if (!is_known && stops_script)
+		memory_outdate(&memory);
 	/* Before they begin too: cmrunserv looks its service up in the report. */
 	failed |= report_save(core) != 0;
 	memset(bytes, is_known, sizeof bytes);
@@ -353,6 +362,24 @@ static int result_read(const char *file, unsigned item, struct call_result *resu
 	       (!result->start || result->start == caller->start);
 }
 
+/* A call that was killed with its keeper is made again. So none of its time counts against the halt. */
+static struct call_result result_find(unsigned item)
+{
+	const int told = exit_statuses[item] - CALL_EXIT;
+	struct call_result result;
+
+	if (!result_read("result", item, &result) && !result_read("not-begun", item, &result)) {
+		result = (struct call_result){ .outcome = OUTCOME_VANISHED,
+					       .text = "its process has left no result" };
+		if (told >= OUTCOME_DONE && told <= OUTCOME_TAKEN)
+			result = (struct call_result){ .outcome = (enum keep_outcome)told,
+						       .text = "the reason could not be written" };
+	}
+	if (!result.ended_at.ns)
+		result.ended_at = orphaned_since[item];
+	return result;
+}
+
 static void call_look(unsigned item)
 {
 	const struct keep_item *it = &core->items[item];
@@ -366,12 +393,7 @@ static void call_look(unsigned item)
 	if (pid ? CALLER(item).fd >= 0 && !CALLER(item).revents : !it->is_cancelled)
 		return;
 	children_reap();
-	if (!result_read("result", item, &result) && !result_read("not-begun", item, &result))
-		result = (struct call_result){ .outcome = OUTCOME_VANISHED,
-					       .text = "its process has left no result" };
-	if (has_succeeded[item])
-		result = (struct call_result){ .outcome = OUTCOME_DONE,
-					       .ended_at = result.ended_at };
+	result = result_find(item);
 	if (result.outcome != OUTCOME_DONE && !it->is_cancelled && !it->is_ill) {
 		if (result.outcome != OUTCOME_UNREACHED)
 			item_say(item, " has failed: ", result.text);
@@ -468,6 +490,17 @@ static int fds_open(struct err *err)
 	return 0;
 }
 
+static void callers_find(void)
+{
+	const int64_t tick_ns = 1000 * (int64_t)MONO_NS_PER_MS / sysconf(_SC_CLK_TCK);
+
+	for (unsigned i = 0; i <= core->count; i++) {
+		CALLER(i).fd = known_open(&memory.callers[i]);
+		if (CALLER(i).fd < 0)
+			orphaned_since[i].ns = (int64_t)memory.callers[i].start * tick_ns;
+	}
+}
+
 static int memory_begin(struct err *err)
 {
 	int is_known;
@@ -487,8 +520,7 @@ static int memory_begin(struct err *err)
 	keeper->is_successor = is_known;
 	if (is_known) {
 		keeper_say("a new keeper takes up what is here");
-		for (unsigned i = 0; i <= core->count; i++)
-			CALLER(i).fd = known_open(&memory.callers[i]);
+		callers_find();
 	} else if (group_name_new(memory.group, err)) {
 		return err->rc;
 	} else if (memory_save(&memory)) {

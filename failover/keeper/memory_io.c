@@ -3,6 +3,7 @@
  * memory_io.c - what a keeper writes down: its memory for the next one, and its report. Caller: loop_io.c.
  */
 #include <stdlib.h>
+#include <sys/stat.h>
 
 #include "failover/keeper/keeper.h"
 #include "host/json.h"
@@ -39,6 +40,34 @@ static const struct field item_fields[] = {
 	ITEM(vanished),	      { 0 },
 };
 
+/* A mode needs neither room nor an inode, and the next file that is saved lacks it. */
+void memory_outdate(const struct memory *memory)
+{
+	char path[PATH_MAX];
+
+	chmod(keeper_path(path, memory->core.package->name, "memory"), S_IRWXU);
+}
+
+/* S11: that stop may have failed, and a second one may find nothing to do. */
+static void outdated_look(struct keeper_core *core)
+{
+	struct keep_run *run = &core->run;
+	char path[PATH_MAX];
+	struct stat file;
+
+	if (stat(keeper_path(path, core->package->name, "memory"), &file) ||
+	    !(file.st_mode & S_IXUSR))
+		return;
+	if (run->phase == COPY_STARTING || run->phase == COPY_RUNNING) {
+		run->phase = COPY_FAILING;
+		run->failure = FAILURE_SERVICE;
+	}
+	run->has_leftovers = 1;
+	run->halt_failure = run->halt_failure ?: FAILURE_HALT;
+	snprintf(run->halt_why, sizeof run->halt_why,
+		 "a script was told to stop, and its result could not be written");
+}
+
 int memory_load(struct memory *memory, struct err *err)
 {
 	struct keeper_core *core = &memory->core;
@@ -67,6 +96,7 @@ int memory_load(struct memory *memory, struct err *err)
 		fields_unpack(known_fields, &memory->callers[i], json_object_get(item, "caller"));
 	}
 	json_decref(record);
+	outdated_look(core);
 	return 1;
 }
 

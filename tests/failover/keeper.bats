@@ -108,6 +108,62 @@ teardown_file() { box_down; }
 	halt 'service none'
 }
 
+# inodes_end: in a folder for packages that the test has mounted
+inodes_end() { run ! inside sh -ec 'mkdir /run/few/.fill; for i in $(seq 300); do : >/run/few/.fill/$i; done'; }
+
+few_inodes() {
+	export HOLDFAST_PACKAGES_DIR=/run/few
+	inside mount --mkdir -t tmpfs -o size=4m,nr_inodes=200,mode=755 few /run/few
+}
+
+@test "without inodes in /run the exit status of a script still counts" {
+	few_inodes
+	script bad '[ "$1" != start ] || { set -- bad; '"$UNTIL_TOLD"'; exit 1; }'
+	start "external_script $T/bad"
+	eventually trace_is 'bad start'
+	inodes_end
+	touch "$T/bad.go"
+	eventually logged 'start has failed'
+	inside rm -r /run/few/.fill
+	await 'halted start none*'
+	trace_is 'bad start'
+}
+
+@test "S11: and a stop that has failed meanwhile counts for the next keeper" {
+	few_inodes
+	script once '[ "$1" != stop ] || ! mkdir stopped'
+	script slow 'f() { set -- slow; '"$UNTIL_TOLD"'; exit; }; trap f TERM; : >ready; sleep 1000 & wait'
+	start "external_script $T/once" 'service_name s' "service_cmd \"exec $T/slow\""
+	eventually test -e "$T/ready"
+	await 'running*'
+	ask tell halted
+	await 'halting*'
+	inodes_end
+	touch "$T/slow.go"
+	eventually logged 'stop has failed'
+	keeper_kill
+	inside rm -r /run/few/.fill
+	ask adopt halted
+	await 'halted none halt*'
+}
+
+@test "a stop that is killed with its keeper gets its time again" {
+	script slow 'f() { set -- slow; '"$UNTIL_TOLD"'; exit; }; trap f TERM; : >ready; sleep 1000 & wait'
+	start 'halt_script_timeout 5' 'service_name s' "service_cmd \"exec $T/slow\""
+	eventually test -e "$T/ready"
+	await 'running*'
+	ask tell halted
+	await 'halting*'
+	local until=$((SECONDS + 6))
+	keeper_kill
+	inside pkill -KILL -x holdfast-call
+	touch "$T/slow.go"
+	is_late() { ((SECONDS > until)); }
+	eventually is_late
+	ask adopt halted
+	await 'halted none none*'
+}
+
 @test "when /run is full, a dead service is still reported, and the package halts" {
 	export HOLDFAST_PACKAGES_DIR=/run/small
 	inside mount --mkdir -t tmpfs -o size=512k,mode=755 small /run/small
