@@ -647,7 +647,7 @@ static int part_stop(struct lockd *lockd)
 
 	lock_old_end(locks);
 	if (!locks->is_core_there)
-		return 0;
+		return lock_view_is_attached(locks);
 	lock_step(locks, &event);
 	return lock_core_is_busy(&locks->core) || lock_view_is_attached(locks);
 }

@@ -84,6 +84,8 @@ static struct lock_ask *old_make(struct lockd_locks *locks, struct lock_run *run
 		daemon_log(DAEMON_WARN, "lock %s: %s", ask->name, err.text);
 	ask->is_old = ask->is_adopted = ask->is_held = ask->is_resting = 1;
 	locks->lockd->resting++;
+	if (options->cluster)
+		locks->cluster.awaited_until = mono_add_ms(clock_now(), options->member_timeout_ms);
 	daemon_log(DAEMON_INFO, "lock %s: taken over from a former lockd", ask->name);
 	return ask;
 }

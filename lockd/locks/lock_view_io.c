@@ -140,7 +140,10 @@ int lock_view_is_attached(const struct lockd_locks *locks)
 {
 	const struct lock_cluster *cluster = &locks->cluster;
 
-	return (locks->core.view.is_attached || cluster->was_resting) &&
+	if (!cluster->told_at.ns)
+		return mono_before(clock_now(), cluster->awaited_until);
+	/* clusterd attaches a lockd that wants it before it says so. */
+	return (locks->core.view.is_attached || cluster->was_resting || cluster->was_wanted) &&
 	       mono_before(clock_now(),
 			   mono_add_ms(cluster->told_at, locks->lockd->options.member_timeout_ms));
 }

@@ -28,6 +28,20 @@ teardown() { locks_teardown; }
 	eventually lockd_is a '.drain_ms == 500000'
 }
 
+@test "a lockd that is stopped before its first view leaves no dependant behind" {
+	cluster 2 --set 'MEMBER_TIMEOUT 20s'
+	holds b web
+	nodes signal STOP b clusterd
+	nodes restart b lockd
+	logged b 'taken over from a former lockd'
+	nodes signal TERM b lockd
+	is_ended() { ! on b kill -0 "$(<b.web.pid)"; }
+	eventually is_ended
+	beats_pass a 1
+	nodes signal CONT b clusterd
+	await b '.lease.dependants == []'
+}
+
 @test "S8: lockd does not end for a next one that could not start" {
 	cluster 2
 	holds b web
