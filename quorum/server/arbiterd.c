@@ -127,9 +127,8 @@ static int folder_check(const struct stat *about, const uint8_t machine[MACHINE_
 		return err_set(err, RC_INTERNAL, NULL, "%s/" NOTE ": %s", given.folder,
 			       strerror(errno));
 	if (file_replace(NOTE, here, strlen(here)))
-		daemon_log(DAEMON_WARN,
-			   "%s/" NOTE ": %s; a copy of this folder would not be noticed",
-			   given.folder, strerror(errno));
+		return err_set(err, RC_INTERNAL, "make room there", "%s/" NOTE ": %s", given.folder,
+			       strerror(errno));
 	return 0;
 }
 

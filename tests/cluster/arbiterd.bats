@@ -146,6 +146,14 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	enrol other
 }
 
+@test "S12: it does not start on a folder in which it cannot note its machine" {
+	unshare --mount true || skip "needs a mount namespace"
+	mkdir full
+	run ! unshare --mount --net sh -c 'mount -t tmpfs -o size=64k,uid=65534,gid=65534,mode=700 none full
+		cat /dev/zero >full/filler; exec timeout 20 "$0" --folder full --port 0 --socket full.sock' "$HOLDFAST_BIN/arbiterd"
+	[[ $output == *"full/machine: No space left"* ]]
+}
+
 @test "an erased block is damaged, until its node writes it" {
 	client --nodes 2 --writes 1
 	dd if=/dev/zero of=folder/demo.area bs=512 seek=2 count=1 conv=notrunc
