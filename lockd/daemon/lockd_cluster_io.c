@@ -78,6 +78,7 @@ int lockd_cluster_read(struct lockd_options *options, struct err *err)
 	if (file_load(&applied, err) || cluster_file_check_machine(err))
 		return err->rc;
 	conf = &applied->conf;
+	options->cluster_name = conf->name;
 	options->node = applied->self;
 	options->name = conf->nodes[applied->self].name;
 	options->disks_count = conf->disks_count;

@@ -77,6 +77,13 @@ static int cluster_judge(struct path *path, const struct hb_area *area, struct e
 	size_t count = 1;
 	int rc;
 
+	/* S12: two clusters may have one key, and names of devices change. */
+	if (lockd->options.cluster_name &&
+	    strcmp(area->super.cluster_name, lockd->options.cluster_name) != 0)
+		return err_set(err, RC_CONFIG,
+			       "see where that path leads; use one of /dev/disk/by-id",
+			       "%s: is the lock disk of cluster \"%s\", not of \"%s\"", names[0],
+			       area->super.cluster_name, lockd->options.cluster_name);
 	for (unsigned d = 0; d < DISKS_MAX; d++) {
 		const struct lockd_disk *other = &lockd->disks[d];
 

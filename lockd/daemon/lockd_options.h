@@ -47,8 +47,9 @@ struct lockd_options {
 	unsigned disks_count;
 	struct lockd_guard_option guards[LOCKD_GUARDS_MAX];
 	unsigned guards_count;
-	unsigned node;	  /* 0: not given */
-	const char *name; /* NULL: the host's */
+	unsigned node;		  /* 0: not given */
+	const char *cluster_name; /* that the disks must bear; NULL: any */
+	const char *name;	  /* NULL: the host's */
 	const char *socket;
 	const char *state_dir;
 	const char *run_dir;

@@ -28,6 +28,20 @@ teardown() { locks_teardown; }
 	eventually lockd_is a '.drain_ms == 500000'
 }
 
+@test "S12: lockd does not serve the lock disk of another cluster that has the same key" {
+	cluster 2
+	nodes stop b lockd
+	truncate -s 4M other.disk
+	on b holdfast disk init --name other "$PWD/other.disk"
+	cp other.disk untouched.disk
+	on b mount --bind "$PWD/other.disk" "$NODES/lock.disk"
+	rm -f "$NODES/b/run/lockd-2.super"
+	on b sh -c 'setsid --fork lockd --cluster' >lockd.said 2>&1 3>&-
+	eventually grep -q 'is the lock disk of cluster "other", not of "demo"' lockd.said
+	beats_pass a 4
+	cmp other.disk untouched.disk
+}
+
 @test "a lockd that is stopped before its first view leaves no dependant behind" {
 	cluster 2 --set 'MEMBER_TIMEOUT 20s'
 	holds b web
