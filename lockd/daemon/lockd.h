@@ -182,6 +182,7 @@ struct lockd {
 	int is_restarting;	   /* and executes lockd anew */
 	int has_new_disks;	   /* because they are not those of `super` */
 	char program[PATH_MAX];	   /* with --cluster: the path of this one, and of the next */
+	int has_predecessor;	   /* with --cluster: another lockd has served in this boot */
 	unsigned resting;	   /* lockd_rest_begin() less lockd_rest_end() */
 	struct witness witness;	   /* its memory is kept by lockd_state_io.c */
 	struct lockd_paths *paths;

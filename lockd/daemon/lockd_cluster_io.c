@@ -361,6 +361,7 @@ int lockd_cluster_disks_open(struct lockd *lockd, struct err *err)
 	struct disk_layout layout;
 	const int is_known = super_find(lockd, &super, &layout);
 
+	lockd->has_predecessor = is_known;
 	/* S11: the commands of the former lockd are known by its superblock. On other disks they must end first. */
 	if (is_known) {
 		lockd->disks_count = super.disks_count;

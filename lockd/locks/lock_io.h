@@ -68,7 +68,7 @@ struct lock_later {
 /* How things stand with clusterd. */
 struct lock_cluster {
 	mono_t told_at; /* when it sent its last view; 0: none has come */
-	mono_t awaited_until; /* until then a stop waits for the first view: the former lockd was attached */
+	mono_t awaited_until; /* until then a stop waits for the first view: the former lockd may be attached */
 	char closed[160];	     /* why this node takes no lock; empty: it may */
 	int was_wanted, was_resting; /* as answered */
 	uint64_t held_sum;	     /* likewise */

@@ -84,8 +84,6 @@ static struct lock_ask *old_make(struct lockd_locks *locks, struct lock_run *run
 		daemon_log(DAEMON_WARN, "lock %s: %s", ask->name, err.text);
 	ask->is_old = ask->is_adopted = ask->is_held = ask->is_resting = 1;
 	locks->lockd->resting++;
-	if (options->cluster)
-		locks->cluster.awaited_until = mono_add_ms(clock_now(), options->member_timeout_ms);
 	daemon_log(DAEMON_INFO, "lock %s: taken over from a former lockd", ask->name);
 	return ask;
 }
@@ -100,7 +98,14 @@ static void *old_found(struct lock_run *run, const struct lock_note *note, void 
 
 int lock_old_find(struct lockd_locks *locks, struct err *err)
 {
-	return lock_runs_find(locks->lockd, old_found, lock_ask_left, locks, err);
+	const struct lockd *lockd = locks->lockd;
+	const int rc = lock_runs_find(locks->lockd, old_found, lock_ask_left, locks, err);
+
+	/* A waiter was enough to attach it. */
+	if (lockd->options.cluster && (lockd->has_predecessor || lockd->resting))
+		locks->cluster.awaited_until = mono_add_ms(clock_now(),
+							   lockd->options.member_timeout_ms);
+	return rc;
 }
 
 /* End a command whose `lock run` is gone. The core does that once it knows the command. */

@@ -44,14 +44,14 @@ teardown() { locks_teardown; }
 
 @test "a lockd that is stopped before its first view leaves no dependant behind" {
 	cluster 2 --set 'MEMBER_TIMEOUT 20s'
-	holds b web
+	holds a web
+	waits b web
+	await b '.lease.dependants == ["lockd"]'
 	nodes signal STOP b clusterd
 	nodes restart b lockd
-	logged b 'taken over from a former lockd'
+	eventually lockd_is b '.view.epoch == 0'
 	nodes signal TERM b lockd
-	is_ended() { ! on b kill -0 "$(<b.web.pid)"; }
-	eventually is_ended
-	beats_pass a 1
+	beats_pass a 2
 	nodes signal CONT b clusterd
 	await b '.lease.dependants == []'
 }
