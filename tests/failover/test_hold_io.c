@@ -160,9 +160,12 @@ static void only_the_first_keeper_takes_disks_by_hand(void **state)
 	static const struct package package = { .name = "db" };
 	static const struct keeper keepers[] = {
 		{ .package = &package,
+		  .group = "group",
 		  .is_successor = 1,
 		  .order = { .is_by_hand = 1, .wanted = COPY_RUNNING } },
-		{ .package = &package, .order = { .is_by_hand = 1, .wanted = COPY_HALTED } },
+		{ .package = &package,
+		  .group = "group",
+		  .order = { .is_by_hand = 1, .wanted = COPY_HALTED } },
 	};
 	const int before = frees;
 	struct err why;
