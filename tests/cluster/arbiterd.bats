@@ -149,6 +149,7 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 @test "S12: it does not start on a folder in which it cannot note its machine" {
 	unshare --mount true || skip "needs a mount namespace"
 	mkdir full
+	# shellcheck disable=SC2016
 	run ! unshare --mount --net sh -c 'mount -t tmpfs -o size=64k,uid=65534,gid=65534,mode=700 none full
 		cat /dev/zero >full/filler; exec timeout 20 "$0" --folder full --port 0 --socket full.sock' "$HOLDFAST_BIN/arbiterd"
 	[[ $output == *"full/machine: No space left"* ]]
