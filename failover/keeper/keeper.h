@@ -163,10 +163,10 @@ int memory_load(struct memory *memory, struct err *err);
 
 /* Each writes only what has changed. 0, or -1 with errno. */
 int memory_save(const struct memory *memory);
-
-/* That has failed, and yet a script is about to stop. Until a save succeeds, the next keeper takes that stop for failed. */
-void memory_outdate(const struct memory *memory);
 int report_save(const struct keeper_core *core);
+
+/* The memory could not be saved, and yet a script is about to stop. Until a save succeeds, the next keeper takes that stop for failed. */
+void memory_outdate(const struct memory *memory);
 
 /* ---- agent_address_io.c ---- */
 

@@ -22,7 +22,8 @@ int lockd_cluster_read(struct lockd_options *options, struct err *err);
  * finds such disks and no command is left, it restarts. */
 int lockd_cluster_disks_open(struct lockd *lockd, struct err *err);
 
-/* Without a lockd this node has no arbiter, and its loss of quorum resets it (S8). So no restart begins before this says 1.
+/* Without a lockd this node has no arbiter, and its loss of quorum resets it (S8). So a restart that keeps the
+ * commands waits until this says 1. One for other disks does not ask.
  * It judges the files, and tries the installed program in a child: ask again. The log tells what is wrong. 1 without --cluster. */
 int lockd_cluster_heir_would_start(struct lockd *lockd);
 
