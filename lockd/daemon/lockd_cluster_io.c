@@ -147,9 +147,17 @@ static int heir_files_check(const struct lockd *lockd, struct err *err)
 	return has_failed ? err->rc : 0;
 }
 
+static void restart_try(uv_timer_t *timer);
+
+static void trial_passed(void)
+{
+	if (again.data)
+		restart_try(&again);
+}
+
 int lockd_cluster_heir_would_start(struct lockd *lockd)
 {
-	static struct trial trial = { .option = "--version" };
+	static struct trial trial = { .option = "--version", .passed = trial_passed };
 	static struct err told;
 	struct err err = { 0 };
 	int has_passed;
@@ -248,6 +256,13 @@ int lockd_cluster_guards_check(const char *lock, struct err *err)
 	return err_set(err, RC_BUSY, "see holdfast status",
 		       "lock %s has other data disks now, and lockd could not restart for them yet",
 		       lock);
+}
+
+int lockd_cluster_file_is_new(void)
+{
+	struct stat now = seen;
+
+	return applied && seen.st_size >= 0 && cluster_file_has_changed(&now);
 }
 
 int lockd_cluster_is_deleted(void)

@@ -6,6 +6,7 @@
  * repeated after either side was killed. The lease ends the group as it ends any command, but only the keeper ends the term.
  */
 #include "host/json.h"
+#include "lockd/daemon/lockd_cluster_io.h"
 #include "lockd/locks/lock_io.h"
 
 static struct lock_ask *ask_find(struct lockd_locks *locks, const json_t *request)
@@ -55,9 +56,13 @@ static int absent_serve(struct lockd_locks *locks, struct rpc_call *call, struct
 	if (!locks->lockd->is_active || locks->lockd->is_stopping || !locks->is_core_there)
 		return err_set(err, RC_BUSY, "see holdfast status",
 			       "lock %.64s: this node is not active on its lock disks", name);
-	if (member_number(call->request, "guards") > (link ? link->guard->units_count : 0))
+	/* The keeper may be ahead of lockd. Its devices would be refused then, and its package would fail. */
+	if (lockd_cluster_guards_check(name, err))
+		return err->rc;
+	if (lockd_cluster_file_is_new() ||
+	    member_number(call->request, "guards") > (link ? link->guard->units_count : 0))
 		return err_set(err, RC_BUSY, "see the log of lockd",
-			       "lock %.64s: lockd has not read its new GUARDED_DISK yet", name);
+			       "lock %.64s: lockd has not read the new cluster file yet", name);
 	if (!member_is_true(call->request, "runs"))
 		lock_detached_end(locks, name);
 	lock_ask_run(call);

@@ -299,6 +299,18 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	grep 'have changed since the check' said
 }
 
+@test "a package that has lost its guard waits for a lockd that still has it" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	on a mount --bind /bin/false "$HOLDFAST_BIN/lockd"
+	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	db_add
+	noted 'could not restart for them yet|cannot be had'
+	run ! grep 'cannot be had' db.log
+	on a umount -l "$HOLDFAST_BIN/lockd"
+	runs_on a
+}
+
 @test "S5: no guard takes the disk of another package" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin next.conf

@@ -100,6 +100,11 @@ int lockd_cluster_guards_check(const char *lock, struct err *err)
 	return 0;
 }
 
+int lockd_cluster_file_is_new(void)
+{
+	return 0;
+}
+
 int lockd_cluster_super_keep(const struct lockd *daemon, struct err *err)
 {
 	(void)daemon, (void)err;
