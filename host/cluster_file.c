@@ -10,7 +10,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -20,7 +19,7 @@
 
 #define UUID_PATH "/sys/class/dmi/id/product_uuid"
 
-enum { NOTE_BYTES = 128 };
+enum { NOTE_BYTES = 160 };
 
 const char *cluster_file_path(char path[PATH_MAX], const char *name)
 {
@@ -105,11 +104,10 @@ int cluster_file_take(struct cluster_file *file, const char *text, size_t bytes,
 
 static int note_make(char note[NOTE_BYTES], struct err *err)
 {
-	char path[PATH_MAX], uuid[64];
-	struct stat folder;
+	char path[PATH_MAX], uuid[64], folder[FOLDER_IDENTITY_BYTES];
 	ssize_t got;
 
-	if (stat(cluster_file_path(path, "."), &folder) != 0)
+	if (folder_identify(cluster_file_path(path, "."), folder))
 		return err_set(err, RC_INTERNAL, NULL, "%s: %s", path, strerror(errno));
 	got = file_read(UUID_PATH, uuid, sizeof uuid);
 	if (got < 0 && errno != ENOENT)
@@ -117,8 +115,7 @@ static int note_make(char note[NOTE_BYTES], struct err *err)
 			       "%s: cannot be read: %s", UUID_PATH, strerror(errno));
 	if (got <= 0)
 		snprintf(uuid, sizeof uuid, "none");
-	snprintf(note, NOTE_BYTES, "uuid %.*s inode %llu\n", (int)strcspn(uuid, "\n"), uuid,
-		 (unsigned long long)folder.st_ino);
+	snprintf(note, NOTE_BYTES, "uuid %.*s %s\n", (int)strcspn(uuid, "\n"), uuid, folder);
 	return 0;
 }
 
@@ -135,7 +132,7 @@ int cluster_file_check_machine(struct err *err)
 	if (note_make(here, err))
 		return err->rc;
 	/* Kernels have printed the UUID in either case. */
-	if (strcasecmp(noted, here) == 0)
+	if (folder_notes_agree(noted, here))
 		return 0;
 	return err_set(err, RC_CONFIG,
 		       "only if it has replaced that machine for good: remove this file, and "

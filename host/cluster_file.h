@@ -46,7 +46,7 @@ const char *cluster_file_package_path(char path[PATH_MAX], const char *package, 
 int cluster_file_load(struct cluster_file *file, const char *name, struct err *err);
 
 /* S12: a copy of this folder would be a second node with the same vote and slot. So the folder notes where it
- * was made: the UUID of the machine (SMBIOS 3, 7.2.1), if it has one, and its own inode.
+ * was made: the UUID of the machine (SMBIOS 3, 7.2.1), if it has one, and its own identity (file.h).
  * RC_CONFIG: the note names another machine or folder. RC_INTERNAL: it cannot be read. */
 int cluster_file_check_machine(struct err *err);
 

@@ -179,3 +179,36 @@ ssize_t file_read(const char *path, char *text, size_t size)
 	errno = error;
 	return error ? -1 : (ssize_t)length;
 }
+
+#define BORN " born "
+
+int folder_identify(const char *path, char identity[FOLDER_IDENTITY_BYTES])
+{
+	struct statx about;
+	int length;
+
+	if (statx(AT_FDCWD, path, 0, STATX_INO | STATX_BTIME, &about))
+		return -1;
+	length = snprintf(identity, FOLDER_IDENTITY_BYTES, "inode %llu",
+			  (unsigned long long)about.stx_ino);
+	if (about.stx_mask & STATX_BTIME)
+		snprintf(identity + length, FOLDER_IDENTITY_BYTES - (size_t)length,
+			 BORN "%lld.%09u", (long long)about.stx_btime.tv_sec,
+			 about.stx_btime.tv_nsec);
+	return 0;
+}
+
+/* Of the part of a note that the other one has too. */
+static size_t note_length(const char *note, const char *other)
+{
+	const char *born = strstr(note, BORN);
+
+	return born && !strstr(other, BORN) ? (size_t)(born - note) : strcspn(note, "\n");
+}
+
+int folder_notes_agree(const char *a, const char *b)
+{
+	const size_t length = note_length(a, b);
+
+	return length == note_length(b, a) && strncasecmp(a, b, length) == 0;
+}

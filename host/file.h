@@ -44,4 +44,13 @@ int folder_make_for(const char *path, mode_t mode);
 /* Flush the folder of a file: until then a crash may take the file's name. */
 int folder_sync_of(const char *path);
 
+enum { FOLDER_IDENTITY_BYTES = 64 };
+
+/* S12: what a copy of a folder does not share with it, as "inode N born SECONDS.NANOSECONDS". The roots of two file systems
+ * may have one inode. "born" is left out where statx(2) tells no birth time. */
+int folder_identify(const char *path, char identity[FOLDER_IDENTITY_BYTES]);
+
+/* Compare two lines that end in such an identity, in either case. "born" counts if both have it. */
+int folder_notes_agree(const char *a, const char *b);
+
 #endif

@@ -108,17 +108,18 @@ static int privileges_drop(int folder, const struct stat *about, struct err *err
 	return 0;
 }
 
-/* S12: a copy of the folder would break each tie a second time. So the folder notes its machine and its own inode. */
-static int folder_check(const struct stat *about, const uint8_t machine[MACHINE_BYTES],
-			struct err *err)
+/* S12: a copy of the folder would break each tie a second time. So the folder notes its machine and its own identity. */
+static int folder_check(const uint8_t machine[MACHINE_BYTES], struct err *err)
 {
-	char here[2 * MACHINE_BYTES + 48], noted[sizeof here], hex[2 * MACHINE_BYTES + 1];
+	char folder[FOLDER_IDENTITY_BYTES], hex[2 * MACHINE_BYTES + 1];
+	char here[sizeof "machine " + sizeof hex + sizeof folder], noted[sizeof here];
 
-	snprintf(here, sizeof here, "machine %s inode %llu\n",
-		 sodium_bin2hex(hex, sizeof hex, machine, MACHINE_BYTES),
-		 (unsigned long long)about->st_ino);
+	if (folder_identify(".", folder))
+		return err_set(err, RC_INTERNAL, NULL, "%s: %s", given.folder, strerror(errno));
+	snprintf(here, sizeof here, "machine %s %s\n",
+		 sodium_bin2hex(hex, sizeof hex, machine, MACHINE_BYTES), folder);
 	if (file_read(NOTE, noted, sizeof noted) >= 0)
-		return strcmp(noted, here) == 0
+		return folder_notes_agree(noted, here)
 			       ? 0
 			       : err_set(err, RC_CONFIG, "see MOVING in arbiterd(8)",
 					 "%s: is a copy, or was made on another machine",
@@ -161,7 +162,7 @@ static int serve(struct err *err)
 	    stream_listen(&listener, loop, &clients_service, given.address, &given.port, NULL,
 			  err) ||
 	    rpc_server_open(&admin, loop, &service, err) || privileges_drop(folder, &about, err) ||
-	    folder_check(&about, machine, err) || served_load(err))
+	    folder_check(machine, err) || served_load(err))
 		return err->rc;
 	daemon_log(DAEMON_INFO, "serves at port %u", given.port);
 	notify_send("READY=1");

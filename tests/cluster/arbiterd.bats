@@ -65,6 +65,26 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	[[ $output == *"is a copy"* ]]
 }
 
+@test "S12: nor is a copy with the same inode, or the same folder on another machine" {
+	local born note
+	cp -a folder copy
+	born=$(stat -c %.9W copy)
+	[[ $born != 0* ]] || skip "this file system tells no birth time"
+	for note in "s/inode [0-9]*/inode $(stat -c %i copy)/" \
+		"s/.*/machine $(printf %032d 7) inode $(stat -c %i copy) born $born/"; do
+		sed "$note" folder/machine >copy/machine
+		run -2 timeout 20 arbiterd --folder copy --listen "$host" --port 0 --socket second
+		[[ $output == *"is a copy"* ]]
+	done
+}
+
+@test "a note without a birth time still counts" {
+	sed 's/ born .*//' folder/machine >note
+	cat note >folder/machine
+	server_start
+	client --writes 1
+}
+
 @test "a late write is refused, also after a restart" {
 	client --writes 1 --epoch 5 --sequence 7
 	server_start
