@@ -293,7 +293,12 @@ static void node_look(struct survey *survey, const json_t *node)
 	if (member_is(report, "state", "halted") && !is_lost)
 		state = "halted";
 	node_row(survey, node, state);
-	if (is_lost)
+	if (member_is_true(node, "rival"))
+		survey_find(survey, SURVEY_UNPROTECTED,
+			    "both sides may run the same services, and time proves no end",
+			    "switch one side off; on the other: holdfast cluster confirm NODE",
+			    "the lock disk has shown it in a cluster without this node");
+	else if (is_lost)
 		lost_look(survey, node);
 	if (member_is_true(report, "ejected"))
 		survey_find(survey, SURVEY_DEGRADED,

@@ -204,14 +204,18 @@ static void status_add(struct clusterd *daemon, json_t *status)
 
 	for (size_t i = 0; daemon->conf->disks_count && i < json_array_size(nodes); i++) {
 		json_t *node = json_array_get(nodes, i);
-		const struct disk_peer *peer = &channel.peers[member_number(node, "node")];
+		const unsigned n = (unsigned)member_number(node, "node");
+		const struct disk_peer *peer = &channel.peers[n];
 
-		if (member_number(node, "node") == daemon->self)
+		if (n == daemon->self)
 			continue;
 		json_array_append_new(json_object_get(node, "channels"),
 				      json_pack("{s:s, s:s}", "name", "disk", "state",
 						peer->is_up ? "up" : "down"));
 		json_object_set_new(node, "cut_off", json_boolean(peer->is_cut_off));
+		if (nodes_have(daemon->memory->rivals, n) ||
+		    (nodes_have(daemon->rivals, n) && peer->is_rival_told))
+			json_object_set_new(node, "rival", json_true());
 	}
 }
 

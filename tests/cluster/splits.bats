@@ -59,6 +59,8 @@ print(end - size, size)' "$NODES/lock.disk"
 	for node in a b; do logged "$node" 'runs in a cluster without this node'; done
 	run ! on a holdfast lock run --wait 1 web -- true
 	[[ $output == *'b runs in a cluster without this node'* ]]
+	run -4 on a holdfast status
+	[[ $output == *'node b: the lock disk has shown it in a cluster without this node'* ]]
 	# What was seen once counts for good.
 	nodes stop b lockd
 	nodes restart a clusterd
