@@ -188,9 +188,9 @@ int group_note_get(const char *name, char *text, size_t size)
 	return note_get(name, NOTE, text, size);
 }
 
-void group_doom_set(const char *name, const char *why)
+int group_doom_set(const char *name, const char *why)
 {
-	(void)note_set(name, NOTE_DOOM, why);
+	return note_set(name, NOTE_DOOM, why);
 }
 
 int group_is_doomed(const char *name, char *why, size_t size)

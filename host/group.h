@@ -94,8 +94,9 @@ int group_hold(const char *name);
 int group_note_set(const char *name, const char *text);
 int group_note_get(const char *name, char *text, size_t size);
 
-/* A word that lockd leaves before it kills a package. So whoever sees a process die can tell at once whether that is why. */
-void group_doom_set(const char *name, const char *why);
+/* A word that lockd leaves before it kills a package. So whoever sees a process die can tell at once whether that is why.
+ * The first returns 0 or -errno. */
+int group_doom_set(const char *name, const char *why);
 int group_is_doomed(const char *name, char *why, size_t size);
 
 /* The group belongs to no lock any more, whatever runs in it. */

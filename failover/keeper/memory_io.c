@@ -2,6 +2,7 @@
  *
  * memory_io.c - what a keeper writes down: its memory for the next one, and its report. Caller: loop_io.c.
  */
+#include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -45,7 +46,9 @@ void memory_outdate(const struct memory *memory)
 {
 	char path[PATH_MAX];
 
-	chmod(keeper_path(path, memory->core.package->name, "memory"), S_IRWXU);
+	if (chmod(keeper_path(path, memory->core.package->name, "memory"), S_IRWXU))
+		keeper_say("%s: %s; another keeper would not know of this stop", path,
+			   strerror(errno));
 }
 
 /* S11: that stop may have failed, and a second one may find nothing to do. */

@@ -584,7 +584,13 @@ void lock_run_end(struct lock_run *run)
 
 void lock_run_doom(const struct lock_run *run, const char *why)
 {
-	group_doom_set(run->group, why);
+	const int rc = group_doom_set(run->group, why);
+
+	if (rc && rc != -ENOENT)
+		daemon_log(DAEMON_WARN,
+			   "control group %s cannot be marked: %s; its keeper may take the kill "
+			   "for a failure",
+			   run->group, strerror(-rc));
 }
 
 void lock_run_stopped_set(struct lock_run *run)

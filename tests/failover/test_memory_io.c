@@ -18,6 +18,11 @@
 
 const struct field known_fields[] = { { 0 } };
 
+void keeper_say(const char *fmt, ...)
+{
+	fail_msg("%s", fmt);
+}
+
 static void every_flag_of_an_item_is_handed_on(void **state)
 {
 	static const struct package package = { .name = "db" };
