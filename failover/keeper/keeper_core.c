@@ -569,12 +569,15 @@ static void starts_ahead_prolong(struct keeper_core *core)
 static void time_charge(struct keeper_core *core, const struct keep_event *event)
 {
 	const mono_t until = mono_add_ms(event->now, -event->unseen_ms);
+	const mono_t whole = mono_add_ms(event->now, core->package->halt_ms);
 
 	if (core->is_counting && mono_before(core->now, until))
 		core->run.start_spent_ns += until.ns - core->now.ns;
 	core->is_counting = 0;
-	if (core->run.phase == COPY_HALTING)
-		core->run.halt_until = mono_add_ms(core->run.halt_until, event->unseen_ms);
+	/* Several calls may tell of the same time, or of one before the halt. */
+	if (core->run.phase == COPY_HALTING && mono_before(core->run.halt_until, whole))
+		core->run.halt_until = mono_min(mono_add_ms(core->run.halt_until, event->unseen_ms),
+						whole);
 }
 
 void keep_step(struct keeper_core *core, const struct keep_event *event, struct keep_out *out)

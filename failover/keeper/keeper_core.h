@@ -52,6 +52,7 @@ enum keep_outcome {
 	OUTCOME_UNREACHED, /* a check cannot tell: an agent has missed the daemons, or systemd is busy */
 	OUTCOME_NOT_BEGUN, /* the keeper was killed before it let the child begin */
 	OUTCOME_TAKEN,	   /* a start has failed, for another machine has the address */
+	OUTCOMES,
 };
 
 enum keep_state { ITEM_DOWN, ITEM_UNKNOWN, ITEM_UP };

@@ -371,7 +371,7 @@ static struct call_result result_find(unsigned item)
 	if (!result_read("result", item, &result) && !result_read("not-begun", item, &result)) {
 		result = (struct call_result){ .outcome = OUTCOME_VANISHED,
 					       .text = "its process has left no result" };
-		if (told >= OUTCOME_DONE && told <= OUTCOME_TAKEN)
+		if (told >= OUTCOME_DONE && told < OUTCOMES)
 			result = (struct call_result){ .outcome = (enum keep_outcome)told,
 						       .text = "the reason could not be written" };
 	}

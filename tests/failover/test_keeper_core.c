@@ -93,6 +93,17 @@ static void the_start_of_a_guest_finishes_or_leaves_something(void **state)
 	}
 }
 
+static void a_halt_gets_no_more_time_back_than_it_had(void **state)
+{
+	(void)state;
+	running("halt_script_timeout 5\n" DISK SERVICE, 0);
+	THEN(tell(COPY_HALTED, PROVEN_ALL), "stop2 [halting]");
+	THEN(after(4000), "");
+	THEN(step((struct keep_event){ .kind = KEEP_DONE, .item = 2, .unseen_ms = 60000 }),
+	     "stop1");
+	assert_int_equal(mono_left_ms(now, core.run.halt_until), 5000);
+}
+
 static void after_maintenance_the_mounts_are_checked_first(void **state)
 {
 	(void)state;
@@ -852,6 +863,7 @@ int main(void)
 		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
 		cmocka_unit_test(only_the_first_service_goes_ahead),
 		cmocka_unit_test(the_start_of_a_guest_finishes_or_leaves_something),
+		cmocka_unit_test(a_halt_gets_no_more_time_back_than_it_had),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
 		cmocka_unit_test(a_daemon_outside_its_group_starts_again_inside),
