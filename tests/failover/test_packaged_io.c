@@ -15,6 +15,7 @@
 
 #include <cmocka.h>
 
+#include "base/timing_cluster.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
@@ -23,7 +24,7 @@
 struct packaged packaged;
 
 static char folder[] = "/tmp/holdfast-test-XXXXXX";
-static struct cluster_conf conf = { .member_ms = 600000, .nodes[1].name = "a" };
+static struct cluster_conf conf = { .member_ms = 600000, .stop_ms = 3600000, .nodes[1].name = "a" };
 static struct package package;
 static struct local *db;
 
@@ -34,11 +35,14 @@ static struct {
 	unsigned landed; /* so many of its receipts */
 } asked;
 
-/* The last "table-put". */
+/* The last "table-put", and the last "attach". */
 static struct {
 	void (*answered)(void *context, const json_t *answer, const struct err *err);
 	void *context;
-} put;
+} put, attach;
+
+static int64_t ahead_ms; /* what is due within this time is due now */
+static unsigned starts;
 
 /* ---- the rest of packaged ---- */
 
@@ -52,12 +56,14 @@ int rpc_link_ask(struct rpc_link *link, const char *op, json_t *members,
 		put.answered = answered;
 		put.context = context;
 	}
+	if (strcmp(op, "attach") == 0)
+		attach.answered = answered;
 	return 0;
 }
 
 int is_due(mono_t when)
 {
-	return mono_reached(clock_now(), when);
+	return mono_reached(mono_add_ms(clock_now(), ahead_ms), when);
 }
 
 void packaged_tell(enum daemon_weight weight, json_t *fields, const char *fmt, ...)
@@ -152,10 +158,12 @@ int spares_take_over(void)
 	return take_over_result;
 }
 
+/* It refuses, so that no keeper is started. */
 int alias_start_check(unsigned p, struct err *err)
 {
-	(void)p, (void)err;
-	return 0;
+	(void)p;
+	starts++;
+	return err_set(err, RC_STATE, NULL, "not in a test");
 }
 
 void look_steps(const struct plan_world *world, size_t from, json_t *answer)
@@ -231,6 +239,29 @@ static void put_answer(const struct err *err)
 
 	put.answered(put.context, answer, err);
 	json_decref(answer);
+}
+
+static void copy_runs(void)
+{
+	char path[PATH_MAX];
+
+	mkdir(keeper_path(path, "db", ""), 0700);
+	db->has_keeper = 1;
+	db->order = (struct keeper_order){ .wanted = COPY_RUNNING, .stop_by = MONO_NEVER };
+	db->report = (struct keeper_report){ .state = COPY_RUNNING, .is_alive = 1 };
+}
+
+/* The first test, for no lease must have been heard of. */
+static void a_copy_stops_though_clusterd_has_never_answered(void **state)
+{
+	(void)state;
+	copy_runs();
+	machine_settle();
+	assert_int_equal(db->order.wanted, COPY_RUNNING);
+	ahead_ms = timing_lease_ms(conf.member_ms);
+	machine_settle();
+	ahead_ms = 0;
+	assert_int_equal(db->order.wanted, COPY_HALTED);
 }
 
 static void an_order_that_cannot_be_read_is_no_halt(void **state)
@@ -310,6 +341,25 @@ static void only_a_write_committed_in_this_view_is_acted_on(void **state)
 	assert_true(db->has_keeper);
 	put_answer(NULL);
 	turn_settle();
+	assert_false(db->has_keeper);
+}
+
+static void a_write_that_another_has_overtaken_is_not_acted_on(void **state)
+{
+	struct copy *copy = &packaged.world.states[0].copies[1];
+
+	(void)state;
+	db->has_keeper = packaged.has_changed = 1;
+	turn_settle();
+	put_answer(NULL);
+	copy->state = COPY_LOST;
+	turn_settle();
+	copy->state = COPY_HALTED;
+	assert_true(db->has_keeper);
+	for (int round = 0; round < 2; round++) {
+		put_answer(NULL);
+		turn_settle();
+	}
 	assert_false(db->has_keeper);
 }
 
@@ -414,16 +464,89 @@ static void lease_renew(int64_t for_ms)
 	json_decref(progress);
 }
 
+enum { START = 1, PROMOTE = 2, ATTACH = 4, GIVE_BACK = 8 };
+
+/* Try each, and return those that were carried out. */
+static unsigned ways_up(void)
+{
+	struct err err;
+	unsigned ways;
+
+	starts = 0;
+	machine_act(0, TURN_START, "");
+	ways = starts ? START : 0;
+	copy_runs();
+	machine_act(0, TURN_PROMOTE, "");
+	ways |= db->order.wanted == COPY_PROMOTED ? PROMOTE : 0;
+	db->order.wanted = COPY_DETACHED;
+	machine_act(0, TURN_ATTACH, "");
+	ways |= db->order.wanted == COPY_RUNNING ? ATTACH : 0;
+	db->order.is_by_hand = 1;
+	machine_adopt(db, &err);
+	return ways | (db->order.is_by_hand ? 0 : GIVE_BACK);
+}
+
 static void nothing_goes_up_on_a_lease_that_has_run_out(void **state)
 {
-	char path[PATH_MAX];
+	(void)state;
+	lease_renew(3600000);
+	assert_int_equal(ways_up(), START | PROMOTE | ATTACH | GIVE_BACK);
+	lease_renew(-1);
+	assert_int_equal(ways_up(), 0);
+}
+
+static void nothing_goes_up_on_an_evicted_node(void **state)
+{
+	json_t *progress = json_pack("{s:s}", "why", "evicted");
 
 	(void)state;
-	mkdir(keeper_path(path, "db", ""), 0700);
-	lease_renew(-1);
-	db->order.wanted = COPY_RUNNING;
-	machine_act(0, TURN_PROMOTE, "");
-	assert_int_equal(db->order.wanted, COPY_RUNNING);
+	lease_renew(3600000);
+	machine_lease_heard(progress);
+	json_decref(progress);
+	assert_int_equal(ways_up(), 0);
+	attach.answered(NULL, NULL, &(struct err){ .rc = RC_UNREACHABLE });
+}
+
+static void a_copy_stops_when_clusterd_refuses_the_lease(void **state)
+{
+	json_t *answer = json_object();
+
+	(void)state;
+	for (int is_refused = 0; is_refused <= 1; is_refused++) {
+		lease_renew(3600000);
+		copy_runs();
+		attach.answered(NULL, answer,
+				&(struct err){ .rc = is_refused ? RC_STATE : RC_BUSY });
+		machine_settle();
+		assert_int_equal(db->order.wanted, is_refused ? COPY_HALTED : COPY_RUNNING);
+	}
+	json_decref(answer);
+}
+
+static void a_late_stop_has_only_the_time_that_the_lease_leaves(void **state)
+{
+	const mono_t stop_by = mono_add_ms(clock_now(), conf.stop_ms / 2);
+	json_t *progress = json_pack("{s:s, s:I}", "progress", "lease", "stop_by_ns",
+				     (json_int_t)stop_by.ns);
+
+	(void)state;
+	copy_runs();
+	machine_lease_heard(progress);
+	json_decref(progress);
+	ahead_ms = AGAIN_MS;
+	machine_settle();
+	ahead_ms = 0;
+	assert_true(mono_before(db->order.stop_by, stop_by));
+}
+
+static void nothing_starts_with_an_old_cluster_file(void **state)
+{
+	(void)state;
+	lease_renew(3600000);
+	packaged.has_old_config = 1;
+	assert_int_equal(ways_up() & (START | GIVE_BACK), 0);
+	packaged.has_old_config = 0;
+	assert_int_equal(ways_up(), START | PROMOTE | ATTACH | GIVE_BACK);
 }
 
 static void a_withdrawn_detach_counts_until_the_keeper_has_read_that(void **state)
@@ -530,7 +653,7 @@ static void a_report_of_leftovers_stays_until_they_are_noted(void **state)
 
 static int begin(void **state)
 {
-	static const char text[] = "package_name db\nnode_name a\nnode_name b\n";
+	static char text[] = "package_name db\nnode_name a\nnode_name b\n";
 	char path[PATH_MAX];
 	struct err err;
 
@@ -542,6 +665,7 @@ static int begin(void **state)
 	packaged.socket = folder;
 	packaged.world.conf = &conf;
 	packaged.world.packages[0] = &package;
+	packaged.texts[0] = text;
 	packaged.world.nodes[1].state = NODE_UP;
 	packaged.modes[1] = TABLE_SERVING;
 	packaged.self = packaged.incarnations[1] = 1;
@@ -560,16 +684,22 @@ static int end(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_copy_stops_though_clusterd_has_never_answered),
 		cmocka_unit_test(an_order_that_cannot_be_read_is_no_halt),
 		cmocka_unit_test(the_claim_of_a_start_by_hand_is_no_package),
 		cmocka_unit_test(claims_on_one_machine_exclude_each_other),
 		cmocka_unit_test(a_copy_is_demoting_until_its_keeper_says_otherwise),
 		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
+		cmocka_unit_test(a_write_that_another_has_overtaken_is_not_acted_on),
 		cmocka_unit_test(a_request_takes_effect_once),
 		cmocka_unit_test(the_rest_of_a_write_may_be_committed_in_the_next_view),
 		cmocka_unit_test(the_receipt_of_one_part_ends_no_request),
 		cmocka_unit_test(a_receipt_does_not_stand_for_a_commit),
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
+		cmocka_unit_test(nothing_goes_up_on_an_evicted_node),
+		cmocka_unit_test(a_copy_stops_when_clusterd_refuses_the_lease),
+		cmocka_unit_test(a_late_stop_has_only_the_time_that_the_lease_leaves),
+		cmocka_unit_test(nothing_starts_with_an_old_cluster_file),
 		cmocka_unit_test(a_withdrawn_detach_counts_until_the_keeper_has_read_that),
 		cmocka_unit_test(no_copy_is_adopted_beside_cmmodnet),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
