@@ -1,0 +1,260 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ * LINK: keeperclient failover/keeper/call_io.c
+ *
+ * test_call_io.c - what the children of a keeper do, with drivers and control groups faked.
+ */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <cmocka.h>
+
+#include "failover/keeper/keeper.h"
+#include "failover/keeper/storage.h"
+#include "host/confine.h"
+
+#define AGENT(type) "agent_name x\nagent_type ocf:heartbeat:" type "\nagent_parameter "
+
+static struct package package;
+static struct keeper keeper = { .package = &package, .group = "g", .folder = "f" };
+static struct keeper_core core;
+
+/* Shared with the children. */
+static struct {
+	int is_confined, calls;
+	char killed[64]; /* names of groups */
+} * seen;
+
+/* ---- the machine ---- */
+
+int confine_late_writes(void)
+{
+	seen->is_confined = 1;
+	return 0;
+}
+
+int group_begin(struct err *err)
+{
+	(void)err;
+	return 0;
+}
+
+void group_derive(const char *base, unsigned number, int is_inside, char name[GROUP_NAME_BYTES])
+{
+	snprintf(name, GROUP_NAME_BYTES, "%s%c%u", base, is_inside ? '/' : '-', number);
+}
+
+int group_ensure(const char *name, struct err *err)
+{
+	(void)name, (void)err;
+	return 0;
+}
+
+int group_enter(const char *name, pid_t pid)
+{
+	(void)name, (void)pid;
+	return 0;
+}
+
+int group_close(const char *name)
+{
+	(void)name;
+	return 1;
+}
+
+void group_remove(const char *name)
+{
+	(void)name;
+}
+
+enum group_left group_kill(const char *name)
+{
+	const size_t used = strlen(seen->killed);
+
+	snprintf(seen->killed + used, sizeof seen->killed - used, " %s", name);
+	return GROUP_EXITING;
+}
+
+/* ---- the rest of the keeper ---- */
+
+int program_await_end(const char *group, int kills, mono_t until)
+{
+	(void)until;
+	if (kills)
+		group_kill(group);
+	return 1;
+}
+
+unsigned program_needs(const struct keeper *of, const struct resource *resource)
+{
+	(void)of, (void)resource;
+	return 0;
+}
+
+int program_environment(const struct keeper *of, struct err *err)
+{
+	(void)of, (void)err;
+	return 0;
+}
+
+unsigned storage_guards(const struct keeper *of)
+{
+	(void)of;
+	return 0;
+}
+
+int storage_refresh(const struct keeper *of, struct err *err)
+{
+	(void)of, (void)err;
+	return 0;
+}
+
+void storage_thaw(const struct keeper *of, const struct resource *resource)
+{
+	(void)of, (void)resource;
+}
+
+void storage_thaw_from(const struct keeper *of, mono_t from)
+{
+	(void)of, (void)from;
+}
+
+const char *error_words(const struct err *err, char *text, size_t size)
+{
+	(void)err;
+	memset(text, 0, size);
+	return text;
+}
+
+struct known known_of(pid_t pid)
+{
+	return (struct known){ .pid = pid };
+}
+
+void keeper_say(const char *fmt, ...)
+{
+	(void)fmt;
+}
+
+void launch_inside(const char *group)
+{
+	(void)group;
+}
+
+void unit_handover_start(void)
+{
+}
+
+static int call_count(const struct keeper *of, const struct resource *resource, struct err *err)
+{
+	(void)of, (void)resource, (void)err;
+	seen->calls++;
+	return 0;
+}
+
+resource_call agent_promote __attribute__((alias("call_count")));
+resource_call agent_demote __attribute__((alias("call_count")));
+resource_call agent_check_promoted __attribute__((alias("call_count")));
+
+const struct resource_driver agent_driver = {
+	.needs = program_needs, .start = call_count, .stop = call_count, .detach = call_count
+};
+const struct resource_driver unit_driver = { .kill = call_count };
+const struct resource_driver address_driver, file_system_driver, script_driver, service_driver,
+	volumes_driver;
+
+/* ---- tests ---- */
+
+static void begin(const char *lines)
+{
+	struct err err;
+	char text[256];
+
+	snprintf(text, sizeof text, "package_name p\n%s\n", lines);
+	assert_int_equal(package_read(&package, "f", text, strlen(text), &err), 0);
+	core = (struct keeper_core){ .package = &package, .count = package.resources_count };
+	memset(seen, 0, sizeof *seen);
+}
+
+/* `is_known`: the keeper could write down that it makes this call. */
+static int outcome_of(unsigned item, enum keep_call call, char is_known)
+{
+	int gate[2], status;
+
+	assert_int_equal(pipe(gate), 0);
+	assert_int_equal(write(gate[1], &is_known, 1), 1);
+	core.items[item].call = call;
+	assert_true(waitpid(call_fork(&keeper, &core, item, gate[0]), &status, 0) > 0);
+	close(gate[0]);
+	close(gate[1]);
+	return WEXITSTATUS(status) - CALL_EXIT;
+}
+
+static int has_io_uring(const char *lines)
+{
+	begin(lines);
+	assert_int_equal(outcome_of(1, CALL_START, 1), OUTCOME_DONE);
+	return !seen->is_confined;
+}
+
+static void disks_that_an_agent_brings_turn_io_uring_off(void **state)
+{
+	(void)state;
+	assert_true(has_io_uring(AGENT("Dummy") "state /run/x"));
+	assert_false(has_io_uring(AGENT("Filesystem") "device /dev/sdx"));
+	assert_false(has_io_uring(AGENT("LVM-activate") "vgname data"));
+}
+
+static void without_room_nothing_is_detached_or_promoted(void **state)
+{
+	(void)state;
+	begin(AGENT("Dummy") "state /run/x");
+	assert_int_equal(outcome_of(1, CALL_DETACH, 0), OUTCOME_FAILED);
+	assert_int_equal(outcome_of(1, CALL_PROMOTE, 0), OUTCOME_FAILED);
+	assert_int_equal(seen->calls, 0);
+	assert_int_equal(outcome_of(1, CALL_DETACH, 1), OUTCOME_DONE);
+	assert_int_equal(outcome_of(1, CALL_STOP, 0), OUTCOME_DONE);
+	assert_int_equal(seen->calls, 2);
+}
+
+static void a_rough_halt_kills_the_group_and_the_started_units(void **state)
+{
+	(void)state;
+	begin("systemd_unit one\nsystemd_unit two");
+	core.items[1].is_touched = 1;
+	calls_kill_all(&keeper, &core);
+	assert_true(wait(NULL) > 0);
+	assert_int_equal(wait(NULL), -1);
+	assert_string_equal(seen->killed, " g");
+	assert_int_equal(seen->calls, 1);
+}
+
+static void the_last_call_kills_all_groups(void **state)
+{
+	(void)state;
+	begin("systemd_unit one");
+	assert_int_equal(outcome_of(0, CALL_CLEAR, 1), OUTCOME_DONE);
+	assert_string_equal(seen->killed, " g/1 g-1 g");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(disks_that_an_agent_brings_turn_io_uring_off),
+		cmocka_unit_test(without_room_nothing_is_detached_or_promoted),
+		cmocka_unit_test(a_rough_halt_kills_the_group_and_the_started_units),
+		cmocka_unit_test(the_last_call_kills_all_groups),
+	};
+
+	seen = mmap(NULL, sizeof *seen, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (seen == MAP_FAILED || setenv("HOLDFAST_PACKAGES_DIR", "/dev/null", 1))
+		return 1;
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
