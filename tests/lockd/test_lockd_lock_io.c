@@ -41,7 +41,9 @@ static void *data;
 static struct read reads[READS_MAX];
 static size_t reads_count;
 static unsigned claims, rests, failed;
-static int failed_rc;
+static int failed_rc, note_rc;
+static size_t waived;
+static const char *package_group;
 static void (*at_rest)(void);
 static mono_t lease_until;
 static const struct lock_note *former; /* of a command that a former lockd has left */
@@ -152,8 +154,9 @@ void lockd_say(struct lockd *of, enum daemon_weight weight, const char *fmt, ...
 
 void rpc_call_ok(struct rpc_call *call, json_t *fields)
 {
-	(void)call, (void)fields;
-	fail();
+	assert_string_equal(call->op, "waive");
+	waived = json_array_size(json_object_get(fields, "names"));
+	json_decref(fields);
 }
 
 void rpc_call_fail(struct rpc_call *call, const struct err *err)
@@ -264,8 +267,8 @@ int lock_runs_find(struct lockd *of, lock_run_found *found, lock_run_over *over,
 
 int lock_run_note(struct lock_run *run, const struct lock_note *noted, struct err *err)
 {
-	(void)run, (void)noted, (void)err;
-	return 0;
+	(void)run, (void)noted;
+	return note_rc ? err_set(err, note_rc, NULL, "no room") : 0;
 }
 
 const json_t *lock_run_devices(const struct lock_run *run)
@@ -341,7 +344,7 @@ void lock_run_end(struct lock_run *run)
 const char *lock_run_package(const struct lock_run *run)
 {
 	(void)run;
-	return NULL;
+	return package_group;
 }
 
 void lock_run_disown(struct lock_run *run)
@@ -371,6 +374,8 @@ static int begin(void **state)
 	reads_count = 0;
 	claims = rests = failed = kills = stales = takeovers = 0;
 	at_rest = NULL;
+	package_group = NULL;
+	note_rc = lockd.options.cluster = lockd.is_active = lockd.is_stopping = 0;
 	lease_until = mono_add_ms(clock_now(), LEASE_MS);
 	lockd.loop = (uv_loop_t){ 0 };
 	assert_int_equal(uv_loop_init(&lockd.loop), 0);
@@ -562,6 +567,70 @@ static void a_break_counts_as_a_takeover(void **state)
 	assert_int_equal(takeovers, 1);
 }
 
+static void an_ejected_node_waives_nothing(void **state)
+{
+	static struct guard guard = { .lockd = &lockd, .lock = "x" };
+	struct lockd_locks *locks = data;
+	json_t *request = json_pack("{s:[s]}", "names", "x");
+
+	(void)state;
+	locks->core.view = (struct lock_view){
+		.epoch = 1, .since = 1, .members = 1, .is_attached = 1, .until = MONO_NEVER
+	};
+	locks->guards[0] = (struct lock_guard){ .locks = locks, .guard = &guard };
+	guard.core.answer_by = MONO_NEVER;
+	for (uint8_t is_ejected = 0; is_ejected <= 1; is_ejected++) {
+		guard.core.memory.is_ejected = is_ejected;
+		locks->guards_count = 1;
+		run(&(struct rpc_call){ .request = request }, "waive");
+		locks->guards_count = 0;
+		assert_int_equal(waived, !is_ejected);
+	}
+	json_decref(request);
+}
+
+static void keeper_wishes(const char *wish)
+{
+	static struct rpc_call call;
+	json_t *request = json_pack("{s:s, s:s, s:s}", "name", "x", "group", "g", "wish", wish);
+
+	lockd.options.cluster = 1;
+	call = (struct rpc_call){ .request = request };
+	run(&call, "keep");
+	json_decref(request);
+	call.request = NULL;
+}
+
+/* The keeper asks again after RC_BUSY. A refusal would fail its package. */
+static void a_stopping_lockd_puts_a_start_off(void **state)
+{
+	(void)state;
+	lockd.is_active = lockd.is_stopping = 1;
+	keeper_wishes("hold");
+	assert_int_equal(failed, 1);
+	assert_int_equal(failed_rc, RC_BUSY);
+}
+
+static void a_detach_that_cannot_be_noted_keeps_the_lock(void **state)
+{
+	const struct lock_note noted = {
+		.name = "x", .term = 1, .incarnation = 1, .until = lease_until
+	};
+	struct lockd_locks *locks = data;
+	struct err err = { 0 };
+
+	(void)state;
+	former = &noted;
+	package_group = "g";
+	assert_int_equal(lock_old_find(locks, &err), 0);
+	lock_old_join(locks);
+	note_rc = RC_INTERNAL;
+	keeper_wishes("detach");
+	assert_int_equal(failed, 1);
+	assert_int_equal(failed_rc, RC_INTERNAL);
+	assert_int_equal(lock_core_stage(&locks->core, locks->asks->id), LOCK_STAGE_HELD);
+}
+
 /* A term that owes the ejection of our own key names the term of that key (S12). */
 static void the_core_is_told_our_key(void **state)
 {
@@ -614,6 +683,10 @@ int main(void)
 						end),
 		cmocka_unit_test_setup_teardown(a_taken_lock_leaves_stale_caches, begin, end),
 		cmocka_unit_test_setup_teardown(a_break_counts_as_a_takeover, begin, end),
+		cmocka_unit_test_setup_teardown(an_ejected_node_waives_nothing, begin, end),
+		cmocka_unit_test_setup_teardown(a_stopping_lockd_puts_a_start_off, begin, end),
+		cmocka_unit_test_setup_teardown(a_detach_that_cannot_be_noted_keeps_the_lock, begin,
+						end),
 		cmocka_unit_test_setup_teardown(the_core_is_told_our_key, begin, end),
 		cmocka_unit_test_setup_teardown(the_core_is_told_of_the_undead, begin, end),
 		cmocka_unit_test_setup_teardown(the_core_is_told_the_drain, begin, end),
