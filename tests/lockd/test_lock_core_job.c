@@ -609,6 +609,46 @@ static struct lock_term *lost_with_other_disks(void)
 	return &said;
 }
 
+/* Node 2 was to eject node 3, and has given up. The disk shows no key of either. */
+static void ejection_that_is_still_owed_needs_another_proof(void **state)
+{
+	enum { NONE, UNPROVEN, OLD_VIEW, OTHER_DISKS, NO_CLUSTERD, NO_VIEWS, FLAWS };
+
+	(void)state;
+	for (int flaw = NONE; flaw < FLAWS; flaw++) {
+		const struct lock_peer gone[3] = {
+			[1] = { .state = LOCK_PEER_LEFT, .incarnation = 1, .first = 1 }
+		};
+		const struct lock_term *other = lost_with_other_disks();
+		struct lock_term said = released;
+
+		said.owed = 4;
+		said.owed_from = TERM;
+		said.guard = flaw == OTHER_DISKS ? other->guard : guard.digest;
+		said.epoch = flaw == NO_VIEWS ? 0 : core.view.epoch + (flaw == OLD_VIEW);
+		core.view.proven_in[2] -= flaw == UNPROVEN;
+		core.config.is_clustered = flaw < NO_CLUSTERD;
+		assert_int_equal(lock_core_verdict(&core, gone, &guard, 0, TERM, &said).fate,
+				 flaw >= OTHER_DISKS ? LOCK_FATE_UNPROVABLE
+				 : flaw		     ? LOCK_FATE_PENDING
+						     : LOCK_FATE_OVER);
+	}
+}
+
+static void revoked_term_owes_its_own_ejection(void **state)
+{
+	struct lock_event event = {
+		.kind = LOCK_EVENT_REVOKE, .job = 1, .peers = peers, .guards = &guard
+	};
+
+	(void)state;
+	begin(LOCK_STAGE_HELD);
+	job->id = event.job;
+	event.lease_until = core.lease_until;
+	lock_core_step(&core, &event, &out);
+	assert_int_equal(job->value.owed, 1);
+}
+
 static void detach_succeeds_only_when_it_is_written(void **state)
 {
 	(void)state;
@@ -789,6 +829,8 @@ int main(void)
 		cmocka_unit_test(erased_holder_of_our_slot_keeps_its_lease),
 		cmocka_unit_test(command_of_a_broken_line_is_killed),
 		cmocka_unit_test(release_without_the_former_guard_is_unsettled),
+		cmocka_unit_test(ejection_that_is_still_owed_needs_another_proof),
+		cmocka_unit_test(revoked_term_owes_its_own_ejection),
 		cmocka_unit_test(detach_succeeds_only_when_it_is_written),
 		cmocka_unit_test(failed_attach_leaves_the_lock_detached),
 		cmocka_unit_test(leftover_term_of_a_running_package_is_not_free),
