@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  * LINK: cluster rpc cluster/daemon/node_io.c cluster/daemon/lease_io.c cluster/daemon/log_io.c
  * LINK: cluster/daemon/proof_io.c cluster/daemon/power_io.c cluster/daemon/reservation_io.c
- * LINK: cluster/daemon/same_disks_io.c
+ * LINK: cluster/daemon/same_disks_io.c cluster/daemon/packages_io.c clusterclient
  * LINK: cluster/daemon/locks_io.c cluster/daemon/config_io.c tests/cluster/parts/world.c
  *
  * test_clusterd_parts.c - the parts of clusterd that turn answers into proofs and leases (S1, S4, S5).
@@ -121,6 +121,39 @@ static void ejected_member_has_not_halted_clean(void **state)
 	time_passes(6 * MEMBER_MS);
 	assert_false(memory.member_since);
 	assert_false(memory.has_halted_clean);
+}
+
+/* n2 shows a lease once, at this time of a halt that no view can confirm. Then it restarts its clusterd. */
+static int halt_fails_for_a_lease_at(unsigned ms)
+{
+	struct err err;
+
+	world.disk_hangs = 1;
+	time_passes(STEP_MS);
+	node_halt(&it, 0);
+	time_passes(ms);
+	assert_int_equal(it.state, CLUSTERD_LEAVING);
+	it.node.channels[2].best = CHANNEL_UP;
+	it.node.views.reports[2].is_quorate = 1;
+	settle();
+	it.node.channels[2].best = CHANNEL_DOWN;
+	it.node.views.reports[2].is_quorate = 0;
+	time_passes(timing_view_claim_ms(MEMBER_MS) - ms + STEP_MS);
+	return node_halt_check(&it, &err) != 0;
+}
+
+static void halt_fails_while_a_silent_member_may_have_a_lease(void **state)
+{
+	(void)state;
+	assert_true(halt_fails_for_a_lease_at(timing_view_claim_ms(MEMBER_MS) -
+					      timing_lease_ms(MEMBER_MS) + 2 * STEP_MS));
+	node_halt(&it, 1);
+}
+
+static void lease_that_has_run_out_holds_up_no_halt(void **state)
+{
+	(void)state;
+	assert_false(halt_fails_for_a_lease_at(STEP_MS));
 }
 
 static void heir_knows_the_bounds_that_were_named(void **state)
@@ -507,6 +540,33 @@ static void lost_node_stays_and_keeps_its_times(void **state)
 	assert_non_null(strstr(apply(HEAD "FENCE_TIMEOUT 60\n" N2 N1), "NODE_ID 1 is that of n1"));
 }
 
+static void packaged_allows(void)
+{
+	json_t *answer = json_pack("{s:I}", "version", (json_int_t)world.table_version);
+
+	assert_int_equal(world.questions_count, 1);
+	world.answer(world.questions[--world.questions_count], answer, NULL);
+	json_decref(answer);
+}
+
+static void verdict_on_guards_counts_for_its_version_only(void **state)
+{
+	static struct cluster_conf next;
+	struct err err;
+
+	(void)state;
+	next = conf;
+	next.guards_count = 1;
+	next.guards[0].url = "/dev/sdx";
+	world.table_version = 1;
+	assert_int_equal(packages_part.allows(&it, &next, &err), CLUSTERD_NOT_YET);
+	packaged_allows();
+	world.table_version++;
+	assert_int_equal(packages_part.allows(&it, &next, &err), CLUSTERD_NOT_YET);
+	packaged_allows();
+	assert_int_equal(packages_part.allows(&it, &next, &err), 0);
+}
+
 static void configuration_is_written_when_it_is_committed(void **state)
 {
 	(void)state;
@@ -603,6 +663,8 @@ int main(void)
 		TEST(cut_does_not_count_beyond_a_missed_view),
 		TEST(power_stays_off_while_another_cut_waits),
 		TEST(ejected_member_has_not_halted_clean),
+		TEST(halt_fails_while_a_silent_member_may_have_a_lease),
+		TEST(lease_that_has_run_out_holds_up_no_halt),
 		TEST(heir_knows_the_bounds_that_were_named),
 		TEST(ejection_is_no_cut),
 		TEST(watchdog_counts_from_the_start_of_the_lease),
@@ -630,6 +692,7 @@ int main(void)
 		TEST(entry_of_a_former_coordinator_is_not_acknowledged),
 		TEST(locks_need_the_disk_of_the_view_and_a_proven_past),
 		TEST(lost_node_stays_and_keeps_its_times),
+		TEST(verdict_on_guards_counts_for_its_version_only),
 		TEST(configuration_is_written_when_it_is_committed),
 		TEST(file_that_is_older_than_in_this_boot_is_given_up),
 		TEST(lockd_stays_attached_while_a_command_is_left),

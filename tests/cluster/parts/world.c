@@ -4,6 +4,8 @@
  */
 #include "tests/cluster/parts/world.h"
 
+#include "cluster/remote/remote.h"
+
 struct clusterd it;
 struct cluster_conf conf;
 struct memory memory;
@@ -15,6 +17,12 @@ struct parts_world world;
 mono_t clock_now(void)
 {
 	return now;
+}
+
+void clock_sleep_until(mono_t when)
+{
+	(void)when;
+	fail();
 }
 
 int boot_timer_init(struct boot_timer *timer, uv_loop_t *loop,
@@ -193,6 +201,24 @@ const char *clusterd_asker(const struct rpc_call *call)
 {
 	(void)call;
 	return "root";
+}
+
+enum cluster_role role_of(const struct cluster_conf *of, const json_t *request)
+{
+	(void)of, (void)request;
+	return ROLE_ROOT;
+}
+
+int role_is_root(const json_t *request)
+{
+	(void)request;
+	return 1;
+}
+
+uint64_t clusterd_table_version(const struct clusterd *daemon)
+{
+	(void)daemon;
+	return world.table_version;
 }
 
 void clusterd_event(struct clusterd *daemon, const char *kind, enum daemon_weight weight,

@@ -63,10 +63,11 @@ extern struct parts_world {
 	int fencer_is_killed, watchdog_is_harmless, arbiter_is_asked, writes;
 	char closed[128]; /* why lockd may start no command */
 	struct err applied;
+	uint64_t table_version;
 } world;
 
 extern const struct clusterd_part node_part, lease_part, log_part, proof_part, power_part,
-	reservation_part, locks_part, config_part;
+	reservation_part, locks_part, config_part, packages_part;
 
 /* The next step begins an heir, whose file has a view of both nodes. */
 int world_begin(void **state);
