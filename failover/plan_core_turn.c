@@ -67,7 +67,8 @@ static int may_have_left(const struct package *package, const struct turn_fact *
 
 static int is_fatal(const struct package *package, const struct turn_fact *fact)
 {
-	const uint8_t failure = fact->is_baseless ? FAILURE_NONE : fact->failure;
+	const uint8_t failure = fact->is_baseless || fact->has_maintained_base ? FAILURE_NONE
+									       : fact->failure;
 
 	/* The operator has seen that failure, perhaps long ago. */
 	if (fact->is_by_hand)
@@ -272,6 +273,26 @@ static int users_stop(struct plan_world *world, struct turn *turn, unsigned base
 	return has_users;
 }
 
+/* S12: an agent or a unit may be a mount. So the dependants are down while it restarts. Their `must_rest` keeps them so. */
+static void cycles_prepare(struct plan_world *world, struct turn *turn, uint8_t *seen)
+{
+	uint8_t before[PACKAGES_MAX];
+
+	memcpy(before, turn->actions, sizeof before);
+	for (unsigned p = 0; p < PACKAGES_MAX; p++)
+		if (world->packages[p] && turn->facts[p].wants_cycle && !turn->actions[p] &&
+		    !users_stop(world, turn, p, 0, seen))
+			turn->actions[p] = TURN_CYCLE;
+	/* Without auto_run only a wish brings them back. */
+	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
+		struct package_state *state = &world->states[p];
+
+		if (turn->actions[p] == TURN_STOP && !before[p] && !state->is_enabled &&
+		    !state->is_halted && !state->copies[turn->self].is_halted)
+			state->copies[turn->self].is_asked = 1;
+	}
+}
+
 /* ---- steps ---- */
 
 static enum turn_action stop_claim(struct plan_world *world, const struct turn_fact *fact,
@@ -291,7 +312,8 @@ static enum turn_action stop_claim(struct plan_world *world, const struct turn_f
 	if (copy->lacks == FAILURE_NETWORK && !targets)
 		return TURN_STOP;
 	copy->failure = copy->lacks;
-	if (!package->node_fails_fast || !matrix[copy->lacks].resets || fact->is_lack_old)
+	if (!package->node_fails_fast || !matrix[copy->lacks].resets || fact->is_lack_old ||
+	    fact->has_maintained_base)
 		return TURN_STOP;
 	reset_count(copy, fact);
 	return TURN_GIVE_UP;
@@ -441,6 +463,7 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 		    world->states[p].copies[turn->self].state == COPY_DETACHED &&
 		    users_stop(world, turn, p, 0, seen))
 			turn->actions[p] = TURN_NOTHING;
+	cycles_prepare(world, turn, seen);
 	if (turn->is_first)
 		plan_join(world, turn->self);
 	dues_find(world, turn, plan, dues);

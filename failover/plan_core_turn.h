@@ -25,12 +25,14 @@ struct turn_fact {
 	uint8_t has_leftovers;				  /* perhaps, though it has halted */
 	uint8_t is_revoked; /* its stop has given up the disks, which costs the node a reboot (S10) */
 	uint8_t is_by_hand;
-	uint8_t is_maintained; /* its keeper knows that */
-	uint8_t is_unleased;   /* some of it would outlast the lease */
-	uint8_t is_baseless;   /* a package that it needs has stopped first */
-	uint8_t is_forgiven;   /* failure_window has passed */
-	uint8_t is_overdue;    /* successor_halt_timeout has passed */
-	uint8_t must_rest;     /* it has just failed here, got no lease, or systemd reloads */
+	uint8_t is_maintained;	     /* its keeper knows that */
+	uint8_t is_unleased;	     /* some of it would outlast the lease */
+	uint8_t is_baseless;	     /* a package that it needs has stopped first */
+	uint8_t has_maintained_base; /* so the admin may have taken away what it needs */
+	uint8_t wants_cycle; /* an agent or a unit of it restarts once its dependants have stopped */
+	uint8_t is_forgiven; /* failure_window has passed */
+	uint8_t is_overdue;  /* successor_halt_timeout has passed */
+	uint8_t must_rest; /* it has just failed here, got no lease, its base restarts, or systemd reloads */
 	uint8_t lacks, can_promote, is_role_unsure; /* as in struct copy */
 	uint8_t is_lack_old; /* it was found so after maintenance, a detach or a new file, and nothing has failed */
 	int32_t promotion;
@@ -44,6 +46,7 @@ enum turn_action {
 	TURN_DEMOTE,
 	TURN_DETACH,
 	TURN_ATTACH,
+	TURN_CYCLE,   /* let that restart begin */
 	TURN_FORGET,  /* the report of a keeper that has ended */
 	TURN_GIVE_UP, /* reset this machine */
 };

@@ -42,6 +42,8 @@ static const struct field order_fields[] = {
 	FIELD(struct keeper_order, is_diskless),
 	FIELD(struct keeper_order, is_baseless),
 	FIELD(struct keeper_order, detaches),
+	FIELD(struct keeper_order, is_base),
+	FIELD(struct keeper_order, cycle),
 	{ 0 },
 };
 

@@ -6,12 +6,15 @@
  * What fails then says nothing of the dependant, nor of this node. The present state of the base tells that:
  *  1. A base that it needs on this node does not start here again before it has stopped (plan_core_steps.c).
  *  2. A true failure may stop the base too, but only after the log has counted it.
+ * A base that restarts an agent or a unit is gone for that time. One in maintenance may be: what fails then counts, but must not
+ * cost the node.
  */
 #include "failover/daemon/packaged.h"
 
 enum verdict { UNKNOWN, HAS_BASES, BASELESS };
 
 static uint8_t verdicts[PACKAGES_MAX][CLUSTER_NODES_MAX + 1];
+static int doubts_maintained; /* in these verdicts */
 
 /* The files of this node are newer than the log. A copy that has failed keeps its resources until it is told to stop. */
 static int is_there(unsigned p, unsigned node)
@@ -19,6 +22,11 @@ static int is_there(unsigned p, unsigned node)
 	enum copy_state state = copy_state_of(p, node);
 	struct keeper_report report;
 
+	if (doubts_maintained && packaged.world.states[p].is_maintained)
+		return 0;
+	if (node == packaged.self &&
+	    machine_is_cycling(machine_local(packaged.world.packages[p]->name)))
+		return 0;
 	if (node == packaged.self)
 		state = keeper_read(packaged.world.packages[p]->name, &report, NULL) ? COPY_HALTED
 										     : report.state;
@@ -55,6 +63,21 @@ static int is_baseless(unsigned p, unsigned node)
 	return verdicts[p][node] == BASELESS;
 }
 
+static int lacks_base(unsigned p, int with_maintained)
+{
+	memset(verdicts, UNKNOWN, sizeof verdicts);
+	doubts_maintained = with_maintained;
+	return is_baseless(p, packaged.self);
+}
+
+static int any_base_cycles(void)
+{
+	for (const struct local *local = machine_locals(); local; local = local->next)
+		if (machine_is_cycling(local))
+			return 1;
+	return 0;
+}
+
 void base_loss_fact(unsigned p, struct turn_fact *fact)
 {
 	const struct package *package = packaged.world.packages[p];
@@ -62,14 +85,18 @@ void base_loss_fact(unsigned p, struct turn_fact *fact)
 	struct keeper_order order;
 	struct local *local;
 	struct err logged;
+	int is_gone;
 
+	if (package->dependencies_count && !fact->state && any_base_cycles() && lacks_base(p, 0))
+		fact->must_rest = 1;
 	if (!fact->has_keeper || fact->is_by_hand || !package->dependencies_count ||
 	    !(is_stopping || fact->failure || fact->lacks))
 		return;
-	memset(verdicts, UNKNOWN, sizeof verdicts);
 	local = machine_local(package->name);
-	fact->is_baseless = local->order.is_baseless || is_baseless(p, packaged.self);
-	if (!fact->is_baseless || !is_stopping)
+	is_gone = lacks_base(p, 0);
+	fact->has_maintained_base = !is_gone && lacks_base(p, 1);
+	fact->is_baseless = is_gone || (local->order.is_baseless && !fact->has_maintained_base);
+	if (!(fact->is_baseless || fact->has_maintained_base) || !is_stopping)
 		return;
 	order = local->order;
 	order.is_baseless = 1;

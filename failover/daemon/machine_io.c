@@ -90,6 +90,12 @@ int machine_rests_on_lease(const struct local *local)
 	       !(local->report.state == COPY_DETACHED && local->order.wanted == COPY_DETACHED);
 }
 
+int machine_is_cycling(const struct local *local)
+{
+	return local->has_keeper && local->order.is_base && local->report.cycle &&
+	       local->order.wanted != COPY_HALTED && !local->report.failure;
+}
+
 /* S5: only its failure in the log keeps the package from starting elsewhere. The report is forgotten once that is committed. */
 static int owes_failure(const struct local *local)
 {
@@ -254,6 +260,8 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		.is_maintained = local->order.is_maintained && local->report.is_maintained,
 		.is_unleased = (uint8_t)is_unleased(local),
 		.is_role_unsure = local->has_keeper && local->report.is_role_unsure,
+		.wants_cycle = machine_is_cycling(local) &&
+			       local->report.cycle != local->order.cycle,
 		.is_forgiven = has_failed && package->failure_window_ms &&
 			       turn_is_due(
 				       mono_add_ms(local->failed_at, package->failure_window_ms)),
@@ -450,6 +458,9 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 		start(local, p, why);
 	} else if (action == TURN_GIVE_UP) {
 		give_up(local, why);
+	} else if (action == TURN_CYCLE) {
+		order.cycle = local->report.cycle;
+		machine_order(local, &order, &err);
 	} else if (action == TURN_FORGET) {
 		if (local->report.has_leftovers && spares_take_over()) {
 			packaged.rest_until = mono_add_ms(clock_now(), REST_MS);
@@ -624,6 +635,16 @@ static void local_revive(struct local *local)
 	}
 }
 
+static int is_base(unsigned base)
+{
+	FOR_EACH_PACKAGE (p, &packaged.world)
+		if (p != base && packaged.world.packages[p]->dependencies_count &&
+		    package_runs_with(packaged.world.packages[p],
+				      packaged.world.packages[base]->name))
+			return 1;
+	return 0;
+}
+
 /* Proofs only grow: one for a former copy stays true when another view asks for it again. */
 static void orders_update(void)
 {
@@ -638,7 +659,8 @@ static void orders_update(void)
 			continue;
 		order.proven |= plan_proven(&packaged.world, p);
 		order.is_maintained = is_maintained_here(p);
-		if (order.proven != local->order.proven ||
+		order.is_base = is_base(p);
+		if (order.proven != local->order.proven || order.is_base != local->order.is_base ||
 		    order.is_maintained != local->order.is_maintained)
 			machine_order(local, &order, &err);
 	}

@@ -147,6 +147,9 @@ struct local *machine_local(const char *name);
 const struct local *machine_locals(void); /* the first of all */
 enum copy_state machine_state_of(const struct local *local);
 int machine_rests_on_lease(const struct local *local);
+
+/* Is it a base that restarts an agent or a unit, or waits to? */
+int machine_is_cycling(const struct local *local);
 void machine_fact(unsigned p, struct turn_fact *fact);
 
 /* Before a write that may lead to a start. */
@@ -193,7 +196,7 @@ void disk_loss_fact(unsigned p, struct turn_fact *fact);
 
 /* ---- base_loss_io.c ---- */
 
-/* After all other facts. It sets `is_baseless`, and tells the keeper. */
+/* After all other facts. It sets `is_baseless`, `has_maintained_base` and `must_rest`, and tells the keeper. */
 void base_loss_fact(unsigned p, struct turn_fact *fact);
 
 /* ---- hand_io.c ---- */

@@ -8,6 +8,7 @@
  * What always holds:
  *  - S5: nothing starts without the package's lock, nor before what it needs is proven.
  *  - S12: a program starts again only when all before it has passed a check since its end.
+ *  - S12: an agent or a unit of a base restarts only when its dependants have stopped.
  *  - S11: a daemon that has left its control group in maintenance or a detach starts again inside it.
  *  - S11: no stop begins while a start that has failed, or a change that was cut short, still has processes.
  *  - S11: HALTED is said only when each item is gone, or has lost its disks, and the lock is given up.
@@ -105,6 +106,9 @@ struct keep_run {
 	char why[KEEP_TEXT_BYTES], halt_why[KEEP_TEXT_BYTES];
 	int is_unreserved; /* any grant has said so; a lockd that has restarted may not know */
 	int is_revoked;	   /* it has given up its lock by ACT_REVOKE, or tries to */
+	unsigned
+		cycles; /* a cycle is the restart of an agent or a unit, with all that follows it */
+	int is_cycling;
 };
 
 /* As in struct keeper_order. */
@@ -116,6 +120,8 @@ struct keep_order {
 	const char *reset_service;
 	int is_diskless, is_baseless;
 	unsigned detaches;
+	int is_base;
+	unsigned cycle;
 };
 
 enum keep_lock { LOCK_NONE, LOCK_PENDING, LOCK_HELD, LOCK_LOST };

@@ -335,6 +335,30 @@ static int is_in_restart(const struct keeper_core *core, unsigned item)
 	return 0;
 }
 
+static int awaits_dependants(const struct keeper_core *core)
+{
+	return core->run.is_cycling && core->order.is_base && core->order.cycle != core->run.cycles;
+}
+
+/* A cycle lasts until all is up again. No dependant runs before the first start is over. */
+static void cycle_look(struct keeper_core *core)
+{
+	struct keep_run *run = &core->run;
+	int is_whole = 1;
+
+	for (unsigned i = 1; i <= core->count; i++)
+		is_whole &= core->items[i].state == ITEM_UP || core->items[i].is_off;
+	if (is_whole) {
+		run->is_cycling = 0;
+	} else if (!run->is_cycling && run->phase == COPY_RUNNING &&
+		   is_in_restart(core, core->count)) {
+		run->is_cycling = 1;
+		run->cycles++;
+	}
+	if (awaits_dependants(core))
+		keep_word(core->doing, "restarts when packaged has stopped its dependants");
+}
+
 static int is_all_down_after(const struct keeper_core *core, unsigned item)
 {
 	while (item++ < core->count)
@@ -353,7 +377,7 @@ static void item_tend(struct keeper_core *core, unsigned item)
 	if (it->call)
 		return;
 	if (it->state != ITEM_DOWN && is_in_restart(core, item)) {
-		if (is_all_down_after(core, item))
+		if (is_all_down_after(core, item) && !awaits_dependants(core))
 			keep_stop(core, item);
 	} else if (it->state == ITEM_UNKNOWN) {
 		keep_stop(core, item);
@@ -460,6 +484,7 @@ void keep_run_on(struct keeper_core *core)
 	old_order_look(core);
 	if (!is_alive(core))
 		return;
+	cycle_look(core);
 	for (unsigned i = 1; i <= core->count; i++) {
 		item_tend(core, i);
 		is_detached |= core->items[i].is_detached;

@@ -18,7 +18,8 @@ static const struct field run_fields[] = {
 	RUN(is_attaching),  RUN(is_by_hand), RUN(start_spent_ns),
 	RUN(halt_until),    RUN(resets),     RUN(restarts),
 	RUN(why),	    RUN(halt_why),   RUN(has_leftovers),
-	RUN(is_unreserved), RUN(is_revoked), { 0 },
+	RUN(is_unreserved), RUN(is_revoked), RUN(cycles),
+	RUN(is_cycling),    { 0 },
 };
 
 static const struct field item_fields[] = {
@@ -170,6 +171,7 @@ int report_save(const struct keeper_core *core)
 					.is_baseless = core->order.is_baseless,
 					.detaches = core->order.detaches -
 						    (core->order.wanted == COPY_DETACHED),
+					.cycle = core->run.is_cycling ? core->run.cycles : 0,
 					.restarts = core->run.restarts };
 	json_t *record, *resources = json_array();
 

@@ -75,6 +75,50 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	run ! grep 'resets itself' "$NODES/log"
 }
 
+@test "S12: dependants are down while their base restarts an agent" {
+	install /dev/stdin agent <<-END
+		#!/bin/sh
+		case \$1 in
+		start) touch /run/\$SG_PACKAGE_NAME.up ;;
+		stop) rm -f /run/\$SG_PACKAGE_NAME.up ;;
+		monitor) [ -e /run/\$SG_PACKAGE_NAME.up ] && exit || exit 7 ;;
+		*) exit ;;
+		esac
+		echo \$1 \$SG_PACKAGE_NAME >>$PWD/trace
+	END
+	local agent=(--agent "ocf:$PWD/agent")
+	add a base "${agent[@]}" --set agent_restart=2 --set agent_monitor_interval=1
+	add a app --set dependency_name=d --set 'dependency_condition=base = up' "${agent[@]}"
+	add a top --set dependency_name=d --set 'dependency_condition=app = up' "${agent[@]}"
+	is_back() { [ "$(grep -c "a: clusterd: package top runs" "$NODES/log")" = "$1" ]; }
+	for starts in 2 3; do
+		: >trace
+		on a rm /run/base.up
+		eventually is_back "$starts"
+		[ "$(paste -sd, trace)" = 'stop top,stop app,stop base,start base,start app,start top' ]
+		on a cmmodpkg -d top
+	done
+}
+
+@test "what the admin takes from a base in maintenance resets no node" {
+	install /dev/stdin agent <<-'END'
+		#!/bin/sh
+		[ $1 = validate-all ] || mountpoint -q /run/base || exit 5
+		case $1 in
+		start) touch /run/started ;;
+		monitor) [ -e /run/started ] || exit 7 ;;
+		esac
+	END
+	add a base --set fs_name=none --set fs_type=tmpfs --set fs_directory=/run/base
+	add a app --set dependency_name=d --set 'dependency_condition=base = up' \
+		--set agent_name=r --set "agent_type=ocf:$PWD/agent" --set agent_monitor_interval=1
+	on a holdfast package maintain base
+	on a umount /run/base
+	logged a 'package app has stopped|resets itself'
+	run ! grep 'resets itself' "$NODES/log"
+	eventually app_says '.leftovers and .failures == 1'
+}
+
 @test "a node halts in order while its log takes nothing" {
 	touch go
 	chain_add b

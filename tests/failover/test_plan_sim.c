@@ -99,6 +99,7 @@ static int keeper_go(unsigned p, unsigned n)
 	struct turn_fact *keeper = &w->machines[n].keepers[p];
 	uint8_t before = keeper->state;
 
+	keeper->wants_cycle &= before == COPY_RUNNING;
 	if (!next[before] && before != COPY_HALTING && before != COPY_BLOCKED)
 		return 0;
 	if (chance(is_stormy && before == COPY_BLOCKED ? 950 : 400))
@@ -139,6 +140,8 @@ static void keeper_obey(unsigned p, unsigned n, enum turn_action action)
 	met[action]++;
 	if (action == TURN_GIVE_UP) {
 		machine_die(n);
+	} else if (action == TURN_CYCLE) {
+		keeper->wants_cycle = 0;
 	} else if (action == TURN_FORGET) {
 		keeper->has_keeper = keeper->failure = keeper->halt_failure = 0;
 		keeper->has_leftovers = 0;
@@ -305,6 +308,9 @@ static void trouble(unsigned p, unsigned n)
 	if (kind < 3 && w->log.nodes[n].state != NODE_DOWN && w->log.nodes[n].state != NODE_LOST) {
 		w->machines[n].is_detaching = chance(200);
 		node_become(n, kind ? between(NODE_PAUSED, NODE_LOST) : NODE_LOST, 0);
+	} else if (kind == 3 && keeper->state == COPY_RUNNING && chance(500)) {
+		sim_say(sim, "p%u is to restart an agent on n%u", p, n);
+		keeper->wants_cycle = 1;
 	} else if (kind < 6 && keeper->state >= COPY_RUNNING && keeper->state <= COPY_DEMOTING) {
 		sim_say(sim, "p%u fails on n%u", p, n);
 		keeper->state = COPY_FAILING;
