@@ -218,7 +218,9 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 		item_clear(keeper, item);
 	if (it->call == CALL_CLEAR)
 		return OUTCOME_DONE;
-	if (group_choose(keeper, resource, it->call, err) ||
+	if ((it->call == CALL_START &&
+	     optional(driver_of(resource)->start_begin, keeper, resource, err)) ||
+	    group_choose(keeper, resource, it->call, err) ||
 	    (begins_package(core, item) && strays_end(keeper, err)) ||
 	    (is_first_start(core, item) && storage_refresh(keeper, err)) ||
 	    (is_program(resource) && program_environment(keeper, err)))

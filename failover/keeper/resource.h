@@ -45,8 +45,9 @@ struct resource_driver {
 	resource_call *strays_end;
 	resource_call *
 		kill; /* what it runs outside the package's control group; without waiting for its end */
-	resource_call *stop_begin; /* before each stop; its result is ignored */
-	resource_call *stop_force; /* likewise, but only once its processes are killed */
+	resource_call *start_begin; /* before each start, outside its control group */
+	resource_call *stop_begin;  /* before each stop; its result is ignored */
+	resource_call *stop_force;  /* likewise, but only once its processes are killed */
 	resource_call *
 		stop_hung; /* instead of `stop`, once a stop has hung and its processes are killed */
 	resource_call

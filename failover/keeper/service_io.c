@@ -235,6 +235,23 @@ static int ready_await(const struct keeper *keeper, const struct resource *resou
 	}
 }
 
+static int is_taken_up; /* this call goes on with the processes of one that was killed */
+
+/* S11: a start that is made again must not run beside the workers of a main process that has died. */
+static int service_start_begin(const struct keeper *keeper, const struct resource *resource,
+			       struct err *err)
+{
+	char group[GROUP_NAME_BYTES];
+
+	is_taken_up = service_check(keeper, resource, err) != RC_STATE;
+	if (is_taken_up)
+		return 0;
+	group_derive(keeper->group, item_of(keeper, resource), 1, group);
+	program_await_end(group, 1, MONO_NEVER);
+	group_remove(group);
+	return 0;
+}
+
 static int service_start(const struct keeper *keeper, const struct resource *resource,
 			 struct err *err)
 {
@@ -250,6 +267,8 @@ static int service_start(const struct keeper *keeper, const struct resource *res
 				       keeper_wish_fields, &wish) == RC_INTERNAL)
 			return err_set(err, RC_STATE, "check memory and the limit of open files",
 				       "its records in %s cannot be read", keeper->folder);
+		if (is_taken_up)
+			return RC_STATE;
 		if (!*wish.command && !resource->service.command)
 			return err_set(err, RC_UNSUPPORTED, "give one to cmrunserv",
 				       "it has no command");
@@ -287,6 +306,7 @@ static int service_stop(const struct keeper *keeper, const struct resource *reso
 const struct resource_driver service_driver = {
 	.needs = program_needs,
 	.validate = service_validate,
+	.start_begin = service_start_begin,
 	.start = service_start,
 	.check = service_check,
 	.stop = service_stop,

@@ -77,6 +77,19 @@ teardown_file() { box_down; }
 	await 'running*'
 }
 
+@test "S11: a start that is made again ends the workers of its dead first try" {
+	script main "(flock -n 9 || touch twice; echo worker >>trace; exec sleep 1003) 9>lock &" 'exec sleep 1004'
+	start 'service_name s' "service_cmd $T/main" "service_ready_cmd \"test -e $T/go\""
+	eventually trace_is main,worker
+	keeper_kill
+	inside pkill -KILL -x holdfast-call
+	inside kill -KILL "$(eventually pid_of 'sleep 1004')"
+	eventually is_gone 'sleep 1004'
+	ask adopt running
+	eventually trace_is main,worker,main,worker
+	[ ! -e "$T/twice" ]
+}
+
 @test "a service that ends before it is ready has failed to start here" {
 	start 'service_name s' 'service_cmd exit 3' 'service_ready_cmd /bin/false'
 	await 'halted start here none ended*exit status 3*'
