@@ -11,11 +11,12 @@
 #include <unistd.h>
 
 #include "cluster/client/clusterd_client_io.h"
+#include "host/clock.h"
 #include "host/json.h"
 
 /* Exit statuses of the originals. */
 enum { EXIT_USAGE = 64, EXIT_DISCONNECTED = 102, EXIT_NO_SUCH = 105 };
-enum { ASK_MS = 10000, NAME_BYTES = 256, SCORE_INFINITY = 1000000 };
+enum { ASK_MS = 10000, AGAIN_MS = 100, NAME_BYTES = 256, SCORE_INFINITY = 1000000 };
 
 static const char *tool;
 
@@ -35,7 +36,7 @@ _Noreturn static void refuse(void)
 	fail(EXIT_USAGE, "it serves only what agents commonly ask; see docs/keeper.md");
 }
 
-/* Tell the keeper, which then does not count the check. */
+/* Tell the keeper, which then blames neither the agent nor the node. */
 static void unreached_note(void)
 {
 	const char *path = getenv("HOLDFAST_UNREACHED");
@@ -51,14 +52,20 @@ static void unreached_note(void)
 static const json_t *ask(const char *op, json_t *fields)
 {
 	static json_t *answer;
+	const mono_t until = { strtoll(getenv("HOLDFAST_WAIT_UNTIL") ?: "0", NULL, 10) };
 	struct err err;
 
 	json_decref(answer);
-	if (rpc_client_ask(&clusterd_daemon, op, fields, ASK_MS, &answer, &err)) {
-		if (err.rc == RC_UNREACHABLE || err.rc == RC_TIMEOUT || err.rc == RC_STATE)
+	while (rpc_client_ask(&clusterd_daemon, op, json_copy(fields), ASK_MS, &answer, &err)) {
+		if (err.rc != RC_UNREACHABLE && err.rc != RC_TIMEOUT && err.rc != RC_STATE)
+			fail(1, err.text);
+		if (mono_reached(clock_now(), until)) {
 			unreached_note();
-		fail(err.rc == RC_UNREACHABLE ? EXIT_DISCONNECTED : 1, err.text);
+			fail(err.rc == RC_UNREACHABLE ? EXIT_DISCONNECTED : 1, err.text);
+		}
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
+	json_decref(fields);
 	return answer;
 }
 

@@ -454,14 +454,19 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	return file_system_agent_check(keeper, resource, err);
 }
 
-/* holdfast-crm writes to this file when it reaches no daemon. */
-static int unreached_open(void)
-{
-	const int fd = memfd_create("unreached", MFD_CLOEXEC);
+/* holdfast-crm writes to this file when it reaches no daemon. It lasts as long as the process of the call. */
+static int unreached = -1;
 
-	if (fd >= 0)
-		environment_set("HOLDFAST_UNREACHED", "/proc/%d/fd/%d", (int)getpid(), fd);
-	return fd;
+static void unreached_watch(void)
+{
+	unreached = memfd_create("unreached", MFD_CLOEXEC);
+	if (unreached >= 0)
+		environment_set("HOLDFAST_UNREACHED", "/proc/%d/fd/%d", (int)getpid(), unreached);
+}
+
+static int was_unreached(void)
+{
+	return unreached >= 0 && lseek(unreached, 0, SEEK_END) > 0;
 }
 
 static int role_look(const struct keeper *keeper, const struct resource *resource, int wanted,
@@ -479,18 +484,16 @@ static int role_look(const struct keeper *keeper, const struct resource *resourc
 static int role_check(const struct keeper *keeper, const struct resource *resource, int wanted,
 		      struct err *err)
 {
-	const int unreached = unreached_open();
-	int rc = role_look(keeper, resource, wanted, err);
+	int rc;
 
-	if (unreached < 0)
-		return rc;
-	if (rc && lseek(unreached, 0, SEEK_END) > 0) {
+	unreached_watch();
+	rc = role_look(keeper, resource, wanted, err);
+	if (rc && was_unreached()) {
 		snprintf(err->next, sizeof err->next,
 			 "it could not reach packaged; that does not count for the first %d s",
 			 KEEP_EXCUSE_MS / 1000);
 		rc = CHECK_UNREACHED;
 	}
-	close(unreached);
 	return rc;
 }
 
@@ -551,6 +554,7 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 
 	agent_prepare(&agent, keeper, resource);
 	agent.limit_ms = resource->monitor_ms;
+	unreached_watch();
 	if (keeper->package->type == PACKAGE_PROMOTABLE) {
 		status = agent_look(&agent, 0, err);
 		if (status == OCF_PROMOTED || status == OCF_FAILED_PROMOTED || status == RC_TIMEOUT)
@@ -569,7 +573,9 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 				       "see its log, and clear up before you start it again",
 				       "its stop has failed, and its status does not say \"not "
 				       "running\" (3)");
-		return status == OCF_NOT_RUNNING && !agent.is_unsure ? 0 : RC_STATE;
+		if (status == OCF_NOT_RUNNING && !agent.is_unsure)
+			return 0;
+		return was_unreached() ? STOP_UNCONFIRMED : RC_STATE;
 	}
 	if (resource->agent.is_stop_trusted || strcmp(basename(agent.path), "aws-vpc-route53") == 0)
 		return 0;

@@ -6,7 +6,9 @@
  * after its stop (S11). A stop that follows the killing runs in a second group, beside the package's: lockd may have
  * closed that one, or may still be killing in it.
  */
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 
@@ -184,16 +186,41 @@ static int driver_call(const struct keeper *keeper, const struct resource *resou
 	return optional(calls[it->call], keeper, resource, err);
 }
 
+/* When the keeper cuts the call short, at the latest. */
+static mono_t call_until(const struct keeper_core *core, const struct keep_item *it)
+{
+	return core->run.phase == COPY_HALTING
+		       ? mono_min(it->until, mono_min(core->run.halt_until, core->rough_at))
+		       : it->until;
+}
+
+/* A restart of our daemons must not fail an agent's change. So holdfast-crm waits for them, for half of its time at most.
+ * A check has its own excuse. */
+static void daemons_wait_allow(const struct keeper_core *core, unsigned item)
+{
+	enum { MOST_MS = 10000 };
+	const struct resource *resource = &core->package->resources[item - 1];
+	const struct keep_item *it = &core->items[item];
+	int64_t ms = MIN(mono_left_ms(core->now, call_until(core, it)), resource->monitor_ms);
+	char until[24];
+
+	if (resource->kind != RESOURCE_AGENT || core->order.is_by_hand ||
+	    !mono_is_never(core->order.stop_by) || it->call == CALL_CHECK || it->call > CALL_STOP)
+		return;
+	if (core->run.phase == COPY_STARTING)
+		ms = MIN(ms, core->package->run_ms - core->run.start_spent_ns / MONO_NS_PER_MS);
+	snprintf(until, sizeof until, "%lld",
+		 (long long)mono_add_ms(core->now, MIN(ms / 2, MOST_MS)).ns);
+	setenv("HOLDFAST_WAIT_UNTIL", until, 1);
+}
+
 /* A backup may soon thaw them itself. So a program waits for that during half of the time for its stop. */
 static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
 {
 	enum { KILLED_MS = 300 };
 	const struct resource *resource = &keeper->package->resources[item - 1];
 	const struct keep_item *it = &core->items[item];
-	const mono_t until = core->run.phase == COPY_HALTING
-				     ? mono_min(it->until,
-						mono_min(core->run.halt_until, core->rough_at))
-				     : it->until;
+	const mono_t until = call_until(core, it);
 
 	if (it->call != CALL_STOP && it->call != CALL_KILL && it->call != CALL_CLEAR)
 		return;
@@ -232,6 +259,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 		confine_late_writes();
 	if (it->call == CALL_START && is_program(resource))
 		unit_handover_start();
+	daemons_wait_allow(core, item);
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && it->call == CALL_STOP && driver_of(resource) == &script_driver)
 		remains_tell(keeper, item);

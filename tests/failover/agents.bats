@@ -109,6 +109,16 @@ needs_link() { unshare --net sh -c "ip link add name one type veth && ip link ad
 	run -105 crm crm_attribute -l reboot -qn "promotion:$P"
 }
 
+@test "a start waits for a packaged that restarts" {
+	script teller 'case $1 in start) attrd_updater -n x -U 1 && touch up ;; stop) rm -f up ;; *) [ -e up ] || exit 7 ;; esac'
+	nodes kill a packaged
+	start 'agent_name x' "agent_type ocf:$T/teller"
+	eventually grep -qs start "$T/trace"
+	nodes start a packaged
+	await '@(running|halted)*'
+	[ -e "$T/up" ]
+}
+
 @test "the tools of Pacemaker answer as agents expect" {
 	crm crm_master -Q -l reboot -v 100
 	[ "$(crm crm_attribute -N a -l reboot -n master-x -G -q)" = 100 ]

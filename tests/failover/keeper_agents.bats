@@ -99,6 +99,17 @@ teardown_file() { box_down; }
 	rm "$T/broken" "$T/tells"
 }
 
+@test "a stop that fails for want of the daemons does not block" {
+	script teller 'case $1 in start) touch up ;; monitor) [ -e up ] || exit 7 ;;' \
+		'stop) HOLDFAST_CLUSTERD_SOCKET=/run/none attrd_updater -n x -D || exit 1 ;; esac'
+	start 'agent_name x' "agent_type ocf:$T/teller"
+	await 'running*'
+	ask tell halted stop_ms=600000
+	await '@(halted*ended|blocked)*'
+	rm "$T/up"
+	[[ $(ask read) == 'halted none halt'* ]]
+}
+
 @test "an agent's monitors have their own time, and no init script is to hand over to systemd" {
 	script patient 'case $1 in start) echo "$SYSTEMCTL_SKIP_REDIRECT$_SYSTEMCTL_SKIP_REDIRECT" >up ;; stop) rm up ;;' \
 		'*) sleep 0.3; [ -e up ] || exit 7 ;; esac'
