@@ -117,6 +117,7 @@ struct item {
 	uint16_t present;	  /* all but the halted and the lost */
 	uint16_t alive;		  /* they start or run */
 	uint16_t left;		  /* halted with leftovers; they count as COPY_BLOCKED */
+	uint16_t cycling;	  /* as in struct copy */
 	uint16_t stuck;		  /* no step can touch them */
 	uint16_t stays, starts;	  /* where it may, if it is enabled or asked */
 	uint16_t offline;	  /* where it lacks its network or a disk */
@@ -232,9 +233,12 @@ static inline uint16_t link_reach(const struct link *link, uint16_t set)
 									 : ALL_NODES;
 }
 
+/* S12: a dependant on the same node could write into the bare mount point of a copy that cycles. */
 static inline uint16_t link_kept(const struct link *link, const struct item *needed)
 {
-	return link->is_promoted ? needed->kept_promoted : needed->kept;
+	const uint16_t kept = link->is_promoted ? needed->kept_promoted : needed->kept;
+
+	return link->location == ON_SAME_NODE ? kept & ~needed->cycling : kept;
 }
 
 /* plan_core_facts.c */

@@ -171,6 +171,7 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	copy->lacks = fact->lacks;
 	copy->can_promote = fact->can_promote;
 	copy->is_role_unsure = fact->is_role_unsure;
+	copy->is_cycling = fact->is_cycling;
 	copy->is_untold &= fact->state && !fact->is_maintained;
 	copy->promotion = fact->promotion;
 	if (fact->is_forgiven && !copy_is_barred_by_reset(copy))
@@ -273,24 +274,26 @@ static int users_stop(struct plan_world *world, struct turn *turn, unsigned base
 	return has_users;
 }
 
-/* S12: an agent or a unit may be a mount. So the dependants are down while it restarts. Their `must_rest` keeps them so. */
-static void cycles_prepare(struct plan_world *world, struct turn *turn, uint8_t *seen)
-{
-	uint8_t before[PACKAGES_MAX];
+/* ---- a base that cycles ---- */
 
-	memcpy(before, turn->actions, sizeof before);
+static int has_dependant_here(const struct plan_world *world, const struct turn *turn,
+			      unsigned base)
+{
+	for (unsigned p = 0; p < PACKAGES_MAX; p++)
+		if (world->packages[p] &&
+		    (rests_on(world, turn, p, base) || turn->facts[p].state == COPY_BLOCKED) &&
+		    package_runs_with(world->packages[p], world->packages[base]->name))
+			return 1;
+	return 0;
+}
+
+/* The planner stops its dependants, and keeps them down. */
+static void cycles_claim(const struct plan_world *world, struct turn *turn)
+{
 	for (unsigned p = 0; p < PACKAGES_MAX; p++)
 		if (world->packages[p] && turn->facts[p].wants_cycle && !turn->actions[p] &&
-		    !users_stop(world, turn, p, 0, seen))
+		    !has_dependant_here(world, turn, p))
 			turn->actions[p] = TURN_CYCLE;
-	/* Without auto_run only a wish brings them back. */
-	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
-		struct package_state *state = &world->states[p];
-
-		if (turn->actions[p] == TURN_STOP && !before[p] && !state->is_enabled &&
-		    !state->is_halted && !state->copies[turn->self].is_halted)
-			state->copies[turn->self].is_asked = 1;
-	}
 }
 
 /* ---- steps ---- */
@@ -463,7 +466,6 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 		    world->states[p].copies[turn->self].state == COPY_DETACHED &&
 		    users_stop(world, turn, p, 0, seen))
 			turn->actions[p] = TURN_NOTHING;
-	cycles_prepare(world, turn, seen);
 	if (turn->is_first)
 		plan_join(world, turn->self);
 	dues_find(world, turn, plan, dues);
@@ -484,6 +486,7 @@ void plan_turn(struct plan_world *world, struct turn *turn, struct plan *plan)
 		turn->is_step[step->package] = 1;
 		turn->reasons[step->package] = step->reason;
 	}
+	cycles_claim(world, turn);
 	/* A wish that cannot come true now must not surprise anybody later. */
 	for (unsigned p = 0; p < PACKAGES_MAX; p++) {
 		if (!(plan->targets[p] >> (turn->self - 1) & 1))

@@ -35,8 +35,8 @@ static void item_mix(uint32_t *hash, const struct planner *p, const struct item 
 		const struct copy *copy = &item->state->copies[n];
 
 		mix(hash, item->bars[n].kind << 24 | item->positions[n] << 16 |
-				  copy->failures << 8 | copy->lacks << 2 | copy->is_asked << 1 |
-				  copy->can_promote);
+				  copy->failures << 8 | copy->is_cycling << 7 | copy->lacks << 2 |
+				  copy->is_asked << 1 | copy->can_promote);
 		mix(hash, (uint32_t)item->scores[n]);
 		mix(hash, (uint32_t)copy->promotion);
 	}

@@ -69,8 +69,9 @@ struct copy {
 	uint8_t has_reset;     /* its node; it has not halted there in order since */
 	uint8_t has_leftovers; /* perhaps, though it has halted. Only the admin clears this (S11). */
 	uint8_t is_role_unsure; /* from maintenance, a detach or a restart until its role is checked */
-	uint8_t is_untold; /* maintenance has begun, and its keeper has not confirmed that yet */
-	uint8_t spare[3];
+	uint8_t is_untold;  /* maintenance has begun, and its keeper has not confirmed that yet */
+	uint8_t is_cycling; /* it restarts an agent or a unit, which may be a mount; or waits to */
+	uint8_t spare[2];
 	int32_t promotion; /* no padding before it: copies are compared as bytes */
 };
 

@@ -70,14 +70,6 @@ static int lacks_base(unsigned p, int with_maintained)
 	return is_baseless(p, packaged.self);
 }
 
-static int any_base_cycles(void)
-{
-	for (const struct local *local = machine_locals(); local; local = local->next)
-		if (machine_is_cycling(local))
-			return 1;
-	return 0;
-}
-
 void base_loss_fact(unsigned p, struct turn_fact *fact)
 {
 	const struct package *package = packaged.world.packages[p];
@@ -87,8 +79,6 @@ void base_loss_fact(unsigned p, struct turn_fact *fact)
 	struct err logged;
 	int is_gone;
 
-	if (package->dependencies_count && !fact->state && any_base_cycles() && lacks_base(p, 0))
-		fact->must_rest = 1;
 	if (!fact->has_keeper || fact->is_by_hand || !package->dependencies_count ||
 	    !(is_stopping || fact->failure || fact->lacks))
 		return;

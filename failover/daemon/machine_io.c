@@ -260,6 +260,7 @@ void machine_fact(unsigned p, struct turn_fact *fact)
 		.is_maintained = local->order.is_maintained && local->report.is_maintained,
 		.is_unleased = (uint8_t)is_unleased(local),
 		.is_role_unsure = local->has_keeper && local->report.is_role_unsure,
+		.is_cycling = (uint8_t)machine_is_cycling(local),
 		.wants_cycle = machine_is_cycling(local) &&
 			       local->report.cycle != local->order.cycle,
 		.is_forgiven = has_failed && package->failure_window_ms &&

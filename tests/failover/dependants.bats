@@ -96,7 +96,6 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 		on a rm /run/base.up
 		eventually is_back "$starts"
 		[ "$(paste -sd, trace)" = 'stop top,stop app,stop base,start base,start app,start top' ]
-		on a cmmodpkg -d top
 	done
 }
 

@@ -100,6 +100,10 @@ static int keeper_go(unsigned p, unsigned n)
 	uint8_t before = keeper->state;
 
 	keeper->wants_cycle &= before == COPY_RUNNING;
+	if (keeper->is_cycling && !keeper->wants_cycle) {
+		keeper->is_cycling = before == COPY_RUNNING && chance(700);
+		return 1;
+	}
 	if (!next[before] && before != COPY_HALTING && before != COPY_BLOCKED)
 		return 0;
 	if (chance(is_stormy && before == COPY_BLOCKED ? 950 : 400))
@@ -310,7 +314,7 @@ static void trouble(unsigned p, unsigned n)
 		node_become(n, kind ? between(NODE_PAUSED, NODE_LOST) : NODE_LOST, 0);
 	} else if (kind == 3 && keeper->state == COPY_RUNNING && chance(500)) {
 		sim_say(sim, "p%u is to restart an agent on n%u", p, n);
-		keeper->wants_cycle = 1;
+		keeper->wants_cycle = keeper->is_cycling = 1;
 	} else if (kind < 6 && keeper->state >= COPY_RUNNING && keeper->state <= COPY_DEMOTING) {
 		sim_say(sim, "p%u fails on n%u", p, n);
 		keeper->state = COPY_FAILING;

@@ -205,12 +205,13 @@ void package_world_judge_action(struct package_world *w, unsigned p, unsigned n,
 {
 	if (action == TURN_START && !has_needs(w, p, n))
 		sim_violated(&w->sim, "p%u starts on n%u ahead of what it needs", p, n);
-	if (action != TURN_STOP && action != TURN_DEMOTE)
+	if (action != TURN_STOP && action != TURN_DEMOTE && action != TURN_CYCLE)
 		return;
 	WORLD_EACH_PACKAGE (q, w) {
 		const struct package_dependency *it = dependency_of(w, q, p);
 
 		if (!it || it->condition == NEEDS_DOWN || w->log.states[q].is_maintained ||
+		    (action == TURN_CYCLE && it->location != ON_SAME_NODE) ||
 		    (action == TURN_DEMOTE && it->condition == NEEDS_UP) ||
 		    (it->location != ON_SAME_NODE && w->packages[p].copies > 1))
 			continue;
@@ -250,7 +251,7 @@ void package_world_judge_rest(struct package_world *w)
 			const struct package_state *state = &w->log.states[p];
 
 			if (state->copies[n].state != w->machines[n].keepers[p].state ||
-			    state->copies[n].is_asked)
+			    state->copies[n].is_asked || state->copies[n].is_cycling)
 				sim_violated(&w->sim, "the log is wrong about p%u on n%u", p, n);
 			if (is_there(w, p, n) &&
 			    (state->is_halted || (!state->is_maintained && !has_needs(w, p, n))))
