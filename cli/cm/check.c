@@ -55,6 +55,11 @@ static void advise(struct admin *admin, const struct cluster_file *draft)
 	for (unsigned i = 0; i < conf->ignored_count; i++)
 		admin_say(admin, "note", "%s:%u: note: %s has no effect: %s", draft->path,
 			  conf->ignored[i].line, conf->ignored[i].name, conf->ignored[i].why);
+	if (conf->stop_ms == 0 && conf->policy == CLUSTER_STOP && conf->watchdog_ms)
+		admin_say(admin, "warning",
+			  "%s: warning: with STOP_TIMEOUT 0 each loss of quorum resets a node, "
+			  "even an idle one; raise it",
+			  draft->path);
 	if (conf->heartbeats_count == 1 && !first->serial)
 		admin_say(admin, "warning",
 			  "%s:%u: warning: one network carries all heartbeats; "
