@@ -48,9 +48,17 @@ static void type_add(struct command *command, const struct resource *resource)
 	word_add(command, resource->fs.type);
 }
 
+/* Else e2fsck demands a terminal. */
+static int answers_questions(const struct command *command)
+{
+	for (size_t i = 0; i < command->count; i++)
+		if (command->argv[i][0] == '-' && strpbrk(command->argv[i], "apyn"))
+			return 1;
+	return 0;
+}
+
 int fsck_run(const struct resource *resource, const char *source, struct err *err)
 {
-	const char *options = resource->fs.fsck_options;
 	struct command command = { .argv = { "fsck", "-T" }, .count = 2 };
 	int status;
 
@@ -58,7 +66,9 @@ int fsck_run(const struct resource *resource, const char *source, struct err *er
 	if (resource->fs.type && options_have("xfs btrfs gfs2 ocfs2", resource->fs.type))
 		return 0;
 	type_add(&command, resource);
-	options_add(&command, options && options[0] ? options : "-a");
+	options_add(&command, resource->fs.fsck_options);
+	if (!answers_questions(&command))
+		word_add(&command, "-a");
 	word_add(&command, source);
 	status = keeper_run(command.argv, NULL, 0, err);
 	if (status > FSCK_CORRECTED)

@@ -21,7 +21,7 @@ teardown_file() { box_down; }
 	losetup --detach "$device"
 	cat "$device" >/dev/null
 	dd if="$T/new.disk" of="$T/old.disk" conv=notrunc
-	start "fs_name $device" 'fs_directory /run/fresh' 'fs_type ext4'
+	start "fs_name $device" 'fs_directory /run/fresh' 'fs_type ext4' 'fs_fsck_opt -f'
 	await '@(running|halted)*'
 	exec {held}<&-
 	[[ $(ask read) == running* ]]
