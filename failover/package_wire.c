@@ -595,9 +595,12 @@ static int resources_finish(struct parse *p)
 			if (package_resources_clash(r, other) ||
 			    (r->kind >= RESOURCE_AGENT && other->kind >= RESOURCE_AGENT &&
 			     strcmp(r->name, other->name) == 0))
-				return fail_at(p, r->line, "remove or rename one of them",
-					       "this resource stands in line %u already",
-					       other->line);
+				return fail_at(
+					p, r->line,
+					resource_use(r).device ? "mount a device once, and bind "
+								 "its folders or subvolumes"
+							       : "remove or rename one of them",
+					"this resource stands in line %u already", other->line);
 	}
 	return is_halt_placed ? 0 : fail_at(p, 1, "add it", "halt_script needs a run_script");
 }

@@ -195,6 +195,10 @@ static int stop(struct change *change)
 
 	if (nodes < 0 || detached_refuse(change))
 		return change->err.rc;
+	/* To ignore it would stop all copies. */
+	if (json_object_get(change->request, "node"))
+		return err_set(&change->err, RC_CONFIG, "name it in \"nodes\"",
+			       "request: a stop takes no \"node\"");
 	if (nodes & ~nodes_in(state, COPY_STARTING, COPY_BLOCKED) && !change->is_repeated)
 		return err_set(&change->err, RC_STATE, "see holdfast package list",
 			       "package %s: does not run on %s", name_of(change),
