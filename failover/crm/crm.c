@@ -142,6 +142,14 @@ static const char *value_expand(const char *name, const char *value)
 	return sum;
 }
 
+/* A stop must work without quorum. */
+static int is_stopping(void)
+{
+	const char *action = getenv("OCF_RESKEY_CRM_meta_name") ?: "";
+
+	return strcmp(action, "stop") == 0 || strcmp(action, "demote") == 0;
+}
+
 /* Returns NULL after a change, else the values that were asked for. */
 static const json_t *attribute_do(int is_forever)
 {
@@ -150,8 +158,8 @@ static const json_t *attribute_do(int is_forever)
 	if (!given.value && !given.deletes)
 		return values_ask(name, given.is_for_all ? NULL : given.node);
 	value = given.deletes ? NULL : value_expand(name, given.value);
-	ask("value-set", json_pack("{ss,ss,ss?,sb}", "name", name, "node", given.node, "value",
-				   value, "forever", is_forever));
+	ask("value-set", json_pack("{ss,ss,ss?,sb,sb}", "name", name, "node", given.node, "value",
+				   value, "forever", is_forever, "may_defer", is_stopping()));
 	return NULL;
 }
 

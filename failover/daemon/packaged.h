@@ -326,6 +326,12 @@ void list_here_run(struct rpc_call *call, unsigned p);
 void values_run(struct rpc_call *call);
 int value_work_out(struct change *change);
 
+/* Keep what a value-set asks for until the log can take it. Returns 0 if the request does not allow that. */
+int value_defer(const json_t *request);
+
+/* The entry for the next of those values. */
+void value_deferred_out(struct change *change);
+
 /* Entries that remove this node's values of a former boot. */
 void values_tidy(struct bytes_out *out);
 

@@ -303,6 +303,7 @@ static void turn_take(void)
 	/* An action needs a write of its own even if the log seems to say so already: the mirror may be stale. */
 	must_write = actions_prepare() || packaged.modes[self] != mode;
 	values_tidy(&change.out);
+	value_deferred_out(&change);
 	change.is_partial = !mirror_states_out(&change.out, &change.world) ||
 			    !hands_boots_out(&change.out, &change.world) ||
 			    (must_write &&
@@ -424,6 +425,18 @@ static void request_take(void)
 	write_begin(1);
 }
 
+/* Returns whether that has answered the first request. */
+static int request_defer(void)
+{
+	if (!requests->call || strcmp(requests->op->name, "value-set") != 0 ||
+	    !value_defer(requests->call->request))
+		return 0;
+	packaged.has_changed = 1;
+	json_decref(requests->answer);
+	requests->answer = json_pack("{s:b}", "deferred", 1);
+	return 1;
+}
+
 /* A node that has a membership and no quorum may be restarting its clusterd, or changing its view.
  * But an agent that sets a value in its stop must not wait until the watchdog resets the machine. */
 static void requests_expire(void)
@@ -432,7 +445,9 @@ static void requests_expire(void)
 	struct err err;
 
 	while (requests && (is_out || machine_is_ending() || is_due(requests->deadline))) {
-		if (requests->answer)
+		if (request_defer())
+			err.rc = 0;
+		else if (requests->answer)
 			err_set(&err, RC_TIMEOUT,
 				"see holdfast status, and look whether it has happened",
 				"the log has not taken the change in time");

@@ -4,6 +4,7 @@
  *
  * A value is a JSON object in the log: `node` (0: the cluster), `name`, `value`, and `boot` unless it lasts for ever. A value
  * that another node has set has an empty `boot` until its own node fills that in.
+ * What an agent sets in a stop without quorum is deferred: only this daemon knows it, until it can write again.
  */
 #include "base/text.h"
 #include "failover/daemon/packaged.h"
@@ -17,6 +18,8 @@ static struct {
 	json_t *asked; /* names; NULL: no question is open */
 	mono_t again_at;
 } subnets;
+
+static json_t *deferred; /* values of this node by name; null: removed */
 
 /* ---- values ---- */
 
@@ -81,12 +84,21 @@ static int node_of(const json_t *request, struct err *err)
 	return nodes < 0 ? nodes : __builtin_ffs(nodes) ?: (int)packaged.self;
 }
 
+static json_t *row_make(const char *node, const char *name, const char *value)
+{
+	return json_pack("{s:s, s:s, s:s}", "node", node, "name", name, "value", value);
+}
+
 void values_run(struct rpc_call *call)
 {
 	const char *name = member_text(call->request, "name"),
 		   *node = member_text(call->request, "node");
 	json_t *answer = json_pack("{s:[]}", "values");
+	const char *own = json_string_value(json_object_get(deferred, name));
 
+	if (own && !member_number(call->request, "from") &&
+	    (!node[0] || strcmp(node, node_name(packaged.self)) == 0))
+		look_page_add(answer, "values", row_make(node_name(packaged.self), name, own), 0);
 	for (size_t v = (size_t)member_number(call->request, "from"); v < VALUES_MAX; v++) {
 		const json_t *it = packaged.values[v];
 		const size_t n = (size_t)member_number(it, "node");
@@ -95,11 +107,11 @@ void values_run(struct rpc_call *call)
 		if (!it || is_stale(it) || (name[0] && !member_is(it, "name", name)) ||
 		    (node[0] && strcmp(node, owner) != 0))
 			continue;
-		if (!look_page_add(answer, "values",
-				   json_pack("{s:s, s:s, s:s}", "node", owner, "name",
-					     member_text(it, "name"), "value",
-					     member_text(it, "value")),
-				   v))
+		if (n == packaged.self && json_object_get(deferred, name))
+			continue;
+		if (!look_page_add(
+			    answer, "values",
+			    row_make(owner, member_text(it, "name"), member_text(it, "value")), v))
 			break;
 	}
 	rpc_call_ok(call, answer);
@@ -200,6 +212,18 @@ static int is_by_user(const json_t *request)
 	return as && !member_is(as, "user", "root");
 }
 
+static int request_check(const char *name, const json_t *given, struct err *err)
+{
+	if (!name[0] || !(json_is_string(given) || json_is_null(given)))
+		return err_set(err, RC_CONFIG, NULL,
+			       "request: needs a \"name\", and a text or null as \"value\"");
+	for (const char *at = name; *at; at++)
+		if ((unsigned char)*at < ' ' || *at == '\177')
+			return err_set(err, RC_CONFIG, NULL,
+				       "request: the \"name\" has a control character");
+	return 0;
+}
+
 int value_work_out(struct change *change)
 {
 	const char *name = member_text(change->request, "name");
@@ -211,13 +235,10 @@ int value_work_out(struct change *change)
 
 	if (node < 0)
 		return node;
-	if (!name[0] || !(json_is_string(given) || json_is_null(given)))
-		return err_set(&change->err, RC_CONFIG, NULL,
-			       "request: needs a \"name\", and a text or null as \"value\"");
-	for (const char *at = name; *at; at++)
-		if ((unsigned char)*at < ' ' || *at == '\177')
-			return err_set(&change->err, RC_CONFIG, NULL,
-				       "request: the \"name\" has a control character");
+	if (request_check(name, given, &change->err))
+		return change->err.rc;
+	if ((unsigned)node == packaged.self && !member_is_true(change->request, "preview"))
+		json_object_del(deferred, name);
 	if (node && member_is_true(change->request, "preview"))
 		failures_foresee(&change->world, (unsigned)node, name,
 				 json_string_value(given) ?: "unknown");
@@ -242,6 +263,60 @@ int value_work_out(struct change *change)
 			  : 1);
 	json_decref(value);
 	return change->err.rc;
+}
+
+/* ---- deferred values ---- */
+
+int value_defer(const json_t *request)
+{
+	const char *name = member_text(request, "name");
+	json_t *given = json_object_get(request, "value");
+	struct err ignored;
+
+	if (!member_is_true(request, "may_defer") || member_is_true(request, "forever") ||
+	    member_is_true(request, "preview") || is_by_user(request) ||
+	    node_of(request, &ignored) != (int)packaged.self ||
+	    request_check(name, given, &ignored) || json_object_size(deferred) >= VALUES_MAX)
+		return 0;
+	deferred = deferred ?: json_object();
+	return json_object_set(deferred, name, given) == 0;
+}
+
+/* Returns whether the log still lacks it. */
+static int deferred_write(struct change *change, const char *name, json_t *given)
+{
+	const unsigned v = value_find(packaged.self, name);
+	json_t *value;
+	int is_new;
+
+	if (json_is_null(given)) {
+		if (v < VALUES_MAX)
+			mirror_value_out(&change->out, v, NULL);
+		return v < VALUES_MAX;
+	}
+	value = json_pack("{s:i, s:s, s:O, s:s}", "node", (int)packaged.self, "name", name, "value",
+			  given, "boot", own_boot());
+	is_new = v == VALUES_MAX || !json_equal(value, packaged.values[v]);
+	if (is_new && value_put(change, v, value, 1)) {
+		daemon_log(DAEMON_WARN, "%s; it is dropped", change->err.text);
+		is_new = 0;
+	}
+	json_decref(value);
+	return is_new;
+}
+
+/* Two new ones would get the same slot. */
+void value_deferred_out(struct change *change)
+{
+	const char *name;
+	json_t *given;
+	void *next;
+
+	json_object_foreach_safe (deferred, next, name, given) {
+		if (deferred_write(change, name, given))
+			return;
+		json_object_del(deferred, name);
+	}
 }
 
 /* ---- subnets ---- */

@@ -171,6 +171,17 @@ void look_steps(const struct plan_world *world, size_t from, json_t *answer)
 	(void)world, (void)from, (void)answer;
 }
 
+int value_defer(const json_t *request)
+{
+	(void)request;
+	return 0;
+}
+
+void value_deferred_out(struct change *of)
+{
+	(void)of;
+}
+
 void values_tidy(struct bytes_out *out)
 {
 	(void)out;

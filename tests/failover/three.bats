@@ -149,6 +149,20 @@ lockd_stalls() {
 	grep 'this node has no lease' adoption
 }
 
+@test "an agent that must set an attribute stops without quorum, and the log learns of it later" {
+	[ -x /usr/lib/ocf/resource.d/pacemaker/attribute ] || skip "needs the agents of Pacemaker"
+	added=(p)
+	on a holdfast package add p --node a --agent ocf:pacemaker:attribute,name=mark
+	op a package-set 'name: "p", enabled: false'
+	for node in b c; do nodes signal STOP "$node" clusterd; done
+	eventually has_said 'package p (has stopped|cannot be stopped)'
+	for node in b c; do nodes signal CONT "$node" clusterd; done
+	run ! has_said 'package p (did not stop|cannot be stopped)'
+	is_cleared() { [[ $(op b values 'name: "mark"') == *'"value":"0"'* ]]; }
+	eventually is_cleared
+	members a b c
+}
+
 @test "a keeper that hangs is replaced, and its package is watched again" {
 	package web 'service_restart 1'
 	package other
