@@ -37,10 +37,13 @@ int seen_note(struct seen *seen, const struct netstore_answer *answer,
 int seen_in(const uint8_t data[SEEN_BYTES], struct seen *seen)
 {
 	struct bytes_in in = bytes_in(data, CRC_AT), crc = bytes_in(data + CRC_AT, 4);
+	uint32_t word;
 
 	if (bytes_get32(&in) != MAGIC || bytes_get32(&crc) != crc32c(data, CRC_AT))
 		return RC_PROTOCOL;
-	seen->has_forgotten = bytes_get32(&in);
+	word = bytes_get32(&in);
+	seen->has_forgotten = word & 0xff;
+	seen->source = word >> 8;
 	seen->identity = bytes_get64(&in);
 	seen->revision = bytes_get64(&in);
 	for (unsigned i = 0; i < VIEW_NODES_MAX; i++) {
@@ -55,7 +58,7 @@ void seen_out(uint8_t data[SEEN_BYTES], const struct seen *seen)
 	struct bytes_out out = bytes_out(data, SEEN_BYTES);
 
 	bytes_put32(&out, MAGIC);
-	bytes_put32(&out, seen->has_forgotten);
+	bytes_put32(&out, seen->has_forgotten | seen->source << 8);
 	bytes_put64(&out, seen->identity);
 	bytes_put64(&out, seen->revision);
 	for (unsigned i = 0; i < VIEW_NODES_MAX; i++) {

@@ -20,6 +20,8 @@ enum { SEEN_BYTES = 28 + 16 * VIEW_NODES_MAX };
 struct seen {
 	uint64_t identity, revision;
 	uint32_t has_forgotten;
+	uint32_t
+		source; /* 24 bits of a hash of the address that has told this identity; 0: not known */
 	struct netstore_mark marks[VIEW_NODES_MAX];
 };
 

@@ -162,6 +162,9 @@ const char *clusterd_state_word(enum clusterd_state state);
 /* NULL: none has told this identity. */
 struct clusterd_arbiter *clusterd_arbiter_of(struct clusterd *daemon, uint64_t identity);
 
+/* Is the view still that of the former file? Only then does it need the former arbiters. */
+int config_former_is_of_view(const struct clusterd *daemon);
+
 /* The nodes that answer, and wait to be admitted. */
 nodes_t clusterd_newcomers(const struct clusterd *daemon);
 

@@ -199,7 +199,7 @@ static uint64_t former_hash(const struct clusterd *daemon)
 	return daemon->former ? hash_of(daemon->former->text, daemon->former->bytes) : 0;
 }
 
-static int former_is_of_view(const struct clusterd *daemon)
+int config_former_is_of_view(const struct clusterd *daemon)
 {
 	return daemon->former &&
 	       (former_hash(daemon) & VIEW_HASH_MASK) == daemon->view->settings.config_hash;
@@ -249,7 +249,8 @@ static void write_begin(struct clusterd *daemon, const struct head *head)
 	writing.head = *head;
 	/* No view has followed the present file, so the arbiters of the former one are still needed. */
 	writing.keeps_former = head->hash == daemon->config_hash ||
-			       (former_is_of_view(daemon) && former_hash(daemon) != head->hash);
+			       (config_former_is_of_view(daemon) &&
+				former_hash(daemon) != head->hash);
 	writing.work.data = daemon;
 	err->rc = 0;
 	/* A newer version may have applied what this one cannot start with. */
@@ -275,7 +276,8 @@ static int is_writing(void)
 /* S8: an arbiter that is away tells no identity. The view has it, if that is of the former file with the same arbiters. */
 static int arbiters_recall(const struct clusterd *daemon, struct view_settings *settings)
 {
-	if (!former_is_of_view(daemon) || daemon->arbiters_count != daemon->conf->arbiters_count ||
+	if (!config_former_is_of_view(daemon) ||
+	    daemon->arbiters_count != daemon->conf->arbiters_count ||
 	    daemon->arbiters_count != daemon->former->conf.arbiters_count)
 		return 0;
 	memcpy(settings->arbiters, daemon->view->settings.arbiters, sizeof settings->arbiters);

@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <sys/param.h>
 
+#include "base/crc32c.h"
 #include "cluster/daemon/node_io.h"
 #include "cluster/stores/link_io.h"
 #include "diskhb/key_io.h"
@@ -92,19 +93,47 @@ static void file_save(void)
 	uv_queue_work(&stores.daemon->loop, &file.work, save_run, save_done);
 }
 
+static uint32_t source_of(const struct clusterd_arbiter *arbiter)
+{
+	return ((crc32c(arbiter->name, strlen(arbiter->name)) ^ arbiter->conf->port) & 0xffffff)
+		       ?: 1;
+}
+
+static int was_told_by(const struct clusterd_arbiter *arbiter, uint64_t identity)
+{
+	for (size_t i = 0; i < STORES_MAX; i++)
+		if (file.newest[i].identity == identity)
+			return file.newest[i].source == source_of(arbiter);
+	return 0;
+}
+
+/* The entry that this one replaces. A server with ever new stores must not push out those of others. */
+static size_t entry_choose(const struct seen *seen)
+{
+	size_t oldest = STORES_MAX - 1;
+
+	for (size_t i = 0; i < STORES_MAX; i++) {
+		if (!file.newest[i].identity || file.newest[i].identity == seen->identity)
+			return i;
+		if (file.newest[i].source == seen->source)
+			oldest = i;
+	}
+	return oldest;
+}
+
 static int has_forgotten(struct netstore *store, const struct netstore_answer *answer,
 			 const struct paxos_block *blocks)
 {
 	const uint64_t identity = answer->area.identity;
-	size_t at = 0;
+	const uint32_t source = source_of(store->arbiter);
 
 	for (size_t i = 0; i < STORES_MAX && store->seen.identity != identity; i++)
 		if (file.loaded[i].identity == identity)
 			store->seen = file.loaded[i];
-	if (seen_note(&store->seen, answer, blocks)) {
-		while (at + 1 < STORES_MAX && file.newest[at].identity != identity)
-			at++;
-		memmove(file.newest + 1, file.newest, at * sizeof *file.newest);
+	if (seen_note(&store->seen, answer, blocks) || store->seen.source != source) {
+		store->seen.source = source;
+		memmove(file.newest + 1, file.newest,
+			entry_choose(&store->seen) * sizeof *file.newest);
 		file.newest[0] = store->seen;
 		file.is_due = 1;
 	}
@@ -122,18 +151,44 @@ static void request_next(struct netstore *store)
 	store->next_identity = 0;
 }
 
-/* S12: requests go by identity, so a store that told another's would get them. A former arbiter may be a present one. */
+static int view_has(const struct clusterd *daemon, uint64_t identity)
+{
+	const struct view_settings *settings = &daemon->view->settings;
+
+	for (unsigned a = 0; a < view_arbiters(settings); a++)
+		if (settings->arbiters[a] == identity)
+			return 1;
+	return 0;
+}
+
+/* A former arbiter serves the views of the former file. After them it is only told that it is retired. */
+static int former_may_have(const struct clusterd_arbiter *arbiter, uint64_t identity)
+{
+	if (config_former_is_of_view(stores.daemon))
+		return view_has(stores.daemon, identity);
+	return identity == arbiter->identity && !view_has(stores.daemon, identity);
+}
+
+/* S12: requests go by identity, so a store that told another's would get them. An identity stays with the arbiter of the
+ * present file that told it first, also over a restart. */
 static int identity_check(const struct clusterd_arbiter *arbiter, uint64_t identity,
 			  struct err *err)
 {
 	const struct clusterd *daemon = stores.daemon;
 
-	for (unsigned a = 0; identity && !arbiter->is_former && a < daemon->conf->arbiters_count;
-	     a++)
-		if (&daemon->arbiters[a] != arbiter && daemon->arbiters[a].identity == identity)
+	if (!identity)
+		return 0;
+	if (arbiter->is_former && !former_may_have(arbiter, identity))
+		return err_set(err, RC_STATE, NULL, "it is no arbiter of this view");
+	for (unsigned a = 0; a < daemon->conf->arbiters_count; a++) {
+		const struct clusterd_arbiter *other = &daemon->arbiters[a];
+
+		if (other != arbiter &&
+		    (other->identity == identity ||
+		     (was_told_by(other, identity) && !was_told_by(arbiter, identity))))
 			return err_set(err, RC_CONFIG, "give each arbiter a store of its own",
-				       "it tells the identity of arbiter %s",
-				       daemon->arbiters[a].name);
+				       "it tells the identity of arbiter %s", other->name);
+	}
 	return 0;
 }
 
@@ -212,11 +267,13 @@ static int view_has_unknown(struct clusterd *daemon)
 	return 0;
 }
 
-/* An unknown arbiter of the view may be a former one, or one of ours that was made anew. */
+/* An unknown arbiter of the view may be a former one, or one of ours that was made anew.
+ * A retired one is not even asked: whoever has its address by now would get the password. */
 static int identity_is_due(struct clusterd *daemon, const struct clusterd_arbiter *arbiter)
 {
 	if (arbiter->is_former)
-		return !arbiter->identity && view_has_unknown(daemon);
+		return !arbiter->identity && config_former_is_of_view(daemon) &&
+		       view_has_unknown(daemon);
 	return !arbiter->identity || view_has_unknown(daemon);
 }
 

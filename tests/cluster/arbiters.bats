@@ -150,6 +150,9 @@ is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"o
 	eventually is_applied
 	both '.config.flaw == null and (.arbiters | length) == 1'
 	settled
+	# Each URL that is asked has a child.
+	view_passes
+	[ "$(on b pgrep -cx holdfast-etcd)" = 1 ]
 }
 
 @test "three arbiters: one decides no split, two do" {
@@ -173,6 +176,23 @@ is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"o
 	two "QS_HOST $ROOM" 'QS_HOST 10.13.1.254' "QS_HOST $ROOM" 'QS_PORT 1302'
 	server 1238
 	await a '[.arbiters[].why | values | select(test("tells the identity of arbiter"))] | length == 1'
+}
+
+@test "S12: an identity stays with its arbiter over a restart, though another tells it first" {
+	two "QS_HOST $ROOM" "QS_HOST $ROOM" 'QS_PORT 1239' "QS_HOST $ROOM" 'QS_PORT 1240'
+	for port in 1238 1239 1240; do server $port; done
+	cp -p 1239/demo.area empty
+	nodes form
+	settled
+	crash 1238
+	crash 1239
+	cp -p empty 1238/demo.area
+	server 1238
+	nodes restart a clusterd
+	await a '.arbiters[0].why // "" | test("tells the identity of arbiter|restored")'
+	nodes is a '.arbiters[0].why | test("tells the identity")'
+	server 1239
+	await a '.arbiters[1] | .state == "up" and .in_view'
 }
 
 @test "S8: votes change while the quorum server is away" {
