@@ -15,6 +15,8 @@ static void silence_of_lockd_proves_nothing(void **state)
 	conf.guards_count = 1;
 	until_asked();
 	time_passes(timing_view_claim_ms(MEMBER_MS) + MEMBER_MS);
+	assert_int_equal(world.ask.failures, 0); /* lockd answers only after the drain */
+	time_passes(DRAIN_MS);
 	assert_int_equal(world.ask.failures, 1);
 	assert_int_equal(proven(), 0);
 }
