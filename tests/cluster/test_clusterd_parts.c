@@ -587,6 +587,36 @@ static void configuration_is_written_when_it_is_committed(void **state)
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, world_begin, world_end)
 
+static void lockd_finds(nodes_t found)
+{
+	json_t *answer = json_pack("{s:i, s:i}", "seen", node_bit(1), "found", found);
+
+	why_closed();
+	world.view_answer(&it, answer, NULL);
+	json_decref(answer);
+}
+
+/* S12: without one, that node may hold its locks on another disk. */
+static void locks_need_a_record_of_each_lost_node(void **state)
+{
+	static const struct cluster_arbiter disk = { .kind = CLUSTER_DISK };
+	static struct view view;
+
+	(void)state;
+	time_passes(3 * MEMBER_MS);
+	view = *it.view;
+	it.view = &view;
+	conf.arbiters_count = 1;
+	it.arbiters[0] = (struct clusterd_arbiter){ .conf = &disk, .health = ARBITER_GOOD };
+	it.arbiters[0].identity = view.settings.arbiters[0] = 77;
+	lockd_finds(node_bit(1) | node_bit(2));
+	assert_string_equal(why_closed(), "");
+	lockd_finds(node_bit(1));
+	assert_non_null(strstr(why_closed(), "shows no lockd"));
+	settle();
+	save_end(); /* of the entry that names the disk */
+}
+
 static void lockd_reports(int is_resting, int is_wanted)
 {
 	json_t *answer = json_pack("{s:b, s:b}", "resting", is_resting, "wanted", is_wanted);
@@ -693,6 +723,7 @@ int main(void)
 		TEST(entry_is_acknowledged_when_it_is_saved),
 		TEST(entry_of_a_former_coordinator_is_not_acknowledged),
 		TEST(locks_need_the_disk_of_the_view_and_a_proven_past),
+		TEST(locks_need_a_record_of_each_lost_node),
 		TEST(lost_node_stays_and_keeps_its_times),
 		TEST(verdict_on_guards_counts_for_its_version_only),
 		TEST(configuration_is_written_when_it_is_committed),
