@@ -41,7 +41,7 @@ static void *data;
 static struct read reads[READS_MAX];
 static size_t reads_count;
 static unsigned claims, rests, failed;
-static int failed_rc, note_rc;
+static int failed_rc, note_rc, is_file_new;
 static size_t waived;
 static const char *package_group;
 static void (*at_rest)(void);
@@ -104,7 +104,7 @@ int lockd_cluster_guards_check(const char *lock, struct err *err)
 
 int lockd_cluster_file_is_new(void)
 {
-	return 0;
+	return is_file_new;
 }
 
 int lockd_cluster_super_keep(const struct lockd *daemon, struct err *err)
@@ -375,7 +375,7 @@ static int begin(void **state)
 	claims = rests = failed = kills = stales = takeovers = 0;
 	at_rest = NULL;
 	package_group = NULL;
-	note_rc = lockd.options.cluster = lockd.is_active = lockd.is_stopping = 0;
+	note_rc = is_file_new = lockd.options.cluster = lockd.is_active = lockd.is_stopping = 0;
 	lease_until = mono_add_ms(clock_now(), LEASE_MS);
 	lockd.loop = (uv_loop_t){ 0 };
 	assert_int_equal(uv_loop_init(&lockd.loop), 0);
@@ -611,6 +611,15 @@ static void a_stopping_lockd_puts_a_start_off(void **state)
 	assert_int_equal(failed_rc, RC_BUSY);
 }
 
+static void a_start_waits_until_the_cluster_file_is_read(void **state)
+{
+	(void)state;
+	lockd.is_active = is_file_new = 1;
+	keeper_wishes("hold");
+	assert_int_equal(failed, 1);
+	assert_int_equal(failed_rc, RC_BUSY);
+}
+
 static void a_detach_that_cannot_be_noted_keeps_the_lock(void **state)
 {
 	const struct lock_note noted = {
@@ -685,6 +694,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_break_counts_as_a_takeover, begin, end),
 		cmocka_unit_test_setup_teardown(an_ejected_node_waives_nothing, begin, end),
 		cmocka_unit_test_setup_teardown(a_stopping_lockd_puts_a_start_off, begin, end),
+		cmocka_unit_test_setup_teardown(a_start_waits_until_the_cluster_file_is_read, begin,
+						end),
 		cmocka_unit_test_setup_teardown(a_detach_that_cannot_be_noted_keeps_the_lock, begin,
 						end),
 		cmocka_unit_test_setup_teardown(the_core_is_told_our_key, begin, end),
