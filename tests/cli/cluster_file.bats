@@ -58,6 +58,14 @@ create() {
 	[ "$output" = "cmcheckconf: long.conf:1019: MEMBER_TIMOUT: unknown name; did you mean MEMBER_TIMEOUT?" ]
 }
 
+@test "STOP_TIMEOUT 0 gets a warning" {
+	run -0 cmcheckconf -k -C two-nodes-fenced.conf
+	[[ $output != *"with STOP_TIMEOUT 0"* ]]
+	sed -i '/^CLUSTER_NAME/a STOP_TIMEOUT 0' two-nodes-fenced.conf
+	run -0 cmcheckconf -k -C two-nodes-fenced.conf
+	[[ $output == *"warning: with STOP_TIMEOUT 0 each loss of quorum resets a node"* ]]
+}
+
 @test "a misspelt option of a fence device is told" {
 	sed -i s/username/usernme/ two-nodes-fenced.conf
 	run -0 cmcheckconf -k -C two-nodes-fenced.conf
