@@ -31,7 +31,7 @@ needs_db=('dependency_name db' 'dependency_condition db = up')
 	runs_on a web
 	run -0 op b package-move 'name: "db", preview: true'
 	[ "$(jq -r '[.steps[] | "\(.action) \(.package)"] | join(",")' <<<"$output")" = "stop web,stop db,start db,start web" ]
-	for wrong in 'preview: 1' 'preview: "true"' 'nodes: 2'; do
+	for wrong in 'preview: 1' 'preview: "true"' 'nodes: 2' 'node: "a"'; do
 		run ! op b package-stop "name: \"web\", $wrong"
 		[[ $output == *'"cause":"config"'* ]]
 	done
