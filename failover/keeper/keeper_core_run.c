@@ -37,6 +37,15 @@ static int restarts_what_follows(const struct keeper_core *core, unsigned item)
 	return keep_kind(core, item) == RESOURCE_AGENT || keep_kind(core, item) == RESOURCE_UNIT;
 }
 
+static int is_in_restart(const struct keeper_core *core, unsigned item)
+{
+	for (unsigned i = 1; i <= item; i++)
+		if (restarts_what_follows(core, i) && core->items[i].has_started &&
+		    core->items[i].state != ITEM_UP)
+			return 1;
+	return 0;
+}
+
 /* The window opens with the first restart. */
 static void window_look(struct keeper_core *core, struct keep_item *it)
 {
@@ -78,7 +87,8 @@ void keep_fault(struct keeper_core *core, unsigned item, const char *why)
 {
 	const struct resource *resource = keep_resource(core, item);
 	struct keep_item *it = &core->items[item];
-	const int is_excused = ahead_excuse(core, item) || it->is_ill || it->is_unchecked;
+	const int is_excused = ahead_excuse(core, item) || it->is_ill || it->is_unchecked ||
+			       is_in_restart(core, item - 1);
 
 	it->is_ill = core->order.is_maintained && is_alive(core);
 	it->is_unchecked = it->is_ill;
@@ -326,15 +336,6 @@ static int is_all_well_before(struct keeper_core *core, unsigned item)
 	return 1;
 }
 
-static int is_in_restart(const struct keeper_core *core, unsigned item)
-{
-	for (unsigned i = 1; i <= item; i++)
-		if (restarts_what_follows(core, i) && core->items[i].has_started &&
-		    core->items[i].state != ITEM_UP)
-			return 1;
-	return 0;
-}
-
 static int awaits_dependants(const struct keeper_core *core)
 {
 	return core->run.is_cycling && core->order.is_base && core->order.cycle != core->run.cycles;
@@ -347,7 +348,8 @@ static void cycle_look(struct keeper_core *core)
 	int is_whole = 1;
 
 	for (unsigned i = 1; i <= core->count; i++)
-		is_whole &= core->items[i].state == ITEM_UP || core->items[i].is_off;
+		is_whole &= (core->items[i].state == ITEM_UP && !core->items[i].is_ill) ||
+			    core->items[i].is_off;
 	if (is_whole) {
 		run->is_cycling = 0;
 	} else if (!run->is_cycling && run->phase == COPY_RUNNING &&
@@ -359,10 +361,16 @@ static void cycle_look(struct keeper_core *core)
 		keep_word(core->doing, "restarts when packaged has stopped its dependants");
 }
 
-static int is_all_down_after(const struct keeper_core *core, unsigned item)
+/* From the last to the first. S12: the mount may be gone already, so no service waits for the dependants. */
+static int may_stop_for_restart(const struct keeper_core *core, unsigned item)
 {
+	const int awaits = awaits_dependants(core);
+
+	if (awaits && restarts_what_follows(core, item))
+		return 0;
 	while (item++ < core->count)
-		if (core->items[item].state != ITEM_DOWN)
+		if (core->items[item].state != ITEM_DOWN &&
+		    !(awaits && restarts_what_follows(core, item)))
 			return 0;
 	return 1;
 }
@@ -377,7 +385,7 @@ static void item_tend(struct keeper_core *core, unsigned item)
 	if (it->call)
 		return;
 	if (it->state != ITEM_DOWN && is_in_restart(core, item)) {
-		if (is_all_down_after(core, item) && !awaits_dependants(core))
+		if (may_stop_for_restart(core, item))
 			keep_stop(core, item);
 	} else if (it->state == ITEM_UNKNOWN) {
 		keep_stop(core, item);

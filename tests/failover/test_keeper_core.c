@@ -93,6 +93,39 @@ static void the_start_of_a_guest_finishes_or_leaves_something(void **state)
 	}
 }
 
+static void a_base_restarts_an_agent_after_its_dependants(void **state)
+{
+	(void)state;
+	running(AGENT "agent_restart 9\n" SERVICE "service_name t\nservice_cmd /t\n", 0);
+	order.is_base = 1;
+	tell(COPY_RUNNING, PROVEN_ALL);
+	THEN(after(60000), "check1");
+	THEN(FAILS(1), "stop3");
+	THEN(DIES(2), "");
+	THEN(DONE(3), "stop2");
+	THEN(DONE(2), "");
+	order.cycle = core.run.cycles;
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "stop1");
+	THEN(DONE(1), "start1");
+	THEN(DONE(1), "start2");
+	THEN(DONE(2), "start3");
+	assert_true(core.run.is_cycling);
+	DONE(3);
+	assert_false(core.run.is_cycling);
+}
+
+static void maintenance_does_not_end_a_restart_that_fails(void **state)
+{
+	(void)state;
+	running(AGENT "agent_restart 9\n", 0);
+	THEN(after(60000), "check1");
+	THEN(FAILS(1), "stop1");
+	THEN(DONE(1), "start1");
+	maintain(1);
+	FAILS(1);
+	assert_true(core.run.is_cycling);
+}
+
 static void a_halt_gets_no_more_time_back_than_it_had(void **state)
 {
 	(void)state;
@@ -863,6 +896,8 @@ int main(void)
 		cmocka_unit_test(what_is_ahead_of_its_address_neither_times_out_nor_fails),
 		cmocka_unit_test(only_the_first_service_goes_ahead),
 		cmocka_unit_test(the_start_of_a_guest_finishes_or_leaves_something),
+		cmocka_unit_test(a_base_restarts_an_agent_after_its_dependants),
+		cmocka_unit_test(maintenance_does_not_end_a_restart_that_fails),
 		cmocka_unit_test(a_halt_gets_no_more_time_back_than_it_had),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),

@@ -62,6 +62,26 @@ static void a_rough_stop_is_told_and_bars_nothing(void **state)
 	assert_true(flags->is_enabled && !copy->failures && !copy->has_leftovers);
 }
 
+static void a_base_does_not_cycle_under_a_blocked_dependant(void **state)
+{
+	static struct package app;
+
+	(void)state;
+	app = package;
+	app.name = "app";
+	app.blocks = 1;
+	app.dependencies[app.dependencies_count++] = (struct package_dependency){
+		.package = "db", .condition = NEEDS_UP, .location = ON_SAME_NODE
+	};
+	world.packages[1] = &app;
+	turn.facts[1] = (struct turn_fact){ .has_keeper = 1, .state = COPY_BLOCKED };
+	fact->is_cycling = fact->wants_cycle = 1;
+	assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
+	assert_true(copy->is_cycling);
+	turn.facts[1].state = COPY_HALTED;
+	assert_int_equal(report(COPY_RUNNING), TURN_CYCLE);
+}
+
 static void the_failure_matrix_holds(void **state)
 {
 	static const struct {
@@ -687,6 +707,7 @@ static void unrest_ends_until_something_changes(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup(a_base_does_not_cycle_under_a_blocked_dependant, begin),
 		cmocka_unit_test_setup(a_rough_stop_is_told_and_bars_nothing, begin),
 		cmocka_unit_test_setup(the_failure_matrix_holds, begin),
 		cmocka_unit_test_setup(what_an_agent_may_have_left_keeps_the_package_down, begin),
