@@ -200,6 +200,7 @@ static int begin(struct err *err)
 	    child_host_init(&packaged.children, &packaged.loop, err) || mirror_begin(err) ||
 	    rpc_server_open(&server, &packaged.loop, &service, err))
 		return err->rc;
+	values_begin();
 	return machine_begin(err);
 }
 

@@ -323,6 +323,7 @@ void list_here_run(struct rpc_call *call, unsigned p);
 
 /* ---- value_io.c ---- */
 
+void values_begin(void);
 void values_run(struct rpc_call *call);
 int value_work_out(struct change *change);
 

@@ -425,16 +425,19 @@ static void request_take(void)
 	write_begin(1);
 }
 
-/* Returns whether that has answered the first request. */
-static int request_defer(void)
+/* Answer what need not wait for the log. Those requests then end as if their clients had gone. */
+static void requests_defer(int is_hopeless)
 {
-	if (!requests->call || strcmp(requests->op->name, "value-set") != 0 ||
-	    !value_defer(requests->call->request))
-		return 0;
-	packaged.has_changed = 1;
-	json_decref(requests->answer);
-	requests->answer = json_pack("{s:b}", "deferred", 1);
-	return 1;
+	enum { TRY_MS = 2000 };
+
+	for (struct request *it = requests; it; it = it->next) {
+		if (!is_hopeless && !is_due(mono_add_ms(it->deadline, TRY_MS - REQUEST_MS)))
+			break;
+		if (!it->call || !value_defer(it->call->request))
+			continue;
+		rpc_call_ok(it->call, json_pack("{s:b}", "deferred", 1));
+		it->call = NULL;
+	}
 }
 
 /* A node that has a membership and no quorum may be restarting its clusterd, or changing its view.
@@ -444,10 +447,9 @@ static void requests_expire(void)
 	const int is_out = packaged.is_current && !packaged.since;
 	struct err err;
 
+	requests_defer(is_out || machine_is_ending() || !packaged.world.is_quorate);
 	while (requests && (is_out || machine_is_ending() || is_due(requests->deadline))) {
-		if (request_defer())
-			err.rc = 0;
-		else if (requests->answer)
+		if (requests->answer)
 			err_set(&err, RC_TIMEOUT,
 				"see holdfast status, and look whether it has happened",
 				"the log has not taken the change in time");

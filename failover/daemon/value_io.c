@@ -4,10 +4,14 @@
  *
  * A value is a JSON object in the log: `node` (0: the cluster), `name`, `value`, and `boot` unless it lasts for ever. A value
  * that another node has set has an empty `boot` until its own node fills that in.
- * What an agent sets in a stop without quorum is deferred: only this daemon knows it, until it can write again.
+ * What an agent sets in a stop without quorum is deferred: only this node knows it, until the log takes it.
  */
+#include <errno.h>
+#include <unistd.h>
+
 #include "base/text.h"
 #include "failover/daemon/packaged.h"
+#include "host/file.h"
 
 enum { VALUES_BYTES_MAX = 48 * 1024, VALUE_BYTES_MAX = 600, BOOT_DIGITS = 8 };
 
@@ -19,7 +23,33 @@ static struct {
 	mono_t again_at;
 } subnets;
 
-static json_t *deferred; /* values of this node by name; null: removed */
+static json_t *deferred;	     /* values of this node by name; null: removed */
+static char deferred_path[PATH_MAX]; /* for the next packaged of this boot */
+
+void values_begin(void)
+{
+	snprintf(deferred_path, sizeof deferred_path, "%s.values", packaged.socket);
+	deferred = json_load_file(deferred_path, 0, NULL) ?: json_object();
+}
+
+/* NULL: it is deferred no longer. A full folder must not fail a stop, nor leave older values for the next packaged. */
+static void deferred_set(const char *name, const json_t *given)
+{
+	char *text;
+
+	if (given)
+		json_object_set_new(deferred, name, json_deep_copy(given));
+	else
+		json_object_del(deferred, name);
+	text = allocated(json_dumps(deferred, JSON_COMPACT));
+	if (file_replace(deferred_path, text, strlen(text))) {
+		daemon_log(DAEMON_WARN,
+			   "%s: %s; a restart would lose the values that the log lacks",
+			   deferred_path, strerror(errno));
+		unlink(deferred_path);
+	}
+	free(text);
+}
 
 /* ---- values ---- */
 
@@ -53,6 +83,8 @@ static const char *value_of(unsigned node, const char *name)
 {
 	const unsigned v = value_find(node, name);
 
+	if (node == packaged.self && json_object_get(deferred, name))
+		return json_string_value(json_object_get(deferred, name)) ?: "unknown";
 	return v < VALUES_MAX && !is_stale(packaged.values[v])
 		       ? member_text(packaged.values[v], "value")
 		       : "unknown";
@@ -237,8 +269,10 @@ int value_work_out(struct change *change)
 		return node;
 	if (request_check(name, given, &change->err))
 		return change->err.rc;
-	if ((unsigned)node == packaged.self && !member_is_true(change->request, "preview"))
-		json_object_del(deferred, name);
+	/* An older one must not land after it. */
+	if ((unsigned)node == packaged.self && json_object_get(deferred, name) &&
+	    !member_is_true(change->request, "preview"))
+		deferred_set(name, member_is_true(change->request, "forever") ? NULL : given);
 	if (node && member_is_true(change->request, "preview"))
 		failures_foresee(&change->world, (unsigned)node, name,
 				 json_string_value(given) ?: "unknown");
@@ -273,13 +307,14 @@ int value_defer(const json_t *request)
 	json_t *given = json_object_get(request, "value");
 	struct err ignored;
 
-	if (!member_is_true(request, "may_defer") || member_is_true(request, "forever") ||
-	    member_is_true(request, "preview") || is_by_user(request) ||
-	    node_of(request, &ignored) != (int)packaged.self ||
+	if (!member_is(request, "op", "value-set") || !member_is_true(request, "may_defer") ||
+	    member_is_true(request, "forever") || member_is_true(request, "preview") ||
+	    is_by_user(request) || node_of(request, &ignored) != (int)packaged.self ||
 	    request_check(name, given, &ignored) || json_object_size(deferred) >= VALUES_MAX)
 		return 0;
-	deferred = deferred ?: json_object();
-	return json_object_set(deferred, name, given) == 0;
+	deferred_set(name, given);
+	packaged.has_changed = 1;
+	return 1;
 }
 
 /* Returns whether the log still lacks it. */
@@ -315,7 +350,7 @@ void value_deferred_out(struct change *change)
 	json_object_foreach_safe (deferred, next, name, given) {
 		if (deferred_write(change, name, given))
 			return;
-		json_object_del(deferred, name);
+		deferred_set(name, NULL);
 	}
 }
 

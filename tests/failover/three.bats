@@ -156,6 +156,7 @@ lockd_stalls() {
 	op a package-set 'name: "p", enabled: false'
 	for node in b c; do nodes signal STOP "$node" clusterd; done
 	eventually has_said 'package p (has stopped|cannot be stopped)'
+	nodes restart a packaged
 	for node in b c; do nodes signal CONT "$node" clusterd; done
 	run ! has_said 'package p (did not stop|cannot be stopped)'
 	is_cleared() { [[ $(op b values 'name: "mark"') == *'"value":"0"'* ]]; }
