@@ -100,7 +100,9 @@ static void restart(void)
 		is_replaced = clusterd.is_restarting = 0;
 		return;
 	}
-	if (clusterd.memory->first && !heir_would_start(&clusterd, own_path, restart_wish)) {
+	/* A new configuration does not wait: the other nodes use it already. */
+	if ((!clusterd.is_outdated && power_is_being_cut()) ||
+	    (clusterd.memory->first && !heir_would_start(&clusterd, own_path, restart_wish))) {
 		clusterd.is_restarting = 0;
 		return;
 	}

@@ -162,6 +162,9 @@ const char *clusterd_state_word(enum clusterd_state state);
 /* NULL: none has told this identity. */
 struct clusterd_arbiter *clusterd_arbiter_of(struct clusterd *daemon, uint64_t identity);
 
+/* A restart would lose that proof, and a foreign agent gives no second one for a machine that is off. */
+int power_is_being_cut(void);
+
 /* Is the view still that of the former file? Only then does it need the former arbiters. */
 int config_former_is_of_view(const struct clusterd *daemon);
 

@@ -21,6 +21,7 @@ static struct cut {
 	struct takeover_action ask;  /* that the child serves */
 	struct takeover_action next; /* token 0: none waits */
 	int is_cutting;
+	mono_t began_at;
 } cuts[VIEW_SLOTS];
 
 static int child_begin(struct cut *cut, const char *verb, mono_t expires, child_done done,
@@ -40,6 +41,7 @@ static int child_begin(struct cut *cut, const char *verb, mono_t expires, child_
 	snprintf(moment, sizeof moment, "%" PRId64, expires.ns);
 	if (program_find(PROGRAM, path, err))
 		return err->rc;
+	cut->began_at = clock_now();
 	cut->child = child_start(&daemon->children, &spec, done, cut, err);
 	return cut->child ? 0 : err->rc;
 }
@@ -134,6 +136,16 @@ static void changed(struct clusterd *daemon)
 		else
 			cut->is_cutting = 1;
 	}
+}
+
+int power_is_being_cut(void)
+{
+	enum { AWAITED_MS = 30000 }; /* a human may never answer */
+
+	for (const struct cut *cut = cuts; cut < cuts + VIEW_SLOTS; cut++)
+		if (cut->is_cutting && mono_diff_ms(cut->began_at, clock_now()) < AWAITED_MS)
+			return 1;
+	return 0;
 }
 
 const struct clusterd_part power_part = { .fence = fence, .changed = changed };

@@ -158,6 +158,15 @@ b_is_copied() {
 
 cuts_are() { [ "$(grep 'cutting the power of b: ' "$NODES/log" | grep -c 'read back')" = "$1" ]; }
 
+@test "a restart waits for a power cut that is under way" {
+	cluster 2 --bmc --watchdog none --set 'POWER_ON_AFTER_FENCE no'
+	"$BATS_TEST_DIRNAME/../fence-agents/bmc.sh" mode "$NODES/b/bmc1" slow 4
+	nodes pause b
+	eventually test -s "$NODES/b/bmc1/log"
+	nodes restart a clusterd
+	grep -E 'a: clusterd.*(was read back from|has ended)' "$NODES/log" | head -n 1 | grep 'was read back'
+}
+
 @test "power is cut once for each loss, also if the coordinator restarts" {
 	cluster 2 --bmc --watchdog none --set 'IO_DRAIN_TIME 4s' --set 'MEMBER_TIMEOUT 3s' --set 'POWER_ON_AFTER_FENCE no'
 	nodes power off b
