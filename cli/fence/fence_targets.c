@@ -95,7 +95,9 @@ static int targets_select(struct fence_run *run)
 			run->targets[run->targets_count++] = i;
 		if (run->targets_count > 0)
 			return 0;
-		cli_warn(cli, "%s: no target in this file; add NODE_NAME and FENCE_LEVEL",
+		cli_warn(cli,
+			 "%s: no target in this file; add NODE_NAME and FENCE_LEVEL, in a cluster "
+			 "by cmgetconf and cmapplyconf",
 			 run->conf->path);
 		return CLI_EXIT_USAGE;
 	}

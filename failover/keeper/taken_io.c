@@ -146,8 +146,8 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 	for (uint64_t round = 0; remains_end(taken, signal, search); round += !mounts_late()) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
-				       "see whether its disk answers; look for an NFS export, a "
-				       "loop device or a swap file on it",
+				       "see whether its disk answers; look for a mount above it, "
+				       "and an NFS export, loop device or swap file on it",
 				       "%.200s: stays in use", taken->point);
 		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
 		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
