@@ -49,6 +49,7 @@ static const struct family families[] = {
 	  "up/down/unknown" },
 	{ "arbiter_state", "arbiters/*arbiter/state", "From here to that arbiter.",
 	  "up/down/unknown" },
+	{ "arbiter_in_view", "arbiters/*arbiter/in_view", "Its store is that of the view.", NULL },
 	{ "sent_packets_total", "packets/*channel/sent", "Packets sent.", NULL },
 	{ "sent_bytes_total", "packets/*channel/sent_bytes", "Their bytes.", NULL },
 	{ "unsent_packets_total", "packets/*channel/unsent", "Packets that could not be sent.",

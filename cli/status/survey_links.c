@@ -110,6 +110,7 @@ static void interfaces_look(struct survey *survey, const json_t *report)
 static void arbiter_look(struct survey *survey, size_t index, const json_t *arbiter)
 {
 	char name[NAME_BYTES], without[TEXT_BYTES] = "", next[TEXT_BYTES];
+	char strays[TEXT_BYTES] = "";
 	const char *why = "";
 	unsigned reached = 0;
 	int all_watch = 1;
@@ -119,6 +120,10 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 		const json_t *seen = json_array_get(json_object_get(report, "arbiters"), index);
 
 		reached += member_is(seen, "state", "up");
+		if (member_is(seen, "state", "up") && !member_is_true(seen, "in_view") &&
+		    member_is_true(json_object_get(report, "config"), "in_force"))
+			survey_clause(strays, sizeof strays, ", ", "%s",
+				      member_text(report, "name"));
 		/* A node that boots has not opened it yet. Its own row tells that it is not in. */
 		if (!member_is(seen, "state", "down") ||
 		    (member_is(report, "state", "joining") &&
@@ -149,6 +154,10 @@ static void arbiter_look(struct survey *survey, size_t index, const json_t *arbi
 		survey_find(survey, SURVEY_DEGRADED,
 			    "nothing stops while the nodes talk, but it breaks no tie", next,
 			    "it does not answer %s%s%s", without, why[0] ? ": " : "", why);
+	if (strays[0])
+		survey_find(survey, SURVEY_DEGRADED, "it breaks no tie for them",
+			    "if it stays so: see that its name leads to one store from all nodes",
+			    "it shows %s another store than the view has", strays);
 }
 
 void survey_links(struct survey *survey)

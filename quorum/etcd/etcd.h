@@ -28,6 +28,10 @@ int gateway_open(const struct gateway_config *config, struct err *err);
  * Returns a new reference, or NULL and *err. */
 json_t *gateway_post(const char *path, json_t *body, struct err *err);
 
+/* The same to the next URL alone. gateway_post() begins there afterwards. */
+json_t *gateway_post_next(const char *path, json_t *body, struct err *err);
+unsigned gateway_urls(void);
+
 /* ---- reply.c: what it answers is hostile ---- */
 
 struct etcd_reply {

@@ -173,6 +173,21 @@ json_t *gateway_post(const char *path, json_t *body, struct err *err)
 	return answer;
 }
 
+json_t *gateway_post_next(const char *path, json_t *body, struct err *err)
+{
+	json_t *answer;
+
+	gateway.at = (gateway.at + 1) % gateway.count;
+	answer = member_post(path, body, gateway.timeout_ms, err);
+	json_decref(body);
+	return answer;
+}
+
+unsigned gateway_urls(void)
+{
+	return gateway.count;
+}
+
 /* ---- opening ---- */
 
 /* The text lasts until the next call. NULL and *err. */

@@ -38,13 +38,44 @@ static json_t *base64(const void *data, size_t bytes)
 }
 
 /* Linearizable, which is etcd's default. */
-static int area_get(struct etcd_reply *reply, struct err *err)
+static int area_get(json_t *(*post)(const char *, json_t *, struct err *), struct etcd_reply *reply,
+		    struct err *err)
 {
-	json_t *answer = gateway_post("kv/range", json_pack("{s:O}", "key", key), err);
+	json_t *answer = post("kv/range", json_pack("{s:O}", "key", key), err);
 	int rc = answer ? etcd_reply_read(answer, reply, err) : -1;
 
 	json_decref(answer);
 	return rc;
+}
+
+/* A member that was installed anew may be an empty cluster of its own, and must not displace the store. So the key counts as
+ * missing only if half of the URLs say so, and none says otherwise. */
+static int area_find(struct etcd_reply *reply, struct err *err)
+{
+	const unsigned count = gateway_urls();
+	unsigned same = 0, others = 0;
+
+	if (area_get(gateway_post, reply, err) || reply->modified)
+		return err->rc;
+	for (unsigned i = 0; i < count; i++) {
+		struct etcd_reply next;
+		struct err ignored;
+
+		if (area_get(gateway_post_next, &next, &ignored))
+			continue;
+		if (next.modified) {
+			*reply = next;
+			return 0;
+		}
+		same += next.cluster == reply->cluster;
+		others += next.cluster != reply->cluster;
+	}
+	if (others || 2 * same < count)
+		return err_set(err, RC_STATE, "compare ETCD_URL with etcdctl member list",
+			       "it has no store, and none is made: %s",
+			       others ? "its URLs lead to different clusters"
+				      : "too few of its URLs answer");
+	return 0;
 }
 
 /* 1: it is put, at read->revision; 0: the key has changed since it was read; less: *err.
@@ -77,7 +108,7 @@ static void request_serve(const struct netstore_request *request, struct netstor
 	struct etcd_reply reply;
 
 	for (unsigned round = 0; round < ROUNDS_MAX; round++) {
-		if (err->rc || area_get(&reply, err))
+		if (err->rc || area_find(&reply, err))
 			return;
 		if (!reply.modified) {
 			reply.area.origin = reply.cluster;

@@ -54,6 +54,11 @@ says() {
 
 lost='.members = ["a"] | .lost = ["b"] | .nodes[1].state = "lost"'
 
+@test "an arbiter that answers with another store is named" {
+	canned . '.arbiters[0].in_view = false'
+	says UNPROTECTED 'it shows b another store than the view has'
+}
+
 @test "what if a node died: who goes on, by which proof, and when" {
 	canned .
 	says OK 'IF IT DIED NOW' 'a takeover b would go on (half of the votes, and the arbiter)' $'\n watchdog proves all in ' 'only time would prove'

@@ -19,6 +19,7 @@ setup() {
 teardown() {
 	finish writer
 	finish etcd
+	finish first
 	eventually eval '! pgrep -f "holdfast-etcd .*//$host:"'
 	tail etcd.log
 }
@@ -75,6 +76,19 @@ certificate() {
 	etcd_ask kv/put "{\"key\":\"$key\",\"value\":\"$value\"}"
 	run -1 client
 	[[ $output == *"restored from a backup"* ]]
+}
+
+@test "a member that has come back as an empty cluster gets no store" {
+	local real old
+	etcd_start http
+	first=$etcd real=$url etcd='' ports=''
+	etcd_start http --data-dir stray --initial-cluster-token stray
+	run -1 client --address "$url,$real"
+	[[ $output == *"different clusters"* ]]
+	run -1 client --address "$url,http://$host:1,http://$host:2"
+	[[ $output == *"too few"* ]]
+	old=$(client --address "$real")
+	[ "$(client --address "$url,$real")" = "$old" ]
 }
 
 @test "a token of a former etcd is given up, though the new one only keeps silent about it" {
