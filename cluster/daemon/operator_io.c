@@ -368,7 +368,8 @@ static const struct clusterd_op ops[] = {
 	{ "halt", halt_run, ROLE_FULL_ADMIN, 0 },
 	{ "halt-anyway", halt_run, ROLE_FULL_ADMIN, 0 },
 	{ "create", decree_run, ROLE_ROOT, 0 },
-	{ "override", decree_run, ROLE_FULL_ADMIN, 0 },
+	{ "override", decree_run, ROLE_ROOT,
+	  0 }, /* it may put an old file in force, with old roles */
 	{ "confirm", confirm_run, ROLE_FULL_ADMIN, 1 },
 	{ "pause", pause_run, ROLE_PACKAGE_ADMIN, 1 },
 	{ 0 },

@@ -110,7 +110,7 @@ refused='.cause == "privilege"'
 	said "$refused" as daemon a value-set '"name":"n","value":"1;id"'
 	said "$refused | not" as daemon a value-set '"name":"n","value":"1"'
 	says .ok as bin b run '"on":"a"'
-	for op in config apply attach key-offer; do said "$refused" as bin a "$op"; done
+	for op in config apply attach key-offer override; do said "$refused" as bin a "$op"; done
 	# The commands find the users' socket.
 	on b cp "$HOLDFAST_BIN/holdfast" /run/holdfast-copy
 	run_as nobody b /run/holdfast-copy cluster metrics | grep quorate
