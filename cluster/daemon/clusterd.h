@@ -165,7 +165,7 @@ struct clusterd_arbiter *clusterd_arbiter_of(struct clusterd *daemon, uint64_t i
 /* A restart would lose that proof, and a foreign agent gives no second one for a machine that is off. */
 int power_is_being_cut(void);
 
-/* Is the view still that of the former file? Only then does it need the former arbiters. */
+/* Is the view still that of the former file? */
 int config_former_is_of_view(const struct clusterd *daemon);
 
 /* The nodes that answer, and wait to be admitted. */

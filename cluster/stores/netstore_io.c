@@ -39,7 +39,7 @@ static struct {
 
 static struct {
 	char path[PATH_MAX];
-	struct seen loaded[STORES_MAX], newest[STORES_MAX]; /* the last that has changed is first */
+	struct seen newest[STORES_MAX]; /* the last that has changed is first */
 	uint8_t data[STORES_MAX * SEEN_BYTES + 1];
 	uv_work_t work;
 	int is_due, is_saving, error;
@@ -60,14 +60,13 @@ static void file_load(void)
 	if (file_read(file.path, (char *)file.data, sizeof file.data) < 0 && errno == ENOENT)
 		return;
 	for (size_t i = 0; i < STORES_MAX; i++)
-		if (seen_in(file.data + i * SEEN_BYTES, &file.loaded[i])) {
+		if (seen_in(file.data + i * SEEN_BYTES, &file.newest[i])) {
 			daemon_log(DAEMON_WARN,
 				   "%s: is damaged; an arbiter that was restored meanwhile goes "
 				   "unnoticed",
 				   file.path);
 			break;
 		}
-	memcpy(file.newest, file.loaded, sizeof file.newest);
 }
 
 static void save_run(uv_work_t *work)
@@ -128,8 +127,8 @@ static int has_forgotten(struct netstore *store, const struct netstore_answer *a
 	const uint32_t source = source_of(store->arbiter);
 
 	for (size_t i = 0; i < STORES_MAX && store->seen.identity != identity; i++)
-		if (file.loaded[i].identity == identity)
-			store->seen = file.loaded[i];
+		if (file.newest[i].identity == identity)
+			store->seen = file.newest[i];
 	if (seen_note(&store->seen, answer, blocks) || store->seen.source != source) {
 		store->seen.source = source;
 		memmove(file.newest + 1, file.newest,
@@ -161,10 +160,22 @@ static int view_has(const struct clusterd *daemon, uint64_t identity)
 	return 0;
 }
 
-/* A former arbiter serves the views of the former file. After them it is only told that it is retired. */
+/* The view may also be of a file that this node has missed. Then the arbiter must be known to have one of its stores. */
+static int former_is_needed(const struct clusterd_arbiter *arbiter)
+{
+	const struct view_settings *settings = &stores.daemon->view->settings;
+
+	if (settings->config_hash != (stores.daemon->config_hash & VIEW_HASH_MASK))
+		for (unsigned a = 0; a < view_arbiters(settings); a++)
+			if (was_told_by(arbiter, settings->arbiters[a]))
+				return 1;
+	return config_former_is_of_view(stores.daemon);
+}
+
+/* Once no view needs it, it is only told that it is retired. */
 static int former_may_have(const struct clusterd_arbiter *arbiter, uint64_t identity)
 {
-	if (config_former_is_of_view(stores.daemon))
+	if (former_is_needed(arbiter))
 		return view_has(stores.daemon, identity);
 	return identity == arbiter->identity && !view_has(stores.daemon, identity);
 }
@@ -272,8 +283,7 @@ static int view_has_unknown(struct clusterd *daemon)
 static int identity_is_due(struct clusterd *daemon, const struct clusterd_arbiter *arbiter)
 {
 	if (arbiter->is_former)
-		return !arbiter->identity && config_former_is_of_view(daemon) &&
-		       view_has_unknown(daemon);
+		return !arbiter->identity && former_is_needed(arbiter) && view_has_unknown(daemon);
 	return !arbiter->identity || view_has_unknown(daemon);
 }
 

@@ -195,6 +195,23 @@ is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"o
 	await a '.arbiters[1] | .state == "up" and .in_view'
 }
 
+@test "the former arbiter breaks a tie while a change waits, also for a node that has missed one" {
+	two "QS_HOST $ROOM"
+	server 1238
+	nodes form
+	on b cmhaltnode
+	sed '1a STOP_TIMEOUT 9s' "$NODES/cluster.conf" | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	sed -i "s/$ROOM/10.13.0.99/" next.conf
+	run -1 on a cmapplyconf -f --timeout 2 -C "$PWD/next.conf"
+	await a '.quorate and .arbiters[0].name == "10.13.0.99"'
+	nodes ask b run
+	await b '.quorate and .arbiters[0].name == "10.13.0.99"'
+	members a b
+	nodes power off a
+	members b
+}
+
 @test "S8: votes change while the quorum server is away" {
 	two "QS_HOST $ROOM"
 	server 1238
