@@ -12,6 +12,8 @@
 
 #include "quorum/netstore_wire.h"
 
+enum { ETCD_URLS_MAX = 9 };
+
 /* ---- gateway_io.c: etcd's JSON gateway ---- */
 
 /* What was not given is "". The texts must outlive the process's use of the gateway. */
@@ -31,6 +33,15 @@ json_t *gateway_post(const char *path, json_t *body, struct err *err);
 /* The same to the next URL alone. gateway_post() begins there afterwards. */
 json_t *gateway_post_next(const char *path, json_t *body, struct err *err);
 unsigned gateway_urls(void);
+
+/* ---- names_io.c: so that no tie waits for a name server ---- */
+
+/* First add each URL. Begin once the privileges are gone; 0 or an errno. */
+void names_add(unsigned index, const char *url);
+int names_begin(void);
+
+/* A new list for CURLOPT_RESOLVE. NULL: libcurl must look the name up itself. */
+struct curl_slist *names_known(unsigned index);
 
 /* ---- reply.c: what it answers is hostile ---- */
 

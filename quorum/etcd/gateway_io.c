@@ -11,7 +11,6 @@
 #include "quorum/etcd/etcd.h"
 
 enum {
-	URLS_MAX = 9,
 	BODY_BYTES_MAX = 65536,
 	FILE_BYTES_MAX = 1 << 20, /* a system's bundle of certificates fits */
 	LOGIN_TIMEOUTS = 5,	  /* etcd takes its time over a password, on purpose */
@@ -20,7 +19,7 @@ enum {
 
 static struct {
 	CURL *curl;
-	const char *urls[URLS_MAX];
+	const char *urls[ETCD_URLS_MAX];
 	unsigned count, at; /* at: the member that is asked first */
 	unsigned failures;  /* of requests in a row */
 	long timeout_ms;
@@ -83,6 +82,7 @@ static json_t *body_judge(struct err *err)
 static json_t *post(const char *path, const json_t *body, long timeout_ms, struct err *err)
 {
 	char url[1024], *text = json_dumps(body, JSON_COMPACT);
+	struct curl_slist *known = names_known(gateway.at);
 	CURLcode code;
 
 	if (!text)
@@ -92,8 +92,10 @@ static json_t *post(const char *path, const json_t *body, long timeout_ms, struc
 	curl_easy_setopt(gateway.curl, CURLOPT_POSTFIELDS, text);
 	curl_easy_setopt(gateway.curl, CURLOPT_HTTPHEADER, gateway.token);
 	curl_easy_setopt(gateway.curl, CURLOPT_TIMEOUT_MS, timeout_ms);
+	curl_easy_setopt(gateway.curl, CURLOPT_RESOLVE, known);
 	gateway.body_bytes = 0;
 	code = curl_easy_perform(gateway.curl);
+	curl_slist_free_all(known);
 	free(text);
 	if (code == CURLE_OK)
 		return body_judge(err);
@@ -243,9 +245,10 @@ int gateway_open(const struct gateway_config *config, struct err *err)
 {
 	char *rest = config->urls, *url;
 
-	while (gateway.count < URLS_MAX && (url = strsep(&rest, ","))) {
+	while (gateway.count < ETCD_URLS_MAX && (url = strsep(&rest, ","))) {
 		if (url[0] && url[strlen(url) - 1] == '/')
 			url[strlen(url) - 1] = '\0';
+		names_add(gateway.count, url);
 		gateway.urls[gateway.count++] = url;
 	}
 	gateway.timeout_ms = config->timeout_ms;

@@ -48,14 +48,14 @@ static int area_get(json_t *(*post)(const char *, json_t *, struct err *), struc
 	return rc;
 }
 
-/* A member that was installed anew may be an empty cluster of its own, and must not displace the store. So the key counts as
+/* A member that was installed anew or restored may be a cluster of its own, and must not displace the store. So the key counts as
  * missing only if half of the URLs say so, and none says otherwise. */
 static int area_find(struct etcd_reply *reply, struct err *err)
 {
 	const unsigned count = gateway_urls();
 	unsigned same = 0, others = 0;
 
-	if (area_get(gateway_post, reply, err) || reply->modified)
+	if (area_get(gateway_post, reply, err) ? err->rc != RC_STATE : reply->modified != 0)
 		return err->rc;
 	for (unsigned i = 0; i < count; i++) {
 		struct etcd_reply next;
@@ -65,11 +65,14 @@ static int area_find(struct etcd_reply *reply, struct err *err)
 			continue;
 		if (next.modified) {
 			*reply = next;
+			*err = (struct err){ 0 };
 			return 0;
 		}
 		same += next.cluster == reply->cluster;
 		others += next.cluster != reply->cluster;
 	}
+	if (err->rc)
+		return err->rc;
 	if (others || 2 * same < count)
 		return err_set(err, RC_STATE, "compare ETCD_URL with etcdctl member list",
 			       "it has no store, and none is made: %s",
@@ -164,6 +167,9 @@ int main(int argc, char **argv)
 	error = confine_network();
 	if (error)
 		daemon_log(DAEMON_WARN, "keeps some privileges: %s", strerror(error));
+	error = names_begin();
+	if (error)
+		daemon_log(DAEMON_WARN, "a tie may wait for a name server: %s", strerror(error));
 	pthread_create(&watcher, NULL, parent_watch, NULL);
 	while ((bytes = recv(STDIN_FILENO, data, sizeof data, 0)) > 0 &&
 	       netstore_request_in(data, (size_t)bytes, &request) == 0) {

@@ -89,6 +89,28 @@ certificate() {
 	[[ $output == *"too few"* ]]
 	old=$(client --address "$real")
 	[ "$(client --address "$url,$real")" = "$old" ]
+	etcd_ask kv/put "$(url=$real etcd_ask kv/range "{\"key\":\"$key\"}" | jq '.kvs[0] | {key, value}')"
+	[ "$(client --address "$url,$real")" = "$old" ]
+}
+
+@test "a spare member is reached though its name can no longer be looked up" {
+	unshare --mount true || skip "needs a mount namespace"
+	etcd_start http
+	echo "$host spare.test" | install -m 644 /dev/stdin hosts
+	echo 'hosts: files' | install -m 644 /dev/stdin nsswitch.conf
+	socat "TCP-LISTEN:379,bind=$host" "TCP:${url#*//}" 3>&- &
+	first=$!
+	eventually eval 'ss -Hltn "src $host:379" | grep -q .'
+	unshare --mount sh -ec 'for file in hosts nsswitch.conf; do mount --bind $file /etc/$file; done; exec "$@"' sh \
+		"$HOLDFAST_BUILD/tests/store_client" --address "http://$host:379,http://spare.test:${url##*:}" \
+		--writes 1000000 --patient >>written 2>writer.log 3>&- &
+	writer=$!
+	has_written() { [ "$(wc -l <written)" -ge 10 ]; }
+	eventually has_written
+	: >hosts
+	finish first
+	: >written
+	eventually has_written
 }
 
 @test "a token of a former etcd is given up, though the new one only keeps silent about it" {
