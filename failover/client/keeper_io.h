@@ -29,7 +29,7 @@ struct keeper_order {
 	mono_t stop_by;	   /* all must be over by then, however roughly; or MONO_NEVER */
 	int is_maintained; /* watch, but neither restart nor fail */
 	int is_diskless;   /* its guarded disks are away, and its halt has had its time */
-	int is_baseless; /* it halts, and a package that it needs has stopped first, or is in maintenance */
+	int is_baseless; /* it fails or halts, and a package that it needs has stopped first, or is in maintenance */
 	int is_base;	   /* another package needs it on the same node */
 	unsigned cycle;	   /* of the report: the last one for which its dependants have stopped */
 	int is_by_hand;	   /* no cluster runs: the operator's word stands for lease and lock */

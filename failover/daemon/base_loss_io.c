@@ -17,7 +17,7 @@ static uint8_t verdicts[PACKAGES_MAX][CLUSTER_NODES_MAX + 1];
 static int doubts_maintained; /* in these verdicts */
 
 /* The files of this node are newer than the log. A copy that has failed keeps its resources until it is told to stop. */
-static int is_there(unsigned p, unsigned node)
+static int is_there(unsigned p, unsigned node, int is_promoted)
 {
 	enum copy_state state = copy_state_of(p, node);
 	struct keeper_report report;
@@ -30,7 +30,8 @@ static int is_there(unsigned p, unsigned node)
 	if (node == packaged.self)
 		state = keeper_read(packaged.world.packages[p]->name, &report, NULL) ? COPY_HALTED
 										     : report.state;
-	return (state >= COPY_RUNNING && state <= COPY_FAILING) || state == COPY_DETACHED;
+	return (state >= (is_promoted ? COPY_PROMOTED : COPY_RUNNING) && state <= COPY_FAILING) ||
+	       state == COPY_DETACHED;
 }
 
 static int is_baseless(unsigned p, unsigned node);
@@ -44,7 +45,8 @@ static int is_met(const struct package_dependency *dependency, unsigned node)
 		return 1;
 	FOR_EACH_NAMED_NODE (n)
 		if (dependency->location != (n == node ? ON_DIFFERENT_NODE : ON_SAME_NODE) &&
-		    is_there((unsigned)base, n) && !is_baseless((unsigned)base, n))
+		    is_there((unsigned)base, n, dependency->condition == NEEDS_PROMOTED) &&
+		    !is_baseless((unsigned)base, n))
 			return 1;
 	return 0;
 }
@@ -86,13 +88,15 @@ void base_loss_fact(unsigned p, struct turn_fact *fact)
 	is_gone = lacks_base(p, 0);
 	fact->has_maintained_base = !is_gone && lacks_base(p, 1);
 	fact->is_baseless = is_gone || (local->order.is_baseless && !fact->has_maintained_base);
-	if (!(fact->is_baseless || fact->has_maintained_base) || !is_stopping)
+	if (!(fact->is_baseless || fact->has_maintained_base) ||
+	    !(is_stopping || fact->state == COPY_FAILING))
 		return;
+	/* The excuse lasts, for the base may be back before this copy has stopped. */
 	order = local->order;
 	order.is_baseless = 1;
 	if (!local->order.is_baseless && machine_order(local, &order, &logged))
 		return;
 	/* Its keeper has one more means when it knows. */
-	if (!local->report.is_baseless)
+	if (is_stopping && !local->report.is_baseless)
 		fact->state = COPY_HALTING;
 }

@@ -347,6 +347,13 @@ void value_deferred_out(struct change *change)
 	json_t *given;
 	void *next;
 
+	/* What another node has set meanwhile was acknowledged by the log. It lacks our boot until this turn is written. */
+	json_object_foreach_safe (deferred, next, name, given) {
+		const unsigned v = value_find(packaged.self, name);
+
+		if (v < VALUES_MAX && !member_text(packaged.values[v], "boot")[0])
+			deferred_set(name, NULL);
+	}
 	json_object_foreach_safe (deferred, next, name, given) {
 		if (deferred_write(change, name, given))
 			return;

@@ -361,16 +361,10 @@ static void cycle_look(struct keeper_core *core)
 		keep_word(core->doing, "restarts when packaged has stopped its dependants");
 }
 
-/* From the last to the first. S12: the mount may be gone already, so no service waits for the dependants. */
-static int may_stop_for_restart(const struct keeper_core *core, unsigned item)
+static int is_all_down_after(const struct keeper_core *core, unsigned item)
 {
-	const int awaits = awaits_dependants(core);
-
-	if (awaits && restarts_what_follows(core, item))
-		return 0;
 	while (item++ < core->count)
-		if (core->items[item].state != ITEM_DOWN &&
-		    !(awaits && restarts_what_follows(core, item)))
+		if (core->items[item].state != ITEM_DOWN)
 			return 0;
 	return 1;
 }
@@ -385,7 +379,7 @@ static void item_tend(struct keeper_core *core, unsigned item)
 	if (it->call)
 		return;
 	if (it->state != ITEM_DOWN && is_in_restart(core, item)) {
-		if (may_stop_for_restart(core, item))
+		if (is_all_down_after(core, item) && !awaits_dependants(core))
 			keep_stop(core, item);
 	} else if (it->state == ITEM_UNKNOWN) {
 		keep_stop(core, item);

@@ -8,7 +8,10 @@ load ../cluster/nodes
 
 setup() {
 	nodes_setup
-	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
+	# A node that was cut off returns only after the time of its watchdog.
+	local seconds=60
+	[[ $BATS_TEST_DESCRIPTION != *deferred* ]] || seconds=5
+	cluster 2 --packages --watchdog $seconds --set 'MEMBER_TIMEOUT 5s'
 }
 
 teardown() { nodes_teardown; }
@@ -116,6 +119,53 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	logged a 'package app has stopped|resets itself'
 	run ! grep 'resets itself' "$NODES/log"
 	eventually app_says '.leftovers and .failures == 1'
+}
+
+@test "a failure stays excused when the maintenance of its base ends" {
+	add a base -- sleep 1000
+	add a app --set dependency_name=d --set 'dependency_condition=base = up' \
+		--set service_name=app --set 'service_cmd=/bin/sleep 1001' --set service_fail_fast_enabled=yes
+	add a top --set dependency_name=d --set 'dependency_condition=app = up' -- \
+		sh -c "trap 'until [ -e $PWD/go ]; do sleep 0.1; done; exit' TERM; while :; do sleep 1; done"
+	on a holdfast package maintain base
+	on a pkill -xf '/bin/sleep 1001'
+	logged a 'package top stops'
+	on a cmmodpkg -m off base || true
+	touch go
+	logged a 'package app has stopped|resets itself'
+	run ! grep 'resets itself' "$NODES/log"
+}
+
+@test "a standby does not pass for the promoted base that was lost" {
+	install /dev/stdin agent <<-'END'
+		#!/bin/sh
+		case $1 in
+		start) touch /run/started ;;
+		stop) false ;;
+		monitor) [ -e /run/started ] || exit 7 ;;
+		esac
+	END
+	add b base --node a --set package_type=promotable --agent ocf:heartbeat:Stateful
+	nodes ask a value-set '"name":"promotion:base","value":"0"'
+	logged b 'package base is promoted on b'
+	add a app --set dependency_name=d --set 'dependency_condition=base = promoted' --set dependency_location=any_node --agent "ocf:$PWD/agent"
+	nodes power off b
+	logged a 'package app has stopped|resets itself'
+	run ! grep 'resets itself' "$NODES/log"
+}
+
+@test "a value that a stop has deferred does not undo one that was set meanwhile" {
+	nodes away lock b
+	nodes cut a b
+	members a
+	await b '.quorate | not'
+	for name in x y; do nodes ask b value-set "\"name\":\"$name\",\"value\":\"old\",\"may_defer\":true" | grep deferred; done
+	nodes ask a value-set '"name":"x","node":"b","value":"new"' | grep '"ok":true'
+	nodes back lock b
+	nodes heal a b
+	value_is() { nodes ask a values "\"name\":\"$1\"" | grep "\"$2\""; }
+	eventually value_is y old
+	value_is x new
 }
 
 @test "a node halts in order while its log takes nothing" {

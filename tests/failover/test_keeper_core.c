@@ -100,12 +100,12 @@ static void a_base_restarts_an_agent_after_its_dependants(void **state)
 	order.is_base = 1;
 	tell(COPY_RUNNING, PROVEN_ALL);
 	THEN(after(60000), "check1");
-	THEN(FAILS(1), "stop3");
+	THEN(FAILS(1), "");
 	THEN(DIES(2), "");
-	THEN(DONE(3), "stop2");
-	THEN(DONE(2), "");
 	order.cycle = core.run.cycles;
-	THEN(tell(COPY_RUNNING, PROVEN_ALL), "stop1");
+	THEN(tell(COPY_RUNNING, PROVEN_ALL), "stop3");
+	THEN(DONE(3), "stop2");
+	THEN(DONE(2), "stop1");
 	THEN(DONE(1), "start1");
 	THEN(DONE(1), "start2");
 	THEN(DONE(2), "start3");
