@@ -96,6 +96,7 @@ certificate() {
 @test "a spare member is reached though its name can no longer be looked up" {
 	unshare --mount true || skip "needs a mount namespace"
 	etcd_start http
+	client # else the making of the store would visit all URLs
 	echo "$host spare.test" | install -m 644 /dev/stdin hosts
 	echo 'hosts: files' | install -m 644 /dev/stdin nsswitch.conf
 	socat "TCP-LISTEN:379,bind=$host" "TCP:${url#*//}" 3>&- &
