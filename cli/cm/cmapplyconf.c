@@ -110,7 +110,9 @@ static int change(struct admin *admin)
 	if (admin->nodes & ~next->node_set)
 		admin_say(admin, "next",
 			  "Then switch it off or cut it off, and run here: holdfast key rotate. "
-			  "Until both are done, a removed node can give commands as root.");
+			  "Until both are done, a removed node can give commands as root. Erase "
+			  "its key file too: with that and a way to an arbiter anybody can stop "
+			  "the cluster.");
 	if (admin->nodes & ~next->node_set && next->auto_start_ms && !next->disks_count)
 		admin_say(admin, "warning",
 			  "warning: with AUTO_START_TIMEOUT, removed nodes that an override has "
