@@ -67,8 +67,7 @@ static int may_have_left(const struct package *package, const struct turn_fact *
 
 static int is_fatal(const struct package *package, const struct turn_fact *fact)
 {
-	const uint8_t failure = fact->is_baseless || fact->has_maintained_base ? FAILURE_NONE
-									       : fact->failure;
+	const uint8_t failure = fact->is_baseless || fact->is_spared ? FAILURE_NONE : fact->failure;
 
 	/* The operator has seen that failure, perhaps long ago. */
 	if (fact->is_by_hand)
@@ -316,7 +315,7 @@ static enum turn_action stop_claim(struct plan_world *world, const struct turn_f
 		return TURN_STOP;
 	copy->failure = copy->lacks;
 	if (!package->node_fails_fast || !matrix[copy->lacks].resets || fact->is_lack_old ||
-	    fact->has_maintained_base)
+	    fact->is_spared)
 		return TURN_STOP;
 	reset_count(copy, fact);
 	return TURN_GIVE_UP;

@@ -25,10 +25,10 @@ struct turn_fact {
 	uint8_t has_leftovers;				  /* perhaps, though it has halted */
 	uint8_t is_revoked; /* its stop has given up the disks, which costs the node a reboot (S10) */
 	uint8_t is_by_hand;
-	uint8_t is_maintained;	     /* its keeper knows that */
-	uint8_t is_unleased;	     /* some of it would outlast the lease */
-	uint8_t is_baseless;	     /* a package that it needs has stopped first */
-	uint8_t has_maintained_base; /* so the admin may have taken away what it needs */
+	uint8_t is_maintained; /* its keeper knows that */
+	uint8_t is_unleased;   /* some of it would outlast the lease */
+	uint8_t is_baseless;   /* a package that it needs has stopped first */
+	uint8_t is_spared; /* its failure costs no node: it came in maintenance, or a base is in doubt */
 	uint8_t wants_cycle; /* an agent or a unit of it restarts once its dependants have stopped */
 	uint8_t is_forgiven; /* failure_window has passed */
 	uint8_t is_overdue;  /* successor_halt_timeout has passed */

@@ -48,6 +48,7 @@ struct keeper_report {
 	enum failure failure;	   /* of the start, or while it ran */
 	enum failure halt_failure; /* also if a rougher means has worked */
 	int fails_fast;		   /* the resource that failed has this setting */
+	int is_spared;		   /* that failure came in maintenance */
 	int has_leftovers;	   /* perhaps, even when HALTED: a script has not cleared up */
 	int is_revoked;		   /* its disks were taken from what did not stop */
 	int is_unleased;	   /* some of it is still detached, or as it was started by hand */

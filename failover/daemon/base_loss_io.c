@@ -6,15 +6,15 @@
  * What fails then says nothing of the dependant, nor of this node. The present state of the base tells that:
  *  1. A base that it needs on this node does not start here again before it has stopped (plan_core_steps.c).
  *  2. A true failure may stop the base too, but only after the log has counted it.
- * A base that restarts an agent or a unit is gone for that time. One in maintenance may be: what fails then counts, but must not
- * cost the node.
+ * A base that restarts an agent or a unit is gone for that time. One that has failed or is in maintenance may be:
+ * what fails then counts, but must not cost the node.
  */
 #include "failover/daemon/packaged.h"
 
 enum verdict { UNKNOWN, HAS_BASES, BASELESS };
 
 static uint8_t verdicts[PACKAGES_MAX][CLUSTER_NODES_MAX + 1];
-static int doubts_maintained; /* in these verdicts */
+static int must_be_sure; /* in these verdicts */
 
 /* The files of this node are newer than the log. A copy that has failed keeps its resources until it is told to stop. */
 static int is_there(unsigned p, unsigned node, int is_promoted)
@@ -22,14 +22,18 @@ static int is_there(unsigned p, unsigned node, int is_promoted)
 	enum copy_state state = copy_state_of(p, node);
 	struct keeper_report report;
 
-	if (doubts_maintained && packaged.world.states[p].is_maintained)
+	if (must_be_sure && packaged.world.states[p].is_maintained)
 		return 0;
-	if (node == packaged.self &&
-	    machine_is_cycling(machine_local(packaged.world.packages[p]->name)))
+	if (node == packaged.self
+		    ? machine_is_cycling(machine_local(packaged.world.packages[p]->name))
+		    : packaged.world.states[p].copies[node].is_cycling)
 		return 0;
 	if (node == packaged.self)
 		state = keeper_read(packaged.world.packages[p]->name, &report, NULL) ? COPY_HALTED
 										     : report.state;
+	/* Neither state tells the role. */
+	if (must_be_sure && (state == COPY_FAILING || (is_promoted && state == COPY_DETACHED)))
+		return 0;
 	return (state >= (is_promoted ? COPY_PROMOTED : COPY_RUNNING) && state <= COPY_FAILING) ||
 	       state == COPY_DETACHED;
 }
@@ -65,10 +69,10 @@ static int is_baseless(unsigned p, unsigned node)
 	return verdicts[p][node] == BASELESS;
 }
 
-static int lacks_base(unsigned p, int with_maintained)
+static int lacks_base(unsigned p, int or_may_lack)
 {
 	memset(verdicts, UNKNOWN, sizeof verdicts);
-	doubts_maintained = with_maintained;
+	must_be_sure = or_may_lack;
 	return is_baseless(p, packaged.self);
 }
 
@@ -86,9 +90,11 @@ void base_loss_fact(unsigned p, struct turn_fact *fact)
 		return;
 	local = machine_local(package->name);
 	is_gone = lacks_base(p, 0);
-	fact->has_maintained_base = !is_gone && lacks_base(p, 1);
-	fact->is_baseless = is_gone || (local->order.is_baseless && !fact->has_maintained_base);
-	if (!(fact->is_baseless || fact->has_maintained_base) ||
+	fact->is_spared |= !is_gone && lacks_base(p, 1);
+	fact->is_baseless = is_gone || (local->order.is_baseless && !fact->is_spared);
+	if (fact->lacks && (is_gone || fact->is_spared))
+		local->sound_with = 0;
+	if (!(fact->is_baseless || fact->is_spared) ||
 	    !(is_stopping || fact->state == COPY_FAILING))
 		return;
 	/* The excuse lasts, for the base may be back before this copy has stopped. */

@@ -196,7 +196,7 @@ void disk_loss_fact(unsigned p, struct turn_fact *fact);
 
 /* ---- base_loss_io.c ---- */
 
-/* After all other facts. It sets `is_baseless` and `has_maintained_base`, and tells the keeper. */
+/* After all other facts. It sets `is_baseless` and `is_spared`, and tells the keeper. */
 void base_loss_fact(unsigned p, struct turn_fact *fact);
 
 /* ---- hand_io.c ---- */

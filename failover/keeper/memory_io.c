@@ -19,7 +19,7 @@ static const struct field run_fields[] = {
 	RUN(halt_until),    RUN(resets),     RUN(restarts),
 	RUN(why),	    RUN(halt_why),   RUN(has_leftovers),
 	RUN(is_unreserved), RUN(is_revoked), RUN(cycles),
-	RUN(is_cycling),    { 0 },
+	RUN(is_cycling),    RUN(is_spared),  { 0 },
 };
 
 static const struct field item_fields[] = {
@@ -163,6 +163,7 @@ int report_save(const struct keeper_core *core)
 					.failure = core->run.failure,
 					.halt_failure = core->run.halt_failure,
 					.fails_fast = core->run.fails_fast,
+					.is_spared = core->run.is_spared,
 					.has_leftovers = core->run.has_leftovers,
 					.is_revoked = core->run.is_revoked,
 					.is_unleased = keep_is_unleased(core),

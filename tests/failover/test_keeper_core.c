@@ -126,6 +126,17 @@ static void maintenance_does_not_end_a_restart_that_fails(void **state)
 	assert_true(core.run.is_cycling);
 }
 
+static void a_start_that_fails_in_maintenance_stays_spared(void **state)
+{
+	(void)state;
+	begin(AGENT, 0, PROVEN_ALL);
+	maintain(1);
+	THEN(LOCK(LOCK_HELD), "start1");
+	FAILS(1);
+	maintain(0);
+	assert_true(core.run.failure && core.run.is_spared);
+}
+
 static void a_halt_gets_no_more_time_back_than_it_had(void **state)
 {
 	(void)state;
@@ -898,6 +909,7 @@ int main(void)
 		cmocka_unit_test(the_start_of_a_guest_finishes_or_leaves_something),
 		cmocka_unit_test(a_base_restarts_an_agent_after_its_dependants),
 		cmocka_unit_test(maintenance_does_not_end_a_restart_that_fails),
+		cmocka_unit_test(a_start_that_fails_in_maintenance_stays_spared),
 		cmocka_unit_test(a_halt_gets_no_more_time_back_than_it_had),
 		cmocka_unit_test(after_maintenance_the_mounts_are_checked_first),
 		cmocka_unit_test(the_first_check_after_maintenance_is_excused),
