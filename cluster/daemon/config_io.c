@@ -205,6 +205,21 @@ int config_former_is_of_view(const struct clusterd *daemon)
 	       (former_hash(daemon) & VIEW_HASH_MASK) == daemon->view->settings.config_hash;
 }
 
+/* The view may be of a file that this node has missed. */
+static int former_serves_view(struct clusterd *daemon)
+{
+	const struct view_settings *settings = &daemon->view->settings;
+
+	for (unsigned a = 0; a < view_arbiters(settings); a++) {
+		const struct clusterd_arbiter *it = clusterd_arbiter_of(daemon,
+									settings->arbiters[a]);
+
+		if (it && it->is_former)
+			return 1;
+	}
+	return config_former_is_of_view(daemon);
+}
+
 static void write_run(uv_work_t *work)
 {
 	const struct cluster_file *file = &((struct clusterd *)work->data)->file;
@@ -249,8 +264,7 @@ static void write_begin(struct clusterd *daemon, const struct head *head)
 	writing.head = *head;
 	/* No view has followed the present file, so the arbiters of the former one are still needed. */
 	writing.keeps_former = head->hash == daemon->config_hash ||
-			       (config_former_is_of_view(daemon) &&
-				former_hash(daemon) != head->hash);
+			       (former_serves_view(daemon) && former_hash(daemon) != head->hash);
 	writing.work.data = daemon;
 	err->rc = 0;
 	/* A newer version may have applied what this one cannot start with. */

@@ -23,6 +23,8 @@ struct netstore {
 	struct store_link link; /* first */
 	struct clusterd_arbiter *arbiter;
 	struct seen seen;
+	/* What was known when its request was sent. Another link to the same store may have seen more since. */
+	struct seen known[STORES_MAX];
 	/* A request of the node that waits while the identity is asked for. */
 	uint64_t next_identity;
 	int next_writes;
@@ -127,8 +129,8 @@ static int has_forgotten(struct netstore *store, const struct netstore_answer *a
 	const uint32_t source = source_of(store->arbiter);
 
 	for (size_t i = 0; i < STORES_MAX && store->seen.identity != identity; i++)
-		if (file.newest[i].identity == identity)
-			store->seen = file.newest[i];
+		if (store->known[i].identity == identity)
+			store->seen = store->known[i];
 	if (seen_note(&store->seen, answer, blocks) || store->seen.source != source) {
 		store->seen.source = source;
 		memmove(file.newest + 1, file.newest,
@@ -141,12 +143,17 @@ static int has_forgotten(struct netstore *store, const struct netstore_answer *a
 
 /* ---- requests ---- */
 
+static void ask(struct netstore *store, uint64_t identity, const struct paxos_block *block)
+{
+	memcpy(store->known, file.newest, sizeof store->known);
+	store_link_ask(&store->link, identity, stores.daemon->self, block);
+}
+
 static void request_next(struct netstore *store)
 {
 	if (!store->next_identity || store->link.is_busy)
 		return;
-	store_link_ask(&store->link, store->next_identity, stores.daemon->self,
-		       store->next_writes ? &store->next_block : NULL);
+	ask(store, store->next_identity, store->next_writes ? &store->next_block : NULL);
 	store->next_identity = 0;
 }
 
@@ -299,7 +306,7 @@ static void tick(struct clusterd *daemon, mono_t now)
 		if (identity_check(arbiter, arbiter->identity, &arbiter->why))
 			arbiter->identity = 0;
 		if (!store->link.is_busy && identity_is_due(daemon, arbiter))
-			store_link_ask(&store->link, 0, 0, NULL);
+			ask(store, 0, NULL);
 	}
 	if (file.is_due && !file.is_saving && !daemon->is_ending && !daemon->is_restarting)
 		file_save();

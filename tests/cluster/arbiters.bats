@@ -212,6 +212,18 @@ is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"o
 	members b
 }
 
+@test "a slower way to the same store shows no restore" {
+	two "QS_HOST $ROOM"
+	server 1238
+	serve relay python3 "$BATS_TEST_DIRNAME/slow_relay.py" "$ROOM" 1300 1238 0.3
+	nodes form
+	settled
+	sed '/^QS_HOST/a QS_PORT 1300' "$NODES/cluster.conf" | install -m 600 /dev/stdin next.conf
+	on a cmapplyconf -f -C "$PWD/next.conf"
+	settled
+	run ! grep 'restored from a backup' "$NODES/log"
+}
+
 @test "S8: votes change while the quorum server is away" {
 	two "QS_HOST $ROOM"
 	server 1238
