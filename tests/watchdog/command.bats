@@ -379,7 +379,7 @@ alive() { awk '{ print $3 }' "$dir/state/watchdog-test.json.alive"; }
 @test "for real: ended in order, nothing is proven" {
 	interrupted TERM
 	eventually record '.outcome == "unclear" and (.reason | test("shut down in order"))'
-	grep -q "NOT PROVEN" "$dir/real.out"
+	eventually grep -q "NOT PROVEN" "$dir/real.out"
 }
 
 @test "for real: killed, its signs of life go on and tell of the failure" {
