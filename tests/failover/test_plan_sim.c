@@ -26,8 +26,8 @@ static int is_stormy;
 static uint16_t started[WORLD_PACKAGES];
 static unsigned met[TURN_GIVE_UP + 1], moves, unrests, clearings, promoted_attaches;
 
-static const char *const verbs[] = { "",       "start",	 "stop",   "promote",	 "demote",
-				     "detach", "attach", "forget", "give up for" };
+static const char *const verbs[] = { "",       "start",	 "stop",  "promote", "demote",
+				     "detach", "attach", "cycle", "forget",  "give up for" };
 
 /* ---- machines ---- */
 
