@@ -237,15 +237,16 @@ void netstore_blank_out(uint8_t data[RECORD_BYTES], uint64_t identity, unsigned 
 	paxos_block_out(data, &(struct paxos_block){ 0 }, &want);
 }
 
-void netstore_header_out(uint8_t data[RECORD_BYTES], uint64_t identity,
+void netstore_header_out(uint8_t data[RECORD_BYTES], const struct netstore_area *area,
 			 const uint8_t access[CLUSTER_KEY_BYTES])
 {
 	struct bytes_out out = bytes_out(data, RECORD_CRC_AT);
 
 	bytes_put32(&out, FILE_MAGIC);
 	bytes_put32(&out, NETSTORE_VERSION);
-	bytes_put64(&out, identity);
+	bytes_put64(&out, area->identity);
 	bytes_put_block(&out, access, CLUSTER_KEY_BYTES);
+	bytes_put64(&out, area->origin);
 	bytes_put_zeros(&out);
 	out = bytes_out(data + RECORD_CRC_AT, CRC_BYTES);
 	bytes_put32(&out, crc32c(data, RECORD_CRC_AT));
@@ -268,6 +269,7 @@ int netstore_file_in(const uint8_t *data, size_t bytes, struct netstore_area *ar
 	if (bytes != NETSTORE_FILE_BYTES || !area->identity)
 		return RC_PROTOCOL;
 	bytes_get_block(&in, access, CLUSTER_KEY_BYTES);
+	area->origin = bytes_get64(&in);
 	memcpy(area->records, data + RECORD_BYTES, sizeof area->records);
 	for (unsigned n = 1; n <= VIEW_NODES_MAX; n++) {
 		netstore_blank_out(blank, area->identity, n);

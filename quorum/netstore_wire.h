@@ -28,8 +28,9 @@ enum {
 /* What a store holds for one cluster. */
 struct netstore_area {
 	uint64_t identity; /* random, made with the area; not 0 (rule 5) */
-	uint64_t origin;   /* the etcd cluster in which it was made; else 0 */
-	nodes_t used;	   /* all other blocks are known never to have been written */
+	uint64_t
+		origin; /* S12: the etcd cluster, or the folder of arbiterd, in which it was made */
+	nodes_t used;	/* all other blocks are known never to have been written */
 	uint8_t records[VIEW_NODES_MAX][RECORD_BYTES]; /* node n at [n - 1]; any may be damaged */
 };
 
@@ -87,7 +88,7 @@ size_t netstore_answer_out(uint8_t data[NETSTORE_ANSWER_BYTES_MAX],
 /* A file of arbiterd: a header, and the record of node n at n * RECORD_BYTES. RC_UNSUPPORTED: another version. */
 int netstore_file_in(const uint8_t *data, size_t bytes, struct netstore_area *area,
 		     uint8_t access[CLUSTER_KEY_BYTES]);
-void netstore_header_out(uint8_t data[RECORD_BYTES], uint64_t identity,
+void netstore_header_out(uint8_t data[RECORD_BYTES], const struct netstore_area *area,
 			 const uint8_t access[CLUSTER_KEY_BYTES]);
 void netstore_blank_out(uint8_t data[RECORD_BYTES], uint64_t identity, unsigned node);
 

@@ -14,6 +14,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "base/bytes.h"
 #include "base/cluster_conf.h"
 #include "base/option.h"
 #include "host/confine.h"
@@ -23,12 +24,10 @@
 #include "quorum/server/arbiterd_socket.h"
 #include "watchdog/client/notify_io.h"
 
-#define NOTE "machine"
-
 static struct {
 	const char *folder, *address, *socket;
 	unsigned port;
-	int help, version;
+	int adopts, help, version;
 } given = { .folder = "/var/lib/holdfast-arbiter", .port = CLUSTER_SERVER_PORT };
 
 static const struct option_row rows[] = {
@@ -38,6 +37,8 @@ static const struct option_row rows[] = {
 	{ "port", 0, "N", "the TCP port; 0 takes a free one", .number = &given.port,
 	  .most = 65535 },
 	{ "socket", 0, "PATH", "where holdfast arbiter finds it", .text = &given.socket },
+	{ "adopt", 0, NULL, "take over files that were moved here, and end; see the manual first",
+	  .flag = &given.adopts },
 	{ "help", 0, NULL, "this text", .flag = &given.help },
 	{ "version", 0, NULL, "the version", .flag = &given.version },
 	{ 0 },
@@ -108,28 +109,34 @@ static int privileges_drop(int folder, const struct stat *about, struct err *err
 	return 0;
 }
 
-/* S12: a copy of the folder would break each tie a second time. So the folder notes its machine and its own identity. */
-static int folder_check(const uint8_t machine[MACHINE_BYTES], struct err *err)
+/* Become the owner of the folder, and read its files. Their origin names the machine and the folder (S12). */
+static int files_load(int folder, const struct stat *about, struct err *err)
 {
-	char folder[FOLDER_IDENTITY_BYTES], hex[2 * MACHINE_BYTES + 1];
-	char here[sizeof "machine " + sizeof hex + sizeof folder], noted[sizeof here];
+	uint8_t machine[MACHINE_BYTES], boot[MACHINE_BYTES], hash[crypto_generichash_BYTES_MIN];
+	char identity[FOLDER_IDENTITY_BYTES];
+	struct bytes_in in = bytes_in(hash, sizeof hash);
 
-	if (folder_identify(".", folder))
+	if (machine_identify(machine, boot, err) || privileges_drop(folder, about, err))
+		return err->rc;
+	if (folder_identify(".", identity))
 		return err_set(err, RC_INTERNAL, NULL, "%s: %s", given.folder, strerror(errno));
-	snprintf(here, sizeof here, "machine %s %s\n",
-		 sodium_bin2hex(hex, sizeof hex, machine, MACHINE_BYTES), folder);
-	if (file_read(NOTE, noted, sizeof noted) >= 0)
-		return folder_notes_agree(noted, here)
-			       ? 0
-			       : err_set(err, RC_CONFIG, "see MOVING in arbiterd(8)",
-					 "%s: is a copy, or was made on another machine",
-					 given.folder);
-	if (errno != ENOENT)
-		return err_set(err, RC_INTERNAL, NULL, "%s/" NOTE ": %s", given.folder,
-			       strerror(errno));
-	if (file_replace(NOTE, here, strlen(here)))
-		return err_set(err, RC_INTERNAL, "make room there", "%s/" NOTE ": %s", given.folder,
-			       strerror(errno));
+	crypto_generichash(hash, sizeof hash, (const uint8_t *)identity, strlen(identity), machine,
+			   sizeof machine);
+	return served_load(bytes_get64(&in) ?: 1, given.adopts, err);
+}
+
+static int adopt(struct err *err)
+{
+	struct stat about = { 0 };
+	const int folder = folder_take(&about, err);
+
+	if (folder < 0 || files_load(folder, &about, err))
+		return err->rc;
+	for (const struct served *cluster = served_all; cluster; cluster = cluster->next)
+		if (cluster->state != SERVED_UP)
+			return err_set(err, RC_STATE, "see DAMAGE in arbiterd(8)",
+				       "cluster %s: cannot be adopted: %s", cluster->name,
+				       cluster->why);
 	return 0;
 }
 
@@ -149,7 +156,6 @@ static int serve(struct err *err)
 							     ?: rpc_daemon_socket(&arbiterd_daemon),
 					     .run = admin_run };
 	uv_loop_t *loop = uv_default_loop();
-	uint8_t machine[MACHINE_BYTES], boot[MACHINE_BYTES];
 	struct stat about = { 0 };
 	int folder = folder_take(&about, err);
 
@@ -158,11 +164,10 @@ static int serve(struct err *err)
 	signal(SIGTERM, stop);
 	signal(SIGUSR1, stop);
 	mallopt(M_ARENA_MAX, 1);
-	if (folder < 0 || machine_identify(machine, boot, err) ||
+	if (folder < 0 ||
 	    stream_listen(&listener, loop, &clients_service, given.address, &given.port, NULL,
 			  err) ||
-	    rpc_server_open(&admin, loop, &service, err) || privileges_drop(folder, &about, err) ||
-	    folder_check(machine, err) || served_load(err))
+	    rpc_server_open(&admin, loop, &service, err) || files_load(folder, &about, err))
 		return err->rc;
 	daemon_log(DAEMON_INFO, "serves at port %u", given.port);
 	notify_send("READY=1");
@@ -189,7 +194,7 @@ int main(int argc, char **argv)
 		puts("arbiterd " HOLDFAST_VERSION);
 		return 0;
 	}
-	if (!err.rc && serve(&err) == 0)
+	if (!err.rc && (given.adopts ? adopt(&err) : serve(&err)) == 0)
 		return 0;
 	daemon_log(DAEMON_FAULT, "%s%s%s", err.text, err.next[0] ? "; " : "", err.next);
 	return err.rc == RC_CONFIG ? 2 : 1;

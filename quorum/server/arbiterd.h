@@ -42,8 +42,8 @@ struct served {
 
 extern struct served *served_all;
 
-/* Read all files. A damaged one is no error: it is listed, and serves nobody. */
-int served_load(struct err *err);
+/* Read all files. A damaged one is no error: it is listed, and serves nobody. So is one of another `origin`, unless it `adopts` those. */
+int served_load(uint64_t origin, int adopts, struct err *err);
 
 struct served *served_find(const char *name);
 

@@ -20,6 +20,7 @@ enum { PATH_BYTES = CLUSTER_NAME_BYTES + sizeof SUFFIX };
 
 struct served *served_all;
 static unsigned served_count;
+static uint64_t served_origin;
 
 /* Where the name is in the list, or belongs. */
 static struct served **link_of(const char *name)
@@ -53,6 +54,7 @@ struct served *served_new(const char *name, struct err *err)
 			"arbiterd: has %d clusters", SERVED_MAX);
 	} else {
 		cluster->state = SERVED_CHANGING;
+		cluster->area.origin = served_origin;
 		cluster->next = *link;
 		*link = cluster;
 		served_count++;
@@ -83,7 +85,7 @@ int served_file_create(const struct served *cluster)
 	uint8_t sectors[VIEW_SLOTS][RECORD_BYTES];
 	char path[PATH_BYTES];
 
-	netstore_header_out(sectors[0], cluster->area.identity, cluster->access);
+	netstore_header_out(sectors[0], &cluster->area, cluster->access);
 	for (unsigned n = 1; n <= VIEW_NODES_MAX; n++)
 		netstore_blank_out(sectors[n], cluster->area.identity, n);
 	return file_replace(path_of(cluster, path), (const char *)sectors, sizeof sectors) ? errno
@@ -99,7 +101,7 @@ int served_file_write(const struct served *cluster, const struct netstore_reques
 
 	if (fd < 0)
 		return errno;
-	netstore_header_out(wanted, cluster->area.identity, cluster->access);
+	netstore_header_out(wanted, &cluster->area, cluster->access);
 	errno = EUCLEAN;
 	if (pread(fd, found, sizeof found, 0) != sizeof found ||
 	    memcmp(wanted, found, sizeof found) != 0 ||
@@ -144,7 +146,33 @@ static const char *file_load(struct served *cluster)
 	return rc ? "its file is damaged" : NULL;
 }
 
-static void cluster_load(char *path)
+/* S12: a copy would break each tie a second time. A file of an earlier version has no origin yet. Returns as file_load(). */
+static const char *origin_settle(struct served *cluster, int adopts)
+{
+	uint8_t header[RECORD_BYTES];
+	char path[PATH_BYTES];
+	int fd, error = 0;
+
+	if (cluster->area.origin == served_origin)
+		return NULL;
+	if (cluster->area.origin && !adopts)
+		return "its file is a copy, or was made on another machine";
+	cluster->area.origin = served_origin;
+	netstore_header_out(header, &cluster->area, cluster->access);
+	fd = open(path_of(cluster, path), O_WRONLY | O_CLOEXEC);
+	if (fd < 0)
+		return strerror(errno);
+	errno = EIO;
+	if (pwrite(fd, header, sizeof header, 0) != sizeof header || fdatasync(fd))
+		error = errno;
+	close(fd);
+	if (error)
+		return strerror(error);
+	daemon_log(DAEMON_INFO, "cluster %s: its file belongs to this server now", cluster->name);
+	return NULL;
+}
+
+static void cluster_load(char *path, int adopts)
 {
 	struct served *cluster;
 	const char *why;
@@ -156,20 +184,22 @@ static void cluster_load(char *path)
 		daemon_log(DAEMON_WARN, "%s" SUFFIX ": is left alone: %s", path, err.text);
 		return;
 	}
-	why = file_load(cluster);
+	why = file_load(cluster) ?: origin_settle(cluster, adopts);
 	cluster->state = why ? SERVED_DOWN : SERVED_UP;
 	if (!why)
 		return;
 	snprintf(cluster->why, sizeof cluster->why, "%s", why);
-	daemon_log(DAEMON_FAULT, "cluster %s: is not served: %s; see DAMAGE in arbiterd(8)", path,
+	daemon_log(DAEMON_FAULT,
+		   "cluster %s: is not served: %s; see DAMAGE and MOVING in arbiterd(8)", path,
 		   why);
 }
 
-int served_load(struct err *err)
+int served_load(uint64_t origin, int adopts, struct err *err)
 {
 	glob_t found;
 	int rc;
 
+	served_origin = origin;
 	if (glob("*" SUFFIX ".*" FILE_NEW_SUFFIX, GLOB_PERIOD, NULL, &found) == 0)
 		for (size_t i = 0; i < found.gl_pathc; i++)
 			unlink(found.gl_pathv[i]);
@@ -181,7 +211,7 @@ int served_load(struct err *err)
 		return err_set(err, RC_INTERNAL, "check its mode and its disk",
 			       "its folder cannot be read: %s", strerror(errno));
 	for (size_t i = 0; i < found.gl_pathc; i++)
-		cluster_load(found.gl_pathv[i]);
+		cluster_load(found.gl_pathv[i], adopts);
 	globfree(&found);
 	return 0;
 }

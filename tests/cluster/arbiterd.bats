@@ -35,7 +35,7 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	holdfast arbiter remove --force other
 	run -1 client --cluster other
 	run -2 enrol ../outside
-	[ "$(echo folder/*)" = "folder/demo.area folder/machine" ]
+	[ "$(echo folder/*)" = folder/demo.area ]
 	run -1 grep -F "$(<key)" <(holdfast arbiter key demo)
 	holdfast key new another
 	HOLDFAST_KEY_FILE=$PWD/another run -1 client
@@ -59,30 +59,32 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	[[ $output == *his*link* && $output != *"others may read it"* ]]
 }
 
-@test "S12: a copy of its folder is not served" {
-	cp -a folder copy
-	run -2 timeout 60 arbiterd --folder copy --listen "$host" --port 0 --socket second
-	[[ $output == *"is a copy"* ]]
+is_refused_as_copy() {
+	[ "$(holdfast arbiter list -j | jq -r .state)" = down ] && holdfast arbiter list -j | grep 'is a copy' && ! client
 }
 
-@test "S12: nor is a copy with the same inode, or the same folder on another machine" {
-	local born note
-	cp -a folder copy
-	born=$(stat -c %.9W copy)
-	[[ $born != 0* ]] || skip "this file system tells no birth time"
-	for note in "s/inode [0-9]*/inode $(stat -c %i copy)/" \
-		"s/.*/machine $(printf %032d 7) inode $(stat -c %i copy) born $born/"; do
-		sed "$note" folder/machine >copy/machine
-		run -2 timeout 20 arbiterd --folder copy --listen "$host" --port 0 --socket second
-		[[ $output == *"is a copy"* ]]
-	done
-}
-
-@test "a note without a birth time still counts" {
-	sed 's/ born .*//' folder/machine >note
-	cat note >folder/machine
+@test "S12: a file that is copied into another folder is served only after the operator's word" {
+	client --writes 1 --epoch 8
+	finish server
+	mv folder former
+	install -d -m 700 folder
+	chown --reference former folder
+	cp -a former/demo.area folder
 	server_start
-	client --writes 1
+	is_refused_as_copy
+	run -1 arbiterd --folder folder --adopt
+	finish server
+	arbiterd --folder folder --adopt
+	server_start
+	[ "$(blocks)" = 1:8.1 ]
+}
+
+@test "S12: nor is the same folder served on another machine" {
+	[[ -e /etc/machine-id ]] && unshare --mount true || skip "needs a mount namespace"
+	printf '%032d\n' 7 >id
+	# shellcheck disable=SC2016
+	server_start unshare --mount sh -c 'mount --bind id /etc/machine-id && exec "$@"' sh
+	is_refused_as_copy
 }
 
 @test "a late write is refused, also after a restart" {
@@ -164,15 +166,6 @@ has_threads() { grep -qx "Threads:.$1" "/proc/$server/status"; }
 	[ "$(blocks --node 16 --writes 2)" = 16:2.2 ]
 	rm "/proc/$server/cwd/filler"
 	enrol other
-}
-
-@test "S12: it does not start on a folder in which it cannot note its machine" {
-	unshare --mount true || skip "needs a mount namespace"
-	mkdir full
-	# shellcheck disable=SC2016
-	run ! unshare --mount --net sh -c 'mount -t tmpfs -o size=64k,uid=65534,gid=65534,mode=700 none full
-		cat /dev/zero >full/filler; exec timeout 20 "$0" --folder full --port 0 --socket full.sock' "$HOLDFAST_BIN/arbiterd"
-	[[ $output == *"full/machine: No space left"* ]]
 }
 
 @test "an erased block is damaged, until its node writes it" {
