@@ -11,7 +11,24 @@
 #include "failover/plan_core_parts.h"
 
 /* The result of every round is safe. Later ones only spare moves. */
-enum { ROUNDS_MAX = 6 };
+enum { ROUNDS_MAX = 7 };
+
+/* A request drags partners that would start by themselves. One that finds no node must not spoil it by dragging others. */
+static int spoilers_find(struct planner *p)
+{
+	int is_in_vain = 0, has_found = 0;
+
+	for (unsigned i = 0; i < p->count; i++)
+		is_in_vain |= p->order[i]->asked & ~p->order[i]->targets;
+	for (unsigned i = 0; is_in_vain && i < p->count; i++) {
+		struct item *item = p->order[i];
+
+		if (item->dragged && !item->asked && !item->stays && !item->targets &&
+		    !item->is_stranded)
+			has_found = item->is_stranded = 1;
+	}
+	return has_found;
+}
 
 /* What the admin has asked for and cannot have must move nothing. */
 static int requests_refuse(struct planner *p)
@@ -72,8 +89,8 @@ void plan_make(const struct plan_world *world, struct plan *plan)
 	do {
 		plan_order(&p);
 		plan_place(&p);
-	} while (++rounds < ROUNDS_MAX &&
-		 (requests_refuse(&p) || stranded_find(&p) || vacated_find(&p)));
+	} while (++rounds < ROUNDS_MAX && (spoilers_find(&p) || requests_refuse(&p) ||
+					   stranded_find(&p) || vacated_find(&p)));
 	for (unsigned i = 0; i < p.count; i++) {
 		const struct item *item = p.order[i];
 

@@ -83,7 +83,8 @@ static void drag(struct planner *p, struct item *item, const struct item *asker)
 			struct item *other = &p->items[link->other];
 
 			if (is_partner(p, item, link) && !other->dragged && !other->asked &&
-			    (other->stays || (item_is_automatic(other) && other->starts)))
+			    (other->stays ||
+			     (item_is_automatic(other) && other->starts && !other->is_stranded)))
 				drag(p, other, asker);
 		}
 }
