@@ -115,13 +115,16 @@ static int file_write(int root, const char *group, const char *name, const char 
 	return rc;
 }
 
-/* The group of this process in the hierarchy whose line in /proc/self/cgroup has `key`; NULL: there is none. */
-static char *own_find(const char *key, char text[CGROUP_BYTES])
+/* The group of a process (0: this one) in the hierarchy whose line in /proc has `key`; NULL: there is none. */
+static char *own_find(pid_t pid, const char *key, char text[CGROUP_BYTES])
 {
-	int fd = open("/proc/self/cgroup", O_RDONLY | O_CLOEXEC);
+	char path[32] = "/proc/self/cgroup", *own;
 	ssize_t got = -1;
-	char *own;
+	int fd;
 
+	if (pid)
+		snprintf(path, sizeof path, "/proc/%d/cgroup", (int)pid);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
 	text[0] = '\n';
 	if (fd >= 0) {
 		got = read(fd, text + 1, CGROUP_BYTES - 2);
@@ -140,13 +143,13 @@ int group_is_known(void)
 {
 	char text[CGROUP_BYTES];
 
-	return own_find(":name=holdfast:/", text) != NULL;
+	return own_find(0, ":name=holdfast:/", text) != NULL;
 }
 
-int group_is_inside(void)
+int group_is_inside(pid_t pid)
 {
 	char text[CGROUP_BYTES];
-	const char *own = own_find(":name=holdfast:/", text);
+	const char *own = own_find(pid, ":name=holdfast:/", text);
 
 	return own && *own;
 }
@@ -221,7 +224,7 @@ int group_name_ok(const char *name)
 static void unified_make(const char *name)
 {
 	char text[CGROUP_BYTES], path[PATH_BYTES];
-	const char *own = own_find("\n0::/", text);
+	const char *own = own_find(0, "\n0::/", text);
 
 	if (unified >= 0 && own &&
 	    snprintf(path, sizeof path, "./%s/%s", own, name + strlen(name) - NAME_LENGTH) <
@@ -234,7 +237,7 @@ static void unified_make(const char *name)
 int group_name_new(char name[GROUP_NAME_BYTES], struct err *err)
 {
 	char text[CGROUP_BYTES];
-	const char *own = own_find(":name=holdfast:/", text);
+	const char *own = own_find(0, ":name=holdfast:/", text);
 	uint64_t id;
 
 	machine_random(&id, sizeof id);

@@ -31,8 +31,8 @@ int group_begin(struct err *err);
 /* Is there such a hierarchy on this machine, whoever may open it? Then commands may run in groups of it. */
 int group_is_known(void);
 
-/* Is this process in one of them? It needs no group_begin(). */
-int group_is_inside(void);
+/* Is that process, or with 0 this one, in one of them? It needs no group_begin(). */
+int group_is_inside(pid_t pid);
 
 /* Make a group; `name` is filled in. It is inside the group of this process, if that is in one: a command
  * that runs `holdfast lock run` itself has ended only when that one's command has. */

@@ -462,6 +462,13 @@ static int may_be_locked(const struct mount *mount)
 	return differs;
 }
 
+static int (*spares)(pid_t pid);
+
+void mounts_spare(int (*is_spared)(pid_t pid))
+{
+	spares = is_spared;
+}
+
 /* A locked mount goes only when the processes of its namespace end. */
 static void space_end(pid_t pid, void *context)
 {
@@ -508,7 +515,8 @@ size_t mounts_end(const char *number, const struct mounts_only *only, int signal
 		if (error == 0)
 			daemon_log(DAEMON_WARN, "%s: unmounted", mount->point);
 		else if (error == EINVAL && signal == SIGKILL && may_be_locked(mount) &&
-			 is_still_there(&mounts, mount, mount->pid))
+			 is_still_there(&mounts, mount, mount->pid) &&
+			 !(spares && spares(mount->pid)))
 			mounts_processes_each(space_end, mount);
 		mount->has_stayed = error != 0;
 		is_busy |= mount->has_stayed;

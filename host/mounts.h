@@ -44,6 +44,10 @@ struct mounts_only {
 size_t mounts_end(const char *number, const struct mounts_only *only, int signal,
 		  enum mounts_search search);
 
+/* A copy that a user namespace has locked ends with all processes of its mount namespace. From now on mounts_end() first asks
+ * this of one of them, and leaves them alone if it says so. NULL: it asks nobody. */
+void mounts_spare(int (*is_spared)(pid_t pid));
+
 /* For a busy block device that is in no mount table, as after "umount -l": signal who uses a file on it. That proves nothing.
  * Files of btrfs are not found, for they show other numbers. `point` is for messages. */
 void mounts_detached_end(const char *number, const char *point, int signal,

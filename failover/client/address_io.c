@@ -425,7 +425,7 @@ int address_stop(const struct resource *resource, struct err *err)
 	if (rc && (rc != RC_CONFIG || !sight.it.ip.size))
 		return rc;
 	/* A reset can be sent only while the address is here. Where the kernel sends none, the next owner does. */
-	if (!sight.is_stationary && !group_is_inside())
+	if (!sight.is_stationary && !group_is_inside(0))
 		connections_reset(&sight.it.ip);
 	rc = renewal_set(&sight.it, 0, err);
 	for (unsigned side = 0; side < FLOATING_SIDES && !sight.is_stationary; side++)

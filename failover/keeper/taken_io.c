@@ -12,6 +12,7 @@
 
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
+#include "host/group.h"
 #include "host/mount_point.h"
 #include "host/mounts.h"
 
@@ -115,14 +116,16 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 	return 1;
 }
 
-/* A user can keep a copy of the mount in a namespace that has no process. */
-static void copies_detach(const struct taken *taken)
+/* A user can keep a copy of the mount in a namespace that has no process. Returns 0 while it is too early to try. */
+static int copies_detach(const struct taken *taken)
 {
 	struct mounted stack[MOUNTED_MAX];
 	int rc;
 
-	if (mounted_at(taken->point, stack) || taken->has_no_folder)
-		return;
+	if (mounted_at(taken->point, stack))
+		return 0;
+	if (taken->has_no_folder)
+		return 1;
 	rc = mount_point_replace(taken->point);
 	if (rc)
 		keeper_say("%s: cannot be made anew, to detach it in other mount namespaces: %s; "
@@ -130,6 +133,18 @@ static void copies_detach(const struct taken *taken)
 			   taken->point, strerror(-rc));
 	else
 		keeper_say("%s: made anew, to detach it in other mount namespaces", taken->point);
+	return 1;
+}
+
+static int has_spared;
+
+/* The sandbox of another package has a copy of each mount. It is killed only if that copy cannot be detached. */
+static int is_of_package(pid_t pid)
+{
+	const int is_inside = group_is_inside(pid);
+
+	has_spared |= is_inside;
+	return is_inside;
 }
 
 int taken_end(const struct keeper *keeper, const struct taken *taken, struct err *err)
@@ -143,6 +158,7 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 	/* mounts_end() tells there whom it ends. */
 	dup2(log, STDERR_FILENO);
 	close(log);
+	mounts_spare(is_of_package);
 	for (uint64_t round = 0; remains_end(taken, signal, search); round += !mounts_late()) {
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
@@ -158,6 +174,10 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 								     : MOUNTS_COMING;
 		if (round + SUSPICIOUS_ROUNDS == rounds || round + DETACHED_ROUNDS == rounds)
 			mounts_searches_await();
+		if (search == MOUNTS_HIDDEN || (has_spared && copies_detach(taken))) {
+			mounts_spare(NULL);
+			has_spared = 0;
+		}
 		if (round + DETACHED_ROUNDS == rounds)
 			copies_detach(taken);
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));

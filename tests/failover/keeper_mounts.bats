@@ -110,6 +110,24 @@ teardown_file() { box_down; }
 	inside kill "$(pid_of 'sleep 1079')"
 }
 
+@test "the stop of a file system spares the sandbox of another package" {
+	local device held sandbox user=(setpriv --reuid 54321 --regid 54321 --clear-groups)
+	"${user[@]}" unshare -Urm true || skip "needs user namespaces"
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	start "fs_name $device" "fs_directory /run/$P" 'fs_type ext4'
+	await 'running*'
+	exec {held}<&-
+	P=other start 'service_name s' "service_cmd \"exec ${user[*]} unshare -Urm sleep 1080\""
+	eventually pid_of 'sleep 1080'
+	sandbox=$(pid_of 'sleep 1080')
+	halt
+	run -1 inside grep "/run/$P" "/proc/$sandbox/mountinfo"
+	P=other halt
+}
+
 # twins: two loop devices, $one and $other, with the same file system. They go with their last user.
 twins() {
 	mkfs.ext4 -q -L twin "$T/disk" 4M
