@@ -28,8 +28,20 @@ static char deferred_path[PATH_MAX]; /* for the next packaged of this boot */
 
 void values_begin(void)
 {
+	json_error_t error;
+
 	snprintf(deferred_path, sizeof deferred_path, "%s.values", packaged.socket);
-	deferred = json_load_file(deferred_path, 0, NULL) ?: json_object();
+	deferred = json_load_file(deferred_path, 0, &error);
+	if (json_is_object(deferred))
+		return;
+	if (access(deferred_path, F_OK) == 0 || errno != ENOENT)
+		daemon_log(
+			DAEMON_FAULT,
+			"%s: cannot be read: %s; values that were set without quorum are lost, so "
+			"check them with cmgetresource",
+			deferred_path, deferred ? "it is no object" : error.text);
+	json_decref(deferred);
+	deferred = json_object();
 }
 
 /* NULL: it is deferred no longer. A full folder must not fail a stop, nor leave older values for the next packaged. */
