@@ -140,10 +140,16 @@ static void resources_look(struct survey *survey, const json_t *package, json_t 
 						  member_text(package, "name"));
 		const json_int_t restarts = member_number(json_object_get(here, "restarts"),
 							  member_text(package, "name"));
+		const char *doing = json_string_value(json_object_get(
+			json_object_get(here, "restarting"), member_text(package, "name")));
 
 		snprintf(next, sizeof next, "holdfast package log %s",
 			 member_text(package, "name"));
-		if (restarts)
+		if (doing)
+			survey_find(survey, SURVEY_DEGRADED, "a part of its service is down", next,
+				    "it restarts an agent or a unit on %s%s%s", node,
+				    doing[0] ? ": " : "", doing);
+		else if (restarts)
 			survey_find(survey, SURVEY_ADVICE, "it may fail again", next,
 				    "it had a restart on %s within the last hour (%lld since its "
 				    "start)",

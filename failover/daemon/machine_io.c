@@ -10,6 +10,7 @@
 #include <sys/reboot.h>
 #include <unistd.h>
 
+#include "base/text.h"
 #include "base/timing_cluster.h"
 #include "failover/client/copy_text_io.h"
 #include "failover/client/folder_io.h"
@@ -549,6 +550,7 @@ void machine_here_run(struct rpc_call *call)
 {
 	enum { NAMED_MAX = 32 };
 	json_t *halted = json_object(), *unlinked = json_object(), *restarts = json_object();
+	json_t *restarting = json_object();
 
 	for (const struct local *local = locals; local; local = local->next)
 		if (local->report.restarts && machine_state_of(local) != COPY_HALTED &&
@@ -556,6 +558,15 @@ void machine_here_run(struct rpc_call *call)
 		    json_object_size(restarts) < NAMED_MAX)
 			json_object_set_new(restarts, local->name,
 					    json_integer(local->report.restarts));
+	for (const struct local *local = locals; local; local = local->next)
+		if (local->report.cycle && copy_is_steady(machine_state_of(local)) &&
+		    json_object_size(restarting) < NAMED_MAX) {
+			char text[sizeof local->report.text];
+
+			text_clean(text, sizeof text, local->report.text,
+				   strlen(local->report.text));
+			json_object_set_new(restarting, local->name, json_string(text));
+		}
 	for (const struct local *local = locals; local; local = local->next)
 		if (local->report.halted_service[0] && json_object_size(halted) < NAMED_MAX &&
 		    (machine_state_of(local) == COPY_RUNNING ||
@@ -573,8 +584,9 @@ void machine_here_run(struct rpc_call *call)
 				json_object_set_new(unlinked, package->name,
 						    json_string(package->resources[r].name));
 	}
-	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:s*}", "halted_services", halted, "unlinked",
-				    unlinked, "restarts", restarts, "unwritten", turn_unwritten()));
+	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:o, s:s*}", "halted_services", halted,
+				    "unlinked", unlinked, "restarts", restarts, "restarting",
+				    restarting, "unwritten", turn_unwritten()));
 }
 
 /* ---- all the time ---- */

@@ -102,6 +102,16 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	done
 }
 
+@test "status tells of a base that waits to restart an agent" {
+	add a base --agent ocf:heartbeat:Dummy,state=/run/base.up --set agent_restart=1 --set agent_monitor_interval=1
+	add a app --set dependency_name=d --set 'dependency_condition=base = up' -- \
+		sh -c "trap 'until [ -e $PWD/go ]; do sleep 0.1; done; exit' TERM; while :; do sleep 1; done"
+	on a rm /run/base.up
+	logged a 'package app stops'
+	run ! on b holdfast status
+	[[ ${output//[[:space:]]/} == *itrestartsanagentoraunitona:*stoppeditsdependants* ]]
+}
+
 @test "what the admin takes from a base in maintenance resets no node" {
 	install /dev/stdin agent <<-'END'
 		#!/bin/sh
