@@ -11,14 +11,6 @@ void arbiter_core_init(struct arbiter_core *core, unsigned self, uint32_t member
 	*core = (struct arbiter_core){ .self = self, .member_ms = member_ms };
 }
 
-static int is_among(const struct view_settings *settings, uint64_t identity)
-{
-	for (unsigned a = 0; settings && a < VIEW_ARBITERS_MAX; a++)
-		if (settings->arbiters[a] == identity)
-			return 1;
-	return 0;
-}
-
 static struct arbiter *find(struct arbiter_core *core, uint64_t identity)
 {
 	for (unsigned i = 0; i < core->count; i++)
@@ -184,7 +176,7 @@ static int is_rewrite_due(const struct arbiter *arbiter, const struct arbiter_fa
 {
 	return facts->is_calm && !arbiter->request.token &&
 	       mono_reached(facts->now, arbiter->rewrite_at) &&
-	       is_among(&facts->view->settings, arbiter->identity);
+	       view_has_arbiter(&facts->view->settings, arbiter->identity);
 }
 
 /* The block that the arbiter should be written now, if any. Every write follows a read: a node that
@@ -256,9 +248,9 @@ void arbiter_core_step(struct arbiter_core *core, const struct arbiter_facts *fa
 				   arbiter);
 		arbiter->told = arbiter->health;
 		arbiter->has_told_history = arbiter->other_epoch != 0;
-		arbiter->was_in_view |= is_among(&facts->view->settings, arbiter->identity);
-		if (!is_among(&facts->view->settings, arbiter->identity) &&
-		    !is_among(facts->wanted, arbiter->identity) && retire(arbiter, facts, out)) {
+		arbiter->was_in_view |= view_has_arbiter(&facts->view->settings, arbiter->identity);
+		if (!view_has_arbiter(&facts->view->settings, arbiter->identity) &&
+		    !view_has_arbiter(facts->wanted, arbiter->identity) && retire(arbiter, facts, out)) {
 			*arbiter = core->arbiters[--core->count];
 			continue;
 		}
@@ -290,7 +282,7 @@ unsigned arbiter_core_working(const struct arbiter_core *core, const struct view
 	for (unsigned i = 0; i < core->count; i++) {
 		const struct arbiter *arbiter = &core->arbiters[i];
 
-		count += is_among(settings, arbiter->identity) && arbiter->health == ARBITER_GOOD;
+		count += view_has_arbiter(settings, arbiter->identity) && arbiter->health == ARBITER_GOOD;
 	}
 	return count;
 }
@@ -315,7 +307,7 @@ int arbiter_core_vouches(const struct arbiter_core *core, const struct view *vie
 	for (unsigned i = 0; i < core->count; i++) {
 		const struct arbiter *arbiter = &core->arbiters[i];
 
-		count += is_among(&view->settings, arbiter->identity) &&
+		count += view_has_arbiter(&view->settings, arbiter->identity) &&
 			 arbiter->health == ARBITER_GOOD &&
 			 view_same_era(arbiter->epoch, view->epoch);
 	}

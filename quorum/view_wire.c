@@ -17,6 +17,14 @@ unsigned view_arbiters(const struct view_settings *settings)
 	return count;
 }
 
+int view_has_arbiter(const struct view_settings *settings, uint64_t identity)
+{
+	for (unsigned a = 0; settings && identity && a < VIEW_ARBITERS_MAX; a++)
+		if (settings->arbiters[a] == identity)
+			return 1;
+	return 0;
+}
+
 unsigned view_votes(const struct view *view, nodes_t nodes)
 {
 	unsigned votes = 0;

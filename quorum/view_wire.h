@@ -131,6 +131,9 @@ static inline int view_descends(const struct view *later, uint64_t epoch)
 
 unsigned view_arbiters(const struct view_settings *settings);
 
+/* `settings` may be NULL. */
+int view_has_arbiter(const struct view_settings *settings, uint64_t identity);
+
 /* The votes of the replicas among `nodes`. */
 unsigned view_votes(const struct view *view, nodes_t nodes);
 

@@ -197,10 +197,8 @@ static json_t *arbiter_json(const struct clusterd *daemon, const struct clusterd
 		"unknown", "up", "down"
 	};
 	enum arbiter_health health = arbiter->health;
-	int in_view = 0;
+	const int in_view = view_has_arbiter(&daemon->view->settings, arbiter->identity);
 
-	for (unsigned a = 0; a < view_arbiters(&daemon->view->settings); a++)
-		in_view |= daemon->view->settings.arbiters[a] == arbiter->identity;
 	if (!arbiter->identity && arbiter->why.rc)
 		health = ARBITER_BAD;
 	return json_pack("{s:s, s:s, s:s, s:b, s:o*}", "kind", kinds[arbiter->conf->kind], "name",

@@ -157,16 +157,6 @@ static void request_next(struct netstore *store)
 	store->next_identity = 0;
 }
 
-static int view_has(const struct clusterd *daemon, uint64_t identity)
-{
-	const struct view_settings *settings = &daemon->view->settings;
-
-	for (unsigned a = 0; a < view_arbiters(settings); a++)
-		if (settings->arbiters[a] == identity)
-			return 1;
-	return 0;
-}
-
 /* The view may also be of a file that this node has missed. Then the arbiter must be known to have one of its stores. */
 static int former_is_needed(const struct clusterd_arbiter *arbiter)
 {
@@ -183,8 +173,8 @@ static int former_is_needed(const struct clusterd_arbiter *arbiter)
 static int former_may_have(const struct clusterd_arbiter *arbiter, uint64_t identity)
 {
 	if (former_is_needed(arbiter))
-		return view_has(stores.daemon, identity);
-	return identity == arbiter->identity && !view_has(stores.daemon, identity);
+		return view_has_arbiter(&stores.daemon->view->settings, identity);
+	return identity == arbiter->identity && !view_has_arbiter(&stores.daemon->view->settings, identity);
 }
 
 /* S12: requests go by identity, so a store that told another's would get them. An identity stays with the arbiter of the
