@@ -389,8 +389,11 @@ $(WATCHDOG_FAKE) $(B)/tests/faulty_sync.so $(B)/tests/adapter_sg.so:
 	$(Q)$(CC) -std=gnu11 -O1 -g $(WARNINGS) -I. -D_GNU_SOURCE -fPIC -shared -o $@ $<
 
 UNIT_TESTS := $(patsubst %.c,$(B)/tests/%,$(notdir $(UNIT_SOURCES)))
-# Those that wait longest come first, beside those that compute.
-SUITES := $(wildcard $(patsubst %,tests/%/*.bats,lockd cluster failover watchdog fence-agents cli model))
+# Those that wait longest come first. So they run beside those that compute, and none is left alone at the end.
+LONG_SUITES := $(patsubst %,tests/%.bats,failover/by_hand failover/disks cluster/commands cluster/locks \
+	failover/systemd cluster/daemon watchdog/locks failover/detach cluster/returns)
+SUITES := $(LONG_SUITES) $(filter-out $(LONG_SUITES), \
+	$(wildcard $(patsubst %,tests/%/*.bats,cluster failover watchdog lockd fence-agents cli model)))
 # With sanitizers: daemons, and who reads what others send. The rest runs the same code, or none in C.
 SAN_SUITES := $(patsubst %,tests/%.bats,lockd/lockd lockd/named lockd/claim watchdog/watchdogd \
 	fence-agents/ipmi fence-agents/pdu_faults fence-agents/sdk)

@@ -62,9 +62,12 @@ declare -A portal=([lock]=251 [data]=252)
 count=0 lock=file guard='' watchdog=2 reboot='' bmc='' ipv6='' packages='' bare='' systemd='' group='' nodes=() machines=() shared=()
 # shellcheck source=/dev/null
 [ ! -e "$NODES/settings" ] || source "$NODES/settings"
-source "$here/nodes/room.sh"
-source "$here/nodes/machine.sh"
-source "$here/nodes/systemd.sh"
+# The suites ask thousands of times, and reading these takes longer than the answer.
+if [[ ! ${1:-} =~ ^(ask|is|await|url|powered)$ ]]; then
+	source "$here/nodes/room.sh"
+	source "$here/nodes/machine.sh"
+	source "$here/nodes/systemd.sh"
+fi
 
 die() {
 	echo "nodes.sh: $*" >&2
