@@ -258,6 +258,17 @@ int packages_pair_check(const struct package *a, const struct package *b, struct
 	return nesting_check(a, b, err) ?: nesting_check(b, a, err);
 }
 
+int package_has_address(const struct package *package, const char *ip)
+{
+	for (unsigned i = 0; i < package->resources_count; i++) {
+		const char *address = address_of(&package->resources[i]);
+
+		if (address && addresses_same(address, ip))
+			return 1;
+	}
+	return 0;
+}
+
 static const char *address_owner(const struct cluster_conf *conf, const char *ip)
 {
 	for (unsigned id = 1; id <= CLUSTER_NODES_MAX; id++) {

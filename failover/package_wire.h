@@ -177,6 +177,9 @@ int packages_mixture_check(const struct package *const before[PACKAGES_MAX],
 int packages_check(const struct package *const *packages, size_t count,
 		   const struct cluster_conf *conf, struct err *err);
 
+/* As an ip_address, or by one of the usual agents. */
+int package_has_address(const struct package *package, const char *ip);
+
 /* How many GUARDED_DISKs it has. */
 unsigned package_guards(const struct package *package, const struct cluster_conf *conf);
 

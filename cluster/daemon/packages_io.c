@@ -245,6 +245,48 @@ static int leaves_lock_disks(const struct cluster_conf *now, const struct cluste
 	return now->disks_count && !cluster_disks_same(now, next);
 }
 
+/* By address, the name of its node. */
+static json_t *addresses_of(const struct cluster_conf *conf)
+{
+	json_t *addresses = json_object();
+
+	FOR_EACH_NODE (n, conf->node_set) {
+		const struct cluster_node *node = &conf->nodes[n];
+
+		for (unsigned i = 0; i < conf->heartbeats_count; i++)
+			if (node->heartbeats[i].ip)
+				json_object_set_new(addresses, node->heartbeats[i].ip,
+						    json_string(node->name));
+		for (unsigned i = 0; i < node->stationary_count; i++)
+			json_object_set_new(addresses, node->stationary[i].ip,
+					    json_string(node->name));
+	}
+	return addresses;
+}
+
+static json_t *addresses_added(const struct cluster_conf *now, const struct cluster_conf *next)
+{
+	json_t *added = addresses_of(next), *known = addresses_of(now), *node;
+	const char *ip;
+
+	json_object_foreach (known, ip, node) {
+		json_object_del(added, ip);
+	}
+	json_decref(known);
+	return added;
+}
+
+static int concerns_packages(const struct cluster_conf *now, const struct cluster_conf *next)
+{
+	json_t *added = addresses_added(now, next);
+	const int has_addresses = json_object_size(added) > 0;
+
+	json_decref(added);
+	return has_addresses || !cluster_guards_same(now, next, NULL) ||
+	       config_shortens_drain(now, next) || leaves_lock_disks(now, next) ||
+	       now->node_set != next->node_set;
+}
+
 static json_t *question_make(const struct cluster_conf *now, const struct cluster_conf *next)
 {
 	json_t *guards = json_object(), *removed = json_object(), *disks = json_array();
@@ -258,9 +300,10 @@ static json_t *question_make(const struct cluster_conf *now, const struct cluste
 							"path", next->guards[g].url));
 	FOR_EACH_NODE (n, now->node_set & ~next->node_set)
 		json_object_set_new(removed, now->nodes[n].name, json_true());
-	return json_pack("{s:o, s:o, s:o, s:b, s:b}", "guards", guards, "disks", disks, "removed",
-			 removed, "lock_disks", leaves_lock_disks(now, next), "shortens",
-			 config_shortens_drain(now, next));
+	return json_pack("{s:o, s:o, s:o, s:b, s:b, s:o, s:b}", "guards", guards, "disks", disks,
+			 "removed", removed, "lock_disks", leaves_lock_disks(now, next), "shortens",
+			 config_shortens_drain(now, next), "addresses", addresses_added(now, next),
+			 "adds", next->node_set & ~now->node_set);
 }
 
 static int allows(struct clusterd *daemon, const struct cluster_conf *next, struct err *err)
@@ -268,10 +311,7 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 	json_t *question;
 	int is_answered;
 
-	if (!clusterd_table_version(daemon) ||
-	    (cluster_guards_same(daemon->conf, next, NULL) &&
-	     !config_shortens_drain(daemon->conf, next) && !leaves_lock_disks(daemon->conf, next) &&
-	     !(daemon->conf->node_set & ~next->node_set)))
+	if (!clusterd_table_version(daemon) || !concerns_packages(daemon->conf, next))
 		return 0;
 	if (verdict.is_awaited)
 		return CLUSTERD_NOT_YET;

@@ -359,11 +359,41 @@ static int cluster_change_check(const json_t *request, struct err *err)
 	return 0;
 }
 
+/* What packages_check() would refuse at each later apply. */
+static int nodes_change_check(const json_t *request, struct err *err)
+{
+	const char *ip;
+	json_t *node;
+
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		const struct package *package = packaged.world.packages[p];
+
+		for (unsigned i = 0; i < package->nodes_count; i++)
+			if (json_object_get(json_object_get(request, "removed"),
+					    package->nodes[i].name))
+				return err_set(err, RC_STATE,
+					       "take it out of node_name there, and apply that "
+					       "package first",
+					       "%s cannot be removed: package %s names it",
+					       package->nodes[i].name, package->name);
+		json_object_foreach (json_object_get(request, "addresses"), ip, node) {
+			if (package_has_address(package, ip))
+				return err_set(err, RC_STATE, "give the node an address of its own",
+					       "node %.64s: %.64s is an address of package %s",
+					       json_string_value(node) ?: "", ip, package->name);
+		}
+	}
+	if (member_is_true(request, "adds") && removed_have_remains())
+		return err_set(err, RC_BUSY, "try again",
+			       "packaged: has not forgotten a removed node yet");
+	return 0;
+}
+
 static void allow_run(struct rpc_call *call)
 {
 	struct err err;
 
-	if (cluster_change_check(call->request, &err))
+	if (cluster_change_check(call->request, &err) || nodes_change_check(call->request, &err))
 		rpc_call_fail(call, &err);
 	else
 		rpc_call_ok(call, json_pack("{s:I}", "version", packaged.version));

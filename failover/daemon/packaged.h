@@ -12,6 +12,7 @@
  *	disk_loss_io.c	packages that have lost their guarded disks
  *	base_loss_io.c	and those that have lost a package which they need
  *	hand_io.c	what other nodes run by hand
+ *	removed_io.c	what the log still has of removed nodes
  *	change_io.c	what admins ask to be changed
  *	apply_io.c	the files of packages that they bring
  *	look_io.c	what they ask to see
@@ -300,6 +301,13 @@ int delete_work_out(struct change *change);
 
 /* Does the file in the log name all that this node's copy uses? */
 int apply_adoption_check(struct change *change);
+
+/* ---- removed_io.c ---- */
+
+void removed_forget(struct change *change);
+
+/* Would a node that is added now inherit anything? */
+int removed_have_remains(void);
 
 /* ---- alias_io.c ---- */
 

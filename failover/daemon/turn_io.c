@@ -278,6 +278,7 @@ static void turn_take(void)
 	if (!packaged.version || machine_gives_up())
 		return;
 	change_begin();
+	removed_forget(&change);
 	turn.self = self;
 	has_answers = hands_enter(&change.world);
 	mode = own_mode(has_answers);

@@ -153,6 +153,19 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 	[[ $output == *"package q may have left something there"* ]]
 }
 
+@test "a node is not removed while a package names it, nor added with the address of one" {
+	package web 'ip_subnet 10.13.1.0' 'ip_address 10.13.1.3'
+	run ! conf_try a "1a GUARDED_DISK other $PWD/disk"$'\n''$a NODE_NAME c\nHEARTBEAT_IP 10.13.1.3\nHEARTBEAT_IP 10.13.2.3'
+	[[ $output == *"is an address of package web"* ]]
+	on a cmhaltnode -f
+	whole b
+	runs_on b web
+	run ! conf_try b '/^NODE_NAME a/,/^NODE_NAME b/c NODE_NAME b\nNODE_ID 2'
+	on a cmrunnode
+	whole a b
+	[[ $output == *"package web names it"* ]]
+}
+
 @test "S5: a node that starts alone learns what a halted one has detached since" {
 	package db
 	runs_on a db

@@ -178,6 +178,20 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	value_is x new
 }
 
+@test "S12: a new node inherits neither value nor flag of a removed one with its number" {
+	on a holdfast package add app -- sleep 1000
+	on a cmmodpkg -d -n b app
+	nodes ask b value-set '"name":"promotion:app","value":"100","forever":true' | grep '"ok":true'
+	on b cmhaltnode -f
+	on a cmgetconf | sed '/^NODE_NAME\s*b/,$d' | install -m 600 /dev/stdin next.conf
+	eventually on a cmapplyconf -f -C "$PWD/next.conf"
+	printf '%s\n' 'NODE_NAME c' 'HEARTBEAT_IP 10.13.1.3' 'HEARTBEAT_IP 10.13.2.3' >>next.conf
+	eventually on a cmapplyconf -f -C "$PWD/next.conf"
+	may_go_to_c() { nodes ask a packages | jq -e '.packages[0].nodes[1] | .name == "c" and .switching'; }
+	eventually may_go_to_c
+	nodes ask a values | jq -e '.values == []'
+}
+
 @test "a node halts in order while its log takes nothing" {
 	touch go
 	chain_add b

@@ -182,6 +182,11 @@ void value_deferred_out(struct change *of)
 	(void)of;
 }
 
+void removed_forget(struct change *of)
+{
+	(void)of;
+}
+
 void values_tidy(struct bytes_out *out)
 {
 	(void)out;
