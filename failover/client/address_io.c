@@ -79,7 +79,7 @@ static int look(const struct resource *resource, struct sight *sight, struct err
 	if (ip_read(&it->ip, resource->name))
 		return err_set(err, RC_CONFIG, "write it in numbers", "%s: is no IP address",
 			       resource->name);
-	rc = netlink_addresses(&all, &count);
+	rc = netlink_addresses_await(&all, &count);
 	for (size_t i = 0; i < count; i++) {
 		if (!ip_same(&all[i].ip, &it->ip))
 			continue;
@@ -258,7 +258,7 @@ static int strays_remove(const struct floating *it, int spares_those_in_place, s
 {
 	struct netlink_address *all;
 	size_t count;
-	int rc = netlink_addresses(&all, &count);
+	int rc = netlink_addresses_await(&all, &count);
 
 	for (size_t i = 0; rc == 0 && i < count; i++)
 		if (all[i].is_floating && ip_same(&all[i].ip, &it->ip) &&

@@ -37,7 +37,7 @@ static int address_find(const char *given, unsigned device, int removes, struct 
 	snprintf(address, sizeof address, "%.*s", (int)strcspn(given, "/"), given);
 	if (ip_read(&ip, address) || (!device && is_link_local(&ip)))
 		return 0;
-	rc = netlink_addresses(&all, &count);
+	rc = netlink_addresses_await(&all, &count);
 	if (rc)
 		rc = err_set(err, RC_INTERNAL, NULL, "address %s: %s", address, strerror(-rc));
 	for (const struct netlink_address *it = all; count--; it++) {

@@ -14,8 +14,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "host/clock.h"
+
 enum {
 	DUMP_TRIES = 100,
+	QUIET_AGAIN_MS = 50,
+	QUIET_WAIT_MS = 50000,
 	OUR_PROTOCOL = 104, /* marks our routes */
 	/* Marks our addresses. It is the metric of the prefix route, which they do not have. */
 	OUR_METRIC = 104104,
@@ -125,6 +129,18 @@ int netlink_addresses(struct netlink_address **all, size_t *count)
 	}
 	*all = list.all;
 	*count = rc ? 0 : list.count;
+	return rc;
+}
+
+int netlink_addresses_await(struct netlink_address **all, size_t *count)
+{
+	const mono_t until = mono_add_ms(clock_now(), QUIET_WAIT_MS);
+	int rc;
+
+	while ((rc = netlink_addresses(all, count)) == -EINTR && mono_before(clock_now(), until)) {
+		free(*all);
+		clock_sleep_until(mono_add_ms(clock_now(), QUIET_AGAIN_MS));
+	}
 	return rc;
 }
 

@@ -34,6 +34,9 @@ struct netlink_route {
 /* All addresses. free() *all, also after a failure. */
 int netlink_addresses(struct netlink_address **all, size_t *count);
 
+/* The first gives -EINTR while other addresses keep changing. This one waits for a quiet moment, 50 s at most. */
+int netlink_addresses_await(struct netlink_address **all, size_t *count);
+
 /* Add an address, or set its lifetime anew. It brings no route, and the kernel prefers other sources. */
 int netlink_address_put(unsigned device, const struct ip *ip, uint32_t lifetime_s);
 

@@ -185,6 +185,32 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	on a ip address del 10.99.0.1/23 dev eth1
 }
 
+@test "S5: a stop removes a lasting copy on another interface" {
+	driver a start 10.13.1.60
+	on a ip address add 10.13.1.60/32 dev eth2 metric 104104 noprefixroute
+	driver a stop 10.13.1.60
+	lacks a 10.13.1.60
+}
+
+@test "a stop outlasts changes of other addresses that interrupt each list of them" {
+	driver a start 10.13.1.61
+	# The kernel says so by a flag. Provoking that takes thousands of addresses, and luck.
+	on a strace -o /dev/null -e trace=recvmsg -e inject=recvmsg:error=EINTR:when=1..150 \
+		"$HOLDFAST_BUILD/tests/address_try" stop 10.13.1.61
+	lacks a 10.13.1.61
+}
+
+@test "S5: the next clusterd takes up no address from before a halt" {
+	driver a start 10.13.1.62
+	cp -a "$NODES/a/run/clusterd.sock.addresses" kept
+	nodes stop a clusterd
+	cp -a kept/. "$NODES/a/run/clusterd.sock.addresses"
+	nodes start a clusterd
+	members a b
+	[ ! -e "$NODES/a/run/clusterd.sock.addresses/10.13.1.62" ]
+	lacks a 10.13.1.62
+}
+
 @test "a stationary address that goes and returns has its route, and outlasts the floating one" {
 	on a bash -c 'echo 0 | tee /proc/sys/net/ipv4/conf/{all,eth1}/promote_secondaries'
 	on a ip address add 10.98.0.1/24 dev eth1
