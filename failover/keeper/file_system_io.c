@@ -231,10 +231,10 @@ static int top_check(const struct taken *taken, const struct mounted *stack, siz
 }
 
 /* A mount that is hidden takes no writes any more, and cannot be unmounted. */
-static int below_check(const char *point, struct err *err)
+static int nesting_check(const struct keeper *keeper, const char *point, struct err *err)
 {
 	if (!mounted_below(point))
-		return 0;
+		return taken_outer_check(keeper, point, err);
 	return err_set(err, RC_UNSUPPORTED,
 		       "see findmnt; mount the outer one first, by a dependency",
 		       "%.200s: a mount there would hide another that lies inside", point);
@@ -354,7 +354,8 @@ static int folder_mount(const struct keeper *keeper, const struct resource *reso
 	if (mounted_at(point, stack))
 		return err_set(err, RC_BUSY, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	if (below_check(point, err) || name_resolve(keeper, resource->name, source, err) ||
+	if (nesting_check(keeper, point, err) ||
+	    name_resolve(keeper, resource->name, source, err) ||
 	    source_check(keeper, resource->name, source, err) ||
 	    file_system_source_check(keeper, source, resource->fs.mount_options, err))
 		return err->rc;
@@ -485,7 +486,7 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 	if (count && !mounted_is_of(&stack[count - 1], number))
 		return err_set(err, RC_UNSUPPORTED, "unmount it, and take it out of /etc/fstab",
 			       "%s: something is mounted there already", directory);
-	if ((!count && below_check(point, err)) ||
+	if ((!count && nesting_check(keeper, point, err)) ||
 	    (is_device && device_prepare(device, source, err)))
 		return err->rc;
 	folder = trust_folder_open(point, 0, NULL, err);

@@ -5,11 +5,14 @@
 #include "failover/keeper/taken_io.h"
 
 #include <fcntl.h>
+#include <glob.h>
+#include <libgen.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "failover/client/folder_io.h"
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
 #include "host/group.h"
@@ -50,6 +53,33 @@ int taken_write(const struct keeper *keeper, const struct resource *resource, co
 		 number[0] ? (unsigned long long)device_sequence(number) : 0, origin, source,
 		 point);
 	return storage_mark(keeper, resource, mark, err);
+}
+
+/* The rules across packages compare the paths as they are written, and a link leads past them. */
+int taken_outer_check(const struct keeper *keeper, const char *point, struct err *err)
+{
+	char pattern[PATH_MAX], text[PATH_MAX];
+	glob_t marks;
+	int rc = 0;
+
+	if (glob(keeper_path(pattern, "*", "taken.[0-9]*"), 0, NULL, &marks))
+		return 0;
+	for (size_t i = 0; rc == 0 && i < marks.gl_pathc; i++) {
+		const ssize_t got = readlink(marks.gl_pathv[i], text, sizeof text - 1);
+		const char *other = basename(dirname(marks.gl_pathv[i])), *outer;
+
+		text[got > 0 ? got : 0] = '\0';
+		outer = strrchr(text, '\n');
+		if (outer && *++outer == '/' && strncmp(point, outer, strlen(outer)) == 0 &&
+		    point[strlen(outer)] == '/' && !package_runs_with(keeper->package, other))
+			rc = err_set(
+				err, RC_UNSUPPORTED,
+				"let it depend on that package, with same_node",
+				"%.200s: lies in %.200s of package %s, whose stop would end it",
+				point, outer, other);
+	}
+	globfree(&marks);
+	return rc;
 }
 
 /* S11: the name may be a link that is gone, or leads elsewhere by now. The number stays while a mount has the device. */

@@ -30,6 +30,9 @@ int taken_read(const struct keeper *keeper, const struct resource *resource, str
 int taken_write(const struct keeper *keeper, const struct resource *resource, const char *number,
 		uint32_t origin, const char *source, const char *point, struct err *err);
 
+/* RC_UNSUPPORTED: this real path lies in the mount of another package here, which the keeper's does not run with. */
+int taken_outer_check(const struct keeper *keeper, const char *point, struct err *err);
+
 /* Is its block device held by the kernel, or not known to be free? */
 int taken_may_be_used(const struct taken *taken);
 

@@ -128,6 +128,19 @@ teardown_file() { box_down; }
 	P=other halt
 }
 
+@test "a mount that a link leads into that of another package needs a dependency" {
+	local inner=('fs_name two' 'fs_type tmpfs' "fs_directory /run/$P.link/logs")
+	P=outer start 'fs_name one' 'fs_type tmpfs' 'fs_directory /run/outer'
+	P=outer await 'running*'
+	inside ln -s outer "/run/$P.link"
+	start "${inner[@]}"
+	await 'halted*ended*of package outer*'
+	start 'dependency_name d' 'dependency_condition outer = up' "${inner[@]}"
+	await 'running*'
+	halt
+	P=outer halt
+}
+
 # twins: two loop devices, $one and $other, with the same file system. They go with their last user.
 twins() {
 	mkfs.ext4 -q -L twin "$T/disk" 4M
