@@ -5,6 +5,7 @@
 #include "cluster/client/clusterd_client_io.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <limits.h>
 #include <string.h>
 #include <unistd.h>
@@ -44,6 +45,24 @@ static int is_heard(const json_t *status, const json_t *node)
 			return 1;
 	}
 	return member_is(status, "name", member_text(node, "name"));
+}
+
+int clusterd_lease_is_over(void)
+{
+	struct {
+		mono_t until, stop_by;
+	} lease;
+	char path[PATH_MAX];
+	int fd, is_over;
+
+	snprintf(path, sizeof path, "%s.memory", rpc_daemon_socket(&clusterd_daemon));
+	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
+	if (fd < 0)
+		return 0;
+	is_over = pread(fd, &lease, sizeof lease, CLUSTERD_LEASE_AT) == sizeof lease &&
+		  !mono_is_never(lease.stop_by) && mono_reached(clock_now(), lease.until);
+	close(fd);
+	return is_over;
 }
 
 int clusterd_is_silent(const json_t *status, const char *name)

@@ -20,6 +20,13 @@ int clusterd_deletion_tell(const char *socket, struct err *err);
 /* Was there such a word? It is gone afterwards. */
 int clusterd_deletion_take(const char *socket);
 
+/* Where clusterd's memory, a file beside its socket, has `until` and `stop_by` of the lease. That never changes. */
+enum { CLUSTERD_LEASE_AT = 88 };
+
+/* S6: is this node's lease over, so that others may take over? It asks no daemon, and does not wait.
+ * Without a clusterd in this boot there is no lease to end, nor under the policy freeze. */
+int clusterd_lease_is_over(void);
+
 /* Does the clusterd of this status hear that node on no network? One that is halted does not listen, and cannot tell. */
 int clusterd_is_silent(const json_t *status, const char *name);
 

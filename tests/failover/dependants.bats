@@ -192,6 +192,23 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	nodes ask a values | jq -e '.values == []'
 }
 
+@test "S6: a keeper that wakes after the lease starts nothing" {
+	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || { touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done; }" >gate
+	chmod 755 gate
+	add a late --set "external_script=$PWD/gate" -- sh -c "touch $PWD/ran; exec sleep 1000" 3>&- &
+	eventually test -e begun
+	nodes signal STOP a packaged
+	nodes away lock a
+	nodes cut a b
+	await a '.quorate | not'
+	touch go
+	eventually grep -q 'service .*: start' "$NODES/a/state/packages/late.log"
+	beats_pass a 1
+	nodes signal CONT a packaged
+	logged a 'package late has stopped'
+	[ ! -e ran ]
+}
+
 @test "a node halts in order while its log takes nothing" {
 	touch go
 	chain_add b
