@@ -21,8 +21,8 @@
 enum {
 	HOPS_MAX = 2, /* to the node that "on" names, and from there to the coordinator */
 	SILENCE_LEAST_MS = 3000,
-	SLOW_MS = 1000,	       /* for a write of the table */
-	SLOW_REFUSAL_MS = 100, /* which needs no disk */
+	SLOW_MS = 1000,	       /* for the way there and back */
+	SLOW_REFUSAL_MS = 100, /* of a write of the table */
 	/* At a time, each way. Unprivileged users get a part of the room only. */
 	OPEN_MAX = 96,
 	USERS_OPEN_MAX = 48,
@@ -36,6 +36,12 @@ struct outgoing {
 	unsigned node;
 	mono_t began_at;
 	int is_sent, has_skipped; /* some subnet */
+};
+
+/* One of another node, here. */
+struct incoming {
+	struct rpc_peer *peer;
+	mono_t began_at;
 };
 
 /* A stream of another node whose request is still to come. */
@@ -115,12 +121,23 @@ static void failure_note(unsigned node, const struct stream *stream)
 			remote.failed[node] |= 1u << c;
 }
 
-/* A write of the table loses against each that is quicker. So a subnet that only delays it could stop all failovers. */
-static void delay_note(const struct outgoing *outgoing, int is_ok)
+/* A device on a subnet can pass the greetings at once, and then hold up every request. A write of the table even loses against
+ * each that is quicker. `answer` is NULL if the client has given up. */
+static void delay_note(const struct outgoing *outgoing, const json_t *answer)
 {
-	if (strcmp(outgoing->call->op, "table-put") == 0 &&
-	    mono_diff_ms(outgoing->began_at, clock_now()) > (is_ok ? SLOW_MS : SLOW_REFUSAL_MS))
+	const int has_lost = answer && !member_is_true(answer, "ok") &&
+			     strcmp(outgoing->call->op, "table-put") == 0;
+	const int64_t way_ms = mono_diff_ms(outgoing->began_at, clock_now()) -
+			       member_number(answer, "took_ms");
+
+	if (outgoing->is_sent && way_ms > (has_lost ? SLOW_REFUSAL_MS : SLOW_MS))
 		failure_note(outgoing->node, outgoing->stream);
+}
+
+static void outgoing_gone(struct rpc_call *call)
+{
+	delay_note(call->data, NULL);
+	outgoing_end(call);
 }
 
 /* Those that have failed, as long as the node is heard on another. */
@@ -182,7 +199,8 @@ static void outgoing_heard(struct stream *stream, const uint8_t *data, size_t by
 
 	json_object_del(object, "id");
 	if (json_is_boolean(json_object_get(object, "ok"))) {
-		delay_note(call->data, member_is_true(object, "ok"));
+		delay_note(call->data, object);
+		json_object_del(object, "took_ms");
 		outgoing_end(call);
 		rpc_call_ok(call, object);
 	} else if (member_text(object, "progress")[0]) {
@@ -227,7 +245,7 @@ static void outgoing_begin(struct clusterd *daemon, struct rpc_call *call, unsig
 	outgoing->stream = stream_connect(&daemon->loop, &service, &target, outgoing);
 	explicit_bzero(key, sizeof key);
 	call->data = outgoing;
-	call->gone = outgoing_end;
+	call->gone = outgoing_gone;
 	remote.outgoing++;
 }
 
@@ -300,13 +318,13 @@ static void idle_remove(const struct stream *stream)
 
 static void incoming_end(struct stream *stream, const struct err *why)
 {
-	struct rpc_peer **peer = stream_context(stream);
+	struct incoming *incoming = stream_context(stream);
 
 	(void)why;
 	idle_remove(stream);
-	if (peer) {
-		rpc_relay_end(*peer);
-		free(peer);
+	if (incoming) {
+		rpc_relay_end(incoming->peer);
+		free(incoming);
 		remote.incoming--;
 	}
 	stream_close(stream);
@@ -314,7 +332,17 @@ static void incoming_end(struct stream *stream, const struct err *why)
 
 static void incoming_answer(void *stream, const json_t *object)
 {
-	if (!object_send(stream, object) || json_object_get(object, "ok"))
+	const struct incoming *incoming = stream_context(stream);
+	const int is_last = json_object_get(object, "ok") != NULL;
+	json_t *line = json_copy((json_t *)object);
+	int is_sent;
+
+	if (is_last)
+		json_object_set_new(line, "took_ms",
+				    json_integer(mono_diff_ms(incoming->began_at, clock_now())));
+	is_sent = object_send(stream, line);
+	json_decref(line);
+	if (!is_sent || is_last)
 		incoming_end(stream, NULL);
 }
 
@@ -326,20 +354,21 @@ static const struct ring_key *key_of(const char *label)
 /* Its key may have been retired since the last tick. */
 static void incoming_heard(struct stream *stream, const uint8_t *data, size_t bytes)
 {
-	struct rpc_peer **peer;
+	struct incoming *incoming;
 
 	if (stream_context(stream) || !key_of(stream_label(stream))) {
 		incoming_end(stream, NULL);
 		return;
 	}
 	idle_remove(stream);
-	peer = malloc(sizeof(struct rpc_peer *));
-	if (!peer)
+	incoming = malloc(sizeof *incoming);
+	if (!incoming)
 		abort();
-	stream_context_set(stream, peer);
+	incoming->began_at = clock_now();
+	stream_context_set(stream, incoming);
 	remote.incoming++;
-	rpc_relay_begin(peer, remote.daemon->server, (const char *)data, bytes, incoming_answer,
-			stream);
+	rpc_relay_begin(&incoming->peer, remote.daemon->server, (const char *)data, bytes,
+			incoming_answer, stream);
 }
 
 static int key_find(void *context, const char *label, uint8_t key[STREAM_KEY_BYTES])

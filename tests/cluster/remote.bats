@@ -228,3 +228,17 @@ refused='.cause == "privilege"'
 	run -1 run_as nobody a /usr/bin/python3 -Sc "from socket import *; socket(type=SOCK_DGRAM).bind(('', $port))"
 	[[ $output == *PermissionError* ]]
 }
+
+@test "a subnet that has held a request up is passed over by the next" {
+	cluster 2 --watchdog 10 --set 'MEMBER_TIMEOUT 6s'
+	nodes room setsid --fork python3 "$BATS_TEST_DIRNAME/slow_relay.py" 10.13.1.254 1291 1292 0.6 &>relay.log
+	nodes room iptables -t nat -A OUTPUT -p tcp --dport 1292 -j DNAT --to 10.13.1.2:290
+	eventually nodes room sh -c 'ss -Htln | grep :1291'
+	on a iptables -t nat -A OUTPUT -p tcp -d 10.13.1.2 -j DNAT --to 10.13.1.254:1291
+	on b iptables -A INPUT -i eth2 -p tcp -j REJECT
+	says '.ok and .took_ms == null' nodes ask a status '"on":"b"'
+	on b iptables -F
+	on a iptables -t nat -Z
+	says .ok nodes ask a status '"on":"b"'
+	on a iptables -t nat -vnL OUTPUT | grep -E '^ *0 +0 DNAT'
+}
