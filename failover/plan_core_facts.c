@@ -78,6 +78,8 @@ static enum why start_bar(const struct plan_world *world, const struct item *ite
 					    [NODE_LOST] = WHY_NODE_LOST };
 	const struct copy *copy = &item->state->copies[node];
 
+	if (world->nodes[node].state == NODE_LOST && world->nodes[node].is_back)
+		return WHY_NODE_BACK;
 	if (of_node[world->nodes[node].state])
 		return of_node[world->nodes[node].state];
 	if (!item->positions[node])

@@ -19,6 +19,7 @@ static const char *const clauses[WHYS] = {
 	[WHY_NODE_ABSENT] = "packaged does not run on $N, so nothing starts or stops there",
 	[WHY_NODE_LEAVING] = "$N is leaving the cluster",
 	[WHY_NODE_LOST] = "$N is lost",
+	[WHY_NODE_BACK] = "$N is back, and waits until the end of its former boot is proven",
 	[WHY_NO_QUORUM] = "the cluster has no quorum",
 	[WHY_HALTED] = "the admin has halted it",
 	[WHY_COPY_HALTED] = "the admin has halted it on $N",

@@ -242,7 +242,9 @@ static void node_take(const json_t *node, unsigned n)
 	else if (packaged.modes[n] == TABLE_DETACHING)
 		state = NODE_DETACHING;
 	packaged.world.nodes[n] = (struct plan_node){
-		.state = state, .proven = (unsigned)member_number(node, "proven")
+		.state = state,
+		.proven = (unsigned)member_number(node, "proven"),
+		.is_back = state == NODE_LOST && packaged.incarnations[n]
 	};
 }
 

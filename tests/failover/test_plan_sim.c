@@ -41,7 +41,7 @@ static void node_become(unsigned n, enum plan_node_state state, unsigned proven)
 		w->log.untold |= 1U << n;
 	if (state == NODE_DOWN || state == NODE_LOST)
 		w->log.untold &= ~(1U << n);
-	w->log.nodes[n] = (struct plan_node){ state, proven };
+	w->log.nodes[n] = (struct plan_node){ .state = state, .proven = proven };
 	w->log.version++;
 }
 

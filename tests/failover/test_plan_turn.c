@@ -163,7 +163,7 @@ static void leftovers_count_as_a_copy_whatever_becomes_of_the_node(void **state)
 	stop_fails();
 	fact->is_forgiven = 1;
 	for (size_t i = 0; i < sizeof fates / sizeof *fates; i++) {
-		world.nodes[A] = (struct plan_node){ fates[i], PROVEN_ALL };
+		world.nodes[A] = (struct plan_node){ .state = fates[i], .proven = PROVEN_ALL };
 		report(COPY_HALTED);
 		assert_int_equal(plan.steps_count, 0);
 		assert_int_equal(copy->failure, FAILURE_HALT);
@@ -469,7 +469,7 @@ static void a_promoted_copy_is_detached_and_no_other_is_promoted(void **state)
 	turn.self = B;
 	turn.is_detaching = 0;
 	for (int node = NODE_DOWN; node <= NODE_LOST; node++) {
-		world.nodes[A] = (struct plan_node){ node, PROVEN_ALL };
+		world.nodes[A] = (struct plan_node){ .state = node, .proven = PROVEN_ALL };
 		assert_int_equal(report(COPY_RUNNING), TURN_NOTHING);
 	}
 	copy->state = COPY_HALTED;
