@@ -561,6 +561,11 @@ static void applied_tell(struct admin *admin, const json_t *answer, const json_t
 			  member_count(member_named(before, "packages", name), "on")
 				  ? " Changed resources count from its next start."
 				  : "");
+		if (member_is(member_named(before, "packages", name), "state", "failed"))
+			admin_say(admin, "note",
+				  "note: it has failed, and stays down until: holdfast package "
+				  "start %s",
+				  name);
 	} else {
 		admin_say(admin, "same", "Package %s is unchanged.", name);
 		script_tell(admin, member_named(before, "packages", name));
