@@ -47,22 +47,18 @@ static int is_heard(const json_t *status, const json_t *node)
 	return member_is(status, "name", member_text(node, "name"));
 }
 
-int clusterd_lease_is_over(void)
+int clusterd_lease_read(struct clusterd_lease_times *lease)
 {
-	struct {
-		mono_t until, stop_by;
-	} lease;
 	char path[PATH_MAX];
-	int fd, is_over;
+	int fd, is_read;
 
 	snprintf(path, sizeof path, "%s.memory", rpc_daemon_socket(&clusterd_daemon));
 	fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 	if (fd < 0)
 		return 0;
-	is_over = pread(fd, &lease, sizeof lease, CLUSTERD_LEASE_AT) == sizeof lease &&
-		  !mono_is_never(lease.stop_by) && mono_reached(clock_now(), lease.until);
+	is_read = pread(fd, lease, sizeof *lease, CLUSTERD_LEASE_AT) == sizeof *lease;
 	close(fd);
-	return is_over;
+	return is_read;
 }
 
 int clusterd_is_silent(const json_t *status, const char *name)

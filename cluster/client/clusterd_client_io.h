@@ -23,9 +23,13 @@ int clusterd_deletion_take(const char *socket);
 /* Where clusterd's memory, a file beside its socket, has `until` and `stop_by` of the lease. That never changes. */
 enum { CLUSTERD_LEASE_AT = 88 };
 
-/* S6: is this node's lease over, so that others may take over? It asks no daemon, and does not wait.
- * Without a clusterd in this boot there is no lease to end, nor under the policy freeze. */
-int clusterd_lease_is_over(void);
+/* As in the progress "lease" of an attach. Under the policy freeze `stop_by` is never. */
+struct clusterd_lease_times {
+	mono_t until, stop_by;
+};
+
+/* S6: the newest lease of this node. It asks no daemon, and does not wait. Returns 0 if no clusterd has run in this boot. */
+int clusterd_lease_read(struct clusterd_lease_times *lease);
 
 /* Does the clusterd of this status hear that node on no network? One that is halted does not listen, and cannot tell. */
 int clusterd_is_silent(const json_t *status, const char *name);

@@ -21,7 +21,7 @@ enum { PATIENCE_MS = 2000, AGAIN_MS = 5 };
 
 _Static_assert(offsetof(struct memory, lease.until) == CLUSTERD_LEASE_AT &&
 		       offsetof(struct memory, lease.stop_by) == CLUSTERD_LEASE_AT + sizeof(mono_t),
-	       "clusterd_lease_is_over() reads them");
+	       "clusterd_lease_read() reads them");
 
 /* Returns a descriptor that stays open for good, or an rc. A killed clusterd takes a moment to let go. */
 static int file_own(const char *path, int access, struct err *err)

@@ -12,6 +12,7 @@
 
 #include "base/text.h"
 #include "base/timing_cluster.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "failover/client/copy_text_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
@@ -353,14 +354,22 @@ static int lease_is_held(void)
 	return lease.is_attached && !lease.is_evicted && mono_before(clock_now(), lease.until);
 }
 
-/* If this process has stood still, renewals may wait in the socket. So it looks there once more. */
+/* If this process has stood still, renewals may wait in the socket. So it looks there once more.
+ * Those of a clusterd that has restarted meanwhile are only in its memory. They keep what runs, and start nothing. */
 static int lease_is_over(void)
 {
+	struct clusterd_lease_times newest;
+
 	if (lease.is_evicted)
 		return 1;
 	/* What is frozen goes on without quorum, unless its node is to halt. */
 	if ((mono_is_never(lease.stop_by) && !packaged.is_halting) || !is_due(lease.until))
 		return 0;
+	if (clusterd_lease_read(&newest) && mono_before(lease.until, newest.until)) {
+		lease.stop_by = newest.stop_by;
+		if (!is_due(newest.until))
+			return 0;
+	}
 	if (mono_before(lease.doubted_at, lease.until))
 		lease.doubted_at = clock_now();
 	return is_due(mono_add_ms(lease.doubted_at, AGAIN_MS / 5));

@@ -238,9 +238,11 @@ static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *c
 static void lease_await(const struct keeper *keeper, enum keep_call call)
 {
 	enum { AGAIN_MS = 20 };
+	struct clusterd_lease_times lease;
 
 	while ((call == CALL_START || call == CALL_PROMOTE) && !keeper->order.is_by_hand &&
-	       clusterd_lease_is_over())
+	       clusterd_lease_read(&lease) && !mono_is_never(lease.stop_by) &&
+	       mono_reached(clock_now(), lease.until))
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 }
 

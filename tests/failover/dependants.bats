@@ -209,6 +209,19 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	[ ! -e ran ]
 }
 
+@test "a packaged that stands still while clusterd restarts stops nothing" {
+	add a app -- sleep 1000
+	nodes signal STOP a packaged
+	nodes restart a clusterd
+	members a b
+	# A lease lasts for ten heartbeats.
+	beats_pass a 14
+	nodes signal CONT a packaged
+	await a '.lease.dependants == ["packaged"]'
+	on a holdfast package start app
+	run ! grep 'package app stops' "$NODES/log"
+}
+
 @test "a node halts in order while its log takes nothing" {
 	touch go
 	chain_add b
