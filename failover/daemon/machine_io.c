@@ -107,6 +107,28 @@ static int owes_failure(const struct local *local)
 	       (!packaged.world.is_quorate || mirror_find(local->name, &err) >= 0);
 }
 
+/* Such a package has no name here. */
+static int log_has_unreadable(void)
+{
+	for (unsigned p = 0; p < PACKAGES_MAX; p++)
+		if (packaged.texts[p] && !packaged.world.packages[p])
+			return 1;
+	return 0;
+}
+
+/* The package was removed before its last report was forgotten. That is the admin's word that nothing is left. */
+static void removed_local_forget(struct local *local)
+{
+	struct err ignored;
+
+	if (!local->has_keeper || local->order.is_by_hand ||
+	    machine_state_of(local) != COPY_HALTED || mirror_find(local->name, &ignored) >= 0 ||
+	    log_has_unreadable())
+		return;
+	keeper_forget(local->name);
+	local->has_keeper = 0;
+}
+
 /* The end of this node says nothing of a copy that the log shows detached. But a halt does not wait long for the log. */
 static int owes_stop(const struct local *local)
 {
@@ -727,8 +749,11 @@ void machine_settle(void)
 		reboot_at = MONO_NEVER;
 	}
 	if (packaged.has_changed && packaged.is_current && packaged.world.is_quorate &&
-	    !machine_is_unsure())
+	    !machine_is_unsure()) {
 		orders_update();
+		for (struct local *local = locals; local; local = local->next)
+			removed_local_forget(local);
+	}
 	if (packaged.is_halting && turn_is_stuck())
 		halt_without_log();
 	for (struct local *local = locals; local; local = local->next) {

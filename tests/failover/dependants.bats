@@ -192,21 +192,44 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	nodes ask a values | jq -e '.values == []'
 }
 
-@test "S6: a keeper that wakes after the lease starts nothing" {
-	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || { touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done; }" >gate
-	chmod 755 gate
-	add a late --set "external_script=$PWD/gate" -- sh -c "touch $PWD/ran; exec sleep 1000" 3>&- &
+# The keeper of the package late goes on only when the lease of a is over, and packaged even later.
+wakes_late() {
 	eventually test -e begun
 	nodes signal STOP a packaged
 	nodes away lock a
 	nodes cut a b
 	await a '.quorate | not'
 	touch go
-	eventually grep -q 'service .*: start' "$NODES/a/state/packages/late.log"
+	eventually grep -q "$1" "$NODES/a/state/packages/late.log"
 	beats_pass a 1
 	nodes signal CONT a packaged
 	logged a 'package late has stopped'
 	[ ! -e ran ]
+}
+
+@test "S6: a keeper that wakes after the lease starts nothing" {
+	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || { touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done; }" >gate
+	chmod 755 gate
+	add a late --set "external_script=$PWD/gate" -- sh -c "touch $PWD/ran; exec sleep 1000" 3>&- &
+	wakes_late 'service .*: start'
+}
+
+@test "S6: nor does it promote" {
+	install /dev/stdin agent <<-END
+		#!/bin/sh
+		role=/run/\$OCF_RESOURCE_INSTANCE.role
+		case \$1.\$OCF_RESOURCE_INSTANCE in
+		start.* | demote.*) echo 0 >\$role ;;
+		promote.one) touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done; echo 8 >\$role ;;
+		promote.two) touch $PWD/ran ;;
+		stop.*) rm -f \$role ;;
+		monitor.*) exit \$(cat \$role || echo 7) ;;
+		esac
+	END
+	add a late --set package_type=promotable --set agent_name=one --set "agent_type=ocf:$PWD/agent" \
+		--set agent_name=two --set "agent_type=ocf:$PWD/agent"
+	nodes ask a value-set '"name":"promotion:late","value":"1"'
+	wakes_late 'agent two: promote'
 }
 
 @test "a packaged that stands still while clusterd restarts stops nothing" {
@@ -220,6 +243,21 @@ app_says() { nodes ask a packages '"name":"app"' | jq -e ".packages[0].nodes[0] 
 	await a '.lease.dependants == ["packaged"]'
 	on a holdfast package start app
 	run ! grep 'package app stops' "$NODES/log"
+}
+
+@test "the last report of a package that was removed is forgotten" {
+	printf '%s\n' '#!/bin/sh' '[ $1 != stop ]' >script
+	chmod 755 script
+	add a old --set "external_script=$PWD/script"
+	on a setsid --fork strace -o /dev/null -p "$(on a pidof packaged)" -e trace=unlinkat \
+		-e inject=unlinkat:error=EIO:signal=KILL 2>traced
+	eventually grep -q attached traced
+	run ! on b holdfast package stop old
+	logged a 'packaged has ended'
+	on b holdfast package remove old
+	[ -e "$NODES/a/run/packages/old/report" ]
+	nodes start a packaged
+	eventually test ! -e "$NODES/a/run/packages/old"
 }
 
 @test "a node halts in order while its log takes nothing" {
