@@ -8,14 +8,21 @@
 #include <unistd.h>
 
 #include "cli/cm/commands.h"
+#include "cli/common/members.h"
 #include "cli/common/options.h"
 #include "cli/common/output.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "failover/client/address_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/client/keeper_io.h"
 #include "host/clock.h"
 
-enum { LOOK_MS = 20 };
+enum {
+	LOOK_MS = 20,
+	ASK_MS = 100,
+	CLUSTERD_MS = 15000, /* it may be restarting */
+	PROOFS_MS = 120000,
+};
 
 static struct {
 	int adds, removes, tests, disables, enables;
@@ -49,6 +56,42 @@ static int proof_await(const char *package, struct keeper_order *order, struct e
 	return 0;
 }
 
+/* The first lost node of a status that may still have its addresses; NULL: none. */
+static const char *unproven_find(const json_t *status)
+{
+	const json_t *lost;
+	size_t i;
+
+	json_array_foreach (json_object_get(status, "lost"), i, lost) {
+		const json_t *node = member_named(status, "nodes", json_string_value(lost));
+
+		if (!member_text(json_object_get(node, "proof"), "addresses")[0])
+			return json_string_value(lost);
+	}
+	return NULL;
+}
+
+/* S5: behind su or sudo, and in a unit, nothing names the package. So any lost node may have had the address. */
+static int proofs_await(struct err *err)
+{
+	const mono_t began = clock_now();
+
+	for (;; clock_sleep_until(mono_add_ms(clock_now(), ASK_MS))) {
+		json_t *status = NULL;
+		int rc = rpc_client_ask(&clusterd_daemon, "status", NULL, CLUSTERD_MS, &status,
+					err);
+		const int64_t limit_ms = rc ? CLUSTERD_MS : PROOFS_MS;
+
+		if (unproven_find(status))
+			rc = err_set(err, RC_STATE, "see holdfast status",
+				     "%s is lost, and may still have the address",
+				     unproven_find(status));
+		json_decref(status);
+		if (rc == 0 || mono_diff_ms(began, clock_now()) >= limit_ms)
+			return err->rc = rc;
+	}
+}
+
 /* S5: the cluster must not adopt an address without a lifetime. So a start by hand is marked before the order can change.
  * RC_STATE: the package is not here. */
 static int order_read(const char *package, struct keeper_order *order, struct err *err)
@@ -77,7 +120,7 @@ static int add(const struct resource *address, struct err *err)
 	const int rc = package ? order_read(package, &order, err) : RC_STATE;
 
 	if (rc == RC_STATE)
-		return address_start(address, ADDRESS_LEASED, err);
+		return proofs_await(err) ?: address_start(address, ADDRESS_LEASED, err);
 	if (rc)
 		return rc;
 	if (order.is_by_hand)

@@ -237,8 +237,8 @@ wakes_late() {
 	nodes signal STOP a packaged
 	nodes restart a clusterd
 	members a b
-	# A lease lasts for ten heartbeats.
-	beats_pass a 14
+	# A lease lasts for twelve heartbeats, each with an answer.
+	beats_pass a 28
 	nodes signal CONT a packaged
 	await a '.lease.dependants == ["packaged"]'
 	on a holdfast package start app
@@ -254,10 +254,17 @@ wakes_late() {
 	eventually grep -q attached traced
 	run ! on b holdfast package stop old
 	logged a 'packaged has ended'
-	on b holdfast package remove old
+	on b holdfast package remove --yes old
 	[ -e "$NODES/a/run/packages/old/report" ]
 	nodes start a packaged
 	eventually test ! -e "$NODES/a/run/packages/old"
+}
+
+@test "S5: outside a package, cmmodnet waits for the addresses of every lost node" {
+	nodes power off b
+	await a '.lost == ["b"]'
+	on a cmmodnet -a -i 10.13.1.50 10.13.1.0
+	nodes is a '.nodes[1].proof.addresses'
 }
 
 @test "a node halts in order while its log takes nothing" {
