@@ -7,6 +7,7 @@
 #include <inttypes.h>
 
 #include "cluster/daemon/clusterd.h"
+#include "cluster/power/holdfast_power.h"
 #include "host/clock.h"
 #include "host/program.h"
 
@@ -81,11 +82,13 @@ static void off_tell(struct cut *cut, int is_off, const char *why)
 
 static void off_done(void *arg, const struct child_result *result)
 {
-	const int is_off = result->exit_status == 0;
+	const int is_off = result->exit_status == 0 ||
+			   result->exit_status == POWER_EXIT_MAY_YET_CUT;
 	struct cut *cut = arg;
 
-	/* Its agents may live on. SIGTERM ends it only before it has any. */
-	if (result->term_signal && result->term_signal != SIGTERM)
+	/* Its agents may live on, or a device may be slow. SIGTERM ends it only before it has any agent. */
+	if (result->term_signal ? result->term_signal != SIGTERM
+				: result->exit_status & POWER_EXIT_MAY_YET_CUT)
 		takeover_core_unended(&cut->daemon->node.takeover, cut->ask.node, cut->ask.expires);
 	off_tell(cut, is_off, child_ended(cut, result));
 }

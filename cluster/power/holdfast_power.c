@@ -2,7 +2,7 @@
  *
  * holdfast_power.c - the fencer for clusterd: holdfast-power off|on FILE NODE EXPIRES_NS.
  *
- * Caller: cluster/daemon/power_io.c. Exit status 0 means proven (S1), and one line on stdout says how or why not.
+ * Caller: cluster/daemon/power_io.c. The exit status is in holdfast_power.h, and one line on stdout says how or why not.
  * The text of FILE comes on stdin, for the file itself may have been replaced (S12).
  *
  * It uses only the levels whose devices all cut power, for the proof is to cover all that the node ran. Levels that
@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "base/cluster_conf.h"
+#include "cluster/power/holdfast_power.h"
 #include "cluster/power/reaper_io.h"
 #include "fence-agents/fencer/fence_effect.h"
 #include "fence-agents/fencer/fencer.h"
@@ -24,7 +25,7 @@
 static int fail(const char *text, const char *next)
 {
 	printf("%s%s%s\n", text, *next ? "; " : "", next);
-	return 1;
+	return POWER_EXIT_UNPROVEN;
 }
 
 /* Leave the target those levels, in the order in which they are tried. Returns the longest off time. */
@@ -67,6 +68,20 @@ static int outcome_say(const struct fence_conf *conf, const struct fencer_target
 	return 0;
 }
 
+/* Also beside a later level that has proven it. The question to a human has ended with its agent. */
+static int may_yet_cut(const struct fence_conf *conf, const struct fencer_target_report *report)
+{
+	for (size_t i = 0; i < report->legs_count; i++) {
+		struct fence_leg *leg = &conf->targets[report->target].legs[i];
+		const struct fence_target alone = { .legs = leg, .legs_count = 1 };
+
+		if (report->legs[i].may_yet_cut &&
+		    fence_level_effect(conf, &alone, leg->level) != FENCE_ASKS_HUMAN)
+			return 1;
+	}
+	return 0;
+}
+
 static int power_switch(struct fence_conf *conf, size_t target, struct fence_leg *legs, int is_off,
 			mono_t expires)
 {
@@ -98,6 +113,8 @@ static int power_switch(struct fence_conf *conf, size_t target, struct fence_leg
 	if (status)
 		return fail(err.text, err.next);
 	status = outcome_say(conf, &report->targets[0], is_off);
+	if (may_yet_cut(conf, &report->targets[0]))
+		status |= POWER_EXIT_MAY_YET_CUT;
 	fencer_report_free(report);
 	return status;
 }

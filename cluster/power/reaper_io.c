@@ -10,11 +10,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster/power/holdfast_power.h"
 #include "host/child.h"
 #include "host/clock.h"
 #include "host/file.h"
 
-enum { LOOK_MS = 50, LIST_BYTES = 8192 };
+enum { LOOK_MS = 50, LIST_BYTES = 8192, UNKNOWN = POWER_EXIT_UNPROVEN | POWER_EXIT_MAY_YET_CUT };
 
 /* The children of those that are killed come to us. No number is used again before we have reaped it. */
 void reaper_clear(void)
@@ -41,9 +42,9 @@ static int child_await(pid_t child, const sigset_t *signals, mono_t expires)
 		if (sigtimedwait(signals, NULL, &look) == SIGTERM)
 			kill(child, SIGTERM);
 		if (waitpid(child, &status, WNOHANG) == child)
-			return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
+			return WIFEXITED(status) ? WEXITSTATUS(status) : UNKNOWN;
 	}
-	return 1;
+	return UNKNOWN;
 }
 
 int reaper_begin(mono_t expires)

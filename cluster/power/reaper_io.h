@@ -11,7 +11,8 @@
 #include "base/mono.h"
 
 /* Fork. Only the child returns, with 0; or nobody was forked, with -1 and errno. The child gets SIGTERM when the reaper does,
- * or dies. The reaper ends with the child's exit status; with 1 if a signal has ended that, or `expires` has come. */
+ * or dies. The reaper ends with the child's exit status; with both bits of holdfast_power.h if a signal has ended that, or
+ * `expires` has come. */
 int reaper_begin(mono_t expires);
 
 /* Kill all descendants, and wait until they are gone. The child calls this last. */

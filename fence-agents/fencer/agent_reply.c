@@ -199,6 +199,7 @@ static void native_read(const json_t *object, enum fencer_verb verb,
 	reply->core.state = power_from_word(member_text(object, "state"));
 	reply->core.proof = proof_from_word(member_text(object, "proof"));
 	reply->core.off_proven = json_is_true(json_object_get(object, "off_proven"));
+	reply->core.is_untouched = json_is_true(json_object_get(object, "untouched"));
 	if (verb == FENCER_VERB_PROBE)
 		found_read(object, &reply->found);
 	reply->core.was_off = verb == FENCER_VERB_OFF && was_off_read(object);

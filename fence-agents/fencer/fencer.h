@@ -47,9 +47,10 @@ struct fencer_leg_report {
 	enum power_proof proof;
 	int off_proven;
 	int on_proven;
-	int was_off;	   /* it was off before, or is said to: no proof that the device obeys */
-	int native;	   /* answered with an agent-result object */
-	int stopped;	   /* RC_CANCELLED because we ended it, not because its agent said so */
+	int was_off;	 /* it was off before, or is said to: no proof that the device obeys */
+	int may_yet_cut; /* an "off" may have reached the device, and was not seen to take effect */
+	int native;	 /* answered with an agent-result object */
+	int stopped;	 /* RC_CANCELLED because we ended it, not because its agent said so */
 	unsigned attempts; /* agent runs, retries and verification included */
 	int64_t elapsed_ms;
 	char *message; /* "" when all is well; never a secret */

@@ -115,6 +115,7 @@ static void emit_run(struct fencer_core *core, struct target *t, size_t i, mono_
 	if (leg->result.attempts++ == 0)
 		leg->started = now;
 	leg->touched |= leg->verb == FENCER_VERB_OFF;
+	leg->result.offs_open += leg->verb == FENCER_VERB_OFF;
 	if (leg->verb == FENCER_VERB_ON)
 		leg->result.on_proven = 0;
 	action->token = leg_token(core, leg);

@@ -105,8 +105,9 @@ struct fencer_core_reply {
 	enum power_state state;
 	enum power_proof proof;
 	int off_proven;
-	int is_one_plug; /* list: the separator is part of a plug's name */
-	int was_off;	 /* off: all plugs were before, says the agent */
+	int is_one_plug;  /* list: the separator is part of a plug's name */
+	int was_off;	  /* off: all plugs were before, says the agent */
+	int is_untouched; /* off: the device has taken no command, says an agent of ours */
 };
 
 enum fencer_event_kind {
@@ -182,7 +183,8 @@ struct fencer_core_leg_result {
 	enum power_state state;
 	enum power_proof proof;
 	int off_proven, on_proven, native;
-	int is_hearsay; /* of some plug */
+	int is_hearsay;	    /* of some plug */
+	unsigned offs_open; /* runs of "off" that the device may yet carry out */
 	unsigned attempts;
 	int64_t elapsed_ms;
 };

@@ -51,8 +51,10 @@ static void leg_ok(const struct fencer_core *core, const struct target *t, struc
 		fencer_leg_fail(core, leg, RC_STATE, FENCER_WHY_HEARSAY, now);
 		return;
 	}
-	if (t->phase == FENCER_PHASE_OFF)
+	if (t->phase == FENCER_PHASE_OFF) {
 		leg->result.off_proven = 1;
+		leg->result.offs_open = 0;
+	}
 	if (t->phase == FENCER_PHASE_ON || t->phase == FENCER_PHASE_RESTORE)
 		leg->result.on_proven = 1;
 	leg_close(core, leg, LEG_OK, now);
@@ -231,6 +233,9 @@ void fencer_leg_replied(const struct fencer_core *core, const struct target *t, 
 	int rc = reply->rc;
 
 	leg->result.native |= reply->native;
+	/* A foreign agent that says "already off" has sent nothing either. */
+	if (leg->verb == FENCER_VERB_OFF && (reply->native ? reply->is_untouched : reply->was_off))
+		leg->result.offs_open--;
 	if (leg->verb == FENCER_VERB_LIST) {
 		list_replied(core, t, leg, reply, now);
 		return;

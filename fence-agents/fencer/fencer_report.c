@@ -161,7 +161,7 @@ static void leg_sentence(FILE *out, const char **next, const struct fencer_core_
 		fprintf(out, "stopped, because level %u was lost with %s", leg->level, stopper);
 		return;
 	case FENCER_WHY_CANCELLED:
-		fputs("stopped by the operator; what the device did is unknown", out);
+		fputs("stopped by a signal; what the device did is unknown", out);
 		*next = "run it again, or look at the machine";
 		return;
 	}
@@ -208,6 +208,7 @@ static int leg_fill(struct fencer_leg_report *leg, const struct fencer_request *
 	leg->off_proven = r.off_proven;
 	leg->on_proven = r.on_proven;
 	leg->was_off = r.off_proven ? !words->has_cut || r.is_hearsay : r.why == FENCER_WHY_HEARSAY;
+	leg->may_yet_cut = r.offs_open > 0;
 	leg->native = r.native;
 	leg->stopped = r.why == FENCER_WHY_STOPPED || r.why == FENCER_WHY_CANCELLED;
 	leg->attempts = r.attempts;
@@ -309,7 +310,7 @@ static int target_words(struct fencer_target_report *target, const struct fencer
 	if (!out)
 		return RC_INTERNAL;
 	if (target->rc == RC_CANCELLED) {
-		fputs("stopped by the operator", out);
+		fputs("stopped by a signal", out);
 		if (target->off_proven)
 			fputs(" after off was proven", out);
 		next = "run it again";

@@ -111,6 +111,7 @@ struct fence_ctx {
 	enum power_state state;
 	enum power_proof proof;
 	int off_proven;
+	int is_touched; /* the device has taken a command to switch, or may have */
 	enum power_permission may_switch; /* of `probe` */
 	volatile int cancelled;		  /* set by a signal handler */
 };

@@ -9,14 +9,20 @@
 
 static int run_set(struct fence_ctx *ctx, const char *plug, enum power_state goal)
 {
+	const int was_touched = ctx->is_touched;
 	int rc;
 
 	ctx->plug_at_hand = plug;
 	rc = agent_session_open(ctx);
 	if (rc)
 		return rc;
+	ctx->is_touched = 1;
 	agent_step_begin(ctx, goal == POWER_ON ? "switching on" : "switching off", "shell_timeout");
-	return agent_step_end(ctx, ctx->agent->power_set(ctx, plug, goal));
+	rc = agent_step_end(ctx, ctx->agent->power_set(ctx, plug, goal));
+	/* S1: after any other failure the command may have been taken. */
+	if (rc == RC_AUTH || rc == RC_PRIVILEGE || rc == RC_NO_SUCH_PLUG || rc == RC_UNSUPPORTED)
+		ctx->is_touched = was_touched;
+	return rc;
 }
 
 static int run_cycle(struct fence_ctx *ctx, const char *plug)

@@ -393,6 +393,8 @@ char *agent_json_line(const struct fence_ctx *ctx, int exit_status)
 	json_object_set_new(result, "state", json_string(power_word(ctx->state)));
 	json_object_set_new(result, "proof", json_string(proof_word(ctx->proof)));
 	json_object_set_new(result, "off_proven", json_boolean(ctx->off_proven));
+	if (ctx->action && ctx->action->id == AGENT_OFF)
+		json_object_set_new(result, "untouched", json_boolean(!ctx->is_touched));
 	if (ctx->action && ctx->action->id == AGENT_PROBE)
 		json_object_set_new(result, "may_switch",
 				    ctx->may_switch == PERMISSION_UNKNOWN

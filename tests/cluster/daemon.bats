@@ -394,7 +394,7 @@ would_fence() { [[ $(apply a "$1") == *'would have it fenced'* ]]; }
 }
 
 @test "power that fails is asked again and proves nothing; a human comes last; an operator's word ends it" {
-	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s' --set 'FENCE_RETRIES 0'
+	cluster 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s' --set 'FENCE_RETRIES 0' --set 'FENCE_TIMEOUT 15'
 	eventually applied a "s/FENCE_LEVEL\s*1/FENCE_LEVEL 1 human\nFENCE_LEVEL 2/
 		/fence_ipmi/a FENCE_OPTION power_timeout 1
 		\$a FENCE_DEVICE human\nFENCE_AGENT fence_meatware\nFENCE_OPTION power_timeout 1"

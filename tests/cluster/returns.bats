@@ -167,6 +167,28 @@ cuts_are() { [ "$(grep 'cutting the power of b: ' "$NODES/log" | grep -c 'read b
 	grep -E 'a: clusterd.*(was read back from|has ended)' "$NODES/log" | head -n 1 | grep 'was read back'
 }
 
+@test "a node stays out while a device may cut it by an off that it has taken and not carried out" {
+	cluster 2 --bmc --set 'STOP_TIMEOUT 1s'
+	"$BATS_TEST_DIRNAME/../fence-agents/bmc.sh" mode "$NODES/b/bmc1" lying
+	nodes away lock b
+	nodes cut a b
+	await a '.nodes[1].proof.processes == "watchdog"'
+	# As clusterd does when its lease lapses.
+	on a pkill -TERM -x holdfast-power || true
+	logged a 'cutting the power of b.*fail'
+	beats_pass a 3
+	nodes is a '.lost == ["b"]'
+}
+
+@test "a device that has refused the login keeps no node out" {
+	cluster 2 --bmc --set 'STOP_TIMEOUT 1s' --set 'FENCE_TIMEOUT 600'
+	sed 's/password secret/password wrong/' "$NODES/cluster.conf" | install -m 600 /dev/stdin next.conf
+	eventually on a cmapplyconf -f -C "$PWD/next.conf"
+	members a b
+	nodes power off b
+	await a '.members == ["a"] and .lost == []'
+}
+
 @test "power is cut once for each loss, also if the coordinator restarts" {
 	cluster 2 --bmc --watchdog none --set 'IO_DRAIN_TIME 4s' --set 'MEMBER_TIMEOUT 3s' --set 'POWER_ON_AFTER_FENCE no'
 	nodes power off b

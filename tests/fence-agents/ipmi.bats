@@ -467,7 +467,10 @@ network() {
 	"$bmc_sh" mode "$bmc" lying
 	agent off power_timeout=1
 	fails state 'on'
+	holds '.untouched == false'
 	[ "$(truth)" = on ]
+	agent off password=wrong
+	holds .untouched
 	agent reboot power_timeout=1
 	fails state 'on'
 	agent reboot power_timeout=1 method=cycle

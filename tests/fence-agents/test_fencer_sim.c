@@ -420,7 +420,9 @@ static void finish_run(size_t i)
 	step(done);
 	/* The same completion once more, and one from nowhere: both are late and change nothing. */
 	if (mishap(5)) {
-		done.reply = (struct fencer_core_reply){ 0, 1, POWER_OFF, PROOF_PROVEN, 1, 0, 0 };
+		done.reply = (struct fencer_core_reply){
+			.native = 1, .state = POWER_OFF, .proof = PROOF_PROVEN, .off_proven = 1
+		};
 		step(done);
 		done.token ^= UINT64_C(1) << 60;
 		step(done);

@@ -181,28 +181,39 @@ static struct fencer_core_reply reply_of(const struct run *run)
 
 	switch (run->answer) {
 	case PROVEN:
-		return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, asked == POWER_OFF,
-						   0, 0 };
+		return (struct fencer_core_reply){ .native = 1,
+						   .state = asked,
+						   .proof = PROOF_PROVEN,
+						   .off_proven = asked == POWER_OFF };
 	case ACCEPTED:
-		return (struct fencer_core_reply){ 0, 1, asked, PROOF_ACCEPTED, 0, 0, 0 };
+		return (struct fencer_core_reply){ .native = 1,
+						   .state = asked,
+						   .proof = PROOF_ACCEPTED };
 	case UNSTEADY:
-		return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, 0, 0, 0 };
+		return (struct fencer_core_reply){ .native = 1,
+						   .state = asked,
+						   .proof = PROOF_PROVEN };
 	case READS_ON:
-		return (struct fencer_core_reply){ 0, 1, POWER_ON, PROOF_PROVEN, 0, 0, 0 };
+		return (struct fencer_core_reply){ .native = 1,
+						   .state = POWER_ON,
+						   .proof = PROOF_PROVEN };
 	case READS_OFF:
-		return (struct fencer_core_reply){ 0, 1, POWER_OFF, PROOF_PROVEN, 0, 0, 0 };
+		return (struct fencer_core_reply){ .native = 1,
+						   .state = POWER_OFF,
+						   .proof = PROOF_PROVEN };
 	case READS_PARTIAL:
 		return (struct fencer_core_reply){
-			RC_STATE, 1, POWER_PARTIAL, PROOF_PROVEN, 0, 0, 0
+			.rc = RC_STATE, .native = 1, .state = POWER_PARTIAL, .proof = PROOF_PROVEN
 		};
 	case DONE_0:
-		return (struct fencer_core_reply){ 0, 0, POWER_UNKNOWN, PROOF_ACCEPTED, 0, 0, 0 };
+		return (struct fencer_core_reply){ .state = POWER_UNKNOWN,
+						   .proof = PROOF_ACCEPTED };
 	case ALREADY:
 		return (struct fencer_core_reply){ .proof = PROOF_ACCEPTED, .was_off = 1 };
 	case SAYS_ON:
-		return (struct fencer_core_reply){ 0, 0, POWER_ON, PROOF_PROVEN, 0, 0, 0 };
+		return (struct fencer_core_reply){ .state = POWER_ON, .proof = PROOF_PROVEN };
 	case SAYS_OFF:
-		return (struct fencer_core_reply){ 0, 0, POWER_OFF, PROOF_PROVEN, 0, 0, 0 };
+		return (struct fencer_core_reply){ .state = POWER_OFF, .proof = PROOF_PROVEN };
 	case LISTED:
 		return (struct fencer_core_reply){ 0 };
 	case NOT_LISTED:
@@ -222,7 +233,9 @@ static struct fencer_core_reply reply_of(const struct run *run)
 		break;
 	}
 	/* What it says when it is killed must not matter: the best possible. */
-	return (struct fencer_core_reply){ 0, 1, asked, PROOF_PROVEN, 1, 0, 0 };
+	return (struct fencer_core_reply){
+		.native = 1, .state = asked, .proof = PROOF_PROVEN, .off_proven = 1
+	};
 }
 
 static void take_run(const struct fencer_action *a)

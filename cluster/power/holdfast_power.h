@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * holdfast_power.h - the exit status of holdfast-power. Callers: that program, and clusterd, which runs it.
+ */
+#ifndef HOLDFAST_POWER_PROGRAM_H
+#define HOLDFAST_POWER_PROGRAM_H
+
+/* Bits. 0: it is proven, and nothing is under way. */
+enum {
+	POWER_EXIT_UNPROVEN = 1,
+	POWER_EXIT_MAY_YET_CUT = 2, /* a device may still carry out an "off" */
+};
+
+#endif
