@@ -364,6 +364,9 @@ class Guest:
         if hardware.pvpanic:
             modules += ["pvpanic-mmio"]
         settings = [f"host {self.name}"] + [f"module {name}" for name in modules + hardware.modules]
+        luns = sum(isinstance(disk, Lun) for disk in hardware.disks)
+        if luns > 1:
+            settings.append(f"disks {luns}")
         addresses = [*hardware.networks.values(), *["10.0.2.15/24"] * hardware.host_network]
         settings += [f"address eth{i} {address}" for i, address in enumerate(addresses)]
 
