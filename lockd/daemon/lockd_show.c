@@ -47,6 +47,7 @@ static void put_timing(const struct lockd *lockd, json_t *object)
 	json_object_set_new(object, "member_timeout_ms", json_integer(c->member_timeout_ms));
 	json_object_set_new(object, "lease_ms", json_integer(c->lease_ms));
 	json_object_set_new(object, "drain_ms", json_integer(c->drain_ms));
+	json_object_set_new(object, "drift_ppm", json_integer(c->drift_ppm));
 	if (c->watchdog_ms == 0)
 		return;
 	json_object_set_new(

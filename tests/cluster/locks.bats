@@ -11,9 +11,22 @@ load locks
 setup() { locks_setup; }
 teardown() { locks_teardown; }
 
-@test "lockd takes the drain of the cluster" {
-	nodes up 2 --set 'IO_DRAIN_TIME 500s'
-	eventually lockd_is a '.drain_ms == 500000'
+@test "lockd takes the drain and the drift of the cluster" {
+	nodes up 2 --set 'IO_DRAIN_TIME 500s' --set 'CLOCK_DRIFT_PPM 100000'
+	eventually lockd_is a '.drain_ms == 500000 and .drift_ppm == 100000'
+}
+
+@test "disks do not change while a member does not tell its locks" {
+	cluster 2 --guard --bmc --watchdog none --set 'MEMBER_TIMEOUT 5s'
+	holds b db
+	nodes signal STOP b lockd
+	nodes kill b clusterd
+	nodes start b clusterd
+	await b '.quorate and .locks == null'
+	apply '/GUARDED_DISK/d'
+	[[ $output == *'GUARDED_DISK: b does not tell which locks it holds'* ]]
+	nodes signal CONT b lockd
+	runs b db
 }
 
 @test "lockd reads a new cluster file again that it could not read" {

@@ -255,6 +255,14 @@ static void read_what_is_there(void **state)
 	assert_int_equal(errno, EISDIR);
 }
 
+static void folders_are_told_apart(void **state)
+{
+	(void)state;
+	assert_false(folder_notes_agree("inode 2 born 1.0", "inode 2 born 2.0"));
+	assert_false(folder_notes_agree("inode 2", "inode 21 born 1.0"));
+	assert_true(folder_notes_agree("inode 2\n", "inode 2 born 1.0"));
+}
+
 #define FILE_TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)
 
 int main(void)
@@ -269,6 +277,7 @@ int main(void)
 		FILE_TEST(created_once),
 		FILE_TEST(folders_made),
 		FILE_TEST(read_what_is_there),
+		cmocka_unit_test(folders_are_told_apart),
 	};
 
 	umask(022);
