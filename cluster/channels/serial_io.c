@@ -72,21 +72,24 @@ static void readable(uv_poll_t *poll, int status, int events)
 	}
 }
 
-/* No user's link may lead root to another device: to open a watchdog arms it. Returns a descriptor, or -1 with errno. */
+/* No user's link may lead root to another device: to open a watchdog arms it. And whoever can open a terminal can make
+ * every call on it hang, and with it all heartbeats. Returns a descriptor, or -1 with errno: EACCES for the latter. */
 static int terminal_open(const char *path)
 {
 	char name[NAME_MAX + 1];
 	struct err why;
 	struct stat found;
 	const int folder = trust_find(path, name, &found, &why);
-	int fd, error;
+	int fd = -1, error = EACCES;
 
 	if (folder < 0) {
 		errno = folder == RC_CONFIG ? EPERM : errno;
 		return -1;
 	}
-	fd = openat(folder, name, O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC | O_NOFOLLOW);
-	error = errno;
+	if (found.st_uid == geteuid() && !(found.st_mode & (S_IRWXG | S_IRWXO))) {
+		fd = openat(folder, name, O_RDWR | O_NOCTTY | O_NONBLOCK | O_CLOEXEC | O_NOFOLLOW);
+		error = errno;
+	}
 	close(folder);
 	errno = error;
 	return fd;
@@ -100,6 +103,9 @@ static int line_open(struct clusterd *daemon, const char *path, struct err *err)
 
 	cfsetspeed(&raw, B115200);
 	line.fd = terminal_open(path);
+	if (line.fd < 0 && errno == EACCES)
+		return err_set(err, RC_CONFIG, "give it MODE=\"0600\" by a rule of udev",
+			       "cannot use %s: it is not root's alone", path);
 	if (line.fd < 0 || tcsetattr(line.fd, TCSANOW, &raw) != 0 ||
 	    uv_poll_init(&daemon->loop, &line.poll, line.fd) != 0) {
 		err_set(err, RC_UNREACHABLE, "check SERIAL_DEVICE_FILE and the adapter",

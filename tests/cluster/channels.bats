@@ -215,6 +215,18 @@ cable() { nodes room setsid --fork "$BATS_TEST_DIRNAME/nodes/cable.py" "$NODES"/
 	nobody_was_lost
 }
 
+@test "a serial line that a user can open is not used" {
+	two --each "SERIAL_DEVICE_FILE /etc/holdfast/tty"
+	cable
+	nodes form
+	hears serial up
+	on a chmod g+w /etc/holdfast/tty
+	nodes restart a clusterd
+	await a '.packets[2].why // "" | contains("alone")'
+	on a chmod 600 /etc/holdfast/tty
+	hears serial up
+}
+
 # step NODE OP: with the key of $offer
 step() { nodes ask "$1" "$2" "$offer" | jq -e .ok; }
 

@@ -1,6 +1,7 @@
 #!/usr/bin/python3 -S
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""cable.py LINK LINK - a serial cable of two ptys. It begins with noise, and ends when the first link is removed."""
+"""cable.py LINK LINK - a serial cable of two ptys for root alone.
+It begins with noise, and ends when the first link is removed."""
 import os
 import select
 import sys
@@ -10,6 +11,7 @@ ends = []
 for link in sys.argv[1:]:
     master, slave = os.openpty()
     tty.setraw(slave)
+    os.fchmod(slave, 0o600)
     os.symlink(os.ttyname(slave), link)
     ends.append(master)
 noise = dict.fromkeys(ends, b"login: " * 300 + b"\0")
