@@ -71,8 +71,43 @@ static const char *unproven_find(const json_t *status)
 	return NULL;
 }
 
-/* S5: behind su or sudo, and in a unit, nothing names the package. So any lost node may have had the address. */
-static int proofs_await(struct err *err)
+/* RC_BUSY: it has the address. A clusterd of an earlier version cannot tell, and only the LAN is asked. */
+static int member_check(const char *member, const char *ip, struct err *err)
+{
+	json_t *answer = NULL;
+	int rc = rpc_client_ask(&clusterd_daemon, "has-address",
+				json_pack("{s:s, s:s}", "on", member, "ip", ip), CLUSTERD_MS,
+				&answer, err);
+
+	if (rc == 0 && member_is_true(answer, "listed"))
+		rc = err_set(err, RC_BUSY, "remove it there first", "address %s: is in use by %s",
+			     ip, member);
+	else if (rc && rc != RC_UNSUPPORTED)
+		rc = err_set(err, RC_STATE, "see holdfast status",
+			     "address %s: %s does not tell whether it has it", ip, member);
+	else
+		rc = 0;
+	json_decref(answer);
+	return rc;
+}
+
+static int others_check(const json_t *status, const char *ip, struct err *err)
+{
+	const json_t *member;
+	size_t i;
+
+	if (unproven_find(status))
+		return err_set(err, RC_STATE, "see holdfast status",
+			       "%s is lost, and may still have the address", unproven_find(status));
+	json_array_foreach (json_object_get(status, "members"), i, member)
+		if (!member_is(status, "name", json_string_value(member)) &&
+		    member_check(json_string_value(member), ip, err))
+			return err->rc;
+	return 0;
+}
+
+/* S5: behind su or sudo, and in a unit, nothing names the package. So any other node may have the address. */
+static int others_await(const char *ip, struct err *err)
 {
 	const mono_t began = clock_now();
 
@@ -80,16 +115,27 @@ static int proofs_await(struct err *err)
 		json_t *status = NULL;
 		int rc = rpc_client_ask(&clusterd_daemon, "status", NULL, CLUSTERD_MS, &status,
 					err);
-		const int64_t limit_ms = rc ? CLUSTERD_MS : PROOFS_MS;
+		const int64_t limit_ms = unproven_find(status) ? PROOFS_MS : CLUSTERD_MS;
 
-		if (unproven_find(status))
-			rc = err_set(err, RC_STATE, "see holdfast status",
-				     "%s is lost, and may still have the address",
-				     unproven_find(status));
+		rc = rc ?: others_check(status, ip, err);
 		json_decref(status);
-		if (rc == 0 || mono_diff_ms(began, clock_now()) >= limit_ms)
+		if (rc == 0 || rc == RC_BUSY || mono_diff_ms(began, clock_now()) >= limit_ms)
 			return err->rc = rc;
 	}
+}
+
+/* No lock stands behind it. So the others are asked again: of two that add it at once, the later one sees the earlier. */
+static int add_alone(const struct resource *address, struct err *err)
+{
+	struct err ignored;
+	const int is_new = address_check(address, &ignored) != 0;
+
+	if (others_await(address->name, err) || address_start(address, ADDRESS_LEASED, err))
+		return err->rc;
+	if (!is_new || others_await(address->name, err) == 0)
+		return 0;
+	address_stop(address, &ignored);
+	return err->rc;
 }
 
 /* S5: the cluster must not adopt an address without a lifetime. So a start by hand is marked before the order can change.
@@ -120,7 +166,7 @@ static int add(const struct resource *address, struct err *err)
 	const int rc = package ? order_read(package, &order, err) : RC_STATE;
 
 	if (rc == RC_STATE)
-		return proofs_await(err) ?: address_start(address, ADDRESS_LEASED, err);
+		return address_validate(address, err) ?: add_alone(address, err);
 	if (rc)
 		return rc;
 	if (order.is_by_hand)

@@ -265,18 +265,35 @@ static void question_add(struct rpc_call *call, struct ip ip)
 	rpc_call_fail(call, &err);
 }
 
-static void address_run(struct clusterd *daemon, struct rpc_call *call)
+/* Returns 0 if it has ended the call. */
+static int ip_take(struct rpc_call *call, struct ip *ip)
 {
 	struct err err;
+
+	if (ip_read(ip, member_text(call->request, "ip")) == 0)
+		return 1;
+	err_set(&err, RC_CONFIG, "write it in numbers", "request: \"ip\" is no address");
+	rpc_call_fail(call, &err);
+	return 0;
+}
+
+static void address_run(struct clusterd *daemon, struct rpc_call *call)
+{
 	struct ip ip;
 
 	(void)daemon;
-	if (ip_read(&ip, member_text(call->request, "ip")) == 0) {
+	if (ip_take(call, &ip))
 		question_add(call, ip);
-		return;
-	}
-	err_set(&err, RC_CONFIG, "write it in numbers", "request: \"ip\" is no address");
-	rpc_call_fail(call, &err);
+}
+
+/* A round changes neither the length of the list nor its addresses. */
+static void has_address_run(struct clusterd *daemon, struct rpc_call *call)
+{
+	struct ip ip;
+
+	(void)daemon;
+	if (ip_take(call, &ip))
+		rpc_call_ok(call, json_pack("{s:b}", "listed", held_find(&ip) != NULL));
 }
 
 static void subnets_run(struct clusterd *daemon, struct rpc_call *call)
@@ -323,6 +340,7 @@ static int begin(struct clusterd *daemon, struct err *err)
 
 static const struct clusterd_op ops[] = {
 	{ "address", address_run, ROLE_ROOT, 0 },
+	{ "has-address", has_address_run, ROLE_ROOT, 0 },
 	{ "subnets", subnets_run, ROLE_ROOT, 0 },
 	{ 0 },
 };

@@ -1,7 +1,9 @@
 #!/usr/bin/env bats
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
-# address_proof.bats - the address of a package waits for its own proof, also when the disk has one (S5).
+# address_proof.bats - no node takes an address that another may still have (S5).
+
+# shellcheck disable=SC2154 # run sets $output
 
 bats_require_minimum_version 1.5.0
 load cluster
@@ -23,6 +25,36 @@ ip=10.13.1.50
 	b_says() { op b package-here 'name: "web"' | grep -E "$1"; }
 	eventually b_says 'waits for proof|"state":"running"'
 	sleep 3
+	has a $ip
+	lacks b $ip
+}
+
+@test "cmmodnet leaves an address to a member that the LAN does not reach" {
+	cluster 2 --set 'MEMBER_TIMEOUT 3s'
+	on a cmmodnet -a -i $ip 10.13.1.0
+	nodes unplug a 1
+	run -1 on b cmmodnet -a -i $ip 10.13.1.0
+	[[ $output == *"is in use by a"* ]]
+	lacks b $ip
+}
+
+@test "of two that add an address at once, the later one gives it up" {
+	local home=$NODES/b/run/clusterd.sock late
+	cluster 2 --set 'MEMBER_TIMEOUT 3s'
+	# b has asked everybody, and waits for its turn with clusterd until the file is removed.
+	python3 -c 'import fcntl, os, sys, time
+fcntl.lockf(os.open(sys.argv[1], os.O_WRONLY | os.O_CREAT), fcntl.LOCK_EX)
+open("held", "w")
+while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
+	eventually test -e held
+	on b cmmodnet -a -i $ip 10.13.1.0 >said 2>&1 3>&- &
+	late=$!
+	is_saved() { find "$NODES/b/run" -name "*$ip*" | grep .; }
+	eventually is_saved || { rm held && false; }
+	on a cmmodnet -a -i $ip 10.13.1.0 || true
+	rm held
+	wait $late || true
+	grep 'is in use by a' said
 	has a $ip
 	lacks b $ip
 }
