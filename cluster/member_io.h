@@ -31,6 +31,10 @@ struct member_io {
 int member_io_load(struct member_io *io, uint8_t data[MEMBER_BYTES_MAX + 1], size_t *bytes,
 		   struct err *err);
 
+/* RC_STATE if somebody else has put another file there since the last load or save, or if it cannot be read. */
+int member_io_check(const struct member_io *io, uint8_t scratch[MEMBER_BYTES_MAX + 1],
+		    struct err *err);
+
 /* One save at a time. `data` must stay as it is until `saved` is called. */
 void member_io_save(struct member_io *io, uv_loop_t *loop, const uint8_t *data, size_t bytes);
 

@@ -37,6 +37,7 @@ static struct {
 	/* The member's file. */
 	char path[PATH_MAX];
 	struct member_io file;
+	uint8_t loaded[MEMBER_BYTES_MAX + 1];
 	int is_saving, save_failed, is_rolled_back;
 	void (*after_save)(void);
 	/* Requests to arbiters: those under way, and those that fail when the loop turns. */
@@ -258,7 +259,7 @@ static int store_give_up(struct clusterd *daemon, uint8_t *file, struct err *err
 static int incarnation_begin(struct clusterd *daemon, struct err *err)
 {
 	static const struct dispatch_ops ops = { op_send, op_save, op_arbiter, op_fence, op_tell };
-	static uint8_t file[MEMBER_BYTES_MAX + 1];
+	uint8_t *file = node.loaded;
 	struct dispatch_config config;
 	uint32_t watchdog_ms;
 	size_t bytes;
@@ -674,4 +675,12 @@ static int begin(struct clusterd *daemon, struct err *err)
 	return error ? err_set(err, RC_INTERNAL, NULL, "no timer: %s", strerror(-error)) : 0;
 }
 
-const struct clusterd_part node_part = { .begin = begin };
+/* With a foreign file the next clusterd would stay silent, and be fenced. A save that has failed may have landed. */
+static int would_begin(const struct clusterd *daemon, struct err *err)
+{
+	if (!node.is_running || !daemon->memory->member_since || node.is_saving || node.save_failed)
+		return 0;
+	return member_io_check(&node.file, node.loaded, err);
+}
+
+const struct clusterd_part node_part = { .begin = begin, .would_begin = would_begin };

@@ -47,6 +47,13 @@ int member_io_load(struct member_io *io, uint8_t data[MEMBER_BYTES_MAX + 1], siz
 	return 0;
 }
 
+int member_io_check(const struct member_io *io, uint8_t scratch[MEMBER_BYTES_MAX + 1],
+		    struct err *err)
+{
+	(void)io, (void)scratch, (void)err;
+	return 0;
+}
+
 void member_io_save(struct member_io *io, uv_loop_t *loop, const uint8_t *data, size_t bytes)
 {
 	(void)loop, (void)data, (void)bytes;
