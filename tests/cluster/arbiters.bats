@@ -187,6 +187,7 @@ is_applied() { [[ $(nodes ask b apply "\"text\":$(jq -Rs . <next.conf)") == *'"o
 	crash 1238
 	crash 1239
 	cp -p empty 1238/demo.area
+	nodes room arbiterd --folder 1238 --adopt
 	server 1238
 	nodes restart a clusterd
 	await a '.arbiters[0].why // "" | test("tells the identity of arbiter|restored")'
