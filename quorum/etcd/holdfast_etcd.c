@@ -165,7 +165,10 @@ int main(int argc, char **argv)
 					       argv[6], argv[7], argv[8] },
 		     &unusable);
 	error = confine_network();
-	if (error)
+	if (error && geteuid() == 0)
+		err_set(&unusable, RC_PRIVILEGE, "give clusterd CAP_SETUID and CAP_SETGID",
+			"holdfast-etcd cannot give up root");
+	else if (error)
 		daemon_log(DAEMON_WARN, "keeps some privileges: %s", strerror(error));
 	error = names_begin();
 	if (error)

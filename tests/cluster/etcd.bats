@@ -42,6 +42,13 @@ certificate() {
 	[[ $output == timeout:* ]]
 }
 
+@test "etcd is not asked as root" {
+	[[ $EUID == 0 ]] && ! ldd "$HOLDFAST_BUILD/tests/store_client" | grep -q libasan || skip "needs root, and no sanitizer"
+	etcd_start http
+	run -1 setpriv --bounding-set=-setuid,-setgid "$HOLDFAST_BUILD/tests/store_client" "${store[@]}"
+	[[ $output == *"cannot give up root"* ]]
+}
+
 @test "a block that is written again takes no room, and is refused by an etcd that is full" {
 	local before
 	etcd_start http
