@@ -677,6 +677,7 @@ int rpc_server_open(struct rpc_server **opened, uv_loop_t *loop, const struct rp
 		    struct err *err)
 {
 	struct rpc_server *server = calloc(1, sizeof *server);
+	struct err why;
 
 	if (!server)
 		abort();
@@ -691,9 +692,14 @@ int rpc_server_open(struct rpc_server **opened, uv_loop_t *loop, const struct rp
 	folder_make_for(service->path, FOLDER_UNLISTED);
 	if (pipe_listen(&server->pipe, service->path, err))
 		return err->rc;
-	if (!service->serves_all)
-		return 0;
-	return rpc_users_open(&server->users, loop, service->path, user_knocked, server, err);
+	/* What the daemon is there for does not depend on these users. */
+	if (service->serves_all &&
+	    rpc_users_open(&server->users, loop, service->path, user_knocked, server, &why)) {
+		daemon_log(DAEMON_FAULT, "%s; only root is served until %s is restarted", why.text,
+			   service->name);
+		rpc_server_users_close(server);
+	}
+	return 0;
 }
 
 unsigned rpc_server_clients(const struct rpc_server *server)
