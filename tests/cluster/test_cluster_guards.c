@@ -666,6 +666,26 @@ static void word_on_an_earlier_view_is_refused(void **state)
 	assert_int_equal(takeover_core_operator(&core, start, 5, 3), 0);
 }
 
+/* Whoever has seen the lost node with a lease may be right. */
+static void uncertain_rival_restarts_the_times(void **state)
+{
+	const struct view next = {
+		.epoch = pair.epoch + 1, .coordinator = 1, .lost = 2, .bounds = { 9000, 3850 }
+	};
+	struct takeover_core core;
+	struct takeover_out out;
+
+	(void)state;
+	takeover_core_init(&core, &(struct takeover_config){ 0 }, 2000);
+	takeover_core_view(&core, start, &pair, 1);
+	takeover_core_view(&core, start, &next, 1);
+	takeover_core_rival(&core, mono_add_ms(start, 60000), &next, 2, 0);
+	takeover_core_step(&core, mono_add_ms(start, 63000), 1, &out);
+	assert_int_equal(core.cases[2].proven, 0);
+	takeover_core_step(&core, mono_add_ms(start, 70000), 1, &out);
+	assert_int_equal(core.cases[2].proven, TAKEOVER_ALL);
+}
+
 /* Of two lost nodes, only the first is answered. Time must not prove the data of the other. */
 static void unreserved_counts_for_its_request_only(void **state)
 {
@@ -745,6 +765,7 @@ int main(void)
 		cmocka_unit_test(node_that_is_heard_is_not_declared_off),
 		cmocka_unit_test(late_message_brings_no_former_incarnation_back),
 		cmocka_unit_test(word_on_an_earlier_view_is_refused),
+		cmocka_unit_test(uncertain_rival_restarts_the_times),
 		cmocka_unit_test(unreserved_counts_for_its_request_only),
 		cmocka_unit_test(late_chunk_makes_no_copy_whole),
 	};
