@@ -76,6 +76,20 @@ static int self_find(struct cluster_file *file, struct err *err)
 	return 0;
 }
 
+int cluster_file_check_name(const struct cluster_file *file, struct err *err)
+{
+	char name[64], path[PATH_MAX];
+
+	if (cluster_file_own_name(name, sizeof name, err))
+		return err->rc;
+	if (cluster_conf_node(&file->conf, name) == file->self)
+		return 0;
+	return err_set(err, RC_CONFIG, "write its former name into that file",
+		       "this node is %s, and now calls itself %s, by %s or its host name",
+		       file->conf.nodes[file->self].name, name,
+		       cluster_file_path(path, CLUSTER_FILE_NAME));
+}
+
 int cluster_file_load(struct cluster_file *file, const char *name, struct err *err)
 {
 	ssize_t got;

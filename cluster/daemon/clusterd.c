@@ -296,6 +296,14 @@ static int configure(struct err *err)
 
 	if (file_load(&clusterd.file, err))
 		return err->rc;
+	/* S12: no lease passes to another node. */
+	if (clusterd.memory->member_since && clusterd.memory->self &&
+	    clusterd.memory->self != clusterd.file.self)
+		return err_set(
+			err, RC_CONFIG, "give it its name back; see node-name in clusterd(8)",
+			"this machine has been a member as node %u, and now calls itself %s",
+			clusterd.memory->self, clusterd.file.conf.nodes[clusterd.file.self].name);
+	clusterd.memory->self = clusterd.file.self;
 	clusterd.conf = &clusterd.file.conf;
 	clusterd.self = clusterd.file.self;
 	clusterd.view = &clusterd.node.views.view;

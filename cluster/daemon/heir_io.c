@@ -14,6 +14,7 @@ static int files_check(const struct clusterd *daemon, struct err *err)
 	static struct cluster_file file;
 
 	if (cluster_file_load(&file, CLUSTER_FILE_APPLIED, err) ||
+	    cluster_file_check_name(&daemon->file, err) || memory_check_lock(err) ||
 	    cluster_file_check_owner(CLUSTER_FILE_MEMBER, err) ||
 	    cluster_file_check_owner(CLUSTER_FILE_MACHINE, err) ||
 	    memory_check(daemon->socket, err))

@@ -23,18 +23,28 @@ _Static_assert(offsetof(struct memory, lease.until) == CLUSTERD_LEASE_AT &&
 		       offsetof(struct memory, lease.stop_by) == CLUSTERD_LEASE_AT + sizeof(mono_t),
 	       "clusterd_lease_read() reads them");
 
-/* Returns a descriptor that stays open for good, or an rc. A killed clusterd takes a moment to let go. */
-static int file_own(const char *path, int access, struct err *err)
+/* Returns a descriptor, or an rc. */
+static int file_open(const char *path, int access, struct err *err)
 {
-	mono_t until = mono_add_ms(clock_now(), PATIENCE_MS);
 	/* A node whose disk is frozen, or has become read-only, must still be able to restart. */
 	int fd = open(path, access | O_CLOEXEC | O_NOFOLLOW);
 
 	if (fd < 0 && errno == ENOENT)
 		fd = open(path, access | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
+	if (fd >= 0)
+		return fd;
+	return err_set(err, RC_INTERNAL, geteuid() ? "run clusterd as root" : "mend or remove it",
+		       "%s: %s", path, strerror(errno));
+}
+
+/* Returns a descriptor that stays open for good, or an rc. A killed clusterd takes a moment to let go. */
+static int file_own(const char *path, int access, struct err *err)
+{
+	mono_t until = mono_add_ms(clock_now(), PATIENCE_MS);
+	const int fd = file_open(path, access, err);
+
 	if (fd < 0)
-		return err_set(err, RC_INTERNAL, "run clusterd as root", "%s: %s", path,
-			       strerror(errno));
+		return fd;
 	while (flock(fd, LOCK_EX | LOCK_NB) != 0) {
 		if (mono_reached(clock_now(), until)) {
 			close(fd);
@@ -57,6 +67,17 @@ int memory_check(const char *socket, struct err *err)
 	char path[PATH_MAX];
 
 	return trust_check(path_of(socket, path), TRUST_FILE, err);
+}
+
+int memory_check_lock(struct err *err)
+{
+	char path[PATH_MAX];
+	const int fd = file_open(cluster_file_path(path, CLUSTER_FILE_LOCK), O_RDONLY, err);
+
+	if (fd < 0)
+		return fd;
+	close(fd);
+	return 0;
 }
 
 struct memory_restart memory_restart(const char *socket)

@@ -63,6 +63,7 @@ struct memory {
 	int64_t confirmed_watch, confirmed_id;
 	nodes_t confirmed;
 	nodes_t rivals; /* lost nodes that have certainly had a lease in another view since */
+	uint32_t self;	/* the node that all this is of; 0: not known */
 };
 
 /* A kill must not pair an epoch with the length of another. */
@@ -95,6 +96,9 @@ struct memory_restart memory_restart(const char *socket);
 
 /* Would the next clusterd find the file, and trust it? 0 or err->rc. */
 int memory_check(const char *socket, struct err *err);
+
+/* Could it open the lock of the state folder? 0 or err->rc. */
+int memory_check_lock(struct err *err);
 
 /* The cluster was deleted. With that file systemd would still start clusterd, so it stays only on a machine that was ejected. */
 void memory_remove(struct memory *memory, const char *socket);

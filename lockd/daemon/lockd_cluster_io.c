@@ -140,7 +140,7 @@ static int heir_files_check(const struct lockd *lockd, struct err *err)
 	const int has_failed = cluster_key_read(lockd->options.key_file, &key, err) ||
 			       key_check(lockd, &key, err) || cluster_file_check_machine(err) ||
 			       cluster_file_check_owner(CLUSTER_FILE_APPLIED, err) ||
-			       cluster_file_check_owner(CLUSTER_FILE_NAME, err) ||
+			       cluster_file_check_name(applied, err) ||
 			       trust_check(super_path(lockd, path), TRUST_FILE, err) == RC_CONFIG;
 
 	cluster_key_wipe(&key);
@@ -206,7 +206,8 @@ static void file_take(struct lockd *lockd)
 	static int was_unread;
 	struct cluster_file *next;
 	struct err err;
-	const int rc = file_load(&next, &err), is_unread = rc && rc != RC_STATE;
+	const int rc = file_load(&next, &err) ?: cluster_file_check_name(applied, &err);
+	const int is_unread = rc && rc != RC_STATE;
 
 	if (is_unread) {
 		if (!was_unread)

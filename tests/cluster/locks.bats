@@ -69,6 +69,32 @@ teardown() { locks_teardown; }
 	await b '.lease.dependants == []'
 }
 
+@test "S12: a node that calls itself another does not restart as that one, not even after a crash" {
+	cluster 2 --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
+	holds b web
+	echo a >"$NODES/b/state/node-name"
+	apply '1a IO_DRAIN_TIME 100s'
+	logged b 'clusterd: this node is b, and now calls itself a'
+	logged b 'lockd: this node is b, and now calls itself a'
+	runs b web
+	nodes kill b clusterd
+	run -2 on b timeout 20 clusterd --priority 0
+	[[ $output == *'has been a member as node 2'* ]]
+}
+
+@test "S8: clusterd does not end for a next one without its lock, and needs no socket for users" {
+	cluster 2 --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
+	holds b web
+	ln -sf /run/x "$NODES/b/state/clusterd.lock"
+	on b mount --bind /etc/passwd "$HOLDFAST_BIN/holdfast-users"
+	apply '1a USER_NAME bin\nUSER_ROLE MONITOR'
+	logged b 'clusterd.lock: Too many levels'
+	rm "$NODES/b/state/clusterd.lock"
+	logged b 'only root is served'
+	await b .quorate
+	runs b web
+}
+
 @test "S8: lockd does not end for a next one that could not start" {
 	cluster 2
 	holds b web
