@@ -62,6 +62,10 @@ enum copy_state copy_state_of(unsigned p, unsigned n)
 	if (node == NODE_DOWN ||
 	    (n == packaged.self && (!packaged.since || has_halted_unlogged(p))))
 		return COPY_HALTED;
+	/* A node stays lost while a request to cut its power may still land. */
+	if (node == NODE_LOST && packaged.world.nodes[n].proven == PROVEN_ALL &&
+	    !packaged.world.nodes[n].is_back && n != packaged.self)
+		return COPY_HALTED;
 	return node == NODE_LOST ? COPY_LOST : state;
 }
 

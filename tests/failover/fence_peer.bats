@@ -8,7 +8,7 @@ bats_require_minimum_version 1.5.0
 # shellcheck source=tests/failover/cluster.bash
 source "$BATS_TEST_DIRNAME/cluster.bash"
 
-setup_file() { cluster_begin 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s'; }
+setup_file() { cluster_begin 2 --bmc --watchdog none --set 'MEMBER_TIMEOUT 3s' --set 'FENCE_TIMEOUT 40'; }
 
 # mirror_apply [LINE...]
 mirror_apply() {
@@ -115,6 +115,8 @@ never_yes() {
 	echo normal >"$NODES/b/bmc1/mode"
 	handler_says '^exit 7$'
 	has_said 'b: is off'
+	# It stays out, for the first "off" may yet land. That has not held the handler up.
+	nodes is a '.lost == ["b"]'
 }
 
 @test "S1: a lost copy counts, also when its node has left the list" {
