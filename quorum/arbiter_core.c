@@ -250,7 +250,8 @@ void arbiter_core_step(struct arbiter_core *core, const struct arbiter_facts *fa
 		arbiter->has_told_history = arbiter->other_epoch != 0;
 		arbiter->was_in_view |= view_has_arbiter(&facts->view->settings, arbiter->identity);
 		if (!view_has_arbiter(&facts->view->settings, arbiter->identity) &&
-		    !view_has_arbiter(facts->wanted, arbiter->identity) && retire(arbiter, facts, out)) {
+		    !view_has_arbiter(facts->wanted, arbiter->identity) &&
+		    retire(arbiter, facts, out)) {
 			*arbiter = core->arbiters[--core->count];
 			continue;
 		}
@@ -282,7 +283,8 @@ unsigned arbiter_core_working(const struct arbiter_core *core, const struct view
 	for (unsigned i = 0; i < core->count; i++) {
 		const struct arbiter *arbiter = &core->arbiters[i];
 
-		count += view_has_arbiter(settings, arbiter->identity) && arbiter->health == ARBITER_GOOD;
+		count += view_has_arbiter(settings, arbiter->identity) &&
+			 arbiter->health == ARBITER_GOOD;
 	}
 	return count;
 }

@@ -174,7 +174,8 @@ static int former_may_have(const struct clusterd_arbiter *arbiter, uint64_t iden
 {
 	if (former_is_needed(arbiter))
 		return view_has_arbiter(&stores.daemon->view->settings, identity);
-	return identity == arbiter->identity && !view_has_arbiter(&stores.daemon->view->settings, identity);
+	return identity == arbiter->identity &&
+	       !view_has_arbiter(&stores.daemon->view->settings, identity);
 }
 
 /* S12: requests go by identity, so a store that told another's would get them. An identity stays with the arbiter of the

@@ -166,24 +166,15 @@ static const json_t *attribute_do(int is_forever)
 static void attribute_options_read(int argc, char **argv)
 {
 	static const struct option options[] = {
-		{ "name", 1, NULL, 'n' },
-		{ "attr-name", 1, NULL, 'n' },
-		{ "node", 1, NULL, 'N' },
-		{ "node-uname", 1, NULL, 'N' },
-		{ "update", 1, NULL, 'v' },
-		{ "attr-value", 1, NULL, 'v' },
-		{ "delete", 0, NULL, 'D' },
-		{ "query", 0, NULL, 'G' },
-		{ "get-value", 0, NULL, 'G' },
-		{ "quiet", 0, NULL, 'q' },
-		{ "default", 1, NULL, 'd' },
-		{ "type", 1, NULL, 't' },
-		{ "lifetime", 1, NULL, 't' },
-		{ "promotion", 2, NULL, 'p' },
-		{ "resource", 1, NULL, 'r' },
-		{ "set-name", 1, NULL, 's' },
-		{ "utilization", 0, NULL, 'z' },
-		{ 0 },
+		{ "name", 1, NULL, 'n' },	 { "attr-name", 1, NULL, 'n' },
+		{ "node", 1, NULL, 'N' },	 { "node-uname", 1, NULL, 'N' },
+		{ "update", 1, NULL, 'v' },	 { "attr-value", 1, NULL, 'v' },
+		{ "delete", 0, NULL, 'D' },	 { "query", 0, NULL, 'G' },
+		{ "get-value", 0, NULL, 'G' },	 { "quiet", 0, NULL, 'q' },
+		{ "default", 1, NULL, 'd' },	 { "type", 1, NULL, 't' },
+		{ "lifetime", 1, NULL, 't' },	 { "promotion", 2, NULL, 'p' },
+		{ "resource", 1, NULL, 'r' },	 { "set-name", 1, NULL, 's' },
+		{ "utilization", 0, NULL, 'z' }, { 0 },
 	};
 	int letter;
 
@@ -245,20 +236,13 @@ static int crm_attribute(int argc, char **argv)
 static int attrd_updater(int argc, char **argv)
 {
 	static const struct option options[] = {
-		{ "name", 1, NULL, 'n' },
-		{ "node", 1, NULL, 'N' },
-		{ "update", 1, NULL, 'U' },
-		{ "update-both", 1, NULL, 'B' },
-		{ "delete", 0, NULL, 'D' },
-		{ "query", 0, NULL, 'Q' },
-		{ "all", 0, NULL, 'A' },
-		{ "delay", 1, NULL, 'd' },
-		{ "private", 0, NULL, 'p' },
-		{ "lifetime", 1, NULL, 'l' },
-		{ "section", 1, NULL, 'S' },
-		{ "set", 1, NULL, 's' },
-		{ "quiet", 0, NULL, 'q' },
-		{ 0 },
+		{ "name", 1, NULL, 'n' },    { "node", 1, NULL, 'N' },
+		{ "update", 1, NULL, 'U' },  { "update-both", 1, NULL, 'B' },
+		{ "delete", 0, NULL, 'D' },  { "query", 0, NULL, 'Q' },
+		{ "all", 0, NULL, 'A' },     { "delay", 1, NULL, 'd' },
+		{ "private", 0, NULL, 'p' }, { "lifetime", 1, NULL, 'l' },
+		{ "section", 1, NULL, 'S' }, { "set", 1, NULL, 's' },
+		{ "quiet", 0, NULL, 'q' },   { 0 },
 	};
 	const json_t *values;
 	int letter;
