@@ -246,6 +246,7 @@ wakes_late() {
 }
 
 @test "the last report of a package that was removed is forgotten" {
+	# shellcheck disable=SC2016
 	printf '%s\n' '#!/bin/sh' '[ $1 != stop ]' >script
 	chmod 755 script
 	add a old --set "external_script=$PWD/script"
