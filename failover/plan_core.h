@@ -26,7 +26,7 @@ enum plan_node_state {
 struct plan_node {
 	enum plan_node_state state;
 	unsigned proven; /* LOST: enum proven */
-	int is_back;	 /* LOST: another boot of it is a member. That changes only words. */
+	int is_back;	 /* LOST: another boot of it is a member. That changes no step of a plan. */
 };
 
 struct plan_world {
