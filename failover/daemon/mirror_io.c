@@ -326,10 +326,25 @@ static int conf_load(struct err *err)
 	return 0;
 }
 
-static void conf_follow(void)
+/* S12: under the number of a peer, this node would start that one's packages a second time. An older clusterd tells none. */
+static int self_follow(const json_t *facts, struct err *err)
+{
+	const json_int_t self = member_number(facts, "self");
+	const unsigned named = packaged.self;
+
+	if (self < 1 || self > CLUSTER_NODES_MAX || self == named)
+		return 0;
+	packaged.self = (unsigned)self;
+	return err_set(err, RC_CONFIG, "give it its name back; see node-name in clusterd(8)",
+		       "this node is %s, and now calls itself %s", node_name(packaged.self),
+		       node_name(named));
+}
+
+static void conf_follow(const json_t *facts)
 {
 	struct err why;
-	const int has_failed = conf_load(&why) != 0;
+	const int is_unread = conf_load(&why) != 0;
+	const int has_failed = self_follow(facts, &why) || is_unread;
 
 	if (has_failed && !reading.lacks_conf)
 		daemon_log(DAEMON_FAULT, "%s; %s; no package starts here", why.text, why.next);
@@ -346,7 +361,7 @@ static void page_heard(void *context, const json_t *answer, const struct err *er
 	reading.is_asked = packaged.is_current = 0;
 	/* clusterd executes itself anew for each configuration. */
 	if (!err && (!reading.facts || reading.lacks_conf))
-		conf_follow();
+		conf_follow(json_object_get(answer, "facts"));
 	json_decref(reading.facts);
 	reading.facts = json_incref(json_object_get(answer, "facts"));
 	reading.last = member_number(answer, "last");

@@ -289,6 +289,19 @@ db_with_bad_stop() {
 	on a kill -0 "$(<db.a.pid)"
 }
 
+@test "S12: packaged is the node of its clusterd, whatever the machine calls itself now" {
+	package db
+	runs_on a db
+	echo a >"$NODES/b/state/node-name"
+	nodes restart b packaged
+	eventually package_is b db true
+	rm "$NODES/b/state/node-name"
+	eventually has_said 'b: packaged: this node is b, and now calls itself a'
+	op b package-move 'name: "db"'
+	runs_on b db
+	started 'db a,db b'
+}
+
 @test "a node without packaged keeps what it runs, and is planned without" {
 	package db
 	runs_on a db
