@@ -18,7 +18,7 @@
 #include "failover/client/keeper_io.h"
 #include "host/json.h"
 
-enum { RESERVE_BYTES = 128 * 1024, PAGE_BYTES = 4096 };
+enum { RESERVE_BYTES = 128 * 1024, RESERVE_INODES = 16, PAGE_BYTES = 4096 };
 
 const struct field keeper_report_fields[] = {
 	FIELD(struct keeper_report, state),	     FIELD(struct keeper_report, failure),
@@ -99,6 +99,15 @@ const char *keeper_numbered(const char *file, unsigned number)
 	return name;
 }
 
+/* Not by keeper_numbered(): the caller may still use its answer. */
+static const char *inode_path(char path[PATH_MAX], const char *name, unsigned number)
+{
+	char file[32];
+
+	snprintf(file, sizeof file, "reserve.%u", number);
+	return keeper_path(path, name, file);
+}
+
 int keeper_reserve(const char *name)
 {
 	char path[PATH_MAX];
@@ -110,6 +119,8 @@ int keeper_reserve(const char *name)
 		return -1;
 	error = posix_fallocate(fd, 0, RESERVE_BYTES);
 	close(fd);
+	for (unsigned i = 0; !error && i < RESERVE_INODES; i++)
+		error = mknod(inode_path(path, name, i), S_IFREG | 0600, 0) ? errno : 0;
 	errno = error;
 	return error ? -1 : 0;
 }
@@ -127,6 +138,18 @@ static int reserve_spend(const char *name, size_t bytes)
 	return is_spent;
 }
 
+/* Likewise for one inode. */
+static int inode_spend(const char *name)
+{
+	char path[PATH_MAX];
+
+	for (unsigned i = 0; i < RESERVE_INODES; i++)
+		if (unlink(inode_path(path, name, i)) == 0)
+			return 1;
+	errno = ENOSPC;
+	return 0;
+}
+
 static int file_put(const char *name, const char *file, const char *text)
 {
 	char path[PATH_MAX], fresh[PATH_MAX + 16];
@@ -134,7 +157,9 @@ static int file_put(const char *name, const char *file, const char *text)
 	int fd, error = 0;
 
 	snprintf(fresh, sizeof fresh, "%s~%d", keeper_path(path, name, file), (int)getpid());
-	fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	do
+		fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	while (fd < 0 && errno == ENOSPC && inode_spend(name));
 	if (fd < 0)
 		return -1;
 	errno = ENOSPC; /* for a short write */

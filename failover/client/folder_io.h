@@ -12,6 +12,7 @@
  *	wish.N		struct keeper_wish for resource N	by cmrunserv and cmhaltserv
  *	bell		a FIFO: one of these has changed, or a ping
  *	reserve		room for all others, when the file system is full
+ *	reserve.N	inodes, likewise
  *	alive		locked while a keeper lives
  *	report		struct keeper_report			by the keeper
  *	memory		what the next keeper must know		the same

@@ -121,12 +121,23 @@ teardown_file() { box_down; }
 	halt 'service none'
 }
 
-# inodes_end: in a folder for packages that the test has mounted
-inodes_end() { run ! inside sh -ec 'mkdir /run/few/.fill; for i in $(seq 300); do : >/run/few/.fill/$i; done'; }
+# In a folder for packages that the test has mounted. The second takes the reserve too.
+inodes_take() { run ! inside sh -ec 'mkdir /run/few/.fill; for i in $(seq 300); do : >/run/few/.fill/$i; done'; }
+inodes_end() { inside sh -c 'rm /run/few/*/reserve.*' && inodes_take; }
 
 few_inodes() {
 	export HOLDFAST_PACKAGES_DIR=/run/few
 	inside mount --mkdir -t tmpfs -o size=4m,nr_inodes=200,mode=755 few /run/few
+}
+
+@test "with no free inode in /run a dead service is reported, and its package stops" {
+	few_inodes
+	start 'service_name s' 'service_cmd "exec sleep 1005"'
+	await 'running*'
+	inodes_take
+	inside kill -KILL "$(eventually pid_of 'sleep 1005')"
+	await 'failing service*'
+	halt 'service none'
 }
 
 @test "without inodes in /run the exit status of a script still counts" {
