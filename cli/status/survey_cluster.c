@@ -179,6 +179,15 @@ static void report_look(struct survey *survey, const json_t *report)
 	if (flaw[0])
 		survey_find(survey, SURVEY_DEGRADED, "no change is accepted that leaves this so",
 			    "cmgetconf FILE; mend it; cmapplyconf -C FILE", "%s", flaw);
+	if (member_text(report, "restart_why")[0])
+		survey_find(survey, SURVEY_DEGRADED, "a crash of clusterd could reset it",
+			    "on NAMES: mend that; the restart follows by itself",
+			    "clusterd puts its restart off: %s",
+			    member_text(report, "restart_why"));
+	if (member_text(report, "users_why")[0])
+		survey_find(survey, SURVEY_DEGRADED, "only root can give commands there",
+			    "on NAMES: journalctl -u clusterd", "%s",
+			    member_text(report, "users_why"));
 	if (member_text(events, "program_why")[0])
 		survey_find(survey, SURVEY_DEGRADED, "you may not be told of a failure",
 			    "on NAMES: mend it; the next event tries it again", "EVENT_PROGRAM %s",

@@ -13,6 +13,7 @@
 	X(history)	/* events/history_io.c */ \
 	X(server)	/* daemon/server_io.c */ \
 	X(status)	/* daemon/status_io.c */ \
+	X(heir)		/* daemon/heir_io.c */ \
 	X(ring)		/* channels/ring_io.c */ \
 	X(udp)		/* channels/udp_io.c */ \
 	X(serial)	/* channels/serial_io.c */ \

@@ -9,6 +9,8 @@
 #include "cluster/daemon/memory_io.h"
 #include "host/trial.h"
 
+static struct err told; /* why the restart is put off */
+
 static int files_check(const struct clusterd *daemon, struct err *err)
 {
 	static struct cluster_file file;
@@ -29,7 +31,6 @@ int heir_would_start(struct clusterd *daemon, const char *program, void (*ask_ag
 {
 	/* With this option each version reads the cluster file. */
 	static struct trial trial = { .option = "--watchdog-timeout" };
-	static struct err told;
 	struct err err = { 0 };
 	int has_passed;
 
@@ -42,3 +43,12 @@ int heir_would_start(struct clusterd *daemon, const char *program, void (*ask_ag
 	told = err;
 	return has_passed;
 }
+
+static void status_add(struct clusterd *daemon, json_t *status)
+{
+	(void)daemon;
+	if (told.rc)
+		json_object_set_new(status, "restart_why", clusterd_why(&told));
+}
+
+const struct clusterd_part heir_part = { .status = status_add };

@@ -206,9 +206,19 @@ static void end(struct clusterd *daemon, mono_t deadline)
 	rpc_server_users_close(daemon->server);
 }
 
+static void status_add(struct clusterd *daemon, json_t *status)
+{
+	const struct err *why = rpc_server_users_why(daemon->server);
+
+	if (why->rc)
+		json_object_set_new(status, "users_why", clusterd_why(why));
+}
+
 static const struct clusterd_op ops[] = {
 	{ "subscribe", subscribe_run, ROLE_MONITOR, 0 },
 	{ 0 },
 };
 
-const struct clusterd_part server_part = { .ops = ops, .begin = begin, .end = end };
+const struct clusterd_part server_part = {
+	.ops = ops, .begin = begin, .end = end, .status = status_add
+};

@@ -60,6 +60,7 @@ struct rpc_peer {
 struct rpc_server {
 	uv_pipe_t pipe;
 	struct rpc_users *users; /* NULL: they are not served */
+	struct err users_why;	 /* though they should be */
 	uv_timer_t turn;
 	uint64_t tickets;
 	int user_knocks;
@@ -697,6 +698,7 @@ int rpc_server_open(struct rpc_server **opened, uv_loop_t *loop, const struct rp
 	    rpc_users_open(&server->users, loop, service->path, user_knocked, server, &why)) {
 		daemon_log(DAEMON_FAULT, "%s; only root is served until %s is restarted", why.text,
 			   service->name);
+		server->users_why = why;
 		rpc_server_users_close(server);
 	}
 	return 0;
@@ -713,6 +715,11 @@ static void server_closed(uv_handle_t *handle)
 
 	if (--server->open_handles == 0)
 		free(server);
+}
+
+const struct err *rpc_server_users_why(const struct rpc_server *server)
+{
+	return server->users ? rpc_users_why(server->users) : &server->users_why;
 }
 
 void rpc_server_users_close(struct rpc_server *server)

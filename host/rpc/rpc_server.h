@@ -90,6 +90,9 @@ void rpc_relay_begin(struct rpc_peer **peer, struct rpc_server *server, const ch
 		     size_t length, rpc_relay *relay, void *context);
 void rpc_relay_end(struct rpc_peer *peer);
 
+/* Why unprivileged users are not served, though they should be; its rc is 0 otherwise. */
+const struct err *rpc_server_users_why(const struct rpc_server *server);
+
 /* Serve unprivileged users no more. Their socket is removed. */
 void rpc_server_users_close(struct rpc_server *server);
 

@@ -26,8 +26,8 @@ enum { BACKLOG = 128, AGAIN_MS = 1000 };
 struct rpc_users {
 	uv_timer_t again;
 	struct sockaddr_un address;
-	char program[PATH_MAX];
-	int pair[2]; /* our end, and that of each process in turn */
+	struct err why; /* none could be started */
+	int pair[2];	/* our end, and that of each process in turn */
 	uv_poll_t *poll;
 	uv_process_t *process; /* NULL: none runs */
 	void (*knocked)(void *context);
@@ -72,7 +72,7 @@ static void exited(uv_process_t *process, int64_t status, int signal)
 }
 
 /* Users get in only when we have closed the listener. Returns 0 or -errno. */
-static int process_start(struct rpc_users *users)
+static int process_start(struct rpc_users *users, const char *program)
 {
 	const int listener = listener_make(&users->address);
 	char *args[] = { PROGRAM, NULL };
@@ -80,11 +80,9 @@ static int process_start(struct rpc_users *users)
 		[RPC_USERS_DAEMON_FD] = { .flags = UV_INHERIT_FD, .data.fd = users->pair[1] },
 		[RPC_USERS_LISTENER_FD] = { .flags = UV_INHERIT_FD, .data.fd = listener },
 	};
-	const uv_process_options_t options = { .file = users->program,
-					       .args = args,
-					       .exit_cb = exited,
-					       .stdio = stdio,
-					       .stdio_count = 2 };
+	const uv_process_options_t options = {
+		.file = program, .args = args, .exit_cb = exited, .stdio = stdio, .stdio_count = 2
+	};
 	uv_process_t *process;
 	int rc;
 
@@ -107,7 +105,22 @@ static int process_start(struct rpc_users *users)
 
 static void again_fired(uv_timer_t *timer)
 {
-	process_start(timer->data);
+	struct rpc_users *users = timer->data;
+	char program[PATH_MAX];
+	struct err why = { 0 };
+	const int rc = program_find(PROGRAM, program, &why) ? 0 : process_start(users, program);
+
+	if (rc)
+		err_set(&why, RC_INTERNAL, NULL, "%s: cannot be served: %s",
+			users->address.sun_path, strerror(-rc));
+	if (why.rc && !users->why.rc)
+		daemon_log(DAEMON_FAULT, "%s; only root is served until that is mended", why.text);
+	users->why = why;
+}
+
+const struct err *rpc_users_why(const struct rpc_users *users)
+{
+	return &users->why;
 }
 
 static void polled(uv_poll_t *poll, int status, int events)
@@ -142,7 +155,6 @@ int rpc_users_open(struct rpc_users **opened, uv_loop_t *loop, const char *socke
 {
 	struct rpc_users *users = calloc(1, sizeof *users);
 	const size_t room = sizeof users->address.sun_path;
-	int rc;
 
 	if (!users)
 		abort();
@@ -156,8 +168,6 @@ int rpc_users_open(struct rpc_users **opened, uv_loop_t *loop, const char *socke
 			       socket_path);
 	users->address.sun_family = AF_UNIX;
 	snprintf(users->address.sun_path, room, "%s" RPC_USERS_SUFFIX, socket_path);
-	if (program_find(PROGRAM, users->program, err))
-		return err->rc;
 	if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, users->pair))
 		return err_set(err, RC_INTERNAL, "check the limit of open files", "no socket: %s",
 			       strerror(errno));
@@ -166,10 +176,9 @@ int rpc_users_open(struct rpc_users **opened, uv_loop_t *loop, const char *socke
 		abort();
 	users->poll->data = users;
 	uv_poll_start(users->poll, UV_READABLE, polled);
-	rc = process_start(users);
-	return rc ? err_set(err, RC_INTERNAL, NULL, "%s: cannot be served: %s",
-			    users->address.sun_path, strerror(-rc))
-		  : 0;
+	uv_timer_start(&users->again, again_fired, AGAIN_MS, AGAIN_MS);
+	again_fired(&users->again);
+	return 0;
 }
 
 static void users_free(uv_handle_t *timer)

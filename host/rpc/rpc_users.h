@@ -8,7 +8,7 @@
  *
  * The program holdfast-users (users/holdfast_users.c) accepts the connections, at ordinary priority. For each it
  * sends the daemon a struct ucred with one end of a new socket pair, and then copies bytes. It ends with the daemon.
- * If it ends before, it is started again.
+ * If it ends before, or does not start, it is tried again each second.
  */
 #ifndef HOLDFAST_RPC_USERS_H
 #define HOLDFAST_RPC_USERS_H
@@ -29,6 +29,9 @@ int rpc_users_open(struct rpc_users **opened, uv_loop_t *loop, const char *socke
 
 /* The next connection, which is the caller's, and who has made it; -1: there is none. */
 int rpc_users_take(struct rpc_users *users, struct ucred *who);
+
+/* Why the program could not be started; its rc is 0 if it could. */
+const struct err *rpc_users_why(const struct rpc_users *users);
 
 /* Remove the socket. NULL is allowed. */
 void rpc_users_close(struct rpc_users *users);

@@ -89,9 +89,16 @@ teardown() { locks_teardown; }
 	on b mount --bind /etc/passwd "$HOLDFAST_BIN/holdfast-users"
 	apply '1a USER_NAME bin\nUSER_ROLE MONITOR'
 	logged b 'clusterd.lock: Too many levels'
+	run ! on a holdfast status --json
+	[[ $output == *'puts its restart off'*clusterd.lock* ]]
 	rm "$NODES/b/state/clusterd.lock"
 	logged b 'only root is served'
-	await b .quorate
+	await b '.quorate and .restart_why == null'
+	run ! on b holdfast status --json
+	[[ $output == *'only root can give commands'* ]]
+	on b umount "$HOLDFAST_BIN/holdfast-users"
+	await b '.users_why == null'
+	[ -S "$NODES/b/run/clusterd.sock.users" ]
 	runs b web
 }
 
