@@ -139,6 +139,12 @@ is_refused_as_copy() {
 	holdfast arbiter list
 }
 
+@test "a start flushes folder and files, and reads past the cache" {
+	server_start strace -D -y -o calls -e trace=fsync,fadvise64,read
+	run -0 sed -nE 's,^([a-z0-9]+)\([0-9]+<[^>]*/(folder|demo.area)>.*,\1 \2,p' calls
+	[[ ${lines[*]} == *'fsync folder fsync demo.area fadvise64 demo.area read demo.area'* ]]
+}
+
 @test "sixteen hung writes delay no other cluster, and nothing overtakes them" {
 	enrol other
 	chmod +t folder/demo.area

@@ -340,6 +340,16 @@ static void a_copy_is_demoting_until_its_keeper_says_otherwise(void **state)
 	assert_int_equal(state_told(), COPY_RUNNING);
 }
 
+static void a_copy_is_halting_while_its_keeper_lives(void **state)
+{
+	struct local local = { .has_keeper = 1, .report = { .state = COPY_HALTED, .is_alive = 1 } };
+
+	(void)state;
+	assert_int_equal(machine_state_of(&local), COPY_HALTING);
+	local.report.is_alive = 0;
+	assert_int_equal(machine_state_of(&local), COPY_HALTED);
+}
+
 /* The action is to forget a halted copy. */
 static void only_a_write_committed_in_this_view_is_acted_on(void **state)
 {
@@ -704,6 +714,7 @@ int main(void)
 		cmocka_unit_test(an_order_that_cannot_be_read_is_no_halt),
 		cmocka_unit_test(the_claim_of_a_start_by_hand_is_no_package),
 		cmocka_unit_test(claims_on_one_machine_exclude_each_other),
+		cmocka_unit_test(a_copy_is_halting_while_its_keeper_lives),
 		cmocka_unit_test(a_copy_is_demoting_until_its_keeper_says_otherwise),
 		cmocka_unit_test(only_a_write_committed_in_this_view_is_acted_on),
 		cmocka_unit_test(a_write_that_another_has_overtaken_is_not_acted_on),

@@ -589,6 +589,24 @@ static void an_ejected_node_waives_nothing(void **state)
 	json_decref(request);
 }
 
+static void what_is_abandoned_or_detached_is_not_waived(void **state)
+{
+	struct lockd_locks *locks = data;
+	json_t *request = json_pack("{s:[s, s, s]}", "names", "x", "y", "z");
+
+	(void)state;
+	locks->core.view = (struct lock_view){
+		.epoch = 1, .since = 1, .members = 1, .is_attached = 1, .until = MONO_NEVER
+	};
+	json_decref(locks->abandoned);
+	json_decref(locks->detached);
+	locks->abandoned = json_pack("{s:b}", "x", 1);
+	locks->detached = json_pack("{s:b}", "y", 1);
+	run(&(struct rpc_call){ .request = request }, "waive");
+	assert_int_equal(waived, 1);
+	json_decref(request);
+}
+
 static void keeper_wishes(const char *wish)
 {
 	static struct rpc_call call;
@@ -693,6 +711,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(a_taken_lock_leaves_stale_caches, begin, end),
 		cmocka_unit_test_setup_teardown(a_break_counts_as_a_takeover, begin, end),
 		cmocka_unit_test_setup_teardown(an_ejected_node_waives_nothing, begin, end),
+		cmocka_unit_test_setup_teardown(what_is_abandoned_or_detached_is_not_waived, begin,
+						end),
 		cmocka_unit_test_setup_teardown(a_stopping_lockd_puts_a_start_off, begin, end),
 		cmocka_unit_test_setup_teardown(a_start_waits_until_the_cluster_file_is_read, begin,
 						end),
