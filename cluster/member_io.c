@@ -42,9 +42,10 @@ int member_io_check(const struct member_io *io, uint8_t scratch[MEMBER_BYTES_MAX
 {
 	const ssize_t got = file_read(io->path, (char *)scratch, MEMBER_BYTES_MAX + 1);
 
-	if (got < 0 ? errno == ENOENT : checksum_of(scratch, (size_t)got) == *io->flushed)
+	if (got < 0 ? errno == ENOENT && !*io->flushed
+		    : checksum_of(scratch, (size_t)got) == *io->flushed)
 		return 0;
-	return err_set(err, RC_STATE, "remove it, or halt this node first", "%s: %s", io->path,
+	return err_set(err, RC_STATE, "this node saves its own again", "%s: %s", io->path,
 		       got < 0 ? strerror(errno) : "is not the file that this node has saved");
 }
 

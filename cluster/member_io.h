@@ -31,7 +31,7 @@ struct member_io {
 int member_io_load(struct member_io *io, uint8_t data[MEMBER_BYTES_MAX + 1], size_t *bytes,
 		   struct err *err);
 
-/* RC_STATE if somebody else has put another file there since the last load or save, or if it cannot be read. */
+/* RC_STATE if somebody else has removed or replaced the file since the last load or save, or if it cannot be read. */
 int member_io_check(const struct member_io *io, uint8_t scratch[MEMBER_BYTES_MAX + 1],
 		    struct err *err);
 

@@ -143,6 +143,23 @@ static int has_slow_member(const json_t *status)
 	return 0;
 }
 
+/* S5: a node with an old configuration gives no proof, and takes no lock. */
+static int others_have_old_config(const struct survey *survey, const char *dead)
+{
+	const json_t *member;
+	size_t i;
+
+	json_array_foreach (json_object_get(survey->cluster, "members"), i, member) {
+		const char *name = json_string_value(member) ?: dead;
+		const json_t *config = json_object_get(json_object_get(survey->reports, name),
+						       "config");
+
+		if (strcmp(name, dead) != 0 && !member_is_true(config, "log_differs"))
+			return 0;
+	}
+	return 1;
+}
+
 static void loss_look(struct survey *survey, struct cluster_conf *conf, const json_t *node)
 {
 	const size_t members = member_count(survey->cluster, "members");
@@ -164,6 +181,13 @@ static void loss_look(struct survey *survey, struct cluster_conf *conf, const js
 		snprintf(text, sizeof text, "the other %zu", members - 1);
 	survey_clause(text, sizeof text, " ", "would %s (%s)",
 		      forecast.goes_on ? "go on" : "lose quorum", forecast.why);
+	if (forecast.goes_on && others_have_old_config(survey, name)) {
+		survey_part(survey, "loss", name, "waits", "%s", text);
+		survey_find(survey, SURVEY_DEGRADED, "the takeover would wait until one has",
+			    "holdfast status --watch; if it stays so: holdfast explain",
+			    "no other node has the newest configuration");
+		return;
+	}
 	if (forecast.goes_on) {
 		takeover_look(survey, name, &forecast, conf->guards_count > 0, text);
 		survey_packages_lose(survey, name);

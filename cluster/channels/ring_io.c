@@ -314,7 +314,7 @@ static void changed(struct clusterd *daemon)
 			keys.heard = n;
 }
 
-static int would_begin(const struct clusterd *daemon, struct err *err)
+static int would_begin(struct clusterd *daemon, struct err *err)
 {
 	struct ring ring = { 0 };
 	const int rc = ring_read(&ring, err) ?: ring_check(daemon, &ring, err);

@@ -52,8 +52,8 @@ struct clusterd_part {
 	const struct clusterd_op *ops;
 	/* 0, or the daemon does not start. What is merely away is no error. */
 	int (*begin)(struct clusterd *daemon, struct err *err);
-	/* Before a restart: would `begin` work in the next clusterd? */
-	int (*would_begin)(const struct clusterd *daemon, struct err *err);
+	/* Before a restart: would `begin` work in the next clusterd? It may begin to mend what would not. */
+	int (*would_begin)(struct clusterd *daemon, struct err *err);
 	/* Once in each heartbeat interval, also while the node is halted. */
 	void (*tick)(struct clusterd *daemon, mono_t now);
 	/* What the dispatcher tells, during its step. */

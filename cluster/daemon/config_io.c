@@ -179,12 +179,13 @@ static nodes_t removed_by(const struct clusterd *daemon, const struct head *head
 }
 
 /* S5. The hash in the view comes too late: other nodes use a text as soon as it is committed. And a replica
- * may not know yet that it is, so any text in the log counts. */
+ * may not know yet that it is, so any text in the log counts. And lockd follows a written file, even if the log has taken it back. */
 static void file_compare(struct clusterd *daemon)
 {
 	static mono_t patient_until;
 	const struct head head = head_until(daemon, UINT64_MAX);
-	const int is_old = head.hash && (head.hash != daemon->config_hash || is_replaced);
+	const int is_old = head.hash &&
+			   (head.hash != daemon->config_hash || is_replaced || writing.is_busy);
 
 	if (is_old != daemon->node.has_old_config) {
 		patient_until = mono_add_ms(clock_now(), daemon->conf->member_ms);
@@ -669,7 +670,7 @@ static int hash_key_read(uint8_t derived[sizeof hash_key], struct err *err)
 }
 
 /* A view with our hash shows that the key in use is the cluster's. */
-static int would_begin(const struct clusterd *daemon, struct err *err)
+static int would_begin(struct clusterd *daemon, struct err *err)
 {
 	uint8_t found[sizeof hash_key];
 

@@ -11,7 +11,7 @@
 
 static struct err told; /* why the restart is put off */
 
-static int files_check(const struct clusterd *daemon, struct err *err)
+static int files_check(struct clusterd *daemon, struct err *err)
 {
 	static struct cluster_file file;
 

@@ -675,12 +675,16 @@ static int begin(struct clusterd *daemon, struct err *err)
 	return error ? err_set(err, RC_INTERNAL, NULL, "no timer: %s", strerror(-error)) : 0;
 }
 
-/* With a foreign file the next clusterd would stay silent, and be fenced. A save that has failed may have landed. */
-static int would_begin(const struct clusterd *daemon, struct err *err)
+/* With a foreign file the next clusterd would stay silent, and be fenced. Without one it would lack vote and log (S3).
+ * A save that has failed may have landed. */
+static int would_begin(struct clusterd *daemon, struct err *err)
 {
-	if (!node.is_running || !daemon->memory->member_since || node.is_saving || node.save_failed)
+	if (!node.is_running || !daemon->memory->member_since || node.is_saving ||
+	    (node.save_failed && access(node.path, F_OK) == 0) ||
+	    member_io_check(&node.file, node.loaded, err) == 0)
 		return 0;
-	return member_io_check(&node.file, node.loaded, err);
+	store_core_touch(&daemon->node.store);
+	return err->rc;
 }
 
 const struct clusterd_part node_part = { .begin = begin, .would_begin = would_begin };

@@ -156,19 +156,17 @@ start_stuck() {
 	[[ $(on a holdfast watchdog status) != *clusterd-* ]]
 }
 
-@test "a restart is put off while the member's file is another node's" {
-	cluster 2 --bmc --set 'MEMBER_TIMEOUT 3s'
-	await b '.replicas == ["a", "b"] and .config.in_force'
-	# A save may put its own file back, and then the restart is harmless.
-	is_put_off() {
-		cp "$NODES"/{a,b}/state/member && nodes signal USR1 b clusterd && sleep 1 &&
-			grep -q 'b: .*is not the file that this node has saved' "$NODES/log"
-	}
-	eventually is_put_off
-	rm "$NODES/b/state/member"
-	nodes restart b clusterd
-	await b .quorate
-	run -1 grep 'lost: b' "$NODES/log"
+@test "S3: before a restart the member's file is saved again, if it is gone or another node's" {
+	cluster 2 --set 'MEMBER_TIMEOUT 3s'
+	on b cmhaltnode -f
+	for deed in rm "cp $NODES/b/state/member"; do
+		await a '.quorate and .members == ["a"] and .events.unsent == 0'
+		beats_pass a 3
+		$deed "$NODES/a/state/member"
+		nodes restart a clusterd
+	done
+	await a .quorate
+	logged a 'member: .*saves its own again'
 }
 
 @test "a restart is put off while the next clusterd would not trust its memory" {

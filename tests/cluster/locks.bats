@@ -102,6 +102,22 @@ teardown() { locks_teardown; }
 	runs b web
 }
 
+@test "S5: a node whose file has a change that was taken back proves nothing until it has restarted" {
+	cluster 2 --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
+	ln -sf /run/x "$NODES/b/state/clusterd.lock"
+	apply '1a IO_DRAIN_TIME 100ms'
+	await b .restart_why
+	await a '.timing.drain_ms == 100 and .config.in_force and .quorate'
+	apply '/IO_DRAIN_TIME/d'
+	await a '.timing.drain_ms != 100 and .config.in_force and .quorate'
+	await b .config.in_force
+	nodes is b .config.log_differs
+	eventually eval "on a holdfast status --json | grep -q 'no other node has the newest configuration'"
+	rm "$NODES/b/state/clusterd.lock"
+	await b '.quorate and .config.in_force and (.config.log_differs | not)'
+	cmp "$NODES"/{a,b}/state/cluster.conf
+}
+
 @test "S8: lockd does not end for a next one that could not start" {
 	cluster 2
 	holds b web
