@@ -53,7 +53,8 @@ static void leg_ok(const struct fencer_core *core, const struct target *t, struc
 	}
 	if (t->phase == FENCER_PHASE_OFF) {
 		leg->result.off_proven = 1;
-		leg->result.offs_open = 0;
+		leg->result.offs_open -= leg->offs_taken;
+		leg->offs_taken = 0;
 	}
 	if (t->phase == FENCER_PHASE_ON || t->phase == FENCER_PHASE_RESTORE)
 		leg->result.on_proven = 1;
@@ -236,6 +237,8 @@ void fencer_leg_replied(const struct fencer_core *core, const struct target *t, 
 	/* A foreign agent that says "already off" has sent nothing either. */
 	if (leg->verb == FENCER_VERB_OFF && (reply->native ? reply->is_untouched : reply->was_off))
 		leg->result.offs_open--;
+	else if (leg->verb == FENCER_VERB_OFF && rc == 0)
+		leg->offs_taken++;
 	if (leg->verb == FENCER_VERB_LIST) {
 		list_replied(core, t, leg, reply, now);
 		return;

@@ -30,10 +30,12 @@ struct leg {
 	mono_t wake;  /* LEG_PAUSE */
 	int phase_rc; /* last failure of this phase */
 	enum fencer_why phase_why;
-	int touched;		      /* an off was started */
-	int listed;		      /* a foreign agent's plugs were looked up */
-	int is_one_plug;	      /* by that list */
-	uint32_t plug;		      /* the one that a foreign agent is told now, from 1; 0: all */
+	unsigned
+		offs_taken; /* those of offs_open that have ended well; a proof settles no others */
+	int touched;	    /* an off was started */
+	int listed;	    /* a foreign agent's plugs were looked up */
+	int is_one_plug;    /* by that list */
+	uint32_t plug;	    /* the one that a foreign agent is told now, from 1; 0: all */
 	enum power_state plugs_state; /* of those before it */
 	mono_t started, ended;
 	struct fencer_core_leg_result result;

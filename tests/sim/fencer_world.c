@@ -277,6 +277,9 @@ static void take_decided(const struct fencer_action *a)
 	say("decided %s %s state=%s proof=%s off=%d on=%d level=%u", w.names[a->target],
 	    rc_word(r.rc), power_word(r.state), proof_word(r.proof), r.off_proven, r.on_proven,
 	    r.level);
+	for (size_t i = 0; r.rc == 0 && i < w.targets[a->target].legs_count; i++)
+		if (fencer_core_leg_result(w.core, a->target, i).offs_open)
+			say("%s: leg %zu may yet cut", w.names[a->target], i + 1);
 }
 
 static void step(struct fencer_event event)
