@@ -102,7 +102,8 @@ void forecast_make(struct forecast *forecast, const struct cluster_conf *conf,
 	};
 	proofs = forecast->proofs;
 	proofs[FORECAST_RESERVATION] = (struct forecast_proof){
-		"reservation", "data", .is_possible = conf->guards_count > 0
+		"reservation", "data", .is_possible = conf->guards_count > 0,
+		.prove = { 0, drained_ms(conf, 0) }
 	};
 	proofs[FORECAST_POWER] = (struct forecast_proof){
 		"power", "all", .is_possible = lost.with_power == lost.nodes,

@@ -10,7 +10,8 @@
  *  1. detect  M of silence on all channels.
  *  2. decide  The better side claims at once, and the other half after H, unless a lock disk shows that the
  *             better one has stopped. A claim has a budget of M.
- *  3. prove   By reservation: the time of the disks. By power: the time of the device, and the drain.
+ *  3. prove   By reservation: the time of the disks, and the drain if they cannot abort.
+ *             By power: the time of the device, and the drain.
  *             By watchdog: L + STOP_TIMEOUT + W + g and the drain, stretched by the drift.
  *             By lifetime: A + K. Where one node is left with half of the votes, that runs beside steps 1 and 2.
  *  4. start   The proof is written to the log of every member. That has a budget of M too.

@@ -219,6 +219,7 @@ static void the_chain_adds_up(void **state)
 	good(TWO "FENCE_LEVEL 1 d\nCLOCK_DRIFT_PPM 0\n");
 	forecast_make(&it, &conf, &failure);
 	assert_false(it.proofs[FORECAST_RESERVATION].is_possible);
+	assert_int_equal(it.proofs[FORECAST_RESERVATION].prove.most_ms, 500);
 	assert_true(it.proofs[FORECAST_POWER].is_possible);
 	assert_int_equal(it.proofs[FORECAST_POWER].total.least_ms, 2000 + 500);
 	assert_int_equal(it.proofs[FORECAST_POWER].total.most_ms, 2000 + 2500 + 500 + 2000);
