@@ -237,6 +237,7 @@ int machine_order(struct local *local, const struct keeper_order *order, struct 
 		return err->rc;
 	}
 	local->order = *order;
+	local->owes_order = 0;
 	packaged.has_changed = 1;
 	return 0;
 }
@@ -652,7 +653,7 @@ static void local_end(struct local *local)
 		order.wanted = COPY_HALTED;
 		order.stop_by = mono_add_ms(
 			mono_min(lease.stop_by, mono_add_ms(clock_now(), stop_ms)), -stop_ms / 4);
-		machine_order(local, &order, &err);
+		local->owes_order = machine_order(local, &order, &err) != 0;
 		local->order = order;
 		local->is_killed = 0;
 		tell(local, DAEMON_WARN, "stops",
@@ -765,6 +766,8 @@ void machine_settle(void)
 		resting = local;
 		if (is_over)
 			local_end(local);
+		while (local->owes_order && is_due(packaged.rest_until))
+			machine_order(local, &local->order, &(struct err){ 0 });
 		local_revive(local);
 	}
 	lease.is_ending = is_over && resting;

@@ -136,6 +136,7 @@ struct local {
 	mono_t missed_since, halting_since; /* the two steps of disk_loss_io.c; 0: not begun */
 	uv_work_t killing;
 	int is_killed;
+	int owes_order;	       /* its file lacks the halt at the end of the lease */
 	unsigned unread_pings; /* in a row */
 	int has_hung;	       /* a keeper of this copy has, before */
 	uint32_t

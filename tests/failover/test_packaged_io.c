@@ -549,6 +549,29 @@ static void a_copy_stops_when_clusterd_refuses_the_lease(void **state)
 	json_decref(answer);
 }
 
+static void the_order_at_the_end_of_the_lease_is_repeated_until_it_is_written(void **state)
+{
+	json_t *evicted = json_pack("{s:s}", "why", "evicted");
+	struct keeper_order order;
+	char path[PATH_MAX];
+
+	(void)state;
+	lease_renew(3600000);
+	copy_runs();
+	unlink(keeper_path(path, "db", "order"));
+	assert_int_equal(mkdir(path, 0700), 0);
+	machine_lease_heard(evicted);
+	json_decref(evicted);
+	machine_settle();
+	rmdir(path);
+	attach.answered(NULL, NULL, &(struct err){ .rc = RC_UNREACHABLE });
+	lease_renew(3600000);
+	packaged.rest_until = (mono_t){ 0 };
+	machine_settle();
+	assert_int_equal(keeper_order_read("db", &order), 0);
+	assert_int_equal(order.wanted, COPY_HALTED);
+}
+
 static void a_late_stop_has_only_the_time_that_the_lease_leaves(void **state)
 {
 	const mono_t stop_by = mono_add_ms(clock_now(), conf.stop_ms / 2);
@@ -725,6 +748,7 @@ int main(void)
 		cmocka_unit_test(nothing_goes_up_on_a_lease_that_has_run_out),
 		cmocka_unit_test(nothing_goes_up_on_an_evicted_node),
 		cmocka_unit_test(a_copy_stops_when_clusterd_refuses_the_lease),
+		cmocka_unit_test(the_order_at_the_end_of_the_lease_is_repeated_until_it_is_written),
 		cmocka_unit_test(a_late_stop_has_only_the_time_that_the_lease_leaves),
 		cmocka_unit_test(nothing_starts_with_an_old_cluster_file),
 		cmocka_unit_test(a_withdrawn_detach_counts_until_the_keeper_has_read_that),
