@@ -12,7 +12,6 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "cluster/client/clusterd_client_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
@@ -233,19 +232,6 @@ static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *c
 							       : KILLED_MS));
 }
 
-/* S6: a machine that has stood still may wake this process before packaged, and another node may have taken over.
- * The order to halt cuts this wait short. */
-static void lease_await(const struct keeper *keeper, enum keep_call call)
-{
-	enum { AGAIN_MS = 20 };
-	struct clusterd_lease_times lease;
-
-	while ((call == CALL_START || call == CALL_PROMOTE) && !keeper->order.is_by_hand &&
-	       clusterd_lease_read(&lease) && !mono_is_never(lease.stop_by) &&
-	       mono_reached(clock_now(), lease.until))
-		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
-}
-
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,
 				   unsigned item, struct err *err)
 {
@@ -274,7 +260,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	if (it->call == CALL_START && is_program(resource))
 		unit_handover_start();
 	daemons_wait_allow(core, item);
-	lease_await(keeper, it->call);
+	if ((it->call == CALL_START || it->call == CALL_PROMOTE) && !keeper->order.is_by_hand)
+		launch_under_lease();
 	rc = driver_call(keeper, resource, it, err);
 	if (rc == 0 && it->call == CALL_STOP && driver_of(resource) == &script_driver)
 		remains_tell(keeper, item);

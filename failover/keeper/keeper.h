@@ -88,6 +88,9 @@ struct launch {
 /* Programs run in this control group from now on. */
 void launch_inside(const char *group);
 
+/* Wait until this node has a lease, and do so again before each program from now on. */
+void launch_under_lease(void);
+
 /* Take a new, empty session keyring. The old one would outlast a change of user (session-keyring(7)). 0, or -1 and errno. */
 int launch_keyring_drop(void);
 

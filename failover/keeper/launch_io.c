@@ -21,7 +21,9 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "failover/keeper/keeper.h"
+#include "host/clock.h"
 #include "host/file.h"
 #include "host/process.h"
 #include "host/trust.h"
@@ -31,6 +33,7 @@
 const struct field known_fields[] = { FIELD(struct known, pid), FIELD(struct known, start), { 0 } };
 
 static char inside[GROUP_NAME_BYTES];
+static int needs_lease;
 
 struct known known_of(pid_t pid)
 {
@@ -142,6 +145,24 @@ static int child_become(const struct launch *launch, struct err *err)
 
 /* ---- in the caller ---- */
 
+/* S6: a machine that has stood still may wake this process before packaged, and another node may have taken over.
+ * The order to halt cuts this wait short. */
+static void lease_await(void)
+{
+	enum { AGAIN_MS = 20 };
+	struct clusterd_lease_times lease;
+
+	while (needs_lease && clusterd_lease_read(&lease) && !mono_is_never(lease.stop_by) &&
+	       mono_reached(clock_now(), lease.until))
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+}
+
+void launch_under_lease(void)
+{
+	needs_lease = 1;
+	lease_await();
+}
+
 static pid_t child_start(const struct launch *launch, int out, int log, struct err *err)
 {
 	const pid_t parent = getpid();
@@ -149,6 +170,7 @@ static pid_t child_start(const struct launch *launch, int out, int log, struct e
 	ssize_t got;
 	pid_t pid;
 
+	lease_await();
 	if (pipe2(ends, O_CLOEXEC))
 		return err_set(err, RC_UNSUPPORTED, NULL, "pipe: %s", strerror(errno));
 	pid = fork();

@@ -214,13 +214,30 @@ wakes_late() {
 	wakes_late 'service .*: start'
 }
 
+@test "S6: nor an agent whose probe has outlasted the lease" {
+	install /dev/stdin agent <<-END
+		#!/bin/sh
+		case \$1.\$(hostname) in
+		start.a) touch $PWD/ran ;;
+		monitor.*) touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done
+			echo probed >>/var/lib/holdfast/packages/late.log; exit 7 ;;
+		esac
+	END
+	add a late --set agent_name=x --set "agent_type=ocf:$PWD/agent" --set agent_monitor_timeout=100 \
+		--set agent_start_timeout=100 3>&- &
+	wakes_late probed
+}
+
 @test "S6: nor does it promote" {
 	install /dev/stdin agent <<-END
 		#!/bin/sh
 		role=/run/\$OCF_RESOURCE_INSTANCE.role
 		case \$1.\$OCF_RESOURCE_INSTANCE in
 		start.* | demote.*) echo 0 >\$role ;;
-		promote.one) touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done; echo 8 >\$role ;;
+		promote.one) echo 8 >\$role ;;
+		monitor.one)
+			! grep -qs 8 \$role || { touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done; }
+			exit \$(cat \$role || echo 7) ;;
 		promote.two) touch $PWD/ran ;;
 		stop.*) rm -f \$role ;;
 		monitor.*) exit \$(cat \$role || echo 7) ;;

@@ -143,6 +143,10 @@ void keeper_say(const char *fmt, ...)
 	(void)fmt;
 }
 
+void launch_under_lease(void)
+{
+}
+
 void launch_inside(const char *group)
 {
 	(void)group;
