@@ -42,4 +42,8 @@ int address_stop(const struct resource *resource, struct err *err);
 /* Let an interface count as failed until the next boot, or no more. */
 int address_interface_disable(const char *interface, int is_disabled, struct err *err);
 
+/* Add its ip_route lines to *it, which has the address. 0, or RC_CONFIG. */
+struct floating;
+int address_routes_read(const struct resource *resource, struct floating *it, struct err *err);
+
 #endif

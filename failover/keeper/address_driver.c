@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "failover/client/address_io.h"
-#include "failover/keeper/resource.h"
+#include "failover/keeper/keeper.h"
 #include "host/file.h"
 
 static unsigned needs(const struct keeper *keeper, const struct resource *resource)
@@ -20,8 +20,7 @@ static unsigned needs(const struct keeper *keeper, const struct resource *resour
 
 static int validate(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	(void)keeper;
-	return address_validate(resource, err);
+	return address_validate(resource, err) ?: routes_validate(keeper, resource, err);
 }
 
 static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)

@@ -182,6 +182,11 @@ int agent_address_is_up(const struct resource *resource);
 /* S11: remove it if it does. 0: it is gone, or the agent has none. */
 int agent_address_end(const struct resource *resource, struct err *err);
 
+/* ---- route_io.c ---- */
+
+/* Of a valid address. RC_CONFIG: one of its routes would lead to an arbiter or an iSCSI portal. It may wait for a name server. */
+int routes_validate(const struct keeper *keeper, const struct resource *resource, struct err *err);
+
 /* ---- probe_io.c ---- */
 
 /* For a package without a copy here. RC_BUSY: this machine uses its device, volume group, address or unit all the same. */

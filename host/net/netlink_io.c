@@ -218,6 +218,25 @@ int netlink_route_remove(unsigned device, const struct netlink_route *route,
 	return route_change(RTM_DELROUTE, device, route, source);
 }
 
+static int prefix_take(const struct nlmsghdr *head, void *prefix)
+{
+	*(int *)prefix = ((const struct rtmsg *)mnl_nlmsg_get_payload(head))->rtm_dst_len;
+	return MNL_CB_STOP;
+}
+
+int netlink_route_prefix(const struct ip *to)
+{
+	const struct rtmsg body = { .rtm_family = family_of(to),
+				    .rtm_dst_len = (uint8_t)(8 * to->size),
+				    .rtm_flags = RTM_F_FIB_MATCH };
+	union request request;
+	int prefix = 0;
+
+	request_begin(&request, RTM_GETROUTE, 0, &body, sizeof body);
+	mnl_attr_put(&request.head, RTA_DST, to->size, to->bytes);
+	return talk(NETLINK_ROUTE, &request, prefix_take, &prefix) ?: prefix;
+}
+
 /* ---- connections ---- */
 
 struct walk {

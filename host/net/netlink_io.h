@@ -48,6 +48,9 @@ int netlink_route_put(unsigned device, const struct netlink_route *route, const 
 int netlink_route_remove(unsigned device, const struct netlink_route *route,
 			 const struct ip *source);
 
+/* The length of the prefix of the route that leads there now; -errno if none does. */
+int netlink_route_prefix(const struct ip *to);
+
 /* Show each open TCP connection to `judge`, and reset those for which it returns 1. */
 typedef int netlink_judge(const struct ip_connection *connection, void *context);
 int netlink_connections(netlink_judge *judge, void *context);

@@ -58,3 +58,13 @@ while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
 	has a $ip
 	lacks b $ip
 }
+
+@test "S8: no ip_route may take over the way to the lock disk" {
+	cluster 2 --packages --lock tgtd
+	run ! on a holdfast package add web --address 10.13.0.50 --set ip_route=10.13.0.0/24
+	[[ $output == *'ip_route 10.13.0.0/24'*10.13.0.251* ]]
+	on a holdfast package add wide --address 10.13.0.51 --set ip_route=10.13.0.0/16
+	for node in a b; do on "$node" ip route add 10.13.0.251 dev eth0; done
+	on a holdfast package add web --address 10.13.0.50 --set ip_route=10.13.0.0/24
+	on a ip route get 10.13.0.251 | grep 'src 10.13.0.1 '
+}

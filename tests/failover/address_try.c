@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
- * LINK: keeperclient failover/keeper/address_driver.c
+ * LINK: keeperclient failover/keeper/address_driver.c failover/keeper/route_io.c
  *
  * address_try.c - one call of the address driver, for addresses.bats: address_try CALL IP [STANDBY [TO GATEWAY]...]
  * "by-hand" is a start without a cluster. An empty word stands for none.
@@ -26,7 +26,8 @@ int main(int argc, char **argv)
 	struct package_setting routes[PACKAGE_LIST_MAX];
 	struct resource resource = { .kind = RESOURCE_ADDRESS, .settings = routes };
 	struct err err = { .text = "no such call" };
-	struct keeper keeper = { 0 };
+	static const struct cluster_conf no_arbiters;
+	struct keeper keeper = { .conf = &no_arbiters };
 
 	if (argc < 3 || argc > PACKAGE_LIST_MAX)
 		return 2;
