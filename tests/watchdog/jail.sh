@@ -16,30 +16,37 @@ set -eu
 # CAP_SYS_BOOT and CAP_SYS_MODULE, of linux/capability.h
 no_rights=-sys_boot,-sys_module
 cap_sys_boot=22
-self=$(realpath "$0")
+self=$0
+[[ $self == /* ]] || self=$PWD/$self
 
 refuse() {
 	echo "jail.sh: $*; nothing was started" >&2
 	exit 1
 }
 
-# look OUTER_PID_NAMESPACE OUTER_MOUNT_NAMESPACE: is this the jail?
+# Sets `spaces`: the namespaces of processes and of mounts.
+spaces_find() { mapfile -t spaces <<<"$(readlink /proc/self/ns/{pid,mnt})"; }
+
+# look OUTER_PID_NAMESPACE OUTER_MOUNT_NAMESPACE: is this the jail? The suites ask thousands of times, so it starts few programs.
 look() {
-	local node set
-	[ "$(readlink /proc/self/ns/pid)" != "$1" ] || refuse "no process namespace of its own"
-	[ "$(readlink /proc/self/ns/mnt)" != "$2" ] || refuse "no mount namespace of its own"
-	[ "$(hostname)" = jail ] || refuse "this is no jail"
+	local node set name types
+	spaces_find
+	[ "${spaces[0]}" != "$1" ] || refuse "no process namespace of its own"
+	[ "${spaces[1]}" != "$2" ] || refuse "no mount namespace of its own"
+	[ "$(</proc/sys/kernel/hostname)" = jail ] || refuse "this is no jail"
+	mapfile -t types <<<"$(stat -f -c %T /dev /sys/class/watchdog /proc/sysrq-trigger 2>/dev/null)"
 	if [ -e /proc/sysrq-trigger ]; then
-		[ "$(stat -f -c %T /proc/sysrq-trigger)" != proc ] || refuse "sysrq-trigger is the real one"
+		[ "${types[2]:-proc}" != proc ] || refuse "sysrq-trigger is the real one"
 		[ -f /proc/sysrq-trigger ] || refuse "sysrq-trigger is not our file"
 	fi
 	for node in /dev/watchdog* /dev/kmsg /dev/mem /dev/port; do
 		[ ! -e "$node" ] || refuse "$node is there"
 	done
-	[ "$(stat -f -c %T /dev)" = tmpfs ] || refuse "/dev is the real one"
-	[ "$(stat -f -c %T /sys/class/watchdog)" = tmpfs ] || refuse "/sys/class is the real one"
-	for set in Eff Prm Bnd; do
-		set=$(sed -n "s/^Cap$set:[[:space:]]*//p" /proc/self/status)
+	[ "${types[0]}" = tmpfs ] || refuse "/dev is the real one"
+	[ "${types[1]:-}" = tmpfs ] || refuse "/sys/class is the real one"
+	for name in Eff Prm Bnd; do
+		[[ $(</proc/self/status) =~ Cap$name:.([0-9a-f]+) ]] || refuse "its rights are not known"
+		set=${BASH_REMATCH[1]}
 		(((0x$set >> cap_sys_boot & 1) == 0)) || refuse "the right to reboot is still there"
 	done
 }
@@ -54,21 +61,21 @@ case $1 in
 --enter)
 	pid=$2
 	shift 2
-	[ "$(id -u)" -eq 0 ] || users=(--user --preserve-credentials)
+	spaces_find
+	[ "$EUID" -eq 0 ] || users=(--user --preserve-credentials)
 	exec nsenter --target "$pid" "${users[@]}" --mount --pid --ipc --uts \
-		setpriv --bounding-set="$no_rights" "$self" --look "$(readlink /proc/self/ns/pid)" \
-		"$(readlink /proc/self/ns/mnt)" "$@"
+		setpriv --bounding-set="$no_rights" "$self" --look "${spaces[@]}" "$@"
 	;;
 --inside) ;;
 *)
 	dir=$(realpath "$1")
 	shift
-	[ "$(id -u)" -eq 0 ] || users=(--map-root-user)
+	spaces_find
+	[ "$EUID" -eq 0 ] || users=(--map-root-user)
 	mkdir -p "$dir/sys/class" "$dir/dev"
 	: >"$dir/sysrq-trigger"
 	exec unshare "${users[@]}" --mount --propagation private --pid --ipc --uts --fork \
-		--kill-child --mount-proc "$self" --inside "$(readlink /proc/self/ns/pid)" \
-		"$(readlink /proc/self/ns/mnt)" "$dir" "$@"
+		--kill-child --mount-proc "$self" --inside "${spaces[@]}" "$dir" "$@"
 	;;
 esac
 

@@ -122,8 +122,8 @@ fate_is() { lock b list --json x | jq -e ".fate == \"$1\"" >/dev/null; }
 
 @test "a holder that is proven over: broken without a word, and by whom" {
 	held_by_the_deaf
-	signal KILL a
-	signal KILL run
+	# At once: left alone, `lock run` ends by itself with the lease.
+	in_jail kill -KILL "$(<"$dir/a.pid")" "$(<"$dir/run.pid")"
 	ran 137
 	eventually fate_is over
 	run -0 lock b break x
