@@ -4,7 +4,8 @@
 # failover.sh - PostgreSQL with a file system and an address: from the last answer of a node that loses its power to the
 # first answer of the other. A client writes every 20 ms; it alone tells the times, and its history is checked.
 #
-# Each cluster has $TRIALS failures (20) at random moments. The clusters run side by side. $SERIES chooses among these:
+# Each cluster has $TRIALS failures (20) at random moments. One runs at a time: else the boot of one would take the
+# processors from the takeover of another. $SERIES chooses among these:
 #   own-fast, own-default        Holdfast's own resources, on a guarded disk. No fence device.
 #   bmc-fast, bmc-default        The same with BMCs, which answer at once. The address need not wait for its lifetime.
 #   agents-fast, agents-default  The OCF agents Filesystem, IPaddr2 and pgsql, with BMCs.
@@ -89,17 +90,17 @@ series() {
 # seconds SERIES: for each change of the writer, a line with the three columns
 seconds() { awk -f "$drill/gaps.awk" "$1/history" | awk '{ over = $1 > $2 ? $1 : $2; print over, $3 - over, $3 }'; }
 
-declare -A running
 status=0
 read -ra chosen <<<"${SERIES:-$(echo {own,bmc,agents}-{fast,default}) $(! has_pacemaker || echo pacemaker)}"
-for name in "${chosen[@]}"; do
-	series "$name" 2>"$name.log" &
-	running[$name]=$!
-done
 echo "seconds: least, median, most"
 echo "series          trials      handed over           recovery         first answer"
 for name in "${chosen[@]}"; do
-	wait "${running[$name]}" || { tail -n 40 "$name.log" "$name"/{log,?/state/packages/db.log} || true; status=1; continue; }
+	# In the background, because `set -e` does not hold before `||`.
+	series "$name" 2>"$name.log" &
+	has_failed=
+	wait $! || has_failed=1
+	NODES=$work/$name nodes down
+	[ -z "$has_failed" ] || { tail -n 40 "$name.log" "$name"/{log,?/state/packages/db.log} || true; status=1; continue; }
 	printf '%-14s  %6d' "$name" "$(seconds "$name" | wc -l)"
 	for column in 1 2 3; do printf '   %s' "$(seconds "$name" | cut -d ' ' -f $column | spread)"; done
 	echo
