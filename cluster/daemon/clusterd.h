@@ -275,12 +275,9 @@ const char *proof_means_word(enum takeover_means means);
 /* Bit c: channel c would stay as it is, for all members. */
 unsigned config_channels_kept(const struct clusterd *daemon, const struct cluster_conf *then);
 
-/* Would a takeover wait less for the last writes? */
-static inline int config_shortens_drain(const struct cluster_conf *now,
-					const struct cluster_conf *next)
-{
-	return next->drain_ms < now->drain_ms || next->drift_ppm < now->drift_ppm;
-}
+/* What would weaken the proof of this node's end, as the start of a refusal; NULL: nothing. */
+const char *config_weakening(const struct cluster_conf *now, const struct cluster_conf *then,
+			     unsigned node);
 
 /* ---- clients (server_io.c) ---- */
 

@@ -381,6 +381,23 @@ static int votes_differ(const struct cluster_conf *a, const struct cluster_conf 
 	return 0;
 }
 
+const char *config_weakening(const struct cluster_conf *now, const struct cluster_conf *then,
+			     unsigned node)
+{
+	/* The next daemon would not wait out a request to cut its power. */
+	if (now->nodes[node].has_power && !then->nodes[node].has_power)
+		return "FENCE_LEVEL: a node cannot lose its last one";
+	/* Such a request was made with the present times, and has to be waited out by them. */
+	if (then->fence_ms < now->fence_ms)
+		return "FENCE_TIMEOUT: cannot be lowered";
+	if (then->member_ms < now->member_ms)
+		return "MEMBER_TIMEOUT: cannot be lowered";
+	/* S5: it has written under the present ones. */
+	if (then->drain_ms < now->drain_ms)
+		return "IO_DRAIN_TIME: cannot be lowered";
+	return then->drift_ppm < now->drift_ppm ? "CLOCK_DRIFT_PPM: cannot be lowered" : NULL;
+}
+
 /* What must stay as it is while this node is lost. */
 static int loss_check(const struct clusterd *daemon, unsigned node, struct err *err)
 {
@@ -388,21 +405,10 @@ static int loss_check(const struct clusterd *daemon, unsigned node, struct err *
 	const struct cluster_conf *now = daemon->conf;
 	const struct view *view = daemon->view;
 	const char *name = now->nodes[node].name;
+	const char *weakening = config_weakening(now, &next, node);
 
-	/* The next daemon would not wait out a request to cut its power. */
-	if (now->nodes[node].has_power && !next.nodes[node].has_power)
-		return err_set(err, RC_STATE, wait,
-			       "FENCE_LEVEL: %s cannot lose its last one while it is lost", name);
-	/* Such a request was made with the present times, and has to be waited out by them. */
-	if (next.fence_ms < now->fence_ms || next.member_ms < now->member_ms)
-		return err_set(err, RC_STATE, wait, "%s: cannot be lowered while %s is lost",
-			       next.fence_ms < now->fence_ms ? "FENCE_TIMEOUT" : "MEMBER_TIMEOUT",
-			       name);
-	/* S5: it has written under the present ones. */
-	if (config_shortens_drain(now, &next))
-		return err_set(err, RC_STATE, wait, "%s: cannot be lowered while %s is lost",
-			       next.drain_ms < now->drain_ms ? "IO_DRAIN_TIME" : "CLOCK_DRIFT_PPM",
-			       name);
+	if (weakening)
+		return err_set(err, RC_STATE, wait, "%s while %s is lost", weakening, name);
 	if (nodes_have(view->members, node) && rests_on_power(&next, view, node) &&
 	    (!rests_on_power(now, view, node) || votes_differ(now, &next)))
 		return err_set(err, RC_STATE, wait,

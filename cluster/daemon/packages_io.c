@@ -276,6 +276,12 @@ static json_t *addresses_added(const struct cluster_conf *now, const struct clus
 	return added;
 }
 
+/* Would a takeover wait less for the last writes? */
+static int shortens_drain(const struct cluster_conf *now, const struct cluster_conf *next)
+{
+	return next->drain_ms < now->drain_ms || next->drift_ppm < now->drift_ppm;
+}
+
 static int concerns_packages(const struct cluster_conf *now, const struct cluster_conf *next)
 {
 	json_t *added = addresses_added(now, next);
@@ -283,7 +289,7 @@ static int concerns_packages(const struct cluster_conf *now, const struct cluste
 
 	json_decref(added);
 	return has_addresses || !cluster_guards_same(now, next, NULL) ||
-	       config_shortens_drain(now, next) || leaves_lock_disks(now, next) ||
+	       shortens_drain(now, next) || leaves_lock_disks(now, next) ||
 	       now->node_set != next->node_set;
 }
 
@@ -302,8 +308,8 @@ static json_t *question_make(const struct cluster_conf *now, const struct cluste
 		json_object_set_new(removed, now->nodes[n].name, json_true());
 	return json_pack("{s:o, s:o, s:o, s:b, s:b, s:o, s:b}", "guards", guards, "disks", disks,
 			 "removed", removed, "lock_disks", leaves_lock_disks(now, next), "shortens",
-			 config_shortens_drain(now, next), "addresses", addresses_added(now, next),
-			 "adds", next->node_set & ~now->node_set);
+			 shortens_drain(now, next), "addresses", addresses_added(now, next), "adds",
+			 next->node_set & ~now->node_set);
 }
 
 static int allows(struct clusterd *daemon, const struct cluster_conf *next, struct err *err)

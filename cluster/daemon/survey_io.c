@@ -6,7 +6,7 @@
  * channel from two members. No safety rests on those answers: a lockd that has taken a lock since then ends its command
  * (lockd/daemon/lockd_cluster_io.h), and a split is decided like any other.
  *
- * It also refuses a shorter drain beside a member that has died and is not missed yet: it has written under the present one (S5).
+ * It also refuses a weaker proof beside a member that has died and is not missed yet (S5).
  */
 #include "cluster/daemon/clusterd.h"
 #include "host/clock.h"
@@ -116,12 +116,12 @@ static int channels_judge(const struct clusterd *daemon, unsigned kept, unsigned
 static int life_judge(const struct clusterd *daemon, const struct cluster_conf *next, unsigned node,
 		      struct err *err)
 {
-	if (member_is_true(survey.answers[node], "quorate"))
+	const char *weakening = config_weakening(daemon->conf, next, node);
+
+	if (!weakening || member_is_true(survey.answers[node], "quorate"))
 		return 0;
 	return err_set(err, RC_STATE, "see holdfast status, and try again",
-		       "%s: cannot be lowered while %s does not answer as a member",
-		       next->drain_ms < daemon->conf->drain_ms ? "IO_DRAIN_TIME"
-							       : "CLOCK_DRIFT_PPM",
+		       "%s while %s does not answer as a member", weakening,
 		       clusterd_name(daemon, node));
 }
 
@@ -133,9 +133,11 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 	const unsigned kept = config_channels_kept(daemon, next);
 	/* config_io.c has the words for a change that keeps none. */
 	const int changes_channels = kept && kept != (1U << daemon->channels) - 1;
-	const int shortens = config_shortens_drain(daemon->conf, next);
+	int weakens = 0;
 
-	if (!changes_disks && !changes_channels && !shortens)
+	FOR_EACH_NODE (n, daemon->view->members)
+		weakens |= config_weakening(daemon->conf, next, n) != NULL;
+	if (!changes_disks && !changes_channels && !weakens)
 		return 0;
 	if (!survey.awaited &&
 	    (survey.asked != daemon->view->members ||
@@ -149,7 +151,7 @@ static int allows(struct clusterd *daemon, const struct cluster_conf *next, stru
 			return err->rc;
 	FOR_EACH_NODE (n, daemon->view->members)
 		if ((changes_channels && channels_judge(daemon, kept, n, err)) ||
-		    (shortens && life_judge(daemon, next, n, err)))
+		    life_judge(daemon, next, n, err))
 			return err->rc;
 	return 0;
 }

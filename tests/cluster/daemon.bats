@@ -421,7 +421,7 @@ would_fence() { [[ $(apply a "$1") == *'would have it fenced'* ]]; }
 	[[ $(apply a 's/MEMBER_TIMEOUT 3s/MEMBER_TIMEOUT 2s/') == *"cannot be lowered while b is lost"* ]]
 	[[ $(apply a '/^IO_DRAIN_TIME/d; 1a IO_DRAIN_TIME 100ms') == *"IO_DRAIN_TIME: cannot be lowered"* ]]
 	[[ $(apply a '/^CLOCK_DRIFT_PPM/d; 1a CLOCK_DRIFT_PPM 100') == *"CLOCK_DRIFT_PPM: cannot be lowered"* ]]
-	[[ $(apply a '/^\s*FENCE_LEVEL/d; s/^WATCHDOG_TIMEOUT.*//') == *"b cannot lose its last one"* ]]
+	[[ $(apply a '/^\s*FENCE_LEVEL/d; s/^WATCHDOG_TIMEOUT.*//') == *"cannot lose its last one while b is lost"* ]]
 	run -1 on a "$HOLDFAST_BIN/holdfast-power" off cluster.conf b 1 <"$NODES/a/state/cluster.conf"
 	[[ $output == *"the request has expired"* ]]
 	[[ $(nodes ask a confirm '"node":"b","epoch":1') == *"view has changed"* ]]

@@ -166,7 +166,7 @@ teardown() { locks_teardown; }
 }
 
 @test "a command outlasts the lock disk, and restarts of all daemons without it" {
-	cluster 2 --lock tgtd --guard
+	cluster 2 --lock tgtd --guard --set 'MEMBER_TIMEOUT 4s'
 	holds a db
 	waits b db
 	nodes away lock a

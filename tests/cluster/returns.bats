@@ -180,6 +180,25 @@ cuts_are() { [ "$(grep 'cutting the power of b: ' "$NODES/log" | grep -c 'read b
 	nodes is a '.lost == ["b"]'
 }
 
+@test "it stays out also if a retry has proven it off" {
+	install /dev/stdin fence_once <<-END
+		#!/bin/sh
+		case \$(cat) in
+		*action=off*) ! mkdir $PWD/asked ;;
+		*action=status*) echo 'Status: OFF'; exit 2 ;;
+		esac
+	END
+	cluster 2 --bmc --watchdog 60 --set 'POWER_ON_AFTER_FENCE no' --set 'FENCE_TIMEOUT 600'
+	sed "s,fence_ipmi,$PWD/fence_once\nFENCE_CUTS_POWER yes," "$NODES/cluster.conf" >next.conf
+	nodes ask a apply "\"text\":$(jq -Rs . next.conf)"
+	for node in a b; do logged "$node" 'has the new configuration'; done
+	for node in a b; do await "$node" '.quorate and .config.in_force and (.config.log_differs | not)'; done
+	nodes power off b
+	await a '.nodes[1].proof.processes == "power"'
+	beats_pass a 3
+	nodes is a '.lost == ["b"]'
+}
+
 @test "a device that has refused the login keeps no node out" {
 	cluster 2 --bmc --set 'STOP_TIMEOUT 1s' --set 'FENCE_TIMEOUT 600'
 	sed 's/password secret/password wrong/' "$NODES/cluster.conf" | install -m 600 /dev/stdin next.conf
@@ -203,4 +222,22 @@ cuts_are() { [ "$(grep 'cutting the power of b: ' "$NODES/log" | grep -c 'read b
 	nodes restart a clusterd
 	await a '.lost == [] or .nodes[1].proof.processes == "power"'
 	cuts_are 2
+}
+
+@test "S12: a node that boots again within MEMBER_TIMEOUT is fenced all the same, and returns" {
+	cluster 2 --bmc --set 'MEMBER_TIMEOUT 5s'
+	nodes power off b
+	nodes power on b
+	await a '.nodes[1].proof.processes == "power"'
+	members a b
+}
+
+@test "S5: a node that is dead and not yet missed keeps its fence level" {
+	cluster 2 --bmc --set 'MEMBER_TIMEOUT 5s'
+	text=$(grep -v 'FENCE_LEVEL 1 bmc-b' "$NODES/cluster.conf" | jq -Rs .)
+	await a .config.in_force
+	nodes pause b
+	run nodes ask a apply "\"text\":$text,\"preview\":true"
+	# Or its power is cut before it is given up on. Then the change is harmless.
+	[[ $output == *'"ok":false'*FENCE_LEVEL* ]] || nodes is a '.nodes[1].proof.processes == "power"'
 }

@@ -64,8 +64,9 @@ print(end - size, size)' "$NODES/lock.disk"
 	# What was seen once counts for good.
 	nodes stop b lockd
 	nodes restart a clusterd
-	beats_pass a 50
-	for node in a b; do nodes is "$node" '.quorate and (.lost | length) == 1'; done
+	await a .quorate
+	beats_pass a 10
+	for node in a b; do nodes is "$node" '.quorate and (.lost | length) == 1 and all(.nodes[]; .reset_in_ms == null)'; done
 	run ! grep 'watchdog has reset' "$NODES/log"
 	nodes power off b
 	is_confirmed() { on a holdfast cluster confirm b <<<b; }

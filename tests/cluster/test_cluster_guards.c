@@ -733,6 +733,17 @@ static void late_chunk_makes_no_copy_whole(void **state)
 	assert_int_equal(core.log.position.length, 4);
 }
 
+static void the_latest_open_off_keeps_a_node_out(void **state)
+{
+	static struct takeover_core core;
+
+	(void)state;
+	takeover_core_unended(&core, 2, mono_add_ms(start, 1000));
+	takeover_core_unended(&core, 2, mono_add_ms(start, 3000));
+	takeover_core_unended(&core, 2, mono_add_ms(start, 2000));
+	assert_int_equal(mono_diff_ms(start, core.cases[2].quiet_at), 3000);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -768,6 +779,7 @@ int main(void)
 		cmocka_unit_test(uncertain_rival_restarts_the_times),
 		cmocka_unit_test(unreserved_counts_for_its_request_only),
 		cmocka_unit_test(late_chunk_makes_no_copy_whole),
+		cmocka_unit_test(the_latest_open_off_keeps_a_node_out),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
