@@ -145,7 +145,11 @@ static void resources_look(struct survey *survey, const json_t *package, json_t 
 
 		snprintf(next, sizeof next, "holdfast package log %s",
 			 member_text(package, "name"));
-		if (doing)
+		if (member_has(here, "unkept", member_text(package, "name")))
+			survey_find(survey, SURVEY_DEGRADED,
+				    "it is not watched, and cannot be moved", next,
+				    "its keeper on %s keeps ending", node);
+		else if (doing)
 			survey_find(survey, SURVEY_DEGRADED, "a part of its service is down", next,
 				    "it restarts an agent or a unit on %s%s%s", node,
 				    doing[0] ? ": " : "", doing);

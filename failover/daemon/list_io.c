@@ -283,3 +283,50 @@ void list_outdated_run(struct rpc_call *call)
 			json_array_append_new(names, json_string(packaged.world.packages[p]->name));
 	rpc_call_ok(call, json_pack("{s:o}", "names", names));
 }
+
+/* The answer has no pages, so it names only the first few. A halt script may halt services too. */
+void list_troubles_run(struct rpc_call *call)
+{
+	enum { NAMED_MAX = 32 };
+	json_t *halted = json_object(), *unlinked = json_object(), *restarts = json_object();
+	json_t *restarting = json_object(), *unkept = json_array();
+
+	for (const struct local *local = machine_locals(); local; local = local->next)
+		if (local->report.restarts && machine_state_of(local) != COPY_HALTED &&
+		    mono_before(clock_now(), local->restart_told_until) &&
+		    json_object_size(restarts) < NAMED_MAX)
+			json_object_set_new(restarts, local->name,
+					    json_integer(local->report.restarts));
+	for (const struct local *local = machine_locals(); local; local = local->next)
+		if (local->report.cycle && copy_is_steady(machine_state_of(local)) &&
+		    json_object_size(restarting) < NAMED_MAX) {
+			char text[sizeof local->report.text];
+
+			text_clean(text, sizeof text, local->report.text,
+				   strlen(local->report.text));
+			json_object_set_new(restarting, local->name, json_string(text));
+		}
+	for (const struct local *local = machine_locals(); local; local = local->next)
+		if (local->report.halted_service[0] && json_object_size(halted) < NAMED_MAX &&
+		    (machine_state_of(local) == COPY_RUNNING ||
+		     machine_state_of(local) == COPY_PROMOTED))
+			json_object_set_new(halted, local->name,
+					    json_string(local->report.halted_service));
+	for (const struct local *local = machine_locals(); local; local = local->next)
+		if (machine_is_unkept(local) && json_array_size(unkept) < NAMED_MAX)
+			json_array_append_new(unkept, json_string(local->name));
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		const struct package *package = packaged.world.packages[p];
+
+		for (unsigned r = 0;
+		     copy_state_of(p, packaged.self) && r < package->resources_count; r++)
+			if (package->resources[r].kind == RESOURCE_ADDRESS &&
+			    json_object_size(unlinked) < NAMED_MAX &&
+			    address_lacks_link(package->resources[r].name))
+				json_object_set_new(unlinked, package->name,
+						    json_string(package->resources[r].name));
+	}
+	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:o, s:o, s:s*}", "halted_services", halted,
+				    "unlinked", unlinked, "restarts", restarts, "restarting",
+				    restarting, "unkept", unkept, "unwritten", turn_unwritten()));
+}

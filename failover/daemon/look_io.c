@@ -611,7 +611,7 @@ static void script_run(struct rpc_call *call, unsigned p)
 
 const struct look_op look_ops[] = {
 	{ "packages", list_packages_run, NULL },
-	{ "packages-here", machine_here_run, NULL },
+	{ "packages-here", list_troubles_run, NULL },
 	{ "packages-outdated", list_outdated_run, NULL },
 	{ "packages-allow", allow_run, NULL },
 	{ "package-leftovers", spares_leftovers_run, NULL },

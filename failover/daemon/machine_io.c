@@ -10,13 +10,11 @@
 #include <sys/reboot.h>
 #include <unistd.h>
 
-#include "base/text.h"
 #include "base/timing_cluster.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "failover/client/copy_text_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
-#include "host/address.h"
 #include "host/file.h"
 #include "watchdog/client/watchdog.h"
 
@@ -218,6 +216,9 @@ static void keeper_changed(const char *name)
 	}
 	if (was_known)
 		report_tell(local);
+	else
+		keeper_ring(
+			name); /* the last packaged may have ended between an order and its bell */
 	local->told = report;
 }
 
@@ -577,50 +578,6 @@ json_t *machine_names(void)
 	return names;
 }
 
-/* The answer has no pages, so it names only the first few. A halt script may halt services too. */
-void machine_here_run(struct rpc_call *call)
-{
-	enum { NAMED_MAX = 32 };
-	json_t *halted = json_object(), *unlinked = json_object(), *restarts = json_object();
-	json_t *restarting = json_object();
-
-	for (const struct local *local = locals; local; local = local->next)
-		if (local->report.restarts && machine_state_of(local) != COPY_HALTED &&
-		    mono_before(clock_now(), local->restart_told_until) &&
-		    json_object_size(restarts) < NAMED_MAX)
-			json_object_set_new(restarts, local->name,
-					    json_integer(local->report.restarts));
-	for (const struct local *local = locals; local; local = local->next)
-		if (local->report.cycle && copy_is_steady(machine_state_of(local)) &&
-		    json_object_size(restarting) < NAMED_MAX) {
-			char text[sizeof local->report.text];
-
-			text_clean(text, sizeof text, local->report.text,
-				   strlen(local->report.text));
-			json_object_set_new(restarting, local->name, json_string(text));
-		}
-	for (const struct local *local = locals; local; local = local->next)
-		if (local->report.halted_service[0] && json_object_size(halted) < NAMED_MAX &&
-		    (machine_state_of(local) == COPY_RUNNING ||
-		     machine_state_of(local) == COPY_PROMOTED))
-			json_object_set_new(halted, local->name,
-					    json_string(local->report.halted_service));
-	FOR_EACH_PACKAGE (p, &packaged.world) {
-		const struct package *package = packaged.world.packages[p];
-
-		for (unsigned r = 0;
-		     copy_state_of(p, packaged.self) && r < package->resources_count; r++)
-			if (package->resources[r].kind == RESOURCE_ADDRESS &&
-			    json_object_size(unlinked) < NAMED_MAX &&
-			    address_lacks_link(package->resources[r].name))
-				json_object_set_new(unlinked, package->name,
-						    json_string(package->resources[r].name));
-	}
-	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:o, s:s*}", "halted_services", halted,
-				    "unlinked", unlinked, "restarts", restarts, "restarting",
-				    restarting, "unwritten", turn_unwritten()));
-}
-
 /* ---- all the time ---- */
 
 static void kill_work(uv_work_t *work)
@@ -666,12 +623,23 @@ static void local_end(struct local *local)
 	machine_kill(local);
 }
 
+static int was_just_revived(const struct local *local)
+{
+	return mono_diff_ms(local->revive_at, clock_now()) < 2L * REST_MS;
+}
+
+int machine_is_unkept(const struct local *local)
+{
+	return local->revivals >= 3 && was_just_revived(local);
+}
+
 static void local_revive(struct local *local)
 {
 	struct err err;
 
 	while (!local->report.is_alive && !local->killing.data &&
 	       (local->is_killed || !machine_is_unsure()) && is_due(local->revive_at)) {
+		local->revivals = was_just_revived(local) ? local->revivals + 1 : 1;
 		local->revive_at = mono_add_ms(clock_now(), REST_MS);
 		if (keeper_start(local->name, NULL, &local->order, &err) == 0)
 			local->report.is_alive = 1;

@@ -137,6 +137,7 @@ struct local {
 	uv_work_t killing;
 	int is_killed;
 	int owes_order;	       /* its file lacks the halt at the end of the lease */
+	unsigned revivals;     /* in quick succession */
 	unsigned unread_pings; /* in a row */
 	int has_hung;	       /* a keeper of this copy has, before */
 	uint32_t
@@ -160,9 +161,9 @@ void machine_lease_heard(const json_t *progress);
 
 void machine_act(unsigned p, enum turn_action action, const char *why);
 int machine_order(struct local *local, const struct keeper_order *order, struct err *err);
-void machine_kill(struct local *local); /* the keeper and all that it runs */
-void machine_here_run(struct rpc_call *call);
-json_t *machine_names(void); /* of the packages that are not halted here */
+void machine_kill(struct local *local);		  /* the keeper and all that it runs */
+int machine_is_unkept(const struct local *local); /* each new keeper ends at once */
+json_t *machine_names(void);			  /* of the packages that are not halted here */
 int machine_has_halted(const char *name);
 int machine_gives_up(void);
 
@@ -327,6 +328,7 @@ int alias_start_check(unsigned p, struct err *err);
 enum copy_state copy_state_of(unsigned p, unsigned n);
 
 void list_packages_run(struct rpc_call *call);
+void list_troubles_run(struct rpc_call *call); /* the op "packages-here" */
 void list_outdated_run(struct rpc_call *call);
 void list_here_run(struct rpc_call *call, unsigned p);
 

@@ -289,6 +289,30 @@ db_with_bad_stop() {
 	on a kill -0 "$(<db.a.pid)"
 }
 
+@test "also between an order and its bell" {
+	package db
+	runs_on a db
+	folder=$NODES/a/run/packages/db
+	mv "$folder"/bell{,.away}
+	op a package-move 'name: "db"'
+	eventually has_said 'package db stops on a'
+	nodes kill a packaged
+	mv "$folder"/bell{.away,}
+	nodes start a packaged
+	runs_on b db
+}
+
+@test "S1: a package whose keepers keep ending is not OK" {
+	package db
+	runs_on a db
+	echo nobody >"$NODES/a/state/node-name"
+	on a pkill -KILL -x holdfast-keeper
+	run eventually eval "on b holdfast status --json | grep -q 'its keeper on a keeps ending'"
+	rm "$NODES/a/state/node-name"
+	[ "$status" = 0 ]
+	eventually eval "nodes ask a packages-here | jq -e '.unkept == []'"
+}
+
 @test "S12: packaged is the node of its clusterd, whatever the machine calls itself now" {
 	package db
 	runs_on a db

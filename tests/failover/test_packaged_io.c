@@ -16,6 +16,7 @@
 #include <cmocka.h>
 
 #include "base/timing_cluster.h"
+#include "cluster/client/clusterd_client_io.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/daemon/packaged.h"
@@ -572,6 +573,33 @@ static void the_order_at_the_end_of_the_lease_is_repeated_until_it_is_written(vo
 	assert_int_equal(order.wanted, COPY_HALTED);
 }
 
+static void a_newer_lease_in_the_memory_of_clusterd_ends_too(void **state)
+{
+	json_t *progress = json_pack("{s:s, s:i, s:i}", "progress", "lease", "until_ns", 1,
+				     "stop_by_ns", 2);
+	char path[PATH_MAX];
+	int fd;
+
+	(void)state;
+	setenv("HOLDFAST_CLUSTERD_SOCKET", keeper_path(path, "db", "clusterd"), 1);
+	fd = creat(keeper_path(path, "db", "clusterd.memory"), 0600);
+	for (int is_over = 0; is_over <= 1; is_over++) {
+		const mono_t later = mono_add_ms(clock_now(), 3600000);
+		const struct clusterd_lease_times newest = { is_over ? clock_now() : later, later };
+
+		assert_true(pwrite(fd, &newest, sizeof newest, CLUSTERD_LEASE_AT) > 0);
+		copy_runs();
+		machine_lease_heard(progress);
+		machine_settle();
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS)); /* its second look */
+		machine_settle();
+		assert_int_equal(db->order.wanted, is_over ? COPY_HALTED : COPY_RUNNING);
+	}
+	close(fd);
+	unlink(path);
+	json_decref(progress);
+}
+
 static void a_late_stop_has_only_the_time_that_the_lease_leaves(void **state)
 {
 	const mono_t stop_by = mono_add_ms(clock_now(), conf.stop_ms / 2);
@@ -749,6 +777,7 @@ int main(void)
 		cmocka_unit_test(nothing_goes_up_on_an_evicted_node),
 		cmocka_unit_test(a_copy_stops_when_clusterd_refuses_the_lease),
 		cmocka_unit_test(the_order_at_the_end_of_the_lease_is_repeated_until_it_is_written),
+		cmocka_unit_test(a_newer_lease_in_the_memory_of_clusterd_ends_too),
 		cmocka_unit_test(a_late_stop_has_only_the_time_that_the_lease_leaves),
 		cmocka_unit_test(nothing_starts_with_an_old_cluster_file),
 		cmocka_unit_test(a_withdrawn_detach_counts_until_the_keeper_has_read_that),
