@@ -238,6 +238,22 @@ static int nesting_check(const struct package *inner, const struct package *oute
 	return 0;
 }
 
+/* Whoever has the log open keeps that mount busy, and the unmount itself has. */
+static int log_check(const struct package *logging, const struct package *mounting, struct err *err)
+{
+	for (unsigned i = 0; logging->log_file && i < mounting->resources_count; i++) {
+		const char *point = mount_point_of(&mounting->resources[i]);
+
+		if (point && is_below(logging->log_file, point))
+			return err_set(err, RC_CONFIG,
+				       "put it on a disk of the node, as under /var/log",
+				       "package %s: its script_log_file lies in %s, which package "
+				       "%s must unmount",
+				       logging->name, point, mounting->name);
+	}
+	return 0;
+}
+
 int packages_pair_check(const struct package *a, const struct package *b, struct err *err)
 {
 	if (strcmp(a->name, b->name) == 0)
@@ -255,7 +271,7 @@ int packages_pair_check(const struct package *a, const struct package *b, struct
 					       b->name);
 		}
 	}
-	return nesting_check(a, b, err) ?: nesting_check(b, a, err);
+	return nesting_check(a, b, err) ?: nesting_check(b, a, err) ?: log_check(a, b, err) ?: log_check(b, a, err);
 }
 
 int package_has_address(const struct package *package, const char *ip)
@@ -416,7 +432,8 @@ int packages_check(const struct package *const *packages, size_t count,
 			all.packages[all.count++] = packages[i];
 	}
 	for (size_t i = 0; i < all.count; i++) {
-		if (cluster_check(all.packages[i], conf, err) || dependencies_check(&all, i, err))
+		if (cluster_check(all.packages[i], conf, err) || dependencies_check(&all, i, err) ||
+		    log_check(all.packages[i], all.packages[i], err))
 			return RC_CONFIG;
 		for (size_t k = 0; k < i; k++)
 			if (packages_pair_check(all.packages[i], all.packages[k], err))

@@ -230,9 +230,24 @@ static int top_check(const struct taken *taken, const struct mounted *stack, siz
 			   : "is hidden by a mount on a folder above it");
 }
 
+/* The rules of the files see no links. The keeper has made the log, if it could. */
+static int has_log_inside(const struct keeper *keeper, const char *point)
+{
+	const size_t length = strlen(point);
+	char path[PATH_MAX], real[PATH_MAX];
+
+	keeper_log_path(keeper->package->name, keeper->package->log_file, path, sizeof path);
+	return realpath(path, real) && strncmp(real, point, length) == 0 && real[length] == '/';
+}
+
 /* A mount that is hidden takes no writes any more, and cannot be unmounted. */
 static int nesting_check(const struct keeper *keeper, const char *point, struct err *err)
 {
+	if (has_log_inside(keeper, point))
+		return err_set(err, RC_UNSUPPORTED, "change script_log_file",
+			       "%.200s: the package's log would lie inside, and keep it from being "
+			       "unmounted",
+			       point);
 	if (!mounted_below(point))
 		return taken_outer_check(keeper, point, err);
 	return err_set(err, RC_UNSUPPORTED,

@@ -473,3 +473,9 @@ finds() {
 	halt 'none halt*'
 	is_gone 'sleep 1080'
 }
+
+@test "nothing is mounted over the log of its package, not even through a link" {
+	inside sh -c 'mkdir /run/logged && ln -s logged /run/logs'
+	start 'script_log_file /run/logs/log' 'fs_name scratch' 'fs_directory /run/logged' 'fs_type tmpfs'
+	await 'halted start*log would lie inside*'
+}
