@@ -49,7 +49,7 @@ static int exit_statuses[KEEP_ITEMS];
 static mono_t orphaned_since[KEEP_ITEMS];
 
 static int has_news;   /* that are not written down yet */
-static int is_held_up; /* a call waits for an address */
+static int is_held_up; /* a call waits for an address, or for the lease */
 static mono_t read_at; /* the next try, if the order could not be read */
 
 /* ---- children ---- */
