@@ -138,8 +138,7 @@ static int reserve_spend(const char *name, size_t bytes)
 	return is_spent;
 }
 
-/* Likewise for one inode. */
-static int inode_spend(const char *name)
+int keeper_inode_spend(const char *name)
 {
 	char path[PATH_MAX];
 
@@ -159,7 +158,7 @@ static int file_put(const char *name, const char *file, const char *text)
 	snprintf(fresh, sizeof fresh, "%s~%d", keeper_path(path, name, file), (int)getpid());
 	do
 		fd = open(fresh, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	while (fd < 0 && errno == ENOSPC && inode_spend(name));
+	while (fd < 0 && errno == ENOSPC && keeper_inode_spend(name));
 	if (fd < 0)
 		return -1;
 	errno = ENOSPC; /* for a short write */

@@ -18,6 +18,7 @@
  *	memory		what the next keeper must know		the same
  *	result.N	how a call has ended			by the child that made it
  *	process.N	the main process of a service		by itself
+ *	added.IP	as in added_io.h			by cmmodnet
  *	lasting		an address has no lifetime		by cmmodnet, in a start by hand
  *
  * clusterd reads the text, `is_by_hand` of the order and `state` of the report (cluster/client/keepers_io.h).
@@ -66,6 +67,9 @@ const char *keeper_numbered(const char *file, unsigned number);
 
 /* Set room aside for the files of the package. 0, or -1 with errno. */
 int keeper_reserve(const char *name);
+
+/* Give one inode of that up. Returns 0, with ENOSPC, if none is left. */
+int keeper_inode_spend(const char *name);
 
 /* 0, or -1 with errno. The second takes the reference. */
 int keeper_file_put(const char *name, const char *file, const char *text);

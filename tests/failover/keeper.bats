@@ -132,10 +132,10 @@ few_inodes() {
 
 @test "with no free inode in /run a dead service is reported, and its package stops" {
 	few_inodes
-	start 'service_name s' 'service_cmd "exec sleep 1005"'
+	start 'service_name s' 'service_cmd "exec sleep 1055"'
 	await 'running*'
 	inodes_take
-	inside kill -KILL "$(eventually pid_of 'sleep 1005')"
+	inside kill -KILL "$(eventually pid_of 'sleep 1055')"
 	await 'failing service*'
 	halt 'service none'
 }
