@@ -12,6 +12,7 @@
 #include "cli/common/options.h"
 #include "cli/common/output.h"
 #include "cluster/client/clusterd_client_io.h"
+#include "failover/client/added_io.h"
 #include "failover/client/address_io.h"
 #include "failover/client/folder_io.h"
 #include "failover/client/keeper_io.h"
@@ -167,8 +168,8 @@ static int add(const struct resource *address, struct err *err)
 
 	if (rc == RC_STATE)
 		return address_validate(address, err) ?: add_alone(address, err);
-	if (rc)
-		return rc;
+	if (rc || added_note(package, address->name, err))
+		return err->rc;
 	if (order.is_by_hand)
 		return address_start(address, ADDRESS_LASTING, err);
 	return proof_await(package, &order, err) ?: address_start(address, ADDRESS_LEASED, err);
@@ -189,7 +190,12 @@ static int act(const char *arg, const char **result, struct err *err)
 		return address_validate(&address, err);
 	}
 	*result = given.adds ? "added" : "removed";
-	return given.adds ? add(&address, err) : address_stop(&address, err);
+	if (given.adds)
+		return add(&address, err);
+	if (address_stop(&address, err))
+		return err->rc;
+	added_forget(given.ip);
+	return 0;
 }
 
 static int run(struct cli *cli)

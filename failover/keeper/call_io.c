@@ -12,6 +12,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include "failover/client/added_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
@@ -68,11 +69,12 @@ static void remains_tell(const struct keeper *keeper, unsigned item)
 			   keeper->package->resources[item - 1].name);
 }
 
-static void package_clear(const struct keeper *keeper)
+static enum keep_outcome package_clear(const struct keeper *keeper, struct err *err)
 {
 	for (unsigned i = 1; i <= keeper->package->resources_count; i++)
 		item_clear(keeper, i);
 	program_await_end(keeper->group, 1, MONO_NEVER);
+	return added_remove(keeper->package->name, err) ? OUTCOME_FAILED : OUTCOME_DONE;
 }
 
 static int has_disks(const struct keeper *keeper)
@@ -338,9 +340,8 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 		err_set(&err, RC_INTERNAL, "make room there", "%s cannot be written",
 			keeper->folder);
 	} else if (group_begin(&err) == 0) {
-		if (item == 0)
-			package_clear(keeper);
-		result.outcome = item ? call_make(keeper, core, item, &err) : OUTCOME_DONE;
+		result.outcome = item ? call_make(keeper, core, item, &err)
+				      : package_clear(keeper, &err);
 	}
 	if (result.outcome != OUTCOME_DONE)
 		error_words(&err, result.text, sizeof result.text);

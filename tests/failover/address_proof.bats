@@ -68,3 +68,32 @@ while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
 	on a holdfast package add web --address 10.13.0.50 --set ip_route=10.13.0.0/24
 	on a ip route get 10.13.0.251 | grep 'src 10.13.0.1 '
 }
+
+@test "a start on a frozen node waits for the lease, and that is no failure" {
+	cluster 2 --packages --guard --set 'NO_QUORUM_POLICY freeze'
+	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || { touch $PWD/begun; until [ -e $PWD/go ]; do sleep 0.1; done; }" >gate
+	chmod 755 gate
+	printf '%s\n' 'package_name web' 'node_name a' "external_pre_script $PWD/gate" "ip_address $ip" >web.conf
+	op a package-apply "texts: [$(jq -Rs . web.conf)]"
+	eventually test -e begun
+	nodes away lock
+	nodes pause b
+	await a '.quorate | not'
+	touch go
+	eventually grep -q "address $ip" "$NODES/a/run/packages/web/report"
+	run ! grep "address $ip: start" "$NODES/a/state/packages/web.log"
+	nodes power off b
+	nodes back lock a
+	runs_on a web
+}
+
+@test "S11: the address of a script that gets no stop ends with its package" {
+	cluster 2 --packages
+	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || { cmmodnet -a -i $ip 10.13.1.0 && [ \$SG_NODE = b ] || exit 2; }" >script
+	chmod 755 script
+	printf '%s\n' 'package_name web' 'node_name a' 'node_name b' "external_script $PWD/script" >web.conf
+	op a package-apply "texts: [$(jq -Rs . web.conf)]"
+	runs_on b web
+	[ -z "$(on a ip address show to $ip)" ]
+	[ -n "$(on b ip address show to $ip)" ]
+}

@@ -16,6 +16,7 @@
 
 #include <cmocka.h>
 
+#include "failover/client/added_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "host/confine.h"
@@ -141,6 +142,12 @@ struct known known_of(pid_t pid)
 void keeper_say(const char *fmt, ...)
 {
 	(void)fmt;
+}
+
+int added_remove(const char *name, struct err *err)
+{
+	(void)name, (void)err;
+	return 0;
 }
 
 void launch_under_lease(void)
