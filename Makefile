@@ -69,6 +69,9 @@ CFLAGS ?= -O2 -g
 VARIANT_CFLAGS = -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2 $(HARDENING) -ffile-prefix-map=$(CURDIR)=.
 VARIANT_LDFLAGS :=
 NO_UNDEFINED := -Wl,-z,defs
+# A unit test runs for less time than the optimiser would spend on it. Simulators and models do not.
+BRIEF_TESTS := $(filter-out %_sim.c %_model.c,$(wildcard tests/*/test_*.c))
+$(BRIEF_TESTS:%.c=$(B)/obj/%.o): private VARIANT_CFLAGS += -O0 -U_FORTIFY_SOURCE -Wno-format-truncation
 else
 CFLAGS ?= -O1 -g1
 SANITIZERS := $(if $(filter fuzz,$(VARIANT)),fuzzer-no-link$(comma),)address,undefined

@@ -62,17 +62,23 @@ declare -A portal=([lock]=251 [data]=252)
 count=0 lock=file guard='' watchdog=2 reboot='' bmc='' ipv6='' packages='' bare='' systemd='' group='' nodes=() machines=() shared=()
 # shellcheck source=/dev/null
 [ ! -e "$NODES/settings" ] || source "$NODES/settings"
-# The suites ask thousands of times, and reading these takes longer than the answer.
-if [[ ! ${1:-} =~ ^(ask|is|await|url|powered)$ ]]; then
-	source "$here/nodes/room.sh"
-	source "$here/nodes/machine.sh"
-	source "$here/nodes/systemd.sh"
-fi
 
 die() {
 	echo "nodes.sh: $*" >&2
 	exit 1
 }
+
+source "$here/nodes/reach.sh"
+# The suites give these thousands of times, and reading the rest takes longer than they do.
+case ${1:-} in
+ask | is | await | powered | on)
+	"do_$1" "${@:2}"
+	exit
+	;;
+esac
+source "$here/nodes/room.sh"
+source "$here/nodes/machine.sh"
+[[ -z $systemd ]] || source "$here/nodes/systemd.sh"
 
 say() { echo "$EPOCHREALTIME $*" >>"$NODES/log"; }
 
@@ -86,7 +92,8 @@ patiently() {
 	local end=$((SECONDS + ${NODES_PATIENCE:-90})) tries=0
 	until "$@"; do
 		[ "$SECONDS" -lt "$end" ] || { echo "nodes.sh: never true: $*" >&2 && return 1; }
-		if [ $((tries += 1)) -lt 4 ]; then sleep 0.03; else sleep 0.25; fi
+		# Nobody writes there. sleep(1) would cost more than most tries.
+		read -rt "0.$((++tries < 8 ? 0 : 2))3" _ <>"$NODES/never" || true
 	done
 }
 
@@ -138,6 +145,7 @@ do_up() {
 	nodes=("${machines[@]:0:count}")
 	group=room.$SRANDOM
 	mkdir -p "$NODES/jail"
+	mkfifo "$NODES/never"
 	declare -p count lock guard watchdog reboot bmc ipv6 packages bare systemd group nodes machines shared >"$NODES/settings"
 	(umask 077 && configuration >"$NODES/cluster.conf")
 	detached "$self" keeper "$owner"
@@ -151,21 +159,6 @@ do_down() {
 	flock "$NODES/keeper.lock" true
 }
 
-clusterd_ask() { "$HOLDFAST_BUILD/tests/daemon_ask" "$NODES/$1/run/clusterd.sock" "$2"; }
-
-do_ask() { clusterd_ask "$1" "{\"op\":\"$2\"${3:+,$3}}"; }
-
-do_is() {
-	local status
-	status=$(do_ask "$1" status 2>/dev/null) && jq -e "$2" <<<"$status" >/dev/null
-}
-
-do_await() {
-	[ -n "$(clusterd_ask "$1" "statuses:${NODES_PATIENCE:-90}" |
-		jq -n "first(inputs | select([try ($2)] | last)) | true")" ] ||
-		die "never true of $1: $2"$'\n'"$(do_ask "$1" status 2>&1 | tail -n 1)"
-}
-
 is_created() { [[ $(do_ask a create) == *'"ok":true'* ]] || do_is a '.epoch > 0'; }
 
 do_form() {
@@ -176,10 +169,8 @@ do_form() {
 	done
 }
 
-do_powered() { [ -e "$NODES/$1/pid" ]; }
-
 case ${1:-} in
-up | down | form | ask | is | await | url | powered | keeper) ;;
+up | down | form | url | keeper) ;;
 *)
 	declare -F "do_${1:-}" >/dev/null || die "$(sed -n '/shellcheck/d; /^[^#]/q; 8,$s/^#//p' "$self")"
 	[ -n "${NODES_INSIDE:-}" ] || room_enter "$self" "$@"

@@ -363,7 +363,7 @@ with_sysfs() { unshare --mount sh -c 'mount --bind sys /sys/dev && exec "$@"' sh
 
 # apart: run the script on stdin with processes and mounts of its own; $1 is the device
 apart() {
-	{ declare -f eventually is_over && cat; } >script
+	{ declare -f nap eventually is_over && cat; } >script
 	unshare --pid --fork --kill-child --mount-proc bash -e script "$device" 3>&-
 }
 

@@ -86,8 +86,9 @@ shift 4
 mount -t tmpfs -o nodev,mode=755 dev "$dir/dev"
 for node in null zero full random urandom tty; do
 	: >"$dir/dev/$node"
-	mount --bind "/dev/$node" "$dir/dev/$node"
-done
+	echo "/dev/$node ${dir// /\\040}/dev/$node none bind"
+done >"$dir/fstab"
+mount --all --fstab "$dir/fstab"
 mkdir "$dir/dev/pts" "$dir/dev/shm"
 mount --bind /dev/pts "$dir/dev/pts"
 mount -t tmpfs shm "$dir/dev/shm"

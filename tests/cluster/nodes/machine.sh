@@ -7,13 +7,6 @@
 
 ports() { printf "link set %s $2\n" "$1"{0,1,2} | ip -batch -; }
 
-do_on() {
-	first_of "$NODES/$1/pid" || die "$1 is off"
-	echo 0 >"/run/groups/$group/$1/cgroup.procs"
-	[ -z "$systemd" ] || systemd_join "$1/guests"
-	exec nsenter --target "$first" --mount --net --pid --ipc --uts --cgroup --wdns="$PWD" "${@:2}"
-}
-
 # The network namespace outlives the machine. What its services have added must not.
 addresses_forget() { printf 'address flush dev eth%s\n' {0,1,2}' '{secondary,noprefixroute} | ip -4 -n "$1" -force -batch - || true; }
 
@@ -110,14 +103,14 @@ machine_mounts() {
 	mount -t tmpfs -o mode=755 class /sys/class/watchdog
 	mkdir /run/holdfast /run/fake
 	[ -z "$bare" ] || mkdir -p /run/systemd/system
-	cat /proc/sys/kernel/random/uuid >/run/boot_id
-	mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
+	printf '%s\n' "$(</proc/sys/kernel/random/uuid)" >/run/boot_id
 	# This /proc is a new one, without the cover of the jail.
 	[ ! -e /proc/sysrq-trigger ] || mount --bind "$NODES/jail/sysrq-trigger" /proc/sysrq-trigger
-	[ ! -e /etc/machine-id ] || mount --bind "$NODES/$1/machine-id" /etc/machine-id
-	mount --bind "$NODES/$1/run" /run/holdfast
-	mount --bind "$NODES/$1/etc" /etc/holdfast
-	mount --bind "$NODES/$1/state" /var/lib/holdfast
+	local binds=(/run/boot_id /proc/sys/kernel/random/boot_id "$NODES/$1/run" /run/holdfast
+		"$NODES/$1/etc" /etc/holdfast "$NODES/$1/state" /var/lib/holdfast)
+	[ ! -e /etc/machine-id ] || binds+=("$NODES/$1/machine-id" /etc/machine-id)
+	printf '%s %s none bind\n' "${binds[@]// /\\040}" >/run/fake/fstab
+	mount --all --fstab /run/fake/fstab
 }
 
 machine_disks() {
@@ -174,7 +167,7 @@ do_daemon() {
 }
 
 listens_or_ended() {
-	[ ! -e "/run/holdfast/$1.started" ] || grep -q " 00010000 .*/${1/dogd/dog}.sock" /proc/net/unix
+	[ ! -e "/run/holdfast/$1.started" ] || [[ $(</proc/net/unix) =~ \ 00010000\ [[:print:]]*/${1/dogd/dog}.sock ]]
 }
 
 daemon_start() {

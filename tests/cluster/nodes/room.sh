@@ -12,22 +12,6 @@ detached() (
 	exec setsid --fork "$@" </dev/null >>"$NODES/log" 2>&1
 )
 
-# first_of FILE: sets first, the child of the `unshare --fork` whose process the file names
-first_of() {
-	local parent
-	first=
-	{ read -r parent <"$1" && read -r first _ <"/proc/$parent/task/$parent/children"; } 2>/dev/null || [ -n "$first" ]
-}
-
-room_enter() {
-	first_of "$NODES/room.pid" || die "$NODES is not up"
-	unset HOLDFAST_{STATE_DIR,KEY_FILE,CONF,SYSFS} HOLDFAST_{CLUSTERD,LOCKD,WATCHDOG}_SOCKET NOTIFY_SOCKET
-	export NODES_INSIDE=1 PATH=$NODES/bin:$HOLDFAST_BUILD/bin:$PATH HOLDFAST_AGENT_PATH=$HOLDFAST_BUILD/bin
-	[ -z "${shared[*]}" ] || export ASAN_OPTIONS=${ASAN_OPTIONS:-}:verify_asan_link_order=0
-	exec nsenter --target "$first" --mount --net --pid --ipc --uts --wdns="$PWD" \
-		setpriv --bounding-set=-sys_boot,-sys_module "$@"
-}
-
 do_room() { exec "$@"; }
 
 # Outside the room: ends it with its owner, and removes the control groups, which would outlive it.
@@ -160,7 +144,7 @@ do_furnish() {
 	script "$NODES/bin/systemctl" systemctl
 	for node in "${machines[@]}"; do
 		mkdir -p "$NODES/$node"/{etc,state,bmc1}
-		tr -d - </proc/sys/kernel/random/uuid >"$NODES/$node/machine-id"
+		printf '%08x%08x%08x%08x\n' $SRANDOM $SRANDOM $SRANDOM $SRANDOM >"$NODES/$node/machine-id"
 	done
 	for node in ${bmc:+"${nodes[@]}"}; do
 		number_of "$node"

@@ -34,14 +34,6 @@ systemd_furnish() {
 	done
 }
 
-# systemd_join GROUP: this process enters a control group of a machine, and finds the installed programs
-systemd_join() {
-	mkdir -p "/run/unified/$group/$1"
-	echo 0 >"/run/unified/$group/$1/cgroup.procs"
-	PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin
-	unset HOLDFAST_AGENT_PATH
-}
-
 # Nobody on a machine can kill its first process.
 systemd_reset_await() { read -r <"$NODES/$1/reset" && first_of "$NODES/$1/pid" && kill -KILL "$first"; }
 
