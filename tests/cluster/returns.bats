@@ -180,16 +180,10 @@ cuts_are() { [ "$(grep 'cutting the power of b: ' "$NODES/log" | grep -c 'read b
 	nodes is a '.lost == ["b"]'
 }
 
-@test "it stays out also if a retry has proven it off" {
-	install /dev/stdin fence_once <<-END
-		#!/bin/sh
-		case \$(cat) in
-		*action=off*) ! mkdir $PWD/asked ;;
-		*action=status*) echo 'Status: OFF'; exit 2 ;;
-		esac
-	END
+@test "it stays out also if a later level has proven it off" {
 	cluster 2 --bmc --watchdog 60 --set 'POWER_ON_AFTER_FENCE no' --set 'FENCE_TIMEOUT 600'
-	sed "s,fence_ipmi,$PWD/fence_once\nFENCE_CUTS_POWER yes," "$NODES/cluster.conf" >next.conf
+	sed -e 's,^FENCE_DEVICE bmc-a,FENCE_DEVICE mute\nFENCE_AGENT /usr/bin/false\nFENCE_CUTS_POWER yes\n&,' \
+		-e 's/FENCE_LEVEL 1 bmc-b/FENCE_LEVEL 1 mute\nFENCE_LEVEL 2 bmc-b/' "$NODES/cluster.conf" >next.conf
 	nodes ask a apply "\"text\":$(jq -Rs . next.conf)"
 	for node in a b; do logged "$node" 'has the new configuration'; done
 	for node in a b; do await "$node" '.quorate and .config.in_force and (.config.log_differs | not)'; done

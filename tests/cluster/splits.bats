@@ -63,7 +63,7 @@ print(end - size, size)' "$NODES/lock.disk"
 	[[ $output == *'node b: the lock disk has shown it in a cluster without this node'* ]]
 	# What was seen once counts for good.
 	nodes stop b lockd
-	nodes restart a clusterd
+	nodes restart a lockd clusterd
 	await a .quorate
 	beats_pass a 10
 	for node in a b; do nodes is "$node" '.quorate and (.lost | length) == 1 and all(.nodes[]; .reset_in_ms == null)'; done
