@@ -475,7 +475,7 @@ finds() {
 }
 
 @test "nothing is mounted over the log of its package, not even through a link" {
-	inside sh -c 'mkdir /run/logged && ln -s logged /run/logs'
+	inside sh -c 'mkdir /run/logged && chattr +i /run/logged; ln -s logged/in /run/logs'
 	start 'script_log_file /run/logs/log' 'fs_name scratch' 'fs_directory /run/logged' 'fs_type tmpfs'
 	await 'halted start*log would lie inside*'
 }
