@@ -205,10 +205,10 @@ int keeper_loop(struct keeper *keeper, struct err *err);
 /* The item has a new call. */
 void lapse_forget(unsigned item);
 
-/* Before that begins: must it wait for an address or the lease to return? */
+/* Before that begins: must it wait for an address to return? */
 int lapse_holds_up(const struct keeper *keeper, const struct keeper_core *core, unsigned item);
 
-/* LAPSE_IN_CALL is told only of addresses, agents and units, for only their calls can be made again. */
+/* LAPSE_IN_CALL is told only of agents and units, for only their calls can be made again. */
 enum keep_lapse lapse_look(const struct keeper *keeper, const struct keeper_core *core,
 			   unsigned item);
 

@@ -589,6 +589,7 @@ void keep_step(struct keeper_core *core, const struct keep_event *event, struct 
 	time_charge(core, event);
 	core->knows_all = event->kind == KEEP_TIME;
 	core->now = event->now;
+	core->is_frozen = event->is_frozen;
 	core->wake = MONO_NEVER;
 	core->doing[0] = '\0';
 	core->out = out;

@@ -156,6 +156,7 @@ struct keep_event {
 	/* With KEEP_ORDER and KEEP_DONE, for each item: an agent with processes in its control group. */
 	unsigned char has_processes[KEEP_ITEMS];
 	unsigned char lapses[KEEP_ITEMS]; /* in every event: enum keep_lapse */
+	int is_frozen; /* in every event: there is no lease, and by NO_QUORUM_POLICY no halt follows */
 	unsigned char has_written
 		[KEEP_ITEMS]; /* likewise: the disk that it stops, since the last event */
 	unsigned wish;
@@ -194,6 +195,7 @@ struct keeper_core {
 	enum keep_lock lock;
 	enum keep_act asked; /* of the lock, last */
 	int is_doomed;	     /* as in the last KEEP_LOCK */
+	int is_frozen;	     /* as in the last event */
 	int knows_all;	     /* the event is KEEP_TIME, which follows all results */
 	int is_counting;     /* the time, against run_script_timeout */
 	mono_t now, wake, again_at, asked_until, rough_at, revoke_at;

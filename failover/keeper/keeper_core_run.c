@@ -7,6 +7,7 @@
 #include "failover/keeper/keeper_core_parts.h"
 
 enum { START_PAUSE_MS = 500 }; /* between two restarts */
+enum { FROZEN_LOOK_MS = 100 };
 
 /* ---- failures ---- */
 
@@ -142,6 +143,10 @@ void keep_started(struct keeper_core *core, unsigned item, enum keep_outcome out
 	}
 	if (outcome == OUTCOME_FAILED && ahead_excuse(core, item))
 		return;
+	/* An address needs the lease. */
+	if (outcome == OUTCOME_FAILED && core->is_frozen &&
+	    keep_kind(core, item) == RESOURCE_ADDRESS)
+		return;
 	it->is_refused |= outcome == OUTCOME_REFUSED || outcome == OUTCOME_HOPELESS;
 	if (outcome == OUTCOME_TAKEN && !it->is_off &&
 	    !(it->has_started && core->order.is_maintained))
@@ -181,6 +186,16 @@ static int is_proven(struct keeper_core *core, unsigned item)
 			  : lacks & PROVEN_ADDRESSES ? "has lost its addresses"
 						     : "can write no more");
 	return !lacks;
+}
+
+/* A frozen node keeps what runs, and restarts it. Nothing else starts or is promoted. */
+static int awaits_lease(struct keeper_core *core, unsigned item)
+{
+	if (!core->is_frozen)
+		return 0;
+	keep_word(core->doing, "%s waits for quorum", KEEP_NAME(core, item));
+	keep_is_due(core, keep_after(core, FROZEN_LOOK_MS));
+	return 1;
 }
 
 static void item_start(struct keeper_core *core, unsigned item)
@@ -238,7 +253,7 @@ static int start_on(struct keeper_core *core)
 		    follows_service_ahead(core, i))
 			return 0;
 		if (it->state == ITEM_DOWN && !it->call && !it->has_started &&
-		    keep_is_due(core, it->start_at)) {
+		    keep_is_due(core, it->start_at) && !awaits_lease(core, i)) {
 			if (is_proven(core, i)) {
 				item_start(core, i);
 			} else if (!it->is_deferred && may_defer(core, i)) {
@@ -430,7 +445,8 @@ static void role_on(struct keeper_core *core)
 
 	if (i && core->items[i].state == ITEM_UP && !core->items[i].call &&
 	    !is_in_restart(core, i) &&
-	    (!promotes || (!core->items[i].is_role_unsure && is_proven(core, i))))
+	    (!promotes ||
+	     (!core->items[i].is_role_unsure && !awaits_lease(core, i) && is_proven(core, i))))
 		keep_call(core, i, promotes ? CALL_PROMOTE : CALL_DEMOTE);
 }
 

@@ -3,10 +3,8 @@
  * lapse_io.c - notices that a floating address was missing during a call; see docs/addresses.md. Caller: loop_io.c.
  *
  * The kernel tells when it got each address. So a lapse shows even after the address is back, and without clusterd.
- * Under NO_QUORUM_POLICY freeze a missing lease holds up a start in the same way.
  */
 #include "base/timing_cluster.h"
-#include "cluster/client/clusterd_client_io.h"
 #include "failover/client/address_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/clock.h"
@@ -39,16 +37,6 @@ static int is_watched(const struct keeper *keeper, const struct keeper_core *cor
 	       keeper->package->resources[item - 1].kind > RESOURCE_ADDRESS;
 }
 
-/* A frozen node keeps what runs, and restarts it. Nothing else starts or is promoted, and no order to halt will come. */
-static int is_frozen(const struct keeper *keeper, const struct keep_item *it)
-{
-	struct clusterd_lease_times lease;
-
-	return ((it->call == CALL_START && !it->has_started) || it->call == CALL_PROMOTE) &&
-	       !keeper->order.is_by_hand && clusterd_lease_read(&lease) &&
-	       mono_is_never(lease.stop_by) && mono_reached(clock_now(), lease.until);
-}
-
 void lapse_forget(unsigned item)
 {
 	items[item].watch.count = 0;
@@ -57,10 +45,9 @@ void lapse_forget(unsigned item)
 
 int lapse_holds_up(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
 {
-	items[item].is_waiting = is_frozen(keeper, &core->items[item]) ||
-				 (is_watched(keeper, core, item) &&
-				  is_lapse(keeper, address_watch_begin(&items[item].watch,
-								       keeper->package)));
+	items[item].is_waiting = is_watched(keeper, core, item) &&
+				 is_lapse(keeper,
+					  address_watch_begin(&items[item].watch, keeper->package));
 	return items[item].is_waiting;
 }
 
@@ -69,9 +56,6 @@ enum keep_lapse lapse_look(const struct keeper *keeper, const struct keeper_core
 {
 	const enum resource_kind kind = keeper->package->resources[item - 1].kind;
 
-	if (is_frozen(keeper, &core->items[item]) &&
-	    (items[item].is_waiting || kind == RESOURCE_ADDRESS))
-		return items[item].is_waiting ? LAPSE_AWAITED : LAPSE_IN_CALL;
 	if (!is_watched(keeper, core, item))
 		return LAPSE_NONE;
 	if (items[item].is_waiting)

@@ -17,6 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cluster/client/clusterd_client_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/taken_io.h"
@@ -49,7 +50,7 @@ static int exit_statuses[KEEP_ITEMS];
 static mono_t orphaned_since[KEEP_ITEMS];
 
 static int has_news;   /* that are not written down yet */
-static int is_held_up; /* a call waits for an address, or for the lease */
+static int is_held_up; /* a call waits for an address */
 static mono_t read_at; /* the next try, if the order could not be read */
 
 /* ---- children ---- */
@@ -207,6 +208,14 @@ static int has_written(unsigned item)
 	return 1;
 }
 
+static int is_frozen(void)
+{
+	struct clusterd_lease_times lease;
+
+	return !keeper->order.is_by_hand && clusterd_lease_read(&lease) &&
+	       mono_is_never(lease.stop_by) && mono_reached(clock_now(), lease.until);
+}
+
 static void step(struct keep_event event)
 {
 	struct keep_out out;
@@ -220,6 +229,7 @@ static void step(struct keep_event event)
 	while (has_event) {
 		has_event = 0;
 		event.now = clock_now();
+		event.is_frozen = is_frozen();
 		keep_step(core, &event, &out);
 		for (unsigned i = 0; i < out.count; i++) {
 			const unsigned item = out.actions[i].item;

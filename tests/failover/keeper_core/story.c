@@ -9,7 +9,7 @@ struct keeper_core core;
 struct keep_order order;
 struct keep_out out;
 mono_t now;
-int has_processes;
+int has_processes, is_frozen;
 
 const char *step(struct keep_event event)
 {
@@ -20,6 +20,7 @@ const char *step(struct keep_event event)
 	char *at = told;
 
 	event.now = now;
+	event.is_frozen = is_frozen;
 	event.text = "why";
 	event.has_processes[1] = (unsigned char)has_processes;
 	keep_step(&core, &event, &out);

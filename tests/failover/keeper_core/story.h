@@ -31,6 +31,7 @@ extern struct keep_order order;
 extern struct keep_out out;
 extern mono_t now;
 extern int has_processes; /* item 1 */
+extern int is_frozen;
 
 /* A new core for the package. */
 void core_make(int is_guarded);
