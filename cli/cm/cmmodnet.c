@@ -126,10 +126,9 @@ static int others_await(const char *ip, struct err *err)
 }
 
 /* No lock stands behind it. So the others are asked again: of two that add it at once, the later one sees the earlier. */
-static int add_alone(const struct resource *address, struct err *err)
+static int add_alone(const struct resource *address, int is_new, struct err *err)
 {
 	struct err ignored;
-	const int is_new = address_check(address, &ignored) != 0;
 
 	if (others_await(address->name, err) || address_start(address, ADDRESS_LEASED, err))
 		return err->rc;
@@ -159,20 +158,25 @@ static int order_read(const char *package, struct keeper_order *order, struct er
 	return rc;
 }
 
-/* The script of a package that was started by hand has no lease to rest on. */
+/* The script of a package that was started by hand has no lease to rest on. An address that is here already keeps its owner. */
 static int add(const struct resource *address, struct err *err)
 {
 	const char *package = getenv("SG_PACKAGE_NAME");
 	struct keeper_order order;
+	struct err ignored;
 	const int rc = package ? order_read(package, &order, err) : RC_STATE;
+	int is_new;
 
-	if (rc == RC_STATE)
-		return address_validate(address, err) ?: add_alone(address, err);
-	if (rc || added_note(package, address->name, err))
+	if (rc ? rc != RC_STATE : !order.is_by_hand && proof_await(package, &order, err))
 		return err->rc;
-	if (order.is_by_hand)
-		return address_start(address, ADDRESS_LASTING, err);
-	return proof_await(package, &order, err) ?: address_start(address, ADDRESS_LEASED, err);
+	is_new = address_check(address, &ignored) != 0;
+	if (is_new)
+		added_forget(address->name);
+	if (rc == RC_STATE)
+		return address_validate(address, err) ?: add_alone(address, is_new, err);
+	if (is_new && added_note(package, address->name, err))
+		return err->rc;
+	return address_start(address, order.is_by_hand ? ADDRESS_LASTING : ADDRESS_LEASED, err);
 }
 
 static int act(const char *arg, const char **result, struct err *err)
@@ -190,12 +194,7 @@ static int act(const char *arg, const char **result, struct err *err)
 		return address_validate(&address, err);
 	}
 	*result = given.adds ? "added" : "removed";
-	if (given.adds)
-		return add(&address, err);
-	if (address_stop(&address, err))
-		return err->rc;
-	added_forget(given.ip);
-	return 0;
+	return given.adds ? add(&address, err) : address_stop(&address, err);
 }
 
 static int run(struct cli *cli)

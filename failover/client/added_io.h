@@ -12,7 +12,7 @@
 /* Before the address is added. 0, or RC_INTERNAL. */
 int added_note(const char *package, const char *ip, struct err *err);
 
-/* After it was removed, by whomever. */
+/* Before anybody takes the address. An old note would let another package remove it. */
 void added_forget(const char *ip);
 
 /* Remove those that are left. Returns as address_stop(), and may wait as long. */

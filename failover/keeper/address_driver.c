@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "failover/client/added_io.h"
 #include "failover/client/address_io.h"
 #include "failover/keeper/keeper.h"
 #include "host/file.h"
@@ -25,6 +26,7 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 
 static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
+	added_forget(resource->name);
 	return address_start(resource, keeper->order.is_by_hand ? ADDRESS_LASTING : ADDRESS_LEASED,
 			     err);
 }

@@ -80,7 +80,7 @@ while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
 	nodes pause b
 	await a '.quorate | not'
 	touch go
-	eventually grep -q "address $ip" "$NODES/a/run/packages/web/report"
+	eventually grep -q "address $ip waits for quorum" "$NODES/a/run/packages/web/report"
 	run ! grep "address $ip: start" "$NODES/a/state/packages/web.log"
 	nodes power off b
 	nodes back lock a
@@ -96,4 +96,17 @@ while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
 	runs_on b web
 	[ -z "$(on a ip address show to $ip)" ]
 	[ -n "$(on b ip address show to $ip)" ]
+}
+
+@test "but not once another has taken it, nor if another had it first" {
+	cluster 2 --packages
+	on a holdfast package add first --node a --address 10.13.1.52
+	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || for n in 0 1 2; do cmmodnet -a -i 10.13.1.5\$n 10.13.1.0; done" >script
+	chmod 755 script
+	on a holdfast package add old --node a --set "external_script=$PWD/script"
+	for n in 0 1; do on a cmmodnet -r -i 10.13.1.5$n 10.13.1.0; done
+	on a holdfast package add web --node a --address 10.13.1.50
+	on a cmmodnet -a -i 10.13.1.51 10.13.1.0
+	on a holdfast package stop old
+	for n in 0 1 2; do has a 10.13.1.5$n; done
 }

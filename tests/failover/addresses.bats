@@ -128,6 +128,7 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	subnets_are true,true,true,false
 	nodes plug a 1
 	logged a 'eth1 takes the floating addresses of eth3'
+	[ -z "$(on a ip address show dev eth3 to 10.13.1.54)" ]
 	for ip in 10.13.1.54 fd13:1::54; do
 		eventually nodes room "$lan" greet "$ip"
 		driver a stop "$ip"
