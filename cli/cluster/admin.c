@@ -366,6 +366,17 @@ void admin_know(struct admin *admin, const struct cluster_conf *conf)
 
 /* ---- waiting ---- */
 
+/* What holds a node up, by its status; "": nothing is known. */
+static const char *hindrance_of(const json_t *status)
+{
+	if (member_text(status, "why")[0] ||
+	    !member_is_true(json_object_get(status, "config"), "log_differs"))
+		return member_text(status, "why");
+	return member_text(status, "restart_why")[0]
+		       ? member_text(status, "restart_why")
+		       : "it has not written the new file yet; its disk may be full or slow";
+}
+
 int admin_await(struct admin *admin, unsigned node, const char *what,
 		int (*test)(const json_t *status, const void *context), const void *context)
 {
@@ -379,8 +390,7 @@ int admin_await(struct admin *admin, unsigned node, const char *what,
 
 		if (!status && admin->err.rc == RC_PRIVILEGE)
 			return RC_PRIVILEGE;
-		snprintf(why, sizeof why, "%s",
-			 status ? member_text(status, "why") : admin->err.text);
+		snprintf(why, sizeof why, "%s", status ? hindrance_of(status) : admin->err.text);
 		json_decref(status);
 		if (is_done)
 			return 0;

@@ -81,6 +81,9 @@ static int change(struct admin *admin)
 			  "The lock disk needs lockd. Run now on each node: systemctl start lockd");
 	rc = check_await(admin, member_text(answer, "hash"), &members);
 	json_decref(answer);
+	if (rc == RC_TIMEOUT)
+		cli_warn(admin->cli, "the change is in the log, and stands: each node takes it as "
+				     "soon as it can");
 	if (rc)
 		return rc;
 	admin_say(admin, "done", "The configuration is in force on %s.",

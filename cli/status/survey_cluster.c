@@ -170,7 +170,12 @@ static void report_look(struct survey *survey, const json_t *report)
 			    "on NAMES: holdfast watchdog status", "its watchdog is not renewed: %s",
 			    member_text(watchdog, "why"));
 	if (member_is_true(report, "quorate") &&
-	    !member_is_true(json_object_get(report, "config"), "in_force"))
+	    member_is_true(json_object_get(report, "config"), "log_differs"))
+		survey_find(survey, SURVEY_DEGRADED, "it takes no lock, and fences nobody",
+			    "holdfast status --watch; if it stays so: holdfast explain",
+			    "it has not taken the newest configuration yet");
+	else if (member_is_true(report, "quorate") &&
+		 !member_is_true(json_object_get(report, "config"), "in_force"))
 		survey_find(
 			survey, SURVEY_DEGRADED,
 			"the former votes still count, and the former arbiters but for a lock disk",

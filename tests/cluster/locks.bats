@@ -105,10 +105,12 @@ teardown() { locks_teardown; }
 @test "S5: a node whose file has a change that was taken back proves nothing until it has restarted" {
 	cluster 2 --watchdog 60 --set 'MEMBER_TIMEOUT 4s'
 	ln -sf /run/x "$NODES/b/state/clusterd.lock"
-	apply '1a IO_DRAIN_TIME 100ms'
-	await b .restart_why
+	await a .config.in_force
+	sed '1a IO_DRAIN_TIME 100ms' "$NODES/cluster.conf" | install -m 600 /dev/stdin next.conf
+	run -1 on a cmapplyconf -f --timeout 10 -C "$PWD/next.conf"
+	[[ $output == *'is in the log, and stands'*'in vain for b'*clusterd.lock* ]]
 	await a '.timing.drain_ms == 100 and .config.in_force and .quorate'
-	apply '/IO_DRAIN_TIME/d'
+	eventually applied "$(jq -Rs . "$NODES/cluster.conf")"
 	await a '.timing.drain_ms != 100 and .config.in_force and .quorate'
 	await b .config.in_force
 	nodes is b .config.log_differs
