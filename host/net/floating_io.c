@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -95,6 +96,21 @@ static int refused(const struct floating *it, enum floating_side side, int error
 		       strerror(error));
 }
 
+/* S5: an interface that is not found may have been renamed, and then it still has the address. Returns 0 or -errno. */
+static int renamed_remove(const struct floating *it, enum floating_side side)
+{
+	const unsigned other = if_nametoindex(it->interfaces[!side]);
+	struct netlink_address *all;
+	size_t count;
+	int rc = netlink_addresses(&all, &count);
+
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		if (all[i].is_floating && all[i].device != other && ip_same(&all[i].ip, &it->ip))
+			rc = netlink_address_remove(all[i].device, &all[i].ip);
+	free(all);
+	return rc;
+}
+
 int floating_put(const struct floating *it, enum floating_side side, unsigned device,
 		 uint32_t lifetime_s, struct err *err)
 {
@@ -102,6 +118,8 @@ int floating_put(const struct floating *it, enum floating_side side, unsigned de
 	const struct ip ip = floating_address_on(it, side);
 	int rc = netlink_address_put(device, &ip, lifetime_s);
 
+	if (!device)
+		renamed_remove(it, side);
 	if (rc)
 		return refused(it, side, -rc, err);
 	for (size_t i = 0, count = routes_on(it, side, routes); i < count; i++) {
@@ -121,11 +139,11 @@ int floating_remove(const struct floating *it, enum floating_side side, struct e
 	const struct ip ip = floating_address_on(it, side);
 	int rc;
 
-	if (!device)
+	if (!*it->interfaces[side])
 		return 0;
-	for (size_t i = routes_on(it, side, routes); i-- > 0;)
+	for (size_t i = routes_on(it, side, routes); device && i-- > 0;)
 		netlink_route_remove(device, &routes[i], &ip);
-	rc = netlink_address_remove(device, &ip);
+	rc = device ? netlink_address_remove(device, &ip) : renamed_remove(it, side);
 	return rc ? refused(it, side, -rc, err) : 0;
 }
 
