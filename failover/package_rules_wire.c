@@ -300,6 +300,25 @@ static const char *address_owner(const struct cluster_conf *conf, const char *ip
 	return NULL;
 }
 
+/* A daemon that loses its files could not even undo the mount. */
+static int own_folders_check(const struct package *package, struct err *err)
+{
+	static const char *const folders[] = { "/run/holdfast/", "/var/lib/holdfast/",
+					       "/etc/holdfast/" };
+
+	for (unsigned i = 0; i < package->resources_count; i++) {
+		const char *point = mount_point_of(&package->resources[i]);
+
+		for (size_t f = 0; point && f < sizeof folders / sizeof *folders; f++)
+			if (is_below(folders[f], point) || is_below(point, folders[f]))
+				return err_set(
+					err, RC_CONFIG, "mount it elsewhere",
+					"package %s: a mount on %s would hide files of Holdfast",
+					package->name, point);
+	}
+	return 0;
+}
+
 static int cluster_check(const struct package *package, const struct cluster_conf *conf,
 			 struct err *err)
 {
@@ -433,7 +452,8 @@ int packages_check(const struct package *const *packages, size_t count,
 	}
 	for (size_t i = 0; i < all.count; i++) {
 		if (cluster_check(all.packages[i], conf, err) || dependencies_check(&all, i, err) ||
-		    log_check(all.packages[i], all.packages[i], err))
+		    log_check(all.packages[i], all.packages[i], err) ||
+		    own_folders_check(all.packages[i], err))
 			return RC_CONFIG;
 		for (size_t k = 0; k < i; k++)
 			if (packages_pair_check(all.packages[i], all.packages[k], err))

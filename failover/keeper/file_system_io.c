@@ -230,16 +230,14 @@ static int top_check(const struct taken *taken, const struct mounted *stack, siz
 			   : "is hidden by a mount on a folder above it");
 }
 
-/* The rules of the files see no links. And nothing can be made in a bare mount point, so the path may lead nowhere yet. */
+/* The rules of the files see no links. */
 static int has_log_inside(const struct keeper *keeper, const char *point)
 {
-	const char *const argv[] = { "realpath", "-m", "--", keeper->package->log_file, NULL };
 	const size_t length = strlen(point);
 	char real[PATH_MAX];
-	struct err ignored;
 
-	return keeper->package->log_file && keeper_run(argv, real, sizeof real, &ignored) == 0 &&
-	       strncmp(real, point, length) == 0 && real[length] == '/';
+	return keeper_log_resolve(keeper, real) && strncmp(real, point, length) == 0 &&
+	       real[length] == '/';
 }
 
 /* A mount that is hidden takes no writes any more, and cannot be unmounted. */

@@ -109,8 +109,15 @@ static int resource_validate(const struct resource *resource)
 /* What is missing is made at the start. */
 static int log_validate(struct err *err)
 {
-	return package.log_file && keeper_log_check(package.log_file, err) == RC_CONFIG ? RC_CONFIG
-											: 0;
+	char real[PATH_MAX];
+
+	if (package.log_file && keeper_log_check(package.log_file, err) == RC_CONFIG)
+		return RC_CONFIG;
+	/* Only its text is compared with the mount points of other packages. */
+	if (keeper_log_resolve(&keeper, real) && strcmp(real, package.log_file) != 0)
+		return err_set(err, RC_CONFIG, "give that path", "script_log_file: leads to %.200s",
+			       real);
+	return 0;
 }
 
 /* Returns the exit status. */

@@ -184,7 +184,7 @@ int agent_address_end(const struct resource *resource, struct err *err);
 
 /* ---- route_io.c ---- */
 
-/* Of a valid address. RC_CONFIG: one of its routes would lead to an arbiter or an iSCSI portal. It may wait for a name server. */
+/* Of a valid address. RC_CONFIG: one of its routes would lead to something that the cluster needs. It may wait for a name server. */
 int routes_validate(const struct keeper *keeper, const struct resource *resource, struct err *err);
 
 /* ---- probe_io.c ---- */

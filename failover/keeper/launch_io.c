@@ -278,3 +278,12 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 	launch.out = out;
 	return launch_run(&launch, err);
 }
+
+/* realpath(3) needs the file, and nothing can be made in a bare mount point. */
+int keeper_log_resolve(const struct keeper *keeper, char real[PATH_MAX])
+{
+	const char *const argv[] = { "realpath", "-mz", "--", keeper->package->log_file, NULL };
+	struct err ignored;
+
+	return keeper->package->log_file && keeper_run(argv, real, PATH_MAX, &ignored) == 0;
+}

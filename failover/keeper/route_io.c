@@ -1,16 +1,19 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * route_io.c - keeps the routes of a floating address away from arbiters and disks (S8). Caller: address_driver.c.
+ * route_io.c - keeps the routes of a floating address away from what the cluster needs (S8). Caller: address_driver.c.
  *
  * A connection along such a route has the floating address as its source. That address lapses before the lease does, and
- * ends with its package. A node could so lose its arbiter just when it needs a decision.
+ * ends with its package. A node could so lose its arbiter just when it needs a decision. Heartbeats and fence
+ * devices do not mind the source, but a wrong gateway or interface would cut them off.
  */
 #include <glob.h>
 #include <netdb.h>
 #include <string.h>
 
+#include "base/conf.h"
 #include "failover/client/address_io.h"
 #include "failover/keeper/keeper.h"
+#include "host/cluster_file.h"
 #include "host/file.h"
 #include "host/net/floating_io.h"
 
@@ -25,8 +28,8 @@ static int ip_check(const struct floating *it, const struct ip *ip, struct err *
 			return err_set(
 				err, RC_CONFIG,
 				"narrow it, or give each node a lasting route to just that host",
-				"address %s: ip_route %s/%u would carry the connections to %s, an "
-				"arbiter or a disk",
+				"address %s: ip_route %s/%u would take over the way to %s, which "
+				"the cluster needs",
 				IP_TEXT(&it->ip), IP_TEXT(to), to->prefix, IP_TEXT(ip));
 	}
 	return 0;
@@ -90,6 +93,42 @@ static int kernel_portals_check(const struct floating *it, struct err *err)
 	return rc;
 }
 
+static int fence_devices_check(const struct floating *it, struct err *err)
+{
+	static struct cluster_file file;
+	static struct conf_reader reader;
+	struct conf_fault fault;
+	int rc = cluster_file_load(&file, CLUSTER_FILE_APPLIED, err);
+
+	conf_reader_init(&reader, file.text, file.bytes);
+	while (!rc && conf_next(&reader, &fault) == 1)
+		if (reader.words_count == 3 && strcmp(conf_word(&reader, 0), "FENCE_OPTION") == 0 &&
+		    (strcmp(conf_word(&reader, 1), "ip") == 0 ||
+		     strcmp(conf_word(&reader, 1), "ipaddr") == 0))
+			rc = host_check(it, conf_word(&reader, 2), err);
+	conf_reader_wipe(&reader);
+	explicit_bzero(&file, sizeof file);
+	return rc;
+}
+
+/* A route to the subnet of the address itself changes only the source. */
+static int detours_check(const struct keeper *keeper, struct floating it, struct err *err)
+{
+	const struct cluster_conf *conf = keeper->conf;
+	int has_power = 0;
+
+	for (unsigned r = it.routes_count; r-- > 0;)
+		if (!it.routes[r].gateway.size && ip_contains(&it.routes[r].to, &it.ip))
+			it.routes[r] = it.routes[--it.routes_count];
+	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++) {
+		has_power |= conf->nodes[n].has_power;
+		for (unsigned c = 0; n != keeper->self && c < conf->heartbeats_count; c++)
+			if (host_check(&it, conf->nodes[n].heartbeats[c].ip, err))
+				return err->rc;
+	}
+	return has_power ? fence_devices_check(&it, err) : 0;
+}
+
 int routes_validate(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	const struct cluster_conf *conf = keeper->conf;
@@ -115,5 +154,5 @@ int routes_validate(const struct keeper *keeper, const struct resource *resource
 	for (unsigned g = 0; g < conf->guards_count; g++)
 		if (urls_check(&it, conf->guards[g].url, err))
 			return err->rc;
-	return kernel_portals_check(&it, err);
+	return kernel_portals_check(&it, err) ?: detours_check(keeper, it, err);
 }

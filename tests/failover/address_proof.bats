@@ -59,12 +59,16 @@ while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
 	lacks b $ip
 }
 
-@test "S8: no ip_route may take over the way to the lock disk" {
-	cluster 2 --packages --lock tgtd
+@test "S8: no ip_route may take over the way to a disk, a peer or a fence device" {
+	cluster 2 --packages --lock tgtd --guard --bmc
+	for host in 10.13.0.252 10.13.2.2 10.13.0.102; do
+		run ! on a holdfast package add web --address $ip --set "ip_route=$host 10.13.1.253"
+		[[ $output == *"take over the way to $host"* ]]
+	done
 	run ! on a holdfast package add web --address 10.13.0.50 --set ip_route=10.13.0.0/24
 	[[ $output == *'ip_route 10.13.0.0/24'*10.13.0.251* ]]
 	on a holdfast package add wide --address 10.13.0.51 --set ip_route=10.13.0.0/16
-	for node in a b; do on "$node" ip route add 10.13.0.251 dev eth0; done
+	for node in a b; do on "$node" ip route add 10.13.0.248/29 dev eth0; done
 	on a holdfast package add web --address 10.13.0.50 --set ip_route=10.13.0.0/24
 	on a ip route get 10.13.0.251 | grep 'src 10.13.0.1 '
 }
@@ -109,4 +113,12 @@ while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
 	on a cmmodnet -a -i 10.13.1.51 10.13.1.0
 	on a holdfast package stop old
 	for n in 0 1 2; do has a 10.13.1.5$n; done
+}
+
+@test "S5: a halt finds an address without a lifetime on an interface that was renamed" {
+	cluster 2 --guard --set 'NO_QUORUM_POLICY freeze'
+	on a cmmodnet -a -i $ip 10.13.1.0
+	on a ip -batch - <<<$'link set eth1 down\nlink set eth1 name pub'
+	on a cmhaltnode -f
+	lacks a $ip
 }

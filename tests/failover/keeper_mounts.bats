@@ -476,6 +476,8 @@ finds() {
 
 @test "nothing is mounted over the log of its package, not even through a link" {
 	inside sh -c 'mkdir /run/logged && chattr +i /run/logged; ln -s logged/in /run/logs'
+	run ! validate 'script_log_file /run/logs/log'
+	[[ $output == *'leads to /run/logged/in/log'* ]]
 	start 'script_log_file /run/logs/log' 'fs_name scratch' 'fs_directory /run/logged' 'fs_type tmpfs'
 	await 'halted start*log would lie inside*'
 }

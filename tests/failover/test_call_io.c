@@ -144,10 +144,12 @@ void keeper_say(const char *fmt, ...)
 	(void)fmt;
 }
 
+static int removal_rc;
+
 int added_remove(const char *name, struct err *err)
 {
-	(void)name, (void)err;
-	return 0;
+	(void)name;
+	return err->rc = removal_rc;
 }
 
 void launch_under_lease(void)
@@ -235,6 +237,16 @@ static void without_room_nothing_is_detached_or_promoted(void **state)
 	assert_int_equal(seen->calls, 2);
 }
 
+static void a_package_is_not_cleared_while_an_added_address_stays(void **state)
+{
+	(void)state;
+	begin("external_script /e");
+	removal_rc = RC_STATE;
+	assert_int_equal(outcome_of(0, CALL_CLEAR, 1), OUTCOME_FAILED);
+	removal_rc = 0;
+	assert_int_equal(outcome_of(0, CALL_CLEAR, 1), OUTCOME_DONE);
+}
+
 static void a_rough_halt_kills_the_group_and_the_started_units(void **state)
 {
 	(void)state;
@@ -260,6 +272,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(disks_that_an_agent_brings_turn_io_uring_off),
 		cmocka_unit_test(without_room_nothing_is_detached_or_promoted),
+		cmocka_unit_test(a_package_is_not_cleared_while_an_added_address_stays),
 		cmocka_unit_test(a_rough_halt_kills_the_group_and_the_started_units),
 		cmocka_unit_test(the_last_call_kills_all_groups),
 	};
