@@ -314,8 +314,11 @@ static int conf_load(struct err *err)
 {
 	static struct cluster_file *in_force;
 	struct cluster_file *file = allocated(malloc(sizeof *file));
+	const int rc = cluster_file_load(file, CLUSTER_FILE_APPLIED, err);
 
-	if (cluster_file_load(file, CLUSTER_FILE_APPLIED, err)) {
+	/* packaged needs none of its secrets, and its memory may be swapped out. */
+	explicit_bzero(file->text, sizeof file->text);
+	if (rc) {
 		free(file);
 		return err->rc;
 	}
