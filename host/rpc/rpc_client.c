@@ -76,15 +76,16 @@ static int connect_failed(const struct rpc_client *client, int error, struct err
 	}
 }
 
-/* Whoever owns the socket's folder can listen in the daemon's stead. */
-static int server_check(const struct rpc_client *client, struct err *err)
+/* Whoever owns the socket's folder can listen in the daemon's stead. Only root can give the usual folder away. */
+static int server_check(const struct rpc_client *client, const char *path, struct err *err)
 {
 	struct ucred server;
 	socklen_t size = sizeof server;
 
 	if (getsockopt(client->fd, SOL_SOCKET, SO_PEERCRED, &server, &size) != 0)
 		return connect_failed(client, errno, err);
-	if (server.uid == 0 || server.uid == geteuid() || client->daemon->has_own_user)
+	if (server.uid == 0 || server.uid == geteuid() ||
+	    (client->daemon->has_own_user && strcmp(path, client->daemon->socket) == 0))
 		return 0;
 	return err_set(err, RC_PRIVILEGE, "see who owns its folder, or ask as that user",
 		       "%s: is served by user %u, and is not believed", client->who,
@@ -102,7 +103,7 @@ static int connect_by(struct rpc_client *client, const struct sockaddr_un *addre
 			return err_set(err, RC_TIMEOUT, "try again",
 				       "%s: takes nobody at the moment", client->who);
 		if (connect(client->fd, (const struct sockaddr *)address, sizeof *address) == 0)
-			return server_check(client, err);
+			return server_check(client, address->sun_path, err);
 		if (errno != EAGAIN && errno != EINTR)
 			return connect_failed(client, errno, err);
 		clock_sleep_until(mono_min(deadline, mono_add_ms(now, AGAIN_MS)));

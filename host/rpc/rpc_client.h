@@ -23,7 +23,7 @@ struct rpc_daemon {
 	const char *socket;
 	const char *variable;	  /* of the environment, which names another socket */
 	const char *start, *look; /* the next step: it does not run; it does not answer */
-	int has_own_user; /* else only root, or the caller's user, is believed at its socket */
+	int has_own_user; /* any is believed at `socket`; else only root, or the caller's user */
 };
 
 /* Its usual socket. */

@@ -219,3 +219,13 @@ is_refused_as_copy() {
 	kill -CONT "$server"
 	client --writes 1
 }
+
+@test "a user who listens at another socket than the usual one gets no key" {
+	[ "$(id -u)" = 0 ] || skip "needs root"
+	install -d -o 65534 his
+	(cd his && exec setpriv --reuid 65534 socat -T 2 -u UNIX-LISTEN:socket CREATE:heard 3>&-) &
+	writer=$!
+	eventually test -S his/socket
+	HOLDFAST_ARBITERD_SOCKET=his/socket run ! enrol other
+	[ ! -s his/heard ]
+}
