@@ -54,31 +54,40 @@ static int answer_is(const struct fence_run *run, const char *prompt, const char
 	return CLI_EXIT_NOT;
 }
 
-static int is_member(json_t *statuses, const char *name)
+static int is_listed(json_t *statuses, const char *list, const char *name)
 {
 	const char *node;
 	json_t *status;
 
 	json_object_foreach (statuses, node, status) {
-		if (member_is_true(status, "quorate") && member_has(status, "members", name))
+		if (member_is_true(status, "quorate") && member_has(status, list, name))
 			return 1;
 	}
 	return 0;
 }
 
-/* Without a clusterd there is nothing to say. This node may be halted, so all are asked. */
-static void members_warn(const struct fence_run *run)
+/* Without a clusterd there is nothing to say. This node may be halted, so all are asked.
+ * Returns 0 if the cluster itself switches a target: the test would blame the device for that. */
+static int cluster_allows_test(const struct fence_run *run)
 {
 	json_t *status = NULL, *statuses;
 	struct err err;
+	int allows = 1;
 
 	if (rpc_client_ask(&clusterd_daemon, "status", NULL, STATUS_MS, &status, &err) != 0)
-		return;
+		return 1;
 	statuses = clusterd_ask_all(status, "status", STATUS_MS);
 	for (size_t i = 0; i < run->targets_count; i++) {
 		const char *name = run->conf->targets[run->targets[i]].name;
 
-		if (is_member(statuses, name))
+		if (is_listed(statuses, "switching", name)) {
+			cli_warn(run->cli,
+				 "the cluster is switching the power of %s; nothing was done; test "
+				 "it when it is back",
+				 name);
+			allows = 0;
+		}
+		if (is_listed(statuses, "members", name))
 			cli_warn(run->cli,
 				 "warning: %s is in use, as a member of the cluster; "
 				 "cmhaltnode -f %s moves its packages first",
@@ -86,6 +95,7 @@ static void members_warn(const struct fence_run *run)
 	}
 	json_decref(statuses);
 	json_decref(status);
+	return allows;
 }
 
 int fence_confirm(const struct fence_run *run, enum fencer_op op)
@@ -99,8 +109,8 @@ int fence_confirm(const struct fence_run *run, enum fencer_op op)
 				 "%s is this machine, and nobody would switch it on again; "
 				 "test it for real from another one",
 				 self);
-	if (is_test)
-		members_warn(run);
+	if (is_test && !cluster_allows_test(run))
+		return CLI_EXIT_NOT;
 	if (run->cli->yes || !(is_test || (is_cut && (fence_given.all || self))))
 		return 0;
 	if (!ask_is_possible())

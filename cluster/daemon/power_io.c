@@ -151,4 +151,16 @@ int power_is_being_cut(void)
 	return 0;
 }
 
-const struct clusterd_part power_part = { .fence = fence, .changed = changed };
+static void status_add(struct clusterd *daemon, json_t *status)
+{
+	json_t *switching = json_array();
+
+	FOR_EACH_NODE (n, daemon->conf->node_set)
+		if (cuts[n].child)
+			json_array_append_new(switching, json_string(clusterd_name(daemon, n)));
+	json_object_set_new(status, "switching", switching);
+}
+
+const struct clusterd_part power_part = { .fence = fence,
+					  .changed = changed,
+					  .status = status_add };

@@ -235,3 +235,11 @@ cuts_are() { [ "$(grep 'cutting the power of b: ' "$NODES/log" | grep -c 'read b
 	# Or its power is cut before it is given up on. Then the change is harmless.
 	[[ $output == *'"ok":false'*FENCE_LEVEL* ]] || nodes is a '.nodes[1].proof.processes == "power"'
 }
+
+@test "no device is tested for real while the cluster is about to switch its node on" {
+	cluster 2 --bmc --set 'FENCE_OFF_TIME 40'
+	nodes power off b
+	await a '.nodes[1].proof.processes == "power"'
+	run -1 on a holdfast fence test --for-real --yes b
+	[[ $output == *'the cluster is switching the power of b'* ]]
+}
