@@ -167,7 +167,9 @@ static int add(const struct resource *address, struct err *err)
 	const int rc = package ? order_read(package, &order, err) : RC_STATE;
 	int is_new;
 
-	if (rc ? rc != RC_STATE : !order.is_by_hand && proof_await(package, &order, err))
+	if (rc && rc != RC_STATE)
+		return rc;
+	if (rc == 0 && !order.is_by_hand && proof_await(package, &order, err))
 		return err->rc;
 	is_new = address_check(address, &ignored) != 0;
 	if (is_new)

@@ -216,9 +216,8 @@ static void keeper_changed(const char *name)
 	}
 	if (was_known)
 		report_tell(local);
-	else
-		keeper_ring(
-			name); /* the last packaged may have ended between an order and its bell */
+	else /* the last packaged may have ended between an order and its bell */
+		keeper_ring(name);
 	local->told = report;
 }
 
