@@ -111,7 +111,7 @@ static int fence_devices_check(const struct floating *it, struct err *err)
 	return rc;
 }
 
-/* A route to the subnet of the address itself changes only the source. */
+/* A direct route that contains the address is taken for its subnet, where only the source changes. */
 static int detours_check(const struct keeper *keeper, struct floating it, struct err *err)
 {
 	const struct cluster_conf *conf = keeper->conf;
