@@ -103,4 +103,7 @@ int package_resources_take_the_same(const struct resource *a, const struct resou
 const char *package_agent_setting(const struct resource *resource, const char *agent,
 				  const char *name);
 
+/* Holdfast's own. No mount point of a package may lie at, above or inside one of them. */
+#define PACKAGE_FORBIDDEN_FOLDERS "/run/holdfast", "/var/lib/holdfast", "/etc/holdfast"
+
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/path.h"
 #include "failover/package_names_wire.h"
 
 struct all {
@@ -208,15 +209,6 @@ int package_resources_take_the_same(const struct resource *a, const struct resou
 		       package_agent_setting(b, "Filesystem", "device"));
 }
 
-static int is_below(const char *inner, const char *outer)
-{
-	size_t length = strlen(outer);
-
-	while (length && outer[length - 1] == '/')
-		length--;
-	return strncmp(inner, outer, length) == 0 && inner[length] == '/';
-}
-
 /* The unmount of the outer file system ends the inner one, and its mount hides it. */
 static int nesting_check(const struct package *inner, const struct package *outer, struct err *err)
 {
@@ -228,7 +220,7 @@ static int nesting_check(const struct package *inner, const struct package *oute
 		for (unsigned k = 0; point && k < outer->resources_count; k++) {
 			const char *above = mount_point_of(&outer->resources[k]);
 
-			if (above && is_below(point, above))
+			if (above && path_is_below(point, above))
 				return err_set(err, RC_CONFIG,
 					       "let it depend on that package, with same_node",
 					       "package %s: %s lies in %s of package %s",
@@ -244,7 +236,7 @@ static int log_check(const struct package *logging, const struct package *mounti
 	for (unsigned i = 0; logging->log_file && i < mounting->resources_count; i++) {
 		const char *point = mount_point_of(&mounting->resources[i]);
 
-		if (point && is_below(logging->log_file, point))
+		if (point && path_is_below(logging->log_file, point))
 			return err_set(err, RC_CONFIG,
 				       "put it on a disk of the node, as under /var/log",
 				       "package %s: its script_log_file lies in %s, which package "
@@ -303,14 +295,13 @@ static const char *address_owner(const struct cluster_conf *conf, const char *ip
 /* A daemon that loses its files could not even undo the mount. */
 static int own_folders_check(const struct package *package, struct err *err)
 {
-	static const char *const folders[] = { "/run/holdfast/", "/var/lib/holdfast/",
-					       "/etc/holdfast/" };
+	static const char *const folders[] = { PACKAGE_FORBIDDEN_FOLDERS };
 
 	for (unsigned i = 0; i < package->resources_count; i++) {
 		const char *point = mount_point_of(&package->resources[i]);
 
 		for (size_t f = 0; point && f < sizeof folders / sizeof *folders; f++)
-			if (is_below(folders[f], point) || is_below(point, folders[f]))
+			if (paths_overlap(folders[f], point))
 				return err_set(
 					err, RC_CONFIG, "mount it elsewhere",
 					"package %s: a mount on %s would hide files of Holdfast",

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/crc32c.h"
+#include "base/path.h"
 #include "host/file.h"
 
 void mounted_path_decode(char *text)
@@ -66,13 +67,6 @@ uint32_t mounted_origin(const char *number, const char *root, const char *rest)
 		source[0] = '\0';
 	snprintf(text, sizeof text, "%s %s", strncmp(number, "0:", 2) == 0 ? source : number, root);
 	return crc32c(text, strlen(text)) ?: 1;
-}
-
-static int is_below(const char *path, const char *folder)
-{
-	const size_t length = strlen(folder);
-
-	return strncmp(path, folder, length) == 0 && path[length] == '/';
 }
 
 /* Does the path lead elsewhere than to the mount with this id? */
@@ -127,7 +121,7 @@ static size_t table_read(const char *point, int wants_below, struct mounted stac
 	size_t count = 0;
 
 	for (const char *at; (at = row_next(file, &row));) {
-		if (wants_below ? !is_below(at, point) ||
+		if (wants_below ? !path_is_below(at, point) ||
 					  is_hidden(strtoull(row.words[0], NULL, 10), at)
 				: strcmp(at, point) != 0)
 			continue;

@@ -18,6 +18,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "failover/client/device_name_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/mount_tools_io.h"
@@ -231,23 +232,32 @@ static int top_check(const struct taken *taken, const struct mounted *stack, siz
 }
 
 /* The rules of the files see no links. */
-static int has_log_inside(const struct keeper *keeper, const char *point)
+/* The rules for a package's file compare paths as they are written. Here all links are followed. */
+static int own_files_check(const struct keeper *keeper, const char *point, struct err *err)
 {
-	const size_t length = strlen(point);
+	static const char *const folders[] = { PACKAGE_FORBIDDEN_FOLDERS };
 	char real[PATH_MAX];
 
-	return keeper_log_resolve(keeper, real) && strncmp(real, point, length) == 0 &&
-	       real[length] == '/';
+	for (size_t f = 0; f < sizeof folders / sizeof *folders; f++)
+		if (paths_overlap(realpath(folders[f], real) ?: folders[f], point))
+			return err_set(err, RC_UNSUPPORTED, "mount it elsewhere",
+				       "%.200s: a mount there would hide files in %s", point,
+				       folders[f]);
+	if (keeper_log_resolve(keeper, real, err))
+		return err->rc;
+	if (path_is_below(real, point))
+		return err_set(err, RC_UNSUPPORTED, "change script_log_file",
+			       "%.200s: the package's log would lie inside, and keep it from being "
+			       "unmounted",
+			       point);
+	return 0;
 }
 
 /* A mount that is hidden takes no writes any more, and cannot be unmounted. */
 static int nesting_check(const struct keeper *keeper, const char *point, struct err *err)
 {
-	if (has_log_inside(keeper, point))
-		return err_set(err, RC_UNSUPPORTED, "change script_log_file",
-			       "%.200s: the package's log would lie inside, and keep it from being "
-			       "unmounted",
-			       point);
+	if (own_files_check(keeper, point, err))
+		return err->rc;
 	if (!mounted_below(point))
 		return taken_outer_check(keeper, point, err);
 	return err_set(err, RC_UNSUPPORTED,

@@ -113,8 +113,10 @@ static int log_validate(struct err *err)
 
 	if (package.log_file && keeper_log_check(package.log_file, err) == RC_CONFIG)
 		return RC_CONFIG;
+	if (keeper_log_resolve(&keeper, real, err))
+		return err->rc;
 	/* Only its text is compared with the mount points of other packages. */
-	if (keeper_log_resolve(&keeper, real) && strcmp(real, package.log_file) != 0)
+	if (package.log_file && strcmp(real, package.log_file) != 0)
 		return err_set(err, RC_CONFIG, "give that path", "script_log_file: leads to %.200s",
 			       real);
 	return 0;

@@ -280,10 +280,15 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 }
 
 /* realpath(3) needs the file, and nothing can be made in a bare mount point. */
-int keeper_log_resolve(const struct keeper *keeper, char real[PATH_MAX])
+int keeper_log_resolve(const struct keeper *keeper, char real[PATH_MAX], struct err *err)
 {
 	const char *const argv[] = { "realpath", "-mz", "--", keeper->package->log_file, NULL };
-	struct err ignored;
 
-	return keeper->package->log_file && keeper_run(argv, real, PATH_MAX, &ignored) == 0;
+	real[0] = '\0';
+	if (!keeper->package->log_file || realpath(keeper->package->log_file, real) ||
+	    keeper_run(argv, real, PATH_MAX, err) == 0)
+		return 0;
+	return err_set(err, RC_UNSUPPORTED, "see what realpath -m says",
+		       "script_log_file: cannot tell where %.200s leads",
+		       keeper->package->log_file);
 }

@@ -66,8 +66,8 @@ void keeper_say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
  * rc; *err tells of either. */
 int keeper_run(const char *const *argv, char *out, size_t size, struct err *err);
 
-/* Where script_log_file leads, also if nothing is there yet. Returns 0 if there is none, or that cannot be told. */
-int keeper_log_resolve(const struct keeper *keeper, char real[PATH_MAX]);
+/* Where script_log_file leads, also if nothing is there yet; "": there is none. 0, or RC_UNSUPPORTED. */
+int keeper_log_resolve(const struct keeper *keeper, char real[PATH_MAX], struct err *err);
 
 /* ---- the package's lock at lockd, with its guarded disks (hold_io.c). No call waits. ---- */
 

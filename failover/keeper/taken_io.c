@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "failover/client/folder_io.h"
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
@@ -70,8 +71,8 @@ int taken_outer_check(const struct keeper *keeper, const char *point, struct err
 
 		text[got > 0 ? got : 0] = '\0';
 		outer = strrchr(text, '\n');
-		if (outer && *++outer == '/' && strncmp(point, outer, strlen(outer)) == 0 &&
-		    point[strlen(outer)] == '/' && !package_runs_with(keeper->package, other))
+		if (outer && *++outer == '/' && path_is_below(point, outer) &&
+		    !package_runs_with(keeper->package, other))
 			rc = err_set(
 				err, RC_UNSUPPORTED,
 				"let it depend on that package, with same_node",

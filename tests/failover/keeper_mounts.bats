@@ -481,3 +481,9 @@ finds() {
 	start 'script_log_file /run/logs/log' 'fs_name scratch' 'fs_directory /run/logged' 'fs_type tmpfs'
 	await 'halted start*log would lie inside*'
 }
+
+@test "nor over the folders of Holdfast" {
+	inside sh -c 'mkdir -p /run/holdfast && ln -s holdfast /run/ours'
+	start 'fs_name scratch' 'fs_directory /run/ours/in' 'fs_type tmpfs'
+	await 'halted start*would hide files in /run/holdfast*'
+}
