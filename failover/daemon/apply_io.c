@@ -67,7 +67,7 @@ static int text_take(struct change *change, const json_t *text)
 	return 0;
 }
 
-/* S5: the proof that an agent or a script waits for depends on what it is, and not on its name. */
+/* S5: the proof that an agent or a script waits for depends on what it is. The name of an agent says nothing. */
 static int stands_for(const struct resource *next, const struct resource *old)
 {
 	if (next->kind != old->kind || !package_resources_take_the_same(next, old))
@@ -76,10 +76,9 @@ static int stands_for(const struct resource *next, const struct resource *old)
 		return strcmp(next->agent.type, old->agent.type) == 0 &&
 		       (resource_reach(next) == resource_reach(old) ||
 			resource_reach(next) == REACH_BEYOND_DISKS);
-	if (old->kind == RESOURCE_SCRIPT)
-		return next->script.is_legacy || !old->script.is_legacy;
-	return old->kind == RESOURCE_PRE_SCRIPT || old->kind == RESOURCE_SERVICE ||
-	       strcmp(next->name, old->name) == 0;
+	if (old->kind == RESOURCE_SCRIPT && old->script.is_legacy && !next->script.is_legacy)
+		return 0;
+	return strcmp(next->name, old->name) == 0;
 }
 
 /* A copy runs as its file said when it started. Proofs, and the rule that no two packages share a resource, go by the

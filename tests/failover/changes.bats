@@ -244,7 +244,7 @@ conf_try() { op "$1" apply "preview: true, text: $(sed "$2" "$NODES/cluster.conf
 		'agent_name d' 'agent_type ocf:heartbeat:Dummy' 'agent_name last' 'agent_type ocf:heartbeat:Dummy' >>db.conf
 	op a package-apply "texts: [$(jq -Rs . db.conf)]"
 	for change in s:/run/zero:/other: s:/dev/one:/dev/other: 's:/two$:/other:' 's/ three/ other/' 's/ four/ other/' \
-		s/::101/::102/ '/agent_name last/,+1d'; do
+		s/::101/::102/ '/agent_name last/,+1d' '/service_name slow/,+2d'; do
 		run ! op a package-apply "texts: [$(sed "$change" db.conf | jq -Rs .)]"
 		[[ $output == *"still uses"* ]]
 	done
