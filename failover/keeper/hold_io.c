@@ -109,6 +109,15 @@ static void mark_set(enum mark mark)
 		keeper_say("%s", err.text);
 }
 
+/* For a step after which no lockd knows of the disks: it must not begin without its mark. Returns 0, or sets `why`. */
+static int mark_ahead(enum mark mark)
+{
+	if (storage_mark(hold.keeper, NULL, marks[mark], &hold.why))
+		return hold.why.rc;
+	hold.mark = mark;
+	return 0;
+}
+
 /* A device that is missing has no user. */
 static int devices_are_free(void)
 {
@@ -225,12 +234,13 @@ static void granted(const json_t *line)
 							    : member_text(disk, "proof"));
 	}
 	hold.is_unreserved = member_is_true(line, "unreserved");
-	if (hold.wish == WISH_DETACH) {
-		mark_set(MARK_DETACHED);
-		lockd_ask("detach");
-	} else {
+	if (hold.wish != WISH_DETACH) {
 		mark_set(MARK_HELD);
 		hold.state = HOLD_HELD;
+	} else if (mark_ahead(MARK_DETACHED)) {
+		try_in(ORDER_MS);
+	} else {
+		lockd_ask("detach");
 	}
 }
 
@@ -464,8 +474,10 @@ static void hand_take(void)
 		end_as(HOLD_LOST);
 		return;
 	}
-	mark_set(MARK_TAKING);
-	tool_begin("take");
+	if (mark_ahead(MARK_TAKING))
+		end_as(HOLD_LOST);
+	else
+		tool_begin("take");
 }
 
 static void hold_try(void)

@@ -28,7 +28,7 @@
 enum { PATIENCE_MS = 60000 };
 
 static char mark[16] = "held", packages[] = "/tmp/hold.XXXXXX", own[64];
-static int is_mounted = 1, frees;
+static int is_mounted = 1, is_full, frees;
 
 /* The tool fails once, and then prints "done". */
 int program_find(const char *name, char path[PATH_MAX], struct err *err)
@@ -68,7 +68,9 @@ unsigned storage_devices(const struct keeper *keeper, const char *paths[CLUSTER_
 int storage_mark(const struct keeper *keeper, const struct resource *resource, const char *text,
 		 struct err *err)
 {
-	(void)keeper, (void)resource, (void)err;
+	(void)keeper, (void)resource;
+	if (is_full)
+		return err_set(err, RC_INTERNAL, NULL, "no room");
 	snprintf(mark, sizeof mark, "%s", text);
 	return 0;
 }
@@ -238,6 +240,30 @@ static void the_next_keeper_only_resumes(void **state)
 	close(client);
 }
 
+static void no_disk_leaves_the_care_of_lockd_without_a_mark(void **state)
+{
+	static const struct package package = { .name = "db" };
+	static struct keeper keeper = { .package = &package, .group = "group" };
+	struct err why;
+	int client;
+
+	(void)state;
+	is_full = 1;
+	snprintf(mark, sizeof mark, "held");
+	assert_int_equal(hold_detach(&keeper, &why), 0);
+	client = request_await(HOLD_RELEASING, "\"resume\"");
+	dprintf(client, "{\"v\":1,\"progress\":\"granted\"}\n");
+	assert_int_equal(news_await(), HOLD_RELEASING);
+	close(client);
+	close(request_await(HOLD_RELEASING, "\"resume\""));
+
+	snprintf(mark, sizeof mark, "taking");
+	keeper.order = (struct keeper_order){ .is_by_hand = 1, .wanted = COPY_RUNNING };
+	assert_int_equal(hold_begin(&keeper, &why), 0);
+	assert_int_equal(news_await(), HOLD_LOST);
+	is_full = 0;
+}
+
 static int folders_make(void **state)
 {
 	(void)state;
@@ -262,6 +288,7 @@ int main(void)
 		cmocka_unit_test(the_tool_of_a_former_keeper_ends_before_the_next_begins),
 		cmocka_unit_test(only_the_first_keeper_takes_disks_by_hand),
 		cmocka_unit_test(the_next_keeper_only_resumes),
+		cmocka_unit_test(no_disk_leaves_the_care_of_lockd_without_a_mark),
 	};
 
 	return cmocka_run_group_tests(tests, folders_make, folders_remove);
