@@ -45,7 +45,7 @@ static const char *home(void)
 
 /* ---- looking ---- */
 
-int address_routes_read(const struct resource *resource, struct floating *it, struct err *err)
+static int routes_read(const struct resource *resource, struct floating *it, struct err *err)
 {
 	if (resource->settings_count > FLOATING_ROUTES_MAX)
 		return err_set(err, RC_CONFIG, "join some", "address %s: has more than %d routes",
@@ -96,7 +96,18 @@ static int look(const struct resource *resource, struct sight *sight, struct err
 			       strerror(-rc));
 	snprintf(it->interfaces[FLOATING_STANDBY], IFNAMSIZ, "%s", resource->ip.standby ?: "");
 	sight->is_listed = floating_load(home(), &it->ip, it) == 0;
-	return sight->is_listed ? 0 : address_routes_read(resource, it, err);
+	return sight->is_listed ? 0 : routes_read(resource, it, err);
+}
+
+int address_describe(const struct resource *resource, struct floating *it, struct err *err)
+{
+	struct sight sight;
+
+	if (look(resource, &sight, err))
+		return err->rc;
+	/* One that is here already has the routes of its start. */
+	*it = (struct floating){ .ip = sight.it.ip };
+	return routes_read(resource, it, err);
 }
 
 /* RFC 3021: a /31 has neither. */

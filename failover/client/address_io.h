@@ -21,7 +21,7 @@ int address_validate(const struct resource *resource, struct err *err);
 /* One that is here already only changes its life. RC_BUSY: another machine has it. */
 int address_start(const struct resource *resource, enum address_life life, struct err *err);
 
-/* An address that only waits for the next lease is well. */
+/* An address that only waits for the next lease is well. RC_STATE: it is not here. */
 int address_check(const struct resource *resource, struct err *err);
 
 /* The addresses of this machine at one moment. Zeros are a fresh one. */
@@ -42,8 +42,8 @@ int address_stop(const struct resource *resource, struct err *err);
 /* Let an interface count as failed until the next boot, or no more. */
 int address_interface_disable(const char *interface, int is_disabled, struct err *err);
 
-/* Add its ip_route lines to *it, which has the address. 0, or RC_CONFIG. */
+/* Fill *it with its subnet on this machine, and with its ip_route lines. 0, RC_CONFIG or RC_INTERNAL. */
 struct floating;
-int address_routes_read(const struct resource *resource, struct floating *it, struct err *err);
+int address_describe(const struct resource *resource, struct floating *it, struct err *err);
 
 #endif

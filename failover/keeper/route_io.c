@@ -35,15 +35,20 @@ static int ip_check(const struct floating *it, const struct ip *ip, struct err *
 	return 0;
 }
 
-/* A name that does not resolve passes, and so does NULL. */
+/* NULL and "" pass. */
 static int host_check(const struct floating *it, const char *host, struct err *err)
 {
 	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
 	struct addrinfo *all;
 	int rc = 0;
 
-	if (!host || getaddrinfo(host, NULL, &hints, &all))
+	if (!host || !*host)
 		return 0;
+	if (getaddrinfo(host, NULL, &hints, &all))
+		return err_set(
+			err, RC_CONFIG, "put it into /etc/hosts",
+			"address %s: its ip_route cannot be checked, for %.100s does not resolve",
+			IP_TEXT(&it->ip), host);
 	for (const struct addrinfo *one = all; one && !rc; one = one->ai_next) {
 		char text[NI_MAXHOST];
 		struct ip ip;
@@ -111,14 +116,15 @@ static int fence_devices_check(const struct floating *it, struct err *err)
 	return rc;
 }
 
-/* A direct route that contains the address is taken for its subnet, where only the source changes. */
+/* A direct route to the subnet of the address, or to a part of it, changes only the source. */
 static int detours_check(const struct keeper *keeper, struct floating it, struct err *err)
 {
 	const struct cluster_conf *conf = keeper->conf;
 	int has_power = 0;
 
 	for (unsigned r = it.routes_count; r-- > 0;)
-		if (!it.routes[r].gateway.size && ip_contains(&it.routes[r].to, &it.ip))
+		if (!it.routes[r].gateway.size && it.routes[r].to.prefix >= it.ip.prefix &&
+		    ip_contains(&it.ip, &it.routes[r].to))
 			it.routes[r] = it.routes[--it.routes_count];
 	for (unsigned n = 1; n <= CLUSTER_NODES_MAX; n++) {
 		has_power |= conf->nodes[n].has_power;
@@ -136,8 +142,7 @@ int routes_validate(const struct keeper *keeper, const struct resource *resource
 
 	if (!resource->settings_count)
 		return 0;
-	ip_read(&it.ip, resource->name);
-	if (address_routes_read(resource, &it, err))
+	if (address_describe(resource, &it, err))
 		return err->rc;
 	for (unsigned a = 0; a < conf->arbiters_count; a++) {
 		const struct cluster_arbiter *arbiter = &conf->arbiters[a];

@@ -417,3 +417,23 @@ few_inodes() {
 	await 'running none none alive*'
 	inside sh -c 'rmdir $0 && mv $0.away $0' "/run/holdfast/packages/$P/process.1"
 }
+
+@test "S8: an ip_route may lead to no arbiter, nor to heartbeats by another link; an unknown host does not pass" {
+	local box=$HOLDFAST_STATE_DIR
+	# checked ROUTE [LINE OF THE CLUSTER FILE]
+	checked() {
+		sed "1a ${2:-#}" "$box/cluster.conf" >"$T/cluster.conf"
+		HOLDFAST_STATE_DIR=$T validate 'ip_address 10.13.7.50' "ip_route $1"
+	}
+	cp "$box/node-name" "$T"
+	inside ip -batch - <<<$'link add routed type veth\naddress add 10.13.7.1/24 dev routed'
+	checked 10.13.7.0/24
+	run ! checked 10.13.0.0/16
+	[[ $output == *'the way to 10.13.1.2'* ]]
+	for arbiter in 'QS_HOST 10.13.7.9' 'QS_HOST 10.13.8.9\nQS_ADDR 10.13.7.9' 'ETCD_URL https://10.13.8.9:1,https://10.13.7.9:1'; do
+		run ! checked 10.13.7.0/24 "$arbiter"
+		[[ $output == *'the way to 10.13.7.9'* ]]
+	done
+	run ! checked 10.13.7.0/24 'QS_HOST nowhere.invalid'
+	[[ $output == *'nowhere.invalid does not resolve'* ]]
+}
