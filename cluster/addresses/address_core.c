@@ -9,6 +9,7 @@
 enum {
 	ANNOUNCEMENTS = 6,	  /* with pauses that double: three seconds in all */
 	GAIN_MS_PER_SECOND = 180, /* a renewal that adds less to the lifetime can wait */
+	REFRESH_MS = 1000, /* the stop of another address may have removed a route that both have */
 };
 
 void address_core_doubt(struct address_core *core)
@@ -32,12 +33,14 @@ static uint32_t renew(struct address_core *core, mono_t now, mono_t until)
 	const mono_t expires = mono_is_never(until) ? until : mono_add_ms(now, 1000LL * seconds);
 	const int gains = mono_before(
 		mono_add_ms(core->expires, (int64_t)GAIN_MS_PER_SECOND * seconds), expires);
+	const int is_stale = mono_is_never(until) && mono_reached(now, core->refresh_at);
 
-	if (!seconds || !(gains || core->is_doubted))
+	if (!seconds || !(gains || is_stale || core->is_doubted))
 		return 0;
 	if (mono_reached(now, core->expires))
 		address_core_announce(core);
 	core->expires = expires;
+	core->refresh_at = mono_add_ms(now, REFRESH_MS);
 	core->is_doubted = core->is_removed = 0;
 	return seconds;
 }

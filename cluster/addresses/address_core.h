@@ -18,7 +18,8 @@ enum {
 }; /* the caller steps at least as often as this, and with each lease */
 
 struct address_core {
-	mono_t expires; /* in the kernel */
+	mono_t expires;	   /* in the kernel */
+	mono_t refresh_at; /* of one that lasts for ever */
 	mono_t announce_at;
 	unsigned announced;
 	int is_removed, is_doubted;

@@ -63,7 +63,9 @@ static void a_frozen_node_keeps_it_until_its_policy_changes(void **state)
 
 	(void)state;
 	assert_int_equal(address_core_step(&core, at(0), MONO_NEVER).lifetime_s, ADDRESS_FOR_EVER);
-	assert_int_equal(address_core_step(&core, at(9000), MONO_NEVER).lifetime_s, 0);
+	assert_int_equal(address_core_step(&core, at(900), MONO_NEVER).lifetime_s, 0);
+	assert_int_equal(address_core_step(&core, at(9000), MONO_NEVER).lifetime_s,
+			 ADDRESS_FOR_EVER);
 	assert_int_equal(address_core_step(&core, at(9100), at(10200)).lifetime_s, 1);
 	address_core_step(&core, at(9200), MONO_NEVER);
 	assert_true(address_core_step(&core, at(9300), at(9900)).removes);
