@@ -163,7 +163,6 @@ static int add(const struct resource *address, struct err *err)
 {
 	const char *package = getenv("SG_PACKAGE_NAME");
 	struct keeper_order order;
-	struct err ignored;
 	const int rc = package ? order_read(package, &order, err) : RC_STATE;
 	int is_new;
 
@@ -171,9 +170,9 @@ static int add(const struct resource *address, struct err *err)
 		return rc;
 	if (rc == 0 && !order.is_by_hand && proof_await(package, &order, err))
 		return err->rc;
-	is_new = address_check(address, &ignored) != 0;
-	if (is_new)
-		added_forget(address->name);
+	is_new = address_check(address, err) == RC_STATE;
+	if (is_new ? added_forget(address->name, err) : err->rc)
+		return err->rc;
 	if (rc == RC_STATE)
 		return address_validate(address, err) ?: add_alone(address, is_new, err);
 	if (is_new && added_note(package, address->name, err))
@@ -196,7 +195,9 @@ static int act(const char *arg, const char **result, struct err *err)
 		return address_validate(&address, err);
 	}
 	*result = given.adds ? "added" : "removed";
-	return given.adds ? add(&address, err) : address_stop(&address, err);
+	if (given.adds)
+		return add(&address, err);
+	return address_stop(&address, err) ?: added_forget(given.ip, err);
 }
 
 static int run(struct cli *cli)

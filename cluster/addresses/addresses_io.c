@@ -18,10 +18,13 @@
 
 enum { QUESTIONS_MAX = 64 };
 
+enum question_kind { QUESTION_RENEWAL, QUESTION_PRESENCE, QUESTION_SUBNETS };
+
 /* A request that the next round answers. */
 struct question {
 	struct rpc_call *call; /* NULL: free */
-	struct ip ip;	       /* none: it is about subnets */
+	enum question_kind kind;
+	struct ip ip;
 	int is_in_round;
 };
 
@@ -102,35 +105,46 @@ static int subnet_is_up(const char *text)
 	return 0;
 }
 
-static json_t *subnets_answer(const json_t *request, struct err *err)
+static json_t *subnets_answer(const json_t *request)
 {
 	const json_t *subnets = json_object_get(request, "subnets");
-	json_t *up;
+	json_t *up = json_array();
 
-	if (part.round.subnets_rc) {
-		err_set(err, RC_BUSY, "try again", "subnets: %s", strerror(-part.round.subnets_rc));
-		return NULL;
-	}
-	up = json_array();
 	for (size_t i = 0; i < json_array_size(subnets); i++)
 		json_array_append_new(up, json_boolean(subnet_is_up(
 						  json_string_value(json_array_get(subnets, i)))));
 	return json_pack("{s:o}", "up", up);
 }
 
+/* One that is detached, or runs by hand, is only in the kernel. */
+static int is_present(const struct ip *ip)
+{
+	for (size_t i = 0; i < part.round.subnets_count; i++)
+		if (part.round.addresses[i].is_floating && ip_same(&part.round.addresses[i].ip, ip))
+			return 1;
+	return held_find(ip) != NULL;
+}
+
 static void question_answer(struct question *question)
 {
 	const struct held *it = held_find(&question->ip);
 	struct err err = { 0 };
+	json_t *answer = NULL;
 
-	if (!question->ip.size)
-		clusterd_call_end(&question->call, subnets_answer(question->call->request, &err),
-				  &err);
-	else
-		clusterd_call_end(&question->call,
-				  json_pack("{s:b}", "held",
-					    it && !it->core.is_doubted && !it->core.is_removed),
-				  it ? &it->why : NULL);
+	if (question->kind == QUESTION_RENEWAL) {
+		answer = json_pack("{s:b}", "held",
+				   it && !it->core.is_doubted && !it->core.is_removed);
+		if (it)
+			err = it->why;
+	} else if (part.round.subnets_rc) {
+		err_set(&err, RC_BUSY, "try again", "subnets: %s",
+			strerror(-part.round.subnets_rc));
+	} else if (question->kind == QUESTION_PRESENCE) {
+		answer = json_pack("{s:b}", "listed", is_present(&question->ip));
+	} else {
+		answer = subnets_answer(question->call->request);
+	}
+	clusterd_call_end(&question->call, answer, &err);
 }
 
 /* One event of each kind stands for all addresses of a round. */
@@ -196,7 +210,7 @@ static void round_begin(uv_timer_t *timer)
 	round->wants_subnets = 0;
 	FOR_EACH_QUESTION (it) {
 		it->is_in_round = 1;
-		if (!it->ip.size)
+		if (it->kind != QUESTION_RENEWAL)
 			round->wants_subnets = 1;
 		else if (held_find(&it->ip) ||
 			 (daemon->lease.is_held && lease_attach(daemon, DEPENDANT, &err) == 0))
@@ -249,14 +263,14 @@ static void round_done(struct errand *errand)
 
 /* ---- the part ---- */
 
-static void question_add(struct rpc_call *call, struct ip ip)
+static void question_add(struct rpc_call *call, enum question_kind kind, struct ip ip)
 {
 	struct err err;
 
 	for (struct question *it = part.questions; it < part.questions + QUESTIONS_MAX; it++) {
 		if (it->call)
 			continue;
-		*it = (struct question){ .ip = ip };
+		*it = (struct question){ .kind = kind, .ip = ip };
 		clusterd_call_keep(&it->call, call);
 		round_ask();
 		return;
@@ -283,23 +297,22 @@ static void address_run(struct clusterd *daemon, struct rpc_call *call)
 
 	(void)daemon;
 	if (ip_take(call, &ip))
-		question_add(call, ip);
+		question_add(call, QUESTION_RENEWAL, ip);
 }
 
-/* A round changes neither the length of the list nor its addresses. */
 static void has_address_run(struct clusterd *daemon, struct rpc_call *call)
 {
 	struct ip ip;
 
 	(void)daemon;
 	if (ip_take(call, &ip))
-		rpc_call_ok(call, json_pack("{s:b}", "listed", held_find(&ip) != NULL));
+		question_add(call, QUESTION_PRESENCE, ip);
 }
 
 static void subnets_run(struct clusterd *daemon, struct rpc_call *call)
 {
 	(void)daemon;
-	question_add(call, (struct ip){ 0 });
+	question_add(call, QUESTION_SUBNETS, (struct ip){ 0 });
 }
 
 static void news_take(struct clusterd *daemon, const struct dispatch_news *news)

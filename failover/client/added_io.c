@@ -38,28 +38,42 @@ int added_note(const char *package, const char *ip, struct err *err)
 	return 0;
 }
 
-void added_forget(const char *ip)
+static int is_failure(const char *path, int error)
 {
-	char file[FILE_BYTES], pattern[PATH_MAX];
-	glob_t found = { 0 };
+	(void)path;
+	return error != ENOENT;
+}
 
-	if (!file_name(ip, file))
-		return;
-	glob(keeper_path(pattern, "*", file), 0, NULL, &found);
-	for (size_t i = 0; i < found.gl_pathc; i++)
-		unlink(found.gl_pathv[i]);
+static int notes_find(const char *package, const char *file, glob_t *found, struct err *err)
+{
+	char pattern[PATH_MAX];
+	const int failure = glob(keeper_path(pattern, package, file), 0, is_failure, found);
+
+	if (failure && failure != GLOB_NOMATCH)
+		return err_set(err, RC_INTERNAL, "run it as root", "%.200s: cannot be listed",
+			       pattern);
+	return 0;
+}
+
+int added_forget(const char *ip, struct err *err)
+{
+	char file[FILE_BYTES];
+	glob_t found = { 0 };
+	int rc = file_name(ip, file) ? notes_find("*", file, &found, err) : 0;
+
+	for (size_t i = 0; i < found.gl_pathc && !rc; i++)
+		if (unlink(found.gl_pathv[i]) && errno != ENOENT)
+			rc = err_set(err, RC_INTERNAL, "remove it", "%.200s: %s", found.gl_pathv[i],
+				     strerror(errno));
 	globfree(&found);
+	return rc;
 }
 
 int added_remove(const char *package, struct err *err)
 {
-	char pattern[PATH_MAX];
 	glob_t found = { 0 };
-	const int failure = glob(keeper_path(pattern, package, PREFIX "*"), GLOB_ERR, NULL, &found);
-	int rc = 0;
+	int rc = notes_find(package, PREFIX "*", &found, err);
 
-	if (failure && failure != GLOB_NOMATCH)
-		rc = err_set(err, RC_INTERNAL, NULL, "%.200s: cannot be listed", pattern);
 	for (size_t i = 0; i < found.gl_pathc && !rc; i++) {
 		const struct resource address = { .kind = RESOURCE_ADDRESS,
 						  .name = basename(found.gl_pathv[i]) +

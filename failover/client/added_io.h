@@ -12,8 +12,8 @@
 /* Before the address is added. 0, or RC_INTERNAL. */
 int added_note(const char *package, const char *ip, struct err *err);
 
-/* Before anybody takes the address. An old note would let another package remove it. */
-void added_forget(const char *ip);
+/* Before anybody takes the address. An old note would let another package remove it. 0, or RC_INTERNAL. */
+int added_forget(const char *ip, struct err *err);
 
 /* Remove those that are left. Returns as address_stop(), and may wait as long. */
 int added_remove(const char *package, struct err *err);

@@ -26,7 +26,8 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 
 static int start(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	added_forget(resource->name);
+	if (added_forget(resource->name, err))
+		return err->rc;
 	return address_start(resource, keeper->order.is_by_hand ? ADDRESS_LASTING : ADDRESS_LEASED,
 			     err);
 }

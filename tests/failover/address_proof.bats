@@ -36,6 +36,10 @@ ip=10.13.1.50
 	run -1 on b cmmodnet -a -i $ip 10.13.1.0
 	[[ $output == *"is in use by a"* ]]
 	lacks b $ip
+	# As a detached package leaves it.
+	on a ip address add 10.13.1.51/32 dev eth1 metric 104104
+	run -1 on b cmmodnet -a -i 10.13.1.51 10.13.1.0
+	[[ $output == *"is in use by a"* ]]
 }
 
 @test "of two that add an address at once, the later one gives it up" {
@@ -108,7 +112,10 @@ while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
 	printf '%s\n' '#!/bin/sh' "[ \$1 != start ] || for n in 0 1 2; do cmmodnet -a -i 10.13.1.5\$n 10.13.1.0; done" >script
 	chmod 755 script
 	on a holdfast package add old --node a --set "external_script=$PWD/script"
+	# The notes are put back, as if cmmodnet had been killed before its last step.
 	for n in 0 1; do on a cmmodnet -r -i 10.13.1.5$n 10.13.1.0; done
+	[ ! -e "$NODES/a/run/packages/old/added.$ip" ]
+	touch "$NODES"/a/run/packages/old/added.10.13.1.5{0,1}
 	on a holdfast package add web --node a --address 10.13.1.50
 	on a cmmodnet -a -i 10.13.1.51 10.13.1.0
 	on a holdfast package stop old
