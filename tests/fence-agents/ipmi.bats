@@ -494,7 +494,7 @@ network() {
 @test "broken: a BMC that cannot read the power is never off" {
 	machine off
 	"$bmc_sh" mode "$bmc" broken
-	agent off power_timeout=1 action_timeout=3
+	agent off power_timeout=1 action_timeout=10
 	fails protocol 'power status refused'
 	agent status action_timeout=1
 	fails protocol 'power status refused'
