@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 #
 # failover.sh - PostgreSQL with a file system and an address: from the last answer of a node that loses its power to the
-# first answer of the other. A client writes every 20 ms; it alone tells the times, and its history is checked.
+# first answer of the other. A client writes every 5 ms; it alone tells the times, and its history is checked.
 #
 # Each cluster has $TRIALS failures (20) at random moments. One runs at a time: else the boot of one would take the
 # processors from the takeover of another. $SERIES chooses among these:
@@ -72,7 +72,7 @@ series() {
 	local stack=${1/*-*/holdfast} i client victim holder
 	"${stack}_begin" "$1" >&2
 	bmcs_unwire
-	nodes room "$drill/client.py" postgres "$NODES/history" 10.13.1.100 &
+	nodes room env PAUSE_MS=5 "$drill/client.py" postgres "$NODES/history" 10.13.1.100 &
 	client=$!
 	for ((i = 0; i < ${TRIALS:-20}; i++)); do
 		any_moment

@@ -4,6 +4,7 @@
 
 Each address gets one client. They end when the file HISTORY.end appears. Then all rows are read at the first address.
 check.py has the format of the history. No row is sent twice.
+A client rests for $PAUSE_MS (20) between two tries. A gap in its history is too long by up to three of those.
 """
 
 import concurrent.futures
@@ -17,8 +18,8 @@ import sys
 import time
 
 PORT = 5432
-PAUSE_S = 0.02
-CONNECT_S = 0.02  # the kernel answers that, however busy the machine is
+PAUSE_S = int(os.environ.get("PAUSE_MS", 20)) / 1000
+CONNECT_S = PAUSE_S  # the kernel answers that, however busy the machine is
 FIRST_ANSWER_S = 5
 ANSWER_S = 0.5
 READ_S = 120
