@@ -5,6 +5,7 @@
 #include "cli/package/packages.h"
 
 #include "base/forecast.h"
+#include "base/text.h"
 #include "cli/common/completion.h"
 #include "cluster/client/clusterd_client_io.h"
 
@@ -355,6 +356,11 @@ void package_reason(const json_t *package, int of_failures, char *text, size_t s
 	}
 	if (!text[0])
 		snprintf(text, size, "%s", member_text(package, "why"));
+	if (strlen(text) == size - 1) {
+		const size_t kept = text_clean(text, size - strlen("..."), text, size - 1);
+
+		snprintf(text + kept, size - kept, "...");
+	}
 }
 
 int packages_conf_fetch(struct admin *admin, struct cluster_conf *conf)
