@@ -230,18 +230,45 @@ static int nesting_check(const struct package *inner, const struct package *oute
 	return 0;
 }
 
-/* Whoever has the log open keeps that mount busy, and the unmount itself has. */
-static int log_check(const struct package *logging, const struct package *mounting, struct err *err)
+/* Agents call it pid, pidfile, pid_file, or that behind their own name. */
+static int is_pid_file(const struct package_setting *setting)
 {
-	for (unsigned i = 0; logging->log_file && i < mounting->resources_count; i++) {
+	return setting->value &&
+	       (strncmp(setting->name, "pid", 3) == 0 || strstr(setting->name, "_pid"));
+}
+
+static int pid_files_check(const struct package *package, const char *point, struct err *err)
+{
+	for (unsigned r = 0; r < package->resources_count; r++) {
+		const struct resource *it = &package->resources[r];
+
+		for (unsigned s = 0; it->kind == RESOURCE_AGENT && s < it->settings_count; s++)
+			if (is_pid_file(&it->settings[s]) &&
+			    path_is_below(it->settings[s].value, point))
+				return err_set(err, RC_CONFIG, "put it on the node, as in /run",
+					       "package %s: the %s of agent %s lies in %s, so "
+					       "after a takeover it would name another process",
+					       package->name, it->settings[s].name, it->name,
+					       point);
+	}
+	return 0;
+}
+
+/* What belongs on the node, and on no mount of a package. Whoever has the log open keeps that mount busy. */
+static int local_files_check(const struct package *package, const struct package *mounting,
+			     struct err *err)
+{
+	for (unsigned i = 0; i < mounting->resources_count; i++) {
 		const char *point = mount_point_of(&mounting->resources[i]);
 
-		if (point && path_is_below(logging->log_file, point))
+		if (point && pid_files_check(package, point, err))
+			return err->rc;
+		if (point && package->log_file && path_is_below(package->log_file, point))
 			return err_set(err, RC_CONFIG,
 				       "put it on a disk of the node, as under /var/log",
 				       "package %s: its script_log_file lies in %s, which package "
 				       "%s must unmount",
-				       logging->name, point, mounting->name);
+				       package->name, point, mounting->name);
 	}
 	return 0;
 }
@@ -263,7 +290,9 @@ int packages_pair_check(const struct package *a, const struct package *b, struct
 					       b->name);
 		}
 	}
-	return nesting_check(a, b, err) ?: nesting_check(b, a, err) ?: log_check(a, b, err) ?: log_check(b, a, err);
+	if (nesting_check(a, b, err) || nesting_check(b, a, err))
+		return err->rc;
+	return local_files_check(a, b, err) ?: local_files_check(b, a, err);
 }
 
 int package_has_address(const struct package *package, const char *ip)
@@ -443,7 +472,7 @@ int packages_check(const struct package *const *packages, size_t count,
 	}
 	for (size_t i = 0; i < all.count; i++) {
 		if (cluster_check(all.packages[i], conf, err) || dependencies_check(&all, i, err) ||
-		    log_check(all.packages[i], all.packages[i], err) ||
+		    local_files_check(all.packages[i], all.packages[i], err) ||
 		    own_folders_check(all.packages[i], err))
 			return RC_CONFIG;
 		for (size_t k = 0; k < i; k++)

@@ -250,6 +250,23 @@ static int boot_check(const struct agent *agent, struct err *err)
 	return err->rc;
 }
 
+/* Debian's init scripts do nothing while their unit is masked, and exit with 0. */
+static int mask_check(const struct agent *agent, struct err *err)
+{
+	static const char *const roots[] = { "/etc", "/run" };
+	char path[PATH_MAX], real[PATH_MAX];
+
+	for (size_t i = 0; is_init_script(agent) && i < sizeof roots / sizeof *roots; i++) {
+		snprintf(path, sizeof path, "%s/systemd/system/%.255s.service", roots[i],
+			 basename(agent->path));
+		if (strcmp(realpath(path, real) ?: "", "/dev/null") == 0)
+			return err_set(err, RC_CONFIG,
+				       "run systemctl unmask, and leave it disabled",
+				       "its unit is masked, so the script would do nothing");
+	}
+	return 0;
+}
+
 static int probe_is_clear(struct agent *agent)
 {
 	struct err ignored;
@@ -344,7 +361,7 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	int status;
 
 	agent_prepare(&agent, keeper, resource);
-	if (settings_check(keeper, resource, err))
+	if (settings_check(keeper, resource, err) || mask_check(&agent, err))
 		return err->rc;
 	if (agent.form != AGENT_OCF)
 		return trust_check(agent.path, TRUST_PROGRAM, err) ?: boot_check(&agent, err);
@@ -389,6 +406,8 @@ static int start_prepare(struct agent *agent, const struct keeper *keeper, struc
 
 	if (rc == RC_UNSUPPORTED || use.address || (use.device && rc == 0))
 		return rc;
+	if (agent->form == AGENT_OCF && strcmp(basename(agent->path), "pgsql") == 0)
+		postmaster_pid_clear(resource);
 	return stray_stop(agent, keeper, err) ?: file_system_agent_take(keeper, resource, err);
 }
 
@@ -429,7 +448,7 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	if (settings_check(keeper, resource, err))
 		return RC_UNSUPPORTED;
 	agent_prepare(&agent, keeper, resource);
-	status = start_prepare(&agent, keeper, err);
+	status = mask_check(&agent, err) ? RC_UNSUPPORTED : start_prepare(&agent, keeper, err);
 	if (status)
 		return status == RC_UNSUPPORTED ? status : RC_STATE;
 	if (has_active_unit(&agent) && handover_undo(&agent, err) == NOT_UNDONE)

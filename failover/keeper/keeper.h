@@ -182,6 +182,11 @@ int agent_address_is_up(const struct resource *resource);
 /* S11: remove it if it does. 0: it is gone, or the agent has none. */
 int agent_address_end(const struct resource *resource, struct err *err);
 
+/* ---- postmaster_io.c ---- */
+
+/* Before the agent pgsql is asked anything: remove its pid file if that names a process which is not its server. */
+void postmaster_pid_clear(const struct resource *resource);
+
 /* ---- route_io.c ---- */
 
 /* Of a valid address. RC_CONFIG: one of its routes would lead to something that the cluster needs. It may wait for a name server. */

@@ -371,3 +371,31 @@ odd_monitor() {
 	touch "$T/high"
 	halt 'service halt'
 }
+
+@test "an init script whose unit is masked is refused, and leaves nothing" {
+	agent masked true
+	inside sh -c 'mkdir -p /etc/systemd/system; ln -s /dev/null /etc/systemd/system/masked.service'
+	run -1 validate 'agent_name x' 'agent_type lsb:masked'
+	[[ $output == *'is masked'* ]]
+	start 'agent_name x' 'agent_type lsb:masked'
+	await 'halted start*is masked*'
+	[ ! -s "$T/trace" ]
+}
+
+@test "the agent pgsql sees no pid file that names a stranger, but that of its server stays" {
+	local lines=('agent_name x' "agent_type ocf:$T/pgsql" "agent_parameter pgdata $T")
+	script pgsql '[ ! -e postmaster.pid ] || touch seen' 'case $1 in start) touch on ;; stop) rm on ;; *) [ -e on ] || exit 7 ;; esac'
+	echo 1 >"$T/postmaster.pid"
+	start "${lines[@]}"
+	await 'running*'
+	halt
+	[ ! -e "$T/seen" ]
+	inside setsid -f env -C "$T" sleep 1097 &>/dev/null
+	eventually pid_of 'sleep 1097'
+	pid_of 'sleep 1097' >"$T/postmaster.pid"
+	P=again
+	start "${lines[@]}"
+	await 'running*'
+	halt
+	inside kill "$(<"$T/postmaster.pid")"
+}
