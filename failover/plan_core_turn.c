@@ -182,6 +182,9 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	if (fact->state == COPY_DETACHED || (fact->is_by_hand && fact->state))
 		return detached_report(copy, turn, fact, world->nodes[turn->self].state,
 				       is_displaced(package, state));
+	/* S5: this comes before a reset, which may be late. Time must prove nothing of the copy meanwhile. */
+	if (fact->is_unleased && fact->state)
+		return attaching_report(copy, fact, world->nodes[turn->self].state);
 	if (copy->state && !state->is_maintained && is_fatal(package, fact)) {
 		if (copy->state != COPY_BLOCKED)
 			reset_count(copy, fact);
@@ -189,8 +192,6 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 		copy->failure = fact->halt_failure ?: fact->failure;
 		return TURN_GIVE_UP;
 	}
-	if (fact->is_unleased && fact->state)
-		return attaching_report(copy, fact, world->nodes[turn->self].state);
 	/* It counts before the copy has stopped, so that the plan shows at once where it goes. */
 	if ((has_ended || (copy->state && fact->state == COPY_FAILING)) && !is_counted &&
 	    !is_excused)

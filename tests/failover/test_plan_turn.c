@@ -495,6 +495,18 @@ static void a_copy_stays_detached_until_all_of_it_is_attached(void **state)
 	assert_int_equal(plan.targets[0], B);
 }
 
+static void no_failure_hides_that_a_copy_is_detached(void **state)
+{
+	(void)state;
+	copy->state = COPY_DETACHED;
+	fact->is_unleased = fact->fails_fast = 1;
+	fact->failure = FAILURE_SERVICE;
+	assert_int_equal(report(COPY_FAILING), TURN_STOP);
+	assert_int_equal(copy->state, COPY_DETACHED);
+	assert_int_equal(report(COPY_BLOCKED), TURN_NOTHING);
+	assert_int_equal(copy->state, COPY_DETACHED);
+}
+
 /* Package 1 or 2, which needs the one before it. */
 static void user_add(unsigned p)
 {
@@ -733,6 +745,7 @@ int main(void)
 		cmocka_unit_test_setup(a_detached_copy_is_attached_unless_declared_ended, begin),
 		cmocka_unit_test_setup(a_promoted_copy_is_detached_and_no_other_is_promoted, begin),
 		cmocka_unit_test_setup(a_copy_stays_detached_until_all_of_it_is_attached, begin),
+		cmocka_unit_test_setup(no_failure_hides_that_a_copy_is_detached, begin),
 		cmocka_unit_test_setup(an_attach_spares_dependants_that_are_the_admins, begin),
 		cmocka_unit_test_setup(a_chain_stops_from_the_top_during_an_attach, begin),
 		cmocka_unit_test_setup(an_attaching_copy_that_was_declared_ended_stops, begin),
