@@ -2,7 +2,10 @@
  *
  * package_give_back.c - `holdfast package give-back`: hand a package that runs by hand over to the cluster, or stop it.
  */
+#include <unistd.h>
+
 #include "cli/package/by_hand.h"
+#include "failover/client/folder_io.h"
 #include "host/cluster_file.h"
 
 static int stops;
@@ -47,20 +50,49 @@ static int stop_judge(struct admin *admin, const char *name)
 			  "package %s did not stop in order: %s", name, report.text);
 }
 
-static int stop(struct admin *admin, const char *name, struct keeper_order *order)
+/* It fails unless the copy is one that this command may act on. */
+static int order_read(struct admin *admin, const char *name, struct keeper_order *order)
 {
+	struct keeper_report report;
+
+	if (keeper_order_read(name, order) || keeper_read(name, &report, NULL) ||
+	    report.state == COPY_HALTED ||
+	    !(order->is_by_hand || (stops && order->wanted == COPY_DETACHED)))
+		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list",
+				  "package %s does not run by hand on this node", name);
+	return 0;
+}
+
+/* S4: this order takes the copy off the lease. packaged may have attached it by now, and does that under the same lock. */
+static int stop_order(struct admin *admin, const char *name)
+{
+	const int lock = keeper_folder_lock(name, 1);
+	struct keeper_order order;
 	int rc;
 
+	if (lock < 0)
+		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list",
+				  "package %s: its folder is gone, or cannot be locked", name);
+	rc = order_read(admin, name, &order);
+	if (rc == 0) {
+		order.wanted = COPY_HALTED;
+		order.is_by_hand = 1;
+		/* Its keeper may have ended. */
+		rc = keeper_tell(name, &order, &admin->err)
+			     ?: keeper_start(name, NULL, &order, &admin->err);
+	}
+	close(lock);
+	return rc == RC_BUSY ? 0 : rc;
+}
+
+static int stop(struct admin *admin, const char *name)
+{
 	if (cm_given.is_preview) {
 		admin_say(admin, "preview", "Would stop package %s on this node.", name);
 		return 0;
 	}
 	by_hand_record(admin, "stops", "");
-	order->wanted = COPY_HALTED;
-	order->is_by_hand = 1;
-	/* Its keeper may have ended. */
-	rc = keeper_tell(name, order, &admin->err) ?: keeper_start(name, NULL, order, &admin->err);
-	if ((rc && rc != RC_BUSY) || by_hand_await(admin, COPY_HALTED) || stop_judge(admin, name))
+	if (stop_order(admin, name) || by_hand_await(admin, COPY_HALTED) || stop_judge(admin, name))
 		return admin->err.rc;
 	admin_say(admin, "done", "Package %s has stopped on this node.", name);
 	return 0;
@@ -83,21 +115,17 @@ static int give_back(struct admin *admin)
 {
 	static struct cluster_file applied;
 	const char *name = admin->cli->args[0];
-	struct keeper_report report;
 	struct keeper_order order;
 
 	if (by_hand_begin(admin, &applied))
 		return admin->err.rc;
 	if (stops && by_hand_has_trace(name))
 		return trace_clear(admin, name, &applied.conf);
-	if (keeper_read(name, &report, NULL) || keeper_order_read(name, &order) ||
-	    report.state == COPY_HALTED ||
-	    !(order.is_by_hand || (stops && order.wanted == COPY_DETACHED)))
-		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list",
-				  "package %s does not run by hand on this node", name);
+	if (order_read(admin, name, &order))
+		return admin->err.rc;
 	admin_look(admin);
 	if (stops)
-		return stop(admin, name, &order);
+		return stop(admin, name);
 	if (!member_is_true(admin->status, "quorate"))
 		return ADMIN_FAIL(admin, RC_STATE,
 				  "start the cluster with this node, or say --stop",

@@ -466,6 +466,24 @@ static enum halt_reason halt_reason_of(const struct local *local, const struct p
 	return is_asked ? HALT_BY_ADMIN : HALT_BY_PLAN;
 }
 
+/* S4: `give-back --stop` may order a detached copy too. The lock lets only one of the two orders count. */
+static int attach_order(struct local *local, const struct keeper_order *order, struct err *err)
+{
+	const int lock = keeper_folder_lock(local->name, 0);
+	struct keeper_order last;
+	int rc = RC_BUSY;
+
+	if (lock >= 0 && (keeper_order_read(local->name, &last) || !last.is_by_hand)) {
+		rc = machine_order(local, order, err);
+	} else {
+		keeper_changed(local->name);
+		packaged.rest_until = mono_add_ms(clock_now(), REST_MS / 4);
+	}
+	if (lock >= 0)
+		close(lock);
+	return rc;
+}
+
 void machine_act(unsigned p, enum turn_action action, const char *why)
 {
 	static const struct {
@@ -514,7 +532,8 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 									   : orders[action].wanted;
 		order.halt_reason = halt_reason_of(local, &packaged.world.states[p]);
 		order.is_maintained = is_maintained_here(p);
-		if (machine_order(local, &order, &err) == 0)
+		if ((action == TURN_ATTACH ? attach_order : machine_order)(local, &order, &err) ==
+		    0)
 			tell(local, DAEMON_INFO, orders[action].verb, why);
 	}
 }

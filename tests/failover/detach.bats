@@ -180,3 +180,20 @@ detach_hangs() {
 	on a cmhaltnode -d
 	eventually test ! -e "$NODES/a/run/packaged.sock.detached"
 }
+
+@test "S4: a late give-back --stop takes no attached copy off the lease" {
+	local late
+	cluster 2 --packages --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db --node a -- sleep 900
+	on a holdfast package detach
+	on a strace -o trace -e trace=fsync,fdatasync -e inject=fsync,fdatasync:signal=STOP:when=1 \
+		holdfast package give-back --stop db >said 2>&1 3>&- &
+	late=$!
+	eventually grep -s 'stopped by' trace
+	on a holdfast package attach
+	goes_on() { on a pkill -CONT -x holdfast; grep -q 'exited with' trace; }
+	eventually goes_on
+	wait $late || true
+	grep 'does not run by hand' said
+	on a pgrep -xf 'sleep 900'
+}
