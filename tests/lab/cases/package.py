@@ -63,7 +63,7 @@ class Served(Pair):
                          luns=[*(lab.lun(64) for _ in range(1 + spare_luns)), *(lab.disk(32) for _ in range(spare_disks))],
                          member_seconds=40,
                          files={**FILES, **lab.unpacked(["/sbin/lvm"]), **lab.modules(["dm_snapshot"])},
-                         programs=["fsck", "fsck.ext4", "mkfs.ext4", "mount", "umount", "blkid"], **options)
+                         programs=["fsck", "fsck.ext4", "mkfs.ext4", "mount", "umount", "blkid", "realpath"], **options)
 
     def booted(self, guest):
         super().booted(guest)
