@@ -231,7 +231,6 @@ static int top_check(const struct taken *taken, const struct mounted *stack, siz
 			   : "is hidden by a mount on a folder above it");
 }
 
-/* The rules of the files see no links. */
 /* The rules for a package's file compare paths as they are written. Here all links are followed. */
 static int own_files_check(const struct keeper *keeper, const char *point, struct err *err)
 {
