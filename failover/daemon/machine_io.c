@@ -229,10 +229,47 @@ int machine_is_unsure(void)
 	return 0;
 }
 
+static int order_write(const struct local *local, const struct keeper_order *order, struct err *err)
+{
+	const int rc = keeper_tell(local->name, order, err);
+
+	if (rc)
+		daemon_log(DAEMON_FAULT, "package %s: %s", local->name, err->text);
+	return rc;
+}
+
+/* S4, S5: commands act on a copy that is off the lease. `give-back --stop` orders it, and cmmodnet gives it an address without
+ * a lifetime. They take the same lock. An order that cannot be read counts as unchanged, as everywhere. */
+static int shared_order_write(const struct local *local, const struct keeper_order *order,
+			      struct err *err)
+{
+	const int adopts = local->order.is_by_hand && !order->is_by_hand;
+	const int lock = keeper_folder_lock(local->name, 0);
+	struct keeper_order last;
+	int rc;
+
+	if (lock < 0 || (keeper_order_read(local->name, &last) == 0 && last.is_by_hand &&
+			 last.wanted != local->order.wanted))
+		rc = err_set(err, RC_BUSY, "try again", "package %s: another command acts on it",
+			     local->name);
+	else if (adopts && machine_lasting_check(local->name, err))
+		rc = err->rc;
+	else
+		rc = order_write(local, order, err);
+	if (lock >= 0)
+		close(lock);
+	if (rc == RC_BUSY)
+		keeper_changed(local->name);
+	return rc;
+}
+
 int machine_order(struct local *local, const struct keeper_order *order, struct err *err)
 {
-	if (keeper_tell(local->name, order, err)) {
-		daemon_log(DAEMON_FAULT, "package %s: %s", local->name, err->text);
+	/* A stop by hand agrees with any such command, and waits for none. */
+	const int is_shared = (local->order.is_by_hand || local->order.wanted == COPY_DETACHED) &&
+			      !(order->is_by_hand && order->wanted == COPY_HALTED);
+
+	if (is_shared ? shared_order_write(local, order, err) : order_write(local, order, err)) {
 		packaged.rest_until = mono_add_ms(clock_now(), REST_MS / 4);
 		return err->rc;
 	}
@@ -466,24 +503,6 @@ static enum halt_reason halt_reason_of(const struct local *local, const struct p
 	return is_asked ? HALT_BY_ADMIN : HALT_BY_PLAN;
 }
 
-/* S4: `give-back --stop` may order a detached copy too. The lock lets only one of the two orders count. */
-static int attach_order(struct local *local, const struct keeper_order *order, struct err *err)
-{
-	const int lock = keeper_folder_lock(local->name, 0);
-	struct keeper_order last;
-	int rc = RC_BUSY;
-
-	if (lock >= 0 && (keeper_order_read(local->name, &last) || !last.is_by_hand)) {
-		rc = machine_order(local, order, err);
-	} else {
-		keeper_changed(local->name);
-		packaged.rest_until = mono_add_ms(clock_now(), REST_MS / 4);
-	}
-	if (lock >= 0)
-		close(lock);
-	return rc;
-}
-
 void machine_act(unsigned p, enum turn_action action, const char *why)
 {
 	static const struct {
@@ -532,8 +551,7 @@ void machine_act(unsigned p, enum turn_action action, const char *why)
 									   : orders[action].wanted;
 		order.halt_reason = halt_reason_of(local, &packaged.world.states[p]);
 		order.is_maintained = is_maintained_here(p);
-		if ((action == TURN_ATTACH ? attach_order : machine_order)(local, &order, &err) ==
-		    0)
+		if (machine_order(local, &order, &err) == 0)
 			tell(local, DAEMON_INFO, orders[action].verb, why);
 	}
 }
@@ -554,7 +572,6 @@ int machine_lasting_check(const char *name, struct err *err)
 int machine_adopt(struct local *local, struct err *err)
 {
 	struct keeper_order order = local->order;
-	int lock, rc;
 
 	if (!lease_is_held())
 		return err_set(err, RC_STATE, "see holdfast status",
@@ -568,15 +585,7 @@ int machine_adopt(struct local *local, struct err *err)
 	order.is_by_hand = 0;
 	order.wanted = COPY_RUNNING;
 	order.epoch = (uint64_t)packaged.epoch;
-	/* S5: a script may have run cmmodnet during the write of the log. */
-	lock = keeper_folder_lock(local->name, 0);
-	if (lock < 0)
-		return err_set(err, RC_BUSY, "try again",
-			       "package %s: still runs by hand, for it may be adding an address",
-			       local->name);
-	rc = machine_lasting_check(local->name, err) ?: machine_order(local, &order, err);
-	close(lock);
-	return rc;
+	return machine_order(local, &order, err);
 }
 
 /* ---- for others to see ---- */

@@ -160,6 +160,8 @@ void machine_lease_want(void);
 void machine_lease_heard(const json_t *progress);
 
 void machine_act(unsigned p, enum turn_action action, const char *why);
+
+/* RC_BUSY: a command acts on that copy, and `local` has been read anew. */
 int machine_order(struct local *local, const struct keeper_order *order, struct err *err);
 void machine_kill(struct local *local);		  /* the keeper and all that it runs */
 int machine_is_unkept(const struct local *local); /* each new keeper ends at once */

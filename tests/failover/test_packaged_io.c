@@ -653,8 +653,9 @@ static void no_copy_is_adopted_beside_cmmodnet(void **state)
 	(void)state;
 	mkdir(keeper_path(path, "db", ""), 0700);
 	lease_renew(3600000);
-	db->order.is_by_hand = 1;
-	lock = keeper_folder_lock("db", 1);
+	order_put(COPY_RUNNING);
+	report_put(COPY_RUNNING);
+	lock = keeper_folder_lock("db", 0);
 	assert_int_equal(machine_adopt(db, &err), RC_BUSY);
 	assert_int_equal(keeper_file_put("db", "lasting", ""), 0);
 	close(lock);
@@ -662,6 +663,23 @@ static void no_copy_is_adopted_beside_cmmodnet(void **state)
 	assert_true(db->order.is_by_hand);
 	unlink(keeper_path(path, "db", "lasting"));
 	assert_int_equal(machine_adopt(db, &err), 0);
+}
+
+static void no_order_overwrites_a_stop_by_hand(void **state)
+{
+	struct err err;
+
+	(void)state;
+	lease_renew(3600000);
+	order_put(COPY_HALTED);
+	report_put(COPY_DETACHED);
+	db->order = (struct keeper_order){ .wanted = COPY_DETACHED };
+	machine_act(0, TURN_ATTACH, "");
+	assert_int_equal(db->order.wanted, COPY_HALTED);
+	db->order.wanted = COPY_RUNNING;
+	assert_int_equal(machine_adopt(db, &err), RC_BUSY);
+	assert_int_equal(db->order.wanted, COPY_HALTED);
+	db->order.is_by_hand = 0;
 }
 
 /* One turn may have both. The last test, for there is no way back. */
@@ -782,6 +800,7 @@ int main(void)
 		cmocka_unit_test(nothing_starts_with_an_old_cluster_file),
 		cmocka_unit_test(a_withdrawn_detach_counts_until_the_keeper_has_read_that),
 		cmocka_unit_test(no_copy_is_adopted_beside_cmmodnet),
+		cmocka_unit_test(no_order_overwrites_a_stop_by_hand),
 		cmocka_unit_test(nothing_goes_up_once_the_node_has_given_up),
 		cmocka_unit_test(a_lost_disk_counts_while_another_node_has_it),
 		cmocka_unit_test(a_report_of_leftovers_stays_until_they_are_noted),
