@@ -142,7 +142,7 @@ static int add_alone(const struct resource *address, int is_new, struct err *err
  * RC_STATE: the package is not here. */
 static int order_read(const char *package, struct keeper_order *order, struct err *err)
 {
-	const int lock = keeper_folder_lock(package, 1);
+	const int lock = keeper_folder_lock(package, KEEPER_LOCK_MS);
 	int rc = keeper_order_read(package, order);
 
 	if (rc != RC_STATE && (rc || lock < 0))
@@ -170,6 +170,8 @@ static int add(const struct resource *address, struct err *err)
 		return rc;
 	if (rc == 0 && !order.is_by_hand && proof_await(package, &order, err))
 		return err->rc;
+	if (rc == 0)
+		address_lock(address);
 	is_new = address_check(address, err) == RC_STATE;
 	if (is_new ? added_forget(address->name, err) : err->rc)
 		return err->rc;
@@ -197,6 +199,7 @@ static int act(const char *arg, const char **result, struct err *err)
 	*result = given.adds ? "added" : "removed";
 	if (given.adds)
 		return add(&address, err);
+	address_lock(&address);
 	return address_stop(&address, err) ?: added_forget(given.ip, err);
 }
 

@@ -66,13 +66,17 @@ static int order_read(struct admin *admin, const char *name, struct keeper_order
 /* S4: this order takes the copy off the lease. packaged may have attached it by now, and does that under the same lock. */
 static int stop_order(struct admin *admin, const char *name)
 {
-	const int lock = keeper_folder_lock(name, 1);
+	int rc, lock = keeper_folder_lock(name, 0);
 	struct keeper_order order;
-	int rc;
 
+	if (lock < 0) {
+		admin_say(admin, "waiting", "Waiting for another program that acts on package %s.",
+			  name);
+		lock = keeper_folder_lock(name, KEEPER_LOCK_MS);
+	}
 	if (lock < 0)
-		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package list",
-				  "package %s: its folder is gone, or cannot be locked", name);
+		return ADMIN_FAIL(admin, RC_STATE, "see holdfast package log, and try again",
+				  "package %s: is gone, or still waits for its disks", name);
 	rc = order_read(admin, name, &order);
 	if (rc == 0) {
 		order.wanted = COPY_HALTED;
@@ -92,7 +96,11 @@ static int stop(struct admin *admin, const char *name)
 		return 0;
 	}
 	by_hand_record(admin, "stops", "");
-	if (stop_order(admin, name) || by_hand_await(admin, COPY_HALTED) || stop_judge(admin, name))
+	if (stop_order(admin, name)) {
+		by_hand_record(admin, "gives up stopping", "");
+		return admin->err.rc;
+	}
+	if (by_hand_await(admin, COPY_HALTED) || stop_judge(admin, name))
 		return admin->err.rc;
 	admin_say(admin, "done", "Package %s has stopped on this node.", name);
 	return 0;

@@ -166,19 +166,26 @@ int address_validate(const struct resource *resource, struct err *err)
 
 /* ---- clusterd ---- */
 
-static int turn_await(const struct ip *ip)
+/* Wait for one byte of a file beside clusterd's socket. Returns its descriptor, or -1. */
+static int byte_lock(const char *suffix, unsigned byte)
 {
-	struct flock turn = { .l_type = F_WRLCK,
-			      .l_start = ip->bytes[ip->size - 1] % TURNS,
-			      .l_len = 1 };
+	struct flock lock = { .l_type = F_WRLCK, .l_start = byte, .l_len = 1 };
 	char path[PATH_MAX];
 	int fd;
 
-	snprintf(path, sizeof path, "%s.turns", home());
+	snprintf(path, sizeof path, "%s.%s", home(), suffix);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
 	if (fd >= 0)
-		fcntl(fd, F_SETLKW, &turn);
+		fcntl(fd, F_SETLKW, &lock);
 	return fd;
+}
+
+void address_lock(const struct resource *resource)
+{
+	struct ip ip;
+
+	if (ip_read(&ip, resource->name) == 0)
+		byte_lock("owners", ip.bytes[ip.size - 1]);
 }
 
 /* Have it read the file of the address anew. Returns 1 if it has renewed the address, 0 if it has not, or an rc.
@@ -187,7 +194,7 @@ static int clusterd_tell(const struct ip *ip, mono_t deadline, struct err *err)
 {
 	struct rpc_client *client;
 	json_t *answer = NULL;
-	int turn = turn_await(ip);
+	int turn = byte_lock("turns", ip->bytes[ip->size - 1] % TURNS);
 	int rc = rpc_client_open(&client, &clusterd_daemon, NULL, deadline, err);
 
 	if (rc == 0) {

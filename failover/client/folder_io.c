@@ -16,6 +16,7 @@
 #include "base/text.h"
 #include "cluster/client/keepers_io.h"
 #include "failover/client/keeper_io.h"
+#include "host/clock.h"
 #include "host/json.h"
 
 enum { RESERVE_BYTES = 128 * 1024, RESERVE_INODES = 16, PAGE_BYTES = 4096 };
@@ -189,15 +190,21 @@ int keeper_record_put(const char *name, const char *file, json_t *record)
 	return failed;
 }
 
-int keeper_folder_lock(const char *name, int waits)
+int keeper_folder_lock(const char *name, int wait_ms)
 {
+	enum { AGAIN_MS = 10 };
+	const mono_t until = mono_add_ms(clock_now(), wait_ms);
 	char path[PATH_MAX];
 	const int fd = open(keeper_path(path, name, ""), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
-	if (fd < 0 || flock(fd, waits ? LOCK_EX : LOCK_EX | LOCK_NB) == 0)
-		return fd;
-	close(fd);
-	return -1;
+	while (fd >= 0 && flock(fd, LOCK_EX | LOCK_NB)) {
+		if (mono_reached(clock_now(), until)) {
+			close(fd);
+			return -1;
+		}
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
+	return fd;
 }
 
 int keeper_lacks(const char *name, const char *file)

@@ -75,8 +75,10 @@ int keeper_inode_spend(const char *name);
 int keeper_file_put(const char *name, const char *file, const char *text);
 int keeper_record_put(const char *name, const char *file, json_t *record);
 
-/* S5: `lasting` is written, and a copy by hand is adopted, only under this lock. Returns a descriptor to close, or -1. */
-int keeper_folder_lock(const char *name, int waits);
+/* For `lasting`, and for the order of a copy that is detached or runs by hand. The lockd that takes its disks holds it too.
+ * Returns a descriptor to close, or -1: there is no folder, or another has kept the lock for `wait_ms`. */
+enum { KEEPER_LOCK_MS = 30000 };
+int keeper_folder_lock(const char *name, int wait_ms);
 
 /* S1: is it certain that there is no such file? One that cannot be read may say anything. */
 int keeper_lacks(const char *name, const char *file);

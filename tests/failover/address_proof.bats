@@ -129,3 +129,16 @@ while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
 	on a cmhaltnode -f
 	lacks a $ip
 }
+
+@test "S11: a slow removal does not take the note of a script that adds the address anew" {
+	cluster 2 --packages
+	on a holdfast package add db --node a -- sleep 900
+	on a env SG_PACKAGE_NAME=db cmmodnet -a -i $ip 10.13.1.0
+	on a strace -o /dev/null -P /run/holdfast/packages/db/added.$ip -e inject=unlink,unlinkat:delay_enter=1s \
+		cmmodnet -r -i $ip 10.13.1.0 3>&- &
+	eventually lacks a $ip
+	on a env SG_PACKAGE_NAME=db cmmodnet -a -i $ip 10.13.1.0
+	wait $! || true
+	on a holdfast package stop db
+	lacks a $ip
+}
