@@ -406,8 +406,9 @@ static int start_prepare(struct agent *agent, const struct keeper *keeper, struc
 
 	if (rc == RC_UNSUPPORTED || use.address || (use.device && rc == 0))
 		return rc;
-	if (agent->form == AGENT_OCF && strcmp(basename(agent->path), "pgsql") == 0)
-		postmaster_pid_clear(resource);
+	if (agent->form == AGENT_OCF && strcmp(basename(agent->path), "pgsql") == 0 &&
+	    postmaster_pid_clear(resource, err))
+		return err->rc;
 	return stray_stop(agent, keeper, err) ?: file_system_agent_take(keeper, resource, err);
 }
 

@@ -22,11 +22,12 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "host/clock.h"
 #include "host/cluster_file.h"
 #include "host/confine.h"
 #include "host/trust.h"
 
-enum { VALIDATE_SECONDS = 60, WORDS_BYTES = 600 };
+enum { VALIDATE_SECONDS = 60, KILLED_MS = 10000, WORDS_BYTES = 600 };
 
 static struct package package;
 static struct cluster_file file;
@@ -78,11 +79,19 @@ static int files_read(const char *text, struct err *err)
 	return 0;
 }
 
+/* Returns the exit status. */
+static int refuse(const struct err *err)
+{
+	char words[WORDS_BYTES];
+
+	fprintf(stderr, "%s\n", error_words(err, words, sizeof words));
+	return 1;
+}
+
 /* In a child, for the deadline, and because drivers change the environment. Returns the exit status. */
 static int resource_validate(const struct resource *resource)
 {
 	const char *kind = keep_kind_word(resource->kind);
-	char words[WORDS_BYTES];
 	const pid_t pid = fork();
 	struct err err = { 0 };
 	int status = SIGKILL;
@@ -95,8 +104,7 @@ static int resource_validate(const struct resource *resource)
 		/* The errors of an address name it. */
 		if (resource->kind != RESOURCE_ADDRESS)
 			fprintf(stderr, "%s %s: ", kind, resource->name);
-		fprintf(stderr, "%s\n", error_words(&err, words, sizeof words));
-		_exit(1);
+		_exit(refuse(&err));
 	}
 	if (pid > 0)
 		waitpid(pid, &status, 0);
@@ -126,17 +134,14 @@ static int log_validate(struct err *err)
 static int stdin_read(void)
 {
 	static char *text;
-	char words[WORDS_BYTES];
 	struct err err = { 0 };
 	size_t room = 0;
 
 	log_begin(NULL);
 	if (getdelim(&text, &room, '\0', stdin) < 0 && text)
 		text[0] = '\0';
-	if (files_read(text, &err) || log_validate(&err)) {
-		fprintf(stderr, "%s\n", error_words(&err, words, sizeof words));
-		return 1;
-	}
+	if (files_read(text, &err) || log_validate(&err))
+		return refuse(&err);
 	keeper.folder = keeper.group = "";
 	return 0;
 }
@@ -172,25 +177,33 @@ static int script(void)
 	return 0;
 }
 
+/* S11: a script that ignores its argument starts its daemon, and on each node. So all runs in a control group. */
 static int validate(void)
 {
+	char group[GROUP_NAME_BYTES];
+	struct err err = { 0 };
+	int status = 0;
+
 	if (stdin_read())
 		return 1;
-	for (unsigned i = 0; i < package.resources_count; i++)
-		if (resource_validate(&package.resources[i]))
-			return 1;
-	return 0;
+	if (group_begin(&err) || group_make(group, &err))
+		return refuse(&err);
+	launch_inside(group);
+	for (unsigned i = 0; i < package.resources_count && !status; i++)
+		status = resource_validate(&package.resources[i]);
+	if (!program_await_end(group, 1, mono_add_ms(clock_now(), KILLED_MS))) {
+		fputs("its validation has left a process that SIGKILL does not end\n", stderr);
+		status = 1;
+	}
+	group_remove(group);
+	return status;
 }
 
 static int trust(const char *path)
 {
-	char words[WORDS_BYTES];
 	struct err err = { 0 };
 
-	if (trust_check(path, TRUST_SCRIPT, &err) == 0)
-		return 0;
-	fprintf(stderr, "%s\n", error_words(&err, words, sizeof words));
-	return 1;
+	return trust_check(path, TRUST_SCRIPT, &err) ? refuse(&err) : 0;
 }
 
 static int keep(const char *name)

@@ -184,8 +184,9 @@ int agent_address_end(const struct resource *resource, struct err *err);
 
 /* ---- postmaster_io.c ---- */
 
-/* Before the agent pgsql is asked anything: remove its pid file if that names a process which is not its server. */
-void postmaster_pid_clear(const struct resource *resource);
+/* Before the agent pgsql is asked anything: remove its pid file if that names a process which is not its server.
+ * RC_UNSUPPORTED: that has failed, and the agent must not be called. */
+int postmaster_pid_clear(const struct resource *resource, struct err *err);
 
 /* ---- route_io.c ---- */
 

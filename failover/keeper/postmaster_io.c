@@ -5,8 +5,10 @@
  * After a takeover its number may be that of any process here. The agent pgsql would take that one for its server, and
  * stop it. Other agents can keep their pid files in /run, and have to (package_rules_wire.c).
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -28,27 +30,35 @@ static long pid_read(int folder)
 	return got > 0 ? strtol(text, NULL, 10) : 0;
 }
 
-/* A server changes into its data folder before it writes the file, and stays there. Returns 0 if that cannot be told. */
-static int works_elsewhere(long pid, int folder)
+/* A server changes into its data folder before it writes the file, and stays there. Returns 0, or -1 with errno.
+ * The file of a process that is gone stays: by it the next server finds backends that are left. */
+static int stranger_forget(const char *data, int folder, long pid)
 {
-	struct stat data, its;
+	struct stat wanted, its;
 	char path[48];
 
 	snprintf(path, sizeof path, "/proc/%ld/cwd", pid);
-	return fstat(folder, &data) == 0 && stat(path, &its) == 0 &&
-	       (its.st_dev != data.st_dev || its.st_ino != data.st_ino);
+	if (fstat(folder, &wanted) || stat(path, &its))
+		return errno == ENOENT || errno == ESRCH ? 0 : -1;
+	if (its.st_dev == wanted.st_dev && its.st_ino == wanted.st_ino)
+		return 0;
+	keeper_say("%s/" PID_FILE ": is removed, for process %ld is not its server", data, pid);
+	return unlinkat(folder, PID_FILE, 0);
 }
 
-void postmaster_pid_clear(const struct resource *resource)
+int postmaster_pid_clear(const struct resource *resource, struct err *err)
 {
 	const char *data = package_agent_setting(resource, "pgsql", "pgdata")
 				   ?: "/var/lib/pgsql/data";
 	const int folder = open(data, O_PATH | O_DIRECTORY | O_CLOEXEC);
 	const long pid = pid_read(folder);
+	int rc = 0;
 
-	if (pid > 0 && works_elsewhere(pid, folder) && unlinkat(folder, PID_FILE, 0) == 0)
-		keeper_say("%s/" PID_FILE ": removed, for process %ld is not its server", data,
-			   pid);
+	if (pid > 0 && stranger_forget(data, folder, pid))
+		rc = err_set(err, RC_UNSUPPORTED, "remove it if no server runs",
+			     "%.150s/" PID_FILE ": may name another process than its server: %s",
+			     data, strerror(errno));
 	if (folder >= 0)
 		close(folder);
+	return rc;
 }

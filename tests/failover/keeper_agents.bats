@@ -399,3 +399,21 @@ odd_monitor() {
 	halt
 	inside kill "$(<"$T/postmaster.pid")"
 }
+
+@test "nor is it called if that file cannot be removed" {
+	script pgsql
+	echo 1 >"$T/postmaster.pid"
+	inside mount --bind "$T/postmaster.pid" "$T/postmaster.pid"
+	start 'agent_name x' "agent_type ocf:$T/pgsql" "agent_parameter pgdata $T"
+	await 'halted start*may name another process*'
+	inside umount "$T/postmaster.pid"
+	[ ! -s "$T/trace" ]
+}
+
+@test "S11: what a validation starts ends with it" {
+	script eager 'setsid -f sleep 1098 &>/dev/null' 'until pgrep -xf "sleep 1098"; do sleep 0.01; done'
+	validate "external_script $T/eager"
+	is_gone 'sleep 1098'
+	validate 'agent_name x' "agent_type ocf:$T/eager"
+	is_gone 'sleep 1098'
+}
