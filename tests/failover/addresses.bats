@@ -151,6 +151,13 @@ is_corrected() { nodes room ip neighbour show "$1" | grep -q 02:13:00:00:01:01; 
 	driver a stop 10.13.1.55
 }
 
+@test "S1: a stop that cannot open a connection does not take clusterd for gone" {
+	driver a start 10.13.1.57
+	run ! on a strace -o /dev/null -e inject=connect:error=EACCES cmmodnet -r -i 10.13.1.57 10.13.1.0
+	[[ $output == *clusterd* ]]
+	driver a stop 10.13.1.57
+}
+
 @test "a halt takes all addresses away, except those that are detached" {
 	driver a start 10.13.1.57
 	for ip in 10.13.1.58 fd13:1::58; do

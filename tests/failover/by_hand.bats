@@ -637,3 +637,22 @@ a_cannot_tell() {
 	meanwhile detached 2
 	grep 'b is back without a detached copy meanwhile' said
 }
+
+@test "S5: break-glass refuses if a node that was vouched for shows on the lock disk before the last look" {
+	cluster 2 --packages --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	on a holdfast package add db -- sleep 900
+	eventually test -e "$NODES/a/state/packages/db.conf"
+	on a cmhaltcl -f
+	nodes cut a b
+	nodes stop b
+	await a 'all(.nodes[1].channels[]; .state == "down")'
+	exec {claim}>"$NODES/a/run/packages/.claim"
+	flock -x "$claim"
+	on a holdfast package break-glass -y db <<<b >said 2>&1 {claim}>&- 3>&- &
+	eventually grep -s 'starts package db by hand' "$NODES/a/state/events"*
+	nodes start b {claim}>&-
+	await a 'any(.nodes[1].channels[]; .state != "down")'
+	flock -u "$claim"
+	eventually grep 'b is not off' said
+	run ! on a pgrep -xf 'sleep 900'
+}

@@ -29,7 +29,7 @@ static struct keeper_core core;
 
 /* Shared with the children. */
 static struct {
-	int is_confined, calls;
+	int is_confined, awaits_lease, calls;
 	char killed[64]; /* names of groups */
 } * seen;
 
@@ -154,6 +154,7 @@ int added_remove(const char *name, struct err *err)
 
 void launch_under_lease(void)
 {
+	seen->awaits_lease = 1;
 }
 
 void launch_inside(const char *group)
@@ -237,6 +238,23 @@ static void without_room_nothing_is_detached_or_promoted(void **state)
 	assert_int_equal(seen->calls, 2);
 }
 
+static int awaits_lease(enum keep_call call)
+{
+	begin(AGENT("Dummy") "state /run/x");
+	assert_int_equal(outcome_of(1, call, 1), OUTCOME_DONE);
+	return seen->awaits_lease;
+}
+
+/* S6 */
+static void only_starts_and_promotions_wait_for_the_lease(void **state)
+{
+	(void)state;
+	assert_true(awaits_lease(CALL_START));
+	assert_true(awaits_lease(CALL_PROMOTE));
+	assert_false(awaits_lease(CALL_DEMOTE));
+	assert_false(awaits_lease(CALL_STOP));
+}
+
 static void a_package_is_not_cleared_while_an_added_address_stays(void **state)
 {
 	(void)state;
@@ -273,6 +291,7 @@ int main(void)
 		cmocka_unit_test(disks_that_an_agent_brings_turn_io_uring_off),
 		cmocka_unit_test(without_room_nothing_is_detached_or_promoted),
 		cmocka_unit_test(a_package_is_not_cleared_while_an_added_address_stays),
+		cmocka_unit_test(only_starts_and_promotions_wait_for_the_lease),
 		cmocka_unit_test(a_rough_halt_kills_the_group_and_the_started_units),
 		cmocka_unit_test(the_last_call_kills_all_groups),
 	};

@@ -13,7 +13,7 @@
 #include "host/clock.h"
 
 static mono_t now = { 1 };
-static int standstill_ms, is_in_kernel, announcements;
+static int standstill_ms, is_in_kernel, announcements, removal_rc;
 
 mono_t clock_now(void)
 {
@@ -43,7 +43,9 @@ int floating_put(const struct floating *it, enum floating_side side, unsigned de
 
 int floating_remove(const struct floating *it, enum floating_side side, struct err *err)
 {
-	(void)it, (void)err;
+	(void)it;
+	if (removal_rc && side == FLOATING_PRIMARY)
+		return err->rc = removal_rc;
 	is_in_kernel &= side != FLOATING_PRIMARY;
 	return 0;
 }
@@ -77,10 +79,27 @@ static void a_renewal_after_the_lease_is_taken_back(void **state)
 	}
 }
 
+/* S1 */
+static void an_address_that_stays_is_not_dropped(void **state)
+{
+	struct held held = { 0 };
+	struct round round = { .drops_all = 1, .held = &held, .count = 1 };
+
+	(void)state;
+	removal_rc = RC_INTERNAL;
+	round_run(&round);
+	assert_false(held.is_dropped);
+	removal_rc = 0;
+	round_run(&round);
+	assert_true(held.is_dropped);
+}
+
 int main(void)
 {
-	const struct CMUnitTest tests[] = { cmocka_unit_test(
-		a_renewal_after_the_lease_is_taken_back) };
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(a_renewal_after_the_lease_is_taken_back),
+		cmocka_unit_test(an_address_that_stays_is_not_dropped),
+	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
