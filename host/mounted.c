@@ -47,6 +47,19 @@ int mounted_btrfs_device(const char *rest, char number[DEVICE_NUMBER_BYTES])
 	       device_number(path, number, &ignored) == 0;
 }
 
+int mounted_has_layer(const char *rest, const char *folder)
+{
+	char *options = strncmp(rest, " - overlay ", 11) == 0 ? strdup(strrchr(rest, ' ')) : NULL;
+	int is_found = 0;
+
+	for (char *next = options, *word; (word = strsep(&next, ",=:\n"));) {
+		mounted_path_decode(word);
+		is_found |= strcmp(word, folder) == 0 || path_is_below(word, folder);
+	}
+	free(options);
+	return is_found;
+}
+
 /* Newer kernels leave "rw" on an ext4 that has failed, and add a word. */
 static int options_allow_writes(char *options)
 {

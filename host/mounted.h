@@ -49,6 +49,9 @@ int mounted_is_of(const struct mounted *mounted, const char *number);
 /* Decode "\040" and the like in a field of the mount table. */
 void mounted_path_decode(char *text);
 
+/* Is it an overlay with a layer in this folder, by the paths that it was given? `rest`: " - TYPE SOURCE OPTIONS". */
+int mounted_has_layer(const char *rest, const char *folder);
+
 /* The origin, from fields of the mount table. `rest`: " - TYPE SOURCE OPTIONS". */
 uint32_t mounted_origin(const char *number, const char *root, const char *rest);
 

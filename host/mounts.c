@@ -99,6 +99,19 @@ static const struct mount *mount_find(const struct mounts *mounts, long id)
 	return NULL;
 }
 
+static int is_meant(const struct mounts *mounts, char *const words[5], const char *rest)
+{
+	const struct mounts_only *only = mounts->only;
+
+	if ((mounts->number[0] || !only) && strcmp(words[2], mounts->number) != 0 &&
+	    !source_is(rest, mounts->number))
+		return 0;
+	if (only && only->is_layer)
+		return strcmp(words[4], "/") != 0 && mounted_has_layer(rest, only->point);
+	return !only || (strcmp(words[4], only->point) == 0 &&
+			 mounted_origin(words[2], words[3], rest) == only->origin);
+}
+
 /* "ID PARENT 98:0 ROOT POINT OPTIONS shared:1 - TYPE SOURCE OPTIONS": proc_pid_mountinfo(5) */
 static void mount_add(struct mounts *mounts, pid_t pid, const char *space, char *line)
 {
@@ -113,10 +126,7 @@ static void mount_add(struct mounts *mounts, pid_t pid, const char *space, char 
 	if (!words[4] || !rest || mounts->count == MOUNTS_MAX)
 		return;
 	mounted_path_decode(words[4]);
-	if (((mounts->number[0] || !mounts->only) && strcmp(words[2], mounts->number) != 0 &&
-	     !source_is(rest, mounts->number)) ||
-	    (mounts->only && (strcmp(words[4], mounts->only->point) != 0 ||
-			      mounted_origin(words[2], words[3], rest) != mounts->only->origin))) {
+	if (!is_meant(mounts, words, rest)) {
 		parent = mount_find(mounts, strtol(words[1], NULL, 10));
 		if (!parent || parent->pid != pid)
 			return;

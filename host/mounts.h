@@ -34,6 +34,7 @@ enum mounts_search {
 struct mounts_only {
 	const char *point;
 	uint32_t origin; /* as in struct mounted */
+	int is_layer;	 /* instead: the overlays that have a layer there, and are nobody's root */
 };
 
 /* `number`: "8:16", as in sysfs; with `only` it may be "" for any.

@@ -123,7 +123,7 @@ const struct mounted *taken_find(const struct taken *taken, const struct mounted
 /* S11: without a device nothing tells of the copies in private mount namespaces, so they are looked for. */
 static int copies_end(const struct taken *taken, int signal, enum mounts_search search)
 {
-	const struct mounts_only only = { taken->point, taken->origin };
+	const struct mounts_only only = { .point = taken->point, .origin = taken->origin };
 
 	return taken->has_copies && only.origin && mounts_end("", &only, signal, search) > 0;
 }
@@ -135,13 +135,18 @@ static int remains_end(const struct taken *taken, int signal, enum mounts_search
 	const struct mounted *own = taken_find(taken, stack, mounted_at(taken->point, stack));
 
 	if (taken_may_be_used(taken)) {
-		if (!mounts_end(taken->number, NULL, signal, search) && signal)
+		const struct mounts_only overlays = { .point = taken->point, .is_layer = 1 };
+
+		if (!mounts_end(taken->number, NULL, signal, search) && signal) {
+			mounts_end("", &overlays, signal, search);
 			mounts_detached_end(taken->number, taken->point, signal, search);
+		}
 		return 1;
 	}
 	if (own && !taken->is_device_only)
-		mounts_end(own->number, &(struct mounts_only){ taken->point, own->origin }, signal,
-			   search);
+		mounts_end(own->number,
+			   &(struct mounts_only){ .point = taken->point, .origin = own->origin },
+			   signal, search);
 	else
 		return copies_end(taken, signal, search);
 	return 1;
@@ -194,7 +199,7 @@ int taken_end(const struct keeper *keeper, const struct taken *taken, struct err
 		if (round == rounds)
 			return err_set(err, RC_BUSY,
 				       "see whether its disk answers; look for a mount above it, "
-				       "and an NFS export, loop device or swap file on it",
+				       "and an NFS export, overlay, loop device or swap file on it",
 				       "%.200s: stays in use", taken->point);
 		signal = round < GRACE_ROUNDS ? 0 : SIGKILL;
 		/* A mount that stays costs the whole node (S10), so in the end a suspicion is enough. */
