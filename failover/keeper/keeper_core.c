@@ -264,13 +264,13 @@ static void tended(struct keeper_core *core, unsigned item, enum keep_call call,
 }
 
 /* S11: our own drivers go on from what they find. A script or an agent may have done half, which only its stop undoes.
- * And a second stop of a script may find nothing to do. */
+ * systemd finishes the start of a unit, and a second one might be refused. And a second stop of a script may find nothing to do. */
 static int may_repeat(enum resource_kind kind, enum keep_call call, enum keep_outcome outcome)
 {
 	const int is_change = call == CALL_START || call == CALL_PROMOTE || call == CALL_DEMOTE;
 
 	if (kind_is_script(kind) ? is_change || call == CALL_STOP || call == CALL_KILL
-				 : kind == RESOURCE_AGENT && is_change)
+				 : (kind == RESOURCE_AGENT || kind == RESOURCE_UNIT) && is_change)
 		return outcome == OUTCOME_NOT_BEGUN;
 	return outcome == OUTCOME_NOT_BEGUN || outcome == OUTCOME_VANISHED;
 }

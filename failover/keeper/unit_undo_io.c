@@ -21,12 +21,13 @@
 #define DROP_IN "zz-holdfast-undo.conf"
 #define UNMARK "/bin/rm -f " MARKS
 
-/* "+" runs them as root. With "-" they cannot fail the unit: a start that fails gets no ExecStop=. */
+/* "+" runs them as root. With "-" they cannot fail the unit: a start that fails gets no ExecStop=.
+ * A command that the timeout has cut short may still exit with 0. */
 static const char drop_in[] =
 	"# Holdfast has written this. The file shows that ExecStop= has not run to its end.\n"
 	"[Service]\n"
 	"ExecStartPost=-+/bin/touch " MARKS "%n\n"
-	"ExecStop=-+" UNMARK "%n\n";
+	"ExecStop=-+/bin/sh -c 'test $$SERVICE_RESULT = timeout || exec \"$$@\"' sh " UNMARK "%n\n";
 
 static const char *mark_path(const char *name, char path[PATH_MAX])
 {
