@@ -14,15 +14,61 @@ static int is_enabled(const char *shown)
 	return strstr(shown, "\nUnitFileState=enabled") != NULL;
 }
 
-static int starters_check(const char *shown, struct err *err)
+static int is_target(const char *name)
 {
-	static const char *const keys[] = { "\nTriggeredBy=", "\nWantedBy=", "\nRequiredBy=",
-					    "\nBoundBy=" };
+	return strcmp(strrchr(name, '.') ?: "", ".target") == 0;
+}
+
+static int is_boot_target(const char *shown)
+{
+	struct names names;
+
+	FOR_EACH_NAME (name, &names, shown, "\nNames=")
+		if (strcmp(name, "default.target") == 0 || strcmp(name, "multi-user.target") == 0)
+			return 1;
+	return 0;
+}
+
+static const char *const starter_keys[] = { "\nTriggeredBy=", "\nWantedBy=", "\nRequiredBy=",
+					    "\nBoundBy=",     "\nUpheldBy=", NULL };
+
+/* Does the boot pull it in, by a chain of any length? 1, 0 or an rc. Those in `seen` are not asked again. */
+static int starts_at_boot(const char *unit, json_t *seen, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	struct names names;
+	int found;
+
+	if (json_object_get(seen, unit))
+		return 0;
+	json_object_set_new(seen, unit, json_true());
+	found = unit_show(unit, shown, err) ?: is_boot_target(shown);
+	for (const char *const *key = starter_keys; *key && !found; key++)
+		FOR_EACH_NAME (name, &names, shown, *key)
+			found = found ?: starts_at_boot(name, seen, err);
+	return found;
+}
+
+/* A vendor's link, a drop-in or a generator pulls a unit in though nothing is enabled. No permit is demanded that early. */
+static int boot_refuse(const char *unit, const char *starter, json_t *seen, struct err *err)
+{
+	const int found = starts_at_boot(starter, seen, err);
+
+	if (found <= 0)
+		return found;
+	return err_set(err, RC_CONFIG,
+		       "see systemctl list-dependencies --reverse, and cut that chain on each node",
+		       "%.100s would start %.100s at each boot, without the cluster", starter,
+		       unit);
+}
+
+static int starters_check(const char *shown, json_t *seen, struct err *err)
+{
 	char other[SHOWN_BYTES];
 	struct names names;
 
-	for (size_t k = 0; k < sizeof keys / sizeof *keys; k++) {
-		FOR_EACH_NAME (name, &names, shown, keys[k]) {
+	for (const char *const *key = starter_keys; *key; key++) {
+		FOR_EACH_NAME (name, &names, shown, *key) {
 			if (unit_show(name, other, err))
 				return err->rc;
 			if (is_enabled(other))
@@ -30,6 +76,8 @@ static int starters_check(const char *shown, struct err *err)
 					err, RC_CONFIG, "run systemctl disable --now on each node",
 					"%.100s is enabled, and would start it without the cluster",
 					name);
+			if (boot_refuse("it", name, seen, err))
+				return err->rc;
 		}
 	}
 	return 0;
@@ -156,16 +204,15 @@ static int target_refuse(const char *target, struct err *err)
 
 /* A part may be enabled only in order that a unit of the package wants it. */
 static int part_check(const struct keeper *keeper, const char *part, const json_t *parts,
-		      struct err *err)
+		      json_t *seen, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 	struct names names;
 
 	if (mount_refuse(part, err) || container_refuse(part, err) || unit_show(part, shown, err))
 		return err->rc;
-	FOR_EACH_NAME (name, &names, shown, "\nNames=")
-		if (strcmp(name, "default.target") == 0)
-			return target_refuse(part, err);
+	if (is_boot_target(shown))
+		return target_refuse(part, err);
 	FOR_EACH_NAME (name, &names, shown, "\nWantedBy=") {
 		if (unit_named(keeper, name) || json_object_get(parts, name))
 			continue;
@@ -175,20 +222,24 @@ static int part_check(const struct keeper *keeper, const char *part, const json_
 				"disable that on each node, and name it in the package",
 				"its part %.100s is enabled, and would run without the cluster",
 				part);
-		if (strcmp(strrchr(part, '.') ?: "", ".target") == 0)
+		if (is_target(part))
 			return target_refuse(part, err);
+		/* A service may share a part: the client of NFS has one of its server. */
+		if (is_target(name) && boot_refuse(part, name, seen, err))
+			return err->rc;
 	}
 	return stop_check(part, shown, unit_is_trigger(part), err) ?: triggered_check(part, err);
 }
 
-static int parts_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
+static int parts_check(const struct keeper *keeper, const struct resource *unit, json_t *seen,
+		       struct err *err)
 {
 	json_t *parts = json_object(), *value;
 	int rc = triggered_check(unit->name, err) ?: parts_list(keeper, unit, parts, err);
 	const char *name;
 
 	json_object_foreach (parts, name, value) {
-		rc = rc ?: part_check(keeper, name, parts, err);
+		rc = rc ?: part_check(keeper, name, parts, seen, err);
 	}
 	json_decref(parts);
 	return rc;
@@ -199,6 +250,8 @@ int unit_validate(const struct keeper *keeper, const struct resource *unit, stru
 	char shown[SHOWN_BYTES];
 	struct names names;
 	const char *id;
+	json_t *seen;
+	int rc;
 
 	if (unit_show(unit->name, shown, err))
 		return err->rc;
@@ -220,9 +273,10 @@ int unit_validate(const struct keeper *keeper, const struct resource *unit, stru
 	id = unit_names_first(&names, shown, "\nId=");
 	if (id && unit_named(keeper, id) != unit)
 		return err_set(err, RC_CONFIG, "use that name", "it is an alias of %.100s", id);
-	if (container_refuse(unit->name, err) || undo_is_needed(unit->name, err) < 0 ||
-	    starters_check(shown, err) || umbrella_check(keeper, unit, err) ||
-	    parts_check(keeper, unit, err))
+	if (container_refuse(unit->name, err) || undo_is_needed(unit->name, err) < 0)
 		return err->rc;
-	return order_check(keeper, unit, err);
+	seen = json_pack("{s:b}", id ?: unit->name, 1);
+	rc = starters_check(shown, seen, err) ?: umbrella_check(keeper, unit, err) ?: parts_check(keeper, unit, seen, err);
+	json_decref(seen);
+	return rc ?: order_check(keeper, unit, err);
 }
