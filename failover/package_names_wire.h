@@ -103,6 +103,12 @@ int package_resources_take_the_same(const struct resource *a, const struct resou
 const char *package_agent_setting(const struct resource *resource, const char *agent,
 				  const char *name);
 
+/* Of a file system, or of the agent Filesystem; else NULL. */
+const char *package_mount_point(const struct resource *r);
+
+/* Agents call it pid, pidfile, pid_file, or that behind their own name. */
+int package_setting_is_pid_file(const struct package_setting *setting);
+
 /* Holdfast's own. No mount point of a package may lie at, above or inside one of them. */
 #define PACKAGE_FORBIDDEN_FOLDERS "/run/holdfast", "/var/lib/holdfast", "/etc/holdfast"
 

@@ -133,7 +133,7 @@ static const char *address_of(const struct resource *r)
 	return ip && address_read(ip, bytes) && !is_on_loopback(r) ? ip : NULL;
 }
 
-static const char *mount_point_of(const struct resource *r)
+const char *package_mount_point(const struct resource *r)
 {
 	return r->kind == RESOURCE_FILE_SYSTEM
 		       ? r->fs.directory
@@ -188,7 +188,7 @@ const char *package_resources_clash(const struct resource *a, const struct resou
 	if (address)
 		return NULL;
 	return if_same(device_of(a), device_of(b))
-		       ?: if_same(mount_point_of(a), mount_point_of(b))
+		       ?: if_same(package_mount_point(a), package_mount_point(b))
 		       ?: volumes_clash(a, b);
 }
 
@@ -204,7 +204,7 @@ int package_resources_take_the_same(const struct resource *a, const struct resou
 	return (of_a.address && of_b.address ? addresses_same(of_a.address, of_b.address)
 					     : of_a.address == of_b.address) &&
 	       is_same(of_a.group, of_b.group) && is_same(of_a.volume, of_b.volume) &&
-	       is_same(mount_point_of(a), mount_point_of(b)) &&
+	       is_same(package_mount_point(a), package_mount_point(b)) &&
 	       is_same(package_agent_setting(a, "Filesystem", "device"),
 		       package_agent_setting(b, "Filesystem", "device"));
 }
@@ -215,10 +215,10 @@ static int nesting_check(const struct package *inner, const struct package *oute
 	if (package_runs_with(inner, outer->name))
 		return 0;
 	for (unsigned i = 0; i < inner->resources_count; i++) {
-		const char *point = mount_point_of(&inner->resources[i]);
+		const char *point = package_mount_point(&inner->resources[i]);
 
 		for (unsigned k = 0; point && k < outer->resources_count; k++) {
-			const char *above = mount_point_of(&outer->resources[k]);
+			const char *above = package_mount_point(&outer->resources[k]);
 
 			if (above && path_is_below(point, above))
 				return err_set(err, RC_CONFIG,
@@ -230,8 +230,7 @@ static int nesting_check(const struct package *inner, const struct package *oute
 	return 0;
 }
 
-/* Agents call it pid, pidfile, pid_file, or that behind their own name. */
-static int is_pid_file(const struct package_setting *setting)
+int package_setting_is_pid_file(const struct package_setting *setting)
 {
 	return setting->value &&
 	       (strncmp(setting->name, "pid", 3) == 0 || strstr(setting->name, "_pid"));
@@ -243,7 +242,7 @@ static int pid_files_check(const struct package *package, const char *point, str
 		const struct resource *it = &package->resources[r];
 
 		for (unsigned s = 0; it->kind == RESOURCE_AGENT && s < it->settings_count; s++)
-			if (is_pid_file(&it->settings[s]) &&
+			if (package_setting_is_pid_file(&it->settings[s]) &&
 			    path_is_below(it->settings[s].value, point))
 				return err_set(err, RC_CONFIG, "put it on the node, as in /run",
 					       "package %s: the %s of agent %s lies in %s, so "
@@ -259,7 +258,7 @@ static int local_files_check(const struct package *package, const struct package
 			     struct err *err)
 {
 	for (unsigned i = 0; i < mounting->resources_count; i++) {
-		const char *point = mount_point_of(&mounting->resources[i]);
+		const char *point = package_mount_point(&mounting->resources[i]);
 
 		if (point && pid_files_check(package, point, err))
 			return err->rc;
@@ -327,7 +326,7 @@ static int own_folders_check(const struct package *package, struct err *err)
 	static const char *const folders[] = { PACKAGE_FORBIDDEN_FOLDERS };
 
 	for (unsigned i = 0; i < package->resources_count; i++) {
-		const char *point = mount_point_of(&package->resources[i]);
+		const char *point = package_mount_point(&package->resources[i]);
 
 		for (size_t f = 0; point && f < sizeof folders / sizeof *folders; f++)
 			if (paths_overlap(folders[f], point))

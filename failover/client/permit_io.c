@@ -37,6 +37,16 @@ const char *unit_id(const char *unit, char id[UNIT_NAME_BYTES])
 	return id;
 }
 
+/* systemd has this link from the start of a service to the end of its stop. To ask costs a hundred times more. */
+int unit_is_seen_active(const char *name)
+{
+	char path[PATH_MAX], id[UNIT_NAME_BYTES];
+	struct stat st;
+
+	snprintf(path, sizeof path, "/run/systemd/units/invocation:%s", unit_id(name, id));
+	return lstat(path, &st) == 0;
+}
+
 static int path_failed(const char *path, struct err *err)
 {
 	return err_set(err, RC_INTERNAL, "see df -i /run", "%.200s: %s", path, strerror(errno));

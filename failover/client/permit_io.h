@@ -22,6 +22,9 @@ enum { UNIT_NAME_BYTES = 272 };
 /* The name with its suffix. Returns `id`. */
 const char *unit_id(const char *unit, char id[UNIT_NAME_BYTES]);
 
+/* Without a question to systemd. 0 proves nothing. */
+int unit_is_seen_active(const char *name);
+
 /* Both may be repeated. 0 or RC_INTERNAL. */
 int permit_give(const char *unit, struct err *err);
 int permit_withdraw(const char *unit, struct err *err);

@@ -68,6 +68,23 @@ static json_t *units_list(void)
 	return packages;
 }
 
+/* A unit that was enabled after its package was applied has started at the boot. */
+static void strays_tell(json_t *packages)
+{
+	const char *id;
+	json_t *value;
+
+	json_object_foreach (packages, id, value) {
+		const char *package = json_string_value(value);
+
+		if (machine_has_halted(package) && unit_is_seen_active(id) && !permit_is_given(id))
+			packaged_tell(DAEMON_FAULT, json_pack("{s:s}", "package", package),
+				      "unit %s runs on %s outside package %s; run systemctl "
+				      "disable --now there",
+				      id, node_name(packaged.self), package);
+	}
+}
+
 void drop_ins_outdate(void)
 {
 	drop_ins.is_outdated = 1;
@@ -90,6 +107,8 @@ void drop_ins_settle(void)
 	packages = units_list();
 	if (permits_demand(packages, is_complete, &err))
 		retry(err.text);
+	if (is_complete)
+		strays_tell(packages);
 	json_decref(packages);
 	if (permits_need_reload())
 		reload();

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "failover/keeper/unit.h"
@@ -321,7 +322,7 @@ static int settings_check(const struct keeper *keeper, const struct resource *re
 		return err_set(err, RC_CONFIG, "keep the database on a shared disk, or on DRBD",
 			       "its replication needs Pacemaker, so no copy would get the data");
 	if (!device)
-		return 0;
+		return pid_files_validate(keeper, resource, err);
 	if (*device == '-')
 		return err_set(err, RC_CONFIG, "name it as /dev/disk/by-uuid or by-label has it",
 			       "device %.100s: only mount knows which device that is", device);
@@ -601,7 +602,9 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 		return 0;
 	status = agent_settle(&agent, OCF_SUCCESS, 0, err);
 	if (status == OCF_SUCCESS || status == OCF_PROMOTED || status == OCF_FAILED_PROMOTED) {
-		err_set(err, RC_STATE, "if its stop means to leave it so, set agent_trust_stop",
+		err_set(err, RC_STATE,
+			"see whether it hangs; if its stop means to leave it so, set "
+			"agent_trust_stop",
 			"it still runs");
 		return STOP_STILL_SEEN;
 	}

@@ -99,7 +99,8 @@ static int resource_validate(const struct resource *resource)
 	if (pid == 0) {
 		alarm(VALIDATE_SECONDS);
 		if (!program_environment(&keeper, &err) &&
-		    !driver_of(resource)->validate(&keeper, resource, &err))
+		    !driver_of(resource)->validate(&keeper, resource, &err) &&
+		    !fstab_check(resource, &err))
 			_exit(0);
 		/* The errors of an address name it. */
 		if (resource->kind != RESOURCE_ADDRESS)

@@ -28,9 +28,6 @@ enum {
 
 resource_call agent_promote, agent_demote, agent_check_promoted;
 
-/* Without a question to systemd. 0 proves nothing. */
-int unit_is_seen_active(const char *name);
-
 /* By its order holdfast-handover.service would wait for all units that are starting, and a shutdown would pass it by. */
 void unit_handover_start(void);
 
@@ -182,7 +179,16 @@ int agent_address_is_up(const struct resource *resource);
 /* S11: remove it if it does. 0: it is gone, or the agent has none. */
 int agent_address_end(const struct resource *resource, struct err *err);
 
-/* ---- postmaster_io.c ---- */
+/* ---- fstab_io.c ---- */
+
+/* RC_CONFIG: /etc/fstab or a mount unit names what this resource mounts. No start asks, for a refusal would not help then. */
+int fstab_check(const struct resource *resource, struct err *err);
+
+/* ---- pid_file_io.c ---- */
+
+/* RC_CONFIG: a link leads a pid file of this agent to a mount of its package. */
+int pid_files_validate(const struct keeper *keeper, const struct resource *resource,
+		       struct err *err);
 
 /* Before the agent pgsql is asked anything: remove its pid file if that names a process which is not its server.
  * RC_UNSUPPORTED: that has failed, and the agent must not be called. */

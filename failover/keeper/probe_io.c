@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "host/device.h"

@@ -7,7 +7,6 @@
  */
 #include <fnmatch.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "failover/client/permit_io.h"
@@ -82,16 +81,6 @@ static int is_down_with_later(const struct keeper *keeper, const struct resource
 		     (unit_show(it->name, shown, &ignored) == 0 && !is_active(shown))))
 			return 1;
 	return unit_show(unit->name, shown, &ignored) == 0 && !is_down(shown);
-}
-
-/* systemd has this link from the start of a service to the end of its stop. To ask costs a hundred times more. */
-int unit_is_seen_active(const char *name)
-{
-	char path[PATH_MAX], id[UNIT_NAME_BYTES];
-	struct stat st;
-
-	snprintf(path, sizeof path, "/run/systemd/units/invocation:%s", unit_id(name, id));
-	return lstat(path, &st) == 0;
 }
 
 static int unit_check(const struct keeper *keeper, const struct resource *unit, struct err *err)
@@ -257,6 +246,24 @@ void unit_handover_start(void)
 			   err.text);
 }
 
+/* After a failure of the unit itself, the last line of systemctl only says where to look. */
+static int name_start(const char *name, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	struct names names;
+	const char *result;
+	struct err ignored;
+
+	if (systemctl("start", "--no-ask-password", name, NULL, err) == 0)
+		return 0;
+	if (unit_properties_show(name, "--property=Result", shown, &ignored))
+		return RC_STATE;
+	result = unit_names_first(&names, shown, "\nResult=");
+	if (result && strcmp(result, "success") != 0)
+		err_set(err, RC_STATE, SEE_LOG, "systemd gives the result \"%.40s\"", result);
+	return RC_STATE;
+}
+
 static int unit_start(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	int rc;
@@ -266,8 +273,7 @@ static int unit_start(const struct keeper *keeper, const struct resource *unit, 
 	rc = permits_give(keeper, unit, err) ?: named_triggers_start(keeper, unit, err);
 	if (!rc) {
 		triggers_restore(keeper, unit, 1);
-		rc = systemctl("start", "--no-ask-password", unit->name, NULL, err)
-			     ?: unit_check(keeper, unit, err);
+		rc = name_start(unit->name, err) ?: unit_check(keeper, unit, err);
 	}
 	for (; rc == CHECK_UNREACHED; rc = unit_check(keeper, unit, err))
 		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
@@ -538,7 +544,10 @@ static int units_prepare(const struct keeper *keeper, const struct resource *fro
 			return err_set(err, why.rc, why.next, "unit %.100s: %s", it->name,
 				       why.text);
 	}
-	return units_clear(keeper, from, err) ?: leftovers_tell(keeper, from, err);
+	/* S11: one that does not stop here must not start elsewhere. */
+	if (units_clear(keeper, from, err))
+		return err->rc = NOT_UNDONE;
+	return leftovers_tell(keeper, from, err);
 }
 
 /* S11: it may have pulled in or triggered later ones. If the start has not reached them, they get no stop of their own. */

@@ -1,21 +1,51 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * postmaster_io.c - the pid file that PostgreSQL leaves on the shared disk. Caller: agent_io.c.
+ * pid_file_io.c - pid files on the shared disk. Caller: agent_io.c.
  *
- * After a takeover its number may be that of any process here. The agent pgsql would take that one for its server, and
- * stop it. Other agents can keep their pid files in /run, and have to (package_rules_wire.c).
+ * After a takeover their number may be that of any process here. An agent would take that one for its daemon, and
+ * stop it. So agents have to keep them on the node. PostgreSQL cannot, and its file is checked instead.
  */
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/path.h"
 #include "failover/keeper/keeper.h"
 #include "failover/package_names_wire.h"
 
 #define PID_FILE "postmaster.pid"
+
+/* The folder may be missing until the disk is mounted. The start asks again. */
+static int leads_into(const char *file, const char *point)
+{
+	char copy[PATH_MAX], folder[PATH_MAX], mount[PATH_MAX];
+
+	snprintf(copy, sizeof copy, "%s", file);
+	return point && realpath(dirname(copy), folder) && realpath(point, mount) &&
+	       (strcmp(folder, mount) == 0 || path_is_below(folder, mount));
+}
+
+int pid_files_validate(const struct keeper *keeper, const struct resource *resource,
+		       struct err *err)
+{
+	for (const struct resource *it = keeper->package->resources; it < resource; it++) {
+		for (unsigned i = 0; i < resource->settings_count; i++) {
+			const struct package_setting *setting = &resource->settings[i];
+
+			if (package_setting_is_pid_file(setting) &&
+			    leads_into(setting->value, package_mount_point(it)))
+				return err_set(err, RC_CONFIG, "put it on the node, as in /run",
+					       "its %s leads into %s, so after a takeover it would "
+					       "name another process",
+					       setting->name, package_mount_point(it));
+		}
+	}
+	return 0;
+}
 
 /* 0: there is none. The folder is a user's, so the file may be a link or a FIFO. */
 static long pid_read(int folder)
