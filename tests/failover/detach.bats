@@ -196,4 +196,13 @@ detach_hangs() {
 	wait $late || true
 	grep 'does not run by hand' said
 	on a pgrep -xf 'sleep 900'
+	# Nor does it pass an attach that is under way.
+	on a holdfast package detach
+	exec {folder}<"$NODES/a/run/packages/db"
+	flock "$folder"
+	on a holdfast package give-back --stop db >said 2>&1 3>&- {folder}<&- &
+	asked 'Waiting for another program'
+	on a pgrep -xf 'sleep 900'
+	flock -u "$folder"
+	wait $!
 }

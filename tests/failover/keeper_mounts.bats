@@ -487,3 +487,32 @@ finds() {
 	start 'fs_name scratch' 'fs_directory /run/ours/in' 'fs_type tmpfs'
 	await 'halted start*would hide files in /run/holdfast*'
 }
+
+@test "an overlay with a layer on the file system ends with it, and another one stays" {
+	local device held
+	mkfs.ext4 -q "$T/disk" 4M
+	device=$(losetup --find --show "$T/disk") || skip "needs loop devices"
+	exec {held}<"$device"
+	losetup --detach "$device"
+	start "fs_name $device" 'fs_directory /run/layer' 'fs_type ext4'
+	await 'running*'
+	exec {held}<&-
+	inside mkdir /run/{layer/site,layers,view,other}
+	inside mount -t overlay -o ro,lowerdir=/usr/share:/run/layer/site view /run/view
+	inside mount -t overlay -o ro,lowerdir=/usr/share:/run/layers other /run/other
+	inside setsid -f unshare --mount env -C /run/view sleep 1099 &>/dev/null
+	eventually pid_of 'sleep 1099'
+	ask tell halted
+	await '@(halted|blocked)*'
+	[[ $(ask read) == 'halted none none'* ]]
+	inside umount /run/other
+}
+
+@test "a file system is refused whose device or folder is in fstab" {
+	inside sh -c 'echo "/dev/data/db /run/listed ext4 noauto" >>/etc/fstab'
+	run -1 validate 'fs_name tmpfs' 'fs_type tmpfs' 'fs_directory /run/listed'
+	[[ $output == *'/etc/fstab has /dev/data/db on /run/listed'* ]]
+	script Filesystem
+	run -1 validate 'agent_name x' "agent_type ocf:$T/Filesystem" 'agent_parameter '{'device /dev/data/db','directory /run/unlisted'}
+	[[ $output == *'/etc/fstab has'* ]]
+}

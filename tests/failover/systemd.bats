@@ -74,6 +74,15 @@ reboots() {
 	[[ $output == *Assertion* ]]
 }
 
+@test "packaged reports a unit that runs outside its package" {
+	printf '%s\n' '[Service]' ExecStartPost= ExecStop= | on b install -Dm644 /dev/stdin /run/systemd/system/front.service.d/stray.conf
+	on b sh -c 'systemctl daemon-reload && cd /run/holdfast/units && touch front.service && systemctl start front && rm front.service'
+	on b systemctl kill --kill-whom=main --signal=KILL packaged
+	eventually grep -s 'front.service runs on b outside package db' "$NODES/b/state/events"*
+	on b sh -c 'systemctl stop front && systemctl revert front'
+	whole a b
+}
+
 @test "no user can list a folder in which the daemons make files" {
 	[ -z "$(on a find /run/holdfast /var/lib/holdfast/ ! -path /run/holdfast -type d -perm /044 | tee /dev/stderr)" ]
 }

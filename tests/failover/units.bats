@@ -22,6 +22,7 @@ setup_file() {
 		#!/bin/sh
 		[ "$1" != show ] || ! rm /run/stumble 2>/dev/null || exit 1
 		[ ! -e /run/silent ] || exit 1
+		[ ! -e /run/no-stop ] || [ "$1" != stop ] || exit 1
 		while [ -e /run/hang ] && [ "$1" = show ]; do sleep 0.05; done
 		HOME=/run/home XDG_RUNTIME_DIR=/run/home exec /bin/systemctl --user "$@"
 	END
@@ -698,4 +699,61 @@ teardown_file() {
 	await 'failing *has ended by itself*'
 	inside kill -KILL "$(pid_of 'sleep 1043')"
 	halt 'service none'
+}
+
+@test "S11: a unit is stopped if the child that starts it is killed" {
+	unit orphan 'ExecStart=/bin/sleep 1040' 'ExecStartPost=/bin/sleep 1041'
+	start 'systemd_unit orphan'
+	eventually pid_of '/bin/sleep 1041'
+	inside systemctl enable orphan
+	inside sh -c 'kill -KILL $(ps -o ppid= -p $(pgrep -f "systemctl --user start.* orphan$"))'
+	await 'halted start here none ended*'
+	inside systemctl disable orphan
+	is_gone '/bin/sleep 1040'
+}
+
+@test "S1: an ExecStop that its timeout cuts short leaves something, also if it exits with 0" {
+	unit hasty Type=oneshot RemainAfterExit=yes ExecStart=/bin/true TimeoutStopSec=1 \
+		"ExecStop=/bin/sh -c 'trap \"exit 0\" TERM; sleep 1042 & wait'"
+	start 'systemd_unit hasty'
+	await 'running*'
+	ask tell halted
+	await 'halted * halt ended*ExecStop= of hasty has failed*'
+}
+
+@test "a unit is refused if the boot pulls it or its part in, though nothing is enabled" {
+	unit far 'ExecStart=/bin/sleep 1001'
+	unit owner 'ExecStart=/bin/sleep 1001'
+	unit near 'ExecStart=/bin/sleep 1001' '[Unit]' Wants=far.service PartOf=owner.service
+	printf '%s\n' '[Unit]' Wants=near.service | inside install -Dm644 /dev/stdin /run/systemd/user/basic.target.d/near.conf
+	inside systemctl daemon-reload
+	run -1 validate 'systemd_unit far'
+	[[ $output == *'near.service would start it at each boot'* ]]
+	run -1 validate 'systemd_unit owner'
+	[[ $output == *'basic.target would start near.service at each boot'* ]]
+}
+
+@test "S11: a unit that runs already, and does not stop, leaves something" {
+	unit clinging 'ExecStart=/bin/sleep 1043'
+	inside systemctl start clinging
+	inside touch /run/no-stop
+	start 'systemd_unit clinging'
+	await 'halted start*'
+	inside rm /run/no-stop
+	inside systemctl stop clinging
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+}
+
+@test "a file system is refused that has a mount unit, but not one that is only mounted" {
+	unit_file mnt.mount '[Mount]' What=tmpfs Where=/mnt Type=tmpfs
+	run -1 validate 'fs_name tmpfs' 'fs_type tmpfs' 'fs_directory /mnt'
+	[[ $output == *'mnt.mount systemd may mount it'* ]]
+	start 'fs_name tmpfs' 'fs_type tmpfs' 'fs_directory /run/own-mount'
+	await 'running*'
+	validate 'fs_name tmpfs' 'fs_type tmpfs' 'fs_directory /run/own-mount'
+}
+
+@test "a unit that fails to start is told with the result of systemd" {
+	start 'systemd_unit unborn'
+	await 'halted start*the result "exit-code"*'
 }
