@@ -6,7 +6,6 @@
 
 #include <stdlib.h>
 
-#include "cli/package/probe.h"
 #include "host/clock.h"
 
 enum {
@@ -75,8 +74,10 @@ static int is_among(const json_t *names, const char *name)
 	return 0;
 }
 
-void change_tell(struct admin *admin, const json_t *names, const json_t *before, const json_t *now)
+unsigned change_tell(struct admin *admin, const json_t *names, const json_t *before,
+		     const json_t *now)
 {
+	unsigned count = 0;
 	json_t *package, *copy;
 	size_t i, k;
 
@@ -97,6 +98,7 @@ void change_tell(struct admin *admin, const json_t *names, const json_t *before,
 					     ? package_has_copy(former, node, state)
 					     : is_halted))
 					continue;
+				count++;
 				output_line(&admin->out, STYLE_FAINT, "  %s on %s: %s", name, node,
 					    state);
 				output_object(&admin->out, json_pack("{s:s, s:s, s:s, s:s}", "kind",
@@ -106,6 +108,7 @@ void change_tell(struct admin *admin, const json_t *names, const json_t *before,
 		}
 	}
 	fflush(stdout);
+	return count;
 }
 
 /* ---- the outcome ---- */
@@ -130,6 +133,22 @@ static int may_run(const json_t *package, const char *node)
 	return node ? member_has(package, "on", node) : member_count(package, "on") > 0;
 }
 
+/* A new package may wait for another one, or for a value. But a subnet that no node has is most likely mistyped. */
+static int lacks_network_everywhere(const json_t *package)
+{
+	int lacks = 0;
+	json_t *copy;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		if (member_is(copy, "lacks", "network"))
+			lacks = 1;
+		else if (member_is_true(copy, "up"))
+			return 0;
+	}
+	return lacks && member_is_true(package, "auto_run") && !member_count(package, "on");
+}
+
 static int is_reached(const json_t *package, const json_t *former, enum change_goal goal)
 {
 	if (goal == GOAL_SETTLED)
@@ -137,7 +156,8 @@ static int is_reached(const json_t *package, const json_t *former, enum change_g
 	if (package_has_copy(package, NULL, "blocked"))
 		return 0;
 	if (goal == GOAL_NO_FAULT)
-		return !member_is(package, "state", "failed");
+		return !member_is(package, "state", "failed") &&
+		       (former || !change_given.lingers || !lacks_network_everywhere(package));
 	for (unsigned i = 0; i < change_given.nodes_count; i++)
 		if (goal == GOAL_DOWN ? may_run(package, change_given.nodes[i])
 				      : !is_up(package, change_given.nodes[i]))
@@ -282,7 +302,11 @@ static void next_find(const json_t *package, char *next, size_t size)
 	json_t *copy;
 	size_t i;
 
-	snprintf(next, size, "see holdfast package log %s", name);
+	snprintf(next, size,
+		 lacks_network_everywhere(package) ? "check the links, and each monitored_subnet "
+						     "in holdfast package show --file %s"
+						   : "see holdfast package log %s",
+		 name);
 	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
 		if (member_is_true(copy, "leftovers"))
 			snprintf(next, size,
@@ -378,7 +402,9 @@ static json_t *settled_await(struct admin *admin, const json_t *names, const jso
 		json_t *now = survey_await(admin, deadline);
 		const json_t *busy = busy_find(now, names);
 
-		change_tell(admin, names, last ?: now, now);
+		/* It may have moved between two looks. */
+		if (change_tell(admin, names, last ?: now, now))
+			calm_at = MONO_NEVER;
 		json_decref(last);
 		last = now;
 		calm_at = busy ? MONO_NEVER
@@ -449,7 +475,7 @@ int change_await(struct admin *admin, const json_t *names, const json_t *before,
 
 /* ---- requests ---- */
 
-static int was_refused; /* the last request: nothing has changed */
+int change_was_refused;
 
 static int change_ask(struct admin *admin, const char *name, const char *op, json_t *fields,
 		      json_t **answer)
@@ -459,7 +485,7 @@ static int change_ask(struct admin *admin, const char *name, const char *op, jso
 	object_put_boolean(&admin->out, fields, "preview", cm_given.is_preview);
 	if (admin_ask(admin, 0, op, fields, answer) == 0)
 		return 0;
-	was_refused = admin->err.rc == RC_STATE || admin->err.rc == RC_CONFIG;
+	change_was_refused = admin->err.rc == RC_STATE || admin->err.rc == RC_CONFIG;
 	return admin->err.rc;
 }
 
@@ -514,145 +540,13 @@ int change_each(struct admin *admin, int (*one)(struct admin *admin, const char 
 	int rc = survey ? 0 : admin->err.rc;
 
 	for (size_t refusals = 0; rc == 0 && json_array_size(left); json_array_remove(left, 0)) {
-		was_refused = 0;
+		change_was_refused = 0;
 		rc = one(admin, member_text(json_array_get(left, 0), "name"));
 		refusals = rc ? refusals + 1 : 0;
-		if (rc && was_refused && refusals < json_array_size(left) &&
+		if (rc && change_was_refused && refusals < json_array_size(left) &&
 		    json_array_append(left, json_array_get(left, 0)) == 0)
 			rc = 0;
 	}
-	json_decref(survey);
-	return rc;
-}
-
-/* Does this one of a survey run, and must it be where the promoted copy of `name` is? */
-static int is_follower(const json_t *survey, const json_t *it, const char *name)
-{
-	static struct package package;
-	struct err ignored;
-	json_t *answer;
-	int rc;
-
-	if (!member_is(it, "type", "failover") || !member_is(it, "state", "running"))
-		return 0;
-	answer = packages_pages("package-public-config",
-				json_pack("{s:s, s:O*}", "name", member_text(it, "name"), "on",
-					  json_object_get(survey, "asked")),
-				"", &ignored);
-	rc = package_read(&package, "", member_text(answer, "text"),
-			  strlen(member_text(answer, "text")), &ignored);
-	json_decref(answer);
-	for (unsigned d = 0; rc == 0 && d < package.dependencies_count; d++)
-		if (package.dependencies[d].condition == NEEDS_PROMOTED &&
-		    package.dependencies[d].location == ON_SAME_NODE &&
-		    strcmp(package.dependencies[d].package, name) == 0)
-			return 1;
-	return 0;
-}
-
-/* The planner takes no request for a promotion. But it promotes the copy on the node to which a follower is moved.
- * The name is the survey's; NULL with admin->err. */
-static const char *follower_find(struct admin *admin, const json_t *survey, const char *name)
-{
-	const json_t *it;
-	size_t i;
-
-	json_array_foreach (json_object_get(survey, "packages"), i, it) {
-		if (!is_follower(survey, it, name))
-			continue;
-		admin_say(admin, "note", "The promotion of %s moves with %s, which follows it.",
-			  name, member_text(it, "name"));
-		return member_text(it, "name");
-	}
-	ADMIN_FAIL(
-		admin, RC_STATE,
-		"let one follow it (dependency_condition PACKAGE = promoted), or stop that copy: "
-		"holdfast package stop -n NODE",
-		"package %s: its promotion moves only with a package that follows it, and none "
-		"runs",
-		name);
-	return NULL;
-}
-
-/* By the status of a clusterd. */
-static int misses_lock_disk(const json_t *status)
-{
-	int misses = member_is(json_object_get(status, "unreached"), "*", "cut off");
-	const json_t *it;
-	size_t i;
-
-	json_array_foreach (json_object_get(status, "arbiters"), i, it) {
-		misses |= member_is(it, "kind", "disk") && member_is(it, "state", "down");
-	}
-	return misses;
-}
-
-/* The lock is released on the lock disk, and taken there and on the guarded disks. */
-static int step_check(struct admin *admin, const json_t *step)
-{
-	const char *name = member_text(step, "package"), *node = member_text(step, "node");
-	const char *missed = NULL;
-
-	FOR_EACH_NODE (n, admin_listed(admin, "members")) {
-		json_t *status;
-
-		if (strcmp(admin->names[n], node) != 0)
-			continue;
-		status = admin_status_with_disk(admin, n);
-		if (misses_lock_disk(status))
-			missed = "the lock disk";
-		else if (member_is(step, "action", "start") &&
-			 json_object_get(json_object_get(status, "unreached"), name))
-			missed = "a guarded disk";
-		json_decref(status);
-	}
-	if (!missed)
-		return 0;
-	return ADMIN_FAIL(admin, RC_STATE, "mend the disk first; see holdfast status",
-			  "package %s: cannot move now (lockd on %s does not reach %s)", name, node,
-			  missed);
-}
-
-/* The planner ignores a short absence of disks. But a move that is asked for would stop what cannot start again. */
-static int move_check(struct admin *admin, const json_t *survey, const char *name)
-{
-	json_t *step, *answer = NULL;
-	size_t i;
-	int rc;
-
-	rc = admin_ask(admin, 0, "package-move",
-		       json_pack("{s:s, s:s*, s:b, s:O*}", "name", name, "node",
-				 change_given.nodes[0], "preview", 1, "on",
-				 json_object_get(survey, "asked")),
-		       &answer);
-	was_refused = rc == RC_STATE || rc == RC_CONFIG;
-	json_array_foreach (json_object_get(answer, "steps"), i, step) {
-		const char *other = member_text(step, "package");
-		const json_t *package = member_named(survey, "packages", other);
-
-		if (rc || (strcmp(other, name) != 0 && !member_is_true(package, "settled")))
-			continue;
-		rc = probe_step(admin, step);
-		if (rc == 0 && member_is_true(package, "locked"))
-			rc = step_check(admin, step);
-	}
-	json_decref(answer);
-	return rc;
-}
-
-int change_move(struct admin *admin, const char *name)
-{
-	json_t *survey = packages_survey(admin->status, NULL, &admin->err);
-	const json_t *package = member_named(survey, "packages", name);
-	int rc;
-
-	if (member_count(package, "on") > 1 && package_has_copy(package, NULL, "promoted"))
-		name = follower_find(admin, survey, name);
-	rc = name && move_check(admin, survey, name) == 0
-		     ? change_one(admin, name, "package-move",
-				  json_pack("{s:s*}", "node", change_given.nodes[0]),
-				  GOAL_ELSEWHERE)
-		     : admin->err.rc;
 	json_decref(survey);
 	return rc;
 }
@@ -718,7 +612,7 @@ int change_maintenance(struct admin *admin, const char *name, int is_on)
 		return admin->err.rc;
 	if (!cm_given.is_preview)
 		admin_say(admin, "done", "Package %s is %s.", name,
-			  is_on ? "in maintenance: nothing restarts or moves it"
+			  is_on ? "in maintenance: nothing restarts or moves it unasked"
 				: "out of maintenance");
 	return 0;
 }

@@ -40,6 +40,8 @@ int change_run(struct cli *cli, int (*work)(struct admin *admin));
 int change_one(struct admin *admin, const char *name, const char *op, json_t *fields,
 	       enum change_goal goal);
 
+extern int change_was_refused; /* the last request: nothing has changed */
+
 /* Call it for each argument. One that is refused is tried again behind the others, on which it may depend. */
 int change_each(struct admin *admin, int (*one)(struct admin *admin, const char *name));
 
@@ -47,8 +49,10 @@ int change_each(struct admin *admin, int (*one)(struct admin *admin, const char 
 int change_await(struct admin *admin, const json_t *names, const json_t *before,
 		 enum change_goal goal);
 
-/* Tell each copy whose state differs between two surveys: of the packages of the array `names`, or of all if that is NULL. */
-void change_tell(struct admin *admin, const json_t *names, const json_t *before, const json_t *now);
+/* Tell each copy whose state differs between two surveys: of the packages of the array `names`, or of all if that is NULL.
+ * Returns their number. */
+unsigned change_tell(struct admin *admin, const json_t *names, const json_t *before,
+		     const json_t *now);
 
 /* What both front ends ask alike. */
 int change_move(struct admin *admin, const char *name);

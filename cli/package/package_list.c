@@ -43,6 +43,20 @@ static void failures_append(const json_t *package, char *text, size_t size)
 	}
 }
 
+/* Has it other nodes, and is it barred from all of them? */
+static int has_lost_its_standbys(const json_t *package)
+{
+	const json_t *copy;
+	size_t i;
+
+	json_array_foreach (json_object_get(package, "nodes"), i, copy) {
+		if (member_is(copy, "state", "halted") && member_is_true(copy, "switching"))
+			return 0;
+	}
+	return member_is(package, "type", "failover") && member_is(package, "state", "running") &&
+	       package_has_copy(package, NULL, "halted");
+}
+
 static const char *remark(struct admin *admin, const json_t *package, char *text, size_t size)
 {
 	const char *left = package_flagged_node(package, "leftovers");
@@ -80,6 +94,12 @@ static const char *remark(struct admin *admin, const json_t *package, char *text
 		words = "in maintenance";
 	else if (member_count(package, "on") && !member_is_true(package, "auto_run"))
 		words = "will not fail over: auto_run is disabled";
+	else if (has_lost_its_standbys(package))
+		words = "will not fail over: no other node is allowed; see holdfast status";
+	else if (member_is(package, "status", "up") &&
+		 package_has_copy(package, NULL, "detached") &&
+		 !member_is(package, "state", "detached"))
+		words = "a copy is detached";
 	if (member_is_true(package, "outdated"))
 		snprintf(text, size, "%s%sruns as an earlier file said, until its next start",
 			 words, words[0] ? "; " : "");

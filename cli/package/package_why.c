@@ -113,6 +113,10 @@ static int why(struct admin *admin)
 		nodes_show(&admin->out, json_object_get(answer, "nodes"), is_promotable);
 		failures_show(admin, package);
 	}
+	if (rc == 0 && member_is(package, "state", "halted") &&
+	    !member_is_true(package, "auto_run"))
+		output_line(&admin->out, STYLE_PLAIN, "To start it: holdfast package start %s",
+			    name);
 	if (rc == 0 && package_proof_wait(admin, package, wait, sizeof wait))
 		output_line(&admin->out, STYLE_WARN, "%s: %s.", name, wait);
 	json_decref(answer);

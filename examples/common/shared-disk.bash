@@ -33,10 +33,11 @@ disk_check() {
 }
 
 is_guarded() {
-	local key name disk
+	local key name disk file
+	file=$(cmgetconf) || die "make a cluster first: holdfast cluster create"
 	while read -r key name disk _; do
 		[[ ${key^^} == GUARDED_DISK && ($name == "${value[name]}" || $disk -ef ${value[disk]}) ]] && return
-	done < <(cmgetconf)
+	done <<<"$file"
 	return 1
 }
 
@@ -48,6 +49,8 @@ examine() {
 		under_lock=(holdfast lock run --wait 300 "${value[name]}" --)
 	elif is_guarded; then
 		die "the cluster file guards ${value[disk]}, or another disk of ${value[name]}; leave out --unguarded"
+	else
+		echo "note: without a guard, a takeover waits for a fence device or for the watchdog" >&2
 	fi
 }
 

@@ -87,7 +87,13 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	eventually is_not_told
 	says 0 'Would start one on b' package plan --lose a
 	says 0 'one would run nowhere: .*b is paused' package plan --lose a --pause b
-	says 0 'Would stop one on a' package move one --preview
+	nodes unplug b 2
+	eventually says 1 'network of 10.13.2.77 is down on b' package move one --preview
+	nodes plug b 2
+	on a cmmodpkg -d -n b one
+	says 0 'no other node is allowed' package list one
+	on a cmmodpkg -e -n b one
+	eventually says 0 'Would stop one on a' package move one --preview
 	runs one a
 	package move one --json | jq -se 'last | .ok and .on == ["b"]'
 	has_address b 10.13.2.77
@@ -103,6 +109,13 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	says 1 'stop it first' package remove --yes one
 	says 1 'stop it first' package remove one </dev/null
 	drop one
+}
+
+@test "add fails for a subnet that no node has, and why tells how to start what was stopped" {
+	says 1 'each monitored_subnet' package add astray --set monitored_subnet=10.13.9.0 -- sleep 3600
+	package stop astray
+	says 0 'holdfast package start astray' package why astray
+	package remove --yes astray
 }
 
 @test "every node validates; a start that fails is the exit status, and DEGRADED" {
