@@ -60,9 +60,15 @@ static int has_script(const struct package *package)
 	return 0;
 }
 
-static int may_have_left(const struct package *package, const struct turn_fact *fact)
+/* Of a copy that has ended. Returns whether it may have left something. */
+static int leftovers_count(const struct package *package, struct package_state *state,
+			   struct copy *copy, const struct turn_fact *fact)
 {
-	return fact->has_leftovers || (fact->halt_failure && has_script(package));
+	if (!(fact->has_leftovers || (fact->halt_failure && has_script(package))))
+		return 0;
+	failure_count(package, state, copy, fact->halt_failure, 1);
+	copy->has_leftovers = 1;
+	return 1;
 }
 
 static int is_fatal(const struct package *package, const struct turn_fact *fact)
@@ -176,9 +182,11 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	if (fact->is_forgiven && !copy_is_barred_by_reset(copy))
 		copy->failures = 0;
 	/* S12: this machine has rebooted, or it is a clone and the original runs on. Only an operator knows which. */
-	copy->is_unseen = copy->state == COPY_DETACHED && !fact->has_keeper;
+	copy->is_unseen = copy->state == COPY_DETACHED &&
+			  (!fact->has_keeper || fact->is_of_later_boot);
+	/* S11: his word on the earlier boot does not cover what this one has left. */
 	if (copy->is_unseen)
-		return TURN_NOTHING;
+		return leftovers_count(package, state, copy, fact) ? TURN_FORGET : TURN_NOTHING;
 	if (fact->state == COPY_DETACHED || (fact->is_by_hand && fact->state))
 		return detached_report(copy, turn, fact, world->nodes[turn->self].state,
 				       is_displaced(package, state));
@@ -196,13 +204,10 @@ static enum turn_action own_report(struct plan_world *world, const struct turn *
 	if ((has_ended || (copy->state && fact->state == COPY_FAILING)) && !is_counted &&
 	    !is_excused)
 		failure_count(package, state, copy, fact->failure, fact->has_leftovers);
-	if (has_ended && may_have_left(package, fact)) {
-		failure_count(package, state, copy, fact->halt_failure, 1);
-		copy->has_leftovers = 1;
-	} else if (has_ended && !copy->failure && !is_excused) {
-		/* It bars nothing, but last writes may be lost. */
+	/* Without leftovers a failed halt bars nothing, but last writes may be lost. */
+	if (has_ended && !leftovers_count(package, state, copy, fact) && !copy->failure &&
+	    !is_excused)
 		copy->failure = fact->halt_failure;
-	}
 	if (copy->state && !fact->state && fact->is_revoked && !state->is_maintained)
 		reset_count(copy, fact);
 	else if (copy->state && !fact->state && fact->has_keeper)

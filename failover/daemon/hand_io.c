@@ -284,7 +284,7 @@ void hands_fact(unsigned p, struct turn_fact *fact)
 
 	if (packaged.world.states[p].copies[packaged.self].state == COPY_DETACHED &&
 	    fact->state == COPY_HALTED && detacher[0] && strcmp(detacher, packaged.boot) != 0)
-		fact->has_keeper = 0;
+		fact->is_of_later_boot = 1;
 }
 
 int hands_doubt_has_rebooted(unsigned node)

@@ -212,7 +212,7 @@ int hands_enter(struct plan_world *world);
 /* The entries of steps 8 and 10. They follow the states of that world. Returns 0 if the page is full. */
 int hands_boots_out(struct bytes_out *out, const struct plan_world *world);
 
-/* After machine_fact(). It hides a halted keeper that says nothing of the log's detached copy. */
+/* After machine_fact(). It marks a halted keeper that says nothing of the log's detached copy. */
 void hands_fact(unsigned p, struct turn_fact *fact);
 
 /* What that node has by hand, and the log cannot show; NULL: nothing. It lasts until the next call. */

@@ -649,6 +649,28 @@ static void copy_stays_detached_beside_an_unseen_one(void **state)
 	assert_int_equal(report(COPY_DETACHED), TURN_ATTACH);
 }
 
+static void leftovers_count_beside_a_copy_of_an_earlier_boot(void **state)
+{
+	(void)state;
+	copy->state = COPY_DETACHED;
+	fact->is_of_later_boot = 1;
+	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
+	fact->has_leftovers = 1;
+	fact->halt_failure = FAILURE_HALT;
+	assert_int_equal(report(COPY_HALTED), TURN_FORGET);
+	assert_true(copy->state == COPY_DETACHED && copy->is_unseen);
+	assert_true(copy->has_leftovers && !flags->is_enabled);
+}
+
+static void the_loss_of_a_base_excuses_no_leftovers(void **state)
+{
+	(void)state;
+	fact->is_baseless = fact->has_leftovers = 1;
+	fact->failure = FAILURE_START_TIMEOUT;
+	report(COPY_HALTED);
+	assert_false(flags->is_enabled);
+}
+
 static void another_boot_does_not_vouch_for_a_detached_copy(void **state)
 {
 	(void)state;
@@ -753,6 +775,8 @@ int main(void)
 		cmocka_unit_test_setup(a_lack_without_its_base_resets_no_node, begin),
 		cmocka_unit_test_setup(nothing_starts_on_a_copy_that_is_unseen_or_by_hand, begin),
 		cmocka_unit_test_setup(copy_stays_detached_beside_an_unseen_one, begin),
+		cmocka_unit_test_setup(leftovers_count_beside_a_copy_of_an_earlier_boot, begin),
+		cmocka_unit_test_setup(the_loss_of_a_base_excuses_no_leftovers, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
 		cmocka_unit_test_setup(nothing_stops_for_a_start_that_must_wait, begin),
