@@ -138,6 +138,8 @@ static void resources_look(struct survey *survey, const json_t *package, json_t 
 						  member_text(package, "name"));
 		const char *address = member_text(json_object_get(here, "unlinked"),
 						  member_text(package, "name"));
+		const char *stray = member_text(json_object_get(here, "strays"),
+						member_text(package, "name"));
 		const json_int_t restarts = member_number(json_object_get(here, "restarts"),
 							  member_text(package, "name"));
 		const char *doing = json_string_value(json_object_get(
@@ -158,6 +160,10 @@ static void resources_look(struct survey *survey, const json_t *package, json_t 
 				    "it had a restart on %s within the last hour (%lld since its "
 				    "start)",
 				    node, restarts);
+		if (stray[0])
+			survey_find(survey, SURVEY_DEGRADED, "two nodes may write its data",
+				    "end that now, and keep it from coming back at the boot",
+				    "its %s on %s too, outside the cluster", stray, node);
 		if (address[0])
 			survey_find(
 				survey, SURVEY_DEGRADED, "its clients have lost it",

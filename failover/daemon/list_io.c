@@ -5,8 +5,11 @@
 #include <sys/param.h>
 
 #include "base/text.h"
+#include "failover/client/device_name_io.h"
+#include "failover/client/permit_io.h"
 #include "failover/daemon/packaged.h"
 #include "host/address.h"
+#include "host/mounted.h"
 
 /* Of a package's copies, the one with the highest rank speaks for it. */
 static const struct {
@@ -284,6 +287,43 @@ void list_outdated_run(struct rpc_call *call)
 	rpc_call_ok(call, json_pack("{s:o}", "names", names));
 }
 
+/* A service or a disk that is in use though the package has no copy here. It only looks at /run, /dev and /proc. */
+static json_t *stray_find(const struct package *package)
+{
+	char number[DEVICE_NUMBER_BYTES], point[PATH_MAX];
+
+	for (unsigned r = 0; r < package->resources_count; r++) {
+		const struct resource_use use = resource_use(&package->resources[r]);
+
+		if (use.unit && unit_is_seen_active(use.unit))
+			return json_sprintf("unit %.100s runs", use.unit);
+		if (device_name_number(use.device, number) &&
+		    mounted_find(number, point, sizeof point))
+			return json_sprintf("disk %.100s is mounted", use.device);
+	}
+	return NULL;
+}
+
+/* What the admin has halted is his to use. */
+static json_t *strays_make(size_t most)
+{
+	json_t *strays = json_object();
+
+	FOR_EACH_PACKAGE (p, &packaged.world) {
+		const struct package *package = packaged.world.packages[p];
+		int runs = 0;
+
+		FOR_EACH_NAMED_NODE (n)
+			runs |= n != packaged.self && copy_state_of(p, n);
+		if (runs && package->type == PACKAGE_FAILOVER &&
+		    machine_has_halted(package->name) &&
+		    package_may_run_on(package, node_name(packaged.self)) &&
+		    json_object_size(strays) < most)
+			json_object_set_new(strays, package->name, stray_find(package));
+	}
+	return strays;
+}
+
 /* The answer has no pages, so it names only the first few. A halt script may halt services too. */
 void list_troubles_run(struct rpc_call *call)
 {
@@ -326,7 +366,8 @@ void list_troubles_run(struct rpc_call *call)
 				json_object_set_new(unlinked, package->name,
 						    json_string(package->resources[r].name));
 	}
-	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:o, s:o, s:s*}", "halted_services", halted,
-				    "unlinked", unlinked, "restarts", restarts, "restarting",
-				    restarting, "unkept", unkept, "unwritten", turn_unwritten()));
+	rpc_call_ok(call, json_pack("{s:o, s:o, s:o, s:o, s:o, s:o, s:s*}", "halted_services",
+				    halted, "unlinked", unlinked, "restarts", restarts,
+				    "restarting", restarting, "unkept", unkept, "strays",
+				    strays_make(NAMED_MAX), "unwritten", turn_unwritten()));
 }

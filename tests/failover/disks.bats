@@ -721,3 +721,12 @@ move_is_misled() { ! on a holdfast package move db b && grep -q 'lead to other d
 	on a holdfast package stop db
 	on a holdfast lock run db -- true
 }
+
+@test "status tells of a disk that is mounted on the standby too" {
+	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
+	db_add
+	runs_on a
+	run ! status_says a 'outside the cluster'
+	on b mount --mkdir -o ro,noload /dev/shared/db /run/stray
+	eventually status_says a 'its disk /dev/shared/db is mounted on b too'
+}

@@ -79,6 +79,8 @@ reboots() {
 	on b sh -c 'systemctl daemon-reload && cd /run/holdfast/units && touch front.service && systemctl start front && rm front.service'
 	on b systemctl kill --kill-whom=main --signal=KILL packaged
 	eventually grep -s 'front.service runs on b outside package db' "$NODES/b/state/events"*
+	is_told() { [[ $(on a holdfast status) == *'its unit front runs on b too'* ]]; }
+	eventually is_told
 	on b sh -c 'systemctl stop front && systemctl revert front'
 	whole a b
 }
