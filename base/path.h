@@ -19,6 +19,14 @@ static inline int path_is_below(const char *path, const char *folder)
 	return strncmp(path, folder, length) == 0 && path[length] == '/';
 }
 
+/* Slashes at their ends do not count. */
+static inline int paths_equal(const char *a, const char *b)
+{
+	while (*a && *a == *b)
+		a++, b++;
+	return !a[strspn(a, "/")] && !b[strspn(b, "/")];
+}
+
 /* Are they the same, or is one below the other? */
 static inline int paths_overlap(const char *a, const char *b)
 {

@@ -505,7 +505,9 @@ static void validated(void *errand, const struct child_result *result)
 	text_clean(why, sizeof why, result->err, result->err_bytes);
 	if (result->exit_status)
 		err_set(&err, RC_CONFIG, NULL, "%s",
-			result->timed_out ? "its scripts have not answered in time" : why);
+			result->timed_out ? "its scripts have not answered in time"
+			: why[0]	  ? why
+					  : "its validation was killed");
 	errand_end(errand, NULL, &err);
 }
 

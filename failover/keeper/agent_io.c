@@ -243,7 +243,7 @@ static int boot_check(const struct agent *agent, struct err *err)
 
 	snprintf(pattern, sizeof pattern, "/etc/rc[2-5S].d/S[0-9][0-9]%s", basename(agent->path));
 	if (glob(pattern, 0, NULL, &links))
-		return 0;
+		return is_init_script(agent) ? unit_boot_check(basename(agent->path), err) : 0;
 	err_set(err, RC_CONFIG, "run systemctl disable --now on each node",
 		"it is enabled by %s, so a boot would start it without the cluster",
 		links.gl_pathv[0]);

@@ -69,11 +69,16 @@ static void remains_tell(const struct keeper *keeper, unsigned item)
 			   keeper->package->resources[item - 1].name);
 }
 
-static enum keep_outcome package_clear(const struct keeper *keeper, struct err *err)
+static enum keep_outcome package_clear(const struct keeper *keeper, const struct keeper_core *core,
+				       struct err *err)
 {
 	for (unsigned i = 1; i <= keeper->package->resources_count; i++)
 		item_clear(keeper, i);
 	program_await_end(keeper->group, 1, MONO_NEVER);
+	if (!core->run.has_leftovers && !keeper_lacks(keeper->package->name, "stray")) {
+		err_set(err, RC_STATE, SEE_LOG, "a unit that ran before its start has not stopped");
+		return OUTCOME_NOT_UNDONE;
+	}
 	return added_remove(keeper->package->name, err) ? OUTCOME_FAILED : OUTCOME_DONE;
 }
 
@@ -341,7 +346,7 @@ pid_t call_fork(const struct keeper *keeper, const struct keeper_core *core, uns
 			keeper->folder);
 	} else if (group_begin(&err) == 0) {
 		result.outcome = item ? call_make(keeper, core, item, &err)
-				      : package_clear(keeper, &err);
+				      : package_clear(keeper, core, &err);
 	}
 	if (result.outcome != OUTCOME_DONE)
 		error_words(&err, result.text, sizeof result.text);

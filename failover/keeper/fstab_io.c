@@ -5,74 +5,108 @@
  * "noauto" does not help. systemd mounts such a line for any unit that needs a path in it, and before it looks for that
  * unit's permit.
  */
+#include <glob.h>
 #include <mntent.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "base/path.h"
 #include "failover/client/device_name_io.h"
 #include "failover/keeper/keeper.h"
-#include "failover/keeper/unit.h"
+#include "failover/keeper/storage.h"
 #include "failover/package_names_wire.h"
+#include "host/file.h"
 
-static int is_same_device(const char *a, const char *b)
+#define MOUNT_UNITS "{/etc,/run,/usr/local/lib,/usr/lib,/lib}/systemd/system/*.mount"
+
+/* What the resource mounts, and where. For a volume group all three are "". */
+struct own {
+	const struct keeper *keeper;
+	const char *source, *directory;
+	char point[PATH_MAX];
+};
+
+/* blkid prints a tag with quotes, and mount takes it so. */
+static const char *unquoted(const char *name, char text[PATH_MAX])
 {
-	char one[DEVICE_NUMBER_BYTES], other[DEVICE_NUMBER_BYTES];
+	size_t length = 0;
 
-	if (device_name_number(a, one) && device_name_number(b, other))
-		return strcmp(one, other) == 0;
-	return strcmp(a, b) == 0 && (device_name_is_tag(a) || strncmp(a, "/dev/", 5) == 0);
+	for (; *name && length < PATH_MAX - 1; name++)
+		if (*name != '"' && *name != '\'')
+			text[length++] = *name;
+	text[length] = '\0';
+	return text;
 }
 
-/* The points of other lines are not resolved: they may be on a server that is down. */
-static int lines_check(const char *source, const char *directory, const char *point,
+static int is_own_device(const struct own *own, const char *what)
+{
+	char one[DEVICE_NUMBER_BYTES], other[DEVICE_NUMBER_BYTES], name[PATH_MAX], source[PATH_MAX];
+
+	if (volumes_of(own->keeper, unquoted(what, name)))
+		return 1;
+	unquoted(own->source, source);
+	if (device_name_number(name, one) && device_name_number(source, other))
+		return strcmp(one, other) == 0;
+	return strcmp(name, source) == 0 &&
+	       (device_name_is_tag(name) || strncmp(name, "/dev/", 5) == 0);
+}
+
+/* That folder is not resolved: it may be on a server that is down. */
+static int entry_check(const struct own *own, const char *file, const char *what, const char *where,
 		       struct err *err)
+{
+	if (!is_own_device(own, what) &&
+	    !(own->directory[0] &&
+	      (paths_equal(where, own->directory) || paths_equal(where, own->point))))
+		return 0;
+	return err_set(
+		err, RC_CONFIG,
+		"remove that on each node, even with noauto, and run systemctl daemon-reload",
+		"%.100s has %.100s on %.100s, so systemd may mount it without the cluster", file,
+		what, where);
+}
+
+static int lines_check(const struct own *own, struct err *err)
 {
 	FILE *file = setmntent("/etc/fstab", "re");
 	const struct mntent *line;
 	int rc = 0;
 
 	while (file && !rc && (line = getmntent(file)))
-		if (strcmp(line->mnt_dir, directory) == 0 || strcmp(line->mnt_dir, point) == 0 ||
-		    is_same_device(line->mnt_fsname, source))
-			rc = err_set(
-				err, RC_CONFIG,
-				"remove that line on each node, and run systemctl daemon-reload",
-				"/etc/fstab has %.100s on %.100s; even with noauto, systemd may "
-				"mount that without the cluster",
-				line->mnt_fsname, line->mnt_dir);
+		rc = entry_check(own, "/etc/fstab", line->mnt_fsname, line->mnt_dir, err);
 	if (file)
 		endmntent(file);
 	return rc;
 }
 
-/* systemctl takes a path for the name of its mount unit. One that only mirrors the kernel has no file. */
-static int mount_unit_check(const char *point, struct err *err)
+/* systemd tells only of the units that it has loaded, so the file is read. */
+static int mount_unit_check(const struct own *own, const char *path, struct err *err)
 {
-	char shown[SHOWN_BYTES];
-	struct names names;
-	const char *file;
+	char text[16384], what[1024] = "", where[1024] = "";
+	char *rest = file_read(path, text, sizeof text) > 0 ? text : NULL;
 
-	if (access("/run/systemd/system", F_OK))
-		return 0;
-	if (unit_properties_show(point, "--property=FragmentPath,LoadState", shown, err))
-		return err->rc;
-	file = unit_names_first(&names, shown, "\nFragmentPath=");
-	if (!file || !strstr(shown, "\nLoadState=loaded\n"))
-		return 0;
-	return err_set(err, RC_CONFIG, "remove that on each node, and run systemctl daemon-reload",
-		       "by %.150s systemd may mount it without the cluster", file);
+	for (const char *line; (line = strsep(&rest, "\n"));)
+		if (sscanf(line, " What = %1023s", what) != 1)
+			(void)sscanf(line, " Where = %1023[^\r]", where);
+	return entry_check(own, path, what, where, err);
 }
 
-int fstab_check(const struct resource *resource, struct err *err)
+int fstab_check(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
-	const char *source = package_agent_setting(resource, "Filesystem", "device")
-				     ?: resource->name;
-	const char *point, *directory = package_mount_point(resource);
-	char real[PATH_MAX];
+	struct own own = { .keeper = keeper,
+			   .source = resource_use(resource).source ?: "",
+			   .directory = package_mount_point(resource) ?: "" };
+	glob_t units = { 0 };
+	int rc;
 
-	if (!directory)
+	if (!own.directory[0] && resource->kind != RESOURCE_VOLUMES)
 		return 0;
-	point = realpath(directory, real) ?: directory;
-	return lines_check(source, directory, point, err) ?: mount_unit_check(point, err);
+	if (own.directory[0] && keeper_path_resolve(own.directory, own.point, err))
+		return err->rc;
+	rc = lines_check(&own, err);
+	glob(MOUNT_UNITS, GLOB_BRACE, NULL, &units);
+	for (size_t i = 0; i < units.gl_pathc && !rc; i++)
+		rc = mount_unit_check(&own, units.gl_pathv[i], err);
+	globfree(&units);
+	return rc;
 }

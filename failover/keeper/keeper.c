@@ -11,6 +11,7 @@
 #include "failover/keeper/keeper.h"
 #include "failover/client/copy_text_io.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
 #include <stdlib.h>
@@ -100,7 +101,7 @@ static int resource_validate(const struct resource *resource)
 		alarm(VALIDATE_SECONDS);
 		if (!program_environment(&keeper, &err) &&
 		    !driver_of(resource)->validate(&keeper, resource, &err) &&
-		    !fstab_check(resource, &err))
+		    !fstab_check(&keeper, resource, &err))
 			_exit(0);
 		/* The errors of an address name it. */
 		if (resource->kind != RESOURCE_ADDRESS)
@@ -178,20 +179,47 @@ static int script(void)
 	return 0;
 }
 
+/* A child empties the group once the pipe is closed. So that happens also if this process is killed, with its process group. */
+static pid_t sweeper_fork(const char *group, const int ends[2])
+{
+	const pid_t pid = fork();
+	char byte;
+
+	if (pid > 0)
+		setpgid(pid, pid);
+	if (pid)
+		return pid;
+	prctl(PR_SET_NAME, "holdfast-call");
+	signal(SIGTERM, SIG_IGN);
+	close(ends[1]);
+	(void)!read(ends[0], &byte, 1);
+	program_await_end(group, 1, mono_add_ms(clock_now(), KILLED_MS));
+	group_remove(group);
+	_exit(0);
+}
+
 /* S11: a script that ignores its argument starts its daemon, and on each node. So all runs in a control group. */
 static int validate(void)
 {
 	char group[GROUP_NAME_BYTES];
 	struct err err = { 0 };
-	int status = 0;
+	int ends[2], status = 0;
+	pid_t sweeper;
 
 	if (stdin_read())
 		return 1;
-	if (group_begin(&err) || group_make(group, &err))
+	if (group_begin(&err) || group_name_new(group, &err))
+		return refuse(&err);
+	sweeper = pipe2(ends, O_CLOEXEC) ? -1 : sweeper_fork(group, ends);
+	if (sweeper < 0)
+		err_set(&err, RC_INTERNAL, "try again", "no child process: %s", strerror(errno));
+	if (sweeper < 0 || group_ensure(group, &err))
 		return refuse(&err);
 	launch_inside(group);
 	for (unsigned i = 0; i < package.resources_count && !status; i++)
 		status = resource_validate(&package.resources[i]);
+	close(ends[1]);
+	waitpid(sweeper, NULL, 0);
 	if (!program_await_end(group, 1, mono_add_ms(clock_now(), KILLED_MS))) {
 		fputs("its validation has left a process that SIGKILL does not end\n", stderr);
 		status = 1;

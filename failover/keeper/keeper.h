@@ -182,7 +182,7 @@ int agent_address_end(const struct resource *resource, struct err *err);
 /* ---- fstab_io.c ---- */
 
 /* RC_CONFIG: /etc/fstab or a mount unit names what this resource mounts. No start asks, for a refusal would not help then. */
-int fstab_check(const struct resource *resource, struct err *err);
+int fstab_check(const struct keeper *keeper, const struct resource *resource, struct err *err);
 
 /* ---- pid_file_io.c ---- */
 

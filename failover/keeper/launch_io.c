@@ -280,13 +280,18 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 }
 
 /* realpath(3) needs the file, and nothing can be made in a bare mount point. */
+int keeper_path_resolve(const char *path, char real[PATH_MAX], struct err *err)
+{
+	const char *const argv[] = { "realpath", "-mz", "--", path, NULL };
+
+	return realpath(path, real) || keeper_run(argv, real, PATH_MAX, err) == 0 ? 0 : err->rc;
+}
+
 int keeper_log_resolve(const struct keeper *keeper, char real[PATH_MAX], struct err *err)
 {
-	const char *const argv[] = { "realpath", "-mz", "--", keeper->package->log_file, NULL };
-
 	real[0] = '\0';
-	if (!keeper->package->log_file || realpath(keeper->package->log_file, real) ||
-	    keeper_run(argv, real, PATH_MAX, err) == 0)
+	if (!keeper->package->log_file ||
+	    keeper_path_resolve(keeper->package->log_file, real, err) == 0)
 		return 0;
 	return err_set(err, RC_UNSUPPORTED, "see what realpath -m says",
 		       "script_log_file: cannot tell where %.200s leads",

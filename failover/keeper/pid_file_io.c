@@ -7,7 +7,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <libgen.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -19,30 +18,37 @@
 
 #define PID_FILE "postmaster.pid"
 
-/* The folder may be missing until the disk is mounted. The start asks again. */
-static int leads_into(const char *file, const char *point)
+static int pid_file_validate(const struct package *package, const struct package_setting *setting,
+			     struct err *err)
 {
-	char copy[PATH_MAX], folder[PATH_MAX], mount[PATH_MAX];
+	char file[PATH_MAX], mount[PATH_MAX];
 
-	snprintf(copy, sizeof copy, "%s", file);
-	return point && realpath(dirname(copy), folder) && realpath(point, mount) &&
-	       (strcmp(folder, mount) == 0 || path_is_below(folder, mount));
+	for (unsigned r = 0; r < package->resources_count; r++) {
+		const char *point = package_mount_point(&package->resources[r]);
+
+		if (!point)
+			continue;
+		if (keeper_path_resolve(setting->value, file, err) ||
+		    keeper_path_resolve(point, mount, err))
+			return err->rc;
+		if (path_is_below(file, mount))
+			return err_set(err, RC_CONFIG, "put it on the node, as in /run",
+				       "its %s leads into %s, so after a takeover it would name "
+				       "another process",
+				       setting->name, point);
+	}
+	return 0;
 }
 
 int pid_files_validate(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
-	for (const struct resource *it = keeper->package->resources; it < resource; it++) {
-		for (unsigned i = 0; i < resource->settings_count; i++) {
-			const struct package_setting *setting = &resource->settings[i];
+	for (unsigned i = 0; i < resource->settings_count; i++) {
+		const struct package_setting *it = &resource->settings[i];
 
-			if (package_setting_is_pid_file(setting) &&
-			    leads_into(setting->value, package_mount_point(it)))
-				return err_set(err, RC_CONFIG, "put it on the node, as in /run",
-					       "its %s leads into %s, so after a takeover it would "
-					       "name another process",
-					       setting->name, package_mount_point(it));
-		}
+		if (package_setting_is_pid_file(it) && it->value[0] == '/' &&
+		    pid_file_validate(keeper->package, it, err))
+			return err->rc;
 	}
 	return 0;
 }

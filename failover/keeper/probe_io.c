@@ -6,10 +6,12 @@
  * A second probe looks whether a control script has changed since it was applied.
  */
 #include <string.h>
+#include <unistd.h>
 
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
+#include "failover/keeper/unit.h"
 #include "host/device.h"
 #include "host/file.h"
 #include "host/trust.h"
@@ -54,6 +56,17 @@ static int group_probe(const struct resource_use *use, struct err *err)
 		       "volume group %s is active", use->group);
 }
 
+/* Only a unit with commands leaves a trace that can be seen without a question. */
+static int unit_runs(const char *name)
+{
+	char shown[SHOWN_BYTES];
+	struct err ignored;
+
+	return unit_is_seen_active(name) ||
+	       (access("/run/systemd/units", F_OK) == 0 && unit_show(name, shown, &ignored) == 0 &&
+		strstr(shown, "\nActiveState=active\n"));
+}
+
 int probe_package(const struct keeper *keeper, struct err *err)
 {
 	const struct package *package = keeper->package;
@@ -68,7 +81,7 @@ int probe_package(const struct keeper *keeper, struct err *err)
 		     device_probe(keeper, use.device, err)) ||
 		    (use.group && is_its_node && group_probe(&use, err)))
 			return err->rc;
-		if (use.unit && is_its_node && unit_is_seen_active(use.unit))
+		if (use.unit && is_its_node && unit_runs(use.unit))
 			return err_set(err, RC_BUSY, "stop it there with systemctl disable --now",
 				       "unit %s is active", use.unit);
 	}

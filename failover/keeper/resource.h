@@ -66,6 +66,9 @@ void keeper_say(const char *fmt, ...) __attribute__((format(printf, 1, 2)));
  * rc; *err tells of either. */
 int keeper_run(const char *const *argv, char *out, size_t size, struct err *err);
 
+/* The path without links. Nothing on it has to exist. */
+int keeper_path_resolve(const char *path, char real[PATH_MAX], struct err *err);
+
 /* Where script_log_file leads, also if nothing is there yet; "": there is none. 0, or RC_UNSUPPORTED. */
 int keeper_log_resolve(const struct keeper *keeper, char real[PATH_MAX], struct err *err);
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * unit.h - what the files of the driver of systemd units share. Callers: those; agent_io.c; fstab_io.c.
+ * unit.h - what the files of the driver of systemd units share. Callers: those; agent_io.c; probe_io.c.
  *
  * A unit is named as in the package's file. Unless told otherwise, functions return 0 or an rc with `err`.
  */
@@ -79,6 +79,9 @@ void parts_forget(const struct keeper *keeper, const struct resource *unit);
 
 /* It only asks. RC_CONFIG: the unit is refused. */
 int unit_validate(const struct keeper *keeper, const struct resource *unit, struct err *err);
+
+/* RC_CONFIG: the boot pulls it in. Without systemd it passes. */
+int unit_boot_check(const char *name, struct err *err);
 
 /* ---- unit_undo_io.c ---- */
 

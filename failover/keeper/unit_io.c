@@ -497,7 +497,8 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 
 /* Stop each unit, from this resource on, that is in use or has a part in use. A start would adopt that, with the files that it
  * has open below a mount point. */
-static int units_clear(const struct keeper *keeper, const struct resource *from, struct err *err)
+static int units_clear(const struct keeper *keeper, const struct resource *from, int are_strays,
+		       struct err *err)
 {
 	if (permits_withdraw(keeper, from, err))
 		return err->rc;
@@ -511,6 +512,9 @@ static int units_clear(const struct keeper *keeper, const struct resource *from,
 		if (err->rc == RC_BUSY)
 			keeper_say("unit %s: %s before its turn, and is stopped", from->name,
 				   err->text);
+		if (are_strays && keeper_file_put(keeper->package->name, "stray", from->name))
+			return err_set(err, RC_INTERNAL, "make room in /run",
+				       "unit %.100s: runs already", from->name);
 		if (alone_stop(keeper, from, err))
 			return err->rc;
 	}
@@ -534,27 +538,30 @@ static int leftovers_tell(const struct keeper *keeper, const struct resource *fr
  * one is the machine's. The package may start here, so somebody has cleared up what its last stop has left. */
 static int units_prepare(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
+	char path[PATH_MAX];
 	struct err why;
 
 	for (const struct resource *it = from; it < resources_end(keeper); it++) {
 		if (it->kind != RESOURCE_UNIT)
 			continue;
-		undo_forget(it->name);
+		if (keeper_lacks(keeper->package->name, "stray"))
+			undo_forget(it->name);
 		if (unit_validate(keeper, it, &why) || undo_watch(it->name, &why))
 			return err_set(err, why.rc, why.next, "unit %.100s: %s", it->name,
 				       why.text);
 	}
-	/* S11: one that does not stop here must not start elsewhere. */
-	if (units_clear(keeper, from, err))
+	/* S11: one that does not stop here must not start elsewhere. If this call is cut short, the file tells the halt. */
+	if (units_clear(keeper, from, 1, err) || leftovers_tell(keeper, from, err))
 		return err->rc = NOT_UNDONE;
-	return leftovers_tell(keeper, from, err);
+	unlink(keeper_path(path, keeper->package->name, "stray"));
+	return 0;
 }
 
 /* S11: it may have pulled in or triggered later ones. If the start has not reached them, they get no stop of their own. */
 static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	return permits_withdraw(keeper, unit, err) ?: alone_stop(keeper, unit, err)
-		       ?: units_clear(keeper, unit + 1, err) ?: leftovers_tell(keeper, unit, err);
+		       ?: units_clear(keeper, unit + 1, 0, err) ?: leftovers_tell(keeper, unit, err);
 }
 
 const struct resource_driver unit_driver = {

@@ -3,6 +3,7 @@
  * unit_rules_io.c - refuses a unit that could start without the cluster, or outlast its stop (S11); see unit.h.
  */
 #include <string.h>
+#include <unistd.h>
 
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
@@ -12,11 +13,6 @@
 static int is_enabled(const char *shown)
 {
 	return strstr(shown, "\nUnitFileState=enabled") != NULL;
-}
-
-static int is_target(const char *name)
-{
-	return strcmp(strrchr(name, '.') ?: "", ".target") == 0;
 }
 
 static int is_boot_target(const char *shown)
@@ -30,7 +26,8 @@ static int is_boot_target(const char *shown)
 }
 
 static const char *const starter_keys[] = { "\nTriggeredBy=", "\nWantedBy=", "\nRequiredBy=",
-					    "\nBoundBy=",     "\nUpheldBy=", NULL };
+					    "\nBoundBy=",     "\nUpheldBy=", "\nOnSuccessOf=",
+					    "\nOnFailureOf=", NULL };
 
 /* Does the boot pull it in, by a chain of any length? 1, 0 or an rc. Those in `seen` are not asked again. */
 static int starts_at_boot(const char *unit, json_t *seen, struct err *err)
@@ -50,16 +47,40 @@ static int starts_at_boot(const char *unit, json_t *seen, struct err *err)
 }
 
 /* A vendor's link, a drop-in or a generator pulls a unit in though nothing is enabled. No permit is demanded that early. */
-static int boot_refuse(const char *unit, const char *starter, json_t *seen, struct err *err)
+static int boot_refuse(const char *who, const char *shown, json_t *seen, struct err *err)
 {
-	const int found = starts_at_boot(starter, seen, err);
+	struct names names;
 
-	if (found <= 0)
-		return found;
-	return err_set(err, RC_CONFIG,
-		       "see systemctl list-dependencies --reverse, and cut that chain on each node",
-		       "%.100s would start %.100s at each boot, without the cluster", starter,
-		       unit);
+	for (const char *const *key = starter_keys; *key; key++) {
+		FOR_EACH_NAME (name, &names, shown, *key) {
+			const int found = starts_at_boot(name, seen, err);
+
+			if (found > 0)
+				err_set(err, RC_CONFIG,
+					"see systemctl list-dependencies --reverse, and cut that "
+					"chain on each node",
+					"%.100s would start %.100s at each boot, without the "
+					"cluster",
+					name, who);
+			if (found)
+				return err->rc;
+		}
+	}
+	return 0;
+}
+
+int unit_boot_check(const char *name, struct err *err)
+{
+	char shown[SHOWN_BYTES];
+	json_t *seen;
+	int rc;
+
+	if (access("/run/systemd/units", F_OK))
+		return 0;
+	seen = json_object();
+	rc = unit_show(name, shown, err) ?: boot_refuse("its unit", shown, seen, err);
+	json_decref(seen);
+	return rc;
 }
 
 static int starters_check(const char *shown, json_t *seen, struct err *err)
@@ -76,11 +97,9 @@ static int starters_check(const char *shown, json_t *seen, struct err *err)
 					err, RC_CONFIG, "run systemctl disable --now on each node",
 					"%.100s is enabled, and would start it without the cluster",
 					name);
-			if (boot_refuse("it", name, seen, err))
-				return err->rc;
 		}
 	}
-	return 0;
+	return boot_refuse("it", shown, seen, err);
 }
 
 /* Nobody can tell all that a unit will start. Ahead of a mount, that would write below the mount point. */
@@ -222,12 +241,12 @@ static int part_check(const struct keeper *keeper, const char *part, const json_
 				"disable that on each node, and name it in the package",
 				"its part %.100s is enabled, and would run without the cluster",
 				part);
-		if (is_target(part))
+		if (strcmp(strrchr(part, '.') ?: "", ".target") == 0)
 			return target_refuse(part, err);
-		/* A service may share a part: the client of NFS has one of its server. */
-		if (is_target(name) && boot_refuse(part, name, seen, err))
-			return err->rc;
 	}
+	/* The client of NFS shares this one with the server. It keeps no data. */
+	if (strcmp(part, "rpc-svcgssd.service") != 0 && boot_refuse(part, shown, seen, err))
+		return err->rc;
 	return stop_check(part, shown, unit_is_trigger(part), err) ?: triggered_check(part, err);
 }
 

@@ -86,7 +86,7 @@ int unit_show(const char *name, char shown[SHOWN_BYTES], struct err *err)
 		name,
 		"--property=Id,Names,Job,RefuseManualStop,PAMName,"
 		"LoadState,ActiveState,SubState,UnitFileState,ControlGroup,Accept,"
-		"TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy,Upholds",
+		"TriggeredBy,WantedBy,RequiredBy,BoundBy,UpheldBy,Upholds,OnSuccessOf,OnFailureOf",
 		shown, err);
 }
 

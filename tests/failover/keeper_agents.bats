@@ -416,13 +416,18 @@ odd_monitor() {
 	is_gone 'sleep 1098'
 	validate 'agent_name x' "agent_type ocf:$T/eager"
 	is_gone 'sleep 1098'
+	echo 'kill -KILL $(ps -o ppid= -p $PPID)' >>"$T/eager"
+	run ! validate "external_script $T/eager"
+	eventually is_gone 'sleep 1098'
 }
 
 @test "a pid file is refused that a link leads to a mount of its package" {
 	script any
-	mkdir "$T/mount"
 	ln -s mount "$T/link"
-	run -1 validate 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/mount" \
-		'agent_name x' "agent_type ocf:$T/any" "agent_parameter pidfile $T/link/pid"
-	[[ $output == *'its pidfile leads into'* ]]
+	ln -s link/run/pid "$T/pid"
+	for file in link/pid pid; do
+		run -1 validate 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/mount" \
+			'agent_name x' "agent_type ocf:$T/any" "agent_parameter pidfile $T/$file"
+		[[ $output == *'its pidfile leads into'* ]]
+	done
 }

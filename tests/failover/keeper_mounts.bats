@@ -497,7 +497,8 @@ finds() {
 	start "fs_name $device" 'fs_directory /run/layer' 'fs_type ext4'
 	await 'running*'
 	exec {held}<&-
-	inside mkdir /run/{layer/site,layers,view,other}
+	inside mkdir /run/{layer/site,layers,view,whole,other}
+	inside mount -t overlay -o ro,lowerdir=/run/layer:/usr/share whole /run/whole
 	inside mount -t overlay -o ro,lowerdir=/usr/share:/run/layer/site view /run/view
 	inside mount -t overlay -o ro,lowerdir=/usr/share:/run/layers other /run/other
 	inside setsid -f unshare --mount env -C /run/view sleep 1099 &>/dev/null
@@ -515,4 +516,14 @@ finds() {
 	script Filesystem
 	run -1 validate 'agent_name x' "agent_type ocf:$T/Filesystem" 'agent_parameter '{'device /dev/data/db','directory /run/unlisted'}
 	[[ $output == *'/etc/fstab has'* ]]
+	printf '%s\n' 'UUID="12-34" /run/tagged ext4 noauto' 'none /run/slash/ tmpfs noauto' | inside tee -a /etc/fstab
+	run -1 validate 'fs_name tmpfs' 'fs_type tmpfs' 'fs_directory /run/slash'
+	[[ $output == *'/etc/fstab has none'* ]]
+	run -1 validate "external_pre_script $T/Filesystem" 'fs_name UUID=12-34' 'fs_directory /run/unlisted'
+	[[ $output == *'/etc/fstab has UUID'* ]]
+	inside mknod /dev/shm/listed b 7 250
+	inside ln -s listed /dev/shm/alias
+	printf '%s\n' '[Mount]' What=/dev/shm/alias Where=/old | inside install -D /dev/stdin /etc/systemd/system/old.mount
+	run -1 validate 'fs_name /dev/shm/listed' 'fs_directory /run/unlisted'
+	[[ $output == *'old.mount has /dev/shm/alias'* ]]
 }

@@ -254,7 +254,8 @@ static void no_disk_leaves_the_care_of_lockd_without_a_mark(void **state)
 	client = request_await(HOLD_RELEASING, "\"resume\"");
 	dprintf(client, "{\"v\":1,\"progress\":\"granted\"}\n");
 	assert_int_equal(news_await(), HOLD_RELEASING);
-	assert_true(recv(client, &(char){ 0 }, 1, MSG_DONTWAIT) <= 0);
+	hold_look(&why);
+	assert_string_equal(why.text, "no room");
 	close(client);
 	close(request_await(HOLD_RELEASING, "\"resume\""));
 

@@ -214,7 +214,7 @@ teardown_file() {
 	inside systemctl reenable lodger
 	run -1 validate 'systemd_unit host'
 	inside systemctl disable lodger
-	[[ $output == *'would stop default.target'* ]]
+	[[ $output == *'default.target would start lodger.service'* ]]
 	unit mounter 'ExecStart=/bin/sleep 1001' '[Unit]' PropagatesStopTo=srv.mount
 	run -1 validate 'systemd_unit mounter'
 	[[ $output == *'mount it by fs_name'* ]]
@@ -722,13 +722,22 @@ teardown_file() {
 }
 
 @test "a unit is refused if the boot pulls it or its part in, though nothing is enabled" {
-	unit far 'ExecStart=/bin/sleep 1001'
+	unit far 'ExecStart=/bin/sleep 1001' '[Unit]' PartOf=distant.service OnSuccess=heir.service
+	unit distant 'ExecStart=/bin/sleep 1001'
+	unit heir 'ExecStart=/bin/sleep 1001'
 	unit owner 'ExecStart=/bin/sleep 1001'
 	unit near 'ExecStart=/bin/sleep 1001' '[Unit]' Wants=far.service PartOf=owner.service
 	printf '%s\n' '[Unit]' Wants=near.service | inside install -Dm644 /dev/stdin /run/systemd/user/basic.target.d/near.conf
 	inside systemctl daemon-reload
 	run -1 validate 'systemd_unit far'
 	[[ $output == *'near.service would start it at each boot'* ]]
+	run -1 validate 'systemd_unit distant'
+	[[ $output == *'near.service would start far.service at each boot'* ]]
+	run -1 validate 'systemd_unit heir'
+	[[ $output == *'far.service would start it at each boot'* ]]
+	inside install /bin/true /etc/init.d/far
+	run -1 validate 'agent_name x' 'agent_type lsb:far'
+	[[ $output == *'would start its unit at each boot'* ]]
 	run -1 validate 'systemd_unit owner'
 	[[ $output == *'basic.target would start near.service at each boot'* ]]
 }
@@ -744,10 +753,21 @@ teardown_file() {
 	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
 }
 
+@test "S11: so does one whose stop hangs" {
+	inside systemctl start deaf
+	script first '[ $1 != monitor ] || exit 7'
+	start 'agent_name x' "agent_type ocf:$T/first" 'systemd_unit deaf'
+	eventually inside sh -c 'systemctl is-active deaf | grep deactivating'
+	ask tell halted stop_ms=20000
+	await 'halted*'
+	inside systemctl kill --signal=KILL deaf
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+}
+
 @test "a file system is refused that has a mount unit, but not one that is only mounted" {
 	unit_file mnt.mount '[Mount]' What=tmpfs Where=/mnt Type=tmpfs
 	run -1 validate 'fs_name tmpfs' 'fs_type tmpfs' 'fs_directory /mnt'
-	[[ $output == *'mnt.mount systemd may mount it'* ]]
+	[[ $output == *'mnt.mount has tmpfs on /mnt'* ]]
 	start 'fs_name tmpfs' 'fs_type tmpfs' 'fs_directory /run/own-mount'
 	await 'running*'
 	validate 'fs_name tmpfs' 'fs_type tmpfs' 'fs_directory /run/own-mount'
