@@ -111,13 +111,14 @@ static void copies_read(const struct planner *p, struct item *item)
 {
 	EACH_NODE (n, ALL_NODES)
 		item->in[state_of(p->world, item->index, n)] |= node_bit(n);
-	/* S11: what a halted copy may have left counts as that copy, whatever becomes of its node. */
-	EACH_NODE (n, item->in[COPY_HALTED])
+	/* S11: what a halted copy may have left counts as that copy, whatever becomes of its node.
+	 * The log may still show a lost one from before it ran by hand. */
+	EACH_NODE (n, item->in[COPY_HALTED] | item->in[COPY_LOST])
 		if (item->state->copies[n].has_leftovers)
 			item->left |= node_bit(n);
 	item->in[COPY_HALTED] &= ~item->left;
 	item->in[COPY_BLOCKED] |= item->left;
-	item->present = (uint16_t) ~(item->in[COPY_HALTED] | item->in[COPY_LOST]);
+	item->present = (uint16_t) ~(item->in[COPY_HALTED] | item->in[COPY_LOST]) | item->left;
 	item->alive = item->present &
 		      ~(item->in[COPY_FAILING] | item->in[COPY_HALTING] | item->in[COPY_BLOCKED]);
 	EACH_NODE (n, ALL_NODES) {

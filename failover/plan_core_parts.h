@@ -117,7 +117,7 @@ struct item {
 	uint16_t in[COPY_STATES]; /* COPY_LOST: those whose end is not proven */
 	uint16_t present;	  /* all but the halted and the lost */
 	uint16_t alive;		  /* they start or run */
-	uint16_t left;		  /* halted with leftovers; they count as COPY_BLOCKED */
+	uint16_t left;		  /* halted or lost, with leftovers; they count as COPY_BLOCKED */
 	uint16_t cycling;	  /* as in struct copy */
 	uint16_t stuck;		  /* no step can touch them */
 	uint16_t stays, starts;	  /* where it may, if it is enabled or asked */

@@ -662,6 +662,20 @@ static void leftovers_count_beside_a_copy_of_an_earlier_boot(void **state)
 	assert_true(copy->has_leftovers && !flags->is_enabled);
 }
 
+/* An address has its own proof, so its package does not wait for that of the node. */
+static void leftovers_count_on_a_lost_copy_too(void **state)
+{
+	(void)state;
+	package.resources[0].kind = RESOURCE_ADDRESS;
+	copy->state = COPY_HALTED;
+	fact->has_keeper = 0;
+	world.nodes[B].state = NODE_LOST;
+	flags->copies[B] = (struct copy){ .state = COPY_LOST, .has_leftovers = 1 };
+	assert_int_equal(report(COPY_HALTED), TURN_NOTHING);
+	flags->copies[B].has_leftovers = 0;
+	assert_int_equal(report(COPY_HALTED), TURN_START);
+}
+
 static void the_loss_of_a_base_excuses_no_leftovers(void **state)
 {
 	(void)state;
@@ -776,6 +790,7 @@ int main(void)
 		cmocka_unit_test_setup(nothing_starts_on_a_copy_that_is_unseen_or_by_hand, begin),
 		cmocka_unit_test_setup(copy_stays_detached_beside_an_unseen_one, begin),
 		cmocka_unit_test_setup(leftovers_count_beside_a_copy_of_an_earlier_boot, begin),
+		cmocka_unit_test_setup(leftovers_count_on_a_lost_copy_too, begin),
 		cmocka_unit_test_setup(the_loss_of_a_base_excuses_no_leftovers, begin),
 		cmocka_unit_test_setup(another_boot_does_not_vouch_for_a_detached_copy, begin),
 		cmocka_unit_test_setup(a_lost_node_proves_nothing_of_a_copy_by_hand, begin),
