@@ -573,10 +573,25 @@ static int is_block_device(const char *name)
 	       name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
 }
 
+/* Debian starts each of these when it installs it. */
+static int is_server(const char *type)
+{
+	static const char *const agents[] = { "apache", "dhcpd", "dovecot", "mysql",   "named",
+					      "nginx",	"pgsql", "postfix", "proftpd", "redis",
+					      "slapd",	"Squid", "vsftpd" };
+
+	for (size_t i = 0; strncmp(type, "ocf:", 4) == 0 && i < sizeof agents / sizeof *agents; i++)
+		if (strcmp((strrchr(type, '/') ?: strrchr(type, ':')) + 1, agents[i]) == 0)
+			return 1;
+	return 0;
+}
+
 struct resource_use resource_use(const struct resource *resource)
 {
 	const char *device = device_of(resource);
 	const char *volume = package_agent_setting(resource, "LVM-activate", "lvname");
+	const char *type = resource->kind == RESOURCE_AGENT ? resource->agent.type ?: "" : "";
+	const char *script = strncmp(type, "lsb:", 4) == 0 ? type + 4 : NULL;
 
 	return (struct resource_use){
 		.device = device && is_block_device(device) ? device : NULL,
@@ -584,7 +599,8 @@ struct resource_use resource_use(const struct resource *resource)
 		.group = volume_group_of(resource),
 		.volume = volume,
 		.address = address_of(resource),
-		.unit = resource->kind == RESOURCE_UNIT ? resource->name : NULL
+		.unit = resource->kind == RESOURCE_UNIT ? resource->name : script,
+		.is_server = is_server(type),
 	};
 }
 
@@ -593,7 +609,7 @@ int package_is_probed(const struct package *package)
 	for (unsigned r = 0; r < package->resources_count; r++) {
 		const struct resource_use use = resource_use(&package->resources[r]);
 
-		if (use.device || use.group || use.address || use.unit)
+		if (use.device || use.group || use.address || use.unit || use.is_server)
 			return package->type == PACKAGE_FAILOVER;
 	}
 	return 0;

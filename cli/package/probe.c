@@ -4,6 +4,8 @@
  */
 #include "cli/package/probe.h"
 
+#include "cli/cm/commands.h"
+
 /* Without quorum nobody knows, and nothing starts. */
 static int runs_nowhere(const struct admin *admin, const char *name)
 {
@@ -57,6 +59,10 @@ int probe_file(struct admin *admin, const struct package *package)
 
 	if (!package_is_probed(package))
 		return 0;
+	/* An agent may make files, even in its monitor. */
+	for (unsigned r = 0; cm_given.is_preview && r < package->resources_count; r++)
+		if (resource_use(&package->resources[r]).is_server)
+			return 0;
 	package_write(package, 1, text);
 	return nodes_probe(admin, admin->nodes, package->name, "package-probe-text",
 			   json_pack("{s:s}", "text", text));

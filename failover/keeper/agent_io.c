@@ -254,7 +254,7 @@ static int boot_check(const struct agent *agent, struct err *err)
 /* Debian's init scripts do nothing while their unit is masked, and exit with 0. */
 static int mask_check(const struct agent *agent, struct err *err)
 {
-	static const char *const roots[] = { "/etc", "/run" };
+	static const char *const roots[] = { "/etc", "/run", "/lib" };
 	char path[PATH_MAX], real[PATH_MAX];
 
 	for (size_t i = 0; is_init_script(agent) && i < sizeof roots / sizeof *roots; i++) {
@@ -262,8 +262,11 @@ static int mask_check(const struct agent *agent, struct err *err)
 			 basename(agent->path));
 		if (strcmp(realpath(path, real) ?: "", "/dev/null") == 0)
 			return err_set(err, RC_CONFIG,
-				       "run systemctl unmask, and leave it disabled",
+				       "run systemctl unmask, and leave it disabled; if its vendor "
+				       "has masked it, name his units",
 				       "its unit is masked, so the script would do nothing");
+		if (access(path, F_OK) == 0)
+			break;
 	}
 	return 0;
 }
@@ -382,6 +385,20 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	return err->rc;
 }
 
+int agent_runs(const struct keeper *keeper, const struct resource *resource, uint32_t limit_ms)
+{
+	struct agent agent;
+	struct err ignored;
+	int status;
+
+	if (settings_check(keeper, resource, &ignored) || program_environment(keeper, &ignored))
+		return 0;
+	agent_prepare(&agent, keeper, resource);
+	agent.limit_ms = limit_ms;
+	status = agent_look(&agent, 0, &ignored);
+	return status == OCF_SUCCESS || status == OCF_PROMOTED;
+}
+
 static resource_call agent_stop;
 
 /* S11: what was started without the cluster is outside the control group, and a start would leave it there. */
@@ -394,7 +411,8 @@ static int stray_stop(struct agent *agent, const struct keeper *keeper, struct e
 	keeper_say("agent %s: it runs already, and is stopped first", agent->resource->name);
 	if (agent_stop(keeper, agent->resource, err) == 0)
 		return 0;
-	return err_set(err, RC_STATE, "stop it by hand, or the process that is mistaken for it",
+	return err_set(err, NOT_UNDONE,
+		       "disable its unit, or end the process that is mistaken for it",
 		       "it runs already, and does not stop");
 }
 
@@ -452,7 +470,7 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	agent_prepare(&agent, keeper, resource);
 	status = mask_check(&agent, err) ? RC_UNSUPPORTED : start_prepare(&agent, keeper, err);
 	if (status)
-		return status == RC_UNSUPPORTED ? status : RC_STATE;
+		return status == RC_UNSUPPORTED || status == NOT_UNDONE ? status : RC_STATE;
 	if (has_active_unit(&agent) && handover_undo(&agent, err) == NOT_UNDONE)
 		return NOT_UNDONE;
 	status = agent_run(&agent, "start", resource->start_ms, 0, err);

@@ -59,11 +59,11 @@ static int entry_check(const struct own *own, const char *file, const char *what
 	    !(own->directory[0] &&
 	      (paths_equal(where, own->directory) || paths_equal(where, own->point))))
 		return 0;
-	return err_set(
-		err, RC_CONFIG,
-		"remove that on each node, even with noauto, and run systemctl daemon-reload",
-		"%.100s has %.100s on %.100s, so systemd may mount it without the cluster", file,
-		what, where);
+	return err_set(err, RC_CONFIG,
+		       "on each node remove that line, even with noauto, or mask that unit, and "
+		       "run systemctl daemon-reload",
+		       "%.100s has %.100s on %.100s, so systemd may mount it without the cluster",
+		       file, what, where);
 }
 
 static int lines_check(const struct own *own, struct err *err)
@@ -91,6 +91,15 @@ static int mount_unit_check(const struct own *own, const char *path, struct err 
 	return entry_check(own, path, what, where, err);
 }
 
+/* The first file of a name counts. It may be a mask. */
+static int is_overridden(const glob_t *units, size_t at)
+{
+	for (size_t i = 0; i < at; i++)
+		if (strcmp(basename(units->gl_pathv[i]), basename(units->gl_pathv[at])) == 0)
+			return 1;
+	return 0;
+}
+
 int fstab_check(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	struct own own = { .keeper = keeper,
@@ -106,7 +115,8 @@ int fstab_check(const struct keeper *keeper, const struct resource *resource, st
 	rc = lines_check(&own, err);
 	glob(MOUNT_UNITS, GLOB_BRACE, NULL, &units);
 	for (size_t i = 0; i < units.gl_pathc && !rc; i++)
-		rc = mount_unit_check(&own, units.gl_pathv[i], err);
+		if (!is_overridden(&units, i))
+			rc = mount_unit_check(&own, units.gl_pathv[i], err);
 	globfree(&units);
 	return rc;
 }

@@ -28,6 +28,9 @@ enum {
 
 resource_call agent_promote, agent_demote, agent_check_promoted;
 
+/* Does its monitor say so within `limit_ms`? It changes the environment. */
+int agent_runs(const struct keeper *keeper, const struct resource *resource, uint32_t limit_ms);
+
 /* By its order holdfast-handover.service would wait for all units that are starting, and a shutdown would pass it by. */
 void unit_handover_start(void);
 

@@ -6,6 +6,7 @@
  * A second probe looks whether a control script has changed since it was applied.
  */
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "failover/client/permit_io.h"
@@ -67,6 +68,20 @@ static int unit_runs(const char *name)
 		strstr(shown, "\nActiveState=active\n"));
 }
 
+/* In a child, so that no agent gets the parameters of another. */
+static int server_runs(const struct keeper *keeper, const struct resource *agent)
+{
+	enum { MONITOR_MS = 4000 };
+	const pid_t pid = fork();
+	int status = 1;
+
+	if (pid == 0)
+		_exit(!agent_runs(keeper, agent, MONITOR_MS));
+	if (pid > 0)
+		waitpid(pid, &status, 0);
+	return status == 0;
+}
+
 int probe_package(const struct keeper *keeper, struct err *err)
 {
 	const struct package *package = keeper->package;
@@ -84,6 +99,10 @@ int probe_package(const struct keeper *keeper, struct err *err)
 		if (use.unit && is_its_node && unit_runs(use.unit))
 			return err_set(err, RC_BUSY, "stop it there with systemctl disable --now",
 				       "unit %s is active", use.unit);
+		if (use.is_server && is_its_node && server_runs(keeper, &package->resources[r]))
+			return err_set(err, RC_BUSY,
+				       "stop it there, and its unit with systemctl disable --now",
+				       "the server of agent %s runs", package->resources[r].name);
 	}
 	return 0;
 }

@@ -57,7 +57,8 @@ static int boot_refuse(const char *who, const char *shown, json_t *seen, struct 
 
 			if (found > 0)
 				err_set(err, RC_CONFIG,
-					"see systemctl list-dependencies --reverse, and cut that "
+					"see systemctl list-dependencies --reverse, and disable or "
+					"cut that "
 					"chain on each node",
 					"%.100s would start %.100s at each boot, without the "
 					"cluster",

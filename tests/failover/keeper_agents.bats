@@ -256,7 +256,7 @@ teardown_file() { box_down; }
 		await '@(halted*ended|blocked)*'
 		ask read | cut -d ' ' -f 1-4 >>"$T/ends"
 	done
-	[ "$(paste -sd, "$T/ends")" = 'halted start here halt,halted start here halt' ]
+	[ "$(paste -sd, "$T/ends")" = 'halted start halt ended,halted start here halt' ]
 }
 
 @test "validate-all does not refuse an agent that may well start" {
@@ -430,4 +430,11 @@ odd_monitor() {
 			'agent_name x' "agent_type ocf:$T/any" "agent_parameter pidfile $T/$file"
 		[[ $output == *'its pidfile leads into'* ]]
 	done
+}
+
+@test "S11: what runs already and does not stop leaves something, though a later stop might succeed" {
+	script returning 'case $1 in stop) [ "$(grep -c stop trace)" -gt 1 ] ;; *) [ "$(grep -c stop trace)" -lt 2 ] || exit 7 ;; esac'
+	start 'agent_name x' "agent_type ocf:$T/returning"
+	await 'halted start*'
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
 }

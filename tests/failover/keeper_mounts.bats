@@ -401,8 +401,16 @@ finds() {
 	inside mkdir -p /run/systemd/units
 	inside ln -s 0123 /run/systemd/units/invocation:orders.v2.service
 	finds 'unit orders.v2 is active' 'systemd_unit orders.v2'
+	finds 'unit orders.v2 is active' 'agent_name x' 'agent_type lsb:orders.v2'
 	inside rm -r /run/systemd
 	[ -z "$(probe 'node_name *' 'systemd_unit orders.v2')" ]
+}
+
+@test "a probe asks the agent of a server, and no other" {
+	script nginx 'echo chatter' '[ -n "$OCF_RESKEY_up" ] || exit 7'
+	script other
+	finds 'the server of agent x runs' 'agent_name x' "agent_type ocf:$T/nginx" 'agent_parameter up 1'
+	[ -z "$(probe 'node_name *' 'agent_name x' "agent_type ocf:$T/nginx" 'agent_name y' "agent_type ocf:$T/other")" ]
 }
 
 @test "a probe finds active volumes, and addresses but for those on lo" {
@@ -523,7 +531,9 @@ finds() {
 	[[ $output == *'/etc/fstab has UUID'* ]]
 	inside mknod /dev/shm/listed b 7 250
 	inside ln -s listed /dev/shm/alias
-	printf '%s\n' '[Mount]' What=/dev/shm/alias Where=/old | inside install -D /dev/stdin /etc/systemd/system/old.mount
+	printf '%s\n' '[Mount]' What=/dev/shm/alias Where=/old | inside install -D /dev/stdin /run/systemd/system/old.mount
 	run -1 validate 'fs_name /dev/shm/listed' 'fs_directory /run/unlisted'
 	[[ $output == *'old.mount has /dev/shm/alias'* ]]
+	inside ln -s /dev/null /etc/systemd/system/old.mount
+	validate 'fs_name /dev/shm/listed' 'fs_directory /run/unlisted'
 }
