@@ -144,7 +144,7 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	conf db /dev/shared/db 'takeover_proof all' 'fs_mount_opt "-o loop"'
 	run -1 on a cmcheckconf -P db.conf
 	[[ $output == *"through a loop device"* ]]
-	on a sh -c 'mknod /dev/shared/x b 7 250 && ln -s x /dev/shared/y'
+	on a sh -c 'mknod /dev/shared/x b 7 1000250 && ln -s x /dev/shared/y'
 	conf x /dev/shared/x
 	conf y /dev/shared/y
 	run -1 on a cmcheckconf -P x.conf -P y.conf
@@ -196,8 +196,8 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin next.conf
 	on a cmapplyconf -f -C "$PWD/next.conf"
 	add x /dev/shared/db
-	on a mknod /dev/shared/alias b 7 250
-	on b mknod /dev/shared/alias b 7 250
+	on a mknod /dev/shared/alias b 7 1000250
+	on b mknod /dev/shared/alias b 7 1000250
 	add y /dev/shared/alias
 	on b ln -sf db /dev/shared/alias
 	run ! on a holdfast package start y --node b
@@ -277,7 +277,7 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 
 @test "S12: an apply is refused if another package has got a device during its question" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	for node in a b; do on "$node" mknod /dev/shared/x b 7 250 && on "$node" ln -s x /dev/shared/y; done
+	for node in a b; do on "$node" mknod /dev/shared/x b 7 1000250 && on "$node" ln -s x /dev/shared/y; done
 	for name in x y; do printf '%s\n' "package_name $name" 'auto_run no' "fs_name /dev/shared/$name" "fs_directory /run/$name" >$name.conf; done
 	{ asked y/n && on a cmapplyconf -f -P x.conf >&2 && echo y; } |
 		typed_into b 'cmapplyconf -P y.conf'
