@@ -573,25 +573,54 @@ static int is_block_device(const char *name)
 	       name[strspn(name, "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] == '=';
 }
 
-/* Debian starts each of these when it installs it. */
-static int is_server(const char *type)
-{
-	static const char *const agents[] = { "apache", "dhcpd", "dovecot", "mysql",   "named",
-					      "nginx",	"pgsql", "postfix", "proftpd", "redis",
-					      "slapd",	"Squid", "vsftpd" };
+/* Debian 12 enables and starts each of these when it installs it. The parameter tells its instance from others. */
+static const struct server {
+	const char *agent, *unit, *parameter, *usual;
+} servers[] = {
+	{ "apache", "apache2", "configfile", "/etc/apache2/apache2.conf" },
+	{ "dhcpd", "isc-dhcp-server", "config", "/etc/dhcp/dhcpd.conf" },
+	{ "dovecot", "dovecot", "config_file", "/etc/dovecot/dovecot.conf" },
+	{ "mysql", "mariadb", "datadir", "/var/lib/mysql" },
+	{ "named", "named", "named_config", "/etc/bind/named.conf" },
+	{ "nginx", "nginx", "configfile", "/etc/nginx/nginx.conf" },
+	{ "pgsql", "postgresql@15-main", "pgdata", "/var/lib/postgresql/15/main" },
+	{ "postfix", "postfix@-", "config_dir", "/etc/postfix" },
+	{ "proftpd", "proftpd", "conffile", "/etc/proftpd/proftpd.conf" },
+	{ "redis", "redis-server", "config", "/etc/redis/redis.conf" },
+	{ "slapd", "slapd", "config", "/etc/ldap/slapd.d" },
+	{ "Squid", "squid", "squid_conf", "/etc/squid/squid.conf" },
+	{ "vsftpd", "vsftpd", "conffile", "/etc/vsftpd.conf" },
+};
 
-	for (size_t i = 0; strncmp(type, "ocf:", 4) == 0 && i < sizeof agents / sizeof *agents; i++)
-		if (strcmp((strrchr(type, '/') ?: strrchr(type, ':')) + 1, agents[i]) == 0)
-			return 1;
-	return 0;
+static const struct server *server_of(const struct resource *r)
+{
+	const char *type = r->kind == RESOURCE_AGENT ? r->agent.type ?: "" : "";
+
+	for (size_t i = 0; strncmp(type, "ocf:", 4) == 0 && i < sizeof servers / sizeof *servers;
+	     i++)
+		if (strcmp((strrchr(type, '/') ?: strrchr(type, ':')) + 1, servers[i].agent) == 0)
+			return &servers[i];
+	return NULL;
+}
+
+static const char *unit_behind(const struct resource *r)
+{
+	const struct server *server = server_of(r);
+
+	if (server) {
+		const char *given = package_agent_setting(r, server->agent, server->parameter);
+
+		return !given || paths_equal(given, server->usual) ? server->unit : NULL;
+	}
+	if (r->kind == RESOURCE_AGENT && strncmp(r->agent.type ?: "", "lsb:", 4) == 0)
+		return r->agent.type + 4;
+	return r->kind == RESOURCE_UNIT ? r->name : NULL;
 }
 
 struct resource_use resource_use(const struct resource *resource)
 {
 	const char *device = device_of(resource);
 	const char *volume = package_agent_setting(resource, "LVM-activate", "lvname");
-	const char *type = resource->kind == RESOURCE_AGENT ? resource->agent.type ?: "" : "";
-	const char *script = strncmp(type, "lsb:", 4) == 0 ? type + 4 : NULL;
 
 	return (struct resource_use){
 		.device = device && is_block_device(device) ? device : NULL,
@@ -599,8 +628,8 @@ struct resource_use resource_use(const struct resource *resource)
 		.group = volume_group_of(resource),
 		.volume = volume,
 		.address = address_of(resource),
-		.unit = resource->kind == RESOURCE_UNIT ? resource->name : script,
-		.is_server = is_server(type),
+		.unit = unit_behind(resource),
+		.is_server = server_of(resource) != NULL,
 	};
 }
 

@@ -198,7 +198,7 @@ struct resource_use {
 	const char *device;	    /* of a file system: a block device, or UUID= and its like */
 	const char *group, *volume; /* of LVM; without a volume, the whole group */
 	const char *address;	    /* a slash and more may follow it */
-	const char *unit;	    /* also that which systemd has for an init script */
+	const char *unit;	    /* also that which would run the daemon of an agent */
 	int is_server; /* an OCF agent whose monitor tells of a daemon of this node, and of nothing else */
 };
 

@@ -61,8 +61,12 @@ int probe_file(struct admin *admin, const struct package *package)
 		return 0;
 	/* An agent may make files, even in its monitor. */
 	for (unsigned r = 0; cm_given.is_preview && r < package->resources_count; r++)
-		if (resource_use(&package->resources[r]).is_server)
+		if (resource_use(&package->resources[r]).is_server) {
+			admin_say(admin, "note",
+				  "note: the nodes are probed for %s only when it is applied",
+				  package->name);
 			return 0;
+		}
 	package_write(package, 1, text);
 	return nodes_probe(admin, admin->nodes, package->name, "package-probe-text",
 			   json_pack("{s:s}", "text", text));

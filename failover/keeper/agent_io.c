@@ -361,6 +361,7 @@ static int may_be_cured(const struct keeper *keeper, const struct resource *reso
 static int agent_validate(const struct keeper *keeper, const struct resource *resource,
 			  struct err *err)
 {
+	const char *unit = resource_use(resource).unit;
 	struct agent agent;
 	int status;
 
@@ -369,6 +370,8 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 		return err->rc;
 	if (agent.form != AGENT_OCF)
 		return trust_check(agent.path, TRUST_PROGRAM, err) ?: boot_check(&agent, err);
+	if (unit && unit_boot_check(unit, err))
+		return err->rc;
 	status = agent_run(&agent, "validate-all", resource->monitor_ms, 0, err);
 	if (status == OCF_SUCCESS || status == OCF_UNIMPLEMENTED)
 		return 0;
@@ -385,50 +388,36 @@ static int agent_validate(const struct keeper *keeper, const struct resource *re
 	return err->rc;
 }
 
-int agent_runs(const struct keeper *keeper, const struct resource *resource, uint32_t limit_ms)
+enum agent_sight agent_probe(const struct keeper *keeper, const struct resource *resource,
+			     uint32_t limit_ms)
 {
 	struct agent agent;
 	struct err ignored;
 	int status;
 
-	if (settings_check(keeper, resource, &ignored) || program_environment(keeper, &ignored))
-		return 0;
+	if (settings_check(keeper, resource, &ignored))
+		return AGENT_ABSENT;
 	agent_prepare(&agent, keeper, resource);
 	agent.limit_ms = limit_ms;
 	status = agent_look(&agent, 0, &ignored);
-	return status == OCF_SUCCESS || status == OCF_PROMOTED;
-}
-
-static resource_call agent_stop;
-
-/* S11: what was started without the cluster is outside the control group, and a start would leave it there. */
-static int stray_stop(struct agent *agent, const struct keeper *keeper, struct err *err)
-{
-	const int status = agent_look(agent, 0, err);
-
-	if (status != OCF_SUCCESS && status != OCF_PROMOTED)
-		return 0;
-	keeper_say("agent %s: it runs already, and is stopped first", agent->resource->name);
-	if (agent_stop(keeper, agent->resource, err) == 0)
-		return 0;
-	return err_set(err, NOT_UNDONE,
-		       "disable its unit, or end the process that is mistaken for it",
-		       "it runs already, and does not stop");
+	if (status == OCF_SUCCESS || status == OCF_PROMOTED)
+		return AGENT_RUNS;
+	return agent.form == AGENT_OCF && (status == OCF_ERROR || status == OCF_FAILED_PROMOTED ||
+					   change_failed(status) == CHANGE_KILLED)
+		       ? AGENT_AILS
+		       : AGENT_ABSENT;
 }
 
 /* A probe costs as much as a start, and a takeover waits for it. An address has no process, and a free device no mount. */
-static int start_prepare(struct agent *agent, const struct keeper *keeper, struct err *err)
+static int start_prepare(const struct keeper *keeper, const struct resource *resource,
+			 struct err *err)
 {
-	const struct resource *resource = agent->resource;
 	const struct resource_use use = resource_use(resource);
 	const int rc = file_system_agent_take(keeper, resource, err);
 
 	if (rc == RC_UNSUPPORTED || use.address || (use.device && rc == 0))
 		return rc;
-	if (agent->form == AGENT_OCF && strcmp(basename(agent->path), "pgsql") == 0 &&
-	    postmaster_pid_clear(resource, err))
-		return err->rc;
-	return stray_stop(agent, keeper, err) ?: file_system_agent_take(keeper, resource, err);
+	return stray_stop(keeper, resource, err) ?: file_system_agent_take(keeper, resource, err);
 }
 
 /* A takeover would wait for the monitor too, and that of these two agents only asks the kernel. */
@@ -468,7 +457,7 @@ static int agent_start(const struct keeper *keeper, const struct resource *resou
 	if (settings_check(keeper, resource, err))
 		return RC_UNSUPPORTED;
 	agent_prepare(&agent, keeper, resource);
-	status = mask_check(&agent, err) ? RC_UNSUPPORTED : start_prepare(&agent, keeper, err);
+	status = mask_check(&agent, err) ? RC_UNSUPPORTED : start_prepare(keeper, resource, err);
 	if (status)
 		return status == RC_UNSUPPORTED || status == NOT_UNDONE ? status : RC_STATE;
 	if (has_active_unit(&agent) && handover_undo(&agent, err) == NOT_UNDONE)
@@ -668,4 +657,5 @@ const struct resource_driver agent_driver = {
 	.stop_force = file_system_agent_end,
 	.stop_hung = agent_stop_killed,
 	.stop_end = remains_end,
+	.strays_end = strays_stop_early,
 };

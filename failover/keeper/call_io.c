@@ -76,7 +76,7 @@ static enum keep_outcome package_clear(const struct keeper *keeper, const struct
 		item_clear(keeper, i);
 	program_await_end(keeper->group, 1, MONO_NEVER);
 	if (!core->run.has_leftovers && !keeper_lacks(keeper->package->name, "stray")) {
-		err_set(err, RC_STATE, SEE_LOG, "a unit that ran before its start has not stopped");
+		err_set(err, RC_STATE, SEE_LOG, "what ran before its start has not stopped");
 		return OUTCOME_NOT_UNDONE;
 	}
 	return added_remove(keeper->package->name, err) ? OUTCOME_FAILED : OUTCOME_DONE;
@@ -148,6 +148,7 @@ static int optional(resource_call *call, const struct keeper *keeper,
 
 static int strays_end(const struct keeper *keeper, struct err *err)
 {
+	char path[PATH_MAX];
 	unsigned kinds = 0;
 
 	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
@@ -158,6 +159,7 @@ static int strays_end(const struct keeper *keeper, struct err *err)
 			return err->rc;
 		kinds |= 1u << it->kind;
 	}
+	unlink(keeper_path(path, keeper->package->name, "stray"));
 	return 0;
 }
 

@@ -91,11 +91,12 @@ static int mount_unit_check(const struct own *own, const char *path, struct err 
 	return entry_check(own, path, what, where, err);
 }
 
-/* The first file of a name counts. It may be a mask. */
+/* The first file of a name counts. It may be a mask, but one in /run ends with the next boot. */
 static int is_overridden(const glob_t *units, size_t at)
 {
 	for (size_t i = 0; i < at; i++)
-		if (strcmp(basename(units->gl_pathv[i]), basename(units->gl_pathv[at])) == 0)
+		if (strncmp(units->gl_pathv[i], "/run/", 5) != 0 &&
+		    strcmp(basename(units->gl_pathv[i]), basename(units->gl_pathv[at])) == 0)
 			return 1;
 	return 0;
 }

@@ -151,11 +151,8 @@ static int stdin_read(void)
 static int probe(void)
 {
 	struct err found = { 0 };
-	int rc;
+	const int rc = probe_package(&keeper, &found);
 
-	if (stdin_read())
-		return 1;
-	rc = probe_package(&keeper, &found);
 	if (rc == RC_BUSY)
 		printf("%s\n%s\n", found.text, found.next);
 	return rc && rc != RC_BUSY;
@@ -179,6 +176,14 @@ static int script(void)
 	return 0;
 }
 
+static int validate(void)
+{
+	for (unsigned i = 0; i < package.resources_count; i++)
+		if (resource_validate(&package.resources[i]))
+			return 1;
+	return 0;
+}
+
 /* A child empties the group once the pipe is closed. So that happens also if this process is killed, with its process group. */
 static pid_t sweeper_fork(const char *group, const int ends[2])
 {
@@ -199,11 +204,11 @@ static pid_t sweeper_fork(const char *group, const int ends[2])
 }
 
 /* S11: a script that ignores its argument starts its daemon, and on each node. So all runs in a control group. */
-static int validate(void)
+static int in_group(int (*work)(void))
 {
 	char group[GROUP_NAME_BYTES];
 	struct err err = { 0 };
-	int ends[2], status = 0;
+	int ends[2], status;
 	pid_t sweeper;
 
 	if (stdin_read())
@@ -216,12 +221,12 @@ static int validate(void)
 	if (sweeper < 0 || group_ensure(group, &err))
 		return refuse(&err);
 	launch_inside(group);
-	for (unsigned i = 0; i < package.resources_count && !status; i++)
-		status = resource_validate(&package.resources[i]);
+	status = work();
 	close(ends[1]);
 	waitpid(sweeper, NULL, 0);
 	if (!program_await_end(group, 1, mono_add_ms(clock_now(), KILLED_MS))) {
-		fputs("its validation has left a process that SIGKILL does not end\n", stderr);
+		fputs("a script or an agent has left a process that SIGKILL does not end\n",
+		      stderr);
 		status = 1;
 	}
 	group_remove(group);
@@ -272,9 +277,9 @@ int main(int argc, char **argv)
 	confine_secrets();
 	inheritance_drop();
 	if (argc == 2 && strcmp(argv[1], "--validate") == 0)
-		return validate();
+		return in_group(validate);
 	if (argc == 2 && strcmp(argv[1], "--probe") == 0)
-		return probe();
+		return in_group(probe);
 	if (argc == 2 && strcmp(argv[1], "--script") == 0)
 		return script();
 	if (argc == 3 && strcmp(argv[1], "--trust") == 0)

@@ -28,8 +28,10 @@ enum {
 
 resource_call agent_promote, agent_demote, agent_check_promoted;
 
-/* Does its monitor say so within `limit_ms`? It changes the environment. */
-int agent_runs(const struct keeper *keeper, const struct resource *resource, uint32_t limit_ms);
+/* What its monitor says before a start. `limit_ms` may be 0. It needs program_environment(), and adds to that. */
+enum agent_sight { AGENT_ABSENT, AGENT_AILS, AGENT_RUNS };
+enum agent_sight agent_probe(const struct keeper *keeper, const struct resource *resource,
+			     uint32_t limit_ms);
 
 /* By its order holdfast-handover.service would wait for all units that are starting, and a shutdown would pass it by. */
 void unit_handover_start(void);
@@ -181,6 +183,14 @@ int agent_address_is_up(const struct resource *resource);
 
 /* S11: remove it if it does. 0: it is gone, or the agent has none. */
 int agent_address_end(const struct resource *resource, struct err *err);
+
+/* ---- stray_io.c. NOT_UNDONE: one has not stopped. ---- */
+
+/* Just before the start of this agent. */
+resource_call stray_stop;
+
+/* Before anything is mounted, for the servers and init scripts from this agent on. */
+resource_call strays_stop_early;
 
 /* ---- fstab_io.c ---- */
 

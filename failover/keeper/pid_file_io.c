@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * pid_file_io.c - pid files on the shared disk. Caller: agent_io.c.
+ * pid_file_io.c - pid files on the shared disk. Callers: agent_io.c, stray_io.c.
  *
  * After a takeover their number may be that of any process here. An agent would take that one for its daemon, and
  * stop it. So agents have to keep them on the node. PostgreSQL cannot, and its file is checked instead.

@@ -2,7 +2,7 @@
  *
  * probe_io.c - is the device, volume group, address or unit of a package in use on this machine? Caller: keeper.c.
  *
- * The kernel is asked, and no agent: many a monitor says "running" on every node. Nothing is changed.
+ * The kernel is asked, and only the agents of known servers: many a monitor says "running" on every node.
  * A second probe looks whether a control script has changed since it was applied.
  */
 #include <string.h>
@@ -76,7 +76,8 @@ static int server_runs(const struct keeper *keeper, const struct resource *agent
 	int status = 1;
 
 	if (pid == 0)
-		_exit(!agent_runs(keeper, agent, MONITOR_MS));
+		_exit(program_environment(keeper, &(struct err){ 0 }) ||
+		      agent_probe(keeper, agent, MONITOR_MS) != AGENT_RUNS);
 	if (pid > 0)
 		waitpid(pid, &status, 0);
 	return status == 0;
@@ -99,7 +100,11 @@ int probe_package(const struct keeper *keeper, struct err *err)
 		if (use.unit && is_its_node && unit_runs(use.unit))
 			return err_set(err, RC_BUSY, "stop it there with systemctl disable --now",
 				       "unit %s is active", use.unit);
-		if (use.is_server && is_its_node && server_runs(keeper, &package->resources[r]))
+	}
+	/* These may be slow, and the probe has a deadline. */
+	for (unsigned r = 0; package_is_probed(package) && r < package->resources_count; r++) {
+		if (resource_use(&package->resources[r]).is_server && is_its_node &&
+		    server_runs(keeper, &package->resources[r]))
 			return err_set(err, RC_BUSY,
 				       "stop it there, and its unit with systemctl disable --now",
 				       "the server of agent %s runs", package->resources[r].name);

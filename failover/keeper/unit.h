@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: GPL-2.0-or-later
  *
- * unit.h - what the files of the driver of systemd units share. Callers: those; agent_io.c; probe_io.c.
+ * unit.h - what the files of the driver of systemd units share. Callers: those; agent_io.c; probe_io.c; stray_io.c.
  *
  * A unit is named as in the package's file. Unless told otherwise, functions return 0 or an rc with `err`.
  */

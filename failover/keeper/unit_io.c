@@ -538,7 +538,6 @@ static int leftovers_tell(const struct keeper *keeper, const struct resource *fr
  * one is the machine's. The package may start here, so somebody has cleared up what its last stop has left. */
 static int units_prepare(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
-	char path[PATH_MAX];
 	struct err why;
 
 	for (const struct resource *it = from; it < resources_end(keeper); it++) {
@@ -553,7 +552,6 @@ static int units_prepare(const struct keeper *keeper, const struct resource *fro
 	/* S11: one that does not stop here must not start elsewhere. If this call is cut short, the file tells the halt. */
 	if (units_clear(keeper, from, 1, err) || leftovers_tell(keeper, from, err))
 		return err->rc = NOT_UNDONE;
-	unlink(keeper_path(path, keeper->package->name, "stray"));
 	return 0;
 }
 

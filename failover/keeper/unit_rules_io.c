@@ -79,7 +79,7 @@ int unit_boot_check(const char *name, struct err *err)
 	if (access("/run/systemd/units", F_OK))
 		return 0;
 	seen = json_object();
-	rc = unit_show(name, shown, err) ?: boot_refuse("its unit", shown, seen, err);
+	rc = unit_show(name, shown, err) ?: boot_refuse(name, shown, seen, err);
 	json_decref(seen);
 	return rc;
 }

@@ -79,7 +79,7 @@ teardown_file() { box_down; }
 		script lame "exit $code"
 		start 'agent_name x' "agent_type ocf:$T/lame"
 		await '@(halted*ended|blocked)*'
-		[[ $(ask read) == 'halted start here halt'* ]]
+		[[ $(ask read) == 'halted start'?(' here')' halt'* ]]
 	done
 	script lame 'exit 5'
 	start 'agent_name x' "agent_type ocf:$T/lame"
@@ -437,4 +437,22 @@ odd_monitor() {
 	start 'agent_name x' "agent_type ocf:$T/returning"
 	await 'halted start*'
 	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+}
+
+@test "S1: an agent whose first monitor fails is stopped before its start" {
+	script ailing 'case $1 in start) echo 0 >code ;; stop) echo 7 >code ;; *) exit "$(<code)" ;; esac'
+	echo 1 >"$T/code"
+	start 'agent_name x' "agent_type ocf:$T/ailing"
+	await 'running*'
+	[ "$(grep -v monitor "$T/trace" | paste -sd,)" = 'ailing stop,ailing start' ]
+}
+
+@test "S11: a server that works on local files is stopped before the mount hides them" {
+	script mysql 'case $1 in start) touch data/pid ;; stop) rm data/pid ;; *) [ -e data/pid ] || exit 7 ;; esac'
+	mkdir "$T/data"
+	touch "$T/data/pid"
+	start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" 'agent_name x' "agent_type ocf:$T/mysql"
+	await 'running*'
+	halt
+	[ ! -e "$T/data/pid" ]
 }

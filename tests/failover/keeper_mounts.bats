@@ -409,6 +409,9 @@ finds() {
 @test "a probe asks the agent of a server, and no other" {
 	script nginx 'echo chatter' '[ -n "$OCF_RESKEY_up" ] || exit 7'
 	script other
+	inside install -D "$T/nginx" /run/ocf/resource.d/heartbeat/nginx
+	OCF_ROOT=/run/ocf finds 'the server of agent x runs' 'agent_name x' 'agent_type ocf:heartbeat:nginx' 'agent_parameter up 1'
+	[ -z "$(probe 'node_name b' 'agent_name x' "agent_type ocf:$T/nginx" 'agent_parameter up 1')" ]
 	finds 'the server of agent x runs' 'agent_name x' "agent_type ocf:$T/nginx" 'agent_parameter up 1'
 	[ -z "$(probe 'node_name *' 'agent_name x' "agent_type ocf:$T/nginx" 'agent_name y' "agent_type ocf:$T/other")" ]
 }

@@ -737,7 +737,7 @@ teardown_file() {
 	[[ $output == *'far.service would start it at each boot'* ]]
 	inside install /bin/true /etc/init.d/far
 	run -1 validate 'agent_name x' 'agent_type lsb:far'
-	[[ $output == *'would start its unit at each boot'* ]]
+	[[ $output == *'would start far at each boot'* ]]
 	run -1 validate 'systemd_unit owner'
 	[[ $output == *'basic.target would start near.service at each boot'* ]]
 }
@@ -776,4 +776,19 @@ teardown_file() {
 @test "a unit that fails to start is told with the result of systemd" {
 	start 'systemd_unit unborn'
 	await 'halted start*the result "exit-code"*'
+}
+
+@test "S11: the unit of an agent's server is refused or stopped, unless the agent runs another instance" {
+	local redis=('agent_name x' "agent_type ocf:$T/redis")
+	unit redis-server 'ExecStart=/bin/sleep 1044' Restart=always
+	script redis 'case $1 in start) touch on ;; stop) rm -f on ;; monitor) [ -e on ] || exit 7 ;; esac'
+	inside systemctl enable --now redis-server
+	run -1 validate "${redis[@]}"
+	[[ $output == *'would start redis-server at each boot'* ]]
+	validate "${redis[@]}" 'agent_parameter config /srv/redis.conf'
+	inside systemctl disable redis-server
+	text "${redis[@]}" | inside holdfast-keeper --probe | grep 'unit redis-server is active'
+	start "${redis[@]}"
+	await 'running*'
+	is_gone '/bin/sleep 1044'
 }
