@@ -576,20 +576,21 @@ static int is_block_device(const char *name)
 /* Debian 12 enables and starts each of these when it installs it. The parameter tells its instance from others. */
 static const struct server {
 	const char *agent, *unit, *parameter, *usual;
+	int is_default; /* the agent takes that without the parameter */
 } servers[] = {
-	{ "apache", "apache2", "configfile", "/etc/apache2/apache2.conf" },
-	{ "dhcpd", "isc-dhcp-server", "config", "/etc/dhcp/dhcpd.conf" },
-	{ "dovecot", "dovecot", "config_file", "/etc/dovecot/dovecot.conf" },
-	{ "mysql", "mariadb", "datadir", "/var/lib/mysql" },
-	{ "named", "named", "named_config", "/etc/bind/named.conf" },
-	{ "nginx", "nginx", "configfile", "/etc/nginx/nginx.conf" },
-	{ "pgsql", "postgresql@15-main", "pgdata", "/var/lib/postgresql/15/main" },
-	{ "postfix", "postfix@-", "config_dir", "/etc/postfix" },
-	{ "proftpd", "proftpd", "conffile", "/etc/proftpd/proftpd.conf" },
-	{ "redis", "redis-server", "config", "/etc/redis/redis.conf" },
-	{ "slapd", "slapd", "config", "/etc/ldap/slapd.d" },
-	{ "Squid", "squid", "squid_conf", "/etc/squid/squid.conf" },
-	{ "vsftpd", "vsftpd", "conffile", "/etc/vsftpd.conf" },
+	{ "apache", "apache2", "configfile", "/etc/apache2/apache2.conf", 1 },
+	{ "dhcpd", "isc-dhcp-server", "config", "/etc/dhcp/dhcpd.conf", 0 },
+	{ "dovecot", "dovecot", "config_file", "/etc/dovecot/dovecot.conf", 1 },
+	{ "mysql", "mariadb", "datadir", "/var/lib/mysql", 1 },
+	{ "named", "named", "named_config", "/etc/bind/named.conf", 0 },
+	{ "nginx", "nginx", "configfile", "/etc/nginx/nginx.conf", 1 },
+	{ "pgsql", "postgresql@15-main", "pgdata", "/var/lib/postgresql/15/main", 0 },
+	{ "postfix", "postfix@-", "config_dir", "/etc/postfix", 1 },
+	{ "proftpd", "proftpd", "conffile", "/etc/proftpd/proftpd.conf", 0 },
+	{ "redis", "redis-server", "config", "/etc/redis/redis.conf", 1 },
+	{ "slapd", "slapd", "config", "/etc/ldap/slapd.d", 1 },
+	{ "Squid", "squid", "squid_conf", "/etc/squid/squid.conf", 0 },
+	{ "vsftpd", "vsftpd", "conffile", "/etc/vsftpd.conf", 0 },
 };
 
 static const struct server *server_of(const struct resource *r)
@@ -610,7 +611,9 @@ static const char *unit_behind(const struct resource *r)
 	if (server) {
 		const char *given = package_agent_setting(r, server->agent, server->parameter);
 
-		return !given || paths_equal(given, server->usual) ? server->unit : NULL;
+		return (given ? paths_equal(given, server->usual) : server->is_default)
+			       ? server->unit
+			       : NULL;
 	}
 	if (r->kind == RESOURCE_AGENT && strncmp(r->agent.type ?: "", "lsb:", 4) == 0)
 		return r->agent.type + 4;

@@ -189,7 +189,7 @@ int agent_address_end(const struct resource *resource, struct err *err);
 /* Just before the start of this agent. */
 resource_call stray_stop;
 
-/* Before anything is mounted, for the servers and init scripts from this agent on. */
+/* Before anything is mounted, for the servers and the known units from this agent on. */
 resource_call strays_stop_early;
 
 /* ---- fstab_io.c ---- */

@@ -57,17 +57,6 @@ static int group_probe(const struct resource_use *use, struct err *err)
 		       "volume group %s is active", use->group);
 }
 
-/* Only a unit with commands leaves a trace that can be seen without a question. */
-static int unit_runs(const char *name)
-{
-	char shown[SHOWN_BYTES];
-	struct err ignored;
-
-	return unit_is_seen_active(name) ||
-	       (access("/run/systemd/units", F_OK) == 0 && unit_show(name, shown, &ignored) == 0 &&
-		strstr(shown, "\nActiveState=active\n"));
-}
-
 /* In a child, so that no agent gets the parameters of another. */
 static int server_runs(const struct keeper *keeper, const struct resource *agent)
 {
@@ -97,7 +86,7 @@ int probe_package(const struct keeper *keeper, struct err *err)
 		     device_probe(keeper, use.device, err)) ||
 		    (use.group && is_its_node && group_probe(&use, err)))
 			return err->rc;
-		if (use.unit && is_its_node && unit_runs(use.unit))
+		if (use.unit && is_its_node && unit_is_in_use(use.unit))
 			return err_set(err, RC_BUSY, "stop it there with systemctl disable --now",
 				       "unit %s is active", use.unit);
 	}

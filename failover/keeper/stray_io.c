@@ -21,42 +21,40 @@ static int stray_left(const struct resource *agent, struct err *err)
 		       "%.100s may run already, and does not stop", agent->name);
 }
 
-static int has_active_unit(const struct resource *agent)
+/* One with a permit belongs to another package. */
+static int has_stray_unit(const struct resource *agent)
 {
-	return resource_use(agent).unit && unit_is_seen_active(resource_use(agent).unit);
+	const char *unit = resource_use(agent).unit;
+
+	return unit && !permit_is_given(unit) && unit_is_in_use(unit);
 }
 
-/* Before its turn the agent gets no stop from a halt. So a file tells that halt if this call is cut short. */
-static int stop_announce(const struct keeper *keeper, const struct resource *agent, int is_early,
-			 const char *finding)
-{
-	keeper_say("agent %s: %s, and is stopped first", agent->name, finding);
-	return is_early ? keeper_file_put(keeper->package->name, "stray", agent->name) : 0;
-}
-
-/* S1: a monitor that fails has not said "stopped". But early on it may just miss what is still to be mounted. */
+/* S1: a monitor that fails has not said "stopped". But early on it may just miss what is still to be mounted.
+ * An init script that misses its files even says that it runs. */
 static int stop(const struct keeper *keeper, const struct resource *agent, int is_early,
 		struct err *err)
 {
-	const char *type = agent->agent.type;
+	const struct resource_use use = resource_use(agent);
 	enum agent_sight sight;
 
 	/* After the agent's stop, systemd would bring it back. */
-	if (has_active_unit(agent) &&
-	    (stop_announce(keeper, agent, is_early, "its unit runs already") ||
-	     systemctl("stop", "--no-ask-password", resource_use(agent).unit, NULL, err)))
-		return stray_left(agent, err);
-	if (*type == 'o' && strcmp(basename(strrchr(type, ':') + 1), "pgsql") == 0 &&
+	if (has_stray_unit(agent)) {
+		keeper_say("agent %s: unit %s runs already, and is stopped first", agent->name,
+			   use.unit);
+		if (systemctl("stop", "--no-ask-password", use.unit, NULL, err))
+			return stray_left(agent, err);
+	}
+	if (is_early && !use.is_server)
+		return 0;
+	if (use.is_server && strcmp(basename(strrchr(agent->agent.type, ':') + 1), "pgsql") == 0 &&
 	    postmaster_pid_clear(agent, err))
 		return is_early ? 0 : err->rc;
 	sight = agent_probe(keeper, agent, 0);
 	if (sight == AGENT_ABSENT || (sight == AGENT_AILS && is_early))
 		return 0;
-	if (stop_announce(keeper, agent, is_early,
-			  sight == AGENT_RUNS ? "it runs already" : "it fails its monitor") ||
-	    agent_driver.stop(keeper, agent, err))
-		return stray_left(agent, err);
-	return 0;
+	keeper_say("agent %s: it %s, and is stopped first", agent->name,
+		   sight == AGENT_RUNS ? "runs already" : "fails its monitor");
+	return agent_driver.stop(keeper, agent, err) ? stray_left(agent, err) : 0;
 }
 
 int stray_stop(const struct keeper *keeper, const struct resource *agent, struct err *err)
@@ -85,23 +83,35 @@ static int mounts_hide_files(const struct package *package)
 	return 0;
 }
 
+/* In a child, for the agent's environment. The start of a mount has no limit, so this has time for a look, a stop, and two
+ * looks after it. Before its turn the agent gets no stop from a halt. So a file tells that halt if this call is cut short. */
+static int stop_early(const struct keeper *keeper, const struct resource *agent, struct err *err)
+{
+	char path[PATH_MAX];
+	int status = 1;
+	pid_t pid;
+
+	keeper_say("agent %s: may run already, and is looked at first", agent->name);
+	pid = keeper_file_put(keeper->package->name, "stray", agent->name) ? -1 : fork();
+	if (pid == 0) {
+		alarm((unsigned)((agent->halt_ms + 3ULL * agent->monitor_ms) / 1000 + 1));
+		_exit(!program_environment(keeper, err) && stop(keeper, agent, 1, err));
+	}
+	if (pid < 0 || waitpid(pid, &status, 0) < 0 || status)
+		return stray_left(agent, err);
+	unlink(keeper_path(path, keeper->package->name, "stray"));
+	return 0;
+}
+
 /* A mount would hide the pid file of a daemon that works on local files, and its stop would write to the shared ones.
- * Other agents may act beyond this node, and must wait for their proof. Each gets a child, for its environment. */
+ * Other agents than servers may act beyond this node, and must wait for their proof. */
 int strays_stop_early(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
-	for (; from < resources_end(keeper); from++) {
-		const struct resource_use use = resource_use(from);
-		int status = 1;
-		pid_t pid;
-
-		if (from->kind != RESOURCE_AGENT || !(use.is_server || use.unit) ||
-		    !(has_active_unit(from) || mounts_hide_files(keeper->package)))
-			continue;
-		pid = fork();
-		if (pid == 0)
-			_exit(!program_environment(keeper, err) && stop(keeper, from, 1, err));
-		if (pid < 0 || waitpid(pid, &status, 0) < 0 || status)
-			return stray_left(from, err);
-	}
+	for (; from < resources_end(keeper); from++)
+		if (from->kind == RESOURCE_AGENT &&
+		    (has_stray_unit(from) ||
+		     (resource_use(from).is_server && mounts_hide_files(keeper->package))) &&
+		    stop_early(keeper, from, err))
+			return err->rc;
 	return 0;
 }

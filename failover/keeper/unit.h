@@ -16,6 +16,11 @@ enum { SHOWN_BYTES = 32768 };
 /* The end of the pattern that stands for the services of a socket's connections. */
 #define CONNECTIONS "@[0-9]*.service"
 
+/* ---- unit_io.c ---- */
+
+/* Is it active, with processes, or waiting to start? 0 also without an answer of systemd. */
+int unit_is_in_use(const char *name);
+
 /* ---- unit_show_io.c ---- */
 
 /* `out` has SHOWN_BYTES - 1, or is NULL for the log. */

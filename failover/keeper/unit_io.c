@@ -43,6 +43,17 @@ static int is_in_use(const char *shown)
 	return !is_down(shown) || strstr(shown, "\nControlGroup=/");
 }
 
+/* A timer has no link, nor has a service that waits for its Restart=. */
+int unit_is_in_use(const char *name)
+{
+	char shown[SHOWN_BYTES];
+	struct err ignored;
+
+	return unit_is_seen_active(name) ||
+	       (access("/run/systemd/units", F_OK) == 0 &&
+		unit_properties_show(name, IN_USE, shown, &ignored) == 0 && is_in_use(shown));
+}
+
 static int is_active(const char *shown)
 {
 	return strstr(shown, "\nActiveState=active\n") != NULL;

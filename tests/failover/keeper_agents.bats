@@ -456,3 +456,25 @@ odd_monitor() {
 	halt
 	[ ! -e "$T/data/pid" ]
 }
+
+@test "S1: if that look hangs, the start ends with leftovers" {
+	script mysql 'exec sleep 1096'
+	mkdir -p "$T/data/local"
+	start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" 'agent_name x' "agent_type ocf:$T/mysql" \
+		'agent_halt_timeout 1' 'agent_monitor_timeout 1'
+	await 'halted start halt ended*may run already*'
+	is_gone 'sleep 1096'
+	start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" 'agent_name x' "agent_type ocf:$T/mysql"
+	eventually pid_of 'sleep 1096'
+	halt '*'
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+}
+
+@test "an init script that misses its files before the mount is no stray" {
+	script needy 'mountpoint -q data || exit 0' 'case $1 in start) touch on ;; stop) rm on ;; *) [ -e on ] || exit 3 ;; esac'
+	inside install "$T/needy" /etc/init.d
+	mkdir -p "$T/data/local"
+	start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" 'agent_name x' 'agent_type lsb:needy'
+	await '@(running|halted)*'
+	[[ $(ask read) == running* ]]
+}

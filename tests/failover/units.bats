@@ -780,7 +780,7 @@ teardown_file() {
 
 @test "S11: the unit of an agent's server is refused or stopped, unless the agent runs another instance" {
 	local redis=('agent_name x' "agent_type ocf:$T/redis")
-	unit redis-server 'ExecStart=/bin/sleep 1044' Restart=always
+	unit redis-server 'ExecStart=/bin/sleep 1044' Restart=always RestartSec=1h
 	script redis 'case $1 in start) touch on ;; stop) rm -f on ;; monitor) [ -e on ] || exit 7 ;; esac'
 	inside systemctl enable --now redis-server
 	run -1 validate "${redis[@]}"
@@ -788,7 +788,15 @@ teardown_file() {
 	validate "${redis[@]}" 'agent_parameter config /srv/redis.conf'
 	inside systemctl disable redis-server
 	text "${redis[@]}" | inside holdfast-keeper --probe | grep 'unit redis-server is active'
+	inside install -D /dev/null /run/holdfast/units/redis-server.service
 	start "${redis[@]}"
 	await 'running*'
-	is_gone '/bin/sleep 1044'
+	halt
+	pid_of '/bin/sleep 1044'
+	inside rm /run/holdfast/units/redis-server.service
+	inside systemctl kill redis-server
+	eventually inside sh -c 'systemctl is-active redis-server | grep activating'
+	start "${redis[@]}"
+	await 'running*'
+	[ "$(inside systemctl is-active redis-server)" = inactive ]
 }
