@@ -178,7 +178,7 @@ load disks
 @test "S5, S12: break-glass looks again after its question: at the names of disks, and at its files" {
 	add() { on a holdfast package add "$1" --set auto_run=no --set "fs_name=/dev/shared/$1" --set "fs_directory=/run/$1"; }
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 3s'
-	for node in a b; do on "$node" sh -c 'mknod /dev/shared/x b 7 1000250 && mknod /dev/shared/y b 7 1000251'; done
+	for node in a b; do on "$node" sh -c 'mknod /dev/shared/x b 60 0 && mknod /dev/shared/y b 60 1'; done
 	add x
 	add y
 	on a holdfast package add web --set auto_run=no -- sleep 900

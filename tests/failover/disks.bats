@@ -144,7 +144,7 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	conf db /dev/shared/db 'takeover_proof all' 'fs_mount_opt "-o loop"'
 	run -1 on a cmcheckconf -P db.conf
 	[[ $output == *"through a loop device"* ]]
-	on a sh -c 'mknod /dev/shared/x b 7 1000250 && ln -s x /dev/shared/y'
+	on a sh -c 'mknod /dev/shared/x b 60 0 && ln -s x /dev/shared/y'
 	conf x /dev/shared/x
 	conf y /dev/shared/y
 	run -1 on a cmcheckconf -P x.conf -P y.conf
@@ -196,8 +196,8 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	on a cmgetconf | grep -v GUARDED_DISK | install -m 600 /dev/stdin next.conf
 	on a cmapplyconf -f -C "$PWD/next.conf"
 	add x /dev/shared/db
-	on a mknod /dev/shared/alias b 7 1000250
-	on b mknod /dev/shared/alias b 7 1000250
+	on a mknod /dev/shared/alias b 60 0
+	on b mknod /dev/shared/alias b 60 0
 	add y /dev/shared/alias
 	on b ln -sf db /dev/shared/alias
 	run ! on a holdfast package start y --node b
@@ -216,7 +216,7 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 @test "S12: a disk is known by its identifier, also if no node sees both of its names" {
 	add() { on a holdfast package add "$1" --node "$2" --set auto_run=no --set "fs_name=/dev/shared/$1" --set "fs_directory=/run/$1"; }
 	# disk NODE NAME MINOR WWID
-	disk() { on "$1" sh -c "mknod /dev/shared/$2 b 7 $3 && mkdir /sys/dev/block/7:$3 && echo $4 >/sys/dev/block/7:$3/wwid"; }
+	disk() { on "$1" sh -c "mknod /dev/shared/$2 b 60 $3 && mkdir /sys/dev/block/60:$3 && echo $4 >/sys/dev/block/60:$3/wwid"; }
 	cluster 2 --packages --guard --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
 	for node in a b; do on "$node" sh -c 'mount -t tmpfs made-up /sys/dev/block && mount --mkdir -t tmpfs -o mode=755 own /dev/shared'; done
 	disk a x 250 naa.6001405a
@@ -224,12 +224,12 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 	add x a
 	run ! add y b
 	[[ $output == *'on b, /dev/shared/y is the same device as /dev/shared/x of package x on a (naa.6001405a)'* ]]
-	on a mkdir /sys/dev/block/7:251
+	on a mkdir /sys/dev/block/60:251
 	run ! on b holdfast package add raw --node b --disk /dev/shared/y -- sleep 900
 	[[ $output == *'package x uses that disk, as /dev/shared/x on a'* ]]
 	# A volume on a multipath map of NVMe, and a LUKS mapping of one of its paths.
-	mapped() { on "$1" sh -c "mknod /dev/shared/$2 b 7 $3 && cd /sys/dev/block && mkdir -p 7:$3/dm 7:$3/slaves/x &&
-		echo $4 >7:$3/dm/uuid && echo 7:$5 >7:$3/slaves/x/dev"; }
+	mapped() { on "$1" sh -c "mknod /dev/shared/$2 b 60 $3 && cd /sys/dev/block && mkdir -p 60:$3/dm 60:$3/slaves/x &&
+		echo $4 >60:$3/dm/uuid && echo 60:$5 >60:$3/slaves/x/dev"; }
 	disk a path 240 eui.0025385b
 	disk b path 240 eui.0025385b
 	mapped a map 241 mpath-eui.0025385b 240
@@ -277,7 +277,7 @@ os.pwrite(disk, bytes(2048), 0); os.pwrite(disk, b"_BHRfS_M".ljust(72, b"\0") + 
 
 @test "S12: an apply is refused if another package has got a device during its question" {
 	cluster 2 --packages --shared db --watchdog 60 --set 'MEMBER_TIMEOUT 5s'
-	for node in a b; do on "$node" mknod /dev/shared/x b 7 1000250 && on "$node" ln -s x /dev/shared/y; done
+	for node in a b; do on "$node" mknod /dev/shared/x b 60 0 && on "$node" ln -s x /dev/shared/y; done
 	for name in x y; do printf '%s\n' "package_name $name" 'auto_run no' "fs_name /dev/shared/$name" "fs_directory /run/$name" >$name.conf; done
 	{ asked y/n && on a cmapplyconf -f -P x.conf >&2 && echo y; } |
 		typed_into b 'cmapplyconf -P y.conf'

@@ -532,7 +532,7 @@ finds() {
 	[[ $output == *'/etc/fstab has none'* ]]
 	run -1 validate "external_pre_script $T/Filesystem" 'fs_name UUID=12-34' 'fs_directory /run/unlisted'
 	[[ $output == *'/etc/fstab has UUID'* ]]
-	inside mknod /dev/shm/listed b 7 1000250
+	inside mknod /dev/shm/listed b 60 0
 	inside ln -s listed /dev/shm/alias
 	printf '%s\n' '[Mount]' What=/dev/shm/alias Where=/old | inside install -D /dev/stdin /run/systemd/system/old.mount
 	run -1 validate 'fs_name /dev/shm/listed' 'fs_directory /run/unlisted'
