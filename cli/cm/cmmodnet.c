@@ -170,8 +170,8 @@ static int add(const struct resource *address, struct err *err)
 		return rc;
 	if (rc == 0 && !order.is_by_hand && proof_await(package, &order, err))
 		return err->rc;
-	if (rc == 0)
-		address_lock(address);
+	if (rc == 0 && address_lock(address, err))
+		return err->rc;
 	is_new = address_check(address, err) == RC_STATE;
 	if (is_new ? added_forget(address->name, err) : err->rc)
 		return err->rc;
@@ -199,7 +199,9 @@ static int act(const char *arg, const char **result, struct err *err)
 	*result = given.adds ? "added" : "removed";
 	if (given.adds)
 		return add(&address, err);
-	address_lock(&address);
+	/* Where there is no lock no package adds one, and a halt must not fail for that. */
+	if (address_lock(&address, err) == RC_BUSY)
+		return RC_BUSY;
 	return address_stop(&address, err) ?: added_forget(given.ip, err);
 }
 

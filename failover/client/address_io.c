@@ -5,6 +5,7 @@
 #include "failover/client/address_io.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
 #include <poll.h>
@@ -166,8 +167,8 @@ int address_validate(const struct resource *resource, struct err *err)
 
 /* ---- clusterd ---- */
 
-/* Wait for one byte of a file beside clusterd's socket. Returns its descriptor, or -1. */
-static int byte_lock(const char *suffix, unsigned byte)
+/* Wait for one byte of a file beside clusterd's socket. Returns its descriptor, or -1 with errno; EAGAIN at the deadline. */
+static int byte_lock(const char *suffix, unsigned byte, mono_t deadline)
 {
 	struct flock lock = { .l_type = F_WRLCK, .l_start = byte, .l_len = 1 };
 	char path[PATH_MAX];
@@ -175,17 +176,29 @@ static int byte_lock(const char *suffix, unsigned byte)
 
 	snprintf(path, sizeof path, "%s.%s", home(), suffix);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, 0600);
-	if (fd >= 0)
-		fcntl(fd, F_SETLKW, &lock);
+	while (fd >= 0 && fcntl(fd, mono_is_never(deadline) ? F_SETLKW : F_SETLK, &lock)) {
+		if (errno != EAGAIN || mono_reached(clock_now(), deadline)) {
+			close(fd);
+			return -1;
+		}
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	}
 	return fd;
 }
 
-void address_lock(const struct resource *resource)
+int address_lock(const struct resource *resource, struct err *err)
 {
+	const mono_t deadline = mono_add_ms(clock_now(), 2L * CLUSTERD_PATIENCE_MS);
 	struct ip ip;
 
-	if (ip_read(&ip, resource->name) == 0)
-		byte_lock("owners", ip.bytes[ip.size - 1]);
+	if (ip_read(&ip, resource->name) ||
+	    byte_lock("owners", ip.bytes[ip.size - 1], deadline) >= 0)
+		return 0;
+	if (errno == EAGAIN)
+		return err_set(err, RC_BUSY, "find it by lslocks, and end it",
+			       "address %s: another cmmodnet hangs", resource->name);
+	return err_set(err, RC_INTERNAL, "see df -i /run", "%.200s.owners: %s", home(),
+		       strerror(errno));
 }
 
 /* Have it read the file of the address anew. Returns 1 if it has renewed the address, 0 if it has not, or an rc.
@@ -194,7 +207,7 @@ static int clusterd_tell(const struct ip *ip, mono_t deadline, struct err *err)
 {
 	struct rpc_client *client;
 	json_t *answer = NULL;
-	int turn = byte_lock("turns", ip->bytes[ip->size - 1] % TURNS);
+	int turn = byte_lock("turns", ip->bytes[ip->size - 1] % TURNS, MONO_NEVER);
 	int rc = rpc_client_open(&client, &clusterd_daemon, NULL, deadline, err);
 
 	if (rc == 0) {

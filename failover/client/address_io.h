@@ -18,8 +18,9 @@ enum address_life {
 /* Does it fit this machine? */
 int address_validate(const struct resource *resource, struct err *err);
 
-/* Keep other callers of this function off the address until this process ends. So it and its note (added_io.h) change together. */
-void address_lock(const struct resource *resource);
+/* Keep other callers of this function off the address until this process ends. So it and its note (added_io.h) change together.
+ * RC_BUSY after 30 s; RC_INTERNAL if there is no such lock. */
+int address_lock(const struct resource *resource, struct err *err);
 
 /* One that is here already only changes its life. RC_BUSY: another machine has it. */
 int address_start(const struct resource *resource, enum address_life life, struct err *err);

@@ -142,3 +142,13 @@ while os.path.exists("held"): time.sleep(0.05)' "$home.turns" 3>&- &
 	on a holdfast package stop db
 	lacks a $ip
 }
+
+@test "without that lock a script adds no address, but removes one" {
+	cluster 2 --packages
+	on a holdfast package add db --node a -- sleep 900
+	on a env SG_PACKAGE_NAME=db cmmodnet -a -i $ip 10.13.1.0
+	ln -sf nowhere "$NODES"/a/run/*.owners
+	on a cmmodnet -r -i $ip 10.13.1.0
+	run ! on a env SG_PACKAGE_NAME=db cmmodnet -a -i $ip 10.13.1.0
+	lacks a $ip
+}
