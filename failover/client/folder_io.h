@@ -18,7 +18,7 @@
  *	memory		what the next keeper must know		the same
  *	result.N	how a call has ended			by the child that made it
  *	process.N	the main process of a service		by itself
- *	stray		what ran before has not stopped yet	by the first start
+ *	stray.KIND	what ran before has not stopped yet	by the first start
  *	added.IP	as in added_io.h			by cmmodnet
  *	lasting		an address has no lifetime		by cmmodnet, in a start by hand
  *

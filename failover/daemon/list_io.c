@@ -295,7 +295,9 @@ static json_t *stray_find(const struct package *package)
 	for (unsigned r = 0; r < package->resources_count; r++) {
 		const struct resource_use use = resource_use(&package->resources[r]);
 
-		if (use.unit && unit_is_seen_active(use.unit))
+		/* The unit of a server is a guess, and another package may run it. */
+		if (use.unit && unit_is_seen_active(use.unit) &&
+		    !(use.is_server && permit_is_given(use.unit)))
 			return json_sprintf("unit %.100s runs", use.unit);
 		if (device_name_number(use.device, number) &&
 		    mounted_find(number, point, sizeof point))

@@ -552,7 +552,10 @@ static void probed(void *errand, const struct child_result *result)
 		json_object_set_new(answer, members[i], json_string(text));
 		line += length + (line[length] != '\0');
 	}
-	if (result->exit_status)
+	if (result->exit_status && member_text(answer, "found")[0])
+		err_set(&err, RC_STATE, member_text(answer, "cure"), "%s",
+			member_text(answer, "found"));
+	else if (result->exit_status)
 		err_set(&err, RC_STATE, NULL, "its probe has %s",
 			result->timed_out ? "not ended in time" : "failed");
 	errand_end(errand, answer, &err);

@@ -396,16 +396,15 @@ enum agent_sight agent_probe(const struct keeper *keeper, const struct resource 
 	int status;
 
 	if (settings_check(keeper, resource, &ignored))
-		return AGENT_ABSENT;
+		return AGENT_AILS;
 	agent_prepare(&agent, keeper, resource);
 	agent.limit_ms = limit_ms;
 	status = agent_look(&agent, 0, &ignored);
 	if (status == OCF_SUCCESS || status == OCF_PROMOTED)
 		return AGENT_RUNS;
-	return agent.form == AGENT_OCF && (status == OCF_ERROR || status == OCF_FAILED_PROMOTED ||
-					   change_failed(status) == CHANGE_KILLED)
-		       ? AGENT_AILS
-		       : AGENT_ABSENT;
+	if (status == OCF_NOT_RUNNING || status == RC_UNSUPPORTED || is_unfit(status))
+		return AGENT_ABSENT;
+	return status == RC_TIMEOUT ? AGENT_SILENT : AGENT_AILS;
 }
 
 /* A probe costs as much as a start, and a takeover waits for it. An address has no process, and a free device no mount. */
@@ -441,7 +440,7 @@ static int has_active_unit(const struct agent *agent)
 /* S11: its daemon is outside the control group, and systemd may restart it after the stop. */
 static int handover_undo(const struct agent *agent, struct err *err)
 {
-	if (systemctl("stop", "--no-ask-password", basename(agent->path), NULL, err))
+	if (unit_end(basename(agent->path), err))
 		return NOT_UNDONE;
 	return err_set(err, RC_STATE, "name it as a systemd_unit, or by --unit",
 		       "it has had systemd start %.100s", basename(agent->path));

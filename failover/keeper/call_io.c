@@ -75,7 +75,8 @@ static enum keep_outcome package_clear(const struct keeper *keeper, const struct
 	for (unsigned i = 1; i <= keeper->package->resources_count; i++)
 		item_clear(keeper, i);
 	program_await_end(keeper->group, 1, MONO_NEVER);
-	if (!core->run.has_leftovers && !keeper_lacks(keeper->package->name, "stray")) {
+	if (!core->run.has_leftovers && (!keeper_lacks(keeper->package->name, STRAY_UNIT) ||
+					 !keeper_lacks(keeper->package->name, STRAY_AGENT))) {
 		err_set(err, RC_STATE, SEE_LOG, "what ran before its start has not stopped");
 		return OUTCOME_NOT_UNDONE;
 	}
@@ -148,7 +149,6 @@ static int optional(resource_call *call, const struct keeper *keeper,
 
 static int strays_end(const struct keeper *keeper, struct err *err)
 {
-	char path[PATH_MAX];
 	unsigned kinds = 0;
 
 	for (unsigned i = 0; i < keeper->package->resources_count; i++) {
@@ -159,7 +159,6 @@ static int strays_end(const struct keeper *keeper, struct err *err)
 			return err->rc;
 		kinds |= 1u << it->kind;
 	}
-	unlink(keeper_path(path, keeper->package->name, "stray"));
 	return 0;
 }
 

@@ -5,6 +5,7 @@
  * "noauto" does not help. systemd mounts such a line for any unit that needs a path in it, and before it looks for that
  * unit's permit.
  */
+#include <errno.h>
 #include <glob.h>
 #include <mntent.h>
 #include <stdlib.h>
@@ -66,16 +67,28 @@ static int entry_check(const struct own *own, const char *file, const char *what
 		       file, what, where);
 }
 
+/* S1: what cannot be read may name it. */
+static int unread(const char *path, struct err *err)
+{
+	if (errno == ENOENT)
+		return 0;
+	return err_set(err, RC_STATE, "mend or remove that file", "%.200s: cannot be read: %s",
+		       path, strerror(errno));
+}
+
 static int lines_check(const struct own *own, struct err *err)
 {
 	FILE *file = setmntent("/etc/fstab", "re");
 	const struct mntent *line;
 	int rc = 0;
 
-	while (file && !rc && (line = getmntent(file)))
+	if (!file)
+		return unread("/etc/fstab", err);
+	while (!rc && (line = getmntent(file)))
 		rc = entry_check(own, "/etc/fstab", line->mnt_fsname, line->mnt_dir, err);
-	if (file)
-		endmntent(file);
+	if (!rc && ferror(file))
+		rc = unread("/etc/fstab", err);
+	endmntent(file);
 	return rc;
 }
 
@@ -83,8 +96,10 @@ static int lines_check(const struct own *own, struct err *err)
 static int mount_unit_check(const struct own *own, const char *path, struct err *err)
 {
 	char text[16384], what[1024] = "", where[1024] = "";
-	char *rest = file_read(path, text, sizeof text) > 0 ? text : NULL;
+	char *rest = text;
 
+	if (file_read(path, text, sizeof text) < 0)
+		return unread(path, err);
 	for (const char *line; (line = strsep(&rest, "\n"));)
 		if (sscanf(line, " What = %1023s", what) != 1)
 			(void)sscanf(line, " Where = %1023[^\r]", where);

@@ -5,6 +5,7 @@
  *	holdfast-keeper NAME		started by keeper_start() alone
  *	holdfast-keeper --validate	could the package on stdin start here? Exit 0, or 1 with a line on stderr.
  *	holdfast-keeper --probe		is anything of it in use here? Then a line on stdout says what, and one the cure.
+ *					With exit status 1 they say what could not be seen.
  *	holdfast-keeper --script	has its control script a flaw here? Then the same two lines, and one for the effect.
  *	holdfast-keeper --trust PATH	may root run this script? Exit 0, or 1 with a line on stderr. For compat/customer-script.
  */
@@ -153,7 +154,7 @@ static int probe(void)
 	struct err found = { 0 };
 	const int rc = probe_package(&keeper, &found);
 
-	if (rc == RC_BUSY)
+	if (rc)
 		printf("%s\n%s\n", found.text, found.next);
 	return rc && rc != RC_BUSY;
 }

@@ -29,7 +29,12 @@ enum {
 resource_call agent_promote, agent_demote, agent_check_promoted;
 
 /* What its monitor says before a start. `limit_ms` may be 0. It needs program_environment(), and adds to that. */
-enum agent_sight { AGENT_ABSENT, AGENT_AILS, AGENT_RUNS };
+enum agent_sight {
+	AGENT_ABSENT, /* or it cannot work on this node */
+	AGENT_AILS,   /* its monitor fails */
+	AGENT_SILENT, /* for longer than the limit */
+	AGENT_RUNS,
+};
 enum agent_sight agent_probe(const struct keeper *keeper, const struct resource *resource,
 			     uint32_t limit_ms);
 
@@ -185,6 +190,10 @@ int agent_address_is_up(const struct resource *resource);
 int agent_address_end(const struct resource *resource, struct err *err);
 
 /* ---- stray_io.c. NOT_UNDONE: one has not stopped. ---- */
+
+/* Files that tell the halt of a stray that was seen, and has not been seen to stop. */
+#define STRAY_AGENT "stray.agent"
+#define STRAY_UNIT "stray.unit"
 
 /* Just before the start of this agent. */
 resource_call stray_stop;

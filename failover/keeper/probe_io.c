@@ -58,18 +58,43 @@ static int group_probe(const struct resource_use *use, struct err *err)
 }
 
 /* In a child, so that no agent gets the parameters of another. */
-static int server_runs(const struct keeper *keeper, const struct resource *agent)
+static int server_probe(const struct keeper *keeper, const struct resource *agent, struct err *err)
 {
 	enum { MONITOR_MS = 4000 };
 	const pid_t pid = fork();
-	int status = 1;
+	int status = SIGKILL;
 
 	if (pid == 0)
-		_exit(program_environment(keeper, &(struct err){ 0 }) ||
-		      agent_probe(keeper, agent, MONITOR_MS) != AGENT_RUNS);
+		_exit(program_environment(keeper, err)
+			      ? AGENT_AILS
+			      : (int)agent_probe(keeper, agent, MONITOR_MS));
 	if (pid > 0)
 		waitpid(pid, &status, 0);
-	return status == 0;
+	if (status == W_EXITCODE(AGENT_ABSENT, 0))
+		return 0;
+	if (status == W_EXITCODE(AGENT_RUNS, 0))
+		return err_set(err, RC_BUSY,
+			       "stop it there, and its unit with systemctl disable --now",
+			       "the server of agent %s runs", agent->name);
+	return err_set(err, RC_STATE, "see that it does not run there",
+		       "agent %s does not tell whether its server runs", agent->name);
+}
+
+/* These may be slow, and the probe has a deadline. One that cannot tell must not hide one that runs. */
+static int programs_probe(const struct keeper *keeper, struct err *err)
+{
+	int rc = 0;
+
+	for (const struct resource *it = keeper->package->resources;
+	     it < resources_end(keeper) && rc != RC_BUSY; it++) {
+		const struct resource_use use = resource_use(it);
+		struct err why;
+
+		if ((use.unit && unit_probe(use.unit, &why)) ||
+		    (use.is_server && server_probe(keeper, it, &why)))
+			rc = (*err = why).rc;
+	}
+	return rc;
 }
 
 int probe_package(const struct keeper *keeper, struct err *err)
@@ -86,19 +111,11 @@ int probe_package(const struct keeper *keeper, struct err *err)
 		     device_probe(keeper, use.device, err)) ||
 		    (use.group && is_its_node && group_probe(&use, err)))
 			return err->rc;
-		if (use.unit && is_its_node && unit_is_in_use(use.unit))
-			return err_set(err, RC_BUSY, "stop it there with systemctl disable --now",
-				       "unit %s is active", use.unit);
+		if (use.unit && is_its_node && unit_is_seen_active(use.unit) &&
+		    unit_probe(use.unit, err))
+			return err->rc;
 	}
-	/* These may be slow, and the probe has a deadline. */
-	for (unsigned r = 0; package_is_probed(package) && r < package->resources_count; r++) {
-		if (resource_use(&package->resources[r]).is_server && is_its_node &&
-		    server_runs(keeper, &package->resources[r]))
-			return err_set(err, RC_BUSY,
-				       "stop it there, and its unit with systemctl disable --now",
-				       "the server of agent %s runs", package->resources[r].name);
-	}
-	return 0;
+	return package_is_probed(package) && is_its_node ? programs_probe(keeper, err) : 0;
 }
 
 enum script_flaw probe_script(const struct keeper *keeper, struct err *err)

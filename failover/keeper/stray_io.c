@@ -21,12 +21,20 @@ static int stray_left(const struct resource *agent, struct err *err)
 		       "%.100s may run already, and does not stop", agent->name);
 }
 
-/* One with a permit belongs to another package. */
-static int has_stray_unit(const struct resource *agent)
+/* As unit_probe(). One with a permit belongs to another package. */
+static int its_unit_probe(const struct resource *agent, struct err *err)
 {
 	const char *unit = resource_use(agent).unit;
 
-	return unit && !permit_is_given(unit) && unit_is_in_use(unit);
+	return unit && !permit_is_given(unit) ? unit_probe(unit, err) : 0;
+}
+
+/* Before its turn the agent gets no stop from a halt. So a file tells that halt if this call is cut short.
+ * Without room for the file the stray is stopped all the same. */
+static void sighting_note(const struct keeper *keeper, const struct resource *agent, int is_early)
+{
+	if (is_early)
+		keeper_file_put(keeper->package->name, STRAY_AGENT, agent->name);
 }
 
 /* S1: a monitor that fails has not said "stopped". But early on it may just miss what is still to be mounted.
@@ -35,23 +43,29 @@ static int stop(const struct keeper *keeper, const struct resource *agent, int i
 		struct err *err)
 {
 	const struct resource_use use = resource_use(agent);
+	const int rc = its_unit_probe(agent, err);
 	enum agent_sight sight;
 
 	/* After the agent's stop, systemd would bring it back. */
-	if (has_stray_unit(agent)) {
+	if (rc == RC_BUSY) {
+		sighting_note(keeper, agent, is_early);
 		keeper_say("agent %s: unit %s runs already, and is stopped first", agent->name,
 			   use.unit);
-		if (systemctl("stop", "--no-ask-password", use.unit, NULL, err))
+		if (unit_end(use.unit, err))
 			return stray_left(agent, err);
+	} else if (rc) {
+		return rc;
 	}
 	if (is_early && !use.is_server)
 		return 0;
+	/* A bare mount point is immutable, so a file that names a stranger stays there. */
 	if (use.is_server && strcmp(basename(strrchr(agent->agent.type, ':') + 1), "pgsql") == 0 &&
 	    postmaster_pid_clear(agent, err))
 		return is_early ? 0 : err->rc;
-	sight = agent_probe(keeper, agent, 0);
+	sight = agent_probe(keeper, agent, is_early ? agent->monitor_ms : 0);
 	if (sight == AGENT_ABSENT || (sight == AGENT_AILS && is_early))
 		return 0;
+	sighting_note(keeper, agent, is_early);
 	keeper_say("agent %s: it %s, and is stopped first", agent->name,
 		   sight == AGENT_RUNS ? "runs already" : "fails its monitor");
 	return agent_driver.stop(keeper, agent, err) ? stray_left(agent, err) : 0;
@@ -84,34 +98,45 @@ static int mounts_hide_files(const struct package *package)
 }
 
 /* In a child, for the agent's environment. The start of a mount has no limit, so this has time for a look, a stop, and two
- * looks after it. Before its turn the agent gets no stop from a halt. So a file tells that halt if this call is cut short. */
+ * looks after it. */
 static int stop_early(const struct keeper *keeper, const struct resource *agent, struct err *err)
 {
-	char path[PATH_MAX];
-	int status = 1;
+	enum { CLEAR, UNKNOWN, LEFT };
+	int status = SIGKILL;
 	pid_t pid;
 
 	keeper_say("agent %s: may run already, and is looked at first", agent->name);
-	pid = keeper_file_put(keeper->package->name, "stray", agent->name) ? -1 : fork();
+	pid = fork();
 	if (pid == 0) {
 		alarm((unsigned)((agent->halt_ms + 3ULL * agent->monitor_ms) / 1000 + 1));
-		_exit(!program_environment(keeper, err) && stop(keeper, agent, 1, err));
+		if (!program_environment(keeper, err) && !stop(keeper, agent, 1, err))
+			_exit(CLEAR);
+		keeper_say("agent %s: %s", agent->name, err->text);
+		_exit(err->rc == NOT_UNDONE ? LEFT : UNKNOWN);
 	}
-	if (pid < 0 || waitpid(pid, &status, 0) < 0 || status)
+	if (pid > 0 && waitpid(pid, &status, 0) == pid && status == 0)
+		return 0;
+	if (WEXITSTATUS(status) == LEFT || !keeper_lacks(keeper->package->name, STRAY_AGENT))
 		return stray_left(agent, err);
-	unlink(keeper_path(path, keeper->package->name, "stray"));
-	return 0;
+	return err_set(err, RC_STATE, SEE_LOG, "cannot tell whether %.100s runs already",
+		       agent->name);
 }
 
 /* A mount would hide the pid file of a daemon that works on local files, and its stop would write to the shared ones.
  * Other agents than servers may act beyond this node, and must wait for their proof. */
 int strays_stop_early(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
-	for (; from < resources_end(keeper); from++)
-		if (from->kind == RESOURCE_AGENT &&
-		    (has_stray_unit(from) ||
-		     (resource_use(from).is_server && mounts_hide_files(keeper->package))) &&
-		    stop_early(keeper, from, err))
-			return err->rc;
+	char path[PATH_MAX];
+
+	for (; from < resources_end(keeper); from++) {
+		int rc = from->kind == RESOURCE_AGENT ? its_unit_probe(from, err) : 0;
+
+		if (rc == RC_BUSY ||
+		    (!rc && resource_use(from).is_server && mounts_hide_files(keeper->package)))
+			rc = stop_early(keeper, from, err);
+		if (rc)
+			return rc;
+	}
+	unlink(keeper_path(path, keeper->package->name, STRAY_AGENT));
 	return 0;
 }

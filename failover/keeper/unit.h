@@ -18,8 +18,11 @@ enum { SHOWN_BYTES = 32768 };
 
 /* ---- unit_io.c ---- */
 
-/* Is it active, with processes, or waiting to start? 0 also without an answer of systemd. */
-int unit_is_in_use(const char *name);
+/* RC_BUSY: it is active, has processes, or waits to start. RC_UNSUPPORTED: systemd does not tell. Without systemd it passes. */
+int unit_probe(const char *name, struct err *err);
+
+/* Stop a unit that the package does not name, with its parts, and see their processes gone. */
+int unit_end(const char *name, struct err *err);
 
 /* ---- unit_show_io.c ---- */
 

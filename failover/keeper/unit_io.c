@@ -44,14 +44,21 @@ static int is_in_use(const char *shown)
 }
 
 /* A timer has no link, nor has a service that waits for its Restart=. */
-int unit_is_in_use(const char *name)
+int unit_probe(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
-	struct err ignored;
 
-	return unit_is_seen_active(name) ||
-	       (access("/run/systemd/units", F_OK) == 0 &&
-		unit_properties_show(name, IN_USE, shown, &ignored) == 0 && is_in_use(shown));
+	if (access("/run/systemd/units", F_OK))
+		return 0;
+	if (!unit_is_seen_active(name)) {
+		if (unit_properties_show(name, IN_USE, shown, err))
+			return err_set(err, RC_UNSUPPORTED, "see systemctl status",
+				       "systemd does not tell whether %.100s runs", name);
+		if (!is_in_use(shown))
+			return 0;
+	}
+	return err_set(err, RC_BUSY, "stop it there with systemctl disable --now",
+		       "unit %.100s is active", name);
 }
 
 static int is_active(const char *shown)
@@ -427,6 +434,24 @@ static int name_stop(const char *name, struct err *err)
 	return err->rc;
 }
 
+int unit_end(const char *name, struct err *err)
+{
+	json_t *parts = json_object(), *value;
+	int rc = unit_parts_add(name, parts, err);
+	const char *part;
+
+	json_object_foreach (parts, part, value) {
+		if (unit_is_trigger(part))
+			rc = rc ?: name_stop(part, err);
+	}
+	rc = rc ?: name_stop(name, err);
+	json_object_foreach (parts, part, value) {
+		rc = rc ?: name_stop(part, err);
+	}
+	json_decref(parts);
+	return rc;
+}
+
 /* Stop this trigger if it would start one of `units`. */
 static int trigger_stop(const char *trigger, json_t *units, struct err *err)
 {
@@ -523,7 +548,7 @@ static int units_clear(const struct keeper *keeper, const struct resource *from,
 		if (err->rc == RC_BUSY)
 			keeper_say("unit %s: %s before its turn, and is stopped", from->name,
 				   err->text);
-		if (are_strays && keeper_file_put(keeper->package->name, "stray", from->name))
+		if (are_strays && keeper_file_put(keeper->package->name, STRAY_UNIT, from->name))
 			return err_set(err, RC_INTERNAL, "make room in /run",
 				       "unit %.100s: runs already", from->name);
 		if (alone_stop(keeper, from, err))
@@ -549,12 +574,13 @@ static int leftovers_tell(const struct keeper *keeper, const struct resource *fr
  * one is the machine's. The package may start here, so somebody has cleared up what its last stop has left. */
 static int units_prepare(const struct keeper *keeper, const struct resource *from, struct err *err)
 {
+	char path[PATH_MAX];
 	struct err why;
 
 	for (const struct resource *it = from; it < resources_end(keeper); it++) {
 		if (it->kind != RESOURCE_UNIT)
 			continue;
-		if (keeper_lacks(keeper->package->name, "stray"))
+		if (keeper_lacks(keeper->package->name, STRAY_UNIT))
 			undo_forget(it->name);
 		if (unit_validate(keeper, it, &why) || undo_watch(it->name, &why))
 			return err_set(err, why.rc, why.next, "unit %.100s: %s", it->name,
@@ -563,6 +589,7 @@ static int units_prepare(const struct keeper *keeper, const struct resource *fro
 	/* S11: one that does not stop here must not start elsewhere. If this call is cut short, the file tells the halt. */
 	if (units_clear(keeper, from, 1, err) || leftovers_tell(keeper, from, err))
 		return err->rc = NOT_UNDONE;
+	unlink(keeper_path(path, keeper->package->name, STRAY_UNIT));
 	return 0;
 }
 

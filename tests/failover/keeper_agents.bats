@@ -73,7 +73,7 @@ teardown_file() { box_down; }
 	for type in lsb heartbeat; do
 		start 'agent_name x' "agent_type $type:broken"
 		await '@(halted*ended|blocked)*'
-		[[ $(ask read) == 'halted start here halt'* ]]
+		[[ $(ask read) == 'halted start halt'* ]]
 	done
 	for code in 1 9 127 139; do
 		script lame "exit $code"
@@ -172,7 +172,7 @@ teardown_file() { box_down; }
 	touch "$T/stuck"
 	start 'agent_name x' 'agent_type lsb:unsure'
 	await '@(halted*ended|blocked)*'
-	[[ $(ask read) == 'halted start here halt'* ]]
+	[[ $(ask read) == 'halted start halt'* ]]
 	inside sed -i 's/exit 4/exit 3/' /etc/init.d/unsure
 }
 
@@ -441,10 +441,14 @@ odd_monitor() {
 
 @test "S1: an agent whose first monitor fails is stopped before its start" {
 	script ailing 'case $1 in start) echo 0 >code ;; stop) echo 7 >code ;; *) exit "$(<code)" ;; esac'
-	echo 1 >"$T/code"
-	start 'agent_name x' "agent_type ocf:$T/ailing"
-	await 'running*'
-	[ "$(grep -v monitor "$T/trace" | paste -sd,)" = 'ailing stop,ailing start' ]
+	for code in 1 9 127 255; do
+		echo "$code" >"$T/code"
+		: >"$T/trace"
+		start 'agent_name x' "agent_type ocf:$T/ailing"
+		await 'running*'
+		[ "$(grep -v monitor "$T/trace" | paste -sd,)" = 'ailing stop,ailing start' ]
+		halt
+	done
 }
 
 @test "S11: a server that works on local files is stopped before the mount hides them" {
@@ -464,6 +468,15 @@ odd_monitor() {
 		'agent_halt_timeout 1' 'agent_monitor_timeout 1'
 	await 'halted start halt ended*may run already*'
 	is_gone 'sleep 1096'
+}
+
+@test "a halt that cuts that look short has leftovers only if it had found something" {
+	script mysql '[ -e "$1.ok" ] || exec sleep 1096'
+	mkdir -p "$T/data/local"
+	start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" 'agent_name x' "agent_type ocf:$T/mysql"
+	eventually pid_of 'sleep 1096'
+	halt
+	touch "$T/monitor.ok"
 	start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" 'agent_name x' "agent_type ocf:$T/mysql"
 	eventually pid_of 'sleep 1096'
 	halt '*'

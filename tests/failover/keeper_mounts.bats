@@ -540,3 +540,19 @@ finds() {
 	inside ln -s /dev/null /etc/systemd/system/old.mount
 	validate 'fs_name /dev/shm/listed' 'fs_directory /run/unlisted'
 }
+
+@test "S1: a mount unit that cannot be read does not pass" {
+	inside mkdir -p /run/systemd/system/unread.mount
+	run validate 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data"
+	inside rm -r /run/systemd
+	[[ $status = 1 && $output == *'unread.mount: cannot be read'* ]]
+}
+
+@test "S1: a probe tells of a monitor that fails, and still finds the next server" {
+	local ailing=('agent_name x' "agent_type ocf:$T/nginx")
+	script nginx 'exit 1'
+	script redis
+	run -1 probe 'node_name *' "${ailing[@]}"
+	[[ $output == *'agent x does not tell'* ]]
+	finds 'the server of agent y runs' "${ailing[@]}" 'agent_name y' "agent_type ocf:$T/redis"
+}

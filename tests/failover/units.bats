@@ -800,3 +800,23 @@ teardown_file() {
 	await 'running*'
 	[ "$(inside systemctl is-active redis-server)" = inactive ]
 }
+
+@test "S11: the stray unit of a server ends with all its processes, and with its socket" {
+	unit dovecot 'ExecStart=/bin/sh -c "sleep 1045 & exec sleep 1046"' KillMode=process
+	unit_file dovecot.socket '[Socket]' ListenStream=/run/mail.sock
+	script dovecot 'case $1 in start) touch on ;; stop) rm -f on ;; monitor) [ -e on ] || exit 7 ;; esac'
+	inside systemctl daemon-reload
+	inside systemctl start dovecot.socket dovecot
+	eventually pid_of 'sleep 1045'
+	start 'agent_name x' "agent_type ocf:$T/dovecot"
+	await 'running*'
+	is_gone 'sleep 1045'
+	run ! inside systemctl is-active dovecot.socket
+}
+
+@test "S1: no server starts while systemd does not tell of its unit" {
+	script systemctl '[[ $* != *nginx* ]]'
+	script nginx 'exit 7'
+	PATH=$T:$PATH start 'agent_name x' "agent_type ocf:$T/nginx"
+	await 'halted start here none*does not tell whether nginx runs*'
+}
