@@ -555,8 +555,11 @@ int absent_override(struct admin *admin, unsigned asked, nodes_t absent)
 			  "holdfast-cluster(8).",
 			  ADMIN_NAMES(admin, absent));
 	if (rc == 0 && absent & ~vouched)
-		admin_say(admin, "next", "The power of %s stays off until: holdfast fence on NODE",
-			  ADMIN_NAMES(admin, absent & ~vouched));
+		admin_say(admin, "next", "The power of %s stays off until: holdfast fence on %s",
+			  ADMIN_NAMES(admin, absent & ~vouched),
+			  __builtin_popcount(absent & ~vouched) > 1
+				  ? "NODE"
+				  : ADMIN_NAMES(admin, absent & ~vouched));
 	if (rc == 0 && epoch)
 		admin_say(admin, "next",
 			  "Packages start when their locks and proofs are there: holdfast status "

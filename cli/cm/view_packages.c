@@ -28,6 +28,16 @@ static json_t *item_add(json_t *node, const char *list, const char *name, const 
 	return item;
 }
 
+/* The keeper's counts: it may have an earlier file. */
+static json_t *restart_limit(const struct resource *it, const json_t *told)
+{
+	const json_t *most = json_object_get(told, "restarts_max");
+
+	if (most ? json_is_null(most) : it->restarts == PACKAGE_INFINITY)
+		return json_string("unlimited");
+	return json_sprintf("%lld", most ? json_integer_value(most) : it->restarts);
+}
+
 static void items_add(json_t *node, const struct package *package, const json_t *here)
 {
 	static const char *const lists[RESOURCE_KINDS] = {
@@ -45,12 +55,10 @@ static void items_add(json_t *node, const struct package *package, const json_t 
 			told = member_named(here, "resources", it->name);
 		item = item_add(node, lists[it->kind], it->name, told, here ? "down" : "unknown");
 		if (it->kind >= RESOURCE_AGENT)
-			json_object_update_new(
-				item, json_pack("{s:o, s:I}", "restart_limit",
-						it->restarts == PACKAGE_INFINITY
-							? json_string("unlimited")
-							: json_sprintf("%u", it->restarts),
-						"restart_count", member_number(told, "restarts")));
+			json_object_update_new(item,
+					       json_pack("{s:o, s:I}", "restart_limit",
+							 restart_limit(it, told), "restart_count",
+							 member_number(told, "restarts")));
 	}
 	for (unsigned i = 0; i < package->subnets_count; i++)
 		item_add(node, "subnet", package->subnets[i],

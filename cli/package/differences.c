@@ -95,6 +95,16 @@ int differences_tell(struct admin *admin, const struct package *next)
 	return 0;
 }
 
+static unsigned users_count(const struct package *package)
+{
+	unsigned count = 0;
+
+	for (unsigned i = 0; i < package->resources_count; i++)
+		count += package->resources[i].kind == RESOURCE_SERVICE &&
+			 package->resources[i].service.user;
+	return count;
+}
+
 int differences_lost(struct admin *admin, const struct package *next, const char **lost)
 {
 	int spare[RESOURCE_KINDS] = { 0 };
@@ -111,5 +121,7 @@ int differences_lost(struct admin *admin, const struct package *next, const char
 		*lost = "a dependency";
 	if (!*lost && in_force.waits_for_all && !next->waits_for_all)
 		*lost = "takeover_proof all";
+	if (!*lost && users_count(&in_force) > users_count(next))
+		*lost = "its service_user, and run as root";
 	return 0;
 }

@@ -45,8 +45,13 @@ static char *trusted_load(struct admin *admin, const char *path, int may_be_prog
 	char *text;
 	ssize_t bytes;
 
-	if (trust_check(path, TRUST_FILE, &admin->err))
+	if (trust_check(path, TRUST_FILE, &admin->err)) {
+		/* It may be the admin's home. */
+		if (strstr(admin->err.next, "chown"))
+			snprintf(admin->err.next, sizeof admin->err.next,
+				 "copy the file to a folder of root, such as /root");
 		return NULL;
+	}
 	text = malloc(FILE_BYTES);
 	bytes = text ? file_read(path, text, FILE_BYTES) : -1;
 	if (bytes >= 0 &&

@@ -167,7 +167,10 @@ packages() {
 	[[ $output == *'are not checked'* && ! -e asked ]]
 }
 
-@test "add --replace drops neither a dependency nor takeover_proof all" {
+@test "add --replace drops neither a dependency nor takeover_proof all, nor a user" {
+	answer package-config '{text: "package_name db\nservice_name s\nservice_cmd /bin/id\nservice_user nobody\n"}'
+	run -2 holdfast package add db --replace -- /bin/id
+	[[ $output == *'db would lose its service_user'* ]]
 	answer package-config '{text: "package_name db\ndependency_name d\ndependency_condition low = up\n"}'
 	run -2 holdfast package add db --replace --set priority=1
 	[[ $output == *'db would lose a dependency'* ]]

@@ -103,9 +103,10 @@ has_address() { [ -n "$(on "$1" ip -o address show to "$2")" ]; }
 	package show one --file >one.conf
 	says 0 'unchanged' package add --replace "$PWD/one.conf"
 	is one '.outdated | not'
-	sed -i 's/sleep 3600/sleep 3599/' one.conf
+	sed -i -e 's/sleep 3600/sleep 3599/' -e '/^service_restart\s/d' -e '/^service_cmd/a service_restart 77' one.conf
 	package add --replace "$PWD/one.conf"
 	says 0 'running +b +runs as an earlier file said' package list one
+	says 0 'node:b.restart_limit=2' on a cmviewcl -v -f line -p one
 	says 1 'stop it first' package remove --yes one
 	says 1 'stop it first' package remove one </dev/null
 	drop one
