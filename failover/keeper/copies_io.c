@@ -44,6 +44,7 @@ static int ambiguous(const char *tag, const char *one, const char *other, struct
 struct search {
 	const char *tag;
 	char found[PATH_MAX]; /* "": none */
+	int is_top_only;      /* each leg of a mirror has the tags of the whole */
 	int rc;
 	struct err *err;
 };
@@ -51,8 +52,12 @@ struct search {
 static void device_search(const char *path, void *context)
 {
 	struct search *search = context;
-	char line[8] = "";
+	char line[8] = "", number[DEVICE_NUMBER_BYTES];
+	struct err ignored;
 
+	if (search->is_top_only && device_number(path, number, &ignored) == 0 &&
+	    device_is_below_another(number))
+		return;
 	if (search->rc == 0)
 		search->rc = bearers_list(search->tag, path, line, sizeof line, search->err);
 	if (search->rc || !line[0])
@@ -90,7 +95,7 @@ int storage_guards_have(const struct keeper *keeper, const char *tag)
 int storage_tag_find(const struct keeper *keeper, const char *tag, char path[PATH_MAX],
 		     struct err *err)
 {
-	struct search search = { .tag = tag, .err = err };
+	struct search search = { .tag = tag, .is_top_only = 1, .err = err };
 
 	if (guarded_search(keeper, &search))
 		return search.rc;

@@ -33,6 +33,10 @@ int storage_owner_check(const struct keeper *keeper, const char *path, struct er
 int storage_whole_check(const struct keeper *keeper, const char *path, const char *options,
 			struct err *err);
 
+/* Wait up to 25 s until no LVM command has the lock of this group. They get SIGINT after 5 s and SIGKILL after 20 s;
+ * sooner once the lease has ended (volumes_lock_io.c). */
+void volumes_lock_free(const struct keeper *keeper, const char *group);
+
 /* ---- file_system_io.c ---- */
 
 /* Could another user rename the folder or file, or one above it? It need not exist, and a mount on it is not touched. */

@@ -205,6 +205,8 @@ static int group_read(const struct keeper *keeper, const struct resource *resour
 
 	*facts = (struct group_facts){ 0 };
 	snprintf(selection, sizeof selection, "--select=vg_name=\"%s\"", group_name(resource));
+	/* That cache lacks what another node has made a physical volume. pvscan would wait for the locks of all groups. */
+	unlink("/run/lvm/hints");
 	status = keeper_run(argv, report, sizeof report, err);
 	if (!strchr(report, ','))
 		return err_set(err, RC_CONFIG, "see vgs --foreign",
@@ -306,6 +308,19 @@ static unsigned needs_now(const struct keeper *keeper, const struct resource *re
 	return volumes_any(&choice, is_unguarded, keeper) ? PROVEN_PROCESSES : 0;
 }
 
+/* LVM's own refusal advises to remove that disk from the group. */
+static int handover_check(const struct resource *resource, const struct group_facts *facts,
+			  const char *id, struct err *err)
+{
+	if (!facts->lacks_disk || strcmp(id, facts->owner) == 0)
+		return 0;
+	return err_set(err, RC_CONFIG,
+		       "see pvs --foreign on each node, and let this one see that disk",
+		       "volume group %s: this node misses one of its disks, so LVM would "
+		       "not hand it over",
+		       resource->name);
+}
+
 static int validate(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
 	struct group_facts facts;
@@ -313,13 +328,7 @@ static int validate(const struct keeper *keeper, const struct resource *resource
 
 	if (own_id_read(resource, id, err) || group_read(keeper, resource, &facts, err))
 		return err->rc;
-	if (facts.lacks_disk && strcmp(id, facts.owner) != 0)
-		return err_set(err, RC_CONFIG,
-			       "see pvs --foreign on each node, and let this one see that disk",
-			       "volume group %s: this node misses one of its disks, so LVM would "
-			       "not hand it over",
-			       resource->name);
-	return 0;
+	return handover_check(resource, &facts, id, err);
 }
 
 static int group_own(const struct resource *resource, const struct group_facts *facts,
@@ -328,7 +337,7 @@ static int group_own(const struct resource *resource, const struct group_facts *
 	const char *name = group_name(resource);
 	char id[ID_BYTES], allowed[ID_BYTES + 32];
 
-	if (own_id_read(resource, id, err))
+	if (own_id_read(resource, id, err) || handover_check(resource, facts, id, err))
 		return err->rc;
 	snprintf(allowed, sizeof allowed, "local/extra_system_ids=[\"%s\"]",
 		 facts->owner[0] ? facts->owner : id);
@@ -405,6 +414,26 @@ static int volume_close(const struct volume *it, const void *signal)
 	return 0;
 }
 
+/* A selection waits for the lock of every group. So the name is used, unless it now means another group too (S12). */
+static const char *group_argument(const struct choice *choice, char selection[PREFIX_BYTES])
+{
+	const char *argv[] = { "lvm",	       "vgs",
+			       "--foreign",    "--readonly",
+			       "--noheadings", "--options=vg_uuid",
+			       selection,      NULL };
+	char report[PREFIX_BYTES] = "", uuid[UUID_BYTES], more;
+	struct err ignored;
+
+	if (!choice->uuid[0])
+		return choice->group;
+	snprintf(selection, PREFIX_BYTES, "--select=vg_name=\"%s\"", choice->group);
+	keeper_run(argv, report, sizeof report, &ignored);
+	if (sscanf(report, "%39s %c", uuid, &more) == 1 && strcmp(uuid, choice->uuid) == 0)
+		return choice->group;
+	snprintf(selection, PREFIX_BYTES, "--select=vg_uuid=\"%s\"", choice->uuid);
+	return selection;
+}
+
 /* The system ID stays, for a group without one is open to all. udev opens a volume for a moment after its unmount. */
 static int stop(const struct keeper *keeper, const struct resource *resource, struct err *err)
 {
@@ -413,7 +442,6 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 
 	if (!choice_read(keeper, resource, &choice))
 		return 0;
-	snprintf(selection, sizeof selection, "--select=vg_uuid=\"%s\"", choice.uuid);
 	for (unsigned tries = 0; is_active(&choice); tries++) {
 		const int signal = tries == 2 ? SIGTERM : SIGKILL;
 
@@ -424,7 +452,8 @@ static int stop(const struct keeper *keeper, const struct resource *resource, st
 			volumes_any(&choice, volume_unmount, keeper);
 		if (tries > 1)
 			volumes_any(&choice, volume_close, &signal);
-		if (activation_set(choice.uuid[0] ? selection : choice.group, "-an", err))
+		volumes_lock_free(keeper, choice.group);
+		if (activation_set(group_argument(&choice, selection), "-an", err))
 			clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	}
 	storage_unmark(keeper, resource);

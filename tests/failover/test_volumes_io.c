@@ -33,7 +33,20 @@ static int is_marked;
 /* The first of two mappings. They are active while they have a UUID, and a user keeps them so. */
 static char mapped_path[32] = "/guarded";
 static const char *mapped_uuid;
-static int is_mounted, is_open, is_swap, lvm_status;
+static int is_mounted, is_open, is_swap, lvm_status, is_locked, has_old_hints;
+static const char *stopped_by = "vg_uuid=\"u-1";
+
+int unlink(const char *path)
+{
+	has_old_hints &= strcmp(path, "/run/lvm/hints") != 0;
+	return 0;
+}
+
+void volumes_lock_free(const struct keeper *keeper, const char *name)
+{
+	(void)keeper, (void)name;
+	is_locked = 0;
+}
 
 ssize_t file_read(const char *path, char *text, size_t size)
 {
@@ -83,7 +96,7 @@ int keeper_run(const char *const *argv, char *out, size_t size, struct err *err)
 		snprintf(out, size, "%s", strcmp(argv[1], "vgs") ? "  system ID: a\n" : report);
 	else
 		changes++;
-	if (argv[2] && strcmp(argv[2], "-an") == 0 && strstr(argv[3], "vg_uuid=\"u-1") &&
+	if (argv[2] && strcmp(argv[2], "-an") == 0 && strstr(argv[3], stopped_by) && !is_locked &&
 	    !is_mounted && !is_open && !is_swap)
 		mapped_uuid = NULL;
 	return lvm_status;
@@ -209,6 +222,23 @@ static void a_stop_ends_who_uses_a_volume(void **state)
 	assert_non_null(mapped_uuid);
 }
 
+static void a_stop_goes_by_the_name_only_while_that_means_this_group_alone(void **state)
+{
+	static const char *const cases[][2] = { { "  u-1\n", "holdfast-none" },
+						{ "  u-2\n", "vg_uuid=\"u-1" },
+						{ "  u-1\n  u-2\n", "vg_uuid=\"u-1" } };
+	struct err err;
+
+	(void)state;
+	for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+		report = cases[i][0];
+		stopped_by = cases[i][1];
+		mapped_uuid = "LVM-u1";
+		is_marked = is_locked = 1;
+		assert_int_equal(volumes_driver.stop(&nobody, &group, &err), 0);
+	}
+}
+
 static void a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection(void **state)
 {
 	(void)state;
@@ -225,6 +255,9 @@ static void a_group_that_lacks_a_disk_is_valid_only_for_its_owner(void **state)
 	(void)state;
 	report = "  b,0,[unknown],u1\n  b,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.validate(&nobody, &group, &err), RC_CONFIG);
+	has_old_hints = 1;
+	assert_int_equal(volumes_driver.start(&nobody, &group, &err), RC_CONFIG);
+	assert_false(has_old_hints);
 	report = "  a,0,[unknown],u1\n  a,0,/guarded,u1\n";
 	assert_int_equal(volumes_driver.validate(&nobody, &group, &err), 0);
 }
@@ -260,6 +293,7 @@ int main(void)
 		cmocka_unit_test(a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched),
 		cmocka_unit_test(a_group_that_is_active_outside_its_package_is_refused),
 		cmocka_unit_test(a_stop_ends_who_uses_a_volume),
+		cmocka_unit_test(a_stop_goes_by_the_name_only_while_that_means_this_group_alone),
 		cmocka_unit_test(
 			a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection),
 		cmocka_unit_test(a_group_that_lacks_a_disk_is_valid_only_for_its_owner),

@@ -136,6 +136,23 @@ def volumes(lab):
     lab.check(not any("takes the disks away" in line.text for line in a.marks), "a keeps its lock to the end")
 
 
+@case("a group moves after vgextend, and while LVM asks questions", bound=1200, guests=2)
+def upkeep(lab):
+    pair = Served(lab, 30, spare_disks=2)
+    a, b = pair.a, pair.b
+    a.run("mkdir -p /run/lvm; lvm vgs; lvm vgs; grep sda /run/lvm/hints", within=PATIENCE)
+    b.run("lvm vgextend shared-data /dev/vdc && lvm lvcreate -L 8M -n old shared-data /dev/vdc && "
+          "lvm vgcreate other /dev/vdd && lvm lvcreate -L 8M -n old other", within=PATIENCE)
+    for command, group in (("lvremove shared-data/old", "shared-data"), ("vgremove other", "other")):
+        b.start(f"sleep 1000 | lvm {command}", name=group)
+        b.run(f"until [ -e /run/lock/lvm/V_{group} ]; do sleep 1; done", within=PATIENCE)
+    a.run("holdfast package move db", within=PATIENCE)
+    pair.check_rows()
+    lab.check(any("gets SIGINT" in line.text for line in b.marks), "the question about its own group is ended")
+    lab.check(not any("has failed" in line.text or "timed out" in line.text for line in b.marks), "the stop succeeds")
+    b.run("pidof lvm")
+
+
 @case("a disk is known by its identifier: under names that no node sees together, and as /dev/sgN",
       bound=1200, guests=2)
 def names(lab):
