@@ -57,17 +57,22 @@ void by_hand_record(struct admin *admin, const char *verb, const char *more)
 	cli_warn(admin->cli, "this is recorded in the system's log alone: %s", err.text);
 }
 
-void by_hand_record_tidy(struct admin *admin)
+void by_hand_record_drop(struct admin *admin)
 {
-	const char *name = admin->cli->args[0];
-	struct keeper_report report;
 	char path[PATH_MAX];
 
-	if (keeper_read(name, &report, NULL) == 0 && (report.state || report.has_leftovers))
-		return;
-	if (unlink(cluster_file_package_path(path, name, KEEPERS_BY_HAND)) ? errno != ENOENT
-									   : folder_sync_of(path))
+	cluster_file_package_path(path, admin->cli->args[0], KEEPERS_BY_HAND);
+	if (unlink(path) ? errno != ENOENT : folder_sync_of(path))
 		cli_warn(admin->cli, "%s: %s; remove it", path, strerror(errno));
+}
+
+void by_hand_record_tidy(struct admin *admin)
+{
+	struct keeper_report report;
+
+	if (keeper_read(admin->cli->args[0], &report, NULL) ||
+	    !(report.state || report.has_leftovers))
+		by_hand_record_drop(admin);
 }
 
 int by_hand_start(struct admin *admin, const char *file, const struct cluster_conf *conf,

@@ -138,8 +138,13 @@ static int give_back(struct admin *admin)
 		return ADMIN_FAIL(admin, RC_STATE,
 				  "start the cluster with this node, or say --stop",
 				  "this node has no quorum");
-	return change_one(admin, name, "package-adopt",
-			  json_pack("{s:s}", "on", admin->names[admin->self]), GOAL_UP);
+	if (change_one(admin, name, "package-adopt",
+		       json_pack("{s:s}", "on", admin->names[admin->self]), GOAL_UP))
+		return admin->err.rc;
+	/* packaged does that only once all nodes have answered. By then the package may have another file. */
+	if (!cm_given.is_preview && keeper_order_read(name, &order) == 0 && !order.is_by_hand)
+		by_hand_record_drop(admin);
+	return 0;
 }
 
 int package_give_back_run(struct cli *cli)
