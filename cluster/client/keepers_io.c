@@ -153,7 +153,7 @@ json_t *keepers_by_hand(struct err *err)
 	const int has_claim = is_claimed();
 	DIR *all = opendir(keepers_folder());
 	const struct dirent *entry;
-	json_t *names, *sums, *left, *here;
+	json_t *names, *sums, *left, *here, *detached;
 
 	if (!all && errno != ENOENT) {
 		err_set(err, RC_INTERNAL, NULL, "%s: %s", keepers_folder(), strerror(errno));
@@ -163,14 +163,18 @@ json_t *keepers_by_hand(struct err *err)
 	sums = json_object();
 	left = json_array();
 	here = json_array();
+	detached = json_array();
 	while (all && (entry = readdir(all))) {
 		if (entry->d_name[0] == '.')
 			continue;
 		/* State 0 is halted. */
 		if (number_read(entry->d_name, "report", "state", 0) != 0)
 			json_array_append_new(here, json_string(entry->d_name));
-		if (!is_by_hand(entry->d_name))
+		if (!is_by_hand(entry->d_name)) {
+			if (number_read(entry->d_name, "report", "state", 0) == KEEPERS_DETACHED)
+				json_array_append_new(detached, json_string(entry->d_name));
 			continue;
+		}
 		/* Without a report nothing was started, or all is being forgotten. */
 		if (number_read(entry->d_name, "report", "state", 0) != 0)
 			json_array_append_new(names, json_string(entry->d_name));
@@ -182,6 +186,7 @@ json_t *keepers_by_hand(struct err *err)
 	}
 	if (all)
 		closedir(all);
-	return json_pack("{s:o, s:o, s:o, s:o, s:b}", "here", here, "names", names, "checksums",
-			 sums, "leftovers", left, "claimed", has_claim);
+	return json_pack("{s:o, s:o, s:o, s:o, s:o, s:b}", "here", here, "detached", detached,
+			 "names", names, "checksums", sums, "leftovers", left, "claimed",
+			 has_claim);
 }

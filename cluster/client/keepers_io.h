@@ -11,6 +11,8 @@
 
 #include "base/err.h"
 
+enum { KEEPERS_DETACHED = 9 }; /* the state in a keeper's report */
+
 /* $HOLDFAST_PACKAGES_DIR, or /run/holdfast/packages. */
 const char *keepers_folder(void);
 

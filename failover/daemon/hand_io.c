@@ -19,6 +19,7 @@
  *  9. A later answer of that boot ends it. Another boot may be a clone (S12), so that needs an operator's word, as silence does.
  *     If a second boot raises a doubt too, no answer ends it.
  * 10. The log also names the boot that has a node's detached copies. What another boot has stopped is none of them.
+ * 11. A log from a backup may lack a detached copy. It is entered, with the exception of step 7.
  *
  * A member is asked until it answers, and so is any node that is in doubt.
  * No time proves anything here, so the admin is told.
@@ -39,6 +40,7 @@ struct peer {
 	json_t *left;		    /* the same, for leftovers */
 	json_t *here;		    /* the same, for all copies that are there now */
 	json_t *unseen;		    /* the same, for copies of an earlier boot */
+	json_t *detached;	    /* the same, for step 11 */
 	int is_starting;	    /* it has a package that it has yet to tell the log */
 	int has_claim, cannot_tell; /* by its last word; silence changes neither (S1) */
 	char boot[MACHINE_BOOT_TEXT_BYTES];   /* of its last answer */
@@ -122,6 +124,7 @@ static void answered(void *context, const json_t *answer, const struct err *err)
 	keys_set(&peer->here, json_object_get(answer, "here"));
 	keys_set(&peer->left, json_object_get(answer, "leftovers"));
 	keys_set(&peer->unseen, json_object_get(answer, "unseen"));
+	keys_set(&peer->detached, json_object_get(answer, "detached"));
 	stranger_find(peer, json_object_get(answer, "checksums"));
 	peer->stranger_runs = json_object_get(peer->names, peer->stranger) != NULL;
 }
@@ -153,6 +156,7 @@ static void survey_begin(void)
 		json_object_clear(survey.peers[n].unseen);
 		json_object_clear(survey.peers[n].here);
 		json_object_clear(survey.peers[n].left);
+		json_object_clear(survey.peers[n].detached);
 		survey.peers[n].answered = 0;
 		peer_ask(n);
 	}
@@ -456,6 +460,24 @@ static int unseen_enter(struct plan_world *world, unsigned n)
 	return is_logged;
 }
 
+/* A member that has yet to tell holds up starts, and then stops such a copy itself. */
+static void detached_enter(struct plan_world *world, unsigned n)
+{
+	_Static_assert((int)KEEPERS_DETACHED == COPY_DETACHED, "clusterd reads the reports");
+
+	FOR_EACH_PACKAGE (p, world) {
+		const char *name = world->packages[p]->name;
+
+		if (!json_object_get(survey.peers[n].detached, name))
+			continue;
+		if (packaged.world.states[p].copies[n].state == COPY_DETACHED ||
+		    tells_by_itself(n) || has_run_elsewhere(p, n))
+			json_object_del(survey.peers[n].detached, name);
+		else if (survey.is_whole && (!packaged.incarnations[n] || must_answer(n)))
+			world->states[p].copies[n].state = COPY_DETACHED;
+	}
+}
+
 int hands_are_logged(void)
 {
 	return survey.is_logged && survey.since == packaged.since;
@@ -495,6 +517,8 @@ int hands_enter(struct plan_world *world)
 		}
 	}
 	survey.is_whole = is_whole;
+	FOR_EACH_NAMED_NODE (n)
+		detached_enter(world, n);
 	survey.is_logged = is_whole && own->answered && !json_object_size(own->left);
 	FOR_EACH_NAMED_NODE (n)
 		if (is_whole && !unseen_enter(world, n) && n == packaged.self)

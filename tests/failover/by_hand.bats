@@ -656,3 +656,21 @@ a_cannot_tell() {
 	eventually grep 'b is not off' said
 	run ! on a pgrep -xf 'sleep 900'
 }
+
+@test "S5: a log from a backup learns of a detached copy from its halted node" {
+	cluster 3 --packages --lock none --set 'MEMBER_TIMEOUT 3s' --set 'AUTO_START_TIMEOUT 5s' --set 'STOP_TIMEOUT 3s'
+	on a holdfast package add db --node a --node c -- sleep 900
+	eventually on b cmhaltnode
+	nodes power off b
+	eventually on c cmhaltnode
+	members a
+	cp -a "$NODES/a/state" backup
+	on c cmrunnode
+	eventually on a holdfast package move db c
+	eventually on c cmhaltnode -d
+	nodes power off a
+	find "$NODES/a/state" -mindepth 1 -delete
+	cp -a backup/. "$NODES/a/state"
+	nodes power on a b
+	eventually db_says a '.on == ["c"] and .state == "detached"'
+}
