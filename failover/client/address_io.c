@@ -15,6 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/crc32c.h"
 #include "cluster/client/clusterd_client_io.h"
 #include "host/clock.h"
 #include "host/group.h"
@@ -192,7 +193,7 @@ int address_lock(const struct resource *resource, struct err *err)
 	struct ip ip;
 
 	if (ip_read(&ip, resource->name) ||
-	    byte_lock("owners", ip.bytes[ip.size - 1], deadline) >= 0)
+	    byte_lock("owners", crc32c(ip.bytes, ip.size) >> 1, deadline) >= 0)
 		return 0;
 	if (errno == EAGAIN)
 		return err_set(err, RC_BUSY, "find it by lslocks, and end it",
