@@ -440,7 +440,7 @@ static int has_active_unit(const struct agent *agent)
 /* S11: its daemon is outside the control group, and systemd may restart it after the stop. */
 static int handover_undo(const struct agent *agent, struct err *err)
 {
-	if (unit_end(basename(agent->path), err))
+	if (unit_stray_stop(basename(agent->path), err))
 		return NOT_UNDONE;
 	return err_set(err, RC_STATE, "name it as a systemd_unit, or by --unit",
 		       "it has had systemd start %.100s", basename(agent->path));
@@ -638,11 +638,20 @@ static int agent_stop_killed(const struct keeper *keeper, const struct resource 
 		       : agent_stop(keeper, resource, err);
 }
 
-/* IPaddr2 finds its interface by the routes. While that is down, both its stop and its probe take the address for gone. */
+/* IPaddr2 finds its interface by the routes. While that is down, both its stop and its probe take the address for gone.
+ * S11: another unit may have pulled in that of its server. */
 static int remains_end(const struct keeper *keeper, const struct resource *resource,
 		       struct err *err)
 {
-	return agent_address_end(resource, err) ?: file_system_agent_end(keeper, resource, err);
+	return agent_address_end(resource, err) ?: file_system_agent_end(keeper, resource, err) ?: unit_stray_stop(resource_use(resource).unit, err);
+}
+
+/* Filesystem misses some users, as those in a subvolume of btrfs. */
+static int remains_force(const struct keeper *keeper, const struct resource *resource,
+			 struct err *err)
+{
+	return file_system_agent_end(keeper, resource, err)
+		       ?: unit_stray_kill(resource_use(resource).unit, err);
 }
 
 const struct resource_driver agent_driver = {
@@ -652,8 +661,7 @@ const struct resource_driver agent_driver = {
 	.check = agent_check,
 	.stop = agent_stop,
 	.stop_begin = file_system_agent_check, /* for the mark's sake */
-	/* Filesystem misses some users, as those in a subvolume of btrfs. */
-	.stop_force = file_system_agent_end,
+	.stop_force = remains_force,
 	.stop_hung = agent_stop_killed,
 	.stop_end = remains_end,
 	.strays_end = strays_stop_early,

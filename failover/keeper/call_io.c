@@ -275,6 +275,7 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 		remains_tell(keeper, item);
 	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL)) {
 		item_clear(keeper, item);
+		launch_inside(""); /* that group is gone */
 		if (optional(driver_of(resource)->stop_end, keeper, resource, err))
 			return OUTCOME_FAILED;
 	}

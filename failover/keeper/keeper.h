@@ -92,7 +92,7 @@ struct launch {
 	size_t out_bytes;
 };
 
-/* Programs run in this control group from now on. */
+/* Programs run in this control group from now on; "": in that of the caller. */
 void launch_inside(const char *group);
 
 /* Wait until this node has a lease, and do so again before each program from now on. */

@@ -80,20 +80,28 @@ static int server_probe(const struct keeper *keeper, const struct resource *agen
 		       "agent %s does not tell whether its server runs", agent->name);
 }
 
-/* These may be slow, and the probe has a deadline. One that cannot tell must not hide one that runs. */
+/* The parts of a unit that the package names are stopped at its start. */
+static int unit_probe(const struct resource *resource, struct err *err)
+{
+	if (resource->kind == RESOURCE_UNIT)
+		return access("/run/systemd/units", F_OK) ? 0
+							  : unit_name_probe(resource->name, err);
+	return unit_stray_probe(resource_use(resource).unit, err);
+}
+
+/* The probe has a deadline, and a silent systemd outlasts it. One that cannot tell must not hide one that runs. */
 static int programs_probe(const struct keeper *keeper, struct err *err)
 {
+	const struct resource *first = keeper->package->resources, *end = resources_end(keeper);
+	struct err why;
 	int rc = 0;
 
-	for (const struct resource *it = keeper->package->resources;
-	     it < resources_end(keeper) && rc != RC_BUSY; it++) {
-		const struct resource_use use = resource_use(it);
-		struct err why;
-
-		if ((use.unit && unit_probe(use.unit, &why)) ||
-		    (use.is_server && server_probe(keeper, it, &why)))
+	for (const struct resource *it = first; it < end && rc != RC_BUSY; it++)
+		if (resource_use(it).is_server && server_probe(keeper, it, &why))
 			rc = (*err = why).rc;
-	}
+	for (const struct resource *it = first; it < end && rc != RC_BUSY; it++)
+		if (unit_probe(it, &why))
+			rc = (*err = why).rc;
 	return rc;
 }
 
@@ -112,7 +120,7 @@ int probe_package(const struct keeper *keeper, struct err *err)
 		    (use.group && is_its_node && group_probe(&use, err)))
 			return err->rc;
 		if (use.unit && is_its_node && unit_is_seen_active(use.unit) &&
-		    unit_probe(use.unit, err))
+		    !(use.is_server && permit_is_given(use.unit)) && unit_name_probe(use.unit, err))
 			return err->rc;
 	}
 	return package_is_probed(package) && is_its_node ? programs_probe(keeper, err) : 0;

@@ -21,14 +21,6 @@ static int stray_left(const struct resource *agent, struct err *err)
 		       "%.100s may run already, and does not stop", agent->name);
 }
 
-/* As unit_probe(). One with a permit belongs to another package. */
-static int its_unit_probe(const struct resource *agent, struct err *err)
-{
-	const char *unit = resource_use(agent).unit;
-
-	return unit && !permit_is_given(unit) ? unit_probe(unit, err) : 0;
-}
-
 /* Before its turn the agent gets no stop from a halt. So a file tells that halt if this call is cut short.
  * Without room for the file the stray is stopped all the same. */
 static void sighting_note(const struct keeper *keeper, const struct resource *agent, int is_early)
@@ -43,15 +35,13 @@ static int stop(const struct keeper *keeper, const struct resource *agent, int i
 		struct err *err)
 {
 	const struct resource_use use = resource_use(agent);
-	const int rc = its_unit_probe(agent, err);
+	const int rc = unit_stray_probe(use.unit, err);
 	enum agent_sight sight;
 
 	/* After the agent's stop, systemd would bring it back. */
 	if (rc == RC_BUSY) {
 		sighting_note(keeper, agent, is_early);
-		keeper_say("agent %s: unit %s runs already, and is stopped first", agent->name,
-			   use.unit);
-		if (unit_end(use.unit, err))
+		if (unit_stray_stop(use.unit, err))
 			return stray_left(agent, err);
 	} else if (rc) {
 		return rc;
@@ -65,6 +55,9 @@ static int stop(const struct keeper *keeper, const struct resource *agent, int i
 	sight = agent_probe(keeper, agent, is_early ? agent->monitor_ms : 0);
 	if (sight == AGENT_ABSENT || (sight == AGENT_AILS && is_early))
 		return 0;
+	if (use.unit && permit_is_given(use.unit) && unit_is_seen_active(use.unit))
+		return err_set(err, RC_UNSUPPORTED, "give the agent a configuration of its own",
+			       "a package runs this server as the unit %.100s", use.unit);
 	sighting_note(keeper, agent, is_early);
 	keeper_say("agent %s: it %s, and is stopped first", agent->name,
 		   sight == AGENT_RUNS ? "runs already" : "fails its monitor");
@@ -129,7 +122,9 @@ int strays_stop_early(const struct keeper *keeper, const struct resource *from, 
 	char path[PATH_MAX];
 
 	for (; from < resources_end(keeper); from++) {
-		int rc = from->kind == RESOURCE_AGENT ? its_unit_probe(from, err) : 0;
+		int rc = from->kind == RESOURCE_AGENT
+				 ? unit_stray_probe(resource_use(from).unit, err)
+				 : 0;
 
 		if (rc == RC_BUSY ||
 		    (!rc && resource_use(from).is_server && mounts_hide_files(keeper->package)))

@@ -18,11 +18,23 @@ enum { SHOWN_BYTES = 32768 };
 
 /* ---- unit_io.c ---- */
 
-/* RC_BUSY: it is active, has processes, or waits to start. RC_UNSUPPORTED: systemd does not tell. Without systemd it passes. */
-int unit_probe(const char *name, struct err *err);
+/* These leave its parts alone. RC_BUSY: it is active, has processes, or waits to start. */
+int unit_name_probe(const char *name, struct err *err);
 
-/* Stop a unit that the package does not name, with its parts, and see their processes gone. */
-int unit_end(const char *name, struct err *err);
+/* 0: it is inactive, and its processes are gone. */
+int unit_name_stop(const char *name, struct err *err);
+
+/* A stop should follow in this process. */
+int unit_name_kill(const char *name, struct err *err);
+
+/* ---- unit_stray_io.c: a unit with its parts, as far as no package runs them. NULL passes, and so does all without systemd. ---- */
+
+/* RC_BUSY: one of them is in use. RC_UNSUPPORTED: systemd does not tell. */
+int unit_stray_probe(const char *name, struct err *err);
+
+/* Each acts on those that are in use. */
+int unit_stray_stop(const char *name, struct err *err);
+int unit_stray_kill(const char *name, struct err *err);
 
 /* ---- unit_show_io.c ---- */
 

@@ -44,16 +44,13 @@ static int is_in_use(const char *shown)
 }
 
 /* A timer has no link, nor has a service that waits for its Restart=. */
-int unit_probe(const char *name, struct err *err)
+int unit_name_probe(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 
-	if (access("/run/systemd/units", F_OK))
-		return 0;
 	if (!unit_is_seen_active(name)) {
 		if (unit_properties_show(name, IN_USE, shown, err))
-			return err_set(err, RC_UNSUPPORTED, "see systemctl status",
-				       "systemd does not tell whether %.100s runs", name);
+			return err->rc;
 		if (!is_in_use(shown))
 			return 0;
 	}
@@ -402,7 +399,7 @@ static void stop_ask(const char *name, struct err *err)
 		  name, NULL, err);
 }
 
-static int name_stop(const char *name, struct err *err)
+int unit_name_stop(const char *name, struct err *err)
 {
 	char shown[SHOWN_BYTES];
 	mono_t until;
@@ -434,22 +431,10 @@ static int name_stop(const char *name, struct err *err)
 	return err->rc;
 }
 
-int unit_end(const char *name, struct err *err)
+int unit_name_kill(const char *name, struct err *err)
 {
-	json_t *parts = json_object(), *value;
-	int rc = unit_parts_add(name, parts, err);
-	const char *part;
-
-	json_object_foreach (parts, part, value) {
-		if (unit_is_trigger(part))
-			rc = rc ?: name_stop(part, err);
-	}
-	rc = rc ?: name_stop(name, err);
-	json_object_foreach (parts, part, value) {
-		rc = rc ?: name_stop(part, err);
-	}
-	json_decref(parts);
-	return rc;
+	was_killed = 1;
+	return name_kill(name, err);
 }
 
 /* Stop this trigger if it would start one of `units`. */
@@ -465,7 +450,7 @@ static int trigger_stop(const char *trigger, json_t *units, struct err *err)
 	FOR_EACH_NAME (pattern, &names, shown, "\nTriggers=") {
 		json_object_foreach (units, name, value) {
 			if (fnmatch(pattern, name, FNM_NOESCAPE) == 0)
-				return name_stop(trigger, err);
+				return unit_name_stop(trigger, err);
 		}
 	}
 	return 0;
@@ -500,7 +485,7 @@ static int starters_stop(const struct keeper *keeper, const struct resource *uni
 	parts_note(keeper, unit, units, err); /* whole_end() tells of these failures */
 	json_object_foreach (units, name, value) {
 		if (unit_is_trigger(name))
-			name_stop(name, err);
+			unit_name_stop(name, err);
 	}
 	json_object_set_new(units, unit_id(unit->name, id), json_true());
 	for (const struct resource *it = keeper->package->resources; it < resources_end(keeper);
@@ -521,7 +506,8 @@ static int alone_stop(const struct keeper *keeper, const struct resource *unit, 
 	if (undo_watch(unit->name, err))
 		keeper_say("unit %s: %s", unit->name, err->text);
 	for (int round = 0; round < 2; round++) {
-		if (starters_stop(keeper, unit, err) || whole_end(keeper, unit, name_stop, err))
+		if (starters_stop(keeper, unit, err) ||
+		    whole_end(keeper, unit, unit_name_stop, err))
 			break;
 		if (parts_probe(keeper, unit, err) == 0) {
 			parts_forget(keeper, unit);

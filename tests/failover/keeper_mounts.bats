@@ -555,4 +555,5 @@ finds() {
 	run -1 probe 'node_name *' "${ailing[@]}"
 	[[ $output == *'agent x does not tell'* ]]
 	finds 'the server of agent y runs' "${ailing[@]}" 'agent_name y' "agent_type ocf:$T/redis"
+	finds 'the server of agent y runs' 'agent_name y' "agent_type ocf:$T/redis" "${ailing[@]}"
 }

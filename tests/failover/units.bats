@@ -781,7 +781,7 @@ teardown_file() {
 @test "S11: the unit of an agent's server is refused or stopped, unless the agent runs another instance" {
 	local redis=('agent_name x' "agent_type ocf:$T/redis")
 	unit redis-server 'ExecStart=/bin/sleep 1044' Restart=always RestartSec=1h
-	script redis 'case $1 in start) touch on ;; stop) rm -f on ;; monitor) [ -e on ] || exit 7 ;; esac'
+	server redis
 	inside systemctl enable --now redis-server
 	run -1 validate "${redis[@]}"
 	[[ $output == *'would start redis-server at each boot'* ]]
@@ -801,22 +801,55 @@ teardown_file() {
 	[ "$(inside systemctl is-active redis-server)" = inactive ]
 }
 
-@test "S11: the stray unit of a server ends with all its processes, and with its socket" {
-	unit dovecot 'ExecStart=/bin/sh -c "sleep 1045 & exec sleep 1046"' KillMode=process
+# server NAME: an agent that sees only its own file
+server() { script "$1" 'case $1 in start) touch on ;; stop) rm -f on ;; monitor) [ -e on ] || exit 7 ;; esac'; }
+
+@test "S11: the parts of a server's unit end before the first resource, also while that unit is idle" {
+	unit dovecot 'ExecStart=/bin/sleep 1047'
+	unit indexer 'ExecStart=/bin/sh -c "sleep 1045 & exec sleep 1046"' KillMode=process '[Unit]' PartOf=dovecot.service
 	unit_file dovecot.socket '[Socket]' ListenStream=/run/mail.sock
-	script dovecot 'case $1 in start) touch on ;; stop) rm -f on ;; monitor) [ -e on ] || exit 7 ;; esac'
+	server dovecot
+	script first '! pgrep -xf "sleep 1045"'
 	inside systemctl daemon-reload
-	inside systemctl start dovecot.socket dovecot
+	inside systemctl start dovecot.socket indexer
 	eventually pid_of 'sleep 1045'
-	start 'agent_name x' "agent_type ocf:$T/dovecot"
-	await 'running*'
-	is_gone 'sleep 1045'
+	text 'agent_name x' "agent_type ocf:$T/dovecot" | inside holdfast-keeper --probe | grep 'dovecot.socket is active'
+	start "external_pre_script $T/first" 'agent_name x' "agent_type ocf:$T/dovecot"
+	await '@(running|halted)*'
+	halt
 	run ! inside systemctl is-active dovecot.socket
+}
+
+@test "S11: a server's unit that was pulled in ends with the agent, also if its stop hangs" {
+	unit slapd 'ExecStart=/bin/sleep 1048' "ExecStop=/bin/sh -c '[ ! -e $T/hangs ] || sleep 1049'"
+	unit wanting 'ExecStart=/bin/sleep 1050' '[Unit]' Wants=slapd.service After=slapd.service
+	server slapd
+	for _ in 1 2; do
+		start 'agent_name x' "agent_type ocf:$T/slapd" 'agent_halt_timeout 2' 'agent_monitor_timeout 1' 'systemd_unit wanting'
+		await 'running*'
+		halt '*'
+		is_gone '/bin/sleep 1048'
+		touch "$T/hangs"
+	done
+}
+
+@test "S11: a server's unit that refuses its stop gives leftovers; one that a package runs is spared" {
+	unit apache2 'ExecStart=/bin/sleep 1051' '[Unit]' RefuseManualStop=yes
+	server apache
+	inside systemctl start apache2
+	start 'agent_name x' "agent_type ocf:$T/apache"
+	await '@(running|halted*ended)*'
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+	inside install -D /dev/null /run/holdfast/units/apache2.service
+	touch "$T/on"
+	start 'agent_name x' "agent_type ocf:$T/apache"
+	await 'halted start here none*a package runs this server*'
+	[ -e "$T/on" ]
 }
 
 @test "S1: no server starts while systemd does not tell of its unit" {
 	script systemctl '[[ $* != *nginx* ]]'
-	script nginx 'exit 7'
+	server nginx
 	PATH=$T:$PATH start 'agent_name x' "agent_type ocf:$T/nginx"
 	await 'halted start here none*does not tell whether nginx runs*'
 }
