@@ -223,6 +223,28 @@ static void s12_the_first_boot_with_a_detached_copy_stays_in_the_log(void **stat
 	assert_string_equal(packaged.detachers[B], "");
 }
 
+/* What the log has of b's copy once b has called it detached. */
+static enum copy_state detached_tell(void)
+{
+	for (int turns = 0; turns < 2 && asked[B].done; turns++) {
+		reply(B, json_pack("{s:s, s:[s]}", "boot", "first", "detached", "db"), NULL);
+		turn_take();
+	}
+	return packaged.world.states[0].copies[B].state;
+}
+
+static void s5_a_detached_copy_is_entered_unless_it_has_run_elsewhere(void **state)
+{
+	assert_int_equal(detached_tell(), COPY_DETACHED);
+	membership_begin(state);
+	packaged.incarnations[B] = 1;
+	packaged.modes[B] = TABLE_ABSENT;
+	assert_int_equal(detached_tell(), COPY_DETACHED);
+	membership_begin(state);
+	packaged.world.states[0].copies[A].state = COPY_RUNNING;
+	assert_int_equal(detached_tell(), COPY_HALTED);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -233,6 +255,8 @@ int main(void)
 		cmocka_unit_test_setup(s12_no_answer_ends_the_doubts_of_two_boots,
 				       membership_begin),
 		cmocka_unit_test_setup(s12_the_first_boot_with_a_detached_copy_stays_in_the_log,
+				       membership_begin),
+		cmocka_unit_test_setup(s5_a_detached_copy_is_entered_unless_it_has_run_elsewhere,
 				       membership_begin),
 	};
 
