@@ -608,6 +608,8 @@ static int agent_stop(const struct keeper *keeper, const struct resource *resour
 		return 0;
 	status = agent_settle(&agent, OCF_SUCCESS, 0, err);
 	if (status == OCF_SUCCESS || status == OCF_PROMOTED || status == OCF_FAILED_PROMOTED) {
+		/* If systemd has brought it back, the next try succeeds. */
+		unit_stray_stop(resource_use(resource).unit, &ignored);
 		err_set(err, RC_STATE,
 			"see whether it hangs; if its stop means to leave it so, set "
 			"agent_trust_stop",

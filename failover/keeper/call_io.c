@@ -276,7 +276,8 @@ static enum keep_outcome call_make(const struct keeper *keeper, const struct kee
 	if (rc == 0 && (it->call == CALL_STOP || it->call == CALL_KILL)) {
 		item_clear(keeper, item);
 		launch_inside(""); /* that group is gone */
-		if (optional(driver_of(resource)->stop_end, keeper, resource, err))
+		rc = optional(driver_of(resource)->stop_end, keeper, resource, err);
+		if (rc && rc != STOP_UNCONFIRMED)
 			return OUTCOME_FAILED;
 	}
 	if (rc == CHECK_UNREACHED)

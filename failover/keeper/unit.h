@@ -27,12 +27,12 @@ int unit_name_stop(const char *name, struct err *err);
 /* A stop should follow in this process. */
 int unit_name_kill(const char *name, struct err *err);
 
-/* ---- unit_stray_io.c: a unit with its parts, as far as no package runs them. NULL passes, and so does all without systemd. ---- */
+/* ---- unit_stray_io.c: a unit with its triggers, as far as no package runs them. NULL passes, and so does all without systemd. ---- */
 
 /* RC_BUSY: one of them is in use. RC_UNSUPPORTED: systemd does not tell. */
 int unit_stray_probe(const char *name, struct err *err);
 
-/* Each acts on those that are in use. */
+/* Each acts on those that are in use. A stop fails with STOP_UNCONFIRMED, which does not cost the node. */
 int unit_stray_stop(const char *name, struct err *err);
 int unit_stray_kill(const char *name, struct err *err);
 

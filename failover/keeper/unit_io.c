@@ -579,11 +579,26 @@ static int units_prepare(const struct keeper *keeper, const struct resource *fro
 	return 0;
 }
 
-/* S11: it may have pulled in or triggered later ones. If the start has not reached them, they get no stop of their own. */
+static int agents_units_clear(const struct keeper *keeper, const struct resource *from,
+			      struct err *err)
+{
+	for (; from < resources_end(keeper); from++) {
+		const char *name = from->kind == RESOURCE_AGENT ? resource_use(from).unit : NULL;
+
+		if (was_killed)
+			unit_stray_kill(name, err);
+		if (unit_stray_stop(name, err))
+			return STOP_UNCONFIRMED;
+	}
+	return 0;
+}
+
+/* S11: it may have pulled in or triggered later ones, or those of later agents. If the start has not reached them,
+ * they get no stop of their own. */
 static int unit_stop(const struct keeper *keeper, const struct resource *unit, struct err *err)
 {
 	return permits_withdraw(keeper, unit, err) ?: alone_stop(keeper, unit, err)
-		       ?: units_clear(keeper, unit + 1, 0, err) ?: leftovers_tell(keeper, unit, err);
+		       ?: units_clear(keeper, unit + 1, 0, err) ?: agents_units_clear(keeper, unit, err) ?: leftovers_tell(keeper, unit, err);
 }
 
 const struct resource_driver unit_driver = {

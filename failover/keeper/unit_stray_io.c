@@ -21,28 +21,22 @@ static int one_visit(const char *name, unit_call *end, struct err *err)
 	return end(name, err);
 }
 
-/* Triggers come first, for they would start it again. */
+/* Triggers come first, for they would start it again. Its other parts may be anybody's, and are left to systemd. */
 static int whole_visit(const char *name, unit_call *end, struct err *err)
 {
-	json_t *parts, *value;
-	const char *part;
-	int rc;
+	char shown[SHOWN_BYTES];
+	struct names names;
+	struct err why;
+	int rc = 0;
 
 	if (!name || access("/run/systemd/units", F_OK) || permit_is_given(name))
 		return 0;
-	parts = json_object();
-	rc = unit_parts_add(name, parts, err);
-	json_object_foreach (parts, part, value) {
-		if (unit_is_trigger(part))
-			rc = rc ?: one_visit(part, end, err);
-	}
-	rc = rc ?: one_visit(name, end, err);
-	json_object_foreach (parts, part, value) {
-		if (!unit_is_trigger(part))
-			rc = rc ?: one_visit(part, end, err);
-	}
-	json_decref(parts);
-	return rc;
+	if (unit_properties_show(name, "--property=TriggeredBy", shown, err))
+		return err->rc;
+	FOR_EACH_NAME (trigger, &names, shown, "\nTriggeredBy=")
+		if (one_visit(trigger, end, &why))
+			rc = (*err = why).rc;
+	return one_visit(name, end, &why) ? (*err = why).rc : rc;
 }
 
 int unit_stray_probe(const char *name, struct err *err)
@@ -57,7 +51,7 @@ int unit_stray_probe(const char *name, struct err *err)
 
 int unit_stray_stop(const char *name, struct err *err)
 {
-	return whole_visit(name, unit_name_stop, err);
+	return whole_visit(name, unit_name_stop, err) ? STOP_UNCONFIRMED : 0;
 }
 
 /* systemctl fails for a unit without processes. The stop that follows decides. */

@@ -804,24 +804,32 @@ teardown_file() {
 # server NAME: an agent that sees only its own file
 server() { script "$1" 'case $1 in start) touch on ;; stop) rm -f on ;; monitor) [ -e on ] || exit 7 ;; esac'; }
 
-@test "S11: the parts of a server's unit end before the first resource, also while that unit is idle" {
+@test "S11: the socket of a server's idle unit ends before the first resource, and its other parts stay" {
 	unit dovecot 'ExecStart=/bin/sleep 1047'
-	unit indexer 'ExecStart=/bin/sh -c "sleep 1045 & exec sleep 1046"' KillMode=process '[Unit]' PartOf=dovecot.service
+	unit indexer 'ExecStart=/bin/sleep 1046' '[Unit]' PartOf=dovecot.service
 	unit_file dovecot.socket '[Socket]' ListenStream=/run/mail.sock
 	server dovecot
-	script first '! pgrep -xf "sleep 1045"'
+	script first '! /run/bin/systemctl is-active dovecot.socket'
 	inside systemctl daemon-reload
 	inside systemctl start dovecot.socket indexer
-	eventually pid_of 'sleep 1045'
 	text 'agent_name x' "agent_type ocf:$T/dovecot" | inside holdfast-keeper --probe | grep 'dovecot.socket is active'
 	start "external_pre_script $T/first" 'agent_name x' "agent_type ocf:$T/dovecot"
 	await '@(running|halted)*'
 	halt
-	run ! inside systemctl is-active dovecot.socket
+	pid_of '/bin/sleep 1046'
+}
+
+@test "S11: a server's unit ends with all its processes if the start fails before its agent" {
+	unit mariadb 'ExecStart=/bin/sh -c "sleep 1045 & exec sleep 1052"' KillMode=process
+	unit early Type=oneshot ExecStart=/bin/false '[Unit]' Wants=mariadb.service After=mariadb.service
+	server mysql
+	start 'systemd_unit early' 'agent_name x' "agent_type ocf:$T/mysql"
+	await 'halted start here none ended*'
+	is_gone 'sleep 1045'
 }
 
 @test "S11: a server's unit that was pulled in ends with the agent, also if its stop hangs" {
-	unit slapd 'ExecStart=/bin/sleep 1048' "ExecStop=/bin/sh -c '[ ! -e $T/hangs ] || sleep 1049'"
+	unit slapd 'ExecStart=/bin/sleep 1048' "ExecStop=/bin/sh -c '[ ! -e $T/hangs ] || sleep 1049'" TimeoutStopSec=1h
 	unit wanting 'ExecStart=/bin/sleep 1050' '[Unit]' Wants=slapd.service After=slapd.service
 	server slapd
 	for _ in 1 2; do
@@ -834,9 +842,13 @@ server() { script "$1" 'case $1 in start) touch on ;; stop) rm -f on ;; monitor)
 }
 
 @test "S11: a server's unit that refuses its stop gives leftovers; one that a package runs is spared" {
-	unit apache2 'ExecStart=/bin/sleep 1051' '[Unit]' RefuseManualStop=yes
+	unit apache2 Type=oneshot RemainAfterExit=yes ExecStart=/bin/true '[Unit]' RefuseManualStop=yes
 	server apache
+	start 'agent_name x' "agent_type ocf:$T/apache"
+	await 'running*'
 	inside systemctl start apache2
+	halt 'none halt'
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
 	start 'agent_name x' "agent_type ocf:$T/apache"
 	await '@(running|halted*ended)*'
 	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
