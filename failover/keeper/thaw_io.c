@@ -15,10 +15,28 @@
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/storage.h"
 #include "host/clock.h"
+#include "host/mapping.h"
 #include "host/mounted.h"
 #include "host/trust.h"
 
-enum { THAW_MS = 500 };
+enum { THAW_MS = 500, SUSPENDED_MS = 5000, AGAIN_MS = 20 };
+
+/* LVM suspends a volume for a moment, and resumes it itself. Returns 0 if it stays suspended. */
+static int suspension_end(const char *number)
+{
+	const mono_t until = mono_add_ms(clock_now(), SUSPENDED_MS);
+	int is_resumed;
+
+	while (mapping_is_suspended(number) && mono_before(clock_now(), until))
+		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
+	if (!mapping_is_suspended(number))
+		return 1;
+	is_resumed = mapping_resume(number);
+	keeper_say("device %s: %s", number,
+		   is_resumed ? "was suspended, and is resumed"
+			      : "is suspended; see dmsetup info, and dmsetup resume");
+	return is_resumed;
+}
 
 /* The mark of a mount begins with its device. Its path may be old, for a user may have renamed a folder on it. */
 static void mark_thaw(char *mark)
@@ -28,7 +46,7 @@ static void mark_thaw(char *mark)
 	int folder;
 
 	mark[strcspn(mark, " ")] = '\0';
-	if (!strchr(mark, ':') || !mounted_find(mark, point, sizeof point))
+	if (!strchr(mark, ':') || !suspension_end(mark) || !mounted_find(mark, point, sizeof point))
 		return;
 	folder = trust_folder_open(point, 0, NULL, &ignored);
 	if (folder < 0)
@@ -55,7 +73,8 @@ void storage_thaw(const struct keeper *keeper, const struct resource *resource)
 	end.fd = pidfd_open(pid, 0);
 	if (end.fd < 0)
 		return;
-	poll(&end, 1, THAW_MS);
+	mark[strcspn(mark, " ")] = '\0';
+	poll(&end, 1, mapping_is_suspended(mark) ? SUSPENDED_MS + 2 * THAW_MS : THAW_MS);
 	close(end.fd);
 }
 

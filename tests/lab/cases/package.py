@@ -62,7 +62,7 @@ class Served(Pair):
         super().__init__(lab, f"--watchdog {watchdog_seconds} --guard db=/dev/sda",
                          luns=[*(lab.lun(64) for _ in range(1 + spare_luns)), *(lab.disk(32) for _ in range(spare_disks))],
                          member_seconds=40,
-                         files={**FILES, **lab.unpacked(["/sbin/lvm"]), **lab.modules(["dm_snapshot"])},
+                         files={**FILES, **lab.unpacked(["/sbin/lvm", "/sbin/dmsetup"]), **lab.modules(["dm_snapshot"])},
                          programs=["fsck", "fsck.ext4", "mkfs.ext4", "mount", "umount", "blkid", "realpath"], **options)
 
     def booted(self, guest):
@@ -136,7 +136,7 @@ def volumes(lab):
     lab.check(not any("takes the disks away" in line.text for line in a.marks), "a keeps its lock to the end")
 
 
-@case("a group moves after vgextend, and while LVM asks questions", bound=1200, guests=2)
+@case("a group moves after vgextend, and while LVM asks questions; a suspended volume stops", bound=1200, guests=2)
 def upkeep(lab):
     pair = Served(lab, 30, spare_disks=2)
     a, b = pair.a, pair.b
@@ -151,6 +151,8 @@ def upkeep(lab):
     lab.check(any("gets SIGINT" in line.text for line in b.marks), "the question about its own group is ended")
     lab.check(not any("has failed" in line.text or "timed out" in line.text for line in b.marks), "the stop succeeds")
     b.run("pidof lvm")
+    a.run("dmsetup suspend shared--data-rows && holdfast package stop db", within=PATIENCE)
+    lab.check(any("is resumed" in line.text for line in a.marks), "a volume that is suspended is resumed for the stop")
 
 
 @case("a disk is known by its identifier: under names that no node sees together, and as /dev/sgN",

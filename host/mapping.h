@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: GPL-2.0-or-later
+ *
+ * mapping.h - devices of the device mapper that somebody has suspended. Caller: the keeper, before an unmount.
+ *
+ * `number` is "MAJOR:MINOR".
+ */
+#ifndef HOLDFAST_MAPPING_H
+#define HOLDFAST_MAPPING_H
+
+/* It does not wait. 0 for any other device. */
+int mapping_is_suspended(const char *number);
+
+/* Returns whether it was resumed. One with a new table is not: its change may be half made. This may wait for the disk. */
+int mapping_resume(const char *number);
+
+#endif
