@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "host/disk_identity.h"
@@ -56,6 +57,30 @@ static void tag_path(const char *name, size_t tag, char path[PATH_MAX])
 			used += (size_t)snprintf(path + used, PATH_MAX - used, "\\x%02x", c);
 	}
 	path[used] = '\0';
+}
+
+int device_link_tag(const char *name, char *tag, size_t size)
+{
+	static const char *const kinds[] = { "UUID=", "LABEL=", "PARTUUID=", "PARTLABEL=" };
+	char folder[PATH_MAX];
+
+	for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++) {
+		size_t used = (size_t)snprintf(tag, size, "%s", kinds[k]);
+
+		tag_path(kinds[k], used - 1, folder);
+		if (strncmp(name, folder, strlen(folder)) != 0)
+			continue;
+		for (name += strlen(folder); *name && used + 1 < size; name++, used++) {
+			tag[used] = *name;
+			if (strncmp(name, "\\x", 2) == 0 && name[2] && name[3]) {
+				tag[used] = (char)strtol((char[]){ name[2], name[3], 0 }, NULL, 16);
+				name += 3;
+			}
+		}
+		tag[used] = '\0';
+		return 1;
+	}
+	return 0;
 }
 
 int device_name_number(const char *name, char number[DEVICE_NUMBER_BYTES])

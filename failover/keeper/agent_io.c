@@ -648,10 +648,11 @@ static int remains_end(const struct keeper *keeper, const struct resource *resou
 	return agent_address_end(resource, err) ?: file_system_agent_end(keeper, resource, err) ?: unit_stray_stop(resource_use(resource).unit, err);
 }
 
-/* Filesystem misses some users, as those in a subvolume of btrfs. */
+/* Filesystem misses some users, as those in a subvolume of btrfs. LVM-activate ends none. */
 static int remains_force(const struct keeper *keeper, const struct resource *resource,
 			 struct err *err)
 {
+	volumes_agent_free(keeper, resource);
 	return file_system_agent_end(keeper, resource, err)
 		       ?: unit_stray_kill(resource_use(resource).unit, err);
 }

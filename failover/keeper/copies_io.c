@@ -7,6 +7,7 @@
  */
 #include <string.h>
 
+#include "failover/client/device_name_io.h"
 #include "failover/keeper/storage.h"
 #include "host/device.h"
 
@@ -123,6 +124,23 @@ int storage_tag_check(const char *tag, struct err *err)
 		first = path;
 	}
 	return 0;
+}
+
+int storage_link_check(const struct keeper *keeper, const char *name, struct err *err)
+{
+	char tag[PATH_MAX], linked[DEVICE_NUMBER_BYTES], found[DEVICE_NUMBER_BYTES];
+	struct search search = { .tag = tag, .is_top_only = 1, .err = err };
+
+	if (!device_link_tag(name, tag, sizeof tag) || guarded_search(keeper, &search))
+		return search.rc;
+	if (!search.found[0])
+		return storage_tag_check(tag, err);
+	if (device_number(name, linked, err) || device_number(search.found, found, err))
+		return err->rc;
+	if (strcmp(linked, found) == 0)
+		return 0;
+	return err_set(err, RC_CONFIG, "name the device as /dev/disk/by-id or /dev/mapper has it",
+		       "%.200s: does not lead to the guarded %.200s", name, search.found);
 }
 
 int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err)

@@ -64,7 +64,8 @@ int file_system_agent_is_mounted(const struct keeper *keeper, const struct resou
 
 /* ---- thaw_io.c ---- */
 
-/* Undo fsfreeze(8), if the package has mounted a device for this resource. It takes half a second at most. */
+/* Undo fsfreeze(8), if the package has mounted a device for this resource. It takes half a second at most;
+ * or 6 s to undo dmsetup suspend. */
 void storage_thaw(const struct keeper *keeper, const struct resource *resource);
 
 /* The same for all that its programs may write to, again and again from that moment until the caller ends. It does not wait. */
@@ -83,6 +84,9 @@ int storage_guards_have(const struct keeper *keeper, const char *tag);
 /* RC_CONFIG: several disks of this node have the tag. */
 int storage_tag_check(const char *tag, struct err *err);
 
+/* RC_CONFIG: the name is udev's link for a tag, and may lead to a copy. */
+int storage_link_check(const struct keeper *keeper, const char *name, struct err *err);
+
 /* RC_CONFIG: the device is not guarded, but has the UUID of one that is. */
 int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err);
 
@@ -98,6 +102,9 @@ void storage_unmark(const struct keeper *keeper, const struct resource *resource
 
 /* The package's volume group in which this path names a volume; NULL: none. */
 const struct resource *volumes_of(const struct keeper *keeper, const char *path);
+
+/* For an agent of LVM whose stop has failed: end what keeps its guarded volumes active. Others may be the machine's. */
+void volumes_agent_free(const struct keeper *keeper, const struct resource *agent);
 
 /* Is that volume of the group active on this machine, or with NULL any? */
 int volumes_are_active(const char *group, const char *volume);

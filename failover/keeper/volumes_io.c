@@ -414,6 +414,26 @@ static int volume_close(const struct volume *it, const void *signal)
 	return 0;
 }
 
+static int guarded_free(const struct volume *it, const void *keeper)
+{
+	if (!is_unguarded(it, keeper)) {
+		volume_unmount(it, keeper);
+		mounts_openers_end(it->number, it->node, SIGKILL);
+	}
+	return 0;
+}
+
+void volumes_agent_free(const struct keeper *keeper, const struct resource *agent)
+{
+	const struct resource_use use = resource_use(agent);
+
+	if (!use.group)
+		return;
+	volumes_lock_free(keeper, use.group);
+	volumes_any(&(struct choice){ .group = use.group, .volume = use.volume }, guarded_free,
+		    keeper);
+}
+
 /* A selection waits for the lock of every group. So the name is used, unless it now means another group too (S12). */
 static const char *group_argument(const struct choice *choice, char selection[PREFIX_BYTES])
 {

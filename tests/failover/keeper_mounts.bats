@@ -347,7 +347,7 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	[[ $(ask read) == halted*'LABEL=twin: both'* ]]
 }
 
-@test "S12: a label is refused until udev's link leads to its disk" {
+@test "S12: a label is refused until udev's link leads to its disk, and that link while a copy is there" {
 	local one other first second mount=('fs_name LABEL=twin' 'fs_directory /run/twin' 'fs_type ext4')
 	twins
 	script findfs "echo $one"
@@ -360,6 +360,11 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	PATH=$T:$PATH run ! validate "${mount[@]}"
 	inside ln -sf "$one" /dev/disk/by-label/twin
 	PATH=$T:$PATH validate "${mount[@]}"
+	mount[0]='fs_name /dev/disk/by-label/twin'
+	PATH=$T:$PATH validate "${mount[@]}"
+	script blkid "exec $(command -v blkid) \"\$@\" $one $other"
+	PATH=$T:$PATH run ! validate "${mount[@]}"
+	[[ $output == *'LABEL=twin: both'* ]]
 	inside umount /dev/disk
 	rmdir --ignore-fail-on-non-empty /dev/disk
 	exec {first}<&- {second}<&-

@@ -239,6 +239,15 @@ static void a_stop_goes_by_the_name_only_while_that_means_this_group_alone(void 
 	}
 }
 
+static void the_volumes_of_an_agent_are_freed_too(void **state)
+{
+	(void)state;
+	mapped_uuid = "LVM-u1";
+	is_mounted = is_open = is_locked = 1;
+	volumes_agent_free(&nobody, &group);
+	assert_false(is_mounted || is_open || is_locked);
+}
+
 static void a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection(void **state)
 {
 	(void)state;
@@ -293,6 +302,7 @@ int main(void)
 		cmocka_unit_test(a_group_on_a_copy_or_on_a_foreign_disk_is_not_touched),
 		cmocka_unit_test(a_group_that_is_active_outside_its_package_is_refused),
 		cmocka_unit_test(a_stop_ends_who_uses_a_volume),
+		cmocka_unit_test(the_volumes_of_an_agent_are_freed_too),
 		cmocka_unit_test(a_stop_goes_by_the_name_only_while_that_means_this_group_alone),
 		cmocka_unit_test(
 			a_volume_that_has_left_the_guarded_disks_needs_more_than_an_ejection),
