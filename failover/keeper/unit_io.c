@@ -582,15 +582,18 @@ static int units_prepare(const struct keeper *keeper, const struct resource *fro
 static int agents_units_clear(const struct keeper *keeper, const struct resource *from,
 			      struct err *err)
 {
+	struct err why;
+	int rc = 0;
+
 	for (; from < resources_end(keeper); from++) {
 		const char *name = from->kind == RESOURCE_AGENT ? resource_use(from).unit : NULL;
 
-		if (was_killed)
-			unit_stray_kill(name, err);
-		if (unit_stray_stop(name, err))
-			return STOP_UNCONFIRMED;
+		if (was_killed ? unit_stray_kill(name, &why) : unit_stray_stop(name, &why)) {
+			*err = why;
+			rc = STOP_UNCONFIRMED;
+		}
 	}
-	return 0;
+	return rc;
 }
 
 /* S11: it may have pulled in or triggered later ones, or those of later agents. If the start has not reached them,

@@ -844,6 +844,12 @@ server() { script "$1" 'case $1 in start) touch on ;; stop) rm -f on ;; monitor)
 @test "S11: a server's unit that refuses its stop gives leftovers; one that a package runs is spared" {
 	unit apache2 Type=oneshot RemainAfterExit=yes ExecStart=/bin/true '[Unit]' RefuseManualStop=yes
 	server apache
+	unit puller Type=oneshot ExecStart=/bin/false '[Unit]' Wants=apache2.service After=apache2.service
+	unit rival Type=oneshot RemainAfterExit=yes ExecStart=/bin/true '[Unit]' Conflicts=apache2.service
+	start 'systemd_unit puller' 'agent_name x' "agent_type ocf:$T/apache"
+	await 'halted*ended*'
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+	inside systemctl start rival
 	start 'agent_name x' "agent_type ocf:$T/apache"
 	await 'running*'
 	inside systemctl start apache2
@@ -864,4 +870,23 @@ server() { script "$1" 'case $1 in start) touch on ;; stop) rm -f on ;; monitor)
 	server nginx
 	PATH=$T:$PATH start 'agent_name x' "agent_type ocf:$T/nginx"
 	await 'halted start here none*does not tell whether nginx runs*'
+}
+
+@test "S11: the start and the halt wait for the parts that stop with a server's unit" {
+	unit nginx Type=oneshot RemainAfterExit=yes ExecStart=/bin/true '[Unit]' Wants=worker.service
+	unit worker 'ExecStart=/bin/sleep 1053' KillSignal=SIGCONT TimeoutStopSec=1h '[Unit]' PartOf=nginx.service Before=nginx.service
+	server nginx
+	inside systemctl daemon-reload
+	inside systemctl start nginx
+	start 'fs_name tmpfs' 'fs_type tmpfs' "fs_directory $T/data" 'agent_name x' "agent_type ocf:$T/nginx"
+	eventually inside sh -c 'systemctl is-active worker | grep deactivating'
+	halt '*'
+	inside jq -e .has_leftovers==1 "/run/holdfast/packages/$P/report"
+	inside systemctl kill worker
+	start 'agent_name x' "agent_type ocf:$T/nginx"
+	await 'running*'
+	inside systemctl start nginx
+	ask tell halted stop_ms=4000
+	await 'halted*ended*'
+	is_gone '/bin/sleep 1053'
 }
