@@ -222,10 +222,11 @@ static void daemons_wait_allow(const struct keeper_core *core, unsigned item)
 	setenv("HOLDFAST_WAIT_UNTIL", until, 1);
 }
 
-/* A backup may soon thaw them itself. So a program waits for that during half of the time for its stop. */
+/* A backup may soon thaw them itself. So a program waits for that during half of the time for its stop.
+ * The user of one mount may hang on another, so an unmount that lasts thaws all. */
 static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *core, unsigned item)
 {
-	enum { KILLED_MS = 300 };
+	enum { KILLED_MS = 300, BUSY_MS = 1000 };
 	const struct resource *resource = &keeper->package->resources[item - 1];
 	const struct keep_item *it = &core->items[item];
 	const mono_t until = call_until(core, it);
@@ -238,6 +239,8 @@ static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *c
 			keeper, mono_add_ms(core->now, it->call == CALL_STOP
 							       ? mono_left_ms(core->now, until) / 2
 							       : KILLED_MS));
+	else if (resource->kind == RESOURCE_FILE_SYSTEM)
+		storage_thaw_from(keeper, mono_add_ms(core->now, BUSY_MS));
 }
 
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,

@@ -38,7 +38,8 @@ static int bearers_list(const char *tag, const char *path, char *out, size_t siz
 
 static int ambiguous(const char *tag, const char *one, const char *other, struct err *err)
 {
-	return err_set(err, RC_CONFIG, "name the device as /dev/disk/by-id or /dev/mapper has it",
+	return err_set(err, RC_CONFIG,
+		       "see lsblk; name it as /dev/disk/by-id has it, or as /dev/GROUP/VOLUME",
 		       "%s: both %.200s and %.200s have it", tag, one, other);
 }
 
@@ -128,19 +129,22 @@ int storage_tag_check(const char *tag, struct err *err)
 
 int storage_link_check(const struct keeper *keeper, const char *name, struct err *err)
 {
-	char tag[PATH_MAX], linked[DEVICE_NUMBER_BYTES], found[DEVICE_NUMBER_BYTES];
+	char tag[PATH_MAX], line[8] = "", linked[DEVICE_NUMBER_BYTES], found[DEVICE_NUMBER_BYTES];
 	struct search search = { .tag = tag, .is_top_only = 1, .err = err };
 
-	if (!device_link_tag(name, tag, sizeof tag) || guarded_search(keeper, &search))
-		return search.rc;
+	if (!device_link_tag(name, tag, sizeof tag))
+		return 0;
+	if (device_number(name, linked, err) || bearers_list(tag, name, line, sizeof line, err) ||
+	    guarded_search(keeper, &search))
+		return err->rc;
+	if (!line[0])
+		return err_set(err, RC_CONFIG, "run udevadm trigger",
+			       "%.200s: leads to a device that no longer has that tag", name);
 	if (!search.found[0])
 		return storage_tag_check(tag, err);
-	if (device_number(name, linked, err) || device_number(search.found, found, err))
+	if (device_number(search.found, found, err))
 		return err->rc;
-	if (strcmp(linked, found) == 0)
-		return 0;
-	return err_set(err, RC_CONFIG, "name the device as /dev/disk/by-id or /dev/mapper has it",
-		       "%.200s: does not lead to the guarded %.200s", name, search.found);
+	return strcmp(linked, found) == 0 ? 0 : ambiguous(tag, name, search.found, err);
 }
 
 int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err)

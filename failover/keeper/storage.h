@@ -65,7 +65,7 @@ int file_system_agent_is_mounted(const struct keeper *keeper, const struct resou
 /* ---- thaw_io.c ---- */
 
 /* Undo fsfreeze(8), if the package has mounted a device for this resource. It takes half a second at most;
- * or 6 s to undo dmsetup suspend. */
+ * or 3 s to undo dmsetup suspend. */
 void storage_thaw(const struct keeper *keeper, const struct resource *resource);
 
 /* The same for all that its programs may write to, again and again from that moment until the caller ends. It does not wait. */

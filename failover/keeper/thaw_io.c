@@ -19,12 +19,12 @@
 #include "host/mounted.h"
 #include "host/trust.h"
 
-enum { THAW_MS = 500, SUSPENDED_MS = 5000, AGAIN_MS = 20 };
+enum { THAW_MS = 500, SUSPENDED_MS = 2000, AGAIN_MS = 20 };
 
 /* LVM suspends a volume for a moment, and resumes it itself. Returns 0 if it stays suspended. */
-static int suspension_end(const char *number)
+static int suspension_end(const char *number, mono_t since)
 {
-	const mono_t until = mono_add_ms(clock_now(), SUSPENDED_MS);
+	const mono_t until = mono_add_ms(since, SUSPENDED_MS);
 	int is_resumed;
 
 	while (mapping_is_suspended(number) && mono_before(clock_now(), until))
@@ -39,14 +39,15 @@ static int suspension_end(const char *number)
 }
 
 /* The mark of a mount begins with its device. Its path may be old, for a user may have renamed a folder on it. */
-static void mark_thaw(char *mark)
+static void mark_thaw(char *mark, mono_t since)
 {
 	char point[PATH_MAX];
 	struct err ignored;
 	int folder;
 
 	mark[strcspn(mark, " ")] = '\0';
-	if (!strchr(mark, ':') || !suspension_end(mark) || !mounted_find(mark, point, sizeof point))
+	if (!strchr(mark, ':') || !suspension_end(mark, since) ||
+	    !mounted_find(mark, point, sizeof point))
 		return;
 	folder = trust_folder_open(point, 0, NULL, &ignored);
 	if (folder < 0)
@@ -67,7 +68,7 @@ void storage_thaw(const struct keeper *keeper, const struct resource *resource)
 		return;
 	pid = fork();
 	if (pid == 0) {
-		mark_thaw(mark);
+		mark_thaw(mark, clock_now());
 		_exit(0);
 	}
 	end.fd = pidfd_open(pid, 0);
@@ -100,7 +101,7 @@ void storage_thaw_from(const struct keeper *keeper, mono_t from)
 			char mark[DEVICE_NUMBER_BYTES] = "";
 
 			if (readlink(marks.gl_pathv[i], mark, sizeof mark - 1) > 0)
-				mark_thaw(mark);
+				mark_thaw(mark, from);
 		}
 	}
 	_exit(0);

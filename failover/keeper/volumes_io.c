@@ -41,13 +41,14 @@ static const char *name_skip(const char *name, const char *mapped)
 	return mapped;
 }
 
-/* `volume` NULL: any. */
-static int is_volume_of(const char *group, const char *volume, const char *mapped)
+/* `volume` NULL: any. `layer`: "", or the ending of an inner part. */
+static int is_volume_of(const char *group, const char *volume, const char *layer,
+			const char *mapped)
 {
 	mapped = name_skip(group, mapped);
 	if (!mapped || mapped[0] != '-' || mapped[1] == '-')
 		return 0;
-	return !volume || ((mapped = name_skip(volume, mapped + 1)) && !*mapped);
+	return !volume || ((mapped = name_skip(volume, mapped + 1)) && strcmp(mapped, layer) == 0);
 }
 
 static const char *group_name(const struct resource *resource)
@@ -66,7 +67,7 @@ const struct resource *volumes_of(const struct keeper *keeper, const char *path)
 		snprintf(folder, sizeof folder, "/dev/%s/", group_name(resource));
 		if (strncmp(path, folder, strlen(folder)) == 0 ||
 		    (strncmp(path, "/dev/mapper/", 12) == 0 &&
-		     is_volume_of(group_name(resource), NULL, path + 12)))
+		     is_volume_of(group_name(resource), NULL, "", path + 12)))
 			return resource;
 	}
 	return NULL;
@@ -94,6 +95,7 @@ struct choice {
 	const char *group, *volume; /* NULL: any volume */
 	/* Of the group, as LVM prints it; then its name does not count. "": not known. */
 	char uuid[UUID_BYTES];
+	int has_snapshots; /* those that LVM deactivates with `volume` */
 	int is_strict; /* S1: a mapping that cannot be read is none of them. Otherwise it may be one. */
 };
 
@@ -106,7 +108,24 @@ static int is_chosen(const struct choice *choice, const char *name, const char *
 	for (const char *at = choice->uuid; *at; at++)
 		if (*at != '-' && *at != *uuid++)
 			return 0;
-	return choice->uuid[0] || is_volume_of(choice->group, choice->volume, name);
+	return choice->uuid[0] || is_volume_of(choice->group, choice->volume, "", name);
+}
+
+static int is_its_snapshot(const struct choice *choice, const char *folder)
+{
+	char pattern[PATH_MAX], name[PREFIX_BYTES];
+	glob_t below = { 0 };
+	int is_so = 0;
+
+	if (!choice->has_snapshots || !choice->volume)
+		return 0;
+	snprintf(pattern, sizeof pattern, "%s/slaves/dm-*", folder);
+	glob(pattern, 0, NULL, &below);
+	for (size_t i = 0; i < below.gl_pathc; i++)
+		is_so |= mapping_read(below.gl_pathv[i], "dm/name", name) &&
+			 is_volume_of(choice->group, choice->volume, "-real", name);
+	globfree(&below);
+	return is_so;
 }
 
 /* S12: the mark has the UUID, for a group can be renamed, or get a namesake. Returns whether there is a mark. */
@@ -141,7 +160,7 @@ static int volumes_any(const struct choice *choice,
 				    mapping_read(folder, "dev", it.number);
 
 		is_unknown |= !is_read;
-		if (!is_read || !is_chosen(choice, name, uuid))
+		if (!is_read || !(is_chosen(choice, name, uuid) || is_its_snapshot(choice, folder)))
 			continue;
 		snprintf(it.node, sizeof it.node, "/dev%s", strrchr(folder, '/'));
 		is_true |= !test || test(&it, context);
@@ -430,8 +449,9 @@ void volumes_agent_free(const struct keeper *keeper, const struct resource *agen
 	if (!use.group)
 		return;
 	volumes_lock_free(keeper, use.group);
-	volumes_any(&(struct choice){ .group = use.group, .volume = use.volume }, guarded_free,
-		    keeper);
+	volumes_any(
+		&(struct choice){ .group = use.group, .volume = use.volume, .has_snapshots = 1 },
+		guarded_free, keeper);
 }
 
 /* A selection waits for the lock of every group. So the name is used, unless it now means another group too (S12). */

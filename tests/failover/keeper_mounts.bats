@@ -365,6 +365,9 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	script blkid "exec $(command -v blkid) \"\$@\" $one $other"
 	PATH=$T:$PATH run ! validate "${mount[@]}"
 	[[ $output == *'LABEL=twin: both'* ]]
+	inside ln -s "$one" '/dev/disk/by-label/former\x20name'
+	PATH=$T:$PATH run ! validate 'fs_name /dev/disk/by-label/former\x20name' "${mount[@]:1}"
+	[[ $output == *'no longer has that tag'* ]]
 	inside umount /dev/disk
 	rmdir --ignore-fail-on-non-empty /dev/disk
 	exec {first}<&- {second}<&-
@@ -561,4 +564,16 @@ finds() {
 	[[ $output == *'agent x does not tell'* ]]
 	finds 'the server of agent y runs' "${ailing[@]}" 'agent_name y' "agent_type ocf:$T/redis"
 	finds 'the server of agent y runs' 'agent_name y' "agent_type ocf:$T/redis" "${ailing[@]}"
+}
+
+@test "S11: an unmount thaws the other file system on which its user hangs" {
+	local one other first second
+	twins
+	start "fs_name $one" 'fs_directory /run/cold' "fs_name $other" 'fs_directory /run/used'
+	await 'running*'
+	inside fsfreeze --freeze /run/cold
+	inside sh -c 'cd /run/used && exec mkdir /run/cold/x' &
+	eventually pid_of 'mkdir /run/cold/x'
+	halt || { inside fsfreeze --unfreeze /run/cold && false; }
+	exec {first}<&- {second}<&-
 }

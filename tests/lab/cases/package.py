@@ -46,6 +46,15 @@ FILES = {
     f"{service_manager.UNITS}/user.service":
         "[Unit]\nAfter=multi-user.target\n[Service]\nExecStart=/bin/sleep 10000\n"
         "ExecStop=/bin/sh -c 'echo its user finds rows $$(systemctl is-active rows) >/dev/mark'\n",
+    "/etc/agent.conf": "package_name db\nnode_name a\nscript_log_file /run/log.txt\nagent_name lv\nagent_type ocf:/bin/LVM-activate\n"
+                       "agent_parameter vgname shared-data\nagent_parameter lvname rows\nagent_start_timeout 240\nagent_halt_timeout 240\n",
+    "/bin/LVM-activate": """#!/bin/sh
+case $1 in
+start) lvm lvchange -ay shared-data/rows ;;
+stop) lvm lvchange -an shared-data/rows ;;
+monitor) [ -e /dev/shared-data/rows ] || exit 7 ;;
+esac
+""",
     "/bin/row": """#!/bin/sh
 read -r row || exit
 if echo $row >>rows && sync rows; then echo stored $row on $HOSTNAME; else echo work fails >/dev/mark; fi
@@ -153,6 +162,11 @@ def upkeep(lab):
     b.run("pidof lvm")
     a.run("dmsetup suspend shared--data-rows && holdfast package stop db", within=PATIENCE)
     lab.check(any("is resumed" in line.text for line in a.marks), "a volume that is suspended is resumed for the stop")
+    a.run("holdfast package remove --yes db && holdfast package add /etc/agent.conf && "
+          "lvm lvcreate -s -L 8M -n backup shared-data/rows /dev/sda && mkdir /backup && "
+          "mount -o ro /dev/shared-data/backup /backup", within=2 * PATIENCE)
+    a.run("holdfast package stop db; ! ls /sys/block/sda/holders | grep .", within=PATIENCE)
+    lab.check(not any("is blocked" in line.text for line in a.marks), "a mounted snapshot does not block the stop of an agent")
 
 
 @case("a disk is known by its identifier: under names that no node sees together, and as /dev/sgN",
