@@ -8,9 +8,6 @@
 #include "failover/client/permit_io.h"
 #include "failover/keeper/keeper.h"
 #include "failover/keeper/unit.h"
-#include "host/clock.h"
-
-enum { AGAIN_MS = 50 };
 
 enum deed { LOOK, STOP, KILL };
 
@@ -27,36 +24,21 @@ static int one_visit(const char *name, enum deed deed, struct err *err)
 	return unit_name_stop(name, err);
 }
 
-/* RC_BUSY: systemd is stopping a part. Any other may be anybody's, and is left alone. */
+/* S11: systemctl does not wait for the parts that stop with it. One without a stop job may be anybody's, and is left alone. */
 static int parts_visit(const char *name, enum deed deed, struct err *err)
 {
 	json_t *parts = json_object(), *value;
-	char shown[SHOWN_BYTES];
 	int rc = unit_parts_add(name, parts, err);
+	char jobs[SHOWN_BYTES];
 	const char *part;
+	struct err why;
 
 	json_object_foreach (parts, part, value) {
-		if (rc || permit_is_given(part))
-			continue;
-		rc = unit_properties_show(part, "--property=ActiveState", shown, err);
-		if (rc || !strstr(shown, "\nActiveState=deactivating\n"))
-			continue;
-		if (deed == KILL && !strchr(part, '*'))
-			systemctl("kill", "--signal=KILL", part, NULL, err);
-		rc = err_set(err, RC_BUSY, "wait for that", "unit %.100s is still stopping", part);
+		if (systemctl("list-jobs", "--no-legend", part, jobs, &why) ||
+		    (strstr(jobs, " stop ") && one_visit(part, deed, &why)))
+			rc = rc ?: (*err = why).rc;
 	}
 	json_decref(parts);
-	return rc;
-}
-
-/* S11: systemctl does not wait for them. One may have begun when another had ended, so two looks must find none.
- * The keeper's deadline ends this wait. */
-static int parts_await(const char *name, enum deed deed, struct err *err)
-{
-	int rc;
-
-	while ((rc = parts_visit(name, deed, err) ?: parts_visit(name, deed, err)) == RC_BUSY)
-		clock_sleep_until(mono_add_ms(clock_now(), AGAIN_MS));
 	return rc;
 }
 
@@ -77,9 +59,7 @@ static int whole_visit(const char *name, enum deed deed, struct err *err)
 			rc = (*err = why).rc;
 	if (one_visit(name, deed, &why) && !rc)
 		rc = (*err = why).rc;
-	if (rc)
-		return rc;
-	return deed == LOOK ? parts_visit(name, deed, err) : parts_await(name, deed, err);
+	return parts_visit(name, deed, &why) && !rc ? (*err = why).rc : rc;
 }
 
 int unit_stray_probe(const char *name, struct err *err)

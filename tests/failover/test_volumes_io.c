@@ -33,7 +33,7 @@ static int is_marked;
 /* The first of two mappings. They are active while they have a UUID, and a user keeps them so. */
 static char mapped_path[32] = "/guarded";
 static const char *mapped_uuid;
-static int is_mounted, is_open, is_swap, lvm_status, is_locked, has_old_hints;
+static int is_mounted, is_open, is_swap, lvm_status, is_locked, has_old_hints, is_nothing_guarded;
 static const char *stopped_by = "vg_uuid=\"u-1";
 
 int unlink(const char *path)
@@ -122,7 +122,7 @@ int storage_guards_have(const struct keeper *keeper, const char *tag)
 int storage_is_guarded(const struct keeper *keeper, const char *path)
 {
 	(void)keeper;
-	return strstr(path, "/guarded") != NULL;
+	return !is_nothing_guarded && strstr(path, "/guarded");
 }
 
 int storage_owner_check(const struct keeper *keeper, const char *path, struct err *err)
@@ -243,7 +243,10 @@ static void the_volumes_of_an_agent_are_freed_too(void **state)
 {
 	(void)state;
 	mapped_uuid = "LVM-u1";
-	is_mounted = is_open = is_locked = 1;
+	is_mounted = is_open = is_locked = is_nothing_guarded = 1;
+	volumes_agent_free(&nobody, &group);
+	assert_true(is_mounted && is_open);
+	is_nothing_guarded = 0;
 	volumes_agent_free(&nobody, &group);
 	assert_false(is_mounted || is_open || is_locked);
 }

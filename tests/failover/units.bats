@@ -817,6 +817,11 @@ server() { script "$1" 'case $1 in start) touch on ;; stop) rm -f on ;; monitor)
 	await '@(running|halted)*'
 	halt
 	pid_of '/bin/sleep 1046'
+	inside systemctl start dovecot.socket
+	inside install -D /dev/null /run/holdfast/units/dovecot.socket
+	start 'agent_name x' "agent_type ocf:$T/dovecot"
+	await 'running*'
+	inside systemctl is-active dovecot.socket
 }
 
 @test "S11: a server's unit ends with all its processes if the start fails before its agent" {
