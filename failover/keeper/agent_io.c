@@ -652,9 +652,9 @@ static int remains_end(const struct keeper *keeper, const struct resource *resou
 static int remains_force(const struct keeper *keeper, const struct resource *resource,
 			 struct err *err)
 {
+	unit_stray_kill(resource_use(resource).unit);
 	volumes_agent_free(keeper, resource);
-	return file_system_agent_end(keeper, resource, err)
-		       ?: unit_stray_kill(resource_use(resource).unit, err);
+	return file_system_agent_end(keeper, resource, err);
 }
 
 const struct resource_driver agent_driver = {

@@ -369,8 +369,10 @@ static int unit_kill(const struct keeper *keeper, const struct resource *unit, s
 	systemctl("kill", "--signal=KILL", unit->name, NULL, err);
 	whole_end(keeper, unit, name_kill, err);
 	while (++unit < resources_end(keeper))
-		if (unit->kind == RESOURCE_UNIT && whole_probe(keeper, unit, err) &&
-		    whole_end(keeper, unit, later_kill, err))
+		if (unit->kind == RESOURCE_AGENT)
+			unit_stray_kill(resource_use(unit).unit);
+		else if (unit->kind == RESOURCE_UNIT && whole_probe(keeper, unit, err) &&
+			 whole_end(keeper, unit, later_kill, err))
 			rc = err->rc;
 	return rc;
 }
@@ -588,7 +590,7 @@ static int agents_units_clear(const struct keeper *keeper, const struct resource
 	for (; from < resources_end(keeper); from++) {
 		const char *name = from->kind == RESOURCE_AGENT ? resource_use(from).unit : NULL;
 
-		if (was_killed ? unit_stray_kill(name, &why) : unit_stray_stop(name, &why)) {
+		if (unit_stray_stop(name, &why)) {
 			*err = why;
 			rc = STOP_UNCONFIRMED;
 		}

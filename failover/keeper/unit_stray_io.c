@@ -19,9 +19,10 @@ static int one_visit(const char *name, enum deed deed, struct err *err)
 	if (rc != RC_BUSY || deed == LOOK)
 		return rc;
 	keeper_say("unit %s: runs outside the package, and is ended", name);
-	if (deed == KILL)
-		unit_name_kill(name, err);
-	return unit_name_stop(name, err);
+	if (deed == STOP)
+		return unit_name_stop(name, err);
+	unit_name_kill(name, err);
+	return systemctl("stop", "--no-block", name, NULL, err);
 }
 
 /* S11: systemctl does not wait for the parts that stop with it. One without a stop job may be anybody's, and is left alone. */
@@ -77,7 +78,7 @@ int unit_stray_stop(const char *name, struct err *err)
 	return whole_visit(name, STOP, err) ? STOP_UNCONFIRMED : 0;
 }
 
-int unit_stray_kill(const char *name, struct err *err)
+void unit_stray_kill(const char *name)
 {
-	return whole_visit(name, KILL, err) ? STOP_UNCONFIRMED : 0;
+	whole_visit(name, KILL, &(struct err){ 0 });
 }

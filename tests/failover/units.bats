@@ -878,8 +878,10 @@ server() { script "$1" 'case $1 in start) touch on ;; stop) rm -f on ;; monitor)
 }
 
 @test "S11: the start and the halt wait for the parts that stop with a server's unit" {
-	unit nginx Type=oneshot RemainAfterExit=yes ExecStart=/bin/true '[Unit]' Wants=worker.service
-	unit worker 'ExecStart=/bin/sleep 1053' KillSignal=SIGCONT TimeoutStopSec=1h '[Unit]' PartOf=nginx.service Before=nginx.service
+	unit nginx Type=oneshot RemainAfterExit=yes ExecStart=/bin/true '[Unit]' 'Wants=worker.service flusher.service'
+	unit flusher Type=oneshot RemainAfterExit=yes ExecStart=/bin/true 'ExecStop=/usr/bin/flock /run/work true' TimeoutStopSec=1h \
+		'[Unit]' PartOf=nginx.service Before=worker.service
+	unit worker 'ExecStart=/usr/bin/flock -F /run/work /bin/sleep 1053' KillSignal=SIGCONT TimeoutStopSec=1h '[Unit]' PartOf=flusher.service Before=nginx.service
 	server nginx
 	inside systemctl daemon-reload
 	inside systemctl start nginx
