@@ -127,19 +127,30 @@ int storage_tag_check(const char *tag, struct err *err)
 	return 0;
 }
 
+int storage_bearer_check(const char *name, const char *path, struct err *err)
+{
+	char tag[PATH_MAX], line[8] = "";
+	const int is_link = device_link_tag(name, tag, sizeof tag);
+
+	if (!is_link && !device_name_is_tag(name))
+		return 0;
+	if (bearers_list(is_link ? tag : name, path, line, sizeof line, err))
+		return err->rc;
+	return line[0] ? 0
+		       : err_set(err, RC_CONFIG, "run udevadm trigger",
+				 "%.200s: leads to a device that no longer has that tag", name);
+}
+
 int storage_link_check(const struct keeper *keeper, const char *name, struct err *err)
 {
-	char tag[PATH_MAX], line[8] = "", linked[DEVICE_NUMBER_BYTES], found[DEVICE_NUMBER_BYTES];
+	char tag[PATH_MAX], linked[DEVICE_NUMBER_BYTES], found[DEVICE_NUMBER_BYTES];
 	struct search search = { .tag = tag, .is_top_only = 1, .err = err };
 
 	if (!device_link_tag(name, tag, sizeof tag))
 		return 0;
-	if (device_number(name, linked, err) || bearers_list(tag, name, line, sizeof line, err) ||
+	if (device_number(name, linked, err) || storage_bearer_check(name, name, err) ||
 	    guarded_search(keeper, &search))
 		return err->rc;
-	if (!line[0])
-		return err_set(err, RC_CONFIG, "run udevadm trigger",
-			       "%.200s: leads to a device that no longer has that tag", name);
 	if (!search.found[0])
 		return storage_tag_check(tag, err);
 	if (device_number(search.found, found, err))

@@ -68,8 +68,8 @@ int file_system_agent_is_mounted(const struct keeper *keeper, const struct resou
  * or 3 s to undo dmsetup suspend. */
 void storage_thaw(const struct keeper *keeper, const struct resource *resource);
 
-/* The same for all that its programs may write to, again and again from that moment until the caller ends. It does not wait. */
-void storage_thaw_from(const struct keeper *keeper, mono_t from);
+/* The same for all of this package, or of all packages, again and again from that moment until the caller ends. It does not wait. */
+void storage_thaw_from(const struct keeper *keeper, int of_all, mono_t from);
 
 /* ---- copies of disks (copies_io.c). `tag`: "UUID=..." and its like. These calls read disks, and may wait. ---- */
 
@@ -83,6 +83,9 @@ int storage_guards_have(const struct keeper *keeper, const char *tag);
 
 /* RC_CONFIG: several disks of this node have the tag. */
 int storage_tag_check(const char *tag, struct err *err);
+
+/* RC_CONFIG: the name is a tag or udev's link for one, and the device at `path` does not have that tag. */
+int storage_bearer_check(const char *name, const char *path, struct err *err);
 
 /* RC_CONFIG: the name is udev's link for a tag, and may lead to a copy. */
 int storage_link_check(const struct keeper *keeper, const char *name, struct err *err);

@@ -79,15 +79,13 @@ void storage_thaw(const struct keeper *keeper, const struct resource *resource)
 	close(end.fd);
 }
 
-/* A keeper does not know the bases of its bases. */
-void storage_thaw_from(const struct keeper *keeper, mono_t from)
+void storage_thaw_from(const struct keeper *keeper, int of_all, mono_t from)
 {
-	const struct package *package = keeper->package;
 	const pid_t caller = getpid();
 	char pattern[PATH_MAX];
 	glob_t marks;
 
-	keeper_path(pattern, package->dependencies_count ? "*" : package->name, "taken.[0-9]*");
+	keeper_path(pattern, of_all ? "*" : keeper->package->name, "taken.[0-9]*");
 	if (mono_is_never(from) || glob(pattern, 0, NULL, &marks))
 		return;
 	if (fork()) {

@@ -566,6 +566,24 @@ finds() {
 	finds 'the server of agent y runs' 'agent_name y' "agent_type ocf:$T/redis" "${ailing[@]}"
 }
 
+@test "S12: a label is read again once the cache is dropped" {
+	local one other first second
+	twins
+	script findfs "echo $one"
+	script blkid "exec $(command -v blkid) \"\$@\" $one"
+	inside mount --mkdir -t tmpfs -o mode=755 links /dev/disk
+	inside mkdir /dev/disk/by-label
+	inside ln -s "$one" /dev/disk/by-label/twin
+	blkid -c /dev/null "$one"
+	e2label "$(losetup -nO BACK-FILE "$one")" foreign
+	PATH=$T:$PATH start 'fs_name LABEL=twin' 'fs_directory /run/twin' 'fs_type ext4'
+	await '@(running|halted)*'
+	inside umount /dev/disk
+	rmdir --ignore-fail-on-non-empty /dev/disk
+	exec {first}<&- {second}<&-
+	[[ $(ask read) == halted*'no longer has that tag'* ]]
+}
+
 @test "S11: an unmount thaws the other file system on which its user hangs" {
 	local one other first second
 	twins

@@ -122,9 +122,9 @@ void storage_thaw(const struct keeper *of, const struct resource *resource)
 	(void)of, (void)resource;
 }
 
-void storage_thaw_from(const struct keeper *of, mono_t from)
+void storage_thaw_from(const struct keeper *of, int of_all, mono_t from)
 {
-	(void)of, (void)from;
+	(void)of, (void)of_all, (void)from;
 }
 
 const char *error_words(const struct err *err, char *text, size_t size)
