@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/path.h"
 #include "host/disk_identity.h"
 #include "host/trust.h"
 
@@ -62,15 +63,18 @@ static void tag_path(const char *name, size_t tag, char path[PATH_MAX])
 int device_link_tag(const char *name, char *tag, size_t size)
 {
 	static const char *const kinds[] = { "UUID=", "LABEL=", "PARTUUID=", "PARTLABEL=" };
-	char folder[PATH_MAX];
+	char folder[PATH_MAX], real[PATH_MAX];
 
+	snprintf(folder, sizeof folder, "%.*s", (int)(basename(name) - name), name);
+	if (name[0] != '/' || !realpath(folder, real))
+		return 0;
 	for (size_t k = 0; k < sizeof kinds / sizeof *kinds; k++) {
 		size_t used = (size_t)snprintf(tag, size, "%s", kinds[k]);
 
 		tag_path(kinds[k], used - 1, folder);
-		if (strncmp(name, folder, strlen(folder)) != 0)
+		if (!paths_equal(real, folder))
 			continue;
-		for (name += strlen(folder); *name && used + 1 < size; name++, used++) {
+		for (name = basename(name); *name && used + 1 < size; name++, used++) {
 			tag[used] = *name;
 			if (strncmp(name, "\\x", 2) == 0 && name[2] && name[3]) {
 				tag[used] = (char)strtol((char[]){ name[2], name[3], 0 }, NULL, 16);

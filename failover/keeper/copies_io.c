@@ -106,7 +106,8 @@ int storage_tag_find(const struct keeper *keeper, const char *tag, char path[PAT
 		return err_set(err, RC_CONFIG, "see blkid", "%s: no device of this node has it",
 			       tag);
 	path[strcspn(path, "\n")] = '\0';
-	return 0;
+	/* findfs believes udev's link. */
+	return search.found[0] ? 0 : storage_bearer_check(tag, path, err);
 }
 
 int storage_tag_check(const char *tag, struct err *err)

@@ -360,13 +360,16 @@ os.closerange(3, 20); open("/run/t/mapped", "w").close(); time.sleep(1042)'
 	PATH=$T:$PATH run ! validate "${mount[@]}"
 	inside ln -sf "$one" /dev/disk/by-label/twin
 	PATH=$T:$PATH validate "${mount[@]}"
-	mount[0]='fs_name /dev/disk/by-label/twin'
+	mount[0]='fs_name /dev/disk//by-label/twin'
 	PATH=$T:$PATH validate "${mount[@]}"
 	script blkid "exec $(command -v blkid) \"\$@\" $one $other"
 	PATH=$T:$PATH run ! validate "${mount[@]}"
 	[[ $output == *'LABEL=twin: both'* ]]
 	inside ln -s "$one" '/dev/disk/by-label/former\x20name'
 	PATH=$T:$PATH run ! validate 'fs_name /dev/disk/by-label/former\x20name' "${mount[@]:1}"
+	[[ $output == *'no longer has that tag'* ]]
+	inside ln -s "$one" /dev/disk/by-label/former
+	run ! validate 'fs_name LABEL=former' "${mount[@]:1}"
 	[[ $output == *'no longer has that tag'* ]]
 	inside umount /dev/disk
 	rmdir --ignore-fail-on-non-empty /dev/disk
