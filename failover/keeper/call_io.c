@@ -230,19 +230,20 @@ static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *c
 	const struct resource *resource = &keeper->package->resources[item - 1];
 	const struct keep_item *it = &core->items[item];
 	const mono_t until = call_until(core, it);
+	/* A keeper does not know the bases of its bases. */
+	const int of_all = keeper->package->dependencies_count || it->call == CALL_KILL;
 
 	if (it->call != CALL_STOP && it->call != CALL_KILL && it->call != CALL_CLEAR)
 		return;
 	storage_thaw(keeper, resource);
-	/* A keeper does not know the bases of its bases. */
 	if (is_program(resource))
 		storage_thaw_from(
-			keeper, keeper->package->dependencies_count > 0,
+			keeper, of_all,
 			mono_add_ms(core->now, it->call == CALL_STOP
 						       ? mono_left_ms(core->now, until) / 2
 						       : KILLED_MS));
 	else if (resource->kind == RESOURCE_FILE_SYSTEM)
-		storage_thaw_from(keeper, it->call == CALL_KILL, mono_add_ms(core->now, BUSY_MS));
+		storage_thaw_from(keeper, of_all, mono_add_ms(core->now, BUSY_MS));
 }
 
 static enum keep_outcome call_make(const struct keeper *keeper, const struct keeper_core *core,

@@ -33,10 +33,13 @@
 
 /* ---- what it is ---- */
 
-/* The path behind UUID= and its like. Anything else stays as it is. */
+/* The path behind UUID= and its like, or behind udev's link for that: a copy may get it at any time (S12).
+ * Anything else stays as it is. */
 static int name_resolve(const struct keeper *keeper, const char *name, char source[PATH_MAX],
 			struct err *err)
 {
+	if (device_link_tag(name, source, PATH_MAX) && realpath(name, source))
+		return 0;
 	snprintf(source, PATH_MAX, "%s", name);
 	return device_name_is_tag(name) ? storage_tag_find(keeper, name, source, err) : 0;
 }
@@ -520,6 +523,9 @@ int file_system_agent_take(const struct keeper *keeper, const struct resource *r
 		return err->rc;
 	bare_close(folder, point, package_agent_setting(resource, "Filesystem", "fstype"), source);
 	close(folder);
+	/* Its start must mount the device that was checked. */
+	if (!device_name_is_tag(device))
+		environment_set("OCF_RESKEY_device", "%s", source);
 	return is_device ? taken_write(keeper, resource, number, 0, source, point, err) : 0;
 }
 

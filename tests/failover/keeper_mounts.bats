@@ -587,6 +587,30 @@ finds() {
 	[[ $(ask read) == halted*'no longer has that tag'* ]]
 }
 
+@test "S12: the device that was checked is mounted, though a copy gets its link meanwhile" {
+	local one other first second link=/dev/disk/by-label/twin
+	twins
+	script blkid "exec $(command -v blkid) \"\$@\" $one"
+	script fsck "ln -sf $other $link"
+	script Filesystem 'case $1 in start) ./fsck && mount $OCF_RESKEY_device /run/twin ;; stop) umount /run/twin ;;' \
+		'*) mountpoint -q /run/twin || exit 7 ;; esac'
+	inside mount --mkdir -t tmpfs -o mode=755 links /dev/disk
+	inside mkdir /dev/disk/by-label
+	mounts_one() {
+		inside ln -sf "$one" $link
+		PATH=$T:$PATH start "$@"
+		await '@(running|halted)*'
+		[ "$(inside findmnt -no SOURCE /run/twin)" = "$one" ]
+		[ "$(inside readlink $link)" = "$other" ]
+		halt
+	}
+	mounts_one "fs_name $link" 'fs_directory /run/twin'
+	mounts_one 'agent_name f' "agent_type ocf:$T/Filesystem" "agent_parameter device $link" 'agent_parameter directory /run/twin'
+	inside umount /dev/disk
+	rmdir --ignore-fail-on-non-empty /dev/disk
+	exec {first}<&- {second}<&-
+}
+
 @test "S11: an unmount thaws the other file system on which its user hangs" {
 	local one other first second
 	twins
@@ -596,5 +620,19 @@ finds() {
 	inside sh -c 'cd /run/used && exec mkdir /run/cold/x' &
 	eventually pid_of 'mkdir /run/cold/x'
 	halt || { inside fsfreeze --unfreeze /run/cold && false; }
+	exec {first}<&- {second}<&-
+}
+
+@test "S11: a kill thaws the file system of another package" {
+	local one other first second
+	twins
+	P=cold start "fs_name $one" 'fs_directory /run/cold'
+	P=cold await 'running*'
+	inside fsfreeze --freeze /run/cold
+	start 'service_name s' 'service_cmd "/bin/mkdir /run/cold/x"' 'service_halt_timeout 1000'
+	eventually pid_of '/bin/mkdir /run/cold/x'
+	ask tell halted stop_ms=4000
+	await 'halted*ended*' || { inside fsfreeze --unfreeze /run/cold && false; }
+	P=cold halt
 	exec {first}<&- {second}<&-
 }
