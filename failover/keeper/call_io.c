@@ -231,7 +231,7 @@ static void mounts_thaw(const struct keeper *keeper, const struct keeper_core *c
 	const struct keep_item *it = &core->items[item];
 	const mono_t until = call_until(core, it);
 	/* A keeper does not know the bases of its bases. */
-	const int of_all = keeper->package->dependencies_count || it->call == CALL_KILL;
+	const int of_all = keeper->package->dependencies_count || it->call != CALL_STOP;
 
 	if (it->call != CALL_STOP && it->call != CALL_KILL && it->call != CALL_CLEAR)
 		return;

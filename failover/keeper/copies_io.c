@@ -142,21 +142,22 @@ int storage_bearer_check(const char *name, const char *path, struct err *err)
 				 "%.200s: leads to a device that no longer has that tag", name);
 }
 
-int storage_link_check(const struct keeper *keeper, const char *name, struct err *err)
+int storage_link_check(const struct keeper *keeper, const char *name, const char *path,
+		       struct err *err)
 {
 	char tag[PATH_MAX], linked[DEVICE_NUMBER_BYTES], found[DEVICE_NUMBER_BYTES];
 	struct search search = { .tag = tag, .is_top_only = 1, .err = err };
 
 	if (!device_link_tag(name, tag, sizeof tag))
 		return 0;
-	if (device_number(name, linked, err) || storage_bearer_check(name, name, err) ||
+	if (device_number(path, linked, err) || storage_bearer_check(name, path, err) ||
 	    guarded_search(keeper, &search))
 		return err->rc;
 	if (!search.found[0])
 		return storage_tag_check(tag, err);
 	if (device_number(search.found, found, err))
 		return err->rc;
-	return strcmp(linked, found) == 0 ? 0 : ambiguous(tag, name, search.found, err);
+	return strcmp(linked, found) == 0 ? 0 : ambiguous(tag, path, search.found, err);
 }
 
 int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err)

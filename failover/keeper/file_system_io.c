@@ -51,7 +51,7 @@ static int tag_check(const struct keeper *keeper, const char *name, const char *
 	char linked[DEVICE_NUMBER_BYTES], found[DEVICE_NUMBER_BYTES];
 
 	if (!device_name_is_tag(name))
-		return storage_link_check(keeper, name, err);
+		return storage_link_check(keeper, name, source, err);
 	if (storage_is_guarded(keeper, source))
 		return 0;
 	if (storage_tag_check(name, err) || device_number(source, found, err))

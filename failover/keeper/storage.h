@@ -87,8 +87,9 @@ int storage_tag_check(const char *tag, struct err *err);
 /* RC_CONFIG: the name is a tag or udev's link for one, and the device at `path` does not have that tag. */
 int storage_bearer_check(const char *name, const char *path, struct err *err);
 
-/* RC_CONFIG: the name is udev's link for a tag, and may lead to a copy. */
-int storage_link_check(const struct keeper *keeper, const char *name, struct err *err);
+/* RC_CONFIG: the name is udev's link for a tag, and `path`, where it has led, may be a copy. */
+int storage_link_check(const struct keeper *keeper, const char *name, const char *path,
+		       struct err *err);
 
 /* RC_CONFIG: the device is not guarded, but has the UUID of one that is. */
 int storage_copy_check(const struct keeper *keeper, const char *path, struct err *err);

@@ -79,13 +79,14 @@ void storage_thaw(const struct keeper *keeper, const struct resource *resource)
 	close(end.fd);
 }
 
-void storage_thaw_from(const struct keeper *keeper, int of_all, mono_t from)
+/* `package` may be "*". */
+static void thawer_fork(const char *package, mono_t from)
 {
 	const pid_t caller = getpid();
 	char pattern[PATH_MAX];
 	glob_t marks;
 
-	keeper_path(pattern, of_all ? "*" : keeper->package->name, "taken.[0-9]*");
+	keeper_path(pattern, package, "taken.[0-9]*");
 	if (mono_is_never(from) || glob(pattern, 0, NULL, &marks))
 		return;
 	if (fork()) {
@@ -103,4 +104,12 @@ void storage_thaw_from(const struct keeper *keeper, int of_all, mono_t from)
 		}
 	}
 	_exit(0);
+}
+
+/* A child waits at a disk that hangs. That of another package must not keep it from ours. */
+void storage_thaw_from(const struct keeper *keeper, int of_all, mono_t from)
+{
+	thawer_fork(keeper->package->name, from);
+	if (of_all)
+		thawer_fork("*", from);
 }
