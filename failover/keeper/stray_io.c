@@ -22,7 +22,7 @@ static int stray_left(const struct resource *agent, struct err *err)
 }
 
 /* Before its turn the agent gets no stop from a halt. So a file tells that halt if this call is cut short.
- * Without room for the file the stray is stopped all the same. */
+ * Without room for the file the stray is stopped all the same, and forgotten if that is cut short. */
 static void sighting_note(const struct keeper *keeper, const struct resource *agent, int is_early)
 {
 	if (is_early)

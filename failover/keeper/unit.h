@@ -32,7 +32,8 @@ int unit_name_kill(const char *name, struct err *err);
 /* RC_BUSY: one of them is in use. RC_UNSUPPORTED: systemd does not tell. */
 int unit_stray_probe(const char *name, struct err *err);
 
-/* End those that are in use, and wait for the parts that stop with them. It fails with STOP_UNCONFIRMED, which does not cost the node. */
+/* End those that are in use, and wait for the parts that stop with them. It fails with STOP_UNCONFIRMED.
+ * Only the deadline of the call ends that wait, and a stop that times out may cost the node. */
 int unit_stray_stop(const char *name, struct err *err);
 
 /* It waits for none of them. A stop must follow. */
